@@ -27,6 +27,7 @@ struct cat {
 	uint64_t from, to;
 	bool json;
 	bool has_gap;
+	uint64_t next; /* the first slot of this partition that is not printed yet; segments may overlap */
 	struct table table;
 	struct buf out;
 	struct item_build key;
@@ -84,6 +85,9 @@ static int put_entries(struct cat *c, uint64_t group, uint64_t slot, struct byte
 		struct bytes raw = cur_lenbytes(&all);
 		struct entry e;
 
+		if (slot < c->next)
+			continue;
+		c->next = slot + 1;
 		if (!entry_get(raw, &e) || e.timestamp < c->from || e.timestamp > c->to)
 			continue;
 		if (c->json) {
@@ -110,37 +114,37 @@ static void warn_of_gap(struct cat *c, uint64_t group, uint64_t after)
 	buf_fini(&when);
 }
 
-static int cat_segment(struct cat *c, const struct inventory *i, const struct inventory_group *g, size_t s, bool *over)
+/* The last segment that begins before c->from, or the first.  During a merge the search alone may end too late. */
+static int find_beginning(struct cat *c, const struct inventory *i, const struct inventory_group *g, size_t *s)
 {
-	char *name = inventory_segment_name(&c->a, i->table, g->group, g->segment[s].first);
-	struct buf raw = { 0 }, entries = { 0 };
-	enum repo_result r = repo_get(c->a.repo, name, &raw);
-	int code = r == REPO_OK ? 0 : archive_failed(&c->a, name, r);
-	struct bytes head;
+	struct inventory_times t = { .first_time = UINT64_MAX };
+	int code = inventory_segment_after(&c->a, i, g, 0, c->from - 1, s);
 
-	if (code == 0 && !object_open(buf_view(&raw), &head, &entries)) {
-		log_err("%s is damaged", name);
-		code = DDB_EXIT_NEGATIVE;
-	} else if (code == 0) {
-		*over = object_u64(head, "FirstTime") > c->to;
-		if (chain_is_gap(head) && object_u64(head, "FirstTime") < c->to)
-			warn_of_gap(c, g->group, object_u64(head, "FirstTime"));
-		code = put_entries(c, g->group, g->segment[s].first, buf_view(&entries));
-	}
-	buf_fini(&raw);
-	buf_fini(&entries);
-	free(name);
+	while (code == 0 && *s > 0 && t.first_time >= c->from)
+		code = inventory_segment_times(&c->a, i, g, --*s, &t);
 	return code;
 }
 
 static int cat_group(struct cat *c, const struct inventory *i, const struct inventory_group *g)
 {
-	bool over = false;
+	struct buf entries = { 0 };
+	struct segment_reader r;
+	struct bytes head;
 	size_t s = 0;
-	int code = c->from > 0 ? inventory_segment_after(&c->a, i, g, 0, c->from - 1, &s) : 0;
+	int code = c->from > 0 ? find_beginning(c, i, g, &s) : 0;
 
-	for (s -= s > 0; s < g->segments && code == 0 && !over; s++)
-		code = cat_segment(c, i, g, s, &over);
+	c->next = 0;
+	segment_reader_init(&r, inventory_log(&c->a, i, g), g->segment, s, g->segments);
+	while (code == 0 && segment_reader_next(&r)) {
+		code = segment_reader_open(&r, &head, &entries);
+		if (code != 0 || object_u64(head, "FirstTime") > c->to)
+			break;
+		if (chain_is_gap(head) && object_u64(head, "FirstTime") < c->to)
+			warn_of_gap(c, g->group, object_u64(head, "FirstTime"));
+		code = put_entries(c, g->group, r.segment.first, buf_view(&entries));
+	}
+	segment_reader_fini(&r);
+	buf_fini(&entries);
 	return code;
 }
 

@@ -1,8 +1,10 @@
 /* ddb-archive list: shows the contents of the archive. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "cli/report.h"
 #include "cmd.h"
 #include "format/chain.h"
@@ -19,16 +21,24 @@ struct list {
 	struct archive a;
 	struct report report;
 	bool segments, snapshots, gaps;
+	bool has_intents;
+	struct intent *intent; /* of all tables */
+	size_t intents;
+	struct lost_range *loss; /* likewise, without their reasons */
+	size_t losses;
 };
 
+/* The intents are listed after the restorable times, so that none from before those is missed. */
 static int show_table(struct list *l, const struct inventory *i)
 {
 	uint64_t to = i->floor > 0 ? i->restorable_time : 0;
-	int code = intent_limit(&l->a, i->table, &to);
+	int code = l->has_intents ? 0 : intent_list(&l->a, &l->intent, &l->intents);
 	size_t snapshots = 0;
 
 	if (code != 0)
 		return code;
+	l->has_intents = true;
+	to = MIN(to, intent_merge(l->intent, l->intents, i->table).own);
 	for (size_t g = 0; g < i->groups; g++)
 		for (size_t s = 0; s < i->group[g].snapshots; s++)
 			snapshots += i->group[g].snapshot[s].whole;
@@ -69,65 +79,68 @@ static int show_snapshots(struct list *l, const struct inventory *i, const struc
 	return code;
 }
 
-/* If segment s is a gap, set *gap, its last slot and the time at which it begins. */
-static int read_gap(struct list *l, const struct inventory *i, const struct inventory_group *g, size_t s, bool *gap,
-                    uint64_t *last, uint64_t *time)
+/* A gap ends with the first snapshot after it. */
+static int show_gap(struct list *l, const struct inventory *i, const struct inventory_group *g, struct bytes head)
 {
-	char *name = inventory_segment_name(&l->a, i->table, g->group, g->segment[s].first);
-	struct buf raw = { 0 };
-	enum repo_result r = repo_get(l->a.repo, name, &raw);
-	int code = r == REPO_OK || r == REPO_ABSENT ? 0 : archive_failed(&l->a, name, r);
-	struct bytes head;
+	uint64_t last = object_u64(head, "Last"), end = 0;
 
-	*gap = r == REPO_OK && object_open(buf_view(&raw), &head, NULL) && chain_is_gap(head);
-	if (*gap) {
-		*last = object_u64(head, "Last");
-		*time = object_u64(head, "LastTime");
-	}
-	buf_fini(&raw);
-	free(name);
-	return code;
+	for (size_t k = g->snapshots; k > 0; k--)
+		if (g->snapshot[k - 1].read && g->snapshot[k - 1].slot > last)
+			end = g->snapshot[k - 1].time;
+	REPORT_ROW(&l->report, { "table", .text = i->name }, { "partition", REPORT_NUMBER, .number = g->group },
+	           { "from", REPORT_TIME, .number = object_u64(head, "LastTime") },
+	           { "to", REPORT_TIME, .number = end },
+	           { "from_slot", REPORT_NUMBER, .number = object_u64(head, "First") },
+	           { "to_slot", REPORT_NUMBER, .number = last });
+	return report_flush(&l->report);
 }
 
-/* A gap has no entries, so only small segments are read.  It ends with the first snapshot after it. */
+/* A gap has no entries and is never merged, so only small plain segments are read. */
 static int show_gaps(struct list *l, const struct inventory *i, const struct inventory_group *g)
 {
+	struct segment *small = mem_new(g->segments * sizeof *small);
+	struct segment_reader r;
+	struct bytes head;
+	size_t n = 0;
 	int code = 0;
 
-	for (size_t s = 0; s < g->segments && code == 0; s++) {
-		uint64_t last, time, end = 0;
-		bool gap = false;
-
-		if (g->segment[s].bytes <= GAP_BYTES_MAX)
-			code = read_gap(l, i, g, s, &gap, &last, &time);
-		if (code != 0 || !gap)
-			continue;
-		for (size_t k = g->snapshots; k > 0; k--)
-			if (g->snapshot[k - 1].read && g->snapshot[k - 1].slot > last)
-				end = g->snapshot[k - 1].time;
-		REPORT_ROW(&l->report, { "table", .text = i->name }, { "partition", REPORT_NUMBER, .number = g->group },
-		           { "from", REPORT_TIME, .number = time }, { "to", REPORT_TIME, .number = end },
-		           { "from_slot", REPORT_NUMBER, .number = g->segment[s].first },
-		           { "to_slot", REPORT_NUMBER, .number = last });
-		code = report_flush(&l->report);
+	for (size_t s = 0; s < g->segments; s++)
+		if (g->segment[s].bytes <= GAP_BYTES_MAX && !segment_is_merged(&g->segment[s]))
+			small[n++] = g->segment[s];
+	segment_reader_init(&r, inventory_log(&l->a, i, g), small, 0, n);
+	while (code == 0 && segment_reader_next(&r)) {
+		if (r.result != REPO_OK && r.result != REPO_ABSENT)
+			code = archive_failed(&l->a, r.name, r.result);
+		else if (object_open(buf_view(&r.raw), &head, NULL) && chain_is_gap(head))
+			code = show_gap(l, i, g, head);
 	}
+	segment_reader_fini(&r);
+	free(small);
 	return code;
 }
 
-struct losses {
-	struct list *l;
-	const char *table;
-};
-
-static int show_loss(void *arg, const struct lost_range *loss)
+static int add_loss(void *arg, const struct lost_range *loss)
 {
-	const struct losses *of = arg;
+	struct list *l = arg;
 
-	REPORT_ROW(&of->l->report, { "table", .text = of->table },
-	           { "partition", REPORT_NUMBER, .number = loss->group }, { "from", REPORT_TIME, .number = loss->from },
-	           { "to", REPORT_TIME, .number = loss->to }, { "from_slot", REPORT_NUMBER, .none = true },
-	           { "to_slot", REPORT_NUMBER, .none = true });
-	return report_flush(&of->l->report);
+	MEM_PUSH(l->loss, l->losses, (struct lost_range){ loss->table, loss->group, loss->from, loss->to, BYTES_NONE });
+	return 0;
+}
+
+static int show_losses(struct list *l, const struct inventory *i)
+{
+	for (size_t k = 0; k < l->losses; k++) {
+		const struct lost_range *loss = &l->loss[k];
+
+		if (loss->table == i->table)
+			REPORT_ROW(&l->report, { "table", .text = i->name },
+			           { "partition", REPORT_NUMBER, .number = loss->group },
+			           { "from", REPORT_TIME, .number = loss->from },
+			           { "to", REPORT_TIME, .number = loss->to },
+			           { "from_slot", REPORT_NUMBER, .none = true },
+			           { "to_slot", REPORT_NUMBER, .none = true });
+	}
+	return report_flush(&l->report);
 }
 
 static int list_table(void *arg, struct inventory *i)
@@ -141,8 +154,7 @@ static int list_table(void *arg, struct inventory *i)
 		code = l->segments    ? show_segments(l, i, &i->group[g])
 		       : l->snapshots ? show_snapshots(l, i, &i->group[g])
 		                      : show_gaps(l, i, &i->group[g]);
-	return code == 0 && l->gaps ? lost_range_each(&l->a, i->table, show_loss, &(struct losses){ l, i->name })
-	                            : code;
+	return code == 0 && l->gaps ? show_losses(l, i) : code;
 }
 
 int cmd_list(int argc, char **argv)
@@ -178,10 +190,14 @@ int cmd_list(int argc, char **argv)
 	report_begin(&l.report, json);
 	if (code == 0)
 		code = cluster != NULL ? clusters_need_other(&l.a) : clusters_need_own(&l.a, &o);
+	if (code == 0 && l.gaps)
+		code = lost_range_each(&l.a, add_loss, &l);
 	if (code == 0)
 		code = inventory_each(&l.a, argv + i, (size_t)(argc - i), list_table, &l);
 	report_sort(&l.report);
 	ended = report_end(&l.report);
+	free(l.intent);
+	free(l.loss);
 	archive_close(&a);
 	return code != 0 ? code : ended;
 }

@@ -1,53 +1,94 @@
 /* ddb-archive mend: repairs damaged archives of tables, and finds backups that cannot be restored. */
+#include <stdatomic.h>
+
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "cmd.h"
+#include "format/backup.h"
 #include "format/inventory.h"
 #include "push/push_access.h"
 #include "push/repair.h"
 #include "run/control_plane.h"
+#include "run/memo.h"
+
+#define SOUND_US (UINT64_C(14) * 86400000000) /* an unchanged table is read again after once to twice this time */
 
 struct repairing {
 	struct archive a;
-	bool backups;
-	int code; /* of the first table that failed; the others are still repaired */
+	bool backups, changed;
+	struct records all_backups;
+	struct memo *sound; /* the tables that were read */
+	uint64_t now;
+	_Atomic int code; /* of the first table that failed; the others are still repaired */
 };
 
-static int repair_one(void *arg, struct inventory *i)
+static void note_result(struct repairing *m, int code)
+{
+	int none = 0;
+
+	atomic_compare_exchange_strong(&m->code, &none, code);
+}
+
+static bool is_unchanged(void *arg, const struct inventory *i)
+{
+	const struct repairing *m = arg;
+
+	return m->changed && memo_has(m->sound, i->fingerprint, m->now);
+}
+
+static int repair_one(struct archive *a, void *arg, struct inventory *i)
 {
 	struct repairing *m = arg;
-	enum control_plane_presence there = control_plane_table(&m->a, i->name, i->table);
-	int code = there == CONTROL_PLANE_PRESENT ? repair_by_name(&m->a, i->name) : 0;
+	enum control_plane_presence there = control_plane_table(a, i->name, i->table);
+	int code = there == CONTROL_PLANE_PRESENT ? repair_by_name(a, i->name) : 0;
 	size_t lost = 0;
 
 	if (there == CONTROL_PLANE_UNKNOWN) {
 		log_err("table %s: a new snapshot needs the cluster, which does not answer", i->name);
 		code = DDB_EXIT_UNAVAILABLE;
 	}
+	if (code == 0 && m->changed)
+		memo_add(m->sound, i->fingerprint, m->now + SOUND_US + i->fingerprint % SOUND_US);
 	if (code == 0 && m->backups)
-		code = repair_backups(&m->a, i->table, true, &lost);
-	if (m->code == 0)
-		m->code = code == 0 && lost > 0 ? DDB_EXIT_NEGATIVE : code;
+		code = repair_backups(a, &m->all_backups, i->table, true, &lost);
+	note_result(m, code == 0 && lost > 0 ? DDB_EXIT_NEGATIVE : code);
 	return 0;
+}
+
+static int repair_archived(struct repairing *m, char *const *names, size_t n)
+{
+	int code = m->backups ? backup_list(&m->a, &m->all_backups) : 0;
+
+	m->changed &= m->a.archives_all; /* a file may rot without a change of its tag */
+	if (m->changed)
+		m->sound = memo_open(&m->a, "mend-sound", m->now);
+	if (code == 0)
+		code = inventory_visit(&m->a, names, n, &(struct inventory_visitor){ is_unchanged, repair_one, m });
+	if (m->changed)
+		memo_close(m->sound, code == 0 && n == 0);
+	records_fini(&m->all_backups);
+	return code;
 }
 
 static int repair_followed(void *arg, const char *name, uint64_t id)
 {
 	struct repairing *m = arg;
-	int code = repair_by_name(&m->a, name);
 
 	(void)id;
-	m->code = m->code == 0 ? code : m->code;
+	note_result(m, repair_by_name(&m->a, name));
 	return 0;
 }
 
 int cmd_mend(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
-	struct repairing m = { .backups = false };
+	struct repairing m = { .now = clock_wall_us() };
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_FLAG(0, "backups", "also read every backup, and mark those that cannot be restored", &m.backups),
+		OPT_FLAG(0, "changed", "in a bucket, skip the tables whose objects are as at the last such run",
+		         &m.changed),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -57,12 +98,15 @@ int cmd_mend(int argc, char **argv)
 		.opts = opts,
 		.operands_max = -1,
 	};
-	int i = opt_parse(&usage, argc, argv), code = archive_open(&m.a, &o);
+	int i = opt_parse(&usage, argc, argv), code;
 
+	if (m.backups && m.changed)
+		opt_fail(&usage, "give one of --backups and --changed");
+	code = archive_open(&m.a, &o);
 	if (code == 0 && i == argc && !m.backups && !m.a.archives_all)
 		code = control_plane_pitr_tables(&m.a, repair_followed, &m);
 	else if (code == 0)
-		code = inventory_each(&m.a, argv + i, (size_t)(argc - i), repair_one, &m);
+		code = repair_archived(&m, argv + i, (size_t)(argc - i));
 	if (code == 0 && i == argc && m.code != DDB_EXIT_UNAVAILABLE)
 		code = push_access_once(&m.a);
 	archive_close(&m.a);

@@ -1,5 +1,6 @@
 /* ddb-archive verify: checks the integrity of the archive. */
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -49,14 +50,57 @@ static int save_state(const struct state *s)
 	return rc == 0 ? 0 : DDB_EXIT_IO;
 }
 
-static int verify_unless_done(void *arg, struct inventory *i)
+struct totals {
+	pthread_mutex_t lock; /* for the counters and the resume point */
+	struct verify *all;
+	int failed; /* an exit code; the time limit in another table must not hide it */
+};
+
+static bool is_done(void *arg, const struct inventory *i)
 {
-	struct verify *c = arg;
+	const struct verify *c = ((const struct totals *)arg)->all;
 	char *dir = archive_table(c->a, i->table);
 	bool done = c->from != NULL && strncmp(dir, c->from, strlen(dir)) < 0;
 
 	free(dir);
-	return done ? 0 : verify_table(c, i);
+	return done;
+}
+
+/* Tables begin in the order of their objects, so the next run resumes at the earliest point where one has stopped. */
+static int verify_one(struct archive *own, void *arg, struct inventory *i)
+{
+	struct totals *t = arg;
+	struct verify *all = t->all, before, c;
+	int code;
+
+	pthread_mutex_lock(&t->lock);
+	c = before = *all;
+	pthread_mutex_unlock(&t->lock);
+	c.a = own;
+	c.at = NULL;
+	code = verify_table(&c, i);
+	pthread_mutex_lock(&t->lock);
+	all->objects += c.objects - before.objects;
+	all->bytes += c.bytes - before.bytes;
+	all->findings += c.findings - before.findings;
+	all->checked += c.checked - before.checked;
+	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
+		t->failed = code;
+	if (c.at != NULL && (all->at == NULL || strcmp(c.at, all->at) < 0)) {
+		free(all->at);
+		all->at = mem_str(c.at);
+	}
+	pthread_mutex_unlock(&t->lock);
+	free(c.at);
+	return code;
+}
+
+static int verify_tables(struct verify *c, char *const *names, size_t n)
+{
+	struct totals t = { PTHREAD_MUTEX_INITIALIZER, c, 0 };
+	int code = inventory_visit(c->a, names, n, &(struct inventory_visitor){ is_done, verify_one, &t });
+
+	return t.failed != 0 ? t.failed : code;
 }
 
 static int verify_keys(struct verify *c)
@@ -83,7 +127,7 @@ static int run_verify(struct verify *c, struct state *s, bool sums, char *const 
 		return code;
 	c->turn = s->turn * c->some;
 	c->from = s->from[0] != '\0' ? s->from : NULL;
-	code = sums ? verify_checksums(c) : inventory_each(c->a, tables, n, verify_unless_done, c);
+	code = sums ? verify_checksums(c) : verify_tables(c, tables, n);
 	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
 		return code;
 	s->turn += code == 0 && c->how == VERIFY_SAMPLE;

@@ -9,8 +9,10 @@
 #include "cmd/ddb-archive/format/intent.h"
 #include "cmd/ddb-archive/format/object.h"
 #include "cmd/ddb-archive/format/predecessor.h"
+#include "cmd/ddb-archive/format/segment.h"
 #include "cmd/ddb-archive/keys/key_usage.h"
 #include "cmd/ddb-archive/push/checkpoint.h"
+#include "cmd/ddb-archive/run/memo.h"
 
 /* The name of a gap's record, or of an intent, is its content. */
 static void try_as_name(const uint8_t *data, size_t n)
@@ -18,11 +20,14 @@ static void try_as_name(const uint8_t *data, size_t n)
 	char *name = mem_copy(data, n);
 	struct intent i;
 	struct gap g;
+	struct segment s;
 	struct predecessor p;
 	struct predecessor_origin o;
 
 	if (intent_parse(name, &i))
 		assert(intent_merge(&i, 1, i.table).common < i.last);
+	if (segment_parse(name, 0, &s))
+		assert(segment_known_last(&s) >= s.first);
 	if (gap_parse(name, &g))
 		assert(g.floor <= g.from);
 	if (predecessor_parse(name, &p))
@@ -73,6 +78,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	assert(EVP_Digest(data, n, sum, NULL, EVP_sha256(), NULL) == 1);
 	buf_put(&raw, sum, OBJECT_SUM_BYTES);
 	try_as_count(buf_view(&raw));
+	memo_free(memo_new(buf_view(&raw), UINT64_MAX));
 	if (object_open(buf_view(&raw), &head, &inside)) {
 		struct item_iter it = item_iter(head);
 		struct bytes name;

@@ -81,7 +81,7 @@ static void on_repair(uv_timer_t *t)
 {
 	struct agent *g = t->data;
 
-	job_start(g->jobs, (const char *const[]){ "mend", NULL });
+	job_start(g->jobs, (const char *const[]){ "mend", "--changed", NULL });
 }
 
 static void on_keys(void *arg, enum result result, const struct msg_admin_done *m)

@@ -6,6 +6,7 @@
  *	CLUSTER/t/TABLE/reach/TIME                the table's own restorable time
  *	CLUSTER/t/TABLE/floor/TIME                its floor: it is restorable from then up to the restorable time
  *	CLUSTER/t/TABLE/g/GROUP/log/SLOT          a segment: the log entries from that slot on
+ *	CLUSTER/t/TABLE/g/GROUP/merged/LAST-FIRST replaces many small segments (segment.h)
  *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/NUMBER  a part of a snapshot; replay starts at that slot
  *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/end     marks the snapshot as complete
  *	CLUSTER/t/TABLE/pruned/TIME               what the last prune has kept (retention.h)

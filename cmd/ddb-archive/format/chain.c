@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "format/segment.h"
 #include "proto/entry.h"
 
 /* --- loading ------------------------------------------------------------------------------------------------------ */
@@ -83,53 +84,42 @@ static bool advance_past(struct chain *c, struct bytes raw)
 	c->time = object_u64(head, "LastTime");
 	c->quiet = object_u64(head, "Quiet");
 	c->number = object_u64(head, "Number");
-	memcpy(c->before, object_sum(raw).p, sizeof c->before);
+	memcpy(c->before, segment_sum(raw, head).p, sizeof c->before);
 	return true;
 }
 
-struct segments { /* those after a snapshot */
-	struct names slots;
-	uint64_t bytes;
-};
-
-static bool collect_segment(void *arg, const char *name, uint64_t bytes)
+static struct segment_log log_of(struct archive *a, const struct chain *c)
 {
-	struct segments *s = arg;
-	uint64_t slot;
-
-	if (archive_number(name, &slot))
-		add_number(&s->slots, slot);
-	s->bytes += bytes;
-	return true;
+	return (struct segment_log){ a, c->table, c->group };
 }
 
 /* Advance the chain past the last intact segment from that slot on.  A damaged last segment will be written again. */
-static int load_last(struct archive *a, const char *group, uint64_t from, struct chain *c)
+static int load_last(struct archive *a, uint64_t from, struct chain *c)
 {
-	char *prefix = mem_fmt("%s/log/", group), *after = mem_fmt("%s/log/%016" PRIx64, group, from - 1);
-	struct segments s = { .bytes = 0 };
-	enum repo_result r = repo_list(a->repo, prefix, after, collect_segment, &s);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	struct segment_log log = log_of(a, c);
+	struct segment_list list;
+	int code = segment_list_plain(&log, from, SIZE_MAX, &list);
 	bool found = false;
 
-	c->bytes = s.bytes;
-	for (size_t i = s.slots.n; i > 0 && code == 0 && !found; i--) {
-		char *name = mem_fmt("%s/log/%016" PRIx64, group, s.slots.v[i - 1]);
-		struct buf raw = { 0 };
+	if (code == 0 && list.n > 0 && list.v[0].first > from) /* the last segment is never a merged one */
+		code = segment_list_merged(&log, from, &list);
+	c->bytes = 0;
+	for (size_t i = 0; i < list.n; i++)
+		c->bytes += list.v[i].bytes;
+	for (size_t i = list.n; i > 0 && code == 0 && !found; i--) {
+		struct segment_reader r;
 
-		r = repo_get(a->repo, name, &raw);
-		if (r != REPO_OK && r != REPO_DAMAGED)
-			code = archive_failed(a, name, r);
-		else if (!(found = advance_past(c, buf_view(&raw))))
-			log_warn("%s is damaged", name);
-		buf_fini(&raw);
-		free(name);
+		segment_reader_init(&r, log, list.v, i - 1, i);
+		segment_reader_next(&r);
+		if (r.result != REPO_OK && r.result != REPO_DAMAGED)
+			code = archive_failed(a, r.name, r.result);
+		else if (!(found = advance_past(c, buf_view(&r.raw))))
+			log_warn("%s is damaged", r.name);
+		segment_reader_fini(&r);
 	}
-	if (s.slots.n > 0 && s.slots.v[0] != from && c->whole <= from)
-		c->whole = s.slots.v[0]; /* the snapshot's process archived no log after it */
-	free(s.slots.v);
-	free(prefix);
-	free(after);
+	if (list.n > 0 && list.v[0].first > from && c->whole <= from)
+		c->whole = list.v[0].first; /* the snapshot's process archived no log after it */
+	free(list.v);
 	return code;
 }
 
@@ -156,10 +146,10 @@ static int load(struct archive *a, uint64_t table, uint64_t group, uint64_t firs
 			memcpy(out->before, object_bytes(head, "Before").p, sizeof out->before);
 		out->begins = chain_has_gap_before(head);
 		out->number = object_u64(head, "Number");
-		code = load_last(a, prefix, out->snapshot, out);
+		code = load_last(a, out->snapshot, out);
 	} else if (code == 0 && first > 0) {
 		out->next = out->whole = out->first = first;
-		code = load_last(a, prefix, first, out);
+		code = load_last(a, first, out);
 	}
 	buf_fini(&end);
 	free(prefix);
@@ -178,14 +168,12 @@ int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t
 
 int chain_begin(struct archive *a, struct chain *c, uint64_t slot, bool *joined)
 {
-	char *prefix = archive_group(a, c->table, c->group);
 	struct chain found;
 	int code = chain_load(a, c->table, c->group, &found);
 
 	/* A process that is taking the first snapshot, or was killed at it, may have stored segments. */
 	if (code == 0 && found.snapshot == 0)
-		code = load_last(a, prefix, 1, &found);
-	free(prefix);
+		code = load_last(a, 1, &found);
 	if (code != 0)
 		return code;
 	*joined = found.next > 0;
@@ -199,7 +187,7 @@ int chain_begin(struct archive *a, struct chain *c, uint64_t slot, bool *joined)
 
 /* --- a new segment ------------------------------------------------------------------------------------------------ */
 
-struct segment {
+struct contents {
 	uint64_t last, whole, quiet;
 	uint64_t first_time, last_time;
 	struct bytes entries; /* none: a gap */
@@ -210,8 +198,23 @@ bool chain_is_gap(struct bytes head)
 	return object_u64(head, "Whole") > object_u64(head, "Last");
 }
 
+bool chain_entries_match(struct bytes head, struct bytes entries)
+{
+	uint64_t slot = object_u64(head, "First");
+	struct cur c = cur_of(entries);
+	struct entry e = { .timestamp = 0 };
+
+	if (chain_is_gap(head))
+		return entries.n == 0;
+	for (; !c.bad && !cur_done(&c); slot++)
+		if (!entry_get(cur_lenbytes(&c), &e) ||
+		    (slot == object_u64(head, "First") && e.timestamp != object_u64(head, "FirstTime")))
+			return false;
+	return !c.bad && slot == object_u64(head, "Last") + 1 && e.timestamp == object_u64(head, "LastTime");
+}
+
 /* Set the segment's last slot, times and quiet count from its entries.  Returns false if they are malformed. */
-static bool scan_entries(struct segment *s, uint64_t first)
+static bool scan_entries(struct contents *s, uint64_t first)
 {
 	struct cur c = cur_of(s->entries);
 	struct entry e;
@@ -229,7 +232,7 @@ static bool scan_entries(struct segment *s, uint64_t first)
 	return !c.bad && n > 0;
 }
 
-static void encode_segment(const struct chain *c, const struct segment *s, struct buf *out)
+static void encode_segment(const struct chain *c, const struct contents *s, struct buf *out)
 {
 	struct item_build head;
 
@@ -251,64 +254,118 @@ static void encode_segment(const struct chain *c, const struct segment *s, struc
 	item_build_fini(&head);
 }
 
-/* Take a segment of another process.  The entries that both have must be equal.  optional: there may be none. */
-static int adopt_segment(struct archive *a, struct chain *c, const char *name, struct bytes entries, bool optional,
-                         bool *unusable)
+/* Advance past a segment of another process, unless it is damaged.  The entries that both have must be equal. */
+static int take_segment(struct chain *c, const char *name, struct bytes raw, struct bytes entries, bool *taken)
 {
-	struct buf raw = { 0 }, theirs = { 0 };
-	enum repo_result r = repo_get(a->repo, name, &raw);
-	int code = r == REPO_OK || r == REPO_DAMAGED || (r == REPO_ABSENT && optional) ? 0 : archive_failed(a, name, r);
-	struct bytes head;
-	size_t n;
+	struct buf all = { 0 };
+	struct bytes head, theirs;
+	int code = 0;
 
-	*unusable = code == 0 && !object_open(buf_view(&raw), &head, &theirs);
-	if (code == 0 && !*unusable) {
-		n = theirs.n < entries.n ? theirs.n : entries.n;
-		if (n > 0 && memcmp(theirs.p, entries.p, n) != 0) {
+	*taken = object_open(raw, &head, &all) && object_u64(head, "Last") >= c->next;
+	if (*taken) {
+		struct cur rest = cur_of(buf_view(&all));
+
+		for (uint64_t slot = object_u64(head, "First"); slot < c->next && !rest.bad; slot++)
+			cur_lenbytes(&rest);
+		theirs = cur_rest(&rest);
+		if (bytes_starts(theirs, entries) || bytes_starts(entries, theirs)) {
+			*taken = advance_past(c, raw);
+			c->bytes += raw.n;
+		} else {
 			log_err("%s differs from the partition's log: two replicas have diverged", name);
 			code = DDB_EXIT_NEGATIVE;
-		} else {
-			*unusable = !advance_past(c, buf_view(&raw));
-			c->bytes += raw.n;
 		}
 	}
-	buf_fini(&raw);
-	buf_fini(&theirs);
+	buf_fini(&all);
 	return code;
 }
 
-static char *next_name(const struct archive *a, const struct chain *c)
+static int take_merged(struct archive *a, struct chain *c, const struct segment *merged, struct bytes entries)
 {
-	char *group = archive_group(a, c->table, c->group), *name = mem_fmt("%s/log/%016" PRIx64, group, c->next);
+	struct segment_reader r;
+	bool taken = false;
+	int code;
 
-	free(group);
-	return name;
+	segment_reader_init(&r, log_of(a, c), merged, 0, 1);
+	segment_reader_next(&r);
+	code = r.result == REPO_OK || r.result == REPO_DAMAGED
+	               ? take_segment(c, r.name, buf_view(&r.raw), entries, &taken)
+	               : archive_failed(a, r.name, r.result);
+	if (code == 0 && !taken) {
+		log_warn("%s is damaged", r.name);
+		c->next = merged->last + 1; /* the next segment tells the rest */
+	}
+	segment_reader_fini(&r);
+	return code;
 }
 
-static int put_segment(struct archive *a, struct chain *c, const struct segment *s)
+/*
+ * Call this after the put or get of the next segment, which has this name.  If a merged segment has its first slot, the
+ * name may have been freed and written again, and nobody reads that object.  Then advance past the merged one.
+ */
+static int follow_merge(struct archive *a, struct chain *c, const char *name, struct bytes entries, bool *merged)
+{
+	struct segment_log log = log_of(a, c);
+	struct segment s = { .first = c->next };
+	enum repo_result r = segment_find_merged(&log, &s);
+
+	*merged = r == REPO_OK;
+	return r == REPO_OK ? take_merged(a, c, &s, entries) : r == REPO_ABSENT ? 0 : archive_failed(a, name, r);
+}
+
+/* Take the next segment from another process.  optional: there may be none. */
+static int adopt_segment(struct archive *a, struct chain *c, const char *name, struct bytes entries, bool optional,
+                         bool *adopted)
+{
+	struct buf raw = { 0 };
+	enum repo_result r = repo_get(a->repo, name, &raw);
+	int code = r == REPO_OK || r == REPO_DAMAGED || r == REPO_ABSENT ? 0 : archive_failed(a, name, r);
+	bool put_follows = r == REPO_ABSENT && optional && entries.n > 0; /* which looks for a merge itself */
+
+	*adopted = false;
+	if (code == 0 && !put_follows)
+		code = follow_merge(a, c, name, entries, adopted);
+	if (code == 0 && !*adopted)
+		code = r == REPO_ABSENT && !optional ? archive_failed(a, name, r)
+		                                     : take_segment(c, name, buf_view(&raw), entries, adopted);
+	buf_fini(&raw);
+	return code;
+}
+
+static char *next_name(struct archive *a, const struct chain *c)
+{
+	struct segment_log log = log_of(a, c);
+
+	return segment_name(&log, &(struct segment){ .first = c->next });
+}
+
+static int put_segment(struct archive *a, struct chain *c, const struct contents *s)
 {
 	char *name = next_name(a, c);
 	struct buf raw = { 0 };
 	enum repo_result r;
-	bool again = false;
+	bool adopted = false;
 	int code = 0;
 
 	encode_segment(c, s, &raw);
 	do {
 		r = repo_put(a->repo, name, buf_view(&raw));
 		if (r == REPO_OK) {
-			advance_past(c, buf_view(&raw));
-			c->bytes += raw.n;
+			code = follow_merge(a, c, name, s->entries, &adopted);
+			if (code == 0 && !adopted) {
+				advance_past(c, buf_view(&raw));
+				c->bytes += raw.n;
+			}
 			break;
 		}
-		code = r == REPO_EXISTS ? adopt_segment(a, c, name, s->entries, false, &again)
+		code = r == REPO_EXISTS ? adopt_segment(a, c, name, s->entries, false, &adopted)
 		                        : archive_failed(a, name, r);
-		if (code == 0 && again) {
+		if (code == 0 && !adopted) {
 			log_warn("%s is damaged; writing it again", name);
 			r = repo_discard(a->repo, name);
 			code = r == REPO_OK ? 0 : archive_failed(a, name, r);
 		}
-	} while (code == 0 && again);
+	} while (code == 0 && !adopted);
 	buf_fini(&raw);
 	free(name);
 	return code;
@@ -317,17 +374,15 @@ static int put_segment(struct archive *a, struct chain *c, const struct segment 
 int chain_adopt(struct archive *a, struct chain *c, struct bytes entries, bool *adopted)
 {
 	char *name = next_name(a, c);
-	bool unusable;
-	int code = adopt_segment(a, c, name, entries, true, &unusable);
+	int code = adopt_segment(a, c, name, entries, true, adopted);
 
-	*adopted = code == 0 && !unusable;
 	free(name);
 	return code;
 }
 
 int chain_append(struct archive *a, struct chain *c, struct bytes entries)
 {
-	struct segment s = { .whole = c->whole, .quiet = c->quiet, .entries = entries };
+	struct contents s = { .whole = c->whole, .quiet = c->quiet, .entries = entries };
 
 	if (!scan_entries(&s, c->next)) {
 		log_err("partition %" PRIu64 ", slot %" PRIu64 ": the node sent malformed entries", c->group, c->next);
@@ -343,6 +398,6 @@ int chain_append_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t
 	log_warn("partition %" PRIu64 ": no log has the slots from %" PRIu64 " to %" PRIu64
 	         " any more; a new snapshot follows",
 	         c->group, c->next, slot - 1);
-	return put_segment(a, c,
-	                   &(struct segment){ .last = slot - 1, .whole = slot, .first_time = time, .last_time = time });
+	return put_segment(
+		a, c, &(struct contents){ .last = slot - 1, .whole = slot, .first_time = time, .last_time = time });
 }

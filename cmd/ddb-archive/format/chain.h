@@ -3,7 +3,8 @@
  *
  * A segment is named by its first slot, and begins where the previous one ends.  If several processes archive the same
  * partition, one of them creates the segment.  The others find it, check that it matches their log, and continue after
- * it.
+ * it.  A process that is behind may find the name free, because a merged segment has replaced it (segment.h).  Then it
+ * continues after that one.
  * Entries that no replica has any more are a gap, which is recorded as a segment without entries.  The log continues
  * after a gap, but later times are restorable only from a new snapshot.
  * The log of a child partition begins at the split.  Earlier entries are in its parent's log (lineage.h).
@@ -76,5 +77,7 @@ int chain_adopt(struct archive *a, struct chain *c, struct bytes entries, bool *
 
 /* Is this segment a gap? */
 bool chain_is_gap(struct bytes head);
+/* Are the entries well formed, and of the slots and times that the head names? */
+bool chain_entries_match(struct bytes head, struct bytes entries);
 
 #endif

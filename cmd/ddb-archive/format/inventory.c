@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/log.h"
@@ -10,21 +11,20 @@
 #include "data/table.h"
 #include "format/chain.h"
 #include "format/restorable_time.h"
+#include "format/workers.h"
 #include "repo/encrypt.h"
 
 #define NUMBER_DIGITS 16
 #define PART_DIGITS 8
+#define SURVEY_OBJECTS_MAX 500 /* of a table; half a page of a listing */
+#define READS_AT_ONCE 32       /* of small objects */
+#define TABLES_AT_ONCE 8       /* each may take tens of megabytes */
 #define GROUP_DIR "%s/t/%016" PRIx64 "/g/%016" PRIx64
 
 /* Make room for one more element.  The capacity doubles whenever n reaches a power of two. */
 static void *grow(void *v, size_t n, size_t each)
 {
 	return (n & (n - 1)) == 0 ? mem_resize(v, (n > 0 ? 2 * n : 1) * each) : v;
-}
-
-char *inventory_segment_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t first)
-{
-	return mem_fmt(GROUP_DIR "/log/%016" PRIx64, a->id, table, group, first);
 }
 
 char *inventory_part_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot, uint64_t number)
@@ -35,39 +35,6 @@ char *inventory_part_name(const struct archive *a, uint64_t table, uint64_t grou
 char *inventory_end_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot)
 {
 	return mem_fmt(GROUP_DIR "/snap/%016" PRIx64 "/end", a->id, table, group, slot);
-}
-
-/* --- tables ------------------------------------------------------------------------------------------------------- */
-
-/* A table has many objects, so fetch one name and then skip past its table. */
-int inventory_tables(struct archive *a, uint64_t **table, size_t *n)
-{
-	char *prefix = mem_fmt("%s/t/", a->id), *after = NULL, *first = NULL;
-	size_t whole = strlen(prefix) + NUMBER_DIGITS;
-	enum repo_result r;
-	int code = 0;
-
-	*table = NULL;
-	*n = 0;
-	while ((r = repo_first(a->repo, prefix, after, &first)) == REPO_OK && first != NULL) {
-		uint64_t id;
-
-		first[strlen(first) > whole ? whole : strlen(first)] = '\0';
-		if (archive_number(first, &id)) {
-			*table = grow(*table, *n, sizeof **table);
-			(*table)[(*n)++] = id;
-		}
-		free(after);
-		after = mem_fmt("%s/z", first);
-		free(first);
-		first = NULL;
-	}
-	if (r != REPO_OK)
-		code = archive_failed(a, prefix, r);
-	free(first);
-	free(after);
-	free(prefix);
-	return code;
 }
 
 /* --- names -------------------------------------------------------------------------------------------------------- */
@@ -108,19 +75,16 @@ static struct inventory_snapshot *snapshot_of(struct inventory_group *g, uint64_
 static bool add_group_object(struct inventory *i, const char *s, uint64_t bytes)
 {
 	struct inventory_snapshot *snap;
+	struct segment segment;
 	uint64_t group, at, part;
 
 	if (!parse_number(&s, NUMBER_DIGITS, "/", &group))
 		return false;
-	if (strncmp(s, "log/", 4) == 0) {
-		struct inventory_group *g;
+	if (segment_parse(s, bytes, &segment)) {
+		struct inventory_group *g = group_of(i, group);
 
-		s += 4;
-		if (!parse_number(&s, NUMBER_DIGITS, "", &at) || *s != '\0')
-			return false;
-		g = group_of(i, group);
 		g->segment = grow(g->segment, g->segments, sizeof *g->segment);
-		g->segment[g->segments++] = (struct inventory_segment){ at, bytes };
+		g->segment[g->segments++] = segment;
 		return true;
 	}
 	if (strncmp(s, "snap/", 5) != 0)
@@ -171,9 +135,15 @@ static bool add_table_object(struct inventory *i, const char *s, uint64_t bytes)
 }
 
 struct reading {
+	const struct archive *a;
 	struct inventory *i;
 	size_t skip; /* CLUSTER/t/TABLE/ */
 };
+
+static uint64_t add_to_fingerprint(uint64_t hash, const char *name, uint64_t bytes, struct repo_tag tag)
+{
+	return bytes_fnv(bytes_fnv(hash, bytes_str(name)) ^ bytes, bytes_str(tag.text));
+}
 
 static bool on_object(void *arg, const char *name, uint64_t bytes)
 {
@@ -182,6 +152,8 @@ static bool on_object(void *arg, const char *name, uint64_t bytes)
 
 	i->objects++;
 	i->bytes += bytes;
+	if (strncmp(name + r->skip, "g/", 2) == 0 || strncmp(name + r->skip, "def/", 4) == 0)
+		i->fingerprint = add_to_fingerprint(i->fingerprint, name, bytes, repo_last_tag(r->a->repo));
 	if (!add_table_object(i, name + r->skip, bytes)) {
 		i->unknown = grow(i->unknown, i->unknowns, sizeof *i->unknown);
 		i->unknown[i->unknowns++] = mem_str(name);
@@ -218,18 +190,44 @@ static int read_definition(struct archive *a, struct inventory *i)
 	return code;
 }
 
-int inventory_read(struct archive *a, uint64_t table, struct inventory *out)
+static void sort_segments(struct inventory *i)
 {
-	char *dir = archive_table(a, table), *prefix = mem_fmt("%s/", dir);
-	enum repo_result r;
-	int code;
+	for (size_t k = 0; k < i->groups; k++) {
+		struct inventory_group *g = &i->group[k];
+		size_t all = g->segments;
 
-	*out = (struct inventory){ .table = table };
-	r = repo_list(a->repo, prefix, NULL, on_object, &(struct reading){ out, strlen(prefix) });
-	code = r == REPO_OK ? read_definition(a, out) : archive_failed(a, prefix, r);
+		g->segments = segment_sort(g->segment, all);
+		g->superseded = all - g->segments;
+	}
+}
+
+/* Replace i by a new listing of its table.  The definition stays if it is still the newest. */
+static int list_table(struct archive *a, struct inventory *i)
+{
+	char *dir = archive_table(a, i->table), *prefix = mem_fmt("%s/", dir);
+	struct inventory now = { .table = i->table };
+	enum repo_result r = repo_list(a->repo, prefix, NULL, on_object, &(struct reading){ a, &now, strlen(prefix) });
+	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+
+	sort_segments(&now);
+	if (i->name != NULL && i->versions == now.versions) {
+		now.name = mem_str(i->name);
+		now.definition = bytes_copy(i->definition);
+	}
+	inventory_fini(i);
+	*i = now;
 	free(prefix);
 	free(dir);
 	return code;
+}
+
+int inventory_read(struct archive *a, uint64_t table, struct inventory *out)
+{
+	int code;
+
+	*out = (struct inventory){ .table = table };
+	code = list_table(a, out);
+	return code == 0 ? read_definition(a, out) : code;
 }
 
 void inventory_fini(struct inventory *i)
@@ -259,9 +257,16 @@ bool inventory_has_bytes(const struct inventory_snapshot *s, uint64_t noted)
 	return apart % ENCRYPT_BYTES == 0 && apart / ENCRYPT_BYTES <= s->parts;
 }
 
-static int read_end(struct archive *a, const struct inventory *i, uint64_t group, struct inventory_snapshot *s)
+struct unread_end {
+	uint64_t table, group;
+	struct inventory_snapshot *snapshot;
+};
+
+static int read_end(struct archive *a, size_t k, void *arg)
 {
-	char *name = inventory_end_name(a, i->table, group, s->slot);
+	const struct unread_end *e = (const struct unread_end *)arg + k;
+	struct inventory_snapshot *s = e->snapshot;
+	char *name = inventory_end_name(a, e->table, e->group, s->slot);
 	struct buf raw = { 0 };
 	enum repo_result r = repo_get(a->repo, name, &raw);
 	int code = r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);
@@ -280,14 +285,27 @@ static int read_end(struct archive *a, const struct inventory *i, uint64_t group
 	return code;
 }
 
+/* A directory answers at once, so threads would gain nothing. */
+static size_t at_once(const struct archive *a, size_t in_bucket)
+{
+	return a->archives_all ? in_bucket : 1;
+}
+
 int inventory_times(struct archive *a, struct inventory *i)
 {
-	int code = 0;
+	struct unread_end *v = NULL;
+	size_t n = 0;
+	int code;
 
-	for (size_t g = 0; g < i->groups && code == 0; g++)
-		for (size_t s = 0; s < i->group[g].snapshots && code == 0; s++)
-			if (i->group[g].snapshot[s].whole && !i->group[g].snapshot[s].read)
-				code = read_end(a, i, i->group[g].group, &i->group[g].snapshot[s]);
+	for (size_t k = 0; k < i->groups; k++) {
+		struct inventory_group *g = &i->group[k];
+
+		for (size_t s = 0; s < g->snapshots; s++)
+			if (g->snapshot[s].whole && !g->snapshot[s].read)
+				MEM_PUSH(v, n, (struct unread_end){ i->table, g->group, &g->snapshot[s] });
+	}
+	code = workers_run(a, n, at_once(a, READS_AT_ONCE), read_end, v);
+	free(v);
 	return code;
 }
 
@@ -319,21 +337,38 @@ const struct inventory_snapshot *inventory_snapshot_at(const struct inventory_gr
 	return NULL;
 }
 
+size_t inventory_segment_at(const struct inventory_group *g, uint64_t slot)
+{
+	size_t k = 0;
+
+	while (k < g->segments && segment_known_last(&g->segment[k]) < slot)
+		k++;
+	return k;
+}
+
 int inventory_segment_times(struct archive *a, const struct inventory *i, const struct inventory_group *g,
                             size_t segment, struct inventory_times *out)
 {
-	char *name = inventory_segment_name(a, i->table, g->group, g->segment[segment].first);
+	struct segment_log log = inventory_log(a, i, g);
+	struct segment s = g->segment[segment];
 	struct buf raw = { 0 };
 	struct bytes head;
-	enum repo_result r = archive_peek(a, name, g->segment[segment].bytes, &raw, &head);
-	int code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+	enum repo_result r;
+	char *name = NULL;
+	int code;
 
+	do {
+		free(name);
+		name = segment_name(&log, &s);
+		r = archive_peek(a, name, s.bytes, &raw, &head);
+	} while (r == REPO_ABSENT && (r = segment_find_merged(&log, &s)) == REPO_OK);
+	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
 	if (code == 0 && head.n == 0) {
 		log_err("%s is damaged", name);
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0) {
 		*out = (struct inventory_times){ object_u64(head, "Last"), object_u64(head, "FirstTime"),
-			                         object_u64(head, "LastTime"), object_u64(head, "Number") };
+			                         object_u64(head, "LastTime"), object_u64(head, "Number"), s };
 	}
 	buf_fini(&raw);
 	free(name);
@@ -360,51 +395,207 @@ int inventory_segment_after(struct archive *a, const struct inventory *i, const 
 	return code;
 }
 
-/* --- by name ------------------------------------------------------------------------------------------------------ */
+/* --- all tables --------------------------------------------------------------------------------------------------- */
 
-static bool is_wanted(const char *name, char *const *names, size_t n, bool *found)
+struct survey {
+	const struct archive *a;
+	struct inventory *v; /* ascending */
+	size_t n;
+	char *after; /* where the listing has to go on; NULL: it has ended */
+	struct restorable_time *time;
+	size_t times;
+	const struct inventory_visitor *visitor;
+};
+
+/* The definitions sort first, so a partial inventory has them all. */
+static bool on_surveyed(void *arg, const char *name, uint64_t bytes)
 {
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(names[i], name) == 0)
-			return found[i] = true;
+	struct survey *s = arg;
+	const char *rest = name + strlen(s->a->id) + strlen("/t/");
+	struct inventory *i;
+	uint64_t table;
+
+	if (!parse_number(&rest, NUMBER_DIGITS, "/", &table))
+		return true;
+	if (s->n == 0 || s->v[s->n - 1].table != table) {
+		s->v = grow(s->v, s->n, sizeof *s->v);
+		s->v[s->n++] = (struct inventory){ .table = table };
+	}
+	i = &s->v[s->n - 1];
+	if (i->objects < SURVEY_OBJECTS_MAX || strncmp(rest, "g/", 2) != 0)
+		return on_object(&(struct reading){ s->a, i, (size_t)(rest - name) }, name, bytes);
+	i->partial = true;
+	s->after = mem_fmt("%.*sz", (int)(rest - name), name);
+	return false;
+}
+
+/* One listing has all objects of the small tables, and skips most of each large one. */
+static int survey_list(struct archive *a, struct survey *s)
+{
+	char *prefix = mem_fmt("%s/t/", a->id);
+	enum repo_result r;
+	int code;
+
+	s->a = a;
+	do {
+		char *after = s->after;
+
+		s->after = NULL;
+		r = repo_list(a->repo, prefix, after, on_surveyed, s);
+		free(after);
+	} while (s->after != NULL);
+	code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	for (size_t k = 0; k < s->n; k++)
+		sort_segments(&s->v[k]);
+	free(prefix);
+	return code;
+}
+
+static void survey_fini(struct survey *s)
+{
+	for (size_t k = 0; k < s->n; k++)
+		inventory_fini(&s->v[k]);
+	free(s->v);
+	free(s->time);
+}
+
+int inventory_tables(struct archive *a, uint64_t **table, size_t *n)
+{
+	struct survey s = { .n = 0 };
+	int code = survey_list(a, &s);
+
+	*table = mem_new(s.n * sizeof **table);
+	*n = s.n;
+	for (size_t k = 0; k < s.n; k++)
+		(*table)[k] = s.v[k].table;
+	survey_fini(&s);
+	return code;
+}
+
+static int define_one(struct archive *own, size_t k, void *inventories)
+{
+	return read_definition(own, (struct inventory *)inventories + k);
+}
+
+static int complete_one(struct archive *own, size_t k, void *inventories)
+{
+	struct inventory *i = (struct inventory *)inventories + k;
+	int code = i->partial ? list_table(own, i) : 0;
+
+	return code == 0 ? read_definition(own, i) : code;
+}
+
+static bool has_name(const struct inventory *i, char *const *names, size_t n)
+{
+	for (size_t k = 0; k < n; k++)
+		if (strcmp(names[k], i->name) == 0)
+			return true;
 	return n == 0;
+}
+
+/* Read all definitions, and keep the tables with these names, if any.  *unknown: a name that no table has. */
+static int survey_choose(struct archive *a, struct survey *s, char *const *names, size_t n, const char **unknown)
+{
+	int code = workers_run(a, s->n, at_once(a, READS_AT_ONCE), define_one, s->v);
+	size_t kept = 0;
+
+	if (code != 0)
+		return code;
+	for (size_t k = 0; k < s->n; k++) {
+		if (has_name(&s->v[k], names, n))
+			s->v[kept++] = s->v[k];
+		else
+			inventory_fini(&s->v[k]);
+	}
+	s->n = kept;
+	for (size_t k = 0; k < n && *unknown == NULL; k++) {
+		*unknown = names[k];
+		for (size_t t = 0; t < s->n; t++)
+			if (has_name(&s->v[t], &names[k], 1))
+				*unknown = NULL;
+	}
+	return 0;
+}
+
+/* The restorable times are read first, so the listing has all that they promise. */
+static int survey_begin(struct archive *a, struct survey *s)
+{
+	int code = restorable_time_get(a, &s->time, &s->times);
+
+	return code == 0 ? survey_list(a, s) : code;
+}
+
+static int survey_end(struct survey *s, int code, const char *unknown)
+{
+	survey_fini(s);
+	if (code != 0 || unknown == NULL)
+		return code;
+	log_err("table %s: the archive has no table of this name", unknown);
+	return DDB_EXIT_NEGATIVE;
+}
+
+static void set_restorable_time(const struct survey *s, struct inventory *i)
+{
+	i->restorable_time = i->own_restorable_time;
+	for (size_t k = 0; k < s->times; k++) {
+		if (s->time[k].table == i->table) {
+			i->restorable_time = MAX(i->restorable_time, s->time[k].time);
+			i->slots = s->time[k].slots;
+		}
+	}
 }
 
 int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),
                    void *arg)
 {
-	bool *found = mem_new(n + 1);
-	struct restorable_time *restorable_time = NULL;
-	uint64_t *table;
-	size_t tables, restorable_times = 0;
-	int code = inventory_tables(a, &table, &tables);
+	size_t batch = at_once(a, TABLES_AT_ONCE);
+	struct survey s = { .n = 0 };
+	const char *unknown = NULL;
+	int code = survey_begin(a, &s);
 
 	if (code == 0)
-		code = restorable_time_get(a, &restorable_time, &restorable_times);
-
-	for (size_t t = 0; t < tables && code == 0; t++) {
-		struct inventory i = { .table = table[t] };
-
-		code = inventory_read(a, table[t], &i);
-		i.restorable_time = i.own_restorable_time;
-		for (size_t k = 0; k < restorable_times; k++)
-			if (restorable_time[k].table == table[t]) {
-				i.restorable_time = restorable_time[k].time > i.restorable_time
-				                            ? restorable_time[k].time
-				                            : i.restorable_time;
-				i.slots = restorable_time[k].slots;
-			}
-		if (code == 0 && is_wanted(i.name, names, n, found))
-			code = each(arg, &i);
-		inventory_fini(&i);
+		code = survey_choose(a, &s, names, n, &unknown);
+	for (size_t k = 0; k < s.n && code == 0; k++) {
+		if (s.v[k].partial)
+			code = workers_run(a, MIN(batch, s.n - k), batch, complete_one, &s.v[k]);
+		set_restorable_time(&s, &s.v[k]);
+		if (code == 0)
+			code = each(arg, &s.v[k]);
+		inventory_fini(&s.v[k]);
 	}
-	for (size_t k = 0; k < n && code == 0; k++)
-		if (!found[k]) {
-			log_err("table %s: the archive has no table of this name", names[k]);
-			code = DDB_EXIT_NEGATIVE;
-		}
-	free(restorable_time);
-	free(table);
-	free(found);
+	return survey_end(&s, code, unknown);
+}
+
+static int visit_one(struct archive *own, size_t k, void *arg)
+{
+	const struct survey *s = arg;
+	const struct inventory_visitor *v = s->visitor;
+	struct inventory *i = &s->v[k];
+	bool large = i->partial;
+	int code = large ? list_table(own, i) : 0;
+
+	if (code == 0 && (v->skips == NULL || !v->skips(v->arg, i))) {
+		if (!large)
+			code = list_table(own, i);
+		if (code == 0)
+			code = read_definition(own, i);
+		set_restorable_time(s, i);
+		if (code == 0 && i->objects > 0) /* else another host has pruned the last of it */
+			code = v->each(own, v->arg, i);
+	}
+	inventory_fini(i);
 	return code;
+}
+
+int inventory_visit(struct archive *a, char *const *names, size_t n, const struct inventory_visitor *v)
+{
+	struct survey s = { .visitor = v };
+	const char *unknown = NULL;
+	int code = survey_begin(a, &s);
+
+	if (code == 0 && n > 0)
+		code = survey_choose(a, &s, names, n, &unknown);
+	if (code == 0)
+		code = workers_run(a, s.n, at_once(a, TABLES_AT_ONCE), visit_one, &s);
+	return survey_end(&s, code, unknown);
 }

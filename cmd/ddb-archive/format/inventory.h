@@ -6,7 +6,7 @@
 #ifndef ARCHIVE_FORMAT_INVENTORY_H
 #define ARCHIVE_FORMAT_INVENTORY_H
 
-#include "format/archive.h"
+#include "format/segment.h"
 
 struct inventory_part { /* of a snapshot */
 	uint64_t number, bytes;
@@ -23,16 +23,12 @@ struct inventory_snapshot {
 	uint64_t time, items, previous; /* previous: slot of the previous snapshot; 0: none */
 };
 
-struct inventory_segment {
-	uint64_t first, bytes;
-};
-
 struct inventory_group {
 	uint64_t group;
 	struct inventory_snapshot *snapshot; /* ascending, like all lists here */
 	size_t snapshots;
-	struct inventory_segment *segment;
-	size_t segments;
+	struct segment *segment;
+	size_t segments, superseded; /* the superseded segments follow the others in the array */
 };
 
 struct inventory {
@@ -48,8 +44,10 @@ struct inventory {
 	struct inventory_group *group;
 	size_t groups;
 	uint64_t objects, bytes;
-	char **unknown; /* names that do not belong in an archive */
+	uint64_t fingerprint; /* a hash of the names, sizes and tags of its definitions, snapshots and segments */
+	char **unknown;       /* names that do not belong in an archive */
 	size_t unknowns;
+	bool partial; /* private: only the first objects are listed */
 };
 
 /* The ids of all archived tables, ascending.  The caller frees *table. */
@@ -67,7 +65,8 @@ const struct inventory_snapshot *inventory_snapshot_at(const struct inventory_gr
 
 struct inventory_times { /* from the head of a segment */
 	uint64_t last, first_time, last_time;
-	uint64_t number; /* see chain.h; 0: written by an earlier version */
+	uint64_t number;   /* see chain.h; 0: written by an earlier version */
+	struct segment of; /* the segment itself, or a merged one that has replaced it since the listing */
 };
 
 int inventory_segment_times(struct archive *a, const struct inventory *i, const struct inventory_group *g,
@@ -84,8 +83,29 @@ int inventory_segment_after(struct archive *a, const struct inventory *i, const 
 int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),
                    void *arg);
 
+struct inventory_visitor {
+	/* Leave the table out?  i has no name or definition yet.  NULL: never. */
+	bool (*skips)(void *arg, const struct inventory *i);
+	int (*each)(struct archive *own, void *arg, struct inventory *i); /* own: as in workers.h */
+	void *arg;
+};
+
+/*
+ * Like inventory_each, for work that takes many requests.  In a bucket several tables are visited at once, and each is
+ * listed again at its turn.  A small table that is skipped costs no request of its own.
+ */
+int inventory_visit(struct archive *a, char *const *names, size_t n, const struct inventory_visitor *v);
+
+static inline struct segment_log inventory_log(struct archive *a, const struct inventory *i,
+                                               const struct inventory_group *g)
+{
+	return (struct segment_log){ a, i->table, g->group };
+}
+
+/* The index of the first segment that begins at this slot or later, or is merged and has it; g->segments: none. */
+size_t inventory_segment_at(const struct inventory_group *g, uint64_t slot);
+
 /* Names of objects; the caller frees them. */
-char *inventory_segment_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t first);
 char *inventory_part_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot, uint64_t number);
 char *inventory_end_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot);
 

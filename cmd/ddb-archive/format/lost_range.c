@@ -46,7 +46,6 @@ int lost_range_record(struct archive *a, struct bytes table_name, const struct l
 
 struct listing {
 	struct archive *a;
-	uint64_t table;
 	int (*each)(void *arg, const struct lost_range *l);
 	void *arg;
 	struct item_build one;
@@ -62,16 +61,15 @@ static bool on_record(void *arg, const char *id)
 	if (l->code != 0)
 		return false;
 	is = item_build_view(&l->one);
-	if (object_u64(is, "Table") == l->table)
-		l->code = l->each(l->arg,
-		                  &(struct lost_range){ l->table, object_u64(is, "Group"), object_u64(is, "From"),
-		                                        object_u64(is, "To"), object_bytes(is, "Why") });
+	l->code = l->each(l->arg, &(struct lost_range){ object_u64(is, "Table"), object_u64(is, "Group"),
+	                                                object_u64(is, "From"), object_u64(is, "To"),
+	                                                object_bytes(is, "Why") });
 	return l->code == 0;
 }
 
-int lost_range_each(struct archive *a, uint64_t table, int (*each)(void *arg, const struct lost_range *l), void *arg)
+int lost_range_each(struct archive *a, int (*each)(void *arg, const struct lost_range *l), void *arg)
 {
-	struct listing l = { .a = a, .table = table, .each = each, .arg = arg };
+	struct listing l = { .a = a, .each = each, .arg = arg };
 	int code;
 
 	item_build_init(&l.one);

@@ -17,7 +17,7 @@ struct lost_range {
 
 /* Store the record, and report the loss in the log and as an event of the cluster. */
 int lost_range_record(struct archive *a, struct bytes table_name, const struct lost_range *l);
-/* Call each for the lost ranges of a table, oldest first.  each returns 0, or an exit code that ends the loop. */
-int lost_range_each(struct archive *a, uint64_t table, int (*each)(void *arg, const struct lost_range *l), void *arg);
+/* Call each for the lost ranges of all tables, oldest first.  each returns 0, or an exit code that ends the loop. */
+int lost_range_each(struct archive *a, int (*each)(void *arg, const struct lost_range *l), void *arg);
 
 #endif

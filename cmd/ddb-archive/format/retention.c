@@ -3,12 +3,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
-#include "format/backup.h"
 #include "format/object.h"
 #include "format/restorable_time.h"
 
@@ -61,29 +61,12 @@ const struct retention_range *retention_of(const struct retention *k, uint64_t g
 	return NULL;
 }
 
-struct times {
-	struct archive *a;
-	uint64_t table;
-	struct retention_backup *v;
-	size_t n;
-	struct item_build one;
-	int code;
-};
-
-static bool collect_backup(void *arg, const char *id)
+const struct retention_range *retention_of_segment(const struct retention *k, uint64_t group, const struct segment *s)
 {
-	struct times *t = arg;
-	int code = backup_get(t->a, id, false, &t->one);
-	uint64_t time = code == 0 ? object_u64(item_build_view(&t->one), "Time") : 0;
-
-	if (code != 0 && code != DDB_EXIT_NEGATIVE)
-		t->code = code;
-	if (time > 0 && object_u64(item_build_view(&t->one), "Table") == t->table) {
-		uint64_t finished = object_u64(item_build_view(&t->one), "Finished");
-
-		MEM_PUSH(t->v, t->n, (struct retention_backup){ time, finished > time ? finished : time });
-	}
-	return t->code == 0;
+	for (size_t i = k->n; i > 0 && segment_is_merged(s); i--)
+		if (k->v[i - 1].group == group && s->first < k->v[i - 1].from && k->v[i - 1].from <= s->last)
+			return &k->v[i - 1];
+	return retention_of(k, group, s->first);
 }
 
 static int by_time(const void *pa, const void *pb)
@@ -93,19 +76,24 @@ static int by_time(const void *pa, const void *pb)
 	return a->time < b->time ? -1 : a->time > b->time;
 }
 
-int retention_backups(struct archive *a, uint64_t table, struct retention_backup **out, size_t *n)
+int retention_backups(const struct records *all, uint64_t table, struct retention_backup **out, size_t *n)
 {
-	struct times t = { .a = a, .table = table };
-	int code;
+	int code = 0;
 
-	item_build_init(&t.one);
-	code = job_state_list(a, BACKUP_KIND, collect_backup, &t);
-	item_build_fini(&t.one);
-	if (t.n > 1)
-		qsort(t.v, t.n, sizeof *t.v, by_time);
-	*out = t.v;
-	*n = t.n;
-	return code != 0 ? code : t.code;
+	*out = NULL;
+	*n = 0;
+	for (size_t i = 0; i < all->n; i++) {
+		struct bytes is = all->v[i].item;
+		uint64_t time;
+
+		if (all->v[i].code != 0)
+			code = all->v[i].code;
+		else if (object_u64(is, "Table") == table && (time = object_u64(is, "Time")) > 0)
+			MEM_PUSH(*out, *n, (struct retention_backup){ time, MAX(time, object_u64(is, "Finished")) });
+	}
+	if (*n > 1)
+		qsort(*out, *n, sizeof **out, by_time);
+	return code;
 }
 
 static char *name_of(const struct archive *a, uint64_t table, uint64_t time)

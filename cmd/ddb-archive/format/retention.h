@@ -6,7 +6,8 @@
 #ifndef ARCHIVE_FORMAT_RETENTION_H
 #define ARCHIVE_FORMAT_RETENTION_H
 
-#include "format/archive.h"
+#include "format/records.h"
+#include "format/segment.h"
 
 struct retention_range {
 	/* The snapshot at `from`, and the slots from .. next - 1.  next = 0: the range has no end. */
@@ -30,13 +31,18 @@ struct retention_backup {
 	uint64_t finished; /* the entries up to this time release the locks held at `time` */
 };
 
-/* The table's finished backups, ascending.  The caller frees *out. */
-int retention_backups(struct archive *a, uint64_t table, struct retention_backup **out, size_t *n);
+/*
+ * The table's finished backups among all of backup_list, ascending.  It fails if a record cannot be read, which may be
+ * one of them.  The caller frees *out.
+ */
+int retention_backups(const struct records *all, uint64_t table, struct retention_backup **out, size_t *n);
 
 /* Ranges may be added in any order.  Overlapping and adjacent ones are merged. */
 void retention_add(struct retention *k, uint64_t group, uint64_t from, uint64_t next);
 bool retention_any(const struct retention *k, uint64_t group); /* does the partition have a range? */
 /* The range that contains the slot, or the snapshot at that slot; NULL: none. */
 const struct retention_range *retention_of(const struct retention *k, uint64_t group, uint64_t slot);
+/* The last range that has a slot which the segment is known to have; NULL: none. */
+const struct retention_range *retention_of_segment(const struct retention *k, uint64_t group, const struct segment *s);
 
 #endif

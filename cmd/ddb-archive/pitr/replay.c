@@ -8,60 +8,64 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/key.h"
+#include "format/backup.h"
 #include "format/chain.h"
 #include "format/retention.h"
 #include "format/restorable_time.h"
+
+#define LIST_MAX 999 /* segments; with the one that ends the list they fill a page of S3 */
 
 bool replay_has(const struct replay *r, struct bytes key)
 {
 	return bytes_cmp(key, r->low) >= 0 && (r->high.n == 0 || bytes_cmp(key, r->high) < 0);
 }
 
-struct replay_segment { /* sorted by name */
-	char *name;
-	struct buf raw;
+struct replay_segment { /* sorted by group and slots */
+	uint64_t group;
+	struct segment is;
+	struct bytes raw; /* owned, and intact */
 };
 
 void replay_cache_fini(struct replay_cache *k)
 {
-	for (size_t i = 0; i < k->n; i++) {
-		free(k->v[i].name);
-		buf_fini(&k->v[i].raw);
-	}
+	for (size_t i = 0; i < k->n; i++)
+		free((void *)k->v[i].raw.p);
 	free(k->v);
 	*k = (struct replay_cache){ .n = 0 };
 }
 
-static int by_name(const void *name, const void *segment)
+static int by_slots(const void *pa, const void *pb)
 {
-	return strcmp(name, ((const struct replay_segment *)segment)->name);
+	const struct replay_segment *a = pa, *b = pb;
+
+	if (a->group != b->group)
+		return a->group < b->group ? -1 : 1;
+	if (a->is.first != b->is.first)
+		return a->is.first < b->is.first ? -1 : 1;
+	return a->is.last < b->is.last ? -1 : a->is.last > b->is.last;
 }
 
-/* Fetch a segment.  *out points into raw or into the cache. */
-static enum repo_result read_segment(struct replay *r, const char *name, struct buf *raw, struct bytes *out)
+/* Empty if the cache lacks it. */
+static struct bytes cached(const struct replay_cache *k, uint64_t group, struct segment s)
 {
-	struct replay_cache *k = r->kept;
-	const struct replay_segment *known = k != NULL && k->n > 0 ? bsearch(name, k->v, k->n, sizeof *k->v, by_name)
-	                                                           : NULL;
-	enum repo_result got;
+	const struct replay_segment key = { .group = group, .is = s }, *found = NULL;
 
-	if (known != NULL) {
-		*out = buf_view(&known->raw);
-		return REPO_OK;
-	}
-	got = repo_get(r->a->repo, name, raw);
-	*out = buf_view(raw);
-	if (got != REPO_OK || k == NULL || k->bytes + raw->cap > REPLAY_CACHE_BYTES ||
-	    (k->n > 0 && by_name(name, &k->v[k->n - 1]) <= 0))
-		return got;
+	if (k != NULL && k->n > 0)
+		found = bsearch(&key, k->v, k->n, sizeof *k->v, by_slots);
+	return found != NULL ? found->raw : BYTES_NONE;
+}
+
+static void add_to_cache(struct replay_cache *k, struct replay_segment s)
+{
+	if (k == NULL || k->bytes + s.raw.n > REPLAY_CACHE_BYTES || (k->n > 0 && by_slots(&s, &k->v[k->n - 1]) <= 0))
+		return;
 	if (k->n == k->cap) {
 		k->cap = k->cap > 0 ? 2 * k->cap : 64;
 		k->v = mem_resize(k->v, k->cap * sizeof *k->v);
 	}
-	k->v[k->n++] = (struct replay_segment){ mem_str(name), *raw };
-	k->bytes += raw->cap;
-	*raw = (struct buf){ 0 };
-	return got;
+	s.raw = bytes_copy(s.raw);
+	k->v[k->n++] = s;
+	k->bytes += s.raw.n + sizeof s;
 }
 
 static bool is_wanted(const struct replay *r, uint64_t time)
@@ -101,13 +105,16 @@ static int deliver_entries(struct replay *r, struct bytes entries, uint64_t firs
 /* Is there a backup as of r->time?  Then the archive was complete up to that time. */
 static bool is_backup(const struct replay *r)
 {
-	struct retention_backup *backup;
+	struct retention_backup *backup = NULL;
+	struct records all;
 	bool found = false;
-	size_t n;
+	size_t n = 0;
 
-	if (retention_backups(r->a, r->table, &backup, &n) == 0)
-		for (size_t i = 0; i < n; i++)
-			found |= backup[i].time == r->time;
+	if (backup_list(r->a, &all) == 0)
+		retention_backups(&all, r->table, &backup, &n);
+	for (size_t i = 0; i < n; i++)
+		found |= backup[i].time == r->time;
+	records_fini(&all);
 	free(backup);
 	return found;
 }
@@ -128,81 +135,97 @@ static void handle_gap(struct replay *r, uint64_t of, uint64_t known)
 	r->code = r->over ? 0 : DDB_EXIT_WINDOW;
 }
 
-static bool replay_segment(void *arg, const char *name, uint64_t bytes)
+static bool goes_on(const struct replay *r)
 {
-	struct buf raw = { 0 }, entries = { 0 };
-	struct replay *r = arg;
-	struct bytes object, head;
-	enum repo_result got = read_segment(r, name, &raw, &object);
-	uint64_t first, last;
-
-	(void)bytes;
-	if (got != REPO_OK) {
-		r->code = archive_failed(r->a, name, got);
-	} else if (!object_open(object, &head, &entries)) {
-		log_err("%s is damaged", name);
-		r->code = DDB_EXIT_NEGATIVE;
-	} else {
-		first = object_u64(head, "First");
-		last = object_u64(head, "Last");
-		r->missing = first > r->next || (chain_is_gap(head) && last >= r->next);
-		if (r->missing) {
-			r->known = first > r->next ? 0 : object_u64(head, "FirstTime");
-		} else if (last >= r->next) {
-			r->code = deliver_entries(r, buf_view(&entries), first);
-			r->next = last + 1;
-			r->over |= has_all(r); /* stop early: the next segment may be damaged */
-		}
-	}
-	buf_fini(&raw);
-	buf_fini(&entries);
 	return r->code == 0 && !r->over && !r->missing;
 }
 
-/* Replay the segments that begin at this slot or later. */
-static void replay_segments(struct replay *r, const char *group, uint64_t slot)
+static void replay_segment(struct replay *r, struct bytes head, struct bytes entries)
 {
-	char *prefix = mem_fmt("%s/log/", group), *after = mem_fmt("%s/log/%016" PRIx64, group, slot - 1);
-	enum repo_result got;
+	uint64_t first = object_u64(head, "First"), last = object_u64(head, "Last");
 
-	r->missing = false;
-	got = repo_list(r->a->repo, prefix, after, replay_segment, r);
-	if (got != REPO_OK && r->code == 0)
-		r->code = archive_failed(r->a, prefix, got);
-	free(prefix);
-	free(after);
+	r->missing = first > r->next || (chain_is_gap(head) && last >= r->next);
+	if (r->missing) {
+		r->known = first > r->next ? 0 : object_u64(head, "FirstTime");
+	} else if (last >= r->next) {
+		r->code = deliver_entries(r, entries, first);
+		r->next = last + 1;
+		r->over |= has_all(r); /* stop early: the next segment may be damaged */
+	}
 }
 
-struct before { /* a ring of the last segments that begin before a slot */
-	uint64_t slot, first[CHAIN_WRITERS_MAX];
-	uint64_t bytes[CHAIN_WRITERS_MAX];
+/* The cache has the beginning of a log. */
+static void replay_list(struct replay *r, const struct segment_log *log, const struct segment_list *list)
+{
+	struct buf entries = { 0 };
+	struct segment_reader reader;
+	struct bytes head;
+	size_t k = 0;
+
+	for (; k < list->n && goes_on(r) && object_open(cached(r->kept, log->group, list->v[k]), &head, &entries);
+	     k++) {
+		replay_segment(r, head, buf_view(&entries));
+		buf_clear(&entries);
+	}
+	segment_reader_init(&reader, *log, list->v, k, list->n);
+	while (goes_on(r) && segment_reader_next(&reader)) {
+		r->code = segment_reader_open(&reader, &head, &entries);
+		if (r->code != 0)
+			break;
+		add_to_cache(r->kept, (struct replay_segment){ log->group, reader.segment, buf_view(&reader.raw) });
+		replay_segment(r, head, buf_view(&entries));
+	}
+	segment_reader_fini(&reader);
+	buf_fini(&entries);
+}
+
+/* Replay the segments that begin at this slot or later, and a merged one that has it. */
+static void replay_segments(struct replay *r, const struct segment_log *log, uint64_t slot)
+{
+	r->missing = false;
+	do {
+		struct segment_list list;
+
+		r->code = segment_list_plain(log, slot, LIST_MAX, &list);
+		if (r->code == 0)
+			r->code = segment_list_merged(log, slot, &list);
+		replay_list(r, log, &list);
+		slot = list.more;
+		free(list.v);
+	} while (slot > 0 && goes_on(r));
+}
+
+struct before { /* a ring of the last plain segments that begin before a slot */
+	struct segment v[CHAIN_WRITERS_MAX];
 	size_t n;
 };
 
-static bool collect_before(void *arg, const char *name, uint64_t bytes)
+static int list_before(const struct segment_log *log, uint64_t since, uint64_t slot, struct before *out)
 {
-	struct before *b = arg;
-	uint64_t first;
+	int code;
 
-	if (!archive_number(name, &first))
-		return true;
-	if (first >= b->slot)
-		return false;
-	b->first[b->n % CHAIN_WRITERS_MAX] = first;
-	b->bytes[b->n++ % CHAIN_WRITERS_MAX] = bytes;
-	return true;
+	do {
+		struct segment_list list;
+
+		code = segment_list_plain(log, since, LIST_MAX, &list);
+		for (size_t i = 0; i < list.n && list.v[i].first < slot; i++)
+			out->v[out->n++ % CHAIN_WRITERS_MAX] = list.v[i];
+		since = list.more;
+		free(list.v);
+	} while (code == 0 && since > 0 && since < slot);
+	return code;
 }
 
-/* The last slot of a segment.  Returns 0 if it is damaged, or after setting r->code. */
-static uint64_t last_of(struct replay *r, const char *group, uint64_t first, uint64_t bytes)
+/* The last slot of a segment.  Returns 0 if it is damaged or has been merged, or after setting r->code. */
+static uint64_t last_of(struct replay *r, const struct segment_log *log, const struct segment *s)
 {
-	char *name = mem_fmt("%s/log/%016" PRIx64, group, first);
+	char *name = segment_name(log, s);
 	struct buf raw = { 0 };
 	struct bytes head;
-	enum repo_result got = archive_peek(r->a, name, bytes, &raw, &head);
+	enum repo_result got = archive_peek(r->a, name, s->bytes, &raw, &head);
 	uint64_t last = head.n > 0 ? object_u64(head, "Last") : 0;
 
-	if (got != REPO_OK)
+	if (got != REPO_OK && got != REPO_ABSENT)
 		r->code = archive_failed(r->a, name, got);
 	buf_fini(&raw);
 	free(name);
@@ -213,30 +236,25 @@ static uint64_t last_of(struct replay *r, const char *group, uint64_t first, uin
  * No segment that begins at `slot` or later has the next entry.  With concurrent writers an earlier segment may have
  * it.  Replay from that one on.
  */
-static void replay_overlapping(struct replay *r, const char *group, uint64_t slot, uint64_t since)
+static void replay_overlapping(struct replay *r, const struct segment_log *log, uint64_t slot, uint64_t since)
 {
-	char *prefix = mem_fmt("%s/log/", group),
-	     *after = since > 0 ? mem_fmt("%s/log/%016" PRIx64, group, since - 1) : NULL;
-	struct before b = { .slot = slot };
-	enum repo_result got = repo_list(r->a->repo, prefix, after, collect_before, &b);
+	struct before b = { .n = 0 };
 
-	if (got != REPO_OK)
-		r->code = archive_failed(r->a, prefix, got);
+	r->code = list_before(log, since, slot, &b);
 	for (size_t i = b.n > CHAIN_WRITERS_MAX ? b.n - CHAIN_WRITERS_MAX : 0; r->code == 0 && i < b.n; i++) {
-		uint64_t first = b.first[i % CHAIN_WRITERS_MAX];
+		const struct segment *s = &b.v[i % CHAIN_WRITERS_MAX];
 
-		if (last_of(r, group, first, b.bytes[i % CHAIN_WRITERS_MAX]) >= r->next) {
-			replay_segments(r, group, first);
+		if (last_of(r, log, s) >= r->next) {
+			replay_segments(r, log, s->first);
 			break;
 		}
 	}
-	free(prefix);
-	free(after);
 }
 
 /* The log has ended.  If a later snapshot exists, the entries in between were pruned. */
-static void check_later_snapshot(struct replay *r, uint64_t of, const char *group)
+static void check_later_snapshot(struct replay *r, uint64_t of)
 {
+	char *group = archive_group(r->a, r->table, of);
 	char *prefix = mem_fmt("%s/snap/", group), *after = mem_fmt("%s/snap/%016" PRIx64 "/z", group, r->next);
 	char *later;
 	enum repo_result got = repo_first(r->a->repo, prefix, after, &later);
@@ -246,6 +264,7 @@ static void check_later_snapshot(struct replay *r, uint64_t of, const char *grou
 	else if (later != NULL)
 		handle_gap(r, of, 0);
 	free(later);
+	free(group);
 	free(prefix);
 	free(after);
 }
@@ -254,16 +273,16 @@ static void check_later_snapshot(struct replay *r, uint64_t of, const char *grou
  * The log has ended.  If the restorable time names a later slot, the last segments are missing, or were written a
  * moment ago.
  */
-static void check_restorable_time(struct replay *r, uint64_t of, const char *group, uint64_t since)
+static void check_restorable_time(struct replay *r, const struct segment_log *log, uint64_t since)
 {
 	uint64_t expected;
 
-	r->code = restorable_time_next(r->a, r->table, of, &expected);
+	r->code = restorable_time_next(r->a, r->table, log->group, &expected);
 	if (r->code != 0 || expected <= r->next)
 		return;
-	replay_segments(r, group, r->next);
+	replay_segments(r, log, r->next);
 	if (r->code == 0 && !r->over && r->next < expected)
-		replay_overlapping(r, group, r->next, since);
+		replay_overlapping(r, log, r->next, since);
 	if (!r->over && !r->missing && r->next < expected) {
 		r->missing = true;
 		r->known = 0;
@@ -276,23 +295,22 @@ static void check_restorable_time(struct replay *r, uint64_t of, const char *gro
  */
 static void replay_group(struct replay *r, uint64_t of, uint64_t slot, uint64_t since, size_t left)
 {
-	char *group = archive_group(r->a, r->table, of);
+	const struct segment_log log = { r->a, r->table, of };
 
 	r->split_time = left > 0 ? r->split[left - 1].time : UINT64_MAX;
 	r->until = r->split_time < r->time ? r->split_time : r->time;
 	r->next = slot;
 	r->over = false;
 	r->code = 0;
-	replay_segments(r, group, slot);
+	replay_segments(r, &log, slot);
 	if (r->code == 0 && !r->over)
-		replay_overlapping(r, group, slot, since);
-	if (r->code == 0 && !r->over && !r->missing)
-		check_restorable_time(r, of, group, since);
+		replay_overlapping(r, &log, slot, since);
+	if (goes_on(r))
+		check_restorable_time(r, &log, since);
 	if (r->code == 0 && r->missing)
 		handle_gap(r, of, r->known);
 	else if (r->code == 0 && !r->over)
-		check_later_snapshot(r, of, group);
-	free(group);
+		check_later_snapshot(r, of);
 }
 
 int replay_run(struct replay *r, uint64_t slot)

@@ -3,28 +3,26 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/out.h"
-#include "cli/report.h"
-#include "data/attr.h"
 #include "data/table.h"
 #include "format/access_object.h"
 #include "format/backup.h"
-#include "format/gap.h"
 #include "format/inventory.h"
 #include "format/object.h"
 #include "format/predecessor.h"
 #include "format/restorable_time.h"
 #include "format/retention.h"
-#include "prune/prune_plan.h"
+#include "prune/merge.h"
+#include "prune/prune_apply.h"
 #include "prune/purge.h"
 #include "prune/steady_file.h"
 #include "run/control_plane.h"
-#include "run/cron.h"
+#include "run/memo.h"
 
 #define BULK_DAYS 90 /* for which the record of a bulk put is kept after its end */
 #define HOUR_MS 3600000u
@@ -36,153 +34,22 @@ struct prune {
 	size_t olders;
 	struct predecessor_origin *origin; /* of the tables of all these */
 	size_t origins;
-	struct cron *cron;
+	struct erase erase;
+	struct memo *idle; /* the tables in which a run has found nothing to do */
 	uint64_t now;
 	uint64_t present;   /* retention counts back from here: now, unless this host's clock is suspect */
 	uint64_t leap;      /* of the clocks, which present leaves out */
 	uint64_t within_ms; /* retention period; 0: each table's own */
-	uint64_t left;      /* how many objects may still be deleted */
 	bool dry, quiet;
-	bool refused;           /* a table was skipped because one of its objects is damaged */
-	struct prune_plan plan; /* of the current table */
+	_Atomic bool refused; /* a table was skipped because one of its objects is damaged */
+
+	/* Of the archive that is being pruned: */
+	bool merges;
+	struct records backups;
+	uint64_t *unpurged; /* the tables that have versions of deleted objects */
+	size_t unpurged_n;
+	_Atomic uint64_t bytes; /* of the tables that have been measured */
 };
-
-/* --- deleting ----------------------------------------------------------------------------------------------------- */
-
-static int delete_one(struct prune *p, const char *name)
-{
-	enum repo_result r = repo_delete(p->a->repo, name);
-
-	if (r != REPO_OK)
-		return archive_failed(p->a, name, r);
-	p->left--;
-	return 0;
-}
-
-/* Store the ranges that stay and the new floor, and delete their predecessors. */
-static int save_retention(struct prune *p)
-{
-	char *dir = archive_table(p->a, p->plan.i->table), *floor = mem_fmt("%s/floor/%016" PRIx64, dir, p->plan.floor);
-	char *old_floor = mem_fmt("%s/floor/%016" PRIx64, dir, p->plan.i->floor),
-	     *old = mem_fmt("%s/pruned/%016" PRIx64, dir, p->plan.i->pruned);
-	int code = retention_save(p->a, p->plan.i->table, p->now, &p->plan.keep);
-	struct item_build head;
-	struct buf raw = { 0 };
-	enum repo_result r;
-
-	if (code == 0)
-		code = gap_trim(p->a, p->plan.i->table, p->plan.expired ? UINT64_MAX : p->plan.floor);
-	if (code == 0 && p->plan.floor > p->plan.i->floor) {
-		item_build_init(&head);
-		item_build_item(&head);
-		attr_put_u64(&head, "Table", p->plan.i->table);
-		attr_put_u64(&head, "Time", p->plan.floor);
-		item_build_close(&head);
-		object_make(&head, BYTES_NONE, &raw);
-		r = repo_put(p->a->repo, floor, buf_view(&raw));
-		if (r == REPO_OK && p->plan.i->floor > 0)
-			r = repo_delete(p->a->repo, old_floor);
-		code = r == REPO_OK ? 0 : archive_failed(p->a, floor, r);
-		item_build_fini(&head);
-		buf_fini(&raw);
-	}
-	if (code == 0 && p->plan.i->pruned > 0) {
-		r = repo_delete(p->a->repo, old);
-		code = r == REPO_OK ? 0 : archive_failed(p->a, old, r);
-	}
-	free(dir);
-	free(floor);
-	free(old_floor);
-	free(old);
-	return code;
-}
-
-static int by_name(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
-struct left {
-	char **name; /* sorted */
-	size_t names, there;
-};
-
-static bool count_left(void *arg, const char *name, uint64_t bytes)
-{
-	struct left *l = arg;
-
-	(void)bytes;
-	l->there += bsearch(&name, l->name, l->names, sizeof *l->name, by_name) != NULL;
-	return true;
-}
-
-/* Check that the objects are gone: a bucket may keep them, or its listing may lag. */
-static int check_deleted(struct prune *p, size_t deleted)
-{
-	char *dir = archive_table(p->a, p->plan.i->table), *prefix = mem_fmt("%s/", dir);
-	struct left left = { p->plan.name, deleted, 0 };
-	enum repo_result r;
-	int code;
-
-	qsort(p->plan.name, deleted, sizeof *p->plan.name, by_name);
-	r = repo_list(p->a->repo, prefix, NULL, count_left, &left);
-	code = r == REPO_OK ? 0 : archive_failed(p->a, prefix, r);
-	if (code == 0 && left.there > 0) {
-		log_err("table %s: %zu objects were deleted, and are still there", p->plan.i->name, left.there);
-		code = DDB_EXIT_IO;
-	}
-	free(prefix);
-	free(dir);
-	return code;
-}
-
-static int print_result(const struct prune *p, size_t deleted, uint64_t bytes)
-{
-	struct buf line = { 0 };
-	int code;
-
-	if (p->dry)
-		for (size_t k = 0; k < p->plan.names; k++)
-			buf_fmt(&line, "%s\n", p->plan.name[k]);
-	buf_fmt(&line, "%s: %zu objects %s, ", p->plan.i->name, deleted, p->dry ? "would be deleted" : "deleted");
-	report_bytes(&line, bytes);
-	buf_str(&line, p->dry ? " would be free\n" : " freed\n");
-	code = p->quiet ? 0 : out_write(buf_view(&line));
-	buf_fini(&line);
-	return code;
-}
-
-static int delete_listed(struct prune *p)
-{
-	uint64_t before = p->plan.i->bytes, kept = repo_kept(p->a->repo, NULL);
-	struct inventory after = { .table = 0 };
-	size_t n = 0;
-	int code = save_retention(p), looked;
-
-	for (; n < p->plan.names && code == 0; n++) {
-		cron_progress(p->cron, "%s: %zu of %zu objects", p->plan.i->name, n, p->plan.names);
-		if (p->left == 0 || cron_must_stop(p->cron)) {
-			code = DDB_EXIT_INCOMPLETE;
-			break;
-		}
-		code = delete_one(p, p->plan.name[n]);
-	}
-	if (code == DDB_EXIT_INCOMPLETE)
-		log_warn("prune: table %s: %zu of %zu objects are deleted; the next run continues", p->plan.i->name, n,
-		         p->plan.names);
-	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
-		return code;
-	looked = check_deleted(p, n);
-	if (looked == 0)
-		looked = inventory_read(p->a, p->plan.i->table, &after);
-	if (looked == 0) {
-		looked = print_result(p, n,
-		                      before > after.bytes && repo_kept(p->a->repo, NULL) == kept ? before - after.bytes
-		                                                                                  : 0);
-		inventory_fini(&after);
-	}
-	return looked != 0 ? looked : code;
-}
 
 /* --- a table ------------------------------------------------------------------------------------------------------ */
 
@@ -205,51 +72,145 @@ static uint64_t retention_us(const struct prune *p, const struct inventory *i, u
 }
 
 /* A predecessor's table that no cluster has recovered may be the only copy, so its last state stays. */
-static bool is_gone(const struct prune *p, const struct inventory *i)
+static bool is_gone(const struct prune *p, struct archive *a, const struct inventory *i)
 {
 	if (p->a == p->own)
-		return control_plane_table(p->a, i->name, i->table) == CONTROL_PLANE_GONE;
+		return control_plane_table(a, i->name, i->table) == CONTROL_PLANE_GONE;
 	for (size_t k = 0; k < p->origins; k++)
 		if (p->origin[k].from == i->table && strcmp(p->origin[k].id, p->a->id) == 0)
 			return true;
 	return false;
 }
 
-static int prune_table(void *arg, struct inventory *i)
+static bool is_unpurged(const struct prune *p, uint64_t table)
+{
+	for (size_t k = 0; k < p->unpurged_n; k++)
+		if (p->unpurged[k] == table)
+			return true;
+	return false;
+}
+
+/* All but the time that decides what becomes of the table. */
+static uint64_t idle_key(const struct prune *p, const struct inventory *i)
+{
+	uint64_t key = memo_mix(memo_mix(i->fingerprint, p->within_ms), p->merges);
+	struct retention_backup *backup;
+	size_t n;
+
+	key = memo_mix(key, retention_backups(&p->backups, i->table, &backup, &n) != 0);
+	for (size_t k = 0; k < n; k++)
+		key = memo_mix(key, backup[k].time);
+	free(backup);
+	return key;
+}
+
+static bool is_idle(void *arg, const struct inventory *i)
+{
+	const struct prune *p = arg;
+
+	return !is_unpurged(p, i->table) && memo_has(p->idle, idle_key(p, i), p->present);
+}
+
+/* end: of the table's archive.  Once the limit has passed it, the table expires as soon as it is gone. */
+static void remember_idle(const struct prune *p, const struct prune_plan *plan, uint64_t end)
+{
+	uint64_t lasts = MIN(prune_plan_lasts(plan), RETENTION_DAYS * PRUNE_PLAN_DAY_US);
+
+	if (!plan->expired)
+		lasts = MIN(lasts, end - MIN(end, plan->limit));
+	memo_add(p->idle, idle_key(p, plan->i), p->present + lasts);
+}
+
+static int carry_out(struct prune *p, struct prune_plan *plan)
+{
+	int code;
+
+	if (p->dry)
+		return plan->names > 0 && !p->quiet ? prune_apply_dry(plan) : 0;
+	code = plan->names > 0 ? prune_apply(plan, &p->erase, p->quiet) : 0;
+	if (code != 0 || !p->merges)
+		return code;
+	code = merge_table(plan->a, &p->erase, plan->i, &plan->keep);
+	if (code == DDB_EXIT_INCOMPLETE)
+		log_warn("prune: table %s: not all small segments are merged; the next run continues", plan->i->name);
+	return code;
+}
+
+static int prune_table(struct archive *a, void *arg, struct inventory *i)
 {
 	struct prune *p = arg;
 	uint64_t created, within = retention_us(p, i, &created), limit = p->present > within ? p->present - within : 0;
 	uint64_t end = i->restorable_time > 0 ? i->restorable_time : created;
-	int code;
-
-	p->plan = (struct prune_plan){
-		.a = p->a,
+	struct prune_plan plan = {
+		.a = a,
 		.i = i,
 		.now = p->now,
 		.present = p->present,
 		.limit = limit,
-		.expired = end < limit && is_gone(p, i),
+		.expired = end < limit && is_gone(p, a, i),
 		.check = !p->dry,
 	};
-	code = p->dry ? 0 : purge_table(p->a, p->cron, i, &p->left);
+	int code = retention_backups(&p->backups, i->table, &plan.backup, &plan.backups);
+
+	if (code == 0 && is_unpurged(p, i->table))
+		code = purge_table(a, &p->erase, i);
 	if (code == 0)
-		code = prune_plan_make(&p->plan);
-	if (code == 0 && p->plan.names > 0)
-		code = p->dry ? print_result(p, p->plan.names, p->plan.bytes) : delete_listed(p);
-	prune_plan_fini(&p->plan);
-	p->refused |= code == DDB_EXIT_NEGATIVE;
-	return code == DDB_EXIT_NEGATIVE ? 0 : code; /* the other tables are still pruned */
+		code = prune_plan_make(&plan);
+	if (code == 0)
+		code = carry_out(p, &plan);
+	if (code == 0 && plan.names == 0 && !p->dry)
+		remember_idle(p, &plan, end);
+	prune_plan_fini(&plan);
+	if (code != DDB_EXIT_NEGATIVE)
+		return code;
+	p->refused = true;
+	return 0; /* the other tables are still pruned */
+}
+
+/* --- the archives ------------------------------------------------------------------------------------------------- */
+
+/* The system backup of a dropped table expires after 35 days.  Returns whether one has. */
+static bool expire_system_backups(const struct prune *p)
+{
+	const struct records *all = &p->backups;
+	bool any = false;
+
+	for (size_t k = 0; k < all->n; k++)
+		if (all->v[k].code == 0 && bytes_is(object_bytes(all->v[k].item, "Type"), "SYSTEM") &&
+		    backup_made_ms(all, k, p->now / 1000) * 1000 + RETENTION_DAYS * PRUNE_PLAN_DAY_US < p->present)
+			any |= backup_delete(p->a, all->v[k].id) == 0;
+	return any;
+}
+
+static int prune_archive(struct prune *p, char *const *names, size_t n)
+{
+	int code = backup_list(p->a, &p->backups);
+
+	p->merges = p->a == p->own && !p->dry && archive_has_level(p->a);
+	p->unpurged = NULL;
+	p->unpurged_n = 0;
+	if (code == 0 && !p->dry && expire_system_backups(p)) {
+		records_fini(&p->backups);
+		code = backup_list(p->a, &p->backups);
+	}
+	if (code == 0 && !p->dry)
+		code = purge_find_tables(p->a, &p->unpurged, &p->unpurged_n);
+	if (code == 0)
+		code = inventory_visit(p->a, names, n, &(struct inventory_visitor){ is_idle, prune_table, p });
+	records_fini(&p->backups);
+	free(p->unpurged);
+	return code;
 }
 
 /* A name that matches no table is an error, so named tables are pruned only in this cluster's own archive. */
-static int each_table(struct prune *p, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),
-                      void *arg)
+static int each_archive(struct prune *p, char *const *names, size_t n,
+                        int (*each)(struct prune *p, char *const *names, size_t n))
 {
-	int code = inventory_each(p->own, names, n, each, arg);
+	int code = each(p, names, n);
 
 	for (size_t k = 0; k < p->olders && n == 0 && code == 0; k++) {
 		p->a = &p->older[k];
-		code = inventory_each(p->a, NULL, 0, each, arg);
+		code = each(p, NULL, 0);
 	}
 	p->a = p->own;
 	return code;
@@ -307,47 +268,35 @@ static bool expire_bulk_put(void *arg, const char *id)
 	return true;
 }
 
-/* The system backup of a dropped table expires after 35 days. */
-static bool expire_system_backup(void *arg, const char *id)
+/* The listing has the size, so the table needs no visit. */
+static bool add_bytes(void *arg, const struct inventory *i)
 {
 	struct prune *p = arg;
-	struct item_build b;
-	struct bytes is;
 
-	item_build_init(&b);
-	if (backup_get(p->a, id, false, &b) == 0) {
-		is = item_build_view(&b);
-		if (bytes_is(object_bytes(is, "Type"), "SYSTEM") &&
-		    object_u64(is, "Created") * 1000 + RETENTION_DAYS * PRUNE_PLAN_DAY_US < p->present)
-			backup_delete(p->a, id);
-	}
-	item_build_fini(&b);
+	p->bytes += i->bytes;
 	return true;
 }
 
-static int expire_system_backups(struct prune *p)
+static int measure_archive(struct prune *p, char *const *names, size_t n)
 {
-	int code = 0;
-
-	for (size_t k = 0; k <= p->olders && code == 0; k++) {
-		p->a = k < p->olders ? &p->older[k] : p->own;
-		code = job_state_list(p->a, BACKUP_KIND, expire_system_backup, p);
-	}
-	p->a = p->own;
-	return code;
+	return inventory_visit(p->a, names, n, &(struct inventory_visitor){ .skips = add_bytes, .arg = p });
 }
 
-static int add_bytes(void *arg, struct inventory *i)
+static int measure(struct prune *p, uint64_t *bytes)
 {
-	*(uint64_t *)arg += i->bytes;
-	return 0;
+	int code;
+
+	p->bytes = 0;
+	code = each_archive(p, NULL, 0, measure_archive);
+	*bytes = p->bytes;
+	return code;
 }
 
 /* Halve the retention period until the archive has at most `most` bytes. */
 static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t most)
 {
 	uint64_t within = RETENTION_DAYS * PRUNE_PLAN_DAY_US / 1000, bytes = 0;
-	int code = each_table(p, NULL, 0, add_bytes, &bytes);
+	int code = measure(p, &bytes);
 
 	while (code == 0 && bytes > most && (within > HOUR_MS || p->leap > 0)) {
 		if (within == HOUR_MS) { /* the size limit holds after a downtime too */
@@ -358,10 +307,9 @@ static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t m
 		}
 		within = within / 2 > HOUR_MS ? within / 2 : HOUR_MS;
 		p->within_ms = within;
-		code = each_table(p, table, tables, prune_table, p);
-		bytes = 0;
+		code = each_archive(p, table, tables, prune_archive);
 		if (code == 0)
-			code = each_table(p, NULL, 0, add_bytes, &bytes);
+			code = measure(p, &bytes);
 	}
 	if (code == 0 && p->within_ms > 0 && bytes <= most)
 		log_warn("tables can be restored to the last %.1f days only: the archive may have no more than %" PRIu64
@@ -420,10 +368,9 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 	struct prune p = {
 		.a = a,
 		.own = a,
-		.cron = cron,
+		.erase = { cron, o->max_delete },
 		.now = clock_wall_us(),
 		.within_ms = o->within_ms,
-		.left = o->max_delete,
 		.dry = o->dry_run,
 		.quiet = o->quiet,
 	};
@@ -431,24 +378,24 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 	int code = find_present(&p);
 
 	leave_out_leap(&p, steady);
+	p.idle = memo_open(a, "prune-idle", p.now);
 	if (code == 0)
 		code = find_predecessors(&p);
-	if (code == 0 && !p.dry)
-		code = expire_system_backups(&p);
 	if (code == 0 && !p.dry && n == 0)
 		code = job_state_list(a, JOB_STATE_BULK, expire_bulk_put, &p);
 	if (code == 0)
-		code = each_table(&p, names, n, prune_table, &p);
+		code = each_archive(&p, names, n, prune_archive);
 	if (code == 0 && o->max_bytes > 0 && !p.dry)
 		code = shrink(&p, names, n, o->max_bytes);
 	if (code == 0 && !p.dry && n == 0)
 		code = prune_keys(a);
 	if (code == 0 && !p.dry)
-		code = purge_restorable_times(a, cron, &p.left);
+		code = purge_restorable_times(a, &p.erase);
 	if (code == 0 && !p.dry)
-		code = purge_intents(a, cron, &p.left);
+		code = purge_intents(a, &p.erase);
 	if (code == 0)
 		warn_of_versions(&p);
+	memo_close(p.idle, code == 0 && n == 0 && !p.dry);
 	free(p.older);
 	free(p.origin);
 	return code == 0 && p.refused ? DDB_EXIT_NEGATIVE : code;

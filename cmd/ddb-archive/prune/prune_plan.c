@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/log.h"
@@ -21,15 +22,14 @@ static void list_object(struct prune_plan *p, char *name, uint64_t bytes)
 /* The first slot that a restore to `time` from the snapshot at slot `from` does not need. */
 static int end_slot(struct prune_plan *p, const struct inventory_group *g, uint64_t from, uint64_t time, uint64_t *next)
 {
-	size_t begin = 0, s;
+	size_t begin = inventory_segment_at(g, from), s;
 	struct inventory_times t = { .last = from - 1 };
-	int code;
+	int code = inventory_segment_after(p->a, p->i, g, begin, time, &s);
 
-	while (begin < g->segments && g->segment[begin].first < from)
-		begin++;
-	code = inventory_segment_after(p->a, p->i, g, begin, time, &s);
-	if (code == 0 && (s < g->segments || s > begin))
-		code = inventory_segment_times(p->a, p->i, g, s < g->segments ? s : s - 1, &t);
+	if (code == 0 && s > begin && (s == g->segments || segment_is_merged(&g->segment[s - 1])))
+		code = inventory_segment_times(p->a, p->i, g, s - 1, &t);
+	if (code == 0 && s < g->segments && !(segment_is_merged(&t.of) && t.last_time > time))
+		code = inventory_segment_times(p->a, p->i, g, s, &t);
 	*next = t.last + 1;
 	return code;
 }
@@ -91,8 +91,7 @@ static int keep_backup(struct prune_plan *p, const struct inventory_group *g, co
 	return code == 0 && s == NULL ? keep_parent(p, g, b->time) : code;
 }
 
-static int keep_group(struct prune_plan *p, const struct inventory_group *g, const struct retention_backup *backup,
-                      size_t backups)
+static int keep_group(struct prune_plan *p, const struct inventory_group *g)
 {
 	const struct inventory_snapshot *s = inventory_snapshot_at(g, p->limit);
 	int code = 0;
@@ -104,8 +103,8 @@ static int keep_group(struct prune_plan *p, const struct inventory_group *g, con
 		if (s == NULL)
 			code = keep_parent(p, g, p->limit);
 	}
-	for (size_t k = 0; k < backups && code == 0; k++)
-		code = keep_backup(p, g, &backup[k]);
+	for (size_t k = 0; k < p->backups && code == 0; k++)
+		code = keep_backup(p, g, &p->backup[k]);
 	if (!retention_any(&p->keep, g->group))
 		retention_add(&p->keep, g->group, UINT64_MAX, 0); /* an empty range: keep nothing */
 	return code;
@@ -133,26 +132,16 @@ static bool is_abandoned(const struct prune_plan *p, const struct inventory_grou
 	return false;
 }
 
-/*
- * Delete oldest first, and a snapshot before the log after it.  Then whatever a crash leaves is either usable, or
- * deleted by the next run.
- */
 static void list_group(struct prune_plan *p, const struct inventory_group *g)
 {
-	size_t s = 0;
+	struct segment_log log = inventory_log(p->a, p->i, g);
 
-	for (size_t k = 0; k < g->segments || s < g->snapshots;) {
-		if (s < g->snapshots && (k == g->segments || g->snapshot[s].slot <= g->segment[k].first)) {
-			if (retention_of(&p->keep, g->group, g->snapshot[s].slot) == NULL || is_abandoned(p, g, s))
-				list_snapshot(p, g, &g->snapshot[s]);
-			s++;
-		} else {
-			if (retention_of(&p->keep, g->group, g->segment[k].first) == NULL)
-				list_object(p, inventory_segment_name(p->a, p->i->table, g->group, g->segment[k].first),
-				            g->segment[k].bytes);
-			k++;
-		}
-	}
+	for (size_t s = 0; s < g->snapshots; s++)
+		if (retention_of(&p->keep, g->group, g->snapshot[s].slot) == NULL || is_abandoned(p, g, s))
+			list_snapshot(p, g, &g->snapshot[s]);
+	for (size_t k = 0; k < g->segments + g->superseded; k++)
+		if (retention_of_segment(&p->keep, g->group, &g->segment[k]) == NULL)
+			list_object(p, segment_name(&log, &g->segment[k]), g->segment[k].bytes);
 }
 
 /* Older objects may be deleted only if the snapshot that becomes the oldest one is intact. */
@@ -202,14 +191,10 @@ static void list_table_objects(struct prune_plan *p)
 int prune_plan_make(struct prune_plan *p)
 {
 	const struct inventory *i = p->i;
-	struct retention_backup *backup;
-	size_t backups;
-	int code = retention_backups(p->a, i->table, &backup, &backups);
+	int code = inventory_times(p->a, p->i);
 
-	if (code == 0)
-		code = inventory_times(p->a, p->i);
 	for (size_t g = 0; g < i->groups && code == 0; g++)
-		code = keep_group(p, &i->group[g], backup, backups);
+		code = keep_group(p, &i->group[g]);
 	for (size_t g = 0; g < i->groups && code == 0; g++) {
 		size_t before = p->names;
 
@@ -217,10 +202,31 @@ int prune_plan_make(struct prune_plan *p)
 		if (p->names > before && !p->expired && p->check)
 			code = check_oldest_snapshot(p, &i->group[g]);
 	}
-	if (code == 0 && p->expired && backups == 0)
+	p->of_groups = p->names;
+	if (code == 0 && p->expired && p->backups == 0)
 		list_table_objects(p);
-	free(backup);
 	return code;
+}
+
+uint64_t prune_plan_lasts(const struct prune_plan *p)
+{
+	uint64_t lasts = UINT64_MAX;
+
+	for (size_t k = 0; k < p->i->groups; k++) {
+		const struct inventory_group *g = &p->i->group[k];
+		bool unfinished = false;
+
+		for (size_t s = 0; s < g->snapshots; s++) {
+			uint64_t time = g->snapshot[s].time;
+
+			unfinished |= !g->snapshot[s].whole;
+			if (time > p->limit)
+				lasts = MIN(lasts, time - p->limit);
+			if (unfinished && time + PRUNE_PLAN_DAY_US >= p->present)
+				lasts = MIN(lasts, time + PRUNE_PLAN_DAY_US - p->present);
+		}
+	}
+	return lasts;
 }
 
 void prune_plan_fini(struct prune_plan *p)
@@ -228,5 +234,6 @@ void prune_plan_fini(struct prune_plan *p)
 	for (size_t k = 0; k < p->names; k++)
 		free(p->name[k]);
 	free(p->name);
+	free(p->backup);
 	retention_fini(&p->keep);
 }

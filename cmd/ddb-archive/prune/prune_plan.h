@@ -19,6 +19,8 @@ struct prune_plan {
 	/* Set by the caller, who zeroes the rest. */
 	struct archive *a;
 	struct inventory *i;
+	struct retention_backup *backup; /* of the table; the plan takes ownership */
+	size_t backups;
 	uint64_t now;     /* by this host's clock; names the object pruned/TIME of this run */
 	uint64_t present; /* the time from which retention counts back */
 	uint64_t limit;   /* the table must stay restorable from this time on */
@@ -28,13 +30,16 @@ struct prune_plan {
 	/* The result. */
 	struct retention keep;
 	uint64_t floor; /* the earliest restorable time after the deletions; 0: unchanged */
-	char **name;    /* the objects to delete, in this order */
+	char **name;    /* the objects to delete */
 	size_t names;
-	uint64_t bytes; /* their size */
+	size_t of_groups; /* so many are snapshots and segments; the others follow, and go last and in order */
+	uint64_t bytes;   /* their size */
 };
 
 /* Returns 0, or an exit code after logging why.  Call prune_plan_fini in either case. */
 int prune_plan_make(struct prune_plan *p);
+/* For so long the present may advance, and the limit with it, until other snapshots or segments are to go. */
+uint64_t prune_plan_lasts(const struct prune_plan *p);
 void prune_plan_fini(struct prune_plan *p);
 
 #endif

@@ -7,14 +7,16 @@
 #define ARCHIVE_PRUNE_PURGE_H
 
 #include "format/inventory.h"
-#include "run/cron.h"
+#include "prune/erase.h"
 
-/* Each function returns 0, or an exit code after logging why.  *left counts down how many objects may be purged. */
+/* Each function returns 0, or an exit code after logging why. */
 
-/* Purge the objects that the table's last prune did not keep, and its outdated floor, reach and pruned objects. */
-int purge_table(struct archive *a, struct cron *cron, const struct inventory *i, uint64_t *left);
+/* The tables that have versions of deleted objects.  The caller frees *table. */
+int purge_find_tables(struct archive *a, uint64_t **table, size_t *n);
+/* Purge what the table's last prune did not keep, what is merged, and outdated floor, reach and pruned objects. */
+int purge_table(struct archive *a, struct erase *e, const struct inventory *i);
 /* The outdated objects CLUSTER/reach/TIME. */
-int purge_restorable_times(struct archive *a, struct cron *cron, uint64_t *left);
-int purge_intents(struct archive *a, struct cron *cron, uint64_t *left);
+int purge_restorable_times(struct archive *a, struct erase *e);
+int purge_intents(struct archive *a, struct erase *e);
 
 #endif

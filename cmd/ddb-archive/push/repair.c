@@ -130,18 +130,20 @@ static int read_snapshot(struct archive *a, const struct chain *c, bool *sound)
 static int find_break(struct archive *a, const struct chain *c, uint64_t *time)
 {
 	uint64_t next = c->snapshot, sound = c->snapshot_time;
-	struct buf raw = { 0 };
-	struct inventory i;
-	int code = inventory_read(a, c->table, &i);
-	const struct inventory_group *g = inventory_group(&i, c->group);
+	const struct segment_log log = { a, c->table, c->group };
+	struct segment_reader r;
+	struct segment_list list;
+	int code = segment_list_plain(&log, c->snapshot, SIZE_MAX, &list);
 
-	for (size_t s = 0; g != NULL && s < g->segments && g->segment[s].first <= next && code == 0; s++) {
+	if (code == 0)
+		code = segment_list_merged(&log, c->snapshot, &list);
+	segment_reader_init(&r, log, list.v, 0, list.n);
+	while (code == 0 && segment_reader_next(&r) && r.segment.first <= next) {
 		struct bytes head;
 
-		if (g->segment[s].first < c->snapshot)
-			continue;
-		code = read_head(a, inventory_segment_name(a, c->table, c->group, g->segment[s].first), &raw, &head);
-		if (head.n == 0 || chain_is_gap(head))
+		if (r.result != REPO_OK && r.result != REPO_ABSENT && r.result != REPO_DAMAGED)
+			code = archive_failed(a, r.name, r.result);
+		if (!object_open(buf_view(&r.raw), &head, NULL) || chain_is_gap(head))
 			break;
 		if (object_u64(head, "Last") >= next)
 			next = object_u64(head, "Last") + 1;
@@ -150,8 +152,8 @@ static int find_break(struct archive *a, const struct chain *c, uint64_t *time)
 	}
 	if (next < c->next)
 		*time = sound;
-	inventory_fini(&i);
-	buf_fini(&raw);
+	segment_reader_fini(&r);
+	free(list.v);
 	return code;
 }
 
@@ -250,6 +252,17 @@ static int record_losses(struct repair *m, uint64_t floor)
 	return code == 0 ? push_publish_floor(m->a, m->p, m->time) : code;
 }
 
+/* The table is repaired even if this fails. */
+static void mark_lost_backups(struct archive *a, uint64_t table)
+{
+	struct records all;
+	size_t lost;
+
+	if (backup_list(a, &all) == 0)
+		repair_backups(a, &all, table, false, &lost);
+	records_fini(&all);
+}
+
 bool repair_has_lost_snapshot(const struct push *p, size_t part)
 {
 	return p->floor > 0 && p->chain[part].next == 0;
@@ -259,7 +272,6 @@ int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t rea
 {
 	struct repair m = { .a = a, .p = p };
 	uint64_t floor = p->floor;
-	size_t backups_lost;
 	bool lost = false;
 	int code;
 
@@ -285,8 +297,7 @@ int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t rea
 	if (code == 0 && lost)
 		code = record_losses(&m, floor);
 	if (code == 0 && lost)
-		/* The table is repaired even if this fails. */
-		repair_backups(a, p->location.table.id, false, &backups_lost);
+		mark_lost_backups(a, p->location.table.id);
 	for (size_t k = 0; k < m.damages; k++)
 		free(m.damage[k].why);
 	free(m.damage);
@@ -342,16 +353,18 @@ static bool check_backup(void *arg, const char *id)
 	return code == 0 || code == DDB_EXIT_IO;
 }
 
-int repair_backups(struct archive *a, uint64_t table, bool unreadable, size_t *lost)
+int repair_backups(struct archive *a, const struct records *all, uint64_t table, bool unreadable, size_t *lost)
 {
 	struct backups b = { .a = a, .table = table, .unreadable = unreadable };
-	int code;
+	bool more = true;
 
 	item_build_init(&b.one);
-	code = job_state_list(a, BACKUP_KIND, check_backup, &b);
+	for (size_t i = 0; i < all->n && more; i++)
+		if (all->v[i].code != 0 || object_u64(all->v[i].item, "Table") == table)
+			more = check_backup(&b, all->v[i].id);
 	item_build_fini(&b.one);
 	*lost = b.lost;
-	return code != 0 ? code : b.code;
+	return b.code;
 }
 
 int repair_backup(struct archive *a, uint64_t table, const char *id)

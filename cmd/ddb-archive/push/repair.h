@@ -11,6 +11,7 @@
 #ifndef ARCHIVE_PUSH_REPAIR_H
 #define ARCHIVE_PUSH_REPAIR_H
 
+#include "format/records.h"
 #include "push/push.h"
 
 #define REPAIR_TRIES 3 /* an I/O error counts as persistent after so many tries */
@@ -33,9 +34,10 @@ int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t rea
 int repair_by_name(struct archive *a, const char *name); /* lock, push and repair a table */
 /*
  * Read every backup of a table.  Mark those that cannot be restored, count them in *lost, and unmark the others.
+ *   all         from backup_list
  *   unreadable  also mark a backup that has a persistent I/O error
  */
-int repair_backups(struct archive *a, uint64_t table, bool unreadable, size_t *lost);
+int repair_backups(struct archive *a, const struct records *all, uint64_t table, bool unreadable, size_t *lost);
 int repair_backup(struct archive *a, uint64_t table, const char *id); /* the same for one; only damage marks it */
 
 #endif

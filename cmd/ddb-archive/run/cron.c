@@ -108,6 +108,7 @@ int cron_begin(struct cron *c, const struct archive *a, const char *command, uns
 	int code;
 
 	*c = (struct cron){ .command = command, .lock = -1, .shows = isatty(STDERR_FILENO) != 0 };
+	pthread_mutex_init(&c->mutex, NULL);
 	c->dir = mem_copy(path, strlen(path) - strlen("/lock"));
 	code = signals_open(&c->stop, (const int[]){ SIGTERM, 0 });
 	if (code == 0)
@@ -123,7 +124,12 @@ int cron_begin(struct cron *c, const struct archive *a, const char *command, uns
 
 bool cron_must_stop(struct cron *c)
 {
-	return signals_asked(&c->stop) || (c->end_ms > 0 && clock_ms() >= c->end_ms);
+	bool asked;
+
+	pthread_mutex_lock(&c->mutex);
+	asked = signals_asked(&c->stop);
+	pthread_mutex_unlock(&c->mutex);
+	return asked || (c->end_ms > 0 && clock_ms() >= c->end_ms);
 }
 
 void cron_progress(struct cron *c, const char *fmt, ...)
@@ -132,13 +138,15 @@ void cron_progress(struct cron *c, const char *fmt, ...)
 	char text[LOG_LINE_BYTES_MAX];
 	va_list ap;
 
-	if (!c->shows || now < c->shown_ms + SHOW_MS)
-		return;
-	c->shown_ms = now;
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof text, fmt, ap);
-	va_end(ap);
-	log_progress("%s", text);
+	pthread_mutex_lock(&c->mutex);
+	if (c->shows && now >= c->shown_ms + SHOW_MS) {
+		c->shown_ms = now;
+		va_start(ap, fmt);
+		vsnprintf(text, sizeof text, fmt, ap);
+		va_end(ap);
+		log_progress("%s", text);
+	}
+	pthread_mutex_unlock(&c->mutex);
 }
 
 /* --- the last result ---------------------------------------------------------------------------------------------- */
@@ -189,6 +197,7 @@ int cron_end(struct cron *c, int code)
 	signals_close(&c->stop);
 	if (c->lock >= 0)
 		close(c->lock);
+	pthread_mutex_destroy(&c->mutex);
 	free(c->dir);
 	c->dir = NULL;
 	return code;

@@ -15,6 +15,8 @@
 #ifndef ARCHIVE_RUN_CRON_H
 #define ARCHIVE_RUN_CRON_H
 
+#include <pthread.h>
+
 #include "base/signals.h"
 #include "format/archive.h"
 
@@ -40,6 +42,7 @@ enum cron_use {
 struct cron {
 	char *dir; /* HOME/archive-state; NULL: cron_begin was not called */
 	const char *command;
+	pthread_mutex_t mutex; /* any thread may call cron_must_stop and cron_progress */
 	struct signals stop;
 	int lock;
 	bool shows; /* show progress: standard error is a terminal */

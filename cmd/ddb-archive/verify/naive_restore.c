@@ -141,24 +141,21 @@ static int tally_result(struct replay *r, struct naive_restore_tally *out)
 
 /* --- objects ------------------------------------------------------------------------------------------------------ */
 
-/* Takes ownership of name.  needed: fail if the object is damaged; otherwise skip it. */
-static int read_object(struct replay *r, char *name, bool needed,
-                       int (*take)(struct replay *r, struct bytes head, struct bytes data))
+/* got, raw: from reading the object.  needed: fail if it is damaged; otherwise skip it. */
+static int apply_object(struct replay *r, const char *name, enum repo_result got, struct bytes raw, bool needed,
+                        int (*take)(struct replay *r, struct bytes head, struct bytes data))
 {
-	struct buf raw = { 0 }, data = { 0 };
-	enum repo_result got = repo_get(r->a->repo, name, &raw);
 	int code = got == REPO_OK || (got == REPO_FAILED && !needed) ? 0 : archive_failed(r->a, name, got);
+	struct buf data = { 0 };
 	struct bytes head;
 
-	if (got == REPO_OK && object_open(buf_view(&raw), &head, &data)) {
+	if (got == REPO_OK && object_open(raw, &head, &data)) {
 		code = take(r, head, buf_view(&data));
 	} else if (got == REPO_OK && needed) {
 		log_err("%s is damaged", name);
 		code = DDB_EXIT_NEGATIVE;
 	}
-	buf_fini(&raw);
 	buf_fini(&data);
-	free(name);
 	return code;
 }
 
@@ -290,11 +287,25 @@ static int replay_parent(struct replay *r)
  */
 static size_t first_segment(const struct inventory_group *g, uint64_t slot)
 {
-	size_t k = 0;
+	size_t k = inventory_segment_at(g, slot);
 
-	while (k < g->segments && g->segment[k].first < slot)
-		k++;
 	return k > CHAIN_WRITERS_MAX ? k - CHAIN_WRITERS_MAX : 0;
+}
+
+static int replay_snapshot(struct replay *r, const struct inventory_snapshot *s)
+{
+	int code = 0;
+
+	for (size_t k = 0; code == 0 && k < s->parts; k++) {
+		char *name = inventory_part_name(r->a, r->i->table, r->g->group, s->slot, s->part[k].number);
+		struct buf raw = { 0 };
+		enum repo_result got = repo_get(r->a->repo, name, &raw);
+
+		code = apply_object(r, name, got, buf_view(&raw), true, apply_snapshot_part);
+		buf_fini(&raw);
+		free(name);
+	}
+	return code;
 }
 
 static int replay(struct replay *r)
@@ -302,17 +313,18 @@ static int replay(struct replay *r)
 	const struct inventory_snapshot *s;
 	int code = choose_snapshot(r, &s);
 	uint64_t slot = s != NULL ? s->slot : 1;
+	struct segment_reader log;
 
-	if (code == 0 && s == NULL)
-		code = replay_parent(r);
-	for (size_t k = 0; code == 0 && s != NULL && k < s->parts; k++)
-		code = read_object(r, inventory_part_name(r->a, r->i->table, r->g->group, s->slot, s->part[k].number),
-		                   true, apply_snapshot_part);
+	if (code == 0)
+		code = s != NULL ? replay_snapshot(r, s) : replay_parent(r);
 	r->next = slot;
 	r->over = false;
-	for (size_t k = first_segment(r->g, slot); code == 0 && k < r->g->segments && !r->over; k++)
-		code = read_object(r, inventory_segment_name(r->a, r->i->table, r->g->group, r->g->segment[k].first),
-		                   r->g->segment[k].first >= slot, apply_segment);
+	segment_reader_init(&log, inventory_log(r->a, r->i, r->g), r->g->segment, first_segment(r->g, slot),
+	                    r->g->segments);
+	while (code == 0 && !r->over && segment_reader_next(&log))
+		code = apply_object(r, log.name, log.result, buf_view(&log.raw),
+		                    segment_known_last(&log.segment) >= slot, apply_segment);
+	segment_reader_fini(&log);
 	return code;
 }
 

@@ -17,7 +17,6 @@
 #include "format/object.h"
 #include "format/retention.h"
 #include "format/restorable_time.h"
-#include "proto/entry.h"
 #include "verify/verify_count.h"
 
 #define FLOOR_WAIT_MS 3000
@@ -36,6 +35,7 @@ struct group { /* the partition that is being checked */
 	const struct inventory_group *g;
 	const struct retention *keep;
 	struct expected expected;
+	struct segment_log log;
 };
 
 static void report_finding(struct verify *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -65,18 +65,14 @@ static bool is_chosen(const struct verify *c, const char *name)
 }
 
 /*
- * Read an object, and check that it is intact and belongs to this table.  Returns false after a finding, or if it was
- * deleted meanwhile.  *code is set if the repository fails.
+ * Check that an object, which was read with the result r, is intact and belongs to this table.  Returns false after a
+ * finding, or if it was deleted meanwhile.  *code is set if the repository has failed.
  */
-static bool read_object(struct verify *c, const struct inventory *i, const char *name, struct buf *raw,
-                        struct bytes *head, struct buf *data, int *code)
+static bool open_object(struct verify *c, const struct inventory *i, const char *name, enum repo_result r,
+                        const struct buf *raw, struct bytes *head, struct buf *data, int *code)
 {
-	enum repo_result r;
-
-	buf_clear(raw);
 	if (data != NULL)
 		buf_clear(data);
-	r = repo_get(c->a->repo, name, raw);
 	*code = 0;
 	c->objects++;
 	c->bytes += raw->n;
@@ -95,6 +91,13 @@ static bool read_object(struct verify *c, const struct inventory *i, const char 
 	return false;
 }
 
+static bool read_object(struct verify *c, const struct inventory *i, const char *name, struct buf *raw,
+                        struct bytes *head, struct buf *data, int *code)
+{
+	buf_clear(raw);
+	return open_object(c, i, name, repo_get(c->a->repo, name, raw), raw, head, data, code);
+}
+
 /* --- the log of a partition --------------------------------------------------------------------------------------- */
 
 struct link { /* a segment, to check its successor against; unknown if it overlaps its predecessor */
@@ -103,10 +106,15 @@ struct link { /* a segment, to check its successor against; unknown if it overla
 	bool known, gap;
 };
 
+static const struct retention_range *range_of(const struct group *g, size_t s)
+{
+	return retention_of_segment(g->keep, g->g->group, &g->g->segment[s]);
+}
+
 /* Read segment s without reporting damage.  Returns out->known. */
 static bool read_link(const struct group *g, size_t s, struct link *out)
 {
-	char *name = inventory_segment_name(g->c->a, g->i->table, g->g->group, g->g->segment[s].first);
+	char *name = segment_name(&g->log, &g->g->segment[s]);
 	struct buf raw = { 0 };
 	struct bytes head;
 
@@ -114,26 +122,11 @@ static bool read_link(const struct group *g, size_t s, struct link *out)
 	if (out->known) {
 		out->last = object_u64(head, "Last");
 		out->gap = chain_is_gap(head);
-		memcpy(out->sum, object_sum(buf_view(&raw)).p, sizeof out->sum);
+		memcpy(out->sum, segment_sum(buf_view(&raw), head).p, sizeof out->sum);
 	}
 	buf_fini(&raw);
 	free(name);
 	return out->known;
-}
-
-static bool entries_match_head(struct bytes head, struct bytes entries)
-{
-	uint64_t slot = object_u64(head, "First");
-	struct cur c = cur_of(entries);
-	struct entry e = { .timestamp = 0 };
-
-	if (chain_is_gap(head))
-		return entries.n == 0;
-	for (; !c.bad && !cur_done(&c); slot++)
-		if (!entry_get(cur_lenbytes(&c), &e) ||
-		    (slot == object_u64(head, "First") && e.timestamp != object_u64(head, "FirstTime")))
-			return false;
-	return !c.bad && slot == object_u64(head, "Last") + 1 && e.timestamp == object_u64(head, "LastTime");
 }
 
 static void report_missing(void *arg, uint64_t from, uint64_t to)
@@ -170,9 +163,11 @@ static bool is_covered(const struct group *g, size_t s, uint64_t next)
  */
 static void check_follows(struct group *g, const struct retention_range *range, size_t s, uint64_t at)
 {
-	bool there = s < g->g->segments && retention_of(g->keep, g->g->group, g->g->segment[s].first) == range;
+	bool there = s < g->g->segments && range_of(g, s) == range;
 	uint64_t next = there ? g->g->segment[s].first : range->next > 0 ? range->next : g->expected.next;
 
+	if (s < g->g->segments && g->g->segment[s].first <= at && g->g->segment[s].last >= at)
+		return; /* a merged segment may reach into the next range */
 	if (next > at && !begins_at(g->g, next) && !is_covered(g, s, next))
 		report_missing(g, at, next - 1);
 }
@@ -199,8 +194,9 @@ static bool continues_earlier(const struct group *g, size_t s, struct bytes head
 	return false;
 }
 
-static int check_segment(struct group *g, size_t s, const char *name, struct link *before)
+static int check_segment(struct group *g, size_t s, struct prefetch *ahead, struct link *before)
 {
+	char *name = segment_name(&g->log, &g->g->segment[s]);
 	uint64_t first = g->g->segment[s].first;
 	struct buf raw = { 0 }, entries = { 0 };
 	struct link link = { .known = false };
@@ -208,34 +204,62 @@ static int check_segment(struct group *g, size_t s, const char *name, struct lin
 	int code;
 
 	g->c->checked++;
-	if (read_object(g->c, g->i, name, &raw, &head, &entries, &code)) {
-		if (object_u64(head, "Group") != g->g->group || object_u64(head, "First") != first)
+	if (open_object(g->c, g->i, name, prefetch_get(ahead, s, name, &raw), &raw, &head, &entries, &code)) {
+		if (!segment_has_head(&g->log, &g->g->segment[s], head))
 			report_finding(g->c,
 			               "table %s: %s has the entries of partition %" PRIu64 " from slot %" PRIu64 " on",
 			               g->i->name, name, object_u64(head, "Group"), object_u64(head, "First"));
-		else if (!entries_match_head(head, buf_view(&entries)))
+		else if (!chain_entries_match(head, buf_view(&entries)))
 			report_finding(g->c, "table %s: %s has entries that do not match its head", g->i->name, name);
 		else {
 			link = (struct link){ .last = object_u64(head, "Last"),
 				              .known = !before->known || before->last < first };
-			memcpy(link.sum, object_sum(buf_view(&raw)).p, sizeof link.sum);
+			memcpy(link.sum, segment_sum(buf_view(&raw), head).p, sizeof link.sum);
 			if (before->known && before->last + 1 == first && !continues(head, before) &&
 			    !continues_earlier(g, s, head))
 				report_finding(g->c, "table %s: %s does not continue the segment before it", g->i->name,
 				               name);
-			check_follows(g, retention_of(g->keep, g->g->group, first), s + 1,
-			              object_u64(head, "Last") + 1);
+			check_follows(g, range_of(g, s), s + 1, object_u64(head, "Last") + 1);
 		}
 	}
 	*before = link;
+	free(name);
 	buf_fini(&raw);
 	buf_fini(&entries);
 	return code;
 }
 
-static int suspend_at(struct verify *c, const char *name)
+/* A name for the resume point, allocated.  It sorts by slot, and stays the same when the segment is merged. */
+static char *position_of(const struct group *g, size_t s)
 {
-	c->at = mem_str(name);
+	return segment_name(&g->log, &(struct segment){ .first = g->g->segment[s].first });
+}
+
+/* Only its head tells whether anything is missing after the last of several plain segments. */
+static bool is_to_read(const struct group *g, size_t s)
+{
+	const struct segment *v = g->g->segment;
+	char *name = position_of(g, s);
+	bool last = s + 1 == g->g->segments || (!segment_is_merged(&v[s]) && segment_is_merged(&v[s + 1]));
+	bool is = range_of(g, s) != NULL && (g->c->from == NULL || strcmp(name, g->c->from) >= 0) &&
+	          (last || is_chosen(g->c, name));
+
+	free(name);
+	return is;
+}
+
+static char *name_to_read(void *arg, size_t s, uint64_t *bytes)
+{
+	const struct group *g = arg;
+
+	*bytes = g->g->segment[s].bytes;
+	return is_to_read(g, s) ? segment_name(&g->log, &g->g->segment[s]) : NULL;
+}
+
+/* Takes ownership of name. */
+static int suspend_at(struct verify *c, char *name)
+{
+	c->at = name;
 	return DDB_EXIT_INCOMPLETE;
 }
 
@@ -244,44 +268,45 @@ static bool must_suspend(struct verify *c)
 	return c->checked >= READ_MIN && cron_must_stop(c->cron);
 }
 
-/* Check the sequence numbers of the segments that this run does not read. */
+/* Look for missing segments among those that this run does not read: by sequence numbers, or by merged names. */
 static int count_segments(struct group *g)
 {
+	const struct segment *v = g->g->segment;
 	int code = 0;
 
 	for (size_t s = 0, end; s < g->g->segments && code == 0; s = end) {
-		const struct retention_range *range = retention_of(g->keep, g->g->group, g->g->segment[s].first);
+		const struct retention_range *range = range_of(g, s);
 
-		for (end = s + 1;
-		     end < g->g->segments && retention_of(g->keep, g->g->group, g->g->segment[end].first) == range;)
+		end = s + 1;
+		if (range == NULL)
+			continue;
+		if (segment_is_merged(&v[s])) {
+			if (!is_to_read(g, s))
+				check_follows(g, range, end, v[s].last + 1);
+			continue;
+		}
+		while (end < g->g->segments && range_of(g, end) == range && !segment_is_merged(&v[end]))
 			end++;
-		if (range != NULL)
-			code = verify_count(g->c, g->i, g->g, s, end, report_missing, g);
+		code = verify_count(g->c, g->i, g->g, s, end, report_missing, g);
 	}
 	return code;
 }
 
 static int check_log(struct group *g)
 {
+	struct prefetch ahead = { .a = g->c->a, .n = g->g->segments, .name = name_to_read, .arg = g };
 	struct link before = { .known = false };
-	char *last = NULL;
 	int code = 0;
 
 	for (size_t s = 0; s < g->g->segments && code == 0; s++) {
-		char *name = inventory_segment_name(g->c->a, g->i->table, g->g->group, g->g->segment[s].first);
-		bool newest = s + 1 == g->g->segments;
-
-		if (retention_of(g->keep, g->g->group, g->g->segment[s].first) == NULL ||
-		    (g->c->from != NULL && strcmp(name, g->c->from) < 0) || (!newest && !is_chosen(g->c, name)))
+		if (!is_to_read(g, s))
 			before.known = false;
 		else if (must_suspend(g->c))
-			code = suspend_at(g->c, before.known ? last : name);
+			code = suspend_at(g->c, position_of(g, before.known ? s - 1 : s));
 		else
-			code = check_segment(g, s, name, &before);
-		free(last);
-		last = name;
+			code = check_segment(g, s, &ahead, &before);
 	}
-	free(last);
+	prefetch_fini(&ahead);
 	return code;
 }
 
@@ -318,7 +343,7 @@ static int check_parts(const struct group *g, const struct inventory_snapshot *s
 		if (!is_chosen(g->c, name) || (g->c->from != NULL && strcmp(name, g->c->from) < 0)) {
 			*all = false;
 		} else if (must_suspend(g->c)) {
-			code = suspend_at(g->c, name);
+			code = suspend_at(g->c, mem_str(name));
 		} else if (g->c->checked++, !read_object(g->c, g->i, name, &raw, &head, &data, &code)) {
 			*all = false;
 		} else if (!belongs_to(g, s, head) || object_u64(head, "Number") != s->part[k].number + 1) {
@@ -378,12 +403,9 @@ static void check_beginnings(struct group *g)
 	for (size_t s = 0; s < g->g->snapshots; s++) {
 		uint64_t slot = g->g->snapshot[s].slot;
 		const struct retention_range *range = retention_of(g->keep, g->g->group, slot);
-		size_t k = 0;
+		size_t k = inventory_segment_at(g->g, slot);
 
-		while (k < g->g->segments && g->g->segment[k].first < slot)
-			k++;
-		if (g->g->snapshot[s].whole && range != NULL &&
-		    (k == 0 || retention_of(g->keep, g->g->group, g->g->segment[k - 1].first) != range))
+		if (g->g->snapshot[s].whole && range != NULL && (k == 0 || range_of(g, k - 1) != range))
 			check_follows(g, range, k, slot);
 	}
 }
@@ -541,7 +563,8 @@ static int read_retention(struct verify *c, const struct inventory *i, struct re
 static uint64_t end_slot(struct archive *a, const struct inventory *i, const struct inventory_group *g)
 {
 	uint64_t end = g->snapshots > 0 ? g->snapshot[g->snapshots - 1].slot : 1, last = 0;
-	const struct inventory_segment *s;
+	struct segment_log log = inventory_log(a, i, g);
+	const struct segment *s;
 	struct buf raw = { 0 };
 	struct bytes head;
 	char *name;
@@ -549,7 +572,7 @@ static uint64_t end_slot(struct archive *a, const struct inventory *i, const str
 	if (g->segments == 0)
 		return end;
 	s = &g->segment[g->segments - 1];
-	name = inventory_segment_name(a, i->table, g->group, s->first);
+	name = segment_name(&log, s);
 	if (archive_peek(a, name, s->bytes, &raw, &head) == REPO_OK && head.n > 0)
 		last = object_u64(head, "Last") + 1;
 	buf_fini(&raw);
@@ -602,7 +625,8 @@ int verify_table(struct verify *c, struct inventory *i)
 	if (code == 0)
 		code = inventory_times(c->a, i);
 	for (size_t g = 0; g < i->groups && code == 0; g++)
-		code = check_group(&(struct group){ c, i, &i->group[g], &keep, expected[g] });
+		code = check_group(&(struct group){ c, i, &i->group[g], &keep, expected[g],
+		                                    inventory_log(c->a, i, &i->group[g]) });
 	if (code == 0)
 		check_ends(c, i, &keep);
 	retention_fini(&keep);

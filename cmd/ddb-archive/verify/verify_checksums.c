@@ -9,8 +9,13 @@
 #include "repo/encrypt.h"
 #include "verify/verify.h"
 
+#define BATCH_MAX 1000
+
 struct checking {
 	struct verify *c;
+	char *name[BATCH_MAX]; /* listed, and not yet checked */
+	uint64_t bytes[BATCH_MAX];
+	size_t n;
 	int code;
 };
 
@@ -21,22 +26,17 @@ static bool is_sound(struct bytes raw)
 	return r == ENCRYPT_OK || (r == ENCRYPT_NONE && object_is_whole(raw));
 }
 
-static bool check_one(void *arg, const char *name, uint64_t bytes)
+static int check_one(struct verify *c, struct prefetch *ahead, size_t i, const char *name)
 {
-	struct checking *k = arg;
-	struct verify *c = k->c;
 	struct buf raw = { 0 };
 	enum repo_result r;
+	int code = 0;
 
-	(void)bytes;
-	if (c->from != NULL && strcmp(name, c->from) < 0)
-		return true;
 	if (c->checked > 0 && cron_must_stop(c->cron)) {
 		c->at = mem_str(name);
-		k->code = DDB_EXIT_INCOMPLETE;
-		return false;
+		return DDB_EXIT_INCOMPLETE;
 	}
-	r = repo_get_stored(c->a->repo, name, &raw);
+	r = prefetch_get(ahead, i, name, &raw);
 	c->checked++;
 	c->objects++;
 	c->bytes += raw.n;
@@ -45,9 +45,41 @@ static bool check_one(void *arg, const char *name, uint64_t bytes)
 		c->findings++;
 		log_err("verify: %s is damaged", name);
 	} else if (r != REPO_OK && r != REPO_ABSENT) { /* absent: it was deleted meanwhile */
-		k->code = archive_failed(c->a, name, r);
+		code = archive_failed(c->a, name, r);
 	}
 	buf_fini(&raw);
+	return code;
+}
+
+static char *name_ahead(void *arg, size_t i, uint64_t *bytes)
+{
+	const struct checking *k = arg;
+
+	*bytes = k->bytes[i];
+	return mem_str(k->name[i]);
+}
+
+static void check_batch(struct checking *k)
+{
+	struct prefetch ahead = { .a = k->c->a, .n = k->n, .name = name_ahead, .arg = k, .stored = true };
+
+	for (size_t i = 0; i < k->n && k->code == 0; i++)
+		k->code = check_one(k->c, &ahead, i, k->name[i]);
+	prefetch_fini(&ahead);
+	while (k->n > 0)
+		free(k->name[--k->n]);
+}
+
+static bool add_listed(void *arg, const char *name, uint64_t bytes)
+{
+	struct checking *k = arg;
+
+	if (k->c->from != NULL && strcmp(name, k->c->from) < 0)
+		return true;
+	k->name[k->n] = mem_str(name);
+	k->bytes[k->n++] = bytes;
+	if (k->n == BATCH_MAX)
+		check_batch(k);
 	return k->code == 0;
 }
 
@@ -55,10 +87,11 @@ int verify_checksums(struct verify *c)
 {
 	struct checking k = { .c = c };
 	char *prefix = mem_fmt("%s/", c->a->id);
-	enum repo_result r = repo_list(c->a->repo, prefix, NULL, check_one, &k);
+	enum repo_result r = repo_list(c->a->repo, prefix, NULL, add_listed, &k);
 
 	if (r != REPO_OK && k.code == 0)
 		k.code = archive_failed(c->a, prefix, r);
+	check_batch(&k);
 	free(prefix);
 	return k.code;
 }

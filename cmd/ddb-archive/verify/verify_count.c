@@ -6,7 +6,7 @@ struct counting {
 	struct verify *c;
 	const struct inventory *i;
 	const struct inventory_group *g;
-	int code;
+	int code; /* DDB_EXIT_BUSY: a prune is merging the segments, and has checked them */
 };
 
 static struct inventory_times read_head(struct counting *n, size_t segment)
@@ -15,6 +15,8 @@ static struct inventory_times read_head(struct counting *n, size_t segment)
 
 	if (n->code == 0)
 		n->code = inventory_segment_times(n->c->a, n->i, n->g, segment, &t);
+	if (segment_is_merged(&t.of))
+		n->code = DDB_EXIT_BUSY;
 	n->c->objects++;
 	return t;
 }
@@ -41,9 +43,11 @@ int verify_count(struct verify *c, const struct inventory *i, const struct inven
 	struct counting n = { c, i, g, 0 };
 	uint64_t last = begin < end ? read_head(&n, end - 1).number : 0, number;
 
-	if (last > 0)
+	number = last > 0 ? read_head(&n, begin).number : 0;
+	if (last > 0 && number == 0) {
 		begin = search_number(&n, begin, end, 0, 0);
-	number = last > 0 && n.code == 0 ? read_head(&n, begin).number : last;
+		number = read_head(&n, begin).number;
+	}
 	while (n.code == 0 && last > number + (end - 1 - begin)) {
 		size_t at = search_number(&n, begin, end, number, 1);
 		uint64_t from = read_head(&n, at - 1).last + 1;
@@ -54,7 +58,7 @@ int verify_count(struct verify *c, const struct inventory *i, const struct inven
 			missing(arg, from, g->segment[at].first - 1);
 	}
 	if (n.code != DDB_EXIT_NEGATIVE)
-		return n.code;
+		return n.code == DDB_EXIT_BUSY ? 0 : n.code;
 	c->findings++; /* a damaged segment, already logged */
 	return 0;
 }

@@ -9,7 +9,7 @@
 #include "verify/verify.h"
 
 /*
- * The segments begin .. end - 1 of a partition should be consecutive.  Calls missing for each range of slots that is
+ * The plain segments begin .. end - 1 of a partition should be consecutive.  Calls missing for each range of slots that is
  * absent between two of them.  Returns 0, or an exit code after logging why.
  */
 int verify_count(struct verify *c, const struct inventory *i, const struct inventory_group *g, size_t begin, size_t end,
