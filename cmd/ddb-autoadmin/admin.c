@@ -28,6 +28,8 @@
 #include "scaling/targets_change.h"
 #include "scaling/targets_list.h"
 #include "tables/deleted.h"
+#include "tables/jobs.h"
+#include "tables/journal.h"
 #include "tables/ledger_table.h"
 #include "tables/tables.h"
 #include "tables/tables_create.h"
@@ -63,6 +65,15 @@ static const struct verb verbs[] = {
 	{ "host-move",        addresses_move_request,       0 },
 	{ "host-move-check",  addresses_check_request,      0 },
 	{ "hosts",            hosts_list_request,           0 },
+	{ "job-abandon",      jobs_abandon_request,         0 },
+	{ "job-acknowledge",  jobs_acknowledge_request,     0 },
+	{ "job-begin",        jobs_begin_request,           OF_TABLES },
+	{ "job-describe",     jobs_describe_request,        0 },
+	{ "job-end",          jobs_end_request,             0 },
+	{ "job-poll",         jobs_poll_request,            0 },
+	{ "job-progress",     jobs_progress_request,        0 },
+	{ "journal",          journal_request,              0 },
+	{ "journal-add",      journal_add_request,          0 },
 	{ "ledger",           ledger_table_request,         OF_TABLES },
 	{ "level",            level_request,                0 },
 	{ "list",             tables_list_request,          OF_TABLES },

@@ -49,6 +49,8 @@
 #include "regions/relays.h"
 #include "scaling/mirror.h"
 #include "scaling/scaler.h"
+#include "tables/jobs.h"
+#include "tables/journal.h"
 #include "tables/reconcile.h"
 
 /* One allocation has an autoadmin and the state of its modules. */
@@ -67,6 +69,8 @@ struct core {
 	struct events_limits events_limits;
 	struct troubles troubles;
 	struct failures failures;
+	struct jobs jobs;
+	struct journal journal;
 	struct level level;
 	struct archive_lease archive_lease;
 	struct records records;
@@ -101,6 +105,8 @@ static const struct row_kind row_kinds[] = {
 	{ "drop",     state_load_drop,    state_clear_drops,  NULL },
 	{ "event",    events_load,        events_clear,       NULL },
 	{ "host",     hosts_load,         hosts_clear,        hosts_first },
+	{ "job",      jobs_load,          jobs_clear,         NULL },
+	{ "journal",  journal_load,       journal_clear,      NULL },
 	{ "level",    level_load,         level_clear,        level_first },
 	{ "meta",     changes_load,       changes_clear,      NULL },
 	{ "node",     node_rows_load,     NULL,               node_rows_first },
@@ -212,6 +218,8 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 		.events_limits = &c->events_limits,
 		.troubles = &c->troubles,
 		.failures = &c->failures,
+		.jobs = &c->jobs,
+		.journal = &c->journal,
 		.level = &c->level,
 		.archive_lease = &c->archive_lease,
 		.records = &c->records,
@@ -353,6 +361,7 @@ void core_tick(struct aa *a, uint64_t now)
 	changes_run(a);
 	readers_tick(a);
 	config_drift_tick(a);
+	jobs_tick(a);
 	troubles_tick(a);
 	events_watch_tick(a);
 	consumption_tick(a);

@@ -28,9 +28,10 @@ bool rpc_admin_decode(const char *verb, struct bytes body, struct msg_admin_done
 bool rpc_admin_is_read(const char *verb)
 {
 	static const char *const reads[] = {
-		"access-read", "archive-lease", "archived",         "describe",     "events",   "hosts",
-		"list",        "restored-from", "scaling-describe", "scaling-list", "settings", "settings-hosts",
-		"status",      "stream",        "streams",          "tokens",       "trouble",
+		"access-read",      "archive-lease", "archived",     "describe",       "events", "hosts",
+		"job-describe",     "job-poll",      "job-progress", "journal",        "list",   "restored-from",
+		"scaling-describe", "scaling-list",  "settings",     "settings-hosts", "status", "stream",
+		"streams",          "tokens",        "trouble",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(reads); i++)

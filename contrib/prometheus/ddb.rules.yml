@@ -128,6 +128,13 @@ groups:
           summary: "the archive cannot be written, or some times cannot be restored"
           action: "`ddb status` says why; `ddb-archive probe` tries it."
 
+      - alert: DdbBackupFailed
+        expr: ddb_autoadmin_troubles{kind="backup"} > 0
+        labels: { severity: page }
+        annotations:
+          summary: "the last backup of a table has failed, or no process works on a pending one"
+          action: "`ddb status` names the table and the reason.  Make another backup, or run `ddb-archive acknowledge`."
+
       - alert: DdbSettingsDrift
         expr: ddb_autoadmin_troubles{kind="settings"} > 0
         for: 5m

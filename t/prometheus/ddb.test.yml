@@ -17,6 +17,7 @@ tests:
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="quorum"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="replicas"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="backup"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="stream"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="history"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '0x120' }
@@ -57,6 +58,7 @@ tests:
       - { eval_time: 110m, alertname: DdbNoLeader }
       - { eval_time: 110m, alertname: DdbNoControlPlane }
       - { eval_time: 110m, alertname: DdbArchiveFails }
+      - { eval_time: 110m, alertname: DdbBackupFailed }
       - { eval_time: 110m, alertname: DdbStreamRecordsLost }
       - { eval_time: 110m, alertname: DdbNodeHistory }
       - { eval_time: 110m, alertname: DdbScrubFinding }
@@ -133,6 +135,7 @@ tests:
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="quorum"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="replicas"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="backup"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="stream"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="history"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '1x120' }
@@ -187,6 +190,7 @@ tests:
           - { labels: '{alertname="DdbNoControlPlane"}', value: 1 }
           - { labels: '{alertname="DdbSettingsDrift"}', value: 1 }
           - { labels: '{alertname="DdbArchiveFails"}', value: 1 }
+          - { labels: '{alertname="DdbBackupFailed"}', value: 1 }
           - { labels: '{alertname="DdbStreamRecordsLost"}', value: 1 }
           - { labels: '{alertname="DdbNodeHistory"}', value: 1 }
           - { labels: '{alertname="DdbScrubFinding"}', value: 1 }

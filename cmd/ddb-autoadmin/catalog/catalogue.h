@@ -15,6 +15,8 @@
  *                         "#<table id>.<index id>" for a global or vector index, "#<table id>.stream" for a deleted
  *                         table's streams.  VectorIndexes in a definition need format level 8
  *   "drop"   TABLE-ID     groups B (u64 each): those of a deleted table that nodes have yet to drop
+ *   "job"    KIND/ID      table S, holds N (that table's id; 0: it may be deleted), failure S (missing: pending)
+ *   "journal" "archive"   serial N, names B (tables/journal.h)
  *   "level"  "cluster"    level N, born N (level.h).  Missing: 1 and 1
  *   "balance" "cluster"   state S ("on", "off").  Missing: on
  *   "access" KIND/NAME    record B: a user, role, key or setting (access/access_record.h)

@@ -31,6 +31,8 @@ struct aa {
 	struct events_limits *events_limits;
 	struct troubles *troubles;
 	struct failures *failures;
+	struct jobs *jobs;
+	struct journal *journal;
 	struct level *level;
 	struct archive_lease *archive_lease;
 	struct records *records;

@@ -39,6 +39,7 @@ static const struct {
 	                      NULL },
 	[TROUBLES_LINK] = { "link", "kind=\"link\"", "the links to other hosts work again for ", NULL },
 	[TROUBLES_SETTINGS] = { "settings", "kind=\"settings\"", "the settings are in order again for ", "changed: " },
+	[TROUBLES_BACKUP] = { "backup", "kind=\"backup\"", "nothing is left to do about ", "table " },
 };
 
 static void forget_trouble(struct aa_trouble **at)

@@ -11,6 +11,7 @@
 #include "regions/links.h"
 #include "regions/progress.h"
 #include "regions/relays.h"
+#include "tables/jobs.h"
 #include "tables/tables.h"
 #include "tables/tables_create.h"
 #include "tables/tables_delete.h"
@@ -234,6 +235,7 @@ static enum result check_level(struct aa *a, enum msg_global_action action, stru
 static enum result write_effect(struct aa *a, struct edit *e, const struct aa_table *t, struct catalogue_write *w)
 {
 	struct rules_verdict *v = &e->verdict;
+	char *hold;
 
 	if (v->effect == RULES_CREATE) {
 		e->creating.splits = offer_splits(&v->offer);
@@ -243,6 +245,12 @@ static enum result write_effect(struct aa *a, struct edit *e, const struct aa_ta
 		progress_delete(a, w, t->t.id);
 	if (v->effect == RULES_UPDATE)
 		return tables_update_build(a, w, t, item_build_view(&v->item), &e->updating, &v->why);
+	hold = jobs_hold_on(a, t);
+	if (hold != NULL) {
+		buf_str(&v->why, hold);
+		free(hold);
+		return RESULT_IN_USE;
+	}
 	tables_delete_build(a, w, t, &e->deleting);
 	return RESULT_OK;
 }

@@ -8,6 +8,7 @@
 #include "events/failures.h"
 #include "global/overrides.h"
 #include "global/rules.h"
+#include "tables/jobs.h"
 #include "tables/tables_index.h"
 #include "tables/tables_stream.h"
 
@@ -39,6 +40,12 @@ void tables_describe(struct aa *a, const struct aa_table *t, enum table_status s
 	attr_put_str(b, "TableStatus", table_status_name(status));
 	attr_put_u64(b, "ItemCount", rows);
 	attr_put_u64(b, "TableSizeBytes", bytes);
+	if (t->t.restoring && t->restore.total > 0) {
+		attr_put_open(b, "Progress", ITEM_M);
+		attr_put_u64(b, "Done", t->restore.done);
+		attr_put_u64(b, "Total", t->restore.total);
+		item_build_close(b);
+	}
 	tables_index_describe(a, t, b);
 	tables_stream_describe(t, b);
 	if (t->global != NULL)
@@ -68,13 +75,16 @@ void tables_not_found(struct aa *a, uint64_t conn, uint64_t rid, struct bytes na
 void tables_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct aa_table *t = state_table(a, m->name);
+	char *hold;
 
 	if (t == NULL) {
 		tables_not_found(a, conn, rid, m->name);
 		return;
 	}
 	tables_describe(a, t, tables_status(t), &a->build);
-	reply_ok(a, conn, rid, item_build_view(&a->build));
+	hold = jobs_hold_on(a, t);
+	reply_admin(a, conn, rid, RESULT_OK, hold, item_build_view(&a->build), hold != NULL);
+	free(hold);
 }
 
 /* --- list --------------------------------------------------------------------------------------------------------- */

@@ -13,6 +13,7 @@
 #include "events/failures.h"
 #include "global/rules.h"
 #include "tables/deleted.h"
+#include "tables/jobs.h"
 #include "tables/tables.h"
 #include "tables/tables_drop.h"
 
@@ -109,6 +110,7 @@ static bool build_delete(struct aa *a, void *arg, struct catalogue_write *w)
 {
 	struct deleting *d = arg;
 	struct aa_table *t = state_table(a, d->name);
+	char *hold = NULL;
 
 	if (t == NULL || (d->id != 0 && d->id != t->t.id)) {
 		tables_not_found(a, d->conn, d->rid, d->name);
@@ -116,10 +118,13 @@ static bool build_delete(struct aa *a, void *arg, struct catalogue_write *w)
 		reply_result(a, d->conn, d->rid, RESULT_IN_USE, RULES_IN_USE);
 	} else if (!d->failed && attr_is(t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE)) {
 		reply_result(a, d->conn, d->rid, RESULT_INVALID, STATE_PROTECTED);
+	} else if (!d->failed && (hold = jobs_hold_on(a, t)) != NULL) {
+		reply_admin(a, d->conn, d->rid, RESULT_IN_USE, hold, BYTES_NONE, true);
 	} else {
 		tables_delete_build(a, w, t, &d->built);
 		return true;
 	}
+	free(hold);
 	free_deleting(d);
 	return false;
 }

@@ -1,0 +1,387 @@
+#include "tables/jobs.h"
+
+#include <stdlib.h>
+
+#include "calls/job_verbs.h"
+#include "calls/trouble.h"
+#include "catalog/attrs.h"
+#include "catalog/changes.h"
+#include "catalog/lease.h"
+#include "data/attr.h"
+#include "env/reply.h"
+#include "events/events.h"
+#include "events/troubles.h"
+
+#define PK "job"
+#define REMOVALS_MAX (CHANGES_OPS_MAX - 1) /* in one write */
+
+struct aa_job {
+	UT_hash_handle hh;
+	struct bytes row;                  /* owned; the next three point into it */
+	struct bytes name, table, failure; /* without a failure it is pending */
+	uint64_t holds;                    /* the id of the table that must stay; 0: none */
+	uint64_t heard_at, done, total;
+};
+
+/* --- rows --------------------------------------------------------------------------------------------------------- */
+
+static struct aa_job *find_job(const struct aa *a, struct bytes name)
+{
+	struct aa_job *j = NULL;
+
+	if (name.n > 0)
+		HASH_FIND(hh, a->jobs->by_name, name.p, name.n, j);
+	return j;
+}
+
+static void forget_job(struct aa *a, struct aa_job *j)
+{
+	if (j == NULL)
+		return;
+	HASH_DEL(a->jobs->by_name, j);
+	free((void *)j->row.p);
+	free(j);
+}
+
+bool jobs_load(struct aa *a, struct bytes row)
+{
+	struct aa_job *j;
+
+	if (attr_body(row, "sk", ITEM_S).n == 0 || attr_body(row, "table", ITEM_S).n == 0)
+		return false;
+	j = mem_new(sizeof *j);
+	j->row = bytes_copy(row);
+	j->name = attr_body(j->row, "sk", ITEM_S);
+	j->table = attr_body(j->row, "table", ITEM_S);
+	j->failure = attr_body(j->row, "failure", ITEM_S);
+	j->holds = attrs_number(row, "holds");
+	j->heard_at = a->now;
+	forget_job(a, find_job(a, j->name));
+	HASH_ADD_KEYPTR(hh, a->jobs->by_name, j->name.p, j->name.n, j);
+	return true;
+}
+
+void jobs_clear(struct aa *a)
+{
+	while (a->jobs->by_name != NULL)
+		forget_job(a, a->jobs->by_name);
+}
+
+char *jobs_hold_on(const struct aa *a, const struct aa_table *t)
+{
+	const struct aa_job *j = a->jobs->by_name;
+	bool is_backup;
+
+	while (j != NULL && j->holds != t->t.id)
+		j = j->hh.next;
+	if (j == NULL)
+		return NULL;
+	is_backup = bytes_starts(j->name, BYTES_LIT("backup/"));
+	return mem_fmt("Attempt to change a resource which is still in use: Table is being %s: %.*s. %s. If %.*s is "
+	               "stuck, `ddb-archive backup --abandon %.*s` frees the table",
+	               is_backup ? "backed up" : "exported", BYTES_ARG(t->t.name),
+	               is_backup ? "Retry when the backup is AVAILABLE, or delete the backup"
+	                         : "Retry when its last writes are archived",
+	               BYTES_ARG(j->name), BYTES_ARG(t->t.name));
+}
+
+/* --- troubles ----------------------------------------------------------------------------------------------------- */
+
+/* text: taken over; NULL: the trouble is over. */
+static void set_trouble(struct aa *a, const char *source, char *text)
+{
+	troubles_set(a, TROUBLES_BACKUP, bytes_str(source), text != NULL ? bytes_str(text) : BYTES_NONE);
+	free(text);
+}
+
+static char *describe_failures(const struct aa_job *last, size_t n)
+{
+	return mem_fmt("the last backup of %zu table%s has failed; table %.*s: %.*s; make another backup, or run "
+	               "`ddb-archive acknowledge`",
+	               n, n == 1 ? "" : "s", BYTES_ARG(last->table), BYTES_ARG(last->failure));
+}
+
+static char *describe_orphan(const struct aa_job *j)
+{
+	return mem_fmt("no process works on %.*s of table %.*s; start the archive's agent, or run `ddb-archive backup "
+	               "--abandon %.*s`",
+	               BYTES_ARG(j->name), BYTES_ARG(j->table), BYTES_ARG(j->table));
+}
+
+static void report_troubles(struct aa *a)
+{
+	const struct aa_job *failed = NULL, *orphan = NULL;
+	size_t failures = 0;
+
+	for (const struct aa_job *j = a->jobs->by_name; j != NULL; j = j->hh.next) {
+		failures += j->failure.n > 0;
+		if (j->failure.n > 0)
+			failed = j;
+		else if (a->now >= j->heard_at + JOBS_ORPHANED_MS)
+			orphan = j;
+	}
+	set_trouble(a, "failed backups", failed != NULL ? describe_failures(failed, failures) : NULL);
+	set_trouble(a, "unattended jobs", orphan != NULL ? describe_orphan(orphan) : NULL);
+	a->jobs->report_at = a->now + TROUBLE_TELL_MS;
+}
+
+void jobs_tick(struct aa *a)
+{
+	if (lease_active(a) && a->now >= a->jobs->report_at)
+		report_troubles(a);
+}
+
+/* --- changes ------------------------------------------------------------------------------------------------------ */
+
+/* Each has a write of its own, so nothing changes between build and done. */
+struct job_change {
+	uint64_t conn, rid;
+	struct bytes table, body; /* of the request; owned */
+	bool (*build)(struct aa *a, void *arg, struct catalogue_write *w);
+	struct buf row;     /* that the write puts, if any */
+	struct buf removed; /* the names of the rows that it deletes */
+	bool repeats;       /* it is built again until nothing is left to write */
+	uint64_t count;     /* of the rows that all its writes delete */
+};
+
+/* Returns false, for build functions. */
+static bool answer(struct aa *a, struct job_change *c, enum result r)
+{
+	uint8_t count[sizeof c->count];
+
+	store_u64(count, c->count);
+	reply_admin(a, c->conn, c->rid, r, NULL, (struct bytes){ count, sizeof count }, false);
+	free((void *)c->table.p);
+	free((void *)c->body.p);
+	buf_fini(&c->row);
+	buf_fini(&c->removed);
+	free(c);
+	return false;
+}
+
+static void put_row(struct aa *a, struct job_change *c, struct catalogue_write *w, const struct aa_job *j)
+{
+	struct item_build *b = catalogue_row(a, PK, j->name);
+
+	attr_put_s(b, "table", j->table);
+	attr_put_u64(b, "holds", j->holds);
+	if (j->failure.n > 0)
+		attr_put_s(b, "failure", j->failure);
+	catalogue_put(a, w, NULL);
+	buf_set(&c->row, item_build_view(b));
+}
+
+static void remove_row(struct aa *a, struct job_change *c, struct catalogue_write *w, const struct aa_job *j)
+{
+	catalogue_delete(a, w, PK, j->name);
+	buf_lenbytes(&c->removed, j->name);
+	c->count++;
+}
+
+/* Remove the failed jobs or the pending ones of a table; of all tables, if its name is empty.  Returns how many. */
+static size_t remove_rows(struct aa *a, struct job_change *c, struct catalogue_write *w, struct bytes table,
+                          bool failed)
+{
+	size_t n = 0;
+
+	for (const struct aa_job *j = a->jobs->by_name; j != NULL && n < REMOVALS_MAX; j = j->hh.next) {
+		if ((j->failure.n > 0) == failed && (table.n == 0 || bytes_eq(j->table, table))) {
+			remove_row(a, c, w, j);
+			n++;
+		}
+	}
+	return n;
+}
+
+static bool build_begin(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct job_change *c = arg;
+	const struct aa_table *t = state_table(a, c->table);
+	struct aa_job j = { .name = attr_body(c->body, "Job", ITEM_S), .table = c->table };
+	uint64_t id = attrs_number(c->body, "Table");
+
+	if (j.name.n == 0 || j.name.n > JOB_VERBS_NAME_MAX)
+		return answer(a, c, RESULT_INVALID);
+	if (t == NULL || (id != 0 && id != t->t.id))
+		return answer(a, c, RESULT_NO_TABLE);
+	if (find_job(a, j.name) != NULL)
+		return answer(a, c, RESULT_OK);
+	if (HASH_COUNT(a->jobs->by_name) >= JOBS_MAX)
+		return answer(a, c, RESULT_LIMIT);
+	j.holds = attr_is(c->body, "Holds", ITEM_TRUE) ? t->t.id : 0;
+	put_row(a, c, w, &j);
+	return true;
+}
+
+/* A table keeps only its last failure.  A job without a row was deleted or abandoned, so it may fail unnoticed. */
+static bool build_end(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct job_change *c = arg;
+	const struct aa_job *j = find_job(a, attr_body(c->body, "Job", ITEM_S));
+	struct bytes failure = attr_body(c->body, "Failure", ITEM_S);
+
+	if (failure.n > JOB_VERBS_FAILURE_MAX)
+		return answer(a, c, RESULT_INVALID);
+	if (j == NULL || (j->failure.n > 0 && failure.n > 0))
+		return answer(a, c, RESULT_OK);
+	if (j->failure.n == 0 && (failure.n > 0 || attr_is(c->body, "Made", ITEM_TRUE)))
+		remove_rows(a, c, w, j->table, true);
+	if (failure.n > 0)
+		put_row(a, c, w, &(struct aa_job){ .name = j->name, .table = j->table, .failure = failure });
+	else
+		remove_row(a, c, w, j);
+	return true;
+}
+
+static bool build_abandon(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct job_change *c = arg;
+
+	c->repeats = true;
+	if (c->table.n > 0 && remove_rows(a, c, w, c->table, false) > 0)
+		return true;
+	if (c->count > 0)
+		events_say(a, "backup", NULL, "table %.*s: an operator has abandoned its pending backups and exports",
+		           BYTES_ARG(c->table));
+	return answer(a, c, RESULT_OK);
+}
+
+static bool build_acknowledge(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct job_change *c = arg;
+
+	c->repeats = true;
+	return remove_rows(a, c, w, c->table, true) > 0 || answer(a, c, RESULT_OK);
+}
+
+static void apply_write(struct aa *a, struct job_change *c)
+{
+	for (struct cur names = cur_of(buf_view(&c->removed)); !cur_done(&names);)
+		forget_job(a, find_job(a, cur_lenbytes(&names)));
+	if (c->row.n > 0 && jobs_load(a, buf_view(&c->row))) {
+		const struct aa_job *j = find_job(a, attr_body(c->body, "Job", ITEM_S));
+
+		if (j->failure.n > 0)
+			events_say(a, "backup", NULL, "table %.*s: %.*s has failed: %.*s", BYTES_ARG(j->table),
+			           BYTES_ARG(j->name), BYTES_ARG(j->failure));
+	}
+	buf_clear(&c->removed);
+	buf_clear(&c->row);
+	a->jobs->activity += c->count;
+	report_troubles(a);
+}
+
+static void on_written(struct aa *a, void *arg, enum result r);
+
+static void queue_write(struct aa *a, struct job_change *c)
+{
+	if (!changes_queue(a, &(struct change){ .build = c->build, .done = on_written, .arg = c }))
+		answer(a, c, RESULT_UNAVAILABLE);
+}
+
+/* All changes are idempotent, so the caller may repeat one after any failure. */
+static void on_written(struct aa *a, void *arg, enum result r)
+{
+	struct job_change *c = arg;
+
+	if (r == RESULT_OK)
+		apply_write(a, c);
+	if (r == RESULT_OK && c->repeats)
+		queue_write(a, c);
+	else
+		answer(a, c, r == RESULT_OK || r == RESULT_NOT_READY ? r : RESULT_UNAVAILABLE);
+}
+
+static struct bytes body_of(const struct msg_admin *m)
+{
+	return item_check(m->body) ? m->body : ITEM_EMPTY;
+}
+
+static void begin_change(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                         bool (*build)(struct aa *a, void *arg, struct catalogue_write *w))
+{
+	struct job_change c = {
+		.conn = conn, .rid = rid, .table = bytes_copy(m->name), .body = bytes_copy(body_of(m)), .build = build
+	};
+
+	queue_write(a, mem_copy(&c, sizeof c));
+}
+
+void jobs_begin_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	begin_change(a, conn, rid, m, build_begin);
+}
+
+void jobs_end_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	begin_change(a, conn, rid, m, build_end);
+}
+
+void jobs_abandon_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	begin_change(a, conn, rid, m, build_abandon);
+}
+
+void jobs_acknowledge_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	begin_change(a, conn, rid, m, build_acknowledge);
+}
+
+/* --- what is kept only in memory ---------------------------------------------------------------------------------- */
+
+void jobs_progress_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	struct bytes body = body_of(m);
+	struct aa_job *j = find_job(a, attr_body(body, "Job", ITEM_S));
+	struct aa_table *t = m->name.n > 0 ? state_table(a, m->name) : NULL;
+
+	a->jobs->activity += attr_is(body, "Moved", ITEM_TRUE);
+	if (j != NULL) {
+		j->heard_at = a->now;
+		j->done = attrs_number(body, "Done");
+		j->total = attrs_number(body, "Total");
+	} else if (t != NULL) {
+		t->restore.done = attrs_number(body, "Done");
+		t->restore.total = attrs_number(body, "Total");
+	}
+	reply_ok(a, conn, rid, BYTES_NONE);
+}
+
+void jobs_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	const struct aa_job *j = find_job(a, attr_body(body_of(m), "Job", ITEM_S));
+
+	item_build_reset(&a->build);
+	item_build_item(&a->build);
+	attr_put_u64(&a->build, "Done", j != NULL ? j->done : 0);
+	attr_put_u64(&a->build, "Total", j != NULL ? j->total : 0);
+	attr_put_u64(&a->build, "Activity", a->jobs->activity);
+	item_build_close(&a->build);
+	reply_ok(a, conn, rid, item_build_view(&a->build));
+}
+
+void jobs_poll_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	struct buf list = { 0 };
+
+	for (struct cur names = cur_of(m->body); cur_rest(&names).n > 0;) {
+		struct aa_job *j = find_job(a, cur_lenbytes(&names));
+
+		if (j != NULL)
+			j->heard_at = a->now;
+	}
+	for (struct aa_job *j = a->jobs->by_name; j != NULL; j = j->hh.next) {
+		if (j->failure.n > 0 || a->now < j->heard_at + JOBS_UNATTENDED_MS)
+			continue;
+		j->heard_at = a->now;
+		item_build_reset(&a->build);
+		item_build_item(&a->build);
+		attr_put_s(&a->build, "Job", j->name);
+		attr_put_s(&a->build, "TableName", j->table);
+		attr_put_bool(&a->build, "Holds", j->holds != 0);
+		item_build_close(&a->build);
+		buf_lenbytes(&list, item_build_view(&a->build));
+	}
+	reply_ok(a, conn, rid, buf_view(&list));
+	buf_fini(&list);
+}

@@ -1,0 +1,36 @@
+/*
+ * jobs: the backups and exports that are pending, and the backups that have failed (calls/job_verbs.h).
+ * Each is a row of the catalogue.  Its write takes its turn with those that delete tables, so either the job finds no
+ * table, or the deletion finds the job.  No time limit ends a job: one that nobody attends is given to an agent.
+ * A failed backup is a trouble until a later one of its table is made, it is deleted, or an operator acknowledges it.
+ */
+#ifndef AUTOADMIN_JOBS_H
+#define AUTOADMIN_JOBS_H
+
+#include "catalog/state.h"
+
+#define JOBS_MAX 8192            /* more are refused */
+#define JOBS_UNATTENDED_MS 30000 /* without news of a job for so long, the next agent that polls gets it */
+#define JOBS_ORPHANED_MS 60000   /* and after so long it is a trouble */
+
+struct jobs {
+	struct aa_job *by_name; /* uthash */
+	uint64_t activity, report_at;
+};
+
+/* Why the table cannot be deleted now, as a text for clients, which the caller frees.  NULL: no job holds it. */
+char *jobs_hold_on(const struct aa *a, const struct aa_table *t);
+
+void jobs_begin_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_end_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_abandon_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_acknowledge_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_progress_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_poll_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+
+void jobs_tick(struct aa *a);
+bool jobs_load(struct aa *a, struct bytes row);
+void jobs_clear(struct aa *a);
+
+#endif
