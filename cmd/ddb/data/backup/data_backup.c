@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -18,6 +19,8 @@
 #include "grammar/command.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
+
+#define STALLED_MS 60000 /* longer than it takes another host to continue a backup */
 
 bool data_backup_is_arn(const char *text)
 {
@@ -52,6 +55,26 @@ static void put_member(struct data *d, const char *name)
 		data_put_json(d, raw);
 }
 
+uint64_t data_backup_watch(struct data_backup_watch *w, const char *table, struct bytes about, struct bytes items)
+{
+	struct bytes progress = json_member_find(about, BYTES_LIT("Progress"));
+	uint64_t now = clock_ms(), seen = bytes_fnv(bytes_fnv(BYTES_FNV, progress), items), done, total;
+	struct buf text = { 0 };
+
+	if (bytes_u64(json_member_find(progress, BYTES_LIT("Done")), UINT64_MAX, &done) &&
+	    bytes_u64(json_member_find(progress, BYTES_LIT("Total")), UINT64_MAX, &total))
+		meter_put(&w->meter, done, total, now, &text);
+	else if (items.n > 0)
+		buf_fmt(&text, "%.*s items", BYTES_ARG(items));
+	if (text.n > 0)
+		log_progress("%s: %.*s", table, BYTES_ARG(text));
+	buf_fini(&text);
+	if (seen != w->seen)
+		w->moved_ms = now;
+	w->seen = seen;
+	return now - w->moved_ms;
+}
+
 /* --- one backup --------------------------------------------------------------------------------------------------- */
 
 static int call_with_arn(struct data *d, const char *op, const char *arn)
@@ -67,38 +90,40 @@ static int call_with_arn(struct data *d, const char *op, const char *arn)
 	return code;
 }
 
-static int wait_for_backup(struct data *d, const char *arn)
+static int log_failure(const struct data *d, struct bytes details)
 {
-	struct wait w = wait_begin(d->where.timeout_ms, WAIT_API);
-	bool made = false;
-	int code = 0;
+	char *why = member_text(details, "FailureMessage", NULL);
 
-	while (code == 0 && !made) {
-		struct bytes description = BYTES_NONE;
-		char *status;
-
-		code = call_with_arn(d, "DescribeBackup", arn);
-		json_member(buf_view(&d->answer.body), "BackupDescription", &description);
-		status = member_text(description, "BackupDetails", "BackupStatus");
-		made = strcmp(status, "CREATING") != 0;
-		if (code == 0 && strcmp(status, "DELETED") == 0) {
-			char *why = member_text(description, "BackupDetails", "FailureMessage");
-
-			log_err("table %s: the backup has failed: %s", d->table,
-			        why[0] != '\0' ? why : "it was deleted");
-			free(why);
-			code = DDB_EXIT_NEGATIVE;
-		}
-		free(status);
-		if (code == 0 && !made && !wait_more(&w)) {
-			log_err("%s: still CREATING", arn);
-			code = DDB_EXIT_INCOMPLETE;
-		}
-	}
-	return code;
+	log_err("table %s: the backup has failed: %s", d->table, why[0] != '\0' ? why : "it was deleted");
+	free(why);
+	return DDB_EXIT_NEGATIVE;
 }
 
-static int create_backup(struct data *d, const char *name, bool wait, bool json)
+/* Without a limit it waits for as long as the backup makes progress, or the jobs before it do. */
+static int wait_for_backup(struct data *d, const char *arn, uint64_t limit_ms)
+{
+	struct wait w = wait_begin(limit_ms, WAIT_API);
+	struct data_backup_watch watch = { .seen = 0 };
+	bool stalled = false;
+
+	do {
+		int code = call_with_arn(d, "DescribeBackup", arn);
+		struct bytes description = json_member_find(buf_view(&d->answer.body), BYTES_LIT("BackupDescription"));
+		struct bytes details = json_member_find(description, BYTES_LIT("BackupDetails"));
+
+		if (code != 0 || !json_member_is(details, "BackupStatus", "CREATING")) {
+			log_progress("%s", "");
+			return code == 0 && json_member_is(details, "BackupStatus", "DELETED") ? log_failure(d, details)
+			                                                                       : code;
+		}
+		stalled = data_backup_watch(&watch, d->table, details, BYTES_NONE) >= STALLED_MS &&
+		          limit_ms == WAIT_FOREVER;
+	} while (!stalled && wait_more(&w));
+	log_err("%s: still CREATING%s", arn, stalled ? ", and without progress for a minute; see `ddb status`" : "");
+	return DDB_EXIT_INCOMPLETE;
+}
+
+static int create_backup(struct data *d, const char *name, bool wait, uint64_t limit_ms, bool json)
 {
 	char *arn;
 	int code;
@@ -110,7 +135,7 @@ static int create_backup(struct data *d, const char *name, bool wait, bool json)
 		return code;
 	arn = member_text(buf_view(&d->answer.body), "BackupDetails", "BackupArn");
 	if (wait)
-		code = wait_for_backup(d, arn);
+		code = wait_for_backup(d, arn, limit_ms);
 	if (json && code == 0 && !wait)
 		code = call_with_arn(d, "DescribeBackup", arn);
 	if (json) {
@@ -184,26 +209,26 @@ static int list_all(struct data *d, const char *type, void (*each)(void *arg, st
 }
 
 struct newest {
-	char *arn;                     /* the newest AVAILABLE backup */
-	double created, created_other; /* times of that backup, and of the newest that is not AVAILABLE */
+	char *arn, *other; /* the newest backup that is AVAILABLE, and the newest that is not */
 };
+
+/* The ids at the end of ARNs ascend even if a clock was wrong, which dates do not.  NULL is older than any. */
+static bool is_newer(const char *arn, const char *than)
+{
+	return arn != NULL && (than == NULL || strcmp(strrchr(arn, '/'), strrchr(than, '/')) > 0);
+}
 
 static void keep_newest(void *arg, struct bytes summary)
 {
-	char *status = member_text(summary, "BackupStatus", NULL),
-	     *text = member_text(summary, "BackupCreationDateTime", NULL);
-	double created = strtod(text, NULL);
 	struct newest *n = arg;
+	char *arn = member_text(summary, "BackupArn", NULL);
+	char **kept = json_member_is(summary, "BackupStatus", "AVAILABLE") ? &n->arn : &n->other;
 
-	if (strcmp(status, "AVAILABLE") != 0) {
-		n->created_other = created > n->created_other ? created : n->created_other;
-	} else if (created >= n->created) {
-		free(n->arn);
-		n->arn = member_text(summary, "BackupArn", NULL);
-		n->created = created;
+	if (data_backup_is_arn(arn) && is_newer(arn, *kept)) {
+		free(*kept);
+		*kept = mem_str(arn);
 	}
-	free(status);
-	free(text);
+	free(arn);
 }
 
 int data_backup_newest(struct data *d, char **arn)
@@ -211,8 +236,9 @@ int data_backup_newest(struct data *d, char **arn)
 	struct newest n = { .arn = NULL };
 	int code = list_all(d, "ALL", keep_newest, &n);
 
-	if (code == 0 && n.created_other > n.created)
+	if (code == 0 && is_newer(n.other, n.arn))
 		log_warn("table %s: its newest backup is not AVAILABLE; ddb backup --list shows it", d->table);
+	free(n.other);
 	*arn = n.arn;
 	return code;
 }
@@ -228,6 +254,20 @@ static int list_backups(struct data *d, bool system, bool json)
 	code = list_all(d, system ? "ALL" : NULL, add_row, &r);
 	report_end_in(&r, &d->out);
 	return code;
+}
+
+/* *limit_ms: that of --timeout, or WAIT_FOREVER without it. */
+static int parse_with_limit(const struct opt_usage *usage, int argc, char **argv, struct data *d, uint64_t *limit_ms)
+{
+	uint64_t usual_ms = d->where.timeout_ms;
+	int i;
+
+	d->where.timeout_ms = WAIT_FOREVER;
+	i = command_parse(usage, argc, argv);
+	*limit_ms = d->where.timeout_ms;
+	if (*limit_ms == WAIT_FOREVER)
+		d->where.timeout_ms = usual_ms;
+	return i;
 }
 
 int data_backup_run(int argc, char **argv)
@@ -251,7 +291,8 @@ int data_backup_run(int argc, char **argv)
 		.opts = opts,
 		.operands_max = 1,
 	};
-	int i = command_parse(&usage, argc, argv), code;
+	uint64_t limit_ms;
+	int i = parse_with_limit(&usage, argc, argv, &d, &limit_ms), code;
 	const char *what = i < argc ? argv[i] : NULL;
 
 	if (system && !show)
@@ -264,7 +305,7 @@ int data_backup_run(int argc, char **argv)
 	if (code == 0)
 		code = delete ? call_with_arn(&d, "DeleteBackup", what)
 		       : show ? list_backups(&d, system, json)
-		              : create_backup(&d, name != NULL ? name : what, !no_wait, json);
+		              : create_backup(&d, name != NULL ? name : what, !no_wait, limit_ms, json);
 	if (code == 0 && delete && json)
 		put_member(&d, "BackupDescription");
 	return data_close(&d, code);

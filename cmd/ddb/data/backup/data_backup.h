@@ -2,6 +2,7 @@
 #ifndef DDB_DATA_BACKUP_DATA_BACKUP_H
 #define DDB_DATA_BACKUP_DATA_BACKUP_H
 
+#include "cli/meter.h"
 #include "data/core/data.h"
 
 bool data_backup_is_arn(const char *text);
@@ -9,5 +10,17 @@ bool data_backup_is_arn(const char *text);
 void data_backup_put_time(struct buf *out, struct bytes seconds);
 /* The newest AVAILABLE backup of d->table; to be freed.  NULL: there is none.  0, or an exit code after logging why. */
 int data_backup_newest(struct data *d, char **arn);
+
+struct data_backup_watch { /* zeroed at first */
+	struct meter meter;
+	uint64_t seen, moved_ms;
+};
+
+/*
+ * Show the progress of a job on a terminal, and return for how many milliseconds it has made none.
+ *   about   the object that has the member Progress, if the server is ddb
+ *   items   a number to go by without that member; or empty
+ */
+uint64_t data_backup_watch(struct data_backup_watch *w, const char *table, struct bytes about, struct bytes items);
 
 #endif

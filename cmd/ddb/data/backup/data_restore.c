@@ -12,7 +12,7 @@
 #include "grammar/command.h"
 #include "json/json_member.h"
 
-#define STALLED_MS 30000 /* warn when a restore adds no items for this long */
+#define STALLED_MS 30000 /* warn when a restore makes no progress for this long */
 
 static int from_backup(struct data *d, const char *arn, const char *as)
 {
@@ -108,11 +108,12 @@ static int log_failure(const struct data *d)
 /* There is no time limit: the restore continues whether or not we wait. */
 static int wait_until_restored(struct data *d)
 {
-	uint64_t stalled_at = clock_ms() + STALLED_MS, before = BYTES_FNV;
+	struct data_backup_watch watch = { .seen = 0 };
+	bool warned = false;
 
 	for (struct wait w = wait_begin(WAIT_FOREVER, WAIT_API);; wait_more(&w)) {
 		struct bytes table = BYTES_NONE, items = BYTES_NONE;
-		bool active;
+		bool active, stalled;
 
 		data_begin(d);
 		if (data_try(d, "DescribeTable") != 200) {
@@ -122,20 +123,19 @@ static int wait_until_restored(struct data *d)
 		active = json_member(buf_view(&d->answer.body), "Table", &table) &&
 		         data_schema_read(&d->schema, table) && data_schema_is(&d->schema, "ACTIVE");
 		json_member(table, "ItemCount", &items);
-		log_progress(active ? "%.0s" : "%s: %.*s items", d->table, BYTES_ARG(items));
-		if (active)
+		if (active) {
+			log_progress("%s", "");
 			return 0;
-		if (bytes_fnv(BYTES_FNV, items) != before) {
-			before = bytes_fnv(BYTES_FNV, items);
-			stalled_at = clock_ms() + STALLED_MS;
-		} else if (clock_ms() >= stalled_at) {
+		}
+		stalled = data_backup_watch(&watch, d->table, json_member_find(table, BYTES_LIT("RestoreSummary")),
+		                            items) >= STALLED_MS;
+		if (stalled && !warned)
 			log_warn("table %s has received no items for %d s; the restore continues.  It may wait for "
 			         "other "
 			         "restores; ddb status shows if "
 			         "something is wrong; ddb drop %s ends it",
 			         d->table, STALLED_MS / 1000, d->table);
-			stalled_at = UINT64_MAX;
-		}
+		warned = stalled;
 	}
 }
 
