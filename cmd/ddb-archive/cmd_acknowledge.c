@@ -1,14 +1,19 @@
-/* ddb-archive acknowledge: an operator has seen the gaps of tables, so `ddb status` no longer fails for them. */
+/* ddb-archive acknowledge: an operator has seen gaps or failed backups, so `ddb status` no longer fails for them. */
+#include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/exit.h"
 #include "base/log.h"
 #include "cmd.h"
 #include "format/gap.h"
 #include "format/inventory.h"
+#include "format/job_notice.h"
+#include "run/control_plane.h"
 
 struct acknowledging {
 	struct archive a;
 	size_t gaps;
+	uint64_t backups;
 };
 
 static int acknowledge(struct acknowledging *k, uint64_t table)
@@ -33,6 +38,19 @@ static int acknowledge_table(void *arg, struct inventory *i)
 	return acknowledge(arg, i->table);
 }
 
+/* table: NULL for all.  The archive may have nothing of a table whose backup has failed, which is no error. */
+static int acknowledge_named(struct acknowledging *k, char *table)
+{
+	uint64_t before = k->backups;
+	int code = control_plane_is_up(&k->a) ? job_notice_acknowledge(&k->a, table != NULL ? table : "", &k->backups)
+	                                      : 0;
+
+	if (code == 0)
+		code = table != NULL ? inventory_each(&k->a, &table, 1, acknowledge_table, k)
+		                     : acknowledge(k, GAP_ALL_TABLES);
+	return code == DDB_EXIT_NEGATIVE && k->backups > before ? 0 : code;
+}
+
 int cmd_acknowledge(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
@@ -40,17 +58,20 @@ int cmd_acknowledge(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb-archive acknowledge",
 		.operands = "[TABLE...]",
-		.what = "accept the gaps so far, so that `ddb status` no longer fails for them",
+		.what = "accept gaps and failed backups, so that `ddb status` no longer fails",
 		.opts = opts,
 		.operands_max = -1,
 	};
 	struct acknowledging k = { .gaps = 0 };
 	int i = opt_parse(&usage, argc, argv), code = archive_open(&k.a, &o);
 
-	if (code == 0)
-		code = i == argc ? acknowledge(&k, GAP_ALL_TABLES)
-		                 : inventory_each(&k.a, argv + i, (size_t)(argc - i), acknowledge_table, &k);
+	if (code == 0 && i == argc)
+		code = acknowledge_named(&k, NULL);
+	for (; i < argc && code == 0; i++)
+		code = acknowledge_named(&k, argv[i]);
 	log_limit(o.quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
+	if (k.backups > 0)
+		log_info("%" PRIu64 " failed backup%s acknowledged", k.backups, k.backups == 1 ? " is" : "s are");
 	if (code == 0 && k.gaps == 0)
 		log_info("there is no new gap");
 	else if (code == 0)

@@ -1,12 +1,14 @@
 /* ddb-archive backup: keeps a table restorable as of now, until the backup is deleted. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/fault.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "base/out.h"
 #include "calls/rpc_admin.h"
 #include "cmd.h"
@@ -17,6 +19,8 @@
 #include "push/capture.h"
 #include "push/repair.h"
 #include "restore/rejoin.h"
+#include "run/job.h"
+#include "run/reporter.h"
 #include "run/sentinel.h"
 
 #define SYSTEM_READ_MS 10000 /* DeleteTable waits for a system backup, for 30 s at most */
@@ -120,7 +124,25 @@ static int make_backup(struct archive *a, struct job_state *r, bool time_only)
 	return code;
 }
 
-/* Mark a backup that cannot be made as lost, so that it does not stay CREATING. */
+/* failure: NULL if the backup is AVAILABLE. */
+static void end_job(struct archive *a, const char *id, const char *failure)
+{
+	job_notice_end(a, &(struct job_notice){
+				  .kind = BACKUP_KIND, .id = id, .made = failure == NULL, .failure = failure });
+}
+
+/* The alarm comes first, because it needs no repository.  The mark keeps the backup from staying CREATING. */
+static int fail_backup(struct archive *a, const char *id, const char *reason)
+{
+	char *why = mem_str(reason);
+	int code;
+
+	end_job(a, id, why);
+	code = backup_mark_lost(a, id, why);
+	free(why);
+	return code;
+}
+
 static int run_backup(struct archive *a, const char *id, struct job_state *r, bool time_only)
 {
 	int code = make_backup(a, r, time_only);
@@ -130,10 +152,47 @@ static int run_backup(struct archive *a, const char *id, struct job_state *r, bo
 		code = make_backup(a, r, time_only);
 	}
 	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO)
-		backup_mark_lost(a, id, log_last_error());
-	if (code == 0 && !time_only)
+		fail_backup(a, id, log_last_error());
+	if (code == 0)
+		code = backup_unmark_lost(a, id);
+	if (code == 0 && !time_only) {
+		end_job(a, id, NULL);
 		sentinel_advance(a);
-	return code == 0 ? backup_unmark_lost(a, id) : code;
+	}
+	return code;
+}
+
+/* An earlier version has not told the catalogue of its request. */
+static void begin_old_job(struct job_state *r, const char *id)
+{
+	job_notice_begin(r->a, &(struct job_notice){ .kind = BACKUP_KIND,
+	                                             .id = id,
+	                                             .table = object_bytes(r->asked, "TableName"),
+	                                             .table_id = object_u64(r->asked, "Table"),
+	                                             .holds = !is_system(r) });
+}
+
+static int continue_backup(struct archive *a, const char *id, const char *give_up, bool time_only)
+{
+	struct reporter *reporter =
+		reporter_open(a, (struct reporter_subject){ .kind = BACKUP_KIND, .id = id, .shown = "backup" });
+	struct job_state r;
+	int code = job_state_open(a, BACKUP_KIND, id, &r);
+
+	if (code == 0 && r.is_done) {
+		end_job(a, id, NULL);
+	} else if (code == 0) {
+		if (object_u64(r.asked, "Catalogued") == 0)
+			begin_old_job(&r, id);
+		code = give_up != NULL ? fail_backup(a, id, give_up) : run_backup(a, id, &r, time_only);
+	} else if (code == DDB_EXIT_NEGATIVE && job_is_child()) {
+		end_job(a, id, "it was interrupted, and the cluster's archive has no record from which to resume it");
+	} else if (code != DDB_EXIT_BUSY && give_up != NULL) {
+		end_job(a, id, give_up);
+	}
+	job_state_close(&r);
+	reporter_close(reporter);
+	return code;
 }
 
 static int request_backup(struct archive *a, const char *table, const char *name, char id[JOB_STATE_ID_MAX])
@@ -147,8 +206,11 @@ static int request_backup(struct archive *a, const char *table, const char *name
 		log_err("table %s is a new replica that is still being filled; back it up when it is ACTIVE", table);
 		code = DDB_EXIT_BUSY;
 	} else if (r == RESULT_OK) {
-		code = backup_create(a, name != NULL ? bytes_str(name) : namespace_strip(bytes_str(table)), m.body,
-		                     "USER", id);
+		const struct backup_request q = { .name = name != NULL ? bytes_str(name)
+			                                               : namespace_strip(bytes_str(table)),
+			                          .definition = m.body };
+
+		code = backup_create(a, &q, id, NULL);
 	} else {
 		log_err("table %s: %.*s", table, BYTES_ARG(m.text));
 		code = r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
@@ -157,15 +219,45 @@ static int request_backup(struct archive *a, const char *table, const char *name
 	return code;
 }
 
+static int back_up(struct archive *a, const char *table, const char *name)
+{
+	char id[JOB_STATE_ID_MAX + 1];
+	int code;
+
+	if (a->repo_hash == 0 && here_lacks_some(a->home, &a->cluster))
+		log_warn("this cluster has no archive, so the backup is only in this host's home, and the API does not "
+		         "list it; give the cluster an archive that all hosts reach, as in ddb-archive(8)");
+	code = request_backup(a, table, name, id);
+	if (code == 0)
+		code = continue_backup(a, id, NULL, false);
+	return code == 0 ? out_write(bytes_str(strcat(id, "\n"))) : code;
+}
+
+static int abandon_jobs(struct archive *a, const char *table)
+{
+	uint64_t n = 0;
+	int code = job_notice_abandon(a, table, &n);
+
+	if (code != 0)
+		return code;
+	if (n == 0) {
+		log_err("table %s has no pending backup or export", table);
+		return DDB_EXIT_NEGATIVE;
+	}
+	log_warn("table %s can be dropped now; its unfinished backups and exports may then fail", table);
+	return 0;
+}
+
 int cmd_backup(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
 	const char *name = NULL, *wanted = NULL, *give_up = NULL;
-	bool time_only = false;
+	bool time_only = false, abandon = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_STR(0, "name", "NAME", "name of the backup (the table's name)", &name),
 		OPT_STR(0, "record", "ID", "resume this backup", &wanted),
+		OPT_FLAG(0, "abandon", "let the table be dropped despite its pending backups and exports", &abandon),
 		OPT_STR(0, "give-up", "WHY", NULL, &give_up),
 		OPT_FLAG(0, "fix-time", NULL, &time_only),
 		OPT_END,
@@ -178,28 +270,20 @@ int cmd_backup(int argc, char **argv)
 		.operands_max = 1,
 	};
 	int i = opt_parse(&usage, argc, argv), code;
-	struct job_state r = { .lock = -1 };
-	char id[JOB_STATE_ID_MAX + 1], sentinel[JOB_STATE_ID_MAX] = "";
+	char sentinel[JOB_STATE_ID_MAX] = "";
 	struct archive a;
 
 	if ((wanted != NULL) == (i < argc) || (wanted != NULL && !job_state_is_id(wanted)))
 		opt_fail(&usage, "give a table, or the id of a backup with --record");
-	snprintf(id, sizeof id, "%s", wanted != NULL ? wanted : "");
+	if (abandon && (wanted != NULL || name != NULL))
+		opt_fail(&usage, "--abandon takes only a table");
 	code = archive_open(&a, &o);
-	if (code == 0)
+	if (code == 0 && abandon) {
+		code = abandon_jobs(&a, argv[i]);
+	} else if (code == 0) {
 		sentinel_ensure(&a, sentinel);
-	if (code == 0 && wanted == NULL && a.repo_hash == 0 && here_lacks_some(a.home, &a.cluster))
-		log_warn("this cluster has no archive, so the backup is only in this host's home, and the API does not "
-		         "list it; give the cluster an archive that all hosts reach, as in ddb-archive(8)");
-	if (code == 0 && wanted == NULL)
-		code = request_backup(&a, argv[i], name, id);
-	if (code == 0)
-		code = job_state_open(&a, BACKUP_KIND, id, &r);
-	if (code == 0 && !r.is_done)
-		code = give_up != NULL ? backup_mark_lost(&a, id, give_up) : run_backup(&a, id, &r, time_only);
-	if (code == 0 && wanted == NULL)
-		code = out_write(bytes_str(strcat(id, "\n")));
-	job_state_close(&r);
+		code = wanted != NULL ? continue_backup(&a, wanted, give_up, time_only) : back_up(&a, argv[i], name);
+	}
 	archive_close(&a);
 	return code;
 }

@@ -14,6 +14,9 @@
 #include "export/export.h"
 #include "format/ahead_range.h"
 #include "format/object.h"
+#include "run/control_plane.h"
+#include "run/job.h"
+#include "run/reporter.h"
 
 static const char *const formats[] = { "DYNAMODB_JSON", "ION", NULL };
 static const char *const views[] = { "NEW_AND_OLD_IMAGES", "NEW_IMAGE", NULL };
@@ -41,6 +44,7 @@ static bool put_time(struct item_build *b, const char *name, const char *text, u
 /* Create the same record that the agent creates for a client of the API. */
 static int create_record(struct archive *a, const struct asked *q, const char *id)
 {
+	const struct job_notice job = { .kind = EXPORT_KIND, .id = id, .table = bytes_str(q->table), .holds = true };
 	uint64_t now = clock_wall_us();
 	struct buf arn = { 0 };
 	struct item_build b;
@@ -64,7 +68,9 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 	if (!put_time(&b, "From", q->from, now) || !put_time(&b, q->from != NULL ? "To" : "Time", q->time, now))
 		code = DDB_EXIT_USAGE;
 	item_build_close(&b);
-	if (code == 0)
+	if (code == 0 && control_plane_table(a, q->table, 0) == CONTROL_PLANE_PRESENT)
+		code = job_state_begin(a, &job, &b);
+	else if (code == 0)
 		code = job_state_create(a, EXPORT_KIND, id, &b);
 	item_build_fini(&b);
 	buf_fini(&arn);
@@ -87,6 +93,37 @@ static int print_manifest(struct archive *a, const char *id)
 	}
 	buf_fini(&line);
 	item_build_fini(&b);
+	return code;
+}
+
+/* The first step archives the table's last writes.  From then on the export needs only the archive. */
+static int take_first_step(struct job_state *r, const struct archive_options *o, const char *id)
+{
+	struct reporter *reporter = reporter_open(r->a, (struct reporter_subject){ .kind = EXPORT_KIND, .id = id });
+	int code = export_run(r, o, true);
+
+	reporter_close(reporter);
+	return code;
+}
+
+static int continue_export(struct archive *a, const struct archive_options *o, const char *id, const char *give_up,
+                           bool time_only)
+{
+	struct job_state r;
+	int code = job_state_open(a, EXPORT_KIND, id, &r);
+	bool is_lost = code == DDB_EXIT_NEGATIVE && job_is_child();
+
+	if (code == 0 && !r.is_done && give_up == NULL && r.steps == 0)
+		code = take_first_step(&r, o, id);
+	if ((code == 0 || r.is_done || is_lost || give_up != NULL) && control_plane_is_up(a))
+		job_notice_end(a, &(struct job_notice){ .kind = EXPORT_KIND, .id = id });
+	if (code == 0 && r.is_done)
+		code = job_state_result(&r);
+	else if (code == 0 && give_up != NULL)
+		code = job_state_give_up(&r, give_up);
+	else if (code == 0 && !time_only)
+		code = export_run(&r, o, false);
+	job_state_close(&r);
 	return code;
 }
 
@@ -121,7 +158,6 @@ int cmd_export(int argc, char **argv)
 	int i = opt_parse(&usage, argc, argv), code;
 	char id[JOB_STATE_ID_MAX];
 	struct archive a;
-	struct job_state r = { .lock = -1 };
 
 	if (wanted != NULL && !job_state_is_id(wanted))
 		opt_fail(&usage, "--record %s: an id has up to %d characters of 0-9, a-z and -", wanted,
@@ -138,14 +174,9 @@ int cmd_export(int argc, char **argv)
 	if (code == 0 && i < argc && q.bucket != NULL && !job_state_exists(&a, EXPORT_KIND, id))
 		code = create_record(&a, &q, id);
 	if (code == 0)
-		code = job_state_open(&a, EXPORT_KIND, id, &r);
-	if (code == 0)
-		code = r.is_done         ? job_state_result(&r)
-		       : give_up != NULL ? job_state_give_up(&r, give_up)
-		                         : export_run(&r, &o, time_only);
+		code = continue_export(&a, &o, id, give_up, time_only);
 	if (code == 0 && i < argc) /* the agent has no use for it */
 		code = print_manifest(&a, id);
-	job_state_close(&r);
 	archive_close(&a);
 	return code;
 }

@@ -13,7 +13,7 @@
 #include "run/job.h"
 
 static const struct opt_command commands[] = {
-	{ "acknowledge", "accept the gaps so far, so that `ddb status` no longer fails for them", cmd_acknowledge },
+	{ "acknowledge", "accept gaps and failed backups, so that `ddb status` no longer fails", cmd_acknowledge },
 	{ "adopt", "take over the backups and earlier times of a lost cluster", cmd_adopt },
 	{ "agent", "archive continuously, and serve the API's backups and restores", cmd_agent },
 	{ "backup", "create an on-demand backup of a table", cmd_backup },

@@ -17,13 +17,14 @@
 
 static const char *const directories[] = {
 	"tls",       "settings.d",       "scrub",           "scrub/findings",      "scrub/resolved",
-	HOME_RESCUE, HOME_RESCUE "/tls", "before-rescue-*", "before-rescue-*/tls",
+	HOME_RESCUE, HOME_RESCUE "/tls", "before-rescue-*", "before-rescue-*/tls", "archive-state",
 };
 
 static const char *const secrets[] = {
 	"credentials*",
 	"access.key*",
 	"archive.key*",
+	"archive-state/index-*",
 	"tls/host.pem*",
 	"tls/ca-key.pem*",
 	"settings.d/root-keys*",

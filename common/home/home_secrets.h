@@ -3,6 +3,7 @@
  *
  *   credentials, access.key, archive.key, tls/host.pem, tls/ca-key.pem, and the keys in settings.d
  *   the state and the findings of ddb-scrub, which hold keys of items, and its salt
+ *   the index of the archive's agent, which holds definitions of tables
  *   the same files in the directories of a rescue, and its reports
  *
  * A file whose name begins with one of these names is a copy, and counts too.  Links are not followed, but the file in

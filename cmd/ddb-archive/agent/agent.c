@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "access/access_msg.h"
 #include "agent/agent_impl.h"
@@ -16,6 +17,7 @@
 #include "home/home.h"
 #include "home/home_rescue.h"
 #include "run/control_plane.h"
+#include "run/sentinel.h"
 
 #define POLL_MS 2000 /* between polls for the tables to archive or to fill */
 #define FIRST_POLL_MS 200
@@ -23,6 +25,9 @@
 #define PRUNE_MS 3600000   /* between runs of prune */
 #define JOB_RETRY_MS 1000  /* after a job's first failure */
 #define REPO_RETRY_MS 2000 /* short, because a client is waiting */
+#define REQUEST_THREADS 16
+#define END_POLL_MS 5
+#define END_MS 500 /* then the agent ends without the threads that still wait for the repository */
 
 /* --- timers ------------------------------------------------------------------------------------------------------- */
 
@@ -106,11 +111,23 @@ static void ask_for_keys(struct agent *g)
 	buf_fini(&body);
 }
 
+static void update_index(struct agent *g)
+{
+	uint64_t lost_at = sentinel_lost_at(&g->a);
+
+	if (lost_at != g->lost_at)
+		record_index_invalidate(g->index);
+	g->lost_at = lost_at;
+	record_index_poll(g->index);
+}
+
 static void on_poll(uv_timer_t *t)
 {
 	struct agent *g = t->data;
 
 	agent_keys_count(g);
+	agent_attend_jobs(g);
+	update_index(g);
 	if (!g->has_keys)
 		ask_for_keys(g);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
@@ -127,12 +144,20 @@ void agent_poll_now(struct agent *g)
 
 /* --- startup and shutdown ----------------------------------------------------------------------------------------- */
 
-static void on_end(uv_prepare_t *p)
+static bool is_idle(const struct agent *g)
 {
-	struct agent *g = p->data;
+	for (size_t i = 0; i < AGENT_POOLS; i++)
+		if (!pool_is_idle(g->pool[i]))
+			return false;
+	return g->requests == 0;
+}
 
-	if (job_all_ended(g->jobs)) {
-		uv_prepare_stop(p);
+static void on_end(uv_timer_t *t)
+{
+	struct agent *g = t->data;
+
+	if (job_all_ended(g->jobs) && (is_idle(g) || clock_ms() >= g->stopped_ms + END_MS)) {
+		uv_timer_stop(t);
 		daemon_end(&g->d, DDB_EXIT_DONE);
 	}
 }
@@ -145,7 +170,9 @@ static void drain(void *arg)
 	uv_timer_stop(&g->prune);
 	uv_timer_stop(&g->repair);
 	job_stop_all(g->jobs);
-	uv_prepare_start(&g->end, on_end);
+	record_index_stop(g->index);
+	g->stopped_ms = clock_ms();
+	uv_timer_start(&g->end, on_end, 0, END_POLL_MS);
 }
 
 static void describe_archive(const struct agent *g, const struct cluster *c, struct buf *out)
@@ -170,6 +197,20 @@ static void on_cluster_file(void *arg)
 	buf_fini(&now);
 }
 
+static bool open_pools(struct agent *g)
+{
+	static const size_t threads[AGENT_POOLS] = {
+		[AGENT_REQUESTS] = REQUEST_THREADS,
+		[AGENT_IN_TURN] = 1,
+		[AGENT_INDEX] = RECORD_INDEX_THREADS,
+	};
+
+	for (size_t i = 0; i < AGENT_POOLS; i++)
+		if ((g->pool[i] = pool_open(&g->d.loop, &g->a, threads[i])) == NULL)
+			return false;
+	return true;
+}
+
 static int serve(struct agent *g, const struct archive_options *o)
 {
 	char *addr = daemon_addr(&g->d, CLUSTER_ARCHIVE);
@@ -185,23 +226,29 @@ static int serve(struct agent *g, const struct archive_options *o)
 	uv_timer_init(&g->d.loop, &g->poll);
 	uv_timer_init(&g->d.loop, &g->prune);
 	uv_timer_init(&g->d.loop, &g->repair);
-	uv_prepare_init(&g->d.loop, &g->end);
+	uv_timer_init(&g->d.loop, &g->end);
 	g->poll.data = g->prune.data = g->repair.data = g->end.data = g;
 	uv_timer_start(&g->prune, on_prune, PRUNE_MS, PRUNE_MS);
 	uv_timer_start(&g->repair, on_repair, g->repair_ms, g->repair_ms);
 	uv_timer_start(&g->poll, on_poll, FIRST_POLL_MS, POLL_MS);
 	g->health = health_open(&g->d.loop, &g->a, g->jobs, g->autoadmin);
-	if (g->health == NULL)
+	if (g->health == NULL || !open_pools(g))
 		return DDB_EXIT_IO;
 	net_on_metrics(g->d.net, agent_keys_print_metrics, g);
-	agent_resume_jobs(g);
 	if (!cluster_watch_open(&g->file, &g->d.loop, g->d.home, on_cluster_file, g))
 		return DDB_EXIT_USAGE;
 	if (o->repo == NULL)
 		describe_archive(g, &g->d.cluster, &g->archive);
 	on_cluster_file(g);
+	g->lost_at = sentinel_lost_at(&g->a);
+	g->index = record_index_open(
+		&(struct record_index_options){ &g->d.loop, g->autoadmin, g->pool[AGENT_INDEX], agent_resume_jobs, g });
 	daemon_ready(&g->d);
 	code = daemon_run(&g->d, drain, g);
+	if (!is_idle(g)) { /* a thread cannot be interrupted, and still uses what would be freed */
+		net_unlisten(s);
+		_exit(code);
+	}
 	cluster_watch_close(&g->file);
 	buf_fini(&g->archive);
 	return code;
@@ -214,7 +261,6 @@ static int open_and_serve(struct agent *g, const struct archive_options *wanted)
 
 	o.home = g->d.home;
 	o.retry_ms = REPO_RETRY_MS;
-	item_build_init(&g->build);
 	code = archive_open(&g->a, &o);
 	daemon_limit_log(&g->d); /* archive_open has set the level of a command */
 	if (code == 0)
@@ -225,9 +271,10 @@ static int open_and_serve(struct agent *g, const struct archive_options *wanted)
 		uv_close((uv_handle_t *)&g->repair, NULL);
 		uv_close((uv_handle_t *)&g->end, NULL);
 	}
+	for (size_t i = 0; i < AGENT_POOLS; i++)
+		pool_close(g->pool[i]);
 	health_close(g->health);
 	archive_close(&g->a);
-	item_build_fini(&g->build);
 	return code;
 }
 
@@ -245,6 +292,7 @@ int agent_run(const struct agent_options *o)
 		code = open_and_serve(g, &o->archive);
 	daemon_close(&g->d);
 	health_free(g->health);
+	record_index_free(g->index);
 	job_list_free(g->jobs);
 	agent_forget_tables(g);
 	for (size_t i = 0; g->options[i] != NULL; i++)

@@ -13,7 +13,8 @@
  *	backup-create TABLE    BackupName, Definition, Type (default USER).  Answers a backup.
  *	backup-get ARN         Answers a backup.
  *	backup-delete ARN      Answers a backup with the status DELETED.
- *	backup-pending TABLE   Answers BACKUP_IN_USE if a user's backup of the table is unfinished.
+ *	backup-pending TABLE   Answers BACKUP_IN_USE if this agent works on a user's backup of the table.  Only for
+ *	                       clusters with earlier versions; otherwise the catalogue decides (calls/job_verbs.h).
  *	backup-list ARN        TableName, From and Until (ms), Type, all optional.  Answers up to `limit` backups after
  *	                       the ARN (empty: from the first), each with a length prefix; sets `more` if others follow.
  *	restore NEW-TABLE      Definition, and either Backup (an ARN), or Source (a name), Table (its id) and Time
@@ -29,6 +30,7 @@
  *	BackupArn, BackupName, Status (CREATING, AVAILABLE, DELETED), Type (USER, SYSTEM)
  *	Created (ms)                    when it was requested
  *	Time                            it holds the table as of this time; missing while it is CREATING
+ *	Progress                        a map like the answer to job-describe; only from backup-get, while it is CREATING
  *	Lost                            why it cannot be restored; it is DELETED then
  *	Items, Bytes                    of the table at the request
  *	Table, TableName, Definition    the source's id and name, and autoadmin's description of it

@@ -2,9 +2,11 @@
  * agent_impl: what the files of the agent share.
  *	agent.c           startup, shutdown and timers
  *	agent_request.c   dispatches requests, and sends answers
+ *	agent_records.c   finds and lists records
  *	agent_queue.c     queues jobs, and limits their number
  *	agent_keys.c      the bytes under each key
- *	agent_backup.c    backups, restores and the restorable window
+ *	agent_backup.c    backups
+ *	agent_restore.c   restores and the restorable window
  *	agent_transfer.c  exports, imports and bulk puts
  */
 #ifndef ARCHIVE_AGENT_AGENT_IMPL_H
@@ -13,6 +15,7 @@
 #include <uthash.h>
 
 #include "agent/agent.h"
+#include "agent/record_index.h"
 #include "daemon/daemon.h"
 #include "format/archive.h"
 #include "format/job_state.h"
@@ -27,6 +30,13 @@ struct agent_table {
 	char name[];
 };
 
+enum agent_pool {
+	AGENT_REQUESTS,
+	AGENT_IN_TURN, /* one thread, for requests that must see the records of those before them */
+	AGENT_INDEX,
+	AGENT_POOLS,
+};
+
 struct agent {
 	struct daemon d;
 	struct archive a;
@@ -35,24 +45,48 @@ struct agent {
 	struct net_peer *autoadmin;
 	struct jobs *jobs;
 	struct health *health;
+	struct pool *pool[AGENT_POOLS];
+	struct record_index *index;
+	size_t requests;                 /* that are not answered yet */
+	uint64_t lost_at;                /* as sentinel_lost_at last gave it */
 	char *options[ARCHIVE_ARGS_MAX]; /* passed to every job; owned */
 	uv_timer_t poll, prune, repair;
 	uint64_t repair_ms;
 	uint64_t counted_ms;         /* when it last started a count of the keys; 0: never */
-	uv_prepare_t end;            /* while stopping: waits for the last job */
+	uv_timer_t end;              /* while stopping: waits for the last job and request */
+	uint64_t stopped_ms;         /* when that began; 0: it has not */
 	uint64_t at_once;            /* jobs of each queue */
-	size_t creating[JOB_QUEUES]; /* jobs that are not queued yet, because their table is being created */
+	size_t creating[JOB_QUEUES]; /* requests that may yet add a job */
 	size_t unseen;               /* restores that have begun since the last poll */
 	uint64_t max_bytes;          /* of the archive; 0: no limit */
 	struct agent_table *tables;  /* uthash by name: those with point-in-time recovery */
 	bool has_keys;               /* the cluster has had users, roles or keys */
 	bool has_adopted;            /* it has looked for the predecessor of a rescued cluster */
-	struct item_build build;     /* scratch */
+	bool knows_imports;          /* it has resumed them */
 };
 
-struct agent_caller {
+/*
+ * A request passes between the loop and a thread, which never use it at the same time.  A function that uses `g` runs
+ * on the loop, and one that uses `a` on a thread.
+ */
+struct agent_request {
+	struct pool_task task; /* must be the first field */
 	struct agent *g;
-	uint64_t conn, rid;
+	struct archive *a;
+	uint64_t conn, rid, came_ms;
+	struct msg_admin m; /* points into raw; its body is a valid item */
+	struct bytes raw;
+	void (*work)(struct agent_request *q), (*then)(struct agent_request *q);
+	const struct agent_kind *kind; /* of the records that it is about */
+	enum job_queue queue;          /* in which it has reserved a place; JOB_QUEUES: none */
+	bool has_room;                 /* that queue was not full */
+	uint64_t table;                /* the id of the source table; 0: unknown */
+	char id[JOB_STATE_ID_MAX];     /* of its record */
+	struct item_build build;
+	/* the answer */
+	enum result result;
+	struct buf text, body;
+	bool more;
 };
 
 /* --- agent.c */
@@ -61,11 +95,23 @@ void agent_poll_now(struct agent *g); /* ask autoadmin for its tables, unless th
 
 /* --- agent_request.c ---------------------------------------------------------------------------------------------- */
 void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);
-void agent_answer(const struct agent_caller *q, enum result r, struct bytes text, struct bytes body, bool more);
-void agent_refuse(const struct agent_caller *q, enum result r, const char *what, struct bytes name); /* "WHAT: NAME" */
-void agent_answer_built(const struct agent_caller *q); /* with the item in g->build */
+/* Call work on a thread, and afterwards `then` on the loop.  If work has refused the request, it is finished instead. */
+void agent_defer(struct agent_request *q, enum agent_pool pool, void (*work)(struct agent_request *q),
+                 void (*then)(struct agent_request *q));
+/* Ask autoadmin once.  The request is the argument of done. */
+void agent_ask(struct agent_request *q, const char *verb, struct bytes name, struct bytes body,
+               void (*done)(void *q, enum result result, const struct msg_admin_done *m));
+void agent_finish(struct agent_request *q); /* send the answer, and free q */
+
+/* These only set the answer. */
+void agent_answer(struct agent_request *q, enum result r, struct bytes text);
+void agent_refuse(struct agent_request *q, enum result r, const char *what, struct bytes name); /* "WHAT: NAME" */
+void agent_answer_built(struct agent_request *q); /* with the item in q->build */
 /* code: an exit code, already logged */
-void agent_fail(const struct agent_caller *q, int code);
+void agent_fail(struct agent_request *q, int code);
+void agent_fail_for(struct agent_request *q, int code, const char *why);
+
+/* --- agent_records.c */
 
 /*
  * The field `name` of a request begins with the caller's namespace, if it has one (data/namespace.h).  Is this record
@@ -74,41 +120,44 @@ void agent_fail(const struct agent_caller *q, int code);
 bool agent_may_see(struct bytes name, struct bytes record);
 
 #define AGENT_BULK_MARK ":bulk-operation/"
-/* Extract the id from an ARN that ends with /KIND/ID, or with AGENT_BULK_MARK and the id. */
-const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX]); /* NULL: no such ARN */
+
+struct agent_kind {
+	const char *name; /* of records, verbs and the sub-command */
+	const char *arn;  /* name of the attribute */
+	enum result none;
+	const char *not_found;
+	bool newest_first;
+	/* Builds the record q->id in q->build.  DDB_EXIT_NEGATIVE: the archive `of` has none that clients may see. */
+	int (*get)(struct agent_request *q, struct archive *of);
+	/* Builds all->v[i] in q->build.  False: the listing leaves it out. */
+	bool (*select)(struct agent_request *q, const struct records *all, size_t i);
+};
 
 /*
- * Answer with a list of records.
- *   get     builds a record of the archive `of` in g->build; returns DDB_EXIT_NEGATIVE to leave it out
- *   inherit list the records of the predecessors, too
- *   newest  list the newest first
+ * On a thread: set q->id, and build the record with this ARN in q->build.  *of: the archive that has it, which is the
+ * cluster's or a predecessor's.  Returns false after refusing the request.
  */
-struct agent_list {
-	const char *kind;
-	struct bytes after; /* the namespace, and an ARN; without an ARN: from the beginning */
-	uint32_t limit;
-	bool newest, inherit;
-	int (*get)(struct agent *g, struct archive *of, const char *id, void *arg);
-	void *arg;
-};
-void agent_list(const struct agent_caller *q, const struct agent_list *l);
-/* Call l->get for one record, in this cluster's archive and then as l->inherit says.  *of: the one that has it. */
-int agent_get(struct agent *g, const struct agent_list *l, const char *id, struct archive *of);
+bool agent_find(struct agent_request *q, struct bytes arn, struct archive *of);
+/* These finish the request. */
+void agent_finish_found(struct agent_request *q); /* with q->build, once listings will show the same status */
+void agent_list(struct agent_request *q);
+/* Build a copy of the record in q->build, without this attribute.  The item stays open. */
+void agent_copy_without(struct agent_request *q, struct bytes record, const char *attribute);
 
 /* --- agent_queue.c */
-bool agent_has_room(const struct agent_caller *q, enum job_queue queue); /* if not, it refuses the request */
+void agent_reserve(struct agent_request *q, enum job_queue queue); /* until the request is finished */
+bool agent_has_room(struct agent_request *q);                      /* if not, it refuses the request */
 /* Queue the job of a record. */
 void agent_start(struct agent *g, enum job_queue queue, const char *id, struct bytes table);
 void agent_hurry_bulk(struct agent *g, const char *id, struct bytes table); /* the same, but it does not wait */
-void agent_resume_jobs(struct agent *g); /* those that were unfinished when the last agent stopped */
+/* Queue those of the records that were unfinished when the last agent stopped. */
+void agent_resume_jobs(void *agent, const char *kind, const struct records *all);
+void agent_attend_jobs(struct agent *g); /* tell autoadmin of its jobs, and take over those that nobody has */
 /*
- * Ask autoadmin to create the table that a job of this queue will fill.  id: of the job's record, or empty.  done is
- * called once; m's result is UNAVAILABLE if autoadmin did not answer.
+ * Ask autoadmin to create the table that a job will fill.  Its answer becomes that of the
+ * request, or UNAVAILABLE if none came.
  */
-void agent_create(const struct agent_caller *q, enum job_queue queue, struct bytes definition,
-                  void (*done)(const struct agent_caller *q, const struct msg_admin_done *m, const char *id,
-                               struct bytes table),
-                  const char *id);
+void agent_create(struct agent_request *q, struct bytes definition, void (*then)(struct agent_request *q));
 
 struct agent_closed { /* a table that waits to be filled */
 	uint64_t id;
@@ -122,17 +171,21 @@ void agent_keys_count(struct agent *g); /* start a count if one is due */
 void agent_keys_print_metrics(void *agent, struct buf *out);
 
 /* --- agent_backup.c */
+extern const struct agent_kind agent_backups;
+void agent_backup(struct agent_request *q); /* verbs backup-* */
+
+/* --- agent_restore.c */
 void agent_remember_table(struct agent *g, uint64_t table, struct bytes name);
 void agent_forget_tables(struct agent *g);
-/* Does this time of the table lie in the archive of a predecessor? */
-bool agent_is_before_recovery(struct agent *g, struct bytes table, uint64_t time);
-void agent_window(const struct agent_caller *q, const struct msg_admin *m);
-void agent_backup(const struct agent_caller *q, const struct msg_admin *m); /* verbs backup-* */
-void agent_restore(const struct agent_caller *q, const struct msg_admin *m);
+void agent_identify_table(struct agent_request *q, struct bytes name); /* on the loop: sets q->table */
+/* Does this time of the table lie in the archive of a predecessor?  Returns 0, or an exit code after logging why. */
+int agent_is_before_recovery(struct agent_request *q, uint64_t time, bool *is);
+void agent_window(struct agent_request *q);
+void agent_restore(struct agent_request *q);
 
-/* --- agent_transfer.c --------------------------------------------------------------------------------------------- */
-void agent_export(const struct agent_caller *q, const struct msg_admin *m); /* verbs export-* */
-void agent_import(const struct agent_caller *q, const struct msg_admin *m); /* verbs import-* */
-void agent_bulk(const struct agent_caller *q, const struct msg_admin *m);   /* verbs bulk-* */
+/* --- agent_transfer.c */
+void agent_export(struct agent_request *q); /* verbs export-* */
+void agent_import(struct agent_request *q); /* verbs import-* */
+void agent_bulk(struct agent_request *q);   /* verbs bulk-* */
 
 #endif

@@ -5,11 +5,13 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "agent/agent_impl.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
+#include "data/attr.h"
 #include "export/export.h"
 #include "format/backup.h"
 #include "format/object.h"
@@ -20,32 +22,38 @@
 #define EXPORTS_MAX 300
 #define IMPORTS_MAX 50
 #define RESTORES_MAX 50
-#define CREATE_MS 10000
+#define ANSWER_MS 10000
 
-bool agent_has_room(const struct agent_caller *q, enum job_queue queue)
+static const struct {
+	size_t most;
+	const char *what;
+} limits[JOB_QUEUES] = {
+	[JOB_BACKUP] = { BACKUPS_MAX, "backups" },   [JOB_SYSTEM_BACKUP] = { BACKUPS_MAX, "backups of deleted tables" },
+	[JOB_EXPORT] = { EXPORTS_MAX, "exports" },   [JOB_IMPORT] = { IMPORTS_MAX, "imports" },
+	[JOB_BULK] = { BULK_PUTS_MAX, "bulk puts" }, [JOB_RESTORE] = { RESTORES_MAX, "restores" },
+};
+
+void agent_reserve(struct agent_request *q, enum job_queue queue)
 {
-	static const struct {
-		size_t most;
-		const char *what;
-	} limits[JOB_QUEUES] = {
-		[JOB_BACKUP] = { BACKUPS_MAX, "backups" },
-		[JOB_SYSTEM_BACKUP] = { BACKUPS_MAX, "backups of deleted tables" },
-		[JOB_EXPORT] = { EXPORTS_MAX, "exports" },
-		[JOB_IMPORT] = { IMPORTS_MAX, "imports" },
-		[JOB_BULK] = { BULK_PUTS_MAX, "bulk puts" },
-		[JOB_RESTORE] = { RESTORES_MAX, "restores" },
-	};
-	const struct agent *g = q->g;
+	struct agent *g = q->g;
+	size_t jobs = job_count(g->jobs, queue) + g->creating[queue] + (queue == JOB_RESTORE ? g->unseen : 0);
+
+	q->queue = queue;
+	q->has_room = jobs < limits[queue].most;
+	g->creating[queue]++;
+}
+
+bool agent_has_room(struct agent_request *q)
+{
 	char text[160];
 
-	if (job_count(g->jobs, queue) + g->creating[queue] + (queue == JOB_RESTORE ? g->unseen : 0) <
-	    limits[queue].most)
+	if (q->has_room)
 		return true;
 	snprintf(text, sizeof text,
 	         "Subscriber limit exceeded: Only %zu %s can be in progress at once. Please retry when one of them has "
 	         "ended",
-	         limits[queue].most, limits[queue].what);
-	agent_answer(q, RESULT_LIMIT, bytes_str(text), BYTES_NONE, false);
+	         limits[q->queue].most, limits[q->queue].what);
+	agent_answer(q, RESULT_LIMIT, bytes_str(text));
 	return false;
 }
 
@@ -71,111 +79,106 @@ void agent_hurry_bulk(struct agent *g, const char *id, struct bytes table)
 	job_hurry(g->jobs, (const char *const[]){ JOB_STATE_BULK, "--record", id, NULL });
 }
 
-static bool resume_backup(void *arg, const char *id)
+static void ask_autoadmin(struct agent *g, struct rpc_admin_async ask,
+                          void (*done)(void *arg, enum result result, const struct msg_admin_done *m), void *arg)
 {
-	struct agent *g = arg;
-	struct bytes is = backup_get(&g->a, id, false, &g->build) == 0 ? item_build_view(&g->build) : ITEM_EMPTY;
-
-	if (bytes_is(object_bytes(is, "Status"), "CREATING"))
-		agent_start(g, bytes_is(object_bytes(is, "Type"), "SYSTEM") ? JOB_SYSTEM_BACKUP : JOB_BACKUP, id,
-		            object_bytes(is, "TableName"));
-	return true;
+	ask.peer = g->autoadmin;
+	ask.deadline_ms = clock_ms() + ANSWER_MS;
+	rpc_admin_send(&ask, done, arg);
 }
 
-/* Leaves the record in g->build. */
-static bool is_in_progress(struct agent *g, const char *kind, const char *id)
+static void resume_job(struct agent *g, const char *kind, const struct record *r)
 {
-	return job_state_get(&g->a, kind, id, &g->build) == 0 &&
-	       bytes_is(object_bytes(item_build_view(&g->build), "Status"), "IN_PROGRESS");
+	struct bytes status = object_bytes(r->item, "Status"), table = object_bytes(r->item, "TableName");
+
+	if (bytes_is(status, "CREATING"))
+		agent_start(g, bytes_is(object_bytes(r->item, "Type"), "SYSTEM") ? JOB_SYSTEM_BACKUP : JOB_BACKUP,
+		            r->id, table);
+	else if (bytes_is(status, "CANCELLING"))
+		agent_hurry_bulk(g, r->id, table);
+	else if (bytes_is(status, "IN_PROGRESS") && strcmp(kind, IMPORT_KIND) == 0)
+		agent_start(g, JOB_IMPORT, r->id, object_bytes(object_bytes(r->item, "Definition"), "TableName"));
+	else if (bytes_is(status, "IN_PROGRESS"))
+		agent_start(g, strcmp(kind, EXPORT_KIND) == 0 ? JOB_EXPORT : JOB_BULK, r->id, table);
 }
 
-static bool resume_export(void *arg, const char *id)
+void agent_resume_jobs(void *agent, const char *kind, const struct records *all)
 {
-	struct agent *g = arg;
+	struct agent *g = agent;
 
-	if (is_in_progress(g, EXPORT_KIND, id))
-		agent_start(g, JOB_EXPORT, id, object_bytes(item_build_view(&g->build), "TableName"));
-	return true;
+	for (size_t i = 0; i < all->n; i++)
+		if (strcmp(all->v[i].folder, g->a.id) == 0)
+			resume_job(g, kind, &all->v[i]);
+	g->knows_imports |= strcmp(kind, IMPORT_KIND) == 0;
 }
 
-static bool resume_import(void *arg, const char *id)
+/* If the archive has no such record, the job finds that out, and ends what is pending. */
+static void take_over(struct agent *g, struct bytes pending)
 {
-	struct agent *g = arg;
+	struct bytes job = object_bytes(pending, "Job");
+	char *name = mem_copy(job.p, job.n), *slash = strchr(name, '/');
+	enum job_queue queue = attr_is(pending, "Holds", ITEM_TRUE) ? JOB_BACKUP : JOB_SYSTEM_BACKUP;
 
-	if (is_in_progress(g, IMPORT_KIND, id))
-		agent_start(g, JOB_IMPORT, id,
-		            object_bytes(object_bytes(item_build_view(&g->build), "Definition"), "TableName"));
-	return true;
+	if (slash != NULL && job_state_is_id(slash + 1))
+		agent_start(g, bytes_starts(job, BYTES_LIT(EXPORT_KIND "/")) ? JOB_EXPORT : queue, slash + 1,
+		            object_bytes(pending, "TableName"));
+	free(name);
 }
 
-static bool resume_bulk_put(void *arg, const char *id)
+static void on_unattended(void *arg, enum result result, const struct msg_admin_done *m)
 {
-	struct agent *g = arg;
-	struct bytes is = job_state_get(&g->a, JOB_STATE_BULK, id, &g->build) == 0 ? item_build_view(&g->build)
-	                                                                           : ITEM_EMPTY;
+	for (struct cur list = cur_of(result == RESULT_OK ? m->body : BYTES_NONE); cur_rest(&list).n > 0;) {
+		struct bytes pending = cur_lenbytes(&list);
 
-	if (bytes_is(object_bytes(is, "Status"), "IN_PROGRESS"))
-		agent_start(g, JOB_BULK, id, object_bytes(is, "TableName"));
-	else if (bytes_is(object_bytes(is, "Status"), "CANCELLING"))
-		agent_hurry_bulk(g, id, object_bytes(is, "TableName"));
-	return true;
+		if (item_check(pending))
+			take_over(arg, pending);
+	}
 }
 
-void agent_resume_jobs(struct agent *g)
+static void name_job(void *list, char *const *args)
 {
-	job_state_list(&g->a, BACKUP_KIND, resume_backup, g);
-	job_state_list(&g->a, EXPORT_KIND, resume_export, g);
-	job_state_list(&g->a, IMPORT_KIND, resume_import, g);
-	job_state_list(&g->a, JOB_STATE_BULK, resume_bulk_put, g);
+	char *name = mem_fmt("%s/%s", args[0], args[2]); /* as agent_start gives them */
+
+	buf_lenbytes(list, bytes_str(name));
+	free(name);
+}
+
+void agent_attend_jobs(struct agent *g)
+{
+	struct buf list = { 0 };
+
+	job_each(g->jobs, JOB_BACKUP, name_job, &list);
+	job_each(g->jobs, JOB_SYSTEM_BACKUP, name_job, &list);
+	job_each(g->jobs, JOB_EXPORT, name_job, &list);
+	ask_autoadmin(g, (struct rpc_admin_async){ .verb = "job-poll", .body = buf_view(&list) }, on_unattended, g);
+	buf_fini(&list);
 }
 
 /* --- tables that jobs fill ---------------------------------------------------------------------------------------- */
 
-struct creation {
-	struct agent_caller q;
-	enum job_queue queue;
-	void (*done)(const struct agent_caller *q, const struct msg_admin_done *m, const char *id, struct bytes table);
-	char id[JOB_STATE_ID_MAX];
-	struct bytes table; /* owned */
-};
-
+/* RESULT_NOT_READY makes the router repeat the request, which hides a short failover from its client. */
 static void on_created(void *arg, enum result result, const struct msg_admin_done *m)
 {
-	/* RESULT_NOT_READY makes the router repeat the request, which hides a short failover from its client. */
-	const struct msg_admin_done unanswered = { .result = result == RESULT_NOT_READY ? result : RESULT_UNAVAILABLE };
-	struct creation *c = arg;
-	struct agent *g = c->q.g;
+	struct agent_request *q = arg;
 
-	g->creating[c->queue]--;
-	g->unseen += c->queue == JOB_RESTORE && result == RESULT_OK;
-	c->done(&c->q, m != NULL ? m : &unanswered, c->id, c->table);
-	agent_poll_now(g);
-	free((void *)c->table.p);
-	free(c);
+	if (m != NULL) {
+		agent_answer(q, result, m->text);
+		buf_bytes(&q->body, m->body);
+	} else {
+		agent_answer(q, result == RESULT_NOT_READY ? result : RESULT_UNAVAILABLE, BYTES_NONE);
+	}
+	agent_poll_now(q->g);
+	q->then(q);
 }
 
-void agent_create(const struct agent_caller *q, enum job_queue queue, struct bytes definition,
-                  void (*done)(const struct agent_caller *q, const struct msg_admin_done *m, const char *id,
-                               struct bytes table),
-                  const char *id)
+void agent_create(struct agent_request *q, struct bytes definition, void (*then)(struct agent_request *q))
 {
-	struct creation *c = mem_new(sizeof *c);
-	struct agent *g = q->g;
+	const struct rpc_admin_async create = { .verb = "create",
+		                                .name = object_bytes(definition, "TableName"),
+		                                .body = definition };
 
-	*c = (struct creation){
-		.q = *q,
-		.queue = queue,
-		.done = done,
-		.table = bytes_copy(object_bytes(definition, "TableName")),
-	};
-	snprintf(c->id, sizeof c->id, "%s", id);
-	g->creating[queue]++;
-	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
-	                                          .verb = "create",
-	                                          .name = c->table,
-	                                          .body = definition,
-	                                          .deadline_ms = clock_ms() + CREATE_MS },
-	               on_created, c);
+	q->then = then;
+	ask_autoadmin(q->g, create, on_created, q);
 }
 
 static int by_id(const void *a, const void *b)
@@ -191,7 +194,7 @@ static int by_id(const void *a, const void *b)
  */
 void agent_queue_restores(struct agent *g, struct agent_closed *table, size_t n)
 {
-	if (g->creating[JOB_IMPORT] > 0)
+	if (g->creating[JOB_IMPORT] > 0 || !g->knows_imports)
 		return;
 	job_clear(g->jobs, JOB_RESTORE); /* some may have been dropped */
 	g->unseen = 0;

@@ -1,48 +1,46 @@
-#include <stdio.h>
+/* agent_request: the life of a request, from its dispatch to its answer. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "agent/agent_impl.h"
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "data/namespace.h"
-#include "format/object.h"
-#include "format/predecessor.h"
+#include "calls/rpc_admin.h"
 
-#define LIST_MAX 100
+#define REQUESTS_MAX 4096  /* more are refused */
+#define QUEUED_MS_MAX 8000 /* a request that has waited longer is refused: its client is about to give up */
+#define ASK_MS 1000
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
 
-void agent_answer(const struct agent_caller *q, enum result r, struct bytes text, struct bytes body, bool more)
+void agent_answer(struct agent_request *q, enum result r, struct bytes text)
 {
-	struct buf *b = net_answer(q->g->d.net, q->conn, q->rid, MSG_admin_done);
-
-	if (b == NULL)
-		return;
-	msg_put_admin_done(b, &(struct msg_admin_done){ (uint16_t)r, text, more, body }, MSG_VERSION);
-	net_answered(q->g->d.net, q->conn);
+	q->result = r;
+	buf_set(&q->text, text);
+	buf_clear(&q->body);
 }
 
-void agent_refuse(const struct agent_caller *q, enum result r, const char *what, struct bytes name)
+void agent_refuse(struct agent_request *q, enum result r, const char *what, struct bytes name)
 {
 	char *text = mem_fmt("%s: %.*s", what, BYTES_ARG(name));
 
-	agent_answer(q, r, bytes_str(text), BYTES_NONE, false);
+	agent_answer(q, r, bytes_str(text));
 	free(text);
 }
 
-void agent_answer_built(const struct agent_caller *q)
+void agent_answer_built(struct agent_request *q)
 {
-	agent_answer(q, RESULT_OK, BYTES_NONE, item_build_view(&q->g->build), false);
+	agent_answer(q, RESULT_OK, BYTES_NONE);
+	buf_bytes(&q->body, item_build_view(&q->build));
 }
 
 /* A retry helps only if the repository did not answer.  For any other failure, send an error that SDKs do not retry. */
-void agent_fail(const struct agent_caller *q, int code)
+void agent_fail_for(struct agent_request *q, int code, const char *why)
 {
 	bool away = code == DDB_EXIT_UNAVAILABLE;
 	char *text =
-		mem_fmt("The archive cannot be used: %s. %s; run ddb-archive probe for details", log_last_error(),
+		mem_fmt("The archive cannot be used: %s. %s; run ddb-archive probe for details", why,
 	                away ? "Its server does not answer"
 	                : code == DDB_EXIT_REFUSED
 	                        ? "Give ddb-archive permission to write there, and all keys of the archive "
@@ -50,153 +48,133 @@ void agent_fail(const struct agent_caller *q, int code)
 	                        : "Give ddb-archive permission and space to write there, or name another archive in "
 	                          "the cluster file");
 
-	agent_answer(q, away ? RESULT_UNAVAILABLE : RESULT_NO_BACKUPS, bytes_str(text), BYTES_NONE, false);
+	agent_answer(q, away ? RESULT_UNAVAILABLE : RESULT_NO_BACKUPS, bytes_str(text));
 	free(text);
 }
 
-/* --- records ------------------------------------------------------------------------------------------------------ */
-
-bool agent_may_see(struct bytes name, struct bytes record)
+void agent_fail(struct agent_request *q, int code)
 {
-	return namespace_has(namespace_of(name), object_bytes(record, "TableName"));
+	agent_fail_for(q, code, log_last_error());
 }
 
-const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX])
+void agent_finish(struct agent_request *q)
 {
-	char *mark = strcmp(kind, JOB_STATE_BULK) == 0 ? mem_str(AGENT_BULK_MARK) : mem_fmt("/%s/", kind);
-	size_t n = 0, m = strlen(mark);
-	bool is;
+	const struct msg_admin_done m = { (uint16_t)q->result, buf_view(&q->text), q->more, buf_view(&q->body) };
+	struct agent *g = q->g;
+	struct buf *b = net_answer(g->d.net, q->conn, q->rid, MSG_admin_done);
 
-	while (n < arn.n && arn.p[arn.n - n - 1] != '/')
-		n++;
-	is = n > 0 && n < JOB_STATE_ID_MAX && arn.n >= n + m && memcmp(arn.p + arn.n - n - m, mark, m) == 0;
-	free(mark);
-	if (!is)
-		return NULL;
-	snprintf(id, JOB_STATE_ID_MAX, "%.*s", (int)n, (const char *)arn.p + arn.n - n);
-	return job_state_is_id(id) ? id : NULL;
-}
-
-struct record {
-	char id[JOB_STATE_ID_MAX];
-	char cluster[PREDECESSOR_ID_DIGITS + 1];
-};
-
-struct records {
-	struct record *v; /* ascending by id */
-	size_t n;
-	const char *cluster; /* that is being listed */
-};
-
-static bool add_record(void *arg, const char *id)
-{
-	struct records *l = arg;
-	struct record r;
-
-	snprintf(r.id, sizeof r.id, "%s", id);
-	snprintf(r.cluster, sizeof r.cluster, "%s", l->cluster);
-	MEM_PUSH(l->v, l->n, r);
-	return true;
-}
-
-static int by_id(const void *a, const void *b)
-{
-	return strcmp(((const struct record *)a)->id, ((const struct record *)b)->id);
-}
-
-static int find_records(struct archive *a, const struct agent_list *l, struct records *out)
-{
-	struct predecessor *older = NULL;
-	size_t n = 0;
-	int code = l->inherit ? predecessor_list(a, &older, &n) : 0;
-
-	for (size_t i = 0; i <= n && code == 0; i++) {
-		struct archive of = i < n ? predecessor_view(a, older[i].id) : *a;
-
-		out->cluster = of.id;
-		code = job_state_list(&of, l->kind, add_record, out);
+	if (b != NULL) {
+		msg_put_admin_done(b, &m, MSG_VERSION);
+		net_answered(g->d.net, q->conn);
 	}
-	out->cluster = NULL;
-	if (n > 0 && out->n > 0)
-		qsort(out->v, out->n, sizeof *out->v, by_id);
-	free(older);
-	return code;
+	if (q->queue != JOB_QUEUES)
+		g->creating[q->queue]--;
+	g->requests--;
+	item_build_fini(&q->build);
+	buf_fini(&q->text);
+	buf_fini(&q->body);
+	free((void *)q->raw.p);
+	free(q);
 }
 
-int agent_get(struct agent *g, const struct agent_list *l, const char *id, struct archive *of)
+/* --- waiting ------------------------------------------------------------------------------------------------------ */
+
+static void run_work(struct pool_task *t, struct archive *a)
 {
-	struct predecessor *older = NULL;
-	size_t n = 0;
-	int code = l->get(g, &g->a, id, l->arg), listed = 0;
+	struct agent_request *q = (struct agent_request *)t;
 
-	*of = g->a;
-	if (code == DDB_EXIT_NEGATIVE && l->inherit)
-		listed = predecessor_list(&g->a, &older, &n);
-	for (size_t i = 0; i < n && code == DDB_EXIT_NEGATIVE; i++) {
-		*of = predecessor_view(&g->a, older[i].id);
-		code = l->get(g, of, id, l->arg);
-	}
-	free(older);
-	return listed != 0 ? listed : code;
-}
-
-/* A damaged record is left out.  If the repository fails, or this host lacks a key, so does the whole request. */
-void agent_list(const struct agent_caller *q, const struct agent_list *l)
-{
-	uint32_t limit = l->limit > 0 && l->limit < LIST_MAX ? l->limit : LIST_MAX, n = 0;
-	char after[JOB_STATE_ID_MAX] = "";
-	struct records all = { .n = 0 };
-	struct buf list = { 0 };
-	bool more = false;
-	int code = find_records(&q->g->a, l, &all);
-
-	if (l->after.n > 0)
-		agent_id_of(l->after, l->kind, after);
-	for (size_t i = 0; i < all.n && !more && code == 0; i++) {
-		const struct record *r = &all.v[l->newest ? all.n - 1 - i : i];
-		struct archive of = predecessor_view(&q->g->a, r->cluster);
-		int order = after[0] != '\0' ? strcmp(r->id, after) : l->newest ? -1 : 1;
-		int got = (l->newest ? order >= 0 : order <= 0) ? DDB_EXIT_NEGATIVE : l->get(q->g, &of, r->id, l->arg);
-
-		if (got == DDB_EXIT_REFUSED || got == DDB_EXIT_UNAVAILABLE)
-			code = got;
-		if (got != 0 || !agent_may_see(l->after, item_build_view(&q->g->build)))
-			continue;
-		more = n == limit;
-		if (more)
-			break;
-		buf_lenbytes(&list, item_build_view(&q->g->build));
-		n++;
-	}
-	if (code == 0)
-		agent_answer(q, RESULT_OK, BYTES_NONE, buf_view(&list), more);
+	q->a = a;
+	if (q->came_ms != 0 && clock_ms() > q->came_ms + QUEUED_MS_MAX)
+		agent_fail_for(q, DDB_EXIT_UNAVAILABLE, "earlier requests are still waiting for it");
 	else
-		agent_fail(q, code);
-	buf_fini(&list);
-	free(all.v);
+		q->work(q);
+	q->came_ms = 0; /* what has begun is brought to its end */
+	q->a = NULL;
+}
+
+static void on_worked(struct pool_task *t)
+{
+	struct agent_request *q = (struct agent_request *)t;
+
+	if (q->result == RESULT_OK)
+		q->then(q);
+	else
+		agent_finish(q);
+}
+
+void agent_defer(struct agent_request *q, enum agent_pool pool, void (*work)(struct agent_request *q),
+                 void (*then)(struct agent_request *q))
+{
+	q->task = (struct pool_task){ .work = run_work, .done = on_worked };
+	q->work = work;
+	q->then = then;
+	pool_submit(q->g->pool[pool], &q->task);
+}
+
+void agent_ask(struct agent_request *q, const char *verb, struct bytes name, struct bytes body,
+               void (*done)(void *q, enum result result, const struct msg_admin_done *m))
+{
+	const struct rpc_admin_async ask = {
+		.peer = q->g->autoadmin, .verb = verb, .name = name, .body = body, .deadline_ms = clock_ms() + ASK_MS
+	};
+
+	rpc_admin_send(&ask, done, q);
 }
 
 /* --- dispatch ----------------------------------------------------------------------------------------------------- */
 
+static void turn_away(struct agent_request *q, enum result r, const char *text)
+{
+	agent_answer(q, r, bytes_str(text));
+	agent_finish(q);
+}
+
+static void dispatch(struct agent_request *q)
+{
+	struct bytes verb = q->m.verb;
+
+	if (q->g->stopped_ms != 0)
+		turn_away(q, RESULT_NOT_READY, "");
+	else if (q->g->requests > REQUESTS_MAX)
+		turn_away(q, RESULT_UNAVAILABLE, "Too many requests are waiting for the archive. Please retry");
+	else if (bytes_is(verb, "window"))
+		agent_window(q);
+	else if (bytes_starts(verb, BYTES_LIT("backup-")))
+		agent_backup(q);
+	else if (bytes_is(verb, "restore"))
+		agent_restore(q);
+	else if (bytes_starts(verb, BYTES_LIT("export-")))
+		agent_export(q);
+	else if (bytes_starts(verb, BYTES_LIT("import-")))
+		agent_import(q);
+	else if (bytes_starts(verb, BYTES_LIT("bulk-")))
+		agent_bulk(q);
+	else
+		turn_away(q, RESULT_NOT_SUPPORTED, "unknown verb");
+}
+
 void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
 {
-	struct agent_caller q = { arg, net_conn_id(c), rid };
+	struct bytes raw = bytes_copy(body);
+	struct agent_request *q;
 	struct msg_admin m;
 
-	if (type != MSG_admin || !msg_read_admin(body, &m))
+	if (type != MSG_admin || !msg_read_admin(raw, &m)) {
 		net_conn_drop(c, "not a request for the archive's agent");
-	else if (bytes_is(m.verb, "window"))
-		agent_window(&q, &m);
-	else if (bytes_starts(m.verb, BYTES_LIT("backup-")))
-		agent_backup(&q, &m);
-	else if (bytes_is(m.verb, "restore"))
-		agent_restore(&q, &m);
-	else if (bytes_starts(m.verb, BYTES_LIT("export-")))
-		agent_export(&q, &m);
-	else if (bytes_starts(m.verb, BYTES_LIT("import-")))
-		agent_import(&q, &m);
-	else if (bytes_starts(m.verb, BYTES_LIT("bulk-")))
-		agent_bulk(&q, &m);
-	else
-		agent_answer(&q, RESULT_NOT_SUPPORTED, BYTES_LIT("unknown verb"), BYTES_NONE, false);
+		free((void *)raw.p);
+		return;
+	}
+	if (!item_check(m.body))
+		m.body = ITEM_EMPTY;
+	q = mem_new(sizeof *q);
+	*q = (struct agent_request){ .g = arg,
+		                     .conn = net_conn_id(c),
+		                     .rid = rid,
+		                     .came_ms = clock_ms(),
+		                     .m = m,
+		                     .raw = raw,
+		                     .queue = JOB_QUEUES };
+	item_build_init(&q->build);
+	q->g->requests++;
+	dispatch(q);
 }

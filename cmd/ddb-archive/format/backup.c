@@ -1,5 +1,6 @@
 #include "format/backup.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +16,7 @@
 #include "format/predecessor.h"
 
 #define LOST_KIND "lost"
+#define ID_MS_MAX UINT64_C(99999999999999)
 #define CLOCK_SKEW_MS 5000 /* a date may be so far ahead without being wrong */
 
 static void copy_attribute(struct item_build *b, struct bytes from, const char *name, const char *as)
@@ -25,31 +27,110 @@ static void copy_attribute(struct item_build *b, struct bytes from, const char *
 		attr_put_raw(b, as, v.raw);
 }
 
-int backup_create(struct archive *a, struct bytes name, struct bytes definition, const char *type,
-                  char id[JOB_STATE_ID_MAX])
+static void describe(struct item_build *out, struct bytes record, struct bytes lost, bool deleted)
 {
-	struct buf arn = { 0 };
-	struct item_build b;
-	int code;
+	struct item_iter it = item_iter(record);
+	struct bytes name;
+	struct value v;
 
-	job_state_id(id);
-	buf_bytes(&arn, object_bytes(definition, "TableArn"));
-	buf_fmt(&arn, "/" BACKUP_KIND "/%s", id);
-	item_build_init(&b);
-	item_build_item(&b);
-	attr_put_s(&b, "BackupArn", buf_view(&arn));
-	attr_put_s(&b, "BackupName", name);
-	attr_put_str(&b, "Type", type);
-	attr_put_u64(&b, "Created", clock_wall_us() / 1000);
-	copy_attribute(&b, definition, "Id", "Table");
-	copy_attribute(&b, definition, "TableName", "TableName");
-	copy_attribute(&b, definition, "ItemCount", "Items");
-	copy_attribute(&b, definition, "TableSizeBytes", "Bytes");
-	item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, definition);
-	item_build_close(&b);
-	code = job_state_create(a, BACKUP_KIND, id, &b);
+	item_build_reset(out);
+	item_build_item(out);
+	while (item_next_pair(&it, &name, &v))
+		if (!bytes_is(name, "Status"))
+			item_build_name(out, name), item_build_raw(out, v.raw);
+	if (lost.n > 0)
+		attr_put_s(out, "Lost", bytes_utf8(lost) ? lost : BYTES_LIT("the archive is damaged"));
+	attr_put_str(out, "Status",
+	             deleted || lost.n > 0            ? "DELETED"
+	             : object_u64(record, "Time") > 0 ? "AVAILABLE"
+	                                              : "CREATING");
+	item_build_close(out);
+}
+
+struct newest {
+	size_t skip; /* the bytes of a name before the id */
+	uint64_t ms;
+};
+
+static bool pass_id(void *arg, const char *name, uint64_t bytes)
+{
+	struct newest *n = arg;
+	const char *id = name + n->skip;
+	uint64_t ms;
+
+	(void)bytes;
+	if (bytes_u64((struct bytes){ (const uint8_t *)id, strcspn(id, "-") }, ID_MS_MAX - 1, &ms) && ms >= n->ms)
+		n->ms = ms + 1;
+	return true;
+}
+
+/* Raise *ms above the ids in this folder.  As a rule the listing is empty. */
+static int pass_ids_of(struct archive *a, const char *folder, uint64_t *ms)
+{
+	char *prefix = mem_fmt("%s/" BACKUP_KIND "/", folder), *after = mem_fmt("%s%014" PRIu64, prefix, *ms);
+	struct newest n = { strlen(prefix), *ms };
+	enum repo_result r = repo_list(a->repo, prefix, after, pass_id, &n);
+	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+
+	*ms = n.ms;
+	free(after);
+	free(prefix);
+	return code;
+}
+
+/* The id sorts after those of all earlier backups, whatever their clocks or this one say. */
+static int choose_id(struct archive *a, uint64_t ms, char id[JOB_STATE_ID_MAX])
+{
+	struct predecessor *older;
+	size_t n;
+	int code = predecessor_list(a, &older, &n);
+
+	for (size_t i = 0; i <= n && code == 0; i++)
+		code = pass_ids_of(a, i < n ? older[i].id : a->id, &ms);
+	job_state_id_at(id, ms);
+	free(older);
+	return code;
+}
+
+static void build_request(struct item_build *b, const struct backup_request *q, const char *id, uint64_t now_ms)
+{
+	char *arn = mem_fmt("%.*s/" BACKUP_KIND "/%s", BYTES_ARG(object_bytes(q->definition, "TableArn")), id);
+
+	item_build_init(b);
+	item_build_item(b);
+	attr_put_str(b, "BackupArn", arn);
+	attr_put_s(b, "BackupName", q->name);
+	attr_put_str(b, "Type", q->system ? "SYSTEM" : "USER");
+	attr_put_u64(b, "Created", now_ms);
+	attr_put_u64(b, "Catalogued", 1);
+	copy_attribute(b, q->definition, "Id", "Table");
+	copy_attribute(b, q->definition, "TableName", "TableName");
+	copy_attribute(b, q->definition, "ItemCount", "Items");
+	copy_attribute(b, q->definition, "TableSizeBytes", "Bytes");
+	item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, q->definition);
+	item_build_close(b);
+	free(arn);
+}
+
+/* A system backup does not hold its table: whoever deletes the table has requested it, and waits for it. */
+int backup_create(struct archive *a, const struct backup_request *q, char id[JOB_STATE_ID_MAX], struct item_build *out)
+{
+	const struct job_notice job = { .kind = BACKUP_KIND,
+		                        .id = id,
+		                        .table = object_bytes(q->definition, "TableName"),
+		                        .table_id = object_u64(q->definition, "Id"),
+		                        .holds = !q->system };
+	uint64_t now_ms = clock_wall_us() / 1000;
+	struct item_build b;
+	int code = choose_id(a, now_ms, id);
+
+	if (code != 0)
+		return code;
+	build_request(&b, q, id, now_ms);
+	code = job_state_begin(a, &job, &b);
+	if (code == 0 && out != NULL)
+		describe(out, item_build_view(&b), BYTES_NONE, false);
 	item_build_fini(&b);
-	buf_fini(&arn);
 	return code;
 }
 
@@ -138,26 +219,6 @@ struct bytes backup_why_lost(struct bytes backup)
 	return object_bytes(backup, "Lost");
 }
 
-static void describe(struct item_build *out, struct bytes record, struct bytes lost, bool deleted)
-{
-	struct item_iter it = item_iter(record);
-	struct bytes name;
-	struct value v;
-
-	item_build_reset(out);
-	item_build_item(out);
-	while (item_next_pair(&it, &name, &v))
-		if (!bytes_is(name, "Status"))
-			item_build_name(out, name), item_build_raw(out, v.raw);
-	if (lost.n > 0)
-		attr_put_s(out, "Lost", bytes_utf8(lost) ? lost : BYTES_LIT("the archive is damaged"));
-	attr_put_str(out, "Status",
-	             deleted || lost.n > 0            ? "DELETED"
-	             : object_u64(record, "Time") > 0 ? "AVAILABLE"
-	                                              : "CREATING");
-	item_build_close(out);
-}
-
 /* A mark that cannot be fetched may exist, and one that is damaged does. */
 static int read_mark(struct archive *a, const char *id, struct item_build *mark, struct bytes *lost)
 {
@@ -211,16 +272,7 @@ struct records_query backup_query(void)
 
 int backup_list(struct archive *a, struct records *out)
 {
-	struct records_query q = backup_query();
-	struct index_file index;
-	int code;
-
-	*out = (struct records){ 0 };
-	index_file_load(a, BACKUP_KIND, &index);
-	q.known = &index.records;
-	code = records_read(a, &q, out);
-	records_fini(&index.records);
-	return code;
+	return index_file_read_through(a, backup_query(), out);
 }
 
 static uint64_t requested_ms(struct bytes backup)

@@ -11,12 +11,17 @@
 
 /* Each function returns 0, or an exit code after logging why. */
 
+struct backup_request {
+	struct bytes name;
+	struct bytes definition; /* the table's, as autoadmin describes it */
+	bool system;             /* it is the final backup of a table that is to be deleted */
+};
+
 /*
- * Record the request for a backup, and set id.  definition: the table's, as autoadmin describes it.  type: USER or
- * SYSTEM.
+ * Record the request in the catalogue and in the archive.  Sets id, and builds the backup in out unless that is NULL.
+ * DDB_EXIT_NEGATIVE: the table is gone.
  */
-int backup_create(struct archive *a, struct bytes name, struct bytes definition, const char *type,
-                  char id[JOB_STATE_ID_MAX]);
+int backup_create(struct archive *a, const struct backup_request *q, char id[JOB_STATE_ID_MAX], struct item_build *out);
 /* Record that the archive is complete up to `time`.  finished: as in struct retention_backup. */
 int backup_done(struct job_state *r, uint64_t time, uint64_t finished);
 /* Record the same as the only step of a backup that is still to be read. */

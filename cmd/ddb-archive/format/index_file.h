@@ -19,6 +19,8 @@ bool index_file_get(struct bytes raw, struct index_file *out);    /* on failure 
 
 /* False, and out is empty, unless there is an intact file for a's repository.  Logs nothing. */
 bool index_file_load(const struct archive *a, const char *kind, struct index_file *out);
+/* records_read into a new list, with the file as what is known.  Call records_fini in either case. */
+int index_file_read_through(struct archive *a, struct records_query q, struct records *out);
 /* A failure is only logged. */
 void index_file_store(const struct archive *a, const char *kind, uint64_t serial, const struct records *records);
 

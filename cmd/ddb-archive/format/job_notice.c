@@ -11,6 +11,7 @@
 #include "data/attr.h"
 
 #define PATIENCE_MS 10000 /* longer than a failover of autoadmin */
+#define JOURNAL_MS 1000
 
 static void put_failure(struct item_build *b, const char *failure)
 {
@@ -80,7 +81,10 @@ int job_notice_begin(const struct archive *a, const struct job_notice *n)
 {
 	enum result r = send_notice(a, "job-begin", n);
 
-	return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : exit_code_of(r);
+	if (r != RESULT_NO_TABLE)
+		return exit_code_of(r);
+	log_err("table %.*s was deleted before its %s began", BYTES_ARG(n->table), n->kind);
+	return DDB_EXIT_NEGATIVE;
 }
 
 void job_notice_end(const struct archive *a, const struct job_notice *n)
@@ -111,10 +115,12 @@ int job_notice_acknowledge(const struct archive *a, const char *table, uint64_t 
 void job_notice_changed(const struct archive *a, const char *kind, const char *id)
 {
 	char *job = kind != NULL ? mem_fmt("%s/%s", kind, id) : mem_str("");
+	const struct rpc_admin q = { .verb = "journal-add", .name = bytes_str(job), .patience_ms = JOURNAL_MS };
+	bool muted = log_is_muted();
 
 	log_mute(true); /* a stopped cluster is not an error here */
-	if (a->link != NULL)
-		call(a, (struct rpc_admin){ .verb = "journal-add", .name = bytes_str(job) }, NULL);
-	log_mute(false);
+	if (a->link != NULL && rpc_admin_is_reached(a->link, &a->cluster))
+		call(a, q, NULL);
+	log_mute(muted);
 	free(job);
 }

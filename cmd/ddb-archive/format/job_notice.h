@@ -18,7 +18,7 @@ struct job_notice {
 };
 
 void job_notice_build(struct item_build *b, const struct job_notice *n); /* the body of a request; replaces b's item */
-/* Call this before the record is written.  DDB_EXIT_NEGATIVE, without logging: the table is gone. */
+/* Call this before the record is written.  DDB_EXIT_NEGATIVE: the table is gone. */
 int job_notice_begin(const struct archive *a, const struct job_notice *n);
 /* If autoadmin misses this, an agent takes the job over, and says it again. */
 void job_notice_end(const struct archive *a, const struct job_notice *n);
@@ -29,7 +29,7 @@ int job_notice_acknowledge(const struct archive *a, const char *table, uint64_t 
 
 /*
  * Have all agents read this record again.  With kind NULL they read all, as is needed when the predecessors have
- * changed.  This tries only once: agents also read all records when an autoadmin becomes active.
+ * changed.  This does not outwait a failover: agents also read all records when an autoadmin becomes active.
  */
 void job_notice_changed(const struct archive *a, const char *kind, const char *id);
 

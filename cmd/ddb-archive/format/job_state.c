@@ -16,7 +16,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
-#include "format/job_notice.h"
 #include "format/object.h"
 #include "os/entropy.h"
 
@@ -108,6 +107,18 @@ int job_state_create(struct archive *a, const char *kind, const char *id, const 
 
 	announce(a, kind, id);
 	free(dir);
+	return code;
+}
+
+int job_state_begin(struct archive *a, const struct job_notice *job, const struct item_build *asked)
+{
+	int code = job_notice_begin(a, job);
+
+	if (code != 0)
+		return code;
+	code = job_state_create(a, job->kind, job->id, asked);
+	if (code != 0)
+		job_notice_end(a, job);
 	return code;
 }
 
@@ -468,6 +479,7 @@ int job_state_done(struct job_state *r, int exit, struct item_build *more)
 	}
 	item_build_close(more);
 	code = put_head(r->a, r->dir, JOB_STATE_DONE, more);
+	r->is_done = code == 0;
 	announce(r->a, r->kind, strrchr(r->dir, '/') + 1);
 	return code != 0 ? code : exit;
 }

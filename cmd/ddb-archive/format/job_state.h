@@ -16,6 +16,7 @@
 #define ARCHIVE_FORMAT_JOB_STATE_H
 
 #include "format/archive.h"
+#include "format/job_notice.h"
 #include "item/item_build.h"
 
 #define JOB_STATE_ID_MAX 32
@@ -29,6 +30,8 @@ void job_state_id(char id[JOB_STATE_ID_MAX]); /* generate a new id */
 void job_state_id_at(char id[JOB_STATE_ID_MAX], uint64_t ms);
 bool job_state_is_id(const char *id);
 int job_state_create(struct archive *a, const char *kind, const char *id, const struct item_build *asked);
+/* The same, after the job has become pending in the catalogue.  DDB_EXIT_NEGATIVE: its table is gone. */
+int job_state_begin(struct archive *a, const struct job_notice *job, const struct item_build *asked);
 /* Returns REPO_OK, REPO_ABSENT, or the failure of the repository.  Logs nothing, and needs no encryption key. */
 enum repo_result job_state_lookup(const struct archive *a, const char *kind, const char *id);
 /* Also false if the repository fails. */

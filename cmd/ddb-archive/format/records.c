@@ -5,15 +5,25 @@
 #include <string.h>
 
 #include "base/exit.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "format/predecessor.h"
+#include "format/workers.h"
+
+#define READS_AT_ONCE 32
 
 /* --- in memory ---------------------------------------------------------------------------------------------------- */
+
+static void free_record(const struct record *r)
+{
+	free((void *)r->item.p);
+	free(r->why);
+}
 
 void records_fini(struct records *l)
 {
 	for (size_t i = 0; i < l->n; i++)
-		free((void *)l->v[i].item.p);
+		free_record(&l->v[i]);
 	free(l->v);
 	*l = (struct records){ 0 };
 }
@@ -22,6 +32,7 @@ void records_add(struct records *l, const struct record *r)
 {
 	MEM_PUSH(l->v, l->n, *r);
 	l->v[l->n - 1].item = bytes_copy(r->item.n > 0 ? r->item : ITEM_EMPTY);
+	l->v[l->n - 1].why = r->why != NULL ? mem_str(r->why) : NULL;
 }
 
 static int compare_records(const void *pa, const void *pb)
@@ -36,6 +47,13 @@ void records_sort(struct records *l)
 {
 	if (l->n > 1)
 		qsort(l->v, l->n, sizeof *l->v, compare_records);
+}
+
+void records_add_all(struct records *l, const struct records *more)
+{
+	for (size_t i = 0; i < more->n; i++)
+		records_add(l, &more->v[i]);
+	records_sort(l);
 }
 
 size_t records_from(const struct records *l, const char *id)
@@ -66,7 +84,7 @@ void records_remove(struct records *l, const char *folder, const char *id)
 	for (const struct record *r; (r = records_find(l, folder, id)) != NULL;) {
 		size_t i = (size_t)(r - l->v);
 
-		free((void *)r->item.p);
+		free_record(r);
 		memmove(&l->v[i], &l->v[i + 1], (--l->n - i) * sizeof *r);
 	}
 }
@@ -166,6 +184,8 @@ static int read_one(struct archive *a, size_t i, void *arg)
 	r->code = x->q->get != NULL ? x->q->get(a, r->id, x->v[i].marked, &b) : job_state_get(a, x->q->kind, r->id, &b);
 	if (r->code == 0)
 		r->item = bytes_copy(item_build_view(&b));
+	else
+		r->why = mem_str(log_last_error());
 	item_build_fini(&b);
 	return r->code == DDB_EXIT_UNAVAILABLE ? r->code : 0;
 }
@@ -193,12 +213,12 @@ int records_read(struct archive *a, const struct records_query *q, struct record
 	for (size_t i = 0; i < l.n && code == 0; i++)
 		if (l.v[i].asked)
 			take_or_queue(a, l.v[i], &x, out);
-	for (size_t i = 0; i < x.n && code == 0; i++)
-		code = read_one(a, i, &x);
+	if (code == 0)
+		code = workers_run(a, x.n, READS_AT_ONCE, read_one, &x);
 	for (size_t i = 0; i < x.n; i++) {
 		if (code == 0 && x.v[i].record.code != DDB_EXIT_NEGATIVE) /* else it was deleted meanwhile */
 			records_add(out, &x.v[i].record);
-		free((void *)x.v[i].record.item.p);
+		free_record(&x.v[i].record);
 	}
 	records_sort(out);
 	free(x.v);

@@ -21,6 +21,7 @@
 #include "restore/table_fill.h"
 #include "restore/restore_schema.h"
 #include "run/control_plane.h"
+#include "run/reporter.h"
 
 /* Create the table, closed to clients. */
 static int create_table(struct archive *a, const struct pitr *p, uint64_t time, const char *name, bool whole)
@@ -241,8 +242,13 @@ static int fill_locked(struct archive *a, const char *name, bool for_agent)
 
 	if (code != 0)
 		return code;
-	if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore))
+	if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore)) {
+		struct reporter *reporter = reporter_open(a,
+		                                          (struct reporter_subject){ .restored = name, .shown = name });
+
 		code = fill_table(a, name, &to, restore.body, for_agent);
+		reporter_close(reporter);
+	}
 	locate_fini(&to);
 	return code;
 }

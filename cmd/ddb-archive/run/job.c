@@ -352,6 +352,15 @@ size_t job_count(const struct jobs *j, enum job_queue queue)
 	return n;
 }
 
+void job_each(const struct jobs *j, enum job_queue queue, void (*each)(void *arg, char *const *args), void *arg)
+{
+	const struct job *job;
+
+	TAILQ_FOREACH(job, &j->list, next)
+		if (job->queue == queue)
+			each(arg, job->args);
+}
+
 bool job_works_on(const struct jobs *j, enum job_queue queue, struct bytes table)
 {
 	const struct job *job;

@@ -67,6 +67,7 @@ void job_cancel(struct jobs *j, const char *const *args);
 void job_clear(struct jobs *j, enum job_queue queue);
 
 size_t job_count(const struct jobs *j, enum job_queue queue); /* running and waiting */
+void job_each(const struct jobs *j, enum job_queue queue, void (*each)(void *arg, char *const *args), void *arg);
 bool job_works_on(const struct jobs *j, enum job_queue queue, struct bytes table);
 
 /* In a child process: arrange to get SIGTERM when the parent exits. */

@@ -1,0 +1,156 @@
+/* agent_records: finds one record in the archive, and lists records from the index. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "agent/agent_impl.h"
+#include "base/exit.h"
+#include "base/mem.h"
+#include "data/namespace.h"
+#include "format/object.h"
+#include "format/predecessor.h"
+#include "home/here.h"
+#include "proto/format_level.h"
+
+#define LIST_MAX 100
+
+bool agent_may_see(struct bytes name, struct bytes record)
+{
+	return namespace_has(namespace_of(name), object_bytes(record, "TableName"));
+}
+
+/* Extract the id from an ARN that ends with /KIND/ID, or with AGENT_BULK_MARK and the id.  NULL: no such ARN. */
+static const char *id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX])
+{
+	char *mark = strcmp(kind, JOB_STATE_BULK) == 0 ? mem_str(AGENT_BULK_MARK) : mem_fmt("/%s/", kind);
+	size_t n = 0, m = strlen(mark);
+	bool is;
+
+	while (n < arn.n && arn.p[arn.n - n - 1] != '/')
+		n++;
+	is = n > 0 && n < JOB_STATE_ID_MAX && arn.n >= n + m && memcmp(arn.p + arn.n - n - m, mark, m) == 0;
+	free(mark);
+	if (!is)
+		return NULL;
+	snprintf(id, JOB_STATE_ID_MAX, "%.*s", (int)n, (const char *)arn.p + arn.n - n);
+	return job_state_is_id(id) ? id : NULL;
+}
+
+void agent_copy_without(struct agent_request *q, struct bytes record, const char *attribute)
+{
+	struct bytes name;
+	struct value v;
+
+	item_build_reset(&q->build);
+	item_build_item(&q->build);
+	for (struct item_iter it = item_iter(record); item_next_pair(&it, &name, &v);)
+		if (!bytes_is(name, attribute))
+			item_build_name(&q->build, name), item_build_raw(&q->build, v.raw);
+}
+
+/* --- one record --------------------------------------------------------------------------------------------------- */
+
+static int get_from_any(struct agent_request *q, struct archive *of)
+{
+	struct predecessor *older = NULL;
+	size_t n = 0;
+	int code = q->kind->get(q, q->a), listed = 0;
+
+	*of = *q->a;
+	if (code == DDB_EXIT_NEGATIVE)
+		listed = predecessor_list(q->a, &older, &n);
+	for (size_t i = 0; i < n && code == DDB_EXIT_NEGATIVE; i++) {
+		*of = predecessor_view(q->a, older[i].id);
+		code = q->kind->get(q, of);
+	}
+	free(older);
+	return listed != 0 ? listed : code;
+}
+
+bool agent_find(struct agent_request *q, struct bytes arn, struct archive *of)
+{
+	int code = id_of(arn, q->kind->name, q->id) != NULL ? get_from_any(q, of) : DDB_EXIT_NEGATIVE;
+
+	if (code == 0 && bytes_eq(object_bytes(item_build_view(&q->build), q->kind->arn), arn) &&
+	    agent_may_see(q->m.name, item_build_view(&q->build)))
+		return true;
+	if (code == 0 || code == DDB_EXIT_NEGATIVE)
+		agent_refuse(q, q->kind->none, q->kind->not_found, arn);
+	else
+		agent_fail(q, code);
+	return false;
+}
+
+static void on_announced(void *arg, enum result result, const struct msg_admin_done *m)
+{
+	struct agent_request *q = arg;
+
+	(void)result, (void)m;
+	record_index_poll(q->g->index);
+	agent_finish(q);
+}
+
+/* The job may not have announced its end yet, or have died before it could. */
+void agent_finish_found(struct agent_request *q)
+{
+	const struct record *listed = records_find(record_index_of(q->g->index, q->kind->name), NULL, q->id);
+	struct bytes found = item_build_view(&q->build);
+	char *job = mem_fmt("%s/%s", q->kind->name, q->id);
+
+	agent_answer_built(q);
+	if (object_u64(found, "Ended") > 0 &&
+	    (listed == NULL || !bytes_eq(object_bytes(listed->item, "Status"), object_bytes(found, "Status"))))
+		agent_ask(q, "journal-add", bytes_str(job), BYTES_NONE, on_announced);
+	else
+		agent_finish(q);
+	free(job);
+}
+
+/* --- lists -------------------------------------------------------------------------------------------------------- */
+
+/* A damaged record is left out.  If this host lacks a key, the whole request fails. */
+static void put_page(struct agent_request *q, const struct records *all)
+{
+	uint32_t left = q->m.limit > 0 && q->m.limit < LIST_MAX ? q->m.limit : LIST_MAX;
+	const struct agent_kind *k = q->kind;
+
+	for (size_t n = 0; n < all->n && !q->more && q->result == RESULT_OK; n++) {
+		size_t i = k->newest_first ? all->n - 1 - n : n;
+		const struct record *r = &all->v[i];
+
+		if (q->id[0] != '\0' && (k->newest_first ? strcmp(r->id, q->id) >= 0 : strcmp(r->id, q->id) <= 0))
+			continue;
+		if (r->code == DDB_EXIT_REFUSED)
+			agent_fail_for(q, r->code, r->why != NULL ? r->why : "a record cannot be read");
+		if (r->code != 0 || !agent_may_see(q->m.name, r->item) || !k->select(q, all, i))
+			continue;
+		q->more = left-- == 0;
+		if (!q->more)
+			buf_lenbytes(&q->body, item_build_view(&q->build));
+	}
+}
+
+static void on_index_ready(void *arg, int code, const char *why)
+{
+	struct agent_request *q = arg;
+
+	if (code == 0)
+		put_page(q, record_index_of(q->g->index, q->kind->name));
+	else
+		agent_fail_for(q, code, why);
+	agent_finish(q);
+}
+
+static bool may_have_older_hosts(const struct agent *g)
+{
+	return g->file.now.level < FORMAT_LEVEL_ARCHIVE && here_lacks_some(g->d.home, &g->file.now);
+}
+
+void agent_list(struct agent_request *q)
+{
+	enum record_index_need need = may_have_older_hosts(q->g) ? RECORD_INDEX_SCAN : RECORD_INDEX_GLANCE;
+
+	if (id_of(q->m.name, q->kind->name, q->id) != NULL) /* the first page has had its scan */
+		need = RECORD_INDEX_JOURNAL;
+	record_index_await(q->g->index, q->kind->name, need, on_index_ready, q);
+}

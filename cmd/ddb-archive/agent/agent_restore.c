@@ -1,0 +1,297 @@
+/* agent_restore: requests about restores and the restorable window of a table. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "agent/agent_impl.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/attr.h"
+#include "data/namespace.h"
+#include "format/ahead_range.h"
+#include "format/backup.h"
+#include "format/gap.h"
+#include "format/intent.h"
+#include "format/object.h"
+#include "format/predecessor.h"
+#include "pitr/history.h"
+#include "restore/restore_schema.h"
+
+#define PERIODS_MAX 1000 /* in one answer; the newest */
+
+/* --- tables with point-in-time recovery --------------------------------------------------------------------------- */
+
+void agent_forget_tables(struct agent *g)
+{
+	struct agent_table *k, *next;
+
+	HASH_ITER(hh, g->tables, k, next) {
+		HASH_DEL(g->tables, k);
+		free(k);
+	}
+}
+
+void agent_remember_table(struct agent *g, uint64_t table, struct bytes name)
+{
+	struct agent_table *k = mem_new(sizeof *k + name.n + 1);
+
+	k->table = table;
+	memcpy(k->name, name.p, name.n);
+	HASH_ADD_KEYPTR(hh, g->tables, k->name, name.n, k);
+}
+
+/* Routers of earlier versions send only the name, which an older table may have had too. */
+void agent_identify_table(struct agent_request *q, struct bytes name)
+{
+	struct agent_table *k = NULL;
+
+	q->table = object_u64(q->m.body, "Table");
+	if (q->table == 0 && name.n > 0)
+		HASH_FIND(hh, q->g->tables, name.p, name.n, k);
+	if (k != NULL)
+		q->table = k->table;
+}
+
+/* Has the repository left the question open?  Other failures mean that the archive lacks the table or the time. */
+static bool is_unanswered(int code)
+{
+	return code == DDB_EXIT_UNAVAILABLE;
+}
+
+static int find_table(struct agent_request *q, struct bytes name, struct pitr *out)
+{
+	char *text;
+	int code;
+
+	if (q->table > 0)
+		return pitr_table(q->a, q->table, out);
+	text = mem_fmt("%.*s", BYTES_ARG(name));
+	code = pitr_find(q->a, text, out);
+	free(text);
+	return code;
+}
+
+static int try_writing(struct archive *a)
+{
+	char id[JOB_STATE_ID_MAX], *name;
+	enum repo_result r;
+	int code;
+
+	job_state_id(id);
+	name = mem_fmt("probe/%s", id);
+	r = repo_put(a->repo, name, BYTES_LIT("probe"));
+	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+	if (code == 0)
+		repo_delete(a->repo, name);
+	free(name);
+	return code;
+}
+
+int agent_is_before_recovery(struct agent_request *q, uint64_t time, bool *is)
+{
+	struct predecessor *older;
+	struct archive of = *q->a;
+	struct pitr p = { .groups = 0 };
+	size_t n;
+	int code = predecessor_list(q->a, &older, &n);
+
+	if (code == 0 && n > 0)
+		code = find_table(q, q->m.name, &p);
+	if (code == 0 && n > 0)
+		code = history_find(&of, &(uint64_t){ p.table.id }, time);
+	pitr_fini(&p);
+	free(older);
+	*is = predecessor_is_view(&of);
+	return is_unanswered(code) ? code : 0;
+}
+
+static int put_earlier_periods(struct agent_request *q, uint64_t table, uint64_t floor)
+{
+	struct item_build *b = &q->build;
+	struct history_period *v;
+	size_t n;
+	int code = history_before(q->a, table, floor, &v, &n); /* after damage the periods found so far still hold */
+
+	if (n > 0) {
+		attr_put_open(b, "Earlier", ITEM_L);
+		for (size_t i = n > PERIODS_MAX ? n - PERIODS_MAX : 0; i < n; i++) {
+			item_build_open(b, ITEM_M);
+			attr_put_u64(b, "From", v[i].from);
+			attr_put_u64(b, "To", v[i].to);
+			item_build_close(b);
+		}
+		item_build_close(b);
+	}
+	free(v);
+	return code;
+}
+
+static void read_window(struct agent_request *q)
+{
+	struct pitr p = { .groups = 0 };
+	uint64_t begins;
+	int code = bytes_is(object_bytes(q->m.body, "First"), "probe") ? try_writing(q->a) : 0;
+
+	if (code != 0) {
+		agent_fail(q, code);
+		return;
+	}
+	item_build_item(&q->build);
+	code = find_table(q, q->m.name, &p);
+	if (code == 0)
+		code = pitr_earliest(q->a, &p, &begins);
+	if (code == 0 && begins <= p.restorable_time) {
+		attr_put_u64(&q->build, "Earliest", begins);
+		attr_put_u64(&q->build, "Latest", p.restorable_time);
+		code = put_earlier_periods(q, p.table.id, begins);
+	}
+	item_build_close(&q->build);
+	if (is_unanswered(code))
+		agent_fail(q, code);
+	else
+		agent_answer_built(q);
+	pitr_fini(&p);
+}
+
+void agent_window(struct agent_request *q)
+{
+	if (bytes_is(object_bytes(q->m.body, "First"), "push") && namespace_name_ok(q->m.name)) {
+		char *name = mem_copy(q->m.name.p, q->m.name.n);
+
+		job_enqueue(q->g->jobs, JOB_PUSH, q->m.name, (const char *const[]){ "push", "--", name, NULL });
+		free(name);
+	}
+	agent_identify_table(q, q->m.name);
+	agent_defer(q, AGENT_REQUESTS, read_window, agent_finish);
+}
+
+/* --- restores ----------------------------------------------------------------------------------------------------- */
+
+/* Returns false after refusing the request. */
+static bool is_in_window(struct agent_request *q, struct archive *of, const struct pitr *p, uint64_t time)
+{
+	uint64_t floor = 0;
+	int code = time <= p->restorable_time ? pitr_earliest(of, p, &floor) : DDB_EXIT_WINDOW;
+
+	if (code == 0 && time < floor) {
+		code = gap_floor_at(of, p->table.id, time, &floor);
+		code = code == 0 && floor == 0 ? DDB_EXIT_WINDOW : code;
+	}
+	if (is_unanswered(code))
+		agent_fail(q, code);
+	else if (code != 0)
+		agent_answer(q, RESULT_RESTORE_TIME,
+		             BYTES_LIT("The restore time is not within the window of the table's archive"));
+	return code == 0;
+}
+
+/* Returns false after refusing the request.  time 0: the latest. */
+static bool is_exact(struct agent_request *q, struct archive *of, const struct pitr *p, uint64_t time)
+{
+	int code = ahead_range_check(of, p->table.id, p->table.name, time);
+
+	if (code == DDB_EXIT_WINDOW)
+		agent_answer(q, RESULT_RESTORE_TIME, bytes_str(log_last_error()));
+	else if (code != 0)
+		agent_fail(q, code);
+	return code == 0;
+}
+
+/* The table that has this time: the one that the request names, or one that it continues.  time 0: the latest. */
+static int find_table_at(struct agent_request *q, uint64_t time, struct archive *of, struct pitr *p)
+{
+	int code = find_table(q, object_bytes(q->m.body, "Source"), p);
+	uint64_t table = p->table.id;
+
+	*of = *q->a;
+	if (code == 0 && time > 0)
+		code = history_find(of, &table, time);
+	if (code != 0 || !predecessor_is_view(of))
+		return code;
+	pitr_fini(p);
+	code = pitr_table(of, table, p);
+	return code == 0 ? intent_limit(of, table, &p->restorable_time) : code;
+}
+
+/* Find the source table, its archive, and the time of a restore.  Returns false after refusing the request. */
+static bool find_source(struct agent_request *q, struct archive *of, struct pitr *p, uint64_t *time)
+{
+	struct bytes backup = object_bytes(q->m.body, "Backup"), is;
+	int code;
+
+	if (backup.n > 0) {
+		if (!agent_find(q, backup, of))
+			return false;
+		is = item_build_view(&q->build);
+		*time = object_u64(is, "Time");
+		if (backup_why_lost(is).n > 0) {
+			agent_refuse(q, RESULT_NO_BACKUP, "The backup cannot be restored", backup_why_lost(is));
+			return false;
+		}
+		if (*time == 0) {
+			agent_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being created", backup);
+			return false;
+		}
+		code = pitr_table(of, object_u64(is, "Table"), p);
+	} else {
+		*time = object_u64(q->m.body, "Time");
+		code = find_table_at(q, *time, of, p);
+	}
+	if (code == DDB_EXIT_NEGATIVE)
+		agent_answer(q, backup.n > 0 ? RESULT_NO_BACKUP : RESULT_RESTORE_TIME,
+		             BYTES_LIT("The table's definition in the archive is damaged, missing or not written yet. "
+		                       "If the table is still there, ddb-archive push TABLE writes it"));
+	else if (code != 0)
+		agent_fail(q, code);
+	if (code != 0)
+		return false;
+	if (backup.n > 0)
+		return true; /* prune keeps a backup, however old it is */
+	if (!is_exact(q, of, p, *time))
+		return false;
+	if (*time == 0)
+		*time = p->restorable_time;
+	return is_in_window(q, of, p, *time);
+}
+
+static void define_table(struct agent_request *q)
+{
+	struct bytes body = q->m.body, definition = object_bytes(body, "Definition");
+	struct pitr p = { .groups = 0 };
+	struct archive of;
+	uint64_t time;
+
+	if (!item_check(definition)) {
+		agent_answer(q, RESULT_INTERNAL, BYTES_LIT("malformed"));
+	} else if (agent_has_room(q) && find_source(q, &of, &p, &time)) {
+		const char *cluster = predecessor_is_view(&of) ? of.id : NULL;
+
+		restore_schema_for_restore(&q->build, definition,
+		                           &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"),
+		                                                            time, cluster, q->m.by,
+		                                                            object_u64(body, "Time") > 0 });
+	}
+	pitr_fini(&p);
+}
+
+/* The next poll of autoadmin starts the job that fills the table. */
+static void on_table_created(struct agent_request *q)
+{
+	q->g->unseen += q->result == RESULT_OK;
+	if (q->result == RESULT_IN_USE)
+		q->result = RESULT_TABLE_EXISTS;
+	agent_finish(q);
+}
+
+static void create_table(struct agent_request *q)
+{
+	agent_create(q, item_build_view(&q->build), on_table_created);
+}
+
+void agent_restore(struct agent_request *q)
+{
+	q->kind = &agent_backups;
+	agent_reserve(q, JOB_RESTORE);
+	agent_identify_table(q, object_bytes(q->m.body, "Source"));
+	agent_defer(q, AGENT_REQUESTS, define_table, create_table);
+}
