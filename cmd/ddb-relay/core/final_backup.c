@@ -62,7 +62,7 @@ static void on_answer(void *arg, const struct msg_global_told *m)
 	struct final_backup *b = arg;
 
 	sink_wake(b->sink);
-	if (b->stage == FINAL_BACKUP_PENDING) { /* a table without recovery must not depend on ddb-archive */
+	if (b->stage == FINAL_BACKUP_PENDING) { /* after silence, the catalogue still guards the table */
 		if (m->result == RESULT_BACKUP_IN_USE)
 			b->retry.at = sink_now(b->sink) + POLL_MS;
 		else

@@ -1,6 +1,6 @@
 /*
- * final_backup: does for a replica that a peer has removed what the router does for DeleteTable.  It waits for the
- * backups of users, and has ddb-archive make a system backup if the table has point-in-time recovery.
+ * final_backup: does for a replica that a peer has removed what the router does for DeleteTable.  It has ddb-archive
+ * make a system backup if the table has point-in-time recovery.  autoadmin keeps the table while other jobs hold it.
  */
 #ifndef RELAY_CORE_FINAL_BACKUP_H
 #define RELAY_CORE_FINAL_BACKUP_H
@@ -9,7 +9,7 @@
 #include "links/sink.h"
 
 enum final_backup_stage {
-	FINAL_BACKUP_PENDING, /* backups of users may be unfinished */
+	FINAL_BACKUP_PENDING, /* asks the agent, since earlier versions keep no jobs in the catalogue */
 	FINAL_BACKUP_DESCRIBE,
 	FINAL_BACKUP_CREATE,
 	FINAL_BACKUP_POLL,

@@ -79,6 +79,7 @@ struct net_peer {
 	bool up;
 	uint32_t incarnation;
 	bool silent, given_up;
+	unsigned version; /* 0: the present one */
 };
 
 struct sent {
@@ -178,8 +179,12 @@ uint32_t net_peer_incarnation(const struct net_peer *p)
 
 unsigned net_peer_version(const struct net_peer *p)
 {
-	(void)p;
-	return MSG_VERSION;
+	return p->version != 0 ? p->version : MSG_VERSION;
+}
+
+bool net_hangs(const struct net_peer *p)
+{
+	return p->silent;
 }
 
 void net_watch(struct net_peer *p)

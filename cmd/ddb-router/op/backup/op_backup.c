@@ -59,6 +59,7 @@ static void write_details(struct json_write *w, struct bytes backup)
 	pjson_write_member(w, backup, "Status", "BackupStatus");
 	pjson_write_member(w, backup, "Type", "BackupType");
 	pjson_write_member(w, backup, "Lost", "FailureMessage");
+	pjson_write_member(w, backup, "Progress", "Progress");
 	api_answer_time(w, "BackupCreationDateTime", created);
 	if (bytes_is(api_admin_string(backup, "Type"), "SYSTEM"))
 		api_answer_time(w, "BackupExpiryDateTime", created + SYSTEM_DAYS * 86400 * (uint64_t)1000000);
@@ -208,6 +209,8 @@ static void delete_unless_in_use(struct api_req *q, enum result result, const st
 {
 	if (result == RESULT_OK && m->body.n > 0)
 		api_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being used to restore table: %.*s", BYTES_ARG(m->body));
+	else if (result != RESULT_OK && result != RESULT_NOT_SUPPORTED)
+		api_fail(q, result, m->text);
 	else
 		api_archive(q, "backup-delete", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, answer_description);
 }

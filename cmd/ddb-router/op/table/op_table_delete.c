@@ -1,6 +1,6 @@
 /*
- * DeleteTable.  Deleting a table discards its log, which backups need.  So DeleteTable first waits for the backups that
- * users have requested.  If the table has point-in-time recovery, it then makes a final backup.
+ * DeleteTable.  Deleting a table discards its log, which backups and exports need.  So autoadmin refuses while one of
+ * them holds the table, and DeleteTable waits.  If the table has point-in-time recovery, it then makes a final backup.
  * Source: the developer guide on point-in-time recovery, for that backup's name.
  */
 #include <stdlib.h>
@@ -9,6 +9,7 @@
 #include "api/api_answer.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "calls/job_verbs.h"
 #include "data/attr.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_settings.h"
@@ -17,24 +18,18 @@
 #define POLL_MS 50      /* interval for asking whether a backup is complete */
 #define DROP_MS 3000    /* time reserved for the steps after the final backup */
 #define PENDING_MS 6000 /* time reserved for the steps after the users' backups */
-#define ASK_MS 1000     /* time for ddb-archive to say whether backups are pending */
 
 const uint16_t op_table_delete_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 
 struct deletion {
-	unsigned asking;       /* of the two questions that come first, those without an answer */
-	bool pending;          /* ddb-archive's answer: a user's backup is unfinished */
-	enum result described; /* autoadmin's answer, with the next two */
-	struct buf text, definition;
-	struct buf backup;    /* ARN */
-	uint64_t deadline_ms; /* the request's real deadline, while q has a shorter one */
+	struct buf definition;
+	struct buf backup; /* ARN */
 };
 
 static void free_deletion(void *own)
 {
 	struct deletion *d = own;
 
-	buf_fini(&d->text);
 	buf_fini(&d->definition);
 	buf_fini(&d->backup);
 	free(d);
@@ -42,11 +37,25 @@ static void free_deletion(void *own)
 
 /* --- the table ---------------------------------------------------------------------------------------------------- */
 
+static void describe_table(void *arg);
+
+static void wait_for_jobs(struct api_req *q, struct bytes refusal)
+{
+	if (clock_ms() + PENDING_MS < q->deadline_ms)
+		pause_for(q->r->loop, POLL_MS, describe_table, q);
+	else
+		api_fail(q, RESULT_IN_USE, refusal);
+}
+
 static void on_deleted(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct namespace_name room;
 	struct json_write *w;
 
+	if (result == RESULT_IN_USE && m->more) {
+		wait_for_jobs(q, m->text);
+		return;
+	}
 	if (!op_table_definition_ok(q, result, m))
 		return;
 	route_forget(q->r, namespace_qualify(&room, q->ns, q->m[API_TABLE_NAME].s));
@@ -113,7 +122,7 @@ static void on_backup_started(struct api_req *q, enum result result, const struc
 
 	if (!api_archive_ok(q, result, m))
 		return;
-	buf_bytes(&d->backup, api_admin_string(m->body, "BackupArn"));
+	buf_set(&d->backup, api_admin_string(m->body, "BackupArn"));
 	pause_for(q->r->loop, POLL_MS, poll_backup, q);
 }
 
@@ -142,77 +151,64 @@ static bool is_deletable(struct bytes definition)
 	       !op_table_settings_protected(definition);
 }
 
-static void back_up_or_delete(struct api_req *q)
+static void back_up_or_delete(struct api_req *q, struct bytes definition)
 {
-	const struct deletion *d = q->own;
-	const struct msg_admin_done m = { .text = buf_view(&d->text), .body = buf_view(&d->definition) };
-
-	if (!op_table_definition_ok(q, d->described, &m))
-		return;
-	if (op_table_settings_pitr(m.body).enabled && is_deletable(m.body))
-		back_up(q, m.body);
+	if (op_table_settings_pitr(definition).enabled && is_deletable(definition))
+		back_up(q, definition);
 	else
 		delete_table(q);
 }
 
-/* --- the first questions: for the definition, and for pending backups of users ------------------------------------ */
+/* --- pending jobs ------------------------------------------------------------------------------------------------- */
 
-static void ask_both(void *arg);
-
-static void count_answer(struct api_req *q)
+/* Only the agent knows of its backups, if it or autoadmin is of an earlier version. */
+static bool must_ask_agent(const struct router *r)
 {
-	struct deletion *d = q->own;
-
-	if (--d->asking > 0)
-		return;
-	q->deadline_ms = d->deadline_ms;
-	if (!d->pending)
-		back_up_or_delete(q);
-	else if (clock_ms() + PENDING_MS < q->deadline_ms)
-		pause_for(q->r->loop, POLL_MS, ask_both, q);
-	else
-		api_refuse(q, RESULT_IN_USE,
-		           "Attempt to change a resource which is still in use: Table is being backed up: %.*s. Retry "
-		           "when the backup is AVAILABLE, or delete the backup",
-		           BYTES_ARG(q->m[API_TABLE_NAME].s));
+	if (net_peer_version(r->autoadmin) < JOB_VERBS_VERSION)
+		return net_is_up(r->archive) || net_hangs(r->archive);
+	return net_is_up(r->archive) && net_peer_version(r->archive) < JOB_VERBS_VERSION;
 }
 
+static void on_agent_answered(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	const struct deletion *d = q->own;
+
+	if (result == RESULT_BACKUP_IN_USE)
+		wait_for_jobs(q,
+		              BYTES_LIT("Attempt to change a resource which is still in use: Table is being backed up. "
+		                        "Retry when the backup is AVAILABLE, or delete the backup"));
+	else if (result == RESULT_UNAVAILABLE || result == RESULT_UNKNOWN)
+		api_fail(q, RESULT_UNAVAILABLE, m->text);
+	else
+		back_up_or_delete(q, buf_view(&d->definition));
+}
+
+/* The final backup must have the last writes, so the wait comes before it. */
 static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct deletion *d = q->own;
 
-	d->described = result;
-	buf_clear(&d->text), buf_bytes(&d->text, m->text);
-	buf_clear(&d->definition), buf_bytes(&d->definition, m->body);
-	count_answer(q);
+	if (!op_table_definition_ok(q, result, m))
+		return;
+	buf_set(&d->definition, m->body);
+	if (m->more)
+		wait_for_jobs(q, m->text);
+	else if (must_ask_agent(q->r))
+		api_archive(q, "backup-pending", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_agent_answered);
+	else
+		back_up_or_delete(q, m->body);
 }
 
-/* After any other answer, or none, the deletion proceeds: it must not depend on ddb-archive. */
-static void on_pending_backups(struct api_req *q, enum result result, const struct msg_admin_done *m)
-{
-	struct deletion *d = q->own;
-
-	(void)m;
-	d->pending = result == RESULT_BACKUP_IN_USE;
-	count_answer(q);
-}
-
-static void ask_both(void *arg)
+static void describe_table(void *arg)
 {
 	struct api_req *q = arg;
-	struct deletion *d = q->own;
 
-	d->asking = 2;
-	d->deadline_ms = q->deadline_ms;
 	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_table_described);
-	if (clock_ms() + ASK_MS < q->deadline_ms)
-		q->deadline_ms = clock_ms() + ASK_MS;
-	api_archive(q, "backup-pending", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_pending_backups);
 }
 
 void op_table_delete(struct api_req *q)
 {
 	q->own = mem_new(sizeof(struct deletion));
 	q->own_free = free_deletion;
-	ask_both(q);
+	describe_table(q);
 }

@@ -264,6 +264,7 @@ static void write_restore(struct json_write *w, struct bytes d, struct api_arn_s
 	if (attr_u64(v.body, "Time", UINT64_MAX, &time))
 		api_answer_time(w, "RestoreDateTime", time);
 	json_put_bool(w, "RestoreInProgress", true);
+	copy_member(w, d, "Progress");
 	json_write_object_end(w);
 }
 

@@ -16,7 +16,8 @@
 #include "seed/seed.h"
 
 #define LIST_PAGE 100
-#define POLL_MS 10 /* while a table is not ready */
+#define POLL_MS 10     /* while a table is not ready */
+#define ANSWER_MS 1000 /* reserved for the last answer of autoadmin */
 
 struct reset;
 
@@ -71,6 +72,15 @@ static void wait_for_table(struct api_req *step)
 		pause_for(step->r->loop, POLL_MS, describe, step);
 	else
 		api_refuse(step, RESULT_IN_USE, "it is still being created or updated. Try again when it is ACTIVE");
+}
+
+/* A backup that has not read the table yet would find it empty. */
+static void wait_for_jobs(struct api_req *step, struct bytes refusal)
+{
+	if (clock_ms() + ANSWER_MS < step->deadline_ms)
+		pause_for(step->r->loop, POLL_MS, describe, step);
+	else
+		api_fail(step, RESULT_IN_USE, refusal);
 }
 
 static void on_emptied(void *arg, enum result result, struct bytes text, uint64_t deleted)
@@ -141,7 +151,9 @@ static void on_described(struct api_req *step, enum result result, const struct 
 {
 	struct route_table *t = result == RESULT_OK ? route_table_new(m->body) : NULL;
 
-	if (t != NULL)
+	if (t != NULL && m->more)
+		wait_for_jobs(step, m->text);
+	else if (t != NULL)
 		judge(step, &t->table);
 	else if (result == RESULT_NO_TABLE)
 		api_refuse(step, result, "there is no such table");

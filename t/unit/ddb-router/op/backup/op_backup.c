@@ -86,6 +86,19 @@ TEST(a_deleted_backup_is_described_once_more)
 	end(&f);
 }
 
+TEST(a_backup_stays_while_nobody_says_whether_it_is_in_use)
+{
+	struct fixture f;
+
+	begin(&f);
+	backup_is("backup-delete", BACKUP_OF("USER", "DELETED"));
+	admin.away = true;
+	told(&f, "DeleteBackup", ONE, 503, NULL);
+	CHECK_INT(agent_verb(BYTES_LIT("backup-delete"))->asked, 0);
+	admin.away = false;
+	end(&f);
+}
+
 TEST(backups_are_listed_page_by_page)
 {
 	struct agent_verb *a;
@@ -172,6 +185,7 @@ TEST(unconfirmed_mistakes_are_refused)
 	end(&f);
 }
 
-CHECK_MAIN(X(a_backup_is_made_of_the_present_definition) X(a_backup_is_described_with_its_table) X(a_backup_of_a_deleted_table_expires)
+CHECK_MAIN(X(a_backup_stays_while_nobody_says_whether_it_is_in_use)
+           X(a_backup_is_made_of_the_present_definition) X(a_backup_is_described_with_its_table) X(a_backup_of_a_deleted_table_expires)
            X(a_deleted_backup_is_described_once_more) X(backups_are_listed_page_by_page) X(refusals_of_ddb_archive_are_passed_on)
            X(there_must_be_a_table) X(mistakes_are_refused) X(unconfirmed_mistakes_are_refused))

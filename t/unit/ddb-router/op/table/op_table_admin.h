@@ -19,6 +19,8 @@ static struct {
 	unsigned stale;                          /* so many updates find that somebody else was faster */
 	unsigned updates, describes;
 	bool (*others)(void);                    /* NULL, or answers one message that serve does not know; false: there is none */
+	bool held; /* a job holds the table */
+	bool away; /* it does not say which backups are in use */
 } admin;
 
 static inline void set(struct bytes change)
@@ -206,7 +208,9 @@ static inline void serve(void)
 		}
 		if (s == NULL || !msg_read_admin(buf_view(&s->body), &m))
 			abort();
-		if (!bytes_is(m.name, "tab") && !bytes_is(m.verb, "create")) {
+		if (bytes_is(m.verb, "restored-from")) {
+			done.result = admin.away ? RESULT_UNAVAILABLE : RESULT_NOT_SUPPORTED;
+		} else if (!bytes_is(m.name, "tab") && !bytes_is(m.verb, "create")) {
 			done.result = RESULT_NO_TABLE;
 			done.text = BYTES_LIT("Requested resource not found: Table: x not found");
 		} else if (bytes_is(m.verb, "create")) {
@@ -224,6 +228,7 @@ static inline void serve(void)
 			}
 		} else {
 			admin.describes++;
+			done.more = admin.held;
 		}
 		if (done.result == RESULT_OK)
 			done.body = buf_view(&admin.definition);

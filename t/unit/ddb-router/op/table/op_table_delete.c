@@ -56,12 +56,37 @@ TEST(a_table_is_in_the_cache_from_its_creation_to_its_deletion)
 	end(&f);
 }
 
-TEST(a_table_stays_until_the_backups_of_users_are_made)
+TEST(the_final_backup_waits_for_the_jobs_that_the_catalogue_has)
+{
+	struct fixture f;
+	struct http_req req;
+
+	begin(&f, true);
+	agent_says("backup-get", RESULT_OK, BACKUP("AVAILABLE"));
+	admin.held = true;
+	ask(&f, &req, "DeleteTable", TAB);
+	while (admin.describes < 3) {
+		serve();
+		uv_run(&f.loop, UV_RUN_ONCE);
+	}
+	CHECK(req.status == 0 && asked("backup-create")->asked == 0);
+	admin.held = false;
+	wait_for(&f, &req, UINT_MAX);
+	CHECK(req.status == 200 && asked("backup-pending")->asked == 0);
+	done(&req);
+	uv_run(&f.loop, UV_RUN_NOWAIT);
+	end(&f);
+}
+
+TEST(beside_an_earlier_version_the_agent_must_say_that_no_backup_is_pending)
 {
 	struct fixture f;
 	struct http_req req;
 
 	begin(&f, false);
+	cluster.archive.version = 9;
+	agent_says("backup-pending", RESULT_UNAVAILABLE, "");
+	told(&f, "DeleteTable", TAB, 503, NULL);
 	agent_says("backup-pending", RESULT_BACKUP_IN_USE, "");
 	ask(&f, &req, "DeleteTable", TAB);
 	while (asked("backup-pending")->asked < 3) {
@@ -131,6 +156,7 @@ TEST(a_backup_that_takes_too_long_is_given_up_and_the_table_stays)
 }
 
 CHECK_MAIN(X(a_table_is_in_the_cache_from_its_creation_to_its_deletion)
-           X(a_table_stays_until_the_backups_of_users_are_made)
+           X(the_final_backup_waits_for_the_jobs_that_the_catalogue_has)
+           X(beside_an_earlier_version_the_agent_must_say_that_no_backup_is_pending)
            X(a_table_without_recovery_just_goes) X(a_table_with_recovery_goes_when_its_backup_is_complete)
            X(a_table_that_cannot_be_deleted_leaves_no_backup) X(a_backup_that_takes_too_long_is_given_up_and_the_table_stays))

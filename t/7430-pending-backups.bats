@@ -1,0 +1,152 @@
+#!/usr/bin/env bats
+# Backups and exports while they are pending: the drops that wait for them, their progress, and their failure.
+load bash/helpers
+
+begin() { # [OPTION...]
+	cluster_start --replicas 1 "$@"
+	ddb create tab --key id
+	ddb put tab '{"id":"1"}'
+}
+
+# As if another process took the table's first snapshot.
+stall_backups() {
+	exec {LOCK}>"$DDB_HOME/run/push-tab.lock"
+	flock "$LOCK"
+}
+
+resume_backups() {
+	flock -u "$LOCK"
+}
+
+ask_autoadmin() { # VERB
+	"$DDB_ROOT/build/rel/t/tools/say" "$DDB_HOME" tool unix:run/autoadmin.sock "admin{verb=\"$1\" name=\"tab\"}"
+}
+
+is_held() {
+	ask_autoadmin describe | grep -q more=1
+}
+
+backup_is_whole() {
+	ddb restore tab --backup --as copy
+	assert_equal "$(ddb scan copy --consistent)" '{"id":"1"}'
+}
+
+has_event() { # TEXT
+	ddb events | grep -F "$1"
+}
+
+@test "pending: a drop waits for the backup of a command, of which no agent knows" {
+	local backup
+	begin
+	stall_backups
+	ddb-archive backup tab 3>&- &
+	backup=$!
+	wait_for is_held
+	run -0 ask_autoadmin delete
+	assert_output --partial 'Attempt to change a resource which is still'
+	ddb get tab 1
+	resume_backups
+	wait "$backup"
+	ddb drop tab --yes
+	backup_is_whole
+}
+
+# bats test_tags=long
+@test "pending: a drop is refused in the end while the agent hangs, and other tables still go" {
+	local agent
+	begin
+	ddb create other --key id
+	stall_backups
+	ddb backup tab --no-wait
+	agent=$(pgrep -f "ddb-archive agent .*$DDB_HOME")
+	kill -STOP "$agent"
+	ddb drop other --yes
+	run ddb call DeleteTable '{"TableName":"tab"}'
+	kill -CONT "$agent"
+	assert_output --regexp 'ResourceInUseException.*backup --abandon tab'
+	resume_backups
+	ddb drop tab --yes
+	backup_is_whole
+}
+
+# bats test_tags=long
+@test "pending: a reset waits for a backup" {
+	begin --any-key
+	stall_backups
+	ddb backup tab --no-wait
+	run ! ddb reset tab --timeout 500ms
+	resume_backups
+	ddb reset tab
+	backup_is_whole
+}
+
+# bats test_tags=long
+@test "pending: a drop waits for the first step of an export" {
+	local export
+	begin
+	DDB_FAULT=push.floor:delay=2s ddb-archive export tab --bucket out 3>&- &
+	export=$!
+	wait_for is_held
+	ddb drop tab --yes
+	wait "$export"
+	assert_equal "$(zcat "$DDB_HOME"/buckets/out/AWSDynamoDB/*/data/*.gz)" '{"Item":{"id":{"S":"1"}}}'
+}
+
+@test "pending: deleting a backup frees its table, and so does --abandon" {
+	begin
+	stall_backups
+	run -1 ddb-archive backup --abandon tab
+	assert_output --partial 'has no pending backup'
+	ddb backup --delete "$(ddb backup tab --no-wait)"
+	refute is_held
+	run ! ddb backup tab --timeout 1s
+	assert_output --partial 'still CREATING'
+	is_held
+	ddb-archive backup --abandon tab
+	ddb drop tab --yes
+	ddb status
+}
+
+has_record() { # DIRECTORY
+	compgen -G "$1/*/backup/*/asked"
+}
+
+# bats test_tags=long
+@test "pending: the agent finishes the backup of a killed command, and reports one whose record it lacks" {
+	local here elsewhere
+	begin
+	stall_backups
+	ddb-archive backup tab 3>&- &
+	here=$!
+	ddb-archive backup --repo "dir:$TEMP/other" tab 3>&- &
+	elsewhere=$!
+	wait_for has_record "$DDB_HOME/archive"
+	wait_for has_record "$TEMP/other"
+	kill -KILL "$here" "$elsewhere"
+	resume_backups
+	sleep 25 # of the 30 s for which a job may be unattended
+	wait_for refute is_held
+	wait_for has_event 'has no record from which to resume it'
+	backup_is_whole
+}
+
+# bats test_tags=long
+@test "pending: a backup that fails is an event and an alarm, also after a restart, until it is acknowledged" {
+	local arn
+	begin
+	stall_backups
+	arn=$(ddb backup tab --no-wait)
+	touch "$(dirname "$(has_record "$DDB_HOME/archive")")/step" # where a directory must be
+	resume_backups
+	wait_for has_event "table tab: backup/${arn##*/} has failed"
+	wait_for sh -c 'ddb backup --list | grep DELETED'
+	refute is_held
+	cluster_stop
+	cluster_start
+	wait_for sh -c 'ddb status 2>&1 | grep "the last backup of 1 table has failed"'
+	run -1 ddb status
+	ddb metrics | grep -E '^ddb_autoadmin_troubles.*kind="backup".* 1$'
+	run -0 ddb-archive acknowledge tab
+	assert_output --partial '1 failed backup is acknowledged'
+	ddb status
+}
