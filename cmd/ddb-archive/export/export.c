@@ -4,16 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/exit.h"
-#include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "data/attr.h"
-#include "export/export_changes.h"
+#include "export/export_data.h"
 #include "export/export_file.h"
-#include "export/export_ion.h"
 #include "expr/expr_eval.h"
 #include "format/ahead_range.h"
 #include "format/intent.h"
@@ -32,13 +29,9 @@ struct export
 	struct pitr pitr;
 	char *root, *dir; /* PREFIX/AWSDynamoDB, and this export's folder in it */
 	const char *id;
-	bool ion, changes, old_images, time_only;
-	uint64_t from, time; /* from: of an incremental export */
-	uint64_t version;    /* of the definition whose partitions are the steps */
-	struct export_file file;
-	struct item_build build;
-	struct bytes key, filter, projection; /* programs of expr_eval.h; empty: none */
-	struct buf projected;
+	struct export_data data;
+	bool time_only;
+	uint64_t version; /* of the definition whose partitions are the steps */
 	uint64_t items, bytes, ended;
 	struct buf files; /* manifest-files.json */
 };
@@ -54,9 +47,9 @@ static int load_times(void *arg, struct bytes head)
 {
 	struct export *e = arg;
 
-	if (e->time == 0) {
-		e->from = object_u64(head, "From");
-		e->time = object_u64(head, "Time");
+	if (e->data.time == 0) {
+		e->data.from = object_u64(head, "From");
+		e->data.time = object_u64(head, "Time");
 		e->version = object_u64(head, "Version");
 	}
 	return 0;
@@ -90,148 +83,26 @@ static int fix_times(struct export *e, const char *table)
 		code = job_state_steps(e->r, load_times, e);
 		return code == 0 ? pitr_version(e->r->a, e->version, &e->pitr) : code;
 	}
-	code = check_exact(e, e->changes ? "To" : "Time");
+	code = check_exact(e, e->data.changes ? "To" : "Time");
 	if (code == 0)
 		code = check_exact(e, "From");
 	if (code != 0)
 		return code;
-	e->from = object_u64(e->r->asked, "From");
-	e->time = object_u64(e->r->asked, e->changes ? "To" : "Time");
-	if (e->time == 0)
-		e->time = e->pitr.restorable_time;
-	if (e->time > e->pitr.restorable_time || e->from > e->time)
+	e->data.from = object_u64(e->r->asked, "From");
+	e->data.time = object_u64(e->r->asked, e->data.changes ? "To" : "Time");
+	if (e->data.time == 0)
+		e->data.time = e->pitr.restorable_time;
+	if (e->data.time > e->pitr.restorable_time || e->data.from > e->data.time)
 		return job_state_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange",
 		                      "table %s: the requested time is after the latest restorable time", table);
 	item_build_init(&b);
 	item_build_item(&b);
-	attr_put_u64(&b, "From", e->from);
-	attr_put_u64(&b, "Time", e->time);
+	attr_put_u64(&b, "From", e->data.from);
+	attr_put_u64(&b, "Time", e->data.time);
 	attr_put_u64(&b, "Version", e->pitr.table.version);
 	item_build_close(&b);
 	code = job_state_step(e->r, &b);
 	item_build_fini(&b);
-	return code;
-}
-
-/* --- data --------------------------------------------------------------------------------------------------------- */
-
-/* "Item":{..} in the file's format. */
-static void put_item(struct export *e, const char *name, struct bytes item)
-{
-	struct buf *b = &e->file.text;
-
-	buf_fmt(b, e->ion ? "%s:" : "\"%s\":", name);
-	if (e->ion)
-		export_ion_item(b, item);
-	else
-		item_json_item(&(struct json_write){ .b = b }, item, true);
-}
-
-static int end_line(struct export *e, uint64_t bytes)
-{
-	buf_str(&e->file.text, "}\n");
-	e->bytes += bytes;
-	if (++e->items % 1000 == 0)
-		log_progress("%" PRIu64 " items", e->items);
-	return export_file_line(&e->file);
-}
-
-/* Items outside the key condition are not billed.  Items that the filter drops were read, so they are. */
-static bool is_wanted(struct export *e, struct bytes item)
-{
-	if (e->key.n > 0 && expr_eval_condition(e->key, item) != EXPR_TRUE)
-		return false;
-	if (e->filter.n == 0 || expr_eval_condition(e->filter, item) == EXPR_TRUE)
-		return true;
-	e->bytes += item_size(item);
-	return false;
-}
-
-/* Valid until the next call. */
-static struct bytes project(struct export *e, struct bytes item)
-{
-	if (e->projection.n == 0)
-		return item;
-	buf_clear(&e->projected);
-	return expr_eval_projection(e->projection, item, &e->projected) == EXPR_TRUE ? buf_view(&e->projected)
-	                                                                             : ITEM_EMPTY;
-}
-
-static int add_item(void *arg, struct bytes item)
-{
-	struct export *e = arg;
-
-	if (!is_wanted(e, item))
-		return 0;
-	buf_str(&e->file.text, e->ion ? "$ion_1_0 {" : "{");
-	put_item(e, "Item", project(e, item));
-	return end_line(e, item_size(item));
-}
-
-static int add_change(void *arg, const struct export_change *c)
-{
-	struct export *e = arg;
-	const struct key_schema *key = &e->pitr.table.key;
-	struct bytes some = c->new.n > 0 ? c->new : c->old;
-	struct item_build *b = &e->build;
-	struct buf *text = &e->file.text;
-	struct value v;
-
-	if (!is_wanted(e, some))
-		return 0;
-	buf_str(text, e->ion ? "$ion_1_0 {Record:{" : "{");
-	item_build_reset(b);
-	item_build_item(b);
-	attr_put_u64(b, "WriteTimestampMicros", c->time);
-	item_build_close(b);
-	put_item(e, "Metadata", item_build_view(b));
-	item_build_reset(b);
-	item_build_item(b);
-	for (size_t i = 0; i < key->n; i++)
-		if (item_get(some, key->part[i].name, &v))
-			item_build_name(b, key->part[i].name), item_build_raw(b, v.raw);
-	item_build_close(b);
-	buf_u8(text, ',');
-	put_item(e, "Keys", item_build_view(b));
-	if (c->old.n > 0 && e->old_images)
-		buf_u8(text, ','), put_item(e, "OldImage", project(e, c->old));
-	if (c->new.n > 0)
-		buf_u8(text, ','), put_item(e, "NewImage", project(e, c->new));
-	if (e->ion)
-		buf_u8(text, '}');
-	return end_line(e, item_size(some));
-}
-
-/* Each partition is one step. */
-static int export_part(struct export *e, size_t i)
-{
-	uint64_t group = e->pitr.group[i];
-	char *stem = mem_fmt("%s/data/%s-%" PRIx64, e->changes ? e->root : e->dir, e->id, group);
-	struct item_build b;
-	int code;
-
-	fault_hit("export.part");
-	e->items = e->bytes = 0;
-	item_build_init(&b);
-	item_build_item(&b);
-	attr_put_open(&b, "Files", ITEM_L);
-	code = export_file_begin(&e->file, e->r, e->bucket.repo, stem, e->ion, &b);
-	if (code == 0)
-		code = e->changes ? export_changes_read(e->r->a, &e->pitr, i, e->from, e->time, add_change, e)
-		                  : pitr_items(e->r->a, &e->pitr, i, e->time, add_item, e);
-	if (code == 0)
-		code = export_file_end(&e->file);
-	export_file_fini(&e->file);
-	item_build_close(&b);
-	attr_put_u64(&b, "Group", group);
-	attr_put_u64(&b, "Items", e->items);
-	attr_put_u64(&b, "Bytes", e->bytes);
-	attr_put_u64(&b, "Ended", clock_wall_us() / 1000);
-	item_build_close(&b);
-	if (code == 0)
-		code = job_state_step(e->r, &b);
-	item_build_fini(&b);
-	free(stem);
 	return code;
 }
 
@@ -298,17 +169,17 @@ static void summarize(const struct export *e, const char *files, struct buf *out
 	struct bytes asked = e->r->asked;
 
 	json_write_object(&w);
-	json_put_str(&w, "version", e->changes ? "2023-08-01" : "2020-06-30");
+	json_put_str(&w, "version", e->data.changes ? "2023-08-01" : "2020-06-30");
 	put_string(&w, "exportArn", object_bytes(asked, "ExportArn"));
 	put_time(&w, "startTime", object_u64(asked, "Started") * 1000);
 	put_time(&w, "endTime", e->ended * 1000);
 	put_string(&w, "tableArn", e->pitr.table.arn);
 	put_string(&w, "tableId", object_bytes(e->pitr.table.definition, "TableId"));
-	if (e->changes) {
-		put_time(&w, "exportFromTime", e->from);
-		put_time(&w, "exportToTime", e->time);
+	if (e->data.changes) {
+		put_time(&w, "exportFromTime", e->data.from);
+		put_time(&w, "exportToTime", e->data.time);
 	} else {
-		put_time(&w, "exportTime", e->time);
+		put_time(&w, "exportTime", e->data.time);
 	}
 	put_string(&w, "s3Bucket", object_bytes(asked, "Bucket"));
 	put_string(&w, "s3Prefix", object_bytes(asked, "Prefix"));
@@ -317,10 +188,10 @@ static void summarize(const struct export *e, const char *files, struct buf *out
 	put_string(&w, "manifestFilesS3Key", bytes_str(files));
 	json_put_u64(&w, "billedSizeBytes", e->bytes);
 	json_put_u64(&w, "itemCount", e->items);
-	json_put_str(&w, "outputFormat", e->ion ? "ION" : "DYNAMODB_JSON");
-	if (e->changes)
-		json_put_str(&w, "outputView", e->old_images ? "NEW_AND_OLD_IMAGES" : "NEW_IMAGE");
-	json_put_str(&w, "exportType", e->changes ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
+	json_put_str(&w, "outputFormat", e->data.ion ? "ION" : "DYNAMODB_JSON");
+	if (e->data.changes)
+		json_put_str(&w, "outputView", e->data.old_images ? "NEW_AND_OLD_IMAGES" : "NEW_IMAGE");
+	json_put_str(&w, "exportType", e->data.changes ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
 	json_write_object_end(&w);
 	buf_u8(out, '\n');
 }
@@ -357,7 +228,6 @@ static int put_manifests(struct export *e)
 	struct buf summary = { 0 };
 	int code;
 
-	e->items = e->bytes = 0;
 	code = job_state_steps(e->r, add_step, e);
 	if (code == 0)
 		code = put_manifest(e, "manifest-files", buf_view(&e->files));
@@ -392,12 +262,12 @@ static int open_bucket(struct export *e, const struct archive_options *o)
 
 static bool read_filter(struct export *e)
 {
-	e->key = object_bytes(e->r->asked, "KeyCondition");
-	e->filter = object_bytes(e->r->asked, "Filter");
-	e->projection = object_bytes(e->r->asked, "Projection");
-	return (e->key.n == 0 || expr_check(e->key, EXPR_KIND_CONDITION)) &&
-	       (e->filter.n == 0 || expr_check(e->filter, EXPR_KIND_CONDITION)) &&
-	       (e->projection.n == 0 || expr_check(e->projection, EXPR_KIND_PROJECTION));
+	e->data.key = object_bytes(e->r->asked, "KeyCondition");
+	e->data.filter = object_bytes(e->r->asked, "Filter");
+	e->data.projection = object_bytes(e->r->asked, "Projection");
+	return (e->data.key.n == 0 || expr_check(e->data.key, EXPR_KIND_CONDITION)) &&
+	       (e->data.filter.n == 0 || expr_check(e->data.filter, EXPR_KIND_CONDITION)) &&
+	       (e->data.projection.n == 0 || expr_check(e->data.projection, EXPR_KIND_PROJECTION));
 }
 
 struct source {
@@ -449,7 +319,7 @@ static int archive_last_writes(struct export *e, const char *table, uint64_t *re
 	push_end(&p);
 	if (code == 0)
 		*restorable_time = time;
-	if (code == 0 || object_u64(e->r->asked, e->changes ? "To" : "Time") > 0)
+	if (code == 0 || object_u64(e->r->asked, e->data.changes ? "To" : "Time") > 0)
 		return 0;
 	if (code != DDB_EXIT_NEGATIVE)
 		return code;
@@ -458,6 +328,16 @@ static int archive_last_writes(struct export *e, const char *table, uint64_t *re
 	               ? job_state_fail(e->r, code, "InternalError", "the last writes cannot be archived: %s", why)
 	               : 0;
 	free(why);
+	return code;
+}
+
+/* Each partition is one step, after that of fix_times. */
+static int write_data(struct export *e)
+{
+	char *stem = mem_fmt("%s/data/%s", e->data.changes ? e->root : e->dir, e->id);
+	int code = export_data_write(&e->data, e->r->steps - 1, e->r, e->bucket.repo, stem);
+
+	free(stem);
 	return code;
 }
 
@@ -484,9 +364,8 @@ static int run_export(struct export *e, const struct archive_options *o, char *t
 	if (code != 0 || e->time_only)
 		return code;
 	code = open_bucket(e, o);
-	for (size_t i = e->r->steps - 1; i < e->pitr.groups && code == 0; i++)
-		code = export_part(e, i);
-	log_progress("%s", "");
+	if (code == 0)
+		code = write_data(e);
 	return code == 0 ? put_manifests(e) : code;
 }
 
@@ -498,16 +377,16 @@ int export_run(struct job_state *r, const struct archive_options *o, bool time_o
 	struct item_build end;
 	int code;
 
-	e.ion = request_has(&e, "Format", "ION");
-	e.changes = request_has(&e, "Type", "INCREMENTAL_EXPORT");
-	e.old_images = !request_has(&e, "View", "NEW_IMAGE");
-	item_build_init(&e.build);
+	e.data.ion = request_has(&e, "Format", "ION");
+	e.data.changes = request_has(&e, "Type", "INCREMENTAL_EXPORT");
+	e.data.old_images = !request_has(&e, "View", "NEW_IMAGE");
+	e.data.pitr = &e.pitr;
 	code = run_export(&e, o, table);
 	item_build_init(&end);
 	item_build_item(&end);
 	if (code == 0 && !time_only) {
 		manifest = mem_fmt("%s/manifest-summary.json", e.dir);
-		attr_put_u64(&end, e.changes ? "To" : "Time", e.time);
+		attr_put_u64(&end, e.data.changes ? "To" : "Time", e.data.time);
 		attr_put_u64(&end, "Items", e.items);
 		attr_put_u64(&end, "Bytes", e.bytes);
 		attr_put_str(&end, "Manifest", manifest);
@@ -516,11 +395,9 @@ int export_run(struct job_state *r, const struct archive_options *o, bool time_o
 	if (code != 0 || !time_only)
 		code = job_state_done(r, code, &end);
 	item_build_fini(&end);
-	item_build_fini(&e.build);
 	export_target_close(&e.bucket);
 	pitr_fini(&e.pitr);
 	buf_fini(&e.files);
-	buf_fini(&e.projected);
 	free(e.root);
 	free(e.dir);
 	free(table);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/exit.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "format/object.h"
@@ -31,35 +32,31 @@ int export_file_put(struct job_state *r, struct repo *bucket, const char *name, 
 	return result == REPO_OK ? 0 : export_target_failed(r, bucket, result);
 }
 
-struct leftover {
-	struct repo *bucket;
-	enum repo_result result;
-};
-
-static bool delete_leftover(void *arg, const char *name, uint64_t bytes)
-{
-	struct leftover *l = arg;
-
-	(void)bytes;
-	l->result = repo_delete(l->bucket, name);
-	return l->result == REPO_OK;
-}
-
-int export_file_begin(struct export_file *f, struct job_state *r, struct repo *bucket, const char *stem, bool ion,
+void export_file_init(struct export_file *f, const struct repo *bucket, const char *stem, bool ion,
                       struct item_build *list)
 {
-	struct leftover l = { bucket, REPO_OK };
-	enum repo_result result;
-
-	*f = (struct export_file){ .record = r,
-		                   .bucket = bucket,
+	*f = (struct export_file){ .bucket = repo_borrow(bucket),
 		                   .list = list,
 		                   .stem = mem_fmt("%s-", stem),
 		                   .suffix = ion ? "ion.gz" : "json.gz" };
-	result = repo_list(bucket, f->stem, NULL, delete_leftover, &l);
-	if (result == REPO_OK)
-		result = l.result;
-	return result == REPO_OK ? 0 : export_target_failed(r, bucket, result);
+}
+
+static bool delete_leftover(void *arg, const char *name, uint64_t bytes)
+{
+	struct export_file *f = arg;
+
+	(void)bytes;
+	f->result = repo_delete(f->bucket, name);
+	return f->result == REPO_OK;
+}
+
+int export_file_begin(struct export_file *f)
+{
+	enum repo_result listed = repo_list(f->bucket, f->stem, NULL, delete_leftover, f);
+
+	if (listed != REPO_OK)
+		f->result = listed;
+	return f->result == REPO_OK ? 0 : DDB_EXIT_IO;
 }
 
 void export_file_gzip(struct bytes text, struct buf *out)
@@ -80,11 +77,10 @@ static int write_file(struct export_file *f)
 	struct item_build *b = f->list;
 	struct buf zipped = { 0 };
 	uint8_t md5[16];
-	int code;
 
 	export_file_gzip(buf_view(&f->text), &zipped);
 	export_file_md5(buf_view(&zipped), md5);
-	code = export_file_put(f->record, f->bucket, name, buf_view(&zipped));
+	f->result = repo_put(f->bucket, name, buf_view(&zipped));
 	item_build_open(b, ITEM_M);
 	attr_put_str(b, "Key", name);
 	attr_put_u64(b, "Items", f->items);
@@ -95,7 +91,7 @@ static int write_file(struct export_file *f)
 	buf_clear(&f->text);
 	buf_fini(&zipped);
 	free(name);
-	return code;
+	return f->result == REPO_OK ? 0 : DDB_EXIT_IO;
 }
 
 int export_file_line(struct export_file *f)
@@ -113,5 +109,6 @@ int export_file_end(struct export_file *f)
 void export_file_fini(struct export_file *f)
 {
 	buf_fini(&f->text);
+	repo_give_back(f->bucket);
 	free(f->stem);
 }

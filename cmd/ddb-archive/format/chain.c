@@ -232,7 +232,7 @@ static bool scan_entries(struct contents *s, uint64_t first)
 	return !c.bad && n > 0;
 }
 
-static void encode_segment(const struct chain *c, const struct contents *s, struct buf *out)
+static void encode_segment(const struct archive *a, const struct chain *c, const struct contents *s, struct buf *out)
 {
 	struct item_build head;
 
@@ -250,7 +250,7 @@ static void encode_segment(const struct chain *c, const struct contents *s, stru
 		attr_put_u64(&head, "Quiet", s->quiet);
 	item_build_name(&head, BYTES_LIT("Before")), item_build_b(&head, (struct bytes){ c->before, sizeof c->before });
 	item_build_close(&head);
-	object_make(&head, s->entries, out);
+	object_make_as(archive_has_level(a) ? OBJECT_ZSTD : OBJECT_ZLIB, &head, s->entries, out);
 	item_build_fini(&head);
 }
 
@@ -347,7 +347,7 @@ static int put_segment(struct archive *a, struct chain *c, const struct contents
 	bool adopted = false;
 	int code = 0;
 
-	encode_segment(c, s, &raw);
+	encode_segment(a, c, s, &raw);
 	do {
 		r = repo_put(a->repo, name, buf_view(&raw));
 		if (r == REPO_OK) {

@@ -1,6 +1,7 @@
 /*
  * progress: how many bytes this process has handled, and how many it expects in all.  Any thread may call.
- * The total is an estimate, which changes as the work goes on.
+ * A job makes passes over a table: a snapshot is one, and so is reading it.  The total is extrapolated from the share of
+ * a pass that the bytes so far have covered, so it costs no request.
  */
 #ifndef ARCHIVE_FORMAT_PROGRESS_H
 #define ARCHIVE_FORMAT_PROGRESS_H
@@ -11,8 +12,9 @@ struct progress {
 	uint64_t done, total; /* done <= total, and done never falls */
 };
 
-void progress_expect(uint64_t bytes); /* so many are still to come; this replaces the last estimate */
-void progress_add(uint64_t bytes);    /* these are done */
+void progress_expect(unsigned passes); /* so many begin now; without this call it is one */
+/* share: of one pass, 0 to 1.  With 0, as for the log, the bytes say nothing about those to come. */
+void progress_add(uint64_t bytes, double share);
 struct progress progress_get(void);
 
 #endif

@@ -12,10 +12,10 @@
 
 #define FILES_OF_THREAD 32 /* besides a connection to each node */
 
-static atomic_size_t threads_running; /* global, because the bound is the process's */
+static atomic_size_t threads_running, bytes_held; /* global, because the bounds are the process's */
 
 struct loop {
-	size_t n;
+	size_t n, bytes;
 	int (*each)(struct archive *own, size_t i, void *arg);
 	void *arg;
 	bool muted;
@@ -69,6 +69,7 @@ static void *run_worker(void *arg)
 		call(w->loop, &w->own, i);
 	archive_give_back(&w->own);
 	threads_running--;
+	bytes_held -= w->loop->bytes;
 	return NULL;
 }
 
@@ -90,17 +91,20 @@ static bool start_worker(struct loop *l, const struct archive *a)
 static bool add_worker(struct loop *l, const struct archive *a)
 {
 	uint64_t by_files = descriptors_raise_limit() / (FILES_OF_THREAD + a->cluster.nodes_n);
+	size_t threads = ++threads_running, bytes = bytes_held += l->bytes;
 
-	if (threads_running++ < MIN(by_files, WORKERS_MAX) && start_worker(l, a))
+	if (threads <= MIN(by_files, WORKERS_MAX) && (l->bytes == 0 || bytes <= WORKERS_BYTES_MAX) &&
+	    start_worker(l, a))
 		return true;
 	threads_running--;
+	bytes_held -= l->bytes;
 	return false;
 }
 
-int workers_run(struct archive *a, size_t n, size_t at_once, int (*each)(struct archive *own, size_t i, void *arg),
-                void *arg)
+int workers_run_large(struct archive *a, size_t n, size_t at_once, size_t bytes,
+                      int (*each)(struct archive *own, size_t i, void *arg), void *arg)
 {
-	struct loop l = { .n = n, .each = each, .arg = arg, .muted = log_is_muted() };
+	struct loop l = { .n = n, .bytes = bytes, .each = each, .arg = arg, .muted = log_is_muted() };
 
 	/* Other loops may end meanwhile, so each turn looks for threads again. */
 	for (size_t i; take_next(&l, &i);) {
@@ -117,4 +121,10 @@ int workers_run(struct archive *a, size_t n, size_t at_once, int (*each)(struct 
 		log_set_last_error(l.why);
 	free(l.why);
 	return l.code;
+}
+
+int workers_run(struct archive *a, size_t n, size_t at_once, int (*each)(struct archive *own, size_t i, void *arg),
+                void *arg)
+{
+	return workers_run_large(a, n, at_once, 0, each, arg);
 }

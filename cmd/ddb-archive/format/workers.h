@@ -2,7 +2,6 @@
  * workers: runs a loop on several threads, because a bucket takes tens of milliseconds for each request.
  * Only a process's first thread gets signals.  No other may call fork or setenv, or start a job: a job ends with the
  * thread that has started it.
- * Does not: bound memory, which the caller does with at_once.
  */
 #ifndef ARCHIVE_FORMAT_WORKERS_H
 #define ARCHIVE_FORMAT_WORKERS_H
@@ -11,7 +10,8 @@
 
 #include "format/archive.h"
 
-#define WORKERS_MAX 64 /* threads of all loops of a process; fewer if it may open few files */
+#define WORKERS_MAX 64                       /* threads of all loops of a process; fewer if it may open few files */
+#define WORKERS_BYTES_MAX ((size_t)96 << 20) /* what these threads hold together, by workers_run_large */
 
 /*
  * Call each for i = 0 .. n-1.  The calls begin in this order, and at most at_once run at a time.  own is a, or a view of it
@@ -22,6 +22,9 @@
  */
 int workers_run(struct archive *a, size_t n, size_t at_once, int (*each)(struct archive *own, size_t i, void *arg),
                 void *arg);
+/* The same for calls that each hold so many bytes of memory.  A thread is added only within WORKERS_BYTES_MAX. */
+int workers_run_large(struct archive *a, size_t n, size_t at_once, size_t bytes,
+                      int (*each)(struct archive *own, size_t i, void *arg), void *arg);
 
 /* Start a thread that gets no signals, and does not count for WORKERS_MAX.  Returns false with errno. */
 bool workers_start_thread(pthread_t *thread, void *(*run)(void *arg), void *arg);

@@ -89,5 +89,5 @@ uint64_t last_version_of(struct last_version *n, struct bytes key)
 {
 	uint64_t a, b;
 
-	return cell_of(n, key, &a, &b)->number;
+	return n->n > 0 ? cell_of(n, key, &a, &b)->number : 0;
 }

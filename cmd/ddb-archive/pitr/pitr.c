@@ -14,12 +14,23 @@
 #include "format/chain.h"
 #include "format/gap.h"
 #include "format/inventory.h"
+#include "format/progress.h"
 #include "format/restorable_time.h"
+#include "format/workers.h"
 #include "pitr/last_version.h"
 #include "pitr/replay.h"
+#include "pitr/snapshot_read.h"
 #include "pitr/tx_outcome.h"
 
 #define LOCKED_US 5000000u /* few locks are held for longer */
+#define DEFINITIONS_AT_ONCE 32
+#define PARTITIONS_AT_ONCE 4
+#define PARTITION_BYTES (20u << 20) /* of memory, with a short log */
+#define SHORT_LOG_BYTES (8u << 20)
+
+/* A long log needs memory for its cache and its keys, so a process reads only one such partition at a time. */
+static pthread_mutex_t long_log_lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t committed_lock = PTHREAD_MUTEX_INITIALIZER; /* guards `committed` of each struct pitr */
 
 /* --- finding a table ---------------------------------------------------------------------------------------------- */
 
@@ -78,21 +89,41 @@ static int read_restorable_time(struct archive *a, struct pitr *p)
 	return restorable_time_of(a, p->table.id, &p->restorable_time);
 }
 
+struct search {
+	const char *name;
+	uint64_t *table;
+	struct pitr *found; /* for each table; without groups if it has another name */
+};
+
+static int match_table(struct archive *own, size_t i, void *arg)
+{
+	const struct search *s = arg;
+	char *dir = archive_table(own, s->table[i]);
+	bool same;
+	int code = read_definition(own, dir, s->name, &same, &s->found[i]);
+
+	free(dir);
+	return code;
+}
+
 int pitr_find(struct archive *a, const char *name, struct pitr *out)
 {
-	uint64_t *table;
+	struct search s = { .name = name };
 	size_t tables;
-	int code = inventory_tables(a, &table, &tables);
+	int code = inventory_tables(a, &s.table, &tables);
 
 	*out = (struct pitr){ .groups = 0 };
-	for (size_t i = 0; i < tables && code == 0; i++) {
-		char *dir = archive_table(a, table[i]);
-		bool same;
-
-		code = read_definition(a, dir, name, &same, out);
-		free(dir);
+	s.found = mem_new(tables * sizeof *s.found);
+	if (code == 0)
+		code = workers_run(a, tables, a->dir == NULL ? DEFINITIONS_AT_ONCE : 1, match_table, &s);
+	while (tables-- > 0) {
+		if (out->groups == 0 && s.found[tables].groups > 0)
+			*out = s.found[tables];
+		else
+			pitr_fini(&s.found[tables]);
 	}
-	free(table);
+	free(s.found);
+	free(s.table);
 	if (code == 0 && out->groups == 0)
 		return DDB_EXIT_NEGATIVE;
 	return code == 0 ? read_restorable_time(a, out) : code;
@@ -213,6 +244,8 @@ struct items {
 	struct last_version *newest;
 	struct tx_outcome *own; /* from this partition's log; NULL: leave locked items as they are */
 	struct key_hasher *hasher;
+	struct buf key;
+	uint64_t log_bytes; /* of the first pass; above SHORT_LOG_BYTES we hold long_log_lock */
 	int (*each)(void *arg, struct bytes item);
 	void *arg;
 };
@@ -220,7 +253,11 @@ struct items {
 static int number_row(void *arg, const struct entry *e, const struct entry_row *row)
 {
 	struct items *i = arg;
+	uint64_t bytes = row->key.n + row->image.n;
 
+	if (i->log_bytes <= SHORT_LOG_BYTES && (i->log_bytes += bytes) > SHORT_LOG_BYTES)
+		pthread_mutex_lock(&long_log_lock);
+	progress_add(bytes, 0);
 	if (e->timestamp <= i->log.time)
 		last_version_set(i->newest, row->key, ++i->number);
 	if (i->own != NULL)
@@ -324,6 +361,7 @@ static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 	struct tx_outcome *c = i->p->committed;
 	int code = 0;
 
+	pthread_mutex_lock(&committed_lock);
 	if (tx_outcome_time(c) != i->log.time) {
 		tx_outcome_begin(c, i->log.time);
 		for (size_t g = 0; g < i->p->groups && code == 0; g++) {
@@ -336,6 +374,9 @@ static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 		}
 	}
 	*committed = tx_outcome_is_committed(c, txid);
+	if (code != 0)
+		tx_outcome_begin(c, 0); /* or the next call would trust a part of the logs */
+	pthread_mutex_unlock(&committed_lock);
 	return code;
 }
 
@@ -347,6 +388,7 @@ static int emit_row(void *arg, const struct entry *e, const struct entry_row *ro
 	int code = 0;
 
 	(void)e;
+	progress_add(row->key.n + row->image.n, 0);
 	if (last_version_of(i->newest, row->key) != ++i->number || (row->flags & ENTRY_ROW_DELETE))
 		return 0;
 	if (i->own != NULL && row->lock.n > 0 && tx_lock_get(row->lock, &l) && l.kind != TX_LOCK_CHECK) {
@@ -363,50 +405,18 @@ static int emit_row(void *arg, const struct entry *e, const struct entry_row *ro
 	return i->each(i->arg, image);
 }
 
-/* Emit the items of a snapshot that no entry has changed since. */
-static int emit_unchanged(struct items *i, struct bytes items)
+/* Emit an item of a snapshot, unless an entry has changed it since. */
+static int emit_unchanged(void *arg, struct bytes item)
 {
-	struct cur c = cur_of(items);
-	struct buf key = { 0 };
-	int code = 0;
+	struct items *i = arg;
+	size_t part;
 
-	while (!c.bad && !cur_done(&c) && code == 0) {
-		struct bytes item = cur_lenbytes(&c);
-		size_t part;
-
-		buf_clear(&key);
-		if (c.bad || key_of_item(&key, i->hasher, &i->p->table.key, item, &part) != KEY_OK)
-			code = DDB_EXIT_NEGATIVE;
-		else if (replay_has(&i->log, buf_view(&key)) && last_version_of(i->newest, buf_view(&key)) == 0)
-			code = i->each(i->arg, item);
-	}
-	buf_fini(&key);
-	return code;
-}
-
-static int read_snapshot(struct items *i, uint64_t slot, uint64_t parts)
-{
-	int code = 0;
-
-	for (uint64_t n = 0; n < parts && code == 0; n++) {
-		char *name = inventory_part_name(i->a, i->log.table, i->log.group, slot, n);
-		struct buf raw = { 0 }, items = { 0 };
-		enum repo_result got = repo_get(i->a->repo, name, &raw);
-		struct bytes head;
-
-		if (got != REPO_OK)
-			code = archive_failed(i->a, name, got);
-		else if (!object_open(buf_view(&raw), &head, &items))
-			code = DDB_EXIT_NEGATIVE;
-		else
-			code = emit_unchanged(i, buf_view(&items));
-		if (code == DDB_EXIT_NEGATIVE)
-			log_err("%s is damaged", name);
-		buf_fini(&raw);
-		buf_fini(&items);
-		free(name);
-	}
-	return code;
+	buf_clear(&i->key);
+	if (key_of_item(&i->key, i->hasher, &i->p->table.key, item, &part) != KEY_OK)
+		return DDB_EXIT_NEGATIVE;
+	if (!replay_has(&i->log, buf_view(&i->key)) || last_version_of(i->newest, buf_view(&i->key)) != 0)
+		return 0;
+	return i->each(i->arg, item);
 }
 
 static int replay(struct items *i, uint64_t slot,
@@ -421,10 +431,18 @@ static int replay(struct items *i, uint64_t slot,
 
 static int read_items(struct items *i, struct replay *log, uint64_t slot, struct bytes head)
 {
+	const struct snapshot_read snapshot = {
+		.table = log->table,
+		.group = log->group,
+		.slot = slot,
+		.parts = object_u64(head, "Parts"),
+		.share = 1 / (double)i->p->groups,
+		.each = emit_unchanged,
+		.arg = i,
+	};
 	struct replay_cache kept = { .n = 0 };
 	int code;
 
-	(void)log;
 	i->newest = last_version_new();
 	i->log.kept = &kept;
 	if (i->own != NULL)
@@ -435,7 +453,7 @@ static int read_items(struct items *i, struct replay *log, uint64_t slot, struct
 	i->log.kept = NULL;
 	replay_cache_fini(&kept);
 	if (code == 0)
-		code = read_snapshot(i, slot, object_u64(head, "Parts"));
+		code = snapshot_read(i->a, &snapshot);
 	last_version_free(i->newest);
 	return code;
 }
@@ -497,11 +515,21 @@ int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t t
 	i.log.arg = &i;
 	i.own = p->alone ? NULL : tx_outcome_new(false);
 	code = with_snapshot(&i, p, &i.log, read_items);
+	if (i.log_bytes > SHORT_LOG_BYTES)
+		pthread_mutex_unlock(&long_log_lock);
 	if (code == DDB_EXIT_WINDOW)
 		log_not_restorable(a, p, time);
 	tx_outcome_free(i.own);
 	key_hasher_free(i.hasher);
+	buf_fini(&i.key);
 	return code;
+}
+
+int pitr_each_partition(struct archive *a, const struct pitr *p,
+                        int (*each)(struct archive *own, size_t group, void *arg), void *arg)
+{
+	progress_expect(1);
+	return workers_run_large(a, p->groups, PARTITIONS_AT_ONCE, PARTITION_BYTES, each, arg);
 }
 
 struct changed {

@@ -41,9 +41,13 @@ int pitr_earliest(struct archive *a, const struct pitr *p, uint64_t *time);
  * Call each once for every item of partition p->group[group] as of `time`, in no order.  A transaction is included
  * completely or not at all.  each returns 0, or an exit code that ends the loop.  Returns DDB_EXIT_WINDOW if that time
  * is not restorable.
+ * each runs on any thread, but on one at a time, and must not use a->repo.  Threads may read partitions of p at once.
  */
 int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t time,
                int (*each)(void *arg, struct bytes item), void *arg);
+/* One pass over the table: workers_run for the partitions of p, with as many at once as memory allows. */
+int pitr_each_partition(struct archive *a, const struct pitr *p,
+                        int (*each)(struct archive *own, size_t group, void *arg), void *arg);
 /*
  * For each key of a partition that was written after `from` and up to `until`, set the time of its last write in out.
  * Other keys may be set too.  Returns DDB_EXIT_WINDOW if the archive has a gap in that range.

@@ -12,6 +12,7 @@
 #include "format/backup.h"
 #include "format/inventory.h"
 #include "format/lost_range.h"
+#include "format/progress.h"
 #include "pitr/pitr.h"
 #include "push/push_gap.h"
 
@@ -40,14 +41,20 @@ static bool is_damage(int code)
 	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW;
 }
 
-/*
- * Read a partition, and repeat after a failure.  Returns DDB_EXIT_IO if it is unreadable but not known to be damaged.
- * until_ms: the deadline, or 0.
- */
-static int read_part(struct archive *a, const struct pitr *pitr, size_t i, uint64_t time, uint64_t until_ms)
+struct reading {
+	struct pitr pitr;
+	uint64_t time;
+	uint64_t until_ms;    /* the deadline, or 0 */
+	struct damage *found; /* for each partition, by inspect_part */
+};
+
+/* Read a partition, and repeat after a failure.  Returns DDB_EXIT_IO if it is unreadable but not known to be damaged. */
+static int read_part(struct archive *a, size_t i, void *arg)
 {
+	struct reading *r = arg;
+
 	for (unsigned damaged = 0, failed = 0;;) {
-		int code = pitr_items(a, pitr, i, time, discard_item, &until_ms);
+		int code = pitr_items(a, &r->pitr, i, r->time, discard_item, &r->until_ms);
 
 		if (code == DDB_EXIT_INCOMPLETE && damaged + failed > 0)
 			return DDB_EXIT_IO;
@@ -59,19 +66,19 @@ static int read_part(struct archive *a, const struct pitr *pitr, size_t i, uint6
 
 int repair_read_table(struct archive *a, uint64_t table, uint64_t time)
 {
-	struct pitr pitr;
-	int code = pitr_table(a, table, &pitr);
+	struct reading r = { .time = time };
+	int code = pitr_table(a, table, &r.pitr);
 
 	for (unsigned i = 1; i < REPAIR_TRIES && (is_damage(code) || code == DDB_EXIT_IO); i++) {
-		pitr_fini(&pitr);
+		pitr_fini(&r.pitr);
 		repair_pause(a, i);
-		code = pitr_table(a, table, &pitr);
+		code = pitr_table(a, table, &r.pitr);
 	}
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("table %" PRIu64 ": its definition in the archive is damaged or missing", table);
-	for (size_t i = 0; i < pitr.groups && code == 0; i++)
-		code = read_part(a, &pitr, i, time, 0);
-	pitr_fini(&pitr);
+	if (code == 0)
+		code = pitr_each_partition(a, &r.pitr, read_part, &r);
+	pitr_fini(&r.pitr);
 	return code;
 }
 
@@ -104,6 +111,7 @@ static int read_head(struct archive *a, char *name, struct buf *raw, struct byte
 	code = r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);
 	if (r != REPO_OK || !object_open(buf_view(raw), head, NULL))
 		*head = BYTES_NONE;
+	progress_add(raw->n, 0);
 	free(name);
 	return code;
 }
@@ -190,22 +198,30 @@ static void add_damage(struct repair *m, struct damage d)
 	MEM_PUSH(m->damage, m->damages, d);
 }
 
+static int inspect_part(struct archive *a, size_t i, void *arg)
+{
+	struct reading *r = arg;
+	int code = read_part(a, i, r);
+
+	if (!is_damage(code) && code != DDB_EXIT_IO)
+		return code;
+	r->found[i] = (struct damage){ r->pitr.group[i], mem_str(log_last_error()), .lost = is_damage(code) };
+	return 0;
+}
+
 static int find_damage(struct repair *m, uint64_t read_ms)
 {
-	uint64_t until_ms = read_ms > 0 ? clock_ms() + read_ms : 0;
-	struct pitr pitr;
-	int code = pitr_table(m->a, m->p->location.table.id, &pitr);
+	struct reading r = { .time = m->time, .until_ms = read_ms > 0 ? clock_ms() + read_ms : 0 };
+	int code = pitr_table(m->a, m->p->location.table.id, &r.pitr);
 
-	for (size_t i = 0; i < pitr.groups && code == 0; i++) {
-		code = read_part(m->a, &pitr, i, m->time, until_ms);
-		if (!is_damage(code) && code != DDB_EXIT_IO)
-			continue;
-		add_damage(m, (struct damage){ .group = pitr.group[i],
-		                               .why = mem_str(log_last_error()),
-		                               .lost = is_damage(code) });
-		code = 0;
-	}
-	pitr_fini(&pitr);
+	r.found = mem_new(r.pitr.groups * sizeof *r.found);
+	if (code == 0)
+		code = pitr_each_partition(m->a, &r.pitr, inspect_part, &r);
+	for (size_t i = 0; i < r.pitr.groups; i++)
+		if (r.found[i].why != NULL)
+			add_damage(m, r.found[i]);
+	free(r.found);
+	pitr_fini(&r.pitr);
 	return code == DDB_EXIT_INCOMPLETE ? 0 : code;
 }
 

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
@@ -10,9 +11,16 @@
 #include "base/mem.h"
 #include "data/attr.h"
 #include "format/intent.h"
+#include "format/progress.h"
+#include "format/workers.h"
 #include "push/leader.h"
 
-#define PAGE_BYTES (1u << 20)
+#define PAGE_BYTES (128u << 10) /* the leader serves no client while it fills a page */
+#define PAUSE_US_MAX 100000     /* a longer page has waited for an election */
+#define PART_BYTES (4u << 20)
+#define PARTS_AT_ONCE 4
+#define PART_COPIES 3 /* in memory: the items, compressed, and encrypted */
+#define BETWEEN_MS 1000
 #define STALLED_TRIES 50 /* about a second */
 
 struct taking {
@@ -24,11 +32,31 @@ struct taking {
 	uint64_t number;
 	bool begins; /* the snapshot is the first, or follows a gap */
 	char *dir;   /* GROUP/snap/SLOT */
-	struct buf items, last, answer;
-	uint64_t parts, count, bytes;
+	enum object_format format;
 	int (*between)(void *arg);
 	void *arg;
+	_Atomic uint64_t bytes;
+	_Atomic bool over; /* all items are read, or a thread has failed */
+
+	pthread_mutex_t scanning; /* guards what follows, and `part` */
+	struct buf last, answer;
+	uint64_t parts, count;
+	uint64_t between_ms; /* when `between` is due */
+	uint64_t page_us;    /* when the next page is due */
+	double covered;      /* the share of the key range that is read */
 };
+
+/* What one thread needs to copy parts.  The threads take turns at the scan, and compress and store side by side. */
+struct copier {
+	struct archive *a;
+	struct buf items, raw;
+};
+
+static void copier_fini(struct copier *c)
+{
+	buf_fini(&c->items);
+	buf_fini(&c->raw);
+}
 
 static int fail(const struct taking *t, enum result r)
 {
@@ -40,19 +68,18 @@ static int fail(const struct taking *t, enum result r)
 }
 
 /* Write one object of the snapshot, with the items collected so far. */
-static int put_object(struct taking *t, const char *name, const struct item_build *head)
+static int put_object(struct taking *t, struct copier *c, const char *name, const struct item_build *head)
 {
 	char *whole = mem_fmt("%s/%s", t->dir, name);
-	struct buf raw = { 0 };
 	enum repo_result r;
 	int code;
 
-	object_make(head, buf_view(&t->items), &raw);
-	r = repo_put(t->a->repo, whole, buf_view(&raw));
-	code = r == REPO_OK ? 0 : r == REPO_EXISTS ? SNAPSHOT_TAKEN : archive_failed(t->a, whole, r);
-	t->bytes += repo_stored_bytes(t->a->repo, raw.n);
-	buf_clear(&t->items);
-	buf_fini(&raw);
+	object_make_as(t->format, head, buf_view(&c->items), &c->raw);
+	r = repo_put(c->a->repo, whole, buf_view(&c->raw));
+	code = r == REPO_OK ? 0 : r == REPO_EXISTS ? SNAPSHOT_TAKEN : archive_failed(c->a, whole, r);
+	t->bytes += repo_stored_bytes(c->a->repo, c->raw.n);
+	buf_clear(&c->items);
+	buf_clear(&c->raw);
 	free(whole);
 	return code;
 }
@@ -65,30 +92,34 @@ static void put_identity(const struct taking *t, struct item_build *head)
 	attr_put_u64(head, "Slot", t->slot);
 }
 
-static int put_items(struct taking *t)
+static int put_part(struct taking *t, struct copier *c, uint64_t number)
 {
 	char name[20];
 	struct item_build head;
 	int code;
 
-	snprintf(name, sizeof name, "%08" PRIx64, t->parts++);
+	snprintf(name, sizeof name, "%08" PRIx64, number);
 	item_build_init(&head);
 	item_build_item(&head);
 	put_identity(t, &head);
-	attr_put_u64(&head, "Number", t->parts);
+	attr_put_u64(&head, "Number", number + 1);
 	item_build_close(&head);
-	code = put_object(t, name, &head);
+	code = put_object(t, c, name, &head);
 	item_build_fini(&head);
 	return code;
 }
 
-/* Read a page of items.  Then pause for as long as that took, to leave the leader time for clients. */
-static enum result read_page(struct taking *t, struct msg_page *m)
+/* After each page the scan pauses for as long as that took, to leave the leader time for clients. */
+static enum result read_page(struct taking *t, struct rpc *link, struct msg_page *m)
 {
 	uint64_t began = clock_us();
 	struct buf q = { 0 };
 	enum result r;
 
+	if (began < t->page_us) {
+		wait_sleep_us(t->page_us - began);
+		began = clock_us();
+	}
 	msg_put_scan(&q,
 	             &(struct msg_scan){ .group = t->part->group,
 	                                 .table = t->p->table.id,
@@ -99,37 +130,117 @@ static enum result read_page(struct taking *t, struct msg_page *m)
 	                                 .from_exclusive = t->last.n > 0,
 	                                 .bytes_max = PAGE_BYTES },
 	             MSG_VERSION_MIN);
-	r = locate_ask(t->a->link, t->part, MSG_scan, buf_view(&q), &t->answer);
+	r = locate_ask(link, t->part, MSG_scan, buf_view(&q), &t->answer);
 	if (r == RESULT_OK && !msg_get_page(buf_view(&t->answer), m, MSG_VERSION))
 		r = RESULT_INTERNAL;
 	buf_fini(&q);
-	rpc_rest(t->a->link, (clock_us() - began) / 1000);
+	t->page_us = clock_us() + MIN(clock_us() - began, PAUSE_US_MAX);
 	return r;
 }
 
-static int read_all(struct taking *t)
+/* Where a key lies among all keys, from 0 to 1.  Keys begin with a hash, so items are spread evenly. */
+static double position_of(struct bytes key)
 {
-	bool more = true;
-	int code = 0;
+	double position = 0;
 
-	while (more && code == 0) {
+	for (size_t i = MIN(key.n, sizeof(uint64_t)); i > 0; i--)
+		position = (position + key.p[i - 1]) / 256;
+	return position;
+}
+
+static void count_page(struct taking *t, uint64_t bytes)
+{
+	double low = position_of(t->part->low), high = t->part->high.n > 0 ? position_of(t->part->high) : 1;
+	double covered = t->over ? 1 : high > low ? (position_of(buf_view(&t->last)) - low) / (high - low) : 0;
+
+	progress_add(bytes, (covered - t->covered) / (double)t->p->parts);
+	t->covered = covered;
+}
+
+static int read_part(struct taking *t, struct copier *c)
+{
+	while (!t->over && c->items.n < PART_BYTES - 2 * PAGE_BYTES) {
 		struct msg_page m;
-		enum result r = read_page(t, &m);
+		enum result r = read_page(t, c->a->link, &m);
 
 		if (r != RESULT_OK)
 			return fail(t, r);
-		buf_bytes(&t->items, m.items);
+		buf_bytes(&c->items, m.items);
 		t->count += m.count;
-		more = m.more || m.paused.n > 0; /* the node pauses at a tombstone, after many of them */
+		if (!m.more && m.paused.n == 0) /* the node pauses at a tombstone, after many of them */
+			t->over = true;
 		buf_clear(&t->last);
 		buf_bytes(&t->last, m.paused.n > 0 ? m.paused : m.last_key);
-		if (t->items.n < OBJECT_DATA_BYTES && (more || t->items.n == 0))
-			continue;
-		code = put_items(t);
-		if (code == 0 && more)
-			code = t->between(t->arg);
+		count_page(t, m.items.n);
 	}
+	return 0;
+}
+
+static int call_between(struct taking *t)
+{
+	int code = t->between(t->arg);
+
+	t->between_ms = clock_ms() + BETWEEN_MS;
 	return code;
+}
+
+static int copy_part(struct taking *t, struct copier *c)
+{
+	uint64_t number;
+	int code = 0;
+
+	pthread_mutex_lock(&t->scanning);
+	if (c->a == t->a && t->parts > 0 && !t->over && clock_ms() >= t->between_ms)
+		code = call_between(t);
+	if (code == 0)
+		code = read_part(t, c);
+	if (code != 0)
+		t->over = true;
+	number = t->parts;
+	t->parts += c->items.n > 0;
+	pthread_mutex_unlock(&t->scanning);
+	return code == 0 && c->items.n > 0 ? put_part(t, c, number) : code;
+}
+
+static int copy_parts(struct archive *own, size_t i, void *arg)
+{
+	struct taking *t = arg;
+	struct copier c = { .a = own };
+	int code = 0;
+
+	(void)i;
+	while (code == 0 && !t->over)
+		code = copy_part(t, &c);
+	t->over = true;
+	copier_fini(&c);
+	return code;
+}
+
+/* The first part is stored alone.  Otherwise two processes could each win a part, and both give up. */
+static int copy_all(struct taking *t)
+{
+	struct copier first = { .a = t->a };
+	int code = copy_part(t, &first);
+
+	copier_fini(&first);
+	if (code != 0 || t->over)
+		return code;
+	return workers_run_large(t->a, PARTS_AT_ONCE, PARTS_AT_ONCE, PART_COPIES * PART_BYTES, copy_parts, t);
+}
+
+/*
+ * Even the same items give other parts with another version or format level.  If their writer has died, an idle partition
+ * would never get a snapshot, so we append an entry.
+ */
+static int leave_slot(struct taking *t)
+{
+	const struct leader l = { t->a->link, t->p->table.id, t->part };
+	uint64_t newest;
+	enum result r = leader_advance(&l, 0, &newest);
+
+	if (r == RESULT_OK)
+		r = leader_advance(&l, newest + 1, &newest);
+	return r == RESULT_OK ? SNAPSHOT_TAKEN : fail(t, r);
 }
 
 /*
@@ -159,6 +270,7 @@ static enum result read_time(struct taking *t, uint64_t *time)
 static int put_end(struct taking *t, uint64_t *time)
 {
 	enum result r = read_time(t, time);
+	struct copier c = { .a = t->a };
 	struct item_build head;
 	int code;
 
@@ -181,7 +293,8 @@ static int put_end(struct taking *t, uint64_t *time)
 	attr_put_u64(&head, "Items", t->count);
 	attr_put_u64(&head, "Bytes", t->bytes);
 	item_build_close(&head);
-	code = put_object(t, "end", &head);
+	code = put_object(t, &c, "end", &head);
+	copier_fini(&c);
 	item_build_fini(&head);
 	return code == SNAPSHOT_TAKEN ? 0 : code; /* the other process found the same items */
 }
@@ -199,7 +312,11 @@ int snapshot_take(struct archive *a, const struct location *p, struct location_p
 	t.dir = mem_fmt("%s/snap/%016" PRIx64, group, t.slot);
 	memcpy(t.before, c->before, sizeof t.before);
 	t.number = c->number;
-	code = read_all(&t);
+	t.format = archive_has_level(a) ? OBJECT_ZSTD : OBJECT_ZLIB;
+	pthread_mutex_init(&t.scanning, NULL);
+	code = copy_all(&t);
+	if (code == SNAPSHOT_TAKEN)
+		code = leave_slot(&t);
 	if (code == 0)
 		code = put_end(&t, &time);
 	if (code == 0) {
@@ -212,7 +329,7 @@ int snapshot_take(struct archive *a, const struct location *p, struct location_p
 		log_info("table %.*s, partition %" PRIu64 ": took a snapshot of %" PRIu64 " items",
 		         BYTES_ARG(p->table.name), part->group, t.count);
 	}
-	buf_fini(&t.items);
+	pthread_mutex_destroy(&t.scanning);
 	buf_fini(&t.last);
 	buf_fini(&t.answer);
 	free(t.dir);

@@ -9,12 +9,12 @@
 #include "calls/locate.h"
 #include "format/chain.h"
 
-#define SNAPSHOT_TAKEN (-1) /* another process is taking one at the same slot */
+#define SNAPSHOT_TAKEN (-1) /* another process has begun one at the same slot; the log has a later slot now */
 #define SNAPSHOT_SPLIT (-2) /* the partition was split meanwhile */
 
 /*
  * Take a snapshot at slot c->next.  Returns 0, SNAPSHOT_TAKEN, SNAPSHOT_SPLIT, or an exit code after logging why.
- *   between  called after each part, so that the log is archived however long this takes; it may change c
+ *   between  called between parts, on this thread, so that the log is archived however long this takes; it may change c
  */
 int snapshot_take(struct archive *a, const struct location *p, struct location_part *part, struct chain *c,
                   int (*between)(void *arg), void *arg);

@@ -1,5 +1,6 @@
 #include "restore/restore.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -105,19 +106,39 @@ static int lock_table(struct archive *a, const char *name, int *fd)
 	return DDB_EXIT_BUSY;
 }
 
+/* All partitions feed one table_fill, which bounds the load on the nodes. */
 struct filling {
+	const struct pitr *from;
+	uint64_t time;
+	pthread_mutex_t lock; /* guards what follows */
 	struct table_fill *load;
-	uint64_t items;
-	int code; /* of writing */
+	int code;    /* of writing */
+	bool failed; /* a partition has, so the others stop */
 };
+
+#define STOPPED (-1) /* by the failure of another partition, which has the reason */
 
 static int load_item(void *arg, struct bytes item)
 {
 	struct filling *f = arg;
+	int code = STOPPED;
 
-	if (++f->items % 1000 == 0)
-		log_progress("%llu items", (unsigned long long)f->items);
-	return f->code = table_fill_item(f->load, item);
+	pthread_mutex_lock(&f->lock);
+	if (f->code == 0 && !f->failed)
+		code = f->code = table_fill_item(f->load, item);
+	pthread_mutex_unlock(&f->lock);
+	return code;
+}
+
+static int load_partition(struct archive *own, size_t i, void *arg)
+{
+	struct filling *f = arg;
+	int code = pitr_items(own, f->from, i, f->time, load_item, f);
+
+	pthread_mutex_lock(&f->lock);
+	f->failed |= code != 0;
+	pthread_mutex_unlock(&f->lock);
+	return code == STOPPED ? 0 : code;
 }
 
 /* The ids and names of another cluster's tables mean other tables here. */
@@ -169,8 +190,8 @@ static int finalize_time(struct archive *a, struct bytes restore)
 static int fill_from(struct archive *a, const struct location *to, struct bytes restore, bool *damaged)
 {
 	struct archive from = source_archive(a, restore);
-	struct filling f = { .items = 0 };
 	struct pitr p;
+	struct filling f = { &p, object_u64(restore, "Time"), .lock = PTHREAD_MUTEX_INITIALIZER };
 	int code = pitr_table(&from, object_u64(restore, "Table"), &p);
 
 	if (code == DDB_EXIT_NEGATIVE)
@@ -180,13 +201,11 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 		fault_hit("restore.fill");
 		p.any_time = object_bytes(restore, "Backup").n == 0;
 		f.load = table_fill_begin(a->link, to);
-		for (size_t i = 0; i < p.groups && code == 0; i++)
-			code = pitr_items(&from, &p, i, object_u64(restore, "Time"), load_item, &f);
+		code = pitr_each_partition(&from, &p, load_partition, &f);
 		if (code == 0)
 			code = f.code = table_fill_end(f.load);
 		else
 			table_fill_abandon(f.load);
-		log_progress("%s", "");
 	}
 	*damaged = f.code == 0 && (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO) &&
 	           is_from_here(a, restore);
