@@ -243,5 +243,9 @@ part_faults() {
 
 part_large() {
 	t/bench/large --json --rounds "$rounds" --connections "$connections" ${seconds:+--seconds "$seconds"} ${quick:+--items 100000} \
-		"${large_options[@]}" >>"$dir/raw.jsonl"
+		"${part_options[@]}" >>"$dir/raw.jsonl"
+}
+
+part_backup() {
+	t/bench/backup --rounds "$rounds" ${quick:+--items 100000} "${part_options[@]}" | jq -Rc '{line: .}' >>"$dir/raw.jsonl"
 }

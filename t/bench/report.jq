@@ -172,7 +172,7 @@ def runs: table(["part", "began (UTC)", "version", "rounds", "minutes", "other w
 	   (.value | map(.stolen) | median | if . then "\(.) %" else "" end),
 	   "\($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs)"]);
 
-reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: [], faults: [], large: []};
+reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: [], faults: [], large: [], backup: []};
 	.[input_filename | sub(".*/"; "") | rtrimstr(".jsonl")] += [$line])
 | "# How fast ddb is, beside others", "",
   "Written by `make bench`, from the latest run of each part (see [Runs](#runs)). The load generator shares the cores with the servers.",
@@ -191,6 +191,7 @@ reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], 
   (.writes | section("Sustained writes, \(.[0].machine.connections) connections"; writes)),
   (.million | section("A million items, \(.[0].machine.connections) connections"; million)),
   (.large | section("More data than memory"; large)),
+  (.backup | section("A backup"; "`t/bench/backup --help` has the method.", "", "```", (.[].line | values), "```")),
   (.failover | section("Failover"; failover)),
   (.faults | section("Hangs and broken links"; faults)),
   "", "## Errors", "", errors,
