@@ -5,7 +5,6 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/queue.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/exit.h"
@@ -354,17 +353,6 @@ static void adopt_sockets(struct up_accept *a, const struct handover *h)
 
 /* --- the start and the end */
 
-/* While all routers restart, their connections wait here. */
-static void allow_many_files(void)
-{
-	struct rlimit files;
-
-	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
-		files.rlim_cur = files.rlim_max;
-		setrlimit(RLIMIT_NOFILE, &files);
-	}
-}
-
 int up_accept_open(struct up *u)
 {
 	struct up_accept *a = mem_new(sizeof *a);
@@ -384,7 +372,7 @@ int up_accept_open(struct up *u)
 		log_err("shared memory for the routers: %m");
 		return DDB_EXIT_IO;
 	}
-	allow_many_files();
+	descriptors_raise_limit(); /* while all routers restart, their connections wait here */
 	a->waiting_max = descriptors_available().clients;
 	uv_timer_start(&a->balance, on_balance, BALANCE_MS, BALANCE_MS);
 	if (u->taken != NULL) {
