@@ -5,6 +5,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "format/progress.h"
 #include "push/repair.h"
 
 #define SNAPSHOT_PACE WAIT_PACE(20, 2000) /* for the snapshot of another process */
@@ -39,6 +40,7 @@ static int take_snapshots(struct archive *a, const char *table, uint64_t id, str
 		return code;
 	for (size_t i = 0; i < p->location.parts; i++)
 		damaged |= repair_has_lost_snapshot(p, i);
+	progress_expect(2); /* a backup or an export reads the snapshots afterwards */
 	code = damaged ? repair_table(a, p, NULL, 0) : push_run(a, p);
 	p->log_only = true;
 	return code;

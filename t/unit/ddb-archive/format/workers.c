@@ -33,6 +33,18 @@ TEST(calls_run_together_each_with_its_own_repo)
 	bench_close();
 }
 
+TEST(memory_bounds_the_threads_and_is_given_back)
+{
+	struct repo *repos[5 * AT_ONCE];
+
+	bench_open();
+	pthread_barrier_init(&barrier, NULL, AT_ONCE);
+	for (int i = 0; i < 2; i++)
+		CHECK_INT(workers_run_large(&bench, ARRAY_LEN(repos), 100, WORKERS_BYTES_MAX / (AT_ONCE - 1), meet, repos), 0);
+	pthread_barrier_destroy(&barrier);
+	bench_close();
+}
+
 static int count_call(struct archive *own, size_t i, void *arg)
 {
 	bool too_many = ++running > WORKERS_MAX + 1;
@@ -111,4 +123,4 @@ TEST(the_guard_sees_the_changes_of_all_threads)
 }
 
 CHECK_MAIN(X(calls_run_together_each_with_its_own_repo) X(nested_loops_share_one_bound) X(a_failure_ends_the_loop_and_reaches_the_caller)
-           X(the_guard_sees_the_changes_of_all_threads))
+           X(memory_bounds_the_threads_and_is_given_back) X(the_guard_sees_the_changes_of_all_threads))
