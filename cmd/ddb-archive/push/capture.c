@@ -8,6 +8,7 @@
 #include "format/progress.h"
 #include "push/repair.h"
 
+#define SMALL_BYTES (64u << 10)           /* of a partition */
 #define SNAPSHOT_PACE WAIT_PACE(20, 2000) /* for the snapshot of another process */
 
 static int begin(struct archive *a, const char *table, uint64_t id, struct push *p)
@@ -43,6 +44,48 @@ static int take_snapshots(struct archive *a, const char *table, uint64_t id, str
 	progress_expect(2); /* a backup or an export reads the snapshots afterwards */
 	code = damaged ? repair_table(a, p, NULL, 0) : push_run(a, p);
 	p->log_only = true;
+	return code;
+}
+
+static bool is_small(struct archive *a, const struct location *l)
+{
+	struct buf q = { 0 }, answer = { 0 };
+	bool small = true;
+
+	for (struct location_part *at = l->part; at < l->part + l->parts && small; at++) {
+		struct msg_page m;
+
+		buf_clear(&q);
+		msg_put_scan(&q,
+		             &(struct msg_scan){ .group = at->group,
+		                                 .table = l->table.id,
+		                                 .schema = l->table.schema,
+		                                 .consistent = 1,
+		                                 .to = at->high,
+		                                 .bytes_max = SMALL_BYTES },
+		             MSG_VERSION_MIN);
+		small = locate_ask(a->link, at, MSG_scan, buf_view(&q), &answer) == RESULT_OK &&
+		        msg_get_page(buf_view(&answer), &m, MSG_VERSION) && !m.more && m.paused.n == 0;
+	}
+	buf_fini(&q);
+	buf_fini(&answer);
+	return small;
+}
+
+/* A chain that is still empty is read again under the lock, so a snapshot that has just ended is not repeated. */
+int capture_if_small(struct archive *a, const char *table, struct push *p)
+{
+	int lock, code = 0;
+
+	if (p->floor > 0 || push_slots(p) > 0)
+		return 0;
+	lock = archive_lock_file(a, "push", table);
+	if (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) == 0 && is_small(a, &p->location)) {
+		p->log_only = false;
+		code = push_run(a, p);
+		p->log_only = true;
+	}
+	push_unlock(lock);
 	return code;
 }
 

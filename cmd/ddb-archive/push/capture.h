@@ -8,6 +8,11 @@
 
 #include "push/push.h"
 
+/*
+ * After the log: take the first snapshots of a small table, unless another process holds push_lock.  That takes little
+ * time and memory.  Any other table is left as it is.
+ */
+int capture_if_small(struct archive *a, const char *table, struct push *p);
 /* After the log: take the first snapshots, or those after a gap, or wait for the process that takes them. */
 int capture_snapshots(struct archive *a, const char *table, struct push *p);
 /*

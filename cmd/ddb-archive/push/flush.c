@@ -61,6 +61,13 @@ static void archive_log(struct archive *own, struct round_table *t, void *round)
 		round_note(t, push_publish_restorable_time(own, &t->p));
 }
 
+static void begin_if_small(struct archive *own, struct round_table *t, void *arg)
+{
+	(void)arg;
+	if (t->code == 0 && !t->confirmed)
+		round_note(t, capture_if_small(own, t->name, &t->p));
+}
+
 static void take_snapshots(struct archive *own, struct round_table *t, void *arg)
 {
 	(void)arg;
@@ -94,6 +101,7 @@ static void archive_tables(struct round *r)
 	round_each(r, PUSH_AT_ONCE, archive_log, r);
 	if (needs_snapshots(r)) {
 		round_publish(r, ROUND_BEHIND);
+		round_each(r, PUSH_AT_ONCE, begin_if_small, NULL);
 		round_each(r, PUSH_LARGE_AT_ONCE, take_snapshots, NULL);
 	}
 	common = round_newest(r);

@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/signals.h"
 #include "format/health_pipe.h"
+#include "push/capture.h"
 #include "push/follow_lease.h"
 #include "push/follow_report.h"
 #include "push/follow_snapshots.h"
@@ -29,6 +30,7 @@ struct follow {
 	char sentinel[JOB_STATE_ID_MAX]; /* of the archive that the process knows */
 	bool loaded;                     /* it has read that archive, and has not stood by or stood still since */
 	bool failing;                    /* in the last round; another host may do better */
+	uint64_t due_ms;                 /* of the next round */
 	bool again;                      /* this is a round's second pass */
 	unsigned idle;                   /* consecutive rounds without news, intents or open gaps */
 	uint64_t newest; /* every table must advance to it, or a recovery to a common time would omit that entry */
@@ -79,6 +81,18 @@ static void push_table(struct archive *own, struct round_table *t, void *arg)
 		round_forget(t);
 	round_push(&f->round, own, t, f->newest);
 	if (t->code == 0)
+		follow_lease_extend(&f->lease, own);
+}
+
+/* A child for each of many new tables would take minutes. */
+static void begin_if_small(struct archive *own, struct round_table *t, void *arg)
+{
+	struct follow *f = arg;
+
+	if (!t->begun || t->confirmed || must_stop(f) || clock_ms() >= f->due_ms)
+		return;
+	round_note(t, capture_if_small(own, t->name, &t->p));
+	if (t->confirmed)
 		follow_lease_extend(&f->lease, own);
 }
 
@@ -135,6 +149,7 @@ static void run_round(struct follow *f)
 		code = push_tables(f);
 	}
 	if (code == 0) {
+		round_each(&f->round, PUSH_AT_ONCE, begin_if_small, f);
 		follow_snapshots_start(&f->snapshots, &f->round);
 		code = publish(f);
 	}
@@ -187,14 +202,14 @@ int follow_run(struct archive *a, char *const *options)
 	if (round_load(&f.round) != 0) /* an archive that cannot be read is an error from the start */
 		code = DDB_EXIT_UNAVAILABLE;
 	while (code == 0 && !signals_asked(&f.stop)) {
-		uint64_t began_ms = clock_ms();
 		bool archives = f.failing || follow_lease_take(&f.lease, a);
 
+		f.due_ms = clock_ms() + (archives ? ROUND_MS : FOLLOW_LEASE_ASK_MS);
 		if (archives)
 			run_round(&f);
 		else
 			stand_by(&f);
-		rest(&f, began_ms + (archives ? ROUND_MS : FOLLOW_LEASE_ASK_MS));
+		rest(&f, f.due_ms);
 	}
 	follow_report_health(NULL, 0);
 	follow_snapshots_stop(&f.snapshots);

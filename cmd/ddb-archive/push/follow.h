@@ -1,6 +1,6 @@
 /*
  * follow: continuous archiving (`push --follow`) of all tables with point-in-time recovery, until SIGTERM or SIGINT.
- * It archives the logs every 10 s.  Snapshots take long, so child processes take them while the rounds continue.
+ * It archives the logs every 10 s.  Most snapshots take long, so child processes take them beside the rounds.
  * Source: push/DESIGN.
  */
 #ifndef ARCHIVE_PUSH_FOLLOW_H
