@@ -93,7 +93,7 @@ static int push_all(struct archive *a, const struct cron_options *when)
 	if (code == 0)
 		code = control_plane_pitr_tables(a, add_name, &all);
 	if (code == 0)
-		code = workers_run(a, all.names, PUSH_LARGE_AT_ONCE, push_next, &all);
+		code = workers_run_large(a, all.names, PUSH_LARGE_AT_ONCE, PUSH_LARGE_BYTES, push_next, &all);
 	if (code == 0)
 		code = push_access_once(a);
 	for (size_t i = 0; i < all.names; i++)
@@ -132,7 +132,8 @@ int cmd_push(int argc, char **argv)
 	else if (code == 0 && i == argc)
 		code = push_all(&a, &when);
 	else if (code == 0)
-		code = workers_run(&a, (size_t)(argc - i), PUSH_LARGE_AT_ONCE, push_named, argv + i);
+		code = workers_run_large(&a, (size_t)(argc - i), PUSH_LARGE_AT_ONCE, PUSH_LARGE_BYTES, push_named,
+		                         argv + i);
 	if (code == 0 && !follow && !job_is_child()) /* the agent leaves that to its next round */
 		code = round_resolve_once(&a);
 	archive_close(&a);

@@ -172,9 +172,9 @@ int key_rewrite_run(struct archive *a, struct cron *cron, struct key_usage *afte
  */
 static bool may_come_back(const char *name)
 {
-	static const char *const kinds[] = { "access", "ahead",       "chains", "export", "fenced",
-		                             "gap",    "import",      "intent", "loss",   "mark",
-		                             "origin", "predecessor", "reach",  "serial", "t" };
+	static const char *const kinds[] = { "access",      "ahead",  "chains", "export", "fenced", "gap",
+		                             "hidden",      "import", "intent", "loss",   "mark",   "origin",
+		                             "predecessor", "reach",  "serial", "t" };
 	const char *begin = strchr(name, '/') + 1;
 	struct bytes kind = { (const uint8_t *)begin, strcspn(begin, "/") };
 

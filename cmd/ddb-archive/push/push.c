@@ -176,9 +176,17 @@ struct loading {
 	size_t parts;
 };
 
-static size_t parts_at_once(const struct push *p)
+static bool is_in_round(const struct push *p)
 {
-	return p->large != NULL ? PUSH_AT_ONCE : PUSH_LARGE_AT_ONCE;
+	return p->large != NULL;
+}
+
+/* A round bounds its memory by p->large. */
+static int each_part(struct archive *a, const struct push *p, size_t n,
+                     int (*each)(struct archive *own, size_t i, void *arg), void *arg)
+{
+	return is_in_round(p) ? workers_run(a, n, PUSH_AT_ONCE, each, arg)
+	                      : workers_run_large(a, n, PUSH_LARGE_AT_ONCE, PUSH_LARGE_BYTES, each, arg);
 }
 
 static int load_part(struct archive *a, size_t k, void *arg)
@@ -206,14 +214,9 @@ static int load_chains(struct archive *a, struct push *p, const struct chain *ol
 		if (k == n || !checked)
 			MEM_PUSH(l.part, l.parts, i);
 	}
-	code = workers_run(a, l.parts, parts_at_once(p), load_part, &l);
+	code = each_part(a, p, l.parts, load_part, &l);
 	free(l.part);
 	return code;
-}
-
-static bool is_in_round(const struct push *p)
-{
-	return p->large != NULL;
 }
 
 /* p->location must be set. */
@@ -344,7 +347,7 @@ static int push_parts(struct archive *a, struct push *p, uint64_t *restorable_ti
 
 	for (size_t i = 0; i < p->location.parts; i++)
 		all.waits[i] = relies_on_parent(&p->chain[i]);
-	code = workers_run(a, p->location.parts, parts_at_once(p), push_unless_waiting, &all);
+	code = each_part(a, p, p->location.parts, push_unless_waiting, &all);
 	for (size_t i = 0; i < p->location.parts && code == 0; i++)
 		if (all.waits[i]) {
 			inherit_gap(p, &p->chain[i]);

@@ -11,8 +11,9 @@
 #include "push/push_progress.h"
 #include "push/push_ahead.h"
 
-#define PUSH_AT_ONCE 32      /* tables, or partitions with little to archive */
-#define PUSH_LARGE_AT_ONCE 4 /* partitions that may each hold a full object in memory */
+#define PUSH_AT_ONCE 32              /* tables, or partitions with little to archive */
+#define PUSH_LARGE_AT_ONCE 4         /* partitions that may each hold a full object in memory */
+#define PUSH_LARGE_BYTES (12u << 20) /* that one of those usually holds */
 
 struct push { /* may be run repeatedly */
 	struct location location;
