@@ -53,7 +53,6 @@ static int save_state(const struct state *s)
 struct totals {
 	pthread_mutex_t lock; /* for the counters and the resume point */
 	struct verify *all;
-	int failed; /* an exit code; the time limit in another table must not hide it */
 };
 
 static bool is_done(void *arg, const struct inventory *i)
@@ -84,8 +83,6 @@ static int verify_one(struct archive *own, void *arg, struct inventory *i)
 	all->bytes += c.bytes - before.bytes;
 	all->findings += c.findings - before.findings;
 	all->checked += c.checked - before.checked;
-	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
-		t->failed = code;
 	if (c.at != NULL && (all->at == NULL || strcmp(c.at, all->at) < 0)) {
 		free(all->at);
 		all->at = mem_str(c.at);
@@ -97,10 +94,9 @@ static int verify_one(struct archive *own, void *arg, struct inventory *i)
 
 static int verify_tables(struct verify *c, char *const *names, size_t n)
 {
-	struct totals t = { PTHREAD_MUTEX_INITIALIZER, c, 0 };
-	int code = inventory_visit(c->a, names, n, &(struct inventory_visitor){ is_done, verify_one, &t });
+	struct totals t = { PTHREAD_MUTEX_INITIALIZER, c };
 
-	return t.failed != 0 ? t.failed : code;
+	return inventory_visit(c->a, names, n, &(struct inventory_visitor){ is_done, verify_one, &t });
 }
 
 static int verify_keys(struct verify *c)

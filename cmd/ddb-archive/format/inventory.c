@@ -18,7 +18,8 @@
 #define PART_DIGITS 8
 #define SURVEY_OBJECTS_MAX 500 /* of a table; half a page of a listing */
 #define READS_AT_ONCE 32       /* of small objects */
-#define TABLES_AT_ONCE 8       /* each may take tens of megabytes */
+#define TABLES_AT_ONCE 8
+#define HEAVY_BYTES (8u << 20) /* of a table whose visit may need much memory */
 #define GROUP_DIR "%s/t/%016" PRIx64 "/g/%016" PRIx64
 
 /* Make room for one more element.  The capacity doubles whenever n reaches a power of two. */
@@ -405,6 +406,8 @@ struct survey {
 	struct restorable_time *time;
 	size_t times;
 	const struct inventory_visitor *visitor;
+	pthread_mutex_t heavy; /* is held during the visit of a heavy table */
+	_Atomic int failed;    /* the exit code of a visit; a time limit in another one must not hide it */
 };
 
 /* The definitions sort first, so a partial inventory has them all. */
@@ -566,30 +569,42 @@ int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(
 	return survey_end(&s, code, unknown);
 }
 
+static int visit_anew(struct archive *own, const struct survey *s, struct inventory *i)
+{
+	int code = list_table(own, i);
+
+	if (code == 0)
+		code = read_definition(own, i);
+	if (code != 0 || i->objects == 0) /* another host may have pruned the last of it */
+		return code;
+	set_restorable_time(s, i);
+	return s->visitor->each(own, s->visitor->arg, i);
+}
+
 static int visit_one(struct archive *own, size_t k, void *arg)
 {
-	const struct survey *s = arg;
+	struct survey *s = arg;
 	const struct inventory_visitor *v = s->visitor;
 	struct inventory *i = &s->v[k];
-	bool large = i->partial;
-	int code = large ? list_table(own, i) : 0;
+	int code = i->partial ? list_table(own, i) : 0;
+	bool heavy = i->bytes > HEAVY_BYTES;
 
 	if (code == 0 && (v->skips == NULL || !v->skips(v->arg, i))) {
-		if (!large)
-			code = list_table(own, i);
-		if (code == 0)
-			code = read_definition(own, i);
-		set_restorable_time(s, i);
-		if (code == 0 && i->objects > 0) /* else another host has pruned the last of it */
-			code = v->each(own, v->arg, i);
+		if (heavy)
+			pthread_mutex_lock(&s->heavy);
+		code = visit_anew(own, s, i);
+		if (heavy)
+			pthread_mutex_unlock(&s->heavy);
 	}
 	inventory_fini(i);
+	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
+		s->failed = code;
 	return code;
 }
 
 int inventory_visit(struct archive *a, char *const *names, size_t n, const struct inventory_visitor *v)
 {
-	struct survey s = { .visitor = v };
+	struct survey s = { .visitor = v, .heavy = PTHREAD_MUTEX_INITIALIZER };
 	const char *unknown = NULL;
 	int code = survey_begin(a, &s);
 
@@ -597,5 +612,5 @@ int inventory_visit(struct archive *a, char *const *names, size_t n, const struc
 		code = survey_choose(a, &s, names, n, &unknown);
 	if (code == 0)
 		code = workers_run(a, s.n, at_once(a, TABLES_AT_ONCE), visit_one, &s);
-	return survey_end(&s, code, unknown);
+	return survey_end(&s, s.failed != 0 ? s.failed : code, unknown);
 }

@@ -91,8 +91,8 @@ struct inventory_visitor {
 };
 
 /*
- * Like inventory_each, for work that takes many requests.  In a bucket several tables are visited at once, and each is
- * listed again at its turn.  A small table that is skipped costs no request of its own.
+ * Like inventory_each, for work that takes many requests.  In a bucket several tables are visited at once, but only one
+ * of many megabytes.  Each is listed again at its turn.  A small table that is skipped costs no request of its own.
  */
 int inventory_visit(struct archive *a, char *const *names, size_t n, const struct inventory_visitor *v);
 
