@@ -8,6 +8,7 @@
 #include "golden.h"
 
 #define GOLDEN "t/golden/archive-v1.txt"
+#define MERGED "t/golden/archive-merged-v10.txt"
 #define MARKERS "t/golden/archive-markers-v9.txt"
 
 static uint64_t time_between;                    /* the first line of the file */
@@ -167,5 +168,16 @@ TEST(markers_are_read_as_they_were)
 	bench_close();
 }
 
-CHECK_MAIN(X(markers_are_written_as_they_were) X(markers_are_read_as_they_were)
+/* The slots 1 to 32 are merged, and one of their segments is still there. */
+TEST(merged_segments_are_read_as_they_were)
+{
+	bench_open();
+	load(MERGED);
+	CHECK_STR(items_at(time_between), "a=20 ");
+	CHECK_STR(items_at(34000), "a=34 ");
+	CHECK(chain_of_bench().next == 35 && chain_of_bench().whole == 1);
+	bench_close();
+}
+
+CHECK_MAIN(X(merged_segments_are_read_as_they_were) X(markers_are_written_as_they_were) X(markers_are_read_as_they_were)
 	   X(heads_and_data_are_read_as_they_were) X(tables_are_restored) X(verify_finds_nothing_wrong_with_it))

@@ -276,6 +276,20 @@ TEST(prune_keeps_a_merged_segment_that_begins_before_the_oldest_snapshot)
 	bench_close();
 }
 
+/* A bucket is read ahead in batches, and a restore lists its segments in pages. */
+TEST(a_long_log_is_read_ahead_before_and_after_its_merge)
+{
+	begin(1100);
+	bench.archives_all = true;
+	check_sound(2199, 2200);
+	CHECK_INT(merge(listing(), 50), DDB_EXIT_INCOMPLETE);
+	check_sound(2199, 2200);
+	CHECK_INT(merge(listing(), ALL), 0);
+	CHECK_STR(layout(), "1-2198 2199 +0");
+	bench.archives_all = false;
+	bench_close();
+}
+
 /* One writer is quick, and two are far behind.  Two merges work from old listings, and end at any deletion. */
 static void run_mixed(uint64_t seed)
 {
@@ -321,13 +335,15 @@ TEST(whatever_writers_and_merges_leave_is_sound)
 		run_mixed(one != NULL ? strtoull(one, NULL, 10) : seed);
 }
 
-CHECK_MAIN(X(all_but_the_last_segment_are_merged_and_the_chain_goes_on) X(
-	a_merge_that_was_cut_short_is_finished_by_the_next) X(nothing_is_deleted_for_a_merged_segment_that_is_damaged)
-                   X(a_writer_that_is_behind_builds_nothing_on_a_name_that_was_freed)
-                           X(a_writer_that_is_behind_makes_no_gap_of_merged_entries) X(
-				   a_log_that_differs_from_a_merged_segment_is_refused)
-                                   X(readers_follow_a_merge_that_came_after_their_listing) X(
-					   snapshots_gaps_and_damage_end_a_run)
-                                           X(each_missing_merged_segment_is_found_and_fails_a_restore) X(
-						   prune_keeps_a_merged_segment_that_begins_before_the_oldest_snapshot)
-                                                   X(whatever_writers_and_merges_leave_is_sound))
+CHECK_MAIN(X(all_but_the_last_segment_are_merged_and_the_chain_goes_on)
+	X(a_merge_that_was_cut_short_is_finished_by_the_next)
+	X(nothing_is_deleted_for_a_merged_segment_that_is_damaged)
+	X(a_writer_that_is_behind_builds_nothing_on_a_name_that_was_freed)
+	X(a_writer_that_is_behind_makes_no_gap_of_merged_entries)
+	X(a_log_that_differs_from_a_merged_segment_is_refused)
+	X(readers_follow_a_merge_that_came_after_their_listing)
+	X(snapshots_gaps_and_damage_end_a_run)
+	X(each_missing_merged_segment_is_found_and_fails_a_restore)
+	X(prune_keeps_a_merged_segment_that_begins_before_the_oldest_snapshot)
+	X(a_long_log_is_read_ahead_before_and_after_its_merge)
+	X(whatever_writers_and_merges_leave_is_sound))
