@@ -241,6 +241,10 @@ part_faults() {
 	jq -c '{system: "ddb", op: "fault"} + .' "$dir/faults.jsonl" >>"$dir/raw.jsonl"
 }
 
+part_bucket() {
+	t/bench/archive-bucket --json ${seconds:+--seconds "$seconds"} ${quick:+--tables 3 --segments 100} "${part_options[@]}" >>"$dir/raw.jsonl"
+}
+
 part_large() {
 	t/bench/large --json --rounds "$rounds" --connections "$connections" ${seconds:+--seconds "$seconds"} ${quick:+--items 100000} \
 		"${part_options[@]}" >>"$dir/raw.jsonl"

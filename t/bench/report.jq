@@ -160,6 +160,11 @@ def large:
 		| if .relation == ">=" then at_least(.what; .wanted; .value) else at_most(.what; .wanted; .value) end),
 	table(["step", "", "is"]; .[] | select(.step) | [.step, (.what | sub("^  "; "- ")), (.value | if . >= 1000 then count else short end)]);
 
+def bucket:
+	"[BUCKET.md](BUCKET.md) describes the steps.",
+	table(["tables", "", "wanted", "is", ""]; .[] | select(.tables)
+		| [.tables | tostring] + if .wanted then at_most(.what; .wanted; .value) else [.what, "", (.value | tostring), ""] end);
+
 def errors: [to_entries[] | .key as $part | .value[]
 	| (select(.left_out) | "- \($part): \(.left_out) did not start, and is left out"),
 	  (select(.errors) | "- \($part), \(.system), \(.op | op_name), round \(.round): \(.errors | to_entries | map("\(.value) \(.key)") | join(", "))")]
@@ -167,12 +172,12 @@ def errors: [to_entries[] | .key as $part | .value[]
 
 def runs: table(["part", "began (UTC)", "version", "rounds", "minutes", "other work before, after", "cores kept by the host", "machine"];
 	to_entries[] | select(.value != []) | .value[0].machine as $m | .value[-1] as $last
-	| [.key, "\($m.date) \($m.time)", $m.version, (if .key == "faults" then 1 else $m.rounds end | tostring), ($last.took_s / 60 | fixed(1)),
+	| [.key, "\($m.date) \($m.time)", $m.version, (if .key == "faults" or .key == "bucket" then 1 else $m.rounds end | tostring), ($last.took_s / 60 | fixed(1)),
 	   "\($m.busy) %, \($last.busy_after) %" + if [$m.busy, $last.busy_after] | max > 10 then ": **not quiet**" else "" end,
 	   (.value | map(.stolen) | median | if . then "\(.) %" else "" end),
 	   "\($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs)"]);
 
-reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: [], faults: [], large: [], backup: []};
+reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: [], faults: [], large: [], bucket: [], backup: []};
 	.[input_filename | sub(".*/"; "") | rtrimstr(".jsonl")] += [$line])
 | "# How fast ddb is, beside others", "",
   "Written by `make bench`, from the latest run of each part (see [Runs](#runs)). The load generator shares the cores with the servers.",
@@ -192,6 +197,7 @@ reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], 
   (.million | section("A million items, \(.[0].machine.connections) connections"; million)),
   (.large | section("More data than memory"; large)),
   (.backup | section("A backup"; "`t/bench/backup --help` has the method.", "", "```", (.[].line | values), "```")),
+  (.bucket | section("The archive in a distant bucket"; bucket)),
   (.failover | section("Failover"; failover)),
   (.faults | section("Hangs and broken links"; faults)),
   "", "## Errors", "", errors,
