@@ -82,6 +82,28 @@ lists() { # NAMES
 	assert_equal "$(names)" telltale
 }
 
+# bats test_tags=long
+@test "index: an inherited backup is listed, and deleting it only hides it" {
+	local arn
+	cluster_start --replicas 1
+	ddb config set archive "dir:$TEMP/repo"
+	ddb create tab --key id
+	arn=$(ddb backup tab --name old)
+	cluster_stop
+	mv "$DDB_HOME" "$TEMP/lost"
+	cluster_start --replicas 1
+	ddb config set archive "dir:$TEMP/repo"
+	ddb-archive recover
+	ddb backup tab --name new
+	assert_equal "$(names)" 'old new'
+	ddb backup --delete "$arn"
+	assert_equal "$(names)" new
+	run -1 ddb restore "$arn" --as never
+	assert_output --partial BackupNotFoundException
+	run -1 ddb backup --delete "$arn"
+	compgen -G "$TEMP/repo/*/backup/${arn##*/}/done"
+}
+
 backup_at() { # CLOCK OFFSET NAME
 	clock_set "$1" "$2"
 	ddb put tab "{\"id\":\"1\",\"v\":\"$3\"}"

@@ -14,6 +14,7 @@
 #include "run/control_plane.h"
 #include "run/cron.h"
 #include "run/job.h"
+#include "run/reporter.h"
 
 #define NICE 15 /* clients wait for the nodes, but nobody waits for a push */
 
@@ -121,12 +122,14 @@ int cmd_push(int argc, char **argv)
 		.operands_max = -1,
 	};
 	int i = opt_parse(&usage, argc, argv), code;
+	struct reporter *reporter;
 	struct archive a;
 
 	if (follow && i < argc)
 		opt_fail(&usage, "give either tables or --follow");
 	setpriority(PRIO_PROCESS, 0, NICE); /* a failure is harmless */
 	code = archive_open(&a, &o);
+	reporter = code == 0 ? reporter_open(&a, (struct reporter_subject){ .shown = NULL }) : NULL;
 	if (code == 0 && follow)
 		code = push_continuously(&a, &o);
 	else if (code == 0 && i == argc)
@@ -136,6 +139,7 @@ int cmd_push(int argc, char **argv)
 		                         argv + i);
 	if (code == 0 && !follow && !job_is_child()) /* the agent leaves that to its next round */
 		code = round_resolve_once(&a);
+	reporter_close(reporter);
 	archive_close(&a);
 	return code;
 }

@@ -5,6 +5,7 @@
 #include "keys/key_outdated.h"
 #include "push/push.h"
 #include "run/control_plane.h"
+#include "run/reporter.h"
 
 struct outdated {
 	struct archive *a;
@@ -83,15 +84,18 @@ int cmd_snapshot(int argc, char **argv)
 		.operands_max = 1,
 	};
 	int i = opt_parse(&usage, argc, argv), code;
+	struct reporter *reporter;
 	struct archive a;
 	struct outdated all = { .a = &a };
 
 	if (old_keys == (i < argc))
 		opt_fail(&usage, "give either a table or --old-keys");
 	code = archive_open(&a, &o);
+	reporter = code == 0 ? reporter_open(&a, (struct reporter_subject){ .shown = "snapshot" }) : NULL;
 	if (code == 0)
 		code = old_keys ? snapshot_outdated(&all) : snapshot_table(&all, argv[i]);
 	free(all.v);
+	reporter_close(reporter);
 	archive_close(&a);
 	return code;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
@@ -275,34 +276,34 @@ int backup_list(struct archive *a, struct records *out)
 	return index_file_read_through(a, backup_query(), out);
 }
 
-static uint64_t requested_ms(struct bytes backup)
+static bool is_possible(uint64_t ms, uint64_t now_ms)
 {
-	return object_u64(backup, "Created");
+	return ms <= now_ms + CLOCK_SKEW_MS;
 }
 
-static uint64_t made_ms(struct bytes backup)
-{
-	uint64_t written_ms = object_u64(backup, "Time") / 1000;
-
-	return written_ms > requested_ms(backup) ? written_ms : requested_ms(backup);
-}
-
-static uint64_t possible_date(const struct records *all, size_t i, uint64_t now_ms, uint64_t (*date_of)(struct bytes))
+/* The first backup from i on whose date is possible; else that at i. */
+static struct bytes first_dated(const struct records *all, size_t i, uint64_t now_ms)
 {
 	for (size_t k = i; k < all->n; k++)
-		if (all->v[k].code == 0 && date_of(all->v[k].item) <= now_ms + CLOCK_SKEW_MS)
-			return date_of(all->v[k].item);
-	return date_of(all->v[i].item);
+		if (all->v[k].code == 0 && is_possible(object_u64(all->v[k].item, "Created"), now_ms))
+			return all->v[k].item;
+	return all->v[i].item;
 }
 
 uint64_t backup_created_ms(const struct records *all, size_t i, uint64_t now_ms)
 {
-	return possible_date(all, i, now_ms, requested_ms);
+	return object_u64(first_dated(all, i, now_ms), "Created");
 }
 
+/* Created is by the agent's clock, and Time by those of the nodes. */
 uint64_t backup_made_ms(const struct records *all, size_t i, uint64_t now_ms)
 {
-	return possible_date(all, i, now_ms, made_ms);
+	struct bytes backup = first_dated(all, i, now_ms);
+	uint64_t created_ms = object_u64(backup, "Created"), written_ms = object_u64(backup, "Time") / 1000;
+
+	if (written_ms == 0 || !is_possible(written_ms, now_ms))
+		return created_ms;
+	return is_possible(created_ms, now_ms) ? MAX(created_ms, written_ms) : written_ms;
 }
 
 /* --- hiding ------------------------------------------------------------------------------------------------------- */

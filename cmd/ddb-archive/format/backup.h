@@ -49,7 +49,7 @@ struct records_query backup_query(void); /* for records_read */
  * possible one stands in for it.
  */
 uint64_t backup_created_ms(const struct records *all, size_t i, uint64_t now_ms);
-/* The same for its expiry, which a clock that was behind must not hasten: no earlier than its own last write. */
+/* The same for its expiry, which a wrong clock must not hasten.  Of its date and its time, the later possible one. */
 uint64_t backup_made_ms(const struct records *all, size_t i, uint64_t now_ms);
 
 /* From now on this cluster neither lists, describes nor restores that backup.  Its objects stay. */

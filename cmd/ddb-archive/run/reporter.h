@@ -1,6 +1,7 @@
 /*
  * reporter: a thread that publishes the progress of this process (progress.h), to autoadmin and on a terminal.
- * Its reports also show autoadmin that a pending job is attended.
+ * Its reports also show autoadmin that a pending job is attended.  Commands that take snapshots have one too, because
+ * a backup may be waiting for them.
  */
 #ifndef ARCHIVE_RUN_REPORTER_H
 #define ARCHIVE_RUN_REPORTER_H
