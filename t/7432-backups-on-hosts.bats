@@ -28,7 +28,7 @@ is_available_at() { # HOST
 	at a config set archive "dir:$TEMP/repo"
 	at a create tab --key id
 	at a put tab '{"id":"1"}'
-	wait_for at a node check c
+	wait_for at a node safe c
 	exec {lock}>"$TEMP/c/run/push-tab.lock" # as if another process took the first snapshot
 	flock "$lock"
 	at c backup tab --no-wait

@@ -1,0 +1,52 @@
+#!/usr/bin/env bats
+# bats file_tags=long
+# What backups and restores show on a terminal, and how long `ddb backup` waits.
+load bash/helpers
+load bash/bucket
+
+setup() {
+	bucket_start
+	cluster_start --replicas 1
+	bucket_use
+	ddb create tab --key id
+	seq -f '{"id":"%g"}' 1000 | ddb load tab
+	ddb-archive snapshot tab
+}
+
+# The job has done a part when it comes to wait for the request.
+shows_progress() { # REQUEST COMMAND
+	local pid
+	bucket_set hold "$1"
+	: >"$TEMP/screen"
+	TERM=xterm script -qefc "$2" /dev/null </dev/null >"$TEMP/screen" 3>&- &
+	pid=$!
+	wait_for grep -E '[0-9.]+K of [0-9.]+K \([0-9]+%\)' "$TEMP/screen"
+	bucket_set hold
+	wait "$pid"
+}
+
+@test "progress: backups and restores show bytes and total on a terminal, and nothing in a pipe" {
+	local part
+	shows_progress '^PUT .*/done' 'ddb backup tab'
+	shows_progress '^PUT .*/done' 'ddb-archive backup tab'
+	part=$(bucket_repo list | grep -oE '/g/[0-9a-f]+/snap/[0-9a-f]+/00000000' | tail -n 1)
+	shows_progress "^GET .*$part" 'ddb restore tab --backup --as first'
+	shows_progress "^GET .*$part" 'ddb-archive restore tab --as second'
+	run -0 --separate-stderr ddb backup tab
+	assert_equal "$stderr" ''
+}
+
+@test "progress: ddb backup waits for over a minute while the work before it goes on" {
+	local lock backup end=$((SECONDS + 65))
+	exec {lock}>"$DDB_HOME/run/push-tab.lock" # as if another process read the table's archive
+	flock "$lock"
+	ddb create other --key id
+	ddb backup tab 3>&- &
+	backup=$!
+	while ((SECONDS < end)); do
+		ddb backup other
+		sleep 10
+	done
+	flock -u "$lock"
+	wait "$backup"
+}
