@@ -124,7 +124,6 @@ has_record() { # DIRECTORY
 	wait_for has_record "$TEMP/other"
 	kill -KILL "$here" "$elsewhere"
 	resume_backups
-	sleep 25 # of the 30 s for which a job may be unattended
 	wait_for refute is_held
 	wait_for has_event 'has no record from which to resume it'
 	backup_is_whole

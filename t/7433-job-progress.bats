@@ -45,7 +45,7 @@ shows_progress() { # REQUEST COMMAND
 	backup=$!
 	while ((SECONDS < end)); do
 		ddb backup other
-		sleep 10
+		sleep 10 # paces the load
 	done
 	flock -u "$lock"
 	wait "$backup"

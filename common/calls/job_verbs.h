@@ -10,14 +10,14 @@
  *	job-end                Job; Failure, why a backup has failed; Made, true if it is AVAILABLE
  *	job-abandon TABLE      The pending jobs of the table hold it no longer.  Answers their number as a u64.
  *	job-acknowledge TABLE  Ends the alarm for its failed backup, or without a name for all.  Answers likewise.
- *	job-progress TABLE     Done and Total bytes of the Job, or else of the restore into TABLE, or else of other work;
+ *	job-progress TABLE     Done and Total bytes of the Job, or of the restore into TABLE, or of other work;
  *	                       Moved, true if Done has changed
  *	job-describe           Job.  Answers Done, Total, and Activity, which changes whenever any work has moved.
- *	job-poll               The body lists the jobs that the agent has.  The answer lists the pending jobs that nobody
+ *	job-poll               The body lists the jobs that the agent has.  The answer lists those that nobody
  *	                       attends, which the agent is to take over, as items with Job, TableName and Holds.
  *	journal-add JOB        Its record has changed.  Without a name: any record may have.
- *	journal                Answers two u64, autoadmin's epoch and the serial number of the last change.  The names of
- *	                       the last changes follow, oldest first.
+ *	journal                Answers two u64, autoadmin's epoch and the serial number of the last change.  The
+ *	                       names of the last changes follow, oldest first.
  *
  * Each element of a list has a length prefix.  All verbs are idempotent.
  */

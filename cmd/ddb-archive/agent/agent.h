@@ -30,7 +30,7 @@
  *	BackupArn, BackupName, Status (CREATING, AVAILABLE, DELETED), Type (USER, SYSTEM)
  *	Created (ms)                    when it was requested
  *	Time                            it holds the table as of this time; missing while it is CREATING
- *	Progress                        a map like the answer to job-describe; only from backup-get, while it is CREATING
+ *	Progress                        the answer to job-describe; only from backup-get, while it is CREATING
  *	Lost                            why it cannot be restored; it is DELETED then
  *	Items, Bytes                    of the table at the request
  *	Table, TableName, Definition    the source's id and name, and autoadmin's description of it

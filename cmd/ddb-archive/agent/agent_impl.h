@@ -95,7 +95,7 @@ void agent_poll_now(struct agent *g); /* ask autoadmin for its tables, unless th
 
 /* --- agent_request.c ---------------------------------------------------------------------------------------------- */
 void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);
-/* Call work on a thread, and afterwards `then` on the loop.  If work has refused the request, it is finished instead. */
+/* Call work on a thread, and `then` on the loop.  If work has refused the request, it is finished instead. */
 void agent_defer(struct agent_request *q, enum agent_pool pool, void (*work)(struct agent_request *q),
                  void (*then)(struct agent_request *q));
 /* Ask autoadmin once.  The request is the argument of done. */
