@@ -9,7 +9,7 @@
 
 /*
  * Store an object under this time or a slightly later one, and delete the others.
- *   last  is set to the new name's time.  Unless it was 0, that object is taken for the only other, which saves a listing
+ *   last  gets the new name's time.  Unless it was 0, it names the only other object, which saves a listing
  */
 int latest_put(struct archive *a, const char *kind, uint64_t time, struct bytes raw, uint64_t *last);
 /* Append the object, if there is one. */

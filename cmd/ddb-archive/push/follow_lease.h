@@ -1,5 +1,6 @@
 /*
- * follow_lease: lets one host archive to a bucket while the others stand by.  Source: push/DESIGN, The lease.
+ * follow_lease: lets one host archive to a bucket while the others stand by.
+ * Source: cmd/ddb-archive/push/DESIGN, The lease.
  * Only the agents' processes take part; any other, and any with a directory, always holds the lease.
  */
 #ifndef ARCHIVE_PUSH_FOLLOW_LEASE_H
