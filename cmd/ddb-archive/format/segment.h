@@ -1,5 +1,5 @@
 /*
- * segment: names, lists and reads the segments of a partition's log.  Source: prune/DESIGN, Merging.
+ * segment: names, lists and reads the segments of a partition's log.  Source: cmd/ddb-archive/prune/DESIGN, Merging.
  *
  * A writer stores GROUP/log/FIRST.  prune replaces many of those by one merged segment, GROUP/merged/LAST-FIRST.
  * A merged segment supersedes every plain one that begins within it, and every merged one that lies within it.

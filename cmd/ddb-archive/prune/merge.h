@@ -1,5 +1,6 @@
 /*
- * merge: replaces runs of small segments by merged ones (format/segment.h).  Source: DESIGN, Merging.
+ * merge: replaces runs of small segments by merged ones (format/segment.h).
+ * Source: cmd/ddb-archive/prune/DESIGN, Merging.
  */
 #ifndef ARCHIVE_PRUNE_MERGE_H
 #define ARCHIVE_PRUNE_MERGE_H

@@ -9,8 +9,8 @@
 #include "verify/verify.h"
 
 /*
- * The plain segments begin .. end - 1 of a partition should be consecutive.  Calls missing for each range of slots that is
- * absent between two of them.  Returns 0, or an exit code after logging why.
+ * The plain segments begin .. end - 1 of a partition should be consecutive.  Calls missing for each range of slots
+ * that is absent between two of them.  Returns 0, or an exit code after logging why.
  */
 int verify_count(struct verify *c, const struct inventory *i, const struct inventory_group *g, size_t begin, size_t end,
                  void (*missing)(void *arg, uint64_t from, uint64_t to), void *arg);
