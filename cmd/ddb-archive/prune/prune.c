@@ -41,6 +41,7 @@ struct prune {
 	uint64_t leap;      /* of the clocks, which present leaves out */
 	uint64_t within_ms; /* retention period; 0: each table's own */
 	bool dry, quiet;
+	bool shrinks;         /* for the size limit, which may advance `present`, but takes no backup */
 	_Atomic bool refused; /* a table was skipped because one of its objects is damaged */
 
 	/* Of the archive that is being pruned: */
@@ -189,7 +190,7 @@ static int prune_archive(struct prune *p, char *const *names, size_t n)
 	p->merges = p->a == p->own && !p->dry && archive_has_level(p->a);
 	p->unpurged = NULL;
 	p->unpurged_n = 0;
-	if (code == 0 && !p->dry && expire_system_backups(p)) {
+	if (code == 0 && !p->dry && !p->shrinks && expire_system_backups(p)) {
 		records_fini(&p->backups);
 		code = backup_list(p->a, &p->backups);
 	}
@@ -298,6 +299,7 @@ static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t m
 	uint64_t within = RETENTION_DAYS * PRUNE_PLAN_DAY_US / 1000, bytes = 0;
 	int code = measure(p, &bytes);
 
+	p->shrinks = true;
 	while (code == 0 && bytes > most && (within > HOUR_MS || p->leap > 0)) {
 		if (within == HOUR_MS) { /* the size limit holds after a downtime too */
 			uint64_t step = p->leap > HOUR_MS * UINT64_C(1000) ? p->leap / 2 : p->leap;
