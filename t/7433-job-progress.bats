@@ -43,10 +43,11 @@ shows_progress() { # REQUEST COMMAND
 	ddb create other --key id
 	ddb backup tab 3>&- &
 	backup=$!
+	bucket_set delay 100
 	while ((SECONDS < end)); do
 		ddb backup other
-		sleep 10 # paces the load
 	done
+	bucket_set delay
 	flock -u "$lock"
 	wait "$backup"
 }
