@@ -65,7 +65,7 @@ has_event() { # TEXT
 	kill -CONT "$agent"
 	assert_output --regexp 'ResourceInUseException.*backup --abandon tab'
 	resume_backups
-	ddb drop tab --yes
+	wait_for ddb drop tab --yes
 	backup_is_whole
 }
 
@@ -76,7 +76,7 @@ has_event() { # TEXT
 	ddb backup tab --no-wait
 	run ! ddb reset tab --timeout 500ms
 	resume_backups
-	ddb reset tab
+	wait_for ddb reset tab
 	backup_is_whole
 }
 
@@ -87,7 +87,7 @@ has_event() { # TEXT
 	DDB_FAULT=push.floor:delay=2s ddb-archive export tab --bucket out 3>&- &
 	export=$!
 	wait_for is_held
-	ddb drop tab --yes
+	wait_for ddb drop tab --yes
 	wait "$export"
 	assert_equal "$(zcat "$DDB_HOME"/buckets/out/AWSDynamoDB/*/data/*.gz)" '{"Item":{"id":{"S":"1"}}}'
 }

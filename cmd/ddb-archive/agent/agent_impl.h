@@ -62,7 +62,6 @@ struct agent {
 	struct agent_table *tables;  /* uthash by name: those with point-in-time recovery */
 	bool has_keys;               /* the cluster has had users, roles or keys */
 	bool has_adopted;            /* it has looked for the predecessor of a rescued cluster */
-	bool knows_imports;          /* it has resumed them */
 };
 
 /*

@@ -109,7 +109,6 @@ void agent_resume_jobs(void *agent, const char *kind, const struct records *all)
 	for (size_t i = 0; i < all->n; i++)
 		if (strcmp(all->v[i].folder, g->a.id) == 0)
 			resume_job(g, kind, &all->v[i]);
-	g->knows_imports |= strcmp(kind, IMPORT_KIND) == 0;
 }
 
 /* If the archive has no such record, the job finds that out, and ends what is pending. */
@@ -194,7 +193,7 @@ static int by_id(const void *a, const void *b)
  */
 void agent_queue_restores(struct agent *g, struct agent_closed *table, size_t n)
 {
-	if (g->creating[JOB_IMPORT] > 0 || !g->knows_imports)
+	if (g->creating[JOB_IMPORT] > 0 || record_index_is_starting(g->index, IMPORT_KIND))
 		return;
 	job_clear(g->jobs, JOB_RESTORE); /* some may have been dropped */
 	g->unseen = 0;

@@ -398,6 +398,11 @@ void record_index_await(struct record_index *x, const char *kind, enum record_in
 	ask_journal(x, JOURNAL_MS / 2, admit_reader, mem_copy(&r, sizeof r));
 }
 
+bool record_index_is_starting(struct record_index *x, const char *kind)
+{
+	return find_kind(x, kind)->scanned_ms == 0;
+}
+
 const struct records *record_index_of(struct record_index *x, const char *kind)
 {
 	return &find_kind(x, kind)->records;

@@ -41,6 +41,7 @@ enum record_index_need {
  */
 void record_index_await(struct record_index *x, const char *kind, enum record_index_need need,
                         void (*ready)(void *arg, int code, const char *why), void *arg);
+bool record_index_is_starting(struct record_index *x, const char *kind); /* no scan has ended or failed yet */
 /* Valid until the loop's next callback.  Outside `ready` the records may be outdated or incomplete. */
 const struct records *record_index_of(struct record_index *x, const char *kind);
 
