@@ -27,6 +27,7 @@ int cmd_restore(int argc, char **argv);
 int cmd_snapshot(int argc, char **argv);
 int cmd_status(int argc, char **argv);
 int cmd_sums(int argc, char **argv);
+int cmd_take_over(int argc, char **argv);
 int cmd_verify(int argc, char **argv);
 
 /* The time that `text` of this option names, in microseconds since 1970.  Exits with a usage error if it names none. */

@@ -9,6 +9,7 @@
 #include "format/inventory.h"
 #include "format/job_notice.h"
 #include "run/control_plane.h"
+#include "timeline/timeline.h"
 
 struct acknowledging {
 	struct archive a;
@@ -63,7 +64,7 @@ int cmd_acknowledge(int argc, char **argv)
 		.operands_max = -1,
 	};
 	struct acknowledging k = { .gaps = 0 };
-	int i = opt_parse(&usage, argc, argv), code = archive_open(&k.a, &o);
+	int i = opt_parse(&usage, argc, argv), code = timeline_open(&k.a, &o);
 
 	if (code == 0 && i == argc)
 		code = acknowledge_named(&k, NULL);
@@ -77,6 +78,6 @@ int cmd_acknowledge(int argc, char **argv)
 	else if (code == 0)
 		log_info("%zu gap%s acknowledged; `ddb status` follows in about ten seconds", k.gaps,
 		         k.gaps == 1 ? " is" : "s are");
-	archive_close(&k.a);
+	timeline_close(&k.a);
 	return code;
 }

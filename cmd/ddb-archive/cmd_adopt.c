@@ -1,36 +1,65 @@
-/* ddb-archive adopt: takes over the backups and earlier times of a lost cluster, as recover does. */
+/* ddb-archive adopt and take-over: the first makes a lost cluster a predecessor, the second allows changing it. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "cmd.h"
 #include "format/clusters.h"
 #include "format/predecessor.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
 #include "restore/adopt.h"
+#include "run/control_plane.h"
+#include "timeline/dispute.h"
+#include "timeline/review.h"
+#include "timeline/succession.h"
+#include "timeline/timeline.h"
 
 #define FENCE_RETRY_MS 2000 /* `ddb rescue` waits, and the agent tries again */
 
 /* The first step after a rescue.  The old cluster need not have archived anything. */
 static int fence(const struct archive *old)
 {
-	return predecessor_is_view(old) ? archive_fence(old) : 0;
+	return predecessor_is_view(old) && home_has(old->home, HOME_RESCUE_FENCE) ? archive_fence(old) : 0;
+}
+
+static int end_rescue(const char *home)
+{
+	return home_write_line(home, HOME_RESCUE_FENCE, NULL) == 0 &&
+	                       home_write_line(home, HOME_RESCUE_PREDECESSOR, NULL) == 0
+	               ? 0
+	               : DDB_EXIT_IO;
+}
+
+static int adopt_after_fork(const struct archive_options *o)
+{
+	struct archive a;
+	int code = timeline_open(&a, o);
+
+	if (code == 0)
+		code = adopt_parent(&a);
+	timeline_close(&a);
+	return code;
 }
 
 int cmd_adopt(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
 	const char *cluster = NULL;
-	bool rescued = false, only_fence = false;
+	bool rescued = false, forked = false, only_fence = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		CLUSTERS_OPT(&cluster),
 		OPT_FLAG(0, "rescued", NULL, &rescued),
+		OPT_FLAG(0, "forked", NULL, &forked),
 		OPT_FLAG(0, "only-fence", NULL, &only_fence),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive adopt",
-		.what = "take over the backups and earlier times of a lost cluster",
+		.what = "inherit the backups and earlier times of a lost cluster",
 		.opts = opts,
 	};
 	char id[CLUSTERS_ID_DIGITS + 1] = "";
@@ -40,16 +69,18 @@ int cmd_adopt(int argc, char **argv)
 
 	opt_parse(&usage, argc, argv);
 	clusters_check_id(&usage, cluster);
+	if (forked)
+		return adopt_after_fork(&o);
 	if (only_fence)
 		o.retry_ms = FENCE_RETRY_MS;
-	code = archive_open(&a, &o);
+	code = timeline_open(&a, &o);
 	if (code == 0)
 		code = clusters_find_lost(&a, &o, cluster, id);
 	old = predecessor_view(&a, id);
 	if (code == 0 && rescued)
 		code = fence(&old);
 	if (only_fence) {
-		archive_close(&a);
+		timeline_close(&a);
 		return code;
 	}
 	if (code == 0)
@@ -63,7 +94,82 @@ int cmd_adopt(int argc, char **argv)
 		log_info("this cluster has the backups of cluster %s, and the earlier times of %zu table%s", id, tables,
 		         tables == 1 ? "" : "s");
 	if (rescued && (code == 0 || code == DDB_EXIT_NEGATIVE)) /* the old cluster may have archived nothing */
-		code = home_write_line(a.home, HOME_RESCUE_PREDECESSOR, NULL) == 0 ? 0 : DDB_EXIT_IO;
-	archive_close(&a);
+		code = end_rescue(a.home);
+	timeline_close(&a);
+	return code;
+}
+
+/* --- take-over ---------------------------------------------------------------------------------------------------- */
+
+static int need_predecessor(struct archive *a, const char *id)
+{
+	struct archive view = predecessor_view(a, id);
+	struct predecessor *v;
+	size_t n, i = 0;
+	int code = predecessor_list(a, &v, &n);
+
+	while (i < n && strcmp(v[i].id, id) != 0)
+		i++;
+	free(v);
+	if (code == 0)
+		code = clusters_need_other(&view);
+	if (code != 0 || i < n)
+		return code;
+	log_err("cluster %s is no predecessor of this one; `ddb status` names those, and `ddb-archive adopt` adds one",
+	        id);
+	return DDB_EXIT_NEGATIVE;
+}
+
+static int take_over(struct archive *a, const char *id, bool force)
+{
+	size_t rivals = 0;
+	bool is_own = strcmp(id, a->id) == 0;
+	int code = is_own ? dispute_settle(a, &rivals) : need_predecessor(a, id);
+
+	if (code == 0 && !is_own)
+		code = succession_take_over(a, id, force);
+	if (code != 0)
+		return code;
+	if (is_own && rivals == 0) {
+		log_info("the archive %s is this cluster's, and nobody disputes that", id);
+	} else {
+		char *event = mem_fmt("this cluster has taken over the archive %s, and prunes it from now on", id);
+
+		archive_event(a, bytes_str(event));
+		free(event);
+	}
+	return review_publish(a, true);
+}
+
+int cmd_take_over(int argc, char **argv)
+{
+	struct archive_options o = { .home = NULL };
+	const char *cluster = NULL;
+	bool force = false;
+	const struct opt opts[] = {
+		ARCHIVE_OPTS(o),
+		OPT_STR(0, "cluster", "ID", "id of the archive's folder, as `ddb status` names it", &cluster),
+		OPT_FLAG(0, "force", "do not watch whether its owner still runs", &force),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb-archive take-over",
+		.what = "become the owner of an inherited or disputed archive",
+		.opts = opts,
+	};
+	struct archive a;
+	int code;
+
+	opt_parse(&usage, argc, argv);
+	clusters_check_id(&usage, cluster);
+	if (cluster == NULL)
+		opt_fail(&usage, "give --cluster ID; `ddb status` shows the whole command if there is a need for it");
+	code = timeline_enter(&a, &o);
+	if (code == 0 && !control_plane_is_up(&a))
+		code = home_say_away(a.home);
+	log_limit(o.quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
+	if (code == 0)
+		code = take_over(&a, cluster, force);
+	timeline_close(&a);
 	return code;
 }

@@ -22,6 +22,7 @@
 #include "run/job.h"
 #include "run/reporter.h"
 #include "run/sentinel.h"
+#include "timeline/timeline.h"
 
 #define SYSTEM_READ_MS 10000 /* DeleteTable waits for a system backup, for 30 s at most */
 #define LATE_MS 60000        /* DynamoDB's backups have no write from so long after the request */
@@ -277,13 +278,13 @@ int cmd_backup(int argc, char **argv)
 		opt_fail(&usage, "give a table, or the id of a backup with --record");
 	if (abandon && (wanted != NULL || name != NULL))
 		opt_fail(&usage, "--abandon takes only a table");
-	code = archive_open(&a, &o);
+	code = timeline_enter(&a, &o);
 	if (code == 0 && abandon) {
 		code = abandon_jobs(&a, argv[i]);
 	} else if (code == 0) {
 		sentinel_ensure(&a, sentinel);
 		code = wanted != NULL ? continue_backup(&a, wanted, give_up, time_only) : back_up(&a, argv[i], name);
 	}
-	archive_close(&a);
+	timeline_close(&a);
 	return code;
 }

@@ -1,6 +1,7 @@
 /* ddb-archive bulk: the job that the agent starts for a bulk put. */
 #include "bulk/bulk_put.h"
 #include "cmd.h"
+#include "timeline/timeline.h"
 
 int cmd_bulk(int argc, char **argv)
 {
@@ -24,7 +25,7 @@ int cmd_bulk(int argc, char **argv)
 	opt_parse(&usage, argc, argv);
 	if (id == NULL || !job_state_is_id(id))
 		opt_fail(&usage, "--record needs the last part of a bulk put's ARN");
-	code = archive_open(&a, &o);
+	code = timeline_open(&a, &o);
 	if (code == 0)
 		code = job_state_open(&a, JOB_STATE_BULK, id, &r);
 	if (code == 0)
@@ -32,6 +33,6 @@ int cmd_bulk(int argc, char **argv)
 		       : give_up != NULL ? job_state_give_up(&r, give_up)
 		                         : bulk_put_run(&r, &o);
 	job_state_close(&r);
-	archive_close(&a);
+	timeline_close(&a);
 	return code;
 }

@@ -19,6 +19,7 @@
 #include "format/predecessor.h"
 #include "json/item_json.h"
 #include "proto/entry.h"
+#include "timeline/timeline.h"
 
 #define OUT_BYTES (256u << 10)
 
@@ -194,7 +195,7 @@ int cmd_cat(int argc, char **argv)
 	if (to != NULL)
 		c.to = cmd_time(&usage, "--to-time", to, now);
 	item_build_init(&c.key);
-	code = archive_open(&a, &o);
+	code = timeline_open(&a, &o);
 	c.a = cluster != NULL ? predecessor_view(&a, cluster) : a;
 	if (code == 0 && cluster != NULL)
 		code = clusters_need_other(&c.a);
@@ -202,6 +203,6 @@ int cmd_cat(int argc, char **argv)
 		code = inventory_each(&c.a, argv + i, 1, cat_table, &c);
 	item_build_fini(&c.key);
 	buf_fini(&c.out);
-	archive_close(&a);
+	timeline_close(&a);
 	return code == 0 && c.has_gap ? DDB_EXIT_INCOMPLETE : code;
 }

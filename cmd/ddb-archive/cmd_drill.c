@@ -13,6 +13,7 @@
 #include "os/entropy.h"
 #include "pitr/pitr.h"
 #include "run/cron.h"
+#include "timeline/timeline.h"
 #include "verify/naive_restore.h"
 
 struct drill {
@@ -123,7 +124,7 @@ int cmd_drill(int argc, char **argv)
 	entropy_fill(&d.seed, 4);
 	i = opt_parse(&usage, argc, argv);
 	d.prng = prng_seed(d.seed);
-	code = archive_open(&d.a, &o);
+	code = timeline_open(&d.a, &o);
 	if (code == 0)
 		code = cron_begin(&d.cron, &d.a, "drill", CRON_READ, &when);
 	if (code == 0)
@@ -131,6 +132,6 @@ int cmd_drill(int argc, char **argv)
 	if (code == 0)
 		code = run_drill(&d, argv + i, (size_t)(argc - i));
 	code = cron_end(&d.cron, code);
-	archive_close(&d.a);
+	timeline_close(&d.a);
 	return code;
 }

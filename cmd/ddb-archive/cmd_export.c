@@ -17,6 +17,7 @@
 #include "run/control_plane.h"
 #include "run/job.h"
 #include "run/reporter.h"
+#include "timeline/timeline.h"
 
 static const char *const formats[] = { "DYNAMODB_JSON", "ION", NULL };
 static const char *const views[] = { "NEW_AND_OLD_IMAGES", "NEW_IMAGE", NULL };
@@ -170,13 +171,13 @@ int cmd_export(int argc, char **argv)
 	job_state_id(id);
 	if (wanted != NULL)
 		snprintf(id, sizeof id, "%s", wanted);
-	code = archive_open(&a, &o);
+	code = timeline_enter(&a, &o);
 	if (code == 0 && i < argc && q.bucket != NULL && !job_state_exists(&a, EXPORT_KIND, id))
 		code = create_record(&a, &q, id);
 	if (code == 0)
 		code = continue_export(&a, &o, id, give_up, time_only);
 	if (code == 0 && i < argc) /* the agent has no use for it */
 		code = print_manifest(&a, id);
-	archive_close(&a);
+	timeline_close(&a);
 	return code;
 }

@@ -1,6 +1,7 @@
 /* ddb-archive flush: archives the last writes before a cluster stops (push/flush.h). */
 #include "cmd.h"
 #include "push/flush.h"
+#include "timeline/timeline.h"
 
 int cmd_flush(int argc, char **argv)
 {
@@ -15,9 +16,9 @@ int cmd_flush(int argc, char **argv)
 	int code;
 
 	opt_parse(&usage, argc, argv);
-	code = archive_open(&a, &o);
+	code = timeline_enter(&a, &o);
 	if (code == 0)
 		code = flush_run(&a);
-	archive_close(&a);
+	timeline_close(&a);
 	return code;
 }

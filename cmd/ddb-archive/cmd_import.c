@@ -15,6 +15,7 @@
 #include "format/object.h"
 #include "import/import.h"
 #include "restore/restore.h"
+#include "timeline/timeline.h"
 
 #define DEFINITION_BYTES_MAX (1u << 20)
 #define DELIMITERS ",;:|\t " /* those of the API */
@@ -152,7 +153,7 @@ int cmd_import(int argc, char **argv)
 	job_state_id(id);
 	if (wanted != NULL)
 		snprintf(id, sizeof id, "%s", wanted);
-	code = archive_open(&a, &o);
+	code = timeline_enter(&a, &o);
 	if (code == 0 && whole && !job_state_exists(&a, IMPORT_KIND, id))
 		code = create_record(&a, &q, id);
 	if (code == 0)
@@ -162,6 +163,6 @@ int cmd_import(int argc, char **argv)
 		       : give_up != NULL ? restore_give_up_import(&r, give_up)
 		                         : import_run(&r, &o);
 	job_state_close(&r);
-	archive_close(&a);
+	timeline_close(&a);
 	return code;
 }

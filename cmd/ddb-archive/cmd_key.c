@@ -19,6 +19,7 @@
 #include "home/home.h"
 #include "keys/key_rewrite.h"
 #include "repo/encrypt.h"
+#include "timeline/timeline.h"
 
 #define SHARE_MS 120000
 
@@ -111,7 +112,7 @@ static int announce_key(const struct key_command *k, bool is_first)
 	if (is_first && k->add == NULL)
 		warn_of_other_keys(k);
 	with.key_file = k->path;
-	code = archive_open(&a, &with);
+	code = timeline_open(&a, &with);
 	if (code == 0) {
 		r = repo_announce_key(a.repo);
 		code = r == REPO_OK ? 0 : archive_failed(&a, "key", r);
@@ -126,7 +127,7 @@ static int announce_key(const struct key_command *k, bool is_first)
 			log_warn("a copy of that file opens only with the host key; `ddb encrypt cat` prints a "
 			         "plain one");
 	}
-	archive_close(&a);
+	timeline_close(&a);
 	buf_fini(&line);
 	return code;
 }
@@ -296,13 +297,13 @@ static int run(struct key_command *k)
 
 	if (!scans)
 		o.key_file = NULL; /* it need not exist yet */
-	code = archive_open(&k->a, &o);
+	code = timeline_open(&k->a, &o);
 	if (code == 0) {
 		k->path = k->o.key_file != NULL ? mem_str(k->o.key_file)
 		                                : mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, k->a.home);
 		code = scans ? go_through_objects(k) : add_keys(k);
 	}
-	archive_close(&k->a);
+	timeline_close(&k->a);
 	free(k->path);
 	return code;
 }

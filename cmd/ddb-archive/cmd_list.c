@@ -14,6 +14,7 @@
 #include "format/lost_range.h"
 #include "format/object.h"
 #include "format/predecessor.h"
+#include "timeline/timeline.h"
 
 #define GAP_BYTES_MAX 1024
 
@@ -185,7 +186,7 @@ int cmd_list(int argc, char **argv)
 	if (l.segments + l.snapshots + l.gaps > 1)
 		opt_fail(&usage, "give one of --segments, --snapshots and --gaps");
 	clusters_check_id(&usage, cluster);
-	code = archive_open(&a, &o);
+	code = timeline_open(&a, &o);
 	l.a = cluster != NULL ? predecessor_view(&a, cluster) : a;
 	report_begin(&l.report, json);
 	if (code == 0)
@@ -198,6 +199,6 @@ int cmd_list(int argc, char **argv)
 	ended = report_end(&l.report);
 	free(l.intent);
 	free(l.loss);
-	archive_close(&a);
+	timeline_close(&a);
 	return code != 0 ? code : ended;
 }

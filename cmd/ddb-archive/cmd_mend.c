@@ -12,6 +12,7 @@
 #include "run/control_plane.h"
 #include "run/memo.h"
 #include "run/reporter.h"
+#include "timeline/timeline.h"
 
 #define SOUND_US (UINT64_C(14) * 86400000000) /* an unchanged table is read again after once to twice this time */
 
@@ -104,7 +105,7 @@ int cmd_mend(int argc, char **argv)
 
 	if (m.backups && m.changed)
 		opt_fail(&usage, "give one of --backups and --changed");
-	code = archive_open(&m.a, &o);
+	code = timeline_enter(&m.a, &o);
 	reporter = code == 0 ? reporter_open(&m.a, (struct reporter_subject){ .shown = NULL }) : NULL;
 	if (code == 0 && i == argc && !m.backups && !m.a.archives_all)
 		code = control_plane_pitr_tables(&m.a, repair_followed, &m);
@@ -113,6 +114,6 @@ int cmd_mend(int argc, char **argv)
 	if (code == 0 && i == argc && m.code != DDB_EXIT_UNAVAILABLE)
 		code = push_access_once(&m.a);
 	reporter_close(reporter);
-	archive_close(&m.a);
+	timeline_close(&m.a);
 	return code != 0 ? code : m.code;
 }

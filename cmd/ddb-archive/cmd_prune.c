@@ -2,6 +2,9 @@
 #include "cmd.h"
 #include "keys/key_rewrite.h"
 #include "prune/prune.h"
+#include "timeline/review.h"
+#include "timeline/succession.h"
+#include "timeline/timeline.h"
 
 int cmd_prune(int argc, char **argv)
 {
@@ -32,14 +35,18 @@ int cmd_prune(int argc, char **argv)
 	struct archive a;
 
 	prune.quiet = o.quiet;
-	code = archive_open(&a, &o);
+	code = timeline_enter(&a, &o);
 	if (code == 0)
 		code = cron_begin(&cron, &a, "prune", CRON_DELETE, &when);
+	if (code == 0 && !prune.dry_run)
+		code = review_await_erasure(&a, &cron);
+	if (code == 0 && !prune.dry_run)
+		code = succession_erase_hidden(&a);
 	if (code == 0)
 		code = prune_run(&a, &cron, &prune, argv + i, (size_t)(argc - i));
 	if (code == 0 && !prune.dry_run && i == argc)
 		code = key_rewrite_small(&a, &cron);
 	code = cron_end(&cron, code);
-	archive_close(&a);
+	timeline_close(&a);
 	return code;
 }

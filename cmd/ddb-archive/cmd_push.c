@@ -15,6 +15,7 @@
 #include "run/cron.h"
 #include "run/job.h"
 #include "run/reporter.h"
+#include "timeline/timeline.h"
 
 #define NICE 15 /* clients wait for the nodes, but nobody waits for a push */
 
@@ -128,7 +129,7 @@ int cmd_push(int argc, char **argv)
 	if (follow && i < argc)
 		opt_fail(&usage, "give either tables or --follow");
 	setpriority(PRIO_PROCESS, 0, NICE); /* a failure is harmless */
-	code = archive_open(&a, &o);
+	code = timeline_enter(&a, &o);
 	reporter = code == 0 ? reporter_open(&a, (struct reporter_subject){ .shown = NULL }) : NULL;
 	if (code == 0 && follow)
 		code = push_continuously(&a, &o);
@@ -140,6 +141,6 @@ int cmd_push(int argc, char **argv)
 	if (code == 0 && !follow && !job_is_child()) /* the agent leaves that to its next round */
 		code = round_resolve_once(&a);
 	reporter_close(reporter);
-	archive_close(&a);
+	timeline_close(&a);
 	return code;
 }

@@ -21,6 +21,7 @@
 #include "restore/rejoin.h"
 #include "restore/restore.h"
 #include "run/control_plane.h"
+#include "timeline/timeline.h"
 
 struct recover {
 	struct archive old;         /* this cluster, with the lost one's id */
@@ -280,12 +281,12 @@ static int recover_cluster(struct recover *r, struct archive *a, const struct ar
 	}
 	if (code != 0)
 		return code;
-	opened = archive_open(&own, &usual) == 0;
+	opened = timeline_open(&own, &usual) == 0;
 	r->own = o->repo == NULL || (opened && own.repo_hash == a->repo_hash) ? a : opened ? &own : NULL;
 	code = recover_all(r, options, json);
 	if (opened && r->tables > 0 && (code == 0 || code == DDB_EXIT_INCOMPLETE))
 		adopt_warn(&own, &r->old, o->repo != NULL ? o->repo : "the repository");
-	archive_close(&own);
+	timeline_close(&own);
 	return code;
 }
 
@@ -338,7 +339,7 @@ int cmd_recover(int argc, char **argv)
 		options.time = 1; /* 0 would mean the latest */
 	r.names = argv + i;
 	r.names_n = (size_t)(argc - i);
-	code = archive_open(&a, &o);
+	code = timeline_open(&a, &o);
 	if (code == 0)
 		code = clusters_find_lost(&a, &o, cluster, id);
 	if (code == 0 && cluster != NULL)
@@ -348,6 +349,6 @@ int cmd_recover(int argc, char **argv)
 		code = recover_cluster(&r, &a, &o, &options, json);
 	access_object_fini(&r.access);
 	recover_plan_free(r.table, r.tables);
-	archive_close(&a);
+	timeline_close(&a);
 	return code;
 }

@@ -20,6 +20,7 @@
 #include "pitr/pitr.h"
 #include "push/push.h"
 #include "restore/restore.h"
+#include "timeline/timeline.h"
 
 #define OUT_BYTES (256u << 10)
 
@@ -219,7 +220,7 @@ int cmd_restore(int argc, char **argv)
 	};
 	int i = opt_parse(&usage, argc, argv), code;
 	uint64_t restorable_time = 0;
-	struct archive a;
+	struct archive a, named;
 
 	clusters_check_id(&usage, cluster);
 	if ((as != NULL) + print + fill != 1)
@@ -230,20 +231,24 @@ int cmd_restore(int argc, char **argv)
 		r.time = cmd_time(&usage, "--to-time", text, clock_wall_us());
 	if (text != NULL && r.time == 0)
 		r.time = 1; /* 0 would mean the latest */
-	code = archive_open(&a, &o);
+	code = offline || cluster != NULL ? timeline_open(&a, &o) : timeline_enter(&a, &o);
 	if (fill) {
 		if (code == 0)
 			code = resume(&a, &o, argv[i], give_up);
-		archive_close(&a);
+		timeline_close(&a);
 		return code;
 	}
-	r.a = cluster != NULL ? predecessor_view(&a, cluster) : a;
+	r.a = named = cluster != NULL ? predecessor_view(&a, cluster) : a;
 	if (code == 0 && cluster != NULL)
 		code = clusters_need_other(&r.a);
 	else if (code == 0 && !offline)
 		restorable_time = push_now(&r.a, argv[i]);
 	if (code == 0)
 		code = find_table(&r, argv[i], restorable_time);
+	if (code == 0 && strcmp(r.a.id, named.id) != 0)
+		code = predecessor_limit(&named, r.a.id, &r.pitr.restorable_time);
+	if (code == 0 && !offline)
+		code = timeline_confirm(&r.a);
 	if (code == 0 && !r.inexact)
 		code = ahead_range_check(&r.a, r.pitr.table.id, r.pitr.table.name, r.time);
 	if (code == 0)
@@ -251,6 +256,6 @@ int cmd_restore(int argc, char **argv)
 	if (code == 0)
 		code = print ? print_items(&r) : make_table(&r, as, o.quiet);
 	pitr_fini(&r.pitr);
-	archive_close(&a);
+	timeline_close(&a);
 	return code;
 }

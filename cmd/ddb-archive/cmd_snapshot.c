@@ -6,6 +6,7 @@
 #include "push/push.h"
 #include "run/control_plane.h"
 #include "run/reporter.h"
+#include "timeline/timeline.h"
 
 struct outdated {
 	struct archive *a;
@@ -90,12 +91,12 @@ int cmd_snapshot(int argc, char **argv)
 
 	if (old_keys == (i < argc))
 		opt_fail(&usage, "give either a table or --old-keys");
-	code = archive_open(&a, &o);
+	code = timeline_enter(&a, &o);
 	reporter = code == 0 ? reporter_open(&a, (struct reporter_subject){ .shown = "snapshot" }) : NULL;
 	if (code == 0)
 		code = old_keys ? snapshot_outdated(&all) : snapshot_table(&all, argv[i]);
 	free(all.v);
 	reporter_close(reporter);
-	archive_close(&a);
+	timeline_close(&a);
 	return code;
 }

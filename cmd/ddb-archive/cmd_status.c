@@ -15,6 +15,7 @@
 #include "format/inventory.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
+#include "timeline/timeline.h"
 
 struct row {
 	char *name;
@@ -221,7 +222,7 @@ int cmd_status(int argc, char **argv)
 	int code;
 
 	opt_parse(&usage, argc, argv);
-	code = archive_open(&s.a, &o);
+	code = timeline_open(&s.a, &o);
 	if (code == 0)
 		code = inventory_each(&s.a, NULL, 0, add_archived, &s);
 	if (code == 0)
@@ -237,6 +238,6 @@ int cmd_status(int argc, char **argv)
 	for (size_t k = 0; k < s.rows; k++)
 		free(s.row[k].name);
 	free(s.row);
-	archive_close(&s.a);
+	timeline_close(&s.a);
 	return code;
 }

@@ -12,6 +12,7 @@
 #include "data/key.h"
 #include "pitr/pitr.h"
 #include "push/push.h"
+#include "timeline/timeline.h"
 
 #define OUT_BYTES (256u << 10)
 
@@ -174,7 +175,7 @@ int cmd_sums(int argc, char **argv)
 	s->range = digest_range(from, until);
 	s->keys = key_hasher_new();
 	s->sums = digest_hasher_new();
-	code = archive_open(&s->a, &o);
+	code = timeline_open(&s->a, &o);
 	if (code == 0)
 		code = digest_partition(s, argv[i], partition, time);
 	if (code == 0)
@@ -182,7 +183,7 @@ int cmd_sums(int argc, char **argv)
 	key_hasher_free(s->keys);
 	digest_hasher_free(s->sums);
 	pitr_fini(&s->pitr);
-	archive_close(&s->a);
+	timeline_close(&s->a);
 	buf_fini(&s->key);
 	buf_fini(&s->out);
 	free(s);

@@ -14,6 +14,7 @@
 #include "format/clusters.h"
 #include "run/cron.h"
 #include "run/sentinel.h"
+#include "timeline/timeline.h"
 #include "verify/verify.h"
 
 #define STATE "verify-state"
@@ -200,7 +201,7 @@ int cmd_verify(int argc, char **argv)
 		opt_fail(&usage, "--checksums is for all tables");
 	if (sample != NULL && !read_sample(sample, &c))
 		opt_fail(&usage, "--sample: \"%s\" is not N/M, such as 1/30", sample);
-	code = archive_open(&a, &o);
+	code = timeline_open(&a, &o);
 	if (code == 0)
 		code = cron_begin(&cron, &a, "verify", CRON_VERIFY | CRON_READ, &when);
 	if (code == 0)
@@ -218,6 +219,6 @@ int cmd_verify(int argc, char **argv)
 	code = cron_end(&cron, code);
 	free(state.path);
 	free(c.at);
-	archive_close(&a);
+	timeline_close(&a);
 	return code;
 }

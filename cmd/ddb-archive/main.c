@@ -14,7 +14,7 @@
 
 static const struct opt_command commands[] = {
 	{ "acknowledge", "accept gaps and failed backups, so that `ddb status` no longer fails", cmd_acknowledge },
-	{ "adopt", "take over the backups and earlier times of a lost cluster", cmd_adopt },
+	{ "adopt", "inherit the backups and earlier times of a lost cluster", cmd_adopt },
 	{ "agent", "archive continuously, and serve the API's backups and restores", cmd_agent },
 	{ "backup", "create an on-demand backup of a table", cmd_backup },
 	{ "bulk", NULL, cmd_bulk },
@@ -34,6 +34,7 @@ static const struct opt_command commands[] = {
 	{ "snapshot", "take a snapshot of a table now", cmd_snapshot },
 	{ "status", "show how far the archive of each table lags", cmd_status },
 	{ "sums", NULL, cmd_sums },
+	{ "take-over", "become the owner of an inherited or disputed archive", cmd_take_over },
 	{ "verify", "check the archive for damaged or missing objects", cmd_verify },
 	{ NULL, NULL, NULL },
 };

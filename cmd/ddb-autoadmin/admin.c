@@ -12,6 +12,7 @@
 #include "config/config_row.h"
 #include "control/archive_lease.h"
 #include "control/level.h"
+#include "control/timeline_row.h"
 #include "data/namespace.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -98,6 +99,7 @@ static const struct verb verbs[] = {
 	{ "status",           report_request,               ON_STANDBY },
 	{ "stream",           deleted_request,              OF_TABLES },
 	{ "streams",          tables_stream_request,        OF_TABLES },
+	{ "timeline",         timeline_row_request,         0 },
 	{ "token-add",        tokens_add_request,           0 },
 	{ "token-revoke",     tokens_revoke_request,        0 },
 	{ "tokens",           tokens_list_request,          0 },

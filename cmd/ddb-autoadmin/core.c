@@ -33,6 +33,7 @@
 #include "control/node_join.h"
 #include "control/node_poll.h"
 #include "control/push.h"
+#include "control/timeline_row.h"
 #include "events/events.h"
 #include "events/events_limits.h"
 #include "events/events_watch.h"
@@ -93,6 +94,7 @@ struct core {
 	struct scaler scaler;
 	struct hosts hosts;
 	struct tokens tokens;
+	struct timeline_row timeline_row;
 	struct config_row config_row;
 	struct config_drift config_drift;
 };
@@ -116,6 +118,7 @@ static const struct row_kind row_kinds[] = {
 	{ "settings", config_row_load,    config_row_clear,   NULL },
 	{ "split",    split_rows_load,    splits_clear,       NULL },
 	{ "table",    state_load_table,   state_clear_tables, NULL },
+	{ "timeline", timeline_row_load,  timeline_row_clear, NULL },
 	{ "token",    tokens_load,        tokens_clear,       NULL },
 	{ NULL,       NULL,               NULL,               NULL },
 };
@@ -242,6 +245,7 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 		.scaler = &c->scaler,
 		.hosts = &c->hosts,
 		.tokens = &c->tokens,
+		.timeline_row = &c->timeline_row,
 		.config_row = &c->config_row,
 		.config_drift = &c->config_drift,
 	};
@@ -362,6 +366,7 @@ void core_tick(struct aa *a, uint64_t now)
 	readers_tick(a);
 	config_drift_tick(a);
 	jobs_tick(a);
+	timeline_row_tick(a);
 	troubles_tick(a);
 	events_watch_tick(a);
 	consumption_tick(a);

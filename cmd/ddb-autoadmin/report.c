@@ -9,6 +9,7 @@
 #include "catalog/split_rows.h"
 #include "catalog/state.h"
 #include "control/level.h"
+#include "control/timeline_row.h"
 #include "data/ledger.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -266,6 +267,8 @@ static void write_report(struct aa *a, struct buf *out)
 	put_lost(a, &w);
 	put_losses(a, &w);
 	troubles_write(a, &w);
+	if (a->timeline_row->is.note.n > 0)
+		json_put_string(&w, "archive_note", a->timeline_row->is.note);
 	json_put_bool(&w, "balancing", !a->rebalance->off);
 	put_policy_mode(a, &w);
 	links_write(a, &w, relays_active(a));

@@ -31,7 +31,7 @@ bool rpc_admin_is_read(const char *verb)
 		"access-read",      "archive-lease", "archived",     "describe",       "events", "hosts",
 		"job-describe",     "job-poll",      "job-progress", "journal",        "list",   "restored-from",
 		"scaling-describe", "scaling-list",  "settings",     "settings-hosts", "status", "stream",
-		"streams",          "tokens",        "trouble",
+		"streams",          "timeline",      "tokens",       "trouble",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(reads); i++)

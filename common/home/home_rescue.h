@@ -8,8 +8,9 @@
 #define HOME_RESCUE_JSON "report.json"     /* likewise */
 /* The cluster file while the files are exchanged.  No version can parse it, so none starts. */
 #define HOME_RESCUE_UNFINISHED "unfinished-rescue # run `ddb rescue` again\n"
-/* In a rescued home: the old cluster's id, one line, until `ddb-archive adopt` has taken over its backups. */
+/* In a rescued home: the old cluster's timeline, one line, until `ddb-archive adopt` has linked it. */
 #define HOME_RESCUE_PREDECESSOR "predecessor"
+#define HOME_RESCUE_FENCE "fence-predecessor" /* beside it, empty: that timeline is to be fenced */
 /* The rescued catalogue's versions are beyond all that the lost hosts have given out, and will if they return. */
 #define HOME_RESCUE_VERSION_LEAP (1ull << 32)
 

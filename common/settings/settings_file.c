@@ -59,17 +59,22 @@ int settings_file_load(const char *home, const char *file, struct settings_list 
 	return rc;
 }
 
-bool settings_file_is_on(const char *home, enum setting id)
+uint64_t settings_file_number(const char *home, enum setting id)
 {
 	const struct setting_info *s = settings_info(id);
 	struct settings_list list;
 	struct buf unused = { 0 };
-	bool on = settings_file_read(home, SETTINGS_FILE_CLUSTER, &list, &unused) == 0 &&
-	          settings_number(s, settings_list_get(&list, s->name)) != 0;
+	bool is_read = settings_file_read(home, SETTINGS_FILE_CLUSTER, &list, &unused) == 0;
+	uint64_t number = settings_number(s, is_read ? settings_list_get(&list, s->name) : NULL);
 
 	settings_list_fini(&list);
 	buf_fini(&unused);
-	return on;
+	return number;
+}
+
+bool settings_file_is_on(const char *home, enum setting id)
+{
+	return settings_file_number(home, id) != 0;
 }
 
 bool settings_file_lacks_host_key(const char *home)

@@ -20,7 +20,8 @@ int settings_file_load(const char *home, const char *file, struct settings_list 
 /* The same, but appends the reason to why instead of logging it. */
 int settings_file_read(const char *home, const char *file, struct settings_list *out, struct buf *why);
 
-/* Does the home's copy of the cluster's settings have this switch on?  Logs nothing. */
+/* The value in the home's copy of the cluster's settings, or else the default.  Both log nothing. */
+uint64_t settings_file_number(const char *home, enum setting id);
 bool settings_file_is_on(const char *home, enum setting id);
 bool settings_file_lacks_host_key(const char *home); /* that copy demands encryption, and the host has no key */
 #define SETTINGS_FILE_NO_HOST_KEY                                                                                     \

@@ -18,6 +18,7 @@
 #include "home/home_rescue.h"
 #include "run/control_plane.h"
 #include "run/sentinel.h"
+#include "timeline/timeline.h"
 
 #define POLL_MS 2000 /* between polls for the tables to archive or to fill */
 #define FIRST_POLL_MS 200
@@ -31,13 +32,15 @@
 
 /* --- timers ------------------------------------------------------------------------------------------------------- */
 
-/* The job is repeated until it succeeds, and then deletes the file. */
-static void adopt_after_rescue(struct agent *g)
+/* After a rescue or a fork.  Each job is repeated until it succeeds, and then notes that it has. */
+static void adopt_predecessor(struct agent *g)
 {
 	char id[sizeof g->a.id + 1];
 
 	if (!g->has_adopted && home_read_line(g->a.home, HOME_RESCUE_PREDECESSOR, id, sizeof id))
 		job_start(g->jobs, (const char *const[]){ "adopt", "--rescued", "--cluster", id, NULL });
+	if (!g->has_adopted && !home_timeline_is_first(&g->a.cluster, g->a.id))
+		job_start(g->jobs, (const char *const[]){ "adopt", "--forked", NULL });
 	g->has_adopted = true;
 }
 
@@ -52,7 +55,7 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 
 	if (result != RESULT_OK)
 		return;
-	adopt_after_rescue(g);
+	adopt_predecessor(g);
 	agent_forget_tables(g);
 	for (struct cur c = cur_of(m->body); control_plane_next_listed(&c, &t);) {
 		if (t.restoring)
@@ -125,6 +128,12 @@ static void on_poll(uv_timer_t *t)
 {
 	struct agent *g = t->data;
 
+	if (timeline_has_changed(&g->a)) {
+		log_info("the cluster has a new timeline; the agent ends, to start anew with it");
+		uv_timer_stop(t);
+		raise(SIGTERM);
+		return;
+	}
 	agent_keys_count(g);
 	agent_attend_jobs(g);
 	update_index(g);
@@ -261,7 +270,7 @@ static int open_and_serve(struct agent *g, const struct archive_options *wanted)
 
 	o.home = g->d.home;
 	o.retry_ms = REPO_RETRY_MS;
-	code = archive_open(&g->a, &o);
+	code = timeline_open(&g->a, &o);
 	daemon_limit_log(&g->d); /* archive_open has set the level of a command */
 	if (code == 0)
 		code = serve(g, &o);
@@ -274,7 +283,7 @@ static int open_and_serve(struct agent *g, const struct archive_options *wanted)
 	for (size_t i = 0; i < AGENT_POOLS; i++)
 		pool_close(g->pool[i]);
 	health_close(g->health);
-	archive_close(&g->a);
+	timeline_close(&g->a);
 	return code;
 }
 

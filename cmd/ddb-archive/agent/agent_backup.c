@@ -8,6 +8,7 @@
 #include "format/job_notice.h"
 #include "format/object.h"
 #include "format/predecessor.h"
+#include "timeline/review.h"
 
 /* --- finding and listing ------------------------------------------------------------------------------------------ */
 
@@ -125,14 +126,18 @@ static void start_job(struct agent_request *q)
 }
 
 /* The backup of a predecessor is still its owner's. */
+/* prune erases a hidden backup as soon as it may. */
 static void delete_backup(struct agent_request *q)
 {
 	struct archive of;
+	bool may_erase = false;
 	int code;
 
 	if (!agent_find(q, namespace_strip(q->m.name), &of))
 		return;
-	code = predecessor_is_view(&of) ? backup_hide(q->a, of.id, q->id) : backup_delete(q->a, q->id);
+	code = predecessor_is_view(&of) ? 0 : review_may_erase(q->a, &may_erase);
+	if (code == 0)
+		code = may_erase ? backup_delete(q->a, q->id) : backup_hide(q->a, of.id, q->id);
 	if (code != 0) {
 		agent_fail(q, code);
 		return;

@@ -16,6 +16,7 @@
 #include "format/predecessor.h"
 #include "pitr/history.h"
 #include "restore/restore_schema.h"
+#include "timeline/timeline.h"
 
 #define PERIODS_MAX 1000 /* in one answer; the newest */
 
@@ -206,10 +207,14 @@ static int find_table_at(struct agent_request *q, uint64_t time, struct archive 
 	*of = *q->a;
 	if (code == 0 && time > 0)
 		code = history_find(of, &table, time);
-	if (code != 0 || !predecessor_is_view(of))
+	if (code != 0)
 		return code;
+	if (!predecessor_is_view(of))
+		return timeline_confirm(of);
 	pitr_fini(p);
 	code = pitr_table(of, table, p);
+	if (code == 0)
+		code = predecessor_limit(q->a, of->id, &p->restorable_time);
 	return code == 0 ? intent_limit(of, table, &p->restorable_time) : code;
 }
 
@@ -264,11 +269,9 @@ static void define_table(struct agent_request *q)
 	if (!item_check(definition)) {
 		agent_answer(q, RESULT_INTERNAL, BYTES_LIT("malformed"));
 	} else if (agent_has_room(q) && find_source(q, &of, &p, &time)) {
-		const char *cluster = predecessor_is_view(&of) ? of.id : NULL;
-
 		restore_schema_for_restore(&q->build, definition,
 		                           &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"),
-		                                                            time, cluster, q->m.by,
+		                                                            time, of.id, q->m.by,
 		                                                            object_u64(body, "Time") > 0 });
 	}
 	pitr_fini(&p);

@@ -7,17 +7,15 @@
 
 #include "base/clock.h"
 #include "config/config_archive.h"
-#include "config/config_lines.h"
-#include "home/here.h"
 #include "os/diskfree.h"
 #include "base/mem.h"
 #include "calls/trouble.h"
 #include "format/health_pipe.h"
 #include "run/cron.h"
 #include "run/sentinel.h"
+#include "timeline/guard.h"
 
 #define PROBE_MS 3000 /* between probes */
-#define SENTINEL_RETRY_MS 30000
 #define ROOM_BYTES_MIN (1u << 20)
 
 struct health {
@@ -38,8 +36,6 @@ struct health {
 	struct health_pipe_message gaps;
 	struct trouble gap;
 	char *gap_source;
-	uint64_t line; /* the fingerprint of the line archive, if hosts must share its directory; else 0 */
-	uint64_t directory, sentinel_at;
 	bool follows;      /* push --follow should run */
 	unsigned still_ms; /* since its last progress; counted in ticks, so a host that hangs as a whole adds nothing */
 };
@@ -116,7 +112,7 @@ static void report_trouble(struct health *h, uint64_t now)
 }
 
 /*
- * For a bucket, push --follow always runs and checks the sentinel.  After a loss the tables are repaired, because a
+ * Outside the home, a job checks the sentinel.  After a loss the tables are repaired, because a
  * snapshot that was in progress may lack its first parts.
  */
 static void check_sentinel(struct health *h)
@@ -124,7 +120,7 @@ static void check_sentinel(struct health *h)
 	char id[JOB_STATE_ID_MAX], *text;
 	uint64_t before = h->lost_at;
 
-	if (h->a->dir != NULL)
+	if (!guard_has_heartbeats(h->a))
 		sentinel_check(h->a, id);
 	h->lost_at = sentinel_lost_at(h->a);
 	if (h->lost_at > 0 && h->lost_at != before)
@@ -134,38 +130,10 @@ static void check_sentinel(struct health *h)
 	free(text);
 }
 
-/* The router passes this on, and autoadmin compares the hosts (common/config/DESIGN). */
-static void note_directory(struct health *h, uint64_t now)
+static void keep_alive(struct health *h)
 {
-	char id[JOB_STATE_ID_MAX];
-	uint64_t directory;
-
-	if (h->line == 0)
-		return;
-	if (now >= h->sentinel_at && sentinel_check(h->a, id) && id[0] == '\0') {
-		sentinel_ensure(h->a, id);
-		h->sentinel_at = id[0] == '\0' ? now + SENTINEL_RETRY_MS : 0;
-	}
-	directory = sentinel_fingerprint(h->a);
-	if (directory != h->directory && config_archive_note_directory(h->a->home, h->line, directory))
-		h->directory = directory;
-}
-
-static bool must_share_directory(const struct archive *a)
-{
-	const char *url = a->cluster.archive.url;
-
-	return a->dir != NULL && url != NULL && a->repo_hash == bytes_fnv(BYTES_FNV, bytes_str(url)) &&
-	       here_lacks_some(a->home, &a->cluster);
-}
-
-/* A request to a bucket may take long, so a job makes those. */
-static void check_fence(struct health *h)
-{
-	if (h->a->dir != NULL)
-		archive_obey_fence(h->a);
-	else if (archive_may_be_fenced(h->a))
-		job_start(h->jobs, (const char *const[]){ "probe", "--watch-fence", NULL });
+	if (guard_has_heartbeats(h->a))
+		job_start(h->jobs, (const char *const[]){ "probe", "--keep-alive", NULL });
 }
 
 static void report_gaps(struct health *h)
@@ -198,9 +166,8 @@ static void on_tick(uv_timer_t *t)
 		job_start(h->jobs, (const char *const[]){ "probe", "--for-agent", NULL });
 		h->probe_at = now + PROBE_MS;
 	}
-	check_fence(h);
+	keep_alive(h);
 	check_sentinel(h);
-	note_directory(h, now);
 	report_gaps(h);
 	report_trouble(h, now);
 }
@@ -214,7 +181,6 @@ struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs
 		.jobs = jobs,
 		.autoadmin = autoadmin,
 		.trouble = { .kind = "archive", .home = a->home },
-		.line = must_share_directory(a) ? config_lines_archive_fingerprint(&a->cluster) : 0,
 	};
 	if (!health_pipe_open(&h->pipe)) {
 		free(h);
@@ -228,7 +194,7 @@ struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs
 	uv_timer_init(loop, &h->timer);
 	h->timer.data = h;
 	uv_timer_start(&h->timer, on_tick, TROUBLE_TELL_MS, TROUBLE_TELL_MS);
-	check_fence(h);
+	keep_alive(h);
 	return h;
 }
 

@@ -2,12 +2,11 @@
  * health: the agent's check of the repository.  It reports trouble to autoadmin (trouble.h).
  * The agent and its jobs report each failure of the repository through health_pipe.h.  After a failure, or if a
  * directory is full or not writable, the agent runs `ddb-archive probe --for-agent` repeatedly until that can write an
- * object.  So a healthy archive gets no extra requests.  If the first probe succeeds, the failure affects only some
+ * object.  So a healthy archive gets no probes.  If the first probe succeeds, the failure affects only some
  * objects.  It then counts as trouble until there has been no failure for HEALTH_QUIET_MS.
  * An archive that has vanished counts as trouble for as long as its notice exists (sentinel.h).
  * So does a gap (format/gap.h), for as long as push --follow reports it, and a push --follow that makes no progress.
- * On several hosts it also notes which sentinels a directory has, so that one that is not shared is noticed.
- * On several hosts the agent also looks for the fence of a rescue, and so stops its host even if nothing is archived.
+ * A repository outside the home also has the job of timeline/keepalive.h.
  */
 #ifndef ARCHIVE_AGENT_HEALTH_H
 #define ARCHIVE_AGENT_HEALTH_H

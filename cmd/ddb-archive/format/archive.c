@@ -84,7 +84,7 @@ bool archive_may_be_fenced(const struct archive *a)
 
 static char *fence_name(const struct archive *a)
 {
-	return archive_may_be_fenced(a) ? mem_fmt("%s/fenced", a->id) : NULL;
+	return archive_may_be_fenced(a) ? mem_fmt("%s/" ARCHIVE_FENCE, a->id) : NULL;
 }
 
 bool archive_obey_fence(const struct archive *a)
@@ -155,8 +155,6 @@ static void find_settings_files(struct archive *a)
 
 int archive_open(struct archive *a, const struct archive_options *o)
 {
-	struct buf hex = { 0 };
-
 	*a = (struct archive){ .verbose = o->verbose, .home = find_home(o->home) };
 	if (a->home == NULL) {
 		log_err("no home: give --home, or set DDB_HOME");
@@ -176,9 +174,8 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	/* A repository elsewhere outlives a home in memory, so it is synced. */
 	if (archive_repo_options(a, o).url == NULL && home_memory_enter(a->home) != 0)
 		return DDB_EXIT_USAGE;
-	buf_hex(&hex, (struct bytes){ a->cluster.id, sizeof a->cluster.id });
-	memcpy(a->id, hex.p, sizeof a->id - 1);
-	buf_fini(&hex);
+	home_timeline_get(a->home, &a->cluster, a->timeline);
+	memcpy(a->id, a->timeline, sizeof a->id);
 	log_limit(o->quiet ? LOG_LEVEL_ERR : o->verbose ? LOG_LEVEL_INFO : LOG_LEVEL_WARN);
 	a->router = home_endpoint(a->home);
 	if (a->router == NULL && getenv(CLUSTER_ROUTER) != NULL)
@@ -212,6 +209,13 @@ void archive_close(struct archive *a)
 	free(a->dir);
 	free(a->router);
 	free(a->home);
+}
+
+bool archive_is_configured(const struct archive *a)
+{
+	const char *url = a->cluster.archive.url;
+
+	return a->repo_hash == (url != NULL ? bytes_fnv(BYTES_FNV, bytes_str(url)) : 0);
 }
 
 struct archive archive_borrow(const struct archive *a)

@@ -13,10 +13,11 @@
  *	CLUSTER/gap/TABLE-FLOOR-FROM              the restorable period before a gap (gap.h)
  *	CLUSTER/mark/ID/asked                     a home's sentinel (sentinel.h)
  *	CLUSTER/access/VERSION                    the users, roles and keys (access_object.h)
+ *	CLUSTER/owner/SERIAL                      a heartbeat or a take-over (timeline/heartbeat.h)
  *	CLUSTER/fenced                            a rescue has replaced the cluster, which may change nothing more
  *	key/KEY                                   new objects are encrypted with that key
  *
- * CLUSTER has 32 hexadecimal digits, NUMBER has 8, and the other numbers have 16.
+ * CLUSTER is a timeline, with 32 hexadecimal digits.  NUMBER has 8, and the other numbers have 16.
  */
 #ifndef ARCHIVE_FORMAT_ARCHIVE_H
 #define ARCHIVE_FORMAT_ARCHIVE_H
@@ -24,6 +25,7 @@
 #include "base/opt.h"
 #include "home/cluster.h"
 #include "calls/rpc.h"
+#include "home/home_timeline.h"
 #include "repo/repo.h"
 
 struct item_build;
@@ -36,7 +38,10 @@ struct archive_options {
 	uint64_t retry_ms; /* 0: the repository's default */
 };
 
-#define ARCHIVE_WRITE_LOCK "archive.turns" /* in the home; see repo/write_lock.h */
+#define ARCHIVE_FENCE "fenced"
+#define ARCHIVE_OWNER "owner/"
+#define ARCHIVE_TAKE_OVER (UINT64_C(1) << 63) /* the serial number of the first, above all heartbeats */
+#define ARCHIVE_WRITE_LOCK "archive.turns"    /* in the home; see repo/write_lock.h */
 
 /* clang-format off */
 #define ARCHIVE_REPO_OPTS(o) \
@@ -63,17 +68,20 @@ struct archive {
 	char *bucket_key; /* the file with the key that the cluster's settings have for its archive; NULL: none */
 	struct rpc *link;
 	struct repo *repo;
-	char *dir;          /* path of the repository; NULL: it is a bucket */
-	uint64_t repo_hash; /* of its URL; distinguishes the home's state files for several repositories */
-	bool archives_all;  /* archive every table continuously, not only those with PITR */
-	char id[33];        /* of the cluster, as in object names */
+	char *dir;                    /* path of the repository; NULL: it is a bucket */
+	uint64_t repo_hash;           /* of its URL; distinguishes the home's state files for several repositories */
+	bool archives_all;            /* archive every table continuously, not only those with PITR */
+	char id[HOME_TIMELINE_BYTES]; /* of the folder, as in object names */
+	char timeline[HOME_TIMELINE_BYTES]; /* the cluster's own folder; a view has another id */
+	struct guard *guard;                /* timeline/guard.h */
 	bool verbose;
 	struct archive_shared *shared; /* private; common to all views and threads */
 };
 
-/* Returns 0, or an exit code after logging why.  Call archive_close in either case. */
+/* Returns 0, or an exit code after logging why.  Call archive_close in either case.  Commands use timeline_open. */
 int archive_open(struct archive *a, const struct archive_options *o);
 void archive_close(struct archive *a);
+bool archive_is_configured(const struct archive *a); /* false: --repo names another repository than the cluster's */
 
 /*
  * A view of a for another thread, with a repo and a link of its own.  Call archive_borrow on a's thread.  Give all views

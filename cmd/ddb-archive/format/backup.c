@@ -346,6 +346,15 @@ static int list_markers(struct archive *own, char *prefix, struct records *out)
 	return code;
 }
 
+int backup_unhide(struct archive *own, const char *folder, const char *id)
+{
+	char *name = mem_fmt("%s/hidden/%s-%s", own->id, folder, id);
+	int code = archive_delete(own, name);
+
+	free(name);
+	return code;
+}
+
 int backup_list_hidden(struct archive *own, struct records *out)
 {
 	return list_markers(own, mem_fmt("%s/hidden/", own->id), out);

@@ -54,6 +54,7 @@ uint64_t backup_made_ms(const struct records *all, size_t i, uint64_t now_ms);
 
 /* From now on this cluster neither lists, describes nor restores that backup.  Its objects stay. */
 int backup_hide(struct archive *own, const char *folder, const char *id);
+int backup_unhide(struct archive *own, const char *folder, const char *id); /* once the backup is deleted */
 /* The markers in the folder own->id; only id and folder are set.  Call records_fini in either case. */
 int backup_list_hidden(struct archive *own, struct records *out);
 int backup_is_hidden(struct archive *own, const char *folder, const char *id, bool *hidden);

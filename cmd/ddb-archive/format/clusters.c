@@ -100,7 +100,7 @@ static const char *listed_id(const struct clusters *c, size_t i)
 	return (const char *)c->ids.p + i * LISTED_BYTES;
 }
 
-/* Set replaced[k] for each listed cluster that was recovered into the i-th, and has not written since. */
+/* Set replaced[k] for each listed cluster that the i-th has superseded. */
 static int find_replaced(struct archive *a, const struct clusters *c, size_t i, bool *replaced)
 {
 	struct archive view = predecessor_view(a, listed_id(c, i));
@@ -109,10 +109,10 @@ static int find_replaced(struct archive *a, const struct clusters *c, size_t i, 
 	int code = predecessor_list(&view, &v, &n);
 
 	for (size_t p = 0; p < n && code == 0; p++) {
-		bool alive;
+		bool superseded;
 
-		code = predecessor_is_alive(a, &v[p], &alive);
-		for (size_t k = 0; k < c->others && !alive; k++)
+		code = predecessor_is_superseded(a, &v[p], &superseded);
+		for (size_t k = 0; k < c->others && superseded; k++)
 			replaced[k] |= memcmp(listed_id(c, k), v[p].id, CLUSTERS_ID_DIGITS) == 0;
 	}
 	free(v);

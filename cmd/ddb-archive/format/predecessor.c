@@ -7,8 +7,9 @@
 #include "base/mem.h"
 #include "format/backup.h"
 
-/* Returns the text after the id and its hyphen, or NULL. */
-static const char *parse_id(const char *text, char id[PREDECESSOR_ID_DIGITS + 1])
+#define FORK "-fork"
+
+const char *predecessor_parse_id(const char *text, char id[PREDECESSOR_ID_DIGITS + 1])
 {
 	if (strspn(text, "0123456789abcdef") != PREDECESSOR_ID_DIGITS || text[PREDECESSOR_ID_DIGITS] != '-')
 		return NULL;
@@ -26,14 +27,20 @@ static bool parse_last(const char *text, uint64_t *out)
 
 bool predecessor_parse(const char *name, struct predecessor *out)
 {
-	return parse_last(parse_id(name, out->id), &out->end);
+	const char *rest = predecessor_parse_id(name, out->id);
+
+	if (rest == NULL || (rest = archive_numbers(rest, (uint64_t *const[]){ &out->end }, 1)) == NULL)
+		return false;
+	out->serial = 0;
+	out->is_fork = strcmp(rest, FORK) == 0;
+	return *rest == '\0' || out->is_fork || (*rest == '-' && parse_last(rest + 1, &out->serial));
 }
 
 bool predecessor_parse_origin(const char *name, struct predecessor_origin *out)
 {
 	const char *rest = archive_numbers(name, (uint64_t *const[]){ &out->table }, 1);
 
-	return rest != NULL && *rest == '-' && parse_last(parse_id(rest + 1, out->id), &out->from);
+	return rest != NULL && *rest == '-' && parse_last(predecessor_parse_id(rest + 1, out->id), &out->from);
 }
 
 struct archive predecessor_view(const struct archive *a, const char *id)
@@ -46,10 +53,7 @@ struct archive predecessor_view(const struct archive *a, const char *id)
 
 bool predecessor_is_view(const struct archive *a)
 {
-	uint8_t id[sizeof a->cluster.id];
-
-	return a->home != NULL && bytes_hex(bytes_str(a->id), id, sizeof id) &&
-	       memcmp(id, a->cluster.id, sizeof id) != 0;
+	return a->timeline[0] != '\0' && strcmp(a->id, a->timeline) != 0;
 }
 
 /* prefix: taken over. */
@@ -69,7 +73,7 @@ struct predecessors {
 	size_t n;
 };
 
-/* Of several links to one cluster the last one counts. */
+/* Of several links to one cluster that of a fork counts, or else the last. */
 static bool add_predecessor(void *arg, const char *name, uint64_t bytes)
 {
 	struct predecessors *l = arg;
@@ -78,10 +82,10 @@ static bool add_predecessor(void *arg, const char *name, uint64_t bytes)
 	(void)bytes;
 	if (!predecessor_parse(strrchr(name, '/') + 1, &p))
 		return true;
-	if (l->n > 0 && strcmp(l->v[l->n - 1].id, p.id) == 0)
-		l->v[l->n - 1] = p;
-	else
+	if (l->n == 0 || strcmp(l->v[l->n - 1].id, p.id) != 0)
 		MEM_PUSH(l->v, l->n, p);
+	else if (!l->v[l->n - 1].is_fork)
+		l->v[l->n - 1] = p;
 	return true;
 }
 
@@ -95,13 +99,13 @@ int predecessor_list(struct archive *a, struct predecessor **out, size_t *n)
 	return code;
 }
 
-static bool note_restorable_times(void *arg, const char *name, uint64_t bytes)
+static bool note_highest(void *arg, const char *name, uint64_t bytes)
 {
-	uint64_t *end = arg, time;
+	uint64_t *highest = arg, number;
 
 	(void)bytes;
-	if (archive_number(name, &time) && time > *end)
-		*end = time;
+	if (archive_number(name, &number) && number > *highest)
+		*highest = number;
 	return true;
 }
 
@@ -120,41 +124,82 @@ int predecessor_last_written(struct archive *a, uint64_t *end)
 	int code;
 
 	*end = 0;
-	code = list(a, mem_fmt("%s/reach/", a->id), note_restorable_times, end);
+	code = list(a, mem_fmt("%s/reach/", a->id), note_highest, end);
 	return code == 0 ? job_state_list(a, BACKUP_KIND, note_backup, end) : code;
 }
 
-static int put_link(struct archive *a, const char *id, uint64_t end)
+static int read_serial(struct archive *a, uint64_t *serial)
 {
-	char *name = mem_fmt("%s/predecessor/%s-%016" PRIx64, a->id, id, end);
-	int code = strcmp(id, a->id) != 0 ? archive_put_marker(a, name) : 0;
+	*serial = 0;
+	return list(a, mem_fmt("%s/" ARCHIVE_OWNER, a->id), note_highest, serial);
+}
 
+/* Earlier versions know only the name without a serial number. */
+static int put_link(struct archive *a, const struct predecessor *p)
+{
+	char *name = mem_fmt("%s/predecessor/%s-%016" PRIx64 "%s", a->id, p->id, p->end, p->is_fork ? FORK : "");
+	char *numbered = mem_fmt("%s-%016" PRIx64, name, p->serial);
+	int code = archive_put_marker(a, name);
+
+	if (code == 0 && p->serial > 0)
+		code = archive_put_marker(a, numbered);
+	free(numbered);
 	free(name);
+	return code;
+}
+
+static int put_links(struct archive *a, struct archive *old, struct predecessor link)
+{
+	struct predecessor *v;
+	size_t n;
+	int code = predecessor_list(old, &v, &n);
+
+	memcpy(link.id, old->id, sizeof link.id);
+	for (size_t i = 0; i <= n && code == 0; i++) {
+		const struct predecessor *p = i < n ? &v[i] : &link;
+
+		if (strcmp(p->id, a->id) != 0)
+			code = put_link(a, p);
+	}
+	free(v);
 	return code;
 }
 
 int predecessor_link(struct archive *a, struct archive *old)
 {
-	struct predecessor *v;
-	uint64_t end;
-	size_t n;
-	int code = predecessor_list(old, &v, &n);
+	struct predecessor link = { .is_fork = false };
+	int code = predecessor_last_written(old, &link.end);
 
-	for (size_t i = 0; i < n && code == 0; i++)
-		code = put_link(a, v[i].id, v[i].end);
-	free(v);
 	if (code == 0)
-		code = predecessor_last_written(old, &end);
-	return code == 0 ? put_link(a, old->id, end) : code;
+		code = read_serial(old, &link.serial);
+	return code == 0 ? put_links(a, old, link) : code;
 }
 
-int predecessor_is_alive(struct archive *a, const struct predecessor *p, bool *alive)
+int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end)
+{
+	return put_links(a, old, (struct predecessor){ .end = end, .is_fork = true });
+}
+
+static int has_later_history(struct archive *a, const struct predecessor *p, bool *has)
 {
 	struct archive view = predecessor_view(a, p->id);
-	uint64_t end;
-	int code = predecessor_last_written(&view, &end);
+	uint64_t end = 0;
+	int code = p->is_fork ? 0 : predecessor_last_written(&view, &end);
 
-	*alive = end > p->end;
+	*has = p->is_fork || end > p->end;
+	return code;
+}
+
+int predecessor_is_superseded(struct archive *a, const struct predecessor *p, bool *is)
+{
+	struct archive view = predecessor_view(a, p->id);
+	bool is_later = true;
+	uint64_t serial;
+	int code = read_serial(&view, &serial);
+
+	if (code == 0)
+		code = has_later_history(a, p, &is_later);
+	*is = serial >= ARCHIVE_TAKE_OVER || (!is_later && serial <= p->serial);
 	return code;
 }
 
@@ -165,11 +210,11 @@ int predecessor_limit(struct archive *a, const char *id, uint64_t *time)
 	int code = predecessor_list(a, &v, &n);
 
 	for (size_t i = 0; i < n && code == 0; i++) {
-		bool alive = false;
+		bool is_later = false;
 
 		if (strcmp(v[i].id, id) == 0 && v[i].end < *time)
-			code = predecessor_is_alive(a, &v[i], &alive);
-		if (code == 0 && alive)
+			code = has_later_history(a, &v[i], &is_later);
+		if (code == 0 && is_later)
 			*time = v[i].end;
 	}
 	free(v);

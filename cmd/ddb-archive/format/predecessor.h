@@ -1,8 +1,10 @@
 /*
- * predecessor: the links from a cluster to the lost ones whose tables it has got.  Their archives stay under their own
- * ids in the same repository.  The cluster serves their backups, restores to their times, and prunes them.
+ * predecessor: the links from a timeline to the earlier ones whose tables it has got.  Their archives stay under their
+ * own ids in the same repository.  The cluster serves their backups, and restores to their times.
  *
  *	CLUSTER/predecessor/OLD-END     OLD is a predecessor, or one of a predecessor.  END: when it had last written
+ *	  the same, with -SERIAL        its newest heartbeat then
+ *	  the same, with -fork          after END it has the history of another copy of the cluster
  *	CLUSTER/origin/TABLE-OLD-FROM   the table continues the table FROM of the cluster OLD
  *
  * The names say all.  Times are microseconds since 1970.  Functions that return int return 0, or an exit code after
@@ -18,7 +20,8 @@
 
 struct predecessor {
 	char id[PREDECESSOR_ID_DIGITS + 1];
-	uint64_t end;
+	uint64_t end, serial;
+	bool is_fork;
 };
 
 struct predecessor_origin {
@@ -26,6 +29,8 @@ struct predecessor_origin {
 	char id[PREDECESSOR_ID_DIGITS + 1];
 };
 
+/* Returns the text after the id and its hyphen, or NULL. */
+const char *predecessor_parse_id(const char *text, char id[PREDECESSOR_ID_DIGITS + 1]);
 /* Each takes the last part of an object's name, and returns false if it is no such link. */
 bool predecessor_parse(const char *name, struct predecessor *out);
 bool predecessor_parse_origin(const char *name, struct predecessor_origin *out);
@@ -38,9 +43,10 @@ bool predecessor_is_view(const struct archive *a); /* is it another cluster's ar
 int predecessor_list(struct archive *a, struct predecessor **out, size_t *n);
 /* Make old, and all its predecessors, predecessors of a.  old may be in another repository. */
 int predecessor_link(struct archive *a, struct archive *old);
-/* Has the cluster archived writes or made a backup since it was linked?  Then it was not lost after all. */
-int predecessor_is_alive(struct archive *a, const struct predecessor *p, bool *alive);
-/* If the predecessor `id` has written since it was linked, lower *time to the link's end. */
+int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end);
+/* Was it taken over, or has it shown no life since a recovery or a rescue?  Then recover prefers its successor. */
+int predecessor_is_superseded(struct archive *a, const struct predecessor *p, bool *is);
+/* If the predecessor `id` has a later history than its link, lower *time to the link's end. */
 int predecessor_limit(struct archive *a, const char *id, uint64_t *time);
 /* When the cluster has last archived continuously, or begun a backup; 0: never. */
 int predecessor_last_written(struct archive *a, uint64_t *end);

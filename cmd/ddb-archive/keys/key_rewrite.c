@@ -15,6 +15,7 @@
 #include "home/home.h"
 #include "keys/key_scan.h"
 #include "run/control_plane.h"
+#include "timeline/review.h"
 
 #define BULK_MS (60 * 86400000ull) /* well before prune deletes the record of a bulk put */
 
@@ -146,6 +147,8 @@ static int rewrite_all(struct rewrite *w, const struct key_tally *before)
 	for (size_t i = 0; i < before->n; i++)
 		w->total += before->v[i].key != repo_key(w->a->repo) ? before->v[i].bytes : 0;
 	code = prepare(w);
+	if (code == 0) /* a rival lacks the new key */
+		code = review_await_erasure(w->a, w->cron);
 	return code == 0 ? key_scan_run(w->a, w->cron, KEY_SCAN_OURS_ONLY, rewrite_object, w) : code;
 }
 
@@ -172,9 +175,9 @@ int key_rewrite_run(struct archive *a, struct cron *cron, struct key_usage *afte
  */
 static bool may_come_back(const char *name)
 {
-	static const char *const kinds[] = { "access",      "ahead",  "chains", "export", "fenced", "gap",
-		                             "hidden",      "import", "intent", "loss",   "mark",   "origin",
-		                             "predecessor", "reach",  "serial", "t" };
+	static const char *const kinds[] = { "access", "ahead",       "chains", "export", "fenced", "gap",
+		                             "hidden", "import",      "intent", "loss",   "mark",   "origin",
+		                             "owner",  "predecessor", "rival",  "reach",  "serial", "t" };
 	const char *begin = strchr(name, '/') + 1;
 	struct bytes kind = { (const uint8_t *)begin, strcspn(begin, "/") };
 

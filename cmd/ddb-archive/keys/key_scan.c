@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "format/predecessor.h"
+#include "timeline/succession.h"
 
 /* The cache is a sorted array of entries, and their CRC-32.  An entry is a hash of name and tag, and a key's id. */
 enum { HASH_BYTES = 8, ENTRY_BYTES = HASH_BYTES + 8, SUM_BYTES = 4 };
@@ -116,12 +117,13 @@ static int scan_predecessors(struct scan *s, bool ours_only)
 	int code = predecessor_list(s->a, &v, &n);
 
 	for (size_t i = 0; i < n && code == 0; i++) {
-		bool alive = false;
+		enum succession_state state = SUCCESSION_TAKEN;
 
 		if (ours_only)
-			code = predecessor_is_alive(s->a, &v[i], &alive);
-		if (alive)
-			log_warn("cluster %s still writes to its archive, so its objects are left alone", v[i].id);
+			code = succession_state(s->a, v[i].id, &state);
+		if (state == SUCCESSION_INHERITED)
+			log_warn("the objects of cluster %s keep their keys until `ddb-archive take-over --cluster %s`",
+			         v[i].id, v[i].id);
 		else if (code == 0)
 			code = scan_folder(s, v[i].id);
 	}

@@ -23,6 +23,8 @@
 #include "prune/steady_file.h"
 #include "run/control_plane.h"
 #include "run/memo.h"
+#include "timeline/review.h"
+#include "timeline/succession.h"
 
 #define BULK_DAYS 90 /* for which the record of a bulk put is kept after its end */
 #define HOUR_MS 3600000u
@@ -217,7 +219,7 @@ static int each_archive(struct prune *p, char *const *names, size_t n,
 	return code;
 }
 
-/* A predecessor that has written since it was linked is running, and prunes its archive itself. */
+/* Only those that this cluster has taken over are pruned. */
 static int find_predecessors(struct prune *p)
 {
 	struct predecessor *v;
@@ -228,18 +230,21 @@ static int find_predecessors(struct prune *p)
 		code = predecessor_origins(p->own, &p->origin, &p->origins);
 	for (size_t i = 0; i < n && code == 0; i++) {
 		struct archive view = predecessor_view(p->own, v[i].id);
-		bool alive;
+		enum succession_state state;
 
-		code = predecessor_is_alive(p->own, &v[i], &alive);
-		if (code == 0 && alive)
-			log_warn("prune: cluster %s has written to its archive since it was recovered, so that is not "
-			         "pruned; when that cluster is gone, run: ddb-archive adopt --cluster %s",
-			         view.id, view.id);
-		if (code != 0 || alive)
+		code = succession_state(p->own, view.id, &state);
+		if (code == 0 && state == SUCCESSION_INHERITED)
+			log_warn(
+				"prune: the archive of cluster %s is only read; if that cluster is gone for good, run: "
+				"ddb-archive take-over --cluster %s",
+				view.id, view.id);
+		if (state != SUCCESSION_TAKEN)
 			continue;
 		MEM_PUSH(p->older, p->olders, view);
 		code = predecessor_origins(&view, &p->origin, &p->origins);
 	}
+	if (code == 0 && n > 0 && !p->dry)
+		review_publish(p->own, true); /* an earlier version has left no note */
 	free(v);
 	return code;
 }

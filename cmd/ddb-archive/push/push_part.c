@@ -15,6 +15,7 @@
 #include "push/leader.h"
 #include "push/push_gap.h"
 #include "push/snapshot.h"
+#include "timeline/timeline.h"
 
 #define READ_BYTES (512u << 10)
 #define PROOF_READS_MAX 512
@@ -45,9 +46,9 @@ static int no_follower_answer(const struct push_part *o, uint64_t from)
 static int has_diverged(const struct push_part *o, const char *which)
 {
 	log_err("partition %" PRIu64 ": the archive has %s writes than the cluster, so the cluster was reset to an "
-	        "older copy; give it another --repo",
+	        "older copy",
 	        o->at->group, which);
-	return DDB_EXIT_NEGATIVE;
+	return timeline_leave(o->a);
 }
 
 /* --- the chain ---------------------------------------------------------------------------------------------------- */

@@ -103,8 +103,6 @@ static struct repo_shared *shared_new(const struct repo_options *o)
 
 	*s = (struct repo_shared){
 		.fence = o->fence != NULL ? mem_str(o->fence) : NULL,
-		.guard = o->guard,
-		.guard_arg = o->guard_arg,
 		.unfenced = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->fence != NULL ? 0 : FOR_GOOD_MS },
 		.unencrypted = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->check_encryption ? 0 : FOR_GOOD_MS },
 		.server_tested = { PTHREAD_MUTEX_INITIALIZER, .until_ms = 0 },
@@ -157,6 +155,13 @@ void repo_close(struct repo *r)
 	free(r->shared);
 	write_lock_free(r->write_lock);
 	r->kind->close(r);
+}
+
+void repo_set_guard(struct repo *r,
+                    enum repo_result (*guard)(void *arg, struct repo *r, const char *name, bool deletes), void *arg)
+{
+	r->shared->guard = guard;
+	r->shared->guard_arg = arg;
 }
 
 struct repo *repo_borrow(const struct repo *r)

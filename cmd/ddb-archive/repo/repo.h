@@ -73,12 +73,6 @@ struct repo_options {
 	const char *plain_unless; /* while a file of this path exists, nothing is put without a key; NULL: none */
 	/* Nothing is put or deleted while an object of this name exists; see REPO_FENCE_MS.  NULL: no fence. */
 	const char *fence;
-	/*
-	 * Asked before each put, replace, delete, discard and purge, on the thread and with the repo of that call.  Any
-	 * result but REPO_OK becomes the call's; see repo_fail.  Its own changes come to it, too.  NULL: no guard.
-	 */
-	enum repo_result (*guard)(void *arg, struct repo *r, const char *name, bool deletes);
-	void *guard_arg;
 	bool any_name;         /* the objects are not ours: accept every name that the storage allows */
 	bool check_encryption; /* refuse to write plaintext into an encrypted archive (repo_announce_key) */
 };
@@ -89,6 +83,13 @@ struct repo_options {
  */
 struct repo *repo_open(const struct repo_options *o, struct buf *why);
 void repo_close(struct repo *r); /* NULL is fine */
+
+/*
+ * Ask the guard before each put, replace, delete, discard and purge, on the thread and with the repo of that call.  Any
+ * result but REPO_OK becomes the call's; see repo_fail.  Its own changes come to it, too.  Call this before repo_borrow.
+ */
+void repo_set_guard(struct repo *r,
+                    enum repo_result (*guard)(void *arg, struct repo *r, const char *name, bool deletes), void *arg);
 
 /*
  * The same repository for another thread, with a connection of its own.  Credentials, the rate limit, repo_kept and what

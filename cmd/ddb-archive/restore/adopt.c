@@ -11,10 +11,14 @@
 #include "format/backup.h"
 #include "format/gap.h"
 #include "format/inventory.h"
+#include "format/job_notice.h"
 #include "format/object.h"
 #include "format/predecessor.h"
 #include "home/here.h"
 #include "keys/key_usage.h"
+#include "timeline/review.h"
+#include "timeline/succession.h"
+#include "timeline/timeline.h"
 
 /* Returns DDB_EXIT_NEGATIVE, without logging, if this cluster has no such table. */
 static int describe(struct archive *own, const char *name, struct buf *answer, struct table *out)
@@ -89,19 +93,56 @@ static int link_if_continued(void *arg, struct inventory *i)
 	return code == DDB_EXIT_NEGATIVE ? 0 : code;
 }
 
+static void announce(struct archive *own)
+{
+	key_usage_forget(own);
+	job_notice_changed(own, NULL, NULL);
+	review_publish(own, true);
+}
+
 int adopt_link(struct archive *own, struct archive *old)
 {
-	int code = predecessor_link(own, old);
+	char *event = mem_fmt("the timeline %s continues the archive %s, which it only reads", own->id, old->id);
+	int code = succession_inherit_hidden(own, old, false);
 
-	key_usage_forget(own);
+	if (code == 0)
+		code = predecessor_link(own, old);
+	if (code == 0) {
+		log_mute(true); /* this event is no warning */
+		archive_event(own, bytes_str(event));
+		log_mute(false);
+		announce(own);
+	}
+	free(event);
 	return code;
+}
+
+static int link_tables(struct archive *own, struct archive *old, size_t *tables)
+{
+	return inventory_each(old, NULL, 0, link_if_continued, &(struct adoption){ own, old, tables });
 }
 
 int adopt_cluster(struct archive *own, struct archive *old, size_t *tables)
 {
-	int code = inventory_each(old, NULL, 0, link_if_continued, &(struct adoption){ own, old, tables });
+	int code = link_tables(own, old, tables);
 
 	return code == 0 ? adopt_link(own, old) : code;
+}
+
+int adopt_parent(struct archive *own)
+{
+	struct claim_fork fork;
+	struct archive parent;
+	int code = timeline_link_parent(own, &fork);
+
+	if (code != 0 || fork.parent[0] == '\0')
+		return code;
+	parent = predecessor_view(own, fork.parent);
+	code = link_tables(own, &parent, &(size_t){ 0 });
+	if (code == 0)
+		code = adopt_inherited(own, &parent);
+	announce(own);
+	return code == 0 ? timeline_finish_fork(own) : code;
 }
 
 int adopt_inherited(struct archive *own, struct archive *old)

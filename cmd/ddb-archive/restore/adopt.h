@@ -15,6 +15,7 @@ int adopt_table(struct archive *own, const struct archive *old, uint64_t from, c
  * beginning of its point-in-time recovery.  *tables: their number.
  */
 int adopt_cluster(struct archive *own, struct archive *old, size_t *tables);
+int adopt_parent(struct archive *own); /* the same for the timeline that own has forked from, unless that is done */
 /* A rescue keeps the ids of the tables.  So link those, too, that old has taken over and may never have archived. */
 int adopt_inherited(struct archive *own, struct archive *old);
 
@@ -24,6 +25,6 @@ int adopt_inherited(struct archive *own, struct archive *old);
  */
 void adopt_warn(struct archive *own, struct archive *old, const char *repo);
 
-int adopt_link(struct archive *own, struct archive *old); /* predecessor_link, and have the keys counted anew */
+int adopt_link(struct archive *own, struct archive *old); /* predecessor_link, with an event and a note */
 
 #endif

@@ -154,6 +154,7 @@ static bool add_backup(void *arg, const char *id)
 static int read_followed(struct reading *r)
 {
 	char *prefix = mem_fmt("%s/reach/", r->old.id), *there = NULL;
+	enum repo_result listed;
 	struct restorable_time *restorable_time;
 	size_t n;
 	int code = restorable_time_get(&r->old, &restorable_time, &n);
@@ -173,7 +174,9 @@ static int read_followed(struct reading *r)
 			r->incomplete = true;
 		}
 	}
-	if (code == 0 && n == 0 && repo_first(r->old.repo, prefix, NULL, &there) == REPO_OK && there != NULL) {
+	if (code == 0 && n == 0 && (listed = repo_first(r->old.repo, prefix, NULL, &there)) != REPO_OK)
+		code = archive_failed(&r->old, prefix, listed);
+	if (there != NULL) {
 		log_err("%s is damaged: tables may be restored to earlier times than possible, and not to a common "
 		        "time",
 		        there);

@@ -34,7 +34,11 @@ char *cron_file(const struct archive *a, const char *name)
 
 char *cron_repo_path(const struct archive *a, const char *what)
 {
-	return mem_fmt("%s/" CRON_DIR "/%s-%016" PRIx64, a->home, what, a->repo_hash);
+	uint64_t hash = home_timeline_is_first(&a->cluster, a->timeline)
+	                        ? a->repo_hash
+	                        : bytes_fnv(a->repo_hash, bytes_str(a->timeline));
+
+	return mem_fmt("%s/" CRON_DIR "/%s-%016" PRIx64, a->home, what, hash);
 }
 
 /* --- locking ------------------------------------------------------------------------------------------------------ */

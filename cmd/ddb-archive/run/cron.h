@@ -72,7 +72,7 @@ bool cron_last(const struct archive *a, const char *command, struct cron_result 
 
 /* The path HOME/archive-state/NAME, which the caller frees.  Creates the directory. */
 char *cron_file(const struct archive *a, const char *name);
-/* HOME/archive-state/WHAT-HASH, for a file that belongs to one repository.  Creates nothing. */
+/* HOME/archive-state/WHAT-HASH, for a file that belongs to one repository and timeline.  Creates nothing. */
 char *cron_repo_path(const struct archive *a, const char *what);
 
 #endif

@@ -88,11 +88,14 @@ static uint64_t kept_serial(const struct archive *a, const char *id)
 	return serial;
 }
 
-/* REPO_ABSENT also for an older copy.  One listing may miss an object that is just being replaced. */
+/*
+ * REPO_ABSENT also for an older copy.  One listing may miss an object that is just being replaced.  In a bucket the
+ * serial number stands for the sentinel, which saves a request.
+ */
 static enum repo_result look_up(const struct archive *a, const char *id)
 {
 	uint64_t kept = kept_serial(a, id), serial = 0;
-	enum repo_result r = job_state_lookup(a, KIND, id);
+	enum repo_result r = kept > 0 && a->dir == NULL ? REPO_OK : job_state_lookup(a, KIND, id);
 
 	for (unsigned i = 0; i < LISTINGS_MAX && r == REPO_OK && serial < kept; i++)
 		r = archived_serial(a, id, &serial);

@@ -55,6 +55,7 @@ struct aa {
 	struct scaler *scaler;
 	struct hosts *hosts;
 	struct tokens *tokens;
+	struct timeline_row *timeline_row;
 	struct config_row *config_row;
 	struct config_drift *config_drift;
 };

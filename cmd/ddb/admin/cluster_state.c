@@ -142,6 +142,8 @@ static void read_cluster(struct json_read *r, struct cluster_state *s)
 			json_fields_value(r, &(struct json_field){ .flag = &s->active });
 		else if (bytes_is(name, "policy_mode"))
 			json_fields_value(r, &(struct json_field){ .text = &s->policy_mode });
+		else if (bytes_is(name, "archive_note"))
+			json_fields_value(r, &(struct json_field){ .text = &s->archive_note });
 		else if (bytes_is(name, "balancing"))
 			json_fields_value(r, &(struct json_field){ .flag = &s->balancing });
 		else if (bytes_is(name, "creator_level"))
@@ -232,6 +234,7 @@ void cluster_state_fini(struct cluster_state *s)
 	free(s->stalled);
 	free(s->lost);
 	free(s->redundancy);
+	free(s->archive_note);
 	free(s->loss_time);
 	free(s->loss);
 	free(s->policy_mode);

@@ -56,6 +56,7 @@ struct cluster_state {          /* zeroed is empty; all strings and arrays are o
 	char **lost; /* the addresses of nodes that were removed as lost */
 	size_t nodes_n, partitions_n, troubles_n, tables_n, stalled_n, lost_n;
 	char *redundancy;       /* why data has fewer than three replicas, if that is no trouble; else NULL */
+	char *archive_note;     /* about a predecessor; or NULL */
 	char *loss_time, *loss; /* of the newest event that reports a loss, within a day; or NULL */
 	uint64_t losses;        /* how many such events there are */
 };

@@ -34,7 +34,7 @@
 struct rescue {
 	char *home;
 	struct cluster cluster;
-	bool dry_run, json, yes, accept_loss, stop_old_hosts;
+	bool dry_run, json, yes, accept_loss, stop_old_hosts, keep_old_hosts;
 	int lock;
 };
 
@@ -150,31 +150,52 @@ static int check(const struct rescue *r)
 	return 0;
 }
 
+static int order_fence(const struct rescue *r)
+{
+	char *path = mem_fmt("%s/" HOME_RESCUE "/" HOME_RESCUE_FENCE, r->home);
+	int code = file_replace(path, BYTES_NONE, FILE_DURABLE) == 0 ? 0 : DDB_EXIT_IO;
+
+	free(path);
+	return code;
+}
+
 /*
- * This home may be a copy, made for a drill.  Its fence would stop the real cluster.  An archive that cannot be watched
- * is no reason to refuse: it may have been lost with the hosts.
+ * This home may be a copy, made for a drill, whose fence would stop the real cluster.  So a fence needs heartbeats that
+ * have ended.  An archive that cannot be watched is no reason to refuse: it may have been lost with the hosts.
  */
 static int check_archive(const struct rescue *r)
 {
-	int code;
+	const char *url = r->cluster.archive.url;
+	int code = 0;
 
-	if (r->dry_run || r->stop_old_hosts || r->cluster.archive.url == NULL)
+	if (r->dry_run || url == NULL)
 		return 0;
-	code = run_archive(r->home, (const char *const[]){ "probe", "--watch-writers", "--verbose", NULL });
+	if (r->keep_old_hosts) {
+		log_info("--keep-old-hosts: the archive %s gets no fence, and so stops no old host", url);
+		return 0;
+	}
+	if (!r->stop_old_hosts)
+		code = run_archive(r->home, (const char *const[]){ "probe", "--watch-writers", "--verbose", NULL });
+	if (code == 0)
+		return order_fence(r);
+	if (code == DDB_EXIT_BUSY) {
+		log_err("nothing has changed: other hosts of this cluster still write to its archive %s; give "
+		        "--stop-old-hosts to stop them for good, or --keep-old-hosts if this is a rehearsal",
+		        url);
+		return DDB_EXIT_NEGATIVE;
+	}
 	if (code == ARCHIVE_LATE)
-		log_warn("the watch of the archive %s has not ended within %d s", r->cluster.archive.url,
-		         ARCHIVE_MS / 1000);
-	else if (code != 0 && code != DDB_EXIT_BUSY)
-		log_warn("the archive %s could not be read", r->cluster.archive.url);
-	if (code != 0 && code != DDB_EXIT_BUSY)
-		log_warn("it is NOT KNOWN whether other hosts still write to the archive, and the rescue goes on; make "
-		         "sure that the old hosts are stopped: see OLD HOSTS in ddb-rescue(1)");
-	if (code != DDB_EXIT_BUSY)
-		return 0;
-	log_err("nothing has changed: other hosts of this cluster still write to its archive %s, and a rescue would "
-	        "stop them for good; if that is meant, give --stop-old-hosts",
-	        r->cluster.archive.url);
-	return DDB_EXIT_NEGATIVE;
+		log_warn("the watch of the archive %s has not ended within %d s", url, ARCHIVE_MS / 1000);
+	else if (code == DDB_EXIT_INCOMPLETE)
+		log_warn("the archive %s has no heartbeat of this cluster, so it cannot show whether other hosts still "
+		         "run",
+		         url);
+	else
+		log_warn("the archive %s could not be read", url);
+	log_warn("it is NOT KNOWN whether other hosts still write to the archive, and the rescue goes on without a "
+	         "fence "
+	         "there; make sure that the old hosts are stopped: see OLD HOSTS in ddb-rescue(1)");
+	return 0;
 }
 
 /* --- steps */
@@ -238,7 +259,7 @@ static void fence_archive(const char *home)
 	char id[2 * sizeof c.id + 2];
 	const char *const words[] = { "adopt", "--rescued", "--only-fence", "--cluster", id, NULL };
 
-	if (cluster_load(home, &c) == 0 && c.archive.url != NULL &&
+	if (home_has(home, HOME_RESCUE_FENCE) && cluster_load(home, &c) == 0 && c.archive.url != NULL &&
 	    home_read_line(home, HOME_RESCUE_PREDECESSOR, id, sizeof id) && run_archive(home, words) != 0)
 		log_warn("the archive %s is not fenced yet, so it stops no old host; the new cluster fences it as soon "
 		         "as it runs and reaches it",
@@ -346,8 +367,10 @@ int rescue_run(int argc, char **argv)
 		OPT_FLAG('y', "yes", "do not ask for a confirmation", &r.yes),
 		OPT_FLAG(0, "accept-loss", "go on although this host lacks key ranges; they become empty",
 		         &r.accept_loss),
-		OPT_FLAG(0, "stop-old-hosts", "go on although other hosts still write to the archive",
+		OPT_FLAG(0, "stop-old-hosts", "fence the archive, which stops other hosts even if they still run",
 		         &r.stop_old_hosts),
+		OPT_FLAG(0, "keep-old-hosts", "for a rehearsal on a copy: neither watch nor fence the archive",
+		         &r.keep_old_hosts),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -357,6 +380,8 @@ int rescue_run(int argc, char **argv)
 	int code;
 
 	command_parse(&usage, argc, argv);
+	if (r.stop_old_hosts && r.keep_old_hosts)
+		opt_fail(&usage, "give either --stop-old-hosts or --keep-old-hosts");
 	if (fault_arm(getenv("DDB_FAULT")) != 0 || (r.home = home_region_find(&where)) == NULL)
 		return DDB_EXIT_USAGE;
 	umask(077);

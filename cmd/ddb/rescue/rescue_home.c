@@ -16,6 +16,7 @@
 #include "home/here.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
+#include "home/home_timeline.h"
 #include "home/host_cert.h"
 #include "join/join_address.h"
 #include "join/join_file.h"
@@ -148,14 +149,14 @@ static bool prepare_by_hand(const char *home, const char *stage, struct cluster 
 	return cluster_save(stage, c) == 0 && (names.n == 0 || issue_certificate(stage, &names));
 }
 
-static bool name_predecessor(const char *stage, const struct cluster *old)
+static bool name_predecessor(const char *home, const char *stage, const struct cluster *old)
 {
-	char *path = mem_fmt("%s/" HOME_RESCUE_PREDECESSOR, stage);
+	char *path = mem_fmt("%s/" HOME_RESCUE_PREDECESSOR, stage), id[HOME_TIMELINE_BYTES];
 	struct buf line = { 0 };
 	bool ok;
 
-	buf_hex(&line, (struct bytes){ old->id, sizeof old->id });
-	buf_u8(&line, '\n');
+	home_timeline_get(home, old, id);
+	buf_fmt(&line, "%s\n", id);
 	ok = file_replace(path, buf_view(&line), FILE_DURABLE) == 0;
 	buf_fini(&line);
 	free(path);
@@ -174,7 +175,8 @@ bool rescue_home_prepare(const char *home, const struct cluster *old)
 		if (!rescue_home_has_node(home, &old->nodes[i]))
 			cluster_remove_node(&c, old->nodes[i].name);
 	entropy_fill(c.id, sizeof c.id);
-	ok = ok && (c.hosts_n > 0 ? prepare_listed : prepare_by_hand)(home, stage, &c) && name_predecessor(stage, old);
+	ok = ok && (c.hosts_n > 0 ? prepare_listed : prepare_by_hand)(home, stage, &c) &&
+	     name_predecessor(home, stage, old);
 	cluster_fini(&c);
 	free(stage);
 	return ok;
@@ -298,10 +300,13 @@ static bool exchange_node(const char *home, const char *name, const char *node, 
 
 char *rescue_home_finish(const char *home)
 {
-	static const char *const replaced[] = { HOST_CERT_AUTHORITY, HOST_CERT_AUTHORITY_KEY, HOST_CERT_OWN,
-		                                "tls/issued",        HOME_RESCUE_PREDECESSOR, NULL };
+	static const char *const replaced[] = {
+		HOST_CERT_AUTHORITY,     HOST_CERT_AUTHORITY_KEY, HOST_CERT_OWN, "tls/issued",
+		HOME_RESCUE_PREDECESSOR, HOME_RESCUE_FENCE,       NULL
+	};
 	/* The archive's state is about the old cluster's folder of the repository. */
-	static const char *const dropped[] = { JOIN_FILE_HOSTS, JOIN_ADDRESS_FILE, "archive-state", NULL };
+	static const char *const dropped[] = { JOIN_FILE_HOSTS, JOIN_ADDRESS_FILE, "archive-state", HOME_TIMELINE,
+		                               NULL };
 	struct cluster old = { 0 }, new = { 0 };
 	char *stage, *name, *saved;
 	bool ok;

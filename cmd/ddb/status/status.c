@@ -374,6 +374,8 @@ static void log_notes(const struct status *s)
 	status_note_supervisors(s);
 	log_fault_note(s);
 	log_level_note(&s->state);
+	if (s->state.archive_note != NULL)
+		log_info("note: %s", s->state.archive_note);
 	if (s->state.redundancy != NULL && !s->in_memory)
 		log_info("note: %s", s->state.redundancy);
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)

@@ -316,7 +316,8 @@ static bool is_omitted(const char *name)
 	return strcmp(name, "active") == 0 || strcmp(name, "epoch") == 0 || strcmp(name, "troubles") == 0 ||
 	       strcmp(name, "balancing") == 0 || strcmp(name, "policy_mode") == 0 ||
 	       strcmp(name, "stalled_drains") == 0 || strcmp(name, "lost_nodes") == 0 ||
-	       strcmp(name, "deleted_tables") == 0 || strcmp(name, "last_loss tables") == 0;
+	       strcmp(name, "deleted_tables") == 0 || strcmp(name, "archive_note") == 0 ||
+	       strcmp(name, "last_loss tables") == 0;
 }
 
 /* r->token is the object. */

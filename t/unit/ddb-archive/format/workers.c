@@ -108,7 +108,7 @@ static int change(struct archive *own, size_t i, void *arg)
 TEST(the_guard_sees_the_changes_of_all_threads)
 {
 	char text[] = "stays";
-	struct repo_options o = { .fence = "c/fenced", .check_encryption = true, .guard = refuse_deletes, .guard_arg = text };
+	struct repo_options o = { .fence = "c/fenced", .check_encryption = true };
 	struct buf why = { 0 };
 	char *url;
 
@@ -116,6 +116,7 @@ TEST(the_guard_sees_the_changes_of_all_threads)
 	repo_close(bench.repo);
 	o.url = url = mem_fmt("dir:%s/a", bench_dir);
 	bench.repo = repo_open(&o, &why);
+	repo_set_guard(bench.repo, refuse_deletes, text);
 	CHECK_INT(workers_run(&bench, 16, AT_ONCE, change, text), 0);
 	CHECK_INT(puts_asked, 16);
 	free(url);

@@ -1,0 +1,123 @@
+#include "timeline/dispute.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "format/predecessor.h"
+#include "timeline/succession.h"
+
+#define FORKS "fork/"
+#define SETTLED "-settled"
+
+enum answer { UNANSWERED, DISPUTED, IS_SETTLED };
+
+struct objection {
+	struct claim_fork fork;
+	char child[CLAIM_ID_DIGITS + 1];
+	enum answer answer;
+};
+
+struct objections {
+	const char *party; /* the timeline that is their parent or child */
+	struct objection *v;
+	size_t n;
+};
+
+int dispute_object(struct archive *a, const struct claim_fork *fork)
+{
+	char *name = mem_fmt(FORKS "%s-%s-%016" PRIx64 "-%016" PRIx64, fork->parent, a->id, fork->series, fork->serial);
+	int code = archive_put_marker(a, name);
+
+	free(name);
+	return code;
+}
+
+static bool add_objection(void *arg, const char *name, uint64_t bytes)
+{
+	struct objections *all = arg;
+	struct objection o = { .answer = UNANSWERED };
+	const char *rest = predecessor_parse_id(name + strlen(FORKS), o.fork.parent);
+
+	(void)bytes;
+	if (rest != NULL && (rest = predecessor_parse_id(rest, o.child)) != NULL &&
+	    archive_numbers(rest, (uint64_t *const[]){ &o.fork.series, &o.fork.serial }, 2) != NULL &&
+	    (strcmp(o.fork.parent, all->party) == 0 || strcmp(o.child, all->party) == 0))
+		MEM_PUSH(all->v, all->n, o);
+	return true;
+}
+
+static bool add_answer(void *arg, const char *name, uint64_t bytes)
+{
+	const struct objections *all = arg;
+	const char *child = strrchr(name, '/') + 1;
+
+	(void)bytes;
+	for (size_t i = 0; i < all->n; i++)
+		if (strncmp(child, all->v[i].child, CLAIM_ID_DIGITS) == 0 && all->v[i].answer != IS_SETTLED)
+			all->v[i].answer = strcmp(child + CLAIM_ID_DIGITS, SETTLED) == 0 ? IS_SETTLED : DISPUTED;
+	return true;
+}
+
+static int read_objections(struct archive *a, struct objections *all)
+{
+	enum repo_result r = repo_list(a->repo, FORKS, NULL, add_objection, all);
+
+	for (size_t i = 0; i < all->n && r == REPO_OK; i++) {
+		char *prefix = mem_fmt("%s/rival/", all->v[i].fork.parent);
+
+		if (i == 0 || strcmp(all->v[i].fork.parent, all->v[i - 1].fork.parent) != 0)
+			r = repo_list(a->repo, prefix, NULL, add_answer, all);
+		free(prefix);
+	}
+	return r == REPO_OK ? 0 : archive_failed(a, FORKS, r);
+}
+
+static int put_answer(struct archive *a, struct objection *o, enum answer answer)
+{
+	char *name = mem_fmt("%s/rival/%s%s", a->id, o->child, answer == IS_SETTLED ? SETTLED : "");
+	int code = archive_put_marker(a, name);
+
+	o->answer = answer;
+	free(name);
+	return code;
+}
+
+int dispute_find(struct archive *a, const struct claim *c, struct dispute *out)
+{
+	struct objections all = { .party = a->id };
+	int code = read_objections(a, &all);
+
+	*out = (struct dispute){ "", "" };
+	for (size_t i = 0; i < all.n && code == 0; i++) {
+		enum succession_state state = SUCCESSION_INHERITED;
+		struct objection *o = &all.v[i];
+		bool is_owner = strcmp(o->fork.parent, a->id) == 0;
+
+		if (is_owner && o->answer == UNANSWERED)
+			code = put_answer(a, o, claim_is_original(c, &o->fork) ? IS_SETTLED : DISPUTED);
+		if (!is_owner && o->answer == DISPUTED)
+			code = succession_state(a, o->fork.parent, &state);
+		if (o->answer == DISPUTED && state != SUCCESSION_TAKEN) {
+			memcpy(out->folder, o->fork.parent, sizeof out->folder);
+			memcpy(out->child, o->child, sizeof out->child);
+		}
+	}
+	free(all.v);
+	return code;
+}
+
+int dispute_settle(struct archive *a, size_t *n)
+{
+	struct objections all = { .party = a->id };
+	int code = read_objections(a, &all);
+
+	for (size_t i = 0; i < all.n && code == 0; i++)
+		if (strcmp(all.v[i].fork.parent, a->id) == 0 && all.v[i].answer != IS_SETTLED) {
+			code = put_answer(a, &all.v[i], IS_SETTLED);
+			++*n;
+		}
+	free(all.v);
+	return code;
+}

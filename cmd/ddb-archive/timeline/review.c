@@ -1,0 +1,152 @@
+#include "timeline/review.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "calls/rpc_admin.h"
+#include "format/predecessor.h"
+#include "timeline/claim_row.h"
+#include "timeline/dispute.h"
+#include "timeline/guard.h"
+#include "timeline/succession.h"
+
+#define REPLACES_MAX 64
+
+static int answered(enum result r)
+{
+	if (r == RESULT_OK || r == RESULT_NOT_SUPPORTED)
+		return 0;
+	log_err("autoadmin does not answer about the cluster's timeline (%s); see `ddb status`", result_info(r)->name);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+static int describe_dispute(struct archive *a, const struct claim *c, char text[TROUBLE_TEXT_MAX])
+{
+	struct dispute d;
+	int code = dispute_find(a, c, &d);
+
+	text[0] = '\0';
+	if (code == 0 && d.folder[0] != '\0')
+		snprintf(text, TROUBLE_TEXT_MAX,
+		         "two copies of this cluster have run, and nobody can tell which is the original; %s has begun "
+		         "the "
+		         "timeline %s.  Both archive, but neither deletes anything until you run this on the original: "
+		         "`ddb-archive take-over --cluster %s`",
+		         strcmp(d.child, a->id) == 0 ? "this one" : "the other one", d.child, d.folder);
+	return code;
+}
+
+static int describe_predecessors(struct archive *a, char text[TROUBLE_TEXT_MAX])
+{
+	struct predecessor *v;
+	size_t n;
+	int code = predecessor_list(a, &v, &n);
+
+	text[0] = '\0';
+	for (size_t i = 0; i < n && code == 0 && text[0] == '\0'; i++) {
+		enum succession_state state;
+
+		code = succession_state(a, v[i].id, &state);
+		if (state == SUCCESSION_INHERITED)
+			snprintf(text, TROUBLE_TEXT_MAX,
+			         "this cluster only reads the archive of a predecessor, and never prunes it; if that "
+			         "cluster is gone for good, run `ddb-archive take-over --cluster %s`",
+			         v[i].id);
+	}
+	free(v);
+	return code;
+}
+
+static bool has_same_texts(const struct claim_row *x, const struct claim_row *y)
+{
+	return strcmp(x->note, y->note) == 0 && strcmp(x->trouble, y->trouble) == 0;
+}
+
+int review_publish(struct archive *a, bool predecessors)
+{
+	struct claim_row row, wanted;
+	enum result r;
+	int code;
+
+	if (!archive_is_configured(a) || guard_is_stopped(a))
+		return 0;
+	r = claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row);
+	if (r != RESULT_OK)
+		return answered(r);
+	wanted = row;
+	code = describe_dispute(a, &row.claim, wanted.trouble);
+	if (code == 0 && predecessors)
+		code = describe_predecessors(a, wanted.note);
+	for (unsigned i = 0; i < REPLACES_MAX && code == 0 && !has_same_texts(&row, &wanted); i++) {
+		memcpy(row.note, wanted.note, sizeof row.note);
+		memcpy(row.trouble, wanted.trouble, sizeof row.trouble);
+		r = claim_row_replace(a, &row);
+		code = r == RESULT_CONDITION_FAILED ? 0 : answered(r);
+		if (!predecessors)
+			memcpy(wanted.note, row.note, sizeof row.note);
+	}
+	return code;
+}
+
+/* --- erasure ------------------------------------------------------------------------------------------------------ */
+
+struct verdict {
+	uint64_t wait_ms;
+	char dispute[TROUBLE_TEXT_MAX];
+};
+
+/* The time comes first, so that no objection within it is missed.  A stopped home may be a copy, so it waits once. */
+static int judge(struct archive *a, bool has_waited, struct verdict *out)
+{
+	struct claim_row row = { .version = 0 };
+	uint64_t silence_ms;
+	int code = guard_beat(a);
+
+	*out = (struct verdict){ 0, "" };
+	if (code != 0 || !guard_has_heartbeats(a))
+		return code;
+	silence_ms = claim_silence_ms(guard_interval_ms(a));
+	if (guard_is_stopped(a)) {
+		claim_row_read_copy(a, &row);
+		out->wait_ms = has_waited || row.claim.n == 0 ? 0 : silence_ms;
+	} else {
+		const struct claim_series *s;
+
+		code = answered(claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row));
+		s = claim_find(&row.claim, guard_series(a));
+		if (s != NULL && (s->epoch != row.epoch || s->erase_ms == CLAIM_NOT_YET))
+			out->wait_ms = silence_ms;
+		else if (s != NULL && s->erase_ms > row.now_ms)
+			out->wait_ms = s->erase_ms - row.now_ms;
+	}
+	return code == 0 ? describe_dispute(a, &row.claim, out->dispute) : code;
+}
+
+int review_may_erase(struct archive *a, bool *may)
+{
+	struct verdict v;
+	int code = judge(a, false, &v);
+
+	*may = code == 0 && v.wait_ms == 0 && v.dispute[0] == '\0';
+	return code;
+}
+
+int review_await_erasure(struct archive *a, struct cron *cron)
+{
+	struct verdict v;
+	int code = judge(a, false, &v);
+
+	while (code == 0 && v.wait_ms > 0 && v.dispute[0] == '\0') {
+		cron_progress(cron, "waiting %.0f s, in case another copy of this cluster runs",
+		              (double)v.wait_ms / 1000);
+		code = rpc_rest_unless(a->link, &cron->stop, v.wait_ms) ? judge(a, true, &v) : DDB_EXIT_INCOMPLETE;
+	}
+	if (code != 0 || v.dispute[0] == '\0')
+		return code;
+	review_publish(a, false);
+	log_err("nothing has changed: %s", v.dispute);
+	return DDB_EXIT_NEGATIVE;
+}

@@ -1,0 +1,143 @@
+#include "timeline/timeline.h"
+
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "calls/rpc_admin.h"
+#include "format/job_notice.h"
+#include "format/predecessor.h"
+#include "home/home_timeline.h"
+#include "run/job.h"
+#include "timeline/claim_row.h"
+#include "timeline/dispute.h"
+#include "timeline/guard.h"
+#include "timeline/owner.h"
+#include "timeline/succession.h"
+
+#define OPENS_MAX 3 /* the home may be behind the catalogue, and that behind the archive */
+#define REPLACES_MAX 64
+
+int timeline_open(struct archive *a, const struct archive_options *o)
+{
+	int code = archive_open(a, o);
+
+	if (code == 0)
+		guard_open(a);
+	return code;
+}
+
+void timeline_close(struct archive *a)
+{
+	guard_close(a);
+	archive_close(a);
+}
+
+bool timeline_has_changed(const struct archive *a)
+{
+	char id[HOME_TIMELINE_BYTES];
+
+	home_timeline_get(a->home, &a->cluster, id);
+	return strcmp(id, a->timeline) != 0;
+}
+
+/* This does not wait for a quorum. */
+static bool catalogue_answers(struct archive *a)
+{
+	struct claim_row row;
+
+	return !guard_is_stopped(a) && claim_row_read(a, 0, &row) == RESULT_OK;
+}
+
+int timeline_enter(struct archive *a, const struct archive_options *o)
+{
+	struct claim_fork fork;
+	enum repo_result r;
+	int code = timeline_open(a, o);
+
+	if (code != 0 || job_is_child() || !guard_has_heartbeats(a) || !catalogue_answers(a))
+		return code;
+	for (unsigned i = 1; (r = owner_check(a)) != REPO_OK; i++) {
+		if (i == OPENS_MAX || !timeline_has_changed(a))
+			return archive_failed(a, "heartbeat", r);
+		timeline_close(a);
+		if ((code = timeline_open(a, o)) != 0)
+			return code;
+	}
+	timeline_link_parent(a, &fork); /* the agent repeats that, and a restore needs no right to write */
+	return 0;
+}
+
+int timeline_confirm(struct archive *a)
+{
+	enum repo_result r;
+
+	if (!guard_has_heartbeats(a) || predecessor_is_view(a))
+		return 0;
+	if (guard_is_stopped(a)) {
+		if (owner_check_stopped(a) != REPO_OK)
+			log_warn("%s", repo_why(a->repo));
+		return 0;
+	}
+	r = owner_check(a);
+	return r == REPO_OK ? 0 : archive_failed(a, "heartbeat", r);
+}
+
+int timeline_leave(struct archive *a)
+{
+	enum repo_result r = guard_has_heartbeats(a) ? owner_check(a)
+	                                             : REPO_OK; /* they tell when the histories parted */
+
+	if (r == REPO_OK)
+		r = owner_leave(a);
+	log_err("%s", repo_why(a->repo));
+	return r == REPO_UNAVAILABLE ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_NEGATIVE;
+}
+
+static int no_catalogue(enum result r)
+{
+	log_err("the timeline cannot be linked to its parent: autoadmin answers %s", result_info(r)->name);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+static bool is_unlinked(const struct archive *a, const struct claim *c)
+{
+	return c->fork.parent[0] != '\0' && strcmp(c->timeline, a->id) == 0;
+}
+
+int timeline_link_parent(struct archive *a, struct claim_fork *out)
+{
+	struct claim_row row;
+	struct archive parent;
+	enum result r = claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row);
+	int code;
+
+	*out = (struct claim_fork){ .end = 0 };
+	if (r != RESULT_OK)
+		return no_catalogue(r);
+	if (!is_unlinked(a, &row.claim))
+		return 0;
+	*out = row.claim.fork;
+	parent = predecessor_view(a, out->parent);
+	code = dispute_object(a, out);
+	if (code == 0)
+		code = succession_inherit_hidden(a, &parent, true);
+	if (code == 0)
+		code = predecessor_link_fork(a, &parent, out->end);
+	job_notice_changed(a, NULL, NULL);
+	return code;
+}
+
+int timeline_finish_fork(struct archive *a)
+{
+	struct claim_row row;
+	enum result r = claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row);
+
+	for (unsigned i = 0; i < REPLACES_MAX && (r == RESULT_OK || r == RESULT_CONDITION_FAILED); i++) {
+		if (!is_unlinked(a, &row.claim))
+			return 0;
+		row.claim.fork = (struct claim_fork){ .end = 0 };
+		r = claim_row_replace(a, &row);
+	}
+	return no_catalogue(r);
+}

@@ -1,0 +1,18 @@
+/* timeline_row: the catalogue's row about the cluster's folder of the archive (calls/timeline_msg.h). */
+#ifndef AUTOADMIN_TIMELINE_ROW_H
+#define AUTOADMIN_TIMELINE_ROW_H
+
+#include "calls/timeline_msg.h"
+#include "env/aa.h"
+
+struct timeline_row {
+	struct buf raw;
+	struct timeline_msg is; /* points into raw */
+};
+
+bool timeline_row_load(struct aa *a, struct bytes row);
+void timeline_row_clear(struct aa *a);
+void timeline_row_tick(struct aa *a); /* reports the row's trouble */
+void timeline_row_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+
+#endif
