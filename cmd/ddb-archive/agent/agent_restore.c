@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "agent/agent_impl.h"
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -14,10 +15,12 @@
 #include "format/intent.h"
 #include "format/object.h"
 #include "format/predecessor.h"
+#include "format/restorable_time.h"
 #include "pitr/history.h"
 #include "restore/restore_schema.h"
 #include "timeline/timeline.h"
 
+#define PUSH_MS 3000     /* a restore to the latest time waits so long for the last writes */
 #define PERIODS_MAX 1000 /* in one answer; the newest */
 
 /* --- tables with point-in-time recovery --------------------------------------------------------------------------- */
@@ -154,14 +157,19 @@ static void read_window(struct agent_request *q)
 	pitr_fini(&p);
 }
 
+static void start_push(struct agent *g, struct bytes table)
+{
+	char *name = mem_copy(table.p, table.n);
+
+	if (namespace_name_ok(table))
+		job_enqueue(g->jobs, JOB_PUSH, table, (const char *const[]){ "push", "--", name, NULL });
+	free(name);
+}
+
 void agent_window(struct agent_request *q)
 {
-	if (bytes_is(object_bytes(q->m.body, "First"), "push") && namespace_name_ok(q->m.name)) {
-		char *name = mem_copy(q->m.name.p, q->m.name.n);
-
-		job_enqueue(q->g->jobs, JOB_PUSH, q->m.name, (const char *const[]){ "push", "--", name, NULL });
-		free(name);
-	}
+	if (bytes_is(object_bytes(q->m.body, "First"), "push"))
+		start_push(q->g, q->m.name);
 	agent_identify_table(q, q->m.name);
 	agent_defer(q, AGENT_REQUESTS, read_window, agent_finish);
 }
@@ -259,6 +267,21 @@ static bool find_source(struct agent_request *q, struct archive *of, struct pitr
 	return is_in_window(q, of, p, *time);
 }
 
+static bool wants_latest(const struct agent_request *q)
+{
+	return q->table > 0 && object_bytes(q->m.body, "Backup").n == 0 && object_u64(q->m.body, "Time") == 0;
+}
+
+/* The table may be unable to answer, or the clocks may differ.  Then the last round's time has to do. */
+static void await_push(struct agent_request *q)
+{
+	uint64_t waited_ms = clock_ms() - q->came_ms, asked = clock_wall_us() - waited_ms * 1000, time;
+	struct wait w = wait_begin(waited_ms < PUSH_MS ? PUSH_MS - waited_ms : 0, WAIT_CLUSTER);
+
+	while (wait_more(&w) && restorable_time_of(q->a, q->table, &time) == 0 && time < asked)
+		;
+}
+
 static void define_table(struct agent_request *q)
 {
 	struct bytes body = q->m.body, definition = object_bytes(body, "Definition");
@@ -266,6 +289,8 @@ static void define_table(struct agent_request *q)
 	struct archive of;
 	uint64_t time;
 
+	if (wants_latest(q))
+		await_push(q);
 	if (!item_check(definition)) {
 		agent_answer(q, RESULT_INTERNAL, BYTES_LIT("malformed"));
 	} else if (agent_has_room(q) && find_source(q, &of, &p, &time)) {
@@ -296,5 +321,7 @@ void agent_restore(struct agent_request *q)
 	q->kind = &agent_backups;
 	agent_reserve(q, JOB_RESTORE);
 	agent_identify_table(q, object_bytes(q->m.body, "Source"));
+	if (wants_latest(q))
+		start_push(q->g, object_bytes(q->m.body, "Source"));
 	agent_defer(q, AGENT_REQUESTS, define_table, create_table);
 }
