@@ -238,11 +238,12 @@ wipe() { # NODE
 	rm -r "$DDB_HOME"
 	mv "$TEMP/copy" "$DDB_HOME"
 	cluster_start
-	run -1 ddb-archive push --repo "$archive" tab
+	run -0 ddb-archive push --repo "$archive" tab
 	assert_output --partial 'reset to an older copy'
 	for n in 1 2 3 4 5 6 7 8 9; do ddb put tab - <<<"{\"pk\":\"other$n\"}"; done
-	run -1 ddb-archive push --repo "$archive" tab
-	assert_output --partial 'reset to an older copy'
+	assert_equal "$(ddb-archive restore --repo "$archive" --print tab | jq -r .pk.S | sort | xargs)" "$(echo old other{1..9})"
+	run -0 ddb-archive restore --repo "$archive" --cluster "$(sed -n 's/^cluster //p' "$DDB_HOME/cluster")" --print tab
+	assert_equal "$(jq -r .pk.S <<<"$output" | sort | xargs)" 'new old'
 	run -0 ddb-archive push --repo "${archive}2" tab
 }
 

@@ -157,7 +157,7 @@ has_definitions() { # COUNT
 }
 
 # bats test_tags=long
-@test "export: of a cluster that was reset to an older copy fails, instead of giving the other history" {
+@test "export: of a cluster that was reset to an older copy never gives the other history" {
 	expect_faults
 	cluster_start --replicas 1
 	followed tab
@@ -171,6 +171,9 @@ has_definitions() { # COUNT
 	rm -r "$DDB_HOME/node-a"
 	mv "$TEMP/older" "$DDB_HOME/node-a"
 	cluster_start --archive-wait 0
-	run -1 ddb export tab s3://exports
-	assert_output --partial 'was reset to an older copy'
+	wait_for ddb-archive export tab --bucket exports
+	[ -s "$DDB_HOME/timeline" ]
+	run -0 find "$DDB_HOME/buckets/exports" -name '*.gz' -exec zcat {} +
+	refute_output --partial undone
+	wait_for sh -c 'ddb events | grep "was reset to an older copy"'
 }

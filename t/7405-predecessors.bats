@@ -84,7 +84,7 @@ first_life() {
 
 # bats test_tags=long
 @test "predecessor: a second recovery, encrypted, and prune keeps what is needed" {
-	local second later
+	local second later middle
 	new_cluster a "$TEMP/repo"
 	ddb-archive key
 	cp "$DDB_HOME/archive.key" "$TEMP/key"
@@ -103,6 +103,7 @@ first_life() {
 	later=$EPOCHREALTIME
 	wait_for is_past "$later"
 	ddb del notes 2
+	middle=$(cluster_id)
 	lose_cluster
 	new_cluster c "$TEMP/repo"
 	run -0 ddb-archive recover
@@ -117,6 +118,8 @@ first_life() {
 	ddb restore notes --to-time "$later" --as later
 	assert_equal "$(ids earlier) / $(ids later)" '1 2 / 2 3 4'
 
+	ddb-archive take-over --cluster "$OLD" --force
+	ddb-archive take-over --cluster "$middle" --force
 	ddb-archive prune --keep-within 1ms
 	assert_equal "$(ddb-archive list --cluster "$OLD" -j | jq -r .table | sort | xargs)" 'notes unrecovered'
 	run -8 ddb-archive restore notes --to-time "$EARLIER" --as pruned
@@ -181,7 +184,7 @@ first_life() {
 	new_cluster b
 	before=$(find "$TEMP/repo/$OLD" -type f | sort)
 	run -0 ddb-archive prune --keep-within 1ms
-	assert_output --partial "cluster $OLD has written to its archive since it was recovered"
+	assert_output --partial "the archive of cluster $OLD is only read"
 	assert_equal "$(find "$TEMP/repo/$OLD" -type f | sort)" "$before"
 }
 

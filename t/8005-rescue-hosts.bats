@@ -287,10 +287,10 @@ is_shut_out() { # HOST
 	on c ip route add prohibit 10.77.0.1/32
 	on c ip route add prohibit 10.77.0.2/32
 	wait_for on a ddb put notes '{"id":"zombie"}'
-	rm -rf "${TEMP:?}"/repo/*
-	run -0 on c ddb rescue --yes
+	run -1 on c ddb rescue --yes
+	assert_output --partial 'still write to its archive'
+	run -0 on c ddb rescue --yes --stop-old-hosts
 	assert_line --partial 'ACKNOWLEDGE WRITES that the new cluster never gets'
-	assert_line --partial 'so it cannot show whether other hosts still run'
 	wait_for is_shut_out a
 	run -7 on a ddb up -d 3>&-
 	assert_output --partial 'a rescue has shut it out'
@@ -361,6 +361,19 @@ dead_cluster_with_archive() {
 has_gone_on_with_a_warning() {
 	assert_line --partial 'it is NOT KNOWN whether other hosts still write to the archive, and the rescue goes on'
 	assert_line --partial 'rescued; the report and the old files are in'
+	assert_equal "$(find "$TEMP/repo" "$TEMP/c" -name 'fence*')" ''
+}
+
+# bats test_tags=long
+@test "rescue: an archive without heartbeats gets no fence, not even from the new cluster" {
+	dead_cluster_with_archive
+	rm -rf "${TEMP:?}"/repo/*/owner
+	run -2 on c ddb rescue --yes --stop-old-hosts --keep-old-hosts
+	run -0 on c ddb rescue --yes
+	assert_line --partial 'so it cannot show whether other hosts still run'
+	on c ddb up -d 3>&-
+	wait_for test ! -e "$TEMP/c/predecessor"
+	has_gone_on_with_a_warning
 }
 
 # bats test_tags=long
