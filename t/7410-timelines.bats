@@ -216,6 +216,7 @@ cold_copy() {
 	start real
 	on real ddb backup --delete "$ARN"
 	assert_equal "$(on real ddb backup --list --json)" ''
+	run -3 on real timeout --preserve-status 5 ddb-archive prune
 	is_stored "$ARN"
 	on real ddb-archive prune
 	refute is_stored "$ARN"

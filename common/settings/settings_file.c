@@ -65,7 +65,8 @@ uint64_t settings_file_number(const char *home, enum setting id)
 	struct settings_list list;
 	struct buf unused = { 0 };
 	bool is_read = settings_file_read(home, SETTINGS_FILE_CLUSTER, &list, &unused) == 0;
-	uint64_t number = settings_number(s, is_read ? settings_list_get(&list, s->name) : NULL);
+	const char *value = is_read ? settings_list_get(&list, s->name) : NULL;
+	uint64_t number = settings_number(s, value != NULL ? value : s->fallback);
 
 	settings_list_fini(&list);
 	buf_fini(&unused);

@@ -14,6 +14,7 @@
 #include "run/cron.h"
 #include "run/sentinel.h"
 #include "timeline/guard.h"
+#include "timeline/timeline.h"
 
 #define PROBE_MS 3000 /* between probes */
 #define ROOM_BYTES_MIN (1u << 20)
@@ -169,7 +170,8 @@ static void on_tick(uv_timer_t *t)
 	keep_alive(h);
 	check_sentinel(h);
 	report_gaps(h);
-	report_trouble(h, now);
+	if (!timeline_has_changed(h->a)) /* else all jobs fail, and the agent is about to start anew */
+		report_trouble(h, now);
 }
 
 struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs, struct net_peer *autoadmin)
