@@ -11,7 +11,7 @@
 
 #define MAGIC_BYTES 14
 #define ZLIB_LEVEL 1
-#define ZSTD_LEVEL 1
+#define ZSTD_LEVEL (-1) /* from level 1 on literals are entropy-coded, which doubles the time */
 #define ZLIB_OF_NOTHING "\x78\x5e\x01\x00\x00\xff\xff\x00\x00\x00\x01" /* as earlier versions write it */
 
 /* --- compression */

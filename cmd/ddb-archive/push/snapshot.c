@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/condvar.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -16,7 +17,8 @@
 #include "push/leader.h"
 
 #define PAGE_BYTES (128u << 10) /* the leader serves no client while it fills a page */
-#define PAUSE_US_MAX 100000     /* a longer page has waited for an election */
+#define TURN_US_MAX 20000       /* a longer page waits for a disk or an election, and holds nobody up */
+#define HOSTS 64                /* hosts with the same hash share their turns */
 #define PART_BYTES (4u << 20)
 #define PARTS_AT_ONCE 4
 #define PART_COPIES 3 /* in memory: the items, compressed, and encrypted */
@@ -42,7 +44,6 @@ struct taking {
 	struct buf last, answer;
 	uint64_t parts, count;
 	uint64_t between_ms; /* when `between` is due */
-	uint64_t page_us;    /* when the next page is due */
 	double covered;      /* the share of the key range that is read */
 };
 
@@ -109,17 +110,54 @@ static int put_part(struct taking *t, struct copier *c, uint64_t number)
 	return code;
 }
 
-/* After each page the scan pauses for as long as that took, to leave the leader time for clients. */
+/*
+ * A host fills one page at a time for all snapshots of this process, so they take at most one of its cores from clients.
+ * That is why this state is global.
+ */
+static struct turn {
+	pthread_mutex_t lock;
+	pthread_cond_t ended;
+	bool taken;
+} turns[HOSTS];
+
+static void init_turns(void)
+{
+	for (size_t i = 0; i < HOSTS; i++) {
+		pthread_mutex_init(&turns[i].lock, NULL);
+		condvar_init(&turns[i].ended);
+	}
+}
+
+static struct turn *take_turn(const struct location_part *part)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	const char *leader = part->replicas > 0 ? part->replica[0] : "", *port = strrchr(leader, ':');
+	struct bytes host = { (const uint8_t *)leader, port != NULL ? (size_t)(port - leader) : 0 }; /* or "unix" */
+	struct turn *turn = &turns[bytes_fnv(BYTES_FNV, host) % HOSTS];
+
+	pthread_once(&once, init_turns);
+	pthread_mutex_lock(&turn->lock);
+	while (turn->taken && condvar_wait_us(&turn->ended, &turn->lock, TURN_US_MAX))
+		;
+	turn->taken = true;
+	pthread_mutex_unlock(&turn->lock);
+	return turn;
+}
+
+static void end_turn(struct turn *turn)
+{
+	pthread_mutex_lock(&turn->lock);
+	turn->taken = false;
+	pthread_mutex_unlock(&turn->lock);
+	pthread_cond_signal(&turn->ended);
+}
+
 static enum result read_page(struct taking *t, struct rpc *link, struct msg_page *m)
 {
-	uint64_t began = clock_us();
+	struct turn *turn = take_turn(t->part);
 	struct buf q = { 0 };
 	enum result r;
 
-	if (began < t->page_us) {
-		wait_sleep_us(t->page_us - began);
-		began = clock_us();
-	}
 	msg_put_scan(&q,
 	             &(struct msg_scan){ .group = t->part->group,
 	                                 .table = t->p->table.id,
@@ -134,7 +172,7 @@ static enum result read_page(struct taking *t, struct rpc *link, struct msg_page
 	if (r == RESULT_OK && !msg_get_page(buf_view(&t->answer), m, MSG_VERSION))
 		r = RESULT_INTERNAL;
 	buf_fini(&q);
-	t->page_us = clock_us() + MIN(clock_us() - began, PAUSE_US_MAX);
+	end_turn(turn);
 	return r;
 }
 
