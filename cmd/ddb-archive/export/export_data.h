@@ -1,4 +1,4 @@
-/* export_data: writes the items or the changes of a table into the data files of an export, several partitions at once. */
+/* export_data: writes the items or the changes of a table into the data files of an export. */
 #ifndef ARCHIVE_EXPORT_EXPORT_DATA_H
 #define ARCHIVE_EXPORT_EXPORT_DATA_H
 

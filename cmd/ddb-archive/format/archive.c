@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/condvar.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -26,6 +27,8 @@
 #define LEVEL_ASK_MS 5000
 
 struct archive_shared {
+	struct archive_bounds bounds;
+
 	pthread_mutex_t links_lock;
 	struct rpc **idle_links;
 	size_t idle_links_n;
@@ -153,6 +156,19 @@ static void find_settings_files(struct archive *a)
 	}
 }
 
+static struct archive_shared *shared_new(void)
+{
+	struct archive_shared *s = mem_new(sizeof *s);
+
+	pthread_mutex_init(&s->bounds.long_log, NULL);
+	pthread_mutex_init(&s->bounds.committed, NULL);
+	pthread_mutex_init(&s->bounds.scans, NULL);
+	condvar_init(&s->bounds.page_ended);
+	pthread_mutex_init(&s->links_lock, NULL);
+	pthread_mutex_init(&s->level_lock, NULL);
+	return s;
+}
+
 int archive_open(struct archive *a, const struct archive_options *o)
 {
 	*a = (struct archive){ .verbose = o->verbose, .home = find_home(o->home) };
@@ -181,9 +197,8 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	if (a->router == NULL && getenv(CLUSTER_ROUTER) != NULL)
 		a->router = mem_str(getenv(CLUSTER_ROUTER));
 	a->link = rpc_open(a->home, &a->cluster);
-	a->shared = mem_new(sizeof *a->shared);
-	pthread_mutex_init(&a->shared->links_lock, NULL);
-	pthread_mutex_init(&a->shared->level_lock, NULL);
+	a->shared = shared_new();
+	a->bounds = &a->shared->bounds;
 	return open_repo(a, o);
 }
 
@@ -194,6 +209,10 @@ static void shared_free(struct archive_shared *s)
 	for (size_t i = 0; i < s->idle_links_n; i++)
 		rpc_close(s->idle_links[i]);
 	free(s->idle_links);
+	pthread_mutex_destroy(&s->bounds.long_log);
+	pthread_mutex_destroy(&s->bounds.committed);
+	pthread_mutex_destroy(&s->bounds.scans);
+	pthread_cond_destroy(&s->bounds.page_ended);
 	pthread_mutex_destroy(&s->links_lock);
 	pthread_mutex_destroy(&s->level_lock);
 	free(s);

@@ -22,6 +22,8 @@
 #ifndef ARCHIVE_FORMAT_ARCHIVE_H
 #define ARCHIVE_FORMAT_ARCHIVE_H
 
+#include <pthread.h>
+
 #include "base/opt.h"
 #include "home/cluster.h"
 #include "calls/rpc.h"
@@ -61,6 +63,16 @@ struct archive_options {
 	OPT_FLAG('v', "verbose", "log each step", &(o).verbose)
 /* clang-format on */
 
+/* The bounds that the threads of all views of an archive keep together. */
+struct archive_bounds {
+	_Atomic size_t threads, bytes; /* in use; see workers.h */
+	pthread_mutex_t long_log;      /* held while a partition with a long log is read, which takes much memory */
+	pthread_mutex_t committed;     /* guards that member of each struct pitr */
+	pthread_mutex_t scans;         /* guards scanned_hosts */
+	pthread_cond_t page_ended;
+	uint64_t scanned_hosts; /* a bit for each host that fills a page for a snapshot, by its hash */
+};
+
 struct archive {
 	char *home;
 	char *router; /* its URL; NULL: none is running */
@@ -75,6 +87,7 @@ struct archive {
 	char timeline[HOME_TIMELINE_BYTES]; /* the cluster's own folder; a view has another id */
 	struct guard *guard;                /* timeline/guard.h */
 	bool verbose;
+	struct archive_bounds *bounds;
 	struct archive_shared *shared; /* private; common to all views and threads */
 };
 
@@ -84,15 +97,15 @@ void archive_close(struct archive *a);
 bool archive_is_configured(const struct archive *a); /* false: --repo names another repository than the cluster's */
 
 /*
- * A view of a for another thread, with a repo and a link of its own.  Call archive_borrow on a's thread.  Give all views
- * back before archive_close; their connections serve the next borrower.
+ * A view of a for another thread, with a repo and a link of its own.  Call archive_borrow on a's thread.  Give all
+ * views back before archive_close; their connections serve the next borrower.
  */
 struct archive archive_borrow(const struct archive *a);
 void archive_give_back(struct archive *borrowed);
 
 /*
- * May formats of FORMAT_LEVEL_ARCHIVE be written?  Until they may, this asks autoadmin every few seconds, which raises the
- * level of a cluster that this version has made.  False also if nobody can tell.
+ * May formats of FORMAT_LEVEL_ARCHIVE be written?  Until they may, this asks autoadmin every few seconds, which raises
+ * the level of a cluster that this version has made.  False also if nobody can tell.
  */
 bool archive_has_level(const struct archive *a);
 

@@ -18,8 +18,8 @@ enum object_format {
 };
 
 /*
- * Append the encoded object to out.  head: a closed item.  Two writers make the same bytes only of an object without data,
- * which always has OBJECT_ZLIB.
+ * Append the encoded object to out.  head: a closed item.  Two writers make the same bytes only of an object without
+ * data, which always has OBJECT_ZLIB.
  */
 void object_make_as(enum object_format format, const struct item_build *head, struct bytes data, struct buf *out);
 void object_make(const struct item_build *head, struct bytes data, struct buf *out); /* as OBJECT_ZLIB */

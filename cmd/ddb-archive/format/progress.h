@@ -1,7 +1,7 @@
 /*
  * progress: how many bytes this process has handled, and how many it expects in all.  Any thread may call.
- * A job makes passes over a table: a snapshot is one, and so is reading it.  The total is extrapolated from the share of
- * a pass that the bytes so far have covered, so it costs no request.
+ * A job makes passes over a table: a snapshot is one, and so is reading it.  The total is extrapolated from the share
+ * of a pass that the bytes so far have covered, so it costs no request.
  */
 #ifndef ARCHIVE_FORMAT_PROGRESS_H
 #define ARCHIVE_FORMAT_PROGRESS_H

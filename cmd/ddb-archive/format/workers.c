@@ -12,8 +12,6 @@
 
 #define FILES_OF_THREAD 32 /* besides a connection to each node */
 
-static atomic_size_t threads_running, bytes_held; /* global, because the bounds are the process's */
-
 struct loop {
 	size_t n, bytes;
 	int (*each)(struct archive *own, size_t i, void *arg);
@@ -68,8 +66,8 @@ static void *run_worker(void *arg)
 	for (size_t i; take_next(w->loop, &i);)
 		call(w->loop, &w->own, i);
 	archive_give_back(&w->own);
-	threads_running--;
-	bytes_held -= w->loop->bytes;
+	w->own.bounds->threads--;
+	w->own.bounds->bytes -= w->loop->bytes;
 	return NULL;
 }
 
@@ -91,13 +89,13 @@ static bool start_worker(struct loop *l, const struct archive *a)
 static bool add_worker(struct loop *l, const struct archive *a)
 {
 	uint64_t by_files = descriptors_raise_limit() / (FILES_OF_THREAD + a->cluster.nodes_n);
-	size_t threads = ++threads_running, bytes = bytes_held += l->bytes;
+	size_t threads = ++a->bounds->threads, bytes = a->bounds->bytes += l->bytes;
 
 	if (threads <= MIN(by_files, WORKERS_MAX) && (l->bytes == 0 || bytes <= WORKERS_BYTES_MAX) &&
 	    start_worker(l, a))
 		return true;
-	threads_running--;
-	bytes_held -= l->bytes;
+	a->bounds->threads--;
+	a->bounds->bytes -= l->bytes;
 	return false;
 }
 

@@ -28,10 +28,6 @@
 #define PARTITION_BYTES (20u << 20) /* of memory, with a short log */
 #define SHORT_LOG_BYTES (8u << 20)
 
-/* A long log needs memory for its cache and its keys, so a process reads only one such partition at a time. */
-static pthread_mutex_t long_log_lock = PTHREAD_MUTEX_INITIALIZER;
-static pthread_mutex_t committed_lock = PTHREAD_MUTEX_INITIALIZER; /* guards `committed` of each struct pitr */
-
 /* --- finding a table ---------------------------------------------------------------------------------------------- */
 
 /* Load the table and its partitions from the head of a definition object.  Returns false if it is malformed. */
@@ -245,7 +241,7 @@ struct items {
 	struct tx_outcome *own; /* from this partition's log; NULL: leave locked items as they are */
 	struct key_hasher *hasher;
 	struct buf key;
-	uint64_t log_bytes; /* of the first pass; above SHORT_LOG_BYTES we hold long_log_lock */
+	uint64_t log_bytes; /* of the first pass; above SHORT_LOG_BYTES we hold the lock long_log */
 	int (*each)(void *arg, struct bytes item);
 	void *arg;
 };
@@ -256,7 +252,7 @@ static int number_row(void *arg, const struct entry *e, const struct entry_row *
 	uint64_t bytes = row->key.n + row->image.n;
 
 	if (i->log_bytes <= SHORT_LOG_BYTES && (i->log_bytes += bytes) > SHORT_LOG_BYTES)
-		pthread_mutex_lock(&long_log_lock);
+		pthread_mutex_lock(&i->a->bounds->long_log);
 	progress_add(bytes, 0);
 	if (e->timestamp <= i->log.time)
 		last_version_set(i->newest, row->key, ++i->number);
@@ -361,7 +357,7 @@ static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 	struct tx_outcome *c = i->p->committed;
 	int code = 0;
 
-	pthread_mutex_lock(&committed_lock);
+	pthread_mutex_lock(&i->a->bounds->committed);
 	if (tx_outcome_time(c) != i->log.time) {
 		tx_outcome_begin(c, i->log.time);
 		for (size_t g = 0; g < i->p->groups && code == 0; g++) {
@@ -376,7 +372,7 @@ static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 	*committed = tx_outcome_is_committed(c, txid);
 	if (code != 0)
 		tx_outcome_begin(c, 0); /* or the next call would trust a part of the logs */
-	pthread_mutex_unlock(&committed_lock);
+	pthread_mutex_unlock(&i->a->bounds->committed);
 	return code;
 }
 
@@ -516,7 +512,7 @@ int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t t
 	i.own = p->alone ? NULL : tx_outcome_new(false);
 	code = with_snapshot(&i, p, &i.log, read_items);
 	if (i.log_bytes > SHORT_LOG_BYTES)
-		pthread_mutex_unlock(&long_log_lock);
+		pthread_mutex_unlock(&a->bounds->long_log);
 	if (code == DDB_EXIT_WINDOW)
 		log_not_restorable(a, p, time);
 	tx_outcome_free(i.own);

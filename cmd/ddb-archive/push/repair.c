@@ -48,7 +48,7 @@ struct reading {
 	struct damage *found; /* for each partition, by inspect_part */
 };
 
-/* Read a partition, and repeat after a failure.  Returns DDB_EXIT_IO if it is unreadable but not known to be damaged. */
+/* Read a partition, and repeat after a failure.  DDB_EXIT_IO: it is unreadable but not known to be damaged. */
 static int read_part(struct archive *a, size_t i, void *arg)
 {
 	struct reading *r = arg;

@@ -18,7 +18,6 @@
 
 #define PAGE_BYTES (128u << 10) /* the leader serves no client while it fills a page */
 #define TURN_US_MAX 20000       /* a longer page waits for a disk or an election, and holds nobody up */
-#define HOSTS 64                /* hosts with the same hash share their turns */
 #define PART_BYTES (4u << 20)
 #define PARTS_AT_ONCE 4
 #define PART_COPIES 3 /* in memory: the items, compressed, and encrypted */
@@ -110,51 +109,38 @@ static int put_part(struct taking *t, struct copier *c, uint64_t number)
 	return code;
 }
 
-/*
- * A host fills one page at a time for all snapshots of this process, so they take at most one of its cores from clients.
- * That is why this state is global.
- */
-static struct turn {
-	pthread_mutex_t lock;
-	pthread_cond_t ended;
-	bool taken;
-} turns[HOSTS];
-
-static void init_turns(void)
+/* Hosts with the same hash share a bit.  So do all Unix sockets. */
+static uint64_t bit_of_leader(const struct location_part *part)
 {
-	for (size_t i = 0; i < HOSTS; i++) {
-		pthread_mutex_init(&turns[i].lock, NULL);
-		condvar_init(&turns[i].ended);
-	}
-}
-
-static struct turn *take_turn(const struct location_part *part)
-{
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	const char *leader = part->replicas > 0 ? part->replica[0] : "", *port = strrchr(leader, ':');
-	struct bytes host = { (const uint8_t *)leader, port != NULL ? (size_t)(port - leader) : 0 }; /* or "unix" */
-	struct turn *turn = &turns[bytes_fnv(BYTES_FNV, host) % HOSTS];
+	struct bytes host = { (const uint8_t *)leader, port != NULL ? (size_t)(port - leader) : 0 };
 
-	pthread_once(&once, init_turns);
-	pthread_mutex_lock(&turn->lock);
-	while (turn->taken && condvar_wait_us(&turn->ended, &turn->lock, TURN_US_MAX))
-		;
-	turn->taken = true;
-	pthread_mutex_unlock(&turn->lock);
-	return turn;
+	return UINT64_C(1) << bytes_fnv(BYTES_FNV, host) % 64;
 }
 
-static void end_turn(struct turn *turn)
+/* A host fills one page at a time for all our snapshots, so the scans take at most one of its cores from clients. */
+static void take_turn(struct archive_bounds *b, uint64_t host)
 {
-	pthread_mutex_lock(&turn->lock);
-	turn->taken = false;
-	pthread_mutex_unlock(&turn->lock);
-	pthread_cond_signal(&turn->ended);
+	uint64_t end_us = clock_us() + TURN_US_MAX;
+
+	pthread_mutex_lock(&b->scans);
+	for (uint64_t now_us; (b->scanned_hosts & host) && (now_us = clock_us()) < end_us;)
+		condvar_wait_us(&b->page_ended, &b->scans, end_us - now_us);
+	b->scanned_hosts |= host;
+	pthread_mutex_unlock(&b->scans);
+}
+
+static void end_turn(struct archive_bounds *b, uint64_t host)
+{
+	pthread_mutex_lock(&b->scans);
+	b->scanned_hosts &= ~host;
+	pthread_mutex_unlock(&b->scans);
+	pthread_cond_broadcast(&b->page_ended);
 }
 
 static enum result read_page(struct taking *t, struct rpc *link, struct msg_page *m)
 {
-	struct turn *turn = take_turn(t->part);
+	uint64_t host = bit_of_leader(t->part);
 	struct buf q = { 0 };
 	enum result r;
 
@@ -168,11 +154,12 @@ static enum result read_page(struct taking *t, struct rpc *link, struct msg_page
 	                                 .from_exclusive = t->last.n > 0,
 	                                 .bytes_max = PAGE_BYTES },
 	             MSG_VERSION_MIN);
+	take_turn(t->a->bounds, host);
 	r = locate_ask(link, t->part, MSG_scan, buf_view(&q), &t->answer);
+	end_turn(t->a->bounds, host);
 	if (r == RESULT_OK && !msg_get_page(buf_view(&t->answer), m, MSG_VERSION))
 		r = RESULT_INTERNAL;
 	buf_fini(&q);
-	end_turn(turn);
 	return r;
 }
 
@@ -267,8 +254,8 @@ static int copy_all(struct taking *t)
 }
 
 /*
- * Even the same items give other parts with another version or format level.  If their writer has died, an idle partition
- * would never get a snapshot, so we append an entry.
+ * Even the same items give other parts with another version or format level.  If their writer has died, an idle
+ * partition would never get a snapshot, so we append an entry.
  */
 static int leave_slot(struct taking *t)
 {

@@ -6,8 +6,8 @@
  * several hosts, write nothing.  A writer that dies may leave a request in flight.  The server dates that request by
  * its start, so the next writer's object is newer and wins.
  *
- * The lock covers one byte of the file, which the name selects, so other names are put meanwhile.  Earlier versions take
- * an exclusive flock(2) on the whole file, and a shared one keeps them out.
+ * The lock covers one byte of the file, which the name selects, so other names are put meanwhile.  Earlier versions
+ * take an exclusive flock(2) on the whole file, and a shared one keeps them out.
  *
  * To learn whether the server has conditional PUT, we write a fixed probe object twice.
  */

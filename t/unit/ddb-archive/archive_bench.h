@@ -28,7 +28,8 @@ static uint64_t bench_group = 7;                 /* the partition that is meant 
 static bool bench_begins;                        /* snapshots have nothing before them */
 static uint64_t bench_previous;                  /* the slot of the snapshot before the next one */
 static char bench_dir[] = "/tmp/ddb-archive.XXXXXX";
-static struct archive bench = { .id = "000102030405060708090a0b0c0d0e0f" };
+static struct archive_bounds bench_bounds;
+static struct archive bench = { .bounds = &bench_bounds, .id = "000102030405060708090a0b0c0d0e0f" };
 
 static inline void bench_open(void)
 {
