@@ -113,7 +113,8 @@ static int cut(struct cut *k, const char *folder)
 int main(int argc, char **argv)
 {
 	struct repo_options o = { .path_style = true };
-	struct cut k = { .segments = 1 };
+	static struct archive_bounds bounds;
+	struct cut k = { .bucket.bounds = &bounds, .segments = 1 };
 	struct buf why = { 0 };
 	const struct opt opts[] = {
 		OPT_STR(0, "profile", "NAME", "whose key to use", &o.profile),
