@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Backups and exports while they are pending: the drops that wait for them, their progress, and their failure.
 load bash/helpers
+load bash/bucket
 
 begin() { # [OPTION...]
 	cluster_start --replicas 1 "$@"
@@ -105,6 +106,19 @@ has_event() { # TEXT
 	ddb-archive backup --abandon tab
 	ddb drop tab --yes
 	ddb status
+}
+
+# bats test_tags=long
+@test "pending: --abandon works while the bucket refuses everything" {
+	bucket_start
+	begin
+	bucket_use
+	stall_backups
+	ddb backup tab --no-wait
+	bucket_set refuse .
+	is_held
+	ddb-archive backup --abandon tab
+	ddb drop tab --yes
 }
 
 has_record() { # DIRECTORY

@@ -125,8 +125,7 @@ static void start_job(struct agent_request *q)
 	agent_finish(q);
 }
 
-/* The backup of a predecessor is still its owner's. */
-/* prune erases a hidden backup as soon as it may. */
+/* The backup of a predecessor is still its owner's.  prune erases a hidden backup as soon as it may. */
 static void delete_backup(struct agent_request *q)
 {
 	struct archive of;
