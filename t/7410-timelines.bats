@@ -94,6 +94,9 @@ cold_copy() {
 	run -1 on real ddb-archive take-over --cluster "$(sed -n 's/^cluster //p' "$TEMP/drill/cluster")"
 	assert_output --partial 'no predecessor'
 
+	on drill ddb-archive key
+	on real ddb-archive snapshot notes # it needs no key for that
+
 	on real ddb down # its silence proves nothing
 	before=$(objects)
 	on drill ddb backup --delete "$ARN"

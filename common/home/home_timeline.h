@@ -1,6 +1,6 @@
 /*
- * home_timeline: the folder of the archive that the cluster writes to, as far as this home knows.  The catalogue decides
- * that (cmd/ddb-archive/timeline/DESIGN).  The first timeline has the cluster's id, and needs no file.
+ * home_timeline: the folder of the archive that the cluster writes to, as far as this home knows.  The catalogue
+ * decides that (cmd/ddb-archive/timeline/DESIGN).  The first timeline has the cluster's id, and needs no file.
  */
 #ifndef COMMON_HOME_HOME_TIMELINE_H
 #define COMMON_HOME_HOME_TIMELINE_H

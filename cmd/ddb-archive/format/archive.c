@@ -123,6 +123,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	if (r.url == NULL)
 		r.url = here;
 	r.fence = fence = fence_name(a);
+	r.folder = a->id;
 	r.check_encryption = true;
 	r.key_file = o->key_file != NULL ? o->key_file : key;
 	r.key_optional = o->key_file == NULL;

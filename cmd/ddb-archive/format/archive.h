@@ -15,7 +15,7 @@
  *	CLUSTER/access/VERSION                    the users, roles and keys (access_object.h)
  *	CLUSTER/owner/SERIAL                      a heartbeat or a take-over (timeline/heartbeat.h)
  *	CLUSTER/fenced                            a rescue has replaced the cluster, which may change nothing more
- *	key/KEY                                   new objects are encrypted with that key
+ *	key/KEY-CLUSTER                           new objects are encrypted with that key
  *
  * CLUSTER is a timeline, with 32 hexadecimal digits.  NUMBER has 8, and the other numbers have 16.
  */

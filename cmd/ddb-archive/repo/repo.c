@@ -103,6 +103,7 @@ static struct repo_shared *shared_new(const struct repo_options *o)
 
 	*s = (struct repo_shared){
 		.fence = o->fence != NULL ? mem_str(o->fence) : NULL,
+		.folder = mem_str(o->folder != NULL ? o->folder : ""),
 		.unfenced = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->fence != NULL ? 0 : FOR_GOOD_MS },
 		.unencrypted = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->check_encryption ? 0 : FOR_GOOD_MS },
 		.server_tested = { PTHREAD_MUTEX_INITIALIZER, .until_ms = 0 },
@@ -152,6 +153,7 @@ void repo_close(struct repo *r)
 	free(r->keys.path);
 	free(r->keys.plain_unless);
 	free(r->shared->fence);
+	free(r->shared->folder);
 	free(r->shared);
 	write_lock_free(r->write_lock);
 	r->kind->close(r);
@@ -395,13 +397,32 @@ enum repo_result repo_key_of(struct repo *r, const char *name, uint64_t bytes, u
 	return result;
 }
 
+struct announcements {
+	const char *folder;
+	bool own, any;
+};
+
+static bool note_announcement(void *arg, const char *name, uint64_t bytes)
+{
+	struct announcements *all = arg;
+	const char *hyphen = strchr(name, '-');
+
+	(void)bytes;
+	all->any = true;
+	all->own = hyphen == NULL || all->folder[0] == '\0' || strcmp(hyphen + 1, all->folder) == 0;
+	return !all->own;
+}
+
 enum repo_result repo_is_announced(struct repo *r, bool *is)
 {
-	char *key;
-	enum repo_result result = repo_first(r, KEYS, NULL, &key);
+	struct announcements all = { .folder = r->shared->folder };
+	enum repo_result result = repo_list(r, KEYS, NULL, note_announcement, &all);
+	char *first = NULL;
 
-	*is = key != NULL;
-	free(key);
+	if (result == REPO_OK && all.any && !all.own)
+		result = repo_first(r, all.folder, NULL, &first);
+	*is = result == REPO_OK && all.any && first == NULL;
+	free(first);
 	return result;
 }
 
@@ -429,7 +450,8 @@ static enum repo_result allow_plain(struct repo *r)
 
 enum repo_result repo_announce_key(struct repo *r)
 {
-	char *name = mem_fmt(KEYS KEYRING_ID, repo_key(r));
+	const char *folder = r->shared->folder;
+	char *name = mem_fmt(KEYS KEYRING_ID "%s%s", repo_key(r), folder[0] != '\0' ? "-" : "", folder);
 	enum repo_result result = repo_put(r, name, BYTES_LIT("encrypted\n"));
 
 	free(name);

@@ -103,7 +103,7 @@ static void announce(struct archive *own)
 int adopt_link(struct archive *own, struct archive *old)
 {
 	char *event = mem_fmt("the timeline %s continues the archive %s, which it only reads", own->id, old->id);
-	int code = succession_inherit_hidden(own, old, false);
+	int code = succession_inherit_hidden(own, old);
 
 	if (code == 0)
 		code = predecessor_link(own, old);

@@ -86,6 +86,14 @@ bool claim_owns(const struct claim *c, const struct claim_heartbeat *newest)
 	return newest->serial + 1 < s->last.serial || newest->value == s->prior_value;
 }
 
+bool claim_has_reached(const struct claim *c, uint64_t serial)
+{
+	for (size_t i = 0; i < c->n; i++)
+		if (c->series[i].last.serial >= serial)
+			return true;
+	return false;
+}
+
 static void put_first(struct claim *c, size_t replaced, const struct claim_series *s)
 {
 	memmove(&c->series[1], &c->series[0], replaced * sizeof *s);

@@ -12,7 +12,7 @@
 #define CLAIM_NOT_YET UINT64_MAX
 
 struct claim_heartbeat {
-	uint64_t series; /* random; 0: the object is damaged, or is a take-over */
+	uint64_t series; /* random; 0: the object is unreadable, or is a take-over */
 	uint64_t serial; /* from 1 on; 0: there is no heartbeat */
 	uint64_t value;  /* random */
 	uint64_t interval_ms;
@@ -54,6 +54,7 @@ bool claim_get(struct bytes raw, const char *cluster, struct claim *out);
 const struct claim_series *claim_find(const struct claim *c, uint64_t series); /* NULL: it is unknown */
 /* Is the folder with this newest heartbeat the cluster's?  Read the heartbeat before the claim. */
 bool claim_owns(const struct claim *c, const struct claim_heartbeat *newest);
+bool claim_has_reached(const struct claim *c, uint64_t serial); /* in any series */
 
 /* The series for a folder without heartbeats.  is_empty: it has no tables, which a rival could miss. */
 uint64_t claim_begin(struct claim *c, const struct claim_now *now, bool is_empty);

@@ -25,9 +25,10 @@ struct objections {
 	size_t n;
 };
 
-int dispute_object(struct archive *a, const struct claim_fork *fork)
+int dispute_object(struct archive *a, const struct claim *c)
 {
-	char *name = mem_fmt(FORKS "%s-%s-%016" PRIx64 "-%016" PRIx64, fork->parent, a->id, fork->series, fork->serial);
+	char *name = mem_fmt(FORKS "%s-%s-%016" PRIx64 "-%016" PRIx64, c->fork.parent, c->timeline, c->fork.series,
+	                     c->fork.serial);
 	int code = archive_put_marker(a, name);
 
 	free(name);
@@ -89,7 +90,7 @@ int dispute_find(struct archive *a, const struct claim *c, struct dispute *out)
 	struct objections all = { .party = a->id };
 	int code = read_objections(a, &all);
 
-	*out = (struct dispute){ "", "" };
+	*out = (struct dispute){ "" };
 	for (size_t i = 0; i < all.n && code == 0; i++) {
 		enum succession_state state = SUCCESSION_INHERITED;
 		struct objection *o = &all.v[i];
@@ -99,10 +100,8 @@ int dispute_find(struct archive *a, const struct claim *c, struct dispute *out)
 			code = put_answer(a, o, claim_is_original(c, &o->fork) ? IS_SETTLED : DISPUTED);
 		if (!is_owner && o->answer == DISPUTED)
 			code = succession_state(a, o->fork.parent, &state);
-		if (o->answer == DISPUTED && state != SUCCESSION_TAKEN) {
+		if (o->answer == DISPUTED && state != SUCCESSION_TAKEN)
 			memcpy(out->folder, o->fork.parent, sizeof out->folder);
-			memcpy(out->child, o->child, sizeof out->child);
-		}
 	}
 	free(all.v);
 	return code;

@@ -15,10 +15,9 @@
 
 struct dispute {
 	char folder[CLAIM_ID_DIGITS + 1]; /* that both claim; empty: there is no dispute */
-	char child[CLAIM_ID_DIGITS + 1];  /* the timeline of the copy that has lost it */
 };
 
-int dispute_object(struct archive *a, const struct claim_fork *fork);
+int dispute_object(struct archive *a, const struct claim *c); /* after claim_fork */
 /* Answer the objections to this timeline, and find a dispute in which it is either party. */
 int dispute_find(struct archive *a, const struct claim *c, struct dispute *out);
 int dispute_settle(struct archive *a, size_t *n); /* all about the own folder, in this cluster's favour */

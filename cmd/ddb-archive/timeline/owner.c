@@ -11,6 +11,7 @@
 #include "calls/rpc_admin.h"
 #include "os/entropy.h"
 #include "timeline/claim_row.h"
+#include "timeline/dispute.h"
 
 #define STEPS_MAX 32 /* each is wasted only if another process of the cluster has changed the claim */
 
@@ -49,27 +50,39 @@ static uint64_t draw(void)
 
 static const char *why_foreign(const struct heartbeat *foreign)
 {
-	if (foreign != NULL && foreign->successor[0] != '\0')
+	if (foreign != NULL && foreign->is.serial >= ARCHIVE_TAKE_OVER)
 		return "another cluster has taken it over";
 	if (foreign != NULL && foreign->is.series == 0)
-		return "its newest heartbeat is damaged";
+		return "its newest heartbeat is damaged, or has an unknown key";
 	return "this cluster was reset to an older copy, or a clone has run";
+}
+
+/* The cluster cannot fork, but may be the original.  Its last heartbeat stands in for the id of a timeline. */
+static enum repo_result only_object(struct archive *a, const struct heartbeat *foreign, struct claim_row *row)
+{
+	struct claim_heartbeat last = row->claim.series[0].last;
+	char id[CLAIM_ID_DIGITS + 1];
+
+	snprintf(id, sizeof id, "%016" PRIx64 "%016" PRIx64, last.series, last.value);
+	if (foreign != NULL) {
+		claim_fork(&row->claim, id, &foreign->is, row->epoch);
+		dispute_object(a, &row->claim);
+	}
+	return repo_fail(a->repo, REPO_REFUSED,
+	                 "the archive %s is not this cluster's: %s; with all nodes up, `ddb upgrade finish` lets "
+	                 "the cluster begin a timeline of its own",
+	                 a->id, why_foreign(foreign));
 }
 
 static enum repo_result fork_timeline(struct archive *a, const struct heartbeat *foreign)
 {
 	char id[CLAIM_ID_DIGITS + 1], *event;
 	struct claim_row row = { .version = 0 };
-	enum repo_result r;
+	enum repo_result r = read_row(a, &row);
 
-	if (!archive_has_level(a))
-		return repo_fail(
-			a->repo, REPO_REFUSED,
-			"the archive %s is not this cluster's: %s; with all nodes up, `ddb upgrade finish` lets "
-			"the cluster begin a timeline of its own",
-			a->id, why_foreign(foreign));
+	if ((r == REPO_OK || foreign == NULL) && !archive_has_level(a))
+		return only_object(a, foreign, &row);
 	snprintf(id, sizeof id, "%016" PRIx64 "%016" PRIx64, draw(), draw());
-	r = read_row(a, &row);
 	for (unsigned i = 0; i < STEPS_MAX && r == REPO_OK; i++) {
 		enum result replaced;
 
@@ -99,6 +112,9 @@ static enum repo_result check(struct archive *a, struct heartbeat *newest, struc
 {
 	enum repo_result r = heartbeat_newest(a, newest);
 
+	/* The key may be a rival's, or one of this cluster that has not reached this host yet. */
+	if (r == REPO_NO_KEY && read_row(a, row) == REPO_OK && !claim_has_reached(&row->claim, newest->is.serial))
+		return fork_timeline(a, newest);
 	if (r == REPO_OK)
 		r = read_row(a, row);
 	return r != REPO_OK || claim_owns(&row->claim, &newest->is) ? r : fork_timeline(a, newest);

@@ -1,7 +1,7 @@
 /*
  * owner: proves that this cluster owns the folder a->id.  If another one does, the cluster begins a new timeline.
- * A failure sets repo_why.  It is REPO_UNAVAILABLE also if the cluster has a new timeline, for which the archive must be
- * opened anew.  REPO_REFUSED: the folder is another's, and the cluster cannot begin a timeline now.
+ * A failure sets repo_why.  It is REPO_UNAVAILABLE also if the cluster has a new timeline, for which the archive must
+ * be opened anew.  REPO_REFUSED: the folder is another's, and the cluster cannot begin a timeline now.
  */
 #ifndef ARCHIVE_TIMELINE_OWNER_H
 #define ARCHIVE_TIMELINE_OWNER_H

@@ -31,11 +31,10 @@ static int describe_dispute(struct archive *a, const struct claim *c, char text[
 	text[0] = '\0';
 	if (code == 0 && d.folder[0] != '\0')
 		snprintf(text, TROUBLE_TEXT_MAX,
-		         "two copies of this cluster have run, and nobody can tell which is the original; %s has begun "
-		         "the "
-		         "timeline %s.  Both archive, but neither deletes anything until you run this on the original: "
+		         "two copies of this cluster have run, and nobody can tell which is the original; neither "
+		         "deletes anything from the archive until you run this on the original: "
 		         "`ddb-archive take-over --cluster %s`",
-		         strcmp(d.child, a->id) == 0 ? "this one" : "the other one", d.child, d.folder);
+		         d.folder);
 	return code;
 }
 

@@ -1,5 +1,6 @@
 /*
- * review: decides whether this cluster may erase backups and times, and tells `ddb status` of disputes and predecessors.
+ * review: decides whether this cluster may erase backups and times.  It tells `ddb status` of disputes and
+ * predecessors.
  * Each function returns 0, or an exit code after logging why.
  */
 #ifndef ARCHIVE_TIMELINE_REVIEW_H

@@ -114,13 +114,13 @@ int succession_take_over(struct archive *a, const char *folder, bool force)
 
 /* --- hidden backups ----------------------------------------------------------------------------------------------- */
 
-int succession_inherit_hidden(struct archive *a, struct archive *old, bool is_fork)
+int succession_inherit_hidden(struct archive *a, struct archive *old)
 {
 	struct records hidden = { .n = 0 };
 	int code = backup_list_hidden(old, &hidden);
 
 	for (const struct record *b = hidden.v; code == 0 && b != NULL && b < hidden.v + hidden.n; b++)
-		if (strcmp(b->folder, a->id) != 0 && !(is_fork && strcmp(b->folder, old->id) == 0))
+		if (strcmp(b->folder, a->id) != 0)
 			code = backup_hide(a, b->folder, b->id);
 	records_fini(&hidden);
 	return code;

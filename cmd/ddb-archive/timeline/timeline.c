@@ -13,7 +13,6 @@
 #include "timeline/dispute.h"
 #include "timeline/guard.h"
 #include "timeline/owner.h"
-#include "timeline/succession.h"
 
 #define OPENS_MAX 3 /* the home may be behind the catalogue, and that behind the archive */
 #define REPLACES_MAX 64
@@ -119,9 +118,7 @@ int timeline_link_parent(struct archive *a, struct claim_fork *out)
 		return 0;
 	*out = row.claim.fork;
 	parent = predecessor_view(a, out->parent);
-	code = dispute_object(a, out);
-	if (code == 0)
-		code = succession_inherit_hidden(a, &parent, true);
+	code = dispute_object(a, &row.claim);
 	if (code == 0)
 		code = predecessor_link_fork(a, &parent, out->end);
 	job_notice_changed(a, NULL, NULL);

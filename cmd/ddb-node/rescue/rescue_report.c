@@ -302,7 +302,7 @@ static void put_old_hosts(const struct rescue *r, struct json_write *w, struct b
 	}
 	if (by_archive) {
 		json_write_str(w, "archive");
-		buf_fmt(text, "  One that reaches the archive %s stops within seconds, for good.\n",
+		buf_fmt(text, "  One that reaches the archive %s stops for good, if the rescue fences that.\n",
 		        r->old.archive.url);
 	} else {
 		buf_str(text, "  The cluster has no shared archive that could tell them of the rescue.\n");

@@ -3,6 +3,7 @@
 
 #include "cmd/ddb-archive/format/predecessor.h"
 #include "cmd/ddb-archive/timeline/claim_row.h"
+#include "cmd/ddb-archive/timeline/dispute.h"
 #include "cmd/ddb-archive/timeline/guard.h"
 #include "cmd/ddb-archive/timeline/owner.h"
 #include "cmd/ddb-archive/timeline/succession.h"
@@ -64,6 +65,7 @@ TEST(only_one_copy_goes_on_wherever_it_was_made_and_however_far_behind_the_other
 	for (unsigned how = 0; how < 8; how++)
 		for (unsigned ahead = 1; ahead < 8; ahead += 3) {
 			struct copy winner = original(), loser;
+			struct dispute d;
 
 			if (how & 1)
 				CHECK_INT(beat(&winner), REPO_OK);
@@ -81,6 +83,7 @@ TEST(only_one_copy_goes_on_wherever_it_was_made_and_however_far_behind_the_other
 			CHECK_INT(owner_check(&loser.a), REPO_REFUSED);
 			CHECK_INT(owner_check_stopped(&loser.a), REPO_REFUSED);
 			CHECK_INT(beat(&winner), REPO_OK);
+			CHECK(dispute_find(&winner.a, &winner.row.claim, &d) == 0 && strcmp(d.folder, OWN) == 0);
 			bench_close();
 		}
 }
