@@ -261,3 +261,20 @@ cold_copy() {
 	run -2 on third ddb-archive recover
 	assert_output --partial 'name one with --cluster'
 }
+
+# bats test_tags=long
+@test "timeline: recover takes no backup that the other copy has made after the fork" {
+	production
+	on real ddb recovery notes off
+	cold_copy
+	start copy
+	put copy cloned
+	on copy ddb backup notes
+	on copy ddb down
+	start real
+	wait_for has_forked real
+	on real ddb down
+	new_cluster third
+	on third ddb-archive recover --cluster "$(<"$TEMP/real/timeline")"
+	assert_equal "$(archived third)" common
+}

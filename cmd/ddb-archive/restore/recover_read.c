@@ -219,12 +219,33 @@ static bool lacks(struct reading *r, uint64_t table)
 	return is_needed(r, table) && !has_id(&r->passed, table);
 }
 
+/* After a fork the predecessor has the times and backups of another copy of the cluster. */
+static int end_at_fork(struct reading *r, const char *cluster, struct recover_plan *s)
+{
+	struct predecessor *v;
+	size_t n;
+	int code = predecessor_list(&r->old, &v, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		if (!v[i].is_fork || strcmp(v[i].id, cluster) != 0)
+			continue;
+		if (s->restorable_time > v[i].end)
+			s->restorable_time = s->floor <= v[i].end ? v[i].end : 0;
+		while (s->backups > 0 && s->backup[s->backups - 1] > v[i].end)
+			s->backups--;
+	}
+	free(v);
+	return code;
+}
+
 /* Move a predecessor's table into r, as the table `id`.  It shares no time with the tables of a later cluster. */
-static int take_over(struct reading *r, uint64_t id, const char *cluster, struct recover_plan *from)
+static int inherit_table(struct reading *r, uint64_t id, const char *cluster, struct recover_plan *from)
 {
 	struct recover_plan *s = find_table(r, id), taken = *from;
 	int code = taken.followed ? predecessor_limit(&r->old, cluster, &taken.restorable_time) : 0;
 
+	if (code == 0)
+		code = end_at_fork(r, cluster, &taken);
 	*from = (struct recover_plan){ .id = 0 };
 	taken.id = id;
 	taken.followed = taken.recovery = false;
@@ -277,7 +298,7 @@ static int inherit_from(struct reading *r, const char *cluster, const struct pre
 		struct recover_plan *s = strcmp(o->id, cluster) == 0 ? find_table(&older, o->from) : NULL;
 
 		if (s != NULL && lacks(r, o->table))
-			code = take_over(r, o->table, cluster, s);
+			code = inherit_table(r, o->table, cluster, s);
 	}
 	r->incomplete |= older.incomplete;
 	recover_plan_free(older.table, older.tables);
