@@ -89,6 +89,8 @@ first_life() {
 	ddb-archive key
 	cp "$DDB_HOME/archive.key" "$TEMP/key"
 	first_life
+	ddb-archive push notes # a backup also keeps the segment after it, so prune needs one more
+	ddb put notes '{"id":"3"}'
 	ddb create unrecovered --key id
 	ddb put unrecovered '{"id":"only copy"}'
 	ddb-archive push unrecovered
