@@ -16,6 +16,7 @@ write() { # NUMBER...: a segment each
 begin() {
 	bucket_start
 	cluster_start --replicas 1
+	ddb config set archive-heartbeat 200ms
 	cluster_stop # `ddb config` would refuse Garage
 	echo "archive ${BUCKET_ARCHIVE[*]}" >>"$DDB_HOME/cluster"
 	cluster_start --replicas 1
@@ -74,7 +75,7 @@ merges() {
 	bucket_set hold '^GET .*/log/'
 	bucket_forget
 	ddb-archive cat things >/dev/null 3>&- &
-	wait_for bucket_saw '^GET .*/log/.* 8$'
+	wait_for bucket_saw '^GET .*/log/.* 1[0-9]$'
 	bucket_set hold
 	wait $!
 	merges
@@ -142,7 +143,7 @@ merges() {
 	bucket_set hold '^GET .*/log/'
 	ddb-archive restore things --print --offline >"$TEMP/items" 3>&- &
 	reader=$!
-	wait_for bucket_saw '^GET .*/log/.* 8$'
+	wait_for bucket_saw '^GET .*/log/.* 1[0-9]$'
 	ddb-archive prune --endpoint "http://127.0.0.1:$BUCKET_SERVER_PORT"
 	assert_equal "$(objects merged)" 1
 	bucket_set hold
