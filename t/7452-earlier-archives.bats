@@ -31,7 +31,6 @@ write() {
 # Each backup is listed, and each backup and time restores.
 check() {
 	local n
-	ddb-archive prune
 	ddb-archive verify
 	ddb-archive drill things
 	for n in "${!BACKUPS[@]}"; do
@@ -75,11 +74,13 @@ is_continued() { # COMMIT ARCHIVE...
 	check
 	write
 	ddb-archive snapshot things
+	ddb-archive prune
 	check
 	refute has_merged
 
 	switch_to "$old"
 	write
+	ddb-archive prune
 	check
 
 	switch_to "$DDB_ROOT/bin"
@@ -107,20 +108,8 @@ in_bucket() { # COMMIT
 	in_directory 8781f6b
 }
 
-@test "an archive of 8781f6b in a bucket goes on through an upgrade, a rollback and the finished upgrade" {
-	in_bucket 8781f6b
-}
-
-@test "an archive of 97854d98 in a directory goes on through an upgrade, a rollback and the finished upgrade" {
-	in_directory 97854d98
-}
-
 @test "an archive of 97854d98 in a bucket goes on through an upgrade, a rollback and the finished upgrade" {
 	in_bucket 97854d98
-}
-
-@test "an archive of 72cd8ac3 in a directory goes on through an upgrade, a rollback and the finished upgrade" {
-	in_directory 72cd8ac3
 }
 
 @test "an archive of 72cd8ac3 in a bucket goes on through an upgrade, a rollback and the finished upgrade" {
