@@ -86,7 +86,7 @@ has_published() { # COUNT
 is_quiet() {
 	local began=$SECONDS
 	bucket_forget
-	wait_for has_published 2
+	wait_for has_published 2 || return
 	[ $((SECONDS - began)) -ge 9 ] && ! bucket_saw '/t/|/chains/|/intent/|/gap/|^(GET|LIST) .*/reach/'
 }
 
@@ -105,12 +105,12 @@ has_archived() { # ID
 	wait_for has_published 1
 	enrol b join "$token"
 	enrol c join "$token"
-	is_quiet || is_quiet || is_quiet || is_quiet || is_quiet
+	wait_for -t 240 is_quiet
 	STOPPED=$(pgrep -f "ddb-archive push --home $TEMP/a .*--follow")
 	kill -STOP "$STOPPED"
 	at b put notes '{"id":"meanwhile"}'
 	wait_for has_archived meanwhile
 	kill -CONT "$STOPPED"
-	is_quiet || is_quiet || is_quiet
+	wait_for -t 240 is_quiet
 	DDB_HOME=$TEMP/b ddb-archive verify
 }
