@@ -48,6 +48,10 @@ first_life() {
 	ddb recovery notes on
 	ddb put notes '{"id":"1"}'
 	ARN=$(ddb backup notes --name first)
+	for _ in 1 2; do # prune keeps the segment after a backup, too
+		ddb put notes '{"id":"1"}'
+		ddb-archive push notes
+	done
 	ddb put notes '{"id":"2"}'
 	wait_for is_past "$EPOCHREALTIME"
 	EARLIER=$EPOCHREALTIME
@@ -89,8 +93,6 @@ first_life() {
 	ddb-archive key
 	cp "$DDB_HOME/archive.key" "$TEMP/key"
 	first_life
-	ddb-archive push notes # a backup also keeps the segment after it, so prune needs one more
-	ddb put notes '{"id":"3"}'
 	ddb create unrecovered --key id
 	ddb put unrecovered '{"id":"only copy"}'
 	ddb-archive push unrecovered
@@ -244,7 +246,7 @@ first_life() {
 	assert_line --regexp "$OLD: last archived 20[-0-9T:]+Z\$"
 	assert_line --regexp "$new: last archived 20[-0-9T:]+Z; successor of $OLD\$"
 	run -0 ddb-archive recover --dry-run --cluster "$OLD"
-	assert_output --partial "has a successor, whose writes it lacks; to get those, give --cluster $new"
+	assert_output --partial "has a successor, whose writes it lacks; unless that is a rehearsal or a clone, give --cluster $new"
 	run -0 --separate-stderr ddb-archive recover --cluster "$new"
 	assert_equal "$stderr / $(ids notes)" ' / 2 3'
 }
@@ -263,7 +265,7 @@ first_life() {
 	run -0 ddb-archive recover --repo "dir:$TEMP/repo"
 	assert_output --partial "ddb-archive adopt --cluster $OLD"
 	run -0 ddb config set archive "dir:$TEMP/repo"
-	assert_output --partial '`ddb-archive adopt` takes over its backups'
+	assert_output --partial '`ddb-archive adopt` inherits its backups'
 	ddb-archive adopt
 	assert_equal "$(backups)" first
 	lose_cluster

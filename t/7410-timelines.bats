@@ -110,6 +110,7 @@ cold_copy() {
 	refute is_stored "$ARN"
 	start real
 	wait_for says real events 'another cluster has taken it over'
+	assert_equal "$(archived real)" common
 }
 
 @test "timeline: a clone that wins the race mixes nothing, and neither copy erases until an operator decides" {
@@ -195,7 +196,7 @@ cold_copy() {
 	wait_for has_forked copy
 	says copy events 'has begun the timeline'
 	wait_for on copy ddb status
-	assert_equal "$(archived copy --to-time "$common")" common
+	assert_equal "$(archived copy --to-time "$common") / $(archived copy --offline)" 'common / common second third'
 	run -8 on copy ddb-archive restore notes --print --to-time "$later"
 	run -2 on copy ddb restore notes --as never --to-time "$later"
 	assert_equal "$(archived copy --to-time "$later" --cluster "$OLD")" 'common second undone'
@@ -263,7 +264,7 @@ cold_copy() {
 }
 
 # bats test_tags=long
-@test "timeline: recover takes no backup that the other copy has made after the fork" {
+@test "timeline: neither restore nor recover picks a backup that the other copy has made after the fork" {
 	production
 	on real ddb recovery notes off
 	cold_copy
@@ -273,6 +274,8 @@ cold_copy() {
 	on copy ddb down
 	start real
 	wait_for has_forked real
+	assert_equal "$(on real ddb backup --list --json | jq -r .OtherTimeline | xargs)" "null $OLD"
+	assert_equal "$(restored real notes)" common
 	on real ddb down
 	new_cluster third
 	on third ddb-archive recover --cluster "$(<"$TEMP/real/timeline")"

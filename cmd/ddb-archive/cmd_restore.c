@@ -86,8 +86,9 @@ struct choice {        /* among the tables that have had one name, oldest first 
 	uint64_t time; /* 0: the latest */
 	uint64_t table, last;
 	const char *name;
-	struct archive *at, of; /* the archive that is being read, and the one that has `table` */
-	uint64_t created;       /* of `table` */
+	struct archive *at, of;         /* the archive that is being read, and the one that has `table` */
+	const struct predecessor *link; /* to `at`; NULL: that is the named archive */
+	uint64_t created, end;          /* of `table`, and of the link to `of` */
 };
 
 /* Choose the last table that existed at that time, or else the first. */
@@ -101,15 +102,21 @@ static int choose_table(void *arg, struct inventory *i)
 	return 0;
 }
 
-/* The same across several archives, which are not read in the order of time. */
+/*
+ * The same across several archives, which are not read in the order of time.  After a fork or a rescue one table is in
+ * several of them, and the latest counts.
+ */
 static int choose_inherited(void *arg, struct inventory *i)
 {
 	struct choice *c = arg;
 	uint64_t created = inventory_created(i), until = c->time > 0 ? c->time : UINT64_MAX - 1;
+	uint64_t end = c->link != NULL ? c->link->end : UINT64_MAX;
+	bool is_better = c->created > until ? created < c->created : created > c->created && created <= until;
 
-	if (strcmp(i->name, c->name) != 0)
+	if (strcmp(i->name, c->name) != 0 || (c->link != NULL && c->link->is_fork && created > end))
 		return 0;
-	if (c->table == 0 || (c->created > until ? created < c->created : created > c->created && created <= until)) {
+	if (c->table == 0 || is_better || (created == c->created && end > c->end)) {
+		c->end = end;
 		c->table = i->table;
 		c->of = *c->at;
 		c->created = created;
@@ -128,6 +135,7 @@ static int find_inherited(struct archive *a, struct choice *c)
 		struct archive view = i < n ? predecessor_view(a, older[i].id) : *a;
 
 		c->at = &view;
+		c->link = i < n ? &older[i] : NULL;
 		code = inventory_each(&view, NULL, 0, choose_inherited, c);
 	}
 	c->at = NULL;

@@ -28,7 +28,8 @@ static void copy_attribute(struct item_build *b, struct bytes from, const char *
 		attr_put_raw(b, as, v.raw);
 }
 
-static void describe(struct item_build *out, struct bytes record, struct bytes lost, bool deleted)
+/* other: NULL, or the timeline in which another copy of the cluster has made the backup. */
+static void describe(struct item_build *out, struct bytes record, struct bytes lost, bool deleted, const char *other)
 {
 	struct item_iter it = item_iter(record);
 	struct bytes name;
@@ -39,6 +40,7 @@ static void describe(struct item_build *out, struct bytes record, struct bytes l
 	while (item_next_pair(&it, &name, &v))
 		if (!bytes_is(name, "Status"))
 			item_build_name(out, name), item_build_raw(out, v.raw);
+	object_put_str(out, "OtherTimeline", other);
 	if (lost.n > 0)
 		attr_put_s(out, "Lost", bytes_utf8(lost) ? lost : BYTES_LIT("the archive is damaged"));
 	attr_put_str(out, "Status",
@@ -130,7 +132,7 @@ int backup_create(struct archive *a, const struct backup_request *q, char id[JOB
 	build_request(&b, q, id, now_ms);
 	code = job_state_begin(a, &job, &b);
 	if (code == 0 && out != NULL)
-		describe(out, item_build_view(&b), BYTES_NONE, false);
+		describe(out, item_build_view(&b), BYTES_NONE, false, NULL);
 	item_build_fini(&b);
 	return code;
 }
@@ -238,6 +240,8 @@ static int read_backup(struct archive *a, const char *id, bool may_be_lost, bool
 {
 	struct item_build b, mark;
 	struct bytes lost = BYTES_NONE;
+	struct archive own = predecessor_view(a, a->timeline);
+	uint64_t end = UINT64_MAX;
 	int code;
 
 	item_build_init(&b);
@@ -247,8 +251,11 @@ static int read_backup(struct archive *a, const char *id, bool may_be_lost, bool
 		code = read_mark(a, id, &mark, &lost);
 	if (code == 0 && lost.n == 0 && object_u64(item_build_view(&b), "Time") == 0 && predecessor_is_view(a))
 		lost = BYTES_LIT("its cluster was lost before it was finished");
+	if (code == 0 && predecessor_is_view(a))
+		code = predecessor_fork_end(&own, a->id, &end);
 	if (code == 0)
-		describe(out, item_build_view(&b), lost, deleted);
+		describe(out, item_build_view(&b), lost, deleted,
+		         object_u64(item_build_view(&b), "Time") > end ? a->id : NULL);
 	item_build_fini(&b);
 	item_build_fini(&mark);
 	return code;

@@ -191,7 +191,8 @@ int clusters_warn_of_successors(struct archive *a, const char *id)
 		buf_clear(&line);
 		code = describe(a, &c, i, id, &line, &follows);
 		if (code == 0 && follows)
-			log_warn("cluster %s has a successor, whose writes it lacks; to get those, give --cluster %.*s",
+			log_warn("cluster %s has a successor, whose writes it lacks; unless that is a rehearsal or a "
+			         "clone, give --cluster %.*s",
 			         id, BYTES_ARG(line));
 	}
 	buf_fini(&line);

@@ -180,6 +180,16 @@ int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end)
 	return put_links(a, old, (struct predecessor){ .end = end, .is_fork = true });
 }
 
+int predecessor_fork_end(struct archive *a, const char *id, uint64_t *end)
+{
+	struct predecessors l = { NULL, 0 };
+	int code = list(a, mem_fmt("%s/predecessor/%s-", a->id, id), add_predecessor, &l);
+
+	*end = l.n > 0 && l.v[0].is_fork ? l.v[0].end : UINT64_MAX;
+	free(l.v);
+	return code;
+}
+
 static int has_later_history(struct archive *a, const struct predecessor *p, bool *has)
 {
 	struct archive view = predecessor_view(a, p->id);

@@ -44,6 +44,8 @@ int predecessor_list(struct archive *a, struct predecessor **out, size_t *n);
 /* Make old, and all its predecessors, predecessors of a.  old may be in another repository. */
 int predecessor_link(struct archive *a, struct archive *old);
 int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end);
+/* After *end the folder `id` has the history of another copy of the cluster; UINT64_MAX: a has not forked from it. */
+int predecessor_fork_end(struct archive *a, const char *id, uint64_t *end);
 /* Was it taken over, or has it shown no life since a recovery or a rescue?  Then recover prefers its successor. */
 int predecessor_is_superseded(struct archive *a, const struct predecessor *p, bool *is);
 /* If the predecessor `id` has a later history than its link, lower *time to the link's end. */

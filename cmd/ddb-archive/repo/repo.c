@@ -104,6 +104,7 @@ static struct repo_shared *shared_new(const struct repo_options *o)
 	*s = (struct repo_shared){
 		.fence = o->fence != NULL ? mem_str(o->fence) : NULL,
 		.folder = mem_str(o->folder != NULL ? o->folder : ""),
+		.is_fork = o->is_fork,
 		.unfenced = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->fence != NULL ? 0 : FOR_GOOD_MS },
 		.unencrypted = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->check_encryption ? 0 : FOR_GOOD_MS },
 		.server_tested = { PTHREAD_MUTEX_INITIALIZER, .until_ms = 0 },
@@ -421,7 +422,7 @@ enum repo_result repo_is_announced(struct repo *r, bool *is)
 
 	if (result == REPO_OK && all.any && !all.own)
 		result = repo_first(r, all.folder, NULL, &first);
-	*is = result == REPO_OK && all.any && first == NULL;
+	*is = result == REPO_OK && (all.own || (all.any && first == NULL && !r->shared->is_fork));
 	free(first);
 	return result;
 }

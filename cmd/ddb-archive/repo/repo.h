@@ -74,6 +74,7 @@ struct repo_options {
 	/* Nothing is put or deleted while an object of this name exists; see REPO_FENCE_MS.  NULL: no fence. */
 	const char *fence;
 	const char *folder;    /* of the cluster, for repo_announce_key; NULL: announcements hold for all */
+	bool is_fork;          /* the cluster is older than that folder */
 	bool any_name;         /* the objects are not ours: accept every name that the storage allows */
 	bool check_encryption; /* refuse to write plaintext into an encrypted archive (repo_announce_key) */
 };
@@ -122,7 +123,7 @@ enum repo_result repo_reload_keys(struct repo *r);
 uint64_t repo_key_at(const struct repo *r, size_t i);  /* of the file's line i, from 0; KEYRING_NONE: there is none */
 bool repo_has_key(const struct repo *r, uint64_t key); /* true for KEYRING_NONE */
 uint64_t repo_keys_changed_ns(const struct repo *r);   /* the mtime of the file that was read; 0: none */
-/* Has anybody called repo_announce_key?  Another cluster's call counts only while this one's folder is empty. */
+/* Has anybody called repo_announce_key?  Another cluster's call counts only for a new one, without objects. */
 enum repo_result repo_is_announced(struct repo *r, bool *is);
 /* The id of an object's key, or KEYRING_NONE.  This needs no key.  bytes: its size as listed, and not 0. */
 enum repo_result repo_key_of(struct repo *r, const char *name, uint64_t bytes, uint64_t *key);

@@ -22,6 +22,7 @@ struct repo_finding {
 /* Common to a repo and those borrowed from it.  These also use its write lock and the paths in its keys. */
 struct repo_shared {
 	char *fence, *folder;
+	bool is_fork;
 	enum repo_result (*guard)(void *arg, struct repo *r, const char *name, bool deletes);
 	void *guard_arg;
 	struct repo_finding unfenced, unencrypted, server_tested;

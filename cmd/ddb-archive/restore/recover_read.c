@@ -222,19 +222,13 @@ static bool lacks(struct reading *r, uint64_t table)
 /* After a fork the predecessor has the times and backups of another copy of the cluster. */
 static int end_at_fork(struct reading *r, const char *cluster, struct recover_plan *s)
 {
-	struct predecessor *v;
-	size_t n;
-	int code = predecessor_list(&r->old, &v, &n);
+	uint64_t end;
+	int code = predecessor_fork_end(&r->old, cluster, &end);
 
-	for (size_t i = 0; i < n; i++) {
-		if (!v[i].is_fork || strcmp(v[i].id, cluster) != 0)
-			continue;
-		if (s->restorable_time > v[i].end)
-			s->restorable_time = s->floor <= v[i].end ? v[i].end : 0;
-		while (s->backups > 0 && s->backup[s->backups - 1] > v[i].end)
-			s->backups--;
-	}
-	free(v);
+	if (s->restorable_time > end)
+		s->restorable_time = s->floor <= end ? end : 0;
+	while (s->backups > 0 && s->backup[s->backups - 1] > end)
+		s->backups--;
 	return code;
 }
 

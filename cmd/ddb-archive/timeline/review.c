@@ -32,7 +32,7 @@ static int describe_dispute(struct archive *a, const struct claim *c, char text[
 	if (code == 0 && d.folder[0] != '\0')
 		snprintf(text, TROUBLE_TEXT_MAX,
 		         "two copies of this cluster have run, and nobody can tell which is the original; neither "
-		         "deletes anything from the archive until you run this on the original: "
+		         "deletes anything from the archive until you stop the clone, and run this on the original: "
 		         "`ddb-archive take-over --cluster %s`",
 		         d.folder);
 	return code;

@@ -59,6 +59,7 @@ static void write_details(struct json_write *w, struct bytes backup)
 	pjson_write_member(w, backup, "Status", "BackupStatus");
 	pjson_write_member(w, backup, "Type", "BackupType");
 	pjson_write_member(w, backup, "Lost", "FailureMessage");
+	pjson_write_member(w, backup, "OtherTimeline", "OtherTimeline");
 	pjson_write_member(w, backup, "Progress", "Progress");
 	api_answer_time(w, "BackupCreationDateTime", created);
 	if (bytes_is(api_admin_string(backup, "Type"), "SYSTEM"))

@@ -210,6 +210,7 @@ static int list_all(struct data *d, const char *type, void (*each)(void *arg, st
 
 struct newest {
 	char *arn, *other; /* the newest backup that is AVAILABLE, and the newest that is not */
+	char *foreign;     /* the newest that another copy of the cluster has made */
 };
 
 /* The ids at the end of ARNs ascend even if a clock was wrong, which dates do not.  NULL is older than any. */
@@ -224,6 +225,8 @@ static void keep_newest(void *arg, struct bytes summary)
 	char *arn = member_text(summary, "BackupArn", NULL);
 	char **kept = json_member_is(summary, "BackupStatus", "AVAILABLE") ? &n->arn : &n->other;
 
+	if (json_member_find(summary, BYTES_LIT("OtherTimeline")).n > 0)
+		kept = &n->foreign;
 	if (data_backup_is_arn(arn) && is_newer(arn, *kept)) {
 		free(*kept);
 		*kept = mem_str(arn);
@@ -238,6 +241,10 @@ int data_backup_newest(struct data *d, char **arn)
 
 	if (code == 0 && is_newer(n.other, n.arn))
 		log_warn("table %s: its newest backup is not AVAILABLE; ddb backup --list shows it", d->table);
+	if (code == 0 && is_newer(n.foreign, n.arn))
+		log_warn("table %s: its newest backup is of another timeline, and is restored only by its ARN: %s",
+		         d->table, n.foreign);
+	free(n.foreign);
 	free(n.other);
 	*arn = n.arn;
 	return code;
