@@ -205,7 +205,6 @@ TEST(a_deletion_names_the_table_that_was_judged_last)
 	ann_asks("DeleteTable", "{\"TableName\":\"tab\"}");
 	described(7, "red");
 	described(8, "red");
-	sent_end(sent_find(MSG_admin), NET_ANSWERED, MSG_admin_done, &(struct buf){ 0 }); /* from ddb-archive */
 	s = sent_find(MSG_admin);
 	assert(s != NULL && msg_read_admin(buf_view(&s->body), &m));
 	CHECK(bytes_is(m.verb, "delete"));
