@@ -46,7 +46,7 @@ all_peers_answer() { # REGION COUNT
 	run -0 ddb status
 	assert_line --regexp "^$B +up +http://127.0.0.1:$(port_of $B) +$DDB_HOME/regions/$B\$"
 	run -0 ddb upgrade check
-	assert_line --regexp '^relay .* 9$'
+	assert_line --regexp '^relay .* 10$'
 	run -0 ddb metrics
 	assert_line 'ddb_up{instance="relay"} 1'
 	ddb --region $B backup there

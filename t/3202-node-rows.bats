@@ -139,6 +139,6 @@ past_damage() {
 @test "rows: the same with runs in format 2" {
 	cluster_start --replicas 1
 	ddb upgrade finish
-	wait_for grep -qx 'format 9' "$DDB_HOME/cluster"
+	wait_for grep -qx 'format 10' "$DDB_HOME/cluster"
 	past_damage
 }

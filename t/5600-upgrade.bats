@@ -117,10 +117,14 @@ administer() { # OLD-NODE NEW-NODE ZONE
 	assert_equal "$(ddb get music Bach | jq -r .artist)" Bach
 }
 
-# One transaction adds 1 to eight items, which the archive then has.
-transact_and_restore() { # N
+add_to_all() {
 	post TransactWriteItems "$(jq -nc '{ TransactItems: [range(8) | { Update: { TableName: "music", Key: { id: { S: tostring } },
 		UpdateExpression: "ADD n :n", ExpressionAttributeValues: { ":n": { N: "1" } } } }] }')"
+}
+
+# One transaction adds 1 to eight items, which the archive then has.
+transact_and_restore() { # N
+	add_to_all
 	assert_equal "$("$DDB_ROOT/bin/ddb-archive" restore music --print | jq -r .n.N | uniq -c | xargs)" "8 $1"
 }
 
@@ -162,17 +166,18 @@ commit_timestamps() {
 	local lock
 	cluster_start
 	ddb create music --key id:S
-	ddb-archive push music
 	level '.level == 1'
 	run -0 ddb upgrade check
 	assert_output --partial 'It has no upgrade to finish'
 	exec {lock}<"$DDB_HOME"
 	flock "$lock"
-	transact_and_restore 1
-	assert_equal "$(commit_timestamps)" 1
+	add_to_all
+	assert_equal "$(for n in a b c; do ddb-wal cat --json "$DDB_HOME/node-$n/wal"; done | jq -s 'map(.entry.commit? // empty) | unique | length')" 1
 	level '.level == 6'
 	exec {lock}<&-
 	wait_for grep -qx 'format 6' "$DDB_HOME/cluster"
+	transact_and_restore 2
+	level '.level == 10'
 }
 
 # bats test_tags=long

@@ -370,18 +370,28 @@ TEST(says_what_is_wrong_with_a_host)
 	}
 }
 
-TEST(reads_and_writes_level_9)
+static void check_level(const char *path, unsigned level)
 {
 	struct buf text = { 0 }, why = { 0 }, printed = { 0 };
 	struct cluster c;
 
-	CHECK(file_read("t/golden/cluster-v9.txt", &text) == 0 && cluster_parse(buf_view(&text), &c, &why));
-	CHECK(c.level == 9 && c.nodes_n == 1 && c.peers_n == 1);
+	CHECK(file_read(path, &text) == 0 && cluster_parse(buf_view(&text), &c, &why));
+	CHECK(c.level == level && c.nodes_n == 1 && c.peers_n == 1);
 	cluster_print(&c, &printed);
-	CHECK(golden_same("t/golden/cluster-v9.txt", &printed));
+	CHECK(golden_same(path, &printed));
 	cluster_fini(&c);
 	buf_fini(&text);
 	buf_fini(&printed);
+}
+
+TEST(reads_and_writes_level_9)
+{
+	check_level("t/golden/cluster-v9.txt", 9);
+}
+
+TEST(reads_and_writes_level_10)
+{
+	check_level("t/golden/cluster-v10.txt", 10);
 }
 
 CHECK_MAIN(X(reads_what_it_says) X(reads_and_prints_peers) X(says_what_is_wrong_with_a_peer) X(adds_and_removes_peers)
@@ -390,4 +400,4 @@ X(a_gac_is_optional) X(says_where_the_archive_is)
 X(paths_of_the_archive_may_have_blanks) X(says_which_line_is_wrong)
 X(loads_files_as_editors_save_them) X(saves_and_loads)
 X(relative_paths_begin_at_home)
-	X(reads_and_writes_level_9) X(reads_and_writes_hosts) X(says_what_is_wrong_with_a_host))
+	X(reads_and_writes_level_9) X(reads_and_writes_level_10) X(reads_and_writes_hosts) X(says_what_is_wrong_with_a_host))
