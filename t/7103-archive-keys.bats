@@ -371,6 +371,9 @@ status_says() { # TEXT
 	cp -a "$TEMP"/safe/archive/????????????????????????????????/ "$DDB_HOME/archive"
 	assert_equal "$(states)" 'current missing'
 	DDB_ENCRYPTION_KEY=$TEMP/lost.key ddb-archive key --add "$TEMP/safe/archive.key"
+	run -3 ddb-archive key --rewrite
+	assert_output --partial 'take-over --cluster'
+	ddb-archive take-over --force --cluster "$(basename "$TEMP"/safe/archive/????????????????????????????????)"
 	ddb-archive key --rewrite
 	age_keys
 	ddb-archive key --remove "$(ddb-archive key --count --json | jq -r 'select(.state == "unused").key')"
@@ -433,6 +436,7 @@ status_says() { # TEXT
 	DDB_FAULT=rewrite.replaced:kill:2 run -137 ddb-archive key --rewrite "${repo[@]}"
 	ddb-archive key --rewrite "${repo[@]}"
 	assert_equal "$(states "${repo[@]}")" 'current recent'
+	sed -i '\|/owner/|d' "$FAKE/seen"
 	assert_equal "$(sed -En 's|^DELETE (/test/x/[0-9a-f]{32}/[^?]*)\?versionId.*|\1|p' "$FAKE/seen" | sort)" \
 		"$(sed -En 's|^PUT (/test/x/[0-9a-f]{32}/[^ ]*) .*|\1|p' "$FAKE/seen" | sort)"
 	is_sound 123 "${repo[@]}"

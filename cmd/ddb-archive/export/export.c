@@ -21,6 +21,7 @@
 #include "push/capture.h"
 #include "run/control_plane.h"
 #include "run/job.h"
+#include "timeline/timeline.h"
 
 struct export
 {
@@ -312,7 +313,7 @@ static int archive_last_writes(struct export *e, const char *table, uint64_t *re
 
 	if (!job_is_child()) {
 		*restorable_time = push_now(e->r->a, table);
-		return 0;
+		return timeline_confirm(e->r->a);
 	}
 	code = capture_table(e->r->a, table, 0, &p, &time);
 	id = p.chain != NULL ? p.location.table.id : 0;
@@ -320,7 +321,7 @@ static int archive_last_writes(struct export *e, const char *table, uint64_t *re
 	if (code == 0)
 		*restorable_time = time;
 	if (code == 0 || object_u64(e->r->asked, e->data.changes ? "To" : "Time") > 0)
-		return 0;
+		return timeline_confirm(e->r->a);
 	if (code != DDB_EXIT_NEGATIVE)
 		return code;
 	why = mem_str(log_last_error());

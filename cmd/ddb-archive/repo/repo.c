@@ -520,7 +520,7 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 
 enum repo_result repo_replace(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
 {
-	enum repo_result result = allow_change(r, name, false);
+	enum repo_result result = allow_change(r, name, true);
 	struct buf encrypted = { 0 };
 
 	assert(r->keys.encryption != NULL);

@@ -23,6 +23,8 @@
 #include "restore/restore_schema.h"
 #include "run/control_plane.h"
 #include "run/reporter.h"
+#include "timeline/guard.h"
+#include "timeline/timeline.h"
 
 /* Create the table, closed to clients. */
 static int create_table(struct archive *a, const struct pitr *p, uint64_t time, const char *name, bool whole)
@@ -172,6 +174,20 @@ static int check_whole(struct archive *a, const struct table *t, uint64_t time)
 	return DDB_EXIT_WINDOW;
 }
 
+/* The cluster may have forked since the request. */
+static int check_before_fork(struct archive *a, const char *folder, uint64_t time)
+{
+	uint64_t end = UINT64_MAX;
+	int code = home_timeline_is_first(&a->cluster, a->id) ? 0 : timeline_link_parent(a, &(struct claim_fork){ 0 });
+
+	if (code == 0)
+		code = predecessor_fork_end(a, folder, &end);
+	if (code != 0 || time <= end)
+		return code;
+	log_err("the cluster has begun a new timeline, and that time may be another copy's; restore the table again");
+	return DDB_EXIT_WINDOW;
+}
+
 /* Make the restore time final.  A backup's time already is; any other may only have been promised by former leaders. */
 static int finalize_time(struct archive *a, struct bytes restore)
 {
@@ -181,7 +197,7 @@ static int finalize_time(struct archive *a, struct bytes restore)
 
 	if (is_from_here(a, restore) && object_bytes(restore, "Backup").n == 0 &&
 	    pitr_table(a, object_u64(restore, "Table"), &p) == 0 && push_until(a, p.table.name, p.table.id, time) == 0)
-		code = check_whole(a, &p.table, time);
+		code = guard_has_diverged(a) ? DDB_EXIT_WINDOW : check_whole(a, &p.table, time);
 	pitr_fini(&p);
 	return code;
 }
@@ -225,6 +241,8 @@ static int fill_table(struct archive *a, const char *name, const struct location
 	bool damaged = false;
 	char *why;
 
+	if (code == 0 && for_agent && arn.n == 0 && !is_from_here(a, restore))
+		code = check_before_fork(a, from.id, object_u64(restore, "Time"));
 	if (code == 0)
 		code = ahead_range_check(&from, object_u64(restore, "Table"), source, named);
 	if (code == 0)

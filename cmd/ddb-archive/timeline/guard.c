@@ -19,6 +19,7 @@
 struct guard {
 	bool has_heartbeats;
 	atomic_bool has_reached; /* the cluster */
+	atomic_bool has_diverged;
 
 	/* These belong to the thread that stores a heartbeat. */
 	struct archive view;
@@ -70,7 +71,7 @@ static void beat(struct guard *g, struct archive *a, struct heartbeat_listing *o
 	pthread_cond_broadcast(&g->has_ended);
 }
 
-/* A put needs a heartbeat that begins after its contents were read.  For a delete a recent one is enough. */
+/* A put needs a heartbeat that begins after its contents were read.  Other changes need a recent one. */
 static enum repo_result await_heartbeat(struct guard *g, struct repo *repo, bool deletes)
 {
 	struct heartbeat_listing old = { .n = 0 };
@@ -196,4 +197,15 @@ void guard_allow(const struct archive *a, const char *folder)
 	pthread_mutex_lock(&g->lock);
 	MEM_PUSH(g->allowed, g->allowed_n, mem_str(folder));
 	pthread_mutex_unlock(&g->lock);
+}
+
+void guard_note_divergence(const struct archive *a)
+{
+	if (a->guard != NULL)
+		a->guard->has_diverged = true;
+}
+
+bool guard_has_diverged(const struct archive *a)
+{
+	return a->guard != NULL && a->guard->has_diverged;
 }

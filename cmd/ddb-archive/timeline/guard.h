@@ -21,4 +21,8 @@ bool guard_is_stopped(struct archive *a);
 int guard_beat(const struct archive *a); /* as before a put.  Returns 0, or an exit code after logging why */
 void guard_allow(const struct archive *a, const char *folder); /* this cluster has taken it over */
 
+/* This process has found another history in the own folder. */
+void guard_note_divergence(const struct archive *a);
+bool guard_has_diverged(const struct archive *a);
+
 #endif

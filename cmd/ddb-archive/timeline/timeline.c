@@ -71,7 +71,13 @@ int timeline_confirm(struct archive *a)
 {
 	enum repo_result r;
 
-	if (!guard_has_heartbeats(a) || predecessor_is_view(a))
+	if (predecessor_is_view(a))
+		return 0;
+	if (guard_has_diverged(a) || timeline_has_changed(a)) {
+		log_err("the archive %s has another history than this cluster; try again, or see `ddb status`", a->id);
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	if (!guard_has_heartbeats(a))
 		return 0;
 	if (guard_is_stopped(a)) {
 		if (owner_check_stopped(a) != REPO_OK)
@@ -87,6 +93,7 @@ int timeline_leave(struct archive *a)
 	enum repo_result r = guard_has_heartbeats(a) ? owner_check(a)
 	                                             : REPO_OK; /* they tell when the histories parted */
 
+	guard_note_divergence(a);
 	if (r == REPO_OK)
 		r = owner_leave(a);
 	log_err("%s", repo_why(a->repo));
