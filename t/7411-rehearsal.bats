@@ -81,7 +81,6 @@ write_until_stopped() {
 		[ ! -e stop ] || return 0
 		seq -f "$i-%g" 5 | tee -a written | sed 's/.*/{"id":"&"}/' >items
 		HOME=$TEMP/a ddb put music - <items || return
-		sleep 0.1
 	done
 }
 
