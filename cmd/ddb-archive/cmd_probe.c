@@ -77,6 +77,7 @@ int cmd_probe(int argc, char **argv)
 		OPT_FLAG(0, "for-agent", "only test a write, and report to the agent that started this process",
 		         &for_agent),
 		OPT_FLAG(0, "keep-alive", NULL, &keeps_alive),
+		OPT_FLAG(0, "watch-fence", NULL, &keeps_alive), /* from the agent of an earlier version */
 		OPT_FLAG(0, "watch-writers", NULL, &writers),
 		OPT_END,
 	};
