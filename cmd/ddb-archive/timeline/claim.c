@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define VERSION 1
 
@@ -126,8 +127,10 @@ void claim_advance(struct claim *c, uint64_t series, const struct claim_now *now
 {
 	const struct claim_series *old = claim_find(c, series);
 	struct claim_series s;
+	uint64_t interval_ms;
 
 	assert(old != NULL);
+	interval_ms = MAX(old->last.interval_ms, now->interval_ms); /* a rival has the one from before the start */
 	s = *old;
 	s.last = (struct claim_heartbeat){ series, old->last.serial + 1, now->random, now->interval_ms };
 	s.prior_value = old->last.value;
@@ -137,8 +140,9 @@ void claim_advance(struct claim *c, uint64_t series, const struct claim_now *now
 		s.epoch = now->epoch;
 		s.first = s.last.serial;
 		s.erase_ms = CLAIM_NOT_YET;
+		s.last.interval_ms = interval_ms;
 	} else if (s.erase_ms == CLAIM_NOT_YET) { /* only now can a rival see a heartbeat of this epoch */
-		s.erase_ms = now->ms + claim_silence_ms(now->interval_ms);
+		s.erase_ms = now->ms + claim_silence_ms(interval_ms);
 	}
 	put_first(c, (size_t)(old - c->series), &s);
 }

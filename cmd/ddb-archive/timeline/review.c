@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/log.h"
@@ -110,7 +111,8 @@ static int judge(struct archive *a, bool has_waited, struct verdict *out)
 	silence_ms = claim_silence_ms(guard_interval_ms(a));
 	if (guard_is_stopped(a)) {
 		claim_row_read_copy(a, &row);
-		out->wait_ms = has_waited || row.claim.n == 0 ? 0 : silence_ms;
+		if (!has_waited && row.claim.n > 0)
+			out->wait_ms = MAX(silence_ms, claim_silence_ms(row.claim.series[0].last.interval_ms));
 	} else {
 		const struct claim_series *s;
 

@@ -102,6 +102,7 @@ TEST(a_start_delays_erasure_and_hides_who_the_original_is)
 	CHECK(claim_is_original(&c.row.claim, &clone.row.claim.fork));
 	c.row.epoch = 2;
 	c.row.now_ms = 500;
+	c.process.interval_ms = 100; /* a rival still has the old one */
 	CHECK_INT(beat(&c), REPO_OK);
 	CHECK_INT(c.row.claim.series[0].erase_ms, 25500);
 	CHECK(!claim_is_original(&c.row.claim, &clone.row.claim.fork));
