@@ -131,41 +131,38 @@ static int scan_predecessors(struct scan *s, bool ours_only)
 	return code;
 }
 
+/* folder NULL: the cluster's, and those of its predecessors. */
+static int scan_with_cache(struct scan *s, const char *folder)
+{
+	char *path = cron_repo_path(s->a, "key-cache");
+	int code;
+
+	s->known.max = s->seen.max = ENTRIES_BYTES_MAX + ENTRY_BYTES;
+	load_cache(path, &s->known);
+	code = scan_folder(s, folder != NULL ? folder : s->a->id);
+	if (code == 0 && folder == NULL)
+		code = scan_predecessors(s, (s->flags & KEY_SCAN_OURS_ONLY) != 0);
+	/* An interrupted scan keeps its progress, unless the cache knows more. */
+	if ((s->flags & KEY_SCAN_REMEMBER) != 0 && s->seen.n > (code == 0 ? 0 : s->known.n))
+		save_cache(path, &s->seen);
+	buf_fini(&s->known);
+	buf_fini(&s->seen);
+	free(path);
+	return code;
+}
+
 int key_scan_run(struct archive *a, struct cron *cron, unsigned flags,
                  int (*each)(void *arg, const struct key_scan_object *o), void *arg)
 {
-	struct scan s = { .a = a, .cron = cron, .flags = flags, .each = each, .arg = arg };
-	char *path = cron_repo_path(a, "key-cache");
-	int code;
-
-	s.known.max = s.seen.max = ENTRIES_BYTES_MAX + ENTRY_BYTES;
-	load_cache(path, &s.known);
-	code = scan_folder(&s, a->id);
-	if (code == 0)
-		code = scan_predecessors(&s, (flags & KEY_SCAN_OURS_ONLY) != 0);
-	/* An interrupted scan keeps its progress, unless the cache knows more. */
-	if ((flags & KEY_SCAN_REMEMBER) != 0 && s.seen.n > (code == 0 ? 0 : s.known.n))
-		save_cache(path, &s.seen);
-	buf_fini(&s.known);
-	buf_fini(&s.seen);
-	free(path);
-	return code;
+	return scan_with_cache(&(struct scan){ .a = a, .cron = cron, .flags = flags, .each = each, .arg = arg }, NULL);
 }
 
 int key_scan_tables(struct archive *a, uint64_t table, int (*each)(void *arg, const struct key_scan_object *o),
                     void *arg)
 {
-	struct scan s = { .a = a, .each = each, .arg = arg };
-	char *path = cron_repo_path(a, "key-cache");
 	char *folder = table > 0 ? archive_table(a, table) : mem_fmt("%s/t", a->id);
-	int code;
+	int code = scan_with_cache(&(struct scan){ .a = a, .each = each, .arg = arg }, folder);
 
-	s.known.max = s.seen.max = ENTRIES_BYTES_MAX + ENTRY_BYTES;
-	load_cache(path, &s.known);
-	code = scan_folder(&s, folder);
-	buf_fini(&s.known);
-	buf_fini(&s.seen);
 	free(folder);
-	free(path);
 	return code;
 }

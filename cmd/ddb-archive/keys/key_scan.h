@@ -15,7 +15,7 @@ struct key_scan_object {
 
 enum key_scan_flag {
 	KEY_SCAN_REMEMBER = 1,  /* write the cache; only one process of a home may at a time */
-	KEY_SCAN_OURS_ONLY = 2, /* leave out a predecessor that still writes */
+	KEY_SCAN_OURS_ONLY = 2, /* leave out a predecessor that is not taken over */
 	KEY_SCAN_SMALL = 4,     /* leave out snapshots and segments */
 };
 
