@@ -264,6 +264,20 @@ cold_copy() {
 }
 
 # bats test_tags=long
+@test "timeline: recover warns when it prefers a successor that has not taken over" {
+	production
+	on real ddb down
+	new_cluster drill
+	on drill ddb-archive recover
+	new_cluster third
+	run -0 on third ddb-archive recover --dry-run
+	assert_output --partial "if that was a rehearsal, give --cluster $OLD"
+	on drill ddb-archive take-over --cluster "$OLD"
+	run -0 on third ddb-archive recover --dry-run
+	refute_output --partial rehearsal
+}
+
+# bats test_tags=long
 @test "timeline: neither restore nor recover picks a backup that the other copy has made after the fork" {
 	production
 	on real ddb recovery notes off
@@ -280,4 +294,27 @@ cold_copy() {
 	new_cluster third
 	on third ddb-archive recover --cluster "$(<"$TEMP/real/timeline")"
 	assert_equal "$(archived third)" common
+}
+
+# bats test_tags=long
+@test "timeline: a cluster that is put back twice from one copy has the backups of the timeline in between" {
+	local between
+	production
+	cold_copy
+	cp -a "$TEMP/copy" "$TEMP/again"
+	start real
+	on real ddb backup notes
+	on real ddb down
+	start copy
+	wait_for has_forked copy
+	put copy undone
+	between=$(on copy ddb backup notes)
+	on copy ddb down
+
+	start again
+	wait_for says again status take-over
+	assert_equal "$(on again ddb backup --list --json | jq -r .OtherTimeline | xargs)" "null $OLD $(<"$TEMP/copy/timeline")"
+	assert_equal "$(restored again "$between") / $(restored again notes)" 'common undone / common'
+	on again ddb-archive take-over --cluster "$OLD"
+	says again status "take-over --cluster $(<"$TEMP/copy/timeline")"
 }

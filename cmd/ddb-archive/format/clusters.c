@@ -109,11 +109,19 @@ static int find_replaced(struct archive *a, const struct clusters *c, size_t i, 
 	int code = predecessor_list(&view, &v, &n);
 
 	for (size_t p = 0; p < n && code == 0; p++) {
-		bool superseded;
+		enum predecessor_fate fate;
 
-		code = predecessor_is_superseded(a, &v[p], &superseded);
-		for (size_t k = 0; k < c->others && superseded; k++)
-			replaced[k] |= memcmp(listed_id(c, k), v[p].id, CLUSTERS_ID_DIGITS) == 0;
+		code = predecessor_read_fate(a, &v[p], &fate);
+		for (size_t k = 0; k < c->others && code == 0 && fate != PREDECESSOR_WENT_ON; k++) {
+			if (replaced[k] || memcmp(listed_id(c, k), v[p].id, CLUSTERS_ID_DIGITS) != 0)
+				continue;
+			replaced[k] = true;
+			if (fate == PREDECESSOR_SILENT)
+				log_warn(
+					"cluster %s is left out, because %s has succeeded it; if that was a rehearsal, "
+					"give --cluster %s",
+					v[p].id, view.id, v[p].id);
+		}
 	}
 	free(v);
 	return code;

@@ -180,13 +180,35 @@ int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end)
 	return put_links(a, old, (struct predecessor){ .end = end, .is_fork = true });
 }
 
-int predecessor_fork_end(struct archive *a, const char *id, uint64_t *end)
+/* *out is zeroed if there is none. */
+static int find_link(struct archive *a, const char *id, struct predecessor *out)
 {
 	struct predecessors l = { NULL, 0 };
 	int code = list(a, mem_fmt("%s/predecessor/%s-", a->id, id), add_predecessor, &l);
 
-	*end = l.n > 0 && l.v[0].is_fork ? l.v[0].end : UINT64_MAX;
+	*out = l.n > 0 ? l.v[0] : (struct predecessor){ .end = 0 };
 	free(l.v);
+	return code;
+}
+
+int predecessor_link_relative(struct archive *a, const char *id)
+{
+	struct predecessor link;
+	int code = find_link(a, id, &link);
+
+	if (code != 0 || link.id[0] != '\0')
+		return code;
+	memcpy(link.id, id, PREDECESSOR_ID_DIGITS);
+	link.is_fork = true;
+	return put_link(a, &link);
+}
+
+int predecessor_fork_end(struct archive *a, const char *id, uint64_t *end)
+{
+	struct predecessor link;
+	int code = find_link(a, id, &link);
+
+	*end = link.is_fork ? link.end : UINT64_MAX;
 	return code;
 }
 
@@ -200,7 +222,7 @@ static int has_later_history(struct archive *a, const struct predecessor *p, boo
 	return code;
 }
 
-int predecessor_is_superseded(struct archive *a, const struct predecessor *p, bool *is)
+int predecessor_read_fate(struct archive *a, const struct predecessor *p, enum predecessor_fate *out)
 {
 	struct archive view = predecessor_view(a, p->id);
 	bool is_later = true;
@@ -209,25 +231,23 @@ int predecessor_is_superseded(struct archive *a, const struct predecessor *p, bo
 
 	if (code == 0)
 		code = has_later_history(a, p, &is_later);
-	*is = serial >= ARCHIVE_TAKE_OVER || (!is_later && serial <= p->serial);
+	if (serial >= ARCHIVE_TAKE_OVER)
+		*out = PREDECESSOR_TAKEN_OVER;
+	else
+		*out = is_later || serial > p->serial ? PREDECESSOR_WENT_ON : PREDECESSOR_SILENT;
 	return code;
 }
 
 int predecessor_limit(struct archive *a, const char *id, uint64_t *time)
 {
-	struct predecessor *v;
-	size_t n;
-	int code = predecessor_list(a, &v, &n);
+	struct predecessor link;
+	bool is_later = false;
+	int code = find_link(a, id, &link);
 
-	for (size_t i = 0; i < n && code == 0; i++) {
-		bool is_later = false;
-
-		if (strcmp(v[i].id, id) == 0 && v[i].end < *time)
-			code = has_later_history(a, &v[i], &is_later);
-		if (code == 0 && is_later)
-			*time = v[i].end;
-	}
-	free(v);
+	if (code == 0 && link.id[0] != '\0' && link.end < *time)
+		code = has_later_history(a, &link, &is_later);
+	if (code == 0 && is_later)
+		*time = link.end;
 	return code;
 }
 

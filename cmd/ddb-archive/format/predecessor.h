@@ -24,6 +24,12 @@ struct predecessor {
 	bool is_fork;
 };
 
+enum predecessor_fate {
+	PREDECESSOR_WENT_ON, /* after the link was made */
+	PREDECESSOR_SILENT,  /* since a recovery or a rescue, which may have been a rehearsal */
+	PREDECESSOR_TAKEN_OVER,
+};
+
 struct predecessor_origin {
 	uint64_t table, from;
 	char id[PREDECESSOR_ID_DIGITS + 1];
@@ -44,10 +50,10 @@ int predecessor_list(struct archive *a, struct predecessor **out, size_t *n);
 /* Make old, and all its predecessors, predecessors of a.  old may be in another repository. */
 int predecessor_link(struct archive *a, struct archive *old);
 int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end);
+int predecessor_link_relative(struct archive *a, const char *id); /* with no common time, unless it has a link */
 /* After *end the folder `id` has the history of another copy of the cluster; UINT64_MAX: a has not forked from it. */
 int predecessor_fork_end(struct archive *a, const char *id, uint64_t *end);
-/* Was it taken over, or has it shown no life since a recovery or a rescue?  Then recover prefers its successor. */
-int predecessor_is_superseded(struct archive *a, const struct predecessor *p, bool *is);
+int predecessor_read_fate(struct archive *a, const struct predecessor *p, enum predecessor_fate *out);
 /* If the predecessor `id` has a later history than its link, lower *time to the link's end. */
 int predecessor_limit(struct archive *a, const char *id, uint64_t *time);
 /* When the cluster has last archived continuously, or begun a backup; 0: never. */

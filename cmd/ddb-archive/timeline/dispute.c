@@ -75,6 +75,53 @@ static int read_objections(struct archive *a, struct objections *all)
 	return r == REPO_OK ? 0 : archive_failed(a, FORKS, r);
 }
 
+/* --- relatives ---------------------------------------------------------------------------------------------------- */
+
+static bool has_child(const struct objections *all, const char *child)
+{
+	for (size_t i = 0; i < all->n; i++)
+		if (strcmp(all->v[i].child, child) == 0)
+			return true;
+	return false;
+}
+
+static int add_children(struct archive *a, const char *parent, struct objections *relatives)
+{
+	struct objections all = { .party = parent };
+	int code = read_objections(a, &all);
+
+	for (size_t i = 0; i < all.n && code == 0; i++) {
+		const struct objection *o = &all.v[i];
+
+		if (strcmp(o->fork.parent, parent) == 0 && o->answer != IS_SETTLED && strcmp(o->child, a->id) != 0 &&
+		    !has_child(relatives, o->child))
+			MEM_PUSH(relatives->v, relatives->n, *o);
+	}
+	free(all.v);
+	return code;
+}
+
+int dispute_link_relatives(struct archive *a, const char *parent)
+{
+	struct objections relatives = { .n = 0 };
+	int code = add_children(a, parent, &relatives);
+
+	for (size_t i = 0; i < relatives.n && code == 0; i++) {
+		struct objection o = relatives.v[i]; /* the array may move */
+		enum succession_state state;
+
+		code = succession_state(a, o.child, &state);
+		if (code == 0 && state != SUCCESSION_ABSENT)
+			code = predecessor_link_relative(a, o.child);
+		if (code == 0)
+			code = add_children(a, o.child, &relatives);
+	}
+	free(relatives.v);
+	return code;
+}
+
+/* --- answers ------------------------------------------------------------------------------------------------------ */
+
 static int put_answer(struct archive *a, struct objection *o, enum answer answer)
 {
 	char *name = mem_fmt("%s/rival/%s%s", a->id, o->child, answer == IS_SETTLED ? SETTLED : "");

@@ -18,6 +18,11 @@ struct dispute {
 };
 
 int dispute_object(struct archive *a, const struct claim *c); /* after claim_fork */
+/*
+ * Make predecessors of the other timelines that descend from a's parent, but for known clones.  A cluster that was put
+ * back may have written them itself.
+ */
+int dispute_link_relatives(struct archive *a, const char *parent);
 /* Answer the objections to this timeline, and find a dispute in which it is either party. */
 int dispute_find(struct archive *a, const struct claim *c, struct dispute *out);
 int dispute_settle(struct archive *a, size_t *n); /* all about the own folder, in this cluster's favour */

@@ -90,8 +90,8 @@ int timeline_confirm(struct archive *a)
 
 int timeline_leave(struct archive *a)
 {
-	enum repo_result r = guard_has_heartbeats(a) ? owner_check(a)
-	                                             : REPO_OK; /* they tell when the histories parted */
+	/* Heartbeats come first, because they tell when the histories parted. */
+	enum repo_result r = guard_has_heartbeats(a) ? owner_check(a) : REPO_OK;
 
 	guard_note_divergence(a);
 	if (r == REPO_OK)
@@ -128,6 +128,8 @@ int timeline_link_parent(struct archive *a, struct claim_fork *out)
 	code = dispute_object(a, &row.claim);
 	if (code == 0)
 		code = predecessor_link_fork(a, &parent, out->end);
+	if (code == 0)
+		code = dispute_link_relatives(a, out->parent);
 	job_notice_changed(a, NULL, NULL);
 	return code;
 }

@@ -193,8 +193,7 @@ static int check_archive(const struct rescue *r)
 	else
 		log_warn("the archive %s could not be read", url);
 	log_warn("it is NOT KNOWN whether other hosts still write to the archive, and the rescue goes on without a "
-	         "fence "
-	         "there; make sure that the old hosts are stopped: see OLD HOSTS in ddb-rescue(1)");
+	         "fence there; make sure that the old hosts are stopped: see OLD HOSTS in ddb-rescue(1)");
 	return 0;
 }
 

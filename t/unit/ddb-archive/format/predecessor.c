@@ -25,7 +25,7 @@ TEST(links_are_inherited_and_a_later_write_shows_that_a_cluster_runs)
 {
 	struct archive old, older;
 	struct predecessor *v;
-	bool superseded;
+	enum predecessor_fate fate;
 	size_t n;
 
 	bench_open();
@@ -36,9 +36,9 @@ TEST(links_are_inherited_and_a_later_write_shows_that_a_cluster_runs)
 	CHECK_INT(predecessor_link(&bench, &old), 0);
 	CHECK_INT(predecessor_list(&bench, &v, &n), 0);
 	CHECK(n == 2 && strcmp(v[0].id, OLDER) == 0 && strcmp(v[1].id, OLD) == 0 && v[1].end == 16);
-	CHECK(predecessor_is_superseded(&bench, &v[1], &superseded) == 0 && superseded);
+	CHECK(predecessor_read_fate(&bench, &v[1], &fate) == 0 && fate == PREDECESSOR_SILENT);
 	CHECK_INT(archive_put_marker(&bench, OLD "/reach/0000000000000011"), 0);
-	CHECK(predecessor_is_superseded(&bench, &v[1], &superseded) == 0 && !superseded);
+	CHECK(predecessor_read_fate(&bench, &v[1], &fate) == 0 && fate == PREDECESSOR_WENT_ON);
 	free(v);
 	CHECK_INT(predecessor_link(&bench, &old), 0);
 	CHECK(predecessor_list(&bench, &v, &n) == 0 && n == 2 && v[1].end == 17);
