@@ -194,7 +194,7 @@ cold_copy() {
 	put copy third
 	assert_equal "$(restored copy "$(on copy ddb backup notes)")" 'common second third'
 	wait_for has_forked copy
-	says copy events 'has begun the timeline'
+	wait_for says copy events 'has begun the timeline'
 	wait_for on copy ddb status
 	assert_equal "$(archived copy --to-time "$common") / $(archived copy --offline)" 'common / common second third'
 	run -8 on copy ddb-archive restore notes --print --to-time "$later"
@@ -317,4 +317,19 @@ cold_copy() {
 	assert_equal "$(restored again "$between") / $(restored again notes)" 'common undone / common'
 	on again ddb-archive take-over --cluster "$OLD"
 	says again status "take-over --cluster $(<"$TEMP/copy/timeline")"
+}
+
+# bats test_tags=long
+@test "timeline: the successor of a rehearsal erases no backup that the rehearsal has hidden" {
+	production
+	on real ddb down
+	new_cluster drill
+	on drill ddb-archive recover
+	on drill ddb backup --delete "$ARN"
+	on drill ddb down
+	new_cluster third
+	on third ddb-archive recover
+	on third ddb-archive take-over --cluster "$OLD"
+	on third ddb-archive prune
+	assert_equal "$(restored third "$ARN")" common
 }

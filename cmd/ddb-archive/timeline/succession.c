@@ -119,9 +119,15 @@ int succession_inherit_hidden(struct archive *a, struct archive *old)
 	struct records hidden = { .n = 0 };
 	int code = backup_list_hidden(old, &hidden);
 
-	for (const struct record *b = hidden.v; code == 0 && b != NULL && b < hidden.v + hidden.n; b++)
-		if (strcmp(b->folder, a->id) != 0)
-			code = backup_hide(a, b->folder, b->id);
+	for (size_t i = 0; i < hidden.n && code == 0; i++) {
+		struct archive of = predecessor_view(old, hidden.v[i].folder);
+		struct heartbeat newest;
+
+		code = read_newest(&of, &newest);
+		if (code == 0 && strcmp(of.id, a->id) != 0 &&
+		    strcmp(newest.successor[0] != '\0' ? newest.successor : of.id, old->id) == 0)
+			code = backup_hide(a, of.id, hidden.v[i].id);
+	}
 	records_fini(&hidden);
 	return code;
 }

@@ -24,7 +24,10 @@ int succession_state(struct archive *a, const char *folder, enum succession_stat
 int succession_watch(struct archive *view, enum succession_life *out);
 /* Without force this refuses if the owner shows that it lives. */
 int succession_take_over(struct archive *a, const char *folder, bool force);
-/* Hide the backups that old hides.  A fork does not, because a clone may have deleted them. */
+/*
+ * Hide the backups that old hides and owns; a rehearsal may have hidden the others.  A fork inherits none, because a
+ * clone may have deleted them.
+ */
 int succession_inherit_hidden(struct archive *a, struct archive *old);
 int succession_erase_hidden(struct archive *a); /* those in the own folder, and in the ones taken over */
 
