@@ -333,3 +333,20 @@ cold_copy() {
 	on third ddb-archive prune
 	assert_equal "$(restored third "$ARN")" common
 }
+
+# bats test_tags=long
+@test "timeline: a key that the other copy has made is not needed for the backups from before the fork" {
+	production
+	cold_copy
+	start copy
+	on copy ddb-archive key
+	put copy cloned
+	on copy ddb ttl notes expires
+	on copy ddb-archive snapshot notes
+	on copy ddb backup notes
+	on copy ddb down
+	start real
+	wait_for has_forked real
+	assert_equal "$(restored real "$ARN")" common
+	wait_for on real ddb status
+}

@@ -415,8 +415,10 @@ void archive_loss_event(struct archive *a, struct bytes text)
 
 int archive_failed(const struct archive *a, const char *name, enum repo_result r)
 {
+	bool lacks_inherited_key = r == REPO_NO_KEY && strcmp(a->id, a->timeline) != 0; /* archiving goes on */
+
 	log_err("%s: %s", name, repo_why(a->repo));
-	if (r != REPO_ABSENT && r != REPO_EXISTS && r != REPO_DAMAGED)
+	if (r != REPO_ABSENT && r != REPO_EXISTS && r != REPO_DAMAGED && !lacks_inherited_key)
 		health_pipe_send(HEALTH_PIPE_FAILED, repo_why(a->repo));
 	switch (r) {
 	case REPO_ABSENT:

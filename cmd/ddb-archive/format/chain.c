@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "format/predecessor.h"
 #include "format/segment.h"
 #include "proto/entry.h"
 
@@ -59,7 +60,9 @@ int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t
 
 		buf_clear(end);
 		r = repo_get(a->repo, name, end);
-		if (r != REPO_OK && r != REPO_DAMAGED)
+		if (predecessor_has_foreign_key(a, r))
+			log_info("%s; using an earlier snapshot", repo_why(a->repo));
+		else if (r != REPO_OK && r != REPO_DAMAGED)
 			code = archive_failed(a, name, r);
 		else if (!object_open(buf_view(end), &head, NULL))
 			log_warn("%s is damaged; using an earlier snapshot", name);

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "data/table.h"
 #include "format/chain.h"
+#include "format/predecessor.h"
 #include "format/restorable_time.h"
 #include "format/workers.h"
 #include "repo/encrypt.h"
@@ -175,7 +176,7 @@ static int read_definition(struct archive *a, struct inventory *i)
 
 		if (r == REPO_FAILED)
 			archive_failed(a, name, r); /* only log it: an earlier definition has the name too */
-		else if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED)
+		else if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED && !predecessor_has_foreign_key(a, r))
 			code = archive_failed(a, name, r);
 		if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
 			is = object_bytes(head, "TableName");

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "format/predecessor.h"
 #include "proto/wall_note.h"
 
 #define NAME "%s/%s/%016" PRIx64
@@ -69,6 +70,8 @@ int latest_get(struct archive *a, const char *kind, struct buf *raw)
 		if (r == REPO_OK && last != NULL)
 			r = repo_get(a->repo, last, raw);
 	}
+	if (predecessor_has_foreign_key(a, r))
+		r = REPO_OK;
 	code = r == REPO_OK ? 0 : archive_failed(a, last != NULL ? last : prefix, r);
 	free(last);
 	free(prefix);

@@ -12,7 +12,7 @@
  *   last  gets the new name's time.  Unless it was 0, it names the only other object, which saves a listing
  */
 int latest_put(struct archive *a, const char *kind, uint64_t time, struct bytes raw, uint64_t *last);
-/* Append the object, if there is one. */
+/* Append the object, if there is one.  One under the key of another copy counts as none. */
 int latest_get(struct archive *a, const char *kind, struct buf *raw);
 
 #endif

@@ -212,6 +212,14 @@ int predecessor_fork_end(struct archive *a, const char *id, uint64_t *end)
 	return code;
 }
 
+bool predecessor_has_foreign_key(const struct archive *view, enum repo_result r)
+{
+	struct archive own = predecessor_view(view, view->timeline);
+	struct predecessor link;
+
+	return r == REPO_NO_KEY && predecessor_is_view(view) && find_link(&own, view->id, &link) == 0 && link.is_fork;
+}
+
 static int has_later_history(struct archive *a, const struct predecessor *p, bool *has)
 {
 	struct archive view = predecessor_view(a, p->id);

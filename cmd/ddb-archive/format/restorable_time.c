@@ -8,6 +8,7 @@
 #include "data/attr.h"
 #include "format/latest.h"
 #include "format/object.h"
+#include "format/predecessor.h"
 
 #define KIND "reach"
 
@@ -143,7 +144,7 @@ int restorable_time_next(struct archive *a, uint64_t table, uint64_t group, uint
 	struct bytes head;
 
 	*slot = 0;
-	if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED)
+	if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED && !predecessor_has_foreign_key(a, r))
 		code = archive_failed(a, name, r);
 	if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL) &&
 	    item_get(head, BYTES_LIT("Partitions"), &parts) && parts.tag == ITEM_L)

@@ -14,6 +14,7 @@
 #include "format/chain.h"
 #include "format/gap.h"
 #include "format/inventory.h"
+#include "format/predecessor.h"
 #include "format/progress.h"
 #include "format/restorable_time.h"
 #include "format/workers.h"
@@ -52,6 +53,42 @@ static bool load_definition(struct pitr *out, struct bytes head)
 	return true;
 }
 
+struct earlier {
+	const char *than;
+	char *name;
+};
+
+static bool note_earlier(void *arg, const char *name, uint64_t bytes)
+{
+	struct earlier *e = arg;
+
+	(void)bytes;
+	if (strcmp(name, e->than) >= 0)
+		return false;
+	free(e->name);
+	e->name = mem_str(name);
+	return true;
+}
+
+/* Get the object *name.  If another copy of the cluster has its key, replace the name by an earlier one. */
+static enum repo_result get_readable(struct archive *a, const char *prefix, char **name, struct buf *raw)
+{
+	enum repo_result r;
+
+	while (predecessor_has_foreign_key(a, r = repo_get(a->repo, *name, raw))) {
+		struct earlier e = { .than = *name };
+		enum repo_result listed = repo_list(a->repo, prefix, NULL, note_earlier, &e);
+
+		if (listed != REPO_OK || e.name == NULL) {
+			free(e.name);
+			return listed != REPO_OK ? listed : r;
+		}
+		free(*name);
+		*name = e.name;
+	}
+	return r;
+}
+
 /* Load the newest definition in dir if the table has that name (NULL: any name).  *same says whether it was loaded. */
 static int read_definition(struct archive *a, const char *dir, const char *name, bool *same, struct pitr *out)
 {
@@ -63,7 +100,7 @@ static int read_definition(struct archive *a, const char *dir, const char *name,
 
 	*same = false;
 	if (r == REPO_OK && last != NULL)
-		r = repo_get(a->repo, last, &raw);
+		r = get_readable(a, prefix, &last, &raw);
 	if (r != REPO_OK) {
 		code = archive_failed(a, last != NULL ? last : prefix, r);
 	} else if (last != NULL && !object_open(buf_view(&raw), &head, NULL)) {
