@@ -210,6 +210,9 @@ cold_copy() {
 	on copy ddb down
 	on third ddb-archive recover notes
 	assert_equal "$(archived third)" 'common second third'
+	new_cluster fourth
+	on fourth ddb-archive recover --cluster "$(<"$TEMP/copy/timeline")" --to-time "$common" notes
+	assert_equal "$(archived fourth)" common
 }
 
 # bats test_tags=long

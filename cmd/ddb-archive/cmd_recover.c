@@ -35,9 +35,9 @@ struct recover {
 	bool dry, no_tables, merge, inexact, incomplete;
 };
 
-static int read_archive(struct recover *r)
+static int read_archive(struct recover *r, uint64_t time)
 {
-	const struct recover_read_options o = { r->names, r->names_n, r->inexact };
+	const struct recover_read_options o = { r->names, r->names_n, r->inexact, time };
 	int code = r->no_tables ? 0 : recover_read(&r->old, &o, &r->table, &r->tables, &r->incomplete);
 
 	if (code == 0 && r->names_n == 0)
@@ -270,7 +270,7 @@ static int recover_cluster(struct recover *r, struct archive *a, const struct ar
 	struct archive_options usual = { .home = o->home, .quiet = o->quiet, .verbose = o->verbose };
 	struct archive own;
 	bool opened;
-	int code = read_archive(r);
+	int code = read_archive(r, options->time);
 
 	for (size_t t = 0; t < r->tables && code == 0 && !r->inexact; t++) {
 		const struct recover_plan *s = &r->table[t];

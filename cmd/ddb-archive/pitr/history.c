@@ -80,6 +80,18 @@ static int add_table(struct archive *a, uint64_t table, struct periods *l)
 	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW ? 0 : code;
 }
 
+/* A link without common times says nothing about the folders before it. */
+static int add_inherited(struct archive *a, struct archive *of, uint64_t table, struct periods *l)
+{
+	uint64_t end = l->before;
+	int code = predecessor_limit(a, of->id, &end);
+
+	if (code != 0 || end == 0)
+		return code;
+	l->before = end;
+	return add_table(of, table, l);
+}
+
 int history_before(struct archive *a, uint64_t table, uint64_t floor, struct history_period **out, size_t *n)
 {
 	struct periods l = { .before = floor };
@@ -90,9 +102,7 @@ int history_before(struct archive *a, uint64_t table, uint64_t floor, struct his
 	for (unsigned i = 0; i < PREDECESSOR_DEPTH_MAX && code == 0 && found; i++) {
 		code = predecessor_step_back(&of, &table, &found);
 		if (found)
-			code = predecessor_limit(a, of.id, &l.before);
-		if (found && code == 0)
-			code = add_table(&of, table, &l);
+			code = add_inherited(a, &of, table, &l);
 	}
 	*out = mem_new((l.n + 1) * sizeof **out);
 	*n = l.n;

@@ -210,10 +210,18 @@ static int read_intents(struct reading *r)
 
 static int read_tables(struct reading *r);
 
+/* After a fork or a rescue a table is older than its archive. */
+static bool begins_too_late(const struct recover_plan *s, uint64_t time)
+{
+	return time > 0 && s->begins <= time && time < s->floor && (s->backups == 0 || time < s->backup[0]);
+}
+
 static bool lacks(struct reading *r, uint64_t table)
 {
 	const struct recover_plan *s = find_table(r, table);
 
+	if (s != NULL && begins_too_late(s, r->o->time))
+		return true;
 	if (s != NULL)
 		return s->name != NULL && s->restorable_time == 0 && s->backups == 0 && !s->dropped;
 	return is_needed(r, table) && !has_id(&r->passed, table);

@@ -12,7 +12,8 @@
 struct recover_read_options {
 	char **names; /* of the tables to read; none: all */
 	size_t names_n;
-	bool inexact; /* ignore transactions of which only a part may be archived */
+	bool inexact;  /* ignore transactions of which only a part may be archived */
+	uint64_t time; /* to recover to; 0: the latest */
 };
 
 /*
