@@ -353,3 +353,21 @@ cold_copy() {
 	assert_equal "$(restored real "$ARN")" common
 	wait_for on real ddb status
 }
+
+# bats test_tags=long
+@test "timeline: verify covers a predecessor by its id, and by itself after the take-over" {
+	local part
+	production
+	on real ddb down
+	new_cluster drill
+	on drill ddb-archive recover
+	on drill ddb-archive verify --cluster "$OLD"
+	part=$(find "$TEMP/repo/$OLD" -path '*/snap/*/end' | sort | tail -n 1)
+	truncate -s 20 "$part"
+	on drill ddb-archive verify
+	run -1 on drill ddb-archive verify --cluster "$OLD"
+	on drill ddb-archive take-over --cluster "$OLD"
+	run -1 on drill ddb-archive verify
+	assert_output --partial "${part#"$TEMP/repo/"}"
+	run -1 on drill ddb-archive verify --checksums
+}

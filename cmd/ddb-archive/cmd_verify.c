@@ -12,8 +12,10 @@
 #include "cmd.h"
 #include "format/access_object.h"
 #include "format/clusters.h"
+#include "format/predecessor.h"
 #include "run/cron.h"
 #include "run/sentinel.h"
+#include "timeline/succession.h"
 #include "timeline/timeline.h"
 #include "verify/verify.h"
 
@@ -116,6 +118,57 @@ static int verify_keys(struct verify *c)
 	return code;
 }
 
+/* --- folders ------------------------------------------------------------------------------------------------------ */
+
+static int by_id(const void *a, const void *b)
+{
+	return strcmp(((const struct archive *)a)->id, ((const struct archive *)b)->id);
+}
+
+/* Append the predecessors that a has taken over; nobody else verifies those. */
+static int add_taken(struct archive *a, struct archive **folder, size_t *folders)
+{
+	struct predecessor *v;
+	size_t n;
+	int code = predecessor_list(a, &v, &n);
+
+	for (size_t i = 0; i < n && code == 0; i++) {
+		enum succession_state state;
+
+		code = succession_state(a, v[i].id, &state);
+		if (state == SUCCESSION_TAKEN)
+			MEM_PUSH(*folder, *folders, predecessor_view(a, v[i].id));
+	}
+	free(v);
+	return code;
+}
+
+/* The folders ascend, so one resume point serves all. */
+static int verify_folders(struct verify *c, bool sums, char *const *tables, size_t n)
+{
+	struct archive *named = c->a, *folder = mem_copy(named, sizeof *named);
+	size_t folders = 1;
+	int code = n > 0 || predecessor_is_view(named) ? 0 : add_taken(named, &folder, &folders);
+
+	qsort(folder, folders, sizeof *folder, by_id);
+	for (c->a = folder; c->a < folder + folders && code == 0; c->a++)
+		code = sums ? verify_checksums(c) : verify_tables(c, tables, n);
+	c->a = named;
+	free(folder);
+	return code;
+}
+
+/* --- the command -------------------------------------------------------------------------------------------------- */
+
+/* Each folder that is verified by name has a resume point of its own. */
+static char *usual_state_path(const struct archive *a)
+{
+	char *name = predecessor_is_view(a) ? mem_fmt(STATE "-%s", a->id) : mem_str(STATE), *path = cron_file(a, name);
+
+	free(name);
+	return path;
+}
+
 static int run_verify(struct verify *c, struct state *s, bool sums, char *const *tables, size_t n)
 {
 	int code = sums || n > 0 ? 0 : verify_keys(c);
@@ -124,7 +177,7 @@ static int run_verify(struct verify *c, struct state *s, bool sums, char *const 
 		return code;
 	c->turn = s->turn * c->some;
 	c->from = s->from[0] != '\0' ? s->from : NULL;
-	code = sums ? verify_checksums(c) : verify_tables(c, tables, n);
+	code = verify_folders(c, sums, tables, n);
 	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
 		return code;
 	s->turn += code == 0 && c->how == VERIFY_SAMPLE;
@@ -164,11 +217,12 @@ int cmd_verify(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
 	struct cron_options when = { .jitter_ms = 0 };
-	const char *sample = NULL, *path = NULL;
+	const char *sample = NULL, *path = NULL, *cluster = NULL;
 	bool quick = false, full = false, sums = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		CRON_OPTS(when),
+		CLUSTERS_OPT(&cluster),
 		OPT_FLAG(0, "quick", "read only names, definitions and the ends of snapshots", &quick),
 		OPT_STR(0, "sample", "N/M", "also read N of every M objects; the next run reads others", &sample),
 		OPT_FLAG(0, "full", "read every object; the default", &full),
@@ -188,8 +242,8 @@ int cmd_verify(int argc, char **argv)
 	int i = opt_parse(&usage, argc, argv), code;
 	struct state state = { .turn = 0 };
 	struct cron cron = { .lock = -1 };
-	struct archive a;
-	struct verify c = { .a = &a,
+	struct archive a, named;
+	struct verify c = { .a = &named,
 		            .cron = &cron,
 		            .how = quick            ? VERIFY_NAMES
 		                   : sample != NULL ? VERIFY_SAMPLE
@@ -201,14 +255,16 @@ int cmd_verify(int argc, char **argv)
 		opt_fail(&usage, "--checksums is for all tables");
 	if (sample != NULL && !read_sample(sample, &c))
 		opt_fail(&usage, "--sample: \"%s\" is not N/M, such as 1/30", sample);
+	clusters_check_id(&usage, cluster);
 	code = timeline_open(&a, &o);
+	named = cluster != NULL ? predecessor_view(&a, cluster) : a;
 	if (code == 0)
 		code = cron_begin(&cron, &a, "verify", CRON_VERIFY | CRON_READ, &when);
 	if (code == 0)
-		code = clusters_need_own(&a, &o);
+		code = cluster != NULL ? clusters_need_other(&named) : clusters_need_own(&a, &o);
 	if (code == 0) {
 		c.findings += has_vanished(&a);
-		state.path = path != NULL ? mem_str(path) : cron_file(&a, STATE);
+		state.path = path != NULL ? mem_str(path) : usual_state_path(&named);
 		load_state(&state);
 		code = run_verify(&c, &state, sums, argv + i, (size_t)(argc - i));
 		if ((code == 0 || code == DDB_EXIT_INCOMPLETE) && save_state(&state) != 0)
