@@ -16,10 +16,13 @@
 #include "settings/settings_file.h"
 #include "timeline/owner.h"
 
+#define STOPPED_MS 3000 /* so long a cluster counts as stopped; finding that out takes half as long */
+
 struct guard {
 	bool has_heartbeats;
 	atomic_bool has_reached; /* the cluster */
 	atomic_bool has_diverged;
+	_Atomic uint64_t stopped_until_ms;
 
 	/* These belong to the thread that stores a heartbeat. */
 	struct archive view;
@@ -37,17 +40,17 @@ struct guard {
 
 bool guard_is_stopped(struct archive *a)
 {
+	struct guard *g = a->guard;
 	bool muted = log_is_muted();
 
-	if (a->guard->has_reached || control_plane_is_up(a)) {
-		a->guard->has_reached = true;
-		return false;
-	}
+	if (g->has_reached || clock_ms() < g->stopped_until_ms)
+		return !g->has_reached;
 	log_mute(true);
-	if (locate_is_reached(a->link, &a->cluster))
-		a->guard->has_reached = true;
+	if (control_plane_is_up(a) || locate_is_reached(a->link, &a->cluster))
+		g->has_reached = true;
 	log_mute(muted);
-	return !a->guard->has_reached;
+	g->stopped_until_ms = clock_ms() + STOPPED_MS;
+	return !g->has_reached;
 }
 
 /* Is called with the lock, and releases it meanwhile. */
