@@ -104,7 +104,7 @@ static int load_last(struct archive *a, uint64_t from, struct chain *c)
 	int code = segment_list_plain(&log, from, SIZE_MAX, &list);
 	bool found = false;
 
-	if (code == 0 && list.n > 0 && list.v[0].first > from) /* the last segment is never a merged one */
+	if (code == 0)
 		code = segment_list_merged(&log, from, &list);
 	c->bytes = 0;
 	for (size_t i = 0; i < list.n; i++)
@@ -303,35 +303,23 @@ static int take_merged(struct archive *a, struct chain *c, const struct segment 
 }
 
 /*
- * Call this after the put or get of the next segment, which has this name.  If a merged segment has its first slot, the
- * name may have been freed and written again, and nobody reads that object.  Then advance past the merged one.
+ * Call this after the put or get of the next segment.  If a merged segment has its first slot, the name may have been
+ * freed and written again, and nobody reads that object.  Then advance past the merged one.  Otherwise *later is the
+ * first slot of the segment that follows by name, or 0.
  */
-static int follow_merge(struct archive *a, struct chain *c, const char *name, struct bytes entries, bool *merged)
+static int follow_merge(struct archive *a, struct chain *c, struct bytes entries, bool *merged, uint64_t *later)
 {
 	struct segment_log log = log_of(a, c);
-	struct segment s = { .first = c->next };
-	enum repo_result r = segment_find_merged(&log, &s);
+	struct segment_list list;
+	int code = segment_list_plain(&log, c->next + 1, 1, &list);
 
-	*merged = r == REPO_OK;
-	return r == REPO_OK ? take_merged(a, c, &s, entries) : r == REPO_ABSENT ? 0 : archive_failed(a, name, r);
-}
-
-/* Take the next segment from another process.  optional: there may be none. */
-static int adopt_segment(struct archive *a, struct chain *c, const char *name, struct bytes entries, bool optional,
-                         bool *adopted)
-{
-	struct buf raw = { 0 };
-	enum repo_result r = repo_get(a->repo, name, &raw);
-	int code = r == REPO_OK || r == REPO_DAMAGED || r == REPO_ABSENT ? 0 : archive_failed(a, name, r);
-	bool put_follows = r == REPO_ABSENT && optional && entries.n > 0; /* which looks for a merge itself */
-
-	*adopted = false;
-	if (code == 0 && !put_follows)
-		code = follow_merge(a, c, name, entries, adopted);
-	if (code == 0 && !*adopted)
-		code = r == REPO_ABSENT && !optional ? archive_failed(a, name, r)
-		                                     : take_segment(c, name, buf_view(&raw), entries, adopted);
-	buf_fini(&raw);
+	if (code == 0 && list.n > 0) /* the last segment is never merged */
+		code = segment_list_merged(&log, c->next, &list);
+	*merged = code == 0 && list.n > 0 && list.v[0].first <= c->next;
+	*later = list.n > 0 && !*merged ? list.v[0].first : 0;
+	if (*merged)
+		code = take_merged(a, c, list.v, entries);
+	free(list.v);
 	return code;
 }
 
@@ -342,9 +330,60 @@ static char *next_name(struct archive *a, const struct chain *c)
 	return segment_name(&log, &(struct segment){ .first = c->next });
 }
 
+/* Take the next segment from another process.  optional: there may be none.  later: as for follow_merge. */
+static int adopt_segment(struct archive *a, struct chain *c, struct bytes entries, bool optional, bool *adopted,
+                         uint64_t *later)
+{
+	char *name = next_name(a, c);
+	struct buf raw = { 0 };
+	enum repo_result r = repo_get(a->repo, name, &raw);
+	int code = r == REPO_OK || r == REPO_DAMAGED || r == REPO_ABSENT ? 0 : archive_failed(a, name, r);
+	bool put_follows = r == REPO_ABSENT && optional && entries.n > 0; /* which looks for a merge itself */
+
+	*adopted = false;
+	*later = 0;
+	if (code == 0 && !put_follows)
+		code = follow_merge(a, c, entries, adopted, later);
+	if (code == 0 && !*adopted)
+		code = r == REPO_ABSENT && !optional ? archive_failed(a, name, r)
+		                                     : take_segment(c, name, buf_view(&raw), entries, adopted);
+	buf_fini(&raw);
+	free(name);
+	return code;
+}
+
+static bool ends_with_gap(const struct chain *c)
+{
+	return c->whole == c->next;
+}
+
+/*
+ * c has passed the segment that begins at `first`.  If another chain has that slot too, and goes on within the segment,
+ * a merge of that chain may be about to supersede it.  Then continue that chain.  later: from follow_merge.
+ */
+static int join_overlapping(struct archive *a, struct chain *c, uint64_t first, uint64_t later)
+{
+	int code = 0;
+
+	while (code == 0 && later > 0 && later < c->next && !ends_with_gap(c)) {
+		struct chain other = *c;
+		uint64_t slot = later;
+		bool adopted;
+
+		other.next = slot;
+		code = adopt_segment(a, &other, BYTES_NONE, true, &adopted, &later);
+		if (code == 0 && adopted && (other.whole <= first || ends_with_gap(&other))) {
+			*c = other;
+			first = slot;
+		}
+	}
+	return code;
+}
+
 static int put_segment(struct archive *a, struct chain *c, const struct contents *s)
 {
 	char *name = next_name(a, c);
+	uint64_t first = c->next, later = 0;
 	struct buf raw = { 0 };
 	enum repo_result r;
 	bool adopted = false;
@@ -354,14 +393,14 @@ static int put_segment(struct archive *a, struct chain *c, const struct contents
 	do {
 		r = repo_put(a->repo, name, buf_view(&raw));
 		if (r == REPO_OK) {
-			code = follow_merge(a, c, name, s->entries, &adopted);
+			code = follow_merge(a, c, s->entries, &adopted, &later);
 			if (code == 0 && !adopted) {
 				advance_past(c, buf_view(&raw));
 				c->bytes += raw.n;
 			}
 			break;
 		}
-		code = r == REPO_EXISTS ? adopt_segment(a, c, name, s->entries, false, &adopted)
+		code = r == REPO_EXISTS ? adopt_segment(a, c, s->entries, false, &adopted, &later)
 		                        : archive_failed(a, name, r);
 		if (code == 0 && !adopted) {
 			log_warn("%s is damaged; writing it again", name);
@@ -371,16 +410,15 @@ static int put_segment(struct archive *a, struct chain *c, const struct contents
 	} while (code == 0 && !adopted);
 	buf_fini(&raw);
 	free(name);
-	return code;
+	return code == 0 ? join_overlapping(a, c, first, later) : code;
 }
 
 int chain_adopt(struct archive *a, struct chain *c, struct bytes entries, bool *adopted)
 {
-	char *name = next_name(a, c);
-	int code = adopt_segment(a, c, name, entries, true, adopted);
+	uint64_t first = c->next, later;
+	int code = adopt_segment(a, c, entries, true, adopted, &later);
 
-	free(name);
-	return code;
+	return code == 0 ? join_overlapping(a, c, first, later) : code;
 }
 
 int chain_append(struct archive *a, struct chain *c, struct bytes entries)

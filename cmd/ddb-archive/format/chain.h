@@ -4,7 +4,7 @@
  * A segment is named by its first slot, and begins where the previous one ends.  If several processes archive the same
  * partition, one of them creates the segment.  The others find it, check that it matches their log, and continue after
  * it.  A process that is behind may find the name free, because a merged segment has replaced it (segment.h).  Then it
- * continues after that one.
+ * continues after that one.  Two first pushes may begin chains that overlap; one that falls behind joins the other.
  * Entries that no replica has any more are a gap, which is recorded as a segment without entries.  The log continues
  * after a gap, but later times are restorable only from a new snapshot.
  * The log of a child partition begins at the split.  Earlier entries are in its parent's log (lineage.h).

@@ -295,7 +295,7 @@ TEST(segments_that_overlap)
 	a = begin();
 	CHECK_INT(append(&a, 1, 2), 0);
 	b = a;
-	b.next = 2;
+	b.next = b.whole = 2;
 	put_snapshot(2, 1500, "a", 1);
 	CHECK_INT(append(&b, 2, 4), 0);
 	CHECK_INT(append(&a, 3, 6), 0);
@@ -317,7 +317,7 @@ TEST(segments_that_overlap_and_end)
 	bench_open();
 	a = begin();
 	b = a;
-	b.next = 2;
+	b.next = b.whole = 2;
 	put_snapshot(2, 1500, "a", 1);
 	CHECK_INT(append(&b, 2, 3), 0);
 	CHECK_INT(append(&a, 1, 5), 0);

@@ -187,6 +187,35 @@ TEST(a_writer_that_is_behind_makes_no_gap_of_merged_entries)
 	bench_close();
 }
 
+TEST(a_second_chain_builds_nothing_on_a_segment_that_a_merge_is_about_to_supersede)
+{
+	struct chain puts = { .table = TABLE, .group = 7, .next = 2, .whole = 2 }, adopts = puts;
+	struct inventory before;
+	bool adopted;
+
+	begin(20);
+	before = listing();
+	while (puts.next <= 45)
+		append(&puts, 45);
+	append(&puts, 50);
+	CHECK_INT(chain_adopt(&bench, &adopts, BYTES_NONE, &adopted), 0);
+	CHECK(adopted && adopts.next == 5);
+	CHECK_INT(merge(before, ALL), 0);
+	CHECK_INT(merge(listing(), ALL), 0);
+	CHECK_STR(layout(), "1-38 39 41 46 +0");
+	check_sound(1, 50);
+	bench_close();
+}
+
+TEST(a_chain_that_has_lost_its_last_segment_goes_on_after_the_merged_one)
+{
+	begin(20);
+	CHECK_INT(merge(listing(), ALL), 0);
+	damage(39, 0, NULL);
+	CHECK_INT(chain_of_bench().next, 39);
+	bench_close();
+}
+
 TEST(a_log_that_differs_from_a_merged_segment_is_refused)
 {
 	struct chain c = begin(3), behind = c;
@@ -340,6 +369,8 @@ CHECK_MAIN(X(all_but_the_last_segment_are_merged_and_the_chain_goes_on)
 	X(nothing_is_deleted_for_a_merged_segment_that_is_damaged)
 	X(a_writer_that_is_behind_builds_nothing_on_a_name_that_was_freed)
 	X(a_writer_that_is_behind_makes_no_gap_of_merged_entries)
+	X(a_second_chain_builds_nothing_on_a_segment_that_a_merge_is_about_to_supersede)
+	X(a_chain_that_has_lost_its_last_segment_goes_on_after_the_merged_one)
 	X(a_log_that_differs_from_a_merged_segment_is_refused)
 	X(readers_follow_a_merge_that_came_after_their_listing)
 	X(snapshots_gaps_and_damage_end_a_run)

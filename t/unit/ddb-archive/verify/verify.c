@@ -109,7 +109,7 @@ TEST(slots_in_an_overlapping_segment_are_not_missed)
 	put_snapshot(1, 500, NULL, 0);
 	CHECK_INT(chain_load(&bench, TABLE, bench_group, &a), 0);
 	b = a;
-	b.next = 2;
+	b.next = b.whole = 2;
 	for (size_t i = 0; i < 3; i++) {
 		struct buf list = { 0 };
 
@@ -249,7 +249,7 @@ TEST(prune_keeps_what_the_newest_snapshot_needs)
 	put_snapshot(1, 500, NULL, 0);
 	CHECK_INT(chain_load(&bench, TABLE, bench_group, &a), 0);
 	b = a;
-	b.next = 2;
+	b.next = b.whole = 2;
 	put_snapshot(2, 1500, "a", 1);
 	bench_begins = false;
 	append(&b, 2, 3);
