@@ -1,22 +1,18 @@
 #include "repo/repo.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "os/entropy.h"
 #include "repo/repo_impl.h"
 
 #define PUT_TRIES_MAX 3
 #define FOR_GOOD_MS (UINT64_MAX / 2)
-#define KEYS "key/"
 
 static const struct repo_kind *const kinds[] = { &repo_dir, &repo_s3 };
 
@@ -69,32 +65,6 @@ enum repo_result repo_fail(struct repo *r, enum repo_result result, const char *
 	vsnprintf(r->why, sizeof r->why, fmt, ap);
 	va_end(ap);
 	return result;
-}
-
-enum repo_result repo_reload_keys(struct repo *r)
-{
-	struct repo_keys *k = &r->keys;
-	struct buf why = { 0 };
-	struct encrypt_keys *encryption;
-	struct stat st = { .st_size = 0 };
-	uint64_t ns;
-
-	if (k->path == NULL || (stat(k->path, &st) != 0 && errno == ENOENT && (k->optional || k->encryption != NULL)))
-		return REPO_OK;
-	ns = (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec;
-	if (k->encryption != NULL && k->file == st.st_ino && k->changed_ns == ns)
-		return REPO_OK;
-	encryption = encrypt_open(k->path, &why);
-	if (encryption == NULL)
-		repo_fail(r, REPO_REFUSED, "%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	if (encryption == NULL)
-		return REPO_REFUSED;
-	encrypt_close(k->encryption);
-	k->encryption = encryption;
-	k->file = st.st_ino;
-	k->changed_ns = ns;
-	return REPO_OK;
 }
 
 static struct repo_shared *shared_new(const struct repo_options *o)
@@ -363,30 +333,6 @@ struct repo_tag repo_last_tag(const struct repo *r)
 	return r->tag;
 }
 
-uint64_t repo_key(const struct repo *r)
-{
-	return repo_key_at(r, 0);
-}
-
-uint64_t repo_key_at(const struct repo *r, size_t i)
-{
-	return encrypt_id(r->keys.encryption, i);
-}
-
-bool repo_has_key(const struct repo *r, uint64_t key)
-{
-	size_t i = 0;
-
-	while (repo_key_at(r, i) != key && repo_key_at(r, i) != KEYRING_NONE)
-		i++;
-	return repo_key_at(r, i) == key;
-}
-
-uint64_t repo_keys_changed_ns(const struct repo *r)
-{
-	return r->keys.changed_ns;
-}
-
 enum repo_result repo_key_of(struct repo *r, const char *name, uint64_t bytes, uint64_t *key)
 {
 	size_t n = bytes < ENCRYPT_HEAD_BYTES ? (size_t)bytes : ENCRYPT_HEAD_BYTES;
@@ -395,35 +341,6 @@ enum repo_result repo_key_of(struct repo *r, const char *name, uint64_t bytes, u
 
 	*key = encrypt_id_of(buf_view(&begin));
 	buf_fini(&begin);
-	return result;
-}
-
-struct announcements {
-	const char *folder;
-	bool own, any;
-};
-
-static bool note_announcement(void *arg, const char *name, uint64_t bytes)
-{
-	struct announcements *all = arg;
-	const char *hyphen = strchr(name, '-');
-
-	(void)bytes;
-	all->any = true;
-	all->own = hyphen == NULL || all->folder[0] == '\0' || strcmp(hyphen + 1, all->folder) == 0;
-	return !all->own;
-}
-
-enum repo_result repo_is_announced(struct repo *r, bool *is)
-{
-	struct announcements all = { .folder = r->shared->folder };
-	enum repo_result result = repo_list(r, KEYS, NULL, note_announcement, &all);
-	char *first = NULL;
-
-	if (result == REPO_OK && all.any && !all.own)
-		result = repo_first(r, all.folder, NULL, &first);
-	*is = result == REPO_OK && (all.own || (all.any && first == NULL && !r->shared->is_fork));
-	free(first);
 	return result;
 }
 
@@ -447,16 +364,6 @@ static enum repo_result allow_plain(struct repo *r)
 			"if the archive has never had a key",
 			k->path);
 	return find_out(r, &r->shared->unencrypted, FOR_GOOD_MS, check_unencrypted);
-}
-
-enum repo_result repo_announce_key(struct repo *r)
-{
-	const char *folder = r->shared->folder;
-	char *name = mem_fmt(KEYS KEYRING_ID "%s%s", repo_key(r), folder[0] != '\0' ? "-" : "", folder);
-	enum repo_result result = repo_put(r, name, BYTES_LIT("encrypted\n"));
-
-	free(name);
-	return result;
 }
 
 /* The name exists.  This very put may have written it and lost the response, so equal contents mean success. */
@@ -639,135 +546,4 @@ enum repo_result repo_purge(struct repo *r, const char *name)
 	enum repo_result result = allow_change(r, name, true);
 
 	return result == REPO_OK && r->kind->purge != NULL ? r->kind->purge(r, name) : result;
-}
-
-/* --- probe */
-
-struct probe {
-	const char *name;
-	uint64_t bytes;
-	unsigned seen;
-};
-
-static bool probe_each(void *arg, const char *name, uint64_t bytes)
-{
-	struct probe *p = arg;
-
-	p->seen += strcmp(name, p->name) == 0 && bytes == p->bytes;
-	return true;
-}
-
-static enum repo_result probe_rules(struct repo *r, const char *name, const struct write_lock *write_lock)
-{
-	struct bytes first = BYTES_LIT("first"), second = BYTES_LIT("second");
-	struct probe p = { name, repo_stored_bytes(r, first.n), 0 };
-	enum repo_result result = repo_put(r, name, first);
-
-	if (result != REPO_OK)
-		return result;
-	result = repo_put(r, name, second);
-	if (result == REPO_OK)
-		return repo_fail(r, REPO_FAILED,
-		                 write_lock != NULL && write_lock_is_shared(write_lock)
-		                         ? "an object that exists can be overwritten: only writers with the same home, "
-		                           "which share a lock, are safe from each other"
-		                         : "an object that exists can be overwritten: two writers could destroy each "
-		                           "other's archive");
-	if (result != REPO_EXISTS)
-		return result;
-	result = repo_put(r, name, first);
-	if (result == REPO_EXISTS)
-		return repo_fail(r, REPO_FAILED, "an object does not have the contents that were written first");
-	if (result == REPO_OK)
-		result = repo_list(r, name, NULL, probe_each, &p);
-	if (result == REPO_OK && p.seen != 1)
-		return repo_fail(r, REPO_FAILED, "an object that was just written is listed %u times", p.seen);
-	return result;
-}
-
-static char *probe_name(void)
-{
-	uint64_t random;
-
-	entropy_fill(&random, sizeof random);
-	return mem_fmt("probe/%016" PRIx64, random);
-}
-
-/* Delete the probe's object.  Returns the first failure. */
-static enum repo_result end_probe(struct repo *r, const char *name, enum repo_result result)
-{
-	char why[REPO_WHY_BYTES_MAX];
-	enum repo_result deleted;
-
-	memcpy(why, r->why, sizeof why);
-	deleted = repo_delete(r, name);
-	if (result == REPO_OK)
-		return deleted;
-	memcpy(r->why, why, sizeof why);
-	return result;
-}
-
-static enum repo_result get_tag(struct repo *r, const char *name, struct repo_tag *tag)
-{
-	struct buf data = { 0 };
-	enum repo_result result = repo_get(r, name, &data);
-
-	*tag = r->tag;
-	buf_fini(&data);
-	return result;
-}
-
-enum repo_result repo_probe(struct repo *r)
-{
-	struct write_lock *write_lock = r->write_lock;
-	char *name = probe_name();
-	enum repo_result result;
-	struct repo_tag tag;
-
-	r->write_lock = NULL; /* test the server itself, without our lock */
-	result = probe_rules(r, name, write_lock);
-	r->write_lock = write_lock;
-	result = end_probe(r, name, result);
-	if (result == REPO_OK) {
-		result = get_tag(r, name, &tag);
-		if (result == REPO_OK)
-			repo_fail(r, result = REPO_FAILED, "an object that was deleted is still there");
-		else if (result == REPO_ABSENT)
-			result = REPO_OK;
-	}
-	free(name);
-	return result;
-}
-
-static enum repo_result probe_refusal(struct repo *r, const char *name, const struct repo_tag *tag, const char *since)
-{
-	enum repo_result result = repo_replace(r, name, tag, BYTES_LIT("third"));
-
-	if (result == REPO_OK)
-		return repo_fail(r, REPO_FAILED, "the server ignores If-Match for an object that was %s", since);
-	return result == REPO_EXISTS || result == REPO_ABSENT ? REPO_OK : result;
-}
-
-enum repo_result repo_probe_replace(struct repo *r, bool *versioned)
-{
-	char *name = probe_name();
-	enum repo_result result = repo_put(r, name, BYTES_LIT("first"));
-	struct repo_tag tag;
-
-	if (result == REPO_OK)
-		result = get_tag(r, name, &tag);
-	if (result == REPO_OK)
-		result = repo_replace(r, name, &tag, BYTES_LIT("second"));
-	if (result == REPO_OK)
-		result = probe_refusal(r, name, &tag, "replaced");
-	if (result == REPO_OK)
-		result = get_tag(r, name, &tag);
-	if (result == REPO_OK)
-		result = repo_discard(r, name);
-	*versioned = r->marked;
-	if (result == REPO_OK)
-		result = probe_refusal(r, name, &tag, "deleted");
-	result = end_probe(r, name, result);
-	free(name);
-	return result;
 }

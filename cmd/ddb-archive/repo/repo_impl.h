@@ -1,4 +1,4 @@
-/* repo_impl: the interface between repo.c and its drivers, repo_dir.c and repo_s3.c. */
+/* repo_impl: what the files of repo.h share, and the interface of its drivers, repo_dir.c and repo_s3.c. */
 #ifndef ARCHIVE_REPO_REPO_IMPL_H
 #define ARCHIVE_REPO_REPO_IMPL_H
 
@@ -40,7 +40,7 @@ struct repo {
 	bool marked;         /* the last delete has created a delete marker */
 	bool any_name;       /* repo_options */
 
-	/* private to repo.c */
+	/* not for the drivers */
 	struct repo_shared *shared;
 	struct repo *next_idle;
 	struct write_lock *write_lock; /* NULL: not needed */

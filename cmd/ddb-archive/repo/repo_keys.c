@@ -1,0 +1,101 @@
+/* repo_keys: reads a repository's key file, and announces in the repository that it is encrypted. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/mem.h"
+#include "repo/repo_impl.h"
+
+#define KEYS "key/"
+
+enum repo_result repo_reload_keys(struct repo *r)
+{
+	struct repo_keys *k = &r->keys;
+	struct buf why = { 0 };
+	struct encrypt_keys *encryption;
+	struct stat st = { .st_size = 0 };
+	uint64_t ns;
+
+	if (k->path == NULL || (stat(k->path, &st) != 0 && errno == ENOENT && (k->optional || k->encryption != NULL)))
+		return REPO_OK;
+	ns = (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec;
+	if (k->encryption != NULL && k->file == st.st_ino && k->changed_ns == ns)
+		return REPO_OK;
+	encryption = encrypt_open(k->path, &why);
+	if (encryption == NULL)
+		repo_fail(r, REPO_REFUSED, "%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	if (encryption == NULL)
+		return REPO_REFUSED;
+	encrypt_close(k->encryption);
+	k->encryption = encryption;
+	k->file = st.st_ino;
+	k->changed_ns = ns;
+	return REPO_OK;
+}
+
+uint64_t repo_key(const struct repo *r)
+{
+	return repo_key_at(r, 0);
+}
+
+uint64_t repo_key_at(const struct repo *r, size_t i)
+{
+	return encrypt_id(r->keys.encryption, i);
+}
+
+bool repo_has_key(const struct repo *r, uint64_t key)
+{
+	size_t i = 0;
+
+	while (repo_key_at(r, i) != key && repo_key_at(r, i) != KEYRING_NONE)
+		i++;
+	return repo_key_at(r, i) == key;
+}
+
+uint64_t repo_keys_changed_ns(const struct repo *r)
+{
+	return r->keys.changed_ns;
+}
+
+/* --- announcements */
+
+struct announcements {
+	const char *folder;
+	bool own, any;
+};
+
+static bool note_announcement(void *arg, const char *name, uint64_t bytes)
+{
+	struct announcements *all = arg;
+	const char *hyphen = strchr(name, '-');
+
+	(void)bytes;
+	all->any = true;
+	all->own = hyphen == NULL || all->folder[0] == '\0' || strcmp(hyphen + 1, all->folder) == 0;
+	return !all->own;
+}
+
+enum repo_result repo_is_announced(struct repo *r, bool *is)
+{
+	struct announcements all = { .folder = r->shared->folder };
+	enum repo_result result = repo_list(r, KEYS, NULL, note_announcement, &all);
+	char *first = NULL;
+
+	if (result == REPO_OK && all.any && !all.own)
+		result = repo_first(r, all.folder, NULL, &first);
+	*is = result == REPO_OK && (all.own || (all.any && first == NULL && !r->shared->is_fork));
+	free(first);
+	return result;
+}
+
+enum repo_result repo_announce_key(struct repo *r)
+{
+	const char *folder = r->shared->folder;
+	char *name = mem_fmt(KEYS KEYRING_ID "%s%s", repo_key(r), folder[0] != '\0' ? "-" : "", folder);
+	enum repo_result result = repo_put(r, name, BYTES_LIT("encrypted\n"));
+
+	free(name);
+	return result;
+}
