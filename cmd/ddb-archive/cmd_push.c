@@ -1,5 +1,5 @@
 /* ddb-archive push: brings the archive of tables up to date, once or continuously. */
-#include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 
@@ -47,10 +47,9 @@ static int push_continuously(struct archive *a, const struct archive_options *o)
 
 struct all {
 	struct cron cron;
-	pthread_mutex_t lock; /* for cron and code */
 	char **name;
 	size_t names;
-	int code; /* of the first table that failed; the others are still archived */
+	atomic_int code; /* of the first table that failed; the others are still archived */
 };
 
 static int add_name(void *arg, const char *name, uint64_t id)
@@ -65,17 +64,11 @@ static int add_name(void *arg, const char *name, uint64_t id)
 static int push_next(struct archive *own, size_t i, void *arg)
 {
 	struct all *all = arg;
-	int code;
+	int none = 0;
 
-	pthread_mutex_lock(&all->lock);
-	code = cron_must_stop(&all->cron) ? DDB_EXIT_INCOMPLETE : 0;
-	pthread_mutex_unlock(&all->lock);
-	if (code != 0)
-		return code;
-	code = push_one(own, all->name[i]);
-	pthread_mutex_lock(&all->lock);
-	all->code = all->code == 0 ? code : all->code;
-	pthread_mutex_unlock(&all->lock);
+	if (cron_must_stop(&all->cron))
+		return DDB_EXIT_INCOMPLETE;
+	atomic_compare_exchange_strong(&all->code, &none, push_one(own, all->name[i]));
 	return 0;
 }
 
@@ -89,7 +82,7 @@ static int push_named(struct archive *own, size_t i, void *arg)
 /* Push the keys, and each table with point-in-time recovery, once.  This is for cron, where no agent runs. */
 static int push_all(struct archive *a, const struct cron_options *when)
 {
-	struct all all = { .lock = PTHREAD_MUTEX_INITIALIZER };
+	struct all all = { .names = 0 };
 	int code = cron_begin(&all.cron, a, "push", CRON_PUSH, when);
 
 	if (code == 0)

@@ -369,19 +369,27 @@ int archive_lock_file(const struct archive *a, const char *kind, const char *tab
 	return fd;
 }
 
+enum repo_result archive_put(const struct archive *a, const char *name, struct item_build *head, struct bytes data)
+{
+	struct buf raw = { 0 };
+	enum repo_result r;
+
+	item_build_close(head);
+	object_make_as(OBJECT_ZSTD, head, data, &raw);
+	r = repo_put(a->repo, name, buf_view(&raw));
+	item_build_fini(head);
+	buf_fini(&raw);
+	return r;
+}
+
 int archive_put_marker(const struct archive *a, const char *name)
 {
 	struct item_build head;
-	struct buf raw = { 0 };
 	enum repo_result r;
 
 	item_build_init(&head);
 	item_build_item(&head);
-	item_build_close(&head);
-	object_make(&head, BYTES_NONE, &raw);
-	r = repo_put(a->repo, name, buf_view(&raw));
-	item_build_fini(&head);
-	buf_fini(&raw);
+	r = archive_put(a, name, &head, BYTES_NONE);
 	return r == REPO_OK || r == REPO_EXISTS ? 0 : archive_failed(a, name, r);
 }
 

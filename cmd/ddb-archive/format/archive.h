@@ -28,6 +28,7 @@
 #include "home/cluster.h"
 #include "calls/rpc.h"
 #include "home/home_timeline.h"
+#include "item/item_build.h"
 #include "repo/repo.h"
 
 struct item_build;
@@ -128,6 +129,8 @@ char *archive_group(const struct archive *a, uint64_t table, uint64_t group); /*
 /* Open the file HOME/run/KIND-TABLE.lock, for flock(2).  Returns -1 with errno if that fails. */
 int archive_lock_file(const struct archive *a, const char *kind, const char *table);
 
+/* Store an object (object.h).  Takes ownership of head, an item that is still open.  Data needs archive_has_level. */
+enum repo_result archive_put(const struct archive *a, const char *name, struct item_build *head, struct bytes data);
 /*
  * Store an object whose name says all, so it may exist already; or delete any object.  Both return 0, or an exit code
  * after logging why.

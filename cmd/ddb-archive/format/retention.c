@@ -143,7 +143,6 @@ int retention_save(struct archive *a, uint64_t table, uint64_t time, const struc
 {
 	char *name = name_of(a, table, time);
 	struct item_build head;
-	struct buf raw = { 0 };
 	enum repo_result r;
 	int code;
 
@@ -159,12 +158,8 @@ int retention_save(struct archive *a, uint64_t table, uint64_t time, const struc
 		item_build_close(&head);
 	}
 	item_build_close(&head);
-	item_build_close(&head);
-	object_make(&head, BYTES_NONE, &raw);
-	r = repo_put(a->repo, name, buf_view(&raw));
+	r = archive_put(a, name, &head, BYTES_NONE);
 	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
-	item_build_fini(&head);
-	buf_fini(&raw);
 	free(name);
 	return code;
 }

@@ -103,7 +103,6 @@ static int put_merged(const struct merge *m, const struct segment *merged)
 	static const char *const of_last[] = { "Last", "LastTime", "Whole", "Number", "Quiet", NULL };
 	char *name = segment_name(&m->log, merged);
 	struct item_build head;
-	struct buf raw = { 0 };
 	enum repo_result r;
 	int code;
 
@@ -112,12 +111,8 @@ static int put_merged(const struct merge *m, const struct segment *merged)
 	copy_attributes(&head, buf_view(&m->first), of_first);
 	copy_attributes(&head, buf_view(&m->last), of_last);
 	item_build_name(&head, BYTES_LIT("LastSum")), item_build_b(&head, buf_view(&m->sum));
-	item_build_close(&head);
-	object_make_as(OBJECT_ZSTD, &head, buf_view(&m->entries), &raw);
-	r = repo_put(m->log.a->repo, name, buf_view(&raw));
+	r = archive_put(m->log.a, name, &head, buf_view(&m->entries));
 	code = r == REPO_OK || r == REPO_EXISTS ? 0 : archive_failed(m->log.a, name, r);
-	item_build_fini(&head);
-	buf_fini(&raw);
 	free(name);
 	return code;
 }

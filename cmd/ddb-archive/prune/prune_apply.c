@@ -22,7 +22,6 @@ static int save_retention(const struct prune_plan *p)
 	     *old = mem_fmt("%s/pruned/%016" PRIx64, dir, p->i->pruned);
 	int code = retention_save(p->a, p->i->table, p->now, &p->keep);
 	struct item_build head;
-	struct buf raw = { 0 };
 	enum repo_result r;
 
 	if (code == 0)
@@ -32,14 +31,10 @@ static int save_retention(const struct prune_plan *p)
 		item_build_item(&head);
 		attr_put_u64(&head, "Table", p->i->table);
 		attr_put_u64(&head, "Time", p->floor);
-		item_build_close(&head);
-		object_make(&head, BYTES_NONE, &raw);
-		r = repo_put(p->a->repo, floor, buf_view(&raw));
+		r = archive_put(p->a, floor, &head, BYTES_NONE);
 		if (r == REPO_OK && p->i->floor > 0)
 			r = repo_delete(p->a->repo, old_floor);
 		code = r == REPO_OK ? 0 : archive_failed(p->a, floor, r);
-		item_build_fini(&head);
-		buf_fini(&raw);
 	}
 	if (code == 0 && p->i->pruned > 0) {
 		r = repo_delete(p->a->repo, old);

@@ -88,7 +88,6 @@ static int put_time(struct archive *a, struct push *p, const char *what, uint64_
 	char *dir = archive_table(a, p->location.table.id), *name = mem_fmt("%s/%s/%016" PRIx64, dir, what, time);
 	char *before = mem_fmt("%s/%s/%016" PRIx64, dir, what, *old);
 	struct item_build head;
-	struct buf raw = { 0 };
 	enum repo_result r;
 
 	item_build_init(&head);
@@ -104,9 +103,7 @@ static int put_time(struct archive *a, struct push *p, const char *what, uint64_
 		item_build_close(&head);
 	}
 	item_build_close(&head);
-	item_build_close(&head);
-	object_make(&head, BYTES_NONE, &raw);
-	r = repo_put(a->repo, name, buf_view(&raw));
+	r = archive_put(a, name, &head, BYTES_NONE);
 	if (r == REPO_EXISTS)
 		r = REPO_OK; /* another process has published the same time */
 	if (r == REPO_OK && *old > 0 && *old != time)
@@ -115,8 +112,6 @@ static int put_time(struct archive *a, struct push *p, const char *what, uint64_
 		*old = time;
 	else
 		archive_failed(a, name, r);
-	item_build_fini(&head);
-	buf_fini(&raw);
 	free(dir);
 	free(name);
 	free(before);

@@ -62,10 +62,11 @@ bool round_is_idle(const struct round *r);    /* all tables are confirmed, and a
 int round_resolve(struct round *r, bool *found); /* as resolve_across */
 int round_resolve_once(struct archive *a);       /* the same, for a process that runs no rounds */
 
-enum round_writers {                 /* of the restorable times, since this process last read or wrote them */
-	             ROUND_ALONE,    /* probably none */
-	             ROUND_TOGETHER, /* others may have published what this round has confirmed, too */
-	             ROUND_BEHIND,   /* others may have published later times */
+/* The other writers of the restorable times, since this process last read or wrote them. */
+enum round_writers {
+	ROUND_ALONE,    /* probably none */
+	ROUND_TOGETHER, /* they may have published what this round has confirmed, too */
+	ROUND_BEHIND,   /* they may have published later times */
 };
 
 int round_publish(struct round *r, enum round_writers writers);
