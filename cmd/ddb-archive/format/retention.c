@@ -125,18 +125,20 @@ int retention_load(struct archive *a, uint64_t table, uint64_t time, struct rete
 	return code;
 }
 
-bool retention_is_pruned(struct archive *a, uint64_t table, uint64_t group, uint64_t slot)
+int retention_is_pruned(struct archive *a, uint64_t table, uint64_t group, uint64_t slot, bool *pruned)
 {
 	struct retention k = { .n = 0 };
 	const struct retention_range *range;
 	uint64_t time;
-	bool pruned = restorable_time_pruned(a, table, &time) == 0 && time > 0 &&
-	              retention_load(a, table, time, &k) == 0 && retention_any(&k, group);
+	int code = restorable_time_pruned(a, table, &time);
 
+	if (code == 0 && time > 0)
+		code = retention_load(a, table, time, &k);
 	range = retention_of(&k, group, slot);
-	pruned &= range == NULL || range->next == slot; /* a range may hold only a snapshot */
+	/* A range may hold only a snapshot. */
+	*pruned = retention_any(&k, group) && (range == NULL || range->next == slot);
 	retention_fini(&k);
-	return pruned;
+	return code;
 }
 
 int retention_save(struct archive *a, uint64_t table, uint64_t time, const struct retention *k)

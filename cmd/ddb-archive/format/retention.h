@@ -23,8 +23,8 @@ struct retention {
 int retention_load(struct archive *a, uint64_t table, uint64_t time, struct retention *out);
 int retention_save(struct archive *a, uint64_t table, uint64_t time, const struct retention *k);
 void retention_fini(struct retention *k);
-/* Also false if the repository fails. */
-bool retention_is_pruned(struct archive *a, uint64_t table, uint64_t group, uint64_t slot);
+/* Has prune deleted this slot?  Returns 0, or an exit code after logging why. */
+int retention_is_pruned(struct archive *a, uint64_t table, uint64_t group, uint64_t slot, bool *pruned);
 
 struct retention_backup {
 	uint64_t time;     /* the archive is complete up to this time */

@@ -103,20 +103,21 @@ static int deliver_entries(struct replay *r, struct bytes entries, uint64_t firs
 }
 
 /* Is there a backup as of r->time?  Then the archive was complete up to that time. */
-static bool is_backup(const struct replay *r)
+static int find_backup(const struct replay *r, bool *found)
 {
 	struct retention_backup *backup = NULL;
 	struct records all;
-	bool found = false;
 	size_t n = 0;
+	int code = backup_list(r->a, &all);
 
-	if (backup_list(r->a, &all) == 0)
-		retention_backups(&all, r->table, &backup, &n);
+	if (code == 0)
+		code = retention_backups(&all, r->table, &backup, &n);
+	*found = false;
 	for (size_t i = 0; i < n; i++)
-		found |= backup[i].time == r->time;
+		*found |= backup[i].time == r->time;
 	records_fini(&all);
 	free(backup);
-	return found;
+	return *found ? 0 : code;
 }
 
 static bool has_all(const struct replay *r)
@@ -130,9 +131,15 @@ static bool has_all(const struct replay *r)
  */
 static void handle_gap(struct replay *r, uint64_t of, uint64_t known)
 {
-	r->over = r->until <= known || r->seen == r->split_time || has_all(r) ||
-	          (r->newest && (known > 0 || retention_is_pruned(r->a, r->table, of, r->next)) && is_backup(r));
-	r->code = r->over ? 0 : DDB_EXIT_WINDOW;
+	bool explained = known > 0; /* by a gap, or by prune */
+	int code = 0;
+
+	r->over = r->until <= known || r->seen == r->split_time || has_all(r);
+	if (!r->over && r->newest && !explained)
+		code = retention_is_pruned(r->a, r->table, of, r->next, &explained);
+	if (!r->over && r->newest && explained)
+		code = find_backup(r, &r->over);
+	r->code = r->over || code != 0 ? code : DDB_EXIT_WINDOW;
 }
 
 static bool goes_on(const struct replay *r)

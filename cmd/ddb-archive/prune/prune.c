@@ -226,7 +226,7 @@ static int find_predecessors(struct prune *p)
 	size_t n;
 	int code = predecessor_list(p->own, &v, &n);
 
-	if (n > 0)
+	if (code == 0 && n > 0)
 		code = predecessor_origins(p->own, &p->origin, &p->origins);
 	for (size_t i = 0; i < n && code == 0; i++) {
 		struct archive view = predecessor_view(p->own, v[i].id);
@@ -238,7 +238,7 @@ static int find_predecessors(struct prune *p)
 				"prune: the archive of cluster %s is only read; if that cluster is gone for good, run: "
 				"ddb-archive take-over --cluster %s",
 				view.id, view.id);
-		if (state != SUCCESSION_TAKEN)
+		if (code != 0 || state != SUCCESSION_TAKEN)
 			continue;
 		MEM_PUSH(p->older, p->olders, view);
 		code = predecessor_origins(&view, &p->origin, &p->origins);

@@ -178,7 +178,7 @@ int flush_run(struct archive *a)
 	round_init(&r, a);
 	r.leaves_no_ops = true;
 	code = round_list(&r);
-	if (r.tables != NULL)
+	if (code == 0 && r.tables != NULL)
 		code = flush_tables(&r);
 	if (code == 0)
 		code = flush_former_tables(&r);

@@ -203,6 +203,23 @@ TEST(a_gap_is_never_restored_over)
 }
 
 /* The snapshot at 3 was read until 6.5, and the log changes it. */
+/* A backup as of that time would prove the log complete, and mend takes exit code 8 for damage. */
+TEST(a_time_is_not_called_lost_while_the_backups_cannot_be_listed)
+{
+	struct chain c;
+	char *backups;
+
+	bench_open();
+	c = begin();
+	CHECK_INT(append(&c, 1, 3), 0);
+	CHECK_INT(chain_append_gap(&bench, &c, 6, 3300), 0);
+	backups = mem_fmt("%s/a/%s/backup", bench_dir, bench.id);
+	CHECK_INT(symlink(backups, backups), 0);
+	CHECK_STR(items_at(3301), "exit 9");
+	free(backups);
+	bench_close();
+}
+
 TEST(a_snapshot_and_the_log_behind_it)
 {
 	struct buf list = { 0 };
@@ -363,5 +380,6 @@ TEST(locks_are_no_items)
 
 CHECK_MAIN(X(an_empty_archive_has_no_chain) X(segments_follow_each_other) X(a_slower_writer_follows_a_faster_one)
 	X(other_entries_in_the_same_slots_are_refused) X(entries_that_make_no_sense_are_refused) X(a_damaged_last_segment_is_written_again)
-	X(a_gap_is_never_restored_over) X(a_snapshot_and_the_log_behind_it) X(the_newest_snapshot_before_the_time_is_used)
+	X(a_gap_is_never_restored_over)
+	X(a_time_is_not_called_lost_while_the_backups_cannot_be_listed) X(a_snapshot_and_the_log_behind_it) X(the_newest_snapshot_before_the_time_is_used)
 	X(a_snapshot_in_the_middle_of_a_segment) X(the_later_of_two_snapshots_ends_first) X(segments_that_overlap) X(segments_that_overlap_and_end) X(locks_are_no_items))
