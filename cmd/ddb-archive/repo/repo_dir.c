@@ -429,12 +429,21 @@ static bool is_wanted(const struct list *l, const struct entry *e)
 	       (strcmp(e->name, l->after) > 0 || strncmp(e->name, l->after, n) == 0);
 }
 
+/* Does the entry sort before l->after, be it a file or a directory?  That saves a stat for most of a long log. */
+static bool is_passed(const struct list *l, const char *folder, const char *name)
+{
+	size_t n = strlen(folder);
+
+	return strncmp(folder, l->after, n) == 0 && strncmp(name, l->after + n, strlen(name)) < 0;
+}
+
 /* Fill e from one directory entry.  Returns 1, 0 if the entry is to be skipped, or -1 with errno. */
 static int entry_read(const struct list *l, int fd, const char *folder, const char *name, struct entry *e)
 {
 	struct stat st;
 
-	if (!repo_accepts_name(&l->d->repo, name) || strlen(folder) + strlen(name) > REPO_NAME_BYTES_MAX ||
+	if (is_passed(l, folder, name) || !repo_accepts_name(&l->d->repo, name) ||
+	    strlen(folder) + strlen(name) > REPO_NAME_BYTES_MAX ||
 	    (strcmp(folder, TEMPORARY "/") == 0 && is_temporary(name)))
 		return 0;
 	if (fstatat(fd, name, &st, 0) != 0)
