@@ -28,6 +28,13 @@ void report_bytes(struct buf *out, uint64_t bytes)
 		buf_fmt(out, v < 10 ? "%.1f%c" : "%.0f%c", v, units[unit]);
 }
 
+void report_amount(struct buf *out, uint64_t bytes)
+{
+	report_bytes(out, bytes);
+	if (bytes < 1024)
+		buf_str(out, bytes == 1 ? " byte" : " bytes");
+}
+
 void report_begin(struct report *r, bool json)
 {
 	*r = (struct report){ .table = NULL };

@@ -77,6 +77,7 @@ int report_end(struct report *r);                      /* print it; returns as r
 void report_end_in(struct report *r, struct buf *out); /* append it to out; print a table with out_coloured */
 void report_fini(struct report *r);                    /* discard it; harmless after the other two */
 
-void report_bytes(struct buf *out, uint64_t bytes); /* "12.3M", as `ls -h` prints it */
+void report_bytes(struct buf *out, uint64_t bytes);  /* "12.3M", as `ls -h` prints it */
+void report_amount(struct buf *out, uint64_t bytes); /* the same within a sentence: "12.3M", but "246 bytes" */
 
 #endif

@@ -84,7 +84,7 @@ static void show_progress(struct progress *p, const struct encrypt_census *c)
 		p->least = p->left;
 		p->moved_ms = clock_ms();
 	}
-	report_bytes(&left, p->left);
+	report_amount(&left, p->left);
 	if (!p->warned && clock_ms() - p->moved_ms > STALL_MS) {
 		log_warn("%.*s have been left for a minute; a large file takes long, and a full disk pauses the "
 		         "rewrite; see `ddb status`",
@@ -100,7 +100,7 @@ static int say_left(const struct encrypt_census_host *h, const struct progress *
 {
 	struct buf left = { 0 };
 
-	report_bytes(&left, p->left);
+	report_amount(&left, p->left);
 	if (h->unknown != NULL)
 		log_err("%s, so files may be left with an old key or none; see `ddb status`, and then run `ddb encrypt "
 		        "on` again",

@@ -101,7 +101,7 @@ static char *find_archive_trouble(const char *home, const struct cluster *cluste
 		        ", which is missing; add it with `ddb-archive key --add FILE%s`",
 		        lacked, option);
 	} else if (plain_bytes > 0) {
-		report_bytes(&why, plain_bytes);
+		report_amount(&why, plain_bytes);
 		buf_fmt(&why,
 		        " of the archive are not encrypted; keep a copy of the archive's key, and then run "
 		        "`ddb-archive key --rewrite%s`; if another host has done that, --count is enough",

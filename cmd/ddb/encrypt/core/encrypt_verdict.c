@@ -61,7 +61,7 @@ static const struct encrypt_census_host *find(const struct encrypt_census *c,
 
 void encrypt_verdict_put_leftovers(const struct encrypt_census_host *h, struct buf *why)
 {
-	report_bytes(why, encrypt_census_left(h, ENCRYPT_CENSUS_LEFTOVERS));
+	report_amount(why, encrypt_census_left(h, ENCRYPT_CENSUS_LEFTOVERS));
 	buf_fmt(why, " of leftovers on host %s have an old key or none; delete ", h->name);
 	if (h->removed != NULL)
 		buf_fmt(why, "%s, whose node was removed, and any ", h->removed);
@@ -125,7 +125,7 @@ static bool put_need(const struct encrypt_census_host *h, uint64_t key, struct b
 	for (enum encrypt_census_kind k = 0; k < ENCRYPT_CENSUS_KINDS; k++)
 		if (key_tally_has(&h->bytes[k], key)) {
 			buf_str(why, "is still needed by ");
-			report_bytes(why, key_tally_bytes(&h->bytes[k], key));
+			report_amount(why, key_tally_bytes(&h->bytes[k], key));
 			buf_fmt(why, " of the %s on host %s", encrypt_census_kind_name(k), h->name);
 			return true;
 		}

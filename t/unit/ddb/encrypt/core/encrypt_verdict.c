@@ -66,6 +66,8 @@ TEST(a_key_stays_while_anything_may_need_it)
 	CHECK_STR(judge(&c), "unknown, must stay for now: node-b is still counting its files");
 	key_tally_add(&begin(&c)->bytes[ENCRYPT_CENSUS_LEFTOVERS], OLD, 2048);
 	CHECK_STR(judge(&c), "incomplete, is still needed by 2.0K of the leftovers on host b");
+	key_tally_add(&begin(&c)->bytes[ENCRYPT_CENSUS_LEFTOVERS], OLD, 246);
+	CHECK_STR(judge(&c), "incomplete, is still needed by 246 bytes of the leftovers on host b");
 	key_tally_add(&begin(&c)->listed, OLD, 0);
 	CHECK_STR(judge(&c), "incomplete, is still needed by a node of host b");
 	key_tally_add(&begin(&c)->writing, OLD, 0);
