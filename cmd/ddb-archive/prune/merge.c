@@ -137,12 +137,6 @@ static int end_run(struct merge *m)
 	return code;
 }
 
-static void set_bytes(struct buf *b, struct bytes to)
-{
-	buf_clear(b);
-	buf_bytes(b, to);
-}
-
 /* A segment that does not continue the run begins a new one, so that verify still sees the break. */
 static int add_to_run(struct merge *m, const struct segment *s, struct bytes raw, struct bytes head,
                       struct bytes entries)
@@ -151,10 +145,10 @@ static int add_to_run(struct merge *m, const struct segment *s, struct bytes raw
 
 	if (m->n++ == 0) {
 		m->run = s;
-		set_bytes(&m->first, head);
+		buf_set(&m->first, head);
 	}
-	set_bytes(&m->last, head);
-	set_bytes(&m->sum, object_sum(raw));
+	buf_set(&m->last, head);
+	buf_set(&m->sum, object_sum(raw));
 	buf_bytes(&m->entries, entries);
 	return code == 0 && m->entries.n >= FULL_BYTES ? end_run(m) : code;
 }

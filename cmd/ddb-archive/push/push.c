@@ -171,17 +171,12 @@ struct loading {
 	size_t parts;
 };
 
-static bool is_in_round(const struct push *p)
-{
-	return p->large != NULL;
-}
-
 /* A round bounds its memory by p->large. */
 static int each_part(struct archive *a, const struct push *p, size_t n,
                      int (*each)(struct archive *own, size_t i, void *arg), void *arg)
 {
-	return is_in_round(p) ? workers_run(a, n, PUSH_AT_ONCE, each, arg)
-	                      : workers_run_large(a, n, PUSH_LARGE_AT_ONCE, PUSH_LARGE_BYTES, each, arg);
+	return push_is_in_round(p) ? workers_run(a, n, PUSH_AT_ONCE, each, arg)
+	                           : workers_run_large(a, n, PUSH_LARGE_AT_ONCE, PUSH_LARGE_BYTES, each, arg);
 }
 
 static int load_part(struct archive *a, size_t k, void *arg)
@@ -217,7 +212,7 @@ static int load_chains(struct archive *a, struct push *p, const struct chain *ol
 /* p->location must be set. */
 static int load_state(struct archive *a, struct push *p)
 {
-	int code = is_in_round(p) ? 0 : restorable_time_of(a, p->location.table.id, &p->announced);
+	int code = push_is_in_round(p) ? 0 : restorable_time_of(a, p->location.table.id, &p->announced);
 
 	if (code == 0)
 		code = load_chains(a, p, NULL, 0, false);
@@ -399,7 +394,7 @@ static int retract(struct archive *a, struct push *p, uint64_t time)
 	p->restorable_time = time < p->restorable_time ? time : p->restorable_time;
 	if (code == 0 && p->published > time)
 		code = put_time(a, p, "reach", time, &p->published);
-	if (code == 0 && !is_in_round(p))
+	if (code == 0 && !push_is_in_round(p))
 		code = restorable_time_lower(a, p->location.table.id, time);
 	if (code == 0)
 		p->announced = time;

@@ -38,6 +38,11 @@ struct push { /* may be run repeatedly */
 	bool leaves_no_ops; /* set by the caller: an assumed chain gets no segment for the entries of elections alone */
 };
 
+static inline bool push_is_in_round(const struct push *p)
+{
+	return p->large != NULL;
+}
+
 /* Each function returns 0, or an exit code after logging why. */
 int push_begin(struct archive *a, const char *table, struct push *p);
 /* The same without a request to the repository, except for partitions that the checkpoint lacks. */

@@ -251,7 +251,7 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 		}
 		buf_bytes(&to->entries, m.entries);
 		from += count_entries(m.entries);
-		while (from <= to->upto && o->p->large != NULL && !to->large)
+		while (from <= to->upto && push_is_in_round(o->p) && !to->large)
 			to->large = sem_wait(o->p->large) == 0;
 	} while (m.entries.n > 0 && from <= to->upto && to->entries.n < OBJECT_DATA_BYTES);
 	buf_fini(&answer);
@@ -460,7 +460,7 @@ static int catch_up(const struct push_part *o, uint64_t *restorable_time)
 {
 	int code = 0;
 
-	if (o->p->large != NULL && o->p->wanted - *restorable_time < SKEW_US) {
+	if (push_is_in_round(o->p) && o->p->wanted - *restorable_time < SKEW_US) {
 		rpc_rest(o->a->link, (o->p->wanted - *restorable_time) / 1000 + 1);
 		code = push_log(o, false, restorable_time);
 	}

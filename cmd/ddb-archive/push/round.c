@@ -308,10 +308,8 @@ static int publish_checkpoint(struct round *r)
 	struct buf all = { 0 };
 	int code = make_checkpoint(r, &all) ? 0 : checkpoint_put(r->a, buf_view(&all));
 
-	if (code == 0) {
-		buf_clear(&r->checkpoint);
-		buf_bytes(&r->checkpoint, buf_view(&all));
-	}
+	if (code == 0)
+		buf_set(&r->checkpoint, buf_view(&all));
 	buf_fini(&all);
 	return code;
 }
