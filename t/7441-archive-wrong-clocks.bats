@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A clock that was wrong leaves no mark on the restorable times.
+# A clock that was wrong leaves no mark on the restorable times, unless it has given writes their timestamps.
 load bash/helpers
 load bash/bucket
 
@@ -52,4 +52,37 @@ is_flushed_after() { # TABLE TIME
 	ddb down
 	name=$(bucket_repo list | sed -En 's|.*[0-9a-f]{32}/reach/([0-9a-f]{16}).*|\1|p')
 	[ $((0x$name / 1000000)) -lt $((EPOCHSECONDS + 60)) ]
+}
+
+latest_restorable() {
+	post DescribeContinuousBackups '{"TableName":"music"}' | grep -oP 'LatestRestorableDateTime":\K[0-9]+'
+}
+
+# bats test_tags=long
+@test "wrong clocks: after a write that was a year ahead, backups stay exact, and a copy of the table has exact times again" {
+	local backup time
+	begin
+	ddb recovery music on
+	ddb-archive push music
+	clock_set all +8760h
+	ddb put music '{"id":"1","v":"ahead"}'
+	clock_set all 0
+	ddb put music '{"id":"1","v":"old"}'
+	time=$EPOCHREALTIME
+	backup=$(ddb backup music)
+	ddb put music '{"id":"1","v":"new"}'
+	ddb-archive snapshot music
+	run -0 ddb-archive prune --keep-within 1ms
+	refute_output --partial deleted
+	assert [ "$(latest_restorable)" -gt $((EPOCHSECONDS + 364 * 86400)) ]
+	run -8 ddb-archive restore music --print --to-time "$time"
+	assert_equal "$(ddb-archive restore music --print | jq -r .v.S)" new
+
+	ddb recovery music off
+	ddb restore "$backup" --as copy
+	ddb recovery copy on
+	ddb-archive flush
+	time=$EPOCHREALTIME
+	ddb put copy '{"id":"1","v":"new"}'
+	assert_equal "$(ddb-archive restore copy --print --to-time "$time" | jq -r .v.S)" old
 }
