@@ -1,8 +1,10 @@
 #!/usr/bin/env bats
 # What rounds and flushes ask of a distant bucket, and which host runs them.
+# prepare: t/tools/earlier --all 72cd8ac3
 load bash/helpers
 load bash/bucket
 load bash/homes
+load bash/versions
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
@@ -91,7 +93,7 @@ is_quiet() {
 }
 
 has_archived() { # ID
-	DDB_HOME=$TEMP/b ddb-archive restore notes --offline --print | grep "$1"
+	ddb-archive restore notes --offline --print | grep "$1"
 }
 
 # bats test_tags=long
@@ -109,8 +111,27 @@ has_archived() { # ID
 	STOPPED=$(pgrep -f "ddb-archive push --home $TEMP/a .*--follow")
 	kill -STOP "$STOPPED"
 	at b put notes '{"id":"meanwhile"}'
-	wait_for has_archived meanwhile
+	DDB_HOME=$TEMP/b wait_for has_archived meanwhile
 	kill -CONT "$STOPPED"
 	wait_for -t 240 is_quiet
 	DDB_HOME=$TEMP/b ddb-archive verify
+}
+
+# bats test_tags=long
+@test "rounds: they need no lease from an autoadmin of 72cd8ac3" {
+	local old id
+	old=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip 'this checkout lacks 72cd8ac3'
+	expect_faults
+	bucket_start
+	install_all "$old"
+	install_from "$DDB_ROOT/bin" ddb-archive
+	PATH=$TEMP/bin:$PATH
+	cluster_start --replicas 1
+	bucket_use
+	ddb create notes --key id
+	for id in first second; do
+		ddb put notes "{\"id\":\"$id\"}"
+		wait_for has_archived $id
+	done
+	wait_for ddb status
 }
