@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # bats file_tags=long
-# The pending backup of one host, as the others see it.
+# The backups and restores of one host, as the others see them.
 load bash/helpers
 load bash/homes
 
@@ -40,4 +40,27 @@ is_available_at() { # HOST
 	at a drop tab --yes
 	at b restore tab --as copy
 	assert_equal "$(at a scan copy --consistent)" '{"id":"1"}'
+}
+
+@test "hosts: a restore stays with its host, and one that has hung writes nothing after another host has finished it" {
+	local restore agent
+	temp_dir
+	choose_net
+	enrol a init >"$TEMP/token"
+	enrol b join --token-file "$TEMP/token"
+	at a config set archive "dir:$TEMP/repo"
+	at a create tab --key id
+	at a put tab '{"id":"1"}'
+	wait_for at b backup tab
+	DDB_HOME=$TEMP/a DDB_FAULT=restore.fill:delay=5s ddb-archive restore tab --as copy 2>"$TEMP/said" 3>&- &
+	restore=$!
+	wait_for grep 'fault restore.fill' "$TEMP/said"
+	agent=$(pgrep -f "ddb-archive agent .*$TEMP/a")
+	kill -STOP "$restore" "$agent"
+	DDB_HOME=$TEMP/b run ddb-archive restore --fill copy
+	wait_for -t 120 at b put copy '{"id":"1","v":"new"}' || :
+	kill -CONT "$restore" "$agent"
+	assert_output --partial 'another host is filling it'
+	wait "$restore"
+	assert_equal "$(at a scan copy --consistent)" '{"id":"1","v":"new"}'
 }

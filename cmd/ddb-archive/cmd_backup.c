@@ -15,6 +15,7 @@
 #include "data/namespace.h"
 #include "format/backup.h"
 #include "format/object.h"
+#include "format/progress.h"
 #include "home/here.h"
 #include "push/capture.h"
 #include "push/repair.h"
@@ -116,7 +117,9 @@ static int make_backup(struct archive *a, struct job_state *r, bool time_only)
 	code = r->steps == 0 && !is_system(r) ? fix_time(a, r, table) : 0;
 	if (code != 0 || time_only)
 		return code;
+	progress_set_waiting(true);
 	lock = push_lock(a, table);
+	progress_set_waiting(false);
 	if (r->steps > 0)
 		code = finish_at_fixed_time(a, r, table, &sound);
 	if (!sound)
@@ -175,8 +178,8 @@ static void begin_old_job(struct job_state *r, const char *id)
 
 static int continue_backup(struct archive *a, const char *id, const char *give_up, bool time_only)
 {
-	struct reporter *reporter =
-		reporter_open(a, (struct reporter_subject){ .kind = BACKUP_KIND, .id = id, .shown = "backup" });
+	const struct reporter_subject job = { .kind = BACKUP_KIND, .id = id, .is_queued = time_only, .shown = "backup" };
+	struct reporter *reporter = reporter_open(a, job);
 	struct job_state r;
 	int code = job_state_open(a, BACKUP_KIND, id, &r);
 

@@ -67,9 +67,11 @@ static int resume(struct archive *a, const struct archive_options *o, const char
 {
 	char id[JOB_STATE_ID_MAX];
 	struct job_state r;
-	int code;
+	int code = import_of(a, table, id);
 
-	if (!import_of(a, table, id))
+	if (code != 0)
+		return code;
+	if (id[0] == '\0')
 		return give_up != NULL ? restore_give_up(a, table, give_up) : restore_fill(a, table);
 	code = job_state_open(a, IMPORT_KIND, id, &r);
 	if (code == 0 && r.is_done)

@@ -69,6 +69,7 @@ static const struct verb verbs[] = {
 	{ "job-abandon",      jobs_abandon_request,         0 },
 	{ "job-acknowledge",  jobs_acknowledge_request,     0 },
 	{ "job-begin",        jobs_begin_request,           OF_TABLES },
+	{ "job-claim",        jobs_claim_request,           OF_TABLES },
 	{ "job-describe",     jobs_describe_request,        0 },
 	{ "job-end",          jobs_end_request,             0 },
 	{ "job-poll",         jobs_poll_request,            0 },

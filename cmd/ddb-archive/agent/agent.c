@@ -141,6 +141,7 @@ static void on_poll(uv_timer_t *t)
 		ask_for_keys(g);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
 	                                          .verb = "archived",
+.name = bytes_str(g->host),
 	                                          .deadline_ms = clock_ms() + ANSWER_MS },
 	               on_table_list, g);
 }
@@ -230,6 +231,7 @@ static int serve(struct agent *g, const struct archive_options *o)
 	free(addr);
 	if (s == NULL || g->autoadmin == NULL)
 		return DDB_EXIT_USAGE;
+	job_notice_host(&g->a, g->host);
 	archive_args(&g->a, o, g->options);
 	g->jobs = job_list_new(&g->d.loop, &(struct job_options){ SPAWN_SELF, g->options, g->at_once, JOB_RETRY_MS });
 	uv_timer_init(&g->d.loop, &g->poll);

@@ -47,6 +47,7 @@ struct agent {
 	struct health *health;
 	struct pool *pool[AGENT_POOLS];
 	struct record_index *index;
+	char host[JOB_NOTICE_HOST_BYTES];
 	size_t requests;                 /* that are not answered yet */
 	uint64_t lost_at;                /* as sentinel_lost_at last gave it */
 	char *options[ARCHIVE_ARGS_MAX]; /* passed to every job; owned */
@@ -153,8 +154,8 @@ void agent_hurry_bulk(struct agent *g, const char *id, struct bytes table); /* t
 void agent_resume_jobs(void *agent, const char *kind, const struct records *all);
 void agent_attend_jobs(struct agent *g); /* tell autoadmin of its jobs, and take over those that nobody has */
 /*
- * Ask autoadmin to create the table that a job will fill.  Its answer becomes that of the
- * request, or UNAVAILABLE if none came.
+ * Ask autoadmin to create the table that a job of this host will fill.  Its answer becomes that of the request,
+ * or UNAVAILABLE if none came.
  */
 void agent_create(struct agent_request *q, struct bytes definition, void (*then)(struct agent_request *q));
 
@@ -162,7 +163,7 @@ struct agent_closed { /* a table that waits to be filled */
 	uint64_t id;
 	struct bytes name;
 };
-/* Queue a restore for each of these, which are all tables that wait to be filled.  Sorts the array. */
+/* Queue a restore for each of these, which are all tables that this host may fill.  Sorts the array. */
 void agent_queue_restores(struct agent *g, struct agent_closed *table, size_t n);
 
 /* --- agent_keys.c */

@@ -170,14 +170,33 @@ static void on_created(void *arg, enum result result, const struct msg_admin_don
 	q->then(q);
 }
 
-void agent_create(struct agent_request *q, struct bytes definition, void (*then)(struct agent_request *q))
+/* If the claim is refused, the creation fails with a better reason, or autoadmin is of an earlier version. */
+static void on_claimed(void *arg, enum result result, const struct msg_admin_done *m)
 {
+	struct agent_request *q = arg;
+	struct bytes definition = buf_view(&q->body);
 	const struct rpc_admin_async create = { .verb = "create",
 		                                .name = object_bytes(definition, "TableName"),
 		                                .body = definition };
 
+	if (m == NULL)
+		on_created(q, result, m);
+	else
+		ask_autoadmin(q->g, create, on_created, q);
+}
+
+void agent_create(struct agent_request *q, struct bytes definition, void (*then)(struct agent_request *q))
+{
+	struct rpc_admin_async claim = { .verb = "job-claim", .name = object_bytes(definition, "TableName") };
+	struct item_build b;
+
 	q->then = then;
-	ask_autoadmin(q->g, create, on_created, q);
+	buf_set(&q->body, definition);
+	item_build_init(&b);
+	job_notice_build_claim(&b, &q->g->a, 0);
+	claim.body = item_build_view(&b);
+	ask_autoadmin(q->g, claim, on_claimed, q);
+	item_build_fini(&b);
 }
 
 static int by_id(const void *a, const void *b)

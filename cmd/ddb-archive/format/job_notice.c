@@ -1,5 +1,7 @@
 #include "format/job_notice.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/escape.h"
@@ -8,7 +10,9 @@
 #include "base/mem.h"
 #include "calls/job_verbs.h"
 #include "calls/rpc_admin.h"
+#include "calls/trouble.h"
 #include "data/attr.h"
+#include "data/namespace.h"
 
 #define PATIENCE_MS 10000 /* longer than a failover of autoadmin */
 #define JOURNAL_MS 1000
@@ -93,6 +97,62 @@ void job_notice_end(const struct archive *a, const struct job_notice *n)
 
 	if (r != RESULT_OK)
 		log_info("%s %s: the catalogue has not noted its end yet (%s)", n->kind, n->id, result_info(r)->name);
+}
+
+void job_notice_host(const struct archive *a, char host[JOB_NOTICE_HOST_BYTES])
+{
+	char *source = trouble_source(a->home);
+
+	snprintf(host, JOB_NOTICE_HOST_BYTES, "%016" PRIx64, bytes_fnv(BYTES_FNV, bytes_str(source)));
+	free(source);
+}
+
+void job_notice_build_claim(struct item_build *b, const struct archive *a, uint64_t renewed)
+{
+	char host[JOB_NOTICE_HOST_BYTES];
+
+	job_notice_host(a, host);
+	item_build_item(b);
+	attr_put_str(b, "Host", host);
+	attr_put_u64(b, "Table", renewed);
+	item_build_close(b);
+}
+
+static int claim(const struct archive *a, struct bytes table, uint64_t renewed)
+{
+	struct rpc_admin q = { .verb = "job-claim", .name = table, .patience_ms = RPC_ADMIN_PATIENCE_MS };
+	struct item_build b;
+	enum result r;
+
+	item_build_init(&b);
+	job_notice_build_claim(&b, a, renewed);
+	q.body = item_build_view(&b);
+	r = call(a, q, NULL);
+	item_build_fini(&b);
+	switch (r) {
+	case RESULT_CONFLICT:
+		log_err("table %.*s: another host is filling it", BYTES_ARG(table));
+		return DDB_EXIT_BUSY;
+	case RESULT_IN_USE:
+		log_warn("table %.*s: another host has filled it", BYTES_ARG(table));
+		return DDB_EXIT_INCOMPLETE;
+	case RESULT_NO_TABLE:
+		log_err("table %.*s was dropped while it was restored", BYTES_ARG(table));
+		return DDB_EXIT_NEGATIVE;
+	default:
+		return exit_code_of(r);
+	}
+}
+
+/* An invalid name needs no claim, because the table's creation will fail. */
+int job_notice_claim(const struct archive *a, struct bytes table)
+{
+	return namespace_name_ok(table) ? claim(a, table, 0) : 0;
+}
+
+int job_notice_renew(const struct archive *a, const struct table *t)
+{
+	return claim(a, t->name, t->id);
 }
 
 static int change_jobs_of(const struct archive *a, const char *verb, const char *table, uint64_t *n)

@@ -6,6 +6,7 @@
 #ifndef ARCHIVE_FORMAT_JOB_NOTICE_H
 #define ARCHIVE_FORMAT_JOB_NOTICE_H
 
+#include "data/table.h"
 #include "format/archive.h"
 
 struct job_notice {
@@ -22,6 +23,14 @@ void job_notice_build(struct item_build *b, const struct job_notice *n); /* the 
 int job_notice_begin(const struct archive *a, const struct job_notice *n);
 /* If autoadmin misses this, an agent takes the job over, and says it again. */
 void job_notice_end(const struct archive *a, const struct job_notice *n);
+
+#define JOB_NOTICE_HOST_BYTES 17
+void job_notice_host(const struct archive *a, char host[JOB_NOTICE_HOST_BYTES]); /* stands for this host and home */
+void job_notice_build_claim(struct item_build *b, const struct archive *a, uint64_t renewed);
+/* Make this host the one that fills the table, also before its creation.  DDB_EXIT_BUSY: another host does. */
+int job_notice_claim(const struct archive *a, struct bytes table);
+/* Is it still this host?  Also DDB_EXIT_NEGATIVE: the table is gone; DDB_EXIT_INCOMPLETE: another one has opened it. */
+int job_notice_renew(const struct archive *a, const struct table *t);
 
 /* Both add the number of jobs to *n.  An empty table acknowledges all. */
 int job_notice_abandon(const struct archive *a, const char *table, uint64_t *n);

@@ -459,13 +459,18 @@ int job_state_fail(struct job_state *r, int exit, const char *code, const char *
 	return exit;
 }
 
+bool job_state_is_transient(int exit)
+{
+	return exit == DDB_EXIT_UNAVAILABLE || exit == DDB_EXIT_BUSY || exit == DDB_EXIT_INCOMPLETE;
+}
+
 int job_state_done(struct job_state *r, int exit, struct item_build *more)
 {
 	const char *meaning = exit_meaning(exit), *said = log_last_error();
 	bool worked = exit == 0;
 	int code = 0;
 
-	if (exit == DDB_EXIT_UNAVAILABLE || exit == DDB_EXIT_BUSY || exit == DDB_EXIT_INCOMPLETE)
+	if (job_state_is_transient(exit))
 		return exit;
 	attr_put_u64(more, "Ended", clock_wall_us() / 1000);
 	attr_put_str(more, "Status", worked ? "COMPLETED" : "FAILED");

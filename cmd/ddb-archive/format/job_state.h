@@ -84,6 +84,7 @@ int job_state_steps(struct job_state *r, int (*each)(void *arg, struct bytes hea
 /* Log why the job fails, and keep the reason for job_state_done.  Returns exit. */
 int job_state_fail(struct job_state *r, int exit, const char *code, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
+bool job_state_is_transient(int exit); /* does the job go on after this failure, here or on another host? */
 /*
  * Record the result of the job, given as an exit code.  more: an open item with the result's attributes, which this
  * closes.  A transient failure, such as a timeout, is not recorded.  Returns exit, or the exit code of a failed write.

@@ -8,6 +8,7 @@
 static struct {
 	pthread_mutex_t lock;
 	uint64_t done;
+	bool waits;
 	double passes_left, pass_bytes;
 	double sample_bytes, sample_share; /* since progress_expect */
 } state = { PTHREAD_MUTEX_INITIALIZER, .passes_left = 1 };
@@ -34,11 +35,19 @@ void progress_add(uint64_t bytes, double share)
 	pthread_mutex_unlock(&state.lock);
 }
 
+void progress_set_waiting(bool waits)
+{
+	pthread_mutex_lock(&state.lock);
+	state.waits = waits;
+	pthread_mutex_unlock(&state.lock);
+}
+
 struct progress progress_get(void)
 {
 	struct progress now;
 
 	pthread_mutex_lock(&state.lock);
+	now.waits = state.waits;
 	now.total = now.done = state.done;
 	if (state.passes_left > PASSES_EPSILON)
 		now.total += (uint64_t)(state.passes_left * state.pass_bytes);

@@ -6,15 +6,18 @@
 #ifndef ARCHIVE_FORMAT_PROGRESS_H
 #define ARCHIVE_FORMAT_PROGRESS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct progress {
 	uint64_t done, total; /* done <= total, and done never falls */
+	bool waits;
 };
 
 void progress_expect(unsigned passes); /* so many begin now; without this call it is one */
 /* share: of one pass, 0 to 1.  With 0, as for the log, the bytes say nothing about those to come. */
 void progress_add(uint64_t bytes, double share);
+void progress_set_waiting(bool waits); /* for the work of another process */
 struct progress progress_get(void);
 
 #endif

@@ -78,12 +78,14 @@ static enum result ask_admin(struct import *m, const char *verb, const struct it
 	                     body != NULL ? item_build_view(body) : BYTES_NONE, answer, done);
 }
 
-/* Does the table exist, and belong to this import? */
-static bool is_ours(struct import *m)
+/* RESULT_OK: the table is closed, and belongs to this import.  Else `otherwise`, or RESULT_UNAVAILABLE. */
+static enum result check_ours(struct import *m, enum result otherwise)
 {
 	char id[JOB_STATE_ID_MAX];
 
-	return import_of(m->r->a, m->table, id) && strcmp(id, id_of(m)) == 0;
+	if (import_of(m->r->a, m->table, id) != 0)
+		return RESULT_UNAVAILABLE;
+	return strcmp(id, id_of(m)) == 0 ? RESULT_OK : otherwise;
 }
 
 static int make_table(struct import *m)
@@ -97,9 +99,11 @@ static int make_table(struct import *m)
 	item_build_init(&b);
 	restore_schema_for_import(&b, object_bytes(m->r->asked, "Definition"), id_of(m), BYTES_NONE);
 	result = ask_admin(m, "create", &b, &answer, &done);
+	if (result == RESULT_IN_USE)
+		result = check_ours(m, result);
 	if (result == RESULT_UNAVAILABLE || result == RESULT_UNKNOWN || result == RESULT_NOT_READY)
 		code = DDB_EXIT_UNAVAILABLE;
-	else if (result != RESULT_OK && !(result == RESULT_IN_USE && is_ours(m)))
+	else if (result != RESULT_OK)
 		code = job_state_fail(m->r, DDB_EXIT_NEGATIVE,
 		                      result == RESULT_IN_USE ? "TableAlreadyExists" : "ValidationError",
 		                      "table %s cannot be created: %.*s", m->table, BYTES_ARG(done.text));
@@ -118,17 +122,18 @@ static int open_table(struct import *m, struct item_build *end)
 	struct buf answer = { 0 };
 	struct msg_admin_done done;
 	struct item_build change;
-	enum result result = RESULT_OK;
+	enum result result = check_ours(m, RESULT_NO_TABLE);
 
 	item_build_init(&change);
 	item_build_item(&change);
 	attr_put_null(&change, "Restore");
 	item_build_close(&change);
-	if (is_ours(m)) {
+	if (result == RESULT_OK) {
 		result = ask_admin(m, "update", &change, &answer, &done);
 		m->over = true;
 	}
-	if (result == RESULT_OK && m->over && ask_admin(m, "describe", NULL, &answer, &done) == RESULT_OK)
+	if ((result == RESULT_OK || result == RESULT_NO_TABLE) && m->over &&
+	    ask_admin(m, "describe", NULL, &answer, &done) == RESULT_OK)
 		item_build_name(end, BYTES_LIT("Definition")), item_build_b(end, done.body);
 	item_build_fini(&change);
 	buf_fini(&answer);
@@ -186,7 +191,7 @@ static int put_step(struct import *m)
 
 static int write_piece(struct import *m)
 {
-	struct table_fill *f = table_fill_begin(m->r->a->link, &m->to);
+	struct table_fill *f = table_fill_begin(m->r->a, &m->to);
 	struct cur c = cur_of(buf_view(&m->piece));
 	int code = 0, ended;
 
@@ -319,23 +324,25 @@ static int read_all(struct import *m)
 	return code == 0 ? write_piece(m) : code;
 }
 
-bool import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX])
+int import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX])
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done done;
 	struct value restore;
 	struct bytes is = BYTES_NONE;
+	enum result r = rpc_admin_ask(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &done);
 
-	if (rpc_admin_ask(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &done) ==
-	            RESULT_OK &&
-	    item_get(done.body, BYTES_LIT("Restore"), &restore) && restore.tag == ITEM_M)
+	if (r == RESULT_OK && item_get(done.body, BYTES_LIT("Restore"), &restore) && restore.tag == ITEM_M)
 		is = object_bytes(restore.body, "Import");
 	if (is.n >= JOB_STATE_ID_MAX)
 		is.n = 0;
 	memcpy(id, is.n > 0 ? (const char *)is.p : "", is.n);
 	id[is.n] = '\0';
 	buf_fini(&answer);
-	return id[0] != '\0';
+	if (r == RESULT_OK || r == RESULT_NO_TABLE || r == RESULT_INVALID)
+		return 0;
+	log_err("table %s: the cluster does not answer", table);
+	return DDB_EXIT_UNAVAILABLE;
 }
 
 /* --- the whole import --------------------------------------------------------------------------------------------- */
@@ -363,8 +370,10 @@ static bool read_request(struct import *m)
 static int run_import(struct import *m, const struct archive_options *o)
 {
 	struct value types;
-	int code = load_step(m);
+	int code = job_notice_claim(m->r->a, bytes_str(m->table));
 
+	if (code == 0)
+		code = load_step(m);
 	if (code != 0 || m->over)
 		return code;
 	code = find_sources(m, o);
@@ -400,7 +409,7 @@ int import_run(struct job_state *r, const struct archive_options *o)
 		code = job_state_fail(r, DDB_EXIT_LINES, "ItemValidationError",
 		                      "%" PRIu64 " of %" PRIu64 " items were refused; the first: %s", m.errors, m.read,
 		                      m.first);
-	if (code != DDB_EXIT_UNAVAILABLE) {
+	if (!job_state_is_transient(code)) {
 		opened = open_table(&m, &end);
 		code = opened != 0 ? opened : code;
 	}

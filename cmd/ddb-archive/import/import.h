@@ -20,8 +20,8 @@
  */
 int import_run(struct job_state *r, const struct archive_options *o);
 
-/* Is an import filling this table?  If so, set id to that of the import. */
-bool import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX]);
+/* The id of the import that fills this table; empty: none does.  Returns 0, or an exit code after logging why. */
+int import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX]);
 
 /* Append the key of an item.  If it has none, append the reason to why, and return false. */
 bool import_key(struct buf *key, struct key_hasher *h, const struct key_schema *s, struct bytes item, struct buf *why);

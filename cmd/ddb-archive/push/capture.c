@@ -103,7 +103,9 @@ int capture_snapshots(struct archive *a, const char *table, struct push *p)
 		if (lock < 0 || flock(lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
 			code = take_snapshots(a, table, id, p);
 		} else {
+			progress_set_waiting(true);
 			rpc_retry(a->link, &w);
+			progress_set_waiting(false);
 			code = capture_log(a, table, id, p);
 		}
 		push_unlock(lock);

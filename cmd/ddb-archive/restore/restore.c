@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
+#include "calls/job_verbs.h"
 #include "calls/rpc_admin.h"
 #include "data/attr.h"
 #include "format/ahead_range.h"
@@ -66,13 +67,19 @@ static int open_or_delete(struct archive *a, const char *name, const struct tabl
 	struct item_build change;
 	struct msg_admin_done m;
 	enum result result;
+	int claimed;
 
 	if (there == CONTROL_PLANE_GONE) {
 		log_err("table %s was dropped while it was restored", name);
 		return DDB_EXIT_NEGATIVE;
 	}
-	if (there == CONTROL_PLANE_UNKNOWN || (code != 0 && !is_final(code)))
+	if (there == CONTROL_PLANE_UNKNOWN)
 		return code != 0 ? code : DDB_EXIT_UNAVAILABLE;
+	claimed = job_notice_renew(a, t);
+	if (claimed != 0)
+		return claimed == DDB_EXIT_INCOMPLETE ? 0 : claimed;
+	if (code != 0 && !is_final(code))
+		return code;
 	item_build_init(&change);
 	item_build_item(&change);
 	attr_put_null(&change, "Restore");
@@ -93,19 +100,21 @@ static int open_or_delete(struct archive *a, const char *name, const struct tabl
 
 /*
  * Only one process may fill a table.  A second one would continue after the table has opened, and overwrite clients'
- * writes.
+ * writes.  The lock excludes this home's processes, and the claim other hosts.
  */
 static int lock_table(struct archive *a, const char *name, int *fd)
 {
+	int code;
+
 	*fd = archive_lock_file(a, "restore", name);
 	if (*fd < 0) {
 		log_err("table %s: cannot create its lock in %s/run: %m", name, a->home);
 		return DDB_EXIT_IO;
 	}
-	if (flock(*fd, LOCK_EX | LOCK_NB) == 0)
-		return 0;
-	close(*fd);
-	return DDB_EXIT_BUSY;
+	code = flock(*fd, LOCK_EX | LOCK_NB) == 0 ? job_notice_claim(a, bytes_str(name)) : DDB_EXIT_BUSY;
+	if (code != 0)
+		close(*fd);
+	return code;
 }
 
 /* All partitions feed one table_fill, which bounds the load on the nodes. */
@@ -216,7 +225,7 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 	if (code == 0) {
 		fault_hit("restore.fill");
 		p.any_time = object_bytes(restore, "Backup").n == 0;
-		f.load = table_fill_begin(a->link, to);
+		f.load = table_fill_begin(a, to);
 		code = pitr_each_partition(&from, &p, load_partition, &f);
 		if (code == 0)
 			code = f.code = table_fill_end(f.load);
@@ -280,8 +289,8 @@ static int fill_locked(struct archive *a, const char *name, bool for_agent)
 	if (code != 0)
 		return code;
 	if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore)) {
-		struct reporter *reporter = reporter_open(a,
-		                                          (struct reporter_subject){ .restored = name, .shown = name });
+		struct reporter *reporter = reporter_open(
+			a, (struct reporter_subject){ .kind = JOB_VERBS_FILL, .id = name, .shown = name });
 
 		code = fill_table(a, name, &to, restore.body, for_agent);
 		reporter_close(reporter);
@@ -346,7 +355,8 @@ int restore_end_import(struct job_state *r)
 
 	if (found == RESULT_OK) {
 		if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore) &&
-		    bytes_is(object_bytes(restore.body, "Import"), strrchr(r->dir, '/') + 1))
+		    bytes_is(object_bytes(restore.body, "Import"), strrchr(r->dir, '/') + 1) &&
+		    (code = job_notice_claim(r->a, table)) == 0)
 			code = open_or_delete(r->a, name, &to.table, r->steps > 0 ? 0 : DDB_EXIT_NEGATIVE, "");
 		locate_fini(&to);
 	}

@@ -4,15 +4,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/index.h"
 #include "data/key.h"
+#include "format/job_notice.h"
 
 #define OPS_MAX 100 /* the limit of one log entry */
 #define BATCH_BYTES (512u << 10)
 #define AT_ONCE 12 /* batches in flight */
+#define RENEW_MS 5000
 
 struct batch {
 	struct table_fill *load;
@@ -24,7 +27,8 @@ struct batch {
 };
 
 struct table_fill {
-	struct rpc *link;
+	const struct archive *a;
+	uint64_t renew_at_ms;
 	const struct location *to;
 	struct batch **open; /* one per partition; NULL: none */
 	struct batch *failed;
@@ -33,11 +37,11 @@ struct table_fill {
 	struct buf key, why;
 };
 
-struct table_fill *table_fill_begin(struct rpc *l, const struct location *to)
+struct table_fill *table_fill_begin(const struct archive *a, const struct location *to)
 {
 	struct table_fill *f = mem_new(sizeof *f);
 
-	f->link = l;
+	f->a = a;
 	f->to = to;
 	f->open = mem_new(to->parts * sizeof *f->open);
 	f->hasher = key_hasher_new();
@@ -71,18 +75,31 @@ static bool is_final(enum result r)
 	return r == RESULT_INVALID || r == RESULT_INTERNAL || r == RESULT_COLLECTION_FULL;
 }
 
+static int renew_claim(struct table_fill *f)
+{
+	uint64_t now = clock_ms();
+	int code;
+
+	if (now < f->renew_at_ms)
+		return 0;
+	code = job_notice_renew(f->a, &f->to->table);
+	if (code == 0)
+		f->renew_at_ms = now + RENEW_MS;
+	return code;
+}
+
 static int send_again(struct table_fill *f)
 {
 	struct buf answer = { 0 };
 	struct msg_written m;
 	int code = 0;
 
-	while (f->failed != NULL && code == 0) {
+	while (f->failed != NULL && code == 0 && (code = renew_claim(f)) == 0) {
 		struct batch *b = f->failed;
 		enum result r;
 
 		f->failed = b->next; /* others may fail meanwhile */
-		r = locate_ask(f->link, b->part, MSG_write, buf_view(&b->ops), &answer);
+		r = locate_ask(f->a->link, b->part, MSG_write, buf_view(&b->ops), &answer);
 		if (r != RESULT_OK) {
 			bool told = msg_get_written(buf_view(&answer), &m, MSG_VERSION) && m.text.n > 0;
 			const char *why = r == RESULT_DISK_FULL ? "the disks are full; free some space, for example by "
@@ -108,7 +125,12 @@ static int send_again(struct table_fill *f)
 static int send_batch(struct table_fill *f, struct batch *b)
 {
 	struct buf request = { 0 };
+	int code = renew_claim(f);
 
+	if (code != 0) {
+		free_batch(b);
+		return code;
+	}
 	msg_put_write(&request,
 	              &(struct msg_write){ .group = b->part->group,
 	                                   .table = f->to->table.id,
@@ -117,8 +139,8 @@ static int send_batch(struct table_fill *f, struct batch *b)
 	              MSG_VERSION_MIN);
 	buf_fini(&b->ops);
 	b->ops = request;
-	locate_send(f->link, b->part, 0, MSG_write, buf_view(&b->ops), on_written, b);
-	rpc_wait(f->link, AT_ONCE - 1);
+	locate_send(f->a->link, b->part, 0, MSG_write, buf_view(&b->ops), on_written, b);
+	rpc_wait(f->a->link, AT_ONCE - 1);
 	return f->failed != NULL ? send_again(f) : 0;
 }
 
@@ -169,7 +191,7 @@ static int finish_load(struct table_fill *f, int code)
 		else
 			free_batch(b);
 	}
-	rpc_wait(f->link, 0);
+	rpc_wait(f->a->link, 0);
 	if (code == 0)
 		code = send_again(f);
 	while (f->failed != NULL) {

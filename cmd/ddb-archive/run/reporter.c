@@ -43,8 +43,8 @@ static void tell_autoadmin(struct reporter *r, struct progress now)
 	attr_put_u64(&b, "Done", now.done);
 	attr_put_u64(&b, "Total", now.total);
 	attr_put_bool(&b, "Moved", now.done != r->last.done);
+	attr_put_bool(&b, "Waits", s->is_queued || now.waits);
 	item_build_close(&b);
-	q.name = s->restored != NULL ? bytes_str(s->restored) : BYTES_NONE;
 	q.body = item_build_view(&b);
 	if (r->link == NULL)
 		r->link = rpc_open(r->a->home, &r->a->cluster);
@@ -64,7 +64,7 @@ static void report(struct reporter *r)
 	meter_put(&r->meter, now.done, now.total, clock_ms(), &text);
 	if (r->subject.shown != NULL)
 		log_progress("%s: %.*s", r->subject.shown, BYTES_ARG(text));
-	if (r->subject.kind != NULL || r->subject.restored != NULL || now.done != r->last.done)
+	if (r->subject.kind != NULL || now.done != r->last.done)
 		tell_autoadmin(r, now);
 	r->last = now;
 	buf_fini(&text);

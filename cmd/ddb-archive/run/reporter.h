@@ -9,8 +9,8 @@
 #include "format/archive.h"
 
 struct reporter_subject {
-	const char *kind, *id; /* of the pending job; or NULL */
-	const char *restored;  /* the table that is being restored; or NULL */
+	const char *kind, *id; /* of the job; or NULL */
+	bool is_queued;        /* the job runs out of turn, and waits afterwards */
 	const char *shown;     /* what the line on a terminal begins with; NULL: there is none */
 };
 

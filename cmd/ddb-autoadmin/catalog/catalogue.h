@@ -16,6 +16,7 @@
  *                         table's streams.  VectorIndexes in a definition need format level 8
  *   "drop"   TABLE-ID     groups B (u64 each): those of a deleted table that nodes have yet to drop
  *   "job"    KIND/ID      table S, holds N (that table's id; 0: it may be deleted), failure S (missing: pending)
+ *   "job"    fill/TABLE   table S, host S: which host restores or imports it
  *   "journal" "archive"   serial N, names B (tables/journal.h)
  *   "level"  "cluster"    level N, born N (level.h).  Missing: 1 and 1
  *   "balance" "cluster"   state S ("on", "off").  Missing: on

@@ -43,9 +43,6 @@ struct aa_table {
 		uint64_t version, at; /* as above */
 	} mirror;                     /* of the settings of auto scaling (scaling/mirror.h) */
 	uint64_t overflow_at;         /* when a peer's shared settings last did not fit beside ours; 0: never */
-	struct {
-		uint64_t done, total;
-	} restore; /* bytes, as the process that fills it has last reported */
 };
 
 /* Groups of a deleted table or index that nodes may still have. */

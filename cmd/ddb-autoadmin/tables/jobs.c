@@ -8,6 +8,7 @@
 #include "catalog/changes.h"
 #include "catalog/lease.h"
 #include "data/attr.h"
+#include "data/namespace.h"
 #include "env/reply.h"
 #include "events/events.h"
 #include "events/troubles.h"
@@ -17,10 +18,13 @@
 
 struct aa_job {
 	UT_hash_handle hh;
-	struct bytes row;                  /* owned; the next three point into it */
-	struct bytes name, table, failure; /* without a failure it is pending */
-	uint64_t holds;                    /* the id of the table that must stay; 0: none */
+	struct bytes row; /* owned; the next four point into it */
+	struct bytes name, table, failure;
+	struct bytes host; /* only of a restore or an import */
+	uint64_t holds;    /* the id of the table that must stay; 0: none */
 	uint64_t heard_at, done, total;
+	bool works;        /* it has had its turn, and waits for nothing */
+	uint64_t activity; /* that of all jobs, when it last waited */
 };
 
 /* --- rows --------------------------------------------------------------------------------------------------------- */
@@ -32,6 +36,30 @@ static struct aa_job *find_job(const struct aa *a, struct bytes name)
 	if (name.n > 0)
 		HASH_FIND(hh, a->jobs->by_name, name.p, name.n, j);
 	return j;
+}
+
+static char *fill_name(struct bytes table)
+{
+	return mem_fmt(JOB_VERBS_FILL "/%.*s", BYTES_ARG(table));
+}
+
+static struct aa_job *find_fill(const struct aa *a, struct bytes table)
+{
+	char *name = fill_name(table);
+	struct aa_job *j = find_job(a, bytes_str(name));
+
+	free(name);
+	return j;
+}
+
+static bool is_pending(const struct aa_job *j)
+{
+	return j->failure.n == 0 && j->host.n == 0;
+}
+
+static bool is_attended(const struct aa *a, const struct aa_job *j)
+{
+	return a->now < j->heard_at + JOBS_UNATTENDED_MS;
 }
 
 static void forget_job(struct aa *a, struct aa_job *j)
@@ -54,6 +82,7 @@ bool jobs_load(struct aa *a, struct bytes row)
 	j->name = attr_body(j->row, "sk", ITEM_S);
 	j->table = attr_body(j->row, "table", ITEM_S);
 	j->failure = attr_body(j->row, "failure", ITEM_S);
+	j->host = attr_body(j->row, "host", ITEM_S);
 	j->holds = attrs_number(row, "holds");
 	j->heard_at = a->now;
 	forget_job(a, find_job(a, j->name));
@@ -117,7 +146,7 @@ static void report_troubles(struct aa *a)
 		failures += j->failure.n > 0;
 		if (j->failure.n > 0)
 			failed = j;
-		else if (a->now >= j->heard_at + JOBS_ORPHANED_MS)
+		else if (is_pending(j) && a->now >= j->heard_at + JOBS_ORPHANED_MS)
 			orphan = j;
 	}
 	set_trouble(a, "failed backups", failed != NULL ? describe_failures(failed, failures) : NULL);
@@ -167,6 +196,8 @@ static void put_row(struct aa *a, struct job_change *c, struct catalogue_write *
 	attr_put_u64(b, "holds", j->holds);
 	if (j->failure.n > 0)
 		attr_put_s(b, "failure", j->failure);
+	if (j->host.n > 0)
+		attr_put_s(b, "host", j->host);
 	catalogue_put(a, w, NULL);
 	buf_set(&c->row, item_build_view(b));
 }
@@ -185,7 +216,7 @@ static size_t remove_rows(struct aa *a, struct job_change *c, struct catalogue_w
 	size_t n = 0;
 
 	for (const struct aa_job *j = a->jobs->by_name; j != NULL && n < REMOVALS_MAX; j = j->hh.next) {
-		if ((j->failure.n > 0) == failed && (table.n == 0 || bytes_eq(j->table, table))) {
+		if ((failed ? j->failure.n > 0 : is_pending(j)) && (table.n == 0 || bytes_eq(j->table, table))) {
 			remove_row(a, c, w, j);
 			n++;
 		}
@@ -210,6 +241,48 @@ static bool build_begin(struct aa *a, void *arg, struct catalogue_write *w)
 		return answer(a, c, RESULT_LIMIT);
 	j.holds = attr_is(c->body, "Holds", ITEM_TRUE) ? t->t.id : 0;
 	put_row(a, c, w, &j);
+	return true;
+}
+
+static bool is_closed(const struct aa_table *t)
+{
+	return t != NULL && t->t.restoring;
+}
+
+static void put_claim(struct aa *a, struct job_change *c, struct catalogue_write *w, struct bytes host)
+{
+	char *name = fill_name(c->table);
+
+	for (const struct aa_job *j = a->jobs->by_name; j != NULL && c->count < REMOVALS_MAX; j = j->hh.next)
+		if (j->host.n > 0 && !bytes_is(j->name, name) && !is_attended(a, j) &&
+		    !is_closed(state_table(a, j->table)))
+			remove_row(a, c, w, j);
+	put_row(a, c, w, &(struct aa_job){ .name = bytes_str(name), .table = c->table, .host = host });
+	free(name);
+}
+
+/* Until the table exists, the last claim counts. */
+static bool build_claim(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct job_change *c = arg;
+	const struct aa_table *t = state_table(a, c->table);
+	struct aa_job *j = find_fill(a, c->table);
+	struct bytes host = attr_body(c->body, "Host", ITEM_S);
+	uint64_t renewed = attrs_number(c->body, "Table");
+
+	if (host.n == 0 || host.n > JOB_VERBS_NAME_MAX || !namespace_name_ok(c->table))
+		return answer(a, c, RESULT_INVALID);
+	if (renewed != 0 && (t == NULL || t->t.id != renewed))
+		return answer(a, c, RESULT_NO_TABLE);
+	if (t != NULL && !is_closed(t))
+		return answer(a, c, renewed != 0 ? RESULT_IN_USE : RESULT_OK);
+	if (j != NULL && t != NULL && bytes_eq(j->host, host)) {
+		j->heard_at = a->now;
+		return answer(a, c, RESULT_OK);
+	}
+	if (j != NULL && t != NULL && (renewed != 0 || is_attended(a, j)))
+		return answer(a, c, RESULT_CONFLICT);
+	put_claim(a, c, w, host);
 	return true;
 }
 
@@ -259,7 +332,7 @@ static void apply_write(struct aa *a, struct job_change *c)
 	for (struct cur names = cur_of(buf_view(&c->removed)); !cur_done(&names);)
 		forget_job(a, find_job(a, cur_lenbytes(&names)));
 	if (c->row.n > 0 && jobs_load(a, buf_view(&c->row))) {
-		const struct aa_job *j = find_job(a, attr_body(c->body, "Job", ITEM_S));
+		const struct aa_job *j = find_job(a, attr_body(buf_view(&c->row), "sk", ITEM_S));
 
 		if (j->failure.n > 0)
 			events_say(a, "backup", NULL, "table %.*s: %.*s has failed: %.*s", BYTES_ARG(j->table),
@@ -307,6 +380,11 @@ static void begin_change(struct aa *a, uint64_t conn, uint64_t rid, const struct
 	queue_write(a, mem_copy(&c, sizeof c));
 }
 
+void jobs_claim_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	begin_change(a, conn, rid, m, build_claim);
+}
+
 void jobs_begin_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	begin_change(a, conn, rid, m, build_begin);
@@ -329,20 +407,43 @@ void jobs_acknowledge_request(struct aa *a, uint64_t conn, uint64_t rid, const s
 
 /* --- what is kept only in memory ---------------------------------------------------------------------------------- */
 
+bool jobs_offer_fill(struct aa *a, const struct aa_table *t, struct bytes host)
+{
+	struct aa_job *j = find_fill(a, t->t.name);
+
+	if (j == NULL || host.n == 0)
+		return true;
+	if (!bytes_eq(j->host, host))
+		return !is_attended(a, j);
+	j->heard_at = a->now;
+	return true;
+}
+
+void jobs_describe_fill(const struct aa *a, const struct aa_table *t, struct item_build *b)
+{
+	const struct aa_job *j = find_fill(a, t->t.name);
+
+	if (j == NULL || j->total == 0)
+		return;
+	attr_put_open(b, "Progress", ITEM_M);
+	attr_put_u64(b, "Done", j->done);
+	attr_put_u64(b, "Total", j->total);
+	item_build_close(b);
+}
+
 void jobs_progress_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct bytes body = body_of(m);
 	struct aa_job *j = find_job(a, attr_body(body, "Job", ITEM_S));
-	struct aa_table *t = m->name.n > 0 ? state_table(a, m->name) : NULL;
 
 	a->jobs->activity += attr_is(body, "Moved", ITEM_TRUE);
 	if (j != NULL) {
 		j->heard_at = a->now;
 		j->done = attrs_number(body, "Done");
 		j->total = attrs_number(body, "Total");
-	} else if (t != NULL) {
-		t->restore.done = attrs_number(body, "Done");
-		t->restore.total = attrs_number(body, "Total");
+		if (!j->works)
+			j->activity = a->jobs->activity;
+		j->works = !attr_is(body, "Waits", ITEM_TRUE);
 	}
 	reply_ok(a, conn, rid, BYTES_NONE);
 }
@@ -355,7 +456,7 @@ void jobs_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 	item_build_item(&a->build);
 	attr_put_u64(&a->build, "Done", j != NULL ? j->done : 0);
 	attr_put_u64(&a->build, "Total", j != NULL ? j->total : 0);
-	attr_put_u64(&a->build, "Activity", a->jobs->activity);
+	attr_put_u64(&a->build, "Activity", j != NULL && j->works ? j->activity : a->jobs->activity);
 	item_build_close(&a->build);
 	reply_ok(a, conn, rid, item_build_view(&a->build));
 }
@@ -371,8 +472,9 @@ void jobs_poll_request(struct aa *a, uint64_t conn, uint64_t rid, const struct m
 			j->heard_at = a->now;
 	}
 	for (struct aa_job *j = a->jobs->by_name; j != NULL; j = j->hh.next) {
-		if (j->failure.n > 0 || a->now < j->heard_at + JOBS_UNATTENDED_MS)
+		if (!is_pending(j) || is_attended(a, j))
 			continue;
+		j->works = false;
 		j->heard_at = a->now;
 		item_build_reset(&a->build);
 		item_build_item(&a->build);

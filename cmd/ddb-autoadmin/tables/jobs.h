@@ -3,6 +3,7 @@
  * Each is a row of the catalogue.  Its write takes its turn with those that delete tables, so either the job finds no
  * table, or the deletion finds the job.  No time limit ends a job: one that nobody attends is given to an agent.
  * A failed backup is a trouble until a later one of its table is made, it is deleted, or an operator acknowledges it.
+ * The row of a restore or an import names the host that fills the table.  Later claims remove the rows that are over.
  */
 #ifndef AUTOADMIN_JOBS_H
 #define AUTOADMIN_JOBS_H
@@ -20,7 +21,11 @@ struct jobs {
 
 /* Why the table cannot be deleted now, as a text for clients, which the caller frees.  NULL: no job holds it. */
 char *jobs_hold_on(const struct aa *a, const struct aa_table *t);
+/* Is this closed table one for the host to fill?  The question shows that the host lives.  An empty host gets all. */
+bool jobs_offer_fill(struct aa *a, const struct aa_table *t, struct bytes host);
+void jobs_describe_fill(const struct aa *a, const struct aa_table *t, struct item_build *b); /* adds its Progress */
 
+void jobs_claim_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void jobs_begin_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void jobs_end_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void jobs_abandon_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);

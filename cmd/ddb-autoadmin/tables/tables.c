@@ -40,12 +40,8 @@ void tables_describe(struct aa *a, const struct aa_table *t, enum table_status s
 	attr_put_str(b, "TableStatus", table_status_name(status));
 	attr_put_u64(b, "ItemCount", rows);
 	attr_put_u64(b, "TableSizeBytes", bytes);
-	if (t->t.restoring && t->restore.total > 0) {
-		attr_put_open(b, "Progress", ITEM_M);
-		attr_put_u64(b, "Done", t->restore.done);
-		attr_put_u64(b, "Total", t->restore.total);
-		item_build_close(b);
-	}
+	if (t->t.restoring)
+		jobs_describe_fill(a, t, b);
 	tables_index_describe(a, t, b);
 	tables_stream_describe(t, b);
 	if (t->global != NULL)
@@ -128,12 +124,15 @@ void tables_archived_request(struct aa *a, uint64_t conn, uint64_t rid, const st
 	struct buf list = { 0 };
 
 	a->state->archives_all |= bytes_is(m->body, MSG_FOLLOWS_ALL);
-	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
-		if ((state_is_archived(t, all) || t->t.restoring) && t->serving && !state_is_filling(t)) {
+	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next) {
+		bool wanted = t->t.restoring ? jobs_offer_fill(a, t, m->name) : state_is_archived(t, all);
+
+		if (wanted && t->serving && !state_is_filling(t)) {
 			buf_u8(&list, t->t.restoring);
 			buf_u64(&list, t->t.id);
 			buf_lenbytes(&list, t->t.name);
 		}
+	}
 	reply_ok(a, conn, rid, buf_view(&list));
 	buf_fini(&list);
 }

@@ -1,4 +1,7 @@
 /* cmd/ddb-autoadmin/tables/jobs.c and journal.c: what the catalogue knows of backups and exports. */
+#include <inttypes.h>
+
+#include "cmd/ddb-autoadmin/catalog/attrs.h"
 #include "cmd/ddb-autoadmin/tables/jobs.h"
 #include "cmd/ddb-autoadmin/tables/journal.h"
 #include "ddb-autoadmin/fake_region.h"
@@ -79,6 +82,61 @@ TEST(one_agent_gets_a_job_that_nobody_attends)
 	region_stop(&r);
 }
 
+static uint64_t activity_after_other_work(struct region *r)
+{
+	tell(r, "job-progress", "{'Moved':true}");
+	tell(r, "job-describe", FIRST);
+	return attrs_number(buf_view(&r->h.body), "Activity");
+}
+
+TEST(other_work_counts_as_progress_only_while_a_job_waits)
+{
+	struct region r;
+
+	regions_start(&r, 1, ON_DEMAND);
+	tell(&r, "job-begin", FIRST);
+	CHECK_INT(activity_after_other_work(&r), 1);
+	tell(&r, "job-progress", FIRST);
+	CHECK_INT(activity_after_other_work(&r), 1);
+	tell(&r, "job-progress", "{'Job':'backup/1','Waits':true}");
+	CHECK_INT(activity_after_other_work(&r), 3);
+	region_stop(&r);
+}
+
+static enum result claim(struct region *r, const char *host, uint64_t renewed)
+{
+	char json[80];
+
+	snprintf(json, sizeof json, "{'Host':'%s','Table':%" PRIu64 "}", host, renewed);
+	return region_ask_json(r, "job-claim", json);
+}
+
+TEST(one_host_fills_a_table_until_it_is_silent)
+{
+	struct region r;
+	uint64_t id;
+
+	regions_start(&r, 1, TABLE_WITH("'BillingMode':'PAY_PER_REQUEST','Restore':{'Table':1}"));
+	id = region_table(&r)->t.id;
+	CHECK_INT(claim(&r, "a", 0), RESULT_OK);
+	region_restart(&r);
+	CHECK_INT(claim(&r, "b", 0), RESULT_CONFLICT);
+	region_run(&r, JOBS_UNATTENDED_MS);
+	CHECK(jobs_offer_fill(r.h.a, region_table(&r), BYTES_LIT("a")));
+	CHECK(!jobs_offer_fill(r.h.a, region_table(&r), BYTES_LIT("b")));
+	region_run(&r, JOBS_UNATTENDED_MS);
+	CHECK(jobs_offer_fill(r.h.a, region_table(&r), BYTES_LIT("b")));
+	CHECK_INT(claim(&r, "b", 0), RESULT_OK);
+	region_run(&r, 2 * JOBS_ORPHANED_MS);
+	CHECK(!region_reports(&r, ALARM) && !is_offered(&r, BYTES_NONE));
+	CHECK_INT(claim(&r, "a", id), RESULT_CONFLICT);
+	CHECK_INT(claim(&r, "b", id), RESULT_OK);
+	CHECK_INT(claim(&r, "b", id + 1), RESULT_NO_TABLE);
+	tell(&r, "update", "{'Restore':null}");
+	CHECK_INT(claim(&r, "b", id), RESULT_IN_USE);
+	region_stop(&r);
+}
+
 TEST(a_replica_stays_for_its_backup)
 {
 	struct region r[2], *b = &r[1];
@@ -131,6 +189,7 @@ TEST(nonsense_is_refused)
 	CHECK_INT(region_ask(&r, "job-begin", BYTES_LIT("\377")), RESULT_INVALID);
 	CHECK_INT(region_ask_json(&r, "job-begin", "{'Job':7}"), RESULT_INVALID);
 	CHECK_INT(region_ask_json(&r, "job-begin", "{'Job':'backup/1','Table':99}"), RESULT_NO_TABLE);
+	CHECK_INT(claim(&r, "", 0), RESULT_INVALID);
 	CHECK(!is_offered(&r, BYTES_LIT("\377")));
 	region_stop(&r);
 }
@@ -151,6 +210,7 @@ TEST(the_journal_keeps_its_last_names_and_counts_all)
 
 CHECK_MAIN(X(a_table_stays_until_its_last_job_has_ended_whichever_autoadmin_is_active)
            X(silence_ends_no_job_but_an_operator_does) X(one_agent_gets_a_job_that_nobody_attends)
+           X(other_work_counts_as_progress_only_while_a_job_waits) X(one_host_fills_a_table_until_it_is_silent)
            X(a_replica_stays_for_its_backup)
            X(a_failure_is_a_trouble_until_a_backup_is_made_or_it_is_deleted_or_acknowledged)
            X(nonsense_is_refused) X(the_journal_keeps_its_last_names_and_counts_all))
