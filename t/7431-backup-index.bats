@@ -156,3 +156,10 @@ newest_is() { # NAME
 	ddb-archive prune --trust-clock
 	ddb backup --list --system | grep AVAILABLE
 }
+
+@test "index: the agent answers and stops while its look at the directory hangs" {
+	DDB_FAULT=agent.look:delay=600s cluster_start --replicas 1
+	wait_for grep 'fault agent.look' "$DDB_HOME/log/archive.log"
+	ddb backup --list
+	cluster_stop
+}

@@ -141,7 +141,7 @@ static void on_poll(uv_timer_t *t)
 		ask_for_keys(g);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
 	                                          .verb = "archived",
-.name = bytes_str(g->host),
+	                                          .name = bytes_str(g->host),
 	                                          .deadline_ms = clock_ms() + ANSWER_MS },
 	               on_table_list, g);
 }
@@ -179,6 +179,7 @@ static void drain(void *arg)
 	uv_timer_stop(&g->poll);
 	uv_timer_stop(&g->prune);
 	uv_timer_stop(&g->repair);
+	health_stop(g->health);
 	job_stop_all(g->jobs);
 	record_index_stop(g->index);
 	g->stopped_ms = clock_ms();
@@ -242,8 +243,9 @@ static int serve(struct agent *g, const struct archive_options *o)
 	uv_timer_start(&g->prune, on_prune, PRUNE_MS, PRUNE_MS);
 	uv_timer_start(&g->repair, on_repair, g->repair_ms, g->repair_ms);
 	uv_timer_start(&g->poll, on_poll, FIRST_POLL_MS, POLL_MS);
-	g->health = health_open(&g->d.loop, &g->a, g->jobs, g->autoadmin);
-	if (g->health == NULL || !open_pools(g))
+	if (open_pools(g))
+		g->health = health_open(&g->d.loop, &g->a, g->jobs, g->pool[AGENT_REQUESTS], g->autoadmin);
+	if (g->health == NULL)
 		return DDB_EXIT_IO;
 	net_on_metrics(g->d.net, agent_keys_print_metrics, g);
 	if (!cluster_watch_open(&g->file, &g->d.loop, g->d.home, on_cluster_file, g))

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/fault.h"
 #include "config/config_archive.h"
 #include "os/diskfree.h"
 #include "base/mem.h"
@@ -20,6 +21,10 @@
 #define ROOM_BYTES_MIN (1u << 20)
 
 struct health {
+	struct pool_task look; /* at the directory; must be the first field */
+	struct pool *pool;
+	bool looks;     /* that task is under way, */
+	bool looks_bad; /* and owns this */
 	struct archive *a;
 	struct jobs *jobs;
 	struct net_peer *autoadmin;
@@ -112,23 +117,47 @@ static void report_trouble(struct health *h, uint64_t now)
 	free(text);
 }
 
-/*
- * Outside the home, a job checks the sentinel.  After a loss the tables are repaired, because a
- * snapshot that was in progress may lack its first parts.
- */
-static void check_sentinel(struct health *h)
+static void start_probe(struct health *h)
 {
-	char id[JOB_STATE_ID_MAX], *text;
-	uint64_t before = h->lost_at;
+	if (clock_ms() < h->probe_at)
+		return;
+	job_start(h->jobs, (const char *const[]){ "probe", "--for-agent", NULL });
+	h->probe_at = clock_ms() + PROBE_MS;
+}
 
-	if (!guard_has_heartbeats(h->a))
-		sentinel_check(h->a, id);
+/* After a loss the tables are repaired, because a snapshot that was in progress may lack its first parts. */
+static void report_loss(struct health *h)
+{
+	uint64_t before = h->lost_at;
+	char *text;
+
 	h->lost_at = sentinel_lost_at(h->a);
 	if (h->lost_at > 0 && h->lost_at != before)
 		job_start(h->jobs, (const char *const[]){ "mend", NULL });
 	text = h->lost_at > 0 ? sentinel_notice(h->a, h->lost_at) : NULL;
 	trouble_tell(&h->loss, h->autoadmin, text);
 	free(text);
+}
+
+/* Outside the home, a job checks the sentinel. */
+static void look_at_directory(struct pool_task *t, struct archive *a)
+{
+	struct health *h = (struct health *)t;
+	char id[JOB_STATE_ID_MAX];
+
+	fault_hit("agent.look");
+	h->looks_bad = looks_unwritable(a->dir);
+	if (!guard_has_heartbeats(a))
+		sentinel_check(a, id);
+}
+
+static void on_looked(struct pool_task *t)
+{
+	struct health *h = (struct health *)t;
+
+	h->looks = false;
+	if (h->looks_bad)
+		start_probe(h);
 }
 
 static void keep_alive(struct health *h)
@@ -163,22 +192,27 @@ static void on_tick(uv_timer_t *t)
 	h->still_ms = h->follows ? h->still_ms + TROUBLE_TELL_MS : 0;
 	while (health_pipe_receive(&h->pipe, &n))
 		apply_message(h, &n, now);
-	if (now >= h->probe_at && (h->doubted || h->unwritable || (h->a->dir != NULL && looks_unwritable(h->a->dir)))) {
-		job_start(h->jobs, (const char *const[]){ "probe", "--for-agent", NULL });
-		h->probe_at = now + PROBE_MS;
+	if (h->doubted || h->unwritable)
+		start_probe(h);
+	if (h->a->dir != NULL && !h->looks) {
+		h->looks = true;
+		pool_submit(h->pool, &h->look);
 	}
 	keep_alive(h);
-	check_sentinel(h);
+	report_loss(h);
 	report_gaps(h);
 	if (!timeline_has_changed(h->a)) /* else all jobs fail, and the agent is about to start anew */
 		report_trouble(h, now);
 }
 
-struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs, struct net_peer *autoadmin)
+struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs, struct pool *pool,
+                           struct net_peer *autoadmin)
 {
 	struct health *h = mem_new(sizeof *h);
 
 	*h = (struct health){
+		.look = { .work = look_at_directory, .done = on_looked },
+		.pool = pool,
 		.a = a,
 		.jobs = jobs,
 		.autoadmin = autoadmin,
@@ -198,6 +232,11 @@ struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs
 	uv_timer_start(&h->timer, on_tick, TROUBLE_TELL_MS, TROUBLE_TELL_MS);
 	keep_alive(h);
 	return h;
+}
+
+void health_stop(struct health *h)
+{
+	uv_timer_stop(&h->timer);
 }
 
 void health_close(struct health *h)

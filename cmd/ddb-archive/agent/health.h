@@ -6,6 +6,7 @@
  * objects.  It then counts as trouble until there has been no failure for HEALTH_QUIET_MS.
  * An archive that has vanished counts as trouble for as long as its notice exists (sentinel.h).
  * So does a gap (format/gap.h), for as long as push --follow reports it, and a push --follow that makes no progress.
+ * A directory may hang, so a thread of the pool looks at it.
  * A repository outside the home also has the job of timeline/keepalive.h.
  */
 #ifndef ARCHIVE_AGENT_HEALTH_H
@@ -13,15 +14,17 @@
 
 #include <uv.h>
 
-#include "format/archive.h"
+#include "agent/pool.h"
 #include "net/net.h"
 #include "run/job.h"
 
 #define HEALTH_QUIET_MS 25000 /* more than two rounds of push --follow */
 
 /* Call this before the agent starts any job.  Returns NULL after logging why. */
-struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs, struct net_peer *autoadmin);
+struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs, struct pool *pool,
+                           struct net_peer *autoadmin);
 void health_set_following(struct health *h, bool follows); /* whether push --follow is to run */
+void health_stop(struct health *h);                        /* it submits no more tasks */
 void health_close(struct health *h);                       /* closes the timer; NULL is fine here and below */
 void health_free(struct health *h);                        /* after net_free, and after the loop has run */
 
