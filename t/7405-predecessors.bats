@@ -70,11 +70,11 @@ first_life() {
 	assert_equal "$(backups)" ''
 	run -0 --separate-stderr ddb-archive recover
 	assert_equal "$stderr" ''
+	ddb restore notes --to-time "$EARLIER" --as earlier # as a rule before this cluster has archived the table
 	assert_equal "$(backups)" first
 	ddb restore "$ARN" --as from-backup
 	assert_equal "$(ids from-backup)" 1
 	wait_for has_gaps 1
-	ddb restore notes --to-time "$EARLIER" --as earlier
 	assert_equal "$(ids earlier)" '1 2'
 	assert_equal "$(ddb-archive restore notes --to-time "$EARLIER" --print | jq -r .id.S | sort | xargs)" '1 2'
 	assert_equal "$(ddb-archive restore notes --print | jq -r .id.S | sort | xargs)" '2 3'

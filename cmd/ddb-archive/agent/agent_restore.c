@@ -75,6 +75,19 @@ static int find_table(struct agent_request *q, struct bytes name, struct pitr *o
 	return code;
 }
 
+/* The table that has this time, or whose times are nearest.  The own archive may not have a recovered table yet. */
+static int find_in_history(struct agent_request *q, struct bytes name, uint64_t time, struct archive *of,
+                           uint64_t *table)
+{
+	struct pitr p = { .table.id = q->table };
+	int code = q->table == 0 ? find_table(q, name, &p) : 0;
+
+	*of = *q->a;
+	*table = p.table.id;
+	pitr_fini(&p);
+	return code == 0 && time > 0 ? history_find(of, table, time) : code;
+}
+
 static int try_writing(struct archive *a)
 {
 	char id[JOB_STATE_ID_MAX], *name;
@@ -95,28 +108,32 @@ int agent_is_before_recovery(struct agent_request *q, uint64_t time, bool *is)
 {
 	struct predecessor *older;
 	struct archive of = *q->a;
-	struct pitr p = { .groups = 0 };
+	uint64_t table;
 	size_t n;
 	int code = predecessor_list(q->a, &older, &n);
 
 	if (code == 0 && n > 0)
-		code = find_table(q, q->m.name, &p);
-	if (code == 0 && n > 0)
-		code = history_find(&of, &(uint64_t){ p.table.id }, time);
-	pitr_fini(&p);
+		code = find_in_history(q, q->m.name, time, &of, &table);
 	free(older);
 	*is = predecessor_is_view(&of);
 	return is_unanswered(code) ? code : 0;
 }
 
-static int put_earlier_periods(struct agent_request *q, uint64_t table, uint64_t floor)
+/* own: the window in the own archive.  Until a recovered table has one, its last inherited period stands in. */
+static int put_periods(struct agent_request *q, uint64_t table, const struct history_period *own)
 {
 	struct item_build *b = &q->build;
 	struct history_period *v;
 	size_t n;
-	int code = history_before(q->a, table, floor, &v, &n); /* after damage the periods found so far still hold */
+	int code = history_before(q->a, table, own != NULL ? own->from : UINT64_MAX, &v, &n);
 
-	if (n > 0) {
+	if (own == NULL && n > 0)
+		own = &v[--n];
+	if (own != NULL) {
+		attr_put_u64(b, "Earliest", own->from);
+		attr_put_u64(b, "Latest", own->to);
+	}
+	if (n > 0) { /* after damage the periods found so far still hold */
 		attr_put_open(b, "Earlier", ITEM_L);
 		for (size_t i = n > PERIODS_MAX ? n - PERIODS_MAX : 0; i < n; i++) {
 			item_build_open(b, ITEM_M);
@@ -144,11 +161,10 @@ static void read_window(struct agent_request *q)
 	code = find_table(q, q->m.name, &p);
 	if (code == 0)
 		code = pitr_earliest(q->a, &p, &begins);
-	if (code == 0 && begins <= p.restorable_time) {
-		attr_put_u64(&q->build, "Earliest", begins);
-		attr_put_u64(&q->build, "Latest", p.restorable_time);
-		code = put_earlier_periods(q, p.table.id, begins);
-	}
+	if (code == 0 && begins <= p.restorable_time)
+		code = put_periods(q, p.table.id, &(struct history_period){ begins, p.restorable_time });
+	else if (q->table > 0 && (code == 0 || code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW))
+		code = put_periods(q, q->table, NULL);
 	item_build_close(&q->build);
 	if (is_unanswered(code))
 		agent_fail(q, code);
@@ -209,20 +225,16 @@ static bool is_exact(struct agent_request *q, struct archive *of, const struct p
 /* The table that has this time: the one that the request names, or one that it continues.  time 0: the latest. */
 static int find_table_at(struct agent_request *q, uint64_t time, struct archive *of, struct pitr *p)
 {
-	int code = find_table(q, object_bytes(q->m.body, "Source"), p);
-	uint64_t table = p->table.id;
+	uint64_t table;
+	int code = find_in_history(q, object_bytes(q->m.body, "Source"), time, of, &table);
 
-	*of = *q->a;
-	if (code == 0 && time > 0)
-		code = history_find(of, &table, time);
+	if (code == 0)
+		code = pitr_table(of, table, p);
 	if (code != 0)
 		return code;
 	if (!predecessor_is_view(of))
 		return timeline_confirm(of);
-	pitr_fini(p);
-	code = pitr_table(of, table, p);
-	if (code == 0)
-		code = predecessor_limit(q->a, of->id, &p->restorable_time);
+	code = predecessor_limit(q->a, of->id, &p->restorable_time);
 	return code == 0 ? intent_limit(of, table, &p->restorable_time) : code;
 }
 
