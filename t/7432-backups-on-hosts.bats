@@ -64,3 +64,25 @@ is_available_at() { # HOST
 	wait "$restore"
 	assert_equal "$(at a scan copy --consistent)" '{"id":"1","v":"new"}'
 }
+
+@test "hosts: a clone raises no alarm for a pending backup that the original has finished" {
+	local lock
+	temp_dir
+	at a up -d --port 0 --replicas 1 3>&-
+	at a config set archive "dir:$TEMP/repo"
+	at a create tab --key id
+	exec {lock}>"$TEMP/a/run/push-tab.lock"
+	flock "$lock"
+	at a backup tab --no-wait
+	at a down
+	exec {lock}>&-
+	cp -a "$TEMP/a" "$TEMP/b"
+	at a up -d --port 0 3>&-
+	wait_for is_available_at a
+	at a down
+	at b up -d --port 0 3>&-
+	wait_for -t 120 at b drop tab --yes
+	run -0 at b events
+	refute_output --partial 'has failed'
+	is_available_at b
+}

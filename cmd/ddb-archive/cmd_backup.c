@@ -15,6 +15,7 @@
 #include "data/namespace.h"
 #include "format/backup.h"
 #include "format/object.h"
+#include "format/predecessor.h"
 #include "format/progress.h"
 #include "home/here.h"
 #include "push/capture.h"
@@ -176,9 +177,36 @@ static void begin_old_job(struct job_state *r, const char *id)
 	                                             .holds = !is_system(r) });
 }
 
+/* After a fork or a rescue the record is in a predecessor, whose owner may have finished the backup. */
+static int end_without_record(struct archive *a, const char *id)
+{
+	const char *failure = "it was interrupted, and the cluster's archive has no record from which to resume it";
+	struct predecessor *older;
+	struct item_build b;
+	size_t n;
+	int code = predecessor_list(a, &older, &n);
+
+	item_build_init(&b);
+	for (size_t i = 0; i < n && code != DDB_EXIT_UNAVAILABLE && failure != NULL; i++) {
+		struct archive of = predecessor_view(a, older[i].id);
+
+		code = backup_get(&of, id, false, &b);
+		if (code == 0 && backup_why_lost(item_build_view(&b)).n == 0)
+			failure = NULL;
+	}
+	item_build_fini(&b);
+	free(older);
+	if (code == DDB_EXIT_UNAVAILABLE)
+		return code;
+	end_job(a, id, failure);
+	return failure != NULL ? DDB_EXIT_NEGATIVE : 0;
+}
+
 static int continue_backup(struct archive *a, const char *id, const char *give_up, bool time_only)
 {
-	const struct reporter_subject job = { .kind = BACKUP_KIND, .id = id, .is_queued = time_only, .shown = "backup" };
+	const struct reporter_subject job = {
+		.kind = BACKUP_KIND, .id = id, .is_queued = time_only, .shown = "backup"
+	};
 	struct reporter *reporter = reporter_open(a, job);
 	struct job_state r;
 	int code = job_state_open(a, BACKUP_KIND, id, &r);
@@ -190,7 +218,7 @@ static int continue_backup(struct archive *a, const char *id, const char *give_u
 			begin_old_job(&r, id);
 		code = give_up != NULL ? fail_backup(a, id, give_up) : run_backup(a, id, &r, time_only);
 	} else if (code == DDB_EXIT_NEGATIVE && job_is_child()) {
-		end_job(a, id, "it was interrupted, and the cluster's archive has no record from which to resume it");
+		code = end_without_record(a, id);
 	} else if (code != DDB_EXIT_BUSY && give_up != NULL) {
 		end_job(a, id, give_up);
 	}
