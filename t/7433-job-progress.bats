@@ -51,3 +51,9 @@ shows_progress() { # REQUEST COMMAND
 	flock -u "$lock"
 	wait "$backup"
 }
+
+@test "progress: an export counts its items on a terminal" {
+	seq -f '{"id":"%g"}' 10000 | ddb load tab
+	TERM=xterm run -0 script -qefc 'ddb-archive export tab --bucket test --prefix out' /dev/null </dev/null
+	assert_output --partial '000 items'
+}

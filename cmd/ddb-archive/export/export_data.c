@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/fault.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "export/export_changes.h"
@@ -15,11 +16,13 @@
 #include "format/workers.h"
 #include "json/item_json.h"
 
+#define SHOWN_ITEMS 1000
 #define PARTITIONS_AT_ONCE 2
 #define PARTITION_BYTES (64u << 20) /* of memory: a file's text, its gzip, and a part of a snapshot */
 
 struct writer { /* of one partition */
 	const struct export_data *data;
+	_Atomic uint64_t *shown; /* the items of all writers */
 	size_t partition;
 	struct export_file file;
 	struct item_build build, step;
@@ -44,7 +47,8 @@ static int end_line(struct writer *w, uint64_t bytes)
 {
 	buf_str(&w->file.text, "}\n");
 	w->bytes += bytes;
-	w->items++;
+	if (++w->items % SHOWN_ITEMS == 0)
+		log_progress("%" PRIu64 " items", *w->shown += SHOWN_ITEMS);
 	return export_file_line(&w->file);
 }
 
@@ -182,17 +186,21 @@ int export_data_write(const struct export_data *d, size_t first, struct job_stat
 {
 	size_t at_once = d->changes ? 1
 	                            : PARTITIONS_AT_ONCE; /* sorting the changes takes much memory, and many files */
+	_Atomic uint64_t shown = 0;
 	int code = 0;
 
 	for (; first < d->pitr->groups && code == 0; first += at_once) {
 		size_t n = MIN(at_once, d->pitr->groups - first);
 		struct writer w[PARTITIONS_AT_ONCE];
 
-		for (size_t i = 0; i < n; i++)
+		for (size_t i = 0; i < n; i++) {
 			writer_init(&w[i], d, first + i, bucket, stem);
+			w[i].shown = &shown;
+		}
 		code = write_together(r, w, n);
 		for (size_t i = 0; i < n; i++)
 			writer_fini(&w[i]);
 	}
+	log_progress("%s", "");
 	return code;
 }
