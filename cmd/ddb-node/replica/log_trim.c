@@ -74,7 +74,8 @@ static bool may_be_archived(const struct node *n, const struct group *g)
 	if (g->keeps == MSG_KEEPS_NOTHING ||
 	    (g->archived == 0 && n->now >= n->started + START_SHRINK_US && replica_disk_full(n)))
 		return false;
-	return n->now < n->keeps_until || (n->started_bytes > 0 && n->now < n->started + start_grace_us(n));
+	return g->keeps == MSG_KEEPS_UNARCHIVED || n->now < n->keeps_until ||
+	       (n->started_bytes > 0 && n->now < n->started + start_grace_us(n));
 }
 
 /* The first slot that is kept for the archive; UINT64_MAX: none is. */

@@ -374,7 +374,7 @@ struct node {
 	size_t nleft;
 	uint64_t tick_at, trim_at;       /* earliest times for the next tick, and the next attempt to trim */
 	uint64_t started, started_bytes; /* when recovery ended, and how long the log was then */
-	uint64_t keeps_until;            /* until then autoadmin counts as the one who sets group.keeps */
+	uint64_t keeps_until;            /* until then a group waits for autoadmin to set its `keeps` */
 	/* trim up to trim_keep once the log is durable up to trim_after; 0: no trim is pending */
 	uint64_t trim_keep, trim_after;
 	uint64_t dropped_bytes;        /* of groups dropped since the last shrinking began */

@@ -137,6 +137,7 @@ TEST(after_a_start_new_writes_trim_nothing_until_autoadmin_says_that_there_is_no
 	fill(700);
 	CHECK_INT(group_log_begins(lead()), 1);
 	tell(MSG_KEEPS_UNARCHIVED);
+	run(70000000); /* autoadmin and the archive are silent for longer than archive_us */
 	CHECK_INT(group_log_begins(lead()), 1);
 	tell(MSG_KEEPS_NOTHING);
 	CHECK(group_log_begins(lead()) > 1);
