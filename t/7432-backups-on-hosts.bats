@@ -65,7 +65,7 @@ is_available_at() { # HOST
 	assert_equal "$(at a scan copy --consistent)" '{"id":"1","v":"new"}'
 }
 
-@test "hosts: a clone raises no alarm for a pending backup that the original has finished" {
+@test "hosts: a clone raises no alarm for a pending backup that the original has finished, and lists none whose key it lacks" {
 	local lock
 	temp_dir
 	at a up -d --port 0 --replicas 1 3>&-
@@ -79,6 +79,8 @@ is_available_at() { # HOST
 	cp -a "$TEMP/a" "$TEMP/b"
 	at a up -d --port 0 3>&-
 	wait_for is_available_at a
+	DDB_HOME=$TEMP/a ddb-archive key
+	at a backup tab
 	at a down
 	at b up -d --port 0 3>&-
 	wait_for -t 120 at b drop tab --yes

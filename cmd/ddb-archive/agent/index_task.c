@@ -52,16 +52,33 @@ static bool is_of_backups(const struct index_task *x)
 	return strcmp(x->kind, BACKUP_KIND) == 0;
 }
 
+/* The other copy may have made a key that this cluster never gets.  That must not fail all listings. */
+static void drop_refused(struct records *of_fork)
+{
+	for (size_t i = of_fork->n; i > 0; i--) {
+		const struct record r = of_fork->v[i - 1];
+
+		if (r.code != DDB_EXIT_REFUSED)
+			continue;
+		log_warn("%s of the timeline %s cannot be read, and is not listed", r.id, r.folder);
+		records_remove(of_fork, r.folder, r.id);
+	}
+}
+
 static int read_part(struct archive *a, size_t i, void *arg)
 {
 	const struct reading *r = arg;
 	size_t folder = i % (r->olders + 1);
 	struct archive of = folder < r->olders ? predecessor_view(a, r->older[folder].id) : *a;
 	struct records_query q = is_of_backups(r->x) ? backup_query() : (struct records_query){ .kind = r->x->kind };
+	int code;
 
 	q.id = r->all ? NULL : r->x->in.v[i / (r->olders + 1)].id;
 	q.known = &r->x->in;
-	return records_read(&of, &q, &r->found[i]);
+	code = records_read(&of, &q, &r->found[i]);
+	if (folder < r->olders && r->older[folder].is_fork)
+		drop_refused(&r->found[i]);
+	return code;
 }
 
 static int remove_hidden(struct archive *a, struct records *backups)
