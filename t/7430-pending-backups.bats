@@ -121,6 +121,18 @@ has_event() { # TEXT
 	ddb drop tab --yes
 }
 
+# bats test_tags=long
+@test "pending: a table with recovery can be dropped while the bucket is 100 ms away" {
+	bucket_start
+	begin
+	bucket_use
+	ddb recovery tab on
+	bucket_set delay 100
+	ddb drop tab --yes --timeout 2m
+	bucket_set delay
+	backup_is_whole
+}
+
 has_record() { # DIRECTORY
 	compgen -G "$1/*/backup/*/asked"
 }

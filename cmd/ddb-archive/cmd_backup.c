@@ -26,8 +26,8 @@
 #include "run/sentinel.h"
 #include "timeline/timeline.h"
 
-#define SYSTEM_READ_MS 10000 /* DeleteTable waits for a system backup, for 30 s at most */
-#define LATE_MS 60000        /* DynamoDB's backups have no write from so long after the request */
+#define SYSTEM_READ_MS 5000 /* DeleteTable waits for a system backup, for 13 s at most */
+#define LATE_MS 60000       /* DynamoDB's backups have no write from so long after the request */
 
 static bool is_system(const struct job_state *r)
 {
@@ -49,7 +49,8 @@ static void report_if_late(struct job_state *r, const char *why)
 	buf_fini(&text);
 }
 
-static int fix_time(struct archive *a, struct job_state *r, const char *table)
+/* *due: a partition is due for a new snapshot. */
+static int fix_time(struct archive *a, struct job_state *r, const char *table, bool *due)
 {
 	struct push p;
 	uint64_t time;
@@ -61,12 +62,13 @@ static int fix_time(struct archive *a, struct job_state *r, const char *table)
 		report_if_late(r,
 		               "the table could not be archived sooner; a table with point-in-time recovery needs no "
 		               "snapshot first");
+	*due = p.due;
 	push_end(&p);
 	return code;
 }
 
 /* Read the table as of the fixed time.  *sound is false if the archive needs a repair. */
-static int finish_at_fixed_time(struct archive *a, struct job_state *r, const char *table, bool *sound)
+static int finish_at_fixed_time(struct archive *a, struct job_state *r, const char *table, bool due, bool *sound)
 {
 	uint64_t id = object_u64(r->asked, "Table"), time, finished;
 	int code = backup_fixed_time(r, &time, &finished);
@@ -76,8 +78,22 @@ static int finish_at_fixed_time(struct archive *a, struct job_state *r, const ch
 	*sound = code != DDB_EXIT_NEGATIVE && code != DDB_EXIT_WINDOW && code != DDB_EXIT_IO;
 	if (code != 0)
 		return code;
-	push_until(a, bytes_str(table), id, time); /* takes the due snapshots, for the sake of later backups */
+	if (due)
+		push_until(a, bytes_str(table), id, time); /* takes the snapshots, for the sake of later backups */
 	return backup_done(r, time, finished);
+}
+
+/* Clients may write during the reading, so the time is chosen after it.  DeleteTable waits, so each put counts. */
+static int archive_last_writes(struct archive *a, struct push *p, uint64_t *time)
+{
+	int code = repair_table(a, p, NULL, SYSTEM_READ_MS);
+
+	if (code != 0)
+		return code;
+	fault_hit("backup.read");
+	p->log_only = true;
+	code = push_finalize(a, p, time);
+	return code == 0 ? push_publish_restorable_time(a, p) : code;
 }
 
 /* Archive all writes so far, and repair what is not readable. */
@@ -92,12 +108,7 @@ static int finish_at_present(struct archive *a, struct job_state *r, const char 
 		code = DDB_EXIT_NEGATIVE;
 	}
 	if (code == 0)
-		code = repair_table(a, &p, &time, is_system(r) ? SYSTEM_READ_MS : 0);
-	if (code == 0 && is_system(r)) { /* clients may have written during the reading */
-		fault_hit("backup.read");
-		time = 0;
-		code = push_finalize(a, &p, &time);
-	}
+		code = is_system(r) ? archive_last_writes(a, &p, &time) : repair_table(a, &p, &time, 0);
 	if (code == 0)
 		code = backup_done(r, time, push_newest(&p));
 	if (code == 0)
@@ -111,18 +122,18 @@ static int make_backup(struct archive *a, struct job_state *r, bool time_only)
 {
 	struct bytes is = object_bytes(r->asked, "TableName");
 	char table[NAMESPACE_NAME_MAX + 1];
-	bool sound = false;
+	bool due = true, sound = false;
 	int code, lock;
 
 	snprintf(table, sizeof table, "%.*s", BYTES_ARG(is));
-	code = r->steps == 0 && !is_system(r) ? fix_time(a, r, table) : 0;
+	code = r->steps == 0 && !is_system(r) ? fix_time(a, r, table, &due) : 0;
 	if (code != 0 || time_only)
 		return code;
 	progress_set_waiting(true);
 	lock = push_lock(a, table);
 	progress_set_waiting(false);
 	if (r->steps > 0)
-		code = finish_at_fixed_time(a, r, table, &sound);
+		code = finish_at_fixed_time(a, r, table, due, &sound);
 	if (!sound)
 		code = finish_at_present(a, r, table);
 	push_unlock(lock);

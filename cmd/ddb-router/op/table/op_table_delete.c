@@ -18,6 +18,7 @@
 #define POLL_MS 50      /* interval for asking whether a backup is complete */
 #define DROP_MS 3000    /* time reserved for the steps after the final backup */
 #define PENDING_MS 6000 /* time reserved for the steps after the users' backups */
+#define BACKUP_MS 6000  /* more time for a distant bucket; ddb's client waits 15 s for an answer */
 
 const uint16_t op_table_delete_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 
@@ -130,8 +131,11 @@ static void back_up(struct api_req *q, struct bytes definition)
 {
 	struct bytes table = q->m[API_TABLE_NAME].s;
 	struct item_build *b = &q->item;
+	const struct deletion *d = q->own;
 	struct buf name = { 0 };
 
+	if (d->backup.n == 0)
+		q->deadline_ms += BACKUP_MS;
 	buf_bytes(&name, table);
 	buf_str(&name, "$DeletedTableBackup");
 	item_build_reset(b);
