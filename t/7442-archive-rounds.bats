@@ -121,7 +121,6 @@ has_archived() { # ID
 @test "rounds: they need no lease from an autoadmin of 72cd8ac3" {
 	local old id
 	old=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip 'this checkout lacks 72cd8ac3'
-	expect_faults
 	bucket_start
 	install_all "$old"
 	install_from "$DDB_ROOT/bin" ddb-archive
