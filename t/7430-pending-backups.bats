@@ -83,13 +83,13 @@ has_event() { # TEXT
 
 # bats test_tags=long
 @test "pending: a drop waits for the first step of an export" {
-	local export
+	local pid
 	begin
 	DDB_FAULT=push.floor:delay=2s ddb-archive export tab --bucket out 3>&- &
-	export=$!
+	pid=$!
 	wait_for is_held
 	wait_for ddb drop tab --yes
-	wait "$export"
+	wait "$pid"
 	assert_equal "$(zcat "$DDB_HOME"/buckets/out/AWSDynamoDB/*/data/*.gz)" '{"Item":{"id":{"S":"1"}}}'
 }
 
