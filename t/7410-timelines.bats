@@ -77,6 +77,10 @@ is_stored() { # ARN
 	[ -e "$TEMP/repo/$OLD/backup/${1##*/}/done" ]
 }
 
+lists_timelines() { # HOME IDS
+	[ "$(on "$1" ddb backup --list --json | jq -r .OtherTimeline | xargs)" = "$2" ]
+}
+
 cold_copy() {
 	on real ddb down
 	cp -a "$TEMP/real" "$TEMP/copy"
@@ -370,4 +374,18 @@ cold_copy() {
 	run -1 on drill ddb-archive verify
 	assert_output --partial "${part#"$TEMP/repo/"}"
 	run -1 on drill ddb-archive verify --checksums
+}
+
+# bats test_tags=long
+@test "timeline: a recovered cluster does not take the later backups of a living predecessor for its own" {
+	production
+	new_cluster drill
+	on drill ddb-archive recover
+	on drill ddb recovery notes off
+	put real later
+	on real ddb backup notes
+	on real ddb-archive key
+	on real ddb backup notes
+	wait_for lists_timelines drill "null $OLD"
+	assert_equal "$(restored drill notes)" common
 }

@@ -32,7 +32,7 @@
  *	Time                            it holds the table as of this time; missing while it is CREATING
  *	Progress                        the answer to job-describe; only from backup-get, while it is CREATING
  *	Lost                            why it cannot be restored; it is DELETED then
- *	OtherTimeline                   its folder, if another copy of the cluster has made it after a fork
+ *	OtherTimeline                   its folder, if it was made there after the histories parted
  *	Items, Bytes                    of the table at the request
  *	Table, TableName, Definition    the source's id and name, and autoadmin's description of it
  *

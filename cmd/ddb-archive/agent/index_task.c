@@ -52,16 +52,16 @@ static bool is_of_backups(const struct index_task *x)
 	return strcmp(x->kind, BACKUP_KIND) == 0;
 }
 
-/* The other copy may have made a key that this cluster never gets.  That must not fail all listings. */
-static void drop_refused(struct records *of_fork)
+/* A predecessor that goes on may make a key that this cluster never gets.  That must not fail all listings. */
+static void drop_refused(const struct predecessor *link, struct records *found)
 {
-	for (size_t i = of_fork->n; i > 0; i--) {
-		const struct record r = of_fork->v[i - 1];
+	for (size_t i = found->n; i > 0; i--) {
+		const struct record r = found->v[i - 1];
 
-		if (r.code != DDB_EXIT_REFUSED)
+		if (r.code != DDB_EXIT_REFUSED || !(link->is_fork || predecessor_has_later_id(link, r.id)))
 			continue;
 		log_warn("%s of the timeline %s cannot be read, and is not listed", r.id, r.folder);
-		records_remove(of_fork, r.folder, r.id);
+		records_remove(found, r.folder, r.id);
 	}
 }
 
@@ -76,8 +76,8 @@ static int read_part(struct archive *a, size_t i, void *arg)
 	q.id = r->all ? NULL : r->x->in.v[i / (r->olders + 1)].id;
 	q.known = &r->x->in;
 	code = records_read(&of, &q, &r->found[i]);
-	if (folder < r->olders && r->older[folder].is_fork)
-		drop_refused(&r->found[i]);
+	if (folder < r->olders)
+		drop_refused(&r->older[folder], &r->found[i]);
 	return code;
 }
 

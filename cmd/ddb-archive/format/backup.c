@@ -28,7 +28,7 @@ static void copy_attribute(struct item_build *b, struct bytes from, const char *
 		attr_put_raw(b, as, v.raw);
 }
 
-/* other: NULL, or the timeline in which another copy of the cluster has made the backup. */
+/* other: NULL, or the timeline in which the backup was made after the histories parted. */
 static void describe(struct item_build *out, struct bytes record, struct bytes lost, bool deleted, const char *other)
 {
 	struct item_iter it = item_iter(record);
@@ -240,8 +240,7 @@ static int read_backup(struct archive *a, const char *id, bool may_be_lost, bool
 {
 	struct item_build b, mark;
 	struct bytes lost = BYTES_NONE;
-	struct archive own = predecessor_view(a, a->timeline);
-	uint64_t end = UINT64_MAX;
+	bool is_foreign = false;
 	int code;
 
 	item_build_init(&b);
@@ -252,10 +251,9 @@ static int read_backup(struct archive *a, const char *id, bool may_be_lost, bool
 	if (code == 0 && lost.n == 0 && object_u64(item_build_view(&b), "Time") == 0 && predecessor_is_view(a))
 		lost = BYTES_LIT("its cluster was lost before it was finished");
 	if (code == 0 && predecessor_is_view(a))
-		code = predecessor_fork_end(&own, a->id, &end);
+		code = predecessor_is_foreign_backup(a, id, object_u64(item_build_view(&b), "Time"), &is_foreign);
 	if (code == 0)
-		describe(out, item_build_view(&b), lost, deleted,
-		         object_u64(item_build_view(&b), "Time") > end ? a->id : NULL);
+		describe(out, item_build_view(&b), lost, deleted, is_foreign ? a->id : NULL);
 	item_build_fini(&b);
 	item_build_fini(&mark);
 	return code;

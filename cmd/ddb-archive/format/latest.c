@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "base/mem.h"
 #include "format/predecessor.h"
 #include "proto/wall_note.h"
@@ -70,8 +71,10 @@ int latest_get(struct archive *a, const char *kind, struct buf *raw)
 		if (r == REPO_OK && last != NULL)
 			r = repo_get(a->repo, last, raw);
 	}
-	if (predecessor_has_foreign_key(a, r))
+	if (predecessor_has_foreign_key(a, r)) {
+		log_warn("%s; the latest times of that folder may be left out", repo_why(a->repo));
 		r = REPO_OK;
+	}
 	code = r == REPO_OK ? 0 : archive_failed(a, last != NULL ? last : prefix, r);
 	free(last);
 	free(prefix);

@@ -109,9 +109,14 @@ static bool note_highest(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
+static uint64_t time_of_id(const char *id)
+{
+	return strtoull(id, NULL, 10) * 1000;
+}
+
 static bool note_backup(void *arg, const char *id)
 {
-	uint64_t *end = arg, time = strtoull(id, NULL, 10) * 1000;
+	uint64_t *end = arg, time = time_of_id(id);
 
 	if (time > *end)
 		*end = time;
@@ -212,14 +217,6 @@ int predecessor_fork_end(struct archive *a, const char *id, uint64_t *end)
 	return code;
 }
 
-bool predecessor_has_foreign_key(const struct archive *view, enum repo_result r)
-{
-	struct archive own = predecessor_view(view, view->timeline);
-	struct predecessor link;
-
-	return r == REPO_NO_KEY && predecessor_is_view(view) && find_link(&own, view->id, &link) == 0 && link.is_fork;
-}
-
 static int has_later_history(struct archive *a, const struct predecessor *p, bool *has)
 {
 	struct archive view = predecessor_view(a, p->id);
@@ -228,6 +225,31 @@ static int has_later_history(struct archive *a, const struct predecessor *p, boo
 
 	*has = p->is_fork || end > p->end;
 	return code;
+}
+
+bool predecessor_has_later_id(const struct predecessor *p, const char *id)
+{
+	return p->id[0] != '\0' && time_of_id(id) > p->end;
+}
+
+int predecessor_is_foreign_backup(const struct archive *view, const char *id, uint64_t time, bool *is)
+{
+	struct archive own = predecessor_view(view, view->timeline);
+	struct predecessor link;
+	int code = find_link(&own, view->id, &link);
+
+	*is = link.is_fork ? time > link.end : predecessor_has_later_id(&link, id);
+	return code;
+}
+
+bool predecessor_has_foreign_key(const struct archive *view, enum repo_result r)
+{
+	struct archive own = predecessor_view(view, view->timeline);
+	struct predecessor link;
+	bool went_on;
+
+	return r == REPO_NO_KEY && predecessor_is_view(view) && find_link(&own, view->id, &link) == 0 &&
+	       link.id[0] != '\0' && has_later_history(&own, &link, &went_on) == 0 && went_on;
 }
 
 int predecessor_read_fate(struct archive *a, const struct predecessor *p, enum predecessor_fate *out)

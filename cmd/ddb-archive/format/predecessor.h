@@ -53,7 +53,11 @@ int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end);
 int predecessor_link_relative(struct archive *a, const char *id); /* with no common time, unless it has a link */
 /* After *end the folder `id` has the history of another copy of the cluster; UINT64_MAX: a has not forked from it. */
 int predecessor_fork_end(struct archive *a, const char *id, uint64_t *end);
-/* Does this result of a get show an object that another copy has written after a fork, under a key of its own? */
+/* Was the record with this id begun after a recovery or a rescue made the link? */
+bool predecessor_has_later_id(const struct predecessor *p, const char *id);
+/* Has the owner of view made this backup, as of this time, after the histories parted? */
+int predecessor_is_foreign_backup(const struct archive *view, const char *id, uint64_t time, bool *is);
+/* Does this result of a get show an object that the owner of view may have written since then, under a new key? */
 bool predecessor_has_foreign_key(const struct archive *view, enum repo_result r);
 int predecessor_read_fate(struct archive *a, const struct predecessor *p, enum predecessor_fate *out);
 /* If the predecessor `id` has a later history than its link, lower *time to the link's end. */
