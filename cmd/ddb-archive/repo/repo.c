@@ -349,7 +349,11 @@ static enum repo_result check_unencrypted(struct repo *r)
 	bool encrypted;
 	enum repo_result result = repo_is_announced(r, &encrypted);
 
-	return encrypted ? repo_fail(r, REPO_NO_KEY, "the archive is encrypted, and there is no key file") : result;
+	return encrypted ? repo_fail(r, REPO_NO_KEY,
+	                             "the archive is encrypted, and there is no key file; add its keys with "
+	                             "`ddb-archive key --add FILE`, "
+	                             "or make a new one with `ddb-archive key`")
+	                 : result;
 }
 
 /* Before each unencrypted write.  The repository is asked only until it has once shown no key. */
