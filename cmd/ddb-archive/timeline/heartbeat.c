@@ -20,7 +20,6 @@ enum repo_result heartbeat_put(const struct archive *a, const struct heartbeat *
 {
 	char *name = name_of(a, h->is.serial);
 	struct item_build head;
-	struct buf raw = { 0 };
 	enum repo_result r;
 
 	item_build_init(&head);
@@ -32,11 +31,7 @@ enum repo_result heartbeat_put(const struct archive *a, const struct heartbeat *
 		attr_put_u64(&head, "Value", h->is.value);
 		attr_put_u64(&head, "Interval", h->is.interval_ms);
 	}
-	item_build_close(&head);
-	object_make(&head, BYTES_NONE, &raw);
-	r = repo_put(a->repo, name, buf_view(&raw));
-	item_build_fini(&head);
-	buf_fini(&raw);
+	r = archive_put(a, name, &head, BYTES_NONE);
 	free(name);
 	return r;
 }
