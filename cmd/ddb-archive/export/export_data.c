@@ -1,6 +1,7 @@
 #include "export/export_data.h"
 
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -48,7 +49,7 @@ static int end_line(struct writer *w, uint64_t bytes)
 	buf_str(&w->file.text, "}\n");
 	w->bytes += bytes;
 	if (++w->items % SHOWN_ITEMS == 0)
-		log_progress("%" PRIu64 " items", *w->shown += SHOWN_ITEMS);
+		log_progress("%" PRIu64 " items", atomic_fetch_add(w->shown, SHOWN_ITEMS) + SHOWN_ITEMS);
 	return export_file_line(&w->file);
 }
 

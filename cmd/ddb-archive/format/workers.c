@@ -89,7 +89,7 @@ static bool start_worker(struct loop *l, const struct archive *a)
 static bool add_worker(struct loop *l, const struct archive *a)
 {
 	uint64_t by_files = descriptors_raise_limit() / (FILES_OF_THREAD + a->cluster.nodes_n);
-	size_t threads = ++a->bounds->threads, bytes = a->bounds->bytes += l->bytes;
+	size_t threads = ++a->bounds->threads, bytes = atomic_fetch_add(&a->bounds->bytes, l->bytes) + l->bytes;
 
 	if (threads <= MIN(by_files, WORKERS_MAX) && (l->bytes == 0 || bytes <= WORKERS_BYTES_MAX) &&
 	    start_worker(l, a))
