@@ -386,6 +386,7 @@ cold_copy() {
 	on real ddb backup notes
 	on real ddb-archive key
 	on real ddb backup notes
+	on real ddb down
 	wait_for lists_timelines drill "null $OLD"
 	assert_equal "$(restored drill notes)" common
 }
