@@ -25,6 +25,14 @@ count() { # COMMAND...
 	bucket_count '/(t|backup|lost)/'
 }
 
+# The agent reads a table in its first round after that was made.  Of two rounds that end, one has begun after now.
+await_round() {
+	for _ in 1 2; do
+		bucket_forget
+		wait_for bucket_saw '^PUT .*[0-9a-f]{32}/reach/'
+	done
+}
+
 reads_no_table() { # COMMAND...
 	count "$@" && refute bucket_saw '/t/[0-9a-f]'
 }
@@ -84,11 +92,13 @@ has_one_snapshot() { # PERIOD
 	local -A few
 	local command words many commands=('prune --keep-within 9d' verify 'verify --checksums' list 'list --gaps' status 'mend --backups' drill)
 	add_tables 1 2
+	await_round
 	for command in "${commands[@]}"; do
 		read -ra words <<<"$command"
 		few[$command]=$(count "${words[@]}")
 	done
 	add_tables {3..20}
+	await_round
 	rm "$DDB_HOME"/archive-state/prune-idle-*
 	bucket_set delay 30
 	for command in "${commands[@]}"; do
