@@ -12,6 +12,8 @@
 #include "format/segment.h"
 #include "proto/entry.h"
 
+#define END_NAME "%s/snap/%016" PRIx64 "/end"
+
 /* --- loading ------------------------------------------------------------------------------------------------------ */
 
 struct names { /* numbers at the end of names, ascending */
@@ -55,7 +57,7 @@ int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t
 	*slot = 0;
 	while (code == 0 && *slot == 0 && ends.n > 0) {
 		uint64_t at = ends.v[--ends.n];
-		char *name = mem_fmt("%s/snap/%016" PRIx64 "/end", group, at);
+		char *name = mem_fmt(END_NAME, group, at);
 		struct bytes head;
 
 		buf_clear(end);
@@ -131,6 +133,37 @@ bool chain_has_gap_before(struct bytes end)
 	return object_u64(end, "Begins") > 0;
 }
 
+static void set_snapshot(struct chain *c, uint64_t slot, struct bytes end)
+{
+	c->snapshot = slot;
+	c->snapshot_bytes = object_u64(end, "Bytes");
+	c->snapshot_time = object_u64(end, "Time");
+	c->begins = chain_has_gap_before(end);
+}
+
+int chain_adopt_snapshot(struct archive *a, struct chain *c)
+{
+	struct buf end = { 0 };
+	struct bytes head;
+	enum repo_result r;
+	char *group, *name;
+	int code = 0;
+
+	if (c->whole <= c->snapshot || chain_continues_parent(c) || (c->snapshot == 0 && c->first == 0))
+		return 0;
+	group = archive_group(a, c->table, c->group);
+	name = mem_fmt(END_NAME, group, c->whole);
+	free(group);
+	r = repo_get(a->repo, name, &end);
+	if (r == REPO_OK && object_open(buf_view(&end), &head, NULL))
+		set_snapshot(c, c->whole, head);
+	else if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED)
+		code = archive_failed(a, name, r);
+	buf_fini(&end);
+	free(name);
+	return code;
+}
+
 static int load(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out)
 {
 	char *prefix = archive_group(a, table, group);
@@ -142,12 +175,10 @@ static int load(struct archive *a, uint64_t table, uint64_t group, uint64_t firs
 	code = chain_snapshot(a, prefix, UINT64_MAX, &out->snapshot, &end);
 	if (code == 0 && out->snapshot > 0) {
 		object_open(buf_view(&end), &head, NULL);
-		out->snapshot_bytes = object_u64(head, "Bytes");
-		out->snapshot_time = object_u64(head, "Time");
+		set_snapshot(out, out->snapshot, head);
 		out->next = out->whole = out->snapshot;
 		if (object_bytes(head, "Before").n == sizeof out->before)
 			memcpy(out->before, object_bytes(head, "Before").p, sizeof out->before);
-		out->begins = chain_has_gap_before(head);
 		out->number = object_u64(head, "Number");
 		code = load_last(a, out->snapshot, out);
 	} else if (code == 0 && first > 0) {

@@ -74,6 +74,11 @@ int chain_append_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t
 
 /* If another process has stored the next segment, compare it with these entries, and advance past it. */
 int chain_adopt(struct archive *a, struct chain *c, struct bytes entries, bool *adopted);
+/*
+ * A process that has found a snapshot without a log after it vouches only for the slots from there on.  Its segments
+ * look like those after a gap.  So after adopting segments, take over that snapshot too, if there is one.
+ */
+int chain_adopt_snapshot(struct archive *a, struct chain *c);
 
 /* Is this segment a gap? */
 bool chain_is_gap(struct bytes head);

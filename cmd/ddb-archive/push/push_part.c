@@ -388,7 +388,7 @@ static int store_log(const struct push_part *o, struct reading *r)
 		else if (code == 0 && r->lost > 0)
 			code = push_progress_note(o->p->progress) ? push_gap_in_log(o, r->lost) : gap_is_uncertain(o);
 	} while (code == 0 && o->c->next <= r->upto);
-	return code;
+	return code == 0 ? chain_adopt_snapshot(o->a, o->c) : code;
 }
 
 /* Archive all chosen entries.  The log is then complete up to *restorable_time, which is 0 (unknown) after a split. */

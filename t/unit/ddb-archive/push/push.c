@@ -296,6 +296,27 @@ static void begin_anew(struct push *p)
 	CHECK_INT(push_begin(&bench, "t", p), 0);
 }
 
+TEST(the_log_after_the_snapshot_of_another_process_is_no_gap)
+{
+	struct push slow, other = { .snapshot = true };
+	uint64_t floor;
+
+	start(&slow);
+	floor = slow.floor;
+	set_clocks(NOW + 2000);
+	append(&fake[0], 0);
+	CHECK_INT(push_begin(&bench, "t", &other), 0);
+	CHECK_INT(push_run(&bench, &other), 0);
+	begin_anew(&other);
+	append(&fake[0], 0);
+	CHECK_INT(push_run(&bench, &other), 0);
+	CHECK_INT(push_run(&bench, &slow), 0);
+	CHECK_INT(slow.floor, floor);
+	CHECK_INT(slow.chain[0].snapshot, other.chain[0].snapshot);
+	push_end(&other);
+	stop(&slow);
+}
+
 static uint64_t announced(void)
 {
 	uint64_t time;
@@ -637,6 +658,7 @@ CHECK_MAIN(X(a_checkpoint_is_confirmed_only_for_a_partition_with_writes) X(a_che
 	   X(clocks_that_were_set_back_by_mistake_cost_only_the_times_that_they_showed)
 	   X(a_first_push_that_is_overtaken_continues_the_other_one) X(a_push_continues_the_log_of_a_first_snapshot_that_failed)
 	   X(a_first_snapshot_marks_where_the_log_begins) X(a_snapshot_goes_on_where_a_scan_has_paused)
+	   X(the_log_after_the_snapshot_of_another_process_is_no_gap)
 	   X(an_idle_table_is_complete_until_now_without_an_entry) X(a_backup_is_as_late_as_the_latest_write_of_any_partition)
 	   X(no_later_leader_can_write_before_a_final_time) X(a_write_from_when_clocks_were_ahead_can_be_restored_at_once)
 	   X(no_time_behind_a_lock_is_complete) X(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides)
