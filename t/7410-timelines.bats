@@ -215,6 +215,8 @@ cold_copy() {
 	on third ddb-archive recover notes
 	assert_equal "$(archived third)" 'common second third'
 	new_cluster fourth
+	run -3 on fourth ddb-archive recover --cluster "$(<"$TEMP/copy/timeline")" --to-time "$later" notes
+	assert_output --partial 'no snapshot or backup of it that is early enough'
 	on fourth ddb-archive recover --cluster "$(<"$TEMP/copy/timeline")" --to-time "$common" notes
 	assert_equal "$(archived fourth)" common
 }

@@ -186,7 +186,7 @@ int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end)
 }
 
 /* *out is zeroed if there is none. */
-static int find_link(struct archive *a, const char *id, struct predecessor *out)
+int predecessor_find(struct archive *a, const char *id, struct predecessor *out)
 {
 	struct predecessors l = { NULL, 0 };
 	int code = list(a, mem_fmt("%s/predecessor/%s-", a->id, id), add_predecessor, &l);
@@ -199,7 +199,7 @@ static int find_link(struct archive *a, const char *id, struct predecessor *out)
 int predecessor_link_relative(struct archive *a, const char *id)
 {
 	struct predecessor link;
-	int code = find_link(a, id, &link);
+	int code = predecessor_find(a, id, &link);
 
 	if (code != 0 || link.id[0] != '\0')
 		return code;
@@ -211,7 +211,7 @@ int predecessor_link_relative(struct archive *a, const char *id)
 int predecessor_fork_end(struct archive *a, const char *id, uint64_t *end)
 {
 	struct predecessor link;
-	int code = find_link(a, id, &link);
+	int code = predecessor_find(a, id, &link);
 
 	*end = link.is_fork ? link.end : UINT64_MAX;
 	return code;
@@ -236,7 +236,7 @@ int predecessor_is_foreign_backup(const struct archive *view, const char *id, ui
 {
 	struct archive own = predecessor_view(view, view->timeline);
 	struct predecessor link;
-	int code = find_link(&own, view->id, &link);
+	int code = predecessor_find(&own, view->id, &link);
 
 	*is = link.is_fork ? time > link.end : predecessor_has_later_id(&link, id);
 	return code;
@@ -248,7 +248,7 @@ bool predecessor_has_foreign_key(const struct archive *view, enum repo_result r)
 	struct predecessor link;
 	bool went_on;
 
-	return r == REPO_NO_KEY && predecessor_is_view(view) && find_link(&own, view->id, &link) == 0 &&
+	return r == REPO_NO_KEY && predecessor_is_view(view) && predecessor_find(&own, view->id, &link) == 0 &&
 	       link.id[0] != '\0' && has_later_history(&own, &link, &went_on) == 0 && went_on;
 }
 
@@ -272,7 +272,7 @@ int predecessor_limit(struct archive *a, const char *id, uint64_t *time)
 {
 	struct predecessor link;
 	bool is_later = false;
-	int code = find_link(a, id, &link);
+	int code = predecessor_find(a, id, &link);
 
 	if (code == 0 && link.id[0] != '\0' && link.end < *time)
 		code = has_later_history(a, &link, &is_later);

@@ -47,6 +47,7 @@ bool predecessor_is_view(const struct archive *a); /* is it another cluster's ar
 
 /* Ascending by id, each once.  The caller frees *out. */
 int predecessor_list(struct archive *a, struct predecessor **out, size_t *n);
+int predecessor_find(struct archive *a, const char *id, struct predecessor *out); /* all zero if it has no link */
 /* Make old, and all its predecessors, predecessors of a.  old may be in another repository. */
 int predecessor_link(struct archive *a, struct archive *old);
 int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end);

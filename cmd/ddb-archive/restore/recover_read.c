@@ -216,11 +216,11 @@ static bool begins_too_late(const struct recover_plan *s, uint64_t time)
 	return time > 0 && s->begins <= time && time < s->floor && (s->backups == 0 || time < s->backup[0]);
 }
 
-static bool lacks(struct reading *r, uint64_t table)
+static bool lacks(struct reading *r, uint64_t table, const struct predecessor *link)
 {
 	const struct recover_plan *s = find_table(r, table);
 
-	if (s != NULL && begins_too_late(s, r->o->time))
+	if (s != NULL && r->o->time <= link->end && begins_too_late(s, r->o->time))
 		return true;
 	if (s != NULL)
 		return s->name != NULL && s->restorable_time == 0 && s->backups == 0 && !s->dropped;
@@ -228,26 +228,22 @@ static bool lacks(struct reading *r, uint64_t table)
 }
 
 /* After a fork the predecessor has the times and backups of another copy of the cluster. */
-static int end_at_fork(struct reading *r, const char *cluster, struct recover_plan *s)
+static void end_at_fork(struct recover_plan *s, uint64_t end)
 {
-	uint64_t end;
-	int code = predecessor_fork_end(&r->old, cluster, &end);
-
 	if (s->restorable_time > end)
 		s->restorable_time = s->floor <= end ? end : 0;
 	while (s->backups > 0 && s->backup[s->backups - 1] > end)
 		s->backups--;
-	return code;
 }
 
 /* Move a predecessor's table into r, as the table `id`.  It shares no time with the tables of a later cluster. */
-static int inherit_table(struct reading *r, uint64_t id, const char *cluster, struct recover_plan *from)
+static int inherit_table(struct reading *r, uint64_t id, const struct predecessor *link, struct recover_plan *from)
 {
 	struct recover_plan *s = find_table(r, id), taken = *from;
-	int code = taken.followed ? predecessor_limit(&r->old, cluster, &taken.restorable_time) : 0;
+	int code = taken.followed ? predecessor_limit(&r->old, link->id, &taken.restorable_time) : 0;
 
-	if (code == 0)
-		code = end_at_fork(r, cluster, &taken);
+	if (link->is_fork)
+		end_at_fork(&taken, link->end);
 	*from = (struct recover_plan){ .id = 0 };
 	taken.id = id;
 	taken.followed = taken.recovery = false;
@@ -281,10 +277,13 @@ static int check_folder(struct reading *r, const struct reading *older)
 static int inherit_from(struct reading *r, const char *cluster, const struct predecessor_origin *v, size_t n)
 {
 	struct reading older = { .old = predecessor_view(&r->old, cluster), .o = r->o, .depth = r->depth + 1 };
-	int code = 0;
+	struct predecessor link;
+	int code = predecessor_find(&r->old, cluster, &link);
 
+	if (code != 0)
+		return code;
 	for (const struct predecessor_origin *o = v; o < v + n; o++)
-		if (strcmp(o->id, cluster) == 0 && lacks(r, o->table))
+		if (strcmp(o->id, cluster) == 0 && lacks(r, o->table, &link))
 			MEM_PUSH(older.needed.v, older.needed.n, o->from);
 	/* The failure of an earlier archive, such as a missing key, does not keep the other tables back. */
 	if (older.needed.n > 0 && read_tables(&older) != 0) {
@@ -294,13 +293,13 @@ static int inherit_from(struct reading *r, const char *cluster, const struct pre
 		r->incomplete = true;
 		n = 0;
 	}
-	if (older.needed.n > 0 && code == 0)
+	if (older.needed.n > 0)
 		code = check_folder(r, &older);
 	for (const struct predecessor_origin *o = v; o < v + n && code == 0; o++) {
 		struct recover_plan *s = strcmp(o->id, cluster) == 0 ? find_table(&older, o->from) : NULL;
 
-		if (s != NULL && lacks(r, o->table))
-			code = inherit_table(r, o->table, cluster, s);
+		if (s != NULL && lacks(r, o->table, &link))
+			code = inherit_table(r, o->table, &link, s);
 	}
 	r->incomplete |= older.incomplete;
 	recover_plan_free(older.table, older.tables);
