@@ -179,11 +179,10 @@ differs() { # TEXT COMMAND...
 	[ "$("${@:2}")" != "$1" ]
 }
 
-# bats test_tags=long
-@test "a push that has stood still within a round does not set the restorable time back" {
+time_stays_after_a_stall() { # DURATION
 	local before published
 	expect_faults
-	DDB_HOME_WANTED=$TEMP/b DDB_FAULT=push.floor:delay=35s:2+ cluster_start
+	DDB_HOME_WANTED=$TEMP/b DDB_FAULT=push.floor:delay=$1:2+ cluster_start
 	ddb create notes --key id
 	ddb recovery notes on
 	wait_for grep -q 'fault push.floor' "$DDB_HOME/log/archive.log"
@@ -197,6 +196,16 @@ differs() { # TEXT COMMAND...
 	published=$(ls "$DDB_HOME"/archive/*/reach)
 	wait_for differs "$published" ls "$DDB_HOME"/archive/*/reach
 	[ "$(restorable)" -ge "$before" ]
+}
+
+# bats test_tags=long
+@test "a push that has stood still within a round does not set the restorable time back" {
+	time_stays_after_a_stall 35s
+}
+
+# bats test_tags=long
+@test "nor does a push that has stalled too briefly to notice it" {
+	time_stays_after_a_stall 20s
 }
 
 status_says() { # TEXT

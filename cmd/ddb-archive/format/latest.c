@@ -11,14 +11,9 @@
 #define NAME "%s/%s/%016" PRIx64
 #define TRIES_MAX 16 /* other writers may choose the same name, or replace the object that is to be read */
 
-struct times { /* ascending */
-	uint64_t *v;
-	size_t n;
-};
-
 static bool collect_time(void *arg, const char *name, uint64_t bytes)
 {
-	struct times *all = arg;
+	struct latest_names *all = arg;
 	uint64_t time;
 
 	(void)bytes;
@@ -27,35 +22,53 @@ static bool collect_time(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-/* The name of a clock that was far ahead is not outbid.  It hides the new object only until it is deleted below. */
-int latest_put(struct archive *a, const char *kind, uint64_t time, struct bytes raw, uint64_t *last)
+int latest_list(struct archive *a, const char *kind, struct latest_names *out)
 {
-	char *name = mem_fmt("%s/%s/", a->id, kind);
-	struct times old = { .n = 0 };
-	enum repo_result r = REPO_OK;
+	char *prefix = mem_fmt("%s/%s/", a->id, kind);
+	enum repo_result r;
 	int code;
 
-	if (*last > 0)
-		MEM_PUSH(old.v, old.n, *last);
-	else
-		r = repo_list(a->repo, name, NULL, collect_time, &old);
-	for (size_t i = 0; i < old.n; i++)
-		if (old.v[i] > time && !wall_note_is_ahead(old.v[i], time))
-			time = old.v[i];
-	for (unsigned i = 0; i < TRIES_MAX && r == (i == 0 ? REPO_OK : REPO_EXISTS); i++) {
+	*out = (struct latest_names){ .n = 0 };
+	r = repo_list(a->repo, prefix, NULL, collect_time, out);
+	code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	free(prefix);
+	return code;
+}
+
+/* The name of a clock that was far ahead is not outbid.  It hides the new object only until it is deleted below. */
+int latest_replace(struct archive *a, const char *kind, const struct latest_names *old, uint64_t *time,
+                   struct bytes raw)
+{
+	enum repo_result r = REPO_EXISTS;
+	char *name = NULL;
+	int code;
+
+	for (size_t i = 0; i < old->n; i++)
+		if (old->v[i] > *time && !wall_note_is_ahead(old->v[i], *time))
+			*time = old->v[i];
+	for (unsigned i = 0; i < TRIES_MAX && r == REPO_EXISTS; i++) {
 		free(name);
-		name = mem_fmt(NAME, a->id, kind, ++time);
+		name = mem_fmt(NAME, a->id, kind, ++*time);
 		r = repo_put(a->repo, name, raw);
 	}
 	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
-	for (size_t i = 0; i < old.n && code == 0; i++) {
+	for (size_t i = 0; i < old->n && code == 0; i++) {
 		free(name);
-		name = mem_fmt(NAME, a->id, kind, old.v[i]);
+		name = mem_fmt(NAME, a->id, kind, old->v[i]);
 		code = archive_delete(a, name);
 	}
-	*last = code == 0 ? time : 0;
-	free(old.v);
 	free(name);
+	return code;
+}
+
+int latest_put(struct archive *a, const char *kind, uint64_t time, struct bytes raw)
+{
+	struct latest_names old;
+	int code = latest_list(a, kind, &old);
+
+	if (code == 0)
+		code = latest_replace(a, kind, &old, &time, raw);
+	free(old.v);
 	return code;
 }
 

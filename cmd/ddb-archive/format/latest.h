@@ -7,11 +7,16 @@
 
 #include "format/archive.h"
 
-/*
- * Store an object under this time or a slightly later one, and delete the others.
- *   last  gets the new name's time.  Unless it was 0, it names the only other object, which saves a listing
- */
-int latest_put(struct archive *a, const char *kind, uint64_t time, struct bytes raw, uint64_t *last);
+struct latest_names { /* their times, ascending */
+	uint64_t *v;
+	size_t n;
+};
+
+int latest_list(struct archive *a, const char *kind, struct latest_names *out); /* the caller frees out->v */
+/* Store an object under *time or a slightly later time, which *time gets.  It supersedes and deletes the old ones. */
+int latest_replace(struct archive *a, const char *kind, const struct latest_names *old, uint64_t *time,
+                   struct bytes raw);
+int latest_put(struct archive *a, const char *kind, uint64_t time, struct bytes raw); /* replace all */
 /* Append the object, if there is one.  One under the key of another copy counts as none. */
 int latest_get(struct archive *a, const char *kind, struct buf *raw);
 

@@ -6,11 +6,8 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "data/attr.h"
-#include "format/latest.h"
 #include "format/object.h"
 #include "format/predecessor.h"
-
-#define KIND "reach"
 
 struct restorable_time *restorable_time_entry(struct restorable_time **v, size_t *n, uint64_t table)
 {
@@ -22,9 +19,9 @@ struct restorable_time *restorable_time_entry(struct restorable_time **v, size_t
 }
 
 /* The name tells when the cluster last wrote, so a clock that is behind must not make it earlier than the times. */
-int restorable_time_replace(struct archive *a, const struct restorable_time *r, size_t n, uint64_t *last)
+int restorable_time_replace(struct archive *a, const struct restorable_time *r, size_t n,
+                            const struct latest_names *old, uint64_t *time)
 {
-	uint64_t now = clock_wall_us();
 	struct item_build head;
 	struct buf raw = { 0 };
 	int code;
@@ -39,13 +36,14 @@ int restorable_time_replace(struct archive *a, const struct restorable_time *r, 
 		attr_put_u64(&head, "Slots", r[i].slots);
 		attr_put_bool(&head, "Followed", r[i].followed);
 		item_build_close(&head);
-		if (r[i].followed && r[i].time > now)
-			now = r[i].time;
+		if (r[i].followed && r[i].time > *time)
+			*time = r[i].time;
 	}
 	item_build_close(&head);
 	item_build_close(&head);
 	object_make(&head, BYTES_NONE, &raw);
-	code = latest_put(a, KIND, now, buf_view(&raw), last);
+	code = old != NULL ? latest_replace(a, RESTORABLE_TIME_KIND, old, time, buf_view(&raw))
+	                   : latest_put(a, RESTORABLE_TIME_KIND, *time, buf_view(&raw));
 	item_build_fini(&head);
 	buf_fini(&raw);
 	return code;
@@ -53,7 +51,7 @@ int restorable_time_replace(struct archive *a, const struct restorable_time *r, 
 
 int restorable_time_put(struct archive *a, const struct restorable_time *r, size_t n)
 {
-	return restorable_time_replace(a, r, n, &(uint64_t){ 0 });
+	return restorable_time_replace(a, r, n, NULL, &(uint64_t){ clock_wall_us() });
 }
 
 int restorable_time_get(struct archive *a, struct restorable_time **out, size_t *n)
@@ -62,7 +60,7 @@ int restorable_time_get(struct archive *a, struct restorable_time **out, size_t 
 	struct item_iter it;
 	struct value list, v;
 	struct bytes head;
-	int code = latest_get(a, KIND, &raw);
+	int code = latest_get(a, RESTORABLE_TIME_KIND, &raw);
 
 	*out = NULL;
 	*n = 0;

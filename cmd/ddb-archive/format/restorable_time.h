@@ -7,7 +7,9 @@
 #ifndef ARCHIVE_FORMAT_RESTORABLE_TIME_H
 #define ARCHIVE_FORMAT_RESTORABLE_TIME_H
 
-#include "format/archive.h"
+#include "format/latest.h"
+
+#define RESTORABLE_TIME_KIND "reach"
 
 struct restorable_time {
 	uint64_t table, time; /* time: in microseconds since 1970 */
@@ -22,8 +24,9 @@ struct restorable_time *restorable_time_entry(struct restorable_time **v, size_t
 
 /* Replace the shared object. */
 int restorable_time_put(struct archive *a, const struct restorable_time *r, size_t n);
-/* The same for a process that does it again and again.  last: as for latest_put. */
-int restorable_time_replace(struct archive *a, const struct restorable_time *r, size_t n, uint64_t *last);
+/* The same, with old and time as for latest_replace.  old NULL: all. */
+int restorable_time_replace(struct archive *a, const struct restorable_time *r, size_t n,
+                            const struct latest_names *old, uint64_t *time);
 /* Rewrite it, so that the table's time is no later than `time`. */
 int restorable_time_lower(struct archive *a, uint64_t table, uint64_t time);
 /* Read the newest shared object; *n = 0 if there is none.  The caller frees *out. */

@@ -68,7 +68,7 @@ int checkpoint_put(struct archive *a, struct bytes all)
 	item_build_item(&head);
 	item_build_close(&head);
 	object_make(&head, all, &raw);
-	code = latest_put(a, KIND, clock_wall_us(), buf_view(&raw), &(uint64_t){ 0 });
+	code = latest_put(a, KIND, clock_wall_us(), buf_view(&raw));
 	item_build_fini(&head);
 	buf_fini(&raw);
 	return code;

@@ -100,7 +100,7 @@ static void archive_tables(struct round *r)
 
 	round_each(r, PUSH_AT_ONCE, archive_log, r);
 	if (needs_snapshots(r)) {
-		round_publish(r, ROUND_BEHIND);
+		round_publish(r, false);
 		round_each(r, PUSH_AT_ONCE, begin_if_small, NULL);
 		round_each(r, PUSH_LARGE_AT_ONCE, take_snapshots, NULL);
 	}
@@ -124,7 +124,7 @@ static int flush_tables(struct round *r)
 	archive_tables(r);
 	code = round_resolve(r, NULL);
 	if (code == 0)
-		code = round_publish(r, ROUND_BEHIND);
+		code = round_publish(r, false);
 	for (const struct round_table *t = r->tables; t != NULL && code == 0; t = t->hh.next)
 		if (t->listed)
 			code = t->code;

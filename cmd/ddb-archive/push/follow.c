@@ -126,7 +126,8 @@ static int publish(struct follow *f)
 	}
 	follow_report_leap(f->a, f->round.tables);
 	code = load_if_outdated(f);
-	return code == 0 ? round_publish(&f->round, looks ? ROUND_TOGETHER : ROUND_ALONE) : code;
+	/* A round that is overdue may have lost the lease. */
+	return code == 0 ? round_publish(&f->round, !looks && clock_ms() < f->due_ms) : code;
 }
 
 static bool has_failing_table(const struct follow *f)

@@ -314,13 +314,17 @@ static int publish_checkpoint(struct round *r)
 	return code;
 }
 
-/* A restorable time that this round has not confirmed may have been retracted by another process. */
-static bool is_in_doubt(const struct round *r)
+/* Another process may have advanced or retracted a time, so its object is read before it is replaced. */
+static int find_published(struct round *r, bool alone, struct latest_names *old)
 {
-	for (const struct round_table *t = r->tables; t != NULL; t = t->hh.next)
-		if (!t->confirmed)
-			return true;
-	return false;
+	int code;
+
+	if (alone && r->last > 0) {
+		MEM_PUSH(old->v, old->n, r->last);
+		return 0;
+	}
+	code = latest_list(r->a, RESTORABLE_TIME_KIND, old);
+	return code == 0 && old->n > 0 && old->v[old->n - 1] != r->last ? load_times(r) : code;
 }
 
 /*
@@ -353,25 +357,36 @@ static void set_time(struct restorable_time *w, struct round_table *t)
 	t->p.retracted = false;
 }
 
-int round_publish(struct round *r, enum round_writers writers)
+/* The name is chosen first.  So if the process stalls, it does not supersede what others publish meanwhile. */
+static int publish_times(struct round *r, bool alone)
+{
+	uint64_t name = clock_wall_us();
+	struct latest_names old = { .n = 0 };
+	int code = find_published(r, alone, &old);
+
+	if (code == 0) {
+		release_times(r);
+		for (struct round_table *t = r->tables; t != NULL; t = t->hh.next)
+			if (t->confirmed)
+				set_time(restorable_time_entry(&r->time, &r->times, t->id), t);
+	}
+	if (code == 0 && r->times > 0) {
+		code = restorable_time_replace(r->a, r->time, r->times, &old, &name);
+		r->last = code == 0 ? name : 0;
+	}
+	free(old.v);
+	return code;
+}
+
+int round_publish(struct round *r, bool alone)
 {
 	int code = has_checkpoint(r) ? publish_checkpoint(r) : 0;
 	uint64_t slots = 0;
 
-	if (code == 0 && (writers == ROUND_BEHIND || is_in_doubt(r)))
-		code = load_times(r);
-	if (code != 0)
-		return code;
-	release_times(r);
-	for (struct round_table *t = r->tables; t != NULL; t = t->hh.next) {
-		if (t->confirmed)
-			set_time(restorable_time_entry(&r->time, &r->times, t->id), t);
+	if (code == 0 && (r->tables != NULL || r->times > 0))
+		code = publish_times(r, alone);
+	for (const struct round_table *t = r->tables; t != NULL; t = t->hh.next)
 		slots += t->slots;
-	}
-	if (writers != ROUND_ALONE)
-		r->last = 0;
-	if (r->times > 0)
-		code = restorable_time_replace(r->a, r->time, r->times, &r->last);
 	if (code == 0 && slots != r->slots) {
 		sentinel_advance(r->a);
 		r->slots = slots;

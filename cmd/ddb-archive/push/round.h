@@ -37,7 +37,7 @@ struct round {
 	sem_t large;
 	struct restorable_time *time; /* includes tables that are no longer followed */
 	size_t times;
-	uint64_t last;         /* as for latest_put */
+	uint64_t last;         /* the name under which it has published these times; 0: none */
 	uint64_t slots;        /* of all followed tables, when the sentinel last advanced */
 	struct buf checkpoint; /* as the archive has it */
 };
@@ -62,13 +62,7 @@ bool round_is_idle(const struct round *r);    /* all tables are confirmed, and a
 int round_resolve(struct round *r, bool *found); /* as resolve_across */
 int round_resolve_once(struct archive *a);       /* the same, for a process that runs no rounds */
 
-/* The other writers of the restorable times, since this process last read or wrote them. */
-enum round_writers {
-	ROUND_ALONE,    /* probably none */
-	ROUND_TOGETHER, /* they may have published what this round has confirmed, too */
-	ROUND_BEHIND,   /* they may have published later times */
-};
-
-int round_publish(struct round *r, enum round_writers writers);
+/* alone: no other process runs rounds, which saves a listing. */
+int round_publish(struct round *r, bool alone);
 
 #endif
