@@ -147,7 +147,7 @@ def failover: of("ddb"; "failover")
 	| "t/bench/failover killed the leader \(length) times. The longest times without a write were \(map(.longest_ms | fixed(0)) | join(", ")) ms; \(map(.failed) | add) requests failed.";
 
 def faults: of("ddb"; "fault")
-	| "t/matrix/run causes each fault once, on three joined hosts in network namespaces; t/README describes it. A fault lasts 15 s, or until all its checks have passed.",
+	| "t/matrix/run causes each fault once, on three joined hosts in network namespaces; t/matrix/README describes it. A fault lasts 15 s, or until all its checks have passed.",
 	  "Each router gets five kinds of request for each partition, and DescribeTable, each four times a second and without retries. Once a second a table is created, written and deleted through it.",
 	  "The first two figures are the longest time between two successes of one such series on a sound host, from the fault's beginning until the cluster is healthy again. Without a fault they are 0.25 s and 1 s.",
 	  "The lag is the greatest age of LatestRestorableDateTime; the archive is written every 10 s.",
