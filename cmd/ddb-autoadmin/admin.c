@@ -6,8 +6,8 @@
 #include "balance/node_admin.h"
 #include "balance/readiness.h"
 #include "balance/splits.h"
-#include "catalog/lease.h"
-#include "catalog/state.h"
+#include "catalogue/lease.h"
+#include "catalogue/state.h"
 #include "config/config_drift.h"
 #include "config/config_row.h"
 #include "control/archive_lease.h"
@@ -44,7 +44,7 @@ enum verb_flags {
 
 struct verb {
 	const char *name;
-	void (*answer)(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+	void (*answer)(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 	unsigned flags;
 };
 
@@ -118,7 +118,7 @@ static const struct verb *find_verb(struct bytes name)
 	return NULL;
 }
 
-void admin_dispatch(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body)
+void admin_dispatch(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	const struct verb *v;
 	struct msg_admin m;

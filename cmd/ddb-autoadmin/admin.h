@@ -2,8 +2,8 @@
 #ifndef AUTOADMIN_ADMIN_H
 #define AUTOADMIN_ADMIN_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
-void admin_dispatch(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body);
+void admin_dispatch(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes body);
 
 #endif

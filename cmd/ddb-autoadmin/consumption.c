@@ -1,6 +1,6 @@
 #include "consumption.h"
 
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "events/events_limits.h"
 #include "scaling/scaler.h"
 #include "scaling/targets.h"
@@ -8,7 +8,7 @@
 #define EVERY_MS 5000 /* without scalable targets */
 #define ASK_MS 2000
 
-void consumption_follow(struct aa *a, const struct cluster_addrs *gac)
+void consumption_follow(struct autoadmin *a, const struct cluster_addrs *gac)
 {
 	peer_hangup(a->consumption->gac);
 	a->consumption->gac = gac->n > 0 ? peer_dial(a, CORE_GAC, gac->v, gac->n, NULL, NULL) : NULL;
@@ -16,7 +16,7 @@ void consumption_follow(struct aa *a, const struct cluster_addrs *gac)
 
 static void on_limits(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
-	struct aa *a = arg;
+	struct autoadmin *a = arg;
 	struct msg_limits m;
 
 	a->consumption->asking = false;
@@ -27,7 +27,7 @@ static void on_limits(void *arg, enum core_outcome outcome, unsigned type, struc
 		scaler_sample(a, m.limits);
 }
 
-void consumption_tick(struct aa *a)
+void consumption_tick(struct autoadmin *a)
 {
 	struct consumption *c = a->consumption;
 	uint64_t every_ms = a->targets->all != NULL ? scaler_sample_ms(a) : EVERY_MS;

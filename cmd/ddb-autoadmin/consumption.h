@@ -10,7 +10,7 @@ struct consumption {
 	bool asking;
 };
 
-void consumption_follow(struct aa *a, const struct cluster_addrs *gac); /* at the start, and after a change */
-void consumption_tick(struct aa *a);
+void consumption_follow(struct autoadmin *a, const struct cluster_addrs *gac); /* at the start, and after a change */
+void consumption_tick(struct autoadmin *a);
 
 #endif

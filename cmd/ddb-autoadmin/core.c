@@ -15,13 +15,13 @@
 #include "balance/standings.h"
 #include "balance/warm_splits.h"
 #include "base/log.h"
-#include "catalog/catalogue.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
-#include "catalog/loader.h"
-#include "catalog/node_rows.h"
-#include "catalog/split_rows.h"
-#include "catalog/state.h"
+#include "catalogue/catalogue.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
+#include "catalogue/loader.h"
+#include "catalogue/node_rows.h"
+#include "catalogue/split_rows.h"
+#include "catalogue/state.h"
 #include "config/config_drift.h"
 #include "config/config_row.h"
 #include "consumption.h"
@@ -56,7 +56,7 @@
 
 /* One allocation has an autoadmin and the state of its modules. */
 struct core {
-	struct aa a; /* first, so that core_of is a cast */
+	struct autoadmin a; /* first, so that core_of is a cast */
 	uint64_t tick_at;
 	struct nodes nodes;
 	struct replicas replicas;
@@ -124,14 +124,14 @@ static const struct row_kind row_kinds[] = {
 };
 /* clang-format on */
 
-static struct core *core_of(struct aa *a)
+static struct core *core_of(struct autoadmin *a)
 {
 	return (struct core *)a;
 }
 
 /* --- the beginning and the end of an epoch ------------------------------------------------------------------------ */
 
-static void on_catalogue_loaded(struct aa *a)
+static void on_catalogue_loaded(struct autoadmin *a)
 {
 	log_info("catalogue read: %u tables, %zu nodes", HASH_COUNT(a->state->tables), a->nodes->n);
 	for (size_t i = 0; i < a->nodes->n; i++)
@@ -143,12 +143,12 @@ static void on_catalogue_loaded(struct aa *a)
 	core_of(a)->tick_at = a->now; /* the first CreateTable waits for the nodes' reports, which a tick asks for */
 }
 
-static void on_lease_acquired(struct aa *a)
+static void on_lease_acquired(struct autoadmin *a)
 {
 	loader_start(a, row_kinds, on_catalogue_loaded);
 }
 
-static void on_lease_lost(struct aa *a)
+static void on_lease_lost(struct autoadmin *a)
 {
 	await_end(a);
 	readers_end(a);
@@ -174,11 +174,11 @@ void core_options_default(struct core_options *o)
 }
 
 /* Until the catalogue is read, the nodes are those of the cluster file. */
-static void add_first_nodes(struct aa *a, const struct cluster *c)
+static void add_first_nodes(struct autoadmin *a, const struct cluster *c)
 {
 	for (size_t i = 0; i < c->nodes_n; i++) {
 		const struct cluster_node *n = &c->nodes[i];
-		const struct aa_node like = {
+		const struct autoadmin_node like = {
 			.number = n->number,
 			.incarnation = n->incarnation,
 			.name = n->name,
@@ -190,7 +190,7 @@ static void add_first_nodes(struct aa *a, const struct cluster *c)
 	}
 }
 
-void core_follow(struct aa *a, const struct cluster *c, uint64_t now)
+void core_follow(struct autoadmin *a, const struct cluster *c, uint64_t now)
 {
 	a->now = now;
 	consumption_follow(a, &c->gac);
@@ -200,12 +200,12 @@ void core_follow(struct aa *a, const struct cluster *c, uint64_t now)
 	push_follow(a, &c->memds);
 }
 
-struct aa *core_new(const struct core_env *env, const struct core_options *options, uint64_t now)
+struct autoadmin *core_new(const struct core_env *env, const struct core_options *options, uint64_t now)
 {
 	struct core *c = mem_new(sizeof *c);
-	struct aa *a = &c->a;
+	struct autoadmin *a = &c->a;
 
-	*a = (struct aa){
+	*a = (struct autoadmin){
 		.env = *env,
 		.options = *options,
 		.now = now,
@@ -264,18 +264,18 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 	return a;
 }
 
-void core_set_options(struct aa *a, const struct core_options *options)
+void core_set_options(struct autoadmin *a, const struct core_options *options)
 {
 	a->options = *options;
 }
 
-void core_stop(struct aa *a, uint64_t now)
+void core_stop(struct autoadmin *a, uint64_t now)
 {
 	a->now = now;
 	changes_abandon(a);
 }
 
-void core_free(struct aa *a)
+void core_free(struct autoadmin *a)
 {
 	if (a == NULL)
 		return;
@@ -299,8 +299,8 @@ void core_free(struct aa *a)
 
 /* --- turns -------------------------------------------------------------------------------------------------------- */
 
-const char *core_request(struct aa *a, const struct core_client *from, uint64_t rid, unsigned type, struct bytes body,
-                         uint64_t now)
+const char *core_request(struct autoadmin *a, const struct core_client *from, uint64_t rid, unsigned type,
+                         struct bytes body, uint64_t now)
 {
 	a->now = now;
 	if (type == MSG_admin)
@@ -314,33 +314,34 @@ const char *core_request(struct aa *a, const struct core_client *from, uint64_t 
 	return NULL;
 }
 
-void core_answer(struct aa *a, uint64_t call, enum core_outcome outcome, unsigned type, struct bytes body, uint64_t now)
+void core_answer(struct autoadmin *a, uint64_t call, enum core_outcome outcome, unsigned type, struct bytes body,
+                 uint64_t now)
 {
 	a->now = now;
 	peer_answered(a, call, outcome, type, body);
 }
 
-void core_peer_up(struct aa *a, uint32_t peer, uint32_t incarnation, unsigned version, uint64_t now)
+void core_peer_up(struct autoadmin *a, uint32_t peer, uint32_t incarnation, unsigned version, uint64_t now)
 {
 	a->now = now;
 	peer_changed(a, peer, true, incarnation, version);
 }
 
-void core_peer_down(struct aa *a, uint32_t peer, uint64_t now)
+void core_peer_down(struct autoadmin *a, uint32_t peer, uint64_t now)
 {
 	a->now = now;
 	peer_changed(a, peer, false, 0, 0);
 }
 
 /* Only the active autoadmin renews these figures. */
-static bool awaits_reports(const struct aa *a)
+static bool awaits_reports(const struct autoadmin *a)
 {
 	if (!lease_active(a))
 		return false;
 	return a->reconcile->indexes_changing || a->rebalance->under_way > 0 || a->log_replicas->changing > 0;
 }
 
-void core_tick(struct aa *a, uint64_t now)
+void core_tick(struct autoadmin *a, uint64_t now)
 {
 	a->now = now;
 	catalogue_tick(a);
@@ -373,14 +374,14 @@ void core_tick(struct aa *a, uint64_t now)
 	events_tick(a);
 }
 
-uint64_t core_tick_at(const struct aa *a)
+uint64_t core_tick_at(const struct autoadmin *a)
 {
 	uint64_t retry_at = catalogue_tick_at(a), tick_at = ((const struct core *)a)->tick_at;
 
 	return retry_at < tick_at ? retry_at : tick_at;
 }
 
-void core_flush(struct aa *a, uint64_t now)
+void core_flush(struct autoadmin *a, uint64_t now)
 {
 	a->now = now;
 	reconcile_flush(a);
@@ -388,12 +389,12 @@ void core_flush(struct aa *a, uint64_t now)
 	readers_flush(a);
 }
 
-uint64_t core_epoch(const struct aa *a, uint64_t now)
+uint64_t core_epoch(const struct autoadmin *a, uint64_t now)
 {
 	return a->lease->held && a->lease->loaded && now < a->lease->until_ms ? a->lease->epoch : 0;
 }
 
-void core_metrics(struct aa *a, struct buf *out, uint64_t now)
+void core_metrics(struct autoadmin *a, struct buf *out, uint64_t now)
 {
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_autoadmin_changes_total", NULL, "writes to the catalogue", &a->catalogue->writes),

@@ -17,18 +17,18 @@
 
 #define CORE_TICK_MS 50
 
-struct aa;
+struct autoadmin;
 
 void core_options_default(struct core_options *o); /* all but cluster, home and owner */
 
 /* Copies env and options, and dials the nodes, memds and gac. */
-struct aa *core_new(const struct core_env *env, const struct core_options *options, uint64_t now);
+struct autoadmin *core_new(const struct core_env *env, const struct core_options *options, uint64_t now);
 /* Between any two calls.  Only the members that are live settings may differ from those of core_new. */
-void core_set_options(struct aa *a, const struct core_options *options);
+void core_set_options(struct autoadmin *a, const struct core_options *options);
 /* Refuse the changes that have not begun, so that their clients can ask another autoadmin.  core_free follows. */
-void core_stop(struct aa *a, uint64_t now);
+void core_stop(struct autoadmin *a, uint64_t now);
 /* Between any two calls.  Sends nothing and hangs nothing up; the host forgets the peers and outstanding calls. */
-void core_free(struct aa *a);
+void core_free(struct autoadmin *a);
 
 struct core_client {
 	uint64_t conn;   /* for reply */
@@ -37,26 +37,26 @@ struct core_client {
 };
 
 /* MSG_admin or MSG_join.  Returns NULL, or why the connection is to be dropped. */
-const char *core_request(struct aa *a, const struct core_client *from, uint64_t rid, unsigned type, struct bytes body,
-                         uint64_t now);
+const char *core_request(struct autoadmin *a, const struct core_client *from, uint64_t rid, unsigned type,
+                         struct bytes body, uint64_t now);
 /*
  * End a call.  type and body are those of the answer, else 0 and empty.  When a connection breaks, core_peer_down comes
  * first.  A call that has already ended is ignored.
  */
-void core_answer(struct aa *a, uint64_t call, enum core_outcome outcome, unsigned type, struct bytes body,
+void core_answer(struct autoadmin *a, uint64_t call, enum core_outcome outcome, unsigned type, struct bytes body,
                  uint64_t now);
 /* incarnation: of a node, else 0.  version: of the protocol that the connection speaks. */
-void core_peer_up(struct aa *a, uint32_t peer, uint32_t incarnation, unsigned version, uint64_t now);
-void core_peer_down(struct aa *a, uint32_t peer, uint64_t now);
+void core_peer_up(struct autoadmin *a, uint32_t peer, uint32_t incarnation, unsigned version, uint64_t now);
+void core_peer_down(struct autoadmin *a, uint32_t peer, uint64_t now);
 /* The cluster file has changed: take its nodes, memds and gac.  c is not kept. */
-void core_follow(struct aa *a, const struct cluster *c, uint64_t now);
+void core_follow(struct autoadmin *a, const struct cluster *c, uint64_t now);
 
-void core_tick(struct aa *a, uint64_t now);  /* does nothing before core_tick_at */
-uint64_t core_tick_at(const struct aa *a);   /* at most CORE_TICK_MS away; any event may make it earlier */
-void core_flush(struct aa *a, uint64_t now); /* end of a turn: act on what the turn's events have changed */
+void core_tick(struct autoadmin *a, uint64_t now);  /* does nothing before core_tick_at */
+uint64_t core_tick_at(const struct autoadmin *a);   /* at most CORE_TICK_MS away; any event may make it earlier */
+void core_flush(struct autoadmin *a, uint64_t now); /* end of a turn: act on what the turn's events have changed */
 
 /* The epoch of the lease, if this autoadmin holds it at `now` and has read the catalogue; else 0. */
-uint64_t core_epoch(const struct aa *a, uint64_t now);
-void core_metrics(struct aa *a, struct buf *out, uint64_t now);
+uint64_t core_epoch(const struct autoadmin *a, uint64_t now);
+void core_metrics(struct autoadmin *a, struct buf *out, uint64_t now);
 
 #endif

@@ -22,7 +22,7 @@ struct host_call {
 
 struct host {
 	struct daemon *d;
-	struct aa *core;         /* NULL once stopped */
+	struct autoadmin *core;  /* NULL once stopped */
 	struct host_peer *peers; /* uthash by id */
 	uv_timer_t tick, scrub;
 	uint64_t tick_at; /* for which the timer is set; 0: it is not */

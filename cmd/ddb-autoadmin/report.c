@@ -5,9 +5,9 @@
 #include "balance/mover.h"
 #include "balance/rebalance.h"
 #include "balance/redundancy.h"
-#include "catalog/lease.h"
-#include "catalog/split_rows.h"
-#include "catalog/state.h"
+#include "catalogue/lease.h"
+#include "catalogue/split_rows.h"
+#include "catalogue/state.h"
 #include "control/level.h"
 #include "control/timeline_row.h"
 #include "data/ledger.h"
@@ -21,7 +21,7 @@
 #include "regions/relays.h"
 #include "tables/tables.h"
 
-static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n)
+static void put_node(struct autoadmin *a, struct json_write *w, const struct autoadmin_node *n)
 {
 	uint64_t leading = 0;
 
@@ -63,10 +63,11 @@ static const char *role_name(const struct replica_report *newest, uint32_t incar
 	return s->role == PX_LOG ? "log" : "follower";
 }
 
-static void put_partition(struct aa *a, struct json_write *w, const struct aa_table *t, const struct aa_partition *p)
+static void put_partition(struct autoadmin *a, struct json_write *w, const struct autoadmin_table *t,
+                          const struct autoadmin_partition *p)
 {
 	const struct replica_report *newest = replicas_newest(a, p->group);
-	const struct aa_node *leader = replicas_leader(a, p->group);
+	const struct autoadmin_node *leader = replicas_leader(a, p->group);
 	const struct replica_report *fresh = replicas_freshest(a, p->group);
 
 	json_write_object(w);
@@ -102,7 +103,7 @@ static void put_partition(struct aa *a, struct json_write *w, const struct aa_ta
 	json_write_object_end(w);
 }
 
-static void put_partitions(struct aa *a, struct json_write *w, const struct aa_table *t)
+static void put_partitions(struct autoadmin *a, struct json_write *w, const struct autoadmin_table *t)
 {
 	json_put_array(w, "partitions");
 	for (size_t i = 0; t != NULL && i < t->nparts; i++)
@@ -110,7 +111,7 @@ static void put_partitions(struct aa *a, struct json_write *w, const struct aa_t
 	json_write_array_end(w);
 }
 
-static void put_index(struct aa *a, struct json_write *w, const struct index *x)
+static void put_index(struct autoadmin *a, struct json_write *w, const struct index *x)
 {
 	json_write_object(w);
 	json_put_string(w, "name", x->name);
@@ -119,7 +120,7 @@ static void put_index(struct aa *a, struct json_write *w, const struct index *x)
 	json_write_object_end(w);
 }
 
-static void put_table(struct aa *a, struct json_write *w, const struct aa_table *t)
+static void put_table(struct autoadmin *a, struct json_write *w, const struct autoadmin_table *t)
 {
 	json_write_object(w);
 	json_put_string(w, "name", t->t.name);
@@ -137,10 +138,10 @@ static void put_table(struct aa *a, struct json_write *w, const struct aa_table 
 	json_write_object_end(w);
 }
 
-static void put_splits(const struct aa *a, struct json_write *w)
+static void put_splits(const struct autoadmin *a, struct json_write *w)
 {
 	json_put_array(w, "splits");
-	for (const struct aa_split *s = a->split_rows->pending; s != NULL; s = s->next) {
+	for (const struct autoadmin_split *s = a->split_rows->pending; s != NULL; s = s->next) {
 		json_write_object(w);
 		json_put_string(w, "table", s->name);
 		json_put_u64(w, "partition", s->group);
@@ -152,12 +153,12 @@ static void put_splits(const struct aa *a, struct json_write *w)
 }
 
 /* Only those that do not get on. */
-static void put_drains(struct aa *a, struct json_write *w)
+static void put_drains(struct autoadmin *a, struct json_write *w)
 {
 	size_t stalled = 0;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		const struct aa_node *n = a->nodes->v[i];
+		const struct autoadmin_node *n = a->nodes->v[i];
 		const char *why = n->wanted == NODE_DRAINING ? mover_drain_obstacle(a, n) : NULL;
 
 		if (why == NULL)
@@ -173,7 +174,7 @@ static void put_drains(struct aa *a, struct json_write *w)
 		json_write_array_end(w);
 }
 
-static void put_lost(const struct aa *a, struct json_write *w)
+static void put_lost(const struct autoadmin *a, struct json_write *w)
 {
 	if (a->nodes->nlost == 0)
 		return;
@@ -190,18 +191,18 @@ static void put_lost(const struct aa *a, struct json_write *w)
  * Hidden tables with the rows of global indexes, which are shown with their tables, or with the streams of deleted
  * tables.
  */
-static bool is_left_out(const struct aa_table *t)
+static bool is_left_out(const struct autoadmin_table *t)
 {
 	return state_is_hidden(t->t.name) && !bytes_is(t->t.name, LEDGER_TABLE);
 }
 
 /* `ddb node safe` needs their partitions. */
-static void put_deleted_tables(struct aa *a, struct json_write *w)
+static void put_deleted_tables(struct autoadmin *a, struct json_write *w)
 {
 	if (a->state->deleted == 0)
 		return;
 	json_put_array(w, "deleted_tables");
-	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if (t->deleted) {
 			json_write_object(w);
 			json_put_u64(w, "id", t->t.id);
@@ -211,7 +212,7 @@ static void put_deleted_tables(struct aa *a, struct json_write *w)
 	json_write_array_end(w);
 }
 
-static void put_losses(const struct aa *a, struct json_write *w)
+static void put_losses(const struct autoadmin *a, struct json_write *w)
 {
 	const char *event = NULL;
 	size_t count = events_losses(a, &event);
@@ -225,9 +226,9 @@ static void put_losses(const struct aa *a, struct json_write *w)
 }
 
 /* Only once it has been set, because `ddb status` of earlier versions prints the members that it does not know. */
-static void put_policy_mode(const struct aa *a, struct json_write *w)
+static void put_policy_mode(const struct autoadmin *a, struct json_write *w)
 {
-	const struct aa_record *stored = records_find(a, ACCESS_SETTING, BYTES_LIT(ACCESS_MODE));
+	const struct autoadmin_record *stored = records_find(a, ACCESS_SETTING, BYTES_LIT(ACCESS_MODE));
 	struct access_record mode;
 	char why[ACCESS_WHY_MAX];
 
@@ -235,7 +236,7 @@ static void put_policy_mode(const struct aa *a, struct json_write *w)
 		json_put_string(w, "policy_mode", mode.value);
 }
 
-static void write_report(struct aa *a, struct buf *out)
+static void write_report(struct autoadmin *a, struct buf *out)
 {
 	struct json_write w = { .b = out };
 	struct buf id = { 0 };
@@ -255,7 +256,7 @@ static void write_report(struct aa *a, struct buf *out)
 	json_write_name(&w, "catalogue");
 	put_partition(a, &w, NULL, &a->state->catalogue);
 	json_put_array(&w, "tables");
-	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if (!is_left_out(t))
 			put_table(a, &w, t);
 	json_write_array_end(&w);
@@ -276,7 +277,7 @@ static void write_report(struct aa *a, struct buf *out)
 	buf_fini(&id);
 }
 
-void report_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void report_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct buf json = { 0 };
 

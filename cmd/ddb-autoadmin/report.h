@@ -2,8 +2,8 @@
 #ifndef AUTOADMIN_REPORT_H
 #define AUTOADMIN_REPORT_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
-void report_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void report_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

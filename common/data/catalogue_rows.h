@@ -1,6 +1,6 @@
 /*
  * catalogue_rows: builds those rows of the catalogue that both ddb-autoadmin and a rescue write.
- * cmd/ddb-autoadmin/catalog/catalogue.h lists all rows.
+ * cmd/ddb-autoadmin/catalogue/catalogue.h lists all rows.
  * Each function resets b, and leaves the item open for further attributes.
  */
 #ifndef COMMON_DATA_CATALOGUE_ROWS_H

@@ -4,7 +4,7 @@
  */
 #include <assert.h>
 
-#include "cmd/ddb-autoadmin/catalog/attrs.h"
+#include "cmd/ddb-autoadmin/catalogue/attrs.h"
 #include "cmd/ddb-autoadmin/global/rules.h"
 #include "cmd/ddb-autoadmin/global/settings.h"
 #include "cmd/ddb-autoadmin/tables/tables_index.h"
@@ -13,7 +13,7 @@
 
 #define WALL_US 1798041600000000u
 
-static struct rules_case case_of(const struct aa_table *t)
+static struct rules_case case_of(const struct autoadmin_table *t)
 {
 	return (struct rules_case){ BYTES_LIT("notes"), t, BYTES_LIT("b"), WALL_US, 1 };
 }
@@ -52,7 +52,7 @@ static void check_definition(const struct table *t, bool is_new)
 static void merge_into(const struct table *ours, struct bytes definition)
 {
 	struct global g;
-	struct aa_table t = { .t = *ours, .serving = true, .global = &g };
+	struct autoadmin_table t = { .t = *ours, .serving = true, .global = &g };
 	const struct rules_case c = case_of(&t);
 	struct rules_verdict v;
 	struct item_build b;

@@ -81,7 +81,7 @@ bool admin_host_route(const struct region *r, struct bytes table, struct bytes k
 
 struct host {
 	struct process p;
-	struct aa *core;
+	struct autoadmin *core;
 	struct peer {
 		struct process *to; /* NULL: it is not dialled */
 		uint32_t life;      /* of the process that it is connected to; 0: none */

@@ -181,7 +181,7 @@ WRAP(struct node *, node_new, const struct node_env *env, const struct node_opti
 /* --- what operators do.  Nobody waits for the answers. */
 
 __typeof__(core_new) __real_core_new;
-WRAP(struct aa *, core_new, const struct core_env *env, const struct core_options *options, uint64_t now)
+WRAP(struct autoadmin *, core_new, const struct core_env *env, const struct core_options *options, uint64_t now)
 {
 	return world.running->core = __real_core_new(env, options, now);
 }

@@ -14,7 +14,7 @@
 struct admin {
 	struct sim *s;
 	uint32_t index, life;
-	struct aa *core; /* NULL: it is down */
+	struct autoadmin *core; /* NULL: it is down */
 	struct calls *calls;
 	struct cluster cluster;
 	uint64_t rate; /* of its clock, per mille */

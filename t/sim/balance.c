@@ -131,7 +131,7 @@ static struct bytes action_of(struct bytes request)
 	return action;
 }
 
-void balance_look(struct sim *s, const struct aa *core, struct bytes request)
+void balance_look(struct sim *s, const struct autoadmin *core, struct bytes request)
 {
 	struct balance *b = s->balance;
 	struct bytes asked = action_of(request);

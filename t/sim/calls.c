@@ -182,7 +182,7 @@ static const struct machine *machine_at(const struct calls *c, const struct peer
 	return p->target == ADMIN_MEMDS ? NULL : &c->s->machine[p->target];
 }
 
-static void try_to_connect(struct calls *c, struct peer *p, struct aa *core, uint64_t now_ms)
+static void try_to_connect(struct calls *c, struct peer *p, struct autoadmin *core, uint64_t now_ms)
 {
 	const struct machine *m = machine_at(c, p);
 	struct sim *s = c->s;
@@ -216,7 +216,7 @@ static bool is_closed(const struct calls *c, struct peer *p)
 }
 
 /* The core may dial, hang up and call from inside each of its functions, so both lists are walked by index. */
-void calls_poll(struct calls *c, struct aa *core, uint64_t now_ms)
+void calls_poll(struct calls *c, struct autoadmin *core, uint64_t now_ms)
 {
 	for (size_t i = 0; i < c->npeers; i++) {
 		struct peer *p = &c->peer[i];

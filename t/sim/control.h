@@ -46,7 +46,7 @@ void admin_heal(struct sim *s);
 bool admin_settled(const struct sim *s, const char **why);
 
 /* --- calls.c: the connections of one process of autoadmin */
-struct aa;
+struct autoadmin;
 struct calls;
 
 /* Events for this process get `admin` and `life`. */
@@ -59,7 +59,7 @@ void calls_answer(struct calls *c, unsigned target, uint64_t conn, uint64_t call
 /* An answer has arrived.  False: its call is over, or its connection is broken. */
 bool calls_arrived(struct calls *c, uint64_t call);
 /* Connect to peers, notice broken connections, and end the calls that are late. */
-void calls_poll(struct calls *c, struct aa *core, uint64_t now_ms);
+void calls_poll(struct calls *c, struct autoadmin *core, uint64_t now_ms);
 void calls_stall(struct calls *c, unsigned target, uint64_t until); /* messages wait, in both directions */
 void calls_reset(struct calls *c, unsigned target);                 /* the connection breaks */
 bool calls_flow(const struct calls *c);                             /* no message waits for the end of a stall */
@@ -165,7 +165,7 @@ void balance_switched(struct sim *s, bool off); /* in the catalogue */
 void balance_told_off(struct sim *s);           /* autoadmin has told an operator that balancing is off */
 bool balance_is_off(const struct sim *s);
 /* After each step of the active autoadmin.  request: the body of MSG_admin, if the step was to take that. */
-void balance_look(struct sim *s, const struct aa *core, struct bytes request);
+void balance_look(struct sim *s, const struct autoadmin *core, struct bytes request);
 bool balance_settled(const struct sim *s, const char **why);
 
 /* --- complete.c */

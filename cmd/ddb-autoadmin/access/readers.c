@@ -5,7 +5,7 @@
 
 #include "access/records.h"
 #include "base/mem.h"
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "env/reply.h"
 
 #define PAGE_BYTES ((size_t)256 << 10) /* a page of this size takes no further record */
@@ -24,31 +24,31 @@ struct held_answer {
 };
 
 /* The epoch alone would not do: a recovered catalogue begins with the first epoch again. */
-static uint64_t history(struct aa *a)
+static uint64_t history(struct autoadmin *a)
 {
 	if (a->readers->history == 0)
 		a->readers->history = (a->env.wall_us(a->env.ctx) << 12 ^ a->lease->epoch) | (uint64_t)1 << 63;
 	return a->readers->history;
 }
 
-static bool can_go_on(struct aa *a, const struct access_cursor *after)
+static bool can_go_on(struct autoadmin *a, const struct access_cursor *after)
 {
 	return after->history == history(a) && after->notes >= a->records->news.forgotten &&
 	       after->notes <= a->records->news.last && after->records <= after->notes;
 }
 
-static bool has_news_up_to(struct aa *a, const struct access_cursor *after, uint64_t number)
+static bool has_news_up_to(struct autoadmin *a, const struct access_cursor *after, uint64_t number)
 {
 	return can_go_on(a, after) && after->records >= number;
 }
 
-static void send_page(struct aa *a, uint64_t conn, uint64_t rid, const struct access_cursor *after)
+static void send_page(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct access_cursor *after)
 {
 	struct access_page p = { .next = { history(a), 0, a->records->news.last },
 		                 .whole = !can_go_on(a, after),
 		                 .version = a->records->state.version,
 		                 .fingerprint = bytes_str(a->records->state.fingerprint) };
-	const struct aa_record *r = records_after(a, p.whole ? 0 : after->records);
+	const struct autoadmin_record *r = records_after(a, p.whole ? 0 : after->records);
 	struct buf notes = { 0 }, records = { 0 }, body = { 0 };
 
 	if (!p.whole)
@@ -66,7 +66,7 @@ static void send_page(struct aa *a, uint64_t conn, uint64_t rid, const struct ac
 }
 
 /* A router takes an answer as proof that its copy is fresh, so one whose lease has run out must not give it. */
-static void answer_reader(struct aa *a, struct reader *r)
+static void answer_reader(struct autoadmin *a, struct reader *r)
 {
 	if (lease_active(a))
 		send_page(a, r->conn, r->rid, &r->after);
@@ -88,7 +88,7 @@ static struct reader *reader_of(struct readers *all, uint64_t conn)
 	return &all->v[all->n - 1];
 }
 
-void readers_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void readers_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct access_read q;
 	struct reader *r;
@@ -113,7 +113,7 @@ void readers_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg
 		answer_reader(a, r);
 }
 
-void readers_note_table(struct aa *a, struct bytes name, uint64_t version)
+void readers_note_table(struct autoadmin *a, struct bytes name, uint64_t version)
 {
 	if (a->records->state.version != 0)
 		news_add(&a->records->news, &(struct access_note){ ACCESS_NOTE_TABLE, name, version });
@@ -121,7 +121,7 @@ void readers_note_table(struct aa *a, struct bytes name, uint64_t version)
 
 /* --- answers to changes ------------------------------------------------------------------------------------------- */
 
-void readers_answer_when_told(struct aa *a, uint64_t conn, uint64_t rid)
+void readers_answer_when_told(struct autoadmin *a, uint64_t conn, uint64_t rid)
 {
 	struct readers *all = a->readers;
 
@@ -132,7 +132,7 @@ void readers_answer_when_told(struct aa *a, uint64_t conn, uint64_t rid)
 		         (struct held_answer){ conn, rid, a->records->news.last, a->now + READERS_LAG_MS });
 }
 
-static bool is_due(struct aa *a, const struct held_answer *h)
+static bool is_due(struct autoadmin *a, const struct held_answer *h)
 {
 	for (size_t i = 0; i < a->readers->n && a->now < h->until; i++)
 		if (!has_news_up_to(a, &a->readers->v[i].after, h->number))
@@ -140,7 +140,7 @@ static bool is_due(struct aa *a, const struct held_answer *h)
 	return true;
 }
 
-static void send_due_answers(struct aa *a)
+static void send_due_answers(struct autoadmin *a)
 {
 	struct readers *all = a->readers;
 	size_t sent = 0;
@@ -155,7 +155,7 @@ static void send_due_answers(struct aa *a)
 
 /* --- turns -------------------------------------------------------------------------------------------------------- */
 
-void readers_flush(struct aa *a)
+void readers_flush(struct autoadmin *a)
 {
 	struct readers *all = a->readers;
 
@@ -166,7 +166,7 @@ void readers_flush(struct aa *a)
 	send_due_answers(a);
 }
 
-void readers_tick(struct aa *a)
+void readers_tick(struct autoadmin *a)
 {
 	struct readers *all = a->readers;
 
@@ -181,7 +181,7 @@ void readers_tick(struct aa *a)
 	send_due_answers(a);
 }
 
-void readers_end(struct aa *a)
+void readers_end(struct autoadmin *a)
 {
 	struct readers *all = a->readers;
 

@@ -5,7 +5,7 @@
 #ifndef AUTOADMIN_READERS_H
 #define AUTOADMIN_READERS_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 #define READERS_MAX 4096      /* that follow; a further one is refused as overloaded */
 #define READERS_HELD_MAX 1024 /* answers to changes; a further one is sent at once */
@@ -20,11 +20,11 @@ struct readers {
 	uint64_t told; /* no reader waits that lacks news up to this number */
 };
 
-void readers_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void readers_answer_when_told(struct aa *a, uint64_t conn, uint64_t rid);   /* with RESULT_OK */
-void readers_note_table(struct aa *a, struct bytes name, uint64_t version); /* it has changed, or is gone */
-void readers_flush(struct aa *a);
-void readers_tick(struct aa *a);
-void readers_end(struct aa *a); /* the epoch is over: answer all that wait */
+void readers_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void readers_answer_when_told(struct autoadmin *a, uint64_t conn, uint64_t rid);   /* with RESULT_OK */
+void readers_note_table(struct autoadmin *a, struct bytes name, uint64_t version); /* it has changed, or is gone */
+void readers_flush(struct autoadmin *a);
+void readers_tick(struct autoadmin *a);
+void readers_end(struct autoadmin *a); /* the epoch is over: answer all that wait */
 
 #endif

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/attr.h"
 
 #define PK "access"
@@ -18,36 +18,36 @@ static struct bytes key_of(enum access_kind kind, struct bytes name, char out[KE
 	return bytes_str(out);
 }
 
-static struct aa_record *find_record(const struct aa *a, struct bytes key)
+static struct autoadmin_record *find_record(const struct autoadmin *a, struct bytes key)
 {
-	struct aa_record *r;
+	struct autoadmin_record *r;
 
 	HASH_FIND(hh, a->records->all, key.p, key.n, r);
 	return r;
 }
 
-const struct aa_record *records_find(const struct aa *a, enum access_kind kind, struct bytes name)
+const struct autoadmin_record *records_find(const struct autoadmin *a, enum access_kind kind, struct bytes name)
 {
 	char key[KEY_BYTES];
 
 	return find_record(a, key_of(kind, name, key));
 }
 
-const struct aa_record *records_after(const struct aa *a, uint64_t number)
+const struct autoadmin_record *records_after(const struct autoadmin *a, uint64_t number)
 {
-	const struct aa_record *all = a->records->all, *first = NULL;
+	const struct autoadmin_record *all = a->records->all, *first = NULL;
 
 	if (all == NULL || all->number > number)
 		return all;
-	for (const struct aa_record *r = ELMT_FROM_HH(all->hh.tbl, all->hh.tbl->tail); r->number > number;
+	for (const struct autoadmin_record *r = ELMT_FROM_HH(all->hh.tbl, all->hh.tbl->tail); r->number > number;
 	     r = r->hh.prev)
 		first = r;
 	return first;
 }
 
-static void add_record(struct aa *a, struct bytes key, struct bytes item)
+static void add_record(struct autoadmin *a, struct bytes key, struct bytes item)
 {
-	struct aa_record *r = mem_new(sizeof *r + key.n + 1 + item.n);
+	struct autoadmin_record *r = mem_new(sizeof *r + key.n + 1 + item.n);
 
 	memcpy(r->key, key.p, key.n);
 	r->item = (struct bytes){ memcpy(r->key + key.n + 1, item.p, item.n), item.n };
@@ -59,18 +59,18 @@ static void add_record(struct aa *a, struct bytes key, struct bytes item)
 	a->records->bytes += item.n;
 }
 
-static void remove_record(struct aa *a, struct aa_record *r)
+static void remove_record(struct autoadmin *a, struct autoadmin_record *r)
 {
 	a->records->bytes -= r->item.n;
 	HASH_DEL(a->records->all, r);
 	free(r);
 }
 
-void records_apply(struct aa *a, enum access_kind kind, struct bytes name, struct bytes item)
+void records_apply(struct autoadmin *a, enum access_kind kind, struct bytes name, struct bytes item)
 {
 	char room[KEY_BYTES];
 	struct bytes key = key_of(kind, name, room);
-	struct aa_record *old = find_record(a, key);
+	struct autoadmin_record *old = find_record(a, key);
 
 	if (old != NULL)
 		remove_record(a, old);
@@ -82,7 +82,8 @@ void records_apply(struct aa *a, enum access_kind kind, struct bytes name, struc
 
 /* --- rows --------------------------------------------------------------------------------------------------------- */
 
-void records_write(struct aa *a, struct catalogue_write *w, enum access_kind kind, struct bytes name, struct bytes item)
+void records_write(struct autoadmin *a, struct catalogue_write *w, enum access_kind kind, struct bytes name,
+                   struct bytes item)
 {
 	char room[KEY_BYTES];
 	struct bytes key = key_of(kind, name, room);
@@ -97,7 +98,7 @@ void records_write(struct aa *a, struct catalogue_write *w, enum access_kind kin
 	catalogue_put(a, w, NULL);
 }
 
-void records_write_state(struct aa *a, struct catalogue_write *w, const struct records_state *state)
+void records_write_state(struct autoadmin *a, struct catalogue_write *w, const struct records_state *state)
 {
 	struct item_build *b = catalogue_row(a, PK, BYTES_LIT(STATE_SK));
 	struct buf tokens = { 0 };
@@ -126,7 +127,7 @@ static bool load_state(struct records_state *state, struct bytes row)
 }
 
 /* A record that has a name is kept whatever else it has, so that routers refuse its principal and say why. */
-bool records_load(struct aa *a, struct bytes row)
+bool records_load(struct autoadmin *a, struct bytes row)
 {
 	struct bytes item = attr_body(row, "record", ITEM_B), name;
 	enum access_kind kind;
@@ -139,7 +140,7 @@ bool records_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-void records_clear(struct aa *a)
+void records_clear(struct autoadmin *a)
 {
 	while (a->records->all != NULL)
 		remove_record(a, a->records->all);

@@ -1,4 +1,4 @@
-/* records: the active autoadmin's copy of the users, roles, keys and settings, and their rows (catalog/catalogue.h). */
+/* records: the active autoadmin's copy of the users, roles, keys and settings, and their rows (catalogue/catalogue.h). */
 #ifndef AUTOADMIN_RECORDS_H
 #define AUTOADMIN_RECORDS_H
 
@@ -6,11 +6,11 @@
 
 #include "access/access_seal.h"
 #include "access/news.h"
-#include "catalog/catalogue.h"
+#include "catalogue/catalogue.h"
 
 #define RECORDS_TOKENS_MAX 256
 
-struct aa_record {
+struct autoadmin_record {
 	UT_hash_handle hh;
 	enum access_kind kind;
 	struct bytes name, item;
@@ -28,23 +28,24 @@ struct records_state {
 };
 
 struct records {
-	struct aa_record *all; /* uthash by key, in the order of their numbers */
-	size_t bytes;          /* of their items */
+	struct autoadmin_record *all; /* uthash by key, in the order of their numbers */
+	size_t bytes;                 /* of their items */
 	struct records_state state;
 	struct news news;
 };
 
-const struct aa_record *records_find(const struct aa *a, enum access_kind kind, struct bytes name); /* or NULL */
+const struct autoadmin_record *records_find(const struct autoadmin *a, enum access_kind kind,
+                                            struct bytes name); /* or NULL */
 /* The first record with a higher number; hh.next leads to the others.  NULL: there is none. */
-const struct aa_record *records_after(const struct aa *a, uint64_t number);
+const struct autoadmin_record *records_after(const struct autoadmin *a, uint64_t number);
 
 /* An empty item deletes the record.  records_write adds to a write, and records_apply then changes the copy. */
-void records_write(struct aa *a, struct catalogue_write *w, enum access_kind kind, struct bytes name,
+void records_write(struct autoadmin *a, struct catalogue_write *w, enum access_kind kind, struct bytes name,
                    struct bytes item);
-void records_apply(struct aa *a, enum access_kind kind, struct bytes name, struct bytes item);
-void records_write_state(struct aa *a, struct catalogue_write *w, const struct records_state *state);
+void records_apply(struct autoadmin *a, enum access_kind kind, struct bytes name, struct bytes item);
+void records_write_state(struct autoadmin *a, struct catalogue_write *w, const struct records_state *state);
 
-bool records_load(struct aa *a, struct bytes row);
-void records_clear(struct aa *a);
+bool records_load(struct autoadmin *a, struct bytes row);
+void records_clear(struct autoadmin *a);
 
 #endif

@@ -8,8 +8,8 @@
 #include "access/readers.h"
 #include "access/records.h"
 #include "base/mem.h"
-#include "catalog/attrs.h"
-#include "catalog/changes.h"
+#include "catalogue/attrs.h"
+#include "catalogue/changes.h"
 #include "control/level.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -38,7 +38,7 @@ static void free_changing(struct changing *c)
 	free(c);
 }
 
-static bool refuse_change(struct aa *a, struct changing *c, enum result r)
+static bool refuse_change(struct autoadmin *a, struct changing *c, enum result r)
 {
 	reply_refusal(a, c->conn, c->rid, r, &c->why);
 	free_changing(c);
@@ -109,10 +109,10 @@ static enum result check_edit(const struct access_change *c, const struct access
 
 /* --- the change against the catalogue ----------------------------------------------------------------------------- */
 
-static enum result check_versions(struct aa *a, const struct access_change *c, struct buf *why)
+static enum result check_versions(struct autoadmin *a, const struct access_change *c, struct buf *why)
 {
 	for (const struct access_edit *e = c->edits; e < c->edits + c->n; e++) {
-		const struct aa_record *r = records_find(a, e->kind, e->name);
+		const struct autoadmin_record *r = records_find(a, e->kind, e->name);
 
 		if (e->expect == ACCESS_EXPECT_ANY || e->expect == (r != NULL ? r->version : ACCESS_EXPECT_ABSENT))
 			continue;
@@ -124,19 +124,20 @@ static enum result check_versions(struct aa *a, const struct access_change *c, s
 }
 
 /* A key that the change leaves alone, of this user or, if that is empty, of any.  NULL: there is none. */
-static const struct aa_record *remaining_key(const struct aa *a, const struct access_change *c, struct bytes user)
+static const struct autoadmin_record *remaining_key(const struct autoadmin *a, const struct access_change *c,
+                                                    struct bytes user)
 {
-	for (const struct aa_record *r = a->records->all; r != NULL; r = r->hh.next)
+	for (const struct autoadmin_record *r = a->records->all; r != NULL; r = r->hh.next)
 		if (r->kind == ACCESS_KEY && (user.n == 0 || bytes_eq(r->user, user)) &&
 		    edit_of(c, ACCESS_KEY, r->name) == NULL)
 			return r;
 	return NULL;
 }
 
-static enum result check_fingerprint(struct aa *a, const struct access_change *c, struct buf *why)
+static enum result check_fingerprint(struct autoadmin *a, const struct access_change *c, struct buf *why)
 {
 	const char *noted = a->records->state.fingerprint;
-	const struct aa_record *key;
+	const struct autoadmin_record *key;
 
 	if (c->fingerprint.n == 0 || noted[0] == '\0' || bytes_is(c->fingerprint, noted))
 		return RESULT_OK;
@@ -155,14 +156,14 @@ static enum result check_fingerprint(struct aa *a, const struct access_change *c
 	return RESULT_IN_USE;
 }
 
-static bool will_have_user(const struct aa *a, const struct access_change *c, struct bytes name)
+static bool will_have_user(const struct autoadmin *a, const struct access_change *c, struct bytes name)
 {
 	const struct access_edit *e = edit_of(c, ACCESS_USER, name);
 
 	return e != NULL ? e->record.n > 0 : records_find(a, ACCESS_USER, name) != NULL;
 }
 
-static enum result check_owners(struct aa *a, const struct access_change *c, struct buf *why)
+static enum result check_owners(struct autoadmin *a, const struct access_change *c, struct buf *why)
 {
 	for (const struct access_edit *e = c->edits; e < c->edits + c->n; e++) {
 		if (e->kind == ACCESS_KEY && e->record.n > 0 &&
@@ -174,12 +175,12 @@ static enum result check_owners(struct aa *a, const struct access_change *c, str
 	return RESULT_OK;
 }
 
-static enum result check_room(struct aa *a, const struct access_change *c, struct buf *why)
+static enum result check_room(struct autoadmin *a, const struct access_change *c, struct buf *why)
 {
 	size_t n = HASH_COUNT(a->records->all), bytes = a->records->bytes;
 
 	for (const struct access_edit *e = c->edits; e < c->edits + c->n; e++) {
-		const struct aa_record *old = records_find(a, e->kind, e->name);
+		const struct autoadmin_record *old = records_find(a, e->kind, e->name);
 
 		n = n + (e->record.n > 0) - (old != NULL);
 		bytes = bytes + e->record.n - (old != NULL ? old->item.n : 0);
@@ -191,9 +192,9 @@ static enum result check_room(struct aa *a, const struct access_change *c, struc
 	return RESULT_LIMIT;
 }
 
-static enum result check_against_catalogue(struct aa *a, const struct access_change *c, struct buf *why)
+static enum result check_against_catalogue(struct autoadmin *a, const struct access_change *c, struct buf *why)
 {
-	static enum result (*const checks[])(struct aa *, const struct access_change *, struct buf *) = {
+	static enum result (*const checks[])(struct autoadmin *, const struct access_change *, struct buf *) = {
 		check_versions,
 		check_fingerprint,
 		check_owners,
@@ -208,7 +209,7 @@ static enum result check_against_catalogue(struct aa *a, const struct access_cha
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 
-static bool was_made(const struct aa *a, uint64_t token)
+static bool was_made(const struct autoadmin *a, uint64_t token)
 {
 	for (size_t i = 0; i < RECORDS_TOKENS_MAX; i++)
 		if (a->records->state.tokens[i] == token)
@@ -237,7 +238,7 @@ static enum result put_versioned(const struct access_edit *e, uint64_t version, 
 	return access_record_encode(&r, out, flaw) ? RESULT_OK : blame(why, e, RESULT_INVALID, flaw);
 }
 
-static bool build_change(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_change(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct changing *c = arg;
 	uint64_t version = ++a->changes->next.version;
@@ -263,9 +264,9 @@ static bool build_change(struct aa *a, void *arg, struct catalogue_write *w)
 }
 
 /* "created key AKIA... of user app" */
-static void describe_edit(const struct aa *a, const struct access_edit *e, struct buf *out)
+static void describe_edit(const struct autoadmin *a, const struct access_edit *e, struct buf *out)
 {
-	const struct aa_record *old = records_find(a, e->kind, e->name);
+	const struct autoadmin_record *old = records_find(a, e->kind, e->name);
 	struct bytes item = e->record.n > 0 || old == NULL ? e->record : old->item;
 	struct bytes user = attr_body(item, "User", ITEM_S);
 
@@ -283,7 +284,7 @@ static void describe_edit(const struct aa *a, const struct access_edit *e, struc
 }
 
 /* One event for the whole change, so that an import of thousands of keys leaves room for other events. */
-static void record_event(struct aa *a, const struct changing *c)
+static void record_event(struct autoadmin *a, const struct changing *c)
 {
 	const char *noted = a->records->state.fingerprint;
 	struct buf text = { 0 };
@@ -301,7 +302,7 @@ static void record_event(struct aa *a, const struct changing *c)
 	buf_fini(&text);
 }
 
-static void on_written(struct aa *a, void *arg, enum result r)
+static void on_written(struct autoadmin *a, void *arg, enum result r)
 {
 	struct changing *c = arg;
 
@@ -334,7 +335,7 @@ static enum result read_change(struct changing *c)
 	return r;
 }
 
-void records_change_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void records_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct changing *c = mem_new(sizeof *c);
 	enum result r;

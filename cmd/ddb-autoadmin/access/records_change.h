@@ -2,8 +2,8 @@
 #ifndef AUTOADMIN_RECORDS_CHANGE_H
 #define AUTOADMIN_RECORDS_CHANGE_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
-void records_change_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void records_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "balance/rebalance.h"
-#include "catalog/changes.h"
+#include "catalogue/changes.h"
 #include "data/attr.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -18,15 +18,15 @@ static void put_percent(struct json_write *w, const char *name, uint32_t pressur
 	json_put_double(w, name, 100.0 * pressure / MSG_PRESSURE_FULL, 1);
 }
 
-static void put_node_name(struct aa *a, struct json_write *w, const char *name, uint32_t incarnation)
+static void put_node_name(struct autoadmin *a, struct json_write *w, const char *name, uint32_t incarnation)
 {
-	const struct aa_node *n = nodes_find(a, incarnation);
+	const struct autoadmin_node *n = nodes_find(a, incarnation);
 
 	if (n != NULL)
 		json_put_str(w, name, n->name);
 }
 
-static void put_node(struct json_write *w, const struct aa_node *n, const struct planner_node *planned)
+static void put_node(struct json_write *w, const struct autoadmin_node *n, const struct planner_node *planned)
 {
 	json_write_object(w);
 	json_put_str(w, "node", n->name);
@@ -40,10 +40,10 @@ static void put_node(struct json_write *w, const struct aa_node *n, const struct
 	json_write_object_end(w);
 }
 
-static void put_partition(struct aa *a, struct json_write *w, const struct surveyed *of)
+static void put_partition(struct autoadmin *a, struct json_write *w, const struct surveyed *of)
 {
 	const struct index *index = NULL;
-	const struct aa_table *owner = of->t != NULL ? state_owner(a, of->t, &index) : NULL;
+	const struct autoadmin_table *owner = of->t != NULL ? state_owner(a, of->t, &index) : NULL;
 
 	if (of->t != NULL)
 		json_put_string(w, "table", (owner != NULL ? owner : of->t)->t.name);
@@ -52,7 +52,7 @@ static void put_partition(struct aa *a, struct json_write *w, const struct surve
 	json_put_u64(w, "partition", of->p->group);
 }
 
-static void put_step(struct aa *a, struct json_write *w, const struct surveyed *of, const struct move *m,
+static void put_step(struct autoadmin *a, struct json_write *w, const struct surveyed *of, const struct move *m,
                      const char *state)
 {
 	static const char *const actions[] = {
@@ -80,7 +80,7 @@ static void put_step(struct aa *a, struct json_write *w, const struct surveyed *
 	buf_fini(&why);
 }
 
-static void put_unsplit(struct aa *a, struct json_write *w, const struct survey *s)
+static void put_unsplit(struct autoadmin *a, struct json_write *w, const struct survey *s)
 {
 	struct msg_hot_group m;
 	struct buf why = { 0 };
@@ -101,7 +101,7 @@ static void put_unsplit(struct aa *a, struct json_write *w, const struct survey 
 	buf_fini(&why);
 }
 
-static void write_plan(struct aa *a, const struct survey *s, struct buf *out)
+static void write_plan(struct autoadmin *a, const struct survey *s, struct buf *out)
 {
 	struct json_write w = { .b = out };
 
@@ -129,7 +129,7 @@ static void write_plan(struct aa *a, const struct survey *s, struct buf *out)
 	json_write_object_end(&w);
 }
 
-static void answer_plan(struct aa *a, uint64_t conn, uint64_t rid, bool run)
+static void answer_plan(struct autoadmin *a, uint64_t conn, uint64_t rid, bool run)
 {
 	struct buf json = { 0 };
 	struct survey s;
@@ -157,7 +157,7 @@ struct switching {
 	bool off;
 };
 
-bool balance_admin_load(struct aa *a, struct bytes row)
+bool balance_admin_load(struct autoadmin *a, struct bytes row)
 {
 	struct bytes state;
 
@@ -167,7 +167,7 @@ bool balance_admin_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-static bool build_switch(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_switch(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	const struct switching *s = arg;
 	struct item_build *b = catalogue_row(a, "balance", BYTES_LIT("cluster"));
@@ -177,7 +177,7 @@ static bool build_switch(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_switched(struct aa *a, void *arg, enum result r)
+static void on_switched(struct autoadmin *a, void *arg, enum result r)
 {
 	struct switching *s = arg;
 
@@ -196,7 +196,7 @@ static void on_switched(struct aa *a, void *arg, enum result r)
 	free(s);
 }
 
-static void switch_balancing(struct aa *a, uint64_t conn, uint64_t rid, bool off)
+static void switch_balancing(struct autoadmin *a, uint64_t conn, uint64_t rid, bool off)
 {
 	struct switching *s = mem_new(sizeof *s);
 
@@ -207,7 +207,7 @@ static void switch_balancing(struct aa *a, uint64_t conn, uint64_t rid, bool off
 	free(s);
 }
 
-void balance_admin_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void balance_admin_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct bytes action;
 

@@ -2,12 +2,12 @@
 
 #include <sys/param.h>
 
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "config/config_row.h"
 #include "tables/tables_stream.h"
 
 /* The cluster file names a bucket even while ddb-archive cannot run. */
-bool completeness_is_archived(const struct aa *a, const struct aa_table *t)
+bool completeness_is_archived(const struct autoadmin *a, const struct autoadmin_table *t)
 {
 	bool all = config_row_archives_all(a);
 
@@ -19,7 +19,8 @@ bool completeness_is_archived(const struct aa *a, const struct aa_table *t)
  * The archive tells the members how far it is.  Nodes of earlier versions report neither that nor where their logs
  * begin; with them the archive gets the time for one round after each change of members.
  */
-static bool has_unarchived_log(const struct aa *a, const struct aa_partition *p, const struct replica_report *s)
+static bool has_unarchived_log(const struct autoadmin *a, const struct autoadmin_partition *p,
+                               const struct replica_report *s)
 {
 	const struct replica_report *newest = replicas_newest(a, p->group);
 	uint64_t archived = 1;
@@ -36,7 +37,7 @@ static bool has_unarchived_log(const struct aa *a, const struct aa_partition *p,
 }
 
 /* A member that has not applied its configuration may yet get a snapshot, which replaces its change log and its log. */
-static bool has_rows(const struct aa *a, const struct replica_report *s)
+static bool has_rows(const struct autoadmin *a, const struct replica_report *s)
 {
 	const struct replica_report *newest = replicas_newest(a, s->group);
 
@@ -44,8 +45,8 @@ static bool has_rows(const struct aa *a, const struct replica_report *s)
 	       s->applied >= (replicas_has_member(newest, s->node->incarnation) ? newest->config_slot : 1);
 }
 
-enum completeness completeness_of(const struct aa *a, const struct aa_table *t, const struct aa_partition *p,
-                                  const struct replica_report *s)
+enum completeness completeness_of(const struct autoadmin *a, const struct autoadmin_table *t,
+                                  const struct autoadmin_partition *p, const struct replica_report *s)
 {
 	if (s == NULL || !has_rows(a, s))
 		return LACKS_ROWS;
@@ -56,12 +57,13 @@ enum completeness completeness_of(const struct aa *a, const struct aa_table *t, 
 	return COMPLETE;
 }
 
-enum completeness completeness_of_members(const struct aa *a, const struct group_view *g, const struct aa_node *but)
+enum completeness completeness_of_members(const struct autoadmin *a, const struct group_view *g,
+                                          const struct autoadmin_node *but)
 {
 	enum completeness least = COMPLETE;
 
 	for (uint32_t i = 0; i < g->n; i++) {
-		const struct aa_node *n = g->node[i];
+		const struct autoadmin_node *n = g->node[i];
 		const struct replica_report *s = n != NULL ? replicas_on(n, g->p->group) : NULL;
 		/* An empty first member is as a rule only new.  But it may have come late, and need a snapshot. */
 		enum completeness c = s != NULL && s->applied > 0 ? completeness_of(a, g->t, g->p, s) : LACKS_ROWS;
@@ -72,16 +74,17 @@ enum completeness completeness_of_members(const struct aa *a, const struct group
 	return least;
 }
 
-bool completeness_rests_on_joiner(const struct aa *a, const struct group_view *g, const struct aa_node *from)
+bool completeness_rests_on_joiner(const struct autoadmin *a, const struct group_view *g,
+                                  const struct autoadmin_node *from)
 {
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
 		if (s->node != from && s->log_begins > 0 && group_view_member(g, s->node) < g->n)
 			return false;
-	return from->wanted != NODE_LOST && g->t != NULL && tables_stream_until(a, g->t) > aa_wall_ms(a);
+	return from->wanted != NODE_LOST && g->t != NULL && tables_stream_until(a, g->t) > autoadmin_wall_ms(a);
 }
 
 /* Redundancy comes before the archive, so the replacement of a lost node counts as forced. */
-static bool is_forced(const struct aa *a, const struct group_view *g)
+static bool is_forced(const struct autoadmin *a, const struct group_view *g)
 {
 	for (uint32_t i = 0; i < g->n; i++)
 		if (g->node[i] != NULL && g->node[i]->wanted == NODE_LOST)
@@ -92,7 +95,7 @@ static bool is_forced(const struct aa *a, const struct group_view *g)
 	return false;
 }
 
-bool completeness_suffices(const struct aa *a, const struct group_view *g, enum completeness c)
+bool completeness_suffices(const struct autoadmin *a, const struct group_view *g, enum completeness c)
 {
 	return c == COMPLETE || (c == LACKS_LOG && is_forced(a, g));
 }

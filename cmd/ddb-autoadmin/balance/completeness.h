@@ -13,16 +13,18 @@
 /* A higher value is further from complete. */
 enum completeness { COMPLETE, LACKS_LOG, LACKS_CHANGE_LOG, LACKS_ROWS };
 
-bool completeness_is_archived(const struct aa *a, const struct aa_table *t); /* continuously */
+bool completeness_is_archived(const struct autoadmin *a, const struct autoadmin_table *t); /* continuously */
 /* s NULL: the node has no replica. */
-enum completeness completeness_of(const struct aa *a, const struct aa_table *t, const struct aa_partition *p,
-                                  const struct replica_report *s);
+enum completeness completeness_of(const struct autoadmin *a, const struct autoadmin_table *t,
+                                  const struct autoadmin_partition *p, const struct replica_report *s);
 /* Of the least complete member.  Those on the node `but`, which may be NULL, and on lost nodes do not count. */
-enum completeness completeness_of_members(const struct aa *a, const struct group_view *g, const struct aa_node *but);
+enum completeness completeness_of_members(const struct autoadmin *a, const struct group_view *g,
+                                          const struct autoadmin_node *but);
 /* Has the group a stream, and no member but `from` that reports its change log?  Earlier versions do not. */
-bool completeness_rests_on_joiner(const struct aa *a, const struct group_view *g, const struct aa_node *from);
+bool completeness_rests_on_joiner(const struct autoadmin *a, const struct group_view *g,
+                                  const struct autoadmin_node *from);
 /* May the group give up a replica, if those that stay are in this state?  A forced drain does without the log. */
-bool completeness_suffices(const struct aa *a, const struct group_view *g, enum completeness c);
+bool completeness_suffices(const struct autoadmin *a, const struct group_view *g, enum completeness c);
 const char *completeness_lack(enum completeness c); /* in the report; NULL: nothing */
 
 #endif

@@ -4,7 +4,8 @@
 
 #include "nodes/nodes.h"
 
-static bool view_group(struct aa *a, struct aa_partition *p, const struct aa_table *t, struct group_view *g)
+static bool view_group(struct autoadmin *a, struct autoadmin_partition *p, const struct autoadmin_table *t,
+                       struct group_view *g)
 {
 	*g = (struct group_view){ .p = p, .t = t, .s = replicas_newest(a, p->group) };
 	if (g->s == NULL)
@@ -19,19 +20,20 @@ static bool view_group(struct aa *a, struct aa_partition *p, const struct aa_tab
 	return true;
 }
 
-void group_view_each(struct aa *a, void (*visit)(struct aa *a, void *arg, struct group_view *g), void *arg)
+void group_view_each(struct autoadmin *a, void (*visit)(struct autoadmin *a, void *arg, struct group_view *g),
+                     void *arg)
 {
 	struct group_view g;
 
 	if (view_group(a, &a->state->catalogue, NULL, &g))
 		visit(a, arg, &g);
-	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
 			if (view_group(a, &t->part[i], t, &g))
 				visit(a, arg, &g);
 }
 
-uint32_t group_view_member(const struct group_view *g, const struct aa_node *n)
+uint32_t group_view_member(const struct group_view *g, const struct autoadmin_node *n)
 {
 	uint32_t i = 0;
 
@@ -58,7 +60,7 @@ uint32_t group_view_in_zone(const struct group_view *g, const char *zone)
 	return i;
 }
 
-bool group_view_is_current(const struct group_view *g, const struct aa_node *n)
+bool group_view_is_current(const struct group_view *g, const struct autoadmin_node *n)
 {
 	const struct replica_report *s = replicas_on(n, g->p->group);
 

@@ -2,28 +2,29 @@
 #ifndef AUTOADMIN_GROUP_VIEW_H
 #define AUTOADMIN_GROUP_VIEW_H
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 #include "nodes/replicas.h"
 
 struct group_view {
-	struct aa_partition *p;
-	const struct aa_table *t;             /* NULL: the catalogue */
-	const struct replica_report *s;       /* with the newest configuration */
-	struct aa_node *node[PX_MEMBERS_MAX]; /* NULL: the incarnation is retired */
-	struct aa_node *leader;               /* NULL: none is known */
+	struct autoadmin_partition *p;
+	const struct autoadmin_table *t;             /* NULL: the catalogue */
+	const struct replica_report *s;              /* with the newest configuration */
+	struct autoadmin_node *node[PX_MEMBERS_MAX]; /* NULL: the incarnation is retired */
+	struct autoadmin_node *leader;               /* NULL: none is known */
 	uint32_t n;
 	bool whole; /* no member is retired, or a log replica */
 };
 
 /* Call visit for each group of which there is a report. */
-void group_view_each(struct aa *a, void (*visit)(struct aa *a, void *arg, struct group_view *g), void *arg);
+void group_view_each(struct autoadmin *a, void (*visit)(struct autoadmin *a, void *arg, struct group_view *g),
+                     void *arg);
 
 /* These return the index of a member, or g->n if there is none. */
-uint32_t group_view_member(const struct group_view *g, const struct aa_node *n);
+uint32_t group_view_member(const struct group_view *g, const struct autoadmin_node *n);
 uint32_t group_view_leaving(const struct group_view *g); /* its node is draining or lost */
 uint32_t group_view_in_zone(const struct group_view *g, const char *zone);
 
 /* Has the member n got its rows and the newest configuration, so that it could lead? */
-bool group_view_is_current(const struct group_view *g, const struct aa_node *n);
+bool group_view_is_current(const struct group_view *g, const struct autoadmin_node *n);
 
 #endif

@@ -17,7 +17,7 @@ bool growth_is_under_way(const struct group_view *g)
 	return g->p->growth.n > 0;
 }
 
-bool growth_has_joiner(const struct group_view *g, const struct aa_node *n)
+bool growth_has_joiner(const struct group_view *g, const struct autoadmin_node *n)
 {
 	for (uint32_t i = 0; i < g->p->growth.n; i++)
 		if (g->p->growth.joiner[i] == n->incarnation)
@@ -28,14 +28,15 @@ bool growth_has_joiner(const struct group_view *g, const struct aa_node *n)
 /* --- choosing the joiners ----------------------------------------------------------------------------------------- */
 
 /* Healing and moves come first. */
-static bool may_grow(const struct aa *a, const struct group_view *g)
+static bool may_grow(const struct autoadmin *a, const struct group_view *g)
 {
 	return g->n < PARTITION_REPLICAS && g->whole && group_view_leaving(g) == g->n &&
 	       (g->t == NULL || g->t->serving) && !moves_is_active(moves_of(a, g->p->group));
 }
 
 /* After a restart the members of the catalogue can find each other only through the cluster file. */
-static bool may_join(const struct group_view *g, const struct aa_node *n, struct aa_node *const *chosen, uint32_t got)
+static bool may_join(const struct group_view *g, const struct autoadmin_node *n, struct autoadmin_node *const *chosen,
+                     uint32_t got)
 {
 	for (uint32_t i = 0; i < got; i++)
 		if (strcmp(chosen[i]->zone, n->zone) == 0)
@@ -47,12 +48,13 @@ static bool may_join(const struct group_view *g, const struct aa_node *n, struct
 }
 
 /* 2: n is a joiner; 1: it has a replica, from an earlier attempt or from a split; 0: neither. */
-static int head_start(const struct group_view *g, const struct aa_node *n)
+static int head_start(const struct group_view *g, const struct autoadmin_node *n)
 {
 	return growth_has_joiner(g, n) ? 2 : replicas_on(n, g->p->group) != NULL;
 }
 
-static bool is_better_joiner(const struct group_view *g, const struct aa_node *n, const struct aa_node *than)
+static bool is_better_joiner(const struct group_view *g, const struct autoadmin_node *n,
+                             const struct autoadmin_node *than)
 {
 	if (head_start(g, n) != head_start(g, than))
 		return head_start(g, n) > head_start(g, than);
@@ -62,14 +64,14 @@ static bool is_better_joiner(const struct group_view *g, const struct aa_node *n
 }
 
 /* Returns how many members g lacks, or 0 if there are not nodes for all of them. */
-static uint32_t choose_joiners(const struct aa *a, const struct group_view *g, struct aa_node **chosen)
+static uint32_t choose_joiners(const struct autoadmin *a, const struct group_view *g, struct autoadmin_node **chosen)
 {
 	uint32_t got = 0;
 
 	for (; g->n + got < PARTITION_REPLICAS; got++) {
 		chosen[got] = NULL;
 		for (size_t i = 0; i < a->nodes->n; i++) {
-			struct aa_node *n = a->nodes->v[i];
+			struct autoadmin_node *n = a->nodes->v[i];
 
 			if (may_join(g, n, chosen, got) && (chosen[got] == NULL || is_better_joiner(g, n, chosen[got])))
 				chosen[got] = n;
@@ -82,7 +84,7 @@ static uint32_t choose_joiners(const struct aa *a, const struct group_view *g, s
 
 /* --- the steps ---------------------------------------------------------------------------------------------------- */
 
-static void ask_to_join(struct aa *a, struct group_view *g, struct aa_node *const *joiner, uint32_t n)
+static void ask_to_join(struct autoadmin *a, struct group_view *g, struct autoadmin_node *const *joiner, uint32_t n)
 {
 	if (a->now < g->p->move_at + ASK_MS)
 		return;
@@ -91,14 +93,14 @@ static void ask_to_join(struct aa *a, struct group_view *g, struct aa_node *cons
 			g->p->move_at = a->now;
 }
 
-static bool has_rows(const struct group_view *g, const struct aa_node *n)
+static bool has_rows(const struct group_view *g, const struct autoadmin_node *n)
 {
 	const struct replica_report *s = replicas_on(n, g->p->group);
 
 	return s != NULL && s->applied > 0 && s->role != PX_LOG;
 }
 
-static bool are_within_budget(struct aa_node *const *nodes, uint32_t n)
+static bool are_within_budget(struct autoadmin_node *const *nodes, uint32_t n)
 {
 	for (uint32_t i = 0; i < n; i++)
 		if (nodes[i] != NULL && nodes[i]->load.growing >= REPLICAS_COPY_BUDGET)
@@ -107,8 +109,8 @@ static bool are_within_budget(struct aa_node *const *nodes, uint32_t n)
 }
 
 /* n: the number of joiners; 0 stops the growth.  Any member may be the one that sends the snapshots. */
-static void advance(struct aa *a, struct growth_pass *pass, struct group_view *g, struct aa_node *const *joiner,
-                    uint32_t n)
+static void advance(struct autoadmin *a, struct growth_pass *pass, struct group_view *g,
+                    struct autoadmin_node *const *joiner, uint32_t n)
 {
 	size_t weight = replicas_copy_weight(a, g->p->group);
 	uint32_t ready = 0;
@@ -133,9 +135,9 @@ static void advance(struct aa *a, struct growth_pass *pass, struct group_view *g
 }
 
 /* With one node a zone the planner moves leaderships only for heat, so the first node would keep them all. */
-static void spread_leadership(struct aa *a, struct group_view *g)
+static void spread_leadership(struct autoadmin *a, struct group_view *g)
 {
-	struct aa_node *to = g->node[g->p->group % g->n];
+	struct autoadmin_node *to = g->node[g->p->group % g->n];
 
 	if (to != NULL && node_can_take_replica(to) && !node_shuns_leading(to) && g->t != NULL && !a->rebalance->off) {
 		if (g->leader == NULL || !group_view_is_current(g, to))
@@ -146,9 +148,9 @@ static void spread_leadership(struct aa *a, struct group_view *g)
 	g->p->growth.spreads = false;
 }
 
-void growth_continue(struct aa *a, struct growth_pass *pass, struct group_view *g)
+void growth_continue(struct autoadmin *a, struct growth_pass *pass, struct group_view *g)
 {
-	struct aa_node *joiner[PARTITION_REPLICAS];
+	struct autoadmin_node *joiner[PARTITION_REPLICAS];
 
 	if (growth_is_under_way(g))
 		advance(a, pass, g, joiner, may_grow(a, g) ? choose_joiners(a, g, joiner) : 0);
@@ -156,7 +158,7 @@ void growth_continue(struct aa *a, struct growth_pass *pass, struct group_view *
 		spread_leadership(a, g);
 }
 
-static bool has_other_replicas(const struct aa *a, const struct group_view *g)
+static bool has_other_replicas(const struct autoadmin *a, const struct group_view *g)
 {
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
 		if (group_view_member(g, s->node) == g->n)
@@ -165,9 +167,9 @@ static bool has_other_replicas(const struct aa *a, const struct group_view *g)
 }
 
 /* Replicas that are no members do not wait for the budget: they would have to leave meanwhile. */
-void growth_begin(struct aa *a, struct growth_pass *pass, struct group_view *g)
+void growth_begin(struct autoadmin *a, struct growth_pass *pass, struct group_view *g)
 {
-	struct aa_node *joiner[PARTITION_REPLICAS];
+	struct autoadmin_node *joiner[PARTITION_REPLICAS];
 	bool resumes;
 	uint32_t n;
 

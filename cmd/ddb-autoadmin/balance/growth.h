@@ -18,11 +18,11 @@ struct growth_pass {
 };
 
 /* Go on with a group that is growing, or stop if it cannot any more. */
-void growth_continue(struct aa *a, struct growth_pass *pass, struct group_view *g);
+void growth_continue(struct autoadmin *a, struct growth_pass *pass, struct group_view *g);
 /* After that was done for all groups: begin, if g can grow and the budgets of its nodes allow. */
-void growth_begin(struct aa *a, struct growth_pass *pass, struct group_view *g);
+void growth_begin(struct autoadmin *a, struct growth_pass *pass, struct group_view *g);
 
 bool growth_is_under_way(const struct group_view *g);
-bool growth_has_joiner(const struct group_view *g, const struct aa_node *n);
+bool growth_has_joiner(const struct group_view *g, const struct autoadmin_node *n);
 
 #endif

@@ -5,8 +5,8 @@
 
 #include "balance/splits.h"
 #include "base/log.h"
-#include "catalog/lease.h"
-#include "catalog/state.h"
+#include "catalogue/lease.h"
+#include "catalogue/state.h"
 #include "events/events.h"
 #include "nodes/nodes.h"
 #include "proto/hot.h"
@@ -15,15 +15,15 @@
 #define ANSWER_MS 2000
 #define GAP_MS 10000 /* a partition that was not hot for this long counts as cool */
 
-struct aa_hot {
+struct autoadmin_hot {
 	UT_hash_handle hh;
 	uint64_t group, since, seen;
 	uint32_t said; /* a bit for each advice that has been logged */
 };
 
-void hot_splits_clear(struct aa *a)
+void hot_splits_clear(struct autoadmin *a)
 {
-	struct aa_hot *h, *next;
+	struct autoadmin_hot *h, *next;
 
 	HASH_ITER(hh, a->hot_splits->by_group, h, next) {
 		HASH_DEL(a->hot_splits->by_group, h);
@@ -31,9 +31,9 @@ void hot_splits_clear(struct aa *a)
 	}
 }
 
-static struct aa_hot *note_hot(struct aa *a, uint64_t group)
+static struct autoadmin_hot *note_hot(struct autoadmin *a, uint64_t group)
 {
-	struct aa_hot *h;
+	struct autoadmin_hot *h;
 
 	HASH_FIND(hh, a->hot_splits->by_group, &group, sizeof group, h);
 	if (h == NULL) {
@@ -46,9 +46,9 @@ static struct aa_hot *note_hot(struct aa *a, uint64_t group)
 	return h;
 }
 
-static void forget_cool(struct aa *a)
+static void forget_cool(struct autoadmin *a)
 {
-	struct aa_hot *h, *next;
+	struct autoadmin_hot *h, *next;
 
 	HASH_ITER(hh, a->hot_splits->by_group, h, next)
 		if (h->seen + GAP_MS < a->now) {
@@ -57,15 +57,16 @@ static void forget_cool(struct aa *a)
 		}
 }
 
-static struct aa_table *table_of_group(struct aa *a, const struct msg_hot_group *m)
+static struct autoadmin_table *table_of_group(struct autoadmin *a, const struct msg_hot_group *m)
 {
-	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if (t->t.id == m->table)
 			return t;
 	return NULL;
 }
 
-static void explain_no_split(struct aa *a, struct aa_hot *h, const struct aa_table *t, const struct msg_hot_group *m)
+static void explain_no_split(struct autoadmin *a, struct autoadmin_hot *h, const struct autoadmin_table *t,
+                             const struct msg_hot_group *m)
 {
 	uint32_t bit = 1u << m->advice % 32;
 	struct buf table = { 0 }, why = { 0 };
@@ -84,23 +85,23 @@ static void explain_no_split(struct aa *a, struct aa_hot *h, const struct aa_tab
 }
 
 /* A saturated node slows all of its tables, and may need several splits in a row. */
-uint64_t hot_splits_patience_ms(const struct aa *a)
+uint64_t hot_splits_patience_ms(const struct autoadmin *a)
 {
 	return a->options.split_hot_ms / 4;
 }
 
-void hot_splits_explain(struct aa *a, const struct aa_table *t, const struct msg_hot_group *m)
+void hot_splits_explain(struct autoadmin *a, const struct autoadmin_table *t, const struct msg_hot_group *m)
 {
-	struct aa_hot *h = a->options.split_hot_ms > 0 ? note_hot(a, m->group) : NULL;
+	struct autoadmin_hot *h = a->options.split_hot_ms > 0 ? note_hot(a, m->group) : NULL;
 
 	if (h != NULL && h->seen >= h->since + hot_splits_patience_ms(a))
 		explain_no_split(a, h, t, m);
 }
 
-static void consider_split(struct aa *a, const struct msg_hot_group *m)
+static void consider_split(struct autoadmin *a, const struct msg_hot_group *m)
 {
-	const struct aa_table *t = table_of_group(a, m);
-	struct aa_hot *h = t != NULL ? note_hot(a, m->group) : NULL;
+	const struct autoadmin_table *t = table_of_group(a, m);
+	struct autoadmin_hot *h = t != NULL ? note_hot(a, m->group) : NULL;
 
 	if (h == NULL || h->seen < h->since + a->options.split_hot_ms || m->advice == MSG_HOT_UNKNOWN)
 		return;
@@ -118,7 +119,7 @@ static void consider_split(struct aa *a, const struct msg_hot_group *m)
 
 static void on_hot_groups(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
-	struct aa_node *n = arg;
+	struct autoadmin_node *n = arg;
 	struct msg_hot_group m;
 	struct msg_hot_told told;
 	struct bytes part;
@@ -132,7 +133,7 @@ static void on_hot_groups(void *arg, enum core_outcome outcome, unsigned type, s
 			consider_split(n->a, &m);
 }
 
-void hot_splits_tick(struct aa *a)
+void hot_splits_tick(struct autoadmin *a)
 {
 	if (a->options.split_hot_ms == 0 || !lease_active(a) || a->now < a->hot_splits->ask_at)
 		return;

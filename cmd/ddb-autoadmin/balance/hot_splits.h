@@ -6,17 +6,18 @@
 #ifndef AUTOADMIN_HOT_SPLITS_H
 #define AUTOADMIN_HOT_SPLITS_H
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 
 struct hot_splits {
-	struct aa_hot *by_group; /* uthash */
+	struct autoadmin_hot *by_group; /* uthash */
 	uint64_t ask_at;
 };
 
-void hot_splits_tick(struct aa *a);
+void hot_splits_tick(struct autoadmin *a);
 /* The same explanation for a partition that is hot for its node, whatever its throughput.  Call it while that lasts. */
-void hot_splits_explain(struct aa *a, const struct aa_table *t, const struct msg_hot_group *m);
-uint64_t hot_splits_patience_ms(const struct aa *a); /* for so long a node is hot before it has a partition split */
-void hot_splits_clear(struct aa *a);
+void hot_splits_explain(struct autoadmin *a, const struct autoadmin_table *t, const struct msg_hot_group *m);
+uint64_t hot_splits_patience_ms(
+	const struct autoadmin *a); /* for so long a node is hot before it has a partition split */
+void hot_splits_clear(struct autoadmin *a);
 
 #endif

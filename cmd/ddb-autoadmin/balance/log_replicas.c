@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "catalog/lease.h"
-#include "catalog/state.h"
+#include "catalogue/lease.h"
+#include "catalogue/state.h"
 #include "control/groups.h"
 #include "control/level.h"
 #include "data/catalogue.h"
@@ -21,23 +21,23 @@
 #define IDLE_REST 100 /* the same while all nodes are up and there is no log replica */
 
 struct pass {
-	size_t logs, changing;         /* log replicas; changes that are under way */
-	struct aa_partition **waiting; /* their log replicas wait for a turn to become storage replicas */
+	size_t logs, changing;                /* log replicas; changes that are under way */
+	struct autoadmin_partition **waiting; /* their log replicas wait for a turn to become storage replicas */
 	size_t nwaiting;
 };
 
-static bool is_away(const struct aa_node *n)
+static bool is_away(const struct autoadmin_node *n)
 {
 	return n->a->now >= n->healthy_at + AWAY_MS;
 }
 
 /* True if some node is away. */
-static bool update_presence(struct aa *a)
+static bool update_presence(struct autoadmin *a)
 {
 	bool away = false;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		struct aa_node *n = a->nodes->v[i];
+		struct autoadmin_node *n = a->nodes->v[i];
 
 		if (node_is_up(n) && !n->sick)
 			n->healthy_at = a->now;
@@ -49,10 +49,11 @@ static bool update_presence(struct aa *a)
 }
 
 /* May n replace member `at`?  A zone never has two replicas of a group. */
-static bool may_replace(struct aa *a, const struct replica_report *s, uint32_t at, const struct aa_node *n)
+static bool may_replace(struct autoadmin *a, const struct replica_report *s, uint32_t at,
+                        const struct autoadmin_node *n)
 {
 	for (uint32_t i = 0; i < s->nmembers; i++) {
-		const struct aa_node *m = i != at ? nodes_find(a, s->member[i]) : NULL;
+		const struct autoadmin_node *m = i != at ? nodes_find(a, s->member[i]) : NULL;
 
 		if (s->member[i] == n->incarnation || (m != NULL && strcmp(m->zone, n->zone) == 0))
 			return false;
@@ -61,12 +62,12 @@ static bool may_replace(struct aa *a, const struct replica_report *s, uint32_t a
 }
 
 /* The node for a log replica: one that has it already, or else the least loaded one without a replica of the group. */
-static struct aa_node *choose_log_node(struct aa *a, const struct replica_report *s, uint32_t at)
+static struct autoadmin_node *choose_log_node(struct autoadmin *a, const struct replica_report *s, uint32_t at)
 {
-	struct aa_node *best = NULL;
+	struct autoadmin_node *best = NULL;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		struct aa_node *n = a->nodes->v[i];
+		struct autoadmin_node *n = a->nodes->v[i];
 		const struct replica_report *has = replicas_on(n, s->group);
 
 		if (!node_can_take_replica(n) || !may_replace(a, s, at, n))
@@ -84,10 +85,10 @@ static struct aa_node *choose_log_node(struct aa *a, const struct replica_report
  * The replica is created before the configuration names it.  Otherwise the change could wait for a member that nobody
  * ever creates.
  */
-static void add_log_replica(struct aa *a, struct pass *pass, struct aa_partition *p, const struct aa_table *t,
-                            const struct replica_report *s, uint32_t at)
+static void add_log_replica(struct autoadmin *a, struct pass *pass, struct autoadmin_partition *p,
+                            const struct autoadmin_table *t, const struct replica_report *s, uint32_t at)
 {
-	struct aa_node *n = choose_log_node(a, s, at);
+	struct autoadmin_node *n = choose_log_node(a, s, at);
 
 	if (n == NULL || !level_may(a, FORMAT_LEVEL_LOG_REPLICAS)) {
 		pass->changing += n != NULL && a->level->rising;
@@ -106,12 +107,12 @@ static void add_log_replica(struct aa *a, struct pass *pass, struct aa_partition
 }
 
 /* The member that is away, if the others are a quorum without it and two of them have rows; else s->nmembers. */
-static uint32_t away_member(struct aa *a, const struct replica_report *s)
+static uint32_t away_member(struct autoadmin *a, const struct replica_report *s)
 {
 	uint32_t at = s->nmembers, there = 0;
 
 	for (uint32_t i = 0; i < s->nmembers; i++) {
-		const struct aa_node *n = nodes_find(a, s->member[i]);
+		const struct autoadmin_node *n = nodes_find(a, s->member[i]);
 
 		if (n == NULL)
 			return s->nmembers; /* groups.c replaces a retired member permanently */
@@ -127,7 +128,7 @@ static uint32_t away_member(struct aa *a, const struct replica_report *s)
  * The node of a storage replica that is no member.  It was away and its configuration still names it, or it is joining
  * and has its rows.
  */
-static struct aa_node *returned_node(struct aa *a, const struct replica_report *s, uint32_t at)
+static struct autoadmin_node *returned_node(struct autoadmin *a, const struct replica_report *s, uint32_t at)
 {
 	for (const struct replica_report *has = replicas_of(a, s->group); has != NULL; has = has->next)
 		if (node_can_take_replica(has->node) && has->role != PX_LOG &&
@@ -138,7 +139,7 @@ static struct aa_node *returned_node(struct aa *a, const struct replica_report *
 }
 
 /* Is a node away that may have the replica for which member `at` stands in? */
-static bool is_awaited(struct aa *a, const struct replica_report *s, uint32_t at)
+static bool is_awaited(struct autoadmin *a, const struct replica_report *s, uint32_t at)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (a->nodes->v[i]->wanted == NODE_ACTIVE && a->nodes->v[i]->attempt != NODE_NEVER_JOINED &&
@@ -148,9 +149,9 @@ static bool is_awaited(struct aa *a, const struct replica_report *s, uint32_t at
 }
 
 /* The leader sends the rows. */
-static void count_filling(struct aa *a, struct pass *pass, uint64_t group, struct aa_node *target)
+static void count_filling(struct autoadmin *a, struct pass *pass, uint64_t group, struct autoadmin_node *target)
 {
-	struct aa_node *leader = replicas_leader(a, group);
+	struct autoadmin_node *leader = replicas_leader(a, group);
 	size_t weight = replicas_copy_weight(a, group);
 
 	target->filling += weight;
@@ -160,17 +161,18 @@ static void count_filling(struct aa *a, struct pass *pass, uint64_t group, struc
 }
 
 /* The log replica keeps its turn until the reports show the new configuration. */
-static void promote(struct aa *a, struct pass *pass, struct aa_partition *p, const struct replica_report *s)
+static void promote(struct autoadmin *a, struct pass *pass, struct autoadmin_partition *p,
+                    const struct replica_report *s)
 {
 	uint32_t at = replicas_log_member(s);
-	struct aa_node *log = nodes_find(a, s->member[at]);
+	struct autoadmin_node *log = nodes_find(a, s->member[at]);
 
 	p->promoted = true;
 	count_filling(a, pass, p->group, log);
 	groups_replace(a, p, s, at, log, PX_STORAGE);
 }
 
-static void promote_waiting(struct aa *a, struct pass *pass)
+static void promote_waiting(struct autoadmin *a, struct pass *pass)
 {
 	for (size_t i = 0; i < pass->nwaiting; i++) {
 		const struct replica_report *s = replicas_newest(a, pass->waiting[i]->group);
@@ -182,10 +184,10 @@ static void promote_waiting(struct aa *a, struct pass *pass)
 }
 
 /* True: the log replica is to become a storage replica, and can. */
-static bool reconcile_log_member(struct aa *a, struct pass *pass, struct aa_partition *p, const struct aa_table *t,
-                                 const struct replica_report *s, uint32_t at)
+static bool reconcile_log_member(struct autoadmin *a, struct pass *pass, struct autoadmin_partition *p,
+                                 const struct autoadmin_table *t, const struct replica_report *s, uint32_t at)
 {
-	struct aa_node *log = nodes_find(a, s->member[at]), *n = returned_node(a, s, at);
+	struct autoadmin_node *log = nodes_find(a, s->member[at]), *n = returned_node(a, s, at);
 
 	pass->logs++;
 	if (n != NULL) {
@@ -201,13 +203,13 @@ static bool reconcile_log_member(struct aa *a, struct pass *pass, struct aa_part
 	return false;
 }
 
-static void reconcile_storage_members(struct aa *a, struct pass *pass, struct aa_partition *p, const struct aa_table *t,
-                                      const struct replica_report *s)
+static void reconcile_storage_members(struct autoadmin *a, struct pass *pass, struct autoadmin_partition *p,
+                                      const struct autoadmin_table *t, const struct replica_report *s)
 {
 	uint32_t at = away_member(a, s);
 
 	for (uint32_t i = 0; i < s->nmembers; i++) {
-		struct aa_node *n = nodes_find(a, s->member[i]);
+		struct autoadmin_node *n = nodes_find(a, s->member[i]);
 		const struct replica_report *has = n != NULL ? replicas_on(n, s->group) : NULL;
 
 		if (has != NULL && has->role == PX_LOG && node_is_up(n))
@@ -217,7 +219,8 @@ static void reconcile_storage_members(struct aa *a, struct pass *pass, struct aa
 		add_log_replica(a, pass, p, t, s, at);
 }
 
-static void check_group(struct aa *a, struct pass *pass, struct aa_partition *p, const struct aa_table *t)
+static void check_group(struct autoadmin *a, struct pass *pass, struct autoadmin_partition *p,
+                        const struct autoadmin_table *t)
 {
 	const struct replica_report *s = replicas_newest(a, p->group);
 	bool had_turn = p->promoted;
@@ -238,10 +241,10 @@ static void check_group(struct aa *a, struct pass *pass, struct aa_partition *p,
 }
 
 /* Passes go on while all nodes are up: a log replica may be chosen long after it was proposed. */
-void log_replicas_tick(struct aa *a)
+void log_replicas_tick(struct autoadmin *a)
 {
 	bool away = update_presence(a);
-	uint64_t began = aa_cpu_ms(a), took;
+	uint64_t began = autoadmin_cpu_ms(a), took;
 	struct pass pass = { 0 };
 
 	if (away && !a->log_replicas->away)
@@ -254,14 +257,14 @@ void log_replicas_tick(struct aa *a)
 	for (size_t i = 0; i < a->nodes->n; i++)
 		a->nodes->v[i]->filling = 0;
 	check_group(a, &pass, &a->state->catalogue, NULL);
-	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
 			check_group(a, &pass, &t->part[i], t);
 	promote_waiting(a, &pass);
 	free(pass.waiting);
 	a->log_replicas->count = pass.logs;
 	a->log_replicas->changing = pass.changing;
-	took = aa_cpu_ms(a) - began;
+	took = autoadmin_cpu_ms(a) - began;
 	a->log_replicas->next_at = a->now + (pass.changing > 0 ? PASS_MS : IDLE_MS) +
-	                           aa_rest_ms(took, away || pass.logs > 0 ? PASS_REST : IDLE_REST);
+	                           autoadmin_rest_ms(took, away || pass.logs > 0 ? PASS_REST : IDLE_REST);
 }

@@ -12,7 +12,7 @@
 #ifndef AUTOADMIN_LOG_REPLICAS_H
 #define AUTOADMIN_LOG_REPLICAS_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 struct log_replicas {
 	bool away; /* some node is away now */
@@ -22,6 +22,6 @@ struct log_replicas {
 	size_t changing; /* changes under way */
 };
 
-void log_replicas_tick(struct aa *a);
+void log_replicas_tick(struct autoadmin *a);
 
 #endif

@@ -29,7 +29,7 @@ static const struct event tokens_expired = {
 };
 
 /* Records are lost if one member says so, and none says that it has them. */
-static unsigned losses_of(const struct aa *a, const struct group_view *g)
+static unsigned losses_of(const struct autoadmin *a, const struct group_view *g)
 {
 	unsigned found = 0, refuted = 0;
 
@@ -52,7 +52,7 @@ static unsigned losses_of(const struct aa *a, const struct group_view *g)
 	return found & ~refuted;
 }
 
-static void set_trouble(struct aa *a, struct bytes table)
+static void set_trouble(struct autoadmin *a, struct bytes table)
 {
 	struct buf text = { 0 };
 
@@ -64,7 +64,7 @@ static void set_trouble(struct aa *a, struct bytes table)
 	buf_fini(&text);
 }
 
-static void report_group(struct aa *a, void *arg, struct group_view *g)
+static void report_group(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	unsigned losses = g->t != NULL ? losses_of(a, g) : 0, noted = 0;
 	struct bytes name;
@@ -90,7 +90,7 @@ static void report_group(struct aa *a, void *arg, struct group_view *g)
 			                               .lost = news[i].lost });
 }
 
-void losses_report(struct aa *a)
+void losses_report(struct autoadmin *a)
 {
 	group_view_each(a, report_group, NULL);
 	troubles_end_others(a, TROUBLES_STREAM);

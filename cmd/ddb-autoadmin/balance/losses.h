@@ -5,8 +5,8 @@
 #ifndef AUTOADMIN_LOSSES_H
 #define AUTOADMIN_LOSSES_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
-void losses_report(struct aa *a);
+void losses_report(struct autoadmin *a);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "balance/completeness.h"
 #include "balance/moves.h"
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "control/discovery.h"
 #include "control/groups.h"
 #include "control/proposed.h"
@@ -19,13 +19,13 @@
 #define MOVE_MS 3600000
 #define MOVE_BYTES_PER_MS 300
 
-static bool is_member(const struct group_view *g, const struct aa_node *n)
+static bool is_member(const struct group_view *g, const struct autoadmin_node *n)
 {
 	return group_view_member(g, n) < g->n;
 }
 
 /* For the replica of member `from`.  A zone never has two replicas of a group. */
-static bool has_place(const struct group_view *g, const struct aa_node *n, uint32_t from)
+static bool has_place(const struct group_view *g, const struct autoadmin_node *n, uint32_t from)
 {
 	uint32_t same = group_view_in_zone(g, n->zone);
 
@@ -33,13 +33,13 @@ static bool has_place(const struct group_view *g, const struct aa_node *n, uint3
 	       n->load.replicas < NODE_GROUPS_MAX;
 }
 
-static bool may_move_to(const struct group_view *g, const struct aa_node *n, uint32_t from)
+static bool may_move_to(const struct group_view *g, const struct autoadmin_node *n, uint32_t from)
 {
 	return has_place(g, n, from) &&
 	       (peer_version(n->peer) >= MSG_VERSION_HISTORY || !completeness_rests_on_joiner(n->a, g, g->node[from]));
 }
 
-static bool may_ask(const struct aa *a, struct group_view *g)
+static bool may_ask(const struct autoadmin *a, struct group_view *g)
 {
 	if (a->now < g->p->move_at + ASK_MS)
 		return false;
@@ -49,7 +49,7 @@ static bool may_ask(const struct aa *a, struct group_view *g)
 
 /* --- the load of nodes -------------------------------------------------------------------------------------------- */
 
-static void count_load(struct aa *a, void *arg, struct group_view *g)
+static void count_load(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	(void)a;
 	(void)arg;
@@ -60,10 +60,10 @@ static void count_load(struct aa *a, void *arg, struct group_view *g)
 		g->leader->load.leads++;
 }
 
-static void recount_load(struct aa *a)
+static void recount_load(struct autoadmin *a)
 {
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		struct aa_node *n = a->nodes->v[i];
+		struct autoadmin_node *n = a->nodes->v[i];
 
 		n->load.replicas = n->load.leads = n->load.moves = n->load.drains = n->load.transfers = 0;
 		n->load.growing = 0;
@@ -71,8 +71,8 @@ static void recount_load(struct aa *a)
 	group_view_each(a, count_load, NULL);
 }
 
-static void count_move(struct mover_pass *pass, const struct group_view *g, struct aa_node *from, struct aa_node *to,
-                       bool drains)
+static void count_move(struct mover_pass *pass, const struct group_view *g, struct autoadmin_node *from,
+                       struct autoadmin_node *to, bool drains)
 {
 	from->load.drains += drains && g->n == 1;
 	to->load.drains += drains;
@@ -83,7 +83,7 @@ static void count_move(struct mover_pass *pass, const struct group_view *g, stru
 	to->load.moves++;
 }
 
-static bool is_within_budget(const struct aa *a, const struct mover_pass *pass, const struct aa_node *n)
+static bool is_within_budget(const struct autoadmin *a, const struct mover_pass *pass, const struct autoadmin_node *n)
 {
 	return pass->moves < planner_moves_max(a->nodes->n) && n->load.moves < PLANNER_MOVES_OF_NODE;
 }
@@ -93,7 +93,7 @@ static bool is_within_budget(const struct aa *a, const struct mover_pass *pass, 
  * The drained node counts only where it is the only member.  Otherwise the joiner asks one member after the other, and
  * each limits the snapshots that it sends (cmd/ddb-node/replica/snap.c).
  */
-static bool is_within_drain_budget(const struct aa_node *n)
+static bool is_within_drain_budget(const struct autoadmin_node *n)
 {
 	return n->load.drains < PLANNER_MOVES_OF_NODE;
 }
@@ -101,7 +101,7 @@ static bool is_within_drain_budget(const struct aa_node *n)
 /* --- leaderships -------------------------------------------------------------------------------------------------- */
 
 /* 0: n should not lead; 1: only if no other node can; 2: it is hot; 3: it can. */
-static int leader_fitness(const struct aa_node *n)
+static int leader_fitness(const struct autoadmin_node *n)
 {
 	if (!node_can_take_replica(n))
 		return 0;
@@ -112,12 +112,12 @@ static int leader_fitness(const struct aa_node *n)
  * The member with rows that leads the fewest groups, other than member `but`.
  *   any  as a last resort it may be on a draining node, for all members may be
  */
-static struct aa_node *next_leader(const struct group_view *g, uint32_t but, bool any)
+static struct autoadmin_node *next_leader(const struct group_view *g, uint32_t but, bool any)
 {
-	struct aa_node *best = NULL;
+	struct autoadmin_node *best = NULL;
 
 	for (uint32_t i = 0; i < g->n; i++) {
-		struct aa_node *n = g->node[i];
+		struct autoadmin_node *n = g->node[i];
 
 		if (i != but && n != NULL && (node_can_take_replica(n) || (any && node_is_up(n))) &&
 		    group_view_is_current(g, n) &&
@@ -129,7 +129,7 @@ static struct aa_node *next_leader(const struct group_view *g, uint32_t but, boo
 }
 
 /* False: nothing was sent. */
-static bool hand_over(struct aa *a, struct group_view *g, struct aa_node *to)
+static bool hand_over(struct autoadmin *a, struct group_view *g, struct autoadmin_node *to)
 {
 	if (to == NULL || g->leader->load.transfers >= TRANSFERS_MAX || !may_ask(a, g))
 		return false;
@@ -140,9 +140,9 @@ static bool hand_over(struct aa *a, struct group_view *g, struct aa_node *to)
 	return true;
 }
 
-static void continue_transfer(struct aa *a, struct mover_pass *pass, struct group_view *g, struct moving *m)
+static void continue_transfer(struct autoadmin *a, struct mover_pass *pass, struct group_view *g, struct moving *m)
 {
-	struct aa_node *to = nodes_find(a, m->move.to);
+	struct autoadmin_node *to = nodes_find(a, m->move.to);
 
 	if (!is_member(g, to) || g->leader == to || to->wanted != NODE_ACTIVE || node_shuns_leading(to)) {
 		moves_end(a, m);
@@ -156,7 +156,7 @@ static void continue_transfer(struct aa *a, struct mover_pass *pass, struct grou
 /* --- replicas that are no members --------------------------------------------------------------------------------- */
 
 /* A log replica that is no member stays while a member is away, because it may be about to replace that one. */
-static bool may_leave(const struct aa *a, const struct group_view *g, const struct replica_report *s)
+static bool may_leave(const struct autoadmin *a, const struct group_view *g, const struct replica_report *s)
 {
 	if (g->leader == NULL)
 		return false; /* the election may need this replica's vote (proposed.c) */
@@ -200,10 +200,11 @@ static bool can_join(const struct group_view *g, const struct replica_report *s)
 }
 
 /* Tell all to leave but the joiner of a move, which may be NULL, and those with which the group grows. */
-static void dismiss_others(struct aa *a, struct mover_pass *pass, struct group_view *g, const struct aa_node *joiner)
+static void dismiss_others(struct autoadmin *a, struct mover_pass *pass, struct group_view *g,
+                           const struct autoadmin_node *joiner)
 {
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next) {
-		struct aa_node *n = s->node;
+		struct autoadmin_node *n = s->node;
 
 		if (is_member(g, n) || ((n == joiner || growth_has_joiner(g, n)) && can_join(g, s)))
 			continue;
@@ -219,9 +220,9 @@ static void dismiss_others(struct aa *a, struct mover_pass *pass, struct group_v
 /* --- one move ----------------------------------------------------------------------------------------------------- */
 
 /* A drain comes before the planner's moves, and ends when the operator takes it back. */
-static bool is_still_wanted(struct aa *a, const struct group_view *g, const struct move *move)
+static bool is_still_wanted(struct autoadmin *a, const struct group_view *g, const struct move *move)
 {
-	const struct aa_node *from = nodes_find(a, move->from), *to = nodes_find(a, move->to);
+	const struct autoadmin_node *from = nodes_find(a, move->from), *to = nodes_find(a, move->to);
 
 	if (!is_member(g, from) || to == NULL || to->wanted != NODE_ACTIVE)
 		return false;
@@ -231,7 +232,7 @@ static bool is_still_wanted(struct aa *a, const struct group_view *g, const stru
 }
 
 /* The reports do not show how far a snapshot is.  One that never arrives must not hold the budget for ever. */
-static bool is_overdue(const struct aa *a, const struct moving *m)
+static bool is_overdue(const struct autoadmin *a, const struct moving *m)
 {
 	return m->move.reason != PLANNER_DRAIN &&
 	       a->now > m->begun_at + MOVE_MS + replicas_freshest(a, m->group)->bytes / MOVE_BYTES_PER_MS;
@@ -241,8 +242,8 @@ static bool is_overdue(const struct aa *a, const struct moving *m)
  * A new member gets its change log from the others, and the archive reads from any member.  So the members that stay
  * must be complete.  If there are none, or none that says so, the joiner must be.
  */
-static enum completeness without_member(const struct aa *a, const struct group_view *g, const struct aa_node *from,
-                                        const struct replica_report *joiner)
+static enum completeness without_member(const struct autoadmin *a, const struct group_view *g,
+                                        const struct autoadmin_node *from, const struct replica_report *joiner)
 {
 	if (from->wanted == NODE_LOST)
 		return COMPLETE; /* waiting would save nothing */
@@ -257,9 +258,10 @@ static enum completeness without_member(const struct aa *a, const struct group_v
  * Steps 1 to 3.  The leadership stays until the snapshot has arrived, for it is only passing through the other member.
  * Returns the node that joins, or NULL.
  */
-static struct aa_node *continue_move(struct aa *a, struct mover_pass *pass, struct group_view *g, struct moving *m)
+static struct autoadmin_node *continue_move(struct autoadmin *a, struct mover_pass *pass, struct group_view *g,
+                                            struct moving *m)
 {
-	struct aa_node *from = nodes_find(a, m->move.from), *to = nodes_find(a, m->move.to);
+	struct autoadmin_node *from = nodes_find(a, m->move.from), *to = nodes_find(a, m->move.to);
 	const struct replica_report *s = replicas_on(to, g->p->group);
 	uint32_t at = group_view_member(g, from);
 	enum completeness rest = without_member(a, g, from, s);
@@ -282,7 +284,7 @@ static struct aa_node *continue_move(struct aa *a, struct mover_pass *pass, stru
 }
 
 /* Go to the next stage if the reports show that this one is over. */
-static void update_stage(struct aa *a, const struct group_view *g, struct moving *m)
+static void update_stage(struct autoadmin *a, const struct group_view *g, struct moving *m)
 {
 	if (m->stage == MOVE_REPLICA && m->move.leads && is_member(g, nodes_find(a, m->move.to))) {
 		m->stage = MOVE_LEADERSHIP;
@@ -295,7 +297,8 @@ static void update_stage(struct aa *a, const struct group_view *g, struct moving
 /* --- drains ------------------------------------------------------------------------------------------------------- */
 
 /* Of the same zone if there is one; then not `avoid`; then neither full nor hot; then with the fewest replicas. */
-static bool is_better_target(const struct aa_node *n, const struct aa_node *than, const char *zone, uint32_t avoid)
+static bool is_better_target(const struct autoadmin_node *n, const struct autoadmin_node *than, const char *zone,
+                             uint32_t avoid)
 {
 	bool same = strcmp(n->zone, zone) == 0;
 
@@ -308,14 +311,14 @@ static bool is_better_target(const struct aa_node *n, const struct aa_node *than
 	return n->load.replicas < than->load.replicas;
 }
 
-static struct aa_node *choose_target(struct aa *a, const struct group_view *g, uint32_t from)
+static struct autoadmin_node *choose_target(struct autoadmin *a, const struct group_view *g, uint32_t from)
 {
 	const struct moving *m = moves_of(a, g->p->group);
 	uint32_t avoid = m != NULL ? m->stalled_to : 0;
-	struct aa_node *best = NULL;
+	struct autoadmin_node *best = NULL;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		struct aa_node *n = a->nodes->v[i];
+		struct autoadmin_node *n = a->nodes->v[i];
 
 		if (may_move_to(g, n, from) && (best == NULL || is_better_target(n, best, g->node[from]->zone, avoid)))
 			best = n;
@@ -323,7 +326,8 @@ static struct aa_node *choose_target(struct aa *a, const struct group_view *g, u
 	return best;
 }
 
-static struct moving *want_drain(struct aa *a, const struct group_view *g, uint32_t from, const struct aa_node *to)
+static struct moving *want_drain(struct autoadmin *a, const struct group_view *g, uint32_t from,
+                                 const struct autoadmin_node *to)
 {
 	return moves_want(a, g->p->group,
 	                  &(struct move){ .action = PLANNER_MOVE,
@@ -334,7 +338,7 @@ static struct moving *want_drain(struct aa *a, const struct group_view *g, uint3
 }
 
 /* An earlier autoadmin may have begun to move this replica, and its snapshot is not to be wasted. */
-static struct moving *resume_drain(struct aa *a, const struct group_view *g, uint32_t from)
+static struct moving *resume_drain(struct autoadmin *a, const struct group_view *g, uint32_t from)
 {
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
 		if (may_move_to(g, s->node, from) && can_join(g, s)) {
@@ -346,7 +350,7 @@ static struct moving *resume_drain(struct aa *a, const struct group_view *g, uin
 	return NULL;
 }
 
-static void begin_move(struct aa *a, struct mover_pass *pass, struct group_view *g, struct moving *m)
+static void begin_move(struct autoadmin *a, struct mover_pass *pass, struct group_view *g, struct moving *m)
 {
 	m->stage = MOVE_REPLICA;
 	m->begun_at = m->alive_at = a->now;
@@ -355,10 +359,10 @@ static void begin_move(struct aa *a, struct mover_pass *pass, struct group_view 
 	continue_move(a, pass, g, m);
 }
 
-static void drain_group(struct aa *a, void *arg, struct group_view *g)
+static void drain_group(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	uint32_t from = group_view_leaving(g);
-	struct aa_node *to;
+	struct autoadmin_node *to;
 
 	if (from == g->n || !g->whole || !is_within_drain_budget(g->node[from]) ||
 	    moves_is_active(moves_of(a, g->p->group)))
@@ -376,14 +380,15 @@ static void drain_group(struct aa *a, void *arg, struct group_view *g)
 /* --- the catalogue ------------------------------------------------------------------------------------------------ */
 
 /* The catalogue begins on the first nodes of the cluster file, whatever their zones. */
-static void spread_catalogue(struct aa *a, const struct group_view *g)
+static void spread_catalogue(struct autoadmin *a, const struct group_view *g)
 {
 	if (g->t != NULL || !g->whole || g->n < PARTITION_REPLICAS || moves_is_active(moves_of(a, g->p->group)) ||
 	    nodes_count_zones(a, node_can_take_replica, PARTITION_REPLICAS) < PARTITION_REPLICAS)
 		return;
 	for (uint32_t from = 1; from < g->n; from++) {
-		struct aa_node *to = group_view_in_zone(g, g->node[from]->zone) < from ? choose_target(a, g, from)
-		                                                                       : NULL;
+		struct autoadmin_node *to = group_view_in_zone(g, g->node[from]->zone) < from
+		                                    ? choose_target(a, g, from)
+		                                    : NULL;
 
 		if (to == NULL || !discovery_has_kept(to))
 			continue;
@@ -400,7 +405,7 @@ static void spread_catalogue(struct aa *a, const struct group_view *g)
 /* --- passes ------------------------------------------------------------------------------------------------------- */
 
 /* The only member keeps the log behind the snapshot of its successor, however long that takes to become complete. */
-static void set_log_need(struct aa *a, const struct group_view *g, const struct aa_node *joiner)
+static void set_log_need(struct autoadmin *a, const struct group_view *g, const struct autoadmin_node *joiner)
 {
 	const struct replica_report *s = joiner != NULL && g->n == 1 ? replicas_on(joiner, g->p->group) : NULL;
 	const struct msg_log_need need = {
@@ -412,11 +417,11 @@ static void set_log_need(struct aa *a, const struct group_view *g, const struct 
 	replicas_set_need(a, &need);
 }
 
-static void continue_group(struct aa *a, void *arg, struct group_view *g)
+static void continue_group(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	struct mover_pass *pass = arg;
 	uint32_t leaving = group_view_leaving(g);
-	const struct aa_node *joiner = NULL;
+	const struct autoadmin_node *joiner = NULL;
 	struct moving *m;
 
 	spread_catalogue(a, g);
@@ -451,13 +456,13 @@ static void continue_group(struct aa *a, void *arg, struct group_view *g)
 		pass->transfers += hand_over(a, g, next_leader(g, leaving, false));
 }
 
-static void grow_group(struct aa *a, void *arg, struct group_view *g)
+static void grow_group(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	growth_begin(a, arg, g);
 }
 
 /* The moves that are under way are continued first, so that their number is known when new ones may begin. */
-void mover_continue(struct aa *a, struct mover_pass *pass)
+void mover_continue(struct autoadmin *a, struct mover_pass *pass)
 {
 	recount_load(a);
 	group_view_each(a, continue_group, pass);
@@ -467,9 +472,9 @@ void mover_continue(struct aa *a, struct mover_pass *pass)
 }
 
 /* The cluster may have changed since the plan. */
-static bool can_begin(struct aa *a, const struct group_view *g, const struct move *move)
+static bool can_begin(struct autoadmin *a, const struct group_view *g, const struct move *move)
 {
-	const struct aa_node *from = nodes_find(a, move->from), *to = nodes_find(a, move->to);
+	const struct autoadmin_node *from = nodes_find(a, move->from), *to = nodes_find(a, move->to);
 
 	if (!is_still_wanted(a, g, move))
 		return false;
@@ -478,7 +483,7 @@ static bool can_begin(struct aa *a, const struct group_view *g, const struct mov
 	return g->whole && may_move_to(g, to, group_view_member(g, from));
 }
 
-static void begin_group(struct aa *a, void *arg, struct group_view *g)
+static void begin_group(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	struct mover_pass *pass = arg;
 	struct moving *m = moves_of(a, g->p->group);
@@ -500,7 +505,7 @@ static void begin_group(struct aa *a, void *arg, struct group_view *g)
 	}
 }
 
-void mover_begin(struct aa *a, struct mover_pass *pass)
+void mover_begin(struct autoadmin *a, struct mover_pass *pass)
 {
 	if (pass->waiting > 0)
 		group_view_each(a, begin_group, pass);
@@ -509,7 +514,7 @@ void mover_begin(struct aa *a, struct mover_pass *pass)
 /* --- for node_admin.c --------------------------------------------------------------------------------------------- */
 
 struct drain_check {
-	const struct aa_node *of;
+	const struct autoadmin_node *of;
 	size_t stuck;                   /* its replicas that no other node can take */
 	size_t outdated;                /* nodes that could take those if they were upgraded */
 	size_t unarchived;              /* its replicas that have waited for the archive for more than a round */
@@ -518,10 +523,10 @@ struct drain_check {
 	size_t lacking[LACKS_ROWS + 1]; /* the same of groups whose other replicas are not complete, by their state */
 };
 
-static void count_lacking(const struct aa *a, struct drain_check *check, const struct group_view *g)
+static void count_lacking(const struct autoadmin *a, struct drain_check *check, const struct group_view *g)
 {
 	const struct moving *m = moves_of(a, g->p->group);
-	const struct aa_node *to = moves_is_of_replica(m) ? nodes_find(a, m->move.to) : NULL;
+	const struct autoadmin_node *to = moves_is_of_replica(m) ? nodes_find(a, m->move.to) : NULL;
 	enum completeness c = completeness_of_members(a, g, NULL);
 	uint64_t changed_at = MAX(g->p->reconfigure_at, m != NULL ? m->begun_at : 0);
 
@@ -533,7 +538,7 @@ static void count_lacking(const struct aa *a, struct drain_check *check, const s
 	check->unarchived += c == LACKS_LOG && a->now >= MAX(changed_at, a->lease->loaded_at) + COMPLETENESS_ROUND_MS;
 }
 
-static void count_stuck(struct aa *a, void *arg, struct group_view *g)
+static void count_stuck(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	struct drain_check *check = arg;
 	uint32_t from = group_view_member(g, check->of);
@@ -551,7 +556,7 @@ static void count_stuck(struct aa *a, void *arg, struct group_view *g)
 		check->unhealed += g->node[i] == NULL || !node_is_up(g->node[i]);
 }
 
-const char *mover_drain_obstacle(struct aa *a, const struct aa_node *n)
+const char *mover_drain_obstacle(struct autoadmin *a, const struct autoadmin_node *n)
 {
 	struct drain_check check = { .of = n };
 
@@ -581,7 +586,7 @@ const char *mover_drain_obstacle(struct aa *a, const struct aa_node *n)
 	return NULL;
 }
 
-bool mover_can_drain(struct aa *a, const struct aa_node *n, bool *outdated)
+bool mover_can_drain(struct autoadmin *a, const struct autoadmin_node *n, bool *outdated)
 {
 	struct drain_check check = { .of = n };
 
@@ -591,7 +596,7 @@ bool mover_can_drain(struct aa *a, const struct aa_node *n, bool *outdated)
 	return check.stuck == 0;
 }
 
-size_t mover_count_replicas(struct aa *a, const struct aa_node *n)
+size_t mover_count_replicas(struct autoadmin *a, const struct autoadmin_node *n)
 {
 	recount_load(a);
 	return n->load.replicas > n->nreports ? n->load.replicas : n->nreports;

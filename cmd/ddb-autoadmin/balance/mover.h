@@ -27,14 +27,15 @@ struct mover_pass {
 };
 
 /* Go on with the moves that have begun, with drains, and with the growth of groups. */
-void mover_continue(struct aa *a, struct mover_pass *pass);
+void mover_continue(struct autoadmin *a, struct mover_pass *pass);
 /* After that: begin the moves that wait, as far as the budget allows. */
-void mover_begin(struct aa *a, struct mover_pass *pass);
+void mover_begin(struct autoadmin *a, struct mover_pass *pass);
 
 /* Why the drain of n does not get on, and what to do, for people.  NULL: it gets on, or is done. */
-const char *mover_drain_obstacle(struct aa *a, const struct aa_node *n);
+const char *mover_drain_obstacle(struct autoadmin *a, const struct autoadmin_node *n);
 /* Has each replica of n a node to go to?  If not, *outdated says whether MOVER_OUTDATED is the reason. */
-bool mover_can_drain(struct aa *a, const struct aa_node *n, bool *outdated);
-size_t mover_count_replicas(struct aa *a, const struct aa_node *n); /* groups that n has or is a member of */
+bool mover_can_drain(struct autoadmin *a, const struct autoadmin_node *n, bool *outdated);
+size_t mover_count_replicas(struct autoadmin *a,
+                            const struct autoadmin_node *n); /* groups that n has or is a member of */
 
 #endif

@@ -9,7 +9,7 @@
 #define STUCK_MS 10000
 #define PART_MS 60000 /* after a split, its parts are parted within this time or never */
 
-struct moving *moves_of(const struct aa *a, uint64_t group)
+struct moving *moves_of(const struct autoadmin *a, uint64_t group)
 {
 	struct moving *m;
 
@@ -17,7 +17,7 @@ struct moving *moves_of(const struct aa *a, uint64_t group)
 	return m;
 }
 
-struct moving *moves_note(struct aa *a, uint64_t group)
+struct moving *moves_note(struct autoadmin *a, uint64_t group)
 {
 	struct moving *m = moves_of(a, group);
 
@@ -29,7 +29,7 @@ struct moving *moves_note(struct aa *a, uint64_t group)
 	return m;
 }
 
-struct moving *moves_want(struct aa *a, uint64_t group, const struct move *move)
+struct moving *moves_want(struct autoadmin *a, uint64_t group, const struct move *move)
 {
 	struct moving *m = moves_note(a, group);
 
@@ -40,13 +40,13 @@ struct moving *moves_want(struct aa *a, uint64_t group, const struct move *move)
 	return m;
 }
 
-void moves_end(struct aa *a, struct moving *m)
+void moves_end(struct autoadmin *a, struct moving *m)
 {
 	m->stage = MOVE_NONE;
 	m->alive_at = a->now;
 }
 
-static struct moving *begin_anew(struct aa *a, uint64_t group)
+static struct moving *begin_anew(struct autoadmin *a, uint64_t group)
 {
 	struct moving *m = moves_note(a, group);
 
@@ -58,7 +58,7 @@ static struct moving *begin_anew(struct aa *a, uint64_t group)
 	return m;
 }
 
-void moves_note_split(struct aa *a, const struct aa_split *s)
+void moves_note_split(struct autoadmin *a, const struct autoadmin_split *s)
 {
 	struct moving *child = begin_anew(a, s->child);
 
@@ -68,16 +68,16 @@ void moves_note_split(struct aa *a, const struct aa_split *s)
 		child->parent = s->group;
 }
 
-void moves_cancel_waiting(struct aa *a)
+void moves_cancel_waiting(struct autoadmin *a)
 {
 	for (struct moving *m = a->moves->by_group; m != NULL; m = m->hh.next)
 		if (m->stage == MOVE_WAITING)
 			moves_end(a, m);
 }
 
-static const char *name_of(const struct aa *a, uint32_t incarnation)
+static const char *name_of(const struct autoadmin *a, uint32_t incarnation)
 {
-	const struct aa_node *n = nodes_find(a, incarnation);
+	const struct autoadmin_node *n = nodes_find(a, incarnation);
 
 	return n != NULL ? n->name : "(removed)";
 }
@@ -87,7 +87,7 @@ static const char *what_moves(const struct move *m)
 	return m->action == PLANNER_LEAD ? "the leadership" : m->leads ? "a replica and the leadership" : "a replica";
 }
 
-static void record_event(struct aa *a, const struct moving *m, const char *before, const char *behind)
+static void record_event(struct autoadmin *a, const struct moving *m, const char *before, const char *behind)
 {
 	log_info("%spartition %llu%s", before, (unsigned long long)m->group, behind);
 	events_add(a, &(struct event){ .kind = "balance",
@@ -99,7 +99,7 @@ static void record_event(struct aa *a, const struct moving *m, const char *befor
 }
 
 /* The more of a snapshot would be lost, the longer a move may stall.  A drain takes its joiner up again anyway. */
-static bool has_stalled(const struct aa *a, const struct moving *m)
+static bool has_stalled(const struct autoadmin *a, const struct moving *m)
 {
 	uint64_t spent = m->stage == MOVE_REPLICA && m->move.reason != PLANNER_DRAIN ? m->alive_at - m->begun_at : 0;
 	uint64_t stalled = a->now - m->alive_at;
@@ -108,7 +108,7 @@ static bool has_stalled(const struct aa *a, const struct moving *m)
 }
 
 /* Otherwise the planner or the drain would make the same step again at once, and for ever. */
-static void avoid_target(const struct aa *a, struct moving *m)
+static void avoid_target(const struct autoadmin *a, struct moving *m)
 {
 	struct planner_partition_memory *memory = &m->memory;
 
@@ -120,7 +120,7 @@ static void avoid_target(const struct aa *a, struct moving *m)
 		memory->left[memory->nleft++] = m->move.to;
 }
 
-static void give_up(struct aa *a, struct moving *m)
+static void give_up(struct autoadmin *a, struct moving *m)
 {
 	char *before = mem_fmt("node %s does not get %s of ", name_of(a, m->move.to),
 	                       m->stage == MOVE_LEADERSHIP ? "the leadership" : what_moves(&m->move));
@@ -131,13 +131,13 @@ static void give_up(struct aa *a, struct moving *m)
 	moves_end(a, m);
 }
 
-static void forget(struct aa *a, struct moving *m)
+static void forget(struct autoadmin *a, struct moving *m)
 {
 	HASH_DEL(a->moves->by_group, m);
 	free(m);
 }
 
-void moves_expire(struct aa *a)
+void moves_expire(struct autoadmin *a)
 {
 	struct moving *m, *next;
 
@@ -154,7 +154,7 @@ void moves_expire(struct aa *a)
 	}
 }
 
-void moves_clear(struct aa *a)
+void moves_clear(struct autoadmin *a)
 {
 	struct moving *m, *next;
 
@@ -169,9 +169,9 @@ static unsigned percent_of(uint32_t pressure)
 	return (pressure + MSG_PRESSURE_FULL / 200) / (MSG_PRESSURE_FULL / 100);
 }
 
-void moves_why(const struct aa *a, const struct move *m, struct buf *out)
+void moves_why(const struct autoadmin *a, const struct move *m, struct buf *out)
 {
-	const struct aa_node *n = nodes_find(a, m->relieved);
+	const struct autoadmin_node *n = nodes_find(a, m->relieved);
 	const char *name = name_of(a, m->relieved);
 
 	switch (m->reason) {
@@ -199,7 +199,7 @@ void moves_why(const struct aa *a, const struct move *m, struct buf *out)
 }
 
 /* Moves for equal numbers and for drains come by the hundred.  Their events name no table, so that they are merged. */
-void moves_record_event(struct aa *a, const struct aa_table *t, const struct moving *m)
+void moves_record_event(struct autoadmin *a, const struct autoadmin_table *t, const struct moving *m)
 {
 	const struct move *move = &m->move;
 	char *before = mem_fmt("node %s gets %s of ", name_of(a, move->to), what_moves(move)), *behind;

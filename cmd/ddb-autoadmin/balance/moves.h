@@ -5,7 +5,7 @@
 #ifndef AUTOADMIN_MOVES_H
 #define AUTOADMIN_MOVES_H
 
-#include "catalog/split_rows.h"
+#include "catalogue/split_rows.h"
 #include "nodes/node.h"
 #include "plan/planner.h"
 
@@ -48,19 +48,19 @@ struct moves {
 	struct moving *by_group; /* uthash */
 };
 
-struct moving *moves_of(const struct aa *a, uint64_t group); /* NULL: there is none */
-struct moving *moves_note(struct aa *a, uint64_t group);     /* makes one if there is none */
-struct moving *moves_want(struct aa *a, uint64_t group, const struct move *move);
-void moves_end(struct aa *a, struct moving *m);
+struct moving *moves_of(const struct autoadmin *a, uint64_t group); /* NULL: there is none */
+struct moving *moves_note(struct autoadmin *a, uint64_t group);     /* makes one if there is none */
+struct moving *moves_want(struct autoadmin *a, uint64_t group, const struct move *move);
+void moves_end(struct autoadmin *a, struct moving *m);
 /* A split is done.  If it was for throughput, its child is to get another leader. */
-void moves_note_split(struct aa *a, const struct aa_split *s);
-void moves_cancel_waiting(struct aa *a);
+void moves_note_split(struct autoadmin *a, const struct autoadmin_split *s);
+void moves_cancel_waiting(struct autoadmin *a);
 /*
  * Call this after a pass has come by all groups.  It ends the moves that have stalled and those of groups that are
  * gone, and forgets what is old.
  */
-void moves_expire(struct aa *a);
-void moves_clear(struct aa *a);
+void moves_expire(struct autoadmin *a);
+void moves_clear(struct autoadmin *a);
 
 static inline bool moves_is_active(const struct moving *m)
 {
@@ -74,7 +74,8 @@ static inline bool moves_is_of_replica(const struct moving *m)
 }
 
 /* For people: "node a has a pressure of 96 %, and the mean is 31 %". */
-void moves_why(const struct aa *a, const struct move *m, struct buf *out);
-void moves_record_event(struct aa *a, const struct aa_table *t, const struct moving *m); /* t NULL: the catalogue */
+void moves_why(const struct autoadmin *a, const struct move *m, struct buf *out);
+void moves_record_event(struct autoadmin *a, const struct autoadmin_table *t,
+                        const struct moving *m); /* t NULL: the catalogue */
 
 #endif

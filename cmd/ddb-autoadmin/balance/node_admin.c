@@ -6,10 +6,10 @@
 #include "balance/mover.h"
 #include "balance/rebalance.h"
 #include "base/log.h"
-#include "catalog/catalogue.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
-#include "catalog/node_rows.h"
+#include "catalogue/catalogue.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
+#include "catalogue/node_rows.h"
 #include "control/push.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -20,7 +20,7 @@ enum node_verb { ADD, DRAIN, FORCE, ACTIVATE, REMOVE, REMOVE_LOST, MARK /* by au
 struct node_change {
 	uint64_t conn, rid; /* 0: nobody waits */
 	enum node_verb verb;
-	struct aa_node like; /* strings owned.  ADD: the new node; otherwise only its name counts */
+	struct autoadmin_node like; /* strings owned.  ADD: the new node; otherwise only its name counts */
 };
 
 static void free_node_change(struct node_change *w)
@@ -30,9 +30,9 @@ static void free_node_change(struct node_change *w)
 }
 
 /* Returns false, for build functions. */
-static bool refuse_change(struct aa *a, struct node_change *w, enum result r, const char *text)
+static bool refuse_change(struct autoadmin *a, struct node_change *w, enum result r, const char *text)
 {
-	struct aa_node *n = w->verb == MARK ? nodes_by_name(a, bytes_str(w->like.name)) : NULL;
+	struct autoadmin_node *n = w->verb == MARK ? nodes_by_name(a, bytes_str(w->like.name)) : NULL;
 
 	if (n != NULL)
 		n->marking = false;
@@ -42,7 +42,7 @@ static bool refuse_change(struct aa *a, struct node_change *w, enum result r, co
 }
 
 /* The answer to `node-add` is the node as the cluster file is to have it. */
-static void answer_node(struct aa *a, struct node_change *w, const struct aa_node *n)
+static void answer_node(struct autoadmin *a, struct node_change *w, const struct autoadmin_node *n)
 {
 	struct buf b = { 0 };
 
@@ -56,9 +56,9 @@ static void answer_node(struct aa *a, struct node_change *w, const struct aa_nod
 
 /* --- building the change ------------------------------------------------------------------------------------------ */
 
-static bool build_add(struct aa *a, struct node_change *w, struct catalogue_write *write)
+static bool build_add(struct autoadmin *a, struct node_change *w, struct catalogue_write *write)
 {
-	struct aa_node *old = nodes_by_name(a, bytes_str(w->like.name));
+	struct autoadmin_node *old = nodes_by_name(a, bytes_str(w->like.name));
 	const char *limit = nodes_limit(a, NULL, a->changes->next.incarnation);
 
 	if (a->options.cluster->hosts_n > 0)
@@ -86,10 +86,10 @@ static bool build_add(struct aa *a, struct node_change *w, struct catalogue_writ
 	return true;
 }
 
-static bool put_node_row(struct aa *a, struct catalogue_write *write, const struct aa_node *n, enum node_wanted wanted,
-                         bool forced, bool retired)
+static bool put_node_row(struct autoadmin *a, struct catalogue_write *write, const struct autoadmin_node *n,
+                         enum node_wanted wanted, bool forced, bool retired)
 {
-	struct aa_node like = *n;
+	struct autoadmin_node like = *n;
 
 	like.wanted = wanted;
 	like.forced = forced;
@@ -98,7 +98,8 @@ static bool put_node_row(struct aa *a, struct catalogue_write *write, const stru
 	return true;
 }
 
-static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_write *write, const struct aa_node *n)
+static bool build_remove(struct autoadmin *a, struct node_change *w, struct catalogue_write *write,
+                         const struct autoadmin_node *n)
 {
 	bool never = n->attempt == NODE_NEVER_JOINED;
 	char *text;
@@ -123,10 +124,10 @@ static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_w
  * No node can take the replicas of n.  A node that is not up yet may do so in a moment; then the client should retry.
  * If n is down, only a node that has yet to send its first report is waited for.
  */
-static bool refuse_drain(struct aa *a, struct node_change *w, const struct aa_node *n, bool outdated)
+static bool refuse_drain(struct autoadmin *a, struct node_change *w, const struct autoadmin_node *n, bool outdated)
 {
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		const struct aa_node *o = a->nodes->v[i];
+		const struct autoadmin_node *o = a->nodes->v[i];
 		char *text;
 
 		if (o == n || o->wanted != NODE_ACTIVE || (node_is_up(o) ? o->known : !node_is_up(n)))
@@ -149,10 +150,10 @@ static bool refuse_drain(struct aa *a, struct node_change *w, const struct aa_no
 		"partition: if `ddb status` shows a disk that hangs, repair it; otherwise add a node first");
 }
 
-static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *write)
+static bool build_node_change(struct autoadmin *a, void *arg, struct catalogue_write *write)
 {
 	struct node_change *w = arg;
-	struct aa_node *n = nodes_by_name(a, bytes_str(w->like.name));
+	struct autoadmin_node *n = nodes_by_name(a, bytes_str(w->like.name));
 	bool outdated;
 
 	if (w->verb == ADD)
@@ -184,10 +185,10 @@ static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *w
 	return put_node_row(a, write, n, w->like.wanted, w->like.forced, false);
 }
 
-static void on_node_changed(struct aa *a, void *arg, enum result r)
+static void on_node_changed(struct autoadmin *a, void *arg, enum result r)
 {
 	struct node_change *w = arg;
-	struct aa_node *n = nodes_by_name(a, bytes_str(w->like.name));
+	struct autoadmin_node *n = nodes_by_name(a, bytes_str(w->like.name));
 	bool removes = w->verb == REMOVE || w->verb == REMOVE_LOST;
 	const char *news = w->verb == ADD ? "added" : removes ? "removed" : nodes_wanted_name(w->like.wanted);
 
@@ -217,13 +218,13 @@ static void on_node_changed(struct aa *a, void *arg, enum result r)
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
 
-static void queue_node_change(struct aa *a, struct node_change *w)
+static void queue_node_change(struct autoadmin *a, struct node_change *w)
 {
 	if (!changes_queue(a, &(struct change){ .build = build_node_change, .done = on_node_changed, .arg = w }))
 		refuse_change(a, w, RESULT_OVERLOADED, "too many changes are queued; try again");
 }
 
-static void mark_node(struct aa *a, struct aa_node *n, enum node_wanted wanted)
+static void mark_node(struct autoadmin *a, struct autoadmin_node *n, enum node_wanted wanted)
 {
 	struct node_change *w;
 
@@ -245,7 +246,8 @@ static bool get_text(struct bytes item, const char *name, size_t most, char **ou
 	return true;
 }
 
-static void request_change(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m, enum node_verb verb)
+static void request_change(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                           enum node_verb verb)
 {
 	struct node_change *w = mem_new(sizeof *w);
 
@@ -263,39 +265,39 @@ static void request_change(struct aa *a, uint64_t conn, uint64_t rid, const stru
 		queue_node_change(a, w);
 }
 
-void node_admin_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void node_admin_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	request_change(a, conn, rid, m, ADD);
 }
 
-void node_admin_drain_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void node_admin_drain_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	request_change(a, conn, rid, m, DRAIN);
 }
 
-void node_admin_force_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void node_admin_force_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	request_change(a, conn, rid, m, FORCE);
 }
 
-void node_admin_activate_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void node_admin_activate_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	request_change(a, conn, rid, m, ACTIVATE);
 }
 
-void node_admin_remove_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void node_admin_remove_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	request_change(a, conn, rid, m, REMOVE);
 }
 
-void node_admin_lost_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void node_admin_lost_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	request_change(a, conn, rid, m, REMOVE_LOST);
 }
 
 /* --- nodes that are down for long --------------------------------------------------------------------------------- */
 
-static bool zone_has_substitute(struct aa *a, const struct aa_node *n)
+static bool zone_has_substitute(struct autoadmin *a, const struct autoadmin_node *n)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (a->nodes->v[i] != n && node_can_take_replica(a->nodes->v[i]) &&
@@ -304,12 +306,12 @@ static bool zone_has_substitute(struct aa *a, const struct aa_node *n)
 	return false;
 }
 
-void node_admin_tick(struct aa *a)
+void node_admin_tick(struct autoadmin *a)
 {
 	if (!lease_active(a) || !nodes_all_known(a))
 		return;
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		struct aa_node *n = a->nodes->v[i];
+		struct autoadmin_node *n = a->nodes->v[i];
 
 		if (node_is_up(n))
 			n->up_at = a->now;

@@ -11,7 +11,7 @@
 #define ENTRIES_PER_MS_MAX 100 /* by which a leader's report may be ahead because it is newer */
 
 struct count {
-	const struct aa_node *n;
+	const struct autoadmin_node *n;
 	size_t member, behind; /* groups */
 };
 
@@ -23,7 +23,7 @@ static bool lags(const struct replica_report *s, const struct replica_report *le
 }
 
 /* Is n about to become a member again: in place of a lost disk, or of the log replica that stands in for it? */
-static bool is_returning(const struct group_view *g, const struct aa_node *n)
+static bool is_returning(const struct group_view *g, const struct autoadmin_node *n)
 {
 	const struct replica_report *s = replicas_on(n, g->p->group);
 
@@ -37,7 +37,7 @@ static bool is_returning(const struct group_view *g, const struct aa_node *n)
 	return false;
 }
 
-static void count_group(struct aa *a, void *arg, struct group_view *g)
+static void count_group(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	struct count *c = arg;
 	const struct replica_report *s = replicas_on(c->n, g->p->group);
@@ -54,7 +54,7 @@ static void count_group(struct aa *a, void *arg, struct group_view *g)
 }
 
 /* To be freed; NULL: it is ready. */
-static char *why_not(struct aa *a, const struct aa_node *n, bool was_ready)
+static char *why_not(struct autoadmin *a, const struct autoadmin_node *n, bool was_ready)
 {
 	struct count c = { .n = n };
 
@@ -77,7 +77,7 @@ static char *why_not(struct aa *a, const struct aa_node *n, bool was_ready)
 	                    : NULL;
 }
 
-void readiness_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void readiness_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	char *why = why_not(a, nodes_by_name(a, m->name), m->body.n == 1 && m->body.p[0] == 1);
 

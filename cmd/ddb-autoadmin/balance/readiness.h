@@ -9,8 +9,8 @@
 #ifndef AUTOADMIN_READINESS_H
 #define AUTOADMIN_READINESS_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
-void readiness_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void readiness_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -6,7 +6,7 @@
 #include "balance/log_replicas.h"
 #include "balance/mover.h"
 #include "balance/splits.h"
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "events/events.h"
 #include "nodes/nodes.h"
 
@@ -43,14 +43,14 @@ static uint64_t replicas_above_mean(const struct planner_node *n, const struct z
 }
 
 /* Heat, disk space or the operator may keep the numbers of replicas unequal.  Then nobody should wait for moves. */
-static void count_surplus(struct aa *a, const struct planner_cluster *c)
+static void count_surplus(struct autoadmin *a, const struct planner_cluster *c)
 {
 	bool evening = c->moves > 0 || (!a->rebalance->off && a->now < a->rebalance->evening_at + EVENING_MS);
 	struct zone_count *zones = count_zones(c);
 	uint64_t all = 0;
 
 	for (size_t i = 0; i < c->nnodes; i++) {
-		struct aa_node *n = a->nodes->v[i];
+		struct autoadmin_node *n = a->nodes->v[i];
 		uint64_t above = replicas_above_mean(&c->node[i], &zones[c->node[i].zone]);
 
 		all += above;
@@ -59,7 +59,7 @@ static void count_surplus(struct aa *a, const struct planner_cluster *c)
 			n->load.surplus = above;
 	}
 	for (const struct moving *m = a->moves->by_group; m != NULL; m = m->hh.next) {
-		struct aa_node *from = moves_is_of_replica(m) ? nodes_find(a, m->move.from) : NULL;
+		struct autoadmin_node *from = moves_is_of_replica(m) ? nodes_find(a, m->move.from) : NULL;
 
 		if (from != NULL && from->wanted == NODE_ACTIVE)
 			from->load.surplus++;
@@ -71,7 +71,7 @@ static void count_surplus(struct aa *a, const struct planner_cluster *c)
 
 /* --- plans -------------------------------------------------------------------------------------------------------- */
 
-static void begin_split(struct aa *a, const struct surveyed *of, const struct move *move)
+static void begin_split(struct autoadmin *a, const struct surveyed *of, const struct move *move)
 {
 	struct moving *m = moves_note(a, of->p->group);
 	struct buf text = { 0 };
@@ -95,7 +95,7 @@ static void begin_split(struct aa *a, const struct surveyed *of, const struct mo
 	buf_fini(&text);
 }
 
-void rebalance_adopt(struct aa *a, const struct survey *s)
+void rebalance_adopt(struct autoadmin *a, const struct survey *s)
 {
 	survey_remember(s, &a->rebalance->memory);
 	for (const struct planner_step *step = s->steps; step < s->steps + s->nsteps; step++) {
@@ -117,7 +117,7 @@ void rebalance_adopt(struct aa *a, const struct survey *s)
 	}
 }
 
-static void explain_heat(struct aa *a, const struct survey *s)
+static void explain_heat(struct autoadmin *a, const struct survey *s)
 {
 	struct msg_hot_group m;
 
@@ -126,7 +126,7 @@ static void explain_heat(struct aa *a, const struct survey *s)
 			hot_splits_explain(a, s->of[i].t, &m);
 }
 
-bool rebalance_may_plan(struct aa *a, const char **why)
+bool rebalance_may_plan(struct autoadmin *a, const char **why)
 {
 	*why = NULL;
 	if (!nodes_all_known(a))
@@ -136,7 +136,7 @@ bool rebalance_may_plan(struct aa *a, const char **why)
 	return *why == NULL;
 }
 
-static enum survey_scope scope_of(struct aa *a)
+static enum survey_scope scope_of(struct autoadmin *a)
 {
 	const char *why;
 
@@ -145,7 +145,7 @@ static enum survey_scope scope_of(struct aa *a)
 	return a->rebalance->off ? SURVEY_OFF : SURVEY_ON;
 }
 
-static size_t make_plan(struct aa *a)
+static size_t make_plan(struct autoadmin *a)
 {
 	struct survey s;
 	size_t steps;
@@ -161,10 +161,10 @@ static size_t make_plan(struct aa *a)
 	return steps;
 }
 
-void rebalance_tick(struct aa *a)
+void rebalance_tick(struct autoadmin *a)
 {
 	struct mover_pass pass = { 0 };
-	uint64_t began = aa_cpu_ms(a), took;
+	uint64_t began = autoadmin_cpu_ms(a), took;
 
 	if (!lease_active(a) || a->now < a->rebalance->next_at || !nodes_all_known(a))
 		return;
@@ -173,14 +173,14 @@ void rebalance_tick(struct aa *a)
 	mover_begin(a, &pass);
 	metrics_add(&a->rebalance->begun, pass.begun);
 	a->rebalance->under_way = pass.moves + pass.waiting + pass.transfers + pass.leaving + pass.growth.groups;
-	took = aa_cpu_ms(a) - began;
+	took = autoadmin_cpu_ms(a) - began;
 	if (a->rebalance->under_way > 0)
-		a->rebalance->next_at = a->now + PASS_MS + aa_rest_ms(took, PASS_REST);
+		a->rebalance->next_at = a->now + PASS_MS + autoadmin_rest_ms(took, PASS_REST);
 	else
-		a->rebalance->next_at = a->now + IDLE_MS + aa_rest_ms(took, IDLE_REST);
+		a->rebalance->next_at = a->now + IDLE_MS + autoadmin_rest_ms(took, IDLE_REST);
 }
 
-void rebalance_clear(struct aa *a)
+void rebalance_clear(struct autoadmin *a)
 {
 	a->rebalance->off = false;
 	survey_forget(&a->rebalance->memory);

@@ -18,10 +18,10 @@ struct rebalance {
 	struct metrics_count begun, transfers;
 };
 
-void rebalance_tick(struct aa *a);
+void rebalance_tick(struct autoadmin *a);
 /* Is the cluster in a state for which the planner can make steps?  If not, *why says so, for people. */
-bool rebalance_may_plan(struct aa *a, const char **why);
-void rebalance_adopt(struct aa *a, const struct survey *s); /* have the steps of this plan carried out */
-void rebalance_clear(struct aa *a);
+bool rebalance_may_plan(struct autoadmin *a, const char **why);
+void rebalance_adopt(struct autoadmin *a, const struct survey *s); /* have the steps of this plan carried out */
+void rebalance_clear(struct autoadmin *a);
 
 #endif

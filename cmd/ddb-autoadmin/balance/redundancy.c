@@ -5,7 +5,7 @@
 #include "balance/group_view.h"
 #include "balance/losses.h"
 #include "balance/rebalance.h"
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "events/troubles.h"
 #include "json/json.h"
 #include "nodes/nodes.h"
@@ -31,14 +31,14 @@ struct census {
  * Is the last status of n too old to show its replica of a new group?  Nodes report at different times, so one may show
  * a busy group while the status of another is from before the group's first entry.
  */
-static bool is_too_early(const struct group_view *g, const struct aa_node *n)
+static bool is_too_early(const struct group_view *g, const struct autoadmin_node *n)
 {
 	if (g->p->parent != 0)
 		return g->p->split_at != 0 && n->poll.status_at < g->p->split_at + START_MS;
 	return g->s->config_slot == 0 && (g->p->running_at == 0 || n->poll.status_at < g->p->running_at + START_MS);
 }
 
-static bool has_data(const struct group_view *g, const struct aa_node *n)
+static bool has_data(const struct group_view *g, const struct autoadmin_node *n)
 {
 	const struct replica_report *s = replicas_on(n, g->p->group);
 
@@ -49,7 +49,7 @@ static bool has_data(const struct group_view *g, const struct aa_node *n)
 }
 
 /* A log replica stands in for a node that is down, if there is one. */
-static void count_group(struct aa *a, void *arg, struct group_view *g)
+static void count_group(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	struct census *c = arg;
 	uint32_t sound = 0, away = 0, retired = 0;
@@ -72,17 +72,17 @@ static void count_group(struct aa *a, void *arg, struct group_view *g)
 	c->fewest = MIN(c->fewest, sound);
 }
 
-static bool is_active(const struct aa_node *n)
+static bool is_active(const struct autoadmin_node *n)
 {
 	return node_has_joined(n) && n->wanted == NODE_ACTIVE;
 }
 
-static bool is_available(const struct aa_node *n)
+static bool is_available(const struct autoadmin_node *n)
 {
 	return is_active(n) && node_is_up(n) && !n->sick;
 }
 
-static struct census take_census(struct aa *a)
+static struct census take_census(struct autoadmin *a)
 {
 	struct census c = { .fewest = PARTITION_REPLICAS,
 		            .zones = nodes_count_zones(a, is_active, PARTITION_REPLICAS),
@@ -111,7 +111,7 @@ static void explain_trouble(const struct census *c, struct buf *out)
 		buf_str(out, "; the others are being copied, and nothing needs to be done");
 }
 
-static void explain_remark(const struct aa *a, const struct census *c, struct buf *out)
+static void explain_remark(const struct autoadmin *a, const struct census *c, struct buf *out)
 {
 	if (c->lacking > 0 && c->zones == 1 && a->nodes->n == 1)
 		buf_str(out, "the data has one replica; it gets three when three zones have a node");
@@ -127,7 +127,7 @@ static void explain_remark(const struct aa *a, const struct census *c, struct bu
 		        c->away, c->partitions);
 }
 
-static struct census update_trouble(struct aa *a)
+static struct census update_trouble(struct autoadmin *a)
 {
 	struct census c = take_census(a);
 	struct buf text = { 0 };
@@ -139,18 +139,18 @@ static struct census update_trouble(struct aa *a)
 	return c;
 }
 
-void redundancy_tick(struct aa *a)
+void redundancy_tick(struct autoadmin *a)
 {
-	uint64_t began = aa_cpu_ms(a);
+	uint64_t began = autoadmin_cpu_ms(a);
 
 	if (!lease_active(a) || a->now < a->rebalance->census_at)
 		return;
 	update_trouble(a);
 	losses_report(a);
-	a->rebalance->census_at = a->now + COUNT_MS + aa_rest_ms(aa_cpu_ms(a) - began, COUNT_REST);
+	a->rebalance->census_at = a->now + COUNT_MS + autoadmin_rest_ms(autoadmin_cpu_ms(a) - began, COUNT_REST);
 }
 
-void redundancy_write(struct aa *a, struct json_write *w)
+void redundancy_write(struct autoadmin *a, struct json_write *w)
 {
 	struct buf remark = { 0 };
 	struct census c;

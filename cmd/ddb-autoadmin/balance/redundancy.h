@@ -5,12 +5,12 @@
 #ifndef AUTOADMIN_REDUNDANCY_H
 #define AUTOADMIN_REDUNDANCY_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 struct json_write;
 
-void redundancy_tick(struct aa *a);
+void redundancy_tick(struct autoadmin *a);
 /* Count anew, bring the trouble up to date, and write the report's member "redundancy". */
-void redundancy_write(struct aa *a, struct json_write *w);
+void redundancy_write(struct autoadmin *a, struct json_write *w);
 
 #endif

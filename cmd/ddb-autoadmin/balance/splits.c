@@ -7,9 +7,9 @@
 #include "balance/split_turns.h"
 #include "base/fault.h"
 #include "base/log.h"
-#include "catalog/catalogue.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
+#include "catalogue/catalogue.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
 #include "control/node_poll.h"
 #include "control/push.h"
 #include "data/attr.h"
@@ -35,7 +35,7 @@ static const char *const reasons[] = {
 	[SPLIT_WARM] = "; the warm throughput needs more partitions",
 };
 
-void splits_clear(struct aa *a)
+void splits_clear(struct autoadmin *a)
 {
 	while (a->split_rows->pending != NULL)
 		split_rows_unlink(&a->split_rows->pending);
@@ -46,14 +46,14 @@ void splits_clear(struct aa *a)
 /*
  * The split of an index changes its table's definition, too, so it must not share a write with a change of that table.
  */
-static struct bytes change_subject(struct aa *a, struct bytes name)
+static struct bytes change_subject(struct autoadmin *a, struct bytes name)
 {
-	const struct aa_table *t = state_table(a, name), *owner = t != NULL ? state_owner(a, t, NULL) : NULL;
+	const struct autoadmin_table *t = state_table(a, name), *owner = t != NULL ? state_owner(a, t, NULL) : NULL;
 
 	return bytes_copy(owner != NULL ? owner->t.name : name);
 }
 
-static size_t partition_index(const struct aa_table *t, uint64_t group)
+static size_t partition_index(const struct autoadmin_table *t, uint64_t group)
 {
 	size_t i = 0;
 
@@ -62,9 +62,9 @@ static size_t partition_index(const struct aa_table *t, uint64_t group)
 	return i;
 }
 
-static const struct aa_split *split_of(const struct aa *a, uint64_t group)
+static const struct autoadmin_split *split_of(const struct autoadmin *a, uint64_t group)
 {
-	const struct aa_split *s = a->split_rows->pending;
+	const struct autoadmin_split *s = a->split_rows->pending;
 
 	while (s != NULL && s->group != group)
 		s = s->next;
@@ -74,21 +74,21 @@ static const struct aa_split *split_of(const struct aa *a, uint64_t group)
 /* --- 1. a split begins -------------------------------------------------------------------------------------------- */
 
 struct beginning {
-	uint64_t conn, rid; /* 0: autoadmin has begun the split itself */
-	struct bytes about; /* owned */
-	struct aa_split *s; /* in split_rows.queued.  Group 0: the partition with s->key, or the largest */
+	uint64_t conn, rid;        /* 0: autoadmin has begun the split itself */
+	struct bytes about;        /* owned */
+	struct autoadmin_split *s; /* in split_rows.queued.  Group 0: the partition with s->key, or the largest */
 };
 
-static struct aa_split **find_queued(struct aa *a, const struct aa_split *s)
+static struct autoadmin_split **find_queued(struct autoadmin *a, const struct autoadmin_split *s)
 {
-	struct aa_split **at = &a->split_rows->queued;
+	struct autoadmin_split **at = &a->split_rows->queued;
 
 	while (*at != s)
 		at = &(*at)->next;
 	return at;
 }
 
-static void free_beginning(struct aa *a, struct beginning *b)
+static void free_beginning(struct autoadmin *a, struct beginning *b)
 {
 	if (b->s != NULL)
 		split_rows_unlink(find_queued(a, b->s));
@@ -97,14 +97,14 @@ static void free_beginning(struct aa *a, struct beginning *b)
 }
 
 /* Returns false, for build functions. */
-static bool refuse_split(struct aa *a, struct beginning *b, enum result r, const char *text)
+static bool refuse_split(struct autoadmin *a, struct beginning *b, enum result r, const char *text)
 {
 	reply_result(a, b->conn, b->rid, r, text);
 	free_beginning(a, b);
 	return false;
 }
 
-static uint64_t bytes_of(struct aa *a, const struct aa_partition *p)
+static uint64_t bytes_of(struct autoadmin *a, const struct autoadmin_partition *p)
 {
 	const struct replica_report *s = replicas_freshest(a, p->group);
 
@@ -112,7 +112,7 @@ static uint64_t bytes_of(struct aa *a, const struct aa_partition *p)
 }
 
 /* The largest one that is not being split. */
-static size_t largest_partition(struct aa *a, const struct aa_table *t)
+static size_t largest_partition(struct autoadmin *a, const struct autoadmin_table *t)
 {
 	size_t best = t->nparts;
 
@@ -123,7 +123,7 @@ static size_t largest_partition(struct aa *a, const struct aa_table *t)
 	return best;
 }
 
-static size_t partition_with_key(const struct aa_table *t, struct bytes key)
+static size_t partition_with_key(const struct autoadmin_table *t, struct bytes key)
 {
 	size_t i = t->nparts - 1;
 
@@ -132,21 +132,21 @@ static size_t partition_with_key(const struct aa_table *t, struct bytes key)
 	return i;
 }
 
-static size_t count_pending(const struct aa *a, const struct aa_table *t)
+static size_t count_pending(const struct autoadmin *a, const struct autoadmin_table *t)
 {
 	size_t n = 0;
 
-	for (const struct aa_split *s = a->split_rows->pending; s != NULL; s = s->next)
+	for (const struct autoadmin_split *s = a->split_rows->pending; s != NULL; s = s->next)
 		n += s->table == t->t.id;
 	return n;
 }
 
-static bool has_room(struct aa *a, const struct aa_partition *p)
+static bool has_room(struct autoadmin *a, const struct autoadmin_partition *p)
 {
 	const struct replica_report *s = replicas_newest(a, p->group);
 
 	for (uint32_t i = 0; s != NULL && i < s->nmembers; i++) {
-		const struct aa_node *n = nodes_find(a, s->member[i]);
+		const struct autoadmin_node *n = nodes_find(a, s->member[i]);
 
 		if (n != NULL && n->nreports + SPLIT_TURNS_OF_NODE > NODE_GROUPS_MAX)
 			return false;
@@ -154,7 +154,7 @@ static bool has_room(struct aa *a, const struct aa_partition *p)
 	return true;
 }
 
-static void answer_child(struct aa *a, uint64_t conn, uint64_t rid, uint64_t child, const char *text, bool more)
+static void answer_child(struct autoadmin *a, uint64_t conn, uint64_t rid, uint64_t child, const char *text, bool more)
 {
 	struct item_build *b = &a->build;
 
@@ -166,12 +166,12 @@ static void answer_child(struct aa *a, uint64_t conn, uint64_t rid, uint64_t chi
 }
 
 /* The new group of an earlier request with this token, whose answer was lost; 0: there was none. */
-static uint64_t child_of_token(const struct aa *a, const struct aa_table *t, uint64_t token)
+static uint64_t child_of_token(const struct autoadmin *a, const struct autoadmin_table *t, uint64_t token)
 {
 	struct item_iter it = lineage_begin(t->t.definition);
 	struct lineage l;
 
-	for (const struct aa_split *s = a->split_rows->pending; s != NULL && token != 0; s = s->next)
+	for (const struct autoadmin_split *s = a->split_rows->pending; s != NULL && token != 0; s = s->next)
 		if (s->token == token)
 			return s->child;
 	while (token != 0 && lineage_next(&it, &l))
@@ -180,11 +180,11 @@ static uint64_t child_of_token(const struct aa *a, const struct aa_table *t, uin
 	return 0;
 }
 
-static bool build_begin(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_begin(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct beginning *b = arg;
-	struct aa_split *s = b->s;
-	struct aa_table *t = state_table(a, s->name);
+	struct autoadmin_split *s = b->s;
+	struct autoadmin_table *t = state_table(a, s->name);
 	size_t at;
 
 	if (t == NULL)
@@ -216,10 +216,10 @@ static bool build_begin(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_begun(struct aa *a, void *arg, enum result r)
+static void on_begun(struct autoadmin *a, void *arg, enum result r)
 {
 	struct beginning *b = arg;
-	struct aa_split *s = b->s;
+	struct autoadmin_split *s = b->s;
 
 	if (r != RESULT_OK) {
 		refuse_split(a, b, r, "the change could not be written to the catalogue; try again");
@@ -238,7 +238,8 @@ static void on_begun(struct aa *a, void *arg, enum result r)
 }
 
 /* like: group, key, token and reason of the split. */
-static void begin_split(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, const struct aa_split *like)
+static void begin_split(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes name,
+                        const struct autoadmin_split *like)
 {
 	struct beginning *b = mem_new(sizeof *b);
 
@@ -248,11 +249,11 @@ static void begin_split(struct aa *a, uint64_t conn, uint64_t rid, struct bytes 
 		.about = change_subject(a, name),
 		.s = mem_new(sizeof *b->s),
 	};
-	*b->s = (struct aa_split){ .name = bytes_copy(name),
-		                   .group = like->group,
-		                   .token = like->token,
-		                   .reason = like->reason,
-		                   .key = like->key.n > 0 ? bytes_copy(like->key) : BYTES_NONE };
+	*b->s = (struct autoadmin_split){ .name = bytes_copy(name),
+		                          .group = like->group,
+		                          .token = like->token,
+		                          .reason = like->reason,
+		                          .key = like->key.n > 0 ? bytes_copy(like->key) : BYTES_NONE };
 	split_rows_append(&a->split_rows->queued, b->s);
 	if (!changes_queue(a, &(struct change){ .about = b->about, .build = build_begin, .done = on_begun, .arg = b }))
 		refuse_split(a, b, RESULT_OVERLOADED, "too many changes are queued; try again");
@@ -262,13 +263,13 @@ static void begin_split(struct aa *a, uint64_t conn, uint64_t rid, struct bytes 
 
 /* The catalogue may be read again before the answer comes, so the request names its split by the child. */
 struct asking {
-	struct aa *a;
-	struct aa_node *leader;
+	struct autoadmin *a;
+	struct autoadmin_node *leader;
 	uint64_t child;
 	uint64_t indexes; /* the IndexVersion that the leader has reported */
 };
 
-static void set_result(struct aa_split *s, enum result r, struct bytes text)
+static void set_result(struct autoadmin_split *s, enum result r, struct bytes text)
 {
 	s->result = r;
 	free(s->text);
@@ -276,11 +277,11 @@ static void set_result(struct aa_split *s, enum result r, struct bytes text)
 }
 
 /* Is `partition` the child of s, with the upper part of the parent's key range? */
-static bool is_upper_part(struct aa *a, const struct aa_split *s, struct bytes partition)
+static bool is_upper_part(struct autoadmin *a, const struct autoadmin_split *s, struct bytes partition)
 {
-	const struct aa_table *t = state_table(a, s->name);
+	const struct autoadmin_table *t = state_table(a, s->name);
 	size_t at = t != NULL ? partition_index(t, s->group) : 0;
-	struct aa_partition child;
+	struct autoadmin_partition child;
 	struct msg_partition m;
 
 	return t != NULL && at < t->nparts && msg_get_partition(partition, &m, MSG_VERSION) &&
@@ -306,8 +307,8 @@ static bool get_answer(unsigned type, struct bytes body, struct msg_group_parted
 static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct asking *q = arg;
-	struct aa *a = q->a;
-	struct aa_split *s = *split_rows_find(&a->split_rows->pending, q->child);
+	struct autoadmin *a = q->a;
+	struct autoadmin_split *s = *split_rows_find(&a->split_rows->pending, q->child);
 	uint64_t indexes = q->indexes;
 	struct msg_group_parted m;
 
@@ -339,9 +340,9 @@ static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type
 	splits_tick(a);
 }
 
-static void ask_leader(struct aa *a, struct aa_split *s)
+static void ask_leader(struct autoadmin *a, struct autoadmin_split *s)
 {
-	struct aa_node *leader = replicas_leader(a, s->group);
+	struct autoadmin_node *leader = replicas_leader(a, s->group);
 	const struct msg_group_split m = { a->lease->epoch, s->group, s->child, s->key };
 	struct asking *q;
 
@@ -364,10 +365,10 @@ static void ask_leader(struct aa *a, struct aa_split *s)
 
 struct saving {
 	uint64_t child;
-	struct bytes about;        /* owned */
-	size_t at;                 /* the index of the parent in its table */
-	struct aa_partition upper; /* the child; its keys are views of the leader's answer */
-	struct table new, owner;   /* definitions; owner: of the table whose index this is */
+	struct bytes about;               /* owned */
+	size_t at;                        /* the index of the parent in its table */
+	struct autoadmin_partition upper; /* the child; its keys are views of the leader's answer */
+	struct table new, owner;          /* definitions; owner: of the table whose index this is */
 };
 
 static void free_saving(struct saving *v)
@@ -382,7 +383,8 @@ static void free_saving(struct saving *v)
  * The definition of t with a new version.
  *   l  a split to add; NULL: an index of t has other partitions now, so the groups of t must be told
  */
-static void redefine_table(struct aa *a, const struct aa_table *t, const struct lineage *l, struct table *out)
+static void redefine_table(struct autoadmin *a, const struct autoadmin_table *t, const struct lineage *l,
+                           struct table *out)
 {
 	struct item_iter it = item_iter(t->t.definition);
 	struct item_build *b = &a->build;
@@ -407,13 +409,13 @@ static void redefine_table(struct aa *a, const struct aa_table *t, const struct 
 	assert(ok);
 }
 
-static bool build_save(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_save(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct saving *v = arg;
-	struct aa_split *s = *split_rows_find(&a->split_rows->pending, v->child);
-	struct aa_table *t = s != NULL ? state_table(a, s->name) : NULL, *owner;
-	struct aa_table after;
-	struct aa_partition child;
+	struct autoadmin_split *s = *split_rows_find(&a->split_rows->pending, v->child);
+	struct autoadmin_table *t = s != NULL ? state_table(a, s->name) : NULL, *owner;
+	struct autoadmin_table after;
+	struct autoadmin_partition child;
 	struct msg_partition m;
 
 	if (t == NULL || t->t.id != s->table || !is_upper_part(a, s, s->partition)) {
@@ -446,7 +448,7 @@ static bool build_save(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void record_split(struct aa *a, const struct aa_table *t, const struct aa_split *s)
+static void record_split(struct autoadmin *a, const struct autoadmin_table *t, const struct autoadmin_split *s)
 {
 	struct buf table = { 0 };
 
@@ -456,11 +458,11 @@ static void record_split(struct aa *a, const struct aa_table *t, const struct aa
 	buf_fini(&table);
 }
 
-static void on_saved(struct aa *a, void *arg, enum result r)
+static void on_saved(struct autoadmin *a, void *arg, enum result r)
 {
 	struct saving *v = arg;
-	struct aa_split **at = split_rows_find(&a->split_rows->pending, v->child), *s = *at;
-	struct aa_table *t = s != NULL ? state_table(a, s->name) : NULL, *owner;
+	struct autoadmin_split **at = split_rows_find(&a->split_rows->pending, v->child), *s = *at;
+	struct autoadmin_table *t = s != NULL ? state_table(a, s->name) : NULL, *owner;
 
 	if (s != NULL)
 		s->saving = false;
@@ -488,9 +490,9 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 	node_poll_soon(a); /* for reports about the new group */
 }
 
-static void queue_step(struct aa *a, struct aa_split *s,
-                       bool (*build)(struct aa *a, void *arg, struct catalogue_write *w),
-                       void (*done)(struct aa *a, void *arg, enum result r))
+static void queue_step(struct autoadmin *a, struct autoadmin_split *s,
+                       bool (*build)(struct autoadmin *a, void *arg, struct catalogue_write *w),
+                       void (*done)(struct autoadmin *a, void *arg, enum result r))
 {
 	struct saving *v = mem_new(sizeof *v);
 
@@ -504,7 +506,7 @@ static void queue_step(struct aa *a, struct aa_split *s,
 
 /* --- or the leader refuses for good ------------------------------------------------------------------------------- */
 
-static bool build_end(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_end(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct saving *v = arg;
 
@@ -512,11 +514,11 @@ static bool build_end(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_ended(struct aa *a, void *arg, enum result r)
+static void on_ended(struct autoadmin *a, void *arg, enum result r)
 {
 	struct saving *v = arg;
-	struct aa_split **at = split_rows_find(&a->split_rows->pending, v->child), *s = *at;
-	struct aa_table *t = s != NULL ? state_table(a, s->name) : NULL;
+	struct autoadmin_split **at = split_rows_find(&a->split_rows->pending, v->child), *s = *at;
+	struct autoadmin_table *t = s != NULL ? state_table(a, s->name) : NULL;
 	size_t i = t != NULL ? partition_index(t, s->group) : 0;
 
 	free_saving(v);
@@ -536,14 +538,14 @@ static void on_ended(struct aa *a, void *arg, enum result r)
 }
 
 /* Certainly not carried out, and never will be. */
-static bool is_refused(const struct aa_split *s)
+static bool is_refused(const struct autoadmin_split *s)
 {
 	return s->result == RESULT_INVALID || s->result == RESULT_NOT_SUPPORTED || s->result == RESULT_LIMIT;
 }
 
 /* --- partitions that have become too large ------------------------------------------------------------------------ */
 
-static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa_partition *p)
+static bool is_too_large(struct autoadmin *a, const struct autoadmin_table *t, const struct autoadmin_partition *p)
 {
 	uint64_t bytes = bytes_of(a, p), now = a->now;
 
@@ -557,7 +559,7 @@ static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa
 }
 
 /* A leader does not split while a member is a log replica, and the split would hold its turns for as long. */
-bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group, enum split_reason reason)
+bool splits_may(const struct autoadmin *a, const struct autoadmin_table *t, uint64_t group, enum split_reason reason)
 {
 	const struct replica_report *s = replicas_newest(a, group);
 
@@ -566,30 +568,30 @@ bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group, en
 	       split_turns_may_queue(a, t, group, reason);
 }
 
-bool splits_is_pending(const struct aa *a, uint64_t group)
+bool splits_is_pending(const struct autoadmin *a, uint64_t group)
 {
 	return split_of(a, group) != NULL;
 }
 
-void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes key, enum split_reason reason)
+void splits_begin(struct autoadmin *a, struct bytes name, uint64_t group, struct bytes key, enum split_reason reason)
 {
-	begin_split(a, 0, 0, name, &(struct aa_split){ .group = group, .key = key, .reason = reason });
+	begin_split(a, 0, 0, name, &(struct autoadmin_split){ .group = group, .key = key, .reason = reason });
 }
 
-static void split_large_partitions(struct aa *a)
+static void split_large_partitions(struct autoadmin *a)
 {
 	a->splits->sizes_at = a->now + SIZES_MS;
-	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
 			if (is_too_large(a, t, &t->part[i]) && splits_may(a, t, t->part[i].group, SPLIT_SIZE))
 				splits_begin(a, t->t.name, t->part[i].group, BYTES_NONE, SPLIT_SIZE);
 }
 
-void splits_tick(struct aa *a)
+void splits_tick(struct autoadmin *a)
 {
 	if (!lease_active(a))
 		return;
-	for (struct aa_split *s = a->split_rows->pending, *next; s != NULL; s = next) {
+	for (struct autoadmin_split *s = a->split_rows->pending, *next; s != NULL; s = next) {
 		next = s->next;
 		if (s->saving || s->asked)
 			continue;
@@ -607,11 +609,11 @@ void splits_tick(struct aa *a)
 /* --- `ddb split` -------------------------------------------------------------------------------------------------- */
 
 /* Answers with the progress of the split that has this child. */
-static void answer_progress(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, uint64_t child)
+static void answer_progress(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes name, uint64_t child)
 {
-	const struct aa_split *s = *split_rows_find(&a->split_rows->pending, child);
-	struct aa_split **refused = split_rows_find(&a->splits->refused, child);
-	const struct aa_table *t = state_table(a, name);
+	const struct autoadmin_split *s = *split_rows_find(&a->split_rows->pending, child);
+	struct autoadmin_split **refused = split_rows_find(&a->splits->refused, child);
+	const struct autoadmin_table *t = state_table(a, name);
 
 	if (s != NULL) {
 		answer_child(a, conn, rid, child, s->result != RESULT_OK ? s->text : NULL, true);
@@ -629,7 +631,7 @@ static void answer_progress(struct aa *a, uint64_t conn, uint64_t rid, struct by
 	}
 }
 
-void splits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void splits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct value key = { .tag = ITEM_NONE };
 	uint64_t child, token = 0;
@@ -643,7 +645,7 @@ void splits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 	else
 		begin_split(a, conn, rid, m->name,
-		            &(struct aa_split){ .token = token,
-		                                .reason = SPLIT_ASKED,
-		                                .key = key.tag == ITEM_B ? key.body : BYTES_NONE });
+		            &(struct autoadmin_split){ .token = token,
+		                                       .reason = SPLIT_ASKED,
+		                                       .key = key.tag == ITEM_B ? key.body : BYTES_NONE });
 }

@@ -8,25 +8,25 @@
 #ifndef AUTOADMIN_SPLITS_H
 #define AUTOADMIN_SPLITS_H
 
-#include "catalog/split_rows.h"
+#include "catalogue/split_rows.h"
 
 struct splits {
-	struct aa_split *refused; /* by their leaders, oldest first; kept until `ddb split` has asked why */
-	uint64_t sizes_at;        /* when to look for large partitions next */
+	struct autoadmin_split *refused; /* by their leaders, oldest first; kept until `ddb split` has asked why */
+	uint64_t sizes_at;               /* when to look for large partitions next */
 	struct metrics_count done;
 };
 
-void splits_tick(struct aa *a);
-void splits_clear(struct aa *a);
+void splits_tick(struct autoadmin *a);
+void splits_clear(struct autoadmin *a);
 /* May autoadmin split it unasked, and now? */
-bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group, enum split_reason reason);
-bool splits_is_pending(const struct aa *a, uint64_t group);
+bool splits_may(const struct autoadmin *a, const struct autoadmin_table *t, uint64_t group, enum split_reason reason);
+bool splits_is_pending(const struct autoadmin *a, uint64_t group);
 /* key: n = 0 lets the leader choose the middle. */
-void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes key, enum split_reason reason);
+void splits_begin(struct autoadmin *a, struct bytes name, uint64_t group, struct bytes key, enum split_reason reason);
 /*
  * The body is an item.  With Group N the answer says how far the split with that child is.  Otherwise a split begins,
  * at Key B or in the middle of the largest partition.  Token N is the same when the request is repeated.
  */
-void splits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void splits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "balance/completeness.h"
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "events/events.h"
 #include "events/troubles.h"
 #include "nodes/nodes.h"
@@ -15,17 +15,17 @@
 
 /* --- may it leave? ------------------------------------------------------------------------------------------------ */
 
-static bool is_settled(const struct aa_node *n, const struct replica_report *s)
+static bool is_settled(const struct autoadmin_node *n, const struct replica_report *s)
 {
 	return s != NULL && s->asked_at >= n->standing.since + SETTLE_MS;
 }
 
 /* n still votes, so a leader proves nothing.  All other members must be able to go on without it. */
-static bool others_are_whole(const struct aa *a, const struct aa_node *n, const struct aa_table *t,
-                             const struct aa_partition *p, const struct replica_report *leader)
+static bool others_are_whole(const struct autoadmin *a, const struct autoadmin_node *n, const struct autoadmin_table *t,
+                             const struct autoadmin_partition *p, const struct replica_report *leader)
 {
 	for (uint32_t i = 0; i < leader->nmembers; i++) {
-		const struct aa_node *m = nodes_find(a, leader->member[i]);
+		const struct autoadmin_node *m = nodes_find(a, leader->member[i]);
 		const struct replica_report *s = m != NULL ? replicas_on(m, p->group) : NULL;
 
 		if (m != n && (!is_settled(n, s) || !node_is_up(m) || m->sick || s->ballot != leader->ballot ||
@@ -39,10 +39,11 @@ static bool others_are_whole(const struct aa *a, const struct aa_node *n, const 
 }
 
 /* A group of which nothing is known may have its last copy on n. */
-static bool needs(const struct aa *a, const struct aa_node *n, const struct aa_table *t, const struct aa_partition *p)
+static bool needs(const struct autoadmin *a, const struct autoadmin_node *n, const struct autoadmin_table *t,
+                  const struct autoadmin_partition *p)
 {
 	const struct replica_report *newest = replicas_newest(a, p->group), *s;
-	const struct aa_node *leader = replicas_leader(a, p->group);
+	const struct autoadmin_node *leader = replicas_leader(a, p->group);
 
 	if (newest != NULL && !replicas_has_member(newest, n->incarnation))
 		return false;
@@ -52,9 +53,9 @@ static bool needs(const struct aa *a, const struct aa_node *n, const struct aa_t
 	return !node_is_suspended(n) && !others_are_whole(a, n, t, p, s);
 }
 
-static bool is_needed(const struct aa *a, const struct aa_node *n)
+static bool is_needed(const struct autoadmin *a, const struct autoadmin_node *n)
 {
-	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
 			if (needs(a, n, t, &t->part[i]))
 				return true;
@@ -66,7 +67,7 @@ static void on_retired(void *arg, enum core_outcome outcome, unsigned type, stru
 	(void)arg, (void)outcome, (void)type, (void)body; /* it is asked again for as long as it is there */
 }
 
-static void retire_if_possible(struct aa *a, struct aa_node *n)
+static void retire_if_possible(struct autoadmin *a, struct autoadmin_node *n)
 {
 	if (a->now < n->standing.ask_at || a->now < n->standing.since + SETTLE_MS)
 		return;
@@ -79,10 +80,10 @@ static void retire_if_possible(struct aa *a, struct aa_node *n)
 
 /* --- what the operator hears -------------------------------------------------------------------------------------- */
 
-static void put_trouble(const struct aa *a, const struct aa_node *n, struct buf *text)
+static void put_trouble(const struct autoadmin *a, const struct autoadmin_node *n, struct buf *text)
 {
 	uint32_t diverged = n->standing.is == MSG_STANDING_DIVERGED ? n->incarnation : n->standing.diverged;
-	const struct aa_node *witness = nodes_find(a, n->standing.witness);
+	const struct autoadmin_node *witness = nodes_find(a, n->standing.witness);
 
 	if (diverged != 0)
 		buf_fmt(text,
@@ -98,7 +99,7 @@ static void put_trouble(const struct aa *a, const struct aa_node *n, struct buf 
 		        node_is_suspended(n) ? "does not vote" : "has voted since");
 }
 
-static void note_resumed(struct aa *a, struct aa_node *n)
+static void note_resumed(struct autoadmin *a, struct autoadmin_node *n)
 {
 	char *text = mem_fmt("node %s goes on from an older copy, because the cluster had no quorum without it; writes "
 	                     "that no other node has are lost",
@@ -109,10 +110,10 @@ static void note_resumed(struct aa *a, struct aa_node *n)
 	free(text);
 }
 
-void standings_tick(struct aa *a)
+void standings_tick(struct autoadmin *a)
 {
 	for (size_t i = 0; i < a->nodes->n && lease_active(a); i++) {
-		struct aa_node *n = a->nodes->v[i];
+		struct autoadmin_node *n = a->nodes->v[i];
 		struct buf text = { 0 };
 
 		if (!node_is_up(n) || !n->known)

@@ -5,8 +5,8 @@
 #ifndef AUTOADMIN_STANDINGS_H
 #define AUTOADMIN_STANDINGS_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
-void standings_tick(struct aa *a);
+void standings_tick(struct autoadmin *a);
 
 #endif

@@ -29,7 +29,7 @@ static struct planner_node_memory recall_node(const struct survey_memory *memory
 	return (struct planner_node_memory){ 0 };
 }
 
-static uint16_t number_zone(struct aa *a, struct planner_cluster *c, size_t at)
+static uint16_t number_zone(struct autoadmin *a, struct planner_cluster *c, size_t at)
 {
 	for (size_t i = 0; i < at; i++)
 		if (strcmp(a->nodes->v[i]->zone, a->nodes->v[at]->zone) == 0)
@@ -37,12 +37,12 @@ static uint16_t number_zone(struct aa *a, struct planner_cluster *c, size_t at)
 	return (uint16_t)c->nzones++;
 }
 
-static void describe_nodes(struct aa *a, struct planner_cluster *c, const struct survey_memory *memory)
+static void describe_nodes(struct autoadmin *a, struct planner_cluster *c, const struct survey_memory *memory)
 {
 	c->nnodes = a->nodes->n;
 	c->node = mem_new((c->nnodes + 1) * sizeof *c->node);
 	for (size_t i = 0; i < c->nnodes; i++) {
-		struct aa_node *n = a->nodes->v[i];
+		struct autoadmin_node *n = a->nodes->v[i];
 
 		n->load.index = (uint16_t)i;
 		c->node[i] = (struct planner_node){
@@ -61,7 +61,7 @@ static void describe_nodes(struct aa *a, struct planner_cluster *c, const struct
 /* --- partitions --------------------------------------------------------------------------------------------------- */
 
 /* Members without rows are left out. */
-static void describe_members(const struct aa *a, const struct group_view *g, struct planner_partition *x)
+static void describe_members(const struct autoadmin *a, const struct group_view *g, struct planner_partition *x)
 {
 	x->leader = PX_MEMBERS_MAX;
 	x->degraded = !g->whole || growth_is_under_way(g) || completeness_of_members(a, g, NULL) != COMPLETE;
@@ -77,10 +77,10 @@ static void describe_members(const struct aa *a, const struct group_view *g, str
 		x->leader = x->nmembers;
 }
 
-static void anticipate_move(struct aa *a, struct planner_cluster *c, const struct moving *m,
+static void anticipate_move(struct autoadmin *a, struct planner_cluster *c, const struct moving *m,
                             struct planner_partition *x)
 {
-	const struct aa_node *from = nodes_find(a, m->move.from), *to = nodes_find(a, m->move.to);
+	const struct autoadmin_node *from = nodes_find(a, m->move.from), *to = nodes_find(a, m->move.to);
 
 	if (from == NULL || to == NULL)
 		return;
@@ -106,7 +106,8 @@ static uint32_t total_of(const struct replica_heat *h)
  * The sums over all replicas are right also just after a leadership transfer: what the new leader's average has yet to
  * gain, the former leader's has yet to lose.  Returns the hottest replica with advice, or NULL.
  */
-static const struct replica_heat *add_up_heat(struct aa *a, const struct group_view *g, struct planner_partition *x)
+static const struct replica_heat *add_up_heat(struct autoadmin *a, const struct group_view *g,
+                                              struct planner_partition *x)
 {
 	const struct replica_heat *hottest = NULL;
 	uint64_t leading = 0, following = 0, reading = 0;
@@ -130,7 +131,7 @@ static const struct replica_heat *add_up_heat(struct aa *a, const struct group_v
 }
 
 /* A replica that leaves takes its part of those sums with it.  So the heat from before stands for a while. */
-static void hold_heat(const struct aa *a, struct moving *m, struct planner_partition *x)
+static void hold_heat(const struct autoadmin *a, struct moving *m, struct planner_partition *x)
 {
 	if (moves_is_of_replica(m)) {
 		m->leader_heat = x->leader_heat;
@@ -141,13 +142,13 @@ static void hold_heat(const struct aa *a, struct moving *m, struct planner_parti
 	}
 }
 
-static bool is_settled(const struct aa *a, const struct group_view *g, const struct planner_partition *x)
+static bool is_settled(const struct autoadmin *a, const struct group_view *g, const struct planner_partition *x)
 {
 	if (x->leader == x->nmembers || (g->t != NULL && !g->t->serving) || group_view_leaving(g) < g->n ||
 	    splits_is_pending(a, g->p->group))
 		return false;
 	for (unsigned i = 0; i < x->nmembers; i++) {
-		const struct aa_node *n = a->nodes->v[x->member[i]];
+		const struct autoadmin_node *n = a->nodes->v[x->member[i]];
 
 		if (node_can_take_replica(n) && !group_view_is_current(g, n))
 			return false;
@@ -155,8 +156,8 @@ static bool is_settled(const struct aa *a, const struct group_view *g, const str
 	return true;
 }
 
-static void describe_history(struct aa *a, struct planner_cluster *c, const struct group_view *g, struct moving *m,
-                             struct planner_partition *x)
+static void describe_history(struct autoadmin *a, struct planner_cluster *c, const struct group_view *g,
+                             struct moving *m, struct planner_partition *x)
 {
 	x->memory = m->memory;
 	x->to_part = m->parent != 0 && (!c->only_parts || m->split_for_heat) &&
@@ -170,7 +171,7 @@ static void describe_history(struct aa *a, struct planner_cluster *c, const stru
 	hold_heat(a, m, x);
 }
 
-static void describe_partition(struct aa *a, void *arg, struct group_view *g)
+static void describe_partition(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	struct survey *s = arg;
 	struct planner_partition *x = &s->c.partition[s->c.npartitions];
@@ -192,14 +193,14 @@ static void describe_partition(struct aa *a, void *arg, struct group_view *g)
 
 /* --- plans -------------------------------------------------------------------------------------------------------- */
 
-void survey_plan(struct survey *s, struct aa *a, const struct survey_memory *memory, enum survey_scope scope)
+void survey_plan(struct survey *s, struct autoadmin *a, const struct survey_memory *memory, enum survey_scope scope)
 {
 	size_t max = scope != SURVEY_NO_STEPS ? STEPS_MAX : 0;
 	size_t groups = 1, pending = split_rows_count(a->split_rows->pending);
 	size_t turns = MAX(a->nodes->n, PARTITION_REPLICAS) * SPLIT_TURNS_OF_NODE / PARTITION_REPLICAS;
 	bool may_split = a->options.split_hot_ms > 0 && pending < turns;
 
-	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		groups += t->nparts;
 	*s = (struct survey){
 		.c = { .partition = mem_new(groups * sizeof *s->c.partition),

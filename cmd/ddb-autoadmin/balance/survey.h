@@ -16,8 +16,8 @@ struct survey_memory {
 struct survey {
 	struct planner_cluster c;
 	struct surveyed {
-		const struct aa_partition *p;
-		const struct aa_table *t;           /* NULL: the catalogue */
+		const struct autoadmin_partition *p;
+		const struct autoadmin_table *t;    /* NULL: the catalogue */
 		const struct replica_heat *hottest; /* of the replicas that have advice; NULL: none has */
 	} *of;                                      /* c.partition[i] is of[i] */
 	struct planner_step *steps;
@@ -32,7 +32,7 @@ enum survey_scope {
 };
 
 /* Describe the cluster, and have the planner make its steps. */
-void survey_plan(struct survey *s, struct aa *a, const struct survey_memory *memory, enum survey_scope scope);
+void survey_plan(struct survey *s, struct autoadmin *a, const struct survey_memory *memory, enum survey_scope scope);
 struct move survey_move(const struct survey *s, const struct planner_step *step);
 /* Is partition i very hot, though a split would not help?  Then *why is set, for hot_why (proto/hot.h). */
 bool survey_is_unsplit(const struct survey *s, size_t i, struct msg_hot_group *why);

@@ -4,8 +4,8 @@
 
 #include "balance/splits.h"
 #include "base/log.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
 #include "data/warm.h"
 #include "events/events.h"
 #include "plan/placement.h"
@@ -16,13 +16,13 @@
 
 /* A table, or one of its global indexes, with splits pending. */
 struct warming {
-	const struct aa_table *of;   /* whose definition says so */
-	const struct index *x;       /* NULL: it is the table itself */
-	const struct aa_table *rows; /* has the partitions */
+	const struct autoadmin_table *of;   /* whose definition says so */
+	const struct index *x;              /* NULL: it is the table itself */
+	const struct autoadmin_table *rows; /* has the partitions */
 	uint64_t shares;
 };
 
-static bool has_splits(const struct aa_split *s, const struct aa_table *rows)
+static bool has_splits(const struct autoadmin_split *s, const struct autoadmin_table *rows)
 {
 	while (s != NULL && s->table != rows->t.id)
 		s = s->next;
@@ -43,7 +43,7 @@ static bool is_done(const struct warming *w)
 }
 
 /* Begin as many splits as there are turns.  All pieces are about as wide, so the widest partition has most. */
-static void split_widest(struct aa *a, const struct warming *w)
+static void split_widest(struct autoadmin *a, const struct warming *w)
 {
 	uint64_t most = 0;
 
@@ -51,7 +51,7 @@ static void split_widest(struct aa *a, const struct warming *w)
 		if (pieces_of(w, i) > most && splits_may(a, w->rows, w->rows->part[i].group, SPLIT_WARM))
 			most = pieces_of(w, i);
 	for (size_t i = 0; i < w->rows->nparts && most > 1; i++) {
-		const struct aa_partition *p = &w->rows->part[i];
+		const struct autoadmin_partition *p = &w->rows->part[i];
 		struct buf key = { 0 };
 
 		if (pieces_of(w, i) != most || !splits_may(a, w->rows, p->group, SPLIT_WARM))
@@ -63,16 +63,16 @@ static void split_widest(struct aa *a, const struct warming *w)
 }
 
 /* The link to a refused split of ours, or the NULL at the end of the list. */
-static struct aa_split **find_refusal(struct aa *a, const struct warming *w)
+static struct autoadmin_split **find_refusal(struct autoadmin *a, const struct warming *w)
 {
-	struct aa_split **at = &a->splits->refused;
+	struct autoadmin_split **at = &a->splits->refused;
 
 	while (*at != NULL && ((*at)->table != w->rows->t.id || (*at)->reason != SPLIT_WARM))
 		at = &(*at)->next;
 	return at;
 }
 
-static void announce_end(struct aa *a, const struct warming *w, const struct aa_split *refusal)
+static void announce_end(struct autoadmin *a, const struct warming *w, const struct autoadmin_split *refusal)
 {
 	struct buf text = { 0 };
 
@@ -88,7 +88,7 @@ static void announce_end(struct aa *a, const struct warming *w, const struct aa_
 	buf_fini(&text);
 }
 
-static void remove_entry(struct aa *a, const struct aa_table *t, uint32_t index)
+static void remove_entry(struct autoadmin *a, const struct autoadmin_table *t, uint32_t index)
 {
 	struct item_build change;
 
@@ -99,9 +99,9 @@ static void remove_entry(struct aa *a, const struct aa_table *t, uint32_t index)
 }
 
 /* True: it has ended, so a change of the table's definition is queued. */
-static bool advance(struct aa *a, const struct warming *w)
+static bool advance(struct autoadmin *a, const struct warming *w)
 {
-	const struct aa_split *refusal = *find_refusal(a, w);
+	const struct autoadmin_split *refusal = *find_refusal(a, w);
 
 	if (refusal == NULL && !is_done(w)) {
 		split_widest(a, w);
@@ -116,7 +116,7 @@ static bool advance(struct aa *a, const struct warming *w)
 	return true;
 }
 
-static void advance_table(struct aa *a, const struct aa_table *t)
+static void advance_table(struct autoadmin *a, const struct autoadmin_table *t)
 {
 	struct warming w = { t, NULL, t, warm_shares(t->t.definition, WARM_TABLE) };
 	bool any = w.shares > 0;
@@ -139,7 +139,7 @@ static void advance_table(struct aa *a, const struct aa_table *t)
 		remove_entry(a, t, WARM_TABLE);
 }
 
-void warm_splits_tick(struct aa *a)
+void warm_splits_tick(struct autoadmin *a)
 {
 	struct warm_splits *ws = a->warm_splits;
 	bool idle = true;
@@ -150,13 +150,13 @@ void warm_splits_tick(struct aa *a)
 	/* The state does not show a change that is under way, so a pass would repeat those of the last one. */
 	if (a->changes->writing || a->changes->nwaiting > 0)
 		return;
-	began = aa_cpu_ms(a);
-	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	began = autoadmin_cpu_ms(a);
+	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if (warm_is_pending(t->t.definition)) {
 			advance_table(a, t);
 			idle = false;
 		}
 	if (idle)
 		ws->idle_version = a->changes->counters.version;
-	ws->next_at = a->now + aa_rest_ms(aa_cpu_ms(a) - began, PASS_REST);
+	ws->next_at = a->now + autoadmin_rest_ms(autoadmin_cpu_ms(a) - began, PASS_REST);
 }

@@ -7,13 +7,13 @@
 #ifndef AUTOADMIN_WARM_SPLITS_H
 #define AUTOADMIN_WARM_SPLITS_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 struct warm_splits {
 	uint64_t idle_version; /* the catalogue's last version when no table had splits pending */
 	uint64_t next_at;
 };
 
-void warm_splits_tick(struct aa *a);
+void warm_splits_tick(struct autoadmin *a);
 
 #endif

@@ -4,8 +4,8 @@
 #include <uthash.h>
 
 #include "base/mem.h"
-#include "catalog/lease.h"
-#include "catalog/state.h"
+#include "catalogue/lease.h"
+#include "catalogue/state.h"
 #include "config/config_compare.h"
 #include "config/config_row.h"
 #include "env/reply.h"
@@ -23,7 +23,7 @@ struct config_drift_process {
 	uint64_t heard_ms, lacks_ms;
 };
 
-static void forget(struct aa *a, struct config_drift_process *p)
+static void forget(struct autoadmin *a, struct config_drift_process *p)
 {
 	HASH_DEL(a->config_drift->processes, p);
 	buf_fini(&p->raw);
@@ -31,7 +31,7 @@ static void forget(struct aa *a, struct config_drift_process *p)
 	free(p);
 }
 
-void config_drift_clear(struct aa *a)
+void config_drift_clear(struct autoadmin *a)
 {
 	while (a->config_drift->processes != NULL)
 		forget(a, a->config_drift->processes);
@@ -40,7 +40,7 @@ void config_drift_clear(struct aa *a)
 
 /* --- requests */
 
-static void remember(struct aa *a, const struct config_report *r, struct bytes raw)
+static void remember(struct autoadmin *a, const struct config_report *r, struct bytes raw)
 {
 	char *key = mem_fmt("%.*s %.*s", BYTES_ARG(r->process), BYTES_ARG(r->source));
 	struct config_drift_process *p;
@@ -61,7 +61,7 @@ static void remember(struct aa *a, const struct config_report *r, struct bytes r
 	p->heard_ms = a->now;
 }
 
-void config_drift_read_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void config_drift_read_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	const struct config_doc *doc = &a->config_row->doc;
 	struct config_report r = { 0 };
@@ -79,7 +79,7 @@ void config_drift_read_request(struct aa *a, uint64_t conn, uint64_t rid, const 
 	buf_fini(&out);
 }
 
-void config_drift_hosts_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void config_drift_hosts_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct buf list = { 0 };
 
@@ -94,20 +94,20 @@ void config_drift_hosts_request(struct aa *a, uint64_t conn, uint64_t rid, const
 /* --- judging */
 
 /* Notes in *since_ms whether something is wrong.  True if it has been so for the whole grace. */
-static bool lasts(const struct aa *a, uint64_t *since_ms, bool wrong)
+static bool lasts(const struct autoadmin *a, uint64_t *since_ms, bool wrong)
 {
 	*since_ms = !wrong ? 0 : *since_ms != 0 ? *since_ms : a->now;
 	return wrong && a->now - *since_ms >= CONFIG_DRIFT_GRACE_MS;
 }
 
 /* Takes ownership of text. */
-static void complain(struct aa *a, struct bytes source, char *text)
+static void complain(struct autoadmin *a, struct bytes source, char *text)
 {
 	troubles_set(a, TROUBLES_SETTINGS, source, bytes_str(text));
 	free(text);
 }
 
-static void judge_process(struct aa *a, struct config_drift_process *p)
+static void judge_process(struct autoadmin *a, struct config_drift_process *p)
 {
 	const struct config_report *r = &p->report;
 	struct bytes why = r->problem.n > 0 ? r->problem
@@ -119,7 +119,7 @@ static void judge_process(struct aa *a, struct config_drift_process *p)
 }
 
 /* What the catalogue keeps, each host compares by itself. */
-static void judge_differences(struct aa *a)
+static void judge_differences(struct autoadmin *a)
 {
 	struct config_report *reports = NULL;
 	size_t n = 0;
@@ -138,7 +138,7 @@ static void judge_differences(struct aa *a)
 	free(reports);
 }
 
-static bool does_no_host_archive(const struct aa *a)
+static bool does_no_host_archive(const struct autoadmin *a)
 {
 	bool any = false;
 
@@ -151,11 +151,11 @@ static bool does_no_host_archive(const struct aa *a)
 }
 
 /* There is no grace if the archive was unset, because then none is on its way. */
-static void judge_recovery(struct aa *a)
+static void judge_recovery(struct autoadmin *a)
 {
 	const struct config_doc *doc = &a->config_row->doc;
 	bool unset = config_msg_keeps(doc, CONFIG_PART_ARCHIVE) && config_msg_find(doc, CONFIG_ARCHIVE) == NULL;
-	const struct aa_table *t = does_no_host_archive(a) ? a->state->tables : NULL;
+	const struct autoadmin_table *t = does_no_host_archive(a) ? a->state->tables : NULL;
 
 	while (t != NULL && (!state_is_archived(t, false) || state_is_hidden(t->t.name)))
 		t = t->hh.next;
@@ -166,7 +166,7 @@ static void judge_recovery(struct aa *a)
 		                 BYTES_ARG(t->t.name)));
 }
 
-void config_drift_tick(struct aa *a)
+void config_drift_tick(struct autoadmin *a)
 {
 	struct config_drift_process *p, *next;
 

@@ -6,7 +6,7 @@
 #define AUTOADMIN_CONFIG_DRIFT_H
 
 #include "config/config_msg.h"
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 #define CONFIG_DRIFT_GRACE_MS 5000
 
@@ -17,9 +17,9 @@ struct config_drift {
 	uint64_t judge_at;
 };
 
-void config_drift_read_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void config_drift_hosts_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void config_drift_tick(struct aa *a);
-void config_drift_clear(struct aa *a);
+void config_drift_read_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void config_drift_hosts_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void config_drift_tick(struct autoadmin *a);
+void config_drift_clear(struct autoadmin *a);
 
 #endif

@@ -4,7 +4,7 @@
 
 #define TERM_MS_MAX 60000
 
-void archive_lease_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void archive_lease_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct archive_lease *l = a->archive_lease;
 	struct cur c = cur_of(m->body);

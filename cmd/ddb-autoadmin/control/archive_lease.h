@@ -5,7 +5,7 @@
 #ifndef AUTOADMIN_ARCHIVE_LEASE_H
 #define AUTOADMIN_ARCHIVE_LEASE_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 #include "proto/msg.h"
 
 struct archive_lease {
@@ -16,6 +16,6 @@ struct archive_lease {
  * The verb "archive-lease".  Its body has two u64 that stand for the archive and the host, and the term in milliseconds
  * as a u32; 0 releases the lease.  RESULT_CONFLICT: another host holds it for the same archive.
  */
-void archive_lease_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void archive_lease_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -16,12 +16,12 @@ struct await {
 	uint64_t pushed;     /* number of the push that told memds of the deletion */
 };
 
-void await_init(struct aa *a)
+void await_init(struct autoadmin *a)
 {
 	TAILQ_INIT(&a->awaits->waiting);
 }
 
-static void add_waiter(struct aa *a, const struct await *like)
+static void add_waiter(struct autoadmin *a, const struct await *like)
 {
 	struct await *w;
 
@@ -34,20 +34,20 @@ static void add_waiter(struct aa *a, const struct await *like)
 	TAILQ_INSERT_TAIL(&a->awaits->waiting, w, all);
 }
 
-void await_table(struct aa *a, uint64_t conn, uint64_t rid, struct bytes answer, const struct aa_table *t)
+void await_table(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes answer, const struct autoadmin_table *t)
 {
 	add_waiter(a,
 	           &(struct await){ .conn = conn, .rid = rid, .answer = answer, .table = t->t.id, .name = t->t.name });
 }
 
-void await_drop(struct aa *a, uint64_t conn, uint64_t rid, struct bytes answer, const struct aa_drop *d)
+void await_drop(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes answer, const struct autoadmin_drop *d)
 {
 	add_waiter(a,
 	           &(struct await){
 			   .conn = conn, .rid = rid, .answer = answer, .table = d->table, .pushed = a->push->count });
 }
 
-static void answer_waiter(struct aa *a, struct await *w)
+static void answer_waiter(struct autoadmin *a, struct await *w)
 {
 	TAILQ_REMOVE(&a->awaits->waiting, w, all);
 	reply_ok(a, w->conn, w->rid, w->answer);
@@ -56,9 +56,9 @@ static void answer_waiter(struct aa *a, struct await *w)
 	free(w);
 }
 
-static bool may_answer(struct aa *a, const struct await *w)
+static bool may_answer(struct autoadmin *a, const struct await *w)
 {
-	const struct aa_table *t;
+	const struct autoadmin_table *t;
 
 	if (w->name.n == 0)
 		return w->dropped && push_heard(a, w->pushed);
@@ -68,7 +68,7 @@ static bool may_answer(struct aa *a, const struct await *w)
 	        push_heard(a, t->pushed));
 }
 
-void await_flush(struct aa *a)
+void await_flush(struct autoadmin *a)
 {
 	uint64_t now = a->now;
 	struct await *w, *next;
@@ -80,7 +80,7 @@ void await_flush(struct aa *a)
 	}
 }
 
-void await_dropped(struct aa *a, uint64_t table)
+void await_dropped(struct autoadmin *a, uint64_t table)
 {
 	struct await *w;
 
@@ -88,7 +88,7 @@ void await_dropped(struct aa *a, uint64_t table)
 		w->dropped |= w->name.n == 0 && w->table == table;
 }
 
-void await_end(struct aa *a)
+void await_end(struct autoadmin *a)
 {
 	while (!TAILQ_EMPTY(&a->awaits->waiting))
 		answer_waiter(a, TAILQ_FIRST(&a->awaits->waiting));

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "control/push.h"
 #include "nodes/nodes.h"
 
@@ -21,28 +21,28 @@ static bool next_node(struct bytes *rest, struct msg_node *n)
 }
 
 /* The active autoadmin has its nodes from the catalogue. */
-static void dial_new_nodes(struct aa *a, struct bytes list)
+static void dial_new_nodes(struct autoadmin *a, struct bytes list)
 {
 	struct msg_node m;
 
 	while (!a->lease->held && next_node(&list, &m)) {
-		struct aa_node like = { .number = m.number,
-			                .incarnation = m.incarnation,
-			                .name = mem_copy(m.name.p, m.name.n),
-			                .zone = mem_copy(m.zone.p, m.zone.n),
-			                .addr = mem_copy(m.addr.p, m.addr.n) };
+		struct autoadmin_node like = { .number = m.number,
+			                       .incarnation = m.incarnation,
+			                       .name = mem_copy(m.name.p, m.name.n),
+			                       .zone = mem_copy(m.zone.p, m.zone.n),
+			                       .addr = mem_copy(m.addr.p, m.addr.n) };
 
 		nodes_add(a, &like);
 		nodes_free_names(&like);
 	}
 }
 
-static void note_kept(struct aa *a, struct bytes list)
+static void note_kept(struct autoadmin *a, struct bytes list)
 {
 	struct msg_node m;
 
 	while (next_node(&list, &m)) {
-		struct aa_node *n = nodes_find(a, m.incarnation);
+		struct autoadmin_node *n = nodes_find(a, m.incarnation);
 
 		if (n != NULL)
 			n->kept = true;
@@ -51,7 +51,7 @@ static void note_kept(struct aa *a, struct bytes list)
 
 static void on_route(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
-	struct aa *a = arg;
+	struct autoadmin *a = arg;
 	struct buf remote = { 0 };
 	struct msg_route r;
 	struct msg_node m;
@@ -81,14 +81,14 @@ static bool spans_hosts(const struct cluster *c)
 }
 
 /* `ddb node add` writes the other nodes into the cluster file before they start. */
-bool discovery_has_kept(const struct aa_node *n)
+bool discovery_has_kept(const struct autoadmin_node *n)
 {
 	const struct cluster *c = n->a->options.cluster;
 
 	return n->kept || strncmp(n->addr, "tls:", 4) != 0 || !spans_hosts(c) || cluster_node(c, n->name) != NULL;
 }
 
-void discovery_tick(struct aa *a)
+void discovery_tick(struct autoadmin *a)
 {
 	/* The lookup names no table, so the answer has only the nodes. */
 	const struct msg_lookup m = { .nodes_version = a->discovery->version, .limit = 1 };

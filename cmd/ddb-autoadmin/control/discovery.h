@@ -13,7 +13,7 @@ struct discovery {
 	uint64_t version; /* of the last list */
 };
 
-void discovery_tick(struct aa *a);
-bool discovery_has_kept(const struct aa_node *n); /* will this host know of n after a restart? */
+void discovery_tick(struct autoadmin *a);
+bool discovery_has_kept(const struct autoadmin_node *n); /* will this host know of n after a restart? */
 
 #endif

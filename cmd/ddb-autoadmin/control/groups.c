@@ -5,7 +5,7 @@
 #include <sys/param.h>
 
 #include "base/log.h"
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "control/await.h"
 #include "data/catalogue.h"
 #include "events/events_watch.h"
@@ -18,20 +18,20 @@
 #define CREATE_EVERY_MS 200
 #define DROP_LINGER_MS 10000 /* a status lacks a new replica until its creation is on the node's disk */
 
-bool groups_are_up(struct aa *a, const struct aa_partition *p)
+bool groups_are_up(struct autoadmin *a, const struct autoadmin_partition *p)
 {
-	const struct aa_node *leader = replicas_leader(a, p->group);
+	const struct autoadmin_node *leader = replicas_leader(a, p->group);
 	uint32_t up = 0;
 
 	for (uint32_t i = 0; i < p->nmembers; i++) {
-		struct aa_node *n = nodes_find(a, p->member[i]);
+		struct autoadmin_node *n = nodes_find(a, p->member[i]);
 
 		up += n != NULL && replicas_on(n, p->group) != NULL;
 	}
 	return up > p->nmembers / 2 && leader != NULL && replicas_on(leader, p->group)->leading == 2;
 }
 
-struct aa_node *groups_first_leader(struct aa *a, const struct aa_partition *p)
+struct autoadmin_node *groups_first_leader(struct autoadmin *a, const struct autoadmin_partition *p)
 {
 	for (uint32_t i = 0; i < p->nmembers; i++)
 		if (p->member[i] == PX_BALLOT_REPLICA(p->ballot) && p->create_at[i] != 0)
@@ -53,7 +53,7 @@ static void put_config(struct buf *b, const uint32_t *member, const uint8_t *rol
 
 /* A command whose answer makes the next step of a table possible. */
 struct command {
-	struct aa_node *n;
+	struct autoadmin_node *n;
 	uint32_t incarnation; /* of n when the command was sent */
 	uint64_t group, table;
 	struct bytes name; /* of the table, owned; n = 0: the table is deleted */
@@ -61,7 +61,7 @@ struct command {
 	bool leads;        /* group_create: n is the group's first leader */
 };
 
-static struct command *command_new(struct aa_node *n, uint64_t group, const struct aa_table *t)
+static struct command *command_new(struct autoadmin_node *n, uint64_t group, const struct autoadmin_table *t)
 {
 	struct command *c = mem_new(sizeof *c);
 
@@ -80,7 +80,7 @@ static void command_free(struct command *c)
 }
 
 /* Sends the command in peer_scratch.  done gets c, or n if c is NULL.  Takes ownership of c. */
-static bool send_command(struct aa_node *n, unsigned type,
+static bool send_command(struct autoadmin_node *n, unsigned type,
                          void (*done)(void *arg, enum core_outcome outcome, unsigned type, struct bytes body),
                          struct command *c)
 {
@@ -93,7 +93,7 @@ static bool send_command(struct aa_node *n, unsigned type,
 }
 
 /* Accounts for a command that has ended.  True if the node has carried it out. */
-static bool command_succeeded(struct aa_node *n, enum core_outcome outcome, unsigned type, struct bytes body)
+static bool command_succeeded(struct autoadmin_node *n, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct msg_done m;
 
@@ -111,17 +111,17 @@ static bool command_succeeded(struct aa_node *n, enum core_outcome outcome, unsi
 
 static void on_command_done(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
-	struct aa_node *n = arg;
+	struct autoadmin_node *n = arg;
 
 	if (command_succeeded(n, outcome, type, body))
 		n->poll.done_at = 0;
 }
 
 /* The table of a command that has ended, if the node has carried it out and the table still exists. */
-static struct aa_table *table_of_command(const struct command *c, enum core_outcome outcome, unsigned type,
-                                         struct bytes body)
+static struct autoadmin_table *table_of_command(const struct command *c, enum core_outcome outcome, unsigned type,
+                                                struct bytes body)
 {
-	struct aa_table *t = NULL;
+	struct autoadmin_table *t = NULL;
 
 	if (command_succeeded(c->n, outcome, type, body) && c->incarnation == c->n->incarnation &&
 	    c->n->a->lease->loaded)
@@ -132,7 +132,7 @@ static struct aa_table *table_of_command(const struct command *c, enum core_outc
 static void on_group_created(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct command *c = arg;
-	struct aa_table *t = table_of_command(c, outcome, type, body);
+	struct autoadmin_table *t = table_of_command(c, outcome, type, body);
 
 	for (size_t i = 0; t != NULL && i < t->nparts; i++)
 		if (t->part[i].group == c->group)
@@ -143,13 +143,13 @@ static void on_group_created(void *arg, enum core_outcome outcome, unsigned type
 }
 
 /* A partition that came from a split never begins empty: a member that lacks it gets its rows from another one. */
-static bool is_new(const struct aa_partition *p, const struct replica_report *s)
+static bool is_new(const struct autoadmin_partition *p, const struct replica_report *s)
 {
 	return p->parent == 0 && (s == NULL || s->config_slot == 0);
 }
 
 /* Has the group begun, with n as its first leader?  If n lacks it, n may be a copy that has used up its ballot. */
-static bool has_led(const struct aa_node *n, const struct aa_partition *p)
+static bool has_led(const struct autoadmin_node *n, const struct autoadmin_partition *p)
 {
 	if (PX_BALLOT_REPLICA(p->ballot) != n->incarnation)
 		return false;
@@ -165,8 +165,8 @@ static bool has_led(const struct aa_node *n, const struct aa_partition *p)
  *   joins  the node is no member yet
  *   type   of the message: MSG_group_create, or MSG_group_log
  */
-static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t,
-                        bool joins, unsigned type)
+static bool send_create(struct autoadmin *a, struct autoadmin_node *n, const struct autoadmin_partition *p,
+                        const struct autoadmin_table *t, bool joins, unsigned type)
 {
 	const struct replica_report *s = replicas_newest(a, p->group);
 	bool first_time = !joins && is_new(p, s) && !has_led(n, p);
@@ -197,7 +197,7 @@ static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partiti
 	return send_command(n, type, c != NULL ? on_group_created : on_command_done, c);
 }
 
-static bool are_dropped(struct aa *a, const struct aa_drop *d)
+static bool are_dropped(struct autoadmin *a, const struct autoadmin_drop *d)
 {
 	for (size_t i = 0; i < d->n; i++)
 		for (const struct replica_report *s = replicas_of(a, d->group[i]); s != NULL; s = s->next)
@@ -209,10 +209,10 @@ static bool are_dropped(struct aa *a, const struct aa_drop *d)
 static void on_group_dropped(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct command *c = arg;
-	struct aa *a = c->n->a;
+	struct autoadmin *a = c->n->a;
 
 	if (command_succeeded(c->n, outcome, type, body) && c->incarnation == c->n->incarnation) {
-		const struct aa_drop *d = a->state->drops;
+		const struct autoadmin_drop *d = a->state->drops;
 
 		replicas_told_dropped(c->n, c->group);
 		while (d != NULL && d->table != c->table)
@@ -223,7 +223,7 @@ static void on_group_dropped(void *arg, enum core_outcome outcome, unsigned type
 	command_free(c);
 }
 
-static bool send_drop(struct aa *a, struct aa_node *n, const struct aa_drop *d, uint64_t group)
+static bool send_drop(struct autoadmin *a, struct autoadmin_node *n, const struct autoadmin_drop *d, uint64_t group)
 {
 	struct command *c = command_new(n, group, NULL);
 
@@ -233,7 +233,7 @@ static bool send_drop(struct aa *a, struct aa_node *n, const struct aa_drop *d, 
 	return send_command(n, MSG_group_drop, on_group_dropped, c);
 }
 
-static bool send_ttl(struct aa *a, struct aa_node *n, uint64_t group, struct bytes ttl)
+static bool send_ttl(struct autoadmin *a, struct autoadmin_node *n, uint64_t group, struct bytes ttl)
 {
 	msg_put_group_ttl(peer_scratch(n->peer), &(struct msg_group_ttl){ a->lease->epoch, group, n->incarnation, ttl },
 	                  MSG_VERSION);
@@ -246,7 +246,7 @@ static bool send_ttl(struct aa *a, struct aa_node *n, uint64_t group, struct byt
 static void on_indexes_set(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct command *c = arg;
-	struct aa_table *t = table_of_command(c, outcome, type, body);
+	struct autoadmin_table *t = table_of_command(c, outcome, type, body);
 
 	if (t != NULL) {
 		replicas_told_indexes(c->n, c->group, c->version);
@@ -255,8 +255,8 @@ static void on_indexes_set(void *arg, enum core_outcome outcome, unsigned type, 
 	command_free(c);
 }
 
-bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_partition *p, const struct aa_table *t,
-                         struct bytes definition)
+bool groups_send_indexes(struct autoadmin *a, struct autoadmin_node *leader, const struct autoadmin_partition *p,
+                         const struct autoadmin_table *t, struct bytes definition)
 {
 	struct command *c = command_new(leader, p->group, t);
 
@@ -267,17 +267,19 @@ bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_p
 	return send_command(leader, MSG_group_indexes, on_indexes_set, c);
 }
 
-bool groups_join(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t)
+bool groups_join(struct autoadmin *a, struct autoadmin_node *n, const struct autoadmin_partition *p,
+                 const struct autoadmin_table *t)
 {
 	return send_create(a, n, p, t, true, MSG_group_create);
 }
 
-bool groups_join_log(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t)
+bool groups_join_log(struct autoadmin *a, struct autoadmin_node *n, const struct autoadmin_partition *p,
+                     const struct autoadmin_table *t)
 {
 	return send_create(a, n, p, t, true, MSG_group_log);
 }
 
-void groups_leave(struct aa *a, struct aa_node *n, struct aa_partition *p)
+void groups_leave(struct autoadmin *a, struct autoadmin_node *n, struct autoadmin_partition *p)
 {
 	p->leave_at = a->now;
 	msg_put_group_leave(peer_scratch(n->peer),
@@ -285,7 +287,8 @@ void groups_leave(struct aa *a, struct aa_node *n, struct aa_partition *p)
 	send_command(n, MSG_group_leave, on_command_done, NULL);
 }
 
-void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, const struct aa_node *to)
+void groups_hand_over(struct autoadmin *a, struct autoadmin_node *leader, uint64_t group,
+                      const struct autoadmin_node *to)
 {
 	msg_put_group_lead(peer_scratch(leader->peer),
 	                   &(struct msg_group_lead){ a->lease->epoch, group, to->incarnation }, MSG_VERSION);
@@ -295,10 +298,10 @@ void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, cons
 static void on_configured(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct command *c = arg;
-	const struct aa_table *t;
-	struct aa_partition *p = command_succeeded(c->n, outcome, type, body)
-	                                 ? NULL
-	                                 : state_partition_of(c->n->a, c->group, &t);
+	const struct autoadmin_table *t;
+	struct autoadmin_partition *p = command_succeeded(c->n, outcome, type, body)
+	                                        ? NULL
+	                                        : state_partition_of(c->n->a, c->group, &t);
 
 	if (p != NULL)
 		p->reconfigure_at = c->n->a->now + REFUSED_MS - RECONFIGURE_EVERY_MS;
@@ -307,14 +310,14 @@ static void on_configured(void *arg, enum core_outcome outcome, unsigned type, s
 }
 
 /* A command to leave, of this autoadmin or an earlier one, may be on its way to n.  Then n must not get a vote. */
-static bool may_be_leaving(const struct aa_node *n, const struct aa_partition *p)
+static bool may_be_leaving(const struct autoadmin_node *n, const struct autoadmin_partition *p)
 {
 	const struct replica_report *s = replicas_on(n, p->group);
 
 	return s != NULL && (s->epoch != n->a->lease->epoch || s->asked_at <= p->leave_at);
 }
 
-static bool may_get_vote(struct aa_node *n, const struct aa_partition *p)
+static bool may_get_vote(struct autoadmin_node *n, const struct autoadmin_partition *p)
 {
 	if (!may_be_leaving(n, p))
 		return true;
@@ -322,15 +325,15 @@ static bool may_get_vote(struct aa_node *n, const struct aa_partition *p)
 	return false;
 }
 
-static bool may_reconfigure(const struct aa *a, const struct aa_partition *p)
+static bool may_reconfigure(const struct autoadmin *a, const struct autoadmin_partition *p)
 {
 	return replicas_leader(a, p->group) != NULL && a->now >= p->reconfigure_at + RECONFIGURE_EVERY_MS;
 }
 
 /* Ask the leader for the members of `next`, which is a changed copy of the report with the present ones. */
-static bool send_config(struct aa *a, struct aa_partition *p, const struct replica_report *next)
+static bool send_config(struct autoadmin *a, struct autoadmin_partition *p, const struct replica_report *next)
 {
-	struct aa_node *leader = replicas_leader(a, p->group);
+	struct autoadmin_node *leader = replicas_leader(a, p->group);
 	struct buf config = { 0 };
 
 	p->reconfigure_at = a->now;
@@ -344,8 +347,8 @@ static bool send_config(struct aa *a, struct aa_partition *p, const struct repli
 	return send_command(leader, MSG_group_config, on_configured, command_new(leader, p->group, NULL));
 }
 
-void groups_extend(struct aa *a, struct aa_partition *p, const struct replica_report *s, struct aa_node *const *joiner,
-                   uint32_t n)
+void groups_extend(struct autoadmin *a, struct autoadmin_partition *p, const struct replica_report *s,
+                   struct autoadmin_node *const *joiner, uint32_t n)
 {
 	struct replica_report next = *s;
 
@@ -362,8 +365,8 @@ void groups_extend(struct aa *a, struct aa_partition *p, const struct replica_re
 		         next.nmembers);
 }
 
-bool groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
-                    struct aa_node *successor, uint8_t role)
+bool groups_replace(struct autoadmin *a, struct autoadmin_partition *p, const struct replica_report *s, uint32_t at,
+                    struct autoadmin_node *successor, uint8_t role)
 {
 	struct replica_report next = *s;
 
@@ -381,7 +384,7 @@ bool groups_replace(struct aa *a, struct aa_partition *p, const struct replica_r
 /* --- deciding ----------------------------------------------------------------------------------------------------- */
 
 /* A node reports a replica only some time after a configuration has named it. */
-static uint64_t groups_of(const struct aa_node *n)
+static uint64_t groups_of(const struct autoadmin_node *n)
 {
 	return MAX(n->nreports, n->load.replicas);
 }
@@ -391,16 +394,16 @@ static uint64_t groups_of(const struct aa_node *n)
  * kept in memory, but a zone has at most one replica of a group.  So the successor is in a zone without a member; of
  * several nodes it is the one with the fewest groups.
  */
-static struct aa_node *choose_successor(struct aa *a, const struct replica_report *s)
+static struct autoadmin_node *choose_successor(struct autoadmin *a, const struct replica_report *s)
 {
-	struct aa_node *best = NULL;
+	struct autoadmin_node *best = NULL;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		struct aa_node *n = a->nodes->v[i];
+		struct autoadmin_node *n = a->nodes->v[i];
 		bool used = false;
 
 		for (uint32_t j = 0; j < s->nmembers; j++) {
-			struct aa_node *m = nodes_find(a, s->member[j]);
+			struct autoadmin_node *m = nodes_find(a, s->member[j]);
 
 			used |= s->member[j] == n->incarnation || (m != NULL && strcmp(m->zone, n->zone) == 0);
 		}
@@ -414,7 +417,7 @@ static struct aa_node *choose_successor(struct aa *a, const struct replica_repor
  * May a replica be created empty, as one of a new group?  Not if the group may exist on nodes that have not reported
  * yet; these would be a quorum.
  */
-static bool may_be_new(struct aa *a, const struct aa_partition *p, const struct aa_table *t)
+static bool may_be_new(struct autoadmin *a, const struct autoadmin_partition *p, const struct autoadmin_table *t)
 {
 	uint32_t silent = 0;
 
@@ -426,7 +429,7 @@ static bool may_be_new(struct aa *a, const struct aa_partition *p, const struct 
 }
 
 /* Replicas that do not lead are told, too, because they may become leaders at any moment. */
-static bool reconcile_ttl(struct aa *a, struct aa_node *n, uint64_t group, struct bytes ttl)
+static bool reconcile_ttl(struct autoadmin *a, struct autoadmin_node *n, uint64_t group, struct bytes ttl)
 {
 	const struct replica_report *s = replicas_on(n, group);
 
@@ -437,21 +440,21 @@ static bool reconcile_ttl(struct aa *a, struct aa_node *n, uint64_t group, struc
  * In a new group the first leader's replica is created after the others.  So it finds a quorum at once that accepts its
  * proposal and grants it the lease; else both would be tried again some 200 ms later.
  */
-static bool may_create(const struct aa_partition *p, const struct aa_node *n)
+static bool may_create(const struct autoadmin_partition *p, const struct autoadmin_node *n)
 {
 	uint32_t up = 0;
 
 	if (PX_BALLOT_REPLICA(p->ballot) != n->incarnation)
 		return true;
 	for (uint32_t i = 0; i < p->nmembers; i++) {
-		const struct aa_node *other = nodes_find(n->a, p->member[i]);
+		const struct autoadmin_node *other = nodes_find(n->a, p->member[i]);
 
 		up += other != NULL && other != n && replicas_on(other, p->group) != NULL;
 	}
 	return up >= p->nmembers / 2;
 }
 
-unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_table *t)
+unsigned groups_reconcile(struct autoadmin *a, struct autoadmin_partition *p, const struct autoadmin_table *t)
 {
 	const struct replica_report *s = replicas_newest(a, p->group);
 	bool first_time = is_new(p, s);
@@ -460,10 +463,10 @@ unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_
 	unsigned sent = 0;
 
 	for (uint32_t i = 0; i < n; i++) {
-		struct aa_node *node = nodes_find(a, member[i]);
+		struct autoadmin_node *node = nodes_find(a, member[i]);
 
 		if (node == NULL) {
-			struct aa_node *next = s != NULL ? choose_successor(a, s) : NULL;
+			struct autoadmin_node *next = s != NULL ? choose_successor(a, s) : NULL;
 
 			/* The next group then chooses another node; mover.c counts anew. */
 			if (next != NULL && groups_replace(a, p, s, i, next, s->roles[i]))
@@ -480,12 +483,12 @@ unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_
 }
 
 /* A node that is down is told when it is back. */
-bool groups_drop(struct aa *a, struct aa_drop *d, unsigned *sent)
+bool groups_drop(struct autoadmin *a, struct autoadmin_drop *d, unsigned *sent)
 {
 	bool left = false;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		const struct aa_node *n = a->nodes->v[i];
+		const struct autoadmin_node *n = a->nodes->v[i];
 
 		left |= !n->known || n->sick || n->poll.clean_at <= d->since + DROP_LINGER_MS;
 	}

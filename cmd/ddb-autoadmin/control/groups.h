@@ -5,7 +5,7 @@
 #ifndef AUTOADMIN_GROUPS_H
 #define AUTOADMIN_GROUPS_H
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 #include "nodes/replicas.h"
 
 #define GROUPS_COMMANDS_MAX 256 /* of one pass over all tables; the rest follows after the next status */
@@ -18,30 +18,34 @@ struct groups {
  * Create the replicas that members lack, replace members whose incarnation is retired, and tell the replicas their
  * time-to-live attribute.  Returns how many commands it sent.
  */
-unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_table *t);
-bool groups_are_up(struct aa *a, const struct aa_partition *p); /* a quorum has replicas, and the leader serves */
+unsigned groups_reconcile(struct autoadmin *a, struct autoadmin_partition *p, const struct autoadmin_table *t);
+bool groups_are_up(struct autoadmin *a,
+                   const struct autoadmin_partition *p); /* a quorum has replicas, and the leader serves */
 /* The appointed leader of a new group, once it has been told to create its replica; else NULL. */
-struct aa_node *groups_first_leader(struct aa *a, const struct aa_partition *p);
+struct autoadmin_node *groups_first_leader(struct autoadmin *a, const struct autoadmin_partition *p);
 /* Tell nodes to drop the groups of d.  True once every node has reported for 10 s that it has none of them. */
-bool groups_drop(struct aa *a, struct aa_drop *d, unsigned *sent);
+bool groups_drop(struct autoadmin *a, struct autoadmin_drop *d, unsigned *sent);
 /* definition: what tables_index_for_groups makes of t. */
-bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_partition *p, const struct aa_table *t,
-                         struct bytes definition);
+bool groups_send_indexes(struct autoadmin *a, struct autoadmin_node *leader, const struct autoadmin_partition *p,
+                         const struct autoadmin_table *t, struct bytes definition);
 
 /* n is no member yet, and gets a replica without a vote: from a snapshot, or only for the log.  False: not sent. */
-bool groups_join(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t);
-bool groups_join_log(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t);
+bool groups_join(struct autoadmin *a, struct autoadmin_node *n, const struct autoadmin_partition *p,
+                 const struct autoadmin_table *t);
+bool groups_join_log(struct autoadmin *a, struct autoadmin_node *n, const struct autoadmin_partition *p,
+                     const struct autoadmin_table *t);
 /* n drops its replica.  It must be no member, and no proposed one (proposed_is_none). */
-void groups_leave(struct aa *a, struct aa_node *n, struct aa_partition *p);
-void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, const struct aa_node *to);
+void groups_leave(struct autoadmin *a, struct autoadmin_node *n, struct autoadmin_partition *p);
+void groups_hand_over(struct autoadmin *a, struct autoadmin_node *leader, uint64_t group,
+                      const struct autoadmin_node *to);
 /*
  * Ask the leader to replace member `at` of the configuration s by `successor` in that role; at most once a second.
  * False: not sent.
  */
-bool groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
-                    struct aa_node *successor, uint8_t role);
+bool groups_replace(struct autoadmin *a, struct autoadmin_partition *p, const struct replica_report *s, uint32_t at,
+                    struct autoadmin_node *successor, uint8_t role);
 /* The same to add n storage replicas to the configuration s. */
-void groups_extend(struct aa *a, struct aa_partition *p, const struct replica_report *s, struct aa_node *const *joiner,
-                   uint32_t n);
+void groups_extend(struct autoadmin *a, struct autoadmin_partition *p, const struct replica_report *s,
+                   struct autoadmin_node *const *joiner, uint32_t n);
 
 #endif

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
 #include "data/attr.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -13,7 +13,7 @@
 
 #define TELL_MS 2000
 
-static void put_level_row(struct aa *a, struct catalogue_write *w, unsigned level, unsigned born)
+static void put_level_row(struct autoadmin *a, struct catalogue_write *w, unsigned level, unsigned born)
 {
 	struct item_build *b = catalogue_row(a, "level", BYTES_LIT("cluster"));
 
@@ -22,7 +22,7 @@ static void put_level_row(struct aa *a, struct catalogue_write *w, unsigned leve
 	catalogue_put(a, w, NULL);
 }
 
-void level_first(struct aa *a, struct catalogue_write *w)
+void level_first(struct autoadmin *a, struct catalogue_write *w)
 {
 	/* A cluster file that was made with a higher level has lines that need it. */
 	if (a->options.cluster->level > a->level->current)
@@ -31,7 +31,7 @@ void level_first(struct aa *a, struct catalogue_write *w)
 	put_level_row(a, w, a->level->current, a->level->born);
 }
 
-bool level_load(struct aa *a, struct bytes row)
+bool level_load(struct autoadmin *a, struct bytes row)
 {
 	uint64_t level, born;
 
@@ -42,7 +42,7 @@ bool level_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-void level_clear(struct aa *a)
+void level_clear(struct autoadmin *a)
 {
 	a->level->current = a->level->born = FORMAT_LEVEL_FIRST;
 }
@@ -55,7 +55,7 @@ struct raising {
 	bool automatic; /* a feature needs it; nobody has asked to finish an upgrade */
 };
 
-static bool answer_raise(struct aa *a, struct raising *r, enum result result, char *text)
+static bool answer_raise(struct autoadmin *a, struct raising *r, enum result result, char *text)
 {
 	reply_result(a, r->conn, r->rid, result, text);
 	free(text);
@@ -63,7 +63,7 @@ static bool answer_raise(struct aa *a, struct raising *r, enum result result, ch
 	return false;
 }
 
-static bool build_raise(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_raise(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct raising *r = arg;
 
@@ -75,7 +75,7 @@ static bool build_raise(struct aa *a, void *arg, struct catalogue_write *w)
 		                    mem_fmt("an earlier version has made this cluster, and it is at format level %u",
 		                            a->level->current));
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		const struct aa_node *n = a->nodes->v[i];
+		const struct autoadmin_node *n = a->nodes->v[i];
 
 		if (!node_is_up(n))
 			return answer_raise(a, r, RESULT_IN_USE, mem_fmt("node %s does not answer", n->name));
@@ -90,7 +90,7 @@ static bool build_raise(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_raised(struct aa *a, void *arg, enum result result)
+static void on_raised(struct autoadmin *a, void *arg, enum result result)
 {
 	struct raising *r = arg;
 
@@ -116,7 +116,7 @@ static void on_raised(struct aa *a, void *arg, enum result result)
 	                                 : mem_str("the change could not be written to the catalogue; try again"));
 }
 
-void level_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void level_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct raising *r = mem_new(sizeof *r);
 	uint64_t level, automatic;
@@ -132,7 +132,7 @@ void level_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_a
 		answer_raise(a, r, RESULT_OVERLOADED, mem_str("too many changes are queued; try again"));
 }
 
-static bool build_automatic_raise(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_automatic_raise(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct raising *r = arg;
 
@@ -145,7 +145,7 @@ static bool build_automatic_raise(struct aa *a, void *arg, struct catalogue_writ
 	return true;
 }
 
-unsigned level_reach(const struct aa *a)
+unsigned level_reach(const struct autoadmin *a)
 {
 	unsigned level = a->level->born < FORMAT_LEVEL_LAST ? a->level->born : FORMAT_LEVEL_LAST;
 
@@ -155,7 +155,7 @@ unsigned level_reach(const struct aa *a)
 	return level > a->level->current ? level : a->level->current;
 }
 
-bool level_may(struct aa *a, unsigned level)
+bool level_may(struct autoadmin *a, unsigned level)
 {
 	struct raising *r;
 
@@ -174,7 +174,7 @@ bool level_may(struct aa *a, unsigned level)
 	return false;
 }
 
-enum result level_need(struct aa *a, unsigned level, const char *feature, struct buf *why)
+enum result level_need(struct autoadmin *a, unsigned level, const char *feature, struct buf *why)
 {
 	if (level_may(a, level))
 		return RESULT_OK;
@@ -194,7 +194,7 @@ enum result level_need(struct aa *a, unsigned level, const char *feature, struct
 
 static void on_level_noted(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
-	struct aa_node *n = arg;
+	struct autoadmin_node *n = arg;
 	struct msg_done m;
 
 	if (outcome == CORE_ANSWERED && type == MSG_done && msg_get_done(body, &m, MSG_VERSION) &&
@@ -204,7 +204,7 @@ static void on_level_noted(void *arg, enum core_outcome outcome, unsigned type, 
 		n->level.sent = 0;
 }
 
-void level_tell(struct aa *a, struct aa_node *n)
+void level_tell(struct autoadmin *a, struct autoadmin_node *n)
 {
 	const struct msg_level m = { a->lease->epoch, a->level->current };
 

@@ -7,7 +7,7 @@
 #ifndef AUTOADMIN_LEVEL_H
 #define AUTOADMIN_LEVEL_H
 
-#include "catalog/catalogue.h"
+#include "catalogue/catalogue.h"
 #include "nodes/node.h"
 
 struct level {
@@ -16,20 +16,20 @@ struct level {
 	bool rising;   /* an automatic raise is on its way to the catalogue */
 };
 
-void level_first(struct aa *a, struct catalogue_write *w);
-bool level_load(struct aa *a, struct bytes row);
-void level_clear(struct aa *a);
+void level_first(struct autoadmin *a, struct catalogue_write *w);
+bool level_load(struct autoadmin *a, struct bytes row);
+void level_clear(struct autoadmin *a);
 
 /*
  * May formats of this level be written, and can all nodes that are up read them?  If the level can rise by itself, the
  * question starts that, and the answer is true a moment later.  A node may write them only once it has noted the level.
  */
-bool level_may(struct aa *a, unsigned level);
+bool level_may(struct autoadmin *a, unsigned level);
 /* level_may for a request.  A refusal appends a text to why that begins with `feature`, a plural. */
-enum result level_need(struct aa *a, unsigned level, const char *feature, struct buf *why);
-unsigned level_reach(const struct aa *a);         /* the level, or the higher one to which level_may would raise it */
-void level_tell(struct aa *a, struct aa_node *n); /* unless n, which is up, has been told */
+enum result level_need(struct autoadmin *a, unsigned level, const char *feature, struct buf *why);
+unsigned level_reach(const struct autoadmin *a); /* the level, or the higher one to which level_may would raise it */
+void level_tell(struct autoadmin *a, struct autoadmin_node *n); /* unless n, which is up, has been told */
 /* The body is an item: Level N; with Automatic 1, a cluster that an earlier version has made refuses. */
-void level_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void level_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -1,12 +1,12 @@
 #include "control/node_clocks.h"
 
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "events/events.h"
 
 #define EVERY_MS 1000
 #define ASK_MS 2000
 
-static void record_verdict(const struct aa_node *n, uint64_t spread_us)
+static void record_verdict(const struct autoadmin_node *n, uint64_t spread_us)
 {
 	double ahead = (double)n->clock.ahead_us / 1e6;
 
@@ -25,7 +25,7 @@ static void record_verdict(const struct aa_node *n, uint64_t spread_us)
 
 static void on_clock_state(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
-	struct aa_node *n = arg;
+	struct autoadmin_node *n = arg;
 	struct msg_clock_state m;
 
 	n->clock.asking = false;
@@ -39,7 +39,7 @@ static void on_clock_state(void *arg, enum core_outcome outcome, unsigned type, 
 	record_verdict(n, m.spread_us);
 }
 
-void node_clocks_ask(struct aa_node *n)
+void node_clocks_ask(struct autoadmin_node *n)
 {
 	if (peer_version(n->peer) < 3) {
 		n->clock.known = false;

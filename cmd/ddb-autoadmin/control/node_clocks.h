@@ -4,6 +4,6 @@
 
 #include "nodes/node.h"
 
-void node_clocks_ask(struct aa_node *n); /* n is connected; does nothing if it was asked a moment ago */
+void node_clocks_ask(struct autoadmin_node *n); /* n is connected; does nothing if it was asked a moment ago */
 
 #endif

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "catalog/catalogue.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
-#include "catalog/node_rows.h"
+#include "catalogue/catalogue.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
+#include "catalogue/node_rows.h"
 #include "control/push.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -14,8 +14,8 @@
 
 struct joining {
 	uint64_t conn, rid;
-	struct aa_node like; /* strings owned */
-	bool first;          /* the node has had no disk before */
+	struct autoadmin_node like; /* strings owned */
+	bool first;                 /* the node has had no disk before */
 };
 
 static void free_joining(struct joining *j)
@@ -24,10 +24,10 @@ static void free_joining(struct joining *j)
 	free(j);
 }
 
-static bool build_join(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_join(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct joining *j = arg;
-	struct aa_node *old = nodes_by_number(a, j->like.number);
+	struct autoadmin_node *old = nodes_by_number(a, j->like.number);
 	const char *limit = nodes_limit(a, old, a->changes->next.incarnation);
 
 	if (old != NULL && old->attempt == j->like.attempt) { /* it asked twice */
@@ -55,7 +55,7 @@ static bool build_join(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_joined(struct aa *a, void *arg, enum result r)
+static void on_joined(struct autoadmin *a, void *arg, enum result r)
 {
 	struct joining *j = arg;
 
@@ -77,11 +77,11 @@ static void on_joined(struct aa *a, void *arg, enum result r)
 	free_joining(j);
 }
 
-void node_join_request(struct aa *a, uint64_t conn, uint32_t number, uint64_t rid, struct bytes body)
+void node_join_request(struct autoadmin *a, uint64_t conn, uint32_t number, uint64_t rid, struct bytes body)
 {
 	struct msg_join m;
 	struct joining *j;
-	struct aa_node *old;
+	struct autoadmin_node *old;
 
 	if (!msg_get_join(body, &m, MSG_VERSION) || m.number == 0 || m.attempt == 0 || m.name.n == 0 ||
 	    m.name.n > CLUSTER_NAME_MAX || m.zone.n == 0 || m.zone.n > CLUSTER_NAME_MAX || m.addr.n == 0 ||

@@ -1,8 +1,8 @@
 #include "control/node_poll.h"
 
 #include "base/log.h"
-#include "catalog/lease.h"
-#include "catalog/state.h"
+#include "catalogue/lease.h"
+#include "catalogue/state.h"
 #include "control/level.h"
 #include "control/node_clocks.h"
 #include "control/node_pressure.h"
@@ -24,7 +24,7 @@
 #define LARGE_STORE_BYTES (16u << 20)
 
 /* A process that is stopped, or whose disk hangs, keeps its connections.  Its last report may be outdated. */
-static void note_responsive(struct aa_node *n, bool answered)
+static void note_responsive(struct autoadmin_node *n, bool answered)
 {
 	if (n->silent == !answered)
 		return;
@@ -35,7 +35,7 @@ static void note_responsive(struct aa_node *n, bool answered)
 }
 
 /* The format level that the node's store would profit from. */
-static unsigned level_for_store(const struct aa_node *n)
+static unsigned level_for_store(const struct autoadmin_node *n)
 {
 	const struct replica_report *s;
 	bool large_items = false;
@@ -50,7 +50,7 @@ static unsigned level_for_store(const struct aa_node *n)
 	return large_items ? FORMAT_LEVEL_LARGE_ROWS : FORMAT_LEVEL_FIRST;
 }
 
-static void note_standing(struct aa_node *n, const struct msg_node_state *m)
+static void note_standing(struct autoadmin_node *n, const struct msg_node_state *m)
 {
 	if (m->standing > MSG_STANDING_DIVERGED)
 		return;
@@ -64,9 +64,9 @@ static void note_standing(struct aa_node *n, const struct msg_node_state *m)
 
 static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
-	struct aa_node *n = arg;
+	struct autoadmin_node *n = arg;
 	struct msg_node_state m;
-	uint64_t began = aa_cpu_ms(n->a);
+	uint64_t began = autoadmin_cpu_ms(n->a);
 
 	n->poll.asking = false;
 	n->poll.done_at = n->poll.answered_at = n->a->now;
@@ -89,11 +89,11 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	n->poll.status_at = n->poll.asked_at;
 	if (n->poll.asked_clean)
 		n->poll.clean_at = n->poll.asked_at;
-	n->poll.took_ms = aa_cpu_ms(n->a) - began + n->a->nodes->reconcile_ms;
+	n->poll.took_ms = autoadmin_cpu_ms(n->a) - began + n->a->nodes->reconcile_ms;
 	n->a->nodes->reported = true;
 }
 
-static void request_status(struct aa_node *n)
+static void request_status(struct autoadmin_node *n)
 {
 	struct buf needs = { 0 };
 
@@ -112,7 +112,7 @@ static void request_status(struct aa_node *n)
 
 static void on_list_taken(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
-	struct aa_node *n = arg;
+	struct autoadmin_node *n = arg;
 	struct msg_done m;
 
 	/* The list is sent again at the next tick. */
@@ -121,28 +121,29 @@ static void on_list_taken(void *arg, enum core_outcome outcome, unsigned type, s
 }
 
 /* Nodes must know each other. */
-static void send_node_list(struct aa *a, struct aa_node *n)
+static void send_node_list(struct autoadmin *a, struct autoadmin_node *n)
 {
 	if (push_send_nodes(a, n->peer, POLL_DEADLINE_MS, on_list_taken, n))
 		n->poll.list_version = a->nodes->list_version;
 }
 
-static bool is_status_due(const struct aa_node *n, bool fast)
+static bool is_status_due(const struct autoadmin_node *n, bool fast)
 {
-	uint64_t rest_ms = aa_rest_ms(n->poll.took_ms, fast || n->poll.done_at == 0 ? POLL_REST_FAST : POLL_REST);
+	uint64_t rest_ms = autoadmin_rest_ms(n->poll.took_ms,
+	                                     fast || n->poll.done_at == 0 ? POLL_REST_FAST : POLL_REST);
 
 	if (n->poll.asking || n->a->now < n->poll.answered_at + rest_ms)
 		return false;
 	return !n->known || n->a->now >= n->poll.done_at + (fast || n->sick ? POLL_FAST_MS : POLL_MS);
 }
 
-void node_poll_tick(struct aa *a, bool busy)
+void node_poll_tick(struct autoadmin *a, bool busy)
 {
 	/* Answers to commands tell when a new table is up.  If none has come up for a while, an answer may be lost. */
 	bool late = a->state->creating > 0 && a->now >= a->state->created_at + POLL_FAST_MS;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		struct aa_node *n = a->nodes->v[i];
+		struct autoadmin_node *n = a->nodes->v[i];
 
 		if (!node_is_connected(n))
 			continue;
@@ -159,7 +160,7 @@ void node_poll_tick(struct aa *a, bool busy)
 	}
 }
 
-void node_poll_soon(struct aa *a)
+void node_poll_soon(struct autoadmin *a)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
 		a->nodes->v[i]->poll.done_at = 0;

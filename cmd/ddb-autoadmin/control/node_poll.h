@@ -2,10 +2,10 @@
 #ifndef AUTOADMIN_NODE_POLL_H
 #define AUTOADMIN_NODE_POLL_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 /* A status that arrives sets nodes.reported.  busy: something waits for the next reports, so ask more often. */
-void node_poll_tick(struct aa *a, bool busy);
-void node_poll_soon(struct aa *a); /* ask all nodes at the next tick */
+void node_poll_tick(struct autoadmin *a, bool busy);
+void node_poll_soon(struct autoadmin *a); /* ask all nodes at the next tick */
 
 #endif

@@ -7,7 +7,7 @@
 
 static void on_pressure(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
-	struct aa_node *n = arg;
+	struct autoadmin_node *n = arg;
 	struct msg_pressure_told m;
 
 	n->pressure.asking = false;
@@ -22,7 +22,7 @@ static void on_pressure(void *arg, enum core_outcome outcome, unsigned type, str
 	replicas_heat_reported(n, m.groups);
 }
 
-void node_pressure_ask(struct aa_node *n)
+void node_pressure_ask(struct autoadmin_node *n)
 {
 	if (n->pressure.asking || n->a->now < n->pressure.ask_at ||
 	    !peer_call(n->peer, MSG_pressure_ask, BYTES_NONE, ASK_MS, on_pressure, n))

@@ -4,6 +4,6 @@
 
 #include "nodes/node.h"
 
-void node_pressure_ask(struct aa_node *n); /* if that is due */
+void node_pressure_ask(struct autoadmin_node *n); /* if that is due */
 
 #endif

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "catalog/lease.h"
-#include "catalog/state.h"
+#include "catalogue/lease.h"
+#include "catalogue/state.h"
 #include "control/groups.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
@@ -12,13 +12,14 @@
 #define ANSWER_MS 5000
 #define ASK_MS 300 /* between two questions to a leader */
 
-static void create_missing(struct aa *a, const struct aa_partition *p, const struct aa_table *t, struct bytes members)
+static void create_missing(struct autoadmin *a, const struct autoadmin_partition *p, const struct autoadmin_table *t,
+                           struct bytes members)
 {
 	struct msg_member m;
 	struct bytes part;
 
 	while (msg_list_next(&members, &part) && msg_get_member(part, &m, MSG_VERSION)) {
-		struct aa_node *n = nodes_find(a, m.replica);
+		struct autoadmin_node *n = nodes_find(a, m.replica);
 
 		if (n == NULL || !node_is_up(n) || !n->known || replicas_on(n, p->group) != NULL ||
 		    replicas_has_member(replicas_newest(a, p->group), m.replica))
@@ -33,10 +34,10 @@ static void create_missing(struct aa *a, const struct aa_partition *p, const str
 static void on_proposed(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	const struct replica_report *newest;
-	const struct aa_partition *p;
-	const struct aa_table *t;
+	const struct autoadmin_partition *p;
+	const struct autoadmin_table *t;
 	struct msg_group_proposed m;
-	struct aa *a = arg;
+	struct autoadmin *a = arg;
 
 	if (outcome != CORE_ANSWERED || type != MSG_group_proposed || !msg_get_group_proposed(body, &m, MSG_VERSION) ||
 	    !lease_active(a))
@@ -47,7 +48,7 @@ static void on_proposed(void *arg, enum core_outcome outcome, unsigned type, str
 		create_missing(a, p, t, m.members);
 }
 
-void proposed_ask(struct aa *a, uint64_t group)
+void proposed_ask(struct autoadmin *a, uint64_t group)
 {
 	for (const struct replica_report *s = replicas_of(a, group); s != NULL; s = s->next)
 		if (node_is_up(s->node))
@@ -58,7 +59,7 @@ void proposed_ask(struct aa *a, uint64_t group)
 /* --- before a replica leaves -------------------------------------------------------------------------------------- */
 
 struct question {
-	struct aa_node *leader;
+	struct autoadmin_node *leader;
 	uint64_t group;
 	struct no_proposal word; /* if the answer is that nothing is proposed */
 };
@@ -75,8 +76,8 @@ static bool says_none(unsigned type, struct bytes body)
 static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct question *q = arg;
-	const struct aa_table *t;
-	struct aa_partition *p = state_partition_of(q->leader->a, q->group, &t);
+	const struct autoadmin_table *t;
+	struct autoadmin_partition *p = state_partition_of(q->leader->a, q->group, &t);
 
 	if (p != NULL && outcome == CORE_ANSWERED && says_none(type, body)) {
 		p->no_proposal = q->word;
@@ -90,7 +91,7 @@ static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type
  * Three answers of one leader in one ballot prove it.  A status of this epoch has fenced earlier autoadmins.  Then no
  * change was proposed.  A later status shows any change that was chosen before.
  */
-bool proposed_is_none(struct aa *a, struct aa_partition *p, struct aa_node *leader)
+bool proposed_is_none(struct autoadmin *a, struct autoadmin_partition *p, struct autoadmin_node *leader)
 {
 	const struct replica_report *s = replicas_on(leader, p->group);
 	const struct no_proposal *word = &p->no_proposal;

@@ -11,11 +11,11 @@
 #include "nodes/partition.h"
 
 /* Ask the replicas of a group without a leader which members are proposed, and create the replicas that these lack. */
-void proposed_ask(struct aa *a, uint64_t group);
+void proposed_ask(struct autoadmin *a, uint64_t group);
 /*
  * Is the newest reported configuration of p certain to stay until this autoadmin asks for another one?  If that is not
  * known yet, the leader is asked, and a later call returns true.
  */
-bool proposed_is_none(struct aa *a, struct aa_partition *p, struct aa_node *leader);
+bool proposed_is_none(struct autoadmin *a, struct autoadmin_partition *p, struct autoadmin_node *leader);
 
 #endif

@@ -3,14 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalog/changes.h"
-#include "catalog/lease.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
 #include "nodes/nodes.h"
 
 #define PUSH_MS 5000
 
 struct push_link {
-	struct aa *a;
+	struct autoadmin *a;
 	char *addr;
 	struct peer *peer;
 	uint64_t heard;   /* number of the last push of a table that it has answered */
@@ -46,7 +46,7 @@ static void on_table_ack(void *arg, enum core_outcome outcome, unsigned type, st
 	on_map_ack(l, outcome, type, body);
 }
 
-bool push_heard(const struct aa *a, uint64_t pushed)
+bool push_heard(const struct autoadmin *a, uint64_t pushed)
 {
 	for (size_t i = 0; i < a->push->nlinks; i++)
 		if (a->push->links[i]->waiting > 0 && a->push->links[i]->heard < pushed)
@@ -54,9 +54,9 @@ bool push_heard(const struct aa *a, uint64_t pushed)
 	return true;
 }
 
-static void send_table(struct push_link *l, const struct aa_table *t, bool gone)
+static void send_table(struct push_link *l, const struct autoadmin_table *t, bool gone)
 {
-	struct aa *a = l->a;
+	struct autoadmin *a = l->a;
 	struct msg_map_table m = { .epoch = a->lease->epoch,
 		                   .version = a->changes->counters.version,
 		                   .name = t->t.name };
@@ -80,14 +80,14 @@ static void send_table(struct push_link *l, const struct aa_table *t, bool gone)
 	buf_fini(&partitions);
 }
 
-bool push_send_nodes(struct aa *a, struct peer *to, uint64_t timeout_ms,
+bool push_send_nodes(struct autoadmin *a, struct peer *to, uint64_t timeout_ms,
                      void (*done)(void *arg, enum core_outcome outcome, unsigned type, struct bytes body), void *arg)
 {
 	struct buf list = { 0 };
 	bool sent;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		const struct aa_node *n = a->nodes->v[i];
+		const struct autoadmin_node *n = a->nodes->v[i];
 		char *addr = cluster_addr(a->options.home, n->addr);
 
 		MSG_LIST_PUT(&list, node,
@@ -111,13 +111,13 @@ static void send_nodes(struct push_link *l)
 
 static void send_all(struct push_link *l)
 {
-	struct aa *a = l->a;
+	struct autoadmin *a = l->a;
 	uint32_t n = 0;
 
 	if (!a->lease->loaded || !peer_is_up(l->peer))
 		return;
 	send_nodes(l);
-	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next) {
+	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next) {
 		if (t->t.status == TABLE_CREATING)
 			continue; /* its groups would take items that its indexes never learn of */
 		/* Requests to a table that has served before may be routed at once: the nodes tell memds who leads. */
@@ -133,7 +133,7 @@ static void on_memds_changed(void *arg, bool up)
 		send_all(arg);
 }
 
-static struct push_link *link_at(struct aa *a, const char *addr)
+static struct push_link *link_at(struct autoadmin *a, const char *addr)
 {
 	struct push_link *l;
 
@@ -147,7 +147,7 @@ static struct push_link *link_at(struct aa *a, const char *addr)
 }
 
 /* A link outlives its peer, because the calls that are outstanding point to it. */
-void push_follow(struct aa *a, const struct cluster_addrs *memds)
+void push_follow(struct autoadmin *a, const struct cluster_addrs *memds)
 {
 	for (size_t i = 0; i < a->push->nlinks; i++) {
 		struct push_link *l = a->push->links[i];
@@ -168,7 +168,7 @@ void push_follow(struct aa *a, const struct cluster_addrs *memds)
 	}
 }
 
-void push_close(struct aa *a)
+void push_close(struct autoadmin *a)
 {
 	for (size_t i = 0; i < a->push->nlinks; i++) {
 		free(a->push->links[i]->addr);
@@ -177,7 +177,7 @@ void push_close(struct aa *a)
 	free(a->push->links);
 }
 
-struct peer *push_memds(const struct aa *a)
+struct peer *push_memds(const struct autoadmin *a)
 {
 	for (size_t i = 0; i < a->push->nlinks; i++)
 		if (peer_is_up(a->push->links[i]->peer))
@@ -185,7 +185,7 @@ struct peer *push_memds(const struct aa *a)
 	return NULL;
 }
 
-void push_table(struct aa *a, struct aa_table *t, bool gone)
+void push_table(struct autoadmin *a, struct autoadmin_table *t, bool gone)
 {
 	t->pushed = ++a->push->count;
 	for (size_t i = 0; i < a->push->nlinks; i++)
@@ -193,13 +193,13 @@ void push_table(struct aa *a, struct aa_table *t, bool gone)
 	a->push->pushed(a, t->t.name, t->t.version + gone);
 }
 
-void push_nodes(struct aa *a)
+void push_nodes(struct autoadmin *a)
 {
 	for (size_t i = 0; i < a->push->nlinks; i++)
 		send_nodes(a->push->links[i]);
 }
 
-void push_all(struct aa *a)
+void push_all(struct autoadmin *a)
 {
 	for (size_t i = 0; i < a->push->nlinks; i++)
 		send_all(a->push->links[i]);

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
+#include "catalogue/attrs.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
 #include "env/reply.h"
 #include "events/troubles.h"
 
@@ -14,13 +14,13 @@ struct replacement {
 	struct buf raw;
 };
 
-void timeline_row_clear(struct aa *a)
+void timeline_row_clear(struct autoadmin *a)
 {
 	buf_fini(&a->timeline_row->raw);
 	*a->timeline_row = (struct timeline_row){ .is.version = 0 };
 }
 
-static bool keep(struct aa *a, struct bytes raw)
+static bool keep(struct autoadmin *a, struct bytes raw)
 {
 	buf_clear(&a->timeline_row->raw);
 	buf_bytes(&a->timeline_row->raw, raw);
@@ -30,18 +30,18 @@ static bool keep(struct aa *a, struct bytes raw)
 	return false;
 }
 
-bool timeline_row_load(struct aa *a, struct bytes row)
+bool timeline_row_load(struct autoadmin *a, struct bytes row)
 {
 	return keep(a, attr_body(row, "record", ITEM_B));
 }
 
-void timeline_row_tick(struct aa *a)
+void timeline_row_tick(struct autoadmin *a)
 {
 	if (lease_active(a))
 		troubles_set(a, TROUBLES_ARCHIVE, BYTES_LIT("its owner"), a->timeline_row->is.trouble);
 }
 
-static void answer(struct aa *a, uint64_t conn, uint64_t rid, enum result r)
+static void answer(struct autoadmin *a, uint64_t conn, uint64_t rid, enum result r)
 {
 	struct timeline_msg m = a->timeline_row->is;
 	struct buf body = { 0 };
@@ -53,7 +53,7 @@ static void answer(struct aa *a, uint64_t conn, uint64_t rid, enum result r)
 	buf_fini(&body);
 }
 
-static void on_replaced(struct aa *a, void *arg, enum result r)
+static void on_replaced(struct autoadmin *a, void *arg, enum result r)
 {
 	struct replacement *q = arg;
 
@@ -67,7 +67,7 @@ static void on_replaced(struct aa *a, void *arg, enum result r)
 	free(q);
 }
 
-static bool build_replacement(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_replacement(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct replacement *q = arg;
 	struct item_build *b;
@@ -82,7 +82,7 @@ static bool build_replacement(struct aa *a, void *arg, struct catalogue_write *w
 	return true;
 }
 
-static void replace(struct aa *a, uint64_t conn, uint64_t rid, struct timeline_msg wanted)
+static void replace(struct autoadmin *a, uint64_t conn, uint64_t rid, struct timeline_msg wanted)
 {
 	struct replacement *q = mem_new(sizeof *q);
 
@@ -92,7 +92,7 @@ static void replace(struct aa *a, uint64_t conn, uint64_t rid, struct timeline_m
 		on_replaced(a, q, RESULT_OVERLOADED);
 }
 
-void timeline_row_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void timeline_row_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct timeline_msg wanted;
 

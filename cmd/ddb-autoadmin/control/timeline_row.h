@@ -3,16 +3,16 @@
 #define AUTOADMIN_TIMELINE_ROW_H
 
 #include "calls/timeline_msg.h"
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 struct timeline_row {
 	struct buf raw;
 	struct timeline_msg is; /* points into raw */
 };
 
-bool timeline_row_load(struct aa *a, struct bytes row);
-void timeline_row_clear(struct aa *a);
-void timeline_row_tick(struct aa *a); /* reports the row's trouble */
-void timeline_row_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+bool timeline_row_load(struct autoadmin *a, struct bytes row);
+void timeline_row_clear(struct autoadmin *a);
+void timeline_row_tick(struct autoadmin *a); /* reports the row's trouble */
+void timeline_row_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

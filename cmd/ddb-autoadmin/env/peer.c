@@ -8,7 +8,7 @@
 struct peer {
 	UT_hash_handle hh;
 	uint32_t id;
-	struct aa *a;
+	struct autoadmin *a;
 	bool up;
 	uint32_t incarnation;
 	unsigned version;
@@ -31,12 +31,12 @@ struct peers {
 	struct buf scratch;
 };
 
-void peer_open(struct aa *a)
+void peer_open(struct autoadmin *a)
 {
 	a->peers = mem_new(sizeof *a->peers);
 }
 
-void peer_end_calls(struct aa *a)
+void peer_end_calls(struct autoadmin *a)
 {
 	for (struct peer *p = a->peers->by_id; p != NULL; p = p->hh.next)
 		p->up = false;
@@ -50,7 +50,7 @@ static void free_peer(struct peer *p)
 	free(p);
 }
 
-void peer_close(struct aa *a)
+void peer_close(struct autoadmin *a)
 {
 	struct peer *p, *next;
 
@@ -60,7 +60,7 @@ void peer_close(struct aa *a)
 	free(a->peers);
 }
 
-struct peer *peer_dial(struct aa *a, enum core_peer_kind kind, char *const *addrs, size_t n,
+struct peer *peer_dial(struct autoadmin *a, enum core_peer_kind kind, char *const *addrs, size_t n,
                        void (*changed)(void *arg, bool up), void *arg)
 {
 	char **absolute = mem_new(n * sizeof *absolute);
@@ -103,7 +103,7 @@ unsigned peer_version(const struct peer *p)
 	return peer_is_up(p) ? p->version : MSG_VERSION_MIN;
 }
 
-void peer_changed(struct aa *a, uint32_t id, bool up, uint32_t incarnation, unsigned version)
+void peer_changed(struct autoadmin *a, uint32_t id, bool up, uint32_t incarnation, unsigned version)
 {
 	struct peer *p;
 
@@ -121,7 +121,7 @@ bool peer_call(struct peer *p, unsigned type, struct bytes body, uint64_t timeou
                void (*done)(void *arg, enum core_outcome outcome, unsigned type, struct bytes body), void *arg)
 {
 	struct pending_call *c;
-	struct aa *a = p->a;
+	struct autoadmin *a = p->a;
 	uint64_t id = ++a->peers->last_call;
 
 	if (!p->up || a->stopping || !a->env.call(a->env.ctx, p->id, id, type, body, a->now + timeout_ms))
@@ -144,7 +144,7 @@ bool peer_call_scratch(struct peer *p, unsigned type, uint64_t timeout_ms,
 	return peer_call(p, type, buf_view(&p->a->peers->scratch), timeout_ms, done, arg);
 }
 
-void peer_answered(struct aa *a, uint64_t id, enum core_outcome outcome, unsigned type, struct bytes body)
+void peer_answered(struct autoadmin *a, uint64_t id, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct pending_call *c;
 

@@ -2,20 +2,20 @@
 #ifndef AUTOADMIN_PEER_H
 #define AUTOADMIN_PEER_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 struct peer;
 
-void peer_open(struct aa *a);
+void peer_open(struct autoadmin *a);
 /* Ends every outstanding call as CORE_LOST.  a->stopping is set, so no new call begins. */
-void peer_end_calls(struct aa *a);
-void peer_close(struct aa *a);
+void peer_end_calls(struct autoadmin *a);
+void peer_close(struct autoadmin *a);
 
 /*
  * Connect to one of n addresses as the cluster file has them.  NULL: an address is malformed.
  *   changed  NULL, or called whenever peer_is_up changes
  */
-struct peer *peer_dial(struct aa *a, enum core_peer_kind kind, char *const *addrs, size_t n,
+struct peer *peer_dial(struct autoadmin *a, enum core_peer_kind kind, char *const *addrs, size_t n,
                        void (*changed)(void *arg, bool up), void *arg);
 void peer_hangup(struct peer *p); /* frees p; its outstanding calls still end.  NULL is harmless */
 
@@ -38,7 +38,7 @@ bool peer_call_scratch(struct peer *p, unsigned type, uint64_t timeout_ms,
                        void (*done)(void *arg, enum core_outcome outcome, unsigned type, struct bytes body), void *arg);
 
 /* What the host reports: see core_peer_up, core_peer_down and core_answer. */
-void peer_changed(struct aa *a, uint32_t id, bool up, uint32_t incarnation, unsigned version);
-void peer_answered(struct aa *a, uint64_t id, enum core_outcome outcome, unsigned type, struct bytes body);
+void peer_changed(struct autoadmin *a, uint32_t id, bool up, uint32_t incarnation, unsigned version);
+void peer_answered(struct autoadmin *a, uint64_t id, enum core_outcome outcome, unsigned type, struct bytes body);
 
 #endif

@@ -7,10 +7,10 @@
 
 #include "base/timestamp.h"
 #include "base/version.h"
-#include "catalog/attrs.h"
-#include "catalog/catalogue.h"
-#include "catalog/lease.h"
-#include "catalog/state.h"
+#include "catalogue/attrs.h"
+#include "catalogue/catalogue.h"
+#include "catalogue/lease.h"
+#include "catalogue/state.h"
 #include "data/attr.h"
 #include "env/reply.h"
 #include "json/json_member.h"
@@ -47,7 +47,7 @@ struct events {
 	uint64_t write_at;
 };
 
-void events_open(struct aa *a)
+void events_open(struct autoadmin *a)
 {
 	a->events = mem_new(sizeof *a->events);
 	a->events->end = &a->events->first;
@@ -70,7 +70,7 @@ static void drop_first(struct events *v)
 	free(w);
 }
 
-void events_clear(struct aa *a)
+void events_clear(struct autoadmin *a)
 {
 	struct events *v = a->events;
 
@@ -82,7 +82,7 @@ void events_clear(struct aa *a)
 	v->last = 0;
 }
 
-void events_free(struct aa *a)
+void events_free(struct autoadmin *a)
 {
 	events_clear(a);
 	while (a->events->first != NULL)
@@ -119,7 +119,7 @@ static void add_name(struct waiting *w, const struct event *e)
 	w->n++;
 }
 
-void events_add(struct aa *a, const struct event *e)
+void events_add(struct autoadmin *a, const struct event *e)
 {
 	struct events *v = a->events;
 	struct waiting *w;
@@ -162,7 +162,7 @@ char *events_restored_by(struct bytes definition)
 	return copy_by(attr_body(attr_body(definition, "Restore", ITEM_M), "By", ITEM_B));
 }
 
-void events_changed(struct aa *a, struct bytes table, const char *by)
+void events_changed(struct autoadmin *a, struct bytes table, const char *by)
 {
 	if (by != NULL)
 		events_add(a, &(struct event){ .kind = "table",
@@ -172,7 +172,7 @@ void events_changed(struct aa *a, struct bytes table, const char *by)
 		                               .by = by });
 }
 
-void events_say(struct aa *a, const char *kind, const char *node, const char *fmt, ...)
+void events_say(struct autoadmin *a, const char *kind, const char *node, const char *fmt, ...)
 {
 	va_list ap;
 	char *text;
@@ -184,7 +184,7 @@ void events_say(struct aa *a, const char *kind, const char *node, const char *fm
 	free(text);
 }
 
-void events_told(struct aa *a, const char *kind, const struct msg_admin *m)
+void events_told(struct autoadmin *a, const char *kind, const struct msg_admin *m)
 {
 	char *text = mem_copy(m->body.p, m->body.n);
 
@@ -259,7 +259,7 @@ bool events_member(const char *line, const char *name, struct buf *out)
 
 /* --- the catalogue ------------------------------------------------------------------------------------------------ */
 
-static void put_event_row(struct aa *a, struct catalogue_write *w, uint64_t number, struct bytes line)
+static void put_event_row(struct autoadmin *a, struct catalogue_write *w, uint64_t number, struct bytes line)
 {
 	catalogue_rows_event(&a->build, number, line);
 	catalogue_put(a, w, NULL);
@@ -278,7 +278,7 @@ static void keep_line(struct events *v, uint64_t number, struct bytes line)
 	buf_fini(&lost);
 }
 
-bool events_load(struct aa *a, struct bytes row)
+bool events_load(struct autoadmin *a, struct bytes row)
 {
 	uint64_t number;
 	struct value v;
@@ -289,7 +289,7 @@ bool events_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-void events_loaded(struct aa *a, void (*recall)(struct aa *a, const char *line))
+void events_loaded(struct autoadmin *a, void (*recall)(struct autoadmin *a, const char *line))
 {
 	struct events *v = a->events;
 
@@ -307,7 +307,7 @@ void events_loaded(struct aa *a, void (*recall)(struct aa *a, const char *line))
 /* After a write with an unknown outcome the events are written again, to the same rows. */
 static void on_events_written(void *arg, enum result r)
 {
-	struct aa *a = arg;
+	struct autoadmin *a = arg;
 	struct events *v = a->events;
 	size_t n = v->writing;
 	struct buf line = { 0 };
@@ -326,7 +326,7 @@ static void on_events_written(void *arg, enum result r)
 	buf_fini(&line);
 }
 
-void events_tick(struct aa *a)
+void events_tick(struct autoadmin *a)
 {
 	struct events *v = a->events;
 	struct buf line = { 0 };
@@ -348,7 +348,7 @@ void events_tick(struct aa *a)
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
 
-bool events_print(const struct aa *a, uint64_t after, uint64_t most, struct buf *lines)
+bool events_print(const struct autoadmin *a, uint64_t after, uint64_t most, struct buf *lines)
 {
 	const struct events *v = a->events;
 	uint64_t n = after + 1;
@@ -365,7 +365,7 @@ bool events_print(const struct aa *a, uint64_t after, uint64_t most, struct buf 
 	return n <= v->last;
 }
 
-size_t events_losses(const struct aa *a, const char **newest)
+size_t events_losses(const struct autoadmin *a, const char **newest)
 {
 	const struct events *v = a->events;
 	uint64_t now_us = a->env.wall_us(a->env.ctx);
@@ -384,7 +384,7 @@ size_t events_losses(const struct aa *a, const char **newest)
 	return count;
 }
 
-void events_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void events_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct cur c = cur_of(m->body);
 	uint64_t after = cur_u64(&c), most = cur_u64(&c);
@@ -400,7 +400,7 @@ void events_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_
 	buf_fini(&lines);
 }
 
-void events_record_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void events_record_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	bool good = m->body.n > 0 && m->body.n <= TOLD_MAX && bytes_utf8(m->body);
 

@@ -6,7 +6,7 @@
 #define AUTOADMIN_EVENTS_H
 
 #include "data/catalogue_rows.h"
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 #define EVENTS_MAX CATALOGUE_EVENTS_MAX
 
@@ -24,37 +24,37 @@ struct event {
 	const char *lost;            /* a literal: "records" or "items", if the event reports their loss; else NULL */
 };
 
-void events_open(struct aa *a);
-void events_free(struct aa *a);
-void events_tick(struct aa *a);
+void events_open(struct autoadmin *a);
+void events_free(struct autoadmin *a);
+void events_tick(struct autoadmin *a);
 
 /* Who has asked for a change, as text that the caller frees; NULL if the request does not say. */
 char *events_by(const struct msg_admin *m);
 char *events_restored_by(struct bytes definition); /* the same for a table that a restore or an import fills */
 /* "changed: table NAME", unless by is NULL. */
-void events_changed(struct aa *a, struct bytes table, const char *by);
+void events_changed(struct autoadmin *a, struct bytes table, const char *by);
 
 /* Nothing is recorded while another autoadmin is active, or for a hidden table. */
-void events_add(struct aa *a, const struct event *e);
-void events_say(struct aa *a, const char *kind, const char *node, const char *fmt, ...)
+void events_add(struct autoadmin *a, const struct event *e);
+void events_say(struct autoadmin *a, const char *kind, const char *node, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
 /* The request's body is the text.  The name "loss" marks a loss of items; earlier versions ignore the name. */
-void events_told(struct aa *a, const char *kind, const struct msg_admin *m);
+void events_told(struct autoadmin *a, const char *kind, const struct msg_admin *m);
 
-bool events_load(struct aa *a, struct bytes row);
+bool events_load(struct autoadmin *a, struct bytes row);
 /* All rows are read: call recall with each, oldest first, and record that this autoadmin is active. */
-void events_loaded(struct aa *a, void (*recall)(struct aa *a, const char *line));
-void events_clear(struct aa *a); /* forget what was read; events that are yet to be written stay */
+void events_loaded(struct autoadmin *a, void (*recall)(struct autoadmin *a, const char *line));
+void events_clear(struct autoadmin *a); /* forget what was read; events that are yet to be written stay */
 
 /*
  * Append lines of JSON for the events after number `after`, or the newest `most` of them (0: all).  True: more follow.
  */
-bool events_print(const struct aa *a, uint64_t after, uint64_t most, struct buf *lines);
-size_t events_losses(const struct aa *a, const char **newest); /* within a day; sets *newest to a line, if any */
+bool events_print(const struct autoadmin *a, uint64_t after, uint64_t most, struct buf *lines);
+size_t events_losses(const struct autoadmin *a, const char **newest); /* within a day; sets *newest to a line, if any */
 bool events_member(const char *line, const char *name, struct buf *out); /* a string in a line; replaces *out */
 
-void events_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void events_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 /* The body is the text of an event of a deployment, or of a bulk put. */
-void events_record_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void events_record_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

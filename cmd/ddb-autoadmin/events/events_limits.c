@@ -17,7 +17,7 @@ struct events_limit { /* one that has throttled requests */
 	bool there; /* it was in the last answer */
 };
 
-static void check_limit(struct aa *a, const struct msg_limit *m)
+static void check_limit(struct autoadmin *a, const struct msg_limit *m)
 {
 	struct events_limit *l, like = { .key = { m->table, m->index, m->write } };
 	bool more;
@@ -41,7 +41,7 @@ static void check_limit(struct aa *a, const struct msg_limit *m)
 		           m->write ? "writes" : "reads", (unsigned long long)m->units, m->units == 1 ? "" : "s");
 }
 
-void events_limits_check(struct aa *a, struct bytes limits)
+void events_limits_check(struct autoadmin *a, struct bytes limits)
 {
 	struct events_limit *l, *next;
 	struct msg_limit m;
@@ -61,7 +61,7 @@ void events_limits_check(struct aa *a, struct bytes limits)
 	}
 }
 
-void events_limits_free(struct aa *a)
+void events_limits_free(struct autoadmin *a)
 {
 	struct events_limit *l, *next;
 

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalog/lease.h"
-#include "catalog/state.h"
+#include "catalogue/lease.h"
+#include "catalogue/state.h"
 #include "events/events.h"
 #include "events/troubles.h"
 #include "nodes/nodes.h"
@@ -17,7 +17,7 @@
 #define CUT_MS 3600000 /* between two events about change logs that a node drops early */
 #define VERSION "ddb_build_info{version=\""
 
-static void set_version(struct aa_node *n, struct bytes version)
+static void set_version(struct autoadmin_node *n, struct bytes version)
 {
 	size_t size = version.n < sizeof n->noted.version ? version.n : sizeof n->noted.version - 1;
 
@@ -25,12 +25,12 @@ static void set_version(struct aa_node *n, struct bytes version)
 	n->noted.version[size] = '\0';
 }
 
-void events_watch_recall(struct aa *a, const char *line)
+void events_watch_recall(struct autoadmin *a, const char *line)
 {
 	struct buf kind = { 0 }, name = { 0 }, version = { 0 }, text = { 0 };
-	struct aa_node *n = events_member(line, "kind", &kind) && events_member(line, "node", &name)
-	                            ? nodes_by_name(a, buf_view(&name))
-	                            : NULL;
+	struct autoadmin_node *n = events_member(line, "kind", &kind) && events_member(line, "node", &name)
+	                                   ? nodes_by_name(a, buf_view(&name))
+	                                   : NULL;
 
 	if (n != NULL && bytes_is(buf_view(&kind), "away"))
 		n->noted.away = true;
@@ -52,7 +52,7 @@ void events_watch_recall(struct aa *a, const char *line)
 
 /* --- nodes -------------------------------------------------------------------------------------------------------- */
 
-static void watch_presence(struct aa *a, struct aa_node *n)
+static void watch_presence(struct autoadmin *a, struct autoadmin_node *n)
 {
 	uint64_t now = a->now;
 
@@ -71,7 +71,7 @@ static void watch_presence(struct aa *a, struct aa_node *n)
 	}
 }
 
-static void watch_disk(struct aa *a, struct aa_node *n)
+static void watch_disk(struct autoadmin *a, struct autoadmin_node *n)
 {
 	static const char *const says[] = { "works again", "is full",
 		                            "is slow: other nodes take over as leaders of its partitions", "hangs" };
@@ -83,7 +83,7 @@ static void watch_disk(struct aa *a, struct aa_node *n)
 	events_say(a, "disk", n->name, "the disk of node %s %s", n->name, says[disk]);
 }
 
-static void watch_stream_cut(struct aa *a, struct aa_node *n)
+static void watch_stream_cut(struct autoadmin *a, struct autoadmin_node *n)
 {
 	if (n->stream_cut > n->noted.stream_cut && a->now >= n->noted.stream_cut_at) {
 		char *text =
@@ -99,7 +99,7 @@ static void watch_stream_cut(struct aa *a, struct aa_node *n)
 
 static void on_metrics(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
-	struct aa_node *n = arg;
+	struct autoadmin_node *n = arg;
 	struct msg_metrics_text m;
 	const uint8_t *at, *end;
 	struct bytes version;
@@ -119,7 +119,7 @@ static void on_metrics(void *arg, enum core_outcome outcome, unsigned type, stru
 }
 
 /* Once for each connection. */
-static void ask_version(struct aa_node *n)
+static void ask_version(struct autoadmin_node *n)
 {
 	if (!n->noted.version_asked && node_is_up(n) && n->known)
 		n->noted.version_asked = peer_call(n->peer, MSG_metrics, BYTES_NONE, ASK_MS, on_metrics, n);
@@ -127,9 +127,9 @@ static void ask_version(struct aa_node *n)
 
 /* --- leaders ------------------------------------------------------------------------------------------------------ */
 
-static void watch_leader(struct aa *a, struct aa_partition *p)
+static void watch_leader(struct autoadmin *a, struct autoadmin_partition *p)
 {
-	const struct aa_node *leader = replicas_leader(a, p->group), *before;
+	const struct autoadmin_node *leader = replicas_leader(a, p->group), *before;
 	char *text, *old;
 
 	p->noted.unled_at = leader != NULL ? 0 : p->noted.unled_at != 0 ? p->noted.unled_at : a->now;
@@ -151,18 +151,18 @@ static void watch_leader(struct aa *a, struct aa_partition *p)
 	p->noted.leader = leader->incarnation;
 }
 
-static void watch_leaders(struct aa *a)
+static void watch_leaders(struct autoadmin *a)
 {
-	uint64_t began = aa_cpu_ms(a);
+	uint64_t began = autoadmin_cpu_ms(a);
 	struct buf unled = { 0 };
 	size_t more = 0;
 
 	if (a->now < a->events_watch->leaders_at)
 		return;
 	watch_leader(a, &a->state->catalogue);
-	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; t->serving && i < t->nparts; i++) {
-			struct aa_partition *p = &t->part[i];
+			struct autoadmin_partition *p = &t->part[i];
 
 			watch_leader(a, p);
 			if (p->noted.unled_at == 0 || a->now < p->noted.unled_at + UNLED_MS)
@@ -180,10 +180,11 @@ static void watch_leaders(struct aa *a)
 		        more > 0 ? "have" : "has");
 	troubles_set(a, TROUBLES_QUORUM, BYTES_LIT(""), buf_view(&unled));
 	buf_fini(&unled);
-	a->events_watch->leaders_at = a->now + LEADERS_MS + aa_rest_ms(aa_cpu_ms(a) - began, LEADERS_REST);
+	a->events_watch->leaders_at = a->now + LEADERS_MS +
+	                              autoadmin_rest_ms(autoadmin_cpu_ms(a) - began, LEADERS_REST);
 }
 
-void events_watch_tick(struct aa *a)
+void events_watch_tick(struct autoadmin *a)
 {
 	if (!lease_active(a))
 		return;
@@ -198,10 +199,10 @@ void events_watch_tick(struct aa *a)
 
 /* --- members of partitions ---------------------------------------------------------------------------------------- */
 
-void events_watch_replaced(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
-                           const struct aa_node *new, uint8_t role)
+void events_watch_replaced(struct autoadmin *a, struct autoadmin_partition *p, const struct replica_report *s,
+                           uint32_t at, const struct autoadmin_node *new, uint8_t role)
 {
-	const struct aa_node *old = nodes_find(a, s->member[at]);
+	const struct autoadmin_node *old = nodes_find(a, s->member[at]);
 	char *text, *place;
 
 	if (p->noted.config_slot == s->config_slot && p->noted.new_member == new->incarnation)

@@ -8,11 +8,11 @@ struct events_watch {
 	uint64_t leaders_at; /* when to check the leaders next */
 };
 
-void events_watch_tick(struct aa *a);
+void events_watch_tick(struct autoadmin *a);
 /* Learn from an earlier event what is known already, so that it is not recorded twice.  For events_loaded. */
-void events_watch_recall(struct aa *a, const char *line);
+void events_watch_recall(struct autoadmin *a, const char *line);
 /* The leader of p was asked to replace member `at` of the configuration s. */
-void events_watch_replaced(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
-                           const struct aa_node *new, uint8_t role);
+void events_watch_replaced(struct autoadmin *a, struct autoadmin_partition *p, const struct replica_report *s,
+                           uint32_t at, const struct autoadmin_node *new, uint8_t role);
 
 #endif

@@ -10,21 +10,21 @@
 #define FAILURES_MAX 256 /* the oldest is forgotten */
 #define TEXT_MAX 2048
 
-struct aa_failure {
+struct autoadmin_failure {
 	UT_hash_handle hh;
 	struct bytes table; /* owned, as is text */
 	char *text;
 };
 
-static struct aa_failure *find_failure(struct aa *a, struct bytes table)
+static struct autoadmin_failure *find_failure(struct autoadmin *a, struct bytes table)
 {
-	struct aa_failure *f;
+	struct autoadmin_failure *f;
 
 	HASH_FIND(hh, a->failures->by_table, table.p, table.n, f);
 	return f;
 }
 
-static void forget_failure(struct aa *a, struct aa_failure *f)
+static void forget_failure(struct autoadmin *a, struct autoadmin_failure *f)
 {
 	if (f == NULL)
 		return;
@@ -39,9 +39,9 @@ static bool is_text(struct bytes text)
 	return text.n > 0 && text.n <= TEXT_MAX && bytes_utf8(text);
 }
 
-void failures_add(struct aa *a, struct bytes table, struct bytes item)
+void failures_add(struct autoadmin *a, struct bytes table, struct bytes item)
 {
-	struct aa_failure *f;
+	struct autoadmin_failure *f;
 	struct value why;
 
 	if (!item_check(item) || !item_get(item, BYTES_LIT("Failure"), &why) || why.tag != ITEM_B || !is_text(why.body))
@@ -58,25 +58,25 @@ void failures_add(struct aa *a, struct bytes table, struct bytes item)
 	           BYTES_ARG(why.body));
 }
 
-const char *failures_of(struct aa *a, struct bytes table)
+const char *failures_of(struct autoadmin *a, struct bytes table)
 {
-	const struct aa_failure *f = find_failure(a, table);
+	const struct autoadmin_failure *f = find_failure(a, table);
 
 	return f != NULL ? f->text : NULL;
 }
 
-void failures_forget(struct aa *a, struct bytes table)
+void failures_forget(struct autoadmin *a, struct bytes table)
 {
 	forget_failure(a, find_failure(a, table));
 }
 
-void failures_free(struct aa *a)
+void failures_free(struct autoadmin *a)
 {
 	while (a->failures->by_table != NULL)
 		forget_failure(a, a->failures->by_table);
 }
 
-void failures_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void failures_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct bytes text = m->body;
 	bool good = is_text(text);

@@ -5,17 +5,18 @@
 #ifndef AUTOADMIN_FAILURES_H
 #define AUTOADMIN_FAILURES_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 struct failures {
-	struct aa_failure *by_table; /* uthash, oldest first */
+	struct autoadmin_failure *by_table; /* uthash, oldest first */
 };
 
-void failures_add(struct aa *a, struct bytes table, struct bytes item); /* the reason is item's Failure, if any */
-const char *failures_of(struct aa *a, struct bytes table);              /* a message for clients; NULL: none */
-void failures_forget(struct aa *a, struct bytes table);
-void failures_free(struct aa *a);
+void failures_add(struct autoadmin *a, struct bytes table,
+                  struct bytes item);                             /* the reason is item's Failure, if any */
+const char *failures_of(struct autoadmin *a, struct bytes table); /* a message for clients; NULL: none */
+void failures_forget(struct autoadmin *a, struct bytes table);
+void failures_free(struct autoadmin *a);
 /* The body is the text of an event: the archive has lost a range of times. */
-void failures_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void failures_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "calls/trouble.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -13,8 +13,8 @@
 #define TROUBLES_MAX (4 * CLUSTER_NODES_MAX) /* one for each host of each reported kind */
 #define SILENT "no longer reported: "
 
-struct aa_trouble {
-	struct aa_trouble *next;
+struct autoadmin_trouble {
+	struct autoadmin_trouble *next;
 	enum troubles_kind kind;
 	char *source, *text;
 	uint64_t until_ms; /* then it is forgotten, unless it is reported again */
@@ -42,9 +42,9 @@ static const struct {
 	[TROUBLES_BACKUP] = { "backup", "kind=\"backup\"", "nothing is left to do about ", "table " },
 };
 
-static void forget_trouble(struct aa_trouble **at)
+static void forget_trouble(struct autoadmin_trouble **at)
 {
-	struct aa_trouble *t = *at;
+	struct autoadmin_trouble *t = *at;
 
 	*at = t->next;
 	free(t->source);
@@ -52,13 +52,13 @@ static void forget_trouble(struct aa_trouble **at)
 	free(t);
 }
 
-static void forget_recalled(struct aa *a, enum troubles_kind kind)
+static void forget_recalled(struct autoadmin *a, enum troubles_kind kind)
 {
 	free(a->troubles->recalled[kind]);
 	a->troubles->recalled[kind] = NULL;
 }
 
-void troubles_recall(struct aa *a, struct bytes kind, struct bytes text)
+void troubles_recall(struct autoadmin *a, struct bytes kind, struct bytes text)
 {
 	for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++) {
 		if (!bytes_is(kind, kinds[k].name) ||
@@ -71,7 +71,7 @@ void troubles_recall(struct aa *a, struct bytes kind, struct bytes text)
 	}
 }
 
-void troubles_clear(struct aa *a)
+void troubles_clear(struct autoadmin *a)
 {
 	for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++)
 		forget_recalled(a, k);
@@ -79,7 +79,7 @@ void troubles_clear(struct aa *a)
 		forget_trouble(&a->troubles->list);
 }
 
-static void end_trouble(struct aa *a, struct aa_trouble **at)
+static void end_trouble(struct autoadmin *a, struct autoadmin_trouble **at)
 {
 	enum troubles_kind kind = (*at)->kind;
 
@@ -88,18 +88,18 @@ static void end_trouble(struct aa *a, struct aa_trouble **at)
 	forget_trouble(at);
 }
 
-void troubles_end_others(struct aa *a, enum troubles_kind kind)
+void troubles_end_others(struct autoadmin *a, enum troubles_kind kind)
 {
-	for (struct aa_trouble **at = &a->troubles->list; *at != NULL;)
+	for (struct autoadmin_trouble **at = &a->troubles->list; *at != NULL;)
 		if ((*at)->kind == kind && (*at)->until_ms < a->now + TROUBLE_KEPT_MS)
 			end_trouble(a, at);
 		else
 			at = &(*at)->next;
 }
 
-void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, struct bytes text)
+void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text)
 {
-	struct aa_trouble **at = &a->troubles->list, *t;
+	struct autoadmin_trouble **at = &a->troubles->list, *t;
 	size_t before = 0;
 
 	for (; *at != NULL && ((*at)->kind != kind || !bytes_is(source, (*at)->source)); at = &(*at)->next)
@@ -127,7 +127,7 @@ static bool is_text(struct bytes v)
 	return v.n <= TROUBLE_TEXT_MAX && bytes_utf8(v) && (v.n == 0 || memchr(v.p, '\0', v.n) == NULL);
 }
 
-void troubles_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct cur c = cur_of(m->body);
 	struct bytes name = cur_lenbytes(&c), source = cur_lenbytes(&c), text = cur_lenbytes(&c);
@@ -142,14 +142,14 @@ void troubles_request(struct aa *a, uint64_t conn, uint64_t rid, const struct ms
 	reply_result(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "malformed");
 }
 
-void troubles_tick(struct aa *a)
+void troubles_tick(struct autoadmin *a)
 {
 	uint64_t now = a->now;
 
 	if (now < a->troubles->expire_at)
 		return;
 	a->troubles->expire_at = now + TROUBLE_TELL_MS;
-	for (struct aa_trouble **at = &a->troubles->list; *at != NULL;) {
+	for (struct autoadmin_trouble **at = &a->troubles->list; *at != NULL;) {
 		if (now < (*at)->until_ms) {
 			at = &(*at)->next;
 			continue;
@@ -164,7 +164,7 @@ void troubles_tick(struct aa *a)
 	}
 }
 
-static bool disk_hangs(const struct aa_node *n)
+static bool disk_hangs(const struct autoadmin_node *n)
 {
 	return node_is_up(n) && n->sick && !node_is_suspended(n);
 }
@@ -180,11 +180,11 @@ static void put_trouble(struct json_write *w, size_t *n, const char *kind, const
 	json_write_object_end(w);
 }
 
-void troubles_write(const struct aa *a, struct json_write *w)
+void troubles_write(const struct autoadmin *a, struct json_write *w)
 {
 	size_t n = 0;
 
-	for (const struct aa_trouble *t = a->troubles->list; t != NULL; t = t->next)
+	for (const struct autoadmin_trouble *t = a->troubles->list; t != NULL; t = t->next)
 		put_trouble(w, &n, kinds[t->kind].name, t->source, t->text);
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (disk_hangs(a->nodes->v[i])) {
@@ -199,14 +199,14 @@ void troubles_write(const struct aa *a, struct json_write *w)
 		json_write_array_end(w);
 }
 
-void troubles_metrics(const struct aa *a, struct buf *out)
+void troubles_metrics(const struct autoadmin *a, struct buf *out)
 {
 	struct metrics_gauge n[TROUBLES_KINDS] = { 0 }, active = { lease_active(a) };
 	struct metrics_row rows[TROUBLES_KINDS + 1] = {
 		METRICS_GAUGE("ddb_autoadmin_active", NULL, "1: this autoadmin holds the lease", &active),
 	};
 
-	for (const struct aa_trouble *t = a->troubles->list; t != NULL; t = t->next)
+	for (const struct autoadmin_trouble *t = a->troubles->list; t != NULL; t = t->next)
 		metrics_move(&n[t->kind], 1);
 	for (size_t i = 0; i < a->nodes->n; i++)
 		metrics_move(&n[TROUBLES_DISK], disk_hangs(a->nodes->v[i]));

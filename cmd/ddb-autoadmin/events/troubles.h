@@ -6,7 +6,7 @@
 #ifndef AUTOADMIN_TROUBLES_H
 #define AUTOADMIN_TROUBLES_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 struct json_write;
 
@@ -28,21 +28,22 @@ enum troubles_kind {
 };
 
 struct troubles {
-	struct aa_trouble *list;
+	struct autoadmin_trouble *list;
 	/* The last event of each kind, if it began a trouble that nobody has reported to this autoadmin yet. */
 	char *recalled[TROUBLES_KINDS];
 	uint64_t recalled_until, expire_at;
 };
 
 /* Kind and source name a trouble.  It begins, or lasts for another TROUBLE_KEPT_MS; with an empty text it is over. */
-void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, struct bytes text);
-void troubles_end_others(struct aa *a, enum troubles_kind kind); /* those that were not set at this very time */
-void troubles_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text);
+void troubles_end_others(struct autoadmin *a, enum troubles_kind kind); /* those that were not set at this very time */
+void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 /* An event from the catalogue, oldest first.  So a trouble begins once and ends once, whichever autoadmin is active. */
-void troubles_recall(struct aa *a, struct bytes kind, struct bytes text);
-void troubles_tick(struct aa *a);
-void troubles_write(const struct aa *a, struct json_write *w); /* the report's member "troubles", if there are any */
-void troubles_metrics(const struct aa *a, struct buf *out);
-void troubles_clear(struct aa *a);
+void troubles_recall(struct autoadmin *a, struct bytes kind, struct bytes text);
+void troubles_tick(struct autoadmin *a);
+void troubles_write(const struct autoadmin *a,
+                    struct json_write *w); /* the report's member "troubles", if there are any */
+void troubles_metrics(const struct autoadmin *a, struct buf *out);
+void troubles_clear(struct autoadmin *a);
 
 #endif

@@ -1,7 +1,7 @@
 #include "global/offer.h"
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/attr.h"
 #include "global/members.h"
 #include "global/settings_change.h"

@@ -1,6 +1,6 @@
 #include "global/overrides.h"
 
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/attr.h"
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */

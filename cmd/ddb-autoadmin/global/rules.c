@@ -1,6 +1,6 @@
 #include "global/rules.h"
 
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/attr.h"
 #include "global/members.h"
 #include "global/overrides.h"
@@ -96,7 +96,7 @@ static void end_membership(const struct rules_case *c, struct rules_verdict *v)
 /* Turns v->global into the effect, and v->shared if it is not empty. */
 static enum result conclude(const struct rules_case *c, struct rules_verdict *v)
 {
-	const struct aa_table *t = c->t;
+	const struct autoadmin_table *t = c->t;
 	enum result r = RESULT_OK;
 
 	if (t->global != NULL && members_eq(t->global, &v->global) && v->shared.n == 0)
@@ -132,7 +132,7 @@ enum table_status rules_status(const struct global *g)
 	return self == GLOBAL_DETACHING || members_creating(g) != NULL ? TABLE_UPDATING : TABLE_ACTIVE;
 }
 
-static bool is_in_use(const struct aa_table *t)
+static bool is_in_use(const struct autoadmin_table *t)
 {
 	return !t->serving || t->t.restoring || state_indexes_changing(t) ||
 	       (t->global != NULL && rules_status(t->global) != TABLE_ACTIVE);

@@ -5,16 +5,16 @@
 #ifndef AUTOADMIN_RULES_H
 #define AUTOADMIN_RULES_H
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 #include "global/offer.h"
 
 #define RULES_IN_USE "The resource which you are attempting to change is in use."
 #define RULES_PROTECTION "DisassociationProtectionEnabled" /* only global tables have it; missing: true */
 
 struct rules_case {
-	struct bytes name;        /* of the table */
-	const struct aa_table *t; /* NULL: there is none */
-	struct bytes region;      /* this one */
+	struct bytes name;               /* of the table */
+	const struct autoadmin_table *t; /* NULL: there is none */
+	struct bytes region;             /* this one */
 	uint64_t wall_us;
 	uint64_t new_id; /* for a table that becomes global */
 };

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/table.h"
 #include "data/warm.h"
 #include "home/cluster.h"

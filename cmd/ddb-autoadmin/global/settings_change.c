@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "base/timestamp.h"
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/attr.h"
 #include "data/warm.h"
 

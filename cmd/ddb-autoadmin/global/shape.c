@@ -1,7 +1,7 @@
 #include "global/shape.h"
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/attr.h"
 
 #define PROJECTED_MAX 20 /* NonKeyAttributes of one index */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/attr.h"
 #include "data/global.h"
 #include "data/scalable.h"

@@ -5,9 +5,9 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
-#include "catalog/node_rows.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
+#include "catalogue/node_rows.h"
 #include "control/push.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -32,7 +32,7 @@ static void free_move(struct move *m)
 }
 
 /* Takes ownership of text.  Returns false, for build functions. */
-static bool refuse(struct aa *a, struct move *m, enum result r, char *text)
+static bool refuse(struct autoadmin *a, struct move *m, enum result r, char *text)
 {
 	reply_result(a, m->conn, m->rid, r, text);
 	free(text);
@@ -41,18 +41,18 @@ static bool refuse(struct aa *a, struct move *m, enum result r, char *text)
 }
 
 /* If the cluster file has n there already, the other host is leaving that address. */
-static bool is_in_the_way(const struct aa_node *other, const struct aa_node *n, const struct move *m)
+static bool is_in_the_way(const struct autoadmin_node *other, const struct autoadmin_node *n, const struct move *m)
 {
 	return other != n && (cluster_is_at(other->addr, m->host.host) ||
 	                      (strcmp(n->addr, m->addr) != 0 && cluster_is_at(node_row_addr(other), m->host.host)));
 }
 
-static bool may_move(struct aa *a, struct move *m, const struct aa_node *n)
+static bool may_move(struct autoadmin *a, struct move *m, const struct autoadmin_node *n)
 {
 	if (n == NULL)
 		return refuse(a, m, RESULT_ACCESS_DENIED, mem_str("the cluster has no host with this key"));
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		const struct aa_node *other = a->nodes->v[i];
+		const struct autoadmin_node *other = a->nodes->v[i];
 
 		if (is_in_the_way(other, n, m))
 			return refuse(a, m, RESULT_IN_USE,
@@ -66,11 +66,11 @@ static bool may_move(struct aa *a, struct move *m, const struct aa_node *n)
 	return true;
 }
 
-static bool build_move(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_move(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct move *m = arg;
-	const struct aa_node *n = hosts_node_with_key(a, m->key);
-	struct aa_node after;
+	const struct autoadmin_node *n = hosts_node_with_key(a, m->key);
+	struct autoadmin_node after;
 
 	if (!may_move(a, m, n))
 		return false;
@@ -86,10 +86,10 @@ static bool build_move(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_moved(struct aa *a, void *arg, enum result r)
+static void on_moved(struct autoadmin *a, void *arg, enum result r)
 {
 	struct move *m = arg;
-	struct aa_node *n = r == RESULT_OK ? hosts_node_with_key(a, m->key) : NULL;
+	struct autoadmin_node *n = r == RESULT_OK ? hosts_node_with_key(a, m->key) : NULL;
 
 	if (n == NULL) {
 		refuse(a, m, r == RESULT_OK ? RESULT_UNAVAILABLE : r,
@@ -105,7 +105,7 @@ static void on_moved(struct aa *a, void *arg, enum result r)
 	free_move(m);
 }
 
-static void request(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body, bool check_only)
+static void request(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes body, bool check_only)
 {
 	struct move *m = mem_copy(&(struct move){ .conn = conn, .rid = rid, .check_only = check_only }, sizeof *m);
 	struct msg_host h;
@@ -120,12 +120,12 @@ static void request(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body
 		refuse(a, m, RESULT_OVERLOADED, mem_str("too many changes are queued"));
 }
 
-void addresses_move_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void addresses_move_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	request(a, conn, rid, m->body, false);
 }
 
-void addresses_check_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void addresses_check_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	request(a, conn, rid, m->body, true);
 }
@@ -133,26 +133,26 @@ void addresses_check_request(struct aa *a, uint64_t conn, uint64_t rid, const st
 /* --- following the cluster file */
 
 /* Routers take a list of nodes only if it has a new version. */
-static bool build_version(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_version(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	(void)arg, (void)w;
 	a->changes->next.version++;
 	return true;
 }
 
-static void on_version(struct aa *a, void *arg, enum result r)
+static void on_version(struct autoadmin *a, void *arg, enum result r)
 {
 	(void)arg;
 	if (r == RESULT_OK)
 		push_nodes(a);
 }
 
-void addresses_follow(struct aa *a, const struct cluster *c)
+void addresses_follow(struct autoadmin *a, const struct cluster *c)
 {
 	bool changed = false;
 
 	for (size_t i = 0; c->hosts_n > 0 && i < c->nodes_n; i++) {
-		struct aa_node *n = nodes_by_number(a, c->nodes[i].number);
+		struct autoadmin_node *n = nodes_by_number(a, c->nodes[i].number);
 
 		if (n != NULL)
 			changed |= nodes_redial(a, n, c->nodes[i].addr);

@@ -7,10 +7,10 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalog/attrs.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
-#include "catalog/node_rows.h"
+#include "catalogue/attrs.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
+#include "catalogue/node_rows.h"
 #include "control/push.h"
 #include "data/catalogue_rows.h"
 #include "env/reply.h"
@@ -23,7 +23,8 @@
 
 /* --- rows */
 
-static void put_row(struct aa *a, struct catalogue_write *w, uint32_t number, const uint8_t key[CLUSTER_KEY_BYTES])
+static void put_row(struct autoadmin *a, struct catalogue_write *w, uint32_t number,
+                    const uint8_t key[CLUSTER_KEY_BYTES])
 {
 	catalogue_rows_host(&a->build, number, (struct bytes){ key, CLUSTER_KEY_BYTES });
 	catalogue_put(a, w, NULL);
@@ -43,7 +44,7 @@ static void set_key(struct hosts *h, uint32_t number, const uint8_t key[CLUSTER_
 	memcpy(h->v[i].key, key, CLUSTER_KEY_BYTES);
 }
 
-void hosts_first(struct aa *a, struct catalogue_write *w)
+void hosts_first(struct autoadmin *a, struct catalogue_write *w)
 {
 	const struct cluster *c = a->options.cluster;
 
@@ -57,7 +58,7 @@ void hosts_first(struct aa *a, struct catalogue_write *w)
 	}
 }
 
-bool hosts_load(struct aa *a, struct bytes row)
+bool hosts_load(struct autoadmin *a, struct bytes row)
 {
 	struct bytes key = attr_body(row, "key", ITEM_B);
 	uint64_t number;
@@ -68,7 +69,7 @@ bool hosts_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-void hosts_clear(struct aa *a)
+void hosts_clear(struct autoadmin *a)
 {
 	free(a->hosts->v);
 	*a->hosts = (struct hosts){ 0 };
@@ -76,7 +77,7 @@ void hosts_clear(struct aa *a)
 
 /* --- the list */
 
-uint32_t hosts_count_removed(const struct aa *a)
+uint32_t hosts_count_removed(const struct autoadmin *a)
 {
 	uint32_t n = 0;
 
@@ -85,12 +86,12 @@ uint32_t hosts_count_removed(const struct aa *a)
 	return n;
 }
 
-void hosts_reply_list(struct aa *a, uint64_t conn, uint64_t rid)
+void hosts_reply_list(struct autoadmin *a, uint64_t conn, uint64_t rid)
 {
 	struct buf hosts = { 0 }, list = { 0 };
 
 	for (const struct hosts_key *k = a->hosts->v; k < a->hosts->v + a->hosts->n; k++) {
-		const struct aa_node *n = nodes_by_number(a, k->number);
+		const struct autoadmin_node *n = nodes_by_number(a, k->number);
 
 		if (n != NULL)
 			MSG_LIST_PUT(&hosts, host,
@@ -106,7 +107,7 @@ void hosts_reply_list(struct aa *a, uint64_t conn, uint64_t rid)
 	buf_fini(&list);
 }
 
-void hosts_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void hosts_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	if (a->hosts->n == 0)
 		reply_result(a, conn, rid, RESULT_INVALID, "this cluster was not made by `ddb init`");
@@ -123,8 +124,8 @@ struct admission {
 	char token[JOIN_TOKEN_ID_DIGITS + 1];
 	uint8_t key[CLUSTER_KEY_BYTES];
 	struct endpoint host;
-	struct aa_node like; /* strings owned; the name is NULL until it is chosen */
-	bool again;          /* the host is listed, and has lost its disk */
+	struct autoadmin_node like; /* strings owned; the name is NULL until it is chosen */
+	bool again;                 /* the host is listed, and has lost its disk */
 };
 
 static void free_admission(struct admission *d)
@@ -134,7 +135,7 @@ static void free_admission(struct admission *d)
 }
 
 /* Returns false, for build functions. */
-__attribute__((format(printf, 4, 5))) static bool refuse(struct aa *a, struct admission *d, enum result r,
+__attribute__((format(printf, 4, 5))) static bool refuse(struct autoadmin *a, struct admission *d, enum result r,
                                                          const char *fmt, ...)
 {
 	va_list ap;
@@ -149,9 +150,9 @@ __attribute__((format(printf, 4, 5))) static bool refuse(struct aa *a, struct ad
 	return false;
 }
 
-struct aa_node *hosts_node_with_key(const struct aa *a, const uint8_t key[CLUSTER_KEY_BYTES])
+struct autoadmin_node *hosts_node_with_key(const struct autoadmin *a, const uint8_t key[CLUSTER_KEY_BYTES])
 {
-	struct aa_node *n = NULL;
+	struct autoadmin_node *n = NULL;
 
 	for (size_t i = 0; n == NULL && i < a->hosts->n; i++)
 		if (memcmp(a->hosts->v[i].key, key, CLUSTER_KEY_BYTES) == 0)
@@ -159,7 +160,7 @@ struct aa_node *hosts_node_with_key(const struct aa *a, const uint8_t key[CLUSTE
 	return n;
 }
 
-static const struct aa_node *node_at(const struct aa *a, const char *host)
+static const struct autoadmin_node *node_at(const struct autoadmin *a, const char *host)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (cluster_is_at(a->nodes->v[i]->addr, host))
@@ -167,14 +168,14 @@ static const struct aa_node *node_at(const struct aa *a, const char *host)
 	return NULL;
 }
 
-static bool is_same_host(const struct admission *d, const struct aa_node *n)
+static bool is_same_host(const struct admission *d, const struct autoadmin_node *n)
 {
 	return (d->like.name == NULL || strcmp(d->like.name, n->name) == 0) && strcmp(d->like.zone, n->zone) == 0 &&
 	       strcmp(d->like.addr, n->addr) == 0;
 }
 
 /* The hosts of zone a are a, a2, a3 and so on. */
-static char *choose_name(const struct aa *a, const char *zone)
+static char *choose_name(const struct autoadmin *a, const char *zone)
 {
 	char *name = mem_str(zone);
 
@@ -186,7 +187,7 @@ static char *choose_name(const struct aa *a, const char *zone)
 }
 
 /* The node keeps its number.  It has no identity on its empty disk, so it asks for a new incarnation (node_join.h). */
-static bool plan_return(struct aa *a, struct admission *d, const struct aa_node *old)
+static bool plan_return(struct autoadmin *a, struct admission *d, const struct autoadmin_node *old)
 {
 	if (!is_same_host(d, old))
 		return refuse(a, d, RESULT_IN_USE,
@@ -202,9 +203,9 @@ static bool plan_return(struct aa *a, struct admission *d, const struct aa_node 
 	return true;
 }
 
-static bool plan_newcomer(struct aa *a, struct admission *d, struct catalogue_write *w)
+static bool plan_newcomer(struct autoadmin *a, struct admission *d, struct catalogue_write *w)
 {
-	const struct aa_node *taken = d->like.name != NULL ? nodes_by_name(a, bytes_str(d->like.name)) : NULL;
+	const struct autoadmin_node *taken = d->like.name != NULL ? nodes_by_name(a, bytes_str(d->like.name)) : NULL;
 	const char *limit = nodes_limit(a, NULL, a->changes->next.incarnation);
 
 	if (taken != NULL)
@@ -224,7 +225,7 @@ static bool plan_newcomer(struct aa *a, struct admission *d, struct catalogue_wr
 }
 
 /* The host has not got the answer to its first request, or has not stored it. */
-static bool repeat_answer(struct aa *a, struct admission *d, const struct aa_node *n)
+static bool repeat_answer(struct autoadmin *a, struct admission *d, const struct autoadmin_node *n)
 {
 	if (!is_same_host(d, n))
 		return refuse(
@@ -237,11 +238,11 @@ static bool repeat_answer(struct aa *a, struct admission *d, const struct aa_nod
 	return false;
 }
 
-static bool build_admission(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_admission(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct admission *d = arg;
 	const struct token *t = tokens_find(a, bytes_str(d->token));
-	const struct aa_node *listed = hosts_node_with_key(a, d->key), *old = node_at(a, d->host.host);
+	const struct autoadmin_node *listed = hosts_node_with_key(a, d->key), *old = node_at(a, d->host.host);
 	enum join_token_state state = t != NULL ? tokens_state(a, t) : JOIN_TOKEN_EXPIRED;
 	struct token after;
 
@@ -262,7 +263,7 @@ static bool build_admission(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_admitted(struct aa *a, void *arg, enum result r)
+static void on_admitted(struct autoadmin *a, void *arg, enum result r)
 {
 	struct admission *d = arg;
 	const char *how = d->again ? " again, with a new key," : "";
@@ -283,7 +284,7 @@ static void on_admitted(struct aa *a, void *arg, enum result r)
 	free_admission(d);
 }
 
-void hosts_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void hosts_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct admission *d = mem_copy(&(struct admission){ .conn = conn, .rid = rid }, sizeof *d);
 	struct msg_host h;

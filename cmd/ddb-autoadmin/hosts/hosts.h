@@ -6,7 +6,7 @@
 #ifndef AUTOADMIN_HOSTS_H
 #define AUTOADMIN_HOSTS_H
 
-#include "catalog/catalogue.h"
+#include "catalogue/catalogue.h"
 
 struct hosts_key {
 	uint32_t number; /* of the node, which may have been removed */
@@ -18,19 +18,20 @@ struct hosts {
 	size_t n;
 };
 
-void hosts_first(struct aa *a, struct catalogue_write *w); /* of a new cluster: the hosts of the cluster file */
-bool hosts_load(struct aa *a, struct bytes row);
-void hosts_clear(struct aa *a);
-uint32_t hosts_count_removed(const struct aa *a); /* never falls, because their rows stay */
-struct aa_node *hosts_node_with_key(const struct aa *a, const uint8_t key[CLUSTER_KEY_BYTES]); /* NULL: not listed */
-void hosts_reply_list(struct aa *a, uint64_t conn, uint64_t rid); /* with a msg_host_list */
+void hosts_first(struct autoadmin *a, struct catalogue_write *w); /* of a new cluster: the hosts of the cluster file */
+bool hosts_load(struct autoadmin *a, struct bytes row);
+void hosts_clear(struct autoadmin *a);
+uint32_t hosts_count_removed(const struct autoadmin *a); /* never falls, because their rows stay */
+struct autoadmin_node *hosts_node_with_key(const struct autoadmin *a,
+                                           const uint8_t key[CLUSTER_KEY_BYTES]); /* NULL: not listed */
+void hosts_reply_list(struct autoadmin *a, uint64_t conn, uint64_t rid);          /* with a msg_host_list */
 
 /* The body is a u64, the version that the client has.  The answer is a msg_host_list, or empty if that is the same. */
-void hosts_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void hosts_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 /*
  * Admit a host, or give a listed one that has lost its disk a new key.  One write does that and counts the use of the
  * token.  A request with a key that is listed already changes nothing.  RESULT_NOT_READY with a text: ask again.
  */
-void hosts_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void hosts_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
-#include "catalog/changes.h"
+#include "catalogue/attrs.h"
+#include "catalogue/changes.h"
 #include "data/attr.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -15,7 +15,7 @@
 
 /* --- rows */
 
-bool tokens_load(struct aa *a, struct bytes row)
+bool tokens_load(struct autoadmin *a, struct bytes row)
 {
 	struct bytes id = attr_body(row, "sk", ITEM_S), verifier = attr_body(row, "verifier", ITEM_B);
 	struct token t = {
@@ -34,12 +34,12 @@ bool tokens_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-void tokens_clear(struct aa *a)
+void tokens_clear(struct autoadmin *a)
 {
 	a->tokens->n = 0;
 }
 
-void tokens_put(struct aa *a, struct catalogue_write *w, const struct token *t)
+void tokens_put(struct autoadmin *a, struct catalogue_write *w, const struct token *t)
 {
 	struct item_build *b = catalogue_row(a, "token", bytes_str(t->id));
 
@@ -52,7 +52,7 @@ void tokens_put(struct aa *a, struct catalogue_write *w, const struct token *t)
 	catalogue_put(a, w, NULL);
 }
 
-struct token *tokens_find(const struct aa *a, struct bytes id)
+struct token *tokens_find(const struct autoadmin *a, struct bytes id)
 {
 	for (size_t i = 0; i < a->tokens->n; i++)
 		if (bytes_is(id, a->tokens->v[i].id))
@@ -60,11 +60,11 @@ struct token *tokens_find(const struct aa *a, struct bytes id)
 	return NULL;
 }
 
-enum join_token_state tokens_state(const struct aa *a, const struct token *t)
+enum join_token_state tokens_state(const struct autoadmin *a, const struct token *t)
 {
 	if (t->revoked)
 		return JOIN_TOKEN_REVOKED;
-	if (t->expires_ms != 0 && aa_wall_ms(a) >= t->expires_ms)
+	if (t->expires_ms != 0 && autoadmin_wall_ms(a) >= t->expires_ms)
 		return JOIN_TOKEN_EXPIRED;
 	if (t->expires_ms != 0 && hosts_count_removed(a) > t->removals)
 		return JOIN_TOKEN_REVOKED;
@@ -80,7 +80,7 @@ struct token_change {
 };
 
 /* Returns false, for build functions. */
-static bool answer(struct aa *a, struct token_change *c, enum result r, const char *text)
+static bool answer(struct autoadmin *a, struct token_change *c, enum result r, const char *text)
 {
 	reply_result(a, c->conn, c->rid, r, text);
 	free(c);
@@ -88,7 +88,7 @@ static bool answer(struct aa *a, struct token_change *c, enum result r, const ch
 }
 
 /* A free place, or else that of the invalid token with the earliest end.  TOKENS_MAX: all are valid. */
-static size_t find_place(const struct aa *a)
+static size_t find_place(const struct autoadmin *a)
 {
 	const struct token *v = a->tokens->v;
 	size_t best = TOKENS_MAX;
@@ -102,7 +102,7 @@ static size_t find_place(const struct aa *a)
 	return best;
 }
 
-static bool build_add(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_add(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct token_change *c = arg;
 	const struct token *old = tokens_find(a, bytes_str(c->token.id));
@@ -122,7 +122,7 @@ static bool build_add(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static bool build_revoke(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_revoke(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct token_change *c = arg;
 	const struct token *old = tokens_find(a, bytes_str(c->token.id));
@@ -138,7 +138,7 @@ static bool build_revoke(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_changed(struct aa *a, void *arg, enum result r)
+static void on_changed(struct autoadmin *a, void *arg, enum result r)
 {
 	struct token_change *c = arg;
 
@@ -151,8 +151,8 @@ static void on_changed(struct aa *a, void *arg, enum result r)
 	answer(a, c, r, r == RESULT_OK ? NULL : "the change could not be written to the catalogue; try again");
 }
 
-static void queue_change(struct aa *a, uint64_t conn, uint64_t rid, struct bytes id, const struct token *like,
-                         bool (*build)(struct aa *a, void *arg, struct catalogue_write *w))
+static void queue_change(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes id, const struct token *like,
+                         bool (*build)(struct autoadmin *a, void *arg, struct catalogue_write *w))
 {
 	struct token_change *c = mem_copy(&(struct token_change){ conn, rid, *like, 0 }, sizeof *c);
 
@@ -167,7 +167,7 @@ static void queue_change(struct aa *a, uint64_t conn, uint64_t rid, struct bytes
 
 /* --- requests */
 
-void tokens_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tokens_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct token t = { 0 };
 	struct msg_token_add q;
@@ -180,17 +180,17 @@ void tokens_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct 
 	} else {
 		memcpy(t.verifier, q.verifier.p, q.verifier.n);
 		t.uses = q.uses;
-		t.expires_ms = q.lifetime_ms != 0 ? aa_wall_ms(a) + q.lifetime_ms : 0;
+		t.expires_ms = q.lifetime_ms != 0 ? autoadmin_wall_ms(a) + q.lifetime_ms : 0;
 		queue_change(a, conn, rid, m->name, &t, build_add);
 	}
 }
 
-void tokens_revoke_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tokens_revoke_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	queue_change(a, conn, rid, m->name, &(struct token){ 0 }, build_revoke);
 }
 
-void tokens_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tokens_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct buf list = { 0 };
 

@@ -7,7 +7,7 @@
 #ifndef AUTOADMIN_TOKENS_H
 #define AUTOADMIN_TOKENS_H
 
-#include "catalog/catalogue.h"
+#include "catalogue/catalogue.h"
 #include "join/join_token.h"
 
 #define TOKENS_MAX 100
@@ -26,15 +26,16 @@ struct tokens {
 	size_t n;
 };
 
-bool tokens_load(struct aa *a, struct bytes row);
-void tokens_clear(struct aa *a);
+bool tokens_load(struct autoadmin *a, struct bytes row);
+void tokens_clear(struct autoadmin *a);
 
-struct token *tokens_find(const struct aa *a, struct bytes id); /* NULL: there is none */
-enum join_token_state tokens_state(const struct aa *a, const struct token *t);
-void tokens_put(struct aa *a, struct catalogue_write *w, const struct token *t);
+struct token *tokens_find(const struct autoadmin *a, struct bytes id); /* NULL: there is none */
+enum join_token_state tokens_state(const struct autoadmin *a, const struct token *t);
+void tokens_put(struct autoadmin *a, struct catalogue_write *w, const struct token *t);
 
-void tokens_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void tokens_revoke_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void tokens_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m); /* no name: all */
+void tokens_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void tokens_revoke_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void tokens_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid,
+                         const struct msg_admin *m); /* no name: all */
 
 #endif

@@ -17,9 +17,9 @@
 /* What the operator wants.  The replicas of DRAINING and LOST nodes move elsewhere.  A node is LOST only while down. */
 enum node_wanted { NODE_ACTIVE, NODE_DRAINING, NODE_LOST };
 
-struct aa_node {
+struct autoadmin_node {
 	UT_hash_handle hh;
-	struct aa *a;
+	struct autoadmin *a;
 	struct peer *peer; /* NULL: the node was removed, or its address is malformed */
 
 	/* As in the catalogue. */
@@ -105,47 +105,47 @@ struct aa_node {
 	bool marking;                     /* autoadmin's own change of `wanted` is on its way to the catalogue */
 };
 
-static inline const char *node_row_addr(const struct aa_node *n)
+static inline const char *node_row_addr(const struct autoadmin_node *n)
 {
 	return n->row_addr != NULL ? n->row_addr : n->addr;
 }
 
-static inline bool node_has_joined(const struct aa_node *n)
+static inline bool node_has_joined(const struct autoadmin_node *n)
 {
 	return n->attempt != NODE_NEVER_JOINED;
 }
 
-static inline bool node_is_connected(const struct aa_node *n)
+static inline bool node_is_connected(const struct autoadmin_node *n)
 {
 	return peer_is_up(n->peer) && peer_incarnation(n->peer) == n->incarnation;
 }
 
 /* A process that is stopped keeps its connections, so a node is up only if it also answers. */
-static inline bool node_is_up(const struct aa_node *n)
+static inline bool node_is_up(const struct autoadmin_node *n)
 {
 	return node_is_connected(n) && !n->silent;
 }
 
 /* Its files are an older copy, or have another history, so it does not vote.  It is `sick`, too. */
-static inline bool node_is_suspended(const struct aa_node *n)
+static inline bool node_is_suspended(const struct autoadmin_node *n)
 {
 	return n->standing.is == MSG_STANDING_PUT_BACK || n->standing.is == MSG_STANDING_DIVERGED;
 }
 
 /* May n get a replica, of any group?  Until it has reported, nobody knows which groups it has, or if its disk works. */
-static inline bool node_can_take_replica(const struct aa_node *n)
+static inline bool node_can_take_replica(const struct autoadmin_node *n)
 {
 	return node_is_up(n) && n->known && !n->sick && n->wanted == NODE_ACTIVE;
 }
 
 /* Such a node would give up any leadership at once. */
-static inline bool node_shuns_leading(const struct aa_node *n)
+static inline bool node_shuns_leading(const struct autoadmin_node *n)
 {
 	return n->slow || n->clock.verdict == MSG_CLOCK_FAR;
 }
 
 /* Is its last report of its pressure recent? */
-static inline bool node_has_pressure(const struct aa_node *n)
+static inline bool node_has_pressure(const struct autoadmin_node *n)
 {
 	return n->pressure.answers > 0 && node_is_up(n) && n->a->now < n->pressure.answered_at + NODE_PRESSURE_MS;
 }

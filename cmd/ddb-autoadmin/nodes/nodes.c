@@ -7,15 +7,15 @@
 #include "base/mem.h"
 #include "nodes/replicas.h"
 
-struct aa_node *nodes_find(const struct aa *a, uint32_t incarnation)
+struct autoadmin_node *nodes_find(const struct autoadmin *a, uint32_t incarnation)
 {
-	struct aa_node *n;
+	struct autoadmin_node *n;
 
 	HASH_FIND(hh, a->nodes->by_incarnation, &incarnation, sizeof incarnation, n);
 	return n;
 }
 
-struct aa_node *nodes_by_number(const struct aa *a, uint32_t number)
+struct autoadmin_node *nodes_by_number(const struct autoadmin *a, uint32_t number)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (a->nodes->v[i]->number == number)
@@ -23,7 +23,7 @@ struct aa_node *nodes_by_number(const struct aa *a, uint32_t number)
 	return NULL;
 }
 
-struct aa_node *nodes_by_name(const struct aa *a, struct bytes name)
+struct autoadmin_node *nodes_by_name(const struct autoadmin *a, struct bytes name)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (bytes_is(name, a->nodes->v[i]->name))
@@ -31,7 +31,7 @@ struct aa_node *nodes_by_name(const struct aa *a, struct bytes name)
 	return NULL;
 }
 
-bool nodes_all_known(const struct aa *a)
+bool nodes_all_known(const struct autoadmin *a)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (node_is_up(a->nodes->v[i]) && !a->nodes->v[i]->known)
@@ -39,13 +39,13 @@ bool nodes_all_known(const struct aa *a)
 	return true;
 }
 
-size_t nodes_count_zones(const struct aa *a, bool (*counts)(const struct aa_node *n), size_t most)
+size_t nodes_count_zones(const struct autoadmin *a, bool (*counts)(const struct autoadmin_node *n), size_t most)
 {
 	const char *zone[PX_MEMBERS_MAX];
 	size_t zones = 0;
 
 	for (size_t i = 0; i < a->nodes->n && zones < most; i++) {
-		const struct aa_node *n = a->nodes->v[i];
+		const struct autoadmin_node *n = a->nodes->v[i];
 		size_t k = 0;
 
 		while (k < zones && strcmp(zone[k], n->zone) != 0)
@@ -58,7 +58,7 @@ size_t nodes_count_zones(const struct aa *a, bool (*counts)(const struct aa_node
 
 _Static_assert(CLUSTER_NODES_MAX == 1000, "the refusal names the limit");
 
-const char *nodes_limit(const struct aa *a, const struct aa_node *old, uint64_t last)
+const char *nodes_limit(const struct autoadmin *a, const struct autoadmin_node *old, uint64_t last)
 {
 	if (old == NULL && a->nodes->n == CLUSTER_NODES_MAX)
 		return "the cluster has reached its limit of nodes, which is 1000; remove one first with `ddb node "
@@ -75,7 +75,7 @@ const char *nodes_wanted_name(enum node_wanted wanted)
 	return names[wanted];
 }
 
-void nodes_free_names(struct aa_node *n)
+void nodes_free_names(struct autoadmin_node *n)
 {
 	free(n->name);
 	free(n->zone);
@@ -85,7 +85,7 @@ void nodes_free_names(struct aa_node *n)
 
 static void on_connection_changed(void *arg, bool up)
 {
-	struct aa_node *n = arg;
+	struct autoadmin_node *n = arg;
 
 	n->known = n->silent = n->sick = n->slow = n->full = n->noted.version_asked = false;
 	n->poll.list_version = 0;
@@ -96,9 +96,9 @@ static void on_connection_changed(void *arg, bool up)
 		log_info("node %s is down", n->name);
 }
 
-struct aa_node *nodes_add(struct aa *a, const struct aa_node *like)
+struct autoadmin_node *nodes_add(struct autoadmin *a, const struct autoadmin_node *like)
 {
-	struct aa_node *n = NULL;
+	struct autoadmin_node *n = NULL;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		if (a->nodes->v[i]->number != like->number)
@@ -119,29 +119,29 @@ struct aa_node *nodes_add(struct aa *a, const struct aa_node *like)
 	a->nodes->list_version++;
 	if (like->number > a->nodes->highest_number)
 		a->nodes->highest_number = like->number;
-	*n = (struct aa_node){ .number = like->number,
-		               .incarnation = like->incarnation,
-		               .attempt = like->attempt,
-		               .commands = n->commands,
-		               .wanted = like->wanted,
-		               .forced = like->forced,
-		               .up_at = a->now,
-		               .name = mem_str(like->name),
-		               .zone = mem_str(like->zone),
-		               .addr = mem_str(like->addr),
-		               .a = a };
+	*n = (struct autoadmin_node){ .number = like->number,
+		                      .incarnation = like->incarnation,
+		                      .attempt = like->attempt,
+		                      .commands = n->commands,
+		                      .wanted = like->wanted,
+		                      .forced = like->forced,
+		                      .up_at = a->now,
+		                      .name = mem_str(like->name),
+		                      .zone = mem_str(like->zone),
+		                      .addr = mem_str(like->addr),
+		                      .a = a };
 	HASH_ADD(hh, a->nodes->by_incarnation, incarnation, sizeof n->incarnation, n);
 	n->peer = peer_dial(a, CORE_NODE, &n->addr, 1, on_connection_changed, n);
 	return n;
 }
 
-void nodes_set_row_addr(struct aa_node *n, const char *addr)
+void nodes_set_row_addr(struct autoadmin_node *n, const char *addr)
 {
 	free(n->row_addr);
 	n->row_addr = mem_str(addr);
 }
 
-bool nodes_redial(struct aa *a, struct aa_node *n, const char *addr)
+bool nodes_redial(struct autoadmin *a, struct autoadmin_node *n, const char *addr)
 {
 	if (strcmp(n->addr, addr) == 0)
 		return false;
@@ -158,7 +158,7 @@ bool nodes_redial(struct aa *a, struct aa_node *n, const char *addr)
 }
 
 /* Calls to the node may still end, so its memory stays. */
-void nodes_remove(struct aa *a, struct aa_node *n)
+void nodes_remove(struct autoadmin *a, struct autoadmin_node *n)
 {
 	size_t i = 0;
 
@@ -174,7 +174,7 @@ void nodes_remove(struct aa *a, struct aa_node *n)
 	a->nodes->list_version++;
 }
 
-void nodes_note_lost(struct aa *a, const char *addr)
+void nodes_note_lost(struct autoadmin *a, const char *addr)
 {
 	struct nodes *all = a->nodes;
 
@@ -188,14 +188,14 @@ void nodes_note_lost(struct aa *a, const char *addr)
 	MEM_PUSH(all->lost, all->nlost, mem_str(addr));
 }
 
-static void free_node(struct aa_node *n)
+static void free_node(struct autoadmin_node *n)
 {
 	replicas_forget(n);
 	nodes_free_names(n);
 	free(n);
 }
 
-void nodes_fini(struct aa *a)
+void nodes_fini(struct autoadmin *a)
 {
 	HASH_CLEAR(hh, a->nodes->by_incarnation);
 	for (size_t i = 0; i < a->nodes->n; i++)

@@ -8,10 +8,10 @@
 #include "nodes/node.h"
 
 struct nodes {
-	struct aa_node *v[CLUSTER_NODES_MAX];
+	struct autoadmin_node *v[CLUSTER_NODES_MAX];
 	size_t n;
-	struct aa_node *by_incarnation; /* uthash of the same nodes */
-	struct aa_node **removed;       /* kept for the calls to them that have not ended */
+	struct autoadmin_node *by_incarnation; /* uthash of the same nodes */
+	struct autoadmin_node **removed;       /* kept for the calls to them that have not ended */
 	size_t nremoved;
 	char **lost; /* the addresses of nodes that were removed as lost, oldest first */
 	size_t nlost;
@@ -25,27 +25,28 @@ struct nodes {
  * Copy what the catalogue has of `like`, and dial the node.  It replaces an older incarnation with the same number; a
  * newer or the same one stays, and is returned.  NULL: there is no room.
  */
-struct aa_node *nodes_add(struct aa *a, const struct aa_node *like);
-void nodes_remove(struct aa *a, struct aa_node *n);
-bool nodes_redial(struct aa *a, struct aa_node *n, const char *addr); /* false: it is dialled there already */
-void nodes_set_row_addr(struct aa_node *n, const char *addr);
-void nodes_note_lost(struct aa *a, const char *addr);
-void nodes_fini(struct aa *a);
-void nodes_free_names(struct aa_node *n); /* name, zone and addresses */
+struct autoadmin_node *nodes_add(struct autoadmin *a, const struct autoadmin_node *like);
+void nodes_remove(struct autoadmin *a, struct autoadmin_node *n);
+bool nodes_redial(struct autoadmin *a, struct autoadmin_node *n,
+                  const char *addr); /* false: it is dialled there already */
+void nodes_set_row_addr(struct autoadmin_node *n, const char *addr);
+void nodes_note_lost(struct autoadmin *a, const char *addr);
+void nodes_fini(struct autoadmin *a);
+void nodes_free_names(struct autoadmin_node *n); /* name, zone and addresses */
 
 /* NULL: there is none.  A retired incarnation is not found. */
-struct aa_node *nodes_find(const struct aa *a, uint32_t incarnation);
-struct aa_node *nodes_by_number(const struct aa *a, uint32_t number);
-struct aa_node *nodes_by_name(const struct aa *a, struct bytes name);
+struct autoadmin_node *nodes_find(const struct autoadmin *a, uint32_t incarnation);
+struct autoadmin_node *nodes_by_number(const struct autoadmin *a, uint32_t number);
+struct autoadmin_node *nodes_by_name(const struct autoadmin *a, struct bytes name);
 
-bool nodes_all_known(const struct aa *a); /* every node that is up has reported its groups */
+bool nodes_all_known(const struct autoadmin *a); /* every node that is up has reported its groups */
 /* How many zones have a node that counts, up to `most`, which is at most PX_MEMBERS_MAX. */
-size_t nodes_count_zones(const struct aa *a, bool (*counts)(const struct aa_node *n), size_t most);
+size_t nodes_count_zones(const struct autoadmin *a, bool (*counts)(const struct autoadmin_node *n), size_t most);
 /*
  * Why there can be no further node, or no new incarnation of `old`, for people.  NULL: there can.
  *   last  the last incarnation that was given out
  */
-const char *nodes_limit(const struct aa *a, const struct aa_node *old, uint64_t last);
+const char *nodes_limit(const struct autoadmin *a, const struct autoadmin_node *old, uint64_t last);
 const char *nodes_wanted_name(enum node_wanted wanted);
 
 #endif

@@ -1,10 +1,10 @@
 #include "nodes/partition.h"
 
-bool partition_from_message(const struct msg_partition *m, struct aa_partition *out)
+bool partition_from_message(const struct msg_partition *m, struct autoadmin_partition *out)
 {
 	struct bytes rest = m->members, part;
 
-	*out = (struct aa_partition){ .group = m->group, .low = m->low, .high = m->high, .ballot = m->ballot };
+	*out = (struct autoadmin_partition){ .group = m->group, .low = m->low, .high = m->high, .ballot = m->ballot };
 	while (msg_list_next(&rest, &part)) {
 		struct msg_member one;
 

@@ -8,7 +8,7 @@
 #define PARTITIONS_PER_TABLE_MAX 512
 #define PARTITION_REPLICAS 3 /* each in another zone */
 
-struct aa_partition {
+struct autoadmin_partition {
 	/* As in the catalogue.  Later members are known only from the nodes' reports. */
 	uint64_t group;
 	struct bytes low, high; /* owned by the table */
@@ -53,6 +53,6 @@ struct aa_partition {
 };
 
 /* The keys of *out are views of m.  False: m is malformed. */
-bool partition_from_message(const struct msg_partition *m, struct aa_partition *out);
+bool partition_from_message(const struct msg_partition *m, struct autoadmin_partition *out);
 
 #endif

@@ -13,7 +13,7 @@ struct group_reports { /* of one group */
 	struct replica_report *first; /* in the order of the nodes' numbers */
 };
 
-static struct group_reports *find_group(const struct aa *a, uint64_t group)
+static struct group_reports *find_group(const struct autoadmin *a, uint64_t group)
 {
 	struct group_reports *r;
 
@@ -21,14 +21,14 @@ static struct group_reports *find_group(const struct aa *a, uint64_t group)
 	return r;
 }
 
-const struct replica_report *replicas_of(const struct aa *a, uint64_t group)
+const struct replica_report *replicas_of(const struct autoadmin *a, uint64_t group)
 {
 	const struct group_reports *r = find_group(a, group);
 
 	return r != NULL ? r->first : NULL;
 }
 
-static struct replica_report *find_report(const struct aa_node *n, uint64_t group)
+static struct replica_report *find_report(const struct autoadmin_node *n, uint64_t group)
 {
 	const struct group_reports *r = find_group(n->a, group);
 	struct replica_report *s = r != NULL ? r->first : NULL;
@@ -38,7 +38,7 @@ static struct replica_report *find_report(const struct aa_node *n, uint64_t grou
 	return s;
 }
 
-const struct replica_report *replicas_on(const struct aa_node *n, uint64_t group)
+const struct replica_report *replicas_on(const struct autoadmin_node *n, uint64_t group)
 {
 	return find_report(n, group);
 }
@@ -50,7 +50,7 @@ static void free_parts(struct replica_report *s)
 	free((void *)s->locals.p);
 }
 
-static struct replica_report *add_report(struct aa_node *n, uint64_t group)
+static struct replica_report *add_report(struct autoadmin_node *n, uint64_t group)
 {
 	struct group_reports *r = find_group(n->a, group);
 	struct replica_report *s = mem_new(sizeof *s), **at;
@@ -71,7 +71,7 @@ static struct replica_report *add_report(struct aa_node *n, uint64_t group)
 }
 
 /* The node's report about the group, empty but for its heat and its need. */
-static struct replica_report *reset_report(struct aa_node *n, uint64_t group)
+static struct replica_report *reset_report(struct autoadmin_node *n, uint64_t group)
 {
 	struct replica_report *s = find_report(n, group);
 
@@ -86,7 +86,7 @@ static struct replica_report *reset_report(struct aa_node *n, uint64_t group)
 
 static void forget_report(struct replica_report *s)
 {
-	struct aa *a = s->node->a;
+	struct autoadmin *a = s->node->a;
 	struct group_reports *r = find_group(a, s->group);
 	struct replica_report **at = &r->first;
 
@@ -103,7 +103,7 @@ static void forget_report(struct replica_report *s)
 	free(s);
 }
 
-void replicas_forget(struct aa_node *n)
+void replicas_forget(struct autoadmin_node *n)
 {
 	while (!LIST_EMPTY(&n->reports))
 		forget_report(LIST_FIRST(&n->reports));
@@ -111,7 +111,7 @@ void replicas_forget(struct aa_node *n)
 
 /* --- what a status says ------------------------------------------------------------------------------------------- */
 
-static void store_report(struct aa_node *n, const struct msg_group_state *m)
+static void store_report(struct autoadmin_node *n, const struct msg_group_state *m)
 {
 	struct replica_report *s = reset_report(n, m->group);
 	struct bytes rest = m->members, part;
@@ -151,7 +151,7 @@ static void store_report(struct aa_node *n, const struct msg_group_state *m)
 	}
 }
 
-void replicas_reported(struct aa_node *n, struct bytes groups)
+void replicas_reported(struct autoadmin_node *n, struct bytes groups)
 {
 	struct replica_report *s, *next;
 	struct bytes part;
@@ -172,7 +172,7 @@ void replicas_reported(struct aa_node *n, struct bytes groups)
 
 /* --- for whom the log is kept ------------------------------------------------------------------------------------- */
 
-void replicas_set_need(const struct aa *a, const struct msg_log_need *need)
+void replicas_set_need(const struct autoadmin *a, const struct msg_log_need *need)
 {
 	const struct group_reports *r = find_group(a, need->group);
 
@@ -180,7 +180,7 @@ void replicas_set_need(const struct aa *a, const struct msg_log_need *need)
 		s->need = *need;
 }
 
-void replicas_put_needs(const struct aa_node *n, struct buf *list)
+void replicas_put_needs(const struct autoadmin_node *n, struct buf *list)
 {
 	const struct replica_report *s;
 
@@ -210,7 +210,7 @@ static void store_heat(struct replica_report *s, const struct msg_group_heat *m)
 		s->heat.advice = MSG_HOT_UNKNOWN;
 }
 
-void replicas_heat_reported(struct aa_node *n, struct bytes groups)
+void replicas_heat_reported(struct autoadmin_node *n, struct bytes groups)
 {
 	struct bytes part;
 
@@ -230,7 +230,7 @@ const struct replica_heat *replicas_heat(const struct replica_report *s)
 
 /* --- what answers to commands say --------------------------------------------------------------------------------- */
 
-void replicas_told_ttl(struct aa_node *n, uint64_t group, struct bytes ttl)
+void replicas_told_ttl(struct autoadmin_node *n, uint64_t group, struct bytes ttl)
 {
 	struct replica_report *s = find_report(n, group);
 
@@ -240,7 +240,7 @@ void replicas_told_ttl(struct aa_node *n, uint64_t group, struct bytes ttl)
 	s->ttl = bytes_copy(ttl);
 }
 
-void replicas_told_indexes(struct aa_node *n, uint64_t group, uint64_t version)
+void replicas_told_indexes(struct autoadmin_node *n, uint64_t group, uint64_t version)
 {
 	struct replica_report *s = find_report(n, group);
 
@@ -248,7 +248,7 @@ void replicas_told_indexes(struct aa_node *n, uint64_t group, uint64_t version)
 		s->indexes = version;
 }
 
-void replicas_told_new(struct aa_node *n, uint64_t table, const struct aa_partition *p, bool leads)
+void replicas_told_new(struct autoadmin_node *n, uint64_t table, const struct autoadmin_partition *p, bool leads)
 {
 	struct replica_report *s = reset_report(n, p->group);
 
@@ -263,7 +263,7 @@ void replicas_told_new(struct aa_node *n, uint64_t table, const struct aa_partit
 	memset(s->roles, PX_STORAGE, sizeof s->roles);
 }
 
-void replicas_told_dropped(struct aa_node *n, uint64_t group)
+void replicas_told_dropped(struct autoadmin_node *n, uint64_t group)
 {
 	struct replica_report *s = find_report(n, group);
 
@@ -273,7 +273,7 @@ void replicas_told_dropped(struct aa_node *n, uint64_t group)
 
 /* --- the group as a whole ----------------------------------------------------------------------------------------- */
 
-const struct replica_report *replicas_newest(const struct aa *a, uint64_t group)
+const struct replica_report *replicas_newest(const struct autoadmin *a, uint64_t group)
 {
 	const struct replica_report *best = NULL;
 
@@ -283,7 +283,7 @@ const struct replica_report *replicas_newest(const struct aa *a, uint64_t group)
 	return best;
 }
 
-const struct replica_report *replicas_freshest(const struct aa *a, uint64_t group)
+const struct replica_report *replicas_freshest(const struct autoadmin *a, uint64_t group)
 {
 	const struct replica_report *best = NULL;
 
@@ -293,20 +293,20 @@ const struct replica_report *replicas_freshest(const struct aa *a, uint64_t grou
 	return best;
 }
 
-size_t replicas_copy_weight(const struct aa *a, uint64_t group)
+size_t replicas_copy_weight(const struct autoadmin *a, uint64_t group)
 {
 	const struct replica_report *s = replicas_freshest(a, group);
 
 	return (size_t)MIN(1 + (s != NULL ? s->bytes >> 20 : 0), REPLICAS_COPY_BUDGET / 2);
 }
 
-bool replicas_exist(const struct aa *a, uint64_t group)
+bool replicas_exist(const struct autoadmin *a, uint64_t group)
 {
 	return replicas_of(a, group) != NULL;
 }
 
 /* Two nodes may claim to lead.  Then one report is outdated, or one node does not know yet that it was deposed. */
-struct aa_node *replicas_leader(const struct aa *a, uint64_t group)
+struct autoadmin_node *replicas_leader(const struct autoadmin *a, uint64_t group)
 {
 	const struct replica_report *best = NULL;
 

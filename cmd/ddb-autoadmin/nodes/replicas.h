@@ -20,7 +20,7 @@ struct replica_heat {
 };
 
 struct replica_report {
-	struct aa_node *node;
+	struct autoadmin_node *node;
 	struct replica_report *next; /* of the same group, by another node */
 	LIST_ENTRY(replica_report) of_node;
 	uint64_t group, table, ballot, committed, applied, rows, bytes, config_slot;
@@ -50,37 +50,37 @@ struct replicas {
 };
 
 /* All of these return NULL if there is none. */
-const struct replica_report *replicas_of(const struct aa *a, uint64_t group); /* the first; follow ->next */
-const struct replica_report *replicas_on(const struct aa_node *n, uint64_t group);
-const struct replica_report *replicas_newest(const struct aa *a, uint64_t group);   /* by configuration */
-const struct replica_report *replicas_freshest(const struct aa *a, uint64_t group); /* by applied entries */
-struct aa_node *replicas_leader(const struct aa *a, uint64_t group);                /* among nodes that are up */
-const struct replica_heat *replicas_heat(const struct replica_report *s);           /* if it has any at present */
+const struct replica_report *replicas_of(const struct autoadmin *a, uint64_t group); /* the first; follow ->next */
+const struct replica_report *replicas_on(const struct autoadmin_node *n, uint64_t group);
+const struct replica_report *replicas_newest(const struct autoadmin *a, uint64_t group);   /* by configuration */
+const struct replica_report *replicas_freshest(const struct autoadmin *a, uint64_t group); /* by applied entries */
+struct autoadmin_node *replicas_leader(const struct autoadmin *a, uint64_t group);         /* among nodes that are up */
+const struct replica_heat *replicas_heat(const struct replica_report *s); /* if it has any at present */
 
 /*
  * A node can send or receive many small replicas at a time, but only two large ones, because each of these loads two
  * disks for long.  So a copy begins while the weights of those at its source, and at its target, are below the budget.
  */
 #define REPLICAS_COPY_BUDGET 32
-size_t replicas_copy_weight(const struct aa *a, uint64_t group);
+size_t replicas_copy_weight(const struct autoadmin *a, uint64_t group);
 
-bool replicas_exist(const struct aa *a, uint64_t group);
+bool replicas_exist(const struct autoadmin *a, uint64_t group);
 bool replicas_has_member(const struct replica_report *s, uint32_t incarnation); /* in the configuration of s */
 uint32_t replicas_log_member(const struct replica_report *s); /* the index of a log replica; s->nmembers: none */
 
 /* A status that was requested at n->poll.asked_at.  groups: list of group_state. */
-void replicas_reported(struct aa_node *n, struct bytes groups);
-void replicas_heat_reported(struct aa_node *n, struct bytes groups); /* list of group_heat */
-void replicas_forget(struct aa_node *n);                             /* all that n has reported */
+void replicas_reported(struct autoadmin_node *n, struct bytes groups);
+void replicas_heat_reported(struct autoadmin_node *n, struct bytes groups); /* list of group_heat */
+void replicas_forget(struct autoadmin_node *n);                             /* all that n has reported */
 
-void replicas_set_need(const struct aa *a, const struct msg_log_need *need); /* for all replicas of its group */
-void replicas_put_needs(const struct aa_node *n, struct buf *list);          /* those that n has to be told */
+void replicas_set_need(const struct autoadmin *a, const struct msg_log_need *need); /* for all replicas of its group */
+void replicas_put_needs(const struct autoadmin_node *n, struct buf *list);          /* those that n has to be told */
 
 /* What the answer to a command implies.  It stands until a status arrives that was requested later. */
-void replicas_told_ttl(struct aa_node *n, uint64_t group, struct bytes ttl);
-void replicas_told_indexes(struct aa_node *n, uint64_t group, uint64_t version);
+void replicas_told_ttl(struct autoadmin_node *n, uint64_t group, struct bytes ttl);
+void replicas_told_indexes(struct autoadmin_node *n, uint64_t group, uint64_t version);
 /* The group of p is new, so it has its first members.  leads: n leads it, and it takes requests. */
-void replicas_told_new(struct aa_node *n, uint64_t table, const struct aa_partition *p, bool leads);
-void replicas_told_dropped(struct aa_node *n, uint64_t group);
+void replicas_told_new(struct autoadmin_node *n, uint64_t table, const struct autoadmin_partition *p, bool leads);
+void replicas_told_dropped(struct autoadmin_node *n, uint64_t group);
 
 #endif

@@ -69,7 +69,7 @@ static unsigned __int128 hash_of(struct bytes bound, unsigned __int128 if_empty)
 	return load_be64(b);
 }
 
-uint64_t placement_pieces(const struct aa_partition *p, uint64_t shares)
+uint64_t placement_pieces(const struct autoadmin_partition *p, uint64_t shares)
 {
 	unsigned __int128 low = hash_of(p->low, 0), high = hash_of(p->high, HASHES);
 
@@ -78,7 +78,7 @@ uint64_t placement_pieces(const struct aa_partition *p, uint64_t shares)
 	return MAX((uint64_t)(((high - low) * shares + HASHES - HASHES / 16 - 1) / HASHES), 1);
 }
 
-void placement_cut(const struct aa_partition *p, uint64_t shares, struct buf *key)
+void placement_cut(const struct autoadmin_partition *p, uint64_t shares, struct buf *key)
 {
 	unsigned __int128 low = hash_of(p->low, 0), high = hash_of(p->high, HASHES);
 	uint64_t pieces = placement_pieces(p, shares);
@@ -87,7 +87,7 @@ void placement_cut(const struct aa_partition *p, uint64_t shares, struct buf *ke
 	put_bound(cut > CUT_MIN ? cut : CUT_MIN, key);
 }
 
-static uint64_t count_pieces(const struct aa_partition *part, size_t n, uint64_t shares)
+static uint64_t count_pieces(const struct autoadmin_partition *part, size_t n, uint64_t shares)
 {
 	uint64_t sum = 0;
 
@@ -96,7 +96,8 @@ static uint64_t count_pieces(const struct aa_partition *part, size_t n, uint64_t
 	return sum;
 }
 
-uint64_t placement_shares(struct warm w, const struct throughput_limits *f, const struct aa_partition *part, size_t n)
+uint64_t placement_shares(struct warm w, const struct throughput_limits *f, const struct autoadmin_partition *part,
+                          size_t n)
 {
 	uint64_t shares = partitions_for_both(w, f);
 

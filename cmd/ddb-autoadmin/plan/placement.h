@@ -29,11 +29,12 @@ void placement_range(size_t i, size_t n, struct buf *low, struct buf *high);
  * Into how many equal shares the key space must be divided for this warm throughput, as in a new table.  It is fewer if
  * the n partitions would become too many.  0: none of them has to be split.
  */
-uint64_t placement_shares(struct warm w, const struct throughput_limits *f, const struct aa_partition *part, size_t n);
+uint64_t placement_shares(struct warm w, const struct throughput_limits *f, const struct autoadmin_partition *part,
+                          size_t n);
 /* Into how many pieces p must be split, so that none is more than a sixteenth wider than a share. */
-uint64_t placement_pieces(const struct aa_partition *p, uint64_t shares);
+uint64_t placement_pieces(const struct autoadmin_partition *p, uint64_t shares);
 /* Append the key at which to split p first: the bound of a piece near its middle.  It must have several pieces. */
-void placement_cut(const struct aa_partition *p, uint64_t shares, struct buf *key);
+void placement_cut(const struct autoadmin_partition *p, uint64_t shares, struct buf *key);
 
 size_t placement_zones(const struct placement_node *nodes, size_t n); /* how many there are */
 /*

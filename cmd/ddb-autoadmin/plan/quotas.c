@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "catalog/changes.h"
-#include "catalog/state.h"
+#include "catalogue/changes.h"
+#include "catalogue/state.h"
 
 struct units {
 	uint64_t v[2]; /* read, write */
@@ -43,12 +43,12 @@ static struct units units_in(const struct table *t)
 }
 
 /* Of all other tables, including those of the write that is being built. */
-static struct units units_of_others(const struct aa *a, struct bytes name)
+static struct units units_of_others(const struct autoadmin *a, struct bytes name)
 {
 	struct units all = { { 0, 0 } }, u;
 	struct table t;
 
-	for (const struct aa_table *other = a->state->tables; other != NULL; other = other->hh.next)
+	for (const struct autoadmin_table *other = a->state->tables; other != NULL; other = other->hh.next)
 		if (!bytes_eq(other->t.name, name)) {
 			u = units_of(&other->t, &other->indexes);
 			add_units(&all, u.v[0], u.v[1]);
@@ -63,12 +63,12 @@ static struct units units_of_others(const struct aa *a, struct bytes name)
 	return all;
 }
 
-bool quotas_allow(struct aa *a, const struct table *new, char *why, size_t size)
+bool quotas_allow(struct autoadmin *a, const struct table *new, char *why, size_t size)
 {
 	static const char *const names[] = { "Read", "Write" };
 	const uint64_t table[] = { a->options.figures.table_read, a->options.figures.table_write };
 	const uint64_t account[] = { a->options.figures.account_read, a->options.figures.account_write };
-	const struct aa_table *t = state_table(a, new->name);
+	const struct autoadmin_table *t = state_table(a, new->name);
 	struct units wanted = units_in(new), old = { { 0, 0 } }, others = { { 0, 0 } };
 
 	if (t != NULL)

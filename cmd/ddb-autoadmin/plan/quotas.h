@@ -3,9 +3,9 @@
 #define AUTOADMIN_QUOTAS_H
 
 #include "data/table.h"
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 /* new: a table that is being created or changed.  False: why has the message for the client. */
-bool quotas_allow(struct aa *a, const struct table *new, char *why, size_t size);
+bool quotas_allow(struct autoadmin *a, const struct table *new, char *why, size_t size);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "control/await.h"
 #include "control/level.h"
 #include "env/reply.h"
@@ -46,7 +46,7 @@ static void free_edit(struct edit *e)
 	free(e);
 }
 
-static struct rules_case case_of(const struct aa *a, struct bytes name)
+static struct rules_case case_of(const struct autoadmin *a, struct bytes name)
 {
 	const struct cluster *cluster = a->options.cluster;
 	struct rules_case c = { name, state_table(a, name), bytes_str(cluster->region), a->env.wall_us(a->env.ctx), 0 };
@@ -62,7 +62,7 @@ static struct rules_case case_of(const struct aa *a, struct bytes name)
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
 
-static void put_state(const struct aa *a, const struct aa_table *t, struct buf *out)
+static void put_state(const struct autoadmin *a, const struct autoadmin_table *t, struct buf *out)
 {
 	struct msg_global_state m = { 0 };
 
@@ -71,7 +71,7 @@ static void put_state(const struct aa *a, const struct aa_table *t, struct buf *
 	msg_put_global_state(out, &m, MSG_VERSION);
 }
 
-static void answer_state(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name)
+static void answer_state(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes name)
 {
 	struct buf body = { 0 };
 
@@ -81,9 +81,9 @@ static void answer_state(struct aa *a, uint64_t conn, uint64_t rid, struct bytes
 }
 
 /* Clients look at the table next, through any router.  Relays do not. */
-static void answer_edit(struct aa *a, const struct edit *e)
+static void answer_edit(struct autoadmin *a, const struct edit *e)
 {
-	struct aa_table *t = state_table(a, e->name);
+	struct autoadmin_table *t = state_table(a, e->name);
 	bool of_client = e->m.action >= MSG_GLOBAL_ADD && e->m.action <= MSG_GLOBAL_LOST;
 	struct buf body = { 0 };
 
@@ -137,7 +137,7 @@ static struct bytes cause_of(const struct edit *e, const struct global_member *m
 }
 
 /* The body of a LOST has Loss if the member may have left with writes that no peer has. */
-static void record_member(struct aa *a, const struct edit *e, const struct global_member *m, const char *news,
+static void record_member(struct autoadmin *a, const struct edit *e, const struct global_member *m, const char *news,
                           struct bytes reason)
 {
 	bool is_loss = e->m.action == MSG_GLOBAL_LOST && bytes_eq(m->region, e->m.region) &&
@@ -149,7 +149,7 @@ static void record_member(struct aa *a, const struct edit *e, const struct globa
 	free(text);
 }
 
-static void record_put_back(struct aa *a, const struct edit *e, const struct global *old)
+static void record_put_back(struct autoadmin *a, const struct edit *e, const struct global *old)
 {
 	const struct global *g = &e->verdict.global;
 	const struct event rest_is_old = {
@@ -175,7 +175,7 @@ static void record_put_back(struct aa *a, const struct edit *e, const struct glo
 }
 
 /* old: the members before the edit; NULL: the table was not global. */
-static void record_events(struct aa *a, const struct edit *e, const struct global *old)
+static void record_events(struct autoadmin *a, const struct edit *e, const struct global *old)
 {
 	const struct global *g = &e->verdict.global;
 	struct bytes why = e->m.action == MSG_GLOBAL_LOST ? links_text(attr_body(e->m.body, "Why", ITEM_S))
@@ -212,7 +212,7 @@ static void record_events(struct aa *a, const struct edit *e, const struct globa
 
 /* --- the change --------------------------------------------------------------------------------------------------- */
 
-static enum result check_level(struct aa *a, enum msg_global_action action, struct rules_verdict *v)
+static enum result check_level(struct autoadmin *a, enum msg_global_action action, struct rules_verdict *v)
 {
 	bool vectors = v->effect == RULES_CREATE && tables_index_any_vector(item_build_view(&v->item));
 	unsigned level = vectors ? FORMAT_LEVEL_VECTOR_INDEXES : FORMAT_LEVEL_GLOBAL_TABLES;
@@ -232,7 +232,8 @@ static enum result check_level(struct aa *a, enum msg_global_action action, stru
 	return action == MSG_GLOBAL_ADD ? RESULT_INVALID : RESULT_NOT_SUPPORTED;
 }
 
-static enum result write_effect(struct aa *a, struct edit *e, const struct aa_table *t, struct catalogue_write *w)
+static enum result write_effect(struct autoadmin *a, struct edit *e, const struct autoadmin_table *t,
+                                struct catalogue_write *w)
 {
 	struct rules_verdict *v = &e->verdict;
 	char *hold;
@@ -256,7 +257,7 @@ static enum result write_effect(struct aa *a, struct edit *e, const struct aa_ta
 }
 
 /* CHECK builds the write that would create the table.  Like any that is refused, it is then taken back. */
-static bool build_edit(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_edit(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct edit *e = arg;
 	struct rules_verdict *v = &e->verdict;
@@ -283,11 +284,11 @@ static bool build_edit(struct aa *a, void *arg, struct catalogue_write *w)
 	return false;
 }
 
-static void on_edited(struct aa *a, void *arg, enum result r)
+static void on_edited(struct autoadmin *a, void *arg, enum result r)
 {
 	struct edit *e = arg;
 	struct rules_verdict *v = &e->verdict;
-	struct aa_table *t = state_table(a, e->name);
+	struct autoadmin_table *t = state_table(a, e->name);
 
 	if (r != RESULT_OK) {
 		reply_result(a, e->conn, e->rid, r, NULL);
@@ -315,7 +316,8 @@ static void on_edited(struct aa *a, void *arg, enum result r)
 	free_edit(e);
 }
 
-static void queue_edit(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m, bool is_delete_table)
+static void queue_edit(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                       bool is_delete_table)
 {
 	struct edit *e = mem_new(sizeof *e);
 	struct change job = { .build = build_edit, .done = on_edited, .arg = e };
@@ -332,7 +334,7 @@ static void queue_edit(struct aa *a, uint64_t conn, uint64_t rid, const struct m
 		on_edited(a, e, RESULT_OVERLOADED);
 }
 
-void edits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void edits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	const struct rules_case c = case_of(a, m->name);
 	struct msg_global_edit edit;
@@ -370,9 +372,9 @@ void edits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_a
 	rules_fini(&v);
 }
 
-void edits_delete_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void edits_delete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
-	const struct aa_table *t = state_table(a, m->name);
+	const struct autoadmin_table *t = state_table(a, m->name);
 
 	if (t != NULL && t->global != NULL && m->body.n == 0)
 		queue_edit(a, conn, rid, m, true);

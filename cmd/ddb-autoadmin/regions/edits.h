@@ -2,11 +2,11 @@
 #ifndef AUTOADMIN_EDITS_H
 #define AUTOADMIN_EDITS_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 /* The body is a global_edit, and that of the answer a global_state. */
-void edits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void edits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 /* As tables_delete_request, but a global table only becomes DELETING. */
-void edits_delete_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void edits_delete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "events/events.h"
 #include "global/settings_change.h"
 #include "tables/tables_update.h"
@@ -39,8 +39,8 @@ static void find_replaced(struct bytes definition, const struct settings *wanted
 }
 
 /* False: there is nothing to change now. */
-static bool next_change(const struct aa *a, const struct aa_table *t, bool may_grow, struct item_build *change,
-                        struct buf *replaced)
+static bool next_change(const struct autoadmin *a, const struct autoadmin_table *t, bool may_grow,
+                        struct item_build *change, struct buf *replaced)
 {
 	struct settings wanted;
 	struct shared shared;
@@ -54,14 +54,14 @@ static bool next_change(const struct aa *a, const struct aa_table *t, bool may_g
 	item_build_reset(change);
 	item_build_item(change);
 	changes = shared.n > 0 &&
-	          settings_change_next(change, t->t.definition, &wanted, t->global->region, aa_wall_ms(a));
+	          settings_change_next(change, t->t.definition, &wanted, t->global->region, autoadmin_wall_ms(a));
 	item_build_close(change);
 	shared_fini(&shared);
 	return changes;
 }
 
 /* After a refusal, the next attempt is for the changes that need no room.  Then the two kinds take turns. */
-static bool write_change(struct aa *a, struct aa_table *t, struct following *f, struct catalogue_write *w)
+static bool write_change(struct autoadmin *a, struct autoadmin_table *t, struct following *f, struct catalogue_write *w)
 {
 	bool may_grow = !t->follow.modestly, changes, refused;
 	struct item_build change;
@@ -85,10 +85,10 @@ static bool write_change(struct aa *a, struct aa_table *t, struct following *f, 
 	return changes && !refused;
 }
 
-static bool build_follow(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_follow(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct following *f = arg;
-	struct aa_table *t = state_table(a, f->name);
+	struct autoadmin_table *t = state_table(a, f->name);
 
 	if (t != NULL && t->global != NULL && write_change(a, t, f, w))
 		return true;
@@ -97,7 +97,7 @@ static bool build_follow(struct aa *a, void *arg, struct catalogue_write *w)
 }
 
 /* If the write has failed, a later tick tries again. */
-static void on_followed(struct aa *a, void *arg, enum result r)
+static void on_followed(struct autoadmin *a, void *arg, enum result r)
 {
 	struct following *f = arg;
 
@@ -110,11 +110,11 @@ static void on_followed(struct aa *a, void *arg, enum result r)
 	free_following(f);
 }
 
-void follow_tick(struct aa *a)
+void follow_tick(struct autoadmin *a)
 {
 	unsigned begun = 0;
 
-	for (struct aa_table *t = lease_active(a) ? a->state->globals : NULL; t != NULL && begun < TABLES_A_TICK;
+	for (struct autoadmin_table *t = lease_active(a) ? a->state->globals : NULL; t != NULL && begun < TABLES_A_TICK;
 	     t = t->of_globals.next) {
 		struct following *f;
 

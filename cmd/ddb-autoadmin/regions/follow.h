@@ -5,8 +5,8 @@
 #ifndef AUTOADMIN_FOLLOW_H
 #define AUTOADMIN_FOLLOW_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
-void follow_tick(struct aa *a);
+void follow_tick(struct autoadmin *a);
 
 #endif

@@ -3,8 +3,8 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-#include "catalog/lease.h"
-#include "catalog/state.h"
+#include "catalogue/lease.h"
+#include "catalogue/state.h"
 #include "calls/trouble.h"
 #include "events/troubles.h"
 #include "global/shared.h"
@@ -57,13 +57,13 @@ static void free_links(struct links *l)
 	free(l->v);
 }
 
-void links_clear(struct aa *a)
+void links_clear(struct autoadmin *a)
 {
 	free_links(a->links);
 	*a->links = (struct links){ 0 };
 }
 
-void links_report(struct aa *a, struct bytes reports)
+void links_report(struct autoadmin *a, struct bytes reports)
 {
 	struct links *l = a->links, old = *l;
 	struct msg_relay_report m;
@@ -89,7 +89,7 @@ void links_report(struct aa *a, struct bytes reports)
 	free_links(&old);
 }
 
-bool links_are_current(const struct aa *a, const struct aa_table *t)
+bool links_are_current(const struct autoadmin *a, const struct autoadmin_table *t)
 {
 	for (const struct global_member *m = t->global->member; m < t->global->member + t->global->n; m++) {
 		const struct link *l = find_link(a->links, t->t.id, m->region);
@@ -103,16 +103,16 @@ bool links_are_current(const struct aa *a, const struct aa_table *t)
 
 /* Walks through the links of all global tables. */
 struct walk {
-	const struct aa *a;
+	const struct autoadmin *a;
 	bool relayed;
 	bool all;      /* also those that the active relay has not reported yet */
 	bool reported; /* link was */
-	const struct aa_table *t;
+	const struct autoadmin_table *t;
 	size_t member; /* the next one */
 	struct link link;
 };
 
-static struct walk begin_walk(const struct aa *a, bool relayed)
+static struct walk begin_walk(const struct autoadmin *a, bool relayed)
 {
 	return (struct walk){ .a = a, .relayed = relayed, .t = a->state->globals };
 }
@@ -153,7 +153,7 @@ struct troubled_peer {
 	size_t tables;
 };
 
-static bool is_troubled(const struct aa *a, const struct link *l)
+static bool is_troubled(const struct autoadmin *a, const struct link *l)
 {
 	if (l->state == MSG_LINK_FAILING)
 		return a->now >= l->failing_since + LINKS_PATIENCE_MS || l->lag_ms > LINKS_BEHIND_MS;
@@ -161,7 +161,7 @@ static bool is_troubled(const struct aa *a, const struct link *l)
 }
 
 /* The trouble's source is `what`, followed by the name. */
-__attribute__((format(printf, 4, 5))) static void set_trouble(struct aa *a, const char *what, struct bytes name,
+__attribute__((format(printf, 4, 5))) static void set_trouble(struct autoadmin *a, const char *what, struct bytes name,
                                                               const char *fmt, ...)
 {
 	char *source = mem_fmt("%s %.*s", what, BYTES_ARG(name)), *text;
@@ -175,7 +175,7 @@ __attribute__((format(printf, 4, 5))) static void set_trouble(struct aa *a, cons
 	free(text);
 }
 
-static void report_peer(struct aa *a, const struct troubled_peer *p)
+static void report_peer(struct autoadmin *a, const struct troubled_peer *p)
 {
 	struct bytes region = p->first.region;
 	struct buf text = { 0 };
@@ -202,7 +202,7 @@ static void report_peer(struct aa *a, const struct troubled_peer *p)
 	buf_fini(&text);
 }
 
-static void report_peers(struct aa *a)
+static void report_peers(struct autoadmin *a)
 {
 	struct troubled_peer *peers = NULL;
 	size_t n = 0;
@@ -224,7 +224,7 @@ static void report_peers(struct aa *a)
 }
 
 /* One clock drags the versions of many tables along, and that is one trouble.  It names the table that is furthest. */
-static void report_versions(struct aa *a)
+static void report_versions(struct autoadmin *a)
 {
 	struct bytes table = BYTES_NONE, until = BYTES_NONE;
 
@@ -242,9 +242,9 @@ static void report_versions(struct aa *a)
 }
 
 /* A copy of a region has many tables, and that is one trouble. */
-void links_report_resync(struct aa *a)
+void links_report_resync(struct autoadmin *a)
 {
-	for (const struct aa_table *t = a->state->globals; t != NULL; t = t->of_globals.next) {
+	for (const struct autoadmin_table *t = a->state->globals; t != NULL; t = t->of_globals.next) {
 		const struct global_member *copy = global_put_back(t->global);
 		const struct global_member *m = copy != NULL ? copy : global_unsynced(t->global);
 
@@ -261,7 +261,7 @@ void links_report_resync(struct aa *a)
 	}
 }
 
-static void report_settings(struct aa *a, const struct aa_table *t)
+static void report_settings(struct autoadmin *a, const struct autoadmin_table *t)
 {
 	if (t->follow.refusal != NULL)
 		set_trouble(a, "the settings of table", t->t.name,
@@ -276,7 +276,7 @@ static void report_settings(struct aa *a, const struct aa_table *t)
 		            BYTES_ARG(t->t.name), SHARED_BYTES_MAX >> 10);
 }
 
-void links_tick(struct aa *a, bool relayed)
+void links_tick(struct autoadmin *a, bool relayed)
 {
 	struct links *l = a->links;
 
@@ -295,14 +295,14 @@ void links_tick(struct aa *a, bool relayed)
 	report_peers(a); /* without a relay, its last reports stand */
 	report_versions(a);
 	links_report_resync(a);
-	for (const struct aa_table *t = a->state->globals; t != NULL; t = t->of_globals.next)
+	for (const struct autoadmin_table *t = a->state->globals; t != NULL; t = t->of_globals.next)
 		report_settings(a, t);
 	troubles_end_others(a, TROUBLES_REGION);
 }
 
 /* --- status and metrics ------------------------------------------------------------------------------------------- */
 
-void links_write(const struct aa *a, struct json_write *w, bool relayed)
+void links_write(const struct autoadmin *a, struct json_write *w, bool relayed)
 {
 	static const char *const states[] = { "following", "filling", "failing" };
 	struct walk x = begin_walk(a, relayed);
@@ -344,7 +344,7 @@ static int64_t is_failing(void *link)
 	return ((const struct link *)link)->state == MSG_LINK_FAILING;
 }
 
-void links_metrics(const struct aa *a, struct buf *out, bool relayed)
+void links_metrics(const struct autoadmin *a, struct buf *out, bool relayed)
 {
 	struct labelled {
 		struct link link;

@@ -2,12 +2,12 @@
 #ifndef AUTOADMIN_LINKS_H
 #define AUTOADMIN_LINKS_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 #define LINKS_PATIENCE_MS 10000 /* a link may fail, and the lease be free, for this long before that is a trouble */
 #define LINKS_BEHIND_MS 60000   /* a greater lag is a trouble */
 
-struct aa_table;
+struct autoadmin_table;
 struct json_write;
 
 struct links {
@@ -18,18 +18,18 @@ struct links {
 	uint64_t judged_at;
 };
 
-void links_report(struct aa *a, struct bytes reports); /* list of relay_report; it replaces the one before */
+void links_report(struct autoadmin *a, struct bytes reports); /* list of relay_report; it replaces the one before */
 /* relayed: a relay holds the lease. */
-void links_tick(struct aa *a, bool relayed);
-void links_write(const struct aa *a, struct json_write *w, bool relayed); /* the report's "relay" and "links" */
-void links_metrics(const struct aa *a, struct buf *out, bool relayed);
+void links_tick(struct autoadmin *a, bool relayed);
+void links_write(const struct autoadmin *a, struct json_write *w, bool relayed); /* the report's "relay" and "links" */
+void links_metrics(const struct autoadmin *a, struct buf *out, bool relayed);
 /* Do the writes of all its peers reach this global table without delay? */
-bool links_are_current(const struct aa *a, const struct aa_table *t);
-void links_clear(struct aa *a);
+bool links_are_current(const struct autoadmin *a, const struct autoadmin_table *t);
+void links_clear(struct autoadmin *a);
 
 struct bytes links_text(struct bytes text); /* as much of a relay's text as is fit for an event */
 
 /* Raises the trouble of an unfinished resync now, so that status fails as soon as the event of a copy is there. */
-void links_report_resync(struct aa *a);
+void links_report_resync(struct autoadmin *a);
 
 #endif

@@ -12,7 +12,7 @@ struct progress_row {
 	struct bytes saved; /* owned */
 };
 
-static struct progress_row *find_row(const struct aa *a, uint64_t table)
+static struct progress_row *find_row(const struct autoadmin *a, uint64_t table)
 {
 	struct progress_row *row;
 
@@ -20,7 +20,7 @@ static struct progress_row *find_row(const struct aa *a, uint64_t table)
 	return row;
 }
 
-struct bytes progress_of(const struct aa *a, uint64_t table)
+struct bytes progress_of(const struct autoadmin *a, uint64_t table)
 {
 	const struct progress_row *row = find_row(a, table);
 
@@ -33,7 +33,7 @@ static struct bytes sort_key(char text[SORT_KEY_MAX], uint64_t table)
 	return bytes_str(text);
 }
 
-void progress_put(struct aa *a, struct catalogue_write *w, uint64_t table, struct bytes saved)
+void progress_put(struct autoadmin *a, struct catalogue_write *w, uint64_t table, struct bytes saved)
 {
 	char sk[SORT_KEY_MAX];
 	struct item_build *b = catalogue_row(a, "progress", sort_key(sk, table));
@@ -42,14 +42,14 @@ void progress_put(struct aa *a, struct catalogue_write *w, uint64_t table, struc
 	catalogue_put(a, w, NULL);
 }
 
-void progress_delete(struct aa *a, struct catalogue_write *w, uint64_t table)
+void progress_delete(struct autoadmin *a, struct catalogue_write *w, uint64_t table)
 {
 	char sk[SORT_KEY_MAX];
 
 	catalogue_delete(a, w, "progress", sort_key(sk, table));
 }
 
-void progress_keep(struct aa *a, uint64_t table, struct bytes saved)
+void progress_keep(struct autoadmin *a, uint64_t table, struct bytes saved)
 {
 	struct progress_row *row = find_row(a, table);
 
@@ -62,7 +62,7 @@ void progress_keep(struct aa *a, uint64_t table, struct bytes saved)
 	row->saved = bytes_copy(saved);
 }
 
-void progress_forget(struct aa *a, uint64_t table)
+void progress_forget(struct autoadmin *a, uint64_t table)
 {
 	struct progress_row *row = find_row(a, table);
 
@@ -73,7 +73,7 @@ void progress_forget(struct aa *a, uint64_t table)
 	free(row);
 }
 
-bool progress_load(struct aa *a, struct bytes row)
+bool progress_load(struct autoadmin *a, struct bytes row)
 {
 	struct bytes saved;
 	uint64_t table;
@@ -84,7 +84,7 @@ bool progress_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-void progress_clear(struct aa *a)
+void progress_clear(struct autoadmin *a)
 {
 	while (a->progress->rows != NULL)
 		progress_forget(a, a->progress->rows->table);

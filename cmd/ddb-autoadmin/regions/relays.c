@@ -2,10 +2,10 @@
 
 #include <stdlib.h>
 
-#include "catalog/attrs.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
-#include "catalog/state.h"
+#include "catalogue/attrs.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
+#include "catalogue/state.h"
 #include "data/attr.h"
 #include "env/reply.h"
 #include "regions/links.h"
@@ -22,7 +22,7 @@ struct sync {
 	struct buf saves; /* list of relay_progress */
 };
 
-bool relays_load(struct aa *a, struct bytes row)
+bool relays_load(struct autoadmin *a, struct bytes row)
 {
 	if (!catalogue_u64(row, "epoch", &a->relays->epoch) || !catalogue_u64(row, "holder", &a->relays->holder))
 		return false;
@@ -30,12 +30,12 @@ bool relays_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-void relays_clear(struct aa *a)
+void relays_clear(struct autoadmin *a)
 {
 	*a->relays = (struct relays){ 0 };
 }
 
-bool relays_active(const struct aa *a)
+bool relays_active(const struct autoadmin *a)
 {
 	const struct relays *l = a->relays;
 	uint64_t since = l->renewed_at > a->lease->loaded_at ? l->renewed_at : a->lease->loaded_at;
@@ -44,17 +44,17 @@ bool relays_active(const struct aa *a)
 }
 
 /* A lease that has run out can be renewed as long as no other relay has asked for it. */
-static bool is_holder(const struct aa *a, const struct sync *s)
+static bool is_holder(const struct autoadmin *a, const struct sync *s)
 {
 	return s->epoch != 0 && s->epoch == a->relays->epoch && s->holder == a->relays->holder && !a->relays->ended;
 }
 
-static bool may_acquire(const struct aa *a, const struct sync *s)
+static bool may_acquire(const struct autoadmin *a, const struct sync *s)
 {
 	return !s->release && (!relays_active(a) || s->holder == a->relays->holder);
 }
 
-static void finish_sync(struct aa *a, struct sync *s, enum result r)
+static void finish_sync(struct autoadmin *a, struct sync *s, enum result r)
 {
 	struct buf tables = { 0 }, body = { 0 };
 	bool holds = r == RESULT_OK && is_holder(a, s);
@@ -65,7 +65,7 @@ static void finish_sync(struct aa *a, struct sync *s, enum result r)
 	}
 	if (holds)
 		a->relays->renewed_at = a->now;
-	for (const struct aa_table *t = holds ? a->state->globals : NULL; t != NULL; t = t->of_globals.next)
+	for (const struct autoadmin_table *t = holds ? a->state->globals : NULL; t != NULL; t = t->of_globals.next)
 		MSG_LIST_PUT(&tables, relay_table, (&(struct msg_relay_table){ t->t.id, t->t.version, t->t.name }),
 		             MSG_VERSION);
 	if (r == RESULT_OK)
@@ -80,7 +80,7 @@ static void finish_sync(struct aa *a, struct sync *s, enum result r)
 
 /* --- granting the lease ------------------------------------------------------------------------------------------- */
 
-static void put_lease(struct aa *a, struct catalogue_write *w, uint64_t epoch, uint64_t holder)
+static void put_lease(struct autoadmin *a, struct catalogue_write *w, uint64_t epoch, uint64_t holder)
 {
 	struct item_build *b = catalogue_row(a, "relay", BYTES_LIT("lease"));
 
@@ -89,7 +89,7 @@ static void put_lease(struct aa *a, struct catalogue_write *w, uint64_t epoch, u
 	catalogue_put(a, w, NULL);
 }
 
-static bool build_grant(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_grant(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct sync *s = arg;
 
@@ -103,7 +103,7 @@ static bool build_grant(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_granted(struct aa *a, void *arg, enum result r)
+static void on_granted(struct autoadmin *a, void *arg, enum result r)
 {
 	struct sync *s = arg;
 
@@ -115,7 +115,7 @@ static void on_granted(struct aa *a, void *arg, enum result r)
 /* --- saving ------------------------------------------------------------------------------------------------------- */
 
 /* The next save of a global table that the catalogue does not have yet. */
-static bool next_save(const struct aa *a, struct bytes *rest, uint64_t *table, struct bytes *saved)
+static bool next_save(const struct autoadmin *a, struct bytes *rest, uint64_t *table, struct bytes *saved)
 {
 	struct msg_relay_progress m;
 
@@ -128,7 +128,7 @@ static bool next_save(const struct aa *a, struct bytes *rest, uint64_t *table, s
 	return false;
 }
 
-static bool build_saves(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_saves(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct sync *s = arg;
 	struct bytes rest = buf_view(&s->saves), saved;
@@ -145,7 +145,7 @@ static bool build_saves(struct aa *a, void *arg, struct catalogue_write *w)
 	return false;
 }
 
-static void on_saved(struct aa *a, void *arg, enum result r)
+static void on_saved(struct autoadmin *a, void *arg, enum result r)
 {
 	struct sync *s = arg;
 	struct bytes rest = buf_view(&s->saves), saved;
@@ -177,7 +177,7 @@ static bool are_valid_saves(struct bytes saves)
 }
 
 /* Either change has a write of its own, so no table changes between its two steps. */
-void relays_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void relays_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct change job = { 0 };
 	struct msg_relay_sync asked;

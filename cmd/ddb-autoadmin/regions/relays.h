@@ -7,7 +7,7 @@
 #ifndef AUTOADMIN_RELAYS_H
 #define AUTOADMIN_RELAYS_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 struct relays {
 	uint64_t epoch, holder;
@@ -16,10 +16,10 @@ struct relays {
 };
 
 /* The body is a relay_sync, and that of the answer a relay_synced. */
-void relays_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-bool relays_active(const struct aa *a); /* one holds the lease */
+void relays_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+bool relays_active(const struct autoadmin *a); /* one holds the lease */
 
-bool relays_load(struct aa *a, struct bytes row);
-void relays_clear(struct aa *a);
+bool relays_load(struct autoadmin *a, struct bytes row);
+void relays_clear(struct autoadmin *a);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "data/global.h"
 
 #define RETRY_MS 1000
@@ -36,8 +36,8 @@ enum result mirror_put_change(struct item_build *b, const struct shared *shared,
 	return RESULT_OK;
 }
 
-static enum result share(struct aa *a, struct catalogue_write *w, struct targets_draft *d, const struct aa_table *t,
-                         const struct scalable_key *k, bool is_new, struct buf *why)
+static enum result share(struct autoadmin *a, struct catalogue_write *w, struct targets_draft *d,
+                         const struct autoadmin_table *t, const struct scalable_key *k, bool is_new, struct buf *why)
 {
 	struct bytes region = t->global->region;
 	enum result r = RESULT_OK;
@@ -61,8 +61,8 @@ static enum result share(struct aa *a, struct catalogue_write *w, struct targets
 	return r;
 }
 
-enum result mirror_share(struct aa *a, struct catalogue_write *w, struct targets_draft *d, const struct aa_table *t,
-                         const struct scalable_key *k, struct buf *why)
+enum result mirror_share(struct autoadmin *a, struct catalogue_write *w, struct targets_draft *d,
+                         const struct autoadmin_table *t, const struct scalable_key *k, struct buf *why)
 {
 	return t != NULL && t->global != NULL ? share(a, w, d, t, k, true, why) : RESULT_OK;
 }
@@ -71,7 +71,7 @@ enum result mirror_share(struct aa *a, struct catalogue_write *w, struct targets
 
 enum work { NOTHING, SHARE, REMOVE, SET };
 
-static enum work work_for(const struct aa *a, const struct aa_table *t, const struct shared *shared,
+static enum work work_for(const struct autoadmin *a, const struct autoadmin_table *t, const struct shared *shared,
                           const struct scalable_key *k, struct bytes record)
 {
 	const struct shared_setting *x = shared_find(shared, name_of(k, t->global->region));
@@ -87,9 +87,10 @@ static enum work work_for(const struct aa *a, const struct aa_table *t, const st
 	return targets_capacity(a, k, &c, NULL) ? SET : NOTHING;
 }
 
-static bool build_work(struct aa *a, struct catalogue_write *w, struct targets_draft *d, const struct scalable_key *k)
+static bool build_work(struct autoadmin *a, struct catalogue_write *w, struct targets_draft *d,
+                       const struct scalable_key *k)
 {
-	const struct aa_table *t = state_table(a, k->table);
+	const struct autoadmin_table *t = state_table(a, k->table);
 	enum result r = RESULT_OK;
 	struct buf why = { 0 };
 	struct shared shared;
@@ -111,14 +112,15 @@ static bool build_work(struct aa *a, struct catalogue_write *w, struct targets_d
 }
 
 /* Returns true if there is any. */
-static bool queue_work(struct aa *a, const struct aa_table *t, const struct shared *shared, struct bytes index)
+static bool queue_work(struct autoadmin *a, const struct autoadmin_table *t, const struct shared *shared,
+                       struct bytes index)
 {
 	bool any = false;
 
 	for (int write = 0; write < 2; write++) {
 		const struct scalable_key k = { t->t.name, index, write };
 		char *name = targets_name(&k);
-		const struct aa_target *x = targets_find(a, name);
+		const struct autoadmin_target *x = targets_find(a, name);
 
 		free(name);
 		if (work_for(a, t, shared, &k, x != NULL ? x->record : BYTES_NONE) == NOTHING)
@@ -129,7 +131,7 @@ static bool queue_work(struct aa *a, const struct aa_table *t, const struct shar
 	return any;
 }
 
-static void follow_table(struct aa *a, struct aa_table *t)
+static void follow_table(struct autoadmin *a, struct autoadmin_table *t)
 {
 	struct shared shared;
 	bool any;
@@ -144,9 +146,9 @@ static void follow_table(struct aa *a, struct aa_table *t)
 	t->mirror.at = any ? a->now + RETRY_MS : 0;
 }
 
-void mirror_tick(struct aa *a)
+void mirror_tick(struct autoadmin *a)
 {
-	for (struct aa_table *t = lease_active(a) ? a->state->globals : NULL; t != NULL; t = t->of_globals.next)
+	for (struct autoadmin_table *t = lease_active(a) ? a->state->globals : NULL; t != NULL; t = t->of_globals.next)
 		if (t->mirror.version != t->t.version && a->now >= t->mirror.at && t->serving)
 			follow_table(a, t);
 }

@@ -6,9 +6,9 @@
 #include "scaling/targets.h"
 
 /* If t is global, have this write share the draft's settings with the other regions.  t may be NULL. */
-enum result mirror_share(struct aa *a, struct catalogue_write *w, struct targets_draft *d, const struct aa_table *t,
-                         const struct scalable_key *k, struct buf *why);
-void mirror_tick(struct aa *a);
+enum result mirror_share(struct autoadmin *a, struct catalogue_write *w, struct targets_draft *d,
+                         const struct autoadmin_table *t, const struct scalable_key *k, struct buf *why);
+void mirror_tick(struct autoadmin *a);
 
 /* Enter the settings in item, which may have none, as those of this capacity.  region counts only for reads. */
 void mirror_enter(struct shared *shared, const struct scalable_key *k, struct bytes region,

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "env/reply.h"
 #include "events/events.h"
 #include "global/rules.h"
@@ -27,7 +27,7 @@ static void put_entry(struct item_build *b, const struct shared_setting *x)
 	free((void *)settings.p);
 }
 
-static void reply_description(struct aa *a, uint64_t conn, uint64_t rid, const struct aa_table *t)
+static void reply_description(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct autoadmin_table *t)
 {
 	static const char *const list[] = { "Scaling" };
 	struct item_build b;
@@ -49,9 +49,9 @@ static void reply_description(struct aa *a, uint64_t conn, uint64_t rid, const s
 	shared_fini(&shared);
 }
 
-void mirror_admin_show_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void mirror_admin_show_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
-	const struct aa_table *t = state_table(a, m->name);
+	const struct autoadmin_table *t = state_table(a, m->name);
 
 	if (t != NULL)
 		reply_description(a, conn, rid, t);
@@ -77,7 +77,7 @@ static void free_changing(struct changing *c)
 	free(c);
 }
 
-static bool enter_entry(struct aa *a, struct shared *shared, const struct aa_table *t, struct bytes entry,
+static bool enter_entry(struct autoadmin *a, struct shared *shared, const struct autoadmin_table *t, struct bytes entry,
                         struct buf *why)
 {
 	const struct scalable_key k = { t->t.name, attr_body(entry, "IndexName", ITEM_S),
@@ -106,9 +106,9 @@ static bool enter_entry(struct aa *a, struct shared *shared, const struct aa_tab
 	return ok;
 }
 
-static enum result write_change(struct aa *a, struct catalogue_write *w, struct changing *c, struct buf *why)
+static enum result write_change(struct autoadmin *a, struct catalogue_write *w, struct changing *c, struct buf *why)
 {
-	const struct aa_table *t = state_table(a, c->name);
+	const struct autoadmin_table *t = state_table(a, c->name);
 	struct item_iter it = item_iter(attr_body(c->body, "Scaling", ITEM_L));
 	enum result r = RESULT_OK;
 	struct item_build change;
@@ -141,7 +141,7 @@ static enum result write_change(struct aa *a, struct catalogue_write *w, struct 
 	return r;
 }
 
-static bool build_change(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_change(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct changing *c = arg;
 	struct buf why = { 0 };
@@ -155,10 +155,10 @@ static bool build_change(struct aa *a, void *arg, struct catalogue_write *w)
 	return r == RESULT_OK;
 }
 
-static void on_changed(struct aa *a, void *arg, enum result r)
+static void on_changed(struct autoadmin *a, void *arg, enum result r)
 {
 	struct changing *c = arg;
-	struct aa_table *t = state_table(a, c->name);
+	struct autoadmin_table *t = state_table(a, c->name);
 
 	if (r == RESULT_OK) {
 		events_changed(a, c->name, c->by);
@@ -170,7 +170,7 @@ static void on_changed(struct aa *a, void *arg, enum result r)
 	free_changing(c);
 }
 
-void mirror_admin_change_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void mirror_admin_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct changing *c;
 

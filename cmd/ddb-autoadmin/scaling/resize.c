@@ -1,7 +1,7 @@
 #include "scaling/resize.h"
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/attr.h"
 #include "data/decreases.h"
 #include "data/warm.h"
@@ -62,7 +62,7 @@ static void put_indexes(const struct resizing *r)
 /* UpdateTable would give all regions these read units.  Here they follow one region's traffic, so they override. */
 static bool put_shared(const struct resizing *r, struct buf *why)
 {
-	const struct aa_table *t = r->c->t;
+	const struct autoadmin_table *t = r->c->t;
 	struct bytes index = r->c->index != NULL ? r->c->index->name : BYTES_NONE, region = t->global->region;
 	struct shared_value *v, *warm;
 	struct shared_version version;

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
-#include "catalog/lease.h"
+#include "catalogue/attrs.h"
+#include "catalogue/lease.h"
 #include "data/attr.h"
 #include "data/token_bucket.h"
 #include "env/reply.h"
@@ -21,7 +21,7 @@
 #define ACTIVITIES_MAX 25 /* of one target */
 
 /* False: the target's table is gone, is on demand, or cannot be changed now. */
-static bool can_act(const struct aa *a, const struct aa_target *x, struct targets_capacity *c)
+static bool can_act(const struct autoadmin *a, const struct autoadmin_target *x, struct targets_capacity *c)
 {
 	return targets_table(a, x->record) != NULL && targets_capacity(a, &x->key, c, NULL) && c->t->serving &&
 	       !c->t->t.restoring && (c->index == NULL || c->index->status == INDEX_ACTIVE) &&
@@ -40,7 +40,7 @@ static int compare_limits(const void *pa, const void *pb)
 }
 
 /* ddb-gac forgets the limits that nobody uses. */
-void scaler_sample(struct aa *a, struct bytes limits)
+void scaler_sample(struct autoadmin *a, struct bytes limits)
 {
 	struct msg_limit *v;
 	struct bytes part;
@@ -52,7 +52,7 @@ void scaler_sample(struct aa *a, struct bytes limits)
 	for (n = 0; msg_list_next(&limits, &part);)
 		n += msg_get_limit(part, &v[n], MSG_VERSION);
 	qsort(v, n, sizeof *v, compare_limits);
-	for (struct aa_target *x = a->targets->all; x != NULL; x = x->hh.next) {
+	for (struct autoadmin_target *x = a->targets->all; x != NULL; x = x->hh.next) {
 		struct msg_limit like = { .write = x->key.write };
 		const struct msg_limit *found;
 		struct targets_capacity c;
@@ -68,13 +68,13 @@ void scaler_sample(struct aa *a, struct bytes limits)
 	free(v);
 }
 
-uint64_t scaler_sample_ms(const struct aa *a)
+uint64_t scaler_sample_ms(const struct autoadmin *a)
 {
 	return a->options.minute_ms / 4 < SAMPLE_MS ? a->options.minute_ms / 4 : SAMPLE_MS;
 }
 
 /* The notice must outlast this minute, and the time until the next notice. */
-void scaler_unmeasured_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void scaler_unmeasured_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct scaler *s = a->scaler;
 
@@ -101,7 +101,7 @@ static bool is_up(struct bytes activity)
 	return attrs_number(activity, "To") > attrs_number(activity, "From");
 }
 
-static void note_step(const struct aa *a, struct aa_target *x, struct bytes activity, uint64_t age_ms)
+static void note_step(const struct autoadmin *a, struct autoadmin_target *x, struct bytes activity, uint64_t age_ms)
 {
 	uint64_t from = attrs_number(activity, "From"), to = attrs_number(activity, "To");
 
@@ -109,9 +109,9 @@ static void note_step(const struct aa *a, struct aa_target *x, struct bytes acti
 }
 
 /* Only here do cooldowns depend on the wall clock.  A step that seems to lie in the future has just been made. */
-static void recall_steps(const struct aa *a, struct aa_target *x)
+static void recall_steps(const struct autoadmin *a, struct autoadmin_target *x)
 {
-	uint64_t wall_ms = aa_wall_ms(a);
+	uint64_t wall_ms = autoadmin_wall_ms(a);
 	struct value v;
 
 	for (struct item_iter it = activities_of(x->record); item_next_value(&it, &v);) {
@@ -123,17 +123,17 @@ static void recall_steps(const struct aa *a, struct aa_target *x)
 	x->recalled = true;
 }
 
-static uint64_t age_of(const struct aa *a, const struct targets_step *s)
+static uint64_t age_of(const struct autoadmin *a, const struct targets_step *s)
 {
 	return s->units > 0 ? s->age_ms + (a->now - s->noted_at) : TRACKING_NEVER;
 }
 
-static bool needs_adjusting(const struct aa_target *x)
+static bool needs_adjusting(const struct autoadmin_target *x)
 {
 	return attr_is(x->record, "Adjust", ITEM_TRUE);
 }
 
-static uint64_t wanted_units(const struct aa *a, const struct aa_target *x, uint64_t units)
+static uint64_t wanted_units(const struct autoadmin *a, const struct autoadmin_target *x, uint64_t units)
 {
 	struct bytes suspended = attr_body(x->record, "SuspendedState", ITEM_M);
 	struct tracking_case c = { .settings = &x->settings,
@@ -155,16 +155,17 @@ static uint64_t wanted_units(const struct aa *a, const struct aa_target *x, uint
  * The minutes before a rise were not below its target.  A table only seems idle while some of its requests are not
  * measured, or while this region misses writes of others.
  */
-static bool interrupts_lull(const struct aa *a, const struct aa_target *x, const struct targets_capacity *c)
+static bool interrupts_lull(const struct autoadmin *a, const struct autoadmin_target *x,
+                            const struct targets_capacity *c)
 {
 	return c->units > x->units || a->now < a->scaler->unmeasured_until ||
 	       (x->key.write && c->t->global != NULL && !links_are_current(a, c->t));
 }
 
 /* A minute that lacks half of its samples is unknown, not idle, and interrupts the count of minutes. */
-static void end_minute(struct aa *a)
+static void end_minute(struct autoadmin *a)
 {
-	for (struct aa_target *x = a->targets->all; x != NULL; x = x->hh.next) {
+	for (struct autoadmin_target *x = a->targets->all; x != NULL; x = x->hh.next) {
 		struct targets_capacity c = { 0 };
 		bool acts = can_act(a, x, &c);
 
@@ -184,7 +185,7 @@ static void end_minute(struct aa *a)
 
 /* --- steps -------------------------------------------------------------------------------------------------------- */
 
-static void put_cause(struct item_build *b, const struct aa_target *x, uint64_t from, uint64_t to)
+static void put_cause(struct item_build *b, const struct autoadmin_target *x, uint64_t from, uint64_t to)
 {
 	const struct scalable_settings *s = &x->settings;
 	char *text;
@@ -201,15 +202,15 @@ static void put_cause(struct item_build *b, const struct aa_target *x, uint64_t 
 	free(text);
 }
 
-static void put_activities(struct item_build *b, const struct aa *a, const struct aa_target *x, uint64_t from,
-                           uint64_t to, struct bytes failure)
+static void put_activities(struct item_build *b, const struct autoadmin *a, const struct autoadmin_target *x,
+                           uint64_t from, uint64_t to, struct bytes failure)
 {
 	struct item_iter it = activities_of(x->record);
 	struct value v;
 
 	attr_put_open(b, "Activities", ITEM_L);
 	item_build_open(b, ITEM_M);
-	attr_put_time(b, "Time", aa_wall_ms(a));
+	attr_put_time(b, "Time", autoadmin_wall_ms(a));
 	attr_put_u64(b, "From", from);
 	attr_put_u64(b, "To", to);
 	put_cause(b, x, from, to);
@@ -230,16 +231,17 @@ static struct bytes newest_activity(struct bytes record)
 }
 
 /* A refused step is tried again and again, but recorded only once. */
-static bool has_failed_before(const struct aa_target *x, bool up)
+static bool has_failed_before(const struct autoadmin_target *x, bool up)
 {
 	struct bytes last = newest_activity(x->record);
 
 	return attr_has(last, "FailureMessage") && is_up(last) == up;
 }
 
-static bool build_step(struct aa *a, struct catalogue_write *w, struct targets_draft *d, const struct scalable_key *k)
+static bool build_step(struct autoadmin *a, struct catalogue_write *w, struct targets_draft *d,
+                       const struct scalable_key *k)
 {
-	const struct aa_target *x = targets_find(a, d->name);
+	const struct autoadmin_target *x = targets_find(a, d->name);
 	struct targets_capacity c;
 	struct buf why = { 0 };
 	struct item_build b;
@@ -266,7 +268,7 @@ static bool build_step(struct aa *a, struct catalogue_write *w, struct targets_d
 	return writes;
 }
 
-static void on_step(struct aa *a, const struct targets_draft *d, struct bytes before)
+static void on_step(struct autoadmin *a, const struct targets_draft *d, struct bytes before)
 {
 	struct bytes step = newest_activity(d->record), cause = attr_body(step, "Cause", ITEM_S);
 	struct bytes failure = attr_body(step, "FailureMessage", ITEM_S);
@@ -287,9 +289,9 @@ static void on_step(struct aa *a, const struct targets_draft *d, struct bytes be
 	buf_fini(&text);
 }
 
-static void queue_steps(struct aa *a)
+static void queue_steps(struct autoadmin *a)
 {
-	for (struct aa_target *x = a->targets->all; x != NULL; x = x->hh.next) {
+	for (struct autoadmin_target *x = a->targets->all; x != NULL; x = x->hh.next) {
 		if (!x->due && (!needs_adjusting(x) || a->now < x->retry_at))
 			continue;
 		if (!targets_queue(a, &x->key, build_step, on_step))
@@ -299,7 +301,7 @@ static void queue_steps(struct aa *a)
 	}
 }
 
-void scaler_tick(struct aa *a)
+void scaler_tick(struct autoadmin *a)
 {
 	struct scaler *s = a->scaler;
 

@@ -3,7 +3,7 @@
 #define AUTOADMIN_SCALER_H
 
 #include "base/metrics.h"
-#include "env/aa.h"
+#include "env/autoadmin.h"
 #include "proto/msg.h"
 
 struct scaler {
@@ -12,9 +12,9 @@ struct scaler {
 	struct metrics_count steps, failures;
 };
 
-void scaler_tick(struct aa *a);
-uint64_t scaler_sample_ms(const struct aa *a);         /* how often it needs a sample */
-void scaler_sample(struct aa *a, struct bytes limits); /* takes an answer of ddb-gac: a list of `limit` */
-void scaler_unmeasured_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void scaler_tick(struct autoadmin *a);
+uint64_t scaler_sample_ms(const struct autoadmin *a);         /* how often it needs a sample */
+void scaler_sample(struct autoadmin *a, struct bytes limits); /* takes an answer of ddb-gac: a list of `limit` */
+void scaler_unmeasured_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/attr.h"
 #include "data/namespace.h"
 
@@ -23,24 +23,24 @@ char *targets_name(const struct scalable_key *k)
 	return mem_fmt("%.*s%s", (int)ns.n, ns.n > 0 ? (const char *)ns.p : "", id);
 }
 
-struct aa_target *targets_find(const struct aa *a, const char *name)
+struct autoadmin_target *targets_find(const struct autoadmin *a, const char *name)
 {
-	struct aa_target *x;
+	struct autoadmin_target *x;
 
 	HASH_FIND_STR(a->targets->all, name, x);
 	return x;
 }
 
-struct aa_table *targets_table(const struct aa *a, struct bytes record)
+struct autoadmin_table *targets_table(const struct autoadmin *a, struct bytes record)
 {
-	struct aa_table *t = record.n > 0 ? state_table(a, attr_body(record, "TableName", ITEM_S)) : NULL;
+	struct autoadmin_table *t = record.n > 0 ? state_table(a, attr_body(record, "TableName", ITEM_S)) : NULL;
 
 	return t != NULL && t->t.id == attrs_number(record, "TableId") ? t : NULL;
 }
 
-static const char *find_capacity(const struct aa *a, const struct scalable_key *k, struct targets_capacity *out)
+static const char *find_capacity(const struct autoadmin *a, const struct scalable_key *k, struct targets_capacity *out)
 {
-	struct aa_table *t = state_table(a, k->table);
+	struct autoadmin_table *t = state_table(a, k->table);
 	const struct index *x = t != NULL && k->index.n > 0 ? index_set_find(&t->indexes, k->index) : NULL;
 
 	*out = (struct targets_capacity){ .t = t, .index = x };
@@ -57,7 +57,8 @@ static const char *find_capacity(const struct aa *a, const struct scalable_key *
 	return NULL;
 }
 
-bool targets_capacity(const struct aa *a, const struct scalable_key *k, struct targets_capacity *out, struct buf *why)
+bool targets_capacity(const struct autoadmin *a, const struct scalable_key *k, struct targets_capacity *out,
+                      struct buf *why)
 {
 	const char *wrong = find_capacity(a, k, out);
 
@@ -99,7 +100,7 @@ bool targets_same_settings(struct bytes x, struct bytes y)
 
 /* --- the copy in memory ------------------------------------------------------------------------------------------- */
 
-static void forget(struct aa *a, struct aa_target *x)
+static void forget(struct autoadmin *a, struct autoadmin_target *x)
 {
 	HASH_DEL(a->targets->all, x);
 	free((void *)x->record.p);
@@ -108,9 +109,9 @@ static void forget(struct aa *a, struct aa_target *x)
 }
 
 /* False: the record is malformed. */
-static bool keep(struct aa *a, struct bytes record)
+static bool keep(struct autoadmin *a, struct bytes record)
 {
-	struct aa_target new = { .record = bytes_copy(record) }, *x;
+	struct autoadmin_target new = { .record = bytes_copy(record) }, *x;
 
 	if (!item_check(record) || !scalable_key_read(&new.key, new.record) ||
 	    !attr_s(new.record, "TableName", &new.key.table) || !namespace_name_ok(new.key.table) ||
@@ -136,16 +137,16 @@ static bool keep(struct aa *a, struct bytes record)
 	return true;
 }
 
-bool targets_load(struct aa *a, struct bytes row)
+bool targets_load(struct autoadmin *a, struct bytes row)
 {
 	struct bytes record;
 
 	return catalogue_bytes(row, "record", ITEM_B, &record) && keep(a, record);
 }
 
-void targets_clear(struct aa *a)
+void targets_clear(struct autoadmin *a)
 {
-	struct aa_target *x, *next;
+	struct autoadmin_target *x, *next;
 
 	HASH_ITER(hh, a->targets->all, x, next)
 		forget(a, x);
@@ -153,9 +154,9 @@ void targets_clear(struct aa *a)
 
 /* --- changes ------------------------------------------------------------------------------------------------------ */
 
-void targets_begin(const struct aa *a, struct targets_draft *d)
+void targets_begin(const struct autoadmin *a, struct targets_draft *d)
 {
-	const struct aa_target *x = targets_find(a, d->name);
+	const struct autoadmin_target *x = targets_find(a, d->name);
 
 	d->record = x != NULL ? bytes_copy(x->record) : BYTES_NONE;
 }
@@ -177,7 +178,7 @@ void targets_edit(struct targets_draft *d, struct bytes change)
 	d->record = finish_item(&b);
 }
 
-static void put_registration(struct item_build *b, const struct scalable_key *k, const struct aa_table *t)
+static void put_registration(struct item_build *b, const struct scalable_key *k, const struct autoadmin_table *t)
 {
 	char id[SCALABLE_ID_BYTES];
 
@@ -188,8 +189,8 @@ static void put_registration(struct item_build *b, const struct scalable_key *k,
 	attr_put_u64(b, "TableId", t->t.id);
 }
 
-enum result targets_set(struct aa *a, struct targets_draft *d, const struct scalable_key *k, struct bytes settings,
-                        struct buf *why)
+enum result targets_set(struct autoadmin *a, struct targets_draft *d, const struct scalable_key *k,
+                        struct bytes settings, struct buf *why)
 {
 	struct scalable_settings s;
 	struct targets_capacity c;
@@ -211,17 +212,17 @@ enum result targets_set(struct aa *a, struct targets_draft *d, const struct scal
 		else
 			attr_put_null(b, setting_names[i]);
 	if (d->record.n == 0)
-		attr_put_time(b, "CreationTime", aa_wall_ms(a));
+		attr_put_time(b, "CreationTime", autoadmin_wall_ms(a));
 	if (!attrs_same(d->record, settings, "PolicyName"))
-		attr_put_time(b, "PolicyTime", aa_wall_ms(a));
+		attr_put_time(b, "PolicyTime", autoadmin_wall_ms(a));
 	attr_put_bool(b, "Adjust", tracking_bound(&s, c.units) != c.units);
 	item_build_close(b);
 	targets_edit(d, item_build_view(b));
 	return RESULT_OK;
 }
 
-enum result targets_redefine(struct aa *a, struct catalogue_write *w, struct targets_draft *d, struct bytes change,
-                             struct buf *why)
+enum result targets_redefine(struct autoadmin *a, struct catalogue_write *w, struct targets_draft *d,
+                             struct bytes change, struct buf *why)
 {
 	enum result r = tables_update_build(a, w, state_table(a, d->table), change, &d->updating, why);
 
@@ -229,7 +230,7 @@ enum result targets_redefine(struct aa *a, struct catalogue_write *w, struct tar
 	return r;
 }
 
-void targets_put(struct aa *a, struct catalogue_write *w, const struct targets_draft *d)
+void targets_put(struct autoadmin *a, struct catalogue_write *w, const struct targets_draft *d)
 {
 	struct item_build *b;
 
@@ -242,9 +243,9 @@ void targets_put(struct aa *a, struct catalogue_write *w, const struct targets_d
 	catalogue_put(a, w, NULL);
 }
 
-void targets_done(struct aa *a, struct targets_draft *d)
+void targets_done(struct autoadmin *a, struct targets_draft *d)
 {
-	struct aa_target *x = targets_find(a, d->name);
+	struct autoadmin_target *x = targets_find(a, d->name);
 
 	if (d->redefines)
 		tables_update_done(a, state_table(a, d->table), &d->updating);
@@ -268,12 +269,13 @@ struct job {
 	struct targets_draft draft;
 	struct scalable_key key; /* owns the index's name */
 	struct bytes before;     /* owned */
-	bool (*build)(struct aa *a, struct catalogue_write *w, struct targets_draft *d, const struct scalable_key *k);
-	void (*done)(struct aa *a, const struct targets_draft *d, struct bytes before);
+	bool (*build)(struct autoadmin *a, struct catalogue_write *w, struct targets_draft *d,
+	              const struct scalable_key *k);
+	void (*done)(struct autoadmin *a, const struct targets_draft *d, struct bytes before);
 };
 
 /* After a failed write the next pass finds the same work again. */
-static void end_job(struct aa *a, void *arg, enum result r)
+static void end_job(struct autoadmin *a, void *arg, enum result r)
 {
 	struct job *j = arg;
 
@@ -288,7 +290,7 @@ static void end_job(struct aa *a, void *arg, enum result r)
 	free(j);
 }
 
-static bool build_job(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_job(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct job *j = arg;
 
@@ -302,10 +304,10 @@ static bool build_job(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-bool targets_queue(struct aa *a, const struct scalable_key *k,
-                   bool (*build)(struct aa *a, struct catalogue_write *w, struct targets_draft *d,
+bool targets_queue(struct autoadmin *a, const struct scalable_key *k,
+                   bool (*build)(struct autoadmin *a, struct catalogue_write *w, struct targets_draft *d,
                                  const struct scalable_key *k),
-                   void (*done)(struct aa *a, const struct targets_draft *d, struct bytes before))
+                   void (*done)(struct autoadmin *a, const struct targets_draft *d, struct bytes before))
 {
 	struct job *j;
 

@@ -12,7 +12,7 @@ struct targets_step {              /* the last one in a direction */
 	uint64_t noted_at, age_ms; /* it was so old at that time of the monotonic clock */
 };
 
-struct aa_target {
+struct autoadmin_target {
 	UT_hash_handle hh;
 	char *name;              /* of its row: the namespace and the id */
 	struct bytes record;     /* owned; key and settings point into it */
@@ -31,23 +31,24 @@ struct aa_target {
 };
 
 struct targets {
-	struct aa_target *all; /* uthash by name */
-	unsigned queued;       /* changes that autoadmin has begun by itself */
+	struct autoadmin_target *all; /* uthash by name */
+	unsigned queued;              /* changes that autoadmin has begun by itself */
 };
 
 /* What a key stands for at present. */
 struct targets_capacity {
-	struct aa_table *t;
+	struct autoadmin_table *t;
 	const struct index *index; /* NULL: the table's own */
 	uint64_t units;
 };
 
-char *targets_name(const struct scalable_key *k);                     /* to be freed */
-struct aa_target *targets_find(const struct aa *a, const char *name); /* NULL: there is none */
+char *targets_name(const struct scalable_key *k);                                   /* to be freed */
+struct autoadmin_target *targets_find(const struct autoadmin *a, const char *name); /* NULL: there is none */
 /* The table for which the record was registered; NULL if that is gone, or the record is empty. */
-struct aa_table *targets_table(const struct aa *a, struct bytes record);
+struct autoadmin_table *targets_table(const struct autoadmin *a, struct bytes record);
 /* False: there is no such provisioned capacity; a message is appended to why, unless that is NULL. */
-bool targets_capacity(const struct aa *a, const struct scalable_key *k, struct targets_capacity *out, struct buf *why);
+bool targets_capacity(const struct autoadmin *a, const struct scalable_key *k, struct targets_capacity *out,
+                      struct buf *why);
 /* The settings in item, with those of `change` in their place.  Owned; empty if there are none. */
 struct bytes targets_settings(struct bytes item, struct bytes change);
 bool targets_same_settings(struct bytes x, struct bytes y);
@@ -62,29 +63,29 @@ struct targets_draft {       /* zeroed at first, but for the names */
 	struct tables_updating updating;
 };
 
-void targets_begin(const struct aa *a, struct targets_draft *d); /* with the present record */
-void targets_edit(struct targets_draft *d, struct bytes change); /* sets attributes; NULL removes one */
+void targets_begin(const struct autoadmin *a, struct targets_draft *d); /* with the present record */
+void targets_edit(struct targets_draft *d, struct bytes change);        /* sets attributes; NULL removes one */
 void targets_remove(struct targets_draft *d);
 /* Register the target for the table that has the key's name now, with exactly these settings. */
-enum result targets_set(struct aa *a, struct targets_draft *d, const struct scalable_key *k, struct bytes settings,
-                        struct buf *why);
+enum result targets_set(struct autoadmin *a, struct targets_draft *d, const struct scalable_key *k,
+                        struct bytes settings, struct buf *why);
 /* Also change the table's definition, as tables_update_build does. */
-enum result targets_redefine(struct aa *a, struct catalogue_write *w, struct targets_draft *d, struct bytes change,
-                             struct buf *why);
-void targets_put(struct aa *a, struct catalogue_write *w, const struct targets_draft *d);
-void targets_done(struct aa *a, struct targets_draft *d); /* only after RESULT_OK */
+enum result targets_redefine(struct autoadmin *a, struct catalogue_write *w, struct targets_draft *d,
+                             struct bytes change, struct buf *why);
+void targets_put(struct autoadmin *a, struct catalogue_write *w, const struct targets_draft *d);
+void targets_done(struct autoadmin *a, struct targets_draft *d); /* only after RESULT_OK */
 void targets_fini(struct targets_draft *d);
 
 /*
  * Queue a change by autoadmin itself.  `build` edits a draft that has begun, and returns false if there is nothing to
  * write.  `done` may be NULL; it is called after a write.  False: too many are under way.
  */
-bool targets_queue(struct aa *a, const struct scalable_key *k,
-                   bool (*build)(struct aa *a, struct catalogue_write *w, struct targets_draft *d,
+bool targets_queue(struct autoadmin *a, const struct scalable_key *k,
+                   bool (*build)(struct autoadmin *a, struct catalogue_write *w, struct targets_draft *d,
                                  const struct scalable_key *k),
-                   void (*done)(struct aa *a, const struct targets_draft *d, struct bytes before));
+                   void (*done)(struct autoadmin *a, const struct targets_draft *d, struct bytes before));
 
-bool targets_load(struct aa *a, struct bytes row);
-void targets_clear(struct aa *a);
+bool targets_load(struct autoadmin *a, struct bytes row);
+void targets_clear(struct autoadmin *a);
 
 #endif

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/attr.h"
 #include "data/namespace.h"
 #include "env/reply.h"
@@ -11,7 +11,7 @@
 #include "scaling/mirror.h"
 
 struct changing {
-	struct aa *a;
+	struct autoadmin *a;
 	uint64_t conn, rid, table_id; /* table_id: by which the request was judged, or 0 */
 	const struct action *action;
 	struct bytes body;       /* owned */
@@ -43,7 +43,7 @@ static void merge_map(struct changing *c, const char *name)
 
 static enum result set(struct changing *c, struct bytes kept)
 {
-	const struct aa_table *t = state_table(c->a, c->key.table);
+	const struct autoadmin_table *t = state_table(c->a, c->key.table);
 	struct bytes settings;
 	enum result r;
 
@@ -87,7 +87,7 @@ static enum result set_all(struct changing *c)
 static enum result put_policy(struct changing *c)
 {
 	if (!attr_has(c->draft.record, "PolicyName")) {
-		attr_put_time(&c->edit, "PolicyTime", aa_wall_ms(c->a));
+		attr_put_time(&c->edit, "PolicyTime", autoadmin_wall_ms(c->a));
 	} else if (!attrs_same(c->draft.record, c->body, "PolicyName")) {
 		struct bytes name = attr_body(c->draft.record, "PolicyName", ITEM_S);
 
@@ -162,7 +162,7 @@ static enum result check_record(struct changing *c)
 
 static enum result write_change(struct changing *c, struct catalogue_write *w)
 {
-	const struct aa_table *t;
+	const struct autoadmin_table *t;
 	enum result r;
 
 	targets_begin(c->a, &c->draft);
@@ -196,7 +196,7 @@ static void record_event(const struct changing *c)
 	free(text);
 }
 
-static void end_change(struct aa *a, void *arg, enum result r)
+static void end_change(struct autoadmin *a, void *arg, enum result r)
 {
 	struct changing *c = arg;
 
@@ -217,7 +217,7 @@ static void end_change(struct aa *a, void *arg, enum result r)
 	free(c);
 }
 
-static bool build_change(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_change(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	enum result r = write_change(arg, w);
 
@@ -227,11 +227,11 @@ static bool build_change(struct aa *a, void *arg, struct catalogue_write *w)
 }
 
 /* The key of the target that the request names.  False after refusing. */
-static bool find_key(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m, struct namespace_name *room,
-                     struct scalable_key *k)
+static bool find_key(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                     struct namespace_name *room, struct scalable_key *k)
 {
 	struct bytes ns = namespace_of(m->name), id = attr_body(m->body, "Id", ITEM_S);
-	const struct aa_target *x;
+	const struct autoadmin_target *x;
 	struct buf name = { 0 };
 
 	if (id.n == 0) {
@@ -254,7 +254,7 @@ static bool find_key(struct aa *a, uint64_t conn, uint64_t rid, const struct msg
 	return x != NULL;
 }
 
-void targets_change_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void targets_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	bool is_item = m->body.n <= TABLE_DEFINITION_MAX && item_check(m->body);
 	const struct action *action = is_item ? find_action(attr_body(m->body, "Action", ITEM_S)) : NULL;

@@ -2,8 +2,8 @@
 #ifndef AUTOADMIN_TARGETS_CHANGE_H
 #define AUTOADMIN_TARGETS_CHANGE_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
-void targets_change_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void targets_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

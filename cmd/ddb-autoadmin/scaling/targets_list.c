@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "data/attr.h"
 #include "data/namespace.h"
 #include "env/reply.h"
@@ -13,7 +13,7 @@
 
 struct entry {
 	char *position; /* owned */
-	const struct aa_target *target;
+	const struct autoadmin_target *target;
 	struct bytes activity; /* empty: the entry is the target itself */
 };
 
@@ -64,7 +64,7 @@ static bool passes(struct bytes filter, struct bytes record)
 }
 
 /* Targets are in the order of their resources, and activities newest first. */
-static void offer_target(struct page *p, const struct aa_target *x, struct bytes ns, struct bytes of)
+static void offer_target(struct page *p, const struct autoadmin_target *x, struct bytes ns, struct bytes of)
 {
 	struct bytes resource = attr_body(x->record, "ResourceId", ITEM_S);
 	const char *id = x->name + ns.n;
@@ -83,9 +83,9 @@ static void offer_target(struct page *p, const struct aa_target *x, struct bytes
 }
 
 /* NULL if the target has a provisioned capacity to act on. */
-static const char *why_resting(const struct aa *a, const struct aa_target *x)
+static const char *why_resting(const struct autoadmin *a, const struct autoadmin_target *x)
 {
-	const struct aa_table *t = targets_table(a, x->record);
+	const struct autoadmin_table *t = targets_table(a, x->record);
 	struct targets_capacity ignored;
 
 	if (t == NULL)
@@ -95,7 +95,7 @@ static const char *why_resting(const struct aa *a, const struct aa_target *x)
 	return targets_capacity(a, &x->key, &ignored, NULL) ? NULL : "index deleted";
 }
 
-static void put_entry(struct item_build *b, const struct aa *a, const struct entry *e)
+static void put_entry(struct item_build *b, const struct autoadmin *a, const struct entry *e)
 {
 	static const char *const left_out[] = { "Activities" };
 	const char *rests = why_resting(a, e->target);
@@ -116,7 +116,7 @@ static void put_entry(struct item_build *b, const struct aa *a, const struct ent
 	item_build_close(b);
 }
 
-void targets_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void targets_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct page p = { .limit = m->limit > 0 && m->limit < SCALABLE_PAGE_MAX ? m->limit : SCALABLE_PAGE_MAX };
 	struct bytes ns = namespace_of(m->name);
@@ -127,7 +127,7 @@ void targets_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struc
 		return;
 	}
 	p.after = attr_body(m->body, "After", ITEM_S);
-	for (const struct aa_target *x = a->targets->all; x != NULL; x = x->hh.next)
+	for (const struct autoadmin_target *x = a->targets->all; x != NULL; x = x->hh.next)
 		if (namespace_has(ns, x->key.table) && passes(m->body, x->record))
 			offer_target(&p, x, ns, attr_body(m->body, "Of", ITEM_S));
 	for (size_t i = 0; i < p.n; i++) {

@@ -3,8 +3,8 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "catalog/changes.h"
-#include "catalog/split_rows.h"
+#include "catalogue/changes.h"
+#include "catalogue/split_rows.h"
 #include "control/level.h"
 #include "control/push.h"
 #include "data/attr.h"
@@ -13,18 +13,18 @@
 #include "tables/tables.h"
 #include "tables/tables_stream.h"
 
-bool deleted_is_wanted(const struct aa *a, const struct aa_table *t)
+bool deleted_is_wanted(const struct autoadmin *a, const struct autoadmin_table *t)
 {
 	return !t->deleted && !t->t.restoring && !state_is_filling(t) && a->options.stream_ms > 0 &&
-	       tables_stream_until(a, t) > aa_wall_ms(a);
+	       tables_stream_until(a, t) > autoadmin_wall_ms(a);
 }
 
-bool deleted_is_kept(struct aa *a, const struct aa_table *t)
+bool deleted_is_kept(struct autoadmin *a, const struct autoadmin_table *t)
 {
 	return deleted_is_wanted(a, t) && level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
 }
 
-void deleted_put(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct table *rest)
+void deleted_put(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_table *t, struct table *rest)
 {
 	static const char *const kept[] = { "Id",
 		                            "Schema",
@@ -52,7 +52,7 @@ void deleted_put(struct aa *a, struct catalogue_write *w, const struct aa_table 
 	attr_put_s(b, "DeletedTable", t->t.name);
 	attr_put_u64(b, "Version", a->changes->next.version);
 	attr_put_u64(b, "IndexVersion", a->changes->next.version);
-	tables_stream_list(b, ITEM_EMPTY, t->t.definition, a->level->current, aa_wall_ms(a));
+	tables_stream_list(b, ITEM_EMPTY, t->t.definition, a->level->current, autoadmin_wall_ms(a));
 	ok = item_build_close(b) && item_build_ok(b) && table_init(rest, item_build_view(b));
 	assert(ok);
 	state_partitions(t, &partitions);
@@ -61,10 +61,10 @@ void deleted_put(struct aa *a, struct catalogue_write *w, const struct aa_table 
 	buf_fini(&partitions);
 }
 
-struct aa_table *deleted_add(struct aa *a, const struct aa_table *t, const struct table *rest)
+struct autoadmin_table *deleted_add(struct autoadmin *a, const struct autoadmin_table *t, const struct table *rest)
 {
 	struct buf partitions = { 0 };
-	struct aa_table *added;
+	struct autoadmin_table *added;
 
 	state_partitions(t, &partitions);
 	added = state_add_table(a, rest->definition, buf_view(&partitions));
@@ -72,7 +72,7 @@ struct aa_table *deleted_add(struct aa *a, const struct aa_table *t, const struc
 	assert(added != NULL);
 	/* The groups are the same, so what is remembered of the commands about them still holds. */
 	for (size_t i = 0; i < t->nparts; i++) {
-		struct aa_partition p = t->part[i];
+		struct autoadmin_partition p = t->part[i];
 
 		p.low = added->part[i].low;
 		p.high = added->part[i].high;
@@ -85,11 +85,12 @@ struct aa_table *deleted_add(struct aa *a, const struct aa_table *t, const struc
 	return added;
 }
 
-void deleted_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void deleted_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	uint64_t label = m->body.n == 8 ? load_u64(m->body.p) : 0;
 
-	for (const struct aa_table *t = a->state->deleted > 0 ? a->state->tables : NULL; t != NULL; t = t->hh.next)
+	for (const struct autoadmin_table *t = a->state->deleted > 0 ? a->state->tables : NULL; t != NULL;
+	     t = t->hh.next)
 		if (t->deleted && bytes_eq(state_deleted_name(t->t.definition), m->name) &&
 		    tables_stream_has(a, t, label)) {
 			reply_ok(a, conn, rid, t->t.name);

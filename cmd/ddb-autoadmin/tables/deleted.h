@@ -7,16 +7,17 @@
 #ifndef AUTOADMIN_DELETED_H
 #define AUTOADMIN_DELETED_H
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 
 /* Would t be kept if it were deleted now?  The first question may raise the format level. */
-bool deleted_is_kept(struct aa *a, const struct aa_table *t);
-bool deleted_is_wanted(const struct aa *a, const struct aa_table *t); /* the same, whatever the format level */
+bool deleted_is_kept(struct autoadmin *a, const struct autoadmin_table *t);
+bool deleted_is_wanted(const struct autoadmin *a,
+                       const struct autoadmin_table *t); /* the same, whatever the format level */
 /* Write the hidden table that replaces t.  *rest is its definition, which the caller frees. */
-void deleted_put(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct table *rest);
+void deleted_put(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_table *t, struct table *rest);
 /* The write has succeeded: add the hidden table to the state.  The caller removes t afterwards. */
-struct aa_table *deleted_add(struct aa *a, const struct aa_table *t, const struct table *rest);
+struct autoadmin_table *deleted_add(struct autoadmin *a, const struct autoadmin_table *t, const struct table *rest);
 /* m->name: a deleted table; body: the label of a stream, u64.  Answers with the name of the hidden table. */
-void deleted_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void deleted_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

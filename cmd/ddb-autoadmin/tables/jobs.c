@@ -4,9 +4,9 @@
 
 #include "calls/job_verbs.h"
 #include "calls/trouble.h"
-#include "catalog/attrs.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
+#include "catalogue/attrs.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
 #include "data/attr.h"
 #include "data/namespace.h"
 #include "env/reply.h"
@@ -16,7 +16,7 @@
 #define PK "job"
 #define REMOVALS_MAX (CHANGES_OPS_MAX - 1) /* in one write */
 
-struct aa_job {
+struct autoadmin_job {
 	UT_hash_handle hh;
 	struct bytes row; /* owned; the next four point into it */
 	struct bytes name, table, failure;
@@ -29,9 +29,9 @@ struct aa_job {
 
 /* --- rows --------------------------------------------------------------------------------------------------------- */
 
-static struct aa_job *find_job(const struct aa *a, struct bytes name)
+static struct autoadmin_job *find_job(const struct autoadmin *a, struct bytes name)
 {
-	struct aa_job *j = NULL;
+	struct autoadmin_job *j = NULL;
 
 	if (name.n > 0)
 		HASH_FIND(hh, a->jobs->by_name, name.p, name.n, j);
@@ -43,26 +43,26 @@ static char *fill_name(struct bytes table)
 	return mem_fmt(JOB_VERBS_FILL "/%.*s", BYTES_ARG(table));
 }
 
-static struct aa_job *find_fill(const struct aa *a, struct bytes table)
+static struct autoadmin_job *find_fill(const struct autoadmin *a, struct bytes table)
 {
 	char *name = fill_name(table);
-	struct aa_job *j = find_job(a, bytes_str(name));
+	struct autoadmin_job *j = find_job(a, bytes_str(name));
 
 	free(name);
 	return j;
 }
 
-static bool is_pending(const struct aa_job *j)
+static bool is_pending(const struct autoadmin_job *j)
 {
 	return j->failure.n == 0 && j->host.n == 0;
 }
 
-static bool is_attended(const struct aa *a, const struct aa_job *j)
+static bool is_attended(const struct autoadmin *a, const struct autoadmin_job *j)
 {
 	return a->now < j->heard_at + JOBS_UNATTENDED_MS;
 }
 
-static void forget_job(struct aa *a, struct aa_job *j)
+static void forget_job(struct autoadmin *a, struct autoadmin_job *j)
 {
 	if (j == NULL)
 		return;
@@ -71,9 +71,9 @@ static void forget_job(struct aa *a, struct aa_job *j)
 	free(j);
 }
 
-bool jobs_load(struct aa *a, struct bytes row)
+bool jobs_load(struct autoadmin *a, struct bytes row)
 {
-	struct aa_job *j;
+	struct autoadmin_job *j;
 
 	if (attr_body(row, "sk", ITEM_S).n == 0 || attr_body(row, "table", ITEM_S).n == 0)
 		return false;
@@ -90,15 +90,15 @@ bool jobs_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-void jobs_clear(struct aa *a)
+void jobs_clear(struct autoadmin *a)
 {
 	while (a->jobs->by_name != NULL)
 		forget_job(a, a->jobs->by_name);
 }
 
-char *jobs_hold_on(const struct aa *a, const struct aa_table *t)
+char *jobs_hold_on(const struct autoadmin *a, const struct autoadmin_table *t)
 {
-	const struct aa_job *j = a->jobs->by_name;
+	const struct autoadmin_job *j = a->jobs->by_name;
 	bool is_backup;
 
 	while (j != NULL && j->holds != t->t.id)
@@ -117,32 +117,32 @@ char *jobs_hold_on(const struct aa *a, const struct aa_table *t)
 /* --- troubles ----------------------------------------------------------------------------------------------------- */
 
 /* text: taken over; NULL: the trouble is over. */
-static void set_trouble(struct aa *a, const char *source, char *text)
+static void set_trouble(struct autoadmin *a, const char *source, char *text)
 {
 	troubles_set(a, TROUBLES_BACKUP, bytes_str(source), text != NULL ? bytes_str(text) : BYTES_NONE);
 	free(text);
 }
 
-static char *describe_failures(const struct aa_job *last, size_t n)
+static char *describe_failures(const struct autoadmin_job *last, size_t n)
 {
 	return mem_fmt("the last backup of %zu table%s has failed; table %.*s: %.*s; make another backup, or run "
 	               "`ddb-archive acknowledge`",
 	               n, n == 1 ? "" : "s", BYTES_ARG(last->table), BYTES_ARG(last->failure));
 }
 
-static char *describe_orphan(const struct aa_job *j)
+static char *describe_orphan(const struct autoadmin_job *j)
 {
 	return mem_fmt("no process works on %.*s of table %.*s; start the archive's agent, or run `ddb-archive backup "
 	               "--abandon %.*s`",
 	               BYTES_ARG(j->name), BYTES_ARG(j->table), BYTES_ARG(j->table));
 }
 
-static void report_troubles(struct aa *a)
+static void report_troubles(struct autoadmin *a)
 {
-	const struct aa_job *failed = NULL, *orphan = NULL;
+	const struct autoadmin_job *failed = NULL, *orphan = NULL;
 	size_t failures = 0;
 
-	for (const struct aa_job *j = a->jobs->by_name; j != NULL; j = j->hh.next) {
+	for (const struct autoadmin_job *j = a->jobs->by_name; j != NULL; j = j->hh.next) {
 		failures += j->failure.n > 0;
 		if (j->failure.n > 0)
 			failed = j;
@@ -154,7 +154,7 @@ static void report_troubles(struct aa *a)
 	a->jobs->report_at = a->now + TROUBLE_TELL_MS;
 }
 
-void jobs_tick(struct aa *a)
+void jobs_tick(struct autoadmin *a)
 {
 	if (lease_active(a) && a->now >= a->jobs->report_at)
 		report_troubles(a);
@@ -166,7 +166,7 @@ void jobs_tick(struct aa *a)
 struct job_change {
 	uint64_t conn, rid;
 	struct bytes table, body; /* of the request; owned */
-	bool (*build)(struct aa *a, void *arg, struct catalogue_write *w);
+	bool (*build)(struct autoadmin *a, void *arg, struct catalogue_write *w);
 	struct buf row;     /* that the write puts, if any */
 	struct buf removed; /* the names of the rows that it deletes */
 	bool repeats;       /* it is built again until nothing is left to write */
@@ -174,7 +174,7 @@ struct job_change {
 };
 
 /* Returns false, for build functions. */
-static bool answer(struct aa *a, struct job_change *c, enum result r)
+static bool answer(struct autoadmin *a, struct job_change *c, enum result r)
 {
 	uint8_t count[sizeof c->count];
 
@@ -188,7 +188,7 @@ static bool answer(struct aa *a, struct job_change *c, enum result r)
 	return false;
 }
 
-static void put_row(struct aa *a, struct job_change *c, struct catalogue_write *w, const struct aa_job *j)
+static void put_row(struct autoadmin *a, struct job_change *c, struct catalogue_write *w, const struct autoadmin_job *j)
 {
 	struct item_build *b = catalogue_row(a, PK, j->name);
 
@@ -202,7 +202,8 @@ static void put_row(struct aa *a, struct job_change *c, struct catalogue_write *
 	buf_set(&c->row, item_build_view(b));
 }
 
-static void remove_row(struct aa *a, struct job_change *c, struct catalogue_write *w, const struct aa_job *j)
+static void remove_row(struct autoadmin *a, struct job_change *c, struct catalogue_write *w,
+                       const struct autoadmin_job *j)
 {
 	catalogue_delete(a, w, PK, j->name);
 	buf_lenbytes(&c->removed, j->name);
@@ -210,12 +211,12 @@ static void remove_row(struct aa *a, struct job_change *c, struct catalogue_writ
 }
 
 /* Remove the failed jobs or the pending ones of a table; of all tables, if its name is empty.  Returns how many. */
-static size_t remove_rows(struct aa *a, struct job_change *c, struct catalogue_write *w, struct bytes table,
+static size_t remove_rows(struct autoadmin *a, struct job_change *c, struct catalogue_write *w, struct bytes table,
                           bool failed)
 {
 	size_t n = 0;
 
-	for (const struct aa_job *j = a->jobs->by_name; j != NULL && n < REMOVALS_MAX; j = j->hh.next) {
+	for (const struct autoadmin_job *j = a->jobs->by_name; j != NULL && n < REMOVALS_MAX; j = j->hh.next) {
 		if ((failed ? j->failure.n > 0 : is_pending(j)) && (table.n == 0 || bytes_eq(j->table, table))) {
 			remove_row(a, c, w, j);
 			n++;
@@ -224,11 +225,11 @@ static size_t remove_rows(struct aa *a, struct job_change *c, struct catalogue_w
 	return n;
 }
 
-static bool build_begin(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_begin(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct job_change *c = arg;
-	const struct aa_table *t = state_table(a, c->table);
-	struct aa_job j = { .name = attr_body(c->body, "Job", ITEM_S), .table = c->table };
+	const struct autoadmin_table *t = state_table(a, c->table);
+	struct autoadmin_job j = { .name = attr_body(c->body, "Job", ITEM_S), .table = c->table };
 	uint64_t id = attrs_number(c->body, "Table");
 
 	if (j.name.n == 0 || j.name.n > JOB_VERBS_NAME_MAX)
@@ -244,29 +245,29 @@ static bool build_begin(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static bool is_closed(const struct aa_table *t)
+static bool is_closed(const struct autoadmin_table *t)
 {
 	return t != NULL && t->t.restoring;
 }
 
-static void put_claim(struct aa *a, struct job_change *c, struct catalogue_write *w, struct bytes host)
+static void put_claim(struct autoadmin *a, struct job_change *c, struct catalogue_write *w, struct bytes host)
 {
 	char *name = fill_name(c->table);
 
-	for (const struct aa_job *j = a->jobs->by_name; j != NULL && c->count < REMOVALS_MAX; j = j->hh.next)
+	for (const struct autoadmin_job *j = a->jobs->by_name; j != NULL && c->count < REMOVALS_MAX; j = j->hh.next)
 		if (j->host.n > 0 && !bytes_is(j->name, name) && !is_attended(a, j) &&
 		    !is_closed(state_table(a, j->table)))
 			remove_row(a, c, w, j);
-	put_row(a, c, w, &(struct aa_job){ .name = bytes_str(name), .table = c->table, .host = host });
+	put_row(a, c, w, &(struct autoadmin_job){ .name = bytes_str(name), .table = c->table, .host = host });
 	free(name);
 }
 
 /* Until the table exists, the last claim counts. */
-static bool build_claim(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_claim(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct job_change *c = arg;
-	const struct aa_table *t = state_table(a, c->table);
-	struct aa_job *j = find_fill(a, c->table);
+	const struct autoadmin_table *t = state_table(a, c->table);
+	struct autoadmin_job *j = find_fill(a, c->table);
 	struct bytes host = attr_body(c->body, "Host", ITEM_S);
 	uint64_t renewed = attrs_number(c->body, "Table");
 
@@ -287,10 +288,10 @@ static bool build_claim(struct aa *a, void *arg, struct catalogue_write *w)
 }
 
 /* A table keeps only its last failure.  A job without a row was deleted or abandoned, so it may fail unnoticed. */
-static bool build_end(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_end(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct job_change *c = arg;
-	const struct aa_job *j = find_job(a, attr_body(c->body, "Job", ITEM_S));
+	const struct autoadmin_job *j = find_job(a, attr_body(c->body, "Job", ITEM_S));
 	struct bytes failure = attr_body(c->body, "Failure", ITEM_S);
 
 	if (failure.n > JOB_VERBS_FAILURE_MAX)
@@ -300,13 +301,13 @@ static bool build_end(struct aa *a, void *arg, struct catalogue_write *w)
 	if (j->failure.n == 0 && (failure.n > 0 || attr_is(c->body, "Made", ITEM_TRUE)))
 		remove_rows(a, c, w, j->table, true);
 	if (failure.n > 0)
-		put_row(a, c, w, &(struct aa_job){ .name = j->name, .table = j->table, .failure = failure });
+		put_row(a, c, w, &(struct autoadmin_job){ .name = j->name, .table = j->table, .failure = failure });
 	else
 		remove_row(a, c, w, j);
 	return true;
 }
 
-static bool build_abandon(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_abandon(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct job_change *c = arg;
 
@@ -319,7 +320,7 @@ static bool build_abandon(struct aa *a, void *arg, struct catalogue_write *w)
 	return answer(a, c, RESULT_OK);
 }
 
-static bool build_acknowledge(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_acknowledge(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct job_change *c = arg;
 
@@ -327,12 +328,12 @@ static bool build_acknowledge(struct aa *a, void *arg, struct catalogue_write *w
 	return remove_rows(a, c, w, c->table, true) > 0 || answer(a, c, RESULT_OK);
 }
 
-static void apply_write(struct aa *a, struct job_change *c)
+static void apply_write(struct autoadmin *a, struct job_change *c)
 {
 	for (struct cur names = cur_of(buf_view(&c->removed)); !cur_done(&names);)
 		forget_job(a, find_job(a, cur_lenbytes(&names)));
 	if (c->row.n > 0 && jobs_load(a, buf_view(&c->row))) {
-		const struct aa_job *j = find_job(a, attr_body(buf_view(&c->row), "sk", ITEM_S));
+		const struct autoadmin_job *j = find_job(a, attr_body(buf_view(&c->row), "sk", ITEM_S));
 
 		if (j->failure.n > 0)
 			events_say(a, "backup", NULL, "table %.*s: %.*s has failed: %.*s", BYTES_ARG(j->table),
@@ -344,16 +345,16 @@ static void apply_write(struct aa *a, struct job_change *c)
 	report_troubles(a);
 }
 
-static void on_written(struct aa *a, void *arg, enum result r);
+static void on_written(struct autoadmin *a, void *arg, enum result r);
 
-static void queue_write(struct aa *a, struct job_change *c)
+static void queue_write(struct autoadmin *a, struct job_change *c)
 {
 	if (!changes_queue(a, &(struct change){ .build = c->build, .done = on_written, .arg = c }))
 		answer(a, c, RESULT_UNAVAILABLE);
 }
 
 /* All changes are idempotent, so the caller may repeat one after any failure. */
-static void on_written(struct aa *a, void *arg, enum result r)
+static void on_written(struct autoadmin *a, void *arg, enum result r)
 {
 	struct job_change *c = arg;
 
@@ -370,8 +371,8 @@ static struct bytes body_of(const struct msg_admin *m)
 	return item_check(m->body) ? m->body : ITEM_EMPTY;
 }
 
-static void begin_change(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
-                         bool (*build)(struct aa *a, void *arg, struct catalogue_write *w))
+static void begin_change(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                         bool (*build)(struct autoadmin *a, void *arg, struct catalogue_write *w))
 {
 	struct job_change c = {
 		.conn = conn, .rid = rid, .table = bytes_copy(m->name), .body = bytes_copy(body_of(m)), .build = build
@@ -380,36 +381,36 @@ static void begin_change(struct aa *a, uint64_t conn, uint64_t rid, const struct
 	queue_write(a, mem_copy(&c, sizeof c));
 }
 
-void jobs_claim_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void jobs_claim_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	begin_change(a, conn, rid, m, build_claim);
 }
 
-void jobs_begin_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void jobs_begin_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	begin_change(a, conn, rid, m, build_begin);
 }
 
-void jobs_end_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void jobs_end_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	begin_change(a, conn, rid, m, build_end);
 }
 
-void jobs_abandon_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void jobs_abandon_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	begin_change(a, conn, rid, m, build_abandon);
 }
 
-void jobs_acknowledge_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void jobs_acknowledge_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	begin_change(a, conn, rid, m, build_acknowledge);
 }
 
 /* --- what is kept only in memory ---------------------------------------------------------------------------------- */
 
-bool jobs_offer_fill(struct aa *a, const struct aa_table *t, struct bytes host)
+bool jobs_offer_fill(struct autoadmin *a, const struct autoadmin_table *t, struct bytes host)
 {
-	struct aa_job *j = find_fill(a, t->t.name);
+	struct autoadmin_job *j = find_fill(a, t->t.name);
 
 	if (j == NULL || host.n == 0)
 		return true;
@@ -419,9 +420,9 @@ bool jobs_offer_fill(struct aa *a, const struct aa_table *t, struct bytes host)
 	return true;
 }
 
-void jobs_describe_fill(const struct aa *a, const struct aa_table *t, struct item_build *b)
+void jobs_describe_fill(const struct autoadmin *a, const struct autoadmin_table *t, struct item_build *b)
 {
-	const struct aa_job *j = find_fill(a, t->t.name);
+	const struct autoadmin_job *j = find_fill(a, t->t.name);
 
 	if (j == NULL || j->total == 0)
 		return;
@@ -431,10 +432,10 @@ void jobs_describe_fill(const struct aa *a, const struct aa_table *t, struct ite
 	item_build_close(b);
 }
 
-void jobs_progress_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void jobs_progress_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct bytes body = body_of(m);
-	struct aa_job *j = find_job(a, attr_body(body, "Job", ITEM_S));
+	struct autoadmin_job *j = find_job(a, attr_body(body, "Job", ITEM_S));
 
 	a->jobs->activity += attr_is(body, "Moved", ITEM_TRUE);
 	if (j != NULL) {
@@ -448,9 +449,9 @@ void jobs_progress_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 	reply_ok(a, conn, rid, BYTES_NONE);
 }
 
-void jobs_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void jobs_describe_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
-	const struct aa_job *j = find_job(a, attr_body(body_of(m), "Job", ITEM_S));
+	const struct autoadmin_job *j = find_job(a, attr_body(body_of(m), "Job", ITEM_S));
 
 	item_build_reset(&a->build);
 	item_build_item(&a->build);
@@ -461,17 +462,17 @@ void jobs_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 	reply_ok(a, conn, rid, item_build_view(&a->build));
 }
 
-void jobs_poll_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void jobs_poll_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct buf list = { 0 };
 
 	for (struct cur names = cur_of(m->body); cur_rest(&names).n > 0;) {
-		struct aa_job *j = find_job(a, cur_lenbytes(&names));
+		struct autoadmin_job *j = find_job(a, cur_lenbytes(&names));
 
 		if (j != NULL)
 			j->heard_at = a->now;
 	}
-	for (struct aa_job *j = a->jobs->by_name; j != NULL; j = j->hh.next) {
+	for (struct autoadmin_job *j = a->jobs->by_name; j != NULL; j = j->hh.next) {
 		if (!is_pending(j) || is_attended(a, j))
 			continue;
 		j->works = false;

@@ -8,34 +8,35 @@
 #ifndef AUTOADMIN_JOBS_H
 #define AUTOADMIN_JOBS_H
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 
 #define JOBS_MAX 8192            /* more are refused */
 #define JOBS_UNATTENDED_MS 30000 /* without news of a job for so long, the next agent that polls gets it */
 #define JOBS_ORPHANED_MS 60000   /* and after so long it is a trouble */
 
 struct jobs {
-	struct aa_job *by_name; /* uthash */
+	struct autoadmin_job *by_name; /* uthash */
 	uint64_t activity, report_at;
 };
 
 /* Why the table cannot be deleted now, as a text for clients, which the caller frees.  NULL: no job holds it. */
-char *jobs_hold_on(const struct aa *a, const struct aa_table *t);
+char *jobs_hold_on(const struct autoadmin *a, const struct autoadmin_table *t);
 /* Is this closed table one for the host to fill?  The question shows that the host lives.  An empty host gets all. */
-bool jobs_offer_fill(struct aa *a, const struct aa_table *t, struct bytes host);
-void jobs_describe_fill(const struct aa *a, const struct aa_table *t, struct item_build *b); /* adds its Progress */
+bool jobs_offer_fill(struct autoadmin *a, const struct autoadmin_table *t, struct bytes host);
+void jobs_describe_fill(const struct autoadmin *a, const struct autoadmin_table *t,
+                        struct item_build *b); /* adds its Progress */
 
-void jobs_claim_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void jobs_begin_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void jobs_end_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void jobs_abandon_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void jobs_acknowledge_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void jobs_progress_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void jobs_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void jobs_poll_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_claim_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_begin_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_end_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_abandon_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_acknowledge_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_progress_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_describe_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_poll_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
-void jobs_tick(struct aa *a);
-bool jobs_load(struct aa *a, struct bytes row);
-void jobs_clear(struct aa *a);
+void jobs_tick(struct autoadmin *a);
+bool jobs_load(struct autoadmin *a, struct bytes row);
+void jobs_clear(struct autoadmin *a);
 
 #endif

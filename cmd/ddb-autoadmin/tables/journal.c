@@ -4,8 +4,8 @@
 
 #include "base/mem.h"
 #include "calls/job_verbs.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
 #include "data/attr.h"
 #include "env/reply.h"
 
@@ -15,19 +15,19 @@ struct addition {
 	struct buf row;
 };
 
-bool journal_load(struct aa *a, struct bytes row)
+bool journal_load(struct autoadmin *a, struct bytes row)
 {
 	buf_set(&a->journal->names, attr_body(row, "names", ITEM_B));
 	return catalogue_u64(row, "serial", &a->journal->serial);
 }
 
-void journal_clear(struct aa *a)
+void journal_clear(struct autoadmin *a)
 {
 	buf_fini(&a->journal->names);
 	*a->journal = (struct journal){ 0 };
 }
 
-static bool build_addition(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_addition(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct item_build *b = catalogue_row(a, "journal", BYTES_LIT("archive"));
 	struct cur kept = cur_of(buf_view(&a->journal->names));
@@ -46,7 +46,7 @@ static bool build_addition(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_added(struct aa *a, void *arg, enum result r)
+static void on_added(struct autoadmin *a, void *arg, enum result r)
 {
 	struct addition *x = arg;
 
@@ -58,7 +58,7 @@ static void on_added(struct aa *a, void *arg, enum result r)
 	free(x);
 }
 
-void journal_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void journal_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct addition *x = mem_new(sizeof *x);
 
@@ -69,7 +69,7 @@ void journal_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct
 		on_added(a, x, RESULT_OVERLOADED);
 }
 
-void journal_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void journal_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct buf body = { 0 };
 

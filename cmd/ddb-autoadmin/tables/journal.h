@@ -5,7 +5,7 @@
 #ifndef AUTOADMIN_JOURNAL_H
 #define AUTOADMIN_JOURNAL_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 #define JOURNAL_BYTES_MAX 4096 /* about 130 names; an agent that has missed more reads all records */
 
@@ -14,10 +14,10 @@ struct journal {
 	struct buf names; /* oldest first, each with its length */
 };
 
-void journal_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void journal_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void journal_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void journal_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
-bool journal_load(struct aa *a, struct bytes row);
-void journal_clear(struct aa *a);
+bool journal_load(struct autoadmin *a, struct bytes row);
+void journal_clear(struct autoadmin *a);
 
 #endif

@@ -39,7 +39,7 @@ static void define_ledger(struct item_build *b, unsigned level)
 	item_build_close(b);
 }
 
-void ledger_table_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void ledger_table_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	bool is_short = level_reach(a) >= FORMAT_LEVEL_SHORT_TRANSACTIONS;
 	struct item_build b;
@@ -56,7 +56,7 @@ void ledger_table_request(struct aa *a, uint64_t conn, uint64_t rid, const struc
 	item_build_fini(&b);
 }
 
-void ledger_table_follow_level(struct aa *a, struct aa_table *t)
+void ledger_table_follow_level(struct autoadmin *a, struct autoadmin_table *t)
 {
 	struct item_build change;
 	uint64_t noted;

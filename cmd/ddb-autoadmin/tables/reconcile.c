@@ -4,11 +4,11 @@
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "catalog/catalogue.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
-#include "catalog/split_rows.h"
-#include "catalog/state.h"
+#include "catalogue/catalogue.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
+#include "catalogue/split_rows.h"
+#include "catalogue/state.h"
 #include "control/groups.h"
 #include "control/level.h"
 #include "control/push.h"
@@ -31,7 +31,7 @@
  * For a table that was read from the catalogue.  If no node has one of its groups, the autoadmin that created the table
  * died before the table came up.
  */
-static void check_table(struct aa *a, struct aa_table *t)
+static void check_table(struct autoadmin *a, struct autoadmin_table *t)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (!a->nodes->v[i]->known)
@@ -45,11 +45,11 @@ static void check_table(struct aa *a, struct aa_table *t)
 /* --- indexes ------------------------------------------------------------------------------------------------------ */
 
 /* Are the groups of all indexes up?  Only then may the table's groups send them changes. */
-static bool index_tables_up(struct aa *a, const struct aa_table *t)
+static bool index_tables_up(struct autoadmin *a, const struct autoadmin_table *t)
 {
 	for (size_t i = 0; i < t->indexes.n; i++) {
 		const struct index *x = &t->indexes.v[i];
-		struct aa_table *rows;
+		struct autoadmin_table *rows;
 
 		if (x->local || x->status == INDEX_DELETING)
 			continue;
@@ -60,7 +60,8 @@ static bool index_tables_up(struct aa *a, const struct aa_table *t)
 	return true;
 }
 
-static bool send_indexes(struct aa *a, struct aa_node *leader, struct aa_partition *p, const struct aa_table *t)
+static bool send_indexes(struct autoadmin *a, struct autoadmin_node *leader, struct autoadmin_partition *p,
+                         const struct autoadmin_table *t)
 {
 	struct item_build definition;
 	bool sent;
@@ -78,9 +79,9 @@ static bool send_indexes(struct aa *a, struct aa_node *leader, struct aa_partiti
  * A new table takes no items until reconcile_indexes is content, so its groups need not wait for those of the indexes.
  * The command follows the one that creates the leader's replica, and both entries share one round of the group.
  */
-static bool send_first_indexes(struct aa *a, struct aa_partition *p, const struct aa_table *t)
+static bool send_first_indexes(struct autoadmin *a, struct autoadmin_partition *p, const struct autoadmin_table *t)
 {
-	struct aa_node *n;
+	struct autoadmin_node *n;
 
 	if (!t->made || t->serving || t->indexes.version == 0 || p->indexes_version != 0)
 		return false;
@@ -89,7 +90,7 @@ static bool send_first_indexes(struct aa *a, struct aa_partition *p, const struc
 }
 
 /* True once every group maintains the indexes of t as they are now. */
-static bool reconcile_indexes(struct aa *a, struct aa_table *t, unsigned *sent)
+static bool reconcile_indexes(struct autoadmin *a, struct autoadmin_table *t, unsigned *sent)
 {
 	bool all = true;
 
@@ -98,8 +99,8 @@ static bool reconcile_indexes(struct aa *a, struct aa_table *t, unsigned *sent)
 	if (!index_tables_up(a, t))
 		return false;
 	for (size_t i = 0; i < t->nparts; i++) {
-		struct aa_partition *p = &t->part[i];
-		struct aa_node *n = replicas_leader(a, p->group);
+		struct autoadmin_partition *p = &t->part[i];
+		struct autoadmin_node *n = replicas_leader(a, p->group);
 		const struct replica_report *s = n != NULL ? replicas_on(n, p->group) : NULL;
 
 		if (s != NULL && s->indexes >= t->indexes.version)
@@ -118,20 +119,20 @@ static bool reconcile_indexes(struct aa *a, struct aa_table *t, unsigned *sent)
  * Could t have a group that its row does not list yet, and that began without the newest index?  A group does not split
  * while it backfills.  So there is none if the parent was still whole when it had that index.
  */
-static bool may_have_unlisted_child(const struct aa *a, const struct aa_table *t)
+static bool may_have_unlisted_child(const struct autoadmin *a, const struct autoadmin_table *t)
 {
-	for (const struct aa_split *s = a->split_rows->pending; s != NULL; s = s->next)
+	for (const struct autoadmin_split *s = a->split_rows->pending; s != NULL; s = s->next)
 		if (s->table == t->t.id && s->indexes < t->indexes.version)
 			return true;
 	return false;
 }
 
-static bool is_backfilled(struct aa *a, const struct aa_table *t, uint32_t id)
+static bool is_backfilled(struct autoadmin *a, const struct autoadmin_table *t, uint32_t id)
 {
 	if (may_have_unlisted_child(a, t))
 		return false;
 	for (size_t i = 0; i < t->nparts; i++) {
-		struct aa_node *n = replicas_leader(a, t->part[i].group);
+		struct autoadmin_node *n = replicas_leader(a, t->part[i].group);
 		const struct replica_report *s = n != NULL ? replicas_on(n, t->part[i].group) : NULL;
 		bool found = false;
 
@@ -147,7 +148,7 @@ static bool is_backfilled(struct aa *a, const struct aa_table *t, uint32_t id)
  * Takes one index a step further: ACTIVE when every group has backfilled it, deleted when no group maintains it.  A
  * step that fails is repeated by a later pass.
  */
-static void advance_indexes(struct aa *a, struct aa_table *t)
+static void advance_indexes(struct autoadmin *a, struct autoadmin_table *t)
 {
 	for (size_t i = 0; i < t->indexes.n; i++) {
 		const struct index *x = &t->indexes.v[i];
@@ -169,7 +170,7 @@ static void advance_indexes(struct aa *a, struct aa_table *t)
 }
 
 /* An empty change gives the definition a new IndexVersion, so that the groups learn of the stream. */
-static void begin_stream(struct aa *a, struct aa_table *t)
+static void begin_stream(struct autoadmin *a, struct autoadmin_table *t)
 {
 	struct item_build nothing;
 
@@ -182,15 +183,15 @@ static void begin_stream(struct aa *a, struct aa_table *t)
 }
 
 /* The groups of an index are up.  The next step of the table that the index belongs to may have waited for that. */
-static void wake_owner(struct aa *a, const struct aa_table *rows)
+static void wake_owner(struct autoadmin *a, const struct autoadmin_table *rows)
 {
-	struct aa_table *t = state_owner(a, rows, NULL);
+	struct autoadmin_table *t = state_owner(a, rows, NULL);
 
 	if (t != NULL)
 		state_mark_due(a, t);
 }
 
-static void advance_table(struct aa *a, struct aa_table *t, unsigned *sent)
+static void advance_table(struct autoadmin *a, struct autoadmin_table *t, unsigned *sent)
 {
 	bool up = true;
 
@@ -233,7 +234,7 @@ struct dropped {
 	char sk[24]; /* sort key of its row in the catalogue */
 };
 
-static bool build_drop_end(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_drop_end(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct dropped *d = arg;
 
@@ -241,17 +242,17 @@ static bool build_drop_end(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_drop_ended(struct aa *a, void *arg, enum result r)
+static void on_drop_ended(struct autoadmin *a, void *arg, enum result r)
 {
 	(void)a;
 	(void)r;
 	free(arg);
 }
 
-static void reconcile_drops(struct aa *a, unsigned *sent)
+static void reconcile_drops(struct autoadmin *a, unsigned *sent)
 {
-	for (struct aa_drop **at = &a->state->drops; *at != NULL;) {
-		struct aa_drop *d = *at;
+	for (struct autoadmin_drop **at = &a->state->drops; *at != NULL;) {
+		struct autoadmin_drop *d = *at;
 		struct dropped *arg;
 
 		d->due = false;
@@ -271,7 +272,7 @@ static void reconcile_drops(struct aa *a, unsigned *sent)
 	}
 }
 
-void reconcile_all(struct aa *a)
+void reconcile_all(struct autoadmin *a)
 {
 	unsigned sent = 0;
 
@@ -279,7 +280,7 @@ void reconcile_all(struct aa *a)
 		return;
 	groups_reconcile(a, &a->state->catalogue, NULL);
 	a->reconcile->indexes_changing = false;
-	for (struct aa_table *t = a->state->tables, *next; t != NULL; t = next) {
+	for (struct autoadmin_table *t = a->state->tables, *next; t != NULL; t = next) {
 		next = t->hh.next;
 		advance_table(a, t, &sent);
 	}
@@ -288,19 +289,19 @@ void reconcile_all(struct aa *a)
 }
 
 /* With thousands of tables a pass takes longer than a status.  Then one pass serves all that have arrived meanwhile. */
-static void reconcile_reported(struct aa *a)
+static void reconcile_reported(struct autoadmin *a)
 {
-	uint64_t began = aa_cpu_ms(a);
+	uint64_t began = autoadmin_cpu_ms(a);
 
 	a->nodes->reported = false;
 	reconcile_all(a);
-	a->nodes->reconcile_ms = aa_cpu_ms(a) - began;
-	a->reconcile->all_at = a->now + aa_rest_ms(a->nodes->reconcile_ms, ALL_REST);
+	a->nodes->reconcile_ms = autoadmin_cpu_ms(a) - began;
+	a->reconcile->all_at = a->now + autoadmin_rest_ms(a->nodes->reconcile_ms, ALL_REST);
 }
 
-void reconcile_flush(struct aa *a)
+void reconcile_flush(struct autoadmin *a)
 {
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	if (a->nodes->reported && a->now >= a->reconcile->all_at)
 		reconcile_reported(a);
@@ -308,7 +309,7 @@ void reconcile_flush(struct aa *a)
 		if (lease_active(a))
 			advance_table(a, t, &(unsigned){ 0 });
 	/* New drops are at the head of the list. */
-	for (struct aa_drop *d = a->state->drops; d != NULL && d->due && lease_active(a); d = d->next) {
+	for (struct autoadmin_drop *d = a->state->drops; d != NULL && d->due && lease_active(a); d = d->next) {
 		d->due = false;
 		groups_drop(a, d, &(unsigned){ 0 });
 	}

@@ -6,7 +6,7 @@
 #ifndef AUTOADMIN_RECONCILE_H
 #define AUTOADMIN_RECONCILE_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
 struct reconcile {
 	uint64_t all_at;       /* the earliest time for the next pass over all tables */
@@ -14,7 +14,7 @@ struct reconcile {
 };
 
 /* End of a turn: reconcile the tables that are due, and all of them if nodes have reported. */
-void reconcile_flush(struct aa *a);
-void reconcile_all(struct aa *a);
+void reconcile_flush(struct autoadmin *a);
+void reconcile_all(struct autoadmin *a);
 
 #endif

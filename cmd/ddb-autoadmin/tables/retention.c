@@ -1,6 +1,6 @@
 #include "tables/retention.h"
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 #include "events/events.h"
 #include "nodes/replicas.h"
 #include "tables/tables_delete.h"
@@ -11,18 +11,18 @@
 #define FULL_MS 20000 /* the items' space is free by then; if disks are still full, the streams go */
 #define AGAIN_MS 1000 /* before a failed deletion is tried again */
 
-static bool is_retained(const struct aa *a, const struct aa_table *t)
+static bool is_retained(const struct autoadmin *a, const struct autoadmin_table *t)
 {
 	return t->deleted && (t->stepped_at == 0 || a->now >= t->stepped_at + AGAIN_MS);
 }
 
-static void expire_table(struct aa *a, struct aa_table *t)
+static void expire_table(struct autoadmin *a, struct autoadmin_table *t)
 {
 	t->stepped_at = a->now;
 	tables_delete(a, t->t.name);
 }
 
-static void expire_early(struct aa *a, struct aa_table *t, const char *why)
+static void expire_early(struct autoadmin *a, struct autoadmin_table *t, const char *why)
 {
 	events_add(a, &(struct event){ .kind = "table",
 	                               .of = EVENTS_OF_TABLES,
@@ -33,7 +33,7 @@ static void expire_early(struct aa *a, struct aa_table *t, const char *why)
 }
 
 /* Most replicas of a partition have full disks, so other tables there refuse writes. */
-static bool is_on_full_disks(const struct aa *a, const struct aa_table *t)
+static bool is_on_full_disks(const struct autoadmin *a, const struct autoadmin_table *t)
 {
 	for (size_t i = 0; i < t->nparts; i++) {
 		uint32_t full = 0;
@@ -46,7 +46,7 @@ static bool is_on_full_disks(const struct aa *a, const struct aa_table *t)
 	return false;
 }
 
-static bool is_in_the_way(const struct aa *a, struct aa_table *t)
+static bool is_in_the_way(const struct autoadmin *a, struct autoadmin_table *t)
 {
 	if (!is_on_full_disks(a, t))
 		t->full_at = 0;
@@ -55,21 +55,21 @@ static bool is_in_the_way(const struct aa *a, struct aa_table *t)
 	return t->full_at != 0 && a->now >= t->full_at + FULL_MS;
 }
 
-static struct aa_table *oldest_retained(struct aa *a)
+static struct autoadmin_table *oldest_retained(struct autoadmin *a)
 {
-	struct aa_table *old = NULL;
+	struct autoadmin_table *old = NULL;
 
-	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if (is_retained(a, t) && (old == NULL || t->t.version < old->t.version))
 			old = t;
 	return old;
 }
 
-void retention_expire(struct aa *a)
+void retention_expire(struct autoadmin *a)
 {
-	uint64_t ms = aa_wall_ms(a);
+	uint64_t ms = autoadmin_wall_ms(a);
 	size_t partitions = 0;
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	for (t = a->state->deleted > 0 ? a->state->tables : NULL; t != NULL; t = t->hh.next)
 		if (is_retained(a, t) && tables_stream_until(a, t) <= ms)

@@ -2,8 +2,8 @@
 #ifndef AUTOADMIN_RETENTION_H
 #define AUTOADMIN_RETENTION_H
 
-#include "env/aa.h"
+#include "env/autoadmin.h"
 
-void retention_expire(struct aa *a);
+void retention_expire(struct autoadmin *a);
 
 #endif

@@ -21,7 +21,8 @@ static bool is_counted(struct bytes name)
 	return bytes_is(name, "TableStatus") || bytes_is(name, "ItemCount") || bytes_is(name, "TableSizeBytes");
 }
 
-void tables_describe(struct aa *a, const struct aa_table *t, enum table_status status, struct item_build *b)
+void tables_describe(struct autoadmin *a, const struct autoadmin_table *t, enum table_status status,
+                     struct item_build *b)
 {
 	struct item_iter it = item_iter(t->t.definition);
 	uint64_t rows, bytes;
@@ -49,7 +50,7 @@ void tables_describe(struct aa *a, const struct aa_table *t, enum table_status s
 	item_build_close(b);
 }
 
-enum table_status tables_status(const struct aa_table *t)
+enum table_status tables_status(const struct autoadmin_table *t)
 {
 	enum table_status of_members = t->global != NULL ? rules_status(t->global) : TABLE_ACTIVE;
 
@@ -58,7 +59,7 @@ enum table_status tables_status(const struct aa_table *t)
 	return of_members == TABLE_ACTIVE && state_indexes_changing(t) ? TABLE_UPDATING : of_members;
 }
 
-void tables_not_found(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name)
+void tables_not_found(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes name)
 {
 	const char *failure = failures_of(a, name);
 	char *text = failure != NULL ? mem_str(failure)
@@ -68,9 +69,9 @@ void tables_not_found(struct aa *a, uint64_t conn, uint64_t rid, struct bytes na
 	free(text);
 }
 
-void tables_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tables_describe_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
-	struct aa_table *t = state_table(a, m->name);
+	struct autoadmin_table *t = state_table(a, m->name);
 	char *hold;
 
 	if (t == NULL) {
@@ -87,20 +88,20 @@ void tables_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const st
 
 static int compare_names(const void *pa, const void *pb)
 {
-	const struct aa_table *const *x = pa, *const *y = pb;
+	const struct autoadmin_table *const *x = pa, *const *y = pb;
 
 	return bytes_cmp((*x)->t.name, (*y)->t.name);
 }
 
-void tables_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tables_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	uint32_t limit = m->limit > 0 && m->limit < LIST_MAX ? m->limit : LIST_MAX;
 	size_t n = HASH_COUNT(a->state->tables), i = 0, given = 0;
-	struct aa_table **v = mem_new(n * sizeof *v + 1);
+	struct autoadmin_table **v = mem_new(n * sizeof *v + 1);
 	struct bytes ns = namespace_of(m->name);
 	struct buf names = { 0 };
 
-	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if (!state_is_hidden(t->t.name) && namespace_has(ns, t->t.name))
 			v[i++] = t;
 	n = i;
@@ -118,13 +119,13 @@ void tables_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct
 
 /* --- for ddb-archive ---------------------------------------------------------------------------------------------- */
 
-void tables_archived_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tables_archived_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	bool all = m->body.n > 0;
 	struct buf list = { 0 };
 
 	a->state->archives_all |= bytes_is(m->body, MSG_FOLLOWS_ALL);
-	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next) {
+	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next) {
 		bool wanted = t->t.restoring ? jobs_offer_fill(a, t, m->name) : state_is_archived(t, all);
 
 		if (wanted && t->serving && !state_is_filling(t)) {
@@ -137,9 +138,9 @@ void tables_archived_request(struct aa *a, uint64_t conn, uint64_t rid, const st
 	buf_fini(&list);
 }
 
-void tables_restored_from_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tables_restored_from_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
-	const struct aa_table *t = a->state->tables;
+	const struct autoadmin_table *t = a->state->tables;
 	struct bytes ns = namespace_of(m->name);
 	struct value v;
 

@@ -3,10 +3,10 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "catalog/attrs.h"
-#include "catalog/catalogue.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
+#include "catalogue/attrs.h"
+#include "catalogue/catalogue.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
 #include "control/await.h"
 #include "data/namespace.h"
 #include "env/reply.h"
@@ -34,7 +34,7 @@ static void free_creating(struct creating *c)
 	free(c);
 }
 
-static bool refuse_create(struct aa *a, struct creating *c, enum result r, const char *text)
+static bool refuse_create(struct autoadmin *a, struct creating *c, enum result r, const char *text)
 {
 	reply_result(a, c->conn, c->rid, r, text);
 	free_creating(c);
@@ -42,7 +42,7 @@ static bool refuse_create(struct aa *a, struct creating *c, enum result r, const
 }
 
 /* Routers always give such names.  An operator who restores or imports a table may not. */
-static bool is_reachable(const struct aa *a, struct bytes name, struct buf *why)
+static bool is_reachable(const struct autoadmin *a, struct bytes name, struct buf *why)
 {
 	bool isolated = a->options.cluster->isolated;
 
@@ -53,8 +53,8 @@ static bool is_reachable(const struct aa *a, struct bytes name, struct buf *why)
 	return false;
 }
 
-enum result tables_create_build(struct aa *a, struct catalogue_write *w, struct bytes asked, struct tables_new *new,
-                                struct buf *why)
+enum result tables_create_build(struct autoadmin *a, struct catalogue_write *w, struct bytes asked,
+                                struct tables_new *new, struct buf *why)
 {
 	const char *text = NULL;
 	enum result r;
@@ -86,7 +86,8 @@ enum result tables_create_build(struct aa *a, struct catalogue_write *w, struct 
 	return r;
 }
 
-struct aa_table *tables_create_done(struct aa *a, struct bytes name, struct tables_new *new, const char *by)
+struct autoadmin_table *tables_create_done(struct autoadmin *a, struct bytes name, struct tables_new *new,
+                                           const char *by)
 {
 	tables_make_done(a, new);
 	failures_forget(a, name);
@@ -96,7 +97,7 @@ struct aa_table *tables_create_done(struct aa *a, struct bytes name, struct tabl
 	return state_table(a, name);
 }
 
-static bool build_create(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_create(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct creating *c = arg;
 	struct buf why = { 0 };
@@ -119,10 +120,10 @@ static bool build_create(struct aa *a, void *arg, struct catalogue_write *w)
 	return r == RESULT_OK;
 }
 
-static void on_table_created(struct aa *a, void *arg, enum result r)
+static void on_table_created(struct autoadmin *a, void *arg, enum result r)
 {
 	struct creating *c = arg;
-	struct aa_table *t = NULL;
+	struct autoadmin_table *t = NULL;
 
 	if (r == RESULT_OK && a->lease->loaded)
 		t = tables_create_done(a, attr_body(c->asked, "TableName", ITEM_S), &c->new, c->by);
@@ -150,7 +151,7 @@ static struct bytes copy_as_plain(struct item_build *b, struct bytes definition)
 	return bytes_copy(item_build_view(b));
 }
 
-void tables_create_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tables_create_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct creating *c;
 	struct value name;
@@ -187,10 +188,10 @@ static void free_activating(struct activating *o)
 	free(o);
 }
 
-static bool build_activate(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_activate(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct activating *o = arg;
-	struct aa_table *t = state_table(a, o->name);
+	struct autoadmin_table *t = state_table(a, o->name);
 	struct item_build *b = &a->build;
 	struct item_iter it;
 	struct bytes name;
@@ -220,10 +221,10 @@ static bool build_activate(struct aa *a, void *arg, struct catalogue_write *w)
 }
 
 /* If the change has failed, reconcile.c tries again. */
-static void on_activated(struct aa *a, void *arg, enum result r)
+static void on_activated(struct autoadmin *a, void *arg, enum result r)
 {
 	struct activating *o = arg;
-	struct aa_table *t = state_table(a, o->name);
+	struct autoadmin_table *t = state_table(a, o->name);
 
 	if (r == RESULT_OK && t != NULL) {
 		state_redefine_table(a, t, &o->new);
@@ -232,7 +233,7 @@ static void on_activated(struct aa *a, void *arg, enum result r)
 	free_activating(o);
 }
 
-void tables_create_activate(struct aa *a, const struct aa_table *t)
+void tables_create_activate(struct autoadmin *a, const struct autoadmin_table *t)
 {
 	struct activating *o = mem_new(sizeof *o);
 

@@ -2,10 +2,10 @@
 
 #include <stdlib.h>
 
-#include "catalog/attrs.h"
-#include "catalog/catalogue.h"
-#include "catalog/changes.h"
-#include "catalog/state.h"
+#include "catalogue/attrs.h"
+#include "catalogue/catalogue.h"
+#include "catalogue/changes.h"
+#include "catalogue/state.h"
 #include "control/await.h"
 #include "control/push.h"
 #include "env/reply.h"
@@ -33,9 +33,10 @@ void tables_delete_fini(struct tables_deleting *d)
 }
 
 /* One entry deletes the table and the tables of its indexes, and lists the groups that nodes must drop. */
-void tables_delete_build(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct tables_deleting *d)
+void tables_delete_build(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_table *t,
+                         struct tables_deleting *d)
 {
-	struct aa_table *rows;
+	struct autoadmin_table *rows;
 
 	a->changes->next.version++;
 	d->drop = mem_new(sizeof *d->drop);
@@ -58,10 +59,10 @@ void tables_delete_build(struct aa *a, struct catalogue_write *w, const struct a
 	catalogue_delete(a, w, "table", t->t.name);
 }
 
-void tables_delete_done(struct aa *a, struct aa_table *t, struct tables_deleting *d, uint64_t conn, uint64_t rid,
-                        const char *by)
+void tables_delete_done(struct autoadmin *a, struct autoadmin_table *t, struct tables_deleting *d, uint64_t conn,
+                        uint64_t rid, const char *by)
 {
-	struct aa_table *rest = NULL;
+	struct autoadmin_table *rest = NULL;
 	struct bytes answer;
 
 	events_add(
@@ -106,10 +107,10 @@ static void free_deleting(struct deleting *d)
 	free(d);
 }
 
-static bool build_delete(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_delete(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct deleting *d = arg;
-	struct aa_table *t = state_table(a, d->name);
+	struct autoadmin_table *t = state_table(a, d->name);
 	char *hold = NULL;
 
 	if (t == NULL || (d->id != 0 && d->id != t->t.id)) {
@@ -129,10 +130,10 @@ static bool build_delete(struct aa *a, void *arg, struct catalogue_write *w)
 	return false;
 }
 
-static void on_deleted(struct aa *a, void *arg, enum result r)
+static void on_deleted(struct autoadmin *a, void *arg, enum result r)
 {
 	struct deleting *d = arg;
-	struct aa_table *t = state_table(a, d->name);
+	struct autoadmin_table *t = state_table(a, d->name);
 
 	if (r != RESULT_OK || t == NULL)
 		reply_result(a, d->conn, d->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
@@ -142,7 +143,7 @@ static void on_deleted(struct aa *a, void *arg, enum result r)
 }
 
 /* An import has the attribute Restore, too, but no source. */
-static bool is_restored(const struct aa_table *t)
+static bool is_restored(const struct autoadmin_table *t)
 {
 	struct value v;
 
@@ -150,7 +151,7 @@ static bool is_restored(const struct aa_table *t)
 }
 
 /* Is this the table that ddb-archive could not restore?  Earlier versions do not name its version. */
-static bool is_failed_restore(const struct aa_table *t, struct bytes body)
+static bool is_failed_restore(const struct autoadmin_table *t, struct bytes body)
 {
 	uint64_t version;
 
@@ -159,10 +160,10 @@ static bool is_failed_restore(const struct aa_table *t, struct bytes body)
 }
 
 /* Deleting a table ends its restore. */
-void tables_delete_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tables_delete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct bytes name = m->name, body = m->body;
-	struct aa_table *t = state_table(a, name);
+	struct autoadmin_table *t = state_table(a, name);
 	bool failed = body.n > 0;
 	struct deleting *d;
 	char *text;
@@ -196,7 +197,7 @@ void tables_delete_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 	}
 }
 
-void tables_delete(struct aa *a, struct bytes name)
+void tables_delete(struct autoadmin *a, struct bytes name)
 {
 	tables_delete_request(a, 0, 0, &(struct msg_admin){ .name = name });
 }

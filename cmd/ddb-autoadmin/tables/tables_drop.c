@@ -2,10 +2,11 @@
 
 #include <stdio.h>
 
-#include "catalog/split_rows.h"
+#include "catalogue/split_rows.h"
 #include "control/push.h"
 
-void tables_drop_add(struct aa *a, struct catalogue_write *w, struct aa_drop *d, const struct aa_table *t)
+void tables_drop_add(struct autoadmin *a, struct catalogue_write *w, struct autoadmin_drop *d,
+                     const struct autoadmin_table *t)
 {
 	d->group = mem_resize(d->group, (d->n + t->nparts) * sizeof *d->group);
 	for (size_t i = 0; i < t->nparts; i++)
@@ -13,7 +14,7 @@ void tables_drop_add(struct aa *a, struct catalogue_write *w, struct aa_drop *d,
 	split_rows_drop(a, w, d, t);
 }
 
-void tables_drop_put(struct aa *a, struct catalogue_write *w, const struct aa_drop *d)
+void tables_drop_put(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_drop *d)
 {
 	struct item_build *b;
 	uint8_t *groups;
@@ -28,9 +29,9 @@ void tables_drop_put(struct aa *a, struct catalogue_write *w, const struct aa_dr
 	catalogue_put(a, w, NULL);
 }
 
-void tables_drop_forget(struct aa *a, struct bytes name)
+void tables_drop_forget(struct autoadmin *a, struct bytes name)
 {
-	struct aa_table *t = state_table(a, name);
+	struct autoadmin_table *t = state_table(a, name);
 
 	if (t == NULL)
 		return;

@@ -5,12 +5,13 @@
 #ifndef AUTOADMIN_TABLES_DROP_H
 #define AUTOADMIN_TABLES_DROP_H
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 
 /* While w is built: add the groups of t to d, and end the splits of t.  Then write d as a row. */
-void tables_drop_add(struct aa *a, struct catalogue_write *w, struct aa_drop *d, const struct aa_table *t);
-void tables_drop_put(struct aa *a, struct catalogue_write *w, const struct aa_drop *d);
+void tables_drop_add(struct autoadmin *a, struct catalogue_write *w, struct autoadmin_drop *d,
+                     const struct autoadmin_table *t);
+void tables_drop_put(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_drop *d);
 /* The write has succeeded: remove the table, if there is one, from the state and from memds. */
-void tables_drop_forget(struct aa *a, struct bytes name);
+void tables_drop_forget(struct autoadmin *a, struct bytes name);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "catalog/attrs.h"
+#include "catalogue/attrs.h"
 #include "control/level.h"
 #include "data/attr.h"
 #include "nodes/replicas.h"
@@ -197,7 +197,7 @@ void tables_index_define(struct item_build *b, const struct table *t, const stru
 
 /* --- for groups and routers --------------------------------------------------------------------------------------- */
 
-void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item_build *b)
+void tables_index_for_groups(struct autoadmin *a, const struct autoadmin_table *t, struct item_build *b)
 {
 	int last = tables_index_any_vector(t->t.definition) ? VECTOR : GLOBAL; /* that list needs a format level */
 
@@ -214,7 +214,7 @@ void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item
 		attr_put_open(b, lists[which], ITEM_L);
 		for (size_t i = 0; i < t->indexes.n; i++) {
 			const struct index *x = &t->indexes.v[i];
-			const struct aa_table *rows = x->local ? NULL : state_table(a, x->table);
+			const struct autoadmin_table *rows = x->local ? NULL : state_table(a, x->table);
 			struct buf partitions = { 0 };
 			struct bytes list, map;
 			size_t n;
@@ -239,7 +239,7 @@ void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item
 }
 
 /* Only leaders report sizes.  For a moment two nodes may think that they lead, or none. */
-static struct bytes locals_of(struct aa *a, uint64_t group)
+static struct bytes locals_of(struct autoadmin *a, uint64_t group)
 {
 	const struct replica_report *best = NULL;
 
@@ -249,7 +249,8 @@ static struct bytes locals_of(struct aa *a, uint64_t group)
 	return best != NULL ? best->locals : BYTES_NONE;
 }
 
-static void count_local(struct aa *a, const struct aa_table *t, uint32_t id, uint64_t *rows, uint64_t *bytes)
+static void count_local(struct autoadmin *a, const struct autoadmin_table *t, uint32_t id, uint64_t *rows,
+                        uint64_t *bytes)
 {
 	*rows = *bytes = 0;
 	for (size_t i = 0; i < t->nparts; i++) {
@@ -264,10 +265,11 @@ static void count_local(struct aa *a, const struct aa_table *t, uint32_t id, uin
 	}
 }
 
-static void describe_one(struct aa *a, const struct aa_table *t, int which, struct bytes map, struct item_build *b)
+static void describe_one(struct autoadmin *a, const struct autoadmin_table *t, int which, struct bytes map,
+                         struct item_build *b)
 {
 	const struct index *x = index_set_of(&t->indexes, (uint32_t)attrs_number(map, "Id"));
-	const struct aa_table *of = which != LOCAL && x != NULL ? state_table(a, x->table) : NULL;
+	const struct autoadmin_table *of = which != LOCAL && x != NULL ? state_table(a, x->table) : NULL;
 	uint64_t rows = 0, bytes = 0;
 
 	attrs_copy_all_but(b, map, counted, ARRAY_LEN(counted));
@@ -281,7 +283,7 @@ static void describe_one(struct aa *a, const struct aa_table *t, int which, stru
 		attr_put_bool(b, "Backfilling", t->told);
 }
 
-void tables_index_describe(struct aa *a, const struct aa_table *t, struct item_build *b)
+void tables_index_describe(struct autoadmin *a, const struct autoadmin_table *t, struct item_build *b)
 {
 	for (int which = LOCAL; which <= VECTOR; which++) {
 		struct item_iter it;
@@ -322,19 +324,19 @@ bool tables_index_any_vector(struct bytes definition)
 	return list_of(definition, VECTOR, &list) && item_count(list) > 0;
 }
 
-void tables_index_prepare(struct aa *a, struct bytes asked)
+void tables_index_prepare(struct autoadmin *a, struct bytes asked)
 {
 	if (tables_index_any_vector(asked))
 		level_may(a, FORMAT_LEVEL_VECTOR_INDEXES);
 }
 
-enum result tables_index_check(struct aa *a, struct bytes asked, struct buf *why)
+enum result tables_index_check(struct autoadmin *a, struct bytes asked, struct buf *why)
 {
 	return tables_index_any_vector(asked) ? level_need(a, FORMAT_LEVEL_VECTOR_INDEXES, "Vector indexes", why)
 	                                      : RESULT_OK;
 }
 
-void tables_index_step(const struct aa_table *t, const struct index *x, struct item_build *b)
+void tables_index_step(const struct autoadmin_table *t, const struct index *x, struct item_build *b)
 {
 	static const char *const but[] = { "IndexStatus" };
 	struct bytes list;

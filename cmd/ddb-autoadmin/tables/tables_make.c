@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalog/attrs.h"
-#include "catalog/state.h"
+#include "catalogue/attrs.h"
+#include "catalogue/state.h"
 #include "control/level.h"
 #include "data/attr.h"
 #include "nodes/nodes.h"
@@ -32,7 +32,7 @@ static void table_uuid(char out[40], const uint8_t cluster[16], uint64_t id)
 }
 
 /* The router's definition with what only the catalogue knows added. */
-static bool complete_definition(struct aa *a, struct bytes asked, struct bytes name, struct table *out)
+static bool complete_definition(struct autoadmin *a, struct bytes asked, struct bytes name, struct table *out)
 {
 	static const char *const given[] = { "Id",       "Version", "Schema",           "TableStatus",
 		                             "TableArn", "TableId", "CreationDateTime", "Splits" };
@@ -56,7 +56,7 @@ static bool complete_definition(struct aa *a, struct bytes asked, struct bytes n
 	attr_put_s(b, "TableArn", buf_view(&arn));
 	table_uuid(text, a->options.cluster->id, a->changes->next.table);
 	attr_put_str(b, "TableId", text);
-	attr_put_time(b, "CreationDateTime", aa_wall_ms(a));
+	attr_put_time(b, "CreationDateTime", autoadmin_wall_ms(a));
 	ok = item_build_close(b) && item_build_ok(b) && table_init(out, item_build_view(b));
 	buf_fini(&arn);
 	return ok;
@@ -79,16 +79,16 @@ static void add_load(struct placement_node *p, struct bytes partitions)
 }
 
 /* A node's report lacks only replicas of tables that do not serve yet, and these are among the newest. */
-static uint32_t count_unreported(const struct aa *a, const struct aa_node *n)
+static uint32_t count_unreported(const struct autoadmin *a, const struct autoadmin_node *n)
 {
 	size_t tables = n->known ? a->state->creating : HASH_COUNT(a->state->tables);
 	uint32_t replicas = 0;
 
-	for (const struct aa_table *t = state_newest(a); tables > 0; t = t->hh.prev) {
+	for (const struct autoadmin_table *t = state_newest(a); tables > 0; t = t->hh.prev) {
 		if (t->serving && n->known)
 			continue;
 		tables--;
-		for (const struct aa_partition *p = t->part; p < t->part + t->nparts; p++)
+		for (const struct autoadmin_partition *p = t->part; p < t->part + t->nparts; p++)
 			for (uint32_t i = 0; i < p->nmembers; i++)
 				replicas += p->member[i] == n->incarnation && replicas_on(n, p->group) == NULL;
 	}
@@ -96,7 +96,7 @@ static uint32_t count_unreported(const struct aa *a, const struct aa_node *n)
 }
 
 /* How many replicas a node has or will have. */
-static struct placement_node load_of(struct aa *a, const struct aa_node *n)
+static struct placement_node load_of(struct autoadmin *a, const struct autoadmin_node *n)
 {
 	/* A node with a wrong clock comes last as a first leader, because it would give up the leadership. */
 	struct placement_node p = { .incarnation = n->incarnation,
@@ -121,7 +121,7 @@ struct candidates {
 };
 
 /* Adds n if it has room for one replica of each of `parts` partitions. */
-static void add_candidate(struct aa *a, struct candidates *c, const struct aa_node *n, size_t parts)
+static void add_candidate(struct autoadmin *a, struct candidates *c, const struct autoadmin_node *n, size_t parts)
 {
 	c->v[c->n] = load_of(a, n);
 	if (c->v[c->n].load + parts <= NODE_GROUPS_MAX)
@@ -130,24 +130,24 @@ static void add_candidate(struct aa *a, struct candidates *c, const struct aa_no
 		c->full = true;
 }
 
-static bool is_active_and_up(const struct aa_node *n)
+static bool is_active_and_up(const struct autoadmin_node *n)
 {
 	return n->wanted == NODE_ACTIVE && node_is_up(n);
 }
 
-static bool is_active_and_down(const struct aa_node *n)
+static bool is_active_and_down(const struct autoadmin_node *n)
 {
 	return n->wanted == NODE_ACTIVE && node_has_joined(n) && !node_is_up(n);
 }
 
 /* Add the nodes that are fit, of the zones that have no candidate yet.  only: of that zone alone, unless NULL. */
-static void add_zones(struct aa *a, struct candidates *c, bool (*is_fit)(const struct aa_node *n), const char *only,
-                      size_t parts)
+static void add_zones(struct autoadmin *a, struct candidates *c, bool (*is_fit)(const struct autoadmin_node *n),
+                      const char *only, size_t parts)
 {
 	size_t before = c->n;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		const struct aa_node *n = a->nodes->v[i];
+		const struct autoadmin_node *n = a->nodes->v[i];
 		bool wanted = is_fit(n) && (only == NULL || strcmp(n->zone, only) == 0);
 
 		for (size_t j = 0; wanted && j < before; j++)
@@ -162,7 +162,7 @@ static void add_zones(struct aa *a, struct candidates *c, bool (*is_fit)(const s
  * moment, or its disk may recover.  Failing that, so does one that is down: it gets its replica when it is back, or is
  * replaced like any member.  The table serves on a quorum meanwhile.  False: no quorum is up.
  */
-static bool find_candidates(struct aa *a, size_t parts, size_t zones, const char *only, struct candidates *c)
+static bool find_candidates(struct autoadmin *a, size_t parts, size_t zones, const char *only, struct candidates *c)
 {
 	add_zones(a, c, node_can_take_replica, only, parts);
 	if (placement_zones(c->v, c->n) < zones)
@@ -179,7 +179,7 @@ static bool find_candidates(struct aa *a, size_t parts, size_t zones, const char
  * The members are fixed here, even if a node is late to create its replica.  First leaders take turns, also from table
  * to table.
  */
-static void place_partitions_on(struct placement_node *nodes, size_t n, size_t parts, struct aa_counters *c,
+static void place_partitions_on(struct placement_node *nodes, size_t n, size_t parts, struct autoadmin_counters *c,
                                 struct buf *out)
 {
 	for (size_t i = 0; i < parts; i++) {
@@ -204,7 +204,7 @@ static void place_partitions_on(struct placement_node *nodes, size_t n, size_t p
 	}
 }
 
-static size_t count_new_partitions(const struct aa *a, const struct table *t, size_t splits)
+static size_t count_new_partitions(const struct autoadmin *a, const struct table *t, size_t splits)
 {
 	if (a->options.one_partition)
 		return 1;
@@ -215,10 +215,10 @@ static size_t count_new_partitions(const struct aa *a, const struct table *t, si
  * The zone of the catalogue's only replica, as long as the cluster cannot grow; else NULL.  A table in a second zone
  * would be one more host whose death stops requests.
  */
-static const char *only_zone(const struct aa *a)
+static const char *only_zone(const struct autoadmin *a)
 {
 	const struct replica_report *s = replicas_newest(a, a->state->catalogue.group);
-	const struct aa_node *n = s != NULL && s->nmembers == 1 ? nodes_find(a, s->member[0]) : NULL;
+	const struct autoadmin_node *n = s != NULL && s->nmembers == 1 ? nodes_find(a, s->member[0]) : NULL;
 
 	if (n == NULL || n->wanted != NODE_ACTIVE ||
 	    nodes_count_zones(a, is_active_and_up, PARTITION_REPLICAS) == PARTITION_REPLICAS)
@@ -226,13 +226,13 @@ static const char *only_zone(const struct aa *a)
 	return n->zone;
 }
 
-static bool is_active(const struct aa_node *n)
+static bool is_active(const struct autoadmin_node *n)
 {
 	return is_active_and_up(n) || is_active_and_down(n);
 }
 
 /* A replica in each of three zones, or in all if there are fewer.  The others follow when there are (growth.h). */
-static enum result place_table(struct aa *a, const struct table *t, size_t splits, struct bytes *out)
+static enum result place_table(struct autoadmin *a, const struct table *t, size_t splits, struct bytes *out)
 {
 	struct candidates *c = mem_new(sizeof *c);
 	const char *only = only_zone(a);
@@ -252,7 +252,7 @@ static enum result place_table(struct aa *a, const struct table *t, size_t split
 	return r;
 }
 
-enum result tables_make(struct aa *a, struct catalogue_write *w, struct bytes asked, struct tables_new *new,
+enum result tables_make(struct autoadmin *a, struct catalogue_write *w, struct bytes asked, struct tables_new *new,
                         struct table *t, const char **text)
 {
 	struct value name;
@@ -264,7 +264,7 @@ enum result tables_make(struct aa *a, struct catalogue_write *w, struct bytes as
 		return RESULT_INVALID;
 	a->changes->next.table++;
 	if (!complete_definition(a, asked, name.body, t) ||
-	    !tables_index_number(t, BYTES_NONE, level_reach(a), aa_wall_ms(a)))
+	    !tables_index_number(t, BYTES_NONE, level_reach(a), autoadmin_wall_ms(a)))
 		return RESULT_INVALID;
 	assert(new->n < ARRAY_LEN(new->v));
 	r = place_table(a, t, new->n == 0 ? new->splits : 0, &new->v[new->n].partitions);
@@ -278,8 +278,8 @@ enum result tables_make(struct aa *a, struct catalogue_write *w, struct bytes as
 	return RESULT_OK;
 }
 
-enum result tables_make_indexes(struct aa *a, struct catalogue_write *w, const struct table *t, struct tables_new *new,
-                                const char **text)
+enum result tables_make_indexes(struct autoadmin *a, struct catalogue_write *w, const struct table *t,
+                                struct tables_new *new, const char **text)
 {
 	enum result r = RESULT_OK;
 	struct index_set set;
@@ -303,10 +303,10 @@ enum result tables_make_indexes(struct aa *a, struct catalogue_write *w, const s
 	return r;
 }
 
-void tables_make_done(struct aa *a, struct tables_new *new)
+void tables_make_done(struct autoadmin *a, struct tables_new *new)
 {
 	for (size_t i = 0; i < new->n; i++) {
-		struct aa_table *t = state_add_table(a, new->v[i].definition, new->v[i].partitions);
+		struct autoadmin_table *t = state_add_table(a, new->v[i].definition, new->v[i].partitions);
 
 		if (t == NULL)
 			continue;

@@ -5,10 +5,11 @@
 #ifndef AUTOADMIN_TABLES_POLICY_H
 #define AUTOADMIN_TABLES_POLICY_H
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 
 /* Call it before the change is queued: if the level can rise by itself, that is written first. */
-void tables_policy_prepare(struct aa *a, struct bytes asked);
-enum result tables_policy_check(struct aa *a, struct bytes asked, struct buf *why); /* a refusal appends its text */
+void tables_policy_prepare(struct autoadmin *a, struct bytes asked);
+enum result tables_policy_check(struct autoadmin *a, struct bytes asked,
+                                struct buf *why); /* a refusal appends its text */
 
 #endif

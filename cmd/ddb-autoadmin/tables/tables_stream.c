@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/timestamp.h"
-#include "catalog/catalogue.h"
+#include "catalogue/catalogue.h"
 #include "data/attr.h"
 #include "data/lineage.h"
 #include "data/namespace.h"
@@ -167,30 +167,30 @@ void tables_stream_for_groups(struct bytes definition, struct item_build *b)
 		attr_put_bool(b, "Deleted", true);
 }
 
-static uint64_t readable_until(const struct aa *a, const struct aa_table *t, const struct stream *s)
+static uint64_t readable_until(const struct autoadmin *a, const struct autoadmin_table *t, const struct stream *s)
 {
 	return s->ended == 0 ? UINT64_MAX : s->ended + (t->deleted ? a->options.stream_ms : CORE_STREAM_MS_MAX);
 }
 
-uint64_t tables_stream_until(const struct aa *a, const struct aa_table *t)
+uint64_t tables_stream_until(const struct autoadmin *a, const struct autoadmin_table *t)
 {
 	struct stream s = newest_stream(t->t.definition);
 
 	return s.label > 0 ? readable_until(a, t, &s) : 0;
 }
 
-bool tables_stream_has(const struct aa *a, const struct aa_table *t, uint64_t label)
+bool tables_stream_has(const struct autoadmin *a, const struct autoadmin_table *t, uint64_t label)
 {
 	struct item_iter it = iterate_streams(t->t.definition);
 	struct stream s;
 
 	while (next_stream(&it, &s))
 		if (s.label == label)
-			return readable_until(a, t, &s) > aa_wall_ms(a);
+			return readable_until(a, t, &s) > autoadmin_wall_ms(a);
 	return false;
 }
 
-void tables_stream_describe(const struct aa_table *t, struct item_build *b)
+void tables_stream_describe(const struct autoadmin_table *t, struct item_build *b)
 {
 	struct stream s = newest_stream(t->t.definition);
 
@@ -220,15 +220,15 @@ static int newest_first(const void *a, const void *b)
 }
 
 /* The streams of the table `name`; if name is only a namespace, those of all its tables.  The caller frees them. */
-static struct found *collect_streams(const struct aa *a, struct bytes name, size_t *n)
+static struct found *collect_streams(const struct autoadmin *a, struct bytes name, size_t *n)
 {
 	struct bytes ns = namespace_of(name);
-	uint64_t ms = aa_wall_ms(a);
+	uint64_t ms = autoadmin_wall_ms(a);
 	struct found *v = NULL;
 	struct stream s;
 
 	*n = 0;
-	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next) {
+	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next) {
 		struct item_iter it = iterate_streams(t->t.definition);
 		struct bytes its = t->deleted ? state_deleted_name(t->t.definition) : t->t.name;
 		bool wanted = name.n == ns.n ? namespace_has(ns, its) : bytes_eq(its, name);
@@ -242,7 +242,7 @@ static struct found *collect_streams(const struct aa *a, struct bytes name, size
 	return v;
 }
 
-void tables_stream_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tables_stream_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct cur c = cur_of(m->body);
 	struct found last = { .label = m->body.n > 0 ? cur_u64(&c) : 0, .table = cur_rest(&c) }, *v;

@@ -11,7 +11,7 @@
 #ifndef AUTOADMIN_TABLES_STREAM_H
 #define AUTOADMIN_TABLES_STREAM_H
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 
 bool tables_stream_any(struct bytes definition); /* it has a stream, or had one within the last day */
 /* An earlier version of ddb has enabled a stream, so the groups do not know of it. */
@@ -24,14 +24,15 @@ unsigned tables_stream_level(struct bytes definition); /* the format level that 
 bool tables_stream_list(struct item_build *b, struct bytes definition, struct bytes old, unsigned level,
                         uint64_t wall_ms);
 /* Until when a stream of t can be read, in milliseconds since 1970; 0: it has none. */
-uint64_t tables_stream_until(const struct aa *a, const struct aa_table *t);
-bool tables_stream_has(const struct aa *a, const struct aa_table *t, uint64_t label); /* and it can be read */
+uint64_t tables_stream_until(const struct autoadmin *a, const struct autoadmin_table *t);
+bool tables_stream_has(const struct autoadmin *a, const struct autoadmin_table *t,
+                       uint64_t label); /* and it can be read */
 void tables_stream_for_groups(struct bytes definition, struct item_build *b);
-void tables_stream_describe(const struct aa_table *t, struct item_build *b);
+void tables_stream_describe(const struct autoadmin_table *t, struct item_build *b);
 /*
  * ListStreams, of the table m->name or of all.  The answer has label (u64) and table name of each, newest first.  The
  * body of the request is the last stream that the client has, in the same form but without the length of the name.
  */
-void tables_stream_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void tables_stream_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -3,10 +3,10 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "catalog/attrs.h"
-#include "catalog/catalogue.h"
-#include "catalog/changes.h"
-#include "catalog/state.h"
+#include "catalogue/attrs.h"
+#include "catalogue/catalogue.h"
+#include "catalogue/changes.h"
+#include "catalogue/state.h"
 #include "control/await.h"
 #include "control/level.h"
 #include "control/push.h"
@@ -91,7 +91,7 @@ enum result tables_update_apply(struct item_build *b, struct bytes old, struct b
 }
 
 /* Deletes the tables of indexes that the new definition does not have, in the same entry. */
-static void drop_index_tables(struct aa *a, struct tables_updating *u, const struct aa_table *t,
+static void drop_index_tables(struct autoadmin *a, struct tables_updating *u, const struct autoadmin_table *t,
                               struct catalogue_write *w)
 {
 	struct buf gone = { 0 };
@@ -101,7 +101,8 @@ static void drop_index_tables(struct aa *a, struct tables_updating *u, const str
 		return;
 	for (size_t i = 0; i < t->indexes.n; i++) {
 		const struct index *x = &t->indexes.v[i];
-		struct aa_table *rows = x->local || index_set_of(&set, x->id) != NULL ? NULL : state_table(a, x->table);
+		struct autoadmin_table *rows = x->local || index_set_of(&set, x->id) != NULL ? NULL
+		                                                                             : state_table(a, x->table);
 
 		if (rows == NULL)
 			continue;
@@ -119,8 +120,8 @@ static void drop_index_tables(struct aa *a, struct tables_updating *u, const str
 	index_set_fini(&set);
 }
 
-enum result tables_update_build(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct bytes change,
-                                struct tables_updating *u, struct buf *why)
+enum result tables_update_build(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_table *t,
+                                struct bytes change, struct tables_updating *u, struct buf *why)
 {
 	const char *text = NOT_ALLOWED;
 	enum result r = tables_index_check(a, change, why);
@@ -132,7 +133,7 @@ enum result tables_update_build(struct aa *a, struct catalogue_write *w, const s
 	u->rows.next = a->changes->making;
 	a->changes->making = &u->rows;
 	r = tables_update_apply(&a->build, t->t.definition, change, a->changes->next.version, &u->new);
-	if (r == RESULT_OK && !tables_index_number(&u->new, t->t.definition, level_reach(a), aa_wall_ms(a)))
+	if (r == RESULT_OK && !tables_index_number(&u->new, t->t.definition, level_reach(a), autoadmin_wall_ms(a)))
 		r = RESULT_INVALID;
 	if (r == RESULT_OK && !tables_warm_begin(a, t, &u->new))
 		r = RESULT_INVALID;
@@ -151,7 +152,7 @@ enum result tables_update_build(struct aa *a, struct catalogue_write *w, const s
 	return RESULT_OK;
 }
 
-static void record_update_events(struct aa *a, const struct tables_updating *u, const struct aa_table *t)
+static void record_update_events(struct autoadmin *a, const struct tables_updating *u, const struct autoadmin_table *t)
 {
 	const struct table *old = &t->t, *new = &u->new;
 
@@ -174,7 +175,7 @@ static void record_update_events(struct aa *a, const struct tables_updating *u, 
 		events_say(a, "limit", NULL, "table %.*s: capacity is on demand", BYTES_ARG(old->name));
 }
 
-void tables_update_done(struct aa *a, struct aa_table *t, struct tables_updating *u)
+void tables_update_done(struct autoadmin *a, struct autoadmin_table *t, struct tables_updating *u)
 {
 	struct bytes rest, name;
 
@@ -206,7 +207,8 @@ static bool sets_members(struct bytes change)
 }
 
 /* A client's change of a global table may be refused, and gives the settings that it alters new versions. */
-static enum result stamp_change(struct aa *a, const struct aa_table *t, struct updating *u, struct buf *why)
+static enum result stamp_change(struct autoadmin *a, const struct autoadmin_table *t, struct updating *u,
+                                struct buf *why)
 {
 	const struct rules_case c = { t->t.name, t, t->global->region, a->env.wall_us(a->env.ctx), 0 };
 	struct rules_verdict v;
@@ -228,7 +230,8 @@ static enum result stamp_change(struct aa *a, const struct aa_table *t, struct u
 	return r;
 }
 
-static enum result check_update(struct aa *a, const struct aa_table *t, struct updating *u, struct buf *why)
+static enum result check_update(struct autoadmin *a, const struct autoadmin_table *t, struct updating *u,
+                                struct buf *why)
 {
 	/* Only ddb-archive changes a table that is being restored, and only to end the restore. */
 	if (!t->serving || (t->t.restoring && !attr_is(u->change, "Restore", ITEM_NULL))) {
@@ -248,10 +251,10 @@ static enum result check_update(struct aa *a, const struct aa_table *t, struct u
 	return t->global != NULL && u->conn != 0 ? stamp_change(a, t, u, why) : RESULT_OK;
 }
 
-static bool build_update(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_update(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct updating *u = arg;
-	struct aa_table *t = state_table(a, u->name);
+	struct autoadmin_table *t = state_table(a, u->name);
 	struct buf why = { 0 };
 	enum result r;
 
@@ -273,10 +276,10 @@ static bool build_update(struct aa *a, void *arg, struct catalogue_write *w)
 	return r == RESULT_OK;
 }
 
-static void on_updated(struct aa *a, void *arg, enum result r)
+static void on_updated(struct autoadmin *a, void *arg, enum result r)
 {
 	struct updating *u = arg;
-	struct aa_table *t = state_table(a, u->name);
+	struct autoadmin_table *t = state_table(a, u->name);
 
 	if (r != RESULT_OK || t == NULL) {
 		reply_result(a, u->conn, u->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
@@ -289,7 +292,7 @@ static void on_updated(struct aa *a, void *arg, enum result r)
 	free_updating(u);
 }
 
-void tables_update_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tables_update_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct bytes name = m->name, change = m->body;
 	struct updating *u;
@@ -310,7 +313,7 @@ void tables_update_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 		on_updated(a, u, RESULT_OVERLOADED);
 }
 
-void tables_update(struct aa *a, struct bytes name, struct bytes change)
+void tables_update(struct autoadmin *a, struct bytes name, struct bytes change)
 {
 	tables_update_request(a, 0, 0, &(struct msg_admin){ .name = name, .body = change });
 }

@@ -53,8 +53,8 @@ static bool is_raised(const struct table *old, const struct table *new, uint32_t
 }
 
 /* The shares that are pending after the change.  rows: the table that has the partitions of the index, or t itself. */
-static uint64_t shares_after(const struct aa *a, const struct aa_table *t, const struct table *new, uint32_t index,
-                             const struct aa_table *rows)
+static uint64_t shares_after(const struct autoadmin *a, const struct autoadmin_table *t, const struct table *new,
+                             uint32_t index, const struct autoadmin_table *rows)
 {
 	uint64_t before = warm_shares(t->t.definition, index), shares;
 
@@ -84,7 +84,7 @@ static bool redefine(struct item_build *b, struct table *t, const struct pending
 	return true;
 }
 
-bool tables_warm_begin(struct aa *a, const struct aa_table *t, struct table *new)
+bool tables_warm_begin(struct autoadmin *a, const struct autoadmin_table *t, struct table *new)
 {
 	struct pending p = { .n = 0 };
 	bool more = false;
@@ -105,7 +105,7 @@ bool tables_warm_begin(struct aa *a, const struct aa_table *t, struct table *new
 
 /* --- the splits are done ------------------------------------------------------------------------------------------ */
 
-void tables_warm_end(const struct aa_table *t, uint32_t index, struct item_build *b)
+void tables_warm_end(const struct autoadmin_table *t, uint32_t index, struct item_build *b)
 {
 	struct pending p = { .n = 0 };
 

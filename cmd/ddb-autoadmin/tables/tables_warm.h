@@ -6,11 +6,11 @@
 #ifndef AUTOADMIN_TABLES_WARM_H
 #define AUTOADMIN_TABLES_WARM_H
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 
 /* Add to new, the next definition of t, the splits that it needs.  False: the definition would be too large. */
-bool tables_warm_begin(struct aa *a, const struct aa_table *t, struct table *new);
+bool tables_warm_begin(struct autoadmin *a, const struct autoadmin_table *t, struct table *new);
 /* A change for tables_update: this index of t, or WARM_TABLE, needs no more splits. */
-void tables_warm_end(const struct aa_table *t, uint32_t index, struct item_build *b);
+void tables_warm_end(const struct autoadmin_table *t, uint32_t index, struct item_build *b);
 
 #endif

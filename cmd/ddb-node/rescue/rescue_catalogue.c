@@ -1,4 +1,4 @@
-/* Makes the catalogue that of the new cluster.  Its rows are in cmd/ddb-autoadmin/catalog/catalogue.h. */
+/* Makes the catalogue that of the new cluster.  Its rows are in cmd/ddb-autoadmin/catalogue/catalogue.h. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "cmd/ddb-autoadmin/core.h"
 
 #include "cmd/ddb-autoadmin/balance/splits.h"
-#include "cmd/ddb-autoadmin/catalog/state.h"
+#include "cmd/ddb-autoadmin/catalogue/state.h"
 #include "cmd/ddb-autoadmin/control/groups.h"
 #include "cmd/ddb-autoadmin/nodes/nodes.h"
 #include "cmd/ddb-autoadmin/tables/deleted.h"
@@ -17,7 +17,7 @@ struct world {
 	struct fake_host h;
 	uint32_t hung;                        /* the node whose disk hangs; 0: none */
 	unsigned created[FAKE_NODES_MAX + 1]; /* how often each node was told to create a replica */
-	const struct aa_partition *begun;     /* has entries on all members but its first leader; NULL: none */
+	const struct autoadmin_partition *begun;     /* has entries on all members but its first leader; NULL: none */
 };
 
 static void answer_write(struct fake_host *h, const struct fake_call *c)
@@ -123,7 +123,7 @@ TEST(a_standby_answers_only_for_its_status)
 TEST(the_lease_runs_out_unless_it_is_renewed)
 {
 	struct world w = { .hung = 0 };
-	struct aa *a = fake_start(&w.h, "ABC");
+	struct autoadmin *a = fake_start(&w.h, "ABC");
 
 	CHECK_INT(core_epoch(a, w.h.now), 0);
 	run_for(&w, 100);
@@ -197,7 +197,7 @@ TEST(a_table_takes_no_items_before_the_groups_of_its_index_are_up)
 {
 	struct world w = { .hung = 0 };
 	struct msg_group_create m;
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	fake_start(&w.h, "ABC");
 	run_for(&w, 100);
@@ -296,7 +296,7 @@ TEST(a_new_table_uses_a_node_whose_disk_hangs_only_for_want_of_zones)
 }
 
 /* The only table of a new cluster.  The next status forgets its replicas, so no time must pass. */
-static struct aa_table *start_with_table(struct world *w)
+static struct autoadmin_table *start_with_table(struct world *w)
 {
 	fake_start(&w->h, "ABC");
 	run_for(w, 100);
@@ -306,7 +306,7 @@ static struct aa_table *start_with_table(struct world *w)
 }
 
 /* The leader has split the first partition of t. */
-static void answer_split(struct fake_host *h, const struct aa_table *t)
+static void answer_split(struct fake_host *h, const struct autoadmin_table *t)
 {
 	const struct fake_call *c = fake_call_of(h, MSG_group_split);
 	struct buf members = { 0 }, child = { 0 };
@@ -327,7 +327,7 @@ static void answer_split(struct fake_host *h, const struct aa_table *t)
 TEST(a_command_to_leave_is_remembered_though_a_split_is_being_written)
 {
 	struct world w = { .hung = 0 };
-	struct aa_table *t = start_with_table(&w);
+	struct autoadmin_table *t = start_with_table(&w);
 
 	splits_begin(w.h.a, t->t.name, t->part[0].group, BYTES_NONE, SPLIT_SIZE);
 	step(&w);
@@ -342,7 +342,7 @@ TEST(a_command_to_leave_is_remembered_though_a_split_is_being_written)
 	fake_stop(&w.h);
 }
 
-static uint32_t all_appointed(const struct aa *a)
+static uint32_t all_appointed(const struct autoadmin *a)
 {
 	return state_appointed(a, 1) + state_appointed(a, 2) + state_appointed(a, 3);
 }
@@ -350,7 +350,7 @@ static uint32_t all_appointed(const struct aa *a)
 TEST(partitions_are_counted_as_they_come_and_go)
 {
 	struct world w = { .hung = 0 };
-	struct aa_table *t = start_with_table(&w);
+	struct autoadmin_table *t = start_with_table(&w);
 
 	CHECK(w.h.a->state->partitions == 4 && all_appointed(w.h.a) == 4 && state_appointed(w.h.a, 1) <= 2);
 	splits_begin(w.h.a, t->t.name, t->part[0].group, BYTES_NONE, SPLIT_SIZE);
@@ -366,7 +366,7 @@ TEST(partitions_are_counted_as_they_come_and_go)
 TEST(a_command_to_leave_is_remembered_by_what_is_kept_of_a_deleted_table)
 {
 	struct world w = { .hung = 0 };
-	struct aa_table *t = start_with_table(&w);
+	struct autoadmin_table *t = start_with_table(&w);
 	struct catalogue_write write = { .n = 0 };
 	struct table rest;
 

@@ -188,8 +188,8 @@ static inline void fleet_create(uint32_t node, const struct msg_group_create *m,
 /* In the middle of its keys. */
 static inline void fleet_answer_split(const struct fake_call *c, const struct msg_group_split *m)
 {
-	const struct aa_table *t;
-	const struct aa_partition *p = state_partition_of(fleet.h.a, m->group, &t);
+	const struct autoadmin_table *t;
+	const struct autoadmin_partition *p = state_partition_of(fleet.h.a, m->group, &t);
 	uint64_t low = p->low.n > 0 ? load_be64(p->low.p) : 0, high = p->high.n > 0 ? load_be64(p->high.p) : UINT64_MAX;
 	struct fleet_group *g = fleet_group(m->group);
 	struct buf members = { 0 }, child = { 0 };

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "check.h"
-#include "cmd/ddb-autoadmin/catalog/lease.h"
+#include "cmd/ddb-autoadmin/catalogue/lease.h"
 #include "cmd/ddb-autoadmin/core.h"
 
 #ifndef FAKE_NODES_MAX /* a test with more defines it before */
@@ -25,7 +25,7 @@ struct fake_call {
 
 /* Node i, from 1, has the number, the incarnation and the peer i. */
 struct fake_host {
-	struct aa *a;
+	struct autoadmin *a;
 	uint64_t now;
 	int64_t skew_ms; /* of the wall clock */
 	struct cluster cluster;
@@ -92,7 +92,7 @@ static inline uint64_t fake_cpu_ms(void *ctx)
 }
 
 /* zones: a letter for each node.  The nodes are named a to z, a1 to z1, and so on.  All are connected. */
-static inline struct aa *fake_start(struct fake_host *h, const char *zones)
+static inline struct autoadmin *fake_start(struct fake_host *h, const char *zones)
 {
 	const struct core_env env = { .ctx = h, .dial = fake_dial, .call = fake_keep_call, .reply = fake_keep_reply,
 		                      .hangup = fake_hangup, .wall_us = fake_wall_us, .cpu_ms = fake_cpu_ms };

@@ -5,8 +5,8 @@
 #ifndef T_FAKE_REGION_H
 #define T_FAKE_REGION_H
 
-#include "cmd/ddb-autoadmin/catalog/attrs.h"
-#include "cmd/ddb-autoadmin/catalog/state.h"
+#include "cmd/ddb-autoadmin/catalogue/attrs.h"
+#include "cmd/ddb-autoadmin/catalogue/state.h"
 #include "cmd/ddb-autoadmin/control/level.h"
 #include "cmd/ddb-autoadmin/events/events.h"
 #include "cmd/ddb-autoadmin/tables/tables_index.h"
@@ -97,9 +97,9 @@ static inline void region_answer(struct region *r, const struct fake_call *c)
 	free((void *)lease.p);
 }
 
-static inline void region_bring_up(struct aa *a)
+static inline void region_bring_up(struct autoadmin *a)
 {
-	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next) {
+	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next) {
 		state_set_serving(a, t, true);
 		t->checked = true;
 	}
@@ -196,7 +196,7 @@ static inline enum result region_edit(struct region *r, enum msg_global_action a
 	return result;
 }
 
-static inline struct aa_table *region_table(const struct region *r)
+static inline struct autoadmin_table *region_table(const struct region *r)
 {
 	return state_table(r->h.a, NOTES);
 }
@@ -211,7 +211,7 @@ static inline enum result region_tell(const struct region *from, struct region *
 /* The replica follows the shared settings, and its indexes are backfilled or dropped. */
 static inline void region_settle(struct region *r)
 {
-	struct aa_table *t = region_table(r);
+	struct autoadmin_table *t = region_table(r);
 	struct item_build step;
 
 	item_build_init(&step);

@@ -2,7 +2,7 @@
 #include "ddb-autoadmin/fake_fleet.h"
 
 #include "cmd/ddb-autoadmin/balance/log_replicas.h"
-#include "cmd/ddb-autoadmin/catalog/split_rows.h"
+#include "cmd/ddb-autoadmin/catalogue/split_rows.h"
 #include "data/attr.h"
 #include "data/ledger.h"
 
@@ -101,7 +101,7 @@ static size_t splits_under_way(void)
 	fleet.holds_splits = true;
 	fleet_set_sizes(fleet.h.a->options.split_bytes + 1);
 	fleet_run(3000);
-	for (const struct aa_split *s = fleet.h.a->split_rows->pending; s != NULL; s = s->next)
+	for (const struct autoadmin_split *s = fleet.h.a->split_rows->pending; s != NULL; s = s->next)
 		for (uint32_t i = 0; i < 3; i++)
 			CHECK(++of_node[fleet.group[s->group].member[i].replica] <= 4);
 	return split_rows_count(fleet.h.a->split_rows->pending);
@@ -143,7 +143,7 @@ TEST(a_partition_with_a_log_replica_takes_no_turn)
 	fleet_kill(VICTIM);
 	fleet_run(4000);
 	CHECK(splits_under_way() > 0);
-	for (const struct aa_split *s = fleet.h.a->split_rows->pending; s != NULL; s = s->next)
+	for (const struct autoadmin_split *s = fleet.h.a->split_rows->pending; s != NULL; s = s->next)
 		for (uint32_t i = 0; i < 3; i++)
 			CHECK_INT(fleet.group[s->group].member[i].role, PX_STORAGE);
 	fake_stop(&fleet.h);
@@ -151,7 +151,7 @@ TEST(a_partition_with_a_log_replica_takes_no_turn)
 
 TEST(the_ledger_splits_and_keeps_its_settings)
 {
-	const struct aa_table *t;
+	const struct autoadmin_table *t;
 	uint64_t level;
 
 	fleet_start(3);

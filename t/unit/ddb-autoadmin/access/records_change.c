@@ -3,7 +3,7 @@
 
 #include "cmd/ddb-autoadmin/access/readers.h"
 #include "cmd/ddb-autoadmin/access/records.h"
-#include "cmd/ddb-autoadmin/catalog/changes.h"
+#include "cmd/ddb-autoadmin/catalogue/changes.h"
 #include "cmd/ddb-autoadmin/control/level.h"
 #include "ddb-autoadmin/fake_host.h"
 #include "t/unit/common/access/access_fixture.h"
@@ -70,7 +70,7 @@ static void carry_out(bool answered)
 
 static void activate(uint64_t epoch)
 {
-	struct aa *a = fake_start(&host, "A");
+	struct autoadmin *a = fake_start(&host, "A");
 	struct bytes pk;
 
 	fake_activate(&host, epoch);
@@ -174,7 +174,7 @@ static struct access_page read_all(void)
 		p = take_answer();
 	} while (host.more);
 	CHECK_INT(access_set_count(set), HASH_COUNT(host.a->records->all));
-	for (const struct aa_record *r = host.a->records->all; r != NULL; r = r->hh.next)
+	for (const struct autoadmin_record *r = host.a->records->all; r != NULL; r = r->hh.next)
 		CHECK(access_set_find(set, r->kind, r->name) != NULL && bytes_eq(access_set_find(set, r->kind, r->name)->item, r->item));
 	return p;
 }

@@ -98,7 +98,7 @@ static bool status_has(const char *text)
 }
 
 /* The first request raises the format level. */
-static const struct aa_table *create_ledger(void)
+static const struct autoadmin_table *create_ledger(void)
 {
 	for (int i = 0; i < 2; i++) {
 		request("ledger");
@@ -109,7 +109,7 @@ static const struct aa_table *create_ledger(void)
 
 TEST(two_zones_leave_everything_on_the_first)
 {
-	const struct aa_table *t;
+	const struct autoadmin_table *t;
 
 	start("ABB", 1);
 	run_for(5000);
@@ -195,7 +195,7 @@ TEST(a_group_of_two_gets_its_third_member_in_the_third_zone)
 
 TEST(a_node_that_is_down_is_a_member_of_a_new_table_but_not_its_leader)
 {
-	const struct aa_table *t;
+	const struct autoadmin_table *t;
 
 	start("ABCD", 3);
 	core_peer_down(host.a, 3, host.now);
@@ -223,7 +223,7 @@ TEST(no_table_is_created_without_a_quorum_of_zones)
 
 TEST(a_drain_says_what_it_waits_for)
 {
-	struct aa_node *c;
+	struct autoadmin_node *c;
 
 	start("ABCC", 3);
 	run_for(1000);
@@ -279,7 +279,7 @@ TEST(a_later_member_without_rows_is_a_trouble_at_once)
 
 TEST(only_a_status_from_well_after_a_split_shows_that_a_replica_is_missing)
 {
-	struct aa_partition *p;
+	struct autoadmin_partition *p;
 
 	start_with_a_late_report();
 	p = &host.a->state->catalogue;

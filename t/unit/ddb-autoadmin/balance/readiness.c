@@ -1,7 +1,7 @@
 /* readiness: is node c ready?  The catalogue is the only group, and node a leads it. */
 #include "cmd/ddb-autoadmin/balance/readiness.h"
 
-#include "cmd/ddb-autoadmin/catalog/state.h"
+#include "cmd/ddb-autoadmin/catalogue/state.h"
 #include "cmd/ddb-autoadmin/nodes/nodes.h"
 #include "cmd/ddb-autoadmin/nodes/replicas.h"
 #include "data/catalogue.h"

@@ -1,7 +1,7 @@
 /* warm_splits, tables_warm: which changes of a table split it, among nodes that split at any key they are told. */
 #include "cmd/ddb-autoadmin/balance/warm_splits.h"
 
-#include "cmd/ddb-autoadmin/catalog/state.h"
+#include "cmd/ddb-autoadmin/catalogue/state.h"
 #include "cmd/ddb-autoadmin/tables/tables_update.h"
 #include "data/catalogue.h"
 #include "data/warm.h"
@@ -12,7 +12,7 @@
 #define ENOUGH_MS 60000
 
 static struct fake_host host;
-static struct aa_table *tab;
+static struct autoadmin_table *tab;
 static enum result leaders_say; /* to a request to split */
 static unsigned asked;          /* how many such requests there were */
 
@@ -42,7 +42,7 @@ static void answer_status(const struct fake_call *c)
 static void answer_split(const struct fake_call *c)
 {
 	struct buf members = { 0 }, child = { 0 };
-	const struct aa_table *of;
+	const struct autoadmin_table *of;
 	struct msg_group_split m;
 
 	CHECK(msg_get_group_split(c->body, &m, MSG_VERSION));

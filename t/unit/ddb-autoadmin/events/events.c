@@ -55,9 +55,9 @@ static void forget_all(void)
 
 /* --- an autoadmin -------------------------------------------------------------------------------------------------------- */
 
-static struct aa *begin(uint64_t epoch)
+static struct autoadmin *begin(uint64_t epoch)
 {
-	struct aa *a = fake_start(&host, "A");
+	struct autoadmin *a = fake_start(&host, "A");
 
 	fake_activate(&host, epoch);
 	for (size_t i = 0; i < EVENTS_MAX; i++)
@@ -66,7 +66,7 @@ static struct aa *begin(uint64_t epoch)
 	return a;
 }
 
-static void write_all(struct aa *a)
+static void write_all(struct autoadmin *a)
 {
 	fake_pass(&host, 1000);
 	for (events_tick(a); fake_call_of(&host, MSG_write) != NULL; events_tick(a)) {
@@ -76,7 +76,7 @@ static void write_all(struct aa *a)
 }
 
 /* The last event; to be freed. */
-static char *last(const struct aa *a)
+static char *last(const struct autoadmin *a)
 {
 	struct buf lines = { 0 };
 	char *text;
@@ -87,7 +87,7 @@ static char *last(const struct aa *a)
 	return text;
 }
 
-static void check_last(const struct aa *a, const char *part)
+static void check_last(const struct autoadmin *a, const char *part)
 {
 	char *text = last(a);
 
@@ -96,7 +96,7 @@ static void check_last(const struct aa *a, const char *part)
 	free(text);
 }
 
-static void leads(struct aa *a, uint64_t partition)
+static void leads(struct autoadmin *a, uint64_t partition)
 {
 	events_add(a, &(struct event){ .kind = "leader", .node = "b", .of = EVENTS_OF_PARTITIONS, .partition = partition, .before = "node b leads ",
 	                               .behind = " in place of node a" });
@@ -105,7 +105,7 @@ static void leads(struct aa *a, uint64_t partition)
 TEST(a_row_matches_the_golden_file)
 {
 	struct buf text = { 0 };
-	struct aa *a;
+	struct autoadmin *a;
 
 	a = begin(1);
 	leads(a, 5);
@@ -120,7 +120,7 @@ TEST(a_row_matches_the_golden_file)
 
 TEST(events_of_many_partitions_are_one)
 {
-	struct aa *a;
+	struct autoadmin *a;
 
 	a = begin(1);
 	write_all(a);
@@ -140,7 +140,7 @@ TEST(events_of_many_partitions_are_one)
 TEST(a_write_without_an_answer_is_repeated_in_place)
 {
 	struct buf lines = { 0 };
-	struct aa *a;
+	struct autoadmin *a;
 
 	a = begin(1);
 	write_all(a);
@@ -162,7 +162,7 @@ TEST(a_write_without_an_answer_is_repeated_in_place)
 
 TEST(the_next_autoadmin_goes_on_where_this_one_ended)
 {
-	struct aa *a;
+	struct autoadmin *a;
 
 	a = begin(1);
 	for (int i = 0; i < 3; i++)
@@ -184,7 +184,7 @@ TEST(only_the_newest_stay)
 {
 	struct buf lines = { 0 };
 	size_t n = 0, answers = 0;
-	struct aa *a;
+	struct autoadmin *a;
 	bool more = true;
 
 	a = begin(1);
@@ -217,7 +217,7 @@ TEST(only_the_newest_stay)
 	forget_all();
 }
 
-static void pass(struct aa *a, uint64_t ms)
+static void pass(struct autoadmin *a, uint64_t ms)
 {
 	fake_pass(&host, ms);
 	troubles_tick(a);
@@ -227,7 +227,7 @@ static void pass(struct aa *a, uint64_t ms)
 TEST(a_trouble_has_one_beginning_and_one_end_whoever_is_active)
 {
 	const struct bytes here = BYTES_LIT("a:/ddb"), full = BYTES_LIT("it is full");
-	struct aa *a;
+	struct autoadmin *a;
 
 	a = begin(1);
 	troubles_set(a, TROUBLES_ARCHIVE, here, full);

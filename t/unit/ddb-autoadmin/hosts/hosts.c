@@ -2,7 +2,7 @@
 #include "cmd/ddb-autoadmin/hosts/hosts.h"
 
 #include "check.h"
-#include "cmd/ddb-autoadmin/catalog/changes.h"
+#include "cmd/ddb-autoadmin/catalogue/changes.h"
 #include "cmd/ddb-autoadmin/hosts/tokens.h"
 #include "cmd/ddb-autoadmin/nodes/nodes.h"
 #include "ddb-autoadmin/fake_host.h"
@@ -10,7 +10,7 @@
 #define HOUR_MS 3600000
 
 static struct fake_host host;
-static struct aa *a;
+static struct autoadmin *a;
 
 static void start(void)
 {
@@ -29,7 +29,7 @@ static enum result settle(void)
 	return host.result;
 }
 
-static void ask(void (*verb)(struct aa *, uint64_t, uint64_t, const struct msg_admin *), unsigned token, struct buf *body)
+static void ask(void (*verb)(struct autoadmin *, uint64_t, uint64_t, const struct msg_admin *), unsigned token, struct buf *body)
 {
 	char id[JOIN_TOKEN_ID_DIGITS + 1];
 
@@ -91,7 +91,7 @@ TEST(the_1001st_node_is_refused_and_costs_no_use)
 	for (uint32_t i = 2; i < CLUSTER_NODES_MAX; i++) {
 		char *name = mem_fmt("n%u", i), *addr = mem_fmt("tls:n%u:7001", i);
 
-		nodes_add(a, &(struct aa_node){ .number = i, .incarnation = i, .name = name, .zone = name, .addr = addr });
+		nodes_add(a, &(struct autoadmin_node){ .number = i, .incarnation = i, .name = name, .zone = name, .addr = addr });
 		free(name);
 		free(addr);
 	}
@@ -115,7 +115,7 @@ TEST(a_write_that_fails_uses_nothing)
 
 TEST(a_host_gets_a_new_key_only_while_its_node_is_down)
 {
-	const struct aa_node *b;
+	const struct autoadmin_node *b;
 
 	start();
 	CHECK_INT(add_token(1, 0, 0), RESULT_OK);

@@ -7,14 +7,14 @@
 #include "base/mem.h"
 
 static struct fake_host host;
-static struct aa *a;
-static struct aa_node node[3];
+static struct autoadmin *a;
+static struct autoadmin_node node[3];
 
 static void start(void)
 {
 	a = fake_start(&host, "");
 	for (uint32_t i = 0; i < 3; i++)
-		node[i] = (struct aa_node){ .number = i + 1, .incarnation = i + 1, .poll.asked_at = 1, .a = a };
+		node[i] = (struct autoadmin_node){ .number = i + 1, .incarnation = i + 1, .poll.asked_at = 1, .a = a };
 }
 
 static void stop(void)
@@ -81,7 +81,7 @@ TEST(a_status_replaces_the_one_before)
 
 TEST(the_answer_to_a_command_stays_until_a_status_that_was_asked_for_later)
 {
-	struct aa_partition p = { .group = 7, .nmembers = 3, .member = { 1, 2, 3 } };
+	struct autoadmin_partition p = { .group = 7, .nmembers = 3, .member = { 1, 2, 3 } };
 
 	start();
 	node[0].poll.asked_at = a->now;
@@ -114,13 +114,13 @@ TEST(what_a_group_was_told_is_known_for_this_node_only)
 /* CPU time of many looks at groups of three replicas each, on so many nodes. */
 static uint64_t looks_ms(uint32_t nodes)
 {
-	struct aa_node *n = mem_new(nodes * sizeof *n);
-	struct aa_partition p = { .nmembers = 3 };
+	struct autoadmin_node *n = mem_new(nodes * sizeof *n);
+	struct autoadmin_partition p = { .nmembers = 3 };
 	uint64_t began, took;
 
 	a = fake_start(&host, "");
 	for (uint32_t i = 0; i < nodes; i++) {
-		n[i] = (struct aa_node){ .number = i + 1, .incarnation = i + 1, .a = a };
+		n[i] = (struct autoadmin_node){ .number = i + 1, .incarnation = i + 1, .a = a };
 		a->nodes->v[a->nodes->n++] = &n[i];
 	}
 	for (p.group = 1; p.group <= 3000; p.group++)

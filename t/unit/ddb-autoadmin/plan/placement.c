@@ -54,7 +54,7 @@ TEST(ranges_are_even)
 }
 
 struct key_space {
-	struct aa_partition part[PARTITIONS_PER_TABLE_MAX];
+	struct autoadmin_partition part[PARTITIONS_PER_TABLE_MAX];
 	size_t n;
 };
 
@@ -75,7 +75,7 @@ static void cut_evenly(struct key_space *s, size_t n)
 /* As a leader does it, which refuses a key outside the partition, or one that begins with a zero. */
 static void split_at(struct key_space *s, size_t i, struct bytes key)
 {
-	struct aa_partition *p = &s->part[i];
+	struct autoadmin_partition *p = &s->part[i];
 
 	assert(s->n < PARTITIONS_PER_TABLE_MAX);
 	assert(key.p[0] > 0 && bytes_cmp(key, p->low) > 0 && (p->high.n == 0 || bytes_cmp(key, p->high) < 0));

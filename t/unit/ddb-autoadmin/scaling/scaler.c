@@ -38,10 +38,10 @@ static void consume(struct region *r, unsigned minutes, bool write, uint64_t uni
 	buf_fini(&list);
 }
 
-static const struct aa_target *target_of(const struct region *r, bool write)
+static const struct autoadmin_target *target_of(const struct region *r, bool write)
 {
 	char *name = targets_name(&(struct scalable_key){ NOTES, BYTES_NONE, write });
-	const struct aa_target *x = targets_find(r->h.a, name);
+	const struct autoadmin_target *x = targets_find(r->h.a, name);
 
 	free(name);
 	return x;
@@ -281,7 +281,7 @@ TEST(a_region_that_is_added_again_has_no_targets_for_reads)
 TEST(the_golden_record_is_read)
 {
 	FILE *f = fopen("t/golden/scalable-target.json", "r");
-	const struct aa_target *x;
+	const struct autoadmin_target *x;
 	struct item_build *b;
 	char text[1024] = "";
 	struct bytes record;

@@ -1,7 +1,7 @@
 /* cmd/ddb-autoadmin/tables/jobs.c and journal.c: what the catalogue knows of backups and exports. */
 #include <inttypes.h>
 
-#include "cmd/ddb-autoadmin/catalog/attrs.h"
+#include "cmd/ddb-autoadmin/catalogue/attrs.h"
 #include "cmd/ddb-autoadmin/tables/jobs.h"
 #include "cmd/ddb-autoadmin/tables/journal.h"
 #include "ddb-autoadmin/fake_region.h"

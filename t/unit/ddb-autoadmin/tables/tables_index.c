@@ -225,14 +225,14 @@ TEST(twenty_at_most)
 /* --- with the state of the cluster -------------------------------------------------------------------------------- */
 
 static struct fake_host host;
-static struct aa *a;
+static struct autoadmin *a;
 
 /* A table of one group, `group`. */
-static struct aa_table *add(const char *definition, uint64_t group)
+static struct autoadmin_table *add(const char *definition, uint64_t group)
 {
 	struct bytes item_of = item(definition);
 	struct buf partitions = { 0 }, members = { 0 };
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	MSG_LIST_PUT(&members, member, (&(struct msg_member){ 1, PX_STORAGE }), MSG_VERSION);
 	MSG_LIST_PUT(&partitions, partition, (&(struct msg_partition){ .group = group, .ballot = PX_BALLOT(1, 1), .leader = 1,
@@ -263,7 +263,7 @@ static void stop(void)
 TEST(the_table_of_an_index_has_its_key_and_then_the_table_s)
 {
 	struct item_build b;
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	start();
 	t = add(BOTH, 20);
@@ -283,7 +283,7 @@ TEST(groups_are_told_of_indexes_that_stay_and_where_their_rows_are)
 	struct msg_partition p;
 	struct item_build b;
 	struct bytes rest, part;
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	start();
 	t = add(TABLE_AS("6", LOCALS(BY_A_1) GLOBALS(BY_G_2("CREATING") "," BY_A_3("DELETING")) COUNTED("3", "6")), 20);
@@ -307,7 +307,7 @@ TEST(groups_are_told_of_indexes_that_stay_and_where_their_rows_are)
 }
 
 /* The change, put into the definition that it is made from. */
-static const char *after(struct aa_table *t, uint32_t id)
+static const char *after(struct autoadmin_table *t, uint32_t id)
 {
 	struct item_build step, b;
 	const char *text = "";
@@ -327,7 +327,7 @@ static const char *after(struct aa_table *t, uint32_t id)
 
 TEST(the_next_step_of_an_index_is_to_be_active_or_gone)
 {
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	start();
 	t = add(TABLE_AS("6", LOCALS(BY_A_1) GLOBALS(BY_G_2("CREATING") "," BY_A_3("DELETING")) COUNTED("3", "6")), 20);
@@ -343,7 +343,7 @@ TEST(the_next_step_of_an_index_is_to_be_active_or_gone)
 TEST(a_step_from_another_definition_is_refused)
 {
 	struct item_build step, b;
-	struct aa_table *t;
+	struct autoadmin_table *t;
 	struct bytes later;
 	struct table new;
 
@@ -367,7 +367,7 @@ static void says(struct buf *report, uint64_t group, uint64_t applied, uint64_t 
 	                                                              .locals = locals }), MSG_VERSION);
 }
 
-static const char *described(struct aa_table *t)
+static const char *described(struct autoadmin_table *t)
 {
 	struct item_build b;
 	const char *text;
@@ -383,9 +383,9 @@ static const char *described(struct aa_table *t)
 
 TEST(they_are_described_with_what_the_freshest_replica_counts)
 {
-	struct aa_node one = { .number = 1 }, two = { .number = 2 };
+	struct autoadmin_node one = { .number = 1 }, two = { .number = 2 };
 	struct buf locals = { 0 }, first = { 0 }, second = { 0 };
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	start();
 	one.a = two.a = a;
@@ -418,7 +418,7 @@ TEST(they_are_described_with_what_the_freshest_replica_counts)
 
 TEST(a_table_is_updating_while_an_index_comes)
 {
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	start();
 	t = add(GROWING, 20);

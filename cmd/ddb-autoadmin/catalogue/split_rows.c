@@ -1,18 +1,18 @@
-#include "catalog/split_rows.h"
+#include "catalogue/split_rows.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "data/attr.h"
 
-struct aa_split **split_rows_find(struct aa_split **at, uint64_t child)
+struct autoadmin_split **split_rows_find(struct autoadmin_split **at, uint64_t child)
 {
 	while (*at != NULL && (*at)->child != child)
 		at = &(*at)->next;
 	return at;
 }
 
-void split_rows_append(struct aa_split **at, struct aa_split *s)
+void split_rows_append(struct autoadmin_split **at, struct autoadmin_split *s)
 {
 	while (*at != NULL)
 		at = &(*at)->next;
@@ -20,7 +20,7 @@ void split_rows_append(struct aa_split **at, struct aa_split *s)
 	*at = s;
 }
 
-size_t split_rows_count(const struct aa_split *s)
+size_t split_rows_count(const struct autoadmin_split *s)
 {
 	size_t n = 0;
 
@@ -29,9 +29,9 @@ size_t split_rows_count(const struct aa_split *s)
 	return n;
 }
 
-void split_rows_unlink(struct aa_split **at)
+void split_rows_unlink(struct autoadmin_split **at)
 {
-	struct aa_split *s = *at;
+	struct autoadmin_split *s = *at;
 
 	*at = s->next;
 	free((void *)s->name.p);
@@ -46,7 +46,7 @@ static void sort_key(uint64_t child, char sk[24])
 	snprintf(sk, 24, "%llu", (unsigned long long)child);
 }
 
-void split_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_split *s)
+void split_rows_put(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_split *s)
 {
 	struct item_build *b;
 	char sk[24];
@@ -62,7 +62,7 @@ void split_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_spl
 	catalogue_put(a, w, NULL);
 }
 
-void split_rows_delete(struct aa *a, struct catalogue_write *w, uint64_t child)
+void split_rows_delete(struct autoadmin *a, struct catalogue_write *w, uint64_t child)
 {
 	char sk[24];
 
@@ -70,9 +70,9 @@ void split_rows_delete(struct aa *a, struct catalogue_write *w, uint64_t child)
 	catalogue_delete(a, w, "split", bytes_str(sk));
 }
 
-bool split_rows_load(struct aa *a, struct bytes row)
+bool split_rows_load(struct autoadmin *a, struct bytes row)
 {
-	struct aa_split s = { 0 };
+	struct autoadmin_split s = { 0 };
 	struct bytes name, key;
 
 	if (!catalogue_sort_number(row, &s.child) || !catalogue_bytes(row, "table", ITEM_S, &name) ||
@@ -86,38 +86,40 @@ bool split_rows_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-void split_rows_drop(struct aa *a, struct catalogue_write *w, struct aa_drop *d, const struct aa_table *t)
+void split_rows_drop(struct autoadmin *a, struct catalogue_write *w, struct autoadmin_drop *d,
+                     const struct autoadmin_table *t)
 {
-	for (const struct aa_split *s = a->split_rows->pending; s != NULL; s = s->next)
+	for (const struct autoadmin_split *s = a->split_rows->pending; s != NULL; s = s->next)
 		if (s->table == t->t.id) {
 			MEM_PUSH(d->group, d->n, s->child);
 			split_rows_delete(a, w, s->child);
 		}
 }
 
-void split_rows_forget(struct aa *a, const struct aa_table *t)
+void split_rows_forget(struct autoadmin *a, const struct autoadmin_table *t)
 {
-	for (struct aa_split **at = &a->split_rows->pending; *at != NULL;)
+	for (struct autoadmin_split **at = &a->split_rows->pending; *at != NULL;)
 		if ((*at)->table == t->t.id && bytes_eq((*at)->name, t->t.name)) /* renamed ones go on */
 			split_rows_unlink(at);
 		else
 			at = &(*at)->next;
 }
 
-void split_rows_rename(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct bytes name)
+void split_rows_rename(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_table *t,
+                       struct bytes name)
 {
-	for (const struct aa_split *s = a->split_rows->pending; s != NULL; s = s->next)
+	for (const struct autoadmin_split *s = a->split_rows->pending; s != NULL; s = s->next)
 		if (s->table == t->t.id) {
-			struct aa_split renamed = *s;
+			struct autoadmin_split renamed = *s;
 
 			renamed.name = name;
 			split_rows_put(a, w, &renamed);
 		}
 }
 
-void split_rows_renamed(struct aa *a, const struct aa_table *t, struct bytes name)
+void split_rows_renamed(struct autoadmin *a, const struct autoadmin_table *t, struct bytes name)
 {
-	for (struct aa_split *s = a->split_rows->pending; s != NULL; s = s->next)
+	for (struct autoadmin_split *s = a->split_rows->pending; s != NULL; s = s->next)
 		if (s->table == t->t.id) {
 			free((void *)s->name.p);
 			s->name = bytes_copy(name);

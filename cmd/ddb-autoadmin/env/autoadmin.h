@@ -1,16 +1,16 @@
 /*
- * aa: one autoadmin: its host, the present time, and the state of each module.  core.c allocates all of it.
+ * autoadmin: its host, the present time, and the state of each module.  core.c allocates all of it.
  * The structs of the modules are only named here, so a file can use a module's state only if it includes that module.
  */
-#ifndef AUTOADMIN_AA_H
-#define AUTOADMIN_AA_H
+#ifndef AUTOADMIN_AUTOADMIN_H
+#define AUTOADMIN_AUTOADMIN_H
 
 #include "env/env.h"
 #include "item/item_build.h"
 
-#define AA_REST_MS_MAX 5000 /* no change in the cluster goes unnoticed for longer */
+#define AUTOADMIN_REST_MS_MAX 5000 /* no change in the cluster goes unnoticed for longer */
 
-struct aa {
+struct autoadmin {
 	struct core_env env;
 	struct core_options options;
 	uint64_t now;            /* monotonic milliseconds, as of the host's last call */
@@ -60,20 +60,20 @@ struct aa {
 	struct config_drift *config_drift;
 };
 
-static inline uint64_t aa_wall_ms(const struct aa *a)
+static inline uint64_t autoadmin_wall_ms(const struct autoadmin *a)
 {
 	return a->env.wall_us(a->env.ctx) / 1000;
 }
 
-static inline uint64_t aa_cpu_ms(const struct aa *a)
+static inline uint64_t autoadmin_cpu_ms(const struct autoadmin *a)
 {
 	return a->env.cpu_ms(a->env.ctx);
 }
 
 /* A pass over thousands of groups must not take a whole core, so a pause of `times` its CPU time follows it. */
-static inline uint64_t aa_rest_ms(uint64_t took_ms, uint64_t times)
+static inline uint64_t autoadmin_rest_ms(uint64_t took_ms, uint64_t times)
 {
-	return took_ms * times < AA_REST_MS_MAX ? took_ms * times : AA_REST_MS_MAX;
+	return took_ms * times < AUTOADMIN_REST_MS_MAX ? took_ms * times : AUTOADMIN_REST_MS_MAX;
 }
 
 #endif

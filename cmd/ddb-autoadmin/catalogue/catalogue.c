@@ -1,4 +1,4 @@
-#include "catalog/catalogue.h"
+#include "catalogue/catalogue.h"
 
 #include <stdlib.h>
 #include <sys/queue.h>
@@ -23,7 +23,7 @@ static const struct key_schema schema = {
 /* One request to the catalogue's leader, sent again as long as it certainly was not carried out. */
 struct catalogue_call {
 	LIST_ENTRY(catalogue_call) all;
-	struct aa *a;
+	struct autoadmin *a;
 	unsigned type;
 	struct buf body;
 	bool write;
@@ -58,7 +58,7 @@ static void retry_later(struct catalogue_call *c, enum result r, struct bytes bo
 		c->retry_at = c->a->now + pause_ms;
 }
 
-static void note_leader_hint(struct aa *a, struct bytes partition)
+static void note_leader_hint(struct autoadmin *a, struct bytes partition)
 {
 	struct msg_partition p;
 
@@ -106,16 +106,16 @@ static void on_attempt_ended(void *arg, enum core_outcome outcome, unsigned type
  * The nodes' answers name the leader, because the catalogue may not have been read yet.  A write that was sent to a
  * hanging node ends as unknown, so such a node is the last choice.
  */
-static struct aa_node *choose_node(struct catalogue_call *c)
+static struct autoadmin_node *choose_node(struct catalogue_call *c)
 {
-	struct aa *a = c->a;
-	struct aa_node *hangs = NULL;
+	struct autoadmin *a = c->a;
+	struct autoadmin_node *hangs = NULL;
 
 	for (size_t i = 0; a->catalogue->leader != 0 && i < a->nodes->n; i++)
 		if (peer_is_up(a->nodes->v[i]->peer) && peer_incarnation(a->nodes->v[i]->peer) == a->catalogue->leader)
 			return a->nodes->v[i];
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		struct aa_node *n = a->nodes->v[a->catalogue->turn++ % a->nodes->n];
+		struct autoadmin_node *n = a->nodes->v[a->catalogue->turn++ % a->nodes->n];
 
 		if (peer_is_up(n->peer) && !n->silent)
 			return n;
@@ -126,7 +126,7 @@ static struct aa_node *choose_node(struct catalogue_call *c)
 
 static void attempt_call(struct catalogue_call *c)
 {
-	struct aa_node *n = choose_node(c);
+	struct autoadmin_node *n = choose_node(c);
 	uint64_t left_ms = c->deadline_ms > c->a->now ? c->deadline_ms - c->a->now : 0;
 
 	c->retry_at = 0;
@@ -137,7 +137,7 @@ static void attempt_call(struct catalogue_call *c)
 		retry_later(c, RESULT_UNAVAILABLE, BYTES_NONE);
 }
 
-void catalogue_tick(struct aa *a)
+void catalogue_tick(struct autoadmin *a)
 {
 	struct catalogue_call *c, *next;
 
@@ -148,7 +148,7 @@ void catalogue_tick(struct aa *a)
 	}
 }
 
-uint64_t catalogue_tick_at(const struct aa *a)
+uint64_t catalogue_tick_at(const struct autoadmin *a)
 {
 	uint64_t at = UINT64_MAX;
 
@@ -158,7 +158,7 @@ uint64_t catalogue_tick_at(const struct aa *a)
 	return at;
 }
 
-static struct catalogue_call *call_new(struct aa *a, unsigned type,
+static struct catalogue_call *call_new(struct autoadmin *a, unsigned type,
                                        void (*done)(struct catalogue_call *c, enum result r, struct bytes body))
 {
 	struct catalogue_call *c = mem_new(sizeof *c);
@@ -171,18 +171,18 @@ static struct catalogue_call *call_new(struct aa *a, unsigned type,
 	return c;
 }
 
-void catalogue_init(struct aa *a)
+void catalogue_init(struct autoadmin *a)
 {
 	LIST_INIT(&a->catalogue->calls);
 	a->catalogue->hasher = key_hasher_new();
 }
 
-void catalogue_fini(struct aa *a)
+void catalogue_fini(struct autoadmin *a)
 {
 	key_hasher_free(a->catalogue->hasher);
 }
 
-void catalogue_stop(struct aa *a)
+void catalogue_stop(struct autoadmin *a)
 {
 	struct catalogue_call *c, *next;
 
@@ -195,7 +195,7 @@ void catalogue_stop(struct aa *a)
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 
-static void key_of(struct aa *a, const char *pk, struct bytes sk, struct buf *key)
+static void key_of(struct autoadmin *a, const char *pk, struct bytes sk, struct buf *key)
 {
 	item_build_reset(&a->build);
 	item_build_s(&a->build, bytes_str(pk));
@@ -205,7 +205,7 @@ static void key_of(struct aa *a, const char *pk, struct bytes sk, struct buf *ke
 	key_add(key, item_value(item_build_view(&a->build)));
 }
 
-static void compile_expression(struct aa *a, bool update, const char *text, const struct catalogue_value *values,
+static void compile_expression(struct autoadmin *a, bool update, const char *text, const struct catalogue_value *values,
                                size_t n, struct buf *prog)
 {
 	struct expr_subst s = { 0 };
@@ -236,8 +236,8 @@ static void add_op(struct catalogue_write *w, const struct msg_op *op)
 	w->n++;
 }
 
-void catalogue_fence(struct aa *a, struct catalogue_write *w, const char *pk, const char *sk, const char *condition,
-                     struct catalogue_value value)
+void catalogue_fence(struct autoadmin *a, struct catalogue_write *w, const char *pk, const char *sk,
+                     const char *condition, struct catalogue_value value)
 {
 	struct buf key = { 0 }, prog = { 0 };
 
@@ -249,13 +249,13 @@ void catalogue_fence(struct aa *a, struct catalogue_write *w, const char *pk, co
 	buf_fini(&prog);
 }
 
-struct item_build *catalogue_row(struct aa *a, const char *pk, struct bytes sk)
+struct item_build *catalogue_row(struct autoadmin *a, const char *pk, struct bytes sk)
 {
 	catalogue_rows_begin(&a->build, pk, sk);
 	return &a->build;
 }
 
-void catalogue_put(struct aa *a, struct catalogue_write *w, const char *condition)
+void catalogue_put(struct autoadmin *a, struct catalogue_write *w, const char *condition)
 {
 	struct buf key = { 0 }, prog = { 0 };
 	struct bytes item;
@@ -273,7 +273,7 @@ void catalogue_put(struct aa *a, struct catalogue_write *w, const char *conditio
 	buf_fini(&prog);
 }
 
-void catalogue_delete(struct aa *a, struct catalogue_write *w, const char *pk, struct bytes sk)
+void catalogue_delete(struct autoadmin *a, struct catalogue_write *w, const char *pk, struct bytes sk)
 {
 	struct buf key = { 0 };
 
@@ -303,7 +303,7 @@ static void on_committed(struct catalogue_call *c, enum result r, struct bytes b
 	c->on_write(c->arg, r);
 }
 
-void catalogue_commit(struct aa *a, struct catalogue_write *w, void (*done)(void *arg, enum result r), void *arg)
+void catalogue_commit(struct autoadmin *a, struct catalogue_write *w, void (*done)(void *arg, enum result r), void *arg)
 {
 	struct catalogue_call *c = call_new(a, MSG_write, on_committed);
 
@@ -324,7 +324,7 @@ static void on_updated(struct catalogue_call *c, enum result r, struct bytes bod
 	c->on_row(c->arg, r, m.attributes);
 }
 
-void catalogue_update(struct aa *a, const char *pk, const char *sk, const char *update, const char *condition,
+void catalogue_update(struct autoadmin *a, const char *pk, const char *sk, const char *update, const char *condition,
                       const struct catalogue_value *values, size_t n,
                       void (*done)(void *arg, enum result r, struct bytes row), void *arg)
 {
@@ -407,8 +407,8 @@ static void on_page(struct catalogue_call *c, enum result r, struct bytes body)
 		c->on_write(c->arg, RESULT_OK);
 }
 
-void catalogue_scan(struct aa *a, void (*each)(void *arg, struct bytes row), void (*done)(void *arg, enum result r),
-                    void *arg)
+void catalogue_scan(struct autoadmin *a, void (*each)(void *arg, struct bytes row),
+                    void (*done)(void *arg, enum result r), void *arg)
 {
 	struct catalogue_call *c = call_new(a, MSG_scan, on_page);
 

@@ -1,12 +1,12 @@
-/* cmd/ddb-autoadmin/catalog/changes.c: changes that wait at the same time share a write of the catalogue. */
+/* cmd/ddb-autoadmin/catalogue/changes.c: changes that wait at the same time share a write of the catalogue. */
 #include "check.h"
-#include "cmd/ddb-autoadmin/catalog/changes.h"
+#include "cmd/ddb-autoadmin/catalogue/changes.h"
 #include "ddb-autoadmin/fake_host.h"
 
 #define JOBS_MAX 64
 
 static struct fake_host host;
-static struct aa *a;
+static struct autoadmin *a;
 
 struct test_change {
 	const char *table;                       /* "": the change needs a write of its own */
@@ -35,7 +35,7 @@ static unsigned writes(void)
 	return (unsigned)a->catalogue->writes.v;
 }
 
-static bool build(struct aa *x, void *arg, struct catalogue_write *w)
+static bool build(struct autoadmin *x, void *arg, struct catalogue_write *w)
 {
 	struct test_change *c = arg;
 
@@ -46,7 +46,7 @@ static bool build(struct aa *x, void *arg, struct catalogue_write *w)
 	return !c->nothing;
 }
 
-static void done(struct aa *x, void *arg, enum result r)
+static void done(struct autoadmin *x, void *arg, enum result r)
 {
 	(void)x;
 	((struct test_change *)arg)->result = r;

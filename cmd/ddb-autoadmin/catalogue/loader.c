@@ -1,17 +1,17 @@
-#include "catalog/loader.h"
+#include "catalogue/loader.h"
 
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "catalog/changes.h"
-#include "catalog/lease.h"
+#include "catalogue/changes.h"
+#include "catalogue/lease.h"
 
 /* One reading of the catalogue.  The lease may be lost and won again meanwhile; then its rows are ignored. */
 struct loading {
-	struct aa *a;
+	struct autoadmin *a;
 	uint64_t epoch;
 	const struct row_kind *kinds;
-	void (*loaded)(struct aa *a);
+	void (*loaded)(struct autoadmin *a);
 };
 
 static bool load_row(const struct loading *l, struct bytes row)
@@ -36,7 +36,7 @@ static void on_row(void *arg, struct bytes row)
 
 static void finish_loading(struct loading *l, enum result r)
 {
-	struct aa *a = l->a;
+	struct autoadmin *a = l->a;
 
 	if (r == RESULT_OK) {
 		a->lease->loaded = true;
@@ -48,7 +48,7 @@ static void finish_loading(struct loading *l, enum result r)
 	free(l);
 }
 
-static bool build_first_rows(struct aa *a, void *arg, struct catalogue_write *w)
+static bool build_first_rows(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	const struct loading *l = arg;
 
@@ -58,7 +58,7 @@ static bool build_first_rows(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-static void on_first_rows_written(struct aa *a, void *arg, enum result r)
+static void on_first_rows_written(struct autoadmin *a, void *arg, enum result r)
 {
 	(void)a;
 	finish_loading(arg, r);
@@ -67,7 +67,7 @@ static void on_first_rows_written(struct aa *a, void *arg, enum result r)
 static void on_scanned(void *arg, enum result r)
 {
 	struct loading *l = arg;
-	struct aa *a = l->a;
+	struct autoadmin *a = l->a;
 
 	if (!lease_is_held(a, l->epoch)) {
 		free(l);
@@ -82,7 +82,7 @@ static void on_scanned(void *arg, enum result r)
 		finish_loading(l, r);
 }
 
-void loader_start(struct aa *a, const struct row_kind *kinds, void (*loaded)(struct aa *a))
+void loader_start(struct autoadmin *a, const struct row_kind *kinds, void (*loaded)(struct autoadmin *a))
 {
 	struct loading *l = mem_new(sizeof *l);
 
@@ -90,7 +90,7 @@ void loader_start(struct aa *a, const struct row_kind *kinds, void (*loaded)(str
 	catalogue_scan(a, on_row, on_scanned, l);
 }
 
-void loader_clear(struct aa *a, const struct row_kind *kinds)
+void loader_clear(struct autoadmin *a, const struct row_kind *kinds)
 {
 	for (const struct row_kind *k = kinds; k->pk != NULL; k++)
 		if (k->clear != NULL)

@@ -1,4 +1,4 @@
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 
 #include <stdlib.h>
 
@@ -8,7 +8,7 @@
 #define READS_PER_LEASE 12 /* how often a standby reads the row in the length of a lease */
 #define READ_MS_MAX 1000
 
-void lease_lost(struct aa *a)
+void lease_lost(struct autoadmin *a)
 {
 	if (!a->lease->held)
 		return;
@@ -18,30 +18,30 @@ void lease_lost(struct aa *a)
 	a->lease->lost(a);
 }
 
-void lease_doubt(struct aa *a)
+void lease_doubt(struct autoadmin *a)
 {
 	a->lease->next_at = 0;
 }
 
-bool lease_active(const struct aa *a)
+bool lease_active(const struct autoadmin *a)
 {
 	return a->lease->held && a->lease->loaded && a->now < a->lease->until_ms;
 }
 
-bool lease_is_held(const struct aa *a, uint64_t epoch)
+bool lease_is_held(const struct autoadmin *a, uint64_t epoch)
 {
 	return a->lease->held && a->lease->epoch == epoch;
 }
 
 /* The lease counts from the time of the request, which is not later than the time in the catalogue's row. */
-static void extend_lease(struct aa *a)
+static void extend_lease(struct autoadmin *a)
 {
 	a->lease->next_at = a->lease->asked_at + a->options.lease_ms / 3;
 	a->lease->until_ms = a->lease->asked_at + a->options.lease_ms;
 }
 
 /* Somebody else has the lease. */
-static void watch_other_lease(struct aa *a, struct bytes row)
+static void watch_other_lease(struct autoadmin *a, struct bytes row)
 {
 	uint64_t now = a->now, epoch, until, length, pause;
 
@@ -57,7 +57,7 @@ static void watch_other_lease(struct aa *a, struct bytes row)
 
 static void on_acquired(void *arg, enum result r, struct bytes row)
 {
-	struct aa *a = arg;
+	struct autoadmin *a = arg;
 	uint64_t epoch;
 
 	a->lease->asking = false;
@@ -75,7 +75,7 @@ static void on_acquired(void *arg, enum result r, struct bytes row)
 
 static void on_renewed(void *arg, enum result r, struct bytes row)
 {
-	struct aa *a = arg;
+	struct autoadmin *a = arg;
 
 	(void)row;
 	a->lease->asking = false;
@@ -87,7 +87,7 @@ static void on_renewed(void *arg, enum result r, struct bytes row)
 	}
 }
 
-static void renew_lease(struct aa *a, uint64_t until)
+static void renew_lease(struct autoadmin *a, uint64_t until)
 {
 	const struct catalogue_value values[] = { { ":u", until }, { ":e", a->lease->epoch } };
 
@@ -95,7 +95,7 @@ static void renew_lease(struct aa *a, uint64_t until)
 }
 
 /* No row has epoch 0. */
-static void acquire_lease(struct aa *a, uint64_t until)
+static void acquire_lease(struct autoadmin *a, uint64_t until)
 {
 	const struct catalogue_value values[] = { { ":o", a->options.owner },
 		                                  { ":u", until },
@@ -112,28 +112,28 @@ static void acquire_lease(struct aa *a, uint64_t until)
 	                 on_acquired, a);
 }
 
-void lease_tick(struct aa *a)
+void lease_tick(struct autoadmin *a)
 {
 	if (a->lease->asking || a->now < a->lease->next_at)
 		return;
 	a->lease->asking = true;
 	a->lease->asked_at = a->now;
 	if (a->lease->held)
-		renew_lease(a, aa_wall_ms(a) + a->options.lease_ms);
+		renew_lease(a, autoadmin_wall_ms(a) + a->options.lease_ms);
 	else
-		acquire_lease(a, aa_wall_ms(a) + a->options.lease_ms);
+		acquire_lease(a, autoadmin_wall_ms(a) + a->options.lease_ms);
 }
 
 /* --- fenced writes ------------------------------------------------------------------------------------------------ */
 
 struct fenced_write {
-	struct aa *a;
+	struct autoadmin *a;
 	uint64_t epoch;
 	void (*done)(void *arg, enum result r);
 	void *arg;
 };
 
-void lease_begin_write(struct aa *a, struct catalogue_write *w)
+void lease_begin_write(struct autoadmin *a, struct catalogue_write *w)
 {
 	catalogue_fence(a, w, "lease", "autoadmin", "epoch = :e", (struct catalogue_value){ ":e", a->lease->epoch });
 }
@@ -148,7 +148,7 @@ static void on_fenced_write_ended(void *arg, enum result r)
 	free(f);
 }
 
-void lease_commit(struct aa *a, struct catalogue_write *w, void (*done)(void *arg, enum result r), void *arg)
+void lease_commit(struct autoadmin *a, struct catalogue_write *w, void (*done)(void *arg, enum result r), void *arg)
 {
 	struct fenced_write *f = mem_new(sizeof *f);
 

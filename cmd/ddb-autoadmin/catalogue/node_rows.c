@@ -1,13 +1,13 @@
-#include "catalog/node_rows.h"
+#include "catalogue/node_rows.h"
 
 #include <stdio.h>
 
-#include "catalog/changes.h"
+#include "catalogue/changes.h"
 #include "data/attr.h"
 #include "data/catalogue_rows.h"
 #include "nodes/nodes.h"
 
-void node_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_node *n, bool retired)
+void node_rows_put(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_node *n, bool retired)
 {
 	struct item_build *b = &a->build;
 
@@ -20,7 +20,7 @@ void node_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_node
 	catalogue_put(a, w, NULL);
 }
 
-void node_rows_first(struct aa *a, struct catalogue_write *w)
+void node_rows_first(struct autoadmin *a, struct catalogue_write *w)
 {
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		if (a->nodes->v[i]->incarnation > a->changes->next.incarnation)
@@ -30,12 +30,12 @@ void node_rows_first(struct aa *a, struct catalogue_write *w)
 }
 
 /* Rows come in order of incarnation: the newest stays, unless it was retired because the node was removed. */
-static void add_incarnation(struct aa *a, const struct aa_node *like, bool retired)
+static void add_incarnation(struct autoadmin *a, const struct autoadmin_node *like, bool retired)
 {
 	if (like->number > a->nodes->highest_number)
 		a->nodes->highest_number = like->number;
 	if (!retired) {
-		struct aa_node *n = nodes_add(a, like);
+		struct autoadmin_node *n = nodes_add(a, like);
 
 		if (n != NULL && n->incarnation == like->incarnation) {
 			n->wanted = like->wanted;
@@ -55,10 +55,10 @@ static void add_incarnation(struct aa *a, const struct aa_node *like, bool retir
 		}
 }
 
-bool node_rows_load(struct aa *a, struct bytes row)
+bool node_rows_load(struct autoadmin *a, struct bytes row)
 {
 	struct bytes name, zone, addr, wanted = BYTES_NONE;
-	struct aa_node like = { 0 };
+	struct autoadmin_node like = { 0 };
 	uint64_t number, incarnation;
 	struct value retired, forced;
 

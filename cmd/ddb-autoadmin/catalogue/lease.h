@@ -10,11 +10,11 @@
 #ifndef AUTOADMIN_LEASE_H
 #define AUTOADMIN_LEASE_H
 
-#include "catalog/catalogue.h"
+#include "catalogue/catalogue.h"
 
 struct lease {
-	void (*acquired)(struct aa *a); /* the catalogue is to be read now */
-	void (*lost)(struct aa *a);     /* what was read from it is to be forgotten */
+	void (*acquired)(struct autoadmin *a); /* the catalogue is to be read now */
+	void (*lost)(struct autoadmin *a);     /* what was read from it is to be forgotten */
 	uint64_t epoch, until_ms;
 	bool held;          /* as far as we know; it may have run out */
 	bool loaded;        /* the catalogue was read in this epoch ... */
@@ -27,14 +27,15 @@ struct lease {
 	} other;                  /* another autoadmin's, as last seen */
 };
 
-void lease_tick(struct aa *a);
-bool lease_active(const struct aa *a);                  /* held, loaded, and not run out by our clock */
-bool lease_is_held(const struct aa *a, uint64_t epoch); /* still in this epoch */
-void lease_lost(struct aa *a); /* give it up: another autoadmin may have it, or our copy of the catalogue is in doubt */
-void lease_doubt(struct aa *a); /* renew it now, to learn whether it is still ours */
+void lease_tick(struct autoadmin *a);
+bool lease_active(const struct autoadmin *a);                  /* held, loaded, and not run out by our clock */
+bool lease_is_held(const struct autoadmin *a, uint64_t epoch); /* still in this epoch */
+void lease_lost(
+	struct autoadmin *a); /* give it up: another autoadmin may have it, or our copy of the catalogue is in doubt */
+void lease_doubt(struct autoadmin *a); /* renew it now, to learn whether it is still ours */
 
 /* A write that is carried out only in our epoch.  Otherwise the lease is lost, and done gets RESULT_FENCED. */
-void lease_begin_write(struct aa *a, struct catalogue_write *w);
-void lease_commit(struct aa *a, struct catalogue_write *w, void (*done)(void *arg, enum result r), void *arg);
+void lease_begin_write(struct autoadmin *a, struct catalogue_write *w);
+void lease_commit(struct autoadmin *a, struct catalogue_write *w, void (*done)(void *arg, enum result r), void *arg);
 
 #endif

@@ -38,7 +38,7 @@
 #include <sys/queue.h>
 
 #include "base/metrics.h"
-#include "env/aa.h"
+#include "env/autoadmin.h"
 #include "proto/result.h"
 
 #define CATALOGUE_OPS_MAX 100 /* operations of one write (messages.def) */
@@ -63,29 +63,30 @@ struct catalogue_write {
 	size_t n;
 };
 
-void catalogue_init(struct aa *a);
-void catalogue_tick(struct aa *a);
-uint64_t catalogue_tick_at(const struct aa *a); /* of the next retry; UINT64_MAX: none waits */
-void catalogue_stop(struct aa *a);              /* requests that wait for a retry end as UNAVAILABLE */
-void catalogue_fini(struct aa *a);              /* after all requests have ended */
+void catalogue_init(struct autoadmin *a);
+void catalogue_tick(struct autoadmin *a);
+uint64_t catalogue_tick_at(const struct autoadmin *a); /* of the next retry; UINT64_MAX: none waits */
+void catalogue_stop(struct autoadmin *a);              /* requests that wait for a retry end as UNAVAILABLE */
+void catalogue_fini(struct autoadmin *a);              /* after all requests have ended */
 
 /* Begin w with a condition on one row.  If it does not hold, the write ends as RESULT_FENCED. */
-void catalogue_fence(struct aa *a, struct catalogue_write *w, const char *pk, const char *sk, const char *condition,
-                     struct catalogue_value value);
+void catalogue_fence(struct autoadmin *a, struct catalogue_write *w, const char *pk, const char *sk,
+                     const char *condition, struct catalogue_value value);
 /* Begin a row in a->build.  The caller adds the other attributes, then calls catalogue_put. */
-struct item_build *catalogue_row(struct aa *a, const char *pk, struct bytes sk);
-void catalogue_put(struct aa *a, struct catalogue_write *w, const char *condition); /* an expression, or NULL */
-void catalogue_delete(struct aa *a, struct catalogue_write *w, const char *pk, struct bytes sk);
+struct item_build *catalogue_row(struct autoadmin *a, const char *pk, struct bytes sk);
+void catalogue_put(struct autoadmin *a, struct catalogue_write *w, const char *condition); /* an expression, or NULL */
+void catalogue_delete(struct autoadmin *a, struct catalogue_write *w, const char *pk, struct bytes sk);
 /* Send and free w, which began with a fence.  With RESULT_UNKNOWN it may have been carried out; else only with OK. */
-void catalogue_commit(struct aa *a, struct catalogue_write *w, void (*done)(void *arg, enum result r), void *arg);
+void catalogue_commit(struct autoadmin *a, struct catalogue_write *w, void (*done)(void *arg, enum result r),
+                      void *arg);
 
 /* Update one row.  done gets the new row, or with CONDITION_FAILED the unchanged one. */
-void catalogue_update(struct aa *a, const char *pk, const char *sk, const char *update, const char *condition,
+void catalogue_update(struct autoadmin *a, const char *pk, const char *sk, const char *update, const char *condition,
                       const struct catalogue_value *values, size_t n,
                       void (*done)(void *arg, enum result r, struct bytes row), void *arg);
 /* Call each for every row, in key order, then done once. */
-void catalogue_scan(struct aa *a, void (*each)(void *arg, struct bytes row), void (*done)(void *arg, enum result r),
-                    void *arg);
+void catalogue_scan(struct autoadmin *a, void (*each)(void *arg, struct bytes row),
+                    void (*done)(void *arg, enum result r), void *arg);
 
 /* An attribute of a row or map.  False: it is missing, or has another type. */
 bool catalogue_u64(struct bytes row, const char *name, uint64_t *out);

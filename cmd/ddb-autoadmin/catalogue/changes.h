@@ -7,7 +7,7 @@
 #ifndef AUTOADMIN_CHANGES_H
 #define AUTOADMIN_CHANGES_H
 
-#include "catalog/catalogue.h"
+#include "catalogue/catalogue.h"
 #include "data/index.h"
 
 #define CHANGES_WAITING_MAX 1024
@@ -16,7 +16,7 @@
 #define CHANGES_OPS_MAX (2 + 2 * INDEX_TABLES_MAX + CHANGES_SPLITS_MAX)
 
 /* The last numbers given out. */
-struct aa_counters {
+struct autoadmin_counters {
 	uint64_t table, group, incarnation, version;
 };
 
@@ -36,9 +36,9 @@ struct change {
 	/*
 	 * Add at most CHANGES_OPS_MAX operations.  False: there is nothing to write; build has answered and freed arg.
 	 */
-	bool (*build)(struct aa *a, void *arg, struct catalogue_write *w);
+	bool (*build)(struct autoadmin *a, void *arg, struct catalogue_write *w);
 	/* With RESULT_OK, apply the change to the state.  Frees arg.  May be called without build before it. */
-	void (*done)(struct aa *a, void *arg, enum result r);
+	void (*done)(struct autoadmin *a, void *arg, enum result r);
 	void *arg;
 	/* private */
 	struct change *next;
@@ -46,22 +46,22 @@ struct change {
 };
 
 struct changes {
-	struct aa_counters counters; /* as committed */
-	struct aa_counters next;     /* after the write that is being built */
-	struct tables_new *making;   /* the tables which that write creates */
+	struct autoadmin_counters counters; /* as committed */
+	struct autoadmin_counters next;     /* after the write that is being built */
+	struct tables_new *making;          /* the tables which that write creates */
 	struct change *waiting, **end;
 	size_t nwaiting;
 	bool writing;
 };
 
-void changes_init(struct aa *a);
-bool changes_queue(struct aa *a, const struct change *change); /* copies it; false: too many wait */
-void changes_run(struct aa *a);                                /* begin the next write, if that is possible */
-void changes_abandon(struct aa *a);                            /* end all that wait, as RESULT_NOT_READY */
+void changes_init(struct autoadmin *a);
+bool changes_queue(struct autoadmin *a, const struct change *change); /* copies it; false: too many wait */
+void changes_run(struct autoadmin *a);                                /* begin the next write, if that is possible */
+void changes_abandon(struct autoadmin *a);                            /* end all that wait, as RESULT_NOT_READY */
 /* The first write of a new catalogue, ahead of the queue. */
-void changes_write_first(struct aa *a, const struct change *change);
+void changes_write_first(struct autoadmin *a, const struct change *change);
 
-bool changes_load(struct aa *a, struct bytes row); /* the counters */
-void changes_clear(struct aa *a);
+bool changes_load(struct autoadmin *a, struct bytes row); /* the counters */
+void changes_clear(struct autoadmin *a);
 
 #endif

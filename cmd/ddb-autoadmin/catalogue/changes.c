@@ -1,9 +1,9 @@
-#include "catalog/changes.h"
+#include "catalogue/changes.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalog/lease.h"
+#include "catalogue/lease.h"
 #include "data/attr.h"
 #include "data/catalogue.h"
 #include "data/catalogue_rows.h"
@@ -19,18 +19,18 @@
  * next.
  */
 struct commit {
-	struct aa *a;
+	struct autoadmin *a;
 	uint64_t epoch;
-	struct aa_counters counters;
+	struct autoadmin_counters counters;
 	struct change *batch;
 };
 
-void changes_init(struct aa *a)
+void changes_init(struct autoadmin *a)
 {
 	a->changes->end = &a->changes->waiting;
 }
 
-bool changes_load(struct aa *a, struct bytes row)
+bool changes_load(struct autoadmin *a, struct bytes row)
 {
 	return catalogue_u64(row, "table", &a->changes->counters.table) &&
 	       catalogue_u64(row, "group", &a->changes->counters.group) &&
@@ -38,12 +38,12 @@ bool changes_load(struct aa *a, struct bytes row)
 	       catalogue_u64(row, "version", &a->changes->counters.version);
 }
 
-void changes_clear(struct aa *a)
+void changes_clear(struct autoadmin *a)
 {
-	a->changes->counters = (struct aa_counters){ 0 };
+	a->changes->counters = (struct autoadmin_counters){ 0 };
 }
 
-static void put_counters(struct aa *a, struct catalogue_write *w, const struct aa_counters *c)
+static void put_counters(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_counters *c)
 {
 	catalogue_rows_counters(&a->build, c->table, c->group, c->incarnation, c->version);
 	catalogue_put(a, w, NULL);
@@ -52,7 +52,7 @@ static void put_counters(struct aa *a, struct catalogue_write *w, const struct a
 static void on_write_ended(void *arg, enum result r)
 {
 	struct commit *c = arg;
-	struct aa *a = c->a;
+	struct autoadmin *a = c->a;
 	bool ours = lease_is_held(a, c->epoch);
 	struct change *j;
 
@@ -78,7 +78,7 @@ static void on_write_ended(void *arg, enum result r)
 	changes_run(a);
 }
 
-static void commit_write(struct aa *a, struct catalogue_write *w, struct change *batch)
+static void commit_write(struct autoadmin *a, struct catalogue_write *w, struct change *batch)
 {
 	struct commit *c = mem_new(sizeof *c);
 
@@ -87,7 +87,7 @@ static void commit_write(struct aa *a, struct catalogue_write *w, struct change 
 	lease_commit(a, w, on_write_ended, c);
 }
 
-static struct change *dequeue_change(struct aa *a, struct change **at)
+static struct change *dequeue_change(struct autoadmin *a, struct change **at)
 {
 	struct change *j = *at;
 
@@ -99,7 +99,7 @@ static struct change *dequeue_change(struct aa *a, struct change **at)
 	return j;
 }
 
-static bool zone_has_node_up(const struct aa *a, const char *zone)
+static bool zone_has_node_up(const struct autoadmin *a, const char *zone)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (node_is_up(a->nodes->v[i]) && strcmp(a->nodes->v[i]->zone, zone) == 0)
@@ -108,7 +108,7 @@ static bool zone_has_node_up(const struct aa *a, const char *zone)
 }
 
 /* A standby has seen the node die with the autoadmin that it replaces, and clients have waited for the lease. */
-static bool is_long_gone(const struct aa *a, const struct aa_node *n)
+static bool is_long_gone(const struct autoadmin *a, const struct autoadmin_node *n)
 {
 	return n->left_at != 0 && a->now >= n->left_at + ARRIVE_MS_MAX;
 }
@@ -117,12 +117,12 @@ static bool is_long_gone(const struct aa *a, const struct aa_node *n)
  * This epoch has just begun, and no node of some zone has connected yet.  Or there are two zones, and no report says
  * yet whether the catalogue has a replica in both, as new tables then do.
  */
-static bool nodes_are_arriving(const struct aa *a)
+static bool nodes_are_arriving(const struct autoadmin *a)
 {
 	if (a->now >= a->lease->loaded_at + ARRIVE_MS_MAX)
 		return false;
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		const struct aa_node *n = a->nodes->v[i];
+		const struct autoadmin_node *n = a->nodes->v[i];
 
 		if (node_has_joined(n) && !is_long_gone(a, n) && !zone_has_node_up(a, n->zone))
 			return true;
@@ -134,7 +134,7 @@ static bool nodes_are_arriving(const struct aa *a)
  * The first change that can be done now.  A new table would be placed badly while a zone seems to have no node, only
  * because none has connected yet; that node may itself wait for a change, to join.
  */
-static struct change **next_change(struct aa *a)
+static struct change **next_change(struct autoadmin *a)
 {
 	bool arriving = nodes_are_arriving(a);
 	struct change **at = &a->changes->waiting;
@@ -145,10 +145,10 @@ static struct change **next_change(struct aa *a)
 }
 
 /* Adds a change to w.  False: the change is over without a write. */
-static bool build_change(struct aa *a, struct change *j, struct catalogue_write *w)
+static bool build_change(struct autoadmin *a, struct change *j, struct catalogue_write *w)
 {
 	struct tables_new *making = a->changes->making;
-	struct aa_counters next = a->changes->next;
+	struct autoadmin_counters next = a->changes->next;
 	size_t bytes = w->ops.n, n = w->n;
 
 	if (a->now - j->queued_at > WAIT_MS_MAX)
@@ -175,7 +175,7 @@ static bool fits_in_write(const struct change *j, const struct change *batch, co
 	return true;
 }
 
-static void write_changes(struct aa *a)
+static void write_changes(struct autoadmin *a)
 {
 	struct change *batch = NULL, **end = &batch;
 	struct catalogue_write w;
@@ -201,14 +201,14 @@ static void write_changes(struct aa *a)
 		buf_fini(&w.ops);
 }
 
-void changes_run(struct aa *a)
+void changes_run(struct autoadmin *a)
 {
 	/* A write is built only when the one before is finished.  Otherwise ids would be given out twice. */
 	while (!a->changes->writing && a->lease->loaded && a->lease->held && *next_change(a) != NULL)
 		write_changes(a);
 }
 
-void changes_abandon(struct aa *a)
+void changes_abandon(struct autoadmin *a)
 {
 	while (a->changes->waiting != NULL) {
 		struct change *j = dequeue_change(a, &a->changes->waiting);
@@ -218,7 +218,7 @@ void changes_abandon(struct aa *a)
 	}
 }
 
-bool changes_queue(struct aa *a, const struct change *change)
+bool changes_queue(struct autoadmin *a, const struct change *change)
 {
 	struct change *j;
 
@@ -234,12 +234,13 @@ bool changes_queue(struct aa *a, const struct change *change)
 	return true;
 }
 
-void changes_write_first(struct aa *a, const struct change *change)
+void changes_write_first(struct autoadmin *a, const struct change *change)
 {
 	struct catalogue_write w;
 
 	a->changes->writing = true;
-	a->changes->next = (struct aa_counters){ .table = CATALOGUE_TABLE, .group = CATALOGUE_GROUP, .version = 1 };
+	a->changes->next =
+		(struct autoadmin_counters){ .table = CATALOGUE_TABLE, .group = CATALOGUE_GROUP, .version = 1 };
 	lease_begin_write(a, &w);
 	change->build(a, change->arg, &w);
 	commit_write(a, &w, mem_copy(change, sizeof *change));

@@ -2,12 +2,12 @@
 #ifndef AUTOADMIN_SPLIT_ROWS_H
 #define AUTOADMIN_SPLIT_ROWS_H
 
-#include "catalog/state.h"
+#include "catalogue/state.h"
 
 enum split_reason { SPLIT_UNKNOWN, SPLIT_ASKED, SPLIT_SIZE, SPLIT_CAP, SPLIT_HEAT, SPLIT_WARM };
 
-struct aa_split {
-	struct aa_split *next;
+struct autoadmin_split {
+	struct autoadmin_split *next;
 	/* As in the catalogue. */
 	uint64_t child, group, table, token; /* table: its id */
 	struct bytes name;                   /* owned: the table's */
@@ -24,25 +24,28 @@ struct aa_split {
 };
 
 struct split_rows {
-	struct aa_split *pending; /* oldest first */
-	struct aa_split *queued;  /* their rows are not written yet; one has a child once it is in a write */
+	struct autoadmin_split *pending; /* oldest first */
+	struct autoadmin_split *queued;  /* their rows are not written yet; one has a child once it is in a write */
 };
 
 /* Lists of splits. */
-struct aa_split **split_rows_find(struct aa_split **at, uint64_t child); /* the link to it, or the NULL at the end */
-void split_rows_append(struct aa_split **at, struct aa_split *s);
-size_t split_rows_count(const struct aa_split *s);
-void split_rows_unlink(struct aa_split **at); /* and free */
+struct autoadmin_split **split_rows_find(struct autoadmin_split **at,
+                                         uint64_t child); /* the link to it, or the NULL at the end */
+void split_rows_append(struct autoadmin_split **at, struct autoadmin_split *s);
+size_t split_rows_count(const struct autoadmin_split *s);
+void split_rows_unlink(struct autoadmin_split **at); /* and free */
 
-void split_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_split *s);
-void split_rows_delete(struct aa *a, struct catalogue_write *w, uint64_t child);
-bool split_rows_load(struct aa *a, struct bytes row);
+void split_rows_put(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_split *s);
+void split_rows_delete(struct autoadmin *a, struct catalogue_write *w, uint64_t child);
+bool split_rows_load(struct autoadmin *a, struct bytes row);
 
 /* w deletes t, so its splits end: their rows go, and d gets their groups.  split_rows_forget follows the write. */
-void split_rows_drop(struct aa *a, struct catalogue_write *w, struct aa_drop *d, const struct aa_table *t);
-void split_rows_forget(struct aa *a, const struct aa_table *t);
+void split_rows_drop(struct autoadmin *a, struct catalogue_write *w, struct autoadmin_drop *d,
+                     const struct autoadmin_table *t);
+void split_rows_forget(struct autoadmin *a, const struct autoadmin_table *t);
 /* w gives t another name, and its splits go on.  split_rows_renamed follows the write. */
-void split_rows_rename(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct bytes name);
-void split_rows_renamed(struct aa *a, const struct aa_table *t, struct bytes name);
+void split_rows_rename(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_table *t,
+                       struct bytes name);
+void split_rows_renamed(struct autoadmin *a, const struct autoadmin_table *t, struct bytes name);
 
 #endif

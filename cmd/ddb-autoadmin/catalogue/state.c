@@ -1,4 +1,4 @@
-#include "catalog/state.h"
+#include "catalogue/state.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -9,10 +9,10 @@
 #include "data/lineage.h"
 #include "nodes/replicas.h"
 
-void state_init(struct aa *a)
+void state_init(struct autoadmin *a)
 {
 	const struct cluster *c = a->options.cluster;
-	struct aa_partition *p = &a->state->catalogue;
+	struct autoadmin_partition *p = &a->state->catalogue;
 
 	TAILQ_INIT(&a->state->due);
 	p->group = CATALOGUE_GROUP;
@@ -22,25 +22,25 @@ void state_init(struct aa *a)
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-struct aa_table *state_table(const struct aa *a, struct bytes name)
+struct autoadmin_table *state_table(const struct autoadmin *a, struct bytes name)
 {
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	HASH_FIND(hh, a->state->tables, name.p, name.n, t);
 	return t;
 }
 
-struct aa_table *state_global(const struct aa *a, uint64_t id)
+struct autoadmin_table *state_global(const struct autoadmin *a, uint64_t id)
 {
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	HASH_FIND(of_globals, a->state->globals, &id, sizeof id, t);
 	return t;
 }
 
-struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const struct aa_table **of)
+struct autoadmin_partition *state_partition_of(struct autoadmin *a, uint64_t group, const struct autoadmin_table **of)
 {
-	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
 			if (t->part[i].group == group) {
 				*of = t;
@@ -50,17 +50,19 @@ struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const stru
 	return a->state->catalogue.group == group ? &a->state->catalogue : NULL;
 }
 
-struct aa_table *state_newest(const struct aa *a)
+struct autoadmin_table *state_newest(const struct autoadmin *a)
 {
-	const struct aa_table *first = a->state->tables;
+	const struct autoadmin_table *first = a->state->tables;
 
 	return first != NULL ? ELMT_FROM_HH(first->hh.tbl, first->hh.tbl->tail) : NULL;
 }
 
 /* The table of a new index is among the newest. */
-struct aa_table *state_owner(const struct aa *a, const struct aa_table *rows, const struct index **index)
+struct autoadmin_table *state_owner(const struct autoadmin *a, const struct autoadmin_table *rows,
+                                    const struct index **index)
 {
-	for (struct aa_table *t = state_is_hidden(rows->t.name) ? state_newest(a) : NULL; t != NULL; t = t->hh.prev)
+	for (struct autoadmin_table *t = state_is_hidden(rows->t.name) ? state_newest(a) : NULL; t != NULL;
+	     t = t->hh.prev)
 		for (size_t i = 0; i < t->indexes.n; i++) {
 			if (!bytes_eq(t->indexes.v[i].table, rows->t.name))
 				continue;
@@ -71,10 +73,10 @@ struct aa_table *state_owner(const struct aa *a, const struct aa_table *rows, co
 	return NULL;
 }
 
-void state_describe(const struct aa *a, const struct aa_table *t, struct buf *out)
+void state_describe(const struct autoadmin *a, const struct autoadmin_table *t, struct buf *out)
 {
 	const struct index *index;
-	const struct aa_table *owner = state_owner(a, t, &index);
+	const struct autoadmin_table *owner = state_owner(a, t, &index);
 
 	if (owner != NULL)
 		buf_fmt(out, "index %.*s of ", BYTES_ARG(index->name));
@@ -93,7 +95,7 @@ struct bytes state_deleted_name(struct bytes definition)
 	return attr_s(definition, "DeletedTable", &name) ? name : BYTES_NONE;
 }
 
-bool state_indexes_changing(const struct aa_table *t)
+bool state_indexes_changing(const struct autoadmin_table *t)
 {
 	for (size_t i = 0; i < t->indexes.n; i++)
 		if (t->indexes.v[i].status == INDEX_CREATING || t->indexes.v[i].status == INDEX_DELETING)
@@ -101,20 +103,20 @@ bool state_indexes_changing(const struct aa_table *t)
 	return false;
 }
 
-bool state_is_filling(const struct aa_table *t)
+bool state_is_filling(const struct autoadmin_table *t)
 {
 	return t->global != NULL && global_self(t->global)->state == GLOBAL_CREATING;
 }
 
-bool state_is_archived(const struct aa_table *t, bool all)
+bool state_is_archived(const struct autoadmin_table *t, bool all)
 {
 	return t->t.recovery || (all && !state_is_hidden(t->t.name));
 }
 
-void state_partitions(const struct aa_table *t, struct buf *out)
+void state_partitions(const struct autoadmin_table *t, struct buf *out)
 {
 	for (size_t i = 0; i < t->nparts; i++) {
-		const struct aa_partition *p = &t->part[i];
+		const struct autoadmin_partition *p = &t->part[i];
 		struct buf members = { 0 };
 
 		for (uint32_t j = 0; j < p->nmembers; j++)
@@ -131,7 +133,7 @@ void state_partitions(const struct aa_table *t, struct buf *out)
 	}
 }
 
-void state_count(const struct aa *a, const struct aa_table *t, uint64_t *rows, uint64_t *bytes)
+void state_count(const struct autoadmin *a, const struct autoadmin_table *t, uint64_t *rows, uint64_t *bytes)
 {
 	*rows = *bytes = 0;
 	for (size_t i = 0; i < t->nparts; i++) {
@@ -146,7 +148,7 @@ void state_count(const struct aa *a, const struct aa_table *t, uint64_t *rows, u
 
 /* --- changing tables in memory ------------------------------------------------------------------------------------ */
 
-static void forget_members(struct aa *a, struct aa_table *t)
+static void forget_members(struct autoadmin *a, struct autoadmin_table *t)
 {
 	if (t->global != NULL)
 		HASH_DELETE(of_globals, a->state->globals, t);
@@ -155,7 +157,7 @@ static void forget_members(struct aa *a, struct aa_table *t)
 }
 
 /* After each change of the definition, into which the members point. */
-static void read_members(struct aa *a, struct aa_table *t)
+static void read_members(struct autoadmin *a, struct autoadmin_table *t)
 {
 	struct global g;
 
@@ -169,7 +171,7 @@ static void read_members(struct aa *a, struct aa_table *t)
 	}
 }
 
-static void free_table(struct aa_table *t)
+static void free_table(struct autoadmin_table *t)
 {
 	for (size_t i = 0; i < t->nparts; i++) {
 		free((void *)t->part[i].low.p);
@@ -182,7 +184,7 @@ static void free_table(struct aa_table *t)
 	free(t);
 }
 
-static struct aa_appointed *find_appointed(const struct state *s, uint32_t incarnation)
+static struct autoadmin_appointed *find_appointed(const struct state *s, uint32_t incarnation)
 {
 	for (size_t i = 0; i < s->nappointed; i++)
 		if (s->appointed[i].incarnation == incarnation)
@@ -190,36 +192,36 @@ static struct aa_appointed *find_appointed(const struct state *s, uint32_t incar
 	return NULL;
 }
 
-uint32_t state_appointed(const struct aa *a, uint32_t incarnation)
+uint32_t state_appointed(const struct autoadmin *a, uint32_t incarnation)
 {
-	const struct aa_appointed *x = find_appointed(a->state, incarnation);
+	const struct autoadmin_appointed *x = find_appointed(a->state, incarnation);
 
 	return x != NULL ? x->partitions : 0;
 }
 
-static void count_partition(struct state *s, const struct aa_table *t, const struct aa_partition *p)
+static void count_partition(struct state *s, const struct autoadmin_table *t, const struct autoadmin_partition *p)
 {
-	struct aa_appointed *x = find_appointed(s, p->member[0]);
+	struct autoadmin_appointed *x = find_appointed(s, p->member[0]);
 
 	s->partitions += !t->deleted;
 	if (x != NULL)
 		x->partitions++;
 	else
-		MEM_PUSH(s->appointed, s->nappointed, (struct aa_appointed){ p->member[0], 1 });
+		MEM_PUSH(s->appointed, s->nappointed, (struct autoadmin_appointed){ p->member[0], 1 });
 }
 
-static void uncount_partition(struct state *s, const struct aa_table *t, const struct aa_partition *p)
+static void uncount_partition(struct state *s, const struct autoadmin_table *t, const struct autoadmin_partition *p)
 {
-	struct aa_appointed *x = find_appointed(s, p->member[0]);
+	struct autoadmin_appointed *x = find_appointed(s, p->member[0]);
 
 	s->partitions -= !t->deleted;
 	if (--x->partitions == 0)
 		*x = s->appointed[--s->nappointed];
 }
 
-static bool add_partition(struct aa *a, struct aa_table *t, const struct msg_partition *m)
+static bool add_partition(struct autoadmin *a, struct autoadmin_table *t, const struct msg_partition *m)
 {
-	struct aa_partition p;
+	struct autoadmin_partition p;
 	struct lineage l;
 
 	if (t->nparts == PARTITIONS_PER_TABLE_MAX || !partition_from_message(m, &p))
@@ -233,9 +235,9 @@ static bool add_partition(struct aa *a, struct aa_table *t, const struct msg_par
 	return true;
 }
 
-struct aa_table *state_add_table(struct aa *a, struct bytes definition, struct bytes partitions)
+struct autoadmin_table *state_add_table(struct autoadmin *a, struct bytes definition, struct bytes partitions)
 {
-	struct aa_table *t = mem_new(sizeof *t);
+	struct autoadmin_table *t = mem_new(sizeof *t);
 	struct bytes part;
 	bool ok = table_init(&t->t, definition) && index_set_init(&t->indexes, definition);
 
@@ -259,7 +261,7 @@ struct aa_table *state_add_table(struct aa *a, struct bytes definition, struct b
 	return t;
 }
 
-void state_set_serving(struct aa *a, struct aa_table *t, bool serving)
+void state_set_serving(struct autoadmin *a, struct autoadmin_table *t, bool serving)
 {
 	a->state->creating -= serving && !t->serving;
 	a->state->creating += !serving && t->serving;
@@ -267,7 +269,7 @@ void state_set_serving(struct aa *a, struct aa_table *t, bool serving)
 	t->serving = serving;
 }
 
-void state_redefine_table(struct aa *a, struct aa_table *t, struct table *new)
+void state_redefine_table(struct autoadmin *a, struct autoadmin_table *t, struct table *new)
 {
 	HASH_DEL(a->state->tables, t); /* the hash key points into the old definition */
 	table_fini(&t->t);
@@ -281,7 +283,7 @@ void state_redefine_table(struct aa *a, struct aa_table *t, struct table *new)
 	read_members(a, t);
 }
 
-void state_remove_table(struct aa *a, struct aa_table *t)
+void state_remove_table(struct autoadmin *a, struct autoadmin_table *t)
 {
 	state_set_serving(a, t, true);
 	if (t->due)
@@ -294,16 +296,16 @@ void state_remove_table(struct aa *a, struct aa_table *t)
 	free_table(t);
 }
 
-void state_mark_due(struct aa *a, struct aa_table *t)
+void state_mark_due(struct autoadmin *a, struct autoadmin_table *t)
 {
 	if (!t->due)
 		TAILQ_INSERT_TAIL(&a->state->due, t, of_due);
 	t->due = true;
 }
 
-struct aa_table *state_take_due(struct aa *a)
+struct autoadmin_table *state_take_due(struct autoadmin *a)
 {
-	struct aa_table *t = TAILQ_FIRST(&a->state->due);
+	struct autoadmin_table *t = TAILQ_FIRST(&a->state->due);
 
 	if (t != NULL) {
 		TAILQ_REMOVE(&a->state->due, t, of_due);
@@ -312,9 +314,10 @@ struct aa_table *state_take_due(struct aa *a)
 	return t;
 }
 
-struct aa_partition *state_split_partitions(const struct aa_table *t, size_t at, const struct aa_partition *child)
+struct autoadmin_partition *state_split_partitions(const struct autoadmin_table *t, size_t at,
+                                                   const struct autoadmin_partition *child)
 {
-	struct aa_partition *v = mem_new((t->nparts + 1) * sizeof *v);
+	struct autoadmin_partition *v = mem_new((t->nparts + 1) * sizeof *v);
 
 	memcpy(v, t->part, (at + 1) * sizeof *v);
 	memcpy(v + at + 2, t->part + at + 1, (t->nparts - at - 1) * sizeof *v);
@@ -324,9 +327,10 @@ struct aa_partition *state_split_partitions(const struct aa_table *t, size_t at,
 	return v;
 }
 
-void state_split_table(struct aa *a, struct aa_table *t, size_t at, const struct aa_partition *child)
+void state_split_table(struct autoadmin *a, struct autoadmin_table *t, size_t at,
+                       const struct autoadmin_partition *child)
 {
-	struct aa_partition *parts = state_split_partitions(t, at, child);
+	struct autoadmin_partition *parts = state_split_partitions(t, at, child);
 
 	free((void *)t->part[at].high.p);
 	parts[at].high = bytes_copy(child->low);
@@ -340,14 +344,15 @@ void state_split_table(struct aa *a, struct aa_table *t, size_t at, const struct
 
 /* --- rows of tables ----------------------------------------------------------------------------------------------- */
 
-void state_put_table(struct aa *a, struct catalogue_write *w, struct bytes name, struct bytes definition,
+void state_put_table(struct autoadmin *a, struct catalogue_write *w, struct bytes name, struct bytes definition,
                      struct bytes partitions, const char *condition)
 {
 	catalogue_rows_table(&a->build, name, definition, partitions);
 	catalogue_put(a, w, condition);
 }
 
-void state_put_definition(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct bytes definition)
+void state_put_definition(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_table *t,
+                          struct bytes definition)
 {
 	struct buf partitions = { 0 };
 
@@ -357,10 +362,10 @@ void state_put_definition(struct aa *a, struct catalogue_write *w, const struct 
 }
 
 /* The table is taken to be serving until all nodes have reported their groups (check_table in reconcile.c). */
-bool state_load_table(struct aa *a, struct bytes row)
+bool state_load_table(struct autoadmin *a, struct bytes row)
 {
 	struct bytes definition, partitions;
-	struct aa_table *t;
+	struct autoadmin_table *t;
 
 	if (!catalogue_bytes(row, "definition", ITEM_B, &definition) ||
 	    !catalogue_bytes(row, "partitions", ITEM_B, &partitions))
@@ -371,9 +376,9 @@ bool state_load_table(struct aa *a, struct bytes row)
 	return t != NULL;
 }
 
-void state_clear_tables(struct aa *a)
+void state_clear_tables(struct autoadmin *a)
 {
-	struct aa_table *t, *next;
+	struct autoadmin_table *t, *next;
 
 	HASH_ITER(hh, a->state->tables, t, next)
 		state_remove_table(a, t);
@@ -383,7 +388,7 @@ void state_clear_tables(struct aa *a)
 
 /* --- groups that wait to be dropped ------------------------------------------------------------------------------- */
 
-void state_add_drop(struct aa *a, struct aa_drop *d)
+void state_add_drop(struct autoadmin *a, struct autoadmin_drop *d)
 {
 	d->since = a->now;
 	d->due = true;
@@ -391,34 +396,34 @@ void state_add_drop(struct aa *a, struct aa_drop *d)
 	a->state->drops = d;
 }
 
-void state_free_drop(struct aa_drop *d)
+void state_free_drop(struct autoadmin_drop *d)
 {
 	if (d != NULL)
 		free(d->group);
 	free(d);
 }
 
-bool state_load_drop(struct aa *a, struct bytes row)
+bool state_load_drop(struct autoadmin *a, struct bytes row)
 {
 	struct bytes groups;
-	struct aa_drop *d;
+	struct autoadmin_drop *d;
 	uint64_t table;
 
 	if (!catalogue_sort_number(row, &table) || !catalogue_bytes(row, "groups", ITEM_B, &groups) ||
 	    groups.n % 8 != 0)
 		return false;
 	d = mem_new(sizeof *d);
-	*d = (struct aa_drop){ .table = table, .group = mem_new(groups.n), .n = groups.n / 8 };
+	*d = (struct autoadmin_drop){ .table = table, .group = mem_new(groups.n), .n = groups.n / 8 };
 	for (size_t i = 0; i < d->n; i++)
 		d->group[i] = load_u64(groups.p + 8 * i);
 	state_add_drop(a, d);
 	return true;
 }
 
-void state_clear_drops(struct aa *a)
+void state_clear_drops(struct autoadmin *a)
 {
 	while (a->state->drops != NULL) {
-		struct aa_drop *d = a->state->drops;
+		struct autoadmin_drop *d = a->state->drops;
 
 		a->state->drops = d->next;
 		state_free_drop(d);
