@@ -1,6 +1,6 @@
 #include "api_ops.h"
 
-#include "auth/needs/needs.h"
+#include "auth/actions/actions.h"
 #include "base/mem.h"
 #include "op/backup/op_backup.h"
 #include "op/backup/op_bulk.h"
@@ -28,7 +28,7 @@
 #include "op/vector/op_search.h"
 
 /*
- * The column after the name says which actions and resources policies must allow: a function of auth/needs/needs.h.
+ * The column after the name says which actions and resources policies must allow: a function of auth/actions/actions.h.
  * BUILT   has a function op_OP, and a list op_OP_members
  * READS   also reads members of kind OWN
  * CHECKS  also validates them
@@ -38,18 +38,18 @@
  * TESTING is no operation of the API (op/testing/op_testing.h); it is sorted by its whole name
  */
 /* clang-format off */
-#define ROW(name_, needs_, kind_, op) .name = name_, .kind = API_OP_##kind_, .run = op_##op, .needs = needs_
+#define ROW(name_, actions_, kind_, op) .name = name_, .kind = API_OP_##kind_, .run = op_##op, .actions = actions_
 #define CHECKS(name, needs, kind, op, read_, validate_) \
-	{ ROW(name, needs_##needs, kind, op), .members = op_##op##_members, .read = read_, .validate = validate_ }
+	{ ROW(name, actions_##needs, kind, op), .members = op_##op##_members, .read = read_, .validate = validate_ }
 #define READS(name, needs, kind, op, read) CHECKS(name, needs, kind, op, read, NULL)
 #define BUILT(name, needs, kind, op)       CHECKS(name, needs, kind, op, NULL, NULL)
 #define NONE(name, needs, list_) \
-	{ ROW(name, needs_##needs, CONTROL, info_none), .members = op_info_none_members, .list = list_ }
+	{ ROW(name, actions_##needs, CONTROL, info_none), .members = op_info_none_members, .list = list_ }
 #define TESTING(name, op) { ROW("ddb_Testing." name, NULL, TESTING, op) }
 #define SHAPED(name, needs, op, members_) \
-	{ ROW(name, needs_##needs, CONTROL, op), .members = members_, .shape = op_##op##_shape }
+	{ ROW(name, actions_##needs, CONTROL, op), .members = members_, .shape = op_##op##_shape }
 #define FOREIGN(service_, name, needs, op) \
-	{ ROW(service_ ":" name, needs_##needs, CONTROL, op), .members = no_members, .shape = op_##op##_shape, \
+	{ ROW(service_ ":" name, actions_##needs, CONTROL, op), .members = no_members, .shape = op_##op##_shape, \
 	  .service = service_ }
 #define SCALING "application-autoscaling"
 #define KMS     "kms"

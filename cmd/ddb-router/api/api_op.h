@@ -31,7 +31,7 @@ struct api_op {
 	enum api_op_kind kind;
 	void (*run)(struct api_req *q);
 	/* names its actions and resources (auth/gate.h).  NULL: only root may call it */
-	void (*needs)(struct api_req *q);
+	void (*actions)(struct api_req *q);
 	/* the request's members, in the order of the constraint messages; ends with API_NO_MEMBER */
 	const uint16_t *members;
 	/*

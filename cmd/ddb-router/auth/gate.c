@@ -266,8 +266,8 @@ void gate_enter(struct api_req *q)
 	if (q->gate == NULL)
 		q->gate = mem_new(sizeof *q->gate);
 	q->gated = true;
-	if (q->op->needs != NULL) {
-		q->op->needs(q);
+	if (q->op->actions != NULL) {
+		q->op->actions(q);
 		return;
 	}
 	gate_need(q, &(struct gate_need){ .action = IAM_NO_ACTION });
@@ -384,7 +384,7 @@ enum result gate_use(struct api_req *q, struct route_table *t)
 	if (!q->gated)
 		return RESULT_OK;
 	i = g->ntables > 0 && g->table->found == t ? 0 : find_table(g, namespace_strip(t->table.name));
-	if (i == g->ntables || g->refusal.n > 0) /* the first would be a bug in op->needs */
+	if (i == g->ntables || g->refusal.n > 0) /* the first would be a bug in op->actions */
 		return RESULT_ACCESS_DENIED;
 	judged = g->table[i].found;
 	if (judged != NULL && judged->table.id == t->table.id && judged->version == t->version)

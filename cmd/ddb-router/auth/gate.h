@@ -2,10 +2,10 @@
  * gate: judges a request by the policies of its caller and of its resources, before its operation runs.
  * cmd/ddb-router/auth/DESIGN, Access, has the reasons; ddb-router(8), Actions and resources, has what users see.
  *
- * gate_enter calls op->needs.  That function calls gate_need for each pair of action and resource, and then one of the
+ * gate_enter calls op->actions.  That function calls gate_need for each pair of action and resource, and then one of the
  * gate_judge functions, now or later.  If the request is malformed, it may refuse it instead.  The gate finds the
  * tables, judges each need, and calls op->run or refuses the request.
- * Does not: know operations (auth/needs/), or the rules of policies (common/iam).
+ * Does not: know operations (auth/actions/), or the rules of policies (common/iam).
  */
 #ifndef ROUTER_AUTH_GATE_H
 #define ROUTER_AUTH_GATE_H
@@ -45,7 +45,7 @@ struct gate_need {
 
 void gate_enter(struct api_req *q); /* runs the operation, if the caller may */
 
-/* --- for op->needs ------------------------------------------------------------------------------------------------ */
+/* --- for op->actions ---------------------------------------------------------------------------------------------- */
 
 void gate_need(struct api_req *q, const struct gate_need *n); /* its names are copied */
 void gate_judge(struct api_req *q);                           /* with the definitions that autoadmin has now */

@@ -83,7 +83,7 @@ static void described(uint64_t id, const char *team)
 TEST(every_operation_has_needs)
 {
 	for (const struct api_op *op = api_ops.op; op < api_ops.op + api_ops.n; op++)
-		if (op->needs == NULL && op->kind != API_OP_TESTING)
+		if (op->actions == NULL && op->kind != API_OP_TESTING)
 			CHECK_STR(op->name, "an operation with needs");
 }
 
@@ -92,7 +92,7 @@ TEST(an_operation_without_needs_is_refused_to_all_but_root)
 	struct api_op *ops = mem_copy(api_ops.op, api_ops.n * sizeof *ops);
 
 	start(POLICY(MAY("Allow", "*", "*")));
-	ops[api_op_find(&api_ops, BYTES_LIT("DescribeLimits")) - api_ops.op].needs = NULL;
+	ops[api_op_find(&api_ops, BYTES_LIT("DescribeLimits")) - api_ops.op].actions = NULL;
 	f.r.api->ops.op = ops;
 	ann_asks("DescribeLimits", "{}");
 	ends(400, "#AccessDeniedException");

@@ -1,5 +1,5 @@
 /* Planning changes a syntax tree, so a statement is parsed anew for each key that a policy asks for. */
-#include "auth/needs/needs.h"
+#include "auth/actions/actions.h"
 
 #include "api/api_arn.h"
 #include "auth/gate_values.h"
@@ -113,11 +113,11 @@ static void need_statement(struct api_req *q, const struct partiql *s, struct op
 		n.returns = bytes_str(s->returns != NULL            ? s->returns
 		                      : in_tx && given->return_item ? "ALL_OLD"
 		                                                    : "NONE");
-	needs_write(q, n, s->kind != PARTIQL_SELECT && given->return_item);
+	actions_write(q, n, s->kind != PARTIQL_SELECT && given->return_item);
 }
 
 /* A statement that cannot be parsed, or names another account's table, has no need: the operation will refuse it. */
-void needs_partiql(struct api_req *q)
+void actions_partiql(struct api_req *q)
 {
 	struct op_partiql *all = q->own;
 	struct buf err = { 0 };

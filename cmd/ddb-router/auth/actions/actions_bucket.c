@@ -1,12 +1,12 @@
 /* ddb-policy(5), BUCKETS, has the rules. */
-#include "auth/needs/needs.h"
+#include "auth/actions/actions.h"
 
 #include "auth/caller/principals.h"
 #include "auth/gate_values.h"
 #include "iam/iam_bucket.h"
 
 /* bucket: empty for any */
-static bool needs_allow(const struct api_req *q, struct bytes bucket)
+static bool actions_allow(const struct api_req *q, struct bytes bucket)
 {
 	return iam_bucket_is_confined(&q->caller->policies) || principals_name_bucket(q->r->principals, bucket);
 }
@@ -25,7 +25,7 @@ static void need_objects(struct api_req *q, enum iam_action action, struct bytes
 		bucket = BYTES_NONE;
 	buf_u8(&path, '*');
 	gate_need(q, &(struct gate_need){
-			     .action = action, .bucket = buf_view(&path), .only_deny = !needs_allow(q, bucket) });
+			     .action = action, .bucket = buf_view(&path), .only_deny = !actions_allow(q, bucket) });
 	buf_fini(&path);
 }
 
@@ -36,7 +36,7 @@ static void list_values(struct gate_values *v, enum iam_key key, void *arg)
 		gate_values_add(v, v->q->m[API_S3_KEY_PREFIX].s);
 }
 
-void needs_bucket_read(struct api_req *q)
+void actions_bucket_read(struct api_req *q)
 {
 	struct bytes bucket = q->m[API_S3_BUCKET].s;
 
@@ -45,7 +45,7 @@ void needs_bucket_read(struct api_req *q)
 			     .action = IAM_LIST_BUCKET, .bucket = bucket, .only_deny = true, .values = list_values });
 }
 
-void needs_bucket_write(struct api_req *q, struct bytes bucket, struct bytes prefix)
+void actions_bucket_write(struct api_req *q, struct bytes bucket, struct bytes prefix)
 {
 	while (prefix.n > 0 && prefix.p[prefix.n - 1] == '/')
 		prefix.n--;

@@ -1,5 +1,5 @@
 /* Keys and attributes are taken from what the operation will execute: its items, and its compiled expressions. */
-#include "auth/needs/needs.h"
+#include "auth/actions/actions.h"
 
 #include "api/api_expr.h"
 #include "expr/expr_search.h"
@@ -12,7 +12,7 @@ static struct bytes select_of(bool projected)
 	return projected ? BYTES_LIT("SPECIFIC_ATTRIBUTES") : BYTES_LIT("ALL_ATTRIBUTES");
 }
 
-void needs_write(struct api_req *q, struct gate_need n, bool returns_on_failure)
+void actions_write(struct api_req *q, struct gate_need n, bool returns_on_failure)
 {
 	gate_need(q, &n);
 	if (!returns_on_failure || bytes_is(n.returns, "ALL_OLD"))
@@ -84,7 +84,7 @@ static struct bytes select_of_request(const struct api_req *q)
 	return q->m[API_INDEX_NAME].given && !projected ? BYTES_LIT("ALL_PROJECTED_ATTRIBUTES") : select_of(projected);
 }
 
-void needs_item(struct api_req *q)
+void actions_item(struct api_req *q)
 {
 	enum api_op_kind kind = q->op->kind;
 	struct gate_need n = { .action = api_action(q),
@@ -99,7 +99,7 @@ void needs_item(struct api_req *q)
 		gate_need(q, &n);
 	} else {
 		n.returns = q->m[API_RETURN_VALUES].given ? q->m[API_RETURN_VALUES].s : BYTES_LIT("NONE");
-		needs_write(q, n, api_is(q, API_RETURN_VALUES_ON_FAILURE, "ALL_OLD"));
+		actions_write(q, n, api_is(q, API_RETURN_VALUES_ON_FAILURE, "ALL_OLD"));
 	}
 	gate_judge_cached(q);
 }
@@ -132,7 +132,7 @@ static void search_values(struct gate_values *v, enum iam_key key, void *arg)
 	buf_fini(&err);
 }
 
-void needs_search(struct api_req *q)
+void actions_search(struct api_req *q)
 {
 	gate_need(q, &(struct gate_need){ .action = api_action(q),
 	                                  .table = q->m[API_TABLE_NAME].s,
@@ -172,7 +172,7 @@ static void batch_values(struct gate_values *v, enum iam_key key, void *arg)
 		add_batch_projection(v, t);
 }
 
-void needs_batch(struct api_req *q)
+void actions_batch(struct api_req *q)
 {
 	struct op_batch *b = q->own;
 
@@ -202,7 +202,7 @@ static void tx_values(struct gate_values *v, enum iam_key key, void *arg)
 	gate_values_add_program(v, buf_view(&i->condition_program), EXPR_KIND_CONDITION);
 }
 
-void needs_tx(struct api_req *q)
+void actions_tx(struct api_req *q)
 {
 	static const enum iam_action actions[] = {
 		[OP_TX_GET] = IAM_GET_ITEM,

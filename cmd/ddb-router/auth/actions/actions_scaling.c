@@ -3,7 +3,7 @@
 
 #include "api/api_admin.h"
 #include "auth/gate_values.h"
-#include "auth/needs/needs.h"
+#include "auth/actions/actions.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "op/scaling/op_scaling.h"
@@ -69,7 +69,7 @@ static void on_target(struct api_req *q, enum result result, const struct msg_ad
 }
 
 /* A target changes the table's capacity, so it must not be a way around the right to do that. */
-void needs_scalable(struct api_req *q)
+void actions_scalable(struct api_req *q)
 {
 	struct gate_need n = { .action = api_action(q), .values = scalable_values, .arg = q };
 	struct op_scaling_target target;
@@ -88,7 +88,7 @@ void needs_scalable(struct api_req *q)
 }
 
 /* Nor must this be a way around a Deny of UpdateTable, here or in a region whose reads it sets. */
-void needs_replica_scaling(struct api_req *q)
+void actions_replica_scaling(struct api_req *q)
 {
 	struct gate_need n = { .action = api_action(q), .table = q->m[API_TABLE_NAME].s };
 	struct bytes replicas;

@@ -1,5 +1,5 @@
 /* ddb-archive finds a job only by its whole ARN, so an id cannot be used under the name of another table. */
-#include "auth/needs/needs.h"
+#include "auth/actions/actions.h"
 
 #include <string.h>
 
@@ -38,7 +38,7 @@ static bool need_table(struct api_req *q, struct bytes arn)
 	return r == RESULT_OK;
 }
 
-void needs_job(struct api_req *q)
+void actions_job(struct api_req *q)
 {
 	bool ok = q->m[API_EXPORT_ARN].given   ? need_job(q, API_EXPORT_ARN, "export", "Export")
 	          : q->m[API_IMPORT_ARN].given ? need_job(q, API_IMPORT_ARN, "import", "Import")
@@ -48,7 +48,7 @@ void needs_job(struct api_req *q)
 		gate_judge(q);
 }
 
-void needs_backups(struct api_req *q)
+void actions_backups(struct api_req *q)
 {
 	gate_need(q, &(struct gate_need){ .action = api_action(q),
 	                                  .table = q->m[API_TABLE_NAME].given ? q->m[API_TABLE_NAME].s : BYTES_LIT("*"),
@@ -58,24 +58,24 @@ void needs_backups(struct api_req *q)
 	gate_judge(q);
 }
 
-void needs_source(struct api_req *q)
+void actions_source(struct api_req *q)
 {
 	if (!q->m[API_TABLE_ARN].given)
-		needs_tables(q);
+		actions_tables(q);
 	else if (need_table(q, q->m[API_TABLE_ARN].s))
 		gate_judge(q);
 }
 
-void needs_export(struct api_req *q)
+void actions_export(struct api_req *q)
 {
 	if (!need_table(q, q->m[API_TABLE_ARN].s))
 		return;
-	needs_bucket_write(q, q->m[API_S3_BUCKET].s, q->m[API_S3_PREFIX].s);
+	actions_bucket_write(q, q->m[API_S3_BUCKET].s, q->m[API_S3_PREFIX].s);
 	gate_judge(q);
 }
 
 /* With no source, or with two, the operation refuses the request. */
-void needs_restore(struct api_req *q)
+void actions_restore(struct api_req *q)
 {
 	static const enum iam_action on_target[] = {
 		IAM_SCAN, IAM_QUERY, IAM_GET_ITEM, IAM_PUT_ITEM, IAM_UPDATE_ITEM, IAM_DELETE_ITEM, IAM_BATCH_WRITE_ITEM
@@ -98,7 +98,7 @@ void needs_restore(struct api_req *q)
 
 /* --- bulk puts ---------------------------------------------------------------------------------------------------- */
 
-void needs_bulk(struct api_req *q)
+void actions_bulk(struct api_req *q)
 {
 	struct gate_need n = { .action = api_action(q), .kind = OP_BULK_RESOURCE };
 
@@ -109,7 +109,7 @@ void needs_bulk(struct api_req *q)
 }
 
 /* A policy that is older than bulk puts may allow "dynamodb:*", and protect items by a Deny of PutItem. */
-void needs_bulk_start(struct api_req *q)
+void actions_bulk_start(struct api_req *q)
 {
 	struct gate_need n = { .action = IAM_BULK_PUT_ITEMS,
 		               .table = q->m[API_TABLE_NAME].s,
@@ -119,11 +119,11 @@ void needs_bulk_start(struct api_req *q)
 
 	gate_need(q, &(struct gate_need){
 			     .action = IAM_START_BULK_OPERATION, .kind = OP_BULK_RESOURCE, .id = BYTES_LIT("*") });
-	needs_write(q, n, op_bulk_reports_items(q));
+	actions_write(q, n, op_bulk_reports_items(q));
 	n.action = IAM_PUT_ITEM;
 	n.only_deny = true;
-	needs_write(q, n, op_bulk_reports_items(q));
-	needs_bucket_read(q);
-	needs_bucket_write(q, bucket, prefix);
+	actions_write(q, n, op_bulk_reports_items(q));
+	actions_bucket_read(q);
+	actions_bucket_write(q, bucket, prefix);
 	gate_judge(q);
 }

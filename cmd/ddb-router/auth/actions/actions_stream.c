@@ -2,7 +2,7 @@
  * A stream outlives its table, and another table may then have the name.  Tags and policy are those of the table that
  * has the stream.  A label is never used again, so the operation cannot find another stream than the gate.
  */
-#include "auth/needs/needs.h"
+#include "auth/actions/actions.h"
 
 #include "api/api_answer.h"
 #include "api/api_arn.h"
@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "op/stream/op_stream.h"
 
-void needs_on_stream(struct api_req *q, struct bytes table, uint64_t label_ms)
+void actions_on_stream(struct api_req *q, struct bytes table, uint64_t label_ms)
 {
 	struct buf label = { 0 };
 
@@ -23,7 +23,7 @@ void needs_on_stream(struct api_req *q, struct bytes table, uint64_t label_ms)
 	buf_fini(&label);
 }
 
-void needs_streams(struct api_req *q)
+void actions_streams(struct api_req *q)
 {
 	gate_need(q, &(struct gate_need){ .action = api_action(q),
 	                                  .table = q->m[API_TABLE_NAME].given ? q->m[API_TABLE_NAME].s : BYTES_LIT("*"),
@@ -56,7 +56,7 @@ static bool read_arn(const struct api_req *q, struct op_stream_arn *out)
 	return op_stream_arn_read(i.arn, api_arn_accepted(q), out);
 }
 
-void needs_stream(struct api_req *q)
+void actions_stream(struct api_req *q)
 {
 	struct op_stream_arn arn;
 	struct route_table *t;
@@ -67,7 +67,7 @@ void needs_stream(struct api_req *q)
 		           api_op_takes(q->op, API_SHARD_ITERATOR) ? "ShardIterator" : "StreamArn");
 		return;
 	}
-	needs_on_stream(q, arn.table, arn.label_ms);
+	actions_on_stream(q, arn.table, arn.label_ms);
 	t = api_namespace_cached(q, arn.table);
 	if (t != NULL && op_stream_find(t->table.definition, arn.label_ms, clock_wall_us() / 1000, &s))
 		gate_judge_with(q, t);

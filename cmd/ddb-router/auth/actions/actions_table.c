@@ -1,4 +1,4 @@
-#include "auth/needs/needs.h"
+#include "auth/actions/actions.h"
 
 #include "api/api_arn.h"
 #include "base/mem.h"
@@ -13,29 +13,29 @@ static void need_only(struct api_req *q, struct gate_need n)
 	gate_judge(q);
 }
 
-void needs_nothing(struct api_req *q)
+void actions_nothing(struct api_req *q)
 {
 	gate_judge(q);
 }
 
-void needs_account(struct api_req *q)
+void actions_account(struct api_req *q)
 {
 	need_only(q, (struct gate_need){ .table = BYTES_NONE });
 }
 
-void needs_tables(struct api_req *q)
+void actions_tables(struct api_req *q)
 {
 	need_only(q, (struct gate_need){ .table = BYTES_LIT("*") });
 }
 
-void needs_table(struct api_req *q)
+void actions_table(struct api_req *q)
 {
 	need_only(q, (struct gate_need){ .table = q->m[API_TABLE_NAME].s,
 	                                 .kind = q->m[API_INDEX_NAME].given ? "index" : NULL,
 	                                 .id = q->m[API_INDEX_NAME].s });
 }
 
-void needs_global(struct api_req *q)
+void actions_global(struct api_req *q)
 {
 	need_only(q, (struct gate_need){ .table = q->m[API_GLOBAL_TABLE_NAME].s });
 }
@@ -62,7 +62,7 @@ static void tag_values(struct gate_values *v, enum iam_key key, void *arg)
 	}
 }
 
-void needs_create(struct api_req *q)
+void actions_create(struct api_req *q)
 {
 	struct gate_need n = { .action = api_action(q),
 		               .table = q->m[API_TABLE_NAME].s,
@@ -78,17 +78,17 @@ void needs_create(struct api_req *q)
 	if (q->m[API_RESOURCE_POLICY].given)
 		gate_need(q, &n);
 	if (q->m[API_S3_BUCKET].given)
-		needs_bucket_read(q);
+		actions_bucket_read(q);
 	gate_judge(q);
 }
 
-void needs_arn(struct api_req *q)
+void actions_arn(struct api_req *q)
 {
 	struct op_stream_arn stream;
 	struct bytes name;
 
 	if (op_stream_arn_read(q->m[API_RESOURCE_ARN].s, api_arn_accepted(q), &stream)) {
-		needs_on_stream(q, stream.table, stream.label_ms);
+		actions_on_stream(q, stream.table, stream.label_ms);
 		gate_judge(q);
 	} else if (op_table_resource(q, &name)) {
 		need_only(q, (struct gate_need){ .table = name, .values = tag_values, .arg = q });
@@ -111,7 +111,7 @@ static void need_copy(struct api_req *q)
 }
 
 /* op_replica_access looks for the Allows in another region.  The tags and the policy of this replica can only deny. */
-void needs_update(struct api_req *q)
+void actions_update(struct api_req *q)
 {
 	static const enum iam_action actions[] = { [OP_REPLICA_CREATE] = IAM_CREATE_TABLE_REPLICA,
 		                                   [OP_REPLICA_UPDATE] = IAM_UPDATE_TABLE,
