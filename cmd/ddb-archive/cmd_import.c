@@ -20,10 +20,10 @@
 #define DEFINITION_BYTES_MAX (1u << 20)
 #define DELIMITERS ",;:|\t " /* those of the API */
 
-static const char *const formats[] = { "DYNAMODB_JSON", "ION", "CSV", NULL };
+static const char *const input_formats[] = { "DYNAMODB_JSON", "ION", "CSV", NULL };
 static const char *const compressions[] = { "NONE", "GZIP", "ZSTD", NULL };
 
-struct asked {
+struct import_args {
 	const char *definition, *bucket, *prefix, *delimiter, *headers, *encoding;
 	int format, compression;
 };
@@ -66,7 +66,7 @@ static void put_headers(struct item_build *b, const char *headers)
 }
 
 /* Create the same record that the agent creates for a client of the API. */
-static int create_record(struct archive *a, const struct asked *q, const char *id)
+static int create_import_record(struct archive *a, const struct import_args *q, const char *id)
 {
 	struct item_build definition, b;
 	struct buf arn = { 0 };
@@ -83,7 +83,7 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 		item_build_item(&b);
 		attr_put_s(&b, "ImportArn", buf_view(&arn));
 		item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, item_build_view(&definition));
-		object_put_str(&b, "Format", formats[q->format]);
+		object_put_str(&b, "Format", input_formats[q->format]);
 		object_put_str(&b, "Compression", compressions[q->compression]);
 		object_put_str(&b, "Bucket", q->bucket);
 		object_put_str(&b, "Prefix", q->prefix);
@@ -105,7 +105,7 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 int cmd_import(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
-	struct asked q = { .definition = NULL };
+	struct import_args q = { .definition = NULL };
 	const char *wanted = NULL, *give_up = NULL;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
@@ -114,7 +114,7 @@ int cmd_import(int argc, char **argv)
 		OPT_STR(0, "prefix", "PREFIX", "import only files with this prefix", &q.prefix),
 		OPT_STR(0, "table", "FILE",
 		        "the new table's description in JSON, as `aws dynamodb create-table` takes it", &q.definition),
-		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON, ION or CSV", &q.format, formats),
+		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON, ION or CSV", &q.format, input_formats),
 		OPT_CHOICE(0, "compression", "NAME", "GZIP, ZSTD or NONE; ignored, because it is detected",
 		           &q.compression, compressions),
 		OPT_STR(0, "delimiter", "CHAR", "delimiter of CSV (,)", &q.delimiter),
@@ -155,7 +155,7 @@ int cmd_import(int argc, char **argv)
 		snprintf(id, sizeof id, "%s", wanted);
 	code = timeline_enter(&a, &o);
 	if (code == 0 && whole && !job_state_exists(&a, IMPORT_KIND, id))
-		code = create_record(&a, &q, id);
+		code = create_import_record(&a, &q, id);
 	if (code == 0)
 		code = job_state_open(&a, IMPORT_KIND, id, &r);
 	if (code == 0)

@@ -139,7 +139,7 @@ static const char *recover_table(struct recover *r, struct recover_plan *s)
 	return "left out";
 }
 
-static int show_table(struct report *report, const struct recover_plan *s, const char *result)
+static int show_plan(struct report *report, const struct recover_plan *s, const char *result)
 {
 	const char *source = s->how == RECOVER_PLAN_PEERS         ? "other regions"
 	                     : s->time == 0                       ? "-"
@@ -252,7 +252,7 @@ static int recover_all(struct recover *r, const struct recover_plan_options *opt
 			         "torn",
 			         s->name);
 		later += s->how == RECOVER_PLAN_CREATED_LATER;
-		code = show_table(&report, s, result);
+		code = show_plan(&report, s, result);
 	}
 	report_sort(&report);
 	ended = report_end(&report);

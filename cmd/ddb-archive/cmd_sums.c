@@ -27,7 +27,7 @@ struct summing {
 	struct buf key, out;
 };
 
-static int flush(struct summing *s, size_t least)
+static int flush_sums(struct summing *s, size_t least)
 {
 	int code = s->out.n > least ? out_write(buf_view(&s->out)) : 0;
 
@@ -55,7 +55,7 @@ static int add_item(void *arg, struct bytes item)
 	buf_str(&s->out, " ");
 	buf_hex(&s->out, item);
 	buf_str(&s->out, "\n");
-	return flush(s, OUT_BYTES);
+	return flush_sums(s, OUT_BYTES);
 }
 
 static int print_digest(struct summing *s)
@@ -67,7 +67,7 @@ static int print_digest(struct summing *s)
 			buf_fmt(&s->out, "%u %" PRIu64 " %" PRIu64 " %016" PRIx64 " %016" PRIx64 "\n", i, b->items,
 			        b->bytes, b->low, b->high);
 	}
-	return flush(s, 0);
+	return flush_sums(s, 0);
 }
 
 /*
@@ -92,7 +92,7 @@ static int push_up_to(struct archive *a, const char *table, uint64_t partition, 
 }
 
 /* A search by name would read the definitions of all tables, for each partition that is scrubbed. */
-static int find_table(struct archive *a, const char *name, struct pitr *out)
+static int open_history(struct archive *a, const char *name, struct pitr *out)
 {
 	struct location at;
 	int code;
@@ -108,7 +108,7 @@ static int digest_partition(struct summing *s, const char *table, uint64_t parti
 {
 	uint64_t begins;
 	size_t i = 0;
-	int code = find_table(&s->a, table, &s->pitr);
+	int code = open_history(&s->a, table, &s->pitr);
 
 	if (code == DDB_EXIT_NEGATIVE)
 		return DDB_EXIT_WINDOW; /* the table is not archived */
@@ -116,7 +116,7 @@ static int digest_partition(struct summing *s, const char *table, uint64_t parti
 	if (code == 0)
 		code = push_up_to(&s->a, table, partition, &time);
 	if (code == 0)
-		code = find_table(&s->a, table, &s->pitr); /* its partitions may have split since */
+		code = open_history(&s->a, table, &s->pitr); /* its partitions may have split since */
 	if (code == 0)
 		code = pitr_earliest(&s->a, &s->pitr, &begins);
 	if (code == 0 && begins > time)

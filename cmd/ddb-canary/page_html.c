@@ -210,7 +210,7 @@ static void put_latency(const struct summary *p, enum summary_op op, const char 
 /* --- days --------------------------------------------------------------------------------------------------------- */
 
 /* Today has the colour of the headline while something is wrong, however well the hours before went. */
-static void put_days(const struct page_view *v, struct headline h, struct buf *out)
+static void put_day_bars(const struct page_view *v, struct headline h, struct buf *out)
 {
 	char date[AVAILABILITY_DATE_BYTES];
 
@@ -255,7 +255,7 @@ void page_html(const struct page_view *v, struct buf *out)
 	put_availability(v, out);
 	put_latency(&v->summary, SUMMARY_PUT, "Latency of writes", out);
 	put_latency(&v->summary, SUMMARY_GET, "Latency of consistent reads", out);
-	put_days(v, h, out);
+	put_day_bars(v, h, out);
 	buf_fmt(out, "<table><tr><th>seen from %s</th><th>requests</th><th>failed</th><th>wrong</th></tr>", v->zone);
 	put_row(out, "5 minutes", v->minutes);
 	put_row(out, "an hour", v->hour);

@@ -31,7 +31,7 @@ void probe_fini(struct probe *p)
 	pthread_mutex_destroy(&p->lock);
 }
 
-static int call(struct request *a, const char *op)
+static int send_probe(struct request *a, const char *op)
 {
 	return client_call(a->c, op, buf_view(&a->body), &a->answer);
 }
@@ -46,7 +46,7 @@ int probe_table(struct probe *p, struct client *c)
 	        "\"AttributeDefinitions\":[{\"AttributeName\":\"id\",\"AttributeType\":\"S\"}],\"BillingMode\":\"PAY_"
 	        "PER_REQUEST\"}",
 	        p->table);
-	status = call(&a, "CreateTable");
+	status = send_probe(&a, "CreateTable");
 	if (status != 200 && strcmp(a.answer.type, "ResourceInUseException") != 0)
 		code = client_fail(c, &a.answer);
 	buf_fini(&a.body);
@@ -148,7 +148,7 @@ static enum tally_verdict check_number(const struct request *a, const struct wri
 
 static enum tally_verdict send_write(struct request *a, const char *op, struct written *k, uint64_t n)
 {
-	if (call(a, op) == 200) {
+	if (send_probe(a, op) == 200) {
 		acknowledge(a->p, k, n);
 		return TALLY_OK;
 	}
@@ -176,7 +176,7 @@ static enum tally_verdict get(struct request *a, unsigned i, bool consistent)
 		was.acked = 0;
 	buf_fmt(&a->body, "{\"TableName\":\"%s\",\"Key\":{\"id\":{\"S\":\"%s/%u\"}},\"ConsistentRead\":%s}",
 	        a->p->table, a->p->zone, i, consistent ? "true" : "false");
-	return call(a, "GetItem") != 200
+	return send_probe(a, "GetItem") != 200
 	               ? failure(a)
 	               : check_number(a, &a->p->key[i], was, probe_number(buf_view(&a->answer.body), &at));
 }
@@ -189,7 +189,7 @@ static enum tally_verdict condition(struct request *a, unsigned i)
 	        "{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/"
 	        "%u\"}},\"ConditionExpression\":\"attribute_not_exists(id)\"}",
 	        a->p->table, a->p->zone, i);
-	if (call(a, "PutItem") != 200)
+	if (send_probe(a, "PutItem") != 200)
 		return strcmp(a->answer.type, "ConditionalCheckFailedException") == 0 ? TALLY_OK : failure(a);
 	if (was.acked == 0)
 		return TALLY_OK;
@@ -207,7 +207,7 @@ static enum tally_verdict query(struct request *a, unsigned i)
 	        ":id\",\"ExpressionAttributeValues\":{\":id\":{\"S\":\"%s/%u\"}},"
 	        "\"ConsistentRead\":true}",
 	        a->p->table, a->p->zone, i);
-	return call(a, "Query") != 200
+	return send_probe(a, "Query") != 200
 	               ? failure(a)
 	               : check_number(a, &a->p->key[i], was, probe_number(buf_view(&a->answer.body), &at));
 }
@@ -236,7 +236,7 @@ static enum tally_verdict read_pair(struct request *a)
 		buf_fmt(&a->body, "%s{\"Get\":{\"TableName\":\"%s\",\"Key\":{\"id\":{\"S\":\"%s/%c\"}}}}",
 		        half == 'a' ? "" : ",", a->p->table, a->p->zone, half);
 	buf_str(&a->body, "]}");
-	if (call(a, "TransactGetItems") != 200)
+	if (send_probe(a, "TransactGetItems") != 200)
 		return failure(a);
 	first = probe_number(buf_view(&a->answer.body), &at);
 	second = probe_number(buf_view(&a->answer.body), &at);

@@ -45,7 +45,7 @@ static void put_lags(struct canary *c, struct buf *out)
 	metrics_print(row, rows, out);
 }
 
-static void put_regions(struct canary *c, struct buf *out)
+static void put_region_metrics(struct canary *c, struct buf *out)
 {
 	struct metrics_count served[FAILOVER_REGIONS_MAX] = { 0 }, failovers = { 0 };
 	struct metrics_gauge healthy[FAILOVER_REGIONS_MAX] = { 0 };
@@ -101,7 +101,7 @@ static void put_own(struct canary *c, struct buf *out)
 	                                                "when a request succeeded last", &succeeded);
 	metrics_print(row, rows, out);
 	if (c->regions > 1)
-		put_regions(c, out);
+		put_region_metrics(c, out);
 	metrics_print_process(out);
 }
 

@@ -46,7 +46,7 @@ void tally_each(struct tally *t, void (*each)(void *arg, const struct availabili
 		emit_line(t, op, &t->cell[op], each, arg);
 }
 
-static void put_line(void *out, const struct availability *a)
+static void put_tally_line(void *out, const struct availability *a)
 {
 	availability_put(out, a);
 }
@@ -55,7 +55,7 @@ bool tally_roll(struct tally *t, uint64_t now, struct buf *out)
 {
 	if (now / AVAILABILITY_SECONDS == t->begin / AVAILABILITY_SECONDS)
 		return false;
-	tally_each(t, put_line, out);
+	tally_each(t, put_tally_line, out);
 	memset(t->cell, 0, sizeof t->cell);
 	t->begin = now - now % AVAILABILITY_SECONDS;
 	return true;

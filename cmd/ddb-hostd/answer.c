@@ -24,7 +24,7 @@
 #define NO_AUTOADMIN "no autoadmin is active; the cluster needs most of its zones for that"
 
 /* One request to join.  What the answer points to lives here. */
-struct admission {
+struct admitting {
 	const struct hostd *h;
 	struct join_token_ends ends;
 	struct msg_admit request;
@@ -37,14 +37,14 @@ struct admission {
 };
 
 /* Returns false. */
-static bool refuse(struct admission *d, enum result r, const char *text)
+static bool refuse(struct admitting *d, enum result r, const char *text)
 {
 	d->answer.result = (uint16_t)r;
 	d->answer.text = bytes_str(text);
 	return false;
 }
 
-static bool read_file(struct admission *d, const char *name, struct buf *out)
+static bool read_file(struct admitting *d, const char *name, struct buf *out)
 {
 	char *path = mem_fmt("%s/%s", d->h->home, name);
 	struct buf why = { 0 };
@@ -68,7 +68,7 @@ static bool read_file(struct admission *d, const char *name, struct buf *out)
 }
 
 /* *body is valid until the next call. */
-static bool ask_autoadmin(struct admission *d, const char *verb, struct bytes request, struct bytes *body)
+static bool ask_autoadmin(struct admitting *d, const char *verb, struct bytes request, struct bytes *body)
 {
 	const struct rpc_admin q = {
 		.verb = verb, .name = d->request.token, .body = request, .patience_ms = PATIENCE_MS
@@ -86,7 +86,7 @@ static bool ask_autoadmin(struct admission *d, const char *verb, struct bytes re
 }
 
 /* The first host registers its token just before it marks its home as started. */
-static bool reach_cluster(struct admission *d)
+static bool reach_cluster(struct admitting *d)
 {
 	if (!home_has(d->h->home, "started") || cluster_load(d->h->home, &d->cluster) != 0)
 		return refuse(d, RESULT_NOT_READY, "that host is still starting");
@@ -94,7 +94,7 @@ static bool reach_cluster(struct admission *d)
 	return true;
 }
 
-static bool check_token(struct admission *d)
+static bool check_token(struct admitting *d)
 {
 	struct bytes list, part;
 	struct msg_token t;
@@ -111,7 +111,7 @@ static bool check_token(struct admission *d)
 	return true;
 }
 
-static bool check_level(struct admission *d)
+static bool check_level(struct admitting *d)
 {
 	if (d->request.level >= d->cluster.level)
 		return true;
@@ -123,7 +123,7 @@ static bool check_level(struct admission *d)
 	return false;
 }
 
-static bool allow_key(struct admission *d)
+static bool allow_key(struct admitting *d)
 {
 	enum result r = config_level_reach(d->rpc, &d->cluster, PATIENCE_MS);
 
@@ -139,7 +139,7 @@ static bool allow_key(struct admission *d)
 }
 
 /* The catalogue is asked, because this host's copy may lag.  An earlier autoadmin has no settings. */
-static bool allow_no_key(struct admission *d)
+static bool allow_no_key(struct admitting *d)
 {
 	const struct rpc_admin q = { .verb = CONFIG_VERB_READ, .patience_ms = PATIENCE_MS, .retry_unavailable = true };
 	struct config_doc doc = { 0 };
@@ -157,7 +157,7 @@ static bool allow_no_key(struct admission *d)
 }
 
 /* The files are read first, so that no host is admitted that could not get them. */
-static bool admit(struct admission *d)
+static bool admit(struct admitting *d)
 {
 	const struct msg_host host = { .name = d->request.name,
 		                       .zone = d->request.zone,
@@ -183,7 +183,7 @@ static bool admit(struct admission *d)
 	return true;
 }
 
-static void free_admission(struct admission *d)
+static void free_admission(struct admitting *d)
 {
 	struct buf *all[] = { &d->text,          &d->said,        &d->file,      &d->authority,
 		              &d->authority_key, &d->credentials, &d->access_key };
@@ -194,7 +194,7 @@ static void free_admission(struct admission *d)
 	cluster_fini(&d->cluster);
 }
 
-static bool read_request(struct admission *d, unsigned type, struct bytes body)
+static bool read_request(struct admitting *d, unsigned type, struct bytes body)
 {
 	struct msg_admit_encrypting wrapped;
 
@@ -207,7 +207,7 @@ static bool read_request(struct admission *d, unsigned type, struct bytes body)
 static void answer_admit(const struct hostd *h, const struct join_link *l, unsigned type, struct bytes body,
                          const char *from, struct buf *out)
 {
-	struct admission d = { .h = h };
+	struct admitting d = { .h = h };
 
 	memcpy(d.ends.server, h->key, sizeof d.ends.server);
 	memcpy(d.ends.client, l->peer, sizeof d.ends.client);

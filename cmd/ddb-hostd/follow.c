@@ -51,7 +51,7 @@ static void reopen(struct follower *f)
 	metrics_set(&f->h->stats->hosts, (int64_t)f->cluster.hosts_n);
 }
 
-static bool ask_autoadmin(struct follower *f)
+static bool poll_autoadmin(struct follower *f)
 {
 	uint8_t version[sizeof f->version];
 	const struct rpc_admin q = { .verb = "hosts", .body = { version, sizeof version }, .answer_ms = ANSWER_MS };
@@ -124,7 +124,7 @@ void follow_run(const struct hostd *h)
 		if (home_has(h->home, JOIN_FILE_REMOVED))
 			break;
 		tell_address(&f);
-		if (ask_autoadmin(&f))
+		if (poll_autoadmin(&f))
 			f.reopen_ms = clock_ms() + REOPEN_MS;
 		else
 			ask_next_host(&f);

@@ -88,7 +88,7 @@ static void request_page(struct bootstrap *boot)
 	boot->asking = true;
 }
 
-static void on_tick(uv_timer_t *t)
+static void on_bootstrap_tick(uv_timer_t *t)
 {
 	struct bootstrap *boot = t->data;
 
@@ -132,7 +132,7 @@ struct bootstrap *bootstrap_start(struct daemon *d, struct memds *m, const char 
 	boot->peer = peer;
 	uv_timer_init(&d->loop, &boot->timer);
 	boot->timer.data = boot;
-	uv_timer_start(&boot->timer, on_tick, 0, TICK_MS);
+	uv_timer_start(&boot->timer, on_bootstrap_tick, 0, TICK_MS);
 	return boot;
 }
 

@@ -366,7 +366,7 @@ struct way {
  * Descend along the key through the nodes whose bit position is before `at`.  The direction cannot be predicted, so the
  * loop does not branch on it.
  */
-static uint32_t follow(const struct perkle *p, struct bytes key, uint32_t at, struct way *w)
+static uint32_t follow_key(const struct perkle *p, struct bytes key, uint32_t at, struct way *w)
 {
 	uint32_t ref = p->root;
 
@@ -392,7 +392,7 @@ static bool beside(const struct perkle *p, struct bytes key, unsigned side, bool
 
 	if (p->root == 0)
 		return false;
-	ref = follow(p, key, NOWHERE, &w);
+	ref = follow_key(p, key, NOWHERE, &w);
 	/* One of two entries will be the answer, so fetch both from memory in parallel. */
 	__builtin_prefetch(piece(&p->leaves, ref & ~LEAF));
 	next = w.beside[side];
@@ -400,7 +400,7 @@ static bool beside(const struct perkle *p, struct bytes key, unsigned side, bool
 		__builtin_prefetch(piece(&p->leaves, (next = edge(p, next, !side)) & ~LEAF));
 	at = first_difference(key, entry(p, ref).key);
 	if (at < w.last) {
-		ref = follow(p, key, at, &w);
+		ref = follow_key(p, key, at, &w);
 		next = w.beside[side];
 	}
 	/*

@@ -72,7 +72,7 @@ static int print_line(const struct line *l)
 }
 
 /* row: as a store has it. */
-static int print(const char *name, uint64_t of, struct bytes key, struct bytes row, bool unconfirmed)
+static int print_stored_row(const char *name, uint64_t of, struct bytes key, struct bytes row, bool unconfirmed)
 {
 	struct cur c = cur_of(row);
 	struct item_head h;
@@ -89,7 +89,7 @@ static void notify(void *arg)
 	(void)arg;
 }
 
-static void failed(void *arg)
+static void on_store_failed(void *arg)
 {
 	(void)arg;
 	exit(DDB_EXIT_IO);
@@ -108,7 +108,8 @@ static void show_logged(struct show *s, size_t i)
 	const struct show_log_row *r = &s->log.row[i];
 
 	if (s->code == 0 && !s->done[i] && r->row.n > 0)
-		s->code = print("group", show_log_group(&s->log, r->holder, r->key), r->key, r->row, r->unconfirmed);
+		s->code = print_stored_row("group", show_log_group(&s->log, r->holder, r->key), r->key, r->row,
+		                           r->unconfirmed);
 	s->done[i] = true;
 }
 
@@ -147,7 +148,7 @@ static void show_group(void *arg, uint64_t group, const struct store_meta *meta)
 			show_logged(s, at);
 		}
 		if (s->code == 0 && !replaced)
-			s->code = print("group", show_log_group(&s->log, group, key), key, row, false);
+			s->code = print_stored_row("group", show_log_group(&s->log, group, key), key, row, false);
 	}
 	while (at < end)
 		show_logged(s, at++);
@@ -176,7 +177,7 @@ static char *find_log(const char *store)
 static int show_store(const char *dir, bool of_node, uint64_t *losses)
 {
 	struct lsm *runs = lsm_open(&(struct lsm_options){
-		.dir = dir, .look = true, .losses = losses, .notify = notify, .failed = failed });
+		.dir = dir, .look = true, .losses = losses, .notify = notify, .failed = on_store_failed });
 	struct show s = { .losses = losses };
 	char *log;
 
@@ -214,7 +215,7 @@ static int show_run_row(void *arg, struct bytes key, struct bytes row)
 	struct run_rows *s = arg;
 
 	if (blob_resolve(s->dir, &row, true, &s->large) == 0)
-		return print("space", run_space(key), run_short_key(key), row, false);
+		return print_stored_row("space", run_space(key), run_short_key(key), row, false);
 	++*s->losses;
 	return 0;
 }

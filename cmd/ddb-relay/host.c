@@ -134,7 +134,7 @@ static void env_answer(void *ctx, uint64_t conn, uint64_t rid, struct bytes body
 	free(x);
 }
 
-static void refuse(struct host *h, struct request_id id, enum result result, struct bytes why)
+static void refuse_request(struct host *h, struct request_id id, enum result result, struct bytes why)
 {
 	struct buf b = { 0 };
 
@@ -183,7 +183,7 @@ static void on_request(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 	if (result == RESULT_OK)
 		relay_request(h->relay, clock_ms(), id.conn, rid, type, body);
 	else
-		refuse(h, id, result, buf_view(&why));
+		refuse_request(h, id, result, buf_view(&why));
 	buf_fini(&why);
 	wake(h);
 }

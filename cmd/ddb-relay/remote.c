@@ -22,7 +22,7 @@ struct remote {
 	struct sigv4 *sigv4;
 };
 
-struct call {
+struct peer_call {
 	struct remote *rem;
 	uint64_t id, not_before_ms;
 	char region[CLUSTER_NAME_MAX + 1];
@@ -50,7 +50,7 @@ static void forget_keys(struct remote *rem)
 
 static size_t sign(void *arg, struct bytes host, struct httpmsg_header out[CLIENT_ASYNC_HEADERS_MAX])
 {
-	struct call *q = arg;
+	struct peer_call *q = arg;
 	const struct cred_key *key = cred_first(q->cred);
 	struct sigv4_req r = { .method = BYTES_LIT("POST"), .path = BYTES_LIT("/"), .headers = out };
 	int64_t now_s = (int64_t)(clock_wall_us() / 1000000);
@@ -91,9 +91,9 @@ static void fail(struct remote *rem, uint64_t id, enum result result, const stru
 	rem->sink.take(rem->sink.arg, &(struct outcome){ .id = id, .result = result, .body = buf_view(why) });
 }
 
-static void on_answer(void *arg, const struct client_async_answer *a)
+static void on_peer_answer(void *arg, const struct client_async_answer *a)
 {
-	struct call *q = arg;
+	struct peer_call *q = arg;
 	struct remote *rem = q->rem;
 	struct bytes region = bytes_str(q->region);
 	char key_id[CRED_ID_BYTES_MAX + 1];
@@ -123,7 +123,7 @@ static enum result post(struct remote *rem, const struct cluster_peer *line, con
 {
 	struct client_async *client = client_peers_find(&rem->clients, line->region);
 	struct client_peers_key *key = &rem->keys[line - rem->file->peers];
-	struct call *q;
+	struct peer_call *q;
 
 	client_peers_key_refresh(key, rem->home, line, now_ms);
 	if (client == NULL) {
@@ -152,7 +152,7 @@ static enum result post(struct remote *rem, const struct cluster_peer *line, con
 					  .repeatable = true,
 					  .headers = sign,
 					  .is_unfit = diagnose_is_unfit,
-					  .done = on_answer,
+					  .done = on_peer_answer,
 					  .arg = q,
 				  });
 	return RESULT_OK;

@@ -86,7 +86,7 @@ void row_line_fini(struct row_line *l)
 	key_hasher_free(l->hasher);
 }
 
-__attribute__((format(printf, 2, 3))) static bool refuse(struct row_line *l, const char *fmt, ...)
+__attribute__((format(printf, 2, 3))) static bool refuse_line(struct row_line *l, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -111,7 +111,7 @@ static bool read_time(struct row_line *l, const struct json_read *r, const char 
 
 	/* A line means the same whenever it is read, so there is no "now". */
 	if (!get_scalar(r, text) || !timestamp_parse(text, 0, us) || *us == 0)
-		return refuse(l, "%s must be like \"2026-12-23T16:00:00.000000Z\"", what);
+		return refuse_line(l, "%s must be like \"2026-12-23T16:00:00.000000Z\"", what);
 	return true;
 }
 
@@ -126,7 +126,7 @@ static bool read_region(struct row_line *l, const struct json_read *r)
 		opt_u64(text, &id);
 	l->version.region = (uint32_t)id;
 	return id <= UINT32_MAX ||
-	       refuse(l, "the region of the version must be a name, or the number that pull printed");
+	       refuse_line(l, "the region of the version must be a name, or the number that pull printed");
 }
 
 static bool read_version(struct row_line *l, struct json_read *r)
@@ -143,13 +143,13 @@ static bool read_version(struct row_line *l, struct json_read *r)
 		                                : json_read_skip(r);
 	}
 	return ok &&
-	       ((has_region && l->version.time > 0) || refuse(l, "\"version\" must have \"time\" and \"region\""));
+	       ((has_region && l->version.time > 0) || refuse_line(l, "\"version\" must have \"time\" and \"region\""));
 }
 
 static bool read_table(struct row_line *l, const struct json_read *r)
 {
 	if (r->token != JSON_STRING || !table_name_ok(r->str))
-		return refuse(l, "a table's name has 3 to 255 letters, digits and . - _");
+		return refuse_line(l, "a table's name has 3 to 255 letters, digits and . - _");
 	snprintf(l->table, sizeof l->table, "%.*s", BYTES_ARG(r->str));
 	return true;
 }
@@ -160,7 +160,7 @@ static bool read_attributes(struct row_line *l, struct json_read *r, const char 
 	bool located;
 
 	return input_json_item(r, true, b, why, &located) ||
-	       refuse(l, "\"%s\" is not valid DynamoDB JSON: %s", member, why);
+	       refuse_line(l, "\"%s\" is not valid DynamoDB JSON: %s", member, why);
 }
 
 /* Members that this version does not know are skipped. */
@@ -168,7 +168,7 @@ static bool read_member(struct row_line *l, struct json_read *r, struct bytes na
 {
 	if (bytes_is(name, "table") || bytes_is(name, "begin") || bytes_is(name, "end")) {
 		if (*kind != ROW_LINE_BAD)
-			return refuse(l, "a line has only one of \"table\", \"begin\" and \"end\"");
+			return refuse_line(l, "a line has only one of \"table\", \"begin\" and \"end\"");
 		*kind = bytes_is(name, "table")   ? ROW_LINE_ROW
 		        : bytes_is(name, "begin") ? ROW_LINE_BEGIN
 		                                  : ROW_LINE_END;
@@ -186,7 +186,8 @@ static bool read_member(struct row_line *l, struct json_read *r, struct bytes na
 	}
 	if (bytes_is(name, "deleted")) {
 		l->version.deleted = r->token == JSON_TRUE;
-		return l->version.deleted || r->token == JSON_FALSE || refuse(l, "\"deleted\" must be true or false");
+		return l->version.deleted || r->token == JSON_FALSE ||
+		       refuse_line(l, "\"deleted\" must be true or false");
 	}
 	if (bytes_is(name, "written"))
 		return read_time(l, r, "\"written\"", &l->written);
@@ -196,14 +197,14 @@ static bool read_member(struct row_line *l, struct json_read *r, struct bytes na
 static bool is_whole(struct row_line *l, enum row_line_kind kind)
 {
 	if (kind == ROW_LINE_BAD)
-		return refuse(l, "\"table\" is missing; push reads what `ddb-relay pull` prints");
+		return refuse_line(l, "\"table\" is missing; push reads what `ddb-relay pull` prints");
 	if (kind != ROW_LINE_ROW)
 		return true;
 	if (l->version.time == 0)
-		return refuse(l, "\"version\" is missing");
+		return refuse_line(l, "\"version\" is missing");
 	if (l->version.deleted == (l->item.n > 0))
-		return refuse(l, "a row has either \"item\" or \"deleted\": true");
-	return !l->version.deleted || l->has_key || refuse(l, "\"key\" is missing");
+		return refuse_line(l, "a row has either \"item\" or \"deleted\": true");
+	return !l->version.deleted || l->has_key || refuse_line(l, "\"key\" is missing");
 }
 
 static bool is_blank(struct bytes text)
@@ -227,7 +228,7 @@ enum row_line_kind row_line_read(struct row_line *l, struct bytes text)
 	l->written = 0;
 	l->has_key = false;
 	json_read_init(&r, text, INPUT_JSON_DEPTH_MAX);
-	ok = json_read_next(&r) == JSON_OBJECT || refuse(l, "a line must be a JSON object");
+	ok = json_read_next(&r) == JSON_OBJECT || refuse_line(l, "a line must be a JSON object");
 	while (ok && json_read_next(&r) == JSON_KEY) {
 		struct bytes name = r.str;
 
@@ -235,7 +236,7 @@ enum row_line_kind row_line_read(struct row_line *l, struct bytes text)
 		ok = read_member(l, &r, name, &kind);
 	}
 	if (!json_read_finish(&r)) /* that explains any other error */
-		ok = refuse(l, "not JSON at byte %zu: %s", r.error_at + 1, r.error);
+		ok = refuse_line(l, "not JSON at byte %zu: %s", r.error_at + 1, r.error);
 	json_read_fini(&r);
 	return ok && is_whole(l, kind) ? kind : ROW_LINE_BAD;
 }
@@ -252,9 +253,9 @@ static bool key_of(struct row_line *l, const struct key_schema *schema, bool of_
 	if (result == KEY_OK)
 		return true;
 	if (part >= schema->n)
-		return refuse(l, "\"%s\" has other attributes than those of the table's key", member);
-	return refuse(l, "\"%s\" must have the key attribute %.*s, of type %s, neither empty nor too long", member,
-	              BYTES_ARG(schema->part[part].name), item_type_name(schema->part[part].tag));
+		return refuse_line(l, "\"%s\" has other attributes than those of the table's key", member);
+	return refuse_line(l, "\"%s\" must have the key attribute %.*s, of type %s, neither empty nor too long", member,
+	                   BYTES_ARG(schema->part[part].name), item_type_name(schema->part[part].tag));
 }
 
 bool row_line_key(struct row_line *l, const struct key_schema *schema, struct buf *out)
@@ -263,8 +264,8 @@ bool row_line_key(struct row_line *l, const struct key_schema *schema, struct bu
 	bool ok = key_of(l, schema, !l->version.deleted, &key);
 
 	if (ok && !l->version.deleted && l->has_key)
-		ok = key_of(l, schema, false, &other) &&
-		     (bytes_eq(buf_view(&key), buf_view(&other)) || refuse(l, "\"key\" is not the key of \"item\""));
+		ok = key_of(l, schema, false, &other) && (bytes_eq(buf_view(&key), buf_view(&other)) ||
+		                                          refuse_line(l, "\"key\" is not the key of \"item\""));
 	if (ok)
 		buf_bytes(out, buf_view(&key));
 	buf_fini(&key);

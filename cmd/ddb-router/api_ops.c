@@ -39,17 +39,17 @@
  */
 /* clang-format off */
 #define ROW(name_, actions_, kind_, op) .name = name_, .kind = API_OP_##kind_, .run = op_##op, .actions = actions_
-#define CHECKS(name, needs, kind, op, read_, validate_) \
-	{ ROW(name, actions_##needs, kind, op), .members = op_##op##_members, .read = read_, .validate = validate_ }
-#define READS(name, needs, kind, op, read) CHECKS(name, needs, kind, op, read, NULL)
-#define BUILT(name, needs, kind, op)       CHECKS(name, needs, kind, op, NULL, NULL)
-#define NONE(name, needs, list_) \
-	{ ROW(name, actions_##needs, CONTROL, info_none), .members = op_info_none_members, .list = list_ }
+#define CHECKS(name, actions, kind, op, read_, validate_) \
+	{ ROW(name, actions_##actions, kind, op), .members = op_##op##_members, .read = read_, .validate = validate_ }
+#define READS(name, actions, kind, op, read) CHECKS(name, needs, kind, op, read, NULL)
+#define BUILT(name, actions, kind, op)       CHECKS(name, needs, kind, op, NULL, NULL)
+#define NONE(name, actions, list_) \
+	{ ROW(name, actions_##actions, CONTROL, info_none), .members = op_info_none_members, .list = list_ }
 #define TESTING(name, op) { ROW("ddb_Testing." name, NULL, TESTING, op) }
-#define SHAPED(name, needs, op, members_) \
-	{ ROW(name, actions_##needs, CONTROL, op), .members = members_, .shape = op_##op##_shape }
-#define FOREIGN(service_, name, needs, op) \
-	{ ROW(service_ ":" name, actions_##needs, CONTROL, op), .members = no_members, .shape = op_##op##_shape, \
+#define SHAPED(name, actions, op, members_) \
+	{ ROW(name, actions_##actions, CONTROL, op), .members = members_, .shape = op_##op##_shape }
+#define FOREIGN(service_, name, actions, op) \
+	{ ROW(service_ ":" name, actions_##actions, CONTROL, op), .members = no_members, .shape = op_##op##_shape, \
 	  .service = service_ }
 #define SCALING "application-autoscaling"
 #define KMS     "kms"
@@ -57,7 +57,7 @@
 
 static const uint16_t no_members[] = { API_NO_MEMBER };
 
-static const struct api_op rows[] = {
+static const struct api_op operations[] = {
 	CHECKS("BatchExecuteStatement", partiql, CONTROL, partiql_batch, op_partiql_read, op_partiql_validate),
 	READS("BatchGetItem", batch, GETS, batch_get, op_batch_read),
 	READS("BatchWriteItem", batch, WRITES, batch_write, op_batch_read),
@@ -142,4 +142,4 @@ static const struct api_op rows[] = {
 	FOREIGN(KMS, "DescribeKey", nothing, kms_describe),
 };
 
-const struct api_op_table api_ops = { rows, ARRAY_LEN(rows) };
+const struct api_op_table api_ops = { operations, ARRAY_LEN(operations) };

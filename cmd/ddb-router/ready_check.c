@@ -96,7 +96,7 @@ static void note_got(const struct ask *a, const struct msg_got *m)
 	}
 }
 
-static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_check_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct ask *a = arg;
 	struct ready_check *c = a->check;
@@ -124,7 +124,8 @@ static void send_ask(const struct ask *like, const struct msg_get *get)
 	struct ready_check *c = like->check;
 	struct net_peer *p = route_peer(c->r, like->replica);
 	struct ask *a = mem_copy(like, sizeof *a);
-	struct buf *b = p != NULL ? net_request(p, get != NULL ? MSG_get : MSG_disk_ask, c->deadline_ms, on_answer, a)
+	struct buf *b = p != NULL ? net_request(p, get != NULL ? MSG_get : MSG_disk_ask, c->deadline_ms,
+	                                        on_check_answer, a)
 	                          : NULL;
 
 	if (b == NULL) {

@@ -39,7 +39,7 @@ static void refuse_for_relay(struct call *c)
 	       "that home says why it has stopped");
 }
 
-static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_relay_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct call *c = arg;
 
@@ -55,8 +55,9 @@ static void send_call(void *arg)
 {
 	struct call *c = arg;
 	struct net_peer *relay = c->r->relay;
-	struct buf *b = relay != NULL ? net_request(relay, MSG_region_call, c->start_ms + TIMEOUT_MS, on_answer, c)
-	                              : NULL;
+	struct buf *b = relay != NULL
+	                        ? net_request(relay, MSG_region_call, c->start_ms + TIMEOUT_MS, on_relay_answer, c)
+	                        : NULL;
 
 	if (b != NULL) {
 		buf_bytes(b, c->body);

@@ -212,7 +212,7 @@ static int make_id(struct scrub *s, const struct finding *f, char id[FINDING_ID_
 	return code;
 }
 
-static void put_text(struct json_write *w, const char *name, const char *text)
+static void put_text_member(struct json_write *w, const char *name, const char *text)
 {
 	if (text == NULL)
 		return;
@@ -232,14 +232,14 @@ static void print(const struct finding *f, const char *id, uint64_t first, uint6
 	struct buf hex = { 0 };
 
 	json_write_object(&w);
-	put_text(&w, "id", id);
-	put_text(&w, "verdict", judge_name(f->verdict));
-	put_text(&w, "scope", f->scope);
+	put_text_member(&w, "id", id);
+	put_text_member(&w, "verdict", judge_name(f->verdict));
+	put_text_member(&w, "scope", f->scope);
 	json_put_u64(&w, "first_us", first);
 	json_put_u64(&w, "last_us", now);
-	put_text(&w, "node", f->node);
-	put_text(&w, "table", f->table);
-	put_text(&w, "region", f->region);
+	put_text_member(&w, "node", f->node);
+	put_text_member(&w, "table", f->table);
+	put_text_member(&w, "region", f->region);
 	if (f->table != NULL)
 		json_put_u64(&w, "partition", f->partition);
 	if (f->table != NULL && f->region == NULL)
@@ -247,11 +247,11 @@ static void print(const struct finding *f, const char *id, uint64_t first, uint6
 	if (f->key.n > 0) {
 		buf_hex(&hex, f->key);
 		buf_u8(&hex, 0);
-		put_text(&w, "stored_key", (const char *)hex.p);
+		put_text_member(&w, "stored_key", (const char *)hex.p);
 	}
 	put_raw(&w, "key", f->shown);
 	put_raw(&w, "values", f->values);
-	put_text(&w, "file", f->file);
+	put_text_member(&w, "file", f->file);
 	if (f->file != NULL) {
 		json_put_u64(&w, "from", f->from);
 		json_put_u64(&w, "to", f->to);

@@ -147,7 +147,7 @@ static int explain_damage(struct checking *k)
 	return code;
 }
 
-static int check(struct checking *k)
+static int check_partition(struct checking *k)
 {
 	struct judge_finding before[JUDGE_FINDINGS_MAX];
 	int code = compare_all(k);
@@ -181,7 +181,7 @@ int partition_check(struct scrub *s, const struct unit *u, bool archive, bool fi
 	if (code == DDB_EXIT_NEGATIVE) {
 		code = 0; /* the table is gone */
 	} else if (code == 0) {
-		code = check(k);
+		code = check_partition(k);
 		if (code == 0 && count_away(&k->c) > 0) {
 			log_warn("%s: %zu of %zu replicas cannot be compared now", scope, count_away(&k->c),
 			         k->c.members);

@@ -21,7 +21,7 @@ struct slice {
 	uint64_t sum[REGION_JUDGE_BUCKETS];
 };
 
-struct checking {
+struct region_checking {
 	struct region_set set;
 	struct region_keys keys;
 	struct slice slice[SLICES_MAX];
@@ -38,7 +38,7 @@ static void set_key(struct buf *to, struct bytes key)
 	buf_bytes(to, key);
 }
 
-static int ask(struct checking *c, size_t region, struct rpc_relay_request *q, struct bytes from,
+static int ask(struct region_checking *c, size_t region, struct rpc_relay_request *q, struct bytes from,
                const struct msg_global_sums *m, struct msg_global_summed *out)
 {
 	int code;
@@ -48,14 +48,14 @@ static int ask(struct checking *c, size_t region, struct rpc_relay_request *q, s
 	return code != 0 ? code : region_set_get_sums(&c->set, region, q, out);
 }
 
-static int add_sums(struct checking *c, size_t region, uint64_t *sum, const struct msg_global_summed *m)
+static int add_sums(struct region_checking *c, size_t region, uint64_t *sum, const struct msg_global_summed *m)
 {
 	if (region_judge_add(sum, m->sums))
 		return 0;
 	return region_set_code(&c->set, region, rpc_relay_malformed(&c->set.replica[region]));
 }
 
-static int read_slice(struct checking *c, struct bytes high, struct slice *out)
+static int read_slice(struct region_checking *c, struct bytes high, struct slice *out)
 {
 	uint64_t began_us = clock_us();
 	struct msg_global_summed m;
@@ -74,7 +74,7 @@ static int read_slice(struct checking *c, struct bytes high, struct slice *out)
 }
 
 /* Lists the rows of these buckets on both sides, and hands on the keys at which they differ. */
-static int compare_keys(struct checking *c, size_t peer, const struct slice *s, uint32_t buckets,
+static int compare_keys(struct region_checking *c, size_t peer, const struct slice *s, uint32_t buckets,
                         struct rpc_relay_request *q)
 {
 	struct msg_global_sums listing = { buf_view(&s->to), PEER_BYTES, buckets };
@@ -98,7 +98,7 @@ static int compare_keys(struct checking *c, size_t peer, const struct slice *s, 
 }
 
 /* q has the peer's first answer for the slice.  There is a rest if a partition of the peer ends in it. */
-static int compare_slice(struct checking *c, size_t peer, const struct slice *s, struct rpc_relay_request *q)
+static int compare_slice(struct region_checking *c, size_t peer, const struct slice *s, struct rpc_relay_request *q)
 {
 	uint64_t sum[REGION_JUDGE_BUCKETS] = { 0 };
 	struct msg_global_summed m;
@@ -112,7 +112,7 @@ static int compare_slice(struct checking *c, size_t peer, const struct slice *s,
 	return code == 0 && buckets != 0 ? compare_keys(c, peer, s, buckets, q) : code;
 }
 
-static int compare_slices(struct checking *c, size_t peer)
+static int compare_slices(struct region_checking *c, size_t peer)
 {
 	int code;
 
@@ -126,12 +126,12 @@ static int compare_slices(struct checking *c, size_t peer)
 }
 
 /* More findings would say nothing new. */
-static bool has_enough(const struct checking *c)
+static bool has_enough(const struct region_checking *c)
 {
 	return !c->keys.repair && c->keys.open >= JUDGE_FINDINGS_MAX;
 }
 
-static int compare(struct checking *c, const struct state_part *range)
+static int compare(struct region_checking *c, const struct state_part *range)
 {
 	int code = 0;
 
@@ -145,7 +145,7 @@ static int compare(struct checking *c, const struct state_part *range)
 	return code != 0 ? code : region_keys_examine(&c->keys);
 }
 
-static void report(const struct checking *c, const struct unit *u, int code)
+static void report(const struct region_checking *c, const struct unit *u, int code)
 {
 	const struct region_keys *k = &c->keys;
 
@@ -173,7 +173,7 @@ static void report(const struct checking *c, const struct unit *u, int code)
 		         u->group, c->set.received);
 }
 
-static void checking_free(struct checking *c)
+static void checking_free(struct region_checking *c)
 {
 	for (size_t i = 0; i < SLICES_MAX; i++) {
 		buf_fini(&c->slice[i].from);
@@ -191,7 +191,7 @@ int regions_check(struct scrub *s, const struct unit *u, struct regions_repair r
                   bool *blocked)
 {
 	char *scope = mem_fmt(REGIONS_SCOPE "%s", u->table);
-	struct checking *c = mem_new(sizeof *c);
+	struct region_checking *c = mem_new(sizeof *c);
 	uint64_t since = clock_wall_us();
 	int code = region_set_open(&c->set, s, u->table);
 

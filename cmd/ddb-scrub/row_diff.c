@@ -110,7 +110,7 @@ static void put_row(void *arg, struct bytes key, struct bytes row)
 }
 
 /* What each replica has under key. */
-static void put_values(struct replicas *c, struct bytes key, struct details *t)
+static void put_replica_values(struct replicas *c, struct bytes key, struct details *t)
 {
 	struct buf behind = { 0 };
 
@@ -143,7 +143,7 @@ static int add_finding(struct replicas *c, const char *scope, enum judge_verdict
 	t.w.b = &t.values;
 	show_key(c, key, &t.shown);
 	json_write_array(&t.w);
-	put_values(c, key, &t);
+	put_replica_values(c, key, &t);
 	if (archived != NULL) {
 		begin_value(&t, "node", "archive");
 		put_item(&t, *archived);
@@ -186,7 +186,7 @@ static bool differs(const struct replicas *c, const struct bytes *value, size_t 
 	return any ? same < others : same < others && 2 * same <= others;
 }
 
-static int compare(struct replicas *c, const char *scope, const struct judge_finding *f, struct rows *r, size_t *n)
+static int compare_rows(struct replicas *c, const char *scope, const struct judge_finding *f, struct rows *r, size_t *n)
 {
 	size_t at[JUDGE_COPIES_MAX] = { 0 }, of = f->copy;
 	bool any = f->verdict == JUDGE_UNCLEAR;
@@ -219,7 +219,7 @@ int row_diff_replicas(struct replicas *c, const char *scope, const struct judge_
 		if (!c->copy[i].away && !c->copy[i].damaged && !read_bucket(c, i, f->bucket, DIGEST_ROW_HASHES, &r[i]))
 			code = DDB_EXIT_UNAVAILABLE;
 	if (code == 0)
-		code = compare(c, scope, f, r, n);
+		code = compare_rows(c, scope, f, r, n);
 	for (size_t i = 0; i < c->n; i++)
 		rows_fini(&r[i]);
 	return code;
@@ -227,7 +227,7 @@ int row_diff_replicas(struct replicas *c, const char *scope, const struct judge_
 
 /* --- with the archive --------------------------------------------------------------------------------------------- */
 
-struct checking {
+struct row_checking {
 	struct replicas *c;
 	const char *scope;
 	struct row *rows; /* uthash by key */
@@ -235,7 +235,7 @@ struct checking {
 	int code;
 };
 
-static void add_archive_finding(struct checking *k, struct bytes key, struct bytes archived)
+static void add_archive_finding(struct row_checking *k, struct bytes key, struct bytes archived)
 {
 	if (k->code == 0 && *k->n < ROW_DIFF_MAX) {
 		k->code = add_finding(k->c, k->scope, JUDGE_ARCHIVE, NULL, key, &archived);
@@ -245,7 +245,7 @@ static void add_archive_finding(struct checking *k, struct bytes key, struct byt
 
 static void check_item(void *arg, struct bytes key, struct bytes item)
 {
-	struct checking *k = arg;
+	struct row_checking *k = arg;
 	struct bytes ours;
 	struct row *r;
 
@@ -258,7 +258,7 @@ static void check_item(void *arg, struct bytes key, struct bytes item)
 
 int row_diff_archive(struct replicas *c, const char *scope, const struct judge_finding *f, size_t *n)
 {
-	struct checking k = { .c = c, .scope = scope, .n = n };
+	struct row_checking k = { .c = c, .scope = scope, .n = n };
 	struct rows all = { 0 };
 	size_t i = 0;
 	struct bytes item;

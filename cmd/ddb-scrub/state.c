@@ -32,7 +32,7 @@ void state_print(const struct state *s, struct buf *out)
 	}
 }
 
-static struct state_part *add(struct state *s, struct state_part p)
+static struct state_part *add_part(struct state *s, struct state_part p)
 {
 	if ((s->parts & (s->parts - 1)) == 0) /* full, at every power of two */
 		s->part = mem_resize(s->part, (s->parts > 0 ? 2 * s->parts : 1) * sizeof *s->part);
@@ -58,7 +58,7 @@ static bool get_key(const char *word, struct bytes *out)
 
 static bool parse_range(struct state *s, const char *line)
 {
-	struct state_part *p = add(s, (struct state_part){ .node = NULL });
+	struct state_part *p = add_part(s, (struct state_part){ .node = NULL });
 	char *low = NULL, *high = NULL;
 	bool ok = sscanf(line, "range %" SCNu64 " %ms %ms %" SCNu64 " %" SCNu64, &p->table, &low, &high, &p->time,
 	                 &p->bytes) == 5 &&
@@ -79,7 +79,7 @@ static bool parse_line(struct state *s, const char *line)
 		free(p.node);
 		return parse_range(s, line);
 	}
-	add(s, p);
+	add_part(s, p);
 	return true;
 }
 
@@ -194,9 +194,9 @@ static struct bytes copy(struct bytes key)
 static void cut(struct state *s, struct state_part p, const struct state_part *of)
 {
 	if (of->node == NULL && bytes_cmp(p.low, of->low) < 0)
-		add(s, (struct state_part){ NULL, p.table, copy(p.low), copy(of->low), p.time, p.bytes });
+		add_part(s, (struct state_part){ NULL, p.table, copy(p.low), copy(of->low), p.time, p.bytes });
 	if (of->node == NULL && of->high.n > 0 && !ends_before(p.high, of->high))
-		add(s, (struct state_part){ NULL, p.table, copy(of->high), copy(p.high), p.time, p.bytes });
+		add_part(s, (struct state_part){ NULL, p.table, copy(of->high), copy(p.high), p.time, p.bytes });
 }
 
 void state_note(struct state *s, const struct state_part *of)
@@ -219,8 +219,8 @@ void state_note(struct state *s, const struct state_part *of)
 		state_sort(s->part, s->parts);
 		i = first_of(s, of);
 	}
-	add(s, (struct state_part){ of->node != NULL ? mem_str(of->node) : NULL, of->table, copy(of->low),
-	                            copy(of->high), of->time, of->bytes });
+	add_part(s, (struct state_part){ of->node != NULL ? mem_str(of->node) : NULL, of->table, copy(of->low),
+	                                 copy(of->high), of->time, of->bytes });
 	state_sort(s->part, s->parts);
 }
 

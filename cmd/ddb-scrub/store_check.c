@@ -16,7 +16,7 @@
 
 #define BYTES_PER_S (32u << 20) /* without --limit-rate: the node needs its disk, too */
 
-struct checking {
+struct store_checking {
 	struct scrub *s;
 	const char *node, *scope;
 	size_t found;
@@ -24,7 +24,7 @@ struct checking {
 	int code;
 };
 
-static int add_finding(struct checking *c, const char *file, struct bytes range, struct bytes keys)
+static int add_store_finding(struct store_checking *c, const char *file, struct bytes range, struct bytes keys)
 {
 	struct finding f = { .verdict = JUDGE_MEDIA, .scope = c->scope, .node = c->node, .file = file };
 	struct buf text = { 0 };
@@ -52,7 +52,7 @@ static bool parse_file_line(void *arg, char *line)
 {
 	char message[PJSON_MESSAGE_MAX], *file;
 	struct value damaged, keys, range;
-	struct checking *c = arg;
+	struct store_checking *c = arg;
 	struct item_build b;
 	struct item_iter it;
 	struct json_read r;
@@ -68,7 +68,7 @@ static bool parse_file_line(void *arg, char *line)
 		file = mem_fmt("%.*s", (int)finding_text(item, "file").n, (const char *)finding_text(item, "file").p);
 		item_get(item, BYTES_LIT("keys"), &keys);
 		for (it = item_iter(damaged.body); c->code == 0 && item_next_value(&it, &range);)
-			c->code = add_finding(c, file, range.body, keys.raw);
+			c->code = add_store_finding(c, file, range.body, keys.raw);
 		free(file);
 	} else {
 		log_err("cannot parse the output of ddb-node --check");
@@ -84,7 +84,7 @@ int store_check(struct scrub *s, const char *node, size_t *found, uint64_t *byte
 	char *store = mem_fmt("%s/node-%s/store", s->home, node), *scope = mem_fmt("store/%s", node);
 	char *rate = mem_fmt("%" PRIu64, s->bytes_per_s > 0 ? s->bytes_per_s : BYTES_PER_S);
 	const char *args[] = { "ddb-node", "--check", store, "--check-rate", rate, NULL };
-	struct checking c = { .s = s, .node = node, .scope = scope };
+	struct store_checking c = { .s = s, .node = node, .scope = scope };
 	struct child child = { parse_file_line, NULL, &c };
 	uint64_t since = clock_wall_us();
 	int code = 0;

@@ -14,7 +14,7 @@
 #include "data/ledger.h"
 #include "replicas.h"
 
-static struct unit *add(struct units *u, struct state_part is, const char *table, uint64_t group)
+static struct unit *add_unit(struct units *u, struct state_part is, const char *table, uint64_t group)
 {
 	if ((u->n & (u->n - 1)) == 0) /* full, at every power of two */
 		u->v = mem_resize(u->v, (u->n > 0 ? 2 * u->n : 1) * sizeof *u->v);
@@ -22,7 +22,7 @@ static struct unit *add(struct units *u, struct state_part is, const char *table
 	return &u->v[u->n++];
 }
 
-static struct bytes copy(struct bytes key)
+static struct bytes copy_key(struct bytes key)
 {
 	return key.n > 0 ? bytes_copy(key) : BYTES_NONE;
 }
@@ -72,10 +72,11 @@ static int add_table(struct scrub *s, struct units *u, const char *name)
 	}
 	parts = !regions || is_global(&p.table) ? p.parts : 0;
 	for (size_t i = 0; i < parts; i++)
-		add(u,
-		    (struct state_part){
-			    .table = p.table.id, .low = copy(p.part[i].low), .high = copy(p.part[i].high) },
-		    name, p.part[i].group);
+		add_unit(u,
+		         (struct state_part){ .table = p.table.id,
+		                              .low = copy_key(p.part[i].low),
+		                              .high = copy_key(p.part[i].high) },
+		         name, p.part[i].group);
 	if (name[0] != '#' && !regions) /* each region derives its indexes by itself */
 		code = add_indexes(s, u, p.table.definition);
 	locate_fini(&p);
@@ -108,7 +109,7 @@ static int add_tables(struct scrub *s, struct units *u)
 	return code;
 }
 
-static int by_time(const void *pa, const void *pb)
+static int units_by_time(const void *pa, const void *pb)
 {
 	const struct unit *a = pa, *b = pb;
 
@@ -133,7 +134,7 @@ static void match(struct scrub *s, struct units *u)
 	for (size_t i = 0; i < u->n; i++)
 		u->v[i].is.time = state_time(&s->state, &u->v[i].is, &u->v[i].is.bytes);
 	if (u->n > 0)
-		qsort(u->v, u->n, sizeof *u->v, by_time);
+		qsort(u->v, u->n, sizeof *u->v, units_by_time);
 }
 
 int units_find(struct scrub *s, struct units *out)
@@ -143,9 +144,9 @@ int units_find(struct scrub *s, struct units *out)
 
 	*out = (struct units){ .n = 0 };
 	for (size_t i = 0; disks && i < s->cluster.nodes_n; i++)
-		add(out, (struct state_part){ .node = mem_str(s->cluster.nodes[i].name) }, NULL, 0);
+		add_unit(out, (struct state_part){ .node = mem_str(s->cluster.nodes[i].name) }, NULL, 0);
 	if (s->level != SCRUB_REGIONS) {
-		add(out, (struct state_part){ .table = CATALOGUE_TABLE }, REPLICAS_CATALOGUE, CATALOGUE_GROUP);
+		add_unit(out, (struct state_part){ .table = CATALOGUE_TABLE }, REPLICAS_CATALOGUE, CATALOGUE_GROUP);
 		code = add_table(s, out, LEDGER_TABLE);
 	}
 	if (code == 0)

@@ -14,7 +14,7 @@ struct verify {
 	struct cmd_progress progress;
 };
 
-static bool record(void *arg, const char *file, const struct wal_segment_record *r, struct bytes body, bool damaged)
+static bool on_record(void *arg, const char *file, const struct wal_segment_record *r, struct bytes body, bool damaged)
 {
 	struct verify *v = arg;
 
@@ -26,7 +26,7 @@ static bool record(void *arg, const char *file, const struct wal_segment_record 
 	return true;
 }
 
-static void put_json(const struct scan_finding *f, struct buf *out)
+static void put_finding_json(const struct scan_finding *f, struct buf *out)
 {
 	struct json_write w = { .b = out };
 
@@ -49,14 +49,14 @@ static void put_text(const struct scan_finding *f, struct buf *out)
 		buf_fmt(out, " (group %" PRIu64 ", slot %" PRIu64 ")", f->record->group, f->record->slot);
 }
 
-static void finding(void *arg, const struct scan_finding *f)
+static void on_finding(void *arg, const struct scan_finding *f)
 {
 	struct verify *v = arg;
 	struct buf line = { 0 };
 
 	v->findings++;
 	if (v->json)
-		put_json(f, &line);
+		put_finding_json(f, &line);
 	else
 		put_text(f, &line);
 	buf_str(&line, "\n");
@@ -64,7 +64,7 @@ static void finding(void *arg, const struct scan_finding *f)
 	buf_fini(&line);
 }
 
-static void progress(void *arg, uint64_t done, uint64_t all)
+static void on_progress(void *arg, uint64_t done, uint64_t all)
 {
 	struct verify *v = arg;
 
@@ -86,7 +86,7 @@ int cmd_verify(int argc, char **argv)
 		.operands_min = 1,
 		.operands_max = -1,
 	};
-	const struct scan_events events = { &v, record, finding, progress, .decrypts = false };
+	const struct scan_events events = { &v, on_record, on_finding, on_progress, .decrypts = false };
 	int i = opt_parse(&usage, argc, argv);
 	enum scan_verdict verdict;
 

@@ -83,7 +83,7 @@ static void add_entry(struct access_set *s, enum access_kind kind, struct bytes 
 }
 
 /* A later version adds a kind that takes rights away only with a new format level.  So other kinds can be left out. */
-static void take_record(struct access_set *s, struct bytes item)
+static void add_record(struct access_set *s, struct bytes item)
 {
 	enum access_kind kind;
 	struct bytes name;
@@ -120,7 +120,7 @@ static void take_page(struct access_set *s, const struct access_page *p)
 	for (struct cur c = cur_of(p->notes); access_msg_next_note(&c, &note);)
 		take_note(s, &note);
 	for (struct cur c = cur_of(p->records); cur_rest(&c).n > 0;)
-		take_record(s, cur_lenbytes(&c));
+		add_record(s, cur_lenbytes(&c));
 	memset(s->fingerprint, 0, sizeof s->fingerprint);
 	if (p->fingerprint.n > 0)
 		memcpy(s->fingerprint, p->fingerprint.p, p->fingerprint.n);

@@ -18,16 +18,16 @@ static struct {
 	uint64_t written;    /* bytes, in all */
 	uint64_t writing_ms; /* when the present write began; 0: none is under way */
 	unsigned lost;
-} q = { .lock = PTHREAD_MUTEX_INITIALIZER };
+} queue = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 void log_queue_open(void)
 {
 	struct stat st;
 
-	if (q.owner != 0 || fstat(STDERR_FILENO, &st) != 0 || !S_ISREG(st.st_mode))
+	if (queue.owner != 0 || fstat(STDERR_FILENO, &st) != 0 || !S_ISREG(st.st_mode))
 		return;
-	condvar_init(&q.progress);
-	q.owner = getpid();
+	condvar_init(&queue.progress);
+	queue.owner = getpid();
 }
 
 static void write_out(const char *p, size_t n)
@@ -39,21 +39,21 @@ static void write_out(const char *p, size_t n)
 
 static void *write_queued(void *arg)
 {
-	pthread_mutex_lock(&q.lock);
-	while (q.n > 0) {
-		size_t n = q.n;
+	pthread_mutex_lock(&queue.lock);
+	while (queue.n > 0) {
+		size_t n = queue.n;
 
-		q.writing_ms = clock_ms();
-		pthread_mutex_unlock(&q.lock);
-		write_out(q.text, n);
-		pthread_mutex_lock(&q.lock);
-		q.writing_ms = 0;
-		q.written += n;
-		q.n -= n;
-		memmove(q.text, q.text + n, q.n);
-		pthread_cond_broadcast(&q.progress);
+		queue.writing_ms = clock_ms();
+		pthread_mutex_unlock(&queue.lock);
+		write_out(queue.text, n);
+		pthread_mutex_lock(&queue.lock);
+		queue.writing_ms = 0;
+		queue.written += n;
+		queue.n -= n;
+		memmove(queue.text, queue.text + n, queue.n);
+		pthread_cond_broadcast(&queue.progress);
 	}
-	pthread_mutex_unlock(&q.lock);
+	pthread_mutex_unlock(&queue.lock);
 	return arg;
 }
 
@@ -74,42 +74,42 @@ static bool start_thread(void)
 
 static bool hangs(void)
 {
-	return q.writing_ms != 0 && clock_ms() >= q.writing_ms + LOG_QUEUE_WAIT_MS;
+	return queue.writing_ms != 0 && clock_ms() >= queue.writing_ms + LOG_QUEUE_WAIT_MS;
 }
 
 /* Called with the lock held.  True: the line is written. */
 static bool put_and_wait(const char *line, size_t n)
 {
-	uint64_t end = q.written + q.n + n;
+	uint64_t end = queue.written + queue.n + n;
 
-	if (n > sizeof q.text - q.n) {
-		q.lost++;
+	if (n > sizeof queue.text - queue.n) {
+		queue.lost++;
 		return false;
 	}
-	if (q.n == 0 && !start_thread()) {
+	if (queue.n == 0 && !start_thread()) {
 		write_out(line, n);
 		return true;
 	}
-	memcpy(q.text + q.n, line, n);
-	q.n += n;
-	while (q.written < end && !hangs())
-		condvar_wait_us(&q.progress, &q.lock, LOG_QUEUE_WAIT_MS * 1000 / 4);
-	return q.written >= end;
+	memcpy(queue.text + queue.n, line, n);
+	queue.n += n;
+	while (queue.written < end && !hangs())
+		condvar_wait_us(&queue.progress, &queue.lock, LOG_QUEUE_WAIT_MS * 1000 / 4);
+	return queue.written >= end;
 }
 
 unsigned log_queue_write(const char *line, size_t n)
 {
 	unsigned lost = 0;
 
-	if (q.owner == 0 || q.owner != getpid()) {
+	if (queue.owner == 0 || queue.owner != getpid()) {
 		write_out(line, n);
 		return 0;
 	}
-	pthread_mutex_lock(&q.lock);
+	pthread_mutex_lock(&queue.lock);
 	if (put_and_wait(line, n)) {
-		lost = q.lost;
-		q.lost = 0;
+		lost = queue.lost;
+		queue.lost = 0;
 	}
-	pthread_mutex_unlock(&q.lock);
+	pthread_mutex_unlock(&queue.lock);
 	return lost;
 }

@@ -211,7 +211,7 @@ static void release(struct rpc_fanout_pool *a, struct slot *s, bool is_worth_kee
 		rpc_forget(p);
 }
 
-static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_fanout_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct slot *s = arg;
 
@@ -230,7 +230,7 @@ static void go_on(struct rpc_fanout_pool *a)
 			s->state = SENT;
 			rpc_start(s->peer,
 			          &(struct rpc_request){ s->ask->type, buf_view(&s->ask->body), .answer_ms = NEVER_MS },
-			          on_answer, s);
+			          on_fanout_answer, s);
 		}
 		if (s->peer != NULL && (s->state == ENDED || s->peer->net == NULL)) {
 			release(a, s, s->ask->answered);

@@ -18,7 +18,7 @@ struct client_curl {
 	char error[CURL_ERROR_SIZE];
 };
 
-static size_t on_body(char *at, size_t one, size_t n, void *arg)
+static size_t on_curl_body(char *at, size_t one, size_t n, void *arg)
 {
 	struct client_http_answer *a = arg;
 
@@ -71,7 +71,7 @@ struct client_curl *client_curl_new(const char *url, const char *cacert)
 	c->curl.setopt(c->easy, CURLOPT_ERRORBUFFER, c->error);
 	c->curl.setopt(c->easy, CURLOPT_MAXAGE_CONN, (long)CLIENT_HTTP_IDLE_S_MAX);
 	c->curl.setopt(c->easy, CURLOPT_READFUNCTION, on_send);
-	c->curl.setopt(c->easy, CURLOPT_WRITEFUNCTION, on_body);
+	c->curl.setopt(c->easy, CURLOPT_WRITEFUNCTION, on_curl_body);
 	c->curl.setopt(c->easy, CURLOPT_HEADERFUNCTION, client_headers_add);
 	return c;
 bad:

@@ -90,7 +90,7 @@ static int on_value_complete(llhttp_t *p)
 	return 0;
 }
 
-static int on_body(llhttp_t *p, const char *at, size_t n)
+static int on_parsed_body(llhttp_t *p, const char *at, size_t n)
 {
 	struct client_http *h = p->data;
 
@@ -120,7 +120,7 @@ struct client_http *client_http_new(const char *host, const char *port)
 	h->settings.on_header_field = on_field;
 	h->settings.on_header_value = on_value;
 	h->settings.on_header_value_complete = on_value_complete;
-	h->settings.on_body = on_body;
+	h->settings.on_body = on_parsed_body;
 	h->settings.on_message_complete = on_complete;
 	return h;
 }

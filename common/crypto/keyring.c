@@ -19,7 +19,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct key *keys;
 
 /* The caller holds the lock. */
-static const struct key *find(uint64_t id)
+static const struct key *find_in_ring(uint64_t id)
 {
 	const struct key *k = keys;
 
@@ -71,7 +71,7 @@ uint64_t keyring_add(const uint8_t key[CIPHER_KEY_BYTES])
 	uint64_t id = keyring_id(key);
 
 	pthread_mutex_lock(&lock);
-	if (find(id) == NULL) {
+	if (find_in_ring(id) == NULL) {
 		keys = mem_copy(&(struct key){ .next = keys, .id = id }, sizeof *keys);
 		hash_hmac_init(&keys->hmac, (struct bytes){ key, CIPHER_KEY_BYTES });
 	}
@@ -84,7 +84,7 @@ bool keyring_has(uint64_t id)
 	bool has;
 
 	pthread_mutex_lock(&lock);
-	has = id == KEYRING_NONE || find(id) != NULL;
+	has = id == KEYRING_NONE || find_in_ring(id) != NULL;
 	pthread_mutex_unlock(&lock);
 	return has;
 }
@@ -134,7 +134,7 @@ struct cipher *keyring_cipher(const struct keyring_stamp *s, const char *purpose
 	buf_put(&text, purpose, strlen(purpose) + 1);
 	buf_put(&text, s->salt, sizeof s->salt);
 	pthread_mutex_lock(&lock);
-	k = find(s->key);
+	k = find_in_ring(s->key);
 	if (k != NULL)
 		hash_hmac(&k->hmac, buf_view(&text), file_key);
 	pthread_mutex_unlock(&lock);

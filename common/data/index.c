@@ -10,7 +10,7 @@
 #define UNIT_BYTES 1024
 #define LOCAL_ID_MAX (KEY_LOCAL - 1)
 
-static const char *const statuses[] = { "CREATING", "ACTIVE", "UPDATING", "DELETING" };
+static const char *const index_statuses[] = { "CREATING", "ACTIVE", "UPDATING", "DELETING" };
 static const char *const projections[] = { "ALL", "KEYS_ONLY", "INCLUDE" };
 
 enum kind { LOCAL, GLOBAL, VECTOR };
@@ -28,7 +28,7 @@ static const struct {
 
 const char *index_status_name(enum index_status s)
 {
-	return statuses[s];
+	return index_statuses[s];
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
@@ -151,13 +151,13 @@ static bool read_units(struct index *x, struct bytes map)
 	        attr_u64(v.body, "WriteCapacityUnits", UINT64_MAX, &x->write_units));
 }
 
-static bool read_global(struct index *x, struct bytes map)
+static bool read_global_index(struct index *x, struct bytes map)
 {
 	struct value v;
 	unsigned status;
 
-	if (!attr_word(map, "IndexStatus", statuses, COUNT(statuses), &status) || !attr_s(map, "Table", &x->table) ||
-	    x->table.n == 0 || x->table.n > INDEX_NAME_MAX)
+	if (!attr_word(map, "IndexStatus", index_statuses, COUNT(index_statuses), &status) ||
+	    !attr_s(map, "Table", &x->table) || x->table.n == 0 || x->table.n > INDEX_NAME_MAX)
 		return false;
 	x->status = status;
 	if (item_get(map, BYTES_LIT("Backfilling"), &v) && v.tag != ITEM_TRUE && v.tag != ITEM_FALSE)
@@ -180,7 +180,7 @@ static bool read_index(struct index *x, enum kind kind, const struct key_schema 
 		return false;
 	x->id = (uint32_t)id;
 	return (kind == VECTOR ? index_read_vector : read_key)(x, base, map, definitions) &&
-	       read_projection(x, map, included) && (x->local || read_global(x, map));
+	       read_projection(x, map, included) && (x->local || read_global_index(x, map));
 }
 
 /* The hidden table of an index has a longer key, and no indexes. */

@@ -22,7 +22,7 @@ static uint8_t *put_part(uint8_t *p, struct bytes part, bool *exact)
 	return p;
 }
 
-static uint64_t hash_of(struct bytes key, struct bytes region)
+static uint64_t hash_of_access_key(struct bytes key, struct bytes region)
 {
 	uint8_t n[8], sum[HASH_SHA256_BYTES];
 	struct hash_sha256 sha;
@@ -44,7 +44,7 @@ struct bytes namespace_make(struct namespace_text *room, struct bytes key, struc
 	*p++ = '@';
 	p = put_part(p, region, &exact);
 	if (!exact)
-		p += snprintf((char *)p, HASH_DIGITS + 2, "+%0*" PRIx64, HASH_DIGITS, hash_of(key, region));
+		p += snprintf((char *)p, HASH_DIGITS + 2, "+%0*" PRIx64, HASH_DIGITS, hash_of_access_key(key, region));
 	*p++ = ':';
 	return (struct bytes){ room->v, (size_t)(p - room->v) };
 }

@@ -102,7 +102,7 @@ static size_t pool(struct writer *w, struct pool *p, struct expr_alias *alias, s
 	return p->n++;
 }
 
-static void value(struct writer *w, const struct expr_node *n)
+static void emit_value(struct writer *w, const struct expr_node *n)
 {
 	buf_varint(&w->code, pool(w, &w->values, n->alias, n->to));
 }
@@ -115,7 +115,7 @@ static void step(struct writer *w, const struct expr_step *s)
 		buf_varint(&w->code, (uint64_t)pool(w, &w->names, s->alias, s->name) << 1);
 }
 
-static void path(struct writer *w, const struct expr_node *n)
+static void emit_path(struct writer *w, const struct expr_node *n)
 {
 	buf_varint(&w->code, n->steps);
 	for (size_t i = 0; i < n->steps; i++)
@@ -124,7 +124,7 @@ static void path(struct writer *w, const struct expr_node *n)
 
 /* --- conditions --------------------------------------------------------------------------------------------------- */
 
-static void operand(struct writer *w, uint16_t node)
+static void emit_operand(struct writer *w, uint16_t node)
 {
 	const struct expr_node *n = &w->a->nodes[node];
 
@@ -134,9 +134,9 @@ static void operand(struct writer *w, uint16_t node)
 	}
 	buf_u8(&w->code, n->kind == EXPR_N_VALUE ? EXPR_C_VALUE : EXPR_C_PATH);
 	if (n->kind == EXPR_N_VALUE)
-		value(w, n);
+		emit_value(w, n);
 	else
-		path(w, n);
+		emit_path(w, n);
 }
 
 static uint8_t type_tag(struct bytes name)
@@ -147,30 +147,30 @@ static uint8_t type_tag(struct bytes name)
 	return ITEM_NONE;
 }
 
-static void function(struct writer *w, const struct expr_node *n)
+static void emit_function(struct writer *w, const struct expr_node *n)
 {
 	const struct expr_node *type = &w->a->nodes[n->last];
 
 	if (bytes_is(n->text, "attribute_exists") || bytes_is(n->text, "attribute_not_exists")) {
 		buf_u8(&w->code, bytes_is(n->text, "attribute_exists") ? EXPR_C_EXISTS : EXPR_C_ABSENT);
-		path(w, &w->a->nodes[n->first]);
+		emit_path(w, &w->a->nodes[n->first]);
 	} else if (bytes_is(n->text, "attribute_type")) {
 		buf_u8(&w->code, EXPR_C_TYPE);
-		operand(w, n->first);
+		emit_operand(w, n->first);
 		buf_u8(&w->code, type_tag(item_value(type->to).body));
 	} else {
 		buf_u8(&w->code, bytes_is(n->text, "contains") ? EXPR_C_CONTAINS : EXPR_C_BEGINS);
-		operand(w, n->first);
-		operand(w, n->last);
+		emit_operand(w, n->first);
+		emit_operand(w, n->last);
 	}
 }
 
-static void test(struct writer *w, const struct expr_node *n)
+static void emit_test(struct writer *w, const struct expr_node *n)
 {
 	uint16_t kid = n->first;
 
 	if (n->kind == EXPR_N_FUNCTION) {
-		function(w, n);
+		emit_function(w, n);
 		return;
 	}
 	if (n->kind == EXPR_N_COMPARE)
@@ -180,7 +180,7 @@ static void test(struct writer *w, const struct expr_node *n)
 	if (n->kind == EXPR_N_IN)
 		buf_varint(&w->code, n->kids - 1u);
 	for (size_t i = 0; i < n->kids; i++, kid = w->a->nodes[kid].next)
-		operand(w, kid);
+		emit_operand(w, kid);
 }
 
 _Static_assert(EXPR_T_GE - EXPR_T_EQ == EXPR_C_GE - EXPR_C_EQ && EXPR_T_NE - EXPR_T_EQ == EXPR_C_NE - EXPR_C_EQ &&
@@ -188,16 +188,16 @@ _Static_assert(EXPR_T_GE - EXPR_T_EQ == EXPR_C_GE - EXPR_C_EQ && EXPR_T_NE - EXP
                "comparisons are in the same order in both");
 
 /* The recursion is at most EXPR_OPERATORS_MAX deep. */
-static void condition(struct writer *w, uint16_t node)
+static void emit_condition(struct writer *w, uint16_t node)
 {
 	const struct expr_node *n = &w->a->nodes[node];
 	size_t at;
 
 	if (n->kind != EXPR_N_AND && n->kind != EXPR_N_OR && n->kind != EXPR_N_NOT) {
-		test(w, n);
+		emit_test(w, n);
 		return;
 	}
-	condition(w, n->first);
+	emit_condition(w, n->first);
 	if (n->kind == EXPR_N_NOT) {
 		buf_u8(&w->code, EXPR_C_NOT);
 		return;
@@ -205,7 +205,7 @@ static void condition(struct writer *w, uint16_t node)
 	buf_u8(&w->code, n->kind == EXPR_N_AND ? EXPR_C_AND : EXPR_C_OR);
 	at = w->code.n;
 	buf_u16(&w->code, 0);
-	condition(w, n->last);
+	emit_condition(w, n->last);
 	store_u16(w->code.p + at, (uint16_t)(w->code.n - at - 2));
 }
 
@@ -214,14 +214,14 @@ const char *expr_code_condition(const struct expr_ast *a, struct expr_subst *s, 
 	struct writer w;
 
 	begin(&w, a, s, out);
-	condition(&w, a->root);
+	emit_condition(&w, a->root);
 	return end(&w, EXPR_KIND_CONDITION);
 }
 
 /* --- projections and updates -------------------------------------------------------------------------------------- */
 
 /* The trie of list[from..to), sorted paths that agree on their first depth steps. */
-static void trie(struct writer *w, const uint16_t *list, size_t from, size_t to, size_t depth)
+static void emit_trie(struct writer *w, const uint16_t *list, size_t from, size_t to, size_t depth)
 {
 	const struct expr_ast *a = w->a;
 	size_t n = 0, next;
@@ -243,7 +243,7 @@ static void trie(struct writer *w, const uint16_t *list, size_t from, size_t to,
 			if (pass == 0)
 				continue;
 			step(w, s);
-			trie(w, list, i, next, depth + 1);
+			emit_trie(w, list, i, next, depth + 1);
 		}
 	}
 }
@@ -252,7 +252,7 @@ static void whole_trie(struct writer *w)
 {
 	uint16_t *list = expr_paths_sorted(w->a);
 
-	trie(w, list, 0, w->a->actions_n, 0);
+	emit_trie(w, list, 0, w->a->actions_n, 0);
 	free(list);
 }
 
@@ -266,18 +266,18 @@ const char *expr_code_projection(const struct expr_ast *a, struct expr_subst *s,
 }
 
 /* The recursion is at most EXPR_DEPTH_MAX deep. */
-static void sum(struct writer *w, uint16_t node)
+static void emit_sum(struct writer *w, uint16_t node)
 {
 	const struct expr_node *n = &w->a->nodes[node];
 
 	switch (n->kind) {
 	case EXPR_N_VALUE:
 		buf_u8(&w->code, EXPR_C_VALUE);
-		value(w, n);
+		emit_value(w, n);
 		return;
 	case EXPR_N_PATH:
 		buf_u8(&w->code, EXPR_C_PATH);
-		path(w, n);
+		emit_path(w, n);
 		return;
 	case EXPR_N_ARITH:
 		buf_u8(&w->code, n->op == EXPR_T_PLUS ? EXPR_C_PLUS : EXPR_C_MINUS);
@@ -286,12 +286,12 @@ static void sum(struct writer *w, uint16_t node)
 		buf_u8(&w->code, bytes_is(n->text, "list_append") ? EXPR_C_APPEND : EXPR_C_IF_NOT_EXISTS);
 		if (bytes_is(n->text, "list_append"))
 			break;
-		path(w, &w->a->nodes[n->first]);
-		sum(w, n->last);
+		emit_path(w, &w->a->nodes[n->first]);
+		emit_sum(w, n->last);
 		return;
 	}
-	sum(w, n->first);
-	sum(w, n->last);
+	emit_sum(w, n->first);
+	emit_sum(w, n->last);
 }
 
 const char *expr_code_update(const struct expr_ast *a, struct expr_subst *s, struct buf *out)
@@ -305,11 +305,11 @@ const char *expr_code_update(const struct expr_ast *a, struct expr_subst *s, str
 		const struct expr_action *action = &a->actions[i];
 
 		buf_u8(&w.code, action->kind);
-		path(&w, &a->nodes[action->path]);
+		emit_path(&w, &a->nodes[action->path]);
 		if (action->kind == EXPR_A_SET)
-			sum(&w, action->value);
+			emit_sum(&w, action->value);
 		else if (action->kind != EXPR_A_REMOVE)
-			value(&w, &a->nodes[action->value]);
+			emit_value(&w, &a->nodes[action->value]);
 	}
 	store_u16(w.code.p, (uint16_t)(w.code.n - 2));
 	whole_trie(&w);

@@ -88,7 +88,7 @@ uint16_t expr_operand_value(struct expr_operand *p)
 }
 
 /* The arguments are linked by hand, because the function's own node must come after them in the array. */
-static uint16_t function(struct expr_operand *p, struct bytes name)
+static uint16_t parse_function(struct expr_operand *p, struct bytes name)
 {
 	uint16_t first = 0, last = 0, node;
 	size_t n = 0;
@@ -135,7 +135,7 @@ uint16_t expr_operand_primary(struct expr_operand *p)
 			struct bytes name = p->l.word;
 
 			p->l = ahead;
-			return function(p, name);
+			return parse_function(p, name);
 		}
 	}
 	return expr_operand_path(p);

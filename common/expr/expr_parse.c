@@ -10,7 +10,7 @@
  * Conditions are parsed by operator precedence with an explicit stack, because the client chooses the depth.  An open
  * parenthesis may hold an operand, (a) = :v, or a condition, (a = :v); the node at its end tells which.
  */
-enum pending { PENDING_PAREN, PENDING_OR, PENDING_AND, PENDING_NOT }; /* by precedence */
+enum pending_op { PENDING_PAREN, PENDING_OR, PENDING_AND, PENDING_NOT }; /* by precedence */
 
 struct stack {
 	struct expr_operand p;
@@ -36,7 +36,7 @@ static bool is_operand(const struct stack *s, uint16_t node)
 	return s->p.a->nodes[node].kind <= EXPR_N_FUNCTION;
 }
 
-static void push(struct stack *s, enum pending op, uint16_t left)
+static void push(struct stack *s, enum pending_op op, uint16_t left)
 {
 	s->ops[s->n].op = (uint8_t)op;
 	s->ops[s->n].left = left;
@@ -44,7 +44,7 @@ static void push(struct stack *s, enum pending op, uint16_t left)
 }
 
 /* Reduce the operators on top of the stack, down to the given precedence. */
-static uint16_t reduce(struct stack *s, uint16_t right, enum pending down_to)
+static uint16_t reduce(struct stack *s, uint16_t right, enum pending_op down_to)
 {
 	static const uint8_t kind[] = { 0, EXPR_N_OR, EXPR_N_AND, EXPR_N_NOT };
 
@@ -83,7 +83,7 @@ static uint16_t between(struct stack *s, uint16_t left, struct bytes text)
 	return node;
 }
 
-static uint16_t in(struct stack *s, uint16_t left, struct bytes text)
+static uint16_t parse_in(struct stack *s, uint16_t left, struct bytes text)
 {
 	uint16_t last = left, node;
 	size_t n = 1;
@@ -112,7 +112,7 @@ static uint16_t in(struct stack *s, uint16_t left, struct bytes text)
 }
 
 /* The rest of a test whose left operand is there; 0 on a syntax error. */
-static uint16_t test(struct stack *s, uint16_t left)
+static uint16_t parse_test(struct stack *s, uint16_t left)
 {
 	struct bytes text = s->p.l.word;
 	enum expr_token op = s->p.l.token;
@@ -124,7 +124,7 @@ static uint16_t test(struct stack *s, uint16_t left)
 	if (expr_lex_is(&s->p.l, "BETWEEN"))
 		return between(s, left, text);
 	if (expr_lex_is(&s->p.l, "IN"))
-		return in(s, left, text);
+		return parse_in(s, left, text);
 	expr_lex_next(&s->p.l);
 	right = expr_operand_any(&s->p);
 	if (right == 0)
@@ -166,7 +166,7 @@ static uint16_t close_paren(struct stack *s, uint16_t node)
 	return node;
 }
 
-static uint16_t condition(struct stack *s)
+static uint16_t parse_condition(struct stack *s)
 {
 	uint16_t node = prefix_and_operand(s);
 
@@ -175,7 +175,7 @@ static uint16_t condition(struct stack *s)
 
 		if ((s->p.l.token >= EXPR_T_EQ && s->p.l.token <= EXPR_T_GE) || expr_lex_is(&s->p.l, "BETWEEN") ||
 		    expr_lex_is(&s->p.l, "IN")) {
-			node = test(s, node);
+			node = parse_test(s, node);
 		} else if (s->p.l.token == EXPR_T_RPAREN) {
 			node = close_paren(s, node);
 		} else if (!is_condition(s, node)) {
@@ -205,14 +205,14 @@ bool expr_parse_condition(struct bytes text, struct expr_ast *a, struct buf *err
 
 	s.ops = mem_new((text.n + 1) * sizeof *s.ops);
 	expr_lex_init(&s.p.l, text);
-	a->root = condition(&s);
+	a->root = parse_condition(&s);
 	free(s.ops);
 	return a->root != 0;
 }
 
 /* --- updates ------------------------------------------------------------------------------------------------------ */
 
-static uint16_t sum(struct expr_operand *p)
+static uint16_t parse_sum(struct expr_operand *p)
 {
 	struct bytes text;
 	uint16_t left, right, node;
@@ -248,7 +248,7 @@ static uint16_t sum(struct expr_operand *p)
 	return left;
 }
 
-static bool action(struct expr_operand *p, enum expr_action_kind kind)
+static bool parse_action(struct expr_operand *p, enum expr_action_kind kind)
 {
 	uint16_t path = expr_operand_path(p), value = 0;
 
@@ -257,7 +257,7 @@ static bool action(struct expr_operand *p, enum expr_action_kind kind)
 	if (kind == EXPR_A_SET) {
 		if (!expr_operand_take(p, EXPR_T_EQ))
 			return false;
-		value = sum(p);
+		value = parse_sum(p);
 	} else if (kind != EXPR_A_REMOVE) {
 		value = expr_operand_value(p);
 	}
@@ -291,7 +291,7 @@ bool expr_parse_update(struct bytes text, struct expr_ast *a, struct buf *err)
 		seen |= 1u << kind;
 		do {
 			expr_lex_next(&p.l);
-			if (!action(&p, kind))
+			if (!parse_action(&p, kind))
 				return false;
 		} while (p.l.token == EXPR_T_COMMA);
 	} while (p.l.token != EXPR_T_EOF);

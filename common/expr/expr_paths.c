@@ -41,7 +41,7 @@ int expr_paths_cmp(const struct expr_ast *a, const struct expr_node *x, const st
 	return order;
 }
 
-static int compare(const void *x, const void *y, void *arg)
+static int compare_paths(const void *x, const void *y, void *arg)
 {
 	const struct expr_ast *a = arg;
 
@@ -54,7 +54,7 @@ uint16_t *expr_paths_sorted(const struct expr_ast *a)
 
 	for (size_t i = 0; i < a->actions_n; i++)
 		list[i] = a->actions[i].path;
-	qsort_r(list, a->actions_n, sizeof *list, compare, (void *)a);
+	qsort_r(list, a->actions_n, sizeof *list, compare_paths, (void *)a);
 	return list;
 }
 

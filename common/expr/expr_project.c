@@ -132,7 +132,7 @@ static bool project(struct projector *w, struct value v, unsigned depth)
 	return count > 0;
 }
 
-static enum expr_result run(const struct expr_prog *p, struct cur c, struct bytes item, struct buf *out)
+static enum expr_result run_projection(const struct expr_prog *p, struct cur c, struct bytes item, struct buf *out)
 {
 	struct projector w = { .p = p, .c = c, .out = out };
 	uint64_t n = cur_varint(&w.c);
@@ -148,7 +148,7 @@ enum expr_result expr_eval_projection(struct bytes prog, struct bytes item, stru
 
 	if (!expr_prog_open(&p, prog, EXPR_KIND_PROJECTION))
 		return EXPR_MALFORMED;
-	return run(&p, cur_of(p.code), item, out);
+	return run_projection(&p, cur_of(p.code), item, out);
 }
 
 size_t expr_projection_names(struct bytes prog, struct bytes *names, size_t max)
@@ -179,5 +179,5 @@ enum expr_result expr_updated(struct bytes prog, struct bytes item, struct buf *
 
 	if (!expr_prog_open(&p, prog, EXPR_KIND_UPDATE) || !expr_prog_update(&p, &actions, &trie))
 		return EXPR_MALFORMED;
-	return run(&p, trie, item, out);
+	return run_projection(&p, trie, item, out);
 }

@@ -36,7 +36,7 @@ void expr_subst_value(struct expr_subst *s, struct bytes alias, struct bytes val
 	add(&s->values, &s->values_n, &s->values_cap, alias, value);
 }
 
-static int compare(const void *a, const void *b)
+static int compare_placeholders(const void *a, const void *b)
 {
 	return bytes_cmp(((const struct expr_alias *)a)->alias, ((const struct expr_alias *)b)->alias);
 }
@@ -126,11 +126,11 @@ bool expr_subst_seal(struct expr_subst *s, struct buf *err)
 		return false;
 	}
 	if (s->names_n > 0)
-		qsort(s->names, s->names_n, sizeof *s->names, compare);
+		qsort(s->names, s->names_n, sizeof *s->names, compare_placeholders);
 	if (s->names_n > 1)
 		rank(s->names, s->names_n);
 	if (s->values_n > 0)
-		qsort(s->values, s->values_n, sizeof *s->values, compare);
+		qsort(s->values, s->values_n, sizeof *s->values, compare_placeholders);
 	s->sealed = true;
 	return true;
 }
@@ -139,7 +139,7 @@ static struct expr_alias *find(struct expr_alias *list, size_t n, struct bytes a
 {
 	struct expr_alias key = { .alias = alias };
 
-	return n > 0 ? bsearch(&key, list, n, sizeof *list, compare) : NULL;
+	return n > 0 ? bsearch(&key, list, n, sizeof *list, compare_placeholders) : NULL;
 }
 
 struct expr_alias *expr_subst_find_name(struct expr_subst *s, struct bytes alias)

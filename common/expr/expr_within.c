@@ -14,7 +14,7 @@ struct search {
 	void *arg;
 };
 
-static void path(struct search *s)
+static void scan_path(struct search *s)
 {
 	struct expr_path at;
 
@@ -27,20 +27,20 @@ static void path(struct search *s)
 		s->found = true;
 }
 
-static void operand(struct search *s)
+static void scan_operand(struct search *s)
 {
 	uint8_t op = cur_u8(&s->c);
 
 	if (op == EXPR_C_SIZE)
 		op = cur_u8(&s->c);
 	if (op == EXPR_C_PATH)
-		path(s);
+		scan_path(s);
 	else
 		cur_varint(&s->c);
 }
 
 /* The right sides of AND and OR are inline, so the code can be read in one linear pass. */
-static void condition(struct search *s)
+static void scan_condition(struct search *s)
 {
 	while (!s->found && !s->c.bad && s->c.p < s->c.end) {
 		uint8_t op = cur_u8(&s->c);
@@ -53,7 +53,7 @@ static void condition(struct search *s)
 			continue;
 		}
 		if (op == EXPR_C_EXISTS || op == EXPR_C_ABSENT) {
-			path(s);
+			scan_path(s);
 			continue;
 		}
 		if (op == EXPR_C_TYPE)
@@ -63,13 +63,13 @@ static void condition(struct search *s)
 		else if (op == EXPR_C_IN)
 			operands = cur_varint(&s->c) + 1;
 		while (!s->c.bad && operands-- > 0)
-			operand(s);
+			scan_operand(s);
 		if (op == EXPR_C_TYPE)
 			cur_u8(&s->c);
 	}
 }
 
-static void sum(struct search *s)
+static void scan_sum(struct search *s)
 {
 	for (size_t left = 1; left > 0 && !s->c.bad; left--) {
 		uint8_t op = cur_u8(&s->c);
@@ -77,7 +77,7 @@ static void sum(struct search *s)
 		if (op == EXPR_C_VALUE)
 			cur_varint(&s->c);
 		else if (op == EXPR_C_PATH || op == EXPR_C_IF_NOT_EXISTS)
-			path(s);
+			scan_path(s);
 		if (op == EXPR_C_IF_NOT_EXISTS)
 			left++;
 		else if (op != EXPR_C_VALUE && op != EXPR_C_PATH)
@@ -93,16 +93,16 @@ static void update(struct search *s)
 	for (uint64_t n = cur_varint(&s->c); n > 0 && !s->found && !s->c.bad; n--) {
 		uint8_t kind = cur_u8(&s->c);
 
-		path(s);
+		scan_path(s);
 		if (kind == EXPR_PROG_SET)
-			sum(s);
+			scan_sum(s);
 		else if (kind != EXPR_PROG_REMOVE)
 			cur_varint(&s->c);
 	}
 }
 
 /* wanted: this trie is below the attribute that the search is for. */
-static void trie(struct search *s, bool wanted, unsigned depth)
+static void scan_trie(struct search *s, bool wanted, unsigned depth)
 {
 	uint64_t n = cur_varint(&s->c);
 
@@ -114,13 +114,14 @@ static void trie(struct search *s, bool wanted, unsigned depth)
 		expr_prog_step(&s->p, &s->c, &step);
 		if (s->visit != NULL && depth == 0 && !s->c.bad)
 			s->visit(s->arg, step.name);
-		trie(s, s->visit == NULL && depth == 0 && (s->name.n == 0 || bytes_eq(step.name, s->name)), depth + 1);
+		scan_trie(s, s->visit == NULL && depth == 0 && (s->name.n == 0 || bytes_eq(step.name, s->name)),
+		          depth + 1);
 	}
 }
 
 static void projection(struct search *s)
 {
-	trie(s, false, 0);
+	scan_trie(s, false, 0);
 }
 
 /* False if the program is malformed. */
@@ -129,7 +130,7 @@ static bool walk(struct search *s, struct bytes prog, enum expr_kind kind)
 	if (!expr_prog_open(&s->p, prog, kind))
 		return false;
 	s->c = cur_of(s->p.code);
-	(kind == EXPR_KIND_CONDITION ? condition : kind == EXPR_KIND_UPDATE ? update : projection)(s);
+	(kind == EXPR_KIND_CONDITION ? scan_condition : kind == EXPR_KIND_UPDATE ? update : projection)(s);
 	return !s->c.bad;
 }
 

@@ -73,7 +73,7 @@ const char *reserved_at(size_t i)
 	return i < RESERVED_N ? words[i] : NULL;
 }
 
-static int compare(const void *a, const void *b)
+static int compare_words(const void *a, const void *b)
 {
 	return strcmp(a, *(const char *const *)b);
 }
@@ -87,5 +87,5 @@ bool reserved_is(struct bytes word)
 	for (size_t i = 0; i < word.n; i++)
 		upper[i] = word.p[i] >= 'a' && word.p[i] <= 'z' ? (char)(word.p[i] - 'a' + 'A') : (char)word.p[i];
 	upper[word.n] = '\0';
-	return strlen(upper) == word.n && bsearch(upper, words, RESERVED_N, sizeof words[0], compare) != NULL;
+	return strlen(upper) == word.n && bsearch(upper, words, RESERVED_N, sizeof words[0], compare_words) != NULL;
 }

@@ -14,14 +14,14 @@
 #define FRESH_S 10 /* a canary whose file is older is dead or stopped */
 #define FILE_BYTES_MAX 65536
 
-static char *path_of(const char *home, const char *zone)
+static char *path_of_zone(const char *home, const char *zone)
 {
 	return mem_fmt("%s/run/" PREFIX "%s", home, zone);
 }
 
 void canaries_note(const char *home, const struct canaries_one *c)
 {
-	char *path = path_of(home, c->zone);
+	char *path = path_of_zone(home, c->zone);
 	struct buf text = { 0 };
 
 	buf_fmt(&text, "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n%s\n", c->at, c->sent, c->failed, c->wrong,
@@ -33,7 +33,7 @@ void canaries_note(const char *home, const struct canaries_one *c)
 
 void canaries_leave(const char *home, const char *zone)
 {
-	char *path = path_of(home, zone);
+	char *path = path_of_zone(home, zone);
 
 	unlink(path);
 	free(path);
@@ -41,7 +41,7 @@ void canaries_leave(const char *home, const char *zone)
 
 static bool read_one(const char *home, const char *zone, struct canaries_one *out)
 {
-	char *path = path_of(home, zone);
+	char *path = path_of_zone(home, zone);
 	struct buf text;
 	int n = 0;
 	bool good;

@@ -36,14 +36,14 @@ bool home_seed_parse(struct bytes data, struct home_seed_request *q)
 }
 
 /* A namespace has no slash, and ends with a colon.  So it is the name of a file, and not that of a temporary one. */
-static char *path_of(const char *home, struct bytes ns)
+static char *path_of_seed(const char *home, struct bytes ns)
 {
 	return mem_fmt("%s/" HOME_SEED_DONE "/%.*s", home, BYTES_ARG(ns));
 }
 
 bool home_seed_is_done(const char *home, struct bytes ns)
 {
-	char *path = path_of(home, ns);
+	char *path = path_of_seed(home, ns);
 	bool done = access(path, F_OK) == 0;
 
 	free(path);
@@ -52,7 +52,7 @@ bool home_seed_is_done(const char *home, struct bytes ns)
 
 int home_seed_set_done(const char *home, struct bytes ns, bool done)
 {
-	char *path = path_of(home, ns);
+	char *path = path_of_seed(home, ns);
 	int rc = done ? file_replace(path, BYTES_LIT(""), 0) : 0;
 
 	if (!done && unlink(path) != 0 && errno != ENOENT) {

@@ -152,7 +152,7 @@ static bool sign(const char *home, const uint8_t cluster[16], const char *addr)
 }
 
 /* A certificate that is not valid yet was made when a clock was ahead.  One that is missing is due, too. */
-static bool is_due(const char *home, const char *file)
+static bool is_renewal_due(const char *home, const char *file)
 {
 	int64_t now = (int64_t)time(NULL);
 	struct buf pem;
@@ -170,12 +170,12 @@ static bool is_due(const char *home, const char *file)
 /* The authority comes first, because no certificate outlives the one that it was issued under. */
 bool host_cert_issue(const char *home, const uint8_t cluster[16], const char *addr)
 {
-	return (!is_due(home, HOST_CERT_AUTHORITY) || sign(home, cluster, NULL)) && sign(home, cluster, addr);
+	return (!is_renewal_due(home, HOST_CERT_AUTHORITY) || sign(home, cluster, NULL)) && sign(home, cluster, addr);
 }
 
 static bool any_is_due(const char *home)
 {
-	return is_due(home, HOST_CERT_OWN) || is_due(home, HOST_CERT_AUTHORITY);
+	return is_renewal_due(home, HOST_CERT_OWN) || is_renewal_due(home, HOST_CERT_AUTHORITY);
 }
 
 bool host_cert_renew(const char *home, const struct cluster *c, bool wait)

@@ -79,7 +79,7 @@ struct head {
 	bool close, keep, accepted;
 };
 
-static bool refuse(struct httpmsg *m, int status, const char *why)
+static bool refuse_head(struct httpmsg *m, int status, const char *why)
 {
 	m->status = status;
 	m->why = why;
@@ -115,7 +115,7 @@ bool httpmsg_name_is(struct bytes a, const char *b)
 	return strlen(b) == a.n && same(a.p, b, a.n);
 }
 
-static struct bytes trim(struct bytes v)
+static struct bytes trim_blanks(struct bytes v)
 {
 	while (v.n > 0 && (v.p[0] == ' ' || v.p[0] == '\t')) {
 		v.p++;
@@ -137,13 +137,13 @@ static bool parse_target(struct httpmsg *m, struct bytes target)
 		return true;
 	}
 	if (target.n == 0 || target.p[0] != '/' || !all(target, TARGET))
-		return refuse(m, 400, "the target is not a path");
+		return refuse_head(m, 400, "the target is not a path");
 	for (size_t i = 0; i < target.n; i++) {
 		struct bytes digits = { target.p + i + 1, 2 };
 		uint8_t byte;
 
 		if (target.p[i] == '%' && (target.n - i < 3 || !bytes_hex(digits, &byte, 1)))
-			return refuse(m, 400, "the target has a bad percent encoding");
+			return refuse_head(m, 400, "the target has a bad percent encoding");
 	}
 	m->target_query = mark != NULL;
 	m->path = target;
@@ -163,8 +163,8 @@ static bool parse_method(struct httpmsg *m)
 			return true;
 	for (size_t i = 0; i < m->method.n; i++)
 		if ((m->method.p[i] < 'A' || m->method.p[i] > 'Z') && m->method.p[i] != '-')
-			return refuse(m, 400, "the method is malformed");
-	return refuse(m, m->method.n > 0 && m->method.n <= 32 ? 501 : 400, "the method is not supported");
+			return refuse_head(m, 400, "the method is malformed");
+	return refuse_head(m, m->method.n > 0 && m->method.n <= 32 ? 501 : 400, "the method is not supported");
 }
 
 /* "METHOD target HTTP/1.x", with exactly these two spaces. */
@@ -174,17 +174,17 @@ static bool parse_line(struct httpmsg *m, struct bytes line)
 	struct bytes version;
 
 	if (first == NULL)
-		return refuse(m, 400, "the request line is malformed");
+		return refuse_head(m, 400, "the request line is malformed");
 	m->method = (struct bytes){ line.p, (size_t)(first - line.p) };
 	second = memchr(first + 1, ' ', line.n - m->method.n - 1);
 	if (second == NULL)
-		return refuse(m, 400, "the request line has no version");
+		return refuse_head(m, 400, "the request line has no version");
 	version = (struct bytes){ second + 1, line.n - (size_t)(second + 1 - line.p) };
 	if (version.n != 8 || memcmp(version.p, "HTTP/", 5) != 0 || version.p[5] < '0' || version.p[5] > '9' ||
 	    version.p[6] != '.' || version.p[7] < '0' || version.p[7] > '9')
-		return refuse(m, 400, "the version is malformed");
+		return refuse_head(m, 400, "the version is malformed");
 	if (version.p[5] != '1' || version.p[7] > '1')
-		return refuse(m, 505, "only HTTP/1.1 and HTTP/1.0 are supported");
+		return refuse_head(m, 505, "only HTTP/1.1 and HTTP/1.0 are supported");
 	m->minor = version.p[7] - '0';
 	return parse_method(m) && parse_target(m, (struct bytes){ first + 1, (size_t)(second - first - 1) });
 }
@@ -213,7 +213,7 @@ static bool element(struct bytes *list, struct bytes *out)
 	if (list->n == 0)
 		return false;
 	comma = memchr(list->p, ',', list->n);
-	*out = trim((struct bytes){ list->p, comma != NULL ? (size_t)(comma - list->p) : list->n });
+	*out = trim_blanks((struct bytes){ list->p, comma != NULL ? (size_t)(comma - list->p) : list->n });
 	*list = comma != NULL ? (struct bytes){ comma + 1, list->n - (size_t)(comma + 1 - list->p) } : BYTES_NONE;
 	return true;
 }
@@ -229,7 +229,7 @@ static bool parse_connection(struct head *h, struct bytes list)
 			h->keep = true;
 		for (int k = 0; k < KNOWN_N; k++)
 			if (httpmsg_name_is(e, known[k].name))
-				return refuse(h->m, 400, "Connection names a header that is not hop-by-hop");
+				return refuse_head(h->m, 400, "Connection names a header that is not hop-by-hop");
 	}
 	return true;
 }
@@ -273,7 +273,7 @@ static enum httpmsg_coding preferred(struct bytes list)
 
 	while (element(&list, &e)) {
 		const uint8_t *semi = memchr(e.p, ';', e.n);
-		struct bytes name = trim((struct bytes){ e.p, semi != NULL ? (size_t)(semi - e.p) : e.n });
+		struct bytes name = trim_blanks((struct bytes){ e.p, semi != NULL ? (size_t)(semi - e.p) : e.n });
 		enum httpmsg_coding coding = coding_of(name);
 
 		if (bytes_is(name, "*"))
@@ -303,12 +303,12 @@ static bool parse_known(struct head *h, const struct httpmsg_header *f)
 			return true;
 		}
 		if (h->once[k] != NULL)
-			return refuse(h->m, 400, "a header is there twice");
+			return refuse_head(h->m, 400, "a header is there twice");
 		h->once[k] = &f->value;
 		return true;
 	}
 	if (memchr(f->name.p, '_', f->name.n) != NULL && length_in_disguise(f->name))
-		return refuse(h->m, 400, "a header resembles one of the length headers");
+		return refuse_head(h->m, 400, "a header resembles one of the length headers");
 	return true;
 }
 
@@ -318,15 +318,15 @@ static bool parse_header(struct head *h, struct bytes line)
 	struct httpmsg_header *f = &h->m->headers[h->m->headers_n];
 
 	if (h->m->headers_n == HTTPMSG_HEADERS_MAX)
-		return refuse(h->m, 431, "there are too many headers");
+		return refuse_head(h->m, 431, "there are too many headers");
 	if (colon == NULL)
-		return refuse(h->m, 400, "a header has no colon");
+		return refuse_head(h->m, 400, "a header has no colon");
 	f->name = (struct bytes){ line.p, (size_t)(colon - line.p) };
-	f->value = trim((struct bytes){ colon + 1, line.n - f->name.n - 1 });
+	f->value = trim_blanks((struct bytes){ colon + 1, line.n - f->name.n - 1 });
 	if (f->name.n == 0 || !all(f->name, TOKEN))
-		return refuse(h->m, 400, "a header's name is malformed");
+		return refuse_head(h->m, 400, "a header's name is malformed");
 	if (!all(f->value, VALUE))
-		return refuse(h->m, 400, "a header's value has a control character in it");
+		return refuse_head(h->m, 400, "a header's value has a control character in it");
 	h->m->headers_n++;
 	return parse_known(h, f);
 }
@@ -336,14 +336,14 @@ static bool parse_header(struct head *h, struct bytes line)
 static bool parse_length(struct httpmsg *m, struct bytes v)
 {
 	if (v.n == 0 || v.n > 19 || (v.n > 1 && v.p[0] == '0'))
-		return refuse(m, 400, "Content-Length is malformed");
+		return refuse_head(m, 400, "Content-Length is malformed");
 	for (size_t i = 0; i < v.n; i++) {
 		if (v.p[i] < '0' || v.p[i] > '9')
-			return refuse(m, 400, "Content-Length is malformed");
+			return refuse_head(m, 400, "Content-Length is malformed");
 		m->length = m->length * 10 + (v.p[i] - '0');
 	}
 	if (m->length > HTTPMSG_BODY_BYTES_MAX)
-		return refuse(m, 413, "the body has more than 16 MB");
+		return refuse_head(m, 413, "the body has more than 16 MB");
 	return true;
 }
 
@@ -353,19 +353,19 @@ static bool settle_body(struct head *h)
 
 	if (h->once[CODING] != NULL) {
 		if (h->once[LENGTH] != NULL)
-			return refuse(m, 400, "Content-Length and Transfer-Encoding exclude each other");
+			return refuse_head(m, 400, "Content-Length and Transfer-Encoding exclude each other");
 		if (m->minor == 0 || !httpmsg_name_is(*h->once[CODING], "chunked"))
-			return refuse(m, 400, "Transfer-Encoding can only be chunked, and in HTTP/1.1");
+			return refuse_head(m, 400, "Transfer-Encoding can only be chunked, and in HTTP/1.1");
 		m->chunked = true;
 	} else if (h->once[LENGTH] != NULL && !parse_length(m, *h->once[LENGTH])) {
 		return false;
 	}
 	if ((m->chunked || m->length > 0) && (bytes_is(m->method, "GET") || bytes_is(m->method, "HEAD")))
-		return refuse(m, 400, "this request must not have a body");
+		return refuse_head(m, 400, "this request must not have a body");
 	if (h->once[ENCODING] != NULL) {
 		m->coding = coding_of(*h->once[ENCODING]);
 		if (m->coding == HTTPMSG_PLAIN && !httpmsg_name_is(*h->once[ENCODING], "identity"))
-			return refuse(m, 415, "Content-Encoding can only be gzip or deflate");
+			return refuse_head(m, 415, "Content-Encoding can only be gzip or deflate");
 	}
 	return true;
 }
@@ -383,12 +383,12 @@ static bool settle(struct head *h)
 	struct httpmsg *m = h->m;
 
 	if (!is_host_good(h))
-		return refuse(m, 400, "the Host header is missing or invalid");
+		return refuse_head(m, 400, "the Host header is missing or invalid");
 	if (!settle_body(h))
 		return false;
 	if (h->once[EXPECT] != NULL) {
 		if (!httpmsg_name_is(*h->once[EXPECT], "100-continue"))
-			return refuse(m, 417, "Expect can only be 100-continue");
+			return refuse_head(m, 417, "Expect can only be 100-continue");
 		m->expect_continue = m->minor == 1 && (m->chunked || m->length > 0);
 	}
 	m->keep_alive = !h->close && (m->minor == 1 || h->keep);
@@ -402,7 +402,7 @@ bool httpmsg_head_parse(struct httpmsg *m)
 	const uint8_t *nl = memchr(at, '\n', (size_t)(end - at));
 
 	if (nl == NULL)
-		return refuse(m, 400, "an empty line precedes the request");
+		return refuse_head(m, 400, "an empty line precedes the request");
 	if (!parse_line(m, (struct bytes){ at, (size_t)(nl - at) - 1 }))
 		return false;
 	for (at = nl + 1; at < end; at = nl + 1) {

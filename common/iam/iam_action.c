@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "iam/iam_pattern.h"
 
-static const char *const names[IAM_ACTIONS] = {
+static const char *const action_names[IAM_ACTIONS] = {
 	"",
 #define ACTION(id, name, target) name,
 #include "iam/iam_action.def"
@@ -47,7 +47,7 @@ enum iam_action iam_action_misspelt(struct bytes name)
 	char given[TEXT_DISTANCE_MAX + 1], known[TEXT_DISTANCE_MAX + 1];
 
 	for (enum iam_action a = IAM_ASSUME_ROLE; a < IAM_ACTIONS; a++)
-		if (text_distance(fold(given, name), fold(known, bytes_str(names[a]))) == 1)
+		if (text_distance(fold(given, name), fold(known, bytes_str(action_names[a]))) == 1)
 			return a;
 	return IAM_NO_ACTION;
 }
@@ -62,14 +62,14 @@ bool iam_action_resembles_dynamodb(struct bytes service)
 
 const char *iam_action_name(enum iam_action a)
 {
-	return names[a];
+	return action_names[a];
 }
 
 enum iam_action iam_action_find(struct bytes name)
 {
 	for (enum iam_action a = IAM_NO_ACTION + 1; a < IAM_ACTIONS; a++)
-		if (iam_pattern_alike(name, bytes_str(names[a])) ||
-		    iam_pattern_alike(name, bytes_str(strchr(names[a], ':') + 1)))
+		if (iam_pattern_alike(name, bytes_str(action_names[a])) ||
+		    iam_pattern_alike(name, bytes_str(strchr(action_names[a], ':') + 1)))
 			return a;
 	return IAM_NO_ACTION;
 }

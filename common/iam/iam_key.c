@@ -11,7 +11,7 @@
 _Static_assert(IAM_KEYS < 64, "a set of keys has 64 bits");
 
 /* A name that ends in a slash is followed by a tag's key. */
-static const char *const names[IAM_KEYS] = {
+static const char *const key_names[IAM_KEYS] = {
 	[IAM_KEY_UNKNOWN] = "",
 	[IAM_KEY_USERNAME] = "aws:username",
 	[IAM_KEY_USERID] = "aws:userid",
@@ -58,7 +58,7 @@ enum iam_key iam_key_find(struct bytes name, struct bytes *tag)
 	if (iam_pattern_alike(name, BYTES_LIT(LEADING_KEYS_ALIAS)))
 		return IAM_KEY_LEADING_KEYS;
 	for (enum iam_key key = IAM_KEY_UNKNOWN + 1; key < IAM_KEYS; key++) {
-		struct bytes known = bytes_str(names[key]);
+		struct bytes known = bytes_str(key_names[key]);
 		bool fits = known.p[known.n - 1] == '/' ? name.n > known.n : name.n == known.n;
 
 		if (fits && iam_pattern_alike((struct bytes){ name.p, known.n }, known)) {
@@ -92,16 +92,16 @@ const char *iam_key_nearest(struct bytes name)
 		return NULL;
 	least = text_distance(wanted, known);
 	for (enum iam_key key = IAM_KEY_UNKNOWN + 1; key < IAM_KEYS; key++)
-		if (fold_own(bytes_str(names[key]), known) && text_distance(wanted, known) < least) {
+		if (fold_own(bytes_str(key_names[key]), known) && text_distance(wanted, known) < least) {
 			least = text_distance(wanted, known);
-			nearest = names[key];
+			nearest = key_names[key];
 		}
 	return nearest;
 }
 
 const char *iam_key_name(enum iam_key key)
 {
-	return names[key];
+	return key_names[key];
 }
 
 bool iam_key_same_tag(struct bytes a, struct bytes b)

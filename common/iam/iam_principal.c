@@ -12,7 +12,7 @@ bool iam_principal_is_account(struct bytes v)
 	return v.n == ACCOUNT_DIGITS;
 }
 
-static bool take(struct cur *c, const char *word)
+static bool take_word(struct cur *c, const char *word)
 {
 	if (!bytes_starts(cur_rest(c), bytes_str(word)))
 		return false;
@@ -42,7 +42,7 @@ static bool read_session(struct iam_principal *p, struct cur *c)
 {
 	p->who.type = IAM_POLICY_ROLE;
 	p->who.name = take_name(c);
-	return p->who.name.n > 0 && take(c, "/") && take_name(c).n > 0 && cur_done(c);
+	return p->who.name.n > 0 && take_word(c, "/") && take_name(c).n > 0 && cur_done(c);
 }
 
 /* [PATH/]NAME.  A name is unique in its account, and the ARNs of ddb's users and roles have no path. */
@@ -53,7 +53,7 @@ static bool read_identity(struct iam_principal *p, struct iam_source *s, struct 
 	buf_put(&arn, p->arn.p, p->arn.n - cur_rest(c).n);
 	do
 		p->who.name = take_name(c);
-	while (p->who.name.n > 0 && take(c, "/"));
+	while (p->who.name.n > 0 && take_word(c, "/"));
 	buf_bytes(&arn, p->who.name);
 	p->arn = iam_source_keep(s, buf_view(&arn));
 	buf_fini(&arn);
@@ -63,18 +63,18 @@ static bool read_identity(struct iam_principal *p, struct iam_source *s, struct 
 static bool read_principal(struct iam_principal *p, struct iam_source *s, struct bytes text)
 {
 	struct cur c = cur_of(text);
-	bool iam = take(&c, "arn:aws:iam::"), sts = !iam && take(&c, "arn:aws:sts::");
+	bool iam = take_word(&c, "arn:aws:iam::"), sts = !iam && take_word(&c, "arn:aws:sts::");
 
 	p->who = (struct iam_policy_principal){ IAM_POLICY_ACCOUNT, cur_bytes(&c, ACCOUNT_DIGITS), BYTES_LIT("") };
 	if (!iam_principal_is_account(p->who.account))
 		return false;
-	if (!sts && (!iam || take(&c, ":root")))
+	if (!sts && (!iam || take_word(&c, ":root")))
 		return cur_done(&c);
 	p->arn = text;
 	if (sts)
-		return take(&c, ":assumed-role/") && read_session(p, &c);
-	p->who.type = take(&c, ":user/") ? IAM_POLICY_USER : IAM_POLICY_ROLE;
-	return (p->who.type == IAM_POLICY_USER || take(&c, ":role/")) && read_identity(p, s, &c);
+		return take_word(&c, ":assumed-role/") && read_session(p, &c);
+	p->who.type = take_word(&c, ":user/") ? IAM_POLICY_USER : IAM_POLICY_ROLE;
+	return (p->who.type == IAM_POLICY_USER || take_word(&c, ":role/")) && read_identity(p, s, &c);
 }
 
 static bool compile_aws(struct iam_principals *all, struct iam_source *s, const struct iam_node *list)

@@ -21,7 +21,7 @@ void json_fields_value(const struct json_read *r, const struct json_field *m)
 	}
 }
 
-static void read_members(struct json_read *r, const struct json_field *m, size_t n)
+static void read_fields(struct json_read *r, const struct json_field *m, size_t n)
 {
 	while (json_read_next(r) == JSON_KEY) {
 		size_t i = 0;
@@ -46,7 +46,7 @@ bool json_fields_parse(struct bytes text, const struct json_field *m, size_t n)
 	json_read_init(&r, text, JSON_DEPTH_MAX);
 	ok = json_read_next(&r) == JSON_OBJECT;
 	if (ok)
-		read_members(&r, m, n);
+		read_fields(&r, m, n);
 	ok = ok && json_read_finish(&r);
 	json_read_fini(&r);
 	return ok;
@@ -54,7 +54,7 @@ bool json_fields_parse(struct bytes text, const struct json_field *m, size_t n)
 
 void json_fields_object(struct json_read *r, const struct json_field *m, size_t n)
 {
-	read_members(r, m, n);
+	read_fields(r, m, n);
 	for (size_t i = 0; i < n; i++)
 		if (m[i].text != NULL && *m[i].text == NULL)
 			*m[i].text = mem_str("-");

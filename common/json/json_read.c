@@ -313,7 +313,7 @@ static enum json_token close_level(struct json_read *r)
 	return r->token = object ? JSON_OBJECT_END : JSON_ARRAY_END;
 }
 
-static enum json_token read_value(struct json_read *r)
+static enum json_token read_value_token(struct json_read *r)
 {
 	r->expect = r->depth > 0 ? EXPECT_COMMA_OR_END : EXPECT_NOTHING;
 	switch (*r->p) {
@@ -372,7 +372,7 @@ static enum json_token read_next_in_level(struct json_read *r)
 	if (r->p == r->end)
 		return fail(r, r->p, "unexpected end");
 	r->start = r->p;
-	return object ? read_key(r) : read_value(r);
+	return object ? read_key(r) : read_value_token(r);
 }
 
 enum json_token json_read_next(struct json_read *r)
@@ -398,13 +398,13 @@ enum json_token json_read_next(struct json_read *r)
 	r->start = r->p;
 	switch ((enum expect)r->expect) {
 	case EXPECT_ELEMENT_OR_END:
-		return *r->p == ']' ? close_level(r) : read_value(r);
+		return *r->p == ']' ? close_level(r) : read_value_token(r);
 	case EXPECT_KEY_OR_END:
 		return *r->p == '}' ? close_level(r) : read_key(r);
 	case EXPECT_COMMA_OR_END:
 		return read_next_in_level(r);
 	default:
-		return read_value(r);
+		return read_value_token(r);
 	}
 }
 

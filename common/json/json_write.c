@@ -13,14 +13,14 @@ static void separate(struct json_write *w)
 	w->comma = true;
 }
 
-static void open_level(struct json_write *w, uint8_t c)
+static void write_open(struct json_write *w, uint8_t c)
 {
 	separate(w);
 	buf_u8(w->b, c);
 	w->comma = false;
 }
 
-static void close_level(struct json_write *w, uint8_t c)
+static void write_close(struct json_write *w, uint8_t c)
 {
 	buf_u8(w->b, c);
 	w->comma = true;
@@ -28,22 +28,22 @@ static void close_level(struct json_write *w, uint8_t c)
 
 void json_write_object(struct json_write *w)
 {
-	open_level(w, '{');
+	write_open(w, '{');
 }
 
 void json_write_object_end(struct json_write *w)
 {
-	close_level(w, '}');
+	write_close(w, '}');
 }
 
 void json_write_array(struct json_write *w)
 {
-	open_level(w, '[');
+	write_open(w, '[');
 }
 
 void json_write_array_end(struct json_write *w)
 {
-	close_level(w, ']');
+	write_close(w, ']');
 }
 
 static void put_escape(struct buf *b, uint8_t c)

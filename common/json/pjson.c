@@ -4,27 +4,27 @@
 
 #include "json/item_json.h"
 
-struct reading {
+struct plain_reading {
 	struct json_read *r;
 	struct item_build *b;
 	char *message;
 	unsigned depth;
 };
 
-static bool read_value(struct reading *x);
+static bool read_plain_value(struct plain_reading *x);
 
-static bool refuse(struct reading *x, const char *what)
+static bool refuse(struct plain_reading *x, const char *what)
 {
 	snprintf(x->message, PJSON_MESSAGE_MAX, PJSON_WHERE "%zu: %s", json_read_where(x->r), what);
 	return false;
 }
 
-static bool malformed(struct reading *x)
+static bool malformed(struct plain_reading *x)
 {
 	return refuse(x, x->r->error);
 }
 
-static bool read_number(struct reading *x)
+static bool read_plain_number(struct plain_reading *x)
 {
 	struct num n;
 	enum num_result r = num_parse(&n, x->r->str);
@@ -38,12 +38,12 @@ static bool read_number(struct reading *x)
 	return true;
 }
 
-static bool read_entries(struct reading *x)
+static bool read_plain_entries(struct plain_reading *x)
 {
 	while (json_read_next(x->r) == JSON_KEY) {
 		item_build_name(x->b, x->r->str);
 		json_read_next(x->r);
-		if (!read_value(x))
+		if (!read_plain_value(x))
 			return false;
 	}
 	if (x->r->token == JSON_ERROR)
@@ -52,16 +52,16 @@ static bool read_entries(struct reading *x)
 	return true;
 }
 
-static bool read_elements(struct reading *x)
+static bool read_elements(struct plain_reading *x)
 {
 	for (json_read_next(x->r); x->r->token != JSON_ARRAY_END; json_read_next(x->r))
-		if (!read_value(x))
+		if (!read_plain_value(x))
 			return false;
 	item_build_close(x->b);
 	return true;
 }
 
-static bool read_container(struct reading *x, uint8_t tag)
+static bool read_plain_container(struct plain_reading *x, uint8_t tag)
 {
 	bool ok;
 
@@ -69,19 +69,19 @@ static bool read_container(struct reading *x, uint8_t tag)
 		return refuse(x, "nested more than 32 levels deep");
 	x->depth++;
 	item_build_open(x->b, tag);
-	ok = tag == ITEM_M ? read_entries(x) : read_elements(x);
+	ok = tag == ITEM_M ? read_plain_entries(x) : read_elements(x);
 	x->depth--;
 	return ok;
 }
 
-static bool read_value(struct reading *x)
+static bool read_plain_value(struct plain_reading *x)
 {
 	switch (x->r->token) {
 	case JSON_STRING:
 		item_build_s(x->b, x->r->str);
 		return true;
 	case JSON_NUMBER:
-		return read_number(x);
+		return read_plain_number(x);
 	case JSON_TRUE:
 	case JSON_FALSE:
 		item_build_bool(x->b, x->r->token == JSON_TRUE);
@@ -90,9 +90,9 @@ static bool read_value(struct reading *x)
 		item_build_null(x->b);
 		return true;
 	case JSON_OBJECT:
-		return read_container(x, ITEM_M);
+		return read_plain_container(x, ITEM_M);
 	case JSON_ARRAY:
-		return read_container(x, ITEM_L);
+		return read_plain_container(x, ITEM_L);
 	case JSON_ERROR:
 		return malformed(x);
 	default:
@@ -100,7 +100,7 @@ static bool read_value(struct reading *x)
 	}
 }
 
-static bool finish(struct reading *x, bool ok)
+static bool finish(struct plain_reading *x, bool ok)
 {
 	if (ok && !item_build_ok(x->b))
 		return refuse(x, "item too large");
@@ -109,7 +109,7 @@ static bool finish(struct reading *x, bool ok)
 
 bool pjson_item(struct json_read *r, struct item_build *b, char message[PJSON_MESSAGE_MAX])
 {
-	struct reading x = { .r = r, .b = b, .message = message };
+	struct plain_reading x = { .r = r, .b = b, .message = message };
 
 	item_build_reset(b);
 	message[0] = '\0';
@@ -118,16 +118,16 @@ bool pjson_item(struct json_read *r, struct item_build *b, char message[PJSON_ME
 	if (r->token != JSON_OBJECT)
 		return refuse(&x, "an item is a JSON object");
 	item_build_item(b);
-	return finish(&x, read_entries(&x));
+	return finish(&x, read_plain_entries(&x));
 }
 
 bool pjson_value(struct json_read *r, struct item_build *b, char message[PJSON_MESSAGE_MAX])
 {
-	struct reading x = { .r = r, .b = b, .message = message };
+	struct plain_reading x = { .r = r, .b = b, .message = message };
 
 	item_build_reset(b);
 	message[0] = '\0';
-	return finish(&x, read_value(&x));
+	return finish(&x, read_plain_value(&x));
 }
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */

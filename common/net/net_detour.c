@@ -112,15 +112,15 @@ static const char *choose_carrier(const struct net *n, struct net_instance *to)
 
 /* --- carrying */
 
-static void on_poll(uv_poll_t *handle, int status, int events);
+static void on_detour_poll(uv_poll_t *handle, int status, int events);
 
-static void poll_for(struct net_detour *d, int events)
+static void poll_detour_for(struct net_detour *d, int events)
 {
 	if (d->fd < 0 || events == d->events)
 		return;
 	d->events = events;
 	if (events != 0)
-		uv_poll_start(&d->poll, events, on_poll);
+		uv_poll_start(&d->poll, events, on_detour_poll);
 	else
 		uv_poll_stop(&d->poll);
 }
@@ -144,7 +144,7 @@ static void end(struct net_detour *d)
 		return;
 	d->ended = true;
 	send_frame(d, BYTES_NONE, true);
-	poll_for(d, 0);
+	poll_detour_for(d, 0);
 	if (d->fd >= 0)
 		shutdown(d->fd, SHUT_WR);
 }
@@ -189,10 +189,10 @@ static void go_on(struct net_detour *d)
 	if (d->other_ended && d->out.n == 0)
 		end(d);
 	else
-		poll_for(d, (may_read(d) ? UV_READABLE : 0) | (d->out.n > 0 ? UV_WRITABLE : 0));
+		poll_detour_for(d, (may_read(d) ? UV_READABLE : 0) | (d->out.n > 0 ? UV_WRITABLE : 0));
 }
 
-static void on_poll(uv_poll_t *handle, int status, int events)
+static void on_detour_poll(uv_poll_t *handle, int status, int events)
 {
 	struct net_detour *d = (struct net_detour *)handle;
 
@@ -221,7 +221,7 @@ static void set_socket(struct net_detour *d, int fd)
 	d->net->handles++;
 }
 
-static void on_closed(uv_handle_t *handle)
+static void on_detour_closed(uv_handle_t *handle)
 {
 	struct net_detour *d = (struct net_detour *)handle;
 	struct net *n = d->net;
@@ -243,7 +243,7 @@ void net_detour_free(struct net_detour *d)
 		free(d);
 		return;
 	}
-	uv_close((uv_handle_t *)&d->poll, on_closed);
+	uv_close((uv_handle_t *)&d->poll, on_detour_closed);
 	net_reset_at_close(d->fd);
 	close(d->fd);
 }

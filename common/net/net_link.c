@@ -61,7 +61,7 @@ static void trace(const struct net_conn *c, char way, uint64_t rid, unsigned typ
 
 /* --- the table of connections */
 
-static void enlist(struct net *n, struct net_conn *c)
+static void enlist_conn(struct net *n, struct net_conn *c)
 {
 	if (n->conns_n == n->conns_cap) {
 		size_t cap = n->conns_cap > 0 ? 2 * n->conns_cap : 16;
@@ -78,7 +78,7 @@ static void enlist(struct net *n, struct net_conn *c)
 	n->conns[c->id & ((1u << INDEX_BITS) - 1)] = c;
 }
 
-static void delist(struct net *n, struct net_conn *c)
+static void delist_conn(struct net *n, struct net_conn *c)
 {
 	uint32_t i = c->id & ((1u << INDEX_BITS) - 1);
 
@@ -202,7 +202,7 @@ static void send_refuse(struct net_conn *c, const char *why)
 }
 
 /* The connection closes when the refusal is sent, or when the time for the greeting is over. */
-static void refuse(struct net_conn *c, const char *why)
+static void refuse_link(struct net_conn *c, const char *why)
 {
 	if (is_news(c, why))
 		log_warn("refused %s: %s", who(c), why);
@@ -305,13 +305,13 @@ static void on_hello(struct net_conn *c, const struct net_frame *f)
 	set_name(c, m.name);
 	c->incarnation = m.incarnation;
 	if (!bytes_eq(m.cluster, (struct bytes){ id->cluster, sizeof id->cluster })) {
-		refuse(c, "this is another cluster");
+		refuse_link(c, "this is another cluster");
 	} else if (m.version_min > MSG_VERSION || m.version_max < MSG_VERSION_MIN) {
-		refuse(c, "no protocol version in common");
+		refuse_link(c, "no protocol version in common");
 	} else if (m.role < NET_NODE || m.role > NET_GAC) {
-		refuse(c, "unknown role");
+		refuse_link(c, "unknown role");
 	} else if ((why = forbids(c, m.role, m.name)) != NULL) {
-		refuse(c, why);
+		refuse_link(c, why);
 	} else {
 		c->version = m.version_max < MSG_VERSION ? m.version_max : MSG_VERSION;
 		c->role = m.role;
@@ -469,7 +469,7 @@ static void on_broken(struct net_stream *s, int error, const char *why)
 	net_link_break(c, error, why);
 }
 
-static void on_closed(struct net_stream *s)
+static void on_link_closed(struct net_stream *s)
 {
 	struct net_conn *c = (struct net_conn *)s;
 	struct net *n = c->net;
@@ -524,7 +524,7 @@ static struct net_conn *conn_new(struct net *n, int fd, struct net_peer *p, cons
 		.frame = on_frame,
 		.received = on_received,
 		.broken = on_broken,
-		.closed = on_closed,
+		.closed = on_link_closed,
 	};
 	struct net_conn *c = mem_new(sizeof *c);
 
@@ -536,7 +536,7 @@ static struct net_conn *conn_new(struct net *n, int fd, struct net_peer *p, cons
 	c->peer = p;
 	c->version = MSG_VERSION;
 	n->handles++;
-	enlist(n, c);
+	enlist_conn(n, c);
 	net_set_timer(n, &c->greeting, clock_ms() + greeting_ms, on_greeting_late);
 	return c;
 }
@@ -597,7 +597,7 @@ void net_link_break(struct net_conn *c, int error, const char *why)
 	c->dirty = false;
 	end_greeting(c);
 	net_wheel_unset(&n->wheel, &c->gathering);
-	delist(n, c);
+	delist_conn(n, c);
 	if (p != NULL && (c->silent || p->carries != NULL))
 		net_reset_at_close(c->stream.fd);
 	net_stream_close(&c->stream);

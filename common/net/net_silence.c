@@ -89,7 +89,7 @@ static bool tick(struct net_conn *c)
 }
 
 /* The table of connections is walked, because a callback may hang up any peer. */
-static void on_tick(uv_timer_t *t)
+static void on_silence_tick(uv_timer_t *t)
 {
 	struct net *n = t->data;
 
@@ -105,5 +105,5 @@ static void on_tick(uv_timer_t *t)
 void net_silence_start(struct net *n)
 {
 	if (!uv_is_active((uv_handle_t *)&n->watch))
-		uv_timer_start(&n->watch, on_tick, NET_TICK_MS, 0);
+		uv_timer_start(&n->watch, on_silence_tick, NET_TICK_MS, 0);
 }

@@ -76,8 +76,9 @@ static enum provider_result send_in_time(struct provider_http *h, const struct s
 	return result;
 }
 
-static enum provider_result ask(struct provider_http *h, const struct provider_opts *o,
-                                const struct provider_sts_role *role, const struct service_url *at, uint64_t wall_us)
+static enum provider_result call_sts(struct provider_http *h, const struct provider_opts *o,
+                                     const struct provider_sts_role *role, const struct service_url *at,
+                                     uint64_t wall_us)
 {
 	struct buf form = { 0 };
 	enum provider_result result;
@@ -119,7 +120,7 @@ enum provider_result provider_sts_assume(const struct provider_opts *o, const st
 	if (result == PROVIDER_OK && role->key == NULL)
 		result = provider_http_read_token(&h, role->token_file);
 	if (result == PROVIDER_OK)
-		result = ask(&h, o, role, &at, wall_us);
+		result = call_sts(&h, o, role, &at, wall_us);
 	service_url_fini(&at);
 	free(url);
 	return provider_http_close(&h, result, PROVIDER_GRANT_STS, out);

@@ -412,7 +412,7 @@ void tls_ctx_free(struct tls_ctx *c)
 
 /* --- connections -------------------------------------------------------------------------------------------------- */
 
-static struct tls *begin(struct tls_ctx *c)
+static struct tls *begin_session(struct tls_ctx *c)
 {
 	struct tls *t = mem_new(sizeof *t);
 
@@ -429,7 +429,7 @@ static struct tls *begin(struct tls_ctx *c)
 
 struct tls *tls_new(struct tls_ctx *c)
 {
-	struct tls *t = begin(c);
+	struct tls *t = begin_session(c);
 
 	SSL_set_accept_state(t->ssl);
 	return t;
@@ -437,7 +437,7 @@ struct tls *tls_new(struct tls_ctx *c)
 
 struct tls *tls_dial(struct tls_ctx *c, const char *host)
 {
-	struct tls *t = begin(c);
+	struct tls *t = begin_session(c);
 	X509_VERIFY_PARAM *p = SSL_get0_param(t->ssl);
 
 	X509_VERIFY_PARAM_set_hostflags(p, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_WILDCARDS);

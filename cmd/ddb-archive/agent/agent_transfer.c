@@ -17,16 +17,16 @@
 
 #define TOKEN_MS (8 * 3600000u) /* how long a client token makes a request idempotent */
 
-struct kind {
+struct transfer_kind {
 	struct agent_kind of; /* must be the first field */
 	enum job_queue queue;
 	enum result conflict;
 	const char *mismatch;
 };
 
-static const struct kind *kind_of(const struct agent_request *q)
+static const struct transfer_kind *kind_of(const struct agent_request *q)
 {
-	return (const struct kind *)q->kind;
+	return (const struct transfer_kind *)q->kind;
 }
 
 /* --- earlier requests --------------------------------------------------------------------------------------------- */
@@ -160,7 +160,7 @@ static void accept_request(struct agent_request *q)
 		agent_fail(q, code);
 }
 
-static void start_job(struct agent_request *q)
+static void start_transfer(struct agent_request *q)
 {
 	agent_answer_built(q);
 	agent_copy_without(q, buf_view(&q->body), "Status");
@@ -177,12 +177,12 @@ static void delete_record(struct agent_request *q)
 }
 
 /* If it is unknown whether the table was created, the job will create it. */
-static void on_table_created(struct agent_request *q)
+static void on_import_table_created(struct agent_request *q)
 {
 	if (q->result == RESULT_IN_USE || q->result == RESULT_LIMIT || q->result == RESULT_INVALID)
 		agent_defer(q, AGENT_IN_TURN, delete_record, agent_finish);
 	else
-		start_job(q);
+		start_transfer(q);
 }
 
 /* Create an import's table at once, so that it is CREATING and its name is reserved while the import is queued. */
@@ -196,10 +196,10 @@ static void on_accepted(struct agent_request *q)
 	} else if (q->queue == JOB_IMPORT && item_check(definition)) {
 		item_build_init(&table);
 		restore_schema_for_import(&table, definition, q->id, q->m.by);
-		agent_create(q, item_build_view(&table), on_table_created);
+		agent_create(q, item_build_view(&table), on_import_table_created);
 		item_build_fini(&table);
 	} else {
-		start_job(q);
+		start_transfer(q);
 	}
 }
 
@@ -273,7 +273,7 @@ static void hurry_job(struct agent_request *q)
 
 /* --- dispatch ----------------------------------------------------------------------------------------------------- */
 
-static void handle(struct agent_request *q, const struct kind *k)
+static void handle(struct agent_request *q, const struct transfer_kind *k)
 {
 	size_t skip = strlen(k->of.name) + 1;
 	struct bytes verb = { q->m.verb.p + skip, q->m.verb.n - skip };
@@ -295,7 +295,7 @@ static void handle(struct agent_request *q, const struct kind *k)
 /* DynamoDB says twice that an export is not found. */
 void agent_export(struct agent_request *q)
 {
-	static const struct kind exports = {
+	static const struct transfer_kind exports = {
 		{ "export", "ExportArn", RESULT_NO_EXPORT, "Export not found: Export not found", true, get_record,
 		  select_record },
 		JOB_EXPORT,
@@ -308,7 +308,7 @@ void agent_export(struct agent_request *q)
 
 void agent_import(struct agent_request *q)
 {
-	static const struct kind imports = {
+	static const struct transfer_kind imports = {
 		{ "import", "ImportArn", RESULT_NO_IMPORT, "Import not found", true, get_record, select_record },
 		JOB_IMPORT,
 		RESULT_IMPORT_CONFLICT,
@@ -320,7 +320,7 @@ void agent_import(struct agent_request *q)
 
 void agent_bulk(struct agent_request *q)
 {
-	static const struct kind bulk_puts = {
+	static const struct transfer_kind bulk_puts = {
 		{ JOB_STATE_BULK, "BulkOperationArn", RESULT_NO_TABLE, "Bulk operation not found", true, get_record,
 		  select_record },
 		JOB_BULK,

@@ -285,7 +285,7 @@ static void advance_kind(struct kind *k, uint64_t now)
 	serve_readers(k, now);
 }
 
-static void on_tick(uv_timer_t *t)
+static void on_index_tick(uv_timer_t *t)
 {
 	advance(t->data);
 }
@@ -295,7 +295,7 @@ static void advance(struct record_index *x)
 	for (struct kind *k = x->kind; k < x->kind + ARRAY_LEN(kinds); k++) {
 		advance_kind(k, clock_ms());
 		if (k->readers != NULL && !x->stopped)
-			uv_timer_start(&x->timer, on_tick, TICK_MS, 0);
+			uv_timer_start(&x->timer, on_index_tick, TICK_MS, 0);
 	}
 }
 

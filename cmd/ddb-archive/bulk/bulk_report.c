@@ -125,8 +125,8 @@ static void end_line(struct json_write *w)
 	buf_u8(w->b, '\n');
 }
 
-static void add_record(struct bulk_report_lines *to, const struct bulk_report_record *x, struct bytes why,
-                       struct bytes existing)
+static void add_report_line(struct bulk_report_lines *to, const struct bulk_report_record *x, struct bytes why,
+                            struct bytes existing)
 {
 	struct json_write w;
 
@@ -145,12 +145,12 @@ static void add_record(struct bulk_report_lines *to, const struct bulk_report_re
 
 void bulk_report_error(struct bulk_report *p, const struct bulk_report_record *x, struct bytes why)
 {
-	add_record(&p->of[BULK_REPORT_ERRORS], x, why, BYTES_NONE);
+	add_report_line(&p->of[BULK_REPORT_ERRORS], x, why, BYTES_NONE);
 }
 
 void bulk_report_condition(struct bulk_report *p, const struct bulk_report_record *x, struct bytes existing)
 {
-	add_record(&p->of[BULK_REPORT_CONDITIONS], x, BYTES_NONE, existing);
+	add_report_line(&p->of[BULK_REPORT_CONDITIONS], x, BYTES_NONE, existing);
 }
 
 bool bulk_report_is_full(const struct bulk_report *p)

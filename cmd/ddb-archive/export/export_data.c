@@ -74,7 +74,7 @@ static struct bytes project(struct writer *w, struct bytes item)
 	                                                                                   : ITEM_EMPTY;
 }
 
-static int add_item(void *arg, struct bytes item)
+static int add_exported_item(void *arg, struct bytes item)
 {
 	struct writer *w = arg;
 
@@ -129,7 +129,7 @@ static int write_partition(struct archive *own, size_t i, void *arg)
 	code = export_file_begin(&w->file);
 	if (code == 0)
 		code = d->changes ? export_changes_read(own, d->pitr, w->partition, d->from, d->time, add_change, w)
-		                  : pitr_items(own, d->pitr, w->partition, d->time, add_item, w);
+		                  : pitr_items(own, d->pitr, w->partition, d->time, add_exported_item, w);
 	if (code == 0)
 		code = export_file_end(&w->file);
 	w->complete = code == 0;

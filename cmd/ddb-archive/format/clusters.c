@@ -147,8 +147,8 @@ static int leave_out_replaced(struct archive *a, struct clusters *c)
 }
 
 /* Append the i-th cluster's id, its last time, and its predecessors.  *follows: `id` is one of those. */
-static int describe(struct archive *a, const struct clusters *c, size_t i, const char *id, struct buf *out,
-                    bool *follows)
+static int describe_cluster(struct archive *a, const struct clusters *c, size_t i, const char *id, struct buf *out,
+                            bool *follows)
 {
 	struct archive view = predecessor_view(a, listed_id(c, i));
 	struct predecessor *v;
@@ -179,7 +179,7 @@ static int ask_for_one(struct archive *a, const struct clusters *c)
 	log_err("the repository has several clusters: name one with --cluster");
 	for (size_t i = 0; i < c->others && code == 0; i++) {
 		buf_clear(&line);
-		code = describe(a, c, i, "", &line, &follows);
+		code = describe_cluster(a, c, i, "", &line, &follows);
 		if (code == 0)
 			log_err("%.*s", BYTES_ARG(line));
 	}
@@ -197,7 +197,7 @@ int clusters_warn_of_successors(struct archive *a, const char *id)
 		bool follows;
 
 		buf_clear(&line);
-		code = describe(a, &c, i, id, &line, &follows);
+		code = describe_cluster(a, &c, i, id, &line, &follows);
 		if (code == 0 && follows)
 			log_warn("cluster %s has a successor, whose writes it lacks; unless that is a rehearsal or a "
 			         "clone, give --cluster %.*s",

@@ -9,7 +9,7 @@
 
 #define ACKNOWLEDGED "-ack"
 
-static char *name_of(const struct archive *a, const struct gap *g)
+static char *name_of_gap(const struct archive *a, const struct gap *g)
 {
 	return mem_fmt("%s/gap/%016" PRIx64 "-%016" PRIx64 "-%016" PRIx64 "%s", a->id, g->table, g->floor, g->from,
 	               g->acknowledged ? ACKNOWLEDGED : "");
@@ -33,7 +33,7 @@ uint64_t gap_matters_since(const struct table *t)
 
 int gap_put(struct archive *a, const struct gap *g)
 {
-	char *name = name_of(a, g);
+	char *name = name_of_gap(a, g);
 	int code = archive_put_marker(a, name);
 
 	free(name);
@@ -42,14 +42,14 @@ int gap_put(struct archive *a, const struct gap *g)
 
 int gap_delete(struct archive *a, const struct gap *g)
 {
-	char *name = name_of(a, g);
+	char *name = name_of_gap(a, g);
 	int code = archive_delete(a, name);
 
 	free(name);
 	return code;
 }
 
-struct records {
+struct gap_records {
 	uint64_t table;
 	bool merge; /* those of one gap */
 	struct gap *v;
@@ -58,7 +58,7 @@ struct records {
 
 static bool add_record(void *arg, const char *name, uint64_t bytes)
 {
-	struct records *l = arg;
+	struct gap_records *l = arg;
 	struct gap g, *last = l->merge && l->n > 0 ? &l->v[l->n - 1] : NULL;
 
 	(void)bytes;
@@ -71,7 +71,7 @@ static bool add_record(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-static int list_records(struct archive *a, struct records *l)
+static int list_records(struct archive *a, struct gap_records *l)
 {
 	char *prefix = mem_fmt("%s/gap/", a->id);
 	enum repo_result r = repo_list(a->repo, prefix, NULL, add_record, l);
@@ -83,7 +83,7 @@ static int list_records(struct archive *a, struct records *l)
 
 int gap_list(struct archive *a, uint64_t table, struct gap **out, size_t *n)
 {
-	struct records l = { .table = table, .merge = true };
+	struct gap_records l = { .table = table, .merge = true };
 	int code = list_records(a, &l);
 
 	*out = l.v;
@@ -108,7 +108,7 @@ int gap_floor_at(struct archive *a, uint64_t table, uint64_t time, uint64_t *flo
 /* The earliest record of a gap goes last, so a crash makes no period longer. */
 int gap_trim(struct archive *a, uint64_t table, uint64_t floor)
 {
-	struct records all = { .table = table };
+	struct gap_records all = { .table = table };
 	struct gap *v;
 	size_t n;
 	int code = gap_list(a, table, &v, &n);

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "os/entropy.h"
 
-static char *name_of(const struct archive *a, const struct intent *i)
+static char *name_of_intent(const struct archive *a, const struct intent *i)
 {
 	return mem_fmt("%s/intent/%016" PRIx64 "-%016" PRIx64 "-%016" PRIx64 "-%016" PRIx64 "-%016" PRIx64, a->id,
 	               i->table, i->common, i->own, i->last, i->nonce);
@@ -29,7 +29,7 @@ int intent_put(struct archive *a, struct intent i)
 	int code;
 
 	entropy_fill(&i.nonce, sizeof i.nonce);
-	name = name_of(a, &i);
+	name = name_of_intent(a, &i);
 	code = archive_put_marker(a, name);
 	free(name);
 	return code;
@@ -37,7 +37,7 @@ int intent_put(struct archive *a, struct intent i)
 
 int intent_delete(struct archive *a, const struct intent *i)
 {
-	char *name = name_of(a, i);
+	char *name = name_of_intent(a, i);
 	int code = archive_delete(a, name);
 
 	free(name);
@@ -49,7 +49,7 @@ struct intents {
 	size_t n;
 };
 
-static bool collect(void *arg, const char *name, uint64_t bytes)
+static bool collect_intent(void *arg, const char *name, uint64_t bytes)
 {
 	struct intents *all = arg;
 	struct intent i;
@@ -64,7 +64,7 @@ int intent_list(struct archive *a, struct intent **out, size_t *n)
 {
 	char *prefix = mem_fmt("%s/intent/", a->id);
 	struct intents all = { .n = 0 };
-	enum repo_result r = repo_list(a->repo, prefix, NULL, collect, &all);
+	enum repo_result r = repo_list(a->repo, prefix, NULL, collect_intent, &all);
 	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
 
 	free(prefix);

@@ -233,7 +233,7 @@ int job_state_get(struct archive *a, const char *kind, const char *id, struct it
 	return code;
 }
 
-struct listing {
+struct job_listing {
 	size_t skip;
 	bool (*each)(void *arg, const char *id);
 	void *arg;
@@ -241,7 +241,7 @@ struct listing {
 
 static bool on_request(void *arg, const char *name, uint64_t bytes)
 {
-	const struct listing *l = arg;
+	const struct job_listing *l = arg;
 	char id[JOB_STATE_ID_MAX];
 	size_t n = strcspn(name + l->skip, "/");
 
@@ -255,7 +255,7 @@ static bool on_request(void *arg, const char *name, uint64_t bytes)
 int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, const char *id), void *arg)
 {
 	char *prefix = mem_fmt("%s/%s/", a->id, kind);
-	struct listing l = { strlen(prefix), each, arg };
+	struct job_listing l = { strlen(prefix), each, arg };
 	enum repo_result r = repo_list(a->repo, prefix, NULL, on_request, &l);
 	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
 

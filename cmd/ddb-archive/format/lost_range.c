@@ -44,7 +44,7 @@ int lost_range_record(struct archive *a, struct bytes table_name, const struct l
 	return code;
 }
 
-struct listing {
+struct range_listing {
 	struct archive *a;
 	int (*each)(void *arg, const struct lost_range *l);
 	void *arg;
@@ -54,7 +54,7 @@ struct listing {
 
 static bool on_record(void *arg, const char *id)
 {
-	struct listing *l = arg;
+	struct range_listing *l = arg;
 	struct bytes is;
 
 	l->code = job_state_get(l->a, KIND, id, &l->one);
@@ -69,7 +69,7 @@ static bool on_record(void *arg, const char *id)
 
 int lost_range_each(struct archive *a, int (*each)(void *arg, const struct lost_range *l), void *arg)
 {
-	struct listing l = { .a = a, .each = each, .arg = arg };
+	struct range_listing l = { .a = a, .each = each, .arg = arg };
 	int code;
 
 	item_build_init(&l.one);

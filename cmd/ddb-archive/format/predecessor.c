@@ -57,7 +57,8 @@ bool predecessor_is_view(const struct archive *a)
 }
 
 /* prefix: taken over. */
-static int list(struct archive *a, char *prefix, bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
+static int list_prefix(struct archive *a, char *prefix, bool (*each)(void *arg, const char *name, uint64_t bytes),
+                       void *arg)
 {
 	enum repo_result r = repo_list(a->repo, prefix, NULL, each, arg);
 	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
@@ -92,7 +93,7 @@ static bool add_predecessor(void *arg, const char *name, uint64_t bytes)
 int predecessor_list(struct archive *a, struct predecessor **out, size_t *n)
 {
 	struct predecessors l = { NULL, 0 };
-	int code = list(a, mem_fmt("%s/predecessor/", a->id), add_predecessor, &l);
+	int code = list_prefix(a, mem_fmt("%s/predecessor/", a->id), add_predecessor, &l);
 
 	*out = l.v;
 	*n = code == 0 ? l.n : 0;
@@ -129,14 +130,14 @@ int predecessor_last_written(struct archive *a, uint64_t *end)
 	int code;
 
 	*end = 0;
-	code = list(a, mem_fmt("%s/reach/", a->id), note_highest, end);
+	code = list_prefix(a, mem_fmt("%s/reach/", a->id), note_highest, end);
 	return code == 0 ? job_state_list(a, BACKUP_KIND, note_backup, end) : code;
 }
 
 static int read_serial(struct archive *a, uint64_t *serial)
 {
 	*serial = 0;
-	return list(a, mem_fmt("%s/" ARCHIVE_OWNER, a->id), note_highest, serial);
+	return list_prefix(a, mem_fmt("%s/" ARCHIVE_OWNER, a->id), note_highest, serial);
 }
 
 /* Earlier versions know only the name without a serial number. */
@@ -189,7 +190,7 @@ int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end)
 int predecessor_find(struct archive *a, const char *id, struct predecessor *out)
 {
 	struct predecessors l = { NULL, 0 };
-	int code = list(a, mem_fmt("%s/predecessor/%s-", a->id, id), add_predecessor, &l);
+	int code = list_prefix(a, mem_fmt("%s/predecessor/%s-", a->id, id), add_predecessor, &l);
 
 	*out = l.n > 0 ? l.v[0] : (struct predecessor){ .end = 0 };
 	free(l.v);
@@ -311,7 +312,7 @@ static bool add_origin(void *arg, const char *name, uint64_t bytes)
 int predecessor_origins(struct archive *a, struct predecessor_origin **v, size_t *n)
 {
 	struct origins l = { *v, *n };
-	int code = list(a, mem_fmt("%s/origin/", a->id), add_origin, &l);
+	int code = list_prefix(a, mem_fmt("%s/origin/", a->id), add_origin, &l);
 
 	*v = l.v;
 	*n = l.n;
@@ -321,7 +322,7 @@ int predecessor_origins(struct archive *a, struct predecessor_origin **v, size_t
 int predecessor_step_back(struct archive *a, uint64_t *table, bool *found)
 {
 	struct origins l = { NULL, 0 };
-	int code = list(a, mem_fmt("%s/origin/%016" PRIx64 "-", a->id, *table), add_origin, &l);
+	int code = list_prefix(a, mem_fmt("%s/origin/%016" PRIx64 "-", a->id, *table), add_origin, &l);
 
 	*found = code == 0 && l.n > 0;
 	if (*found) {

@@ -168,7 +168,7 @@ static int add_marks(struct listing *l, const struct records_query *q)
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-struct reading {
+struct record_reading {
 	const struct records_query *q;
 	struct listed *v;
 	size_t n;
@@ -176,7 +176,7 @@ struct reading {
 
 static int read_one(struct archive *a, size_t i, void *arg)
 {
-	const struct reading *x = arg;
+	const struct record_reading *x = arg;
 	struct record *r = &x->v[i].record;
 	struct item_build b;
 
@@ -191,7 +191,7 @@ static int read_one(struct archive *a, size_t i, void *arg)
 }
 
 /* An unfinished job reads differently once its folder is that of a predecessor. */
-static void take_or_queue(const struct archive *a, struct listed one, struct reading *x, struct records *out)
+static void take_or_queue(const struct archive *a, struct listed one, struct record_reading *x, struct records *out)
 {
 	const struct record *known = records_find(x->q->known, a->id, one.record.id);
 
@@ -205,7 +205,7 @@ static void take_or_queue(const struct archive *a, struct listed one, struct rea
 int records_read(struct archive *a, const struct records_query *q, struct records *out)
 {
 	struct listing l = { .a = a };
-	struct reading x = { .q = q };
+	struct record_reading x = { .q = q };
 	int code = list_kind(&l, q->kind, q->id);
 
 	if (code == 0 && l.n > 0 && q->marks != NULL)

@@ -96,14 +96,14 @@ int retention_backups(const struct records *all, uint64_t table, struct retentio
 	return code;
 }
 
-static char *name_of(const struct archive *a, uint64_t table, uint64_t time)
+static char *name_of_retention(const struct archive *a, uint64_t table, uint64_t time)
 {
 	return mem_fmt("%s/t/%016" PRIx64 "/pruned/%016" PRIx64, a->id, table, time);
 }
 
 int retention_load(struct archive *a, uint64_t table, uint64_t time, struct retention *out)
 {
-	char *name = name_of(a, table, time);
+	char *name = name_of_retention(a, table, time);
 	struct buf raw = { 0 };
 	enum repo_result r = repo_get(a->repo, name, &raw);
 	struct bytes head;
@@ -143,7 +143,7 @@ int retention_is_pruned(struct archive *a, uint64_t table, uint64_t group, uint6
 
 int retention_save(struct archive *a, uint64_t table, uint64_t time, const struct retention *k)
 {
-	char *name = name_of(a, table, time);
+	char *name = name_of_retention(a, table, time);
 	struct item_build head;
 	enum repo_result r;
 	int code;

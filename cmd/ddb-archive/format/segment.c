@@ -84,14 +84,14 @@ size_t segment_sort(struct segment *v, size_t n)
 
 /* --- listing ------------------------------------------------------------------------------------------------------ */
 
-struct listing {
+struct segment_walk {
 	struct segment_list *list;
 	size_t skip, most; /* skip: the length of "GROUP/" */
 };
 
 static bool add_listed(void *arg, const char *name, uint64_t bytes)
 {
-	const struct listing *l = arg;
+	const struct segment_walk *l = arg;
 	struct segment_list *list = l->list;
 	struct segment s;
 
@@ -112,7 +112,7 @@ static enum repo_result list_folder(const struct segment_log *l, const char *fol
 	char *group = archive_group(l->a, l->table, l->group), *prefix = mem_fmt("%s/%s", group, folder);
 	char *after = from > 0 ? mem_fmt("%s%016" PRIx64 "z", prefix, from - 1) : NULL;
 	enum repo_result r = repo_list(l->a->repo, prefix, after, add_listed,
-	                               &(struct listing){ list, strlen(group) + 1, most });
+	                               &(struct segment_walk){ list, strlen(group) + 1, most });
 
 	free(after);
 	free(prefix);

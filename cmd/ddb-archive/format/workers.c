@@ -50,7 +50,7 @@ static bool take_next(struct loop *l, size_t *i)
 	return l->code == 0 && (*i = l->next++) < l->n;
 }
 
-static void call(struct loop *l, struct archive *own, size_t i)
+static void run_step(struct loop *l, struct archive *own, size_t i)
 {
 	int none = 0, code = l->each(own, i, l->arg);
 
@@ -64,7 +64,7 @@ static void *run_worker(void *arg)
 
 	log_mute(w->loop->muted);
 	for (size_t i; take_next(w->loop, &i);)
-		call(w->loop, &w->own, i);
+		run_step(w->loop, &w->own, i);
 	archive_give_back(&w->own);
 	w->own.bounds->threads--;
 	w->own.bounds->bytes -= w->loop->bytes;
@@ -108,7 +108,7 @@ int workers_run_large(struct archive *a, size_t n, size_t at_once, size_t bytes,
 	for (size_t i; take_next(&l, &i);) {
 		while (l.workers_n + 1 < MIN(at_once, n - i) && l.next < n && add_worker(&l, a))
 			;
-		call(&l, a, i);
+		run_step(&l, a, i);
 	}
 	for (struct worker *w = l.workers, *next; w != NULL; w = next) {
 		next = w->next;

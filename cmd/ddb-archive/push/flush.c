@@ -68,7 +68,7 @@ static void begin_if_small(struct archive *own, struct round_table *t, void *arg
 		round_note(t, capture_if_small(own, t->name, &t->p));
 }
 
-static void take_snapshots(struct archive *own, struct round_table *t, void *arg)
+static void take_last_snapshots(struct archive *own, struct round_table *t, void *arg)
 {
 	(void)arg;
 	if (t->code == 0 && !t->confirmed)
@@ -102,7 +102,7 @@ static void archive_tables(struct round *r)
 	if (needs_snapshots(r)) {
 		round_publish(r, false);
 		round_each(r, PUSH_AT_ONCE, begin_if_small, NULL);
-		round_each(r, PUSH_LARGE_AT_ONCE, take_snapshots, NULL);
+		round_each(r, PUSH_LARGE_AT_ONCE, take_last_snapshots, NULL);
 	}
 	common = round_newest(r);
 	for (const struct round_table *t = r->tables; t != NULL; t = t->hh.next)

@@ -85,7 +85,7 @@ static void push_table(struct archive *own, struct round_table *t, void *arg)
 }
 
 /* A child for each of many new tables would take minutes. */
-static void begin_if_small(struct archive *own, struct round_table *t, void *arg)
+static void snapshot_if_small(struct archive *own, struct round_table *t, void *arg)
 {
 	struct follow *f = arg;
 
@@ -150,7 +150,7 @@ static void run_round(struct follow *f)
 		code = push_tables(f);
 	}
 	if (code == 0) {
-		round_each(&f->round, PUSH_AT_ONCE, begin_if_small, f);
+		round_each(&f->round, PUSH_AT_ONCE, snapshot_if_small, f);
 		follow_snapshots_start(&f->snapshots, &f->round);
 		code = publish(f);
 	}

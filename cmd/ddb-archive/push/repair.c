@@ -41,7 +41,7 @@ static bool is_damage(int code)
 	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW;
 }
 
-struct reading {
+struct repair_reading {
 	struct pitr pitr;
 	uint64_t time;
 	uint64_t until_ms;    /* the deadline, or 0 */
@@ -51,7 +51,7 @@ struct reading {
 /* Read a partition, and repeat after a failure.  DDB_EXIT_IO: it is unreadable but not known to be damaged. */
 static int read_part(struct archive *a, size_t i, void *arg)
 {
-	struct reading *r = arg;
+	struct repair_reading *r = arg;
 
 	for (unsigned damaged = 0, failed = 0;;) {
 		int code = pitr_items(a, &r->pitr, i, r->time, discard_item, &r->until_ms);
@@ -66,7 +66,7 @@ static int read_part(struct archive *a, size_t i, void *arg)
 
 int repair_read_table(struct archive *a, uint64_t table, uint64_t time)
 {
-	struct reading r = { .time = time };
+	struct repair_reading r = { .time = time };
 	int code = pitr_table(a, table, &r.pitr);
 
 	for (unsigned i = 1; i < REPAIR_TRIES && (is_damage(code) || code == DDB_EXIT_IO); i++) {
@@ -200,7 +200,7 @@ static void add_damage(struct repair *m, struct damage d)
 
 static int inspect_part(struct archive *a, size_t i, void *arg)
 {
-	struct reading *r = arg;
+	struct repair_reading *r = arg;
 	int code = read_part(a, i, r);
 
 	if (!is_damage(code) && code != DDB_EXIT_IO)
@@ -211,7 +211,7 @@ static int inspect_part(struct archive *a, size_t i, void *arg)
 
 static int find_damage(struct repair *m, uint64_t read_ms)
 {
-	struct reading r = { .time = m->time, .until_ms = read_ms > 0 ? clock_ms() + read_ms : 0 };
+	struct repair_reading r = { .time = m->time, .until_ms = read_ms > 0 ? clock_ms() + read_ms : 0 };
 	int code = pitr_table(m->a, m->p->location.table.id, &r.pitr);
 
 	r.found = mem_new(r.pitr.groups * sizeof *r.found);
@@ -229,7 +229,7 @@ static int find_damage(struct repair *m, uint64_t read_ms)
  * Take the snapshots, and choose a time late enough that a restore starts from them.  We wait for that time, so that
  * the logs' timestamps do not run ahead of the clocks.
  */
-static int take_snapshots(struct repair *m)
+static int take_new_snapshots(struct repair *m)
 {
 	uint64_t least;
 	int code;
@@ -307,7 +307,7 @@ int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t rea
 		lost |= m.damage[k].lost;
 	}
 	if (code == 0 && m.damages > 0)
-		code = take_snapshots(&m);
+		code = take_new_snapshots(&m);
 	if (code == 0 && m.damages > 0)
 		code = repair_read_table(a, p->location.table.id, m.time);
 	if (code == 0 && lost)

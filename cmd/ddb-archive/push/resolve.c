@@ -119,7 +119,7 @@ static size_t index_of(const struct resolve_table *v, size_t n, uint64_t id)
 }
 
 /* A table that still waits for its first snapshots is in no recovery. */
-static bool is_restorable(struct archive *a, const struct resolve_table *t)
+static bool is_table_restorable(struct archive *a, const struct resolve_table *t)
 {
 	uint64_t floor;
 
@@ -140,7 +140,7 @@ static int prove_table(struct archive *a, size_t i, void *arg)
 	const struct proof *f = arg;
 
 	f->own[i] = prove(a, f->followed[i].p, f->wanted);
-	f->limit[i] = f->own[i] < f->wanted && is_restorable(a, &f->followed[i]) ? f->own[i] : f->wanted;
+	f->limit[i] = f->own[i] < f->wanted && is_table_restorable(a, &f->followed[i]) ? f->own[i] : f->wanted;
 	return 0;
 }
 

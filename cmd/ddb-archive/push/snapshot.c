@@ -182,7 +182,7 @@ static void count_page(struct taking *t, uint64_t bytes)
 	t->covered = covered;
 }
 
-static int read_part(struct taking *t, struct copier *c)
+static int take_part(struct taking *t, struct copier *c)
 {
 	while (!t->over && c->items.n < PART_BYTES - 2 * PAGE_BYTES) {
 		struct msg_page m;
@@ -218,7 +218,7 @@ static int copy_part(struct taking *t, struct copier *c)
 	if (c->a == t->a && t->parts > 0 && !t->over && clock_ms() >= t->between_ms)
 		code = call_between(t);
 	if (code == 0)
-		code = read_part(t, c);
+		code = take_part(t, c);
 	if (code != 0)
 		t->over = true;
 	number = t->parts;

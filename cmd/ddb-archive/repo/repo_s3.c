@@ -80,7 +80,7 @@ static enum repo_result request_object(struct repo *r, const char *name, struct 
 }
 
 /* Without the quotes, with which Ceph matches no ETag.  One that could not be sent in a header counts as none. */
-static struct repo_tag tag_of(const char *etag)
+static struct repo_tag unquoted_etag(const char *etag)
 {
 	struct repo_tag tag = { "" };
 	size_t n = 0;
@@ -119,7 +119,7 @@ static enum repo_result s3_get(struct repo *r, const char *name, uint64_t from, 
 	enum repo_result result =
 		request_object(r, name, (struct s3_http_request){ .method = "GET", .from = from, .n = n }, out);
 
-	r->tag = tag_of(s3_http_etag(((struct s3 *)r)->http));
+	r->tag = unquoted_etag(s3_http_etag(((struct s3 *)r)->http));
 	return result;
 }
 
@@ -247,7 +247,7 @@ static void on_value(void *arg, const char *parent, const char *name, const char
 		} else if (strcmp(name, "Size") == 0) {
 			p->bad |= !opt_u64(text, &p->bytes);
 		} else if (strcmp(name, "ETag") == 0) {
-			p->tag = tag_of(text);
+			p->tag = unquoted_etag(text);
 		}
 	} else if (strcmp(parent, "ListBucketResult") == 0) {
 		if (strcmp(name, "Contents") == 0) {

@@ -305,8 +305,8 @@ const char *s3_http_etag(struct s3_http *h)
 /* What to do after an attempt. */
 enum next { DONE, AGAIN, AGAIN_BY_ITS_CLOCK, AGAIN_WITH_A_NEW_KEY, AGAIN_IN_ITS_REGION };
 
-static enum next fail(struct s3_http *h, const struct s3_http_request *r, enum repo_result *result,
-                      enum repo_result what, const char *why)
+static enum next fail_request(struct s3_http *h, const struct s3_http_request *r, enum repo_result *result,
+                              enum repo_result what, const char *why)
 {
 	snprintf(h->why, sizeof h->why, "%s%s/%s: %s", h->endpoint.server, h->endpoint.root, r->key, why);
 	*result = what;
@@ -323,13 +323,13 @@ static enum next classify_curl_error(struct s3_http *h, const struct s3_http_req
 	case CURLE_SSL_CACERT_BADFILE:
 	case CURLE_SSL_CERTPROBLEM:
 	case CURLE_SSL_ISSUER_ERROR:
-		return fail(h, r, result, REPO_REFUSED, why);
+		return fail_request(h, r, result, REPO_REFUSED, why);
 	case CURLE_WRITE_ERROR:
 	case CURLE_OUT_OF_MEMORY:
 	case CURLE_URL_MALFORMAT:
-		return fail(h, r, result, REPO_FAILED, over ? "the answer is larger than expected" : why);
+		return fail_request(h, r, result, REPO_FAILED, over ? "the answer is larger than expected" : why);
 	default:
-		return fail(h, r, result, REPO_UNAVAILABLE, why);
+		return fail_request(h, r, result, REPO_UNAVAILABLE, why);
 	}
 }
 
@@ -369,7 +369,7 @@ static enum next classify_refusal(struct s3_http *h, const struct s3_http_reques
 {
 	int64_t ahead_s = clock_skew_s(h);
 
-	fail(h, r, result, REPO_REFUSED, why);
+	fail_request(h, r, result, REPO_REFUSED, why);
 	if (ahead_s < SIGV4_CLOCK_WRONG_S && ahead_s > -SIGV4_CLOCK_WRONG_S)
 		return r->optional ? DONE : AGAIN_WITH_A_NEW_KEY;
 	h->ahead_s += ahead_s;
@@ -391,8 +391,8 @@ static enum next classify_region(struct s3_http *h, const struct s3_http_request
 		snprintf(why, sizeof why, "%.300s; does the server want another region than %.64s?", what,
 		         h->endpoint.region);
 	else
-		return fail(h, r, result, REPO_FAILED, what);
-	fail(h, r, result, REPO_FAILED, why);
+		return fail_request(h, r, result, REPO_FAILED, what);
+	fail_request(h, r, result, REPO_FAILED, why);
 	return s3_endpoint_change_region(&h->endpoint, region) ? AGAIN_IN_ITS_REGION : DONE;
 }
 
@@ -406,24 +406,24 @@ static enum next classify_status(struct s3_http *h, const struct s3_http_request
 	snprintf(why, sizeof why, "%ld %s%s%s", status, e.code[0] != '\0' ? e.code : "without S3's reason",
 	         e.message[0] != '\0' ? ": " : "", e.message);
 	if (status == 412)
-		return fail(h, r, result, REPO_EXISTS, why);
+		return fail_request(h, r, result, REPO_EXISTS, why);
 	if (status == 404 && strcmp(e.code, "NoSuchBucket") == 0)
-		return fail(h, r, result, REPO_NO_BUCKET, why);
+		return fail_request(h, r, result, REPO_NO_BUCKET, why);
 	if (status == 404 && (strcmp(e.code, "NoSuchKey") == 0 || strcmp(e.code, "NoSuchVersion") == 0))
-		return fail(h, r, result, REPO_ABSENT, "no such object");
+		return fail_request(h, r, result, REPO_ABSENT, "no such object");
 	if (strcmp(e.code, "ExpiredToken") == 0 || strcmp(e.code, "InvalidToken") == 0 ||
 	    strcmp(e.code, "TokenRefreshRequired") == 0) {
 		snprintf(why, sizeof why,
 		         "%ld %s: the credentials have expired; ddb-archive(8) says which keys can be renewed", status,
 		         e.code);
-		fail(h, r, result, REPO_REFUSED, why);
+		fail_request(h, r, result, REPO_REFUSED, why);
 		return AGAIN_WITH_A_NEW_KEY;
 	}
 	if (status == 401 || status == 403)
 		return classify_refusal(h, r, why, result);
 	if ((status >= 500 && status != 501) || status == 408 || status == 409 || status == 429 ||
 	    strcmp(e.code, "RequestTimeout") == 0)
-		return fail(h, r, result, REPO_UNAVAILABLE, why);
+		return fail_request(h, r, result, REPO_UNAVAILABLE, why);
 	return classify_region(h, r, &e, why, result);
 }
 
@@ -435,9 +435,9 @@ static enum next classify_listing(struct s3_http *h, const struct s3_http_reques
 	struct s3_xml_error e;
 
 	if (!s3_xml_error(list, &e))
-		return fail(h, r, result, REPO_UNAVAILABLE, "200, but the answer is not XML");
+		return fail_request(h, r, result, REPO_UNAVAILABLE, "200, but the answer is not XML");
 	snprintf(why, sizeof why, "200, but %s: %s", e.code, e.message);
-	return e.code[0] != '\0' ? fail(h, r, result, REPO_UNAVAILABLE, why) : DONE;
+	return e.code[0] != '\0' ? fail_request(h, r, result, REPO_UNAVAILABLE, why) : DONE;
 }
 
 static void configure_curl(struct s3_http *h, const struct s3_http_request *r, struct answer *a, const char *url,

@@ -47,7 +47,7 @@ static bool is_entry(const char *name)
 	return strcmp(name, "Version") == 0 || strcmp(name, "DeleteMarker") == 0;
 }
 
-static void on_value(void *arg, const char *parent, const char *name, const char *text)
+static void on_version_value(void *arg, const char *parent, const char *name, const char *text)
 {
 	struct reading *r = arg;
 
@@ -76,7 +76,7 @@ bool s3_versions_page_init(struct s3_versions_page *p, struct bytes xml)
 	bool fine;
 
 	*p = (struct s3_versions_page){ .n = 0 };
-	fine = s3_xml_read(xml, on_value, &r) && r.is_list && !r.bad;
+	fine = s3_xml_read(xml, on_version_value, &r) && r.is_list && !r.bad;
 	free(r.next.key);
 	free(r.next.id);
 	return fine;
@@ -94,7 +94,8 @@ void s3_versions_page_fini(struct s3_versions_page *p)
 /* --- requests */
 
 /* after: a key, or "".  Call s3_versions_page_fini whatever the result. */
-static enum repo_result read_page(struct s3_http *h, const char *prefix, const char *after, struct s3_versions_page *p)
+static enum repo_result read_versions_page(struct s3_http *h, const char *prefix, const char *after,
+                                           struct s3_versions_page *p)
 {
 	struct buf query = { 0 }, answer = { .max = S3_HTTP_PAGE_BYTES_MAX };
 	enum repo_result result;
@@ -162,7 +163,7 @@ enum repo_result s3_versions_purge(struct s3_http *h, const char *key)
 
 		if (i == PURGE_PAGES_MAX)
 			return s3_http_fail(h, "the list of an object's versions does not end");
-		result = read_page(h, key, "", &p);
+		result = read_versions_page(h, key, "", &p);
 		if (result == REPO_OK)
 			result = purge_page(h, key, &p, &done);
 		s3_versions_page_fini(&p);
@@ -182,7 +183,7 @@ enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool
 		const char *last = after;
 		bool wanted = true;
 
-		result = read_page(h, prefix, after, &p);
+		result = read_versions_page(h, prefix, after, &p);
 		for (size_t i = 0; i < p.n && result == REPO_OK && wanted; i++) {
 			if (strcmp(p.v[i].key, last) > 0)
 				last = p.v[i].key;

@@ -269,7 +269,7 @@ static int fill_table(struct archive *a, const char *name, const struct location
 	return code;
 }
 
-static int find_table(struct archive *a, const char *name, struct location *to)
+static int locate_target(struct archive *a, const char *name, struct location *to)
 {
 	enum result found = locate_table(a->link, &a->cluster, name, to);
 
@@ -284,7 +284,7 @@ static int fill_locked(struct archive *a, const char *name, bool for_agent)
 {
 	struct location to;
 	struct value restore;
-	int code = find_table(a, name, &to);
+	int code = locate_target(a, name, &to);
 
 	if (code != 0)
 		return code;
@@ -335,7 +335,7 @@ int restore_give_up(struct archive *a, const char *name, const char *why)
 
 	if (code != 0)
 		return code;
-	code = find_table(a, name, &to);
+	code = locate_target(a, name, &to);
 	if (code == 0) {
 		code = to.table.restoring ? open_or_delete(a, name, &to.table, DDB_EXIT_NEGATIVE, why) : 0;
 		locate_fini(&to);

@@ -70,7 +70,7 @@ static void on_written(void *arg, struct bytes answer)
 }
 
 /* The node rejects the items themselves, so a retry would fail too. */
-static bool is_final(enum result r)
+static bool rejects_items(enum result r)
 {
 	return r == RESULT_INVALID || r == RESULT_INTERNAL || r == RESULT_COLLECTION_FULL;
 }
@@ -113,7 +113,7 @@ static int send_again(struct table_fill *f)
 				        "earlier versions cannot restore those; upgrade all nodes, and try again",
 				        BYTES_ARG(f->to->table.name));
 			code = r == RESULT_DISK_FULL ? DDB_EXIT_IO
-			       : is_final(r)         ? DDB_EXIT_NEGATIVE
+			       : rejects_items(r)    ? DDB_EXIT_NEGATIVE
 			                             : DDB_EXIT_UNAVAILABLE;
 		}
 		free_batch(b);
@@ -122,7 +122,7 @@ static int send_again(struct table_fill *f)
 	return code;
 }
 
-static int send_batch(struct table_fill *f, struct batch *b)
+static int send_items(struct table_fill *f, struct batch *b)
 {
 	struct buf request = { 0 };
 	int code = renew_claim(f);
@@ -177,7 +177,7 @@ int table_fill_item(struct table_fill *f, struct bytes item)
 	if (++b->n < OPS_MAX && b->ops.n < BATCH_BYTES)
 		return 0;
 	*at = NULL;
-	return send_batch(f, b);
+	return send_items(f, b);
 }
 
 /* If code is not 0, send nothing more. */
@@ -187,7 +187,7 @@ static int finish_load(struct table_fill *f, int code)
 		struct batch *b = f->open[i];
 
 		if (b != NULL && code == 0)
-			code = send_batch(f, b);
+			code = send_items(f, b);
 		else
 			free_batch(b);
 	}

@@ -13,7 +13,7 @@
 
 #define COPY "claim"
 
-static bool decode(const struct archive *a, struct bytes raw, struct claim_row *out)
+static bool decode_row(const struct archive *a, struct bytes raw, struct claim_row *out)
 {
 	char cluster[HOME_TIMELINE_BYTES];
 	struct timeline_msg m;
@@ -34,7 +34,7 @@ void claim_row_read_copy(const struct archive *a, struct claim_row *out)
 	char *path = mem_fmt("%s/" CRON_DIR "/" COPY, a->home);
 	struct buf raw = { 0 };
 
-	if (file_read(path, &raw) != 0 || !decode(a, buf_view(&raw), out))
+	if (file_read(path, &raw) != 0 || !decode_row(a, buf_view(&raw), out))
 		*out = (struct claim_row){ .version = 0 };
 	buf_fini(&raw);
 	free(path);
@@ -80,7 +80,7 @@ static enum result call(const struct archive *a, struct bytes body, uint64_t pat
 	enum result r = rpc_admin_call(a->link, &a->cluster, &q, &answer, &m);
 
 	if (r == RESULT_OK || r == RESULT_CONDITION_FAILED) {
-		if (decode(a, m.body, out))
+		if (decode_row(a, m.body, out))
 			keep_copy(a, m.body, out);
 		else
 			r = RESULT_INTERNAL;

@@ -93,7 +93,7 @@ static void ask_to_join(struct autoadmin *a, struct group_view *g, struct autoad
 			g->p->move_at = a->now;
 }
 
-static bool has_rows(const struct group_view *g, const struct autoadmin_node *n)
+static bool node_has_rows(const struct group_view *g, const struct autoadmin_node *n)
 {
 	const struct replica_report *s = replicas_on(n, g->p->group);
 
@@ -126,7 +126,7 @@ static void advance(struct autoadmin *a, struct growth_pass *pass, struct group_
 		g->p->growth.joiner[i] = joiner[i]->incarnation;
 		joiner[i]->load.replicas++;
 		joiner[i]->load.growing += weight;
-		ready += has_rows(g, joiner[i]);
+		ready += node_has_rows(g, joiner[i]);
 	}
 	if (ready == n)
 		groups_extend(a, g->p, g->s, joiner, n);

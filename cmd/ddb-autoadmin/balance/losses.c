@@ -11,7 +11,7 @@ enum loss { STREAM = 1, ENDED_STREAM = 2, TRIMMED_EARLY = 4, EXPIRED_EARLY = 8 }
 static const struct {
 	enum loss loss;
 	const char *kind, *lost, *before, *behind;
-} news[] = {
+} loss_news[] = {
 	{ ENDED_STREAM, "stream", "records", "a stream that has ended has lost records, of ",
 	  "; no replica has the whole change log" },
 	{ TRIMMED_EARLY, "stream", "records", "records were trimmed before they expired, in the stream of ",
@@ -80,14 +80,14 @@ static void report_group(struct autoadmin *a, void *arg, struct group_view *g)
 		set_trouble(a, name);
 	if ((losses & ~noted & EXPIRED_EARLY) && bytes_is(name, LEDGER_TABLE))
 		events_add(a, &tokens_expired);
-	for (size_t i = 0; i < ARRAY_LEN(news); i++)
-		if (losses & ~noted & news[i].loss)
-			events_add(a, &(struct event){ .kind = news[i].kind,
+	for (size_t i = 0; i < ARRAY_LEN(loss_news); i++)
+		if (losses & ~noted & loss_news[i].loss)
+			events_add(a, &(struct event){ .kind = loss_news[i].kind,
 			                               .of = EVENTS_OF_TABLES,
 			                               .table = name,
-			                               .before = news[i].before,
-			                               .behind = news[i].behind,
-			                               .lost = news[i].lost });
+			                               .before = loss_news[i].before,
+			                               .behind = loss_news[i].behind,
+			                               .lost = loss_news[i].lost });
 }
 
 void losses_report(struct autoadmin *a)

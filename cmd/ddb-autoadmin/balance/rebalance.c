@@ -71,7 +71,7 @@ static void count_surplus(struct autoadmin *a, const struct planner_cluster *c)
 
 /* --- plans -------------------------------------------------------------------------------------------------------- */
 
-static void begin_split(struct autoadmin *a, const struct surveyed *of, const struct move *move)
+static void begin_planned_split(struct autoadmin *a, const struct surveyed *of, const struct move *move)
 {
 	struct moving *m = moves_note(a, of->p->group);
 	struct buf text = { 0 };
@@ -106,7 +106,7 @@ void rebalance_adopt(struct autoadmin *a, const struct survey *s)
 		if (step->action == PLANNER_SPLIT) {
 			/* Earlier steps of the plan may have taken the turns of its table or nodes. */
 			if (splits_may(a, of->t, of->p->group, SPLIT_HEAT))
-				begin_split(a, of, &move);
+				begin_planned_split(a, of, &move);
 			continue;
 		}
 		m = moves_want(a, of->p->group, &move);

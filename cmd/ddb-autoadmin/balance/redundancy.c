@@ -49,7 +49,7 @@ static bool has_data(const struct group_view *g, const struct autoadmin_node *n)
 }
 
 /* A log replica stands in for a node that is down, if there is one. */
-static void count_group(struct autoadmin *a, void *arg, struct group_view *g)
+static void count_redundancy(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	struct census *c = arg;
 	uint32_t sound = 0, away = 0, retired = 0;
@@ -91,7 +91,7 @@ static struct census take_census(struct autoadmin *a)
 
 	for (size_t i = 0; i < a->nodes->n; i++)
 		c.all_up &= node_is_up(a->nodes->v[i]) || !node_has_joined(a->nodes->v[i]);
-	group_view_each(a, count_group, &c);
+	group_view_each(a, count_redundancy, &c);
 	return c;
 }
 

@@ -142,7 +142,8 @@ static void hold_heat(const struct autoadmin *a, struct moving *m, struct planne
 	}
 }
 
-static bool is_settled(const struct autoadmin *a, const struct group_view *g, const struct planner_partition *x)
+static bool is_partition_settled(const struct autoadmin *a, const struct group_view *g,
+                                 const struct planner_partition *x)
 {
 	if (x->leader == x->nmembers || (g->t != NULL && !g->t->serving) || group_view_leaving(g) < g->n ||
 	    splits_is_pending(a, g->p->group))
@@ -180,7 +181,7 @@ static void describe_partition(struct autoadmin *a, void *arg, struct group_view
 
 	describe_members(a, g, x);
 	hottest = add_up_heat(a, g, x);
-	x->settled = is_settled(a, g, x);
+	x->settled = is_partition_settled(a, g, x);
 	x->splittable = hottest != NULL && hottest->advice == MSG_HOT_SPLIT && g->t != NULL &&
 	                bytes_cmp((struct bytes){ hottest->key, sizeof hottest->key }, g->p->low) > 0 &&
 	                (g->p->high.n == 0 ||

@@ -99,7 +99,7 @@ static void remove_entry(struct autoadmin *a, const struct autoadmin_table *t, u
 }
 
 /* True: it has ended, so a change of the table's definition is queued. */
-static bool advance(struct autoadmin *a, const struct warming *w)
+static bool advance_warming(struct autoadmin *a, const struct warming *w)
 {
 	const struct autoadmin_split *refusal = *find_refusal(a, w);
 
@@ -122,7 +122,7 @@ static void advance_table(struct autoadmin *a, const struct autoadmin_table *t)
 	bool any = w.shares > 0;
 
 	/* A backfill holds up the splits of the table, and each split of an index would hold up the backfill. */
-	if (!t->serving || t->t.restoring || state_indexes_changing(t) || (any && advance(a, &w)))
+	if (!t->serving || t->t.restoring || state_indexes_changing(t) || (any && advance_warming(a, &w)))
 		return;
 	for (size_t i = 0; i < t->indexes.n; i++) {
 		const struct index *x = &t->indexes.v[i];
@@ -131,7 +131,7 @@ static void advance_table(struct autoadmin *a, const struct autoadmin_table *t)
 			              warm_shares(t->t.definition, x->id) };
 		if (w.shares == 0 || w.rows == NULL)
 			continue;
-		if (advance(a, &w))
+		if (advance_warming(a, &w))
 			return;
 		any = true;
 	}

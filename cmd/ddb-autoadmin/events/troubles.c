@@ -122,7 +122,7 @@ void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes sou
 	t->until_ms = a->now + TROUBLE_KEPT_MS;
 }
 
-static bool is_text(struct bytes v)
+static bool is_trouble_text(struct bytes v)
 {
 	return v.n <= TROUBLE_TEXT_MAX && bytes_utf8(v) && (v.n == 0 || memchr(v.p, '\0', v.n) == NULL);
 }
@@ -136,7 +136,7 @@ void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const st
 
 	while (kind < TROUBLES_KINDS && !bytes_is(name, kinds[kind].name))
 		kind++;
-	good = !c.bad && cur_done(&c) && kind < TROUBLES_KINDS && is_text(source) && is_text(text);
+	good = !c.bad && cur_done(&c) && kind < TROUBLES_KINDS && is_trouble_text(source) && is_trouble_text(text);
 	if (good)
 		troubles_set(a, kind, source, text);
 	reply_result(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "malformed");

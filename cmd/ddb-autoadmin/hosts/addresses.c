@@ -32,7 +32,7 @@ static void free_move(struct move *m)
 }
 
 /* Takes ownership of text.  Returns false, for build functions. */
-static bool refuse(struct autoadmin *a, struct move *m, enum result r, char *text)
+static bool refuse_address(struct autoadmin *a, struct move *m, enum result r, char *text)
 {
 	reply_result(a, m->conn, m->rid, r, text);
 	free(text);
@@ -50,19 +50,19 @@ static bool is_in_the_way(const struct autoadmin_node *other, const struct autoa
 static bool may_move(struct autoadmin *a, struct move *m, const struct autoadmin_node *n)
 {
 	if (n == NULL)
-		return refuse(a, m, RESULT_ACCESS_DENIED, mem_str("the cluster has no host with this key"));
+		return refuse_address(a, m, RESULT_ACCESS_DENIED, mem_str("the cluster has no host with this key"));
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		const struct autoadmin_node *other = a->nodes->v[i];
 
 		if (is_in_the_way(other, n, m))
-			return refuse(a, m, RESULT_IN_USE,
-			              mem_fmt("%s is the address of host %s", m->host.host, other->name));
+			return refuse_address(a, m, RESULT_IN_USE,
+			                      mem_fmt("%s is the address of host %s", m->host.host, other->name));
 		if (node_is_up(other) && peer_version(other->peer) < VERSION_MIN)
-			return refuse(a, m, RESULT_NOT_SUPPORTED,
-			              mem_fmt("host %s runs an earlier version of ddb", other->name));
+			return refuse_address(a, m, RESULT_NOT_SUPPORTED,
+			                      mem_fmt("host %s runs an earlier version of ddb", other->name));
 	}
 	if (node_is_up(n) && strcmp(n->addr, m->addr) != 0)
-		return refuse(a, m, RESULT_NOT_READY, mem_fmt("host %s is still up at %s", n->name, n->addr));
+		return refuse_address(a, m, RESULT_NOT_READY, mem_fmt("host %s is still up at %s", n->name, n->addr));
 	return true;
 }
 
@@ -92,8 +92,8 @@ static void on_moved(struct autoadmin *a, void *arg, enum result r)
 	struct autoadmin_node *n = r == RESULT_OK ? hosts_node_with_key(a, m->key) : NULL;
 
 	if (n == NULL) {
-		refuse(a, m, r == RESULT_OK ? RESULT_UNAVAILABLE : r,
-		       mem_str("the change could not be written to the catalogue"));
+		refuse_address(a, m, r == RESULT_OK ? RESULT_UNAVAILABLE : r,
+		               mem_str("the change could not be written to the catalogue"));
 		return;
 	}
 	log_info("host %s has moved from %s to %s", n->name, node_row_addr(n), m->addr);
@@ -111,13 +111,13 @@ static void request(struct autoadmin *a, uint64_t conn, uint64_t rid, struct byt
 	struct msg_host h;
 
 	if (!msg_get_host(body, &h, MSG_VERSION) || !join_list_is_host(&h) || !join_list_host_of(h.addr, &m->host)) {
-		refuse(a, m, RESULT_INVALID, mem_str("the address of the host is malformed"));
+		refuse_address(a, m, RESULT_INVALID, mem_str("the address of the host is malformed"));
 		return;
 	}
 	memcpy(m->key, h.key.p, h.key.n);
 	m->addr = mem_copy(h.addr.p, h.addr.n);
 	if (!changes_queue(a, &(struct change){ .build = build_move, .done = on_moved, .arg = m }))
-		refuse(a, m, RESULT_OVERLOADED, mem_str("too many changes are queued"));
+		refuse_address(a, m, RESULT_OVERLOADED, mem_str("too many changes are queued"));
 }
 
 void addresses_move_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)

@@ -12,7 +12,7 @@
 
 /* --- DescribeTableReplicaAutoScaling ------------------------------------------------------------------------------ */
 
-static void put_entry(struct item_build *b, const struct shared_setting *x)
+static void put_mirror_entry(struct item_build *b, const struct shared_setting *x)
 {
 	struct bytes settings = targets_settings(x->value.text, BYTES_NONE);
 
@@ -41,7 +41,7 @@ static void reply_description(struct autoadmin *a, uint64_t conn, uint64_t rid, 
 	attr_put_open(&b, list[0], ITEM_L);
 	for (size_t i = 0; i < shared.n; i++)
 		if (shared.v[i].name.kind >= SHARED_KINDS && shared.v[i].value.text.n > 0)
-			put_entry(&b, &shared.v[i]);
+			put_mirror_entry(&b, &shared.v[i]);
 	item_build_close(&b);
 	item_build_close(&b);
 	reply_ok(a, conn, rid, item_build_view(&b));
@@ -61,14 +61,14 @@ void mirror_admin_show_request(struct autoadmin *a, uint64_t conn, uint64_t rid,
 
 /* --- UpdateTableReplicaAutoScaling -------------------------------------------------------------------------------- */
 
-struct changing {
+struct mirroring {
 	uint64_t conn, rid, table_id;
 	struct bytes name, body; /* owned */
 	char *by;
 	struct tables_updating updating;
 };
 
-static void free_changing(struct changing *c)
+static void free_changing(struct mirroring *c)
 {
 	tables_update_fini(&c->updating);
 	free((void *)c->name.p);
@@ -106,7 +106,8 @@ static bool enter_entry(struct autoadmin *a, struct shared *shared, const struct
 	return ok;
 }
 
-static enum result write_change(struct autoadmin *a, struct catalogue_write *w, struct changing *c, struct buf *why)
+static enum result write_mirror_change(struct autoadmin *a, struct catalogue_write *w, struct mirroring *c,
+                                       struct buf *why)
 {
 	const struct autoadmin_table *t = state_table(a, c->name);
 	struct item_iter it = item_iter(attr_body(c->body, "Scaling", ITEM_L));
@@ -141,11 +142,11 @@ static enum result write_change(struct autoadmin *a, struct catalogue_write *w, 
 	return r;
 }
 
-static bool build_change(struct autoadmin *a, void *arg, struct catalogue_write *w)
+static bool build_mirror_change(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
-	struct changing *c = arg;
+	struct mirroring *c = arg;
 	struct buf why = { 0 };
-	enum result r = write_change(a, w, c, &why);
+	enum result r = write_mirror_change(a, w, c, &why);
 
 	if (r != RESULT_OK) {
 		reply_refusal(a, c->conn, c->rid, r, &why);
@@ -157,7 +158,7 @@ static bool build_change(struct autoadmin *a, void *arg, struct catalogue_write 
 
 static void on_changed(struct autoadmin *a, void *arg, enum result r)
 {
-	struct changing *c = arg;
+	struct mirroring *c = arg;
 	struct autoadmin_table *t = state_table(a, c->name);
 
 	if (r == RESULT_OK) {
@@ -172,15 +173,15 @@ static void on_changed(struct autoadmin *a, void *arg, enum result r)
 
 void mirror_admin_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
-	struct changing *c;
+	struct mirroring *c;
 
 	if (m->name.n == 0 || !item_check(m->body)) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}
 	c = mem_new(sizeof *c);
-	*c = (struct changing){ conn, rid, m->table, bytes_copy(m->name), bytes_copy(m->body), .by = events_by(m) };
-	if (!changes_queue(a,
-	                   &(struct change){ .about = c->name, .build = build_change, .done = on_changed, .arg = c }))
+	*c = (struct mirroring){ conn, rid, m->table, bytes_copy(m->name), bytes_copy(m->body), .by = events_by(m) };
+	if (!changes_queue(a, &(struct change){
+				      .about = c->name, .build = build_mirror_change, .done = on_changed, .arg = c }))
 		on_changed(a, c, RESULT_OVERLOADED);
 }

@@ -10,7 +10,8 @@
 
 static const char *const lists[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes", "VectorIndexes" };
 /* of an index; they never change */
-static const char *const fixed[] = { "IndexName", "Id", "KeySchema", "Projection", "Table", INDEX_VECTOR_MEMBERS };
+static const char *const fixed_in_index[] = { "IndexName",  "Id",    "KeySchema",
+	                                      "Projection", "Table", INDEX_VECTOR_MEMBERS };
 /* of an index, whenever it is described */
 static const char *const counted[] = { "ItemCount", "IndexSizeBytes", "Backfilling" };
 enum { LOCAL, GLOBAL, VECTOR };
@@ -107,8 +108,8 @@ static void put_list(struct numbering *x, int which)
 		} else {
 			attrs_copy_all_but(x->b, v.body, counted, ARRAY_LEN(counted));
 			x->changed |= !attrs_same(map, v.body, "IndexStatus");
-			for (size_t i = 0; i < ARRAY_LEN(fixed); i++)
-				x->bad |= !attrs_same(map, v.body, fixed[i]);
+			for (size_t i = 0; i < ARRAY_LEN(fixed_in_index); i++)
+				x->bad |= !attrs_same(map, v.body, fixed_in_index[i]);
 		}
 		item_build_close(x->b);
 	}
@@ -223,8 +224,8 @@ void tables_index_for_groups(struct autoadmin *a, const struct autoadmin_table *
 			    !list_of(t->t.definition, which, &list) || !entry_of(list, x->id, &map, &n))
 				continue;
 			item_build_open(b, ITEM_M);
-			for (size_t k = 0; k < ARRAY_LEN(fixed); k++)
-				attr_copy(b, map, fixed[k]);
+			for (size_t k = 0; k < ARRAY_LEN(fixed_in_index); k++)
+				attr_copy(b, map, fixed_in_index[k]);
 			attr_copy(b, map, "IndexStatus");
 			if (rows != NULL) {
 				state_partitions(rows, &partitions);

@@ -76,7 +76,7 @@ static void free_peer(struct heartbeat_peer *p)
 /*
  * The index for a new peer; -1: there is none.  A wiped node returns as a new replica, so old indexes must be reused.
  */
-static int free_index(struct node *n)
+static int free_heartbeat_index(struct node *n)
 {
 	if (n->leases.n < REPLICA_PEERS_MAX)
 		return (int)n->leases.n++;
@@ -94,7 +94,7 @@ void heartbeat_members(struct node *n, const struct px_config *c)
 
 		if (replica == n->self || find_peer(n, replica) != NULL)
 			continue;
-		at = free_index(n);
+		at = free_heartbeat_index(n);
 		if (at < 0) {
 			log_err("more than %d peers: replica %u gets no heartbeats", REPLICA_PEERS_MAX, replica);
 			continue;

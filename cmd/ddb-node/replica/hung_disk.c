@@ -89,7 +89,7 @@ static void tell_peers(struct node *n)
 	buf_fini(&b);
 }
 
-static void hand_over(struct node *n)
+static void hand_over_for_hung_disk(struct node *n)
 {
 	for (struct group *g = n->list_n > 0 ? n->groups : NULL; g != NULL; g = g->hh.next)
 		if (group_leads(g) && !g->px.draining && hung_disk_successor(n, g) != 0)
@@ -117,5 +117,5 @@ void hung_disk_tick(struct node *n)
 	if (++h->rounds == 2)
 		log_warn("the disk hangs; transferring leadership; see the log of this host's kernel");
 	tell_peers(n);
-	hand_over(n);
+	hand_over_for_hung_disk(n);
 }

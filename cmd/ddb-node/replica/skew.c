@@ -74,7 +74,7 @@ static uint32_t pick_successor(const struct node *n, const struct group *g)
 }
 
 /* A group without a successor keeps its leader, which uses the majority's time. */
-static void hand_over(struct node *n)
+static void hand_over_for_skew(struct node *n)
 {
 	n->skew.hand_over_at = n->now + HAND_OVER_EVERY_US;
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
@@ -122,5 +122,5 @@ void skew_tick(struct node *n)
 		log_state(c);
 	n->skew.logged = c->state;
 	if (c->state == MSG_CLOCK_FAR && c->latest == MSG_CLOCK_FAR && n->now >= n->skew.hand_over_at)
-		hand_over(n);
+		hand_over_for_skew(n);
 }

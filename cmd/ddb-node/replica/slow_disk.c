@@ -37,7 +37,7 @@ static bool has_successor(const struct node *n, const struct group *g)
 	return false;
 }
 
-static void hand_over(struct node *n)
+static void hand_over_for_slow_disk(struct node *n)
 {
 	log_warn("the disk is slow compared with those of the other replicas; transferring leadership");
 	n->slow_disk.until = n->now + REST_US;
@@ -59,5 +59,5 @@ void slow_disk_written(struct node *n)
 	if (s->times < IN_A_ROW)
 		return;
 	s->times = 0;
-	hand_over(n);
+	hand_over_for_slow_disk(n);
 }

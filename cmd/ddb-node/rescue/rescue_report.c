@@ -83,7 +83,7 @@ void rescue_report_left_out(struct rescue *r, struct bytes table, const struct r
 	        (unsigned long long)g->left_out);
 }
 
-static void put_indexes(struct json_write *w, const struct rescue_table *t, struct buf *line)
+static void report_indexes(struct json_write *w, const struct rescue_table *t, struct buf *line)
 {
 	const char *lead = "; indexes to be rebuilt:";
 	struct index_set set;
@@ -128,7 +128,7 @@ void rescue_report_table(struct rescue *r, const struct rescue_table *t)
 		buf_str(&l->text, ", may lack writes after ");
 		put_time(&w, "until", until, &l->text);
 	}
-	put_indexes(&w, t, &l->text);
+	report_indexes(&w, t, &l->text);
 	buf_u8(&l->text, '\n');
 	json_write_object_end(&w);
 }

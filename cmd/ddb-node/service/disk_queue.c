@@ -106,7 +106,7 @@ void disk_queue_fini(struct disk_queue *q)
 		drop_table(q, q->tables);
 }
 
-static void refuse(struct node *n, const struct scheduler_request *r, enum result why, const char *text)
+static void refuse_queued(struct node *n, const struct scheduler_request *r, enum result why, const char *text)
 {
 	if (r->is_message)
 		return; /* its sender repeats it */
@@ -115,17 +115,17 @@ static void refuse(struct node *n, const struct scheduler_request *r, enum resul
 }
 
 /* NULL: it is refused. */
-static struct disk_request *admit(struct node *n, uint64_t table, const struct scheduler_request *r)
+static struct disk_request *admit_to_queue(struct node *n, uint64_t table, const struct scheduler_request *r)
 {
 	struct disk_queue *q = queue_of(n);
 	struct disk_table *t = find_table(q, table);
 
 	if (replica_is_over(n)) {
-		refuse(n, r, RESULT_NOT_READY, NULL);
+		refuse_queued(n, r, RESULT_NOT_READY, NULL);
 		return NULL;
 	}
 	if (!has_room(q, t, r->body.n)) {
-		refuse(n, r, RESULT_OVERLOADED, "too many requests wait for the disk");
+		refuse_queued(n, r, RESULT_OVERLOADED, "too many requests wait for the disk");
 		return NULL;
 	}
 	metrics_add(&service_of(n)->metrics.disk_waited, 1);
@@ -179,7 +179,7 @@ static void begin_wait(struct node *n, struct disk_request *w)
 
 void disk_queue_add(struct node *n, const struct scheduler_request *r, struct attempt *a)
 {
-	struct disk_request *w = r->waited != NULL ? r->waited : admit(n, a->store.table, r);
+	struct disk_request *w = r->waited != NULL ? r->waited : admit_to_queue(n, a->store.table, r);
 
 	if (w == NULL) {
 		attempt_fini(a);
@@ -210,7 +210,7 @@ bool disk_queue_holds_back(struct node *n, const struct scheduler_request *r)
 	prepare = t != NULL ? TAILQ_LAST(&t->prepares, disk_requests) : NULL;
 	while (prepare != NULL && !bytes_eq(prepare->txid, m.txid))
 		prepare = TAILQ_PREV(prepare, disk_requests, in_prepares);
-	w = prepare != NULL ? admit(n, m.table, r) : NULL;
+	w = prepare != NULL ? admit_to_queue(n, m.table, r) : NULL;
 	if (w != NULL) {
 		begin_wait(n, w);
 		line_up(w, &prepare->behind);
@@ -241,7 +241,7 @@ void disk_queue_expire(struct node *n)
 			return;
 		if (w->scheduled)
 			continue;
-		refuse(n, &w->request, RESULT_NOT_READY, NULL);
+		refuse_queued(n, &w->request, RESULT_NOT_READY, NULL);
 		disk_queue_remove(n, w);
 	}
 }

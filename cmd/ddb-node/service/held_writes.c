@@ -64,7 +64,7 @@ static struct fair_window *window_of(struct node *n)
 }
 
 /* The source of an index_batch sends it again by itself. */
-static void refuse(struct node *n, const struct scheduler_request *r, enum result why)
+static void refuse_held(struct node *n, const struct scheduler_request *r, enum result why)
 {
 	metrics_add(&service_of(n)->metrics.held_refused, 1);
 	if (!r->is_message)
@@ -87,7 +87,7 @@ bool held_writes_take(struct node *n, const struct scheduler_request *r)
 	if (!group_is_full(n, g) && fair_window_admits(w, group_table(g), bytes, turn_now(n)))
 		return false;
 	if (w->waiting_bytes + bytes > HELD_WRITES_BYTES_MAX / (fair_window_is_quiet(w, group_table(g)) ? 1 : 2)) {
-		refuse(n, r, RESULT_NOT_READY);
+		refuse_held(n, r, RESULT_NOT_READY);
 		return true;
 	}
 	h = mem_resize(NULL, sizeof *h + (r->waited == NULL ? r->body.n : 0));
@@ -130,7 +130,7 @@ void held_writes_tick(struct node *n, held_writes_serve *serve)
 		} else if (turn_now(n) >= h->since + s->opt.hold_us) {
 			fair_window_remove(window_of(n), &h->item);
 			TAILQ_REMOVE(&s->held, h, link);
-			refuse(n, &h->request, RESULT_OVERLOADED);
+			refuse_held(n, &h->request, RESULT_OVERLOADED);
 			free(h);
 		}
 	}

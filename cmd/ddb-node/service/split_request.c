@@ -250,7 +250,7 @@ static const char *choose_point(struct node *n, struct group *g, struct bytes wa
 
 /* --- the request -------------------------------------------------------------------------------------------------- */
 
-static void refuse(struct node *n, uint64_t conn, uint64_t rid, enum result r, const char *text)
+static void refuse_split(struct node *n, uint64_t conn, uint64_t rid, enum result r, const char *text)
 {
 	struct buf b = { 0 };
 
@@ -309,17 +309,17 @@ static void try_split(struct node *n, struct group *g, const struct msg_group_sp
 	if (attempt_missed(n))
 		return;
 	if (hidden)
-		refuse(n, conn, rid, RESULT_NOT_READY, "the search for the middle is passing many deleted items");
+		refuse_split(n, conn, rid, RESULT_NOT_READY, "the search for the middle is passing many deleted items");
 	else if (why != NULL)
-		refuse(n, conn, rid, RESULT_INVALID, why);
+		refuse_split(n, conn, rid, RESULT_INVALID, why);
 	else if (group_has_log_replica(g))
-		refuse(n, conn, rid, RESULT_NOT_READY, "a node with a replica of the partition is down");
+		refuse_split(n, conn, rid, RESULT_NOT_READY, "a node with a replica of the partition is down");
 	else if (is_backfilling(indexes_of(n, g)))
-		refuse(n, conn, rid, RESULT_NOT_READY, "an index is being backfilled");
+		refuse_split(n, conn, rid, RESULT_NOT_READY, "an index is being backfilled");
 	else if (begin_store_wait(n, g))
 		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body);
 	else if (split_propose(n, g, m->child, view(&point), &slot) != RESULT_OK)
-		refuse(n, conn, rid, RESULT_NOT_READY, "another split or a change of its replicas is under way");
+		refuse_split(n, conn, rid, RESULT_NOT_READY, "another split or a change of its replicas is under way");
 	else
 		/* until both groups take requests */
 		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body)->splits = true;
@@ -333,16 +333,16 @@ void split_request_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes
 	uint64_t time, slot;
 
 	if (!msg_get_group_split(body, &m, MSG_VERSION) || m.child == 0) {
-		refuse(n, conn, rid, RESULT_INTERNAL, "malformed");
+		refuse_split(n, conn, rid, RESULT_INTERNAL, "malformed");
 		return;
 	}
 	g = replica_find(n, m.group);
 	if (replica_fenced(n, m.epoch))
-		refuse(n, conn, rid, RESULT_FENCED, "");
+		refuse_split(n, conn, rid, RESULT_FENCED, "");
 	else if (g == NULL || !group_is_ready(g))
-		refuse(n, conn, rid, RESULT_NO_GROUP, "");
+		refuse_split(n, conn, rid, RESULT_NO_GROUP, "");
 	else if (!group_leads(g))
-		refuse(n, conn, rid, RESULT_NOT_LEADER, "");
+		refuse_split(n, conn, rid, RESULT_NOT_LEADER, "");
 	else if (split_find(n, g, m.child, &time, &slot, &none))
 		answer_split(n, g, &m, conn, rid);
 	else

@@ -4,8 +4,8 @@
 #define BYTES_MAX (1u << 20) /* of one answer: other requests wait meanwhile */
 #define CHANGES_MAX 10000u
 
-static void send_page(struct node *n, const struct group *g, uint64_t conn, uint64_t rid,
-                      const struct change_log_page *p)
+static void send_stream_page(struct node *n, const struct group *g, uint64_t conn, uint64_t rid,
+                             const struct change_log_page *p)
 {
 	struct buf out = { 0 }, partition = { 0 };
 
@@ -71,7 +71,7 @@ static void answer_reader(struct node *n, struct group *g, uint64_t conn, uint64
 {
 	if (is_news(m, p) || is_fresh(n, g)) {
 		heat_claim(n, g, HEAT_READING);
-		send_page(n, g, conn, rid, p);
+		send_stream_page(n, g, conn, rid, p);
 	} else {
 		reply_pass_on(n, g, conn, rid, MSG_changes_page);
 	}

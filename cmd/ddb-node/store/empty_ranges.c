@@ -12,7 +12,7 @@ void empty_ranges_init(struct empty_ranges *e)
 }
 
 /* The index of the first range that ends behind key, or lies in a later space. */
-static size_t search(const struct empty_ranges *e, uint32_t space, struct bytes key)
+static size_t search_ranges(const struct empty_ranges *e, uint32_t space, struct bytes key)
 {
 	size_t low = 0, high = e->n;
 
@@ -35,7 +35,7 @@ static bool begins_by(const struct empty_ranges *e, size_t at, uint32_t space, s
 
 const struct empty_range *empty_ranges_find(const struct empty_ranges *e, uint32_t space, struct bytes key)
 {
-	size_t at = search(e, space, key);
+	size_t at = search_ranges(e, space, key);
 
 	return begins_by(e, at, space, key) ? e->sorted[at] : NULL;
 }
@@ -72,7 +72,7 @@ static void evict(struct empty_ranges *e)
 	while (e->n > EMPTY_RANGES_MAX || e->bytes > EMPTY_RANGES_BYTES_MAX) {
 		const struct empty_range *r = TAILQ_FIRST(&e->lru);
 
-		remove_at(e, search(e, r->space, buf_view(&r->low)));
+		remove_at(e, search_ranges(e, r->space, buf_view(&r->low)));
 	}
 }
 
@@ -102,7 +102,7 @@ static void join(struct empty_ranges *e, size_t at)
 
 void empty_ranges_add(struct empty_ranges *e, uint32_t space, struct bytes first, struct bytes last)
 {
-	size_t at = search(e, space, first);
+	size_t at = search_ranges(e, space, first);
 	struct empty_range *r;
 
 	if (at > 0 && e->sorted[at - 1]->space == space && bytes_eq(buf_view(&e->sorted[at - 1]->high), first))
@@ -149,7 +149,7 @@ static void cut(struct empty_ranges *e, size_t at, struct bytes first, struct by
 void empty_ranges_fill(struct empty_ranges *e, uint32_t space, const struct store_row *rows, size_t n)
 {
 	for (size_t i = 0; i < n;) {
-		size_t at = search(e, space, rows[i].key), first = n, last = n;
+		size_t at = search_ranges(e, space, rows[i].key), first = n, last = n;
 
 		if (!begins_by(e, at, space, rows[n - 1].key))
 			return;

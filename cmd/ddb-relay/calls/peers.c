@@ -33,7 +33,7 @@ struct batch {
 	size_t n, bytes;
 };
 
-static void finish(struct requests *list, struct request *q, const struct msg_global_told *m)
+static void finish_request(struct requests *list, struct request *q, const struct msg_global_told *m)
 {
 	TAILQ_REMOVE(list, q, link);
 	ask_end(&q->ask, m);
@@ -46,7 +46,7 @@ void peers_fini(struct peers *p)
 	for (struct peer *peer; (peer = LIST_FIRST(&p->all)) != NULL;) {
 		LIST_REMOVE(peer, link);
 		while (!TAILQ_EMPTY(&peer->waiting))
-			finish(&peer->waiting, TAILQ_FIRST(&peer->waiting), NULL);
+			finish_request(&peer->waiting, TAILQ_FIRST(&peer->waiting), NULL);
 		free((void *)peer->region.p);
 		free(peer);
 	}
@@ -127,7 +127,7 @@ static void on_batch(void *arg, const struct call_end *e)
 		else if (!msg_list_next(&all.answers, &raw) || !msg_get_global_told(raw, &m, MSG_VERSION))
 			m = (struct msg_global_told){ .result = RESULT_INTERNAL,
 				                      .text = BYTES_LIT("its answer is malformed") };
-		finish(&b->requests, TAILQ_FIRST(&b->requests), &m);
+		finish_request(&b->requests, TAILQ_FIRST(&b->requests), &m);
 	}
 	free(b);
 }
@@ -149,7 +149,7 @@ static bool send_batch(struct peer *peer)
 	for (struct request *q = TAILQ_FIRST(&peer->waiting), *next; q != NULL && !background; q = next) {
 		next = TAILQ_NEXT(q, link);
 		if (q->ask == NULL) {
-			finish(&peer->waiting, q, NULL);
+			finish_request(&peer->waiting, q, NULL);
 			continue;
 		}
 		if (!may_leave(peer, q))

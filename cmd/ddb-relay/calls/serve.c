@@ -35,7 +35,7 @@ static void answer(const struct serve *s, uint64_t conn, uint64_t rid, const str
 	buf_fini(&out);
 }
 
-static void refuse(struct serve *s, uint64_t conn, uint64_t rid, enum result result, const char *what)
+static void refuse_caller(struct serve *s, uint64_t conn, uint64_t rid, enum result result, const char *what)
 {
 	char *text = mem_fmt("the relay of region %.*s %s", BYTES_ARG(s->peers->region), what);
 
@@ -232,11 +232,11 @@ void serve_request(struct serve *s, uint64_t conn, uint64_t rid, unsigned type, 
 	struct contents has;
 
 	if (!decode(type, body, &m) || m.to.n == 0 || m.to.n > GLOBAL_REGION_MAX || !check_requests(m.requests, &has)) {
-		refuse(s, conn, rid, RESULT_INVALID, "has got a malformed call");
+		refuse_caller(s, conn, rid, RESULT_INVALID, "has got a malformed call");
 	} else if (s->closed) {
-		refuse(s, conn, rid, RESULT_UNAVAILABLE, "is stopping");
+		refuse_caller(s, conn, rid, RESULT_UNAVAILABLE, "is stopping");
 	} else if (s->requests >= REQUESTS_MAX || s->bytes >= BYTES_MAX) {
-		refuse(s, conn, rid, RESULT_OVERLOADED, "has too many calls to answer");
+		refuse_caller(s, conn, rid, RESULT_OVERLOADED, "has too many calls to answer");
 	} else if (bytes_eq(m.to, s->peers->region)) {
 		serve_here(open_call(s, conn, rid, has.n, body.n), m.requests);
 	} else if (type == MSG_region_pass) {
@@ -245,6 +245,7 @@ void serve_request(struct serve *s, uint64_t conn, uint64_t rid, unsigned type, 
 		c->passed_on = true;
 		peers_call(s->peers, m.to, m.requests, has.background, on_passed, c);
 	} else {
-		refuse(s, conn, rid, RESULT_INVALID, "has got a call for another region; correct the URL of that peer");
+		refuse_caller(s, conn, rid, RESULT_INVALID,
+		              "has got a call for another region; correct the URL of that peer");
 	}
 }

@@ -57,7 +57,7 @@ static void take_backup(struct final_backup *b, struct bytes backup)
 	}
 }
 
-static void on_answer(void *arg, const struct msg_global_told *m)
+static void on_backup_answer(void *arg, const struct msg_global_told *m)
 {
 	struct final_backup *b = arg;
 
@@ -120,7 +120,7 @@ bool final_backup_step(struct final_backup *b)
 
 void final_backup_init(struct final_backup *b, struct sink *sink)
 {
-	*b = (struct final_backup){ .sink = sink, .ask = { .done = on_answer, .arg = b } };
+	*b = (struct final_backup){ .sink = sink, .ask = { .done = on_backup_answer, .arg = b } };
 }
 
 void final_backup_fini(struct final_backup *b)

@@ -96,7 +96,7 @@ static void begin(struct resync *s)
 }
 
 /* The round finds our own horizon.  It also moves our groups beyond the peers', which then ignore no later write. */
-static void begin_round(struct resync *s)
+static void begin_horizon_round(struct resync *s)
 {
 	const struct replication *r = s->replication;
 	uint64_t time = 1;
@@ -165,7 +165,7 @@ void resync_step(struct resync *s)
 	if (s->number != r->global.resync || s->members != r->members || s->put_back != sum_of_put_back(&r->global))
 		begin(s);
 	if (s->stage == RESYNC_HORIZONS)
-		begin_round(s);
+		begin_horizon_round(s);
 	if (s->stage == RESYNC_ROUND && s->round.running)
 		round_step(&s->round, 0);
 	else if (s->stage == RESYNC_ROUND)

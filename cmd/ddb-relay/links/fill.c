@@ -9,7 +9,7 @@ struct fill_need fill_need_both(struct fill_need a, struct fill_need b)
 	return (struct fill_need){ a.origin == b.origin ? a.origin : 0, a.since < b.since ? a.since : b.since };
 }
 
-static bool take_page(struct fill *f, const struct msg_global_told *told)
+static bool take_fill_page(struct fill *f, const struct msg_global_told *told)
 {
 	struct msg_partition partition;
 	struct pipeline_mark end = { .wall = wall_note_get(told->text) };
@@ -25,18 +25,18 @@ static bool take_page(struct fill *f, const struct msg_global_told *told)
 	return pipeline_add(&f->pipeline, m.rows, &end);
 }
 
-static void on_page(void *arg, const struct msg_global_told *told)
+static void on_fill_page(void *arg, const struct msg_global_told *told)
 {
 	struct fill *f = arg;
 	const struct source *source = f->pipeline.source;
 
 	sink_wake(source->sink);
-	if (told->result != RESULT_OK || !take_page(f, told))
+	if (told->result != RESULT_OK || !take_fill_page(f, told))
 		retry_refused(&f->pipeline.retry, sink_now(source->sink), "cannot read the items of", source->region,
 		              told);
 }
 
-static void ask_for_page(struct fill *f)
+static void ask_for_fill_page(struct fill *f)
 {
 	const struct source *source = f->pipeline.source;
 	struct msg_global_scan m = { .origin = f->need.origin,
@@ -52,7 +52,7 @@ static void ask_for_page(struct fill *f)
 void fill_init(struct fill *f, const struct source *source)
 {
 	*f = (struct fill){ .due = false };
-	pipeline_init(&f->pipeline, source, true, (struct ask){ .done = on_page, .arg = f });
+	pipeline_init(&f->pipeline, source, true, (struct ask){ .done = on_fill_page, .arg = f });
 }
 
 void fill_fini(struct fill *f)
@@ -72,7 +72,7 @@ void fill_step(struct fill *f, bool may_read)
 	if (!f->due)
 		return;
 	if (pipeline_step(&f->pipeline) && f->pipeline.next.more && may_read)
-		ask_for_page(f);
+		ask_for_fill_page(f);
 	if (f->pipeline.done.more)
 		return;
 	f->due = false;

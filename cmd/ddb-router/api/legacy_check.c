@@ -14,7 +14,7 @@
 static const struct {
 	size_t min, max; /* arguments */
 	uint16_t types;
-} rules[LEGACY_OPS] = {
+} operator_rules[LEGACY_OPS] = {
 	[LEGACY_EQ] = { 1, 1, ANY_TYPE },          [LEGACY_NE] = { 1, 1, ANY_TYPE },
 	[LEGACY_LT] = { 1, 1, SCALARS },           [LEGACY_LE] = { 1, 1, SCALARS },
 	[LEGACY_GT] = { 1, 1, SCALARS },           [LEGACY_GE] = { 1, 1, SCALARS },
@@ -58,7 +58,7 @@ static bool check_arguments(const struct legacy *l, const struct legacy_entry *e
 	uint8_t type;
 	bool ok;
 
-	if (e->n < rules[e->op].min || e->n > rules[e->op].max)
+	if (e->n < operator_rules[e->op].min || e->n > operator_rules[e->op].max)
 		return fail(err, DJSON_PREFIX "Invalid number of argument(s) for the %s ComparisonOperator", op);
 	if (e->n == 0)
 		return true;
@@ -66,7 +66,7 @@ static bool check_arguments(const struct legacy *l, const struct legacy_entry *e
 	for (size_t i = 1; i < e->n; i++)
 		if (type_of(legacy_value(l, e, i)) != type)
 			return fail(err, DJSON_PREFIX "AttributeValues inside AttributeValueList must be of same type");
-	if ((rules[e->op].types & (1u << type)) == 0)
+	if ((operator_rules[e->op].types & (1u << type)) == 0)
 		return fail(err, DJSON_PREFIX "ComparisonOperator %s is not valid for %s AttributeValue type", op,
 		            item_type_name(type));
 	if (e->op == LEGACY_BETWEEN && item_value_cmp(legacy_value(l, e, 0), legacy_value(l, e, 1), &ok) > 0)
@@ -94,7 +94,7 @@ static bool check_expected(const struct legacy *l, const struct legacy_entry *e,
 	if (e->op != LEGACY_NO_OP && e->exists_given)
 		return fail_for_attribute(e, "Exists and ComparisonOperator cannot be used together", err);
 	if (e->op != LEGACY_NO_OP) {
-		if (rules[e->op].max == 0 || e->value_given || e->list_given)
+		if (operator_rules[e->op].max == 0 || e->value_given || e->list_given)
 			return check_arguments(l, e, err);
 		snprintf(what, sizeof what, "Value or AttributeValueList must be used with ComparisonOperator: %s",
 		         legacy_op_name(e->op));

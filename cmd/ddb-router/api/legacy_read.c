@@ -142,7 +142,7 @@ static enum djson_result read_action(struct reading *x)
 
 /* --- entries ------------------------------------------------------------------------------------------------------ */
 
-static enum djson_result read_member(struct reading *x, struct bytes name)
+static enum djson_result read_legacy_member(struct reading *x, struct bytes name)
 {
 	bool conditions = x->map != LEGACY_UPDATES;
 	bool old = x->map == LEGACY_EXPECTED || x->map == LEGACY_UPDATES;
@@ -198,7 +198,7 @@ static enum djson_result read_entry(struct reading *x)
 		struct bytes name = x->r->str;
 
 		json_read_next(x->r);
-		if (read_member(x, name) != DJSON_OK)
+		if (read_legacy_member(x, name) != DJSON_OK)
 			return x->e->result;
 	}
 	if (x->r->token == JSON_ERROR)

@@ -231,7 +231,7 @@ static bool judge_pair(struct api_req *q, struct pair *p)
  * As in DynamoDB, an expression that is wrong for any table is reported as that.  It would otherwise look like a lack
  * of rights, because its attributes are undetermined.
  */
-static void refuse(struct api_req *q)
+static void deny_request(struct api_req *q)
 {
 	for (size_t i = 0; i < q->gate->ntables; i++)
 		if (q->gate->table[i].refresh_due)
@@ -250,7 +250,7 @@ static void judge_all(struct api_req *q)
 	}
 	for (size_t i = 0; i < g->npairs; i++)
 		if (!judge_pair(q, &g->pair[i])) {
-			refuse(q);
+			deny_request(q);
 			return;
 		}
 	g->passed = true;

@@ -66,7 +66,7 @@ struct planner {
 	} misfit;
 };
 
-static bool refuse(struct buf *err, const char *text)
+static bool refuse_plan(struct buf *err, const char *text)
 {
 	buf_str(err, text);
 	return false;
@@ -143,7 +143,7 @@ static bool value_fits(struct planner *p, size_t part, struct value v)
 		buf_bytes(p->err, k->name);
 		return false;
 	}
-	return result == KEY_OK || refuse(p->err, key_too_large(part >= p->key->hash_n));
+	return result == KEY_OK || refuse_plan(p->err, key_too_large(part >= p->key->hash_n));
 }
 
 /* Does this value for a part of the partition key have another type?  The first such one is noted. */
@@ -212,7 +212,7 @@ static bool boxes_of_test(struct planner *p, uint16_t node, struct boxes *out)
 	}
 	hash = part < p->key->hash_n;
 	if (hash && n->kind == EXPR_N_IN && n->kids - 1 > PARTIQL_HASHES_MAX)
-		return refuse(p->err, TOO_MANY);
+		return refuse_plan(p->err, TOO_MANY);
 	p->may_overlap |= is_sort(p, part) && n->kind == EXPR_N_COMPARE && n->op == EXPR_T_NE;
 	if (op == 0 || (hash && op != EXPR_OP_EQ))
 		return unbounded_box(p, HAS_OTHER, out);
@@ -270,7 +270,7 @@ static struct box intersect_boxes(struct planner *p, const struct box *x, const 
 static bool intersect(struct planner *p, const struct boxes *x, const struct boxes *y, struct boxes *out)
 {
 	if (x->n * y->n > PARTIQL_READS_MAX)
-		return refuse(p->err, TOO_MANY);
+		return refuse_plan(p->err, TOO_MANY);
 	p->may_overlap |= (x->has & y->has & HAS_SORT) != 0;
 	p->hash_twice |= (x->has & y->has & HAS_HASH) != 0;
 	*out = boxes_new(x->n * y->n);
@@ -303,7 +303,7 @@ static bool unite(struct planner *p, const struct boxes *x, const struct boxes *
 		return unbounded_box(p, has, out);
 	}
 	if (x->n + y->n > PARTIQL_READS_MAX)
-		return refuse(p->err, TOO_MANY);
+		return refuse_plan(p->err, TOO_MANY);
 	p->branch_filter |= (has & HAS_OTHER) != 0;
 	*out = boxes_new(x->n + y->n);
 	out->has = has;
@@ -502,7 +502,7 @@ static bool plan_reads(struct planner *p, const struct boxes *boxes, struct part
 	qsort(out->read, n, sizeof *out->read, compare_reads);
 	for (size_t i = 0; i < n; i++) /* in place: out->n <= i */
 		ok &= add_read(p, out, &out->read[i]);
-	return ok || refuse(p->err, OVERLAP);
+	return ok || refuse_plan(p->err, OVERLAP);
 }
 
 /* --- ORDER BY ----------------------------------------------------------------------------------------------------- */
@@ -532,18 +532,18 @@ static bool order_directions(const struct partiql *s, const struct key_schema *k
 		if (part == key->n) {
 			buf_str(err, "Variable reference ");
 			buf_bytes(err, s->order[i].name);
-			return refuse(err, " in ORDER BY clause must be part of the primary key");
+			return refuse_plan(err, " in ORDER BY clause must be part of the primary key");
 		}
 		row = part >= key->hash_n;
 		if (given[row] && out[row] != s->order[i].descending)
 			/* unconfirmed */
-			return refuse(err, "All attributes of a key must have the same order in ORDER BY clause.");
+			return refuse_plan(err, "All attributes of a key must have the same order in ORDER BY clause.");
 		given[row] = true;
 		out[row] = s->order[i].descending;
 	}
 	if (several && given[1] && (!given[0] || !bytes_eq(s->order[0].name, key->part[0].name)))
-		return refuse(err, "Must have hash key in ORDER BY clause when more than one hash key condition "
-		                   "specified in WHERE clause.");
+		return refuse_plan(err, "Must have hash key in ORDER BY clause when more than one hash key condition "
+		                        "specified in WHERE clause.");
 	if (!given[1])
 		out[1] = out[0];
 	return true;
@@ -558,9 +558,10 @@ static bool apply_order(const struct partiql *s, const struct key_schema *key, s
 	if (s->order_n == 0)
 		return true;
 	if (s->where.root == 0)
-		return refuse(err, "Must have WHERE clause in the statement when using ORDER BY clause.");
+		return refuse_plan(err, "Must have WHERE clause in the statement when using ORDER BY clause.");
 	if (plan->n == 0)
-		return refuse(err, "Must have at least one non-optional hash key condition in WHERE clause when using "
+		return refuse_plan(err,
+		                   "Must have at least one non-optional hash key condition in WHERE clause when using "
 		                   "ORDER BY clause.");
 	if (!order_directions(s, key, !same_partition(&plan->read[0], &plan->read[plan->n - 1]), descending, err))
 		return false;
@@ -663,9 +664,9 @@ bool partiql_key(struct partiql *s, const struct key_schema *key, struct item_bu
 	for (size_t i = 0; ok && one && i < key->n; i++)
 		one = boxes.v[0].part[i].op == EXPR_OP_EQ;
 	if (ok && !one)
-		ok = refuse(err, "Where clause does not contain a mandatory equality on all key attributes");
+		ok = refuse_plan(err, "Where clause does not contain a mandatory equality on all key attributes");
 	if (ok && s->kind == PARTIQL_EXISTS && p.exact)
-		ok = refuse(err, "EXISTS() must contain a single item read with additional condition");
+		ok = refuse_plan(err, "EXISTS() must contain a single item read with additional condition");
 	if (ok) {
 		item_build_reset(b);
 		item_build_item(b);

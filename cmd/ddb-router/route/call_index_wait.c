@@ -32,7 +32,7 @@ static bool is_whole(void *arg, const struct route_part *p)
 	return s->q.whole == NULL || s->q.whole(s->q.arg, p);
 }
 
-static void finish(struct index_wait *s, enum result result, struct route_table *t, struct bytes body)
+static void finish_wait(struct index_wait *s, enum result result, struct route_table *t, struct bytes body)
 {
 	s->q.done(s->q.arg, result, t, body);
 	free((void *)s->answer.p);
@@ -47,7 +47,7 @@ static void on_indexes_updated(void *arg, enum result result, struct route_table
 
 	(void)result;
 	(void)body;
-	finish(s, RESULT_OK, t, s->answer);
+	finish_wait(s, RESULT_OK, t, s->answer);
 }
 
 static void encode_wait(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
@@ -72,7 +72,7 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 	struct index_wait *s = arg;
 
 	if (result != RESULT_OK || is_indexed(body)) {
-		finish(s, result, t, body);
+		finish_wait(s, result, t, body);
 		return;
 	}
 	s->answer = bytes_copy(body);

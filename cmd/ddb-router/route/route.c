@@ -276,7 +276,7 @@ struct lookup {
 
 static void send_lookup(void *lookup);
 
-static void finish(struct lookup *a, enum result result, struct route_table *t)
+static void finish_lookup(struct lookup *a, enum result result, struct route_table *t)
 {
 	if (a->done != NULL)
 		a->done(a->arg, result, t);
@@ -294,7 +294,7 @@ static void retry(void *lookup)
 static void retry_or_give_up(struct lookup *a)
 {
 	if (a->r->stopped || clock_ms() >= a->deadline_ms) {
-		finish(a, RESULT_UNAVAILABLE, NULL);
+		finish_lookup(a, RESULT_UNAVAILABLE, NULL);
 		return;
 	}
 	a->pause = pause_for(a->r->loop, wait_backoff(MISS_RETRY_MS_MIN, MISS_RETRY_MS_MAX, a->retries++ / 3), retry,
@@ -308,7 +308,7 @@ void route_stop(struct router *r)
 	for (struct lookup *a; (a = LIST_FIRST(&r->paused_lookups)) != NULL;) {
 		LIST_REMOVE(a, link);
 		pause_cancel(a->pause);
-		finish(a, RESULT_UNAVAILABLE, NULL);
+		finish_lookup(a, RESULT_UNAVAILABLE, NULL);
 	}
 }
 
@@ -354,9 +354,9 @@ static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct 
 	t = learn_route(a->r, a->name, &m);
 	if (t != NULL && !is_too_old(a, t, &m)) {
 		t->changes = a->changes;
-		finish(a, RESULT_OK, t);
+		finish_lookup(a, RESULT_OK, t);
 	} else if (m.result == RESULT_NO_TABLE) {
-		finish(a, RESULT_NO_TABLE, NULL);
+		finish_lookup(a, RESULT_NO_TABLE, NULL);
 	} else {
 		retry_or_give_up(a);
 	}

@@ -21,9 +21,9 @@ struct whole {
 	void *arg;
 };
 
-static void send_lookup(void *whole);
+static void send_whole_lookup(void *whole);
 
-static void finish(struct whole *x, enum result result)
+static void finish_whole(struct whole *x, enum result result)
 {
 	x->done(x->arg, result, result == RESULT_OK ? &x->got : NULL);
 	route_list_whole_fini(&x->got);
@@ -31,44 +31,44 @@ static void finish(struct whole *x, enum result result)
 	free(x);
 }
 
-static void retry_or_give_up(struct whole *x)
+static void retry_whole_or_give_up(struct whole *x)
 {
 	if (clock_ms() + RETRY_MS >= x->deadline_ms)
-		finish(x, RESULT_UNAVAILABLE);
+		finish_whole(x, RESULT_UNAVAILABLE);
 	else
-		pause_for(x->r->loop, RETRY_MS, send_lookup, x);
+		pause_for(x->r->loop, RETRY_MS, send_whole_lookup, x);
 }
 
-static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_whole_route(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct whole *x = arg;
 	enum route_list_page page;
 	struct msg_route m;
 
 	if (outcome != NET_ANSWERED || !route_read_answer(x->r, type, body, &m)) {
-		retry_or_give_up(x);
+		retry_whole_or_give_up(x);
 		return;
 	}
 	if (m.result != RESULT_OK) {
-		finish(x, (enum result)m.result);
+		finish_whole(x, (enum result)m.result);
 		return;
 	}
 	page = route_list_add_page(&x->got, &m);
 	if (page == ROUTE_LIST_MORE)
-		send_lookup(x);
+		send_whole_lookup(x);
 	else if (page == ROUTE_LIST_CHANGED)
-		retry_or_give_up(x);
+		retry_whole_or_give_up(x);
 	else
-		finish(x, page == ROUTE_LIST_WHOLE ? RESULT_OK : RESULT_INTERNAL);
+		finish_whole(x, page == ROUTE_LIST_WHOLE ? RESULT_OK : RESULT_INTERNAL);
 }
 
-static void send_lookup(void *whole)
+static void send_whole_lookup(void *whole)
 {
 	struct whole *x = whole;
-	struct buf *b = net_request(x->r->memds, MSG_lookup, x->deadline_ms, on_route, x);
+	struct buf *b = net_request(x->r->memds, MSG_lookup, x->deadline_ms, on_whole_route, x);
 
 	if (b == NULL) {
-		retry_or_give_up(x);
+		retry_whole_or_give_up(x);
 		return;
 	}
 	metrics_add(&x->r->metrics.lookups, 1);
@@ -87,5 +87,5 @@ void route_whole(struct router *r, struct bytes name, uint64_t deadline_ms,
 	struct whole *x = mem_new(sizeof *x);
 
 	*x = (struct whole){ .r = r, .name = bytes_copy(name), .deadline_ms = deadline_ms, .done = done, .arg = arg };
-	send_lookup(x);
+	send_whole_lookup(x);
 }

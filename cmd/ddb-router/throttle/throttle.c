@@ -132,8 +132,8 @@ static uint64_t units_of(const struct router *r, const struct route_table *t, co
 	return *limit == API_LIMIT_PROVISIONED ? provisioned : *limit == API_LIMIT_MAX ? max : account;
 }
 
-static struct quota_of limit_of(const struct router *r, const struct route_table *t, const struct index *x,
-                                enum throttle_kind kind)
+static struct quota_of table_limit(const struct router *r, const struct route_table *t, const struct index *x,
+                                   enum throttle_kind kind)
 {
 	bool write = kind == THROTTLE_WRITE;
 	enum api_limit ignored;
@@ -200,7 +200,7 @@ static const struct index *exhausted_index(struct throttle *h, const struct rout
                                            uint64_t now_ms)
 {
 	for (const struct index *x = t->indexes.v; x < t->indexes.v + t->indexes.n; x++) {
-		struct quota_of of = limit_of(h->r, t, x, THROTTLE_WRITE);
+		struct quota_of of = table_limit(h->r, t, x, THROTTLE_WRITE);
 
 		if (!x->local && (item.n == 0 || has_key(item, x)) && !has_tokens(h, &of, 2, now_ms))
 			return x;
@@ -211,7 +211,7 @@ static const struct index *exhausted_index(struct throttle *h, const struct rout
 bool throttle_has_capacity(struct router *r, const struct route_table *t, const struct index *x,
                            enum throttle_kind kind, struct bytes item, uint64_t halves, const struct index **by)
 {
-	struct quota_of of = limit_of(r, t, x, kind);
+	struct quota_of of = table_limit(r, t, x, kind);
 	uint64_t now_ms = clock_ms();
 
 	*by = x;
@@ -228,7 +228,7 @@ bool throttle_has_capacity(struct router *r, const struct route_table *t, const 
 void throttle_pay(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
                   uint64_t halves)
 {
-	struct quota_of of = limit_of(r, t, x, kind);
+	struct quota_of of = table_limit(r, t, x, kind);
 
 	charge(r->throttle, &of, cost_of(halves), clock_ms());
 }
@@ -337,7 +337,7 @@ struct bytes throttle_cap_message(struct api_req *q, const struct route_table *t
 
 void throttle_refuse_cap(struct api_req *q, const struct index *x, enum throttle_kind kind, uint64_t paid)
 {
-	struct quota_of of = limit_of(q->r, q->table, kind == THROTTLE_WRITE ? NULL : x, kind);
+	struct quota_of of = table_limit(q->r, q->table, kind == THROTTLE_WRITE ? NULL : x, kind);
 
 	if (q->r->throttle != NULL)
 		charge(q->r->throttle, &of, -cost_of(paid), clock_ms());
@@ -376,12 +376,12 @@ void throttle_settle(struct router *r, const struct route_table *t, const struct
 	for (size_t i = 0; u->index != NULL && i < t->indexes.n; i++) {
 		const struct index *y = &t->indexes.v[i];
 
-		of = limit_of(r, t, y, kind);
+		of = table_limit(r, t, y, kind);
 		if (y->local) /* local indexes use the table's throughput */
 			table += u->index[i];
 		else
 			charge(r->throttle, &of, cost_of(u->index[i]) - (y == x ? cost_of(paid) : 0), now_ms);
 	}
-	of = limit_of(r, t, NULL, kind);
+	of = table_limit(r, t, NULL, kind);
 	charge(r->throttle, &of, cost_of(table) - (x == NULL ? cost_of(paid) : 0), now_ms);
 }

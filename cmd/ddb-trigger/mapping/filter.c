@@ -60,7 +60,7 @@ static void free_nodes(struct filter_node *x)
 
 /* --- reading a pattern.  Each function consumes one value, and returns NULL or what is wrong with it. */
 
-static const char *read_number(struct json_read *r, struct filter_node *parent, unsigned orders)
+static const char *read_bound(struct json_read *r, struct filter_node *parent, unsigned orders)
 {
 	struct filter_node *x = add_child(parent, NUMBER);
 
@@ -86,7 +86,7 @@ static const char *read_value(struct json_read *r, struct filter_node *parent)
 	if (r->token == JSON_STRING)
 		return read_string(r, parent, STRING, false);
 	if (r->token == JSON_NUMBER)
-		return read_number(r, parent, EQUAL);
+		return read_bound(r, parent, EQUAL);
 	if (r->token != JSON_TRUE && r->token != JSON_FALSE && r->token != JSON_NULL)
 		return "expected a string, a number, true, false or null";
 	add_child(parent, LITERAL)->literal = r->token;
@@ -107,7 +107,7 @@ static const char *read_numeric(struct json_read *r, struct filter_node *all)
 		while (orders > 0 && (signs[orders] == NULL || !bytes_is(r->str, signs[orders])))
 			orders--;
 		json_read_next(r);
-		why = orders > 0 ? read_number(r, all, orders) : form;
+		why = orders > 0 ? read_bound(r, all, orders) : form;
 	}
 	return why == NULL && (r->token != JSON_ARRAY_END || all->child == NULL) ? form : why;
 }

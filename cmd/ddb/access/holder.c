@@ -29,7 +29,7 @@ static struct bytes name_of(const struct job *j)
 /* --- list and show */
 
 /* Takes the contents of b, which is left empty. */
-static const char *keep(struct report *r, struct buf *b)
+static const char *keep_in_report(struct report *r, struct buf *b)
 {
 	const char *text;
 
@@ -48,7 +48,7 @@ static const char *list_pairs(struct report *r, const struct access_pair *v, siz
 		if (with_values)
 			buf_fmt(&b, "=%.*s", BYTES_ARG(v[i].value));
 	}
-	return n > 0 ? keep(r, &b) : "-";
+	return n > 0 ? keep_in_report(r, &b) : "-";
 }
 
 static void write_key_ids(struct buf *out, const struct records_key *keys, size_t n)
@@ -76,15 +76,16 @@ static void put_row(struct report *r, const struct records *records, const struc
 	           { "arn", .text = report_keep(r, records_arn(records, h)), .hidden = true },
 	           { "id", .text = report_fmt(r, "%.*s", BYTES_ARG(h->id)), .hidden = true },
 	           { "created", REPORT_TIME, .number = h->created_ms * 1000 },
-	           { "keys", REPORT_JSON, .text = keep(r, &ids), .shown = report_fmt(r, "%zu", keys_n),
+	           { "keys", REPORT_JSON, .text = keep_in_report(r, &ids), .shown = report_fmt(r, "%zu", keys_n),
 	             .absent = !is_user, .hidden = !is_user },
 	           { "max_session_s", REPORT_SECONDS, .number = h->session_s, .title = "SESSION", .absent = is_user,
 	             .hidden = is_user },
-	           { "trust_policy", REPORT_JSON, .text = keep(r, &trust), .absent = is_user, .hidden = true },
-	           { "policies", REPORT_JSON, .text = keep(r, &policies),
+	           { "trust_policy", REPORT_JSON, .text = keep_in_report(r, &trust), .absent = is_user,
+	             .hidden = true },
+	           { "policies", REPORT_JSON, .text = keep_in_report(r, &policies),
 	             .shown = list_pairs(r, h->policies, h->npolicies, false) },
-	           { "tags", REPORT_JSON, .text = keep(r, &tags), .shown = list_pairs(r, h->tags, h->ntags, true),
-	             .cut = true });
+	           { "tags", REPORT_JSON, .text = keep_in_report(r, &tags),
+	             .shown = list_pairs(r, h->tags, h->ntags, true), .cut = true });
 }
 
 static int list(void *job)

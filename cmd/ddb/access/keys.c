@@ -18,7 +18,7 @@
 #define GRACE_MS DAY_MS
 #define LIFE_MS_MAX (3650 * DAY_MS)
 
-struct job {
+struct key_job {
 	struct home_opts where;
 	struct verb_line line;
 	struct wish wish;
@@ -49,9 +49,9 @@ static void put_key(struct report *r, struct bytes id, const struct access_recor
 	           { "expires", REPORT_TIME, .number = key->expires_ms * 1000 });
 }
 
-static int list(void *job)
+static int list_keys(void *job)
 {
-	struct job *j = job;
+	struct key_job *j = job;
 	const struct records *records = &j->records;
 	struct bytes user = j->line.operands > 0 ? bytes_str(j->line.operand[0]) : BYTES_NONE;
 	struct access_record record = { 0 };
@@ -76,7 +76,7 @@ static int list(void *job)
 
 /* --- create */
 
-static int queue_fresh(struct job *j, struct bytes user)
+static int queue_fresh(struct key_job *j, struct bytes user)
 {
 	struct access_record key = {
 		.kind = ACCESS_KEY, .name = bytes_str(j->fresh.id), .user = user, .created_ms = clock_wall_us() / 1000
@@ -90,7 +90,7 @@ static int queue_fresh(struct job *j, struct bytes user)
 	return records_put_key(&j->records, &key, bytes_str(j->fresh.secret));
 }
 
-static int print_fresh(const struct job *j, const char *endpoint)
+static int print_fresh(const struct key_job *j, const char *endpoint)
 {
 	const struct shell_settings s = { endpoint, j->records.cluster.region, j->records.home, j->fresh.id,
 		                          j->fresh.secret };
@@ -116,7 +116,7 @@ static int print_fresh(const struct job *j, const char *endpoint)
 }
 
 /* A key that the catalogue has is printed even if some host lacks it. */
-static int issue_root(struct job *j, const char *endpoint)
+static int issue_root(struct key_job *j, const char *endpoint)
 {
 	struct config_edit e;
 	int code, printed;
@@ -129,7 +129,7 @@ static int issue_root(struct job *j, const char *endpoint)
 }
 
 /* Runs a plan that calls queue_fresh, and prints the key.  Without a plan it is a root key. */
-static int issue(struct job *j, int (*plan)(void *job))
+static int issue(struct key_job *j, int (*plan)(void *job))
 {
 	char *endpoint;
 	int code;
@@ -159,16 +159,16 @@ static int issue(struct job *j, int (*plan)(void *job))
 	return code;
 }
 
-static int plan_create(void *job)
+static int plan_new_key(void *job)
 {
-	struct job *j = job;
+	struct key_job *j = job;
 	struct bytes user = bytes_str(j->line.operand[0]);
 	int code = wish_create(&j->wish, &j->records, ACCESS_USER, user);
 
 	return code != 0 ? code : queue_fresh(j, user);
 }
 
-static int create_root(struct job *j)
+static int create_root(struct key_job *j)
 {
 	const struct rights *r = &j->wish.rights;
 
@@ -180,9 +180,9 @@ static int create_root(struct job *j)
 	return issue(j, NULL);
 }
 
-static int create(void *job)
+static int create_key(void *job)
 {
-	struct job *j = job;
+	struct key_job *j = job;
 	struct access_record old;
 	int code;
 
@@ -190,7 +190,7 @@ static int create(void *job)
 		return create_root(j);
 	if (j->line.operands == 0)
 		opt_fail(j->line.usage, "create takes USER, or --root");
-	code = issue(j, plan_create);
+	code = issue(j, plan_new_key);
 	if (code == 0 && j->wish.policy.n == 0 &&
 	    (!records_find(&j->records, ACCESS_USER, bytes_str(j->user), &old) || old.npolicies == 0))
 		log_info("note: user %s has no policy; `ddb policy put %s --read TABLE` gives it one", j->user,
@@ -201,7 +201,7 @@ static int create(void *job)
 /* --- rotate and revoke */
 
 /* The operand is the id of a key, or else a user.  Finds that key, or all of the user's; there is at least one. */
-static int find_keys(const struct job *j, const struct records_key **keys, size_t *n)
+static int find_keys(const struct key_job *j, const struct records_key **keys, size_t *n)
 {
 	struct bytes word = bytes_str(j->line.operand[0]);
 	struct access_record found;
@@ -234,7 +234,7 @@ static int rank(const struct access_record *key)
 	return key->expires_ms == 0 ? 2 : records_is_expired(key) ? 0 : 1;
 }
 
-static int find_rotated(const struct job *j, struct access_record *best)
+static int find_rotated(const struct key_job *j, struct access_record *best)
 {
 	const struct records_key *keys;
 	struct access_record key;
@@ -271,7 +271,7 @@ static void delete_expired(struct records *r, struct bytes user)
 
 static int plan_rotate(void *job)
 {
-	struct job *j = job;
+	struct key_job *j = job;
 	uint64_t grace_ms = j->grace_ms != VERB_UNSET ? j->grace_ms : GRACE_MS;
 	uint64_t end_ms = clock_wall_us() / 1000 + grace_ms;
 	struct access_record old = { 0 };
@@ -303,7 +303,7 @@ static int rotate(void *job)
 
 static int plan_revoke(void *job)
 {
-	struct job *j = job;
+	struct key_job *j = job;
 	const struct records_key *keys;
 	struct access_record key;
 	size_t n;
@@ -317,7 +317,7 @@ static int plan_revoke(void *job)
 
 static int revoke_keys(void *job)
 {
-	struct job *j = job;
+	struct key_job *j = job;
 	struct bytes word = bytes_str(j->line.operand[0]);
 	struct access_record key;
 	struct config_edit e;
@@ -335,7 +335,7 @@ static int revoke_keys(void *job)
 
 static int adopt(void *job)
 {
-	struct job *j = job;
+	struct key_job *j = job;
 	struct config_edit e;
 	int code = records_open(&j->records, &j->where);
 
@@ -351,7 +351,7 @@ static int adopt(void *job)
 
 static int plan_new_seal(void *job)
 {
-	struct job *j = job;
+	struct key_job *j = job;
 	size_t n;
 
 	records_keys(&j->records, BYTES_NONE, &n);
@@ -363,7 +363,7 @@ static int plan_new_seal(void *job)
 
 static int new_seal(void *job)
 {
-	struct job *j = job;
+	struct key_job *j = job;
 	int code = records_open(&j->records, &j->where);
 
 	return code != 0 ? code : records_change(&j->records, plan_new_seal, j);
@@ -373,22 +373,22 @@ static int new_seal(void *job)
 
 static int export(void *job)
 {
-	struct job *j = job;
+	struct key_job *j = job;
 
 	return transfer_export(&j->records, &j->where, j->out != NULL ? j->out : "-");
 }
 
 static int import(void *job)
 {
-	struct job *j = job;
+	struct key_job *j = job;
 
 	j->transfer.path = j->line.operands > 0 ? j->line.operand[0] : "-";
 	return transfer_import(&j->records, &j->where, &j->transfer, &j->wish);
 }
 
-static const struct verb verbs[] = {
-	{ "list", "at most one USER", 0, 1, "json", list },
-	{ "create", "USER, or --root", 0, 1, "root read write policy tag expires sh fish json", create },
+static const struct verb key_verbs[] = {
+	{ "list", "at most one USER", 0, 1, "json", list_keys },
+	{ "create", "USER, or --root", 0, 1, "root read write policy tag expires sh fish json", create_key },
 	{ "rotate", "KEY-ID or USER", 1, 1, "grace expires sh fish json", rotate },
 	{ "revoke", "KEY-ID or USER", 1, 1, "", revoke_keys },
 	{ "export", "no operands", 0, 0, "out", export },
@@ -401,7 +401,7 @@ static const struct verb verbs[] = {
 
 int keys_run(int argc, char **argv)
 {
-	struct job j = { .wish = WISH_INIT, .life_ms = VERB_UNSET, .grace_ms = VERB_UNSET };
+	struct key_job j = { .wish = WISH_INIT, .life_ms = VERB_UNSET, .grace_ms = VERB_UNSET };
 	const struct opt opts[] = {
 		RIGHTS_OPTS(j.wish.rights),
 		WISH_TAG_OPT(j.wish),
@@ -428,7 +428,7 @@ int keys_run(int argc, char **argv)
 		.opts = opts,
 		.operands_max = -1,
 	};
-	int code = verb_parse(&usage, verbs, argc, argv, &j.line)->run(&j);
+	int code = verb_parse(&usage, key_verbs, argc, argv, &j.line)->run(&j);
 
 	explicit_bzero(&j.fresh, sizeof j.fresh);
 	free(j.user);

@@ -14,7 +14,7 @@
 #include "base/out.h"
 #include "cli/report.h"
 
-struct job {
+struct policy_job {
 	struct home_opts where;
 	struct verb_line line;
 	struct rights rights;
@@ -30,24 +30,24 @@ struct job {
 
 /* --- holders */
 
-static bool names_resource(const struct job *j)
+static bool names_resource(const struct policy_job *j)
 {
 	return j->line.operands > 0 && bytes_starts(bytes_str(j->line.operand[0]), BYTES_LIT("table/"));
 }
 
-static enum iam_policy_kind policy_kind(const struct job *j)
+static enum iam_policy_kind policy_kind(const struct policy_job *j)
 {
 	if (!names_resource(j))
 		return IAM_POLICY_IDENTITY;
 	return strchr(j->line.operand[0] + strlen("table/"), '/') != NULL ? IAM_POLICY_STREAM : IAM_POLICY_RESOURCE;
 }
 
-static struct bytes policy_name(const struct job *j)
+static struct bytes policy_name(const struct policy_job *j)
 {
 	return bytes_str(j->line.operands > 1 ? j->line.operand[1] : RIGHTS_POLICY);
 }
 
-static int open_holder(struct job *j)
+static int open_holder(struct policy_job *j)
 {
 	const struct cluster *c = &j->records.cluster;
 	int code;
@@ -63,7 +63,7 @@ static int open_holder(struct job *j)
 	return resource_open(&j->data, j->records.home);
 }
 
-static int find_holder(const struct job *j, struct access_record *h)
+static int find_holder(const struct policy_job *j, struct access_record *h)
 {
 	struct bytes name;
 	enum access_kind kind = wish_holder(j->line.operand[0], &name);
@@ -76,7 +76,7 @@ static int find_holder(const struct job *j, struct access_record *h)
 }
 
 /* Read the policy that the operands name into j->policy, and its holder into h unless that is a resource. */
-static int find_policy(struct job *j, struct access_record *h)
+static int find_policy(struct policy_job *j, struct access_record *h)
 {
 	const char *holder = j->line.operand[0];
 	const struct access_pair *p;
@@ -102,7 +102,7 @@ static int find_policy(struct job *j, struct access_record *h)
 
 /* --- list and show */
 
-static void put_row(struct report *r, const char *holder, struct access_pair policy)
+static void put_policy_row(struct report *r, const char *holder, struct access_pair policy)
 {
 	struct buf compact = { 0 };
 
@@ -118,13 +118,13 @@ static void put_row(struct report *r, const char *holder, struct access_pair pol
 static void put_rows(struct report *r, const struct access_record *h)
 {
 	for (size_t i = 0; i < h->npolicies; i++)
-		put_row(r, report_fmt(r, "%s/%.*s", access_record_kind_name(h->kind), BYTES_ARG(h->name)),
-		        h->policies[i]);
+		put_policy_row(r, report_fmt(r, "%s/%.*s", access_record_kind_name(h->kind), BYTES_ARG(h->name)),
+		               h->policies[i]);
 }
 
-static int list(void *job)
+static int list_policies(void *job)
 {
-	struct job *j = job;
+	struct policy_job *j = job;
 	struct access_record h;
 	struct report r;
 	int code = open_holder(j);
@@ -141,15 +141,15 @@ static int list(void *job)
 	} else if (j->arn == NULL) {
 		put_rows(&r, &h);
 	} else if (j->policy.n > 0) {
-		put_row(&r, j->line.operand[0], (struct access_pair){ BYTES_LIT(""), buf_view(&j->policy) });
+		put_policy_row(&r, j->line.operand[0], (struct access_pair){ BYTES_LIT(""), buf_view(&j->policy) });
 	}
 	return report_end(&r);
 }
 
 /* PutResourcePolicy counts blanks, so a policy that its indentation would make too large comes without any. */
-static int show(void *job)
+static int show_policy(void *job)
 {
-	struct job *j = job;
+	struct policy_job *j = job;
 	struct access_record h;
 	struct buf out = { 0 };
 	int code = open_holder(j);
@@ -173,7 +173,7 @@ static int show(void *job)
 
 static int plan_put(void *job)
 {
-	struct job *j = job;
+	struct policy_job *j = job;
 	struct access_pair policy = { policy_name(j), buf_view(&j->policy) };
 	struct access_record h;
 	int code = find_holder(j, &h);
@@ -187,7 +187,7 @@ static int plan_put(void *job)
 	return DDB_EXIT_NEGATIVE;
 }
 
-static void finish_policy(struct job *j)
+static void finish_policy(struct policy_job *j)
 {
 	struct bytes name;
 	enum access_kind kind = wish_holder(j->line.operand[0], &name);
@@ -199,7 +199,7 @@ static void finish_policy(struct job *j)
 
 static int put(void *job)
 {
-	struct job *j = job;
+	struct policy_job *j = job;
 	const struct rights *o = &j->rights;
 	int code;
 
@@ -219,9 +219,9 @@ static int put(void *job)
 	return records_change(&j->records, plan_put, j);
 }
 
-static int plan_remove(void *job)
+static int plan_policy_removal(void *job)
 {
-	struct job *j = job;
+	struct policy_job *j = job;
 	struct access_record h;
 	int code = find_policy(j, &h);
 
@@ -235,17 +235,17 @@ static int plan_remove(void *job)
 
 static int remove_policy(void *job)
 {
-	struct job *j = job;
+	struct policy_job *j = job;
 	int code = open_holder(j);
 
-	return code != 0 ? code : records_change(&j->records, plan_remove, j);
+	return code != 0 ? code : records_change(&j->records, plan_policy_removal, j);
 }
 
 /* --- mode */
 
 static int plan_mode(void *job)
 {
-	struct job *j = job;
+	struct policy_job *j = job;
 	struct access_record mode;
 
 	if (records_only_log(&j->records) == (strcmp(j->line.operand[0], ACCESS_MODE_LOG) == 0))
@@ -269,7 +269,7 @@ static int print_mode(const char *name, bool json)
 
 static int mode(void *job)
 {
-	struct job *j = job;
+	struct policy_job *j = job;
 	const char *wanted = j->line.operands > 0 ? j->line.operand[0] : NULL;
 	int code;
 
@@ -292,7 +292,7 @@ static int mode(void *job)
 
 static int check(void *job)
 {
-	struct job *j = job;
+	struct policy_job *j = job;
 	struct check_opts *o = &j->check;
 	char **word = j->line.operand;
 	size_t n = j->line.operands;
@@ -310,9 +310,9 @@ static int check(void *job)
 	return check_run(&j->where, o);
 }
 
-static const struct verb verbs[] = {
-	{ "list", "at most one HOLDER", 0, 1, "json", list },
-	{ "show", "HOLDER [NAME]", 1, 2, "json", show },
+static const struct verb policy_verbs[] = {
+	{ "list", "at most one HOLDER", 0, 1, "json", list_policies },
+	{ "show", "HOLDER [NAME]", 1, 2, "json", show_policy },
 	{ "put", "HOLDER [NAME]", 1, 2, "read write policy", put },
 	{ "remove", "HOLDER [NAME]", 1, 2, "", remove_policy },
 	{ "check", "CALLER ACTION [RESOURCE]", 1, 3, "policy index key attribute context json", check },
@@ -322,7 +322,7 @@ static const struct verb verbs[] = {
 
 int policy_run(int argc, char **argv)
 {
-	struct job j = { .data = DATA_INIT };
+	struct policy_job j = { .data = DATA_INIT };
 	const struct opt opts[] = {
 		RIGHTS_OPTS(j.rights),
 		OPT_STR(0, "index", "NAME", "check: the request reads this index", &j.check.index),
@@ -342,7 +342,7 @@ int policy_run(int argc, char **argv)
 		.opts = opts,
 		.operands_max = -1,
 	};
-	int code = verb_parse(&usage, verbs, argc, argv, &j.line)->run(&j);
+	int code = verb_parse(&usage, policy_verbs, argc, argv, &j.line)->run(&j);
 
 	code = data_close(&j.data, code);
 	records_close(&j.records);

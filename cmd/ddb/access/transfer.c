@@ -120,7 +120,7 @@ static int meet(struct import *m, const struct keyfile_entry *e, const char *dif
 	return 0;
 }
 
-static int take_holder(struct import *m, struct keyfile_entry *e)
+static int import_holder(struct import *m, struct keyfile_entry *e)
 {
 	struct access_record old;
 	const char *difference;
@@ -151,8 +151,8 @@ static int find_user(struct import *m, struct keyfile_entry *e)
 	return DDB_EXIT_USAGE;
 }
 
-static int compare_keys(struct import *m, const struct keyfile_entry *e, const struct access_record *old,
-                        const char **difference)
+static int compare_with_old_key(struct import *m, const struct keyfile_entry *e, const struct access_record *old,
+                                const char **difference)
 {
 	struct buf secret = { 0 };
 	int code = records_secret(m->records, old, &secret);
@@ -167,7 +167,7 @@ static int compare_keys(struct import *m, const struct keyfile_entry *e, const s
 	return code;
 }
 
-static int take_key(struct import *m, struct keyfile_entry *e)
+static int import_key(struct import *m, struct keyfile_entry *e)
 {
 	struct access_record *key = &e->record, old;
 	const char *difference;
@@ -188,25 +188,25 @@ static int take_key(struct import *m, struct keyfile_entry *e)
 		m->added++;
 		return records_put_key(m->records, key, e->secret);
 	}
-	code = compare_keys(m, e, &old, &difference);
+	code = compare_with_old_key(m, e, &old, &difference);
 	if (code == 0)
 		code = meet(m, e, difference);
 	key->version = old.version;
 	return code != 0 || difference == NULL ? code : records_put_key(m->records, key, e->secret);
 }
 
-static bool take(void *import, struct keyfile_entry *e)
+static bool import_entry(void *import, struct keyfile_entry *e)
 {
 	struct import *m = import;
 
-	m->code = e->record.kind == ACCESS_KEY ? take_key(m, e) : take_holder(m, e);
+	m->code = e->record.kind == ACCESS_KEY ? import_key(m, e) : import_holder(m, e);
 	return m->code == 0;
 }
 
 static int plan_import(void *import)
 {
 	struct import *m = import;
-	const struct keyfile_reader reader = { m->o->section, take, m };
+	const struct keyfile_reader reader = { m->o->section, import_entry, m };
 	char why[ACCESS_WHY_MAX];
 
 	m->added = m->replaced = m->kept = 0;
@@ -217,7 +217,7 @@ static int plan_import(void *import)
 }
 
 /* The policies of an export may name its region or account. */
-static bool review(void *import, struct keyfile_entry *e)
+static bool review_entry(void *import, struct keyfile_entry *e)
 {
 	const struct import *m = import;
 
@@ -268,7 +268,7 @@ int transfer_import(struct records *r, const struct home_opts *where, const stru
 	if (code == 0)
 		code = records_change(r, plan_import, &m);
 	if (code == 0 && m.form == KEYFILE_EXPORT)
-		keyfile_read(buf_view(&m.text), &(struct keyfile_reader){ NULL, review, &m }, why);
+		keyfile_read(buf_view(&m.text), &(struct keyfile_reader){ NULL, review_entry, &m }, why);
 	if (code == 0)
 		log_info("%s: %zu added, %zu replaced, %zu unchanged",
 		         m.form == KEYFILE_EXPORT ? "users, roles and keys" : "keys", m.added, m.replaced, m.kept);

@@ -19,7 +19,7 @@
 	"# The root keys of the cluster.  Changes of this file are undone; use `ddb key create --root`\n" \
 	"# and `ddb key revoke`.\n"
 
-struct change {
+struct key_change {
 	const struct cred_fresh *add;
 	const char *revoke;
 	bool adopt;
@@ -56,7 +56,7 @@ static void put_key(struct config_edit *e, struct buf *text, struct cred_key k, 
 	free(name);
 }
 
-static int store_keys(struct config_edit *e, const struct change *c, const struct cred *keys)
+static int store_keys(struct config_edit *e, const struct key_change *c, const struct cred *keys)
 {
 	struct buf text = { 0 };
 	size_t n = 0;
@@ -116,7 +116,7 @@ static void warn_of_peers(const struct config_edit *e, const struct cred *keys, 
 static int plan(struct config_edit *e, void *arg)
 {
 	bool kept = config_msg_keeps(&e->doc, CONFIG_PART_ROOT_KEYS);
-	struct change *c = arg;
+	struct key_change *c = arg;
 	struct cred *keys = NULL;
 	int code;
 
@@ -145,7 +145,7 @@ static int plan(struct config_edit *e, void *arg)
 	return code;
 }
 
-static int run(struct config_edit *e, struct change *c)
+static int run(struct config_edit *e, struct key_change *c)
 {
 	char *first = home_region_first(e->home);
 	bool shares = strcmp(first, e->home) != 0;
@@ -158,22 +158,22 @@ static int run(struct config_edit *e, struct change *c)
 
 int config_keys_add(struct config_edit *e, const struct cred_fresh *key)
 {
-	return run(e, &(struct change){ .add = key });
+	return run(e, &(struct key_change){ .add = key });
 }
 
 int config_keys_revoke(struct config_edit *e, const char *id)
 {
-	return run(e, &(struct change){ .revoke = id });
+	return run(e, &(struct key_change){ .revoke = id });
 }
 
 int config_keys_adopt(struct config_edit *e)
 {
-	return run(e, &(struct change){ .adopt = true });
+	return run(e, &(struct key_change){ .adopt = true });
 }
 
 /* --- the keys of the archive */
 
-static int plan_archive(struct config_edit *e, void *arg)
+static int plan_archive_keys(struct config_edit *e, void *arg)
 {
 	(void)arg;
 	buf_str(&e->event, "the archive's keys of one host were given to all");
@@ -188,6 +188,6 @@ int config_keys_adopt_archive(struct config_edit *e)
 		log_err("%s has no " CONFIG_ARCHIVE_KEY_FILE "; run this command on a host that has one", e->home);
 		return DDB_EXIT_USAGE;
 	}
-	code = config_edit_run(e, CONFIG_COPY_ARCHIVE_KEYS, plan_archive, NULL);
+	code = config_edit_run(e, CONFIG_COPY_ARCHIVE_KEYS, plan_archive_keys, NULL);
 	return code != 0 ? code : config_hosts_await_same(e->rpc, e->cluster, CONFIG_OF_ARCHIVE_KEYS);
 }

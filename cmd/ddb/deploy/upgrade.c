@@ -19,7 +19,7 @@
 #include "grammar/command.h"
 #include "json/json.h"
 
-struct job {
+struct upgrade {
 	char *home;
 	struct cluster cluster;
 	struct rpc *rpc;
@@ -39,7 +39,7 @@ static bool stays_behind(const struct levels_process *supervisor)
 
 /* --- check */
 
-static int show_json(const struct job *j)
+static int show_json(const struct upgrade *j)
 {
 	struct buf out = { 0 };
 	struct json_write w = { .b = &out };
@@ -76,7 +76,7 @@ static int show_json(const struct job *j)
 	return code;
 }
 
-static int show_text(const struct job *j)
+static int show_text(const struct upgrade *j)
 {
 	struct buf out = { 0 };
 	struct report r;
@@ -125,7 +125,7 @@ static int show_text(const struct job *j)
 	return code;
 }
 
-static int check(const struct job *j)
+static int check(const struct upgrade *j)
 {
 	int code = j->json ? show_json(j) : show_text(j);
 
@@ -134,7 +134,7 @@ static int check(const struct job *j)
 
 /* --- finish */
 
-static int log_obstacles(const struct job *j)
+static int log_obstacles(const struct upgrade *j)
 {
 	for (size_t i = 0; i < j->levels.n; i++) {
 		const struct levels_process *p = &j->levels.process[i];
@@ -148,7 +148,7 @@ static int log_obstacles(const struct job *j)
 	return DDB_EXIT_NEGATIVE;
 }
 
-static int finish(struct job *j)
+static int finish(struct upgrade *j)
 {
 	int code;
 
@@ -161,7 +161,7 @@ static int finish(struct job *j)
 	return code;
 }
 
-static int run(struct job *j, bool finishes)
+static int run_upgrade(struct upgrade *j, bool finishes)
 {
 	int code;
 
@@ -177,7 +177,7 @@ static int run(struct job *j, bool finishes)
 
 int upgrade_run(int argc, char **argv)
 {
-	struct job j = { 0 };
+	struct upgrade j = { 0 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
 		HOME_OPTS(where),
@@ -200,7 +200,7 @@ int upgrade_run(int argc, char **argv)
 		opt_fail(&usage, "--json applies only to check");
 	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0)
-		code = run(&j, finishes);
+		code = run_upgrade(&j, finishes);
 	cluster_fini(&j.cluster);
 	free(j.home);
 	return code;

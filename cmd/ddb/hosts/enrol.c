@@ -111,7 +111,7 @@ static int prepare_home(struct enrol *e)
 	return code;
 }
 
-static int run(struct enrol *e)
+static int run_enrolment(struct enrol *e)
 {
 	static const int stops[] = { SIGTERM, SIGINT, 0 };
 	uint64_t wait_ms = e->up.wait_ms; /* up_start puts in its default */
@@ -240,7 +240,7 @@ static int parse_and_run(struct enrol *e, const struct opt_usage *usage, struct 
 	if (code != 0)
 		return code;
 	choose_hosts(e, usage, g->via);
-	return run(e);
+	return run_enrolment(e);
 }
 
 int enrol_init_run(int argc, char **argv)

@@ -159,8 +159,8 @@ static bool mark_new(const struct enrol *e, const char *node)
 	return ok;
 }
 
-static bool store(const struct enrol *e, const struct msg_admitted *m, const struct cluster *c,
-                  const struct cluster_host *self)
+static bool store_admission(const struct enrol *e, const struct msg_admitted *m, const struct cluster *c,
+                            const struct cluster_host *self)
 {
 	return host_cert_put_authority(e->home, m->authority, m->authority_key) &&
 	       host_cert_issue(e->home, c->id, self->addr) &&
@@ -184,7 +184,7 @@ int enrol_home_enter(struct enrol *e, const struct msg_admitted *m)
 		log_err("the cluster has sent a file that this version cannot use%s%.*s; use the version of its hosts",
 		        why.n > 0 ? ": " : "", BYTES_ARG(why));
 		code = DDB_EXIT_USAGE;
-	} else if (!store(e, m, &c, self)) {
+	} else if (!store_admission(e, m, &c, self)) {
 		log_err("this host is admitted, but its home is incomplete; mend that, and repeat the command");
 		code = DDB_EXIT_IO;
 	}

@@ -172,7 +172,7 @@ int token_register(const char *home, const struct cluster *c, const struct join_
 
 /* --- the command */
 
-struct job {
+struct token_job {
 	char *home;
 	struct cluster cluster;
 	struct token_limits limits;
@@ -180,7 +180,7 @@ struct job {
 	bool json;
 };
 
-static int create(const struct job *j)
+static int create(const struct token_job *j)
 {
 	struct buf text = { 0 }, limits = { 0 };
 	struct join_token t;
@@ -207,7 +207,7 @@ static void add_row(struct report *r, const struct msg_token *t)
 	           { "expires", REPORT_TIME, .number = t->expires_ms * 1000 });
 }
 
-static int list(const struct job *j)
+static int list(const struct token_job *j)
 {
 	struct buf answer = { 0 };
 	struct bytes all, part;
@@ -226,7 +226,7 @@ static int list(const struct job *j)
 }
 
 /* what: an id, or a whole token. */
-static int revoke_one(const struct job *j, char *what)
+static int revoke_one(const struct token_job *j, char *what)
 {
 	struct join_token t;
 	int code;
@@ -241,7 +241,7 @@ static int revoke_one(const struct job *j, char *what)
 	return code != 0 ? code : tell(j->home, &j->cluster, "token-revoke", t.id, BYTES_NONE);
 }
 
-static int open_home(struct job *j, const struct home_opts *where)
+static int open_home(struct token_job *j, const struct home_opts *where)
 {
 	int code = home_region_open(where, &j->home, &j->cluster);
 
@@ -264,7 +264,7 @@ int token_run(int argc, char **argv)
 		[REVOKE] = { "revoke", "ID", 1, 1, "", NULL },
 		{ 0 },
 	};
-	struct job j = { .limits = TOKEN_LIMITS_INIT };
+	struct token_job j = { .limits = TOKEN_LIMITS_INIT };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
 		HOME_OPTS(where),

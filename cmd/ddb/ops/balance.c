@@ -34,7 +34,7 @@ static struct report_value percent(struct report *r, const char *name, double v)
 	return (struct report_value){ name, REPORT_DIGITS, .text = report_fmt(r, "%.0f %%", v), .none = v < 0 };
 }
 
-static void add_node(struct json_read *r, void *arg)
+static void add_balance_node(struct json_read *r, void *arg)
 {
 	struct plan *p = arg;
 	struct report *t = &p->nodes;
@@ -131,7 +131,7 @@ bool balance_show(struct bytes json, bool begun, struct buf *out)
 	const struct json_field m[] = {
 		{ "enabled", .flag = &p.enabled },
 		{ "mean", .real = &p.mean },
-		{ "nodes", .each = add_node, .arg = &p },
+		{ "nodes", .each = add_balance_node, .arg = &p },
 		{ "steps", .each = add_step, .arg = &p },
 		{ "unsplit", .each = add_unsplit, .arg = &p },
 	};

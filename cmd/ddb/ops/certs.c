@@ -359,7 +359,7 @@ static void list_issued(const char *home, struct listing *l)
 	free(dir);
 }
 
-static int list(const char *home, bool json)
+static int list_certs(const char *home, bool json)
 {
 	struct report table;
 	struct buf out = { 0 };
@@ -390,7 +390,7 @@ static int list(const char *home, bool json)
 
 /* --- the command -------------------------------------------------------------------------------------------------- */
 
-static const struct verb verbs[] = {
+static const struct verb cert_verbs[] = {
 	{ "authority", "no operands", 0, 0, "list", NULL },
 	{ "list", "no operands", 0, 0, "list", NULL },
 	{ "host", "NAME...", 1, SIZE_MAX, "out role", NULL },
@@ -432,7 +432,7 @@ static int run(struct certs *c, char **names, size_t n)
 		code = make_authority(c);
 	}
 	if (code == 0 && n == 0)
-		code = list(c->home, c->json);
+		code = list_certs(c->home, c->json);
 	cluster_fini(&c->cluster);
 	return code;
 }
@@ -459,7 +459,7 @@ int certs_run(int argc, char **argv)
 		.operands_max = -1,
 	};
 	struct verb_line line;
-	const struct verb *v = verb_parse(&usage, verbs, argc, argv, &line);
+	const struct verb *v = verb_parse(&usage, cert_verbs, argc, argv, &line);
 	int code;
 
 	c.list |= strcmp(v->name, "list") == 0;

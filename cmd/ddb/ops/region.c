@@ -33,7 +33,7 @@
 #define CATALOGUE_MS 10000
 #define NOTICE_MS 2000 /* in which a relay follows the cluster file */
 
-struct job {
+struct region_job {
 	char *home;
 	struct cluster cluster;
 	struct rpc *rpc;
@@ -46,7 +46,8 @@ struct job {
 /* --- the cluster file */
 
 /* Change the cluster file of a home under its lock.  change returns false after logging why it cannot. */
-static int edit_file(const struct job *j, const char *home, bool (*change)(const struct job *j, struct cluster *c))
+static int edit_file(const struct region_job *j, const char *home,
+                     bool (*change)(const struct region_job *j, struct cluster *c))
 {
 	struct cluster c = { 0 };
 	int lock = cluster_lock(home, &c), code = DDB_EXIT_IO;
@@ -64,14 +65,14 @@ static int edit_file(const struct job *j, const char *home, bool (*change)(const
 
 /* --- the catalogue */
 
-struct plan {
-	const struct job *j;
-	bool (*change)(const struct job *j, struct cluster *c);
+struct region_plan {
+	const struct region_job *j;
+	bool (*change)(const struct region_job *j, struct cluster *c);
 };
 
 static int plan_peers(struct config_edit *e, void *arg)
 {
-	const struct plan *p = arg;
+	const struct region_plan *p = arg;
 	char *name = mem_fmt(CONFIG_PEER "%s", p->j->peer);
 	struct cluster c = { 0 };
 	int code = config_travel_load(e, &c);
@@ -109,7 +110,7 @@ static bool uses_catalogue(struct config_edit *e)
 }
 
 /* Change the peers of this region: on all its hosts, if that is possible. */
-static int edit_peers(const struct job *j, bool (*change)(const struct job *j, struct cluster *c))
+static int edit_peers(const struct region_job *j, bool (*change)(const struct region_job *j, struct cluster *c))
 {
 	char *name = mem_fmt(CONFIG_PEER "%s", j->peer);
 	struct config_edit e;
@@ -117,7 +118,7 @@ static int edit_peers(const struct job *j, bool (*change)(const struct job *j, s
 
 	config_edit_open(&e, j->home, &j->cluster);
 	if (uses_catalogue(&e)) {
-		code = config_edit_run(&e, name, plan_peers, &(struct plan){ j, change });
+		code = config_edit_run(&e, name, plan_peers, &(struct region_plan){ j, change });
 	} else {
 		code = edit_file(j, j->home, change);
 		if (code == 0 && here_lacks_some(j->home, &j->cluster))
@@ -132,7 +133,7 @@ static int edit_peers(const struct job *j, bool (*change)(const struct job *j, s
 	return code;
 }
 
-static bool is_stopped(const struct job *j)
+static bool is_stopped(const struct region_job *j)
 {
 	return locate_is_stopped(j->rpc, &j->cluster, j->home);
 }
@@ -176,9 +177,9 @@ static void put_peer(struct report *r, const struct cluster_peer *p, const struc
 	           { "error", .text = check->why, .absent = !fails, .hidden = true });
 }
 
-static int list(void *job)
+static int list_regions(void *job)
 {
-	struct job *j = job;
+	struct region_job *j = job;
 	const struct cluster *c = &j->cluster;
 	struct peer_check *checks = mem_new(c->peers_n * sizeof *checks);
 	struct report r;
@@ -207,7 +208,7 @@ static int list(void *job)
 
 /* --- add */
 
-static bool enter_peer(const struct job *j, struct cluster *c)
+static bool enter_peer(const struct region_job *j, struct cluster *c)
 {
 	struct cluster_peer *peer = cluster_peer(c, j->peer);
 	bool cut = peer != NULL && peer->cut;
@@ -228,7 +229,7 @@ static bool enter_peer(const struct job *j, struct cluster *c)
 }
 
 /* Raising the level cannot be undone, so the peer is first tried on a copy of the file. */
-static bool could_enter_peer(const struct job *j)
+static bool could_enter_peer(const struct region_job *j)
 {
 	struct cluster copy = { 0 };
 	bool could = cluster_load(j->home, &copy) == 0;
@@ -239,7 +240,7 @@ static bool could_enter_peer(const struct job *j)
 	return could;
 }
 
-static bool await_relay(const struct job *j)
+static bool await_relay(const struct region_job *j)
 {
 	struct wait w = wait_begin(RELAY_START_MS, WAIT_CLUSTER);
 
@@ -249,7 +250,7 @@ static bool await_relay(const struct job *j)
 	return true;
 }
 
-static int test_peer(const struct job *j)
+static int test_peer(const struct region_job *j)
 {
 	struct wait w = wait_begin(NOTICE_MS, WAIT_CLUSTER);
 	struct peer_check check = { 0 };
@@ -279,7 +280,7 @@ static int test_peer(const struct job *j)
 
 static int add(void *job)
 {
-	struct job *j = job;
+	struct region_job *j = job;
 	bool stopped;
 	int code = 0;
 
@@ -305,7 +306,7 @@ static int add(void *job)
 
 /* --- remove */
 
-static bool drop_peer(const struct job *j, struct cluster *c)
+static bool drop_peer(const struct region_job *j, struct cluster *c)
 {
 	if (cluster_peer(c, j->peer) != NULL)
 		cluster_remove_peer(c, j->peer);
@@ -313,7 +314,7 @@ static bool drop_peer(const struct job *j, struct cluster *c)
 }
 
 /* Returns an exit code, after logging why, unless the table is known to have no replica in the peer. */
-static int refuse_replica(const struct job *j, const char *table)
+static int refuse_replica(const struct region_job *j, const char *table)
 {
 	struct buf edit = { 0 }, answer = { 0 };
 	const struct global_member *member;
@@ -343,7 +344,7 @@ static int refuse_replica(const struct job *j, const char *table)
 	return code;
 }
 
-static int refuse_replicas(const struct job *j)
+static int refuse_replicas(const struct region_job *j)
 {
 	struct cluster_state s = { 0 };
 	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
@@ -359,7 +360,7 @@ static int refuse_replicas(const struct job *j)
 
 static int remove_peer(void *job)
 {
-	struct job *j = job;
+	struct region_job *j = job;
 	int code = is_stopped(j) ? home_say_away(j->home) : refuse_replicas(j);
 
 	return code != 0 ? code : edit_peers(j, drop_peer);
@@ -368,7 +369,7 @@ static int remove_peer(void *job)
 /* --- cut and mend */
 
 /* c is the file of either end. */
-static void set_cut(const struct job *j, struct cluster *c, bool cut)
+static void set_cut(const struct region_job *j, struct cluster *c, bool cut)
 {
 	struct cluster_peer *line = cluster_peer(c, j->peer);
 
@@ -378,13 +379,13 @@ static void set_cut(const struct job *j, struct cluster *c, bool cut)
 		line->cut = cut;
 }
 
-static bool mark_cut(const struct job *j, struct cluster *c)
+static bool mark_cut(const struct region_job *j, struct cluster *c)
 {
 	set_cut(j, c, true);
 	return true;
 }
 
-static bool mark_mended(const struct job *j, struct cluster *c)
+static bool mark_mended(const struct region_job *j, struct cluster *c)
 {
 	set_cut(j, c, false);
 	return true;
@@ -393,7 +394,7 @@ static bool mark_mended(const struct job *j, struct cluster *c)
 /*
  * If the peer has its home here, too, its file gets the same change, so either region can mend what the other has cut.
  */
-static int edit_both(const struct job *j, bool (*change)(const struct job *j, struct cluster *c))
+static int edit_both(const struct region_job *j, bool (*change)(const struct region_job *j, struct cluster *c))
 {
 	char *other = home_region_of(j->home, j->peer);
 	int code = edit_peers(j, change);
@@ -407,7 +408,7 @@ static int edit_both(const struct job *j, bool (*change)(const struct job *j, st
 /* Returns when the relay has noticed, so that a write which follows does not get across. */
 static int cut(void *job)
 {
-	struct job *j = job;
+	struct region_job *j = job;
 	struct wait w = wait_begin(NOTICE_MS, WAIT_CLUSTER);
 	struct peer_check check = { 0 };
 	int code = edit_both(j, mark_cut);
@@ -423,7 +424,7 @@ static int cut(void *job)
 
 static int mend(void *job)
 {
-	struct job *j = job;
+	struct region_job *j = job;
 	char *other = home_region_of(j->home, j->peer);
 
 	if (other == NULL && !cluster_peer(&j->cluster, j->peer)->cut)
@@ -435,8 +436,8 @@ static int mend(void *job)
 
 /* --- the command line */
 
-static const struct verb verbs[] = {
-	{ "list", "no operands", 0, 0, "json", list },
+static const struct verb region_verbs[] = {
+	{ "list", "no operands", 0, 0, "json", list_regions },
 	{ "add", "REGION URL[,URL..]", 2, 2, "profile cacert delay", add },
 	{ "remove", "REGION", 1, 1, "", remove_peer },
 	{ "cut", "REGION", 1, 1, "", cut },
@@ -468,7 +469,7 @@ static void check_cacert(const struct opt_usage *usage, const char *path)
 }
 
 /* In the cluster file a relative path begins at the home, so j->cacert becomes an absolute one, in path. */
-static void check_options(struct job *j, const struct opt_usage *usage, char path[PATH_MAX])
+static void check_options(struct region_job *j, const struct opt_usage *usage, char path[PATH_MAX])
 {
 	if (j->cacert != NULL && (j->cacert = secret_path(j->cacert, path)) == NULL)
 		opt_fail(usage, "--cacert: %m");
@@ -478,7 +479,7 @@ static void check_options(struct job *j, const struct opt_usage *usage, char pat
 		check_cacert(usage, j->cacert);
 }
 
-static int run(struct job *j, const struct verb *v)
+static int run_region_verb(struct region_job *j, const struct verb *v)
 {
 	int code;
 
@@ -494,7 +495,7 @@ static int run(struct job *j, const struct verb *v)
 
 int region_run(int argc, char **argv)
 {
-	struct job j = { 0 };
+	struct region_job j = { 0 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
 		HOME_OPTS(where),
@@ -513,7 +514,7 @@ int region_run(int argc, char **argv)
 		.operands_max = -1,
 	};
 	struct verb_line line;
-	const struct verb *v = verb_parse(&usage, verbs, argc, argv, &line);
+	const struct verb *v = verb_parse(&usage, region_verbs, argc, argv, &line);
 	char cacert[PATH_MAX];
 	int code;
 
@@ -522,7 +523,7 @@ int region_run(int argc, char **argv)
 	check_options(&j, &usage, cacert);
 	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0)
-		code = run(&j, v);
+		code = run_region_verb(&j, v);
 	cluster_fini(&j.cluster);
 	free(j.home);
 	return code;

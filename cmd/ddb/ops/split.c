@@ -16,7 +16,7 @@
 #include "ops/commands.h"
 #include "os/entropy.h"
 
-struct job {
+struct split_job {
 	char *home;
 	struct cluster cluster;
 	struct rpc *rpc;
@@ -25,7 +25,7 @@ struct job {
 	bool no_wait;
 };
 
-static int code_of(enum result r)
+static int split_exit_code(enum result r)
 {
 	switch (r) {
 	case RESULT_OK:
@@ -42,7 +42,7 @@ static int code_of(enum result r)
 	}
 }
 
-static int log_failure(const struct job *j, enum result r, struct bytes text)
+static int log_split_failure(const struct split_job *j, enum result r, struct bytes text)
 {
 	if (r == RESULT_NO_TABLE)
 		log_err("%s: %s", j->table, locate_why_missing(&j->cluster));
@@ -53,11 +53,11 @@ static int log_failure(const struct job *j, enum result r, struct bytes text)
 		log_err("%s: %.*s", j->table, BYTES_ARG(text));
 	else
 		log_err("%s: the control plane does not answer (%s)", j->table, result_info(r)->name);
-	return code_of(r);
+	return split_exit_code(r);
 }
 
 /* The hash of --at.  A partition begins at a hash, so that the items of one partition key stay together. */
-static int read_key(const struct job *j, struct buf *key)
+static int read_key(const struct split_job *j, struct buf *key)
 {
 	struct data d = DATA_INIT; /* only to read the value as `ddb get` does */
 	struct key_hasher *h;
@@ -67,7 +67,7 @@ static int read_key(const struct job *j, struct buf *key)
 	int code;
 
 	if (r != RESULT_OK)
-		return log_failure(j, r, BYTES_NONE);
+		return log_split_failure(j, r, BYTES_NONE);
 	item_build_init(&d.build);
 	code = data_key_value(&d, &location.table.key.part[0], j->at, &v);
 	if (code == 0 && key_check(&location.table.key.part[0], v, false) != KEY_OK) {
@@ -86,7 +86,7 @@ static int read_key(const struct job *j, struct buf *key)
 }
 
 /* Start a split if *group is 0, else poll that one.  *more: it is not finished. */
-static int request_split(struct job *j, uint64_t *group, struct bytes key, bool *more)
+static int request_split(struct split_job *j, uint64_t *group, struct bytes key, bool *more)
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m = { 0 };
@@ -107,9 +107,9 @@ static int request_split(struct job *j, uint64_t *group, struct bytes key, bool 
 	item_build_close(&b);
 	r = rpc_admin_ask(j->rpc, &j->cluster, "split", bytes_str(j->table), item_build_view(&b), &answer, &m);
 	if (r != RESULT_OK)
-		code = log_failure(j, r, m.text);
+		code = log_split_failure(j, r, m.text);
 	else if (!item_get(m.body, BYTES_LIT("Group"), &v) || !item_value_num(v, &n) || !num_to_u64(&n, group))
-		code = log_failure(j, RESULT_INTERNAL, BYTES_LIT("the control plane's answer is malformed"));
+		code = log_split_failure(j, RESULT_INTERNAL, BYTES_LIT("the control plane's answer is malformed"));
 	else if (m.text.n > 0)
 		log_progress("%s: partition %llu waits: %.*s", j->table, (unsigned long long)*group, BYTES_ARG(m.text));
 	*more = m.more != 0;
@@ -118,7 +118,7 @@ static int request_split(struct job *j, uint64_t *group, struct bytes key, bool 
 	return code;
 }
 
-static int run(struct job *j)
+static int run_split(struct split_job *j)
 {
 	struct wait w = wait_begin(WAIT_FOREVER, WAIT_CLUSTER);
 	struct buf key = { 0 };
@@ -138,7 +138,7 @@ static int run(struct job *j)
 
 int split_run(int argc, char **argv)
 {
-	struct job j = { 0 };
+	struct split_job j = { 0 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
 		OPT_STR(0, "at", "KEY", "split at this partition key (in the middle of the largest partition)", &j.at),
@@ -163,7 +163,7 @@ int split_run(int argc, char **argv)
 	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0) {
 		j.rpc = rpc_open(j.home, &j.cluster);
-		code = locate_is_reached(j.rpc, &j.cluster) ? run(&j) : home_say_away(j.home);
+		code = locate_is_reached(j.rpc, &j.cluster) ? run_split(&j) : home_say_away(j.home);
 		rpc_close(j.rpc);
 	}
 	cluster_fini(&j.cluster);

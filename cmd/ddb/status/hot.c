@@ -23,7 +23,7 @@
 
 #define WAIT_MS 2000
 
-struct job {
+struct hot_job {
 	char *home;
 	struct cluster cluster;
 	struct rpc *rpc;
@@ -39,7 +39,7 @@ struct job {
 
 /* --- would a split help? */
 
-static void ask_nodes(struct job *j)
+static void ask_nodes(struct hot_job *j)
 {
 	j->node = rpc_fanout_nodes(j->home, &j->cluster, MSG_hot_ask, &j->nodes);
 	rpc_fanout_again(j->pool, j->node, j->nodes, WAIT_MS);
@@ -48,7 +48,7 @@ static void ask_nodes(struct job *j)
 }
 
 /* Any replica may report a partition as hot; *out is the highest report.  False: there is none. */
-static bool is_hot(const struct job *j, uint64_t group, struct msg_hot_group *out)
+static bool is_hot(const struct hot_job *j, uint64_t group, struct msg_hot_group *out)
 {
 	struct msg_hot_told told;
 	struct msg_hot_group m;
@@ -67,7 +67,7 @@ static bool is_hot(const struct job *j, uint64_t group, struct msg_hot_group *ou
 }
 
 /* The heat of the group's hottest replica that has advice, and that advice in *out.  0: none has. */
-static uint32_t heat_of(const struct job *j, uint64_t group, struct msg_hot_group *out)
+static uint32_t heat_of(const struct hot_job *j, uint64_t group, struct msg_hot_group *out)
 {
 	struct msg_pressure_told told;
 	struct msg_group_heat m;
@@ -90,7 +90,7 @@ static uint32_t heat_of(const struct job *j, uint64_t group, struct msg_hot_grou
 }
 
 /* Append a line if the partition is at its limit, or keeps a node busy. */
-static void put_split_advice(struct job *j, uint64_t group)
+static void put_split_advice(struct hot_job *j, uint64_t group)
 {
 	struct msg_hot_group m;
 	bool capped = is_hot(j, group, &m);
@@ -117,7 +117,7 @@ static void put_split_advice(struct job *j, uint64_t group)
 /* --- rows */
 
 /* The key's attributes as JSON, as `ddb get` takes and prints them.  To be freed. */
-static char *key_json(const struct job *j, struct bytes key)
+static char *key_json(const struct hot_job *j, struct bytes key)
 {
 	struct buf b = { 0 };
 	struct json_write w = { .b = &b };
@@ -136,7 +136,7 @@ static char *key_json(const struct job *j, struct bytes key)
 	return text;
 }
 
-static void add_row(const struct job *j, struct report *r, const struct hot_keys_entry *s)
+static void add_key_row(const struct hot_job *j, struct report *r, const struct hot_keys_entry *s)
 {
 	double share = j->hot.all > 0 ? (double)hot_keys_requests(s) * 100 / (double)j->hot.all : 0;
 	struct msg_hot_group m = { .percent = 0 };
@@ -160,17 +160,17 @@ static void add_row(const struct job *j, struct report *r, const struct hot_keys
 	buf_fini(&why);
 }
 
-static void put_rows(struct job *j, const struct hot_keys_entry *s, size_t n)
+static void put_rows(struct hot_job *j, const struct hot_keys_entry *s, size_t n)
 {
 	struct report r;
 
 	report_begin(&r, j->json);
 	for (size_t i = 0; i < n; i++)
-		add_row(j, &r, &s[i]);
+		add_key_row(j, &r, &s[i]);
 	report_end_in(&r, &j->out);
 }
 
-static int run(struct job *j, const char *table)
+static int run_hot(struct hot_job *j, const char *table)
 {
 	enum result r = locate_table(j->rpc, &j->cluster, table, &j->location);
 	bool answered;
@@ -206,7 +206,7 @@ static int run(struct job *j, const char *table)
 
 int hot_run(int argc, char **argv)
 {
-	struct job j = { .most = 10 };
+	struct hot_job j = { .most = 10 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
 		OPT_U64('n', "keys", "N", "show at most N keys (10)", &j.most, 0, 1000),
@@ -229,7 +229,7 @@ int hot_run(int argc, char **argv)
 	if (code == 0) {
 		j.rpc = rpc_open(j.home, &j.cluster);
 		j.pool = rpc_fanout_open(j.home, &j.cluster, 0);
-		code = locate_is_reached(j.rpc, &j.cluster) ? run(&j, argv[i]) : home_say_away(j.home);
+		code = locate_is_reached(j.rpc, &j.cluster) ? run_hot(&j, argv[i]) : home_say_away(j.home);
 		rpc_close(j.rpc);
 		rpc_fanout_close(j.pool);
 	}

@@ -19,7 +19,7 @@
 #include "status/commands.h"
 #include "status/limits_scaling.h"
 
-struct job {
+struct limits_job {
 	char *home;
 	struct cluster cluster;
 	struct rpc *rpc;
@@ -33,7 +33,7 @@ struct job {
 
 /* --- consumed capacity, from ddb-gac (global admission control) */
 
-static void ask_gac(struct job *j)
+static void ask_gac(struct limits_job *j)
 {
 	struct msg_limits m;
 
@@ -53,7 +53,7 @@ static void ask_gac(struct job *j)
 }
 
 /* ddb-gac forgets a limit that was not used for minutes; such a limit has its whole burst capacity. */
-static struct msg_limit find_usage(const struct job *j, const struct table *t, const struct index *x, bool write,
+static struct msg_limit find_usage(const struct limits_job *j, const struct table *t, const struct index *x, bool write,
                                    uint64_t units)
 {
 	struct msg_limit unused = { .left = (uint64_t)token_bucket_full(token_bucket_rate(units), 0).level }, m;
@@ -74,7 +74,7 @@ static char *text_of(struct bytes v)
 }
 
 /* Zeroed unless a target acts on this limit. */
-static struct scalable_settings find_scaling(const struct job *j, const struct table *t, const struct index *x,
+static struct scalable_settings find_scaling(const struct limits_job *j, const struct table *t, const struct index *x,
                                              bool write)
 {
 	const struct scalable_key key = { t->name, x != NULL ? x->name : BYTES_NONE, write };
@@ -94,7 +94,7 @@ static struct report_value target_value(struct report *r, const struct scalable_
 }
 
 /* units is 0 if the definition has no limit; the routers may still have a default one for on-demand tables. */
-static void add_limit(struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units)
+static void add_limit(struct limits_job *j, const struct table *t, const struct index *x, bool write, uint64_t units)
 {
 	struct msg_limit m = find_usage(j, t, x, write, units);
 	struct scalable_settings s = find_scaling(j, t, x, write);
@@ -123,7 +123,7 @@ static void add_limit(struct job *j, const struct table *t, const struct index *
 	report_row(r, row, ARRAY_LEN(row) - (s.min > 0 ? 0 : 3));
 }
 
-static void add_index_limits(struct job *j, const struct table *t)
+static void add_index_limits(struct limits_job *j, const struct table *t)
 {
 	struct index_set s;
 
@@ -138,7 +138,7 @@ static void add_index_limits(struct job *j, const struct table *t)
 }
 
 /* The targets that have no provisioned capacity to act on. */
-static void add_resting(struct job *j)
+static void add_resting(struct limits_job *j)
 {
 	struct report *r = &j->report;
 
@@ -157,7 +157,7 @@ static void add_resting(struct job *j)
 	}
 }
 
-static int show(struct job *j, const char *name, bool wanted)
+static int show_limits(struct limits_job *j, const char *name, bool wanted)
 {
 	bool provisioned;
 	struct location location;
@@ -180,7 +180,7 @@ static int show(struct job *j, const char *name, bool wanted)
 	return 0;
 }
 
-static int show_all(struct job *j)
+static int show_all(struct limits_job *j)
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m = { .more = 1 };
@@ -196,7 +196,7 @@ static int show_all(struct job *j)
 		for (struct cur c = cur_of(code == 0 ? m.body : BYTES_NONE); code == 0 && !c.bad && !cur_done(&c);) {
 			free(after);
 			after = text_of(cur_lenbytes(&c));
-			code = show(j, after, false);
+			code = show_limits(j, after, false);
 		}
 	}
 	free(after);
@@ -204,13 +204,13 @@ static int show_all(struct job *j)
 	return code;
 }
 
-static int run(struct job *j, const char *table, bool json)
+static int run_limits(struct limits_job *j, const char *table, bool json)
 {
 	int code;
 
 	ask_gac(j);
 	report_begin(&j->report, json);
-	code = table != NULL ? show(j, table, true) : show_all(j);
+	code = table != NULL ? show_limits(j, table, true) : show_all(j);
 	if (code == 0 || code == DDB_EXIT_NEGATIVE) { /* a table that is gone may have left targets */
 		int printed;
 
@@ -252,7 +252,7 @@ static bool only_turns_off(const struct wishes *w)
 	return (w->text[0] != NULL || w->text[1] != NULL) && w->v[0].min == 0 && w->v[1].min == 0;
 }
 
-static int read_and_set_scaling(struct job *j, const char *table, const struct wishes *w)
+static int read_and_set_scaling(struct limits_job *j, const char *table, const struct wishes *w)
 {
 	int code;
 
@@ -273,7 +273,7 @@ static int read_and_set_scaling(struct job *j, const char *table, const struct w
 
 int limits_run(int argc, char **argv)
 {
-	struct job j = { 0 };
+	struct limits_job j = { 0 };
 	struct home_opts where = { 0 };
 	struct wishes wishes = { 0 };
 	bool json = false;
@@ -305,7 +305,7 @@ int limits_run(int argc, char **argv)
 		code = locate_is_reached(j.rpc, &j.cluster) ? read_and_set_scaling(&j, table, &wishes)
 		                                            : home_say_away(j.home);
 		if (code == 0 && !only_turns_off(&wishes))
-			code = run(&j, table, json);
+			code = run_limits(&j, table, json);
 		limits_scaling_fini(&j.scaling);
 		rpc_close(j.rpc);
 	}

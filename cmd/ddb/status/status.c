@@ -426,7 +426,7 @@ static bool wants_messages_beside_json(void)
 	return isatty(STDERR_FILENO) || (fstat(STDOUT_FILENO, &out) == 0 && S_ISCHR(out.st_mode));
 }
 
-static int show(struct status *s, bool json)
+static int show_status(struct status *s, bool json)
 {
 	struct buf out = { 0 };
 	bool runs;
@@ -508,7 +508,7 @@ int status_run(int argc, char **argv)
 			log_problems(&s);
 		code = exit_code(&s);
 	} else if (code == 0) {
-		code = show(&s, json);
+		code = show_status(&s, json);
 	} else if (code == 1 && quiet) {
 		code = DDB_EXIT_USAGE;
 	} else {

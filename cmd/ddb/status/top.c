@@ -39,7 +39,7 @@ struct screen {
 	struct termios before;
 };
 
-struct job {
+struct top_job {
 	struct top_scraper *scraper;
 	struct top top;
 	struct screen screen;
@@ -114,7 +114,7 @@ static int screen_show(struct bytes text, size_t lines)
 
 /* --- reports */
 
-static int show(const struct job *j)
+static int show_top(const struct top_job *j)
 {
 	size_t lines = j->screen.on ? screen_lines() : 0;
 	struct buf out = { 0 };
@@ -134,7 +134,7 @@ static int show(const struct job *j)
 }
 
 /* Handle keys and resizes until that time, or until the program is to end. */
-static int wait_until(struct job *j, uint64_t until_ms)
+static int wait_until(struct top_job *j, uint64_t until_ms)
 {
 	int code = 0;
 
@@ -159,12 +159,12 @@ static int wait_until(struct job *j, uint64_t until_ms)
 		if (fds[2].revents != 0)
 			j->left = read(STDIN_FILENO, &key, 1) != 1 || key == 'q' || key == 'Q' || key == CTRL_C;
 		if (fds[3].revents != 0 && read(j->screen.resized, &info, sizeof info) > 0 && j->top.answers > 0)
-			code = show(j);
+			code = show_top(j);
 	}
 	return code;
 }
 
-static int run(struct job *j, const char *home)
+static int run_top(struct top_job *j, const char *home)
 {
 	uint64_t next_ms = clock_ms(), shown = 0;
 	int code = 0;
@@ -183,7 +183,7 @@ static int run(struct job *j, const char *home)
 			break;
 		top_fini(&j->top);
 		top_scrape(j->scraper, WAIT_MS, &j->top);
-		code = show(j);
+		code = show_top(j);
 		if (++shown == j->reports)
 			break;
 	}
@@ -193,7 +193,7 @@ static int run(struct job *j, const char *home)
 
 int top_run(int argc, char **argv)
 {
-	struct job j = { .interval_ms = 2000, .stop.fd = -1, .screen.resized = -1 };
+	struct top_job j = { .interval_ms = 2000, .stop.fd = -1, .screen.resized = -1 };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
 		OPT_MS(0, "interval", "TIME", "time between two updates (2s)", &j.interval_ms, 100, 3600000),
@@ -217,7 +217,7 @@ int top_run(int argc, char **argv)
 		code = signals_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
 	if (code == 0) {
 		j.scraper = top_scraper_open(home, &cluster);
-		code = run(&j, home);
+		code = run_top(&j, home);
 		top_fini(&j.top);
 		top_scraper_close(j.scraper);
 	}

@@ -127,7 +127,7 @@ static void read_node(struct scrape *k, const struct metrics_parse_sample *s, do
 		metrics_parse_times_add(&k->times->behind, s);
 }
 
-static void read_process(struct scrape *k, struct bytes text)
+static void read_scraped(struct scrape *k, struct bytes text)
 {
 	struct metrics_parse_sample s;
 
@@ -207,7 +207,7 @@ static void ask_processes(struct scrape *k, unsigned wait_ms)
 		k->process = asks[i].name;
 		k->times = &l->now[i];
 		k->node = node_of(t, asks[i].name);
-		read_process(k, m.text);
+		read_scraped(k, m.text);
 		if (k->node != NULL) {
 			k->node->up = true;
 			k->node->sync_ms = metrics_parse_times_at(&l->now[i].sync, &l->before[i].sync, 0.99);

@@ -42,7 +42,7 @@ static struct report_value per_second(struct report *r, const char *name, double
 }
 
 /* A figure that nodes of earlier versions do not report. */
-static struct report_value percent(struct report *r, const char *name, double v, bool measured)
+static struct report_value percent_cell(struct report *r, const char *name, double v, bool measured)
 {
 	return (struct report_value){
 		name,          REPORT_REAL,         .real = v,
@@ -92,7 +92,7 @@ static void put_parts(const struct top *t, size_t most, bool json, struct buf *o
 		           { "table", .text = x->table, .title = "PARTITION OF", .cut = true },
 		           { "partition", REPORT_NUMBER, .number = x->group, .title = "NUMBER" },
 		           per_second(&r, "reads", x->reads), per_second(&r, "writes", x->writes),
-		           percent(&r, "heat", x->heat, x->measured));
+		           percent_cell(&r, "heat", x->heat, x->measured));
 	}
 	report_end_in(&r, out);
 }
@@ -113,9 +113,9 @@ static void add_node(struct report *r, const struct top *t, const struct top_nod
 		{ "free_bytes", REPORT_NUMBER, .number = (uint64_t)x->free_bytes, .title = "FREE",
 		  .shown = report_keep(r, bytes(x->free_bytes)) },
 		real(r, "cpu", NULL, x->cpu, mem_fmt("%.0f %%", x->cpu * 100)),
-		percent(r, "pressure", x->pressure, x->measured),
-		json_only(percent(r, "loop", x->loop, x->measured)),
-		json_only(percent(r, "syncs", x->syncs, x->measured)),
+		percent_cell(r, "pressure", x->pressure, x->measured),
+		json_only(percent_cell(r, "loop", x->loop, x->measured)),
+		json_only(percent_cell(r, "syncs", x->syncs, x->measured)),
 	};
 
 	for (size_t i = LEADS; !x->up && i < ARRAY_LEN(v); i++) {

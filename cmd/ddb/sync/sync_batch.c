@@ -287,7 +287,7 @@ static void note_refusal(struct sync *s, const struct sync_item *item)
 	buf_fini(&key);
 }
 
-static int run(struct sync *s, struct step step, size_t most, bool (*job)(struct sync_worker *, size_t, void *))
+static int run_step(struct sync *s, struct step step, size_t most, bool (*job)(struct sync_worker *, size_t, void *))
 {
 	int code;
 
@@ -304,17 +304,17 @@ static int run(struct sync *s, struct step step, size_t most, bool (*job)(struct
 
 int sync_batch_write(struct sync *s, struct sync_items *items)
 {
-	return run(s, (struct step){ .items = items }, DATA_BATCH_LINES_MAX, write_job);
+	return run_step(s, (struct step){ .items = items }, DATA_BATCH_LINES_MAX, write_job);
 }
 
 int sync_batch_copy(struct sync *s, struct sync_items *items)
 {
-	return run(s, (struct step){ .items = items, .side = SYNC_SOURCE, .looks = true, .copies = true },
-	           COPY_KEYS_MAX, lookup_job);
+	return run_step(s, (struct step){ .items = items, .side = SYNC_SOURCE, .looks = true, .copies = true },
+	                COPY_KEYS_MAX, lookup_job);
 }
 
 int sync_batch_look(struct sync *s, struct sync_items *items, enum sync_side side, bool keys_only)
 {
-	return run(s, (struct step){ .items = items, .side = side, .looks = true, .keys_only = keys_only },
-	           LOOKUP_KEYS_MAX, lookup_job);
+	return run_step(s, (struct step){ .items = items, .side = side, .looks = true, .keys_only = keys_only },
+	                LOOKUP_KEYS_MAX, lookup_job);
 }

@@ -64,7 +64,7 @@ static int compare_changed(struct sync *s)
 }
 
 /* *full: everything is to be verified, or was. */
-static int compare(struct sync *s, bool *full)
+static int compare_at_cut_over(struct sync *s, bool *full)
 {
 	int code = 0;
 
@@ -116,7 +116,7 @@ static int drain(struct sync *s, bool *full, bool *quiet)
 		code = sync_turns_catch_up(s);
 	if (code != 0 || s->writes != writes || s->state.doubt_ms != doubt_ms)
 		return code;
-	code = compare(s, full);
+	code = compare_at_cut_over(s, full);
 	if (code != 0 || s->writes != writes || s->state.doubt_ms != doubt_ms)
 		return code;
 	if (s->o.disable_stream)

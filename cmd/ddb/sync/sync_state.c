@@ -244,7 +244,7 @@ static void put_table(struct json_write *w, const struct sync_table *t)
 	json_write_object_end(w);
 }
 
-static void put_scan(struct json_write *w, const struct sync_scan *scan)
+static void write_scan(struct json_write *w, const struct sync_scan *scan)
 {
 	json_put_u64(w, "ScanTable", scan->table);
 	json_put_bool(w, "ScanOfTarget", scan->side == SYNC_TARGET);
@@ -277,7 +277,7 @@ void sync_state_write(const struct sync_state *s, struct buf *out)
 	json_put_u64(&w, "JournalBytes", s->journal.bytes);
 	json_put_u64(&w, "JournalKeys", s->journal.keys);
 	json_put_bool(&w, "JournalIncomplete", s->journal.incomplete);
-	put_scan(&w, &s->scan);
+	write_scan(&w, &s->scan);
 	json_put_array(&w, "Tables");
 	for (size_t i = 0; i < s->tables_n; i++)
 		put_table(&w, &s->tables[i]);

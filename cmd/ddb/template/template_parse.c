@@ -32,7 +32,7 @@ struct parse {
 };
 
 /* Move at to the line of a byte; only forward. */
-static const struct template_node *locate(struct parse *p, size_t byte)
+static const struct template_node *move_to_byte(struct parse *p, size_t byte)
 {
 	for (; p->counted < byte && p->counted < p->n; p->counted++)
 		p->at.line += p->text[p->counted] == '\n';
@@ -128,7 +128,7 @@ static int json_peek(struct parse *p)
 {
 	while (p->next < p->n && is_blank(p->text[p->next]))
 		p->next++;
-	locate(p, p->next);
+	move_to_byte(p, p->next);
 	return p->next < p->n ? p->text[p->next] : -1;
 }
 
@@ -229,7 +229,7 @@ static bool next_event(struct parse *p)
 	}
 	p->at.line = y->error == YAML_READER_ERROR ? 1 : (unsigned)y->problem_mark.line + 1;
 	if (y->error == YAML_READER_ERROR)
-		locate(p, y->problem_offset);
+		move_to_byte(p, y->problem_offset);
 	template_node_fail(p->tree, &p->at, "malformed YAML: %s%s%s", y->problem != NULL ? y->problem : "out of memory",
 	                   y->context != NULL ? " " : "", y->context != NULL ? y->context : "");
 	return false;
@@ -404,7 +404,7 @@ const struct template_node *template_parse(struct template_tree *t, const char *
 
 	template_node_spend(t, &first, text.n);
 	if (input_decode_blame(text, &wrong, blame))
-		template_node_fail(t, locate(&p, wrong), "%s", blame);
+		template_node_fail(t, move_to_byte(&p, wrong), "%s", blame);
 	else if (blank_fences(&p) > DIRECTIVES_MAX)
 		template_node_fail(t, &first, "more than %d lines that begin with %%", DIRECTIVES_MAX);
 	else if (is_json(&p))

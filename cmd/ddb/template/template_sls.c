@@ -311,7 +311,8 @@ static const struct template_node *alternative(struct template_sls *s, const str
 }
 
 /* text: what is between ${ and } */
-static const struct template_node *variable(struct template_sls *s, const struct template_node *at, struct bytes text)
+static const struct template_node *read_variable(struct template_sls *s, const struct template_node *at,
+                                                 struct bytes text)
 {
 	const struct template_node *value = NULL, *missing = NULL;
 	bool last = false;
@@ -348,7 +349,7 @@ static const struct template_node *expand(struct template_sls *s, const struct t
 			whole = template_node_unknown(s->tree, at, "a variable whose ${ has no }");
 			break;
 		}
-		value = variable(s, at, (struct bytes){ text.p + i + 2, n });
+		value = read_variable(s, at, (struct bytes){ text.p + i + 2, n });
 		if (n + 3 == text.n)
 			whole = value;
 		else if (template_node_is_text(value) && template_node_spend(s->tree, at, 2 * value->length))
@@ -366,7 +367,7 @@ static const struct template_node *expand(struct template_sls *s, const struct t
 	return whole;
 }
 
-static const struct template_node *resolve(void *arg, const struct template_node *node)
+static const struct template_node *resolve_variables(void *arg, const struct template_node *node)
 {
 	struct template_sls *s = arg;
 	const struct template_node *value;
@@ -375,7 +376,7 @@ static const struct template_node *resolve(void *arg, const struct template_node
 		return node;
 	value = shallow(s, node);
 	if (value->kind == TEMPLATE_LIST || value->kind == TEMPLATE_MAP)
-		value = template_node_each(s->tree, value, resolve, s);
+		value = template_node_each(s->tree, value, resolve_variables, s);
 	template_node_leave(s->tree);
 	return value;
 }
@@ -389,5 +390,5 @@ const struct template_node *template_sls_find(struct template_sls *s, const stru
 
 const struct template_node *template_sls_resolve(struct template_sls *s, const struct template_node *node)
 {
-	return resolve(s, node);
+	return resolve_variables(s, node);
 }

@@ -191,8 +191,8 @@ static void read_replica(struct stack *s, const struct template_node *id, const 
 /* --- other resources */
 
 /* Is any node within node, or node itself, one that is wanted? */
-static bool contains(struct stack *s, const struct template_node *node,
-                     bool (*wanted)(struct stack *s, const struct template_node *node))
+static bool contains_node(struct stack *s, const struct template_node *node,
+                          bool (*wanted)(struct stack *s, const struct template_node *node))
 {
 	bool found;
 
@@ -200,7 +200,7 @@ static bool contains(struct stack *s, const struct template_node *node,
 		return true;
 	found = wanted(s, node);
 	for (size_t i = 0; !found && i < node->n; i++)
-		found = contains(s, node->v[i].value, wanted);
+		found = contains_node(s, node->v[i].value, wanted);
 	template_node_leave(&s->r->tree);
 	return found;
 }
@@ -245,7 +245,7 @@ static const char *loss_of(struct stack *s, const struct template_node *resource
 	if (!bytes_starts(template_node_text(type), BYTES_LIT("Custom::")) &&
 	    !template_node_says(type, "AWS::CloudFormation::CustomResource"))
 		return NULL;
-	return is_about_tables(s, type) || (p != NULL && contains(s, p, is_about_tables))
+	return is_about_tables(s, type) || (p != NULL && contains_node(s, p, is_about_tables))
 	               ? "it is a custom resource, which may change tables or write items"
 	               : NULL;
 }
@@ -331,7 +331,7 @@ static bool is_scaling_wanted(struct stack *s, const struct template_node *id, c
 
 	if (s->r->tree.error != NULL ||
 	    (template_node_is_text(service) ? !template_node_says(service, "dynamodb")
-	                                    : !contains(s, of != NULL ? of : resource, is_about_tables)))
+	                                    : !contains_node(s, of != NULL ? of : resource, is_about_tables)))
 		return false;
 	enabled = is_enabled(s, id, resource, &doubts);
 	if (s->r->tree.error != NULL)
@@ -442,18 +442,18 @@ static void read_resource(struct stack *s, const struct template_node *id, const
 		read_table(s, id, resource);
 	} else if (template_node_is(type, TEMPLATE_UNKNOWN)) {
 		/* The values of a repeated key are known, and may all be harmless. */
-		if (type->n == 0 || contains(s, type, is_type_with_tables))
+		if (type->n == 0 || contains_node(s, type, is_type_with_tables))
 			report_gap(s, type);
 	} else if (template_fn_is_stack(type)) {
 		read_nested(s, id, resource);
 	} else if (bytes_starts(template_node_text(id), BYTES_LIT("Fn::"))) {
-		if (template_node_says(id, "Fn::Transform") || contains(s, resource, is_required_table))
+		if (template_node_says(id, "Fn::Transform") || contains_node(s, resource, is_required_table))
 			report_gap(s, template_node_unknown(
 					      &s->r->tree, id,
 					      "%.200s is not supported; `aws cloudformation get-template` prints the "
 					      "processed template",
 					      id->text));
-		else if (contains(s, resource, is_type_with_tables))
+		else if (contains_node(s, resource, is_type_with_tables))
 			template_node_remark(&out->notes, id,
 			                     "%.200s is not supported, so its tables and stacks are left out",
 			                     id->text);

@@ -18,10 +18,12 @@ struct property {
 
 #define END { NULL, TEXT, false, NULL }
 
-static const struct property attribute[] = { { "AttributeName", TEXT, true, NULL },
-	                                     { "AttributeType", TEXT, true, NULL },
-	                                     END };
-static const struct property key[] = { { "AttributeName", TEXT, true, NULL }, { "KeyType", TEXT, true, NULL }, END };
+static const struct property attribute_members[] = { { "AttributeName", TEXT, true, NULL },
+	                                             { "AttributeType", TEXT, true, NULL },
+	                                             END };
+static const struct property key_members[] = { { "AttributeName", TEXT, true, NULL },
+	                                       { "KeyType", TEXT, true, NULL },
+	                                       END };
 static const struct property projection[] = { { "ProjectionType", TEXT, false, NULL },
 	                                      { "NonKeyAttributes", LIST, false, NULL },
 	                                      END };
@@ -46,7 +48,7 @@ static const struct property recovery[] = { { "PointInTimeRecoveryEnabled", FLAG
 
 static const struct property secondary_index[] = {
 	{ "IndexName", TEXT, true, NULL },
-	{ "KeySchema", LIST, true, key },
+	{ "KeySchema", LIST, true, key_members },
 	{ "Projection", MAP, true, projection },
 	{ "ProvisionedThroughput", MAP, false, provisioned },
 	{ "OnDemandThroughput", MAP, false, on_demand },
@@ -68,9 +70,9 @@ static const struct property vector_index[] = {
 	END,
 };
 
-static const struct property table[] = {
-	{ "AttributeDefinitions", LIST, true, attribute },
-	{ "KeySchema", LIST, true, key },
+static const struct property table_members[] = {
+	{ "AttributeDefinitions", LIST, true, attribute_members },
+	{ "KeySchema", LIST, true, key_members },
 	{ "LocalSecondaryIndexes", LIST, false, secondary_index },
 	{ "GlobalSecondaryIndexes", LIST, false, secondary_index },
 	{ "VectorIndexes", LIST, false, vector_index },
@@ -94,7 +96,7 @@ static const struct property suspended[] = {
 	{ "ScheduledScalingSuspended", FLAG, false, NULL },
 	END,
 };
-static const struct property target[] = {
+static const struct property target_members[] = {
 	{ "MinCapacity", NUMBER, true, NULL },
 	{ "MaxCapacity", NUMBER, true, NULL },
 	{ "SuspendedState", MAP, false, suspended },
@@ -127,7 +129,7 @@ bool template_table_is_number(struct bytes text)
 	return is;
 }
 
-static void put_members(struct template_tree *t, const struct template_node *node, struct json_write *w)
+static void put_table_members(struct template_tree *t, const struct template_node *node, struct json_write *w)
 {
 	for (size_t i = 0; i < node->n && t->error == NULL; i++) {
 		if (node->v[i].key != NULL && template_node_spend(t, node, node->v[i].key->length))
@@ -144,11 +146,11 @@ void template_table_json(struct template_tree *t, const struct template_node *no
 		return;
 	if (node->kind == TEMPLATE_MAP) {
 		json_write_object(w);
-		put_members(t, node, w);
+		put_table_members(t, node, w);
 		json_write_object_end(w);
 	} else if (node->kind == TEMPLATE_LIST) {
 		json_write_array(w);
-		put_members(t, node, w);
+		put_table_members(t, node, w);
 		json_write_array_end(w);
 	} else if (node->kind == TEMPLATE_WORD &&
 	           (bytes_is(text, "true") || bytes_is(text, "false") || template_table_is_number(text))) {
@@ -282,7 +284,8 @@ static void put_property(struct writer *w, const struct template_node *node, con
 void template_table_write_scaling(struct template_tree *t, const struct template_node *settings, bool policy,
                                   struct template_table *out)
 {
-	const struct property whole = { policy ? "the policy" : "the target", MAP, true, policy ? tracking : target };
+	const struct property whole = { policy ? "the policy" : "the target", MAP, true,
+		                        policy ? tracking : target_members };
 
 	put_property(&(struct writer){ t, out, { .b = &out->schema }, false }, settings, &whole);
 }
@@ -291,7 +294,7 @@ void template_table_write(struct template_tree *t, const struct template_node *p
                           struct template_table *out)
 {
 	const struct template_node *expiry = template_node_get(properties, "TimeToLiveSpecification");
-	const struct property whole = { "the table", MAP, true, table };
+	const struct property whole = { "the table", MAP, true, table_members };
 	struct writer w = { t, out, { .b = &out->schema }, request };
 
 	put_property(&w, template_node_without(t, properties, "TableName"), &whole);

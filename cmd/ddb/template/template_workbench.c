@@ -53,8 +53,8 @@ static void add_part(struct model *m, struct buf *keys, const struct template_no
 	}
 }
 
-static void add_target(struct model *m, const struct template_node *settings, const struct template_node *index,
-                       bool write)
+static void add_model_target(struct model *m, const struct template_node *settings, const struct template_node *index,
+                             bool write)
 {
 	const char *name = write ? "AutoScalingWrite" : "AutoScalingRead";
 	const struct template_node *scaling = template_node_get(settings, name), *bounds, *policy;
@@ -88,8 +88,8 @@ static const struct template_node *with_key(void *arg, const struct template_nod
 	add_part(m, &keys, template_node_get(key, "SortKey"), "RANGE");
 	p = template_node_with(m->tree, p, "KeySchema", template_node_close(m->tree, key, TEMPLATE_LIST, &keys));
 	if (m->units != NULL) {
-		add_target(m, settings, template_node_get(p, "IndexName"), false);
-		add_target(m, settings, template_node_get(p, "IndexName"), true);
+		add_model_target(m, settings, template_node_get(p, "IndexName"), false);
+		add_model_target(m, settings, template_node_get(p, "IndexName"), true);
 		p = template_node_with(m->tree, p, "ProvisionedThroughput", units != NULL ? units : m->units);
 	}
 	return template_node_without(m->tree, template_node_without(m->tree, p, "KeyAttributes"),

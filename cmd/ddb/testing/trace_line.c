@@ -51,7 +51,7 @@ static void put_items(struct buf *cell, const struct msg_traced *m)
 		buf_fmt(cell, "%u", (m->returned > 0 ? m->returned : m->written) - 1);
 }
 
-static const char *text_of(struct buf *cell)
+static const char *cell_text(struct buf *cell)
 {
 	buf_u8(cell, '\0');
 	return cell->n > 1 ? (const char *)cell->p : "-";
@@ -69,8 +69,8 @@ static void put_columns(struct buf *out, const struct msg_traced *m)
 	if (m->half_units > 0)
 		buf_fmt(&cell[UNITS], "%.1f", (double)(m->half_units - 1) / 2);
 	put_items(&cell[ITEMS], m);
-	buf_fmt(out, COLUMNS, text_of(&cell[TIME]), text_of(&cell[OPERATION]), text_of(&cell[TABLE]),
-	        text_of(&cell[MS]), text_of(&cell[UNITS]), text_of(&cell[ITEMS]));
+	buf_fmt(out, COLUMNS, cell_text(&cell[TIME]), cell_text(&cell[OPERATION]), cell_text(&cell[TABLE]),
+	        cell_text(&cell[MS]), cell_text(&cell[UNITS]), cell_text(&cell[ITEMS]));
 	for (size_t i = 0; i < CELLS; i++)
 		buf_fini(&cell[i]);
 }

@@ -292,7 +292,7 @@ static void fail_start(struct up_child *c, const char *call)
 	schedule_restart(c);
 }
 
-static void await_ready(struct up_child *c, int fd)
+static void await_child(struct up_child *c, int fd)
 {
 	c->ready_fd = fd;
 	uv_poll_init(&c->up->loop, &c->poll, c->ready_fd);
@@ -307,7 +307,7 @@ void up_child_adopt(struct up_child *c, const struct handover_child *its)
 	c->dir = its->dir[0] != '\0' ? mem_str(its->dir) : NULL;
 	c->started_ms = clock_ms();
 	if (its->ready_fd >= 0)
-		await_ready(c, its->ready_fd);
+		await_child(c, its->ready_fd);
 }
 
 void up_child_start(struct up_child *c)
@@ -343,7 +343,7 @@ void up_child_start(struct up_child *c)
 	}
 	c->ready = false;
 	c->started_ms = clock_ms();
-	await_ready(c, fds[0]);
+	await_child(c, fds[0]);
 }
 
 /* How a child ended.  If the disk is full, say so here, because the child could not write it to its log. */

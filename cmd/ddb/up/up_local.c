@@ -127,7 +127,7 @@ static void set_flags(const struct local *l, struct up *u)
 	free(listen);
 }
 
-static int start(const struct opt_usage *usage, const struct local *l, struct up *u)
+static int start_local(const struct opt_usage *usage, const struct local *l, struct up *u)
 {
 	const char *dir = l->db_path != NULL ? l->db_path : ".";
 	char *home = l->db_path != NULL ? mem_fmt("%s/" HOME_NAME, dir) : mem_str(HOME_NAME);
@@ -206,7 +206,7 @@ int up_local_run(int argc, char **argv)
 	data_seed_check_opts(&usage, u.seed, &u.seed_opts);
 	if (l.cors != NULL)
 		allow_origins(&usage, &u.guard, l.cors);
-	code = start(&usage, &l, &u);
+	code = start_local(&usage, &l, &u);
 	for (size_t i = 0; i < u.guard.origins.n; i++)
 		free((char *)u.guard.origins.v[i]);
 	free(db_path);

@@ -35,7 +35,7 @@ static int read_report(int fd)
 /* --- supervisors */
 
 /* In the new process; does not return. */
-static void supervise(const struct up_regions *r, const struct up_region *region, int report)
+static void supervise_regions(const struct up_regions *r, const struct up_region *region, int report)
 {
 	struct up u = *r->up;
 	int code;
@@ -69,7 +69,7 @@ static bool start_region(struct up_regions *r, struct up_region *region, int rep
 	pid_t pid = up_child_fork();
 
 	if (pid == 0)
-		supervise(r, region, report);
+		supervise_regions(r, region, report);
 	if (pid < 0)
 		log_err("region %s: fork: %m", region->name);
 	else
@@ -78,7 +78,7 @@ static bool start_region(struct up_regions *r, struct up_region *region, int rep
 }
 
 /* Each call is one more signal, so the second and the third have their usual meaning for the supervisors. */
-static void stop(struct up_regions *r)
+static void stop_regions(struct up_regions *r)
 {
 	r->stopping = true;
 	for (size_t i = 0; i < r->n; i++)
@@ -91,7 +91,7 @@ static void give_up(struct up_regions *r, int code)
 	if (r->stopping)
 		return;
 	r->code = code;
-	stop(r);
+	stop_regions(r);
 }
 
 /* A region is not restarted: whoever stops or kills its supervisor wants to see the others go on without it. */
@@ -194,7 +194,7 @@ static void on_report(struct up_regions *r, struct up_region *region)
 /* --- events */
 
 /* A request is the name of a region.  The new supervisor gets the connection, and reports there. */
-static void on_request(struct up_regions *r)
+static void on_region_request(struct up_regions *r)
 {
 	const struct timeval limit = { .tv_sec = REQUEST_S_MAX };
 	int fd = accept4(r->requests, NULL, NULL, SOCK_CLOEXEC);
@@ -274,7 +274,7 @@ static void on_signal(struct up_regions *r)
 	else if (info.ssi_signo == SIGHUP)
 		on_hup(r);
 	else
-		stop(r);
+		stop_regions(r);
 }
 
 static void run_loop(struct up_regions *r)
@@ -290,7 +290,7 @@ static void run_loop(struct up_regions *r)
 		};
 
 		if (!r->stopping && up_settings_has_hung_up(r->up))
-			stop(r);
+			stop_regions(r);
 		if (poll(p, ARRAY_LEN(p), SETTINGS_STATE_POLL_MS) <= 0)
 			continue;
 		if (p[0].revents != 0)
@@ -300,7 +300,7 @@ static void run_loop(struct up_regions *r)
 		else if (awaited != NULL)
 			on_report(r, awaited);
 		else
-			on_request(r);
+			on_region_request(r);
 	}
 }
 

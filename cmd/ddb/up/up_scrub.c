@@ -21,14 +21,14 @@
 #define RETRY_MS 10000       /* after a run that has failed */
 #define INTERVAL_MS_MIN 1000 /* of ddb-scrub */
 
-static void on_timer(uv_timer_t *t);
+static void on_scrub_timer(uv_timer_t *t);
 
 static void retry_within(struct up *u, uint64_t ms)
 {
 	uint64_t period_ms = uv_timer_get_repeat(&u->scrub_timer);
 
 	if (period_ms > ms)
-		uv_timer_start(&u->scrub_timer, on_timer, ms, period_ms);
+		uv_timer_start(&u->scrub_timer, on_scrub_timer, ms, period_ms);
 }
 
 /* `ddb status` fails while the note exists.  Takes ownership of how. */
@@ -86,7 +86,7 @@ static void exec_scrub(const struct up *u, bool regions)
 	_exit(DDB_EXIT_USAGE);
 }
 
-static void start(struct up *u, bool regions)
+static void start_scrub(struct up *u, bool regions)
 {
 	if (u->scrub > 0 || !u->ready || u->stopping)
 		return;
@@ -101,12 +101,12 @@ static void start(struct up *u, bool regions)
 }
 
 /* One host of the cluster is enough.  When its node is removed, the next takes over. */
-static void on_timer(uv_timer_t *t)
+static void on_scrub_timer(uv_timer_t *t)
 {
 	struct up *u = t->data;
 
 	if (u->cluster.nodes_n > 0 && here_has_addr(u->home, u->cluster.nodes[0].addr))
-		start(u, false);
+		start_scrub(u, false);
 	else
 		forget_failure(u);
 }
@@ -128,7 +128,7 @@ void up_scrub_schedule(struct up *u)
 	uv_timer_stop(&u->scrub_timer);
 	uv_timer_set_repeat(&u->scrub_timer, 0);
 	if (u->scrub_ms > 0)
-		uv_timer_start(&u->scrub_timer, on_timer, period_ms, period_ms);
+		uv_timer_start(&u->scrub_timer, on_scrub_timer, period_ms, period_ms);
 	else
 		forget_failure(u);
 }
@@ -161,7 +161,7 @@ void up_scrub_reap(struct up *u)
 		free(option);
 	}
 	if (!u->scrub_regions && has_peers(u))
-		start(u, true); /* the levels share a lock, so they take turns */
+		start_scrub(u, true); /* the levels share a lock, so they take turns */
 	else
 		forget_failure(u);
 }

@@ -59,7 +59,7 @@ static unsigned number_of(const char *name)
 	return sscanf(name, PREFIX "%9u%n", &number, &used) == 1 && name[used] == '\0' ? number : 0;
 }
 
-static int is_ours(const struct dirent *e)
+static int is_salvage_entry(const struct dirent *e)
 {
 	return strncmp(e->d_name, PREFIX, sizeof PREFIX - 1) == 0;
 }
@@ -128,7 +128,7 @@ static int save_gaps(const char *dir, const struct file_keys *keys, struct bytes
 void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *const *run, size_t n)
 {
 	struct dirent **all = NULL;
-	int found = scandir(s->dir, &all, is_ours, NULL), r;
+	int found = scandir(s->dir, &all, is_salvage_entry, NULL), r;
 	unsigned last = 0;
 	char *dir, *new, *copy;
 
@@ -295,7 +295,7 @@ static void start_checking(struct lsm_salvage *l)
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-static void notify(void *arg)
+static void on_notified(void *arg)
 {
 	(void)arg;
 }
@@ -306,14 +306,14 @@ static bool open_saved(struct lsm *s, struct saved_store *k)
 		k->runs = lsm_open(&(struct lsm_options){ .dir = k->dir,
 		                                          .look = true,
 		                                          .open_max = 16,
-		                                          .notify = notify,
+		                                          .notify = on_notified,
 		                                          .failed = s->o.failed,
 		                                          .arg = s->o.arg });
 	return k->runs != NULL;
 }
 
 /* Is the key in a gap?  *until: the key up to which the answer stays the same. */
-static bool is_lost(const struct saved_store *k, struct bytes key, struct buf *until)
+static bool is_in_gap(const struct saved_store *k, struct bytes key, struct buf *until)
 {
 	struct cur c = cur_of(buf_view(&k->gaps));
 
@@ -345,7 +345,7 @@ static void seek_saved(struct lsm_salvage *l, struct saved_store *k, uint64_t gr
 
 	run_key(&key, space, from);
 	run_key(&l->until, space + 1, BYTES_NONE);
-	lost = is_lost(k, buf_view(&key), &l->until);
+	lost = is_in_gap(k, buf_view(&key), &l->until);
 	if (run_space(buf_view(&l->until)) == space)
 		out->until = run_short_key(buf_view(&l->until));
 	else if (system)
@@ -400,7 +400,7 @@ static bool is_needed(const struct lsm *s)
 void lsm_salvage_open(struct lsm *s)
 {
 	struct dirent **all = NULL;
-	int n = s->o.look ? 0 : scandir(s->dir, &all, is_ours, NULL);
+	int n = s->o.look ? 0 : scandir(s->dir, &all, is_salvage_entry, NULL);
 	bool needed = n > 0 && is_needed(s);
 	struct lsm_salvage *l = needed ? mem_new(sizeof *l) : NULL;
 

@@ -23,7 +23,7 @@ struct worker_compaction {
 };
 
 /* Runs that follow one another in key order are one source. */
-static void add_sources(struct worker_compaction *m)
+static void add_input_runs(struct worker_compaction *m)
 {
 	struct lsm_run *const *run = m->job->input;
 
@@ -52,7 +52,7 @@ void worker_compact_begin(struct worker *w, struct lsm_job *job)
 	m->job = job;
 	m->expected = input_weight(job);
 	merge_iter_init(&m->rows, w->pool, job->from, job->until, false);
-	add_sources(m);
+	add_input_runs(m);
 }
 
 static struct lsm_job *end_compaction(struct worker *w)
@@ -194,7 +194,7 @@ static int measure_piece(struct worker *w, size_t *bytes)
 			return deliver(w);
 		merge_iter_fini(&m->rows);
 		merge_iter_init(&m->rows, w->pool, buf_view(&m->from), BYTES_NONE, false);
-		add_sources(m);
+		add_input_runs(m);
 		*bytes += SEEK_BYTES;
 	}
 	return 0;

@@ -27,7 +27,7 @@ static void begin_space(struct worker_flush *f)
 }
 
 /* The checkpoint: one transaction adds the run to the manifest and advances the applied slots of its groups. */
-static int commit(struct worker *w, const struct lsm_job *job)
+static int commit_checkpoint(struct worker *w, const struct lsm_job *job)
 {
 	const struct lsm_memtable *f = job->frozen;
 
@@ -48,7 +48,7 @@ int worker_flush_begin(struct worker *w, struct lsm_job *job)
 
 	assert(w->flush == NULL);
 	if (memtable_count(rows) == 0) {
-		if (commit(w, job) != 0)
+		if (commit_checkpoint(w, job) != 0)
 			return -1;
 		w->deliver(w->arg, job);
 		return 0;
@@ -90,7 +90,7 @@ static int publish(struct worker *w)
 	made->age = w->next.run++;
 	if (made->bytes < memtable_replaced(job->frozen->rows))
 		made->bytes = memtable_replaced(job->frozen->rows);
-	if (commit(w, job) != 0)
+	if (commit_checkpoint(w, job) != 0)
 		return -1;
 	w->deliver(w->arg, end_flush(w));
 	return 0;

@@ -15,7 +15,7 @@
 #define SUFFIX_NEW "-new"
 
 /* Syncs a complete file and gives it its name.  The name is durable after sync_names. */
-static int publish(struct worker *w, const char *name)
+static int publish_file(struct worker *w, const char *name)
 {
 	char *from = mem_fmt("%s" SUFFIX_NEW, name);
 	int fd = openat(w->fd, from, O_RDONLY | O_CLOEXEC), r = 0;
@@ -69,7 +69,7 @@ static int end_blob(struct worker *w, struct worker_output *r)
 	if (r->blob == NULL)
 		return 0;
 	name = blob_name(r->files[r->nfiles - 1]);
-	rc = blob_finish(r->blob) == 0 ? publish(w, name) : -1;
+	rc = blob_finish(r->blob) == 0 ? publish_file(w, name) : -1;
 	r->blob = NULL;
 	free(name);
 	return rc;
@@ -154,7 +154,7 @@ int worker_output_end(struct worker *w, struct worker_output *r, struct manifest
 	r->info.bytes = worker_output_weight(r);
 	r->info.locked = run_written_locked(r->writer);
 	r->info.high = bytes_copy(buf_view(&r->last));
-	rc = run_finish(r->writer) == 0 && publish(w, r->info.file) == 0 ? sync_names(w) : -1;
+	rc = run_finish(r->writer) == 0 && publish_file(w, r->info.file) == 0 ? sync_names(w) : -1;
 	*out = r->info;
 	reset(r);
 	return rc;

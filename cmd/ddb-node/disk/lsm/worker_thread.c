@@ -61,14 +61,14 @@ struct worker_thread {
 	bool stop, failed;
 };
 
-static void push(struct list *l, struct lsm_job *job)
+static void push_job(struct list *l, struct lsm_job *job)
 {
 	job->next = NULL;
 	*l->end = job;
 	l->end = &job->next;
 }
 
-static struct lsm_job *pop(struct list *l)
+static struct lsm_job *pop_job(struct list *l)
 {
 	struct lsm_job *job = l->first;
 
@@ -82,18 +82,18 @@ static struct lsm_job *pop(struct list *l)
 
 static void free_jobs(struct list *l)
 {
-	for (struct lsm_job *job; (job = pop(l)) != NULL;)
+	for (struct lsm_job *job; (job = pop_job(l)) != NULL;)
 		lsm_job_free(job);
 }
 
-static void deliver(void *arg, struct lsm_job *job)
+static void deliver_job(void *arg, struct lsm_job *job)
 {
 	struct worker_thread *t = arg;
 	bool first;
 
 	pthread_mutex_lock(&t->lock);
 	first = t->done.first == NULL;
-	push(&t->done, job);
+	push_job(&t->done, job);
 	t->queued -= job->bytes;
 	pthread_mutex_unlock(&t->lock);
 	if (first)
@@ -111,7 +111,7 @@ struct worker_thread *worker_thread_new(const char *dir, struct manifest *manife
 		.manifest = manifest,
 		.next = next,
 		.pool = pool,
-		.deliver = deliver,
+		.deliver = deliver_job,
 		.arg = t,
 	};
 	t->wake_us = wake_us;
@@ -192,7 +192,7 @@ static struct lsm_job *wait_for_work(struct worker_thread *t)
 		uint64_t now = clock_us(), until;
 
 		if (t->wake != NULL && now >= t->wake_at) {
-			push(&t->queue, t->wake);
+			push_job(&t->queue, t->wake);
 			t->wake = NULL;
 		}
 		until = next_piece(t, now);
@@ -211,7 +211,7 @@ static struct lsm_job *wait_for_work(struct worker_thread *t)
 		else
 			condvar_wait_us(&t->changed, &t->lock, until - now);
 	}
-	return pop(&t->queue);
+	return pop_job(&t->queue);
 }
 
 /*
@@ -276,7 +276,7 @@ static void fail(struct worker_thread *t)
 	t->failed = true;
 	pthread_mutex_unlock(&t->lock);
 	job->kind = LSM_JOB_FAILED;
-	deliver(t, job);
+	deliver_job(t, job);
 }
 
 static void *thread_main(void *arg)
@@ -349,7 +349,7 @@ void worker_thread_submit(struct worker_thread *t, struct lsm_job *job)
 		t->wake = job;
 		t->wake_at = clock_us() + t->wake_us;
 	} else {
-		push(&t->queue, job);
+		push_job(&t->queue, job);
 	}
 	pthread_cond_signal(&t->changed);
 	pthread_mutex_unlock(&t->lock);

@@ -39,7 +39,7 @@ enum statement {
 	STATEMENTS,
 };
 
-static const char *const sql[STATEMENTS] = {
+static const char *const statement_texts[STATEMENTS] = {
 	[NEXT_PUT] = "UPDATE next SET run = ?1, space = ?2",
 	[RUNS] = "SELECT * FROM run",
 	[RUN_PUT] = "INSERT OR REPLACE INTO run VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)",
@@ -178,8 +178,9 @@ void manifest_close(struct manifest *m)
 /* Ready to bind; NULL after saying why. */
 static sqlite3_stmt *prepared(struct manifest *m, enum statement which)
 {
-	if (m->statement[which] == NULL && sqlite3_prepare_v3(m->db, sql[which], -1, SQLITE_PREPARE_PERSISTENT,
-	                                                      &m->statement[which], NULL) != SQLITE_OK)
+	if (m->statement[which] == NULL &&
+	    sqlite3_prepare_v3(m->db, statement_texts[which], -1, SQLITE_PREPARE_PERSISTENT, &m->statement[which],
+	                       NULL) != SQLITE_OK)
 		manifest_fail(m, "prepare");
 	return m->statement[which];
 }

@@ -39,40 +39,40 @@ struct old_store_walk {
 	bool over;
 };
 
-static int damaged(const struct old_store *s, const char *what)
+static int store_damaged(const struct old_store *s, const char *what)
 {
 	return run_damaged(s->path, what, s->read_only);
 }
 
-static int fail(const struct old_store *s, const char *what)
+static int fail_store(const struct old_store *s, const char *what)
 {
 	int err = sqlite3_system_errno(s->db), code = sqlite3_errcode(s->db);
 
 	if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB)
-		return damaged(s, what);
+		return store_damaged(s, what);
 	log_err("%s: %s: %s%s%s", s->path, what, sqlite3_errmsg(s->db), err != 0 ? ": " : "",
 	        err != 0 ? strerror(err) : "");
 	return -1;
 }
 
-static sqlite3_stmt *prepare(struct old_store *s, const char *text)
+static sqlite3_stmt *prepare_query(struct old_store *s, const char *text)
 {
 	sqlite3_stmt *st = NULL;
 
 	if (sqlite3_prepare_v2(s->db, text, -1, &st, NULL) != SQLITE_OK)
-		fail(s, "the schema");
+		fail_store(s, "the schema");
 	return st;
 }
 
-static int query_number(struct old_store *s, const char *query, int64_t *out)
+static int read_number(struct old_store *s, const char *query, int64_t *out)
 {
-	sqlite3_stmt *st = prepare(s, query);
+	sqlite3_stmt *st = prepare_query(s, query);
 	int rc = st != NULL ? sqlite3_step(st) : SQLITE_ERROR, r = rc == SQLITE_ROW ? 0 : -1;
 
 	if (r == 0)
 		*out = sqlite3_column_int64(st, 0);
 	else if (st != NULL)
-		r = rc == SQLITE_DONE ? damaged(s, query) : fail(s, query);
+		r = rc == SQLITE_DONE ? store_damaged(s, query) : fail_store(s, query);
 	sqlite3_finalize(st);
 	return r;
 }
@@ -84,11 +84,11 @@ static int open_db(struct old_store *s, enum sql_use use)
 	int64_t id;
 
 	if (sql_open(s->path, use, &s->db) != SQLITE_OK)
-		return fail(s, "the header");
+		return fail_store(s, "the header");
 	if (sqlite3_exec(s->db, "PRAGMA locking_mode=EXCLUSIVE", NULL, NULL, NULL) != SQLITE_OK)
-		return fail(s, "the header");
-	if (query_number(s, "PRAGMA application_id", &id) != 0 ||
-	    query_number(s, "PRAGMA user_version", &s->version) != 0)
+		return fail_store(s, "the header");
+	if (read_number(s, "PRAGMA application_id", &id) != 0 ||
+	    read_number(s, "PRAGMA user_version", &s->version) != 0)
 		return -1;
 	if (id == APPLICATION_ID && s->version >= 1 && s->version <= OLD_STORE_VERSION)
 		return 0;
@@ -108,7 +108,7 @@ int old_store_settle(const char *path)
 	if (access(wal, F_OK) == 0) {
 		r = open_db(s, SQL_WRITE);
 		if (r == 0)
-			r = query_number(s, "PRAGMA wal_checkpoint(TRUNCATE)", &busy);
+			r = read_number(s, "PRAGMA wal_checkpoint(TRUNCATE)", &busy);
 		if (r == 0 && busy != 0) {
 			log_err("%s: another program has it open", path);
 			r = -1;
@@ -134,7 +134,7 @@ struct old_store *old_store_open(const char *path, bool read_only)
 	r = open_db(s, SQL_IMMUTABLE);
 	sqlite3_snprintf(sizeof text, text, "PRAGMA mmap_size=%llu; PRAGMA cache_size=-%d", MMAP_BYTES, CACHE_KB);
 	if (r == 0 && sqlite3_exec(s->db, text, NULL, NULL, NULL) == SQLITE_OK) {
-		s->get = prepare(s, "SELECT val FROM kv WHERE key = ?1");
+		s->get = prepare_query(s, "SELECT val FROM kv WHERE key = ?1");
 		if (s->get != NULL)
 			return s;
 	}
@@ -157,7 +157,7 @@ void old_store_close(struct old_store *s)
 
 int old_store_meta(struct old_store *s, struct store_meta *out)
 {
-	sqlite3_stmt *st = prepare(
+	sqlite3_stmt *st = prepare_query(
 		s,
 		s->version < 3
 			? "SELECT applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, x'' FROM meta"
@@ -168,9 +168,9 @@ int old_store_meta(struct old_store *s, struct store_meta *out)
 	if (st == NULL)
 		return -1;
 	if (rc != SQLITE_ROW)
-		r = rc == SQLITE_DONE ? damaged(s, "meta") : fail(s, "meta");
+		r = rc == SQLITE_DONE ? store_damaged(s, "meta") : fail_store(s, "meta");
 	else if (!sql_meta_column(st, 0, true, out))
-		r = damaged(s, "meta");
+		r = store_damaged(s, "meta");
 	sqlite3_finalize(st);
 	return r;
 }
@@ -203,9 +203,9 @@ int old_store_get(struct old_store *s, struct bytes key, struct buf *row)
 	sql_bind(s->get, 1, key);
 	rc = sqlite3_step(s->get);
 	if (rc == SQLITE_ROW)
-		r = open_row(key, sql_column(s->get, 0), row) ? 1 : damaged(s, "a row");
+		r = open_row(key, sql_column(s->get, 0), row) ? 1 : store_damaged(s, "a row");
 	else if (rc != SQLITE_DONE)
-		r = fail(s, "a page");
+		r = fail_store(s, "a page");
 	sqlite3_reset(s->get);
 	return r;
 }
@@ -217,13 +217,13 @@ int old_store_locked(struct old_store *s, void (*each)(void *arg, struct bytes k
 
 	if (s->version < 2)
 		return 0;
-	st = prepare(s, "SELECT key FROM locks ORDER BY key");
+	st = prepare_query(s, "SELECT key FROM locks ORDER BY key");
 	if (st == NULL)
 		return -1;
 	while ((rc = sqlite3_step(st)) == SQLITE_ROW)
 		each(arg, sql_column(st, 0));
 	if (rc != SQLITE_DONE)
-		fail(s, "the table of locks");
+		fail_store(s, "the table of locks");
 	sqlite3_finalize(st);
 	return rc == SQLITE_DONE ? 0 : -1;
 }
@@ -233,9 +233,9 @@ struct old_store_walk *old_store_seek(struct old_store *s, struct bytes from, bo
 	struct old_store_walk *w = mem_new(sizeof *w);
 
 	w->store = s;
-	w->rows = prepare(s, !reverse     ? "SELECT key, val FROM kv WHERE key >= ?1 ORDER BY key"
-	                     : from.n > 0 ? "SELECT key, val FROM kv WHERE key <= ?1 ORDER BY key DESC"
-	                                  : "SELECT key, val FROM kv ORDER BY key DESC");
+	w->rows = prepare_query(s, !reverse     ? "SELECT key, val FROM kv WHERE key >= ?1 ORDER BY key"
+	                           : from.n > 0 ? "SELECT key, val FROM kv WHERE key <= ?1 ORDER BY key DESC"
+	                                        : "SELECT key, val FROM kv ORDER BY key DESC");
 	if (w->rows == NULL) {
 		free(w);
 		return NULL;
@@ -255,11 +255,11 @@ int old_store_next(struct old_store_walk *w, struct bytes *key, struct bytes *ro
 	if (rc == SQLITE_DONE)
 		return 0;
 	if (rc != SQLITE_ROW)
-		return fail(w->store, "a page");
+		return fail_store(w->store, "a page");
 	*key = sql_column(w->rows, 0);
 	buf_clear(&w->row);
 	if (!open_row(*key, sql_column(w->rows, 1), &w->row))
-		return damaged(w->store, "a row");
+		return store_damaged(w->store, "a row");
 	*row = buf_view(&w->row);
 	return 1;
 }

@@ -64,7 +64,7 @@ static int damaged(const struct sql_run *r, const char *what)
 	return run_damaged(r->path, what, r->read_only);
 }
 
-static int fail(const struct sql_run *r, const char *what)
+static int fail_read(const struct sql_run *r, const char *what)
 {
 	int err = r->db != NULL ? sqlite3_system_errno(r->db) : 0,
 	    code = r->db != NULL ? sqlite3_errcode(r->db) : SQLITE_NOMEM;
@@ -90,7 +90,7 @@ static sqlite3_stmt *prepare(const struct sql_run *r, const char *text)
 	sqlite3_stmt *s = NULL;
 
 	if (sqlite3_prepare_v3(r->db, text, -1, SQLITE_PREPARE_PERSISTENT, &s, NULL) != SQLITE_OK)
-		fail(r, "the schema");
+		fail_read(r, "the schema");
 	return s;
 }
 
@@ -109,7 +109,7 @@ static int load_summary(struct sql_run *r)
 		             ? 0
 		             : damaged(r, "the summary");
 	} else if (s != NULL) {
-		ok = rc == SQLITE_DONE ? damaged(r, "the summary") : fail(r, "the summary");
+		ok = rc == SQLITE_DONE ? damaged(r, "the summary") : fail_read(r, "the summary");
 	}
 	sqlite3_finalize(s);
 	return ok;
@@ -133,13 +133,13 @@ static int load_collections(struct sql_run *r)
 		             : damaged(r, "the filter of partition keys");
 	} else if (s != NULL) {
 		ok = rc == SQLITE_DONE ? damaged(r, "the filter of partition keys")
-		                       : fail(r, "the filter of partition keys");
+		                       : fail_read(r, "the filter of partition keys");
 	}
 	sqlite3_finalize(s);
 	return ok;
 }
 
-static int set_up(struct sql_run *r)
+static int set_up_reader(struct sql_run *r)
 {
 	int rc = sql_open(r->path, SQL_IMMUTABLE, &r->db);
 	char text[128];
@@ -149,7 +149,7 @@ static int set_up(struct sql_run *r)
 	                 r->read_only ? 0 : MMAP_BYTES, CACHE_KB);
 	if (rc != SQLITE_OK || sqlite3_exec(r->db, text, NULL, NULL, NULL) != SQLITE_OK ||
 	    sqlite3_exec(r->db, STAY, NULL, NULL, NULL) != SQLITE_OK)
-		return fail(r, "the header");
+		return fail_read(r, "the header");
 	r->find = prepare(r, "SELECT number, data FROM block WHERE number = "
 	                     "(SELECT number FROM place WHERE first <= ?1 ORDER BY first DESC LIMIT 1)");
 	if (r->find == NULL || load_summary(r) != 0)
@@ -166,7 +166,7 @@ struct sql_run *sql_run_open(const char *path, uint64_t number, bool read_only)
 	r->path = mem_str(path);
 	r->read_only = read_only;
 	r->number = number;
-	if ((err != 0 ? fail_fault(r, "open", err) : set_up(r)) == 0)
+	if ((err != 0 ? fail_fault(r, "open", err) : set_up_reader(r)) == 0)
 		return r;
 	sql_run_close(r);
 	return NULL;
@@ -227,7 +227,7 @@ static int find_block(struct sql_run *r, struct bytes key, uint64_t *number, str
 	sql_bind(r->find, 1, key);
 	rc = sqlite3_step(r->find);
 	if (rc != SQLITE_ROW)
-		return rc == SQLITE_DONE ? damaged(r, "the index") : fail(r, "the index");
+		return rc == SQLITE_DONE ? damaged(r, "the index") : fail_read(r, "the index");
 	*number = (uint64_t)sqlite3_column_int64(r->find, 0);
 	if (!block_open(sql_column(r->find, 1), r->number, *number, out))
 		return damaged(r, "a block");
@@ -315,7 +315,7 @@ int sql_run_worth(struct sql_run *r, struct bytes key, uint64_t hash, struct sto
 		return 0;
 	if (r->old == NULL && r->worths == NULL &&
 	    sqlite3_blob_open(r->db, "main", "worth", "slots", 1, 0, &r->worths) != SQLITE_OK)
-		return fail(r, "the table of sizes");
+		return fail_read(r, "the table of sizes");
 	slots = r->old == NULL ? (uint64_t)sqlite3_blob_bytes(r->worths) / RUN_WORTH_BYTES : 0;
 	if (slots == 0)
 		return read_worth(r, key, hash, out);
@@ -325,7 +325,7 @@ int sql_run_worth(struct sql_run *r, struct bytes key, uint64_t hash, struct sto
 
 		if (sqlite3_blob_read(r->worths, slot, (int)(n * RUN_WORTH_BYTES), (int)(at * RUN_WORTH_BYTES)) !=
 		    SQLITE_OK)
-			return fail(r, "the table of sizes");
+			return fail_read(r, "the table of sizes");
 		for (uint64_t i = 0; i < n; i++) {
 			uint32_t tag = load_u32(slot + i * RUN_WORTH_BYTES),
 				 worth = load_u32(slot + i * RUN_WORTH_BYTES + 4);
@@ -427,7 +427,7 @@ static int select_block(struct sql_run_walk *w, struct block *out)
 	sqlite3_bind_int64(w->read, 1, (int64_t)w->next);
 	rc = sqlite3_step(w->read);
 	if (rc != SQLITE_ROW)
-		return rc == SQLITE_DONE ? damaged(r, "the table of blocks") : fail(r, "the table of blocks");
+		return rc == SQLITE_DONE ? damaged(r, "the table of blocks") : fail_read(r, "the table of blocks");
 	return block_open(sql_column(w->read, 0), r->number, w->next, out) ? 0 : damaged(r, "a block");
 }
 
@@ -547,7 +547,7 @@ int sql_run_check(struct sql_run *r, void (*each)(void *arg, struct bytes from, 
 		sqlite3_reset(w->read);
 		sqlite3_bind_int64(w->read, 1, (int64_t)number);
 		if (sqlite3_step(w->read) != SQLITE_ROW) {
-			rc = fail(r, "the table of blocks");
+			rc = fail_read(r, "the table of blocks");
 		} else if (!block_open(sql_column(w->read, 0), r->number, number, &b)) {
 			damaged = true; /* up to the first key of the next good one */
 		} else {

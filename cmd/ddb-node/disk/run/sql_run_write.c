@@ -35,7 +35,7 @@ struct sql_run_writer {
 	size_t cap;
 };
 
-static int fail(const struct sql_run_writer *w, const char *what)
+static int fail_write(const struct sql_run_writer *w, const char *what)
 {
 	errno = sqlite3_errcode(w->db) == SQLITE_FULL ? ENOSPC : sqlite3_system_errno(w->db);
 	log_err("%s: %s: %s%s%s", w->path, what, sqlite3_errmsg(w->db), errno != 0 ? ": " : "",
@@ -45,15 +45,15 @@ static int fail(const struct sql_run_writer *w, const char *what)
 
 static int exec(struct sql_run_writer *w, const char *text)
 {
-	return sqlite3_exec(w->db, text, NULL, NULL, NULL) == SQLITE_OK ? 0 : fail(w, "write");
+	return sqlite3_exec(w->db, text, NULL, NULL, NULL) == SQLITE_OK ? 0 : fail_write(w, "write");
 }
 
-static sqlite3_stmt *prepare(struct sql_run_writer *w, const char *text)
+static sqlite3_stmt *prepare_write(struct sql_run_writer *w, const char *text)
 {
 	sqlite3_stmt *s = NULL;
 
 	if (sqlite3_prepare_v3(w->db, text, -1, SQLITE_PREPARE_PERSISTENT, &s, NULL) != SQLITE_OK)
-		fail(w, "write");
+		fail_write(w, "write");
 	return s;
 }
 
@@ -62,7 +62,7 @@ static int step(struct sql_run_writer *w, sqlite3_stmt *s)
 	int rc = sqlite3_step(s);
 
 	sqlite3_reset(s);
-	return rc == SQLITE_DONE ? 0 : fail(w, "write");
+	return rc == SQLITE_DONE ? 0 : fail_write(w, "write");
 }
 
 /*
@@ -94,7 +94,7 @@ struct sql_run_writer *sql_run_create(const char *path, uint64_t number, uint64_
 	                 "PRAGMA page_size=%d; PRAGMA application_id=%d; PRAGMA user_version=%d; PRAGMA cache_size=-%d",
 	                 (int)page_bytes(bytes, row_bytes), RUN_APPLICATION_ID, RUN_VERSION, CACHE_KB);
 	if (sql_open(path, SQL_CREATE, &w->db) != SQLITE_OK) {
-		fail(w, "create");
+		fail_write(w, "create");
 	} else if (exec(w, text) == 0 &&
 	           exec(w, "BEGIN;"
 	                   "CREATE TABLE block (number INTEGER PRIMARY KEY, data BLOB NOT NULL);"
@@ -104,8 +104,8 @@ struct sql_run_writer *sql_run_create(const char *path, uint64_t number, uint64_
 	                   "CREATE TABLE collection (filter BLOB NOT NULL, sum INTEGER NOT NULL);"
 	                   "CREATE TABLE summary (blocks INTEGER NOT NULL, filter BLOB NOT NULL, locked BLOB NOT NULL,"
 	                   " sum INTEGER NOT NULL);") == 0) {
-		w->put_block = prepare(w, "INSERT INTO block VALUES (?1, ?2)");
-		w->put_place = prepare(w, "INSERT INTO place VALUES (?1, ?2)");
+		w->put_block = prepare_write(w, "INSERT INTO block VALUES (?1, ?2)");
+		w->put_place = prepare_write(w, "INSERT INTO place VALUES (?1, ?2)");
 		if (w->put_block != NULL && w->put_place != NULL)
 			return w;
 	}
@@ -196,7 +196,7 @@ static void filter_add(uint8_t *bits, uint64_t nbits, uint64_t h)
 
 static int put_blob(struct sql_run_writer *w, const char *insert, struct bytes blob)
 {
-	sqlite3_stmt *s = prepare(w, insert);
+	sqlite3_stmt *s = prepare_write(w, insert);
 	int r;
 
 	if (s == NULL)
@@ -247,7 +247,7 @@ static struct bytes filter_of(const uint64_t *hashes, uint64_t n)
 static int put_collections(struct sql_run_writer *w)
 {
 	struct bytes filter = filter_of(w->collections, w->ncollections);
-	sqlite3_stmt *s = prepare(w, "INSERT INTO collection VALUES (?1, ?2)");
+	sqlite3_stmt *s = prepare_write(w, "INSERT INTO collection VALUES (?1, ?2)");
 	int r = -1;
 
 	if (s != NULL) {
@@ -263,7 +263,7 @@ static int put_collections(struct sql_run_writer *w)
 static int put_summary(struct sql_run_writer *w)
 {
 	struct bytes filter = filter_of(w->hashes, w->rows);
-	sqlite3_stmt *s = prepare(w, "INSERT INTO summary VALUES (?1, ?2, ?3, ?4)");
+	sqlite3_stmt *s = prepare_write(w, "INSERT INTO summary VALUES (?1, ?2, ?3, ?4)");
 	int r = -1;
 
 	if (s != NULL) {
@@ -289,7 +289,7 @@ int sql_run_finish(struct sql_run_writer *w)
 	            ? exec(w, "COMMIT")
 	            : -1;
 	if (r == 0 && run_sums_put(w->db, w->number) != SQLITE_OK)
-		r = fail(w, "checksums");
+		r = fail_write(w, "checksums");
 	sql_run_abort(w);
 	return r;
 }

@@ -156,7 +156,7 @@ void sst_walk_ahead(struct sst_walk *w)
 		fetch_ahead(w->sst->file, ahead_from(w, i));
 }
 
-static int read_stored(struct sst_walk *w, struct fetch_range block)
+static int walk_read_stored(struct sst_walk *w, struct fetch_range block)
 {
 	struct fetch_range want = ahead_from(w, w->next), got;
 	int rc;
@@ -177,7 +177,7 @@ static int read_stored(struct sst_walk *w, struct fetch_range block)
 /* --- rows --------------------------------------------------------------------------------------------------------- */
 
 /* The caller holds *out.  Of a client's scan only the first block is cached, which a short scan may read again. */
-static int get_block(struct sst_walk *w, struct fetch_range r, struct cache_item **out)
+static int walk_get_block(struct sst_walk *w, struct fetch_range r, struct cache_item **out)
 {
 	struct sst *t = w->sst;
 	bool background = fetch_is_background(t->context->fetcher), keep = w->narrow || (!background && w->taken == 0);
@@ -187,7 +187,7 @@ static int get_block(struct sst_walk *w, struct fetch_range r, struct cache_item
 	*out = w->narrow || !background ? cache_find(t->context->cache, &t->owner, r.at, keep) : NULL;
 	if (*out != NULL)
 		return 0;
-	rc = r.n > 0 && fetch_covers(w->valid, r) ? 0 : read_stored(w, r);
+	rc = r.n > 0 && fetch_covers(w->valid, r) ? 0 : walk_read_stored(w, r);
 	if (rc != 0)
 		return rc;
 	*out = sst_unpack(t, (struct bytes){ w->stored.p + (r.at - w->stored_at), r.n }, r.at, &kind);
@@ -220,7 +220,7 @@ static int next_block(struct sst_walk *w)
 {
 	struct fetch_range r = sst_index_range(&w->page, w->next, w->next);
 	struct cache_item *block;
-	int rc = get_block(w, r, &block);
+	int rc = walk_get_block(w, r, &block);
 
 	if (rc != 0)
 		return rc;

@@ -112,7 +112,8 @@ void marks_forgive(struct node *n)
 
 /* --- records ------------------------------------------------------------------------------------------------------ */
 
-static uint64_t append(struct node *n, uint32_t incarnation, uint64_t position, const struct msg_start *v, size_t count)
+static uint64_t append_mark(struct node *n, uint32_t incarnation, uint64_t position, const struct msg_start *v,
+                            size_t count)
 {
 	struct buf b = { 0 };
 	uint64_t at;
@@ -127,14 +128,14 @@ static void log_starts(struct node *n)
 {
 	struct marks *k = &n->marks;
 
-	k->record = append(n, n->self, wal_end(n->wal), k->start, k->nstarts);
+	k->record = append_mark(n, n->self, wal_end(n->wal), k->start, k->nstarts);
 	if (k->start_end == 0)
 		k->start_end = wal_end(n->wal);
 }
 
 static void log_peer(struct node *n, struct marks_peer *p)
 {
-	p->record = append(n, p->replica, p->seen.position, p->seen.start, p->seen.n);
+	p->record = append_mark(n, p->replica, p->seen.position, p->seen.start, p->seen.n);
 	p->unlogged = false;
 }
 

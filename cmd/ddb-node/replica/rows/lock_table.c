@@ -25,7 +25,7 @@ size_t lock_table_count(const struct lock_table *h)
 	return HASH_COUNT(h->keys);
 }
 
-static struct lock_table_key *find(const struct lock_table *h, struct bytes key)
+static struct lock_table_key *find_lock(const struct lock_table *h, struct bytes key)
 {
 	struct lock_table_key *k = NULL;
 
@@ -36,7 +36,7 @@ static struct lock_table_key *find(const struct lock_table *h, struct bytes key)
 
 bool lock_table_has(const struct lock_table *h, struct bytes key)
 {
-	return find(h, key) != NULL;
+	return find_lock(h, key) != NULL;
 }
 
 static void unlink_key(struct lock_table *h, struct lock_table_key *k)
@@ -56,7 +56,7 @@ static void link_as_fresh(struct lock_table *h, struct lock_table_key *k, uint64
 
 void lock_table_add(struct lock_table *h, struct bytes key, struct bytes txid, uint64_t now)
 {
-	struct lock_table_key *k = find(h, key);
+	struct lock_table_key *k = find_lock(h, key);
 
 	assert(txid.n == TX_LOCK_TXID_N);
 	if (k == NULL) {
@@ -75,7 +75,7 @@ void lock_table_add(struct lock_table *h, struct bytes key, struct bytes txid, u
 
 void lock_table_release(struct lock_table *h, struct bytes key, uint64_t slot)
 {
-	struct lock_table_key *k = find(h, key);
+	struct lock_table_key *k = find_lock(h, key);
 
 	if (k == NULL)
 		return;

@@ -33,7 +33,7 @@ bool resident_is(struct bytes key)
 }
 
 /* *at: where the row is, or belongs. */
-static bool find(const struct resident *r, enum system_row_kind kind, uint64_t of, size_t *at)
+static bool find_resident(const struct resident *r, enum system_row_kind kind, uint64_t of, size_t *at)
 {
 	size_t i = 0;
 
@@ -49,7 +49,7 @@ struct bytes resident_get(const struct resident *r, struct bytes key)
 	enum system_row_kind kind = system_row_kind(key, &of);
 	size_t at;
 
-	return find(r, kind, of, &at) ? r->v[at].row : BYTES_NONE;
+	return find_resident(r, kind, of, &at) ? r->v[at].row : BYTES_NONE;
 }
 
 void resident_put(struct resident *r, struct bytes key, struct bytes row)
@@ -60,7 +60,7 @@ void resident_put(struct resident *r, struct bytes key, struct bytes row)
 
 	if (!is_kept(kind))
 		return;
-	if (find(r, kind, of, &at)) {
+	if (find_resident(r, kind, of, &at)) {
 		free((void *)r->v[at].row.p);
 		r->n--;
 		memmove(r->v + at, r->v + at + 1, (r->n - at) * sizeof *r->v);

@@ -5,7 +5,7 @@
 #include "service/index/index_stream_impl.h"
 #include "service/index/indexes.h"
 
-static void drop_first(struct index_stream *f)
+static void drop_first_waiter(struct index_stream *f)
 {
 	struct asking *a = STAILQ_FIRST(&f->asking);
 
@@ -17,12 +17,12 @@ static void drop_first(struct index_stream *f)
 void index_stream_wait_forget(struct index_stream *f)
 {
 	while (f->nasking > 0)
-		drop_first(f);
+		drop_first_waiter(f);
 }
 
 void index_stream_wait_refuse(struct node *n, struct group *g, struct index_stream *f)
 {
-	for (const struct asking *a; (a = STAILQ_FIRST(&f->asking)) != NULL; drop_first(f))
+	for (const struct asking *a; (a = STAILQ_FIRST(&f->asking)) != NULL; drop_first_waiter(f))
 		if (a->child == 0)
 			reply_refuse(n, g, a->conn, a->rid, MSG_done, RESULT_NOT_LEADER, NULL);
 }
@@ -48,7 +48,7 @@ void index_stream_wait_answer(struct node *n, struct group *g, struct index_stre
 
 	while ((a = STAILQ_FIRST(&f->asking)) != NULL && index_stream_knows(n, g, a->time)) {
 		answer_waiter(n, g, a);
-		drop_first(f);
+		drop_first_waiter(f);
 	}
 }
 

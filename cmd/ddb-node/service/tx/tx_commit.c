@@ -6,7 +6,7 @@
 #include "service/index/indexes.h"
 #include "service/tx/tx_ops.h"
 
-static const char malformed[] = "malformed request";
+static const char malformed_commit[] = "malformed request";
 static const char damaged[] = "a stored row is malformed";
 
 static bool has_level(struct node *n)
@@ -79,7 +79,7 @@ void tx_commit(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	enum result r;
 
 	if (!msg_get_tx_commit(body, &m, MSG_VERSION) || m.attempt == 0) {
-		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, malformed);
+		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, malformed_commit);
 		return;
 	}
 	g = service_route(n, conn, rid, MSG_tx_prepared, m.group, m.table, m.schema);
@@ -158,7 +158,7 @@ void tx_inquire(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct group *g;
 
 	if (!msg_get_tx_inquire(body, &m, MSG_VERSION) || m.attempt == 0) {
-		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, malformed);
+		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, malformed_commit);
 		return;
 	}
 	g = replica_find(n, m.group);

@@ -12,7 +12,7 @@ static void add_paths(struct gate_values *v, const struct expr_ast *a)
 			gate_values_add(v, a->steps[a->nodes[i].step].name);
 }
 
-static void add_attributes(struct gate_values *v, const struct partiql *s)
+static void add_statement_attributes(struct gate_values *v, const struct partiql *s)
 {
 	gate_values_add_names(v, s->item);
 	add_paths(v, &s->where);
@@ -59,7 +59,7 @@ static bool add_values(struct gate_values *v, enum iam_key key, struct partiql *
 	bool of_key = gate_values_is_key(key);
 
 	if (key == IAM_KEY_ATTRIBUTES)
-		add_attributes(v, s);
+		add_statement_attributes(v, s);
 	else if (s->kind == PARTIQL_SELECT && (of_key || key == IAM_KEY_FULL_TABLE_SCAN))
 		return add_plan(v, key, s, err);
 	else if (s->kind == PARTIQL_EXISTS && key == IAM_KEY_FULL_TABLE_SCAN)
@@ -83,7 +83,7 @@ static void statement_values(struct gate_values *v, enum iam_key key, void *give
 }
 
 /* An EXISTS that fails may return the whole item, whatever it selects. */
-static struct bytes select_of(const struct partiql *s, const struct op_partiql_given *given)
+static struct bytes select_of_statement(const struct partiql *s, const struct op_partiql_given *given)
 {
 	if (s->what.actions_n > 0 && !(s->kind == PARTIQL_EXISTS && given->return_item))
 		return BYTES_LIT("SPECIFIC_ATTRIBUTES");
@@ -108,7 +108,7 @@ static void need_statement(struct api_req *q, const struct partiql *s, struct op
 		               .refusal = q->m[API_STATEMENTS].given ? &given->refusal : NULL };
 
 	if (n.action == IAM_PARTIQL_SELECT)
-		n.select = select_of(s, given);
+		n.select = select_of_statement(s, given);
 	if (s->kind != PARTIQL_SELECT)
 		n.returns = bytes_str(s->returns != NULL            ? s->returns
 		                      : in_tx && given->return_item ? "ALL_OLD"

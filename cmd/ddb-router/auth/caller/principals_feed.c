@@ -201,7 +201,7 @@ static void send_read(struct principals_feed *f)
 	buf_fini(&body);
 }
 
-static void on_table(void *renew, struct bytes name, uint64_t version)
+static void on_table_version(void *renew, struct bytes name, uint64_t version)
 {
 	if (name.n > 0)
 		route_renew_table(renew, name, version);
@@ -218,7 +218,7 @@ struct principals_feed *principals_feed_open(const struct principals_feed_option
 	f->o = *o;
 	f->principals = o->router->principals;
 	f->renew = route_renew_new(o->router);
-	principals_on_table(f->principals, on_table, f->renew);
+	principals_on_table(f->principals, on_table_version, f->renew);
 	f->trouble = (struct trouble){ .kind = "keys", .home = o->daemon->home };
 	f->heard_at = clock_ms();
 	uv_timer_init(&o->daemon->loop, &f->search);

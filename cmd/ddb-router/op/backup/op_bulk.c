@@ -47,7 +47,7 @@ static const uint16_t output[] = {
 static const enum api_member of_bucket[] = { API_S3_OWNER, API_S3_BUCKET, API_S3_KEY_PREFIX };
 
 enum { ERRORS, CONDITIONS, TYPES };
-static const char *const types[TYPES] = { "ERROR", "CONDITION_CHECK_FAILURE" };
+static const char *const report_types[TYPES] = { "ERROR", "CONDITION_CHECK_FAILURE" };
 
 struct bulk {
 	struct api_value other[ARRAY_LEN(of_bucket)];
@@ -88,9 +88,9 @@ static enum djson_result read_types(struct bulk *b, struct json_read *r, struct 
 
 		if (api_read_string(r, &s, &given, e) != DJSON_OK)
 			return e->result;
-		if (bytes_is(s, types[ERRORS]))
+		if (bytes_is(s, report_types[ERRORS]))
 			b->has[ERRORS] = true;
-		else if (bytes_is(s, types[CONDITIONS]))
+		else if (bytes_is(s, report_types[CONDITIONS]))
 			b->has[CONDITIONS] = true;
 		else
 			b->has_unknown = true;
@@ -193,7 +193,7 @@ static const char *status_of(struct bytes job)
 	return bytes_is(status, "CANCELLING") ? "CANCELLING" : "IN_PROGRESS";
 }
 
-static void write_summary(struct json_write *w, struct bytes job)
+static void write_job_summary(struct json_write *w, struct bytes job)
 {
 	static const struct op_job_member members[] = {
 		{ "BulkOperationArn", "BulkOperationArn", OP_JOB_VALUE },
@@ -227,7 +227,7 @@ static void write_configuration(struct json_write *w, struct bytes job, const ch
 }
 
 /* A list of one object: the table's name, and the attributes of `more`, an item, or else the table's id. */
-static void write_table(struct json_write *w, const char *as, struct bytes job, struct bytes more)
+static void write_job_table(struct json_write *w, const char *as, struct bytes job, struct bytes more)
 {
 	struct bytes name;
 	struct value v;
@@ -253,9 +253,9 @@ static void write_description(struct json_write *w, struct bytes job)
 	};
 	struct value usage;
 
-	write_summary(w, job);
+	write_job_summary(w, job);
 	op_job_write(w, job, members, ARRAY_LEN(members));
-	write_table(w, "TableDetails", job, BYTES_NONE);
+	write_job_table(w, "TableDetails", job, BYTES_NONE);
 	write_configuration(w, job, "Input", "InputS3Configuration");
 	write_configuration(w, job, "Output", "OutputS3Configuration");
 	if (api_admin_u64(job, "MaxUnits") > 0)
@@ -264,7 +264,7 @@ static void write_description(struct json_write *w, struct bytes job)
 	json_put_u64(w, "FailedItemCount", api_admin_u64(job, "Errors"));
 	json_put_u64(w, "ProcessedInputBytes", api_admin_u64(job, "Bytes"));
 	if (item_get(job, BYTES_LIT("Usage"), &usage) && usage.tag == ITEM_M)
-		write_table(w, "BulkOperationUsage", job, usage.body);
+		write_job_table(w, "BulkOperationUsage", job, usage.body);
 }
 
 /* api_archive_ok, with the errors of these operations. */
@@ -282,7 +282,7 @@ static bool is_answered(struct api_req *q, enum result result, const struct msg_
 	return false;
 }
 
-static void answer_description(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_job(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct json_write *w;
 
@@ -300,7 +300,7 @@ void op_bulk_describe(struct api_req *q)
 	struct bytes id;
 
 	if (op_bulk_id(q, &id))
-		api_archive(q, "bulk-get", q->m[API_BULK_ARN].s, BYTES_NONE, 0, answer_description);
+		api_archive(q, "bulk-get", q->m[API_BULK_ARN].s, BYTES_NONE, 0, answer_job);
 }
 
 static void answer_cancellation(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -323,9 +323,9 @@ void op_bulk_cancel(struct api_req *q)
 		api_archive(q, "bulk-cancel", q->m[API_BULK_ARN].s, BYTES_NONE, 0, answer_cancellation);
 }
 
-static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_jobs(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	op_job_listed(q, result, m, "BulkOperationsSummaryList", "BulkOperationArn", write_summary);
+	op_job_listed(q, result, m, "BulkOperationsSummaryList", "BulkOperationArn", write_job_summary);
 }
 
 void op_bulk_list(struct api_req *q)
@@ -333,7 +333,7 @@ void op_bulk_list(struct api_req *q)
 	if (!q->m[API_MAX_RESULTS].given)
 		q->m[API_MAX_RESULTS] = (struct api_value){ .given = true, .i = LIST_DEFAULT };
 	if (op_job_list_ok(q))
-		op_job_list(q, "bulk-list", API_MAX_RESULTS, BYTES_NONE, answer_list);
+		op_job_list(q, "bulk-list", API_MAX_RESULTS, BYTES_NONE, answer_jobs);
 }
 
 /* --- starting ----------------------------------------------------------------------------------------------------- */
@@ -376,7 +376,7 @@ static void build_request(struct api_req *q, struct item_build *b, struct bytes 
 	attr_put_open(b, "Types", ITEM_L);
 	for (size_t i = 0; i < TYPES; i++)
 		if (bulk_of(q)->has[i])
-			item_build_s(b, bytes_str(types[i]));
+			item_build_s(b, bytes_str(report_types[i]));
 	item_build_close(b);
 	item_build_close(b);
 	item_build_close(b);
@@ -431,7 +431,7 @@ static void on_table_described(struct api_req *q, enum result result, const stru
 		return;
 	}
 	build_request(q, &q->item, m->body);
-	api_archive(q, "bulk-create", name, item_build_view(&q->item), 0, answer_description);
+	api_archive(q, "bulk-create", name, item_build_view(&q->item), 0, answer_job);
 }
 
 void op_bulk_start(struct api_req *q)

@@ -99,7 +99,7 @@ static void write_defaults(struct json_write *w, struct bytes export)
 		json_put_str(w, "S3SseAlgorithm", api_admin_string(export, "SseKey").n > 0 ? "KMS" : "AES256");
 }
 
-static void answer_description(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_export(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	static const struct op_job_member members[] = {
 		{ "ExportArn", "ExportArn", OP_JOB_VALUE },
@@ -140,10 +140,10 @@ static void answer_description(struct api_req *q, enum result result, const stru
 void op_export_describe(struct api_req *q)
 {
 	if (op_job_arn_ok(q, q->m[API_EXPORT_ARN].s, "export", "Export"))
-		api_archive(q, "export-get", q->m[API_EXPORT_ARN].s, BYTES_NONE, 0, answer_description);
+		api_archive(q, "export-get", q->m[API_EXPORT_ARN].s, BYTES_NONE, 0, answer_export);
 }
 
-static void write_summary(struct json_write *w, struct bytes export)
+static void write_export_summary(struct json_write *w, struct bytes export)
 {
 	static const struct op_job_member members[] = {
 		{ "ExportArn", "ExportArn", OP_JOB_VALUE },
@@ -156,18 +156,18 @@ static void write_summary(struct json_write *w, struct bytes export)
 		json_put_str(w, "ExportType", "FULL_EXPORT");
 }
 
-static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_exports(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	op_job_listed(q, result, m, "ExportSummaries", "ExportArn", write_summary);
+	op_job_listed(q, result, m, "ExportSummaries", "ExportArn", write_export_summary);
 }
 
 /* In DynamoDB the ARN stands for the table that has the name now.  That is not so for imports. */
 static void list_of_table(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (result == RESULT_NO_TABLE)
-		answer_list(q, RESULT_OK, &(struct msg_admin_done){ .more = false });
+		answer_exports(q, RESULT_OK, &(struct msg_admin_done){ .more = false });
 	else if (op_table_definition_ok(q, result, m))
-		op_job_list(q, "export-list", API_MAX_RESULTS, api_admin_string(m->body, "TableId"), answer_list);
+		op_job_list(q, "export-list", API_MAX_RESULTS, api_admin_string(m->body, "TableId"), answer_exports);
 }
 
 void op_export_list(struct api_req *q)
@@ -177,7 +177,7 @@ void op_export_list(struct api_req *q)
 	if (q->m[API_TABLE_ARN].given)
 		api_admin(q, "describe", api_table_name(q->m[API_TABLE_ARN].s), BYTES_NONE, 0, list_of_table);
 	else
-		op_job_list(q, "export-list", API_MAX_RESULTS, BYTES_NONE, answer_list);
+		op_job_list(q, "export-list", API_MAX_RESULTS, BYTES_NONE, answer_exports);
 }
 
 /* --- export ------------------------------------------------------------------------------------------------------- */
@@ -228,7 +228,7 @@ static void start_export(struct api_req *q, struct bytes definition)
 			item_build_name(b, bytes_str(programs[i].name)), item_build_b(b, q->prog[programs[i].prog]);
 	attr_put_s(b, "TableId", api_admin_string(definition, "TableId"));
 	item_build_close(b);
-	api_archive(q, "export-create", op_table_spec_of(q)->name, item_build_view(b), 0, answer_description);
+	api_archive(q, "export-create", op_table_spec_of(q)->name, item_build_view(b), 0, answer_export);
 }
 
 /* 2026-10-09T00:41:50Z, and with milliseconds if there are some. */
@@ -321,7 +321,7 @@ static bool compile_filter(struct api_req *q, struct bytes definition)
 	return ok;
 }
 
-static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_exported_table(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
 
@@ -372,5 +372,5 @@ void op_export(struct api_req *q)
 		return;
 	}
 	op_table_spec_of(q)->name = api_table_name(arn);
-	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, on_table_described);
+	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, on_exported_table);
 }

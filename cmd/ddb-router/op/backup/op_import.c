@@ -33,7 +33,8 @@ const uint16_t op_import_members[] = {
 const uint16_t op_import_describe_members[] = { API_IMPORT_ARN | API_REQUIRED, API_NO_MEMBER };
 const uint16_t op_import_list_members[] = { API_TABLE_ARN, API_PAGE_SIZE, API_NEXT_TOKEN, API_NO_MEMBER };
 
-static const uint16_t source[] = { API_S3_OWNER, API_S3_BUCKET | API_REQUIRED, API_S3_KEY_PREFIX, API_NO_MEMBER };
+static const uint16_t source_members[] = { API_S3_OWNER, API_S3_BUCKET | API_REQUIRED, API_S3_KEY_PREFIX,
+	                                   API_NO_MEMBER };
 static const uint16_t options[] = { API_CSV, API_NO_MEMBER };
 static const uint16_t csv[] = { API_DELIMITER, API_HEADERS, API_NO_MEMBER };
 static const uint16_t creation[] = {
@@ -110,7 +111,7 @@ enum djson_result op_import_read(struct api_req *q, enum api_member m, struct js
 {
 	switch (m) {
 	case API_S3_SOURCE:
-		return api_read_inner(q, source, r, e);
+		return api_read_inner(q, source_members, r, e);
 	case API_INPUT_OPTIONS:
 		return api_read_inner(q, options, r, e);
 	case API_CSV:
@@ -138,7 +139,7 @@ void op_import_validate(struct api_req *q)
 {
 	op_job_validate_token(q);
 	if (q->m[API_S3_SOURCE].given)
-		api_validate_inner(q, "s3BucketSource.", source, op_job_validate_bucket);
+		api_validate_inner(q, "s3BucketSource.", source_members, op_job_validate_bucket);
 	api_validate_inner(q, "inputFormatOptions.csv.", csv, validate_csv);
 	if (q->m[API_CREATION].given)
 		api_validate_inner(q, "tableCreationParameters.", creation, op_table_spec_validate);
@@ -252,7 +253,7 @@ static void answer_import(struct api_req *q, struct bytes import, struct bytes t
 	api_end(q);
 }
 
-static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_target_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	answer_import(q, buf_view(&op_table_spec_of(q)->old),
 	              result == RESULT_OK && item_check(m->body) ? m->body : BYTES_NONE);
@@ -270,7 +271,7 @@ static void describe_import(struct api_req *q, struct bytes import)
 	buf_clear(kept);
 	buf_bytes(kept, import);
 	api_admin(q, "describe", api_admin_string(op_backup_definition(buf_view(kept)), "TableName"), BYTES_NONE, 0,
-	          on_table_described);
+	          on_target_described);
 }
 
 static void on_import_record(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -285,7 +286,7 @@ void op_import_describe(struct api_req *q)
 		api_archive(q, "import-get", q->m[API_IMPORT_ARN].s, BYTES_NONE, 0, on_import_record);
 }
 
-static void write_summary(struct json_write *w, struct bytes import)
+static void write_import_summary(struct json_write *w, struct bytes import)
 {
 	static const struct op_job_member members[] = {
 		{ "ImportArn", "ImportArn", OP_JOB_VALUE }, { "Status", "ImportStatus", OP_JOB_VALUE },
@@ -298,15 +299,15 @@ static void write_summary(struct json_write *w, struct bytes import)
 	write_bucket(w, import, NULL);
 }
 
-static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_imports(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	op_job_listed(q, result, m, "ImportSummaryList", "ImportArn", write_summary);
+	op_job_listed(q, result, m, "ImportSummaryList", "ImportArn", write_import_summary);
 }
 
 void op_import_list(struct api_req *q)
 {
 	if (op_job_list_ok(q))
-		op_job_list(q, "import-list", API_PAGE_SIZE, BYTES_NONE, answer_list);
+		op_job_list(q, "import-list", API_PAGE_SIZE, BYTES_NONE, answer_imports);
 }
 
 /* --- import ------------------------------------------------------------------------------------------------------- */

@@ -153,8 +153,7 @@ static void write_gaps(struct json_write *w, const struct op_recovery_window *wi
 	json_write_array_end(w);
 }
 
-static void answer_description(struct api_req *q, const struct op_table_pitr *r,
-                               const struct op_recovery_window *window)
+static void answer_recovery(struct api_req *q, const struct op_table_pitr *r, const struct op_recovery_window *window)
 {
 	struct json_write *w = api_begin(q);
 
@@ -183,7 +182,7 @@ static void answer_with_window(struct api_req *q, enum result result, const stru
 	struct op_table_pitr r = op_table_settings_pitr(buf_view(&op_table_spec_of(q)->old));
 	struct op_recovery_window w = op_recovery_window(&r, m->body, clock_wall_us());
 
-	answer_description(q, &r, result == RESULT_OK && w.latest > 0 ? &w : NULL);
+	answer_recovery(q, &r, result == RESULT_OK && w.latest > 0 ? &w : NULL);
 }
 
 static void fetch_window(struct api_req *q, struct bytes definition, const char *first,
@@ -192,7 +191,7 @@ static void fetch_window(struct api_req *q, struct bytes definition, const char 
 	struct op_table_pitr r = op_table_settings_pitr(definition);
 
 	if (!r.enabled) {
-		answer_description(q, &r, NULL);
+		answer_recovery(q, &r, NULL);
 		return;
 	}
 	buf_clear(&op_table_spec_of(q)->old);
@@ -205,7 +204,7 @@ static void describe_pitr(struct api_req *q, struct bytes definition)
 	fetch_window(q, definition, NULL, answer_with_window);
 }
 
-static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_recovery_table(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (op_recovery_table(q, q->m[API_TABLE_NAME].s, result, m))
 		describe_pitr(q, m->body);
@@ -213,7 +212,7 @@ static void on_table_described(struct api_req *q, enum result result, const stru
 
 void op_recovery_describe(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_table_described);
+	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_recovery_table);
 }
 
 /* --- update ------------------------------------------------------------------------------------------------------- */
@@ -297,7 +296,7 @@ static void on_archive_probed(struct api_req *q, enum result result, const struc
 static void on_last_push_asked(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	(void)result, (void)m;
-	answer_description(q, &(struct op_table_pitr){ .enabled = false }, NULL);
+	answer_recovery(q, &(struct op_table_pitr){ .enabled = false }, NULL);
 }
 
 /* The archive gets the writes up to now, and the definition that says why it gets no later ones. */

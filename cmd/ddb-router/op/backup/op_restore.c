@@ -100,7 +100,7 @@ void op_restore_backup(struct api_req *q)
 
 /* --- to a time ---------------------------------------------------------------------------------------------------- */
 
-static void on_window(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_restore_window(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
 	struct op_table_pitr r = op_table_settings_pitr(buf_view(&s->old));
@@ -131,11 +131,11 @@ static void on_source_described(struct api_req *q, enum result result, const str
 	}
 	buf_clear(&s->old);
 	buf_bytes(&s->old, m->body);
-	op_recovery_ask(q, m->body, NULL, on_window);
+	op_recovery_ask(q, m->body, NULL, on_restore_window);
 }
 
 /* The message if the source or the time is missing or given twice; else NULL. */
-static const char *find_conflict(const struct api_req *q)
+static const char *find_restore_conflict(const struct api_req *q)
 {
 	bool latest = api_true(q, API_USE_LATEST, false), time = q->m[API_RESTORE_TIME].given;
 	const struct api_value *name = &q->m[API_SOURCE_NAME], *arn = &q->m[API_SOURCE_ARN];
@@ -152,7 +152,7 @@ static const char *find_conflict(const struct api_req *q)
 void op_restore_time(struct api_req *q)
 {
 	struct bytes arn = q->m[API_SOURCE_ARN].s;
-	const char *wrong = find_conflict(q);
+	const char *wrong = find_restore_conflict(q);
 	enum result r = wrong != NULL ? RESULT_INVALID : RESULT_OK;
 
 	if (wrong != NULL)

@@ -154,8 +154,8 @@ static void answer(struct op_batch *b)
 
 /* --- the rows ----------------------------------------------------------------------------------------------------- */
 
-static void encode_get(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
-                       struct buf *out)
+static void encode_gets(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
+                        struct buf *out)
 {
 	const struct op_batch_row *row = arg;
 	uint8_t mode = call_read_mode(row->batch->q->r, row->table->consistent, row->table->stale);
@@ -189,7 +189,7 @@ static bool keep_item(struct op_batch_row *row, struct bytes item)
 	return true;
 }
 
-static void on_got(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_rows_got(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_batch_row *row = arg;
 	struct msg_got m = { .result = RESULT_OK };
@@ -209,7 +209,7 @@ static void on_got(void *arg, enum result result, struct route_table *t, struct 
 
 static void read_all(struct api_req *q)
 {
-	op_batch_call(q->own, MSG_get, encode_get, on_got, answer);
+	op_batch_call(q->own, MSG_get, encode_gets, on_rows_got, answer);
 }
 
 static void on_routed(struct op_batch *b)

@@ -10,7 +10,7 @@ const uint16_t op_batch_write_members[] = {
 	API_NO_MEMBER,
 };
 
-static void unprocessed_row(struct json_write *w, const struct op_batch_row *row)
+static void unwritten_row(struct json_write *w, const struct op_batch_row *row)
 {
 	json_write_object(w);
 	json_put_object(w, row->put ? "PutRequest" : "DeleteRequest");
@@ -20,7 +20,7 @@ static void unprocessed_row(struct json_write *w, const struct op_batch_row *row
 	json_write_object_end(w);
 }
 
-static void unprocessed_close(struct json_write *w, const struct op_batch_table *t)
+static void unwritten_close(struct json_write *w, const struct op_batch_table *t)
 {
 	(void)t;
 	json_write_array_end(w);
@@ -65,21 +65,21 @@ static void write_collections(const struct op_batch *b, struct json_write *w)
 		json_write_object_end(w);
 }
 
-static void answer(struct op_batch *b)
+static void answer_writes(struct op_batch *b)
 {
 	struct json_write *w;
 
 	if (!op_batch_succeeded(b))
 		return;
 	w = api_begin(b->q);
-	op_batch_put_unprocessed(b, w, "UnprocessedItems", json_write_array, unprocessed_row, unprocessed_close);
+	op_batch_put_unprocessed(b, w, "UnprocessedItems", json_write_array, unwritten_row, unwritten_close);
 	op_batch_consumed(b, w);
 	write_collections(b, w);
 	api_end(b->q);
 }
 
-static void encode_write(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
-                         struct buf *out)
+static void encode_writes(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
+                          struct buf *out)
 {
 	const struct op_batch_row *row = arg;
 	const struct msg_op op = {
@@ -102,7 +102,7 @@ static void encode_write(void *arg, const struct route_table *t, const struct ro
 	buf_fini(&ops);
 }
 
-static void on_written(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_rows_written(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_batch_row *row = arg;
 	struct msg_written m = { .result = RESULT_OK };
@@ -125,7 +125,7 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 
 static void write_all(struct op_batch *b)
 {
-	op_batch_call(b, MSG_write, encode_write, on_written, answer);
+	op_batch_call(b, MSG_write, encode_writes, on_rows_written, answer_writes);
 }
 
 void op_batch_write(struct api_req *q)

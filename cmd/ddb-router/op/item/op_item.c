@@ -254,7 +254,7 @@ static bool compile_empty_update(struct api_req *q)
  * Check a put against the keys of the table's indexes; false after refusing.  The leader checks updates, because only
  * it knows their result.
  */
-static bool fits_indexes(struct api_req *q)
+static bool item_fits_indexes(struct api_req *q)
 {
 	buf_clear(&q->failed);
 	if (index_check(&q->table->indexes, q->m[API_ITEM].s, &q->failed))
@@ -269,7 +269,7 @@ static void write_routed(struct api_req *q)
 
 	if (!api_key(q, put ? q->m[API_ITEM].s : q->m[API_KEY].s, !put))
 		return;
-	if (put && q->table->indexes.n > 0 && !fits_indexes(q))
+	if (put && q->table->indexes.n > 0 && !item_fits_indexes(q))
 		return;
 	if (kind_of(q) == MSG_OP_UPDATE && updates_nothing(q) && !compile_empty_update(q))
 		return;

@@ -201,7 +201,7 @@ static const struct index *limited_by(const struct op_query_page *p)
 	return p->index != NULL && !p->index->local ? p->index : NULL;
 }
 
-static void settle_units(const struct op_query_page *p)
+static void settle_page_units(const struct op_query_page *p)
 {
 	const struct api_req *q = p->q;
 	struct api_units u;
@@ -213,7 +213,7 @@ static void settle_units(const struct op_query_page *p)
 	api_units_fini(&u);
 }
 
-static void end_inner(struct op_query_page *p, struct bytes items, bool more)
+static void end_inner_page(struct op_query_page *p, struct bytes items, bool more)
 {
 	struct api_units u = consumed_units(p);
 
@@ -237,15 +237,15 @@ static void write_consumed(struct json_write *w, const struct op_query_page *p)
 	api_units_fini(&u);
 }
 
-static void answer(struct op_query_page *p, struct bytes items, bool more)
+static void answer_page(struct op_query_page *p, struct bytes items, bool more)
 {
 	struct api_req *q = p->q;
 	struct json_write *w;
 	struct bytes last;
 
-	settle_units(p);
+	settle_page_units(p);
 	if (q->on_outcome != NULL) {
-		end_inner(p, items, more);
+		end_inner_page(p, items, more);
 		return;
 	}
 	w = api_begin(q);
@@ -394,7 +394,7 @@ static void on_scan_failed(struct op_query_page *p, enum result result, struct b
 	 * The items read so far are a valid page, if the client can continue behind them: pages may always be shorter.
 	 */
 	if (p->last_key.n > 0 && result_info(result)->retry != RESULT_NOBODY)
-		answer(p, BYTES_NONE, true);
+		answer_page(p, BYTES_NONE, true);
 	else if (result == RESULT_THROTTLED)
 		throttle_refuse_cap(q, limited_by(p), THROTTLE_READ, capacity_read_halves(0, p->consistent));
 	else
@@ -444,7 +444,7 @@ static void on_page(void *arg, enum result result, struct route_table *t, struct
 	more = m.paused.n > 0 || !at_end(p);
 	full = m.more || limited || (more && no_room(p, m.items.n));
 	if (full || !more || http_gone(p->q->http)) {
-		answer(p, m.items, full);
+		answer_page(p, m.items, full);
 		return;
 	}
 	buf_bytes(&p->items, m.items);

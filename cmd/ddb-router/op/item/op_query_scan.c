@@ -57,7 +57,7 @@ static bool check_segments(struct api_req *q)
 	return false;
 }
 
-static bool check_start_key(struct op_query_page *p)
+static bool check_scan_start(struct op_query_page *p)
 {
 	struct api_req *q = p->q;
 	struct buf why = { .p = NULL };
@@ -84,11 +84,11 @@ static void run_scan(struct op_query_page *p)
 		segment_low(&p->low, (uint64_t)segment->i, (uint64_t)total->i);
 	if (segment->given && segment->i + 1 < total->i)
 		segment_low(&p->high, (uint64_t)segment->i + 1, (uint64_t)total->i);
-	if (check_start_key(p))
+	if (check_scan_start(p))
 		op_query_page_run(p);
 }
 
-static void open_index(struct api_req *q)
+static void open_scanned_index(struct api_req *q)
 {
 	op_query_index_open(q, run_scan);
 }
@@ -96,5 +96,5 @@ static void open_index(struct api_req *q)
 void op_query_scan(struct api_req *q)
 {
 	if (op_query_page_select(q) && check_segments(q))
-		api_table(q, open_index);
+		api_table(q, open_scanned_index);
 }

@@ -115,7 +115,7 @@ static void write_consumed(struct json_write *w, const struct op_partiql *all, c
 	api_units_fini(&sum);
 }
 
-static void on_executed(struct op_partiql *all)
+static void on_batch_executed(struct op_partiql *all)
 {
 	struct api_req *q = all->q;
 	struct json_write *w = api_begin(q);
@@ -155,12 +155,12 @@ static bool has_duplicates(const struct op_partiql *all)
 	return twice;
 }
 
-static void on_prepared(struct op_partiql *all)
+static void on_batch_prepared(struct op_partiql *all)
 {
 	if (has_duplicates(all))
 		api_refuse(all->q, RESULT_INVALID, "Provided list of item keys contains duplicates");
 	else
-		op_partiql_start(all, on_executed);
+		op_partiql_start(all, on_batch_executed);
 }
 
 /* Statements that cannot be parsed count as neither reads nor writes. */
@@ -192,5 +192,5 @@ void op_partiql_batch(struct api_req *q)
 	op_partiql_runs(all);
 	for (size_t i = 0; i < all->n; i++)
 		all->run[i].single = true;
-	op_partiql_prepare(all, on_prepared);
+	op_partiql_prepare(all, on_batch_prepared);
 }

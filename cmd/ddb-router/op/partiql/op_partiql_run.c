@@ -76,7 +76,7 @@ static void end_statement(struct op_partiql_run *r, enum result result, struct b
 	count_down(r->all);
 }
 
-static bool refuse(struct op_partiql_run *r, const char *text)
+static bool refuse_run(struct op_partiql_run *r, const char *text)
 {
 	buf_str(&r->text, text);
 	return false;
@@ -286,7 +286,7 @@ static bool prepare_write(struct op_partiql_run *r)
 	const struct key_schema *key = &r->table->table.key;
 
 	if (r->s.index.p != NULL)
-		return refuse(r, "This operation is not supported on an index");
+		return refuse_run(r, "This operation is not supported on an index");
 	if (r->s.kind != PARTIQL_INSERT &&
 	    !(partiql_key(&r->s, key, &r->key, &r->text) && expr_compile_keeps_key(&r->s.what, key, &r->text)))
 		return false;
@@ -430,19 +430,19 @@ static bool prepare_read(struct op_partiql_run *r, const struct index *x)
 	bool keyed;
 
 	if (x == NULL && r->s.index.p != NULL)
-		return refuse(r, "The table does not have the specified index");
+		return refuse_run(r, "The table does not have the specified index");
 	if (x != NULL && x->dimensions > 0) /* DynamoDB says Scan for every statement, and has no full stop here */
-		return refuse(r, "Scan" OP_QUERY_VECTOR_INDEX);
+		return refuse_run(r, "Scan" OP_QUERY_VECTOR_INDEX);
 	if (x != NULL)
 		key.n = x->own;
 	if (!partiql_plan(&r->s, &key, &r->plan, &r->text))
 		return false;
 	if (r->single && (x != NULL || !partiql_plan_is_get(&r->plan)))
-		return refuse(r, SINGLE);
+		return refuse_run(r, SINGLE);
 	if (x != NULL && !x->local && r->given->consistent)
-		return refuse(r, "Strongly consistent read is not supported on Global Secondary Indexes");
+		return refuse_run(r, "Strongly consistent read is not supported on Global Secondary Indexes");
 	if (r->at > 0 && r->at >= r->plan.n)
-		return refuse(r, "Invalid NextToken");
+		return refuse_run(r, "Invalid NextToken");
 	if (r->single)
 		build_key(r, &r->plan.read[0]);
 	if (r->plan.exact)
@@ -452,7 +452,7 @@ static bool prepare_read(struct op_partiql_run *r, const struct index *x)
 		hide_unprojected(&r->s.where, r->s.where.root, x);
 	why = expr_code_condition(&r->s.where, &none, &r->condition);
 	if (why != NULL)
-		return refuse(r, why);
+		return refuse_run(r, why);
 	return !keyed || op_query_index_projects(x, buf_view(&r->condition), &r->text);
 }
 
@@ -480,7 +480,7 @@ static void plan_statement(struct op_partiql_run *r)
 	buf_clear(&r->condition);
 	buf_clear(&r->what);
 	if (r->s.kind == PARTIQL_EXISTS)
-		ok = refuse(r, "EXISTS can only be used in ExecuteTransaction"); /* unconfirmed */
+		ok = refuse_run(r, "EXISTS can only be used in ExecuteTransaction"); /* unconfirmed */
 	else
 		ok = r->s.kind == PARTIQL_SELECT ? prepare_read(r, x) : prepare_write(r);
 	if (ok)

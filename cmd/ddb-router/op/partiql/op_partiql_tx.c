@@ -33,14 +33,14 @@ static const struct op_partiql_given *given_of(const struct op_tx *tx, const str
 	return &all->given[i - tx->item];
 }
 
-static void begin_error(const struct op_tx *tx, const struct op_tx_item *i, struct buf *err)
+static void begin_tx_error(const struct op_tx *tx, const struct op_tx_item *i, struct buf *err)
 {
 	buf_fmt(err, "Validation failed in TransactStatements[%zu]: ", (size_t)(i - tx->item));
 }
 
 /* --- when the table is known -------------------------------------------------------------------------------------- */
 
-static bool refuse(struct buf *err, const char *text)
+static bool refuse_tx(struct buf *err, const char *text)
 {
 	buf_str(err, text);
 	return false;
@@ -52,8 +52,8 @@ static bool is_get(const struct partiql *s, const struct key_schema *key, struct
 	bool ok = partiql_plan(s, key, &plan, err);
 
 	if (ok && !partiql_plan_is_get(&plan))
-		ok = refuse(err, "Select statements within ExecuteTransaction must specify the primary key in the "
-		                 "where clause.");
+		ok = refuse_tx(err, "Select statements within ExecuteTransaction must specify the primary key in the "
+		                    "where clause.");
 	partiql_plan_fini(&plan);
 	return ok;
 }
@@ -66,16 +66,16 @@ static bool resolve(struct op_tx *tx, struct op_tx_item *i, struct partiql *s, s
 	struct expr_subst none = { 0 };
 
 	if (s->index.p != NULL && s->kind == PARTIQL_SELECT && index_set_find(&t->indexes, s->index) == NULL)
-		return refuse(err, "The table does not have the specified index");
+		return refuse_tx(err, "The table does not have the specified index");
 	if (s->index.p != NULL && (s->kind == PARTIQL_SELECT || s->kind == PARTIQL_EXISTS))
-		return refuse(err, "Reads on indices are not supported within transactions.");
+		return refuse_tx(err, "Reads on indices are not supported within transactions.");
 	if (s->index.p != NULL)
-		return refuse(err, "This operation is not supported on an index");
+		return refuse_tx(err, "This operation is not supported on an index");
 	if (s->kind == PARTIQL_SELECT && !is_get(s, &t->table.key, err))
 		return false;
 	if (s->kind == PARTIQL_INSERT) {
 		if (item_size(row) > ITEM_BYTES_MAX)
-			return refuse(err, ITEM_TOO_LARGE);
+			return refuse_tx(err, ITEM_TOO_LARGE);
 	} else {
 		if (!partiql_key(s, &t->table.key, &tx->q->item, err))
 			return false;
@@ -120,7 +120,7 @@ static bool on_table_found(struct op_tx *tx, struct op_tx_item *i, struct buf *e
 	buf_clear(&i->program);
 	buf_clear(&i->condition_program);
 	buf_clear(err);
-	begin_error(tx, i, err);
+	begin_tx_error(tx, i, err);
 	ok = op_partiql_parse(&s, given_of(tx, i), err) && resolve(tx, i, &s, err);
 	partiql_fini(&s);
 	if (!ok)
@@ -153,17 +153,17 @@ static const struct op_tx_statements statements = { .found = on_table_found,
 /* --- the request -------------------------------------------------------------------------------------------------- */
 
 /* Make the item of a statement; on failure false, with the message in err. */
-static bool add_statement(struct op_tx *tx, const struct op_partiql_given *given, struct buf *err)
+static bool add_tx_statement(struct op_tx *tx, const struct op_partiql_given *given, struct buf *err)
 {
 	struct op_tx_item *i = op_tx_add(tx, OP_TX_GET);
 	struct partiql s;
 	bool ok;
 
-	begin_error(tx, i, err);
+	begin_tx_error(tx, i, err);
 	ok = op_partiql_parse(&s, given, err) &&
 	     api_arn_table(s.table, tx->q->op->name, api_arn_accepted(tx->q), err) == RESULT_OK;
 	if (ok && s.returns != NULL)
-		ok = refuse(err, "RETURNING is not supported in transactions"); /* unconfirmed */
+		ok = refuse_tx(err, "RETURNING is not supported in transactions"); /* unconfirmed */
 	if (ok) {
 		buf_clear(err);
 		i->kind = kinds[s.kind];
@@ -196,7 +196,7 @@ void op_partiql_tx(struct api_req *q)
 		}
 	buf_clear(&q->failed);
 	for (size_t i = 0; i < all->n; i++) {
-		if (!add_statement(tx, &all->given[i], &q->failed)) {
+		if (!add_tx_statement(tx, &all->given[i], &q->failed)) {
 			api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 			return;
 		}

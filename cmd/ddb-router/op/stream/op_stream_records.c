@@ -71,7 +71,7 @@ static void free_reading(void *own)
 /* --- the answer --------------------------------------------------------------------------------------------------- */
 
 /* more: the shard may have more records. */
-static void answer(struct api_req *q, bool more)
+static void answer_records(struct api_req *q, bool more)
 {
 	struct reading *x = q->own;
 	struct buf iterator = { 0 };
@@ -87,7 +87,7 @@ static void answer(struct api_req *q, bool more)
 	api_answer_json(q, buf_view(&x->text));
 }
 
-static unsigned limit_of(const struct api_req *q)
+static unsigned record_limit(const struct api_req *q)
 {
 	return q->m[API_LIMIT].given ? (unsigned)q->m[API_LIMIT].i : RECORDS_MAX;
 }
@@ -138,12 +138,12 @@ static void write_record(struct reading *x, const struct op_stream_writer *out, 
 }
 
 /* The first record always fits. */
-static bool has_room(const struct api_req *q, size_t bytes)
+static bool page_has_room(const struct api_req *q, size_t bytes)
 {
 	const struct reading *x = q->own;
 
 	return x->nrecords == 0 ||
-	       (x->nrecords < limit_of(q) && x->bytes + bytes <= API_PAGE_BYTES_MAX && x->text.n < TEXT_BYTES_MAX);
+	       (x->nrecords < record_limit(q) && x->bytes + bytes <= API_PAGE_BYTES_MAX && x->text.n < TEXT_BYTES_MAX);
 }
 
 /* Adds the changes up to the time `last` to the page.  False: it has no room for all of them. */
@@ -157,7 +157,7 @@ static bool add_changes(struct api_req *q, const struct msg_changes_page *m, uin
 
 	op_stream_tail_begin(tail, begin_of(x, m));
 	while (msg_list_next(&rest, &change) && msg_get_change(change, &c, MSG_VERSION) && c.time <= last) {
-		if (!has_room(q, c.old.n + c.new.n))
+		if (!page_has_room(q, c.old.n + c.new.n))
 			return false;
 		write_record(x, &out, tail, &c);
 		x->nrecords++;
@@ -179,16 +179,16 @@ static void add_part(struct api_req *q, const struct msg_changes_page *m)
 {
 	struct reading *x = q->own;
 	uint64_t last = x->closed > 0 && !x->ended ? x->closed : UINT64_MAX;
-	bool all = add_changes(q, m, last), room = all && has_room(q, 1);
+	bool all = add_changes(q, m, last), room = all && page_has_room(q, 1);
 
 	if (all && ((m->ended && !m->more) || m->next_time >= last))
-		answer(q, false);
+		answer_records(q, false);
 	else if (room && m->more && m->changes.n > 0)
 		fetch_changes(q);
 	else if (room && lags(x))
 		pause_for(q->r->loop, STORE_PAUSE_MS, fetch_changes, q);
 	else
-		answer(q, true);
+		answer_records(q, true);
 }
 
 /* --- asking ------------------------------------------------------------------------------------------------------- */
@@ -203,12 +203,12 @@ static bool has_unknown_split(const struct reading *x, struct bytes partition)
 }
 
 /* Records that are already read are delivered.  The client gets the error with its next request. */
-static void refuse(struct api_req *q, enum result result)
+static void end_early(struct api_req *q, enum result result)
 {
 	const struct reading *x = q->own;
 
 	if (x->nrecords > 0)
-		answer(q, true);
+		answer_records(q, true);
 	else
 		api_refuse(q, result, NULL);
 }
@@ -222,7 +222,7 @@ static void refuse_lost(struct api_req *q, uint64_t until_us)
 	           (unsigned long long)(until_us / 1000000 + 1));
 }
 
-static void on_changes(struct api_req *q, enum result result, const struct msg_changes_page *m)
+static void on_records(struct api_req *q, enum result result, const struct msg_changes_page *m)
 {
 	struct reading *x = q->own;
 
@@ -231,17 +231,17 @@ static void on_changes(struct api_req *q, enum result result, const struct msg_c
 	 * deleted; then the next request looks for its hidden table.
 	 */
 	if (result == RESULT_NOT_READY || (!x->deleted && (result == RESULT_NO_TABLE || result == RESULT_STALE_SCHEMA)))
-		answer(q, true);
+		answer_records(q, true);
 	else if (result != RESULT_OK)
-		refuse(q, result == RESULT_STALE_SCHEMA ? RESULT_NO_TABLE : result);
+		end_early(q, result == RESULT_STALE_SCHEMA ? RESULT_NO_TABLE : result);
 	else if (has_unknown_split(x, m->partition) && lags(x))
 		pause_for(q->r->loop, MAP_PAUSE_MS, fetch_table, q);
 	else if (has_unknown_split(x, m->partition))
-		answer(q, true);
+		answer_records(q, true);
 	else if (m->missed == MSG_MISSED_LOST && x->nrecords == 0)
 		refuse_lost(q, m->oldest_time);
 	else if (m->missed != MSG_MISSED_NOTHING && !x->i.oldest)
-		refuse(q, RESULT_TRIMMED);
+		end_early(q, RESULT_TRIMMED);
 	else
 		add_part(q, m);
 }
@@ -251,11 +251,11 @@ static void fetch_changes(void *request)
 	struct api_req *q = request;
 	struct reading *x = q->own;
 
-	op_stream_ask_changes(&x->ask, x->i.at, limit_of(q) - x->nrecords, PART_BYTES, on_changes);
+	op_stream_ask_changes(&x->ask, x->i.at, record_limit(q) - x->nrecords, PART_BYTES, on_records);
 }
 
 /* Without a leader the page has what the other replicas have. */
-static void on_newest(struct api_req *q, enum result result, const struct msg_changes_page *m)
+static void on_newest_records(struct api_req *q, enum result result, const struct msg_changes_page *m)
 {
 	struct reading *x = q->own;
 
@@ -272,13 +272,13 @@ static bool add_from_tail(const struct api_req *q)
 	struct reading *x = q->own;
 	struct op_stream_part p;
 
-	if (!op_stream_tail_read(tail_of(q), x->i.at, limit_of(q), API_PAGE_BYTES_MAX, &p))
+	if (!op_stream_tail_read(tail_of(q), x->i.at, record_limit(q), API_PAGE_BYTES_MAX, &p))
 		return false;
 	json_write_raw(&x->w, p.text);
 	x->nrecords = p.n;
 	x->bytes = p.bytes;
 	advance(x, p.upto);
-	return p.more || !has_room(q, 1);
+	return p.more || !page_has_room(q, 1);
 }
 
 static void build_page(struct api_req *q)
@@ -286,9 +286,9 @@ static void build_page(struct api_req *q)
 	struct reading *x = q->own;
 
 	if (add_from_tail(q))
-		answer(q, true);
+		answer_records(q, true);
 	else if (call_is_consistent(q->r, false))
-		op_stream_ask_newest(&x->ask, on_newest);
+		op_stream_ask_newest(&x->ask, on_newest_records);
 	else
 		fetch_changes(q);
 }
@@ -306,7 +306,7 @@ static void read_shard(struct api_req *q)
 	}
 	api_refresh_route(q, buf_view(&q->key));
 	if (x->closed > 0 && x->i.at.time >= (x->ended ? OP_STREAM_END.time : x->closed))
-		answer(q, false);
+		answer_records(q, false);
 	else if (x->newest > 0)
 		fetch_changes(q); /* the request has its permit already, and has waited for the map */
 	else
@@ -348,7 +348,7 @@ static void on_stream_missing(struct api_req *q, enum result result)
 	struct reading *x = q->own;
 
 	if (result != RESULT_NO_TABLE) {
-		refuse(q, result);
+		end_early(q, result);
 	} else if (x->deleted) {
 		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Stream does not exist");
 	} else {
@@ -357,7 +357,7 @@ static void on_stream_missing(struct api_req *q, enum result result)
 	}
 }
 
-static void on_table_fetched(void *arg, enum result result, struct route_table *t)
+static void on_shard_table(void *arg, enum result result, struct route_table *t)
 {
 	struct api_req *q = arg;
 	struct reading *x = q->own;
@@ -369,7 +369,7 @@ static void on_table_fetched(void *arg, enum result result, struct route_table *
 	else if (has_shard(q, t))
 		use_table(q, t);
 	else if (x->i.checked)
-		answer(q, true); /* the router that made the iterator has a newer map */
+		answer_records(q, true); /* the router that made the iterator has a newer map */
 	else
 		api_refuse(q, RESULT_INVALID, INVALID);
 }
@@ -377,7 +377,7 @@ static void on_table_fetched(void *arg, enum result result, struct route_table *
 static void on_deleted_table_named(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (result == RESULT_OK)
-		route_fetch(q->r, m->body, buf_view(&q->key), on_table_fetched, q);
+		route_fetch(q->r, m->body, buf_view(&q->key), on_shard_table, q);
 	else
 		on_stream_missing(q, op_stream_deleted_result(result));
 }
@@ -388,7 +388,7 @@ static void fetch_table(void *request)
 	struct reading *x = q->own;
 
 	x->deleted = false;
-	api_namespace_fetch(q, x->arn.table, buf_view(&q->key), on_table_fetched, q);
+	api_namespace_fetch(q, x->arn.table, buf_view(&q->key), on_shard_table, q);
 }
 
 static enum result check_iterator(const struct api_req *q, struct reading *x)

@@ -41,17 +41,17 @@ static void finish(struct api_req *q, enum result result, const struct route_who
 	done(q, result, t, s);
 }
 
-static void on_table_fetched(void *arg, enum result result, const struct route_whole *t);
+static void on_whole_table(void *arg, enum result result, const struct route_whole *t);
 
-static void on_deleted_table_named(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_deleted_table_found(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (result == RESULT_OK)
-		route_whole(q->r, m->body, q->deadline_ms, on_table_fetched, q);
+		route_whole(q->r, m->body, q->deadline_ms, on_whole_table, q);
 	else
 		finish(q, op_stream_deleted_result(result), NULL, NULL);
 }
 
-static void on_table_fetched(void *arg, enum result result, const struct route_whole *t)
+static void on_whole_table(void *arg, enum result result, const struct route_whole *t)
 {
 	struct api_req *q = arg;
 	struct finding *x = q->own;
@@ -64,7 +64,7 @@ static void on_table_fetched(void *arg, enum result result, const struct route_w
 		return;
 	}
 	x->deleted = true;
-	op_stream_deleted(q, &x->arn, on_deleted_table_named);
+	op_stream_deleted(q, &x->arn, on_deleted_table_found);
 }
 
 void op_stream_table(struct api_req *q, const struct op_stream_arn *arn, op_stream_found *done)
@@ -73,5 +73,5 @@ void op_stream_table(struct api_req *q, const struct op_stream_arn *arn, op_stre
 
 	q->own = mem_copy(&(struct finding){ .arn = *arn, .done = done }, sizeof(struct finding));
 	q->own_free = free;
-	route_whole(q->r, namespace_qualify(&room, q->ns, arn->table), q->deadline_ms, on_table_fetched, q);
+	route_whole(q->r, namespace_qualify(&room, q->ns, arn->table), q->deadline_ms, on_whole_table, q);
 }

@@ -120,7 +120,7 @@ static size_t first_after(const struct op_stream_tail *t, struct op_stream_at at
 	return low;
 }
 
-static size_t begin_of(const struct op_stream_tail *t, size_t i)
+static size_t begin_in_tail(const struct op_stream_tail *t, size_t i)
 {
 	return i > 0 ? t->v[i - 1].end : 0;
 }
@@ -141,7 +141,8 @@ bool op_stream_tail_read(const struct op_stream_tail *t, struct op_stream_at at,
 	}
 	if (out->n == 0)
 		return false;
-	out->text = (struct bytes){ t->text.p + begin_of(t, first), t->v[end - 1].end - 1 - begin_of(t, first) };
+	out->text = (struct bytes){ t->text.p + begin_in_tail(t, first),
+		                    t->v[end - 1].end - 1 - begin_in_tail(t, first) };
 	out->more = end < t->n;
 	out->upto = out->more ? t->v[end - 1].at : t->upto;
 	return true;
@@ -153,14 +154,14 @@ struct bytes op_stream_tail_find(const struct op_stream_tail *t, struct op_strea
 
 	if (i == 0 || op_stream_is_before(t->v[i - 1].at, at))
 		return BYTES_NONE;
-	return (struct bytes){ t->text.p + begin_of(t, i - 1), t->v[i - 1].end - 1 - begin_of(t, i - 1) };
+	return (struct bytes){ t->text.p + begin_in_tail(t, i - 1), t->v[i - 1].end - 1 - begin_in_tail(t, i - 1) };
 }
 
 /* --- adding ------------------------------------------------------------------------------------------------------- */
 
 static void drop_oldest(struct op_stream_tail *t, size_t n)
 {
-	size_t bytes = begin_of(t, n);
+	size_t bytes = begin_in_tail(t, n);
 
 	t->from = t->v[n - 1].at;
 	t->n -= n;

@@ -3,7 +3,7 @@
 #include "data/attr.h"
 #include "op/table/op_vector.h"
 
-struct change {
+struct index_change {
 	const struct op_table_spec *s;
 	struct bytes old;
 	bool on_demand, was_on_demand;
@@ -181,7 +181,7 @@ enum result op_index_change_may(const struct op_table_spec *s, struct bytes tabl
 
 /* --- checks against the existing indexes -------------------------------------------------------------------------- */
 
-static bool index_exists(const struct change *c, const char *list, struct bytes name)
+static bool index_exists(const struct index_change *c, const char *list, struct bytes name)
 {
 	struct item_iter it = iterate_list(c->old, list);
 	struct value v;
@@ -192,7 +192,7 @@ static bool index_exists(const struct change *c, const char *list, struct bytes 
 	return false;
 }
 
-static enum result refuse_missing(struct change *c)
+static enum result refuse_missing(struct index_change *c)
 {
 	const struct op_index_spec *x;
 
@@ -211,7 +211,7 @@ static enum result refuse_missing(struct change *c)
 	return RESULT_OK;
 }
 
-static void count_indexes(const struct change *c, const char *list, size_t *n, size_t *included)
+static void count_indexes(const struct index_change *c, const char *list, size_t *n, size_t *included)
 {
 	struct item_iter it = iterate_list(c->old, list);
 	struct value v, projection, names;
@@ -224,7 +224,7 @@ static void count_indexes(const struct change *c, const char *list, size_t *n, s
 	}
 }
 
-static void check_new_index(const struct change *c, const struct op_index_spec *x)
+static void check_new_index(const struct index_change *c, const struct op_index_spec *x)
 {
 	size_t locals = 0, n = !x->vector, vectors = x->vector, included = x->nincluded + op_vector_projected(x);
 
@@ -243,7 +243,7 @@ static void check_new_index(const struct change *c, const struct op_index_spec *
 }
 
 /* If an on-demand table becomes provisioned, the request must give the throughput of every index. */
-static void check_units(const struct change *c)
+static void check_changed_units(const struct index_change *c)
 {
 	struct item_iter it = iterate_list(c->old, "GlobalSecondaryIndexes");
 	struct value v;
@@ -280,7 +280,7 @@ static void check_units(const struct change *c)
 /* --- attributes --------------------------------------------------------------------------------------------------- */
 
 /* The type that the table's own keys and indexes give an attribute; false: they do not use it. */
-static bool type_of(const struct change *c, struct bytes attribute, struct value *type)
+static bool type_of(const struct index_change *c, struct bytes attribute, struct value *type)
 {
 	struct item_iter it = iterate_list(c->old, "AttributeDefinitions");
 	struct value v, name;
@@ -292,7 +292,7 @@ static bool type_of(const struct change *c, struct bytes attribute, struct value
 }
 
 /* Write the old definitions that a key still uses, and those of the new index. */
-static enum result put_attributes(struct change *c, const struct op_index_spec *x)
+static enum result put_attributes(struct index_change *c, const struct op_index_spec *x)
 {
 	struct item_iter it = iterate_list(c->old, "AttributeDefinitions");
 	struct value v, name, type;
@@ -323,7 +323,7 @@ static enum result put_attributes(struct change *c, const struct op_index_spec *
 
 /* --- indexes ------------------------------------------------------------------------------------------------------ */
 
-static enum result set_throughput(struct change *c, const struct op_index_spec *x, struct op_table_settings *t)
+static enum result set_throughput(struct index_change *c, const struct op_index_spec *x, struct op_table_settings *t)
 {
 	enum result r = RESULT_OK;
 
@@ -346,7 +346,7 @@ static bool is_changed(struct bytes name)
 	       bytes_is(name, "OnDemandThroughput") || bytes_is(name, "IndexStatus");
 }
 
-static enum result put_old(struct change *c, struct bytes map)
+static enum result put_old(struct index_change *c, struct bytes map)
 {
 	const struct op_index_spec *x = update_of(c->s, map);
 	struct op_table_settings t = op_table_settings_of_index(c->old, map, c->now_ms);
@@ -376,7 +376,7 @@ static enum result put_old(struct change *c, struct bytes map)
 	return RESULT_OK;
 }
 
-static enum result put_indexes(struct change *c)
+static enum result put_indexes(struct index_change *c)
 {
 	struct item_iter it = iterate_list(c->old, "GlobalSecondaryIndexes");
 	enum result r = RESULT_OK;
@@ -393,7 +393,7 @@ static enum result put_indexes(struct change *c)
 }
 
 /* x is the only update of vector indexes. */
-static void put_vectors(struct change *c, const struct op_index_spec *x)
+static void put_vectors(struct index_change *c, const struct op_index_spec *x)
 {
 	struct item_iter it = iterate_list(c->old, "VectorIndexes");
 	struct value index, v;
@@ -419,13 +419,13 @@ static void put_vectors(struct change *c, const struct op_index_spec *x)
 enum result op_index_change(const struct op_table_spec *s, struct bytes old, bool on_demand, uint64_t now_ms,
                             struct item_build *b, struct buf *err)
 {
-	struct change c = { .s = s,
-		            .old = old,
-		            .on_demand = on_demand,
-		            .was_on_demand = op_table_settings_of(old, now_ms).on_demand,
-		            .now_ms = now_ms,
-		            .b = b,
-		            .err = err };
+	struct index_change c = { .s = s,
+		                  .old = old,
+		                  .on_demand = on_demand,
+		                  .was_on_demand = op_table_settings_of(old, now_ms).on_demand,
+		                  .now_ms = now_ms,
+		                  .b = b,
+		                  .err = err };
 	bool globals_change = s->updates.kept > 0 ||
 	                      (on_demand != c.was_on_demand && iterate_list(old, "GlobalSecondaryIndexes").left > 0);
 	const struct op_index_spec *new = new_index(s);
@@ -435,7 +435,7 @@ enum result op_index_change(const struct op_table_spec *s, struct bytes old, boo
 		return r;
 	op_vector_validate_count(iterate_list(old, "VectorIndexes").left, on_demand, err);
 	if (err->n == 0)
-		check_units(&c);
+		check_changed_units(&c);
 	if (err->n == 0 && new != NULL)
 		check_new_index(&c, new);
 	if (err->n > 0)

@@ -221,7 +221,7 @@ static void check_included_length(struct api_req *q, const char *path, const str
 	buf_fini(&list);
 }
 
-static void check_projection(struct api_req *q, const char *where, const struct op_index_spec *x)
+static void check_projection_spec(struct api_req *q, const char *where, const struct op_index_spec *x)
 {
 	static const char *const types[] = { "ALL", "INCLUDE", "KEYS_ONLY", NULL };
 	char path[OP_TABLE_WHERE_MAX];
@@ -278,7 +278,7 @@ static void check_index(struct api_req *q, const char *where, const struct op_in
 		op_table_model_validate_schema(q, path, x->schema, x->schemas, OP_INDEX_SCHEMA_MAX, keys);
 	else
 		api_constraint(q, path, BYTES_NONE, "Member must not be null");
-	check_projection(q, where, x);
+	check_projection_spec(q, where, x);
 }
 
 static void check_units(struct api_req *q, const char *where, const struct op_index_spec *x)

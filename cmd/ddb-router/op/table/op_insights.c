@@ -140,7 +140,7 @@ static void put_switch(struct item_build *b, const struct api_req *q, struct byt
 }
 
 /* All global indexes, with a new switch in the one that the request names. */
-static void put_indexes(struct item_build *b, const struct api_req *q, struct bytes definition)
+static void put_index_switches(struct item_build *b, const struct api_req *q, struct bytes definition)
 {
 	struct bytes list, name;
 	struct value index, v;
@@ -162,7 +162,7 @@ static void put_indexes(struct item_build *b, const struct api_req *q, struct by
 	item_build_close(b);
 }
 
-static enum result change_definition(struct api_req *q, struct bytes definition)
+static enum result change_insights(struct api_req *q, struct bytes definition)
 {
 	const char *status = q->m[API_INDEX_NAME].given ? "IndexStatus" : "TableStatus";
 	struct bytes owner;
@@ -178,7 +178,7 @@ static enum result change_definition(struct api_req *q, struct bytes definition)
 	}
 	op_table_settings_begin(&q->item, definition);
 	if (q->m[API_INDEX_NAME].given)
-		put_indexes(&q->item, q, definition);
+		put_index_switches(&q->item, q, definition);
 	else
 		put_switch(&q->item, q, definition);
 	item_build_close(&q->item);
@@ -186,7 +186,7 @@ static enum result change_definition(struct api_req *q, struct bytes definition)
 }
 
 /* The change is complete, but DynamoDB's answer never says so. */
-static void on_changed(struct api_req *q, struct bytes definition)
+static void on_insights_changed(struct api_req *q, struct bytes definition)
 {
 	struct bytes owner;
 
@@ -197,7 +197,7 @@ static void on_changed(struct api_req *q, struct bytes definition)
 
 void op_insights_update(struct api_req *q)
 {
-	op_table_edit(q, q->m[API_TABLE_NAME].s, change_definition, on_changed);
+	op_table_edit(q, q->m[API_TABLE_NAME].s, change_insights, on_insights_changed);
 }
 
 /* --- list --------------------------------------------------------------------------------------------------------- */

@@ -48,7 +48,7 @@ static bool accepted_here(struct api_req *q, const struct op_replica_told *told)
 
 /* --- the change --------------------------------------------------------------------------------------------------- */
 
-static void answer_table(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_global_table(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct json_write *w;
 
@@ -60,17 +60,17 @@ static void answer_table(struct api_req *q, enum result result, const struct msg
 	api_end(q);
 }
 
-static void on_changed(struct api_req *q, const struct op_replica_told *told)
+static void on_replica_changed(struct api_req *q, const struct op_replica_told *told)
 {
 	if (told->result == RESULT_OK || told->result == RESULT_UNKNOWN)
 		op_replica_access_audit(q, BYTES_NONE, told->result == RESULT_OK);
 	if (told->result != RESULT_OK)
 		api_fail(q, told->result, told->text);
 	else
-		api_admin(q, "describe", table_of(q), BYTES_NONE, 0, answer_table);
+		api_admin(q, "describe", table_of(q), BYTES_NONE, 0, answer_global_table);
 }
 
-static void change(struct api_req *q)
+static void change_replica(struct api_req *q)
 {
 	static const uint8_t actions[] = { [OP_REPLICA_CREATE] = MSG_GLOBAL_ADD,
 		                           [OP_REPLICA_UPDATE] = MSG_GLOBAL_UPDATE,
@@ -83,7 +83,7 @@ static void change(struct api_req *q)
 		edit.region = bytes_str(q->r->region);
 	op_replica_spec_overrides(x, &q->item);
 	edit.body = item_build_view(&q->item);
-	op_replica_ask_here(q, &edit, on_changed);
+	op_replica_ask_here(q, &edit, on_replica_changed);
 }
 
 /* --- why a peer has failed ---------------------------------------------------------------------------------------- */
@@ -155,7 +155,7 @@ static void ask_next_member(struct api_req *q)
 			return;
 		}
 	}
-	change(q);
+	change_replica(q);
 }
 
 static void on_candidate_asked(struct api_req *q, const struct op_replica_told *told)
@@ -213,7 +213,7 @@ static void create_replica(struct api_req *q)
 	else if (!gate_peer_is_known(q->r, edit.region))
 		op_replica_ask_here(q, &(struct msg_global_edit){ .action = MSG_GLOBAL_CHECK }, refuse_unknown_region);
 	else if (find_replica(&g, edit.region) != NULL)
-		change(q); /* autoadmin refuses it */
+		change_replica(q); /* autoadmin refuses it */
 	else
 		op_replica_ask_peer(q, edit.region, &edit, on_candidate_asked);
 }
@@ -233,7 +233,7 @@ static void on_protection_asked(struct api_req *q, const struct op_replica_told 
 			"deletion protection first.",
 			BYTES_ARG(table_of(q)), BYTES_ARG(region));
 	else
-		change(q);
+		change_replica(q);
 }
 
 /* Deletion protection is a setting of each region. */
@@ -243,7 +243,7 @@ static void delete_replica(struct api_req *q)
 	struct global g = members_of(q);
 
 	if (find_replica(&g, region) == NULL)
-		change(q); /* autoadmin refuses it */
+		change_replica(q); /* autoadmin refuses it */
 	else
 		op_replica_ask_peer(q, region, &(struct msg_global_edit){ .action = MSG_GLOBAL_DESCRIBE },
 		                    on_protection_asked);
@@ -251,7 +251,7 @@ static void delete_replica(struct api_req *q)
 
 /* --- all actions -------------------------------------------------------------------------------------------------- */
 
-static void on_described(struct api_req *q, const struct op_replica_told *told)
+static void on_replicas_described(struct api_req *q, const struct op_replica_told *told)
 {
 	enum op_replica_action action = action_of(q)->action;
 
@@ -267,12 +267,12 @@ static void on_described(struct api_req *q, const struct op_replica_told *told)
 	else if (action == OP_REPLICA_DELETE)
 		delete_replica(q);
 	else
-		change(q);
+		change_replica(q);
 }
 
 static void describe(struct api_req *q)
 {
-	op_replica_ask_here(q, &(struct msg_global_edit){ .action = MSG_GLOBAL_DESCRIBE }, on_described);
+	op_replica_ask_here(q, &(struct msg_global_edit){ .action = MSG_GLOBAL_DESCRIBE }, on_replicas_described);
 }
 
 void op_replica_update(struct api_req *q)

@@ -11,17 +11,17 @@
 
 #define ACTIONS_MAX 9
 
-struct change {
+struct replica_change {
 	const char *detail;                     /* for the audit log */
 	enum iam_action needs[ACTIONS_MAX + 1]; /* in the other region; ends with IAM_NO_ACTION */
 	enum iam_action unless_denied;          /* there too, but it needs no Allow; or IAM_NO_ACTION */
 };
 
-static const struct change of_ttl = { "changed time to live", .needs = { IAM_UPDATE_TIME_TO_LIVE } };
-static const struct change of_scaling = { "changed auto scaling",
-	                                  { IAM_UPDATE_TABLE_REPLICA_AUTO_SCALING },
-	                                  IAM_UPDATE_TABLE };
-static const struct change of_replica[] = {
+static const struct replica_change of_ttl = { "changed time to live", .needs = { IAM_UPDATE_TIME_TO_LIVE } };
+static const struct replica_change of_scaling = { "changed auto scaling",
+	                                          { IAM_UPDATE_TABLE_REPLICA_AUTO_SCALING },
+	                                          IAM_UPDATE_TABLE };
+static const struct replica_change of_replica[] = {
 	[OP_REPLICA_CREATE] = { "created a replica", .needs = { IAM_CREATE_TABLE_REPLICA, IAM_CREATE_TABLE, IAM_SCAN,
 	                                                        IAM_QUERY, IAM_GET_ITEM, IAM_PUT_ITEM, IAM_UPDATE_ITEM,
 	                                                        IAM_DELETE_ITEM, IAM_BATCH_WRITE_ITEM } },
@@ -30,7 +30,7 @@ static const struct change of_replica[] = {
 	[OP_REPLICA_DISASSOCIATE] = { "disassociated a replica", .needs = { IAM_NO_ACTION } },
 };
 
-static const struct change *change_of(struct api_req *q)
+static const struct replica_change *change_of(struct api_req *q)
 {
 	if (op_table_spec_of(q)->access.scales != NULL)
 		return &of_scaling;

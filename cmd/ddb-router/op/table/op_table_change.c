@@ -284,7 +284,7 @@ static enum result change_disassociation(struct change *c)
 	return RESULT_OK;
 }
 
-static bool is_defined(struct bytes list, const struct op_table_pair *p)
+static bool is_in_definitions(struct bytes list, const struct op_table_pair *p)
 {
 	struct item_iter it = item_iter(list);
 	struct value v, name, type;
@@ -330,7 +330,7 @@ static enum result check_definitions(const struct change *c)
 	for (size_t i = 0; i < c->s->definitions && i < OP_TABLE_DEFINITIONS_MAX; i++) {
 		const struct op_table_pair *p = &c->s->definition[i];
 
-		if (is_defined(list.body, p))
+		if (is_in_definitions(list.body, p))
 			continue;
 		if (!c->q->r->origin_check.like_local || op_index_uses(c->old, p->a))
 			return refuse_unused(c, list.body);

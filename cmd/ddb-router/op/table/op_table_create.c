@@ -38,7 +38,7 @@ const uint16_t op_table_create_members[] = {
 
 /* --- which members may be combined -------------------------------------------------------------------------------- */
 
-static void check_stream(const struct api_req *q, const struct op_table_spec *c, struct buf *err)
+static void check_stream_spec(const struct api_req *q, const struct op_table_spec *c, struct buf *err)
 {
 	if (!q->m[API_STREAM].given || c->stream == (c->view.p != NULL))
 		return;
@@ -137,7 +137,7 @@ bool op_table_create_define(struct api_req *q)
 	if (err->n == 0)
 		op_index_validate_used(c, err);
 	if (err->n == 0)
-		check_stream(q, c, err);
+		check_stream_spec(q, c, err);
 	if (err->n == 0)
 		op_table_change_validate_sse(c, err);
 	if (err->n == 0 && c->tags > 0)

@@ -38,12 +38,12 @@ static void free_deletion(void *own)
 
 /* --- the table ---------------------------------------------------------------------------------------------------- */
 
-static void describe_table(void *arg);
+static void describe_before_delete(void *arg);
 
 static void wait_for_jobs(struct api_req *q, struct bytes refusal)
 {
 	if (clock_ms() + PENDING_MS < q->deadline_ms)
-		pause_for(q->r->loop, POLL_MS, describe_table, q);
+		pause_for(q->r->loop, POLL_MS, describe_before_delete, q);
 	else
 		api_fail(q, RESULT_IN_USE, refusal);
 }
@@ -188,7 +188,7 @@ static void on_agent_answered(struct api_req *q, enum result result, const struc
 }
 
 /* The final backup must have the last writes, so the wait comes before it. */
-static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_described_for_delete(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct deletion *d = q->own;
 
@@ -203,16 +203,16 @@ static void on_table_described(struct api_req *q, enum result result, const stru
 		back_up_or_delete(q, m->body);
 }
 
-static void describe_table(void *arg)
+static void describe_before_delete(void *arg)
 {
 	struct api_req *q = arg;
 
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_table_described);
+	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_described_for_delete);
 }
 
 void op_table_delete(struct api_req *q)
 {
 	q->own = mem_new(sizeof(struct deletion));
 	q->own_free = free_deletion;
-	describe_table(q);
+	describe_before_delete(q);
 }

@@ -114,7 +114,7 @@ static void put_tag(struct item_build *b, struct bytes key, struct bytes value)
 }
 
 /* Keep the old tags that the request does not name, then add the request's tags, if they have values. */
-static enum result change_definition(struct api_req *q, struct bytes old)
+static enum result change_tags(struct api_req *q, struct bytes old)
 {
 	const struct op_table_spec *s = op_table_spec_of(q);
 	bool values = q->m[API_TAGS].given;
@@ -142,7 +142,7 @@ static enum result change_definition(struct api_req *q, struct bytes old)
 	return RESULT_INVALID;
 }
 
-static void on_changed(struct api_req *q, struct bytes definition)
+static void on_tags_changed(struct api_req *q, struct bytes definition)
 {
 	(void)definition;
 	api_answer_nothing(q);
@@ -158,7 +158,7 @@ static void edit_tags(struct api_req *q, bool values)
 	if (q->failed.n > 0)
 		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 	else
-		op_table_edit(q, name, change_definition, on_changed);
+		op_table_edit(q, name, change_tags, on_tags_changed);
 }
 
 void op_tag(struct api_req *q)
@@ -187,7 +187,7 @@ static void write_tag(struct json_write *w, struct bytes tag)
 	json_write_object_end(w);
 }
 
-static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_tags(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct json_write *w;
 	struct item_iter it;
@@ -214,5 +214,5 @@ void op_tag_list(struct api_req *q)
 	if (q->m[API_NEXT_TOKEN].given)
 		api_refuse(q, RESULT_INVALID, "Invalid NextToken");
 	else
-		api_admin_describe(q, name, answer_list, answer_list);
+		api_admin_describe(q, name, answer_tags, answer_tags);
 }

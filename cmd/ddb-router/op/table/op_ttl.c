@@ -40,7 +40,7 @@ static struct setting ttl_of(struct bytes definition)
 
 /* --- describe ----------------------------------------------------------------------------------------------------- */
 
-static void answer_description(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_ttl(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct setting s;
 	struct json_write *w;
@@ -59,7 +59,7 @@ static void answer_description(struct api_req *q, enum result result, const stru
 
 void op_ttl_describe(struct api_req *q)
 {
-	api_admin_describe(q, q->m[API_TABLE_NAME].s, answer_description, answer_description);
+	api_admin_describe(q, q->m[API_TABLE_NAME].s, answer_ttl, answer_ttl);
 }
 
 /* --- update ------------------------------------------------------------------------------------------------------- */
@@ -97,7 +97,7 @@ static enum result check_change(struct api_req *q, const struct op_table_spec *s
 	return RESULT_INVALID;
 }
 
-static enum result change_definition(struct api_req *q, struct bytes definition)
+static enum result change_ttl(struct api_req *q, struct bytes definition)
 {
 	const struct op_table_spec *s = op_table_spec_of(q);
 	uint64_t now_ms = clock_wall_us() / 1000;
@@ -116,7 +116,7 @@ static enum result change_definition(struct api_req *q, struct bytes definition)
 	return RESULT_OK;
 }
 
-static void on_changed(struct api_req *q, struct bytes definition)
+static void on_ttl_changed(struct api_req *q, struct bytes definition)
 {
 	const struct op_table_spec *s = op_table_spec_of(q);
 	struct json_write *w = api_begin(q);
@@ -131,7 +131,7 @@ static void on_changed(struct api_req *q, struct bytes definition)
 
 static void edit_table(struct api_req *q)
 {
-	op_table_edit(q, q->m[API_TABLE_NAME].s, change_definition, on_changed);
+	op_table_edit(q, q->m[API_TABLE_NAME].s, change_ttl, on_ttl_changed);
 }
 
 void op_ttl_update(struct api_req *q)

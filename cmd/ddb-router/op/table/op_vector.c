@@ -13,7 +13,7 @@ static struct bytes attribute_of(struct bytes index)
 	return api_admin_string(v.body, "AttributeName");
 }
 
-static struct item_iter iterate_list(struct bytes map, const char *name)
+static struct item_iter iterate_member(struct bytes map, const char *name)
 {
 	struct bytes list;
 
@@ -85,7 +85,7 @@ void op_vector_validate_pair(const struct op_index_spec *x, struct bytes attribu
 
 void op_vector_validate_attributes(const struct op_index_spec *x, struct bytes definition, struct buf *err)
 {
-	struct item_iter it = iterate_list(definition, "VectorIndexes");
+	struct item_iter it = iterate_member(definition, "VectorIndexes");
 	struct value v;
 
 	if (x->vector && op_index_uses(definition, x->attribute))
@@ -104,7 +104,7 @@ size_t op_vector_projected_in(struct bytes index)
 	size_t n = attribute_of(index).n > 0;
 	struct value v;
 
-	for (struct item_iter it = iterate_list(index, "SearchSchema"); item_next_value(&it, &v);)
+	for (struct item_iter it = iterate_member(index, "SearchSchema"); item_next_value(&it, &v);)
 		n += bytes_is(api_admin_string(v.body, "SearchSchemaElementType"), "INLINE_FILTER");
 	return n;
 }
@@ -134,7 +134,7 @@ static bool has_element(const struct op_index_spec *x, struct bytes element)
 
 bool op_vector_same(const struct op_index_spec *x, struct bytes index)
 {
-	struct item_iter it = iterate_list(index, "SearchSchema");
+	struct item_iter it = iterate_member(index, "SearchSchema");
 	bool same = it.left == x->schemas && bytes_eq(x->attribute, attribute_of(index)) &&
 	            (uint64_t)x->dimensions.v == api_admin_u64(index, "Dimensions") &&
 	            bytes_eq(x->distance, api_admin_string(index, "DistanceFunction"));

@@ -46,7 +46,7 @@ static void describe_statements(struct api_req *q, const struct op_partiql *all)
 	buf_fini(&err);
 }
 
-static void describe(struct api_req *q)
+static void describe_fault(struct api_req *q)
 {
 	const struct api_value *m = q->m;
 
@@ -62,7 +62,7 @@ static void describe(struct api_req *q)
 
 static struct inject_rules *rules_of(struct router *r)
 {
-	inject_open(r, describe);
+	inject_open(r, describe_fault);
 	return inject_rules_of(r->inject);
 }
 

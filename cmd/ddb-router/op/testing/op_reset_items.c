@@ -41,7 +41,7 @@ struct deletion { /* one write */
 	uint32_t n;
 };
 
-static void proceed(struct emptying *e);
+static void go_on_emptying(struct emptying *e);
 
 static void fail(struct emptying *e, enum result result, struct bytes text)
 {
@@ -118,7 +118,7 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 	}
 	free_deletion(d);
 	e->writes--;
-	proceed(e);
+	go_on_emptying(e);
 }
 
 static bool add_item(struct deletion *d, struct bytes item)
@@ -203,7 +203,7 @@ static void on_page(void *arg, enum result result, struct route_table *t, struct
 	else
 		fail(e, result == RESULT_OK ? RESULT_INTERNAL : result, readable ? m.text : BYTES_NONE);
 	e->scanning = false;
-	proceed(e);
+	go_on_emptying(e);
 }
 
 static void begin_pass(void *emptying)
@@ -213,7 +213,7 @@ static void begin_pass(void *emptying)
 	buf_clear(&e->from);
 	e->from_seen = e->at_end = false;
 	e->left = RESULT_OK;
-	proceed(e);
+	go_on_emptying(e);
 }
 
 /* --- global indexes ----------------------------------------------------------------------------------------------- */
@@ -272,7 +272,7 @@ static void end_pass(struct emptying *e)
 		finish(e);
 }
 
-static void proceed(struct emptying *e)
+static void go_on_emptying(struct emptying *e)
 {
 	if (!e->at_end && http_gone(e->http))
 		fail(e, RESULT_UNAVAILABLE, BYTES_LIT(OP_RESET_ITEMS_CLIENT_GONE));

@@ -105,7 +105,7 @@ static void refuse_too_large(struct op_tx *tx)
 	api_refuse(tx->q, RESULT_INVALID, LEDGER_TX_TOO_LARGE);
 }
 
-static void answer(struct op_tx *tx)
+static void answer_items(struct op_tx *tx)
 {
 	struct api_req *q = tx->q;
 	struct json_write *w;
@@ -212,7 +212,7 @@ static void round_done(struct op_tx *tx)
 		steady &= tx->item[i].steady;
 	}
 	if (!locked && (steady || !several))
-		answer(tx);
+		answer_items(tx);
 	else
 		next_round(tx, several, locked);
 }

@@ -18,7 +18,7 @@ static uint64_t session_of(const uint8_t *id)
 	return load_u64(id);
 }
 
-static uint64_t number_of(const uint8_t *id)
+static uint64_t number_of_id(const uint8_t *id)
 {
 	return load_u64(id + 8);
 }
@@ -35,7 +35,7 @@ static void take_session(struct op_tx *tx)
 		memset(tx->id, 0, sizeof tx->id);
 		entropy_fill(tx->id, 8);
 	}
-	store_u64(tx->id + 8, number_of(tx->id) + 1);
+	store_u64(tx->id + 8, number_of_id(tx->id) + 1);
 }
 
 /*
@@ -60,7 +60,7 @@ static void encode_inquiry(void *arg, const struct route_table *t, const struct 
 	                                             .table = t->table.id,
 	                                             .low = buf_view(&tx->other.low),
 	                                             .session = session_of(tx->other.id),
-	                                             .attempt = number_of(tx->other.id),
+	                                             .attempt = number_of_id(tx->other.id),
 	                                             .cancel = tx->other.stale },
 	                   version);
 }
@@ -146,7 +146,7 @@ static void on_settled(struct op_tx *tx, unsigned fate)
 	op_tx_free(tx);
 }
 
-static void answer_committed(struct op_tx *tx)
+static void answer_one_phase(struct op_tx *tx)
 {
 	if (op_tx_write_is_stopped(tx, "tx.committed"))
 		return;
@@ -157,7 +157,7 @@ static void answer_committed(struct op_tx *tx)
 	op_tx_write_committed(tx, OP_TX_SETTLE, tx->ledger.has_token ? on_settled : NULL);
 }
 
-static void on_row_deleted(struct op_tx *tx, unsigned fate)
+static void on_ledger_row_deleted(struct op_tx *tx, unsigned fate)
 {
 	(void)fate; /* a row that stays defers to a group, which knows of no commit */
 	op_tx_write_cancelled(tx);
@@ -168,7 +168,7 @@ static void answer_cancelled(struct op_tx *tx)
 	release_session(tx);
 	tx->failed = op_tx_failure(tx);
 	if (tx->ledger.has_token)
-		op_tx_ledger_write(tx, OP_TX_CANCEL, clock_ms() + OP_TX_FINISH_MS, on_row_deleted);
+		op_tx_ledger_write(tx, OP_TX_CANCEL, clock_ms() + OP_TX_FINISH_MS, on_ledger_row_deleted);
 	else
 		op_tx_write_cancelled(tx);
 }
@@ -189,7 +189,7 @@ static void on_told_of_own(void *arg, enum result result, struct route_table *t,
 
 	(void)t;
 	if (result == RESULT_OK && op_tx_write_results(tx->participant, result, body) == RESULT_OK)
-		answer_committed(tx);
+		answer_one_phase(tx);
 	else if (result == RESULT_FENCED)
 		retry_in_two_phases(tx);
 	else
@@ -209,14 +209,14 @@ static void inquire_about_own(struct op_tx *tx)
 	inquire(tx, on_told_of_own);
 }
 
-static void on_answer(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_one_phase_answer(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_tx_participant *s = arg;
 
 	(void)t;
 	s->result = op_tx_write_results(s, result, body);
 	if (s->result == RESULT_OK)
-		answer_committed(s->tx);
+		answer_one_phase(s->tx);
 	else if (result_info(s->result)->applied == RESULT_MAYBE)
 		inquire_about_own(s->tx);
 	else if (s->result == RESULT_NO_GROUP || s->result == RESULT_NOT_SUPPORTED) /* split; too large for an entry */
@@ -225,8 +225,8 @@ static void on_answer(void *arg, enum result result, struct route_table *t, stru
 		answer_cancelled(s->tx);
 }
 
-static void encode_commit(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                          struct buf *out)
+static void encode_one_phase(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                             struct buf *out)
 {
 	const struct op_tx_participant *s = arg;
 	const struct op_tx *tx = s->tx;
@@ -238,7 +238,7 @@ static void encode_commit(void *arg, const struct route_table *t, const struct r
 	                                           .table = t->table.id,
 	                                           .schema = t->table.schema,
 	                                           .session = session_of(tx->id),
-	                                           .attempt = number_of(tx->id),
+	                                           .attempt = number_of_id(tx->id),
 	                                           .ops = buf_view(&ops),
 	                                           .cap = throttle_cap(tx->r, t, NULL, t, THROTTLE_WRITE) },
 	                  version);
@@ -255,9 +255,9 @@ static void commit(struct op_tx *tx)
 	                                   .type = MSG_tx_commit,
 	                                   .key = buf_view(&tx->low),
 	                                   .deadline_ms = tx->q->deadline_ms,
-	                                   .encode = encode_commit,
+	                                   .encode = encode_one_phase,
 	                                   .whole = op_tx_is_whole,
-	                                   .done = on_answer,
+	                                   .done = on_one_phase_answer,
 	                                   .arg = tx->participant });
 }
 

@@ -184,7 +184,7 @@ static int log_result(const struct data *d, int code, bool completed)
 	return code;
 }
 
-static void check_options(const struct opt_usage *usage, struct import *m)
+static void check_import_options(const struct opt_usage *usage, struct import *m)
 {
 	const char *format = m->format;
 
@@ -239,7 +239,7 @@ int data_import_run(int argc, char **argv)
 	i = command_parse(&usage, argc, argv);
 	m.table = argv[i];
 	data_job_operands(&usage, &imports, list, argc - i, argv + i, &m.from);
-	check_options(&usage, &m);
+	check_import_options(&usage, &m);
 	code = data_open(&d, NULL);
 	if (code == 0 && list)
 		code = data_job_list(&d, &imports, m.table, json);

@@ -229,7 +229,7 @@ static int wait_for_job(struct data *d, const struct data_job_kind *k, const cha
 	return code;
 }
 
-static int log_failure(const struct data_job_kind *k, struct bytes description)
+static int log_job_failure(const struct data_job_kind *k, struct bytes description)
 {
 	char *code = data_schema_text(description, "FailureCode"),
 	     *message = data_schema_text(description, "FailureMessage");
@@ -258,7 +258,7 @@ int data_job_follow(struct data *d, const struct data_job_kind *k, bool wait, bo
 		buf_str(&d->out, "\n");
 	}
 	if (code == 0 && !goes_on && !*completed)
-		code = log_failure(k, data_job_description(d, k));
+		code = log_job_failure(k, data_job_description(d, k));
 	free(arn);
 	return code;
 }
@@ -295,7 +295,7 @@ static void add_summary(struct data *d, const struct listing *l, struct bytes su
 	free(arn);
 }
 
-static int list_page(struct data *d, struct listing *l)
+static int list_jobs_page(struct data *d, struct listing *l)
 {
 	struct bytes raw, summary;
 	int code;
@@ -321,7 +321,7 @@ int data_job_list(struct data *d, const struct data_job_kind *k, const char *tab
 
 	report_begin(&r, false);
 	do {
-		code = list_page(d, &l);
+		code = list_jobs_page(d, &l);
 	} while (l.token != NULL);
 	report_end_in(&r, &d->out);
 	return code;

@@ -75,7 +75,7 @@ static int from_table(struct data *d, const char *source, const char *as, uint64
 }
 
 /* Append the source that the answer names: "from the backup ARN, as of TIME". */
-static void put_source(struct buf *out, struct bytes answer, const char *source)
+static void put_restore_source(struct buf *out, struct bytes answer, const char *source)
 {
 	struct bytes table = BYTES_NONE, summary = BYTES_NONE, raw;
 	char *backup;
@@ -93,7 +93,7 @@ static void put_source(struct buf *out, struct bytes answer, const char *source)
 }
 
 /* A failed restore deletes its table; a ddb server gives the reason in its message. */
-static int log_failure(const struct data *d)
+static int log_restore_failure(const struct data *d)
 {
 	if (strcmp(d->answer.type, "ResourceNotFoundException") != 0)
 		return data_fail(d);
@@ -118,7 +118,7 @@ static int wait_until_restored(struct data *d)
 		data_begin(d);
 		if (data_try(d, "DescribeTable") != 200) {
 			log_progress("%s", "");
-			return log_failure(d);
+			return log_restore_failure(d);
 		}
 		active = json_member(buf_view(&d->answer.body), "Table", &table) &&
 		         data_schema_read(&d->schema, table) && data_schema_is(&d->schema, "ACTIVE");
@@ -181,7 +181,7 @@ int data_restore_run(int argc, char **argv)
 		       : backup ? from_newest(&d, argv[i], as, "", DDB_EXIT_NEGATIVE)
 		                : from_table(&d, argv[i], as, us);
 	if (code == 0)
-		put_source(&source, buf_view(&d.answer.body), argv[i]);
+		put_restore_source(&source, buf_view(&d.answer.body), argv[i]);
 	d.table = as;
 	if (code == 0 && !no_wait)
 		code = wait_until_restored(&d);

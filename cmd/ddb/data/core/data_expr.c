@@ -26,7 +26,7 @@ void data_expr_fini(struct data_expr *x)
 	item_build_fini(&x->build);
 }
 
-static bool refuse(struct data_expr *x, const char *what, struct bytes where)
+static bool refuse_expression(struct data_expr *x, const char *what, struct bytes where)
 {
 	int n = where.n < SNIPPET_MAX ? (int)where.n : SNIPPET_MAX;
 
@@ -141,9 +141,9 @@ static bool scan_quoted(struct text *t)
 	bool name = *t->p == '`', ok = unquote(t, &scratch);
 
 	if (!ok) {
-		refuse(t->x, "unterminated quote", from);
+		refuse_expression(t->x, "unterminated quote", from);
 	} else if (!bytes_utf8(buf_view(&scratch))) {
-		ok = refuse(t->x, "not UTF-8", from);
+		ok = refuse_expression(t->x, "not UTF-8", from);
 	} else if (name) {
 		data_expr_name(t->x, buf_view(&scratch), t->out);
 	} else {
@@ -176,7 +176,7 @@ static bool scan_number(struct text *t)
 	text = (struct bytes){ t->p, (size_t)(p - t->p) };
 	r = num_parse(&n, text);
 	if (r != NUM_OK)
-		return refuse(t->x, r == NUM_MALFORMED ? "not a number" : num_message(r), text);
+		return refuse_expression(t->x, r == NUM_MALFORMED ? "not a number" : num_message(r), text);
 	item_build_reset(&t->x->build);
 	item_build_n(&t->x->build, &n);
 	put_built(t->x, t->out);
@@ -229,7 +229,7 @@ static bool read_json(struct data_expr *x, struct bytes text, bool typed)
 		snprintf(message, sizeof message, "byte %zu: more than one value", r.error_at);
 	}
 	json_read_fini(&r);
-	return ok || refuse(x, message, text);
+	return ok || refuse_expression(x, message, text);
 }
 
 static bool scan_json(struct text *t)
@@ -237,7 +237,7 @@ static bool scan_json(struct text *t)
 	const uint8_t *end = json_end(t);
 
 	if (end == NULL)
-		return refuse(t->x, "unterminated JSON", remaining(t));
+		return refuse_expression(t->x, "unterminated JSON", remaining(t));
 	if (!read_json(t->x, (struct bytes){ t->p, (size_t)(end - t->p) }, false))
 		return false;
 	put_built(t->x, t->out);
@@ -326,7 +326,7 @@ static bool scan_word(struct text *t, bool first)
 		t->p++;
 	word.n = (size_t)(t->p - word.p);
 	if (!bytes_utf8(word))
-		return refuse(t->x, "not UTF-8", word);
+		return refuse_expression(t->x, "not UTF-8", word);
 	if (t->kind != DATA_EXPR_PATHS && !t->member) {
 		if (scan_keyword(t, word, first))
 			return true;
@@ -401,7 +401,7 @@ bool data_expr_add(struct data_expr *x, enum data_expr_kind kind, struct bytes t
 
 	x->message[0] = '\0';
 	if (text.n > DATA_EXPR_BYTES_MAX)
-		return refuse(x, "the expression is too long", text);
+		return refuse_expression(x, "the expression is too long", text);
 	if (kind == DATA_EXPR_UPDATE)
 		x->set_at = 0;
 	while (t.p < t.end) {
@@ -424,11 +424,11 @@ static bool split_alias(struct data_expr *x, struct bytes text, uint8_t sign, st
 
 	*alias = (struct bytes){ text.p, n };
 	if (n < 2 || text.p[0] != sign)
-		return refuse(x, sign == ':' ? "not :name=VALUE" : "not #name=ATTRIBUTE", text);
+		return refuse_expression(x, sign == ':' ? "not :name=VALUE" : "not #name=ATTRIBUTE", text);
 	*value = (struct bytes){ eq + 1, text.n - n - 1 };
 	for (size_t i = 1; i < n; i++)
 		if (!is_letter(text.p[i]) && !is_digit(text.p[i]) && (text.p[i] != '_' || i == 1))
-			return refuse(x, "a name is made of letters and digits", *alias);
+			return refuse_expression(x, "a name is made of letters and digits", *alias);
 	return true;
 }
 
@@ -444,7 +444,7 @@ static bool read_value(struct data_expr *x, struct bytes text, bool typed)
 	if (typed || json || looks)
 		return read_json(x, text, typed);
 	if (!bytes_utf8(text))
-		return refuse(x, "not UTF-8", text);
+		return refuse_expression(x, "not UTF-8", text);
 	item_build_reset(&x->build);
 	item_build_s(&x->build, text);
 	return true;
@@ -477,7 +477,7 @@ bool data_expr_user_name(struct data_expr *x, struct bytes text)
 	if (!split_alias(x, text, '#', &alias, &name))
 		return false;
 	if (name.n == 0 || !bytes_utf8(name))
-		return refuse(x, "not a name", text);
+		return refuse_expression(x, "not a name", text);
 	json_write_key(&x->names_w, alias);
 	json_write_string(&x->names_w, name);
 	x->names_n++;
@@ -504,7 +504,7 @@ bool data_expr_assign(struct data_expr *x, struct bytes text, bool typed, struct
 	size_t n = eq != NULL ? (size_t)(eq - text.p) : 0;
 
 	if (n == 0)
-		return refuse(x, "not ATTRIBUTE=VALUE", text);
+		return refuse_expression(x, "not ATTRIBUTE=VALUE", text);
 	if (!data_expr_add(x, DATA_EXPR_PATHS, (struct bytes){ text.p, n }, out))
 		return false;
 	buf_str(out, " = ");

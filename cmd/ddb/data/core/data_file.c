@@ -16,7 +16,7 @@
 #define GZIP_WINDOW (15 + 16) /* the largest, with gzip's header: see deflateInit2 in zlib.h */
 #define MEMORY_LEVEL 8        /* zlib's default */
 
-static int log_errno(const char *name)
+static int log_file_error(const char *name)
 {
 	log_err("%s: %m", name);
 	return DDB_EXIT_IO;
@@ -24,7 +24,7 @@ static int log_errno(const char *name)
 
 /* --- names */
 
-static bool ends_with(const char *s, const char *end)
+static bool has_suffix(const char *s, const char *end)
 {
 	size_t n = strlen(s), k = strlen(end);
 
@@ -42,7 +42,7 @@ static int refuse_name(const char *path)
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(others); i++) {
-		if (ends_with(path, others[i][0])) {
+		if (has_suffix(path, others[i][0])) {
 			log_err("%s: only .gz compresses; write to standard output and pipe that into %s", path,
 			        others[i][1]);
 			return DDB_EXIT_USAGE;
@@ -67,13 +67,13 @@ int data_file_name(struct data_file *f, const char *path, bool gzip)
 	if (code != 0)
 		return code;
 	f->name = path;
-	f->gzip = gzip || ends_with(path, ".gz");
+	f->gzip = gzip || has_suffix(path, ".gz");
 	f->path = realpath(path, NULL); /* follow symbolic links */
 	if (f->path == NULL)
 		f->path = mem_str(path);
 	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
 		errno = EISDIR;
-		return log_errno(path);
+		return log_file_error(path);
 	}
 	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode))
 		return 0;
@@ -99,7 +99,7 @@ static int begin_temp(struct data_file *f)
 	if (rc == 0)
 		return 0;
 	if (errno != EWOULDBLOCK)
-		return log_errno(f->beside);
+		return log_file_error(f->beside);
 	log_err("%s: another process writes it", f->beside);
 	return DDB_EXIT_BUSY;
 }
@@ -123,7 +123,7 @@ int data_file_open(struct data_file *f)
 	} else {
 		f->fd = open(f->path, O_WRONLY | O_CLOEXEC | O_NOCTTY);
 		if (f->fd < 0)
-			code = log_errno(f->name);
+			code = log_file_error(f->name);
 	}
 	if (code == 0 && f->gzip) {
 		if (deflateInit2(&f->z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_WINDOW, MEMORY_LEVEL,
@@ -176,7 +176,7 @@ int data_file_close(struct data_file *f, int code)
 	if (f->beside != NULL && code != 0)
 		file_abort(&f->writer);
 	else if ((f->beside != NULL ? file_commit(&f->writer) : close(f->fd)) != 0 && code == 0)
-		code = log_errno(f->name);
+		code = log_file_error(f->name);
 	f->fd = -1;
 	return code;
 }

@@ -409,7 +409,7 @@ bool data_schema_is_line(struct bytes line, bool *typed)
 	return true;
 }
 
-static bool is_one_of(struct bytes name, const char *const *names)
+static bool is_listed(struct bytes name, const char *const *names)
 {
 	for (; *names != NULL; names++)
 		if (bytes_is(name, *names))
@@ -454,13 +454,13 @@ bool data_schema_members(struct json_write *w, struct bytes line, const char *un
 		snprintf(message, DATA_SCHEMA_MESSAGE_MAX, "a table's schema is a JSON object");
 	}
 	while (ok && json_read_next(&r) == JSON_KEY) {
-		bool skip = is_one_of(r.str, ours) ||
-		            (units != NULL && (is_one_of(r.str, billing) || bytes_is(r.str, "OnDemandThroughput"))) ||
+		bool skip = is_listed(r.str, ours) ||
+		            (units != NULL && (is_listed(r.str, billing) || bytes_is(r.str, "OnDemandThroughput"))) ||
 		            (own_warm && bytes_is(r.str, "WarmThroughput"));
 		bool version = bytes_is(r.str, "DumpVersion");
 		struct bytes name = bytes_copy(r.str), raw;
 
-		has_billing |= is_one_of(r.str, billing);
+		has_billing |= is_listed(r.str, billing);
 		json_read_next(&r);
 		if (version && (r.token != JSON_NUMBER || !bytes_is(r.str, "1"))) {
 			ok = false;

@@ -97,7 +97,7 @@ static bool count_items(struct data *d, struct data_types *t, size_t n, uint64_t
 	return l.whole;
 }
 
-static bool is_enough(const struct data_types *t, size_t n)
+static bool has_seen_enough(const struct data_types *t, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (seen(&t[i]) < ENOUGH)
@@ -114,7 +114,7 @@ int data_types_look(struct data *d, struct data_types *t, size_t n, uint64_t *to
 	int code = 0;
 
 	*together = 0;
-	while (code == 0 && more && !is_enough(t, n)) {
+	while (code == 0 && more && !has_seen_enough(t, n)) {
 		code = scan_page(d, t, n, buf_view(&from));
 		if (code == 0 && !count_items(d, t, n, together)) {
 			log_err("Scan: malformed response from the server");

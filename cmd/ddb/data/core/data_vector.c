@@ -13,16 +13,16 @@
 
 #define WORD_SHOWN_MAX 40
 
-static bool is_space(uint8_t c)
+static bool is_blank(uint8_t c)
 {
 	return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
 static struct bytes trim(struct bytes text)
 {
-	while (text.n > 0 && is_space(text.p[0]))
+	while (text.n > 0 && is_blank(text.p[0]))
 		text = (struct bytes){ text.p + 1, text.n - 1 };
-	while (text.n > 0 && is_space(text.p[text.n - 1]))
+	while (text.n > 0 && is_blank(text.p[text.n - 1]))
 		text.n--;
 	return text;
 }
@@ -39,7 +39,7 @@ static struct bytes take_word(struct bytes *rest, uint8_t separator)
 
 	for (bool quoted = false; word.n < rest->n; word.n++) {
 		quoted ^= word.p[word.n] == '"';
-		if (!quoted && (is_space(word.p[word.n]) || word.p[word.n] == separator))
+		if (!quoted && (is_blank(word.p[word.n]) || word.p[word.n] == separator))
 			break;
 	}
 	*rest = trim((struct bytes){ rest->p + word.n, rest->n - word.n });

@@ -41,7 +41,7 @@ static int write_reject(struct data_loader *l, struct bytes text)
 	return data_write(l->rejects_fd, l->rejects, &l->line);
 }
 
-static int refuse(struct data_loader *l, uint64_t number, struct bytes text, const char *why)
+static int refuse_line(struct data_loader *l, uint64_t number, struct bytes text, const char *why)
 {
 	l->refused++;
 	l->misfits |= strstr(why, " IndexName: ") != NULL;
@@ -117,7 +117,7 @@ static int on_answer(struct data_loader *l, unsigned i)
 	} else if (data_batch_blames_item(a)) {
 		r = data_batch_refused(&lane->batch, &bad);
 		if (bad != NULL)
-			code = refuse(l, bad->number, data_batch_text(&lane->batch, bad), a->message);
+			code = refuse_line(l, bad->number, data_batch_text(&lane->batch, bad), a->message);
 	} else {
 		return data_fail(&l->d);
 	}
@@ -251,7 +251,7 @@ static int add_item(struct data_loader *l, struct bytes text, bool gone)
 
 		snprintf(why, sizeof why, "%s %.*s (%s)", key_problem(r), BYTES_ARG(schema->part[part].name),
 		         item_type_name(schema->part[part].tag));
-		return refuse(l, l->in.line, text, why);
+		return refuse_line(l, l->in.line, text, why);
 	}
 	hash = bytes_fnv(BYTES_FNV, buf_view(&l->key));
 	if (!l->changes)
@@ -279,7 +279,7 @@ static int add_change(struct data_loader *l, struct bytes text)
 	bool gone;
 
 	return data_change_read(text, &l->d.build, &gone, why) ? add_item(l, text, gone)
-	                                                       : refuse(l, l->in.line, text, why);
+	                                                       : refuse_line(l, l->in.line, text, why);
 }
 
 /* Read the next item or change, and add it to a batch or refuse it. */
@@ -301,7 +301,7 @@ static int load_next(struct data_loader *l)
 	if (l->in.line < l->from)
 		return 0;
 	if (r != DATA_INPUT_ITEM)
-		return refuse(l, l->in.where, l->in.text, l->in.message);
+		return refuse_line(l, l->in.where, l->in.text, l->in.message);
 	if (l->table != NULL && l->table->seeded)
 		data_node_buffer_convert(&l->d.build);
 	return l->changes ? add_change(l, l->in.text) : add_item(l, l->in.text, false);

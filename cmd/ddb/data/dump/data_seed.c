@@ -402,7 +402,7 @@ static int add_input(struct data_seed *s, const char *path, struct data_input *i
 }
 
 /* table: that of the directory that has the file; NULL in the seed's own. */
-static int add_file(struct data_seed *s, const char *path, const char *table)
+static int add_seed_file(struct data_seed *s, const char *path, const char *table)
 {
 	char *own = table != NULL ? mem_str(table) : table_of_file(path);
 	struct data_input in;
@@ -433,7 +433,7 @@ static int add_table_directory(struct data_seed *s, const char *path)
 	else
 		code = export != NULL ? data_manifest_files(export, &files) : list_directory(path, &files);
 	for (size_t i = 0; code == 0 && i < files.n; i++)
-		code = data_dir_is_file(files.v[i]) ? add_file(s, files.v[i], last_name(path))
+		code = data_dir_is_file(files.v[i]) ? add_seed_file(s, files.v[i], last_name(path))
 		                                    : refuse_special(files.v[i]);
 	data_dir_files_fini(&files);
 	free(export);
@@ -451,7 +451,7 @@ static int add_directory(struct data_seed *s, const char *path)
 		if (data_dir_is_directory(files.v[i]))
 			code = add_table_directory(s, files.v[i]);
 		else
-			code = data_dir_is_file(files.v[i]) ? add_file(s, files.v[i], NULL)
+			code = data_dir_is_file(files.v[i]) ? add_seed_file(s, files.v[i], NULL)
 			                                    : refuse_special(files.v[i]);
 	}
 	data_dir_files_fini(&files);
@@ -463,7 +463,7 @@ static int add_all(struct data_seed *s, const char *path)
 	int code;
 
 	if (data_dir_is_file(path)) {
-		code = add_file(s, path, NULL);
+		code = add_seed_file(s, path, NULL);
 	} else {
 		s->surveying = true;
 		code = add_directory(s, path);
@@ -601,7 +601,7 @@ static int forgive_lines(const char *path, int code)
 }
 
 /* The items that a source has or names, for those of its tables that are `seeded`, or for the others. */
-static int load_source(struct data_seed *s, const struct data_seed_part *p, bool seeded)
+static int load_seed_source(struct data_seed *s, const struct data_seed_part *p, bool seeded)
 {
 	int code = 0;
 
@@ -654,11 +654,11 @@ int data_seed_apply(struct data_seed *s)
 		if (t->wanted && (code = make_table(s, t)) != 0)
 			return log_stop(t->path, code);
 	for (const struct data_seed_part *p = s->part; p < s->part + s->parts; p++)
-		if (p->source != NULL && (code = load_source(s, p, true)) != 0)
+		if (p->source != NULL && (code = load_seed_source(s, p, true)) != 0)
 			return log_stop(p->path, code);
 	for (const struct data_seed_part *p = s->part; p < s->part + s->parts; p++) {
 		if (p->source != NULL)
-			code = load_source(s, p, false);
+			code = load_seed_source(s, p, false);
 		else if (p->table != NO_TABLE && is_to_load(&s->table[p->table]))
 			code = data_load_path(s->options, s->table[p->table].name, p->path);
 		if (p->named)

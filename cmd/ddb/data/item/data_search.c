@@ -106,7 +106,7 @@ static int put_index(struct search *s)
 }
 
 /* Append "#hash = :value", if the index has a HASH attribute. */
-static int put_hash(struct search *s, struct buf *out)
+static int put_search_hash(struct search *s, struct buf *out)
 {
 	char *name = data_schema_search_attribute(s->description, "HASH", 0);
 	struct key_part part;
@@ -143,10 +143,10 @@ static bool is_enclosed(struct bytes expression)
 	return i == text.n;
 }
 
-static int put_condition(struct search *s)
+static int put_search_condition(struct search *s)
 {
 	struct buf out = { 0 }, filter = { 0 };
-	int code = put_hash(s, &out);
+	int code = put_search_hash(s, &out);
 
 	if (code == 0 && s->r.filter != NULL &&
 	    !data_expr_add(&s->r.words.x, DATA_EXPR_CONDITION, bytes_str(s->r.filter), &filter)) {
@@ -272,7 +272,7 @@ static int search(struct search *s, char **operands, size_t n)
 	if (code == 0)
 		code = put_index(s);
 	if (code == 0)
-		code = put_condition(s);
+		code = put_search_condition(s);
 	if (code == 0)
 		code = put_vector(s, operands, n);
 	if (code == 0)

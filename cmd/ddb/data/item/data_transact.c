@@ -51,7 +51,7 @@ static int refuse_line(const struct transact *t, const char *what)
 
 /* --- one line */
 
-static bool read_text(struct json_read *r, char **out)
+static bool read_json_text(struct json_read *r, char **out)
 {
 	if (r->token != JSON_STRING || *out != NULL)
 		return false;
@@ -83,12 +83,12 @@ static bool read_member(struct json_read *r, struct action *a)
 		if (bytes_is(r->str, verbs[v].word)) {
 			a->verb = v; /* a second verb fails, because table is already set */
 			json_read_next(r);
-			return read_text(r, &a->table);
+			return read_json_text(r, &a->table);
 		}
 	for (size_t i = 0; i < ARRAY_LEN(members); i++)
 		if (bytes_is(r->str, members[i].name)) {
 			json_read_next(r);
-			return members[i].text != NULL ? read_text(r, members[i].text)
+			return members[i].text != NULL ? read_json_text(r, members[i].text)
 			                               : read_object(r, members[i].object);
 		}
 	return false;

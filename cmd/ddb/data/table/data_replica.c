@@ -47,7 +47,7 @@ static int open_region(struct data *there, const struct data *here, const char *
 /* --- the list */
 
 /* Takes ownership of region and status.  link is empty if nothing is known about it. */
-static void add_row(struct report *r, char *region, char *status, bool local, struct bytes link)
+static void add_replica_row(struct report *r, char *region, char *status, bool local, struct bytes link)
 {
 	const char *state = report_keep(r, data_schema_text(link, "state")),
 		   *lag = report_keep(r, data_schema_text(link, "lag_ms")),
@@ -85,12 +85,13 @@ static int list_replicas(struct data *d, bool json)
 	data_links_open(&links, d, here);
 	data_links_fetch(&links);
 	report_begin(&r, json);
-	add_row(&r, mem_str(here), data_schema_text(buf_view(&d->schema.text), "TableStatus"), true, BYTES_NONE);
+	add_replica_row(&r, mem_str(here), data_schema_text(buf_view(&d->schema.text), "TableStatus"), true,
+	                BYTES_NONE);
 	for (size_t i = 0; data_schema_replica(&d->schema, i, &replica); i++) {
 		char *region = data_schema_text(replica, "RegionName");
 
-		add_row(&r, region, data_schema_text(replica, "ReplicaStatus"), false,
-		        data_links_find(&links, region, &link) ? link : BYTES_NONE);
+		add_replica_row(&r, region, data_schema_text(replica, "ReplicaStatus"), false,
+		                data_links_find(&links, region, &link) ? link : BYTES_NONE);
 	}
 	data_links_close(&links);
 	return report_end(&r);
@@ -99,7 +100,8 @@ static int list_replicas(struct data *d, bool json)
 /* --- waiting */
 
 /* links: those of the replica's region, which is the one that pulls. */
-static void show_progress(const struct data *d, const char *region, struct bytes replica, struct data_links *links)
+static void show_replica_progress(const struct data *d, const char *region, struct bytes replica,
+                                  struct data_links *links)
 {
 	char *status = data_schema_text(replica, "ReplicaStatus"), *percent, *error;
 	struct bytes link;
@@ -164,7 +166,7 @@ static int wait_for_replica(struct data *d, const char *region, bool gone, bool 
 			explained = true;
 		}
 		if (terminal && there)
-			show_progress(d, region, replica, &links);
+			show_replica_progress(d, region, replica, &links);
 		wait_more(&w);
 	}
 	if (terminal)
@@ -391,7 +393,7 @@ void data_replica_create(struct data *d, const struct data_source_table *table)
 
 /* --- the command */
 
-static const struct verb verbs[] = {
+static const struct verb replica_verbs[] = {
 	{ "list", "no operands", 0, 0, "", NULL },
 	{ "add", "REGION", 1, 1, "", NULL },
 	{ "remove", "REGION", 1, 1, "keep lost", NULL },
@@ -418,7 +420,8 @@ int data_replica_run(int argc, char **argv)
 		.operands_max = -1,
 	};
 	struct verb_line line;
-	const char *verb = verb_parse_after_table(&usage, verbs, argc, argv, &line)->name, *region = line.operand[0];
+	const char *verb = verb_parse_after_table(&usage, replica_verbs, argc, argv, &line)->name,
+		   *region = line.operand[0];
 	bool adds = strcmp(verb, "add") == 0, removes = strcmp(verb, "remove") == 0;
 	int code;
 

@@ -24,7 +24,7 @@ static void begin(struct data *d, const struct template_target *x)
 	buf_fini(&resource);
 }
 
-static bool send_request(struct data *d, const char *op, struct client_answer *a)
+static bool call_scaling(struct data *d, const char *op, struct client_answer *a)
 {
 	json_write_object_end(&d->w);
 	return client_call(d->client, op, buf_view(&d->body), a) == 200;
@@ -39,7 +39,7 @@ static bool register_target(struct data *d, const struct template_target *x, str
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (json_member(bytes_str(x->settings), names[i], &raw))
 			json_put_raw(&d->w, names[i], raw);
-	return send_request(d, SERVICE_HOST_SCALING_TARGET "RegisterScalableTarget", a);
+	return call_scaling(d, SERVICE_HOST_SCALING_TARGET "RegisterScalableTarget", a);
 }
 
 static bool put_policy(struct data *d, const struct template_target *x, struct client_answer *a)
@@ -56,7 +56,7 @@ static bool put_policy(struct data *d, const struct template_target *x, struct c
 	json_put_str(&d->w, "PolicyType", "TargetTrackingScaling");
 	json_put_raw(&d->w, "TargetTrackingScalingPolicyConfiguration", bytes_str(x->policy));
 	buf_fini(&name);
-	return send_request(d, SERVICE_HOST_SCALING_TARGET "PutScalingPolicy", a);
+	return call_scaling(d, SERVICE_HOST_SCALING_TARGET "PutScalingPolicy", a);
 }
 
 void data_scaling_create(struct data *d, const struct template_table *of)

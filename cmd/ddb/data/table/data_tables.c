@@ -21,7 +21,7 @@
 
 #define TIME_MAX 64
 
-static char *key_of(const struct key_schema *key)
+static char *key_text(const struct key_schema *key)
 {
 	struct buf b = { 0 };
 	char *text;
@@ -186,7 +186,7 @@ static void show_table(struct data *d)
 
 	put_line(&d->out, "table", data_schema_text(table, "TableName"));
 	put_line(&d->out, "status", data_schema_text(table, "TableStatus"));
-	put_line(&d->out, "key", key_of(&d->schema.key));
+	put_line(&d->out, "key", key_text(&d->schema.key));
 	put_line(&d->out, "units", billing_of(table));
 	show_indexes(d);
 	show_replicas(d);
@@ -281,7 +281,7 @@ void data_tables_list_fini(struct data_tables_names *names)
 	free(names->v);
 }
 
-static void add_row(struct report *r, const struct data *d)
+static void add_table_row(struct report *r, const struct data *d)
 {
 	struct bytes table = buf_view(&d->schema.text);
 	struct bytes index;
@@ -293,7 +293,7 @@ static void add_row(struct report *r, const struct data *d)
 	REPORT_ROW(r, { "table", .text = report_keep(r, data_schema_text(table, "TableName")) },
 	           { "status", .text = report_keep(r, data_schema_text(table, "TableStatus")),
 	             .colour = data_schema_is(&d->schema, "ACTIVE") ? NULL : "yellow" },
-	           { "key", .text = report_keep(r, key_of(&d->schema.key)) },
+	           { "key", .text = report_keep(r, key_text(&d->schema.key)) },
 	           { "units", .text = report_keep(r, billing_of(table)) }, { "indexes", REPORT_NUMBER, .number = n },
 	           { "items", REPORT_DIGITS, .text = report_keep(r, data_schema_text(table, "ItemCount")) },
 	           { "bytes", REPORT_DIGITS, .text = report_keep(r, data_schema_text(table, "TableSizeBytes")) });
@@ -313,7 +313,7 @@ static int describe_all(struct data *d, const struct data_tables_names *names, s
 		if (code != 0)
 			return code;
 		if (r != NULL) {
-			add_row(r, d);
+			add_table_row(r, d);
 			continue;
 		}
 		data_put_json(d, buf_view(&d->schema.text));

@@ -45,7 +45,7 @@ static bool has_unknown_key(const struct encrypt_census_host *h)
 	       key_tally_has(&h->bytes[ENCRYPT_CENSUS_SECRETS], KEYRING_UNKNOWN);
 }
 
-static bool has_key(const struct encrypt_census_host *h)
+static bool host_has_key(const struct encrypt_census_host *h)
 {
 	return h->keyed || h->key != KEYRING_NONE;
 }
@@ -91,7 +91,7 @@ enum encrypt_verdict_state encrypt_verdict_of_cluster(const struct encrypt_censu
 {
 	const struct encrypt_census_host *h;
 
-	if (c->switches == 0 && find(c, has_key) == NULL) {
+	if (c->switches == 0 && find(c, host_has_key) == NULL) {
 		buf_str(why, "no host is known to have a key; see ddb-encryption(7)");
 		return ENCRYPT_VERDICT_OFF;
 	}
