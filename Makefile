@@ -13,12 +13,7 @@
 # Sources are found by themselves, in a folder and two levels below it:
 #   common/                in every program
 #   cmd/PROGRAM/           bin/PROGRAM, if there is a main.c; it sees its own headers and those of common/
-#   t/unit/                a test for each file, with common/ linked in; the folders mirror common/ and cmd/
-#   t/fuzz/*.c             a fuzz target each, the same way, driver.c supplying main
-#   t/tools/*.c t/bench/*.c   a program each, the same way
-#   t/sim/ t/regions/ t/routers/ t/crash/ t/kill/   one program each, as build/.../t/sim/sim
-# A test that includes a header of a program, as "cmd/ddb-router/api/api.h", itself or by way of a header of the tests, has that
-# program, less main.c, linked in.
+# t/tests.mk has the rules for the programs of the tests.
 
 ifdef MUTANT
 planted := build/mutants/$(MUTANT:MUTANT_%=%)/tree
@@ -148,21 +143,11 @@ sources = $(addprefix $(1)/,*.c */*.c */*/*.c)
 # A program's sources see its own headers, tests those of every program.
 see = $(if $(filter t/%,$(1)),-It/unit) $(patsubst %,-Icmd/%,$(if $(filter cmd/%,$(1)),$(word 2,$(subst /, ,$(1))),$(folders)))
 
-test_files = $(foreach d,t/* t/unit/* t/unit/*/* t/unit/*/*/*,$(wildcard $(d)/$(1)))
-tests := $(filter t/unit/%,$(call test_files,*.c)) $(wildcard t/fuzz/*.c t/tools/*.c t/bench/*.c)
-units := $(patsubst %.c,$(build)/%,$(filter t/unit/%,$(tests)))
-fuzz  := $(patsubst %.c,$(build)/%,$(filter-out t/fuzz/driver.c,$(filter t/fuzz/%,$(tests))))
-tools := $(patsubst %.c,$(build)/%,$(filter t/tools/% t/bench/%,$(tests)))
-test_objects := $(patsubst $(build)/%,$(obj)/%.o,$(units) $(fuzz))
-
-.PHONY: all run check check-all coverage lint format compile_commands.json soak bench bench-cost sim install deb image dist clean unit fuzz tools FORCE
+.PHONY: all run check check-all coverage lint format compile_commands.json soak install deb image dist clean FORCE
 .SECONDARY:
 .DELETE_ON_ERROR:
 
 all: $(addprefix $(bin)/,$(programs))
-unit: $(units)
-fuzz: $(fuzz)
-tools: $(tools) $(build)/t/kill/kill $(build)/t/tools/clock.so $(build)/t/tools/witness.so
 
 # The goals for which this make compiles.  The others call another make for that, or need none.
 compiling := $(filter-out clean run check check-all coverage soak lint format compile_commands.json deb image dist,$(or $(MAKECMDGOALS),all))
@@ -227,15 +212,6 @@ soak:
 	contrib/install-deps build check check-all
 	SOAK=1 t/run-checks $(ONLY)
 
-bench: all tools $(build)/t/unit/ddb-node/store/compaction_plan_random
-	t/bench/run $(ARGS)
-
-bench-cost: all
-	t/bench/cost $(ARGS)
-
-sim: $(build)/t/sim/sim
-	$(build)/t/sim/sim $(if $(SEED),--seed $(SEED)) $(ARGS)
-
 # Only what exists is installed; see INSTALL for the places.
 put = $(if $(wildcard $(2)),install -d $(DESTDIR)$(3) && install -m $(1) $(wildcard $(2)) $(DESTDIR)$(3))
 install: all
@@ -269,14 +245,10 @@ clean:
 
 # --- objects and programs -------------------------------------------------------------------------------------------
 
-# The compiler's warnings are kept beside the object.  WERROR compiles those sources again that had some, and no others.
+# The compiler's warnings are kept beside the object.
 $(obj)/%.o: %.c $(obj)/flags
 	$(call quiet,cc)$(folder) $(CC) $(werror) $(cflags) $(call lto,$<) $(call see,$<) -pipe -MMD -MP -c -o $@ $< 2>$@.warnings; \
 		status=$$?; [ ! -s $@.warnings ] || cat $@.warnings >&2; exit $$status
-ifdef WERROR
-warned := $(basename $(shell find $(obj) -name '*.o.warnings' -size +0 2>/dev/null))
-$(if $(san),$(filter $(test_objects),$(warned)),$(warned)): FORCE
-endif
 
 $(obj)/llhttp/%.o: $(llhttp_sources)/%.c $(obj)/flags
 	$(call quiet,cc)$(folder) $(CC) $(CFLAGS) $(san) $(fat) -DLLHTTP_STRICT_MODE=1 $(llhttp_include) $(CPPFLAGS) -c -o $@ $<
@@ -312,109 +284,18 @@ endef
 $(foreach p,$(programs),$(eval $(call program,$(p))))
 $(addprefix $(bin)/,$(filter $(whole),$(programs))): $(build)/whole
 
-# --- tests ----------------------------------------------------------------------------------------------------------
-
-# Which tests need which program: those that name its folder, or include a header of the tests that does, at most two away.
-includes = \#include "([a-z_/-]*/)?($(subst $(space),|,$(strip - $(1))))"
-naming = $(shell grep -lE '$(1)' $(2) /dev/null)
-define uses
-reach := $$(notdir $$(call naming,cmd/$(1)/,$$(call test_files,*.h)))
-reach += $$(notdir $$(call naming,$$(call includes,$$(reach)),$$(call test_files,*.h)))
-$$(patsubst %.c,$$(build)/%,$$(call naming,cmd/$(1)/|$$(call includes,$$(reach)),$$(tests))): $$(obj)/lib$(1:ddb-%=%).a
-endef
-$(foreach p,$(folders),$(eval $(call uses,$(p))))
-
-$(units) $(tools): $(build)/%: $(obj)/%.o $(common)
-	$(link)
-
-# Programs of any kind load these, so they have no sanitizers.
-$(build)/t/tools/%.so: t/tools/preload/%.c $(obj)/flags
-	$(call quiet,cc)$(folder) $(CC) $(werror) $(filter-out $(san),$(cflags)) -shared -fPIC -o $@.$$$$ $< -ldl && mv $@.$$$$ $@
-
 # These programs spend their time in common/ and in libraries, so the quick build does not optimize them.
 waiting := ddb ddb-archive ddb-canary ddb-hostd ddb-scrub ddb-trigger
 $(foreach p,$(waiting),build/quick/cmd/$(p)/%.o): CFLAGS += -O0
 
-# Code that only tests others need not be fast: this saves a quarter of the time that all tests take to compile.
-$(test_objects): CFLAGS += -O0
-# Without optimization the sanitizers cause no false warnings, so `make check` compiles these files only once.
-ifdef SAN
-$(test_objects): werror = $(if $(WERROR),-Werror)
-# For the following code, compiling takes longer than running.  A check of an address compiles faster as a call than inline.
-by_calls := $(if $(findstring gcc,$(CC)),--param=asan-instrumentation-with-call-threshold=0)
-$(foreach p,$(waiting) ddb-router,$(obj)/cmd/$(p)/%.o): CFLAGS += -O0 $(by_calls)
-$(foreach p,ddb-autoadmin ddb-node ddb-relay,$(obj)/cmd/$(p)/%.o): CFLAGS += -Og
-# A unit test's own code has only its addresses checked.  The tests of http/ include the product's sources.
-$(filter-out $(obj)/t/fuzz/% $(obj)/t/unit/common/http/%,$(test_objects)): CFLAGS += -fno-sanitize=undefined $(by_calls)
-# But hours of a fleet's traffic go through these.
-$(obj)/t/unit/ddb-gac/shares.o $(obj)/cmd/ddb-router/throttle/quota.o: CFLAGS += -O1
+# A tree for a package has no tests.
+-include t/tests.mk
+
+# WERROR compiles those sources again that had warnings, and no others.
+ifdef WERROR
+warned := $(basename $(shell find $(obj) -name '*.o.warnings' -size +0 2>/dev/null))
+$(if $(san),$(filter $(test_objects),$(warned)),$(warned)): FORCE
 endif
-
-# Only tests print compiled expressions.
-$(patsubst %.c,$(build)/%,$(call naming,t/lib/expr_print\.h,$(tests))): $(obj)/t/lib/expr_print.o
-
-# The simulated day is a benchmark, and in small a test.
-$(patsubst %.c,$(build)/%,$(call naming,t/lib/day_cluster\.h,$(tests))): $(call objects,t/lib/day_*.c)
-
-# Another reader of JSON, to compare ours with.
-$(build)/t/unit/common/json/json $(build)/t/fuzz/json: libs += -ljansson
-
-# Whoever calls a fuzz target declares it.
-$(obj)/t/fuzz/%.o: warnings += -Wno-missing-prototypes
-
-ifdef LIBFUZZER
-$(fuzz): libs += -fsanitize=fuzzer
-$(fuzz): $(build)/%: $(obj)/%.o $(common)
-	$(link)
-else
-$(fuzz): $(build)/%: $(obj)/%.o $(obj)/t/fuzz/driver.o $(common)
-	$(link)
-endif
-
-simulated := $(call objects,$(addprefix t/lib/,agenda.c dice.c disk.c rowtree.c seeds.c store_mem*.c))
-$(build)/t/sim/sim: $(call objects,t/sim/*.c) $(simulated) $(obj)/libnode.a $(obj)/libautoadmin.a $(obj)/libmemds.a $(common)
-	$(link)
-
-# It counts the memory of its relays.
-counted := $(foreach f,malloc calloc realloc free vasprintf,-Wl,--wrap=$(f))
-$(build)/t/regions/regions: LDFLAGS += $(counted)
-$(build)/t/regions/regions: $(call objects,t/regions/*.c t/lib/heap.c) $(simulated) $(patsubst %,$(obj)/lib%.a,relay node autoadmin memds) $(common)
-	$(link)
-
-# It runs whole programs.  Each process gets a copy of its main.o, with the variables in a section of their own.
-OBJCOPY ?= objcopy
-copies := $(foreach p,router node memds autoadmin,$(foreach h,0 1 2,$(p)_$(h))) router_3
-writable := ,alloc,load,data,contents
-# ddb-node has a module `host`, too.
-unclash = $(if $(findstring autoadmin,$@),$(foreach f,host_new host_stop host_free,--redefine-sym $(f)=autoadmin_$(f)))
-define copy
-$(obj)/t/routers/copies/$(1).o: $(obj)/cmd/ddb-$(firstword $(subst _, ,$(1)))/main.o
-	$$(call quiet,copy)$$(folder) $$(OBJCOPY) $$(unclash) --redefine-sym main=$(1)_main \
-		$(patsubst %,--rename-section %=$(1)$(writable),.data .data.rel .data.rel.local .bss) $$< $$@
-endef
-$(foreach c,$(copies),$(eval $(call copy,$(c))))
-$(obj)/t/routers/copies/autoadmin_host.o: $(obj)/cmd/ddb-autoadmin/host.o
-	$(call quiet,copy)$(folder) $(OBJCOPY) $(unclash) $< $@
-$(build)/t/routers/routers: LDFLAGS += $(counted) $(shell sed -n 's/^WRAP[^,]*, \([a-z_0-9]*\),.*/-Wl,--wrap=\1/p' t/routers/*.c)
-$(build)/t/routers/routers: libs := $(filter-out -luv,$(libs))
-$(build)/t/routers/routers: $(call objects,t/routers/*.c t/lib/heap.c $(addprefix t/kill/,hist.c lin*.c marks.c ser.c work*.c)) \
-		$(call objects,cmd/ddb-node/host.c cmd/ddb/bench/bench_http.c) $(patsubst %,$(obj)/t/routers/copies/%.o,$(copies) autoadmin_host) \
-		$(simulated) $(patsubst %,$(obj)/lib%.a,router node autoadmin memds) $(common)
-	$(link)
-
-# Its checkers of histories are linked into unit tests as well.
-$(build)/t/kill/kill: $(call objects,t/kill/*.c) $(obj)/libddb.a $(common)
-	$(link)
-$(build)/t/unit/kill/lin: $(call objects,t/kill/lin*.c t/kill/hist.c)
-$(build)/t/unit/kill/ser: $(call objects,t/kill/ser.c t/kill/lin*.c t/kill/hist.c)
-# Nodes without a disk.
-$(filter $(addprefix $(build)/t/unit/,sim/% ddb-node/replica/% ddb-node/rescue/% ddb-node/service/%),$(units)): \
-	$(call objects,t/lib/store_mem*.c t/lib/dice.c t/lib/rowtree.c)
-
-# The node's system calls are watched.
-$(build)/t/crash/crash: LDFLAGS += $(foreach f,openat pwrite posix_fallocate renameat unlinkat mkdir fsync fdatasync,-Wl,--wrap=$(f))
-$(build)/t/crash/crash: $(call objects,t/crash/*.c) $(obj)/libnode.a $(common)
-	$(link)
 
 -include $(shell find $(obj) -name '*.d' 2>/dev/null)
 

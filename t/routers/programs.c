@@ -1,6 +1,6 @@
 /*
  * Each host has a home in a real directory, for the few small files that the programs read and write.
- * The Makefile links a copy of each main.c for each host, with its variables in a section of their own.
+ * t/tests.mk links a copy of each main.c for each host, with its variables in a section of their own.
  */
 #include <stdarg.h>
 #include <stdio.h>

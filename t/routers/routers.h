@@ -46,7 +46,7 @@
 	X(hung_disks) X(loads) X(overloads) X(ambushes) X(transfers) X(splits) X(calm_seeds)
 /* clang-format on */
 
-/* Defines a function that the linker puts in place of `name`.  The Makefile finds these lines. */
+/* Defines a function that the linker puts in place of `name`.  t/tests.mk finds these lines. */
 #define WRAP(type, name, ...)            \
 	type __wrap_##name(__VA_ARGS__); \
 	type __wrap_##name(__VA_ARGS__)
