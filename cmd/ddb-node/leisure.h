@@ -1,6 +1,6 @@
 /*
  * leisure: decides whether the event loop has time to wait for a sync of the WAL, by the requests that would wait, too.
- * Source: cmd/ddb-node/DESIGN, The write-ahead log.
+ * Source: cmd/ddb-node/log/DESIGN, The write-ahead log.
  * Does not: read a clock, judge the disk (disk/wal/wal_pace.h).
  */
 #ifndef NODE_LEISURE_H

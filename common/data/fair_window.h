@@ -1,6 +1,7 @@
 /*
  * fair_window: limits the bytes of writes that are in flight, and shares that window among tables.
- * Source: cmd/ddb-node/DESIGN, Backpressure; start-time fair queueing (Goyal, Vin and Cheng, SIGCOMM 1996).
+ * Source: cmd/ddb-node/replica/backpressure/DESIGN, Backpressure;
+ * start-time fair queueing (Goyal, Vin and Cheng, SIGCOMM 1996).
  *
  * A table is light while it has at most FAIR_WINDOW_LIGHT_BYTES in flight.  Its writes do not count against the window,
  * and do not wait for it.  The other tables get equal parts of the window, and take turns by their bytes.  A write that

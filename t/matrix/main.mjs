@@ -1,4 +1,4 @@
-// main.mjs [OPTION...] [CASE...]: go through these cases of faults.mjs, or through all.  t/matrix/run calls this; see t/README.
+// main.mjs [OPTION...] [CASE...]: go through these cases of faults.mjs, or through all.  t/matrix/run calls this; see t/matrix/README.
 //
 //	--pace MS       between the requests of a lane (1000)
 //	--hold SECONDS  a fault lasts at least so long (0)

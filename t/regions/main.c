@@ -1,4 +1,4 @@
-/* regions: many runs of three simulated regions, each from its seed.  See t/README. */
+/* regions: many runs of three simulated regions, each from its seed.  See t/regions/README. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* routers: many runs of a simulated cluster with its routers, each from its seed.  See t/README. */
+/* routers: many runs of a simulated cluster with its routers, each from its seed.  See t/routers/README. */
 #include <assert.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /*
  * The simulator of routers: the whole programs ddb-router, ddb-node, ddb-memds and ddb-autoadmin, from main on, as
- * coroutines on a simulated operating system.  See t/README.
+ * coroutines on a simulated operating system.  See t/routers/README.
  *   world     time, events, and which process runs next        process   coroutines, clocks, random numbers, logs
  *   loop      libuv's loop                                     stream    libuv's streams
  *   sockets   the system calls                                 tcp       connections on links that fail

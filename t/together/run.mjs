@@ -1,5 +1,5 @@
 // run.mjs [OPTION...]: transactions, indexes, time to live, streams, large items, splits, drains, regions, kills and clocks, all at once.
-// No write, record or restorable second may be lost, and no transaction torn.  See t/README.
+// No write, record or restorable second may be lost, and no transaction torn.  See t/together/README.
 //
 //	--bin DIR       the programs to test (bin of this checkout)
 //	--seed N        of the load, and of the plan of faults and clocks (1)

@@ -1,6 +1,6 @@
 /*
  * wal: the write-ahead log of a node, shared by all its groups: batching, segments, recovery, trimming.
- * Source: cmd/ddb-node/DESIGN, The write-ahead log; ddb-wal(5).  proto/wal_segment.h encodes the bytes.
+ * Source: cmd/ddb-node/log/DESIGN, The write-ahead log; ddb-wal(5).  proto/wal_segment.h encodes the bytes.
  * Does not: know what a group is, start threads, wait.  It works over struct wal_io: a real directory with a writer
  * thread (disk/wal/), or the simulator's disk.
  *

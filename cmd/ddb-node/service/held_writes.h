@@ -1,6 +1,6 @@
 /*
  * held_writes: keeps the writes for which backpressure has no room yet, so that the node can go on reading requests.
- * Source: cmd/ddb-node/DESIGN, Backpressure.
+ * Source: cmd/ddb-node/replica/backpressure/DESIGN, Backpressure.
  *
  * A write is checked only when it is released.  The finish and the inquiry of a transaction are never held, because
  * other writes wait for their locks.  Nor are the catalogue's writes.  A write that comes back from the disk may be

@@ -1,5 +1,5 @@
 /*
- * compaction_plan: which runs to compact next, and how fast.  Source: cmd/ddb-node/disk/DESIGN, Compaction.
+ * compaction_plan: which runs to compact next, and how fast.  Source: cmd/ddb-node/disk/lsm/DESIGN, Compaction.
  *
  * A major compaction merges whole subtrees (overlap_tree.h) into L1, which bounds space.  A minor compaction merges a
  * path of L0 runs, and cuts the result by key into narrower ones, which bounds the depth.  Each compaction replaces

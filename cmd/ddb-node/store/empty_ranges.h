@@ -1,6 +1,7 @@
 /*
  * empty_ranges: remembers ranges of keys that have no rows, so that a cursor can seek past their tombstones.
- * Source: cmd/ddb-node/disk/DESIGN, Tombstones.  It is a cache: the least recently used ranges make room for new ones.
+ * Source: cmd/ddb-node/disk/lsm/DESIGN, Tombstones.
+ * It is a cache: the least recently used ranges make room for new ones.
  * Does not: read rows.  The caller must report every row that it stores.
  */
 #ifndef NODE_STORE_EMPTY_RANGES_H

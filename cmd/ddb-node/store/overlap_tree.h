@@ -1,5 +1,5 @@
 /*
- * overlap_tree: how the runs of a store lie on one another.  Source: cmd/ddb-node/disk/DESIGN, Compaction.
+ * overlap_tree: how the runs of a store lie on one another.  Source: cmd/ddb-node/disk/lsm/DESIGN, Compaction.
  *
  * The runs are added from the oldest to the newest.  Each becomes the parent of the trees whose key ranges it overlaps.
  * So of two runs that overlap, the newer one is an ancestor of the older one; siblings are disjoint, with all that lies

@@ -1,6 +1,6 @@
 /*
  * api_queue: keeps the router's turns short while tables compete, and lets the tables take turns.
- * Source: cmd/ddb-router/DESIGN, Fair queueing.
+ * Source: cmd/ddb-router/api/DESIGN, Fair queueing.
  * Queued requests count as in progress, so --inflight bounds the queue.  Large bodies that wait to be parsed count in
  * the HTTP server's budget.
  * Does not: refuse a request, read a clock.

@@ -1,6 +1,6 @@
 /*
  * call_window: for each node, the window that limits the bytes of this router's unanswered writes.
- * Source: cmd/ddb-router/DESIGN, Fair queueing.
+ * Source: cmd/ddb-router/api/DESIGN, Fair queueing.
  */
 #ifndef ROUTER_ROUTE_CALL_WINDOW_H
 #define ROUTER_ROUTE_CALL_WINDOW_H

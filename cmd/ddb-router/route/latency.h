@@ -1,6 +1,6 @@
 /*
  * latency: how soon one node answers this router's reads, and what share of the reads it should therefore get.
- * Source: cmd/ddb-router/DESIGN, Slow replicas.  Does not: do I/O, read a clock.
+ * Source: cmd/ddb-router/route/DESIGN, Slow replicas.  Does not: do I/O, read a clock.
  *
  * A node's expected latency is the higher of two figures: the moving average of its latencies, and the time for which
  * it has had reads outstanding without answering any.  The average weighs an answer by the time since the one before.

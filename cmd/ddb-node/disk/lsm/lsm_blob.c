@@ -1,5 +1,5 @@
 /*
- * Garbage collection of blob files.  Source: cmd/ddb-node/disk/DESIGN, Large rows.
+ * Garbage collection of blob files.  Source: cmd/ddb-node/disk/lsm/DESIGN, Large rows.
  *
  * Each run says how many bytes it uses in each blob file.  What no run of the current view uses is garbage.  A file is
  * deleted when no run of any view uses it.  To get there, the files with the most garbage are chosen as victims: a

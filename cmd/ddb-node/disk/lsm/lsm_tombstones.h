@@ -1,6 +1,6 @@
 /*
  * lsm_tombstones: keeps cursors from passing the same tombstones again and again.  It remembers where they lie close
- * together, and has them flushed and compacted.  Source: cmd/ddb-node/disk/DESIGN, Tombstones.
+ * together, and has them flushed and compacted.  Source: cmd/ddb-node/disk/lsm/DESIGN, Tombstones.
  */
 #ifndef NODE_DISK_LSM_LSM_TOMBSTONES_H
 #define NODE_DISK_LSM_LSM_TOMBSTONES_H

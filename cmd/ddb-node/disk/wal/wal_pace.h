@@ -1,6 +1,6 @@
 /*
  * wal_pace: decides whether the WAL pauses after a batch, and whether the event loop may sync a batch itself.
- * Source: cmd/ddb-node/DESIGN, The write-ahead log.
+ * Source: cmd/ddb-node/log/DESIGN, The write-ahead log.
  * Does not: read a clock.
  */
 #ifndef NODE_DISK_WAL_WAL_PACE_H

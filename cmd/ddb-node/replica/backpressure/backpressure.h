@@ -1,6 +1,6 @@
 /*
  * backpressure: counts what each table has in flight and in the overlays, and exchanges that with the other replicas.
- * Source: cmd/ddb-node/DESIGN, Backpressure.  write_limit.h and data/fair_window.h decide.
+ * Source: cmd/ddb-node/replica/backpressure/DESIGN, Backpressure.  write_limit.h and data/fair_window.h decide.
  * Does not: hold a request (service/held_writes.h), delay a sync or a message.
  */
 #ifndef NODE_REPLICA_BACKPRESSURE_BACKPRESSURE_H

@@ -1,6 +1,6 @@
 /*
  * write_limit: decides how many bytes a leader may have in flight, and how much a backlog slows down each table.
- * Source: cmd/ddb-node/DESIGN, Backpressure.
+ * Source: cmd/ddb-node/replica/backpressure/DESIGN, Backpressure.
  * Does not: know groups or requests, read a clock.
  */
 #ifndef NODE_REPLICA_BACKPRESSURE_WRITE_LIMIT_H

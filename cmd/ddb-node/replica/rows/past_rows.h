@@ -1,6 +1,6 @@
 /*
  * past_rows: the rows that recent entries have replaced, for the stale reads that tests ask for (ddb-fault(1)).
- * Source: cmd/ddb-node/replica/DESIGN, Stale reads on demand.
+ * Source: cmd/ddb-node/replica/rows/DESIGN, Stale reads on demand.
  *
  * A node keeps them only while a router renews a view (messages.def, past_view).  A view hides the writes that are
  * younger than both its age and itself.  Beyond either bound the oldest rows are dropped, and their writes show early.
