@@ -12,6 +12,7 @@
 #include "base/out.h"
 #include "calls/rpc_admin.h"
 #include "cmd.h"
+#include "data/attr.h"
 #include "data/namespace.h"
 #include "format/backup.h"
 #include "format/object.h"
@@ -37,7 +38,7 @@ static bool is_system(const struct job_state *r)
 /* The backup has got its time just now. */
 static void report_if_late(struct job_state *r, const char *why)
 {
-	uint64_t asked_ms = object_u64(r->asked, "Created"), now_ms = clock_wall_us() / 1000;
+	uint64_t asked_ms = attr_number(r->asked, "Created"), now_ms = clock_wall_us() / 1000;
 	struct bytes arn = object_bytes(r->asked, "BackupArn");
 	struct buf text = { 0 };
 
@@ -54,7 +55,7 @@ static int fix_time(struct archive *a, struct job_state *r, const char *table, b
 {
 	struct push p;
 	uint64_t time;
-	int code = capture_table(a, table, object_u64(r->asked, "Table"), &p, &time);
+	int code = capture_table(a, table, attr_number(r->asked, "Table"), &p, &time);
 
 	if (code == 0)
 		code = backup_fix_time(r, time, push_newest(&p));
@@ -70,7 +71,7 @@ static int fix_time(struct archive *a, struct job_state *r, const char *table, b
 /* Read the table as of the fixed time.  *sound is false if the archive needs a repair. */
 static int finish_at_fixed_time(struct archive *a, struct job_state *r, const char *table, bool due, bool *sound)
 {
-	uint64_t id = object_u64(r->asked, "Table"), time, finished;
+	uint64_t id = attr_number(r->asked, "Table"), time, finished;
 	int code = backup_fixed_time(r, &time, &finished);
 
 	if (code == 0)
@@ -103,7 +104,7 @@ static int finish_at_present(struct archive *a, struct job_state *r, const char 
 	uint64_t time = 0;
 	int code = push_begin(a, table, &p);
 
-	if (code == 0 && p.location.table.id != object_u64(r->asked, "Table")) {
+	if (code == 0 && p.location.table.id != attr_number(r->asked, "Table")) {
 		log_err("table %s was deleted and created again", table);
 		code = DDB_EXIT_NEGATIVE;
 	}
@@ -184,7 +185,7 @@ static void begin_old_job(struct job_state *r, const char *id)
 	job_notice_begin(r->a, &(struct job_notice){ .kind = BACKUP_KIND,
 	                                             .id = id,
 	                                             .table = object_bytes(r->asked, "TableName"),
-	                                             .table_id = object_u64(r->asked, "Table"),
+	                                             .table_id = attr_number(r->asked, "Table"),
 	                                             .holds = !is_system(r) });
 }
 
@@ -225,7 +226,7 @@ static int continue_backup(struct archive *a, const char *id, const char *give_u
 	if (code == 0 && r.is_done) {
 		end_job(a, id, NULL);
 	} else if (code == 0) {
-		if (object_u64(r.asked, "Catalogued") == 0)
+		if (attr_number(r.asked, "Catalogued") == 0)
 			begin_old_job(&r, id);
 		code = give_up != NULL ? fail_backup(a, id, give_up) : run_backup(a, id, &r, time_only);
 	} else if (code == DDB_EXIT_NEGATIVE && job_is_child()) {

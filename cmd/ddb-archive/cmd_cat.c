@@ -10,12 +10,12 @@
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cmd.h"
+#include "data/attr.h"
 #include "data/key.h"
 #include "data/table.h"
 #include "format/chain.h"
 #include "format/clusters.h"
 #include "format/inventory.h"
-#include "format/object.h"
 #include "format/predecessor.h"
 #include "json/item_json.h"
 #include "proto/entry.h"
@@ -138,10 +138,10 @@ static int cat_group(struct cat *c, const struct inventory *i, const struct inve
 	segment_reader_init(&r, inventory_log(&c->a, i, g), g->segment, s, g->segments);
 	while (code == 0 && segment_reader_next(&r)) {
 		code = segment_reader_open(&r, &head, &entries);
-		if (code != 0 || object_u64(head, "FirstTime") > c->to)
+		if (code != 0 || attr_number(head, "FirstTime") > c->to)
 			break;
-		if (chain_is_gap(head) && object_u64(head, "FirstTime") < c->to)
-			warn_of_gap(c, g->group, object_u64(head, "FirstTime"));
+		if (chain_is_gap(head) && attr_number(head, "FirstTime") < c->to)
+			warn_of_gap(c, g->group, attr_number(head, "FirstTime"));
 		code = put_entries(c, g->group, r.segment.first, buf_view(&entries));
 	}
 	segment_reader_fini(&r);

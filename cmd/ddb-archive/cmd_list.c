@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "cli/report.h"
 #include "cmd.h"
+#include "data/attr.h"
 #include "format/chain.h"
 #include "format/clusters.h"
 #include "format/intent.h"
@@ -83,15 +84,15 @@ static int show_snapshots(struct list *l, const struct inventory *i, const struc
 /* A gap ends with the first snapshot after it. */
 static int show_gap(struct list *l, const struct inventory *i, const struct inventory_group *g, struct bytes head)
 {
-	uint64_t last = object_u64(head, "Last"), end = 0;
+	uint64_t last = attr_number(head, "Last"), end = 0;
 
 	for (size_t k = g->snapshots; k > 0; k--)
 		if (g->snapshot[k - 1].read && g->snapshot[k - 1].slot > last)
 			end = g->snapshot[k - 1].time;
 	REPORT_ROW(&l->report, { "table", .text = i->name }, { "partition", REPORT_NUMBER, .number = g->group },
-	           { "from", REPORT_TIME, .number = object_u64(head, "LastTime") },
+	           { "from", REPORT_TIME, .number = attr_number(head, "LastTime") },
 	           { "to", REPORT_TIME, .number = end },
-	           { "from_slot", REPORT_NUMBER, .number = object_u64(head, "First") },
+	           { "from_slot", REPORT_NUMBER, .number = attr_number(head, "First") },
 	           { "to_slot", REPORT_NUMBER, .number = last });
 	return report_flush(&l->report);
 }

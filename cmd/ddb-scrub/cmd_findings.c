@@ -7,6 +7,7 @@
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cmd.h"
+#include "data/attr.h"
 #include "finding.h"
 #include "item/item.h"
 #include "json/pjson.h"
@@ -20,7 +21,7 @@ static void list_one(void *arg, struct bytes item, bool open)
 {
 	struct listing *l = arg;
 	struct json_write w = { .b = &l->out };
-	struct bytes id = finding_text(item, "id");
+	struct bytes id = attr_string(item, "id");
 
 	if (l->json) {
 		pjson_write_item(&w, item);
@@ -117,12 +118,12 @@ static void explain_one(void *arg, struct bytes item, bool open)
 
 	finding_line(out, item, true);
 	buf_str(out, open ? ".\n\nfound  " : ".\nIt is resolved: a later run no longer found it.\n\nfound  ");
-	timestamp_print(out, finding_number(item, "first_us"));
+	timestamp_print(out, attr_number(item, "first_us"));
 	buf_str(out, "\nagain  ");
-	timestamp_print(out, finding_number(item, "last_us"));
+	timestamp_print(out, attr_number(item, "last_us"));
 	buf_str(out, "\n\n");
 	for (size_t i = 0; i < ARRAY_LEN(meanings); i++)
-		if (bytes_is(finding_text(item, "verdict"), judge_name(meanings[i].verdict)))
+		if (bytes_is(attr_string(item, "verdict"), judge_name(meanings[i].verdict)))
 			buf_str(out, meanings[i].text);
 	if (!item_get(item, BYTES_LIT("values"), &values) || values.tag != ITEM_L)
 		return;

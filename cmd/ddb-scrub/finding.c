@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "crypto/host_keys.h"
 #include "crypto/sealed_file.h"
+#include "data/attr.h"
 #include "home/home.h"
 #include "item/item.h"
 #include "json/pjson.h"
@@ -26,22 +27,6 @@
 #define SALT_BYTES 32
 
 static const char *const folders[] = { "findings", "resolved" };
-
-struct bytes finding_text(struct bytes item, const char *name)
-{
-	struct value v;
-
-	return item_get(item, bytes_str(name), &v) && v.tag == ITEM_S ? v.body : BYTES_NONE;
-}
-
-uint64_t finding_number(struct bytes item, const char *name)
-{
-	struct value v;
-	struct num n;
-	uint64_t out;
-
-	return item_get(item, bytes_str(name), &v) && item_value_num(v, &n) && num_to_u64(&n, &out) ? out : 0;
-}
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
@@ -111,7 +96,7 @@ static int load_folder(struct scrub *s, bool open, const char *id, struct loaded
 			*all = mem_resize(*all, ((size_t)*n + 1) * sizeof **all);
 			(*all)[(*n)++] = l;
 			l->open = open;
-			l->time = finding_number(item_build_view(&l->item), "first_us");
+			l->time = attr_number(item_build_view(&l->item), "first_us");
 		} else {
 			if (rc == 0)
 				log_warn("%s is damaged", path);
@@ -284,7 +269,7 @@ int finding_put(struct scrub *s, const struct finding *f)
 	item_build_init(&item);
 	found = load(path, &item);
 	if (found == 1)
-		first = finding_number(item_build_view(&item), "first_us");
+		first = attr_number(item_build_view(&item), "first_us");
 	print(f, id, first, now, &text);
 	if (found < 0)
 		code = DDB_EXIT_USAGE;
@@ -312,7 +297,7 @@ struct resolving {
 
 static bool is_in_range(const struct resolving *r, struct bytes item)
 {
-	struct bytes hex = finding_text(item, "stored_key");
+	struct bytes hex = attr_string(item, "stored_key");
 	uint8_t *raw = mem_new(hex.n / 2);
 	struct bytes key = { raw, hex.n / 2 };
 	bool inside = bytes_hex(hex, raw, key.n) && bytes_cmp(key, r->low) >= 0 &&
@@ -324,11 +309,11 @@ static bool is_in_range(const struct resolving *r, struct bytes item)
 
 static bool is_resolved(const struct resolving *r, struct bytes item)
 {
-	struct bytes scope = finding_text(item, "scope");
+	struct bytes scope = attr_string(item, "scope");
 
 	if (r->scope == NULL)
 		return !r->there(r->arg, scope);
-	return bytes_is(scope, r->scope) && finding_number(item, "last_us") < r->since && is_in_range(r, item);
+	return bytes_is(scope, r->scope) && attr_number(item, "last_us") < r->since && is_in_range(r, item);
 }
 
 /* The turn keeps a change of the host key from writing the file back under its old name. */
@@ -349,7 +334,7 @@ static void move_to_resolved(const struct scrub *s, const char *id)
 static void resolve_one(void *arg, struct bytes item, bool open)
 {
 	struct resolving *r = arg;
-	struct bytes id = finding_text(item, "id");
+	struct bytes id = attr_string(item, "id");
 	char name[FINDING_ID_MAX];
 
 	if (!open || id.n >= sizeof name || !is_resolved(r, item))
@@ -386,7 +371,7 @@ void finding_forget(struct scrub *s, bool (*there)(void *arg, struct bytes scope
 
 static void put_name(struct buf *out, struct bytes item, const char *name)
 {
-	buf_bytes(out, finding_text(item, name));
+	buf_bytes(out, attr_string(item, name));
 }
 
 static const char *region_fault(struct bytes verdict)
@@ -402,29 +387,29 @@ static const char *region_fault(struct bytes verdict)
 
 void finding_line(struct buf *out, struct bytes item, bool with_key)
 {
-	struct bytes verdict = finding_text(item, "verdict"), region = finding_text(item, "region");
+	struct bytes verdict = attr_string(item, "verdict"), region = attr_string(item, "region");
 	struct json_write w = { .b = out };
 	struct value key;
 
-	if (finding_text(item, "file").n > 0) {
+	if (attr_string(item, "file").n > 0) {
 		buf_str(out, "node ");
 		put_name(out, item, "node");
 		buf_str(out, ": ");
 		put_name(out, item, "file");
-		buf_fmt(out, " is damaged at bytes %" PRIu64 " to %" PRIu64, finding_number(item, "from"),
-		        finding_number(item, "to"));
+		buf_fmt(out, " is damaged at bytes %" PRIu64 " to %" PRIu64, attr_number(item, "from"),
+		        attr_number(item, "to"));
 		return;
 	}
 	buf_str(out, "table ");
 	put_name(out, item, "table");
 	if (region.n == 0)
-		buf_fmt(out, ", partition %" PRIu64, finding_number(item, "partition"));
+		buf_fmt(out, ", partition %" PRIu64, attr_number(item, "partition"));
 	if (with_key && item_get(item, BYTES_LIT("key"), &key)) {
 		buf_str(out, ", ");
 		pjson_write_value(&w, key);
 	}
 	buf_str(out, ": ");
-	if (finding_text(item, "node").n > 0) {
+	if (attr_string(item, "node").n > 0) {
 		buf_str(out, "node ");
 		put_name(out, item, "node");
 	}

@@ -46,8 +46,6 @@ void finding_forget(struct scrub *s, bool (*there)(void *arg, struct bytes scope
 int finding_each(struct scrub *s, bool resolved, const char *id, void (*each)(void *arg, struct bytes item, bool open),
                  void *arg);
 
-struct bytes finding_text(struct bytes item, const char *name); /* a string member; empty if it is not there */
-uint64_t finding_number(struct bytes item, const char *name);
 void finding_line(struct buf *out, struct bytes item, bool with_key); /* one sentence */
 
 #endif

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "child.h"
+#include "data/attr.h"
 #include "finding.h"
 #include "item/item.h"
 #include "json/pjson.h"
@@ -64,8 +65,8 @@ static bool parse_file_line(void *arg, char *line)
 	if (pjson_item(&r, &b, message) && item_get(item_build_view(&b), BYTES_LIT("damaged"), &damaged) &&
 	    damaged.tag == ITEM_L) {
 		item = item_build_view(&b);
-		c->bytes += finding_number(item, "bytes");
-		file = mem_fmt("%.*s", (int)finding_text(item, "file").n, (const char *)finding_text(item, "file").p);
+		c->bytes += attr_number(item, "bytes");
+		file = mem_fmt("%.*s", (int)attr_string(item, "file").n, (const char *)attr_string(item, "file").p);
 		item_get(item, BYTES_LIT("keys"), &keys);
 		for (it = item_iter(damaged.body); c->code == 0 && item_next_value(&it, &range);)
 			c->code = add_store_finding(c, file, range.body, keys.raw);

@@ -10,6 +10,25 @@ struct bytes attr_body(struct bytes item, const char *name, uint8_t tag)
 	return item_get(item, bytes_str(name), &v) && v.tag == tag ? v.body : BYTES_NONE;
 }
 
+struct bytes attr_string(struct bytes item, const char *name)
+{
+	return attr_body(item, name, ITEM_S);
+}
+
+struct bytes attr_map(struct bytes item, const char *name)
+{
+	struct bytes map = attr_body(item, name, ITEM_M);
+
+	return map.n > 0 ? map : ITEM_EMPTY;
+}
+
+uint64_t attr_number(struct bytes item, const char *name)
+{
+	uint64_t n;
+
+	return attr_u64(item, name, UINT64_MAX, &n) ? n : 0;
+}
+
 bool attr_has(struct bytes item, const char *name)
 {
 	return !attr_is(item, name, ITEM_NONE);

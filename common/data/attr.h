@@ -13,6 +13,9 @@
 bool attr_has(struct bytes item, const char *name);
 bool attr_is(struct bytes item, const char *name, uint8_t tag);           /* ITEM_TRUE: is it true? */
 struct bytes attr_body(struct bytes item, const char *name, uint8_t tag); /* empty unless it has this tag */
+struct bytes attr_string(struct bytes item, const char *name);            /* empty unless it is a string */
+struct bytes attr_map(struct bytes item, const char *name);               /* ITEM_EMPTY unless it is a map */
+uint64_t attr_number(struct bytes item, const char *name);                /* 0 unless it is a whole number that fits */
 
 /* Each of these returns false if the attribute has the wrong type or value.  If it is absent, *out is empty or 0. */
 bool attr_s(struct bytes item, const char *name, struct bytes *out);

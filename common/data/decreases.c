@@ -11,9 +11,8 @@
 uint64_t decreases_today(struct bytes units, uint64_t now_ms)
 {
 	bool is_today = attr_time(units, "LastDecreaseDateTime") / DAY_MS == now_ms / DAY_MS;
-	uint64_t n;
 
-	return is_today && attr_u64(units, "NumberOfDecreasesToday", UINT64_MAX, &n) ? n : 0;
+	return is_today ? attr_number(units, "NumberOfDecreasesToday") : 0;
 }
 
 static void print_time(struct buf *out, uint64_t ms)

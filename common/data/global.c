@@ -29,13 +29,6 @@ static bool is_true(struct bytes map, const char *name)
 	return item_get(map, bytes_str(name), &v) && v.tag == ITEM_TRUE;
 }
 
-static uint64_t optional_number(struct bytes map, const char *name)
-{
-	uint64_t n;
-
-	return attr_u64(map, name, UINT64_MAX, &n) ? n : 0;
-}
-
 static void put_optional_number(struct item_build *b, const char *name, uint64_t n)
 {
 	if (n != 0)
@@ -51,8 +44,8 @@ static bool read_member(struct bytes region, struct value v, struct global_membe
 	    !attr_word(v.body, "State", state_names, ARRAY_LEN(state_names), &state))
 		return false;
 	m->region = region;
-	m->put_back = optional_number(v.body, "PutBack");
-	m->synced = optional_number(v.body, "Synced");
+	m->put_back = attr_number(v.body, "PutBack");
+	m->synced = attr_number(v.body, "Synced");
 	m->state = state == GLOBAL_DELETING && is_true(v.body, "Dropped") ? GLOBAL_DROPPED : (enum global_state)state;
 	return true;
 }
@@ -69,7 +62,7 @@ static bool read_global(struct bytes map, struct global *g)
 		if (g->n == GLOBAL_MEMBERS_MAX || !read_member(region, v, &g->member[g->n]))
 			return false;
 	g->last = is_true(map, "Last");
-	g->resync = optional_number(map, "Resync");
+	g->resync = attr_number(map, "Resync");
 	return global_self(g) != NULL;
 }
 

@@ -3,17 +3,43 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "data/attr.h"
 #include "data/namespace.h"
 
 static const char *const statuses[] = { "CREATING", "ACTIVE", "UPDATING", "DELETING" };
 static const char *const billings[] = { "PROVISIONED", "PAY_PER_REQUEST" };
 
-#define COUNT(a) (sizeof(a) / sizeof *(a))
-
 const char *table_status_name(enum table_status s)
 {
 	return statuses[s];
+}
+
+const char *table_billing_name(bool on_demand)
+{
+	return billings[on_demand ? TABLE_PAY_PER_REQUEST : TABLE_PROVISIONED];
+}
+
+enum table_status table_status_of(struct bytes definition)
+{
+	unsigned status;
+
+	return attr_word(definition, TABLE_STATUS, statuses, ARRAY_LEN(statuses), &status) ? status : TABLE_ACTIVE;
+}
+
+bool table_is_on_demand(struct bytes definition)
+{
+	return bytes_is(attr_string(definition, TABLE_BILLING), billings[TABLE_PAY_PER_REQUEST]);
+}
+
+void table_put_status(struct item_build *b, enum table_status s)
+{
+	attr_put_str(b, TABLE_STATUS, statuses[s]);
+}
+
+void table_put_billing(struct item_build *b, bool on_demand)
+{
+	attr_put_str(b, TABLE_BILLING, table_billing_name(on_demand));
 }
 
 bool table_name_like(struct bytes name)
@@ -137,8 +163,8 @@ static bool get_all(struct bytes item, struct table *t)
 	if (!attr_s(item, "TableName", &t->name) || !known_name_ok(t->name) || !attr_s(item, "TableArn", &t->arn) ||
 	    t->arn.n > TABLE_ARN_MAX)
 		return false;
-	if (!attr_word(item, "TableStatus", statuses, COUNT(statuses), &status) ||
-	    !attr_word(item, "BillingMode", billings, COUNT(billings), &billing))
+	if (!attr_word(item, TABLE_STATUS, statuses, ARRAY_LEN(statuses), &status) ||
+	    !attr_word(item, TABLE_BILLING, billings, ARRAY_LEN(billings), &billing))
 		return false;
 	t->status = status;
 	t->billing = billing;

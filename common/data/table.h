@@ -21,6 +21,8 @@
 #include "item/item.h"
 #include "item/item_build.h"
 
+#define TABLE_STATUS "TableStatus"
+#define TABLE_BILLING "BillingMode"
 #define TABLE_INSIGHTS "ContributorInsights"   /* an attribute of a definition, or of a global index in it */
 #define TABLE_DEFAULT_KEY "alias/aws/dynamodb" /* of KMS, if a request names none */
 #define TABLE_NAME_MIN 3                       /* for users' tables; hidden names such as "#ledger" are longer anyway */
@@ -58,8 +60,15 @@ struct table {
 bool table_init(struct table *t, struct bytes definition);
 void table_fini(struct table *t);
 
+/* These read one attribute of a definition without table_init, or add it to one that is being built. */
+enum table_status table_status_of(struct bytes definition); /* ACTIVE if it has none */
+bool table_is_on_demand(struct bytes definition);
+void table_put_status(struct item_build *b, enum table_status s);
+void table_put_billing(struct item_build *b, bool on_demand);
+
 bool table_name_ok(struct bytes name);              /* as the API wants it: 3..255 characters */
 const char *table_status_name(enum table_status s); /* "ACTIVE" */
+const char *table_billing_name(bool on_demand);     /* "PAY_PER_REQUEST" */
 bool table_name_like(struct bytes name);            /* not empty, and every character may be in a name */
 #define TABLE_LOCAL_REGION "ddblocal"               /* in the ARNs of DynamoDB Local */
 /* arn:aws:dynamodb:REGION:ACCOUNT:table/NAME, appended. */

@@ -2,13 +2,6 @@
 
 #include "data/attr.h"
 
-static uint64_t number_of(struct bytes map, const char *name)
-{
-	uint64_t n;
-
-	return attr_u64(map, name, UINT64_MAX, &n) ? n : 0;
-}
-
 struct item_iter table_policy_begin(struct bytes definition)
 {
 	struct value v;
@@ -24,8 +17,8 @@ bool table_policy_next(struct item_iter *it, struct table_policy *p)
 	*p = (struct table_policy){ .stream = TABLE_POLICY_OF_TABLE };
 	while (item_next_value(it, &map))
 		if (map.tag == ITEM_M && item_get(map.body, BYTES_LIT("Policy"), &text) && text.tag == ITEM_S) {
-			*p = (struct table_policy){ number_of(map.body, "Stream"), text.body,
-				                    number_of(map.body, "Revision") };
+			*p = (struct table_policy){ attr_number(map.body, "Stream"), text.body,
+				                    attr_number(map.body, "Revision") };
 			return true;
 		}
 	return false;

@@ -10,10 +10,7 @@
 /* 0: the map or its member is missing or malformed. */
 static uint64_t member_of(struct bytes item, const char *map, const char *name)
 {
-	struct value v;
-	uint64_t u;
-
-	return item_get(item, bytes_str(map), &v) && v.tag == ITEM_M && attr_u64(v.body, name, UINT64_MAX, &u) ? u : 0;
+	return attr_number(attr_map(item, map), name);
 }
 
 struct warm warm_of(struct bytes map, bool on_demand)

@@ -33,14 +33,14 @@ static bool select_backup(struct agent_request *q, const struct records *all, si
 {
 	struct bytes wanted = q->m.body, backup = all->v[i].item;
 	struct bytes table = object_bytes(wanted, "TableName"), type = object_bytes(wanted, "Type");
-	uint64_t until = object_u64(wanted, "Until"), created;
+	uint64_t until = attr_number(wanted, "Until"), created;
 
 	if ((table.n > 0 && !bytes_eq(object_bytes(backup, "TableName"), table)) ||
 	    (type.n > 0 && !bytes_is(type, "ALL") && !bytes_eq(object_bytes(backup, "Type"), type)))
 		return false;
 	created = backup_created_ms(all, i, clock_wall_us() / 1000);
 	build_dated(q, backup, created);
-	return created >= object_u64(wanted, "From") && (until == 0 || created < until);
+	return created >= attr_number(wanted, "From") && (until == 0 || created < until);
 }
 
 const struct agent_kind agent_backups = {

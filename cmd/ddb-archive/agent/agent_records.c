@@ -6,6 +6,7 @@
 #include "agent/agent_impl.h"
 #include "base/exit.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "data/namespace.h"
 #include "format/object.h"
 #include "format/predecessor.h"
@@ -98,7 +99,7 @@ void agent_finish_found(struct agent_request *q)
 	char *job = mem_fmt("%s/%s", q->kind->name, q->id);
 
 	agent_answer_built(q);
-	if (object_u64(found, "Ended") > 0 &&
+	if (attr_number(found, "Ended") > 0 &&
 	    (listed == NULL || !bytes_eq(object_bytes(listed->item, "Status"), object_bytes(found, "Status"))))
 		agent_ask(q, "journal-add", bytes_str(job), BYTES_NONE, on_announced);
 	else

@@ -49,7 +49,7 @@ void agent_identify_table(struct agent_request *q, struct bytes name)
 {
 	struct agent_table *k = NULL;
 
-	q->table = object_u64(q->m.body, "Table");
+	q->table = attr_number(q->m.body, "Table");
 	if (q->table == 0 && name.n > 0)
 		HASH_FIND(hh, q->g->tables, name.p, name.n, k);
 	if (k != NULL)
@@ -248,7 +248,7 @@ static bool find_source(struct agent_request *q, struct archive *of, struct pitr
 		if (!agent_find(q, backup, of))
 			return false;
 		is = item_build_view(&q->build);
-		*time = object_u64(is, "Time");
+		*time = attr_number(is, "Time");
 		if (backup_why_lost(is).n > 0) {
 			agent_refuse(q, RESULT_NO_BACKUP, "The backup cannot be restored", backup_why_lost(is));
 			return false;
@@ -257,9 +257,9 @@ static bool find_source(struct agent_request *q, struct archive *of, struct pitr
 			agent_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being created", backup);
 			return false;
 		}
-		code = pitr_table(of, object_u64(is, "Table"), p);
+		code = pitr_table(of, attr_number(is, "Table"), p);
 	} else {
-		*time = object_u64(q->m.body, "Time");
+		*time = attr_number(q->m.body, "Time");
 		code = find_table_at(q, *time, of, p);
 	}
 	if (code == DDB_EXIT_NEGATIVE)
@@ -281,7 +281,7 @@ static bool find_source(struct agent_request *q, struct archive *of, struct pitr
 
 static bool wants_latest(const struct agent_request *q)
 {
-	return q->table > 0 && object_bytes(q->m.body, "Backup").n == 0 && object_u64(q->m.body, "Time") == 0;
+	return q->table > 0 && object_bytes(q->m.body, "Backup").n == 0 && attr_number(q->m.body, "Time") == 0;
 }
 
 /* The table may be unable to answer, or the clocks may differ.  Then the last round's time has to do. */
@@ -309,7 +309,7 @@ static void define_table(struct agent_request *q)
 		restore_schema_for_restore(&q->build, definition,
 		                           &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"),
 		                                                            time, of.id, q->m.by,
-		                                                            object_u64(body, "Time") > 0 });
+		                                                            attr_number(body, "Time") > 0 });
 	}
 	pitr_fini(&p);
 }

@@ -50,14 +50,14 @@ static bool has_same_token(const struct agent_request *q, struct bytes record)
 
 	return token.n > 0 && agent_may_see(q->m.name, record) &&
 	       bytes_eq(object_bytes(record, "ClientToken"), token) &&
-	       object_u64(record, "Started") + TOKEN_MS >= clock_wall_us() / 1000;
+	       attr_number(record, "Started") + TOKEN_MS >= clock_wall_us() / 1000;
 }
 
 /* A table has one bulk put at a time. */
 static bool is_rival(const struct agent_request *q, struct bytes record)
 {
-	return q->queue == JOB_BULK && object_u64(record, "Ended") == 0 &&
-	       object_u64(record, "Table") == object_u64(q->m.body, "Table");
+	return q->queue == JOB_BULK && attr_number(record, "Ended") == 0 &&
+	       attr_number(record, "Table") == attr_number(q->m.body, "Table");
 }
 
 static const struct record *find_earlier(const struct agent_request *q, const struct records *all,
@@ -132,7 +132,7 @@ static int create_record(struct agent_request *q)
 /* An export reads only this cluster's archive.  If the time is not in that, this refuses the request. */
 static bool can_export(struct agent_request *q)
 {
-	uint64_t from = object_u64(q->m.body, "From"), time = from > 0 ? from : object_u64(q->m.body, "Time");
+	uint64_t from = attr_number(q->m.body, "From"), time = from > 0 ? from : attr_number(q->m.body, "Time");
 	bool before = false;
 	int code = time > 0 ? agent_is_before_recovery(q, time, &before) : 0;
 
@@ -208,7 +208,7 @@ static void on_accepted(struct agent_request *q)
 /* Nobody will finish the job of a predecessor, so it counts only if it has ended. */
 static bool is_shown(struct bytes record, bool inherited)
 {
-	return !inherited || object_u64(record, "Ended") > 0;
+	return !inherited || attr_number(record, "Ended") > 0;
 }
 
 static int get_record(struct agent_request *q, struct archive *of)
@@ -253,7 +253,7 @@ static void request_cancel(struct agent_request *q)
 
 	if (!agent_find(q, namespace_strip(q->m.name), &of))
 		return;
-	if (object_u64(item_build_view(&q->build), "Ended") > 0) {
+	if (attr_number(item_build_view(&q->build), "Ended") > 0) {
 		agent_refuse(q, RESULT_INVALID, "The bulk operation has ended, and cannot be cancelled",
 		             namespace_strip(q->m.name));
 		return;

@@ -125,26 +125,26 @@ static int put_step(struct bulk_put *m)
 
 static int resume_from(struct bulk_put *m, struct bytes step)
 {
-	uint64_t now_ms = clock_wall_us() / 1000, then_ms = object_u64(step, "Time");
+	uint64_t now_ms = clock_wall_us() / 1000, then_ms = attr_number(step, "Time");
 
-	if (object_u64(step, "Worker") != m->worker && then_ms + ABANDONED_MS > now_ms &&
+	if (attr_number(step, "Worker") != m->worker && then_ms + ABANDONED_MS > now_ms &&
 	    then_ms < now_ms + ABANDONED_MS) {
 		log_err("bulk put %s: another host is running it", m->id);
 		return DDB_EXIT_BUSY;
 	}
-	m->file = object_u64(step, "Files");
-	m->records = object_u64(step, "Records");
-	m->line = object_u64(step, "Line");
-	m->read = object_u64(step, "Read");
-	m->errors = object_u64(step, "Errors");
-	m->conditions_failed = m->read - m->errors - object_u64(step, "Items");
-	m->listing = object_u64(step, "Listing");
-	m->report.of[BULK_REPORT_ERRORS].files = object_u64(step, "ErrorFiles");
-	m->report.of[BULK_REPORT_CONDITIONS].files = object_u64(step, "ConditionFiles");
-	if (object_u64(step, "Stopped") == 0)
+	m->file = attr_number(step, "Files");
+	m->records = attr_number(step, "Records");
+	m->line = attr_number(step, "Line");
+	m->read = attr_number(step, "Read");
+	m->errors = attr_number(step, "Errors");
+	m->conditions_failed = m->read - m->errors - attr_number(step, "Items");
+	m->listing = attr_number(step, "Listing");
+	m->report.of[BULK_REPORT_ERRORS].files = attr_number(step, "ErrorFiles");
+	m->report.of[BULK_REPORT_CONDITIONS].files = attr_number(step, "ConditionFiles");
+	if (attr_number(step, "Stopped") == 0)
 		m->repeated_until = m->read + STEP_RECORDS_MAX + BULK_ROUND_PUTS_MAX;
 	buf_bytes(&m->broken, object_bytes(step, "Broken"));
-	bulk_usage_load(&m->usage, object_map(step, "Usage"));
+	bulk_usage_load(&m->usage, attr_map(step, "Usage"));
 	return 0;
 }
 
@@ -386,7 +386,7 @@ static int check_sources(struct bulk_put *m)
 /* The step that this takes claims the job: of two hosts, only one can write it. */
 static int begin_job(struct bulk_put *m, const struct archive_options *o)
 {
-	struct bytes input = object_map(m->r->asked, "Input"), by = object_bytes(m->r->asked, "By");
+	struct bytes input = attr_map(m->r->asked, "Input"), by = object_bytes(m->r->asked, "By");
 	bool resumed = m->r->steps > 0;
 	int code = import_source_open(m->r, o, input, &m->from);
 
@@ -397,7 +397,7 @@ static int begin_job(struct bulk_put *m, const struct archive_options *o)
 	m->listing = hash_listing(&m->from);
 	m->format.form = bytes_is(object_bytes(input, "Format"), "ION") ? IMPORT_ION : IMPORT_JSON;
 	m->format.condition = &m->condition;
-	m->units_max = object_u64(m->r->asked, "MaxUnits");
+	m->units_max = attr_number(m->r->asked, "MaxUnits");
 	m->begun_ms = m->looked_ms = clock_ms();
 	if (code == 0)
 		code = put_step(m);

@@ -6,6 +6,7 @@
 
 #include "base/escape.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "export/export_file.h"
 #include "format/object.h"
 #include "json/djson.h"
@@ -64,7 +65,7 @@ static enum repo_result delete_leftovers(const struct bulk_report *p)
 
 int bulk_report_open(struct bulk_report *p, struct job_state *r, const struct archive_options *o, bool resumed)
 {
-	struct bytes output = object_map(r->asked, "Output"), prefix = object_bytes(output, "Prefix");
+	struct bytes output = attr_map(r->asked, "Output"), prefix = object_bytes(output, "Prefix");
 	struct value types, v;
 	enum repo_result result;
 	char *started;

@@ -5,6 +5,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "data/global.h"
 #include "data/namespace.h"
 #include "format/object.h"
@@ -16,7 +17,7 @@
 
 static int check_table(struct bulk_round *w, const char *name, enum result located)
 {
-	uint64_t id = object_u64(w->r->asked, "Table");
+	uint64_t id = attr_number(w->r->asked, "Table");
 	bool found = located == RESULT_OK && w->to.table.id == id;
 	struct bytes shown = namespace_strip(bytes_str(name));
 	struct global g;

@@ -5,7 +5,6 @@
 #include "base/mem.h"
 #include "data/attr.h"
 #include "data/capacity.h"
-#include "format/object.h"
 
 enum { LOCAL, GLOBAL, VECTOR, LISTS };
 
@@ -89,11 +88,11 @@ void bulk_usage_load(struct bulk_usage *u, struct bytes map)
 	struct bytes name;
 	struct value v;
 
-	u->table = object_u64(object_map(map, "Table"), "BulkPutBytes");
+	u->table = attr_number(attr_map(map, "Table"), "BulkPutBytes");
 	for (size_t i = 0; i < LISTS; i++)
-		for (struct item_iter it = item_iter(object_map(map, lists[i]));
+		for (struct item_iter it = item_iter(attr_map(map, lists[i]));
 		     item_next_pair(&it, &name, &v) && v.tag == ITEM_M;)
-			add_to_index(u, i, name, object_u64(v.body, counters[i]));
+			add_to_index(u, i, name, attr_number(v.body, counters[i]));
 }
 
 void bulk_usage_fini(struct bulk_usage *u)

@@ -49,9 +49,9 @@ static int load_times(void *arg, struct bytes head)
 	struct export *e = arg;
 
 	if (e->data.time == 0) {
-		e->data.from = object_u64(head, "From");
-		e->data.time = object_u64(head, "Time");
-		e->version = object_u64(head, "Version");
+		e->data.from = attr_number(head, "From");
+		e->data.time = attr_number(head, "Time");
+		e->version = attr_number(head, "Version");
 	}
 	return 0;
 }
@@ -59,12 +59,12 @@ static int load_times(void *arg, struct bytes head)
 /* Refuse a time of the request, by the name of its attribute, if timestamps were ahead then. */
 static int check_exact(struct export *e, const char *attribute)
 {
-	uint64_t time = object_u64(e->r->asked, attribute);
+	uint64_t time = attr_number(e->r->asked, attribute);
 	struct ahead_range range = { .to = 0 };
 	struct buf why = { 0 };
 	int code = 0;
 
-	if (time > 0 && object_u64(e->r->asked, "Inexact") == 0)
+	if (time > 0 && attr_number(e->r->asked, "Inexact") == 0)
 		code = ahead_range_find(e->r->a, e->pitr.table.id, time, &range);
 	if (code != 0 || range.to == 0)
 		return code;
@@ -89,8 +89,8 @@ static int fix_times(struct export *e, const char *table)
 		code = check_exact(e, "From");
 	if (code != 0)
 		return code;
-	e->data.from = object_u64(e->r->asked, "From");
-	e->data.time = object_u64(e->r->asked, e->data.changes ? "To" : "Time");
+	e->data.from = attr_number(e->r->asked, "From");
+	e->data.time = attr_number(e->r->asked, e->data.changes ? "To" : "Time");
 	if (e->data.time == 0)
 		e->data.time = e->pitr.restorable_time;
 	if (e->data.time > e->pitr.restorable_time || e->data.from > e->data.time)
@@ -117,7 +117,7 @@ static void add_file(struct buf *out, struct bytes file)
 
 	buf_hex(&hex, md5);
 	json_write_object(&w);
-	json_put_u64(&w, "itemCount", object_u64(file, "Items"));
+	json_put_u64(&w, "itemCount", attr_number(file, "Items"));
 	json_write_name(&w, "md5Checksum"), json_write_base64(&w, md5);
 	json_put_string(&w, "etag", buf_view(&hex));
 	json_put_string(&w, "dataFileS3Key", object_bytes(file, "Key"));
@@ -136,10 +136,10 @@ static int add_step(void *arg, struct bytes head)
 		return 0;
 	for (it = item_iter(v.body); item_next_value(&it, &file);)
 		add_file(&e->files, file.body);
-	e->items += object_u64(head, "Items");
-	e->bytes += object_u64(head, "Bytes");
-	if (object_u64(head, "Ended") > e->ended)
-		e->ended = object_u64(head, "Ended");
+	e->items += attr_number(head, "Items");
+	e->bytes += attr_number(head, "Bytes");
+	if (attr_number(head, "Ended") > e->ended)
+		e->ended = attr_number(head, "Ended");
 	return 0;
 }
 
@@ -172,7 +172,7 @@ static void summarize(const struct export *e, const char *files, struct buf *out
 	json_write_object(&w);
 	json_put_str(&w, "version", e->data.changes ? "2023-08-01" : "2020-06-30");
 	put_string(&w, "exportArn", object_bytes(asked, "ExportArn"));
-	put_time(&w, "startTime", object_u64(asked, "Started") * 1000);
+	put_time(&w, "startTime", attr_number(asked, "Started") * 1000);
 	put_time(&w, "endTime", e->ended * 1000);
 	put_string(&w, "tableArn", e->pitr.table.arn);
 	put_string(&w, "tableId", object_bytes(e->pitr.table.definition, "TableId"));
@@ -320,7 +320,7 @@ static int archive_last_writes(struct export *e, const char *table, uint64_t *re
 	push_end(&p);
 	if (code == 0)
 		*restorable_time = time;
-	if (code == 0 || object_u64(e->r->asked, e->data.changes ? "To" : "Time") > 0)
+	if (code == 0 || attr_number(e->r->asked, e->data.changes ? "To" : "Time") > 0)
 		return timeline_confirm(e->r->a);
 	if (code != DDB_EXIT_NEGATIVE)
 		return code;
@@ -355,7 +355,7 @@ static int run_export(struct export *e, const struct archive_options *o, char *t
 		                      table);
 	if (restorable_time > 0)
 		e->pitr.restorable_time = restorable_time;
-	else if (code == 0 && object_u64(e->r->asked, "Inexact") == 0)
+	else if (code == 0 && attr_number(e->r->asked, "Inexact") == 0)
 		code = intent_limit(e->r->a, e->pitr.table.id, &e->pitr.restorable_time);
 	if (code == 0 && !read_filter(e))
 		code = job_state_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter",

@@ -23,7 +23,7 @@ static bool open_object(struct access_object *k)
 	struct bytes head;
 	uint64_t n = 0;
 
-	if (!object_open(buf_view(&k->raw), &head, &k->records) || object_u64(head, "Version") != k->version)
+	if (!object_open(buf_view(&k->raw), &head, &k->records) || attr_number(head, "Version") != k->version)
 		return false;
 	k->fingerprint = object_bytes(head, "Fingerprint");
 	k->account = object_bytes(head, "Account");
@@ -31,7 +31,7 @@ static bool open_object(struct access_object *k)
 	for (struct cur c = cur_of(buf_view(&k->records)); cur_rest(&c).n > 0; n++)
 		if (!access_record_decode(cur_lenbytes(&c), &r, why))
 			return false;
-	return n == object_u64(head, "Records");
+	return n == attr_number(head, "Records");
 }
 
 static bool note_newest(void *arg, const char *name, uint64_t bytes)

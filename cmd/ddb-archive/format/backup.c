@@ -44,9 +44,9 @@ static void describe(struct item_build *out, struct bytes record, struct bytes l
 	if (lost.n > 0)
 		attr_put_s(out, "Lost", bytes_utf8(lost) ? lost : BYTES_LIT("the archive is damaged"));
 	attr_put_str(out, "Status",
-	             deleted || lost.n > 0            ? "DELETED"
-	             : object_u64(record, "Time") > 0 ? "AVAILABLE"
-	                                              : "CREATING");
+	             deleted || lost.n > 0             ? "DELETED"
+	             : attr_number(record, "Time") > 0 ? "AVAILABLE"
+	                                               : "CREATING");
 	item_build_close(out);
 }
 
@@ -121,7 +121,7 @@ int backup_create(struct archive *a, const struct backup_request *q, char id[JOB
 	const struct job_notice job = { .kind = BACKUP_KIND,
 		                        .id = id,
 		                        .table = object_bytes(q->definition, "TableName"),
-		                        .table_id = object_u64(q->definition, "Id"),
+		                        .table_id = attr_number(q->definition, "Id"),
 		                        .holds = !q->system };
 	uint64_t now_ms = clock_wall_us() / 1000;
 	struct item_build b;
@@ -165,8 +165,8 @@ int backup_fixed_time(struct job_state *r, uint64_t *time, uint64_t *finished)
 	int code = job_state_last(r, &raw, &head);
 
 	if (code == 0) {
-		*time = object_u64(head, "Time");
-		*finished = object_u64(head, "Finished");
+		*time = attr_number(head, "Time");
+		*finished = attr_number(head, "Finished");
 	}
 	buf_fini(&raw);
 	return code;
@@ -248,10 +248,10 @@ static int read_backup(struct archive *a, const char *id, bool may_be_lost, bool
 	code = job_state_get(a, BACKUP_KIND, id, &b);
 	if (code == 0 && may_be_lost)
 		code = read_mark(a, id, &mark, &lost);
-	if (code == 0 && lost.n == 0 && object_u64(item_build_view(&b), "Time") == 0 && predecessor_is_view(a))
+	if (code == 0 && lost.n == 0 && attr_number(item_build_view(&b), "Time") == 0 && predecessor_is_view(a))
 		lost = BYTES_LIT("its cluster was lost before it was finished");
 	if (code == 0 && predecessor_is_view(a))
-		code = predecessor_is_foreign_backup(a, id, object_u64(item_build_view(&b), "Time"), &is_foreign);
+		code = predecessor_is_foreign_backup(a, id, attr_number(item_build_view(&b), "Time"), &is_foreign);
 	if (code == 0)
 		describe(out, item_build_view(&b), lost, deleted, is_foreign ? a->id : NULL);
 	item_build_fini(&b);
@@ -290,21 +290,21 @@ static bool is_possible(uint64_t ms, uint64_t now_ms)
 static struct bytes first_dated(const struct records *all, size_t i, uint64_t now_ms)
 {
 	for (size_t k = i; k < all->n; k++)
-		if (all->v[k].code == 0 && is_possible(object_u64(all->v[k].item, "Created"), now_ms))
+		if (all->v[k].code == 0 && is_possible(attr_number(all->v[k].item, "Created"), now_ms))
 			return all->v[k].item;
 	return all->v[i].item;
 }
 
 uint64_t backup_created_ms(const struct records *all, size_t i, uint64_t now_ms)
 {
-	return object_u64(first_dated(all, i, now_ms), "Created");
+	return attr_number(first_dated(all, i, now_ms), "Created");
 }
 
 /* Created is by the agent's clock, and Time by those of the nodes. */
 uint64_t backup_made_ms(const struct records *all, size_t i, uint64_t now_ms)
 {
 	struct bytes backup = first_dated(all, i, now_ms);
-	uint64_t created_ms = object_u64(backup, "Created"), written_ms = object_u64(backup, "Time") / 1000;
+	uint64_t created_ms = attr_number(backup, "Created"), written_ms = attr_number(backup, "Time") / 1000;
 
 	if (written_ms == 0 || !is_possible(written_ms, now_ms))
 		return created_ms;

@@ -68,7 +68,7 @@ int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t
 			code = archive_failed(a, name, r);
 		else if (!object_open(buf_view(end), &head, NULL))
 			log_warn("%s is damaged; using an earlier snapshot", name);
-		else if (object_u64(head, "Time") <= time)
+		else if (attr_number(head, "Time") <= time)
 			*slot = at;
 		free(name);
 	}
@@ -82,13 +82,13 @@ static bool advance_past(struct chain *c, struct bytes raw)
 {
 	struct bytes head;
 
-	if (!object_open(raw, &head, NULL) || object_u64(head, "Last") < object_u64(head, "First"))
+	if (!object_open(raw, &head, NULL) || attr_number(head, "Last") < attr_number(head, "First"))
 		return false;
-	c->next = object_u64(head, "Last") + 1;
-	c->whole = object_u64(head, "Whole");
-	c->time = object_u64(head, "LastTime");
-	c->quiet = object_u64(head, "Quiet");
-	c->number = object_u64(head, "Number");
+	c->next = attr_number(head, "Last") + 1;
+	c->whole = attr_number(head, "Whole");
+	c->time = attr_number(head, "LastTime");
+	c->quiet = attr_number(head, "Quiet");
+	c->number = attr_number(head, "Number");
 	memcpy(c->before, segment_sum(raw, head).p, sizeof c->before);
 	return true;
 }
@@ -130,14 +130,14 @@ static int load_last(struct archive *a, uint64_t from, struct chain *c)
 
 bool chain_has_gap_before(struct bytes end)
 {
-	return object_u64(end, "Begins") > 0;
+	return attr_number(end, "Begins") > 0;
 }
 
 static void set_snapshot(struct chain *c, uint64_t slot, struct bytes end)
 {
 	c->snapshot = slot;
-	c->snapshot_bytes = object_u64(end, "Bytes");
-	c->snapshot_time = object_u64(end, "Time");
+	c->snapshot_bytes = attr_number(end, "Bytes");
+	c->snapshot_time = attr_number(end, "Time");
 	c->begins = chain_has_gap_before(end);
 }
 
@@ -179,7 +179,7 @@ static int load(struct archive *a, uint64_t table, uint64_t group, uint64_t firs
 		out->next = out->whole = out->snapshot;
 		if (object_bytes(head, "Before").n == sizeof out->before)
 			memcpy(out->before, object_bytes(head, "Before").p, sizeof out->before);
-		out->number = object_u64(head, "Number");
+		out->number = attr_number(head, "Number");
 		code = load_last(a, out->snapshot, out);
 	} else if (code == 0 && first > 0) {
 		out->next = out->whole = out->first = first;
@@ -229,12 +229,12 @@ struct contents {
 
 bool chain_is_gap(struct bytes head)
 {
-	return object_u64(head, "Whole") > object_u64(head, "Last");
+	return attr_number(head, "Whole") > attr_number(head, "Last");
 }
 
 bool chain_entries_match(struct bytes head, struct bytes entries)
 {
-	uint64_t slot = object_u64(head, "First");
+	uint64_t slot = attr_number(head, "First");
 	struct cur c = cur_of(entries);
 	struct entry e = { .timestamp = 0 };
 
@@ -242,9 +242,9 @@ bool chain_entries_match(struct bytes head, struct bytes entries)
 		return entries.n == 0;
 	for (; !c.bad && !cur_done(&c); slot++)
 		if (!entry_get(cur_lenbytes(&c), &e) ||
-		    (slot == object_u64(head, "First") && e.timestamp != object_u64(head, "FirstTime")))
+		    (slot == attr_number(head, "First") && e.timestamp != attr_number(head, "FirstTime")))
 			return false;
-	return !c.bad && slot == object_u64(head, "Last") + 1 && e.timestamp == object_u64(head, "LastTime");
+	return !c.bad && slot == attr_number(head, "Last") + 1 && e.timestamp == attr_number(head, "LastTime");
 }
 
 /* Set the segment's last slot, times and quiet count from its entries.  Returns false if they are malformed. */
@@ -295,11 +295,11 @@ static int take_segment(struct chain *c, const char *name, struct bytes raw, str
 	struct bytes head, theirs;
 	int code = 0;
 
-	*taken = object_open(raw, &head, &all) && object_u64(head, "Last") >= c->next;
+	*taken = object_open(raw, &head, &all) && attr_number(head, "Last") >= c->next;
 	if (*taken) {
 		struct cur rest = cur_of(buf_view(&all));
 
-		for (uint64_t slot = object_u64(head, "First"); slot < c->next && !rest.bad; slot++)
+		for (uint64_t slot = attr_number(head, "First"); slot < c->next && !rest.bad; slot++)
 			cur_lenbytes(&rest);
 		theirs = cur_rest(&rest);
 		if (bytes_starts(theirs, entries) || bytes_starts(entries, theirs)) {

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "format/object.h"
+#include "data/attr.h"
 
 #define ACKNOWLEDGED "-ack"
 
@@ -28,7 +28,7 @@ bool gap_parse(const char *name, struct gap *out)
 
 uint64_t gap_matters_since(const struct table *t)
 {
-	return t->recovery ? object_u64(object_map(t->definition, "Recovery"), "Since") * 1000 : UINT64_MAX;
+	return t->recovery ? attr_number(attr_map(t->definition, "Recovery"), "Since") * 1000 : UINT64_MAX;
 }
 
 int gap_put(struct archive *a, const struct gap *g)

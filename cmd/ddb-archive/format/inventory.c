@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "data/table.h"
 #include "format/chain.h"
 #include "format/predecessor.h"
@@ -275,12 +276,12 @@ static int read_end(struct archive *a, size_t k, void *arg)
 	struct bytes head;
 
 	if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
-		s->read = object_u64(head, "Parts") == s->parts &&
-		          (object_u64(head, "Bytes") == 0 || inventory_has_bytes(s, object_u64(head, "Bytes")));
+		s->read = attr_number(head, "Parts") == s->parts &&
+		          (attr_number(head, "Bytes") == 0 || inventory_has_bytes(s, attr_number(head, "Bytes")));
 		s->begins = chain_has_gap_before(head);
-		s->time = object_u64(head, "Time");
-		s->items = object_u64(head, "Items");
-		s->previous = object_u64(head, "Previous");
+		s->time = attr_number(head, "Time");
+		s->items = attr_number(head, "Items");
+		s->previous = attr_number(head, "Previous");
 	}
 	buf_fini(&raw);
 	free(name);
@@ -369,8 +370,8 @@ int inventory_segment_times(struct archive *a, const struct inventory *i, const 
 		log_err("%s is damaged", name);
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0) {
-		*out = (struct inventory_times){ object_u64(head, "Last"), object_u64(head, "FirstTime"),
-			                         object_u64(head, "LastTime"), object_u64(head, "Number"), s };
+		*out = (struct inventory_times){ attr_number(head, "Last"), attr_number(head, "FirstTime"),
+			                         attr_number(head, "LastTime"), attr_number(head, "Number"), s };
 	}
 	buf_fini(&raw);
 	free(name);

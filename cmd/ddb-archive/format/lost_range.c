@@ -61,8 +61,8 @@ static bool on_record(void *arg, const char *id)
 	if (l->code != 0)
 		return false;
 	is = item_build_view(&l->one);
-	l->code = l->each(l->arg, &(struct lost_range){ object_u64(is, "Table"), object_u64(is, "Group"),
-	                                                object_u64(is, "From"), object_u64(is, "To"),
+	l->code = l->each(l->arg, &(struct lost_range){ attr_number(is, "Table"), attr_number(is, "Group"),
+	                                                attr_number(is, "From"), attr_number(is, "To"),
 	                                                object_bytes(is, "Why") });
 	return l->code == 0;
 }

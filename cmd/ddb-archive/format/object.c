@@ -198,25 +198,9 @@ void object_put_str(struct item_build *head, const char *name, const char *s)
 		attr_put_str(head, name, s);
 }
 
-uint64_t object_u64(struct bytes head, const char *name)
-{
-	struct value v;
-	struct num n;
-	uint64_t u;
-
-	return item_get(head, bytes_str(name), &v) && item_value_num(v, &n) && num_to_u64(&n, &u) ? u : 0;
-}
-
 struct bytes object_bytes(struct bytes head, const char *name)
 {
 	struct value v;
 
 	return item_get(head, bytes_str(name), &v) && (v.tag == ITEM_S || v.tag == ITEM_B) ? v.body : BYTES_NONE;
-}
-
-struct bytes object_map(struct bytes head, const char *name)
-{
-	struct value v;
-
-	return item_get(head, bytes_str(name), &v) && v.tag == ITEM_M ? v.body : ITEM_EMPTY;
 }

@@ -43,8 +43,6 @@ bool object_peek(struct bytes begin, struct bytes *head);
 struct bytes object_sum(struct bytes raw); /* the checksum of an object, OBJECT_SUM_BYTES */
 
 void object_put_str(struct item_build *head, const char *name, const char *s); /* NULL: leave the attribute out */
-uint64_t object_u64(struct bytes head, const char *name);                      /* 0 if it is missing */
 struct bytes object_bytes(struct bytes head, const char *name); /* of an S or a B; empty if it is missing */
-struct bytes object_map(struct bytes head, const char *name);   /* of an M; ITEM_EMPTY if it is missing */
 
 #endif

@@ -71,9 +71,9 @@ int restorable_time_get(struct archive *a, struct restorable_time **out, size_t 
 			if (v.tag == ITEM_M) {
 				bool followed = item_get(v.body, BYTES_LIT("Followed"), &list) && list.tag == ITEM_TRUE;
 
-				(*out)[(*n)++] = (struct restorable_time){ object_u64(v.body, "Table"),
-					                                   object_u64(v.body, "Time"), followed,
-					                                   object_u64(v.body, "Slots") };
+				(*out)[(*n)++] = (struct restorable_time){ attr_number(v.body, "Table"),
+					                                   attr_number(v.body, "Time"), followed,
+					                                   attr_number(v.body, "Slots") };
 			}
 	}
 	buf_fini(&raw);
@@ -147,8 +147,8 @@ int restorable_time_next(struct archive *a, uint64_t table, uint64_t group, uint
 	if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL) &&
 	    item_get(head, BYTES_LIT("Partitions"), &parts) && parts.tag == ITEM_L)
 		for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
-			if (one.tag == ITEM_M && object_u64(one.body, "Group") == group)
-				*slot = object_u64(one.body, "Next");
+			if (one.tag == ITEM_M && attr_number(one.body, "Group") == group)
+				*slot = attr_number(one.body, "Next");
 	buf_fini(&raw);
 	free(name);
 	free(dir);

@@ -88,8 +88,8 @@ int retention_backups(const struct records *all, uint64_t table, struct retentio
 
 		if (all->v[i].code != 0)
 			code = all->v[i].code;
-		else if (object_u64(is, "Table") == table && (time = object_u64(is, "Time")) > 0)
-			MEM_PUSH(*out, *n, (struct retention_backup){ time, MAX(time, object_u64(is, "Finished")) });
+		else if (attr_number(is, "Table") == table && (time = attr_number(is, "Time")) > 0)
+			MEM_PUSH(*out, *n, (struct retention_backup){ time, MAX(time, attr_number(is, "Finished")) });
 	}
 	if (*n > 1)
 		qsort(*out, *n, sizeof **out, by_time);
@@ -111,15 +111,15 @@ int retention_load(struct archive *a, uint64_t table, uint64_t time, struct rete
 	int code = r == REPO_OK ? 0 : archive_failed(a, name, r);
 
 	*out = (struct retention){ .n = 0 };
-	if (code == 0 && (!object_open(buf_view(&raw), &head, NULL) || object_u64(head, "Table") != table ||
+	if (code == 0 && (!object_open(buf_view(&raw), &head, NULL) || attr_number(head, "Table") != table ||
 	                  !item_get(head, BYTES_LIT("Kept"), &v) || v.tag != ITEM_L)) {
 		log_err("%s is damaged", name);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	if (code == 0)
 		for (struct item_iter it = item_iter(v.body); item_next_value(&it, &one);)
-			retention_add(out, object_u64(one.body, "Group"), object_u64(one.body, "From"),
-			              object_u64(one.body, "Next"));
+			retention_add(out, attr_number(one.body, "Group"), attr_number(one.body, "From"),
+			              attr_number(one.body, "Next"));
 	buf_fini(&raw);
 	free(name);
 	return code;

@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "format/object.h"
 
 #define PLAIN "log/"
@@ -39,8 +40,9 @@ bool segment_parse(const char *name, uint64_t bytes, struct segment *out)
 
 bool segment_has_head(const struct segment_log *l, const struct segment *s, struct bytes head)
 {
-	return object_u64(head, "Table") == l->table && object_u64(head, "Group") == l->group &&
-	       object_u64(head, "First") == s->first && (!segment_is_merged(s) || object_u64(head, "Last") == s->last);
+	return attr_number(head, "Table") == l->table && attr_number(head, "Group") == l->group &&
+	       attr_number(head, "First") == s->first &&
+	       (!segment_is_merged(s) || attr_number(head, "Last") == s->last);
 }
 
 struct bytes segment_sum(struct bytes raw, struct bytes head)

@@ -152,12 +152,12 @@ static int load_step(struct import *m)
 	int code = job_state_last(m->r, &raw, &head);
 
 	if (code == 0) {
-		m->file = object_u64(head, "Files");
-		m->records = object_u64(head, "Records");
-		m->read = object_u64(head, "Read");
-		m->errors = object_u64(head, "Errors");
-		m->bytes = object_u64(head, "Bytes");
-		m->over = object_u64(head, "Over") > 0;
+		m->file = attr_number(head, "Files");
+		m->records = attr_number(head, "Records");
+		m->read = attr_number(head, "Read");
+		m->errors = attr_number(head, "Errors");
+		m->bytes = attr_number(head, "Bytes");
+		m->over = attr_number(head, "Over") > 0;
 		first = object_bytes(head, "First");
 		m->first = first.n > 0 ? mem_copy(first.p, first.n) : NULL;
 	}

@@ -28,10 +28,10 @@ static void put_throughput(struct item_build *b, struct bytes asked)
 	struct value v;
 
 	if (item_get(asked, BYTES_LIT("ProvisionedThroughput"), &v) && v.tag == ITEM_M) {
-		read = object_u64(v.body, "ReadCapacityUnits");
-		write = object_u64(v.body, "WriteCapacityUnits");
+		read = attr_number(v.body, "ReadCapacityUnits");
+		write = attr_number(v.body, "WriteCapacityUnits");
 	}
-	attr_put_str(b, "BillingMode", read > 0 && write > 0 ? "PROVISIONED" : "PAY_PER_REQUEST");
+	table_put_billing(b, read == 0 || write == 0);
 	attr_put_open(b, "ProvisionedThroughput", ITEM_M);
 	attr_put_u64(b, "ReadCapacityUnits", read);
 	attr_put_u64(b, "WriteCapacityUnits", write);
@@ -55,7 +55,7 @@ static void build(struct item_build *b, struct bytes asked, bool known)
 	put_throughput(b, asked);
 	if (known) {
 		attr_put_u64(b, "Id", 1), attr_put_u64(b, "Version", 1), attr_put_u64(b, "Schema", 1);
-		attr_put_str(b, "TableStatus", "ACTIVE");
+		table_put_status(b, TABLE_ACTIVE);
 	}
 	item_build_close(b);
 }

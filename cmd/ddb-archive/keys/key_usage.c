@@ -72,9 +72,9 @@ bool key_usage_get(struct bytes raw, struct key_usage *out)
 
 	*out = (struct key_usage){ .began = 0 };
 	if (ok) {
-		out->began = object_u64(head, "Began");
-		out->changed_ns = object_u64(head, "Changed");
-		out->key = object_u64(head, "Key");
+		out->began = attr_number(head, "Began");
+		out->changed_ns = attr_number(head, "Changed");
+		out->key = attr_number(head, "Key");
 		for (size_t at = 0; at < data.n; at += pair)
 			key_tally_add(&out->tally, load_u64(data.p + at), load_u64(data.p + at + pair / 2));
 	}

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
+#include "data/attr.h"
 #include "data/key.h"
 #include "data/lineage.h"
 #include "data/tx_lock.h"
@@ -48,7 +49,7 @@ static bool load_definition(struct pitr *out, struct bytes head)
 	for (it = item_iter(v.body); item_next_value(&it, &g);) {
 		out->low[out->groups] = bytes_copy(object_bytes(g.body, "Low"));
 		out->high[out->groups] = bytes_copy(object_bytes(g.body, "High"));
-		out->group[out->groups++] = object_u64(g.body, "Group");
+		out->group[out->groups++] = attr_number(g.body, "Group");
 	}
 	return true;
 }
@@ -232,8 +233,8 @@ static int first_snapshot(struct archive *a, const struct pitr *p, uint64_t *tim
 			code = archive_failed(a, prefix, r);
 		else if (first == NULL || !object_open(buf_view(&raw), &head, NULL))
 			code = lineage_of(p->table.definition, p->group[i], &l) ? 0 : DDB_EXIT_WINDOW;
-		else if (object_u64(head, "Time") > *time)
-			*time = object_u64(head, "Time");
+		else if (attr_number(head, "Time") > *time)
+			*time = attr_number(head, "Time");
 		buf_fini(&raw);
 		free(first);
 		free(prefix);
@@ -339,7 +340,7 @@ static int with_snapshot_of(struct items *i, struct replay *log, uint64_t newest
 			code = chain_snapshot(log->a, dir, latest[n], &slot, &end);
 		if (code == 0 && slot > 0) {
 			object_open(buf_view(&end), &head, NULL);
-			log->since = object_u64(head, "Previous");
+			log->since = attr_number(head, "Previous");
 			code = use(i, log, slot, head);
 		} else if (code == 0) {
 			code = DDB_EXIT_WINDOW;
@@ -468,7 +469,7 @@ static int read_items(struct items *i, struct replay *log, uint64_t slot, struct
 		.table = log->table,
 		.group = log->group,
 		.slot = slot,
-		.parts = object_u64(head, "Parts"),
+		.parts = attr_number(head, "Parts"),
 		.share = 1 / (double)i->p->groups,
 		.each = emit_unchanged,
 		.arg = i,

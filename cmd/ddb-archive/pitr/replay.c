@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "data/key.h"
 #include "format/backup.h"
 #include "format/chain.h"
@@ -149,11 +150,11 @@ static bool goes_on(const struct replay *r)
 
 static void replay_segment(struct replay *r, struct bytes head, struct bytes entries)
 {
-	uint64_t first = object_u64(head, "First"), last = object_u64(head, "Last");
+	uint64_t first = attr_number(head, "First"), last = attr_number(head, "Last");
 
 	r->missing = first > r->next || (chain_is_gap(head) && last >= r->next);
 	if (r->missing) {
-		r->known = first > r->next ? 0 : object_u64(head, "FirstTime");
+		r->known = first > r->next ? 0 : attr_number(head, "FirstTime");
 	} else if (last >= r->next) {
 		r->code = deliver_entries(r, entries, first);
 		r->next = last + 1;
@@ -230,7 +231,7 @@ static uint64_t last_of(struct replay *r, const struct segment_log *log, const s
 	struct buf raw = { 0 };
 	struct bytes head;
 	enum repo_result got = archive_peek(r->a, name, s->bytes, &raw, &head);
-	uint64_t last = head.n > 0 ? object_u64(head, "Last") : 0;
+	uint64_t last = head.n > 0 ? attr_number(head, "Last") : 0;
 
 	if (got != REPO_OK && got != REPO_ABSENT)
 		r->code = archive_failed(r->a, name, got);

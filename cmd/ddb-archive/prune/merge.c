@@ -119,7 +119,7 @@ static int put_merged(const struct merge *m, const struct segment *merged)
 
 static int merge_run(const struct merge *m)
 {
-	struct segment merged = { .first = m->run->first, .last = object_u64(buf_view(&m->last), "Last") };
+	struct segment merged = { .first = m->run->first, .last = attr_number(buf_view(&m->last), "Last") };
 	int code = put_merged(m, &merged);
 
 	if (code != 0)
@@ -156,7 +156,7 @@ static int add_to_run(struct merge *m, const struct segment *s, struct bytes raw
 /* s[1] is the next segment that was listed. */
 static bool is_fit(const struct merge *m, const struct segment *s, struct bytes head, struct bytes entries)
 {
-	return segment_has_head(&m->log, s, head) && object_u64(head, "Last") + 1 == s[1].first &&
+	return segment_has_head(&m->log, s, head) && attr_number(head, "Last") + 1 == s[1].first &&
 	       !chain_is_gap(head) && entries.n < FULL_BYTES && chain_entries_match(head, entries);
 }
 

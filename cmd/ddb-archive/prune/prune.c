@@ -9,6 +9,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "data/table.h"
 #include "format/access_object.h"
 #include "format/backup.h"
@@ -67,8 +68,8 @@ static uint64_t retention_us(const struct prune *p, const struct inventory *i, u
 	if (table_init(&t, i->definition)) {
 		*created = t.created_ms * 1000;
 		if (item_get(i->definition, BYTES_LIT("Recovery"), &v) && v.tag == ITEM_M &&
-		    object_u64(v.body, "Days") > 0)
-			days = object_u64(v.body, "Days");
+		    attr_number(v.body, "Days") > 0)
+			days = attr_number(v.body, "Days");
 		table_fini(&t);
 	}
 	return p->within_ms > 0 ? p->within_ms * 1000 : days * PRUNE_PLAN_DAY_US;
@@ -267,7 +268,7 @@ static bool expire_bulk_put(void *arg, const char *id)
 
 	item_build_init(&b);
 	if (job_state_get(p->a, JOB_STATE_BULK, id, &b) == 0)
-		ended_ms = object_u64(item_build_view(&b), "Ended");
+		ended_ms = attr_number(item_build_view(&b), "Ended");
 	if (ended_ms > 0 && ended_ms * 1000 + BULK_DAYS * PRUNE_PLAN_DAY_US < p->present)
 		job_state_purge(p->a, JOB_STATE_BULK, id);
 	item_build_fini(&b);

@@ -42,9 +42,10 @@ uint64_t steady_file_advance(const struct archive *a, uint64_t wall, const struc
 	if (o->trust_clock && !o->dry_run) {
 		s = (struct steady){ .time = wall };
 	} else if (file_read(path, &raw) == 0 && object_open(buf_view(&raw), &head, NULL)) {
-		s = (struct steady){ object_u64(head, "Time"), object_u64(head, "Leap"), object_u64(head, "Waited") };
-		if (bytes_is(object_bytes(head, "Boot"), boot) && uptime > object_u64(head, "Uptime"))
-			elapsed = uptime - object_u64(head, "Uptime");
+		s = (struct steady){ attr_number(head, "Time"), attr_number(head, "Leap"),
+			             attr_number(head, "Waited") };
+		if (bytes_is(object_bytes(head, "Boot"), boot) && uptime > attr_number(head, "Uptime"))
+			elapsed = uptime - attr_number(head, "Uptime");
 	} else {
 		/* Without the file, prune's last run gives the time.  If it is damaged, that run may follow a leap. */
 		s = (struct steady){ .time = raw.n == 0 && cron_last(a, "prune", &last)

@@ -9,7 +9,6 @@
 #include "data/attr.h"
 #include "format/gap.h"
 #include "format/inventory.h"
-#include "format/object.h"
 #include "proto/wall_note.h"
 
 void push_ahead_told(struct push_ahead *k, uint64_t group, uint64_t time, uint64_t wall, bool advanced)
@@ -113,7 +112,7 @@ void push_ahead_correct_since(struct archive *a, const struct push_ahead *k, con
 	attr_put_u64(&b, "Version", t->version);
 	attr_put_open(&b, "Recovery", ITEM_M);
 	attr_put_bool(&b, "Enabled", true);
-	attr_put_u64(&b, "Days", object_u64(object_map(t->definition, "Recovery"), "Days"));
+	attr_put_u64(&b, "Days", attr_number(attr_map(t->definition, "Recovery"), "Days"));
 	attr_put_u64(&b, "Since", floor / 1000);
 	item_build_close(&b);
 	item_build_close(&b);

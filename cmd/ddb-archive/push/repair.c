@@ -9,6 +9,7 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "format/backup.h"
 #include "format/inventory.h"
 #include "format/lost_range.h"
@@ -122,7 +123,7 @@ static int read_snapshot(struct archive *a, const struct chain *c, bool *sound)
 	struct buf raw = { 0 };
 	struct bytes head;
 	int code = read_head(a, inventory_end_name(a, c->table, c->group, c->snapshot), &raw, &head);
-	uint64_t parts = head.n > 0 ? object_u64(head, "Parts") : 0;
+	uint64_t parts = head.n > 0 ? attr_number(head, "Parts") : 0;
 
 	for (uint64_t k = 0; k < parts && head.n > 0; k++)
 		code = read_head(a, inventory_part_name(a, c->table, c->group, c->snapshot, k), &raw, &head);
@@ -153,10 +154,10 @@ static int find_break(struct archive *a, const struct chain *c, uint64_t *time)
 			code = archive_failed(a, r.name, r.result);
 		if (!object_open(buf_view(&r.raw), &head, NULL) || chain_is_gap(head))
 			break;
-		if (object_u64(head, "Last") >= next)
-			next = object_u64(head, "Last") + 1;
-		if (object_u64(head, "LastTime") > sound)
-			sound = object_u64(head, "LastTime");
+		if (attr_number(head, "Last") >= next)
+			next = attr_number(head, "Last") + 1;
+		if (attr_number(head, "LastTime") > sound)
+			sound = attr_number(head, "LastTime");
 	}
 	if (next < c->next)
 		*time = sound;
@@ -356,9 +357,9 @@ static bool check_backup(void *arg, const char *id)
 		return true;
 	}
 	is = item_build_view(&b->one);
-	if (object_u64(is, "Table") != b->table || object_u64(is, "Time") == 0)
+	if (attr_number(is, "Table") != b->table || attr_number(is, "Time") == 0)
 		return true;
-	code = repair_read_table(b->a, b->table, object_u64(is, "Time"));
+	code = repair_read_table(b->a, b->table, attr_number(is, "Time"));
 	if (is_damage(code) || (code == DDB_EXIT_IO && b->unreadable)) {
 		b->lost++;
 		code = backup_mark_lost(b->a, id, log_last_error());
@@ -376,7 +377,7 @@ int repair_backups(struct archive *a, const struct records *all, uint64_t table,
 
 	item_build_init(&b.one);
 	for (size_t i = 0; i < all->n && more; i++)
-		if (all->v[i].code != 0 || object_u64(all->v[i].item, "Table") == table)
+		if (all->v[i].code != 0 || attr_number(all->v[i].item, "Table") == table)
 			more = check_backup(&b, all->v[i].id);
 	item_build_fini(&b.one);
 	*lost = b.lost;

@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "format/backup.h"
 #include "format/intent.h"
 #include "format/inventory.h"
@@ -135,15 +136,15 @@ static bool add_backup(void *arg, const char *id)
 	}
 	is = item_build_view(&r->build);
 	name = object_bytes(is, "TableName");
-	s = find_table(r, object_u64(is, "Table"));
-	if (object_u64(is, "Time") == 0 || !is_wanted(r, object_u64(is, "Table"), name))
+	s = find_table(r, attr_number(is, "Table"));
+	if (attr_number(is, "Time") == 0 || !is_wanted(r, attr_number(is, "Table"), name))
 		return true;
 	if (s == NULL || s->name == NULL) {
 		log_err("table %.*s has the backup %s, but its definition is damaged or missing", BYTES_ARG(name), id);
 		r->incomplete = true;
 		return true;
 	}
-	MEM_PUSH(s->backup, s->backups, object_u64(is, "Time"));
+	MEM_PUSH(s->backup, s->backups, attr_number(is, "Time"));
 	qsort(s->backup, s->backups, sizeof *s->backup, by_time);
 	/* A replica may have been kept as the last copy after its final backup. */
 	if (!s->plain || !rejoin_was_removed(object_bytes(is, "Definition")))

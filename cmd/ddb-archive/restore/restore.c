@@ -200,12 +200,12 @@ static int check_before_fork(struct archive *a, const char *folder, uint64_t tim
 /* Make the restore time final.  A backup's time already is; any other may only have been promised by former leaders. */
 static int finalize_time(struct archive *a, struct bytes restore)
 {
-	uint64_t time = object_u64(restore, "Time");
+	uint64_t time = attr_number(restore, "Time");
 	struct pitr p = { .groups = 0 };
 	int code = 0;
 
 	if (is_from_here(a, restore) && object_bytes(restore, "Backup").n == 0 &&
-	    pitr_table(a, object_u64(restore, "Table"), &p) == 0 && push_until(a, p.table.name, p.table.id, time) == 0)
+	    pitr_table(a, attr_number(restore, "Table"), &p) == 0 && push_until(a, p.table.name, p.table.id, time) == 0)
 		code = guard_has_diverged(a) ? DDB_EXIT_WINDOW : check_whole(a, &p.table, time);
 	pitr_fini(&p);
 	return code;
@@ -216,8 +216,8 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 {
 	struct archive from = source_archive(a, restore);
 	struct pitr p;
-	struct filling f = { &p, object_u64(restore, "Time"), .lock = PTHREAD_MUTEX_INITIALIZER };
-	int code = pitr_table(&from, object_u64(restore, "Table"), &p);
+	struct filling f = { &p, attr_number(restore, "Time"), .lock = PTHREAD_MUTEX_INITIALIZER };
+	int code = pitr_table(&from, attr_number(restore, "Table"), &p);
 
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("table %.*s: the definition of its source in the archive is damaged or missing",
@@ -244,24 +244,24 @@ static int fill_table(struct archive *a, const char *name, const struct location
 {
 	struct bytes source = object_bytes(restore, "Source"), arn = object_bytes(restore, "Backup");
 	char *source_name = mem_copy(source.p, source.n), *backup = mem_copy(arn.p, arn.n), *id = strrchr(backup, '/');
-	uint64_t named = object_u64(restore, "Exact") > 0 ? object_u64(restore, "Time") : 0;
+	uint64_t named = attr_number(restore, "Exact") > 0 ? attr_number(restore, "Time") : 0;
 	int code = for_agent ? finalize_time(a, restore) : 0;
 	struct archive from = source_archive(a, restore);
 	bool damaged = false;
 	char *why;
 
 	if (code == 0 && for_agent && arn.n == 0 && !is_from_here(a, restore))
-		code = check_before_fork(a, from.id, object_u64(restore, "Time"));
+		code = check_before_fork(a, from.id, attr_number(restore, "Time"));
 	if (code == 0)
-		code = ahead_range_check(&from, object_u64(restore, "Table"), source, named);
+		code = ahead_range_check(&from, attr_number(restore, "Table"), source, named);
 	if (code == 0)
 		code = fill_from(a, to, restore, &damaged);
 	why = mem_str(log_last_error());
 	if (damaged && id != NULL && job_state_is_id(id + 1))
-		repair_backup(a, object_u64(restore, "Table"), id + 1);
+		repair_backup(a, attr_number(restore, "Table"), id + 1);
 	code = open_or_delete(a, name, &to->table, code, why);
 	if (damaged && for_agent &&
-	    control_plane_table(a, source_name, object_u64(restore, "Table")) == CONTROL_PLANE_PRESENT)
+	    control_plane_table(a, source_name, attr_number(restore, "Table")) == CONTROL_PLANE_PRESENT)
 		repair_by_name(a, source_name);
 	free(why);
 	free(backup);

@@ -50,7 +50,7 @@ struct memo *memo_new(struct bytes raw, uint64_t now)
 
 	*m = (struct memo){ .now = now, .v = mem_new(0) };
 	pthread_mutex_init(&m->lock, NULL);
-	if (object_open(raw, &head, &data) && object_u64(head, "Time") <= now)
+	if (object_open(raw, &head, &data) && attr_number(head, "Time") <= now)
 		load_notes(m, buf_view(&data));
 	buf_fini(&data);
 	return m;

@@ -68,9 +68,9 @@ static enum repo_result get(const struct archive *a, struct heartbeat *h)
 	if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
 		struct bytes successor = object_bytes(head, "Successor");
 
-		h->is.series = object_u64(head, "Series");
-		h->is.value = object_u64(head, "Value");
-		h->is.interval_ms = object_u64(head, "Interval");
+		h->is.series = attr_number(head, "Series");
+		h->is.value = attr_number(head, "Value");
+		h->is.interval_ms = attr_number(head, "Interval");
 		if (successor.n == CLAIM_ID_DIGITS)
 			memcpy(h->successor, successor.p, successor.n);
 	}

@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "data/key.h"
 #include "data/lineage.h"
 #include "data/tx_lock.h"
@@ -214,7 +215,7 @@ static int apply_later_row(struct replay *r, const struct entry *e, const struct
 
 static int apply_segment(struct replay *r, struct bytes head, struct bytes data)
 {
-	uint64_t slot = object_u64(head, "First");
+	uint64_t slot = attr_number(head, "First");
 	int code = 0;
 
 	for (struct cur c = cur_of(data); !cur_done(&c) && !r->over && code == 0; slot++) {

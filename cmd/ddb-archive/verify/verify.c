@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "data/attr.h"
 #include "data/lineage.h"
 #include "data/table.h"
 #include "format/chain.h"
@@ -83,7 +84,7 @@ static bool open_object(struct verify *c, const struct inventory *i, const char 
 		*code = archive_failed(c->a, name, r);
 	} else if (r == REPO_OK && !object_open(buf_view(raw), head, data)) {
 		report_finding(c, "table %s: %s is damaged", i->name, name);
-	} else if (r == REPO_OK && object_u64(*head, "Table") != i->table) {
+	} else if (r == REPO_OK && attr_number(*head, "Table") != i->table) {
 		report_finding(c, "table %s: %s belongs to another table", i->name, name);
 	} else if (r == REPO_OK) {
 		return true;
@@ -120,7 +121,7 @@ static bool read_link(const struct group *g, size_t s, struct link *out)
 
 	out->known = repo_get(g->c->a->repo, name, &raw) == REPO_OK && object_open(buf_view(&raw), &head, NULL);
 	if (out->known) {
-		out->last = object_u64(head, "Last");
+		out->last = attr_number(head, "Last");
 		out->gap = chain_is_gap(head);
 		memcpy(out->sum, segment_sum(buf_view(&raw), head).p, sizeof out->sum);
 	}
@@ -208,18 +209,18 @@ static int check_segment(struct group *g, size_t s, struct prefetch *ahead, stru
 		if (!segment_has_head(&g->log, &g->g->segment[s], head))
 			report_finding(g->c,
 			               "table %s: %s has the entries of partition %" PRIu64 " from slot %" PRIu64 " on",
-			               g->i->name, name, object_u64(head, "Group"), object_u64(head, "First"));
+			               g->i->name, name, attr_number(head, "Group"), attr_number(head, "First"));
 		else if (!chain_entries_match(head, buf_view(&entries)))
 			report_finding(g->c, "table %s: %s has entries that do not match its head", g->i->name, name);
 		else {
-			link = (struct link){ .last = object_u64(head, "Last"),
+			link = (struct link){ .last = attr_number(head, "Last"),
 				              .known = !before->known || before->last < first };
 			memcpy(link.sum, segment_sum(buf_view(&raw), head).p, sizeof link.sum);
 			if (before->known && before->last + 1 == first && !continues(head, before) &&
 			    !continues_earlier(g, s, head))
 				report_finding(g->c, "table %s: %s does not continue the segment before it", g->i->name,
 				               name);
-			check_follows(g, range_of(g, s), s + 1, object_u64(head, "Last") + 1);
+			check_follows(g, range_of(g, s), s + 1, attr_number(head, "Last") + 1);
 		}
 	}
 	*before = link;
@@ -314,7 +315,7 @@ static int check_log(struct group *g)
 
 static bool belongs_to(const struct group *g, const struct inventory_snapshot *s, struct bytes head)
 {
-	return object_u64(head, "Group") == g->g->group && object_u64(head, "Slot") == s->slot;
+	return attr_number(head, "Group") == g->g->group && attr_number(head, "Slot") == s->slot;
 }
 
 static uint64_t count_items(struct bytes items)
@@ -346,7 +347,7 @@ static int check_parts(const struct group *g, const struct inventory_snapshot *s
 			code = suspend_at(g->c, mem_str(name));
 		} else if (g->c->checked++, !read_object(g->c, g->i, name, &raw, &head, &data, &code)) {
 			*all = false;
-		} else if (!belongs_to(g, s, head) || object_u64(head, "Number") != s->part[k].number + 1) {
+		} else if (!belongs_to(g, s, head) || attr_number(head, "Number") != s->part[k].number + 1) {
 			report_finding(g->c, "table %s: %s has items of another snapshot, or another part of this one",
 			               g->i->name, name);
 			*all = false;
@@ -377,19 +378,19 @@ static int check_snapshot(const struct group *g, const struct inventory_snapshot
 		goto out;
 	if (!belongs_to(g, s, head))
 		report_finding(g->c, "table %s: %s belongs to another snapshot", g->i->name, name);
-	else if (object_u64(head, "Parts") != s->parts || !inventory_has_bytes(s, object_u64(head, "Bytes")))
+	else if (attr_number(head, "Parts") != s->parts || !inventory_has_bytes(s, attr_number(head, "Bytes")))
 		report_finding(g->c,
 		               "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64
 		               " has %zu parts with %" PRIu64 " bytes instead of %" PRIu64 " with %" PRIu64,
-		               g->i->name, g->g->group, s->slot, s->parts, s->bytes, object_u64(head, "Parts"),
-		               object_u64(head, "Bytes"));
+		               g->i->name, g->g->group, s->slot, s->parts, s->bytes, attr_number(head, "Parts"),
+		               attr_number(head, "Bytes"));
 	else {
 		code = check_parts(g, s, &items, &all);
-		if (code == 0 && all && items != object_u64(head, "Items"))
+		if (code == 0 && all && items != attr_number(head, "Items"))
 			report_finding(g->c,
 			               "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " has %" PRIu64
 			               " items instead of %" PRIu64,
-			               g->i->name, g->g->group, s->slot, items, object_u64(head, "Items"));
+			               g->i->name, g->g->group, s->slot, items, attr_number(head, "Items"));
 	}
 out:
 	buf_fini(&raw);
@@ -474,11 +475,11 @@ static int check_definitions(struct verify *c, const struct inventory *i)
 				               name, t.version);
 			else if (k + 1 == i->versions && i->restorable_time > 0 && i->pruned == 0)
 				for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
-					if (inventory_group(i, object_u64(one.body, "Group")) == NULL)
+					if (inventory_group(i, attr_number(one.body, "Group")) == NULL)
 						report_finding(c,
 						               "table %s, partition %" PRIu64
 						               ": all its objects are missing",
-						               i->name, object_u64(one.body, "Group"));
+						               i->name, attr_number(one.body, "Group"));
 			table_fini(&t);
 		}
 		free(name);
@@ -498,7 +499,7 @@ static int read_time(struct verify *c, const struct inventory *i, const char *wh
 	*head = BYTES_NONE;
 	if (time > 0 && !read_object(c, i, name, raw, head, NULL, &code)) {
 		*head = BYTES_NONE;
-	} else if (time > 0 && object_u64(*head, "Time") != time && object_u64(*head, "Time") > 0) {
+	} else if (time > 0 && attr_number(*head, "Time") != time && attr_number(*head, "Time") > 0) {
 		report_finding(c, "table %s: %s contains another time than its name", i->name, name);
 		*head = BYTES_NONE;
 	}
@@ -541,9 +542,9 @@ static int read_times(struct verify *c, const struct inventory *i, struct expect
 	if (code == 0 && item_get(head, BYTES_LIT("Partitions"), &parts))
 		for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 			for (size_t g = 0; g < i->groups; g++)
-				if (i->group[g].group == object_u64(one.body, "Group"))
-					expected[g] = (struct expected){ object_u64(one.body, "Next"),
-						                         object_u64(one.body, "Snapshot") };
+				if (i->group[g].group == attr_number(one.body, "Group"))
+					expected[g] = (struct expected){ attr_number(one.body, "Next"),
+						                         attr_number(one.body, "Snapshot") };
 	buf_fini(&raw);
 	return code;
 }
@@ -574,7 +575,7 @@ static uint64_t end_slot(struct archive *a, const struct inventory *i, const str
 	s = &g->segment[g->segments - 1];
 	name = segment_name(&log, s);
 	if (archive_peek(a, name, s->bytes, &raw, &head) == REPO_OK && head.n > 0)
-		last = object_u64(head, "Last") + 1;
+		last = attr_number(head, "Last") + 1;
 	buf_fini(&raw);
 	free(name);
 	return last > 0 && last < end ? end : last;

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "catalogue/attrs.h"
 #include "data/attr.h"
 
 #define PK "access"
@@ -52,8 +51,8 @@ static void add_record(struct autoadmin *a, struct bytes key, struct bytes item)
 	memcpy(r->key, key.p, key.n);
 	r->item = (struct bytes){ memcpy(r->key + key.n + 1, item.p, item.n), item.n };
 	access_record_identify(r->item, &r->kind, &r->name);
-	r->user = attr_body(r->item, "User", ITEM_S);
-	r->version = attrs_number(r->item, "Version");
+	r->user = attr_string(r->item, "User");
+	r->version = attr_number(r->item, "Version");
 	r->number = news_number(&a->records->news);
 	HASH_ADD_KEYPTR(hh, a->records->all, r->key, key.n, r);
 	a->records->bytes += item.n;
@@ -132,7 +131,7 @@ bool records_load(struct autoadmin *a, struct bytes row)
 	struct bytes item = attr_body(row, "record", ITEM_B), name;
 	enum access_kind kind;
 
-	if (bytes_is(attr_body(row, "sk", ITEM_S), STATE_SK))
+	if (bytes_is(attr_string(row, "sk"), STATE_SK))
 		return load_state(&a->records->state, row);
 	if (!access_record_identify(item, &kind, &name))
 		return false;

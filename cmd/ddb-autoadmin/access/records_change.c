@@ -166,8 +166,7 @@ static bool will_have_user(const struct autoadmin *a, const struct access_change
 static enum result check_owners(struct autoadmin *a, const struct access_change *c, struct buf *why)
 {
 	for (const struct access_edit *e = c->edits; e < c->edits + c->n; e++) {
-		if (e->kind == ACCESS_KEY && e->record.n > 0 &&
-		    !will_have_user(a, c, attr_body(e->record, "User", ITEM_S)))
+		if (e->kind == ACCESS_KEY && e->record.n > 0 && !will_have_user(a, c, attr_string(e->record, "User")))
 			return blame(why, e, RESULT_INVALID, "its user does not exist");
 		if (e->kind == ACCESS_USER && e->record.n == 0 && remaining_key(a, c, e->name) != NULL)
 			return blame(why, e, RESULT_IN_USE, "it still has keys; revoke them first");
@@ -268,10 +267,10 @@ static void describe_edit(const struct autoadmin *a, const struct access_edit *e
 {
 	const struct autoadmin_record *old = records_find(a, e->kind, e->name);
 	struct bytes item = e->record.n > 0 || old == NULL ? e->record : old->item;
-	struct bytes user = attr_body(item, "User", ITEM_S);
+	struct bytes user = attr_string(item, "User");
 
 	if (e->kind == ACCESS_SETTING && e->record.n > 0) {
-		buf_fmt(out, "set the %.*s to %.*s", BYTES_ARG(e->name), BYTES_ARG(attr_body(item, "Value", ITEM_S)));
+		buf_fmt(out, "set the %.*s to %.*s", BYTES_ARG(e->name), BYTES_ARG(attr_string(item, "Value")));
 		return;
 	}
 	if (e->record.n == 0)

@@ -2,13 +2,6 @@
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-uint64_t attrs_number(struct bytes item, const char *name)
-{
-	uint64_t u;
-
-	return attr_u64(item, name, UINT64_MAX, &u) ? u : 0;
-}
-
 bool attrs_same(struct bytes a, struct bytes b, const char *name)
 {
 	struct value x, y;

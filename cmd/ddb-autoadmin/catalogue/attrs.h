@@ -4,7 +4,6 @@
 
 #include "data/attr.h"
 
-uint64_t attrs_number(struct bytes item, const char *name);        /* 0 if it is missing or has another type */
 bool attrs_same(struct bytes a, struct bytes b, const char *name); /* have two items the same value, or both none? */
 bool attrs_is_among(struct bytes name, const char *const *names, size_t n);
 

@@ -90,9 +90,7 @@ bool state_is_hidden(struct bytes name)
 
 struct bytes state_deleted_name(struct bytes definition)
 {
-	struct bytes name;
-
-	return attr_s(definition, "DeletedTable", &name) ? name : BYTES_NONE;
+	return attr_string(definition, "DeletedTable");
 }
 
 bool state_indexes_changing(const struct autoadmin_table *t)

@@ -12,8 +12,7 @@ static bool has_valid_list(struct bytes definition, const char *list)
 	struct value v;
 
 	for (struct item_iter it = item_iter(attr_body(definition, list, ITEM_L)); item_next_value(&it, &v);)
-		if (!table_name_ok(attr_body(v.body, "IndexName", ITEM_S)) ||
-		    !shape_of_entry(&shape, v.body, definition))
+		if (!table_name_ok(attr_string(v.body, "IndexName")) || !shape_of_entry(&shape, v.body, definition))
 			return false;
 	return true;
 }
@@ -34,7 +33,7 @@ static bool read_view(struct offer *o)
 	static const char *const views[] = { "NEW_AND_OLD_IMAGES", "NEW_IMAGE", "OLD_IMAGE", "KEYS_ONLY" };
 	struct bytes stream = attr_body(o->t.definition, "StreamSpecification", ITEM_M);
 
-	o->view = stream.n > 0 ? attr_body(stream, "StreamViewType", ITEM_S) : bytes_str(views[0]);
+	o->view = stream.n > 0 ? attr_string(stream, "StreamViewType") : bytes_str(views[0]);
 	return attrs_is_among(o->view, views, ARRAY_LEN(views));
 }
 

@@ -1,6 +1,5 @@
 #include "global/overrides.h"
 
-#include "catalogue/attrs.h"
 #include "data/attr.h"
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
@@ -26,7 +25,7 @@ static struct bytes part_of(struct bytes action, struct bytes index)
 	struct value v;
 
 	while (index.n > 0 && item_next_value(&it, &v))
-		if (v.tag == ITEM_M && bytes_eq(attr_body(v.body, "IndexName", ITEM_S), index))
+		if (v.tag == ITEM_M && bytes_eq(attr_string(v.body, "IndexName"), index))
 			return v.body;
 	return index.n > 0 ? BYTES_NONE : action;
 }
@@ -41,7 +40,7 @@ static void override_reads(const struct overriding *o, struct bytes asked, const
 	struct shared_value value = p->value[kind];
 
 	if (attr_has(map, name))
-		value.number = attrs_number(map, name); /* -1, which ends a limit, gives 0 */
+		value.number = attr_number(map, name); /* -1, which ends a limit, gives 0 */
 	override(o, kind, p->index, value);
 }
 
@@ -50,8 +49,8 @@ void overrides_enter(struct shared *shared, struct bytes action, struct bytes re
 {
 	const struct overriding o = { shared, region, version };
 	const struct shared_value *table = otherwise->part[0].value;
-	struct bytes class = attr_body(action, "TableClassOverride", ITEM_S);
-	struct bytes key = attr_body(action, "KMSMasterKeyId", ITEM_S);
+	struct bytes class = attr_string(action, "TableClassOverride");
+	struct bytes key = attr_string(action, "KMSMasterKeyId");
 	struct buf arn = { 0 };
 
 	for (const struct settings_part *p = otherwise->part; p < otherwise->part + otherwise->n; p++)

@@ -327,7 +327,7 @@ static enum result lose_replica(const struct rules_case *c, const struct msg_glo
 /* The relay may have decided before the fence or a resync, under other members, or before this became the last copy. */
 static enum result leave(const struct rules_case *c, const struct msg_global_edit *e, struct rules_verdict *v)
 {
-	uint64_t indexes = attrs_number(e->body, "IndexVersion"); /* a relay of an earlier version names none */
+	uint64_t indexes = attr_number(e->body, "IndexVersion"); /* a relay of an earlier version names none */
 	enum result r;
 
 	if (v->global.last || global_unsynced(&v->global) != NULL || (indexes != 0 && indexes != c->t->indexes.version))
@@ -356,7 +356,7 @@ static enum result step_self(const struct rules_case *c, const struct msg_global
 static enum result step_resync(const struct rules_case *c, const struct msg_global_edit *e, struct rules_verdict *v)
 {
 	const struct global_member *m = global_member(&v->global, e->region);
-	uint64_t number = attrs_number(e->body, "Resync");
+	uint64_t number = attr_number(e->body, "Resync");
 
 	if (c->t->global == NULL || number > v->global.resync ||
 	    (m != NULL ? m->joined != e->joined || m->state == GLOBAL_GONE : e->region.n > 0))

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "catalogue/attrs.h"
+#include "data/attr.h"
 #include "data/table.h"
 #include "data/warm.h"
 #include "home/cluster.h"
@@ -41,7 +41,7 @@ bool settings_eq(const struct settings *a, const struct settings *b)
 /* A table's ARN is arn:aws:dynamodb:REGION:ACCOUNT:table/NAME. */
 static struct bytes account_of(struct bytes definition)
 {
-	const struct bytes none = BYTES_LIT(CLUSTER_ACCOUNT), arn = attr_body(definition, "TableArn", ITEM_S);
+	const struct bytes none = BYTES_LIT(CLUSTER_ACCOUNT), arn = attr_string(definition, "TableArn");
 	const uint8_t *end = arn.n > none.n ? memmem(arn.p + none.n, arn.n - none.n, ":table/", 7) : NULL;
 
 	return end != NULL ? (struct bytes){ end - none.n, none.n } : none;
@@ -98,10 +98,10 @@ static void read_capacity(struct shared_value *v, struct bytes map, bool on_dema
 	struct bytes limits = attr_body(map, "OnDemandThroughput", ITEM_M);
 	struct warm warm = warm_of(map, on_demand);
 
-	v[SHARED_READ].number = attrs_number(units, "ReadCapacityUnits");
-	v[SHARED_WRITE].number = attrs_number(units, "WriteCapacityUnits");
-	v[SHARED_MAX_READ].number = attrs_number(limits, "MaxReadRequestUnits");
-	v[SHARED_MAX_WRITE].number = attrs_number(limits, "MaxWriteRequestUnits");
+	v[SHARED_READ].number = attr_number(units, "ReadCapacityUnits");
+	v[SHARED_WRITE].number = attr_number(units, "WriteCapacityUnits");
+	v[SHARED_MAX_READ].number = attr_number(limits, "MaxReadRequestUnits");
+	v[SHARED_MAX_WRITE].number = attr_number(limits, "MaxWriteRequestUnits");
 	v[SHARED_WARM_READ].number = warm.read;
 	v[SHARED_WARM_WRITE].number = warm.write;
 	apply_billing(v, on_demand);
@@ -123,7 +123,7 @@ void settings_of_definition(struct settings *s, struct bytes definition)
 	struct settings_entries it = settings_entries(definition);
 	struct bytes ttl = attr_body(definition, "TimeToLive", ITEM_M);
 	struct bytes sse = attr_body(definition, "SSEDescription", ITEM_M);
-	bool on_demand = bytes_is(attr_body(definition, "BillingMode", ITEM_S), "PAY_PER_REQUEST");
+	bool on_demand = table_is_on_demand(definition);
 	struct shared_value *v;
 	struct value entry;
 
@@ -131,16 +131,16 @@ void settings_of_definition(struct settings *s, struct bytes definition)
 	v = s->part[0].value;
 	read_capacity(v, definition, on_demand);
 	v[SHARED_ON_DEMAND].number = on_demand;
-	v[SHARED_TTL].text = attr_is(ttl, "Enabled", ITEM_TRUE) ? attr_body(ttl, "AttributeName", ITEM_S) : BYTES_NONE;
-	v[SHARED_CLASS].text = attr_body(definition, "TableClass", ITEM_S);
+	v[SHARED_TTL].text = attr_is(ttl, "Enabled", ITEM_TRUE) ? attr_string(ttl, "AttributeName") : BYTES_NONE;
+	v[SHARED_CLASS].text = attr_string(definition, "TableClass");
 	v[SHARED_ENCRYPTED].number = sse.n > 0;
-	v[SHARED_KEY].text = own_key(attr_body(sse, "KMSMasterKeyArn", ITEM_S));
+	v[SHARED_KEY].text = own_key(attr_string(sse, "KMSMasterKeyArn"));
 	while (s->n < ARRAY_LEN(s->part) && settings_next_entry(&it, &entry)) {
 		struct settings_part *p = &s->part[s->n];
 
-		if (bytes_is(attr_body(entry.body, "IndexStatus", ITEM_S), "DELETING"))
+		if (bytes_is(attr_string(entry.body, "IndexStatus"), "DELETING"))
 			continue;
-		p->index = attr_body(entry.body, "IndexName", ITEM_S);
+		p->index = attr_string(entry.body, "IndexName");
 		shape_of_entry(&p->shape, entry.body, definition);
 		if (p->shape.dimensions == 0)
 			read_capacity(p->value, entry.body, on_demand);
@@ -177,7 +177,7 @@ static bool is_local_index(struct bytes definition, struct bytes name)
 	struct value v;
 
 	while (item_next_value(&it, &v))
-		if (bytes_eq(attr_body(v.body, "IndexName", ITEM_S), name))
+		if (bytes_eq(attr_string(v.body, "IndexName"), name))
 			return true;
 	return false;
 }

@@ -6,6 +6,7 @@
 #include "base/timestamp.h"
 #include "catalogue/attrs.h"
 #include "data/attr.h"
+#include "data/table.h"
 #include "data/warm.h"
 
 struct changing {
@@ -76,7 +77,7 @@ static void put_billing(const struct changing *c, bool on_demand)
 	static const char since[] = "LastUpdateToPayPerRequestDateTime";
 	struct value created;
 
-	attr_put_str(c->b, "BillingMode", on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
+	table_put_billing(c->b, on_demand);
 	if (!item_get(c->old, BYTES_LIT("CreationDateTime"), &created))
 		return;
 	if (on_demand)
@@ -160,7 +161,7 @@ static bool is_changing_indexes(struct bytes definition)
 	struct value entry;
 
 	for (struct settings_entries it = settings_entries(definition); settings_next_entry(&it, &entry);)
-		if (!bytes_is(attr_body(entry.body, "IndexStatus", ITEM_S), "ACTIVE"))
+		if (!bytes_is(attr_string(entry.body, "IndexStatus"), "ACTIVE"))
 			return true;
 	return false;
 }
@@ -188,7 +189,7 @@ static void put_old_index(const struct changing *c, struct bytes entry)
 {
 	static const char *const capacity[] = { "ProvisionedThroughput", "OnDemandThroughput", "WarmThroughput" };
 	static const char *const status[] = { "IndexStatus" };
-	const struct settings_part *wanted = counterpart(settings_part(&c->have, attr_body(entry, "IndexName", ITEM_S)),
+	const struct settings_part *wanted = counterpart(settings_part(&c->have, attr_string(entry, "IndexName")),
 	                                                 c->wanted);
 
 	item_build_open(c->b, ITEM_M);
@@ -300,7 +301,7 @@ static void put_local_indexes(struct item_build *b, struct bytes source)
 	while (item_next_value(&it, &entry)) {
 		shape_of_entry(&shape, entry.body, source);
 		item_build_open(b, ITEM_M);
-		shape_put_entry(b, attr_body(entry.body, "IndexName", ITEM_S), &shape);
+		shape_put_entry(b, attr_string(entry.body, "IndexName"), &shape);
 		item_build_close(b);
 	}
 	item_build_close(b);
@@ -322,7 +323,7 @@ void settings_change_first(struct item_build *b, struct bytes source, const stru
 
 void settings_change_stream(struct item_build *b, struct bytes definition, struct bytes view, uint64_t wall_ms)
 {
-	struct bytes last = attr_body(definition, "LatestStreamLabel", ITEM_S);
+	struct bytes last = attr_string(definition, "LatestStreamLabel");
 	struct buf label = { 0 };
 	char text[64];
 	uint64_t us;

@@ -37,7 +37,7 @@ static struct bytes projected_of(const struct shape *s)
 
 static bool is_valid_projection(const struct shape *s)
 {
-	struct bytes type = attr_body(s->projection, "ProjectionType", ITEM_S), names = projected_of(s);
+	struct bytes type = attr_string(s->projection, "ProjectionType"), names = projected_of(s);
 	struct value v[PROJECTED_MAX];
 	size_t n = item_count(names);
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "catalogue/attrs.h"
 #include "catalogue/changes.h"
 #include "data/attr.h"
 #include "env/reply.h"
@@ -17,12 +16,12 @@
 
 bool tokens_load(struct autoadmin *a, struct bytes row)
 {
-	struct bytes id = attr_body(row, "sk", ITEM_S), verifier = attr_body(row, "verifier", ITEM_B);
+	struct bytes id = attr_string(row, "sk"), verifier = attr_body(row, "verifier", ITEM_B);
 	struct token t = {
-		.uses = (uint32_t)attrs_number(row, "uses"),
-		.used = (uint32_t)attrs_number(row, "used"),
-		.removals = (uint32_t)attrs_number(row, "removals"),
-		.expires_ms = attrs_number(row, "expires_ms"),
+		.uses = (uint32_t)attr_number(row, "uses"),
+		.used = (uint32_t)attr_number(row, "used"),
+		.removals = (uint32_t)attr_number(row, "removals"),
+		.expires_ms = attr_number(row, "expires_ms"),
 		.revoked = attr_is(row, "revoked", ITEM_TRUE),
 	};
 

@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
-#include "catalogue/attrs.h"
 #include "control/await.h"
 #include "control/level.h"
+#include "data/attr.h"
 #include "env/reply.h"
 #include "events/events.h"
 #include "global/rules.h"
@@ -178,8 +178,7 @@ static void record_put_back(struct autoadmin *a, const struct edit *e, const str
 static void record_events(struct autoadmin *a, const struct edit *e, const struct global *old)
 {
 	const struct global *g = &e->verdict.global;
-	struct bytes why = e->m.action == MSG_GLOBAL_LOST ? links_text(attr_body(e->m.body, "Why", ITEM_S))
-	                                                  : BYTES_NONE;
+	struct bytes why = e->m.action == MSG_GLOBAL_LOST ? links_text(attr_string(e->m.body, "Why")) : BYTES_NONE;
 
 	for (const struct global_member *m = g->member; m < g->member + g->n; m++) {
 		const struct global_member *was = old != NULL ? global_member(old, m->region) : NULL;
@@ -348,7 +347,7 @@ void edits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struc
 	}
 	/* The cursors of a former relay are outdated, and look like those of a copy. */
 	if ((edit.action == MSG_GLOBAL_RESYNC || edit.action == MSG_GLOBAL_SYNCED) &&
-	    attrs_number(edit.body, "Epoch") != a->relays->epoch) {
+	    attr_number(edit.body, "Epoch") != a->relays->epoch) {
 		reply_result(a, conn, rid, RESULT_FENCED, "another relay has the lease");
 		return;
 	}

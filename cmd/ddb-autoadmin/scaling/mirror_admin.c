@@ -80,9 +80,9 @@ static void free_changing(struct mirroring *c)
 static bool enter_entry(struct autoadmin *a, struct shared *shared, const struct autoadmin_table *t, struct bytes entry,
                         struct buf *why)
 {
-	const struct scalable_key k = { t->t.name, attr_body(entry, "IndexName", ITEM_S),
+	const struct scalable_key k = { t->t.name, attr_string(entry, "IndexName"),
 		                        attr_is(entry, "Write", ITEM_TRUE) };
-	struct bytes region = attr_body(entry, "RegionName", ITEM_S);
+	struct bytes region = attr_string(entry, "RegionName");
 	const struct global_member *member = global_member(t->global, region);
 	bool disables = targets_same_settings(entry, BYTES_NONE);
 	struct scalable_settings s;

@@ -47,7 +47,7 @@ static void put_indexes(const struct resizing *r)
 
 	attr_put_open(r->b, "GlobalSecondaryIndexes", ITEM_L);
 	while (item_next_value(&it, &v)) {
-		if (attrs_number(v.body, "Id") != r->c->index->id) {
+		if (attr_number(v.body, "Id") != r->c->index->id) {
 			item_build_raw(r->b, v.raw);
 			continue;
 		}

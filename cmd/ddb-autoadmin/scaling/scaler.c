@@ -98,12 +98,12 @@ static struct item_iter activities_of(struct bytes record)
 
 static bool is_up(struct bytes activity)
 {
-	return attrs_number(activity, "To") > attrs_number(activity, "From");
+	return attr_number(activity, "To") > attr_number(activity, "From");
 }
 
 static void note_step(const struct autoadmin *a, struct autoadmin_target *x, struct bytes activity, uint64_t age_ms)
 {
-	uint64_t from = attrs_number(activity, "From"), to = attrs_number(activity, "To");
+	uint64_t from = attr_number(activity, "From"), to = attr_number(activity, "To");
 
 	*(to > from ? &x->up : &x->down) = (struct targets_step){ to > from ? to - from : from - to, a->now, age_ms };
 }
@@ -270,8 +270,8 @@ static bool build_step(struct autoadmin *a, struct catalogue_write *w, struct ta
 
 static void on_step(struct autoadmin *a, const struct targets_draft *d, struct bytes before)
 {
-	struct bytes step = newest_activity(d->record), cause = attr_body(step, "Cause", ITEM_S);
-	struct bytes failure = attr_body(step, "FailureMessage", ITEM_S);
+	struct bytes step = newest_activity(d->record), cause = attr_string(step, "Cause");
+	struct bytes failure = attr_string(step, "FailureMessage");
 	struct buf text = { 0 };
 	struct scalable_key k;
 
@@ -283,7 +283,7 @@ static void on_step(struct autoadmin *a, const struct targets_draft *d, struct b
 	buf_fmt(&text, "table %.*s%s", BYTES_ARG(d->table), k.index.n > 0 ? ", index " : "");
 	buf_bytes(&text, k.index);
 	buf_fmt(&text, ": %s capacity %s from %" PRIu64 " to %" PRIu64 ": %.*s", k.write ? "write" : "read",
-	        failure.n > 0 ? "cannot go" : "goes", attrs_number(step, "From"), attrs_number(step, "To"),
+	        failure.n > 0 ? "cannot go" : "goes", attr_number(step, "From"), attr_number(step, "To"),
 	        BYTES_ARG(failure.n > 0 ? failure : cause));
 	events_say(a, "scaling", NULL, "%.*s", BYTES_ARG(text));
 	buf_fini(&text);

@@ -33,9 +33,9 @@ struct autoadmin_target *targets_find(const struct autoadmin *a, const char *nam
 
 struct autoadmin_table *targets_table(const struct autoadmin *a, struct bytes record)
 {
-	struct autoadmin_table *t = record.n > 0 ? state_table(a, attr_body(record, "TableName", ITEM_S)) : NULL;
+	struct autoadmin_table *t = record.n > 0 ? state_table(a, attr_string(record, "TableName")) : NULL;
 
-	return t != NULL && t->t.id == attrs_number(record, "TableId") ? t : NULL;
+	return t != NULL && t->t.id == attr_number(record, "TableId") ? t : NULL;
 }
 
 static const char *find_capacity(const struct autoadmin *a, const struct scalable_key *k, struct targets_capacity *out)

@@ -89,7 +89,7 @@ static enum result put_policy(struct changing *c)
 	if (!attr_has(c->draft.record, "PolicyName")) {
 		attr_put_time(&c->edit, "PolicyTime", autoadmin_wall_ms(c->a));
 	} else if (!attrs_same(c->draft.record, c->body, "PolicyName")) {
-		struct bytes name = attr_body(c->draft.record, "PolicyName", ITEM_S);
+		struct bytes name = attr_string(c->draft.record, "PolicyName");
 
 		buf_fmt(&c->why,
 		        "Only one TargetTrackingScaling policy for a given metric specification is allowed. "
@@ -105,9 +105,9 @@ static enum result put_policy(struct changing *c)
 static enum result refuse_missing(struct changing *c, const char *what)
 {
 	buf_fmt(&c->why, "%s for service namespace: dynamodb, resource ID: ", what);
-	buf_bytes(&c->why, attr_body(c->body, "ResourceId", ITEM_S));
+	buf_bytes(&c->why, attr_string(c->body, "ResourceId"));
 	buf_str(&c->why, ", scalable dimension: ");
-	buf_bytes(&c->why, attr_body(c->body, "ScalableDimension", ITEM_S));
+	buf_bytes(&c->why, attr_string(c->body, "ScalableDimension"));
 	return RESULT_NO_TABLE;
 }
 
@@ -116,7 +116,7 @@ static enum result delete_policy(struct changing *c)
 	if (!attrs_same(c->draft.record, c->body, "PolicyName")) {
 		refuse_missing(c, "No scaling policy found");
 		buf_str(&c->why, ", policy name: ");
-		buf_bytes(&c->why, attr_body(c->body, "PolicyName", ITEM_S));
+		buf_bytes(&c->why, attr_string(c->body, "PolicyName"));
 		return RESULT_NO_TABLE;
 	}
 	attr_put_null(&c->edit, "PolicyName");
@@ -230,7 +230,7 @@ static bool build_change(struct autoadmin *a, void *arg, struct catalogue_write 
 static bool find_key(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
                      struct namespace_name *room, struct scalable_key *k)
 {
-	struct bytes ns = namespace_of(m->name), id = attr_body(m->body, "Id", ITEM_S);
+	struct bytes ns = namespace_of(m->name), id = attr_string(m->body, "Id");
 	const struct autoadmin_target *x;
 	struct buf name = { 0 };
 
@@ -257,7 +257,7 @@ static bool find_key(struct autoadmin *a, uint64_t conn, uint64_t rid, const str
 void targets_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	bool is_item = m->body.n <= TABLE_DEFINITION_MAX && item_check(m->body);
-	const struct action *action = is_item ? find_action(attr_body(m->body, "Action", ITEM_S)) : NULL;
+	const struct action *action = is_item ? find_action(attr_string(m->body, "Action")) : NULL;
 	struct namespace_name room;
 	struct scalable_key k;
 	struct changing *c;

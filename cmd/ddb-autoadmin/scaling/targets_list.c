@@ -48,7 +48,7 @@ static bool is_listed(struct bytes filter, const char *list, struct bytes record
 	struct value v;
 
 	while (!found && item_next_value(&it, &v))
-		found = attr_has(record, name) && bytes_eq(v.body, attr_body(record, name, ITEM_S));
+		found = attr_has(record, name) && bytes_eq(v.body, attr_string(record, name));
 	return found;
 }
 
@@ -66,7 +66,7 @@ static bool passes(struct bytes filter, struct bytes record)
 /* Targets are in the order of their resources, and activities newest first. */
 static void offer_target(struct page *p, const struct autoadmin_target *x, struct bytes ns, struct bytes of)
 {
-	struct bytes resource = attr_body(x->record, "ResourceId", ITEM_S);
+	struct bytes resource = attr_string(x->record, "ResourceId");
 	const char *id = x->name + ns.n;
 	struct value v;
 
@@ -126,10 +126,10 @@ void targets_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, cons
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}
-	p.after = attr_body(m->body, "After", ITEM_S);
+	p.after = attr_string(m->body, "After");
 	for (const struct autoadmin_target *x = a->targets->all; x != NULL; x = x->hh.next)
 		if (namespace_has(ns, x->key.table) && passes(m->body, x->record))
-			offer_target(&p, x, ns, attr_body(m->body, "Of", ITEM_S));
+			offer_target(&p, x, ns, attr_string(m->body, "Of"));
 	for (size_t i = 0; i < p.n; i++) {
 		put_entry(&a->build, a, &p.v[i]);
 		if (i < p.limit)

@@ -28,9 +28,9 @@ void deleted_put(struct autoadmin *a, struct catalogue_write *w, const struct au
 {
 	static const char *const kept[] = { "Id",
 		                            "Schema",
-		                            "TableStatus",
+		                            TABLE_STATUS,
 		                            "TableArn",
-		                            "BillingMode",
+		                            TABLE_BILLING,
 		                            "KeySchema",
 		                            "AttributeDefinitions",
 		                            "Splits",

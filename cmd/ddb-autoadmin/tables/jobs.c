@@ -4,7 +4,6 @@
 
 #include "calls/job_verbs.h"
 #include "calls/trouble.h"
-#include "catalogue/attrs.h"
 #include "catalogue/changes.h"
 #include "catalogue/lease.h"
 #include "data/attr.h"
@@ -75,15 +74,15 @@ bool jobs_load(struct autoadmin *a, struct bytes row)
 {
 	struct autoadmin_job *j;
 
-	if (attr_body(row, "sk", ITEM_S).n == 0 || attr_body(row, "table", ITEM_S).n == 0)
+	if (attr_string(row, "sk").n == 0 || attr_string(row, "table").n == 0)
 		return false;
 	j = mem_new(sizeof *j);
 	j->row = bytes_copy(row);
-	j->name = attr_body(j->row, "sk", ITEM_S);
-	j->table = attr_body(j->row, "table", ITEM_S);
-	j->failure = attr_body(j->row, "failure", ITEM_S);
-	j->host = attr_body(j->row, "host", ITEM_S);
-	j->holds = attrs_number(row, "holds");
+	j->name = attr_string(j->row, "sk");
+	j->table = attr_string(j->row, "table");
+	j->failure = attr_string(j->row, "failure");
+	j->host = attr_string(j->row, "host");
+	j->holds = attr_number(row, "holds");
 	j->heard_at = a->now;
 	forget_job(a, find_job(a, j->name));
 	HASH_ADD_KEYPTR(hh, a->jobs->by_name, j->name.p, j->name.n, j);
@@ -229,8 +228,8 @@ static bool build_begin(struct autoadmin *a, void *arg, struct catalogue_write *
 {
 	struct job_change *c = arg;
 	const struct autoadmin_table *t = state_table(a, c->table);
-	struct autoadmin_job j = { .name = attr_body(c->body, "Job", ITEM_S), .table = c->table };
-	uint64_t id = attrs_number(c->body, "Table");
+	struct autoadmin_job j = { .name = attr_string(c->body, "Job"), .table = c->table };
+	uint64_t id = attr_number(c->body, "Table");
 
 	if (j.name.n == 0 || j.name.n > JOB_VERBS_NAME_MAX)
 		return answer(a, c, RESULT_INVALID);
@@ -268,8 +267,8 @@ static bool build_claim(struct autoadmin *a, void *arg, struct catalogue_write *
 	struct job_change *c = arg;
 	const struct autoadmin_table *t = state_table(a, c->table);
 	struct autoadmin_job *j = find_fill(a, c->table);
-	struct bytes host = attr_body(c->body, "Host", ITEM_S);
-	uint64_t renewed = attrs_number(c->body, "Table");
+	struct bytes host = attr_string(c->body, "Host");
+	uint64_t renewed = attr_number(c->body, "Table");
 
 	if (host.n == 0 || host.n > JOB_VERBS_NAME_MAX || !namespace_name_ok(c->table))
 		return answer(a, c, RESULT_INVALID);
@@ -291,8 +290,8 @@ static bool build_claim(struct autoadmin *a, void *arg, struct catalogue_write *
 static bool build_end(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct job_change *c = arg;
-	const struct autoadmin_job *j = find_job(a, attr_body(c->body, "Job", ITEM_S));
-	struct bytes failure = attr_body(c->body, "Failure", ITEM_S);
+	const struct autoadmin_job *j = find_job(a, attr_string(c->body, "Job"));
+	struct bytes failure = attr_string(c->body, "Failure");
 
 	if (failure.n > JOB_VERBS_FAILURE_MAX)
 		return answer(a, c, RESULT_INVALID);
@@ -333,7 +332,7 @@ static void apply_write(struct autoadmin *a, struct job_change *c)
 	for (struct cur names = cur_of(buf_view(&c->removed)); !cur_done(&names);)
 		forget_job(a, find_job(a, cur_lenbytes(&names)));
 	if (c->row.n > 0 && jobs_load(a, buf_view(&c->row))) {
-		const struct autoadmin_job *j = find_job(a, attr_body(buf_view(&c->row), "sk", ITEM_S));
+		const struct autoadmin_job *j = find_job(a, attr_string(buf_view(&c->row), "sk"));
 
 		if (j->failure.n > 0)
 			events_say(a, "backup", NULL, "table %.*s: %.*s has failed: %.*s", BYTES_ARG(j->table),
@@ -435,13 +434,13 @@ void jobs_describe_fill(const struct autoadmin *a, const struct autoadmin_table 
 void jobs_progress_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct bytes body = body_of(m);
-	struct autoadmin_job *j = find_job(a, attr_body(body, "Job", ITEM_S));
+	struct autoadmin_job *j = find_job(a, attr_string(body, "Job"));
 
 	a->jobs->activity += attr_is(body, "Moved", ITEM_TRUE);
 	if (j != NULL) {
 		j->heard_at = a->now;
-		j->done = attrs_number(body, "Done");
-		j->total = attrs_number(body, "Total");
+		j->done = attr_number(body, "Done");
+		j->total = attr_number(body, "Total");
 		if (!j->works)
 			j->activity = a->jobs->activity;
 		j->works = !attr_is(body, "Waits", ITEM_TRUE);
@@ -451,7 +450,7 @@ void jobs_progress_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 
 void jobs_describe_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
-	const struct autoadmin_job *j = find_job(a, attr_body(body_of(m), "Job", ITEM_S));
+	const struct autoadmin_job *j = find_job(a, attr_string(body_of(m), "Job"));
 
 	item_build_reset(&a->build);
 	item_build_item(&a->build);

@@ -23,7 +23,7 @@ static void define_ledger(struct item_build *b, unsigned level)
 	item_build_item(b);
 	attr_put_u64(b, LEDGER_LEVEL, level);
 	attr_put_str(b, "TableName", LEDGER_TABLE);
-	attr_put_str(b, "BillingMode", "PAY_PER_REQUEST");
+	table_put_billing(b, true);
 	attr_put_open(b, "KeySchema", ITEM_L);
 	item_build_open(b, ITEM_M);
 	put_attribute(b, "KeyType", "HASH");

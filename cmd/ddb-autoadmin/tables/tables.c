@@ -18,7 +18,7 @@
 
 static bool is_counted(struct bytes name)
 {
-	return bytes_is(name, "TableStatus") || bytes_is(name, "ItemCount") || bytes_is(name, "TableSizeBytes");
+	return bytes_is(name, TABLE_STATUS) || bytes_is(name, "ItemCount") || bytes_is(name, "TableSizeBytes");
 }
 
 void tables_describe(struct autoadmin *a, const struct autoadmin_table *t, enum table_status status,
@@ -38,7 +38,7 @@ void tables_describe(struct autoadmin *a, const struct autoadmin_table *t, enum 
 		item_build_name(b, name);
 		item_build_raw(b, v.raw);
 	}
-	attr_put_str(b, "TableStatus", table_status_name(status));
+	table_put_status(b, status);
 	attr_put_u64(b, "ItemCount", rows);
 	attr_put_u64(b, "TableSizeBytes", bytes);
 	if (t->t.restoring)

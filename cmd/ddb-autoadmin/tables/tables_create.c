@@ -65,7 +65,7 @@ enum result tables_create_build(struct autoadmin *a, struct catalogue_write *w, 
 		buf_str(why, "Subscriber limit exceeded: There is a limit of 10000 tables per subscriber");
 		return RESULT_LIMIT;
 	}
-	if (!is_reachable(a, attr_body(asked, "TableName", ITEM_S), why))
+	if (!is_reachable(a, attr_string(asked, "TableName"), why))
 		return RESULT_INVALID;
 	r = tables_policy_check(a, asked, why);
 	if (r != RESULT_OK)
@@ -126,7 +126,7 @@ static void on_table_created(struct autoadmin *a, void *arg, enum result r)
 	struct autoadmin_table *t = NULL;
 
 	if (r == RESULT_OK && a->lease->loaded)
-		t = tables_create_done(a, attr_body(c->asked, "TableName", ITEM_S), &c->new, c->by);
+		t = tables_create_done(a, attr_string(c->asked, "TableName"), &c->new, c->by);
 	if (t == NULL) {
 		reply_result(a, c->conn, c->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
 	} else {
@@ -209,7 +209,7 @@ static bool build_activate(struct autoadmin *a, void *arg, struct catalogue_writ
 		item_build_name(b, name);
 		if (bytes_is(name, "Version"))
 			item_build_u64(b, a->changes->next.version);
-		else if (bytes_is(name, "TableStatus"))
+		else if (bytes_is(name, TABLE_STATUS))
 			item_build_s(b, bytes_str(table_status_name(TABLE_ACTIVE)));
 		else
 			item_build_raw(b, v.raw);

@@ -40,7 +40,7 @@ static bool entry_of(struct bytes list, uint64_t id, struct bytes *map, size_t *
 	struct value v;
 
 	for (*n = 0; item_next_value(&it, &v); ++*n)
-		if (v.tag == ITEM_M && attrs_number(v.body, "Id") == id && id > 0) {
+		if (v.tag == ITEM_M && attr_number(v.body, "Id") == id && id > 0) {
 			*map = v.body;
 			found = true;
 		}
@@ -96,7 +96,7 @@ static void put_list(struct numbering *x, int which)
 	it = item_iter(list);
 	attr_put_open(x->b, lists[which], ITEM_L);
 	while (item_next_value(&it, &v)) {
-		uint64_t id = v.tag == ITEM_M ? attrs_number(v.body, "Id") : 0;
+		uint64_t id = v.tag == ITEM_M ? attr_number(v.body, "Id") : 0;
 
 		item_build_open(x->b, ITEM_M);
 		if (v.tag != ITEM_M) {
@@ -116,7 +116,7 @@ static void put_list(struct numbering *x, int which)
 	item_build_close(x->b);
 	/* Only an index that was DELETING may be missing. */
 	for (it = item_iter(before); item_next_value(&it, &v);)
-		if (v.tag == ITEM_M && !entry_of(list, attrs_number(v.body, "Id"), &map, &ignored)) {
+		if (v.tag == ITEM_M && !entry_of(list, attr_number(v.body, "Id"), &map, &ignored)) {
 			item_get(v.body, BYTES_LIT("IndexStatus"), &v);
 			x->bad |= !bytes_is(v.body, "DELETING");
 			x->changed = true;
@@ -149,7 +149,7 @@ bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint
 	item_build_init(&b);
 	item_build_item(&b);
 	x.b = &b;
-	x.next = old.n > 0 ? attrs_number(old, "NextIndex") : 0;
+	x.next = old.n > 0 ? attr_number(old, "NextIndex") : 0;
 	attrs_copy_all_but(&b, t->definition, ours, ARRAY_LEN(ours));
 	put_list(&x, LOCAL);
 	put_list(&x, GLOBAL);
@@ -157,7 +157,7 @@ bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint
 	if (tables_stream_any(t->definition) || tables_stream_any(old))
 		x.changed |= tables_stream_list(&b, t->definition, old, level, wall_ms);
 	attr_put_u64(&b, "NextIndex", x.next);
-	attr_put_u64(&b, "IndexVersion", x.changed ? t->version : attrs_number(old, "IndexVersion"));
+	attr_put_u64(&b, "IndexVersion", x.changed ? t->version : attr_number(old, "IndexVersion"));
 	ok = !x.bad && item_build_close(&b) && item_build_ok(&b) && index_set_init(&set, item_build_view(&b));
 	ok = ok && table_init(&new, set.definition);
 	if (ok) {
@@ -190,7 +190,7 @@ void tables_index_define(struct item_build *b, const struct table *t, const stru
 	attr_put_s(b, "TableName", x->table);
 	attrs_put_schema(b, &x->key);
 	attr_copy(b, t->definition, "AttributeDefinitions");
-	attr_copy(b, t->definition, "BillingMode");
+	attr_copy(b, t->definition, TABLE_BILLING);
 	attr_copy(b, map, "ProvisionedThroughput");
 	attr_copy(b, map, "WarmThroughput");
 	item_build_close(b);
@@ -269,7 +269,7 @@ static void count_local(struct autoadmin *a, const struct autoadmin_table *t, ui
 static void describe_one(struct autoadmin *a, const struct autoadmin_table *t, int which, struct bytes map,
                          struct item_build *b)
 {
-	const struct index *x = index_set_of(&t->indexes, (uint32_t)attrs_number(map, "Id"));
+	const struct index *x = index_set_of(&t->indexes, (uint32_t)attr_number(map, "Id"));
 	const struct autoadmin_table *of = which != LOCAL && x != NULL ? state_table(a, x->table) : NULL;
 	uint64_t rows = 0, bytes = 0;
 
@@ -349,7 +349,7 @@ void tables_index_step(const struct autoadmin_table *t, const struct index *x, s
 	list_of(t->t.definition, kind_of(x), &list);
 	attr_put_open(b, lists[kind_of(x)], ITEM_L);
 	for (it = item_iter(list); item_next_value(&it, &v);) {
-		bool it_is = attrs_number(v.body, "Id") == x->id;
+		bool it_is = attr_number(v.body, "Id") == x->id;
 
 		if (it_is && x->status == INDEX_DELETING)
 			continue;

@@ -34,7 +34,7 @@ static void table_uuid(char out[40], const uint8_t cluster[16], uint64_t id)
 /* The router's definition with what only the catalogue knows added. */
 static bool complete_definition(struct autoadmin *a, struct bytes asked, struct bytes name, struct table *out)
 {
-	static const char *const given[] = { "Id",       "Version", "Schema",           "TableStatus",
+	static const char *const given[] = { "Id",       "Version", "Schema",           TABLE_STATUS,
 		                             "TableArn", "TableId", "CreationDateTime", "Splits" };
 	struct item_build *b = &a->build;
 	struct buf arn = { 0 };
@@ -52,7 +52,7 @@ static bool complete_definition(struct autoadmin *a, struct bytes asked, struct 
 	 * A table with indexes stays CREATING, and takes no items, until its groups maintain the indexes.  This holds
 	 * for the next autoadmin, too.
 	 */
-	attr_put_str(b, "TableStatus", table_status_name(tables_index_any(asked) ? TABLE_CREATING : TABLE_ACTIVE));
+	table_put_status(b, tables_index_any(asked) ? TABLE_CREATING : TABLE_ACTIVE);
 	attr_put_s(b, "TableArn", buf_view(&arn));
 	table_uuid(text, a->options.cluster->id, a->changes->next.table);
 	attr_put_str(b, "TableId", text);

@@ -54,7 +54,7 @@ static void free_updating(struct updating *u)
  */
 static bool is_fixed(struct bytes name)
 {
-	static const char *const fixed[] = { "Id",        "Schema",         "TableName",        "TableStatus",
+	static const char *const fixed[] = { "Id",        "Schema",         "TableName",        TABLE_STATUS,
 		                             "TableArn",  "TableId",        "CreationDateTime", "KeySchema",
 		                             "ItemCount", "TableSizeBytes", "NextIndex",        "IndexVersion",
 		                             "Splits",    "Streams" };

@@ -316,8 +316,7 @@ static void rewrite_table(struct rewrite *w, const struct rescue_table *t)
 	                 " Version TableStatus Splits Global IndexVersion NextIndex"
 	                 " GlobalSecondaryIndexes VectorIndexes ");
 	/* An empty group must know the local indexes and the stream before it takes items. */
-	attr_put_str(b, "TableStatus",
-	             table_status_name(tells && t->has_gaps && t->kind == RESCUE_TABLE ? TABLE_CREATING : t->t.status));
+	table_put_status(b, tells && t->has_gaps && t->kind == RESCUE_TABLE ? TABLE_CREATING : t->t.status);
 	put_splits(w, t);
 	put_members(b, t);
 	id = put_indexes(b, t, id);

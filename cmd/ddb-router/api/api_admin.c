@@ -8,7 +8,6 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
-#include "data/attr.h"
 #include "auth/gate.h"
 
 #define KEY_SHOWN_MAX 128
@@ -174,20 +173,6 @@ void api_archive(struct api_req *q, const char *verb, struct bytes name, struct 
 	}
 	request.retry_until_ms = clock_ms() + ARCHIVE_MS;
 	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, ARCHIVE_DOWN, verb, BYTES_NONE, NULL });
-}
-
-uint64_t api_admin_u64(struct bytes item, const char *name)
-{
-	uint64_t v;
-
-	return item.n > 0 && attr_u64(item, name, UINT64_MAX, &v) ? v : 0;
-}
-
-struct bytes api_admin_string(struct bytes item, const char *name)
-{
-	struct bytes v;
-
-	return item.n > 0 && attr_s(item, name, &v) ? v : BYTES_NONE;
 }
 
 bool api_archive_ok(struct api_req *q, enum result result, const struct msg_admin_done *m)

@@ -32,8 +32,5 @@ void api_admin_by(const struct api_req *q, struct buf *out); /* appends the call
 
 /* True if ddb-archive answered with a valid item.  Otherwise this function fails the request. */
 bool api_archive_ok(struct api_req *q, enum result result, const struct msg_admin_done *m);
-/* An attribute of an item that autoadmin or ddb-archive has sent; 0 or empty if it is missing or has another type. */
-uint64_t api_admin_u64(struct bytes item, const char *name);
-struct bytes api_admin_string(struct bytes item, const char *name);
 
 #endif

@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "auth/caller/session.h"
 #include "auth/gate_values.h"
+#include "data/attr.h"
 
 #define KEPT_NEEDS_MAX 16 /* the state of a request with more is freed, not pooled */
 #define KEPT_BYTES_MAX 4096
@@ -400,9 +401,9 @@ enum result gate_use_described(struct api_req *q, struct bytes definition)
 	enum result result;
 
 	if (!q->gated || !g->passed || g->ntables == 0 || !item_check(definition) ||
-	    !bytes_eq(api_admin_string(definition, "TableName"), text_of(g, g->table->name)))
+	    !bytes_eq(attr_string(definition, "TableName"), text_of(g, g->table->name)))
 		return RESULT_OK;
-	if (g->table->found != NULL && g->table->found->table.id == api_admin_u64(definition, "Id"))
+	if (g->table->found != NULL && g->table->found->table.id == attr_number(definition, "Id"))
 		return RESULT_OK;
 	t = route_table_new(definition);
 	result = t != NULL ? judge_again(q, 0, t) : RESULT_ACCESS_DENIED;

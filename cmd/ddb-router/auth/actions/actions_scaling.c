@@ -39,9 +39,9 @@ static void scalable_values(struct gate_values *v, enum iam_key key, void *arg)
 		     item_next_value(&it, &value);)
 			gate_values_add(v, value.body);
 	} else if (key == IAM_KEY_SERVICE_NAMESPACE && names_key) {
-		gate_values_add(v, attr_body(request, "ServiceNamespace", ITEM_S));
+		gate_values_add(v, attr_string(request, "ServiceNamespace"));
 	} else if (key == IAM_KEY_SCALABLE_DIMENSION && names_key) {
-		gate_values_add(v, attr_body(request, "ScalableDimension", ITEM_S));
+		gate_values_add(v, attr_string(request, "ScalableDimension"));
 	}
 }
 

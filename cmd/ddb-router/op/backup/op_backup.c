@@ -46,23 +46,23 @@ static void write_table(struct json_write *w, struct bytes backup)
 {
 	pjson_write_member(w, backup, "TableName", "TableName");
 	pjson_write_member(w, op_backup_definition(backup), "TableId", "TableId");
-	json_put_string(w, "TableArn", op_recovery_table_arn(api_admin_string(backup, "BackupArn")));
+	json_put_string(w, "TableArn", op_recovery_table_arn(attr_string(backup, "BackupArn")));
 }
 
 static void write_details(struct json_write *w, struct bytes backup)
 {
-	uint64_t created = api_admin_u64(backup, "Created") * 1000;
+	uint64_t created = attr_number(backup, "Created") * 1000;
 
 	pjson_write_member(w, backup, "BackupArn", "BackupArn");
 	pjson_write_member(w, backup, "BackupName", "BackupName");
-	json_put_u64(w, "BackupSizeBytes", api_admin_u64(backup, "Bytes"));
+	json_put_u64(w, "BackupSizeBytes", attr_number(backup, "Bytes"));
 	pjson_write_member(w, backup, "Status", "BackupStatus");
 	pjson_write_member(w, backup, "Type", "BackupType");
 	pjson_write_member(w, backup, "Lost", "FailureMessage");
 	pjson_write_member(w, backup, "OtherTimeline", "OtherTimeline");
 	pjson_write_member(w, backup, "Progress", "Progress");
 	api_answer_time(w, "BackupCreationDateTime", created);
-	if (bytes_is(api_admin_string(backup, "Type"), "SYSTEM"))
+	if (bytes_is(attr_string(backup, "Type"), "SYSTEM"))
 		api_answer_time(w, "BackupExpiryDateTime", created + SYSTEM_DAYS * 86400 * (uint64_t)1000000);
 }
 
@@ -81,7 +81,7 @@ void op_backup_write_throughput(struct json_write *w, struct bytes d, bool zeros
 	if (zeros || !t.on_demand)
 		write_units(w, &t);
 	pjson_write_member(w, d, "OnDemandThroughput", "OnDemandThroughput");
-	json_put_str(w, "BillingMode", t.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
+	json_put_str(w, TABLE_BILLING, table_billing_name(t.on_demand));
 }
 
 static void write_source(struct json_write *w, struct bytes backup)
@@ -89,8 +89,8 @@ static void write_source(struct json_write *w, struct bytes backup)
 	struct bytes d = op_backup_definition(backup);
 
 	write_table(w, backup);
-	json_put_u64(w, "TableSizeBytes", api_admin_u64(backup, "Bytes"));
-	json_put_u64(w, "ItemCount", api_admin_u64(backup, "Items"));
+	json_put_u64(w, "TableSizeBytes", attr_number(backup, "Bytes"));
+	json_put_u64(w, "ItemCount", attr_number(backup, "Items"));
 	pjson_write_member(w, d, "KeySchema", "KeySchema");
 	pjson_write_member(w, d, "CreationDateTime", "TableCreationDateTime");
 	op_backup_write_throughput(w, d, true);
@@ -156,8 +156,7 @@ static void on_created(struct api_req *q, enum result result, const struct msg_a
 
 static void create_backup(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	bool creating = result == RESULT_OK && item_check(m->body) &&
-	                bytes_is(api_admin_string(m->body, "TableStatus"), "CREATING");
+	bool creating = result == RESULT_OK && item_check(m->body) && table_status_of(m->body) == TABLE_CREATING;
 	struct bytes name = q->m[API_TABLE_NAME].s;
 	struct item_build *b = &q->item;
 

@@ -184,12 +184,12 @@ bool op_bulk_id(struct api_req *q, struct bytes *id)
 
 static const char *status_of(struct bytes job)
 {
-	struct bytes status = api_admin_string(job, "Status");
+	struct bytes status = attr_string(job, "Status");
 
 	if (bytes_is(status, "COMPLETED"))
-		return api_admin_u64(job, "Errors") > 0 ? "COMPLETED_WITH_ERRORS" : "COMPLETED";
+		return attr_number(job, "Errors") > 0 ? "COMPLETED_WITH_ERRORS" : "COMPLETED";
 	if (bytes_is(status, "FAILED"))
-		return bytes_is(api_admin_string(job, "FailureCode"), "RequestCancelled") ? "CANCELLED" : "FAILED";
+		return bytes_is(attr_string(job, "FailureCode"), "RequestCancelled") ? "CANCELLED" : "FAILED";
 	return bytes_is(status, "CANCELLING") ? "CANCELLING" : "IN_PROGRESS";
 }
 
@@ -258,11 +258,11 @@ static void write_description(struct json_write *w, struct bytes job)
 	write_job_table(w, "TableDetails", job, BYTES_NONE);
 	write_configuration(w, job, "Input", "InputS3Configuration");
 	write_configuration(w, job, "Output", "OutputS3Configuration");
-	if (api_admin_u64(job, "MaxUnits") > 0)
+	if (attr_number(job, "MaxUnits") > 0)
 		pjson_write_member(w, job, "MaxUnits", "MaxWriteRequestUnits");
-	json_put_u64(w, "ProcessedItemCount", api_admin_u64(job, "Read"));
-	json_put_u64(w, "FailedItemCount", api_admin_u64(job, "Errors"));
-	json_put_u64(w, "ProcessedInputBytes", api_admin_u64(job, "Bytes"));
+	json_put_u64(w, "ProcessedItemCount", attr_number(job, "Read"));
+	json_put_u64(w, "FailedItemCount", attr_number(job, "Errors"));
+	json_put_u64(w, "ProcessedInputBytes", attr_number(job, "Bytes"));
 	if (item_get(job, BYTES_LIT("Usage"), &usage) && usage.tag == ITEM_M)
 		write_job_table(w, "BulkOperationUsage", job, usage.body);
 }
@@ -360,8 +360,8 @@ static void build_request(struct api_req *q, struct item_build *b, struct bytes 
 	op_job_put(q, b, API_CLIENT_TOKEN, "ClientToken");
 	put_or_default(q, b, API_PERFORMANCE_TIER, "Tier", "STANDARD");
 	attr_put_u64(b, "MaxUnits", (uint64_t)q->m[API_BULK_UNITS].i);
-	attr_put_u64(b, "Table", api_admin_u64(definition, "Id"));
-	attr_put_s(b, "TableId", api_admin_string(definition, "TableId"));
+	attr_put_u64(b, "Table", attr_number(definition, "Id"));
+	attr_put_s(b, "TableId", attr_string(definition, "TableId"));
 
 	open_configuration(q, b, "Input");
 	op_job_put(q, b, API_INPUT_FORMAT, "Format");
@@ -385,14 +385,14 @@ static void build_request(struct api_req *q, struct item_build *b, struct bytes 
 /* Why the table cannot have a bulk put now, or NULL. */
 static const char *why_busy(struct bytes definition, const struct index_set *set)
 {
-	struct bytes status = api_admin_string(definition, "TableStatus");
+	enum table_status status = table_status_of(definition);
 	struct value v;
 
 	if (item_get(definition, BYTES_LIT("Restore"), &v))
 		return "is being restored or imported. Retry when it is ACTIVE";
-	if (bytes_is(status, "DELETING"))
+	if (status == TABLE_DELETING)
 		return "is being deleted";
-	if (bytes_is(status, "CREATING"))
+	if (status == TABLE_CREATING)
 		return "is being created. Retry when it is ACTIVE";
 	for (size_t i = 0; i < set->n; i++)
 		if (set->v[i].status == INDEX_CREATING)

@@ -69,7 +69,7 @@ static void write_changes(struct json_write *w, struct bytes export)
 		{ "View", "ExportViewType", OP_JOB_VALUE },
 	};
 
-	if (!bytes_is(api_admin_string(export, "Type"), "INCREMENTAL_EXPORT"))
+	if (!bytes_is(attr_string(export, "Type"), "INCREMENTAL_EXPORT"))
 		return;
 	json_put_object(w, "IncrementalExportSpecification");
 	op_job_write(w, export, members, ARRAY_LEN(members));
@@ -79,7 +79,7 @@ static void write_changes(struct json_write *w, struct bytes export)
 /* The filter is shown as the client sent it. */
 static void write_filter(struct json_write *w, struct bytes export)
 {
-	struct bytes text = api_admin_string(export, "FilterSpecification");
+	struct bytes text = attr_string(export, "FilterSpecification");
 
 	if (text.n > 0)
 		json_put_raw(w, "FilterSpecification", text);
@@ -96,7 +96,7 @@ static void write_defaults(struct json_write *w, struct bytes export)
 	if (!item_get(export, BYTES_LIT("Time"), &v) && !item_get(export, BYTES_LIT("From"), &v))
 		op_job_write(w, export, &(struct op_job_member){ "Started", "ExportTime", OP_JOB_MS }, 1);
 	if (!item_get(export, BYTES_LIT("SseAlgorithm"), &v))
-		json_put_str(w, "S3SseAlgorithm", api_admin_string(export, "SseKey").n > 0 ? "KMS" : "AES256");
+		json_put_str(w, "S3SseAlgorithm", attr_string(export, "SseKey").n > 0 ? "KMS" : "AES256");
 }
 
 static void answer_export(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -129,7 +129,7 @@ static void answer_export(struct api_req *q, enum result result, const struct ms
 	w = api_begin(q);
 	json_put_object(w, "ExportDescription");
 	op_job_write(w, m->body, members, ARRAY_LEN(members));
-	op_job_write_table(w, api_admin_string(m->body, "ExportArn"));
+	op_job_write_table(w, attr_string(m->body, "ExportArn"));
 	write_defaults(w, m->body);
 	write_changes(w, m->body);
 	write_filter(w, m->body);
@@ -152,7 +152,7 @@ static void write_export_summary(struct json_write *w, struct bytes export)
 	};
 
 	op_job_write(w, export, members, ARRAY_LEN(members));
-	if (api_admin_string(export, "Type").n == 0)
+	if (attr_string(export, "Type").n == 0)
 		json_put_str(w, "ExportType", "FULL_EXPORT");
 }
 
@@ -167,7 +167,7 @@ static void list_of_table(struct api_req *q, enum result result, const struct ms
 	if (result == RESULT_NO_TABLE)
 		answer_exports(q, RESULT_OK, &(struct msg_admin_done){ .more = false });
 	else if (op_table_definition_ok(q, result, m))
-		op_job_list(q, "export-list", API_MAX_RESULTS, api_admin_string(m->body, "TableId"), answer_exports);
+		op_job_list(q, "export-list", API_MAX_RESULTS, attr_string(m->body, "TableId"), answer_exports);
 }
 
 void op_export_list(struct api_req *q)
@@ -226,7 +226,7 @@ static void start_export(struct api_req *q, struct bytes definition)
 	for (size_t i = 0; i < ARRAY_LEN(programs); i++)
 		if (q->prog[programs[i].prog].n > 0)
 			item_build_name(b, bytes_str(programs[i].name)), item_build_b(b, q->prog[programs[i].prog]);
-	attr_put_s(b, "TableId", api_admin_string(definition, "TableId"));
+	attr_put_s(b, "TableId", attr_string(definition, "TableId"));
 	item_build_close(b);
 	api_archive(q, "export-create", op_table_spec_of(q)->name, item_build_view(b), 0, answer_export);
 }

@@ -157,7 +157,7 @@ static void write_bucket(struct json_write *w, struct bytes import, const char *
 	};
 
 	json_put_object(w, "S3BucketSource");
-	if (owner != NULL && api_admin_string(import, "BucketOwner").n == 0)
+	if (owner != NULL && attr_string(import, "BucketOwner").n == 0)
 		json_put_str(w, "S3BucketOwner", owner);
 	op_job_write(w, import, members, ARRAY_LEN(members));
 	json_write_object_end(w);
@@ -241,10 +241,10 @@ static void answer_import(struct api_req *q, struct bytes import, struct bytes t
 
 	json_put_object(w, "ImportTableDescription");
 	op_job_write(w, import, members, ARRAY_LEN(members));
-	op_job_write_table(w, api_admin_string(import, "ImportArn"));
+	op_job_write_table(w, attr_string(import, "ImportArn"));
 	pjson_write_member(w, table.n > 0 ? table : d, "TableId", "TableId");
 	write_zeros(w, import);
-	if (api_admin_string(import, "Compression").n == 0)
+	if (attr_string(import, "Compression").n == 0)
 		json_put_str(w, "InputCompressionType", "NONE");
 	write_bucket(w, import, api_arn_own(q).account);
 	write_options(w, import);
@@ -264,13 +264,13 @@ static void describe_import(struct api_req *q, struct bytes import)
 {
 	struct buf *kept = &op_table_spec_of(q)->old;
 
-	if (!bytes_is(api_admin_string(import, "Status"), "IN_PROGRESS")) {
+	if (!bytes_is(attr_string(import, "Status"), "IN_PROGRESS")) {
 		answer_import(q, import, BYTES_NONE);
 		return;
 	}
 	buf_clear(kept);
 	buf_bytes(kept, import);
-	api_admin(q, "describe", api_admin_string(op_backup_definition(buf_view(kept)), "TableName"), BYTES_NONE, 0,
+	api_admin(q, "describe", attr_string(op_backup_definition(buf_view(kept)), "TableName"), BYTES_NONE, 0,
 	          on_target_described);
 }
 
@@ -295,7 +295,7 @@ static void write_import_summary(struct json_write *w, struct bytes import)
 	};
 
 	op_job_write(w, import, members, ARRAY_LEN(members));
-	op_job_write_table(w, api_admin_string(import, "ImportArn"));
+	op_job_write_table(w, attr_string(import, "ImportArn"));
 	write_bucket(w, import, NULL);
 }
 
@@ -351,7 +351,7 @@ static void find_repeated_request(struct api_req *q, enum result result, const s
 
 		if (c.bad || !item_check(import))
 			break;
-		if (token.n > 0 && bytes_eq(api_admin_string(import, "ClientToken"), token)) {
+		if (token.n > 0 && bytes_eq(attr_string(import, "ClientToken"), token)) {
 			describe_import(q, import);
 			return;
 		}

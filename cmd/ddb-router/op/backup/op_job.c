@@ -30,7 +30,7 @@ void op_job_write(struct json_write *w, struct bytes job, const struct op_job_me
 			json_write_name(w, m->as);
 			pjson_write_value(w, v);
 		} else {
-			api_answer_time(w, m->as, api_admin_u64(job, m->from) * (m->kind == OP_JOB_MS ? 1000 : 1));
+			api_answer_time(w, m->as, attr_number(job, m->from) * (m->kind == OP_JOB_MS ? 1000 : 1));
 		}
 	}
 }
@@ -181,7 +181,7 @@ struct bytes op_job_write_list(struct json_write *w, const char *name, struct by
 		json_write_object(w);
 		each(w, job);
 		json_write_object_end(w);
-		last = api_admin_string(job, arn);
+		last = attr_string(job, arn);
 	}
 	json_write_array_end(w);
 	return last;

@@ -50,10 +50,10 @@ static bool next_gap(const struct op_recovery_window *w, uint64_t time, struct g
 	if (w->earlier.n > 0)
 		for (struct item_iter it = item_iter(w->earlier);
 		     item_next_value(&it, &period) && period.tag == ITEM_M;) {
-			g->to = api_admin_u64(period.body, "From");
+			g->to = attr_number(period.body, "From");
 			if (g->to > time && g->to > g->from)
 				return true;
-			g->from = api_admin_u64(period.body, "To");
+			g->from = attr_number(period.body, "To");
 		}
 	g->to = w->floor;
 	return g->to > time && g->to > g->from;
@@ -68,8 +68,8 @@ struct op_recovery_window op_recovery_window(const struct op_table_pitr *r, stru
 
 	if (!item_check(archived))
 		return w;
-	w.floor = api_admin_u64(archived, "Earliest");
-	w.latest = api_admin_u64(archived, "Latest");
+	w.floor = attr_number(archived, "Earliest");
+	w.latest = attr_number(archived, "Latest");
 	if (item_get(archived, BYTES_LIT("Earlier"), &earlier) && earlier.tag == ITEM_L)
 		w.earlier = earlier.body;
 	w.earliest = r->since > oldest ? r->since : oldest;
@@ -111,11 +111,11 @@ void op_recovery_ask(struct api_req *q, struct bytes definition, const char *fir
 
 	item_build_reset(b);
 	item_build_item(b);
-	attr_put_u64(b, "Table", api_admin_u64(definition, "Id"));
+	attr_put_u64(b, "Table", attr_number(definition, "Id"));
 	if (first != NULL)
 		attr_put_str(b, "First", first);
 	item_build_close(b);
-	api_archive(q, "window", api_admin_string(definition, "TableName"), item_build_view(b), 0, done);
+	api_archive(q, "window", attr_string(definition, "TableName"), item_build_view(b), 0, done);
 }
 
 bool op_recovery_table(struct api_req *q, struct bytes name, enum result result, const struct msg_admin_done *m)
@@ -311,7 +311,7 @@ static void update_pitr(struct api_req *q, enum result result, const struct msg_
 
 	if (!op_recovery_table(q, name, result, m))
 		return;
-	if (bytes_is(api_admin_string(m->body, "TableStatus"), "CREATING"))
+	if (table_status_of(m->body) == TABLE_CREATING)
 		api_refuse(q, RESULT_NO_BACKUPS, "Backups are being enabled for the table: %.*s. Please retry later",
 		           BYTES_ARG(name));
 	else if (op_table_spec_of(q)->recovery)

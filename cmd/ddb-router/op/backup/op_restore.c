@@ -37,8 +37,7 @@ static void refuse_existing_target(struct api_req *q, enum result result, const 
 {
 	struct bytes name = q->m[API_TARGET_TABLE].s;
 
-	if (result == RESULT_OK && item_check(m->body) &&
-	    bytes_is(api_admin_string(m->body, "TableStatus"), "CREATING"))
+	if (result == RESULT_OK && item_check(m->body) && table_status_of(m->body) == TABLE_CREATING)
 		api_refuse(q, RESULT_TABLE_IN_USE, "Table is being created or restored: %.*s", BYTES_ARG(name));
 	else
 		api_fail(q, RESULT_TABLE_EXISTS, buf_view(&q->failed));
@@ -75,7 +74,7 @@ static void start_restore(struct api_req *q, struct bytes source, const char *fr
 		item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, item_build_view(&definition));
 		attr_put_s(b, from, name);
 		if (!q->m[API_BACKUP_ARN].given)
-			attr_put_u64(b, "Table", api_admin_u64(source, "Id"));
+			attr_put_u64(b, "Table", attr_number(source, "Id"));
 		if (time > 0)
 			attr_put_u64(b, "Time", time);
 		item_build_close(b);

@@ -2,7 +2,6 @@
  * A restored table has the keys, indexes, throughput and encryption of its source, but not its class, stream, time to
  * live, recovery, tags and protection.  Source: the API reference, RestoreTableToPointInTime.
  */
-#include "api/api_admin.h"
 #include "op/backup/op_restore.h"
 
 #include "base/clock.h"
@@ -127,7 +126,7 @@ static struct bytes source_index(struct bytes list, const struct op_index_spec *
 
 	while (item_next_value(&it, &v))
 		if (same_keys(x, v.body) && same_projection(x, v.body) &&
-		    (found.n == 0 || bytes_eq(api_admin_string(v.body, "IndexName"), x->name)))
+		    (found.n == 0 || bytes_eq(attr_string(v.body, "IndexName"), x->name)))
 			found = v.body;
 	return found;
 }
@@ -153,7 +152,7 @@ static bool is_inherited(const struct define *d, const char *list, enum api_memb
 	struct value v;
 
 	while (!d->q->m[override].given && item_next_value(&it, &v))
-		if (bytes_eq(api_admin_string(v.body, "IndexName"), name))
+		if (bytes_eq(attr_string(v.body, "IndexName"), name))
 			return true;
 	return false;
 }
@@ -182,7 +181,7 @@ static void put_global(const struct define *d, struct bytes index, const struct 
 {
 	struct op_table_settings was = op_table_settings_of_index(d->source, index, d->now_ms);
 	struct op_index_spec x = asked != NULL ? *asked
-	                                       : (struct op_index_spec){ .name = api_admin_string(index, "IndexName") };
+	                                       : (struct op_index_spec){ .name = attr_string(index, "IndexName") };
 
 	if (asked == NULL || d->on_demand)
 		/* a provisioned index that is named needs its throughput, as in CreateTable */
@@ -209,7 +208,7 @@ static void put_index(const struct define *d, struct bytes index, const struct o
                       enum api_member override)
 {
 	item_build_open(d->b, ITEM_M);
-	attr_put_s(d->b, "IndexName", asked != NULL ? asked->name : api_admin_string(index, "IndexName"));
+	attr_put_s(d->b, "IndexName", asked != NULL ? asked->name : attr_string(index, "IndexName"));
 	copy_attribute(d->b, index, "KeySchema");
 	copy_attribute(d->b, index, "Projection");
 	if (override == API_GLOBAL_OVERRIDE)
@@ -232,7 +231,7 @@ static void put_indexes(const struct define *d, const char *name, enum api_membe
 	for (size_t i = 0; d->err->n == 0 && (chosen ? i < asked->kept : item_next_value(&it, &v)); i++) {
 		struct bytes index = chosen ? source_index(list, &asked->v[i]) : v.body;
 
-		if (!chosen && bytes_is(api_admin_string(index, "IndexStatus"), "DELETING"))
+		if (!chosen && bytes_is(attr_string(index, "IndexStatus"), "DELETING"))
 			continue;
 		if (!any)
 			attr_put_open(d->b, name, ITEM_L);
@@ -287,7 +286,7 @@ enum result op_restore_define(struct api_req *q, struct bytes source, struct ite
 	attr_put_s(b, "TableName", q->m[API_TARGET_TABLE].s);
 	copy_attribute(b, source, "AttributeDefinitions");
 	copy_attribute(b, source, "KeySchema");
-	attr_put_str(b, "BillingMode", d.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
+	table_put_billing(b, d.on_demand);
 	put_throughput(&d, &t, &was);
 	put_indexes(&d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, &d.s->local);
 	put_indexes(&d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, &d.s->global);

@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
-#include "api/api_admin.h"
 #include "api/api_answer.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "op/table/op_table_settings.h"
 
 const struct api_shape op_kms_describe_shape[] = {
@@ -31,7 +31,7 @@ static void write_key(struct api_req *q, const char *arn)
 
 void op_kms_describe(struct api_req *q)
 {
-	struct bytes key = api_admin_string(item_build_view(&q->item), "KeyId");
+	struct bytes key = attr_string(item_build_view(&q->item), "KeyId");
 	char *arn = mem_fmt("arn:aws:kms:%s:%s:" TABLE_DEFAULT_KEY, q->region, q->r->account);
 
 	if (bytes_is(key, TABLE_DEFAULT_KEY) || bytes_is(key, arn)) {

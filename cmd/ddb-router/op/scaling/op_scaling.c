@@ -37,7 +37,7 @@ static char *arn_of(const struct api_req *q, struct bytes id)
 
 void op_scaling_write_arn(struct json_write *w, const struct api_req *q, struct bytes record)
 {
-	char *arn = arn_of(q, api_admin_string(record, "Id"));
+	char *arn = arn_of(q, attr_string(record, "Id"));
 
 	json_put_str(w, "ScalableTargetARN", arn);
 	free(arn);
@@ -64,11 +64,11 @@ void op_scaling_write_policy_arn(struct json_write *w, const struct api_req *q, 
 	struct buf arn = { 0 };
 
 	buf_fmt(&arn, "arn:aws:autoscaling:%s:%s:scalingPolicy:", q->region, q->r->account);
-	op_scaling_write_uuid(&arn, api_admin_string(record, "Id"), attr_time(record, "PolicyTime"));
+	op_scaling_write_uuid(&arn, attr_string(record, "Id"), attr_time(record, "PolicyTime"));
 	buf_str(&arn, ":resource/dynamodb/");
-	buf_bytes(&arn, api_admin_string(record, "ResourceId"));
+	buf_bytes(&arn, attr_string(record, "ResourceId"));
 	buf_str(&arn, ":policyName/");
-	buf_bytes(&arn, api_admin_string(record, "PolicyName"));
+	buf_bytes(&arn, attr_string(record, "PolicyName"));
 	json_put_string(w, "PolicyARN", buf_view(&arn));
 	buf_fini(&arn);
 }
@@ -77,8 +77,7 @@ void op_scaling_write_role(struct json_write *w, const struct api_req *q, const 
 {
 	char *role = mem_fmt("arn:aws:iam::%s:" SERVICE_ROLE, q->r->account);
 
-	json_put_string(w, name,
-	                attr_has(settings, "RoleARN") ? api_admin_string(settings, "RoleARN") : bytes_str(role));
+	json_put_string(w, name, attr_has(settings, "RoleARN") ? attr_string(settings, "RoleARN") : bytes_str(role));
 	free(role);
 }
 
@@ -98,7 +97,7 @@ static bool read_arn(const struct api_req *q, struct bytes arn, char id[SCALABLE
 
 bool op_scaling_target(struct api_req *q, struct op_scaling_target *out)
 {
-	struct bytes request = item_build_view(&q->item), arn = api_admin_string(request, "ResourceARN");
+	struct bytes request = item_build_view(&q->item), arn = attr_string(request, "ResourceARN");
 	char *whole;
 
 	*out = (struct op_scaling_target){ .id = "" };
@@ -107,7 +106,7 @@ bool op_scaling_target(struct api_req *q, struct op_scaling_target *out)
 		return false;
 	}
 	if (arn.n == 0) {
-		if (!bytes_is(api_admin_string(request, "ServiceNamespace"), "dynamodb") ||
+		if (!bytes_is(attr_string(request, "ServiceNamespace"), "dynamodb") ||
 		    !scalable_key_read(&out->key, request)) {
 			api_refuse(q, RESULT_INVALID, SCALABLE_UNSUPPORTED);
 			return false;
@@ -248,13 +247,13 @@ void op_scaling_put_policy(struct api_req *q)
 
 	if (!op_scaling_target(q, &target))
 		return;
-	if (!bytes_is(api_admin_string(request, "PolicyType"), "TargetTrackingScaling") || configuration.n == 0 ||
+	if (!bytes_is(attr_string(request, "PolicyType"), "TargetTrackingScaling") || configuration.n == 0 ||
 	    attr_has(request, "StepScalingPolicyConfiguration") ||
 	    attr_has(request, "PredictiveScalingPolicyConfiguration"))
 		api_refuse(q, RESULT_INVALID,
 		           "A policy for DynamoDB needs the PolicyType TargetTrackingScaling, and only "
 		           "a " OP_SCALING_TRACKING);
-	else if (!bytes_is(api_admin_string(metric, "PredefinedMetricType"), scalable_metric(&target.key)) ||
+	else if (!bytes_is(attr_string(metric, "PredefinedMetricType"), scalable_metric(&target.key)) ||
 	         attr_has(metric, "ResourceLabel") || attr_has(configuration, "CustomizedMetricSpecification"))
 		api_refuse(q, RESULT_INVALID,
 		           "This scalable dimension needs the PredefinedMetricType %s, and no other metric",

@@ -59,17 +59,17 @@ static void write_policy(struct json_write *w, const struct api_req *q, struct b
 
 static void write_activity(struct json_write *w, const struct api_req *q, struct bytes step)
 {
-	struct bytes failure = api_admin_string(step, "FailureMessage");
+	struct bytes failure = attr_string(step, "FailureMessage");
 	struct buf text = { 0 };
 	struct scalable_key key;
 
 	(void)q;
 	scalable_key_read(&key, step);
-	op_scaling_write_uuid(&text, api_admin_string(step, "Id"), attr_time(step, "Time"));
+	op_scaling_write_uuid(&text, attr_string(step, "Id"), attr_time(step, "Time"));
 	json_put_string(w, "ActivityId", buf_view(&text));
 	buf_clear(&text);
 	buf_fmt(&text, "Setting %s capacity units to %" PRIu64 ".", key.write ? "write" : "read",
-	        api_admin_u64(step, "To"));
+	        attr_number(step, "To"));
 	json_put_string(w, "Description", buf_view(&text));
 	write_same(w, step, "Cause");
 	pjson_write_member(w, step, "Time", "StartTime");
@@ -95,7 +95,7 @@ static void answer_page(struct api_req *q, enum result result, const struct msg_
 	w = api_begin(q);
 	json_put_array(w, list);
 	while (msg_list_next(&rest, &entry) && item_check(entry)) {
-		position = api_admin_string(entry, "Position");
+		position = attr_string(entry, "Position");
 		json_write_object(w);
 		json_put_str(w, "ServiceNamespace", "dynamodb");
 		write_same(w, entry, "ResourceId");
@@ -130,7 +130,7 @@ static void answer_activities(struct api_req *q, enum result result, const struc
 /* False after refusing. */
 static bool is_for_dynamodb(struct api_req *q)
 {
-	bool is = bytes_is(api_admin_string(item_build_view(&q->item), "ServiceNamespace"), "dynamodb");
+	bool is = bytes_is(attr_string(item_build_view(&q->item), "ServiceNamespace"), "dynamodb");
 
 	if (!is)
 		api_refuse(q, RESULT_INVALID, SCALABLE_UNSUPPORTED);
@@ -142,7 +142,7 @@ static void ask_page(struct api_req *q, const char *of,
 {
 	static const char *const same[] = { "ResourceIds", "PolicyNames", "ScalableDimension" };
 	const struct bytes request = item_build_view(&q->item), start = BYTES_LIT(TOKEN_START);
-	struct bytes token = api_admin_string(request, "NextToken"), resource = api_admin_string(request, "ResourceId");
+	struct bytes token = attr_string(request, "NextToken"), resource = attr_string(request, "ResourceId");
 	struct item_build *b = &q->value;
 
 	if (!is_for_dynamodb(q))
@@ -166,7 +166,7 @@ static void ask_page(struct api_req *q, const char *of,
 		item_build_close(b);
 	}
 	item_build_close(b);
-	api_admin(q, "scaling-list", BYTES_NONE, item_build_view(b), (uint32_t)api_admin_u64(request, "MaxResults"),
+	api_admin(q, "scaling-list", BYTES_NONE, item_build_view(b), (uint32_t)attr_number(request, "MaxResults"),
 	          done);
 }
 

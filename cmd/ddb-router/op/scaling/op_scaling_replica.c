@@ -30,9 +30,8 @@ static struct bytes find_settings(const struct describing *d, struct bytes index
 	struct value v;
 
 	for (struct item_iter it = list_of(d->table, "Scaling"); item_next_value(&it, &v);)
-		if (attr_is(v.body, "Write", ITEM_TRUE) == write &&
-		    bytes_eq(api_admin_string(v.body, "IndexName"), index) &&
-		    (write || bytes_eq(api_admin_string(v.body, "RegionName"), d->region)))
+		if (attr_is(v.body, "Write", ITEM_TRUE) == write && bytes_eq(attr_string(v.body, "IndexName"), index) &&
+		    (write || bytes_eq(attr_string(v.body, "RegionName"), d->region)))
 			return v.body;
 	return BYTES_NONE;
 }
@@ -71,7 +70,7 @@ static void write_indexes(const struct describing *d)
 		return;
 	json_put_array(d->w, "GlobalSecondaryIndexes");
 	while (item_next_value(&it, &v)) {
-		struct bytes index = api_admin_string(v.body, "IndexName");
+		struct bytes index = attr_string(v.body, "IndexName");
 
 		json_write_object(d->w);
 		json_put_string(d->w, "IndexName", index);
@@ -110,11 +109,11 @@ static void answer_description(struct api_req *q, enum result result, const stru
 	d.w = api_begin(q);
 	json_put_object(d.w, "TableAutoScalingDescription");
 	pjson_write_member(d.w, m->body, "TableName", "TableName");
-	pjson_write_member(d.w, m->body, "TableStatus", "TableStatus");
+	pjson_write_member(d.w, m->body, TABLE_STATUS, TABLE_STATUS);
 	json_put_array(d.w, "Replicas");
-	write_replica(&d, bytes_str(q->region), api_admin_string(m->body, "TableStatus"));
+	write_replica(&d, bytes_str(q->region), attr_string(m->body, TABLE_STATUS));
 	for (struct item_iter it = item_iter(replicas); item_next_value(&it, &v);)
-		write_replica(&d, api_admin_string(v.body, "RegionName"), api_admin_string(v.body, "ReplicaStatus"));
+		write_replica(&d, attr_string(v.body, "RegionName"), attr_string(v.body, "ReplicaStatus"));
 	json_write_array_end(d.w);
 	json_write_object_end(d.w);
 	api_end(q);
@@ -144,7 +143,7 @@ static const char *fault_of(struct bytes update)
 		                              : NULL;
 	if (attr_body(update, "ScalingPolicyUpdate", ITEM_M).n == 0)
 		return "Parameters 'ScalingPolicyUpdate' are required unless auto scaling is being disabled.";
-	if (api_admin_u64(update, "MinimumUnits") == 0 || api_admin_u64(update, "MaximumUnits") == 0)
+	if (attr_number(update, "MinimumUnits") == 0 || attr_number(update, "MaximumUnits") == 0)
 		return "Parameters 'MinimumUnits' and 'MaximumUnits' are required unless auto scaling is being "
 		       "disabled.";
 	return NULL;
@@ -161,7 +160,7 @@ static void copy_as(struct item_build *b, struct bytes item, const char *name, c
 /* Adds an entry to the list in q->value, if owner has such an update.  region is empty for writes. */
 static void put_update(struct api_req *q, struct bytes owner, const char *name, struct bytes region)
 {
-	const struct scalable_key key = { q->m[API_TABLE_NAME].s, api_admin_string(owner, "IndexName"), region.n == 0 };
+	const struct scalable_key key = { q->m[API_TABLE_NAME].s, attr_string(owner, "IndexName"), region.n == 0 };
 	struct bytes update = attr_body(owner, name, ITEM_M), policy = attr_body(update, "ScalingPolicyUpdate", ITEM_M);
 	const char *fault = update.n > 0 ? fault_of(update) : NULL;
 	struct item_build *b = &q->value;
@@ -180,7 +179,7 @@ static void put_update(struct api_req *q, struct bytes owner, const char *name, 
 	copy_as(b, update, "MaximumUnits", "MaxCapacity");
 	copy_as(b, update, "AutoScalingRoleArn", "RoleARN");
 	attr_copy(b, policy, "PolicyName");
-	if (policy.n > 0 && api_admin_string(policy, "PolicyName").n == 0)
+	if (policy.n > 0 && attr_string(policy, "PolicyName").n == 0)
 		scalable_put_policy_name(b, &key);
 	if (policy.n > 0)
 		op_scaling_copy_policy(b, attr_body(policy, OP_SCALING_TRACKING, ITEM_M));
@@ -189,7 +188,7 @@ static void put_update(struct api_req *q, struct bytes owner, const char *name, 
 
 static void put_reads(struct api_req *q, struct bytes replica)
 {
-	struct bytes region = api_admin_string(replica, "RegionName");
+	struct bytes region = attr_string(replica, "RegionName");
 	struct value v;
 
 	put_update(q, replica, "ReplicaProvisionedReadCapacityAutoScalingUpdate", region);
@@ -215,7 +214,7 @@ static bool scales(const struct api_req *q, struct bytes region)
 	struct value v;
 
 	for (struct item_iter it = list_of(item_build_view(&q->value), "Scaling"); item_next_value(&it, &v);)
-		if (attr_is(v.body, "Write", ITEM_TRUE) || bytes_eq(api_admin_string(v.body, "RegionName"), region))
+		if (attr_is(v.body, "Write", ITEM_TRUE) || bytes_eq(attr_string(v.body, "RegionName"), region))
 			return true;
 	return false;
 }

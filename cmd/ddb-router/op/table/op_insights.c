@@ -64,7 +64,7 @@ static bool has_sort_key(struct bytes owner)
 
 	attr_list(owner, "KeySchema", &schema);
 	for (struct item_iter it = item_iter(schema); item_next_value(&it, &part);)
-		if (bytes_is(api_admin_string(part.body, "KeyType"), "RANGE"))
+		if (bytes_is(attr_string(part.body, "KeyType"), "RANGE"))
 			return true;
 	return false;
 }
@@ -76,7 +76,7 @@ static void write_rules(struct api_req *q, struct json_write *w, struct bytes ow
 		const char *name;
 		bool of_sort_keys, of_accesses;
 	} kinds[] = { { "PKC", false, true }, { "SKC", true, true }, { "PKT", false, false }, { "SKT", true, false } };
-	bool sort_keys = has_sort_key(owner), accesses = bytes_is(api_admin_string(switch_of(owner), "Mode"), ALL_KEYS);
+	bool sort_keys = has_sort_key(owner), accesses = bytes_is(attr_string(switch_of(owner), "Mode"), ALL_KEYS);
 	struct buf rule = { 0 };
 
 	json_put_array(w, "ContributorInsightsRuleList");
@@ -131,7 +131,7 @@ static void put_switch(struct item_build *b, const struct api_req *q, struct byt
 	struct bytes mode = q->m[API_INSIGHTS_MODE].s;
 
 	if (!q->m[API_INSIGHTS_MODE].given && !enables(q))
-		mode = api_admin_string(switch_of(owner), "Mode");
+		mode = attr_string(switch_of(owner), "Mode");
 	attr_put_open(b, TABLE_INSIGHTS, ITEM_M);
 	attr_put_bool(b, "Enabled", enables(q));
 	attr_put_s(b, "Mode", mode.n > 0 ? mode : BYTES_LIT(ALL_KEYS));
@@ -148,7 +148,7 @@ static void put_index_switches(struct item_build *b, const struct api_req *q, st
 	attr_list(definition, GLOBAL_INDEXES, &list);
 	attr_put_open(b, GLOBAL_INDEXES, ITEM_L);
 	for (struct item_iter indexes = item_iter(list); item_next_value(&indexes, &index);) {
-		if (!bytes_eq(api_admin_string(index.body, "IndexName"), q->m[API_INDEX_NAME].s)) {
+		if (!bytes_eq(attr_string(index.body, "IndexName"), q->m[API_INDEX_NAME].s)) {
 			item_build_raw(b, index.raw);
 			continue;
 		}
@@ -164,12 +164,12 @@ static void put_index_switches(struct item_build *b, const struct api_req *q, st
 
 static enum result change_insights(struct api_req *q, struct bytes definition)
 {
-	const char *status = q->m[API_INDEX_NAME].given ? "IndexStatus" : "TableStatus";
+	const char *status = q->m[API_INDEX_NAME].given ? "IndexStatus" : TABLE_STATUS;
 	struct bytes owner;
 
 	if (!find_owner(q, definition, &owner))
 		return RESULT_NO_TABLE;
-	if (enables(q) && !bytes_is(api_admin_string(owner, status), "ACTIVE")) {
+	if (enables(q) && !bytes_is(attr_string(owner, status), "ACTIVE")) {
 		buf_fmt(&q->failed,
 		        "Table or Index is not in a valid state to update Key Access Insights: %s must be ACTIVE to "
 		        "enable ContributorInsights.",
@@ -285,7 +285,7 @@ static bool take_table(struct listing *l, struct bytes definition)
 
 	attr_list(definition, GLOBAL_INDEXES, &list);
 	for (struct item_iter it = item_iter(list); fits && item_next_value(&it, &index);)
-		fits = take_switch(l, index.body, api_admin_u64(index.body, "Id"));
+		fits = take_switch(l, index.body, attr_number(index.body, "Id"));
 	return fits;
 }
 

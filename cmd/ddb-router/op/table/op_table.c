@@ -124,11 +124,9 @@ static void answer_from_map(struct api_req *q, enum result result, const struct 
 
 static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	struct value status;
-
 	if (!op_table_definition_ok(q, result, m))
 		return;
-	if (!item_get(m->body, BYTES_LIT("TableStatus"), &status) || !bytes_is(status.body, "ACTIVE")) {
+	if (table_status_of(m->body) != TABLE_ACTIVE) {
 		answer_table(q, m->body, (struct op_table_view){ .status = NULL });
 		return;
 	}
@@ -156,12 +154,11 @@ static void on_edited(struct api_req *q, enum result result, const struct msg_ad
 static void apply_edit(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
-	struct value status;
 	enum result r;
 
 	if (!op_table_definition_ok(q, result, m))
 		return;
-	if (item_get(m->body, BYTES_LIT("TableStatus"), &status) && bytes_is(status.body, "CREATING")) {
+	if (table_status_of(m->body) == TABLE_CREATING) {
 		api_refuse(q, RESULT_IN_USE,
 		           "Attempt to change a resource which is still in use: Table is being created: %.*s",
 		           BYTES_ARG(s->name));

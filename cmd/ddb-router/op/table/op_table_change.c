@@ -159,7 +159,7 @@ static enum result to_on_demand(struct change *c)
 	if (c->now.on_demand)
 		return RESULT_OK;
 	op_table_units_end(&c->now);
-	attr_put_str(c->b, "BillingMode", "PAY_PER_REQUEST");
+	table_put_billing(c->b, true);
 	attr_put_time(c->b, "LastUpdateToPayPerRequestDateTime", c->now_ms);
 	op_table_settings_put_throughput(c->b, &c->now);
 	op_table_settings_put_warm(c->b, &c->now);
@@ -174,7 +174,7 @@ static enum result to_provisioned(struct change *c)
 
 	if (r != RESULT_OK)
 		return r;
-	attr_put_str(c->b, "BillingMode", "PROVISIONED");
+	table_put_billing(c->b, false);
 	if (on_demand) {
 		since = attr_time(c->old, "LastUpdateToPayPerRequestDateTime");
 		attr_put_time(c->b, "LastUpdateToPayPerRequestDateTime",

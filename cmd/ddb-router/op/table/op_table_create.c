@@ -99,7 +99,7 @@ static void build_definition(struct api_req *q, const struct op_table_spec *c)
 	attr_put_s(b, "TableName", q->m[API_TABLE_NAME].s);
 	op_index_put_pairs(b, "AttributeDefinitions", c->definition, c->definitions, "AttributeName", "AttributeType");
 	op_index_put_pairs(b, "KeySchema", c->schema, c->schemas, "AttributeName", "KeyType");
-	attr_put_str(b, "BillingMode", on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
+	table_put_billing(b, on_demand);
 	op_index_put(b, c, on_demand);
 	op_table_settings_put_throughput(b, &t);
 	if (c->t.warm_given)

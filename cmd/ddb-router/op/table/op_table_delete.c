@@ -95,8 +95,8 @@ static void on_backup_polled(struct api_req *q, enum result result, const struct
 
 	if (!api_archive_ok(q, result, m))
 		return;
-	lost = api_admin_string(m->body, "Lost");
-	if (bytes_is(api_admin_string(m->body, "Status"), "AVAILABLE"))
+	lost = attr_string(m->body, "Lost");
+	if (bytes_is(attr_string(m->body, "Status"), "AVAILABLE"))
 		delete_table(q);
 	else if (lost.n > 0)
 		api_refuse(q, RESULT_NO_BACKUPS,
@@ -123,7 +123,7 @@ static void on_backup_started(struct api_req *q, enum result result, const struc
 
 	if (!api_archive_ok(q, result, m))
 		return;
-	buf_set(&d->backup, api_admin_string(m->body, "BackupArn"));
+	buf_set(&d->backup, attr_string(m->body, "BackupArn"));
 	pause_for(q->r->loop, POLL_MS, poll_backup, q);
 }
 
@@ -151,8 +151,7 @@ static void back_up(struct api_req *q, struct bytes definition)
 /* autoadmin refuses to delete a table that is protected, or being changed; then there is no backup. */
 static bool is_deletable(struct bytes definition)
 {
-	return bytes_is(api_admin_string(definition, "TableStatus"), "ACTIVE") &&
-	       !op_table_settings_protected(definition);
+	return table_status_of(definition) == TABLE_ACTIVE && !op_table_settings_protected(definition);
 }
 
 static void back_up_or_delete(struct api_req *q, struct bytes definition)

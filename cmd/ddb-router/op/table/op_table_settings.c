@@ -1,4 +1,3 @@
-#include "api/api_admin.h"
 #include "data/attr.h"
 #include "data/decreases.h"
 #include "op/table/op_table_settings.h"
@@ -7,29 +6,6 @@
 #include <time.h>
 
 /* --- reading a definition ----------------------------------------------------------------------------------------- */
-
-static uint64_t get_u64(struct bytes item, const char *name)
-{
-	struct value v;
-	struct num n;
-	uint64_t u = 0;
-
-	return item_get(item, bytes_str(name), &v) && item_value_num(v, &n) && num_to_u64(&n, &u) ? u : 0;
-}
-
-static struct bytes get_map(struct bytes item, const char *name)
-{
-	struct value v;
-
-	return item_get(item, bytes_str(name), &v) && v.tag == ITEM_M ? v.body : ITEM_EMPTY;
-}
-
-static bool is_on_demand(struct bytes definition)
-{
-	struct value v;
-
-	return item_get(definition, BYTES_LIT("BillingMode"), &v) && bytes_is(v.body, "PAY_PER_REQUEST");
-}
 
 bool op_table_settings_protected(struct bytes definition)
 {
@@ -40,31 +16,31 @@ bool op_table_settings_protected(struct bytes definition)
 
 static struct op_table_settings settings_of(struct bytes d, bool on_demand, uint64_t now_ms)
 {
-	struct bytes units = get_map(d, "ProvisionedThroughput");
+	struct bytes units = attr_map(d, "ProvisionedThroughput");
 	struct warm warm = warm_of(d, on_demand);
 
 	return (struct op_table_settings){
 		.on_demand = on_demand,
 		.warm_read = warm.read,
 		.warm_write = warm.write,
-		.read = get_u64(units, "ReadCapacityUnits"),
-		.write = get_u64(units, "WriteCapacityUnits"),
+		.read = attr_number(units, "ReadCapacityUnits"),
+		.write = attr_number(units, "WriteCapacityUnits"),
 		.increased_ms = attr_time(units, "LastIncreaseDateTime"),
 		.decreased_ms = attr_time(units, "LastDecreaseDateTime"),
 		.decreases = decreases_today(units, now_ms),
-		.max_read = get_u64(get_map(d, "OnDemandThroughput"), "MaxReadRequestUnits"),
-		.max_write = get_u64(get_map(d, "OnDemandThroughput"), "MaxWriteRequestUnits"),
+		.max_read = attr_number(attr_map(d, "OnDemandThroughput"), "MaxReadRequestUnits"),
+		.max_write = attr_number(attr_map(d, "OnDemandThroughput"), "MaxWriteRequestUnits"),
 	};
 }
 
 struct op_table_settings op_table_settings_of(struct bytes d, uint64_t now_ms)
 {
-	return settings_of(d, is_on_demand(d), now_ms);
+	return settings_of(d, table_is_on_demand(d), now_ms);
 }
 
 struct op_table_settings op_table_settings_of_index(struct bytes d, struct bytes map, uint64_t now_ms)
 {
-	return settings_of(map, is_on_demand(d), now_ms);
+	return settings_of(map, table_is_on_demand(d), now_ms);
 }
 
 /* --- writing one -------------------------------------------------------------------------------------------------- */
@@ -159,7 +135,7 @@ struct op_table_pitr op_table_settings_pitr(struct bytes definition)
 	if (!item_get(definition, BYTES_LIT("Recovery"), &v) || v.tag != ITEM_M)
 		return r;
 	r.enabled = item_get(v.body, BYTES_LIT("Enabled"), &enabled) && enabled.tag == ITEM_TRUE;
-	r.days = api_admin_u64(v.body, "Days");
-	r.since = api_admin_u64(v.body, "Since") * 1000;
+	r.days = attr_number(v.body, "Days");
+	r.since = attr_number(v.body, "Since") * 1000;
 	return r;
 }

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/api_admin.h"
 #include "api/api_answer.h"
 #include "base/clock.h"
 #include "base/mem.h"
@@ -47,7 +46,7 @@ static void write_billing(struct json_write *w, struct bytes d, const struct op_
 	if (!t->on_demand && !changed)
 		return;
 	json_put_object(w, "BillingModeSummary");
-	json_put_str(w, "BillingMode", t->on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
+	json_put_str(w, TABLE_BILLING, table_billing_name(t->on_demand));
 	if (changed || !creating)
 		pjson_write_member(w, d, changed ? "LastUpdateToPayPerRequestDateTime" : "CreationDateTime",
 		                   "LastUpdateToPayPerRequestDateTime");
@@ -241,7 +240,7 @@ static void write_sse(struct json_write *w, struct bytes d, struct bytes old)
 
 static void write_status(struct json_write *w, struct bytes status)
 {
-	json_put_string(w, "TableStatus", status);
+	json_put_string(w, TABLE_STATUS, status);
 }
 
 /* While the table is being restored. */
@@ -287,7 +286,7 @@ static void write_protection(struct json_write *w, struct bytes d)
 
 static void write_replica(struct json_write *w, struct bytes d, struct bytes replica, struct api_arn_scope scope)
 {
-	struct bytes name = api_admin_string(replica, "RegionName");
+	struct bytes name = attr_string(replica, "RegionName");
 	char *region = mem_fmt("%.*s", BYTES_ARG(name));
 	struct value v;
 
@@ -323,10 +322,7 @@ void op_table_write(struct json_write *w, struct bytes d, struct op_table_view v
 	uint64_t now_ms = clock_wall_us() / 1000;
 	struct op_table_settings t = op_table_settings_of(d, now_ms),
 				 was = view.old.n > 0 ? op_table_settings_of(view.old, now_ms) : t;
-	struct value v;
-	struct bytes status = view.status != NULL                         ? bytes_str(view.status)
-	                      : item_get(d, BYTES_LIT("TableStatus"), &v) ? v.body
-	                                                                  : BYTES_LIT("ACTIVE");
+	struct bytes status = bytes_str(view.status != NULL ? view.status : table_status_name(table_status_of(d)));
 	bool creating = bytes_is(status, "CREATING");
 
 	json_write_object(w);

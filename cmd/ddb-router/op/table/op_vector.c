@@ -1,6 +1,5 @@
 #include "op/table/op_vector.h"
 
-#include "api/api_admin.h"
 #include "data/attr.h"
 #include "json/pjson.h"
 #include "op/table/op_index.h"
@@ -10,7 +9,7 @@ static struct bytes attribute_of(struct bytes index)
 	struct value v;
 
 	item_get(index, BYTES_LIT("VectorAttribute"), &v);
-	return api_admin_string(v.body, "AttributeName");
+	return attr_string(v.body, "AttributeName");
 }
 
 static struct item_iter iterate_member(struct bytes map, const char *name)
@@ -91,7 +90,7 @@ void op_vector_validate_attributes(const struct op_index_spec *x, struct bytes d
 	if (x->vector && op_index_uses(definition, x->attribute))
 		refuse_as_key(x->attribute, err);
 	while (err->n == 0 && item_next_value(&it, &v))
-		op_vector_validate_pair(x, attribute_of(v.body), (int64_t)api_admin_u64(v.body, "Dimensions"), err);
+		op_vector_validate_pair(x, attribute_of(v.body), (int64_t)attr_number(v.body, "Dimensions"), err);
 }
 
 size_t op_vector_projected(const struct op_index_spec *x)
@@ -105,7 +104,7 @@ size_t op_vector_projected_in(struct bytes index)
 	struct value v;
 
 	for (struct item_iter it = iterate_member(index, "SearchSchema"); item_next_value(&it, &v);)
-		n += bytes_is(api_admin_string(v.body, "SearchSchemaElementType"), "INLINE_FILTER");
+		n += bytes_is(attr_string(v.body, "SearchSchemaElementType"), "INLINE_FILTER");
 	return n;
 }
 
@@ -126,8 +125,8 @@ void op_vector_put(struct item_build *b, const struct op_index_spec *x)
 static bool has_element(const struct op_index_spec *x, struct bytes element)
 {
 	for (size_t i = 0; i < op_index_spec_keys(x); i++)
-		if (bytes_eq(x->schema[i].a, api_admin_string(element, "AttributeName")) &&
-		    bytes_eq(x->schema[i].b, api_admin_string(element, "SearchSchemaElementType")))
+		if (bytes_eq(x->schema[i].a, attr_string(element, "AttributeName")) &&
+		    bytes_eq(x->schema[i].b, attr_string(element, "SearchSchemaElementType")))
 			return true;
 	return false;
 }
@@ -136,8 +135,8 @@ bool op_vector_same(const struct op_index_spec *x, struct bytes index)
 {
 	struct item_iter it = iterate_member(index, "SearchSchema");
 	bool same = it.left == x->schemas && bytes_eq(x->attribute, attribute_of(index)) &&
-	            (uint64_t)x->dimensions.v == api_admin_u64(index, "Dimensions") &&
-	            bytes_eq(x->distance, api_admin_string(index, "DistanceFunction"));
+	            (uint64_t)x->dimensions.v == attr_number(index, "Dimensions") &&
+	            bytes_eq(x->distance, attr_string(index, "DistanceFunction"));
 	struct value v;
 
 	while (same && item_next_value(&it, &v))

@@ -406,18 +406,11 @@ static struct bytes binary_of(struct bytes row, const char *name)
 	return item_get(row, bytes_str(name), &v) && v.tag == ITEM_B ? v.body : BYTES_NONE;
 }
 
-static uint64_t number_of(struct bytes row, const char *name)
-{
-	uint64_t n;
-
-	return attr_u64(row, name, UINT64_MAX, &n) ? n : 0;
-}
-
 /* The row is that of another attempt of the same request. */
 static enum op_tx_fate note_other(struct op_tx *tx, struct bytes row)
 {
 	bool committed = row_is(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
-	uint64_t began_us = number_of(row, LEDGER_TIME), now_us = clock_wall_us();
+	uint64_t began_us = attr_number(row, LEDGER_TIME), now_us = clock_wall_us();
 	struct bytes id = binary_of(row, LEDGER_ID);
 
 	if (!committed && !row_is(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_DEFERRED)))
@@ -425,10 +418,10 @@ static enum op_tx_fate note_other(struct op_tx *tx, struct bytes row)
 	if (id.n != sizeof tx->other.id)
 		return OP_TX_MISMATCH;
 	memcpy(tx->other.id, id.p, id.n);
-	tx->other.commit = number_of(row, LEDGER_COMMIT);
-	tx->other.finished = committed && number_of(row, LEDGER_UNTIL) > 0;
+	tx->other.commit = attr_number(row, LEDGER_COMMIT);
+	tx->other.finished = committed && attr_number(row, LEDGER_UNTIL) > 0;
 	tx->other.stale = began_us < now_us - OP_TX_STALE_US || began_us > now_us + OP_TX_STALE_US;
-	tx->other.table = number_of(row, LEDGER_TABLE_ID);
+	tx->other.table = attr_number(row, LEDGER_TABLE_ID);
 	buf_clear(&tx->other.low);
 	buf_bytes(&tx->other.low, binary_of(row, LEDGER_LOW));
 	buf_clear(&tx->ledger.reads);

@@ -26,6 +26,9 @@ TEST(what_is_put_is_read_back)
 	CHECK(attr_s(item, "s", &s) && bytes_is(s, "x"));
 	CHECK(attr_s(item, "str", &s) && bytes_is(s, "y"));
 	CHECK(attr_list(item, "list", &s) && !attr_list(item, "s", &s));
+	CHECK(attr_number(item, "n") == 12 && attr_number(item, "s") == 0 && attr_number(BYTES_NONE, "n") == 0);
+	CHECK(bytes_is(attr_string(item, "s"), "x") && attr_string(item, "n").n == 0 && attr_string(BYTES_NONE, "s").n == 0);
+	CHECK(bytes_eq(attr_map(item, "s"), ITEM_EMPTY));
 	CHECK(item_get(item, BYTES_LIT("yes"), &v) && v.tag == ITEM_TRUE);
 	CHECK(item_get(item, BYTES_LIT("none"), &v) && v.tag == ITEM_NULL);
 	CHECK(item_get(item, BYTES_LIT("n"), &v));

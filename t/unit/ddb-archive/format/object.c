@@ -30,9 +30,9 @@ static void check_back(enum object_format format, struct bytes data)
 
 	make_as(format, &raw, data);
 	CHECK(object_open(buf_view(&raw), &head, NULL));
-	CHECK(object_u64(head, "Most") == UINT64_MAX);
-	CHECK_INT(object_u64(head, "Name"), 0);
-	CHECK_INT(object_u64(head, "None"), 0);
+	CHECK(attr_number(head, "Most") == UINT64_MAX);
+	CHECK_INT(attr_number(head, "Name"), 0);
+	CHECK_INT(attr_number(head, "None"), 0);
 	CHECK(bytes_is(object_bytes(head, "Name"), "x") && object_bytes(head, "Bytes").n == 2 && object_bytes(head, "Most").n == 0);
 	buf_str(&back, "before");
 	CHECK(object_open(buf_view(&raw), &head, &back));

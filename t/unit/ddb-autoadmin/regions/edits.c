@@ -1,5 +1,6 @@
 /* cmd/ddb-autoadmin/regions/edits.c and global/rules.c: replicas come and go.  The test carries the definitions. */
 #include "cmd/ddb-autoadmin/global/members.h"
+#include "data/attr.h"
 #include "ddb-autoadmin/fake_region.h"
 
 static uint64_t groups_region(struct region *r)
@@ -9,7 +10,7 @@ static uint64_t groups_region(struct region *r)
 
 	item_build_init(&b);
 	tables_index_for_groups(r->h.a, region_table(r), &b);
-	id = attrs_number(item_build_view(&b), "Region");
+	id = attr_number(item_build_view(&b), "Region");
 	item_build_fini(&b);
 	return id;
 }

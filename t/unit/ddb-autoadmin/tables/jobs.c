@@ -86,7 +86,7 @@ static uint64_t activity_after_other_work(struct region *r)
 {
 	tell(r, "job-progress", "{'Moved':true}");
 	tell(r, "job-describe", FIRST);
-	return attrs_number(buf_view(&r->h.body), "Activity");
+	return attr_number(buf_view(&r->h.body), "Activity");
 }
 
 TEST(other_work_counts_as_progress_only_while_a_job_waits)
