@@ -41,8 +41,8 @@
 #define ROW(name_, actions_, kind_, op) .name = name_, .kind = API_OP_##kind_, .run = op_##op, .actions = actions_
 #define CHECKS(name, actions, kind, op, read_, validate_) \
 	{ ROW(name, actions_##actions, kind, op), .members = op_##op##_members, .read = read_, .validate = validate_ }
-#define READS(name, actions, kind, op, read) CHECKS(name, needs, kind, op, read, NULL)
-#define BUILT(name, actions, kind, op)       CHECKS(name, needs, kind, op, NULL, NULL)
+#define READS(name, actions, kind, op, read) CHECKS(name, actions, kind, op, read, NULL)
+#define BUILT(name, actions, kind, op)       CHECKS(name, actions, kind, op, NULL, NULL)
 #define NONE(name, actions, list_) \
 	{ ROW(name, actions_##actions, CONTROL, info_none), .members = op_info_none_members, .list = list_ }
 #define TESTING(name, op) { ROW("ddb_Testing." name, NULL, TESTING, op) }
