@@ -1,6 +1,7 @@
 /*
- * rules: decides what a request does to a global table, or why it is refused.  Source: DESIGN in the folder above,
- * Global tables.  Does not: change anything, or look at the format level and the quotas.
+ * rules: decides what a request does to a global table, or why it is refused.
+ * Source: cmd/ddb-autoadmin/global/DESIGN, Global tables.
+ * Does not: change anything, or look at the format level and the quotas.
  */
 #ifndef AUTOADMIN_RULES_H
 #define AUTOADMIN_RULES_H

@@ -1,6 +1,6 @@
 /*
  * shared: the settings that the regions of a global table share, each with the version of its last change.
- * Source: DESIGN in the folder above, Global tables.  It is a map of last-writer-wins registers, so merging is
+ * Source: cmd/ddb-autoadmin/global/DESIGN, Global tables.  It is a map of last-writer-wins registers, so merging is
  * commutative, associative and idempotent.  Does not: know what the settings mean to a table (settings.h).
  *
  * They are the attribute Shared of a global table's definition.  It maps KIND[/INDEX][@REGION] to a list of the time,

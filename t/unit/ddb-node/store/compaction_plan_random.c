@@ -1,5 +1,5 @@
 /*
- * compaction_plan: the figures of cmd/ddb-node/disk/DESIGN, from simulated stores of 10 GB and 1 TB.
+ * compaction_plan: the figures of cmd/ddb-node/disk/lsm/DESIGN, from simulated stores of 10 GB and 1 TB.
  * A load of a terabyte takes a minute.  So only the overwrites run by default; TERABYTE=1 runs all loads at that size.
  */
 #include "compaction_sim.h"
