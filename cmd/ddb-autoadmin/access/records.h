@@ -1,4 +1,4 @@
-/* records: the active autoadmin's copy of the users, roles, keys and settings, and their rows (catalogue/catalogue.h). */
+/* records: the active autoadmin's copy of users, roles, keys and settings, and their rows (catalogue/catalogue.h). */
 #ifndef AUTOADMIN_RECORDS_H
 #define AUTOADMIN_RECORDS_H
 

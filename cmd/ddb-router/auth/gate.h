@@ -2,8 +2,8 @@
  * gate: judges a request by the policies of its caller and of its resources, before its operation runs.
  * cmd/ddb-router/auth/DESIGN, Access, has the reasons; ddb-router(8), Actions and resources, has what users see.
  *
- * gate_enter calls op->actions.  That function calls gate_need for each pair of action and resource, and then one of the
- * gate_judge functions, now or later.  If the request is malformed, it may refuse it instead.  The gate finds the
+ * gate_enter calls op->actions.  That function calls gate_need for each pair of action and resource, and then one of
+ * the gate_judge functions, now or later.  If the request is malformed, it may refuse it instead.  The gate finds the
  * tables, judges each need, and calls op->run or refuses the request.
  * Does not: know operations (auth/actions/), or the rules of policies (common/iam).
  */

@@ -1,7 +1,7 @@
 /*
  * actions: the actions and resources of the operations, and the values of their condition keys.  Each function here is
- * an op->actions for the table in api_ops.c; auth/gate.h has their contract.  The action is the operation's own, and the
- * resource the table that it names, unless a comment says otherwise.
+ * an op->actions for the table in api_ops.c; auth/gate.h has their contract.  The action is the operation's own, and
+ * the resource the table that it names, unless a comment says otherwise.
  * Source: AWS Service Authorization Reference, "Actions, resources, and condition keys for Amazon DynamoDB".
  */
 #ifndef ROUTER_AUTH_ACTIONS_ACTIONS_H
