@@ -8,7 +8,7 @@
 #include "base/out.h"
 #include "call.h"
 #include "client/client.h"
-#include "data/core/data_isolation.h"
+#include "data/core/isolation.h"
 #include "grammar/command.h"
 
 #define BODY_BYTES_MAX ((size_t)16 << 20) /* as the API's own bound */
@@ -75,7 +75,7 @@ int call_run(int argc, char **argv)
 	if (code == 0)
 		code = client_open(&o, &c);
 	if (code == 0)
-		data_isolation_check(c, &o);
+		isolation_check(c, &o);
 	if (code == 0 && once)
 		client_once(c);
 	if (code == 0 && client_call(c, argv[i], buf_view(&body), &a) != 200) {

@@ -21,7 +21,7 @@
 #include "data/backup/commands.h"
 #include "data/dump/commands.h"
 #include "data/item/commands.h"
-#include "data/stream/data_tail.h"
+#include "data/stream/tail.h"
 #include "data/table/commands.h"
 #include "deploy/commands.h"
 #include "encrypt/commands.h"

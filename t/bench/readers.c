@@ -16,7 +16,7 @@
 
 #include "t/unit/ddb-archive/import/import_fixture.h"
 #include "aws/s3_xml.h"
-#include "cmd/ddb/data/core/data_input.h"
+#include "cmd/ddb/data/core/reader.h"
 #include "base/log.h"
 
 #define RATIO_MAX 12.0
@@ -121,22 +121,22 @@ static bool read_load(struct input *in)
 {
 	static const char table[] = "{\"KeySchema\":[{\"AttributeName\":\"id\",\"KeyType\":\"HASH\"}],\"AttributeDefinitions\":["
 	                            "{\"AttributeName\":\"id\",\"AttributeType\":\"S\"},{\"AttributeName\":\"n\",\"AttributeType\":\"N\"}]}";
-	struct data_schema schema = { 0 };
-	enum data_input_result r;
-	struct data_input file;
+	struct schema schema = { 0 };
+	enum reader_result r;
+	struct reader file;
 	struct item_build b;
 	bool refused = false;
 
 	item_build_init(&b);
-	data_schema_read(&schema, bytes_str(table));
-	data_input_text(&file, BYTES_NONE);
+	schema_read(&schema, bytes_str(table));
+	reader_text(&file, BYTES_NONE);
 	file.window.source.more = more;
 	file.window.source.more_arg = in;
-	if (data_input_begin(&file, &schema, "t", false) != 0)
+	if (reader_begin(&file, &schema, "t", false) != 0)
 		return true;
-	while ((r = data_input_next(&file, &b)) == DATA_INPUT_ITEM || r == DATA_INPUT_REFUSED)
-		refused |= r == DATA_INPUT_REFUSED;
-	return refused || r == DATA_INPUT_FAILED;
+	while ((r = reader_next(&file, &b)) == READER_ITEM || r == READER_REFUSED)
+		refused |= r == READER_REFUSED;
+	return refused || r == READER_FAILED;
 }
 
 static void ignore(void *arg, const char *parent, const char *name, const char *text)

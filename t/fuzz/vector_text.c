@@ -2,14 +2,14 @@
 #include <assert.h>
 #include <math.h>
 
-#include "cmd/ddb/data/core/data_vector.h"
+#include "cmd/ddb/data/core/vector_text.h"
 #include "data/vector.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
-	char message[DATA_VECTOR_MESSAGE_MAX] = "";
+	char message[VECTOR_TEXT_MESSAGE_MAX] = "";
 	struct buf out = { 0 };
-	size_t dimensions = data_vector_write(&(struct json_write){ .b = &out }, (struct bytes){ data, n }, message), seen = 0;
+	size_t dimensions = vector_text_write(&(struct json_write){ .b = &out }, (struct bytes){ data, n }, message), seen = 0;
 	struct json_read r;
 	struct num number;
 

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "access/document.h"
+#include "access/holder_opts.h"
 #include "access/resource.h"
-#include "access/wish.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -366,7 +366,7 @@ static int become(struct check *c, const struct access_record *h)
 static int find_caller(struct check *c)
 {
 	struct bytes word = bytes_str(c->o->caller), name;
-	enum access_kind kind = wish_holder(c->o->caller, &name);
+	enum access_kind kind = holder_opts_split(c->o->caller, &name);
 	struct access_record found;
 
 	if (records_is_root(&c->records, word)) {

@@ -3,7 +3,7 @@
 
 #include "access/commands.h"
 #include "access/document.h"
-#include "access/wish.h"
+#include "access/holder_opts.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/out.h"
@@ -16,7 +16,7 @@ struct job {
 	enum access_kind kind;
 	struct home_opts where;
 	struct verb_line line;
-	struct wish wish;
+	struct holder_opts given;
 	bool json;
 	struct records records;
 };
@@ -161,14 +161,14 @@ static int show(void *job)
 
 static int change(struct job *j, int (*plan)(void *job))
 {
-	int code = wish_read(&j->wish);
+	int code = holder_opts_read(&j->given);
 
 	if (code == 0)
 		code = records_open(&j->records, &j->where);
 	return code != 0 ? code : records_change(&j->records, plan, j);
 }
 
-static bool names_trust(const struct wish *w)
+static bool names_trust(const struct holder_opts *w)
 {
 	return w->trusted.n > 0 || w->trust_file != NULL;
 }
@@ -177,14 +177,14 @@ static int plan_create(void *job)
 {
 	struct job *j = job;
 
-	return wish_create(&j->wish, &j->records, j->kind, name_of(j));
+	return holder_opts_create(&j->given, &j->records, j->kind, name_of(j));
 }
 
 static int create(void *job)
 {
 	struct job *j = job;
 
-	if (j->kind == ACCESS_ROLE && !names_trust(&j->wish))
+	if (j->kind == ACCESS_ROLE && !names_trust(&j->given))
 		opt_fail(j->line.usage, "say who may assume the role: --trust USER, or --trust-policy FILE");
 	return change(j, plan_create);
 }
@@ -193,13 +193,13 @@ static int plan_update(void *job)
 {
 	struct job *j = job;
 
-	return wish_update(&j->wish, &j->records, j->kind, name_of(j));
+	return holder_opts_update(&j->given, &j->records, j->kind, name_of(j));
 }
 
 static int update(void *job)
 {
 	struct job *j = job;
-	const struct wish *w = &j->wish;
+	const struct holder_opts *w = &j->given;
 
 	if (w->tags.n == 0 && w->untags.n == 0 && !names_trust(w) && w->session_ms == VERB_UNSET)
 		opt_fail(j->line.usage, "update needs an option that says what to change");
@@ -241,9 +241,9 @@ static const struct verb verbs[] = {
 
 /* clang-format off */
 #define HOLDER_OPTS(j) \
-	RIGHTS_OPTS((j).wish.rights), \
-	WISH_TAG_OPT((j).wish), \
-	OPT_LIST(0, "untag", "KEY", "update: remove this tag", &(j).wish.untags), \
+	RIGHTS_OPTS((j).given.rights), \
+	HOLDER_OPTS_TAG((j).given), \
+	OPT_LIST(0, "untag", "KEY", "update: remove this tag", &(j).given.untags), \
 	OPT_FLAG('j', "json", "list, show: one JSON object a line", &(j).json), \
 	HOME_OPTS((j).where)
 /* clang-format on */
@@ -259,13 +259,13 @@ static int run(struct job *j, const char *program, const struct opt *opts, int a
 	int code = verb_parse(&usage, verbs, argc, argv, &j->line)->run(j);
 
 	records_close(&j->records);
-	wish_fini(&j->wish);
+	holder_opts_fini(&j->given);
 	return code;
 }
 
 int holder_user_run(int argc, char **argv)
 {
-	struct job j = { .kind = ACCESS_USER, .wish = WISH_INIT };
+	struct job j = { .kind = ACCESS_USER, .given = HOLDER_OPTS_INIT };
 	const struct opt opts[] = { HOLDER_OPTS(j), OPT_END };
 
 	return run(&j, "ddb user", opts, argc, argv);
@@ -273,11 +273,11 @@ int holder_user_run(int argc, char **argv)
 
 int holder_role_run(int argc, char **argv)
 {
-	struct job j = { .kind = ACCESS_ROLE, .wish = WISH_INIT };
+	struct job j = { .kind = ACCESS_ROLE, .given = HOLDER_OPTS_INIT };
 	const struct opt opts[] = {
-		OPT_LIST(0, "trust", "USER", "this user, or role/NAME, may assume the role", &j.wish.trusted),
-		OPT_STR(0, "trust-policy", "FILE", "who may assume the role, in IAM's JSON", &j.wish.trust_file),
-		OPT_MS(0, "max-session", "TIME", "the longest session (1h)", &j.wish.session_ms,
+		OPT_LIST(0, "trust", "USER", "this user, or role/NAME, may assume the role", &j.given.trusted),
+		OPT_STR(0, "trust-policy", "FILE", "who may assume the role, in IAM's JSON", &j.given.trust_file),
+		OPT_MS(0, "max-session", "TIME", "the longest session (1h)", &j.given.session_ms,
 		       ACCESS_SESSION_S_MIN * 1000, ACCESS_SESSION_S_MAX * 1000),
 		HOLDER_OPTS(j),
 		OPT_END,

@@ -21,7 +21,7 @@
 struct key_job {
 	struct home_opts where;
 	struct verb_line line;
-	struct wish wish;
+	struct holder_opts given;
 	struct transfer_opts transfer;
 	const char *out;
 	uint64_t life_ms, grace_ms; /* or VERB_UNSET */
@@ -136,7 +136,7 @@ static int issue(struct key_job *j, int (*plan)(void *job))
 
 	if (j->sh + j->fish + j->json > 1)
 		opt_fail(j->line.usage, "give only one of --sh, --fish and --json");
-	code = wish_read(&j->wish);
+	code = holder_opts_read(&j->given);
 	if (code == 0)
 		code = records_open(&j->records, &j->where);
 	if (code != 0)
@@ -163,16 +163,16 @@ static int plan_new_key(void *job)
 {
 	struct key_job *j = job;
 	struct bytes user = bytes_str(j->line.operand[0]);
-	int code = wish_create(&j->wish, &j->records, ACCESS_USER, user);
+	int code = holder_opts_create(&j->given, &j->records, ACCESS_USER, user);
 
 	return code != 0 ? code : queue_fresh(j, user);
 }
 
 static int create_root(struct key_job *j)
 {
-	const struct rights *r = &j->wish.rights;
+	const struct rights *r = &j->given.rights;
 
-	if (j->line.operands > 0 || r->read.n + r->write.n + j->wish.tags.n > 0 || r->file != NULL ||
+	if (j->line.operands > 0 || r->read.n + r->write.n + j->given.tags.n > 0 || r->file != NULL ||
 	    j->life_ms != VERB_UNSET)
 		opt_fail(j->line.usage,
 		         "a root key has no user, policy, tags or expiry: it may do everything, until it "
@@ -191,7 +191,7 @@ static int create_key(void *job)
 	if (j->line.operands == 0)
 		opt_fail(j->line.usage, "create takes USER, or --root");
 	code = issue(j, plan_new_key);
-	if (code == 0 && j->wish.policy.n == 0 &&
+	if (code == 0 && j->given.policy.n == 0 &&
 	    (!records_find(&j->records, ACCESS_USER, bytes_str(j->user), &old) || old.npolicies == 0))
 		log_info("note: user %s has no policy; `ddb policy put %s --read TABLE` gives it one", j->user,
 		         j->user);
@@ -383,7 +383,7 @@ static int import(void *job)
 	struct key_job *j = job;
 
 	j->transfer.path = j->line.operands > 0 ? j->line.operand[0] : "-";
-	return transfer_import(&j->records, &j->where, &j->transfer, &j->wish);
+	return transfer_import(&j->records, &j->where, &j->transfer, &j->given);
 }
 
 static const struct verb key_verbs[] = {
@@ -401,10 +401,10 @@ static const struct verb key_verbs[] = {
 
 int keys_run(int argc, char **argv)
 {
-	struct key_job j = { .wish = WISH_INIT, .life_ms = VERB_UNSET, .grace_ms = VERB_UNSET };
+	struct key_job j = { .given = HOLDER_OPTS_INIT, .life_ms = VERB_UNSET, .grace_ms = VERB_UNSET };
 	const struct opt opts[] = {
-		RIGHTS_OPTS(j.wish.rights),
-		WISH_TAG_OPT(j.wish),
+		RIGHTS_OPTS(j.given.rights),
+		HOLDER_OPTS_TAG(j.given),
 		OPT_FLAG(0, "root", "create: a root key, for all hosts, in place of a user's", &j.root),
 		OPT_MS(0, "expires", "TIME", "create, rotate: the new key works for so long (0: for ever)", &j.life_ms,
 		       0, LIFE_MS_MAX),
@@ -433,6 +433,6 @@ int keys_run(int argc, char **argv)
 	explicit_bzero(&j.fresh, sizeof j.fresh);
 	free(j.user);
 	records_close(&j.records);
-	wish_fini(&j.wish);
+	holder_opts_fini(&j.given);
 	return code;
 }

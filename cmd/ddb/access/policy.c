@@ -5,8 +5,8 @@
 #include "access/check.h"
 #include "access/commands.h"
 #include "access/document.h"
+#include "access/holder_opts.h"
 #include "access/resource.h"
-#include "access/wish.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -66,7 +66,7 @@ static int open_holder(struct policy_job *j)
 static int find_holder(const struct policy_job *j, struct access_record *h)
 {
 	struct bytes name;
-	enum access_kind kind = wish_holder(j->line.operand[0], &name);
+	enum access_kind kind = holder_opts_split(j->line.operand[0], &name);
 
 	if (records_find(&j->records, kind, name, h))
 		return 0;
@@ -190,7 +190,7 @@ static int plan_put(void *job)
 static void finish_policy(struct policy_job *j)
 {
 	struct bytes name;
-	enum access_kind kind = wish_holder(j->line.operand[0], &name);
+	enum access_kind kind = holder_opts_split(j->line.operand[0], &name);
 	char *holder = names_resource(j) ? mem_str(j->line.operand[0]) : document_holder(kind, name);
 
 	document_finish(&j->policy, policy_kind(j), &j->records.cluster, holder);

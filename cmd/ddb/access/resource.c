@@ -5,7 +5,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "data/core/data_settings.h"
+#include "data/core/table_settings.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
 
@@ -20,7 +20,7 @@ int resource_get_policy(struct data *d, const char *arn, struct buf *out, bool *
 	bool is_missing;
 	char *policy;
 
-	data_settings_begin(d, arn);
+	table_settings_begin(d, arn);
 	is_missing = data_try(d, "GetResourcePolicy") != 200 &&
 	             strcmp(d->answer.type, "ResourceNotFoundException") == 0;
 	if (exists != NULL)
@@ -41,14 +41,14 @@ int resource_get_policy(struct data *d, const char *arn, struct buf *out, bool *
 
 int resource_put_policy(struct data *d, const char *arn, struct bytes policy)
 {
-	data_settings_begin(d, arn);
+	table_settings_begin(d, arn);
 	json_put_string(&d->w, "Policy", policy);
 	return data_call(d, "PutResourcePolicy");
 }
 
 int resource_delete_policy(struct data *d, const char *arn)
 {
-	data_settings_begin(d, arn);
+	table_settings_begin(d, arn);
 	return data_call(d, "DeleteResourcePolicy");
 }
 
@@ -57,7 +57,7 @@ int resource_tags(struct data *d, const char *arn, void (*each)(void *arg, const
 {
 	struct buf tags = { 0 };
 	struct bytes tag;
-	int code = data_settings_tags(d, arn, &tags);
+	int code = table_settings_tags(d, arn, &tags);
 
 	for (struct json_list l = json_list_of(buf_view(&tags)); code == 0 && json_list_next(&l, &tag);) {
 		char *key = json_member_text(tag, "Key"), *value = json_member_text(tag, "Value");

@@ -88,7 +88,7 @@ int transfer_export(struct records *r, const struct home_opts *where, const char
 struct import {
 	struct records *records;
 	const struct transfer_opts *o;
-	struct wish *wish;
+	struct holder_opts *given;
 	struct buf text;
 	const char *name; /* of the input */
 	enum keyfile_form form;
@@ -130,7 +130,7 @@ static int import_holder(struct import *m, struct keyfile_entry *e)
 		m->added++;
 		return records_put(m->records, &e->record);
 	}
-	difference = wish_difference(&old, &e->record);
+	difference = holder_opts_difference(&old, &e->record);
 	code = meet(m, e, difference);
 	e->record.version = old.version;
 	return code != 0 || difference == NULL ? code : records_put(m->records, &e->record);
@@ -145,7 +145,7 @@ static int find_user(struct import *m, struct keyfile_entry *e)
 	if (m->form == KEYFILE_EXPORT)
 		return records_need(m->records, ACCESS_USER, e->record.user, &user);
 	if (access_record_name_rule(ACCESS_USER, e->record.user) == NULL)
-		return wish_create(m->wish, m->records, ACCESS_USER, e->record.user);
+		return holder_opts_create(m->given, m->records, ACCESS_USER, e->record.user);
 	log_err("%s: line %u: key %.*s comes without a valid name of a user; give one with --user", m->name, e->line,
 	        BYTES_ARG(e->record.name));
 	return DDB_EXIT_USAGE;
@@ -234,15 +234,15 @@ static int refuse(const char *why)
 
 static int read_input(struct import *m)
 {
-	const char *policy = m->wish->rights.file;
+	const char *policy = m->given->rights.file;
 	bool is_stdin = strcmp(m->o->path, "-") == 0;
 	int code;
 
 	if (is_stdin && policy != NULL && strcmp(policy, "-") == 0)
 		return refuse("only one of the keys and --policy can be standard input");
-	code = m->o->user != NULL ? wish_check_name(ACCESS_USER, bytes_str(m->o->user)) : 0;
+	code = m->o->user != NULL ? holder_opts_check_name(ACCESS_USER, bytes_str(m->o->user)) : 0;
 	if (code == 0)
-		code = wish_read(m->wish);
+		code = holder_opts_read(m->given);
 	if (code == 0 && is_stdin && isatty(STDIN_FILENO))
 		log_info("reading keys from the terminal; end with Ctrl-D");
 	if (code == 0)
@@ -250,16 +250,17 @@ static int read_input(struct import *m)
 	if (code != 0)
 		return code;
 	m->form = keyfile_form(buf_view(&m->text));
-	if (m->form == KEYFILE_EXPORT && (m->o->user != NULL || m->wish->policy.n > 0 || m->wish->tags.n > 0))
+	if (m->form == KEYFILE_EXPORT && (m->o->user != NULL || m->given->policy.n > 0 || m->given->tags.n > 0))
 		return refuse("an export brings its own users; --user, --tag and rights do not apply to it");
 	if (m->form != KEYFILE_CREDENTIALS && m->o->section != NULL)
 		return refuse("--section applies only to a credentials file");
 	return 0;
 }
 
-int transfer_import(struct records *r, const struct home_opts *where, const struct transfer_opts *o, struct wish *wish)
+int transfer_import(struct records *r, const struct home_opts *where, const struct transfer_opts *o,
+                    struct holder_opts *given)
 {
-	struct import m = { .records = r, .o = o, .wish = wish, .name = document_name(o->path) };
+	struct import m = { .records = r, .o = o, .given = given, .name = document_name(o->path) };
 	int code = read_input(&m);
 	char why[ACCESS_WHY_MAX];
 

@@ -5,7 +5,7 @@
 #ifndef DDB_ACCESS_TRANSFER_H
 #define DDB_ACCESS_TRANSFER_H
 
-#include "access/wish.h"
+#include "access/holder_opts.h"
 
 struct transfer_opts {
 	const char *path;           /* "-": standard input */
@@ -14,7 +14,8 @@ struct transfer_opts {
 };
 
 int transfer_export(struct records *r, const struct home_opts *where, const char *path); /* "-": standard output */
-/* wish: for the users of keys that come from AWS. */
-int transfer_import(struct records *r, const struct home_opts *where, const struct transfer_opts *o, struct wish *wish);
+/* given: for the users of keys that come from AWS. */
+int transfer_import(struct records *r, const struct home_opts *where, const struct transfer_opts *o,
+                    struct holder_opts *given);
 
 #endif

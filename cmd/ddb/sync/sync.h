@@ -47,7 +47,7 @@ struct sync {
 	uint64_t wanted_ms;   /* wall time; passed_ms has to exceed it */
 	uint64_t busy_ms;     /* when a goal was set, a change applied, or a page scanned last */
 	uint64_t identity_ms; /* when the TableIds are checked again */
-	size_t watched;       /* the table whose fence is checked next, modulo their number */
+	size_t watched;       /* the table whose tags are checked next, modulo their number */
 	bool streams_lost;    /* a cut-over has disabled them, and could not read them to their end */
 	uint64_t writes;      /* changes that were applied, without expiries */
 	const struct sync_table *written; /* of the last of them */

@@ -36,30 +36,30 @@ static bool refuse(struct sync_worker *w, struct sync_item *item)
 /* Send w->batch until each of its items is written or refused. */
 static bool send_batch(struct sync_worker *w, struct sync_item *const *v)
 {
-	enum data_batch_result result = DATA_BATCH_NEXT;
+	enum batch_result result = BATCH_NEXT;
 
-	while (result != DATA_BATCH_DONE) {
-		const struct data_batch_line *refused = NULL;
+	while (result != BATCH_DONE) {
+		const struct batch_line *refused = NULL;
 		size_t written = 0;
 
 		sync_worker_begin(w);
-		data_batch_write(&w->batch, &w->w, v[0]->table->name[SYNC_TARGET]);
+		batch_write(&w->batch, &w->w, v[0]->table->name[SYNC_TARGET]);
 		if (!sync_worker_call(w, SYNC_TARGET, v[0]->table, "BatchWriteItem"))
 			return false;
 		if (w->answer.status == 200)
-			result = data_batch_answered(&w->batch, buf_view(&w->answer.body), &written);
-		else if (data_batch_blames_item(&w->answer))
-			result = data_batch_refused(&w->batch, &refused);
+			result = batch_answered(&w->batch, buf_view(&w->answer.body), &written);
+		else if (batch_blames_item(&w->answer))
+			result = batch_refused(&w->batch, &refused);
 		else
 			return sync_worker_refused(w, SYNC_TARGET, v[0]->table);
-		if (result == DATA_BATCH_NONSENSE)
+		if (result == BATCH_NONSENSE)
 			return sync_worker_malformed(w, SYNC_TARGET, "BatchWriteItem");
 		if (refused != NULL && !refuse(w, v[refused->number]))
 			return false;
-		if (written > 0 || result != DATA_BATCH_PAUSE)
+		if (written > 0 || result != BATCH_PAUSE)
 			sync_worker_served(w);
-		if (result == DATA_BATCH_PAUSE &&
-		    !sync_worker_throttled(w, SYNC_TARGET, v[0]->table, wait_jitter(data_batch_pause_ms(&w->batch))))
+		if (result == BATCH_PAUSE &&
+		    !sync_worker_throttled(w, SYNC_TARGET, v[0]->table, wait_jitter(batch_pause_ms(&w->batch))))
 			return false;
 	}
 	return true;
@@ -71,12 +71,12 @@ static bool write_items(struct sync_worker *w, struct sync_item *const *v, size_
 	bool ok = true;
 
 	for (size_t from = 0, to = 0; ok && from < n; from = to) {
-		data_batch_clear(&w->batch);
-		for (; to < n && w->batch.n < DATA_BATCH_LINES_MAX && w->batch.items.n < BATCH_BYTES; to++) {
+		batch_clear(&w->batch);
+		for (; to < n && w->batch.n < BATCH_LINES_MAX && w->batch.items.n < BATCH_BYTES; to++) {
 			if (v[to]->json != NULL)
-				data_batch_add(&w->batch, to, 0, BYTES_NONE, bytes_str(v[to]->json));
+				batch_add(&w->batch, to, 0, BYTES_NONE, bytes_str(v[to]->json));
 			else
-				data_batch_delete(&w->batch, to, 0, BYTES_NONE, bytes_str(v[to]->key));
+				batch_delete(&w->batch, to, 0, BYTES_NONE, bytes_str(v[to]->key));
 		}
 		ok = send_batch(w, v);
 	}
@@ -235,8 +235,7 @@ static bool lookup_job(struct sync_worker *w, size_t i, void *arg)
 		tries = l.answered > 0 ? 0 : tries + 1;
 		if (l.answered < l.n &&
 		    !sync_worker_throttled(w, step->side, v[0]->table,
-		                           wait_jitter(
-						   wait_backoff(DATA_BATCH_PAUSE_MS, DATA_BATCH_PAUSE_MS_MAX, tries))))
+		                           wait_jitter(wait_backoff(BATCH_PAUSE_MS, BATCH_PAUSE_MS_MAX, tries))))
 			return false;
 	}
 	return true;
@@ -304,7 +303,7 @@ static int run_step(struct sync *s, struct step step, size_t most, bool (*job)(s
 
 int sync_batch_write(struct sync *s, struct sync_items *items)
 {
-	return run_step(s, (struct step){ .items = items }, DATA_BATCH_LINES_MAX, write_job);
+	return run_step(s, (struct step){ .items = items }, BATCH_LINES_MAX, write_job);
 }
 
 int sync_batch_copy(struct sync *s, struct sync_items *items)

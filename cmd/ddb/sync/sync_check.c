@@ -8,9 +8,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "json/json_member.h"
-#include "sync/sync_fence.h"
 #include "sync/sync_stream.h"
 #include "sync/sync_tables.h"
+#include "sync/sync_tags.h"
 
 #define COUNT_ITEMS 1000
 #define CLOCK_WARN_S 5
@@ -40,7 +40,7 @@ static int check_pair(const struct sync_table *t)
 	int code = DDB_EXIT_NEGATIVE;
 
 	for (enum sync_side side = 0; side < SYNC_SIDES; side++)
-		data_schema_key_text(&t->schema[side].key, &keys[side]);
+		schema_key_text(&t->schema[side].key, &keys[side]);
 	if (is_same_table(t, SYNC_SOURCE, t))
 		log_err("%s: source and target are the same table; name another server, or TABLE=NAME",
 		        t->name[SYNC_SOURCE]);
@@ -60,7 +60,7 @@ static bool lists_replica(const struct sync *s, const struct sync_table *t, enum
 	const char *other = client_region(s->control[!side].client);
 	struct bytes replica;
 
-	for (size_t i = 0; data_schema_replica(&t->schema[side], i, &replica); i++)
+	for (size_t i = 0; schema_replica(&t->schema[side], i, &replica); i++)
 		if (json_member_is(replica, "RegionName", other))
 			return strcmp(other, client_region(s->control[side].client)) != 0;
 	return false;
@@ -109,7 +109,7 @@ static int check_stream(const struct sync *s, const struct sync_table *t)
 static void put_size(struct buf *out, const struct sync *s, const struct sync_table *t, enum sync_side side,
                      struct sync_count *count)
 {
-	uint64_t estimate = data_schema_number(buf_view(&t->schema[side].text), "ItemCount");
+	uint64_t estimate = schema_number(buf_view(&t->schema[side].text), "ItemCount");
 	const char *how = !count->more ? "" : estimate > count->items ? "about " : "at least ";
 
 	if (count->more && estimate > count->items)
@@ -125,7 +125,7 @@ static int check_items(struct sync *s, const struct sync_table *t)
 	struct buf sizes = { 0 };
 	int code = sync_tables_count(s, t, SYNC_TARGET, COUNT_ITEMS, &target);
 
-	if (code != 0 || target.items == 0 || (code = sync_fence_check_sides(s, t)) != 0 ||
+	if (code != 0 || target.items == 0 || (code = sync_tags_check_sides(s, t)) != 0 ||
 	    (code = sync_tables_count(s, t, SYNC_SOURCE, COUNT_ITEMS, &source)) != 0)
 		return code;
 	put_size(&sizes, s, t, SYNC_TARGET, &target);
@@ -148,14 +148,14 @@ static int check_items(struct sync *s, const struct sync_table *t)
 
 static int check_target(struct sync *s, struct sync_table *t)
 {
-	int code = data_schema_is(&t->schema[SYNC_TARGET], "CREATING") ? sync_tables_await(s, t) : 0;
+	int code = schema_is(&t->schema[SYNC_TARGET], "CREATING") ? sync_tables_await(s, t) : 0;
 
 	if (code == 0)
 		code = check_pair(t);
 	if (code == 0)
 		code = check_circle(s, t);
 	if (code == 0)
-		code = sync_fence_check(s, t);
+		code = sync_tags_check(s, t);
 	if (code == 0)
 		code = check_ttl(t);
 	return code == 0 ? check_items(s, t) : code;
@@ -187,12 +187,12 @@ static int describe(struct sync *s, struct sync_table *t, enum sync_side side, b
 
 /* --- notes */
 
-static void put_index(struct buf *out, const struct data_schema *table, struct bytes index, bool global)
+static void put_index(struct buf *out, const struct schema *table, struct bytes index, bool global)
 {
-	buf_fmt(out, "%s, key ", data_schema_index_kind(index, global));
-	data_schema_index_text(table, index, out);
+	buf_fmt(out, "%s, key ", schema_index_kind(index, global));
+	schema_index_text(table, index, out);
 	buf_str(out, ", projection ");
-	data_schema_projection_text(index, out);
+	schema_projection_text(index, out);
 }
 
 static void check_indexes(const struct sync_table *t)
@@ -200,12 +200,12 @@ static void check_indexes(const struct sync_table *t)
 	struct bytes index;
 	bool global;
 
-	for (size_t i = 0; data_schema_index(&t->schema[SYNC_SOURCE], i, &index, &global); i++) {
-		char *name = data_schema_text(index, "IndexName");
+	for (size_t i = 0; schema_index(&t->schema[SYNC_SOURCE], i, &index, &global); i++) {
+		char *name = schema_text(index, "IndexName");
 		struct buf source = { 0 }, target = { 0 };
 
 		put_index(&source, &t->schema[SYNC_SOURCE], index, global);
-		if (data_schema_find(&t->schema[SYNC_TARGET], name, &index, &global))
+		if (schema_find(&t->schema[SYNC_TARGET], name, &index, &global))
 			put_index(&target, &t->schema[SYNC_TARGET], index, global);
 		if (target.n == 0)
 			log_warn("%s: the target lacks the index %s (%.*s); if the application needs it, %s",
@@ -220,18 +220,17 @@ static void check_indexes(const struct sync_table *t)
 	}
 }
 
-static uint64_t provisioned(const struct data_schema *table, const char *name)
+static uint64_t provisioned(const struct schema *table, const char *name)
 {
 	struct bytes units;
 
-	return json_member(buf_view(&table->text), "ProvisionedThroughput", &units) ? data_schema_number(units, name)
-	                                                                            : 0;
+	return json_member(buf_view(&table->text), "ProvisionedThroughput", &units) ? schema_number(units, name) : 0;
 }
 
 static void tell_plan(const struct sync *s, const struct sync_table *t)
 {
-	const struct data_schema *source = &t->schema[SYNC_SOURCE];
-	const struct data_schema *target = exists(t, SYNC_TARGET) ? &t->schema[SYNC_TARGET] : source;
+	const struct schema *source = &t->schema[SYNC_SOURCE];
+	const struct schema *target = exists(t, SYNC_TARGET) ? &t->schema[SYNC_TARGET] : source;
 	uint64_t reads = provisioned(source, "ReadCapacityUnits");
 	uint64_t writes = provisioned(target, "WriteCapacityUnits");
 	const char *name = t->name[SYNC_SOURCE];
@@ -267,7 +266,7 @@ static int check_table(struct sync *s, struct sync_table *t)
 	int code = exists(t, SYNC_TARGET) ? check_target(s, t) : 0;
 	struct sync_count count;
 
-	t->items = data_schema_number(buf_view(&t->schema[SYNC_SOURCE].text), "ItemCount");
+	t->items = schema_number(buf_view(&t->schema[SYNC_SOURCE].text), "ItemCount");
 	if (code == 0)
 		code = check_stream(s, t);
 	/* These show what the keys may not do, which a verify would show only after the copy. */
@@ -321,7 +320,7 @@ int sync_check_begin(struct sync *s)
 		for (enum sync_side side = 0; code == 0 && side < SYNC_SIDES; side++)
 			t->id[side] = sync_tables_id(buf_view(&t->schema[side].text));
 		if (code == 0)
-			code = sync_fence_mark_copy(s, t);
+			code = sync_tags_mark_copy(s, t);
 	}
 	return code;
 }
@@ -357,13 +356,13 @@ int sync_check_known(struct sync *s)
 		if (code == 0)
 			code = check_pair(t);
 		if (code == 0 && writes)
-			code = sync_fence_check(s, t);
+			code = sync_tags_check(s, t);
 		if (code == 0 && writes)
 			code = check_ttl(t);
 		if (code == 0 && writes)
 			check_indexes(t);
 		if (t->id[SYNC_SOURCE] == NULL)
-			t->items = data_schema_number(buf_view(&t->schema[SYNC_SOURCE].text), "ItemCount");
+			t->items = schema_number(buf_view(&t->schema[SYNC_SOURCE].text), "ItemCount");
 	}
 	return code;
 }

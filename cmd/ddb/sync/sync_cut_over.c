@@ -5,11 +5,11 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
-#include "sync/sync_fence.h"
 #include "sync/sync_show.h"
 #include "sync/sync_stream.h"
 #include "sync/sync_suspects.h"
 #include "sync/sync_tables.h"
+#include "sync/sync_tags.h"
 #include "sync/sync_turns.h"
 #include "sync/sync_verify.h"
 
@@ -157,7 +157,7 @@ static int check_disabling(const struct sync *s)
 	struct bytes replica;
 
 	SYNC_FOREACH_TABLE(s, t) {
-		if (s->o.disable_stream && data_schema_replica(&t->schema[SYNC_SOURCE], 0, &replica)) {
+		if (s->o.disable_stream && schema_replica(&t->schema[SYNC_SOURCE], 0, &replica)) {
 			log_err("%s: a global table needs its stream; give --verify instead of --disable-stream",
 			        t->name[SYNC_SOURCE]);
 			return DDB_EXIT_USAGE;
@@ -208,7 +208,7 @@ int sync_cut_over(struct sync *s)
 		code = end_direction(s);
 	SYNC_FOREACH_TABLE(s, t)
 		if (code == 0)
-			code = sync_fence_set(s, t);
+			code = sync_tags_mark_in_use(s, t);
 	SYNC_FOREACH_TABLE(s, t)
 		if (code == 0)
 			code = sync_tables_move_ttl(s, t);

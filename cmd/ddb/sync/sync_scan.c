@@ -96,9 +96,8 @@ static size_t plan_pages(struct sync *s, struct page *pages)
 	size_t n = 0;
 
 	if (scan->segments_n == 0)
-		scan->segments_n = data_schema_may_segment(&scanned_table(s)->schema[scan->side])
-		                           ? (size_t)s->o.parallel
-		                           : 1;
+		scan->segments_n = schema_may_segment(&scanned_table(s)->schema[scan->side]) ? (size_t)s->o.parallel
+		                                                                             : 1;
 	for (size_t i = 0; i < scan->segments_n && n < s->pace.items && n < s->o.parallel; i++) {
 		s->segment = (s->segment + 1) % scan->segments_n;
 		if (!scan->segments[s->segment].done)

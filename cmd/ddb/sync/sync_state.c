@@ -96,7 +96,7 @@ void sync_state_remove(struct sync_state *s, size_t i)
 	for (enum sync_side side = 0; side < SYNC_SIDES; side++) {
 		free(t->name[side]);
 		free(t->id[side]);
-		data_schema_fini(&t->schema[side]);
+		schema_fini(&t->schema[side]);
 	}
 	free(t->view);
 	free(t->back_view);

@@ -6,7 +6,7 @@
 #ifndef DDB_SYNC_SYNC_STATE_H
 #define DDB_SYNC_SYNC_STATE_H
 
-#include "data/core/data_schema.h"
+#include "data/core/schema.h"
 #include "follow/shards.h"
 
 #define SYNC_STATE_VERSION 1
@@ -43,9 +43,9 @@ struct sync_table {
 	struct shards back;   /* from SYNC_ENDED on: those of the target's stream, for the way back */
 	char *back_view;
 	/* not stored */
-	struct client_stream_listing listing;  /* that is under way, if it has pages */
-	uint64_t listing_due_ms;               /* of its next page, as clock_ms */
-	struct data_schema schema[SYNC_SIDES]; /* with time to live */
+	struct client_stream_listing listing; /* that is under way, if it has pages */
+	uint64_t listing_due_ms;              /* of its next page, as clock_ms */
+	struct schema schema[SYNC_SIDES];     /* with time to live */
 };
 
 struct sync_segment {

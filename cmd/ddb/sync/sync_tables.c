@@ -7,8 +7,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
-#include "data/core/data_settings.h"
-#include "data/table/data_create.h"
+#include "data/core/table_settings.h"
+#include "data/table/create.h"
 #include "json/json_member.h"
 #include "sync/sync_stream.h"
 
@@ -19,7 +19,7 @@ struct data *sync_tables_control(struct sync *s, const struct sync_table *t, enu
 	struct data *d = &s->control[side];
 
 	d->table = t->name[side];
-	data_schema_fini(&d->schema);
+	schema_fini(&d->schema);
 	return d;
 }
 
@@ -60,12 +60,12 @@ int sync_tables_connect(struct sync *s)
 
 /* --- descriptions */
 
-static int read_description(struct data *d, struct data_schema *schema)
+static int read_description(struct data *d, struct schema *schema)
 {
 	struct bytes table;
 
-	data_schema_fini(schema);
-	if (json_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(schema, table))
+	schema_fini(schema);
+	if (json_member(buf_view(&d->answer.body), "Table", &table) && schema_read(schema, table))
 		return 0;
 	log_err("DescribeTable: malformed response from the server");
 	return DDB_EXIT_UNAVAILABLE;
@@ -74,7 +74,7 @@ static int read_description(struct data *d, struct data_schema *schema)
 int sync_tables_describe(struct sync *s, struct sync_table *t, enum sync_side side, bool optional)
 {
 	struct data *d = sync_tables_control(s, t, side);
-	struct data_schema *schema = &t->schema[side];
+	struct schema *schema = &t->schema[side];
 	int code;
 
 	data_begin(d);
@@ -83,8 +83,8 @@ int sync_tables_describe(struct sync *s, struct sync_table *t, enum sync_side si
 		               ? 0
 		               : blame(s, side, data_fail(d));
 	code = read_description(d, schema);
-	if (code == 0 && !data_schema_is(schema, "CREATING")) /* DynamoDB refuses the request until then */
-		code = data_settings_ttl(d, &schema->ttl);
+	if (code == 0 && !schema_is(schema, "CREATING")) /* DynamoDB refuses the request until then */
+		code = table_settings_ttl(d, &schema->ttl);
 	return blame(s, side, code);
 }
 
@@ -95,15 +95,15 @@ char *sync_tables_id(struct bytes description)
 
 	if (id != NULL)
 		return id;
-	arn = data_schema_text(description, "TableArn");
-	created = data_schema_text(description, "CreationDateTime");
+	arn = schema_text(description, "TableArn");
+	created = schema_text(description, "CreationDateTime");
 	id = mem_fmt("%s@%s", arn, created);
 	free(arn);
 	free(created);
 	return id;
 }
 
-char *sync_tables_stream_view(const struct data_schema *table)
+char *sync_tables_stream_view(const struct schema *table)
 {
 	struct bytes stream, enabled;
 
@@ -113,7 +113,7 @@ char *sync_tables_stream_view(const struct data_schema *table)
 	               : NULL;
 }
 
-bool sync_tables_has_stream(const struct data_schema *table)
+bool sync_tables_has_stream(const struct schema *table)
 {
 	char *view = sync_tables_stream_view(table);
 	bool has = view != NULL;
@@ -203,7 +203,7 @@ int sync_tables_try(const struct sync *s, struct data *d, const char *op)
 
 int sync_tables_await(struct sync *s, struct sync_table *t)
 {
-	int code = blame(s, SYNC_TARGET, data_create_wait(sync_tables_control(s, t, SYNC_TARGET), false));
+	int code = blame(s, SYNC_TARGET, create_wait(sync_tables_control(s, t, SYNC_TARGET), false));
 
 	return code == 0 ? sync_tables_describe(s, t, SYNC_TARGET, false) : code;
 }
@@ -212,14 +212,14 @@ int sync_tables_create(struct sync *s, struct sync_table *t)
 {
 	struct data *source = sync_tables_control(s, t, SYNC_SOURCE);
 	struct buf line = { 0 };
-	int code = blame(s, SYNC_SOURCE, data_settings_describe(source));
+	int code = blame(s, SYNC_SOURCE, table_settings_describe(source));
 
 	if (code == 0) {
 		free(source->schema.ttl);
 		source->schema.ttl = NULL;
 		source->schema.no_stream = true;
-		data_schema_line(&source->schema, true, &line);
-		code = data_create_from(sync_tables_control(s, t, SYNC_TARGET), buf_view(&line));
+		schema_line(&source->schema, true, &line);
+		code = create_from(sync_tables_control(s, t, SYNC_TARGET), buf_view(&line));
 		code = is_own_doing(&s->control[SYNC_TARGET]) ? 0 : blame(s, SYNC_TARGET, code);
 	}
 	buf_fini(&line);
@@ -299,14 +299,14 @@ int sync_tables_disable_stream(struct sync *s, struct sync_table *t)
 }
 
 /* The name of an index that is not ready, to be freed; or NULL. */
-static char *unready_index(const struct data_schema *table)
+static char *unready_index(const struct schema *table)
 {
 	struct bytes index;
 	bool global;
 
-	for (size_t i = 0; data_schema_index(table, i, &index, &global); i++)
+	for (size_t i = 0; schema_index(table, i, &index, &global); i++)
 		if (json_member_is(index, "IndexStatus", "CREATING"))
-			return data_schema_text(index, "IndexName");
+			return schema_text(index, "IndexName");
 	return NULL;
 }
 
@@ -340,8 +340,8 @@ int sync_tables_move_ttl(struct sync *s, struct sync_table *t)
 
 	if (attribute == NULL || t->schema[SYNC_TARGET].ttl != NULL)
 		return 0;
-	code = data_settings_set_ttl(d, attribute, true);
-	if (is_own_doing(d) && data_settings_try_ttl(d, &now) && now != NULL)
+	code = table_settings_set_ttl(d, attribute, true);
+	if (is_own_doing(d) && table_settings_try_ttl(d, &now) && now != NULL)
 		code = 0;
 	if (code == 0)
 		log_info("%s: the target's time to live is on, by %s", t->name[SYNC_TARGET], attribute);

@@ -11,9 +11,9 @@ struct data *sync_tables_control(struct sync *s, const struct sync_table *t, enu
 int sync_tables_try(const struct sync *s, struct data *d, const char *op);
 /* Fill t->schema[side], with time to live.  A table that is optional may be missing; its key is empty then. */
 int sync_tables_describe(struct sync *s, struct sync_table *t, enum sync_side side, bool optional);
-char *sync_tables_id(struct bytes description);                 /* to be freed */
-char *sync_tables_stream_view(const struct data_schema *table); /* to be freed; NULL: it has no stream */
-bool sync_tables_has_stream(const struct data_schema *table);
+char *sync_tables_id(struct bytes description);            /* to be freed */
+char *sync_tables_stream_view(const struct schema *table); /* to be freed; NULL: it has no stream */
+bool sync_tables_has_stream(const struct schema *table);
 bool sync_tables_keeps_stream(const struct sync_table *t); /* the source still has the one that is followed */
 
 struct sync_count {

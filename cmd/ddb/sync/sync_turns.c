@@ -8,16 +8,16 @@
 #include "base/log.h"
 #include "base/wait.h"
 #include "sync/sync_check.h"
-#include "sync/sync_fence.h"
 #include "sync/sync_scan.h"
 #include "sync/sync_show.h"
 #include "sync/sync_stream.h"
 #include "sync/sync_suspects.h"
 #include "sync/sync_tables.h"
+#include "sync/sync_tags.h"
 #include "sync/sync_verify.h"
 
 #define SAVE_MS 1000
-#define WATCH_MS 10000 /* between two checks of the TableIds and the fence */
+#define WATCH_MS 10000 /* between two checks of the TableIds and the tags */
 #define JUDGE_MS 30000 /* between two goals for suspects while a scan runs: a goal costs many requests */
 #define GOAL_MS 60000  /* a goal may take so long without a change, and --timeout besides */
 #define PAUSE_MS_MAX 200
@@ -198,7 +198,7 @@ static int follow(struct sync *s, bool scan_waits)
 		s->identity_ms = began_ms + WATCH_MS;
 		code = sync_tables_watch(s);
 		if (code == 0)
-			code = sync_fence_watch(s);
+			code = sync_tags_watch(s);
 	}
 	if (code == 0)
 		code = sync_stream_turn(s);

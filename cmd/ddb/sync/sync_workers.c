@@ -70,7 +70,7 @@ void sync_workers_close(struct sync_workers *all)
 		client_answer_fini(&w->answer);
 		buf_fini(&w->request);
 		item_build_fini(&w->build);
-		data_batch_fini(&w->batch);
+		batch_fini(&w->batch);
 	}
 	pthread_cond_destroy(&all->changed);
 	pthread_mutex_destroy(&all->mutex);

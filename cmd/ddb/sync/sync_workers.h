@@ -8,7 +8,7 @@
 
 #include <pthread.h>
 
-#include "data/dump/data_batch.h"
+#include "data/dump/batch.h"
 #include "follow/source.h"
 #include "item/item_build.h"
 #include "sync/sync_state.h"
@@ -29,7 +29,7 @@ struct sync_worker {
 	struct json_write w;         /* of its request */
 	struct source stream;        /* at the source */
 	struct item_build build;
-	struct data_batch batch;
+	struct batch batch;
 	/* private */
 	struct sync_workers *all;
 	pthread_t thread;

@@ -9,7 +9,7 @@
 #include "base/opt.h"
 #include "cli/report.h"
 #include "data/core/data.h"
-#include "data/core/data_isolation.h"
+#include "data/core/isolation.h"
 #include "grammar/verb.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
@@ -160,7 +160,7 @@ static int add(struct job *j, const struct kind *k, double share, uint64_t ms)
 			log_warn("%s", warning);
 		free(warning);
 	}
-	data_isolation_note(j->d.client, "got this fault");
+	isolation_note(j->d.client, "got this fault");
 	return 0;
 }
 

@@ -4,7 +4,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "data/dump/data_seed.h"
+#include "data/dump/seed.h"
 #include "data/table.h"
 #include "grammar/command.h"
 #include "json/json_member.h"
@@ -20,7 +20,7 @@ struct reset {
 	size_t n;
 	bool drop, json, no_seed;
 	const char *seed;
-	struct data_seed_opts seed_opts;
+	struct seed_opts seed_opts;
 };
 
 /* Where each key has its own tables, the user may have meant those of another key. */
@@ -77,7 +77,7 @@ static int send_reset(struct reset *r, bool may_lack)
 
 /* --- with a seed */
 
-static const struct data_seed_table *find_table(const struct data_seed *s, const char *name)
+static const struct seed_table *find_table(const struct seed *s, const char *name)
 {
 	for (size_t i = 0; i < s->n; i++)
 		if (strcmp(s->table[i].name, name) == 0)
@@ -97,13 +97,13 @@ static bool is_named(const struct reset *r, const char *name)
  * A named table that the seed is about to create needs no reset.  The server is asked in any case, so that one that is
  * not for tests gets no seed.
  */
-static int reset_existing(struct reset *r, const struct data_seed *s)
+static int reset_existing(struct reset *r, const struct seed *s)
 {
 	size_t named = r->n;
 
 	r->n = 0;
 	for (size_t i = 0; i < named; i++) {
-		const struct data_seed_table *t = find_table(s, r->names[i]);
+		const struct seed_table *t = find_table(s, r->names[i]);
 
 		if (t == NULL || t->exists)
 			r->names[r->n++] = r->names[i];
@@ -114,9 +114,9 @@ static int reset_existing(struct reset *r, const struct data_seed *s)
 	return send_reset(r, true);
 }
 
-static int check_definitions(const struct data_seed *s)
+static int check_definitions(const struct seed *s)
 {
-	for (const struct data_seed_table *t = s->table; t < s->table + s->n; t++) {
+	for (const struct seed_table *t = s->table; t < s->table + s->n; t++) {
 		if (t->wanted && t->required && t->schema.n == 0) {
 			log_err("%s: --drop would drop the table %s, and no file of the seed describes it", t->path,
 			        t->name);
@@ -128,13 +128,13 @@ static int check_definitions(const struct data_seed *s)
 
 static int reset_and_seed(struct reset *r)
 {
-	struct data_seed s;
-	int code = data_seed_open(&s, r->seed, &r->seed_opts, &r->d.where);
+	struct seed s;
+	int code = seed_open(&s, r->seed, &r->seed_opts, &r->d.where);
 
 	for (size_t i = 0; i < s.n; i++)
 		s.table[i].wanted = is_named(r, s.table[i].name);
 	if (code == 0)
-		code = data_seed_compare(&s);
+		code = seed_compare(&s);
 	if (code == 0 && r->drop)
 		code = check_definitions(&s);
 	if (code == 0)
@@ -142,8 +142,8 @@ static int reset_and_seed(struct reset *r)
 	for (size_t i = 0; i < s.n; i++)
 		s.table[i].exists &= !r->drop;
 	if (code == 0)
-		code = data_seed_apply(&s);
-	data_seed_close(&s);
+		code = seed_apply(&s);
+	seed_close(&s);
 	return code;
 }
 
@@ -153,7 +153,7 @@ int reset_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_FLAG(0, "drop", "drop the tables instead", &r.drop),
 		OPT_STR(0, "seed", "DIR", "then create the tables and load the items of these files", &r.seed),
-		DATA_SEED_OPTS('p', r.seed_opts),
+		SEED_OPTS('p', r.seed_opts),
 		OPT_FLAG(0, "no-seed", "do not load the seed that each key gets in this cluster", &r.no_seed),
 		OPT_FLAG('j', "json", "print the names of the tables and the number of deleted items", &r.json),
 		DATA_OPTS(r.d),
@@ -170,7 +170,7 @@ int reset_run(int argc, char **argv)
 
 	r.d.where.timeout_ms = TIMEOUT_MS;
 	first = command_parse(&usage, argc, argv);
-	data_seed_check_opts(&usage, r.seed, &r.seed_opts);
+	seed_check_opts(&usage, r.seed, &r.seed_opts);
 	if (r.no_seed && r.seed != NULL)
 		opt_fail(&usage,
 		         "--no-seed cannot be combined with --seed, which takes the place of the cluster's seed");

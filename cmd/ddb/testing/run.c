@@ -25,7 +25,7 @@
 
 struct wish {
 	const char *port, *region, *regions, *seed;
-	struct data_seed_opts seed_opts;
+	struct seed_opts seed_opts;
 	bool isolate, replicated;
 };
 
@@ -192,7 +192,7 @@ int run_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_FLAG(0, "isolate", "give each access key and region tables of their own", &w.isolate),
 		OPT_STR(0, "seed", "DIR", "first create the tables and items of these files", &w.seed),
-		DATA_SEED_OPTS(0, w.seed_opts),
+		SEED_OPTS(0, w.seed_opts),
 		OPT_FLAG(0, "replicated", "three replicas on a disk, instead of one in memory", &w.replicated),
 		OPT_STR('p', "port", "PORT", "listen at this port of 127.0.0.1 (any free one)", &w.port),
 		OPT_STR(0, "region", "NAME", "the cluster's region (AWS_REGION, us-east-1)", &w.region),
@@ -210,7 +210,7 @@ int run_run(int argc, char **argv)
 	struct child supervisor = { 0 }, command = { 0 };
 	int first = command_parse(&usage, argc, argv), code;
 
-	data_seed_check_opts(&usage, w.seed, &w.seed_opts);
+	seed_check_opts(&usage, w.seed, &w.seed_opts);
 	signal(SIGCHLD, SIG_DFL); /* if it were ignored, the children's exit codes would be lost */
 	code = start_cluster(&w, &supervisor);
 	if (code == 0)

@@ -7,7 +7,7 @@
 #include <sys/types.h>
 #include <uv.h>
 
-#include "data/dump/data_seed.h"
+#include "data/dump/seed.h"
 #include "encrypt/core/encrypt_source.h"
 #include "handover/handover.h"
 #include "home/cluster.h"
@@ -103,7 +103,7 @@ struct up {
 	const char *credentials;  /* a file to use, or NULL */
 	bool new_cluster;         /* see up_hosts_first_life */
 	const char *seed;         /* of --seed, or NULL */
-	struct data_seed_opts seed_opts;
+	struct seed_opts seed_opts;
 	bool one_partition; /* new tables get only one partition */
 	/* what is printed first when the cluster is ready; may be NULL */
 	void (*greet)(const struct up *u, const void *arg, struct buf *out);

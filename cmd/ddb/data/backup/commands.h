@@ -5,11 +5,11 @@
 #ifndef DDB_DATA_BACKUP_COMMANDS_H
 #define DDB_DATA_BACKUP_COMMANDS_H
 
-int data_backup_run(int argc, char **argv);
-int data_bulk_run(int argc, char **argv);
-int data_export_run(int argc, char **argv);
-int data_import_run(int argc, char **argv);
-int data_recovery_run(int argc, char **argv);
-int data_restore_run(int argc, char **argv);
+int backup_run(int argc, char **argv);
+int bulk_run(int argc, char **argv);
+int export_run(int argc, char **argv);
+int import_run(int argc, char **argv);
+int backup_recovery_run(int argc, char **argv);
+int restore_run(int argc, char **argv);
 
 #endif

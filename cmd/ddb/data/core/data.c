@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "data/core/data_isolation.h"
+#include "data/core/isolation.h"
 #include "json/djson.h"
 #include "json/json_member.h"
 #include "json/pjson.h"
@@ -23,7 +23,7 @@ int data_open(struct data *d, const char *table)
 	d->w.b = &d->body;
 	item_build_init(&d->build);
 	if (code == 0 && !d->key_checked)
-		data_isolation_check(d->client, &d->where);
+		isolation_check(d->client, &d->where);
 	d->key_checked = true;
 	return code;
 }
@@ -34,7 +34,7 @@ int data_close(struct data *d, int code)
 
 	client_answer_fini(&d->answer);
 	client_close(d->client);
-	data_schema_fini(&d->schema);
+	schema_fini(&d->schema);
 	item_build_fini(&d->build);
 	buf_fini(&d->body);
 	buf_fini(&d->out);
@@ -120,7 +120,7 @@ int data_fail(const struct data *d)
 	else
 		client_fail(d->client, &d->answer);
 	if (d->table != NULL && strcmp(d->answer.type, "ResourceNotFoundException") == 0)
-		data_isolation_note(d->client, "was used");
+		isolation_note(d->client, "was used");
 	if (d->table != NULL && strcmp(d->table, "list") == 0 && strstr(d->answer.type, "NotFoundException") != NULL)
 		log_info("note: \"list\" was taken for the name of a table; ddb backup and ddb export take --list, and "
 		         "`ddb tables` lists the tables");
@@ -155,7 +155,7 @@ int data_describe(struct data *d)
 			"%s: the cluster's catalogue does not answer, so the schema is the routing map's, and may lack "
 			"the last change; without a quorum the items may lack the last acknowledged writes, too",
 			d->table);
-	if (json_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table))
+	if (json_member(buf_view(&d->answer.body), "Table", &table) && schema_read(&d->schema, table))
 		return 0;
 	log_err("DescribeTable: malformed response from the server");
 	return DDB_EXIT_UNAVAILABLE;

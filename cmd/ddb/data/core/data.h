@@ -18,7 +18,7 @@
 #define DDB_DATA_CORE_DATA_H
 
 #include "client/client.h"
-#include "data/core/data_schema.h"
+#include "data/core/schema.h"
 #include "item/item_build.h"
 #include "json/json.h"
 
@@ -33,8 +33,8 @@ struct data {
 	const char *table;
 	struct client *client;
 	struct client_answer answer;
-	struct data_schema schema; /* after data_describe */
-	struct buf body, out;      /* body: of a request; out: text for standard output, not yet written */
+	struct schema schema; /* after data_describe */
+	struct buf body, out; /* body: of a request; out: text for standard output, not yet written */
 	struct json_write w;
 	struct item_build build;
 };

@@ -5,7 +5,7 @@
 #ifndef DDB_DATA_DUMP_COMMANDS_H
 #define DDB_DATA_DUMP_COMMANDS_H
 
-int data_dump_run(int argc, char **argv);
-int data_load_run(int argc, char **argv);
+int dump_run(int argc, char **argv);
+int load_run(int argc, char **argv);
 
 #endif

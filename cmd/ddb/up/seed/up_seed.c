@@ -15,9 +15,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "data/dump/seed.h"
 #include "data/namespace.h"
 #include "home/home.h"
-#include "data/dump/data_seed.h"
 #include "up/up.h"
 
 #define PORT_FILE "run/seed.port"
@@ -170,12 +170,12 @@ static int read_note(const char *note, struct buf *tables)
 }
 
 /* A table that exists is left alone, unless an earlier seed has left it unfinished: nobody has used it since. */
-static int choose_tables(struct data_seed *s, const struct client_opts *where, const char *note)
+static int choose_tables(struct seed *s, const struct client_opts *where, const char *note)
 {
 	struct buf unfinished = { 0 }, begun = { 0 };
 	int code = read_note(note, &unfinished);
 
-	for (struct data_seed_table *t = s->table; code == 0 && t < s->table + s->n; t++) {
+	for (struct seed_table *t = s->table; code == 0 && t < s->table + s->n; t++) {
 		t->wanted = !t->exists || has_line(buf_view(&unfinished), t->name) ||
 		            has_line(buf_view(&unfinished), ALL_TABLES);
 		if (!t->wanted)
@@ -193,13 +193,13 @@ static int choose_tables(struct data_seed *s, const struct client_opts *where, c
 	return code;
 }
 
-static int seed_missing(struct data_seed *s, const struct client_opts *where, const char *note)
+static int seed_missing(struct seed *s, const struct client_opts *where, const char *note)
 {
-	int code = data_seed_compare(s);
+	int code = seed_compare(s);
 
 	if (code == 0)
 		code = choose_tables(s, where, note);
-	return code == 0 ? data_seed_apply(s) : code;
+	return code == 0 ? seed_apply(s) : code;
 }
 
 /* The tables that a reset has emptied are unfinished, and the namespace's requests wait, until they have their seed. */
@@ -217,14 +217,14 @@ static int note_reset(const struct up *u, const char *note, const struct home_se
 }
 
 /* Other tables stay as they are, also if they are missing. */
-static int seed_after_reset(struct data_seed *s, struct bytes tables)
+static int seed_after_reset(struct seed *s, struct bytes tables)
 {
 	int code;
 
-	for (struct data_seed_table *t = s->table; t < s->table + s->n; t++)
+	for (struct seed_table *t = s->table; t < s->table + s->n; t++)
 		t->wanted = tables.n == 0 || has_line(tables, t->name);
-	code = data_seed_compare(s);
-	return code == 0 ? data_seed_apply(s) : code;
+	code = seed_compare(s);
+	return code == 0 ? seed_apply(s) : code;
 }
 
 static int note_end(const struct up *u, const char *note, struct bytes ns)
@@ -240,7 +240,7 @@ int up_seed_namespace(const struct up *u, const char *url, const struct home_see
 {
 	bool done = q->ns.n > 0 && home_seed_is_done(u->home, q->ns);
 	struct client_opts where = CLIENT_OPTS_INIT;
-	struct data_seed s;
+	struct seed s;
 	char *region, *note;
 	int code;
 
@@ -254,10 +254,10 @@ int up_seed_namespace(const struct up *u, const char *url, const struct home_see
 	where.region = region = q->ns.n > 0 ? mem_fmt("%.*s", BYTES_ARG(q->region)) : NULL;
 	code = q->again ? note_reset(u, note, q) : 0;
 	if (code == 0) {
-		code = data_seed_open(&s, u->seed, &u->seed_opts, &where);
+		code = seed_open(&s, u->seed, &u->seed_opts, &where);
 		if (code == 0)
 			code = done ? seed_after_reset(&s, q->tables) : seed_missing(&s, &where, note);
-		data_seed_close(&s);
+		seed_close(&s);
 	}
 	if (code == 0)
 		code = note_end(u, note, q->ns);

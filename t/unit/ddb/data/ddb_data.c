@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb/data/dump/data_batch.h"
-#include "cmd/ddb/data/core/data_expr.h"
-#include "cmd/ddb/data/core/data_range.h"
+#include "cmd/ddb/data/dump/batch.h"
+#include "cmd/ddb/data/core/rewrite.h"
+#include "cmd/ddb/data/core/range.h"
 
 #define ROWS(a) (sizeof(a) / sizeof *(a))
 
@@ -15,13 +15,13 @@ static const char *text_of(struct buf *b)
 }
 
 /* What becomes of text: "expression | names | values". */
-static void check(enum data_expr_kind kind, const char *text, const char *want)
+static void check(enum rewrite_kind kind, const char *text, const char *want)
 {
-	struct data_expr x;
+	struct rewrite x;
 	struct buf out = { 0 };
 
-	data_expr_init(&x);
-	if (data_expr_add(&x, kind, bytes_str(text), &out)) {
+	rewrite_init(&x);
+	if (rewrite_add(&x, kind, bytes_str(text), &out)) {
 		buf_str(&out, " | ");
 		buf_bytes(&out, buf_view(&x.names));
 		buf_str(&out, " | ");
@@ -32,7 +32,7 @@ static void check(enum data_expr_kind kind, const char *text, const char *want)
 	}
 	CHECK_STR(text_of(&out), want);
 	buf_fini(&out);
-	data_expr_fini(&x);
+	rewrite_fini(&x);
 }
 
 TEST(conditions)
@@ -89,7 +89,7 @@ TEST(conditions)
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++)
-		check(DATA_EXPR_CONDITION, rows[i][0], rows[i][1]);
+		check(REWRITE_CONDITION, rows[i][0], rows[i][1]);
 }
 
 TEST(updates)
@@ -111,7 +111,7 @@ TEST(updates)
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++)
-		check(DATA_EXPR_UPDATE, rows[i][0], rows[i][1]);
+		check(REWRITE_UPDATE, rows[i][0], rows[i][1]);
 }
 
 TEST(paths)
@@ -123,16 +123,16 @@ TEST(paths)
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++)
-		check(DATA_EXPR_PATHS, rows[i][0], rows[i][1]);
+		check(REWRITE_PATHS, rows[i][0], rows[i][1]);
 }
 
 static void check_assign(const char *text, bool typed, const char *want)
 {
-	struct data_expr x;
+	struct rewrite x;
 	struct buf out = { 0 };
 
-	data_expr_init(&x);
-	if (data_expr_assign(&x, bytes_str(text), typed, &out)) {
+	rewrite_init(&x);
+	if (rewrite_assign(&x, bytes_str(text), typed, &out)) {
 		buf_str(&out, " | ");
 		buf_bytes(&out, buf_view(&x.names));
 		buf_str(&out, " | ");
@@ -143,7 +143,7 @@ static void check_assign(const char *text, bool typed, const char *want)
 	}
 	CHECK_STR(text_of(&out), want);
 	buf_fini(&out);
-	data_expr_fini(&x);
+	rewrite_fini(&x);
 }
 
 TEST(assignments)
@@ -168,20 +168,20 @@ TEST(assignments)
 TEST(from_the_user)
 {
 	static const char *const bad[] = { "a=1", ":=1", ":a", ":_a=1", ":a b=1", ":a-b=1", ":a=[1" };
-	struct data_expr x;
+	struct rewrite x;
 
-	data_expr_init(&x);
-	CHECK(data_expr_user_value(&x, BYTES_LIT(":a=1"), false));
-	CHECK(data_expr_user_value(&x, BYTES_LIT(":b_2=x y"), false));
-	CHECK(data_expr_user_value(&x, BYTES_LIT(":c={\"B\":\"AA==\"}"), true));
-	CHECK(data_expr_user_name(&x, BYTES_LIT("#n=odd name")));
+	rewrite_init(&x);
+	CHECK(rewrite_user_value(&x, BYTES_LIT(":a=1"), false));
+	CHECK(rewrite_user_value(&x, BYTES_LIT(":b_2=x y"), false));
+	CHECK(rewrite_user_value(&x, BYTES_LIT(":c={\"B\":\"AA==\"}"), true));
+	CHECK(rewrite_user_name(&x, BYTES_LIT("#n=odd name")));
 	for (size_t i = 0; i < ROWS(bad); i++)
-		CHECK(!data_expr_user_value(&x, bytes_str(bad[i]), false) && x.message[0] != '\0');
-	CHECK(!data_expr_user_name(&x, BYTES_LIT("#n=")));
-	CHECK(!data_expr_user_name(&x, BYTES_LIT(":n=a")));
+		CHECK(!rewrite_user_value(&x, bytes_str(bad[i]), false) && x.message[0] != '\0');
+	CHECK(!rewrite_user_name(&x, BYTES_LIT("#n=")));
+	CHECK(!rewrite_user_name(&x, BYTES_LIT(":n=a")));
 	CHECK_STR(text_of(&x.values), "\":a\":{\"N\":\"1\"},\":b_2\":{\"S\":\"x y\"},\":c\":{\"B\":\"AA==\"}");
 	CHECK_STR(text_of(&x.names), "\"#n\":\"odd name\"");
-	data_expr_fini(&x);
+	rewrite_fini(&x);
 }
 
 /* Any bytes at all: no crash, and what comes out is UTF-8 with aliases that are defined. */
@@ -192,7 +192,7 @@ TEST(any_text)
 
 	for (int i = 0; i < 20000; i++) {
 		char text[24];
-		struct data_expr x;
+		struct rewrite x;
 		struct buf out = { 0 };
 		size_t n = 0;
 
@@ -200,11 +200,11 @@ TEST(any_text)
 			seed = seed * 1103515245 + 12345;
 			text[n++] = alphabet[(seed >> 16) % (sizeof alphabet - 1)];
 		}
-		data_expr_init(&x);
-		data_expr_add(&x, (enum data_expr_kind)(i % 3), (struct bytes){ (uint8_t *)text, n }, &out);
+		rewrite_init(&x);
+		rewrite_add(&x, (enum rewrite_kind)(i % 3), (struct bytes){ (uint8_t *)text, n }, &out);
 		CHECK(x.message[0] != '\0' || (bytes_utf8(buf_view(&x.names)) && bytes_utf8(buf_view(&x.values))));
 		buf_fini(&out);
-		data_expr_fini(&x);
+		rewrite_fini(&x);
 	}
 }
 
@@ -213,10 +213,10 @@ TEST(any_text)
 static void check_range(const char *want, size_t n, char *a, char *b, char *c, char *d)
 {
 	char *operands[] = { a, b, c, d };
-	struct data_range r;
+	struct range r;
 	struct buf out = { 0 };
 
-	if (!data_range_read(&r, operands, n))
+	if (!range_read(&r, operands, n))
 		buf_str(&out, "!");
 	else if (r.op == NULL)
 		buf_str(&out, "any");
@@ -224,7 +224,7 @@ static void check_range(const char *want, size_t n, char *a, char *b, char *c, c
 		buf_fmt(&out, "%s|%s|%s", r.op, r.value[0], r.value[1] != NULL ? r.value[1] : "");
 	CHECK_STR(text_of(&out), want);
 	buf_fini(&out);
-	data_range_free(&r);
+	range_free(&r);
 }
 
 TEST(ranges)
@@ -256,104 +256,104 @@ TEST(ranges)
 
 /* --- batches */
 
-static void fill(struct data_batch *b, size_t n)
+static void fill(struct batch *b, size_t n)
 {
-	data_batch_clear(b);
+	batch_clear(b);
 	for (size_t i = 0; i < n; i++)
-		CHECK(data_batch_add(b, i + 1, i, BYTES_LIT("line"), BYTES_LIT("{\"pk\":{\"S\":\"x\"}}")));
+		CHECK(batch_add(b, i + 1, i, BYTES_LIT("line"), BYTES_LIT("{\"pk\":{\"S\":\"x\"}}")));
 }
 
 TEST(batch_fills_to_25)
 {
-	struct data_batch b = { .n = 0 };
+	struct batch b = { .n = 0 };
 
 	fill(&b, 25);
-	CHECK(data_batch_has(&b, 24) && !data_batch_has(&b, 25));
-	CHECK(!data_batch_add(&b, 26, 25, BYTES_LIT("line"), BYTES_LIT("{}")));
+	CHECK(batch_has(&b, 24) && !batch_has(&b, 25));
+	CHECK(!batch_add(&b, 26, 25, BYTES_LIT("line"), BYTES_LIT("{}")));
 	CHECK_INT(b.n, 25);
-	data_batch_fini(&b);
+	batch_fini(&b);
 }
 
 TEST(batch_deletes_items_too)
 {
-	struct data_batch b = { .n = 0 };
+	struct batch b = { .n = 0 };
 	struct buf body = { 0 };
 	struct json_write w = { .b = &body };
 
 	fill(&b, 1);
-	CHECK(data_batch_delete(&b, 2, 2, BYTES_LIT("line"), BYTES_LIT("{\"pk\":{\"S\":\"y\"}}")));
-	data_batch_write(&b, &w, "t");
+	CHECK(batch_delete(&b, 2, 2, BYTES_LIT("line"), BYTES_LIT("{\"pk\":{\"S\":\"y\"}}")));
+	batch_write(&b, &w, "t");
 	CHECK_STR(text_of(&body), "\"RequestItems\":{\"t\":[{\"PutRequest\":{\"Item\":{\"pk\":{\"S\":\"x\"}}}},"
 	                          "{\"DeleteRequest\":{\"Key\":{\"pk\":{\"S\":\"y\"}}}}]}");
 	buf_fini(&body);
-	data_batch_fini(&b);
+	batch_fini(&b);
 }
 
 TEST(batch_repeats_what_was_left)
 {
-	struct data_batch b = { .n = 0 };
+	struct batch b = { .n = 0 };
 	struct buf body = { 0 };
 	struct json_write w = { .b = &body };
 	size_t written;
 
 	fill(&b, 3);
-	data_batch_write(&b, &w, "t");
+	batch_write(&b, &w, "t");
 	CHECK(memmem(body.p, body.n, "{\"t\":[{\"PutRequest\":{\"Item\":{\"pk\"", 33) != NULL);
-	CHECK_INT(data_batch_answered(&b, BYTES_LIT("{\"UnprocessedItems\":{\"t\":[{\"a\":[1]},{\"b\":2}]}}"), &written), DATA_BATCH_PAUSE);
+	CHECK_INT(batch_answered(&b, BYTES_LIT("{\"UnprocessedItems\":{\"t\":[{\"a\":[1]},{\"b\":2}]}}"), &written), BATCH_PAUSE);
 	CHECK_INT(written, 1);
 	CHECK_INT(b.tries, 1);
 	buf_clear(&body);
 	w.comma = false;
-	data_batch_write(&b, &w, "t");
+	batch_write(&b, &w, "t");
 	CHECK_STR(text_of(&body), "\"RequestItems\":{\"t\":[{\"a\":[1]},{\"b\":2}]}");
 	/* No progress: longer pauses. */
-	CHECK_INT(data_batch_answered(&b, BYTES_LIT("{\"UnprocessedItems\":{\"t\":[{\"a\":[1]},{\"b\":2}]}}"), &written), DATA_BATCH_PAUSE);
+	CHECK_INT(batch_answered(&b, BYTES_LIT("{\"UnprocessedItems\":{\"t\":[{\"a\":[1]},{\"b\":2}]}}"), &written), BATCH_PAUSE);
 	CHECK_INT(written, 0);
 	CHECK_INT(b.tries, 2);
-	CHECK_INT(data_batch_pause_ms(&b), 200);
-	CHECK_INT(data_batch_throttled(&b), DATA_BATCH_PAUSE);
-	CHECK_INT(data_batch_pause_ms(&b), 400);
+	CHECK_INT(batch_pause_ms(&b), 200);
+	CHECK_INT(batch_throttled(&b), BATCH_PAUSE);
+	CHECK_INT(batch_pause_ms(&b), 400);
 	b.tries = 60;
-	CHECK_INT(data_batch_pause_ms(&b), DATA_BATCH_PAUSE_MS_MAX);
-	CHECK_INT(data_batch_answered(&b, BYTES_LIT("{\"UnprocessedItems\":{}}"), &written), DATA_BATCH_DONE);
+	CHECK_INT(batch_pause_ms(&b), BATCH_PAUSE_MS_MAX);
+	CHECK_INT(batch_answered(&b, BYTES_LIT("{\"UnprocessedItems\":{}}"), &written), BATCH_DONE);
 	CHECK_INT(written, 2);
 	buf_fini(&body);
-	data_batch_fini(&b);
+	batch_fini(&b);
 }
 
 TEST(batch_finds_the_bad_line)
 {
-	struct data_batch b = { .n = 0 };
-	const struct data_batch_line *bad;
+	struct batch b = { .n = 0 };
+	const struct batch_line *bad;
 	size_t written;
 
 	fill(&b, 3);
-	CHECK_INT(data_batch_refused(&b, &bad), DATA_BATCH_NEXT);
+	CHECK_INT(batch_refused(&b, &bad), BATCH_NEXT);
 	CHECK(bad == NULL);
-	CHECK_INT(data_batch_answered(&b, BYTES_LIT("{}"), &written), DATA_BATCH_NEXT);
+	CHECK_INT(batch_answered(&b, BYTES_LIT("{}"), &written), BATCH_NEXT);
 	CHECK_INT(written, 1);
-	CHECK_INT(data_batch_refused(&b, &bad), DATA_BATCH_NEXT);
+	CHECK_INT(batch_refused(&b, &bad), BATCH_NEXT);
 	CHECK_INT(bad->number, 2);
-	CHECK(bytes_is(data_batch_text(&b, bad), "line"));
-	CHECK_INT(data_batch_answered(&b, BYTES_LIT("{}"), &written), DATA_BATCH_DONE);
+	CHECK(bytes_is(batch_text(&b, bad), "line"));
+	CHECK_INT(batch_answered(&b, BYTES_LIT("{}"), &written), BATCH_DONE);
 	fill(&b, 1);
-	CHECK_INT(data_batch_refused(&b, &bad), DATA_BATCH_DONE);
+	CHECK_INT(batch_refused(&b, &bad), BATCH_DONE);
 	CHECK_INT(bad->number, 1);
-	data_batch_fini(&b);
+	batch_fini(&b);
 }
 
 TEST(batch_refuses_nonsense)
 {
 	static const char *const answers[] = { "", "<html>", "{\"UnprocessedItems\":[]}", "{\"UnprocessedItems\":{\"t\":1}}",
 		"{\"UnprocessedItems\":{\"t\":[{},{},{}]}}" };
-	struct data_batch b = { .n = 0 };
+	struct batch b = { .n = 0 };
 	size_t written;
 
 	for (size_t i = 0; i < ROWS(answers); i++) {
 		fill(&b, 2);
-		CHECK_INT(data_batch_answered(&b, bytes_str(answers[i]), &written), DATA_BATCH_NONSENSE);
+		CHECK_INT(batch_answered(&b, bytes_str(answers[i]), &written), BATCH_NONSENSE);
 	}
-	data_batch_fini(&b);
+	batch_fini(&b);
 }
 
 CHECK_MAIN(X(conditions) X(updates) X(paths) X(assignments) X(from_the_user) X(any_text) X(ranges) X(batch_fills_to_25) X(batch_deletes_items_too)

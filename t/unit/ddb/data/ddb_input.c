@@ -6,7 +6,7 @@
 #include <zlib.h>
 
 #include "check.h"
-#include "cmd/ddb/data/core/data_input.h"
+#include "cmd/ddb/data/core/reader.h"
 #include "json/djson.h"
 #include "json/pjson.h"
 
@@ -17,13 +17,13 @@ static const char table[] = "{\"TableName\":\"t\",\"KeySchema\":[{\"AttributeNam
                             "{\"AttributeName\":\"year\",\"AttributeType\":\"N\"}]}";
 
 /* What is read of text: plain items, and "!LINE MESSAGE" for what is refused, each with a newline. */
-static const char *read_all(struct bytes text, const struct data_input_opts *opts, bool types, struct buf *out)
+static const char *read_all(struct bytes text, const struct reader_opts *opts, bool types, struct buf *out)
 {
 	int fd = memfd_create("input", MFD_CLOEXEC);
 	struct json_write w = { .b = out };
-	struct data_schema schema = { 0 };
-	enum data_input_result r;
-	struct data_input in;
+	struct schema schema = { 0 };
+	enum reader_result r;
+	struct reader in;
 	struct item_build b;
 	char path[64];
 
@@ -31,13 +31,13 @@ static const char *read_all(struct bytes text, const struct data_input_opts *opt
 	buf_clear(out);
 	CHECK(write(fd, text.p, text.n) == (ssize_t)text.n && lseek(fd, 0, SEEK_SET) == 0);
 	snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-	CHECK(data_schema_read(&schema, bytes_str(table)));
-	CHECK(data_input_open(&in, path, opts) == 0);
-	if (data_input_begin(&in, &schema, "t", false) != 0)
+	CHECK(schema_read(&schema, bytes_str(table)));
+	CHECK(reader_open(&in, path, opts) == 0);
+	if (reader_begin(&in, &schema, "t", false) != 0)
 		buf_str(out, "no");
 	else
-		while ((r = data_input_next(&in, &b)) == DATA_INPUT_ITEM || r == DATA_INPUT_REFUSED) {
-			if (r == DATA_INPUT_REFUSED)
+		while ((r = reader_next(&in, &b)) == READER_ITEM || r == READER_REFUSED) {
+			if (r == READER_REFUSED)
 				buf_fmt(out, "!%d %s", (int)in.where, in.message);
 			else if (types)
 				djson_write_item(&w, item_build_view(&b));
@@ -47,8 +47,8 @@ static const char *read_all(struct bytes text, const struct data_input_opts *opt
 			buf_str(out, "\n");
 		}
 	buf_u8(out, 0);
-	data_input_close(&in);
-	data_schema_fini(&schema);
+	reader_close(&in);
+	schema_fini(&schema);
 	item_build_fini(&b);
 	close(fd);
 	return (const char *)out->p;
@@ -58,7 +58,7 @@ struct row {
 	const char *text, *want;
 };
 
-static void check_rows(const struct row *rows, size_t n, const struct data_input_opts *opts, bool types)
+static void check_rows(const struct row *rows, size_t n, const struct reader_opts *opts, bool types)
 {
 	struct buf out = { 0 };
 
@@ -230,8 +230,8 @@ TEST(the_other_numbers_tell_what_a_point_is)
 	buf_fini(&out);
 
 	check_rows(rows, ROWS(rows), NULL, false);
-	check_rows(point, 1, &(struct data_input_opts){ .decimal_point = true }, false);
-	check_rows(comma, 1, &(struct data_input_opts){ .decimal_comma = true }, false);
+	check_rows(point, 1, &(struct reader_opts){ .decimal_point = true }, false);
+	check_rows(comma, 1, &(struct reader_opts){ .decimal_comma = true }, false);
 }
 
 TEST(headers_of_other_programs)
@@ -310,12 +310,12 @@ TEST(options_decide)
 	static const struct row cut[] = { { "id,a,b\n1,x\n", "{\"a\":\"x\",\"id\":\"1\"}\n" } };
 	static const struct row cp1252[] = { { "id,a\n1,Zo\xeb\n", "{\"a\":\"Zo\xc3\xab\",\"id\":\"1\"}\n" } };
 
-	check_rows(comma, 1, &(struct data_input_opts){ .decimal_comma = true }, false);
-	check_rows(tsv, 1, &(struct data_input_opts){ .format = DATA_INPUT_TSV }, false);
-	check_rows(csv, 1, &(struct data_input_opts){ .format = DATA_INPUT_CSV }, false);
-	check_rows(hash, 1, &(struct data_input_opts){ .separator = "#" }, false);
-	check_rows(cut, 1, &(struct data_input_opts){ .short_rows = true }, false);
-	check_rows(cp1252, 1, &(struct data_input_opts){ .encoding = "cp1252" }, false);
+	check_rows(comma, 1, &(struct reader_opts){ .decimal_comma = true }, false);
+	check_rows(tsv, 1, &(struct reader_opts){ .format = READER_TSV }, false);
+	check_rows(csv, 1, &(struct reader_opts){ .format = READER_CSV }, false);
+	check_rows(hash, 1, &(struct reader_opts){ .separator = "#" }, false);
+	check_rows(cut, 1, &(struct reader_opts){ .short_rows = true }, false);
+	check_rows(cp1252, 1, &(struct reader_opts){ .encoding = "cp1252" }, false);
 }
 
 static void add_member(struct buf *out, struct bytes text)

@@ -1,0 +1,63 @@
+/*
+ * columns: reads the header of a CSV or TSV file, and makes items of its rows.
+ *
+ * The first row that names the table's key is the header.  A column that is a key of the table or of an index has that
+ * key's type; its name may differ in upper and lower case.  "score:N" names a type; all other columns are strings.
+ * In a file from the DynamoDB console, whose key is written "id (S)", types are in parentheses.
+ * An empty cell is no attribute.  Nor are whole numbers in a first column without a name: pandas and R number their
+ * rows there.  Nor is NA, R's missing value, in place of a number or a boolean.
+ * Does not: read rows, log.
+ */
+#ifndef DDB_DATA_CORE_COLUMNS_H
+#define DDB_DATA_CORE_COLUMNS_H
+
+#include "data/core/schema.h"
+#include "input/input_csv.h"
+#include "input/input_decimal.h"
+#include "item/item_build.h"
+
+#define COLUMNS_MESSAGE_MAX 400
+#define COLUMNS_ALL SIZE_MAX /* in place of a cell: the row as a whole */
+
+struct column {
+	struct bytes name;       /* owned; empty: an unnamed column, whose cells must be empty */
+	uint8_t tag;             /* enum item_tag; ITEM_TRUE is BOOL */
+	bool key, partition_key; /* of the table, unless its type is written into the header */
+};
+
+struct columns {
+	struct column *column;
+	size_t n;
+	enum input_decimal decimal; /* POINT or COMMA; EITHER: as POINT, but 1.200 is refused */
+	bool grouped;               /* allow thousands separators with a decimal point too */
+	bool console;               /* the header is the console's, and so are lists, maps and sets */
+	bool missing;               /* cells with NA were left out */
+	bool numbered;              /* row numbers were left out */
+	bool short_rows;            /* rows may have fewer cells than the header */
+	bool wary;                  /* refuse keys that a spreadsheet or a program has probably altered */
+	bool formulas;              /* drop the apostrophe that keeps a spreadsheet from seeing a formula */
+	struct item_build part;     /* a list or a map */
+	struct buf text;            /* the JSON of a cell, rewritten */
+	struct json_read json;
+	char message[COLUMNS_MESSAGE_MAX];
+};
+
+enum columns_result {
+	COLUMNS_OK,
+	COLUMNS_NONE, /* the row does not name the key */
+	COLUMNS_BAD,  /* see message */
+};
+
+void columns_init(struct columns *c);
+void columns_fini(struct columns *c);
+
+/* Does row name all attributes of the table's key, and no column twice?  If so it is the header from now on. */
+enum columns_result columns_header(struct columns *c, const struct input_csv_row *row, const struct schema *schema);
+
+/* The union of input_decimal_of over the cells of row that are in number columns. */
+unsigned columns_decimals(const struct columns *c, const struct input_csv_row *row);
+
+/* Build the row's item, valid for PutItem, in b.  False with a message; *cell is then the offending cell. */
+bool columns_item(struct columns *c, const struct input_csv_row *row, struct item_build *b, size_t *cell);
+
+#endif

@@ -1,0 +1,222 @@
+#include "data/core/page.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/core/pool.h"
+#include "data/core/progress.h"
+#include "json/djson.h"
+
+#define LIMIT_MAX ((uint64_t)1 << 30) /* DynamoDB's Limit is an int */
+
+struct segment {
+	struct buf from; /* ExclusiveStartKey; empty at first */
+	bool done;
+};
+
+struct run {
+	struct data *d;
+	const struct page_job *job;
+	struct pool *pool;
+	struct segment *segments;
+	uint64_t shown, counted, columned; /* numbers of items; columned: those whose attributes became columns */
+	struct progress progress;
+};
+
+static uint64_t items_left(const struct run *r)
+{
+	return r->job->limit == 0 ? UINT64_MAX : r->job->limit - r->shown;
+}
+
+static int request_page(struct run *r, unsigned i)
+{
+	struct json_write *w = &r->d->w;
+	struct segment *s = &r->segments[i];
+	uint64_t most = items_left(r);
+
+	data_begin(r->d);
+	if (r->job->fixed.n > 0)
+		json_write_raw(w, r->job->fixed);
+	if (r->job->segments > 1) {
+		json_put_u64(w, "Segment", i);
+		json_put_u64(w, "TotalSegments", r->job->segments);
+	}
+	if (r->job->limit > 0 && !r->job->filtered)
+		json_put_u64(w, "Limit", most < LIMIT_MAX ? most : LIMIT_MAX);
+	if (s->from.n > 0)
+		json_put_raw(w, "ExclusiveStartKey", buf_view(&s->from));
+	json_write_object_end(w);
+	return pool_submit(r->pool, i, r->job->op, buf_view(&r->d->body)) == 0 ? 0 : DDB_EXIT_UNAVAILABLE;
+}
+
+static void show_item(struct run *r, struct bytes item)
+{
+	if (items_left(r) == 0)
+		return;
+	if (r->job->rows != NULL)
+		rows_put(r->job->rows, item, &r->d->out);
+	else
+		data_put_item(r->d, &r->d->out, item);
+	r->shown++;
+}
+
+static void add_columns(struct run *r, struct bytes item)
+{
+	rows_columns_of(r->job->rows, item);
+	r->columned++;
+}
+
+/* j->token is the array of items. */
+static bool each_item(struct run *r, struct json_read *j, void (*take)(struct run *r, struct bytes item))
+{
+	struct json_read item;
+	struct djson_error e;
+	struct bytes raw;
+	bool ok = j->token == JSON_ARRAY;
+
+	json_read_init(&item, BYTES_LIT(""), DATA_DEPTH_MAX);
+	while (ok && json_read_next(j) == JSON_OBJECT) {
+		ok = json_read_raw(j, &raw);
+		json_read_reset(&item, raw);
+		json_read_next(&item);
+		ok = ok && djson_stored(&item, &r->d->build, &e) == DJSON_OK;
+		if (ok)
+			take(r, item_build_view(&r->d->build));
+	}
+	json_read_fini(&item);
+	return ok && j->token == JSON_ARRAY_END;
+}
+
+static bool each_item_of(struct run *r, struct bytes array, void (*take)(struct run *r, struct bytes item))
+{
+	struct json_read j;
+	bool ok;
+
+	json_read_init(&j, array, DATA_DEPTH_MAX);
+	json_read_next(&j);
+	ok = each_item(r, &j, take);
+	json_read_fini(&j);
+	return ok;
+}
+
+/* The page that names the columns is read twice, the others once. */
+static bool show_items(struct run *r, struct json_read *j)
+{
+	struct rows *rows = r->job->rows;
+	struct bytes array;
+
+	if (rows == NULL || rows->fixed)
+		return each_item(r, j, show_item);
+	if (!json_read_raw(j, &array) || (r->job->more_columns && !each_item_of(r, array, add_columns)))
+		return false;
+	if (r->job->more_columns && r->columned == 0)
+		return true;
+	rows_head(rows, &r->d->out);
+	return each_item_of(r, array, show_item);
+}
+
+static bool read_page(struct run *r, struct segment *s, struct bytes answer)
+{
+	struct json_read j;
+	bool ok;
+
+	json_read_init(&j, answer, DATA_DEPTH_MAX);
+	buf_clear(&s->from);
+	ok = json_read_next(&j) == JSON_OBJECT;
+	while (ok && json_read_next(&j) == JSON_KEY) {
+		bool items = bytes_is(j.str, "Items"), count = bytes_is(j.str, "Count");
+		bool last = bytes_is(j.str, "LastEvaluatedKey");
+		struct bytes raw;
+		uint64_t n;
+
+		json_read_next(&j);
+		if (items && !r->job->count) {
+			ok = show_items(r, &j);
+		} else if (count) {
+			bytes_u64(j.token == JSON_NUMBER ? j.str : BYTES_NONE, UINT64_MAX, &n);
+			ok = json_read_skip(&j);
+			r->counted += n;
+		} else if (last && j.token == JSON_OBJECT) {
+			ok = json_read_raw(&j, &raw);
+			buf_bytes(&s->from, raw);
+		} else {
+			ok = json_read_skip(&j);
+		}
+	}
+	ok = ok && json_read_next(&j) == JSON_END;
+	json_read_fini(&j);
+	s->done = s->from.n == 0;
+	return ok;
+}
+
+static bool is_enough(const struct run *r)
+{
+	if (r->job->limit == 0)
+		return false;
+	return r->job->count ? r->counted >= r->job->limit : r->shown >= r->job->limit;
+}
+
+static int write_out(struct data *d, const struct page_job *job)
+{
+	return job->to != NULL ? outfile_write(job->to, &d->out) : data_flush(d);
+}
+
+static int read_all_pages(struct run *r)
+{
+	struct data *d = r->d;
+	unsigned open = r->job->segments;
+	int code = 0;
+
+	for (unsigned i = 0; i < r->job->segments && code == 0; i++)
+		code = request_page(r, i);
+	while (code == 0 && open > 0 && !is_enough(r)) {
+		int i = pool_wait(r->pool, UINT64_MAX, &d->answer);
+
+		if (i == -1)
+			continue;
+		if (i < 0)
+			return DDB_EXIT_UNAVAILABLE;
+		if (d->answer.status != 200)
+			return data_fail(d);
+		if (!read_page(r, &r->segments[i], buf_view(&d->answer.body))) {
+			log_err("%s: malformed response from the server", r->job->op);
+			return DDB_EXIT_UNAVAILABLE;
+		}
+		code = write_out(d, r->job);
+		progress_show(&r->progress, r->shown);
+		open -= r->segments[i].done;
+		if (code == 0 && !r->segments[i].done && !is_enough(r))
+			code = request_page(r, (unsigned)i);
+	}
+	return code;
+}
+
+int page_run(struct data *d, const struct page_job *job)
+{
+	struct run r = { .d = d, .job = job, .progress = progress_start(job->progress, job->what) };
+	int code = DDB_EXIT_IO;
+
+	r.segments = mem_new(job->segments * sizeof *r.segments);
+	r.pool = pool_new(d->client, &d->where, job->segments);
+	if (r.pool != NULL)
+		code = read_all_pages(&r);
+	progress_end(&r.progress);
+	if (job->total != NULL)
+		*job->total += r.shown;
+	if (code == 0 && job->count)
+		buf_fmt(&d->out, "%" PRIu64 "\n", job->limit > 0 && r.counted > job->limit ? job->limit : r.counted);
+	if (code == 0 && job->rows != NULL && !job->rows->fixed)
+		rows_head(job->rows, &d->out);
+	if (code == 0)
+		code = write_out(d, job);
+	if (code == 0 && job->rows != NULL)
+		code = rows_check(job->rows, "with --select");
+	pool_free(r.pool);
+	for (unsigned i = 0; i < job->segments; i++)
+		buf_fini(&r.segments[i].from);
+	free(r.segments);
+	return code;
+}

@@ -1,0 +1,526 @@
+#include "data/dump/loader.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/wait.h"
+#include "data/core/dir.h"
+#include "data/dump/change.h"
+#include "data/dump/node_buffer.h"
+#include "data/table/create.h"
+#include "data/table/replica.h"
+#include "data/table/scaling.h"
+#include "json/djson.h"
+
+#define LOGGED_MAX 20       /* how many refused lines are reported one by one */
+#define IDLE_MS 100         /* send a partial batch after this long without input */
+#define STOP_MS_MAX 2000    /* how long to wait for answers after a signal */
+#define CHANGES_MS_MAX 5000 /* after a signal, how long to keep reading changes */
+#define CHANGES_POLL_MS 500 /* how often to check for a signal while no changes come */
+
+/* --- lines that are refused */
+
+static int write_reject(struct loader *l, struct bytes text)
+{
+	if (l->rejects == NULL || text.n == 0)
+		return 0;
+	buf_clear(&l->line);
+	if (!l->rejects_begun)
+		buf_bytes(&l->line, l->in.header);
+	l->rejects_begun = true;
+	buf_bytes(&l->line, text);
+	buf_str(&l->line, "\n");
+	return data_write(l->rejects_fd, l->rejects, &l->line);
+}
+
+static int refuse_line(struct loader *l, uint64_t number, struct bytes text, const char *why)
+{
+	l->refused++;
+	l->misfits |= strstr(why, " IndexName: ") != NULL;
+	if (l->refused <= LOGGED_MAX)
+		log_err("%s: %s: line %" PRIu64 ": %s", l->d.table, l->in.name, number, why);
+	if (l->refused == LOGGED_MAX)
+		log_err("further refused lines are only counted");
+	return write_reject(l, text);
+}
+
+int loader_open_rejects(struct loader *l)
+{
+	l->rejects_fd = -1;
+	if (l->rejects == NULL)
+		return 0;
+	l->rejects_fd = strcmp(l->rejects, "-") == 0 ? STDOUT_FILENO
+	                                             : open(l->rejects, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+	if (l->rejects_fd >= 0)
+		return 0;
+	log_err("%s: %m", l->rejects);
+	return DDB_EXIT_IO;
+}
+
+/* --- sending */
+
+/* The earliest time at which --rate allows this many items to have been sent. */
+static uint64_t due_ms(const struct loader *l, uint64_t items)
+{
+	return l->rate == 0 ? 0 : l->start_ms + items * 1000 / l->rate;
+}
+
+static int send_lane(struct loader *l, unsigned i)
+{
+	struct loader_lane *lane = &l->lanes[i];
+
+	data_begin(&l->d);
+	batch_write(&lane->batch, &l->d.w, l->d.table);
+	json_write_object_end(&l->d.w);
+	lane->sent = true;
+	return pool_submit(l->pool, i, "BatchWriteItem", buf_view(&l->d.body)) == 0 ? 0 : DDB_EXIT_UNAVAILABLE;
+}
+
+/* Has this lane had work for longer than --patience, while no lane wrote anything? */
+static bool is_stuck(const struct loader *l, const struct loader_lane *lane, uint64_t now)
+{
+	uint64_t since = l->progress_ms > lane->begun_ms ? l->progress_ms : lane->begun_ms;
+
+	return now > since + l->patience_ms;
+}
+
+/* When giving up, add the lines that may not be written to the rejects, for a later retry. */
+static void reject_unwritten(struct loader *l, const struct batch *b)
+{
+	for (size_t i = b->at; i < b->n; i++)
+		write_reject(l, batch_text(b, &b->lines[i]));
+}
+
+static int on_answer(struct loader *l, unsigned i)
+{
+	struct loader_lane *lane = &l->lanes[i];
+	struct client_answer *a = &l->d.answer;
+	const struct batch_line *bad = NULL;
+	enum batch_result r;
+	uint64_t now = clock_ms();
+	size_t written = 0;
+	int code = 0;
+
+	lane->sent = false;
+	if (a->status == 200) {
+		r = batch_answered(&lane->batch, buf_view(&a->body), &written);
+	} else if (client_throttled(a)) {
+		r = batch_throttled(&lane->batch);
+	} else if (batch_blames_item(a)) {
+		r = batch_refused(&lane->batch, &bad);
+		if (bad != NULL)
+			code = refuse_line(l, bad->number, batch_text(&lane->batch, bad), a->message);
+	} else {
+		return data_fail(&l->d);
+	}
+	if (r == BATCH_NONSENSE) {
+		log_err("BatchWriteItem: malformed response from the server");
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	l->written += written;
+	if (written > 0 || bad != NULL)
+		l->progress_ms = now;
+	if (r == BATCH_PAUSE && is_stuck(l, lane, now)) {
+		log_err("nothing written for %g s", (double)l->patience_ms / 1000);
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	lane->active = r != BATCH_DONE;
+	lane->ready_ms = now + (r == BATCH_PAUSE ? wait_jitter(batch_pause_ms(&lane->batch)) : 0);
+	return code;
+}
+
+/*
+ * Is it time to stop?  The signal that ends this command also ends the `ddb tail` that feeds it.  Tail will not print
+ * its records again, so changes are read until their input ends.
+ */
+static bool should_stop(struct loader *l)
+{
+	if (!signals_asked(&l->stop))
+		return false;
+	if (l->stop_ms == 0)
+		l->stop_ms = clock_ms();
+	return !l->changes || clock_ms() > l->stop_ms + CHANGES_MS_MAX;
+}
+
+/* Send what is due, then wait for one answer or until more is due. */
+static int step(struct loader *l)
+{
+	uint64_t now = clock_ms(), wake = now + 1000;
+	int i, code = should_stop(l) ? DDB_EXIT_INCOMPLETE : 0;
+
+	for (unsigned k = 0; code == 0 && k < l->parallel; k++) {
+		struct loader_lane *lane = &l->lanes[k];
+
+		if (!lane->active || lane->sent)
+			continue;
+		if (lane->ready_ms <= now)
+			code = send_lane(l, k);
+		else if (lane->ready_ms < wake)
+			wake = lane->ready_ms;
+	}
+	if (code != 0)
+		return code;
+	progress_show(&l->progress, l->written);
+	i = pool_wait(l->pool, wake - now, &l->d.answer);
+	if (i >= 0)
+		return on_answer(l, (unsigned)i);
+	if (i == -2)
+		return DDB_EXIT_UNAVAILABLE;
+	return 0;
+}
+
+/* Hand the next batch to an idle lane; waits for one. */
+static int dispatch(struct loader *l)
+{
+	int code;
+
+	if (l->next.n == 0)
+		return 0;
+	for (;;) {
+		for (unsigned k = 0; k < l->parallel; k++) {
+			struct loader_lane *lane = &l->lanes[k];
+			struct batch empty = lane->batch;
+
+			if (lane->active)
+				continue;
+			lane->batch = l->next;
+			l->next = empty;
+			batch_clear(&l->next);
+			lane->active = true;
+			lane->sent = false;
+			lane->ready_ms = due_ms(l, l->begun);
+			lane->begun_ms = lane->ready_ms > clock_ms() ? lane->ready_ms : clock_ms();
+			l->begun += lane->batch.n;
+			return lane->ready_ms <= clock_ms() ? send_lane(l, k) : 0;
+		}
+		code = step(l);
+		if (code != 0)
+			return code;
+	}
+}
+
+/* --- reading */
+
+static bool is_in_flight(const struct loader *l, uint64_t hash)
+{
+	for (unsigned k = 0; k < l->parallel; k++)
+		if (l->lanes[k].active && batch_has(&l->lanes[k].batch, hash))
+			return true;
+	return false;
+}
+
+static const char *key_problem(enum key_result r)
+{
+	switch (r) {
+	case KEY_MISSING:
+		return "no key attribute";
+	case KEY_WRONG_TYPE:
+		return "a key attribute of another type: its";
+	case KEY_EMPTY:
+		return "an empty key attribute:";
+	default:
+		return "a key attribute that is too large:";
+	}
+}
+
+/* gone: delete the item; d.build has only its key. */
+static int add_item(struct loader *l, struct bytes text, bool gone)
+{
+	bool (*add)(struct batch *b, uint64_t number, uint64_t key_hash, struct bytes line,
+	            struct bytes json) = gone ? batch_delete : batch_add;
+	struct json_write w = { .b = &l->json };
+	struct bytes item = item_build_view(&l->d.build);
+	const struct key_schema *schema = &l->d.schema.key;
+	size_t part = 0;
+	uint64_t hash, width = l->rate > 0 && l->rate < BATCH_LINES_MAX ? l->rate : BATCH_LINES_MAX;
+	enum key_result r;
+	int code = 0;
+
+	buf_clear(&l->key);
+	r = key_of_item(&l->key, l->hasher, schema, item, &part);
+	if (r != KEY_OK) {
+		char why[READER_MESSAGE_MAX];
+
+		snprintf(why, sizeof why, "%s %.*s (%s)", key_problem(r), BYTES_ARG(schema->part[part].name),
+		         item_type_name(schema->part[part].tag));
+		return refuse_line(l, l->in.line, text, why);
+	}
+	hash = bytes_fnv(BYTES_FNV, buf_view(&l->key));
+	if (!l->changes)
+		l->replaced += key_set_add(&l->keys, hash);
+	/* If several lines have the same key, the last one must win. */
+	if (batch_has(&l->next, hash))
+		code = dispatch(l);
+	while (code == 0 && is_in_flight(l, hash))
+		code = step(l);
+	buf_clear(&l->json);
+	djson_write_item(&w, item);
+	if (code == 0 && !add(&l->next, l->in.line, hash, text, buf_view(&l->json))) {
+		code = dispatch(l);
+		if (code == 0)
+			add(&l->next, l->in.line, hash, text, buf_view(&l->json));
+	}
+	if (code == 0 && l->next.n >= width)
+		code = dispatch(l);
+	return code;
+}
+
+static int add_change(struct loader *l, struct bytes text)
+{
+	char why[CHANGE_MESSAGE_MAX];
+	bool gone;
+
+	return change_read(text, &l->d.build, &gone, why) ? add_item(l, text, gone)
+	                                                  : refuse_line(l, l->in.line, text, why);
+}
+
+/* Read the next item or change, and add it to a batch or refuse it. */
+static int load_next(struct loader *l)
+{
+	enum reader_result r = l->changes ? reader_object(&l->in) : reader_next(&l->in, &l->d.build);
+
+	switch (r) {
+	case READER_END:
+		l->end = true;
+		return 0;
+	case READER_STOPPED:
+		return DDB_EXIT_INCOMPLETE;
+	case READER_FAILED:
+		return DDB_EXIT_IO;
+	default:
+		break;
+	}
+	if (l->in.line < l->from)
+		return 0;
+	if (r != READER_ITEM)
+		return refuse_line(l, l->in.where, l->in.text, l->in.message);
+	if (l->table != NULL && l->table->seeded)
+		node_buffer_convert(&l->d.build);
+	return l->changes ? add_change(l, l->in.text) : add_item(l, l->in.text, false);
+}
+
+/* Send everything that was read, and wait until it is written. */
+static int drain(struct loader *l)
+{
+	int code = dispatch(l);
+	bool busy = true;
+
+	while (code == 0 && busy) {
+		busy = false;
+		for (unsigned k = 0; k < l->parallel; k++)
+			busy |= l->lanes[k].active;
+		if (busy)
+			code = step(l);
+	}
+	return code;
+}
+
+static int load_all(struct loader *l)
+{
+	int code = 0, patience = IDLE_MS;
+
+	while (code == 0 && !l->end) {
+		/* If input comes slowly, send a batch that is not full. */
+		if (!l->in_memory && !reader_ready(&l->in, patience)) {
+			code = drain(l);
+			patience = l->changes ? CHANGES_POLL_MS : -1;
+			if (code == 0 && l->changes && should_stop(l))
+				code = DDB_EXIT_INCOMPLETE;
+			continue;
+		}
+		patience = IDLE_MS;
+		code = load_next(l);
+	}
+	return code == 0 ? drain(l) : code;
+}
+
+/* Create the table from the schema that the input begins with. */
+static int create_table(struct loader *l)
+{
+	struct definitions s;
+	int code;
+
+	definitions_init(&s, &l->source, &l->form, &l->d);
+	code = definitions_text(&s, l->in.name, l->schema);
+	if (code == 0)
+		code = definitions_choose(&s, l->d.table);
+	if (code == 0)
+		code = create_from(&l->d, s.v[0].schema);
+	definitions_fini(&s);
+	return code;
+}
+
+/*
+ * Describe the table and start reading.  If the input begins with a schema, that gives the format of the items, and a
+ * missing table is created from it.
+ */
+static int prepare_table(struct loader *l)
+{
+	bool typed = false, schema;
+	int code;
+
+	if (l->changes) /* the first change may come much later */
+		return data_describe(&l->d);
+	schema = reader_schema(&l->in, &l->schema, &typed);
+	if (l->d.table == NULL)
+		l->d.table = l->named = schema_text(l->schema, "TableName");
+	data_begin(&l->d);
+	if (data_try(&l->d, "DescribeTable") == 200) {
+		code = create_ready(&l->d);
+	} else if (strcmp(l->d.answer.type, "ResourceNotFoundException") != 0) {
+		return data_fail(&l->d);
+	} else if (l->table != NULL && l->table->schema.n > 0) {
+		code = create_from(&l->d, l->table->schema);
+		if (code == 0) {
+			replica_create(&l->d, l->table);
+			scaling_create(&l->d, l->table->of);
+		}
+		if (code == 0 && l->table->replicas_n > 0)
+			code = create_wait(&l->d, false); /* describes the table again */
+		l->made = true;
+	} else if (schema) {
+		code = create_table(l);
+		l->made = true;
+	} else {
+		log_err("%s: no such table here; create it first, or load a dump, which says what its table is like",
+		        l->d.table);
+		if (dir_is_file(l->d.table) || dir_is_directory(l->d.table))
+			log_err("to load the tables of the file of that name: ddb load --all %s", l->d.table);
+		return DDB_EXIT_NEGATIVE;
+	}
+	return code == 0 ? reader_begin(&l->in, &l->d.schema, l->d.table, l->d.typed || typed) : code;
+}
+
+/* --- finishing */
+
+/* Wait briefly for the requests in flight, so that fewer lines have to be loaded again. */
+static void await_in_flight(struct loader *l)
+{
+	uint64_t end = clock_ms() + STOP_MS_MAX, now;
+	bool busy = true;
+
+	while (busy && (now = clock_ms()) < end) {
+		int i;
+
+		busy = false;
+		for (unsigned k = 0; k < l->parallel; k++)
+			busy |= l->lanes[k].active && l->lanes[k].sent;
+		i = busy ? pool_wait(l->pool, end - now, &l->d.answer) : -1;
+		if (i == -2 || (i >= 0 && on_answer(l, (unsigned)i) != 0))
+			return;
+	}
+}
+
+/* The first line that is neither written nor refused. */
+static uint64_t resume_line(const struct loader *l)
+{
+	uint64_t line = reader_line_next(&l->in);
+
+	for (unsigned k = 0; k <= l->parallel; k++) {
+		const struct batch *b = k < l->parallel ? &l->lanes[k].batch : &l->next;
+
+		if ((k == l->parallel || l->lanes[k].active) && b->at < b->n && b->lines[b->at].number < line)
+			line = b->lines[b->at].number;
+	}
+	return line > l->from ? line : l->from;
+}
+
+/* Name the file that the line number refers to: --from works only with a single file. */
+static void log_file_name(const struct loader *l)
+{
+	if (l->several)
+		log_err("%s: that line is of %s; the files after it are not loaded", l->d.table, l->in.name);
+}
+
+/* Print the summary.  Returns the exit code. */
+static int finish(struct loader *l, int code)
+{
+	const char *table = l->d.table;
+
+	if (l->seeding && (code != 0 || signals_asked(&l->stop)))
+		return code;
+	if (signals_asked(&l->stop) && !(l->changes && l->end && code == 0)) {
+		await_in_flight(l);
+		log_err("%s: interrupted: %" PRIu64 " items written, %" PRIu64 " lines refused; --from %" PRIu64
+		        " resumes the load",
+		        table, l->written, l->refused, resume_line(l));
+		log_file_name(l);
+		return code;
+	}
+	if (code != 0) {
+		uint64_t line = resume_line(l);
+
+		for (unsigned k = 0; k < l->parallel; k++)
+			if (l->lanes[k].active)
+				reject_unwritten(l, &l->lanes[k].batch);
+		reject_unwritten(l, &l->next);
+		log_err("%s: %" PRIu64 " items written, %" PRIu64 " lines refused, stopped near line %" PRIu64
+		        "; --from %" PRIu64 " resumes the load",
+		        table, l->written, l->refused, l->in.line, line);
+		log_file_name(l);
+		return code;
+	}
+	if (!l->continued)
+		reader_remarks(&l->in);
+	if (l->from > 0 && l->written + l->refused == 0)
+		log_warn("%s: %s has no items from line %" PRIu64 " on", table, l->in.name, l->from);
+	if (l->replaced > 0)
+		log_warn("%s: %" PRIu64 " items of %s replaced others of it: they have the same keys", table,
+		         l->replaced, l->in.name);
+	if (l->misfits && l->made)
+		log_info("%s: items that are older than an index may not fit its key, and the API refuses to write "
+		         "those; run `ddb index %s drop NAME`, load again, and add the index then",
+		         table, table);
+	if (l->refused > 0 || l->progress.on)
+		log_info("%s: %" PRIu64 " items written, %" PRIu64 " lines refused", table, l->written, l->refused);
+	return l->refused > 0 ? DDB_EXIT_LINES : 0;
+}
+
+int loader_run(struct loader *l)
+{
+	int code = prepare_table(l);
+
+	if (code == 0)
+		code = signals_open(&l->stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
+	if (code != 0)
+		return code;
+	if (!l->changes)
+		reader_stop_at(&l->in, l->stop.fd);
+	l->pool = pool_new(l->d.client, &l->d.where, (unsigned)l->parallel);
+	if (l->pool == NULL)
+		return DDB_EXIT_IO;
+	l->hasher = key_hasher_new();
+	l->start_ms = l->progress_ms = clock_ms();
+	l->progress = progress_start(true, l->d.table);
+	code = load_all(l);
+	progress_end(&l->progress);
+	return finish(l, code);
+}
+
+int loader_close(struct loader *l, int code)
+{
+	pool_free(l->pool);
+	key_hasher_free(l->hasher);
+	for (unsigned k = 0; k < POOL_MAX; k++)
+		batch_fini(&l->lanes[k].batch);
+	batch_fini(&l->next);
+	reader_close(&l->in);
+	free((void *)(uintptr_t)l->schema.p);
+	free(l->named);
+	key_set_fini(&l->keys);
+	buf_fini(&l->line);
+	buf_fini(&l->json);
+	buf_fini(&l->key);
+	signals_close(&l->stop);
+	code = data_close(&l->d, code);
+	signals_leave(&l->stop);
+	return code;
+}

@@ -1,0 +1,122 @@
+/* put: ddb put. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "data/core/data.h"
+#include "data/core/reader.h"
+#include "data/core/words.h"
+#include "data/item/commands.h"
+#include "grammar/command.h"
+#include "json/djson.h"
+
+struct put {
+	struct data d;
+	struct reader in;
+	struct reader_opts form;
+	struct bytes fixed; /* the members that all requests share */
+	uint64_t done, refused;
+	bool unknown; /* a refused item may have been put */
+};
+
+static int put_one(struct put *p)
+{
+	struct data *d = &p->d;
+	uint64_t line = p->in.line;
+	int code;
+
+	data_begin(d);
+	json_write_name(&d->w, "Item");
+	djson_write_item(&d->w, item_build_view(&d->build));
+	if (p->fixed.n > 0)
+		json_write_raw(&d->w, p->fixed);
+	if (data_try(d, "PutItem") == 200) {
+		p->done++;
+		return 0;
+	}
+	if (strcmp(d->answer.type, "ConditionalCheckFailedException") == 0) {
+		log_err("%s: %s: line %" PRIu64 ": %s%s", d->table, p->in.name, line, d->answer.message,
+		        d->answer.unknown ? " (an earlier attempt may have put it)" : "");
+		p->refused++;
+		p->unknown |= d->answer.unknown;
+		return 0;
+	}
+	code = data_fail(d);
+	if (p->in.fd >= 0)
+		log_err("%s: %s: line %" PRIu64 " %s", d->table, p->in.name, line,
+		        d->answer.unknown ? "may have been put; what follows was not put"
+		                          : "and what follows were not put");
+	return code;
+}
+
+static int put_all(struct put *p)
+{
+	int code = 0;
+
+	if (reader_has_rows(&p->in))
+		code = data_describe(&p->d);
+	if (code == 0)
+		code = reader_begin(&p->in, &p->d.schema, p->d.table, p->d.typed);
+	while (code == 0) {
+		switch (reader_next(&p->in, &p->d.build)) {
+		case READER_END:
+			reader_remarks(&p->in);
+			return p->unknown ? DDB_EXIT_UNAVAILABLE : p->refused > 0 ? DDB_EXIT_NEGATIVE : 0;
+		case READER_FAILED:
+		case READER_STOPPED:
+			return DDB_EXIT_IO;
+		case READER_REFUSED:
+			log_err("%s: %s: line %" PRIu64 ": %s", p->d.table, p->in.name, p->in.where, p->in.message);
+			return DDB_EXIT_USAGE;
+		case READER_ITEM:
+			code = put_one(p);
+		}
+	}
+	return code;
+}
+
+int put_run(int argc, char **argv)
+{
+	struct put p = { .d = DATA_INIT };
+	struct words words = { 0 };
+	const char *condition = NULL, *from;
+	const struct opt opts[] = {
+		OPT_STR(0, "if", "CONDITION", "only if the existing item matches; exit 1 if not", &condition),
+		WORDS_OPTS(words),
+		READER_OPTS(p.form),
+		DATA_TYPED(p.d),
+		DATA_OPTS(p.d),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb put",
+		.operands = "TABLE [FILE | - | JSON]",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 2,
+	};
+	int i = command_parse(&usage, argc, argv), code;
+	struct buf fixed = { 0 };
+	struct json_write w = { .b = &fixed };
+
+	from = argc - i > 1 ? argv[i + 1] : "-";
+	if (from[0] == '{' || from[0] == '[')
+		reader_text(&p.in, bytes_str(from));
+	else if ((code = reader_open(&p.in, from, &p.form)) != 0)
+		return code;
+	code = data_open(&p.d, argv[i]);
+	if (code == 0)
+		code = words_begin(&words, p.d.typed);
+	if (code == 0)
+		code = words_put(&words, &w, "ConditionExpression", REWRITE_CONDITION, condition);
+	if (code == 0) {
+		words_end(&words, &w);
+		p.fixed = buf_view(&fixed);
+		code = put_all(&p);
+	}
+	reader_close(&p.in);
+	words_fini(&words);
+	buf_fini(&fixed);
+	return data_close(&p.d, code);
+}

@@ -1,0 +1,277 @@
+/* sql: ddb sql. */
+#include <errno.h>
+#include <regex.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/core/data.h"
+#include "data/core/reading.h"
+#include "data/core/rewrite.h"
+#include "data/item/commands.h"
+#include "grammar/command.h"
+#include "json/djson.h"
+#include "json/json_member.h"
+
+#define TEXT_MAX ((size_t)64 << 10) /* the server enforces a lower limit */
+#define MALFORMED "Statement wasn't well formed"
+#define KEY_TYPE "Key attribute's data type should match"
+#define NOT_CONSISTENT "Strongly consistent read is not supported on Global Secondary Indexes"
+/* the text of older routers */
+#define NOT_CONSISTENT_EARLIER "Consistent reads are not supported on global secondary indexes"
+/* A bare or a quoted name, and then a comma or FROM. */
+#define SELECTED_NAME "^[[:space:]]*(([[:alnum:]_]+)|\"([^\"]+)\")[[:space:]]*(,|from[[:space:]\"])"
+
+struct sql {
+	struct data d;
+	struct buf text, parameters, token; /* parameters: a JSON array, or empty */
+	bool eventual, consistent;          /* the options */
+	bool strong;                        /* the ConsistentRead that is sent */
+	uint64_t limit, shown;
+	bool csv, csv_raw, tsv, as_rows;
+	struct rows rows;
+};
+
+static int read_text(struct sql *s, const char *text)
+{
+	if (strcmp(text, "-") != 0) {
+		buf_str(&s->text, text);
+		return 0;
+	}
+	if (file_read_text("/dev/stdin", &s->text) == 0)
+		return 0;
+	log_err("standard input: %m");
+	return errno == EFBIG ? DDB_EXIT_USAGE : DDB_EXIT_IO;
+}
+
+static int read_parameters(struct sql *s, char **text, size_t n)
+{
+	struct json_write w = { .b = &s->parameters };
+	struct rewrite x;
+	bool ok = true;
+
+	if (n == 0)
+		return 0;
+	rewrite_init(&x);
+	json_write_array(&w);
+	for (size_t i = 0; ok && i < n; i++)
+		ok = rewrite_parameter(&x, bytes_str(text[i]), s->d.typed, &w);
+	json_write_array_end(&w);
+	if (!ok)
+		log_err("%s", x.message);
+	rewrite_fini(&x);
+	return ok ? 0 : DDB_EXIT_USAGE;
+}
+
+/* Is it a SELECT?  Only that takes ConsistentRead. */
+static bool is_select(const struct sql *s)
+{
+	size_t i = 0;
+
+	while (i < s->text.n && strchr(" \t\r\n", s->text.p[i]) != NULL)
+		i++;
+	return s->text.n - i >= 6 && strncasecmp((const char *)s->text.p + i, "select", 6) == 0;
+}
+
+static int execute_statement(struct sql *s)
+{
+	struct json_write *w = &s->d.w;
+
+	data_begin(&s->d);
+	json_put_string(w, "Statement", buf_view(&s->text));
+	if (s->parameters.n > 0)
+		json_put_raw(w, "Parameters", buf_view(&s->parameters));
+	if (s->strong)
+		json_put_bool(w, "ConsistentRead", true);
+	if (s->token.n > 0)
+		json_put_raw(w, "NextToken", buf_view(&s->token));
+	return data_try(&s->d, "ExecuteStatement");
+}
+
+/* The plain names at the start of a SELECT are the first columns.  If it names nothing else, they are all columns. */
+static void begin_rows(struct sql *s)
+{
+	char *text = mem_copy(s->text.p, s->text.n), *at = text;
+	bool all = false;
+	regmatch_t m[5];
+	regex_t next;
+
+	s->rows = (struct rows){ .form = s->tsv ? ROWS_TSV : ROWS_CSV,
+		                 .raw = s->csv_raw,
+		                 .terminal = isatty(STDOUT_FILENO) };
+	if (is_select(s) && regcomp(&next, SELECTED_NAME, REG_EXTENDED | REG_ICASE) == 0) {
+		at += strspn(at, " \t\r\n") + strlen("select");
+		for (; !all && regexec(&next, at, ARRAY_LEN(m), m, 0) == 0; at += m[0].rm_eo) {
+			regmatch_t name = m[2].rm_so >= 0 ? m[2] : m[3];
+
+			rows_column(&s->rows,
+			            (struct bytes){ (uint8_t *)at + name.rm_so, (size_t)(name.rm_eo - name.rm_so) });
+			all = at[m[4].rm_so] != ',';
+		}
+		regfree(&next);
+	}
+	if (all)
+		rows_head(&s->rows, &s->d.out);
+	free(text);
+}
+
+static void add_columns(struct sql *s, struct bytes item)
+{
+	rows_columns_of(&s->rows, item);
+}
+
+static void print_item(struct sql *s, struct bytes item)
+{
+	if (s->limit > 0 && s->shown++ >= s->limit)
+		return;
+	if (s->as_rows && !s->rows.fixed)
+		rows_head(&s->rows, &s->d.out);
+	if (s->as_rows)
+		rows_put(&s->rows, item, &s->d.out);
+	else
+		data_put_item(&s->d, &s->d.out, item);
+}
+
+/* Pass each item of the answer to take.  The answer to a write need not have Items. */
+static bool each_item(struct sql *s, void (*take)(struct sql *s, struct bytes item))
+{
+	struct json_read r;
+	struct djson_error e;
+	struct bytes items;
+	bool ok = json_member(buf_view(&s->d.answer.body), "Items", &items);
+
+	if (!ok) {
+		json_read_init(&r, buf_view(&s->d.answer.body), DATA_DEPTH_MAX);
+		ok = json_read_next(&r) == JSON_OBJECT && json_read_skip(&r);
+		json_read_fini(&r);
+		return ok;
+	}
+	json_read_init(&r, items, DATA_DEPTH_MAX);
+	ok = json_read_next(&r) == JSON_ARRAY;
+	while (ok && json_read_next(&r) == JSON_OBJECT) {
+		ok = djson_stored(&r, &s->d.build, &e) == DJSON_OK;
+		if (ok)
+			take(s, item_build_view(&s->d.build));
+	}
+	ok = ok && r.token == JSON_ARRAY_END;
+	json_read_fini(&r);
+	return ok;
+}
+
+/* Is there a hyphen in the name after FROM, INTO or UPDATE, without quotes around it? */
+static bool has_bare_hyphen(const char *text)
+{
+	regex_t pattern;
+	bool found;
+
+	if (regcomp(&pattern, "(^|[[:space:]])(from|into|update)[[:space:]]+[[:alnum:]_]+-",
+	            REG_EXTENDED | REG_ICASE | REG_NOSUB) != 0)
+		return false;
+	found = regexec(&pattern, text, 0, NULL, 0) == 0;
+	regfree(&pattern);
+	return found;
+}
+
+/* Log the error, and add a hint for common causes that DynamoDB's message does not name. */
+static int fail(struct sql *s)
+{
+	char *text = mem_copy(s->text.p, s->text.n);
+	bool malformed = bytes_starts(bytes_str(s->d.answer.message), BYTES_LIT(MALFORMED));
+	int code = data_fail(&s->d);
+
+	if (malformed &&
+	    (strstr(text, "\u2018") != NULL || strstr(text, "\u2019") != NULL || strstr(text, "\u201c") != NULL))
+		log_err("the statement has typographic quotes; write 'strings' and \"names\" with plain ones");
+	else if (malformed && has_bare_hyphen(text))
+		log_err("a table's name with a hyphen needs double quotes, as in FROM \"dev-orders\"");
+	else if (s->parameters.n > 0 && !s->d.typed &&
+	         bytes_starts(bytes_str(s->d.answer.message), BYTES_LIT(KEY_TYPE)))
+		log_err("a parameter that looks like a number is sent as a number; write '\"1\"' for the string");
+	free(text);
+	return code;
+}
+
+static int read_all_pages(struct sql *s)
+{
+	struct bytes token;
+	int code;
+
+	do {
+		code = execute_statement(s);
+		/* A global index refuses consistent reads.  Unless the user asked for one, retry without. */
+		if (code != 200 && s->strong && !s->consistent &&
+		    (strcmp(s->d.answer.message, NOT_CONSISTENT) == 0 ||
+		     strcmp(s->d.answer.message, NOT_CONSISTENT_EARLIER) == 0)) {
+			s->strong = false;
+			code = execute_statement(s);
+		}
+		if (code != 200)
+			return fail(s);
+		if (s->as_rows && s->token.n == 0)
+			begin_rows(s);
+		if ((s->as_rows && !s->rows.fixed && !each_item(s, add_columns)) || !each_item(s, print_item)) {
+			log_err("ExecuteStatement: malformed response from the server");
+			return DDB_EXIT_UNAVAILABLE;
+		}
+		buf_clear(&s->token);
+		if (json_member(buf_view(&s->d.answer.body), "NextToken", &token))
+			buf_bytes(&s->token, token);
+		code = data_flush(&s->d);
+	} while (code == 0 && s->token.n > 0 && (s->limit == 0 || s->shown < s->limit));
+	return code;
+}
+
+int sql_run(int argc, char **argv)
+{
+	struct sql s = { .d = DATA_INIT, .text = { .max = TEXT_MAX } };
+	bool once = false;
+	const struct opt opts[] = {
+		OPT_U64('n', "limit", "N", "print at most N items", &s.limit, 1, UINT64_MAX),
+		READING_ROWS_OPTS(s),
+		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes",
+		         &s.eventual),
+		OPT_FLAG(0, "consistent", "strongly consistent reads (the default, except on a global index)",
+		         &s.consistent),
+		OPT_FLAG(0, "once", "do not retry, so that the write cannot be applied twice", &once),
+		DATA_TYPED(s.d),
+		DATA_OPTS(s.d),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb sql",
+		.operands = "STATEMENT | - [PARAMETER...]",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = -1,
+	};
+	int i = command_parse(&usage, argc, argv);
+	int code;
+
+	if ((s.csv || s.csv_raw) + s.tsv + s.d.typed > 1)
+		opt_fail(&usage, "give only one of --csv, --tsv and --typed");
+	s.as_rows = s.csv || s.csv_raw || s.tsv;
+	code = read_text(&s, argv[i]);
+	if (code == 0)
+		code = read_parameters(&s, argv + i + 1, (size_t)(argc - i - 1));
+	if (code == 0)
+		code = data_open(&s.d, NULL);
+	if (code == 0 && once)
+		client_once(s.d.client);
+	s.strong = is_select(&s) && (s.consistent || !s.eventual);
+	if (code == 0)
+		code = read_all_pages(&s);
+	if (code == 0 && !is_select(&s))
+		data_warn_if_repeated(&s.d);
+	if (code == 0)
+		code = rows_check(&s.rows, "after SELECT");
+	rows_fini(&s.rows);
+	buf_fini(&s.text);
+	buf_fini(&s.parameters);
+	buf_fini(&s.token);
+	return data_close(&s.d, code);
+}

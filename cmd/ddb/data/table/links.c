@@ -1,0 +1,201 @@
+#include "data/table/links.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "access/access_client.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "calls/rpc_admin.h"
+#include "home/home_region.h"
+#include "json/json_list.h"
+#include "json/json_member.h"
+
+#define ANSWER_MS 2000 /* for what is only shown */
+#define EVENTS_MAX 100 /* the newest ones, among which the reason is looked for */
+
+static bool is_endpoint_of(const char *home, const char *url)
+{
+	char *endpoint = home_exists(home) ? home_endpoint(home) : NULL;
+	bool same = endpoint != NULL && strcmp(endpoint, url) == 0;
+
+	free(endpoint);
+	return same;
+}
+
+/* Is the server at url a router of this home, in any of its regions? */
+static bool serves(const char *home, const char *url)
+{
+	bool found = is_endpoint_of(home, url);
+	struct home_regions all;
+
+	home_region_list(home, &all);
+	for (size_t i = 0; i < all.n; i++)
+		found = found || is_endpoint_of(all.v[i].home, url);
+	home_region_fini(&all);
+	return found;
+}
+
+void links_open(struct links *l, const struct data *d, const char *region)
+{
+	char *home = home_find(d->where.home);
+
+	*l = (struct links){ .table = d->table };
+	if (home != NULL && (d->where.home != NULL || serves(home, client_endpoint(d->client)))) {
+		l->home = home_region_of(home, region);
+		if (l->home == NULL)
+			l->home = mem_str(home);
+		if (cluster_load(l->home, &l->cluster) == 0 && l->cluster.region != NULL &&
+		    strcmp(l->cluster.region, region) == 0)
+			l->rpc = rpc_open(l->home, &l->cluster);
+	}
+	free(home);
+}
+
+void links_close(struct links *l)
+{
+	if (l->rpc != NULL)
+		rpc_close(l->rpc);
+	cluster_fini(&l->cluster);
+	buf_fini(&l->answer);
+	free(l->home);
+}
+
+/* The body of the answer; empty if there is none. */
+static struct bytes ask_once(struct links *l, const char *verb, struct bytes body)
+{
+	struct rpc_admin q = { .verb = verb, .body = body, .answer_ms = ANSWER_MS };
+	struct msg_admin_done m;
+
+	l->list = BYTES_NONE;
+	return l->rpc != NULL && rpc_admin_call(l->rpc, &l->cluster, &q, &l->answer, &m) == RESULT_OK ? m.body
+	                                                                                              : BYTES_NONE;
+}
+
+void links_fetch(struct links *l)
+{
+	json_member(ask_once(l, "status", BYTES_NONE), "links", &l->list);
+}
+
+bool links_find(const struct links *l, const char *from, struct bytes *link)
+{
+	for (struct json_list all = json_list_of(l->list); json_list_next(&all, link);)
+		if (json_member_is(*link, "table", l->table) && json_member_is(*link, "from", from))
+			return true;
+	return false;
+}
+
+char *links_event(struct links *l, const char *region)
+{
+	uint8_t range[16] = { 0 };
+	struct bytes rest;
+	char *newest = NULL;
+
+	store_u64(range + 8, EVENTS_MAX);
+	rest = ask_once(l, "events", (struct bytes){ range, sizeof range });
+	for (const uint8_t *end; rest.n > 0 && (end = memchr(rest.p, '\n', rest.n)) != NULL;) {
+		struct bytes event = { rest.p, (size_t)(end - rest.p) };
+		char *text = schema_text(event, "text");
+
+		if (json_member_is(event, "kind", "region") && strstr(text, l->table) != NULL &&
+		    strstr(text, region) != NULL) {
+			free(newest);
+			newest = mem_str(text);
+		}
+		free(text);
+		rest = (struct bytes){ end + 1, rest.n - event.n - 1 };
+	}
+	return newest;
+}
+
+/* False: no link is known to fail. */
+static bool explain_failing(const struct data *d)
+{
+	struct bytes replica, link, flag;
+	struct links l;
+	bool any = false;
+
+	links_open(&l, d, client_region(d->client));
+	links_fetch(&l);
+	for (size_t i = 0; schema_replica(&d->schema, i, &replica); i++) {
+		char *region = schema_text(replica, "RegionName");
+
+		if (links_find(&l, region, &link) && json_member_is(link, "state", "failing")) {
+			char *error = schema_text(link, "error");
+
+			if (!json_member(link, "silent", &flag))
+				log_info("%s: waiting for region %s: %s", d->table, region, error);
+			else
+				log_info("%s: waiting for region %s: %s; if it is lost for good, run `ddb replica %s "
+				         "remove %s --lost`",
+				         d->table, region, error, d->table, region);
+			any = true;
+			free(error);
+		}
+		free(region);
+	}
+	links_close(&l);
+	return any;
+}
+
+void links_explain_wait(const struct data *d)
+{
+	struct bytes replica;
+
+	if (schema_replica(&d->schema, 0, &replica) && !explain_failing(d))
+		log_info("%s: waiting until all regions that stay have the replica's last writes, and for any final "
+		         "backup; see `ddb status` in each region",
+		         d->table);
+}
+
+void links_warn_of_earlier(const struct data *d, const char *region)
+{
+	struct bytes link, flag;
+	struct links l;
+
+	links_open(&l, d, client_region(d->client));
+	links_fetch(&l);
+	if (links_find(&l, region, &link) && json_member(link, "earlier", &flag))
+		log_warn("%s: region %s has programs from before format level 9, so writes that it takes during its "
+		         "removal may be lost; "
+		         "stop its clients, or upgrade a region before you remove it",
+		         d->table, region);
+	links_close(&l);
+}
+
+static void audit_loss(const struct links *l, const char *region)
+{
+	char *resource = mem_fmt("table/%s", l->table),
+	     *detail = mem_fmt("the replica in %s is given up as lost", region);
+
+	access_client_audit_command(l->home, "lose-replica", resource, detail);
+	free(resource);
+	free(detail);
+}
+
+int links_lose(struct links *l, const char *region)
+{
+	struct buf edit = { 0 };
+	struct msg_admin_done m;
+	enum result r;
+
+	if (l->rpc == NULL) {
+		log_err("--lost needs the home of a region that stays: run it on one of that region's hosts, with "
+		        "--home");
+		return DDB_EXIT_USAGE;
+	}
+	msg_put_global_edit(&edit, &(struct msg_global_edit){ .action = MSG_GLOBAL_LOST, .region = bytes_str(region) },
+	                    MSG_VERSION);
+	l->list = BYTES_NONE;
+	r = rpc_admin_ask(l->rpc, &l->cluster, "global", bytes_str(l->table), buf_view(&edit), &l->answer, &m);
+	buf_fini(&edit);
+	if (r == RESULT_OK) {
+		audit_loss(l, region);
+		return 0;
+	}
+	if (m.text.n == 0)
+		return home_say_away(l->home);
+	log_err("%s: %.*s", l->table, BYTES_ARG(m.text));
+	return result_info(r)->http == 400 ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+}
