@@ -285,7 +285,7 @@ $(foreach p,$(programs),$(eval $(call program,$(p))))
 $(addprefix $(bin)/,$(filter $(whole),$(programs))): $(build)/whole
 
 # These programs spend their time in common/ and in libraries, so the quick build does not optimize them.
-waiting := ddb ddb-archive ddb-canary ddb-hostd ddb-scrub ddb-trigger
+waiting := ddb ddb-up ddb-admin ddb-sync ddb-bench ddb-archive ddb-canary ddb-hostd ddb-scrub ddb-trigger
 $(foreach p,$(waiting),build/quick/cmd/$(p)/%.o): CFLAGS += -O0
 
 # A tree for a package has no tests.

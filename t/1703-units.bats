@@ -52,7 +52,7 @@ seconds_of() { # FILE MACRO
 
 @test "systemd: ddb up alone is told to stop, and every unit has time for its slowest stop" {
 	local step drain unit phases=5 drain_wait=30
-	step=$(seconds_of cmd/ddb/up/up.h UP_STOP_MS_MAX)
+	step=$(seconds_of cmd/ddb-up/up/up.h UP_STOP_MS_MAX)
 	drain=$(seconds_of common/daemon/daemon.h DAEMON_DRAIN_MS_MAX)
 	assert_equal "$(setting_of ddb KillMode) $(setting_of ddb OOMPolicy)" 'mixed continue'
 	assert [ "$(setting_of ddb TimeoutStopSec)" -gt $((phases * step + drain_wait)) ]

@@ -108,12 +108,12 @@ $(obj)/t/routers/copies/autoadmin_host.o: $(obj)/cmd/ddb-autoadmin/host.o
 $(build)/t/routers/routers: LDFLAGS += $(counted) $(shell sed -n 's/^WRAP[^,]*, \([a-z_0-9]*\),.*/-Wl,--wrap=\1/p' t/routers/*.c)
 $(build)/t/routers/routers: libs := $(filter-out -luv,$(libs))
 $(build)/t/routers/routers: $(call objects,t/routers/*.c t/lib/heap.c $(addprefix t/kill/,hist.c lin*.c marks.c ser.c work*.c)) \
-		$(call objects,cmd/ddb-node/host.c cmd/ddb/bench/bench_http.c) $(patsubst %,$(obj)/t/routers/copies/%.o,$(copies) autoadmin_host) \
+		$(call objects,cmd/ddb-node/host.c cmd/ddb-bench/bench_http.c) $(patsubst %,$(obj)/t/routers/copies/%.o,$(copies) autoadmin_host) \
 		$(simulated) $(patsubst %,$(obj)/lib%.a,router node autoadmin memds) $(common)
 	$(link)
 
 # Its checkers of histories are linked into unit tests as well.
-$(build)/t/kill/kill: $(call objects,t/kill/*.c) $(obj)/libddb.a $(common)
+$(build)/t/kill/kill: $(call objects,t/kill/*.c) $(obj)/libbench.a $(common)
 	$(link)
 $(build)/t/unit/kill/lin: $(call objects,t/kill/lin*.c t/kill/hist.c)
 $(build)/t/unit/kill/ser: $(call objects,t/kill/ser.c t/kill/lin*.c t/kill/hist.c)

@@ -8,8 +8,8 @@
 #include "base/out.h"
 #include "call.h"
 #include "client/client.h"
-#include "data/core/isolation.h"
 #include "grammar/command.h"
+#include "remote/isolation.h"
 
 #define BODY_BYTES_MAX ((size_t)16 << 20) /* as the API's own bound */
 #define OPERATION_MAX 128

@@ -6,8 +6,8 @@
  *   port        the router's port, one line; exists while the cluster is ready
  *   host        the router's address, one line; exists if the address is not 127.0.0.1
  *   started     empty; exists once all nodes have served.  From then on a node without a directory has lost its data
- *   programs    which programs to start for some processes (cmd/ddb/admin/programs.h)
- *   deploying   exists while `ddb deploy` runs (cmd/ddb/deploy/deploy_note.h)
+ *   programs    which programs to start for some processes (common/admin/programs.h)
+ *   deploying   exists while `ddb deploy` runs (cmd/ddb-admin/deploy/deploy_note.h)
  *   throttle    empty; exists if provisioned throughput is enforced (cluster.h)
  *   regions/    the homes of further regions (home_region.h).  If it exists, ddb.pid belongs to the process that runs
  *               all regions, and regions/first.pid to the supervisor of this one

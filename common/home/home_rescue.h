@@ -1,4 +1,4 @@
-/* home_rescue: the files by which `ddb rescue` works with other programs (cmd/ddb/rescue/DESIGN). */
+/* home_rescue: the files by which `ddb rescue` works with other programs (cmd/ddb-admin/rescue/DESIGN). */
 #ifndef COMMON_HOME_HOME_RESCUE_H
 #define COMMON_HOME_HOME_RESCUE_H
 

@@ -1,5 +1,5 @@
 /*
- * home_seed: what a router and the supervisor share when each namespace gets a seed (cmd/ddb/up/DESIGN, Seeds).
+ * home_seed: what a router and the supervisor share when each namespace gets a seed (cmd/ddb-up/up/DESIGN, Seeds).
  *
  * The router connects to HOME_SEED_SOCKET, and sends one request: its length as a u32, the byte `again`, and then ns,
  * region and tables, each with its length.  The answer is an exit code in one byte and a message, up to the end of the

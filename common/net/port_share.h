@@ -1,7 +1,7 @@
 /*
  * port_share: how the routers of one `ddb up` share its ports.  The supervisor listens, and passes each connection to a
  * router over a channel, which is a socket pair.  A router may pass a connection back between two requests.  What is
- * too frequent for messages is on the board, which is shared memory.  See cmd/ddb/up/DESIGN, Several routers.
+ * too frequent for messages is on the board, which is shared memory.  See cmd/ddb-up/up/DESIGN, Several routers.
  * During a deployment the supervisor and its routers are of different versions, so both formats can only be extended.
  * Does not: choose a router.
  */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/ddb/bench/bench_go.h"
+#include "cmd/ddb-bench/bench_go.h"
 #include "json/json.h"
 #include "base/log.h"
 #include "base/mem.h"

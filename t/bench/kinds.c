@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cmd/ddb/bench/bench_go.h"
+#include "cmd/ddb-bench/bench_go.h"
 
 #define PARTITION_KEYS 1000u
 #define ITEMS (100 * PARTITION_KEYS)

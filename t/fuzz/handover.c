@@ -1,7 +1,7 @@
 /* handover: any bytes as the record of a supervisor.  One that is accepted is written again as it was. */
 #include <assert.h>
 
-#include "cmd/ddb/handover/handover.h"
+#include "cmd/ddb-up/handover/handover.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {

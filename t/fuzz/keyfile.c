@@ -1,5 +1,5 @@
 /* keyfile: any bytes are refused with a reason, or give valid entries.  An export that is read is written and read again alike. */
-#include "cmd/ddb/access/keyfile.h"
+#include "cmd/ddb-admin/access/keyfile.h"
 
 #include <assert.h>
 

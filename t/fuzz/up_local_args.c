@@ -1,5 +1,5 @@
 /* up_local_args: each line of the input is an argument.  Only options come out, and -inMemory only if it went in. */
-#include "cmd/ddb/up/up_local_args.h"
+#include "cmd/ddb-up/up/up_local_args.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "cmd/ddb/bench/bench_http.h"
+#include "cmd/ddb-bench/bench_http.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "aws/sigv4.h"

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "cmd/ddb-router/route/router.h"
-#include "cmd/ddb/bench/bench_http.h"
+#include "cmd/ddb-bench/bench_http.h"
 #include "routers.h"
 
 #define LOOK_US (500 * MS)

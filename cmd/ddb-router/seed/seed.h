@@ -1,5 +1,5 @@
 /*
- * seed: holds the requests of a namespace until the supervisor's seeder has filled it (cmd/ddb/up/DESIGN, Seeds).
+ * seed: holds the requests of a namespace until the supervisor's seeder has filled it (cmd/ddb-up/up/DESIGN, Seeds).
  * Does not: read files of a seed, or remember what is seeded.  The home has that, for all routers.
  */
 #ifndef ROUTER_SEED_SEED_H

@@ -8,11 +8,11 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "cli/report.h"
-#include "data/core/data.h"
-#include "data/core/isolation.h"
 #include "grammar/verb.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
+#include "remote/data.h"
+#include "remote/isolation.h"
 
 #define UNSET UINT64_MAX
 

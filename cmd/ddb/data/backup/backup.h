@@ -3,7 +3,7 @@
 #define DDB_DATA_BACKUP_BACKUP_H
 
 #include "cli/meter.h"
-#include "data/core/data.h"
+#include "remote/data.h"
 
 bool backup_is_arn(const char *text);
 /* Append a time of the API, in seconds, as 2026-12-23T16:00:00Z. */

@@ -7,7 +7,7 @@
 #ifndef DDB_DATA_BACKUP_S3_JOB_H
 #define DDB_DATA_BACKUP_S3_JOB_H
 
-#include "data/core/data.h"
+#include "remote/data.h"
 
 #define S3_JOB_S3 "s3://"
 

@@ -7,11 +7,11 @@
 #include <strings.h>
 
 #include "base/mem.h"
-#include "data/core/data.h"
 #include "json/djson.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
 #include "json/pjson.h"
+#include "remote/data.h"
 
 #define SHOWN_MAX 60 /* bytes of a cell in a message */
 

@@ -11,10 +11,10 @@
 #ifndef DDB_DATA_CORE_COLUMNS_H
 #define DDB_DATA_CORE_COLUMNS_H
 
-#include "data/core/schema.h"
 #include "input/input_csv.h"
 #include "input/input_decimal.h"
 #include "item/item_build.h"
+#include "remote/schema.h"
 
 #define COLUMNS_MESSAGE_MAX 400
 #define COLUMNS_ALL SIZE_MAX /* in place of a cell: the row as a whole */

@@ -7,9 +7,9 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "data/core/table_settings.h"
 #include "home/cluster.h"
 #include "json/json_member.h"
+#include "remote/table_settings.h"
 #include "template/template_batch.h"
 
 char *definitions_path(const struct definitions *s, const char *path)

@@ -14,9 +14,9 @@
 #ifndef DDB_DATA_CORE_DEFINITIONS_H
 #define DDB_DATA_CORE_DEFINITIONS_H
 
-#include "data/core/data.h"
 #include "data/core/dir.h"
 #include "data/core/reader.h"
+#include "remote/data.h"
 #include "template/template.h"
 
 struct definitions_opts {

@@ -2,9 +2,9 @@
 #ifndef DDB_DATA_CORE_PAGE_H
 #define DDB_DATA_CORE_PAGE_H
 
-#include "data/core/data.h"
 #include "data/core/outfile.h"
 #include "data/core/rows.h"
+#include "remote/data.h"
 
 struct page_job {
 	const char *op;     /* "Query" or "Scan" */

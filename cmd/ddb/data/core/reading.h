@@ -4,10 +4,10 @@
 #ifndef DDB_DATA_CORE_READING_H
 #define DDB_DATA_CORE_READING_H
 
-#include "data/core/data.h"
 #include "data/core/page.h"
 #include "data/core/rows.h"
 #include "data/core/words.h"
+#include "remote/data.h"
 
 struct reading {
 	const char *filter, *select, *index;

@@ -2,7 +2,7 @@
 #ifndef DDB_DATA_CORE_TYPES_H
 #define DDB_DATA_CORE_TYPES_H
 
-#include "data/core/data.h"
+#include "remote/data.h"
 
 #define TYPES_ATTRIBUTES_MAX 19 /* of a vector index: a HASH attribute and 18 filters */
 

@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "data/core/data.h"
 #include "json/djson.h"
 #include "json/json_member.h"
+#include "remote/data.h"
 
 static bool refuse(char *message, const char *why)
 {

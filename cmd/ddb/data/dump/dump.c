@@ -11,11 +11,11 @@
 #include "data/core/guard.h"
 #include "data/core/page.h"
 #include "data/core/pool.h"
-#include "data/core/table_settings.h"
 #include "data/dump/commands.h"
 #include "data/table/create.h"
 #include "data/table/tables.h"
 #include "grammar/command.h"
+#include "remote/table_settings.h"
 
 struct dump {
 	struct data d;

@@ -3,14 +3,14 @@
 #define DDB_DATA_DUMP_LOADER_H
 
 #include "base/signals.h"
-#include "data/core/data.h"
 #include "data/core/definitions.h"
 #include "data/core/pool.h"
 #include "data/core/progress.h"
 #include "data/core/reader.h"
-#include "data/dump/batch.h"
 #include "data/dump/key_set.h"
 #include "data/key.h"
+#include "remote/batch.h"
+#include "remote/data.h"
 
 /* One of the --parallel batches in progress. */
 struct loader_lane {

@@ -7,7 +7,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "data/core/data.h"
+#include "remote/data.h"
 
 #define STARTED "_started"
 #define SUMMARY "manifest-summary.json"

@@ -2,10 +2,10 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/wait.h"
-#include "data/core/data.h"
 #include "data/core/words.h"
 #include "data/item/commands.h"
 #include "grammar/command.h"
+#include "remote/data.h"
 
 #define REPLICA_WAIT_MS 1000 /* a write in another region usually arrives sooner */
 #define WAIT_UNSET UINT64_MAX

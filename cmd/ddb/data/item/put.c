@@ -4,12 +4,12 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "data/core/data.h"
 #include "data/core/reader.h"
 #include "data/core/words.h"
 #include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
+#include "remote/data.h"
 
 struct put {
 	struct data d;

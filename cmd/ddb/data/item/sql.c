@@ -10,13 +10,13 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "data/core/data.h"
 #include "data/core/reading.h"
 #include "data/core/rewrite.h"
 #include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
 #include "json/json_member.h"
+#include "remote/data.h"
 
 #define TEXT_MAX ((size_t)64 << 10) /* the server enforces a lower limit */
 #define MALFORMED "Statement wasn't well formed"

@@ -7,7 +7,6 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "data/core/data.h"
 #include "data/core/reader.h"
 #include "data/core/words.h"
 #include "data/item/commands.h"
@@ -15,6 +14,7 @@
 #include "json/djson.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
+#include "remote/data.h"
 
 #define ACTIONS_MAX 100 /* DynamoDB's limit */
 #define TOKEN_BYTES 16

@@ -1,10 +1,10 @@
 /* update: ddb update. */
 #include "base/exit.h"
 #include "base/log.h"
-#include "data/core/data.h"
 #include "data/core/words.h"
 #include "data/item/commands.h"
 #include "grammar/command.h"
+#include "remote/data.h"
 
 /* The actions of --set, with commas between. */
 static bool put_sets(struct words *words, const struct opt_list *sets, bool typed, struct buf *out)

@@ -17,8 +17,8 @@
 #ifndef DDB_DATA_STREAM_CHANGE_FEED_H
 #define DDB_DATA_STREAM_CHANGE_FEED_H
 
-#include "data/core/data.h"
 #include "follow/source.h"
+#include "remote/data.h"
 
 struct change_feed {
 	struct data *d;

@@ -11,13 +11,13 @@
 #include "base/wait.h"
 #include "data/core/definitions.h"
 #include "data/core/spec.h"
-#include "data/core/table_settings.h"
 #include "data/table/commands.h"
 #include "data/table/links.h"
 #include "data/table/replica.h"
 #include "data/table/scaling.h"
 #include "grammar/command.h"
 #include "json/json_member.h"
+#include "remote/table_settings.h"
 
 #define WAIT_MS_MAX 600000 /* AWS takes seconds, and minutes with many indexes */
 #define NEW_MS 10000

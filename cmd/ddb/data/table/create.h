@@ -2,7 +2,7 @@
 #ifndef DDB_DATA_TABLE_CREATE_H
 #define DDB_DATA_TABLE_CREATE_H
 
-#include "data/core/data.h"
+#include "remote/data.h"
 
 #define CREATE_UNITS_MAX ((uint64_t)1 << 40)
 

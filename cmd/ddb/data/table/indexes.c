@@ -11,7 +11,6 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "cli/report.h"
-#include "data/core/data.h"
 #include "data/core/spec.h"
 #include "data/core/types.h"
 #include "data/table/commands.h"
@@ -19,6 +18,7 @@
 #include "data/vector.h"
 #include "grammar/verb.h"
 #include "json/json_member.h"
+#include "remote/data.h"
 
 #define WAIT_MS_MAX 86400000 /* the backfill of a large table takes hours */
 #define BEGIN_MS_MAX 30000   /* some servers accept such requests and do nothing */

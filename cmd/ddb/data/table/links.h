@@ -6,7 +6,7 @@
 #define DDB_DATA_TABLE_LINKS_H
 
 #include "calls/rpc.h"
-#include "data/core/data.h"
+#include "remote/data.h"
 
 #define LINKS_QUIET_MS 4000 /* a longer wait for other regions is explained */
 

@@ -2,7 +2,7 @@
 #ifndef DDB_DATA_TABLE_SCALING_H
 #define DDB_DATA_TABLE_SCALING_H
 
-#include "data/core/data.h"
+#include "remote/data.h"
 #include "template/template.h"
 
 /*

@@ -11,13 +11,13 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "cli/report.h"
-#include "data/core/isolation.h"
-#include "data/core/table_settings.h"
 #include "data/table/commands.h"
 #include "data/table/create.h"
 #include "data/table/tables.h"
 #include "grammar/command.h"
 #include "json/json_member.h"
+#include "remote/isolation.h"
+#include "remote/table_settings.h"
 
 #define TIME_MAX 64
 

@@ -2,7 +2,7 @@
 #ifndef DDB_DATA_TABLE_TABLES_H
 #define DDB_DATA_TABLE_TABLES_H
 
-#include "data/core/data.h"
+#include "remote/data.h"
 
 struct tables_names {
 	char **v; /* owned */

@@ -7,12 +7,12 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "data/core/table_settings.h"
 #include "data/table/commands.h"
 #include "grammar/command.h"
 #include "grammar/verb.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
+#include "remote/table_settings.h"
 
 static void show_line(struct buf *out, const char *name, const char *between, const char *value)
 {

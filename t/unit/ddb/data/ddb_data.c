@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb/data/dump/batch.h"
+#include "remote/batch.h"
 #include "cmd/ddb/data/core/rewrite.h"
 #include "cmd/ddb/data/core/range.h"
 

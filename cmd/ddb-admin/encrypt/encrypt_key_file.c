@@ -1,0 +1,159 @@
+#include "encrypt/encrypt_key_file.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "crypto/key_list.h"
+#include "encrypt/encrypt_files.h"
+#include "encrypt/encrypt_source.h"
+
+struct edit {
+	struct file_writer w; /* it holds the lock against a second edit */
+	struct buf old, next; /* key lists */
+};
+
+static int fail(const char *path)
+{
+	bool busy = errno == EWOULDBLOCK;
+
+	log_err("the key file %s cannot be written: %s", path,
+	        busy ? "another command is changing it" : strerror(errno));
+	return busy ? DDB_EXIT_BUSY : DDB_EXIT_IO;
+}
+
+/* An empty file, as mktemp makes it, has no keys yet. */
+static int read_keys(struct edit *e, const char *path, const struct stat *st)
+{
+	struct host_keys_source at = { .file = mem_str(path) };
+	struct buf why = { 0 };
+	bool ok = (S_ISREG(st->st_mode) && st->st_size == 0) || host_keys_fetch(&at, &e->old, &why);
+
+	if (!ok)
+		log_err("%.*s; it was not changed", BYTES_ARG(why));
+	host_keys_source_fini(&at);
+	buf_fini(&why);
+	return ok ? 0 : DDB_EXIT_USAGE;
+}
+
+static int begin(struct edit *e, const char *path)
+{
+	struct stat st;
+	int code;
+
+	*e = (struct edit){ .w.fd = -1 };
+	host_keys_forbid_core();
+	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode))
+		return read_keys(e, path, &st);
+	if (file_begin(&e->w, path, FILE_DURABLE | FILE_OUTPUT) != 0)
+		return fail(path);
+	if (stat(path, &st) != 0)
+		return errno == ENOENT && fchmod(e->w.fd, 0600) == 0 ? 0 : fail(path);
+	code = read_keys(e, path, &st);
+	if (code == 0 &&
+	    (fchown(e->w.fd, st.st_uid, st.st_gid) != 0 || (st.st_size == 0 && fchmod(e->w.fd, 0600) != 0)))
+		code = fail(path);
+	return code;
+}
+
+/* Writes e->next if code is 0. */
+static int end(struct edit *e, const char *path, int code)
+{
+	if (code == 0 && (file_write_all(e->w.fd, buf_view(&e->next)) != 0 || file_commit(&e->w) != 0))
+		code = fail(path);
+	file_abort(&e->w);
+	text_forget(&e->old);
+	text_forget(&e->next);
+	return code;
+}
+
+/* A link is followed, so that the file gets the key and the link stays.  To be freed; NULL after logging why. */
+static char *resolve(const char *file)
+{
+	char *real = realpath(file, NULL), *for_dir = mem_str(file), *for_name = mem_str(file), dir[PATH_MAX];
+	struct stat st;
+
+	if (real == NULL && errno == ENOENT && file[0] != '\0' && lstat(file, &st) != 0 &&
+	    realpath(dirname(for_dir), dir) != NULL)
+		real = mem_fmt("%s/%s", strcmp(dir, "/") == 0 ? "" : dir, basename(for_name));
+	if (real == NULL)
+		log_err("the key file %s cannot be made: %m", file);
+	free(for_dir);
+	free(for_name);
+	return real;
+}
+
+static int add_at(const char *path, uint64_t *key, size_t *kept)
+{
+	struct edit e;
+	int code = begin(&e, path);
+
+	key_list_generate(&e.next);
+	*key = host_keys_hold(buf_view(&e.next));
+	*kept = e.old.n / KEY_LIST_LINE_BYTES;
+	if (code == 0 && !key_list_add(&e.next, buf_view(&e.old))) {
+		log_err("the key file %s has %d keys, which is the limit; `ddb encrypt drop-key` removes an old one",
+		        path, KEY_LIST_KEYS_MAX);
+		code = DDB_EXIT_USAGE;
+	}
+	return end(&e, path, code);
+}
+
+/* The next step of a rotation is to copy the file over the last copy, which may be the only one that has the key. */
+static int check_has_current(const char *path, const char *home)
+{
+	struct encrypt_source s = { 0 };
+	struct buf unused = { 0 };
+	bool ours = home != NULL && home_exists(home) && encrypt_files_source(home, &s.at, &unused) == 1 &&
+	            s.at.file != NULL && strcmp(s.at.file, path) == 0;
+	uint64_t current = s.at.key;
+	bool ok = !ours || (encrypt_source_fetch(&s, &unused) && key_tally_has(&s.keys, current));
+
+	if (!ok)
+		log_err("%s is encrypted with the key " KEYRING_ID
+		        ", which its key file %s does not give; no key was made; put your copy of the file back first",
+		        home, current, path);
+	encrypt_source_fini(&s);
+	buf_fini(&unused);
+	return ok ? 0 : DDB_EXIT_USAGE;
+}
+
+int encrypt_key_file_add(const char *file, const char *home, uint64_t *key, size_t *kept)
+{
+	char *path = resolve(file);
+	int code = path != NULL ? encrypt_source_check_place(path, home) : DDB_EXIT_USAGE;
+
+	if (code == 0)
+		code = check_has_current(path, home);
+	if (code == 0)
+		code = add_at(path, key, kept);
+	free(path);
+	return code;
+}
+
+int encrypt_key_file_drop(const char *path, uint64_t key)
+{
+	struct edit e;
+	int code = begin(&e, path);
+
+	for (size_t at = 0; code == 0 && at < e.old.n; at += KEY_LIST_LINE_BYTES) {
+		struct bytes line = { e.old.p + at, KEY_LIST_LINE_BYTES };
+
+		if (at == 0 || host_keys_hold(line) != key)
+			key_list_add(&e.next, line);
+	}
+	if (code == 0 && e.next.n == e.old.n) {
+		log_err("the key file %s has changed meanwhile; see `ddb encrypt status`, and try again", path);
+		code = DDB_EXIT_BUSY;
+	}
+	return end(&e, path, code);
+}

@@ -1,0 +1,68 @@
+/*
+ * top: the current load of a cluster.  top.c has the command and the terminal, top_scrape.c collects the figures, and
+ * top_show.c prints them.
+ */
+#ifndef ADMIN_STATUS_TOP_H
+#define ADMIN_STATUS_TOP_H
+
+#include "home/cluster.h"
+
+#define TOP_EVENTS 5
+#define TOP_HOT_TABLES 3 /* the partitions of so many of the busiest tables are shown */
+
+struct top_node {
+	char *name, *zone;
+	bool up;
+	double requests, refused;      /* a second */
+	double sync_ms, behind_ms;     /* p99 of a log sync, and of the lag from chosen to applied */
+	double leads, free_bytes, cpu; /* cpu: cores */
+	bool measured;                 /* it reports its pressure; earlier versions do not */
+	double pressure, loop, syncs;  /* per cent, as in the message pressure_told */
+};
+
+struct top_table {
+	char *name;
+	double requests, refused, throttled, failed; /* a second; requests: all of them */
+	double ms;                                   /* mean latency */
+};
+
+struct top_part {
+	const char *table;
+	uint64_t group;
+	double reads, writes; /* a second */
+	bool measured;        /* some node reports heat */
+	double heat;          /* per cent of the node that it costs most */
+};
+
+struct top_link { /* of a global table, from a peer to this region */
+	char *table, *from;
+	double lag_ms;
+	bool failing;
+};
+
+struct top {                                    /* of one moment; each list begins with the busiest */
+	uint64_t us;                            /* when, since 1970 */
+	double requests, throttled, failed, ms; /* of all routers; ms: the p99 latency */
+	struct top_node *node;
+	struct top_table *table; /* those with requests */
+	struct top_part *part;
+	struct top_link *link; /* begins with the one that lags most */
+	size_t nodes, tables, parts, links;
+	struct buf events; /* the last ones, lines as in events.h */
+	struct buf away;   /* names of processes that do not answer, with a blank before each */
+	size_t answers;
+};
+
+struct top_scraper;
+
+struct top_scraper *top_scraper_open(const char *home, const struct cluster *c);
+void top_scraper_close(struct top_scraper *l);
+/* Rates are since the previous call; the first call has none.  Each round of requests takes at most wait_ms. */
+void top_scrape(struct top_scraper *l, unsigned wait_ms, struct top *out);
+void top_fini(struct top *t);
+
+void top_show_json(const struct top *t, struct buf *out); /* an object a line */
+/* Tables for people, in at most so many lines; 0: as many as there are. */
+void top_show_text(const struct top *t, size_t lines, struct buf *out);
+
+#endif

@@ -1,0 +1,40 @@
+/*
+ * sync_files: the state file, its lock, and the journal of the keys that a cut-over compares
+ * (cmd/ddb-sync/DESIGN, Files).
+ * Functions that return int return 0, or an exit code after logging why.
+ */
+#ifndef SYNC_SYNC_FILES_H
+#define SYNC_SYNC_FILES_H
+
+#include "sync_item.h"
+
+struct sync_files {
+	char *path, *journal_path;
+	int lock_fd, journal_fd;
+	struct buf unwritten; /* lines for the journal, behind the bytes that the state counts */
+	uint64_t saved_ms;
+};
+
+#define SYNC_FILES_INIT { .lock_fd = -1, .journal_fd = -1 }
+
+int sync_files_lock(struct sync_files *f, const char *path);
+void sync_files_close(struct sync_files *f);
+bool sync_files_are_locked(const char *path); /* by another process */
+
+/* Fill a zeroed state.  It needs no lock.  If the file is missing or empty, the state has no tables. */
+int sync_files_load(const char *path, struct sync_state *state);
+int sync_files_open_journal(struct sync_files *f, struct sync_state *state); /* before all of the following */
+int sync_files_save(struct sync_files *f, struct sync_state *state);
+
+void sync_files_note_gap(struct sync_files *f); /* in the state that was saved last */
+
+void sync_files_add_key(struct sync_files *f, struct sync_state *state, const struct sync_item *item);
+int sync_files_clear_keys(struct sync_files *f, struct sync_state *state); /* and save */
+/*
+ * Add up to n keys of the saved journal to `keys`, from the byte *at to the byte `end`, and move *at.  If the journal
+ * is damaged, it becomes incomplete.
+ */
+int sync_files_read_keys(struct sync_files *f, struct sync_state *state, uint64_t *at, uint64_t end, size_t n,
+                         struct sync_items *keys);
+
+#endif

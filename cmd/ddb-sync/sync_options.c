@@ -1,0 +1,182 @@
+#include "sync_options.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "grammar/command.h"
+
+#define DAY_MS 86400000
+
+static void check_modes(const struct opt_usage *u, const struct sync_opts *o)
+{
+	bool compares = o->verify && !o->cut_over;
+	bool reads = o->check || o->status || o->strays || compares;
+
+	if (o->check + o->status + o->cut_over + o->back + o->strays + compares > 1)
+		opt_fail(u, "give only one of --check, --status, --verify, --cut-over, --back and --strays; "
+		            "--cut-over may have --verify");
+	if (o->state == NULL && !o->check && !compares)
+		opt_fail(u, "--state FILE is needed, to resume from");
+	if (o->state != NULL && (o->state[0] == '\0' || strcmp(o->state, "-") == 0))
+		opt_fail(u, "--state needs the name of a file");
+	if (o->disable_stream && !o->cut_over)
+		opt_fail(u, "--disable-stream needs --cut-over");
+	if (o->repair && reads)
+		opt_fail(u, "that option changes nothing; --repair alone verifies and repairs");
+}
+
+static char *copy_of(const char *text)
+{
+	return text != NULL ? mem_str(text) : NULL;
+}
+
+/* A later run may have another working directory. */
+static struct sync_server server_of(const struct client_opts *o)
+{
+	char *home = o->home != NULL ? realpath(o->home, NULL) : NULL;
+
+	return (struct sync_server){ home != NULL ? home : copy_of(o->home), copy_of(o->endpoint), copy_of(o->region),
+		                     copy_of(o->profile) };
+}
+
+static const struct sync_table *find(const struct sync_state *state, enum sync_side side, struct bytes name)
+{
+	for (size_t i = 0; i < state->tables_n; i++)
+		if (bytes_is(name, state->tables[i].name[side]))
+			return &state->tables[i];
+	return NULL;
+}
+
+static void add_table(const struct opt_usage *u, struct sync_state *given, const char *operand)
+{
+	struct bytes target = bytes_str(operand), source = text_take_until(&target, '=');
+
+	if (strchr(operand, '=') == NULL)
+		target = source;
+	if (source.n == 0 || target.n == 0 || !bytes_utf8(bytes_str(operand)) || strpbrk(operand, ":/") != NULL)
+		opt_fail(u, "\"%s\" is neither a table's name nor TABLE=NAME", operand);
+	if (find(given, SYNC_SOURCE, source) != NULL || find(given, SYNC_TARGET, target) != NULL)
+		opt_fail(u, "%s: a table is named twice", operand);
+	sync_state_add(given, source, target);
+}
+
+void sync_options_parse(int argc, char **argv, struct sync_opts *o, struct sync_state *given)
+{
+	struct client_opts *from = &o->server[SYNC_SOURCE], *to = &o->server[SYNC_TARGET];
+	const struct opt opts[] = {
+		OPT_STR(0, "state", "FILE", "keep the progress in this file, and resume from it", &o->state),
+		OPT_FLAG(0, "enable", "give the source a stream if it has none", &o->enable),
+		OPT_FLAG(0, "overwrite", "accept a target with items; those that the source lacks are deleted",
+		         &o->overwrite),
+		OPT_FLAG(0, "once", "exit when the tables are copied, verified and up to date", &o->once),
+		OPT_FLAG(0, "repair", "verify again, and repair; after a gap take a new position", &o->repair),
+		OPT_HEADING("Instead of copying and following"),
+		OPT_FLAG(0, "check", "only check the tables, and say what would be done", &o->check),
+		OPT_FLAG(0, "status", "print phase, counts and lag from the state file", &o->status),
+		OPT_FLAG(0, "verify", "only compare the tables; with --cut-over, verify everything", &o->verify),
+		OPT_FLAG(0, "cut-over", "the writers have stopped: hand the tables over to the target", &o->cut_over),
+		OPT_FLAG(0, "disable-stream", "with --cut-over: disable the source's stream, for a certain end",
+		         &o->disable_stream),
+		OPT_FLAG(0, "back", "after a cut-over: follow in the other direction", &o->back),
+		OPT_FLAG(0, "strays", "after a cut-over: print the writes to the old tables since then", &o->strays),
+		OPT_HEADING("Source and target"),
+		OPT_STR(0, "from-home", "DIR", "the source is the cluster of this home", &from->home),
+		OPT_STR(0, "from-endpoint", "URL", "the source is this server", &from->endpoint),
+		OPT_STR(0, "from-profile", "NAME", "profile in ~/.aws for the source", &from->profile),
+		OPT_STR(0, "from-region", "NAME", "region of the source; alone it means DynamoDB", &from->region),
+		OPT_STR(0, "to-home", "DIR", "the target is the cluster of this home", &to->home),
+		OPT_STR(0, "to-endpoint", "URL", "the target is this server", &to->endpoint),
+		OPT_STR(0, "to-profile", "NAME", "profile in ~/.aws for the target", &to->profile),
+		OPT_STR(0, "to-region", "NAME", "region of the target; alone it means DynamoDB", &to->region),
+		OPT_HEADING("Limits and output"),
+		OPT_U64(0, "read-units", "N", "spend at most N read units a second at the source", &o->read_units, 1,
+		        1000000000),
+		OPT_U64(0, "parallel", "N", "requests at once (8)", &o->parallel, 1, SYNC_PARALLEL_MAX),
+		OPT_MS(0, "settle", "TIME", "how long to wait for further changes (10s)", &o->settle_ms, 0, DAY_MS),
+		OPT_MS(0, "timeout", "TIME", "how long to wait for a server, or for the writers to stop (5m)",
+		       &o->timeout_ms, 1, DAY_MS),
+		OPT_FLAG('j', "json", "status and differences as JSON", &o->json),
+		OPT_FLAG('q', "quiet", "log only warnings and errors", &o->quiet),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb sync",
+		.operands = "[TABLE[=NAME]...]",
+		.opts = opts,
+		.operands_max = SYNC_TABLES_MAX,
+	};
+
+	*o = (struct sync_opts){ .parallel = 8, .settle_ms = 10000, .timeout_ms = 300000 };
+	for (int i = command_parse(&usage, argc, argv); i < argc; i++)
+		add_table(&usage, given, argv[i]);
+	check_modes(&usage, o);
+	for (enum sync_side side = 0; side < SYNC_SIDES; side++)
+		given->server[side] = server_of(&o->server[side]);
+}
+
+/* --- the state */
+
+static bool is_named(const struct sync_server *server)
+{
+	return sync_server_name(server)[0] != '\0';
+}
+
+static bool has_same_tables(const struct sync_state *given, const struct sync_state *state)
+{
+	for (size_t i = 0; i < given->tables_n; i++) {
+		const struct sync_table *t = find(state, SYNC_SOURCE, bytes_str(given->tables[i].name[SYNC_SOURCE]));
+
+		if (t == NULL || strcmp(t->name[SYNC_TARGET], given->tables[i].name[SYNC_TARGET]) != 0)
+			return false;
+	}
+	return given->tables_n == 0 || given->tables_n == state->tables_n;
+}
+
+/* For a command that only reads: keep the tables that are named.  False: the state lacks one of them. */
+static bool choose_tables(const struct sync_state *given, struct sync_state *state)
+{
+	for (size_t i = state->tables_n; given->tables_n > 0 && i-- > 0;)
+		if (find(given, SYNC_SOURCE, bytes_str(state->tables[i].name[SYNC_SOURCE])) == NULL)
+			sync_state_remove(state, i);
+	return state->tables_n >= given->tables_n;
+}
+
+static int apply_new(struct sync *s, struct sync_state *given)
+{
+	if (given->tables_n == 0)
+		log_err("name the source, the target and the tables");
+	else if (!is_named(&given->server[SYNC_SOURCE]))
+		log_err("name the source, with --from-home, --from-endpoint, --from-profile or --from-region");
+	else if (!is_named(&given->server[SYNC_TARGET]))
+		log_err("name the target, with --to-home, --to-endpoint, --to-profile or --to-region");
+	else {
+		s->state = *given;
+		*given = (struct sync_state){ .tables = NULL };
+		return 0;
+	}
+	return DDB_EXIT_USAGE;
+}
+
+int sync_options_apply(struct sync *s, struct sync_state *given)
+{
+	if (s->state.tables_n == 0)
+		return apply_new(s, given);
+	if (s->o.status || s->read_only ? !choose_tables(given, &s->state) : !has_same_tables(given, &s->state)) {
+		log_err("these are not the tables of %s, which --status shows; leave the tables out, or name another "
+		        "file",
+		        s->o.state);
+		return DDB_EXIT_USAGE;
+	}
+	for (enum sync_side side = 0; side < SYNC_SIDES; side++) {
+		if (is_named(&given->server[side])) {
+			sync_server_fini(&s->state.server[side]);
+			s->state.server[side] = given->server[side];
+			given->server[side] = (struct sync_server){ .home = NULL };
+		}
+	}
+	return 0;
+}

@@ -1,0 +1,385 @@
+#include "sync_tables.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/wait.h"
+#include "data/table/create.h"
+#include "json/json_member.h"
+#include "remote/table_settings.h"
+#include "sync_stream.h"
+
+#define CALL_MS_MAX 30000
+
+struct data *sync_tables_control(struct sync *s, const struct sync_table *t, enum sync_side side)
+{
+	struct data *d = &s->control[side];
+
+	d->table = t->name[side];
+	schema_fini(&d->schema);
+	return d;
+}
+
+/* The messages of data/ do not know that there are two servers. */
+static int blame(const struct sync *s, enum sync_side side, int code)
+{
+	const struct data *d = &s->control[side];
+
+	if (code != 0 && d->client == NULL)
+		log_err("so the %s cannot be used; see its options, --%s-*", sync_side_names[side],
+		        side == SYNC_SOURCE ? "from" : "to");
+	else if (code != 0)
+		log_err("that was the %s: %s at %s, in %s", sync_side_names[side], d->table, client_endpoint(d->client),
+		        client_region(d->client));
+	return code;
+}
+
+int sync_tables_connect(struct sync *s)
+{
+	int code = 0;
+
+	for (enum sync_side side = 0; code == 0 && side < SYNC_SIDES; side++) {
+		const struct sync_server *server = &s->state.server[side];
+
+		s->o.server[side] = s->control[side].where = (struct client_opts){
+			.home = server->home,
+			.endpoint = server->endpoint,
+			.region = server->region,
+			.profile = server->profile,
+			.named_only = true,
+			.timeout_ms = s->o.timeout_ms < CALL_MS_MAX ? s->o.timeout_ms : CALL_MS_MAX,
+		};
+		s->control[side].key_checked = true; /* its warning is about the environment */
+		code = blame(s, side, data_open(&s->control[side], NULL));
+	}
+	return code;
+}
+
+/* --- descriptions */
+
+static int read_description(struct data *d, struct schema *schema)
+{
+	struct bytes table;
+
+	schema_fini(schema);
+	if (json_member(buf_view(&d->answer.body), "Table", &table) && schema_read(schema, table))
+		return 0;
+	log_err("DescribeTable: malformed response from the server");
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+int sync_tables_describe(struct sync *s, struct sync_table *t, enum sync_side side, bool optional)
+{
+	struct data *d = sync_tables_control(s, t, side);
+	struct schema *schema = &t->schema[side];
+	int code;
+
+	data_begin(d);
+	if (data_try(d, "DescribeTable") != 200)
+		return optional && strcmp(d->answer.type, "ResourceNotFoundException") == 0
+		               ? 0
+		               : blame(s, side, data_fail(d));
+	code = read_description(d, schema);
+	if (code == 0 && !schema_is(schema, "CREATING")) /* DynamoDB refuses the request until then */
+		code = table_settings_ttl(d, &schema->ttl);
+	return blame(s, side, code);
+}
+
+/* Not every server has a TableId. */
+char *sync_tables_id(struct bytes description)
+{
+	char *id = json_member_text(description, "TableId"), *arn, *created;
+
+	if (id != NULL)
+		return id;
+	arn = schema_text(description, "TableArn");
+	created = schema_text(description, "CreationDateTime");
+	id = mem_fmt("%s@%s", arn, created);
+	free(arn);
+	free(created);
+	return id;
+}
+
+char *sync_tables_stream_view(const struct schema *table)
+{
+	struct bytes stream, enabled;
+
+	return json_member(buf_view(&table->text), "StreamSpecification", &stream) &&
+	                       json_member(stream, "StreamEnabled", &enabled) && bytes_is(enabled, "true")
+	               ? json_member_text(stream, "StreamViewType")
+	               : NULL;
+}
+
+bool sync_tables_has_stream(const struct schema *table)
+{
+	char *view = sync_tables_stream_view(table);
+	bool has = view != NULL;
+
+	free(view);
+	return has;
+}
+
+bool sync_tables_keeps_stream(const struct sync_table *t)
+{
+	char *arn = json_member_text(buf_view(&t->schema[SYNC_SOURCE].text), "LatestStreamArn");
+	bool same = arn != NULL && client_stream_arn_cmp(arn, t->shards.arn) == 0;
+
+	free(arn);
+	return same && sync_tables_has_stream(&t->schema[SYNC_SOURCE]);
+}
+
+/* A page may be empty although the table is not. */
+int sync_tables_count(struct sync *s, const struct sync_table *t, enum sync_side side, uint64_t most,
+                      struct sync_count *count)
+{
+	struct data *d = sync_tables_control(s, t, side);
+	struct bytes raw;
+	char *after = NULL;
+	int code;
+
+	*count = (struct sync_count){ .items = 0 };
+	do {
+		data_begin(d);
+		json_put_bool(&d->w, "ConsistentRead", true);
+		json_put_u64(&d->w, "Limit", most);
+		if (after != NULL)
+			json_put_raw(&d->w, "ExclusiveStartKey", bytes_str(after));
+		code = data_call(d, "Scan");
+		if (code == 0 &&
+		    !(json_member(buf_view(&d->answer.body), "Count", &raw) && bytes_u64(raw, most, &count->items))) {
+			log_err("Scan: malformed response from the server");
+			code = DDB_EXIT_UNAVAILABLE;
+		}
+		count->more = code == 0 && json_member(buf_view(&d->answer.body), "LastEvaluatedKey", &raw);
+		free(after);
+		after = count->more && count->items == 0 ? mem_copy(raw.p, raw.n) : NULL;
+	} while (after != NULL);
+	return blame(s, side, code);
+}
+
+int sync_tables_try_lookup(struct sync *s, const struct sync_table *t, enum sync_side side)
+{
+	const struct key_schema *key = &t->schema[side].key;
+	struct data *d = sync_tables_control(s, t, side);
+
+	data_begin_bare(d);
+	json_put_object(&d->w, "RequestItems");
+	json_put_object(&d->w, t->name[side]);
+	json_put_array(&d->w, "Keys");
+	json_write_object(&d->w);
+	for (size_t i = 0; i < key->n; i++) {
+		json_write_key(&d->w, key->part[i].name);
+		json_write_object(&d->w);
+		json_put_str(&d->w, item_type_name(key->part[i].tag), "0000"); /* a string, a number, and base64 */
+		json_write_object_end(&d->w);
+	}
+	json_write_object_end(&d->w);
+	json_write_array_end(&d->w);
+	json_write_object_end(&d->w);
+	json_write_object_end(&d->w);
+	return blame(s, side, data_call(d, "BatchGetItem"));
+}
+
+/* --- changes */
+
+/* After a lost answer the second request is refused.  The caller must find out whether the first has worked. */
+static bool is_own_doing(const struct data *d)
+{
+	return d->answer.repeated && d->answer.status == 400;
+}
+
+int sync_tables_try(const struct sync *s, struct data *d, const char *op)
+{
+	struct wait w = wait_begin(s->o.timeout_ms, WAIT_API);
+
+	data_try(d, op);
+	while (strcmp(d->answer.type, "ResourceInUseException") == 0 && !is_own_doing(d) && wait_more(&w))
+		client_call(d->client, op, buf_view(&d->body), &d->answer);
+	return d->answer.status;
+}
+
+int sync_tables_await(struct sync *s, struct sync_table *t)
+{
+	int code = blame(s, SYNC_TARGET, create_wait(sync_tables_control(s, t, SYNC_TARGET), false));
+
+	return code == 0 ? sync_tables_describe(s, t, SYNC_TARGET, false) : code;
+}
+
+int sync_tables_create(struct sync *s, struct sync_table *t)
+{
+	struct data *source = sync_tables_control(s, t, SYNC_SOURCE);
+	struct buf line = { 0 };
+	int code = blame(s, SYNC_SOURCE, table_settings_describe(source));
+
+	if (code == 0) {
+		free(source->schema.ttl);
+		source->schema.ttl = NULL;
+		source->schema.no_stream = true;
+		schema_line(&source->schema, true, &line);
+		code = create_from(sync_tables_control(s, t, SYNC_TARGET), buf_view(&line));
+		code = is_own_doing(&s->control[SYNC_TARGET]) ? 0 : blame(s, SYNC_TARGET, code);
+	}
+	buf_fini(&line);
+	return code;
+}
+
+/* view NULL: disable it. */
+static int update_stream(struct sync *s, struct sync_table *t, enum sync_side side, const char *view)
+{
+	struct data *d = sync_tables_control(s, t, side);
+
+	data_begin(d);
+	json_put_object(&d->w, "StreamSpecification");
+	json_put_bool(&d->w, "StreamEnabled", view != NULL);
+	if (view != NULL)
+		json_put_str(&d->w, "StreamViewType", view);
+	json_write_object_end(&d->w);
+	if (sync_tables_try(s, d, "UpdateTable") != 200 && !is_own_doing(d))
+		return blame(s, side, data_fail(d));
+	log_info("%s: the %s's stream is %s", t->name[side], sync_side_names[side],
+	         view != NULL ? "enabled" : "disabled");
+	return 0;
+}
+
+/* A stream that is ENABLING may not have every change yet.  *arn is to be freed. */
+static int await_stream(struct sync *s, struct sync_table *t, enum sync_side side, char **arn)
+{
+	struct wait w = wait_begin(s->o.timeout_ms, WAIT_API);
+	struct data *d = &s->control[side];
+	struct bytes stream;
+
+	do {
+		int code = sync_tables_describe(s, t, side, false);
+
+		if (code != 0)
+			return code;
+		free(*arn);
+		*arn = json_member_text(buf_view(&t->schema[side].text), "LatestStreamArn");
+		if (*arn == NULL || !shards_is_word(bytes_str(*arn)) || !sync_tables_has_stream(&t->schema[side]))
+			continue;
+		data_begin_bare(d);
+		json_put_str(&d->w, "StreamArn", *arn);
+		if (data_try(d, CLIENT_STREAM_OP("DescribeStream")) != 200 &&
+		    client_exit(&d->answer) != DDB_EXIT_NEGATIVE)
+			return blame(s, side, data_fail(d));
+		if (json_member(buf_view(&d->answer.body), "StreamDescription", &stream) &&
+		    json_member_is(stream, "StreamStatus", "ENABLED"))
+			return 0;
+	} while (wait_more(&w));
+	log_err("%s: the stream of the %s is still not ENABLED", t->name[side], sync_side_names[side]);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+int sync_tables_mark(struct sync *s, struct sync_table *t, enum sync_side side, const char *view)
+{
+	int code = sync_tables_has_stream(&t->schema[side]) ? 0 : update_stream(s, t, side, view);
+	char *arn = NULL;
+
+	if (code == 0)
+		code = await_stream(s, t, side, &arn);
+	if (code == 0) {
+		char **its = side == SYNC_SOURCE ? &t->view : &t->back_view;
+
+		free(*its);
+		*its = sync_tables_stream_view(&t->schema[side]);
+		code = sync_stream_mark(s, t, side, arn);
+	}
+	free(arn);
+	return code;
+}
+
+int sync_tables_disable_stream(struct sync *s, struct sync_table *t)
+{
+	int code = sync_tables_describe(s, t, SYNC_SOURCE, false);
+
+	return code == 0 && sync_tables_keeps_stream(t) ? update_stream(s, t, SYNC_SOURCE, NULL) : code;
+}
+
+/* The name of an index that is not ready, to be freed; or NULL. */
+static char *unready_index(const struct schema *table)
+{
+	struct bytes index;
+	bool global;
+
+	for (size_t i = 0; schema_index(table, i, &index, &global); i++)
+		if (json_member_is(index, "IndexStatus", "CREATING"))
+			return schema_text(index, "IndexName");
+	return NULL;
+}
+
+int sync_tables_await_indexes(struct sync *s, struct sync_table *t)
+{
+	struct wait w = wait_begin(s->o.timeout_ms, WAIT_API);
+	int code;
+
+	for (bool said = false; (code = sync_tables_describe(s, t, SYNC_TARGET, false)) == 0; said = true) {
+		char *name = unready_index(&t->schema[SYNC_TARGET]);
+
+		if (name == NULL)
+			break;
+		if (!said)
+			log_info("%s: waiting for the target's index %s", t->name[SYNC_TARGET], name);
+		free(name);
+		if (!wait_more(&w)) {
+			log_err("%s: the index is still being built; cut over when it is ACTIVE", t->name[SYNC_TARGET]);
+			return DDB_EXIT_INCOMPLETE;
+		}
+	}
+	return code;
+}
+
+int sync_tables_move_ttl(struct sync *s, struct sync_table *t)
+{
+	const char *attribute = t->schema[SYNC_SOURCE].ttl;
+	struct data *d = sync_tables_control(s, t, SYNC_TARGET);
+	char *now = NULL;
+	int code;
+
+	if (attribute == NULL || t->schema[SYNC_TARGET].ttl != NULL)
+		return 0;
+	code = table_settings_set_ttl(d, attribute, true);
+	if (is_own_doing(d) && table_settings_try_ttl(d, &now) && now != NULL)
+		code = 0;
+	if (code == 0)
+		log_info("%s: the target's time to live is on, by %s", t->name[SYNC_TARGET], attribute);
+	else
+		log_err("the target may be used, but its items do not expire yet; run the cut-over again, at DynamoDB "
+		        "an hour after the last change of time to live");
+	free(now);
+	return code;
+}
+
+/* --- identity */
+
+static bool watch_tables_job(struct sync_worker *w, size_t i, void *tables)
+{
+	const struct sync_table *t = (struct sync_table *)tables + i / SYNC_SIDES;
+	enum sync_side side = (enum sync_side)(i % SYNC_SIDES);
+	struct bytes table;
+	bool same;
+	char *id;
+
+	sync_worker_begin(w);
+	json_put_str(&w->w, "TableName", t->name[side]);
+	if (!sync_worker_call(w, side, t, "DescribeTable"))
+		return false;
+	if (w->answer.status != 200)
+		return sync_worker_refused(w, side, t);
+	if (!json_member(buf_view(&w->answer.body), "Table", &table))
+		return sync_worker_malformed(w, side, "DescribeTable");
+	id = sync_tables_id(table);
+	same = strcmp(id, t->id[side]) == 0;
+	free(id);
+	return same || sync_worker_fail(w, DDB_EXIT_NEGATIVE,
+	                                "the %s %s was replaced by another table of that name; begin anew, with "
+	                                "another state file",
+	                                sync_side_names[side], t->name[side]);
+}
+
+int sync_tables_watch(struct sync *s)
+{
+	return sync_workers_run(s->workers, s->state.tables_n * SYNC_SIDES, watch_tables_job, s->state.tables);
+}

@@ -1,0 +1,422 @@
+/* With several routers the supervisor accepts the connections.  See cmd/ddb-up/up/DESIGN, Several routers. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/queue.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "os/descriptors.h"
+#include "up/up.h"
+#include "up/up_spread.h"
+
+#define LISTENERS_MAX 4 /* two ports, each at 127.0.0.1 and [::1] */
+#define BACKLOG 4096
+#define ACCEPTS_MAX 64 /* in one turn of the loop */
+#define RETRY_MS 10    /* while no router takes a connection */
+#define BALANCE_MS 1000
+
+struct listener {
+	struct up_accept *a;
+	int fd;
+	unsigned port; /* as in PORT_SHARE_CONNECTION */
+	uv_poll_t poll;
+};
+
+struct channel {
+	struct up_accept *a;
+	const struct up_child *router; /* NULL: it does not run */
+	int ours, theirs;              /* we keep its end, too, to get back the connections that it never takes */
+	uv_poll_t poll;
+	uint32_t sent;  /* connections */
+	uint32_t turns; /* of its loop, at the last balancing */
+	bool leaves, hangs;
+};
+
+struct waiting {
+	STAILQ_ENTRY(waiting) link;
+	struct port_share_msg connection;
+};
+
+struct up_accept {
+	uv_loop_t *loop;
+	struct listener listener[LISTENERS_MAX];
+	size_t listeners;
+	struct channel channel[PORT_SHARE_ROUTERS_MAX];
+	size_t routers, next;
+	int board_fd;
+	struct port_share_board *board;
+	STAILQ_HEAD(, waiting) waiting; /* nothing is accepted while it is not empty, but routers pass theirs back */
+	unsigned waiting_n, waiting_max;
+	uv_timer_t retry, balance;
+};
+
+/* --- passing connections to routers */
+
+static void read_loads(const struct up_accept *a, struct up_spread_router *v)
+{
+	for (size_t i = 0; i < a->routers; i++) {
+		const struct channel *c = &a->channel[i];
+
+		v[i].connections = c->sent - atomic_load(&a->board->router[i].closed);
+		v[i].state = c->router == NULL || c->leaves ? UP_SPREAD_AWAY
+		             : c->hangs                     ? UP_SPREAD_HANGS
+		             : c->router->ready             ? UP_SPREAD_SERVES
+		                                            : UP_SPREAD_STARTS;
+	}
+}
+
+/* True: a router has the connection, and it is closed here. */
+static bool pass(struct up_accept *a, struct port_share_msg connection)
+{
+	struct up_spread_router v[PORT_SHARE_ROUTERS_MAX];
+	size_t i;
+
+	read_loads(a, v);
+	while ((i = up_spread_choose(v, a->routers, a->next)) < a->routers) {
+		if (port_share_send(a->channel[i].ours, connection)) {
+			close(connection.fd);
+			a->channel[i].sent++;
+			a->next = i + 1;
+			return true;
+		}
+		a->channel[i].leaves = errno == EPIPE;
+		v[i].state = UP_SPREAD_AWAY;
+	}
+	return false;
+}
+
+static void on_acceptable(uv_poll_t *p, int status, int events);
+
+static void on_retry(uv_timer_t *t)
+{
+	struct up_accept *a = t->data;
+	struct waiting *w;
+
+	while ((w = STAILQ_FIRST(&a->waiting)) != NULL) {
+		if (!pass(a, w->connection))
+			return;
+		STAILQ_REMOVE_HEAD(&a->waiting, link);
+		a->waiting_n--;
+		free(w);
+	}
+	uv_timer_stop(t);
+	for (size_t i = 0; i < a->listeners; i++)
+		uv_poll_start(&a->listener[i].poll, UV_READABLE, on_acceptable);
+}
+
+/* New connections stay in the kernel's queue meanwhile. */
+static void pause_accepting(struct up_accept *a)
+{
+	for (size_t i = 0; i < a->listeners; i++)
+		uv_poll_stop(&a->listener[i].poll);
+	uv_timer_start(&a->retry, on_retry, RETRY_MS, RETRY_MS);
+}
+
+/*
+ * The supervisor needs descriptors to start the routers again.  The first connection without a request gives way, or
+ * else the last one.
+ */
+static void close_one_waiting(struct up_accept *a)
+{
+	struct waiting *w = STAILQ_FIRST(&a->waiting);
+	int unread;
+
+	while (STAILQ_NEXT(w, link) != NULL && ioctl(w->connection.fd, FIONREAD, &unread) == 0 && unread > 0)
+		w = STAILQ_NEXT(w, link);
+	STAILQ_REMOVE(&a->waiting, w, waiting, link);
+	a->waiting_n--;
+	close(w->connection.fd);
+	free(w);
+}
+
+static void pass_or_keep(struct up_accept *a, struct port_share_msg connection)
+{
+	struct waiting *w;
+
+	if (pass(a, connection))
+		return;
+	w = mem_new(sizeof *w);
+	w->connection = connection;
+	STAILQ_INSERT_TAIL(&a->waiting, w, link);
+	if (++a->waiting_n > a->waiting_max)
+		close_one_waiting(a);
+	pause_accepting(a);
+}
+
+static void on_acceptable(uv_poll_t *p, int status, int events)
+{
+	struct listener *l = p->data;
+
+	(void)status, (void)events;
+	for (int i = 0; i < ACCEPTS_MAX && STAILQ_EMPTY(&l->a->waiting); i++) {
+		int fd = accept4(l->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+		if (fd < 0) {
+			if (errno != EAGAIN) /* out of descriptors or memory */
+				pause_accepting(l->a);
+			return;
+		}
+		pass_or_keep(l->a, (struct port_share_msg){ PORT_SHARE_CONNECTION, l->port, fd });
+	}
+}
+
+/* --- taking them back */
+
+static bool next_connection(int fd, struct port_share_msg *m)
+{
+	while (port_share_receive(fd, m)) {
+		if (m->type == PORT_SHARE_CONNECTION && m->fd >= 0)
+			return true;
+		if (m->fd >= 0)
+			close(m->fd);
+	}
+	return false;
+}
+
+static void on_returned(uv_poll_t *p, int status, int events)
+{
+	struct channel *c = p->data;
+	struct port_share_msg m;
+
+	(void)status, (void)events;
+	while (next_connection(c->ours, &m))
+		pass_or_keep(c->a, m);
+}
+
+/* The channel may be chosen again, so only as many are read as it can have had. */
+static void take_back_unread(struct channel *c, uint32_t most)
+{
+	struct port_share_msg m;
+
+	for (; most > 0 && next_connection(c->theirs, &m); most--) {
+		c->sent--;
+		pass_or_keep(c->a, m);
+	}
+}
+
+/* Every router gets a message each time, so one whose loop has not turned since the last time hangs. */
+static void on_balance(uv_timer_t *t)
+{
+	struct up_accept *a = t->data;
+	struct up_spread_router v[PORT_SHARE_ROUTERS_MAX];
+
+	for (size_t i = 0; i < a->routers; i++) {
+		struct channel *c = &a->channel[i];
+		uint32_t turns = atomic_load(&a->board->router[i].turns);
+
+		c->hangs = c->router != NULL && c->router->ready && turns == c->turns;
+		c->turns = turns;
+	}
+	read_loads(a, v);
+	for (size_t i = 0; i < a->routers; i++) {
+		const struct port_share_msg shed = { PORT_SHARE_SHED, up_spread_excess(v, a->routers, i), -1 };
+
+		if (v[i].state == UP_SPREAD_HANGS)
+			take_back_unread(&a->channel[i], v[i].connections);
+		if (v[i].state != UP_SPREAD_AWAY)
+			port_share_send(a->channel[i].ours, shed);
+	}
+}
+
+/* --- routers that start and end */
+
+static void open_channel(struct up_accept *a, const struct up_child *router, int ours, int theirs)
+{
+	struct channel *c = &a->channel[router->number - 1];
+
+	*c = (struct channel){ .a = a, .router = router, .ours = ours, .theirs = theirs };
+	uv_poll_init(a->loop, &c->poll, c->ours);
+	c->poll.data = c;
+	uv_poll_start(&c->poll, UV_READABLE, on_returned);
+}
+
+int up_accept_attach(struct up_accept *a, const struct up_child *router)
+{
+	struct port_share_router *counts = &a->board->router[router->number - 1];
+	int fds[2];
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0)
+		return -1;
+	if (!port_share_send(fds[0], (struct port_share_msg){ PORT_SHARE_BOARD, 0, a->board_fd })) {
+		close(fds[0]);
+		close(fds[1]);
+		return -1;
+	}
+	atomic_store(&counts->turns, 0);
+	atomic_store(&counts->closed, 0);
+	open_channel(a, router, fds[0], fds[1]);
+	return fds[1];
+}
+
+void up_accept_detach(struct up_accept *a, const struct up_child *router)
+{
+	struct channel *c = &a->channel[router->number - 1];
+
+	if (c->router == NULL)
+		return;
+	c->router = NULL;
+	on_returned(&c->poll, 0, 0);
+	take_back_unread(c, UINT32_MAX);
+	/* libuv needs the handle until the next turn of the loop; this router is not started again before that. */
+	uv_close((uv_handle_t *)&c->poll, NULL);
+	close(c->ours);
+	close(c->theirs);
+}
+
+/* --- the ports */
+
+static void watch_listener(struct up_accept *a, int fd, unsigned port)
+{
+	struct listener *l = &a->listener[a->listeners++];
+
+	*l = (struct listener){ .a = a, .fd = fd, .port = port };
+	uv_poll_init(a->loop, &l->poll, fd); /* which makes it non-blocking */
+	l->poll.data = l;
+	uv_poll_start(&l->poll, UV_READABLE, on_acceptable);
+}
+
+/* False with errno. */
+static bool add_listener(struct up_accept *a, struct endpoint at, unsigned port)
+{
+	int fd = up_listen_bind(&at), error;
+
+	if (fd < 0)
+		return false;
+	if (listen(fd, BACKLOG) != 0) {
+		error = errno;
+		close(fd);
+		errno = error;
+		return false;
+	}
+	watch_listener(a, fd, port);
+	return true;
+}
+
+/* localhost is [::1] as well, as for a router that listens by itself (http/http.h). */
+static int open_port(struct up_accept *a, const struct endpoint *at, unsigned port)
+{
+	if (!add_listener(a, *at, port))
+		return up_listen_refuse(at);
+	if (strcmp(at->host, "localhost") == 0 && !add_listener(a, (struct endpoint){ "::1", at->port }, port) &&
+	    errno == EADDRINUSE)
+		log_warn("another program serves at [::1]:%d, so clients of localhost may reach it instead", at->port);
+	return 0;
+}
+
+/* --- a hand-over */
+
+void up_accept_describe(const struct up_accept *a, struct handover *h)
+{
+	const struct waiting *w;
+
+	h->fd[HANDOVER_BOARD] = a->board_fd;
+	for (const struct listener *l = a->listener; l < a->listener + a->listeners; l++)
+		MEM_PUSH(h->sockets, h->sockets_n, (struct handover_socket){ l->fd, (int)l->port, true });
+	for (w = STAILQ_FIRST(&a->waiting); w != NULL; w = STAILQ_NEXT(w, link))
+		MEM_PUSH(h->sockets, h->sockets_n,
+		         (struct handover_socket){ w->connection.fd, (int)w->connection.value, false });
+}
+
+void up_accept_describe_channel(const struct up_accept *a, const struct up_child *router, struct handover_child *out)
+{
+	const struct channel *c = &a->channel[router->number - 1];
+
+	out->ours = c->ours;
+	out->theirs = c->theirs;
+	out->sent_low = (int)(c->sent & UINT16_MAX);
+	out->sent_high = (int)(c->sent >> 16);
+}
+
+void up_accept_adopt_channel(struct up_accept *a, const struct up_child *router, const struct handover_child *its)
+{
+	open_channel(a, router, its->ours, its->theirs);
+	a->channel[router->number - 1].sent = (uint32_t)its->sent_high << 16 | (uint32_t)its->sent_low;
+}
+
+/* No channel is adopted yet, so the connections wait for the first retry. */
+static void adopt_sockets(struct up_accept *a, const struct handover *h)
+{
+	for (size_t i = 0; i < h->sockets_n; i++) {
+		const struct handover_socket *s = &h->sockets[i];
+
+		if (!s->listens)
+			pass_or_keep(a, (struct port_share_msg){ PORT_SHARE_CONNECTION, (uint32_t)s->port, s->fd });
+		else if (a->listeners < LISTENERS_MAX)
+			watch_listener(a, s->fd, (unsigned)s->port);
+	}
+}
+
+/* --- the start and the end */
+
+int up_accept_open(struct up *u)
+{
+	struct up_accept *a = mem_new(sizeof *a);
+	struct endpoint tls;
+	int code;
+
+	u->accept = a;
+	a->loop = &u->loop;
+	a->routers = u->routers;
+	STAILQ_INIT(&a->waiting);
+	uv_timer_init(a->loop, &a->retry);
+	uv_timer_init(a->loop, &a->balance);
+	a->retry.data = a->balance.data = a;
+	a->board_fd = u->taken != NULL ? u->taken->fd[HANDOVER_BOARD] : port_share_board_new();
+	a->board = a->board_fd >= 0 ? port_share_board_open(a->board_fd) : NULL;
+	if (a->board == NULL) {
+		log_err("shared memory for the routers: %m");
+		return DDB_EXIT_IO;
+	}
+	descriptors_raise_limit(); /* while all routers restart, their connections wait here */
+	a->waiting_max = descriptors_available().clients;
+	uv_timer_start(&a->balance, on_balance, BALANCE_MS, BALANCE_MS);
+	if (u->taken != NULL) {
+		adopt_sockets(a, u->taken);
+		return 0;
+	}
+	code = open_port(a, &u->at, 0);
+	if (code == 0 && u->tls.listen != NULL && endpoint_parse(u->tls.listen, &tls))
+		code = open_port(a, &tls, 1);
+	return code;
+}
+
+void up_accept_stopping(struct up_accept *a)
+{
+	if (a != NULL)
+		atomic_store(&a->board->stopping, true);
+}
+
+void up_accept_end(struct up_accept *a)
+{
+	struct waiting *w;
+
+	if (a == NULL)
+		return;
+	uv_timer_stop(&a->retry);
+	uv_timer_stop(&a->balance);
+	for (; a->listeners > 0; a->listeners--) {
+		uv_poll_stop(&a->listener[a->listeners - 1].poll);
+		close(a->listener[a->listeners - 1].fd);
+	}
+	while ((w = STAILQ_FIRST(&a->waiting)) != NULL) {
+		STAILQ_REMOVE_HEAD(&a->waiting, link);
+		close(w->connection.fd);
+		free(w);
+	}
+}
+
+void up_accept_free(struct up_accept *a)
+{
+	if (a == NULL)
+		return;
+	up_accept_end(a);
+	port_share_board_close(a->board);
+	if (a->board_fd >= 0)
+		close(a->board_fd);
+	free(a);
+}

@@ -1,0 +1,57 @@
+#include "remote/isolation.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "home/cluster.h"
+
+#define WHY "each access key and region has its own tables here"
+
+static const char *variable(const char *name)
+{
+	const char *value = getenv(name);
+
+	return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+/* unknown: the answer if there is no home to ask. */
+static bool isolates(const struct client *c, bool unknown)
+{
+	const char *home = client_home(c) != NULL ? client_home(c) : variable("DDB_HOME");
+	struct cluster cluster = { 0 };
+	bool isolated;
+
+	if (home == NULL || cluster_load(home, &cluster) != 0)
+		return unknown;
+	isolated = cluster.isolated;
+	cluster_fini(&cluster);
+	return isolated;
+}
+
+void isolation_check(const struct client *c, const struct client_opts *where)
+{
+	const char *key = variable("AWS_ACCESS_KEY_ID"), *region = variable("AWS_REGION");
+	bool other_key = where->profile == NULL && key != NULL && !bytes_is(client_key(c)->id, key);
+	bool other_region = where->region == NULL && region != NULL && strcmp(client_region(c), region) != 0;
+
+	if ((!other_key && !other_region) || !isolates(c, false))
+		return;
+	if (other_key)
+		log_warn(WHY ", and this command uses the home's key, not %s; for that one set AWS_SECRET_ACCESS_KEY, "
+		             "too, and give --endpoint %s without --home",
+		         key, client_endpoint(c));
+	else
+		log_warn(WHY ", and this command uses the home's region %s; for that of AWS_REGION give --region %s",
+		         client_region(c), region);
+}
+
+/* A server without TLS may isolate, and then only people get the note. */
+void isolation_note(const struct client *c, const char *verb)
+{
+	if (isolates(c, strncmp(client_endpoint(c), "http:", 5) == 0 && isatty(STDERR_FILENO)))
+		log_info("note: the access key %.*s %s in %s.  With `ddb local` and `ddb up --isolate` each key and "
+		         "region has its own tables: use those of your application, or see ddb-testing(7)",
+		         BYTES_ARG(client_key(c)->id), verb, client_region(c));
+}
