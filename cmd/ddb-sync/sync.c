@@ -9,7 +9,6 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "commands.h"
 #include "sync_check.h"
 #include "sync_cut_over.h"
 #include "sync_options.h"

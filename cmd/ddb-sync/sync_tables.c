@@ -7,8 +7,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
-#include "data/table/create.h"
 #include "json/json_member.h"
+#include "remote/creation.h"
 #include "remote/table_settings.h"
 #include "sync_stream.h"
 
@@ -203,7 +203,7 @@ int sync_tables_try(const struct sync *s, struct data *d, const char *op)
 
 int sync_tables_await(struct sync *s, struct sync_table *t)
 {
-	int code = blame(s, SYNC_TARGET, create_wait(sync_tables_control(s, t, SYNC_TARGET), false));
+	int code = blame(s, SYNC_TARGET, creation_wait(sync_tables_control(s, t, SYNC_TARGET)));
 
 	return code == 0 ? sync_tables_describe(s, t, SYNC_TARGET, false) : code;
 }
@@ -219,7 +219,8 @@ int sync_tables_create(struct sync *s, struct sync_table *t)
 		source->schema.ttl = NULL;
 		source->schema.no_stream = true;
 		schema_line(&source->schema, true, &line);
-		code = create_from(sync_tables_control(s, t, SYNC_TARGET), buf_view(&line));
+		code = creation_from(sync_tables_control(s, t, SYNC_TARGET), buf_view(&line),
+		                     &(struct creation_opts){ 0 });
 		code = is_own_doing(&s->control[SYNC_TARGET]) ? 0 : blame(s, SYNC_TARGET, code);
 	}
 	buf_fini(&line);

@@ -18,7 +18,7 @@
 #define WHY_BYTES_MAX 2000
 #define BACKLOG 4
 
-static char *path_of(const char *home, bool all)
+static char *socket_path(const char *home, bool all)
 {
 	return mem_fmt("%s/run/%s", home, all ? "handover-all.sock" : "handover.sock");
 }
@@ -33,7 +33,7 @@ static void limit_receiving(int fd, time_t seconds)
 int handover_socket_listen(const char *home, bool all)
 {
 	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	char *path = path_of(home, all);
+	char *path = socket_path(home, all);
 
 	unlink(path);
 	if (fd < 0 || unix_socket_bind(fd, path) != 0 || listen(fd, BACKLOG) != 0) {
@@ -48,7 +48,7 @@ int handover_socket_listen(const char *home, bool all)
 
 void handover_socket_close(int listener, const char *home, bool all)
 {
-	char *path = path_of(home, all);
+	char *path = socket_path(home, all);
 
 	if (listener >= 0) {
 		unlink(path);
@@ -108,7 +108,7 @@ static enum handover_answer exchange(int fd, const char *request, struct buf *wh
 
 enum handover_answer handover_socket_ask(const char *home, bool all, const char *dir, bool trial, struct buf *why)
 {
-	char *path = path_of(home, all), *request = mem_fmt("%c%s", trial ? TRIAL : EXECUTE, dir);
+	char *path = socket_path(home, all), *request = mem_fmt("%c%s", trial ? TRIAL : EXECUTE, dir);
 	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	enum handover_answer a;
 

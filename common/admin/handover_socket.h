@@ -9,6 +9,9 @@
 
 #include "base/bytes.h"
 
+#define HANDOVER_FORMAT 1                  /* of the record that a supervisor leaves to the next */
+#define HANDOVER_OPTION "handover-formats" /* of ddb deploy: print the formats that are read, one a line */
+
 enum handover_answer {
 	HANDOVER_DONE = 'd',    /* or, after a trial, it can be done */
 	HANDOVER_AGAIN = 'a',   /* the supervisor starts, stops or is busy */

@@ -1,3 +1,5 @@
+#include "admin/startup.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
@@ -6,22 +8,16 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "up/up.h"
 
 #define HOST_DEFAULT "localhost"
 
-bool up_listen_choose(struct up *u, const char *listen, uint64_t port, struct buf *why)
+bool startup_check_lease(const struct settings_state *s, struct buf *why)
 {
-	if (listen == NULL) {
-		strcpy(u->at.host, HOST_DEFAULT);
-		u->at.port = port != UP_UNSET ? (int)port : UP_PORT;
-	} else if (port != UP_UNSET) {
-		buf_str(why, "--listen names a port already; it cannot be combined with --port");
-		return false;
-	} else {
-		endpoint_parse(listen, &u->at); /* settings_check has accepted it */
-	}
-	return origin_check_validate(&u->guard, &u->at, why);
+	if (settings_state_number(s, SETTING_HEARTBEAT) < settings_state_number(s, SETTING_LEASE))
+		return true;
+	buf_fmt(why, "heartbeat (%s) must be shorter than lease (%s), or leaders lose their leases all the time",
+	        settings_state_text(s, SETTING_HEARTBEAT), settings_state_text(s, SETTING_LEASE));
+	return false;
 }
 
 static bool is_readable(const char *path, struct buf *why)
@@ -32,22 +28,42 @@ static bool is_readable(const char *path, struct buf *why)
 	return false;
 }
 
-bool up_listen_check_tls(struct up *u, struct buf *why)
+static bool check_tls(const struct startup_tls *tls, struct origin_check *guard, struct buf *why)
 {
 	struct endpoint at;
 
-	if (u->tls.listen == NULL && u->tls.cert == NULL && u->tls.key == NULL && u->tls.password == NULL)
+	if (tls->listen == NULL && tls->cert == NULL && tls->key == NULL && tls->password == NULL)
 		return true;
-	if (u->tls.listen == NULL || u->tls.cert == NULL || u->tls.key == NULL) {
+	if (tls->listen == NULL || tls->cert == NULL || tls->key == NULL) {
 		buf_str(why, "HTTPS needs all of --tls-listen, --tls-cert and --tls-key");
 		return false;
 	}
-	endpoint_parse(u->tls.listen, &at);
-	return origin_check_validate(&u->guard, &at, why) && is_readable(u->tls.cert, why) &&
-	       is_readable(u->tls.key, why) && is_readable(u->tls.password, why);
+	endpoint_parse(tls->listen, &at);
+	return origin_check_validate(guard, &at, why) && is_readable(tls->cert, why) && is_readable(tls->key, why) &&
+	       is_readable(tls->password, why);
 }
 
-int up_listen_bind(struct endpoint *at)
+bool startup_choose(const struct settings_state *s, struct origin_check *guard, struct endpoint *at,
+                    struct startup_tls *tls, struct buf *why)
+{
+	const char *listen = settings_state_text(s, SETTING_LISTEN);
+	bool has_port = settings_state_source(s, SETTING_PORT) != SETTING_FROM_DEFAULT;
+
+	if (listen != NULL && has_port) {
+		buf_str(why, "--listen names a port already; it cannot be combined with --port");
+		return false;
+	}
+	*at = (struct endpoint){ HOST_DEFAULT, has_port ? (int)settings_state_number(s, SETTING_PORT) : STARTUP_PORT };
+	if (listen != NULL)
+		endpoint_parse(listen, at); /* settings_check has accepted it */
+	tls->listen = settings_state_text(s, SETTING_TLS_LISTEN);
+	tls->cert = settings_state_text(s, SETTING_TLS_CERT);
+	tls->key = settings_state_text(s, SETTING_TLS_KEY);
+	tls->password = settings_state_text(s, SETTING_TLS_PASSWORD);
+	return origin_check_validate(guard, at, why) && check_tls(tls, guard, why);
+}
+
+int startup_bind(struct endpoint *at)
 {
 	struct sockaddr_storage a;
 	socklen_t n = endpoint_addr(at, &a);
@@ -74,13 +90,13 @@ int up_listen_bind(struct endpoint *at)
 	return fd;
 }
 
-int up_listen_reserve(struct endpoint *at, int *fd)
+int startup_reserve(struct endpoint *at, int *fd)
 {
-	*fd = up_listen_bind(at);
-	return *fd >= 0 ? 0 : up_listen_refuse(at);
+	*fd = startup_bind(at);
+	return *fd >= 0 ? 0 : startup_refuse(at);
 }
 
-int up_listen_refuse(const struct endpoint *at)
+int startup_refuse(const struct endpoint *at)
 {
 	if (errno == EADDRINUSE) {
 		log_err("port %d is in use by another program; port 0 finds a free one", at->port);

@@ -8,29 +8,54 @@
 #include <unistd.h>
 
 #include "base/escape.h"
+#include "base/exit.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "base/spawn.h"
 
 #define ANSWER_MAX 16
 
-static const struct {
-	const char *program, *summary;
-} summaries[] = {
-#define GROUP(title)
-#define COMMAND(name, run, summary) { "ddb " name, summary },
+#define PROGRAM_DDB "ddb"
+#define PROGRAM_UP "ddb-up"
+#define PROGRAM_ADMIN "ddb-admin"
+#define PROGRAM_SYNC "ddb-sync"
+#define PROGRAM_BENCH "ddb-bench"
+
+const struct command command_table[] = {
+#define GROUP(title) { .name = title },
+#define COMMAND(name, program, target, run, summary) { name, PROGRAM_##program, summary, COMMAND_##target },
 #include "grammar/commands.def"
+	{ .name = NULL },
 };
+
+const struct command *command_find(const char *word)
+{
+	const char *name = strcmp(word, "describe") == 0 ? "desc" : strcmp(word, "delete") == 0 ? "del" : word;
+
+	for (const struct command *c = command_table; c->name != NULL; c++)
+		if (c->program != NULL && strcmp(c->name, name) == 0)
+			return c;
+	return NULL;
+}
+
+void command_exec(const char *program, const char *const *argv)
+{
+	char *path = spawn_sibling(program);
+
+	execv(path, (char *const *)argv);
+	log_err("%s: %m; this command needs that program, so install all programs of ddb in one directory", path);
+	_exit(DDB_EXIT_USAGE);
+}
 
 int command_parse(const struct opt_usage *usage, int argc, char **argv)
 {
+	const struct command *c = command_find(usage->program + strlen("ddb "));
 	struct opt_usage whole = *usage;
 	char both[256];
 
-	whole.what = NULL;
-	for (size_t i = 0; i < ARRAY_LEN(summaries); i++)
-		if (strcmp(summaries[i].program, usage->program) == 0)
-			whole.what = summaries[i].summary;
-	assert(whole.what != NULL);
+	assert(c != NULL);
+	whole.what = c->summary;
 	if (usage->what != NULL) {
 		snprintf(both, sizeof both, "%s\n%s", whole.what, usage->what);
 		whole.what = both;

@@ -4,6 +4,17 @@
 
 #include "base/opt.h"
 
+struct command {
+	const char *name, *program, *summary; /* without a program, the name is the title of a group */
+	enum { COMMAND_ON_HOME, COMMAND_ON_SERVER, COMMAND_ON_BOTH } target;
+};
+
+extern const struct command command_table[]; /* ends with a NULL name */
+
+const struct command *command_find(const char *word); /* also by a synonym; NULL: there is none */
+/* Become that program of our directory.  PATH is not searched, because it may lead to another version. */
+_Noreturn void command_exec(const char *program, const char *const *argv);
+
 /* As opt_parse.  --help has the summary from commands.def; usage->what is NULL, or a further line below that. */
 int command_parse(const struct opt_usage *usage, int argc, char **argv);
 

@@ -260,3 +260,17 @@ void home_memory_mention(const char *wrong)
 	}
 	free(home);
 }
+
+char *home_memory_or_usual(const char *wanted)
+{
+	const char *set = getenv("DDB_HOME");
+	char *usual = home_find(wanted), *in_memory = NULL;
+
+	if (wanted == NULL && usual != NULL && !home_exists(usual) &&
+	    (set == NULL || set[0] == '\0' || home_memory_is(usual)))
+		in_memory = home_memory_only();
+	if (in_memory == NULL)
+		return usual;
+	free(usual);
+	return in_memory;
+}

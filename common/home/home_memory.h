@@ -32,5 +32,11 @@ void home_memory_outlive(const char *home);
 /* The home of this user that is not abandoned, to be freed; NULL if there is none, or more than one. */
 char *home_memory_only(void);
 void home_memory_mention(const char *wrong); /* after an error about the home `wrong`: log that one as a hint */
+/*
+ * As home_find.  But a script does not know the home of its `ddb up --in-memory`.  That home stands in for the
+ * usual one if the user has no cluster there, and has named no other, except by the settings for an earlier cluster in
+ * memory.
+ */
+char *home_memory_or_usual(const char *wanted);
 
 #endif

@@ -9,6 +9,12 @@
 #include "base/mem.h"
 #include "data/namespace.h"
 
+void home_seed_check_opts(const struct opt_usage *usage, const char *path, const struct home_seed_opts *opts)
+{
+	if (path == NULL && (opts->parameters.n > 0 || opts->stage != NULL))
+		opt_fail(usage, "--parameter and --stage need --seed");
+}
+
 void home_seed_put(struct buf *out, const struct home_seed_request *q)
 {
 	struct buf body = { 0 };

@@ -1,5 +1,5 @@
 /*
- * home_seed: what a router and the supervisor share when each namespace gets a seed (cmd/ddb-up/up/DESIGN, Seeds).
+ * home_seed: what the routers, the supervisor and the seeder share (cmd/ddb-up/up/DESIGN, Seeds).
  *
  * The router connects to HOME_SEED_SOCKET, and sends one request: its length as a u32, the byte `again`, and then ns,
  * region and tables, each with its length.  The answer is an exit code in one byte and a message, up to the end of the
@@ -8,12 +8,29 @@
 #ifndef COMMON_HOME_HOME_SEED_H
 #define COMMON_HOME_HOME_SEED_H
 
-#include "base/bytes.h"
+#include "base/opt.h"
 
 #define HOME_SEED_SOCKET "run/seeder.sock"
-#define HOME_SEED_DONE "run/seeded" /* a directory with a file for each namespace that was seeded in this run */
+#define HOME_SEED_DONE "run/seeded"    /* a directory with a file for each namespace that was seeded in this run */
+#define HOME_SEED_UNFINISHED "seeding" /* the tables that a seed has begun and not finished, one a line */
+#define HOME_SEED_UNFINISHED_KEYS "seeding-keys" /* a directory with such a file for each namespace */
 #define HOME_SEED_PATH "/_ddb/seeder/"
 #define HOME_SEED_REQUEST_BYTES_MAX ((size_t)2 << 20) /* more than the names that a reset may have */
+
+/* For all templates of the seed. */
+struct home_seed_opts {
+	struct opt_list parameters;
+	const char *stage;
+};
+
+/* letter: of --parameter, or 0 */
+#define HOME_SEED_OPTS(letter, o)                                                                         \
+	OPT_LIST(letter, "parameter", "NAME=VALUE", "a parameter of the seed's templates, or a variable", \
+	         &(o).parameters),                                                                        \
+		OPT_STR(0, "stage", "NAME", "the stage of the seed's serverless.yml", &(o).stage)
+
+/* Exits as opt_fail does if such options are given, and path is NULL. */
+void home_seed_check_opts(const struct opt_usage *usage, const char *path, const struct home_seed_opts *opts);
 
 struct home_seed_request {
 	bool again;          /* a reset has emptied or dropped the tables; else only missing ones are seeded */

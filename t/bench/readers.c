@@ -24,13 +24,13 @@
 #define MEMORY_BYTES_MAX ((rlim_t)256 << 20)
 #define ROUNDS 9
 
-enum reader { JSON = IMPORT_JSON, ION = IMPORT_ION, CSV = IMPORT_CSV, LOAD, XML };
+enum method { JSON = IMPORT_JSON, ION = IMPORT_ION, CSV = IMPORT_CSV, LOAD, XML };
 enum { STREAMS, LIMITED };                               /* may the input go on like this for ever? */
 
 /* The text is head, n times unit, middle, n times again, tail.  A # in unit is a number that differs each time, in no order. */
 struct shape {
 	const char *name;
-	enum reader reader;
+	enum method reader;
 	size_t n;
 	int limited;
 	const char *head, *unit, *middle, *again, *tail;
@@ -103,7 +103,7 @@ static ssize_t more(void *arg, void *to, size_t n)
 
 /* --- readers: each returns whether something was refused ---------------------------------------------------------- */
 
-static bool read_import(enum reader reader, struct input *in)
+static bool read_import(enum method reader, struct input *in)
 {
 	enum import_file_result r;
 	struct import_fixture x;
@@ -159,7 +159,7 @@ static double cpu_ms(void)
 	return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
 }
 
-static struct figure run(enum reader reader, struct input in)
+static struct figure run(enum method reader, struct input in)
 {
 	struct figure *shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0), f = { INFINITY, false };
 	pid_t pid;
@@ -201,7 +201,7 @@ struct round {
 };
 
 /* The small text is read ten times around the large one, so that both meet the same load of the machine for as long. */
-static struct round play(enum reader reader, struct bytes small, struct bytes large)
+static struct round play(enum method reader, struct bytes small, struct bytes large)
 {
 	struct round r = { 0 };
 

@@ -7,6 +7,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "admin/startup.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -16,7 +17,6 @@
 #include "home/routers.h"
 #include "settings/settings_file.h"
 #include "tls/tls.h"
-#include "up/up.h"
 
 /* --- what the next start would refuse */
 
@@ -25,7 +25,7 @@ static bool is_own_address(const char *name, struct endpoint at, struct buf *why
 	int fd;
 
 	at.port = 0; /* this cluster itself may hold the port */
-	fd = up_listen_bind(&at);
+	fd = startup_bind(&at);
 	if (fd >= 0)
 		close(fd);
 	else
@@ -40,21 +40,21 @@ static bool do_collide(const struct endpoint *a, const struct endpoint *b)
 	return a->port == b->port && (any || strcmp(endpoint_local(a->host), endpoint_local(b->host)) == 0);
 }
 
-static bool check_tls(const struct up *u, struct buf *why)
+static bool check_tls(const struct startup_tls *https, const struct endpoint *http, struct buf *why)
 {
 	struct tls_ctx *tls;
 	struct endpoint at;
 
-	if (u->tls.listen == NULL)
+	if (https->listen == NULL)
 		return true;
-	endpoint_parse(u->tls.listen, &at);
-	if (do_collide(&at, &u->at) || do_collide(&u->at, &at)) {
+	endpoint_parse(https->listen, &at);
+	if (do_collide(&at, http) || do_collide(http, &at)) {
 		buf_fmt(why, "tls-listen: port %d serves plain HTTP; choose another", at.port);
 		return false;
 	}
 	if (!is_own_address("tls-listen", at, why))
 		return false;
-	tls = tls_ctx_new(u->tls.cert, u->tls.key, u->tls.password);
+	tls = tls_ctx_new(https->cert, https->key, https->password);
 	if (tls == NULL) {
 		buf_str(why, "the router could not use this certificate and key");
 		return false;
@@ -63,18 +63,19 @@ static bool check_tls(const struct up *u, struct buf *why)
 	return true;
 }
 
-static bool check_home(const struct up *u, const char *home, const struct cluster *c, struct buf *why)
+static bool check_home(const struct endpoint *at, uint64_t routers, const char *home, const struct cluster *c,
+                       struct buf *why)
 {
 	char *first = home_region_first(home);
-	char *last = c != NULL && u->routers > 1 ? routers_addr(home, c, (unsigned)u->routers) : NULL;
+	char *last = c != NULL && routers > 1 ? routers_addr(home, c, (unsigned)routers) : NULL;
 
-	if (home_has_regions(first) && !endpoint_is_loopback(endpoint_local(u->at.host)))
+	if (home_has_regions(first) && !endpoint_is_loopback(endpoint_local(at->host)))
 		buf_fmt(why,
 		        "listen: the regions of a home reach each other over loopback, so give 0.0.0.0 instead of %s",
-		        u->at.host);
-	else if (c != NULL && u->routers > 1 && c->hosts_n > 0)
+		        at->host);
+	else if (c != NULL && routers > 1 && c->hosts_n > 0)
 		buf_str(why, "routers: a host of `ddb init` or `ddb join` has one router");
-	else if (c != NULL && u->routers > 1 && last == NULL)
+	else if (c != NULL && routers > 1 && last == NULL)
 		buf_str(why, "routers: the cluster file has too few routers on this host; see ddb-cluster(5)");
 	free(last);
 	free(first);
@@ -96,7 +97,9 @@ static bool has_one_of_start(const struct settings_list *l)
 static bool would_start(const char *home, const struct cluster *c, const struct config_home_changes *changes,
                         const struct settings_list *stored, struct buf *why)
 {
-	struct up u;
+	struct settings_state s = { .program = SETTING_BY_UP };
+	struct startup_tls tls;
+	struct endpoint at;
 	bool ok;
 
 	if (settings_list_get(stored, "port") != NULL && settings_list_get(stored, "listen") != NULL) {
@@ -104,13 +107,13 @@ static bool would_start(const char *home, const struct cluster *c, const struct 
 		             "first");
 		return false;
 	}
-	up_init(&u);
-	settings_state_assume(&u.settings, stored);
-	ok = up_settings_check_lease(&u.settings, why);
+	settings_state_assume(&s, stored);
+	ok = startup_check_lease(&s, why);
 	if (ok && (has_one_of_start(&changes->set) || has_one_of_start(&changes->unset)))
-		ok = up_settings_choose(&u, why) && is_own_address("listen", u.at, why) && check_tls(&u, why) &&
-		     check_home(&u, home, c, why);
-	settings_state_fini(&u.settings);
+		ok = startup_choose(&s, &(struct origin_check){ 0 }, &at, &tls, why) &&
+		     is_own_address("listen", at, why) && check_tls(&tls, &at, why) &&
+		     check_home(&at, settings_state_number(&s, SETTING_ROUTERS), home, c, why);
+	settings_state_fini(&s);
 	return ok;
 }
 

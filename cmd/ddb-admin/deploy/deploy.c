@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "admin/children.h"
+#include "admin/handover_socket.h"
 #include "admin/programs.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -26,7 +27,6 @@
 #include "deploy/deploy_supervisor.h"
 #include "deploy/deploy_watch.h"
 #include "grammar/command.h"
-#include "handover/handover_exec.h"
 #include "health/node_check.h"
 #include "home/here.h"
 #include "home/home_region.h"
@@ -475,7 +475,7 @@ int deploy_run(int argc, char **argv)
 		       &j.wait_ms, 1000, 86400000),
 		OPT_FLAG(0, "stay", "do not roll back when something goes wrong", &j.stay),
 		OPT_FLAG(0, "force", "skip the safety checks, for a cluster that does not work", &j.force),
-		OPT_FLAG(0, HANDOVER_EXEC_OPTION, NULL, &j.formats),
+		OPT_FLAG(0, HANDOVER_OPTION, NULL, &j.formats),
 		HOME_OPTS(where),
 		OPT_END,
 	};

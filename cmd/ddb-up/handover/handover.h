@@ -5,9 +5,8 @@
 #ifndef UP_HANDOVER_HANDOVER_H
 #define UP_HANDOVER_HANDOVER_H
 
-#include "base/bytes.h"
+#include "admin/handover_socket.h"
 
-#define HANDOVER_FORMAT 1
 #define HANDOVER_LIST_MAX (1 << 20)
 
 enum handover_role { HANDOVER_ALONE, HANDOVER_REGION, HANDOVER_ALL_REGIONS, HANDOVER_ROLES };

@@ -81,8 +81,7 @@ static void launch_end(struct launch *l)
 static enum handover_answer ask_formats(const char *dir, struct buf *why)
 {
 	char *program = mem_fmt("%s/ddb", dir), *ours = mem_fmt("%d", HANDOVER_FORMAT);
-	const struct spawn_opts o = { .args = (const char *const[]){ program, "deploy", "--" HANDOVER_EXEC_OPTION,
-		                                                     NULL },
+	const struct spawn_opts o = { .args = (const char *const[]){ program, "deploy", "--" HANDOVER_OPTION, NULL },
 		                      .in = SPAWN_NULL,
 		                      .out = SPAWN_PIPE,
 		                      .err = SPAWN_NULL };

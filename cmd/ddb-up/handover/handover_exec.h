@@ -5,10 +5,7 @@
 #ifndef UP_HANDOVER_HANDOVER_EXEC_H
 #define UP_HANDOVER_HANDOVER_EXEC_H
 
-#include "admin/handover_socket.h"
 #include "handover/handover.h"
-
-#define HANDOVER_EXEC_OPTION "handover-formats" /* of ddb deploy: print the formats that are read, one a line */
 
 /* Can dir/ddb take over?  This blocks while that program runs. */
 enum handover_answer handover_exec_try(const struct handover *h, const char *dir, char *const *words, struct buf *why);

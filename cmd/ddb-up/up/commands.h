@@ -7,6 +7,7 @@
 
 int down_run(int argc, char **argv);
 int env_run(int argc, char **argv);
+int run_run(int argc, char **argv);
 int up_local_run(int argc, char **argv);
 int up_run(int argc, char **argv);
 

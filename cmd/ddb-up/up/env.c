@@ -48,21 +48,6 @@ static void put_settings(const struct shell_settings *s, void *arg)
 	shell_set(&script->text, script->shell, s);
 }
 
-char *env_find_home(struct home_opts where)
-{
-	const char *set = getenv("DDB_HOME");
-	char *usual = where.home == NULL ? home_find(NULL) : NULL, *in_memory = NULL, *home;
-
-	if (where.home == NULL && usual == NULL)
-		return NULL;
-	if (usual != NULL && !home_exists(usual) && (set == NULL || set[0] == '\0' || home_memory_is(usual)))
-		where.home = in_memory = home_memory_only();
-	home = home_region_find(&where);
-	free(in_memory);
-	free(usual);
-	return home;
-}
-
 int env_run(int argc, char **argv)
 {
 	bool sh = false, fish = false, unset = false;
@@ -80,14 +65,15 @@ int env_run(int argc, char **argv)
 		.opts = opts,
 	};
 	struct script script = { 0 };
-	char *home;
+	char *first, *home;
 	int code = 0;
 
 	command_parse(&usage, argc, argv);
 	if (sh && fish)
 		opt_fail(&usage, "give either --sh or --fish");
 	script.shell = fish ? SHELL_FISH : SHELL_SH;
-	home = env_find_home(where);
+	where.home = first = home_memory_or_usual(where.home);
+	home = first != NULL ? home_region_find(&where) : NULL;
 	if (unset)
 		shell_unset(&script.text, script.shell);
 	else
@@ -96,5 +82,6 @@ int env_run(int argc, char **argv)
 		code = out_write(buf_view(&script.text));
 	text_forget(&script.text);
 	free(home);
+	free(first);
 	return code;
 }

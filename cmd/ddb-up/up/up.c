@@ -383,7 +383,7 @@ static int run_children(struct up *u)
 
 static int reserve_port(struct up *u)
 {
-	int code = up_listen_reserve(&u->at, &u->reserved);
+	int code = startup_reserve(&u->at, &u->reserved);
 
 	return code == 0 && home_set_host(u->home, endpoint_local(u->at.host)) != 0 ? DDB_EXIT_IO : code;
 }

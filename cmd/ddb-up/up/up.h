@@ -1,5 +1,5 @@
 /*
- * up: the supervisor, which is `ddb up` and `ddb local`.  Its files share this header; cmd/ddb/DESIGN describes them.
+ * up: the supervisor, which is `ddb up` and `ddb local`.  Its files share this header; its DESIGN describes them.
  */
 #ifndef UP_UP_UP_H
 #define UP_UP_UP_H
@@ -7,16 +7,13 @@
 #include <sys/types.h>
 #include <uv.h>
 
-#include "data/dump/seed.h"
+#include "admin/startup.h"
 #include "encrypt/encrypt_source.h"
 #include "handover/handover.h"
 #include "home/cluster.h"
 #include "home/home_seed.h"
-#include "http/origin_check.h"
 #include "net/port_share.h"
-#include "settings/settings_state.h"
 
-#define UP_PORT 8000 /* by default */
 #define UP_CHILDREN_MAX (7 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
 #define UP_RESTART_MS 20 /* the first delay before a dead child is restarted; it doubles each time */
 #define UP_RESTART_MS_MAX 5000
@@ -27,7 +24,6 @@
 #define UP_UNSET UINT64_MAX
 #define UP_HANGUP_MS 5000 /* a shell passes its SIGHUP on before it exits, so the terminal may go this much later */
 
-struct client;
 struct net;
 struct up;
 struct up_accept;
@@ -103,7 +99,7 @@ struct up {
 	const char *credentials;  /* a file to use, or NULL */
 	bool new_cluster;         /* see up_hosts_first_life */
 	const char *seed;         /* of --seed, or NULL */
-	struct seed_opts seed_opts;
+	struct home_seed_opts seed_opts;
 	bool one_partition; /* new tables get only one partition */
 	/* what is printed first when the cluster is ready; may be NULL */
 	void (*greet)(const struct up *u, const void *arg, struct buf *out);
@@ -117,9 +113,7 @@ struct up {
 	uint64_t scrub_ms;                       /* all data is verified once in this time; 0: never */
 	struct endpoint at;                      /* where the router listens; the port is known once it is reserved */
 	struct origin_check guard;               /* the router's */
-	struct {
-		const char *listen, *cert, *key, *password; /* listen is NULL: the router has no port for HTTPS */
-	} tls;
+	struct startup_tls tls;
 	struct {
 		struct encrypt_source_opts given;
 		struct encrypt_source source; /* as of the check; zeroed: the host had no key then */
@@ -234,23 +228,6 @@ bool up_leftovers_have_ended(const char *home, uint64_t limit_ms);
 int up_leftovers_lock(const char *home); /* the descriptor that daemons inherit, or -1 */
 void up_leftovers_unlock(int fd);        /* when all of them have ended */
 
-/* --- up_listen.c */
-
-/*
- * Sets u->at from --listen (or NULL) and --port (or UP_UNSET), and checks u->guard against it.  On failure why gets one
- * line.
- */
-bool up_listen_choose(struct up *u, const char *listen, uint64_t port, struct buf *why);
-/* Checks u->tls in the same way. */
-bool up_listen_check_tls(struct up *u, struct buf *why);
-/*
- * Keep the port for the router, now and when it is started again.  Port 0 is replaced by a free one.  Returns the
- * socket that keeps it, or -1 with errno.
- */
-int up_listen_bind(struct endpoint *at);
-int up_listen_reserve(struct endpoint *at, int *fd); /* the same; 0, or an exit code after saying why */
-int up_listen_refuse(const struct endpoint *at); /* says why errno has kept us from this port; returns an exit code */
-
 /* --- up_routers.c */
 
 int up_routers_begin(struct up *u); /* before the children start; 0, or an exit code after saying why */
@@ -346,12 +323,11 @@ void up_scrub_end(struct up *u);
 int up_seed_check(const struct up *u); /* may the prepared home start with this --seed, or without one? */
 void up_seed_begin(struct up *u);      /* when all children are added: sets seed_router, and holds the routers back */
 int up_seed_port(const struct up *u);  /* of that router, once it is ready */
-int up_seed_apply(const struct up *u, struct client *c); /* in the probe; c is a client of that router */
-void up_seed_done(struct up *u);                         /* the probe has succeeded */
-void up_seed_reap(struct up *u);                         /* call it when any child has ended; starts the routers */
+void up_seed_done(struct up *u);       /* the probe has succeeded */
+void up_seed_reap(struct up *u);       /* call it when any child has ended; starts the routers */
 bool up_seed_is_for_each_key(const struct up *u);
-/* Blocks.  url: of a router.  An empty q->ns stands for the tables that all keys share. */
-int up_seed_namespace(const struct up *u, const char *url, const struct home_seed_request *q);
+/* In a child: become `ddb seed--helper --for whose`.  url: of a router. */
+_Noreturn void up_seed_exec(const struct up *u, const char *url, const char *whose);
 
 /* --- up_seeder.c: these do nothing unless up_seed_is_for_each_key. */
 
@@ -364,10 +340,7 @@ void up_seeder_end(struct up *u);
 
 /* After the flags: read the settings of this home (as home_find takes it), and choose.  Exits after a mistake. */
 void up_settings_load(struct up *u, const struct opt_usage *usage, const char *home);
-/* Set at, tls, routers and the like from u->settings.  If they do not fit together, why gets one line. */
-bool up_settings_choose(struct up *u, struct buf *why);
-bool up_settings_check_lease(const struct settings_state *s, struct buf *why); /* one of its checks */
-void up_settings_take_live(struct up *u);              /* the part of that which may change during a run */
+void up_settings_take_live(struct up *u);              /* take the settings that may change during a run */
 void up_settings_begin(struct up *u, struct net *net); /* follow the files of u->home; before anything starts */
 /* Leave the stored values to a program that replaces this process, so that it depends on no file. */
 void up_settings_bequeath(const struct up *u);

@@ -283,7 +283,7 @@ static void watch_listener(struct up_accept *a, int fd, unsigned port)
 /* False with errno. */
 static bool add_listener(struct up_accept *a, struct endpoint at, unsigned port)
 {
-	int fd = up_listen_bind(&at), error;
+	int fd = startup_bind(&at), error;
 
 	if (fd < 0)
 		return false;
@@ -301,7 +301,7 @@ static bool add_listener(struct up_accept *a, struct endpoint at, unsigned port)
 static int open_port(struct up_accept *a, const struct endpoint *at, unsigned port)
 {
 	if (!add_listener(a, *at, port))
-		return up_listen_refuse(at);
+		return startup_refuse(at);
 	if (strcmp(at->host, "localhost") == 0 && !add_listener(a, (struct endpoint){ "::1", at->port }, port) &&
 	    errno == EADDRINUSE)
 		log_warn("another program serves at [::1]:%d, so clients of localhost may reach it instead", at->port);

@@ -2,15 +2,12 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "admin/levels.h"
-#include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
-#include "base/spawn.h"
 #include "encrypt/encrypt_files.h"
 #include "encrypt/encrypt_home.h"
+#include "grammar/command.h"
 #include "settings/settings_file.h"
 #include "up/up.h"
 
@@ -69,9 +66,7 @@ void up_encryption_finish(const struct up *u)
 		*next++ = at->file != NULL ? "--key-file" : "--key-command";
 		*next = at->file != NULL ? at->file : at->command;
 	}
-	execv(SPAWN_SELF, (char *const *)(void *)args);
-	log_err(SPAWN_SELF ": %m");
-	_exit(DDB_EXIT_IO);
+	command_exec("ddb-admin", args);
 }
 
 void up_encryption_describe(const struct up *u, struct buf *out)

@@ -155,7 +155,7 @@ static int start_local(const struct opt_usage *usage, const struct local *l, str
 
 int up_local_run(int argc, char **argv)
 {
-	struct local l = { .port = UP_PORT };
+	struct local l = { .port = STARTUP_PORT };
 	struct up u;
 	const struct opt theirs[] = {
 		OPT_U64(0, "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &l.port, 0,
@@ -176,7 +176,7 @@ int up_local_run(int argc, char **argv)
 		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
 		OPT_STR(0, "seed", "DIR", "first create the tables and items of these files; implies -sharedDb",
 		        &u.seed),
-		SEED_OPTS(0, u.seed_opts),
+		HOME_SEED_OPTS(0, u.seed_opts),
 		OPT_FLAG(0, "isolate", "with --seed: no -sharedDb; each key and region gets a copy", &u.isolate),
 		OPT_FLAG(0, "open-to-network", "listen at every address, and serve other machines, too", &u.guard.open),
 		OPT_LIST(0, "host-name", "NAME", "answer to this host name, in addition to private names",
@@ -203,7 +203,7 @@ int up_local_run(int argc, char **argv)
 	check_options(&usage, &l);
 	if (u.isolate && u.shared_db)
 		opt_fail(&usage, "--isolate cannot be combined with -sharedDb");
-	seed_check_opts(&usage, u.seed, &u.seed_opts);
+	home_seed_check_opts(&usage, u.seed, &u.seed_opts);
 	if (l.cors != NULL)
 		allow_origins(&usage, &u.guard, l.cors);
 	code = start_local(&usage, &l, &u);

@@ -224,10 +224,10 @@ static int reserve_ports(struct up_regions *r)
 	r->v[0].at = r->up->at;
 	for (struct up_region *region = r->v + 1; code == 0 && region < r->v + r->n; region++) {
 		region->at = (struct endpoint){ .host = LOOPBACK, .port = last_port(r, region) };
-		region->reserved = up_listen_bind(&region->at);
+		region->reserved = startup_bind(&region->at);
 		if (region->reserved < 0) {
 			region->at.port = 0;
-			code = up_listen_reserve(&region->at, &region->reserved);
+			code = startup_reserve(&region->at, &region->reserved);
 		}
 	}
 	return code;
@@ -293,7 +293,7 @@ int up_regions_prepare(struct up_regions *r)
 	int code;
 
 	await_leftovers(u->home);
-	code = up_listen_reserve(&u->at, &u->reserved);
+	code = startup_reserve(&u->at, &u->reserved);
 	if (code == 0)
 		code = up_home_prepare(u);
 	if (code == 0)

@@ -111,7 +111,7 @@ static int probe(struct up *u)
 	if (!u->hosts && u->cluster.nodes_n > 1 && home_has(u->home, "run/autoadmin.sock"))
 		await_nodes(u);
 	if (u->seed_router != NULL)
-		return up_seed_apply(u, c);
+		up_seed_exec(u, url, up_seed_is_for_each_key(u) ? "home-key" : "all");
 	if (u->finish != NULL)
 		return u->finish(u, u->greet_arg);
 	return u->role != UP_ALONE ? allow_peers(u) : 0;

@@ -4,7 +4,7 @@
 
 int faults_run(int argc, char **argv);
 int reset_run(int argc, char **argv);
-int run_run(int argc, char **argv);
+int seeder_run(int argc, char **argv);
 int trace_run(int argc, char **argv);
 
 #endif

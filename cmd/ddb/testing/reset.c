@@ -20,7 +20,7 @@ struct reset {
 	size_t n;
 	bool drop, json, no_seed;
 	const char *seed;
-	struct seed_opts seed_opts;
+	struct home_seed_opts seed_opts;
 };
 
 /* Where each key has its own tables, the user may have meant those of another key. */
@@ -153,7 +153,7 @@ int reset_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_FLAG(0, "drop", "drop the tables instead", &r.drop),
 		OPT_STR(0, "seed", "DIR", "then create the tables and load the items of these files", &r.seed),
-		SEED_OPTS('p', r.seed_opts),
+		HOME_SEED_OPTS('p', r.seed_opts),
 		OPT_FLAG(0, "no-seed", "do not load the seed that each key gets in this cluster", &r.no_seed),
 		OPT_FLAG('j', "json", "print the names of the tables and the number of deleted items", &r.json),
 		DATA_OPTS(r.d),
@@ -170,7 +170,7 @@ int reset_run(int argc, char **argv)
 
 	r.d.where.timeout_ms = TIMEOUT_MS;
 	first = command_parse(&usage, argc, argv);
-	seed_check_opts(&usage, r.seed, &r.seed_opts);
+	home_seed_check_opts(&usage, r.seed, &r.seed_opts);
 	if (r.no_seed && r.seed != NULL)
 		opt_fail(&usage,
 		         "--no-seed cannot be combined with --seed, which takes the place of the cluster's seed");

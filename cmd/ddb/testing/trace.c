@@ -10,12 +10,12 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/signals.h"
-#include "home/home_region.h"
 #include "calls/rpc_fanout.h"
 #include "grammar/command.h"
+#include "home/home_memory.h"
+#include "home/home_region.h"
 #include "testing/commands.h"
 #include "testing/trace_line.h"
-#include "up/env.h"
 
 #define POLL_MS 50
 #define ANSWER_MS 1000
@@ -216,8 +216,8 @@ int trace_run(int argc, char **argv)
 	int code;
 
 	command_parse(&usage, argc, argv);
-	found = env_find_home(where);
-	code = found != NULL ? home_open(found, &home, &cluster) : DDB_EXIT_USAGE;
+	where.home = found = home_memory_or_usual(where.home);
+	code = found != NULL ? home_region_open(&where, &home, &cluster) : DDB_EXIT_USAGE;
 	if (code == 0)
 		code = trace_home(&t, home, &cluster);
 	cluster_fini(&cluster);

@@ -41,7 +41,7 @@ static void check_options(const struct opt_usage *usage, const struct up *u, con
 	if (u->seed != NULL && !u->guard.any_key)
 		opt_fail(usage,
 		         "--seed is for tests, and needs --any-key; `ddb create` and `ddb load` fill any cluster");
-	seed_check_opts(usage, u->seed, &u->seed_opts);
+	home_seed_check_opts(usage, u->seed, &u->seed_opts);
 	if (u->throttle && (settings_state_number(&u->settings, SETTING_NO_THROTTLE) != 0 || u->guard.any_key))
 		opt_fail(usage, "--throttle cannot be combined with --no-throttle or --any-key");
 }
@@ -116,7 +116,7 @@ static int read_options(struct up *u, struct given *g, const struct opt_usage *o
 		OPT_FLAG(0, "isolate", "--any-key, and each key and region has its own tables (first start only)",
 		         &u->isolate),
 		OPT_STR(0, "seed", "DIR", "with --any-key: first create the tables and items of these files", &u->seed),
-		SEED_OPTS(0, u->seed_opts),
+		HOME_SEED_OPTS(0, u->seed_opts),
 		OPT_TABLE(any_key + 1),
 		OPT_HEADING("The first start"),
 		OPT_U64(0, "nodes", "N", "nodes in each zone (1)", &u->nodes, 1, UP_CORES_NODES_MAX),

@@ -29,30 +29,14 @@ void up_settings_take_live(struct up *u)
 	u->scrub_ms = settings_state_number(&u->settings, SETTING_SCRUB);
 }
 
-bool up_settings_check_lease(const struct settings_state *s, struct buf *why)
-{
-	if (settings_state_number(s, SETTING_HEARTBEAT) < settings_state_number(s, SETTING_LEASE))
-		return true;
-	buf_fmt(why, "heartbeat (%s) must be shorter than lease (%s), or leaders lose their leases all the time",
-	        settings_state_text(s, SETTING_HEARTBEAT), settings_state_text(s, SETTING_LEASE));
-	return false;
-}
-
-bool up_settings_choose(struct up *u, struct buf *why)
+static bool take_settings(struct up *u, struct buf *why)
 {
 	const struct settings_state *s = &u->settings;
-	bool has_port = settings_state_source(s, SETTING_PORT) != SETTING_FROM_DEFAULT;
 
 	u->routers = settings_state_number(s, SETTING_ROUTERS);
 	u->no_throttle = settings_state_number(s, SETTING_NO_THROTTLE) != 0 && !u->throttle;
-	u->tls.listen = settings_state_text(s, SETTING_TLS_LISTEN);
-	u->tls.cert = settings_state_text(s, SETTING_TLS_CERT);
-	u->tls.key = settings_state_text(s, SETTING_TLS_KEY);
-	u->tls.password = settings_state_text(s, SETTING_TLS_PASSWORD);
 	up_settings_take_live(u);
-	return up_listen_choose(u, settings_state_text(s, SETTING_LISTEN),
-	                        has_port ? settings_state_number(s, SETTING_PORT) : UP_UNSET, why) &&
-	       up_listen_check_tls(u, why) && up_settings_check_lease(s, why);
+	return startup_choose(s, &u->guard, &u->at, &u->tls, why) && startup_check_lease(s, why);
 }
 
 static bool has_terminal(void)
@@ -144,7 +128,7 @@ void up_settings_load(struct up *u, const struct opt_usage *usage, const char *w
 		if (!ok)
 			exit(DDB_EXIT_USAGE);
 	}
-	if (up_settings_choose(u, &why))
+	if (take_settings(u, &why))
 		return;
 	put_stored_hint(u, &why);
 	opt_fail(usage, "%.*s", BYTES_ARG(why));

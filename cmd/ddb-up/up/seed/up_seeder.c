@@ -2,7 +2,6 @@
  * The seeder: a child that seeds one namespace for a router, and ends.  Only one runs at a time, and the other routers
  * wait in the socket's backlog.  So no namespace is seeded twice at once, and nothing needs a lock.
  */
-#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -10,70 +9,25 @@
 #include <unistd.h>
 
 #include "base/exit.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/home.h"
 #include "os/unix_socket.h"
 #include "up/up.h"
 
-#define READ_BYTES 65536
 #define SEED_MS_MAX 600000 /* without --wait */
 
-/* --- in the seeder */
-
-static bool read_request(int router, struct buf *in, struct home_seed_request *q)
-{
-	ssize_t n = 1;
-
-	while (n > 0 && in->n < HOME_SEED_REQUEST_BYTES_MAX) {
-		n = read(router, buf_room(in, READ_BYTES), READ_BYTES);
-		in->n += n > 0 ? (size_t)n : 0;
-		if (home_seed_parse(buf_view(in), q))
-			return true;
-	}
-	return false;
-}
-
 /* A supervisor in the background has left its directory, from which the paths of the seed count. */
-static int seed(const struct up *u, const struct home_seed_request *q)
+static _Noreturn void be_seeder(const struct up *u, int router)
 {
-	char *at = endpoint_text(endpoint_local(u->at.host), u->at.port);
-	char *url = mem_fmt("http://%s" HOME_SEED_PATH "%.*s", at, BYTES_ARG(q->ns));
-	int code = DDB_EXIT_USAGE;
-
-	if (u->cwd != NULL && chdir(u->cwd) != 0 && u->seed[0] != '/')
+	if (u->cwd != NULL && chdir(u->cwd) != 0 && u->seed[0] != '/') {
 		log_err("--seed %s: %s: %m", u->seed, u->cwd);
-	else
-		code = up_seed_namespace(u, url, q);
-	free(url);
-	free(at);
-	return code;
-}
-
-/* Does not return. */
-static void be_seeder(const struct up *u, int router)
-{
-	struct buf in = { 0 }, answer = { 0 };
-	struct home_seed_request q;
-	int code;
-
-	signal(SIGPIPE, SIG_IGN);
-	if (!read_request(router, &in, &q))
 		_exit(DDB_EXIT_USAGE);
-	if (q.again)
-		log_limit(LOG_LEVEL_ERR); /* the key's first seed has given the warnings */
-	code = seed(u, &q);
-	buf_u8(&answer, (uint8_t)code);
-	if (code != 0) {
-		buf_fmt(&answer, "%s; the cluster's log has the details", log_last_error());
-		log_err("--seed: the tables of %.*s are not seeded", (int)q.ns.n - 1, (const char *)q.ns.p);
 	}
-	file_write_all(router, buf_view(&answer));
-	_exit(code);
+	signal(SIGPIPE, SIG_IGN);
+	dup2(router, STDIN_FILENO);
+	up_seed_exec(u, mem_fmt("http://%s", endpoint_text(endpoint_local(u->at.host), u->at.port)), "request");
 }
-
-/* --- in the supervisor */
 
 /* A seeder that hangs would hold the requests of its key for ever, and those of every new key. */
 static void on_late(uv_timer_t *t)

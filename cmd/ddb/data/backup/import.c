@@ -155,7 +155,7 @@ static int create_and_load(struct data *d, const struct opt_usage *usage, const 
 	if (code == 0)
 		code = data_call(d, "CreateTable");
 	if (code == 0)
-		code = create_wait(d, false);
+		code = creation_wait(d);
 	if (code == 0)
 		code = s3_job_locally(d, load_run, table, path, m->delimiter);
 	return data_close(d, code);

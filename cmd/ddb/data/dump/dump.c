@@ -12,9 +12,9 @@
 #include "data/core/page.h"
 #include "data/core/pool.h"
 #include "data/dump/commands.h"
-#include "data/table/create.h"
 #include "data/table/tables.h"
 #include "grammar/command.h"
+#include "remote/creation.h"
 #include "remote/table_settings.h"
 
 struct dump {
@@ -121,7 +121,7 @@ static int dump_next(struct dump *o, const char *table, size_t i, size_t n)
 	data_begin(d);
 	code = data_call(d, "DescribeTable");
 	if (code == 0)
-		code = create_ready(d);
+		code = creation_ready(d);
 	if (code == 0)
 		code = outfile_name(&o->file, path, o->gzip);
 	if (code == 0)

@@ -15,10 +15,10 @@
 #include "data/core/dir.h"
 #include "data/dump/change.h"
 #include "data/dump/node_buffer.h"
-#include "data/table/create.h"
 #include "data/table/replica.h"
 #include "data/table/scaling.h"
 #include "json/djson.h"
+#include "remote/creation.h"
 
 #define LOGGED_MAX 20       /* how many refused lines are reported one by one */
 #define IDLE_MS 100         /* send a partial batch after this long without input */
@@ -353,7 +353,7 @@ static int create_table(struct loader *l)
 	if (code == 0)
 		code = definitions_choose(&s, l->d.table);
 	if (code == 0)
-		code = create_from(&l->d, s.v[0].schema);
+		code = creation_from(&l->d, s.v[0].schema, &(struct creation_opts){ 0 });
 	definitions_fini(&s);
 	return code;
 }
@@ -374,17 +374,17 @@ static int prepare_table(struct loader *l)
 		l->d.table = l->named = schema_text(l->schema, "TableName");
 	data_begin(&l->d);
 	if (data_try(&l->d, "DescribeTable") == 200) {
-		code = create_ready(&l->d);
+		code = creation_ready(&l->d);
 	} else if (strcmp(l->d.answer.type, "ResourceNotFoundException") != 0) {
 		return data_fail(&l->d);
 	} else if (l->table != NULL && l->table->schema.n > 0) {
-		code = create_from(&l->d, l->table->schema);
+		code = creation_from(&l->d, l->table->schema, &(struct creation_opts){ 0 });
 		if (code == 0) {
 			replica_create(&l->d, l->table);
 			scaling_create(&l->d, l->table->of);
 		}
 		if (code == 0 && l->table->replicas_n > 0)
-			code = create_wait(&l->d, false); /* describes the table again */
+			code = creation_wait(&l->d); /* describes the table again */
 		l->made = true;
 	} else if (schema) {
 		code = create_table(l);

@@ -13,8 +13,8 @@
 #include "data/dump/load.h"
 #include "data/dump/manifest.h"
 #include "data/table.h"
-#include "data/table/create.h"
 #include "data/table/scaling.h"
+#include "remote/creation.h"
 
 #define LISTED_BYTES_MAX 400 /* of names in a message */
 
@@ -499,13 +499,7 @@ static int check_use(const struct seed *s, const char *path)
 	return definitions_log_unused(&all, path, "seed") > 0 ? DDB_EXIT_USAGE : 0;
 }
 
-void seed_check_opts(const struct opt_usage *usage, const char *path, const struct seed_opts *opts)
-{
-	if (path == NULL && (opts->parameters.n > 0 || opts->stage != NULL))
-		opt_fail(usage, "--parameter and --stage need --seed");
-}
-
-int seed_open(struct seed *s, const char *path, const struct seed_opts *opts, const struct client_opts *where)
+int seed_open(struct seed *s, const char *path, const struct home_seed_opts *opts, const struct client_opts *where)
 {
 	int code;
 
@@ -635,7 +629,8 @@ static int make_table(struct seed *s, struct seed_table *t)
 		t->skipped = true;
 		return 0;
 	}
-	code = t->exists ? create_finish(&s->d, t->schema) : create_from(&s->d, t->schema);
+	code = t->exists ? creation_finish(&s->d, t->schema)
+	                 : creation_from(&s->d, t->schema, &(struct creation_opts){ 0 });
 	if (code == 0)
 		scaling_create(&s->d, t->of);
 	t->skipped = !t->exists && !t->required && definitions_skip(t->name, code);

@@ -13,23 +13,9 @@
 #define DDB_DATA_DUMP_SEED_H
 
 #include "data/dump/loader.h"
+#include "home/home_seed.h"
 
 #define SEED_FILES_MAX 10000
-
-/* For all templates of the seed. */
-struct seed_opts {
-	struct opt_list parameters;
-	const char *stage;
-};
-
-/* letter: of --parameter, or 0 */
-#define SEED_OPTS(letter, o)                                                                              \
-	OPT_LIST(letter, "parameter", "NAME=VALUE", "a parameter of the seed's templates, or a variable", \
-	         &(o).parameters),                                                                        \
-		OPT_STR(0, "stage", "NAME", "the stage of the seed's serverless.yml", &(o).stage)
-
-/* Exits as opt_fail does if such options are given, and path is NULL. */
-void seed_check_opts(const struct opt_usage *usage, const char *path, const struct seed_opts *opts);
 
 struct seed_table {
 	char *name;
@@ -63,7 +49,7 @@ struct seed {
 };
 
 /* Close in any case. */
-int seed_open(struct seed *s, const char *path, const struct seed_opts *opts, const struct client_opts *where);
+int seed_open(struct seed *s, const char *path, const struct home_seed_opts *opts, const struct client_opts *where);
 void seed_close(struct seed *s);
 
 /* Ask the server which tables exist.  It is an error if a required, wanted one does not, and no file describes it. */

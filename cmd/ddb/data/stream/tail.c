@@ -15,11 +15,11 @@
 #include "base/signals.h"
 #include "data/stream/change_feed.h"
 #include "data/stream/tail.h"
-#include "data/table/create.h"
 #include "grammar/command.h"
 #include "json/djson.h"
 #include "json/json_member.h"
 #include "json/pjson.h"
+#include "remote/creation.h"
 
 #define STATE_MS 5000                      /* how often the state is written */
 #define STATE_BYTES_MAX ((size_t)32 << 20) /* enough for CLIENT_STREAM_SHARDS_MAX */
@@ -73,7 +73,7 @@ static int enable_stream(struct tail *t)
 		return code;
 	data_begin(d);
 	code = data_call(d, "DescribeTable");
-	return code == 0 ? create_ready(d) : code;
+	return code == 0 ? creation_ready(d) : code;
 }
 
 /* *found: the state file exists, and the stream resumes from it. */

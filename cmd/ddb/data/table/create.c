@@ -4,114 +4,24 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/wait.h"
 #include "data/core/definitions.h"
 #include "data/core/spec.h"
 #include "data/table/commands.h"
-#include "data/table/links.h"
 #include "data/table/replica.h"
 #include "data/table/scaling.h"
 #include "grammar/command.h"
-#include "json/json_member.h"
-#include "remote/table_settings.h"
-
-#define WAIT_MS_MAX 600000 /* AWS takes seconds, and minutes with many indexes */
-#define NEW_MS 10000
-#define RECOVERY_MS_MAX 60000
-
-static bool is_missing(const struct data *d)
-{
-	return strcmp(d->answer.type, "ResourceNotFoundException") == 0;
-}
-
-static bool read_answer(struct data *d)
-{
-	struct bytes table;
-
-	return json_member(buf_view(&d->answer.body), "Table", &table) && schema_read(&d->schema, table);
-}
-
-/* Can the table be read and written?  It can also while an index is created or deleted. */
-static bool is_usable(struct data *d)
-{
-	return read_answer(d) && (schema_is(&d->schema, "ACTIVE") || schema_is(&d->schema, "UPDATING"));
-}
-
-static bool is_leaving(struct data *d)
-{
-	struct bytes replica;
-
-	return read_answer(d) && schema_is(&d->schema, "DELETING") && schema_replica(&d->schema, 0, &replica);
-}
-
-/* Until new_until_ms the table may be too new for DescribeTable, which is eventually consistent at AWS. */
-static int wait_for(struct data *d, bool gone, uint64_t new_until_ms)
-{
-	struct wait w = wait_begin(WAIT_MS_MAX, WAIT_API);
-	uint64_t explain_at = clock_ms() + LINKS_QUIET_MS;
-	bool was_deleting = false;
-
-	for (;;) {
-		data_begin(d);
-		if (data_try(d, "DescribeTable") != 200 && is_missing(d) && clock_ms() < new_until_ms && wait_more(&w))
-			continue;
-		if (d->answer.status != 200)
-			return gone && is_missing(d) ? 0 : data_fail(d);
-		if (!gone && is_usable(d))
-			return 0;
-		if (gone && was_deleting && is_usable(d)) {
-			log_err("%s: the table is in use again: it was kept as the last copy of a global table, or "
-			        "created anew; see `ddb events`",
-			        d->table);
-			return DDB_EXIT_NEGATIVE;
-		}
-		was_deleting |= gone && is_leaving(d);
-		if (gone && clock_ms() >= explain_at && read_answer(d)) {
-			links_explain_wait(d);
-			explain_at = UINT64_MAX;
-		}
-		if (!wait_more(&w)) {
-			log_err("%s: still not %s after %d s", d->table, gone ? "gone" : "active", WAIT_MS_MAX / 1000);
-			return DDB_EXIT_UNAVAILABLE;
-		}
-	}
-}
-
-int create_wait(struct data *d, bool gone)
-{
-	return wait_for(d, gone, 0);
-}
-
-int create_ready(struct data *d)
-{
-	return is_usable(d) ? 0 : create_wait(d, false);
-}
-
-/* --- requests */
 
 struct create {
 	const char *key, *sort, *provisioned;
 	struct opt_list locals, globals;
-	char *units; /* of provisioned, as a member; owned */
-	uint64_t warm_read, warm_write;
-	bool no_wait, all;
+	struct creation_opts how; /* its units are owned */
+	bool all;
 	struct reader_opts form;
 	struct definitions_opts source;
 };
-
-void create_put_warm(struct json_write *w, uint64_t read, uint64_t write)
-{
-	json_put_object(w, "WarmThroughput");
-	if (read > 0)
-		json_put_u64(w, "ReadUnitsPerSecond", read);
-	if (write > 0)
-		json_put_u64(w, "WriteUnitsPerSecond", write);
-	json_write_object_end(w);
-}
 
 int create_units(const char *text, char **member)
 {
@@ -137,16 +47,6 @@ int create_units(const char *text, char **member)
 	return 0;
 }
 
-static void put_throughput(struct data *d, const struct create *o, bool has_own)
-{
-	if (o->units != NULL || !has_own)
-		json_put_str(&d->w, "BillingMode", o->units != NULL ? "PROVISIONED" : "PAY_PER_REQUEST");
-	if (o->units != NULL)
-		json_write_raw(&d->w, bytes_str(o->units));
-	if (o->warm_read > 0 || o->warm_write > 0)
-		create_put_warm(&d->w, o->warm_read, o->warm_write);
-}
-
 /* Write the local indexes, if hash names the table's partition key, or else the global ones. */
 static bool put_indexes(struct json_write *w, struct spec *spec, const struct opt_list *texts, const char *hash)
 {
@@ -163,7 +63,7 @@ static bool put_indexes(struct json_write *w, struct spec *spec, const struct op
 
 static int put_options(struct data *d, const struct create *o)
 {
-	struct spec spec = { .units = o->units };
+	struct spec spec = { .units = o->how.units };
 	struct buf indexes = { 0 };
 	struct json_write w = { .b = &indexes };
 	const char *hash, *sort = NULL;
@@ -177,102 +77,13 @@ static int put_options(struct data *d, const struct create *o)
 		spec_keys(&d->w, hash, sort);
 		if (indexes.n > 0)
 			json_write_raw(&d->w, buf_view(&indexes));
-		put_throughput(d, o, false);
+		creation_put_throughput(d, &o->how, false);
 	} else {
 		log_err("%s", spec.message);
 	}
 	buf_fini(&indexes);
 	spec_fini(&spec);
 	return ok ? 0 : DDB_EXIT_USAGE;
-}
-
-/* Send the CreateTable whose body is in d. */
-static int send_request(struct data *d, bool wait)
-{
-	int code = data_call(d, "CreateTable");
-
-	return code == 0 && wait ? wait_for(d, false, clock_ms() + NEW_MS) : code;
-}
-
-/* --- from a schema */
-
-static bool wants_recovery(struct bytes line, struct bytes *specification)
-{
-	struct bytes on;
-
-	return json_member(line, SCHEMA_RECOVERY, specification) &&
-	       json_member(*specification, "PointInTimeRecoveryEnabled", &on) && bytes_is(on, "true");
-}
-
-/* AWS refuses this for some seconds after a table has become ACTIVE. */
-static int set_recovery(struct data *d, struct bytes specification)
-{
-	struct wait w = wait_begin(RECOVERY_MS_MAX, WAIT_API);
-
-	for (;;) {
-		data_begin(d);
-		json_put_raw(&d->w, SCHEMA_RECOVERY, specification);
-		if (data_try(d, "UpdateContinuousBackups") == 200)
-			return 0;
-		if (strstr(d->answer.message, "retry later") == NULL || !wait_more(&w))
-			return data_fail(d);
-	}
-}
-
-/* Time to live and recovery can be set only once the table is ACTIVE.  ttl may be NULL. */
-static int set_later(struct data *d, struct bytes line, const char *ttl)
-{
-	struct bytes specification;
-	bool recovery = wants_recovery(line, &specification);
-	int code = ttl != NULL ? table_settings_set_ttl(d, ttl, true) : 0;
-
-	if (code != 0)
-		log_err("%s: the table was made, but without time to live%s", d->table,
-		        recovery ? " and point-in-time recovery" : "");
-	if (code == 0 && recovery && set_recovery(d, specification) != 0) {
-		log_err("%s: the table was made, but without point-in-time recovery", d->table);
-		code = DDB_EXIT_INCOMPLETE;
-	}
-	return code;
-}
-
-static int from_schema(struct data *d, struct bytes line, const struct create *o)
-{
-	char message[SCHEMA_MESSAGE_MAX], *ttl;
-	struct bytes specification;
-	int code;
-
-	data_begin(d);
-	if (!schema_members(&d->w, line, o->units, o->warm_read + o->warm_write > 0, message)) {
-		log_err("%s: the schema: %s", d->table, message);
-		return DDB_EXIT_USAGE;
-	}
-	put_throughput(d, o, true);
-	ttl = schema_line_ttl(line);
-	code = send_request(d, !o->no_wait || ttl != NULL || wants_recovery(line, &specification));
-	if (code == 0)
-		code = set_later(d, line, ttl);
-	free(ttl);
-	return code;
-}
-
-int create_finish(struct data *d, struct bytes line)
-{
-	char *ttl = schema_line_ttl(line), *has = NULL;
-	int code = create_wait(d, false);
-
-	if (code == 0 && ttl != NULL)
-		code = table_settings_ttl(d, &has);
-	if (code == 0)
-		code = set_later(d, line, has == NULL ? ttl : NULL);
-	free(has);
-	free(ttl);
-	return code;
-}
-
-int create_from(struct data *d, struct bytes line)
-{
-	return from_schema(d, line, &(struct create){ .key = NULL });
 }
 
 /* --- the command */
@@ -316,7 +127,7 @@ static int from_file(struct data *d, const char *path, const struct create *o)
 		if (is_repeated(&s, i))
 			continue;
 		d->table = s.v[i].name;
-		code = from_schema(d, s.v[i].schema, o);
+		code = creation_from(d, s.v[i].schema, &o->how);
 		if (code == 0 && wanted == NULL)
 			log_info("%s: made", d->table);
 		if (code == 0 || code == DDB_EXIT_INCOMPLETE) {
@@ -343,7 +154,7 @@ static int from_options(struct data *d, const struct create *o)
 
 	data_begin(d);
 	code = put_options(d, o);
-	return code == 0 ? send_request(d, !o->no_wait) : code;
+	return code == 0 ? creation_send(d, !o->how.no_wait) : code;
 }
 
 int create_run(int argc, char **argv)
@@ -361,11 +172,11 @@ int create_run(int argc, char **argv)
 		OPT_STR(0, "encoding", "NAME", "character encoding, such as cp1252; UTF-8 and UTF-16 are detected",
 		        &o.form.encoding),
 		OPT_STR(0, "provisioned", "R:W", "provisioned capacity units; on demand by default", &o.provisioned),
-		OPT_U64(0, "warm-read", "N", "warm throughput, in read units a second", &o.warm_read, 1,
+		OPT_U64(0, "warm-read", "N", "warm throughput, in read units a second", &o.how.warm_read, 1,
 		        CREATE_UNITS_MAX),
-		OPT_U64(0, "warm-write", "N", "warm throughput, in write units a second", &o.warm_write, 1,
+		OPT_U64(0, "warm-write", "N", "warm throughput, in write units a second", &o.how.warm_write, 1,
 		        CREATE_UNITS_MAX),
-		OPT_FLAG(0, "no-wait", "do not wait until it can be used", &o.no_wait),
+		OPT_FLAG(0, "no-wait", "do not wait until it can be used", &o.how.no_wait),
 		DATA_OPTS(d),
 		OPT_END,
 	};
@@ -394,9 +205,9 @@ int create_run(int argc, char **argv)
 		opt_fail(&usage, "--like, --parameter and --stage need a file");
 	code = data_open(&d, from != NULL && alone ? NULL : argv[i]);
 	if (code == 0)
-		code = create_units(o.provisioned, &o.units);
+		code = create_units(o.provisioned, &o.how.units);
 	if (code == 0)
 		code = from != NULL ? from_file(&d, from, &o) : from_options(&d, &o);
-	free(o.units);
+	free(o.how.units);
 	return data_close(&d, code);
 }

@@ -8,8 +8,6 @@
 #include "calls/rpc.h"
 #include "remote/data.h"
 
-#define LINKS_QUIET_MS 4000 /* a longer wait for other regions is explained */
-
 struct links {
 	const char *table;
 	char *home;

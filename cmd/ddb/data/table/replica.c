@@ -11,10 +11,10 @@
 #include "base/wait.h"
 #include "cli/report.h"
 #include "data/table/commands.h"
-#include "data/table/create.h"
 #include "data/table/links.h"
 #include "grammar/verb.h"
 #include "json/json_member.h"
+#include "remote/creation.h"
 
 #define WAIT_MS_MAX 86400000 /* a large table takes hours to fill */
 #define BEGIN_MS_MAX 60000   /* AWS lists a new replica after some seconds; other servers never do */
@@ -159,7 +159,7 @@ static int wait_for_replica(struct data *d, const char *region, bool gone, bool 
 			code = DDB_EXIT_UNAVAILABLE;
 			break;
 		}
-		if (gone && !explained && clock_ms() - start >= LINKS_QUIET_MS) {
+		if (gone && !explained && clock_ms() - start >= CREATION_QUIET_MS) {
 			links_explain_wait(d);
 			explained = true;
 		}
@@ -355,7 +355,7 @@ static int create_replica(struct data *d, const struct template_replica *r)
 		         d->table, r->region, d->table, r->region);
 		return 0;
 	}
-	code = create_wait(d, false);
+	code = creation_wait(d);
 	if (code != 0)
 		return code;
 	put_update(d, "Create", r->region);

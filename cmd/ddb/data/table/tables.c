@@ -12,10 +12,11 @@
 #include "base/out.h"
 #include "cli/report.h"
 #include "data/table/commands.h"
-#include "data/table/create.h"
+#include "data/table/links.h"
 #include "data/table/tables.h"
 #include "grammar/command.h"
 #include "json/json_member.h"
+#include "remote/creation.h"
 #include "remote/isolation.h"
 #include "remote/table_settings.h"
 
@@ -400,6 +401,6 @@ int tables_drop_run(int argc, char **argv)
 	if (code == 0)
 		code = data_call(&d, "DeleteTable");
 	if (code == 0 && !no_wait)
-		code = create_wait(&d, true);
+		code = creation_wait_gone(&d, links_explain_wait);
 	return data_close(&d, code);
 }

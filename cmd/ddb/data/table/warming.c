@@ -76,7 +76,7 @@ static int raise_warm(struct data *d, const char *index, uint64_t read, uint64_t
 		json_put_object(&d->w, "Update");
 		json_put_str(&d->w, "IndexName", index);
 	}
-	create_put_warm(&d->w, read, write);
+	creation_put_warm(&d->w, read, write);
 	if (index != NULL) {
 		json_write_object_end(&d->w);
 		json_write_object_end(&d->w);

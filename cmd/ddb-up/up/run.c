@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "grammar/command.h"
-#include "testing/commands.h"
+#include "up/commands.h"
 #include "up/env.h"
 #include "up/up.h"
 
@@ -23,9 +23,9 @@
 #define EXIT_NOT_FOUND 127
 #define EXIT_SIGNALLED 128
 
-struct wish {
+struct run_opts {
 	const char *port, *region, *regions, *seed;
-	struct seed_opts seed_opts;
+	struct home_seed_opts seed_opts;
 	bool isolate, replicated;
 };
 
@@ -34,7 +34,7 @@ struct child {
 	int status; /* then as from waitpid */
 };
 
-static void await_child(struct child *c, int options)
+static void reap_child(struct child *c, int options)
 {
 	if (c->pid > 0 && waitpid(c->pid, &c->status, options) == c->pid)
 		c->pid = 0;
@@ -56,7 +56,7 @@ static void tell_home(const struct up *u, const void *arg, struct buf *out)
 }
 
 /* In the new process; does not return.  When the cluster is ready, its home is written to `ready`. */
-static void be_supervisor(const struct wish *w, int ready)
+static void be_supervisor(const struct run_opts *w, int ready)
 {
 	const char *const valued[][2] = {
 		{ "--port", w->port },
@@ -105,7 +105,7 @@ static void export_settings(const struct shell_settings *s, void *arg)
 }
 
 /* Start the cluster, and point our environment at it.  0, or an exit code after saying why. */
-static int start_cluster(const struct wish *w, struct child *supervisor)
+static int start_cluster(const struct run_opts *w, struct child *supervisor)
 {
 	char home[PATH_MAX] = "";
 	int ready[2];
@@ -122,7 +122,7 @@ static int start_cluster(const struct wish *w, struct child *supervisor)
 	close(ready[0]);
 	if (n > 0)
 		return env_with_settings(home, export_settings, NULL);
-	await_child(supervisor, 0);
+	reap_child(supervisor, 0);
 	log_err("the cluster did not start, so the command was not run");
 	return exit_code_of(supervisor) != 0 ? exit_code_of(supervisor) : DDB_EXIT_UNAVAILABLE;
 }
@@ -164,8 +164,8 @@ static int run_command(char **argv, struct child *command, struct child *supervi
 		/* The terminal sends its signals to the command, too. */
 		if (sigwaitinfo(&signals, &came) > 0 && came.si_signo != SIGCHLD && came.si_code != SI_KERNEL)
 			kill(command->pid, came.si_signo);
-		await_child(supervisor, WNOHANG);
-		await_child(command, WNOHANG);
+		reap_child(supervisor, WNOHANG);
+		reap_child(command, WNOHANG);
 	}
 	if (supervisor->pid > 0 || supervisor->status == 0)
 		return exit_code_of(command);
@@ -188,11 +188,11 @@ static void die_of(int number)
 
 int run_run(int argc, char **argv)
 {
-	struct wish w = { .port = "0" };
+	struct run_opts w = { .port = "0" };
 	const struct opt opts[] = {
 		OPT_FLAG(0, "isolate", "give each access key and region tables of their own", &w.isolate),
 		OPT_STR(0, "seed", "DIR", "first create the tables and items of these files", &w.seed),
-		SEED_OPTS(0, w.seed_opts),
+		HOME_SEED_OPTS(0, w.seed_opts),
 		OPT_FLAG(0, "replicated", "three replicas on a disk, instead of one in memory", &w.replicated),
 		OPT_STR('p', "port", "PORT", "listen at this port of 127.0.0.1 (any free one)", &w.port),
 		OPT_STR(0, "region", "NAME", "the cluster's region (AWS_REGION, us-east-1)", &w.region),
@@ -210,14 +210,14 @@ int run_run(int argc, char **argv)
 	struct child supervisor = { 0 }, command = { 0 };
 	int first = command_parse(&usage, argc, argv), code;
 
-	seed_check_opts(&usage, w.seed, &w.seed_opts);
+	home_seed_check_opts(&usage, w.seed, &w.seed_opts);
 	signal(SIGCHLD, SIG_DFL); /* if it were ignored, the children's exit codes would be lost */
 	code = start_cluster(&w, &supervisor);
 	if (code == 0)
 		code = run_command(argv + first, &command, &supervisor);
 	if (supervisor.pid > 0)
 		kill(supervisor.pid, SIGTERM);
-	await_child(&supervisor, 0);
+	reap_child(&supervisor, 0);
 	if (WIFSIGNALED(command.status))
 		die_of(WTERMSIG(command.status));
 	return code;

@@ -1,0 +1,230 @@
+#include "grammar/dispatch.h"
+
+#include <errno.h>
+#include <locale.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "aws/profile.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "base/spawn.h"
+#include "base/version.h"
+#include "client/client_find.h"
+#include "grammar/command.h"
+#include "home/home_region.h"
+#include "os/reaper.h"
+
+static void put_help(const struct opt_usage *usage, struct buf *out)
+{
+	opt_help(usage, out);
+	buf_str(out,
+	        "\nA first cluster, table and item:\n"
+	        "  ddb up -d && eval \"$(ddb env)\"\n"
+	        "  ddb create music --key song\n"
+	        "  ddb put music '{\"song\": \"Help\", \"year\": 1965}'\n"
+	        "  ddb get music Help\n"
+	        "\nCommands, each with its own --help.  Lists and states are printed as JSON with -j or --json.\n");
+	for (const struct command *c = command_table; c->name != NULL; c++)
+		if (c->program == NULL)
+			buf_fmt(out, "\n%s:\n", c->name);
+		else if (c->summary != NULL)
+			buf_fmt(out, "  %-12s  %s\n", c->name, c->summary);
+	buf_str(out, "\nAny other COMMAND runs the program ddb-COMMAND.  `ddb archive` looks after the archive, and\n"
+	             "recovers a lost cluster from it.  `ddb scrub` verifies the stored data.  `ddb trigger` calls\n"
+	             "a function with the changes of a table.\n");
+}
+
+/* The list is made anew, so that a ddb which another one has started takes these variables for mere variables. */
+static void list_globals(const struct client_opts *g)
+{
+	char *list = mem_fmt("%s%s%s", g->home != NULL ? " --home" : "", g->endpoint != NULL ? " --endpoint" : "",
+	                     g->profile != NULL ? " --profile" : "");
+
+	if (list[0] != '\0')
+		setenv(CLIENT_FIND_OPTIONS, list + 1, 1);
+	else
+		unsetenv(CLIENT_FIND_OPTIONS);
+	free(list);
+}
+
+static void set_endpoint(const struct client_opts *g)
+{
+	const char *general = profile_env("AWS_ENDPOINT_URL"), *own = profile_env("AWS_ENDPOINT_URL_DYNAMODB");
+	const char *replaced = own != NULL ? own : general;
+
+	if (replaced != NULL && !service_url_is_same(replaced, g->endpoint))
+		unsetenv("AWS_ENDPOINT_URL_DYNAMODB_STREAMS"); /* it belongs to the server that is replaced */
+	/* What `ddb env` has left there would pass for the endpoint of STS, or for that of one region of its home. */
+	if (g->region != NULL || (service_url_is_same(general, own) && !service_url_is_same(general, g->endpoint)))
+		unsetenv("AWS_ENDPOINT_URL");
+	setenv("AWS_ENDPOINT_URL_DYNAMODB", g->endpoint, 1);
+	setenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false", 1);
+}
+
+/*
+ * Global options reach the command, or an external program, through the environment.  They must override what `ddb env`
+ * has set there.
+ */
+static void set_globals(const struct client_opts *g)
+{
+	static const char *const keys[] = { "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN" };
+	bool forget_key = g->profile != NULL ? !profile_needs_env_key(g->profile) : g->home != NULL;
+
+	list_globals(g);
+	if (g->home != NULL) {
+		setenv("DDB_HOME", g->home, 1);
+		unsetenv("AWS_ENDPOINT_URL");
+		unsetenv("AWS_ENDPOINT_URL_DYNAMODB");
+	}
+	for (size_t i = 0; forget_key && i < ARRAY_LEN(keys); i++)
+		unsetenv(keys[i]);
+	if (g->endpoint != NULL)
+		set_endpoint(g);
+	if (g->region != NULL) {
+		setenv("AWS_REGION", g->region, 1);
+		setenv(HOME_REGION_OPTION, g->region, 1);
+	}
+	if (g->profile != NULL) {
+		setenv("AWS_PROFILE", g->profile, 1);
+		unsetenv("DDB_AWS_ROLE"); /* it would win over the profile */
+	}
+}
+
+/* An external program may know only DDB_HOME, and must not work on the first region when another one is named. */
+static void export_region_home(const struct client_opts *g)
+{
+	char *named = g->region != NULL && (getenv("DDB_HOME") != NULL || getenv("HOME") != NULL) ? home_find(NULL)
+	                                                                                          : NULL;
+	char *its = named != NULL ? home_region_of(named, g->region) : NULL;
+
+	if (its != NULL)
+		setenv("DDB_HOME", its, 1);
+	free(its);
+	free(named);
+}
+
+/* Run ddb-NAME, from this program's directory or from PATH.  Returns only if there is none. */
+static void exec_external(char **argv)
+{
+	char *dir = spawn_own_dir(), *name = mem_fmt("ddb-%s", argv[0]), *beside;
+
+	if (strchr(argv[0], '/') == NULL && dir != NULL) {
+		beside = mem_fmt("%s/%s", dir, name);
+		argv[0] = name;
+		execv(beside, argv);
+		if (errno == ENOENT)
+			execvp(name, argv);
+		if (errno != ENOENT) {
+			log_err("%s: %m", name);
+			exit(DDB_EXIT_USAGE);
+		}
+		argv[0] = name + strlen("ddb-");
+		free(beside);
+	}
+	free(dir);
+}
+
+static int print_and_free(struct buf *text)
+{
+	int code = out_write(buf_view(text));
+
+	buf_fini(text);
+	return code;
+}
+
+/*
+ * argv[i] names c.  Its program gets the whole command line, so ps shows what the user has typed.  Nothing may disturb
+ * a hand-over on the way there: no descriptor is closed, and no signal is touched.
+ */
+static int run_command(const char *self, const struct opt_command *own, const struct command *c, int argc, char **argv,
+                       int i)
+{
+	if (strcmp(c->program, self) != 0)
+		command_exec(c->program, (const char *const *)argv);
+	return own[c - command_table].run(argc - i, argv + i);
+}
+
+/* topic may be NULL. */
+static int help(const struct opt_usage *usage, const struct opt_command *own, char *topic)
+{
+	char option[] = "--help", *words[] = { program_invocation_name, topic, option, NULL };
+	const struct command *c = topic != NULL ? command_find(topic) : NULL;
+	struct buf text = { 0 };
+
+	if (c != NULL)
+		return run_command(usage->program, own, c, 3, words, 1);
+	if (topic != NULL && strcmp(topic, "help") != 0 && strcmp(topic, "version") != 0) {
+		exec_external(words + 1);
+		opt_fail(usage, "unknown command \"%s\"", topic);
+	}
+	put_help(usage, &text);
+	return print_and_free(&text);
+}
+
+static int version(int argc, char **argv)
+{
+	struct buf text = { 0 };
+
+	opt_parse(&(struct opt_usage){ .program = "ddb version", .what = "print the version" }, argc, argv);
+	buf_fmt(&text, "ddb %s\n", version_text);
+	return print_and_free(&text);
+}
+
+int dispatch_main(const char *program, const struct opt_command *own, int argc, char **argv)
+{
+	struct client_opts g = { 0 };
+	const struct opt opts[] = {
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &g.home),
+		OPT_STR(0, "endpoint", "URL", "talk to this server", &g.endpoint),
+		OPT_STR(0, "region", "NAME", "region to sign for; in a home with several regions, the one to use",
+		        &g.region),
+		OPT_STR(0, "profile", "NAME", "profile in ~/.aws, for key, region and endpoint", &g.profile),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = program,
+		.operands = "COMMAND ...",
+		.what = "a DynamoDB of one's own, and a client for any DynamoDB",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = -1,
+		.stop = true,
+	};
+	const struct command *c;
+	struct buf say = { 0 };
+	const char *near;
+	int i;
+
+	log_open_tool("ddb");
+	prctl(PR_SET_NAME, basename(argv[0])); /* scripts look for the supervisor by the name ddb */
+	reaper_start(argv);
+	setlocale(LC_CTYPE, ""); /* libsmartcols must know which characters are printable */
+	i = opt_read(&usage, argc, argv, &say);
+	if (i == OPT_TOLD && bytes_starts(buf_view(&say), BYTES_LIT("usage:")))
+		return help(&usage, own, NULL);
+	if (i == OPT_TOLD)
+		return print_and_free(&say);
+	if (i == OPT_BAD)
+		opt_fail(&usage, "%.*s", BYTES_ARG(say));
+	buf_fini(&say);
+	c = command_find(argv[i]);
+	if (c == NULL || strcmp(c->program, program) == 0)
+		set_globals(&g);
+	if (strcmp(argv[i], "help") == 0)
+		return help(&usage, own, argv[i + 1]);
+	if (strcmp(argv[i], "version") == 0)
+		return version(argc - i, argv + i);
+	if (c != NULL)
+		return run_command(program, own, c, argc, argv, i);
+	export_region_home(&g);
+	exec_external(argv + i);
+	near = opt_command_near(own, argv[i]);
+	if (near != NULL)
+		opt_fail(&usage, "unknown command \"%s\" (did you mean %s?)", argv[i], near);
+	opt_fail(&usage, "unknown command \"%s\"", argv[i]);
+}
