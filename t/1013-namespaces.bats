@@ -152,7 +152,7 @@ beside_stranger() { # COMMAND...
 @test "down: another user is told to run it as the owner" {
 	need_root
 	cluster_start --replicas 1
-	install "$DDB_ROOT/bin/ddb" ddb
+	install "$DDB_ROOT"/bin/ddb{,-up} .
 	chmod 755 .
 	local path down=(setpriv --reuid 8000 --regid 8000 --clear-groups ./ddb down)
 	for path in home home/ddb.pid; do

@@ -194,7 +194,7 @@ for r in map(json.loads, sys.stdin):
 	up
 	ddb config unset tls-listen tls-cert tls-key
 	ddb deploy --force "$TEMP/two"
-	assert_equal "$(readlink "/proc/$(<"$DDB_HOME/ddb.pid")/exe")" "$(pwd -P)/two/ddb"
+	assert_equal "$(readlink "/proc/$(<"$DDB_HOME/ddb.pid")/exe")" "$(pwd -P)/two/ddb-up"
 	assert_equal "$(member tls-listen pending in_force)" "True $tls"
 	restart ddb-router
 	run -0 ps -ww -o args= "$(pid_of ddb-router)"

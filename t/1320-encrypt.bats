@@ -496,7 +496,7 @@ alter_log() { # SEGMENT
 	mkdir next
 	cp "$DDB_ROOT"/bin/ddb* next
 	ddb deploy --watch 0 "$TEMP/next"
-	assert_equal "$(readlink "/proc/$(<home/ddb.pid)/exe")" "$TEMP/next/ddb"
+	assert_equal "$(readlink "/proc/$(<home/ddb.pid)/exe")" "$TEMP/next/ddb-up"
 	has_item
 	wait_for ddb encrypt status
 }

@@ -99,9 +99,13 @@ status_says() { # TEXT
 	with "$TEMP/one" cluster_start --replicas 1 --scrub 1m
 	wait_for status_says 'no data is verified: ddb-scrub could not start'
 	before=$(daemons)
-	mv "$TEMP/two/ddb" "$TEMP/really"
+	mv "$TEMP/two/ddb-up" "$TEMP"
+	run -2 ddb deploy "$TEMP/two"
+	assert_output --partial "nothing was changed: ddb: $TEMP/two/ddb-up: No such file"
+	mv "$TEMP/ddb-up" "$TEMP/two"
+	mv "$TEMP/two/ddb" "$TEMP/two/really"
 	# shellcheck disable=SC2016
-	printf '%s\n' '#!/bin/sh' '[ "$1" != up ] || { echo "unknown option --scrub" >&2; exit 2; }' "exec '$TEMP/really' \"\$@\"" >"$TEMP/two/ddb"
+	printf '%s\n' '#!/bin/sh' '[ "$1" != up ] || { echo "unknown option --scrub" >&2; exit 2; }' "exec '$TEMP/two/really' \"\$@\"" >"$TEMP/two/ddb"
 	chmod +x "$TEMP/two/ddb"
 	run -2 ddb deploy "$TEMP/two"
 	assert_output --partial 'cannot replace the supervisor, so nothing was changed: unknown option --scrub'
@@ -109,7 +113,7 @@ status_says() { # TEXT
 	runs_from one "$(supervisor)"
 
 	# The supervisor stays, and takes the scrub of the deployed version.
-	mv "$TEMP/really" "$TEMP/two/ddb"
+	mv "$TEMP/two/really" "$TEMP/two/ddb"
 	deploy_daemons_only
 	wait_for ddb status
 	ddb node add d --zone zone-a

@@ -62,10 +62,13 @@ main_job() { # DIR
 		assert_equal "$(command -v ddb)" "$1/ddb"
 		ddb up -d --port 0 --any-key 3>&-
 		eval "$(ddb env)"
+		ddb status
+		ddb sync --help
+		ddb bench --help
 		ddb create music --key artist:S
 		ddb put music '{"artist":"Bach","song":"Air"}'
 		assert_equal "$(ddb get music Bach | jq -r .song)" Air
-		assert_equal "$(readlink "/proc/$(<"$DDB_HOME/ddb.pid")/exe")" "$1/ddb"
+		assert_equal "$(readlink "/proc/$(<"$DDB_HOME/ddb.pid")/exe")" "$1/ddb-up"
 	)
 }
 

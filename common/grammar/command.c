@@ -1,6 +1,7 @@
 #include "grammar/command.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,10 +42,13 @@ const struct command *command_find(const char *word)
 
 void command_exec(const char *program, const char *const *argv)
 {
-	char *path = spawn_sibling(program);
+	char *path = spawn_sibling(program), *its = realpath(path, NULL), *own = realpath(SPAWN_SELF, NULL);
+	bool loops = its != NULL && own != NULL && strcmp(its, own) == 0;
 
-	execv(path, (char *const *)argv);
-	log_err("%s: %m; this command needs that program, so install all programs of ddb in one directory", path);
+	if (!loops)
+		execv(path, (char *const *)argv);
+	log_err("%s: %s; this command needs that program, so install all programs of ddb in one directory", path,
+	        loops ? "it is a link to another program, or a copy of one" : strerror(errno));
 	_exit(DDB_EXIT_USAGE);
 }
 

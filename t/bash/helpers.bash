@@ -139,14 +139,17 @@ expect_faults() {
 # `ddb up` starts the programs that lie beside it, so PATH then begins with a directory of such programs.  They stand for those that PATH had.
 daemon_options() {
 	temp_dir || return 1
-	local bin=$TEMP/with-options plain
+	local bin=$TEMP/with-options plain file
 	if [ ! -d "$bin" ]; then
 		hash -r                                  # it may know the ddb of an earlier cluster
 		plain=$(command -v ddb) || return 1
 		mkdir "$bin"
 		ln -s "${plain%/*}" "$bin/plain"
 		ln -s "${plain%/*}"/ddb-* "$bin"
-		ln "$plain" "$bin" 2>/dev/null || cp "$plain" "$bin"
+		for file in "$plain"{,-up,-admin}; do    # these look beside their own file; earlier versions have only ddb
+			rm -f "$bin/${file##*/}"
+			[ ! -e "$file" ] || ln "$file" "$bin" 2>/dev/null || cp "$file" "$bin"
+		done
 		PATH=$bin:$PATH
 	fi
 	rm "$bin/$1"

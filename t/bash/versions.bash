@@ -1,10 +1,10 @@
 # versions.bash: for tests with the programs of two versions.  A cluster that runs from $TEMP/bin can have its programs replaced there.
 
 # OLD is then the directory with all programs of commit 97854d98, whose format level is 8, and NEW that with today's.
-need_release() {
-	local rc=0
-	OLD=$("$DDB_ROOT/t/tools/earlier" --all 97854d98) || rc=$?
-	[ $rc -ne 3 ] || skip 'this checkout does not have the commit 97854d98: git fetch --unshallow'
+need_release() { # [another COMMIT]
+	local rc=0 commit=${1:-97854d98}
+	OLD=$("$DDB_ROOT/t/tools/earlier" --all "$commit") || rc=$?
+	[ $rc -ne 3 ] || skip "this checkout does not have the commit $commit: git fetch --unshallow"
 	export OLD NEW=$DDB_ROOT/bin
 	return $rc
 }

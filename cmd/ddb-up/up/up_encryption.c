@@ -1,4 +1,4 @@
-/* The host key of a start.  encrypt/DESIGN has the order of the steps. */
+/* The host key of a start.  cmd/ddb-admin/encrypt/DESIGN has the order of the steps. */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>

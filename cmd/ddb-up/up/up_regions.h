@@ -1,7 +1,7 @@
 /*
  * up_regions: `ddb up --regions`: one process that runs a supervisor for each region of a home.
- * cmd/ddb-up/up/DESIGN, Several regions, describes it.  Functions that return an int give 0, or an exit code after logging
- * why.
+ * cmd/ddb-up/up/DESIGN, Several regions, describes it.  Functions that return an int give 0, or an exit code after
+ * logging why.
  */
 #ifndef UP_UP_UP_REGIONS_H
 #define UP_UP_UP_REGIONS_H

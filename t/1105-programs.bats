@@ -1,0 +1,73 @@
+#!/usr/bin/env bats
+# ddb executes ddb-up, ddb-admin, ddb-sync and ddb-bench for their commands.
+load bash/helpers
+
+setup() {
+	temp_dir
+	cd "$TEMP" || return
+}
+
+teardown() {
+	cluster_teardown
+}
+
+@test "programs: one that is missing beside ddb is named, although PATH has it" {
+	cp "$DDB_ROOT/bin/ddb" .
+	for pair in down:up status:admin sync:sync bench:bench; do
+		run -2 ./ddb "${pair%:*}" --help
+		assert_output --regexp "^ddb: $TEMP/ddb-${pair#*:}: No such file.*install all programs"
+	done
+	./ddb get --help
+}
+
+@test "programs: ddb under the name of another one does not execute itself for ever" {
+	cp "$DDB_ROOT/bin/ddb" .
+	cp ddb ddb-admin
+	ln -s ddb ddb-up
+	for command in status down; do
+		run -2 timeout "$WAIT_SECONDS" ./ddb $command --help
+		assert_output --partial 'a link to another program, or a copy'
+	done
+}
+
+@test "programs: through a symbolic link the supervisor has the name and the arguments that were typed" {
+	local pid
+	ln -s "$DDB_ROOT/bin/ddb" .
+	export DDB_HOME=$TEMP/home
+	./ddb --home home up -d --port 0 --replicas 1 >greeting 3>&-
+	assert_file_contains greeting ' \./ddb down'
+	pid=$(<home/ddb.pid)
+	assert [ "/proc/$pid/exe" -ef "$DDB_ROOT/bin/ddb-up" ]
+	assert_equal "$(<"/proc/$pid/comm")" ddb
+	assert_equal "$(xargs -0 <"/proc/$pid/cmdline")" './ddb --home home up -d --port 0 --replicas 1'
+}
+
+@test "programs: pid, descriptors, and blocked and pending signals reach ddb-up" {
+	cp "$DDB_ROOT/bin/ddb" .
+	cat >ddb-up <<-'END'
+		#!/usr/bin/python3 -SE
+		import os, signal
+		print(os.getpid(), os.read(7, 4).decode(), *(s.name for s in signal.sigpending()))
+	END
+	chmod +x ddb-up
+	run -0 python3 -SE - 7<<<kept <<-'END'
+		import os, signal
+		signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+		os.kill(os.getpid(), signal.SIGTERM)
+		print(os.getpid(), flush=True)
+		os.execl("./ddb", "ddb", "up")
+	END
+	assert_line --index 1 "${lines[0]} kept SIGTERM"
+}
+
+@test "programs: only ddb links the code of templates and dumps" {
+	run -0 nm -A "$DDB_ROOT"/bin/ddb{,-up,-admin,-sync,-bench}
+	assert_equal "$(grep -E ' T (template|loader|dump|seed)_' <<<"$output" | cut -d: -f1 | uniq)" "$DDB_ROOT/bin/ddb"
+}
+
+@test "programs: the supervisor's seeder is not offered, and refuses to guess" {
+	run -0 ddb help
+	refute_output --partial seed--helper
+	run -2 ddb seed--helper
+	assert_output --partial 'ddb reset --seed'
+}
