@@ -101,6 +101,11 @@ static const struct opt *find(const struct opt *o, const char *name, size_t n, c
 	return NULL;
 }
 
+const struct opt *opt_find(const struct opt *table, const char *name)
+{
+	return find(table, name, strlen(name), 0);
+}
+
 static void find_near(const struct opt *o, const char *name, const char **best, unsigned *best_d)
 {
 	for (; o != NULL && o->type != OPT_TYPE_END; o++) {

@@ -9,14 +9,9 @@
  *		OPT_END
  *	};
  *	static const struct opt_usage usage = {
-	.program = *		.program = "ddb get",
-	.operands = .operands = "TABLE KEY [SORT]",
-	.what = .what = "print one item",
-	.opts = *		.opts = opts,
-	.operands_min = .operands_min = 2,
-	.operands_max = .operands_max = 3,
-	.stop = *,
-};
+ *		.program = "ddb get", .operands = "TABLE KEY [SORT]", .what = "print one item",
+ *		.opts = opts, .operands_min = 2, .operands_max = 3,
+ *	};
  *	int i = opt_parse(&usage, argc, argv);           // argv[i]..argv[argc-1] are the operands
  *
  * Accepted: --name value, --name=value, -n value, -nvalue, -xyz for flags, -- ends the options, a lone - is an operand,
@@ -119,8 +114,9 @@ int opt_parse(const struct opt_usage *u, int argc, char **argv);
 #define OPT_BAD (-2)
 int opt_read(const struct opt_usage *u, int argc, char **argv, struct buf *say);
 
-void opt_help(const struct opt_usage *u, struct buf *out);     /* what --help prints */
-void opt_fail(const struct opt_usage *u, const char *fmt, ...) /* says it as opt_parse does; exits 2 */
+const struct opt *opt_find(const struct opt *table, const char *name); /* NULL: it has no such option */
+void opt_help(const struct opt_usage *u, struct buf *out);             /* what --help prints */
+void opt_fail(const struct opt_usage *u, const char *fmt, ...)         /* says it as opt_parse does; exits 2 */
 	__attribute__((format(printf, 2, 3), noreturn));
 
 /* Whole strings only; false leaves *v unchanged.  No sign, no blanks, no overflow. */

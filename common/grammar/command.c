@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/spawn.h"
+#include "grammar/target.h"
 
 #define ANSWER_MAX 16
 
@@ -57,6 +58,7 @@ int command_parse(const struct opt_usage *usage, int argc, char **argv)
 	const struct command *c = command_find(usage->program + strlen("ddb "));
 	struct opt_usage whole = *usage;
 	char both[256];
+	int first;
 
 	assert(c != NULL);
 	whole.what = c->summary;
@@ -64,7 +66,10 @@ int command_parse(const struct opt_usage *usage, int argc, char **argv)
 		snprintf(both, sizeof both, "%s\n%s", whole.what, usage->what);
 		whole.what = both;
 	}
-	return opt_parse(&whole, argc, argv);
+	first = opt_parse(&whole, argc, argv);
+	if (c->target == COMMAND_ON_HOME)
+		target_check(usage);
+	return first;
 }
 
 bool command_confirm(const char *fmt, ...)

@@ -15,7 +15,10 @@ const struct command *command_find(const char *word); /* also by a synonym; NULL
 /* Become that program of our directory.  PATH is not searched, because it may lead to another version. */
 _Noreturn void command_exec(const char *program, const char *const *argv);
 
-/* As opt_parse.  --help has the summary from commands.def; usage->what is NULL, or a further line below that. */
+/*
+ * As opt_parse, and for a command ON_HOME as target_check.  --help has the summary from commands.def; usage->what is
+ * NULL, or a further line below that.
+ */
 int command_parse(const struct opt_usage *usage, int argc, char **argv);
 
 /* Ask a question on standard error, and read the answer from standard input.  Anything but yes is no. */
