@@ -79,6 +79,17 @@ answering() { # ANSWER COMMAND...
 	assert_output --partial '--zone does not apply to list; --zone is for add'
 }
 
+@test "list refuses the options of verbs that change something" {
+	ddb create "$T" --key id
+	ddb tag "$T" a=1
+	for line in "tag $T list --remove a" {"index $T","replica $T",node}' list --no-wait' 'cert list --days 3'; do
+		# shellcheck disable=SC2086
+		run -2 ddb $line
+		assert_output --partial 'does not apply to list'
+	done
+	assert_equal "$(ddb tag "$T" list)" a=1
+}
+
 @test "describe, delete and version" {
 	ddb create "$T" --key id
 	ddb put "$T" '{"id": "a"}'

@@ -111,6 +111,8 @@ int tag_run(int argc, char **argv)
 	bool lists = verb_means(verb, "list"), removes = verb_means(verb, "remove");
 	char *arn;
 
+	if (lists && removed.n > 0)
+		opt_fail(&usage, "--remove does not apply to list; leave out one of them");
 	if (lists || removes || verb_means(verb, "add")) {
 		if (lists != (++i == argc))
 			opt_fail(&usage, "%s takes %s", verb,
