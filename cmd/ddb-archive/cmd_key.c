@@ -12,13 +12,13 @@
 #include "base/text.h"
 #include "cli/report.h"
 #include "cmd.h"
-#include "config/config_archive.h"
-#include "config/config_copy.h"
 #include "crypto/host_keys.h"
 #include "home/here.h"
 #include "home/home.h"
 #include "keys/key_rewrite.h"
 #include "repo/encrypt.h"
+#include "settings/copy/settings_copy.h"
+#include "settings/settings_archive.h"
 #include "timeline/timeline.h"
 
 #define SHARE_MS 120000
@@ -76,8 +76,8 @@ static bool share_key(const struct archive *a, const char *path)
 {
 	char *program = spawn_sibling("ddb");
 	const char *const args[] = { program, "key", "adopt", "--archive", "--home", a->home, NULL };
-	struct config_doc doc;
-	bool travels = config_copy_load(a->home, &doc) && config_msg_keeps(&doc, CONFIG_PART_ARCHIVE), shared;
+	struct settings_doc doc;
+	bool travels = settings_copy_load(a->home, &doc) && settings_msg_keeps(&doc, SETTINGS_PART_ARCHIVE), shared;
 	int status;
 
 	shared = travels &&
@@ -85,7 +85,7 @@ static bool share_key(const struct archive *a, const char *path)
 	         status == 0;
 	if (!shared)
 		log_warn("the other hosts need the keys in %s, too; `ddb key adopt --archive` gives them to all", path);
-	config_msg_fini(&doc);
+	settings_msg_fini(&doc);
 	free(program);
 	return shared || !travels;
 }
@@ -300,7 +300,7 @@ static int run(struct key_command *k)
 	code = timeline_open(&k->a, &o);
 	if (code == 0) {
 		k->path = k->o.key_file != NULL ? mem_str(k->o.key_file)
-		                                : mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, k->a.home);
+		                                : mem_fmt("%s/" SETTINGS_ARCHIVE_KEY_FILE, k->a.home);
 		code = scans ? go_through_objects(k) : add_keys(k);
 	}
 	timeline_close(&k->a);

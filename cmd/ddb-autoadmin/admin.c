@@ -8,8 +8,6 @@
 #include "balance/splits.h"
 #include "catalogue/lease.h"
 #include "catalogue/state.h"
-#include "config/config_drift.h"
-#include "config/config_row.h"
 #include "control/archive_lease.h"
 #include "control/level.h"
 #include "control/timeline_row.h"
@@ -28,6 +26,8 @@
 #include "scaling/scaler.h"
 #include "scaling/targets_change.h"
 #include "scaling/targets_list.h"
+#include "settings/settings_drift.h"
+#include "settings/settings_row.h"
 #include "tables/deleted.h"
 #include "tables/jobs.h"
 #include "tables/journal.h"
@@ -93,9 +93,9 @@ static const struct verb verbs[] = {
 	{ "scaling-describe", mirror_admin_show_request,    OF_TABLES },
 	{ "scaling-list",     targets_list_request,         0 },
 	{ "scaling-replicas", mirror_admin_change_request,  OF_TABLES },
-	{ "settings",         config_drift_read_request,    0 },
-	{ "settings-change",  config_row_change_request,    0 },
-	{ "settings-hosts",   config_drift_hosts_request,   0 },
+	{ "settings",         settings_drift_read_request,    0 },
+	{ "settings-change",  settings_row_change_request,    0 },
+	{ "settings-hosts",   settings_drift_hosts_request,   0 },
 	{ "split",            splits_request,               OF_TABLES },
 	{ "status",           report_request,               ON_STANDBY },
 	{ "stream",           deleted_request,              OF_TABLES },

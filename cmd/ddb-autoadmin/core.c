@@ -22,8 +22,6 @@
 #include "catalogue/node_rows.h"
 #include "catalogue/split_rows.h"
 #include "catalogue/state.h"
-#include "config/config_drift.h"
-#include "config/config_row.h"
 #include "consumption.h"
 #include "control/archive_lease.h"
 #include "control/await.h"
@@ -50,6 +48,8 @@
 #include "regions/relays.h"
 #include "scaling/mirror.h"
 #include "scaling/scaler.h"
+#include "settings/settings_drift.h"
+#include "settings/settings_row.h"
 #include "tables/jobs.h"
 #include "tables/journal.h"
 #include "tables/reconcile.h"
@@ -95,8 +95,8 @@ struct core {
 	struct hosts hosts;
 	struct tokens tokens;
 	struct timeline_row timeline_row;
-	struct config_row config_row;
-	struct config_drift config_drift;
+	struct settings_row settings_row;
+	struct settings_drift settings_drift;
 };
 
 /* clang-format off */
@@ -115,7 +115,7 @@ static const struct row_kind row_kinds[] = {
 	{ "progress", progress_load,      progress_clear,     NULL },
 	{ "relay",    relays_load,        relays_clear,       NULL },
 	{ "scaling",  targets_load,       targets_clear,      NULL },
-	{ "settings", config_row_load,    config_row_clear,   NULL },
+	{ "settings", settings_row_load,    settings_row_clear,   NULL },
 	{ "split",    split_rows_load,    splits_clear,       NULL },
 	{ "table",    state_load_table,   state_clear_tables, NULL },
 	{ "timeline", timeline_row_load,  timeline_row_clear, NULL },
@@ -155,7 +155,7 @@ static void on_lease_lost(struct autoadmin *a)
 	loader_clear(a, row_kinds);
 	hot_splits_clear(a);
 	links_clear(a);
-	config_drift_clear(a);
+	settings_drift_clear(a);
 	changes_abandon(a);
 }
 
@@ -246,8 +246,8 @@ struct autoadmin *core_new(const struct core_env *env, const struct core_options
 		.hosts = &c->hosts,
 		.tokens = &c->tokens,
 		.timeline_row = &c->timeline_row,
-		.config_row = &c->config_row,
-		.config_drift = &c->config_drift,
+		.settings_row = &c->settings_row,
+		.settings_drift = &c->settings_drift,
 	};
 	c->tick_at = now;
 	c->lease = (struct lease){ .acquired = on_lease_acquired, .lost = on_lease_lost };
@@ -365,7 +365,7 @@ void core_tick(struct autoadmin *a, uint64_t now)
 	discovery_tick(a);
 	changes_run(a);
 	readers_tick(a);
-	config_drift_tick(a);
+	settings_drift_tick(a);
 	jobs_tick(a);
 	timeline_row_tick(a);
 	troubles_tick(a);

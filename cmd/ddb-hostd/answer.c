@@ -9,13 +9,13 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "calls/rpc_admin.h"
-#include "config/config_level.h"
-#include "config/config_msg.h"
 #include "crypto/sealed_file.h"
 #include "home/home.h"
 #include "home/host_cert.h"
 #include "join/join_file.h"
 #include "join/join_token.h"
+#include "settings/copy/settings_level.h"
+#include "settings/settings_msg.h"
 
 #define REQUEST_MS 2000
 #define SEND_MS 10000
@@ -125,7 +125,7 @@ static bool check_level(struct admitting *d)
 
 static bool allow_key(struct admitting *d)
 {
-	enum result r = config_level_reach(d->rpc, &d->cluster, PATIENCE_MS);
+	enum result r = settings_level_reach(d->rpc, &d->cluster, PATIENCE_MS);
 
 	if (r == RESULT_NOT_SUPPORTED)
 		return refuse(d, r,
@@ -141,13 +141,15 @@ static bool allow_key(struct admitting *d)
 /* The catalogue is asked, because this host's copy may lag.  An earlier autoadmin has no settings. */
 static bool allow_no_key(struct admitting *d)
 {
-	const struct rpc_admin q = { .verb = CONFIG_VERB_READ, .patience_ms = PATIENCE_MS, .retry_unavailable = true };
-	struct config_doc doc = { 0 };
+	const struct rpc_admin q = { .verb = SETTINGS_VERB_READ,
+		                     .patience_ms = PATIENCE_MS,
+		                     .retry_unavailable = true };
+	struct settings_doc doc = { 0 };
 	struct msg_admin_done m;
 	enum result r = rpc_admin_call(d->rpc, &d->cluster, &q, &d->said, &m);
-	bool demands = r == RESULT_OK && config_msg_get_doc(m.body, &doc) && config_msg_demands_key(&doc);
+	bool demands = r == RESULT_OK && settings_msg_get_doc(m.body, &doc) && settings_msg_demands_key(&doc);
 
-	config_msg_fini(&doc);
+	settings_msg_fini(&doc);
 	if (demands)
 		return refuse(
 			d, RESULT_NOT_SUPPORTED,

@@ -6,7 +6,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "check.h"
-#include "config/config_follow.h"
 #include "encryption.h"
 #include "home/home_memory.h"
 #include "host.h"
@@ -14,6 +13,7 @@
 #include "notices.h"
 #include "os/resources.h"
 #include "rescue/rescue.h"
+#include "settings/copy/settings_follow.h"
 #include "settings/settings_file.h"
 #include "show.h"
 
@@ -108,7 +108,7 @@ static int retire(struct identity *id, enum msg_standing why)
 	return DDB_EXIT_IO;
 }
 
-static struct config_follow *config;
+static struct settings_follow *config;
 
 static int serve(const struct cluster_node *self, struct identity *id)
 {
@@ -128,9 +128,9 @@ static int serve(const struct cluster_node *self, struct identity *id)
 		return code;
 	daemon_ready(&d);
 	log_info("serves as incarnation %u", id->incarnation);
-	config = config_follow_open_node(&d, self->name);
+	config = settings_follow_open_node(&d, self->name);
 	code = daemon_run(&d, host_stop, h);
-	config_follow_close(config);
+	settings_follow_close(config);
 	retired = host_retired_as(h);
 	host_free(h);
 	return retired != MSG_STANDING_SOUND ? retire(id, retired) : code;
@@ -186,6 +186,6 @@ int main(int argc, char **argv)
 		code = serve(self, &id);
 	identity_close(&id);
 	daemon_close(&d);
-	config_follow_free(config);
+	settings_follow_free(config);
 	return code;
 }

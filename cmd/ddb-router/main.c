@@ -13,8 +13,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "budget/budget.h"
-#include "config/config_copy.h"
-#include "config/config_follow.h"
 #include "daemon/daemon.h"
 #include "forward.h"
 #include "full.h"
@@ -31,6 +29,8 @@
 #include "relay_call.h"
 #include "route/hot_keys.h"
 #include "seed/seed.h"
+#include "settings/copy/settings_copy.h"
+#include "settings/copy/settings_follow.h"
 #include "share.h"
 #include "throttle/throttle.h"
 #include "throttle/unmeasured.h"
@@ -45,7 +45,7 @@ static struct router router;
 static const char *where = "127.0.0.1:8000", *port_file, *credentials, *region;
 static const char *tls_where, *tls_cert, *tls_key, *tls_password;
 static uint64_t number = 1, share_fd = DAEMON_FD_NONE;
-static struct config_follow *config;
+static struct settings_follow *follower;
 static bool spans_hosts;
 static struct unmeasured unmeasured;
 static bool no_throttle, shared_db, seeded;
@@ -130,7 +130,7 @@ static void print_metrics(void *arg, struct buf *out)
 	forward_metrics(forward, out);
 	throttle_metrics(&router, out);
 	principals_feed_metrics(feed, out);
-	config_follow_metrics(config, out);
+	settings_follow_metrics(follower, out);
 }
 
 static void on_started(void)
@@ -310,11 +310,11 @@ static void follow_config(void)
 {
 	char *name = mem_fmt("router-%u", (unsigned)number);
 
-	config = config_follow_open(&(struct config_follow_options){ .daemon = &d,
-	                                                             .autoadmin = router.autoadmin,
-	                                                             .process = name,
-	                                                             .credentials = credentials,
-	                                                             .reload = on_config });
+	follower = settings_follow_open(&(struct settings_follow_options){ .daemon = &d,
+	                                                                   .autoadmin = router.autoadmin,
+	                                                                   .process = name,
+	                                                                   .credentials = credentials,
+	                                                                   .reload = on_config });
 	free(name);
 }
 
@@ -385,7 +385,7 @@ static int serve(void)
 	route_stop(&router);
 	forward_stop(forward);
 	principals_feed_close(feed);
-	config_follow_close(config);
+	settings_follow_close(follower);
 	cluster_watch_close(&cluster_file);
 	uv_close((uv_handle_t *)&linger, NULL);
 	uv_close((uv_handle_t *)&input_read, NULL);
@@ -424,7 +424,7 @@ int main(int argc, char **argv)
 	if (code == 0)
 		code = home_memory_enter(d.home);
 	if (code == 0 && d.life_fd == DAEMON_FD_NONE) { /* a supervisor has done this already */
-		code = config_copy_fetch(d.home, &d.cluster, credentials != NULL, 0) ? 0 : DDB_EXIT_USAGE;
+		code = settings_copy_fetch(d.home, &d.cluster, credentials != NULL, 0) ? 0 : DDB_EXIT_USAGE;
 		daemon_reload(&d, false);
 	}
 	if (code == 0)
@@ -437,7 +437,7 @@ int main(int argc, char **argv)
 	forward_free(forward);
 	ready_free(ready);
 	principals_feed_free(feed);
-	config_follow_free(config);
+	settings_follow_free(follower);
 	principals_free(router.principals);
 	throttle_free(router.throttle);
 	inject_free(router.inject);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "config/config_copy.h"
+#include "settings/copy/settings_copy.h"
 
 static void drop(struct client_peers *p, size_t i)
 {
@@ -78,7 +78,7 @@ void client_peers_key_refresh(struct client_peers_key *k, const char *home, cons
 	if (k->read_ms != 0 && now_ms < k->read_ms + CLIENT_PEERS_KEY_MS)
 		return;
 	k->read_ms = now_ms;
-	path = peer->profile != NULL ? config_copy_path(home, CONFIG_COPY_PEER_KEY, peer->region)
+	path = peer->profile != NULL ? settings_copy_path(home, SETTINGS_COPY_PEER_KEY, peer->region)
 	                             : mem_fmt("%s/credentials", home);
 	fresh = path != NULL ? cred_open(path, true, k->error) : cred_stored(peer->profile, k->error);
 	free(path);

@@ -13,11 +13,11 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/wait.h"
-#include "config/config_archive.h"
 #include "crypto/key_list.h"
 #include "encrypt/encrypt_files.h"
 #include "home/here.h"
 #include "home/home_secrets.h"
+#include "settings/settings_archive.h"
 #include "settings/settings_file.h"
 
 #define LOCK_FILE "run/encrypt.lock"
@@ -289,7 +289,7 @@ void encrypt_home_tell_archive_key(const char *home)
 	char *option = home_option(home);
 
 	log_warn("the archive has got a key of its own, without which no backup can be read; keep a copy of what `ddb "
-	         "encrypt cat " CONFIG_ARCHIVE_KEY_FILE "%s` prints",
+	         "encrypt cat " SETTINGS_ARCHIVE_KEY_FILE "%s` prints",
 	         option);
 	free(option);
 }
@@ -300,7 +300,7 @@ static int add_archive_key(const char *home)
 	int code;
 
 	key_list_generate(&list);
-	code = report(config_archive_take_keys(home, buf_view(&list), &why), &why, DDB_EXIT_IO);
+	code = report(settings_archive_take_keys(home, buf_view(&list), &why), &why, DDB_EXIT_IO);
 	text_forget(&list);
 	if (code == 0)
 		encrypt_home_tell_archive_key(home);
@@ -318,7 +318,7 @@ int encrypt_home_make_archive_key(const char *home)
 	lock = cluster_lock(home, &c); /* as all writers of the file do */
 	if (lock < 0)
 		return DDB_EXIT_IO;
-	if (!home_has(home, CONFIG_ARCHIVE_KEY_FILE) && !here_lacks_some(home, &c))
+	if (!home_has(home, SETTINGS_ARCHIVE_KEY_FILE) && !here_lacks_some(home, &c))
 		code = add_archive_key(home);
 	close(lock);
 	cluster_fini(&c);

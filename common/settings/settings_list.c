@@ -148,7 +148,7 @@ static bool add_line(struct settings_list *l, struct bytes name, struct bytes va
 	return ok;
 }
 
-static bool parse(struct bytes text, bool of_host, struct settings_list *out, struct buf *why)
+static bool parse_list(struct bytes text, bool of_host, struct settings_list *out, struct buf *why)
 {
 	struct buf mistake = { 0 };
 	struct bytes name, value;
@@ -170,12 +170,12 @@ static bool parse(struct bytes text, bool of_host, struct settings_list *out, st
 
 bool settings_list_parse(struct bytes text, struct settings_list *out, struct buf *why)
 {
-	return parse(text, false, out, why);
+	return parse_list(text, false, out, why);
 }
 
 bool settings_list_parse_host(struct bytes text, struct settings_list *out, struct buf *why)
 {
-	return parse(text, true, out, why);
+	return parse_list(text, true, out, why);
 }
 
 void settings_list_print(const struct settings_list *l, struct buf *out)

@@ -11,16 +11,16 @@
 #include "base/mem.h"
 #include "base/spawn.h"
 #include "calls/rpc_admin.h"
-#include "config/config_archive.h"
-#include "config/config_copy.h"
 #include "config/config_edit.h"
 #include "config/config_hosts.h"
-#include "config/config_lines.h"
 #include "config/config_travel.h"
 #include "home/here.h"
 #include "home/home.h"
 #include "home/home_timeline.h"
 #include "os/secret.h"
+#include "settings/copy/settings_copy.h"
+#include "settings/settings_archive.h"
+#include "settings/settings_lines.h"
 
 #define READ_MS 3000
 #define PROBE_MS 120000
@@ -35,12 +35,12 @@ int config_cluster_read(const char *home, const struct cluster *c, struct settin
 	log_mute(true); /* failed connections are expected on a host that is stopped */
 	r = config_edit_try_read(&e, READ_MS);
 	log_mute(false);
-	if (r != RESULT_OK && config_copy_load(home, &e.doc))
+	if (r != RESULT_OK && settings_copy_load(home, &e.doc))
 		log_info("note: no autoadmin is active, so the cluster's settings are those that this host has last "
 		         "seen");
 	*out = (struct settings_list){ .version = e.doc.version };
-	for (const struct config_pair *p = e.doc.v; p < e.doc.v + e.doc.n; p++)
-		if (config_msg_is_setting(p->name))
+	for (const struct settings_doc_pair *p = e.doc.v; p < e.doc.v + e.doc.n; p++)
+		if (settings_msg_is_setting(p->name))
 			settings_list_set(out, p->name, (const char *)p->value.p);
 	config_edit_close(&e);
 	return 0;
@@ -58,10 +58,10 @@ static int plan_value(struct config_edit *e, void *arg)
 	const struct change *c = arg;
 
 	if (c->value != NULL) {
-		config_msg_set(&e->doc, c->name, bytes_str(c->value));
+		settings_msg_set(&e->doc, c->name, bytes_str(c->value));
 		buf_fmt(&e->event, "%s = %s", c->name, c->value);
 	} else {
-		config_msg_unset(&e->doc, c->name);
+		settings_msg_unset(&e->doc, c->name);
 		buf_fmt(&e->event, "%s was unset", c->name);
 	}
 	return 0;
@@ -72,26 +72,26 @@ static int plan_value(struct config_edit *e, void *arg)
 /* Give c the archive of this value; NULL: none. */
 static int put_archive(struct cluster *c, const char *value)
 {
-	struct config_doc one = { 0 };
+	struct settings_doc one = { 0 };
 	char path[PATH_MAX], **cacert = &c->archive.cacert;
 	struct buf why = { 0 };
 	int code = 0;
 
-	config_msg_keep(&one, CONFIG_PART_ARCHIVE);
+	settings_msg_keep(&one, SETTINGS_PART_ARCHIVE);
 	if (value != NULL)
-		config_msg_set(&one, CONFIG_ARCHIVE, bytes_str(value));
-	if (!config_lines_apply(&one, c, &why)) {
+		settings_msg_set(&one, SETTINGS_DOC_ARCHIVE, bytes_str(value));
+	if (!settings_lines_apply(&one, c, &why)) {
 		log_err("%.*s", BYTES_ARG(why));
 		code = DDB_EXIT_USAGE;
 	} else if (value != NULL && !cluster_archives_all(c) && strncmp(c->archive.url, "dir:/", 5) != 0) {
 		log_err("%s: give the whole path, as in dir:/mnt/archive", c->archive.url);
 		code = DDB_EXIT_USAGE;
-	} else if (*cacert != NULL && config_msg_after(*cacert, CONFIG_COPY_DIR) == NULL &&
+	} else if (*cacert != NULL && settings_msg_after(*cacert, SETTINGS_COPY_DIR) == NULL &&
 	           secret_path(*cacert, path) != NULL) {
 		free(*cacert);
 		*cacert = mem_str(path);
 	}
-	config_msg_fini(&one);
+	settings_msg_fini(&one);
 	buf_fini(&why);
 	return code;
 }
@@ -183,9 +183,10 @@ static int plan_archive(struct config_edit *e, void *arg)
 	if (code == 0)
 		code = config_travel_archive(e, &now);
 	if (code == 0 && c->value != NULL)
-		buf_fmt(&e->event, CONFIG_ARCHIVE " = %.*s", BYTES_ARG(*config_msg_find(&e->doc, CONFIG_ARCHIVE)));
+		buf_fmt(&e->event, SETTINGS_DOC_ARCHIVE " = %.*s",
+		        BYTES_ARG(*settings_msg_find(&e->doc, SETTINGS_DOC_ARCHIVE)));
 	else
-		buf_str(&e->event, CONFIG_ARCHIVE " was unset");
+		buf_str(&e->event, SETTINGS_DOC_ARCHIVE " was unset");
 	cluster_fini(&now);
 	return code;
 }
@@ -197,7 +198,7 @@ static bool has_predecessor(const char *url, const struct config_edit *e)
 	struct buf path = { 0 };
 	bool has;
 
-	if (config_msg_after(url, "dir:") == NULL)
+	if (settings_msg_after(url, "dir:") == NULL)
 		return false;
 	home_timeline_get(e->home, e->cluster, timeline);
 	buf_fmt(&path, "%s/%s/predecessor%c", url + strlen("dir:"), timeline, '\0');
@@ -223,8 +224,8 @@ static void tell_consequences(const struct config_edit *e, const struct change *
 		         url);
 	if (hosts && url == NULL)
 		log_warn("the cluster has no archive now: nothing is archived, and no backup can be made");
-	if (url != NULL && config_msg_find(&e->doc, CONFIG_SEALED CONFIG_COPY_ARCHIVE_KEYS) != NULL)
-		log_info("note: all hosts get the keys in %s/" CONFIG_ARCHIVE_KEY_FILE "; the archive cannot be read "
+	if (url != NULL && settings_msg_find(&e->doc, SETTINGS_DOC_SEALED SETTINGS_COPY_ARCHIVE_KEYS) != NULL)
+		log_info("note: all hosts get the keys in %s/" SETTINGS_ARCHIVE_KEY_FILE "; the archive cannot be read "
 		         "without them, so keep a copy outside the cluster",
 		         e->home);
 	free(in_home);
@@ -243,9 +244,9 @@ static int change_archive(struct config_edit *e, struct change *c)
 	if (e->changed)
 		tell_consequences(e, c);
 	if (code == 0 && c->value != NULL)
-		code = config_hosts_await_same(e->rpc, e->cluster, CONFIG_OF_ARCHIVE_DIRECTORY);
+		code = config_hosts_await_same(e->rpc, e->cluster, SETTINGS_OF_ARCHIVE_DIRECTORY);
 	if (code == 0 && c->value != NULL)
-		code = config_hosts_await_same(e->rpc, e->cluster, CONFIG_OF_ARCHIVE_KEYS);
+		code = config_hosts_await_same(e->rpc, e->cluster, SETTINGS_OF_ARCHIVE_KEYS);
 	return code;
 }
 
@@ -255,10 +256,12 @@ int config_cluster_change(const char *home, const struct cluster *c, const char 
 	struct config_edit e;
 	int code;
 
-	if (config_msg_after(name, CONFIG_PEER) != NULL || config_msg_after(name, CONFIG_ROOT_KEY) != NULL) {
+	if (settings_msg_after(name, SETTINGS_DOC_PEER) != NULL ||
+	    settings_msg_after(name, SETTINGS_DOC_ROOT_KEY) != NULL) {
 		log_err("%s is changed with %s", name,
-		        config_msg_after(name, CONFIG_PEER) != NULL ? "`ddb region add` and `ddb region remove`"
-		                                                    : "`ddb key create --root` and `ddb key revoke`");
+		        settings_msg_after(name, SETTINGS_DOC_PEER) != NULL
+		                ? "`ddb region add` and `ddb region remove`"
+		                : "`ddb key create --root` and `ddb key revoke`");
 		return DDB_EXIT_USAGE;
 	}
 	if (strcmp(name, settings_info(SETTING_ENCRYPTION)->name) == 0) {
@@ -266,7 +269,7 @@ int config_cluster_change(const char *home, const struct cluster *c, const char 
 		return DDB_EXIT_USAGE;
 	}
 	config_edit_open(&e, home, c);
-	if (strcmp(name, CONFIG_ARCHIVE) == 0)
+	if (strcmp(name, SETTINGS_DOC_ARCHIVE) == 0)
 		code = change_archive(&e, &change);
 	else
 		code = config_edit_run(&e, name, plan_value, &change);

@@ -9,11 +9,11 @@
 #include "base/mem.h"
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
-#include "config/config_copy.h"
 #include "config/config_hosts.h"
-#include "config/config_level.h"
 #include "home/home.h"
 #include "os/entropy.h"
+#include "settings/copy/settings_copy.h"
+#include "settings/copy/settings_level.h"
 
 #define CONFLICTS_MS 10000
 #define TRIES_MAX 5
@@ -26,23 +26,25 @@ void config_edit_open(struct config_edit *e, const char *home, const struct clus
 void config_edit_close(struct config_edit *e)
 {
 	rpc_close(e->rpc);
-	config_msg_fini(&e->doc);
+	settings_msg_fini(&e->doc);
 	buf_fini(&e->event);
 	access_seal_wipe(&e->seal);
 }
 
 enum result config_edit_try_read(struct config_edit *e, uint64_t patience_ms)
 {
-	const struct rpc_admin q = { .verb = CONFIG_VERB_READ, .patience_ms = patience_ms, .retry_unavailable = true };
+	const struct rpc_admin q = { .verb = SETTINGS_VERB_READ,
+		                     .patience_ms = patience_ms,
+		                     .retry_unavailable = true };
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
 	enum result r;
 
-	config_msg_fini(&e->doc);
+	settings_msg_fini(&e->doc);
 	if (locate_is_stopped(e->rpc, e->cluster, e->home))
 		return RESULT_UNAVAILABLE;
 	r = rpc_admin_call(e->rpc, e->cluster, &q, &answer, &m);
-	if (r == RESULT_OK && !config_msg_get_doc(m.body, &e->doc))
+	if (r == RESULT_OK && !settings_msg_get_doc(m.body, &e->doc))
 		r = RESULT_INVALID;
 	buf_fini(&answer);
 	return r == RESULT_NOT_SUPPORTED ? RESULT_OK : r;
@@ -66,15 +68,15 @@ int config_edit_read(struct config_edit *e)
 
 bool config_edit_reach_level(struct config_edit *e)
 {
-	return config_level_reach(e->rpc, e->cluster, RPC_ADMIN_PATIENCE_MS) != RESULT_NOT_SUPPORTED;
+	return settings_level_reach(e->rpc, e->cluster, RPC_ADMIN_PATIENCE_MS) != RESULT_NOT_SUPPORTED;
 }
 
 /* --- secrets */
 
-static bool has_secrets(const struct config_doc *d)
+static bool has_secrets(const struct settings_doc *d)
 {
 	for (size_t i = 0; i < d->n; i++)
-		if (config_msg_after(d->v[i].name, CONFIG_SEALED) != NULL)
+		if (settings_msg_after(d->v[i].name, SETTINGS_DOC_SEALED) != NULL)
 			return true;
 	return false;
 }
@@ -106,13 +108,13 @@ static int need_seal(struct config_edit *e)
 
 int config_edit_seal(struct config_edit *e, const char *file, struct bytes secret)
 {
-	char *name = mem_fmt(CONFIG_SEALED "%s", file);
+	char *name = mem_fmt(SETTINGS_DOC_SEALED "%s", file);
 	struct buf sealed = { 0 };
 	int code = need_seal(e);
 
 	if (code == 0) {
-		config_copy_seal(&e->seal, name, secret, &sealed);
-		config_msg_set(&e->doc, name, buf_view(&sealed));
+		settings_copy_seal(&e->seal, name, secret, &sealed);
+		settings_msg_set(&e->doc, name, buf_view(&sealed));
 	}
 	buf_fini(&sealed);
 	free(name);
@@ -121,11 +123,11 @@ int config_edit_seal(struct config_edit *e, const char *file, struct bytes secre
 
 int config_edit_unseal(struct config_edit *e, const char *file, struct buf *out)
 {
-	char *name = mem_fmt(CONFIG_SEALED "%s", file);
-	const struct bytes *sealed = config_msg_find(&e->doc, name);
+	char *name = mem_fmt(SETTINGS_DOC_SEALED "%s", file);
+	const struct bytes *sealed = settings_msg_find(&e->doc, name);
 	int code = need_seal(e);
 
-	if (code == 0 && (sealed == NULL || !config_copy_unseal(&e->seal, name, *sealed, out))) {
+	if (code == 0 && (sealed == NULL || !settings_copy_unseal(&e->seal, name, *sealed, out))) {
 		log_err("the secret %s cannot be unsealed with %s/" ACCESS_SEAL_FILE "; `ddb status` says what to do",
 		        file, e->home);
 		code = DDB_EXIT_NEGATIVE;
@@ -136,9 +138,9 @@ int config_edit_unseal(struct config_edit *e, const char *file, struct buf *out)
 
 void config_edit_drop_secret(struct config_edit *e, const char *file)
 {
-	char *name = mem_fmt(CONFIG_SEALED "%s", file);
+	char *name = mem_fmt(SETTINGS_DOC_SEALED "%s", file);
 
-	config_msg_unset(&e->doc, name);
+	settings_msg_unset(&e->doc, name);
 	free(name);
 }
 
@@ -147,7 +149,7 @@ void config_edit_drop_secret(struct config_edit *e, const char *file)
 /* The stamp makes it safe to repeat a change whose outcome autoadmin does not know. */
 static enum result send_doc(struct config_edit *e, struct buf *answer, struct msg_admin_done *m)
 {
-	struct config_change c = { .expect = e->doc.stamp };
+	struct settings_change c = { .expect = e->doc.stamp };
 	struct buf body = { 0 }, raw = { 0 }, event = { 0 };
 	enum result r = RESULT_UNKNOWN;
 	char by[ACCESS_BY_MAX + 1];
@@ -155,14 +157,14 @@ static enum result send_doc(struct config_edit *e, struct buf *answer, struct ms
 	e->doc.version++;
 	entropy_fill(&e->doc.stamp, sizeof e->doc.stamp);
 	e->doc.stamp |= 1;
-	config_msg_put_doc(&raw, &e->doc);
+	settings_msg_put_doc(&raw, &e->doc);
 	access_client_own_name(by);
 	buf_fmt(&event, "%.*s, by %s", BYTES_ARG(e->event), by);
 	c.event = buf_view(&event);
 	c.doc = buf_view(&raw);
-	config_msg_put_change(&body, &c);
+	settings_msg_put_change(&body, &c);
 	for (unsigned tries = 0; tries < TRIES_MAX && (r == RESULT_UNKNOWN || r == RESULT_OVERLOADED); tries++)
-		r = rpc_admin_ask(e->rpc, e->cluster, CONFIG_VERB_CHANGE, BYTES_NONE, buf_view(&body), answer, m);
+		r = rpc_admin_ask(e->rpc, e->cluster, SETTINGS_VERB_CHANGE, BYTES_NONE, buf_view(&body), answer, m);
 	buf_fini(&body);
 	buf_fini(&raw);
 	buf_fini(&event);

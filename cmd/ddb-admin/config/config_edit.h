@@ -1,5 +1,5 @@
 /*
- * config_edit: a command's change of the cluster's settings (common/config/DESIGN).
+ * config_edit: a command's change of the cluster's settings (common/settings/DESIGN).
  * A plan changes e->doc, and describes that in e->event.  If another command was faster, it runs again on the new
  * document.  Functions that return int return 0, or an exit code after logging why.
  */
@@ -8,14 +8,14 @@
 
 #include "access/access_seal.h"
 #include "calls/rpc.h"
-#include "config/config_msg.h"
 #include "proto/result.h"
+#include "settings/settings_msg.h"
 
 struct config_edit {
 	const char *home;
 	const struct cluster *cluster;
 	struct rpc *rpc;
-	struct config_doc doc;
+	struct settings_doc doc;
 	struct buf event; /* "archive = dir:/mnt/a"; no secret */
 	bool changed;     /* the catalogue has the change, although some host may lack it */
 
@@ -39,7 +39,7 @@ bool config_edit_reach_level(struct config_edit *e);
  */
 int config_edit_run(struct config_edit *e, const char *name, int (*plan)(struct config_edit *e, void *arg), void *arg);
 
-/* --- for plans.  `file` is a name in settings.d (config/config_copy.h). */
+/* --- for plans.  `file` is a name in settings.d (settings/copy/settings_copy.h). */
 
 int config_edit_seal(struct config_edit *e, const char *file, struct bytes secret);
 int config_edit_unseal(struct config_edit *e, const char *file, struct buf *out); /* the document has it; appends */

@@ -9,26 +9,26 @@
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "calls/trouble.h"
-#include "config/config_compare.h"
-#include "config/config_copy.h"
 #include "daemon/host_watch.h"
 #include "home/home.h"
+#include "settings/copy/settings_copy.h"
+#include "settings/settings_compare.h"
 
 #define AWAIT_MS 12000
-#define SILENT_MS (3 * CONFIG_POLL_MS) /* a host that has not reported by then is away */
+#define SILENT_MS (3 * SETTINGS_POLL_MS) /* a host that has not reported by then is away */
 #define ASK_MS 3000
 
 struct reports {
 	struct buf answer;
-	uint64_t stamp;          /* of the catalogue's document; it stays if autoadmin does not answer */
-	struct config_report *v; /* views of answer */
+	uint64_t stamp;            /* of the catalogue's document; it stays if autoadmin does not answer */
+	struct settings_report *v; /* views of answer */
 	size_t n;
 };
 
 static void ask(struct rpc *l, const struct cluster *c, struct reports *all)
 {
-	const struct rpc_admin q = { .verb = CONFIG_VERB_HOSTS, .patience_ms = ASK_MS };
-	struct config_report r;
+	const struct rpc_admin q = { .verb = SETTINGS_VERB_HOSTS, .patience_ms = ASK_MS };
+	struct settings_report r;
 	struct msg_admin_done m;
 	struct cur list;
 
@@ -38,7 +38,7 @@ static void ask(struct rpc *l, const struct cluster *c, struct reports *all)
 	list = cur_of(m.body);
 	all->stamp = cur_u64(&list);
 	while (!list.bad && cur_rest(&list).n > 0)
-		if (config_msg_get_report(cur_lenbytes(&list), &r))
+		if (settings_msg_get_report(cur_lenbytes(&list), &r))
 			MEM_PUSH(all->v, all->n, r);
 }
 
@@ -48,14 +48,14 @@ static void free_reports(struct reports *all)
 	free(all->v);
 }
 
-bool config_hosts_differ(struct rpc *l, const struct cluster *c, enum config_part part)
+bool config_hosts_differ(struct rpc *l, const struct cluster *c, enum settings_part part)
 {
 	struct reports all = { 0 };
 	char *text;
 	bool differ;
 
 	ask(l, c, &all);
-	text = config_compare(all.v, all.n, part);
+	text = settings_compare(all.v, all.n, part);
 	differ = text != NULL;
 	free(text);
 	free_reports(&all);
@@ -70,10 +70,11 @@ static size_t count_lacking(const struct reports *all, uint64_t ours, bool say)
 	struct bytes named = BYTES_NONE;
 	size_t n = 0;
 
-	for (const struct config_report *r = all->v; r < all->v + all->n; r++) {
+	for (const struct settings_report *r = all->v; r < all->v + all->n; r++) {
 		struct bytes why = r->problem.n > 0 ? r->problem : BYTES_LIT("it has not taken the change yet");
 
-		if ((r->stamp == ours || r->stamp == all->stamp) && (r->problem.n == 0 || r->flags & CONFIG_FLAG_WINS))
+		if ((r->stamp == ours || r->stamp == all->stamp) &&
+		    (r->problem.n == 0 || r->flags & SETTINGS_FLAG_WINS))
 			continue;
 		n++;
 		if (say && !bytes_eq(named, r->source))
@@ -113,12 +114,12 @@ static void apply_here(const char *home, const struct reports *all)
 	for (size_t i = 0; i < all->n; i++)
 		follows |= bytes_is(all->v[i].source, source);
 	if (!follows && cluster_load(home, &c) == 0)
-		config_copy_fetch(home, &c, false, ASK_MS);
+		settings_copy_fetch(home, &c, false, ASK_MS);
 	cluster_fini(&c);
 	free(source);
 }
 
-int config_hosts_await(struct rpc *l, const char *home, const struct cluster *c, const struct config_doc *doc)
+int config_hosts_await(struct rpc *l, const char *home, const struct cluster *c, const struct settings_doc *doc)
 {
 	struct wait w = wait_begin(AWAIT_MS, WAIT_PACE(50, 200));
 	uint64_t silent_at = clock_ms() + SILENT_MS;
@@ -141,7 +142,7 @@ int config_hosts_await(struct rpc *l, const char *home, const struct cluster *c,
 int config_hosts_await_same(struct rpc *l, const struct cluster *c, unsigned which)
 {
 	struct wait w = wait_begin(AWAIT_MS, WAIT_PACE(50, 200));
-	const struct config_report *due;
+	const struct settings_report *due;
 	struct reports all = { 0 };
 	char *text = NULL;
 	int code;
@@ -149,10 +150,10 @@ int config_hosts_await_same(struct rpc *l, const struct cluster *c, unsigned whi
 	do {
 		ask(l, c, &all);
 		free(text);
-		text = config_compare(all.v, all.n, which);
+		text = settings_compare(all.v, all.n, which);
 		due = NULL;
-		for (size_t i = 0; i < all.n && which == CONFIG_OF_ARCHIVE_DIRECTORY; i++)
-			due = all.v[i].flags & CONFIG_DIRECTORY_DUE ? &all.v[i] : due;
+		for (size_t i = 0; i < all.n && which == SETTINGS_OF_ARCHIVE_DIRECTORY; i++)
+			due = all.v[i].flags & SETTINGS_DIRECTORY_DUE ? &all.v[i] : due;
 	} while ((text != NULL || due != NULL) && rpc_retry(l, &w));
 	if (text != NULL)
 		log_err("the cluster has the change, but %s", text);

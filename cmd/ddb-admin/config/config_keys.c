@@ -7,12 +7,12 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "config/config_archive.h"
-#include "config/config_copy.h"
 #include "config/config_hosts.h"
 #include "config/config_travel.h"
 #include "home/home.h"
 #include "home/home_region.h"
+#include "settings/copy/settings_copy.h"
+#include "settings/settings_archive.h"
 
 #define KEYS_MAX 500
 #define HEAD                                                                                              \
@@ -30,7 +30,7 @@ static int read_keys(struct config_edit *e, bool from_file, struct cred **out)
 {
 	char error[CRED_ERROR_MAX], *path = mem_fmt("%s/credentials", e->home);
 	struct buf text = { 0 };
-	int code = from_file ? 0 : config_edit_unseal(e, CONFIG_COPY_ROOT_KEYS, &text);
+	int code = from_file ? 0 : config_edit_unseal(e, SETTINGS_COPY_ROOT_KEYS, &text);
 
 	if (code == 0)
 		*out = from_file ? cred_open(path, true, error) : cred_parse(buf_view(&text), "the root keys", error);
@@ -46,12 +46,12 @@ static int read_keys(struct config_edit *e, bool from_file, struct cred **out)
 /* The first key is called "default", so that AWS's tools find one in the file. */
 static void put_key(struct config_edit *e, struct buf *text, struct cred_key k, bool first)
 {
-	char *name = mem_fmt(CONFIG_ROOT_KEY "%.*s", BYTES_ARG(k.id));
+	char *name = mem_fmt(SETTINGS_DOC_ROOT_KEY "%.*s", BYTES_ARG(k.id));
 
-	if (config_msg_find(&e->doc, name) == NULL) {
+	if (settings_msg_find(&e->doc, name) == NULL) {
 		k.profile = first ? BYTES_LIT("default") : k.id;
 		config_travel_print_key(text, &k);
-		config_msg_set(&e->doc, name, BYTES_LIT("sealed"));
+		settings_msg_set(&e->doc, name, BYTES_LIT("sealed"));
 	}
 	free(name);
 }
@@ -62,14 +62,14 @@ static int store_keys(struct config_edit *e, const struct key_change *c, const s
 	size_t n = 0;
 	int code = 0;
 
-	config_msg_unset_all(&e->doc, CONFIG_ROOT_KEY);
+	settings_msg_unset_all(&e->doc, SETTINGS_DOC_ROOT_KEY);
 	buf_str(&text, HEAD);
 	for (size_t i = 0; code == 0 && i < cred_count(keys); i++) {
 		const struct cred_key *k = cred_at(keys, i);
 
 		if (c->revoke != NULL && bytes_is(k->id, c->revoke))
 			continue;
-		if (!config_msg_is_name(k->id)) {
+		if (!settings_msg_is_name(k->id)) {
 			log_err("the id of root key %.*s has other characters than letters, digits and _.-; replace it "
 			        "in "
 			        "%s/credentials",
@@ -92,8 +92,8 @@ static int store_keys(struct config_edit *e, const struct key_change *c, const s
 		code = DDB_EXIT_NEGATIVE;
 	}
 	if (code == 0)
-		code = config_edit_seal(e, CONFIG_COPY_ROOT_KEYS, buf_view(&text));
-	config_msg_keep(&e->doc, CONFIG_PART_ROOT_KEYS);
+		code = config_edit_seal(e, SETTINGS_COPY_ROOT_KEYS, buf_view(&text));
+	settings_msg_keep(&e->doc, SETTINGS_PART_ROOT_KEYS);
 	text_forget(&text);
 	return code;
 }
@@ -115,12 +115,12 @@ static void warn_of_peers(const struct config_edit *e, const struct cred *keys, 
 
 static int plan(struct config_edit *e, void *arg)
 {
-	bool kept = config_msg_keeps(&e->doc, CONFIG_PART_ROOT_KEYS);
+	bool kept = settings_msg_keeps(&e->doc, SETTINGS_PART_ROOT_KEYS);
 	struct key_change *c = arg;
 	struct cred *keys = NULL;
 	int code;
 
-	if (!kept && !c->adopt && config_hosts_differ(e->rpc, e->cluster, CONFIG_PART_ROOT_KEYS)) {
+	if (!kept && !c->adopt && config_hosts_differ(e->rpc, e->cluster, SETTINGS_PART_ROOT_KEYS)) {
 		log_err("the hosts differ in their root keys, and some would be lost; first run `ddb key adopt` on a "
 		        "host "
 		        "that has the right ones");
@@ -153,7 +153,7 @@ static int run(struct config_edit *e, struct key_change *c)
 	if (shares)
 		log_err("the regions of %s share the root keys of the first; run this command without --region", first);
 	free(first);
-	return shares ? DDB_EXIT_USAGE : config_edit_run(e, config_msg_part_name(CONFIG_PART_ROOT_KEYS), plan, c);
+	return shares ? DDB_EXIT_USAGE : config_edit_run(e, settings_msg_part_name(SETTINGS_PART_ROOT_KEYS), plan, c);
 }
 
 int config_keys_add(struct config_edit *e, const struct cred_fresh *key)
@@ -184,10 +184,10 @@ int config_keys_adopt_archive(struct config_edit *e)
 {
 	int code;
 
-	if (!home_has(e->home, CONFIG_ARCHIVE_KEY_FILE)) {
-		log_err("%s has no " CONFIG_ARCHIVE_KEY_FILE "; run this command on a host that has one", e->home);
+	if (!home_has(e->home, SETTINGS_ARCHIVE_KEY_FILE)) {
+		log_err("%s has no " SETTINGS_ARCHIVE_KEY_FILE "; run this command on a host that has one", e->home);
 		return DDB_EXIT_USAGE;
 	}
-	code = config_edit_run(e, CONFIG_COPY_ARCHIVE_KEYS, plan_archive_keys, NULL);
-	return code != 0 ? code : config_hosts_await_same(e->rpc, e->cluster, CONFIG_OF_ARCHIVE_KEYS);
+	code = config_edit_run(e, SETTINGS_COPY_ARCHIVE_KEYS, plan_archive_keys, NULL);
+	return code != 0 ? code : config_hosts_await_same(e->rpc, e->cluster, SETTINGS_OF_ARCHIVE_KEYS);
 }

@@ -10,13 +10,13 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "config/config_archive.h"
-#include "config/config_copy.h"
-#include "config/config_lines.h"
 #include "crypto/host_keys.h"
 #include "crypto/key_list.h"
 #include "home/here.h"
 #include "home/home.h"
+#include "settings/copy/settings_copy.h"
+#include "settings/settings_archive.h"
+#include "settings/settings_lines.h"
 
 #define CACERT_BYTES_MAX (64 << 10) /* a system's bundle is larger, and each host has its own */
 
@@ -25,7 +25,7 @@ int config_travel_load(struct config_edit *e, struct cluster *out)
 	struct buf why = { 0 };
 	int code = cluster_load(e->home, out) == 0 ? 0 : DDB_EXIT_IO;
 
-	if (code == 0 && !config_lines_apply(&e->doc, out, &why)) {
+	if (code == 0 && !settings_lines_apply(&e->doc, out, &why)) {
 		log_err("%.*s", BYTES_ARG(why));
 		code = DDB_EXIT_USAGE;
 	}
@@ -68,18 +68,18 @@ static void store_certificates(struct config_edit *e, struct bytes pem, char **c
 	char *name;
 
 	hash_sha256(pem, sum);
-	name = mem_fmt(CONFIG_FILE "ca-%016" PRIx64 ".pem", load_be64(sum));
-	config_msg_set(&e->doc, name, pem);
+	name = mem_fmt(SETTINGS_DOC_FILE "ca-%016" PRIx64 ".pem", load_be64(sum));
+	settings_msg_set(&e->doc, name, pem);
 	free(*cacert);
-	*cacert = mem_fmt(CONFIG_COPY_DIR "%s", name + strlen(CONFIG_FILE));
+	*cacert = mem_fmt(SETTINGS_COPY_DIR "%s", name + strlen(SETTINGS_DOC_FILE));
 	free(name);
 }
 
 static bool is_stored(const struct config_edit *e, const char *cacert)
 {
-	const char *file = config_msg_after(cacert, CONFIG_COPY_DIR);
-	char *name = mem_fmt(CONFIG_FILE "%s", file != NULL ? file : "");
-	bool stored = config_msg_find(&e->doc, name) != NULL;
+	const char *file = settings_msg_after(cacert, SETTINGS_COPY_DIR);
+	char *name = mem_fmt(SETTINGS_DOC_FILE "%s", file != NULL ? file : "");
+	bool stored = settings_msg_find(&e->doc, name) != NULL;
 
 	free(name);
 	return stored;
@@ -114,13 +114,13 @@ static int take_cacert(struct config_edit *e, char **cacert)
 static void drop_unused(struct config_edit *e, const struct cluster *c)
 {
 	for (size_t i = e->doc.n; i-- > 0;) {
-		const char *name = e->doc.v[i].name, *file = config_msg_after(name, CONFIG_FILE "ca-");
-		const char *region = config_msg_after(name, CONFIG_SEALED CONFIG_COPY_PEER_KEY);
-		char *path = mem_fmt(CONFIG_COPY_DIR "ca-%s", file != NULL ? file : "");
+		const char *name = e->doc.v[i].name, *file = settings_msg_after(name, SETTINGS_DOC_FILE "ca-");
+		const char *region = settings_msg_after(name, SETTINGS_DOC_SEALED SETTINGS_COPY_PEER_KEY);
+		char *path = mem_fmt(SETTINGS_COPY_DIR "ca-%s", file != NULL ? file : "");
 
-		if ((file != NULL && !config_lines_name_file(c, path)) ||
+		if ((file != NULL && !settings_lines_name_file(c, path)) ||
 		    (region != NULL && cluster_peer(c, region) == NULL))
-			config_msg_unset(&e->doc, name);
+			settings_msg_unset(&e->doc, name);
 		free(path);
 	}
 }
@@ -161,22 +161,22 @@ static int take_key(struct config_edit *e, const char *file, const char *profile
 
 static bool must_encrypt(const struct config_edit *e)
 {
-	return config_msg_demands_key(&e->doc) || home_has(e->home, HOST_KEYS_FILE);
+	return settings_msg_demands_key(&e->doc) || home_has(e->home, HOST_KEYS_FILE);
 }
 
 int config_travel_archive_keys(struct config_edit *e)
 {
 	struct buf keys = { 0 }, why = { 0 };
-	int code = config_archive_read_keys(e->home, &keys, &why) ? 0 : DDB_EXIT_USAGE;
+	int code = settings_archive_read_keys(e->home, &keys, &why) ? 0 : DDB_EXIT_USAGE;
 
 	if (code != 0)
 		log_err("%.*s", BYTES_ARG(why));
 	if (!must_encrypt(e))
-		config_edit_drop_secret(e, CONFIG_COPY_ARCHIVE_KEYS);
-	else if (keys.n == 0 && config_msg_find(&e->doc, CONFIG_SEALED CONFIG_COPY_ARCHIVE_KEYS) == NULL)
+		config_edit_drop_secret(e, SETTINGS_COPY_ARCHIVE_KEYS);
+	else if (keys.n == 0 && settings_msg_find(&e->doc, SETTINGS_DOC_SEALED SETTINGS_COPY_ARCHIVE_KEYS) == NULL)
 		key_list_generate(&keys);
 	if (code == 0 && keys.n > 0)
-		code = config_edit_seal(e, CONFIG_COPY_ARCHIVE_KEYS, buf_view(&keys));
+		code = config_edit_seal(e, SETTINGS_COPY_ARCHIVE_KEYS, buf_view(&keys));
 	text_forget(&keys);
 	buf_fini(&why);
 	return code;
@@ -186,24 +186,24 @@ int config_travel_archive(struct config_edit *e, struct cluster *c)
 {
 	int code = take_cacert(e, &c->archive.cacert);
 
-	config_edit_drop_secret(e, CONFIG_COPY_BUCKET_KEY);
+	config_edit_drop_secret(e, SETTINGS_COPY_BUCKET_KEY);
 	if (code == 0 && cluster_archives_all(c) && c->archive.role == NULL)
-		code = take_key(e, CONFIG_COPY_BUCKET_KEY, c->archive.profile, "the bucket");
+		code = take_key(e, SETTINGS_COPY_BUCKET_KEY, c->archive.profile, "the bucket");
 	if (code == 0 && c->archive.url != NULL && here_lacks_some(e->home, e->cluster) &&
-	    (home_has(e->home, ACCESS_SEAL_FILE) || (must_encrypt(e) && !home_has(e->home, CONFIG_ARCHIVE_KEY_FILE))))
+	    (home_has(e->home, ACCESS_SEAL_FILE) || (must_encrypt(e) && !home_has(e->home, SETTINGS_ARCHIVE_KEY_FILE))))
 		code = config_travel_archive_keys(e);
-	config_lines_store(&e->doc, c, CONFIG_PART_ARCHIVE);
+	settings_lines_store(&e->doc, c, SETTINGS_PART_ARCHIVE);
 	drop_unused(e, c);
 	return code;
 }
 
 int config_travel_peers(struct config_edit *e, struct cluster *c, const char *renewed)
 {
-	bool first = !config_msg_keeps(&e->doc, CONFIG_PART_PEERS);
+	bool first = !settings_msg_keeps(&e->doc, SETTINGS_PART_PEERS);
 	int code = 0;
 
 	for (struct cluster_peer *p = c->peers; code == 0 && p < c->peers + c->peers_n; p++) {
-		char *file = mem_fmt(CONFIG_COPY_PEER_KEY "%s", p->region);
+		char *file = mem_fmt(SETTINGS_COPY_PEER_KEY "%s", p->region);
 
 		code = take_cacert(e, &p->cacert);
 		if (code == 0 && (first || (renewed != NULL && strcmp(p->region, renewed) == 0))) {
@@ -212,7 +212,7 @@ int config_travel_peers(struct config_edit *e, struct cluster *c, const char *re
 		}
 		free(file);
 	}
-	config_lines_store(&e->doc, c, CONFIG_PART_PEERS);
+	settings_lines_store(&e->doc, c, SETTINGS_PART_PEERS);
 	drop_unused(e, c);
 	return code;
 }

@@ -5,14 +5,14 @@
 #include "admin/levels.h"
 #include "base/exit.h"
 #include "base/log.h"
-#include "config/config_archive.h"
-#include "config/config_copy.h"
 #include "config/config_edit.h"
-#include "config/config_level.h"
 #include "config/config_travel.h"
 #include "encrypt/census/encrypt_census.h"
 #include "encrypt/encrypt_home.h"
 #include "home/here.h"
+#include "settings/copy/settings_copy.h"
+#include "settings/copy/settings_level.h"
+#include "settings/settings_archive.h"
 #include "settings/settings_file.h"
 
 /* --- the format level */
@@ -21,7 +21,7 @@ static int raise_level(const char *home, struct cluster *c)
 {
 	struct rpc *l = rpc_open(home, c);
 	char *option = home_option(home);
-	enum result r = config_level_reach(l, c, RPC_ADMIN_PATIENCE_MS);
+	enum result r = settings_level_reach(l, c, RPC_ADMIN_PATIENCE_MS);
 
 	if (r == RESULT_NOT_SUPPORTED)
 		log_err("encryption needs format level %u; when every host runs this version, run `ddb upgrade "
@@ -67,10 +67,10 @@ static void list_keyless(const struct home_region *region, struct buf *names)
 static bool needs_archive_keys(const struct config_edit *e)
 {
 	if (!here_lacks_some(e->home, e->cluster) ||
-	    config_msg_find(&e->doc, CONFIG_SEALED CONFIG_COPY_ARCHIVE_KEYS) != NULL)
+	    settings_msg_find(&e->doc, SETTINGS_DOC_SEALED SETTINGS_COPY_ARCHIVE_KEYS) != NULL)
 		return false;
 	return home_has(e->home, ACCESS_SEAL_FILE) ||
-	       (e->cluster->archive.url != NULL && !home_has(e->home, CONFIG_ARCHIVE_KEY_FILE));
+	       (e->cluster->archive.url != NULL && !home_has(e->home, SETTINGS_ARCHIVE_KEY_FILE));
 }
 
 struct change {
@@ -85,12 +85,12 @@ static int plan(struct config_edit *e, void *arg)
 	struct change *c = arg;
 
 	if (c->switches) {
-		config_msg_set(&e->doc, name, BYTES_LIT("on"));
+		settings_msg_set(&e->doc, name, BYTES_LIT("on"));
 		buf_fmt(&e->event, "%s = on", name);
 	} else {
 		buf_str(&e->event, "the archive's keys were given to all hosts");
 	}
-	c->made_key = shares && !home_has(e->home, CONFIG_ARCHIVE_KEY_FILE);
+	c->made_key = shares && !home_has(e->home, SETTINGS_ARCHIVE_KEY_FILE);
 	return shares ? config_travel_archive_keys(e) : 0;
 }
 
@@ -101,14 +101,13 @@ static int set(const struct home_region *region, struct config_edit *e)
 	struct buf keyless = { 0 };
 	struct change c;
 
-	if (code != 0 || config_msg_demands_key(&e->doc))
+	if (code != 0 || settings_msg_demands_key(&e->doc))
 		return code;
 	list_keyless(region, &keyless);
 	c = (struct change){ .switches = keyless.n == 0 };
 	if (c.switches || needs_archive_keys(e))
-		code = config_edit_run(e,
-		                       c.switches ? settings_info(SETTING_ENCRYPTION)->name : CONFIG_COPY_ARCHIVE_KEYS,
-		                       plan, &c);
+		code = config_edit_run(
+			e, c.switches ? settings_info(SETTING_ENCRYPTION)->name : SETTINGS_COPY_ARCHIVE_KEYS, plan, &c);
 	if (e->changed && c.made_key)
 		encrypt_home_tell_archive_key(e->home);
 	if (!c.switches)

@@ -16,7 +16,6 @@
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
 #include "cli/report.h"
-#include "config/config_copy.h"
 #include "config/config_hosts.h"
 #include "config/config_travel.h"
 #include "data/global.h"
@@ -28,6 +27,7 @@
 #include "ops/commands.h"
 #include "os/secret.h"
 #include "proto/format_level.h"
+#include "settings/copy/settings_copy.h"
 
 #define RELAY_START_MS 10000
 #define CATALOGUE_MS 10000
@@ -73,18 +73,19 @@ struct region_plan {
 static int plan_peers(struct config_edit *e, void *arg)
 {
 	const struct region_plan *p = arg;
-	char *name = mem_fmt(CONFIG_PEER "%s", p->j->peer);
+	char *name = mem_fmt(SETTINGS_DOC_PEER "%s", p->j->peer);
 	struct cluster c = { 0 };
 	int code = config_travel_load(e, &c);
 
-	if (!config_msg_keeps(&e->doc, CONFIG_PART_PEERS) && config_hosts_differ(e->rpc, e->cluster, CONFIG_PART_PEERS))
+	if (!settings_msg_keeps(&e->doc, SETTINGS_PART_PEERS) &&
+	    config_hosts_differ(e->rpc, e->cluster, SETTINGS_PART_PEERS))
 		log_warn("the hosts differ in their peers; all get those of this host");
 	if (code == 0 && !p->change(p->j, &c))
 		code = DDB_EXIT_USAGE;
 	if (code == 0)
 		code = config_travel_peers(e, &c, p->j->urls != NULL ? p->j->peer : NULL);
-	if (config_msg_find(&e->doc, name) != NULL)
-		buf_fmt(&e->event, "%s = %.*s", name, BYTES_ARG(*config_msg_find(&e->doc, name)));
+	if (settings_msg_find(&e->doc, name) != NULL)
+		buf_fmt(&e->event, "%s = %.*s", name, BYTES_ARG(*settings_msg_find(&e->doc, name)));
 	else
 		buf_fmt(&e->event, "%s was removed", name);
 	cluster_fini(&c);
@@ -102,7 +103,7 @@ static bool uses_catalogue(struct config_edit *e)
 	bool regions = home_has_regions(first);
 
 	free(first);
-	if (config_copy_load(e->home, &e->doc) && config_msg_keeps(&e->doc, CONFIG_PART_PEERS))
+	if (settings_copy_load(e->home, &e->doc) && settings_msg_keeps(&e->doc, SETTINGS_PART_PEERS))
 		return true;
 	if (regions || (e->cluster->level < FORMAT_LEVEL_SETTINGS && !here_lacks_some(e->home, e->cluster)))
 		return false;
@@ -112,7 +113,7 @@ static bool uses_catalogue(struct config_edit *e)
 /* Change the peers of this region: on all its hosts, if that is possible. */
 static int edit_peers(const struct region_job *j, bool (*change)(const struct region_job *j, struct cluster *c))
 {
-	char *name = mem_fmt(CONFIG_PEER "%s", j->peer);
+	char *name = mem_fmt(SETTINGS_DOC_PEER "%s", j->peer);
 	struct config_edit e;
 	int code;
 

@@ -7,15 +7,15 @@
 #include "admin/children.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "config/config_copy.h"
+#include "calls/trouble.h"
 #include "daemon/host_watch.h"
 #include "home/here.h"
 #include "home/home.h"
 #include "home/host_cert.h"
 #include "home/supervisor.h"
-#include "calls/trouble.h"
 #include "join/join_link.h"
 #include "join/join_list.h"
+#include "settings/copy/settings_copy.h"
 #include "settings/settings_file.h"
 #include "status/status.h"
 
@@ -92,12 +92,12 @@ static void find_access(struct status *s)
 }
 
 /* autoadmin compares the archive, the peers and the root keys.  The flags for other settings are in the metrics. */
-static void find_overrides(struct status *s, const struct status_process *p, const struct config_doc *doc)
+static void find_overrides(struct status *s, const struct status_process *p, const struct settings_doc *doc)
 {
 	for (struct cur c = cur_of(buf_view(&p->flags)); cur_rest(&c).n > 0;) {
 		struct bytes flag = cur_lenbytes(&c), value = cur_lenbytes(&c);
 		char *name = mem_copy(flag.p, flag.n);
-		const struct bytes *wanted = config_msg_find(doc, name);
+		const struct bytes *wanted = settings_msg_find(doc, name);
 
 		if (wanted != NULL && !bytes_eq(*wanted, value))
 			status_trouble(
@@ -113,17 +113,17 @@ static void find_settings(struct status *s)
 {
 	struct settings_list of_host;
 	struct buf why = { 0 };
-	struct config_doc doc;
+	struct settings_doc doc;
 
 	if (settings_file_read(s->home, SETTINGS_FILE_HOST, &of_host, &why) < 0)
 		status_trouble(s, "settings", "this host would not start again until its settings are mended: %.*s",
 		               BYTES_ARG(why));
 	settings_list_fini(&of_host);
 	buf_fini(&why);
-	config_copy_load(s->home, &doc);
+	settings_copy_load(s->home, &doc);
 	for (size_t i = 0; i < s->processes_n; i++)
 		find_overrides(s, &s->processes[i], &doc);
-	config_msg_fini(&doc);
+	settings_msg_fini(&doc);
 }
 
 /* The ddb-hostd of an earlier version has no socket.  A handshake shows that it serves. */

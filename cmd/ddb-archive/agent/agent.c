@@ -13,11 +13,11 @@
 #include "base/mem.h"
 #include "base/spawn.h"
 #include "calls/rpc_admin.h"
-#include "config/config_copy.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
 #include "run/control_plane.h"
 #include "run/sentinel.h"
+#include "settings/copy/settings_copy.h"
 #include "timeline/timeline.h"
 
 #define POLL_MS 2000 /* between polls for the tables to archive or to fill */
@@ -189,7 +189,7 @@ static void drain(void *arg)
 static void describe_archive(const struct agent *g, const struct cluster *c, struct buf *out)
 {
 	cluster_print(&(struct cluster){ .archive = c->archive }, out);
-	buf_u8(out, home_has(g->d.home, CONFIG_COPY_DIR CONFIG_COPY_BUCKET_KEY));
+	buf_u8(out, home_has(g->d.home, SETTINGS_COPY_DIR SETTINGS_COPY_BUCKET_KEY));
 }
 
 /* All that the agent knows belongs to one repository.  So it ends, and whoever runs it starts it again. */
@@ -200,7 +200,7 @@ static void on_cluster_file(void *arg)
 
 	describe_archive(g, &g->file.now, &now);
 	if (g->archive.n > 0 && !bytes_eq(buf_view(&now), buf_view(&g->archive)) &&
-	    home_has(g->d.home, CONFIG_COPY_DOCUMENT) && uv_is_active((uv_handle_t *)&g->poll)) {
+	    home_has(g->d.home, SETTINGS_COPY_DOCUMENT) && uv_is_active((uv_handle_t *)&g->poll)) {
 		log_info("the cluster's archive has changed; the agent ends, to start anew with it");
 		buf_clear(&g->archive);
 		raise(SIGTERM);

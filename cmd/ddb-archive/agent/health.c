@@ -7,13 +7,13 @@
 
 #include "base/clock.h"
 #include "base/fault.h"
-#include "config/config_archive.h"
-#include "os/diskfree.h"
 #include "base/mem.h"
 #include "calls/trouble.h"
 #include "format/health_pipe.h"
+#include "os/diskfree.h"
 #include "run/cron.h"
 #include "run/sentinel.h"
+#include "settings/settings_archive.h"
 #include "timeline/guard.h"
 #include "timeline/timeline.h"
 
@@ -226,7 +226,7 @@ struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs
 	h->loss = (struct trouble){ .kind = "archive", .home = h->state };
 	h->gap_source = mem_fmt("%s (gaps)", a->home);
 	h->gap = (struct trouble){ .kind = "archive", .home = h->gap_source };
-	config_archive_note_directory(a->home, 0, 0);
+	settings_archive_note_directory(a->home, 0, 0);
 	uv_timer_init(loop, &h->timer);
 	h->timer.data = h;
 	uv_timer_start(&h->timer, on_tick, TROUBLE_TELL_MS, TROUBLE_TELL_MS);

@@ -12,8 +12,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
-#include "config/config_archive.h"
-#include "config/config_copy.h"
 #include "crypto/host_keys.h"
 #include "data/attr.h"
 #include "format/health_pipe.h"
@@ -22,6 +20,8 @@
 #include "home/home_memory.h"
 #include "join/join_file.h"
 #include "proto/format_level.h"
+#include "settings/copy/settings_copy.h"
+#include "settings/settings_archive.h"
 
 #define LOCK_NAME_MAX 200 /* a longer table name is truncated in a file name, and its hash appended */
 #define LEVEL_ASK_MS 5000
@@ -112,7 +112,7 @@ int archive_fence(const struct archive *a)
 
 static int open_repo(struct archive *a, const struct archive_options *o)
 {
-	char *here = mem_fmt("dir:%s/archive", a->home), *key = mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, a->home);
+	char *here = mem_fmt("dir:%s/archive", a->home), *key = mem_fmt("%s/" SETTINGS_ARCHIVE_KEY_FILE, a->home);
 	char *write_lock = is_on_one_host(&a->cluster) ? mem_fmt("%s/" ARCHIVE_WRITE_LOCK, a->home) : mem_str("");
 	char *encrypts = mem_fmt("%s/" HOST_KEYS_FILE, a->home);
 	struct repo_options r = archive_repo_options(a, o);
@@ -151,8 +151,8 @@ static void find_settings_files(struct archive *a)
 {
 	char *cacert = a->cluster.archive.cacert;
 
-	a->bucket_key = config_copy_path(a->home, "", CONFIG_COPY_BUCKET_KEY);
-	if (cacert != NULL && config_msg_after(cacert, CONFIG_COPY_DIR) != NULL) {
+	a->bucket_key = settings_copy_path(a->home, "", SETTINGS_COPY_BUCKET_KEY);
+	if (cacert != NULL && settings_msg_after(cacert, SETTINGS_COPY_DIR) != NULL) {
 		a->cluster.archive.cacert = mem_fmt("%s/%s", a->home, cacert);
 		free(cacert);
 	}

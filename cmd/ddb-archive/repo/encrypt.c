@@ -12,12 +12,12 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "config/config_archive.h"
 #include "crypto/key_list.h"
 #include "crypto/sealed_file.h"
 #include "os/secret.h"
+#include "settings/settings_archive.h"
 
-#define MAGIC CONFIG_ARCHIVE_ENCRYPTED
+#define MAGIC SETTINGS_ARCHIVE_ENCRYPTED
 
 enum { ID_AT = sizeof MAGIC - 1, NONCE_AT = ID_AT + 8, SUM_BYTES = HASH_SHA256_BYTES };
 

@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
-#include "config/config_archive.h"
 #include "format/backup.h"
 #include "format/gap.h"
 #include "format/inventory.h"
@@ -16,6 +15,7 @@
 #include "format/predecessor.h"
 #include "home/here.h"
 #include "keys/key_usage.h"
+#include "settings/settings_archive.h"
 #include "timeline/review.h"
 #include "timeline/succession.h"
 #include "timeline/timeline.h"
@@ -185,7 +185,7 @@ static void warn_of_cluster(struct archive *own, struct archive *old, const char
 		         backups, backups == 1 ? "" : "s", old->id, repo, old->id, old->id, repo, old->id);
 	else if (r == REPO_NO_KEY)
 		log_warn("this cluster lacks the key for the backups and earlier times of cluster %s; give that "
-		         "cluster's " CONFIG_ARCHIVE_KEY_FILE " to `ddb-archive key --add FILE`",
+		         "cluster's " SETTINGS_ARCHIVE_KEY_FILE " to `ddb-archive key --add FILE`",
 		         old->id);
 	buf_fini(&raw);
 	free(first);

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
-#include "config/config_level.h"
+#include "settings/copy/settings_level.h"
 
 bool control_plane_is_up(struct archive *a)
 {
@@ -21,7 +21,7 @@ bool control_plane_is_up(struct archive *a)
 
 bool control_plane_allows_encryption(struct archive *a)
 {
-	return control_plane_is_up(a) && config_level_reach(a->link, &a->cluster, RPC_ADMIN_PATIENCE_MS) == RESULT_OK;
+	return control_plane_is_up(a) && settings_level_reach(a->link, &a->cluster, RPC_ADMIN_PATIENCE_MS) == RESULT_OK;
 }
 
 bool control_plane_next_listed(struct cur *list, struct control_plane_listed *out)

@@ -4,10 +4,10 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "config/config_archive.h"
-#include "config/config_lines.h"
 #include "home/here.h"
 #include "run/sentinel.h"
+#include "settings/settings_archive.h"
+#include "settings/settings_lines.h"
 #include "timeline/claim_row.h"
 #include "timeline/guard.h"
 #include "timeline/review.h"
@@ -70,7 +70,7 @@ static void look_for_rivals(struct keepalive *k, struct claim_row *row)
 	}
 }
 
-/* The router passes the fingerprint on, and autoadmin compares the hosts (common/config/DESIGN). */
+/* The router passes the fingerprint on, and autoadmin compares the hosts (common/settings/DESIGN). */
 static void check_directory(struct keepalive *k, bool may_write)
 {
 	struct archive *a = k->a;
@@ -86,7 +86,7 @@ static void check_directory(struct keepalive *k, bool may_write)
 	}
 	directory = sentinel_fingerprint(a);
 	if (directory != k->directory &&
-	    config_archive_note_directory(a->home, config_lines_archive_fingerprint(&a->cluster), directory))
+	    settings_archive_note_directory(a->home, settings_lines_archive_fingerprint(&a->cluster), directory))
 		k->directory = directory;
 }
 

@@ -3,13 +3,13 @@
 #include <sys/param.h>
 
 #include "catalogue/lease.h"
-#include "config/config_row.h"
+#include "settings/settings_row.h"
 #include "tables/tables_stream.h"
 
 /* The cluster file names a bucket even while ddb-archive cannot run. */
 bool completeness_is_archived(const struct autoadmin *a, const struct autoadmin_table *t)
 {
-	bool all = config_row_archives_all(a);
+	bool all = settings_row_archives_all(a);
 
 	return t != NULL && state_is_archived(t, all) && !state_is_hidden(t->t.name) && !t->t.restoring &&
 	       !state_is_filling(t);

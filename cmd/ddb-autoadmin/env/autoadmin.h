@@ -56,8 +56,8 @@ struct autoadmin {
 	struct hosts *hosts;
 	struct tokens *tokens;
 	struct timeline_row *timeline_row;
-	struct config_row *config_row;
-	struct config_drift *config_drift;
+	struct settings_row *settings_row;
+	struct settings_drift *settings_drift;
 };
 
 static inline uint64_t autoadmin_wall_ms(const struct autoadmin *a)

@@ -13,13 +13,13 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "config/config_copy.h"
 #include "encrypt/encrypt_home.h"
 #include "home/home.h"
 #include "home/home_store.h"
 #include "join/join_address.h"
 #include "os/diskfree.h"
 #include "os/secret.h"
+#include "settings/copy/settings_copy.h"
 #include "settings/settings_file.h"
 #include "up/up.h"
 
@@ -289,7 +289,7 @@ static int fetch_settings(struct up *u)
 {
 	bool joins = u->cluster.hosts_n > 1 && !home_has(u->home, "started");
 
-	return config_copy_fetch(u->home, &u->cluster, u->credentials != NULL, joins ? JOIN_MS : 0) ? 0 : DDB_EXIT_IO;
+	return settings_copy_fetch(u->home, &u->cluster, u->credentials != NULL, joins ? JOIN_MS : 0) ? 0 : DDB_EXIT_IO;
 }
 
 int up_home_prepare(struct up *u)

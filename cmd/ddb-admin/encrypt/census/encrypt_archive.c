@@ -8,26 +8,26 @@
 #include <unistd.h>
 
 #include "base/mem.h"
-#include "config/config_archive.h"
 #include "home/here.h"
 #include "home/home.h"
+#include "settings/settings_archive.h"
 #include "settings/settings_file.h"
 
 #define OPEN_DIRS_MAX 16
 
 bool encrypt_archive_lacks_key(const char *home, const struct cluster *c)
 {
-	return settings_file_is_on(home, SETTING_ENCRYPTION) && !home_has(home, CONFIG_ARCHIVE_KEY_FILE) &&
+	return settings_file_is_on(home, SETTING_ENCRYPTION) && !home_has(home, SETTINGS_ARCHIVE_KEY_FILE) &&
 	       (c->archive.url != NULL || !here_lacks_some(home, c));
 }
 
 /* The objects lie in the directories of clusters.  The files at the top are markers. */
 static int stop_at_plain(const char *path, const struct stat *st, int type, struct FTW *at)
 {
-	char head[sizeof CONFIG_ARCHIVE_ENCRYPTED - 1];
+	char head[sizeof SETTINGS_ARCHIVE_ENCRYPTED - 1];
 	int fd = type == FTW_F && at->level > 1 && st->st_size > 0 ? open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
 	bool plain = fd >= 0 && (read(fd, head, sizeof head) != sizeof head ||
-	                         memcmp(head, CONFIG_ARCHIVE_ENCRYPTED, sizeof head) != 0);
+	                         memcmp(head, SETTINGS_ARCHIVE_ENCRYPTED, sizeof head) != 0);
 
 	if (fd >= 0)
 		close(fd);

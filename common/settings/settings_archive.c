@@ -1,4 +1,4 @@
-#include "config/config_archive.h"
+#include "settings/settings_archive.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -18,9 +18,9 @@
 
 /* --- keys */
 
-bool config_archive_read_keys(const char *home, struct buf *keys, struct buf *why)
+bool settings_archive_read_keys(const char *home, struct buf *keys, struct buf *why)
 {
-	char *path = mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, home);
+	char *path = mem_fmt("%s/" SETTINGS_ARCHIVE_KEY_FILE, home);
 	struct buf text = { .max = KEY_LIST_TEXT_BYTES_MAX }, unread = { 0 };
 	bool ok = sealed_file_read(path, &text, &unread) >= 0;
 
@@ -38,15 +38,15 @@ bool config_archive_read_keys(const char *home, struct buf *keys, struct buf *wh
 	return ok;
 }
 
-bool config_archive_take_keys(const char *home, struct bytes text, struct buf *why)
+bool settings_archive_take_keys(const char *home, struct bytes text, struct buf *why)
 {
-	char *path = mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, home);
+	char *path = mem_fmt("%s/" SETTINGS_ARCHIVE_KEY_FILE, home);
 	struct buf own = { 0 }, all = { 0 };
 	bool ok = key_list_add(&all, text);
 
 	if (!ok)
 		buf_str(why, "they are malformed");
-	ok = ok && config_archive_read_keys(home, &own, why);
+	ok = ok && settings_archive_read_keys(home, &own, why);
 	if (ok && !key_list_add(&all, buf_view(&own))) {
 		buf_fmt(why, "all hosts together may have at most %d keys", KEY_LIST_KEYS_MAX);
 		ok = false;
@@ -61,10 +61,10 @@ bool config_archive_take_keys(const char *home, struct bytes text, struct buf *w
 	return ok;
 }
 
-uint64_t config_archive_keys_fingerprint(const char *home)
+uint64_t settings_archive_keys_fingerprint(const char *home)
 {
 	struct buf keys = { 0 }, why = { 0 };
-	bool ok = config_archive_read_keys(home, &keys, &why);
+	bool ok = settings_archive_read_keys(home, &keys, &why);
 	uint8_t hash[HASH_SHA256_BYTES];
 	uint64_t sum = 0;
 
@@ -79,7 +79,7 @@ uint64_t config_archive_keys_fingerprint(const char *home)
 
 /* --- the directory */
 
-bool config_archive_note_directory(const char *home, uint64_t archive, uint64_t directory)
+bool settings_archive_note_directory(const char *home, uint64_t archive, uint64_t directory)
 {
 	char *path = mem_fmt("%s/" DIRECTORY, home), *line = mem_fmt("%" PRIx64 "-%" PRIx64 "\n", archive, directory);
 	bool ok = (directory != 0 ? file_replace(path, bytes_str(line), 0) : unlink(path)) == 0;
@@ -89,7 +89,7 @@ bool config_archive_note_directory(const char *home, uint64_t archive, uint64_t 
 	return ok;
 }
 
-uint64_t config_archive_directory(const char *home, uint64_t archive)
+uint64_t settings_archive_directory(const char *home, uint64_t archive)
 {
 	char line[64], *rest;
 

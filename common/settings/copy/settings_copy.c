@@ -1,4 +1,4 @@
-#include "config/config_copy.h"
+#include "settings/copy/settings_copy.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -14,21 +14,21 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "calls/rpc_admin.h"
-#include "config/config_archive.h"
-#include "config/config_lines.h"
 #include "crypto/sealed_file.h"
 #include "home/here.h"
 #include "home/home.h"
 #include "home/home_secrets.h"
 #include "proto/format_level.h"
+#include "settings/settings_archive.h"
 #include "settings/settings_file.h"
+#include "settings/settings_lines.h"
 
 #define PURPOSE "settings" /* of the derived key */
 #define ANSWER_MS 1000
 
 struct applying {
 	const char *home;
-	struct config_doc doc;
+	struct settings_doc doc;
 	struct buf *problem;
 };
 
@@ -47,7 +47,7 @@ static void fail(struct applying *a, const char *fmt, ...)
 	free(text);
 }
 
-void config_copy_seal(const struct access_seal *seal, const char *name, struct bytes plain, struct buf *out)
+void settings_copy_seal(const struct access_seal *seal, const char *name, struct bytes plain, struct buf *out)
 {
 	struct access_seal s;
 
@@ -56,7 +56,7 @@ void config_copy_seal(const struct access_seal *seal, const char *name, struct b
 	access_seal_wipe(&s);
 }
 
-bool config_copy_unseal(const struct access_seal *seal, const char *name, struct bytes sealed, struct buf *out)
+bool settings_copy_unseal(const struct access_seal *seal, const char *name, struct bytes sealed, struct buf *out)
 {
 	struct access_seal s;
 	bool ok;
@@ -67,22 +67,22 @@ bool config_copy_unseal(const struct access_seal *seal, const char *name, struct
 	return ok;
 }
 
-bool config_copy_load(const char *home, struct config_doc *out)
+bool settings_copy_load(const char *home, struct settings_doc *out)
 {
-	char *path = mem_fmt("%s/" CONFIG_COPY_DOCUMENT, home);
-	struct buf raw = { .max = 2 * CONFIG_BYTES_MAX };
+	char *path = mem_fmt("%s/" SETTINGS_COPY_DOCUMENT, home);
+	struct buf raw = { .max = 2 * SETTINGS_DOC_BYTES_MAX };
 	bool ok;
 
-	*out = (struct config_doc){ 0 };
-	ok = file_read(path, &raw) == 0 && config_msg_get_doc(buf_view(&raw), out);
+	*out = (struct settings_doc){ 0 };
+	ok = file_read(path, &raw) == 0 && settings_msg_get_doc(buf_view(&raw), out);
 	buf_fini(&raw);
 	free(path);
 	return ok;
 }
 
-char *config_copy_path(const char *home, const char *prefix, const char *name)
+char *settings_copy_path(const char *home, const char *prefix, const char *name)
 {
-	char *path = mem_fmt("%s/" CONFIG_COPY_DIR "%s%s", home, prefix, name);
+	char *path = mem_fmt("%s/" SETTINGS_COPY_DIR "%s%s", home, prefix, name);
 
 	if (access(path, F_OK) == 0)
 		return path;
@@ -97,7 +97,7 @@ static bool read_file(const char *path, struct buf *out)
 	struct buf unused = { 0 };
 	bool ok;
 
-	buf_init(out, 2 * CONFIG_BYTES_MAX);
+	buf_init(out, 2 * SETTINGS_DOC_BYTES_MAX);
 	ok = sealed_file_read(path, out, &unused) == 1;
 	buf_fini(&unused);
 	return ok;
@@ -105,7 +105,7 @@ static bool read_file(const char *path, struct buf *out)
 
 static bool has_file(const struct applying *a, const char *name, struct bytes contents)
 {
-	char *path = mem_fmt("%s/" CONFIG_COPY_DIR "%s", a->home, name);
+	char *path = mem_fmt("%s/" SETTINGS_COPY_DIR "%s", a->home, name);
 	struct buf old;
 	bool has = read_file(path, &old) && bytes_eq(buf_view(&old), contents);
 
@@ -118,7 +118,7 @@ enum secrecy { PUBLIC, SECRET };
 
 static bool put_file(struct applying *a, const char *name, struct bytes contents, enum secrecy secrecy)
 {
-	char *dir = mem_fmt("%s/" CONFIG_COPY_DIR, a->home), *path = mem_fmt("%s%s", dir, name);
+	char *dir = mem_fmt("%s/" SETTINGS_COPY_DIR, a->home), *path = mem_fmt("%s%s", dir, name);
 	bool ok = has_file(a, name, contents);
 
 	if (!ok && (mkdir(dir, 0700) == 0 ? file_sync(a->home) == 0 : errno == EEXIST))
@@ -136,16 +136,16 @@ static void put_archive_keys(struct applying *a, struct bytes sealed, struct byt
 {
 	struct buf why = { 0 };
 
-	if (has_file(a, CONFIG_COPY_ARCHIVE_KEYS, sealed))
+	if (has_file(a, SETTINGS_COPY_ARCHIVE_KEYS, sealed))
 		return;
-	if (config_archive_take_keys(a->home, plain, &why))
-		put_file(a, CONFIG_COPY_ARCHIVE_KEYS, sealed, PUBLIC);
+	if (settings_archive_take_keys(a->home, plain, &why))
+		put_file(a, SETTINGS_COPY_ARCHIVE_KEYS, sealed, PUBLIC);
 	else
 		fail(a, "it cannot take the keys of the archive: %.*s", BYTES_ARG(why));
 	buf_fini(&why);
 }
 
-static void put_sealed(struct applying *a, const struct config_pair *p, const char *name)
+static void put_sealed(struct applying *a, const struct settings_doc_pair *p, const char *name)
 {
 	char why[ACCESS_WHY_MAX];
 	struct access_seal seal;
@@ -156,16 +156,16 @@ static void put_sealed(struct applying *a, const struct config_pair *p, const ch
 	else if (access_seal_read(a->home, &seal, why) != 1)
 		fail(a, "the secret %s cannot be unsealed: %s; copy " ACCESS_SEAL_FILE " from another host (`scp -p`)",
 		     name, why);
-	else if (!config_copy_unseal(&seal, p->name, p->value, &plain))
+	else if (!settings_copy_unseal(&seal, p->name, p->value, &plain))
 		fail(a,
 		     "the secret %s was sealed with another " ACCESS_SEAL_FILE " than that of %s; copy the right file "
 		     "there (`scp -p`), or seal the secret anew with `%s`",
 		     name, a->home,
-		     strcmp(name, CONFIG_COPY_ROOT_KEYS) == 0      ? "ddb key adopt"
-		     : strcmp(name, CONFIG_COPY_ARCHIVE_KEYS) == 0 ? "ddb key adopt --archive"
-		     : strcmp(name, CONFIG_COPY_BUCKET_KEY) == 0   ? "ddb config set archive URL"
-		                                                   : "ddb region add REGION URL");
-	else if (strcmp(name, CONFIG_COPY_ARCHIVE_KEYS) == 0)
+		     strcmp(name, SETTINGS_COPY_ROOT_KEYS) == 0      ? "ddb key adopt"
+		     : strcmp(name, SETTINGS_COPY_ARCHIVE_KEYS) == 0 ? "ddb key adopt --archive"
+		     : strcmp(name, SETTINGS_COPY_BUCKET_KEY) == 0   ? "ddb config set archive URL"
+		                                                     : "ddb region add REGION URL");
+	else if (strcmp(name, SETTINGS_COPY_ARCHIVE_KEYS) == 0)
 		put_archive_keys(a, p->value, buf_view(&plain));
 	else
 		put_file(a, name, buf_view(&plain), SECRET);
@@ -176,12 +176,12 @@ static void put_sealed(struct applying *a, const struct config_pair *p, const ch
 
 static void put_files(struct applying *a)
 {
-	for (const struct config_pair *p = a->doc.v; p < a->doc.v + a->doc.n; p++) {
+	for (const struct settings_doc_pair *p = a->doc.v; p < a->doc.v + a->doc.n; p++) {
 		const char *name;
 
-		if ((name = config_msg_after(p->name, CONFIG_FILE)) != NULL)
+		if ((name = settings_msg_after(p->name, SETTINGS_DOC_FILE)) != NULL)
 			put_file(a, name, p->value, PUBLIC);
-		else if ((name = config_msg_after(p->name, CONFIG_SEALED)) != NULL)
+		else if ((name = settings_msg_after(p->name, SETTINGS_DOC_SEALED)) != NULL)
 			put_sealed(a, p, name);
 	}
 }
@@ -189,11 +189,11 @@ static void put_files(struct applying *a)
 /* A catalogue that was put back may lack what this home still uses. */
 static bool is_needed(const struct applying *a, const struct cluster *c, const char *name)
 {
-	char *file = mem_fmt(CONFIG_FILE "%s", name), *sealed = mem_fmt(CONFIG_SEALED "%s", name);
-	char *path = mem_fmt(CONFIG_COPY_DIR "%s", name);
-	bool needed = config_msg_find(&a->doc, file) != NULL || config_msg_find(&a->doc, sealed) != NULL ||
-	              strcmp(path, CONFIG_COPY_DOCUMENT) == 0 || strcmp(name, CONFIG_COPY_ROOT_KEYS) == 0 ||
-	              config_lines_name_file(c, path);
+	char *file = mem_fmt(SETTINGS_DOC_FILE "%s", name), *sealed = mem_fmt(SETTINGS_DOC_SEALED "%s", name);
+	char *path = mem_fmt(SETTINGS_COPY_DIR "%s", name);
+	bool needed = settings_msg_find(&a->doc, file) != NULL || settings_msg_find(&a->doc, sealed) != NULL ||
+	              strcmp(path, SETTINGS_COPY_DOCUMENT) == 0 || strcmp(name, SETTINGS_COPY_ROOT_KEYS) == 0 ||
+	              settings_lines_name_file(c, path);
 
 	free(file);
 	free(sealed);
@@ -219,7 +219,7 @@ static void remove_old_file(struct applying *a, const char *dir, const char *nam
 
 static void remove_old_files(struct applying *a, const struct cluster *c)
 {
-	char *path = mem_fmt("%s/" CONFIG_COPY_DIR, a->home);
+	char *path = mem_fmt("%s/" SETTINGS_COPY_DIR, a->home);
 	DIR *dir = opendir(path);
 
 	for (const struct dirent *e; dir != NULL && (e = readdir(dir)) != NULL;)
@@ -239,8 +239,8 @@ static void put_settings(struct applying *a)
 	struct settings_list old = { 0 };
 	struct buf was = { 0 }, now = { 0 }, unused = { 0 };
 
-	for (const struct config_pair *p = a->doc.v; p < a->doc.v + a->doc.n; p++)
-		if (config_msg_is_setting(p->name))
+	for (const struct settings_doc_pair *p = a->doc.v; p < a->doc.v + a->doc.n; p++)
+		if (settings_msg_is_setting(p->name))
 			settings_list_set(&list, p->name, (const char *)p->value.p);
 	settings_list_print(&list, &now);
 	if (settings_file_read(a->home, SETTINGS_FILE_CLUSTER, &old, &unused) == 0)
@@ -263,7 +263,7 @@ static void put_lines(struct applying *a, struct cluster *c)
 	cluster_print(c, &was);
 	if (a->doc.version > 0 && c->level < FORMAT_LEVEL_SETTINGS)
 		c->level = FORMAT_LEVEL_SETTINGS;
-	if (!config_lines_apply(&a->doc, c, &why))
+	if (!settings_lines_apply(&a->doc, c, &why))
 		fail(a, "%s/cluster cannot take the cluster's archive and peers: %.*s", a->home, BYTES_ARG(why));
 	cluster_print(c, &now);
 	if (!bytes_eq(buf_view(&was), buf_view(&now)) && cluster_save(a->home, c) != 0)
@@ -294,7 +294,7 @@ static bool keep_credentials(const char *path)
 static bool is_copy(const struct applying *a, const char *path)
 {
 	struct buf text;
-	bool same = read_file(path, &text) && has_file(a, CONFIG_COPY_ROOT_KEYS, buf_view(&text));
+	bool same = read_file(path, &text) && has_file(a, SETTINGS_COPY_ROOT_KEYS, buf_view(&text));
 
 	text_forget(&text);
 	return same;
@@ -302,7 +302,7 @@ static bool is_copy(const struct applying *a, const char *path)
 
 static void link_credentials(struct applying *a)
 {
-	static const char target[] = CONFIG_COPY_DIR CONFIG_COPY_ROOT_KEYS;
+	static const char target[] = SETTINGS_COPY_DIR SETTINGS_COPY_ROOT_KEYS;
 	char *path = mem_fmt("%s/credentials", a->home), *temp = mem_fmt("%s.link", path), now[sizeof target];
 	ssize_t n = readlink(path, now, sizeof now);
 
@@ -320,34 +320,34 @@ static void link_credentials(struct applying *a)
 }
 
 /* The order matters: a line appears after the files that it names, and these go after it. */
-uint64_t config_copy_apply(const char *home, struct cluster *c, struct bytes doc, bool own_keys, struct buf *problem)
+uint64_t settings_copy_apply(const char *home, struct cluster *c, struct bytes doc, bool own_keys, struct buf *problem)
 {
 	struct applying a = { .home = home, .problem = problem };
 	uint64_t stamp;
 
-	if (doc.n > 0 && !config_msg_get_doc(doc, &a.doc))
+	if (doc.n > 0 && !settings_msg_get_doc(doc, &a.doc))
 		fail(&a, "the cluster's settings are of a later version of ddb; upgrade this host");
 	else if (doc.n > 0)
-		put_file(&a, strchr(CONFIG_COPY_DOCUMENT, '/') + 1, doc, PUBLIC);
-	config_msg_fini(&a.doc);
-	if (!config_copy_load(home, &a.doc))
+		put_file(&a, strchr(SETTINGS_COPY_DOCUMENT, '/') + 1, doc, PUBLIC);
+	settings_msg_fini(&a.doc);
+	if (!settings_copy_load(home, &a.doc))
 		return 0;
 	put_files(&a);
 	put_settings(&a);
 	put_lines(&a, c);
-	if (!own_keys && config_msg_keeps(&a.doc, CONFIG_PART_ROOT_KEYS) &&
-	    home_has(home, CONFIG_COPY_DIR CONFIG_COPY_ROOT_KEYS))
+	if (!own_keys && settings_msg_keeps(&a.doc, SETTINGS_PART_ROOT_KEYS) &&
+	    home_has(home, SETTINGS_COPY_DIR SETTINGS_COPY_ROOT_KEYS))
 		link_credentials(&a);
 	remove_old_files(&a, c);
 	stamp = a.doc.stamp;
-	config_msg_fini(&a.doc);
+	settings_msg_fini(&a.doc);
 	return stamp;
 }
 
 /* Leaves out empty unless the catalogue has settings. */
 static void ask(const char *home, const struct cluster *c, uint64_t patience_ms, struct buf *out)
 {
-	const struct rpc_admin q = { .verb = CONFIG_VERB_READ, .patience_ms = patience_ms, .answer_ms = ANSWER_MS };
+	const struct rpc_admin q = { .verb = SETTINGS_VERB_READ, .patience_ms = patience_ms, .answer_ms = ANSWER_MS };
 	struct rpc *l = rpc_open(home, c);
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
@@ -359,18 +359,18 @@ static void ask(const char *home, const struct cluster *c, uint64_t patience_ms,
 	rpc_close(l);
 }
 
-bool config_copy_fetch(const char *home, struct cluster *c, bool own_keys, uint64_t patience_ms)
+bool settings_copy_fetch(const char *home, struct cluster *c, bool own_keys, uint64_t patience_ms)
 {
 	struct buf doc = { 0 }, problem = { 0 };
 	int lock;
 
 	if (c->autoadmin.n > 0 && (patience_ms > 0 || here_lacks_some(home, c)))
 		ask(home, c, patience_ms, &doc);
-	if (doc.n == 0 && !home_has(home, CONFIG_COPY_DOCUMENT))
+	if (doc.n == 0 && !home_has(home, SETTINGS_COPY_DOCUMENT))
 		return true;
 	lock = cluster_lock(home, c);
 	if (lock >= 0) {
-		config_copy_apply(home, c, buf_view(&doc), own_keys, &problem);
+		settings_copy_apply(home, c, buf_view(&doc), own_keys, &problem);
 		close(lock);
 	}
 	if (problem.n > 0)

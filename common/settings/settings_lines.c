@@ -1,4 +1,4 @@
-#include "config/config_lines.h"
+#include "settings/settings_lines.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 		b = held;      \
 	} while (0)
 
-static bool parse(const struct config_doc *d, const struct cluster *c, struct cluster *out, struct buf *why)
+static bool parse(const struct settings_doc *d, const struct cluster *c, struct cluster *out, struct buf *why)
 {
 	const struct cluster head = { .level = FORMAT_LEVEL_SETTINGS, .region = c->region, .isolated = c->isolated };
 	struct buf text = { 0 }, said = { 0 };
@@ -23,12 +23,12 @@ static bool parse(const struct config_doc *d, const struct cluster *c, struct cl
 	bool ok;
 
 	cluster_print(&head, &text);
-	for (const struct config_pair *p = d->v; p < d->v + d->n; p++) {
-		const char *region = config_msg_after(p->name, CONFIG_PEER);
+	for (const struct settings_doc_pair *p = d->v; p < d->v + d->n; p++) {
+		const char *region = settings_msg_after(p->name, SETTINGS_DOC_PEER);
 
 		if (region != NULL)
 			buf_fmt(&text, "peer %s %.*s\n", region, BYTES_ARG(p->value));
-		else if (strcmp(p->name, CONFIG_ARCHIVE) == 0)
+		else if (strcmp(p->name, SETTINGS_DOC_ARCHIVE) == 0)
 			buf_fmt(&text, "archive %.*s\n", BYTES_ARG(p->value));
 	}
 	ok = cluster_parse(buf_view(&text), out, &said);
@@ -41,15 +41,15 @@ static bool parse(const struct config_doc *d, const struct cluster *c, struct cl
 	return ok;
 }
 
-bool config_lines_apply(const struct config_doc *d, struct cluster *c, struct buf *why)
+bool settings_lines_apply(const struct settings_doc *d, struct cluster *c, struct buf *why)
 {
 	struct cluster theirs;
 
 	if (!parse(d, c, &theirs, why))
 		return false;
-	if (config_msg_keeps(d, CONFIG_PART_ARCHIVE))
+	if (settings_msg_keeps(d, SETTINGS_PART_ARCHIVE))
 		SWAP(struct cluster_archive, c->archive, theirs.archive);
-	if (config_msg_keeps(d, CONFIG_PART_PEERS)) {
+	if (settings_msg_keeps(d, SETTINGS_PART_PEERS)) {
 		SWAP(struct cluster_peer *, c->peers, theirs.peers);
 		SWAP(size_t, c->peers_n, theirs.peers_n);
 	}
@@ -57,34 +57,34 @@ bool config_lines_apply(const struct config_doc *d, struct cluster *c, struct bu
 	return true;
 }
 
-void config_lines_store(struct config_doc *d, const struct cluster *c, enum config_part part)
+void settings_lines_store(struct settings_doc *d, const struct cluster *c, enum settings_part part)
 {
 	const struct cluster lines = { .archive = c->archive, .peers = c->peers, .peers_n = c->peers_n };
 	struct buf text = { 0 };
 
-	config_msg_keep(d, part);
-	if (part == CONFIG_PART_ARCHIVE)
-		config_msg_unset(d, CONFIG_ARCHIVE);
+	settings_msg_keep(d, part);
+	if (part == SETTINGS_PART_ARCHIVE)
+		settings_msg_unset(d, SETTINGS_DOC_ARCHIVE);
 	else
-		config_msg_unset_all(d, CONFIG_PEER);
+		settings_msg_unset_all(d, SETTINGS_DOC_PEER);
 	cluster_print(&lines, &text);
 	for (struct bytes rest = buf_view(&text); rest.n > 0;) {
 		struct bytes line = text_line(&rest), verb = text_take_until(&line, ' ');
 
-		if (part == CONFIG_PART_ARCHIVE && bytes_is(verb, "archive")) {
-			config_msg_set(d, CONFIG_ARCHIVE, line);
-		} else if (part == CONFIG_PART_PEERS && bytes_is(verb, "peer")) {
+		if (part == SETTINGS_PART_ARCHIVE && bytes_is(verb, "archive")) {
+			settings_msg_set(d, SETTINGS_DOC_ARCHIVE, line);
+		} else if (part == SETTINGS_PART_PEERS && bytes_is(verb, "peer")) {
 			struct bytes region = text_take_until(&line, ' ');
-			char *name = mem_fmt(CONFIG_PEER "%.*s", BYTES_ARG(region));
+			char *name = mem_fmt(SETTINGS_DOC_PEER "%.*s", BYTES_ARG(region));
 
-			config_msg_set(d, name, line);
+			settings_msg_set(d, name, line);
 			free(name);
 		}
 	}
 	buf_fini(&text);
 }
 
-bool config_lines_name_file(const struct cluster *c, const char *path)
+bool settings_lines_name_file(const struct cluster *c, const char *path)
 {
 	for (size_t i = 0; i < c->peers_n; i++)
 		if (c->peers[i].cacert != NULL && strcmp(c->peers[i].cacert, path) == 0)
@@ -107,14 +107,14 @@ static uint64_t hash_pair(struct bytes a, struct bytes b)
 	return load_u64(sum);
 }
 
-uint64_t config_lines_archive_fingerprint(const struct cluster *c)
+uint64_t settings_lines_archive_fingerprint(const struct cluster *c)
 {
 	const struct cluster_archive *a = &c->archive;
 
 	return a->url != NULL ? hash_pair(bytes_str(a->url), bytes_str(a->endpoint != NULL ? a->endpoint : "")) : 0;
 }
 
-uint64_t config_lines_peers_fingerprint(const struct cluster *c)
+uint64_t settings_lines_peers_fingerprint(const struct cluster *c)
 {
 	uint64_t sum = 0;
 
@@ -124,7 +124,7 @@ uint64_t config_lines_peers_fingerprint(const struct cluster *c)
 	return sum;
 }
 
-uint64_t config_lines_keys_fingerprint(const struct cred *keys, bool with_secrets)
+uint64_t settings_lines_keys_fingerprint(const struct cred *keys, bool with_secrets)
 {
 	uint64_t sum = 0;
 

@@ -1,4 +1,4 @@
-#include "config/config_row.h"
+#include "settings/settings_row.h"
 
 #include <stdlib.h>
 
@@ -11,29 +11,29 @@
 #include "events/events.h"
 #include "proto/format_level.h"
 
-bool config_row_load(struct autoadmin *a, struct bytes row)
+bool settings_row_load(struct autoadmin *a, struct bytes row)
 {
-	config_row_clear(a);
-	return config_msg_get_doc(attr_body(row, "document", ITEM_B), &a->config_row->doc);
+	settings_row_clear(a);
+	return settings_msg_get_doc(attr_body(row, "document", ITEM_B), &a->settings_row->doc);
 }
 
-void config_row_clear(struct autoadmin *a)
+void settings_row_clear(struct autoadmin *a)
 {
-	config_msg_fini(&a->config_row->doc);
+	settings_msg_fini(&a->settings_row->doc);
 }
 
-bool config_row_archives_all(const struct autoadmin *a)
+bool settings_row_archives_all(const struct autoadmin *a)
 {
-	const struct bytes *line = config_msg_find(&a->config_row->doc, CONFIG_ARCHIVE);
+	const struct bytes *line = settings_msg_find(&a->settings_row->doc, SETTINGS_DOC_ARCHIVE);
 
-	if (!config_msg_keeps(&a->config_row->doc, CONFIG_PART_ARCHIVE))
+	if (!settings_msg_keeps(&a->settings_row->doc, SETTINGS_PART_ARCHIVE))
 		return a->state->archives_all || cluster_archives_all(a->options.cluster);
 	return line != NULL && (bytes_starts(*line, BYTES_LIT("s3:")) || bytes_starts(*line, BYTES_LIT("\"s3:")));
 }
 
 struct changing {
 	uint64_t conn, rid, expect;
-	struct config_doc doc;
+	struct settings_doc doc;
 	char *event;
 };
 
@@ -41,7 +41,7 @@ struct changing {
 static bool answer(struct autoadmin *a, struct changing *c, enum result r, const char *text)
 {
 	reply_result(a, c->conn, c->rid, r, text);
-	config_msg_fini(&c->doc);
+	settings_msg_fini(&c->doc);
 	free(c->event);
 	free(c);
 	return false;
@@ -49,7 +49,7 @@ static bool answer(struct autoadmin *a, struct changing *c, enum result r, const
 
 static bool build_change(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
-	const struct config_doc *now = &a->config_row->doc;
+	const struct settings_doc *now = &a->settings_row->doc;
 	struct changing *c = arg;
 	struct buf raw = { 0 };
 	struct item_build *b;
@@ -58,9 +58,9 @@ static bool build_change(struct autoadmin *a, void *arg, struct catalogue_write 
 		return answer(a, c, RESULT_OK, NULL); /* the request was repeated */
 	if (c->expect != now->stamp || c->doc.version != now->version + 1)
 		return answer(a, c, RESULT_CONDITION_FAILED, "another command has changed the settings; try again");
-	if (config_msg_demands_key(now) && !config_msg_demands_key(&c->doc))
+	if (settings_msg_demands_key(now) && !settings_msg_demands_key(&c->doc))
 		return answer(a, c, RESULT_INVALID, "encryption cannot be turned off");
-	config_msg_put_doc(&raw, &c->doc);
+	settings_msg_put_doc(&raw, &c->doc);
 	b = catalogue_row(a, "settings", BYTES_LIT("cluster"));
 	item_build_name(b, BYTES_LIT("document")), item_build_b(b, buf_view(&raw));
 	catalogue_put(a, w, NULL);
@@ -73,23 +73,23 @@ static void on_changed(struct autoadmin *a, void *arg, enum result r)
 	struct changing *c = arg;
 
 	if (r == RESULT_OK) {
-		config_row_clear(a);
-		a->config_row->doc = c->doc;
-		c->doc = (struct config_doc){ 0 };
+		settings_row_clear(a);
+		a->settings_row->doc = c->doc;
+		c->doc = (struct settings_doc){ 0 };
 		events_say(a, "settings", NULL, "changed: %s", c->event);
 	}
 	answer(a, c, r, r == RESULT_OK ? NULL : "the change could not be written to the catalogue; try again");
 }
 
-void config_row_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void settings_row_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct changing *c = mem_copy(&(struct changing){ .conn = conn, .rid = rid }, sizeof *c);
-	struct config_change q = { 0 };
+	struct settings_change q = { 0 };
 	struct buf why = { 0 };
 	enum result r;
 
 	if (m->body.n > 0 &&
-	    (!config_msg_get_change(m->body, &q) || !config_msg_get_doc(q.doc, &c->doc) || c->doc.stamp == 0)) {
+	    (!settings_msg_get_change(m->body, &q) || !settings_msg_get_doc(q.doc, &c->doc) || c->doc.stamp == 0)) {
 		answer(a, c, RESULT_INVALID, "the new settings are malformed, or larger than 256 KB");
 		return;
 	}

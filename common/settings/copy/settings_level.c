@@ -1,13 +1,13 @@
-#include "config/config_level.h"
+#include "settings/copy/settings_level.h"
 
-#include "config/config_msg.h"
 #include "proto/format_level.h"
+#include "settings/settings_msg.h"
 
 _Static_assert(FORMAT_LEVEL_SETTINGS >= FORMAT_LEVEL_ENCRYPTION, "one level implies the other");
 
-enum result config_level_reach(struct rpc *l, const struct cluster *c, uint64_t patience_ms)
+enum result settings_level_reach(struct rpc *l, const struct cluster *c, uint64_t patience_ms)
 {
-	const struct rpc_admin q = { .verb = CONFIG_VERB_CHANGE,
+	const struct rpc_admin q = { .verb = SETTINGS_VERB_CHANGE,
 		                     .patience_ms = patience_ms,
 		                     .retry_unavailable = true };
 	struct buf answer = { 0 };

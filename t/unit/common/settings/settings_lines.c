@@ -1,5 +1,5 @@
-/* common/config/config_lines.c, config_msg.c: the stored document, and the lines of the cluster file that it gives. */
-#include "config/config_lines.h"
+/* common/settings/settings_lines.c, settings_msg.c: the stored document, and the lines of the cluster file that it gives. */
+#include "settings/settings_lines.h"
 
 #include "base/file.h"
 #include "check.h"
@@ -17,20 +17,20 @@ static void read_cluster(const char *lines, struct cluster *c)
 TEST(the_stored_document_of_level_9_is_read_and_written_alike)
 {
 	struct buf raw = { 0 }, again = { 0 }, why = { 0 };
-	struct config_doc d;
+	struct settings_doc d;
 	struct cluster c;
 
 	read_cluster("archive dir:/old\npeer ap-south-1 https://old.example\n", &c);
-	CHECK(file_read("t/golden/settings-document-v9.bin", &raw) == 0 && config_msg_get_doc(buf_view(&raw), &d));
-	CHECK(d.version == 7 && d.stamp == 0x1122334455667789 && !config_msg_keeps(&d, CONFIG_PART_ROOT_KEYS));
-	CHECK(config_lines_apply(&d, &c, &why) && c.peers_n == 1 && c.peers[0].cut && c.peers[0].urls.n == 2);
+	CHECK(file_read("t/golden/settings-document-v9.bin", &raw) == 0 && settings_msg_get_doc(buf_view(&raw), &d));
+	CHECK(d.version == 7 && d.stamp == 0x1122334455667789 && !settings_msg_keeps(&d, SETTINGS_PART_ROOT_KEYS));
+	CHECK(settings_lines_apply(&d, &c, &why) && c.peers_n == 1 && c.peers[0].cut && c.peers[0].urls.n == 2);
 	CHECK_STR(c.archive.url, "dir:/mnt/my archive");
-	CHECK(config_lines_name_file(&c, "settings.d/ca-00112233445566aa.pem"));
-	config_lines_store(&d, &c, CONFIG_PART_ARCHIVE);
-	config_lines_store(&d, &c, CONFIG_PART_PEERS);
-	config_msg_put_doc(&again, &d);
+	CHECK(settings_lines_name_file(&c, "settings.d/ca-00112233445566aa.pem"));
+	settings_lines_store(&d, &c, SETTINGS_PART_ARCHIVE);
+	settings_lines_store(&d, &c, SETTINGS_PART_PEERS);
+	settings_msg_put_doc(&again, &d);
 	CHECK(bytes_eq(buf_view(&again), buf_view(&raw)));
-	config_msg_fini(&d);
+	settings_msg_fini(&d);
 	cluster_fini(&c);
 	buf_fini(&raw);
 	buf_fini(&again);
@@ -39,18 +39,18 @@ TEST(the_stored_document_of_level_9_is_read_and_written_alike)
 
 TEST(a_line_counts_until_the_document_keeps_its_part)
 {
-	struct config_doc d = { 0 };
+	struct settings_doc d = { 0 };
 	struct buf why = { 0 };
 	struct cluster c;
 
 	read_cluster("archive dir:/old\npeer ap-south-1 https://old.example\n", &c);
-	CHECK(config_lines_apply(&d, &c, &why) && c.archive.url != NULL && c.peers_n == 1);
-	config_msg_keep(&d, CONFIG_PART_PEERS);
-	config_msg_set(&d, "peer.us-east-1", BYTES_LIT("https://own.example"));
-	CHECK(!config_lines_apply(&d, &c, &why) && c.peers_n == 1 && bytes_starts(buf_view(&why), BYTES_LIT("a peer has")));
-	config_msg_unset(&d, "peer.us-east-1");
-	CHECK(config_lines_apply(&d, &c, &why) && c.archive.url != NULL && c.peers_n == 0);
-	config_msg_fini(&d);
+	CHECK(settings_lines_apply(&d, &c, &why) && c.archive.url != NULL && c.peers_n == 1);
+	settings_msg_keep(&d, SETTINGS_PART_PEERS);
+	settings_msg_set(&d, "peer.us-east-1", BYTES_LIT("https://own.example"));
+	CHECK(!settings_lines_apply(&d, &c, &why) && c.peers_n == 1 && bytes_starts(buf_view(&why), BYTES_LIT("a peer has")));
+	settings_msg_unset(&d, "peer.us-east-1");
+	CHECK(settings_lines_apply(&d, &c, &why) && c.archive.url != NULL && c.peers_n == 0);
+	settings_msg_fini(&d);
 	cluster_fini(&c);
 	buf_fini(&why);
 }
@@ -61,13 +61,13 @@ TEST(a_document_cannot_name_other_files_or_add_lines)
 		                              { "archive", "dir:/a\ngac unix:x" } };
 
 	for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-		struct config_doc d = { 0 }, read;
+		struct settings_doc d = { 0 }, read;
 		struct buf raw = { 0 };
 
-		config_msg_set(&d, bad[i][0], bytes_str(bad[i][1]));
-		config_msg_put_doc(&raw, &d);
-		CHECK(!config_msg_get_doc(buf_view(&raw), &read) && read.n == 0);
-		config_msg_fini(&d);
+		settings_msg_set(&d, bad[i][0], bytes_str(bad[i][1]));
+		settings_msg_put_doc(&raw, &d);
+		CHECK(!settings_msg_get_doc(buf_view(&raw), &read) && read.n == 0);
+		settings_msg_fini(&d);
 		buf_fini(&raw);
 	}
 }
@@ -79,8 +79,8 @@ TEST(hosts_that_reach_the_same_peers_in_other_ways_do_not_differ)
 	read_cluster("peer x https://1.example,https://2.example\npeer y https://3.example\n", &a);
 	read_cluster("peer y https://3.example cacert y.pem\npeer x https://2.example,https://1.example profile p\n", &b);
 	read_cluster("peer x https://1.example\npeer y https://2.example,https://3.example\n", &c);
-	CHECK(config_lines_peers_fingerprint(&a) == config_lines_peers_fingerprint(&b));
-	CHECK(config_lines_peers_fingerprint(&a) != config_lines_peers_fingerprint(&c));
+	CHECK(settings_lines_peers_fingerprint(&a) == settings_lines_peers_fingerprint(&b));
+	CHECK(settings_lines_peers_fingerprint(&a) != settings_lines_peers_fingerprint(&c));
 	cluster_fini(&a);
 	cluster_fini(&b);
 	cluster_fini(&c);

@@ -1,4 +1,4 @@
-#include "config/config_msg.h"
+#include "settings/settings_msg.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -8,22 +8,22 @@
 
 /* --- documents */
 
-static void free_pair(struct config_pair *p)
+static void free_pair(struct settings_doc_pair *p)
 {
 	free(p->name);
 	free((void *)p->value.p);
 }
 
-void config_msg_fini(struct config_doc *d)
+void settings_msg_fini(struct settings_doc *d)
 {
 	for (size_t i = 0; i < d->n; i++)
 		free_pair(&d->v[i]);
 	free(d->v);
-	*d = (struct config_doc){ 0 };
+	*d = (struct settings_doc){ 0 };
 }
 
 /* Where the name is, or belongs. */
-static size_t place_of(const struct config_doc *d, const char *name)
+static size_t place_of(const struct settings_doc *d, const char *name)
 {
 	size_t i = 0;
 
@@ -32,80 +32,82 @@ static size_t place_of(const struct config_doc *d, const char *name)
 	return i;
 }
 
-const struct bytes *config_msg_find(const struct config_doc *d, const char *name)
+const struct bytes *settings_msg_find(const struct settings_doc *d, const char *name)
 {
 	size_t i = place_of(d, name);
 
 	return i < d->n && strcmp(d->v[i].name, name) == 0 ? &d->v[i].value : NULL;
 }
 
-static void remove_at(struct config_doc *d, size_t i)
+static void remove_at(struct settings_doc *d, size_t i)
 {
 	free_pair(&d->v[i]);
 	memmove(&d->v[i], &d->v[i + 1], (--d->n - i) * sizeof *d->v);
 }
 
-void config_msg_unset(struct config_doc *d, const char *name)
+void settings_msg_unset(struct settings_doc *d, const char *name)
 {
-	if (config_msg_find(d, name) != NULL)
+	if (settings_msg_find(d, name) != NULL)
 		remove_at(d, place_of(d, name));
 }
 
-void config_msg_unset_all(struct config_doc *d, const char *prefix)
+void settings_msg_unset_all(struct settings_doc *d, const char *prefix)
 {
 	for (size_t i = d->n; i-- > 0;)
-		if (config_msg_after(d->v[i].name, prefix) != NULL)
+		if (settings_msg_after(d->v[i].name, prefix) != NULL)
 			remove_at(d, i);
 }
 
-void config_msg_set(struct config_doc *d, const char *name, struct bytes value)
+void settings_msg_set(struct settings_doc *d, const char *name, struct bytes value)
 {
-	struct config_pair p = { mem_str(name), bytes_copy(value) };
+	struct settings_doc_pair p = { mem_str(name), bytes_copy(value) };
 	size_t i;
 
-	config_msg_unset(d, p.name);
+	settings_msg_unset(d, p.name);
 	i = place_of(d, p.name);
 	MEM_PUSH(d->v, d->n, p);
 	memmove(&d->v[i + 1], &d->v[i], (d->n - 1 - i) * sizeof p);
 	d->v[i] = p;
 }
 
-const char *config_msg_after(const char *name, const char *prefix)
+const char *settings_msg_after(const char *name, const char *prefix)
 {
 	return strncmp(name, prefix, strlen(prefix)) == 0 ? name + strlen(prefix) : NULL;
 }
 
-bool config_msg_is_setting(const char *name)
+bool settings_msg_is_setting(const char *name)
 {
-	return config_msg_after(name, CONFIG_FILE) == NULL && config_msg_after(name, CONFIG_SEALED) == NULL &&
-	       config_msg_after(name, CONFIG_KEPT) == NULL;
+	return settings_msg_after(name, SETTINGS_DOC_FILE) == NULL &&
+	       settings_msg_after(name, SETTINGS_DOC_SEALED) == NULL &&
+	       settings_msg_after(name, SETTINGS_DOC_KEPT) == NULL;
 }
 
-static const char *const marks[CONFIG_PARTS] = { CONFIG_KEPT "archive", CONFIG_KEPT "peers", CONFIG_KEPT "root-keys" };
+static const char *const marks[SETTINGS_PARTS] = { SETTINGS_DOC_KEPT "archive", SETTINGS_DOC_KEPT "peers",
+	                                           SETTINGS_DOC_KEPT "root-keys" };
 
-const char *config_msg_part_name(enum config_part part)
+const char *settings_msg_part_name(enum settings_part part)
 {
-	return marks[part] + strlen(CONFIG_KEPT);
+	return marks[part] + strlen(SETTINGS_DOC_KEPT);
 }
 
-bool config_msg_keeps(const struct config_doc *d, enum config_part part)
+bool settings_msg_keeps(const struct settings_doc *d, enum settings_part part)
 {
-	return config_msg_find(d, marks[part]) != NULL;
+	return settings_msg_find(d, marks[part]) != NULL;
 }
 
-bool config_msg_demands_key(const struct config_doc *d)
+bool settings_msg_demands_key(const struct settings_doc *d)
 {
-	const struct bytes *value = config_msg_find(d, settings_info(SETTING_ENCRYPTION)->name);
+	const struct bytes *value = settings_msg_find(d, settings_info(SETTING_ENCRYPTION)->name);
 
 	return value != NULL && bytes_is(*value, "on");
 }
 
-void config_msg_keep(struct config_doc *d, enum config_part part)
+void settings_msg_keep(struct settings_doc *d, enum settings_part part)
 {
-	config_msg_set(d, marks[part], BYTES_LIT(""));
+	settings_msg_set(d, marks[part], BYTES_LIT(""));
 }
 
-void config_msg_put_doc(struct buf *b, const struct config_doc *d)
+void settings_msg_put_doc(struct buf *b, const struct settings_doc *d)
 {
 	buf_u64(b, d->version);
 	buf_u64(b, d->stamp);
@@ -123,43 +125,43 @@ static bool is_line(struct bytes v)
 	return bytes_utf8(v);
 }
 
-bool config_msg_is_name(struct bytes name)
+bool settings_msg_is_name(struct bytes name)
 {
 	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-";
 
 	for (size_t i = 0; i < name.n; i++)
 		if (memchr(allowed, name.p[i], sizeof allowed - 1) == NULL)
 			return false;
-	return name.n > 0 && name.n <= CONFIG_NAME_MAX;
+	return name.n > 0 && name.n <= SETTINGS_DOC_NAME_MAX;
 }
 
 /* Hosts make files of some names, so none may lead out of a directory. */
-static bool is_pair(const struct config_pair *p)
+static bool is_pair(const struct settings_doc_pair *p)
 {
-	if (config_msg_is_setting(p->name))
+	if (settings_msg_is_setting(p->name))
 		return is_line(p->value);
 	return strchr(p->name, '.')[1] != '.' && strchr(p->name, '.')[1] != '\0';
 }
 
-bool config_msg_get_doc(struct bytes body, struct config_doc *out)
+bool settings_msg_get_doc(struct bytes body, struct settings_doc *out)
 {
 	struct cur c = cur_of(body);
-	bool ok = body.n <= CONFIG_BYTES_MAX;
+	bool ok = body.n <= SETTINGS_DOC_BYTES_MAX;
 
-	*out = (struct config_doc){ 0 };
+	*out = (struct settings_doc){ 0 };
 	out->version = cur_u64(&c);
 	out->stamp = cur_u64(&c);
 	while (ok && cur_rest(&c).n > 0) {
 		struct bytes name = cur_lenbytes(&c), value = cur_lenbytes(&c);
-		struct config_pair p = { mem_copy(name.p, name.n), bytes_copy(value) };
+		struct settings_doc_pair p = { mem_copy(name.p, name.n), bytes_copy(value) };
 
-		ok = out->n < CONFIG_PAIRS_MAX && config_msg_is_name(name) && is_pair(&p) &&
+		ok = out->n < SETTINGS_DOC_PAIRS_MAX && settings_msg_is_name(name) && is_pair(&p) &&
 		     (out->n == 0 || strcmp(out->v[out->n - 1].name, p.name) < 0);
 		MEM_PUSH(out->v, out->n, p);
 	}
 	if (ok && cur_done(&c))
 		return true;
-	config_msg_fini(out);
+	settings_msg_fini(out);
 	return false;
 }
 
@@ -168,7 +170,7 @@ bool config_msg_get_doc(struct bytes body, struct config_doc *out)
 /* Paths may have any length and encoding, but events are JSON. */
 static void put_text(struct buf *b, struct bytes text)
 {
-	size_t n = text.n < CONFIG_TEXT_MAX ? text.n : CONFIG_TEXT_MAX;
+	size_t n = text.n < SETTINGS_TEXT_MAX ? text.n : SETTINGS_TEXT_MAX;
 	uint8_t *copy = mem_copy(text.p, n);
 	bool utf8 = bytes_utf8((struct bytes){ copy, n });
 
@@ -183,23 +185,23 @@ static struct bytes get_text(struct cur *c)
 {
 	struct bytes text = cur_lenbytes(c);
 
-	c->bad |= text.n > CONFIG_TEXT_MAX || !is_line(text);
+	c->bad |= text.n > SETTINGS_TEXT_MAX || !is_line(text);
 	return text;
 }
 
-void config_msg_put_report(struct buf *b, const struct config_report *r)
+void settings_msg_put_report(struct buf *b, const struct settings_report *r)
 {
 	put_text(b, r->source);
 	put_text(b, r->process);
 	put_text(b, r->host);
 	buf_u64(b, r->stamp);
 	buf_u8(b, r->flags);
-	for (size_t i = 0; i < CONFIG_FINGERPRINTS; i++)
+	for (size_t i = 0; i < SETTINGS_FINGERPRINTS; i++)
 		buf_u64(b, r->fingerprints[i]);
 	put_text(b, r->problem);
 }
 
-bool config_msg_get_report(struct bytes body, struct config_report *out)
+bool settings_msg_get_report(struct bytes body, struct settings_report *out)
 {
 	struct cur c = cur_of(body);
 
@@ -208,20 +210,20 @@ bool config_msg_get_report(struct bytes body, struct config_report *out)
 	out->host = get_text(&c);
 	out->stamp = cur_u64(&c);
 	out->flags = cur_u8(&c);
-	for (size_t i = 0; i < CONFIG_FINGERPRINTS; i++)
+	for (size_t i = 0; i < SETTINGS_FINGERPRINTS; i++)
 		out->fingerprints[i] = cur_u64(&c);
 	out->problem = get_text(&c);
 	return cur_done(&c) && out->source.n > 0;
 }
 
-void config_msg_put_change(struct buf *b, const struct config_change *c)
+void settings_msg_put_change(struct buf *b, const struct settings_change *c)
 {
 	buf_u64(b, c->expect);
 	put_text(b, c->event);
 	buf_bytes(b, c->doc);
 }
 
-bool config_msg_get_change(struct bytes body, struct config_change *out)
+bool settings_msg_get_change(struct bytes body, struct settings_change *out)
 {
 	struct cur c = cur_of(body);
 

@@ -1,4 +1,4 @@
-#include "config/config_follow.h"
+#include "settings/copy/settings_follow.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -10,9 +10,6 @@
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "calls/trouble.h"
-#include "config/config_archive.h"
-#include "config/config_copy.h"
-#include "config/config_lines.h"
 #include "crypto/host_keys.h"
 #include "crypto/key_metrics.h"
 #include "daemon/host_watch.h"
@@ -20,19 +17,23 @@
 #include "home/home.h"
 #include "home/home_secrets.h"
 #include "os/file_watch.h"
+#include "settings/copy/settings_copy.h"
+#include "settings/settings_archive.h"
 #include "settings/settings_file.h"
+#include "settings/settings_lines.h"
 
 #define ANSWER_MS 2000
 #define SOON_MS 50 /* the next attempt after the first failure; later ones take twice as long each */
 
 static const char *const watched[] = {
-	"cluster",       "credentials",        ACCESS_SEAL_FILE,        SETTINGS_FILE_CLUSTER, SETTINGS_FILE_FLAGS,
-	CONFIG_COPY_DIR, CONFIG_COPY_DOCUMENT, CONFIG_ARCHIVE_KEY_FILE, HOST_KEYS_FILE,
+	"cluster",           "credentials",     ACCESS_SEAL_FILE,       SETTINGS_FILE_CLUSTER,
+	SETTINGS_FILE_FLAGS, SETTINGS_COPY_DIR, SETTINGS_COPY_DOCUMENT, SETTINGS_ARCHIVE_KEY_FILE,
+	HOST_KEYS_FILE,
 };
 
-struct config_follow {
+struct settings_follow {
 	uv_timer_t timer;
-	struct config_follow_options o;
+	struct settings_follow_options o;
 	char *source, *process, *host;
 	bool spans_hosts, has_node, closed;
 	uint64_t pause_ms;
@@ -40,7 +41,7 @@ struct config_follow {
 	uint64_t retry_ms; /* then the files are looked at even if none has changed; UINT64_MAX: never */
 
 	/* as of the last look at the files */
-	uint64_t stamp, fingerprints[CONFIG_FINGERPRINTS], key_ids;
+	uint64_t stamp, fingerprints[SETTINGS_FINGERPRINTS], key_ids;
 	bool keeps_archive, has_directory;
 	bool old_agent;          /* this process has changed the archive, and the agent has not started anew since */
 	struct file_watch agent; /* its socket */
@@ -60,7 +61,7 @@ static const char *own_addr(const char *home, const struct cluster *c)
 
 /* --- the files */
 
-static bool have_files_changed(struct config_follow *f)
+static bool have_files_changed(struct settings_follow *f)
 {
 	bool changed = f->o.credentials != NULL && file_watch_has_changed(&f->credentials, f->o.credentials);
 
@@ -78,22 +79,22 @@ static uint64_t keys_of(const char *path, uint64_t *ids)
 {
 	char error[CRED_ERROR_MAX];
 	struct cred *keys = path != NULL ? cred_open(path, false, error) : NULL;
-	uint64_t fingerprint = config_lines_keys_fingerprint(keys, true);
+	uint64_t fingerprint = settings_lines_keys_fingerprint(keys, true);
 
-	*ids = config_lines_keys_fingerprint(keys, false);
+	*ids = settings_lines_keys_fingerprint(keys, false);
 	cred_free(keys);
 	return fingerprint;
 }
 
-static void check_root_keys(struct config_follow *f, const struct config_doc *doc, struct buf *problem)
+static void check_root_keys(struct settings_follow *f, const struct settings_doc *doc, struct buf *problem)
 {
 	char *own = mem_fmt("%s/credentials", f->o.daemon->home);
-	char *theirs = config_copy_path(f->o.daemon->home, "", CONFIG_COPY_ROOT_KEYS);
+	char *theirs = settings_copy_path(f->o.daemon->home, "", SETTINGS_COPY_ROOT_KEYS);
 	uint64_t used = keys_of(f->o.credentials != NULL ? f->o.credentials : own, &f->key_ids), unused;
 
 	if (used != 0)
-		f->fingerprints[CONFIG_PART_ROOT_KEYS] = used;
-	if (problem->n == 0 && f->o.credentials != NULL && config_msg_keeps(doc, CONFIG_PART_ROOT_KEYS) &&
+		f->fingerprints[SETTINGS_PART_ROOT_KEYS] = used;
+	if (problem->n == 0 && f->o.credentials != NULL && settings_msg_keeps(doc, SETTINGS_PART_ROOT_KEYS) &&
 	    used != keys_of(theirs, &unused))
 		buf_str(problem, "--credentials overrides the cluster's root keys with others; start the host without "
 		                 "that option, or run `ddb key adopt` there to give its keys to all hosts");
@@ -102,13 +103,13 @@ static void check_root_keys(struct config_follow *f, const struct config_doc *do
 }
 
 /* Without the host key the old fingerprints stay, as the router's keys do.  The problem makes apply try again. */
-static void check_secrets(struct config_follow *f, const struct config_doc *doc, struct buf *problem)
+static void check_secrets(struct settings_follow *f, const struct settings_doc *doc, struct buf *problem)
 {
 	struct buf why = { 0 };
 	uint64_t key;
 
 	if (host_keys_current(f->o.daemon->home, &key, &why)) {
-		f->fingerprints[CONFIG_OF_ARCHIVE_KEYS] = config_archive_keys_fingerprint(f->o.daemon->home);
+		f->fingerprints[SETTINGS_OF_ARCHIVE_KEYS] = settings_archive_keys_fingerprint(f->o.daemon->home);
 		check_root_keys(f, doc, problem);
 	} else if (problem->n == 0) {
 		buf_bytes(problem, buf_view(&why));
@@ -119,7 +120,7 @@ static void check_secrets(struct config_follow *f, const struct config_doc *doc,
 /* What did not travel with a peer must be on each host. */
 static void check_peer(const char *home, const struct cluster_peer *p, struct buf *problem)
 {
-	char *key = config_copy_path(home, CONFIG_COPY_PEER_KEY, p->region), error[CRED_ERROR_MAX];
+	char *key = settings_copy_path(home, SETTINGS_COPY_PEER_KEY, p->region), error[CRED_ERROR_MAX];
 	bool needs_profile = p->profile != NULL && key == NULL;
 	struct cred *found = needs_profile ? cred_stored(p->profile, error) : NULL;
 
@@ -133,17 +134,17 @@ static void check_peer(const char *home, const struct cluster_peer *p, struct bu
 }
 
 /* `ddb status` has the flags of daemons from their metrics, but does not reach the supervisors of other hosts. */
-static void check_flags(struct config_follow *f)
+static void check_flags(struct settings_follow *f)
 {
 	struct settings_list flags = { 0 };
 	struct buf unused = { 0 };
-	struct config_doc doc;
+	struct settings_doc doc;
 
-	if (config_copy_load(f->o.daemon->home, &doc))
+	if (settings_copy_load(f->o.daemon->home, &doc))
 		settings_file_read(f->o.daemon->home, SETTINGS_FILE_FLAGS, &flags, &unused);
 	for (const struct settings_pair *p = flags.v; p < flags.v + flags.n && f->override.n == 0; p++) {
 		const struct setting_info *s = settings_find(bytes_str(p->name));
-		const struct bytes *wanted = config_msg_find(&doc, p->name);
+		const struct bytes *wanted = settings_msg_find(&doc, p->name);
 
 		if (s != NULL && s->programs == SETTING_BY_UP && wanted != NULL && !bytes_is(*wanted, p->value))
 			buf_fmt(&f->override,
@@ -152,32 +153,32 @@ static void check_flags(struct config_follow *f)
 			        p->name, p->value, BYTES_ARG(*wanted), p->name, p->value);
 	}
 	settings_list_fini(&flags);
-	config_msg_fini(&doc);
+	settings_msg_fini(&doc);
 	buf_fini(&unused);
 }
 
-static void check_router(struct config_follow *f, const struct cluster *c, struct buf *problem)
+static void check_router(struct settings_follow *f, const struct cluster *c, struct buf *problem)
 {
 	const char *home = f->o.daemon->home;
-	struct config_doc doc;
+	struct settings_doc doc;
 
-	config_copy_load(home, &doc);
-	f->fingerprints[CONFIG_PART_ARCHIVE] = config_lines_archive_fingerprint(c);
-	f->fingerprints[CONFIG_PART_PEERS] = config_lines_peers_fingerprint(c);
+	settings_copy_load(home, &doc);
+	f->fingerprints[SETTINGS_PART_ARCHIVE] = settings_lines_archive_fingerprint(c);
+	f->fingerprints[SETTINGS_PART_PEERS] = settings_lines_peers_fingerprint(c);
 	f->has_directory = f->spans_hosts && c->archive.url != NULL && !cluster_archives_all(c);
-	f->keeps_archive = config_msg_find(&doc, CONFIG_ARCHIVE) != NULL;
+	f->keeps_archive = settings_msg_find(&doc, SETTINGS_DOC_ARCHIVE) != NULL;
 	check_secrets(f, &doc, problem);
-	for (size_t i = 0; i < c->peers_n && problem->n == 0 && config_msg_keeps(&doc, CONFIG_PART_PEERS); i++)
+	for (size_t i = 0; i < c->peers_n && problem->n == 0 && settings_msg_keeps(&doc, SETTINGS_PART_PEERS); i++)
 		check_peer(home, &c->peers[i], problem);
-	config_msg_fini(&doc);
+	settings_msg_fini(&doc);
 }
 
-static bool has_socket(const struct config_follow *f, const char *addr)
+static bool has_socket(const struct settings_follow *f, const char *addr)
 {
 	return home_has(f->o.daemon->home, addr + strlen("unix:"));
 }
 
-static bool has_agent_changed(struct config_follow *f)
+static bool has_agent_changed(struct settings_follow *f)
 {
 	char *path = mem_fmt("%s/%s", f->o.daemon->home, &CLUSTER_ARCHIVE[strlen("unix:")]);
 	bool changed = file_watch_has_changed(&f->agent, path);
@@ -186,21 +187,21 @@ static bool has_agent_changed(struct config_follow *f)
 	return changed;
 }
 
-static void write_files(struct config_follow *f, struct cluster *c, struct bytes doc, struct buf *problem)
+static void write_files(struct settings_follow *f, struct cluster *c, struct bytes doc, struct buf *problem)
 {
-	uint64_t archive = config_lines_archive_fingerprint(c);
+	uint64_t archive = settings_lines_archive_fingerprint(c);
 	bool agent = has_socket(f, CLUSTER_ARCHIVE);
 
 	f->old_agent &= !has_agent_changed(f);
-	f->stamp = config_copy_apply(f->o.daemon->home, c, doc, f->o.credentials != NULL, problem);
-	f->old_agent |= agent && archive != config_lines_archive_fingerprint(c);
+	f->stamp = settings_copy_apply(f->o.daemon->home, c, doc, f->o.credentials != NULL, problem);
+	f->old_agent |= agent && archive != settings_lines_archive_fingerprint(c);
 }
 
 /* doc: a new document, or empty.  False: another process has the lock. */
-static bool apply(struct config_follow *f, struct bytes doc)
+static bool apply(struct settings_follow *f, struct bytes doc)
 {
 	const char *home = f->o.daemon->home;
-	bool writes = doc.n > 0 || home_has(home, CONFIG_COPY_DOCUMENT);
+	bool writes = doc.n > 0 || home_has(home, SETTINGS_COPY_DOCUMENT);
 	struct buf problem = { 0 };
 	struct cluster c = { 0 };
 	int lock;
@@ -241,15 +242,15 @@ static bool apply(struct config_follow *f, struct bytes doc)
 
 static void on_timer(uv_timer_t *t);
 
-static void retry_soon(struct config_follow *f)
+static void retry_soon(struct settings_follow *f)
 {
 	uv_timer_start(&f->timer, on_timer, f->pause_ms, 0);
-	f->pause_ms = 2 * f->pause_ms < CONFIG_POLL_MS / 4 ? 2 * f->pause_ms : CONFIG_POLL_MS / 4;
+	f->pause_ms = 2 * f->pause_ms < SETTINGS_POLL_MS / 4 ? 2 * f->pause_ms : SETTINGS_POLL_MS / 4;
 }
 
 static void on_answer(void *arg, enum result result, const struct msg_admin_done *m)
 {
-	struct config_follow *f = arg;
+	struct settings_follow *f = arg;
 	uint64_t before = f->stamp;
 
 	if (f->closed)
@@ -259,27 +260,27 @@ static void on_answer(void *arg, enum result result, const struct msg_admin_done
 		return;
 	}
 	f->pause_ms = SOON_MS;
-	uv_timer_start(&f->timer, on_timer, f->stamp != before ? 0 : CONFIG_POLL_MS, 0);
+	uv_timer_start(&f->timer, on_timer, f->stamp != before ? 0 : SETTINGS_POLL_MS, 0);
 }
 
-static void put_report(struct config_follow *f, struct buf *out)
+static void put_report(struct settings_follow *f, struct buf *out)
 {
-	struct config_report r = { .source = bytes_str(f->source),
-		                   .process = bytes_str(f->process),
-		                   .host = bytes_str(f->host),
-		                   .stamp = f->stamp,
-		                   .problem = buf_view(&f->problem) };
+	struct settings_report r = { .source = bytes_str(f->source),
+		                     .process = bytes_str(f->process),
+		                     .host = bytes_str(f->host),
+		                     .stamp = f->stamp,
+		                     .problem = buf_view(&f->problem) };
 	bool agent = has_socket(f, CLUSTER_ARCHIVE);
 
 	memcpy(r.fingerprints, f->fingerprints, sizeof r.fingerprints);
 	if (f->o.reload != NULL)
-		r.flags |= CONFIG_ROUTER;
-	if (f->spans_hosts && !agent && f->fingerprints[CONFIG_PART_ARCHIVE] == 0)
-		r.flags |= CONFIG_NO_ARCHIVE;
+		r.flags |= SETTINGS_OF_ROUTER;
+	if (f->spans_hosts && !agent && f->fingerprints[SETTINGS_PART_ARCHIVE] == 0)
+		r.flags |= SETTINGS_NO_ARCHIVE;
 	if (f->has_directory && agent) {
-		r.fingerprints[CONFIG_OF_ARCHIVE_DIRECTORY] =
-			config_archive_directory(f->o.daemon->home, f->fingerprints[CONFIG_PART_ARCHIVE]);
-		r.flags |= r.fingerprints[CONFIG_OF_ARCHIVE_DIRECTORY] == 0 ? CONFIG_DIRECTORY_DUE : 0;
+		r.fingerprints[SETTINGS_OF_ARCHIVE_DIRECTORY] =
+			settings_archive_directory(f->o.daemon->home, f->fingerprints[SETTINGS_PART_ARCHIVE]);
+		r.flags |= r.fingerprints[SETTINGS_OF_ARCHIVE_DIRECTORY] == 0 ? SETTINGS_DIRECTORY_DUE : 0;
 	}
 	f->old_agent = f->old_agent && !has_agent_changed(f);
 	if (r.problem.n == 0 && f->old_agent)
@@ -291,14 +292,14 @@ static void put_report(struct config_follow *f, struct buf *out)
 			"there is no such file, run `ddb down` and `ddb up` there");
 	if (r.problem.n == 0 && f->override.n > 0 && has_socket(f, CLUSTER_SUPERVISOR)) {
 		r.problem = buf_view(&f->override);
-		r.flags |= CONFIG_FLAG_WINS;
+		r.flags |= SETTINGS_FLAG_WINS;
 	}
-	config_msg_put_report(out, &r);
+	settings_msg_put_report(out, &r);
 }
 
 static void on_timer(uv_timer_t *t)
 {
-	struct config_follow *f = t->data;
+	struct settings_follow *f = t->data;
 	struct buf body = { 0 };
 	bool due = have_files_changed(f) || clock_ms() >= f->retry_ms;
 
@@ -308,7 +309,7 @@ static void on_timer(uv_timer_t *t)
 	}
 	put_report(f, &body);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = f->o.autoadmin,
-	                                          .verb = CONFIG_VERB_READ,
+	                                          .verb = SETTINGS_VERB_READ,
 	                                          .body = buf_view(&body),
 	                                          .deadline_ms = clock_ms() + ANSWER_MS },
 	               on_answer, f);
@@ -317,9 +318,9 @@ static void on_timer(uv_timer_t *t)
 
 /* --- opening and closing */
 
-struct config_follow *config_follow_open(const struct config_follow_options *o)
+struct settings_follow *settings_follow_open(const struct settings_follow_options *o)
 {
-	struct config_follow *f = mem_new(sizeof *f);
+	struct settings_follow *f = mem_new(sizeof *f);
 	const struct daemon *d = o->daemon;
 	const char *addr = own_addr(d->home, &d->cluster);
 
@@ -338,7 +339,7 @@ struct config_follow *config_follow_open(const struct config_follow_options *o)
 	return f;
 }
 
-struct config_follow *config_follow_open_node(struct daemon *d, const char *node)
+struct settings_follow *settings_follow_open_node(struct daemon *d, const char *node)
 {
 	struct net_peer *autoadmin;
 
@@ -350,11 +351,11 @@ struct config_follow *config_follow_open_node(struct daemon *d, const char *node
 	autoadmin = daemon_dial(d, &d->cluster.autoadmin, NET_AUTOADMIN);
 	if (autoadmin == NULL)
 		return NULL;
-	return config_follow_open(
-		&(struct config_follow_options){ .daemon = d, .autoadmin = autoadmin, .process = node });
+	return settings_follow_open(
+		&(struct settings_follow_options){ .daemon = d, .autoadmin = autoadmin, .process = node });
 }
 
-void config_follow_close(struct config_follow *f)
+void settings_follow_close(struct settings_follow *f)
 {
 	if (f == NULL)
 		return;
@@ -362,7 +363,7 @@ void config_follow_close(struct config_follow *f)
 	uv_close((uv_handle_t *)&f->timer, NULL);
 }
 
-void config_follow_free(struct config_follow *f)
+void settings_follow_free(struct settings_follow *f)
 {
 	if (f == NULL)
 		return;
@@ -392,14 +393,14 @@ static void print_encryption(const char *home, struct buf *out)
 }
 
 /* Whoever reads metrics must not be able to try secrets against them, so only the ids of the keys count here. */
-void config_follow_metrics(const struct config_follow *f, struct buf *out)
+void settings_follow_metrics(const struct settings_follow *f, struct buf *out)
 {
 	buf_str(out,
 	        "# HELP ddb_router_setting_info what the router uses; all routers should have the same fingerprints\n"
 	        "# TYPE ddb_router_setting_info gauge\n");
-	for (enum config_part p = 0; p < CONFIG_PARTS; p++)
+	for (enum settings_part p = 0; p < SETTINGS_PARTS; p++)
 		buf_fmt(out, "ddb_router_setting_info{name=\"%s\",fingerprint=\"%016" PRIx64 "\"} 1\n",
-		        config_msg_part_name(p), p == CONFIG_PART_ROOT_KEYS ? f->key_ids : f->fingerprints[p]);
+		        settings_msg_part_name(p), p == SETTINGS_PART_ROOT_KEYS ? f->key_ids : f->fingerprints[p]);
 	if (!f->has_node)
 		print_encryption(f->o.daemon->home, out);
 }

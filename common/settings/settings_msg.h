@@ -1,0 +1,102 @@
+/*
+ * settings_msg: the document with the cluster's settings, and the bodies of autoadmin's verbs for it.  DESIGN says what
+ * the names in a document mean.  Below, `bytes` is a varint length and the bytes, and a list goes on to the end.
+ *
+ * document           version u64, stamp u64, then a list of (name bytes, value bytes), ordered by name
+ * report             source bytes, process bytes, host bytes, stamp u64, flags u8, 5 fingerprints u64, problem bytes
+ * "settings"         nothing, or a report.  The answer is the document, or nothing if the report has its stamp
+ * "settings-hosts"   nothing.  The answer is the document's stamp u64, and a list of bytes: the recent reports
+ * "settings-change"  the stamp of the document that it replaces u64, the text of the event bytes, the new document.
+ *                    An empty body only raises the format level (settings_level.h)
+ * Does not: do I/O.
+ */
+#ifndef COMMON_SETTINGS_SETTINGS_MSG_H
+#define COMMON_SETTINGS_SETTINGS_MSG_H
+
+#include "base/bytes.h"
+
+#define SETTINGS_VERB_READ "settings"
+#define SETTINGS_VERB_HOSTS "settings-hosts"
+#define SETTINGS_VERB_CHANGE "settings-change"
+
+#define SETTINGS_DOC_BYTES_MAX ((size_t)256 << 10) /* of a document */
+#define SETTINGS_DOC_PAIRS_MAX 2048
+#define SETTINGS_DOC_NAME_MAX 160 /* letters, digits and _.- */
+#define SETTINGS_TEXT_MAX 700     /* of each text of a report, and of an event */
+#define SETTINGS_POLL_MS 1000     /* between two reports of a process */
+
+#define SETTINGS_DOC_ARCHIVE "archive"
+#define SETTINGS_DOC_PEER "peer."
+#define SETTINGS_DOC_ROOT_KEY "root-key."
+#define SETTINGS_DOC_FILE "file."
+#define SETTINGS_DOC_SEALED "sealed."
+#define SETTINGS_DOC_KEPT "kept."
+
+/* What homes had for themselves before the catalogue had settings. */
+enum settings_part { SETTINGS_PART_ARCHIVE, SETTINGS_PART_PEERS, SETTINGS_PART_ROOT_KEYS, SETTINGS_PARTS };
+/* A report has a fingerprint of each part, and these (settings_archive.h). */
+enum { SETTINGS_OF_ARCHIVE_DIRECTORY = SETTINGS_PARTS, SETTINGS_OF_ARCHIVE_KEYS, SETTINGS_FINGERPRINTS };
+
+struct settings_doc {     /* owns everything; zeroed is the document of a catalogue that has no settings */
+	uint64_t version; /* counts the changes */
+	uint64_t stamp;   /* random, and new with each change: a catalogue that was put back repeats versions */
+	struct settings_doc_pair {
+		char *name;
+		struct bytes value; /* a 0 follows it */
+	} *v;
+	size_t n;
+};
+
+void settings_msg_fini(struct settings_doc *d);                                        /* leaves d zeroed */
+const struct bytes *settings_msg_find(const struct settings_doc *d, const char *name); /* NULL: d lacks it */
+void settings_msg_set(struct settings_doc *d, const char *name, struct bytes value);   /* both are copied */
+void settings_msg_unset(struct settings_doc *d, const char *name);                     /* d may lack it */
+void settings_msg_unset_all(struct settings_doc *d, const char *prefix);
+/* What follows the prefix in name; NULL if name does not begin with it. */
+const char *settings_msg_after(const char *name, const char *prefix);
+bool settings_msg_is_name(struct bytes name);
+bool settings_msg_is_setting(const char *name); /* or is it a file or a mark? */
+
+const char *settings_msg_part_name(enum settings_part part); /* "archive", "peers", "root-keys" */
+bool settings_msg_keeps(const struct settings_doc *d,
+                        enum settings_part part);            /* does d decide this part for all hosts? */
+bool settings_msg_demands_key(const struct settings_doc *d); /* is the setting `encryption` on? */
+void settings_msg_keep(struct settings_doc *d, enum settings_part part);
+
+void settings_msg_put_doc(struct buf *b, const struct settings_doc *d);
+bool settings_msg_get_doc(struct bytes body, struct settings_doc *out); /* false leaves *out zeroed */
+
+enum settings_flag {
+	SETTINGS_OF_ROUTER =
+		1, /* the process is a router.  Only then do the other members but stamp and problem count */
+	SETTINGS_NO_ARCHIVE = 2,    /* its host archives nothing */
+	SETTINGS_FLAG_WINS = 4,     /* the problem is only that a flag of the supervisor overrides a setting */
+	SETTINGS_DIRECTORY_DUE = 8, /* the fingerprint of the archive's directory will follow */
+};
+
+struct settings_report {                    /* of views, which are UTF-8 without control characters */
+	struct bytes source, process, host; /* as trouble_source; "router-2"; the host as people call it */
+	uint64_t stamp;                     /* of the document that is in force there */
+	uint8_t flags;
+	uint64_t fingerprints[SETTINGS_FINGERPRINTS]; /* of what the process uses; 0: nothing */
+	struct bytes problem; /* why a part of the document is not in force, and what to do; or empty */
+};
+
+void settings_msg_put_report(struct buf *b, const struct settings_report *r); /* cleans and shortens the texts */
+bool settings_msg_get_report(struct bytes body, struct settings_report *out);
+
+/*
+ * Results:
+ *   OK                the catalogue has the document.  A repeated request gets this, too
+ *   CONDITION_FAILED  the catalogue has another stamp than expected: read again
+ *   NOT_SUPPORTED     the cluster is below FORMAT_LEVEL_SETTINGS, or autoadmin is of an earlier version
+ */
+struct settings_change {
+	uint64_t expect;
+	struct bytes event, doc; /* doc is not checked here */
+};
+
+void settings_msg_put_change(struct buf *b, const struct settings_change *c);
+bool settings_msg_get_change(struct bytes body, struct settings_change *out);
+
+#endif
