@@ -1,5 +1,5 @@
-/* run_map: whatever a file has, a block that the map finds can be read to its end. */
-#include "cmd/ddb-node/disk/run/run_map.h"
+/* sql_map: whatever a file has, a block that the map finds can be read to its end. */
+#include "cmd/ddb-node/disk/sqlite/sql_map.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -26,19 +26,19 @@ static int file_of(const uint8_t *data, size_t n)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	int fd = file_of(data, n);
-	struct run_map *m;
+	struct sql_map *m;
 	char path[32];
 
 	snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-	m = run_map_open(path, BLOCKS);
+	m = sql_map_open(path, BLOCKS);
 	assert(m != NULL);
 	for (uint64_t number = 0; number <= BLOCKS + 1; number++) {
-		struct bytes block = run_map_block(m, number);
+		struct bytes block = sql_map_block(m, number);
 
 		assert(block.n < PAGE_BYTES);
 		assert(block.n == 0 || memmem(data, n, block.p, block.n) != NULL);
 	}
-	run_map_close(m);
+	sql_map_close(m);
 	close(fd);
 	return 0;
 }

@@ -7,8 +7,8 @@
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
 #include "disk/lsm/lsm_search.h"
-#include "disk/run/sql_sigbus.h"
-#include "disk/run/sql_vfs.h"
+#include "disk/sqlite/sql_sigbus.h"
+#include "disk/sqlite/sql_vfs.h"
 #include "store/change_log_id.h"
 #include "store/system_row.h"
 

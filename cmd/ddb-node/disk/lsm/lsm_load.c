@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
 #include "disk/run/blob.h"
-#include "disk/run/old_store.h"
+#include "disk/sqlite/old_store.h"
 #include "store/change_log_id.h"
 #include "store/compare.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "disk/lsm/worker.h"
-#include "disk/run/sql_vfs.h"
+#include "disk/sqlite/sql_vfs.h"
 
 struct worker_flush {
 	struct lsm_job *job;

@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/worker.h"
-#include "disk/run/sql_vfs.h"
+#include "disk/sqlite/sql_vfs.h"
 #include "disk/stall.h"
 #include "os/compat.h"
 

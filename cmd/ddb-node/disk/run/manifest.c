@@ -12,8 +12,8 @@
 #include "disk/run/crc.h"
 #include "disk/run/manifest_impl.h"
 #include "disk/run/run.h"
-#include "disk/run/sql.h"
-#include "disk/run/sql_meta.h"
+#include "disk/sqlite/sql.h"
+#include "disk/sqlite/sql_meta.h"
 
 #define APPLICATION_ID 0x64646273 /* "ddbs", as of the stores of earlier formats */
 #define BLOBS_COLUMN 10

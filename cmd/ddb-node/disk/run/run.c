@@ -14,7 +14,7 @@
 #include "base/mem.h"
 #include "disk/run/run_format.h"
 #include "disk/run/run_sums.h"
-#include "disk/run/sql_run.h"
+#include "disk/sqlite/sql_run.h"
 #include "disk/sst/sst.h"
 #include "disk/sst/sst_part.h"
 #include "store/block.h"

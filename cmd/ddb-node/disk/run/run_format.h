@@ -101,12 +101,12 @@ static inline uint32_t run_collections_sum(uint64_t run, struct bytes filter)
 }
 
 /*
- * Fences: how the first key of each block begins, padded with zeros.  Keys begin with a space and a hash, so the fences
+ * Heads: how the first key of each block begins, padded with zeros.  Keys begin with a space and a hash, so the heads
  * mostly tell the block of a key without a search in SQLite's index.  They need no checksum, because each block says
- * which keys belong into it.
+ * which keys belong into it.  They are stored in the table `fence`.
  */
-#define RUN_FENCE_BYTES 8
-#define RUN_FENCES_MAX (1u << 20) /* a run with more blocks has none */
+#define RUN_HEAD_BYTES 8
+#define RUN_HEADS_MAX (1u << 20) /* a run with more blocks has none */
 
 /* A damaged filter would hide rows, and a damaged list of locked keys would hide a transaction. */
 static inline uint32_t run_summary_sum(uint64_t run, uint64_t blocks, struct bytes filter, struct bytes locked)

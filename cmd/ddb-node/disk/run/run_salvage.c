@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "disk/run/blob.h"
 #include "disk/run/run.h"
-#include "disk/run/sql.h"
+#include "disk/sqlite/sql.h"
 #include "store/block.h"
 
 #define BLOCK_BYTES_MIN 16u

@@ -7,8 +7,8 @@
 #include "disk/run/append_file.h"
 #include "disk/run/blob.h"
 #include "disk/run/run_format.h"
-#include "disk/run/sql_run.h"
-#include "disk/run/sql_vfs.h"
+#include "disk/sqlite/sql_run.h"
+#include "disk/sqlite/sql_vfs.h"
 #include "store/system_row.h"
 
 #define WRITE_BYTES (64u << 10) /* of an SST at once */

@@ -1,5 +1,5 @@
 /* old_store: stores of earlier versions are taken over, whole, and merged into runs in time. */
-#include "cmd/ddb-node/disk/run/old_store.h"
+#include "cmd/ddb-node/disk/sqlite/old_store.h"
 #include "cmd/ddb-node/disk/run/run.h"
 
 #include <libdeflate.h>

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "cmd/ddb-node/disk/run/run.h"
 #include "cmd/ddb-node/disk/run/run_sums.h"
-#include "cmd/ddb-node/disk/run/sql_vfs.h"
+#include "cmd/ddb-node/disk/sqlite/sql_vfs.h"
 #include "cmd/ddb-node/store/block.h"
 #include "cmd/ddb-node/store/memtable.h"
 #include "base/prng.h"

@@ -1,4 +1,4 @@
-/* run_fences: gets need no index while the fences are sound, and give the same answers when they are missing or wrong. */
+/* sql_heads: gets need no index while the fences are sound, and give the same answers when they are missing or wrong. */
 #include <sqlite3.h>
 #include <stdlib.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 /* sql_vfs over files that only count. */
-#include "cmd/ddb-node/disk/run/sql_vfs.h"
+#include "cmd/ddb-node/disk/sqlite/sql_vfs.h"
 
 #include <errno.h>
 #include <sqlite3.h>

@@ -1,4 +1,4 @@
-#include "disk/run/run_map.h"
+#include "disk/sqlite/sql_map.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -19,7 +19,7 @@
 #define CACHE_LINE_BYTES 64
 #define PREFETCH_BYTES_MAX 4096
 
-struct run_map {
+struct sql_map {
 	struct bytes file;
 	size_t page_bytes;
 	uint64_t blocks;
@@ -36,7 +36,7 @@ struct page {
 
 /* --- SQLite's numbers --------------------------------------------------------------------------------------------- */
 
-static struct cur cur_at(const struct run_map *m, size_t at)
+static struct cur cur_at(const struct sql_map *m, size_t at)
 {
 	return cur_of(at < m->file.n ? (struct bytes){ m->file.p + at, m->file.n - at } : BYTES_NONE);
 }
@@ -79,10 +79,10 @@ static struct bytes map_file(const char *path)
 	return p != MAP_FAILED ? (struct bytes){ p, (size_t)st.st_size } : BYTES_NONE;
 }
 
-struct run_map *run_map_open(const char *path, uint64_t blocks)
+struct sql_map *sql_map_open(const char *path, uint64_t blocks)
 {
 	struct bytes file = map_file(path);
-	struct run_map *m;
+	struct sql_map *m;
 	struct cur c;
 
 	if (file.n == 0)
@@ -99,7 +99,7 @@ struct run_map *run_map_open(const char *path, uint64_t blocks)
 	return m;
 }
 
-void run_map_close(struct run_map *m)
+void sql_map_close(struct sql_map *m)
 {
 	if (m == NULL)
 		return;
@@ -110,7 +110,7 @@ void run_map_close(struct run_map *m)
 /* --- the B-tree --------------------------------------------------------------------------------------------------- */
 
 /* A page beyond the file has kind 0. */
-static struct page read_page(const struct run_map *m, uint64_t number)
+static struct page read_page(const struct sql_map *m, uint64_t number)
 {
 	uint64_t at = (number - 1) * m->page_bytes;
 	struct page p = { .at = at < m->file.n ? (size_t)at : m->file.n };
@@ -126,7 +126,7 @@ static struct page read_page(const struct run_map *m, uint64_t number)
 	return p;
 }
 
-static size_t cell_at(const struct run_map *m, const struct page *p, size_t i)
+static size_t cell_at(const struct sql_map *m, const struct page *p, size_t i)
 {
 	struct cur c = cur_at(m, p->pointers + 2 * i);
 
@@ -134,7 +134,7 @@ static size_t cell_at(const struct run_map *m, const struct page *p, size_t i)
 }
 
 /* A cell of an interior page has a child, and the highest row id under that child. */
-static uint64_t child_of(const struct run_map *m, const struct page *p, uint64_t row)
+static uint64_t child_of(const struct sql_map *m, const struct page *p, uint64_t row)
 {
 	uint64_t found = p->right;
 	size_t low = 0, high = p->cells;
@@ -155,7 +155,7 @@ static uint64_t child_of(const struct run_map *m, const struct page *p, uint64_t
 }
 
 /* Notes all cells of the leaf that has a block.  Blocks are numbered without gaps, so only the first cell is read. */
-static void learn_leaf(struct run_map *m, uint64_t number)
+static void learn_leaf(struct sql_map *m, uint64_t number)
 {
 	struct page p = read_page(m, ROOT_PAGE);
 	uint64_t first;
@@ -182,7 +182,7 @@ static void prefetch(struct bytes block)
 }
 
 /* A cell of a leaf has the size of its record, its row id, and the record: a header, and then only the blob. */
-static struct bytes block_in_cell(const struct run_map *m, size_t at)
+static struct bytes block_in_cell(const struct sql_map *m, size_t at)
 {
 	struct cur c = cur_at(m, at);
 	uint64_t size = varint(&c);
@@ -195,7 +195,7 @@ static struct bytes block_in_cell(const struct run_map *m, size_t at)
 	return (struct bytes){ record.p + record.p[0], (size_t)size - record.p[0] };
 }
 
-struct bytes run_map_block(struct run_map *m, uint64_t number)
+struct bytes sql_map_block(struct sql_map *m, uint64_t number)
 {
 	struct bytes block;
 

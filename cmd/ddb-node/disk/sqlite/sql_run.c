@@ -1,4 +1,4 @@
-#include "disk/run/sql_run.h"
+#include "disk/sqlite/sql_run.h"
 
 #include <errno.h>
 #include <sqlite3.h>
@@ -9,11 +9,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/run/blob.h"
-#include "disk/run/old_store.h"
-#include "disk/run/run_fences.h"
 #include "disk/run/run_format.h"
-#include "disk/run/run_map.h"
-#include "disk/run/sql.h"
+#include "disk/sqlite/old_store.h"
+#include "disk/sqlite/sql.h"
+#include "disk/sqlite/sql_heads.h"
+#include "disk/sqlite/sql_map.h"
 #include "store/block.h"
 
 #define MMAP_BYTES (1ull << 30)
@@ -37,8 +37,8 @@ struct sql_run {
 	struct bytes filter, locked; /* owned */
 	struct bytes collections;    /* owned; the Bloom filter of partition keys; n = 0: the run has none */
 	sqlite3_blob *worths;        /* opened on first use */
-	struct run_fences *fences;   /* opened on first use */
-	struct run_map *map;         /* NULL if read_only */
+	struct sql_heads *heads;     /* opened on first use */
+	struct sql_map *map;         /* NULL if read_only */
 };
 
 struct sql_run_walk {
@@ -154,7 +154,7 @@ static int set_up_reader(struct sql_run *r)
 	                     "(SELECT number FROM place WHERE first <= ?1 ORDER BY first DESC LIMIT 1)");
 	if (r->find == NULL || load_summary(r) != 0)
 		return -1;
-	r->map = r->read_only ? NULL : run_map_open(r->path, r->blocks);
+	r->map = r->read_only ? NULL : sql_map_open(r->path, r->blocks);
 	return load_collections(r);
 }
 
@@ -193,8 +193,8 @@ void sql_run_close(struct sql_run *r)
 		sqlite3_finalize(r->spare[i]);
 	sqlite3_finalize(r->find);
 	sqlite3_blob_close(r->worths);
-	run_fences_close(r->fences);
-	run_map_close(r->map);
+	sql_heads_close(r->heads);
+	sql_map_close(r->map);
 	sqlite3_close(r->db);
 	old_store_close(r->old);
 	free((void *)r->filter.p);
@@ -236,22 +236,21 @@ static int find_block(struct sql_run *r, struct bytes key, uint64_t *number, str
 
 static bool open_mapped(struct sql_run *r, uint64_t number, struct block *out)
 {
-	return block_open(run_map_block(r->map, number), r->number, number, out);
+	return block_open(sql_map_block(r->map, number), r->number, number, out);
 }
 
 /* As find_block, but faster; out may point into room.  False: use find_block. */
-static bool find_by_fences(struct sql_run *r, struct bytes key, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX],
-                           struct block *out)
+static bool find_by_heads(struct sql_run *r, struct bytes key, uint8_t room[SQL_HEADS_BLOCK_BYTES_MAX],
+                          struct block *out)
 {
 	uint64_t number;
 
-	if (r->fences == NULL)
-		r->fences = run_fences_open(r->db, r->blocks);
-	number = run_fences_find(r->fences, key);
+	if (r->heads == NULL)
+		r->heads = sql_heads_open(r->db, r->blocks);
+	number = sql_heads_find(r->heads, key);
 	if (number == 0)
 		return false;
-	if (!open_mapped(r, number, out) &&
-	    !block_open(run_fences_read(r->fences, number, room), r->number, number, out))
+	if (!open_mapped(r, number, out) && !block_open(sql_heads_read(r->heads, number, room), r->number, number, out))
 		return false;
 	return belongs(key, out, number);
 }
@@ -270,7 +269,7 @@ bool sql_run_may_have_key(const struct sql_run *r, uint64_t hash)
 int sql_run_get(struct sql_run *r, struct bytes key, uint64_t hash, struct buf *row)
 {
 	int err = fault_hit("store.read"), c = -1, found;
-	uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX];
+	uint8_t room[SQL_HEADS_BLOCK_BYTES_MAX];
 	struct bytes k, v;
 	struct block b;
 	uint64_t number;
@@ -281,7 +280,7 @@ int sql_run_get(struct sql_run *r, struct bytes key, uint64_t hash, struct buf *
 		return run_space(key) == r->space ? old_store_get(r->old, run_short_key(key), row) : 0;
 	if (!run_filter_has(r->filter, hash))
 		return 0;
-	found = find_by_fences(r, key, room, &b) ? 0 : find_block(r, key, &number, &b);
+	found = find_by_heads(r, key, room, &b) ? 0 : find_block(r, key, &number, &b);
 	while (found == 0 && c < 0 && block_next(&b.rows, &k, &v))
 		c = bytes_cmp(k, key);
 	if (found == 0 && c == 0) {

@@ -1,4 +1,4 @@
-#include "disk/run/sql_vfs.h"
+#include "disk/sqlite/sql_vfs.h"
 
 #include <assert.h>
 #include <sqlite3.h>

@@ -7,8 +7,8 @@
 #include "base/mem.h"
 #include "disk/run/run_format.h"
 #include "disk/run/run_sums.h"
-#include "disk/run/sql.h"
-#include "disk/run/sql_run.h"
+#include "disk/sqlite/sql.h"
+#include "disk/sqlite/sql_run.h"
 #include "store/block.h"
 #include "store/store.h"
 
@@ -27,7 +27,7 @@ struct sql_run_writer {
 	sqlite3_stmt *put_block, *put_place;
 	uint64_t blocks, rows;
 	struct buf block, first; /* the one under construction, and its first key */
-	struct buf locked, fences;
+	struct buf locked, heads;
 	uint64_t *hashes;      /* of all keys */
 	uint64_t *collections; /* of the partition keys that the second filter has */
 	size_t ncollections, cap_collections;
@@ -123,7 +123,7 @@ void sql_run_abort(struct sql_run_writer *w)
 	buf_fini(&w->block);
 	buf_fini(&w->first);
 	buf_fini(&w->locked);
-	buf_fini(&w->fences);
+	buf_fini(&w->heads);
 	free(w->hashes);
 	free(w->collections);
 	free(w->worths);
@@ -145,11 +145,11 @@ static int end_block(struct sql_run_writer *w, struct bytes until)
 
 static void begin_block(struct sql_run_writer *w, struct bytes key)
 {
-	uint8_t fence[RUN_FENCE_BYTES];
+	uint8_t head[RUN_HEAD_BYTES];
 
-	store_be64(fence, bytes_head(key));
-	if (w->blocks < RUN_FENCES_MAX)
-		buf_put(&w->fences, fence, sizeof fence);
+	store_be64(head, bytes_head(key));
+	if (w->blocks < RUN_HEADS_MAX)
+		buf_put(&w->heads, head, sizeof head);
 	block_begin(&w->block);
 	buf_clear(&w->first);
 	buf_bytes(&w->first, key);
@@ -207,9 +207,9 @@ static int put_blob(struct sql_run_writer *w, const char *insert, struct bytes b
 	return r;
 }
 
-static int put_fences(struct sql_run_writer *w)
+static int put_heads(struct sql_run_writer *w)
 {
-	return w->blocks <= RUN_FENCES_MAX ? put_blob(w, "INSERT INTO fence VALUES (?1)", buf_view(&w->fences)) : 0;
+	return w->blocks <= RUN_HEADS_MAX ? put_blob(w, "INSERT INTO fence VALUES (?1)", buf_view(&w->heads)) : 0;
 }
 
 static int put_worths(struct sql_run_writer *w)
@@ -284,7 +284,7 @@ int sql_run_finish(struct sql_run_writer *w)
 
 	if (w->rows == 0)
 		begin_block(w, BYTES_NONE);
-	r = end_block(w, BYTES_NONE) == 0 && put_fences(w) == 0 && put_worths(w) == 0 && put_collections(w) == 0 &&
+	r = end_block(w, BYTES_NONE) == 0 && put_heads(w) == 0 && put_worths(w) == 0 && put_collections(w) == 0 &&
 	                    put_summary(w) == 0
 	            ? exec(w, "COMMIT")
 	            : -1;

@@ -5,8 +5,8 @@
  * any size.) The first access that finds no room spends the node's reserve.  Any other error is logged with the file's
  * name, and ends the process with DDB_EXIT_IO.
  */
-#ifndef NODE_DISK_RUN_SQL_SIGBUS_H
-#define NODE_DISK_RUN_SQL_SIGBUS_H
+#ifndef NODE_DISK_SQLITE_SQL_SIGBUS_H
+#define NODE_DISK_SQLITE_SQL_SIGBUS_H
 
 void sql_sigbus_watch(void); /* for the whole process; no thread that uses stores may block SIGBUS */
 

@@ -1,4 +1,4 @@
-#include "disk/run/old_store.h"
+#include "disk/sqlite/old_store.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -12,8 +12,8 @@
 #include "base/mem.h"
 #include "disk/run/crc.h"
 #include "disk/run/run.h"
-#include "disk/run/sql.h"
-#include "disk/run/sql_meta.h"
+#include "disk/sqlite/sql.h"
+#include "disk/sqlite/sql_meta.h"
 
 #define APPLICATION_ID 0x64646273 /* "ddbs" */
 #define MMAP_BYTES (1ull << 30)

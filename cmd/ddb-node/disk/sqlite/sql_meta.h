@@ -2,8 +2,8 @@
  * sql_meta: struct store_meta as nine SQL columns: applied, clock, deleted_clock, hash, rows, bytes, config_slot,
  * config, locals.
  */
-#ifndef NODE_DISK_RUN_SQL_META_H
-#define NODE_DISK_RUN_SQL_META_H
+#ifndef NODE_DISK_SQLITE_SQL_META_H
+#define NODE_DISK_SQLITE_SQL_META_H
 
 #include <sqlite3.h>
 

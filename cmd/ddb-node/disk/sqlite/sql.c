@@ -1,4 +1,4 @@
-#include "disk/run/sql.h"
+#include "disk/sqlite/sql.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
-/* run_map: it finds every block that SQLite has kept in one page, and stays within the file whatever that holds. */
-#include "cmd/ddb-node/disk/run/run_map.h"
+/* sql_map: it finds every block that SQLite has kept in one page, and stays within the file whatever that holds. */
+#include "cmd/ddb-node/disk/sqlite/sql_map.h"
 
 #include <fcntl.h>
 #include <sqlite3.h>
@@ -9,7 +9,7 @@
 #include "base/prng.h"
 #include "check.h"
 #include "cmd/ddb-node/disk/run/run.h"
-#include "cmd/ddb-node/disk/run/sql.h"
+#include "cmd/ddb-node/disk/sqlite/sql.h"
 #include "seed.h"
 
 #define SMALL_PAGES 0 /* as the expected size of the run */
@@ -36,26 +36,26 @@ static unsigned found_blocks(uint64_t expected, unsigned blocks, size_t row_byte
 {
 	char path[] = "/tmp/ddb-run-XXXXXX";
 	unsigned found = 0;
-	struct run_map *m;
+	struct sql_map *m;
 	sqlite3_stmt *s;
 	sqlite3 *db;
 
 	write_run(path, expected, blocks, row_bytes);
-	m = run_map_open(path, blocks);
+	m = sql_map_open(path, blocks);
 	CHECK_INT(sql_open(path, SQL_IMMUTABLE, &db), SQLITE_OK);
 	CHECK_INT(sqlite3_prepare_v2(db, "SELECT number, data FROM block ORDER BY number * 7919 % 1009", -1, &s, NULL),
 	          SQLITE_OK);
 	while (sqlite3_step(s) == SQLITE_ROW) {
-		struct bytes block = run_map_block(m, (uint64_t)sqlite3_column_int64(s, 0));
+		struct bytes block = sql_map_block(m, (uint64_t)sqlite3_column_int64(s, 0));
 
 		CHECK(block.n == 0 || bytes_eq(block, sql_column(s, 1)));
 		found += block.n > 0;
 	}
-	CHECK_INT(run_map_block(m, 0).n, 0);
-	CHECK_INT(run_map_block(m, blocks + 1).n, 0);
+	CHECK_INT(sql_map_block(m, 0).n, 0);
+	CHECK_INT(sql_map_block(m, blocks + 1).n, 0);
 	sqlite3_finalize(s);
 	sqlite3_close(db);
-	run_map_close(m);
+	sql_map_close(m);
 	unlink(path);
 	return found;
 }
@@ -76,10 +76,10 @@ TEST(a_block_that_overflows_its_page_is_left_to_sqlite)
 
 TEST(a_missing_file_has_no_blocks)
 {
-	struct run_map *m = run_map_open("/nonexistent", 1);
+	struct sql_map *m = sql_map_open("/nonexistent", 1);
 
-	CHECK_INT(run_map_block(m, 1).n, 0);
-	run_map_close(m);
+	CHECK_INT(sql_map_block(m, 1).n, 0);
+	sql_map_close(m);
 }
 
 /* The heads of pages and their first cell pointers are changed at random, and the file shrinks. */
@@ -97,18 +97,18 @@ TEST(a_damaged_file_gives_no_bytes_beyond_its_end)
 	for (int round = 0; round < ROUNDS; round++) {
 		uint8_t byte = (uint8_t)prng_below(&dice, round % 2 == 0 ? 256 : 16);
 		uint64_t page = prng_below(&dice, (uint64_t)size / PAGE);
-		struct run_map *m;
+		struct sql_map *m;
 
 		CHECK_INT(pwrite(fd, &byte, 1, (off_t)(page * PAGE + prng_below(&dice, 20))), 1);
 		CHECK_INT(ftruncate(fd, size -= 16), 0);
-		m = run_map_open(path, BLOCKS);
+		m = sql_map_open(path, BLOCKS);
 		for (uint64_t number = 1; number <= BLOCKS; number++) {
-			struct bytes block = run_map_block(m, number);
+			struct bytes block = sql_map_block(m, number);
 
 			CHECK(block.n < (size_t)size);
 			bytes_fnv(BYTES_FNV, block); /* a page beyond the file would raise a signal */
 		}
-		run_map_close(m);
+		sql_map_close(m);
 	}
 	if (check_failures > 0)
 		printf("# SEED=%llu\n", (unsigned long long)seed);

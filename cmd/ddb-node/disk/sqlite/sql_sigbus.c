@@ -1,4 +1,4 @@
-#include "disk/run/sql_sigbus.h"
+#include "disk/sqlite/sql_sigbus.h"
 
 #include <errno.h>
 #include <limits.h>

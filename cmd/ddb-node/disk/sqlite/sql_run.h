@@ -2,8 +2,8 @@
  * sql_run: a run in format 1, an SQLite database of blocks (store/block.h); or a store of an earlier version.
  * Private to this folder.  The functions are as those of run.h, but every read waits for the disk.
  */
-#ifndef NODE_DISK_RUN_SQL_RUN_H
-#define NODE_DISK_RUN_SQL_RUN_H
+#ifndef NODE_DISK_SQLITE_SQL_RUN_H
+#define NODE_DISK_SQLITE_SQL_RUN_H
 
 #include "disk/run/run.h"
 #include "disk/sst/sst_write.h"

@@ -5,8 +5,8 @@
  * sync of the node's WAL, which every put waits for, would then queue behind all of that.  With this VFS no file has
  * more than one part unsynced, and only the writing thread waits for it.
  */
-#ifndef NODE_DISK_RUN_SQL_VFS_H
-#define NODE_DISK_RUN_SQL_VFS_H
+#ifndef NODE_DISK_SQLITE_SQL_VFS_H
+#define NODE_DISK_SQLITE_SQL_VFS_H
 
 #include <stdbool.h>
 #include <stddef.h>

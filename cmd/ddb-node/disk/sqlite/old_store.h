@@ -4,8 +4,8 @@
  * Functions that return int return -1 after logging an error, with the file's name.  A store that turns out to be
  * damaged is renamed (run_damaged).
  */
-#ifndef NODE_DISK_RUN_OLD_STORE_H
-#define NODE_DISK_RUN_OLD_STORE_H
+#ifndef NODE_DISK_SQLITE_OLD_STORE_H
+#define NODE_DISK_SQLITE_OLD_STORE_H
 
 #include "store/store.h"
 

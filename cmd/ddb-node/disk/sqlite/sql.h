@@ -1,6 +1,6 @@
 /* sql: opens SQLite databases, and binds and reads blobs as struct bytes. */
-#ifndef NODE_DISK_RUN_SQL_H
-#define NODE_DISK_RUN_SQL_H
+#ifndef NODE_DISK_SQLITE_SQL_H
+#define NODE_DISK_SQLITE_SQL_H
 
 #include <assert.h>
 #include <sqlite3.h>

@@ -1,11 +1,11 @@
-#include "disk/run/sql_meta.h"
+#include "disk/sqlite/sql_meta.h"
 
 #include <assert.h>
 #include <string.h>
 
 #include "base/mem.h"
 #include "disk/run/crc.h"
-#include "disk/run/sql.h"
+#include "disk/sqlite/sql.h"
 
 #define LOCAL_BYTES 20 /* of a local index: u32 id, u64 rows, u64 bytes */
 
