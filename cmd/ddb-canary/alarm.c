@@ -72,7 +72,7 @@ void alarm_update(struct alarm *a, enum tally_state state, struct tally_sum minu
 	else
 		log_err("%.*s: %.*s", (int)t->text.n - 1, (const char *)t->text.p, BYTES_ARG(why));
 	put_details(&t->text, a->zone, state, minutes, why);
-	t->command = a->command != NULL ? mem_str(a->command) : NULL;
+	t->command = mem_str_or_null(a->command);
 	if (t->command != NULL && pthread_create(&id, NULL, run_command, t) == 0) {
 		pthread_detach(id);
 		return;

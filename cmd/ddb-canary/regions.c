@@ -11,11 +11,6 @@
 
 /* --- the list ----------------------------------------------------------------------------------------------------- */
 
-static char *copy(const char *s)
-{
-	return s != NULL ? mem_str(s) : NULL;
-}
-
 static bool is_listed(const struct regions *r, const char *name)
 {
 	for (unsigned i = 0; i < r->n; i++)
@@ -30,7 +25,7 @@ static struct regions_one *add(struct regions *r, const char *name, const char *
 		buf_fmt(why, "a canary asks at most %d regions; choose some with --failover", FAILOVER_REGIONS_MAX);
 		return NULL;
 	}
-	r->v[r->n] = (struct regions_one){ .name = mem_str(name), .profile = copy(profile) };
+	r->v[r->n] = (struct regions_one){ .name = mem_str(name), .profile = mem_str_or_null(profile) };
 	return &r->v[r->n++];
 }
 

@@ -4,16 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
+
 #define BURN_RATE 14.4
 
 const char *const tally_names[TALLY_OPS] = { "put", "get", "condition", "eventual", "query", "transact" };
-
-static int by_value(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return x < y ? -1 : x > y;
-}
 
 static uint64_t quantile(const struct tally_cell *c, unsigned percent)
 {
@@ -32,7 +27,7 @@ static void emit_line(const struct tally *t, enum tally_op op, struct tally_cell
 		a.sent += c->n[v];
 	if (a.sent == 0)
 		return;
-	qsort(c->us, c->answers, sizeof c->us[0], by_value);
+	qsort(c->us, c->answers, sizeof c->us[0], mem_order_u32);
 	a.p50_us = quantile(c, 50);
 	a.p99_us = quantile(c, 99);
 	snprintf(a.zone, sizeof a.zone, "%s", t->zone);

@@ -79,13 +79,6 @@ static bool get_partition(struct bytes raw, struct msg_partition *p, unsigned ve
 
 /* --- tables */
 
-static int id_order(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 static bool are_distinct(struct bytes list, size_t n, unsigned version)
 {
 	uint64_t *id = mem_new((n + 1) * sizeof *id);
@@ -97,7 +90,7 @@ static bool are_distinct(struct bytes list, size_t n, unsigned version)
 		msg_get_partition(part, &p, version);
 		id[i] = p.group;
 	}
-	qsort(id, n, sizeof *id, id_order);
+	qsort(id, n, sizeof *id, mem_order_u64);
 	for (size_t i = 1; i < n; i++)
 		ok = ok && id[i - 1] != id[i];
 	free(id);

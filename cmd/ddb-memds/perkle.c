@@ -183,10 +183,7 @@ struct links { /* where references to inner nodes are */
 
 static void add_link(struct links *l, uint32_t *link)
 {
-	if (l->n == l->room) {
-		l->room = l->room > 0 ? 2 * l->room : 64;
-		l->v = mem_resize(l->v, l->room * sizeof *l->v);
-	}
+	MEM_GROW(l->v, l->n, l->room, 64);
 	l->v[l->n++] = link;
 }
 

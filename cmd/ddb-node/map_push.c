@@ -6,18 +6,11 @@
 
 #define CHANGED_MAX (2 * NODE_GROUPS_MAX)
 
-static int by_number(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 static void dedup_changed(struct map_push *m)
 {
 	size_t n = 0;
 
-	qsort(m->changed, m->nchanged, sizeof *m->changed, by_number);
+	qsort(m->changed, m->nchanged, sizeof *m->changed, mem_order_u64);
 	for (size_t i = 0; i < m->nchanged; i++)
 		if (n == 0 || m->changed[n - 1] != m->changed[i])
 			m->changed[n++] = m->changed[i];
@@ -30,10 +23,7 @@ void map_push_changed(struct map_push *m, uint64_t group)
 		return;
 	if (m->nchanged == CHANGED_MAX)
 		dedup_changed(m);
-	if (m->nchanged == m->changed_room) {
-		m->changed_room = m->changed_room > 0 ? 2 * m->changed_room : 64;
-		m->changed = mem_resize(m->changed, m->changed_room * sizeof *m->changed);
-	}
+	MEM_GROW(m->changed, m->nchanged, m->changed_room, 64);
 	m->changed[m->nchanged++] = group;
 }
 

@@ -115,17 +115,10 @@ static void show_logged(struct show *s, size_t i)
 
 static size_t first_logged(const struct show_log *l, uint64_t group)
 {
-	size_t low = 0, high = l->rows;
+	size_t i;
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (l->row[middle].holder < group)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	ARRAY_BISECT(i, l->rows, l->row[i].holder < group);
+	return i;
 }
 
 /* Merges the rows of the store with those of the log, which are newer. */

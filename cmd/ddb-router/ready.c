@@ -138,7 +138,7 @@ static void log_change(struct ready *y)
 	else if (why == NULL && y->said != NULL)
 		log_info("ready again");
 	free(y->said);
-	y->said = why != NULL ? mem_str(why) : NULL;
+	y->said = mem_str_or_null(why);
 }
 
 /* --- checks */

@@ -27,10 +27,7 @@ static void add_row(void *arg, struct bytes key, struct bytes value)
 {
 	struct rows *r = arg;
 
-	if (r->n == r->cap) {
-		r->cap = r->cap > 0 ? 2 * r->cap : 64;
-		r->v = mem_resize(r->v, r->cap * sizeof *r->v);
-	}
+	MEM_GROW(r->v, r->n, r->cap, 64);
 	r->v[r->n] = mem_new(sizeof **r->v);
 	r->v[r->n]->key = bytes_copy(key);
 	r->v[r->n++]->value = bytes_copy(value);

@@ -149,19 +149,12 @@ static bool ends_before(struct bytes high, struct bytes key)
 /* The first part that may overlap `of`. */
 static size_t first_of(const struct state *s, const struct state_part *of)
 {
-	size_t low = 0, high = s->parts;
+	size_t i;
 
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (order(&s->part[mid], of) <= 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	while (low > 0 && is_of(&s->part[low - 1], of) && !ends_before(s->part[low - 1].high, of->low))
-		low--;
-	return low;
+	ARRAY_BISECT(i, s->parts, order(&s->part[i], of) <= 0);
+	while (i > 0 && is_of(&s->part[i - 1], of) && !ends_before(s->part[i - 1].high, of->low))
+		i--;
+	return i;
 }
 
 uint64_t state_time(const struct state *s, const struct state_part *of, uint64_t *bytes)
@@ -219,8 +212,8 @@ void state_note(struct state *s, const struct state_part *of)
 		state_sort(s->part, s->parts);
 		i = first_of(s, of);
 	}
-	add_part(s, (struct state_part){ of->node != NULL ? mem_str(of->node) : NULL, of->table, copy(of->low),
-	                                 copy(of->high), of->time, of->bytes });
+	add_part(s, (struct state_part){ mem_str_or_null(of->node), of->table, copy(of->low), copy(of->high), of->time,
+	                                 of->bytes });
 	state_sort(s->part, s->parts);
 }
 

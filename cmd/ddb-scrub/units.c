@@ -18,7 +18,7 @@ static struct unit *add_unit(struct units *u, struct state_part is, const char *
 {
 	if ((u->n & (u->n - 1)) == 0) /* full, at every power of two */
 		u->v = mem_resize(u->v, (u->n > 0 ? 2 * u->n : 1) * sizeof *u->v);
-	u->v[u->n] = (struct unit){ .is = is, .table = table != NULL ? mem_str(table) : NULL, .group = group };
+	u->v[u->n] = (struct unit){ .is = is, .table = mem_str_or_null(table), .group = group };
 	return &u->v[u->n++];
 }
 

@@ -38,10 +38,7 @@ static size_t size_of(const struct sync_item *item)
 
 void sync_items_add(struct sync_items *items, struct sync_item item)
 {
-	if (items->n == items->cap) {
-		items->cap = items->cap > 0 ? 2 * items->cap : 16;
-		items->v = mem_resize(items->v, items->cap * sizeof item);
-	}
+	MEM_GROW(items->v, items->n, items->cap, 16);
 	items->bytes += size_of(&item);
 	items->v[items->n++] = item;
 }

@@ -29,18 +29,13 @@ static void check_modes(const struct opt_usage *u, const struct sync_opts *o)
 		opt_fail(u, "that option changes nothing; --repair alone verifies and repairs");
 }
 
-static char *copy_of(const char *text)
-{
-	return text != NULL ? mem_str(text) : NULL;
-}
-
 /* A later run may have another working directory. */
 static struct sync_server server_of(const struct client_opts *o)
 {
 	char *home = o->home != NULL ? realpath(o->home, NULL) : NULL;
 
-	return (struct sync_server){ home != NULL ? home : copy_of(o->home), copy_of(o->endpoint), copy_of(o->region),
-		                     copy_of(o->profile) };
+	return (struct sync_server){ home != NULL ? home : mem_str_or_null(o->home), mem_str_or_null(o->endpoint),
+		                     mem_str_or_null(o->region), mem_str_or_null(o->profile) };
 }
 
 static const struct sync_table *find(const struct sync_state *state, enum sync_side side, struct bytes name)

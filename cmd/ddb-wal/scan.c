@@ -53,10 +53,7 @@ static bool add(struct scanner *s, const char *path)
 		log_err("%s: more than %d segments", path, SCAN_SEGMENTS_MAX);
 		return false;
 	}
-	if (s->n == s->room) {
-		s->room = s->room == 0 ? 64 : 2 * s->room;
-		s->files = mem_resize(s->files, s->room * sizeof *s->files);
-	}
+	MEM_GROW(s->files, s->n, s->room, 64);
 	s->files[s->n++] = (struct file){ .path = mem_str(path), .bytes = (uint64_t)st.st_size };
 	s->all += (uint64_t)st.st_size;
 	return true;

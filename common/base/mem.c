@@ -2,6 +2,7 @@
 
 #include <malloc.h>
 #include <stdarg.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,6 +63,11 @@ char *mem_str(const char *s)
 	return mem_copy(s, strlen(s));
 }
 
+char *mem_str_or_null(const char *s)
+{
+	return s != NULL ? mem_str(s) : NULL;
+}
+
 char *mem_vfmt(const char *fmt, va_list ap)
 {
 	char *s;
@@ -101,3 +107,22 @@ void mem_trim(void)
 {
 }
 #endif
+
+int mem_order_u32(const void *a, const void *b)
+{
+	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+int mem_order_u64(const void *a, const void *b)
+{
+	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+int mem_order_str(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}

@@ -514,7 +514,7 @@ void client_async_aim(struct client_async *c, const struct cluster_addrs *urls, 
 	forget_aim(c);
 	c->urls = copy;
 	c->current = current;
-	c->cacert = cacert != NULL ? mem_str(cacert) : NULL;
+	c->cacert = mem_str_or_null(cacert);
 }
 
 static void on_tick_closed(uv_handle_t *tick)

@@ -575,7 +575,7 @@ int client_find(const struct client_opts *o, struct client_place *p)
 	int code;
 
 	read_options(&f);
-	*p = (struct client_place){ .region = o->region != NULL ? mem_str(o->region) : NULL,
+	*p = (struct client_place){ .region = mem_str_or_null(o->region),
 		                    .cacert = o->cacert != NULL ? mem_str(o->cacert)
 		                                                : service_config_cacert(&f.config) };
 	code = find_server(&f);
@@ -592,9 +592,9 @@ int client_find_beside(const struct client_place *first, const char *endpoint, s
 	struct find f = { .p = p };
 	int code = 0;
 
-	*p = (struct client_place){ .home = first->home != NULL ? mem_str(first->home) : NULL,
+	*p = (struct client_place){ .home = mem_str_or_null(first->home),
 		                    .region = mem_str(first->region),
-		                    .cacert = first->cacert != NULL ? mem_str(first->cacert) : NULL,
+		                    .cacert = mem_str_or_null(first->cacert),
 		                    .provider = provider_share(first->provider) };
 	for (enum service s = 0; code == 0 && s < CLIENT_FIND_SERVICES; s++) {
 		const char *url = s == SERVICE_DYNAMODB && endpoint != NULL ? endpoint : first->at[s].url;

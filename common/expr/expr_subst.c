@@ -15,10 +15,7 @@ void expr_subst_fini(struct expr_subst *s)
 
 static void add(struct expr_alias **list, size_t *n, size_t *cap, struct bytes alias, struct bytes to)
 {
-	if (*n == *cap) {
-		*cap = *cap > 0 ? 2 * *cap : 8;
-		*list = mem_resize(*list, *cap * sizeof **list);
-	}
+	MEM_GROW(*list, *n, *cap, 8);
 	(*list)[(*n)++] = (struct expr_alias){ .alias = alias, .to = to };
 }
 

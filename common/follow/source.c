@@ -464,6 +464,6 @@ bool source_read(struct source *s, const char *arn, struct shard *x)
 	x->sought = false;
 	if (x->rewound)
 		skip_older(&s->page, x);
-	x->iterator = s->page.iterator != NULL ? mem_str(s->page.iterator) : NULL;
+	x->iterator = mem_str_or_null(s->page.iterator);
 	return true;
 }

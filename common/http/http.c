@@ -287,7 +287,7 @@ static struct http_server *server_new(uv_loop_t *loop, const struct http_options
 	struct http_server *s = mem_new(sizeof *s);
 
 	s->loop = loop;
-	s->path = o->path != NULL ? mem_str(o->path) : NULL;
+	s->path = mem_str_or_null(o->path);
 	s->connections_max = o->connections_max > 0 ? o->connections_max : HTTP_CONNECTIONS_DEFAULT;
 	s->budget = o->budget != NULL ? o->budget : &s->own_budget;
 	if (o->budget == NULL)

@@ -103,10 +103,7 @@ static void add_cell(struct reading *x, const uint8_t *from, size_t at)
 {
 	struct input_csv_row *row = x->row;
 
-	if (row->n == row->cap) {
-		row->cap = row->cap > 0 ? 2 * row->cap : 16;
-		row->cells = mem_resize(row->cells, row->cap * sizeof *row->cells);
-	}
+	MEM_GROW(row->cells, row->n, row->cap, 16);
 	row->cells[row->n++] = (struct input_csv_cell){ at, row->text.n - at, (size_t)(from - x->start) };
 }
 

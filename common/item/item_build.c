@@ -66,10 +66,7 @@ static void put_name(struct item_build *b, struct bytes name)
 	buf_bytes(&b->out, name);
 	if (b->bad || b->out.over)
 		return;
-	if (b->refs_n == b->refs_cap) {
-		b->refs_cap = b->refs_cap > 0 ? 2 * b->refs_cap : 64;
-		b->refs = mem_resize(b->refs, b->refs_cap * sizeof *b->refs);
-	}
+	MEM_GROW(b->refs, b->refs_n, b->refs_cap, 64);
 	r = &b->refs[b->refs_n++];
 	*r = (struct item_build_ref){ .at = (uint32_t)at, .name_at = (uint32_t)(at + n), .name_n = (uint32_t)name.n };
 	if (l->sorted && l->count > 0 && bytes_cmp(ref_name(b, r - 1), ref_name(b, r)) >= 0)

@@ -285,10 +285,7 @@ static enum json_token open_level(struct json_read *r, bool object)
 {
 	if (r->depth == r->depth_max)
 		return fail(r, r->p, "nested too deeply");
-	if (r->depth == r->levels_cap) {
-		r->levels_cap = r->levels_cap > 0 ? 2 * r->levels_cap : 16;
-		r->levels = mem_resize(r->levels, r->levels_cap * sizeof *r->levels);
-	}
+	MEM_GROW(r->levels, r->depth, r->levels_cap, 16);
 	r->levels[r->depth++] = (struct json_level){ r->keys_n, object };
 	if (r->depth > r->deepest)
 		r->deepest = r->depth;
@@ -342,10 +339,7 @@ static enum json_token read_key(struct json_read *r)
 		return fail(r, r->p, "invalid JSON: expected a quoted name");
 	if (!read_string(r))
 		return JSON_ERROR;
-	if (r->keys_n == r->keys_cap) {
-		r->keys_cap = r->keys_cap > 0 ? 2 * r->keys_cap : 32;
-		r->keys = mem_resize(r->keys, r->keys_cap * sizeof *r->keys);
-	}
+	MEM_GROW(r->keys, r->keys_n, r->keys_cap, 32);
 	r->keys[r->keys_n++] = r->str;
 	r->expect = EXPECT_COLON;
 	return r->token = JSON_KEY;

@@ -89,7 +89,7 @@ struct net *net_new(uv_loop_t *loop, const struct net_identity *id)
 	n->id = *id;
 	snprintf(n->name, sizeof n->name, "%s", id->name != NULL ? id->name : "");
 	n->id.name = n->name;
-	n->id.tls = id->tls != NULL ? mem_str(id->tls) : NULL;
+	n->id.tls = mem_str_or_null(id->tls);
 	n->trace = trace != NULL && strstr(trace, "net") != NULL;
 	if (getrandom(&n->random, sizeof n->random, GRND_NONBLOCK) != sizeof n->random || n->random == 0)
 		n->random = clock_us() + 1;

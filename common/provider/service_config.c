@@ -21,11 +21,6 @@ static bool is_on(const struct service_config *c, const char *variable, const ch
 	return profile_says(c->named_only ? NULL : variable, c->profile, setting, "true");
 }
 
-static char *copy_of_variable(const char *name)
-{
-	return profile_env(name) != NULL ? mem_str(profile_env(name)) : NULL;
-}
-
 bool service_config_ignores_urls(const struct service_config *c)
 {
 	return is_on(c, SERVICE_CONFIG_IGNORE, "ignore_configured_endpoint_urls");
@@ -45,7 +40,8 @@ char *service_config_from(const struct service_config *c, enum service service, 
 	else if (source == SERVICE_FROM_PROFILE)
 		url = profile_get(c->profile, "endpoint_url");
 	else if (!c->named_only)
-		url = copy_of_variable(source == SERVICE_FROM_VARIABLE ? "AWS_ENDPOINT_URL" : names[service].variable);
+		url = mem_str_or_null(
+			profile_env(source == SERVICE_FROM_VARIABLE ? "AWS_ENDPOINT_URL" : names[service].variable));
 	if (url == NULL || !service_config_ignores_urls(c))
 		return url;
 	free(url);
@@ -84,7 +80,8 @@ char *service_config_url(const struct service_config *c, enum service service, c
 	if (url == NULL)
 		url = service_config_from(c, service, SERVICE_FROM_SERVICES);
 	if (url == NULL && c->named_only && !service_config_ignores_urls(c))
-		url = unless_dynamodb(copy_of_variable(names[service].variable), profile_env("AWS_ENDPOINT_URL"));
+		url = unless_dynamodb(mem_str_or_null(profile_env(names[service].variable)),
+		                      profile_env("AWS_ENDPOINT_URL"));
 	if (url == NULL)
 		url = unless_dynamodb(service_config_from(c, service, SERVICE_FROM_PROFILE), router);
 	return url;

@@ -90,7 +90,7 @@ static bool take(struct settings_state *s, enum setting id)
 	if (text != NULL && v->text != NULL ? strcmp(text, v->text) == 0 : text == v->text)
 		return false;
 	free(v->text);
-	v->text = text != NULL ? mem_str(text) : NULL;
+	v->text = mem_str_or_null(text);
 	return true;
 }
 

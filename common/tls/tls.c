@@ -325,9 +325,9 @@ static struct tls_ctx *new_ctx(const char *cert, const char *key, const char *pa
 	struct tls_ctx *c = mem_new(sizeof *c);
 
 	c->cert = mem_str(cert);
-	c->key = key != NULL ? mem_str(key) : NULL;
-	c->password = password != NULL ? mem_str(password) : NULL;
-	c->authority = authority != NULL ? mem_str(authority) : NULL;
+	c->key = mem_str_or_null(key);
+	c->password = mem_str_or_null(password);
+	c->authority = mem_str_or_null(authority);
 	is_reload_due(c);
 	if (tls_ctx_reload(c) == 0)
 		return c;

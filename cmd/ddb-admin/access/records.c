@@ -177,16 +177,10 @@ bool records_next(const struct records *r, enum access_kind kind, const struct a
 
 const struct records_key *records_keys(const struct records *r, struct bytes user, size_t *n)
 {
-	size_t low = 0, high = r->keys_n;
+	size_t low, high;
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (bytes_cmp(r->keys[middle].user, user) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
+	ARRAY_BISECT(low, r->keys_n, bytes_cmp(r->keys[low].user, user) < 0);
+	high = low;
 	while (high < r->keys_n && (user.n == 0 || bytes_eq(r->keys[high].user, user)))
 		high++;
 	*n = high - low;

@@ -60,11 +60,6 @@ static bool check_table(const char *table)
 	return false;
 }
 
-static int compare_names(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Sorted, so that the order of the options does not change the policy. */
 static bool add_tables(struct tables *t, const struct opt_list *option)
 {
@@ -73,7 +68,7 @@ static bool add_tables(struct tables *t, const struct opt_list *option)
 			return false;
 		t->v[t->n++] = option->v[i];
 	}
-	qsort(t->v, t->n, sizeof *t->v, compare_names);
+	qsort(t->v, t->n, sizeof *t->v, mem_order_str);
 	return true;
 }
 

@@ -175,7 +175,7 @@ static int plan_archive(struct config_edit *e, void *arg)
 	int code = config_travel_load(e, &now);
 
 	free(c->old);
-	c->old = now.archive.url != NULL ? mem_str(now.archive.url) : NULL;
+	c->old = mem_str_or_null(now.archive.url);
 	if (code == 0 && !c->force && moves(c))
 		code = check_tables(e, c->value == NULL && here_lacks_some(e->home, e->cluster));
 	if (code == 0)

@@ -203,7 +203,7 @@ static char *address_of(const struct job *j, const char *name)
 
 	if (strcmp(name, "router") == 0 || sscanf(name, "router-%u", &number) == 1)
 		return routers_addr(j->home, &j->cluster, number);
-	return addr != NULL ? mem_str(addr) : NULL;
+	return mem_str_or_null(addr);
 }
 
 /* The pid of the process if it runs from the wanted directory, else 0. */
@@ -262,7 +262,7 @@ static bool watch_process(struct job *j, const char *name, pid_t pid)
 static int save_progress(struct job *j, const char *watching)
 {
 	free(j->note.watching);
-	j->note.watching = watching != NULL ? mem_str(watching) : NULL;
+	j->note.watching = mem_str_or_null(watching);
 	return deploy_note_write(j->home, &j->note) == 0 ? 0 : DDB_EXIT_IO;
 }
 

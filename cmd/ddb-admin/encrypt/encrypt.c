@@ -94,7 +94,7 @@ static int find_running(struct job *j)
 			continue;
 		if (!is_stopped_here(r))
 			MEM_PUSH(j->running.v, j->running.n,
-			         (struct home_region){ r->name != NULL ? mem_str(r->name) : NULL, mem_str(r->home) });
+			         (struct home_region){ mem_str_or_null(r->name), mem_str(r->home) });
 		else if (j->stopped == NULL && r->name != NULL)
 			j->stopped = mem_str(r->name);
 	}

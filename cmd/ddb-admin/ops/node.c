@@ -295,7 +295,7 @@ static int poll_drain(struct job *j, struct drain *d)
 	d->left = n != NULL ? n->to_move : 0;
 	if (why == NULL || d->why == NULL || strcmp(why, d->why) != 0) {
 		free(d->why);
-		d->why = why != NULL ? mem_str(why) : NULL;
+		d->why = mem_str_or_null(why);
 		d->why_at = clock_ms();
 	}
 	cluster_state_fini(&s);

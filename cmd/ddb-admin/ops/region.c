@@ -222,8 +222,8 @@ static bool enter_peer(const struct region_job *j, struct cluster *c)
 		log_err("%s: %s", j->peer, why);
 		return false;
 	}
-	peer->profile = j->profile != NULL ? mem_str(j->profile) : NULL;
-	peer->cacert = j->cacert != NULL ? mem_str(j->cacert) : NULL;
+	peer->profile = mem_str_or_null(j->profile);
+	peer->cacert = mem_str_or_null(j->cacert);
 	peer->delay_ms = j->delay_ms;
 	peer->cut = cut;
 	return true;

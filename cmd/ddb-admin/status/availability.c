@@ -28,10 +28,7 @@ static void add_interval(void *arg, const struct availability *a)
 	while (x < s->v + s->n && (strcmp(x->zone, a->zone) != 0 || strcmp(x->op, a->op) != 0))
 		x++;
 	if (x == s->v + s->n) {
-		if (s->n == s->cap) {
-			s->cap = s->cap > 0 ? 2 * s->cap : 16;
-			s->v = mem_resize(s->v, s->cap * sizeof *s->v);
-		}
+		MEM_GROW(s->v, s->n, s->cap, 16);
 		x = &s->v[s->n++];
 		*x = *a;
 		return;

@@ -68,10 +68,7 @@ static struct top_table *table_of(struct scrape *k, struct bytes name)
 	for (size_t i = t->tables; i-- > 0;)
 		if (bytes_is(name, t->table[i].name))
 			return &t->table[i];
-	if (t->tables == k->tables_cap) {
-		k->tables_cap = k->tables_cap > 0 ? 2 * k->tables_cap : 16;
-		t->table = mem_resize(t->table, k->tables_cap * sizeof *t->table);
-	}
+	MEM_GROW(t->table, t->tables, k->tables_cap, 16);
 	t->table[t->tables] = (struct top_table){ .name = mem_copy(name.p, name.n) };
 	return &t->table[t->tables++];
 }

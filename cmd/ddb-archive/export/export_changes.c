@@ -152,10 +152,7 @@ static size_t read_versions(struct bytes all, struct version **out)
 	size_t n = 0, cap = 0;
 
 	for (*out = NULL; !c.bad && !cur_done(&c); n++) {
-		if (n == cap) {
-			cap = cap > 0 ? 2 * cap : 256;
-			*out = mem_resize(*out, cap * sizeof **out);
-		}
+		MEM_GROW(*out, n, cap, 256);
 		(*out)[n].later = cur_u8(&c) != 0;
 		(*out)[n].time = cur_u64(&c);
 		(*out)[n].key = cur_lenbytes(&c);

@@ -23,10 +23,7 @@ struct names { /* numbers at the end of names, ascending */
 
 static void add_number(struct names *l, uint64_t v)
 {
-	if (l->n == l->cap) {
-		l->cap = l->cap > 0 ? 2 * l->cap : 64;
-		l->v = mem_resize(l->v, l->cap * sizeof *l->v);
-	}
+	MEM_GROW(l->v, l->n, l->cap, 64);
 	l->v[l->n++] = v;
 }
 

@@ -32,7 +32,7 @@ void records_add(struct records *l, const struct record *r)
 {
 	MEM_PUSH(l->v, l->n, *r);
 	l->v[l->n - 1].item = bytes_copy(r->item.n > 0 ? r->item : ITEM_EMPTY);
-	l->v[l->n - 1].why = r->why != NULL ? mem_str(r->why) : NULL;
+	l->v[l->n - 1].why = mem_str_or_null(r->why);
 }
 
 static int compare_records(const void *pa, const void *pb)
@@ -58,17 +58,10 @@ void records_add_all(struct records *l, const struct records *more)
 
 size_t records_from(const struct records *l, const char *id)
 {
-	size_t low = 0, high = l->n;
+	size_t i;
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (strcmp(l->v[middle].id, id) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	ARRAY_BISECT(i, l->n, strcmp(l->v[i].id, id) < 0);
+	return i;
 }
 
 const struct record *records_find(const struct records *l, const char *folder, const char *id)

@@ -60,10 +60,7 @@ static void add_to_cache(struct replay_cache *k, struct replay_segment s)
 {
 	if (k == NULL || k->bytes + s.raw.n > REPLAY_CACHE_BYTES || (k->n > 0 && by_slots(&s, &k->v[k->n - 1]) <= 0))
 		return;
-	if (k->n == k->cap) {
-		k->cap = k->cap > 0 ? 2 * k->cap : 64;
-		k->v = mem_resize(k->v, k->cap * sizeof *k->v);
-	}
+	MEM_GROW(k->v, k->n, k->cap, 64);
 	s.raw = bytes_copy(s.raw);
 	k->v[k->n++] = s;
 	k->bytes += s.raw.n + sizeof s;

@@ -47,11 +47,6 @@ static int save_retention(const struct prune_plan *p)
 	return code;
 }
 
-static int by_name(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 struct left {
 	char **name; /* sorted */
 	size_t names, there;
@@ -62,7 +57,7 @@ static bool count_left(void *arg, const char *name, uint64_t bytes)
 	struct left *l = arg;
 
 	(void)bytes;
-	l->there += bsearch(&name, l->name, l->names, sizeof *l->name, by_name) != NULL;
+	l->there += bsearch(&name, l->name, l->names, sizeof *l->name, mem_order_str) != NULL;
 	return true;
 }
 
@@ -74,7 +69,7 @@ static int check_deleted(const struct prune_plan *p, size_t deleted)
 	enum repo_result r;
 	int code;
 
-	qsort(p->name, deleted, sizeof *p->name, by_name);
+	qsort(p->name, deleted, sizeof *p->name, mem_order_str);
 	r = repo_list(p->a->repo, prefix, NULL, count_left, &left);
 	code = r == REPO_OK ? 0 : archive_failed(p->a, prefix, r);
 	if (code == 0 && left.there > 0) {

@@ -72,7 +72,7 @@ static struct repo_shared *shared_new(const struct repo_options *o)
 	struct repo_shared *s = mem_new(sizeof *s);
 
 	*s = (struct repo_shared){
-		.fence = o->fence != NULL ? mem_str(o->fence) : NULL,
+		.fence = mem_str_or_null(o->fence),
 		.folder = mem_str(o->folder != NULL ? o->folder : ""),
 		.is_fork = o->is_fork,
 		.unfenced = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->fence != NULL ? 0 : FOR_GOOD_MS },
@@ -97,7 +97,7 @@ struct repo *repo_open(const struct repo_options *o, struct buf *why)
 			r->any_name = o->any_name;
 			r->shared = shared_new(o);
 			r->write_lock = o->write_lock != NULL ? write_lock_new(o->write_lock) : NULL;
-			r->keys = (struct repo_keys){ .path = o->key_file != NULL ? mem_str(o->key_file) : NULL,
+			r->keys = (struct repo_keys){ .path = mem_str_or_null(o->key_file),
 				                      .plain_unless = o->plain_unless != NULL ? mem_str(o->plain_unless)
 				                                                              : NULL,
 				                      .optional = o->key_optional };

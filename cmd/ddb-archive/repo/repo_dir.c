@@ -477,10 +477,7 @@ static enum repo_result list_folder(struct list *l, const char *folder)
 		return is_missing(errno) ? REPO_OK : fail(l->d, folder, "list");
 	}
 	while (more >= 0 && (errno = 0, de = readdir(all)) != NULL) {
-		if (n == cap) {
-			cap = cap > 0 ? 2 * cap : 64;
-			entries = mem_resize(entries, cap * sizeof *entries);
-		}
+		MEM_GROW(entries, n, cap, 64);
 		more = entry_read(l, fd, folder, de->d_name, &entries[n]);
 		n += more > 0;
 	}

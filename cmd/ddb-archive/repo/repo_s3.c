@@ -224,10 +224,7 @@ static void add_object(struct page *p)
 	if (key == NULL) {
 		p->bad = true;
 	} else if (url_decode(key) && strncmp(key, p->s->prefix, n) == 0 && repo_accepts_name(&p->s->repo, key + n)) {
-		if (p->n == p->cap) {
-			p->cap = p->cap > 0 ? 2 * p->cap : 1024;
-			p->objects = mem_resize(p->objects, p->cap * sizeof *p->objects);
-		}
+		MEM_GROW(p->objects, p->n, p->cap, 1024);
 		p->objects[p->n++] = (struct object){ mem_str(key + n), p->bytes, p->tag };
 		p->disorder |= p->n > 1 && strcmp(p->objects[p->n - 2].name, p->objects[p->n - 1].name) >= 0;
 	}

@@ -56,11 +56,6 @@ struct s3_http {
 
 /* --- the bucket */
 
-static char *copy_or_null(const char *s)
-{
-	return s != NULL ? mem_str(s) : NULL;
-}
-
 /* Is s safe as the value of a header?  It comes from a client of the API. */
 static bool is_header_value(const char *s)
 {
@@ -89,9 +84,9 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 	h->shared->cacert = o->cacert != NULL
 	                            ? mem_str(o->cacert)
 	                            : service_config_cacert(&(struct service_config){ .profile = o->profile });
-	h->shared->owner = copy_or_null(o->owner);
-	h->shared->encryption = copy_or_null(o->encryption);
-	h->shared->kms_key = copy_or_null(o->kms_key);
+	h->shared->owner = mem_str_or_null(o->owner);
+	h->shared->encryption = mem_str_or_null(o->encryption);
+	h->shared->kms_key = mem_str_or_null(o->kms_key);
 	h->sigv4 = sigv4_new();
 	h->shared->provider = provider_new(&(struct provider_opts){
 		.profile = o->profile,

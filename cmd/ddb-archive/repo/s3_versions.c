@@ -32,10 +32,7 @@ static void add_version(struct reading *r, bool marker)
 		r->bad = true;
 		return;
 	}
-	if (p->n == r->cap) {
-		r->cap = r->cap > 0 ? 2 * r->cap : 16;
-		p->v = mem_resize(p->v, r->cap * sizeof *p->v);
-	}
+	MEM_GROW(p->v, p->n, r->cap, 16);
 	r->next.marker = marker;
 	p->v[p->n++] = r->next;
 	r->next = (struct s3_version){ .key = NULL };

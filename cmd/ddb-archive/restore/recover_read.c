@@ -116,13 +116,6 @@ static int add_table(void *arg, struct inventory *i)
 	return 0;
 }
 
-static int by_time(const void *pa, const void *pb)
-{
-	const uint64_t *a = pa, *b = pb;
-
-	return *a < *b ? -1 : *a > *b;
-}
-
 /* Include backups that are marked as lost, because this repository may be an intact copy. */
 static bool add_backup(void *arg, const char *id)
 {
@@ -145,7 +138,7 @@ static bool add_backup(void *arg, const char *id)
 		return true;
 	}
 	MEM_PUSH(s->backup, s->backups, attr_number(is, "Time"));
-	qsort(s->backup, s->backups, sizeof *s->backup, by_time);
+	qsort(s->backup, s->backups, sizeof *s->backup, mem_order_u64);
 	/* A replica may have been kept as the last copy after its final backup. */
 	if (!s->plain || !rejoin_was_removed(object_bytes(is, "Definition")))
 		s->dropped |= bytes_is(object_bytes(is, "Type"), "SYSTEM");
@@ -386,7 +379,7 @@ static int warn_of_unlinked(struct reading *r)
 
 static int by_id(const void *a, const void *b)
 {
-	return by_time(&((const struct recover_plan *)a)->id, &((const struct recover_plan *)b)->id);
+	return mem_order_u64(&((const struct recover_plan *)a)->id, &((const struct recover_plan *)b)->id);
 }
 
 int recover_read(const struct archive *lost, const struct recover_read_options *o, struct recover_plan **out, size_t *n,

@@ -132,8 +132,8 @@ void events_add(struct autoadmin *a, const struct event *e)
 		*w = (struct waiting){ .us = a->env.wall_us(a->env.ctx),
 			               .kind = e->kind,
 			               .lost = e->lost,
-			               .node = e->node != NULL ? mem_str(e->node) : NULL,
-			               .by = e->by != NULL ? mem_str(e->by) : NULL,
+			               .node = mem_str_or_null(e->node),
+			               .by = mem_str_or_null(e->by),
 			               .of = e->of,
 			               .before = mem_str(e->before),
 			               .behind = mem_str(e->behind != NULL ? e->behind : "") };

@@ -81,17 +81,10 @@ static bool makes_obsolete(const struct shared_setting *x, const struct shared_s
 /* The position of the first setting that is not before name. */
 static size_t position_of(const struct shared *s, const struct shared_name *name)
 {
-	size_t low = 0, high = s->n;
+	size_t i;
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (compare_names(&s->v[middle].name, name) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	ARRAY_BISECT(i, s->n, compare_names(&s->v[i].name, name) < 0);
+	return i;
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */

@@ -319,13 +319,6 @@ static uint64_t order_of(const struct plan *p, uint16_t node)
 	return (uint64_t)(UINT32_MAX - pressure_of(p, node)) << 16 | node;
 }
 
-static int by_order(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 /*
  * One hot node begins a round, and in a round every warm node sheds heat.  If each node only looked after itself, some
  * would always be just short of hot, and noise alone would move their partitions.
@@ -345,7 +338,7 @@ void planner_heat_shed(struct plan *p)
 		if (n->memory.warm_since != 0)
 			order[nwarm++] = order_of(p, i);
 	}
-	qsort(order, nwarm, sizeof *order, by_order);
+	qsort(order, nwarm, sizeof *order, mem_order_u64);
 	for (size_t i = 0; i < nwarm; i++) {
 		const struct planner_node *n = &p->c->node[(uint16_t)order[i]];
 		bool hot = planner_is_certain(p, n->memory.excess) && has_lasted(p, n->memory.hot_since, patience);

@@ -72,10 +72,7 @@ static void stamp_segment(struct wal *w, struct wal_segment *s, uint64_t key)
 
 static void start_segment(struct wal *w, uint64_t seq, uint64_t bytes, uint64_t first, uint64_t key)
 {
-	if (w->n == w->room) {
-		w->room = w->room == 0 ? 16 : 2 * w->room;
-		w->segments = mem_resize(w->segments, w->room * sizeof *w->segments);
-	}
+	MEM_GROW(w->segments, w->n, w->room, 16);
 	w->segments[w->n++] =
 		(struct wal_segment){ .seq = seq, .first = first, .salt = w->options.random(w->options.random_arg) };
 	if (key != KEYRING_NONE)

@@ -375,10 +375,7 @@ static bool install_rows(struct node *n, struct group *g, struct bytes list)
 			ok = false;
 			break;
 		}
-		if (at == cap) {
-			cap = cap > 0 ? 2 * cap : 64;
-			b->rows = mem_resize(b->rows, cap * sizeof *b->rows);
-		}
+		MEM_GROW(b->rows, at, cap, 64);
 		b->rows[at++] = (struct store_row){ .key = r.key, .row = r.value };
 		note_row(g, &r);
 	}

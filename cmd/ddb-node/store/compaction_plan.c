@@ -89,10 +89,7 @@ struct list {
 
 static void push(struct list *l, uint32_t i)
 {
-	if (l->n == l->cap) {
-		l->cap = MAX(2 * l->cap, 32);
-		l->v = mem_resize(l->v, l->cap * sizeof *l->v);
-	}
+	MEM_GROW(l->v, l->n, l->cap, 32);
 	l->v[l->n++] = i;
 }
 

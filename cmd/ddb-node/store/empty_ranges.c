@@ -14,18 +14,12 @@ void empty_ranges_init(struct empty_ranges *e)
 /* The index of the first range that ends behind key, or lies in a later space. */
 static size_t search_ranges(const struct empty_ranges *e, uint32_t space, struct bytes key)
 {
-	size_t low = 0, high = e->n;
+	size_t i;
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-		const struct empty_range *r = e->sorted[middle];
-
-		if (r->space != space ? r->space < space : bytes_cmp(buf_view(&r->high), key) <= 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	ARRAY_BISECT(i, e->n,
+	             e->sorted[i]->space != space ? e->sorted[i]->space < space
+	                                          : bytes_cmp(buf_view(&e->sorted[i]->high), key) <= 0);
+	return i;
 }
 
 static bool begins_by(const struct empty_ranges *e, size_t at, uint32_t space, struct bytes key)

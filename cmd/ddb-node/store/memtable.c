@@ -6,7 +6,6 @@
 #include <uthash.h>
 
 #include "base/mem.h"
-#include "store/compare.h"
 #include "store/linear_hash.h"
 
 /*
@@ -313,6 +312,6 @@ size_t memtable_spaces(const struct memtable *r, uint32_t **out)
 	for (const struct space *s = r->spaces; s != NULL; s = s->hh.next)
 		(*out)[n++] = s->number;
 	if (n > 0)
-		qsort(*out, n, sizeof **out, compare_u32);
+		qsort(*out, n, sizeof **out, mem_order_u32);
 	return n;
 }

@@ -5,7 +5,6 @@
 #include <sys/param.h>
 
 #include "base/mem.h"
-#include "store/compare.h"
 
 /* --- the nodes, by lowest key ------------------------------------------------------------------------------------- */
 
@@ -17,17 +16,10 @@ static int by_low(const void *a, const void *b)
 /* The first node whose lowest key is not below key. */
 static uint32_t first_from(const struct overlap_tree *t, struct bytes key)
 {
-	uint32_t low = 0, high = t->n;
+	size_t i;
 
-	while (low < high) {
-		uint32_t mid = low + (high - low) / 2;
-
-		if (bytes_cmp(t->node[mid].run->low, key) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	ARRAY_BISECT(i, t->n, bytes_cmp(t->node[i].run->low, key) < 0);
+	return (uint32_t)i;
 }
 
 /* The nodes of the runs that go, ascending, and then OVERLAP_NONE. */
@@ -42,7 +34,7 @@ static uint32_t *find_gone(const struct overlap_tree *of, const struct overlap_c
 		assert(gone[i] < of->n);
 	}
 	gone[c->gone_n] = OVERLAP_NONE;
-	qsort(gone, c->gone_n, sizeof *gone, compare_u32);
+	qsort(gone, c->gone_n, sizeof *gone, mem_order_u32);
 	return gone;
 }
 

@@ -47,10 +47,7 @@ static enum djson_result read_value(struct reading *x)
 		note_invalid(x, TOO_MANY);
 		return DJSON_OK;
 	}
-	if (l->values_n == l->values_cap) {
-		l->values_cap = l->values_cap > 0 ? 2 * l->values_cap : 8;
-		l->value = mem_resize(l->value, l->values_cap * sizeof *l->value);
-	}
+	MEM_GROW(l->value, l->values_n, l->values_cap, 8);
 	l->value[l->values_n].at = l->bytes.n;
 	l->value[l->values_n++].n = v.n;
 	buf_bytes(&l->bytes, v);
@@ -177,10 +174,7 @@ static void add_entry(struct reading *x)
 		note_invalid(x, ITEM_NAME_EMPTY);
 	else if (x->entry.name.n > ITEM_NAME_MAX)
 		note_invalid(x, ITEM_NAME_TOO_LARGE);
-	if (list->n == list->cap) {
-		list->cap = list->cap > 0 ? 2 * list->cap : 4;
-		list->entry = mem_resize(list->entry, list->cap * sizeof *list->entry);
-	}
+	MEM_GROW(list->entry, list->n, list->cap, 4);
 	list->entry[list->n++] = x->entry;
 }
 

@@ -37,10 +37,7 @@ static void end_value(struct gate_value_list *l, size_t from)
 		l->undetermined = true;
 		return;
 	}
-	if (l->n == l->cap) {
-		l->cap = l->cap > 0 ? 2 * l->cap : 8;
-		l->v = mem_resize(l->v, l->cap * sizeof *l->v);
-	}
+	MEM_GROW(l->v, l->n, l->cap, 8);
 	l->v[l->n++] = (struct bytes){ NULL, l->text.n - from };
 }
 

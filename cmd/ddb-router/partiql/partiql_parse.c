@@ -41,10 +41,7 @@ struct bytes partiql_own(struct partiql *s, struct bytes v)
 {
 	struct bytes copy = bytes_copy(v);
 
-	if (s->owned_n == s->owned_cap) {
-		s->owned_cap = s->owned_cap > 0 ? 2 * s->owned_cap : 8;
-		s->owned = mem_resize(s->owned, s->owned_cap * sizeof *s->owned);
-	}
+	MEM_GROW(s->owned, s->owned_n, s->owned_cap, 8);
 	s->owned[s->owned_n++] = copy.p;
 	return copy;
 }

@@ -6,7 +6,6 @@
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
 #include "store/compaction_plan.h"
-#include "store/compare.h"
 
 #define CHANGE_LOG_SLACK_UNITS 16 /* runs of change logs may exceed their limit by a quarter and by so many units */
 /* The compaction of a range begins only while the debt is small.  Each second and each new byte pay a part of it. */
@@ -38,7 +37,7 @@ void lsm_list_live(const struct lsm *s, struct lsm_job *job)
 			job->live[job->nlive++] = k->install_space;
 	}
 	if (job->nlive > 0)
-		qsort(job->live, job->nlive, sizeof *job->live, compare_u32);
+		qsort(job->live, job->nlive, sizeof *job->live, mem_order_u32);
 	if (job->nshares > 0)
 		qsort(job->share, job->nshares, sizeof *job->share, by_space_and_key);
 	job->next_space = s->next_space;

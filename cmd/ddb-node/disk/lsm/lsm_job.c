@@ -53,18 +53,12 @@ void lsm_job_add_layers(struct lsm_job *job, struct lsm_layers in, struct bytes 
 /* The index of the first share that begins after key. */
 static size_t share_after(const struct lsm_job *job, uint32_t space, struct bytes key)
 {
-	size_t low = 0, high = job->nshares;
+	size_t i;
 
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-		const struct share *s = job->share[mid];
-
-		if (s->space < space || (s->space == space && bytes_cmp(s->low, key) <= 0))
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	ARRAY_BISECT(i, job->nshares,
+	             job->share[i]->space != space ? job->share[i]->space < space
+	                                           : bytes_cmp(job->share[i]->low, key) <= 0);
+	return i;
 }
 
 static bool is_share_of(const struct lsm_job *job, size_t i, uint32_t space)

@@ -6,6 +6,7 @@
 #ifndef NODE_DISK_LSM_LSM_JOB_H
 #define NODE_DISK_LSM_LSM_JOB_H
 
+#include "base/mem.h"
 #include "disk/lsm/lsm_view.h"
 #include "store/compaction_cuts.h"
 
@@ -84,18 +85,11 @@ void lsm_job_add_layers(struct lsm_job *job, struct lsm_layers in, struct bytes 
 /* The first space from `space` on that is in use. */
 static inline uint32_t lsm_job_live_from(const struct lsm_job *job, uint32_t space)
 {
-	size_t low = 0, high = job->nlive;
+	size_t i;
 
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (job->live[mid] < space)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	if (low < job->nlive)
-		return job->live[low];
+	ARRAY_BISECT(i, job->nlive, job->live[i] < space);
+	if (i < job->nlive)
+		return job->live[i];
 	return space > job->next_space ? space : job->next_space;
 }
 

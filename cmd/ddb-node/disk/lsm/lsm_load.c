@@ -13,7 +13,6 @@
 #include "disk/run/blob.h"
 #include "disk/sqlite/old_store.h"
 #include "store/change_log_id.h"
-#include "store/compare.h"
 
 struct load {
 	struct lsm *s;
@@ -49,10 +48,7 @@ static void found_run(void *arg, struct manifest_run *run)
 {
 	struct load *l = arg;
 
-	if (l->n == l->cap) {
-		l->cap = l->cap > 0 ? 2 * l->cap : 64;
-		l->run = mem_resize(l->run, l->cap * sizeof *l->run);
-	}
+	MEM_GROW(l->run, l->n, l->cap, 64);
 	l->run[l->n++] = lsm_run_new(l->s->dir, run);
 }
 
@@ -106,10 +102,7 @@ static void add_old_file(struct old_files *all, const char *name)
 	if (end != name + GROUP_CHARS + 9 || (!f.damaged && strcmp(end, ".db") != 0))
 		return;
 	strcpy(f.name, name);
-	if (all->n == all->cap) {
-		all->cap = all->cap > 0 ? 2 * all->cap : 64;
-		all->file = mem_resize(all->file, all->cap * sizeof *all->file);
-	}
+	MEM_GROW(all->file, all->n, all->cap, 64);
 	all->file[all->n++] = f;
 }
 
@@ -360,7 +353,7 @@ static struct spaces spaces_of(const struct lsm *s, bool change_log)
 		if (k->share != NULL)
 			all.v[all.n++] = k->share->system_space;
 	}
-	qsort(all.v, all.n, sizeof *all.v, compare_u32);
+	qsort(all.v, all.n, sizeof *all.v, mem_order_u32);
 	return all;
 }
 

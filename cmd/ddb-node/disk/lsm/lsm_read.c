@@ -352,10 +352,7 @@ static void add_candidate(void *arg, struct bytes key)
 
 	if (run_space(key) != c->space)
 		return;
-	if (c->n == c->cap) {
-		c->cap = c->cap > 0 ? 2 * c->cap : 16;
-		c->key = mem_resize(c->key, c->cap * sizeof *c->key);
-	}
+	MEM_GROW(c->key, c->n, c->cap, 16);
 	c->key[c->n++] = bytes_copy(run_short_key(key));
 }
 

@@ -219,17 +219,11 @@ struct lsm_layers lsm_view_layers(const struct lsm_view *v, bool change_log)
 static size_t first_reaching(const struct lsm_layer *l, struct bytes key)
 {
 	uint64_t head = bytes_head(key);
-	size_t low = 0, high = l->n;
+	size_t i;
 
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (l->head[mid].high != head ? l->head[mid].high < head : bytes_cmp(l->run[mid]->info.high, key) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	ARRAY_BISECT(i, l->n,
+	             l->head[i].high != head ? l->head[i].high < head : bytes_cmp(l->run[i]->info.high, key) < 0);
+	return i;
 }
 
 static bool begins_by(const struct lsm_layer *l, size_t i, struct bytes key)

@@ -14,17 +14,10 @@ void blob_uses_fini(struct blob_uses *u)
 /* The index of the first file that is not below `file`. */
 static size_t search(const struct blob_uses *u, uint64_t file)
 {
-	size_t low = 0, high = u->n;
+	size_t i;
 
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (u->v[mid].file < file)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	ARRAY_BISECT(i, u->n, u->v[i].file < file);
+	return i;
 }
 
 void blob_uses_add(struct blob_uses *u, uint64_t file, uint64_t bytes)

@@ -390,10 +390,7 @@ static void reverse_block(struct sql_run_walk *w)
 	struct bytes key, row;
 
 	while (block_next(&w->rows, &key, &row) && (w->from.n == 0 || bytes_cmp(key, buf_view(&w->from)) <= 0)) {
-		if (w->nback == w->cap) {
-			w->cap = w->cap > 0 ? 2 * w->cap : 64;
-			w->back = mem_resize(w->back, w->cap * sizeof *w->back);
-		}
+		MEM_GROW(w->back, w->nback, w->cap, 64);
 		w->back[w->nback].key = key;
 		w->back[w->nback++].row = row;
 	}

@@ -157,10 +157,7 @@ static void begin_block(struct sql_run_writer *w, struct bytes key)
 
 void sql_run_add_collection(struct sql_run_writer *w, uint64_t hash)
 {
-	if (w->ncollections == w->cap_collections) {
-		w->cap_collections = w->cap_collections > 0 ? 2 * w->cap_collections : 256;
-		w->collections = mem_resize(w->collections, w->cap_collections * sizeof *w->collections);
-	}
+	MEM_GROW(w->collections, w->ncollections, w->cap_collections, 256);
 	w->collections[w->ncollections++] = hash;
 }
 

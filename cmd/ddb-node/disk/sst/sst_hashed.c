@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "base/mem.h"
+
 #define HASHES_PER_LINE 32u
 #define WORDS 8u /* of 64 bits in a line; a hash sets one bit in each */
 #define ENTRIES_PER_PAGE 480u
@@ -63,17 +65,10 @@ uint64_t sst_hashed_entry(uint64_t hash, uint32_t value)
 	return hash << VALUE_BITS | (value < SST_HASHED_VALUE_MAX ? value : SST_HASHED_VALUE_MAX);
 }
 
-static int by_number(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 void sst_hashed_page_put(uint64_t *entries, size_t n, struct buf *out)
 {
 	if (n > 0)
-		qsort(entries, n, sizeof *entries, by_number);
+		qsort(entries, n, sizeof *entries, mem_order_u64);
 	for (size_t i = 0; i < n; i++)
 		buf_u64(out, entries[i]);
 }

@@ -98,13 +98,6 @@ static bool parse_name(const char *name, const char *suffix, uint64_t *out)
 	       bytes_u64(digits, UINT64_MAX, out) && *out > 0;
 }
 
-static int by_number(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 /* Numbers of the files with this suffix, ascending. */
 static int list_files(struct wal_disk *d, const char *suffix, uint64_t *out, int max)
 {
@@ -134,7 +127,7 @@ static int list_files(struct wal_disk *d, const char *suffix, uint64_t *out, int
 		n = wal_disk_fail(d, "", "readdir");
 	closedir(dir);
 	if (n > 0)
-		qsort(out, (size_t)n, sizeof *out, by_number);
+		qsort(out, (size_t)n, sizeof *out, mem_order_u64);
 	return n;
 }
 

@@ -66,10 +66,7 @@ void change_log_rows_add(struct change_log_rows *r, const struct change_log_chan
 	struct item_head head = { .time_us = m->time };
 	struct change_log_record *at;
 
-	if (r->n == r->cap) {
-		r->cap = r->cap > 0 ? 2 * r->cap : 64;
-		r->v = mem_resize(r->v, r->cap * sizeof *r->v);
-	}
+	MEM_GROW(r->v, r->n, r->cap, 64);
 	at = &r->v[r->n++];
 	*at = (struct change_log_record){ .at = r->memory.n, .key_n = key.n };
 	if (r->memory.n == 0)

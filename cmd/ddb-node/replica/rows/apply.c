@@ -48,10 +48,7 @@ static void add_row(struct batch *t, uint64_t slot, const struct entry *e, const
 {
 	struct row_ref *p;
 
-	if (t->n == t->cap) {
-		t->cap = t->cap > 0 ? 2 * t->cap : 64;
-		t->refs = mem_resize(t->refs, t->cap * sizeof *t->refs);
-	}
+	MEM_GROW(t->refs, t->n, t->cap, 64);
 	p = &t->refs[t->n++];
 	*p = (struct row_ref){ .key = t->b->memory.n, .key_n = row->key.n, .slot = slot, .was = was };
 	buf_bytes(&t->b->memory, row->key);

@@ -29,17 +29,10 @@ bool vector_best_wants(const struct vector_best *b, double rank, struct bytes ke
 
 static size_t place_of(const struct vector_best *b, double rank, struct bytes key)
 {
-	size_t low = 0, high = b->n;
+	size_t i;
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (is_before(rank, key, &b->v[middle]))
-			high = middle;
-		else
-			low = middle + 1;
-	}
-	return low;
+	ARRAY_BISECT(i, b->n, !is_before(rank, key, &b->v[i]));
+	return i;
 }
 
 struct vector_hit *vector_best_add(struct vector_best *b, double rank, struct bytes key)

@@ -59,17 +59,10 @@ static uint64_t cost_of(size_t size, struct bytes low, struct bytes high)
 /* How many pages begin at or before key. */
 static size_t count_upto(const struct vector_cache *c, struct bytes key)
 {
-	size_t low = 0, high = c->n;
+	size_t i;
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (bytes_cmp(c->pages[middle]->low, key) <= 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	ARRAY_BISECT(i, c->n, bytes_cmp(c->pages[i]->low, key) <= 0);
+	return i;
 }
 
 /* The page that has key, or NULL.  c may be NULL. */

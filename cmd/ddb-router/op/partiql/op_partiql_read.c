@@ -41,10 +41,7 @@ static struct op_partiql *state_of(struct api_req *q)
 
 static struct op_partiql_given *add_statement(struct op_partiql *all)
 {
-	if (all->n == all->cap) {
-		all->cap = all->cap > 0 ? 2 * all->cap : 1;
-		all->given = mem_resize(all->given, all->cap * sizeof *all->given);
-	}
+	MEM_GROW(all->given, all->n, all->cap, 1);
 	all->given[all->n] = (struct op_partiql_given){ .text_given = false };
 	return &all->given[all->n++];
 }
@@ -52,10 +49,7 @@ static struct op_partiql_given *add_statement(struct op_partiql *all)
 static void add_value(struct op_partiql_given *g, struct bytes raw)
 {
 	if (g->values_n < PARTIQL_TEXT_MAX) {
-		if (g->values_n == g->values_cap) {
-			g->values_cap = g->values_cap > 0 ? 2 * g->values_cap : 4;
-			g->value = mem_resize(g->value, g->values_cap * sizeof *g->value);
-		}
+		MEM_GROW(g->value, g->values_n, g->values_cap, 4);
 		/* The buffer may move while it grows, so this is an offset until all values are there. */
 		g->value[g->values_n] = (struct bytes){ (const uint8_t *)(uintptr_t)g->bytes.n, raw.n };
 		buf_bytes(&g->bytes, raw);

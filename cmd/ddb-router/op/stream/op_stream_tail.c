@@ -107,17 +107,10 @@ struct op_stream_tail *op_stream_tail(struct op_stream_tails *all, uint64_t afte
 /* The index of the first record after `at`. */
 static size_t first_after(const struct op_stream_tail *t, struct op_stream_at at)
 {
-	size_t low = 0, high = t->n;
+	size_t i;
 
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (op_stream_is_before(at, t->v[mid].at))
-			high = mid;
-		else
-			low = mid + 1;
-	}
-	return low;
+	ARRAY_BISECT(i, t->n, !op_stream_is_before(at, t->v[i].at));
+	return i;
 }
 
 static size_t begin_in_tail(const struct op_stream_tail *t, size_t i)
@@ -187,10 +180,7 @@ void op_stream_tail_add(struct op_stream_tail *t, struct op_stream_at at, struct
 	}
 	while (t->text.n + text.n >= bytes_per_tail(t->all))
 		drop_oldest(t, (t->n + 1) / 2);
-	if (t->n == t->cap) {
-		t->cap = t->cap > 0 ? 2 * t->cap : 64;
-		t->v = mem_resize(t->v, t->cap * sizeof *t->v);
-	}
+	MEM_GROW(t->v, t->n, t->cap, 64);
 	buf_bytes(&t->text, text);
 	buf_u8(&t->text, ',');
 	t->v[t->n++] = (struct record){ at, t->text.n, bytes };

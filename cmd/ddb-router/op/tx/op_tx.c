@@ -123,10 +123,7 @@ struct op_tx *op_tx_new(struct api_req *q)
 
 struct op_tx_item *op_tx_add(struct op_tx *tx, uint8_t kind)
 {
-	if (tx->nitems == tx->items_cap) {
-		tx->items_cap = tx->items_cap > 0 ? 2 * tx->items_cap : 4;
-		tx->item = mem_resize(tx->item, tx->items_cap * sizeof *tx->item);
-	}
+	MEM_GROW(tx->item, tx->nitems, tx->items_cap, 4);
 	tx->item[tx->nitems] = (struct op_tx_item){ .kind = kind };
 	return &tx->item[tx->nitems++];
 }

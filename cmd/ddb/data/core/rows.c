@@ -35,10 +35,7 @@ void rows_column(struct rows *r, struct bytes name)
 {
 	if (r->fixed || r->n == ROWS_COLUMNS_MAX || has_column(r, name))
 		return;
-	if (r->n == r->cap) {
-		r->cap = r->cap > 0 ? 2 * r->cap : 16;
-		r->column = mem_resize(r->column, r->cap * sizeof *r->column);
-	}
+	MEM_GROW(r->column, r->n, r->cap, 16);
 	r->column[r->n++] = bytes_copy(name);
 }
 
