@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
@@ -37,9 +38,7 @@ struct key_command {
 static bool is_in_home(const char *path, const char *home)
 {
 	char *copy = mem_str(path);
-	struct stat dir, of_home;
-	bool is = stat(dirname(copy), &dir) == 0 && stat(home, &of_home) == 0 && dir.st_dev == of_home.st_dev &&
-	          dir.st_ino == of_home.st_ino;
+	bool is = file_is_same(dirname(copy), home);
 
 	free(copy);
 	return is;

@@ -3,14 +3,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "http/httpmsg.h"
 
 #define CHUNK_LINE_BYTES_MAX 1024
-
-static bool is_digit(uint8_t c)
-{
-	return c >= '0' && c <= '9';
-}
 
 static bool has_token(struct bytes v, const char *token)
 {
@@ -24,17 +20,11 @@ static bool has_token(struct bytes v, const char *token)
 
 static bool read_length(struct bytes v, size_t *out)
 {
-	size_t n = 0;
+	uint64_t n = 0;
+	bool ok = v.n <= 9 && bytes_u64(v, BENCH_HTTP_BODY_BYTES_MAX, &n);
 
-	if (v.n == 0 || v.n > 9)
-		return false;
-	for (size_t i = 0; i < v.n; i++) {
-		if (!is_digit(v.p[i]))
-			return false;
-		n = n * 10 + (size_t)(v.p[i] - '0');
-	}
-	*out = n;
-	return n <= BENCH_HTTP_BODY_BYTES_MAX;
+	*out = (size_t)n;
+	return ok;
 }
 
 /* Parse one header line, without its CRLF.  False: it is malformed, or makes the length of the body ambiguous. */
@@ -73,8 +63,8 @@ static bool parse_head(struct bench_http *h, struct bytes in)
 	size_t n = sizeof version - 1;
 
 	stop = memchr(p, '\n', h->head_n);
-	if (h->head_n < n + 5 || stop < p + n + 3 || memcmp(p, version, n) != 0 || !is_digit(p[n]) ||
-	    !is_digit(p[n + 1]) || !is_digit(p[n + 2]) || (p[n + 3] != ' ' && p[n + 3] != '\r'))
+	if (h->head_n < n + 5 || stop < p + n + 3 || memcmp(p, version, n) != 0 || !text_is_digit(p[n]) ||
+	    !text_is_digit(p[n + 1]) || !text_is_digit(p[n + 2]) || (p[n + 3] != ' ' && p[n + 3] != '\r'))
 		return false;
 	h->status = (p[n] - '0') * 100 + (p[n + 1] - '0') * 10 + p[n + 2] - '0';
 	h->keep_alive = true;
@@ -99,9 +89,9 @@ static bool chunk_size(struct bytes line, size_t *out)
 	for (i = 0; i < line.n && line.p[i] != ';' && line.p[i] != ' '; i++) {
 		uint8_t c = line.p[i] | 0x20;
 
-		if (i == 7 || !(is_digit(line.p[i]) || (c >= 'a' && c <= 'f')))
+		if (i == 7 || !(text_is_digit(line.p[i]) || (c >= 'a' && c <= 'f')))
 			return false;
-		n = n * 16 + (size_t)(is_digit(line.p[i]) ? c - '0' : c - 'a' + 10);
+		n = n * 16 + (size_t)(text_is_digit(line.p[i]) ? c - '0' : c - 'a' + 10);
 	}
 	*out = n;
 	return i > 0 && n <= BENCH_HTTP_BODY_BYTES_MAX;

@@ -6,6 +6,7 @@
 #include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "canary.h"
 #include "check.h"
 #include "daemon/daemon.h"
@@ -73,8 +74,7 @@ static void drain(void *arg)
 
 static bool is_name(const char *s)
 {
-	return s[0] != '\0' && strlen(s) < AVAILABILITY_NAME_BYTES &&
-	       s[strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-")] == '\0';
+	return text_is_word(bytes_str(s), "_-.", AVAILABILITY_NAME_BYTES - 1);
 }
 
 static void read_options(int argc, char **argv)

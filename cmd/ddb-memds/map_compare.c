@@ -32,20 +32,10 @@ struct msg_map_top map_top(const struct map *m)
 	};
 }
 
-/* The length of the common prefix of the range's two keys. */
-static size_t common_prefix(const struct msg_map_range *r)
-{
-	size_t n = 0;
-
-	while (n < r->from.n && n < r->to.n && r->from.p[n] == r->to.p[n])
-		n++;
-	return n;
-}
-
 static void put_cut(const struct map *m, const struct msg_map_range *r, unsigned version, struct buf *list)
 {
 	struct bytes cut[PERKLE_CUTS_MAX + 1], from = r->from;
-	size_t n = perkle_cut(m->tree, r->from, r->to, cut), common = common_prefix(r);
+	size_t n = perkle_cut(m->tree, r->from, r->to, cut), common = bytes_common(r->from, r->to);
 	struct buf entries = { 0 }, parts = { 0 };
 	struct perkle_entry e;
 
@@ -180,7 +170,7 @@ static bool compare_parts(const struct map_diff *d, const struct msg_map_range *
 
 		ok = msg_get_map_part(part, &p, version);
 		buf_clear(&to);
-		buf_bytes(&to, parts.n > 0 ? (struct bytes){ r->from.p, common_prefix(r) } : r->to);
+		buf_bytes(&to, parts.n > 0 ? (struct bytes){ r->from.p, bytes_common(r->from, r->to) } : r->to);
 		buf_bytes(&to, p.to);
 		one = (struct msg_map_range){ buf_view(&from), buf_view(&to) };
 		ok = ok && (to.n == 0 ? parts.n == 0 : bytes_cmp(one.from, one.to) < 0);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/run/blob.h"
@@ -145,15 +146,6 @@ static int is_wanted(const struct dirent *e)
 	       (n == 28 && strcmp(e->d_name + 25, ".db") == 0 && strncmp(e->d_name, "0000000000000000.", 17) != 0);
 }
 
-static bool has_manifest(const char *dir)
-{
-	char *path = mem_fmt("%s/" MANIFEST_FILE, dir);
-	bool has = access(path, F_OK) == 0;
-
-	free(path);
-	return has;
-}
-
 int check_files(const char *path, uint64_t bytes_per_s)
 {
 	struct dirent **all = NULL;
@@ -167,7 +159,7 @@ int check_files(const char *path, uint64_t bytes_per_s)
 	if (!S_ISDIR(st.st_mode))
 		return check_one(path, bytes_per_s, true);
 	n = scandir(path, &all, is_wanted, alphasort);
-	if (n <= 0 && !has_manifest(path)) {
+	if (n <= 0 && !file_exists(path, MANIFEST_FILE)) {
 		log_err("%s is no store, so nothing was checked; name the directory node-NAME/store of a home", path);
 		code = DDB_EXIT_USAGE;
 	}

@@ -82,8 +82,7 @@ static int load(struct identity *id, const uint8_t cluster[16])
 		fclose(f);
 		code = parse(id, path, text, cluster);
 	} else if (errno != ENOENT) {
-		log_err("%s: %m", path);
-		code = DDB_EXIT_IO;
+		code = file_failed(path);
 	}
 	if (code == 0 && !host_keys_need_all(id->dir, &id->keys))
 		code = DDB_EXIT_USAGE;
@@ -142,11 +141,9 @@ int identity_open(struct identity *id, const char *home, const char *name, const
 	id->dir = mem_fmt("%s/node-%s", home, name);
 	path = mem_fmt("%s/lock", id->dir);
 	if (mkdir(id->dir, 0700) < 0 && errno != EEXIST) {
-		log_err("%s: %m", id->dir);
-		code = DDB_EXIT_IO;
+		code = file_failed(id->dir);
 	} else if ((id->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600)) < 0) {
-		log_err("%s: %m", path);
-		code = DDB_EXIT_IO;
+		code = file_failed(path);
 	} else if (flock(id->lock, LOCK_EX | LOCK_NB) < 0) {
 		log_err("%s: another process uses this directory", id->dir);
 		code = DDB_EXIT_BUSY;
@@ -226,11 +223,7 @@ int identity_give_up(struct identity *id, const char *why)
 
 bool identity_is_new(const struct identity *id)
 {
-	char *path = mem_fmt("%s/new", id->dir);
-	bool is = access(path, F_OK) == 0;
-
-	free(path);
-	return is;
+	return file_exists(id->dir, "new");
 }
 
 void identity_not_new(const struct identity *id)

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/out.h"
 #include "cmd.h"
@@ -211,10 +212,8 @@ int cmd_push(int argc, char **argv)
 		p.input = argv[i];
 		fd = open(p.input, O_RDONLY | O_CLOEXEC);
 	}
-	if (fd < 0) {
-		log_err("%s: %m", p.input);
-		return DDB_EXIT_IO;
-	}
+	if (fd < 0)
+		return file_failed(p.input);
 	code = tool_open(&p.tool);
 	if (code == 0)
 		code = push(&p, fd);

@@ -168,10 +168,8 @@ int cmd_resume(int argc, char **argv)
 	code = scrub_open(&s, &o);
 	if (code == 0) {
 		path = mem_fmt("%s/paused", s.dir);
-		if (unlink(path) != 0 && errno != ENOENT) {
-			log_err("%s: %m", path);
-			code = DDB_EXIT_IO;
-		}
+		if (unlink(path) != 0 && errno != ENOENT)
+			code = file_failed(path);
 		free(path);
 	}
 	scrub_close(&s);

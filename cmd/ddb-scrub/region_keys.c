@@ -203,17 +203,12 @@ static int settle(struct region_keys *k, const struct difference *d)
 
 /* --- two looks ---------------------------------------------------------------------------------------------------- */
 
-static int by_key(const void *a, const void *b)
-{
-	return bytes_cmp(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 /* Sorts the keys.  Several peers may have named the same one. */
 static void sort_keys(struct region_keys *k)
 {
 	size_t kept = 0;
 
-	qsort(k->key, k->n, sizeof *k->key, by_key);
+	qsort(k->key, k->n, sizeof *k->key, bytes_order);
 	for (size_t i = 0; i < k->n; i++)
 		if (kept > 0 && bytes_eq(k->key[kept - 1], k->key[i]))
 			free((void *)k->key[i].p);

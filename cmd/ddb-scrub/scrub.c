@@ -99,10 +99,8 @@ int scrub_open(struct scrub *s, const struct scrub_options *o)
 	default:
 		return DDB_EXIT_USAGE;
 	}
-	if (mkdir(s->dir, 0755) != 0 && errno != EEXIST) {
-		log_err("%s: %m", s->dir);
-		return DDB_EXIT_IO;
-	}
+	if (mkdir(s->dir, 0755) != 0 && errno != EEXIST)
+		return file_failed(s->dir);
 	code = load_key(s);
 	if (code != 0)
 		return code;
@@ -131,8 +129,7 @@ int scrub_lock(struct scrub *s)
 
 	s->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
 	if (s->lock < 0) {
-		log_err("%s: %m", path);
-		code = DDB_EXIT_IO;
+		code = file_failed(path);
 	} else if (flock(s->lock, LOCK_EX | LOCK_NB) != 0) {
 		log_warn("another run is under way (%s)", path);
 		code = DDB_EXIT_BUSY;

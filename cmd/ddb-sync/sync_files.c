@@ -21,12 +21,6 @@
 #define JOURNAL_KEYS_MIN 100000        /* so many are always kept */
 #define READ_BYTES ((size_t)256 << 10) /* far more than the longest line */
 
-static int fail(const char *path)
-{
-	log_err("%s: %m", path);
-	return DDB_EXIT_IO;
-}
-
 /* A link would be replaced by the first save, and its lock would be another one than that of the file. */
 static char *path_of(const char *name, const char *suffix)
 {
@@ -57,15 +51,15 @@ int sync_files_lock(struct sync_files *f, const char *path)
 
 	f->path = path_of(path, "");
 	f->lock_fd = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
-	code = f->lock_fd >= 0 ? 0 : fail(lock_path);
+	code = f->lock_fd >= 0 ? 0 : file_failed(lock_path);
 	while (code == 0 && flock(f->lock_fd, LOCK_EX | LOCK_NB) != 0) {
 		if (errno != EWOULDBLOCK)
-			code = fail(lock_path);
+			code = file_failed(lock_path);
 		else if (!wait_more(&w))
 			code = say_busy(path, lock_path);
 	}
 	if (code == 0 && pidfile_write(f->lock_fd) != 0)
-		code = fail(lock_path);
+		code = file_failed(lock_path);
 	free(lock_path);
 	return code;
 }
@@ -102,7 +96,7 @@ int sync_files_load(const char *path, struct sync_state *state)
 	if (file_read_text(path, &text) == 0)
 		why = text.n > 0 ? sync_state_read(state, buf_view(&text)) : NULL;
 	else if (errno != ENOENT)
-		code = fail(path);
+		code = file_failed(path);
 	if (why != NULL) {
 		log_err("%s: %s; name another file, or see \"A state that is lost\" in ddb-sync(1)", path, why);
 		code = DDB_EXIT_USAGE;
@@ -117,7 +111,7 @@ static int write_keys(struct sync_files *f, struct sync_state *state)
 		return 0;
 	if (lseek(f->journal_fd, (off_t)state->journal.bytes, SEEK_SET) < 0 ||
 	    file_write_all(f->journal_fd, buf_view(&f->unwritten)) != 0 || file_sync_fd(f->journal_fd) != 0)
-		return fail(f->journal_path);
+		return file_failed(f->journal_path);
 	state->journal.bytes += f->unwritten.n;
 	buf_clear(&f->unwritten);
 	return 0;
@@ -132,7 +126,7 @@ int sync_files_save(struct sync_files *f, struct sync_state *state)
 		sync_state_write(state, &text);
 	if (text.over) {
 		errno = EFBIG;
-		code = fail(f->path);
+		code = file_failed(f->path);
 	}
 	if (code == 0 && file_replace(f->path, buf_view(&text), FILE_DURABLE | FILE_OUTPUT) != 0)
 		code = DDB_EXIT_IO;
@@ -168,7 +162,7 @@ int sync_files_open_journal(struct sync_files *f, struct sync_state *state)
 	f->journal_path = mem_fmt("%s.keys", f->path);
 	f->journal_fd = open(f->journal_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (f->journal_fd < 0 || fstat(f->journal_fd, &st) != 0)
-		return fail(f->journal_path);
+		return file_failed(f->journal_path);
 	if ((uint64_t)st.st_size < state->journal.bytes && !state->journal.incomplete)
 		lose_keys(f, state);
 	return 0;
@@ -198,7 +192,7 @@ int sync_files_clear_keys(struct sync_files *f, struct sync_state *state)
 	state->journal.bytes = state->journal.keys = 0;
 	state->journal.incomplete = false;
 	code = sync_files_save(f, state);
-	return code == 0 && ftruncate(f->journal_fd, 0) != 0 ? fail(f->journal_path) : code;
+	return code == 0 && ftruncate(f->journal_fd, 0) != 0 ? file_failed(f->journal_path) : code;
 }
 
 static bool read_key(struct sync_state *state, struct bytes line, struct item_build *b, struct sync_items *keys)
@@ -223,7 +217,7 @@ int sync_files_read_keys(struct sync_files *f, struct sync_state *state, uint64_
 	                    (off_t)*at);
 	struct bytes rest = { block, got > 0 ? (size_t)got : 0 };
 	bool ok = memchr(rest.p, '\n', rest.n) != NULL;
-	int code = got >= 0 ? 0 : fail(f->journal_path);
+	int code = got >= 0 ? 0 : file_failed(f->journal_path);
 	struct item_build b;
 
 	item_build_init(&b);

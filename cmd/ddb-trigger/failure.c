@@ -127,19 +127,12 @@ static int append(const char *path, struct bytes line)
 	return ok ? 0 : DDB_EXIT_IO;
 }
 
-static bool is_same_file(const char *a, const char *b)
-{
-	struct stat x, y;
-
-	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino;
-}
-
 int failure_check(const char *path, const char *checkpoint)
 {
 	bool is_new = access(checkpoint, F_OK) != 0;
 	int code = append(path, BYTES_NONE);
 
-	if (code != 0 || !is_same_file(path, checkpoint))
+	if (code != 0 || !file_is_same(path, checkpoint))
 		return code;
 	if (is_new)
 		unlink(checkpoint);

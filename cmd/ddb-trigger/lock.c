@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
@@ -31,10 +32,8 @@ static int open_twice(struct lock *l, const char *path, const char *checkpoint)
 	l->fd = l->own_fd >= 0 ? open(path, O_RDWR | O_CLOEXEC) : -1;
 	if (l->fd >= 0 && set_lock(l->own_fd, TRIGGER_BYTE, F_WRLCK) == 0)
 		return 0;
-	if (errno != EAGAIN) {
-		log_err("%s: %m", path);
-		return DDB_EXIT_IO;
-	}
+	if (errno != EAGAIN)
+		return file_failed(path);
 	log_err("%s: another ddb-trigger uses this checkpoint; stop it, or give --checkpoint FILE", checkpoint);
 	return DDB_EXIT_BUSY;
 }

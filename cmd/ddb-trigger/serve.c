@@ -7,6 +7,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/signals.h"
 #include "http/http.h"
 #include "lister.h"
 #include "worker.h"
@@ -45,17 +46,10 @@ static int listen_at(struct serving *s, const struct endpoint *e)
 
 static bool start_thread(pthread_t *thread, void *(*run)(void *), void *arg)
 {
-	sigset_t all, before;
-	int error;
-
-	sigfillset(&all);
-	sigdelset(&all, SIGPIPE); /* see out.h */
-	pthread_sigmask(SIG_BLOCK, &all, &before);
-	error = pthread_create(thread, NULL, run, arg);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	if (error != 0)
-		log_err("cannot start a thread: %s; lower --concurrency", strerror(error));
-	return error == 0;
+	if (signals_start_thread(thread, NULL, SIGPIPE, run, arg)) /* see out.h */
+		return true;
+	log_err("cannot start a thread: %m; lower --concurrency");
+	return false;
 }
 
 static void *run_threads(void *arg)

@@ -6,6 +6,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/out.h"
+#include "base/text.h"
 #include "call.h"
 #include "client/client.h"
 #include "grammar/command.h"
@@ -37,9 +38,7 @@ static int read_stdin(struct buf *b)
 
 static bool is_operation(const char *s)
 {
-	size_t n = strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.");
-
-	return n > 0 && n <= OPERATION_MAX && s[n] == '\0';
+	return text_is_word(bytes_str(s), "_.", OPERATION_MAX);
 }
 
 int call_run(int argc, char **argv)

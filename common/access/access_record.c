@@ -6,6 +6,7 @@
 
 #include "access/access_seal.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "data/attr.h"
 #include "item/item_build.h"
 #include "os/entropy.h"
@@ -38,14 +39,7 @@ enum access_kind access_record_kind_of(struct bytes name)
 
 static bool is_word(struct bytes v, size_t min, size_t max, const char *marks)
 {
-	for (size_t i = 0; i < v.n; i++) {
-		uint8_t c = v.p[i];
-
-		if (!(c >= '0' && c <= '9') && !((c | 0x20) >= 'a' && (c | 0x20) <= 'z') &&
-		    (c == '\0' || strchr(marks, c) == NULL))
-			return false;
-	}
-	return v.n >= min && v.n <= max;
+	return v.n >= min && (v.n == 0 || text_is_word(v, marks, max));
 }
 
 const char *access_record_name_rule(enum access_kind kind, struct bytes name)
@@ -85,10 +79,7 @@ static bool refuse(char *why, const char *fmt, ...)
 
 static bool is_tag_text(struct bytes v, size_t min, size_t max)
 {
-	for (size_t i = 0; i < v.n; i++)
-		if (v.p[i] < ' ' || v.p[i] == 0x7f)
-			return false;
-	return v.n >= min && v.n <= max && bytes_utf8(v);
+	return v.n >= min && v.n <= max && text_is_printable(v) && bytes_utf8(v);
 }
 
 static bool is_document(struct bytes v)

@@ -39,15 +39,6 @@ static int fail(char *error, const char *fmt, ...)
 	return -1;
 }
 
-/* Keys, secrets and tokens are printable and without blanks: anything else is a damaged file. */
-static bool is_printable(struct bytes v, size_t max)
-{
-	for (size_t i = 0; i < v.n; i++)
-		if (v.p[i] <= 0x20 || v.p[i] >= 0x7f)
-			return false;
-	return v.n > 0 && v.n <= max;
-}
-
 /* --- parsing ------------------------------------------------------------------------------------------------------ */
 
 struct parse {
@@ -100,7 +91,7 @@ static const char *flaw_of(struct bytes v, size_t max)
 {
 	struct bytes word = { v.p, 0 }, rest;
 
-	if (is_printable(v, max))
+	if (text_is_token(v, max))
 		return NULL;
 	while (word.n < v.n && v.p[word.n] != ' ' && v.p[word.n] != '\t')
 		word.n++;
@@ -385,8 +376,8 @@ struct cred *cred_of(struct cred_key key)
 	struct cred *c;
 	struct cur text;
 
-	if (!is_printable(key.id, CRED_ID_BYTES_MAX) || !is_printable(key.secret, CRED_SECRET_BYTES_MAX) ||
-	    (key.token.n > 0 && !is_printable(key.token, CRED_TOKEN_BYTES_MAX)))
+	if (!text_is_token(key.id, CRED_ID_BYTES_MAX) || !text_is_token(key.secret, CRED_SECRET_BYTES_MAX) ||
+	    (key.token.n > 0 && !text_is_token(key.token, CRED_TOKEN_BYTES_MAX)))
 		return NULL;
 	c = mem_new(sizeof *c);
 	/* reserve all at once, so that no realloc leaves a copy of the secret */

@@ -11,11 +11,6 @@
 
 /* --- the text */
 
-static struct bytes skip_bytes(struct bytes v, size_t n)
-{
-	return (struct bytes){ v.p + n, v.n - n };
-}
-
 /* How many bytes come before the first of these characters. */
 static size_t span(struct bytes v, const char *stops)
 {
@@ -62,7 +57,7 @@ bool profile_next(struct profile_lines *l)
 		l->depth = indent > l->depth ? l->depth : indent;
 	}
 	l->whole = stop < line.n;
-	l->value = l->whole ? text_trim(skip_bytes(line, stop + 1)) : BYTES_NONE;
+	l->value = l->whole ? text_trim(bytes_from(line, stop + 1)) : BYTES_NONE;
 	return true;
 }
 
@@ -73,7 +68,7 @@ bool profile_is(const struct profile_lines *l, const char *setting)
 
 static bool is_section(struct bytes whole, const char *kind, const char *name)
 {
-	struct bytes first = { whole.p, span(whole, " \t") }, rest = text_trim(skip_bytes(whole, first.n));
+	struct bytes first = { whole.p, span(whole, " \t") }, rest = text_trim(bytes_from(whole, first.n));
 
 	if (rest.n >= 2 && (rest.p[0] == '"' || rest.p[0] == '\'') && rest.p[rest.n - 1] == rest.p[0])
 		rest = (struct bytes){ rest.p + 1, rest.n - 2 };

@@ -77,10 +77,7 @@ static bool is_service_label(struct bytes label, bool *fips)
 
 	*fips = label.n > end.n && bytes_eq((struct bytes){ label.p + label.n - end.n, end.n }, end);
 	label.n -= *fips ? end.n : 0;
-	for (size_t i = 0; i < ARRAY_LEN(labels); i++)
-		if (bytes_is(label, labels[i]))
-			return true;
-	return false;
+	return bytes_among(label, labels, ARRAY_LEN(labels));
 }
 
 /* rest: REGION[.vpce].DOMAIN */

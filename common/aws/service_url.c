@@ -6,13 +6,11 @@
 
 #include "base/mem.h"
 #include "base/opt.h"
+#include "base/text.h"
 
 static bool is_host(const char *p, size_t n)
 {
-	for (size_t i = 0; i < n; i++)
-		if (strchr("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:", p[i]) == NULL)
-			return false;
-	return n > 0;
+	return text_is_word((struct bytes){ (const uint8_t *)p, n }, ".-_:", SIZE_MAX);
 }
 
 /* What may stand in a path (RFC 3986, section 3.3). */

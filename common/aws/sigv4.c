@@ -10,6 +10,7 @@
 #include "aws/sigv4_core.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/text.h"
 
 #define NAME_BYTES_MAX (CRED_ID_BYTES_MAX + 8 + 2 * SIGV4_SCOPE_BYTES_MAX + 4)
 #define CANON_MAX ((size_t)128 << 10) /* twice the head and query of the largest request */
@@ -254,22 +255,17 @@ static bool put_query(struct buf *b, struct bytes query)
 	return true;
 }
 
-static bool blank(uint8_t c)
-{
-	return c == ' ' || c == '\t';
-}
-
 static void put_value(struct buf *b, struct bytes v)
 {
 	size_t from = 0, to;
 
-	while (from < v.n && blank(v.p[from]))
+	while (from < v.n && text_is_blank(v.p[from]))
 		from++;
 	while (from < v.n) {
-		for (to = from; to < v.n && !blank(v.p[to]); to++)
+		for (to = from; to < v.n && !text_is_blank(v.p[to]); to++)
 			;
 		buf_put(b, v.p + from, to - from);
-		for (from = to; from < v.n && blank(v.p[from]); from++)
+		for (from = to; from < v.n && text_is_blank(v.p[from]); from++)
 			;
 		if (from < v.n)
 			buf_u8(b, ' ');

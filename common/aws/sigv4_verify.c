@@ -11,7 +11,9 @@
 
 #include "aws/sigv4_core.h"
 #include "base/mem.h"
+#include "base/text.h"
 
+#define SCOPE_MARKS "-_.+=@:" /* in the parts of a credential, beside letters and digits */
 /* The parts of an Authorization header and of the request that belongs to it. */
 struct claim {
 	struct bytes auth; /* the whole header */
@@ -200,19 +202,6 @@ static enum sigv4_result parse_complete(const struct sigv4_req *r, struct claim 
 	return SIGV4_INCOMPLETE;
 }
 
-/* Letters, digits and a little punctuation: what key ids, regions and services are made of. */
-static bool is_scope_word(struct bytes v, size_t max)
-{
-	for (size_t i = 0; i < v.n; i++) {
-		uint8_t c = v.p[i];
-
-		if (!((c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' ||
-		      c == '_' || c == '.' || c == '+' || c == '=' || c == '@' || c == ':'))
-			return false;
-	}
-	return v.n > 0 && v.n <= max;
-}
-
 static enum sigv4_result parse_credential(struct claim *c, struct sigv4_verdict *v)
 {
 	struct bytes *parts[] = { &c->id, &c->date, &c->region, &c->service, &c->terminator };
@@ -230,9 +219,9 @@ static enum sigv4_result parse_credential(struct claim *c, struct sigv4_verdict 
 		}
 		at = slash + 1;
 	}
-	if (n == 5 && at == NULL && is_scope_word(c->id, CRED_ID_BYTES_MAX) &&
-	    is_scope_word(c->region, SIGV4_SCOPE_BYTES_MAX) && is_scope_word(c->service, SIGV4_SCOPE_BYTES_MAX) &&
-	    c->date.n > 0)
+	if (n == 5 && at == NULL && text_is_word(c->id, SCOPE_MARKS, CRED_ID_BYTES_MAX) &&
+	    text_is_word(c->region, SCOPE_MARKS, SIGV4_SCOPE_BYTES_MAX) &&
+	    text_is_word(c->service, SCOPE_MARKS, SIGV4_SCOPE_BYTES_MAX) && c->date.n > 0)
 		return SIGV4_OK;
 	add_reason(v,
 	           "Credential must have exactly 5 slash-delimited elements, e.g. keyid/date/region/service/term, got "
@@ -485,10 +474,7 @@ static struct bytes after(struct bytes v, struct bytes name)
 
 static bool is_region(struct bytes v)
 {
-	for (size_t i = 0; i < v.n; i++)
-		if (!isalnum(v.p[i]) && v.p[i] != '-')
-			return false;
-	return v.n <= SIGV4_SCOPE_BYTES_MAX;
+	return v.n == 0 || text_is_word(v, "-", SIGV4_SCOPE_BYTES_MAX);
 }
 
 struct sigv4_credential sigv4_credential(const struct sigv4_req *r)
@@ -502,7 +488,7 @@ struct sigv4_credential sigv4_credential(const struct sigv4_req *r)
 	id = take_part(&rest);
 	take_part(&rest); /* the date */
 	region = take_part(&rest);
-	return (struct sigv4_credential){ is_scope_word(id, CRED_ID_BYTES_MAX) ? id : BYTES_NONE,
+	return (struct sigv4_credential){ text_is_word(id, SCOPE_MARKS, CRED_ID_BYTES_MAX) ? id : BYTES_NONE,
 		                          is_region(region) ? region : BYTES_NONE };
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 
 struct bytes bytes_str(const char *s)
 {
@@ -48,6 +49,58 @@ bool bytes_is(struct bytes a, const char *s)
 bool bytes_starts(struct bytes a, struct bytes prefix)
 {
 	return a.n >= prefix.n && (prefix.n == 0 || memcmp(a.p, prefix.p, prefix.n) == 0);
+}
+
+bool bytes_ends(struct bytes a, struct bytes suffix)
+{
+	return a.n >= suffix.n && bytes_eq(bytes_from(a, a.n - suffix.n), suffix);
+}
+
+bool bytes_contains(struct bytes a, struct bytes part)
+{
+	return part.n == 0 || (a.n > 0 && memmem(a.p, a.n, part.p, part.n) != NULL);
+}
+
+bool bytes_among(struct bytes a, const char *const *words, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (bytes_is(a, words[i]))
+			return true;
+	return false;
+}
+
+bool bytes_listed(struct bytes a, const char *const *words)
+{
+	while (*words != NULL && !bytes_is(a, *words))
+		words++;
+	return *words != NULL;
+}
+
+size_t bytes_common(struct bytes a, struct bytes b)
+{
+	size_t n = 0;
+
+	while (n < a.n && n < b.n && a.p[n] == b.p[n])
+		n++;
+	return n;
+}
+
+int bytes_order(const void *a, const void *b)
+{
+	return bytes_cmp(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
+struct bytes bytes_from(struct bytes a, size_t n)
+{
+	return n > 0 ? (struct bytes){ a.p + n, a.n - n } : a;
+}
+
+bool bytes_skip(struct bytes *a, struct bytes prefix)
+{
+	bool has = bytes_starts(*a, prefix);
+
+	*a = bytes_from(*a, has ? prefix.n : 0);
+	return has;
 }
 
 struct bytes bytes_copy(struct bytes a)
@@ -104,17 +157,6 @@ bool bytes_utf8(struct bytes a)
 	return true;
 }
 
-static int hex_digit(uint8_t c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
-}
-
 uint64_t bytes_fnv(uint64_t hash, struct bytes a)
 {
 	for (size_t i = 0; i < a.n; i++)
@@ -127,7 +169,7 @@ bool bytes_hex(struct bytes hex, uint8_t *out, size_t n)
 	if (hex.n / 2 != n || hex.n % 2 != 0)
 		return false;
 	for (size_t i = 0; i < n; i++) {
-		int hi = hex_digit(hex.p[2 * i]), lo = hex_digit(hex.p[2 * i + 1]);
+		int hi = text_hex_digit(hex.p[2 * i]), lo = text_hex_digit(hex.p[2 * i + 1]);
 
 		if (hi < 0 || lo < 0)
 			return false;

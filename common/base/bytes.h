@@ -27,6 +27,15 @@ bool bytes_eq(struct bytes a, struct bytes b);
 bool bytes_eq_const(struct bytes a, struct bytes b); /* time depends on the lengths only */
 bool bytes_is(struct bytes a, const char *s);
 bool bytes_starts(struct bytes a, struct bytes prefix);
+bool bytes_ends(struct bytes a, struct bytes suffix);
+bool bytes_contains(struct bytes a, struct bytes part);
+bool bytes_among(struct bytes a, const char *const *words, size_t n); /* is a one of the n words? */
+bool bytes_listed(struct bytes a, const char *const *words);          /* the same, for words that NULL ends */
+size_t bytes_common(struct bytes a, struct bytes b);                  /* the length of their common prefix */
+int bytes_order(const void *a, const void *b);                        /* bytes_cmp for qsort and bsearch */
+struct bytes bytes_from(struct bytes a, size_t n);                    /* a without its first n bytes, n <= a.n */
+bool bytes_skip(struct bytes *a, struct bytes prefix); /* removes the prefix; false: *a lacks it, and stays */
+
 struct bytes bytes_copy(struct bytes a);                  /* mem_copy of a; free((void *)r.p) */
 bool bytes_utf8(struct bytes a);                          /* well-formed UTF-8 (RFC 3629), NUL allowed */
 size_t bytes_char(struct bytes a);                        /* length of the first character of a; 0: it is not UTF-8 */

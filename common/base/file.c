@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -247,4 +248,42 @@ int file_replace(const char *path, struct bytes text, unsigned flags)
 		return -1;
 	}
 	return 0;
+}
+
+bool file_exists(const char *dir, const char *name)
+{
+	char *path = mem_fmt("%s/%s", dir, name);
+	bool exists = access(path, F_OK) == 0;
+
+	free(path);
+	return exists;
+}
+
+bool file_is_same(const char *a, const char *b)
+{
+	struct stat x, y;
+
+	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino;
+}
+
+bool file_has_ending(const char *name, const char *ending)
+{
+	return strlen(name) > strlen(ending) && bytes_ends(bytes_str(name), bytes_str(ending));
+}
+
+bool file_make_dir(const char *parent, const char *name)
+{
+	char *path = mem_fmt("%s/%s", parent, name);
+	bool ok = (mkdir(path, 0700) == 0 || errno == EEXIST) && file_sync(parent) == 0;
+
+	if (!ok)
+		file_failed(path);
+	free(path);
+	return ok;
+}
+
+int file_failed(const char *path)
+{
+	log_err("%s: %m", path);
+	return DDB_EXIT_IO;
 }

@@ -1,7 +1,7 @@
 /*
  * file: read a small file, replace a file atomically, sync a file or a directory, write a whole buffer.
  * A file is replaced by writing PATH.new and renaming it, so a reader finds the old contents or the new ones.
- * All functions return 0, or -1 with errno.  Only file_replace logs.
+ * Unless it says otherwise, a function that returns int returns 0, or -1 with errno, and logs nothing.
  * Does not: inject faults; a caller with a DDB_FAULT site calls fault_hit itself.
  */
 #ifndef COMMON_BASE_FILE_H
@@ -14,6 +14,12 @@
 int file_read(const char *path, struct buf *out); /* appends to out.  EFBIG: the file is larger than out may become */
 int file_read_fd(int fd, struct buf *out);        /* the same, to the end of an open file, a pipe or a socket */
 int file_read_text(const char *path, struct buf *out); /* a file that people edit, into an empty out; see text_decode */
+
+bool file_exists(const char *dir, const char *name);
+bool file_is_same(const char *a, const char *b);            /* both paths lead to one file */
+bool file_has_ending(const char *name, const char *ending); /* and something before it */
+bool file_make_dir(const char *parent, const char *name);   /* private and durable; it may exist.  Logs a failure */
+int file_failed(const char *path);                          /* logs errno, and returns DDB_EXIT_IO */
 
 int file_write_all(int fd, struct bytes data); /* goes on after short writes and EINTR */
 

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/condvar.h"
+#include "base/signals.h"
 
 /* This state is global, like that of log.c. */
 static struct {
@@ -59,17 +60,12 @@ static void *write_queued(void *arg)
 
 static bool start_thread(void)
 {
-	sigset_t all, before;
 	pthread_t thread;
-	int err;
 
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	err = pthread_create(&thread, NULL, write_queued, NULL);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	if (err == 0)
-		pthread_detach(thread);
-	return err == 0;
+	if (!signals_start_thread(&thread, NULL, 0, write_queued, NULL))
+		return false;
+	pthread_detach(thread);
+	return true;
 }
 
 static bool hangs(void)

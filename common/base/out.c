@@ -7,6 +7,7 @@
 
 #include "base/escape.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 
 #define STANDARD "standard output"
@@ -24,10 +25,8 @@ static int put(int fd, const char *name, struct bytes text)
 		/* Another process that shares the descriptor may have made it non-blocking. */
 		if (n < 0 && errno == EAGAIN)
 			poll(&(struct pollfd){ .fd = fd, .events = POLLOUT }, 1, -1);
-		else if (n < 0 && errno != EINTR) {
-			log_err("%s: %m", name);
-			return DDB_EXIT_IO;
-		}
+		else if (n < 0 && errno != EINTR)
+			return file_failed(name);
 		if (n > 0)
 			text = (struct bytes){ text.p + n, text.n - (size_t)n };
 	}

@@ -1,5 +1,6 @@
 #include "base/signals.h"
 
+#include <errno.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
@@ -50,4 +51,19 @@ void signals_leave(const struct signals *s)
 		return;
 	signal(s->signal, SIG_DFL);
 	raise(s->signal);
+}
+
+bool signals_start_thread(pthread_t *thread, const pthread_attr_t *attr, int kept, void *(*run)(void *), void *arg)
+{
+	sigset_t all, before;
+	int error;
+
+	sigfillset(&all);
+	if (kept != 0)
+		sigdelset(&all, kept);
+	pthread_sigmask(SIG_BLOCK, &all, &before);
+	error = pthread_create(thread, attr, run, arg);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	errno = error;
+	return error == 0;
 }

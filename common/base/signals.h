@@ -6,6 +6,7 @@
 #ifndef COMMON_BASE_SIGNALS_H
 #define COMMON_BASE_SIGNALS_H
 
+#include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
 
@@ -21,5 +22,8 @@ void signals_close(struct signals *s);
 bool signals_asked(struct signals *s); /* has a signal come?  Does not wait */
 /* If a signal came, end the process by that signal.  Else return. */
 void signals_leave(const struct signals *s);
+
+/* Start a thread that blocks all signals but `kept`, which may be 0.  attr may be NULL.  False: errno says why not. */
+bool signals_start_thread(pthread_t *thread, const pthread_attr_t *attr, int kept, void *(*run)(void *), void *arg);
 
 #endif

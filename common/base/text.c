@@ -49,11 +49,6 @@ struct bytes text_line(struct bytes *rest)
 	return line;
 }
 
-static bool is_blank(uint8_t c)
-{
-	return c == ' ' || c == '\t';
-}
-
 struct bytes text_take_until(struct bytes *rest, char separator)
 {
 	const uint8_t *at = rest->n > 0 ? memchr(rest->p, separator, rest->n) : NULL;
@@ -65,13 +60,82 @@ struct bytes text_take_until(struct bytes *rest, char separator)
 	return part;
 }
 
-struct bytes text_trim(struct bytes v)
+static inline struct bytes trim_class(struct bytes v, bool (*is_in)(uint8_t c))
 {
-	while (v.n > 0 && is_blank(v.p[0]))
+	while (v.n > 0 && is_in(v.p[0]))
 		v = (struct bytes){ v.p + 1, v.n - 1 };
-	while (v.n > 0 && is_blank(v.p[v.n - 1]))
+	while (v.n > 0 && is_in(v.p[v.n - 1]))
 		v.n--;
 	return v;
+}
+
+struct bytes text_trim(struct bytes v)
+{
+	return trim_class(v, text_is_blank);
+}
+
+struct bytes text_trim_space(struct bytes v)
+{
+	return trim_class(v, text_is_space);
+}
+
+bool text_is_word(struct bytes v, const char *marks, size_t max)
+{
+	for (size_t i = 0; i < v.n; i++)
+		if (!text_is_alnum(v.p[i]) && (v.p[i] == '\0' || strchr(marks, v.p[i]) == NULL))
+			return false;
+	return v.n > 0 && v.n <= max;
+}
+
+bool text_is_token(struct bytes v, size_t max)
+{
+	for (size_t i = 0; i < v.n; i++)
+		if (v.p[i] <= ' ' || v.p[i] > '~')
+			return false;
+	return v.n > 0 && v.n <= max;
+}
+
+bool text_is_printable(struct bytes v)
+{
+	for (size_t i = 0; i < v.n; i++)
+		if (v.p[i] < ' ' || v.p[i] == 0x7f)
+			return false;
+	return true;
+}
+
+bool text_eq_any_case(struct bytes a, struct bytes b)
+{
+	for (size_t i = 0; a.n == b.n && i < a.n; i++)
+		if (a.p[i] != b.p[i] && !(text_is_letter(a.p[i]) && (a.p[i] ^ 32) == b.p[i]))
+			return false;
+	return a.n == b.n;
+}
+
+size_t text_count_digits(struct bytes v)
+{
+	size_t n = 0;
+
+	while (n < v.n && text_is_digit(v.p[n]))
+		n++;
+	return n;
+}
+
+struct bytes text_cut(struct bytes v, size_t max)
+{
+	if (v.n <= max)
+		return v;
+	while (max > 0 && (v.p[max] & 0xc0) == 0x80)
+		max--;
+	return (struct bytes){ v.p, max };
+}
+
+bool text_to_string(struct bytes v, char *out, size_t size)
+{
+	if (v.n == 0 || v.n >= size || memchr(v.p, '\0', v.n) != NULL)
+		return false;
+	memcpy(out, v.p, v.n);
+	out[v.n] = '\0';
+	return true;
 }
 
 void text_forget(struct buf *text)

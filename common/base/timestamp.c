@@ -6,13 +6,9 @@
 #include <time.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 
 #define SECOND 1000000u
-
-static bool is_digit(char c)
-{
-	return c >= '0' && c <= '9';
-}
 
 /* Read exactly n digits, which follow the character `before` (0: none). */
 static bool digits(const char **s, char before, unsigned n, int *out)
@@ -21,7 +17,7 @@ static bool digits(const char **s, char before, unsigned n, int *out)
 
 	if (before != '\0' && *p++ != before)
 		return false;
-	for (*out = 0; n > 0 && is_digit(*p); n--)
+	for (*out = 0; n > 0 && text_is_digit(*p); n--)
 		*out = *out * 10 + (*p++ - '0');
 	if (n == 0)
 		*s = p;
@@ -33,9 +29,9 @@ static uint64_t fraction(const char **s)
 {
 	uint64_t us = 0, unit = SECOND / 10;
 
-	if ((**s != '.' && **s != ',') || !is_digit((*s)[1]))
+	if ((**s != '.' && **s != ',') || !text_is_digit((*s)[1]))
 		return 0;
-	for (++*s; is_digit(**s); ++*s, unit /= 10)
+	for (++*s; text_is_digit(**s); ++*s, unit /= 10)
 		us += unit * (uint64_t)(**s - '0');
 	return us;
 }
@@ -107,7 +103,7 @@ static bool calendar(const char *s, uint64_t *out)
 		return false;
 	tm.tm_year -= 1900;
 	tm.tm_mon--;
-	if (*s == 'T' || *s == 't' || (*s == ' ' && is_digit(s[1]))) {
+	if (*s == 'T' || *s == 't' || (*s == ' ' && text_is_digit(s[1]))) {
 		if (!digits(&s, *s, 2, &tm.tm_hour) || !digits(&s, ':', 2, &tm.tm_min))
 			return false;
 		if (digits(&s, ':', 2, &tm.tm_sec))

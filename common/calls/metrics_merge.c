@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "calls/rpc_fanout.h"
 
 #define FAMILIES_MAX 4096
@@ -36,17 +37,6 @@ void metrics_merge_free(struct metrics_merge *c)
 	}
 	free(c->families);
 	free(c);
-}
-
-static struct bytes next_line(struct bytes *text)
-{
-	const uint8_t *end = memchr(text->p, '\n', text->n);
-	struct bytes line = { text->p, end != NULL ? (size_t)(end - text->p) : text->n };
-	size_t used = line.n + (end != NULL);
-
-	text->p += used;
-	text->n -= used;
-	return line;
 }
 
 /* The name in "# HELP name text" or "# TYPE name counter"; empty if the line is neither. */
@@ -100,7 +90,7 @@ void metrics_merge_add(struct metrics_merge *c, const char *instance, struct byt
 	bool is_new = false;
 
 	while (text.n > 0) {
-		struct bytes line = next_line(&text), name = comment_name(line);
+		struct bytes line = text_take_until(&text, '\n'), name = comment_name(line);
 
 		if (name.n > 0 && (f == NULL || !bytes_eq(f->name, name)))
 			f = family(c, name, &is_new);

@@ -58,14 +58,6 @@ void client_error_read_answer(const struct client_http_answer *head, struct clie
 		         head->location, a->status);
 }
 
-static bool is_one_of(const char *type, const char *const *types, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(type, types[i]) == 0)
-			return true;
-	return false;
-}
-
 bool client_error_blames_key(const struct client_answer *a)
 {
 	static const char *const types[] = { "ExpiredToken",          "ExpiredTokenException",
@@ -73,7 +65,7 @@ bool client_error_blames_key(const struct client_answer *a)
 		                             "RequestExpired",        "RequestTimeTooSkewed",
 		                             "SignatureDoesNotMatch", "UnrecognizedClientException" };
 
-	return is_one_of(a->type, types, ARRAY_LEN(types));
+	return bytes_among(bytes_str(a->type), types, ARRAY_LEN(types));
 }
 
 bool client_error_is_throttling(const struct client_answer *a)
@@ -95,7 +87,7 @@ bool client_error_is_throttling(const struct client_answer *a)
 		                             "created, updated, or deleted simultaneously" };
 
 	if (strcmp(a->type, "LimitExceededException") != 0)
-		return a->status == 429 || is_one_of(a->type, types, ARRAY_LEN(types));
+		return a->status == 429 || bytes_among(bytes_str(a->type), types, ARRAY_LEN(types));
 	for (size_t i = 0; i < ARRAY_LEN(rates); i++)
 		if (strcasestr(a->message, rates[i]) != NULL)
 			return true;

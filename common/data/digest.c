@@ -12,20 +12,11 @@
 
 /* --- digest buckets ----------------------------------------------------------------------------------------------- */
 
-static uint64_t front(struct bytes key)
-{
-	uint8_t first[8] = { 0 };
-
-	if (key.n > 0)
-		memcpy(first, key.p, key.n < sizeof first ? key.n : sizeof first);
-	return load_be64(first);
-}
-
 struct digest_range digest_range(struct bytes low, struct bytes high)
 {
-	struct digest_range r = { .low = front(low) };
+	struct digest_range r = { .low = bytes_head(low) };
 
-	r.n = high.n > 0 ? front(high) - r.low : 0 - r.low;
+	r.n = high.n > 0 ? bytes_head(high) - r.low : 0 - r.low;
 	return r;
 }
 
@@ -36,7 +27,7 @@ static unsigned __int128 length(struct digest_range r)
 
 unsigned digest_bucket_of(struct digest_range r, struct bytes key)
 {
-	uint64_t at = front(key);
+	uint64_t at = bytes_head(key);
 	unsigned __int128 number;
 
 	if (at < r.low)

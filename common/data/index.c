@@ -33,11 +33,6 @@ const char *index_status_name(enum index_status s)
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-static int by_bytes(const void *a, const void *b)
-{
-	return bytes_cmp(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 /* *included: NonKeyAttributes of all indexes so far. */
 static bool read_projection(struct index *x, struct bytes map, size_t *included)
 {
@@ -63,7 +58,7 @@ static bool read_projection(struct index *x, struct bytes map, size_t *included)
 		x->projected[x->nprojected++] = x->filter[i].name;
 	if (x->dimensions > 0)
 		x->projected[x->nprojected++] = x->vector;
-	qsort(x->projected, x->nprojected, sizeof *x->projected, by_bytes);
+	qsort(x->projected, x->nprojected, sizeof *x->projected, bytes_order);
 	return true;
 }
 
@@ -583,7 +578,7 @@ bool index_base_key(const struct index *x, struct bytes row_key, struct buf *out
 bool index_projects(const struct index *x, struct bytes attribute)
 {
 	return x->projection == INDEX_ALL ||
-	       bsearch(&attribute, x->projected, x->nprojected, sizeof attribute, by_bytes) != NULL;
+	       bsearch(&attribute, x->projected, x->nprojected, sizeof attribute, bytes_order) != NULL;
 }
 
 /* Append the attribute at which w stands, as the row has it.  False: it is a vector that does not fit the index. */

@@ -101,14 +101,6 @@ void scalable_put_policy_name(struct item_build *b, const struct scalable_key *k
 
 /* --- settings ----------------------------------------------------------------------------------------------------- */
 
-static bool is_printable(struct bytes text)
-{
-	for (size_t i = 0; i < text.n; i++)
-		if (text.p[i] < ' ' || text.p[i] == 0x7f)
-			return false;
-	return true;
-}
-
 static double percent_of(struct bytes policy)
 {
 	char text[NUM_PRINT_MAX];
@@ -141,7 +133,7 @@ static const char *read_policy(struct scalable_settings *s, struct bytes item)
 	if (!item_get(item, BYTES_LIT("Policy"), &policy) && !item_get(item, BYTES_LIT("PolicyName"), &v))
 		return NULL;
 	if (policy.tag != ITEM_M || !attr_s(item, "PolicyName", &s->policy) || s->policy.n == 0 ||
-	    s->policy.n > SCALABLE_POLICY_NAME_MAX || !is_printable(s->policy))
+	    s->policy.n > SCALABLE_POLICY_NAME_MAX || !text_is_printable(s->policy))
 		return "A policy needs a printable name of 1 to 256 bytes";
 	s->percent = percent_of(policy.body);
 	if (s->percent < SCALABLE_PERCENT_MIN || s->percent > SCALABLE_PERCENT_MAX)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "data/attr.h"
 #include "data/namespace.h"
 
@@ -44,14 +45,7 @@ void table_put_billing(struct item_build *b, bool on_demand)
 
 bool table_name_like(struct bytes name)
 {
-	for (size_t i = 0; i < name.n; i++) {
-		uint8_t c = name.p[i];
-
-		if (!((c | 32) >= 'a' && (c | 32) <= 'z') && !(c >= '0' && c <= '9') && c != '_' && c != '-' &&
-		    c != '.')
-			return false;
-	}
-	return name.n > 0;
+	return text_is_word(name, "_-.", SIZE_MAX);
 }
 
 static bool name_ok(struct bytes name, size_t min)

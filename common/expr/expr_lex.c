@@ -3,24 +3,16 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
+
 static bool is_space(uint8_t c)
 {
 	return c == ' ' || c == '\t' || c == '\r' || c == '\n' || c == '\f';
 }
 
-static bool is_digit(uint8_t c)
-{
-	return c >= '0' && c <= '9';
-}
-
-static bool is_letter(uint8_t c)
-{
-	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
 static bool is_part(uint8_t c)
 {
-	return is_letter(c) || is_digit(c) || c == '_';
+	return text_is_letter(c) || text_is_digit(c) || c == '_';
 }
 
 static size_t skip_space(struct bytes t, size_t at)
@@ -73,14 +65,14 @@ static enum expr_token scan(struct bytes t, size_t at, size_t *n)
 	if (at >= t.n)
 		return EXPR_T_EOF;
 	c = t.p[at];
-	if (is_letter(c) || ((c == '#' || c == ':') && i < t.n && is_part(t.p[i]))) {
+	if (text_is_letter(c) || ((c == '#' || c == ':') && i < t.n && is_part(t.p[i]))) {
 		while (i < t.n && is_part(t.p[i]))
 			i++;
 		*n = i - at;
 		return c == '#' ? EXPR_T_NAME : c == ':' ? EXPR_T_VALUE : EXPR_T_WORD;
 	}
-	if (is_digit(c)) {
-		while (i < t.n && is_digit(t.p[i]))
+	if (text_is_digit(c)) {
+		while (i < t.n && text_is_digit(t.p[i]))
 			i++;
 		*n = i - at;
 		return EXPR_T_NUMBER;

@@ -126,9 +126,8 @@ static bool attribute_type(struct expr_resolve *r, const struct expr_node *n)
 	if (expr_resolve_type(type) != ITEM_S)
 		return expr_resolve_wrong_type(r, n->text, expr_resolve_type(type));
 	name = item_value(type->to).body;
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (bytes_is(name, names[i]))
-			return true;
+	if (bytes_among(name, names, ARRAY_LEN(names)))
+		return true;
 	expr_resolve_fail(r, "Invalid attribute type name found", "type", name);
 	buf_str(r->err, ", valid types: {B,NULL,SS,BOOL,L,BS,N,NS,S,M}");
 	return false;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "expr/expr_text.h"
 
 void expr_subst_fini(struct expr_subst *s)
@@ -40,15 +41,7 @@ static int compare_placeholders(const void *a, const void *b)
 
 static bool well_formed(struct bytes alias, char first)
 {
-	if (alias.n < 2 || alias.p[0] != first)
-		return false;
-	for (size_t i = 1; i < alias.n; i++) {
-		uint8_t c = alias.p[i];
-
-		if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_'))
-			return false;
-	}
-	return true;
+	return alias.n > 0 && alias.p[0] == first && text_is_word(bytes_from(alias, 1), "_", SIZE_MAX);
 }
 
 static bool check(const struct expr_alias *list, size_t n, char first, const char *what, struct buf *err)

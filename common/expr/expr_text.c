@@ -2,20 +2,12 @@
 
 #include <assert.h>
 
+#include "base/text.h"
 #include "item/num.h"
-
-static struct bytes cut(struct bytes text, size_t max)
-{
-	if (text.n <= max)
-		return text;
-	while (max > 0 && (text.p[max] & 0xc0) == 0x80)
-		max--;
-	return (struct bytes){ text.p, max };
-}
 
 void expr_text_quote(struct bytes text, struct buf *out)
 {
-	buf_bytes(out, cut(text, EXPR_TEXT_QUOTE_MAX));
+	buf_bytes(out, text_cut(text, EXPR_TEXT_QUOTE_MAX));
 }
 
 const char *expr_text_type(uint8_t tag)
@@ -49,7 +41,7 @@ static void scalar(uint8_t tag, struct bytes body, struct buf *out)
 	if (tag == ITEM_S)
 		expr_text_quote(body, out);
 	else if (tag == ITEM_B)
-		buf_hex(out, cut(body, EXPR_TEXT_QUOTE_MAX / 2));
+		buf_hex(out, text_cut(body, EXPR_TEXT_QUOTE_MAX / 2));
 	else if (num_decode(body, &n))
 		buf_put(out, text, num_print(text, &n));
 }

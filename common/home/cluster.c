@@ -11,8 +11,9 @@
 #include "base/endpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "home/cluster_impl.h"
+#include "base/text.h"
 #include "data/global.h"
+#include "home/cluster_impl.h"
 #include "tls/cert.h"
 
 static void free_addrs(struct cluster_addrs *a)
@@ -63,14 +64,7 @@ void cluster_fini(struct cluster *c)
 
 bool cluster_impl_is_name(struct bytes v)
 {
-	for (size_t i = 0; i < v.n; i++) {
-		uint8_t ch = v.p[i];
-
-		if (!((ch | 32) >= 'a' && (ch | 32) <= 'z') && !(ch >= '0' && ch <= '9') && ch != '-' && ch != '_' &&
-		    ch != '.')
-			return false;
-	}
-	return v.n > 0 && v.n <= CLUSTER_NAME_MAX;
+	return text_is_word(v, "_-.", CLUSTER_NAME_MAX);
 }
 
 bool cluster_impl_is_addr(struct bytes v)

@@ -100,7 +100,7 @@ static int make_parents(char *path)
 		int rc;
 
 		*slash = '\0';
-		/* If the directory exists, it does not matter that its parent cannot be written. */
+		/* If the directory file_exists, it does not matter that its parent cannot be written. */
 		rc = stat(path, &st) == 0 && S_ISDIR(st.st_mode) ? 0 : make_dir(path);
 		if (rc != 0)
 			return -1;
@@ -126,23 +126,14 @@ int home_make(const char *home)
 	return rc == 0 ? 0 : DDB_EXIT_IO;
 }
 
-static bool exists(const char *home, const char *name)
-{
-	char *path = mem_fmt("%s/%s", home, name);
-	bool there = access(path, F_OK) == 0;
-
-	free(path);
-	return there;
-}
-
 bool home_exists(const char *home)
 {
-	return exists(home, "cluster");
+	return file_exists(home, "cluster");
 }
 
 bool home_has_regions(const char *home)
 {
-	return exists(home, HOME_REGIONS);
+	return file_exists(home, HOME_REGIONS);
 }
 
 static const char *supervisor_file(const char *home)
@@ -239,7 +230,7 @@ int home_say_away(const char *home)
 
 	if (state == PIDFILE_UNREADABLE) {
 		code = home_say_unreadable(home);
-	} else if (state == PIDFILE_FOREIGN && exists(home, "port")) {
+	} else if (state == PIDFILE_FOREIGN && file_exists(home, "port")) {
 		log_err("the cluster of %s runs in another container, and does not answer here; run this command there",
 		        home);
 	} else if (state != PIDFILE_FREE) {
@@ -247,7 +238,7 @@ int home_say_away(const char *home)
 	} else if (home_memory_is(home) && !home_exists(home)) {
 		log_err("the cluster of %s was in memory, and has ended; `ddb up --in-memory` starts a new one", home);
 		code = DDB_EXIT_USAGE;
-	} else if (home_exists(home) && exists(home, "removed")) {
+	} else if (home_exists(home) && file_exists(home, "removed")) {
 		log_err("the host of %s is not running, and no longer belongs to its cluster; `ddb up%s` says why, and "
 		        "what to do",
 		        home, option);

@@ -7,6 +7,7 @@
 #include <zlib.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "http/httpmsg_head.h"
 
 /*
@@ -282,19 +283,10 @@ static enum httpmsg_step feed_body(struct httpmsg *m, struct bytes in, size_t *u
 	return HTTPMSG_DONE;
 }
 
-static int hex_digit(uint8_t c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if ((c | 32) >= 'a' && (c | 32) <= 'f')
-		return (c | 32) - 'a' + 10;
-	return -1;
-}
-
 /* A byte of the line "size[;name[=token]]... CRLF". */
 static const char *chunk_line(struct httpmsg *m, uint8_t c)
 {
-	int digit = hex_digit(c);
+	int digit = text_hex_digit(c);
 
 	if (m->line_n++ == CHUNK_LINE_MAX)
 		return "a chunk line is too long";

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 
 /* Which sets a character belongs to. */
 enum { TOKEN = 1, TARGET = 2, HOST = 4, VALUE = 8 };
@@ -115,17 +116,6 @@ bool httpmsg_name_is(struct bytes a, const char *b)
 	return strlen(b) == a.n && same(a.p, b, a.n);
 }
 
-static struct bytes trim_blanks(struct bytes v)
-{
-	while (v.n > 0 && (v.p[0] == ' ' || v.p[0] == '\t')) {
-		v.p++;
-		v.n--;
-	}
-	while (v.n > 0 && (v.p[v.n - 1] == ' ' || v.p[v.n - 1] == '\t'))
-		v.n--;
-	return v;
-}
-
 /* --- the request line --------------------------------------------------------------------------------------------- */
 
 static bool parse_target(struct httpmsg *m, struct bytes target)
@@ -213,7 +203,7 @@ static bool element(struct bytes *list, struct bytes *out)
 	if (list->n == 0)
 		return false;
 	comma = memchr(list->p, ',', list->n);
-	*out = trim_blanks((struct bytes){ list->p, comma != NULL ? (size_t)(comma - list->p) : list->n });
+	*out = text_trim((struct bytes){ list->p, comma != NULL ? (size_t)(comma - list->p) : list->n });
 	*list = comma != NULL ? (struct bytes){ comma + 1, list->n - (size_t)(comma + 1 - list->p) } : BYTES_NONE;
 	return true;
 }
@@ -273,7 +263,7 @@ static enum httpmsg_coding preferred(struct bytes list)
 
 	while (element(&list, &e)) {
 		const uint8_t *semi = memchr(e.p, ';', e.n);
-		struct bytes name = trim_blanks((struct bytes){ e.p, semi != NULL ? (size_t)(semi - e.p) : e.n });
+		struct bytes name = text_trim((struct bytes){ e.p, semi != NULL ? (size_t)(semi - e.p) : e.n });
 		enum httpmsg_coding coding = coding_of(name);
 
 		if (bytes_is(name, "*"))
@@ -322,7 +312,7 @@ static bool parse_header(struct head *h, struct bytes line)
 	if (colon == NULL)
 		return refuse_head(h->m, 400, "a header has no colon");
 	f->name = (struct bytes){ line.p, (size_t)(colon - line.p) };
-	f->value = trim_blanks((struct bytes){ colon + 1, line.n - f->name.n - 1 });
+	f->value = text_trim((struct bytes){ colon + 1, line.n - f->name.n - 1 });
 	if (f->name.n == 0 || !all(f->name, TOKEN))
 		return refuse_head(h->m, 400, "a header's name is malformed");
 	if (!all(f->value, VALUE))

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 
 /*
  * The host of "HOST" or "HOST:PORT", without brackets and without the dot that may end a name.  False if it is neither.
@@ -50,10 +51,8 @@ static bool is_listed(const struct opt_list *list, struct bytes v)
 
 static bool is_name(const char *name)
 {
-	static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
-	size_t n = strlen(name);
-
-	return n > 0 && n < ENDPOINT_HOST_BYTES && strspn(name, letters) == n && name[0] != '.' && name[n - 1] != '.';
+	return text_is_word(bytes_str(name), "-_.", ENDPOINT_HOST_BYTES - 1) && name[0] != '.' &&
+	       name[strlen(name) - 1] != '.';
 }
 
 bool origin_check_is_origin(const char *origin)

@@ -4,17 +4,12 @@
 
 #include "base/text.h"
 
-static bool contains(struct bytes path, struct bytes text)
-{
-	return memmem(path.p, path.n, text.p, text.n) != NULL;
-}
-
 /* Some servers resolve "//", "." and "..", and the last can leave the bucket.  ddb-archive ends a name at a 0 byte. */
 size_t iam_bucket_stem(struct bytes path)
 {
-	if (contains(path, BYTES_LIT("/../")) || contains(path, BYTES_LIT("\0")))
+	if (bytes_contains(path, BYTES_LIT("/../")) || bytes_contains(path, BYTES_LIT("\0")))
 		return 0;
-	if (contains(path, BYTES_LIT("//")) || contains(path, BYTES_LIT("/./")))
+	if (bytes_contains(path, BYTES_LIT("//")) || bytes_contains(path, BYTES_LIT("/./")))
 		return text_take_until(&path, '/').n + 1;
 	return path.n;
 }

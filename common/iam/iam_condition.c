@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "base/timestamp.h"
 #include "iam/iam_condition_impl.h"
 
@@ -45,15 +46,6 @@ static const struct operation operations[] = {
 };
 /* clang-format on */
 
-static bool to_string(char out[SCALAR_BYTES_MAX], struct bytes v)
-{
-	if (v.n == 0 || v.n >= SCALAR_BYTES_MAX || memchr(v.p, '\0', v.n) != NULL)
-		return false;
-	memcpy(out, v.p, v.n);
-	out[v.n] = '\0';
-	return true;
-}
-
 /* At most `digits` of them, and nothing else. */
 static bool read_digits(const char *s, size_t digits, uint64_t *out)
 {
@@ -66,7 +58,7 @@ static bool read_date(struct num *out, struct bytes v)
 	char text[SCALAR_BYTES_MAX], utc[SCALAR_BYTES_MAX + 1];
 	uint64_t t;
 
-	if (!to_string(text, v))
+	if (!text_to_string(v, text, sizeof text))
 		return false;
 	if (read_digits(text, 12, &t)) {
 		*out = num_of_u64(t * MICROSECONDS);
@@ -87,7 +79,7 @@ static bool read_network(struct network *out, struct bytes v)
 	char text[SCALAR_BYTES_MAX], *slash;
 	uint64_t bits, bits_max;
 
-	if (!to_string(text, v))
+	if (!text_to_string(v, text, sizeof text))
 		return false;
 	*out = (struct network){ .v6 = strchr(text, ':') != NULL };
 	bits = bits_max = out->v6 ? 128 : 32;
@@ -137,23 +129,15 @@ bool iam_condition_read(union value *out, enum type type, struct bytes text)
 
 /* --- compiling --- */
 
-static bool cut_prefix(struct bytes *v, struct bytes prefix)
-{
-	if (!bytes_starts(*v, prefix))
-		return false;
-	*v = (struct bytes){ v->p + prefix.n, v->n - prefix.n };
-	return true;
-}
-
 static bool read_operator(struct iam_condition *k, struct bytes name)
 {
-	k->quantifier = cut_prefix(&name, BYTES_LIT("ForAllValues:"))  ? FOR_ALL_VALUES
-	                : cut_prefix(&name, BYTES_LIT("ForAnyValue:")) ? FOR_ANY_VALUE
+	k->quantifier = bytes_skip(&name, BYTES_LIT("ForAllValues:"))  ? FOR_ALL_VALUES
+	                : bytes_skip(&name, BYTES_LIT("ForAnyValue:")) ? FOR_ANY_VALUE
 	                                                               : PLAIN;
 	for (k->op = operations; k->op < operations + ARRAY_LEN(operations); k->op++) {
 		struct bytes suffix = name;
 
-		if (cut_prefix(&suffix, bytes_str(k->op->name)) && (suffix.n == 0 || bytes_is(suffix, "IfExists"))) {
+		if (bytes_skip(&suffix, bytes_str(k->op->name)) && (suffix.n == 0 || bytes_is(suffix, "IfExists"))) {
 			k->if_exists = suffix.n > 0;
 			return k->op->type != ABSENCE || (!k->if_exists && k->quantifier == PLAIN);
 		}

@@ -26,11 +26,6 @@ bool iam_pattern_alike(struct bytes a, struct bytes b)
 	return true;
 }
 
-static struct bytes after(struct bytes v, size_t n)
-{
-	return (struct bytes){ v.p + n, v.n - n };
-}
-
 /* The number of bytes before the first c. */
 static size_t before(struct bytes v, char c)
 {
@@ -64,16 +59,16 @@ static bool add_variable(struct parts *parts, struct iam_source *s, const struct
 		if (quote > brace || quote < comma ||
 		    text_trim((struct bytes){ rest->p + comma + 1, quote - comma - 1 }).n > 0)
 			return false;
-		*rest = after(*rest, quote + 1);
+		*rest = bytes_from(*rest, quote + 1);
 		fallback = (struct bytes){ rest->p, before(*rest, '\'') };
 		if (fallback.n == rest->n)
 			return false;
-		*rest = after(*rest, fallback.n + 1);
+		*rest = bytes_from(*rest, fallback.n + 1);
 		brace = before(*rest, '}');
 		if (brace == rest->n || text_trim((struct bytes){ rest->p, brace }).n > 0)
 			return false;
 	}
-	*rest = after(*rest, brace + 1);
+	*rest = bytes_from(*rest, brace + 1);
 	if (fallback.p == NULL && (bytes_is(name, "*") || bytes_is(name, "?") || bytes_is(name, "$"))) {
 		add(parts, IAM_PART_TEXT, name);
 		return true;
@@ -111,7 +106,7 @@ bool iam_pattern_compile(struct iam_pattern *p, struct iam_source *s, const stru
 		bool variable = (flags & IAM_PATTERN_VARIABLES) && bytes_starts(rest, BYTES_LIT("${"));
 
 		if (variable && s->variables) {
-			rest = after(rest, 2);
+			rest = bytes_from(rest, 2);
 			ok = add_variable(&parts, s, string, &rest);
 			continue;
 		}
@@ -122,7 +117,7 @@ bool iam_pattern_compile(struct iam_pattern *p, struct iam_source *s, const stru
 			add(&parts, rest.p[0] == '*' ? IAM_PART_RUN : IAM_PART_ONE, BYTES_NONE);
 		else
 			add(&parts, IAM_PART_TEXT, (struct bytes){ rest.p, 1 });
-		rest = after(rest, 1);
+		rest = bytes_from(rest, 1);
 	}
 	if (flags & IAM_PATTERN_ARN)
 		add_missing_fields(&parts);
@@ -149,7 +144,7 @@ size_t iam_pattern_last_field(struct bytes arn)
 	size_t at = 0;
 
 	for (int i = 0; i < IAM_PATTERN_ARN_COLONS; i++) {
-		at += before(after(arn, at), ':');
+		at += before(bytes_from(arn, at), ':');
 		if (at++ == arn.n)
 			return 0;
 	}
@@ -163,7 +158,7 @@ bool iam_pattern_last_prefix(const struct iam_pattern *p, struct bytes *prefix)
 	for (const struct iam_part *part = p->part; part < p->end && part->kind != IAM_PART_VARIABLE; part++)
 		for (size_t i = 0; i < part->text.n; i++)
 			if (part->text.p[i] == ':' && ++colons == IAM_PATTERN_ARN_COLONS) {
-				*prefix = after(part->text, i + 1);
+				*prefix = bytes_from(part->text, i + 1);
 				return true;
 			}
 	return false;

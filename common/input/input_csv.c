@@ -41,14 +41,9 @@ bool input_csv_is_empty(const struct input_csv_row *row)
 	return row->text.n == 0 || (!row->quotes && input_csv_trim(buf_view(&row->text)).n == 0);
 }
 
-static int by_bytes(const void *a, const void *b)
-{
-	return bytes_cmp(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 struct bytes input_csv_twice(struct bytes *names, size_t n)
 {
-	qsort(names, n, sizeof *names, by_bytes);
+	qsort(names, n, sizeof *names, bytes_order);
 	for (size_t i = 1; i < n; i++)
 		if (names[i].n > 0 && bytes_eq(names[i - 1], names[i]))
 			return names[i];

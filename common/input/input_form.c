@@ -24,19 +24,11 @@ struct seen {
 	const char *refuse;
 };
 
-static bool is_one_of(struct bytes name, const char *const *names)
-{
-	for (; *names != NULL; names++)
-		if (bytes_is(name, *names))
-			return true;
-	return false;
-}
-
 static bool is_type(struct bytes name)
 {
 	static const char *const types[] = { "S", "N", "B", "SS", "NS", "BS", "L", "M", "BOOL", "NULL", NULL };
 
-	return name.n > 0 && name.n <= 4 && is_one_of(name, types);
+	return name.n > 0 && name.n <= 4 && bytes_listed(name, types);
 }
 
 /* Is this a member that accompanies "Items" in the output of scan and query, or of the SDKs? */
@@ -52,7 +44,7 @@ static bool is_of_scan(struct bytes name)
 		                             "$metadata",
 		                             NULL };
 
-	return name.n > 0 && (name.p[0] < 'a' || name.p[0] > 'z') && is_one_of(name, names);
+	return name.n > 0 && (name.p[0] < 'a' || name.p[0] > 'z') && bytes_listed(name, names);
 }
 
 /* Classify the value that r->token begins.  Afterwards r is at the value's end, or at an error. */
@@ -96,7 +88,7 @@ static void record_member(struct seen *s, struct bytes name, enum look what, con
 		if (s->objects_lists++ == 0)
 			s->first = name;
 	}
-	if (what == LOOK_OBJECT && is_one_of(name, around))
+	if (what == LOOK_OBJECT && bytes_listed(name, around))
 		s->inside = name;
 	if (what == LOOK_OBJECT && bytes_is(name, "DeleteRequest"))
 		s->refuse = "a DeleteRequest: items are only written here, see ddb del";

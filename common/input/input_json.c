@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "json/djson.h"
 #include "json/pjson.h"
 
@@ -27,14 +28,9 @@ void input_json_fini(struct input_json *j)
 	json_read_fini(&j->read);
 }
 
-static bool is_blank(uint8_t c)
-{
-	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
 static struct bytes trim(struct bytes text)
 {
-	while (text.n > 0 && is_blank(text.p[text.n - 1]))
+	while (text.n > 0 && text_is_json_space(text.p[text.n - 1]))
 		text.n--;
 	return text;
 }
@@ -46,7 +42,7 @@ static bool find_next(struct input_json *j, uint8_t *c)
 		struct bytes rest = input_window_rest(j->window);
 		size_t n = 0;
 
-		while (n < rest.n && (is_blank(rest.p[n]) || rest.p[n] == ','))
+		while (n < rest.n && (text_is_json_space(rest.p[n]) || rest.p[n] == ','))
 			n++;
 		if (n > 0)
 			input_window_skip(j->window, n);
@@ -171,7 +167,7 @@ static void follow(struct reach *r, struct bytes text)
 			r->before = c;
 			continue;
 		}
-		if (is_blank(c))
+		if (text_is_json_space(c))
 			continue;
 		if (c == '{' && begins_line) {
 			r->next = r->next == 0 ? r->n : r->next;
@@ -348,7 +344,7 @@ static enum input_json_result read_member(struct input_json *j, struct item_buil
 static bool is_empty(struct bytes object)
 {
 	for (size_t i = 1; i + 1 < object.n; i++)
-		if (!is_blank(object.p[i]))
+		if (!text_is_json_space(object.p[i]))
 			return false;
 	return true;
 }

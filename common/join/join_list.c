@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "tls/cert.h"
 
 #define ADDR_BYTES_MAX (CERT_NAME_MAX + sizeof "[]:65535")
@@ -12,16 +13,6 @@
 #define INCARNATION_MAX 0xffffffu
 
 /* --- addresses */
-
-/* False if v does not fit, or has a NUL. */
-static bool copy_text(struct bytes v, char *out, size_t size)
-{
-	if (v.n == 0 || v.n >= size || memchr(v.p, '\0', v.n) != NULL)
-		return false;
-	memcpy(out, v.p, v.n);
-	out[v.n] = '\0';
-	return true;
-}
 
 static bool is_host(const struct endpoint *e)
 {
@@ -37,7 +28,7 @@ bool join_list_parse_addr(struct bytes text, struct endpoint *host)
 	char given[ADDR_BYTES_MAX], *whole;
 	bool good;
 
-	if (!copy_text(text, given, sizeof given))
+	if (!text_to_string(text, given, sizeof given))
 		return false;
 	if (endpoint_is_address(given))
 		whole = endpoint_text(given, JOIN_LIST_PORT);
@@ -55,7 +46,7 @@ bool join_list_host_of(struct bytes node_addr, struct endpoint *host)
 	char text[sizeof "tls:" + ADDR_BYTES_MAX], *again;
 	bool good;
 
-	if (!copy_text(node_addr, text, sizeof text) || strncmp(text, "tls:", 4) != 0 ||
+	if (!text_to_string(node_addr, text, sizeof text) || strncmp(text, "tls:", 4) != 0 ||
 	    !endpoint_parse(text + 4, host))
 		return false;
 	host->port -= JOIN_LIST_NODE;
@@ -79,7 +70,7 @@ static bool is_name(struct bytes v)
 {
 	char name[CLUSTER_NAME_MAX + 1];
 
-	return copy_text(v, name, sizeof name) && cluster_is_name(name);
+	return text_to_string(v, name, sizeof name) && cluster_is_name(name);
 }
 
 bool join_list_is_host(const struct msg_host *h)
@@ -140,7 +131,7 @@ static bool add_host(struct cluster *c, const struct msg_host *h)
 	struct endpoint host;
 
 	if (!join_list_is_host(h) || !may_follow(c, h) || !join_list_host_of(h->addr, &host) ||
-	    !copy_text(h->name, name, sizeof name) || !copy_text(h->zone, zone, sizeof zone) ||
+	    !text_to_string(h->name, name, sizeof name) || !text_to_string(h->zone, zone, sizeof zone) ||
 	    cluster_add_host(c, name, host.host, h->key.p) != NULL)
 		return false;
 	if (c->autoadmin.n < JOIN_LIST_CONTROL_HOSTS && !has_zone(c, zone)) {

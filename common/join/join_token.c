@@ -127,20 +127,6 @@ const char *join_token_parse_addrs(struct bytes text, struct join_token_addrs *a
 	return NULL;
 }
 
-static bool is_space(uint8_t c)
-{
-	return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-static struct bytes trim(struct bytes v)
-{
-	while (v.n > 0 && is_space(v.p[v.n - 1]))
-		v.n--;
-	while (v.n > 0 && is_space(v.p[0]))
-		v = (struct bytes){ v.p + 1, v.n - 1 };
-	return v;
-}
-
 /* The bytes of a token, without their checksum.  False: the digits or the checksum are wrong. */
 static bool decode(struct bytes text, struct buf *raw)
 {
@@ -150,7 +136,7 @@ static bool decode(struct bytes text, struct buf *raw)
 	bool good;
 
 	for (size_t i = strlen(JOIN_TOKEN_PREFIX); i < text.n; i++)
-		if (!is_space(text.p[i]))
+		if (!text_is_json_space(text.p[i]))
 			buf_u8(&digits, text.p[i]);
 	n = digits.n / 2;
 	good = n > FIXED_BYTES && bytes_hex(buf_view(&digits), buf_room(raw, n), n);
@@ -168,7 +154,7 @@ const char *join_token_parse(struct bytes text, struct join_token *t)
 	struct buf raw = { 0 };
 
 	*t = (struct join_token){ .pinned = true };
-	text = trim(text);
+	text = text_trim_space(text);
 	if (text.n == 0)
 		return "the token is empty";
 	if (text.n > JOIN_TOKEN_TEXT_BYTES_MAX || !bytes_starts(text, BYTES_LIT(JOIN_TOKEN_PREFIX)))
@@ -188,7 +174,7 @@ const char *join_token_parse(struct bytes text, struct join_token *t)
 const char *join_token_parse_shared(struct bytes text, struct join_token *t)
 {
 	*t = (struct join_token){ .pinned = false };
-	text = trim(text);
+	text = text_trim_space(text);
 	if (bytes_starts(text, BYTES_LIT(JOIN_TOKEN_PREFIX)))
 		return "this is a token, not a shared secret";
 	if (text.n < JOIN_TOKEN_SHARED_BYTES_MIN || text.n > JOIN_TOKEN_TEXT_BYTES_MAX)

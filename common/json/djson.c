@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "json/djson_repeat.h"
 
 struct reading {
@@ -100,11 +101,6 @@ enum djson_result djson_mismatch_number(struct djson_error *e, enum json_token g
 	return mismatch(e, got, JSON_NUMBER, type);
 }
 
-static bool is_word(struct bytes s, const char *word)
-{
-	return s.n == strlen(word) && strncasecmp((const char *)s.p, word, s.n) == 0;
-}
-
 enum djson_result djson_bool(const struct json_read *r, bool *out, struct djson_error *e)
 {
 	static const char *const words[] = { "false", "no", "0", "true", "yes", "1" };
@@ -114,7 +110,7 @@ enum djson_result djson_bool(const struct json_read *r, bool *out, struct djson_
 		return DJSON_OK;
 	for (size_t i = 0; r->token == JSON_STRING && i < 6; i++) {
 		*out = i >= 3;
-		if (is_word(r->str, words[i]))
+		if (text_eq_any_case(r->str, bytes_str(words[i])))
 			return DJSON_OK;
 	}
 	return djson_mismatch(e, r->token, JSON_TRUE);

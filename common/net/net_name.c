@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/signals.h"
 
 struct lookup { /* shared by the loop and a thread; the last to let go frees it */
 	atomic_int holders;
@@ -46,20 +47,16 @@ static void *look_up(void *arg)
 static struct lookup *begin(const char *host)
 {
 	struct lookup *l = mem_new(sizeof *l + strlen(host) + 1);
-	sigset_t all, old;
 	pthread_t thread;
 
 	strcpy(l->host, host);
 	atomic_init(&l->holders, 2);
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	if (pthread_create(&thread, NULL, look_up, l) == 0) {
+	if (signals_start_thread(&thread, NULL, 0, look_up, l)) {
 		pthread_detach(thread);
 	} else {
 		l->error = EAI_AGAIN;
 		atomic_store(&l->holders, 1);
 	}
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
 	return l;
 }
 

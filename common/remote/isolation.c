@@ -4,22 +4,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "aws/profile.h"
 #include "base/log.h"
 #include "home/cluster.h"
 
 #define WHY "each access key and region has its own tables here"
 
-static const char *variable(const char *name)
-{
-	const char *value = getenv(name);
-
-	return value != NULL && value[0] != '\0' ? value : NULL;
-}
-
 /* unknown: the answer if there is no home to ask. */
 static bool isolates(const struct client *c, bool unknown)
 {
-	const char *home = client_home(c) != NULL ? client_home(c) : variable("DDB_HOME");
+	const char *home = client_home(c) != NULL ? client_home(c) : profile_env("DDB_HOME");
 	struct cluster cluster = { 0 };
 	bool isolated;
 
@@ -32,7 +26,7 @@ static bool isolates(const struct client *c, bool unknown)
 
 void isolation_check(const struct client *c, const struct client_opts *where)
 {
-	const char *key = variable("AWS_ACCESS_KEY_ID"), *region = variable("AWS_REGION");
+	const char *key = profile_env("AWS_ACCESS_KEY_ID"), *region = profile_env("AWS_REGION");
 	bool other_key = where->profile == NULL && key != NULL && !bytes_is(client_key(c)->id, key);
 	bool other_region = where->region == NULL && region != NULL && strcmp(client_region(c), region) != 0;
 

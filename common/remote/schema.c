@@ -407,14 +407,6 @@ bool schema_is_line(struct bytes line, bool *typed)
 	return true;
 }
 
-static bool is_listed(struct bytes name, const char *const *names)
-{
-	for (; *names != NULL; names++)
-		if (bytes_is(name, *names))
-			return true;
-	return false;
-}
-
 /* Write a list of global indexes; those without provisioned throughput get units. */
 static void put_provisioned(struct json_write *w, struct bytes list, const char *units)
 {
@@ -452,13 +444,14 @@ bool schema_members(struct json_write *w, struct bytes line, const char *units, 
 		snprintf(message, SCHEMA_MESSAGE_MAX, "a table's schema is a JSON object");
 	}
 	while (ok && json_read_next(&r) == JSON_KEY) {
-		bool skip = is_listed(r.str, ours) ||
-		            (units != NULL && (is_listed(r.str, billing) || bytes_is(r.str, "OnDemandThroughput"))) ||
+		bool skip = bytes_listed(r.str, ours) ||
+		            (units != NULL &&
+		             (bytes_listed(r.str, billing) || bytes_is(r.str, "OnDemandThroughput"))) ||
 		            (own_warm && bytes_is(r.str, "WarmThroughput"));
 		bool version = bytes_is(r.str, "DumpVersion");
 		struct bytes name = bytes_copy(r.str), raw;
 
-		has_billing |= is_listed(r.str, billing);
+		has_billing |= bytes_listed(r.str, billing);
 		json_read_next(&r);
 		if (version && (r.token != JSON_NUMBER || !bytes_is(r.str, "1"))) {
 			ok = false;

@@ -68,11 +68,6 @@ void settings_list_fini(struct settings_list *l)
 
 /* --- the text */
 
-static bool is_blank(uint8_t c)
-{
-	return c == ' ' || c == '\t';
-}
-
 /* "NAME = VALUE", or "NAME VALUE".  False for a comment and for an empty line. */
 static bool split(struct bytes line, struct bytes *name, struct bytes *value)
 {
@@ -81,7 +76,7 @@ static bool split(struct bytes line, struct bytes *name, struct bytes *value)
 	line = text_trim(line);
 	if (line.n == 0 || line.p[0] == '#')
 		return false;
-	while (n < line.n && !is_blank(line.p[n]) && line.p[n] != '=')
+	while (n < line.n && !text_is_blank(line.p[n]) && line.p[n] != '=')
 		n++;
 	*name = (struct bytes){ line.p, n };
 	*value = text_trim((struct bytes){ line.p + n, line.n - n });
@@ -97,9 +92,9 @@ static struct bytes strip(struct bytes *value)
 	const uint8_t *quote = value->n > 1 && (p[0] == '"' || p[0] == '\'') ? memchr(p + 1, p[0], value->n - 1) : NULL;
 	const uint8_t *stop = quote != NULL ? quote + 1 : p;
 
-	while (stop < end && !(*stop == '#' && (stop == p || is_blank(stop[-1]))))
+	while (stop < end && !(*stop == '#' && (stop == p || text_is_blank(stop[-1]))))
 		stop++;
-	while (stop > p && is_blank(stop[-1]))
+	while (stop > p && text_is_blank(stop[-1]))
 		stop--;
 	*value = quote != NULL && stop == quote + 1 ? (struct bytes){ p + 1, (size_t)(quote - p) - 1 }
 	                                            : (struct bytes){ p, (size_t)(stop - p) };

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "settings/settings.h"
 
 /* --- documents */
@@ -119,20 +120,12 @@ void settings_msg_put_doc(struct buf *b, const struct settings_doc *d)
 
 static bool is_line(struct bytes v)
 {
-	for (size_t i = 0; i < v.n; i++)
-		if (v.p[i] < ' ' || v.p[i] == 0x7f)
-			return false;
-	return bytes_utf8(v);
+	return text_is_printable(v) && bytes_utf8(v);
 }
 
 bool settings_msg_is_name(struct bytes name)
 {
-	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-";
-
-	for (size_t i = 0; i < name.n; i++)
-		if (memchr(allowed, name.p[i], sizeof allowed - 1) == NULL)
-			return false;
-	return name.n > 0 && name.n <= SETTINGS_DOC_NAME_MAX;
+	return text_is_word(name, "_-.", SETTINGS_DOC_NAME_MAX);
 }
 
 /* Hosts make files of some names, so none may lead out of a directory. */

@@ -39,19 +39,6 @@ __attribute__((format(printf, 2, 3))) static bool fail(struct reading *g, const 
 	return false;
 }
 
-static bool is_named(struct bytes word, const char *name)
-{
-	return word.n == strlen(name) && strncasecmp((const char *)word.p, name, word.n) == 0;
-}
-
-static bool is_secret(struct bytes s)
-{
-	for (size_t i = 0; i < s.n; i++)
-		if (s.p[i] <= ' ' || s.p[i] > '~')
-			return false;
-	return s.n > 0 && s.n <= ACCESS_SECRET_MAX;
-}
-
 static bool take(struct reading *g)
 {
 	g->taken++;
@@ -65,7 +52,7 @@ static bool take_key(struct reading *g)
 	g->entry.record.kind = ACCESS_KEY;
 	if (rule != NULL)
 		return fail(g, "the access key id is missing or wrong: it must have %s", rule);
-	if (!is_secret(g->entry.secret))
+	if (!text_is_token(g->entry.secret, ACCESS_SECRET_MAX))
 		return fail(g,
 		            "the secret access key is missing or wrong: it must have 1 to %d ASCII characters and no "
 		            "blanks",
@@ -119,7 +106,7 @@ static bool read_credentials(struct reading *g, struct bytes text)
 static size_t find_column(const struct input_csv_row *header, const char *name)
 {
 	for (size_t i = 0; i < header->n; i++)
-		if (is_named(input_csv_cell(header, i), name))
+		if (text_eq_any_case(input_csv_cell(header, i), bytes_str(name)))
 			return i;
 	return NO_COLUMN;
 }

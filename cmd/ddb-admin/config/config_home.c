@@ -124,8 +124,7 @@ static int read_text(const char *path, struct buf *text)
 	text->max = SETTINGS_FILE_BYTES_MAX;
 	if (file_read_text(path, text) == 0 || errno == ENOENT)
 		return 0;
-	log_err("%s: %m", path);
-	return DDB_EXIT_IO;
+	return file_failed(path);
 }
 
 static bool edit(struct buf *text, const char *name, const char *value)
@@ -222,10 +221,8 @@ int config_home_change(const char *home, const struct cluster *c, const struct c
 	struct settings_list left = { 0 };
 	struct buf text = { 0 };
 
-	if (code == 0 && (lock < 0 || flock(lock, LOCK_EX) != 0)) {
-		log_err("%s: %m", first);
-		code = DDB_EXIT_IO;
-	}
+	if (code == 0 && (lock < 0 || flock(lock, LOCK_EX) != 0))
+		code = file_failed(first);
 	if (code == 0)
 		code = make_text(home, c, changes, &text);
 	if (code == 0 && settings_file_write(home, SETTINGS_FILE_HOST, buf_view(&text)) != 0)

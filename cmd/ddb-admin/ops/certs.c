@@ -71,17 +71,6 @@ static bool write_home_file(const char *home, const char *name, struct bytes tex
 	return ok;
 }
 
-static bool make_dir(const char *home, const char *name)
-{
-	char *path = mem_fmt("%s/%s", home, name);
-	bool ok = mkdir(path, 0700) == 0 || errno == EEXIST;
-
-	if (!ok)
-		log_err("%s: %m", path);
-	free(path);
-	return ok;
-}
-
 /* --- the authority ------------------------------------------------------------------------------------------------ */
 
 static int make_authority(struct certs *c)
@@ -184,7 +173,7 @@ static int prepare_out_dir(const struct certs *c, struct bytes authority)
 		code = DDB_EXIT_USAGE;
 	} else if (rc < 0) {
 		code = DDB_EXIT_USAGE;
-	} else if (cluster_save(c->out, &c->cluster) != 0 || !make_dir(c->out, "tls") ||
+	} else if (cluster_save(c->out, &c->cluster) != 0 || !file_make_dir(c->out, "tls") ||
 	           !write_home_file(c->out, "tls/ca.pem", authority) || !copy_credentials(c)) {
 		code = DDB_EXIT_IO;
 	}
@@ -214,7 +203,7 @@ static int issue(struct certs *c, struct bytes authority, struct bytes key, char
 	/* Keep a copy of the certificate, without its key. */
 	key_at = code == 0 ? memmem(pem.p, pem.n, "-----BEGIN PRIVATE KEY", 22) : NULL;
 	if (code == 0 &&
-	    (!make_dir(c->home, "tls/issued") ||
+	    (!file_make_dir(c->home, "tls/issued") ||
 	     !write_home_file(c->home, issued, (struct bytes){ pem.p, (size_t)(key_at - (const char *)pem.p) })))
 		code = DDB_EXIT_IO;
 	for (size_t i = 0; i < host.roles_n; i++)

@@ -24,17 +24,6 @@
 
 #define NAMES_MAX 16 /* of a host, in its certificate */
 
-static bool make_dir(const char *parent, const char *name)
-{
-	char *path = mem_fmt("%s/%s", parent, name);
-	bool ok = (mkdir(path, 0700) == 0 || errno == EEXIST) && file_sync(parent) == 0;
-
-	if (!ok)
-		log_err("%s: %m", path);
-	free(path);
-	return ok;
-}
-
 static bool copy_file(const char *from_dir, const char *to_dir, const char *name)
 {
 	char *from = mem_fmt("%s/%s", from_dir, name), *to = mem_fmt("%s/%s", to_dir, name);
@@ -167,7 +156,7 @@ bool rescue_home_prepare(const char *home, const struct cluster *old)
 {
 	char *stage = mem_fmt("%s/" HOME_RESCUE, home);
 	struct cluster c = { 0 };
-	bool ok = rescue_home_discard(home, old) && make_dir(home, HOME_RESCUE) && cluster_load(home, &c) == 0;
+	bool ok = rescue_home_discard(home, old) && file_make_dir(home, HOME_RESCUE) && cluster_load(home, &c) == 0;
 
 	if (ok && home_has(home, HOST_KEYS_FILE)) /* so that the new keys are encrypted */
 		ok = copy_file(home, stage, HOST_KEYS_FILE);
@@ -237,7 +226,7 @@ bool rescue_home_commit(const char *home)
 		saved = mem_fmt("%s/%s", home, name);
 	}
 	fault_hit("rescue.step");
-	ok = ok && make_dir(home, name) && make_dir(saved, "tls") && copy_file(home, saved, "cluster") &&
+	ok = ok && file_make_dir(home, name) && file_make_dir(saved, "tls") && copy_file(home, saved, "cluster") &&
 	     file_replace(file, BYTES_LIT(HOME_RESCUE_UNFINISHED), FILE_DURABLE) == 0;
 	cluster_fini(&new);
 	free(file);
@@ -275,7 +264,7 @@ static bool move(const char *from_dir, const char *to_dir, const char *name)
 static bool exchange(const char *dir, const char *name, const char *const *replaced, const char *const *dropped)
 {
 	char *stage = mem_fmt("%s/" HOME_RESCUE, dir), *saved = mem_fmt("%s/%s", dir, name);
-	bool ok = make_dir(dir, name);
+	bool ok = file_make_dir(dir, name);
 
 	for (; ok && *replaced != NULL; replaced++)
 		ok = !home_has(stage, *replaced) || (move(dir, saved, *replaced) && move(stage, dir, *replaced));

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 
 /* Write quoted text.  Ion's escapes are a superset of JSON's. */
 static void put_text(struct buf *out, struct bytes s, uint8_t quote)
@@ -32,16 +33,9 @@ static bool is_plain(struct bytes name)
 {
 	static const char *const words[] = { "null", "true", "false", "nan" };
 
-	for (size_t i = 0; i < name.n; i++) {
-		uint8_t c = name.p[i], letter = c | 32;
-
-		if (!(letter >= 'a' && letter <= 'z') && c != '_' && c != '$' && (i == 0 || c < '0' || c > '9'))
-			return false;
-	}
-	for (size_t i = 0; i < ARRAY_LEN(words); i++)
-		if (bytes_is(name, words[i]))
-			return false;
-	return name.n > 0 && !(name.p[0] == '$' && name.n > 1 && name.p[1] >= '0' && name.p[1] <= '9');
+	return text_is_word(name, "_$", SIZE_MAX) && !text_is_digit(name.p[0]) &&
+	       !bytes_among(name, words, ARRAY_LEN(words)) &&
+	       !(name.p[0] == '$' && name.n > 1 && text_is_digit(name.p[1]));
 }
 
 static void put_name(struct buf *out, struct bytes name)

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/escape.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
@@ -318,10 +319,8 @@ static int lock(struct job_state *r, const char *kind, const char *id)
 {
 	r->lock_path = mem_fmt("%s/run/%s-%s.lock", r->a->home, kind, id);
 	r->lock = open(r->lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (r->lock < 0) {
-		log_err("%s: %m", r->lock_path);
-		return DDB_EXIT_IO;
-	}
+	if (r->lock < 0)
+		return file_failed(r->lock_path);
 	if (flock(r->lock, LOCK_EX | LOCK_NB) == 0)
 		return 0;
 	log_err("%s %s: another process is running it", kind, id);

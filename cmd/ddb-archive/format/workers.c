@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/signals.h"
 #include "os/descriptors.h"
 
 #define FILES_OF_THREAD 32 /* besides a connection to each node */
@@ -33,16 +34,7 @@ struct worker {
 
 bool workers_start_thread(pthread_t *thread, void *(*run)(void *arg), void *arg)
 {
-	sigset_t all, before;
-	int error;
-
-	sigfillset(&all);
-	sigdelset(&all, SIGPIPE); /* it goes to the thread that writes; see base/out.h */
-	pthread_sigmask(SIG_BLOCK, &all, &before);
-	error = pthread_create(thread, NULL, run, arg);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	errno = error;
-	return error == 0;
+	return signals_start_thread(thread, NULL, SIGPIPE, run, arg); /* the writer gets it; see base/out.h */
 }
 
 static bool take_next(struct loop *l, size_t *i)

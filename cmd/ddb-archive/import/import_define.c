@@ -15,10 +15,7 @@ static bool is_kept(struct bytes name)
 		                            "LocalSecondaryIndexes", "OnDemandThroughput",     "TableClass",
 		                            "VectorIndexes",         "WarmThroughput" };
 
-	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
-		if (bytes_is(name, kept[i]))
-			return true;
-	return false;
+	return bytes_among(name, kept, ARRAY_LEN(kept));
 }
 
 /* A table without capacity units is on-demand. */

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "json/json.h"
 
 #define MARKER "$ion_1_0"
@@ -42,11 +43,6 @@ static bool follows(const struct reading *r, const char *text)
 	return (size_t)(r->end - r->p) >= n && memcmp(r->p, text, n) == 0;
 }
 
-static bool is_blank(uint8_t c)
-{
-	return c == ' ' || (c >= '\t' && c <= '\r');
-}
-
 /* The position after the comment at r->p, or r->p if there is none.  NULL: the comment does not end in the text. */
 static const uint8_t *past_comment(const struct reading *r)
 {
@@ -68,7 +64,7 @@ static bool skip_blanks(struct reading *r)
 	for (;;) {
 		const uint8_t *behind;
 
-		while (r->p < r->end && is_blank(*r->p))
+		while (r->p < r->end && text_is_space(*r->p))
 			r->p++;
 		if (r->p == r->end)
 			return false;
@@ -95,18 +91,13 @@ static uint8_t peek_char(struct reading *r)
 
 /* --- text --------------------------------------------------------------------------------------------------------- */
 
-static int digit_of(uint8_t c)
-{
-	return c >= '0' && c <= '9' ? c - '0' : (c | 32) >= 'a' && (c | 32) <= 'f' ? (c | 32) - 'a' + 10 : -1;
-}
-
 /* n hexadecimal digits. */
 static bool read_code(struct reading *r, size_t n, uint32_t *out)
 {
 	if ((size_t)(r->end - r->p) < n)
 		return need_more(r);
 	for (*out = 0; n > 0; n--) {
-		int d = digit_of(*r->p);
+		int d = text_hex_digit(*r->p);
 
 		if (d < 0)
 			return fail(r, r->p, "an escape without its hexadecimal digits");
@@ -260,7 +251,7 @@ static enum num_result parse_bits(struct num *out, bool negative, struct bytes d
 	unsigned __int128 value = 0;
 
 	for (size_t i = 0; i < digits.n; i++) {
-		int d = digit_of(digits.p[i]);
+		int d = text_hex_digit(digits.p[i]);
 
 		if (d < 0 || d >> bits != 0)
 			return NUM_MALFORMED;
@@ -325,7 +316,7 @@ static bool read_blob(struct reading *r, struct buf *out)
 			return need_more(r);
 		if (*r->p == '"' || *r->p == '\'')
 			return fail(r, from, "a clob, which has no type in DynamoDB");
-		if (!is_blank(*r->p))
+		if (!text_is_space(*r->p))
 			buf_u8(r->scratch, *r->p);
 	}
 	r->p += 2;

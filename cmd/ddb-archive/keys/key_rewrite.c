@@ -181,9 +181,8 @@ static bool may_come_back(const char *name)
 	const char *begin = strchr(name, '/') + 1;
 	struct bytes kind = { (const uint8_t *)begin, strcspn(begin, "/") };
 
-	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-		if (bytes_is(kind, kinds[i]))
-			return true;
+	if (bytes_among(kind, kinds, ARRAY_LEN(kinds)))
+		return true;
 	return bytes_is(kind, "bulk") && begin[kind.n] == '/' &&
 	       strtoull(begin + kind.n + 1, NULL, 10) + BULK_MS > clock_wall_us() / 1000;
 }

@@ -7,6 +7,7 @@
 #include "aws/service_url.h"
 #include "aws/sigv4.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "provider/service_config.h"
 
 bool s3_endpoint_is_bucket_name(const char *s)
@@ -19,10 +20,7 @@ bool s3_endpoint_is_bucket_name(const char *s)
 
 static bool is_region(const char *s)
 {
-	size_t n = strlen(s);
-
-	return n > 0 && n <= SIGV4_SCOPE_BYTES_MAX &&
-	       strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-") == n;
+	return text_is_word(bytes_str(s), "_-", SIGV4_SCOPE_BYTES_MAX);
 }
 
 static bool is_address(const char *host)

@@ -12,6 +12,7 @@
 #include "aws/sigv4.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "base/wait.h"
 #include "client/client_headers.h"
 #include "client/client_libcurl.h"
@@ -59,10 +60,7 @@ struct s3_http {
 /* Is s safe as the value of a header?  It comes from a client of the API. */
 static bool is_header_value(const char *s)
 {
-	for (; s != NULL && *s != '\0'; s++)
-		if ((unsigned char)*s <= ' ' || (unsigned char)*s >= 0x7f)
-			return false;
-	return true;
+	return s == NULL || *s == '\0' || text_is_token(bytes_str(s), SIZE_MAX);
 }
 
 struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, struct buf *why)

@@ -7,13 +7,6 @@
 #include "data/warm.h"
 #include "format/object.h"
 
-static bool is_one_of(struct bytes name, const char *const *names)
-{
-	while (*names != NULL && !bytes_is(name, *names))
-		names++;
-	return *names != NULL;
-}
-
 static bool is_deleting(struct bytes index)
 {
 	struct value status;
@@ -41,7 +34,7 @@ static void put_indexes(struct item_build *b, struct bytes list, bool global, bo
 			continue;
 		item_build_open(b, ITEM_M);
 		while (item_next_pair(&pairs, &name, &v))
-			if (is_one_of(name, kept) || (whole && bytes_is(name, TABLE_INSIGHTS)))
+			if (bytes_listed(name, kept) || (whole && bytes_is(name, TABLE_INSIGHTS)))
 				item_build_name(b, name), item_build_raw(b, v.raw);
 		if (global)
 			attr_put_str(b, "IndexStatus", "ACTIVE");
@@ -69,7 +62,7 @@ void restore_schema_copy(struct item_build *b, struct bytes definition, struct b
 	while (item_next_pair(&it, &attribute, &v)) {
 		bool global = bytes_is(attribute, "GlobalSecondaryIndexes") || bytes_is(attribute, "VectorIndexes");
 
-		if (is_one_of(attribute, never) || (!whole && is_one_of(attribute, settings)))
+		if (bytes_listed(attribute, never) || (!whole && bytes_listed(attribute, settings)))
 			continue;
 		item_build_name(b, attribute);
 		if (global || bytes_is(attribute, "LocalSecondaryIndexes"))

@@ -67,17 +67,13 @@ static int take_locks(struct cron *c, const char *path, unsigned use)
 	};
 
 	c->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
-	if (c->lock < 0) {
-		log_err("%s: %m", path);
-		return DDB_EXIT_IO;
-	}
+	if (c->lock < 0)
+		return file_failed(path);
 	for (size_t i = 0; i < ARRAY_LEN(ways); i++) {
 		if ((use & ways[i].use) == 0 || lock_byte(c->lock, ways[i].byte, ways[i].type) == 0)
 			continue;
-		if (errno != EAGAIN && errno != EACCES) {
-			log_err("%s: %m", path);
-			return DDB_EXIT_IO;
-		}
+		if (errno != EAGAIN && errno != EACCES)
+			return file_failed(path);
 		log_warn("%s: %s is under way (%s)", c->command, ways[i].other, path);
 		return DDB_EXIT_BUSY;
 	}

@@ -11,14 +11,6 @@ bool attrs_same(struct bytes a, struct bytes b, const char *name)
 	return bytes_eq(x.raw, y.raw);
 }
 
-bool attrs_is_among(struct bytes name, const char *const *names, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		if (bytes_is(name, names[i]))
-			return true;
-	return false;
-}
-
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 
 void attrs_put_schema(struct item_build *b, const struct key_schema *key)
@@ -51,7 +43,7 @@ void attrs_copy_all_but(struct item_build *b, struct bytes item, const char *con
 	struct value v;
 
 	for (struct item_iter it = item_iter(item); item_next_pair(&it, &name, &v);)
-		if (!attrs_is_among(name, but, n))
+		if (!bytes_among(name, but, n))
 			item_build_name(b, name), item_build_raw(b, v.raw);
 }
 
@@ -61,9 +53,9 @@ void attrs_merge(struct item_build *b, struct bytes old, struct bytes change, co
 	struct bytes name;
 
 	for (struct item_iter it = item_iter(change); item_next_pair(&it, &name, &v);)
-		if (v.tag != ITEM_NULL && !attrs_is_among(name, but, n))
+		if (v.tag != ITEM_NULL && !bytes_among(name, but, n))
 			item_build_name(b, name), item_build_raw(b, v.raw);
 	for (struct item_iter it = item_iter(old); item_next_pair(&it, &name, &v);)
-		if (!item_get(change, name, &ignored) && !attrs_is_among(name, but, n))
+		if (!item_get(change, name, &ignored) && !bytes_among(name, but, n))
 			item_build_name(b, name), item_build_raw(b, v.raw);
 }

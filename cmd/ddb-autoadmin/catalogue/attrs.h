@@ -5,7 +5,6 @@
 #include "data/attr.h"
 
 bool attrs_same(struct bytes a, struct bytes b, const char *name); /* have two items the same value, or both none? */
-bool attrs_is_among(struct bytes name, const char *const *names, size_t n);
 
 void attrs_put_schema(struct item_build *b, const struct key_schema *key);               /* KeySchema */
 void attrs_put_types(struct item_build *b, const struct key_part *attributes, size_t n); /* AttributeDefinitions */

@@ -34,7 +34,7 @@ static bool read_view(struct offer *o)
 	struct bytes stream = attr_body(o->t.definition, "StreamSpecification", ITEM_M);
 
 	o->view = stream.n > 0 ? attr_string(stream, "StreamViewType") : bytes_str(views[0]);
-	return attrs_is_among(o->view, views, ARRAY_LEN(views));
+	return bytes_among(o->view, views, ARRAY_LEN(views));
 }
 
 static bool read_shared(struct offer *o)

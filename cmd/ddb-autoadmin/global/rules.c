@@ -264,7 +264,7 @@ bool rules_owns(struct bytes attribute)
 	static const char *const owned[] = { "Global", SHARED_ATTRIBUTE, "Replicas", "GlobalTableVersion",
 		                             "GlobalTableSettingsReplicationMode" };
 
-	return attrs_is_among(attribute, owned, ARRAY_LEN(owned));
+	return bytes_among(attribute, owned, ARRAY_LEN(owned));
 }
 
 static enum result refuse_while_busy(const struct rules_case *c, struct bytes change, struct rules_verdict *v)

@@ -65,9 +65,7 @@ bool settings_has_own_key(const struct settings *s)
 /* The service's key counts as none, because each region has it under another ARN. */
 static struct bytes own_key(struct bytes arn)
 {
-	struct bytes end = BYTES_LIT(":" TABLE_DEFAULT_KEY);
-
-	return arn.n >= end.n && memcmp(arn.p + arn.n - end.n, end.p, end.n) == 0 ? BYTES_NONE : arn;
+	return bytes_ends(arn, BYTES_LIT(":" TABLE_DEFAULT_KEY)) ? BYTES_NONE : arn;
 }
 
 /* --- of a definition ---------------------------------------------------------------------------------------------- */

@@ -306,7 +306,7 @@ void tables_index_describe(struct autoadmin *a, const struct autoadmin_table *t,
 
 bool tables_index_is_list(struct bytes name)
 {
-	return attrs_is_among(name, lists, ARRAY_LEN(lists));
+	return bytes_among(name, lists, ARRAY_LEN(lists));
 }
 
 bool tables_index_any(struct bytes definition)

@@ -59,7 +59,7 @@ static bool is_fixed(struct bytes name)
 		                             "ItemCount", "TableSizeBytes", "NextIndex",        "IndexVersion",
 		                             "Splits",    "Streams" };
 
-	return attrs_is_among(name, fixed, ARRAY_LEN(fixed));
+	return bytes_among(name, fixed, ARRAY_LEN(fixed));
 }
 
 static bool is_version(struct bytes old, struct value wanted)

@@ -228,11 +228,6 @@ static bool table_name_bad(struct api_req *q)
 	return q->constraints > 0;
 }
 
-static int by_bytes(const void *x, const void *y)
-{
-	return bytes_cmp(*(const struct bytes *)x, *(const struct bytes *)y);
-}
-
 void api_names_check(struct api_req *q, const struct bytes *names, size_t n)
 {
 	struct bytes sorted[API_NAMES_MAX];
@@ -240,7 +235,7 @@ void api_names_check(struct api_req *q, const struct bytes *names, size_t n)
 	if (n == 0)
 		return;
 	memcpy(sorted, names, n * sizeof *sorted);
-	qsort(sorted, n, sizeof *sorted, by_bytes);
+	qsort(sorted, n, sizeof *sorted, bytes_order);
 	for (size_t i = 0; i < n; i++) {
 		struct bytes name = sorted[i];
 

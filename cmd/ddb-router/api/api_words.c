@@ -4,6 +4,7 @@
  */
 #include "api/api_answer.h"
 #include "api/api_words.h"
+#include "base/text.h"
 
 #define CURRENT_DEPTH_MAX 127 /* JSON objects and arrays that the current front end can have open */
 
@@ -102,9 +103,5 @@ size_t api_words_length(struct bytes name, enum api_length unit)
 
 int api_words_shown(struct bytes v, size_t max)
 {
-	size_t n = v.n < max ? v.n : max;
-
-	while (n > 0 && n < v.n && (v.p[n] & 0xc0) == 0x80)
-		n--;
-	return (int)n;
+	return (int)text_cut(v, max).n;
 }

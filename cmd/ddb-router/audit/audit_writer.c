@@ -11,6 +11,7 @@
 #include "base/condvar.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/signals.h"
 
 struct lines {
 	struct buf text;
@@ -143,15 +144,9 @@ static void *run(void *arg)
 /* Signals are for the loop. */
 static bool start(struct audit_writer *w)
 {
-	sigset_t all, before;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	errno = pthread_create(&w->thread, NULL, run, w);
-	w->started = errno == 0;
+	w->started = signals_start_thread(&w->thread, NULL, 0, run, w);
 	if (!w->started && w->lost == 0)
 		log_err("cannot start the thread that writes the audit log: %m; its lines are lost until that works");
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return w->started;
 }
 

@@ -3,6 +3,7 @@
  * may contain an operand or a condition; the parser knows which only after the closing one.
  */
 #include "base/mem.h"
+#include "base/text.h"
 #include "expr/expr_lex.h"
 #include "expr/expr_paths.h"
 #include "partiql/partiql_impl.h"
@@ -70,10 +71,7 @@ static uint32_t number_of(struct bytes digits)
 
 static bool is_index(struct bytes number)
 {
-	for (size_t i = 0; i < number.n; i++)
-		if (number.p[i] < '0' || number.p[i] > '9')
-			return false;
-	return true;
+	return text_count_digits(number) == number.n;
 }
 
 /* Called after the [. */

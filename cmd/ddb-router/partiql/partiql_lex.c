@@ -3,15 +3,11 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 
 static bool is_letter(uint8_t c)
 {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '$';
-}
-
-static bool is_digit(uint8_t c)
-{
-	return c >= '0' && c <= '9';
 }
 
 /* The character at i, or 0 after the end. */
@@ -74,7 +70,7 @@ static void lex_quoted(struct partiql_lex *l, enum partiql_token token)
 
 static size_t skip_digits(const struct partiql_lex *l, size_t i)
 {
-	while (is_digit(char_at(l, i)))
+	while (text_is_digit(char_at(l, i)))
 		i++;
 	return i;
 }
@@ -89,7 +85,7 @@ static bool lex_exponent(const struct partiql_lex *l, size_t *i, size_t decimals
 	size_t first = *i + (negative || char_at(l, *i) == '+');
 	int64_t v = 0;
 
-	for (*i = first; is_digit(char_at(l, *i)); ++*i)
+	for (*i = first; text_is_digit(char_at(l, *i)); ++*i)
 		v = v > INT32_MAX ? v : v * 10 + char_at(l, *i) - '0';
 	return *i > first && (negative ? (int64_t)decimals + v : v) <= INT32_MAX;
 }
@@ -114,7 +110,7 @@ static void lex_word(struct partiql_lex *l)
 {
 	size_t i = l->next;
 
-	while (is_letter(char_at(l, i)) || is_digit(char_at(l, i)))
+	while (is_letter(char_at(l, i)) || text_is_digit(char_at(l, i)))
 		i++;
 	emit_token(l, PARTIQL_T_WORD, i - l->next);
 	if (partiql_words_has(l->word))
@@ -162,7 +158,7 @@ void partiql_lex_next(struct partiql_lex *l)
 		emit_token(l, PARTIQL_T_END, 0);
 	else if (is_letter(c))
 		lex_word(l);
-	else if (is_digit(c) || (c == '.' && is_digit(char_at(l, l->next + 1))))
+	else if (text_is_digit(c) || (c == '.' && text_is_digit(char_at(l, l->next + 1))))
 		lex_number(l);
 	else if (c == '"' || c == '\'')
 		lex_quoted(l, c == '"' ? PARTIQL_T_QUOTED : PARTIQL_T_STRING);

@@ -12,18 +12,13 @@ bool partiql_is_flat(const struct partiql *s)
 	return true;
 }
 
-static int by_bytes(const void *x, const void *y)
-{
-	return bytes_cmp(*(const struct bytes *)x, *(const struct bytes *)y);
-}
-
 size_t partiql_names(const struct partiql *s, struct bytes *names)
 {
 	size_t n = 0, distinct = 0;
 
 	for (; n < s->what.actions_n && n < EXPR_PROJECTION_NAMES_MAX; n++)
 		names[n] = s->what.steps[s->what.nodes[s->what.actions[n].path].step].name;
-	qsort(names, n, sizeof *names, by_bytes);
+	qsort(names, n, sizeof *names, bytes_order);
 	for (size_t i = 0; i < n; i++)
 		if (i == 0 || !bytes_eq(names[i], names[distinct - 1]))
 			names[distinct++] = names[i];
@@ -74,7 +69,7 @@ bool partiql_is_distinct(const struct partiql *s, struct buf *err)
 	}
 	for (i = 0; i < a->actions_n; i++)
 		names[i] = (struct bytes){ text.p + end[i], end[i + 1] - end[i] };
-	qsort(names, a->actions_n, sizeof *names, by_bytes);
+	qsort(names, a->actions_n, sizeof *names, bytes_order);
 	for (i = 1; i < a->actions_n && !bytes_eq(names[i - 1], names[i]); i++)
 		;
 	ok = i >= a->actions_n;

@@ -8,6 +8,7 @@
 #include "aws/sigv4.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "data/namespace.h"
 #include "trace/trace_json.h"
 #include "trace/trace_ring.h"
@@ -44,16 +45,6 @@ void trace_tick(struct router *r)
 }
 
 /* --- while a request runs ----------------------------------------------------------------------------------------- */
-
-static struct bytes shortened(struct bytes text)
-{
-	if (text.n <= TRACE_TEXT_BYTES_MAX)
-		return text;
-	text.n = TRACE_TEXT_BYTES_MAX;
-	while (text.n > 0 && (text.p[text.n] & 0xc0) == 0x80) /* inside a character */
-		text.n--;
-	return text;
-}
 
 void trace_begin(struct api_req *q, struct bytes body)
 {
@@ -182,7 +173,7 @@ static void record(const struct api_req *q, int status, const char *error, const
 		                .took = clock_us() - q->start_us,
 		                .operation = bytes_str(q->op->name),
 		                .access_key = q->caller->key_id,
-		                .index = shortened(q->m[API_INDEX_NAME].s),
+		                .index = text_cut(q->m[API_INDEX_NAME].s, TRACE_TEXT_BYTES_MAX),
 		                .status = (uint16_t)status,
 		                .fault = buf_view(&t->faults) };
 	struct trace_json_request asked;
@@ -191,13 +182,13 @@ static void record(const struct api_req *q, int status, const char *error, const
 	trace_json_request_init(&asked, t->body, add_table, t);
 	item_build_init(&key);
 	m.tables = buf_view(&t->tables);
-	m.statement = shortened(asked.statement);
+	m.statement = text_cut(asked.statement, TRACE_TEXT_BYTES_MAX);
 	m.key = key_of(q, status == 200, &key);
 	if (status == 200) {
 		count_items(q, &asked, got, &m);
 	} else {
 		m.error = bytes_str(error);
-		m.message = shortened(got->message);
+		m.message = text_cut(got->message, TRACE_TEXT_BYTES_MAX);
 	}
 	trace_ring_add(q->r->trace, &m);
 	item_build_fini(&key);
@@ -242,11 +233,12 @@ void trace_refusal(struct router *r, struct http_req *http, int status, const ch
 		target = (struct bytes){ dot + 1, (size_t)(target.p + target.n - dot) - 1 };
 	if (key.n > API_AUDIT_KEY_SHOWN_MAX)
 		key.n = API_AUDIT_KEY_SHOWN_MAX;
-	trace_ring_add(r->trace,
-	               &(struct msg_traced){ .time = clock_wall_us(),
-	                                     .operation = shortened(target),
-	                                     .access_key = key,
-	                                     .status = (uint16_t)status,
-	                                     .error = bytes_str(error),
-	                                     .message = message != NULL ? shortened(bytes_str(message)) : BYTES_NONE });
+	trace_ring_add(r->trace, &(struct msg_traced){
+					 .time = clock_wall_us(),
+					 .operation = text_cut(target, TRACE_TEXT_BYTES_MAX),
+					 .access_key = key,
+					 .status = (uint16_t)status,
+					 .error = bytes_str(error),
+					 .message = message != NULL ? text_cut(bytes_str(message), TRACE_TEXT_BYTES_MAX)
+	                                                            : BYTES_NONE });
 }

@@ -124,10 +124,8 @@ static int link_credentials(const struct up *u, const char *file)
 	    rename(path, old) == 0)
 		log_info("the key of %s is in %s now", path, old);
 	unlink(temp);
-	if (turn.fd < 0 || symlink(absolute, temp) != 0 || rename(temp, path) != 0) {
-		log_err("%s: %m", path);
-		code = DDB_EXIT_IO;
-	}
+	if (turn.fd < 0 || symlink(absolute, temp) != 0 || rename(temp, path) != 0)
+		code = file_failed(path);
 out:
 	file_abort(&turn);
 	cred_free(c);
@@ -377,10 +375,8 @@ int up_home_started(struct up *u)
 	int code = 0;
 
 	/* From now on a wiped node must never be mistaken for a new one. */
-	if (fd < 0 || file_sync_fd(fd) != 0 || file_sync(u->home) != 0) {
-		log_err("%s: %m", path);
-		code = DDB_EXIT_IO;
-	}
+	if (fd < 0 || file_sync_fd(fd) != 0 || file_sync(u->home) != 0)
+		code = file_failed(path);
 	if (fd >= 0)
 		close(fd);
 	free(path);
@@ -401,10 +397,8 @@ int up_home_ephemeral(struct up *u)
 		base = "/tmp";
 		log_warn("no temporary directory on a disk: the home is in memory");
 	}
-	if (realpath(base, real) == NULL) {
-		log_err("%s: %m", base);
-		return DDB_EXIT_IO;
-	}
+	if (realpath(base, real) == NULL)
+		return file_failed(base);
 	u->home = mem_fmt("%s/ddb-XXXXXX", real);
 	if (mkdtemp(u->home) == NULL) {
 		log_err("%s: %m", u->home);

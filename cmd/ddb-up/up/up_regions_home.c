@@ -119,13 +119,7 @@ int up_regions_admit(const struct up *u)
 
 static int make_directory(const char *home)
 {
-	char *dir = mem_fmt("%s/" HOME_REGIONS, home);
-	bool made = (mkdir(dir, 0700) == 0 || errno == EEXIST) && file_sync(home) == 0;
-
-	if (!made)
-		log_err("%s: %m", dir);
-	free(dir);
-	return made ? 0 : DDB_EXIT_IO;
+	return file_make_dir(home, HOME_REGIONS) ? 0 : DDB_EXIT_IO;
 }
 
 /* The link is relative, so a home can be moved or copied.  A region that has a file of its own keeps it. */

@@ -285,11 +285,6 @@ static bool is_yaml_template(struct bytes text)
 	return text.n > 0;
 }
 
-static bool contains(struct bytes text, const char *part)
-{
-	return text.n > 0 && memmem(text.p, text.n, part, strlen(part)) != NULL;
-}
-
 /*
  * For malformed or truncated JSON: if it begins like a template, report the error as a template's and not as an item's.
  */
@@ -304,7 +299,8 @@ static bool begins_as_template(struct bytes head)
 		i++;
 	for (size_t k = 0; k < ARRAY_LEN(keys); k++)
 		found |= bytes_starts((struct bytes){ head.p + i, head.n - i }, bytes_str(keys[k]));
-	return found && (contains(head, "\"AWS::") || contains(head, "\"KeyAttributes\""));
+	return found &&
+	       (bytes_contains(head, BYTES_LIT("\"AWS::")) || bytes_contains(head, BYTES_LIT("\"KeyAttributes\"")));
 }
 
 bool template_recognize(struct bytes head)
@@ -315,8 +311,8 @@ bool template_recognize(struct bytes head)
 
 	if (is_yaml_template(head))
 		return true;
-	if (!contains(head, "\"Resources\"") && !contains(head, "\"DataModel\"") && !contains(head, "\"KeySchema\"") &&
-	    !contains(head, "\"TemplateBody\""))
+	if (!bytes_contains(head, BYTES_LIT("\"Resources\"")) && !bytes_contains(head, BYTES_LIT("\"DataModel\"")) &&
+	    !bytes_contains(head, BYTES_LIT("\"KeySchema\"")) && !bytes_contains(head, BYTES_LIT("\"TemplateBody\"")))
 		return false;
 	root = template_parse(&tree, "", head);
 	is = (root != NULL && is_json_template(root)) ||

@@ -7,6 +7,7 @@
 #include <yaml.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "input/input_decode.h"
 #include "json/json.h"
 
@@ -53,11 +54,6 @@ static size_t line_end(const struct parse *p, size_t i)
 	return i;
 }
 
-static bool is_blank(uint8_t c)
-{
-	return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
 /* Where the comment of JSON that begins at i ends; i if there is none, or it has no end. */
 static size_t comment_end(const struct parse *p, size_t i)
 {
@@ -92,8 +88,8 @@ static bool is_json(const struct parse *p)
 {
 	size_t i = 0;
 
-	while (i < p->n && (is_blank(p->text[i]) || comment_end(p, i) > i))
-		i = is_blank(p->text[i]) ? i + 1 : comment_end(p, i);
+	while (i < p->n && (text_is_json_space(p->text[i]) || comment_end(p, i) > i))
+		i = text_is_json_space(p->text[i]) ? i + 1 : comment_end(p, i);
 	return i < p->n && (p->text[i] == '{' || p->text[i] == '[');
 }
 
@@ -111,7 +107,7 @@ static void blank_comments(struct parse *p)
 				return; /* the JSON reader reports the error */
 			blank(p, i, end);
 			i = end - 1;
-		} else if (!is_blank(c)) {
+		} else if (!text_is_json_space(c)) {
 			if ((c == '}' || c == ']') && p->text[last] == ',')
 				p->text[last] = ' ';
 			last = i;
@@ -126,7 +122,7 @@ static void blank_comments(struct parse *p)
 /* Skip blanks.  Returns the next byte; -1 at the end. */
 static int json_peek(struct parse *p)
 {
-	while (p->next < p->n && is_blank(p->text[p->next]))
+	while (p->next < p->n && text_is_json_space(p->text[p->next]))
 		p->next++;
 	move_to_byte(p, p->next);
 	return p->next < p->n ? p->text[p->next] : -1;

@@ -13,26 +13,13 @@ static const struct template_node *expand(struct template_sls *s, const struct t
 
 /* --- syntax */
 
-static struct bytes tail_from(struct bytes text, size_t i)
-{
-	return (struct bytes){ text.p + i, text.n - i };
-}
-
 static struct bytes trim(struct bytes text)
 {
 	while (text.n > 0 && text.p[0] <= ' ')
-		text = tail_from(text, 1);
+		text = bytes_from(text, 1);
 	while (text.n > 0 && text.p[text.n - 1] <= ' ')
 		text.n--;
 	return text;
-}
-
-static bool skip(struct bytes *text, const char *prefix)
-{
-	bool has = bytes_starts(*text, bytes_str(prefix));
-
-	*text = tail_from(*text, has ? strlen(prefix) : 0);
-	return has;
 }
 
 /*
@@ -44,15 +31,16 @@ static bool is_source(struct bytes text)
 
 	while (n < text.n && (isalnum(text.p[n]) || text.p[n] == '.' || text.p[n] == '-'))
 		n++;
-	text = tail_from(text, n);
-	return n > 0 && !skip(&text, "::") && !skip(&text, ":-") && (skip(&text, ":") || skip(&text, "("));
+	text = bytes_from(text, n);
+	return n > 0 && !bytes_skip(&text, BYTES_LIT("::")) && !bytes_skip(&text, BYTES_LIT(":-")) &&
+	       (bytes_skip(&text, BYTES_LIT(":")) || bytes_skip(&text, BYTES_LIT("(")));
 }
 
 static bool is_variable(struct bytes text)
 {
-	if (!skip(&text, "${"))
+	if (!bytes_skip(&text, BYTES_LIT("${")))
 		return false;
-	while (skip(&text, " "))
+	while (bytes_skip(&text, BYTES_LIT(" ")))
 		continue;
 	return is_source(text);
 }
@@ -105,7 +93,7 @@ static const struct template_node *descend(struct template_sls *s, const struct 
 		else
 			node = template_node_find(node, step);
 		free(digits);
-		path = tail_from(path, step.n + (step.n < path.n));
+		path = bytes_from(path, step.n + (step.n < path.n));
 	}
 	return shallow(s, node);
 }
@@ -222,8 +210,8 @@ static struct bytes argument(struct bytes *text)
 	size_t n = find_unquoted(*text, ')');
 	struct bytes a = trim((struct bytes){ text->p, n });
 
-	*text = tail_from(*text, n + (n < text->n));
-	skip(text, ":");
+	*text = bytes_from(*text, n + (n < text->n));
+	bytes_skip(text, BYTES_LIT(":"));
 	return a.n >= 2 && (a.p[0] == '\'' || a.p[0] == '"') ? (struct bytes){ a.p + 1, a.n - 2 } : a;
 }
 
@@ -242,9 +230,9 @@ static const struct template_node *look_up(struct template_sls *s, const struct 
 	*sure = true;
 	if (value != NULL)
 		return value;
-	if (skip(&rest, "self:"))
+	if (bytes_skip(&rest, BYTES_LIT("self:")))
 		return self(s, name, rest);
-	if (skip(&rest, "param:"))
+	if (bytes_skip(&rest, BYTES_LIT("param:")))
 		return param(s, name, rest);
 	if (bytes_is(rest, "sls:stage"))
 		return stage(s, name);
@@ -252,7 +240,7 @@ static const struct template_node *look_up(struct template_sls *s, const struct 
 		return region(s, name);
 	if (bytes_is(rest, "aws:accountId") && s->given->account != NULL)
 		return template_node_string(s->tree, name, s->given->account);
-	if (skip(&rest, "opt:")) {
+	if (bytes_skip(&rest, BYTES_LIT("opt:"))) {
 		s->given->stage_used |= bytes_is(rest, "stage");
 		text = bytes_is(rest, "stage")                               ? s->given->stage
 		       : bytes_is(rest, "region") && s->given->region_chosen ? s->given->region
@@ -260,9 +248,9 @@ static const struct template_node *look_up(struct template_sls *s, const struct 
 		return text != NULL ? template_node_string(s->tree, name, text)
 		                    : template_given_find(s->given, s->tree, name, rest);
 	}
-	if (skip(&rest, "env:"))
+	if (bytes_skip(&rest, BYTES_LIT("env:")))
 		return environment(s, name, (const char *)rest.p);
-	if (skip(&rest, "strToBool(")) {
+	if (bytes_skip(&rest, BYTES_LIT("strToBool("))) {
 		rest = argument(&rest);
 		return template_node_scalar(s->tree, name, TEMPLATE_WORD,
 		                            bytes_is(rest, "0")   ? BYTES_LIT("false")
@@ -271,7 +259,7 @@ static const struct template_node *look_up(struct template_sls *s, const struct 
 	}
 	*why = "is known only to a deployment";
 	*sure = false;
-	if (!skip(&rest, "file("))
+	if (!bytes_skip(&rest, BYTES_LIT("file(")))
 		return NULL;
 	value = template_node_scalar(s->tree, name, TEMPLATE_STRING, argument(&rest));
 	*sure = is_data_file(value->text);
@@ -322,7 +310,7 @@ static const struct template_node *read_variable(struct template_sls *s, const s
 
 		last = n == text.n;
 		value = alternative(s, at, trim((struct bytes){ text.p, n }), last, &missing);
-		text = tail_from(text, n + !last);
+		text = bytes_from(text, n + !last);
 	}
 	return value != NULL ? value : missing != NULL ? missing : at;
 }
@@ -340,11 +328,11 @@ static const struct template_node *expand(struct template_sls *s, const struct t
 		const struct template_node *value;
 		size_t n;
 
-		if (!is_variable(tail_from(text, i))) {
+		if (!is_variable(bytes_from(text, i))) {
 			buf_u8(&out, text.p[i]);
 			continue;
 		}
-		n = find_unquoted(tail_from(text, i + 2), '}');
+		n = find_unquoted(bytes_from(text, i + 2), '}');
 		if (i + 2 + n == text.n) {
 			whole = template_node_unknown(s->tree, at, "a variable whose ${ has no }");
 			break;

@@ -51,8 +51,7 @@ static int read_note(const char *note, struct buf *tables)
 {
 	if (file_read(note, tables) == 0 || errno == ENOENT)
 		return 0;
-	log_err("%s: %m", note);
-	return DDB_EXIT_IO;
+	return file_failed(note);
 }
 
 /* A table that exists is left alone, unless an earlier seed has left it unfinished: nobody has used it since. */
@@ -115,10 +114,8 @@ static int seed_after_reset(struct seed *s, struct bytes tables)
 
 static int note_end(const struct seeder *job, const char *note, struct bytes ns)
 {
-	if (unlink(note) != 0 || file_sync_parent(note) != 0) {
-		log_err("%s: %m", note);
-		return DDB_EXIT_IO;
-	}
+	if (unlink(note) != 0 || file_sync_parent(note) != 0)
+		return file_failed(note);
 	return ns.n > 0 && home_seed_set_done(job->where.home, ns, true) != 0 ? DDB_EXIT_IO : 0;
 }
 

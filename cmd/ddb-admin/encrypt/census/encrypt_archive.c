@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/mem.h"
 #include "home/here.h"
 #include "home/home.h"
@@ -36,10 +37,7 @@ static int stop_at_plain(const char *path, const struct stat *st, int type, stru
 
 static bool is_in_use(const char *dir, const char *url)
 {
-	struct stat ours, its;
-
-	return url == NULL || (strncmp(url, "dir:", 4) == 0 && stat(dir, &ours) == 0 && stat(url + 4, &its) == 0 &&
-	                       ours.st_dev == its.st_dev && ours.st_ino == its.st_ino);
+	return url == NULL || (strncmp(url, "dir:", 4) == 0 && file_is_same(dir, url + 4));
 }
 
 bool encrypt_archive_has_left_plain(const char *home, const struct cluster *c)

@@ -14,6 +14,7 @@
 
 #include "base/fault.h"
 #include "base/mem.h"
+#include "base/signals.h"
 #include "disk/stall.h"
 
 #define BACKGROUND_MAX 4u /* background reads under way */
@@ -170,7 +171,6 @@ static void *thread_main(void *arg)
 static bool start_thread(struct readers *r, struct readers_job *job)
 {
 	struct reader *t = &r->reader[r->n];
-	sigset_t all, before;
 	pthread_attr_t attr;
 	bool started;
 
@@ -179,10 +179,7 @@ static bool start_thread(struct readers *r, struct readers_job *job)
 	sem_init(&t->wanted, 0, 0);
 	pthread_attr_init(&attr);
 	pthread_attr_setstacksize(&attr, STACK_BYTES);
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	started = pthread_create(&t->thread, &attr, thread_main, t) == 0;
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	started = signals_start_thread(&t->thread, &attr, 0, thread_main, t);
 	pthread_attr_destroy(&attr);
 	if (!started)
 		sem_destroy(&t->wanted);

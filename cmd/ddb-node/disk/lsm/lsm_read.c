@@ -397,11 +397,6 @@ static void add_of_memtable(const struct memtable *rows, struct candidates *c)
 	buf_fini(&with_space);
 }
 
-static int by_key(const void *a, const void *b)
-{
-	return bytes_cmp(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row), void *arg)
 {
 	struct lsm *s = ctx;
@@ -417,7 +412,7 @@ void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes k
 		add_of_memtable(s->view->frozen[i]->rows, &c);
 	add_of_layers(s, layers_of(s, group), &c);
 	if (c.n > 0)
-		qsort(c.key, c.n, sizeof *c.key, by_key);
+		qsort(c.key, c.n, sizeof *c.key, bytes_order);
 	for (size_t i = 0; i < c.n; i++) {
 		buf_clear(&row);
 		/* lsm_get does not find the keys of other groups that share the space. */

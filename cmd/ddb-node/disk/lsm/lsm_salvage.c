@@ -23,6 +23,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/signals.h"
 #include "crypto/sealed_file.h"
 #include "disk/lsm/lsm_impl.h"
 #include "disk/run/blob.h"
@@ -283,14 +284,8 @@ static void *check_stores(void *arg)
 
 static void start_checking(struct lsm_salvage *l)
 {
-	sigset_t all, before;
-
 	/* The loop handles all signals but SIGBUS (sql_sigbus.h). */
-	sigfillset(&all);
-	sigdelset(&all, SIGBUS);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	l->started = pthread_create(&l->thread, NULL, check_stores, l) == 0;
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	l->started = signals_start_thread(&l->thread, NULL, SIGBUS, check_stores, l);
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */

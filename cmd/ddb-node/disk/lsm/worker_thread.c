@@ -12,6 +12,7 @@
 #include "base/condvar.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/signals.h"
 #include "disk/lsm/worker.h"
 #include "disk/sqlite/sql_vfs.h"
 #include "disk/stall.h"
@@ -317,21 +318,13 @@ static void *thread_main(void *arg)
 
 int worker_thread_start(struct worker_thread *t)
 {
-	sigset_t all, before;
-	int err;
-
 	if (worker_open(&t->work) != 0)
 		return -1;
 	/* The loop handles all signals but SIGBUS (sql_sigbus.h). */
-	sigfillset(&all);
-	sigdelset(&all, SIGBUS);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	err = pthread_create(&t->thread, NULL, thread_main, t);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	if (err != 0)
-		log_err("store thread: %s", strerror(err));
-	t->started = err == 0;
-	return err == 0 ? 0 : -1;
+	t->started = signals_start_thread(&t->thread, NULL, SIGBUS, thread_main, t);
+	if (!t->started)
+		log_err("store thread: %m");
+	return t->started ? 0 : -1;
 }
 
 void worker_thread_submit(struct worker_thread *t, struct lsm_job *job)

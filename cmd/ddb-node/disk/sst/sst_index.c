@@ -6,15 +6,6 @@
 
 #define ENTRY_BYTES 8u /* where the part ends, counted from the base; where its separator ends among the keys */
 
-static size_t common_bytes(struct bytes a, struct bytes b)
-{
-	size_t n = 0;
-
-	while (n < a.n && n < b.n && a.p[n] == b.p[n])
-		n++;
-	return n;
-}
-
 static uint32_t part_end(const uint8_t *entries, uint32_t i)
 {
 	return load_u32(entries + (size_t)i * ENTRY_BYTES);
@@ -33,7 +24,7 @@ static struct bytes key_of(const uint8_t *entries, struct bytes keys, uint32_t i
 
 struct bytes sst_index_separator(struct bytes last, struct bytes first)
 {
-	size_t n = common_bytes(last, first);
+	size_t n = bytes_common(last, first);
 
 	return (struct bytes){ first.p, MIN(n + 1, first.n) };
 }
@@ -58,7 +49,7 @@ void sst_index_put(struct sst_index_writer *w, struct buf *out)
 	assert(w->n > 0);
 	if (w->n > 1) {
 		prefix = key_of(w->entries.p, keys, 1);
-		prefix.n = common_bytes(prefix, key_of(w->entries.p, keys, w->n - 1));
+		prefix.n = bytes_common(prefix, key_of(w->entries.p, keys, w->n - 1));
 	}
 	buf_u64(out, w->base);
 	buf_u32(out, w->n);

@@ -18,6 +18,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/signals.h"
 #include "disk/wal/wal_disk_impl.h"
 
 void wal_disk_segment_name(char out[WAL_DISK_NAME_BYTES], uint64_t seq)
@@ -469,7 +470,6 @@ static int open_dir(struct wal_disk *d)
 struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void (*failed)(void *arg), void *arg)
 {
 	struct wal_disk *d = mem_new(sizeof *d);
-	sigset_t all, before;
 
 	d->dir = mem_str(dir);
 	d->notify = notify;
@@ -482,11 +482,7 @@ struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void 
 	if (open_dir(d) != 0)
 		goto bad;
 	/* The loop handles all signals. */
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	errno = pthread_create(&d->thread, NULL, wal_disk_run, d);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	if (errno == 0)
+	if (signals_start_thread(&d->thread, NULL, 0, wal_disk_run, d))
 		return d;
 	wal_disk_fail(d, "", "thread");
 bad:

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 
 #define INVALID "ValidationError"
 #define SHOWN_BYTES_MAX 200 /* of a value in a message */
@@ -32,15 +33,6 @@ struct failures {
 	struct buf text;
 };
 
-static struct bytes shortened(struct bytes v)
-{
-	size_t n = v.n < SHOWN_BYTES_MAX ? v.n : SHOWN_BYTES_MAX;
-
-	while (n < v.n && (v.p[n] & 0xc0) == 0x80)
-		n--;
-	return (struct bytes){ v.p, n };
-}
-
 /* The caller appends the rest of the sentence. */
 static struct buf *fail(struct failures *f, const char *member, struct bytes v)
 {
@@ -48,7 +40,7 @@ static struct buf *fail(struct failures *f, const char *member, struct bytes v)
 	if (v.p == NULL)
 		buf_str(&f->text, "null");
 	else
-		buf_fmt(&f->text, "'%.*s'", BYTES_ARG(shortened(v)));
+		buf_fmt(&f->text, "'%.*s'", BYTES_ARG(text_cut(v, SHOWN_BYTES_MAX)));
 	buf_fmt(&f->text, " at '%s' failed to satisfy constraint: Member must ", member);
 	return &f->text;
 }
@@ -162,7 +154,7 @@ static bool check_nothing_left(struct sts_form *form, struct buf *why)
 	buf_fmt(why,
 	        "The parameter %.*s is not supported. AssumeRole takes RoleArn, RoleSessionName, DurationSeconds, "
 	        "ExternalId, Policy and Tags",
-	        BYTES_ARG(shortened(left != NULL ? left->name : name)));
+	        BYTES_ARG(text_cut(left != NULL ? left->name : name, SHOWN_BYTES_MAX)));
 	return false;
 }
 

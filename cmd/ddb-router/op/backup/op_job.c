@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "data/attr.h"
 #include "json/pjson.h"
 #include "op/backup/op_backup.h"
@@ -68,25 +69,14 @@ bool op_job_arn_ok(struct api_req *q, struct bytes arn, const char *kind, const 
 	return false;
 }
 
-static bool is_alnum(uint8_t c)
-{
-	return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
 static bool is_bucket(struct bytes v)
 {
-	for (size_t i = 0; i < v.n; i++)
-		if (!is_alnum(v.p[i]) && (i == 0 || i == v.n - 1 || strchr(".-_", v.p[i]) == NULL || v.p[i] == '\0'))
-			return false;
-	return v.n >= 2;
+	return v.n >= 2 && text_is_word(v, ".-_", SIZE_MAX) && text_is_alnum(v.p[0]) && text_is_alnum(v.p[v.n - 1]);
 }
 
 static bool is_account(struct bytes v)
 {
-	for (size_t i = 0; i < v.n; i++)
-		if (v.p[i] < '0' || v.p[i] > '9')
-			return false;
-	return v.n == 12;
+	return v.n == 12 && text_count_digits(v) == v.n;
 }
 
 void op_job_validate_bucket(struct api_req *q)

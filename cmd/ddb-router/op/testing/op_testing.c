@@ -52,14 +52,6 @@ static const struct api_op *find_op(struct api *a, struct http_req *http, struct
 
 /* --- the query ---------------------------------------------------------------------------------------------------- */
 
-static bool is_word(struct bytes v, const char *marks, size_t max)
-{
-	for (size_t i = 0; i < v.n; i++)
-		if (!isalnum(v.p[i]) && memchr(marks, v.p[i], strlen(marks)) == NULL)
-			return false;
-	return v.n > 0 && v.n <= max;
-}
-
 /* Other parameters are refused: a reset that ignored ?table=orders would empty all tables. */
 static bool read_query(struct api *a, struct http_req *http, struct auth *auth)
 {
@@ -68,9 +60,9 @@ static bool read_query(struct api *a, struct http_req *http, struct auth *auth)
 	for (struct bytes query = http_msg(http)->query; query.n > 0;) {
 		struct bytes value = text_take_until(&query, '&'), name = text_take_until(&value, '=');
 
-		if (bytes_is(name, "key") && is_word(value, "-._~", CRED_ID_BYTES_MAX))
+		if (bytes_is(name, "key") && text_is_word(value, "-._~", CRED_ID_BYTES_MAX))
 			auth->caller.key_id = value;
-		else if (bytes_is(name, "region") && is_word(value, "-", CLUSTER_NAME_MAX))
+		else if (bytes_is(name, "region") && text_is_word(value, "-", CLUSTER_NAME_MAX))
 			auth->region = value;
 		else
 			return refuse(a, http, RESULT_INVALID,

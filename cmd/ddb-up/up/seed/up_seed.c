@@ -36,10 +36,8 @@ static int forget_unfinished(const struct up *u)
 		log_warn("the last seed of %s did not finish, so tables may lack items; `ddb reset --seed` makes them "
 		         "anew",
 		         u->home);
-	if (of_keys && home_remove(dir) != 0) {
-		log_err("%s: %m", dir);
-		code = DDB_EXIT_IO;
-	}
+	if (of_keys && home_remove(dir) != 0)
+		code = file_failed(dir);
 	free(dir);
 	return code == 0 && home_write_line(u->home, HOME_SEED_UNFINISHED, NULL) != 0 ? DDB_EXIT_IO : code;
 }

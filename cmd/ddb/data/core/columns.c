@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "json/djson.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
@@ -68,11 +69,6 @@ static struct bytes without_guard(struct bytes cell)
 
 /* --- the header --------------------------------------------------------------------------------------------------- */
 
-static bool same_letters(struct bytes a, struct bytes b)
-{
-	return a.n == b.n && strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0;
-}
-
 /* The key attributes of the table and its indexes, and the vectors of its indexes. */
 struct attributes {
 	struct column *v;
@@ -107,7 +103,7 @@ static const struct column *find_attribute(const struct attributes *a, struct by
 	const struct column *found = NULL;
 
 	for (size_t i = 0; i < a->n; i++)
-		if (bytes_eq(name, a->v[i].name) || (found == NULL && same_letters(name, a->v[i].name)))
+		if (bytes_eq(name, a->v[i].name) || (found == NULL && text_eq_any_case(name, a->v[i].name)))
 			found = &a->v[i];
 	return found;
 }
@@ -115,7 +111,7 @@ static const struct column *find_attribute(const struct attributes *a, struct by
 static uint8_t type_named(struct bytes text)
 {
 	for (uint8_t tag = ITEM_M; tag >= ITEM_S; tag--) /* BOOL is ITEM_TRUE */
-		if (same_letters(text, bytes_str(item_type_name(tag))))
+		if (text_eq_any_case(text, bytes_str(item_type_name(tag))))
 			return tag;
 	return ITEM_NONE;
 }
@@ -158,9 +154,9 @@ static bool is_console_header(const struct input_csv_row *row, struct bytes key)
 	for (size_t i = 0; i < row->n; i++) {
 		struct bytes name = input_csv_trim(input_csv_cell(row, i));
 
-		if (same_letters(name, key))
+		if (text_eq_any_case(name, key))
 			return false;
-		typed |= cut_type(&name, true) != ITEM_NONE && same_letters(name, key);
+		typed |= cut_type(&name, true) != ITEM_NONE && text_eq_any_case(name, key);
 	}
 	return typed;
 }
@@ -302,8 +298,8 @@ static bool add_bool(struct columns *c, struct bytes cell, struct item_build *b)
 		                                { "onwaar", "waar" },      { "falskt", "sant" } };
 
 	for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-		if (same_letters(cell, bytes_str(words[i][0])) || same_letters(cell, bytes_str(words[i][1]))) {
-			item_build_bool(b, same_letters(cell, bytes_str(words[i][1])));
+		if (text_eq_any_case(cell, bytes_str(words[i][0])) || text_eq_any_case(cell, bytes_str(words[i][1]))) {
+			item_build_bool(b, text_eq_any_case(cell, bytes_str(words[i][1])));
 			return true;
 		}
 	}
@@ -414,39 +410,25 @@ static bool add_set(struct columns *c, struct bytes cell, uint8_t tag, struct it
 	return ok || refuse_cell(c, cell, "is not a set, which is a JSON list without duplicates");
 }
 
-static size_t count_digits(struct bytes text)
-{
-	size_t n = 0;
-
-	while (n < text.n && text.p[n] >= '0' && text.p[n] <= '9')
-		n++;
-	return n;
-}
-
-static struct bytes skip_bytes(struct bytes text, size_t n)
-{
-	return (struct bytes){ text.p + n, text.n - n };
-}
-
 /* 1.14514E+18: how a spreadsheet shows a long number, and saves it then. */
 static bool is_rounded(struct bytes cell)
 {
-	size_t n = count_digits(cell), fraction;
+	size_t n = text_count_digits(cell), fraction;
 
 	if (n != 1 || cell.n < 3 || (cell.p[1] != '.' && cell.p[1] != ','))
 		return false;
-	fraction = count_digits(skip_bytes(cell, 2));
-	cell = skip_bytes(cell, 2 + fraction);
+	fraction = text_count_digits(bytes_from(cell, 2));
+	cell = bytes_from(cell, 2 + fraction);
 	return fraction > 0 && bytes_starts(cell, BYTES_LIT("E+")) && cell.n > 2 &&
-	       count_digits(skip_bytes(cell, 2)) == cell.n - 2;
+	       text_count_digits(bytes_from(cell, 2)) == cell.n - 2;
 }
 
 /* 12.0: how programs without integers write whole numbers. */
 static bool ends_in_point_zero(struct bytes cell)
 {
-	size_t n = count_digits(cell);
+	size_t n = text_count_digits(cell);
 
-	return n > 0 && bytes_is(skip_bytes(cell, n), ".0");
+	return n > 0 && bytes_is(bytes_from(cell, n), ".0");
 }
 
 /* Is this a row of totals, by its partition key and its few other cells? */
@@ -458,7 +440,7 @@ static bool is_total(const struct input_csv_row *row, struct bytes key)
 	bool found = false;
 
 	for (size_t i = 0; i < ARRAY_LEN(words); i++)
-		found |= same_letters(key, bytes_str(words[i]));
+		found |= text_eq_any_case(key, bytes_str(words[i]));
 	for (size_t i = 0; found && i < row->n; i++)
 		filled += row->cells[i].n > 0;
 	return found && row->n > 2 && 2 * filled <= row->n;
@@ -527,7 +509,7 @@ bool columns_item(struct columns *c, const struct input_csv_row *row, struct ite
 
 		if (text.n == 0 || ((!named || c->column[*cell].tag != ITEM_S) && input_csv_trim(text).n == 0))
 			continue;
-		if (!named && *cell == 0 && count_digits(text) == text.n) {
+		if (!named && *cell == 0 && text_count_digits(text) == text.n) {
 			c->numbered = true;
 			continue;
 		}

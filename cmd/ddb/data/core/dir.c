@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 
@@ -21,19 +22,6 @@
 #define PAGES "data"
 #define NAME_BYTES_MAX 230 /* of the table's part of a file name, which has at most 255 bytes */
 #define CUT_BYTES 200
-
-static int log_errno(const char *path)
-{
-	log_err("%s: %m", path);
-	return DDB_EXIT_IO;
-}
-
-static bool ends_with(const char *s, const char *end)
-{
-	size_t n = strlen(s), k = strlen(end);
-
-	return n > k && strcmp(s + n - k, end) == 0;
-}
 
 /* Ignore lost+found, which every new ext file system has. */
 static int is_file(const struct dirent *e)
@@ -57,17 +45,17 @@ int dir_make(struct dir *d, const char *path)
 
 	*d = (struct dir){ .path = path, .made = mkdir(path, 0777) == 0, .fd = -1 };
 	if (!d->made && errno != EEXIST)
-		return log_errno(path);
+		return file_failed(path);
 	d->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (d->fd < 0)
-		return log_errno(path);
+		return file_failed(path);
 	if (flock(d->fd, LOCK_EX | LOCK_NB) != 0) {
 		log_err("%s: another process writes it", path);
 		return DDB_EXIT_BUSY;
 	}
 	n = scandir(path, &v, is_file, alphasort);
 	if (n < 0)
-		return log_errno(path);
+		return file_failed(path);
 	if (n > 0) {
 		log_err("%s: not empty, there is %s; name a new directory", path, v[0]->d_name);
 		code = DDB_EXIT_USAGE;
@@ -94,16 +82,16 @@ static int each_unfinished(const struct dir *d, bool finish)
 	for (int i = 0; i < n && code == 0; i++) {
 		char *name = mem_str(v[i]->d_name);
 
-		if (ends_with(name, UNFINISHED)) {
+		if (file_has_ending(name, UNFINISHED)) {
 			name[strlen(name) - strlen(UNFINISHED)] = '\0';
 			if (finish ? renameat(d->fd, v[i]->d_name, d->fd, name) != 0
 			           : unlinkat(d->fd, v[i]->d_name, 0) != 0)
-				code = log_errno(d->path);
+				code = file_failed(d->path);
 		}
 		free(name);
 	}
 	if (n < 0)
-		return log_errno(d->path);
+		return file_failed(d->path);
 	free_entries(v, n);
 	return code;
 }
@@ -112,7 +100,7 @@ int dir_finish(const struct dir *d)
 {
 	int code = each_unfinished(d, true);
 
-	return code == 0 && fsync(d->fd) != 0 ? log_errno(d->path) : code;
+	return code == 0 && fsync(d->fd) != 0 ? file_failed(d->path) : code;
 }
 
 void dir_clean(const struct dir *d)
@@ -140,7 +128,7 @@ bool dir_is_file(const char *path)
 
 bool dir_is_dump(const char *path)
 {
-	return ends_with(path, PLAIN) || ends_with(path, PACKED);
+	return file_has_ending(path, PLAIN) || file_has_ending(path, PACKED);
 }
 
 void dir_files_add(struct dir_files *files, char *path)
@@ -170,7 +158,7 @@ int dir_read(const char *path, struct dir_files *files)
 	for (int i = 0; i < n && code == 0; i++) {
 		const char *name = v[i]->d_name;
 
-		if (ends_with(name, PLAIN UNFINISHED) || ends_with(name, PACKED UNFINISHED)) {
+		if (file_has_ending(name, PLAIN UNFINISHED) || file_has_ending(name, PACKED UNFINISHED)) {
 			log_err("%s: the dump was not finished: there is %s", path, name);
 			code = DDB_EXIT_USAGE;
 		} else if (dir_is_dump(name)) {
@@ -198,7 +186,7 @@ static bool add_json(const char *path, bool warn, struct dir_files *files)
 	int n = scandir(path, &v, is_visible, versionsort);
 
 	for (int i = 0; i < n; i++) {
-		if (ends_with(v[i]->d_name, ".json") || ends_with(v[i]->d_name, ".json.gz"))
+		if (file_has_ending(v[i]->d_name, ".json") || file_has_ending(v[i]->d_name, ".json.gz"))
 			dir_files_add(files, mem_fmt("%s/%s", path, v[i]->d_name));
 		else if (warn)
 			log_warn("%s/%s is left out: its name does not end in .json", path, v[i]->d_name);
@@ -210,7 +198,7 @@ static bool add_json(const char *path, bool warn, struct dir_files *files)
 
 int dir_json(const char *path, bool warn, struct dir_files *files)
 {
-	return add_json(path, warn, files) ? 0 : log_errno(path);
+	return add_json(path, warn, files) ? 0 : file_failed(path);
 }
 
 int dir_items(const char *schema, struct dir_files *files)
@@ -224,7 +212,7 @@ int dir_items(const char *schema, struct dir_files *files)
 		return 0;
 	}
 	pages = mem_fmt("%.*s%s", (int)(strlen(schema) - strlen(SCHEMA)), schema, PAGES);
-	code = add_json(pages, true, files) || errno == ENOENT ? 0 : log_errno(pages); /* --schemaOnly writes none */
+	code = add_json(pages, true, files) || errno == ENOENT ? 0 : file_failed(pages); /* --schemaOnly writes none */
 	free(pages);
 	return code;
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
@@ -16,20 +17,7 @@
 #define GZIP_WINDOW (15 + 16) /* the largest, with gzip's header: see deflateInit2 in zlib.h */
 #define MEMORY_LEVEL 8        /* zlib's default */
 
-static int log_file_error(const char *name)
-{
-	log_err("%s: %m", name);
-	return DDB_EXIT_IO;
-}
-
 /* --- names */
-
-static bool has_suffix(const char *s, const char *end)
-{
-	size_t n = strlen(s), k = strlen(end);
-
-	return n > k && strcmp(s + n - k, end) == 0;
-}
 
 /* Refuse the suffixes of compression formats that ddb does not write. */
 static int refuse_name(const char *path)
@@ -42,7 +30,7 @@ static int refuse_name(const char *path)
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(others); i++) {
-		if (has_suffix(path, others[i][0])) {
+		if (file_has_ending(path, others[i][0])) {
 			log_err("%s: only .gz compresses; write to standard output and pipe that into %s", path,
 			        others[i][1]);
 			return DDB_EXIT_USAGE;
@@ -67,13 +55,13 @@ int outfile_name(struct outfile *f, const char *path, bool gzip)
 	if (code != 0)
 		return code;
 	f->name = path;
-	f->gzip = gzip || has_suffix(path, ".gz");
+	f->gzip = gzip || file_has_ending(path, ".gz");
 	f->path = realpath(path, NULL); /* follow symbolic links */
 	if (f->path == NULL)
 		f->path = mem_str(path);
 	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
 		errno = EISDIR;
-		return log_file_error(path);
+		return file_failed(path);
 	}
 	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode))
 		return 0;
@@ -99,7 +87,7 @@ static int begin_temp(struct outfile *f)
 	if (rc == 0)
 		return 0;
 	if (errno != EWOULDBLOCK)
-		return log_file_error(f->beside);
+		return file_failed(f->beside);
 	log_err("%s: another process writes it", f->beside);
 	return DDB_EXIT_BUSY;
 }
@@ -123,7 +111,7 @@ int outfile_open(struct outfile *f)
 	} else {
 		f->fd = open(f->path, O_WRONLY | O_CLOEXEC | O_NOCTTY);
 		if (f->fd < 0)
-			code = log_file_error(f->name);
+			code = file_failed(f->name);
 	}
 	if (code == 0 && f->gzip) {
 		if (deflateInit2(&f->z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_WINDOW, MEMORY_LEVEL,
@@ -176,7 +164,7 @@ int outfile_close(struct outfile *f, int code)
 	if (f->beside != NULL && code != 0)
 		file_abort(&f->writer);
 	else if ((f->beside != NULL ? file_commit(&f->writer) : close(f->fd)) != 0 && code == 0)
-		code = log_file_error(f->name);
+		code = file_failed(f->name);
 	f->fd = -1;
 	return code;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "expr/reserved.h"
 #include "json/djson.h"
 #include "json/pjson.h"
@@ -62,28 +63,10 @@ static void put_built(struct rewrite *x, struct buf *out)
 	rewrite_value(x, item_value(item_build_view(&x->build)), out);
 }
 
-static bool is_digit(uint8_t c)
-{
-	return c >= '0' && c <= '9';
-}
-
-static bool is_letter(uint8_t c)
-{
-	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
-static bool is_space(uint8_t c)
-{
-	return c == ' ' || (c >= '\t' && c <= '\r');
-}
-
 /* The API's grammar: a letter, then letters, digits and underscores. */
 static bool is_plain(struct bytes name)
 {
-	for (size_t i = 0; i < name.n; i++)
-		if (!is_letter(name.p[i]) && (i == 0 || (!is_digit(name.p[i]) && name.p[i] != '_')))
-			return false;
-	return name.n > 0;
+	return text_is_word(name, "_", SIZE_MAX) && text_is_letter(name.p[0]);
 }
 
 static void put_name(struct rewrite *x, struct bytes name, struct buf *out)
@@ -164,13 +147,13 @@ static bool scan_number(struct text *t)
 	enum num_result r;
 
 	p += *p == '-' || *p == '+';
-	while (p < t->end && (is_digit(*p) || *p == '.'))
+	while (p < t->end && (text_is_digit(*p) || *p == '.'))
 		p++;
 	if (p < t->end && (*p == 'e' || *p == 'E')) {
 		const uint8_t *e = p + 1;
 
 		e += e < t->end && (*e == '-' || *e == '+');
-		for (; e < t->end && is_digit(*e); e++)
+		for (; e < t->end && text_is_digit(*e); e++)
 			p = e + 1;
 	}
 	text = (struct bytes){ t->p, (size_t)(p - t->p) };
@@ -251,19 +234,14 @@ static bool scan_json(struct text *t)
 static bool is_word_char(const struct text *t, uint8_t c)
 {
 	if (t->kind == REWRITE_PATHS)
-		return c != '\0' && !is_space(c) && strchr(",.[]`#", c) == NULL;
-	return is_letter(c) || is_digit(c) || c == '_' || c == '$' || c == '@' || c >= 0x80;
-}
-
-static bool is_word(struct bytes word, const char *keyword)
-{
-	return strlen(keyword) == word.n && strncasecmp((const char *)word.p, keyword, word.n) == 0;
+		return c != '\0' && !text_is_space(c) && strchr(",.[]`#", c) == NULL;
+	return text_is_letter(c) || text_is_digit(c) || c == '_' || c == '$' || c == '@' || c >= 0x80;
 }
 
 static bool is_one_of(struct bytes word, const char *const *keywords)
 {
 	for (; *keywords != NULL; keywords++)
-		if (is_word(word, *keywords))
+		if (text_eq_any_case(word, bytes_str(*keywords)))
 			return true;
 	return false;
 }
@@ -272,7 +250,7 @@ static uint8_t after_space(const struct text *t)
 {
 	const uint8_t *p = t->p;
 
-	while (p < t->end && is_space(*p))
+	while (p < t->end && text_is_space(*p))
 		p++;
 	return p < t->end ? *p : 0;
 }
@@ -287,14 +265,14 @@ static bool scan_keyword(struct text *t, struct bytes word, bool first)
 	if (t->kind == REWRITE_UPDATE)
 		is = (first || !t->due) && is_one_of(word, sections);
 	else
-		is = t->due ? is_word(word, "NOT") : is_one_of(word, between);
+		is = t->due ? text_eq_any_case(word, BYTES_LIT("NOT")) : is_one_of(word, between);
 	if (!is)
 		return false;
 	buf_bytes(t->out, word);
 	t->due = true;
 	if (t->kind == REWRITE_UPDATE) {
-		t->pairs = is_word(word, "ADD") || is_word(word, "DELETE");
-		if (is_word(word, "SET"))
+		t->pairs = text_eq_any_case(word, BYTES_LIT("ADD")) || text_eq_any_case(word, BYTES_LIT("DELETE"));
+		if (text_eq_any_case(word, BYTES_LIT("SET")))
 			t->x->set_at = t->out->n;
 	}
 	return true;
@@ -307,9 +285,9 @@ static bool scan_literal(struct text *t, struct bytes word)
 	if ((!t->due && !t->pairs) || next == '.' || next == '[')
 		return false;
 	item_build_reset(&t->x->build);
-	if (is_word(word, "true") || is_word(word, "false"))
-		item_build_bool(&t->x->build, is_word(word, "true"));
-	else if (is_word(word, "null"))
+	if (text_eq_any_case(word, BYTES_LIT("true")) || text_eq_any_case(word, BYTES_LIT("false")))
+		item_build_bool(&t->x->build, text_eq_any_case(word, BYTES_LIT("true")));
+	else if (text_eq_any_case(word, BYTES_LIT("null")))
 		item_build_null(&t->x->build);
 	else
 		return false;
@@ -346,7 +324,7 @@ static void scan_alias(struct text *t)
 {
 	do
 		buf_u8(t->out, *t->p++);
-	while (t->p < t->end && (is_letter(*t->p) || is_digit(*t->p) || *t->p == '_'));
+	while (t->p < t->end && (text_is_letter(*t->p) || text_is_digit(*t->p) || *t->p == '_'));
 	t->due = t->member = false;
 }
 
@@ -359,9 +337,9 @@ static void scan_symbol(struct text *t)
 		buf_str(t->out, c == '=' ? "=" : "<>");
 		t->p++;
 	} else {
-		buf_u8(t->out, is_space(c) ? ' ' : c);
+		buf_u8(t->out, text_is_space(c) ? ' ' : c);
 	}
-	if (is_space(c))
+	if (text_is_space(c))
 		return;
 	t->index = c == '[';
 	t->due = c != ')' && c != ']' && c != '.' && c != '[';
@@ -374,13 +352,13 @@ static bool scan_token(struct text *t, bool first)
 
 	if (c == '`' || (literals && (c == '\'' || c == '"')))
 		return scan_quoted(t);
-	if (t->index && is_digit(c)) {
+	if (t->index && text_is_digit(c)) {
 		buf_u8(t->out, *t->p++);
 		return true;
 	}
 	if (literals && !t->member &&
-	    (is_digit(c) || (c == '.' && due && is_digit(next)) ||
-	     ((c == '-' || c == '+') && due && (is_digit(next) || next == '.'))))
+	    (text_is_digit(c) || (c == '.' && due && text_is_digit(next)) ||
+	     ((c == '-' || c == '+') && due && (text_is_digit(next) || next == '.'))))
 		return scan_number(t);
 	if (literals && t->due && (c == '[' || c == '{'))
 		return scan_json(t);
@@ -405,7 +383,7 @@ bool rewrite_add(struct rewrite *x, enum rewrite_kind kind, struct bytes text, s
 	if (kind == REWRITE_UPDATE)
 		x->set_at = 0;
 	while (t.p < t.end) {
-		bool space = is_space(*t.p);
+		bool space = text_is_space(*t.p);
 
 		if (!scan_token(&t, first))
 			return false;
@@ -427,7 +405,7 @@ static bool split_alias(struct rewrite *x, struct bytes text, uint8_t sign, stru
 		return refuse_expression(x, sign == ':' ? "not :name=VALUE" : "not #name=ATTRIBUTE", text);
 	*value = (struct bytes){ eq + 1, text.n - n - 1 };
 	for (size_t i = 1; i < n; i++)
-		if (!is_letter(text.p[i]) && !is_digit(text.p[i]) && (text.p[i] != '_' || i == 1))
+		if (!text_is_letter(text.p[i]) && !text_is_digit(text.p[i]) && (text.p[i] != '_' || i == 1))
 			return refuse_expression(x, "a name is made of letters and digits", *alias);
 	return true;
 }

@@ -7,25 +7,12 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "data/vector.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
 
 #define WORD_SHOWN_MAX 40
-
-static bool is_blank(uint8_t c)
-{
-	return c == ' ' || (c >= '\t' && c <= '\r');
-}
-
-static struct bytes trim(struct bytes text)
-{
-	while (text.n > 0 && is_blank(text.p[0]))
-		text = (struct bytes){ text.p + 1, text.n - 1 };
-	while (text.n > 0 && is_blank(text.p[text.n - 1]))
-		text.n--;
-	return text;
-}
 
 static bool is_enclosed(struct bytes text, char open, char close)
 {
@@ -39,12 +26,12 @@ static struct bytes take_word(struct bytes *rest, uint8_t separator)
 
 	for (bool quoted = false; word.n < rest->n; word.n++) {
 		quoted ^= word.p[word.n] == '"';
-		if (!quoted && (is_blank(word.p[word.n]) || word.p[word.n] == separator))
+		if (!quoted && (text_is_space(word.p[word.n]) || word.p[word.n] == separator))
 			break;
 	}
-	*rest = trim((struct bytes){ rest->p + word.n, rest->n - word.n });
+	*rest = text_trim_space((struct bytes){ rest->p + word.n, rest->n - word.n });
 	if (rest->n > 0 && rest->p[0] == separator)
-		*rest = trim((struct bytes){ rest->p + 1, rest->n - 1 });
+		*rest = text_trim_space((struct bytes){ rest->p + 1, rest->n - 1 });
 	return is_enclosed(word, '"', '"') ? (struct bytes){ word.p + 1, word.n - 2 } : word;
 }
 
@@ -94,8 +81,8 @@ static size_t write_words(struct json_write *w, struct bytes text, char message[
 	uint8_t separator = text.n > 0 && memchr(text.p, ';', text.n) != NULL ? ';' : ',';
 	size_t n = 0;
 
-	for (text = trim(text); is_enclosed(text, '[', ']') || is_enclosed(text, '(', ')');)
-		text = trim((struct bytes){ text.p + 1, text.n - 2 });
+	for (text = text_trim_space(text); is_enclosed(text, '[', ']') || is_enclosed(text, '(', ')');)
+		text = text_trim_space((struct bytes){ text.p + 1, text.n - 2 });
 	json_write_array(w);
 	while (text.n > 0) {
 		struct bytes word = take_word(&text, separator);
@@ -125,7 +112,7 @@ size_t vector_text_write(struct json_write *w, struct bytes text, char message[V
 
 	if (untype(text, &plain))
 		n = write_words(w, buf_view(&plain), message);
-	else if (is_enclosed(trim(text), '{', '}'))
+	else if (is_enclosed(text_trim_space(text), '{', '}'))
 		snprintf(message, VECTOR_TEXT_MESSAGE_MAX, "it is an object: pick its vector, as with jq .embedding");
 	else
 		n = write_words(w, text, message);

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
@@ -61,8 +62,7 @@ int loader_open_rejects(struct loader *l)
 	                                             : open(l->rejects, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
 	if (l->rejects_fd >= 0)
 		return 0;
-	log_err("%s: %m", l->rejects);
-	return DDB_EXIT_IO;
+	return file_failed(l->rejects);
 }
 
 /* --- sending */

@@ -86,8 +86,7 @@ static int resume(struct tail *t, bool *found)
 	if (*found) {
 		code = change_feed_resume(&t->stream, &t->d, t->arn, buf_view(&text), t->state);
 	} else if (t->state != NULL && errno != ENOENT) {
-		log_err("%s: %m", t->state);
-		code = DDB_EXIT_IO;
+		code = file_failed(t->state);
 	}
 	buf_fini(&text);
 	return code;

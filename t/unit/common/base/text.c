@@ -1,5 +1,7 @@
-/* text: byte order marks, and the ends of lines. */
+/* text: byte order marks, the ends of lines, and classes of characters and words. */
 #include "base/text.h"
+
+#include <ctype.h>
 
 #include "check.h"
 
@@ -41,4 +43,38 @@ TEST(lines_end_in_three_ways)
 	CHECK_INT(rest.n, 0);
 }
 
-CHECK_MAIN(X(a_byte_order_mark_tells_the_encoding) X(what_is_not_utf16_stays) X(lines_end_in_three_ways))
+TEST(classes_are_those_of_the_c_locale)
+{
+	for (int c = 0; c < 256; c++) {
+		struct bytes v = { &(uint8_t){ (uint8_t)c }, 1 }, flipped = { &(uint8_t){ (uint8_t)(c ^ 32) }, 1 };
+
+		CHECK_INT(text_is_word(v, "_", 1), isalnum(c) || c == '_');
+		CHECK_INT(text_is_token(v, 1), isgraph(c) != 0);
+		CHECK_INT(text_is_printable(v), !iscntrl(c));
+		CHECK_INT(text_trim_space(v).n, !isspace(c));
+		CHECK_INT(text_count_digits(v), isdigit(c) != 0);
+		CHECK_INT(text_hex_digit(v.p[0]) >= 0, isxdigit(c) != 0);
+		CHECK_INT(text_eq_any_case(v, flipped), isalpha(c) != 0);
+	}
+}
+
+TEST(words_and_strings_are_neither_empty_nor_too_long)
+{
+	char out[3];
+
+	CHECK(!text_is_word(BYTES_NONE, "", 2) && !text_is_word(BYTES_LIT("abc"), "", 2));
+	CHECK(!text_is_token(BYTES_NONE, 2) && !text_is_token(BYTES_LIT("abc"), 2));
+	CHECK(!text_to_string(BYTES_NONE, out, sizeof out) && !text_to_string(BYTES_LIT("abc"), out, sizeof out));
+	CHECK(text_to_string(BYTES_LIT("ab"), out, sizeof out));
+	CHECK_STR(out, "ab");
+}
+
+TEST(a_cut_splits_no_character)
+{
+	CHECK_INT(text_cut(BYTES_LIT("x\xe2\x82\xac"), 3).n, 1);
+	CHECK_INT(text_cut(BYTES_LIT("x\xe2\x82\xac"), 4).n, 4);
+	CHECK_INT(text_cut(BYTES_LIT("\x82\x82\x82"), 2).n, 0);
+}
+
+CHECK_MAIN(X(a_byte_order_mark_tells_the_encoding) X(what_is_not_utf16_stays) X(lines_end_in_three_ways)
+           X(classes_are_those_of_the_c_locale) X(words_and_strings_are_neither_empty_nor_too_long) X(a_cut_splits_no_character))
