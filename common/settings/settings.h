@@ -88,15 +88,19 @@ const char *settings_type_word(const struct setting_info *s); /* "TIME", as in -
 struct settings_list { /* owns everything; zeroed, it is empty */
 	struct settings_pair {
 		char *name, *value;
-	} *v; /* sorted by name */
+		struct bytes whole; /* a view of value, which in the cluster's document may contain a 0 */
+	} *v;                       /* sorted by name */
 	size_t n;
 	uint64_t version; /* 0: it has none */
 };
 
-const char *settings_list_get(const struct settings_list *l, const char *name);       /* NULL: not there */
-void settings_list_set(struct settings_list *l, const char *name, const char *value); /* copies both */
-bool settings_list_unset(struct settings_list *l, const char *name);                  /* false: it was not there */
-void settings_list_fini(struct settings_list *l); /* wipes the values, and leaves an empty list */
+const struct bytes *settings_list_find(const struct settings_list *l, const char *name); /* NULL: not there */
+void settings_list_put(struct settings_list *l, const char *name, struct bytes value);   /* copies both */
+/* The same two for strings. */
+const char *settings_list_get(const struct settings_list *l, const char *name);
+void settings_list_set(struct settings_list *l, const char *name, const char *value);
+bool settings_list_unset(struct settings_list *l, const char *name); /* false: it was not there */
+void settings_list_fini(struct settings_list *l);                    /* wipes the values, and leaves an empty list */
 
 /*
  * Both parsers overwrite *out.  After a mistake it is empty, and why has "line N: ...".

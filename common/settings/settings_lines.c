@@ -23,13 +23,13 @@ static bool parse(const struct settings_doc *d, const struct cluster *c, struct 
 	bool ok;
 
 	cluster_print(&head, &text);
-	for (const struct settings_doc_pair *p = d->v; p < d->v + d->n; p++) {
+	for (const struct settings_pair *p = d->list.v; p < d->list.v + d->list.n; p++) {
 		const char *region = settings_msg_after(p->name, SETTINGS_DOC_PEER);
 
 		if (region != NULL)
-			buf_fmt(&text, "peer %s %.*s\n", region, BYTES_ARG(p->value));
+			buf_fmt(&text, "peer %s %.*s\n", region, BYTES_ARG(p->whole));
 		else if (strcmp(p->name, SETTINGS_DOC_ARCHIVE) == 0)
-			buf_fmt(&text, "archive %.*s\n", BYTES_ARG(p->value));
+			buf_fmt(&text, "archive %.*s\n", BYTES_ARG(p->whole));
 	}
 	ok = cluster_parse(buf_view(&text), out, &said);
 	reason = buf_view(&said);
@@ -64,7 +64,7 @@ void settings_lines_store(struct settings_doc *d, const struct cluster *c, enum 
 
 	settings_msg_keep(d, part);
 	if (part == SETTINGS_PART_ARCHIVE)
-		settings_msg_unset(d, SETTINGS_DOC_ARCHIVE);
+		settings_list_unset(&d->list, SETTINGS_DOC_ARCHIVE);
 	else
 		settings_msg_unset_all(d, SETTINGS_DOC_PEER);
 	cluster_print(&lines, &text);
@@ -72,12 +72,12 @@ void settings_lines_store(struct settings_doc *d, const struct cluster *c, enum 
 		struct bytes line = text_line(&rest), verb = text_take_until(&line, ' ');
 
 		if (part == SETTINGS_PART_ARCHIVE && bytes_is(verb, "archive")) {
-			settings_msg_set(d, SETTINGS_DOC_ARCHIVE, line);
+			settings_list_put(&d->list, SETTINGS_DOC_ARCHIVE, line);
 		} else if (part == SETTINGS_PART_PEERS && bytes_is(verb, "peer")) {
 			struct bytes region = text_take_until(&line, ' ');
 			char *name = mem_fmt(SETTINGS_DOC_PEER "%.*s", BYTES_ARG(region));
 
-			settings_msg_set(d, name, line);
+			settings_list_put(&d->list, name, line);
 			free(name);
 		}
 	}

@@ -14,30 +14,42 @@
 /* The index of the first pair whose name is not below this one. */
 static size_t place_of(const struct settings_list *l, const char *name)
 {
-	size_t i = 0;
+	size_t i;
 
-	while (i < l->n && strcmp(l->v[i].name, name) < 0)
-		i++;
+	ARRAY_BISECT(i, l->n, strcmp(l->v[i].name, name) < 0);
 	return i;
 }
 
 static void free_pair(struct settings_pair *p)
 {
-	explicit_bzero(p->value, strlen(p->value));
+	explicit_bzero(p->value, p->whole.n);
 	free(p->value);
 	free(p->name);
 }
 
-const char *settings_list_get(const struct settings_list *l, const char *name)
+const struct bytes *settings_list_find(const struct settings_list *l, const char *name)
 {
 	size_t i = place_of(l, name);
 
-	return i < l->n && strcmp(l->v[i].name, name) == 0 ? l->v[i].value : NULL;
+	return i < l->n && strcmp(l->v[i].name, name) == 0 ? &l->v[i].whole : NULL;
+}
+
+const char *settings_list_get(const struct settings_list *l, const char *name)
+{
+	const struct bytes *value = settings_list_find(l, name);
+
+	return value != NULL ? (const char *)value->p : NULL;
 }
 
 void settings_list_set(struct settings_list *l, const char *name, const char *value)
 {
-	struct settings_pair pair = { mem_str(name), mem_str(value) };
+	settings_list_put(l, name, bytes_str(value));
+}
+
+void settings_list_put(struct settings_list *l, const char *name, struct bytes value)
+{
+	void *copy = mem_copy(value.p, value.n);
+	struct settings_pair pair = { mem_str(name), copy, { copy, value.n } };
 	size_t i;
 
 	settings_list_unset(l, pair.name);

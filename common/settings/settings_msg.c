@@ -5,70 +5,20 @@
 
 #include "base/mem.h"
 #include "base/text.h"
-#include "settings/settings.h"
 
 /* --- documents */
 
-static void free_pair(struct settings_doc_pair *p)
-{
-	free(p->name);
-	free((void *)p->value.p);
-}
-
 void settings_msg_fini(struct settings_doc *d)
 {
-	for (size_t i = 0; i < d->n; i++)
-		free_pair(&d->v[i]);
-	free(d->v);
-	*d = (struct settings_doc){ 0 };
-}
-
-/* Where the name is, or belongs. */
-static size_t place_of(const struct settings_doc *d, const char *name)
-{
-	size_t i = 0;
-
-	while (i < d->n && strcmp(d->v[i].name, name) < 0)
-		i++;
-	return i;
-}
-
-const struct bytes *settings_msg_find(const struct settings_doc *d, const char *name)
-{
-	size_t i = place_of(d, name);
-
-	return i < d->n && strcmp(d->v[i].name, name) == 0 ? &d->v[i].value : NULL;
-}
-
-static void remove_at(struct settings_doc *d, size_t i)
-{
-	free_pair(&d->v[i]);
-	memmove(&d->v[i], &d->v[i + 1], (--d->n - i) * sizeof *d->v);
-}
-
-void settings_msg_unset(struct settings_doc *d, const char *name)
-{
-	if (settings_msg_find(d, name) != NULL)
-		remove_at(d, place_of(d, name));
+	settings_list_fini(&d->list);
+	d->stamp = 0;
 }
 
 void settings_msg_unset_all(struct settings_doc *d, const char *prefix)
 {
-	for (size_t i = d->n; i-- > 0;)
-		if (settings_msg_after(d->v[i].name, prefix) != NULL)
-			remove_at(d, i);
-}
-
-void settings_msg_set(struct settings_doc *d, const char *name, struct bytes value)
-{
-	struct settings_doc_pair p = { mem_str(name), bytes_copy(value) };
-	size_t i;
-
-	settings_msg_unset(d, p.name);
-	i = place_of(d, p.name);
-	MEM_PUSH(d->v, d->n, p);
-	memmove(&d->v[i + 1], &d->v[i], (d->n - 1 - i) * sizeof p);
-	d->v[i] = p;
+	for (size_t i = d->list.n; i-- > 0;)
+		if (settings_msg_after(d->list.v[i].name, prefix) != NULL)
+			settings_list_unset(&d->list, d->list.v[i].name);
 }
 
 const char *settings_msg_after(const char *name, const char *prefix)
@@ -93,28 +43,28 @@ const char *settings_msg_part_name(enum settings_part part)
 
 bool settings_msg_keeps(const struct settings_doc *d, enum settings_part part)
 {
-	return settings_msg_find(d, marks[part]) != NULL;
+	return settings_list_find(&d->list, marks[part]) != NULL;
 }
 
 bool settings_msg_demands_key(const struct settings_doc *d)
 {
-	const struct bytes *value = settings_msg_find(d, settings_info(SETTING_ENCRYPTION)->name);
+	const struct bytes *value = settings_list_find(&d->list, settings_info(SETTING_ENCRYPTION)->name);
 
 	return value != NULL && bytes_is(*value, "on");
 }
 
 void settings_msg_keep(struct settings_doc *d, enum settings_part part)
 {
-	settings_msg_set(d, marks[part], BYTES_LIT(""));
+	settings_list_put(&d->list, marks[part], BYTES_LIT(""));
 }
 
 void settings_msg_put_doc(struct buf *b, const struct settings_doc *d)
 {
-	buf_u64(b, d->version);
+	buf_u64(b, d->list.version);
 	buf_u64(b, d->stamp);
-	for (size_t i = 0; i < d->n; i++) {
-		buf_lenbytes(b, bytes_str(d->v[i].name));
-		buf_lenbytes(b, d->v[i].value);
+	for (size_t i = 0; i < d->list.n; i++) {
+		buf_lenbytes(b, bytes_str(d->list.v[i].name));
+		buf_lenbytes(b, d->list.v[i].whole);
 	}
 }
 
@@ -125,15 +75,15 @@ static bool is_line(struct bytes v)
 
 bool settings_msg_is_name(struct bytes name)
 {
-	return text_is_word(name, "_-.", SETTINGS_DOC_NAME_MAX);
+	return text_is_word(name, "_-.", SETTINGS_NAME_BYTES_MAX);
 }
 
 /* Hosts make files of some names, so none may lead out of a directory. */
-static bool is_pair(const struct settings_doc_pair *p)
+static bool is_pair(const char *name, struct bytes value)
 {
-	if (settings_msg_is_setting(p->name))
-		return is_line(p->value);
-	return strchr(p->name, '.')[1] != '.' && strchr(p->name, '.')[1] != '\0';
+	if (settings_msg_is_setting(name))
+		return is_line(value);
+	return strchr(name, '.')[1] != '.' && strchr(name, '.')[1] != '\0';
 }
 
 bool settings_msg_get_doc(struct bytes body, struct settings_doc *out)
@@ -142,15 +92,16 @@ bool settings_msg_get_doc(struct bytes body, struct settings_doc *out)
 	bool ok = body.n <= SETTINGS_DOC_BYTES_MAX;
 
 	*out = (struct settings_doc){ 0 };
-	out->version = cur_u64(&c);
+	out->list.version = cur_u64(&c);
 	out->stamp = cur_u64(&c);
 	while (ok && cur_rest(&c).n > 0) {
 		struct bytes name = cur_lenbytes(&c), value = cur_lenbytes(&c);
-		struct settings_doc_pair p = { mem_copy(name.p, name.n), bytes_copy(value) };
+		char *key = mem_copy(name.p, name.n);
 
-		ok = out->n < SETTINGS_DOC_PAIRS_MAX && settings_msg_is_name(name) && is_pair(&p) &&
-		     (out->n == 0 || strcmp(out->v[out->n - 1].name, p.name) < 0);
-		MEM_PUSH(out->v, out->n, p);
+		ok = out->list.n < SETTINGS_DOC_PAIRS_MAX && settings_msg_is_name(name) && is_pair(key, value) &&
+		     (out->list.n == 0 || strcmp(out->list.v[out->list.n - 1].name, key) < 0);
+		settings_list_put(&out->list, key, value);
+		free(key);
 	}
 	if (ok && cur_done(&c))
 		return true;

@@ -13,7 +13,7 @@
 #ifndef COMMON_SETTINGS_SETTINGS_MSG_H
 #define COMMON_SETTINGS_SETTINGS_MSG_H
 
-#include "base/bytes.h"
+#include "settings/settings.h"
 
 #define SETTINGS_VERB_READ "settings"
 #define SETTINGS_VERB_HOSTS "settings-hosts"
@@ -21,9 +21,8 @@
 
 #define SETTINGS_DOC_BYTES_MAX ((size_t)256 << 10) /* of a document */
 #define SETTINGS_DOC_PAIRS_MAX 2048
-#define SETTINGS_DOC_NAME_MAX 160 /* letters, digits and _.- */
-#define SETTINGS_TEXT_MAX 700     /* of each text of a report, and of an event */
-#define SETTINGS_POLL_MS 1000     /* between two reports of a process */
+#define SETTINGS_TEXT_MAX 700 /* of each text of a report, and of an event */
+#define SETTINGS_POLL_MS 1000 /* between two reports of a process */
 
 #define SETTINGS_DOC_ARCHIVE "archive"
 #define SETTINGS_DOC_PEER "peer."
@@ -37,20 +36,12 @@ enum settings_part { SETTINGS_PART_ARCHIVE, SETTINGS_PART_PEERS, SETTINGS_PART_R
 /* A report has a fingerprint of each part, and these (settings_archive.h). */
 enum { SETTINGS_OF_ARCHIVE_DIRECTORY = SETTINGS_PARTS, SETTINGS_OF_ARCHIVE_KEYS, SETTINGS_FINGERPRINTS };
 
-struct settings_doc {     /* owns everything; zeroed is the document of a catalogue that has no settings */
-	uint64_t version; /* counts the changes */
-	uint64_t stamp;   /* random, and new with each change: a catalogue that was put back repeats versions */
-	struct settings_doc_pair {
-		char *name;
-		struct bytes value; /* a 0 follows it */
-	} *v;
-	size_t n;
+struct settings_doc {              /* owns everything; zeroed is the document of a catalogue that has no settings */
+	struct settings_list list; /* its version counts the changes */
+	uint64_t stamp; /* random, and new with each change: a catalogue that was put back repeats versions */
 };
 
-void settings_msg_fini(struct settings_doc *d);                                        /* leaves d zeroed */
-const struct bytes *settings_msg_find(const struct settings_doc *d, const char *name); /* NULL: d lacks it */
-void settings_msg_set(struct settings_doc *d, const char *name, struct bytes value);   /* both are copied */
-void settings_msg_unset(struct settings_doc *d, const char *name);                     /* d may lack it */
+void settings_msg_fini(struct settings_doc *d); /* leaves d zeroed */
 void settings_msg_unset_all(struct settings_doc *d, const char *prefix);
 /* What follows the prefix in name; NULL if name does not begin with it. */
 const char *settings_msg_after(const char *name, const char *prefix);

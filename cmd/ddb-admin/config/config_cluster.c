@@ -38,10 +38,10 @@ int config_cluster_read(const char *home, const struct cluster *c, struct settin
 	if (r != RESULT_OK && settings_copy_load(home, &e.doc))
 		log_info("note: no autoadmin is active, so the cluster's settings are those that this host has last "
 		         "seen");
-	*out = (struct settings_list){ .version = e.doc.version };
-	for (const struct settings_doc_pair *p = e.doc.v; p < e.doc.v + e.doc.n; p++)
+	*out = (struct settings_list){ .version = e.doc.list.version };
+	for (const struct settings_pair *p = e.doc.list.v; p < e.doc.list.v + e.doc.list.n; p++)
 		if (settings_msg_is_setting(p->name))
-			settings_list_set(out, p->name, (const char *)p->value.p);
+			settings_list_set(out, p->name, p->value);
 	config_edit_close(&e);
 	return 0;
 }
@@ -58,10 +58,10 @@ static int plan_value(struct config_edit *e, void *arg)
 	const struct change *c = arg;
 
 	if (c->value != NULL) {
-		settings_msg_set(&e->doc, c->name, bytes_str(c->value));
+		settings_list_put(&e->doc.list, c->name, bytes_str(c->value));
 		buf_fmt(&e->event, "%s = %s", c->name, c->value);
 	} else {
-		settings_msg_unset(&e->doc, c->name);
+		settings_list_unset(&e->doc.list, c->name);
 		buf_fmt(&e->event, "%s was unset", c->name);
 	}
 	return 0;
@@ -79,7 +79,7 @@ static int put_archive(struct cluster *c, const char *value)
 
 	settings_msg_keep(&one, SETTINGS_PART_ARCHIVE);
 	if (value != NULL)
-		settings_msg_set(&one, SETTINGS_DOC_ARCHIVE, bytes_str(value));
+		settings_list_put(&one.list, SETTINGS_DOC_ARCHIVE, bytes_str(value));
 	if (!settings_lines_apply(&one, c, &why)) {
 		log_err("%.*s", BYTES_ARG(why));
 		code = DDB_EXIT_USAGE;
@@ -184,7 +184,7 @@ static int plan_archive(struct config_edit *e, void *arg)
 		code = config_travel_archive(e, &now);
 	if (code == 0 && c->value != NULL)
 		buf_fmt(&e->event, SETTINGS_DOC_ARCHIVE " = %.*s",
-		        BYTES_ARG(*settings_msg_find(&e->doc, SETTINGS_DOC_ARCHIVE)));
+		        BYTES_ARG(*settings_list_find(&e->doc.list, SETTINGS_DOC_ARCHIVE)));
 	else
 		buf_str(&e->event, SETTINGS_DOC_ARCHIVE " was unset");
 	cluster_fini(&now);
@@ -224,7 +224,7 @@ static void tell_consequences(const struct config_edit *e, const struct change *
 		         url);
 	if (hosts && url == NULL)
 		log_warn("the cluster has no archive now: nothing is archived, and no backup can be made");
-	if (url != NULL && settings_msg_find(&e->doc, SETTINGS_DOC_SEALED SETTINGS_COPY_ARCHIVE_KEYS) != NULL)
+	if (url != NULL && settings_list_find(&e->doc.list, SETTINGS_DOC_SEALED SETTINGS_COPY_ARCHIVE_KEYS) != NULL)
 		log_info("note: all hosts get the keys in %s/" SETTINGS_ARCHIVE_KEY_FILE "; the archive cannot be read "
 		         "without them, so keep a copy outside the cluster",
 		         e->home);

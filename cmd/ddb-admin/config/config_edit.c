@@ -75,8 +75,8 @@ bool config_edit_reach_level(struct config_edit *e)
 
 static bool has_secrets(const struct settings_doc *d)
 {
-	for (size_t i = 0; i < d->n; i++)
-		if (settings_msg_after(d->v[i].name, SETTINGS_DOC_SEALED) != NULL)
+	for (size_t i = 0; i < d->list.n; i++)
+		if (settings_msg_after(d->list.v[i].name, SETTINGS_DOC_SEALED) != NULL)
 			return true;
 	return false;
 }
@@ -114,7 +114,7 @@ int config_edit_seal(struct config_edit *e, const char *file, struct bytes secre
 
 	if (code == 0) {
 		settings_copy_seal(&e->seal, name, secret, &sealed);
-		settings_msg_set(&e->doc, name, buf_view(&sealed));
+		settings_list_put(&e->doc.list, name, buf_view(&sealed));
 	}
 	buf_fini(&sealed);
 	free(name);
@@ -124,7 +124,7 @@ int config_edit_seal(struct config_edit *e, const char *file, struct bytes secre
 int config_edit_unseal(struct config_edit *e, const char *file, struct buf *out)
 {
 	char *name = mem_fmt(SETTINGS_DOC_SEALED "%s", file);
-	const struct bytes *sealed = settings_msg_find(&e->doc, name);
+	const struct bytes *sealed = settings_list_find(&e->doc.list, name);
 	int code = need_seal(e);
 
 	if (code == 0 && (sealed == NULL || !settings_copy_unseal(&e->seal, name, *sealed, out))) {
@@ -140,7 +140,7 @@ void config_edit_drop_secret(struct config_edit *e, const char *file)
 {
 	char *name = mem_fmt(SETTINGS_DOC_SEALED "%s", file);
 
-	settings_msg_unset(&e->doc, name);
+	settings_list_unset(&e->doc.list, name);
 	free(name);
 }
 
@@ -154,7 +154,7 @@ static enum result send_doc(struct config_edit *e, struct buf *answer, struct ms
 	enum result r = RESULT_UNKNOWN;
 	char by[ACCESS_BY_MAX + 1];
 
-	e->doc.version++;
+	e->doc.list.version++;
 	entropy_fill(&e->doc.stamp, sizeof e->doc.stamp);
 	e->doc.stamp |= 1;
 	settings_msg_put_doc(&raw, &e->doc);

@@ -48,10 +48,10 @@ static void put_key(struct config_edit *e, struct buf *text, struct cred_key k, 
 {
 	char *name = mem_fmt(SETTINGS_DOC_ROOT_KEY "%.*s", BYTES_ARG(k.id));
 
-	if (settings_msg_find(&e->doc, name) == NULL) {
+	if (settings_list_find(&e->doc.list, name) == NULL) {
 		k.profile = first ? BYTES_LIT("default") : k.id;
 		config_travel_print_key(text, &k);
-		settings_msg_set(&e->doc, name, BYTES_LIT("sealed"));
+		settings_list_put(&e->doc.list, name, BYTES_LIT("sealed"));
 	}
 	free(name);
 }

@@ -69,7 +69,7 @@ static void store_certificates(struct config_edit *e, struct bytes pem, char **c
 
 	hash_sha256(pem, sum);
 	name = mem_fmt(SETTINGS_DOC_FILE "ca-%016" PRIx64 ".pem", load_be64(sum));
-	settings_msg_set(&e->doc, name, pem);
+	settings_list_put(&e->doc.list, name, pem);
 	free(*cacert);
 	*cacert = mem_fmt(SETTINGS_COPY_DIR "%s", name + strlen(SETTINGS_DOC_FILE));
 	free(name);
@@ -79,7 +79,7 @@ static bool is_stored(const struct config_edit *e, const char *cacert)
 {
 	const char *file = settings_msg_after(cacert, SETTINGS_COPY_DIR);
 	char *name = mem_fmt(SETTINGS_DOC_FILE "%s", file != NULL ? file : "");
-	bool stored = settings_msg_find(&e->doc, name) != NULL;
+	bool stored = settings_list_find(&e->doc.list, name) != NULL;
 
 	free(name);
 	return stored;
@@ -113,14 +113,14 @@ static int take_cacert(struct config_edit *e, char **cacert)
 /* c has the lines of e->doc. */
 static void drop_unused(struct config_edit *e, const struct cluster *c)
 {
-	for (size_t i = e->doc.n; i-- > 0;) {
-		const char *name = e->doc.v[i].name, *file = settings_msg_after(name, SETTINGS_DOC_FILE "ca-");
+	for (size_t i = e->doc.list.n; i-- > 0;) {
+		const char *name = e->doc.list.v[i].name, *file = settings_msg_after(name, SETTINGS_DOC_FILE "ca-");
 		const char *region = settings_msg_after(name, SETTINGS_DOC_SEALED SETTINGS_COPY_PEER_KEY);
 		char *path = mem_fmt(SETTINGS_COPY_DIR "ca-%s", file != NULL ? file : "");
 
 		if ((file != NULL && !settings_lines_name_file(c, path)) ||
 		    (region != NULL && cluster_peer(c, region) == NULL))
-			settings_msg_unset(&e->doc, name);
+			settings_list_unset(&e->doc.list, name);
 		free(path);
 	}
 }
@@ -173,7 +173,8 @@ int config_travel_archive_keys(struct config_edit *e)
 		log_err("%.*s", BYTES_ARG(why));
 	if (!must_encrypt(e))
 		config_edit_drop_secret(e, SETTINGS_COPY_ARCHIVE_KEYS);
-	else if (keys.n == 0 && settings_msg_find(&e->doc, SETTINGS_DOC_SEALED SETTINGS_COPY_ARCHIVE_KEYS) == NULL)
+	else if (keys.n == 0 &&
+	         settings_list_find(&e->doc.list, SETTINGS_DOC_SEALED SETTINGS_COPY_ARCHIVE_KEYS) == NULL)
 		key_list_generate(&keys);
 	if (code == 0 && keys.n > 0)
 		code = config_edit_seal(e, SETTINGS_COPY_ARCHIVE_KEYS, buf_view(&keys));

@@ -67,7 +67,7 @@ static void list_keyless(const struct home_region *region, struct buf *names)
 static bool needs_archive_keys(const struct config_edit *e)
 {
 	if (!here_lacks_some(e->home, e->cluster) ||
-	    settings_msg_find(&e->doc, SETTINGS_DOC_SEALED SETTINGS_COPY_ARCHIVE_KEYS) != NULL)
+	    settings_list_find(&e->doc.list, SETTINGS_DOC_SEALED SETTINGS_COPY_ARCHIVE_KEYS) != NULL)
 		return false;
 	return home_has(e->home, ACCESS_SEAL_FILE) ||
 	       (e->cluster->archive.url != NULL && !home_has(e->home, SETTINGS_ARCHIVE_KEY_FILE));
@@ -85,7 +85,7 @@ static int plan(struct config_edit *e, void *arg)
 	struct change *c = arg;
 
 	if (c->switches) {
-		settings_msg_set(&e->doc, name, BYTES_LIT("on"));
+		settings_list_put(&e->doc.list, name, BYTES_LIT("on"));
 		buf_fmt(&e->event, "%s = on", name);
 	} else {
 		buf_str(&e->event, "the archive's keys were given to all hosts");

@@ -84,8 +84,8 @@ static int plan_peers(struct config_edit *e, void *arg)
 		code = DDB_EXIT_USAGE;
 	if (code == 0)
 		code = config_travel_peers(e, &c, p->j->urls != NULL ? p->j->peer : NULL);
-	if (settings_msg_find(&e->doc, name) != NULL)
-		buf_fmt(&e->event, "%s = %.*s", name, BYTES_ARG(*settings_msg_find(&e->doc, name)));
+	if (settings_list_find(&e->doc.list, name) != NULL)
+		buf_fmt(&e->event, "%s = %.*s", name, BYTES_ARG(*settings_list_find(&e->doc.list, name)));
 	else
 		buf_fmt(&e->event, "%s was removed", name);
 	cluster_fini(&c);

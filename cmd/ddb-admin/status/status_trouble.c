@@ -97,7 +97,7 @@ static void find_overrides(struct status *s, const struct status_process *p, con
 	for (struct cur c = cur_of(buf_view(&p->flags)); cur_rest(&c).n > 0;) {
 		struct bytes flag = cur_lenbytes(&c), value = cur_lenbytes(&c);
 		char *name = mem_copy(flag.p, flag.n);
-		const struct bytes *wanted = settings_msg_find(doc, name);
+		const struct bytes *wanted = settings_list_find(&doc->list, name);
 
 		if (wanted != NULL && !bytes_eq(*wanted, value))
 			status_trouble(

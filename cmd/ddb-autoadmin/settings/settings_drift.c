@@ -156,7 +156,7 @@ static void judge_recovery(struct autoadmin *a)
 {
 	const struct settings_doc *doc = &a->settings_row->doc;
 	bool unset = settings_msg_keeps(doc, SETTINGS_PART_ARCHIVE) &&
-	             settings_msg_find(doc, SETTINGS_DOC_ARCHIVE) == NULL;
+	             settings_list_find(&doc->list, SETTINGS_DOC_ARCHIVE) == NULL;
 	const struct autoadmin_table *t = does_no_host_archive(a) ? a->state->tables : NULL;
 
 	while (t != NULL && (!state_is_archived(t, false) || state_is_hidden(t->t.name)))

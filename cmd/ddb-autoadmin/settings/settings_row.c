@@ -24,7 +24,7 @@ void settings_row_clear(struct autoadmin *a)
 
 bool settings_row_archives_all(const struct autoadmin *a)
 {
-	const struct bytes *line = settings_msg_find(&a->settings_row->doc, SETTINGS_DOC_ARCHIVE);
+	const struct bytes *line = settings_list_find(&a->settings_row->doc.list, SETTINGS_DOC_ARCHIVE);
 
 	if (!settings_msg_keeps(&a->settings_row->doc, SETTINGS_PART_ARCHIVE))
 		return a->state->archives_all || cluster_archives_all(a->options.cluster);
@@ -56,7 +56,7 @@ static bool build_change(struct autoadmin *a, void *arg, struct catalogue_write 
 
 	if (c->doc.stamp == now->stamp)
 		return answer(a, c, RESULT_OK, NULL); /* the request was repeated */
-	if (c->expect != now->stamp || c->doc.version != now->version + 1)
+	if (c->expect != now->stamp || c->doc.list.version != now->list.version + 1)
 		return answer(a, c, RESULT_CONDITION_FAILED, "another command has changed the settings; try again");
 	if (settings_msg_demands_key(now) && !settings_msg_demands_key(&c->doc))
 		return answer(a, c, RESULT_INVALID, "encryption cannot be turned off");

@@ -145,7 +145,7 @@ static void put_archive_keys(struct applying *a, struct bytes sealed, struct byt
 	buf_fini(&why);
 }
 
-static void put_sealed(struct applying *a, const struct settings_doc_pair *p, const char *name)
+static void put_sealed(struct applying *a, const struct settings_pair *p, const char *name)
 {
 	char why[ACCESS_WHY_MAX];
 	struct access_seal seal;
@@ -156,7 +156,7 @@ static void put_sealed(struct applying *a, const struct settings_doc_pair *p, co
 	else if (access_seal_read(a->home, &seal, why) != 1)
 		fail(a, "the secret %s cannot be unsealed: %s; copy " ACCESS_SEAL_FILE " from another host (`scp -p`)",
 		     name, why);
-	else if (!settings_copy_unseal(&seal, p->name, p->value, &plain))
+	else if (!settings_copy_unseal(&seal, p->name, p->whole, &plain))
 		fail(a,
 		     "the secret %s was sealed with another " ACCESS_SEAL_FILE " than that of %s; copy the right file "
 		     "there (`scp -p`), or seal the secret anew with `%s`",
@@ -166,7 +166,7 @@ static void put_sealed(struct applying *a, const struct settings_doc_pair *p, co
 		     : strcmp(name, SETTINGS_COPY_BUCKET_KEY) == 0   ? "ddb config set archive URL"
 		                                                     : "ddb region add REGION URL");
 	else if (strcmp(name, SETTINGS_COPY_ARCHIVE_KEYS) == 0)
-		put_archive_keys(a, p->value, buf_view(&plain));
+		put_archive_keys(a, p->whole, buf_view(&plain));
 	else
 		put_file(a, name, buf_view(&plain), SECRET);
 	access_seal_wipe(&seal);
@@ -176,11 +176,11 @@ static void put_sealed(struct applying *a, const struct settings_doc_pair *p, co
 
 static void put_files(struct applying *a)
 {
-	for (const struct settings_doc_pair *p = a->doc.v; p < a->doc.v + a->doc.n; p++) {
+	for (const struct settings_pair *p = a->doc.list.v; p < a->doc.list.v + a->doc.list.n; p++) {
 		const char *name;
 
 		if ((name = settings_msg_after(p->name, SETTINGS_DOC_FILE)) != NULL)
-			put_file(a, name, p->value, PUBLIC);
+			put_file(a, name, p->whole, PUBLIC);
 		else if ((name = settings_msg_after(p->name, SETTINGS_DOC_SEALED)) != NULL)
 			put_sealed(a, p, name);
 	}
@@ -191,9 +191,9 @@ static bool is_needed(const struct applying *a, const struct cluster *c, const c
 {
 	char *file = mem_fmt(SETTINGS_DOC_FILE "%s", name), *sealed = mem_fmt(SETTINGS_DOC_SEALED "%s", name);
 	char *path = mem_fmt(SETTINGS_COPY_DIR "%s", name);
-	bool needed = settings_msg_find(&a->doc, file) != NULL || settings_msg_find(&a->doc, sealed) != NULL ||
-	              strcmp(path, SETTINGS_COPY_DOCUMENT) == 0 || strcmp(name, SETTINGS_COPY_ROOT_KEYS) == 0 ||
-	              settings_lines_name_file(c, path);
+	bool needed = settings_list_find(&a->doc.list, file) != NULL ||
+	              settings_list_find(&a->doc.list, sealed) != NULL || strcmp(path, SETTINGS_COPY_DOCUMENT) == 0 ||
+	              strcmp(name, SETTINGS_COPY_ROOT_KEYS) == 0 || settings_lines_name_file(c, path);
 
 	free(file);
 	free(sealed);
@@ -234,14 +234,14 @@ static void remove_old_files(struct applying *a, const struct cluster *c)
 
 static void put_settings(struct applying *a)
 {
-	struct settings_list list = { .version = a->doc.version };
+	struct settings_list list = { .version = a->doc.list.version };
 	char *path = mem_fmt("%s/" SETTINGS_FILE_CLUSTER, a->home);
 	struct settings_list old = { 0 };
 	struct buf was = { 0 }, now = { 0 }, unused = { 0 };
 
-	for (const struct settings_doc_pair *p = a->doc.v; p < a->doc.v + a->doc.n; p++)
+	for (const struct settings_pair *p = a->doc.list.v; p < a->doc.list.v + a->doc.list.n; p++)
 		if (settings_msg_is_setting(p->name))
-			settings_list_set(&list, p->name, (const char *)p->value.p);
+			settings_list_set(&list, p->name, p->value);
 	settings_list_print(&list, &now);
 	if (settings_file_read(a->home, SETTINGS_FILE_CLUSTER, &old, &unused) == 0)
 		settings_list_print(&old, &was);
@@ -261,7 +261,7 @@ static void put_lines(struct applying *a, struct cluster *c)
 	struct buf was = { 0 }, now = { 0 }, why = { 0 };
 
 	cluster_print(c, &was);
-	if (a->doc.version > 0 && c->level < FORMAT_LEVEL_SETTINGS)
+	if (a->doc.list.version > 0 && c->level < FORMAT_LEVEL_SETTINGS)
 		c->level = FORMAT_LEVEL_SETTINGS;
 	if (!settings_lines_apply(&a->doc, c, &why))
 		fail(a, "%s/cluster cannot take the cluster's archive and peers: %.*s", a->home, BYTES_ARG(why));

@@ -144,7 +144,7 @@ static void check_flags(struct settings_follow *f)
 		settings_file_read(f->o.daemon->home, SETTINGS_FILE_FLAGS, &flags, &unused);
 	for (const struct settings_pair *p = flags.v; p < flags.v + flags.n && f->override.n == 0; p++) {
 		const struct setting_info *s = settings_find(bytes_str(p->name));
-		const struct bytes *wanted = settings_msg_find(&doc, p->name);
+		const struct bytes *wanted = settings_list_find(&doc.list, p->name);
 
 		if (s != NULL && s->programs == SETTING_BY_UP && wanted != NULL && !bytes_is(*wanted, p->value))
 			buf_fmt(&f->override,
@@ -166,7 +166,7 @@ static void check_router(struct settings_follow *f, const struct cluster *c, str
 	f->fingerprints[SETTINGS_PART_ARCHIVE] = settings_lines_archive_fingerprint(c);
 	f->fingerprints[SETTINGS_PART_PEERS] = settings_lines_peers_fingerprint(c);
 	f->has_directory = f->spans_hosts && c->archive.url != NULL && !cluster_archives_all(c);
-	f->keeps_archive = settings_msg_find(&doc, SETTINGS_DOC_ARCHIVE) != NULL;
+	f->keeps_archive = settings_list_find(&doc.list, SETTINGS_DOC_ARCHIVE) != NULL;
 	check_secrets(f, &doc, problem);
 	for (size_t i = 0; i < c->peers_n && problem->n == 0 && settings_msg_keeps(&doc, SETTINGS_PART_PEERS); i++)
 		check_peer(home, &c->peers[i], problem);

@@ -22,7 +22,7 @@ TEST(the_stored_document_of_level_9_is_read_and_written_alike)
 
 	read_cluster("archive dir:/old\npeer ap-south-1 https://old.example\n", &c);
 	CHECK(file_read("t/golden/settings-document-v9.bin", &raw) == 0 && settings_msg_get_doc(buf_view(&raw), &d));
-	CHECK(d.version == 7 && d.stamp == 0x1122334455667789 && !settings_msg_keeps(&d, SETTINGS_PART_ROOT_KEYS));
+	CHECK(d.list.version == 7 && d.stamp == 0x1122334455667789 && !settings_msg_keeps(&d, SETTINGS_PART_ROOT_KEYS));
 	CHECK(settings_lines_apply(&d, &c, &why) && c.peers_n == 1 && c.peers[0].cut && c.peers[0].urls.n == 2);
 	CHECK_STR(c.archive.url, "dir:/mnt/my archive");
 	CHECK(settings_lines_name_file(&c, "settings.d/ca-00112233445566aa.pem"));
@@ -46,9 +46,9 @@ TEST(a_line_counts_until_the_document_keeps_its_part)
 	read_cluster("archive dir:/old\npeer ap-south-1 https://old.example\n", &c);
 	CHECK(settings_lines_apply(&d, &c, &why) && c.archive.url != NULL && c.peers_n == 1);
 	settings_msg_keep(&d, SETTINGS_PART_PEERS);
-	settings_msg_set(&d, "peer.us-east-1", BYTES_LIT("https://own.example"));
+	settings_list_put(&d.list, "peer.us-east-1", BYTES_LIT("https://own.example"));
 	CHECK(!settings_lines_apply(&d, &c, &why) && c.peers_n == 1 && bytes_starts(buf_view(&why), BYTES_LIT("a peer has")));
-	settings_msg_unset(&d, "peer.us-east-1");
+	settings_list_unset(&d.list, "peer.us-east-1");
 	CHECK(settings_lines_apply(&d, &c, &why) && c.archive.url != NULL && c.peers_n == 0);
 	settings_msg_fini(&d);
 	cluster_fini(&c);
@@ -64,9 +64,9 @@ TEST(a_document_cannot_name_other_files_or_add_lines)
 		struct settings_doc d = { 0 }, read;
 		struct buf raw = { 0 };
 
-		settings_msg_set(&d, bad[i][0], bytes_str(bad[i][1]));
+		settings_list_put(&d.list, bad[i][0], bytes_str(bad[i][1]));
 		settings_msg_put_doc(&raw, &d);
-		CHECK(!settings_msg_get_doc(buf_view(&raw), &read) && read.n == 0);
+		CHECK(!settings_msg_get_doc(buf_view(&raw), &read) && read.list.n == 0);
 		settings_msg_fini(&d);
 		buf_fini(&raw);
 	}
