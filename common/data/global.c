@@ -134,10 +134,10 @@ bool global_serves(const struct global *g)
 {
 	const struct global_member *self = global_self(g);
 
-	return self == NULL || (self->state != GLOBAL_CREATING && !global_is_fenced(g));
+	return self == NULL || (self->state != GLOBAL_CREATING && !global_is_closed(g));
 }
 
-bool global_is_fenced(const struct global *g)
+bool global_is_closed(const struct global *g)
 {
 	const struct global_member *self = global_self(g);
 

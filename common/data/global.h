@@ -19,7 +19,7 @@
  * The attribute stays when the table has become plain, so that a region which was away learns that it is GONE.
  *
  * IndexVersion rises whenever global_digest changes.  Nodes compare it, so no relay acts on outdated members.
- * It also rises when global_is_fenced changes.
+ * It also rises when global_is_closed changes.
  */
 #ifndef COMMON_DATA_GLOBAL_H
 #define COMMON_DATA_GLOBAL_H
@@ -65,7 +65,7 @@ const struct global_member *global_self(const struct global *g);                
 bool global_is_peer(const struct global *g, const struct global_member *m);
 bool global_is(const struct global *g);     /* this region and another one are not GONE; otherwise the table is plain */
 bool global_serves(const struct global *g); /* may clients use the items?  True for a plain table */
-bool global_is_fenced(const struct global *g); /* this region is DELETING or DROPPED, so its groups refuse writes */
+bool global_is_closed(const struct global *g); /* this region is DELETING or DROPPED, so its groups refuse writes */
 bool global_stays(const struct global *g);     /* this region has a whole replica, and means to keep its items */
 /* Equal if two regions agree on who has joined when, and on who is GONE. */
 uint64_t global_digest(const struct global *g);

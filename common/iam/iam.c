@@ -5,7 +5,7 @@
 
 struct decision {
 	struct iam_context context;
-	size_t fence;      /* where the last field of the resource begins; 0 if it is no ARN */
+	size_t last_field; /* where the last field of the resource begins; 0 if it is no ARN */
 	struct bytes last; /* that field */
 	bool many;         /* the resource stands for all objects with a prefix */
 };
@@ -38,7 +38,8 @@ static bool matches_many(const struct iam_resource *r, struct decision *d, bool 
 
 	if (!all)
 		return iam_shape_fits(&r->pattern, &d->context, stem, true);
-	return r->pattern.end[-1].kind == IAM_PART_RUN && iam_pattern_matches(&r->pattern, &d->context, stem, d->fence);
+	return r->pattern.end[-1].kind == IAM_PART_RUN &&
+	       iam_pattern_matches(&r->pattern, &d->context, stem, d->last_field);
 }
 
 static bool covers_resource(const struct iam_statement *st, struct decision *d)
@@ -51,7 +52,8 @@ static bool covers_resource(const struct iam_statement *st, struct decision *d)
 	for (const struct iam_resource *r = st->resource; r < st->resources_end; r++) {
 		bool matches;
 
-		if ((!passes(&r->probe, d->last) || !bytes_starts(d->last, r->prefix) || d->fence == 0) && !d->many)
+		if ((!passes(&r->probe, d->last) || !bytes_starts(d->last, r->prefix) || d->last_field == 0) &&
+		    !d->many)
 			continue;
 		d->context.undetermined = false;
 		if (d->many)
@@ -130,9 +132,9 @@ struct iam_verdict iam_decide(const struct iam_policies *policies, const struct 
 
 	if (q->caller->type == IAM_CALLER_ROOT)
 		return (struct iam_verdict){ .outcome = IAM_ALLOWED };
-	d.fence = q->last_field > 0 ? q->last_field : iam_pattern_last_field(q->resource);
-	if (d.fence > 0)
-		d.last = (struct bytes){ q->resource.p + d.fence, q->resource.n - d.fence };
+	d.last_field = q->last_field > 0 ? q->last_field : iam_pattern_last_field(q->resource);
+	if (d.last_field > 0)
+		d.last = (struct bytes){ q->resource.p + d.last_field, q->resource.n - d.last_field };
 	d.many = (q->action == IAM_GET_OBJECT || q->action == IAM_PUT_OBJECT) && d.last.n > 0 &&
 	         d.last.p[d.last.n - 1] == '*';
 	verdict = decide(policies, &d);

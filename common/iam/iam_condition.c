@@ -122,8 +122,8 @@ bool iam_condition_read(union value *out, enum type type, struct bytes text)
 		return out->truth || iam_pattern_alike(text, BYTES_LIT("false"));
 	default:
 		out->subject.text = text;
-		out->subject.fence = type == ARN ? iam_pattern_last_field(text) : 0;
-		return type != ARN || out->subject.fence > 0;
+		out->subject.last_field = type == ARN ? iam_pattern_last_field(text) : 0;
+		return type != ARN || out->subject.last_field > 0;
 	}
 }
 
@@ -293,7 +293,7 @@ bool iam_condition_matches(const struct operation *op, const union value *wanted
 	case ABSENCE:
 		return wanted->truth == given->truth;
 	default:
-		return iam_pattern_matches(&wanted->pattern, c, given->subject.text, given->subject.fence);
+		return iam_pattern_matches(&wanted->pattern, c, given->subject.text, given->subject.last_field);
 	}
 }
 

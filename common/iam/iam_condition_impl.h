@@ -30,7 +30,7 @@ union value {
 	struct iam_pattern pattern;
 	struct {
 		struct bytes text;
-		size_t fence;
+		size_t last_field;
 	} subject;
 	struct num number; /* a date, too, in microseconds */
 	struct network network;

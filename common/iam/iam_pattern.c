@@ -166,12 +166,12 @@ bool iam_pattern_last_prefix(const struct iam_pattern *p, struct bytes *prefix)
 
 /* A subject, and how far it has been matched. */
 struct scan {
-	const uint8_t *at, *fence, *end;
+	const uint8_t *at, *last_field, *end;
 };
 
 static bool wildcard_takes(const struct scan *s)
 {
-	return s->at < s->end && (*s->at != ':' || s->at >= s->fence);
+	return s->at < s->end && (*s->at != ':' || s->at >= s->last_field);
 }
 
 static bool is_continuation(uint8_t c)
@@ -223,7 +223,7 @@ static void skip(const struct iam_pattern *p, const struct iam_part *next, struc
 {
 	size_t n;
 
-	if (next->kind != IAM_PART_TEXT || p->any_case || (s->at < s->fence && next->text.p[0] != ':'))
+	if (next->kind != IAM_PART_TEXT || p->any_case || (s->at < s->last_field && next->text.p[0] != ':'))
 		return;
 	n = before((struct bytes){ s->at, (size_t)(s->end - s->at) }, (char)next->text.p[0]);
 	s->at += n;
@@ -234,10 +234,10 @@ static void skip(const struct iam_pattern *p, const struct iam_part *next, struc
  * After a mismatch only the latest star takes more.  To lengthen an earlier one would move the latest to the right
  * within its field, where it has been or will be anyway.
  */
-bool iam_pattern_matches(const struct iam_pattern *p, struct iam_context *c, struct bytes subject, size_t fence)
+bool iam_pattern_matches(const struct iam_pattern *p, struct iam_context *c, struct bytes subject, size_t last_field)
 {
 	const uint8_t *begin = subject.n > 0 ? subject.p : (const uint8_t *)"", *star_end = NULL;
-	struct scan s = { begin, begin + fence, begin + subject.n };
+	struct scan s = { begin, begin + last_field, begin + subject.n };
 	const struct iam_part *part = p->part, *after_star = NULL;
 
 	for (;;) {
@@ -247,7 +247,7 @@ bool iam_pattern_matches(const struct iam_pattern *p, struct iam_context *c, str
 		} else if (part->kind == IAM_PART_RUN) {
 			after_star = ++part;
 			if (part == p->end)
-				return s.at >= s.fence;
+				return s.at >= s.last_field;
 			skip(p, part, c, &s);
 			star_end = s.at;
 			continue;

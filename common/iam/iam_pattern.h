@@ -37,8 +37,8 @@ struct iam_pattern {
 /* flags: of enum iam_pattern_flag.  Fails at a malformed variable. */
 bool iam_pattern_compile(struct iam_pattern *p, struct iam_source *s, const struct iam_node *string, unsigned flags);
 
-/* fence: no wildcard matches a colon before this byte of the subject.  For an ARN it is iam_pattern_last_field. */
-bool iam_pattern_matches(const struct iam_pattern *p, struct iam_context *c, struct bytes subject, size_t fence);
+/* No wildcard matches a colon before the byte last_field of the subject.  For an ARN see iam_pattern_last_field. */
+bool iam_pattern_matches(const struct iam_pattern *p, struct iam_context *c, struct bytes subject, size_t last_field);
 
 bool iam_pattern_has(const struct iam_pattern *p, enum iam_part_kind kind);
 /* The value of a variable; false if it has none. */

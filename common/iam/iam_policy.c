@@ -158,12 +158,12 @@ static struct iam_probe probe_of(struct bytes prefix)
 static void find_head(struct iam_resource *r, struct bytes text)
 {
 	struct bytes literal = r->pattern.part->text; /* up to the first wildcard or variable */
-	size_t fence = iam_pattern_last_field(text), n = fence;
+	size_t last_field = iam_pattern_last_field(text), n = last_field;
 
 	while (n > 3 && memcmp(text.p + n - 3, ":*:", 3) == 0)
 		n -= 2;
 	r->open = text.p[text.n - 1] == '*';
-	if (n <= literal.n && fence + r->prefix.n + r->open == text.n)
+	if (n <= literal.n && last_field + r->prefix.n + r->open == text.n)
 		r->head = (struct bytes){ literal.p, n };
 }
 

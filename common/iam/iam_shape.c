@@ -6,7 +6,7 @@
 
 struct automaton {
 	struct bytes shape;
-	size_t fence;
+	size_t last_field;
 	bool open;
 	bool at[IAM_SHAPE_BYTES_MAX + 1]; /* the positions in the shape that the pattern so far can reach */
 };
@@ -22,7 +22,7 @@ static bool takes(const struct automaton *a, size_t i, const uint8_t *byte)
 	uint8_t c = a->shape.p[i];
 
 	if (byte == NULL)
-		return c != ':' || i >= a->fence;
+		return c != ':' || i >= a->last_field;
 	if (c == (uint8_t)IAM_SHAPE_NAME[0])
 		return isalnum(*byte) || memchr("_-.", *byte, 3) != NULL;
 	if (c == (uint8_t)IAM_SHAPE_CALLER[0])
@@ -95,8 +95,8 @@ static bool accepts(struct automaton *a, const struct iam_pattern *p, struct iam
 
 bool iam_shape_fits(const struct iam_pattern *p, struct iam_context *c, struct bytes shape, bool open)
 {
-	return accepts(&(struct automaton){ .shape = shape, .fence = iam_pattern_last_field(shape), .open = open }, p,
-	               c);
+	return accepts(&(struct automaton){ .shape = shape, .last_field = iam_pattern_last_field(shape), .open = open },
+	               p, c);
 }
 
 bool iam_shape_may_match(const struct iam_pattern *p, struct bytes shape)
@@ -107,10 +107,10 @@ bool iam_shape_may_match(const struct iam_pattern *p, struct bytes shape)
 /* No text of a pattern has a placeholder, so only a star can match one. */
 bool iam_shape_is_covered(const struct iam_pattern *p, struct iam_context *c, struct bytes shape)
 {
-	size_t fence = p->is_arn ? iam_pattern_last_field(shape) : 0;
+	size_t last_field = p->is_arn ? iam_pattern_last_field(shape) : 0;
 
 	return !iam_pattern_has(p, IAM_PART_ONE) && !iam_pattern_has(p, IAM_PART_VARIABLE) &&
-	       iam_pattern_matches(p, c, shape, fence);
+	       iam_pattern_matches(p, c, shape, last_field);
 }
 
 bool iam_shape_is_text(struct bytes shape)

@@ -405,7 +405,7 @@ static enum input_json_result read_object(struct input_json *j, struct item_buil
 	return INPUT_JSON_ITEM;
 }
 
-/* Is the line a comment, or the fence that chats and Markdown put around code?  Such lines are skipped. */
+/* Is the line a comment, or the backticks that chats and Markdown put around code?  Such lines are skipped. */
 static bool is_remark(struct bytes line)
 {
 	return bytes_starts(line, BYTES_LIT("//")) || bytes_starts(line, BYTES_LIT("#")) ||

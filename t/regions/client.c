@@ -43,7 +43,7 @@ static bool find(const struct client *c, unsigned key, struct target *to)
 	struct bytes first;
 	uint64_t schema;
 	bool found = admin_host_route(r, BYTES_LIT(TABLE), buf_view(&c->p.w->key[key]), &out, &route) &&
-	             global_init(&global, route.definition) && (global_serves(&global) || global_is_fenced(&global)) &&
+	             global_init(&global, route.definition) && (global_serves(&global) || global_is_closed(&global)) &&
 	             msg_list_next(&route.partitions, &first) && msg_get_partition(first, &partition, MSG_VERSION) &&
 	             partition.leader != 0;
 

@@ -219,7 +219,7 @@ static void check_arrived(const char *check, const struct copy *here, const stru
 /* c is deleted.  Every member that remains must have all its writes, and no transaction may be left to commit. */
 static void check_left(const struct world *w, const struct copy *c)
 {
-	if (c->lost || !history_is_member(w, c) || !global_is_fenced(&c->global))
+	if (c->lost || !history_is_member(w, c) || !global_is_closed(&c->global))
 		return;
 	for (unsigned key = 0; key < KEYS; key++)
 		if (c->cell[key].locked)
@@ -303,7 +303,7 @@ static void take(const struct place *at, struct write *x, bool is_own)
 	if (!is_own)
 		return;
 	x->made |= c->bit;
-	x->owed |= history_is_active(c) || global_is_fenced(&c->global) ? c->bit : 0;
+	x->owed |= history_is_active(c) || global_is_closed(&c->global) ? c->bit : 0;
 	if (history_is_member(at->w, c))
 		at->w->changed_at = at->w->now;
 }

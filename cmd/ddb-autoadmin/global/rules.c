@@ -127,7 +127,7 @@ enum table_status rules_status(const struct global *g)
 {
 	enum global_state self = global_self(g)->state;
 
-	if (self == GLOBAL_CREATING || global_is_fenced(g))
+	if (self == GLOBAL_CREATING || global_is_closed(g))
 		return self == GLOBAL_CREATING ? TABLE_CREATING : TABLE_DELETING;
 	return self == GLOBAL_DETACHING || members_creating(g) != NULL ? TABLE_UPDATING : TABLE_ACTIVE;
 }
@@ -324,7 +324,7 @@ static enum result lose_replica(const struct rules_case *c, const struct msg_glo
 	return advance(c, v, e->region, GLOBAL_GONE);
 }
 
-/* The relay may have decided before the fence or a resync, under other members, or before this became the last copy. */
+/* The relay may have decided before closing or a resync, under other members, or before this became the last copy. */
 static enum result leave(const struct rules_case *c, const struct msg_global_edit *e, struct rules_verdict *v)
 {
 	uint64_t indexes = attr_number(e->body, "IndexVersion"); /* a relay of an earlier version names none */
@@ -333,7 +333,7 @@ static enum result leave(const struct rules_case *c, const struct msg_global_edi
 	if (v->global.last || global_unsynced(&v->global) != NULL || (indexes != 0 && indexes != c->t->indexes.version))
 		return RESULT_STALE_SCHEMA;
 	r = advance(c, v, c->region, GLOBAL_GONE);
-	if (global_is_fenced(c->t->global))
+	if (global_is_closed(c->t->global))
 		delete_unless_protected(c, v);
 	return r;
 }

@@ -199,7 +199,7 @@ static void record_events(struct autoadmin *a, const struct edit *e, const struc
 			"table %.*s: indexes that were created in several regions at once do not fit together, so the "
 			"newer ones are deleted: %.*s",
 			BYTES_ARG(e->name), BYTES_ARG(e->verdict.misfits));
-	if (!global_is(g) && old != NULL && global_is_fenced(old) && e->verdict.effect == RULES_UPDATE &&
+	if (!global_is(g) && old != NULL && global_is_closed(old) && e->verdict.effect == RULES_UPDATE &&
 	    e->m.action != MSG_GLOBAL_LEFT)
 		events_say(a, "region", NULL,
 		           "table %.*s: this replica is not deleted, because it may be the last copy of its items",

@@ -129,7 +129,7 @@ static bool members_differ(struct bytes definition, struct bytes old)
 
 	global_init(&now, definition);
 	global_init(&was, old);
-	return global_digest(&now) != global_digest(&was) || global_is_fenced(&now) != global_is_fenced(&was);
+	return global_digest(&now) != global_digest(&was) || global_is_closed(&now) != global_is_closed(&was);
 }
 
 bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint64_t wall_ms)
@@ -209,7 +209,7 @@ void tables_index_for_groups(struct autoadmin *a, const struct autoadmin_table *
 	tables_stream_for_groups(t->t.definition, b);
 	if (t->global != NULL)
 		attr_put_u64(b, "Region", global_region_id(t->global->region));
-	if (t->global != NULL && global_is_fenced(t->global))
+	if (t->global != NULL && global_is_closed(t->global))
 		attr_put_bool(b, "Fenced", true);
 	for (int which = LOCAL; which <= last; which++) {
 		attr_put_open(b, lists[which], ITEM_L);

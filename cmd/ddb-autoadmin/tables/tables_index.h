@@ -1,7 +1,7 @@
 /*
  * tables_index: secondary indexes in the definitions of tables: their ids, the hidden tables of global ones, their
  * sizes.  The lists are as in index.h.  A definition has two more attributes that only ddb has: NextIndex, the last id
- * given out, and IndexVersion, the Version in which indexes, stream, global_digest or the fence changed last.
+ * given out, and IndexVersion, the Version in which indexes, stream, global_digest or Fenced changed last.
  * Groups are sent a definition only if its IndexVersion is new.
  */
 #ifndef AUTOADMIN_TABLES_INDEX_H

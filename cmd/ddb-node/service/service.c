@@ -195,7 +195,7 @@ bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t 
 {
 	enum result r = group_leads(g) ? replica_room_for(n, g) : RESULT_NOT_LEADER;
 
-	if (r == RESULT_OK && type != MSG_tx_finished && type != MSG_global_told && indexes_fenced(n, g))
+	if (r == RESULT_OK && type != MSG_tx_finished && type != MSG_global_told && indexes_closed(n, g))
 		r = RESULT_NO_TABLE;
 	if (r == RESULT_OK && type != MSG_tx_finished && group_id(g) != CATALOGUE_GROUP && !group_has_room(n, g))
 		r = RESULT_DISK_FULL;

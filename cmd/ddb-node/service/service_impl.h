@@ -53,7 +53,7 @@ struct service_group {            /* what the service keeps of a group */
 	struct index_set indexes; /* as of the newest proposed state, if indexes_known (indexes_of) */
 	uint64_t indexes_slot;    /* the slot that wrote them; 0: none that is still in flight */
 	bool deleted;             /* as of the same state: indexes_deleted */
-	bool fenced;              /* and indexes_fenced */
+	bool closed;              /* and indexes_closed */
 	bool indexes_known;
 	struct index_stream *stream; /* owned (index_stream.h) */
 	struct backfill backfill;

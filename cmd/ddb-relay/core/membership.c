@@ -165,7 +165,7 @@ static bool may_part_from(const struct membership *m, const struct replication_p
 	return is_fresh || is_dropped(m->replication, p);
 }
 
-/* The answer that has our writes is later than our fence.  So no two replicas rely on each other. */
+/* The answer that has our writes is later than our closing.  So no two replicas rely on each other. */
 static bool may_delete(const struct membership *m)
 {
 	const struct replication *r = m->replication;
@@ -179,7 +179,7 @@ static bool may_delete(const struct membership *m)
 }
 
 /*
- * The first round finds the time of the last write: a group answers it only behind its fence, and without locks.  The
+ * The first round finds the time of the last write: a group answers it only once it is closed, and without locks.  The
  * second moves all groups beyond that time, so that watermarks follow.  For a DROPPED replica the router has seen to
  * the backups.
  */

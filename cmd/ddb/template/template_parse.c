@@ -72,7 +72,7 @@ static void blank(struct parse *p, size_t from, size_t to)
 }
 
 /* Returns how many lines begin with a %. */
-static size_t blank_fences(struct parse *p)
+static size_t blank_backticks(struct parse *p)
 {
 	size_t directives = 0;
 
@@ -401,7 +401,7 @@ const struct template_node *template_parse(struct template_tree *t, const char *
 	template_node_spend(t, &first, text.n);
 	if (input_decode_blame(text, &wrong, blame))
 		template_node_fail(t, move_to_byte(&p, wrong), "%s", blame);
-	else if (blank_fences(&p) > DIRECTIVES_MAX)
+	else if (blank_backticks(&p) > DIRECTIVES_MAX)
 		template_node_fail(t, &first, "more than %d lines that begin with %%", DIRECTIVES_MAX);
 	else if (is_json(&p))
 		json_documents(&p, &documents);

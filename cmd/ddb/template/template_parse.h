@@ -3,7 +3,7 @@
  *
  * A text that begins with { or [ is JSON, which may have comments, and a comma after a last member.
  * YAML may have anchors, merge keys and CloudFormation's short tags: !Ref x becomes {"Ref": x}, !Sub x {"Fn::Sub": x}.
- * Several documents become a list.  Markdown's fences around a text are ignored.
+ * Several documents become a list.  Markdown's backticks around a text are ignored.
  * A key that a map has twice is no error here: the tree's `repeats` has it.
  */
 #ifndef DDB_TEMPLATE_TEMPLATE_PARSE_H

@@ -337,7 +337,7 @@ void global_write_advance(const struct global_request *q)
 		global_ask_refuse(q, RESULT_INVALID, malformed_write);
 	else if (later(m.time, m.horizon) > SERVICE_TIME_US_MAX)
 		global_ask_refuse(q, RESULT_INVALID, "the time is after the year 9999");
-	else if (indexes_fenced(q->n, q->g) && lock_table_count(group_locks(q->g)) > 0)
+	else if (indexes_closed(q->n, q->g) && lock_table_count(group_locks(q->g)) > 0)
 		global_ask_refuse(q, RESULT_IN_USE, "transactions from before the replica's removal are unfinished");
 	else
 		advance(q, &m);

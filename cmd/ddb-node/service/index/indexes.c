@@ -27,7 +27,7 @@ static struct service_group *load_indexes(struct node *n, struct group *g)
 	if (read_definition(n, g, OVERLAY_NEWEST, &im) && !index_set_init(&s->indexes, im.item))
 		log_err("group %llu: the system row with its indexes is malformed", (unsigned long long)group_id(g));
 	s->deleted = im.found && item_get(im.item, BYTES_LIT("Deleted"), &v);
-	s->fenced = im.found && item_get(im.item, BYTES_LIT("Fenced"), &v);
+	s->closed = im.found && item_get(im.item, BYTES_LIT("Fenced"), &v);
 	s->indexes_slot = im.slot;
 	s->indexes_known = true;
 	buf_fini(&im.row);
@@ -44,9 +44,9 @@ bool indexes_deleted(struct node *n, struct group *g)
 	return load_indexes(n, g)->deleted;
 }
 
-bool indexes_fenced(struct node *n, struct group *g)
+bool indexes_closed(struct node *n, struct group *g)
 {
-	return load_indexes(n, g)->fenced;
+	return load_indexes(n, g)->closed;
 }
 
 uint64_t indexes_slot(struct node *n, struct group *g)

@@ -17,7 +17,7 @@ const struct index_set *indexes_of(struct node *n, struct group *g);
 /* Is the table deleted?  Then the group exists only so that its stream can be read. */
 bool indexes_deleted(struct node *n, struct group *g);
 /* Is this replica of a global table being deleted?  Then only peers and prepared transactions change its items. */
-bool indexes_fenced(struct node *n, struct group *g);
+bool indexes_closed(struct node *n, struct group *g);
 
 struct indexes_state {
 	uint64_t version; /* 0: there is no definition */

@@ -366,8 +366,8 @@ static enum reader_result refuse_row(struct reader *in, size_t cell)
 	return READER_REFUSED;
 }
 
-/* The closing fence of a Markdown code block. */
-static bool is_fence(const struct input_csv_row *row)
+/* The end of a Markdown code block. */
+static bool is_backticks(const struct input_csv_row *row)
 {
 	return row->n == 1 && bytes_is(input_csv_trim(input_csv_cell(row, 0)), "```");
 }
@@ -376,7 +376,7 @@ static bool is_fence(const struct input_csv_row *row)
 static bool find_row(struct reader *in)
 {
 	while (input_csv_next(&in->row, &in->window, in->separator, in->style)) {
-		if (in->row.error != NULL || !(input_csv_is_empty(&in->row) || is_fence(&in->row)))
+		if (in->row.error != NULL || !(input_csv_is_empty(&in->row) || is_backticks(&in->row)))
 			return true;
 		input_window_skip(&in->window, in->row.length);
 	}

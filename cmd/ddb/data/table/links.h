@@ -34,6 +34,6 @@ char *links_event(struct links *l, const char *region);
 void links_explain_wait(const struct data *d);
 /* Remove the replica without asking its region.  0, or an exit code after logging why. */
 int links_lose(struct links *l, const char *region);
-void links_warn_of_earlier(const struct data *d, const char *region); /* if it would leave without a fence */
+void links_warn_of_earlier(const struct data *d, const char *region); /* if it would leave while it takes writes */
 
 #endif

@@ -1,4 +1,4 @@
-/* The fence of a replica that is being deleted: indexes_fenced, and those who ask it. */
+/* The fence of a replica that is being deleted: indexes_closed, and those who ask it. */
 #include "cmd/ddb-node/service/index/indexes.h"
 #include "t/unit/ddb-node/service/global/global_world.h"
 
