@@ -172,12 +172,14 @@ static uint64_t env_wall(void *ctx)
 
 static bool env_healthy(void *ctx)
 {
-	return ctx != NULL;
+	(void)ctx;
+	return true;
 }
 
 static bool env_full(void *ctx)
 {
-	return ctx == NULL;
+	(void)ctx;
+	return false;
 }
 
 static struct wal_options log_options(const struct survivor *s, const uint8_t cluster[16])

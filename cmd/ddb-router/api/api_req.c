@@ -69,6 +69,7 @@ static void return_to_pool(struct api *a, struct api_req *q)
 	memset(q->m, 0, sizeof q->m);
 	memset(q->prog, 0, sizeof q->prog);
 	q->names_n = 0;
+	q->item_bytes = 0;
 	q->for_tables = 0;
 	q->audited.n = 0;
 	q->change = NULL;

@@ -73,7 +73,8 @@ struct api_req {
 	void (*routed)(struct api_req *q);
 	struct bytes prog[API_PROGS]; /* compiled expressions; empty: none */
 	struct expr_key_condition key_condition;
-	struct buf key; /* the item's key, computed by the operation */
+	struct buf key;    /* the item's key, computed by the operation */
+	size_t item_bytes; /* the size of the item that is put, if its table is throttled; else 0 */
 
 	/* An operation's own state: freed with own_free when the request ends. */
 	void *own;

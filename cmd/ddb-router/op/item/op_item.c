@@ -146,7 +146,7 @@ static void write_costs(struct json_write *w, const struct api_req *q, const str
  */
 static uint64_t least_cost(const struct api_req *q)
 {
-	return capacity_write_halves((size_t)q->m[API_ITEM].i);
+	return capacity_write_halves(q->item_bytes);
 }
 
 static void settle_write(const struct api_req *q, const struct msg_written *m)
@@ -274,7 +274,7 @@ static void write_routed(struct api_req *q)
 	if (kind_of(q) == MSG_OP_UPDATE && updates_nothing(q) && !compile_empty_update(q))
 		return;
 	if (put && throttle_applies(q->r, q->table))
-		q->m[API_ITEM].i = (int64_t)item_size(q->m[API_ITEM].s);
+		q->item_bytes = item_size(q->m[API_ITEM].s);
 	if (!throttle_admit(q, NULL, THROTTLE_WRITE, put ? q->m[API_ITEM].s : BYTES_NONE, least_cost(q)))
 		return;
 	api_refresh_route(q, buf_view(&q->key));
