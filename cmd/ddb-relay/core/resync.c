@@ -1,24 +1,33 @@
 #include "core/resync.h"
 
+#include <sys/param.h>
+
 #include "core/replication.h"
 #include "data/attr.h"
 
 /* --- telling autoadmin -------------------------------------------------------------------------------------------- */
 
 /* A link keeps its gap until the catalogue has the resync, so the next relay would find the gap again. */
+static void bridge_reported_gap(struct resync *s)
+{
+	for (struct replication_peer *p = LIST_FIRST(&s->replication->peers); p != NULL; p = LIST_NEXT(p, next))
+		if (p->link.cursors.gap == s->reported_gap &&
+		    global_region_id(p->link.source.region) == s->reported_peer)
+			link_bridge_gap(&p->link);
+}
+
+/* An autoadmin of an earlier version knows no resyncs.  A fill alone then has to do for a trimmed change log. */
 static void on_told(void *arg, const struct msg_global_told *told)
 {
 	struct resync *s = arg;
 	struct replication *r = s->replication;
-	bool is_earlier = told->result == RESULT_NOT_SUPPORTED;
+	bool autoadmin_is_old = told->result == RESULT_NOT_SUPPORTED;
 
-	if (replication_take_state(r, told) || (is_earlier && s->gap == CURSORS_TRIMMED)) {
+	if (replication_take_state(r, told) || (autoadmin_is_old && s->reported_gap == CURSORS_TRIMMED)) {
 		retry_clear(&s->retry);
-		for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next))
-			if (s->gap != CURSORS_NO_GAP && p->link.cursors.gap == s->gap &&
-			    global_region_id(p->link.source.region) == s->gap_region)
-				link_bridge_gap(&p->link);
-	} else if (is_earlier) {
+		if (s->reported_gap != CURSORS_NO_GAP)
+			bridge_reported_gap(s);
+	} else if (autoadmin_is_old) {
 		retry_fail(&s->retry, sink_now(&r->sink),
 		           "a region was put back from an older copy; upgrade ddb-autoadmin in this region");
 	} else {
@@ -26,15 +35,15 @@ static void on_told(void *arg, const struct msg_global_told *told)
 	}
 }
 
-/* m may be NULL.  False: the request has to wait. */
-static bool tell(struct resync *s, enum msg_global_action action, const struct global_member *m)
+/* m: the region that was put back, or has finished; or NULL.  False: a later step tries again. */
+static bool tell_autoadmin(struct resync *s, enum msg_global_action action, const struct global_member *m)
 {
 	struct replication *r = s->replication;
 	struct item_build b;
 
 	if (ask_is_open(&s->ask) || !sink_reached(&r->sink, s->retry.at))
 		return false;
-	s->gap = CURSORS_NO_GAP;
+	s->reported_gap = CURSORS_NO_GAP;
 	item_build_init(&b);
 	item_build_item(&b);
 	attr_put_u64(&b, "Epoch", r->sink.shared->epoch);
@@ -47,24 +56,35 @@ static bool tell(struct resync *s, enum msg_global_action action, const struct g
 	return true;
 }
 
-/* A peer of an earlier version cannot take part.  That holds up only a resync for which a copy is certain. */
+/* Have autoadmin begin a resync.  The kind of the gap tells which region was put back, if any. */
+static void report_gap(struct resync *s, enum cursors_gap gap, const struct global_member *peer)
+{
+	const struct global_member *self = global_self(&s->replication->global);
+	const struct global_member *put_back = gap == CURSORS_FORKED ? peer : gap == CURSORS_OUTDATED ? self : NULL;
+
+	if (tell_autoadmin(s, MSG_GLOBAL_RESYNC, put_back)) {
+		s->reported_gap = gap;
+		s->reported_peer = global_region_id(peer->region);
+	}
+}
+
+/*
+ * A peer of an earlier version cannot take part in a resync.  So its trimmed change log gets only a fill, and we set
+ * its Synced for it.  We do not while a region that was put back has yet to finish.
+ */
 static void watch_link(struct resync *s, struct link *l)
 {
 	const struct global *g = &s->replication->global;
-	const struct global_member *peer = global_member(g, l->source.region), *put_back = NULL;
-	bool is_earlier = l->source.earlier_until != 0;
-	enum cursors_gap gap = l->cursors.gap;
+	const struct global_member *peer = global_member(g, l->source.region);
+	bool peer_is_old = l->source.earlier_until != 0;
 
-	if (gap > CURSORS_TRIMMED)
-		put_back = gap == CURSORS_FORKED ? peer : global_self(g);
-	if (gap == CURSORS_TRIMMED && is_earlier) {
+	if (l->cursors.gap == CURSORS_TRIMMED && peer_is_old) {
 		link_bridge_gap(l);
 		sink_wake(l->source.sink);
-	} else if (gap != CURSORS_NO_GAP && tell(s, MSG_GLOBAL_RESYNC, put_back)) {
-		s->gap = gap;
-		s->gap_region = global_region_id(peer->region);
-	} else if (is_earlier && peer->synced < g->resync && global_put_back(g) == NULL) {
-		tell(s, MSG_GLOBAL_SYNCED, peer);
+	} else if (l->cursors.gap != CURSORS_NO_GAP) {
+		report_gap(s, l->cursors.gap, peer);
+	} else if (peer_is_old && peer->synced < g->resync && global_put_back(g) == NULL) {
+		tell_autoadmin(s, MSG_GLOBAL_SYNCED, peer);
 	}
 }
 
@@ -80,14 +100,14 @@ static uint64_t sum_of_put_back(const struct global *g)
 	return sum;
 }
 
-static void begin(struct resync *s)
+static void begin_our_part(struct resync *s)
 {
 	struct replication *r = s->replication;
 
 	s->number = r->global.resync;
-	s->members = r->members;
-	s->put_back = sum_of_put_back(&r->global);
-	s->stage = RESYNC_HORIZONS;
+	s->members_digest = r->members;
+	s->put_back_sum = sum_of_put_back(&r->global);
+	s->stage = RESYNC_AWAIT_HORIZONS;
 	for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		p->link.cursors.has_horizon = false;
 		p->link.cursors.horizon = 0;
@@ -95,8 +115,8 @@ static void begin(struct resync *s)
 	}
 }
 
-/* The round finds our own horizon.  It also moves our groups beyond the peers', which then ignore no later write. */
-static void begin_horizon_round(struct resync *s)
+/* Does nothing while a horizon is missing.  The answers of our groups also tell our own horizon. */
+static void begin_advance(struct resync *s)
 {
 	const struct replication *r = s->replication;
 	uint64_t time = 1;
@@ -104,19 +124,19 @@ static void begin_horizon_round(struct resync *s)
 	for (const struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		if (!p->link.cursors.has_horizon)
 			return;
-		time = p->link.cursors.horizon > time ? p->link.cursors.horizon : time;
+		time = MAX(time, p->link.cursors.horizon);
 	}
-	round_begin(&s->round, time);
-	s->stage = RESYNC_ROUND;
+	round_begin(&s->advance, time);
+	s->stage = RESYNC_ADVANCE;
 }
 
+/* Both sides have all writes up to the earlier of their horizons.  Ask for the later ones, whoever has made them. */
 static void begin_fills(struct resync *s)
 {
 	struct replication *r = s->replication;
 
 	for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
-		uint64_t since = p->link.cursors.horizon < s->round.horizon ? p->link.cursors.horizon
-		                                                            : s->round.horizon;
+		uint64_t since = MIN(p->link.cursors.horizon, s->advance.horizon);
 
 		fill_begin(&p->link.fill, (struct fill_need){ .origin = 0, .since = since }, BYTES_NONE);
 	}
@@ -125,15 +145,15 @@ static void begin_fills(struct resync *s)
 }
 
 /* True: this region lacks nothing, and has nothing that was deleted. */
-static bool fetch(struct resync *s)
+static bool step_fetch(struct resync *s)
 {
 	struct replication *r = s->replication;
-	bool compares = false, done = true;
+	bool seeks_orphans = false, done = true;
 
 	for (size_t i = 0; i < r->global.n; i++)
-		compares |= r->global.member[i].put_back > global_self(&r->global)->synced;
+		seeks_orphans |= r->global.member[i].put_back > global_self(&r->global)->synced;
 	for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next))
-		done &= !p->link.fill.due && (!compares || orphans_step(&p->orphans));
+		done &= !p->link.fill.due && (!seeks_orphans || orphans_step(&p->orphans));
 	return done;
 }
 
@@ -142,36 +162,43 @@ static bool fetch(struct resync *s)
 void resync_init(struct resync *s, struct replication *r)
 {
 	*s = (struct resync){ .replication = r, .ask = { .done = on_told, .arg = s } };
-	round_init(&s->round, &r->sink);
+	round_init(&s->advance, &r->sink);
 }
 
 void resync_fini(struct resync *s)
 {
-	round_fini(&s->round);
+	round_fini(&s->advance);
 	ask_cancel(&s->ask);
 	retry_clear(&s->retry);
 }
 
-/* A copy goes first, so that no other region takes a deleted item from it. */
+/* A region that was put back goes first, so that no other one fetches a deleted item from it. */
+static bool is_our_turn(const struct global *g)
+{
+	const struct global_member *self = global_self(g);
+
+	return self->synced < g->resync && (global_put_back(g) == NULL || global_is_put_back(self));
+}
+
 void resync_step(struct resync *s)
 {
 	struct replication *r = s->replication;
-	const struct global_member *self = global_self(&r->global);
 
 	for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next))
 		watch_link(s, &p->link);
-	if (self->synced >= r->global.resync || (global_put_back(&r->global) != NULL && !global_is_put_back(self)))
+	if (!is_our_turn(&r->global))
 		return;
-	if (s->number != r->global.resync || s->members != r->members || s->put_back != sum_of_put_back(&r->global))
-		begin(s);
-	if (s->stage == RESYNC_HORIZONS)
-		begin_horizon_round(s);
-	if (s->stage == RESYNC_ROUND && s->round.running)
-		round_step(&s->round, 0);
-	else if (s->stage == RESYNC_ROUND)
+	if (s->number != r->global.resync || s->members_digest != r->members ||
+	    s->put_back_sum != sum_of_put_back(&r->global))
+		begin_our_part(s);
+	if (s->stage == RESYNC_AWAIT_HORIZONS)
+		begin_advance(s);
+	if (s->stage == RESYNC_ADVANCE && s->advance.running)
+		round_step(&s->advance, 0);
+	else if (s->stage == RESYNC_ADVANCE)
 		begin_fills(s);
-	else if (s->stage == RESYNC_FETCH && fetch(s))
-		tell(s, MSG_GLOBAL_SYNCED, self);
+	else if (s->stage == RESYNC_FETCH && step_fetch(s))
+		tell_autoadmin(s, MSG_GLOBAL_SYNCED, global_self(&r->global));
 }
 
 bool resync_is_due(const struct resync *s)
@@ -191,7 +218,7 @@ const char *resync_trouble(const struct resync *s)
 	const char *why = retry_trouble(&s->retry, now);
 
 	if (why == NULL)
-		why = retry_trouble(&s->round.retry, now);
+		why = retry_trouble(&s->advance.retry, now);
 	for (const struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL && why == NULL; p = LIST_NEXT(p, next))
 		why = retry_trouble(&p->orphans.pipeline.retry, now);
 	return resync_is_due(s) ? why : NULL;
