@@ -23,6 +23,15 @@ char *trouble_source(const char *home)
 	return mem_fmt("%s:%s", host, realpath(home, real) != NULL ? real : home);
 }
 
+uint64_t trouble_source_hash(const char *home)
+{
+	char *source = trouble_source(home);
+	uint64_t hash = bytes_fnv(BYTES_FNV, bytes_str(source));
+
+	free(source);
+	return hash;
+}
+
 static char *scrub_failure(const char *home)
 {
 	char how[200], *source, *text;

@@ -33,6 +33,7 @@ void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *tex
 void trouble_put(struct buf *body, const char *kind, const char *source, const char *text);
 
 char *trouble_source(const char *home); /* "HOST:HOME"; to be freed */
+uint64_t trouble_source_hash(const char *home);
 /* The text about open findings of ddb-scrub in a home, or else its failure, to be freed; NULL: there is none. */
 char *trouble_of_scrub(const char *home);
 

@@ -36,12 +36,7 @@ static bool collect(void *arg, const char *name, uint64_t bytes)
 
 static int list(struct archive *a, uint64_t table, struct ranges *out)
 {
-	char *prefix = mem_fmt(TABLE_DIR, a->id, table);
-	enum repo_result r = repo_list(a->repo, prefix, NULL, collect, out);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
-
-	free(prefix);
-	return code;
+	return archive_list(a, collect, out, TABLE_DIR, a->id, table);
 }
 
 static int put_object(struct archive *a, uint64_t table, struct ahead_range r)

@@ -393,6 +393,23 @@ int archive_put_marker(const struct archive *a, const char *name)
 	return r == REPO_OK || r == REPO_EXISTS ? 0 : archive_failed(a, name, r);
 }
 
+int archive_list(const struct archive *a, bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg,
+                 const char *fmt, ...)
+{
+	char *prefix;
+	enum repo_result r;
+	va_list ap;
+	int code;
+
+	va_start(ap, fmt);
+	prefix = mem_vfmt(fmt, ap);
+	va_end(ap);
+	r = repo_list(a->repo, prefix, NULL, each, arg);
+	code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	free(prefix);
+	return code;
+}
+
 int archive_delete(const struct archive *a, const char *name)
 {
 	enum repo_result r = repo_delete(a->repo, name);

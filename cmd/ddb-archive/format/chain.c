@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "format/latest.h"
 #include "format/predecessor.h"
 #include "format/segment.h"
 #include "proto/entry.h"
@@ -16,20 +17,10 @@
 
 /* --- loading ------------------------------------------------------------------------------------------------------ */
 
-struct names { /* numbers at the end of names, ascending */
-	uint64_t *v;
-	size_t n, cap;
-};
-
-static void add_number(struct names *l, uint64_t v)
-{
-	MEM_GROW(l->v, l->n, l->cap, 64);
-	l->v[l->n++] = v;
-}
-
 /* Collect the slots of the objects snap/SLOT/end. */
 static bool collect_end(void *arg, const char *name, uint64_t bytes)
 {
+	struct latest_names *ends = arg;
 	size_t n = strlen(name);
 	uint64_t slot;
 	char *dir;
@@ -39,22 +30,21 @@ static bool collect_end(void *arg, const char *name, uint64_t bytes)
 		return true;
 	dir = mem_fmt("%.*s", (int)(n - 4), name);
 	if (archive_number(dir, &slot))
-		add_number(arg, slot);
+		MEM_PUSH(ends->v, ends->n, slot);
 	free(dir);
 	return true;
 }
 
 int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t *slot, struct buf *end)
 {
-	char *prefix = mem_fmt("%s/snap/", group);
-	struct names ends = { 0 };
-	enum repo_result r = repo_list(a->repo, prefix, NULL, collect_end, &ends);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	struct latest_names ends = { 0 };
+	int code = archive_list(a, collect_end, &ends, "%s/snap/", group);
 
 	*slot = 0;
 	while (code == 0 && *slot == 0 && ends.n > 0) {
 		uint64_t at = ends.v[--ends.n];
 		char *name = mem_fmt(END_NAME, group, at);
+		enum repo_result r;
 		struct bytes head;
 
 		buf_clear(end);
@@ -70,7 +60,6 @@ int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t
 		free(name);
 	}
 	free(ends.v);
-	free(prefix);
 	return code;
 }
 

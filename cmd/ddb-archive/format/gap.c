@@ -73,12 +73,7 @@ static bool add_record(void *arg, const char *name, uint64_t bytes)
 
 static int list_records(struct archive *a, struct gap_records *l)
 {
-	char *prefix = mem_fmt("%s/gap/", a->id);
-	enum repo_result r = repo_list(a->repo, prefix, NULL, add_record, l);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
-
-	free(prefix);
-	return code;
+	return archive_list(a, add_record, l, "%s/gap/", a->id);
 }
 
 int gap_list(struct archive *a, uint64_t table, struct gap **out, size_t *n)

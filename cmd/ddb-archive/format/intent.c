@@ -62,12 +62,9 @@ static bool collect_intent(void *arg, const char *name, uint64_t bytes)
 
 int intent_list(struct archive *a, struct intent **out, size_t *n)
 {
-	char *prefix = mem_fmt("%s/intent/", a->id);
 	struct intents all = { .n = 0 };
-	enum repo_result r = repo_list(a->repo, prefix, NULL, collect_intent, &all);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	int code = archive_list(a, collect_intent, &all, "%s/intent/", a->id);
 
-	free(prefix);
 	*out = all.v;
 	*n = all.n;
 	return code;

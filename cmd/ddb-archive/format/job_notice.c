@@ -101,10 +101,7 @@ void job_notice_end(const struct archive *a, const struct job_notice *n)
 
 void job_notice_host(const struct archive *a, char host[JOB_NOTICE_HOST_BYTES])
 {
-	char *source = trouble_source(a->home);
-
-	snprintf(host, JOB_NOTICE_HOST_BYTES, "%016" PRIx64, bytes_fnv(BYTES_FNV, bytes_str(source)));
-	free(source);
+	snprintf(host, JOB_NOTICE_HOST_BYTES, "%016" PRIx64, trouble_source_hash(a->home));
 }
 
 void job_notice_build_claim(struct item_build *b, const struct archive *a, uint64_t renewed)

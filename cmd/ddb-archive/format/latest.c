@@ -24,15 +24,8 @@ static bool collect_time(void *arg, const char *name, uint64_t bytes)
 
 int latest_list(struct archive *a, const char *kind, struct latest_names *out)
 {
-	char *prefix = mem_fmt("%s/%s/", a->id, kind);
-	enum repo_result r;
-	int code;
-
 	*out = (struct latest_names){ .n = 0 };
-	r = repo_list(a->repo, prefix, NULL, collect_time, out);
-	code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
-	free(prefix);
-	return code;
+	return archive_list(a, collect_time, out, "%s/%s/", a->id, kind);
 }
 
 /* The name of a clock that was far ahead is not outbid.  It hides the new object only until it is deleted below. */

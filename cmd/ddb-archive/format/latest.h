@@ -7,7 +7,7 @@
 
 #include "format/archive.h"
 
-struct latest_names { /* their times, ascending */
+struct latest_names { /* the numbers in them, ascending */
 	uint64_t *v;
 	size_t n;
 };

@@ -56,17 +56,6 @@ bool predecessor_is_view(const struct archive *a)
 	return a->timeline[0] != '\0' && strcmp(a->id, a->timeline) != 0;
 }
 
-/* prefix: taken over. */
-static int list_prefix(struct archive *a, char *prefix, bool (*each)(void *arg, const char *name, uint64_t bytes),
-                       void *arg)
-{
-	enum repo_result r = repo_list(a->repo, prefix, NULL, each, arg);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
-
-	free(prefix);
-	return code;
-}
-
 /* --- clusters ----------------------------------------------------------------------------------------------------- */
 
 struct predecessors {
@@ -93,7 +82,7 @@ static bool add_predecessor(void *arg, const char *name, uint64_t bytes)
 int predecessor_list(struct archive *a, struct predecessor **out, size_t *n)
 {
 	struct predecessors l = { NULL, 0 };
-	int code = list_prefix(a, mem_fmt("%s/predecessor/", a->id), add_predecessor, &l);
+	int code = archive_list(a, add_predecessor, &l, "%s/predecessor/", a->id);
 
 	*out = l.v;
 	*n = code == 0 ? l.n : 0;
@@ -130,14 +119,14 @@ int predecessor_last_written(struct archive *a, uint64_t *end)
 	int code;
 
 	*end = 0;
-	code = list_prefix(a, mem_fmt("%s/reach/", a->id), note_highest, end);
+	code = archive_list(a, note_highest, end, "%s/reach/", a->id);
 	return code == 0 ? job_state_list(a, BACKUP_KIND, note_backup, end) : code;
 }
 
 static int read_serial(struct archive *a, uint64_t *serial)
 {
 	*serial = 0;
-	return list_prefix(a, mem_fmt("%s/" ARCHIVE_OWNER, a->id), note_highest, serial);
+	return archive_list(a, note_highest, serial, "%s/" ARCHIVE_OWNER, a->id);
 }
 
 /* Earlier versions know only the name without a serial number. */
@@ -190,7 +179,7 @@ int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end)
 int predecessor_find(struct archive *a, const char *id, struct predecessor *out)
 {
 	struct predecessors l = { NULL, 0 };
-	int code = list_prefix(a, mem_fmt("%s/predecessor/%s-", a->id, id), add_predecessor, &l);
+	int code = archive_list(a, add_predecessor, &l, "%s/predecessor/%s-", a->id, id);
 
 	*out = l.n > 0 ? l.v[0] : (struct predecessor){ .end = 0 };
 	free(l.v);
@@ -207,15 +196,6 @@ int predecessor_link_relative(struct archive *a, const char *id)
 	memcpy(link.id, id, PREDECESSOR_ID_DIGITS);
 	link.is_fork = true;
 	return put_link(a, &link);
-}
-
-int predecessor_fork_end(struct archive *a, const char *id, uint64_t *end)
-{
-	struct predecessor link;
-	int code = predecessor_find(a, id, &link);
-
-	*end = link.is_fork ? link.end : UINT64_MAX;
-	return code;
 }
 
 static int has_later_history(struct archive *a, const struct predecessor *p, bool *has)
@@ -269,17 +249,22 @@ int predecessor_read_fate(struct archive *a, const struct predecessor *p, enum p
 	return code;
 }
 
+int predecessor_limit_by(struct archive *a, const struct predecessor *link, uint64_t *time)
+{
+	bool is_later = false;
+	int code = link->id[0] != '\0' && link->end < *time ? has_later_history(a, link, &is_later) : 0;
+
+	if (code == 0 && is_later)
+		*time = link->end;
+	return code;
+}
+
 int predecessor_limit(struct archive *a, const char *id, uint64_t *time)
 {
 	struct predecessor link;
-	bool is_later = false;
 	int code = predecessor_find(a, id, &link);
 
-	if (code == 0 && link.id[0] != '\0' && link.end < *time)
-		code = has_later_history(a, &link, &is_later);
-	if (code == 0 && is_later)
-		*time = link.end;
-	return code;
+	return code == 0 ? predecessor_limit_by(a, &link, time) : code;
 }
 
 /* --- tables ------------------------------------------------------------------------------------------------------- */
@@ -312,7 +297,7 @@ static bool add_origin(void *arg, const char *name, uint64_t bytes)
 int predecessor_origins(struct archive *a, struct predecessor_origin **v, size_t *n)
 {
 	struct origins l = { *v, *n };
-	int code = list_prefix(a, mem_fmt("%s/origin/", a->id), add_origin, &l);
+	int code = archive_list(a, add_origin, &l, "%s/origin/", a->id);
 
 	*v = l.v;
 	*n = l.n;
@@ -322,7 +307,7 @@ int predecessor_origins(struct archive *a, struct predecessor_origin **v, size_t
 int predecessor_step_back(struct archive *a, uint64_t *table, bool *found)
 {
 	struct origins l = { NULL, 0 };
-	int code = list_prefix(a, mem_fmt("%s/origin/%016" PRIx64 "-", a->id, *table), add_origin, &l);
+	int code = archive_list(a, add_origin, &l, "%s/origin/%016" PRIx64 "-", a->id, *table);
 
 	*found = code == 0 && l.n > 0;
 	if (*found) {

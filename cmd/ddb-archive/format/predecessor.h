@@ -52,8 +52,6 @@ int predecessor_find(struct archive *a, const char *id, struct predecessor *out)
 int predecessor_link(struct archive *a, struct archive *old);
 int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end);
 int predecessor_link_relative(struct archive *a, const char *id); /* with no common time, unless it has a link */
-/* After *end the folder `id` has the history of another copy of the cluster; UINT64_MAX: a has not forked from it. */
-int predecessor_fork_end(struct archive *a, const char *id, uint64_t *end);
 /* Was the record with this id begun after a recovery or a rescue made the link? */
 bool predecessor_has_later_id(const struct predecessor *p, const char *id);
 /* Has the owner of view made this backup, as of this time, after the histories parted? */
@@ -63,6 +61,7 @@ bool predecessor_has_foreign_key(const struct archive *view, enum repo_result r)
 int predecessor_read_fate(struct archive *a, const struct predecessor *p, enum predecessor_fate *out);
 /* If the predecessor `id` has a later history than its link, lower *time to the link's end. */
 int predecessor_limit(struct archive *a, const char *id, uint64_t *time);
+int predecessor_limit_by(struct archive *a, const struct predecessor *link, uint64_t *time); /* if that is at hand */
 /* When the cluster has last archived continuously, or begun a backup; 0: never. */
 int predecessor_last_written(struct archive *a, uint64_t *end);
 

@@ -42,8 +42,7 @@ int restorable_time_replace(struct archive *a, const struct restorable_time *r, 
 	item_build_close(&head);
 	item_build_close(&head);
 	object_make(&head, BYTES_NONE, &raw);
-	code = old != NULL ? latest_replace(a, RESTORABLE_TIME_KIND, old, time, buf_view(&raw))
-	                   : latest_put(a, RESTORABLE_TIME_KIND, *time, buf_view(&raw));
+	code = latest_replace(a, RESTORABLE_TIME_KIND, old, time, buf_view(&raw));
 	item_build_fini(&head);
 	buf_fini(&raw);
 	return code;
@@ -51,7 +50,13 @@ int restorable_time_replace(struct archive *a, const struct restorable_time *r, 
 
 int restorable_time_put(struct archive *a, const struct restorable_time *r, size_t n)
 {
-	return restorable_time_replace(a, r, n, NULL, &(uint64_t){ clock_wall_us() });
+	struct latest_names old;
+	int code = latest_list(a, RESTORABLE_TIME_KIND, &old);
+
+	if (code == 0)
+		code = restorable_time_replace(a, r, n, &old, &(uint64_t){ clock_wall_us() });
+	free(old.v);
+	return code;
 }
 
 int restorable_time_get(struct archive *a, struct restorable_time **out, size_t *n)
@@ -109,14 +114,11 @@ static bool parse_time(void *arg, const char *name, uint64_t bytes)
 /* The time in the name of the newest object CLUSTER/t/TABLE/what/TIME; 0: there is none. */
 static int newest_time(struct archive *a, uint64_t table, const char *what, uint64_t *time)
 {
-	char *dir = archive_table(a, table), *prefix = mem_fmt("%s/%s/", dir, what);
-	enum repo_result r;
+	char *dir = archive_table(a, table);
 	int code;
 
 	*time = 0;
-	r = repo_list(a->repo, prefix, NULL, parse_time, time);
-	code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
-	free(prefix);
+	code = archive_list(a, parse_time, time, "%s/%s/", dir, what);
 	free(dir);
 	return code;
 }

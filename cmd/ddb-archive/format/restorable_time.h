@@ -24,7 +24,7 @@ struct restorable_time *restorable_time_entry(struct restorable_time **v, size_t
 
 /* Replace the shared object. */
 int restorable_time_put(struct archive *a, const struct restorable_time *r, size_t n);
-/* The same, with old and time as for latest_replace.  old NULL: all. */
+/* The same, with old and time as for latest_replace. */
 int restorable_time_replace(struct archive *a, const struct restorable_time *r, size_t n,
                             const struct latest_names *old, uint64_t *time);
 /* Rewrite it, so that the table's time is no later than `time`. */

@@ -64,19 +64,16 @@ static bool count_left(void *arg, const char *name, uint64_t bytes)
 /* Check that the objects are gone: a bucket may keep them, or its listing may lag. */
 static int check_deleted(const struct prune_plan *p, size_t deleted)
 {
-	char *dir = archive_table(p->a, p->i->table), *prefix = mem_fmt("%s/", dir);
+	char *dir = archive_table(p->a, p->i->table);
 	struct left left = { p->name, deleted, 0 };
-	enum repo_result r;
 	int code;
 
 	qsort(p->name, deleted, sizeof *p->name, mem_order_str);
-	r = repo_list(p->a->repo, prefix, NULL, count_left, &left);
-	code = r == REPO_OK ? 0 : archive_failed(p->a, prefix, r);
+	code = archive_list(p->a, count_left, &left, "%s/", dir);
 	if (code == 0 && left.there > 0) {
 		log_err("table %s: %zu objects were deleted, and are still there", p->i->name, left.there);
 		code = DDB_EXIT_IO;
 	}
-	free(prefix);
 	free(dir);
 	return code;
 }

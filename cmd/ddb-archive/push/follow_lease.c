@@ -13,12 +13,9 @@
 /* The lease is the home's, so a process that follows a killed one need not wait. */
 void follow_lease_init(struct follow_lease *l, const struct archive *a)
 {
-	char *source = trouble_source(a->home);
-
-	l->host = a->dir == NULL && job_is_child() ? bytes_fnv(BYTES_FNV, bytes_str(source)) | 1 : 0;
+	l->host = a->dir == NULL && job_is_child() ? trouble_source_hash(a->home) | 1 : 0;
 	l->held = l->host == 0;
 	l->asked_ms = 0;
-	free(source);
 }
 
 static void ask(struct follow_lease *l, struct archive *a, uint32_t term_ms)

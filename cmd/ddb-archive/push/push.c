@@ -150,15 +150,13 @@ static bool keep_newest(void *arg, const char *name, uint64_t bytes)
 
 static int newest_time(struct archive *a, const struct push *p, const char *what, uint64_t *out)
 {
-	char *dir = archive_table(a, p->location.table.id), *prefix = mem_fmt("%s/%s/", dir, what);
+	char *dir = archive_table(a, p->location.table.id);
 	struct times all = { .a = a };
-	enum repo_result r = repo_list(a->repo, prefix, NULL, keep_newest, &all);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	int code = archive_list(a, keep_newest, &all, "%s/%s/", dir, what);
 
 	if (all.newest != NULL)
 		archive_number(all.newest, out);
 	free(all.newest);
-	free(prefix);
 	free(dir);
 	return code;
 }

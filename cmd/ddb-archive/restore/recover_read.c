@@ -234,7 +234,7 @@ static void end_at_fork(struct recover_plan *s, uint64_t end)
 static int inherit_table(struct reading *r, uint64_t id, const struct predecessor *link, struct recover_plan *from)
 {
 	struct recover_plan *s = find_table(r, id), taken = *from;
-	int code = taken.followed ? predecessor_limit(&r->old, link->id, &taken.restorable_time) : 0;
+	int code = taken.followed ? predecessor_limit_by(&r->old, link, &taken.restorable_time) : 0;
 
 	if (link->is_fork)
 		end_at_fork(&taken, link->end);

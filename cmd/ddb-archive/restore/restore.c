@@ -186,12 +186,12 @@ static int check_whole(struct archive *a, const struct table *t, uint64_t time)
 /* The cluster may have forked since the request. */
 static int check_before_fork(struct archive *a, const char *folder, uint64_t time)
 {
-	uint64_t end = UINT64_MAX;
+	struct predecessor link = { .is_fork = false };
 	int code = home_timeline_is_first(&a->cluster, a->id) ? 0 : timeline_link_parent(a, &(struct claim_fork){ 0 });
 
 	if (code == 0)
-		code = predecessor_fork_end(a, folder, &end);
-	if (code != 0 || time <= end)
+		code = predecessor_find(a, folder, &link);
+	if (code != 0 || !link.is_fork || time <= link.end)
 		return code;
 	log_err("the cluster has begun a new timeline, and that time may be another copy's; restore the table again");
 	return DDB_EXIT_WINDOW;
