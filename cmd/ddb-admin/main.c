@@ -1,12 +1,5 @@
 /* ddb-admin: the commands that watch and change the cluster of a home.  See ddb-admin(1). */
-#include "access/commands.h"
-#include "config/config.h"
-#include "deploy/commands.h"
-#include "encrypt/commands.h"
 #include "grammar/dispatch.h"
-#include "ops/commands.h"
-#include "rescue/commands.h"
-#include "status/commands.h"
 
 #undef DISPATCH_ADMIN
 #define DISPATCH_ADMIN(run) run

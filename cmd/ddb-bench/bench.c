@@ -1,5 +1,4 @@
-#include "bench.h"
-
+/* bench: the command `ddb bench`.  It parses its own argv and returns an exit code. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>

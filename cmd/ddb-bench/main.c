@@ -1,5 +1,4 @@
 /* ddb-bench: the load generator.  See ddb-bench(1). */
-#include "bench.h"
 #include "grammar/dispatch.h"
 
 #undef DISPATCH_BENCH

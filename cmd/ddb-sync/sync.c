@@ -9,6 +9,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "grammar/command.h"
 #include "sync_check.h"
 #include "sync_cut_over.h"
 #include "sync_options.h"

@@ -70,6 +70,4 @@ static inline uint64_t sync_wall_ms(void)
 #define SYNC_FOREACH_TABLE(s, t) \
 	for (struct sync_table *t = (s)->state.tables; t < (s)->state.tables + (s)->state.tables_n; t++)
 
-int sync_run(int argc, char **argv);
-
 #endif

@@ -1,7 +1,5 @@
 /* ddb-up: the supervisor, and the commands that start and stop it.  See ddb-up(1). */
 #include "grammar/dispatch.h"
-#include "hosts/commands.h"
-#include "up/commands.h"
 
 #undef DISPATCH_UP
 #define DISPATCH_UP(run) run

@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "base/out.h"
 #include "base/text.h"
-#include "call.h"
 #include "client/client.h"
 #include "grammar/command.h"
 #include "remote/isolation.h"

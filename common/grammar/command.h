@@ -4,6 +4,11 @@
 
 #include "base/opt.h"
 
+/* The function of a command takes argv from the command's name on, and returns an exit code. */
+#define GROUP(title)
+#define COMMAND(name, program, target, run, summary) int run(int argc, char **argv);
+#include "grammar/commands.def"
+
 struct command {
 	const char *name, *program, *summary; /* without a program, the name is the title of a group */
 	enum { COMMAND_ON_HOME, COMMAND_ON_SERVER, COMMAND_ON_BOTH } target;

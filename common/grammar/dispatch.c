@@ -15,7 +15,6 @@
 #include "base/spawn.h"
 #include "base/version.h"
 #include "client/client_find.h"
-#include "grammar/command.h"
 #include "home/home_region.h"
 #include "os/reaper.h"
 

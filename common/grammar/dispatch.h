@@ -5,7 +5,7 @@
 #ifndef COMMON_GRAMMAR_DISPATCH_H
 #define COMMON_GRAMMAR_DISPATCH_H
 
-#include "base/opt.h"
+#include "grammar/command.h"
 
 #define DISPATCH_DDB(run) NULL
 #define DISPATCH_UP(run) NULL

@@ -7,7 +7,6 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "grammar/command.h"
 
 #define REMOVALS "remove drop delete"
 #define UNLIKELY_NAMES                                                                                      \

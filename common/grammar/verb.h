@@ -6,7 +6,7 @@
 #ifndef COMMON_GRAMMAR_VERB_H
 #define COMMON_GRAMMAR_VERB_H
 
-#include "base/opt.h"
+#include "grammar/command.h"
 
 #define VERB_UNSET UINT64_MAX /* for the target of a number or a time that has no default */
 

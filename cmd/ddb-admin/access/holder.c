@@ -1,7 +1,6 @@
 /* ddb user and ddb role: the two holders of policies differ only in keys and trust, so they share their commands. */
 #include <stdlib.h>
 
-#include "access/commands.h"
 #include "access/document.h"
 #include "access/holder_opts.h"
 #include "base/exit.h"
@@ -9,6 +8,7 @@
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cli/report.h"
+#include "grammar/command.h"
 
 #define MARGIN 4 /* of the policies that `show` prints */
 

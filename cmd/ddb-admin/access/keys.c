@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "access/commands.h"
 #include "access/transfer.h"
 #include "admin/shell.h"
 #include "base/clock.h"
@@ -13,6 +12,7 @@
 #include "base/text.h"
 #include "cli/report.h"
 #include "config/config_keys.h"
+#include "grammar/command.h"
 
 #define DAY_MS ((uint64_t)24 * 3600 * 1000)
 #define GRACE_MS DAY_MS

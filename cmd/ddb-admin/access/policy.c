@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "access/check.h"
-#include "access/commands.h"
 #include "access/document.h"
 #include "access/holder_opts.h"
 #include "access/resource.h"
@@ -13,6 +12,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "cli/report.h"
+#include "grammar/command.h"
 
 struct policy_job {
 	struct home_opts where;

@@ -1,5 +1,4 @@
-#include "config/config.h"
-
+/* config: `ddb config`, which shows and changes the settings.  See ddb-config(1). */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

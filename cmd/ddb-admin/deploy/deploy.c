@@ -22,7 +22,6 @@
 #include "calls/rpc.h"
 #include "cli/quote.h"
 #include "crypto/host_keys.h"
-#include "deploy/commands.h"
 #include "deploy/deploy_note.h"
 #include "deploy/deploy_supervisor.h"
 #include "deploy/deploy_watch.h"

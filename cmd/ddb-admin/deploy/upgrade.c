@@ -15,7 +15,6 @@
 #include "home/home_region.h"
 #include "home/supervisor.h"
 #include "calls/locate.h"
-#include "deploy/commands.h"
 #include "grammar/command.h"
 #include "json/json.h"
 

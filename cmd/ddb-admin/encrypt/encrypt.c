@@ -15,7 +15,6 @@
 #include "crypto/sealed_file.h"
 #include "encrypt/census/encrypt_show.h"
 #include "encrypt/census/encrypt_verdict.h"
-#include "encrypt/commands.h"
 #include "encrypt/encrypt_home.h"
 #include "encrypt/encrypt_key_file.h"
 #include "encrypt/encrypt_switch.h"

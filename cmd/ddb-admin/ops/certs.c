@@ -26,7 +26,6 @@
 #include "home/home_secrets.h"
 #include "home/host_cert.h"
 #include "json/json.h"
-#include "ops/commands.h"
 #include "tls/cert.h"
 
 #define NAMES_MAX 16

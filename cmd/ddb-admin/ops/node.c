@@ -24,7 +24,6 @@
 #include "item/item_build.h"
 #include "join/join_file.h"
 #include "ops/balance.h"
-#include "ops/commands.h"
 #include "proto/msg.h"
 #include "proto/result.h"
 

@@ -24,7 +24,6 @@
 #include "home/here.h"
 #include "home/home_region.h"
 #include "json/json.h"
-#include "ops/commands.h"
 #include "os/secret.h"
 #include "proto/format_level.h"
 #include "settings/copy/settings_copy.h"

@@ -12,7 +12,6 @@
 #include "data/namespace.h"
 #include "grammar/command.h"
 #include "home/home_region.h"
-#include "ops/commands.h"
 #include "os/entropy.h"
 #include "remote/data.h"
 

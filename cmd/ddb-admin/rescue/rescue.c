@@ -24,7 +24,6 @@
 #include "home/home_secrets.h"
 #include "join/join_file.h"
 #include "join/join_link.h"
-#include "rescue/commands.h"
 #include "rescue/rescue_home.h"
 
 #define CONNECT_MS 3000

@@ -13,7 +13,6 @@
 #include "grammar/command.h"
 #include "home/availability.h"
 #include "home/home_region.h"
-#include "status/commands.h"
 
 struct sums {
 	struct availability *v; /* by zone and operation, in the order of the files; p99: the worst */

@@ -21,7 +21,6 @@
 #include "grammar/command.h"
 #include "json/json.h"
 #include "json/json_fields.h"
-#include "status/commands.h"
 
 #define LAST_DEFAULT 40
 #define FOLLOW_MS 1000

@@ -19,7 +19,6 @@
 #include "json/json.h"
 #include "json/pjson.h"
 #include "proto/hot.h"
-#include "status/commands.h"
 
 #define WAIT_MS 2000
 

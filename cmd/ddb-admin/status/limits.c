@@ -16,7 +16,6 @@
 #include "grammar/command.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
-#include "status/commands.h"
 #include "status/limits_scaling.h"
 
 struct limits_job {

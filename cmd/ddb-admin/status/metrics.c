@@ -7,7 +7,6 @@
 #include "home/home_region.h"
 #include "calls/metrics_merge.h"
 #include "grammar/command.h"
-#include "status/commands.h"
 
 #define WAIT_MS 3000
 

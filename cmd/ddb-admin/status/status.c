@@ -23,7 +23,6 @@
 #include "home/host_cert.h"
 #include "os/diskfree.h"
 #include "proto/result.h"
-#include "status/commands.h"
 
 #define WAIT_MS 3000
 #define REDIAL_MS 1500   /* a process takes up to a second to reach one that has come back */

@@ -18,7 +18,6 @@
 #include "base/signals.h"
 #include "grammar/command.h"
 #include "home/home_region.h"
-#include "status/commands.h"
 
 #define WAIT_MS 1000 /* for processes that hang */
 #define FIRST_MS 500 /* the first screen appears after at most this long */

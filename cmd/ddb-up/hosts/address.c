@@ -12,7 +12,6 @@
 #include "grammar/command.h"
 #include "home/home.h"
 #include "home/host_cert.h"
-#include "hosts/commands.h"
 #include "hosts/enrol.h"
 #include "join/join_address.h"
 #include "join/join_file.h"

@@ -19,7 +19,6 @@
 #include "home/host_cert.h"
 #include "calls/rpc_admin.h"
 #include "grammar/verb.h"
-#include "hosts/commands.h"
 #include "join/join_file.h"
 
 #define ASK_MS_MAX 15000 /* for an active autoadmin */

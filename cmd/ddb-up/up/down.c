@@ -10,7 +10,6 @@
 #include "home/home_memory.h"
 #include "home/home_region.h"
 #include "os/compat.h"
-#include "up/commands.h"
 #include "up/up.h"
 
 #define FOREIGN_MS 200 /* a supervisor that starts or dies looks foreign for an instant */

@@ -12,7 +12,6 @@
 #include "grammar/command.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
-#include "up/commands.h"
 
 int env_with_settings(const char *home, void (*use)(const struct shell_settings *s, void *arg), void *arg)
 {

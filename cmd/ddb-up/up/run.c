@@ -16,7 +16,6 @@
 #include "base/opt.h"
 #include "client/client_find.h"
 #include "grammar/command.h"
-#include "up/commands.h"
 #include "up/env.h"
 #include "up/up.h"
 

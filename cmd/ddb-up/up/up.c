@@ -29,7 +29,6 @@
 #include "calls/rpc_admin.h"
 #include "grammar/command.h"
 #include "os/compat.h"
-#include "up/commands.h"
 #include "up/up_cores.h"
 #include "up/up_regions.h"
 

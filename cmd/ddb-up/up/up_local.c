@@ -12,7 +12,6 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "grammar/command.h"
-#include "up/commands.h"
 #include "up/up.h"
 #include "up/up_local_args.h"
 

@@ -1,5 +1,4 @@
 /* The router judges a rule, so that a plain POST gets the same messages.  Here only the command line is checked. */
-#include "testing/commands.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,6 @@
 #include "data/table.h"
 #include "grammar/command.h"
 #include "json/json_member.h"
-#include "testing/commands.h"
 
 #define TIMEOUT_MS 3600000 /* the server answers when it has deleted all items, and limits each of its steps */
 /* from a server of 0.1.1945, which loads no seed after a reset */

@@ -10,8 +10,8 @@
 #include "base/text.h"
 #include "data/dump/seed.h"
 #include "data/namespace.h"
+#include "grammar/command.h"
 #include "home/home_memory.h"
-#include "testing/commands.h"
 
 #define ALL_TABLES "*" /* as a line of HOME_SEED_UNFINISHED */
 #define READ_BYTES 65536

@@ -14,7 +14,6 @@
 #include "grammar/command.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
-#include "testing/commands.h"
 #include "testing/trace_line.h"
 
 #define POLL_MS 50

@@ -15,7 +15,6 @@
 #include "base/timestamp.h"
 #include "base/wait.h"
 #include "cli/report.h"
-#include "data/backup/commands.h"
 #include "grammar/command.h"
 #include "json/json_list.h"
 #include "json/json_member.h"

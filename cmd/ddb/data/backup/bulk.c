@@ -5,7 +5,6 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "data/backup/commands.h"
 #include "data/backup/s3_job.h"
 #include "grammar/command.h"
 #include "json/json_member.h"

@@ -7,11 +7,9 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "data/backup/commands.h"
 #include "data/backup/s3_job.h"
 #include "data/core/reader.h"
 #include "data/core/spec.h"
-#include "data/dump/commands.h"
 #include "data/table/create.h"
 #include "grammar/command.h"
 

@@ -8,7 +8,6 @@
 #include "base/timestamp.h"
 #include "base/wait.h"
 #include "data/backup/backup.h"
-#include "data/backup/commands.h"
 #include "grammar/command.h"
 #include "json/json_member.h"
 

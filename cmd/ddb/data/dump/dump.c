@@ -11,7 +11,6 @@
 #include "data/core/guard.h"
 #include "data/core/page.h"
 #include "data/core/pool.h"
-#include "data/dump/commands.h"
 #include "data/table/tables.h"
 #include "grammar/command.h"
 #include "remote/creation.h"

@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/core/dir.h"
-#include "data/dump/commands.h"
 #include "data/dump/load.h"
 #include "data/dump/manifest.h"
 #include "grammar/command.h"

@@ -3,7 +3,6 @@
 #include "base/log.h"
 #include "base/wait.h"
 #include "data/core/words.h"
-#include "data/item/commands.h"
 #include "grammar/command.h"
 #include "remote/data.h"
 

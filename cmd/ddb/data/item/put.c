@@ -6,7 +6,6 @@
 #include "base/log.h"
 #include "data/core/reader.h"
 #include "data/core/words.h"
-#include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
 #include "remote/data.h"

@@ -5,7 +5,6 @@
 #include "base/log.h"
 #include "data/core/range.h"
 #include "data/core/reading.h"
-#include "data/item/commands.h"
 #include "grammar/command.h"
 
 static int put_value(struct reading *r, struct data *d, const struct key_part *part, const char *text, struct buf *out)

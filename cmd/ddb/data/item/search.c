@@ -10,7 +10,6 @@
 #include "data/core/reader.h"
 #include "data/core/reading.h"
 #include "data/core/vector_text.h"
-#include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
 #include "json/json_list.h"

@@ -12,7 +12,6 @@
 #include "base/mem.h"
 #include "data/core/reading.h"
 #include "data/core/rewrite.h"
-#include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
 #include "json/json_member.h"

@@ -9,7 +9,6 @@
 #include "base/mem.h"
 #include "data/core/reader.h"
 #include "data/core/words.h"
-#include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
 #include "json/json_list.h"

@@ -2,7 +2,6 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "data/core/words.h"
-#include "data/item/commands.h"
 #include "grammar/command.h"
 #include "remote/data.h"
 

@@ -14,7 +14,6 @@
 #include "base/log.h"
 #include "base/signals.h"
 #include "data/stream/change_feed.h"
-#include "data/stream/tail.h"
 #include "grammar/command.h"
 #include "json/djson.h"
 #include "json/json_member.h"

@@ -9,7 +9,6 @@
 #include "base/mem.h"
 #include "data/core/definitions.h"
 #include "data/core/spec.h"
-#include "data/table/commands.h"
 #include "data/table/replica.h"
 #include "data/table/scaling.h"
 #include "grammar/command.h"

@@ -13,7 +13,6 @@
 #include "cli/report.h"
 #include "data/core/spec.h"
 #include "data/core/types.h"
-#include "data/table/commands.h"
 #include "data/table/create.h"
 #include "data/vector.h"
 #include "grammar/verb.h"

@@ -10,7 +10,6 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "cli/report.h"
-#include "data/table/commands.h"
 #include "data/table/links.h"
 #include "grammar/verb.h"
 #include "json/json_member.h"

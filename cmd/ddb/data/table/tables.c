@@ -11,7 +11,6 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "cli/report.h"
-#include "data/table/commands.h"
 #include "data/table/links.h"
 #include "data/table/tables.h"
 #include "grammar/command.h"

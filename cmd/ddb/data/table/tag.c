@@ -7,7 +7,6 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "data/table/commands.h"
 #include "grammar/command.h"
 #include "grammar/verb.h"
 #include "json/json_list.h"

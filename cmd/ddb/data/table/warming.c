@@ -4,7 +4,6 @@
 #include "base/signals.h"
 #include "base/wait.h"
 #include "cli/report.h"
-#include "data/table/commands.h"
 #include "data/table/create.h"
 #include "grammar/command.h"
 #include "json/json_member.h"
