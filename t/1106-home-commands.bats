@@ -17,7 +17,7 @@ teardown() {
 refused() { # OPTION VALUE COMMAND...
 	run -2 --separate-stderr timeout "$WAIT_SECONDS" ddb "$@" </dev/null 3>&-
 	assert_output ''
-	assert_regex "$stderr" "^ddb $3: $1 names another server"
+	assert_regex "$stderr" "^ddb.$3[a-z ]*: $1 names another server"
 }
 
 @test "every command without an --endpoint of its own refuses that of another server" {
@@ -29,6 +29,7 @@ refused() { # OPTION VALUE COMMAND...
 		seen=$((seen + 1))
 	done
 	assert [ $seen -ge 30 ]
+	refused --profile staging scrub run
 	assert_not_exist home
 }
 

@@ -7,11 +7,12 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cli/jitter.h"
-#include "home/home.h"
 #include "calls/locate.h"
+#include "cli/jitter.h"
 #include "cmd.h"
 #include "finding.h"
+#include "grammar/target.h"
+#include "home/home.h"
 #include "partition.h"
 #include "progress.h"
 #include "regions.h"
@@ -227,7 +228,7 @@ int cmd_run(int argc, char **argv)
 	};
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	target_parse(&usage, argc, argv);
 	if (r.repair.on && o.level != SCRUB_REGIONS)
 		opt_fail(&usage, "--repair works only with --level regions; run `ddb-scrub --level regions --repair`");
 	if (trusted.n > 1)

@@ -11,8 +11,9 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/timestamp.h"
-#include "home/home.h"
 #include "cmd.h"
+#include "grammar/target.h"
+#include "home/home.h"
 #include "json/json.h"
 #include "progress.h"
 
@@ -101,7 +102,7 @@ int cmd_status(int argc, char **argv)
 	};
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	target_parse(&usage, argc, argv);
 	code = scrub_open(&s, &o);
 	if (code == 0) {
 		progress_make(&s, interval_ms, now, &r);
@@ -138,7 +139,7 @@ int cmd_pause(int argc, char **argv)
 	char *path;
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	target_parse(&usage, argc, argv);
 	code = scrub_open(&s, &o);
 	if (code == 0) {
 		path = mem_fmt("%s/paused", s.dir);
@@ -164,7 +165,7 @@ int cmd_resume(int argc, char **argv)
 	char *path;
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	target_parse(&usage, argc, argv);
 	code = scrub_open(&s, &o);
 	if (code == 0) {
 		path = mem_fmt("%s/paused", s.dir);

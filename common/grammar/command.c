@@ -58,7 +58,6 @@ int command_parse(const struct opt_usage *usage, int argc, char **argv)
 	const struct command *c = command_find(usage->program + strlen("ddb "));
 	struct opt_usage whole = *usage;
 	char both[256];
-	int first;
 
 	assert(c != NULL);
 	whole.what = c->summary;
@@ -66,10 +65,7 @@ int command_parse(const struct opt_usage *usage, int argc, char **argv)
 		snprintf(both, sizeof both, "%s\n%s", whole.what, usage->what);
 		whole.what = both;
 	}
-	first = opt_parse(&whole, argc, argv);
-	if (c->target == COMMAND_ON_HOME)
-		target_check(usage);
-	return first;
+	return c->target == COMMAND_ON_HOME ? target_parse(&whole, argc, argv) : opt_parse(&whole, argc, argv);
 }
 
 bool command_confirm(const char *fmt, ...)

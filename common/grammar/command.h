@@ -21,7 +21,7 @@ const struct command *command_find(const char *word); /* also by a synonym; NULL
 _Noreturn void command_exec(const char *program, const char *const *argv);
 
 /*
- * As opt_parse, and for a command ON_HOME as target_check.  --help has the summary from commands.def; usage->what is
+ * As opt_parse, and for a command ON_HOME as target_parse.  --help has the summary from commands.def; usage->what is
  * NULL, or a further line below that.
  */
 int command_parse(const struct opt_usage *usage, int argc, char **argv);

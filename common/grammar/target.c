@@ -116,13 +116,15 @@ static void check_profile(const struct opt_usage *usage, const char *profile)
 	free(url);
 }
 
-void target_check(const struct opt_usage *usage)
+int target_parse(const struct opt_usage *usage, int argc, char **argv)
 {
 	const char *given = profile_env(CLIENT_FIND_OPTIONS);
 	const char *url = profile_env("AWS_ENDPOINT_URL_DYNAMODB"), *profile = profile_env("AWS_PROFILE");
+	int first = opt_parse(usage, argc, argv);
 
 	if (given != NULL && url != NULL && strstr(given, "--endpoint") != NULL)
 		check_url(usage, "--endpoint", url);
 	if (given != NULL && profile != NULL && strstr(given, "--profile") != NULL)
 		check_profile(usage, profile);
+	return first;
 }

@@ -4,7 +4,7 @@
 
 #include "base/opt.h"
 
-/* After opt_parse.  Exits as opt_fail does if a global option names another server than the router of the home. */
-void target_check(const struct opt_usage *usage);
+/* As opt_parse.  It is a mistake, too, if a global option names another server than the router of the home. */
+int target_parse(const struct opt_usage *usage, int argc, char **argv);
 
 #endif
