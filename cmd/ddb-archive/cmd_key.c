@@ -136,10 +136,7 @@ static int read_keys(const char *path, struct buf *list)
 	struct buf why = { 0 };
 	bool ok = encrypt_read_keys(path, list, &why);
 
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return ok ? 0 : DDB_EXIT_USAGE;
+	return log_unless(ok, &why) ? 0 : DDB_EXIT_USAGE;
 }
 
 static int add_keys(const struct key_command *k)

@@ -57,9 +57,7 @@ static int print_items(struct restore *r)
 	for (size_t i = 0; i < r->pitr.groups && code == 0; i++)
 		code = pitr_items(&r->a, &r->pitr, i, r->time, print_item, r);
 	if (code == 0)
-		code = out_write(buf_view(&r->out));
-	buf_fini(&r->out);
-	return code;
+		return out_finish(&r->out);
 }
 
 /* Resume the restore or import that keeps a table closed.  give_up: NULL, or the reason to fail it. */

@@ -134,8 +134,7 @@ static int measure(const struct bench_opts *o, const struct bench_target *t, str
 		bench_report_json(o, t, s, &out);
 	else
 		bench_report_text(o, t, s, &out);
-	code = out_write(buf_view(&out));
-	buf_fini(&out);
+	code = out_finish(&out);
 	return code == DDB_EXIT_DONE ? exit_code(t, s) : code;
 }
 
@@ -186,15 +185,12 @@ static int run_step(const struct bench_opts *o, const struct bench_target *t, st
 static int print_sweep(const struct bench_opts *o, const struct bench_target *t, const struct bench_sweep *w)
 {
 	struct buf out = { 0 };
-	int code;
 
 	if (o->json)
 		bench_report_sweep_json(o, t, w, &out);
 	else
 		bench_report_sweep_text(o, t, w, &out);
-	code = out_write(buf_view(&out));
-	buf_fini(&out);
-	return code;
+	return out_finish(&out);
 }
 
 /* The chart replaces path by a rename, which would fail for a directory, and would destroy a device or a link. */

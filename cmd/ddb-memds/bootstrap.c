@@ -32,8 +32,7 @@ static bool copy_table(struct bootstrap *boot, uint64_t epoch, struct bytes raw)
 	if (!msg_get_map_table(raw, &t, MSG_VERSION))
 		return false;
 	t.epoch = epoch;
-	buf_clear(&boot->after);
-	buf_bytes(&boot->after, t.name);
+	buf_set(&boot->after, t.name);
 	boot->tables++;
 	return map_table(boot->m->map, MAP_SOURCE_PEER, &t, MSG_VERSION) == MAP_OK;
 }

@@ -35,8 +35,7 @@ bool map_orphan_end(struct map *m, uint64_t group, struct buf *news)
 
 	if (o == NULL)
 		return false;
-	buf_clear(news);
-	buf_bytes(news, o->news);
+	buf_set(news, o->news);
 	free_orphan(m, o);
 	return true;
 }
@@ -157,8 +156,7 @@ static void newest_state(struct map *m, const struct msg_partition *p, unsigned 
 	}
 	if (news->n > 0 && map_store_newer(buf_view(news), buf_view(&m->value)))
 		return;
-	buf_clear(news);
-	buf_bytes(news, buf_view(&m->value));
+	buf_set(news, buf_view(&m->value));
 }
 
 /* Append the values of all partitions of a list, each prefixed with its length. */
@@ -297,8 +295,7 @@ static void remove_unmentioned(struct map *m)
 	struct map_stored t;
 
 	while (map_store_next(m, buf_view(&name), &key, &t)) {
-		buf_clear(&name);
-		buf_bytes(&name, t.name);
+		buf_set(&name, t.name);
 		if (!perkle_get(m->mentioned, buf_view(&name), &by))
 			remove_table(m, buf_view(&name));
 	}

@@ -247,8 +247,7 @@ static size_t apply_partitions(const struct map_diff *d, struct bytes name, enum
 	map_store_key(&prefix, name, MAP_PART, BYTES_NONE);
 	for (bool more = perkle_prefix(d->theirs, buf_view(&prefix), &e);
 	     more && bytes_starts(e.key, buf_view(&prefix)); more = perkle_greater(d->theirs, buf_view(&key), &e)) {
-		buf_clear(&key);
-		buf_bytes(&key, e.key);
+		buf_set(&key, e.key);
 		if (step == KEEP_NEWS && e.value.n > 0)
 			keep_news(d, e);
 		else if (step == PUT && e.value.n > 0)

@@ -10,8 +10,7 @@
 
 void map_store_key(struct buf *key, struct bytes name, enum map_kind kind, struct bytes low)
 {
-	buf_clear(key);
-	buf_bytes(key, name);
+	buf_set(key, name);
 	buf_u8(key, (uint8_t)kind);
 	buf_bytes(key, low);
 }
@@ -321,8 +320,7 @@ static void gone_key(struct buf *key, uint64_t version, struct bytes name)
 	uint8_t be[8];
 
 	store_be64(be, version);
-	buf_clear(key);
-	buf_bytes(key, MAP_GONE);
+	buf_set(key, MAP_GONE);
 	buf_put(key, be, sizeof be);
 	buf_bytes(key, name);
 }

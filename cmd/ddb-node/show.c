@@ -231,8 +231,7 @@ static int show_sql_run(struct run *r, struct run_rows *s)
 
 	while (code == 0 && w != NULL && (more = run_next(w, &key, &row)) != 0) {
 		if (more > 0) {
-			buf_clear(&at);
-			buf_bytes(&at, key);
+			buf_set(&at, key);
 			code = show_run_row(s, key, row);
 		} else {
 			++*s->losses;

@@ -169,8 +169,7 @@ static int turn_page(struct pull *p, size_t i, bool *more)
 	if (high.n > 0 && (was.high.n == 0 || bytes_cmp(high, buf_view(&was.high)) < 0)) {
 		/* A split.  The child has only changes that are later than the head, and it may have them already. */
 		add_cursor(p, high, buf_view(&was.high), was.at, was.at);
-		buf_clear(&p->cursor[i].high);
-		buf_bytes(&p->cursor[i].high, high);
+		buf_set(&p->cursor[i].high, high);
 	}
 	return 0;
 }

@@ -161,15 +161,12 @@ static int judge_input(struct push *p)
 static int print_counts(const struct push *p)
 {
 	struct buf out = { 0 };
-	int code;
 
 	buf_fmt(&out,
 	        p->json ? "{\"applied\":%" PRIu64 ",\"obsolete\":%" PRIu64 ",\"refused\":%" PRIu64 "}\n"
 	                : "%" PRIu64 " applied, %" PRIu64 " obsolete, %" PRIu64 " refused\n",
 	        p->applied, p->obsolete, p->refused);
-	code = out_write(buf_view(&out));
-	buf_fini(&out);
-	return code;
+	return out_finish(&out);
 }
 
 static int push(struct push *p, int fd)

@@ -162,8 +162,7 @@ int region_set_get_sums(struct region_set *r, size_t i, const struct rpc_relay_r
 /* The end of the range that has only this key. */
 static struct bytes just_after(struct buf *out, struct bytes key)
 {
-	buf_clear(out);
-	buf_bytes(out, key);
+	buf_set(out, key);
 	buf_u8(out, 0);
 	return buf_view(out);
 }

@@ -32,12 +32,6 @@ struct region_checking {
 	uint64_t bytes;
 };
 
-static void set_key(struct buf *to, struct bytes key)
-{
-	buf_clear(to);
-	buf_bytes(to, key);
-}
-
 static int ask(struct region_checking *c, size_t region, struct rpc_relay_request *q, struct bytes from,
                const struct msg_global_sums *m, struct msg_global_summed *out)
 {
@@ -64,9 +58,9 @@ static int read_slice(struct region_checking *c, struct bytes high, struct slice
 	if (code != 0)
 		return code;
 	*out = (struct slice){ .from = out->from, .to = out->to };
-	set_key(&out->from, buf_view(&c->next));
-	set_key(&out->to, region_judge_end(m.next_key, high));
-	set_key(&c->next, m.next_key);
+	buf_set(&out->from, buf_view(&c->next));
+	buf_set(&out->to, region_judge_end(m.next_key, high));
+	buf_set(&c->next, m.next_key);
 	c->at_end = m.next_key.n == 0;
 	c->bytes += m.bytes;
 	scrub_throttle(c->set.s, began_us, m.bytes);
@@ -83,13 +77,13 @@ static int compare_keys(struct region_checking *c, size_t peer, const struct sli
 	struct bytes key;
 	int code;
 
-	set_key(&from, buf_view(&s->from));
+	buf_set(&from, buf_view(&s->from));
 	do {
 		code = ask(c, peer, q, buf_view(&from), &listing, &theirs);
 		if (code == 0)
 			code = ask(c, 0, &c->ours, buf_view(&from), &listing, &ours);
 		if (code == 0)
-			set_key(&from, region_judge_end(ours.next_key, theirs.next_key));
+			buf_set(&from, region_judge_end(ours.next_key, theirs.next_key));
 		while (code == 0 && region_judge_next(&ours.marks, &theirs.marks, buf_view(&from), &key))
 			code = region_keys_add(&c->keys, key);
 	} while (code == 0 && from.n > 0);
@@ -135,7 +129,7 @@ static int compare(struct region_checking *c, const struct state_part *range)
 {
 	int code = 0;
 
-	set_key(&c->next, range->low);
+	buf_set(&c->next, range->low);
 	while (code == 0 && !c->at_end && !has_enough(c)) {
 		for (c->slices = 0; c->slices < SLICES_MAX && code == 0 && !c->at_end; c->slices++)
 			code = read_slice(c, range->high, &c->slice[c->slices]);

@@ -169,8 +169,7 @@ static void on_part(void *arg, struct bytes body)
 	a->result = (enum result)m.result;
 	if (a->result != RESULT_OK)
 		return;
-	buf_clear(&copy->next);
-	buf_bytes(&copy->next, m.next);
+	buf_set(&copy->next, m.next);
 	if (a->each == NULL) {
 		add_buckets(a, m.buckets);
 		a->c->sum[a->i].items = m.items;
@@ -286,8 +285,7 @@ bool replicas_rows(struct replicas *c, size_t i, struct bytes from, struct bytes
 
 	if (copy->away || copy->damaged)
 		return false;
-	buf_clear(&copy->next);
-	buf_bytes(&copy->next, from);
+	buf_set(&copy->next, from);
 	do {
 		send_read(&a, to, rows);
 		rpc_wait(c->s->link, 0);

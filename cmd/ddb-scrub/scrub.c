@@ -65,10 +65,7 @@ static int load_key(const struct scrub *s)
 	uint64_t key;
 	bool ok = host_keys_current(s->home, &key, &why);
 
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return ok ? 0 : DDB_EXIT_USAGE;
+	return log_unless(ok, &why) ? 0 : DDB_EXIT_USAGE;
 }
 
 int scrub_open(struct scrub *s, const struct scrub_options *o)

@@ -130,7 +130,6 @@ int sync_show_difference(const struct sync *s, const struct sync_item *item, con
 	struct buf line = { 0 };
 	struct json_write w = { .b = &line };
 	bool repaired = !s->read_only && s->state.phase < SYNC_ENDED;
-	int code;
 
 	if (s->o.json) {
 		json_write_object(&w);
@@ -146,9 +145,7 @@ int sync_show_difference(const struct sync *s, const struct sync_item *item, con
 	}
 	buf_str(&line, "\n");
 	sync_show_end(s);
-	code = out_write(buf_view(&line));
-	buf_fini(&line);
-	return code;
+	return out_finish(&line);
 }
 
 int sync_show_status(const struct sync *s)

@@ -287,8 +287,7 @@ static bool canonical(struct sigv4 *s, const struct sigv4_req *r, const struct s
 {
 	struct buf *b = &s->canon;
 
-	buf_clear(b);
-	buf_bytes(b, r->method);
+	buf_set(b, r->method);
 	buf_u8(b, '\n');
 	if (s3)
 		buf_bytes(b, r->path);

@@ -230,6 +230,14 @@ void log_debug(const char *fmt, ...)
 	va_end(ap);
 }
 
+bool log_unless(bool ok, struct buf *why)
+{
+	if (!ok)
+		log_err("%.*s", BYTES_ARG(*why));
+	buf_fini(why);
+	return ok;
+}
+
 void log_progress(const char *fmt, ...)
 {
 	char text[LOG_LINE_BYTES_MAX], line[sizeof text + sizeof ERASE];

@@ -13,6 +13,8 @@
 
 #include <stdbool.h>
 
+#include "base/bytes.h"
+
 #define LOG_LINE_BYTES_MAX 2048
 
 enum log_level { LOG_LEVEL_ERR = 3, LOG_LEVEL_WARN = 4, LOG_LEVEL_INFO = 6, LOG_LEVEL_DEBUG = 7 };
@@ -28,6 +30,7 @@ void log_err(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_warn(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_info(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_debug(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+bool log_unless(bool ok, struct buf *why); /* logs why as an error unless ok, frees it, and returns ok */
 
 /* The text of this thread's last log_err, for a caller that passes the reason on; empty if there was none. */
 const char *log_last_error(void);

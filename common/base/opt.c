@@ -453,8 +453,7 @@ int opt_run(const char *program, const char *what, const struct opt_command *tab
 			buf_str(&say, "\nCommands, each with its own --help:\n");
 			opt_commands(table, &say);
 		}
-		code = out_write(buf_view(&say));
-		buf_fini(&say);
+		code = out_finish(&say);
 		return code;
 	}
 	c = opt_command(table, argv[i]);

@@ -69,6 +69,14 @@ int out_write(struct bytes text)
 	return out_to(STDOUT_FILENO, STANDARD, text);
 }
 
+int out_finish(struct buf *text)
+{
+	int code = out_write(buf_view(text));
+
+	buf_fini(text);
+	return code;
+}
+
 int out_coloured(struct bytes text)
 {
 	return put(STDOUT_FILENO, STANDARD, text);

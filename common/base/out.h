@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 
 int out_write(struct bytes text);                        /* to standard output */
+int out_finish(struct buf *text);                        /* writes it likewise, and frees it */
 int out_to(int fd, const char *name, struct bytes text); /* name is for messages */
 /* To standard output without escaping, so that colours work: for a table whose cells libsmartcols has escaped. */
 int out_coloured(struct bytes text);

@@ -113,11 +113,9 @@ static enum result take_answer(struct rpc_relay *r, struct bytes *answers, struc
 		return refused(r, m.result, m.text);
 	if (q->type != MSG_global_edit && !msg_get_partition(m.partition, &partition, MSG_VERSION))
 		return rpc_relay_malformed(r);
-	buf_clear(&q->answer);
-	buf_bytes(&q->answer, m.body);
+	buf_set(&q->answer, m.body);
 	q->horizon = global_note_get(m.text).horizon;
-	buf_clear(&q->high);
-	buf_bytes(&q->high, partition.high);
+	buf_set(&q->high, partition.high);
 	return RESULT_OK;
 }
 
@@ -194,8 +192,7 @@ static enum result take_state(struct rpc_relay *r, struct bytes body)
 	r->table = t;
 	r->global = g;
 	r->indexes = indexes;
-	buf_clear(&r->progress);
-	buf_bytes(&r->progress, m.progress);
+	buf_set(&r->progress, m.progress);
 	return RESULT_OK;
 }
 

@@ -153,8 +153,7 @@ static struct curl_slist *list_headers(struct request *q)
 	struct buf line = { 0 };
 
 	for (size_t i = 0; i < n; i++) {
-		buf_clear(&line);
-		buf_bytes(&line, h[i].name);
+		buf_set(&line, h[i].name);
 		buf_str(&line, h[i].value.n > 0 ? ": " : ";");
 		buf_bytes(&line, h[i].value);
 		buf_u8(&line, '\0');

@@ -451,10 +451,7 @@ bool host_keys_need_all(const char *path, const struct key_tally *keys)
 
 	for (size_t i = 0; i < keys->n && ok; i++)
 		ok = host_keys_need(path, keys->v[i].key, &why);
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return ok;
+	return log_unless(ok, &why);
 }
 
 struct cipher *host_keys_cipher_why(const char *path, const struct keyring_stamp *s, const char *purpose,
@@ -475,8 +472,6 @@ struct cipher *host_keys_cipher(const char *path, const struct keyring_stamp *s,
 	struct buf why = { 0 };
 	struct cipher *c = host_keys_cipher_why(path, s, purpose, &why);
 
-	if (c == NULL)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
+	log_unless(c != NULL, &why);
 	return c;
 }

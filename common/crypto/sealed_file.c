@@ -210,10 +210,7 @@ int sealed_file_replace(const char *home, const char *path, struct bytes content
 	bool ok = take_turn(&t, home, path, flags, &why) && put(&t, contents, &why) && commit(&t, &why);
 
 	file_abort(&t.file);
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return ok ? 0 : -1;
+	return log_unless(ok, &why) ? 0 : -1;
 }
 
 int sealed_file_create(const char *home, const char *path, struct bytes contents, struct buf *why)

@@ -10,6 +10,18 @@ struct bytes attr_body(struct bytes item, const char *name, uint8_t tag)
 	return item_get(item, bytes_str(name), &v) && v.tag == tag ? v.body : BYTES_NONE;
 }
 
+struct item_iter attr_iter(struct bytes item, const char *name)
+{
+	return item_iter(attr_body(item, name, ITEM_L));
+}
+
+bool attr_equals(struct bytes item, const char *name, uint8_t tag, struct bytes body)
+{
+	struct value v;
+
+	return item_get(item, bytes_str(name), &v) && v.tag == tag && bytes_eq(v.body, body);
+}
+
 struct bytes attr_string(struct bytes item, const char *name)
 {
 	return attr_body(item, name, ITEM_S);
@@ -200,10 +212,15 @@ void attr_put_open(struct item_build *b, const char *name, uint8_t tag)
 	item_build_open(b, tag);
 }
 
-void attr_copy(struct item_build *b, struct bytes item, const char *name)
+void attr_copy_as(struct item_build *b, struct bytes item, const char *name, const char *as)
 {
 	struct value v;
 
 	if (item_get(item, bytes_str(name), &v))
-		attr_put_raw(b, name, v.raw);
+		attr_put_raw(b, as, v.raw);
+}
+
+void attr_copy(struct item_build *b, struct bytes item, const char *name)
+{
+	attr_copy_as(b, item, name, name);
 }

@@ -16,6 +16,8 @@ struct bytes attr_body(struct bytes item, const char *name, uint8_t tag); /* emp
 struct bytes attr_string(struct bytes item, const char *name);            /* empty unless it is a string */
 struct bytes attr_map(struct bytes item, const char *name);               /* ITEM_EMPTY unless it is a map */
 uint64_t attr_number(struct bytes item, const char *name);                /* 0 unless it is a whole number that fits */
+struct item_iter attr_iter(struct bytes item, const char *name);          /* has no elements unless it is a list */
+bool attr_equals(struct bytes item, const char *name, uint8_t tag, struct bytes body);
 
 /* Each of these returns false if the attribute has the wrong type or value.  If it is absent, *out is empty or 0. */
 bool attr_s(struct bytes item, const char *name, struct bytes *out);
@@ -44,5 +46,6 @@ void attr_put_null(struct item_build *b, const char *name);
 void attr_put_raw(struct item_build *b, const char *name, struct bytes raw); /* a valid encoded value */
 void attr_put_open(struct item_build *b, const char *name, uint8_t tag);     /* item_build_close ends it */
 void attr_copy(struct item_build *b, struct bytes item, const char *name);   /* if item has it */
+void attr_copy_as(struct item_build *b, struct bytes item, const char *name, const char *as);
 
 #endif

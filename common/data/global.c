@@ -22,13 +22,6 @@ uint32_t global_region_id(struct bytes region)
 
 /* --- in definitions ----------------------------------------------------------------------------------------------- */
 
-static bool is_true(struct bytes map, const char *name)
-{
-	struct value v;
-
-	return item_get(map, bytes_str(name), &v) && v.tag == ITEM_TRUE;
-}
-
 static void put_optional_number(struct item_build *b, const char *name, uint64_t n)
 {
 	if (n != 0)
@@ -46,7 +39,8 @@ static bool read_member(struct bytes region, struct value v, struct global_membe
 	m->region = region;
 	m->put_back = attr_number(v.body, "PutBack");
 	m->synced = attr_number(v.body, "Synced");
-	m->state = state == GLOBAL_DELETING && is_true(v.body, "Dropped") ? GLOBAL_DROPPED : (enum global_state)state;
+	m->state = state == GLOBAL_DELETING && attr_is(v.body, "Dropped", ITEM_TRUE) ? GLOBAL_DROPPED
+	                                                                             : (enum global_state)state;
 	return true;
 }
 
@@ -61,7 +55,7 @@ static bool read_global(struct bytes map, struct global *g)
 	for (struct item_iter it = item_iter(members.body); item_next_pair(&it, &region, &v); g->n++)
 		if (g->n == GLOBAL_MEMBERS_MAX || !read_member(region, v, &g->member[g->n]))
 			return false;
-	g->last = is_true(map, "Last");
+	g->last = attr_is(map, "Last", ITEM_TRUE);
 	g->resync = attr_number(map, "Resync");
 	return global_self(g) != NULL;
 }

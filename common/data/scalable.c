@@ -128,9 +128,9 @@ static const char *read_bounds(struct scalable_settings *s, struct bytes item)
 
 static const char *read_policy(struct scalable_settings *s, struct bytes item)
 {
-	struct value policy, v;
+	struct value policy;
 
-	if (!item_get(item, BYTES_LIT("Policy"), &policy) && !item_get(item, BYTES_LIT("PolicyName"), &v))
+	if (!item_get(item, BYTES_LIT("Policy"), &policy) && !attr_has(item, "PolicyName"))
 		return NULL;
 	if (policy.tag != ITEM_M || !attr_s(item, "PolicyName", &s->policy) || s->policy.n == 0 ||
 	    s->policy.n > SCALABLE_POLICY_NAME_MAX || !text_is_printable(s->policy))
@@ -138,7 +138,7 @@ static const char *read_policy(struct scalable_settings *s, struct bytes item)
 	s->percent = percent_of(policy.body);
 	if (s->percent < SCALABLE_PERCENT_MIN || s->percent > SCALABLE_PERCENT_MAX)
 		return "The target value of a policy for DynamoDB must be from 20 to 90 per cent";
-	s->never_in = item_get(policy.body, BYTES_LIT("DisableScaleIn"), &v) && v.tag == ITEM_TRUE;
+	s->never_in = attr_is(policy.body, "DisableScaleIn", ITEM_TRUE);
 	if (!attr_u64(policy.body, "ScaleInCooldown", INT32_MAX, &s->in_cooldown_s) ||
 	    !attr_u64(policy.body, "ScaleOutCooldown", INT32_MAX, &s->out_cooldown_s))
 		return "A cooldown must be from 0 to 2147483647 seconds";

@@ -132,14 +132,14 @@ static bool get_ttl(struct bytes item, struct bytes *out)
 
 static bool get_archive(struct bytes item, struct table *t)
 {
-	struct value v, enabled;
+	struct value v;
 
 	t->restoring = item_get(item, BYTES_LIT("Restore"), &v);
 	if (t->restoring && v.tag != ITEM_M)
 		return false;
 	if (!item_get(item, BYTES_LIT("Recovery"), &v))
 		return true;
-	t->recovery = v.tag == ITEM_M && item_get(v.body, BYTES_LIT("Enabled"), &enabled) && enabled.tag == ITEM_TRUE;
+	t->recovery = v.tag == ITEM_M && attr_is(v.body, "Enabled", ITEM_TRUE);
 	return v.tag == ITEM_M;
 }
 

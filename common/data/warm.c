@@ -38,9 +38,7 @@ bool warm_exceeds(struct warm a, struct warm b)
 
 bool warm_is_pending(struct bytes definition)
 {
-	struct value v;
-
-	return item_get(definition, BYTES_LIT(WARM_ATTRIBUTE), &v);
+	return attr_has(definition, WARM_ATTRIBUTE);
 }
 
 static const char *id_text(char out[ID_TEXT_MAX], uint32_t index)

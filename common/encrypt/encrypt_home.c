@@ -26,10 +26,7 @@
 /* Frees why. */
 static int report(bool ok, struct buf *why, int code)
 {
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(*why));
-	buf_fini(why);
-	return ok ? 0 : code;
+	return log_unless(ok, why) ? 0 : code;
 }
 
 /* --- checking */

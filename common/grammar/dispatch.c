@@ -128,14 +128,6 @@ static void exec_external(char **argv)
 	free(dir);
 }
 
-static int print_and_free(struct buf *text)
-{
-	int code = out_write(buf_view(text));
-
-	buf_fini(text);
-	return code;
-}
-
 /*
  * argv[i] names c.  Its program gets the whole command line, so ps shows what the user has typed.  Nothing may disturb
  * a hand-over on the way there: no descriptor is closed, and no signal is touched.
@@ -162,7 +154,7 @@ static int help(const struct opt_usage *usage, const struct opt_command *own, ch
 		opt_fail(usage, "unknown command \"%s\"", topic);
 	}
 	put_help(usage, &text);
-	return print_and_free(&text);
+	return out_finish(&text);
 }
 
 static int version(int argc, char **argv)
@@ -171,7 +163,7 @@ static int version(int argc, char **argv)
 
 	opt_parse(&(struct opt_usage){ .program = "ddb version", .what = "print the version" }, argc, argv);
 	buf_fmt(&text, "ddb %s\n", version_text);
-	return print_and_free(&text);
+	return out_finish(&text);
 }
 
 int dispatch_main(const char *program, const struct opt_command *own, int argc, char **argv)
@@ -207,7 +199,7 @@ int dispatch_main(const char *program, const struct opt_command *own, int argc, 
 	if (i == OPT_TOLD && bytes_starts(buf_view(&say), BYTES_LIT("usage:")))
 		return help(&usage, own, NULL);
 	if (i == OPT_TOLD)
-		return print_and_free(&say);
+		return out_finish(&say);
 	if (i == OPT_BAD)
 		opt_fail(&usage, "%.*s", BYTES_ARG(say));
 	buf_fini(&say);

@@ -13,17 +13,14 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/timestamp.h"
 
 #define DIRECTORY "availability"
 
 void availability_put(struct buf *out, const struct availability *a)
 {
-	time_t t = (time_t)a->begin;
-	char when[32];
-	struct tm tm;
-
-	strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&t, &tm));
-	buf_fmt(out, "%s %s %s %llu %llu %llu %llu %.3f %.3f\n", when, a->zone, a->op, (unsigned long long)a->sent,
+	timestamp_format(out, TIMESTAMP_ISO "Z", a->begin);
+	buf_fmt(out, " %s %s %llu %llu %llu %llu %.3f %.3f\n", a->zone, a->op, (unsigned long long)a->sent,
 	        (unsigned long long)a->failed, (unsigned long long)a->wrong, (unsigned long long)a->refused,
 	        (double)a->p50_us / 1000, (double)a->p99_us / 1000);
 }

@@ -262,10 +262,7 @@ int home_need_secret(const char *home, const char *name)
 	struct buf why = { 0 };
 	bool ok = home_secrets_need(home, name, &why);
 
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return ok ? 0 : DDB_EXIT_USAGE;
+	return log_unless(ok, &why) ? 0 : DDB_EXIT_USAGE;
 }
 
 int home_open(const char *wanted, char **home, struct cluster *c)

@@ -6,6 +6,7 @@
 #ifndef COMMON_PROTO_ROUTE_LIST_H
 #define COMMON_PROTO_ROUTE_LIST_H
 
+#include "base/mem.h"
 #include "proto/msg.h"
 #include "proto/paxos.h"
 
@@ -32,19 +33,12 @@ void route_list_fini(struct route_list *l); /* leaves it empty */
 /* The partition that holds key; NULL if the list does not know it.  It is inline, because every request calls it. */
 static inline struct route_part *route_list_find(const struct route_list *l, struct bytes key)
 {
-	size_t lo = 0, hi = l->n;
+	size_t i;
 
-	while (lo < hi) { /* the last one whose low is not above key */
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (bytes_cmp(l->part[mid].low, key) <= 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	if (lo == 0 || (l->part[lo - 1].high.n > 0 && bytes_cmp(key, l->part[lo - 1].high) >= 0))
+	ARRAY_BISECT(i, l->n, bytes_cmp(l->part[i].low, key) <= 0);
+	if (i == 0 || (l->part[i - 1].high.n > 0 && bytes_cmp(key, l->part[i - 1].high) >= 0))
 		return NULL;
-	return &l->part[lo - 1];
+	return &l->part[i - 1];
 }
 
 bool route_list_has(const struct route_list *l, uint64_t group);

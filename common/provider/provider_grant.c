@@ -22,10 +22,8 @@ static void set_field(struct buf field[FIELDS], struct bytes name, struct bytes 
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-		if (bytes_is(name, names[i].name)) {
-			buf_clear(&field[names[i].field]);
-			buf_bytes(&field[names[i].field], value);
-		}
+		if (bytes_is(name, names[i].name))
+			buf_set(&field[names[i].field], value);
 	}
 }
 

@@ -125,8 +125,7 @@ enum batch_result batch_answered(struct batch *b, struct bytes answer, size_t *w
 		return advance(b);
 	b->tries = n < before ? 1 : b->tries + 1;
 	b->left = n;
-	buf_clear(&b->again);
-	buf_bytes(&b->again, raw);
+	buf_set(&b->again, raw);
 	return BATCH_PAUSE;
 }
 

@@ -53,9 +53,7 @@ int settings_file_load(const char *home, const char *file, struct settings_list 
 	struct buf why = { 0 };
 	int rc = settings_file_read(home, file, out, &why);
 
-	if (rc < 0)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
+	log_unless(rc >= 0, &why);
 	return rc;
 }
 

@@ -530,7 +530,6 @@ static void put_statement(struct buf *out, const struct iam_verdict *v, const st
 static int print_text(struct check *c, const struct iam_verdict *v, const struct source *s)
 {
 	struct buf out = { 0 };
-	int code;
 
 	buf_fmt(&out, "%s: %s on %.*s\n", v->outcome == IAM_ALLOWED ? "allowed" : "refused",
 	        iam_action_name(c->request.action), BYTES_ARG(c->request.resource));
@@ -538,9 +537,7 @@ static int print_text(struct check *c, const struct iam_verdict *v, const struct
 		buf_fmt(&out, "%s\n", reason_of(c, v));
 	if (s->policy != NULL)
 		put_statement(&out, v, s);
-	code = out_write(buf_view(&out));
-	buf_fini(&out);
-	return code;
+	return out_finish(&out);
 }
 
 /* ForAllValues holds for a key that is absent, so a forgotten option easily gives the wrong answer. */

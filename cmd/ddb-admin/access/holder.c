@@ -152,9 +152,7 @@ static int show(void *job)
 		return report_end(&r);
 	}
 	describe(&out, &j->records, &h);
-	code = out_write(buf_view(&out));
-	buf_fini(&out);
-	return code;
+	return out_finish(&out);
 }
 
 /* --- create, update and remove */

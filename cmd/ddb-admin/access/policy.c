@@ -164,9 +164,7 @@ static int show_policy(void *job)
 		document_compact(&out, buf_view(&j->policy));
 		buf_str(&out, "\n");
 	}
-	code = out_write(buf_view(&out));
-	buf_fini(&out);
-	return code;
+	return out_finish(&out);
 }
 
 /* --- put and remove */

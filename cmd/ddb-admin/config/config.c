@@ -177,7 +177,6 @@ static const struct setting_info *find(const char *name)
 static int print_value(const struct row *r)
 {
 	struct buf line = { 0 };
-	int code;
 
 	if (r->value == NULL) {
 		log_info("%s has no value", r->name);
@@ -187,9 +186,7 @@ static int print_value(const struct row *r)
 	if (isatty(STDOUT_FILENO))
 		buf_fmt(&line, "  (%s)", r->source);
 	buf_u8(&line, '\n');
-	code = out_write(buf_view(&line));
-	buf_fini(&line);
-	return code;
+	return out_finish(&line);
 }
 
 static void tell_note(const struct row *r)

@@ -270,8 +270,7 @@ static void announce_restart(const struct job *j, const char *name)
 	struct buf line = { 0 };
 
 	buf_fmt(&line, "%s restarts with the programs in %s\n", name, j->dir);
-	out_write(buf_view(&line));
-	buf_fini(&line);
+	out_finish(&line);
 	events_record_deploy(j->rpc, &j->cluster, name, j->dir);
 }
 
@@ -454,12 +453,9 @@ static int run(struct job *j)
 static int print_formats(void)
 {
 	struct buf line = { 0 };
-	int code;
 
 	buf_fmt(&line, "%d\n", HANDOVER_FORMAT);
-	code = out_write(buf_view(&line));
-	buf_fini(&line);
-	return code;
+	return out_finish(&line);
 }
 
 int deploy_run(int argc, char **argv)

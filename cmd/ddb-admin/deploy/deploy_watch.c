@@ -163,8 +163,7 @@ static void print_result(const struct watching *g, enum latency_verdict v, const
 	else
 		buf_bytes(&line, why);
 	buf_str(&line, "\n");
-	out_write(buf_view(&line));
-	buf_fini(&line);
+	out_finish(&line);
 }
 
 /* SUSPECT: latency has regressed, or canaries fail; `why` then has a line about it. */

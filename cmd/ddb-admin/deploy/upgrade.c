@@ -42,7 +42,6 @@ static int show_json(const struct upgrade *j)
 {
 	struct buf out = { 0 };
 	struct json_write w = { .b = &out };
-	int code;
 
 	json_write_object(&w);
 	json_put_u64(&w, "level", j->levels.cluster);
@@ -70,9 +69,7 @@ static int show_json(const struct upgrade *j)
 	json_write_array_end(&w);
 	json_write_object_end(&w);
 	buf_str(&out, "\n");
-	code = out_write(buf_view(&out));
-	buf_fini(&out);
-	return code;
+	return out_finish(&out);
 }
 
 static int show_text(const struct upgrade *j)

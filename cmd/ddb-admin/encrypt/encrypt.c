@@ -272,10 +272,7 @@ static bool check_source(struct job *j)
 	struct buf why = { 0 };
 	bool ok = encrypt_home_would_start(j->home, &j->source, &why);
 
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return ok;
+	return log_unless(ok, &why);
 }
 
 static int show_status(void *job)

@@ -53,9 +53,7 @@ static int read_home_file(const char *home, const char *name, struct buf *out)
 
 	buf_init(out, FILE_BYTES_MAX);
 	rc = sealed_file_read(path, out, &why);
-	if (rc < 0)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
+	log_unless(rc >= 0, &why);
 	free(path);
 	return rc;
 }

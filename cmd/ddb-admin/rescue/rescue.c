@@ -123,10 +123,7 @@ static bool has_keys(const char *home)
 	uint64_t key;
 	bool has = host_keys_current(home, &key, &why) && home_secrets_check(home, &why);
 
-	if (!has)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return has;
+	return log_unless(has, &why);
 }
 
 static int check(const struct rescue *r)

@@ -20,14 +20,6 @@
 #define ID_MS_MAX UINT64_C(99999999999999)
 #define CLOCK_SKEW_MS 5000 /* a date may be so far ahead without being wrong */
 
-static void copy_attribute(struct item_build *b, struct bytes from, const char *name, const char *as)
-{
-	struct value v;
-
-	if (item_get(from, bytes_str(name), &v))
-		attr_put_raw(b, as, v.raw);
-}
-
 /* other: NULL, or the timeline in which the backup was made after the histories parted. */
 static void describe(struct item_build *out, struct bytes record, struct bytes lost, bool deleted, const char *other)
 {
@@ -106,10 +98,10 @@ static void build_request(struct item_build *b, const struct backup_request *q, 
 	attr_put_str(b, "Type", q->system ? "SYSTEM" : "USER");
 	attr_put_u64(b, "Created", now_ms);
 	attr_put_u64(b, "Catalogued", 1);
-	copy_attribute(b, q->definition, "Id", "Table");
-	copy_attribute(b, q->definition, "TableName", "TableName");
-	copy_attribute(b, q->definition, "ItemCount", "Items");
-	copy_attribute(b, q->definition, "TableSizeBytes", "Bytes");
+	attr_copy_as(b, q->definition, "Id", "Table");
+	attr_copy(b, q->definition, "TableName");
+	attr_copy_as(b, q->definition, "ItemCount", "Items");
+	attr_copy_as(b, q->definition, "TableSizeBytes", "Bytes");
 	item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, q->definition);
 	item_build_close(b);
 	free(arn);

@@ -192,13 +192,11 @@ static void read_progress(struct archive *a, const char *dir, struct item_build 
 	char *prefix = mem_fmt("%s/" STEP, dir), *last = NULL;
 	struct buf raw = { 0 };
 	struct bytes head;
-	struct value v;
 
 	if (repo_last(a->repo, prefix, &last) == REPO_OK && last != NULL &&
-	    get_head(a, dir, last + strlen(dir) + 1, &raw, &head) == 0 && item_get(head, BYTES_LIT("Read"), &v))
+	    get_head(a, dir, last + strlen(dir) + 1, &raw, &head) == 0 && attr_has(head, "Read"))
 		for (size_t i = 0; i < ARRAY_LEN(told); i++)
-			if (item_get(head, bytes_str(told[i]), &v))
-				attr_put_raw(b, told[i], v.raw);
+			attr_copy(b, head, told[i]);
 	buf_fini(&raw);
 	free(last);
 	free(prefix);

@@ -53,12 +53,11 @@ struct import {
 static int find_sources(struct import *m, const struct archive_options *o)
 {
 	int code = import_source_open(m->r, o, m->r->asked, &m->from);
-	struct value needed;
 
 	if (code != 0)
 		return code;
 	/* ImportTable creates an empty table instead. */
-	if (m->from.n == 0 && item_get(m->r->asked, BYTES_LIT("FilesNeeded"), &needed))
+	if (m->from.n == 0 && attr_has(m->r->asked, "FilesNeeded"))
 		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "S3NoSuchKey",
 		                      "the bucket has no files whose names begin with \"%s\"", m->from.prefix);
 	return m->r->steps == 0 ? import_manifest_check(m->r, &m->from.bucket, m->from.prefix) : 0;

@@ -90,11 +90,8 @@ static int delete_leftovers(const struct merge *m)
 
 static void copy_attributes(struct item_build *to, struct bytes from, const char *const *names)
 {
-	struct value v;
-
 	for (; *names != NULL; names++)
-		if (item_get(from, bytes_str(*names), &v))
-			attr_put_raw(to, *names, v.raw);
+		attr_copy(to, from, *names);
 }
 
 static int put_merged(const struct merge *m, const struct segment *merged)

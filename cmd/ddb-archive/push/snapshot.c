@@ -194,8 +194,7 @@ static int take_part(struct taking *t, struct copier *c)
 		t->count += m.count;
 		if (!m.more && m.paused.n == 0) /* the node pauses at a tombstone, after many of them */
 			t->over = true;
-		buf_clear(&t->last);
-		buf_bytes(&t->last, m.paused.n > 0 ? m.paused : m.last_key);
+		buf_set(&t->last, m.paused.n > 0 ? m.paused : m.last_key);
 		count_page(t, m.items.n);
 	}
 	return 0;

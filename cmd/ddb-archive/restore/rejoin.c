@@ -166,12 +166,10 @@ static void build_regional(struct item_build *b, struct bytes definition)
 		                                "DeletionProtectionEnabled",
 		                                "DisassociationProtectionEnabled",
 		                                TABLE_INSIGHTS };
-	struct value v;
 
 	item_build_item(b);
 	for (size_t i = 0; i < ARRAY_LEN(regional); i++)
-		if (item_get(definition, bytes_str(regional[i]), &v))
-			attr_put_raw(b, regional[i], v.raw);
+		attr_copy(b, definition, regional[i]);
 	item_build_close(b);
 }
 

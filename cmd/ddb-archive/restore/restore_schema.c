@@ -9,9 +9,7 @@
 
 static bool is_deleting(struct bytes index)
 {
-	struct value status;
-
-	return item_get(index, BYTES_LIT("IndexStatus"), &status) && bytes_is(status.body, "DELETING");
+	return bytes_is(attr_string(index, "IndexStatus"), "DELETING");
 }
 
 /* Leave out the attributes that autoadmin assigns to each new index. */

@@ -22,8 +22,7 @@ void timeline_row_clear(struct autoadmin *a)
 
 static bool keep(struct autoadmin *a, struct bytes raw)
 {
-	buf_clear(&a->timeline_row->raw);
-	buf_bytes(&a->timeline_row->raw, raw);
+	buf_set(&a->timeline_row->raw, raw);
 	if (timeline_msg_get(buf_view(&a->timeline_row->raw), &a->timeline_row->is))
 		return true;
 	timeline_row_clear(a);

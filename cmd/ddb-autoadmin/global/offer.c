@@ -11,7 +11,7 @@ static bool has_valid_list(struct bytes definition, const char *list)
 	struct shape shape;
 	struct value v;
 
-	for (struct item_iter it = item_iter(attr_body(definition, list, ITEM_L)); item_next_value(&it, &v);)
+	for (struct item_iter it = attr_iter(definition, list); item_next_value(&it, &v);)
 		if (!table_name_ok(attr_string(v.body, "IndexName")) || !shape_of_entry(&shape, v.body, definition))
 			return false;
 	return true;

@@ -21,7 +21,7 @@ static void override(const struct overriding *o, enum shared_kind kind, struct b
 /* The part of an action that is about this index, or about the table. */
 static struct bytes part_of(struct bytes action, struct bytes index)
 {
-	struct item_iter it = item_iter(attr_body(action, "GlobalSecondaryIndexes", ITEM_L));
+	struct item_iter it = attr_iter(action, "GlobalSecondaryIndexes");
 	struct value v;
 
 	while (index.n > 0 && item_next_value(&it, &v))

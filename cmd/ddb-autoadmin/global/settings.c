@@ -107,8 +107,8 @@ static void read_capacity(struct shared_value *v, struct bytes map, bool on_dema
 
 struct settings_entries settings_entries(struct bytes definition)
 {
-	return (struct settings_entries){ item_iter(attr_body(definition, "GlobalSecondaryIndexes", ITEM_L)),
-		                          item_iter(attr_body(definition, "VectorIndexes", ITEM_L)) };
+	return (struct settings_entries){ attr_iter(definition, "GlobalSecondaryIndexes"),
+		                          attr_iter(definition, "VectorIndexes") };
 }
 
 bool settings_next_entry(struct settings_entries *it, struct value *entry)
@@ -171,7 +171,7 @@ static struct shared_setting *list_indexes(const struct shared *shared, size_t *
 
 static bool is_local_index(struct bytes definition, struct bytes name)
 {
-	struct item_iter it = item_iter(attr_body(definition, "LocalSecondaryIndexes", ITEM_L));
+	struct item_iter it = attr_iter(definition, "LocalSecondaryIndexes");
 	struct value v;
 
 	while (item_next_value(&it, &v))

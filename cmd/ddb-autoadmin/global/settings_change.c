@@ -207,7 +207,7 @@ static void put_old_index(const struct changing *c, struct bytes entry)
 static void put_list(const struct changing *c, bool vectors, const struct settings_part *new, size_t n)
 {
 	const char *name = vectors ? "VectorIndexes" : "GlobalSecondaryIndexes";
-	struct item_iter it = item_iter(attr_body(c->old, name, ITEM_L));
+	struct item_iter it = attr_iter(c->old, name);
 	bool any = it.left > 0;
 	struct value entry;
 
@@ -291,7 +291,7 @@ void settings_change_no_growth(struct settings *wanted, struct bytes definition)
 
 static void put_local_indexes(struct item_build *b, struct bytes source)
 {
-	struct item_iter it = item_iter(attr_body(source, "LocalSecondaryIndexes", ITEM_L));
+	struct item_iter it = attr_iter(source, "LocalSecondaryIndexes");
 	struct shape shape;
 	struct value entry;
 

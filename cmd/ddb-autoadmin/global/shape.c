@@ -168,7 +168,7 @@ static void occupy(struct shape_room *r, const struct shape *s)
 
 void shape_room_init(struct shape_room *r, struct bytes definition)
 {
-	struct item_iter it = item_iter(attr_body(definition, "LocalSecondaryIndexes", ITEM_L));
+	struct item_iter it = attr_iter(definition, "LocalSecondaryIndexes");
 	struct shape s = { 0 };
 	struct value v;
 

@@ -110,7 +110,7 @@ static enum result write_mirror_change(struct autoadmin *a, struct catalogue_wri
                                        struct buf *why)
 {
 	const struct autoadmin_table *t = state_table(a, c->name);
-	struct item_iter it = item_iter(attr_body(c->body, "Scaling", ITEM_L));
+	struct item_iter it = attr_iter(c->body, "Scaling");
 	enum result r = RESULT_OK;
 	struct item_build change;
 	struct shared shared;

@@ -42,7 +42,7 @@ static void put_capacity(const struct resizing *r)
 static void put_indexes(const struct resizing *r)
 {
 	static const char *const changed[] = { "ProvisionedThroughput", "WarmThroughput" };
-	struct item_iter it = item_iter(attr_body(r->c->t->t.definition, "GlobalSecondaryIndexes", ITEM_L));
+	struct item_iter it = attr_iter(r->c->t->t.definition, "GlobalSecondaryIndexes");
 	struct value v;
 
 	attr_put_open(r->b, "GlobalSecondaryIndexes", ITEM_L);

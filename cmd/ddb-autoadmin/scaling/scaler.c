@@ -93,7 +93,7 @@ void scaler_unmeasured_request(struct autoadmin *a, uint64_t conn, uint64_t rid,
 
 static struct item_iter activities_of(struct bytes record)
 {
-	return item_iter(attr_body(record, "Activities", ITEM_L));
+	return attr_iter(record, "Activities");
 }
 
 static bool is_up(struct bytes activity)

@@ -43,7 +43,7 @@ static void offer(struct page *p, struct entry e)
 /* An empty list, like a missing one, lets all pass. */
 static bool is_listed(struct bytes filter, const char *list, struct bytes record, const char *name)
 {
-	struct item_iter it = item_iter(attr_body(filter, list, ITEM_L));
+	struct item_iter it = attr_iter(filter, list);
 	bool found = it.left == 0;
 	struct value v;
 
@@ -71,8 +71,7 @@ static void offer_target(struct page *p, const struct autoadmin_target *x, struc
 	struct value v;
 
 	if (bytes_is(of, "activities")) {
-		for (struct item_iter it = item_iter(attr_body(x->record, "Activities", ITEM_L));
-		     item_next_value(&it, &v);) {
+		for (struct item_iter it = attr_iter(x->record, "Activities"); item_next_value(&it, &v);) {
 			char *position = mem_fmt("%020" PRIu64 " %s", UINT64_MAX - attr_time(v.body, "Time"), id);
 
 			offer(p, (struct entry){ position, x, v.body });

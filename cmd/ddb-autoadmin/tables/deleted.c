@@ -38,7 +38,6 @@ void deleted_put(struct autoadmin *a, struct catalogue_write *w, const struct au
 		                            TABLE_POLICY_ATTRIBUTE };
 	struct item_build *b = &a->build;
 	struct buf partitions = { 0 };
-	struct value v;
 	char name[32];
 	bool ok;
 
@@ -46,8 +45,7 @@ void deleted_put(struct autoadmin *a, struct catalogue_write *w, const struct au
 	item_build_reset(b);
 	item_build_item(b);
 	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
-		if (item_get(t->t.definition, bytes_str(kept[i]), &v))
-			attr_put_raw(b, kept[i], v.raw);
+		attr_copy(b, t->t.definition, kept[i]);
 	attr_put_str(b, "TableName", name);
 	attr_put_s(b, "DeletedTable", t->t.name);
 	attr_put_u64(b, "Version", a->changes->next.version);

@@ -38,16 +38,9 @@ static struct stream enabled_stream(struct bytes definition)
 	return s;
 }
 
-static struct item_iter iterate_streams(struct bytes definition)
-{
-	struct value v;
-
-	return item_iter(item_get(definition, BYTES_LIT("Streams"), &v) && v.tag == ITEM_L ? v.body : BYTES_NONE);
-}
-
 static bool next_stream(struct item_iter *it, struct stream *s)
 {
-	struct value v, view, flag;
+	struct value v, view;
 
 	*s = (struct stream){ 0 };
 	if (!item_next_value(it, &v) || v.tag != ITEM_M || !catalogue_u64(v.body, "Label", &s->label))
@@ -58,13 +51,13 @@ static bool next_stream(struct item_iter *it, struct stream *s)
 		s->first_split = 0;
 	if (item_get(v.body, BYTES_LIT("View"), &view) && view.tag == ITEM_S)
 		s->view = view.body;
-	s->ids_in_ms = item_get(v.body, BYTES_LIT("IdsInMs"), &flag);
+	s->ids_in_ms = attr_has(v.body, "IdsInMs");
 	return true;
 }
 
 static struct stream newest_stream(struct bytes definition)
 {
-	struct item_iter it = iterate_streams(definition);
+	struct item_iter it = attr_iter(definition, "Streams");
 	struct stream s, last = { 0 };
 
 	while (next_stream(&it, &s))
@@ -131,7 +124,7 @@ bool tables_stream_list(struct item_build *b, struct bytes definition, struct by
                         uint64_t wall_ms)
 {
 	struct stream now = enabled_stream(definition), s;
-	struct item_iter it = iterate_streams(old);
+	struct item_iter it = attr_iter(old, "Streams");
 	bool changed = false, found = false;
 
 	attr_put_open(b, "Streams", ITEM_L);
@@ -181,7 +174,7 @@ uint64_t tables_stream_until(const struct autoadmin *a, const struct autoadmin_t
 
 bool tables_stream_has(const struct autoadmin *a, const struct autoadmin_table *t, uint64_t label)
 {
-	struct item_iter it = iterate_streams(t->t.definition);
+	struct item_iter it = attr_iter(t->t.definition, "Streams");
 	struct stream s;
 
 	while (next_stream(&it, &s))
@@ -229,7 +222,7 @@ static struct found *collect_streams(const struct autoadmin *a, struct bytes nam
 
 	*n = 0;
 	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next) {
-		struct item_iter it = iterate_streams(t->t.definition);
+		struct item_iter it = attr_iter(t->t.definition, "Streams");
 		struct bytes its = t->deleted ? state_deleted_name(t->t.definition) : t->t.name;
 		bool wanted = name.n == ns.n ? namespace_has(ns, its) : bytes_eq(its, name);
 

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "item/item.h"
 #include "replica/replica_impl.h"
 #include "replica/rows/apply.h"
@@ -38,9 +39,8 @@ static bool is_deleted(struct node *n, struct group *g)
 {
 	struct system_key key = system_row_indexes();
 	struct image im = { 0 };
-	struct value v;
 	bool is = image_get(n, g, system_row_view(&key), g->meta.applied, &im) && im.found &&
-	          item_get(im.item, BYTES_LIT("Deleted"), &v);
+	          attr_has(im.item, "Deleted");
 
 	buf_fini(&im.row);
 	return is;

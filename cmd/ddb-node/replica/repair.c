@@ -63,8 +63,7 @@ static bool read_left(struct node *n, const struct group *g, uint64_t slot, stru
 	while (fit && !out->lost && n->store.ops->step(left.rows, &k, &row) &&
 	       (left.until.n == 0 || bytes_cmp(k, left.until) < 0)) {
 		if (out->rows.n + passed >= n->opt.snapshot_bytes) {
-			buf_clear(&out->next);
-			buf_bytes(&out->next, k);
+			buf_set(&out->next, k);
 			break;
 		}
 		if (row.n > 0)
@@ -136,8 +135,7 @@ static void install_part(struct node *n, struct group *g, const struct part *p)
 		m.config_slot = meta->config_slot;
 		m.config = (struct bytes){ meta->config, meta->config_bytes };
 	}
-	buf_clear(&a->at);
-	buf_bytes(&a->at, buf_view(&p->next));
+	buf_set(&a->at, buf_view(&p->next));
 	a->lost = 0;
 	a->asked = 0;
 	msg_put_snap_rows(&b, &m, MSG_VERSION);

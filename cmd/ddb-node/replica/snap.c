@@ -337,8 +337,7 @@ static bool is_next(struct group *g, const struct msg_row *r)
 
 	if (r->key.n == 0 || r->value.n == 0 || bytes_cmp(r->key, buf_view(last)) <= 0)
 		return false;
-	buf_clear(last);
-	buf_bytes(last, r->key);
+	buf_set(last, r->key);
 	return true;
 }
 

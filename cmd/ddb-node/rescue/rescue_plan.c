@@ -17,13 +17,11 @@
 
 static enum rescue_kind kind_of(const struct table *t)
 {
-	struct value v;
-
 	if (!bytes_starts(t->name, BYTES_LIT("#")))
 		return RESCUE_TABLE;
 	if (bytes_is(t->name, LEDGER_TABLE))
 		return RESCUE_LEDGER;
-	return item_get(t->definition, BYTES_LIT("DeletedTable"), &v) ? RESCUE_STREAM : RESCUE_INDEX;
+	return attr_has(t->definition, "DeletedTable") ? RESCUE_STREAM : RESCUE_INDEX;
 }
 
 static bool read_row(struct rescue *r, struct bytes row)
@@ -78,15 +76,13 @@ static int read_catalogue(struct rescue *r)
 static bool read_indexes(struct rescue_table *t, struct rescue_group *g)
 {
 	struct index_set set;
-	struct value v;
 
 	if (!survivor_indexes(g->on, g->g, &set))
 		return false;
 	t->has_indexes |= set.definition.n > 0;
 	if (set.n > 0)
 		t->index_id = MAX(t->index_id, set.v[set.n - 1].id);
-	g->emptied = t->kind != RESCUE_STREAM && set.definition.n > 0 &&
-	             item_get(set.definition, BYTES_LIT("Deleted"), &v);
+	g->emptied = t->kind != RESCUE_STREAM && set.definition.n > 0 && attr_has(set.definition, "Deleted");
 	index_set_fini(&set);
 	return true;
 }

@@ -109,12 +109,6 @@ static bool refuse(struct writing *w, uint32_t i, enum result r, struct bytes te
 	return false;
 }
 
-static void set_attributes(struct writing *w, struct bytes item)
-{
-	buf_clear(&w->attributes);
-	buf_bytes(&w->attributes, item);
-}
-
 static void set_return_values(struct writing *w, const struct msg_op *op, const struct image *old, struct bytes new)
 {
 	struct bytes before = old->found ? old->item : BYTES_NONE;
@@ -122,10 +116,10 @@ static void set_return_values(struct writing *w, const struct msg_op *op, const 
 	switch (op->returns) {
 	case MSG_RETURN_ALL_OLD:
 		if (old->found)
-			set_attributes(w, before);
+			buf_set(&w->attributes, before);
 		break;
 	case MSG_RETURN_ALL_NEW:
-		set_attributes(w, new);
+		buf_set(&w->attributes, new);
 		break;
 	case MSG_RETURN_UPDATED_OLD:
 	case MSG_RETURN_UPDATED_NEW:
@@ -268,7 +262,7 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op, bool 
 		r = RESULT_COLLECTION_FULL;
 	ok = r == RESULT_OK || refuse_op(w, i, r, text);
 	if (r == RESULT_CONDITION_FAILED && op->return_on_fail && old.found)
-		set_attributes(w, old.item);
+		buf_set(&w->attributes, old.item);
 	if (i == 0)
 		measure(w, op, &old, &e, ok);
 	if (ok)

@@ -152,8 +152,7 @@ void heat_touch(struct node *n, struct bytes key)
 	m->claim.keys++;
 	if (m->claim.heat->sampler == NULL || (m->claim.keys > 1 && prng_below(&m->prng, m->claim.keys) != 0))
 		return;
-	buf_clear(&m->claim.key);
-	buf_bytes(&m->claim.key, key);
+	buf_set(&m->claim.key, key);
 }
 
 static void count(struct tally *t, uint64_t us)

@@ -71,8 +71,7 @@ static void add_sample(struct sampler *s, struct bytes key, uint64_t times)
 		if (s->n < SAMPLER_KEYS)
 			s->n++;
 	}
-	buf_clear(&s->last);
-	buf_bytes(&s->last, key);
+	buf_set(&s->last, key);
 }
 
 void sampler_add(struct sampler *s, struct bytes key, uint64_t cost, uint64_t step)

@@ -57,8 +57,7 @@ static bool find_next(struct scanning *s, struct bytes key, struct buf *out)
 		buf_bytes(out, collection); /* no item has this key, because the table has a sort key */
 		return true;
 	}
-	buf_clear(b);
-	buf_bytes(b, collection);
+	buf_set(b, collection);
 	buf_u8(b, (uint8_t)(KEY_LOCAL | wanted));
 	if (s->m.reverse && wanted > 0)
 		return key_after(out, buf_view(b));
@@ -188,8 +187,7 @@ static void walk(struct scanning *s)
 		s->bad = !add_item(s, k, s->iter.item);
 		if (s->bad)
 			break;
-		buf_clear(&s->last);
-		buf_bytes(&s->last, k);
+		buf_set(&s->last, k);
 	}
 	s->bad |= s->iter.bad;
 }

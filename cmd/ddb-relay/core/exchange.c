@@ -65,8 +65,7 @@ static bool take_state(struct exchange *x, const struct msg_global_state *m)
 	if (!global_is(&g) || !attr_u64(m->definition, "IndexVersion", UINT64_MAX, &x->indexes))
 		x->indexes = 0;
 	check_agreement(x);
-	buf_clear(&x->progress);
-	buf_bytes(&x->progress, m->progress);
+	buf_set(&x->progress, m->progress);
 	if (x->merging == x->merged && x->source->agrees)
 		retry_clear(&x->retry);
 	else

@@ -273,8 +273,7 @@ bool replication_save(struct replication *r, struct buf *list, bool at_once)
 void replication_saved(struct replication *r, bool durable)
 {
 	if (r->saving.n > 0 && durable) {
-		buf_clear(&r->saved);
-		buf_bytes(&r->saved, buf_view(&r->saving));
+		buf_set(&r->saved, buf_view(&r->saving));
 		sink_wake(&r->sink);
 	}
 	buf_clear(&r->saving);

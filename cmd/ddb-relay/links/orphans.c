@@ -116,8 +116,7 @@ static void on_ours(void *arg, const struct msg_global_told *told)
 		              sink->shared->peers->region, told);
 		return;
 	}
-	buf_clear(&o->ours);
-	buf_bytes(&o->ours, told->body);
+	buf_set(&o->ours, told->body);
 	bytes = put_request(o, m.next_key, &body);
 	o->pipeline.ask.done = on_theirs;
 	source_ask(o->pipeline.source, &o->pipeline.ask, o->pipeline.next.key, MSG_global_sums, buf_view(&body), bytes);

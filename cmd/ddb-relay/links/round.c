@@ -18,8 +18,7 @@ static bool take_answer(struct round *r, const struct msg_global_told *told)
 	if (horizon < r->horizon)
 		r->horizon = horizon;
 	r->running = partition.high.n > 0;
-	buf_clear(&r->key);
-	buf_bytes(&r->key, partition.high);
+	buf_set(&r->key, partition.high);
 	return true;
 }
 

@@ -178,8 +178,7 @@ static void replace_errors(struct api_req *q, enum result result, struct bytes t
 	q->invalid_as = result;
 	q->constraints = 0;
 	buf_clear(&q->failed);
-	buf_clear(&q->invalid);
-	buf_bytes(&q->invalid, text);
+	buf_set(&q->invalid, text);
 }
 
 bool api_arn_ok(struct api_req *q, struct bytes name)

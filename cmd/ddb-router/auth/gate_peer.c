@@ -1,20 +1,14 @@
 #include "auth/gate_peer.h"
 
-#include "auth/auth.h"
 #include "audit/audit.h"
+#include "auth/auth.h"
 #include "auth/caller/session.h"
+#include "data/attr.h"
 
 /* Binaries, because some of the texts come from clients. */
 static void put(struct item_build *b, const char *name, struct bytes v)
 {
 	item_build_name(b, bytes_str(name)), item_build_b(b, v);
-}
-
-static struct bytes get(struct bytes item, const char *name)
-{
-	struct value v;
-
-	return item.n > 0 && item_get(item, bytes_str(name), &v) && v.tag == ITEM_B ? v.body : BYTES_NONE;
 }
 
 void gate_peer_question(struct item_build *b, const struct caller *caller)
@@ -30,10 +24,10 @@ void gate_peer_question(struct item_build *b, const struct caller *caller)
 
 bool gate_peer_read(const struct router *r, struct bytes answer, struct gate_replica *there)
 {
-	struct bytes record = get(answer, "Record"), account = get(answer, "Account");
+	struct bytes record = attr_body(answer, "Record", ITEM_B), account = attr_body(answer, "Account", ITEM_B);
 
 	there->account = account.n > 0 && bytes_utf8(account) ? account : bytes_str(r->account);
-	there->only_log = bytes_is(get(answer, "Mode"), ACCESS_MODE_LOG);
+	there->only_log = bytes_is(attr_body(answer, "Mode", ITEM_B), ACCESS_MODE_LOG);
 	there->principal = record.n > 0 ? principals_compile(r->principals, record) : NULL;
 	return record.n == 0 || there->principal != NULL;
 }
@@ -58,7 +52,7 @@ void gate_peer_notice(struct item_build *b, const struct api_req *q, const struc
 
 static void log_notice(struct router *r, struct bytes from, struct bytes table, struct bytes notice)
 {
-	struct bytes action = get(notice, "Action"), what = get(notice, "Detail");
+	struct bytes action = attr_body(notice, "Action", ITEM_B), what = attr_body(notice, "Detail", ITEM_B);
 	struct buf arn = { 0 }, resources = { 0 }, detail = { 0 };
 
 	table_arn(&arn, r->region, r->account, table);
@@ -67,13 +61,13 @@ static void log_notice(struct router *r, struct bytes from, struct bytes table, 
 	buf_str(&detail, "; requested in ");
 	buf_bytes(&detail, from);
 	audit_add(r->audit, &(struct audit_line){ .kind = action.n > 0 ? AUDIT_REFUSAL : AUDIT_CHANGE,
-	                                          .key = get(notice, "Key"),
-	                                          .caller = get(notice, "Caller"),
-	                                          .source = get(notice, "Source"),
-	                                          .operation = get(notice, "Operation"),
+	                                          .key = attr_body(notice, "Key", ITEM_B),
+	                                          .caller = attr_body(notice, "Caller", ITEM_B),
+	                                          .source = attr_body(notice, "Source", ITEM_B),
+	                                          .operation = attr_body(notice, "Operation", ITEM_B),
 	                                          .action = action,
 	                                          .resources = buf_view(&resources),
-	                                          .outcome = get(notice, "Outcome"),
+	                                          .outcome = attr_body(notice, "Outcome", ITEM_B),
 	                                          .detail = buf_view(&detail) });
 	buf_fini(&arn);
 	buf_fini(&resources);
@@ -135,11 +129,11 @@ bool gate_peer_serve(struct router *r, struct bytes call, struct buf *out)
 		return false;
 	if (edit.body.n == 0 || !item_check(edit.body) || !table_name_ok(request.name) || !bytes_is(m.to, r->region))
 		return false;
-	if (get(edit.body, "User").n > 0) {
-		answer_question(r, ACCESS_USER, get(edit.body, "User"), out);
-	} else if (get(edit.body, "Role").n > 0) {
-		answer_question(r, ACCESS_ROLE, get(edit.body, "Role"), out);
-	} else if (get(edit.body, "Operation").n > 0) {
+	if (attr_body(edit.body, "User", ITEM_B).n > 0) {
+		answer_question(r, ACCESS_USER, attr_body(edit.body, "User", ITEM_B), out);
+	} else if (attr_body(edit.body, "Role", ITEM_B).n > 0) {
+		answer_question(r, ACCESS_ROLE, attr_body(edit.body, "Role", ITEM_B), out);
+	} else if (attr_body(edit.body, "Operation", ITEM_B).n > 0) {
 		log_notice(r, m.from, request.name, edit.body);
 		put_answer(out, RESULT_OK, BYTES_NONE, BYTES_NONE);
 	}

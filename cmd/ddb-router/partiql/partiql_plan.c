@@ -371,8 +371,7 @@ static void set_span(struct partiql_read *r)
 	else
 		buf_bytes(&r->low, buf_view(&key));
 	if (op == EXPR_OP_BETWEEN) {
-		buf_clear(&key);
-		buf_bytes(&key, buf_view(&prefix));
+		buf_set(&key, buf_view(&prefix));
 		key_add(&key, item_value(c->range[c->range_n - 1].hi));
 	}
 	if (op == EXPR_OP_LT)

@@ -153,11 +153,8 @@ static void on_route_fetched(void *arg, enum result result, struct route_table *
 		finish(c, RESULT_STALE_SCHEMA, BYTES_NONE);
 		return;
 	}
-	if (t != c->t) {
-		route_hold(t);
-		route_release(c->t);
-		c->t = t;
-	}
+	if (t != c->t)
+		route_replace(&c->t, t);
 	retry_or_finish(c, RESULT_UNAVAILABLE, BYTES_NONE);
 }
 

@@ -46,6 +46,14 @@ struct route_table *route_table_new(struct bytes definition);
 struct route_table *route_hold(struct route_table *t);
 void route_release(struct route_table *t); /* NULL is harmless */
 
+/* Hold t in place of *held, which may be t or NULL. */
+static inline void route_replace(struct route_table **held, struct route_table *t)
+{
+	route_hold(t);
+	route_release(*held);
+	*held = t;
+}
+
 /*
  * The resource policy of the table or of one of its streams (data/table_policy.h), valid as long as t; NULL if there is
  * none.  False: there is one that cannot be compiled.

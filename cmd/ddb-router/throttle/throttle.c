@@ -247,8 +247,7 @@ void throttle_blame(struct api_req *q, const struct api_throttled *t)
 {
 	struct buf keep = q->throttled.resource;
 
-	buf_clear(&keep);
-	buf_bytes(&keep, buf_view(&t->resource));
+	buf_set(&keep, buf_view(&t->resource));
 	q->throttled = *t;
 	q->throttled.resource = keep;
 }

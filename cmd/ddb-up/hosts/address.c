@@ -285,8 +285,7 @@ static int report(const struct job *j, bool starts)
 			buf_fmt(&out, "Host %s is at %s, port %d.\n", x->name, at.host, at.port);
 	if (starts)
 		buf_fmt(&out, "`%s up -d%s` starts this host.\n", me, option);
-	code = out_write(buf_view(&out));
-	buf_fini(&out);
+	code = out_finish(&out);
 	free(option);
 	free(me);
 	return code;

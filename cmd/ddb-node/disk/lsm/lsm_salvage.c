@@ -254,9 +254,7 @@ static bool load_gaps(struct saved_store *k)
 	struct buf why = { 0 };
 	bool ok = sealed_file_read(path, &k->gaps, &why) >= 0;
 
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
+	log_unless(ok, &why);
 	free(path);
 	return ok;
 }
@@ -316,10 +314,8 @@ static bool is_in_gap(const struct saved_store *k, struct bytes key, struct buf 
 		struct bytes from = cur_lenbytes(&c), end = cur_lenbytes(&c);
 		bool lost = bytes_cmp(from, key) <= 0 && bytes_cmp(key, end) < 0;
 
-		if (lost || (bytes_cmp(key, from) < 0 && bytes_cmp(from, buf_view(until)) < 0)) {
-			buf_clear(until);
-			buf_bytes(until, lost ? end : from);
-		}
+		if (lost || (bytes_cmp(key, from) < 0 && bytes_cmp(from, buf_view(until)) < 0))
+			buf_set(until, lost ? end : from);
 		if (lost)
 			return true;
 	}

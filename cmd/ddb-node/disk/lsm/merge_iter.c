@@ -145,13 +145,10 @@ static int next_past_damage(struct merge_iter *m, struct merge_iter_source *s)
 
 		++*m->losses;
 		run_end(s->walk);
-		buf_clear(&s->resumed);
-		buf_bytes(&s->resumed, buf_view(&s->last));
+		buf_set(&s->resumed, buf_view(&s->last));
 		s->walk = run != NULL ? run_seek_past_damage(run, &s->resumed) : NULL;
-		if (s->walk != NULL) {
-			buf_clear(&s->last);
-			buf_bytes(&s->last, buf_view(&s->resumed));
-		}
+		if (s->walk != NULL)
+			buf_set(&s->last, buf_view(&s->resumed));
 	}
 	buf_clear(&s->last);
 	if (r > 0)

@@ -123,8 +123,7 @@ int worker_output_add(struct worker *w, struct worker_output *r, struct bytes ke
 
 	if (r->info.low.n == 0)
 		r->info.low = bytes_copy(key);
-	buf_clear(&r->last);
-	buf_bytes(&r->last, key);
+	buf_set(&r->last, key);
 	if (separate(w, r, key, &row) != 0)
 		return -1;
 	if (blob_ref_get(row, &ref))

@@ -552,8 +552,7 @@ int sql_run_check(struct sql_run *r, void (*each)(void *arg, struct bytes from, 
 			if (damaged && block_next(&rows, &key, &row))
 				each(arg, buf_view(&from), key);
 			damaged = false;
-			buf_clear(&from);
-			buf_bytes(&from, b.until);
+			buf_set(&from, b.until);
 		}
 	}
 	if (rc == 0 && damaged)

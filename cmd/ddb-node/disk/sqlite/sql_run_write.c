@@ -151,8 +151,7 @@ static void begin_block(struct sql_run_writer *w, struct bytes key)
 	if (w->blocks < RUN_HEADS_MAX)
 		buf_put(&w->heads, head, sizeof head);
 	block_begin(&w->block);
-	buf_clear(&w->first);
-	buf_bytes(&w->first, key);
+	buf_set(&w->first, key);
 }
 
 void sql_run_add_collection(struct sql_run_writer *w, uint64_t hash)

@@ -266,10 +266,9 @@ struct stream_state {
 static struct stream_state parse_definition(struct bytes definition)
 {
 	struct stream_state h = { 0 };
-	struct value v;
 
 	if (attr_u64(definition, "Stream", UINT64_MAX, &h.stream) && h.stream > 0)
-		h.on = !item_get(definition, BYTES_LIT("StreamEnded"), &v);
+		h.on = !attr_has(definition, "StreamEnded");
 	return h;
 }
 

@@ -112,8 +112,7 @@ static bool sweep_slice(struct node *n, struct group *g)
 	mutation_fini(&c);
 	if (done) {
 		metrics_add(&service_of(n)->metrics.swept, slice.removed);
-		buf_clear(&s->from);
-		buf_bytes(&s->from, buf_view(&slice.next));
+		buf_set(&s->from, buf_view(&slice.next));
 	}
 	if (done && ends) {
 		s->ballot = 0;

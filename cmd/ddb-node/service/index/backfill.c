@@ -90,8 +90,7 @@ static void copy_slice(struct node *n, struct group *g, struct mutation *c, cons
 		if (done)
 			break;
 		rows++;
-		buf_clear(&last);
-		buf_bytes(&last, m.key);
+		buf_set(&last, m.key);
 		if (!m.image.found || key_is_system(m.key) || key_local(m.key) != 0)
 			continue;
 		bytes += m.item.n;

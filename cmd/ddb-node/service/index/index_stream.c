@@ -180,18 +180,11 @@ void index_stream_set_targets(struct index_stream *f, const struct index_set *se
 
 struct target *index_stream_target(struct index_stream *f, uint32_t index, struct bytes key)
 {
-	size_t low = 0, high = f->ntargets;
+	struct target *t = f->target;
+	size_t i;
 
-	while (low < high) { /* find the first target behind key */
-		size_t mid = low + (high - low) / 2;
-		const struct target *t = &f->target[mid];
-
-		if (t->index < index || (t->index == index && bytes_cmp(t->low, key) <= 0))
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low > 0 && f->target[low - 1].index == index ? &f->target[low - 1] : NULL;
+	ARRAY_BISECT(i, f->ntargets, t[i].index != index ? t[i].index < index : bytes_cmp(t[i].low, key) <= 0);
+	return i > 0 && t[i - 1].index == index ? &t[i - 1] : NULL;
 }
 
 /* --- sending ------------------------------------------------------------------------------------------------------ */

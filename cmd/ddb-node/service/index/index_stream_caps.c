@@ -63,8 +63,7 @@ static void add_cost(struct index_stream *f, uint32_t index, struct bytes key, u
 		return;
 	t->cost += halves;
 	t->cap = cap;
-	buf_clear(&t->cost_key);
-	buf_bytes(&t->cost_key, key);
+	buf_set(&t->cost_key, key);
 }
 
 /* If a row goes from one partition to another one, each pays half. */

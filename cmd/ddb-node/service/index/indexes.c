@@ -18,7 +18,6 @@ static struct service_group *load_indexes(struct node *n, struct group *g)
 {
 	struct service_group *s = service_group(g);
 	struct image im = { 0 };
-	struct value v;
 
 	if (s->indexes_known)
 		return s;
@@ -26,8 +25,8 @@ static struct service_group *load_indexes(struct node *n, struct group *g)
 	s->indexes = (struct index_set){ 0 };
 	if (read_definition(n, g, OVERLAY_NEWEST, &im) && !index_set_init(&s->indexes, im.item))
 		log_err("group %llu: the system row with its indexes is malformed", (unsigned long long)group_id(g));
-	s->deleted = im.found && item_get(im.item, BYTES_LIT("Deleted"), &v);
-	s->closed = im.found && item_get(im.item, BYTES_LIT("Fenced"), &v);
+	s->deleted = im.found && attr_has(im.item, "Deleted");
+	s->closed = im.found && attr_has(im.item, "Fenced");
 	s->indexes_slot = im.slot;
 	s->indexes_known = true;
 	buf_fini(&im.row);
@@ -78,7 +77,6 @@ enum result indexes_set(struct node *n, struct group *g, struct bytes definition
 	bool may_propose = group_leads(g) || (group_is_leader(g) && group_chosen(g) == 0);
 	enum result r = may_propose ? replica_room(n) : RESULT_NOT_READY;
 	struct mutation c;
-	struct value v;
 	uint64_t slot, region;
 	bool global = attr_u64(definition, "Region", UINT32_MAX, &region) && region != 0;
 
@@ -86,8 +84,7 @@ enum result indexes_set(struct node *n, struct group *g, struct bytes definition
 		return r;
 	if (global && service_of(n)->opt.level < FORMAT_LEVEL_GLOBAL_TABLES)
 		return RESULT_NOT_READY;
-	if (item_get(definition, BYTES_LIT("VectorIndexes"), &v) &&
-	    service_of(n)->opt.level < FORMAT_LEVEL_VECTOR_INDEXES)
+	if (attr_has(definition, "VectorIndexes") && service_of(n)->opt.level < FORMAT_LEVEL_VECTOR_INDEXES)
 		return RESULT_NOT_READY;
 	mutation_begin(&c, n, g);
 	mutation_row(&c, system_row_view(&key), definition);

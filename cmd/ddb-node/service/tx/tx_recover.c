@@ -84,17 +84,10 @@ void tx_tick(struct node *n, struct group *g)
 
 /* --- the ledger's side -------------------------------------------------------------------------------------------- */
 
-static bool attribute_is(struct bytes item, const char *name, uint8_t tag, struct bytes wanted)
-{
-	struct value v;
-
-	return item_get(item, bytes_str(name), &v) && v.tag == tag && bytes_eq(v.body, wanted);
-}
-
 static bool has_state(const struct image *row, struct bytes txid, const char *state)
 {
-	return row->found && attribute_is(row->item, LEDGER_ID, ITEM_B, txid) &&
-	       attribute_is(row->item, LEDGER_STATE, ITEM_S, bytes_str(state));
+	return row->found && attr_equals(row->item, LEDGER_ID, ITEM_B, txid) &&
+	       attr_equals(row->item, LEDGER_STATE, ITEM_S, bytes_str(state));
 }
 
 /* Either this write comes first, or the coordinator's, which has the condition that the state is P. */

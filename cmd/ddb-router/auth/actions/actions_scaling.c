@@ -35,8 +35,7 @@ static void scalable_values(struct gate_values *v, enum iam_key key, void *arg)
 		add_tags(v, request, true);
 	} else if (key == IAM_KEY_TAG_KEYS) {
 		add_tags(v, request, false);
-		for (struct item_iter it = item_iter(attr_body(request, "TagKeys", ITEM_L));
-		     item_next_value(&it, &value);)
+		for (struct item_iter it = attr_iter(request, "TagKeys"); item_next_value(&it, &value);)
 			gate_values_add(v, value.body);
 	} else if (key == IAM_KEY_SERVICE_NAMESPACE && names_key) {
 		gate_values_add(v, attr_string(request, "ServiceNamespace"));

@@ -386,9 +386,8 @@ static void build_request(struct api_req *q, struct item_build *b, struct bytes 
 static const char *why_busy(struct bytes definition, const struct index_set *set)
 {
 	enum table_status status = table_status_of(definition);
-	struct value v;
 
-	if (item_get(definition, BYTES_LIT("Restore"), &v))
+	if (attr_has(definition, "Restore"))
 		return "is being restored or imported. Retry when it is ACTIVE";
 	if (status == TABLE_DELETING)
 		return "is being deleted";

@@ -91,11 +91,9 @@ static void write_filter(struct json_write *w, struct bytes export)
  */
 static void write_defaults(struct json_write *w, struct bytes export)
 {
-	struct value v;
-
-	if (!item_get(export, BYTES_LIT("Time"), &v) && !item_get(export, BYTES_LIT("From"), &v))
+	if (!attr_has(export, "Time") && !attr_has(export, "From"))
 		op_job_write(w, export, &(struct op_job_member){ "Started", "ExportTime", OP_JOB_MS }, 1);
-	if (!item_get(export, BYTES_LIT("SseAlgorithm"), &v))
+	if (!attr_has(export, "SseAlgorithm"))
 		json_put_str(w, "S3SseAlgorithm", attr_string(export, "SseKey").n > 0 ? "KMS" : "AES256");
 }
 
@@ -332,8 +330,7 @@ static void on_exported_table(struct api_req *q, enum result result, const struc
 		start_export(q, m->body);
 		return;
 	}
-	buf_clear(&s->old);
-	buf_bytes(&s->old, m->body);
+	buf_set(&s->old, m->body);
 	api_archive(q, "window", s->name, BYTES_NONE, 0, on_window);
 }
 

@@ -169,9 +169,8 @@ static void write_options(struct json_write *w, struct bytes import)
 		{ "Delimiter", "Delimiter", OP_JOB_VALUE },
 		{ "Headers", "HeaderList", OP_JOB_VALUE },
 	};
-	struct value v;
 
-	if (!item_get(import, BYTES_LIT("Delimiter"), &v) && !item_get(import, BYTES_LIT("Headers"), &v))
+	if (!attr_has(import, "Delimiter") && !attr_has(import, "Headers"))
 		return;
 	json_put_object(w, "InputFormatOptions");
 	json_put_object(w, "Csv");
@@ -212,9 +211,8 @@ static void write_zeros(struct json_write *w, struct bytes import)
 {
 	static const char *const counters[] = { "ErrorCount", "ProcessedSizeBytes", "ProcessedItemCount",
 		                                "ImportedItemCount" };
-	struct value v;
 
-	for (size_t i = 0; i < ARRAY_LEN(counters) && !item_get(import, BYTES_LIT("Read"), &v); i++)
+	for (size_t i = 0; i < ARRAY_LEN(counters) && !attr_has(import, "Read"); i++)
 		json_put_u64(w, counters[i], 0);
 }
 
@@ -268,8 +266,7 @@ static void describe_import(struct api_req *q, struct bytes import)
 		answer_import(q, import, BYTES_NONE);
 		return;
 	}
-	buf_clear(kept);
-	buf_bytes(kept, import);
+	buf_set(kept, import);
 	api_admin(q, "describe", attr_string(op_backup_definition(buf_view(kept)), "TableName"), BYTES_NONE, 0,
 	          on_target_described);
 }

@@ -128,8 +128,7 @@ static void on_source_described(struct api_req *q, enum result result, const str
 		start_restore(q, m->body, "Source", s->name, 0);
 		return;
 	}
-	buf_clear(&s->old);
-	buf_bytes(&s->old, m->body);
+	buf_set(&s->old, m->body);
 	op_recovery_ask(q, m->body, NULL, on_restore_window);
 }
 

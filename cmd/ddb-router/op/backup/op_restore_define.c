@@ -20,14 +20,6 @@ struct define {
 	struct buf *err;
 };
 
-static void copy_attribute(struct item_build *b, struct bytes from, const char *name)
-{
-	struct value v;
-
-	if (item_get(from, bytes_str(name), &v))
-		attr_put_raw(b, name, v.raw);
-}
-
 static struct op_table_number number(uint64_t v)
 {
 	return (struct op_table_number){ v > 0, (int64_t)v };
@@ -199,7 +191,7 @@ static void put_vector(const struct define *d, struct bytes index)
 	if (d->err->n == 0)
 		op_vector_validate_count(1, d->on_demand, d->err);
 	for (size_t i = 0; i < ARRAY_LEN(members); i++)
-		copy_attribute(d->b, index, members[i]);
+		attr_copy(d->b, index, members[i]);
 	attr_put_str(d->b, "IndexStatus", "ACTIVE");
 }
 
@@ -209,8 +201,8 @@ static void put_index(const struct define *d, struct bytes index, const struct o
 {
 	item_build_open(d->b, ITEM_M);
 	attr_put_s(d->b, "IndexName", asked != NULL ? asked->name : attr_string(index, "IndexName"));
-	copy_attribute(d->b, index, "KeySchema");
-	copy_attribute(d->b, index, "Projection");
+	attr_copy(d->b, index, "KeySchema");
+	attr_copy(d->b, index, "Projection");
 	if (override == API_GLOBAL_OVERRIDE)
 		put_global(d, index, asked);
 	else if (override == API_VECTOR_OVERRIDE)
@@ -264,7 +256,7 @@ static void check_units(const struct define *d, const struct op_table_throughput
 static void put_encryption(const struct define *d)
 {
 	if (!d->q->m[API_SSE_OVERRIDE].given)
-		copy_attribute(d->b, d->source, "SSEDescription");
+		attr_copy(d->b, d->source, "SSEDescription");
 	else if (op_table_change_encrypts(d->s))
 		op_table_settings_put_sse(d->b, d->s, api_arn_own(d->q));
 }
@@ -284,8 +276,8 @@ enum result op_restore_define(struct api_req *q, struct bytes source, struct ite
 		op_table_change_validate_sse(d.s, err);
 	item_build_item(b);
 	attr_put_s(b, "TableName", q->m[API_TARGET_TABLE].s);
-	copy_attribute(b, source, "AttributeDefinitions");
-	copy_attribute(b, source, "KeySchema");
+	attr_copy(b, source, "AttributeDefinitions");
+	attr_copy(b, source, "KeySchema");
 	table_put_billing(b, d.on_demand);
 	put_throughput(&d, &t, &was);
 	put_indexes(&d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, &d.s->local);

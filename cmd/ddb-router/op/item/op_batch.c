@@ -164,8 +164,7 @@ void op_batch_row_done(struct op_batch_row *row, enum result result, struct byte
 	row->result = result;
 	if (result != RESULT_OK && (b->failed == RESULT_OK || (is_permanent(result) && !is_permanent(b->failed)))) {
 		b->failed = result;
-		buf_clear(&b->why);
-		buf_bytes(&b->why, text);
+		buf_set(&b->why, text);
 	}
 	count_down(b);
 }

@@ -267,8 +267,7 @@ static enum result delete_policy(struct api_req *q, struct bytes definition)
 	struct table_policy p;
 	enum result result = find_expected(q, definition, &p);
 
-	buf_clear(old);
-	buf_bytes(old, definition);
+	buf_set(old, definition);
 	p.text = BYTES_NONE;
 	return result == RESULT_OK ? build_change(q, definition, &p) : result;
 }

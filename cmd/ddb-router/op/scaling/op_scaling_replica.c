@@ -11,11 +11,6 @@
 
 const uint16_t op_scaling_replicas_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 
-static struct item_iter list_of(struct bytes item, const char *name)
-{
-	return item_iter(attr_body(item, name, ITEM_L));
-}
-
 /* --- descriptions ------------------------------------------------------------------------------------------------- */
 
 struct describing {
@@ -29,7 +24,7 @@ static struct bytes find_settings(const struct describing *d, struct bytes index
 {
 	struct value v;
 
-	for (struct item_iter it = list_of(d->table, "Scaling"); item_next_value(&it, &v);)
+	for (struct item_iter it = attr_iter(d->table, "Scaling"); item_next_value(&it, &v);)
 		if (attr_is(v.body, "Write", ITEM_TRUE) == write && bytes_eq(attr_string(v.body, "IndexName"), index) &&
 		    (write || bytes_eq(attr_string(v.body, "RegionName"), d->region)))
 			return v.body;
@@ -63,7 +58,7 @@ static void write_settings(const struct describing *d, const char *name, struct 
 /* All replicas have the same indexes.  Only this region's status of them is known. */
 static void write_indexes(const struct describing *d)
 {
-	struct item_iter it = list_of(d->table, "GlobalSecondaryIndexes");
+	struct item_iter it = attr_iter(d->table, "GlobalSecondaryIndexes");
 	struct value v;
 
 	if (it.left == 0)
@@ -149,14 +144,6 @@ static const char *fault_of(struct bytes update)
 	return NULL;
 }
 
-static void copy_as(struct item_build *b, struct bytes item, const char *name, const char *as)
-{
-	struct value v;
-
-	if (item_get(item, bytes_str(name), &v))
-		attr_put_raw(b, as, v.raw);
-}
-
 /* Adds an entry to the list in q->value, if owner has such an update.  region is empty for writes. */
 static void put_update(struct api_req *q, struct bytes owner, const char *name, struct bytes region)
 {
@@ -175,9 +162,9 @@ static void put_update(struct api_req *q, struct bytes owner, const char *name, 
 	attr_copy(b, owner, "IndexName");
 	if (!key.write)
 		attr_put_s(b, "RegionName", region);
-	copy_as(b, update, "MinimumUnits", "MinCapacity");
-	copy_as(b, update, "MaximumUnits", "MaxCapacity");
-	copy_as(b, update, "AutoScalingRoleArn", "RoleARN");
+	attr_copy_as(b, update, "MinimumUnits", "MinCapacity");
+	attr_copy_as(b, update, "MaximumUnits", "MaxCapacity");
+	attr_copy_as(b, update, "AutoScalingRoleArn", "RoleARN");
 	attr_copy(b, policy, "PolicyName");
 	if (policy.n > 0 && attr_string(policy, "PolicyName").n == 0)
 		scalable_put_policy_name(b, &key);
@@ -192,7 +179,7 @@ static void put_reads(struct api_req *q, struct bytes replica)
 	struct value v;
 
 	put_update(q, replica, "ReplicaProvisionedReadCapacityAutoScalingUpdate", region);
-	for (struct item_iter it = list_of(replica, "ReplicaGlobalSecondaryIndexUpdates"); item_next_value(&it, &v);)
+	for (struct item_iter it = attr_iter(replica, "ReplicaGlobalSecondaryIndexUpdates"); item_next_value(&it, &v);)
 		put_update(q, v.body, "ProvisionedReadCapacityAutoScalingUpdate", region);
 }
 
@@ -213,7 +200,7 @@ static bool scales(const struct api_req *q, struct bytes region)
 {
 	struct value v;
 
-	for (struct item_iter it = list_of(item_build_view(&q->value), "Scaling"); item_next_value(&it, &v);)
+	for (struct item_iter it = attr_iter(item_build_view(&q->value), "Scaling"); item_next_value(&it, &v);)
 		if (attr_is(v.body, "Write", ITEM_TRUE) || bytes_eq(attr_string(v.body, "RegionName"), region))
 			return true;
 	return false;
@@ -235,9 +222,9 @@ void op_scaling_update(struct api_req *q)
 	item_build_item(b);
 	attr_put_open(b, "Scaling", ITEM_L);
 	put_update(q, request, writes, BYTES_NONE);
-	for (struct item_iter it = list_of(request, "GlobalSecondaryIndexUpdates"); item_next_value(&it, &v);)
+	for (struct item_iter it = attr_iter(request, "GlobalSecondaryIndexUpdates"); item_next_value(&it, &v);)
 		put_update(q, v.body, writes, BYTES_NONE);
-	for (struct item_iter it = list_of(request, "ReplicaUpdates"); item_next_value(&it, &v);)
+	for (struct item_iter it = attr_iter(request, "ReplicaUpdates"); item_next_value(&it, &v);)
 		put_reads(q, v.body);
 	item_build_close(b);
 	item_build_close(b);

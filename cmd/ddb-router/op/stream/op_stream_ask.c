@@ -77,8 +77,7 @@ static void on_changes(void *arg, enum result result, struct route_table *t, str
 	if (result == RESULT_OK && (a->best.n == 0 || m.missed < a->missed))
 		a->missed = m.missed;
 	if (result == RESULT_OK && (a->best.n == 0 || m.oldest_time < a->oldest)) {
-		buf_clear(&a->best);
-		buf_bytes(&a->best, body);
+		buf_set(&a->best, body);
 		a->oldest = m.oldest_time;
 	}
 	if (a->best.n == 0) {

@@ -332,9 +332,7 @@ static void use_table(struct api_req *q, struct route_table *t)
 {
 	const struct reading *x = q->own;
 
-	route_hold(t);
-	route_release(q->table);
-	q->table = t;
+	route_replace(&q->table, t);
 	if (!x->deleted)
 		api_count_table(q, t);
 	read_shard(q);

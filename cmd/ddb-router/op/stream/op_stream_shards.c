@@ -16,7 +16,7 @@ struct item_iter op_stream_all(struct bytes definition)
 
 bool op_stream_next(struct item_iter *it, uint64_t now_ms, struct op_stream *out)
 {
-	struct value v, flag;
+	struct value v;
 
 	while (item_next_value(it, &v)) {
 		if (v.tag != ITEM_M || !attr_u64(v.body, "Label", UINT64_MAX / 1000, &out->label_ms) ||
@@ -24,7 +24,7 @@ bool op_stream_next(struct item_iter *it, uint64_t now_ms, struct op_stream *out
 		    !attr_u64(v.body, "Ended", UINT64_MAX / 1000, &out->ended_ms) ||
 		    !attr_u64(v.body, "FirstSplit", UINT64_MAX, &out->first_split))
 			return false;
-		out->ids_in_ms = item_get(v.body, BYTES_LIT("IdsInMs"), &flag);
+		out->ids_in_ms = attr_has(v.body, "IdsInMs");
 		if (out->ended_ms == 0 || out->ended_ms + OP_STREAM_KEPT_MS >= now_ms)
 			return true;
 	}

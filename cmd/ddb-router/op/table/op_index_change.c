@@ -104,20 +104,6 @@ void op_index_change_validate(const struct op_table_spec *s, struct buf *err)
 
 /* --- checks against changes in progress --------------------------------------------------------------------------- */
 
-static struct item_iter iterate_list(struct bytes definition, const char *list)
-{
-	struct value v;
-
-	return item_iter(item_get(definition, bytes_str(list), &v) && v.tag == ITEM_L ? v.body : ITEM_EMPTY);
-}
-
-static bool has_string(struct bytes map, const char *name, const char *text)
-{
-	struct value v;
-
-	return item_get(map, bytes_str(name), &v) && v.tag == ITEM_S && bytes_is(v.body, text);
-}
-
 static struct bytes name_of(struct bytes map)
 {
 	struct value v;
@@ -152,19 +138,17 @@ static size_t count_online_changes(const struct op_table_spec *s, struct bytes b
  */
 enum result op_index_change_may(const struct op_table_spec *s, struct bytes table, struct bytes old, struct buf *err)
 {
-	struct item_iter global = iterate_list(old, "GlobalSecondaryIndexes"),
-			 vector = iterate_list(old, "VectorIndexes");
+	struct item_iter global = attr_iter(old, "GlobalSecondaryIndexes"), vector = attr_iter(old, "VectorIndexes");
 	bool busy = false, filling = count_online_changes(s, BYTES_NONE) > 1;
-	struct value v, backfilling;
+	struct value v;
 
 	while (item_next_value(&global, &v) || item_next_value(&vector, &v)) {
-		bool creating = has_string(v.body, "IndexStatus", "CREATING");
+		bool creating = attr_equals(v.body, "IndexStatus", ITEM_S, bytes_str("CREATING"));
 
-		if (creating && item_get(v.body, BYTES_LIT("Backfilling"), &backfilling) &&
-		    backfilling.tag == ITEM_TRUE)
+		if (creating && attr_is(v.body, "Backfilling", ITEM_TRUE))
 			filling |= count_online_changes(s, name_of(v.body)) > 0;
 		else
-			busy |= creating || has_string(v.body, "IndexStatus", "DELETING");
+			busy |= creating || attr_equals(v.body, "IndexStatus", ITEM_S, bytes_str("DELETING"));
 	}
 	if (busy) {
 		append_named(err,
@@ -183,7 +167,7 @@ enum result op_index_change_may(const struct op_table_spec *s, struct bytes tabl
 
 static bool index_exists(const struct index_change *c, const char *list, struct bytes name)
 {
-	struct item_iter it = iterate_list(c->old, list);
+	struct item_iter it = attr_iter(c->old, list);
 	struct value v;
 
 	while (item_next_value(&it, &v))
@@ -213,7 +197,7 @@ static enum result refuse_missing(struct index_change *c)
 
 static void count_indexes(const struct index_change *c, const char *list, size_t *n, size_t *included)
 {
-	struct item_iter it = iterate_list(c->old, list);
+	struct item_iter it = attr_iter(c->old, list);
 	struct value v, projection, names;
 
 	for (; item_next_value(&it, &v); ++*n) {
@@ -245,7 +229,7 @@ static void check_new_index(const struct index_change *c, const struct op_index_
 /* If an on-demand table becomes provisioned, the request must give the throughput of every index. */
 static void check_changed_units(const struct index_change *c)
 {
-	struct item_iter it = iterate_list(c->old, "GlobalSecondaryIndexes");
+	struct item_iter it = attr_iter(c->old, "GlobalSecondaryIndexes");
 	struct value v;
 
 	for (bool first = true; c->was_on_demand && !c->on_demand && item_next_value(&it, &v);) {
@@ -282,7 +266,7 @@ static void check_changed_units(const struct index_change *c)
 /* The type that the table's own keys and indexes give an attribute; false: they do not use it. */
 static bool type_of(const struct index_change *c, struct bytes attribute, struct value *type)
 {
-	struct item_iter it = iterate_list(c->old, "AttributeDefinitions");
+	struct item_iter it = attr_iter(c->old, "AttributeDefinitions");
 	struct value v, name;
 
 	while (item_next_value(&it, &v))
@@ -294,7 +278,7 @@ static bool type_of(const struct index_change *c, struct bytes attribute, struct
 /* Write the old definitions that a key still uses, and those of the new index. */
 static enum result put_attributes(struct index_change *c, const struct op_index_spec *x)
 {
-	struct item_iter it = iterate_list(c->old, "AttributeDefinitions");
+	struct item_iter it = attr_iter(c->old, "AttributeDefinitions");
 	struct value v, name, type;
 
 	attr_put_open(c->b, "AttributeDefinitions", ITEM_L);
@@ -378,7 +362,7 @@ static enum result put_old(struct index_change *c, struct bytes map)
 
 static enum result put_indexes(struct index_change *c)
 {
-	struct item_iter it = iterate_list(c->old, "GlobalSecondaryIndexes");
+	struct item_iter it = attr_iter(c->old, "GlobalSecondaryIndexes");
 	enum result r = RESULT_OK;
 	struct value v;
 
@@ -395,7 +379,7 @@ static enum result put_indexes(struct index_change *c)
 /* x is the only update of vector indexes. */
 static void put_vectors(struct index_change *c, const struct op_index_spec *x)
 {
-	struct item_iter it = iterate_list(c->old, "VectorIndexes");
+	struct item_iter it = attr_iter(c->old, "VectorIndexes");
 	struct value index, v;
 	struct bytes name;
 
@@ -427,13 +411,13 @@ enum result op_index_change(const struct op_table_spec *s, struct bytes old, boo
 		                  .b = b,
 		                  .err = err };
 	bool globals_change = s->updates.kept > 0 ||
-	                      (on_demand != c.was_on_demand && iterate_list(old, "GlobalSecondaryIndexes").left > 0);
+	                      (on_demand != c.was_on_demand && attr_iter(old, "GlobalSecondaryIndexes").left > 0);
 	const struct op_index_spec *new = new_index(s);
 	enum result r = refuse_missing(&c);
 
 	if (r != RESULT_OK)
 		return r;
-	op_vector_validate_count(iterate_list(old, "VectorIndexes").left, on_demand, err);
+	op_vector_validate_count(attr_iter(old, "VectorIndexes").left, on_demand, err);
 	if (err->n == 0)
 		check_changed_units(&c);
 	if (err->n == 0 && new != NULL)

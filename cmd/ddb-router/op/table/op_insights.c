@@ -34,16 +34,12 @@ static bool find_owner(const struct api_req *q, struct bytes definition, struct 
 
 static struct bytes switch_of(struct bytes owner)
 {
-	struct value v;
-
-	return item_get(owner, BYTES_LIT(TABLE_INSIGHTS), &v) && v.tag == ITEM_M ? v.body : ITEM_EMPTY;
+	return attr_map(owner, TABLE_INSIGHTS);
 }
 
 static bool is_enabled(struct bytes owner)
 {
-	struct value v;
-
-	return item_get(switch_of(owner), BYTES_LIT("Enabled"), &v) && v.tag == ITEM_TRUE;
+	return attr_is(switch_of(owner), "Enabled", ITEM_TRUE);
 }
 
 /* The members that all three operations have. */

@@ -12,6 +12,7 @@
 #include "api/api_validate.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "op/table/op_index.h"
 #include "op/table/op_table.h"
 #include "proto/msg.h"
@@ -84,12 +85,7 @@ bool op_table_definition_ok(struct api_req *q, enum result result, const struct 
 
 static bool is_older(const struct route_table *t, struct bytes definition)
 {
-	struct value v;
-	struct num n;
-	uint64_t version;
-
-	return item_get(definition, BYTES_LIT("Version"), &v) && item_value_num(v, &n) && num_to_u64(&n, &version) &&
-	       t->table.version < version;
+	return t->table.version < attr_number(definition, "Version");
 }
 
 /*

@@ -224,8 +224,7 @@ static uint64_t next_label_ms(const struct change *c)
 static enum result change_stream(struct change *c)
 {
 	struct bytes name = c->q->m[API_TABLE_NAME].s;
-	struct value v;
-	bool enabled = item_get(c->old, BYTES_LIT("StreamSpecification"), &v);
+	bool enabled = attr_has(c->old, "StreamSpecification");
 
 	if (c->s->stream == enabled) {
 		buf_fmt(c->err, "%s: TableName: %.*s",
@@ -276,9 +275,7 @@ static void change_class(struct change *c)
 
 static enum result change_disassociation(struct change *c)
 {
-	struct value v;
-
-	if (!item_get(c->old, BYTES_LIT("Replicas"), &v))
+	if (!attr_has(c->old, "Replicas"))
 		return invalid(c, DJSON_PREFIX "DisassociationProtectionEnabled can only be set for a global table");
 	attr_put_bool(c->b, "DisassociationProtectionEnabled", c->q->m[API_DISASSOCIATION_PROTECTION].i != 0);
 	return RESULT_OK;

@@ -9,9 +9,7 @@
 
 bool op_table_settings_protected(struct bytes definition)
 {
-	struct value v;
-
-	return item_get(definition, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE;
+	return attr_is(definition, "DeletionProtectionEnabled", ITEM_TRUE);
 }
 
 static struct op_table_settings settings_of(struct bytes d, bool on_demand, uint64_t now_ms)
@@ -47,12 +45,9 @@ struct op_table_settings op_table_settings_of_index(struct bytes d, struct bytes
 
 void op_table_settings_begin(struct item_build *b, struct bytes old)
 {
-	struct value version;
-
 	item_build_reset(b);
 	item_build_item(b);
-	if (item_get(old, BYTES_LIT("Version"), &version))
-		attr_put_raw(b, "Version", version.raw);
+	attr_copy(b, old, "Version");
 }
 
 /* A number that is 0 is left out. */
@@ -130,11 +125,11 @@ void op_table_settings_put_sse(struct item_build *b, const struct op_table_spec 
 struct op_table_pitr op_table_settings_pitr(struct bytes definition)
 {
 	struct op_table_pitr r = { .enabled = false };
-	struct value v, enabled;
+	struct value v;
 
 	if (!item_get(definition, BYTES_LIT("Recovery"), &v) || v.tag != ITEM_M)
 		return r;
-	r.enabled = item_get(v.body, BYTES_LIT("Enabled"), &enabled) && enabled.tag == ITEM_TRUE;
+	r.enabled = attr_is(v.body, "Enabled", ITEM_TRUE);
 	r.days = attr_number(v.body, "Days");
 	r.since = attr_number(v.body, "Since") * 1000;
 	return r;

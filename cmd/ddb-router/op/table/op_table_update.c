@@ -21,8 +21,7 @@ static enum result change_definition(struct api_req *q, struct bytes old)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
 
-	buf_clear(&s->old);
-	buf_bytes(&s->old, old);
+	buf_set(&s->old, old);
 	return op_table_change(q, old, clock_wall_us() / 1000, &q->item, &q->failed);
 }
 

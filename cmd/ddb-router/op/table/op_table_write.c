@@ -40,8 +40,7 @@ static void write_throughput(struct json_write *w, struct bytes d, const struct 
  */
 static void write_billing(struct json_write *w, struct bytes d, const struct op_table_settings *t, bool creating)
 {
-	struct value v;
-	bool changed = item_get(d, BYTES_LIT("LastUpdateToPayPerRequestDateTime"), &v);
+	bool changed = attr_has(d, "LastUpdateToPayPerRequestDateTime");
 
 	if (!t->on_demand && !changed)
 		return;
@@ -107,9 +106,7 @@ static void write_class(struct json_write *w, struct bytes d)
 
 static void write_size(struct json_write *w, struct bytes d, const char *name)
 {
-	struct value v;
-
-	if (item_get(d, bytes_str(name), &v)) {
+	if (attr_has(d, name)) {
 		copy_member(w, d, name);
 	} else {
 		json_put_u64(w, name, 0);
@@ -228,10 +225,7 @@ static void write_indexes(struct json_write *w, struct bytes d, const char *name
 /* While a table gets its first key, its SSEDescription has only the status. */
 static void write_sse(struct json_write *w, struct bytes d, struct bytes old)
 {
-	struct value v;
-
-	if (old.n == 0 || item_get(old, BYTES_LIT("SSEDescription"), &v) ||
-	    !item_get(d, BYTES_LIT("SSEDescription"), &v)) {
+	if (old.n == 0 || attr_has(old, "SSEDescription") || !attr_has(d, "SSEDescription")) {
 		copy_member(w, d, "SSEDescription");
 		return;
 	}

@@ -6,10 +6,7 @@
 
 static struct bytes attribute_of(struct bytes index)
 {
-	struct value v;
-
-	item_get(index, BYTES_LIT("VectorAttribute"), &v);
-	return attr_string(v.body, "AttributeName");
+	return attr_string(attr_map(index, "VectorAttribute"), "AttributeName");
 }
 
 static struct item_iter iterate_member(struct bytes map, const char *name)

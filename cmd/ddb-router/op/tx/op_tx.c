@@ -193,11 +193,8 @@ static void split_participant(struct op_tx_participant *s, struct route_table *t
 	struct op_tx_item *i = s->first->next, *next;
 
 	assert(tx->nparticipants < tx->nitems); /* each participant has at least one item */
-	if (t != s->table->route) {
-		route_hold(t);
-		route_release(s->table->route);
-		s->table->route = t;
-	}
+	if (t != s->table->route)
+		route_replace(&s->table->route, t);
 	*other = (struct op_tx_participant){ .tx = tx, .table = s->table, .last = &other->first, .due = true };
 	s->last = &s->first->next;
 	s->first->next = NULL;
@@ -523,11 +520,8 @@ static void on_partition_fetched(void *arg, enum result result, struct route_tab
 {
 	struct op_tx_table *t = arg;
 
-	if (result == RESULT_OK && found->table.id == t->route->table.id && found != t->route) {
-		route_hold(found);
-		route_release(t->route);
-		t->route = found;
-	}
+	if (result == RESULT_OK && found->table.id == t->route->table.id && found != t->route)
+		route_replace(&t->route, found);
 	count_down(t->tx);
 }
 

@@ -41,9 +41,7 @@ static void use_ledger(struct op_tx *tx, struct route_table *t)
 {
 	void (*next)(struct op_tx *tx) = tx->next;
 
-	route_hold(t);
-	route_release(tx->ledger.route);
-	tx->ledger.route = t;
+	route_replace(&tx->ledger.route, t);
 	compute_row_key(tx);
 	next(tx);
 }
@@ -93,9 +91,7 @@ void op_tx_ledger_find(struct op_tx *tx, void (*next)(struct op_tx *tx))
 		fetch_ledger(tx);
 		return;
 	}
-	route_hold(t);
-	route_release(tx->ledger.route);
-	tx->ledger.route = t;
+	route_replace(&tx->ledger.route, t);
 	compute_row_key(tx);
 	route_refresh(tx->r, t, buf_view(&tx->ledger.key));
 	next(tx);
@@ -392,28 +388,14 @@ static void encode_step(void *arg, const struct route_table *t, const struct rou
 
 /* --- the outcome -------------------------------------------------------------------------------------------------- */
 
-static bool row_is(struct bytes row, const char *name, uint8_t tag, struct bytes v)
-{
-	struct value found_v;
-
-	return item_get(row, bytes_str(name), &found_v) && found_v.tag == tag && bytes_eq(found_v.body, v);
-}
-
-static struct bytes binary_of(struct bytes row, const char *name)
-{
-	struct value v;
-
-	return item_get(row, bytes_str(name), &v) && v.tag == ITEM_B ? v.body : BYTES_NONE;
-}
-
 /* The row is that of another attempt of the same request. */
 static enum op_tx_fate note_other(struct op_tx *tx, struct bytes row)
 {
-	bool committed = row_is(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
+	bool committed = attr_equals(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
 	uint64_t began_us = attr_number(row, LEDGER_TIME), now_us = clock_wall_us();
-	struct bytes id = binary_of(row, LEDGER_ID);
+	struct bytes id = attr_body(row, LEDGER_ID, ITEM_B);
 
-	if (!committed && !row_is(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_DEFERRED)))
+	if (!committed && !attr_equals(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_DEFERRED)))
 		return OP_TX_RUNNING;
 	if (id.n != sizeof tx->other.id)
 		return OP_TX_MISMATCH;
@@ -423,9 +405,9 @@ static enum op_tx_fate note_other(struct op_tx *tx, struct bytes row)
 	tx->other.stale = began_us < now_us - OP_TX_STALE_US || began_us > now_us + OP_TX_STALE_US;
 	tx->other.table = attr_number(row, LEDGER_TABLE_ID);
 	buf_clear(&tx->other.low);
-	buf_bytes(&tx->other.low, binary_of(row, LEDGER_LOW));
+	buf_bytes(&tx->other.low, attr_body(row, LEDGER_LOW, ITEM_B));
 	buf_clear(&tx->ledger.reads);
-	buf_bytes(&tx->ledger.reads, binary_of(row, LEDGER_READS));
+	buf_bytes(&tx->ledger.reads, attr_body(row, LEDGER_READS, ITEM_B));
 	tx->ledger.replaces = false;
 	/* A refusal has no timestamp, so this may be all that a new router knows of the nodes' clocks. */
 	keep_row_until(tx, window_end_s(tx->other.commit) + SLACK_S);
@@ -436,12 +418,12 @@ static enum op_tx_fate note_other(struct op_tx *tx, struct bytes row)
 static enum op_tx_fate fate_of_refusal(struct op_tx *tx, const struct msg_written *m)
 {
 	struct bytes row = m->attributes;
-	bool ours = row_is(row, LEDGER_ID, ITEM_B, id_of(tx));
+	bool ours = attr_equals(row, LEDGER_ID, ITEM_B, id_of(tx));
 
 	switch (tx->ledger.step) {
 	case OP_TX_COMMIT:
-		return ours && row_is(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED)) ? OP_TX_WRITTEN
-		                                                                              : OP_TX_LOST;
+		return ours && attr_equals(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED)) ? OP_TX_WRITTEN
+		                                                                                   : OP_TX_LOST;
 	case OP_TX_CANCEL:
 	case OP_TX_DONE:
 	case OP_TX_SETTLE:
@@ -451,8 +433,8 @@ static enum op_tx_fate fate_of_refusal(struct op_tx *tx, const struct msg_writte
 		return OP_TX_LOST; /* there is a fence */
 	if (ours)
 		return OP_TX_WRITTEN;
-	return row_is(row, LEDGER_HASH, ITEM_B, (struct bytes){ tx->hash, sizeof tx->hash }) ? note_other(tx, row)
-	                                                                                     : OP_TX_MISMATCH;
+	return attr_equals(row, LEDGER_HASH, ITEM_B, (struct bytes){ tx->hash, sizeof tx->hash }) ? note_other(tx, row)
+	                                                                                          : OP_TX_MISMATCH;
 }
 
 static void send_step(struct op_tx *tx);
@@ -504,11 +486,8 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 
 	if (body.n > 0 && !msg_get_written(body, &m, MSG_VERSION))
 		result = RESULT_INTERNAL;
-	if (t != tx->ledger.route && t != NULL && t->table.id == tx->ledger.route->table.id) {
-		route_hold(t);
-		route_release(tx->ledger.route);
-		tx->ledger.route = t;
-	}
+	if (t != tx->ledger.route && t != NULL && t->table.id == tx->ledger.route->table.id)
+		route_replace(&tx->ledger.route, t);
 	p = route_part(tx->ledger.route, buf_view(&tx->ledger.key));
 	tx->ledger.group = p != NULL ? p->group : tx->ledger.group;
 	tx->ledger.doubt |= result_info(result)->applied == RESULT_MAYBE && result != RESULT_OK;

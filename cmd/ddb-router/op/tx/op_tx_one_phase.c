@@ -203,8 +203,7 @@ static void inquire_about_own(struct op_tx *tx)
 
 	tx->deadline_ms = by > tx->q->deadline_ms ? by : tx->q->deadline_ms;
 	memcpy(tx->other.id, tx->id, sizeof tx->id);
-	buf_clear(&tx->other.low);
-	buf_bytes(&tx->other.low, buf_view(&tx->low));
+	buf_set(&tx->other.low, buf_view(&tx->low));
 	tx->other.stale = true;
 	inquire(tx, on_told_of_own);
 }
@@ -280,8 +279,7 @@ bool op_tx_one_phase_begin(struct op_tx *tx)
 	if (tx->nparticipants > 1 || tx->needs_two_phases || p == NULL || !op_tx_ledger_allows_short(tx))
 		return false;
 	take_session(tx);
-	buf_clear(&tx->low);
-	buf_bytes(&tx->low, p->low);
+	buf_set(&tx->low, p->low);
 	if (tx->ledger.has_token)
 		op_tx_ledger_write(tx, OP_TX_DEFER, tx->q->deadline_ms, on_deferred);
 	else

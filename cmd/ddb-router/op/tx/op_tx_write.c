@@ -62,8 +62,7 @@ static void record_result(struct op_tx *tx, struct op_tx_item *i, const struct m
 		                               throttle_exhausted_index(i->table->route, m->indexes), THROTTLE_WRITE));
 	else
 		buf_bytes(&i->text, m->text);
-	buf_clear(&i->indexes);
-	buf_bytes(&i->indexes, m->indexes);
+	buf_set(&i->indexes, m->indexes);
 	if (m->result == RESULT_CONDITION_FAILED && i->return_item && m->attributes.n > 0 &&
 	    tx->held_bytes + m->attributes.n <= LEDGER_TX_BYTES_MAX)
 		op_tx_keep(tx, i, m->attributes);
@@ -104,8 +103,7 @@ enum result op_tx_write_results(struct op_tx_participant *s, enum result result,
 	} else if (result == RESULT_INVALID || result == RESULT_THROTTLED || result == RESULT_CONFLICT) {
 		/* the participant failed as a whole, for example because its entry is too large */
 		s->first->result = result;
-		buf_clear(&s->first->text);
-		buf_bytes(&s->first->text, m.text);
+		buf_set(&s->first->text, m.text);
 	}
 	return result;
 }

@@ -167,8 +167,7 @@ int pool_submit(struct pool *p, unsigned i, const char *op, struct bytes body)
 	strncpy(q.op, op, sizeof q.op - 1);
 	if (p->n == 1) {
 		memcpy(p->op, q.op, sizeof p->op);
-		buf_clear(&p->body);
-		buf_bytes(&p->body, body);
+		buf_set(&p->body, body);
 		p->busy = true;
 		return 0;
 	}

@@ -210,10 +210,8 @@ static int save_state(struct tail *t, bool last)
 	if (t->state == NULL || (!last && clock_ms() < t->saved_ms + STATE_MS))
 		return 0;
 	change_feed_state(&t->stream, &now);
-	if (last || t->to_file || t->held.n == 0) {
-		buf_clear(&t->held);
-		buf_bytes(&t->held, buf_view(&now));
-	}
+	if (last || t->to_file || t->held.n == 0)
+		buf_set(&t->held, buf_view(&now));
 	if (t->to_file && file_sync_fd(STDOUT_FILENO) != 0 && errno != EINVAL) {
 		log_err("standard output: fsync: %m");
 		code = DDB_EXIT_IO;
