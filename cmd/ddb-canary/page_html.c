@@ -6,8 +6,8 @@
 #include <inttypes.h>
 #include <math.h>
 #include <string.h>
+#include <time.h>
 
-#include "base/timestamp.h"
 #include "page.h"
 
 #define BAR_WIDTH 8
@@ -51,7 +51,12 @@ static void put_text(struct buf *out, struct bytes text)
 
 static void put_time(struct buf *out, uint64_t seconds, bool whole)
 {
-	timestamp_format(out, whole ? "%Y-%m-%d %H:%M:%S UTC" : "%H:%M", seconds);
+	time_t t = (time_t)seconds;
+	char text[32];
+	struct tm tm;
+
+	strftime(text, sizeof text, whole ? "%Y-%m-%d %H:%M:%S UTC" : "%H:%M", gmtime_r(&t, &tm));
+	buf_str(out, text);
 }
 
 static const char *class_of(const struct page_view *v, const struct summary_sum *s)

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/param.h>
 #include <time.h>
 
 #include "base/mem.h"
@@ -144,24 +143,24 @@ bool timestamp_parse(const char *text, uint64_t now_us, uint64_t *out)
 	return since_1970(text, out) || ago(text, now_us, out) || calendar(text, out);
 }
 
+static void print_without_zone(struct buf *out, uint64_t us)
+{
+	time_t t = (time_t)((us < TIMESTAMP_MAX ? us : TIMESTAMP_MAX) / SECOND);
+	char text[32];
+	struct tm tm;
+
+	strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", gmtime_r(&t, &tm));
+	buf_str(out, text);
+}
+
 void timestamp_print(struct buf *out, uint64_t us)
 {
-	timestamp_format(out, TIMESTAMP_ISO, MIN(us, TIMESTAMP_MAX) / SECOND);
+	print_without_zone(out, us);
 	buf_fmt(out, ".%06uZ", (unsigned)(us % SECOND));
 }
 
 void timestamp_print_seconds(struct buf *out, uint64_t us)
 {
-	timestamp_format(out, TIMESTAMP_ISO, MIN(us, TIMESTAMP_MAX) / SECOND);
+	print_without_zone(out, us);
 	buf_u8(out, 'Z');
-}
-
-void timestamp_format(struct buf *out, const char *format, uint64_t seconds)
-{
-	time_t t = (time_t)seconds;
-	char text[128];
-	struct tm tm;
-
-	if (gmtime_r(&t, &tm) != NULL)
-		buf_put(out, text, strftime(text, sizeof text, format, &tm));
 }

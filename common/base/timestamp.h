@@ -16,13 +16,10 @@
 #include "base/bytes.h"
 
 #define TIMESTAMP_MAX 253402300799999999u /* the end of the year 9999 */
-#define TIMESTAMP_ISO "%Y-%m-%dT%H:%M:%S"
 
 /* microseconds since 1970, at most TIMESTAMP_MAX */
 bool timestamp_parse(const char *text, uint64_t now_us, uint64_t *out);
 void timestamp_print(struct buf *out, uint64_t us);         /* 2026-12-23T16:00:00.000000Z */
 void timestamp_print_seconds(struct buf *out, uint64_t us); /* 2026-12-23T16:00:00Z */
-/* As strftime does, in UTC. */
-void timestamp_format(struct buf *out, const char *format, uint64_t seconds) __attribute__((format(strftime, 2, 0)));
 
 #endif

@@ -1,8 +1,8 @@
 #include "data/decreases.h"
 
 #include <inttypes.h>
+#include <time.h>
 
-#include "base/timestamp.h"
 #include "data/attr.h"
 
 #define DAY_MS 86400000u
@@ -17,7 +17,13 @@ uint64_t decreases_today(struct bytes units, uint64_t now_ms)
 
 static void print_time(struct buf *out, uint64_t ms)
 {
-	timestamp_format(out, "%A, %B %-d, %Y at %-I:%M:%S %p Coordinated Universal Time", ms / 1000);
+	time_t seconds = (time_t)(ms / 1000);
+	char text[96];
+	struct tm tm;
+
+	strftime(text, sizeof text, "%A, %B %-d, %Y at %-I:%M:%S %p Coordinated Universal Time",
+	         gmtime_r(&seconds, &tm));
+	buf_str(out, text);
 }
 
 bool decreases_allow(uint64_t today, uint64_t last_ms, uint64_t now_ms, struct buf *why)

@@ -19,7 +19,7 @@
 
 void availability_put(struct buf *out, const struct availability *a)
 {
-	timestamp_format(out, TIMESTAMP_ISO "Z", a->begin);
+	timestamp_print_seconds(out, a->begin * 1000000);
 	buf_fmt(out, " %s %s %llu %llu %llu %llu %.3f %.3f\n", a->zone, a->op, (unsigned long long)a->sent,
 	        (unsigned long long)a->failed, (unsigned long long)a->wrong, (unsigned long long)a->refused,
 	        (double)a->p50_us / 1000, (double)a->p99_us / 1000);

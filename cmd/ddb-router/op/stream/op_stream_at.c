@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <zlib.h>
 
 #include "api/api_arn.h"
@@ -91,8 +92,12 @@ bool op_stream_arn_read(struct bytes text, struct api_arn_scope scope, struct op
 
 void op_stream_label(struct buf *out, uint64_t ms)
 {
-	timestamp_format(out, TIMESTAMP_ISO, ms / 1000);
-	buf_fmt(out, ".%03u", (unsigned)(ms % 1000));
+	time_t seconds = (time_t)(ms / 1000);
+	char text[32];
+	struct tm tm;
+
+	strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &tm));
+	buf_fmt(out, "%s.%03u", text, (unsigned)(ms % 1000));
 }
 
 void op_stream_arn(struct buf *out, struct api_arn_scope scope, struct bytes table, uint64_t label_ms)
