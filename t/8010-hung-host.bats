@@ -204,7 +204,7 @@ time_stays_after_a_stall() { # DURATION
 }
 
 # bats test_tags=long
-@test "nor does a push that has stalled too briefly to notice it" {
+@test "a push that has stalled too briefly to notice it does not set the restorable time back" {
 	time_stays_after_a_stall 20s
 }
 

@@ -1,7 +1,6 @@
 /* ddb-archive key: generates, adds and removes the archive's keys, and counts and rewrites their objects. */
 #include <libgen.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/exit.h"
