@@ -1,7 +1,6 @@
 #include "aws/sigv4.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <openssl/evp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,5 @@
 #include "base/log_queue.h"
 
-#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -17,8 +17,8 @@
  * bug GOES_WITH_PEERS: A removed replica is deleted when its last peer is gone.
  * bug NOBODY_IS_LAST: Replicas that have removed each other wait for ever.
  * bug ONLY_ACTIVE_PEERS: A replica does not wait for peers that are being removed, although one may have to stay.
- * bug NO_FENCE: A partition takes writes after its fence.
- * bug LOCKS_IGNORED: The relay does not wait for the locks from before the fence.
+ * bug STAYS_OPEN: A partition takes writes after its closing.
+ * bug LOCKS_IGNORED: The relay does not wait for the locks from before the closing.
  */
 #ifndef REGIONS
 #define REGIONS 3                                        /* the sets below are written out for three */
@@ -63,15 +63,15 @@
 #define REFUSED(r) LAST(r)
 #endif
 #endif
-#ifdef NO_FENCE
+#ifdef STAYS_OPEN
 #define WRITABLE(r) (SELF(r) != GONE)
 #else
-#define WRITABLE(r) (SELF(r) != GONE && !fenced[r])
+#define WRITABLE(r) (SELF(r) != GONE && !closed[r])
 #endif
 #ifdef LOCKS_IGNORED
-#define SETTLED(r) fenced[r]
+#define SETTLED(r) closed[r]
 #else
-#define SETTLED(r) (fenced[r] && (writer != r || has != 0))
+#define SETTLED(r) (closed[r] && (writer != r || has != 0))
 #endif
 #ifdef GOES_WITH_PEERS
 #define GOES_ALONE(r) LEAVING(r)
@@ -83,8 +83,8 @@ byte view[REGIONS * REGIONS];
 byte copies = ALL;                                       /* the regions that have a table */
 byte writer = REGIONS;                                   /* where the transaction is; REGIONS: it has not begun */
 byte has;                                                /* the regions with its write; 0: it is not committed */
-bool fenced[REGIONS];
-byte caught_up[REGIONS];                                 /* peers whose watermark has passed the fence */
+bool closed[REGIONS];
+byte caught_up[REGIONS];                                 /* peers whose watermark has passed the closing */
 bool successor[REGIONS];                                 /* one of them has said then that it stays */
 bool quiet;                                              /* no more requests come */
 byte i;
@@ -110,7 +110,7 @@ inline end_membership(r, deletes)
 		VIEW(r, i) = GONE
 	}
 	i = 0;
-	fenced[r] = false;
+	closed[r] = false;
 	forget_answers(r)
 }
 
@@ -134,7 +134,7 @@ end:	do
 	:: d_step { !quiet && SELF(r) == ACTIVE -> SELF(r) = DROPPED }
 	:: d_step { !quiet && writer == REGIONS && WRITABLE(r) -> writer = r }
 	:: d_step { writer == r && has == 0 -> has = BIT(r) }
-	:: d_step { LEAVING(r) && !fenced[r] -> fenced[r] = true }
+	:: d_step { LEAVING(r) && !closed[r] -> closed[r] = true }
 	:: d_step {
 		LEAVING(r) && SETTLED(r) && (AWAITED(r) & ~caught_up[r]) == 0 && SUCCEEDED(r) && !REFUSED(r) ->
 		end_membership(r, true)

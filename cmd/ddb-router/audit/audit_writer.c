@@ -1,7 +1,6 @@
 #include "audit/audit_writer.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 

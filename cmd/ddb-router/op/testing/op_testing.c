@@ -4,7 +4,6 @@
  */
 #include "op/testing/op_testing.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 

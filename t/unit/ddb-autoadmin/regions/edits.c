@@ -390,7 +390,7 @@ TEST(a_dropped_replica_is_never_the_one_that_stays)
 	regions_stop(r, 2);
 }
 
-TEST(a_removed_replica_stays_if_it_is_given_up_or_its_relay_has_decided_before_the_fence)
+TEST(a_removed_replica_stays_if_it_is_given_up_or_its_relay_has_decided_before_it_closed)
 {
 	struct region r[2], *a = &r[0], *b = &r[1];
 	char before[64];
@@ -430,7 +430,7 @@ TEST(a_resync_reaches_all_regions_and_no_replica_leaves_before_it_is_over)
 CHECK_MAIN(X(a_resync_reaches_all_regions_and_no_replica_leaves_before_it_is_over)
            X(of_two_replicas_that_remove_each_other_the_older_one_stays)
            X(a_dropped_replica_is_never_the_one_that_stays)
-           X(a_removed_replica_stays_if_it_is_given_up_or_its_relay_has_decided_before_the_fence)
+           X(a_removed_replica_stays_if_it_is_given_up_or_its_relay_has_decided_before_it_closed)
            X(a_replica_is_creating_until_its_own_relay_says_ready)
            X(a_replica_gets_the_shared_settings_and_no_regional_one)
            X(a_merge_or_a_check_that_changes_nothing_writes_nothing)

@@ -1,10 +1,10 @@
-/* The fence of a replica that is being deleted: indexes_closed, and those who ask it. */
+/* The closing of a replica that is being deleted: indexes_closed, and those who ask it. */
 #include "cmd/ddb-node/service/index/indexes.h"
 #include "t/unit/ddb-node/service/global/global_world.h"
 
-static void set_fence(bool fenced)
+static void set_closed(bool closed)
 {
-	relay.fenced = fenced;
+	relay.closed = closed;
 	define(HERE, NULL);
 }
 
@@ -26,26 +26,26 @@ static enum result try_put(uint64_t group, unsigned type)
 	return await_result();
 }
 
-TEST(the_fence_refuses_clients_after_a_split_and_a_restart_until_it_is_lifted)
+TEST(a_closed_replica_refuses_clients_after_a_split_and_a_restart_until_it_is_opened)
 {
 	start_global(3);
-	set_fence(true);
+	set_closed(true);
 	split_in_half();
 	restart_all();
 	CHECK_INT(try_put(BASE, MSG_write), RESULT_NO_TABLE);
 	CHECK_INT(try_put(BASE, MSG_tx_prepare), RESULT_NO_TABLE);
 	CHECK_INT(try_put(BASE, MSG_tx_commit), RESULT_NO_TABLE);
 	CHECK_INT(try_put(CHILD, MSG_write), RESULT_NO_TABLE);
-	set_fence(false);
+	set_closed(false);
 	CHECK_INT(try_put(BASE, MSG_write), RESULT_OK);
 	stop();
 }
 
-TEST(behind_the_fence_peers_write_and_nothing_expires)
+TEST(in_a_closed_replica_peers_write_and_nothing_expires)
 {
 	start_global(1);
 	put_expired("old");
-	set_fence(true);
+	set_closed(true);
 	expire();
 	CHECK(is_ours("old", "stale"));
 	CHECK_STR(replicate("x", "theirs", 100, THERE), "a");
@@ -56,12 +56,12 @@ TEST(the_relay_learns_the_time_only_after_the_last_commit)
 {
 	start_global(3);
 	prepare("x", "committed");
-	set_fence(true);
+	set_closed(true);
 	CHECK(advance(0, 0) == 0 && relay.told.result == RESULT_IN_USE);
 	finish("x", true);
 	CHECK(is_ours("x", "committed") && advance(0, 0) > seen("x").time);
 	stop();
 }
 
-CHECK_MAIN(X(the_fence_refuses_clients_after_a_split_and_a_restart_until_it_is_lifted)
-           X(behind_the_fence_peers_write_and_nothing_expires) X(the_relay_learns_the_time_only_after_the_last_commit))
+CHECK_MAIN(X(a_closed_replica_refuses_clients_after_a_split_and_a_restart_until_it_is_opened)
+           X(in_a_closed_replica_peers_write_and_nothing_expires) X(the_relay_learns_the_time_only_after_the_last_commit))

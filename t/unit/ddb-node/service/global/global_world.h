@@ -16,7 +16,7 @@ static struct {
 	uint64_t indexes;           /* the IndexVersion of the last definition */
 	struct msg_global_told told; /* the last answer; it points into w.answer */
 	struct buf rows;            /* list of global_row, for the next global_write */
-	bool fenced;                /* the next definition is */
+	bool closed;                /* the next definition is */
 } relay;
 
 static inline uint64_t wall_us(void)
@@ -71,7 +71,7 @@ static inline void send_definition(uint32_t region, const struct index_def *x)
 	item_build_name(b, BYTES_LIT("Stream")), item_build_u64(b, LABEL);
 	if (region != 0)
 		item_build_name(b, BYTES_LIT("Region")), item_build_u64(b, region);
-	if (relay.fenced)
+	if (relay.closed)
 		item_build_name(b, BYTES_LIT("Fenced")), item_build_bool(b, true);
 	if (x != NULL) {
 		item_build_name(b, BYTES_LIT("GlobalSecondaryIndexes")), item_build_open(b, ITEM_L);
@@ -93,7 +93,7 @@ static inline void start_plain(unsigned nodes)
 {
 	start(nodes);
 	relay.indexes = 0;
-	relay.fenced = false;
+	relay.closed = false;
 }
 
 static inline void start_global(unsigned nodes)
