@@ -100,7 +100,7 @@ static int make_parents(char *path)
 		int rc;
 
 		*slash = '\0';
-		/* If the directory file_exists, it does not matter that its parent cannot be written. */
+		/* If the directory exists, it does not matter that its parent cannot be written. */
 		rc = stat(path, &st) == 0 && S_ISDIR(st.st_mode) ? 0 : make_dir(path);
 		if (rc != 0)
 			return -1;
