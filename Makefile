@@ -6,6 +6,7 @@
 #   make LIBFUZZER=1 fuzz  fuzz targets under clang's libFuzzer, in build/libfuzzer
 #   make MUTANT=NAME ...   with a planted bug (t/mutants/plant), in build/mutants/NAME/tree
 #   make OPT=quick ...     optimizes less, as `make run` and `make check` do; the objects are in build/quick
+#   make UNITY= ...        compiles each source by itself, as the full build does; see `apart` below
 #   make LTO= ...          links the programs at once; see `whole` below
 #   make WERROR=1 ...      fails at a warning, as the checks do
 #   make V=1 ...           prints whole commands
@@ -43,7 +44,7 @@ programs := $(foreach p,$(folders),$(if $(wildcard cmd/$(p)/main.c),$(p)))
 
 # --- variants -------------------------------------------------------------------------------------------------------
 
-# For the hundreds of programs with sanitizers.
+# For the hundreds of programs of the tests.
 fast_linker = $(if $(shell command -v ld.mold),-fuse-ld=mold)
 
 build := build/rel
@@ -76,9 +77,9 @@ bin   := build/libfuzzer/bin
 san   := -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
 endif
 
-# OPT=quick builds in half the time of OPT=full.  Each has its own folder of objects, so a change between them only links anew.
+# OPT=quick builds in a fraction of the time of OPT=full.  Each has its own folder of objects, so a change between them only links anew.
 # `make run` and `make lint` keep the choice of the last build.
-ifeq ($(MAKECMDGOALS),check)
+ifneq ($(filter check check-strict,$(MAKECMDGOALS)),)
 export OPT ?= quick
 else ifneq ($(filter run lint,$(MAKECMDGOALS)),)
 linked := $(if $(wildcard $(build)/linked),$(file <$(build)/linked))
@@ -92,6 +93,12 @@ CFLAGS ?= -O1 -g1
 else ifneq ($(OPT),full)
 $(error OPT is "$(OPT)"; it must be full or quick)
 endif
+
+# A unity build compiles each folder as one translation unit, which halves the time.  So static names must be unique within a folder.
+UNITY ?= $(if $(filter quick,$(OPT))$(san),1)
+# The tests that simulate whole programs leave out or wrap these sources, which the linker can only do between objects.
+apart := %/main.c %/host.c cmd/ddb-autoadmin/core.c cmd/ddb-node/node.c cmd/ddb-router/audit/audit_writer.c \
+         $(patsubst %,common/%.c,base/clock base/log base/version net/net net/net_frame net/net_way)
 
 # With OPT=full, the programs that answer requests are optimized as a whole when they are linked.  That saves a tenth of the CPU of a
 # request, and takes as long as compiling them.  Their object files have code for both ways of linking.
@@ -119,8 +126,8 @@ cflags    = -std=c11 -D_GNU_SOURCE -DDDB_VERSION='"$(release).0"' $(warnings) -f
             -fstack-protector-strong $(san) -I. -Icommon $(llhttp_include) $(CPPFLAGS) $(CFLAGS)
 # stack-size gives the threads of musl the stacks that those of glibc have.
 # mold 1.10 sometimes lets the RELRO segment reach into unmapped memory, and such a program does not start.
-libs     := -Wl,--as-needed,-z,now -z $(if $(ld),norelro,relro) $(if $(san),,-z stack-size=8388608) \
-            -luv -lsqlite3 -lz -lzstd -ldeflate -lssl -lcrypto -lexpat -lyaml \
+ldflags   = -Wl,--as-needed,-z,now $(if $(ld),-z norelro,-z relro -z stack-size=8388608) $(LDFLAGS)
+libs     := -luv -lsqlite3 -lz -lzstd -ldeflate -lssl -lcrypto -lexpat -lyaml \
             -lsmartcols $(if $(LLHTTP),,-lllhttp) $(LDLIBS) -ldl -lpthread -lm
 
 # $(call stamp,FILE,TEXT): FILE holds TEXT, and is written only when that changes.  What depends on it follows.
@@ -139,22 +146,29 @@ space := $(empty) $(empty)
 
 objects = $(patsubst %.c,$(obj)/%.o,$(wildcard $(1)))
 sources = $(addprefix $(1)/,*.c */*.c */*/*.c)
+united  = $(if $(UNITY),$(filter-out $(apart),$(sort $(wildcard $(1)))))
+product := $(wildcard $(call sources,common) $(call sources,cmd/*))
+
+# $(call library,FOLDER): the objects of all its sources but main.c.
+library = $(call objects,$(filter-out %/main.c $(call united,$(call sources,$(1))),$(filter $(1)/%,$(product)))) \
+          $(patsubst %,$(obj)/%unity.o,$(sort $(dir $(call united,$(call sources,$(1))))))
 
 # A program's sources see its own headers, tests those of every program.
 see = $(if $(filter t/%,$(1)),-It/unit) $(patsubst %,-Icmd/%,$(if $(filter cmd/%,$(1)),$(word 2,$(subst /, ,$(1))),$(folders)))
 
-.PHONY: all run check check-all coverage lint format compile_commands.json soak install deb image dist clean FORCE
+.PHONY: all objects run check check-strict check-all coverage lint format compile_commands.json soak install deb image dist clean FORCE
 .SECONDARY:
 .DELETE_ON_ERROR:
 
 all: $(addprefix $(bin)/,$(programs))
+objects: $(call objects,$(product))
 
 # The goals for which this make compiles.  The others call another make for that, or need none.
-compiling := $(filter-out clean run check check-all coverage soak lint format compile_commands.json deb image dist,$(or $(MAKECMDGOALS),all))
+compiling := $(filter-out clean run check check-strict check-all coverage soak lint format compile_commands.json deb image dist,$(or $(MAKECMDGOALS),all))
 
 ifneq ($(compiling),)
 $(call stamp,$(obj)/flags,$(CC) $(shell $(CC) -dumpfullversion 2>&1) $(cflags) $(fat))
-$(call stamp,$(build)/linked,$(if $(filter build/quick,$(obj)),quick,full) $(LDFLAGS) $(libs))
+$(call stamp,$(build)/linked,$(if $(filter build/quick,$(obj)),quick,full) $(ldflags) $(libs))
 $(call stamp,$(build)/whole,LTO=$(LTO))
 $(call stamp,$(build)/version.txt,$(version))
 endif
@@ -183,8 +197,12 @@ run:
 
 # ONLY="unit sim" selects families; see t/run-checks.
 check:
-	contrib/install-deps build check
+	contrib/install-deps build check $(if $(ONLY),check-strict)
 	t/run-checks $(ONLY)
+
+check-strict:
+	contrib/install-deps build check check-strict
+	t/run-checks --strict
 
 check-all:
 	contrib/install-deps build check check-all
@@ -196,6 +214,7 @@ coverage:
 	t/coverage $(ONLY)
 
 lint:
+	contrib/install-deps build check check-strict
 	+t/lint
 
 format:
@@ -203,7 +222,7 @@ format:
 
 # For clangd and other tools: how each source is compiled.
 compile_command = { "directory": "$(CURDIR)", "file": "$(1)", "command": "$(subst ",\",$(strip $(CC) $(cflags) $(call see,$(1)) -c $(1)))" }
-compiled = $(sort $(wildcard $(call sources,common) $(call sources,cmd/*)) $(call test_files,*.c))
+compiled = $(sort $(product) $(call test_files,*.c))
 compile_commands.json:
 	$(file >$@,[)$(foreach c,$(compiled),$(file >>$@,$(call compile_command,$(c)),))
 	@sed -i '$$s/,$$/\n]/' $@
@@ -246,9 +265,18 @@ clean:
 # --- objects and programs -------------------------------------------------------------------------------------------
 
 # The compiler's warnings are kept beside the object.
+compile = $(CC) $(werror) $(cflags) $(call lto,$<) $(call see,$<) -pipe -MMD -MP -c -o $@ $(1) 2>$@.warnings; \
+	status=$$?; [ ! -s $@.warnings ] || cat $@.warnings >&2; exit $$status
 $(obj)/%.o: %.c $(obj)/flags
-	$(call quiet,cc)$(folder) $(CC) $(werror) $(cflags) $(call lto,$<) $(call see,$<) -pipe -MMD -MP -c -o $@ $< 2>$@.warnings; \
-		status=$$?; [ ! -s $@.warnings ] || cat $@.warnings >&2; exit $$status
+	$(call quiet,cc)$(folder) $(call compile,$<)
+
+# unity.c includes each source, and then undefines that source's macros.
+unite = awk -F '[ \t(]+' 'FNR == 1 { print "\#include \"" FILENAME "\"" } $$1 == "\#define" { print "\#undef", $$2 }'
+define unity
+$$(call stamp,$(obj)/$(1)unity.list,$(2))
+$(obj)/$(1)unity.o: $(2) $(obj)/$(1)unity.list $(obj)/flags
+	$$(call quiet,cc)$$(unite) $(2) >$$(@:.o=.c) || exit; $$(call compile,$$(@:.o=.c))
+endef
 
 $(obj)/llhttp/%.o: $(llhttp_sources)/%.c $(obj)/flags
 	$(call quiet,cc)$(folder) $(CC) $(CFLAGS) $(san) $(fat) -DLLHTTP_STRICT_MODE=1 $(llhttp_include) $(CPPFLAGS) -c -o $@ $<
@@ -261,15 +289,16 @@ $(obj)/$(1).a: $(2) $(obj)/$(1).list
 	$$(call quiet,ar)$$(AR) rcs $$@.$$$$$$$$ $$(filter %.o,$$^) && mv $$@.$$$$$$$$ $$@
 endef
 
-ifneq ($(MAKECMDGOALS),clean)
-$(eval $(call archive,libcommon,$(call objects,$(call sources,common)) $(llhttp_objects)))
+ifneq ($(compiling),)
+$(foreach d,$(sort $(dir $(call united,$(product)))),$(eval $(call unity,$(d),$(call united,$(d)*.c))))
+$(eval $(call archive,libcommon,$(call library,common) $(llhttp_objects)))
 # A program without its main: the simulator and the tests link the same object files.
-$(foreach p,$(folders),$(eval $(call archive,lib$(p:ddb-%=%),$(filter-out %/main.o,$(call objects,$(call sources,cmd/$(p)))))))
+$(foreach p,$(folders),$(eval $(call archive,lib$(p:ddb-%=%),$(call library,cmd/$(p)))))
 endif
 
 # What every program is linked with, or anew for.
 common := $(obj)/libcommon.a $(build)/linked
-link_with = $(CC) $(werror) $(cflags) $(if $(fat),$(if $(and $(LTO),$(filter $(whole:%=$(bin)/%),$@)),-flto=$(LTO),-fno-lto)) $(1) $(LDFLAGS) -o $@.$$$$ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(libs)
+link_with = $(CC) $(werror) $(cflags) $(if $(fat),$(if $(and $(LTO),$(filter $(whole:%=$(bin)/%),$@)),-flto=$(LTO),-fno-lto)) $(1) $(ldflags) -o $@.$$$$ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(libs)
 # For some sizes of sections, mold 1.10 never ends its layout.  The usual linker then takes over.
 link = $(call quiet,ld)$(folder) $(if $(ld),(ulimit -t 5; $(call link_with,$(ld))) || )$(call link_with) && mv $@.$$$$ $@
 
@@ -292,9 +321,8 @@ $(foreach p,$(waiting),build/quick/cmd/$(p)/%.o): CFLAGS += -O0
 -include t/tests.mk
 
 # WERROR compiles those sources again that had warnings, and no others.
-ifdef WERROR
-warned := $(basename $(shell find $(obj) -name '*.o.warnings' -size +0 2>/dev/null))
-$(if $(san),$(filter $(test_objects),$(warned)),$(warned)): FORCE
+ifneq ($(werror),)
+$(basename $(shell find $(obj) -name '*.o.warnings' -size +0 2>/dev/null)): FORCE
 endif
 
 -include $(shell find $(obj) -name '*.d' 2>/dev/null)

@@ -17,7 +17,7 @@ programs() {
 # A copy of what the build rules need, with one small program.
 small_tree() {
 	temp_dir
-	unset OPT LTO WERROR CFLAGS
+	unset OPT LTO UNITY WERROR CFLAGS
 	mkdir -p "$TEMP/cmd/prog" "$TEMP/common/base"
 	cp "$DDB_ROOT/Makefile" "$TEMP"
 	cp "$DDB_ROOT"/common/base/{mem,bytes,escape,exit,opt,out,log,log_queue,condvar,clock,text,version}.[ch] "$TEMP/common/base"
@@ -154,6 +154,22 @@ small_tree() {
 	run -2 make -k WERROR=1 build/rel/common/{warns,base/exit}.o
 	assert_output --partial '-Werror=unused'
 	refute_output --partial 'cc common/base/exit.o'
+}
+
+@test "the quick build compiles a folder at once, keeps macros to their source, and notices sources that come and go" {
+	small_tree
+	mkdir common/two
+	printf '#define N(x) 1\nint two_a = N(0);\n' >common/two/a.c
+	printf '#define N 2\nint two_b = N;\n' >b.c
+	symbols() {
+		make -s OPT=quick WERROR=1 build/quick/common/two/unity.o >&2 && nm -j build/quick/common/two/unity.o | xargs
+	}
+	assert_equal "$(symbols)" two_a
+	mv b.c common/two
+	assert_equal "$(symbols)" 'two_a two_b'
+	run -0 make -q OPT=quick build/quick/common/two/unity.o
+	rm common/two/a.c
+	assert_equal "$(symbols)" two_b
 }
 
 @test "llhttp is a library, or the sources in the folder LLHTTP" {

@@ -41,15 +41,23 @@ $(foreach p,$(folders),$(eval $(call uses,$(p))))
 $(units) $(tools): $(build)/%: $(obj)/%.o $(common)
 	$(link)
 
+# A test replaces a function by defining it.  In a unity build the original is linked, too, and the first definition counts.
+ifneq ($(UNITY),)
+$(build)/t/%: ldflags += -Wl,--allow-multiple-definition
+$(units) $(fuzz) $(tools): ld := $(fast_linker)
+endif
+
 # Programs of any kind load these, so they have no sanitizers.
 $(build)/t/tools/%.so: t/tools/preload/%.c $(obj)/flags
 	$(call quiet,cc)$(folder) $(CC) $(werror) $(filter-out $(san),$(cflags)) -shared -fPIC -o $@.$$$$ $< -ldl && mv $@.$$$$ $@
 
 # Code that only tests others need not be fast: this saves a quarter of the time that all tests take to compile.
 $(test_objects): CFLAGS += -O0
-# Without optimization the sanitizers cause no false warnings, so `make check` compiles these files only once.
+# A fifth of the random rounds, and smaller sizes; see t/unit/check.h.
+ifneq ($(filter build/quick,$(obj))$(SAN),)
+$(test_objects): CFLAGS += -DCHECK_SHORT
+endif
 ifdef SAN
-$(test_objects): werror = $(if $(WERROR),-Werror)
 # For the following code, compiling takes longer than running.  A check of an address compiles faster as a call than inline.
 by_calls := $(if $(findstring gcc,$(CC)),--param=asan-instrumentation-with-call-threshold=0)
 $(foreach p,$(waiting) ddb-router,$(obj)/cmd/$(p)/%.o): CFLAGS += -O0 $(by_calls)
@@ -57,7 +65,7 @@ $(foreach p,ddb-autoadmin ddb-node ddb-relay,$(obj)/cmd/$(p)/%.o): CFLAGS += -Og
 # A unit test's own code has only its addresses checked.  The tests of http/ include the product's sources.
 $(filter-out $(obj)/t/fuzz/% $(obj)/t/unit/common/http/%,$(test_objects)): CFLAGS += -fno-sanitize=undefined $(by_calls)
 # But hours of a fleet's traffic go through these.
-$(obj)/t/unit/ddb-gac/shares.o $(obj)/cmd/ddb-router/throttle/quota.o: CFLAGS += -O1
+$(obj)/t/unit/ddb-gac/shares.o $(obj)/cmd/ddb-router/throttle/unity.o: CFLAGS += -O1
 endif
 
 # Only tests print compiled expressions.

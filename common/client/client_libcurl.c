@@ -1,4 +1,3 @@
-#define CURL_DISABLE_DEPRECATION /* the successor of CURLOPT_PROTOCOLS needs 7.85 */
 #include "client/client_libcurl.h"
 
 #include <dlfcn.h>

@@ -6,6 +6,7 @@
 #ifndef COMMON_CLIENT_CLIENT_LIBCURL_H
 #define COMMON_CLIENT_CLIENT_LIBCURL_H
 
+#define CURL_DISABLE_DEPRECATION /* the successor of CURLOPT_PROTOCOLS needs 7.85 */
 #include <curl/curl.h>
 #include <stdbool.h>
 

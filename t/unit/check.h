@@ -12,8 +12,8 @@
 
 static int check_failures;
 
-/* Rounds of a test that rolls dice.  AddressSanitizer is to see every line, not every case. */
-#ifdef __SANITIZE_ADDRESS__
+/* Rounds of a test that rolls dice.  The quick build and AddressSanitizer are to see every line, not every case. */
+#ifdef CHECK_SHORT
 #define CHECK_ROUNDS(n) ((n) / 5)
 #else
 #define CHECK_ROUNDS(n) (n)

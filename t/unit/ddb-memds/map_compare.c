@@ -302,9 +302,9 @@ TEST(whatever_one_has_heard_both_know)
 		map_free(m[k]);
 }
 
-/* --- how much it takes: sanitizers get a tenth of it all */
+/* --- how much it takes: short runs get a tenth of it all */
 
-#ifdef __SANITIZE_ADDRESS__
+#ifdef CHECK_SHORT
 #define MANY 100
 #define BYTES_MAX 120                            /* a partition; memory comes in blocks of 2 MB */
 #else

@@ -4,7 +4,7 @@
  */
 #include "compaction_sim.h"
 
-#ifdef __SANITIZE_ADDRESS__
+#ifdef CHECK_SHORT
 #define TERABYTES 0
 #else
 #define TERABYTES 1
