@@ -44,6 +44,33 @@ plant() { # FAMILY, script on stdin
 	END
 }
 
+@test "make check needs no linter and no sanitizer, and check-strict has the other quick families" {
+	cd "$DDB_ROOT" || return 1
+	run -0 /usr/bin/python3 -B - <<-'END'
+		import runpy
+		runner = runpy.run_path("t/run-checks")
+		quick = runner["Depth"].QUICK
+		plain, strict = runner["choose"]([], quick), runner["choose"](["--strict"], quick)
+		assert sorted(f.name for f in plain + strict) == sorted(f.name for f in runner["FAMILIES"] if f.least == quick)
+		assert not [target for f in plain for target in f.plan(quick).targets if "san/" in target]
+		print(*(f.name for f in strict))
+	END
+	assert_output 'lint unit-asan fuzz-asan regions-asan'
+}
+
+@test ".ci/run runs both checks, sums them up, and fails if one fails or does not begin" {
+	empty_tree
+	cp -r "$DDB_ROOT/.ci" .
+	printf 'check:\n\t@$(FIRST)\ncheck-strict:\n\t@$(SECOND)\n' >Makefile
+	local good='echo 3 passed, 0 failed, 1 skipped' bad='echo 5 passed, 2 failed, 0 skipped; false'
+	FIRST=$good SECOND=$good run -0 .ci/run
+	assert_equal "${lines[-1]}" '6 passed, 0 failed, 2 skipped'
+	FIRST=$bad SECOND=$good run -1 .ci/run
+	assert_equal "${lines[-1]}" '8 passed, 2 failed, 1 skipped'
+	FIRST=$good SECOND=false run -1 .ci/run
+	assert_equal "${lines[-1]}" '3 passed, 1 failed, 1 skipped'
+}
+
 @test "passes, failures and skips are counted in both notations" {
 	empty_tree
 	plant sim <<-'S'

@@ -12,7 +12,7 @@ from jobs import Job
 
 
 class Depth(IntEnum):
-    QUICK = 0  # make check
+    QUICK = 0  # make check, make check-strict
     ALL = 1  # make check-all
     SOAK = 2  # make soak
 
@@ -32,6 +32,7 @@ class Family:
     what: str
     more: str = ""  # what `make check-all` adds
     soak: str = ""  # its long form; without one `make soak` leaves it out
+    strict: bool = False  # a linter, or with sanitizers: `make check-strict` has it in place of `make check`
 
 
 PROGRAMS = ["all", "tools"]
@@ -90,26 +91,31 @@ def mutants(_: Depth) -> Plan:
                 [f"build/rel/{finder}" for finder in sorted(finders)])
 
 
-def fuzz(depth: Depth) -> Plan:
+def fuzz(family: str, variant: str, depth: Depth) -> Plan:
     """The quick check counts inputs, not seconds, so that it tries the same ones on every machine."""
-    plan, seconds = Plan([]), os.environ.get("FUZZ_SECONDS", "" if depth == Depth.QUICK else "2")
+    plan, seconds = Plan([]), os.environ.get("FUZZ_SECONDS", "" if depth == Depth.QUICK or variant == "rel" else "2")
     for source in files("t/fuzz/*.c"):
         if source.stem == "driver":
             continue
-        program = f"build/asan/t/fuzz/{source.stem}"
+        program = f"build/{variant}/t/fuzz/{source.stem}"
         fewer = re.search(rf"^{source.stem} (\d+)", Path("t/fuzz/runs").read_text(), re.MULTILINE)
         length = f"-seconds={seconds}" if seconds else f"-runs={fewer[1] if fewer else FUZZ_RUNS}"
         command = [*fixed_addresses(), program, f"-seed={os.environ.get('FUZZ_SEED', '1')}", length]
         plan.targets.append(program)
-        plan.jobs.append(Job("fuzz", source.stem, command, computes=True, silence_seconds=600 + float(seconds or 0)))
+        plan.jobs.append(Job(family, source.stem, command, computes=True, silence_seconds=600 + float(seconds or 0)))
         if depth == Depth.SOAK:
-            plan.jobs.append(Job("fuzz", f"libfuzzer/{source.stem}", ["t/fuzz/libfuzzer", source.stem], computes=True))
+            plan.jobs.append(Job(family, f"libfuzzer/{source.stem}", ["t/fuzz/libfuzzer", source.stem], computes=True))
     return plan
 
 
 def script(name: str, computes: bool, targets: list[str], _: Depth) -> Plan:
     """t/NAME/run-check, which learns the depth from CHECK_ALL and SOAK."""
     return Plan([Job(name, name, [f"t/{name}/run-check"], computes, silence_seconds=1800)], targets)
+
+
+def regions_asan(_: Depth) -> Plan:
+    return Plan([Job("regions-asan", "regions-asan", ["t/regions/run-check", "--sanitized"], computes=True)],
+                ["build/rel/t/regions/regions", "build/asan/t/regions/regions"])
 
 
 def has_only_long_tests(text: str) -> bool:
@@ -169,16 +175,18 @@ def matrix(depth: Depth) -> Plan:
 
 
 FAMILIES = [
-    Family("lint", Depth.QUICK, lint, "what can be said of the sources without running them (t/lint)", more="cppcheck, types, shellcheck of bats"),
+    Family("lint", Depth.QUICK, lint, "what can be said of the sources without running them (t/lint)", more="cppcheck, shellcheck of bats",
+           strict=True),
     Family("clang", Depth.ALL, clang, "the programs build with clang, warnings being errors"),
-    Family("unit-asan", Depth.QUICK, partial(all_units, "unit-asan", "asan"),
-           "t/unit/*.c with AddressSanitizer and UndefinedBehaviorSanitizer, and SEED (1)", "those in t/unit/long"),
-    Family("unit", Depth.ALL, partial(all_units, "unit", "rel"), "the same as released, with five times the random rounds",
-           soak="another seed each time"),
+    Family("unit", Depth.QUICK, partial(all_units, "unit", "rel"), "t/unit/*.c with SEED (1)",
+           "those in t/unit/long, and five times the random rounds", "another seed each time"),
+    Family("unit-asan", Depth.QUICK, partial(all_units, "unit-asan", "asan"), "the same with AddressSanitizer and UndefinedBehaviorSanitizer",
+           "those in t/unit/long", strict=True),
     Family("mutants", Depth.ALL, mutants, "bugs of backups, commit timestamps and moves (t/unit/mutants), which unit tests must find"),
     Family("tsan", Depth.ALL, tsan, "the tests named in t/tsan, with ThreadSanitizer"),
-    Family("fuzz", Depth.QUICK, fuzz, f"t/fuzz/*.c with sanitizers: {FUZZ_RUNS:,} inputs a target, seed FUZZ_SEED (1)",
-           "FUZZ_SECONDS a target (2)", "libFuzzer, FUZZ_SECONDS a target (600)"),
+    Family("fuzz", Depth.QUICK, partial(fuzz, "fuzz", "rel"), f"t/fuzz/*.c: {FUZZ_RUNS:,} inputs a target, seed FUZZ_SEED (1)",
+           soak="libFuzzer with sanitizers, FUZZ_SECONDS a target (600)"),
+    Family("fuzz-asan", Depth.QUICK, partial(fuzz, "fuzz-asan", "asan"), "the same with sanitizers", "FUZZ_SECONDS a target (2)", strict=True),
     Family("figures", Depth.SOAK, figures, "the tests in t/*.bats that are tagged figure",
            soak="their times are judged, with nothing else on the machine"),
     Family("s3", Depth.SOAK, s3, "tests of archives in a bucket", soak="over MinIO, Garage and SeaweedFS"),
@@ -190,9 +198,10 @@ FAMILIES = [
     Family("sim", Depth.QUICK, partial(script, "sim", True, ["build/rel/t/sim/sim"]),
            "a simulated cluster (t/sim/run-check): 50 seeds from SIM_FIRST (1)", "2,000 seeds, and planted bugs",
            "1,000,000 seeds, or SIM_SECONDS"),
-    Family("regions", Depth.QUICK, partial(script, "regions", True, ["build/rel/t/regions/regions", "build/asan/t/regions/regions"]),
-           "three simulated regions (t/regions/run-check): 50 seeds from SIM_FIRST (1), and 5 with sanitizers",
+    Family("regions", Depth.QUICK, partial(script, "regions", True, ["build/rel/t/regions/regions"]),
+           "three simulated regions (t/regions/run-check): 50 seeds from SIM_FIRST (1)",
            "2,000 seeds, and planted bugs", "200,000 seeds, or SIM_SECONDS"),
+    Family("regions-asan", Depth.QUICK, regions_asan, "5 more seeds with sanitizers", "20 seeds", "20 new seeds", strict=True),
     Family("routers", Depth.QUICK, partial(script, "routers", True, ["build/rel/t/routers/routers"]),
            "whole programs on simulated hosts (t/routers/run-check): 30 seeds from SIM_FIRST (1)",
            "2,000 seeds, 20 with sanitizers, and planted bugs", "100,000 seeds, or SIM_SECONDS"),

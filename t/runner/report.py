@@ -45,7 +45,7 @@ class Report:
     def family_line(self, family: str) -> str:
         jobs = self.families[family]
         passed, failed, skipped = count(jobs)
-        return f"{family:10} {passed:5} passed {failed:3} failed {skipped:3} skipped {sum(job.seconds for job in jobs):7.1f} s"
+        return f"{family:12} {passed:5} passed {failed:3} failed {skipped:3} skipped {sum(job.seconds for job in jobs):7.1f} s"
 
     def job_ended(self, job: Job) -> None:
         """Failures and skips are printed at once, and a family's line when its last job has ended."""
