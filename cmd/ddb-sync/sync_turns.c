@@ -11,7 +11,6 @@
 #include "sync_scan.h"
 #include "sync_show.h"
 #include "sync_stream.h"
-#include "sync_suspects.h"
 #include "sync_tables.h"
 #include "sync_tags.h"
 #include "sync_verify.h"

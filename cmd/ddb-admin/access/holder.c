@@ -3,8 +3,6 @@
 
 #include "access/document.h"
 #include "access/holder_opts.h"
-#include "base/exit.h"
-#include "base/log.h"
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cli/report.h"

@@ -11,7 +11,6 @@
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/text.h"
 #include "home/home_region.h"
 #include "home/routers.h"

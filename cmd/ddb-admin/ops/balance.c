@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/cluster_state.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"

@@ -1,6 +1,5 @@
 /* ddb split: asks autoadmin to split a partition, and waits until that is done. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/exit.h"
 #include "base/log.h"

@@ -1,6 +1,5 @@
 #include "rescue/rescue_home.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

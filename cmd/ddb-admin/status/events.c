@@ -19,7 +19,6 @@
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
 #include "grammar/command.h"
-#include "json/json.h"
 #include "json/json_fields.h"
 
 #define LAST_DEFAULT 40

@@ -1,7 +1,6 @@
 /* The part of `ddb status` about encryption at rest.  A cluster that does not encrypt has none. */
 #include <string.h>
 
-#include "base/mem.h"
 #include "encrypt/census/encrypt_archive.h"
 #include "encrypt/encrypt_home.h"
 #include "settings/settings_file.h"

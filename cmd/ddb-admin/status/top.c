@@ -12,7 +12,6 @@
 
 #include "base/clock.h"
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/opt.h"
 #include "base/out.h"
 #include "base/signals.h"

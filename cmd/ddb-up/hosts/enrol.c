@@ -7,7 +7,6 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/text.h"
 #include "grammar/command.h"
 #include "home/home.h"

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/text.h"

@@ -1,10 +1,7 @@
 /* The host key of a start.  cmd/ddb-admin/encrypt/DESIGN has the order of the steps. */
 #include <fcntl.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "admin/levels.h"
-#include "base/mem.h"
 #include "encrypt/encrypt_files.h"
 #include "encrypt/encrypt_home.h"
 #include "grammar/command.h"

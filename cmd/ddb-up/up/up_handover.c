@@ -10,7 +10,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "handover/handover_exec.h"
-#include "home/home.h"
 #include "home/supervisor.h"
 #include "up/up_regions.h"
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/opt.h"
 #include "cli/report.h"
 #include "grammar/verb.h"

@@ -9,7 +9,6 @@
 #include "base/mem.h"
 #include "home/cluster.h"
 #include "json/json_member.h"
-#include "remote/table_settings.h"
 #include "template/template_batch.h"
 
 char *definitions_path(const struct definitions *s, const char *path)

@@ -1,6 +1,5 @@
 #include "data/core/guard.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>

@@ -1,6 +1,5 @@
 #include "data/core/reader.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>

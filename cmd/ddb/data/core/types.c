@@ -6,7 +6,6 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "json/djson.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
 

@@ -11,7 +11,6 @@
 #include "data/core/reading.h"
 #include "data/core/vector_text.h"
 #include "grammar/command.h"
-#include "json/djson.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
 

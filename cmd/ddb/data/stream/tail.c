@@ -15,7 +15,6 @@
 #include "base/signals.h"
 #include "data/stream/change_feed.h"
 #include "grammar/command.h"
-#include "json/djson.h"
 #include "json/json_member.h"
 #include "json/pjson.h"
 #include "remote/creation.h"

@@ -4,7 +4,6 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
 #include "grammar/command.h"
