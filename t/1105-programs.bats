@@ -60,6 +60,17 @@ teardown() {
 	assert_line --index 1 "${lines[0]} kept SIGTERM"
 }
 
+@test "programs: a supervisor whose file was replaced still finds ddb to seed a key" {
+	mkdir bin
+	cp "$DDB_ROOT"/bin/ddb* bin
+	echo '{"TableName": "music", "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
+		"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}]}' >table.json
+	PATH=$TEMP/bin:$PATH cluster_start --replicas 1 --isolate --seed table.json
+	cp --remove-destination "$DDB_ROOT/bin/ddb-up" bin
+	AWS_ACCESS_KEY_ID=ann run -0 --separate-stderr ddb tables
+	assert_output music
+}
+
 @test "programs: only ddb links the code of templates and dumps" {
 	run -0 nm -A "$DDB_ROOT"/bin/ddb{,-up,-admin,-sync,-bench}
 	assert_equal "$(grep -E ' T (template|loader|dump|seed)_' <<<"$output" | cut -d: -f1 | uniq)" "$DDB_ROOT/bin/ddb"

@@ -2,10 +2,12 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 #include <unistd.h>
 
 #include "base/escape.h"
@@ -43,9 +45,16 @@ const struct command *command_find(const char *word)
 
 void command_exec(const char *program, const char *const *argv)
 {
-	char *path = spawn_sibling(program), *its = realpath(path, NULL), *own = realpath(SPAWN_SELF, NULL);
-	bool loops = its != NULL && own != NULL && strcmp(its, own) == 0;
+	char own[PATH_MAX], its[PATH_MAX], *path;
+	bool loops;
 
+	/* The second way serves without /proc, and when an upgrade has replaced this program's file. */
+	if (realpath(SPAWN_SELF, own) == NULL && realpath((const char *)getauxval(AT_EXECFN), own) == NULL) {
+		log_err("%s cannot be found, because the file of this program has gone: %m", program);
+		_exit(DDB_EXIT_USAGE);
+	}
+	path = mem_fmt("%.*s/%s", (int)(strrchr(own, '/') - own), own, program);
+	loops = realpath(path, its) != NULL && strcmp(its, own) == 0;
 	if (!loops)
 		execv(path, (char *const *)argv);
 	log_err("%s: %s; this command needs that program, so install all programs of ddb in one directory", path,

@@ -27,7 +27,7 @@ static char *start_setting(const struct opt_usage *usage, const char *home, cons
 {
 	static const char *const files[] = { SETTINGS_FILE_FLAGS, SETTINGS_FILE_HOST };
 	const struct opt *o = opt_find(usage->opts, name);
-	char *value = option_text(usage, name) != NULL ? mem_str(*o->to.str) : NULL;
+	char *value = mem_str_or_null(option_text(usage, name));
 	struct settings_list list;
 
 	if (o != NULL && o->type == OPT_TYPE_U64)
