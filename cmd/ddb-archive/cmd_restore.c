@@ -57,7 +57,9 @@ static int print_items(struct restore *r)
 	for (size_t i = 0; i < r->pitr.groups && code == 0; i++)
 		code = pitr_items(&r->a, &r->pitr, i, r->time, print_item, r);
 	if (code == 0)
-		return out_finish(&r->out);
+		code = out_write(buf_view(&r->out));
+	buf_fini(&r->out);
+	return code;
 }
 
 /* Resume the restore or import that keeps a table closed.  give_up: NULL, or the reason to fail it. */
