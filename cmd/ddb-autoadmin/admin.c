@@ -123,7 +123,7 @@ void admin_dispatch(struct autoadmin *a, uint64_t conn, uint64_t rid, struct byt
 	const struct verb *v;
 	struct msg_admin m;
 
-	if (!msg_read_admin(body, &m) || namespace_strip(m.name).n > TABLE_NAME_MAX) {
+	if (!msg_get_admin(body, &m, MSG_VERSION) || namespace_strip(m.name).n > TABLE_NAME_MAX) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}

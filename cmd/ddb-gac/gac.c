@@ -51,27 +51,26 @@ void gac_fini(struct gac *g)
 
 static void on_shares_ask(struct gac *g, struct net_conn *c, uint64_t rid, struct bytes body)
 {
-	unsigned version = net_conn_version(c);
 	struct buf list = { 0 }, *b;
 	struct msg_shares_ask m;
 	struct msg_use use;
 	struct bytes part;
-	bool ok = msg_get_shares_ask(body, &m, version);
+	bool ok = msg_get_shares_ask(body, &m, MSG_VERSION);
 
 	while (ok && msg_list_next(&m.uses, &part)) {
 		struct msg_share share;
 
-		ok = msg_get_use(part, &use, version);
+		ok = msg_get_use(part, &use, MSG_VERSION);
 		if (!ok)
 			break;
 		metrics_add(&g->asked, 1);
 		metrics_add(&g->refused, use.refused);
 		share = shares_ask(g->shares, net_conn_id(c), &use, clock_ms());
-		MSG_LIST_PUT(&list, share, &share, version);
+		MSG_LIST_PUT(&list, share, &share, MSG_VERSION);
 	}
 	b = ok && m.uses.n == 0 ? net_answer(g->net, net_conn_id(c), rid, MSG_shares) : NULL;
 	if (b != NULL) {
-		msg_put_shares(b, &(struct msg_shares){ .shares = buf_view(&list) }, version);
+		msg_put_shares(b, &(struct msg_shares){ .shares = buf_view(&list) }, MSG_VERSION);
 		net_answered(g->net, net_conn_id(c));
 	}
 	buf_fini(&list);
@@ -86,7 +85,7 @@ static void on_limits_ask(struct gac *g, struct net_conn *c, uint64_t rid)
 	if (b == NULL)
 		return;
 	shares_print(g->shares, clock_ms(), &list);
-	msg_put_limits(b, &(struct msg_limits){ .limits = buf_view(&list) }, net_conn_version(c));
+	msg_put_limits(b, &(struct msg_limits){ .limits = buf_view(&list) }, MSG_VERSION);
 	net_answered(g->net, net_conn_id(c));
 	buf_fini(&list);
 }

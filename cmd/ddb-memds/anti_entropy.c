@@ -51,7 +51,7 @@ static void continue_comparison(struct anti_entropy *a)
 		abandon_comparison(a);
 		return;
 	}
-	msg_put_map_compare(b, &q, net_peer_version(a->asked));
+	msg_put_map_compare(b, &q, MSG_VERSION);
 	net_repeatable(a->asked);
 	net_requested(a->asked);
 }
@@ -62,7 +62,7 @@ static void on_differ(void *arg, enum net_outcome outcome, unsigned type, struct
 	struct msg_map_differ d;
 
 	if (outcome == NET_ANSWERED && type == MSG_map_differ && msg_get_map_differ(body, &d, MSG_VERSION) &&
-	    map_diff_take(a->diff, &d, MSG_VERSION))
+	    map_diff_take(a->diff, &d))
 		continue_comparison(a);
 	else
 		abandon_comparison(a);
@@ -114,7 +114,7 @@ static void on_tick(uv_timer_t *t)
 	b = net_request(p, MSG_map_read, clock_ms() + ANSWER_MS, on_top, a);
 	if (b == NULL)
 		return;
-	msg_put_map_read(b, &(struct msg_map_read){ MAP_TOP }, net_peer_version(p));
+	msg_put_map_read(b, &(struct msg_map_read){ MAP_TOP }, MSG_VERSION);
 	net_repeatable(p);
 	net_requested(p);
 	a->asked = p;

@@ -34,7 +34,7 @@ static bool copy_table(struct bootstrap *boot, uint64_t epoch, struct bytes raw)
 	t.epoch = epoch;
 	buf_set(&boot->after, t.name);
 	boot->tables++;
-	return map_table(boot->m->map, MAP_SOURCE_PEER, &t, MSG_VERSION) == MAP_OK;
+	return map_table(boot->m->map, MAP_SOURCE_PEER, &t) == MAP_OK;
 }
 
 /* Copy a page into the map.  False: the copy must start again, unless ddb-autoadmin has completed the map meanwhile. */
@@ -43,7 +43,7 @@ static bool copy_page(struct bootstrap *boot, const struct msg_map_page *p)
 	const struct msg_map_nodes nodes = { .epoch = p->epoch, .version = p->nodes_version, .nodes = p->nodes };
 	struct bytes rest = p->tables, part;
 
-	if (boot->tables == 0 && map_nodes(boot->m->map, MAP_SOURCE_PEER, &nodes, MSG_VERSION) != MAP_OK)
+	if (boot->tables == 0 && map_nodes(boot->m->map, MAP_SOURCE_PEER, &nodes) != MAP_OK)
 		return false;
 	while (msg_list_next(&rest, &part))
 		if (!copy_table(boot, p->epoch, part))

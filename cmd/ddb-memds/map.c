@@ -58,27 +58,27 @@ static void record_orphan(struct map *m, uint64_t group, struct bytes news)
 	o->news = bytes_copy(news);
 }
 
-static bool members_ok(struct bytes list, unsigned version)
+static bool members_ok(struct bytes list)
 {
 	struct msg_member member;
 	struct bytes part;
 	size_t n = 0;
 
 	while (msg_list_next(&list, &part))
-		if (++n > PX_MEMBERS_MAX || !msg_get_member(part, &member, version))
+		if (++n > PX_MEMBERS_MAX || !msg_get_member(part, &member, MSG_VERSION))
 			return false;
 	return list.n == 0;
 }
 
-static bool get_partition(struct bytes raw, struct msg_partition *p, unsigned version)
+static bool get_partition(struct bytes raw, struct msg_partition *p)
 {
-	return msg_get_partition(raw, p, version) && p->group > 0 && p->low.n <= KEY_BYTES_MAX &&
-	       p->high.n <= KEY_BYTES_MAX && members_ok(p->members, version);
+	return msg_get_partition(raw, p, MSG_VERSION) && p->group > 0 && p->low.n <= KEY_BYTES_MAX &&
+	       p->high.n <= KEY_BYTES_MAX && members_ok(p->members);
 }
 
 /* --- tables */
 
-static bool are_distinct(struct bytes list, size_t n, unsigned version)
+static bool are_distinct(struct bytes list, size_t n)
 {
 	uint64_t *id = mem_new((n + 1) * sizeof *id);
 	struct msg_partition p;
@@ -86,7 +86,7 @@ static bool are_distinct(struct bytes list, size_t n, unsigned version)
 	bool ok = true;
 
 	for (size_t i = 0; msg_list_next(&list, &part); i++) {
-		msg_get_partition(part, &p, version);
+		msg_get_partition(part, &p, MSG_VERSION);
 		id[i] = p.group;
 	}
 	qsort(id, n, sizeof *id, mem_order_u64);
@@ -100,7 +100,7 @@ static bool are_distinct(struct bytes list, size_t n, unsigned version)
  * A hidden table may take over the groups of a deleted table (cmd/ddb-node/service/DESIGN, Streams).  Append the name
  * of that deleted table.
  */
-static void find_former(struct map *m, const struct msg_map_table *msg, unsigned version, struct buf *name)
+static void find_former(struct map *m, const struct msg_map_table *msg, struct buf *name)
 {
 	struct bytes list = msg->partitions, part;
 	struct msg_partition p;
@@ -108,13 +108,13 @@ static void find_former(struct map *m, const struct msg_map_table *msg, unsigned
 	struct map_stored t;
 
 	if (bytes_starts(msg->name, BYTES_LIT("#")) && msg_list_next(&list, &part) &&
-	    msg_get_partition(part, &p, version) && map_store_group(m, p.group, &e) &&
+	    msg_get_partition(part, &p, MSG_VERSION) && map_store_group(m, p.group, &e) &&
 	    map_store_table(m, map_store_name(e.key), &t) && t.version < msg->version && !bytes_eq(t.name, msg->name))
 		buf_bytes(name, t.name);
 }
 
 /* Are the partitions well-formed and contiguous, and may their groups belong to this table? */
-static bool check_partitions(struct map *m, struct bytes name, struct bytes former, struct bytes list, unsigned version)
+static bool check_partitions(struct map *m, struct bytes name, struct bytes former, struct bytes list)
 {
 	struct msg_partition p, before = { 0 };
 	struct bytes rest = list, part;
@@ -122,7 +122,7 @@ static bool check_partitions(struct map *m, struct bytes name, struct bytes form
 	size_t n = 0;
 
 	for (; msg_list_next(&rest, &part); n++) {
-		if (!get_partition(part, &p, version) || (p.high.n > 0 && bytes_cmp(p.low, p.high) >= 0))
+		if (!get_partition(part, &p) || (p.high.n > 0 && bytes_cmp(p.low, p.high) >= 0))
 			return false;
 		if (n > 0 && (before.high.n == 0 || bytes_cmp(p.low, before.high) < 0))
 			return false;
@@ -131,7 +131,7 @@ static bool check_partitions(struct map *m, struct bytes name, struct bytes form
 			return false;
 		before = p;
 	}
-	return rest.n == 0 && m->groups + n <= MAP_GROUPS_MAX && are_distinct(list, n, version);
+	return rest.n == 0 && m->groups + n <= MAP_GROUPS_MAX && are_distinct(list, n);
 }
 
 static bool check_name(struct bytes name)
@@ -143,12 +143,12 @@ static bool check_name(struct bytes name)
 }
 
 /* The newest state of a group: from this message, or from an earlier report of a node. */
-static void newest_state(struct map *m, const struct msg_partition *p, unsigned version, struct buf *news)
+static void newest_state(struct map *m, const struct msg_partition *p, struct buf *news)
 {
 	struct perkle_entry e;
 
 	buf_clear(&m->value);
-	map_store_news(&m->value, p, version);
+	map_store_news(&m->value, p);
 	if (!map_orphan_end(m, p->group, news)) {
 		buf_clear(news);
 		if (map_store_group(m, p->group, &e))
@@ -160,16 +160,16 @@ static void newest_state(struct map *m, const struct msg_partition *p, unsigned 
 }
 
 /* Append the values of all partitions of a list, each prefixed with its length. */
-static void make_values(struct map *m, struct bytes list, unsigned version, struct buf *values)
+static void make_values(struct map *m, struct bytes list, struct buf *values)
 {
 	struct buf news = { 0 }, value = { 0 };
 	struct msg_partition p, next = { 0 };
 	struct bytes part;
-	bool more = msg_list_next(&list, &part) && msg_get_partition(part, &p, version);
+	bool more = msg_list_next(&list, &part) && msg_get_partition(part, &p, MSG_VERSION);
 
 	for (; more; p = next) {
-		more = msg_list_next(&list, &part) && msg_get_partition(part, &next, version);
-		newest_state(m, &p, version, &news);
+		more = msg_list_next(&list, &part) && msg_get_partition(part, &next, MSG_VERSION);
+		newest_state(m, &p, &news);
 		buf_clear(&value);
 		map_store_value(&value, &p, more ? &next : NULL, buf_view(&news));
 		buf_lenbytes(values, buf_view(&value));
@@ -179,17 +179,17 @@ static void make_values(struct map *m, struct bytes list, unsigned version, stru
 }
 
 /* Groups that are not in the new list were dropped.  Their numbers are never used again. */
-static void replace_partitions(struct map *m, struct bytes name, struct bytes list, unsigned version)
+static void replace_partitions(struct map *m, struct bytes name, struct bytes list)
 {
 	struct buf values = { 0 }, before = { 0 }, key = { 0 }, last;
 	struct msg_partition p;
 	struct bytes part;
 	struct cur value;
 
-	make_values(m, list, version, &values); /* first, because a group may now have another key */
+	make_values(m, list, &values); /* first, because a group may now have another key */
 	value = cur_of(buf_view(&values));
 	map_store_key(&before, name, MAP_TABLE, BYTES_NONE);
-	while (msg_list_next(&list, &part) && msg_get_partition(part, &p, version)) {
+	while (msg_list_next(&list, &part) && msg_get_partition(part, &p, MSG_VERSION)) {
 		map_store_key(&key, name, MAP_PART, p.low);
 		map_store_drop_parts(m, buf_view(&before), buf_view(&key));
 		map_store_part(m, buf_view(&key), cur_lenbytes(&value));
@@ -231,15 +231,13 @@ static void remove_table(struct map *m, struct bytes name)
 	count_change(m);
 }
 
-static enum map_result store_table(struct map *m, uint64_t source, const struct msg_map_table *msg, struct bytes former,
-                                   unsigned version)
+static enum map_result store_table(struct map *m, uint64_t source, const struct msg_map_table *msg, struct bytes former)
 {
 	struct map_stored t;
 	bool is_new = !check_name(msg->name) || !map_store_table(m, msg->name, &t);
 
 	if (!check_name(msg->name) || msg->definition.n > TABLE_DEFINITION_MAX ||
-	    (is_new && m->tables == MAP_TABLES_MAX) ||
-	    !check_partitions(m, msg->name, former, msg->partitions, version))
+	    (is_new && m->tables == MAP_TABLES_MAX) || !check_partitions(m, msg->name, former, msg->partitions))
 		return MAP_BAD;
 	if (is_fenced(m, msg->epoch, source))
 		return MAP_FENCED;
@@ -251,32 +249,32 @@ static enum map_result store_table(struct map *m, uint64_t source, const struct 
 	}
 	map_store_mention(m, msg->name, MAP_BY_AUTOADMIN);
 	map_store_define(m, msg->name, msg->version, msg->definition);
-	replace_partitions(m, msg->name, msg->partitions, version);
+	replace_partitions(m, msg->name, msg->partitions);
 	if (former.n > 0)
 		map_store_drop(m, former); /* only now, because dropping it discards the nodes' reports on its groups */
 	count_change(m);
 	return MAP_OK;
 }
 
-enum map_result map_table(struct map *m, uint64_t source, const struct msg_map_table *msg, unsigned version)
+enum map_result map_table(struct map *m, uint64_t source, const struct msg_map_table *msg)
 {
 	struct buf former = { 0 };
 	enum map_result r;
 
-	find_former(m, msg, version, &former);
-	r = store_table(m, source, msg, buf_view(&former), version);
+	find_former(m, msg, &former);
+	r = store_table(m, source, msg, buf_view(&former));
 	buf_fini(&former);
 	return r;
 }
 
-enum map_result map_nodes(struct map *m, uint64_t source, const struct msg_map_nodes *msg, unsigned version)
+enum map_result map_nodes(struct map *m, uint64_t source, const struct msg_map_nodes *msg)
 {
 	struct bytes rest = msg->nodes, part;
 	struct msg_node node;
 	size_t n = 0;
 
 	while (msg_list_next(&rest, &part))
-		if (++n > MAP_NODES_MAX || !msg_get_node(part, &node, version))
+		if (++n > MAP_NODES_MAX || !msg_get_node(part, &node, MSG_VERSION))
 			return MAP_BAD;
 	if (rest.n > 0)
 		return MAP_BAD;
@@ -322,17 +320,17 @@ enum map_result map_complete(struct map *m, uint64_t source, const struct msg_ma
 
 /* --- messages from nodes */
 
-bool map_push(struct map *m, const struct msg_map_push *msg, unsigned version)
+bool map_push(struct map *m, const struct msg_map_push *msg)
 {
 	struct bytes rest = msg->partitions, part;
 	struct msg_partition p;
 	struct perkle_entry e;
 
 	while (msg_list_next(&rest, &part)) {
-		if (!get_partition(part, &p, version))
+		if (!get_partition(part, &p))
 			return false;
 		buf_clear(&m->list);
-		map_store_news(&m->list, &p, version);
+		map_store_news(&m->list, &p);
 		if (!map_store_group(m, p.group, &e))
 			record_orphan(m, p.group, buf_view(&m->list));
 		else if (map_store_learn(m, e, buf_view(&m->list)))
@@ -345,18 +343,18 @@ bool map_push(struct map *m, const struct msg_map_push *msg, unsigned version)
 
 /* Up to limit partitions of a table, from e on. */
 static void list_partitions(const struct map *m, struct bytes name, struct perkle_entry e, size_t limit,
-                            unsigned version, struct buf *list)
+                            struct buf *list)
 {
 	struct perkle_entry next;
 
 	for (bool more = true; more && limit > 0; limit--, e = next) {
 		more = perkle_greater(m->tree, e.key, &next) && bytes_eq(map_store_name(next.key), name);
-		map_store_list(list, &e, more ? &next : NULL, version);
+		map_store_list(list, &e, more ? &next : NULL);
 	}
 }
 
 /* List the partition that holds the key, or the first one, and those that follow it. */
-static void list_from(struct map *m, struct bytes name, const struct msg_lookup *q, unsigned version)
+static void list_from(struct map *m, struct bytes name, const struct msg_lookup *q)
 {
 	size_t limit = q->limit == 0 ? 1 : q->limit > MSG_PARTITIONS_MAX ? MSG_PARTITIONS_MAX : q->limit;
 	struct perkle_entry e;
@@ -368,10 +366,10 @@ static void list_from(struct map *m, struct bytes name, const struct msg_lookup 
 	if (e.key.n == name.n + 1 && e.key.p[name.n] == MAP_TABLE && !perkle_greater(m->tree, e.key, &e))
 		return;
 	if (bytes_eq(map_store_name(e.key), name))
-		list_partitions(m, name, e, limit, version, &m->list);
+		list_partitions(m, name, e, limit, &m->list);
 }
 
-void map_route(struct map *m, const struct msg_lookup *q, unsigned version, struct buf *out)
+void map_route(struct map *m, const struct msg_lookup *q, struct buf *out)
 {
 	struct map_stored t;
 	bool found = check_name(q->table) && map_store_table(m, q->table, &t);
@@ -390,10 +388,10 @@ void map_route(struct map *m, const struct msg_lookup *q, unsigned version, stru
 		r.table_version = t.version;
 		if (t.version > q->table_version)
 			r.definition = t.definition;
-		list_from(m, q->table, q, version);
+		list_from(m, q->table, q);
 		r.partitions = buf_view(&m->list);
 	}
-	msg_put_route(out, &r, version);
+	msg_put_route(out, &r, MSG_VERSION);
 }
 
 void map_set_cut_off(struct map *m, bool cut_off)
@@ -403,7 +401,7 @@ void map_set_cut_off(struct map *m, bool cut_off)
 
 /* --- for another memds */
 
-static void put_table(const struct map *m, const struct map_stored *t, unsigned version, struct buf *list)
+static void put_table(const struct map *m, const struct map_stored *t, struct buf *list)
 {
 	struct msg_map_table one = {
 		.epoch = m->epoch,
@@ -416,15 +414,15 @@ static void put_table(const struct map *m, const struct map_stored *t, unsigned 
 
 	map_store_key(&key, t->name, MAP_PART, BYTES_NONE);
 	if (perkle_prefix(m->tree, buf_view(&key), &e))
-		list_partitions(m, t->name, e, SIZE_MAX, version, &partitions);
+		list_partitions(m, t->name, e, SIZE_MAX, &partitions);
 	one.partitions = buf_view(&partitions);
-	MSG_LIST_PUT(list, map_table, &one, version);
+	MSG_LIST_PUT(list, map_table, &one, MSG_VERSION);
 	buf_fini(&partitions);
 	buf_fini(&key);
 }
 
 /* Tables come in the order of their names. */
-void map_read(const struct map *m, const struct msg_map_read *q, unsigned version, struct buf *out)
+void map_read(const struct map *m, const struct msg_map_read *q, struct buf *out)
 {
 	struct msg_map_page p = { .epoch = m->epoch, .complete = m->complete, .nodes_version = m->nodes_version };
 	struct buf list = { 0 }, key = { 0 };
@@ -434,10 +432,10 @@ void map_read(const struct map *m, const struct msg_map_read *q, unsigned versio
 	if (q->after.n == 0 && perkle_get(m->tree, MAP_NODES, &p.nodes))
 		p.nodes.p += 8, p.nodes.n -= 8;
 	for (; more && list.n < PAGE_BYTES; more = map_store_next(m, t.name, &key, &t))
-		put_table(m, &t, version, &list);
+		put_table(m, &t, &list);
 	p.more = more;
 	p.tables = buf_view(&list);
-	msg_put_map_page(out, &p, version);
+	msg_put_map_page(out, &p, MSG_VERSION);
 	buf_fini(&list);
 	buf_fini(&key);
 }

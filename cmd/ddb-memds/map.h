@@ -43,20 +43,20 @@ enum map_result {
  * A table's version grows with every change under its name, even when the table is dropped and created again.  A hidden
  * table that has the groups of an older table replaces that table.
  */
-enum map_result map_table(struct map *m, uint64_t source, const struct msg_map_table *t, unsigned version);
-enum map_result map_nodes(struct map *m, uint64_t source, const struct msg_map_nodes *n, unsigned version);
+enum map_result map_table(struct map *m, uint64_t source, const struct msg_map_table *t);
+enum map_result map_nodes(struct map *m, uint64_t source, const struct msg_map_nodes *n);
 enum map_result map_complete(struct map *m, uint64_t source, const struct msg_map_complete *c);
 
 /* A node's report about its groups.  False if a part is malformed; the parts before that one are used. */
-bool map_push(struct map *m, const struct msg_map_push *p, unsigned version);
+bool map_push(struct map *m, const struct msg_map_push *p);
 
 /* Appends the answer, a route message, to out. */
-void map_route(struct map *m, const struct msg_lookup *q, unsigned version, struct buf *out);
+void map_route(struct map *m, const struct msg_lookup *q, struct buf *out);
 
 void map_set_cut_off(struct map *m, bool cut_off); /* the answers then say that the map may be out of date */
 
 /* Append one page of the map, as a map_page message, for another memds that is bootstrapping. */
-void map_read(const struct map *m, const struct msg_map_read *q, unsigned version, struct buf *out);
+void map_read(const struct map *m, const struct msg_map_read *q, struct buf *out);
 
 /*
  * Anti-entropy (map_compare.c).  One side asks the other for ranges of keys, descends only where the hashes differ, and
@@ -69,7 +69,7 @@ void map_read(const struct map *m, const struct msg_map_read *q, unsigned versio
 
 struct msg_map_top map_top(const struct map *m);
 /* appends a map_differ */
-void map_compare(const struct map *m, const struct msg_map_compare *q, unsigned version, struct buf *out);
+void map_compare(const struct map *m, const struct msg_map_compare *q, struct buf *out);
 
 struct map_diff;
 
@@ -77,7 +77,7 @@ struct map_diff *map_diff_new(struct map *m, const struct msg_map_top *t); /* NU
 /* the next request; false: all differences are known */
 bool map_diff_ask(const struct map_diff *d, struct msg_map_compare *q);
 /* False: the answer is malformed, or a map has changed meanwhile; free d and start again. */
-bool map_diff_take(struct map_diff *d, const struct msg_map_differ *a, unsigned version);
+bool map_diff_take(struct map_diff *d, const struct msg_map_differ *a);
 /* Apply the differences, once all are known, and free d.  Returns the number of entries that changed. */
 size_t map_diff_end(struct map_diff *d);
 void map_diff_free(struct map_diff *d); /* NULL is harmless */

@@ -32,7 +32,7 @@ struct msg_map_top map_top(const struct map *m)
 	};
 }
 
-static void put_cut(const struct map *m, const struct msg_map_range *r, unsigned version, struct buf *list)
+static void put_cut(const struct map *m, const struct msg_map_range *r, struct buf *list)
 {
 	struct bytes cut[PERKLE_CUTS_MAX + 1], from = r->from;
 	size_t n = perkle_cut(m->tree, r->from, r->to, cut), common = bytes_common(r->from, r->to);
@@ -40,31 +40,31 @@ static void put_cut(const struct map *m, const struct msg_map_range *r, unsigned
 	struct perkle_entry e;
 
 	if (n == 0 && perkle_ceiling(m->tree, r->from, &e) && (r->to.n == 0 || bytes_cmp(e.key, r->to) < 0))
-		MSG_LIST_PUT(&entries, map_entry, (&(struct msg_map_entry){ e.key, e.value }), version);
+		MSG_LIST_PUT(&entries, map_entry, (&(struct msg_map_entry){ e.key, e.value }), MSG_VERSION);
 	cut[n] = r->to;
 	for (size_t i = 0; n > 0 && i <= n; from = cut[i++]) {
 		struct msg_map_part part = { .hash = perkle_hash(m->tree, from, cut[i]) };
 
 		if (i < n)
 			part.to = (struct bytes){ cut[i].p + common, cut[i].n - common };
-		MSG_LIST_PUT(&parts, map_part, &part, version);
+		MSG_LIST_PUT(&parts, map_part, &part, MSG_VERSION);
 	}
-	MSG_LIST_PUT(list, map_cut, (&(struct msg_map_cut){ buf_view(&entries), buf_view(&parts) }), version);
+	MSG_LIST_PUT(list, map_cut, (&(struct msg_map_cut){ buf_view(&entries), buf_view(&parts) }), MSG_VERSION);
 	buf_fini(&entries);
 	buf_fini(&parts);
 }
 
-void map_compare(const struct map *m, const struct msg_map_compare *q, unsigned version, struct buf *out)
+void map_compare(const struct map *m, const struct msg_map_compare *q, struct buf *out)
 {
 	struct bytes rest = q->ranges, part;
 	struct buf list = { 0 };
 	struct msg_map_range r;
 
 	for (size_t n = 0; n < RANGES_MAX && list.n < ANSWER_BYTES && msg_list_next(&rest, &part) &&
-	                   msg_get_map_range(part, &r, version);
+	                   msg_get_map_range(part, &r, MSG_VERSION);
 	     n++)
-		put_cut(m, &r, version, &list);
-	msg_put_map_differ(out, &(struct msg_map_differ){ m->layout, buf_view(&list) }, version);
+		put_cut(m, &r, &list);
+	msg_put_map_differ(out, &(struct msg_map_differ){ m->layout, buf_view(&list) }, MSG_VERSION);
 	buf_fini(&list);
 }
 
@@ -156,8 +156,7 @@ static bool compare_entry(struct map_diff *d, const struct msg_map_range *r, con
 }
 
 /* Add to `open` the parts whose hashes differ from ours. */
-static bool compare_parts(const struct map_diff *d, const struct msg_map_range *r, struct bytes parts, unsigned version,
-                          struct buf *open)
+static bool compare_parts(const struct map_diff *d, const struct msg_map_range *r, struct bytes parts, struct buf *open)
 {
 	struct buf from = { 0 }, to = { 0 }, last;
 	struct msg_map_part p;
@@ -168,7 +167,7 @@ static bool compare_parts(const struct map_diff *d, const struct msg_map_range *
 	while (ok && msg_list_next(&parts, &part)) {
 		struct msg_map_range one;
 
-		ok = msg_get_map_part(part, &p, version);
+		ok = msg_get_map_part(part, &p, MSG_VERSION);
 		buf_clear(&to);
 		buf_bytes(&to, parts.n > 0 ? (struct bytes){ r->from.p, bytes_common(r->from, r->to) } : r->to);
 		buf_bytes(&to, p.to);
@@ -183,23 +182,22 @@ static bool compare_parts(const struct map_diff *d, const struct msg_map_range *
 	return ok;
 }
 
-static bool compare_cut(struct map_diff *d, const struct msg_map_range *r, struct bytes raw, unsigned version,
-                        struct buf *open)
+static bool compare_cut(struct map_diff *d, const struct msg_map_range *r, struct bytes raw, struct buf *open)
 {
 	struct msg_map_entry e;
 	struct msg_map_cut c;
 	struct bytes part;
 
-	if (!msg_get_map_cut(raw, &c, version))
+	if (!msg_get_map_cut(raw, &c, MSG_VERSION))
 		return false;
 	if (c.parts.n > 0)
-		return compare_parts(d, r, c.parts, version, open);
+		return compare_parts(d, r, c.parts, open);
 	if (!msg_list_next(&c.entries, &part))
 		return compare_entry(d, r, NULL);
-	return msg_get_map_entry(part, &e, version) && compare_entry(d, r, &e);
+	return msg_get_map_entry(part, &e, MSG_VERSION) && compare_entry(d, r, &e);
 }
 
-bool map_diff_take(struct map_diff *d, const struct msg_map_differ *a, unsigned version)
+bool map_diff_take(struct map_diff *d, const struct msg_map_differ *a)
 {
 	struct bytes cuts = a->cuts, asked = buf_view(&d->open), range, cut;
 	struct buf open = { 0 };
@@ -208,7 +206,7 @@ bool map_diff_take(struct map_diff *d, const struct msg_map_differ *a, unsigned 
 
 	while (ok && msg_list_next(&cuts, &cut))
 		ok = msg_list_next(&asked, &range) && msg_get_map_range(range, &r, MSG_VERSION) &&
-		     compare_cut(d, &r, cut, version, &open);
+		     compare_cut(d, &r, cut, &open);
 	buf_drop(&d->open, d->open.n - asked.n);
 	buf_bytes(&d->open, buf_view(&open));
 	buf_fini(&open);

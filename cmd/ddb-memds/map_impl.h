@@ -89,7 +89,7 @@ bool map_store_group(const struct map *m, uint64_t group, struct perkle_entry *e
 /* Append the value of a partition.  next: the following partition, or NULL. */
 void map_store_value(struct buf *value, const struct msg_partition *p, const struct msg_partition *next,
                      struct bytes news);
-void map_store_news(struct buf *news, const struct msg_partition *p, unsigned version);
+void map_store_news(struct buf *news, const struct msg_partition *p);
 uint64_t map_store_group_of(struct bytes value); /* 0: malformed */
 struct bytes map_store_news_of(struct bytes value);
 /* Is news newer?  The higher config_slot wins, then the higher ballot, leader and members. */
@@ -97,7 +97,7 @@ bool map_store_newer(struct bytes news, struct bytes than);
 /* Store news in a partition's entry if it is newer.  Returns whether it was. */
 bool map_store_learn(struct map *m, struct perkle_entry e, struct bytes news);
 /* Append a partition to a list of messages.  next: the following entry if that is of the same table, else NULL. */
-void map_store_list(struct buf *list, const struct perkle_entry *e, const struct perkle_entry *next, unsigned version);
+void map_store_list(struct buf *list, const struct perkle_entry *e, const struct perkle_entry *next);
 
 void map_store_nodes(struct map *m, uint64_t version, struct bytes nodes);
 void map_store_gone(struct map *m, uint64_t version, struct bytes name);

@@ -139,23 +139,23 @@ void map_store_drop_parts(struct map *m, struct bytes after, struct bytes before
 		map_store_drop_part(m, e);
 }
 
-static void put_members(struct buf *news, struct bytes list, unsigned version)
+static void put_members(struct buf *news, struct bytes list)
 {
 	struct msg_member member;
 	struct bytes part;
 
-	while (msg_list_next(&list, &part) && msg_get_member(part, &member, version)) {
+	while (msg_list_next(&list, &part) && msg_get_member(part, &member, MSG_VERSION)) {
 		buf_varint(news, member.replica);
 		buf_u8(news, member.role);
 	}
 }
 
-void map_store_news(struct buf *news, const struct msg_partition *p, unsigned version)
+void map_store_news(struct buf *news, const struct msg_partition *p)
 {
 	buf_varint(news, p->config_slot);
 	buf_varint(news, p->ballot);
 	buf_varint(news, p->leader);
-	put_members(news, p->members, version);
+	put_members(news, p->members);
 }
 
 void map_store_value(struct buf *value, const struct msg_partition *p, const struct msg_partition *next,
@@ -218,7 +218,7 @@ bool map_store_learn(struct map *m, struct perkle_entry e, struct bytes news)
 	return true;
 }
 
-void map_store_list(struct buf *list, const struct perkle_entry *e, const struct perkle_entry *next, unsigned version)
+void map_store_list(struct buf *list, const struct perkle_entry *e, const struct perkle_entry *next)
 {
 	size_t head = map_store_name(e->key).n + 1;
 	struct buf members = { 0 };
@@ -234,10 +234,10 @@ void map_store_list(struct buf *list, const struct perkle_entry *e, const struct
 		struct msg_member member = { .replica = (uint32_t)cur_varint(&c) };
 
 		member.role = cur_u8(&c);
-		MSG_LIST_PUT(&members, member, &member, version);
+		MSG_LIST_PUT(&members, member, &member, MSG_VERSION);
 	}
 	p.members = buf_view(&members);
-	MSG_LIST_PUT(list, partition, &p, version);
+	MSG_LIST_PUT(list, partition, &p, MSG_VERSION);
 	buf_fini(&members);
 }
 

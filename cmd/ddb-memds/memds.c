@@ -54,7 +54,7 @@ static void on_lookup(struct memds *m, struct net_conn *c, uint64_t rid, struct 
 	uint16_t result;
 	size_t at;
 
-	if (!msg_get_lookup(body, &q, net_conn_version(c))) {
+	if (!msg_get_lookup(body, &q, MSG_VERSION)) {
 		net_conn_drop(c, "malformed lookup");
 		return;
 	}
@@ -62,7 +62,7 @@ static void on_lookup(struct memds *m, struct net_conn *c, uint64_t rid, struct 
 	if (b == NULL)
 		return;
 	at = b->n;
-	map_route(m->map, &q, net_conn_version(c), b);
+	map_route(m->map, &q, b);
 	result = b->n >= at + 2 ? load_u16(b->p + at) : RESULT_INTERNAL;
 	metrics_add(result == RESULT_OK ? &m->found : result == RESULT_NO_TABLE ? &m->absent : &m->not_ready, 1);
 	net_answered(m->net, net_conn_id(c));
@@ -71,15 +71,15 @@ static void on_lookup(struct memds *m, struct net_conn *c, uint64_t rid, struct 
 /* Another memds copies the map, or compares it with its own. */
 static void on_peer(struct memds *m, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
 {
-	unsigned version = net_conn_version(c);
 	struct msg_map_compare compare;
 	struct msg_map_read read;
 	struct msg_map_top top;
 	struct buf *b;
 	bool wants_top;
 
-	if (net_conn_role(c) != NET_MEMDS || !(type == MSG_map_read ? msg_get_map_read(body, &read, version)
-	                                                            : msg_get_map_compare(body, &compare, version))) {
+	if (net_conn_role(c) != NET_MEMDS ||
+	    !(type == MSG_map_read ? msg_get_map_read(body, &read, MSG_VERSION)
+	                           : msg_get_map_compare(body, &compare, MSG_VERSION))) {
 		net_conn_drop(c, "only another memds may read the map");
 		return;
 	}
@@ -91,11 +91,11 @@ static void on_peer(struct memds *m, struct net_conn *c, uint64_t rid, unsigned 
 	if (b == NULL)
 		return;
 	if (wants_top)
-		top = map_top(m->map), msg_put_map_top(b, &top, version);
+		top = map_top(m->map), msg_put_map_top(b, &top, MSG_VERSION);
 	else if (type == MSG_map_read)
-		map_read(m->map, &read, version, b);
+		map_read(m->map, &read, b);
 	else
-		map_compare(m->map, &compare, version, b);
+		map_compare(m->map, &compare, b);
 	net_answered(m->net, net_conn_id(c));
 }
 
@@ -106,7 +106,7 @@ static void on_push(struct memds *m, struct net_conn *c, struct bytes body)
 	metrics_add(&m->pushed, 1);
 	if (net_conn_role(c) != NET_NODE)
 		net_conn_drop(c, "only nodes may send map_push");
-	else if (!msg_get_map_push(body, &p, net_conn_version(c)) || !map_push(m->map, &p, net_conn_version(c)))
+	else if (!msg_get_map_push(body, &p, MSG_VERSION) || !map_push(m->map, &p))
 		net_conn_drop(c, "malformed map_push");
 }
 
@@ -114,21 +114,20 @@ static void on_push(struct memds *m, struct net_conn *c, struct bytes body)
 static enum map_result apply_update(struct memds *m, struct net_conn *c, unsigned type, struct bytes body,
                                     uint64_t *epoch)
 {
-	unsigned version = net_conn_version(c);
 	uint64_t source = net_conn_id(c);
 	struct msg_map_table t;
 	struct msg_map_nodes n;
 	struct msg_map_complete e;
 
-	if (type == MSG_map_table && msg_get_map_table(body, &t, version)) {
+	if (type == MSG_map_table && msg_get_map_table(body, &t, MSG_VERSION)) {
 		*epoch = t.epoch;
-		return map_table(m->map, source, &t, version);
+		return map_table(m->map, source, &t);
 	}
-	if (type == MSG_map_nodes && msg_get_map_nodes(body, &n, version)) {
+	if (type == MSG_map_nodes && msg_get_map_nodes(body, &n, MSG_VERSION)) {
 		*epoch = n.epoch;
-		return map_nodes(m->map, source, &n, version);
+		return map_nodes(m->map, source, &n);
 	}
-	if (type == MSG_map_complete && msg_get_map_complete(body, &e, version)) {
+	if (type == MSG_map_complete && msg_get_map_complete(body, &e, MSG_VERSION)) {
 		*epoch = e.epoch;
 		return map_complete(m->map, source, &e);
 	}
@@ -177,7 +176,7 @@ static void on_update(struct memds *m, struct net_conn *c, uint64_t rid, unsigne
 	};
 	b = rid != 0 ? net_answer(m->net, net_conn_id(c), rid, MSG_map_ack) : NULL;
 	if (b != NULL) {
-		msg_put_map_ack(b, &ack, net_conn_version(c));
+		msg_put_map_ack(b, &ack, MSG_VERSION);
 		net_answered(m->net, net_conn_id(c));
 	}
 }

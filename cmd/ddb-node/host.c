@@ -97,22 +97,12 @@ static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes bo
  * Queued requests are served although their router is behind.  An answer that finds the connection's queue full is
  * dropped, whatever its size.  So a large read is refused before that.  False: this answer is to be sent.
  */
-static bool refuse_large_read(struct buf *b, unsigned type, unsigned version)
+static bool refuse_large_read(struct buf *b, unsigned type)
 {
-	const uint16_t result = RESULT_OVERLOADED;
-
-	if (type == MSG_got)
-		msg_put_got(b, &(struct msg_got){ .result = result }, version);
-	else if (type == MSG_page)
-		msg_put_page(b, &(struct msg_page){ .result = result }, version);
-	else if (type == MSG_tx_got)
-		msg_put_tx_got(b, &(struct msg_tx_got){ .result = result }, version);
-	else if (type == MSG_search_found)
-		msg_put_search_found(b, &(struct msg_search_found){ .result = result }, version);
-	else if (type == MSG_changes_page)
-		msg_put_changes_page(b, &(struct msg_changes_page){ .result = result }, version);
-	else
+	if (type != MSG_got && type != MSG_page && type != MSG_tx_got && type != MSG_search_found &&
+	    type != MSG_changes_page)
 		return false;
+	msg_put_refusal(b, type, &(struct msg_done){ .result = RESULT_OVERLOADED }, 0);
 	return true;
 }
 
@@ -125,10 +115,8 @@ static void env_answer(void *ctx, uint64_t conn, uint64_t rid, unsigned type, st
 		return;
 	if (body.n > SMALL_ANSWER_BYTES &&
 	    net_backlog(h->d->net, conn) + body.n > NET_QUEUE_BYTES_MAX - SMALL_ANSWERS_ROOM &&
-	    refuse_large_read(b, type, net_answer_version(h->d->net, conn)))
+	    refuse_large_read(b, type))
 		log_debug("a router is behind with its answers: a large read is refused");
-	else if (type == MSG_changes_page && net_answer_version(h->d->net, conn) < MSG_VERSION_HISTORY)
-		stream_put_earlier_page(b, body);
 	else
 		buf_bytes(b, body);
 	net_answered(h->d->net, conn);

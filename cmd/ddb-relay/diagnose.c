@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "client/client_error.h"
-#include "proto/msg.h"
+#include "proto/msg_compat.h"
 
 /* The name comes from outside, and may have any length. */
 static struct bytes shown(struct bytes region)
@@ -36,7 +36,7 @@ enum result diagnose_caller(const char *self, struct bytes from, struct bytes to
                             struct buf *why)
 {
 	if (bytes_is(to, self))
-		return check_line(self, from, line, RESULT_ACCESS_DENIED, why);
+		return check_line(self, from, line, RESULT_NOT_PEER, why);
 	buf_fmt(why,
 	        "a call for region %.*s has reached region %s; correct the URL of that peer in the cluster file of "
 	        "%.*s",
@@ -109,7 +109,7 @@ enum result diagnose_answer(const char *self, const char *peer, const char *key_
 		return diagnose_silence(self, peer, a, why);
 	if (a->status != 200)
 		return diagnose_error(self, peer, key_id, a, why);
-	if (msg_get_region_answer(a->body, &m, MSG_VERSION))
+	if (msg_get_region_answer(a->body, &m, MSG_COMPAT_REGIONS))
 		return RESULT_OK;
 	buf_fmt(why, "%s does not answer like ddb; correct the URL of the peer %s in the cluster file of %s", a->url,
 	        peer, self);
@@ -122,5 +122,5 @@ bool diagnose_is_unfit(const struct client_async_answer *a)
 
 	if (a->status != 200)
 		return a->status >= 500;
-	return !msg_get_region_answer(a->body, &m, MSG_VERSION) || m.result == RESULT_UNAVAILABLE;
+	return !msg_get_region_answer(a->body, &m, MSG_COMPAT_REGIONS) || m.result == RESULT_UNAVAILABLE;
 }

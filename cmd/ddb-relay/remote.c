@@ -11,6 +11,7 @@
 #include "client/client_peers.h"
 #include "diagnose.h"
 #include "net/net.h"
+#include "proto/msg_compat.h"
 
 struct remote {
 	uv_loop_t *loop;
@@ -97,7 +98,8 @@ static void on_peer_answer(void *arg, const struct client_async_answer *a)
 	struct remote *rem = q->rem;
 	struct bytes region = bytes_str(q->region);
 	char key_id[CRED_ID_BYTES_MAX + 1];
-	struct buf why = { 0 };
+	struct buf why = { 0 }, room = { 0 };
+	struct bytes answer = msg_compat_up(MSG_region_answer, a->body, MSG_COMPAT_REGIONS, &room);
 	/* The link may have been cut meanwhile. */
 	enum result result = diagnose_callee(rem->region, region, remote_line(rem, region), &why);
 
@@ -108,10 +110,11 @@ static void on_peer_answer(void *arg, const struct client_async_answer *a)
 		result = strike("relay.peer.answer", q->region, &why);
 	if (result == RESULT_OK)
 		rem->sink.take(rem->sink.arg,
-		               &(struct outcome){ q->id, RESULT_OK, MSG_region_answer, a->body, q->not_before_ms });
+		               &(struct outcome){ q->id, RESULT_OK, MSG_region_answer, answer, q->not_before_ms });
 	else
 		fail(rem, q->id, result, &why);
 	buf_fini(&why);
+	buf_fini(&room);
 	buf_fini(&q->authorization);
 	cred_free(q->cred);
 	free((void *)q->body.p);

@@ -57,6 +57,7 @@ int tool_code(struct tool *t, const struct rpc_relay *r, enum result result)
 	case RESULT_NO_TABLE:
 		return DDB_EXIT_NEGATIVE;
 	case RESULT_ACCESS_DENIED:
+	case RESULT_NOT_PEER:
 		return DDB_EXIT_REFUSED;
 	case RESULT_INVALID:
 		return DDB_EXIT_USAGE;

@@ -168,12 +168,12 @@ struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs
 	return daemon_dial(d, addrs, role);
 }
 
-static void put_heat(struct router *r, const struct msg_heat_ask *m, unsigned version, struct buf *out)
+static void put_heat(struct router *r, const struct msg_heat_ask *m, struct buf *out)
 {
 	struct buf keys = { 0 }, groups = { 0 };
 
 	hot_keys_print(r->hot_keys, m->table, clock_ms(), &keys, &groups);
-	msg_put_heat(out, &(struct msg_heat){ .keys = buf_view(&keys), .groups = buf_view(&groups) }, version);
+	msg_put_heat(out, &(struct msg_heat){ .keys = buf_view(&keys), .groups = buf_view(&groups) }, MSG_VERSION);
 	buf_fini(&keys);
 	buf_fini(&groups);
 }
@@ -182,11 +182,10 @@ static void put_heat(struct router *r, const struct msg_heat_ask *m, unsigned ve
 static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
 {
 	struct router *r = arg;
-	unsigned version = net_conn_version(c);
 	struct msg_heat_ask heat;
 	struct msg_trace_ask trace;
-	bool is_heat = type == MSG_heat_ask && msg_get_heat_ask(body, &heat, version);
-	bool is_trace = type == MSG_trace_ask && msg_get_trace_ask(body, &trace, version);
+	bool is_heat = type == MSG_heat_ask && msg_get_heat_ask(body, &heat, MSG_VERSION);
+	bool is_trace = type == MSG_trace_ask && msg_get_trace_ask(body, &trace, MSG_VERSION);
 	struct buf *b;
 
 	if (net_conn_role(c) != NET_TOOL || (!is_heat && !is_trace)) {
@@ -197,9 +196,9 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 	if (b == NULL)
 		return;
 	if (is_heat)
-		put_heat(r, &heat, version, b);
+		put_heat(r, &heat, b);
 	else
-		trace_answer(r, &trace, version, b);
+		trace_answer(r, &trace, b);
 	net_answered(r->net, net_conn_id(c));
 }
 

@@ -133,7 +133,7 @@ static void send_ask(const struct ask *like, const struct msg_get *get)
 		return;
 	}
 	if (get != NULL)
-		msg_put_get(b, get, net_peer_version(p));
+		msg_put_get(b, get, MSG_VERSION);
 	net_repeatable(p);
 	net_requested(p);
 	c->refs++;

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "auth/gate_peer.h"
+#include "proto/msg_compat.h"
 #include "route/pause.h"
 
 #define CONNECT_MS 1200 /* a relay that has just started is dialled within a second */
@@ -19,6 +20,14 @@ struct call {
 	uint64_t start_ms;
 };
 
+static void answer_peer(struct http_req *http, struct bytes answer)
+{
+	struct buf room = { 0 };
+
+	http_answer(http, 200, TYPE, msg_compat_down(MSG_region_answer, answer, MSG_COMPAT_REGIONS, &room));
+	buf_fini(&room);
+}
+
 static void refuse(struct call *c, enum result result, const char *why)
 {
 	char *text = mem_fmt("region %s %s", c->r->region, why);
@@ -26,7 +35,7 @@ static void refuse(struct call *c, enum result result, const char *why)
 
 	msg_put_region_answer(&b, &(struct msg_region_answer){ .result = (uint16_t)result, .text = bytes_str(text) },
 	                      MSG_VERSION);
-	http_answer(c->http, 200, TYPE, buf_view(&b));
+	answer_peer(c->http, buf_view(&b));
 	buf_fini(&b);
 	free(text);
 	free(c);
@@ -47,7 +56,7 @@ static void on_relay_answer(void *arg, enum net_outcome outcome, unsigned type, 
 		refuse_for_relay(c);
 		return;
 	}
-	http_answer(c->http, 200, TYPE, body);
+	answer_peer(c->http, body);
 	free(c);
 }
 
@@ -75,14 +84,14 @@ void relay_call_begin(struct router *r, struct http_req *http, struct bytes body
 	struct call *c;
 
 	if (gate_peer_serve(r, body, &answer)) {
-		http_answer(http, 200, TYPE, buf_view(&answer));
+		answer_peer(http, buf_view(&answer));
 		buf_fini(&answer);
 		return;
 	}
 	c = mem_new(sizeof *c);
 	*c = (struct call){ .r = r, .http = http, .body = body, .start_ms = clock_ms() };
 	if (r->peers->peers_n == 0)
-		refuse(c, RESULT_ACCESS_DENIED,
+		refuse(c, RESULT_NOT_PEER,
 		       "has no peers; run `ddb region add REGION URL` there, for each other region, and before that "
 		       "`ddb upgrade finish` if an earlier version has made the cluster");
 	else

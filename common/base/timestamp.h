@@ -16,10 +16,17 @@
 #include "base/bytes.h"
 
 #define TIMESTAMP_MAX 253402300799999999u /* the end of the year 9999 */
+#define TIMESTAMP_SKEW_US 10000000u       /* the most that sound clocks differ */
 
 /* microseconds since 1970, at most TIMESTAMP_MAX */
 bool timestamp_parse(const char *text, uint64_t now_us, uint64_t *out);
 void timestamp_print(struct buf *out, uint64_t us);         /* 2026-12-23T16:00:00.000000Z */
 void timestamp_print_seconds(struct buf *out, uint64_t us); /* 2026-12-23T16:00:00Z */
+
+/* Is the time further ahead of that wall clock than skew explains?  False if wall is 0, which stands for unknown. */
+static inline bool timestamp_is_ahead(uint64_t time, uint64_t wall)
+{
+	return wall > 0 && time > wall && time - wall > TIMESTAMP_SKEW_US;
+}
 
 #endif

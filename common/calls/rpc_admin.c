@@ -115,7 +115,7 @@ static void send_request(struct pending *p)
 		return;
 	}
 	msg_put_admin(b, &(struct msg_admin){ bytes_str(q->verb), q->name, q->body, q->limit, q->by, q->table },
-	              net_peer_version(q->peer));
+	              MSG_VERSION);
 	if (rpc_admin_is_read(q->verb))
 		net_repeatable(q->peer);
 	net_requested(q->peer);

@@ -66,7 +66,7 @@ enum result rpc_admin_call(struct rpc *l, const struct cluster *c, const struct 
 
 	/* The request is encoded first, because its name or body may point into *answer. */
 	msg_put_admin(&body, &(struct msg_admin){ .verb = bytes_str(q->verb), .name = q->name, .body = q->body },
-	              MSG_VERSION_MIN);
+	              MSG_VERSION);
 	call.request = (struct rpc_request){ .type = MSG_admin,
 		                             .body = buf_view(&body),
 		                             .kind = rpc_admin_is_read(q->verb) ? RPC_READ : RPC_PATIENT,

@@ -151,8 +151,7 @@ void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc
 	for (size_t i = 0; i < c->autoadmin.n; i++) {
 		asks[i] = (struct rpc_fanout){ .type = MSG_admin };
 		init_request(&asks[i], home, mem_str(verb), c->autoadmin.v[i], MSG_admin);
-		msg_put_admin(&asks[i].body, &(struct msg_admin){ .verb = bytes_str(verb), .body = body },
-		              MSG_VERSION_MIN);
+		msg_put_admin(&asks[i].body, &(struct msg_admin){ .verb = bytes_str(verb), .body = body }, MSG_VERSION);
 	}
 }
 

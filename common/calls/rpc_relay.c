@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "data/attr.h"
-#include "proto/global_note.h"
 
 #define WRITE_ROWS_MAX 100
 #define WRITE_BYTES_MAX ((size_t)512 << 10) /* the row that reaches it is the last */
@@ -114,7 +113,7 @@ static enum result take_answer(struct rpc_relay *r, struct bytes *answers, struc
 	if (q->type != MSG_global_edit && !msg_get_partition(m.partition, &partition, MSG_VERSION))
 		return rpc_relay_malformed(r);
 	buf_set(&q->answer, m.body);
-	q->horizon = global_note_get(m.text).horizon;
+	q->horizon = m.horizon;
 	buf_set(&q->high, partition.high);
 	return RESULT_OK;
 }

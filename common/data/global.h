@@ -46,6 +46,11 @@ struct global_member {
 	uint64_t put_back, synced;
 };
 
+/* Identifies the last record of a change log at or before some position.  Zeroed: none is known. */
+struct global_witness {
+	uint64_t time, hash;
+};
+
 struct global { /* zeroed: the table has never been global */
 	uint64_t id;
 	struct bytes region; /* borrowed */

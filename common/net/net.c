@@ -456,11 +456,6 @@ size_t net_backlog(struct net *n, uint64_t conn)
 	return c != NULL ? net_stream_waiting(&c->stream) : 0;
 }
 
-unsigned net_answer_version(struct net *n, uint64_t conn)
-{
-	return net_conn_version(net_link_find(n, conn));
-}
-
 void net_answered(struct net *n, uint64_t conn)
 {
 	net_link_end(net_link_find(n, conn));

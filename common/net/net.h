@@ -1,6 +1,7 @@
 /*
  * net: framed connections between the processes of a cluster, on a libuv loop.  Format: ddb-protocol(5).
  * The first frames are hello, and welcome or refuse: cluster id and protocol version must match.
+ * Callers write and get all bodies in MSG_VERSION.  Those of an earlier peer are translated here (proto/msg_compat.h).
  * The addresses are:
  *   unix:path       the peer's uid must be ours (SO_PEERCRED)
  *   tcp:host:port   only loopback
@@ -108,12 +109,11 @@ enum net_role net_conn_role(const struct net_conn *c);
 uint32_t net_conn_incarnation(const struct net_conn *c); /* of a node that dialled us */
 /* of a node that dialled us over tls:, as its certificate says; else 0 */
 uint32_t net_conn_number(const struct net_conn *c);
-unsigned net_conn_version(const struct net_conn *c);     /* protocol version agreed on, for msg_get and msg_put */
+unsigned net_conn_version(const struct net_conn *c);     /* the protocol version agreed on */
 void net_conn_drop(struct net_conn *c, const char *why); /* c is invalid or superseded: count, log, close */
 /* Begin a frame to a connection; write the body into the buffer; finish.  NULL if it is gone or its queue is full. */
 struct buf *net_answer(struct net *n, uint64_t conn, uint64_t rid, unsigned type);
-unsigned net_answer_version(struct net *n, uint64_t conn); /* for the body of that frame */
-void net_answered(struct net *n, uint64_t conn);           /* finish the frame begun by net_answer */
+void net_answered(struct net *n, uint64_t conn);  /* finish the frame begun by net_answer */
 size_t net_backlog(struct net *n, uint64_t conn); /* unsent bytes, as NET_QUEUE_BYTES_MAX counts; 0 if it is gone */
 
 /* --- dialling */

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "net/net_core.h"
+#include "proto/msg_compat.h"
 #include "proto/result.h"
 #include "tls/cert.h"
 #include "tls/tls.h"
@@ -119,22 +120,39 @@ static void on_gathered(struct net_timer *t)
 	flush_soon(NET_OF(t, struct net_conn, gathering));
 }
 
+static struct bytes last_body(const struct net_stream *s)
+{
+	size_t head = s->frame_at + NET_FRAME_HEAD_BYTES;
+
+	return (struct bytes){ s->out.p + head, s->out.n - head };
+}
+
+static void translate_last_body(struct net_conn *c)
+{
+	struct buf room = { 0 };
+	struct bytes body = last_body(&c->stream), old = msg_compat_down(c->frame_type, body, c->version, &room);
+
+	if (old.p != body.p) {
+		c->stream.out.n -= body.n;
+		buf_bytes(&c->stream.out, old);
+	}
+	buf_fini(&room);
+}
+
 bool net_link_end(struct net_conn *c)
 {
 	struct net *n = c->net;
 
+	if (c->version < MSG_VERSION && !c->stream.out.over)
+		translate_last_body(c);
 	if (!net_stream_end(&c->stream, c->frame_rid, c->frame_type)) {
 		n->oversized++;
 		log_warn("%s: a message %s exceeds the size limit of a frame, and was not sent", who(c),
 		         msg_name(c->frame_type));
 		return false;
 	}
-	if (n->trace) {
-		struct bytes all = buf_view(&c->stream.out);
-		size_t head = c->stream.frame_at + NET_FRAME_HEAD_BYTES;
-
-		trace(c, '>', c->frame_rid, c->frame_type, (struct bytes){ all.p + head, all.n - head });
-	}
+	if (n->trace)
+		trace(c, '>', c->frame_rid, c->frame_type, last_body(&c->stream));
 	if (!c->frame_lazy || ++c->gathered >= NET_GATHERED_MAX)
 		flush_soon(c);
 	else if (c->gathered == 1)
@@ -156,7 +174,7 @@ void net_link_leave(struct net_conn *c)
 	struct buf *b = net_link_begin(c, c->read, MSG_refuse);
 
 	if (b != NULL) {
-		msg_put_refuse(b, &(struct msg_refuse){ RESULT_UNAVAILABLE, BYTES_LIT("it ends") }, c->version);
+		msg_put_refuse(b, &(struct msg_refuse){ RESULT_UNAVAILABLE, BYTES_LIT("it ends") }, MSG_VERSION);
 		net_link_end(c);
 	}
 	c->state = NET_LEFT;
@@ -371,7 +389,7 @@ static void answer_metrics(struct net_conn *c, uint64_t rid)
 	metrics_print_process(&text);
 	b = net_link_begin(c, rid, MSG_metrics_text);
 	if (b != NULL) {
-		msg_put_metrics_text(b, &(struct msg_metrics_text){ buf_view(&text) }, c->version);
+		msg_put_metrics_text(b, &(struct msg_metrics_text){ buf_view(&text) }, MSG_VERSION);
 		net_link_end(c);
 	}
 	buf_fini(&text);
@@ -421,6 +439,15 @@ static void from_client(struct net_conn *c, const struct net_frame *f)
 		c->handler(c->arg, c, f->rid, f->type, f->body);
 }
 
+static void from_earlier_version(struct net_conn *c, struct net_frame f)
+{
+	struct buf room = { 0 };
+
+	f.body = msg_compat_up(f.type, f.body, c->version, &room);
+	(c->peer != NULL ? from_server : from_client)(c, &f);
+	buf_fini(&room);
+}
+
 static void on_frame(struct net_stream *s, const struct net_frame *f)
 {
 	struct net_conn *c = (struct net_conn *)s;
@@ -429,7 +456,9 @@ static void on_frame(struct net_stream *s, const struct net_frame *f)
 		trace(c, '<', f->rid, f->type, f->body);
 	if (c->state == NET_REFUSED || c->state == NET_LEFT)
 		return;
-	if (c->peer != NULL)
+	if (c->version < MSG_VERSION)
+		from_earlier_version(c, *f);
+	else if (c->peer != NULL)
 		from_server(c, f);
 	else
 		from_client(c, f);

@@ -138,9 +138,56 @@ bool msg_is_write(unsigned type)
 	       type == MSG_tx_inquire;
 }
 
-bool msg_read_admin(struct bytes raw, struct msg_admin *m)
+#define REFUSAL(name, ...)                                                                                   \
+	case MSG_##name:                                                                                     \
+		msg_put_##name(b, &(struct msg_##name){ .result = m->result, .text = m->text, __VA_ARGS__ }, \
+		               MSG_VERSION);                                                                 \
+		return
+
+void msg_put_refusal(struct buf *b, unsigned type, const struct msg_done *m, uint64_t slot)
 {
-	return msg_get_admin(raw, m, MSG_VERSION) || msg_get_admin(raw, m, MSG_VERSION_MIN);
+	switch (type) {
+		REFUSAL(got, .partition = m->partition, .slot = slot);
+		REFUSAL(page, .partition = m->partition, .slot = slot);
+		REFUSAL(changes_page, .partition = m->partition, .slot = slot);
+		REFUSAL(search_found, .partition = m->partition, .slot = slot);
+		REFUSAL(global_told, .partition = m->partition, .slot = slot);
+		REFUSAL(written, .partition = m->partition);
+		REFUSAL(log_part, .partition = m->partition);
+		REFUSAL(barrier_done, .partition = m->partition);
+		REFUSAL(sums_part, .partition = m->partition);
+		REFUSAL(tx_prepared, .partition = m->partition);
+		REFUSAL(tx_finished, .partition = m->partition);
+		REFUSAL(tx_got, .partition = m->partition);
+		REFUSAL(group_parted, .partition = BYTES_NONE);
+	}
+	msg_put_done(b, m, MSG_VERSION);
+}
+
+#define RETURN_FIELD(name, field)                                             \
+	do {                                                                  \
+		struct msg_##name m;                                          \
+		return msg_get_##name(answer, &m, MSG_VERSION) ? m.field : 0; \
+	} while (0)
+
+uint64_t msg_behind_slot(unsigned request, struct bytes answer)
+{
+	if (request == MSG_get)
+		RETURN_FIELD(got, slot);
+	if (request == MSG_scan)
+		RETURN_FIELD(page, slot);
+	if (request == MSG_search)
+		RETURN_FIELD(search_found, slot);
+	RETURN_FIELD(changes_page, slot);
+}
+
+bool msg_is_indexed(unsigned request, struct bytes answer)
+{
+	if (request == MSG_write)
+		RETURN_FIELD(written, indexed);
+	if (request == MSG_tx_finish)
+		RETURN_FIELD(tx_finished, indexed);
+	RETURN_FIELD(tx_prepared, indexed);
 }
 
 bool msg_list_next(struct bytes *rest, struct bytes *part)

@@ -5,6 +5,7 @@
  *   MSG_NAME                                its wire type
  *   void msg_put_NAME(struct buf *, const struct msg_NAME *, unsigned version);    fields of that protocol version only
  *   bool msg_get_NAME(struct bytes, struct msg_NAME *, unsigned version);          strict; later fields are zero
+ * On a connection the version is always MSG_VERSION, because net translates for earlier peers (msg_compat.h).
  * Does not: limit the lengths inside (NET_FRAME_BYTES_MAX limits the whole frame), check what the fields mean.
  */
 #ifndef COMMON_PROTO_MSG_H
@@ -36,9 +37,8 @@ enum msg_returns {
 enum msg_read { MSG_READ_EVENTUAL, MSG_READ_STRONG, MSG_READ_LAST_RESORT, MSG_READ_PAST = 128 /* see past_view */ };
 #define MSG_PAST_VIEWS 128
 #define MSG_PAST_LEASE_MS 30000
-/* followed by a number: the text with which a possibly stale replica refuses an eventually consistent read */
-#define MSG_PASSED_ON "may be behind, at slot "
-#define MSG_INDEXED "indexed" /* the text of a write's OK if the global indexes lack nothing: index_wait is needless */
+/* Why a write is INVALID, where the API has several messages for one cause. */
+enum msg_reason { MSG_REASON_OTHER, MSG_REASON_OPERAND_TYPE, MSG_REASON_INDEX_KEY_TYPE };
 
 #define MSG_VERSION_PING 9u    /* from which a process answers ping, and carries detours */
 #define MSG_VERSION_HISTORY 9u /* from which a node's status says how complete its replicas are */
@@ -96,8 +96,9 @@ enum msg_row_outcome {
 };
 enum msg_link_state { MSG_LINK_FOLLOWING, MSG_LINK_FILLING, MSG_LINK_FAILING };
 enum msg_link_hint {
-	MSG_LINK_SILENT = 128, /* FAILING: there is no contact with the peer, so it may be lost */
-	MSG_LINK_EARLIER,      /* FOLLOWING: the peer's nodes are from before format level 9 */
+	MSG_LINK_NO_HINT,
+	MSG_LINK_SILENT,  /* FAILING: there is no contact with the peer, so it may be lost */
+	MSG_LINK_EARLIER, /* FOLLOWING: the peer's nodes are from before format level 9 */
 };
 /* For global_edit.  NO_TABLE: there is no table of that name, or for MERGE, it is no replica of that global table. */
 enum msg_global_action {
@@ -161,11 +162,13 @@ const char *msg_name(unsigned type); /* "unknown" for a type not in the table */
 bool msg_is_write(unsigned type);    /* a write, or a step of a transaction that may change its group */
 /*
  * Prints any message for people: `beat{from=1 to=2 ...}`.  Bytes as text or hex, shortened; lists part by part.  The
- * message may be of a lower version, because a sender may encode it before it knows the peer.
+ * message may be of a lower version, because earlier versions encode some before they know the peer.
  */
 void msg_print(unsigned type, struct bytes raw, unsigned version, struct buf *out);
-/* msg_get_admin for a request of any version.  Most senders encode it before they know the peer, with the lowest. */
-bool msg_read_admin(struct bytes raw, struct msg_admin *m);
+/* A node's answer of this type that has only the fields of m.  slot: as got.slot */
+void msg_put_refusal(struct buf *b, unsigned type, const struct msg_done *m, uint64_t slot);
+uint64_t msg_behind_slot(unsigned request, struct bytes answer); /* the field `slot` of the answer to a router's read */
+bool msg_is_indexed(unsigned request, struct bytes answer);      /* the field `indexed` of the answer to a write */
 /* Takes the next part of a list field.  False at its end or when it is malformed (then *rest is not empty). */
 bool msg_list_next(struct bytes *rest, struct bytes *part);
 /* Appends one nested message to a list under construction:  MSG_LIST_PUT(&list, member, &m, version). */

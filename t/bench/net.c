@@ -159,8 +159,7 @@ static void fill_map(void)
 		}
 		snprintf(name, sizeof name, "table-%d", t);
 		if (map_table(memds.map, 1,
-		              &(struct msg_map_table){ 1, 1, bytes_str(name), BYTES_LIT("d"), buf_view(&list) },
-		              MSG_VERSION) != MAP_OK)
+		              &(struct msg_map_table){ 1, 1, bytes_str(name), BYTES_LIT("d"), buf_view(&list) }) != MAP_OK)
 			abort();
 	}
 	buf_fini(&list);
@@ -196,7 +195,7 @@ static void without_sockets(long n)
 		if (!msg_get_lookup(buf_view(&b), &q, MSG_VERSION))
 			abort();
 		at = b.n;
-		map_route(memds.map, &q, MSG_VERSION, &b);
+		map_route(memds.map, &q, &b);
 		if (load_u16(b.p + at) != 0)
 			abort();
 	}

@@ -142,6 +142,7 @@ static void took(struct requests *l, int f, uint16_t result, uint64_t slot)
 		break;
 	case RESULT_NOT_LEADER:
 	case RESULT_NOT_READY:
+	case RESULT_BEHIND:
 	case RESULT_OVERLOADED:
 		w->refused = true;
 		l->not_yet++;
@@ -416,7 +417,7 @@ static uint16_t read_group(struct requests *l, struct rig *h, int g)
 		if (l->read_done && l->read_result == RESULT_OK && !l->more)
 			break;
 		if (l->read_done && l->read_result != RESULT_OK && l->read_result != RESULT_NOT_LEADER &&
-		    l->read_result != RESULT_NOT_READY)
+		    l->read_result != RESULT_NOT_READY && l->read_result != RESULT_BEHIND)
 			break;
 		rig_turn(h, false);
 	}
@@ -454,7 +455,7 @@ static bool check_changes(struct requests *l, struct rig *h, int g, size_t momen
 		if (result == RESULT_OK && !l->reader.more && memcmp(l->reader.holds, l->seen, sizeof l->seen) == 0)
 			return true;
 		/* The entry that begins the stream was lost, and so was all that came later. */
-		if (result == RESULT_NOT_READY && l->group[g].streaming > moment && memcmp(l->seen, nothing, sizeof nothing) == 0)
+		if ((result == RESULT_NOT_READY || result == RESULT_BEHIND) && l->group[g].streaming > moment && memcmp(l->seen, nothing, sizeof nothing) == 0)
 			return true;
 		rig_turn(h, true);                       /* the store has a thread, which may be slow */
 	}

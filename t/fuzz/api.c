@@ -59,7 +59,7 @@ static void admin_answers(const struct bytes *item)
 	struct buf out = { 0 }, body = { 0 };
 	struct msg_admin m;
 
-	if (s == NULL || !msg_read_admin(buf_view(&s->body), &m))
+	if (s == NULL || !msg_get_admin(buf_view(&s->body), &m, MSG_VERSION))
 		return;
 	if (memmem(m.verb.p, m.verb.n, "list", 4) != NULL)
 		buf_lenbytes(&body, bytes_is(m.verb, "list") ? BYTES_LIT("tab") : *item);

@@ -1,6 +1,7 @@
 /* msg: whatever decodes, encodes to the same bytes; everything prints.  Input: u8 index of the type, message. */
 #include <assert.h>
 
+#include "proto/msg_compat.h"
 #include "t/unit/common/proto/msg_fill.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
@@ -18,6 +19,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		assert(bytes_eq(raw, buf_view(&again)));
 	msg_print(type, raw, MSG_VERSION, &text);
 	assert(text.n > 0 && !text.over);
+	for (unsigned version = MSG_VERSION_MIN; version < MSG_VERSION; version++) {
+		buf_clear(&again), buf_clear(&text);
+		msg_compat_down(type, msg_compat_up(type, raw, version, &again), version, &text);
+	}
 	buf_fini(&again);
 	buf_fini(&text);
 	return 0;

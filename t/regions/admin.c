@@ -35,9 +35,9 @@ static enum map_result take(struct map *map, uint64_t source, unsigned type, str
 	struct msg_map_nodes nodes;
 
 	if (type == MSG_map_nodes && msg_get_map_nodes(body, &nodes, MSG_VERSION))
-		return map_nodes(map, source, &nodes, MSG_VERSION);
+		return map_nodes(map, source, &nodes);
 	if (type == MSG_map_table && msg_get_map_table(body, &table, MSG_VERSION))
-		return map_table(map, source, &table, MSG_VERSION);
+		return map_table(map, source, &table);
 	if (type == MSG_map_complete && msg_get_map_complete(body, &complete, MSG_VERSION))
 		return map_complete(map, source, &complete);
 	return MAP_BAD;
@@ -50,7 +50,7 @@ static void ask_memds(struct process *p, uint64_t call, unsigned type, struct by
 	struct buf out = { 0 };
 
 	if (type == MSG_lookup && msg_get_lookup(body, &lookup, MSG_VERSION)) {
-		map_route(map, &lookup, MSG_VERSION, &out);
+		map_route(map, &lookup, &out);
 	} else {
 		enum map_result r = take(map, net_caller(p->w, call)->life, type, body);
 		struct msg_map_ack ack = { .complete = map_state(map).complete, .epoch = map_state(map).epoch };
@@ -65,7 +65,7 @@ static void ask_memds(struct process *p, uint64_t call, unsigned type, struct by
 void admin_host_push(struct region *r, const struct msg_map_push *m)
 {
 	if (r->memds->up)
-		map_push(map_of(r), m, MSG_VERSION);
+		map_push(map_of(r), m);
 }
 
 bool admin_host_route(const struct region *r, struct bytes table, struct bytes key, struct buf *out,
@@ -73,7 +73,7 @@ bool admin_host_route(const struct region *r, struct bytes table, struct bytes k
 {
 	if (!r->memds->up)
 		return false;
-	map_route(map_of(r), &(struct msg_lookup){ table, key, 0, UINT64_MAX, MSG_PARTITIONS_MAX }, MSG_VERSION, out);
+	map_route(map_of(r), &(struct msg_lookup){ table, key, 0, UINT64_MAX, MSG_PARTITIONS_MAX }, out);
 	return msg_get_route(buf_view(out), route, MSG_VERSION) && route->result == RESULT_OK;
 }
 

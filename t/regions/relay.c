@@ -39,7 +39,7 @@ static void watch_sync(struct process *p, struct bytes body)
 	struct msg_admin m;
 	struct bytes raw;
 
-	if (!msg_read_admin(body, &m) || !bytes_is(m.verb, "relay") ||
+	if (!msg_get_admin(body, &m, MSG_VERSION) || !bytes_is(m.verb, "relay") ||
 	    !msg_get_relay_sync(m.body, &sync, MSG_VERSION))
 		return;
 	while (msg_list_next(&sync.saves, &raw) && msg_get_relay_progress(raw, &progress, MSG_VERSION))

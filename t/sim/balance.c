@@ -126,7 +126,7 @@ static struct bytes action_of(struct bytes request)
 	struct bytes action = BYTES_NONE;
 	struct msg_admin m;
 
-	if (request.n > 0 && msg_read_admin(request, &m) && bytes_is(m.verb, "balance"))
+	if (request.n > 0 && msg_get_admin(request, &m, MSG_VERSION) && bytes_is(m.verb, "balance"))
 		attr_s(m.body, "Action", &action);
 	return action;
 }

@@ -425,7 +425,7 @@ static void refused(struct sim *s, struct client *c, struct op *op, uint32_t id,
 		return;
 	}
 	c->waits = true;
-	wake_in(s, c, r == RESULT_NOT_LEADER && s->believed[op->group] != c->target ? MS :
+	wake_in(s, c, (r == RESULT_NOT_LEADER || r == RESULT_BEHIND) && s->believed[op->group] != c->target ? MS :
 		10 * MS + world_below(s, 60 * MS));
 }
 
@@ -497,6 +497,7 @@ void client_answer(struct sim *s, uint32_t client, uint64_t rid, unsigned type, 
 		s->count.throttled++;
 		break;
 	case RESULT_NOT_LEADER:
+	case RESULT_BEHIND:
 	case RESULT_NOT_READY:
 	case RESULT_NO_GROUP:
 	case RESULT_OVERLOADED:

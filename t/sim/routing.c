@@ -92,12 +92,12 @@ static enum map_result take(struct sim *s, uint64_t conn, unsigned type, struct 
 	enum map_result r;
 
 	if (type == MSG_map_nodes && msg_get_map_nodes(body, &nodes, MSG_VERSION))
-		return map_nodes(map, conn, &nodes, MSG_VERSION);
+		return map_nodes(map, conn, &nodes);
 	if (type == MSG_map_complete && msg_get_map_complete(body, &complete, MSG_VERSION))
 		return map_complete(map, conn, &complete);
 	if (type != MSG_map_table || !msg_get_map_table(body, &table, MSG_VERSION))
 		return MAP_BAD;
-	r = map_table(map, conn, &table, MSG_VERSION);
+	r = map_table(map, conn, &table);
 	if (r == MAP_OK)
 		check_table(s, &table);
 	return r;
@@ -130,7 +130,7 @@ void routing_event(struct sim *s, const struct sim_event *e)
 	if (e->life != s->routing->life)
 		return;
 	if (asks && msg_get_lookup(body, &lookup, MSG_VERSION)) {
-		map_route(s->routing->map, &lookup, MSG_VERSION, &b);
+		map_route(s->routing->map, &lookup, &b);
 	} else {
 		enum map_result r = take(s, e->a, e->packet->type, body);
 
@@ -148,8 +148,7 @@ void routing_event(struct sim *s, const struct sim_event *e)
 static void look_up(struct sim *s, const char *table, struct buf *b, struct msg_route *route)
 {
 	buf_clear(b);
-	map_route(s->routing->map, &(struct msg_lookup){ .table = bytes_str(table), .limit = SIM_MODELS_MAX },
-	          MSG_VERSION, b);
+	map_route(s->routing->map, &(struct msg_lookup){ .table = bytes_str(table), .limit = SIM_MODELS_MAX }, b);
 	if (!msg_get_route(buf_view(b), route, MSG_VERSION))
 		world_fail(s, "memds: an answer that cannot be read");
 }

@@ -65,12 +65,12 @@ void stale_answered(struct machine *m, uint64_t rid, struct bytes body)
 	unsigned i = (uint8_t)rid >> RID_GROUP_SHIFT;
 	const struct group *g = replica_find(m->node, m->s->group[i].id);
 	uint64_t floor = stale_floor(&s->group[i], rid >> RID_TIME_SHIFT);
-	struct cur c = cur_of(body);
+	enum result result = load_u16(body.p);
 
 	if (s->group[i].dropped)
 		return;
-	if (cur_u16(&c) != RESULT_OK) {
-		s->count.passed_on += bytes_starts(cur_lenbytes(&c), BYTES_LIT(MSG_PASSED_ON));
+	if (result != RESULT_OK) {
+		s->count.passed_on += result == RESULT_BEHIND;
 		return;
 	}
 	s->count.follower_reads += g->px.state != PX_LEADER;

@@ -178,17 +178,17 @@ static void on_up(void *arg, bool up)
 		uv_stop(arg);
 }
 
-static void print_groups(struct bytes body, unsigned version)
+static void print_groups(struct bytes body)
 {
 	struct msg_node_state m;
 	struct bytes rest, part;
 
-	if (!msg_get_node_state(body, &m, version))
+	if (!msg_get_node_state(body, &m, MSG_VERSION))
 		return;
 	for (rest = m.groups; msg_list_next(&rest, &part);) {
 		struct buf line = { 0 };
 
-		msg_print(MSG_group_state, part, version, &line);
+		msg_print(MSG_group_state, part, MSG_VERSION, &line);
 		printf("%.*s\n", (int)line.n, (const char *)line.p);
 		buf_fini(&line);
 	}
@@ -204,14 +204,10 @@ static void on_done(void *arg, enum net_outcome outcome, unsigned type, struct b
 	if (outcome == NET_ANSWERED && type == MSG_metrics_text && msg_get_metrics_text(body, &m, MSG_VERSION)) {
 		printf("%.*s", (int)m.text.n, (const char *)m.text.p);
 	} else if (outcome == NET_ANSWERED) {
-		struct msg_node_state state;
-		bool earlier = type == MSG_node_state && !msg_get_node_state(body, &state, MSG_VERSION);
-		unsigned version = earlier ? MSG_VERSION_MIN : MSG_VERSION;
-
-		msg_print(type, body, version, &line);
+		msg_print(type, body, MSG_VERSION, &line);
 		printf("%.*s\n", (int)line.n, (const char *)line.p);
 		if (type == MSG_node_state)
-			print_groups(body, version);
+			print_groups(body);
 	} else {
 		printf("lost\n");
 		status = 1;

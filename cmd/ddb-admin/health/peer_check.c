@@ -1,14 +1,11 @@
 #include "health/peer_check.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/mem.h"
 #include "proto/msg.h"
 #include "proto/result.h"
 
-/* The advice for a peer that does not know us.  A refused key has the same result, so only this tells them apart. */
-#define ADD_US "`ddb region add "
 #define ANY_TABLE "ddb-region-check" /* whether it exists does not matter */
 
 static void on_answer(void *arg, struct bytes answer)
@@ -21,7 +18,7 @@ static void on_answer(void *arg, struct bytes answer)
 		c->why = mem_str("the relay of this host has not answered in time");
 	} else if (m.result != RESULT_OK) {
 		c->why = mem_copy(m.text.p, m.text.n);
-		c->stranger = m.result == RESULT_ACCESS_DENIED && strstr(c->why, ADD_US) != NULL;
+		c->stranger = m.result == RESULT_NOT_PEER;
 	}
 }
 

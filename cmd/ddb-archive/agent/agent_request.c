@@ -159,7 +159,7 @@ void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 	struct agent_request *q;
 	struct msg_admin m;
 
-	if (type != MSG_admin || !msg_read_admin(raw, &m)) {
+	if (type != MSG_admin || !msg_get_admin(raw, &m, MSG_VERSION)) {
 		net_conn_drop(c, "not a request for the archive's agent");
 		free((void *)raw.p);
 		return;

@@ -92,7 +92,7 @@ static void send_put(struct bulk_round *w, struct bulk_round_put *p)
 	                                   .table = w->to.table.id,
 	                                   .schema = w->to.table.schema,
 	                                   .ops = buf_view(&ops) },
-	              MSG_VERSION_MIN);
+	              MSG_VERSION);
 	locate_send(w->r->a->link, part, p->replica % part->replicas, MSG_write, buf_view(&request), on_written, p);
 	buf_fini(&ops);
 	buf_fini(&request);

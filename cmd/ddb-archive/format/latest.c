@@ -5,8 +5,8 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/timestamp.h"
 #include "format/predecessor.h"
-#include "proto/wall_note.h"
 
 #define NAME "%s/%s/%016" PRIx64
 #define TRIES_MAX 16 /* other writers may choose the same name, or replace the object that is to be read */
@@ -37,7 +37,7 @@ int latest_replace(struct archive *a, const char *kind, const struct latest_name
 	int code;
 
 	for (size_t i = 0; i < old->n; i++)
-		if (old->v[i] > *time && !wall_note_is_ahead(old->v[i], *time))
+		if (old->v[i] > *time && !timestamp_is_ahead(old->v[i], *time))
 			*time = old->v[i];
 	for (unsigned i = 0; i < TRIES_MAX && r == REPO_EXISTS; i++) {
 		free(name);

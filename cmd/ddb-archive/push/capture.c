@@ -63,7 +63,7 @@ static bool is_small(struct archive *a, const struct location *l)
 		                                 .consistent = 1,
 		                                 .to = at->high,
 		                                 .bytes_max = SMALL_BYTES },
-		             MSG_VERSION_MIN);
+		             MSG_VERSION);
 		small = locate_ask(a->link, at, MSG_scan, buf_view(&q), &answer) == RESULT_OK &&
 		        msg_get_page(buf_view(&answer), &m, MSG_VERSION) && !m.more && m.paused.n == 0;
 	}

@@ -2,13 +2,13 @@
 
 #include <sys/param.h>
 
-#include "proto/wall_note.h"
+#include "base/timestamp.h"
 
 #define ANSWER_US_MAX 2000000u /* a slower answer would look like a leap */
 
 static bool differ(uint64_t a, uint64_t b)
 {
-	return wall_note_is_ahead(a, b) || wall_note_is_ahead(b, a);
+	return timestamp_is_ahead(a, b) || timestamp_is_ahead(b, a);
 }
 
 void leap_note(struct leap *l, uint64_t wall, uint64_t asked, uint64_t answered)

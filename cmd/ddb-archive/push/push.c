@@ -11,13 +11,13 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/timestamp.h"
 #include "base/wait.h"
 #include "data/attr.h"
 #include "data/lineage.h"
 #include "format/restorable_time.h"
 #include "format/workers.h"
 #include "pitr/pitr.h"
-#include "proto/wall_note.h"
 #include "push/leader.h"
 #include "push/push_part.h"
 #include "push/resolve.h"
@@ -380,7 +380,7 @@ static bool lags(const struct push *p, uint64_t restorable_time)
 /* Was the restorable time promised by clocks that have been set back since? */
 static bool has_lapsed(const struct push *p, uint64_t announced)
 {
-	return wall_note_is_ahead(announced, p->ahead.wall) && announced > push_newest(p) && announced > p->confirmed;
+	return timestamp_is_ahead(announced, p->ahead.wall) && announced > push_newest(p) && announced > p->confirmed;
 }
 
 /* Lower all restorable times of the table to `time`. */

@@ -5,11 +5,11 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/timestamp.h"
 #include "calls/rpc_admin.h"
 #include "data/attr.h"
 #include "format/gap.h"
 #include "format/inventory.h"
-#include "proto/wall_note.h"
 
 void push_ahead_told(struct push_ahead *k, uint64_t group, uint64_t time, uint64_t wall, bool advanced)
 {
@@ -17,14 +17,14 @@ void push_ahead_told(struct push_ahead *k, uint64_t group, uint64_t time, uint64
 
 	if (wall == 0)
 		return;
-	if (k->wall > 0 && wall_note_is_ahead(wall, expected)) {
+	if (k->wall > 0 && timestamp_is_ahead(wall, expected)) {
 		k->steady = k->wall;
-		if (expected > k->range.from && expected < k->range.to && !wall_note_is_ahead(k->range.to, wall))
+		if (expected > k->range.from && expected < k->range.to && !timestamp_is_ahead(k->range.to, wall))
 			k->left = expected;
 	}
 	k->wall = wall;
 	k->wall_at = now;
-	if (!wall_note_is_ahead(time, wall))
+	if (!timestamp_is_ahead(time, wall))
 		return;
 	if (k->behind == 0)
 		k->behind = wall;
@@ -105,7 +105,7 @@ void push_ahead_correct_since(struct archive *a, const struct push_ahead *k, con
 	struct msg_admin_done m;
 	struct item_build b;
 
-	if (!t->recovery || !wall_note_is_ahead(since, k->wall) || !wall_note_is_ahead(since, floor))
+	if (!t->recovery || !timestamp_is_ahead(since, k->wall) || !timestamp_is_ahead(since, floor))
 		return;
 	item_build_init(&b);
 	item_build_item(&b);

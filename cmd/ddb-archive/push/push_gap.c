@@ -6,7 +6,6 @@
 #include "base/timestamp.h"
 #include "format/gap.h"
 #include "format/restorable_time.h"
-#include "proto/wall_note.h"
 
 static void report_event(const struct push_part *o, uint64_t from)
 {
@@ -37,7 +36,7 @@ int push_gap_in_log(const struct push_part *o, uint64_t slot)
 		return code;
 	restorable_time = MAX(restorable_time, o->p->restorable_time);
 	pthread_mutex_lock(o->lock);
-	if (wall_note_is_ahead(restorable_time, o->p->ahead.wall)) /* that promise has lapsed */
+	if (timestamp_is_ahead(restorable_time, o->p->ahead.wall)) /* that promise has lapsed */
 		restorable_time = MIN(restorable_time, o->c->time);
 	pthread_mutex_unlock(o->lock);
 	g.from = MAX(restorable_time, g.floor);

@@ -11,7 +11,6 @@
 #include "data/lineage.h"
 #include "format/intent.h"
 #include "proto/entry.h"
-#include "proto/wall_note.h"
 #include "push/leader.h"
 #include "push/push_gap.h"
 #include "push/snapshot.h"
@@ -209,8 +208,8 @@ static uint64_t count_entries(struct bytes entries)
 static void note_clock(const struct push_part *o, const struct msg_log_part *m, uint64_t asked, bool advanced)
 {
 	pthread_mutex_lock(o->lock);
-	leap_note(&o->p->leap, wall_note_get(m->text), asked, clock_us());
-	push_ahead_told(&o->p->ahead, o->at->group, m->time, wall_note_get(m->text), advanced);
+	leap_note(&o->p->leap, m->wall_us, asked, clock_us());
+	push_ahead_told(&o->p->ahead, o->at->group, m->time, m->wall_us, advanced);
 	pthread_mutex_unlock(o->lock);
 }
 

@@ -153,7 +153,7 @@ static enum result read_page(struct taking *t, struct rpc *link, struct msg_page
 	                                 .to = t->part->high,
 	                                 .from_exclusive = t->last.n > 0,
 	                                 .bytes_max = PAGE_BYTES },
-	             MSG_VERSION_MIN);
+	             MSG_VERSION);
 	take_turn(t->a->bounds, host);
 	r = locate_ask(link, t->part, MSG_scan, buf_view(&q), &t->answer);
 	end_turn(t->a->bounds, host);

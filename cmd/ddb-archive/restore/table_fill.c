@@ -136,7 +136,7 @@ static int send_items(struct table_fill *f, struct batch *b)
 	                                   .table = f->to->table.id,
 	                                   .schema = f->to->table.schema,
 	                                   .ops = buf_view(&b->ops) },
-	              MSG_VERSION_MIN);
+	              MSG_VERSION);
 	buf_fini(&b->ops);
 	b->ops = request;
 	locate_send(f->a->link, b->part, 0, MSG_write, buf_view(&b->ops), on_written, b);

@@ -290,7 +290,7 @@ static void put_write(struct catalogue_call *c, struct bytes ops)
 	                                   .table = CATALOGUE_TABLE,
 	                                   .schema = CATALOGUE_SCHEMA,
 	                                   .ops = ops },
-	              MSG_VERSION_MIN);
+	              MSG_VERSION);
 }
 
 static void on_committed(struct catalogue_call *c, enum result r, struct bytes body)
@@ -369,7 +369,7 @@ static void put_scan(struct catalogue_call *c, struct bytes from)
 			     .from = from,
 			     .from_exclusive = from.n > 0,
 		     },
-	             MSG_VERSION_MIN);
+	             MSG_VERSION);
 }
 
 static void on_page(struct catalogue_call *c, enum result r, struct bytes body);
@@ -401,8 +401,8 @@ static void on_page(struct catalogue_call *c, enum result r, struct bytes body)
 		if (!cur.bad)
 			c->each(c->arg, row);
 	}
-	if (m.more)
-		next_page(c, m.last_key);
+	if (m.more || m.paused.n > 0)
+		next_page(c, m.more ? m.last_key : m.paused);
 	else
 		c->on_write(c->arg, RESULT_OK);
 }

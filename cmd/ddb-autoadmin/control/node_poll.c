@@ -72,8 +72,7 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	n->poll.done_at = n->poll.answered_at = n->a->now;
 	if (node_is_connected(n))
 		note_responsive(n, outcome == CORE_ANSWERED);
-	if (outcome != CORE_ANSWERED || type != MSG_node_state ||
-	    !(msg_get_node_state(body, &m, MSG_VERSION) || msg_get_node_state(body, &m, MSG_VERSION_MIN)) ||
+	if (outcome != CORE_ANSWERED || type != MSG_node_state || !msg_get_node_state(body, &m, MSG_VERSION) ||
 	    m.incarnation != n->incarnation)
 		return;
 	n->sick = m.result == RESULT_UNAVAILABLE;
@@ -99,8 +98,9 @@ static void request_status(struct autoadmin_node *n)
 
 	if (lease_active(n->a))
 		replicas_put_needs(n, &needs);
-	msg_put_node_status(peer_scratch(n->peer), &(struct msg_node_status){ n->a->lease->epoch, buf_view(&needs) },
-	                    peer_version(n->peer));
+	msg_put_node_status(peer_scratch(n->peer),
+	                    &(struct msg_node_status){ .epoch = n->a->lease->epoch, .needs = buf_view(&needs) },
+	                    MSG_VERSION);
 	buf_fini(&needs);
 	if (!peer_call_scratch(n->peer, MSG_node_status, POLL_DEADLINE_MS, on_node_state, n))
 		return;

@@ -160,7 +160,7 @@ void replicas_reported(struct autoadmin_node *n, struct bytes groups)
 	while (msg_list_next(&groups, &part)) {
 		struct msg_group_state m;
 
-		if (msg_get_group_state(part, &m, MSG_VERSION) || msg_get_group_state(part, &m, MSG_VERSION_MIN))
+		if (msg_get_group_state(part, &m, MSG_VERSION))
 			store_report(n, &m);
 	}
 	for (s = LIST_FIRST(&n->reports); s != NULL; s = next) {

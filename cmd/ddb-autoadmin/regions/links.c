@@ -18,7 +18,8 @@ struct link {
 	struct bytes region, text; /* owned in struct links */
 	enum msg_link_state state;
 	uint64_t lag_ms;
-	unsigned percent; /* or a msg_link_hint */
+	unsigned percent;
+	enum msg_link_hint hint;
 	uint64_t failing_since;
 };
 
@@ -81,7 +82,7 @@ void links_report(struct autoadmin *a, struct bytes reports)
 		was = find_link(&old, m.table, m.region);
 		MEM_PUSH(l->v, l->n,
 		         (struct link){ m.table, bytes_copy(m.region), bytes_copy(links_text(m.text)), m.state,
-		                        m.lag_ms, m.percent,
+		                        m.lag_ms, m.percent, m.hint,
 		                        was != NULL && was->state == MSG_LINK_FAILING ? was->failing_since : a->now });
 	}
 	if (l->n > 0)
@@ -129,7 +130,7 @@ static bool look_at(struct walk *w, const struct global_member *m)
 	if (!w->relayed) {
 		w->link.state = MSG_LINK_FAILING;
 		w->link.text = BYTES_LIT(NO_RELAY);
-		w->link.percent = 0;
+		w->link.hint = MSG_LINK_NO_HINT;
 		w->link.lag_ms += w->a->now - (reported != NULL ? l->reported_at : l->relayed_at);
 	}
 	return true;
@@ -188,7 +189,7 @@ static void report_peer(struct autoadmin *a, const struct troubled_peer *p)
 	buf_fmt(&text, " for table %.*s", BYTES_ARG(p->table));
 	if (p->tables > 1)
 		buf_fmt(&text, " and %zu more", p->tables - 1);
-	if (p->first.state == MSG_LINK_FAILING && p->first.percent != MSG_LINK_SILENT)
+	if (p->first.state == MSG_LINK_FAILING && p->first.hint != MSG_LINK_SILENT)
 		buf_fmt(&text, ": %.*s; tombstones are kept meanwhile", BYTES_ARG(p->first.text));
 	else if (p->first.state == MSG_LINK_FAILING)
 		buf_fmt(&text,
@@ -325,8 +326,8 @@ void links_write(const struct autoadmin *a, struct json_write *w, bool relayed)
 			json_put_u64(w, "percent", x.link.percent);
 		if (x.link.state == MSG_LINK_FAILING)
 			json_put_string(w, "error", x.link.text);
-		if (x.link.percent == MSG_LINK_SILENT || x.link.percent == MSG_LINK_EARLIER)
-			json_put_bool(w, x.link.percent == MSG_LINK_SILENT ? "silent" : "earlier", true);
+		if (x.link.hint == MSG_LINK_SILENT || x.link.hint == MSG_LINK_EARLIER)
+			json_put_bool(w, x.link.hint == MSG_LINK_SILENT ? "silent" : "earlier", true);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);

@@ -17,73 +17,12 @@ struct waiter {
 };
 
 static void send_refusal(struct node *n, struct bytes where, uint64_t conn, uint64_t rid, unsigned type, enum result r,
-                         struct bytes why)
+                         struct bytes why, uint64_t slot)
 {
 	struct buf b = { 0 };
 
 	attempt_acts(n);
-	switch (type) {
-	case MSG_got:
-		msg_put_got(&b, &(struct msg_got){ .result = (uint16_t)r, .text = why, .partition = where },
-		            MSG_VERSION);
-		break;
-	case MSG_written:
-		msg_put_written(&b, &(struct msg_written){ .result = (uint16_t)r, .text = why, .partition = where },
-		                MSG_VERSION);
-		break;
-	case MSG_page:
-		msg_put_page(&b, &(struct msg_page){ .result = (uint16_t)r, .text = why, .partition = where },
-		             MSG_VERSION);
-		break;
-	case MSG_log_part:
-		msg_put_log_part(&b, &(struct msg_log_part){ .result = (uint16_t)r, .text = why, .partition = where },
-		                 MSG_VERSION);
-		break;
-	case MSG_barrier_done:
-		msg_put_barrier_done(
-			&b, &(struct msg_barrier_done){ .result = (uint16_t)r, .text = why, .partition = where },
-			MSG_VERSION);
-		break;
-	case MSG_sums_part:
-		msg_put_sums_part(&b, &(struct msg_sums_part){ .result = (uint16_t)r, .text = why, .partition = where },
-		                  MSG_VERSION);
-		break;
-	case MSG_changes_page:
-		msg_put_changes_page(
-			&b, &(struct msg_changes_page){ .result = (uint16_t)r, .text = why, .partition = where },
-			MSG_VERSION);
-		break;
-	case MSG_tx_prepared:
-		msg_put_tx_prepared(&b,
-		                    &(struct msg_tx_prepared){ .result = (uint16_t)r, .text = why, .partition = where },
-		                    MSG_VERSION);
-		break;
-	case MSG_tx_finished:
-		msg_put_tx_finished(&b,
-		                    &(struct msg_tx_finished){ .result = (uint16_t)r, .text = why, .partition = where },
-		                    MSG_VERSION);
-		break;
-	case MSG_tx_got:
-		msg_put_tx_got(&b, &(struct msg_tx_got){ .result = (uint16_t)r, .text = why, .partition = where },
-		               MSG_VERSION);
-		break;
-	case MSG_global_told:
-		msg_put_global_told(&b,
-		                    &(struct msg_global_told){ .result = (uint16_t)r, .text = why, .partition = where },
-		                    MSG_VERSION);
-		break;
-	case MSG_search_found:
-		msg_put_search_found(
-			&b, &(struct msg_search_found){ .result = (uint16_t)r, .text = why, .partition = where },
-			MSG_VERSION);
-		break;
-	case MSG_group_parted:
-		msg_put_group_parted(&b, &(struct msg_group_parted){ .result = (uint16_t)r, .text = why }, MSG_VERSION);
-		break;
-	default:
-		msg_put_done(&b, &(struct msg_done){ .result = (uint16_t)r, .text = why, .partition = where },
-		             MSG_VERSION);
-	}
+	msg_put_refusal(&b, type, &(struct msg_done){ (uint16_t)r, why, where }, slot);
 	n->env.answer(n->env.ctx, conn, rid, type, buf_view(&b));
 	buf_fini(&b);
 }
@@ -92,24 +31,17 @@ static void refuse(struct node *n, struct bytes where, uint64_t conn, uint64_t r
                    struct bytes why)
 {
 	metrics_add(&n->metrics.refused, 1);
-	send_refusal(n, where, conn, rid, type, r, why);
+	send_refusal(n, where, conn, rid, type, r, why, 0);
 }
 
-/*
- * Routers of protocol version 2 try another replica after either result.  If no replica answers, NOT_READY makes them
- * give a stream's reader an empty page.
- */
 void reply_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type)
 {
-	struct buf partition = { 0 }, why = { 0 };
+	struct buf partition = { 0 };
 
 	group_partition(g, &partition);
-	buf_fmt(&why, MSG_PASSED_ON "%llu", (unsigned long long)g->chosen);
 	metrics_add(&n->metrics.passed_on, 1);
-	send_refusal(n, buf_view(&partition), conn, rid, type,
-	             type == MSG_changes_page ? RESULT_NOT_READY : RESULT_NOT_LEADER, buf_view(&why));
+	send_refusal(n, buf_view(&partition), conn, rid, type, RESULT_BEHIND, BYTES_NONE, g->chosen);
 	buf_fini(&partition);
-	buf_fini(&why);
 }
 
 void reply_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type, enum result r,

@@ -1,5 +1,4 @@
 /* Serves a group's log to ddb-archive(8). */
-#include "proto/wall_note.h"
 #include "service/service_impl.h"
 
 #define BYTES_MAX (4u << 20) /* of one answer: other requests wait meanwhile */
@@ -30,7 +29,6 @@ static uint64_t complete_until(struct node *n, struct group *g)
 
 void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
-	uint8_t wall[WALL_NOTE_BYTES];
 	struct msg_log_part part = { .result = RESULT_OK };
 	struct buf entries = { 0 }, partition = { 0 }, out = { 0 };
 	struct msg_log_read m;
@@ -55,7 +53,7 @@ void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 	part.time = m.consistent ? complete_until(n, g) : 0;
 	if (attempt_missed(n))
 		return;
-	part.text = wall_note_put(wall, turn_wall_us(n));
+	part.wall_us = turn_wall_us(n);
 	read_entries(n, g, m.bytes_max < BYTES_MAX ? m.bytes_max : BYTES_MAX, &part, &entries);
 	group_partition(g, &partition);
 	part.partition = buf_view(&partition);

@@ -218,7 +218,7 @@ static void put_locals(const struct store_meta *m, struct buf *list)
 	}
 }
 
-static void put_state(struct node *n, struct group *g, unsigned version, struct buf *list)
+static void put_state(struct node *n, struct group *g, struct buf *list)
 {
 	struct buf members = { 0 }, locals = { 0 }, filled = { 0 };
 	struct msg_group_state m;
@@ -235,7 +235,7 @@ static void put_state(struct node *n, struct group *g, unsigned version, struct 
 	m.filled = buf_view(&filled);
 	m.index_lag_us = index_stream_lag_us(n, g);
 	m.locals = buf_view(&locals);
-	MSG_LIST_PUT(list, group_state, &m, version);
+	MSG_LIST_PUT(list, group_state, &m, MSG_VERSION);
 	buf_fini(&members);
 	buf_fini(&locals);
 	buf_fini(&filled);
@@ -246,17 +246,16 @@ static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct by
 {
 	struct buf b = { 0 }, groups = { 0 };
 	struct msg_node_status m;
-	unsigned version = msg_get_node_status(body, &m, MSG_VERSION) ? MSG_VERSION : MSG_VERSION_MIN;
 	enum result r = hung_disk_is_ours(n) || standing_is_suspended(n) ? RESULT_UNAVAILABLE
 	                : replica_disk_slow(n)                           ? RESULT_OVERLOADED
 	                : replica_disk_full(n)                           ? RESULT_DISK_FULL
 	                                                                 : RESULT_OK;
 
-	if (msg_get_node_status(body, &m, version) && !replica_fenced(n, m.epoch) && version >= MSG_VERSION_HISTORY)
+	if (msg_get_node_status(body, &m, MSG_VERSION) && !replica_fenced(n, m.epoch) && !m.needs_untold)
 		log_trim_set_needs(n, m.needs);
 	for (struct group *g = NULL; (g = replica_next(n, g)) != NULL;)
 		if (group_is_ready(g))
-			put_state(n, g, version, &groups);
+			put_state(n, g, &groups);
 	msg_put_node_state(&b,
 	                   &(struct msg_node_state){ .result = (uint16_t)r,
 	                                             .incarnation = replica_self(n),
@@ -266,7 +265,7 @@ static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct by
 	                                             .standing = (uint8_t)standing_of(n),
 	                                             .witness = standing_witness(n),
 	                                             .diverged = standing_diverged(n) },
-	                   version);
+	                   MSG_VERSION);
 	turn_answer(n, conn, rid, MSG_node_state, buf_view(&b), 0);
 	buf_fini(&b);
 	buf_fini(&groups);

@@ -57,7 +57,7 @@ static struct disk_request *keep(struct disk_queue *q, struct disk_table *t, con
 	w->request.waited = w;
 	TAILQ_INIT(&w->behind);
 	TAILQ_INSERT_TAIL(&q->all, w, in_all);
-	if (r->type == MSG_tx_prepare && SERVICE_GET(tx_prepare, w->request.body, &m))
+	if (r->type == MSG_tx_prepare && msg_get_tx_prepare(w->request.body, &m, MSG_VERSION))
 		w->txid = m.txid;
 	if (w->txid.n > 0)
 		TAILQ_INSERT_TAIL(&t->prepares, w, in_prepares);
@@ -204,7 +204,7 @@ bool disk_queue_holds_back(struct node *n, const struct scheduler_request *r)
 	struct disk_table *t;
 
 	if (r->type != MSG_tx_finish || queue_of(n)->n == 0 || r->waited != NULL ||
-	    !SERVICE_GET(tx_finish, r->body, &m))
+	    !msg_get_tx_finish(r->body, &m, MSG_VERSION))
 		return false;
 	t = find_table(queue_of(n), m.table);
 	prepare = t != NULL ? TAILQ_LAST(&t->prepares, disk_requests) : NULL;

@@ -50,7 +50,8 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct group *g;
 	uint8_t how;
 
-	if (!SERVICE_GET(get, body, &m) || (m.projection.n > 0 && !expr_check(m.projection, EXPR_KIND_PROJECTION))) {
+	if (!msg_get_get(body, &m, MSG_VERSION) ||
+	    (m.projection.n > 0 && !expr_check(m.projection, EXPR_KIND_PROJECTION))) {
 		reply_refuse(n, NULL, conn, rid, MSG_got, RESULT_INTERNAL, malformed);
 		return;
 	}
@@ -136,6 +137,8 @@ static enum result apply_update(const struct msg_op *op, const struct image *old
 	                                       &message);
 
 	*text = bytes_str(r == EXPR_INVALID ? message : malformed);
+	if (r == EXPR_INVALID && bytes_is(*text, EXPR_WRONG_TYPE))
+		e->reason = MSG_REASON_OPERAND_TYPE;
 	if (r != EXPR_TRUE)
 		return r == EXPR_INVALID ? RESULT_INVALID : RESULT_INTERNAL;
 	e->image = buf_view(&e->made);
@@ -179,6 +182,8 @@ enum result exec_effect(const struct msg_op *op, const struct image *old, const 
 	    (op->kind == MSG_OP_UPDATE ? index_check_updated : index_check)(set, e->image, &e->why))
 		return r;
 	*text = buf_view(&e->why);
+	if (bytes_starts(*text, BYTES_LIT(INDEX_WRONG_TYPE)))
+		e->reason = MSG_REASON_INDEX_KEY_TYPE;
 	return RESULT_INVALID;
 }
 
@@ -260,6 +265,7 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op, bool 
 		r = restores ? compute_effect(op, &old, &e, &text) : exec_effect(op, &old, w->mutation.set, &e, &text);
 	if (r == RESULT_OK && exec_grows(&e, &old) && collection_is_full(w->n, w->g, w->mutation.set, op->key))
 		r = RESULT_COLLECTION_FULL;
+	w->answer.reason = e.reason;
 	ok = r == RESULT_OK || refuse_op(w, i, r, text);
 	if (r == RESULT_CONDITION_FAILED && op->return_on_fail && old.found)
 		buf_set(&w->attributes, old.item);
@@ -335,8 +341,7 @@ static void answer_write(struct writing *w, uint64_t conn, uint64_t rid, bool wr
 		return;
 	}
 	w->answer.result = (uint16_t)w->result;
-	if (w->result == RESULT_OK)
-		w->answer.text = index_stream_wait_text(w->n, w->g);
+	w->answer.indexed = w->result == RESULT_OK && index_stream_wait_is_needless(w->n, w->g);
 	w->answer.attributes = buf_view(&w->attributes);
 	w->answer.indexes = buf_view(&w->units);
 	w->answer.group_bytes = exec_group_bytes(w->g, w->mutation.set);
@@ -403,7 +408,7 @@ void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct bytes rest, part;
 	struct writing w = { .n = n, .result = RESULT_OK };
 
-	if (!SERVICE_GET(write, body, &m)) {
+	if (!msg_get_write(body, &m, MSG_VERSION)) {
 		reply_refuse(n, NULL, conn, rid, MSG_written, RESULT_INTERNAL, malformed);
 		return;
 	}

@@ -31,7 +31,6 @@ struct scanning {
 	unsigned passed_all;
 	unsigned prefetched; /* items of index rows that have missed */
 	bool bad;
-	bool first_version; /* of the request */
 };
 
 static unsigned local_of(const struct scanning *s, struct bytes key)
@@ -77,8 +76,7 @@ static bool pauses(struct scanning *s, struct bytes key)
 	if (s->passed_all <= SCAN_PAUSE)
 		return false;
 	service_count(s->n, &service_of(s->n)->metrics.pauses, 1);
-	/* ddb-autoadmin and old releases of ddb-archive would take a pause for the end.  They use the first version. */
-	if (s->first_version && s->iter.deleted && s->m.index == 0) {
+	if (s->m.no_pause && s->iter.deleted && s->m.index == 0) {
 		buf_set(&s->last, key);
 		s->page.more = 1;
 		return true;
@@ -257,9 +255,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct bytes left, reached;
 	uint8_t how;
 
-	s.first_version = !msg_get_scan(body, m, MSG_VERSION);
-	if ((s.first_version && !msg_get_scan(body, m, MSG_VERSION_MIN)) ||
-	    (m->filter.n > 0 && !expr_check(m->filter, EXPR_KIND_CONDITION)) ||
+	if (!msg_get_scan(body, m, MSG_VERSION) || (m->filter.n > 0 && !expr_check(m->filter, EXPR_KIND_CONDITION)) ||
 	    (m->projection.n > 0 && !expr_check(m->projection, EXPR_KIND_PROJECTION)) || (m->fetch && m->index == 0)) {
 		reply_refuse(n, NULL, conn, rid, MSG_page, RESULT_INTERNAL, "malformed request");
 		return;

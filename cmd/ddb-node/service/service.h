@@ -80,7 +80,4 @@ bool service_waits(const struct node *n);                  /* some request waits
 void service_flush_group(struct node *n, struct group *g); /* at the end of a turn that has changed it */
 void service_flush(struct node *n);                        /* at the end of a turn, before the groups */
 
-/* Append a changes_page as a router before MSG_VERSION_HISTORY needs it. */
-void stream_put_earlier_page(struct buf *out, struct bytes page);
-
 #endif

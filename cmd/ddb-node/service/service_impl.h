@@ -84,9 +84,6 @@ static inline struct service_group *service_group(const struct group *g)
  */
 #define SERVICE_TIME_US_MAX 253402300800000000u
 
-/* Decode a request of the current protocol version, or of an earlier one, which lacks the last fields. */
-#define SERVICE_GET(name, body, m) (msg_get_##name(body, m, MSG_VERSION) || msg_get_##name(body, m, MSG_VERSION_MIN))
-
 /* The limit that a request names, but at most max; 0 names none. */
 static inline uint32_t service_limit(uint32_t wanted, uint32_t max)
 {
@@ -119,6 +116,7 @@ bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t r
 struct effect {               /* the result of one op on one image */
 	bool changes;         /* the row must be written */
 	struct bytes image;   /* n = 0: delete */
+	uint8_t reason;       /* INVALID: enum msg_reason */
 	struct buf made, why; /* memory for an update's new image, and for an error text */
 };
 /* Is op well-formed, for a table with these indexes? */

@@ -77,20 +77,6 @@ static void answer_reader(struct node *n, struct group *g, uint64_t conn, uint64
 	}
 }
 
-/* Such a router would let TRIM_HORIZON pass over missing changes.  So it gets a refusal, or is sent elsewhere. */
-void stream_put_earlier_page(struct buf *out, struct bytes page)
-{
-	struct msg_changes_page m;
-
-	if (!msg_get_changes_page(page, &m, MSG_VERSION))
-		m = (struct msg_changes_page){ .result = RESULT_INTERNAL };
-	else if (m.missed == MSG_MISSED_LOST)
-		m = (struct msg_changes_page){ .result = RESULT_TRIMMED };
-	else if (m.missed == MSG_MISSED_COPYING)
-		m = (struct msg_changes_page){ .result = RESULT_NOT_READY, .text = BYTES_LIT(MSG_PASSED_ON "0") };
-	msg_put_changes_page(out, &m, MSG_VERSION_MIN);
-}
-
 void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct change_log_page page = { 0 };

@@ -50,8 +50,7 @@ void call_admin(struct call_table *t, enum env_target target, const char *verb, 
 	struct env_call c = { .target = target, .type = MSG_admin, .timeout_ms = ADMIN_MS };
 	struct buf out = { 0 };
 
-	msg_put_admin(&out, &(struct msg_admin){ .verb = bytes_str(verb), .name = name, .body = body },
-	              MSG_VERSION_MIN);
+	msg_put_admin(&out, &(struct msg_admin){ .verb = bytes_str(verb), .name = name, .body = body }, MSG_VERSION);
 	c.body = buf_view(&out);
 	call_start(t, &c, done, arg);
 	buf_fini(&out);

@@ -78,7 +78,7 @@ static void retry(struct local_request *q, const char *text)
 static bool is_for_another_node(enum result result)
 {
 	return result == RESULT_NOT_LEADER || result == RESULT_NOT_READY || result == RESULT_NO_GROUP ||
-	       result == RESULT_UNKNOWN || result == RESULT_UNAVAILABLE;
+	       result == RESULT_BEHIND || result == RESULT_UNKNOWN || result == RESULT_UNAVAILABLE;
 }
 
 static void on_node(void *arg, const struct call_end *e)

@@ -300,7 +300,7 @@ void replication_report(struct replication *r, struct buf *list)
 		bool is_known = link_report(&p->link, &m);
 
 		if (trouble != NULL && p->exchange.retry.silent)
-			m.percent = MSG_LINK_SILENT;
+			m.hint = MSG_LINK_SILENT;
 		if (trouble == NULL && m.state != MSG_LINK_FAILING)
 			trouble = resync_trouble(&r->resync);
 		if (trouble == NULL && m.state != MSG_LINK_FAILING)

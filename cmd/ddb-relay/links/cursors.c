@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "proto/wall_note.h"
+#include "base/timestamp.h"
 
 /* A partition that had changes is asked so many times as often as an idle one, and for so many times as much. */
 #define BUSY_PACE 5
@@ -104,7 +104,8 @@ bool cursors_save_witnesses(const struct cursors *c, struct buf *out)
 	bool any = false;
 
 	for (const struct cursor *one = TAILQ_FIRST(&c->all); one != NULL; one = TAILQ_NEXT(one, link)) {
-		global_note_put_witness(out, one->pipeline.done.witness);
+		buf_u64(out, one->pipeline.done.witness.time);
+		buf_u64(out, one->pipeline.done.witness.hash);
 		any |= one->pipeline.done.witness.time != 0;
 	}
 	return any;
@@ -114,8 +115,12 @@ void cursors_load_witnesses(struct cursors *c, struct bytes saved)
 {
 	struct cur in = cur_of(saved);
 
-	for (struct cursor *one = TAILQ_FIRST(&c->all); one != NULL; one = TAILQ_NEXT(one, link))
-		one->pipeline.next.witness = one->pipeline.done.witness = global_note_get_witness(&in);
+	for (struct cursor *one = TAILQ_FIRST(&c->all); one != NULL; one = TAILQ_NEXT(one, link)) {
+		struct global_witness w = { .time = cur_u64(&in) };
+
+		w.hash = cur_u64(&in);
+		one->pipeline.next.witness = one->pipeline.done.witness = in.bad ? (struct global_witness){ 0 } : w;
+	}
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
@@ -137,17 +142,15 @@ static bool follow_split(struct cursor *c, struct bytes high)
 	return true;
 }
 
-static void take_note(struct cursor *c, struct bytes text, struct pipeline_mark *end)
+static void take_note(struct cursor *c, const struct msg_global_told *told, struct pipeline_mark *end)
 {
-	struct global_note note = global_note_get(text);
-
-	end->wall = note.wall;
-	end->witness = note.witness;
+	end->wall = told->wall_us;
+	end->witness = (struct global_witness){ told->witness_time, told->witness_hash };
 	if (c->follows)
 		c->of->source->earlier_until = 0;
-	c->of->has_horizon |= note.has_horizon || !c->follows;
-	if (note.horizon > c->of->horizon)
-		c->of->horizon = note.horizon;
+	c->of->has_horizon |= told->has_horizon || !c->follows;
+	if (told->horizon > c->of->horizon)
+		c->of->horizon = told->horizon;
 }
 
 static bool take_page(struct cursor *c, const struct msg_global_told *told)
@@ -163,7 +166,7 @@ static bool take_page(struct cursor *c, const struct msg_global_told *told)
 	    m.next_time == UINT64_MAX || !msg_get_partition(told->partition, &partition, MSG_VERSION))
 		return false;
 	end = (struct pipeline_mark){ .time = m.next_time, .n = m.next_n, .more = m.more };
-	take_note(c, told->text, &end);
+	take_note(c, told, &end);
 	end.fresh_at = m.more ? p->next.fresh_at : c->asked_at;
 	if (!follow_split(c, partition.high) || !pipeline_add(p, m.rows, &end))
 		return false;
@@ -266,7 +269,7 @@ struct cursors_state cursors_state(const struct cursors *c)
 
 		s.started &= done->time != 0;
 		s.inherited |= done->inherited;
-		s.ahead |= wall_note_is_ahead(done->time, done->wall);
+		s.ahead |= timestamp_is_ahead(done->time, done->wall);
 		s.earliest = whole < s.earliest ? whole : s.earliest;
 		s.latest = done->time > s.latest ? done->time : s.latest;
 		s.fresh_at = done->fresh_at < s.fresh_at ? done->fresh_at : s.fresh_at;

@@ -1,7 +1,5 @@
 #include "links/fill.h"
 
-#include "proto/wall_note.h"
-
 #define PAGE_FACTOR 4 /* against a page of changes */
 
 struct fill_need fill_need_both(struct fill_need a, struct fill_need b)
@@ -12,7 +10,7 @@ struct fill_need fill_need_both(struct fill_need a, struct fill_need b)
 static bool take_fill_page(struct fill *f, const struct msg_global_told *told)
 {
 	struct msg_partition partition;
-	struct pipeline_mark end = { .wall = wall_note_get(told->text) };
+	struct pipeline_mark end = { .wall = told->wall_us };
 	struct msg_global_page m;
 
 	if (!msg_get_global_page(told->body, &m, MSG_VERSION) ||

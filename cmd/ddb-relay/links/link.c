@@ -103,7 +103,7 @@ bool link_report(struct link *l, struct msg_relay_report *out)
 		m.text = buf_view(&l->ahead_until);
 	}
 	if (m.state == MSG_LINK_FOLLOWING && l->source.earlier_until != 0)
-		m.percent = MSG_LINK_EARLIER;
+		m.hint = MSG_LINK_EARLIER;
 	*out = m;
 	return !s.inherited;
 }

@@ -59,8 +59,7 @@ static void ask_operator(struct orphans *o)
 
 static bool take_theirs(struct orphans *o, const struct msg_global_told *told)
 {
-	struct global_note note = global_note_get(told->text);
-	struct pipeline_mark end = { .wall = note.wall };
+	struct pipeline_mark end = { .wall = told->wall_us };
 	struct msg_global_summed ours, theirs;
 
 	if (!msg_get_global_summed(buf_view(&o->ours), &ours, MSG_VERSION) ||
@@ -68,7 +67,7 @@ static bool take_theirs(struct orphans *o, const struct msg_global_told *told)
 		return false;
 	end.key = theirs.next_key.n > 0 ? theirs.next_key : ours.next_key;
 	end.more = end.key.n > 0;
-	if (has_orphan(ours.marks, theirs, note.horizon))
+	if (has_orphan(ours.marks, theirs, told->horizon))
 		ask_operator(o);
 	else
 		pipeline_add(&o->pipeline, BYTES_NONE, &end);
@@ -93,7 +92,7 @@ static void on_theirs(void *arg, const struct msg_global_told *told)
 	uint64_t now = sink_now(source->sink);
 
 	sink_wake(source->sink);
-	if (told->result == RESULT_OK && !global_note_get(told->text).has_horizon)
+	if (told->result == RESULT_OK && !told->has_horizon)
 		retry_fail(&o->pipeline.retry, now,
 		           "region %.*s does not tell which tombstones it has dropped; upgrade ddb there",
 		           BYTES_ARG(source->region));

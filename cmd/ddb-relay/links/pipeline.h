@@ -6,8 +6,8 @@
 #ifndef RELAY_LINKS_PIPELINE_H
 #define RELAY_LINKS_PIPELINE_H
 
+#include "data/global.h"
 #include "links/delivery.h"
-#include "proto/global_note.h"
 
 /* A reader's place, after a page. */
 struct pipeline_mark {

@@ -1,10 +1,7 @@
 #include "links/round.h"
 
-#include "proto/global_note.h"
-
 static bool take_answer(struct round *r, const struct msg_global_told *told)
 {
-	uint64_t horizon = global_note_get(told->text).horizon;
 	struct msg_partition partition;
 	struct msg_global_advanced m;
 
@@ -15,8 +12,8 @@ static bool take_answer(struct round *r, const struct msg_global_told *told)
 		r->latest = m.time;
 	if (m.time > r->sink->latest)
 		r->sink->latest = m.time;
-	if (horizon < r->horizon)
-		r->horizon = horizon;
+	if (told->horizon < r->horizon)
+		r->horizon = told->horizon;
 	r->running = partition.high.n > 0;
 	buf_set(&r->key, partition.high);
 	return true;

@@ -167,28 +167,22 @@ static void refetch(struct call *c)
 	               on_route_fetched, c);
 }
 
-/* True if the refusal's text says that the replica passes the read on. */
-static bool note_passed_on(struct call *c, struct bytes text)
+static void pass_on(struct call *c, uint64_t slot)
 {
-	struct bytes head = BYTES_LIT(MSG_PASSED_ON);
-	uint64_t slot;
-
-	if (c->q.kind != CALL_READ_ANY || !bytes_starts(text, head))
-		return false;
-	bytes_u64((struct bytes){ text.p + head.n, text.n - head.n }, UINT64_MAX, &slot);
 	if (c->round.best == 0 || slot > c->round.best_slot) {
 		c->round.best = c->tried;
 		c->round.best_slot = slot;
 	}
-	return true;
+	send_to_one(c);
 }
 
 static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct call *c = arg;
 	struct cur cur = cur_of(body);
-	struct bytes text, partition;
+	struct bytes partition;
 	enum result result;
+	bool behind;
 
 	if (c->window != NULL)
 		fair_window_end(c->window, c->t->table.id, c->sent_bytes, clock_us());
@@ -214,7 +208,7 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	}
 	/* Every answer of a node begins alike: result, text, partition (messages.def). */
 	result = cur_u16(&cur);
-	text = cur_lenbytes(&cur);
+	cur_lenbytes(&cur);
 	partition = cur_lenbytes(&cur);
 	if (cur.bad)
 		result = RESULT_INTERNAL;
@@ -222,11 +216,14 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 		finish(c, result, body);
 		return;
 	}
+	behind = result == RESULT_BEHIND && c->q.kind == CALL_READ_ANY;
+	if (behind) /* if even the last resort is, the read needs a leader */
+		result = RESULT_NOT_LEADER;
 	if (route_learn(c->r, c->t, partition))
 		/* the partition was split: the next attempt goes where the key is now */
 		retry_or_finish(c, RESULT_NOT_LEADER, BYTES_NONE);
-	else if (!c->round.last_resort && note_passed_on(c, text))
-		send_to_one(c);
+	else if (behind && !c->round.last_resort)
+		pass_on(c, msg_behind_slot(c->q.type, body));
 	else if (result == RESULT_NO_GROUP || result == RESULT_STALE_SCHEMA || is_refetch_due(c, result))
 		refetch(c);
 	else
@@ -353,23 +350,23 @@ static uint32_t choose_any(struct call *c, struct route_part *p)
 }
 
 /* The caller's get, scan or search, marked as the last resort. */
-static void encode_last_resort(const struct call *c, const struct route_part *p, unsigned version, struct buf *out)
+static void encode_last_resort(const struct call *c, const struct route_part *p, struct buf *out)
 {
 	struct buf plain = { 0 };
 	struct msg_search search;
 	struct msg_scan scan;
 	struct msg_get get;
 
-	c->q.encode(c->q.arg, c->t, p, version, &plain);
-	if (c->q.type == MSG_get && msg_get_get(buf_view(&plain), &get, version)) {
+	c->q.encode(c->q.arg, c->t, p, &plain);
+	if (c->q.type == MSG_get && msg_get_get(buf_view(&plain), &get, MSG_VERSION)) {
 		get.consistent = MSG_READ_LAST_RESORT;
-		msg_put_get(out, &get, version);
-	} else if (c->q.type == MSG_scan && msg_get_scan(buf_view(&plain), &scan, version)) {
+		msg_put_get(out, &get, MSG_VERSION);
+	} else if (c->q.type == MSG_scan && msg_get_scan(buf_view(&plain), &scan, MSG_VERSION)) {
 		scan.consistent = MSG_READ_LAST_RESORT;
-		msg_put_scan(out, &scan, version);
-	} else if (c->q.type == MSG_search && msg_get_search(buf_view(&plain), &search, version)) {
+		msg_put_scan(out, &scan, MSG_VERSION);
+	} else if (c->q.type == MSG_search && msg_get_search(buf_view(&plain), &search, MSG_VERSION)) {
 		search.consistent = MSG_READ_LAST_RESORT;
-		msg_put_search(out, &search, version);
+		msg_put_search(out, &search, MSG_VERSION);
 	} else {
 		buf_bytes(out, buf_view(&plain));
 	}
@@ -426,9 +423,9 @@ static void transmit(struct call *c, const struct route_part *p)
 	}
 	before = b->n;
 	if (c->round.last_resort)
-		encode_last_resort(c, p, net_peer_version(peer), b);
+		encode_last_resort(c, p, b);
 	else
-		c->q.encode(c->q.arg, c->t, p, net_peer_version(peer), b);
+		c->q.encode(c->q.arg, c->t, p, b);
 	c->sent_bytes = b->n - before + FAIR_WINDOW_WRITE_BYTES;
 	if (c->window != NULL)
 		fair_window_begin(c->window, c->t->table.id, c->sent_bytes, 0, c->sent_ms * 1000);

@@ -9,8 +9,7 @@ enum call_kind { CALL_READ_ANY, CALL_READ_LEADER, CALL_WRITE }; /* CALL_READ_LEA
 /*
  * One request to the partition that holds key.  While it is certain that the request was not executed, it is retried
  * until the deadline, with a new route if the old one was wrong.
- *   encode  writes the message, in that version of the protocol; called for each attempt, because group and schema may
- *           have changed
+ *   encode  writes the message; called for each attempt, because group and schema may have changed
  *   whole   for a request with several keys: are all of them in this partition?  If not, the partition was split,
  *           nothing is executed, and the result is RESULT_NO_GROUP.  NULL: there is one key
  *   done    called once, later, with the current table.  With RESULT_OK, body is the node's answer.  Otherwise it is
@@ -23,8 +22,7 @@ struct call_request {
 	struct bytes key;     /* copied */
 	uint32_t replica;     /* for CALL_READ_ANY: asked first, if it is up; 0: any */
 	uint64_t deadline_ms; /* absolute, as clock_ms() */
-	void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-	               struct buf *out);
+	void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out);
 	bool (*whole)(void *arg, const struct route_part *p);
 	void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body);
 	void *arg;

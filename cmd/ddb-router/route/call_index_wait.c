@@ -17,12 +17,11 @@ struct index_wait {
 	struct bytes answer;   /* owned */
 };
 
-static void encode_wrapped(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                           struct buf *out)
+static void encode_wrapped(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	struct index_wait *s = arg;
 
-	s->q.encode(s->q.arg, t, p, version, out);
+	s->q.encode(s->q.arg, t, p, out);
 }
 
 static bool is_whole(void *arg, const struct route_part *p)
@@ -50,28 +49,18 @@ static void on_indexes_updated(void *arg, enum result result, struct route_table
 	finish_wait(s, RESULT_OK, t, s->answer);
 }
 
-static void encode_wait(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                        struct buf *out)
+static void encode_wait(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	(void)arg;
 	(void)t;
-	msg_put_index_wait(out, &(struct msg_index_wait){ .group = p->group }, version);
-}
-
-/* Every answer of a node begins with a result and a text. */
-static bool is_indexed(struct bytes answer)
-{
-	struct cur c = cur_of(answer);
-
-	cur_u16(&c);
-	return bytes_is(cur_lenbytes(&c), MSG_INDEXED);
+	msg_put_index_wait(out, &(struct msg_index_wait){ .group = p->group }, MSG_VERSION);
 }
 
 static void on_written(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct index_wait *s = arg;
 
-	if (result != RESULT_OK || is_indexed(body)) {
+	if (result != RESULT_OK || msg_is_indexed(s->q.type, body)) {
 		finish_wait(s, result, t, body);
 		return;
 	}

@@ -55,7 +55,7 @@ static void send_probe(struct router *r, const struct route_table *t, const stru
 	msg_put_get(b,
 	            &(struct msg_get){
 			    .group = p->group, .table = t->table.id, .schema = t->table.schema, .key = p->low },
-	            net_peer_version(peer));
+	            MSG_VERSION);
 	net_repeatable(peer);
 	net_requested(peer);
 	slow_nodes_sent(r, replica, now_ms);

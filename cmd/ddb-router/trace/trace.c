@@ -24,7 +24,7 @@ struct trace_req {
 	uint32_t looked_at;
 };
 
-void trace_answer(struct router *r, const struct msg_trace_ask *ask, unsigned version, struct buf *out)
+void trace_answer(struct router *r, const struct msg_trace_ask *ask, struct buf *out)
 {
 	struct buf list = { 0 };
 	struct msg_trace_told told;
@@ -32,7 +32,7 @@ void trace_answer(struct router *r, const struct msg_trace_ask *ask, unsigned ve
 	if (r->trace == NULL)
 		r->trace = trace_ring_new(clock_wall_us());
 	told = trace_ring_read(r->trace, ask, clock_ms(), &list);
-	msg_put_trace_told(out, &told, version);
+	msg_put_trace_told(out, &told, MSG_VERSION);
 	buf_fini(&list);
 }
 

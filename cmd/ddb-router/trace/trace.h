@@ -13,8 +13,8 @@
 
 #define TRACE_TEXT_BYTES_MAX 1024 /* of a statement, a message or a name; the rest is cut off */
 
-/* Answer the message of a tracer, and record from now on.  version: of the protocol. */
-void trace_answer(struct router *r, const struct msg_trace_ask *ask, unsigned version, struct buf *out);
+/* Answer the message of a tracer, and record from now on. */
+void trace_answer(struct router *r, const struct msg_trace_ask *ask, struct buf *out);
 void trace_tick(struct router *r); /* stops recording if the tracers are gone */
 
 void trace_begin(struct api_req *q, struct bytes body); /* sets q->traced; body must last as long as q */

@@ -79,7 +79,7 @@ static inline void region_answer(struct region *r, const struct fake_call *c)
 	struct msg_write write;
 	struct msg_op op;
 
-	if (c->type == MSG_write && msg_get_write(c->body, &write, MSG_VERSION_MIN)) {
+	if (c->type == MSG_write && msg_get_write(c->body, &write, MSG_VERSION)) {
 		while (msg_list_next(&write.ops, &part) && msg_get_op(part, &op, MSG_VERSION))
 			if (op.kind == MSG_OP_PUT || op.kind == MSG_OP_DELETE)
 				region_apply(r, &op);

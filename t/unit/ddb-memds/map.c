@@ -45,14 +45,14 @@ static enum map_result tell(struct map *m, uint64_t epoch, uint64_t source, cons
 		put_part(&list, &parts[i]);
 	r = map_table(m, source,
 	              &(struct msg_map_table){ epoch, version, bytes_str(name), BYTES_LIT("definition"),
-	                                       buf_view(&list) }, V);
+	                                       buf_view(&list) });
 	buf_fini(&list);
 	return r;
 }
 
 static enum map_result forget(struct map *m, uint64_t epoch, uint64_t source, const char *name)
 {
-	return map_table(m, source, &(struct msg_map_table){ .epoch = epoch, .name = bytes_str(name) }, V);
+	return map_table(m, source, &(struct msg_map_table){ .epoch = epoch, .name = bytes_str(name) });
 }
 
 static bool push(struct map *m, struct part p)
@@ -62,7 +62,7 @@ static bool push(struct map *m, struct part p)
 
 	p.low = p.high = "";
 	put_part(&list, &p);
-	ok = map_push(m, &(struct msg_map_push){ 1, buf_view(&list) }, V);
+	ok = map_push(m, &(struct msg_map_push){ 1, buf_view(&list) });
 	buf_fini(&list);
 	return ok;
 }
@@ -83,7 +83,7 @@ static unsigned ask(struct map *m, const char *table, const char *key, uint16_t 
 	struct bytes part, rest;
 
 	buf_clear(&out);
-	map_route(m, &q, V, &out);
+	map_route(m, &q, &out);
 	CHECK(msg_get_route(buf_view(&out), &asked, V));
 	rest = asked.partitions;
 	for (*n = 0; msg_list_next(&rest, &part); ++*n) {
@@ -158,12 +158,12 @@ TEST(sends_only_what_the_asker_lacks)
 
 	MSG_LIST_PUT(&nodes, node, (&(struct msg_node){ .incarnation = 1, .name = BYTES_LIT("node-a") }), V);
 	tell(m, 1, 1, "orders", 7, three, 3);
-	CHECK_INT(map_nodes(m, 1, &(struct msg_map_nodes){ 1, 4, buf_view(&nodes) }, V), MAP_OK);
+	CHECK_INT(map_nodes(m, 1, &(struct msg_map_nodes){ 1, 4, buf_view(&nodes) }), MAP_OK);
 	for (int i = 0; i < 4; i++) {
 		q.table_version = i & 1 ? 7 : 6;
 		q.nodes_version = i & 2 ? 4 : 3;
 		buf_clear(&out);
-		map_route(m, &q, V, &out);
+		map_route(m, &q, &out);
 		CHECK(msg_get_route(buf_view(&out), &asked, V) && asked.table_version == 7 && asked.nodes_version == 4);
 		CHECK((asked.definition.n == 0) == (i & 1) && (asked.nodes.n == 0) == (i >> 1 & 1));
 	}
@@ -237,7 +237,7 @@ TEST(a_former_autoadmin_is_fenced)
 	CHECK_INT(tell(m, 4, 2, "other", 1, NULL, 0), MAP_FENCED);
 	CHECK_INT(forget(m, 4, 2, "orders"), MAP_FENCED);
 	CHECK_INT(complete(m, 4, 2, 0), MAP_FENCED);
-	CHECK_INT(map_nodes(m, 2, &(struct msg_map_nodes){ 4, 1, BYTES_NONE }, V), MAP_FENCED);
+	CHECK_INT(map_nodes(m, 2, &(struct msg_map_nodes){ 4, 1, BYTES_NONE }), MAP_FENCED);
 	CHECK(map_state(m).epoch == 5 && !map_state(m).complete && result_of(m, "orders") == RESULT_OK);
 	/* The same epoch by a new connection is the same autoadmin; what is left of its old connection is late. */
 	CHECK_INT(tell(m, 5, 3, "orders", 2, three, 3), MAP_OK);
@@ -283,7 +283,7 @@ TEST(a_hidden_table_takes_over_the_groups_of_a_deleted_one)
 	CHECK_INT(tell(m, 1, 1, "#7.stream", 6, three, 3), MAP_OK);
 	CHECK(map_state(m).tables == 1 && map_state(m).groups == 3);
 	CHECK_INT(forget(m, 1, 1, "orders"), MAP_OK);
-	map_route(m, &(struct msg_lookup){ .table = BYTES_LIT("#7.stream") }, V, &out);
+	map_route(m, &(struct msg_lookup){ .table = BYTES_LIT("#7.stream") }, &out);
 	CHECK(msg_get_route(buf_view(&out), &r, V) && msg_list_next(&r.partitions, &part) && msg_get_partition(part, &p, V));
 	CHECK_INT(p.ballot, 77);                         /* what the nodes have said is not lost */
 	CHECK_INT(map_complete(m, 1, &(struct msg_map_complete){ 1, 1 }), MAP_OK);
@@ -309,9 +309,9 @@ TEST(nonsense_changes_nothing)
 	for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
 		CHECK_INT(tell(m, 9, 9, "bad", 1, bad[i], 2), MAP_BAD);
 	CHECK_INT(tell(m, 9, 9, "", 1, NULL, 0), MAP_BAD);
-	CHECK(!map_push(m, &(struct msg_map_push){ 1, BYTES_LIT("\x05" "abcde") }, V));
-	CHECK(!map_push(m, &(struct msg_map_push){ 1, BYTES_LIT("\x7f") }, V));
-	CHECK_INT(map_nodes(m, 9, &(struct msg_map_nodes){ 9, 1, BYTES_LIT("\x01x") }, V), MAP_BAD);
+	CHECK(!map_push(m, &(struct msg_map_push){ 1, BYTES_LIT("\x05" "abcde") }));
+	CHECK(!map_push(m, &(struct msg_map_push){ 1, BYTES_LIT("\x7f") }));
+	CHECK_INT(map_nodes(m, 9, &(struct msg_map_nodes){ 9, 1, BYTES_LIT("\x01x") }), MAP_BAD);
 	CHECK(map_state(m).version == version && map_state(m).epoch == 1 && map_state(m).groups == 3);
 	map_free(m);
 }
@@ -443,13 +443,13 @@ static bool copy_page(struct map *from, struct map *to, struct buf *after, uint3
 	struct bytes part;
 	bool ok;
 
-	map_read(from, &(struct msg_map_read){ buf_view(after) }, V, &out);
+	map_read(from, &(struct msg_map_read){ buf_view(after) }, &out);
 	CHECK(msg_get_map_page(buf_view(&out), &p, V));
 	ok = p.complete != 0;
 	*more = p.more != 0;
 	while (ok && msg_list_next(&p.tables, &part)) {
 		CHECK(msg_get_map_table(part, &t, V));
-		ok = map_table(to, MAP_SOURCE_PEER, &t, V) == MAP_OK;
+		ok = map_table(to, MAP_SOURCE_PEER, &t) == MAP_OK;
 		buf_clear(after);
 		buf_bytes(after, t.name);
 		++*tables;

@@ -38,7 +38,7 @@ static void tell(struct map *m, uint64_t epoch, const char *name, uint64_t versi
 	for (size_t i = 0; i < n; i++)
 		put_part(&list, &parts[i]);
 	CHECK_INT(map_table(m, 1, &(struct msg_map_table){ epoch, version, bytes_str(name), n > 0 ? BYTES_LIT("definition") : BYTES_NONE,
-							    buf_view(&list) }, V), MAP_OK);
+							    buf_view(&list) }), MAP_OK);
 	buf_fini(&list);
 }
 
@@ -52,13 +52,13 @@ static void push(struct map *m, uint64_t group, uint64_t ballot, uint32_t leader
 	struct buf list = { 0 };
 
 	put_part(&list, &(struct part){ group, "", "", ballot, leader });
-	CHECK(map_push(m, &(struct msg_map_push){ 1, buf_view(&list) }, V));
+	CHECK(map_push(m, &(struct msg_map_push){ 1, buf_view(&list) }));
 	buf_fini(&list);
 }
 
 static void nodes(struct map *m, uint64_t epoch, uint64_t version)
 {
-	CHECK_INT(map_nodes(m, 1, &(struct msg_map_nodes){ epoch, version, BYTES_NONE }, V), MAP_OK);
+	CHECK_INT(map_nodes(m, 1, &(struct msg_map_nodes){ epoch, version, BYTES_NONE }), MAP_OK);
 }
 
 /* An autoadmin has told everything there was at that version of the catalogue. */
@@ -83,7 +83,7 @@ static unsigned find(struct map *m, const char *table, const char *key, struct m
 	struct bytes part;
 
 	buf_clear(&out);
-	map_route(m, &(struct msg_lookup){ .table = bytes_str(table), .key = bytes_str(key), .limit = 1 }, V, &out);
+	map_route(m, &(struct msg_lookup){ .table = bytes_str(table), .key = bytes_str(key), .limit = 1 }, &out);
 	CHECK(msg_get_route(buf_view(&out), &r, V));
 	if (r.result == RESULT_OK)
 		CHECK(msg_list_next(&r.partitions, &part) && msg_get_partition(part, p, V));
@@ -110,10 +110,10 @@ static struct cost learn(struct map *m, struct map *other)
 		buf_clear(&asked), buf_clear(&answer);
 		msg_put_map_compare(&asked, &q, V);
 		CHECK(msg_get_map_compare(buf_view(&asked), &q, V));
-		map_compare(other, &q, V, &answer);
+		map_compare(other, &q, &answer);
 		CHECK(msg_get_map_differ(buf_view(&answer), &a, V));
 		cost.bytes += asked.n + answer.n;
-		if (!map_diff_take(d, &a, V)) {
+		if (!map_diff_take(d, &a)) {
 			CHECK(!"an answer that is malformed");
 			break;
 		}
@@ -227,9 +227,9 @@ TEST(a_change_in_the_middle_ends_a_comparison)
 		if (changed > 0)
 			one(changed == 1 ? a : b, "more", (uint64_t)(20 + changed), 11);
 		buf_clear(&answer);
-		map_compare(a, &q, V, &answer);
+		map_compare(a, &q, &answer);
 		CHECK(msg_get_map_differ(buf_view(&answer), &told, V));
-		CHECK_INT(map_diff_take(d, &told, V), changed == 0);
+		CHECK_INT(map_diff_take(d, &told), changed == 0);
 		map_diff_free(d);
 	}
 	top.format++;
@@ -341,7 +341,7 @@ static struct map *large(size_t *copy)
 		}
 		table.name = bytes_str(name);
 		table.partitions = buf_view(&list);
-		CHECK_INT(map_table(m, 1, &table, V), MAP_OK);
+		CHECK_INT(map_table(m, 1, &table), MAP_OK);
 		*copy += list.n;
 	}
 	buf_fini(&list);

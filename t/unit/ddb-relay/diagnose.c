@@ -87,7 +87,7 @@ TEST(only_peers_whose_link_is_whole_talk)
 	CHECK_INT(why.n, 0);
 	CHECK_INT(diagnose_callee("A", b, NULL, &why), RESULT_INVALID);
 	check_says(&why, "run `ddb region add B URL` in A");
-	CHECK_INT(diagnose_caller("A", b, a, NULL, &why), RESULT_ACCESS_DENIED);
+	CHECK_INT(diagnose_caller("A", b, a, NULL, &why), RESULT_NOT_PEER);
 	check_says(&why, "run `ddb region add B URL` in A");
 	CHECK_INT(diagnose_caller("A", b, BYTES_LIT("C"), &line, &why), RESULT_INVALID);
 	check_says(&why, "a call for region C has reached region A");

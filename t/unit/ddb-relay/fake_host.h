@@ -15,7 +15,6 @@
 #include "data/global.h"
 #include "data/item_version.h"
 #include "data/table.h"
-#include "proto/global_note.h"
 #include "t/lib/table_build.h"
 
 #define FAKE_CHANGES_MAX 64
@@ -124,7 +123,7 @@ static inline void fake_told(struct buf *out, enum result result, struct bytes h
 	struct buf partition = { 0 };
 
 	msg_put_partition(&partition, &(struct msg_partition){ .group = 9, .high = high, .leader = 2 }, MSG_VERSION);
-	msg_put_global_told(out, &(struct msg_global_told){ (uint16_t)result, BYTES_NONE, buf_view(&partition), buf_view(body) },
+	msg_put_global_told(out, &(struct msg_global_told){ .result = (uint16_t)result, .partition = buf_view(&partition), .body = buf_view(body) },
 	                    MSG_VERSION);
 	buf_fini(&partition);
 	buf_fini(body);
@@ -175,7 +174,7 @@ static inline unsigned fake_admin(const struct env_call *c, struct buf *out)
 	struct buf body = { 0 };
 	struct msg_admin m;
 
-	msg_read_admin(c->body, &m);
+	msg_get_admin(c->body, &m, MSG_VERSION);
 	if (bytes_is(m.verb, "describe"))
 		buf_bytes(&body, fake_definition(&fake.global, "us"));
 	else
@@ -190,7 +189,7 @@ static inline unsigned fake_archive(const struct env_call *c, struct buf *out)
 	struct item_build *b = &fake.build;
 	struct msg_admin m;
 
-	if (fake.backup == NULL || !msg_read_admin(c->body, &m))
+	if (fake.backup == NULL || !msg_get_admin(c->body, &m, MSG_VERSION))
 		return 0;
 	fake.created += bytes_is(m.verb, "backup-create");
 	fake.discarded += bytes_is(m.verb, "backup-delete");
@@ -252,7 +251,7 @@ static inline void fake_apply(struct bytes body, struct buf *out)
 
 static inline void fake_list(struct buf *out)
 {
-	struct buf marks = { 0 }, note = { 0 }, body = { 0 };
+	struct buf marks = { 0 }, body = { 0 };
 
 	for (uint8_t key = 'a'; key <= 'z'; key++) {
 		struct msg_global_mark m = { { &key, 1 }, fake.has[key], fake.origin[key], fake.purged[key], 0 };
@@ -260,11 +259,10 @@ static inline void fake_list(struct buf *out)
 		if (m.time != 0 && !m.deleted)
 			MSG_LIST_PUT(&marks, global_mark, &m, MSG_VERSION);
 	}
-	global_note_put(&note, &(struct global_note){ .has_horizon = true, .horizon = fake.listed_horizon });
 	msg_put_global_summed(&body, &(struct msg_global_summed){ .marks = buf_view(&marks) }, MSG_VERSION);
-	msg_put_global_told(out, &(struct msg_global_told){ .text = buf_view(&note), .body = buf_view(&body) },
+	msg_put_global_told(out, &(struct msg_global_told){ .has_horizon = true, .horizon = fake.listed_horizon, .body = buf_view(&body) },
 	                    MSG_VERSION);
-	buf_fini(&marks), buf_fini(&note), buf_fini(&body);
+	buf_fini(&marks), buf_fini(&body);
 }
 
 static inline unsigned fake_node(const struct env_call *c, struct buf *out)
@@ -339,13 +337,12 @@ static inline struct bytes fake_splinter(const struct fake_peer *p, struct bytes
 /* The peer lists no row, or the noise. */
 static inline void fake_sums(const struct fake_peer *p, struct buf *out)
 {
-	struct buf note = { 0 }, body = { 0 };
+	struct buf body = { 0 };
 
-	global_note_put(&note, &(struct global_note){ .has_horizon = p->horizon != 0, .horizon = p->horizon });
 	msg_put_global_summed(&body, &(struct msg_global_summed){ 0 }, MSG_VERSION);
-	msg_put_global_told(out, &(struct msg_global_told){ .text = buf_view(&note), .body = fake.noise.n > 0 ? fake.noise : buf_view(&body) },
+	msg_put_global_told(out, &(struct msg_global_told){ .has_horizon = p->horizon != 0, .horizon = p->horizon, .body = fake.noise.n > 0 ? fake.noise : buf_view(&body) },
 	                    MSG_VERSION);
-	buf_fini(&note), buf_fini(&body);
+	buf_fini(&body);
 }
 
 static inline void fake_request(struct fake_peer *p, const struct msg_region_request *m, struct buf *out)

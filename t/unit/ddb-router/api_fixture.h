@@ -344,6 +344,24 @@ static inline void node_answers(enum result result, const char *text, bool parti
 	sent_end(s, NET_ANSWERED, write ? MSG_written : MSG_got, &out);
 }
 
+static inline void node_is_behind(uint64_t slot)
+{
+	struct buf out = { 0 }, part = { 0 };
+
+	put_partition(&part);
+	msg_put_refusal(&out, MSG_got, &(struct msg_done){ .result = RESULT_BEHIND, .partition = buf_view(&part) }, slot);
+	buf_fini(&part);
+	sent_end(sent_find(MSG_get), NET_ANSWERED, MSG_got, &out);
+}
+
+static inline void node_writes(struct msg_written m)
+{
+	struct buf out = { 0 };
+
+	msg_put_written(&out, &m, MSG_VERSION);
+	sent_end(sent_find(MSG_write), NET_ANSWERED, MSG_written, &out);
+}
+
 /* The oldest tx_get finds nothing. */
 static inline void tx_get_answers(struct sent *s)
 {

@@ -5,7 +5,7 @@
 #ifndef NODE_REPLICA_CHANGE_LOG_CHANGE_LOG_WITNESS_H
 #define NODE_REPLICA_CHANGE_LOG_CHANGE_LOG_WITNESS_H
 
-#include "proto/global_note.h"
+#include "data/global.h"
 #include "replica/change_log/change_log.h"
 
 /* For a position in the stream that is on; change_log_stream must have found one.  Zeroed: no such record is kept. */

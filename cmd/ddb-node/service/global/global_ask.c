@@ -68,13 +68,14 @@ bool global_ask_is_current(const struct global_request *q)
 
 void global_ask_answer(const struct global_request *q, enum global_when when, uint64_t slot, struct bytes body)
 {
-	struct global_note note = { turn_wall_us(q->n), q->witness, global_ask_is_current(q),
-		                    horizon_of(q->n, q->g).time };
-	struct buf text = { 0 };
+	struct msg_global_told told = { .body = body,
+		                        .wall_us = turn_wall_us(q->n),
+		                        .witness_time = q->witness.time,
+		                        .witness_hash = q->witness.hash,
+		                        .has_horizon = global_ask_is_current(q) };
 
-	global_note_put(&text, &note);
-	tell(q, when, slot, &(struct msg_global_told){ .result = RESULT_OK, .text = buf_view(&text), .body = body });
-	buf_fini(&text);
+	told.horizon = told.has_horizon ? horizon_of(q->n, q->g).time : 0;
+	tell(q, when, slot, &told);
 }
 
 void global_ask_refuse(const struct global_request *q, enum result r, const char *text)

@@ -2,7 +2,7 @@
 #ifndef NODE_SERVICE_GLOBAL_GLOBAL_IMPL_H
 #define NODE_SERVICE_GLOBAL_GLOBAL_IMPL_H
 
-#include "proto/global_note.h"
+#include "data/global.h"
 #include "service/service_impl.h"
 
 /*

@@ -54,8 +54,8 @@ void index_stream_on_sent_ack(struct node *n, struct bytes body); /* MSG_index_s
  * the request unanswered, so the router needs a deadline.
  */
 void index_stream_wait(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
-/* The text for the OK of a write that was just proposed: MSG_INDEXED if its router need not ask that, or else none. */
-struct bytes index_stream_wait_text(struct node *n, struct group *g);
+/* For the answer to a write that was just proposed: its router need not ask that. */
+bool index_stream_wait_is_needless(struct node *n, struct group *g);
 
 bool index_stream_rests(const struct group *g); /* of a leader: nothing is to be sent or answered */
 /* Do all global indexes have the changes up to this time?  False also if this replica does not lead, or cannot tell. */

@@ -82,13 +82,11 @@ void index_stream_wait(struct node *n, uint64_t conn, uint64_t rid, struct bytes
 		turn_changed(n, g); /* the next batch is due now */
 }
 
-struct bytes index_stream_wait_text(struct node *n, struct group *g)
+bool index_stream_wait_is_needless(struct node *n, struct group *g)
 {
 	const struct index_set *set = indexes_of(n, g);
 
-	if (set->n == set->locals || !index_stream_knows(n, g, service_group(g)->stream->newest))
-		return BYTES_NONE;
-	return BYTES_LIT(MSG_INDEXED);
+	return set->n > set->locals && index_stream_knows(n, g, service_group(g)->stream->newest);
 }
 
 static struct asking *find_child(struct index_stream *f, uint64_t child)

@@ -96,7 +96,7 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	enum result r;
 	bool any;
 
-	if (!SERVICE_GET(tx_finish, body, &m) || m.txid.n != TX_LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX) {
+	if (!msg_get_tx_finish(body, &m, MSG_VERSION) || m.txid.n != TX_LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX) {
 		reply_refuse(n, NULL, conn, rid, MSG_tx_finished, RESULT_INTERNAL, malformed);
 		return;
 	}
@@ -120,9 +120,9 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	} else if (v != RESULT_OK) {
 		reply_refuse(n, g, conn, rid, MSG_tx_finished, v, NULL);
 	} else {
-		struct bytes text = any ? index_stream_wait_text(n, g) : BYTES_NONE;
+		struct msg_tx_finished done = { .indexed = any && index_stream_wait_is_needless(n, g) };
 
-		msg_put_tx_finished(&out, &(struct msg_tx_finished){ .result = RESULT_OK, .text = text }, MSG_VERSION);
+		msg_put_tx_finished(&out, &done, MSG_VERSION);
 		(any ? reply_when_chosen : reply_when_leased)(n, g, f.depends, conn, rid, MSG_tx_finished,
 		                                              buf_view(&out));
 	}
@@ -223,7 +223,7 @@ void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct group *g;
 	enum result r;
 
-	if (!SERVICE_GET(tx_get, body, &m)) {
+	if (!msg_get_tx_get(body, &m, MSG_VERSION)) {
 		reply_refuse(n, NULL, conn, rid, MSG_tx_got, RESULT_INTERNAL, malformed);
 		return;
 	}

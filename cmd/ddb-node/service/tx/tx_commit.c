@@ -51,7 +51,7 @@ static void commit_and_answer(struct tx_ops *p, const struct msg_tx_commit *m, u
 	metrics_add(&service_of(p->n)->metrics.tx_committed, 1);
 	metrics_add(&service_of(p->n)->metrics.tx_one_phase, 1);
 	tx_ops_charge(p);
-	p->text = index_stream_wait_text(p->n, p->g);
+	p->indexed = index_stream_wait_is_needless(p->n, p->g);
 	tx_ops_answer(p, true, conn, rid);
 	tx_session_sweep(p->n, p->g);
 }

@@ -170,6 +170,7 @@ static void evaluate_one(struct tx_ops *p, struct tx_op *t)
 	if (r == RESULT_OK)
 		count_units(p, t);
 	a->result = (uint16_t)r;
+	a->reason = t->effect.reason;
 	if (r == RESULT_CONDITION_FAILED && t->op.return_on_fail && t->old.found &&
 	    p->attributes + t->old.item.n <= LEDGER_TX_BYTES_MAX) {
 		a->attributes = t->old.item;
@@ -276,6 +277,7 @@ void tx_ops_answer(const struct tx_ops *p, bool proposed, uint64_t conn, uint64_
 	msg_put_tx_prepared(&out,
 	                    &(struct msg_tx_prepared){ .result = (uint16_t)p->result,
 	                                               .text = p->text,
+	                                               .indexed = p->indexed,
 	                                               .results = buf_view(&results),
 	                                               .group_bytes = exec_group_bytes(p->g, p->mutation.set) },
 	                    MSG_VERSION);

@@ -38,6 +38,7 @@ struct tx_ops {
 	size_t bytes, attributes; /* of all items, each old or new, whichever is larger; of the items in the answer */
 	enum result result;
 	struct bytes text;
+	bool indexed; /* for the answer */
 };
 
 void tx_ops_init(struct tx_ops *p, struct node *n, struct group *g, uint32_t cap, const struct tx_lock *lock);

@@ -45,7 +45,7 @@ void tx_prepare(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct tx_ops p;
 	struct group *g;
 
-	if (!SERVICE_GET(tx_prepare, body, &m) || m.txid.n != TX_LOCK_TXID_N || m.ledger_key.n == 0 ||
+	if (!msg_get_tx_prepare(body, &m, MSG_VERSION) || m.txid.n != TX_LOCK_TXID_N || m.ledger_key.n == 0 ||
 	    m.ledger_key.n > TX_LOCK_LEDGER_KEY_MAX || m.timestamp > SERVICE_TIME_US_MAX) {
 		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, "malformed request");
 		return;

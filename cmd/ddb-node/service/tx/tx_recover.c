@@ -146,16 +146,16 @@ static bool cancel(struct node *n, struct group *g, const struct msg_tx_ask *m, 
 	return cancelled;
 }
 
-/* Below FORMAT_LEVEL_COMMIT_TIMES the other node may be of a version that knows no commit timestamps. */
+/* Below FORMAT_LEVEL_COMMIT_TIMES no entry may have a commit timestamp. */
 static void send_outcome(struct node *n, const struct msg_tx_ask *m, uint8_t state, struct bytes row)
 {
 	struct msg_tx_told told = { .txid = m->txid, .ledger_key = m->ledger_key, .state = state };
 	struct buf b = { 0 };
 
-	if (state != MSG_TX_COMMITTED || !attr_u64(row, LEDGER_COMMIT, SERVICE_TIME_US_MAX, &told.time))
+	if (state != MSG_TX_COMMITTED || service_of(n)->opt.level < FORMAT_LEVEL_COMMIT_TIMES ||
+	    !attr_u64(row, LEDGER_COMMIT, SERVICE_TIME_US_MAX, &told.time))
 		told.time = 0;
-	msg_put_tx_told(&b, &told,
-	                service_of(n)->opt.level >= FORMAT_LEVEL_COMMIT_TIMES ? MSG_VERSION : MSG_VERSION_MIN);
+	msg_put_tx_told(&b, &told, MSG_VERSION);
 	turn_send(n, m->from, MSG_tx_told, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -201,7 +201,7 @@ void tx_told(struct node *n, struct bytes body)
 {
 	struct msg_tx_told m;
 
-	if (!SERVICE_GET(tx_told, body, &m) || m.txid.n != TX_LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX ||
+	if (!msg_get_tx_told(body, &m, MSG_VERSION) || m.txid.n != TX_LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX ||
 	    (m.state != MSG_TX_CANCELLED && m.state != MSG_TX_COMMITTED)) {
 		replica_bad_message(n);
 		return;

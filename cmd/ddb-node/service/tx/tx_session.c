@@ -1,9 +1,11 @@
 #include "service/tx/tx_session.h"
 
+#include "proto/msg_compat.h"
 #include "service/mutation.h"
 #include "store/system_row.h"
 
 #define SLICE_ROWS 64u
+#define ROW_VERSION 1u /* of the protocol, in which a row has its tx_attempt */
 
 bool tx_session_get(struct node *n, struct group *g, uint64_t session, struct tx_session *out)
 {
@@ -11,22 +13,26 @@ bool tx_session_get(struct node *n, struct group *g, uint64_t session, struct tx
 
 	*out = (struct tx_session){ .last.attempt = 0 };
 	return image_get(n, g, system_row_view(&key), OVERLAY_NEWEST, &out->row) &&
-	       (!out->row.found || msg_get_tx_attempt(out->row.item, &out->last, MSG_VERSION));
+	       (!out->row.found ||
+	        msg_get_tx_attempt(msg_compat_up(MSG_tx_attempt, out->row.item, ROW_VERSION, &out->room), &out->last,
+	                           MSG_VERSION));
 }
 
 void tx_session_fini(struct tx_session *s)
 {
 	buf_fini(&s->row.row);
+	buf_fini(&s->room);
 }
 
 void tx_session_put(struct mutation *c, uint64_t session, const struct msg_tx_attempt *last)
 {
 	struct system_key key = system_row_session(session);
-	struct buf row = { 0 };
+	struct buf row = { 0 }, room = { 0 };
 
 	msg_put_tx_attempt(&row, last, MSG_VERSION);
-	mutation_row(c, system_row_view(&key), buf_view(&row));
+	mutation_row(c, system_row_view(&key), msg_compat_down(MSG_tx_attempt, buf_view(&row), ROW_VERSION, &room));
 	buf_fini(&row);
+	buf_fini(&room);
 }
 
 /*

@@ -23,7 +23,8 @@ struct tx_session_sweep { /* of a group; zeroed at first */
 };
 
 struct tx_session {
-	struct msg_tx_attempt last; /* points into row; attempt 0: the group has no record of the session */
+	struct buf room;
+	struct msg_tx_attempt last; /* points into room; attempt 0: the group has no record of the session */
 	struct image row;
 };
 

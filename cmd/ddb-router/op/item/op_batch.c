@@ -188,8 +188,7 @@ bool op_batch_succeeded(struct op_batch *b)
 }
 
 void op_batch_call(struct op_batch *b, unsigned type,
-                   void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                                  struct buf *out),
+                   void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out),
                    void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                    void (*next)(struct op_batch *b))
 {

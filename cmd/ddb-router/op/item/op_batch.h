@@ -97,8 +97,7 @@ void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b));
  * op_batch_row_done.  `next` is called after the last row.
  */
 void op_batch_call(struct op_batch *b, unsigned type,
-                   void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                                  struct buf *out),
+                   void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out),
                    void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                    void (*next)(struct op_batch *b));
 /*

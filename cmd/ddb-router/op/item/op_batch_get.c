@@ -154,8 +154,7 @@ static void answer(struct op_batch *b)
 
 /* --- the rows ----------------------------------------------------------------------------------------------------- */
 
-static void encode_gets(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
-                        struct buf *out)
+static void encode_gets(void *arg, const struct route_table *t, const struct route_part *part, struct buf *out)
 {
 	const struct op_batch_row *row = arg;
 	uint8_t mode = call_read_mode(row->batch->q->r, row->table->consistent, row->table->stale);
@@ -169,7 +168,7 @@ static void encode_gets(void *arg, const struct route_table *t, const struct rou
 	                               .key = op_batch_key(row),
 	                               .projection = buf_view(&row->table->program),
 	                               .cap = throttle_cap(row->batch->q->r, t, NULL, t, THROTTLE_READ) },
-	            version);
+	            MSG_VERSION);
 }
 
 /* Keep the item until all rows are done, if there is room in the answer and in memory. */

@@ -78,8 +78,7 @@ static void answer_writes(struct op_batch *b)
 	api_end(b->q);
 }
 
-static void encode_writes(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
-                          struct buf *out)
+static void encode_writes(void *arg, const struct route_table *t, const struct route_part *part, struct buf *out)
 {
 	const struct op_batch_row *row = arg;
 	const struct msg_op op = {
@@ -98,7 +97,7 @@ static void encode_writes(void *arg, const struct route_table *t, const struct r
 	                                   .schema = t->table.schema,
 	                                   .ops = buf_view(&ops),
 	                                   .cap = throttle_cap(row->batch->q->r, t, NULL, t, THROTTLE_WRITE) },
-	              version);
+	              MSG_VERSION);
 	buf_fini(&ops);
 }
 

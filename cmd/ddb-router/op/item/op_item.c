@@ -84,8 +84,7 @@ static bool updates_nothing(const struct api_req *q)
 	       (q->legacy == NULL || q->legacy->map[LEGACY_UPDATES].n == 0);
 }
 
-static void encode_write(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                         struct buf *out)
+static void encode_write(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	struct api_req *q = arg;
 	struct buf *ops = api_scratch(q);
@@ -114,7 +113,7 @@ static void encode_write(void *arg, const struct route_table *t, const struct ro
 	                                   .schema = t->table.schema,
 	                                   .ops = buf_view(ops),
 	                                   .cap = throttle_cap(q->r, t, NULL, t, THROTTLE_WRITE) },
-	              version);
+	              MSG_VERSION);
 }
 
 static struct api_units costs_of(const struct api_req *q, const struct msg_written *m)
@@ -200,7 +199,7 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 		return;
 	}
 	/* The node's message is that of expressions; AttributeUpdates has another one. */
-	if (q->m[API_ATTRIBUTE_UPDATES].given && bytes_is(m.text, EXPR_WRONG_TYPE))
+	if (q->m[API_ATTRIBUTE_UPDATES].given && m.reason == MSG_REASON_OPERAND_TYPE)
 		m.text = BYTES_LIT("Type mismatch for attribute to update");
 	if (result == RESULT_THROTTLED) {
 		throttle_refuse_cap(q, throttle_exhausted_index(q->table, m.indexes), THROTTLE_WRITE, least_cost(q));
@@ -318,8 +317,7 @@ void op_item_update(struct api_req *q)
 
 /* --- get ---------------------------------------------------------------------------------------------------------- */
 
-static void encode_get(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                       struct buf *out)
+static void encode_get(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	struct api_req *q = arg;
 	bool consistent = api_true(q, API_CONSISTENT_READ, false);
@@ -332,7 +330,7 @@ static void encode_get(void *arg, const struct route_table *t, const struct rout
 	                               .key = buf_view(&q->key),
 	                               .projection = q->prog[API_PROG_PROJECTION],
 	                               .cap = throttle_cap(q->r, t, NULL, t, THROTTLE_READ) },
-	            version);
+	            MSG_VERSION);
 }
 
 static void on_got(void *arg, enum result result, struct route_table *t, struct bytes body)

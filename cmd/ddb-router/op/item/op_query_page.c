@@ -293,8 +293,7 @@ static struct bytes lower_end(struct bytes a, struct bytes b)
  * A scan names the end of the partition as the router knows it.  So a partition that has been split refuses the scan,
  * and reports its child.  Otherwise the router would continue at the old end, and miss the child's keys.
  */
-static void encode_scan(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
-                        struct buf *out)
+static void encode_scan(void *arg, const struct route_table *t, const struct route_part *part, struct buf *out)
 {
 	struct op_query_page *p = arg;
 	const struct api_req *q = p->q;
@@ -320,7 +319,7 @@ static void encode_scan(void *arg, const struct route_table *t, const struct rou
 	                                 .index = p->index != NULL && p->index->local ? p->index->id : 0,
 	                                 .fetch = p->fetch,
 	                                 .cap = throttle_cap(q->r, q->table, limited_by(p), rows, THROTTLE_READ) },
-	             version);
+	             MSG_VERSION);
 }
 
 static bool at_end(const struct op_query_page *p)

@@ -44,14 +44,13 @@ static uint32_t next_replica(const struct op_stream_ask *a)
 	return 0;
 }
 
-static void encode_changes(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                           struct buf *out)
+static void encode_changes(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	struct op_stream_ask *a = arg;
 
 	(void)p;
 	a->m.table = t->table.id;
-	msg_put_changes(out, &a->m, version);
+	msg_put_changes(out, &a->m, MSG_VERSION);
 }
 
 static void ask_next_replica(struct op_stream_ask *a);
@@ -59,7 +58,7 @@ static void ask_next_replica(struct op_stream_ask *a);
 /* A node of an earlier version only says how far back its change log reaches. */
 static bool get_page(const struct op_stream_ask *a, struct bytes body, struct msg_changes_page *m)
 {
-	if (!msg_get_changes_page(body, m, MSG_VERSION) && !msg_get_changes_page(body, m, MSG_VERSION_MIN))
+	if (!msg_get_changes_page(body, m, MSG_VERSION))
 		return false;
 	if (m->missed == MSG_MISSED_NOTHING && a->m.after_time < m->oldest_time)
 		m->missed = MSG_MISSED_TRIMMED;

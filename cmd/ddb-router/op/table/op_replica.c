@@ -94,6 +94,7 @@ static const char *verdict_of(const struct op_replica_told *told)
 	case RESULT_NOT_SUPPORTED:
 		return "cannot have global tables before it is upgraded, and `ddb upgrade finish` has been run there";
 	case RESULT_ACCESS_DENIED:
+	case RESULT_NOT_PEER:
 		return "refuses access";
 	case RESULT_INVALID:
 	case RESULT_LIMIT:
@@ -118,8 +119,9 @@ static void explain(struct api_req *q, struct bytes peer, const struct op_replic
 static void refuse_for_member(struct api_req *q, struct bytes member, const struct op_replica_told *told)
 {
 	explain(q, member, told);
-	if (told->result == RESULT_NO_TABLE || (!told->reached && told->result != RESULT_ACCESS_DENIED &&
-	                                        told->result != RESULT_NOT_SUPPORTED && told->result != RESULT_INVALID))
+	if (told->result == RESULT_NO_TABLE ||
+	    (!told->reached && told->result != RESULT_ACCESS_DENIED && told->result != RESULT_NOT_PEER &&
+	     told->result != RESULT_NOT_SUPPORTED && told->result != RESULT_INVALID))
 		buf_fmt(&q->failed, ". If that region is lost for good, run `ddb replica %.*s remove %.*s --lost`",
 		        BYTES_ARG(table_of(q)), BYTES_ARG(member));
 	api_fail(q, RESULT_INVALID, buf_view(&q->failed));

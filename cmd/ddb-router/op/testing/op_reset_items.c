@@ -70,8 +70,7 @@ static void call_partition(struct emptying *e, struct call_request call)
 
 /* --- writes ------------------------------------------------------------------------------------------------------- */
 
-static void encode_write(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                         struct buf *out)
+static void encode_write(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	const struct deletion *d = arg;
 
@@ -80,7 +79,7 @@ static void encode_write(void *arg, const struct route_table *t, const struct ro
 	                                   .table = t->table.id,
 	                                   .schema = t->table.schema,
 	                                   .ops = buf_view(&d->ops) },
-	              version);
+	              MSG_VERSION);
 }
 
 static bool is_in_partition(void *arg, const struct route_part *p)
@@ -160,8 +159,7 @@ static void delete_items(struct emptying *e, struct bytes items)
 
 /* --- the scan ----------------------------------------------------------------------------------------------------- */
 
-static void encode_scan(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                        struct buf *out)
+static void encode_scan(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	struct emptying *e = arg;
 
@@ -177,7 +175,7 @@ static void encode_scan(void *arg, const struct route_table *t, const struct rou
 	                                 .limit = e->page_items,
 	                                 .bytes_max = API_PAGE_BYTES_MAX,
 	                                 .projection = buf_view(&e->projection) },
-	             version);
+	             MSG_VERSION);
 }
 
 static void follow_page(struct emptying *e, const struct msg_page *m)
@@ -220,14 +218,13 @@ static void begin_pass(void *emptying)
 
 static void await_indexes(struct emptying *e);
 
-static void encode_wait(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                        struct buf *out)
+static void encode_wait(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	struct emptying *e = arg;
 
 	(void)t;
 	buf_set(&e->edge, p->high);
-	msg_put_index_wait(out, &(struct msg_index_wait){ .group = p->group }, version);
+	msg_put_index_wait(out, &(struct msg_index_wait){ .group = p->group }, MSG_VERSION);
 }
 
 static void on_indexed(void *arg, enum result result, struct route_table *t, struct bytes body)

@@ -243,8 +243,7 @@ static void send_to_participant(struct op_tx_participant *s)
 }
 
 void op_tx_send(struct op_tx *tx, unsigned type, uint64_t deadline_ms,
-                void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                               struct buf *out),
+                void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out),
                 void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                 void (*next)(struct op_tx *tx))
 {

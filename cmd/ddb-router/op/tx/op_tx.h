@@ -118,8 +118,7 @@ struct op_tx {
 	struct op_tx_sending { /* the messages under way: op_tx_send */
 		unsigned type;
 		uint64_t deadline_ms;
-		void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-		               struct buf *out);
+		void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out);
 		void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body);
 	} sending;
 	void (*next)(struct op_tx *tx); /* called when nothing is pending */
@@ -180,8 +179,7 @@ void op_tx_route(struct op_tx *tx, void (*next)(struct op_tx *tx));
  * and must call op_tx_participant_done.
  */
 void op_tx_send(struct op_tx *tx, unsigned type, uint64_t deadline_ms,
-                void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                               struct buf *out),
+                void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out),
                 void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                 void (*next)(struct op_tx *tx));
 void op_tx_participant_done(struct op_tx_participant *s, enum result result);

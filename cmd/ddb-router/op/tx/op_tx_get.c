@@ -22,7 +22,7 @@ const uint16_t op_tx_get_members[] = {
 };
 
 static void put_tx_get(const struct op_tx_participant *s, const struct route_table *t, const struct route_part *p,
-                       uint32_t cap, unsigned version, struct buf *out)
+                       uint32_t cap, struct buf *out)
 {
 	struct buf gets = { 0 };
 
@@ -40,7 +40,7 @@ static void put_tx_get(const struct op_tx_participant *s, const struct route_tab
 	                                     .schema = t->table.schema,
 	                                     .gets = buf_view(&gets),
 	                                     .cap = cap },
-	               version);
+	               MSG_VERSION);
 	buf_fini(&gets);
 }
 
@@ -59,18 +59,16 @@ static enum result record_item(struct op_tx *tx, struct op_tx_item *i, const str
 }
 
 /* The first round is charged: the API counts each item once. */
-static void encode_first(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                         struct buf *out)
+static void encode_first(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	const struct op_tx_participant *s = arg;
 
-	put_tx_get(s, t, p, throttle_cap(s->tx->r, t, NULL, t, THROTTLE_READ), version, out);
+	put_tx_get(s, t, p, throttle_cap(s->tx->r, t, NULL, t, THROTTLE_READ), out);
 }
 
-static void encode_uncharged(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                             struct buf *out)
+static void encode_uncharged(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
-	put_tx_get(arg, t, p, 0, version, out);
+	put_tx_get(arg, t, p, 0, out);
 }
 
 static void on_got(void *arg, enum result result, struct route_table *t, struct bytes body)

@@ -351,8 +351,7 @@ static void put_fence_check(const struct op_tx *tx, struct buf *ops)
 	buf_fini(&c);
 }
 
-static void encode_step(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                        struct buf *out)
+static void encode_step(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	struct op_tx *tx = arg;
 	struct buf c = { 0 }, u = { 0 }, ops = { 0 };
@@ -377,7 +376,7 @@ static void encode_step(void *arg, const struct route_table *t, const struct rou
 	                                   .table = tx->ledger.route->table.id,
 	                                   .schema = t->table.schema,
 	                                   .ops = buf_view(&ops) },
-	              version);
+	              MSG_VERSION);
 	item_build_fini(&row);
 	expr_subst_fini(&w.s);
 	buf_fini(&w.values);

@@ -50,8 +50,7 @@ static void release_session(struct op_tx *tx)
 /* --- inquiries ---------------------------------------------------------------------------------------------------- */
 
 /* About the attempt tx->other. */
-static void encode_inquiry(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                           struct buf *out)
+static void encode_inquiry(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	const struct op_tx *tx = arg;
 
@@ -62,7 +61,7 @@ static void encode_inquiry(void *arg, const struct route_table *t, const struct 
 	                                             .session = session_of(tx->other.id),
 	                                             .attempt = number_of_id(tx->other.id),
 	                                             .cancel = tx->other.stale },
-	                   version);
+	                   MSG_VERSION);
 }
 
 static void inquire(struct op_tx *tx,
@@ -224,8 +223,7 @@ static void on_one_phase_answer(void *arg, enum result result, struct route_tabl
 		answer_cancelled(s->tx);
 }
 
-static void encode_one_phase(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                             struct buf *out)
+static void encode_one_phase(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	const struct op_tx_participant *s = arg;
 	const struct op_tx *tx = s->tx;
@@ -240,7 +238,7 @@ static void encode_one_phase(void *arg, const struct route_table *t, const struc
 	                                           .attempt = number_of_id(tx->id),
 	                                           .ops = buf_view(&ops),
 	                                           .cap = throttle_cap(tx->r, t, NULL, t, THROTTLE_WRITE) },
-	                  version);
+	                  MSG_VERSION);
 	buf_fini(&ops);
 }
 

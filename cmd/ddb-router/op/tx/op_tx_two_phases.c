@@ -33,8 +33,7 @@ static void answer_repeated(struct op_tx *tx)
 
 /* --- finish ------------------------------------------------------------------------------------------------------- */
 
-static void encode_finish(const struct op_tx_participant *s, const struct route_part *p, unsigned version,
-                          struct buf *out, bool commit)
+static void encode_finish(const struct op_tx_participant *s, const struct route_part *p, struct buf *out, bool commit)
 {
 	struct buf keys = { 0 };
 
@@ -47,22 +46,20 @@ static void encode_finish(const struct op_tx_participant *s, const struct route_
 	                                           .commit = commit,
 	                                           .keys = buf_view(&keys),
 	                                           .time = commit ? s->tx->commit : 0 },
-	                  version);
+	                  MSG_VERSION);
 	buf_fini(&keys);
 }
 
-static void encode_commit(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                          struct buf *out)
+static void encode_commit(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	(void)t;
-	encode_finish(arg, p, version, out, true);
+	encode_finish(arg, p, out, true);
 }
 
-static void encode_abort(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                         struct buf *out)
+static void encode_abort(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	(void)t;
-	encode_finish(arg, p, version, out, false);
+	encode_finish(arg, p, out, false);
 }
 
 static void on_finished(void *arg, enum result result, struct route_table *t, struct bytes body)
@@ -172,8 +169,7 @@ static void on_decided(struct op_tx *tx, unsigned fate)
 
 /* --- prepare ------------------------------------------------------------------------------------------------------ */
 
-static void encode_prepare(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                           struct buf *out)
+static void encode_prepare(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	const struct op_tx_participant *s = arg;
 	const struct op_tx *tx = s->tx;
@@ -190,7 +186,7 @@ static void encode_prepare(void *arg, const struct route_table *t, const struct 
 	                                             .ledger_key = buf_view(&tx->ledger.key),
 	                                             .ops = buf_view(&ops),
 	                                             .cap = throttle_cap(tx->r, t, NULL, t, THROTTLE_WRITE) },
-	                   version);
+	                   MSG_VERSION);
 	buf_fini(&ops);
 }
 

@@ -53,7 +53,7 @@ static void record_result(struct op_tx *tx, struct op_tx_item *i, const struct m
 	i->new_bytes = m->new_bytes;
 	buf_clear(&i->text);
 	/* UpdateItem's message names the types; the cancellation reasons in the API reference do not. */
-	if (i->kind == MSG_OP_UPDATE && bytes_starts(m->text, BYTES_LIT(INDEX_WRONG_TYPE)))
+	if (i->kind == MSG_OP_UPDATE && m->reason == MSG_REASON_INDEX_KEY_TYPE)
 		buf_str(&i->text,
 		        "The update expression attempted to update the secondary index key to unsupported type");
 	else if (m->result == RESULT_THROTTLED)

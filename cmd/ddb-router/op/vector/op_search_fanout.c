@@ -96,8 +96,7 @@ static void free_leg(struct op_search_leg *leg)
 }
 
 /* A partition that has been split refuses a range that reaches into its child, and reports the child. */
-static void encode_search(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
-                          struct buf *out)
+static void encode_search(void *arg, const struct route_table *t, const struct route_part *part, struct buf *out)
 {
 	struct op_search_leg *leg = arg;
 	struct msg_search m = leg->f->search;
@@ -108,7 +107,7 @@ static void encode_search(void *arg, const struct route_table *t, const struct r
 	m.from = buf_view(&leg->from);
 	m.to = ends_before(part->high, buf_view(&leg->to)) ? part->high : buf_view(&leg->to);
 	buf_set(&leg->asked_to, m.to);
-	msg_put_search(out, &m, version);
+	msg_put_search(out, &m, MSG_VERSION);
 }
 
 static enum result take_answer(struct op_search_leg *leg, const struct msg_search_found *m)

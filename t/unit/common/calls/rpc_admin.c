@@ -41,7 +41,7 @@ static void serve(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 	struct msg_admin_done done = { .result = f->active ? RESULT_OK : RESULT_NOT_READY };
 	struct msg_admin m;
 
-	assert(type == MSG_admin && msg_read_admin(body, &m));
+	assert(type == MSG_admin && msg_get_admin(body, &m, MSG_VERSION));
 	done.body = m.body;
 	if (bytes_is(m.verb, "status")) {
 		done.result = RESULT_OK;

@@ -106,21 +106,9 @@ TEST(what_version_9_adds_matches_the_golden_file)
 	check_added(9, "t/golden/msg-v9.txt");
 }
 
-TEST(an_admin_request_is_read_with_and_without_its_sender)
+TEST(what_version_10_adds_matches_the_golden_file)
 {
-	const struct msg_admin sent = { .verb = BYTES_LIT("delete"), .by = BYTES_LIT("AKID") };
-	struct msg_admin m;
-
-	for (unsigned version = MSG_VERSION_MIN; version <= V; version++) {
-		struct buf b = { 0 };
-
-		msg_put_admin(&b, &sent, version);
-		CHECK(msg_read_admin(buf_view(&b), &m) && bytes_is(m.verb, "delete"));
-		CHECK(bytes_is(m.by, version >= 7 ? "AKID" : ""));
-		buf_u8(&b, 9);
-		CHECK(!msg_read_admin(buf_view(&b), &m));
-		buf_fini(&b);
-	}
+	check_added(10, "t/golden/msg-v10.txt");
 }
 
 TEST(types_are_distinct_and_have_names)
@@ -211,7 +199,7 @@ X(what_version_2_adds_matches_the_golden_file)
 X(what_version_3_adds_matches_the_golden_file)
 X(what_version_7_adds_matches_the_golden_file)
 X(what_version_9_adds_matches_the_golden_file)
-X(an_admin_request_is_read_with_and_without_its_sender)
+X(what_version_10_adds_matches_the_golden_file)
 X(types_are_distinct_and_have_names)
 X(lists_hold_parts_of_any_length)
 X(a_buffer_that_is_too_small_takes_nothing)

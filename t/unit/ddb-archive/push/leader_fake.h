@@ -5,7 +5,6 @@
 #include "t/unit/ddb-archive/archive_bench.h"
 #include "cmd/ddb-archive/push/push.h"
 #include "cmd/ddb-archive/format/workers.h"
-#include "proto/wall_note.h"
 
 #define NOW 1800000000000000u
 #define HOUR 3600000000u
@@ -48,7 +47,6 @@ static uint64_t append(struct leader_fake *l, uint64_t least)
 static void read_log(struct leader_fake *l, struct bytes body, struct buf *answer)
 {
 	struct buf entries = { 0 }, e = { 0 };
-	uint8_t wall[WALL_NOTE_BYTES];
 	struct msg_log_read m;
 
 	CHECK(msg_get_log_read(body, &m, MSG_VERSION));
@@ -73,7 +71,7 @@ static void read_log(struct leader_fake *l, struct bytes body, struct buf *answe
 	}
 	l->promised = max_of(l->wall, l->time[l->chosen]);
 	msg_put_log_part(answer, &(struct msg_log_part){ .result = RESULT_OK, .first = m.from, .chosen = l->chosen,
-		.text = earlier_version ? BYTES_NONE : wall_note_put(wall, l->wall),
+		.wall_us = earlier_version ? 0 : l->wall,
 		.time = l->locked > 0 ? l->locked - 1 : l->promised, .entries = buf_view(&entries) }, MSG_VERSION);
 	buf_fini(&entries);
 	buf_fini(&e);
@@ -84,7 +82,7 @@ static void scan(struct bytes body, struct buf *answer)
 	struct msg_page page = { .result = RESULT_OK };
 	struct msg_scan m;
 
-	CHECK(msg_get_scan(body, &m, MSG_VERSION_MIN));
+	CHECK(msg_get_scan(body, &m, MSG_VERSION));
 	resumed += bytes_is(m.from, "tombstone");
 	if (pauses > 0) {
 		pauses--;

@@ -56,7 +56,7 @@ static void carry_out(bool answered)
 	struct msg_op op;
 
 	while ((c = fake_call_of(&host, MSG_write)) != NULL) {
-		CHECK(msg_get_write(c->body, &m, MSG_VERSION_MIN));
+		CHECK(msg_get_write(c->body, &m, MSG_VERSION));
 		while (msg_list_next(&m.ops, &part) && msg_get_op(part, &op, MSG_VERSION))
 			apply_op(&op);
 		if (answered)

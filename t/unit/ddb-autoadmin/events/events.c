@@ -33,7 +33,7 @@ static void carry_out(bool answered)
 	struct bytes part;
 	struct msg_op op;
 
-	CHECK(c != NULL && msg_get_write(c->body, &m, MSG_VERSION_MIN));
+	CHECK(c != NULL && msg_get_write(c->body, &m, MSG_VERSION));
 	CHECK(msg_list_next(&m.ops, &part) && msg_get_op(part, &op, MSG_VERSION) && op.kind == MSG_OP_CHECK);
 	while (msg_list_next(&m.ops, &part)) {
 		CHECK(msg_get_op(part, &op, MSG_VERSION) && op.kind == MSG_OP_PUT && op.condition.n == 0);

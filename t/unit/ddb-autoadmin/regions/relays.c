@@ -130,8 +130,9 @@ TEST(saves_go_when_the_table_is_deleted_or_becomes_plain)
 static void report_for(struct region *r, unsigned seconds, enum msg_link_state state, uint64_t lag_ms)
 {
 	const struct msg_relay_report m = { region_table(r)->t.id, BYTES_LIT("b"), (uint8_t)state, lag_ms,
-		                            state == MSG_LINK_FAILING ? MSG_LINK_SILENT : 40,
-		                            bytes_str(state == MSG_LINK_FAILING ? "b is unreachable\xff" : "") };
+		                            state == MSG_LINK_FAILING ? 0 : 40,
+		                            bytes_str(state == MSG_LINK_FAILING ? "b is unreachable\xff" : ""),
+		                            state == MSG_LINK_FAILING ? MSG_LINK_SILENT : MSG_LINK_NO_HINT };
 	struct buf reports = { 0 };
 
 	MSG_LIST_PUT(&reports, relay_report, &m, MSG_VERSION);

@@ -21,7 +21,7 @@ static enum seen read_as(uint32_t id, const char *key, enum msg_read how)
 	CHECK(w.type == MSG_got && msg_get_got(buf_view(&w.answer), &got, MSG_VERSION));
 	if (got.result == RESULT_OK)
 		return got.found ? THERE : ABSENT;
-	CHECK(got.result == RESULT_NOT_LEADER && bytes_starts(got.text, BYTES_LIT(MSG_PASSED_ON)) && got.partition.n > 0);
+	CHECK(got.result == RESULT_BEHIND && got.partition.n > 0);
 	return PASSED_ON;
 }
 

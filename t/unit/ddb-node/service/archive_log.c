@@ -124,7 +124,7 @@ static void tell(enum msg_keeps keeps)
 	struct buf needs = { 0 }, b = { 0 };
 
 	MSG_LIST_PUT(&needs, log_need, (&(struct msg_log_need){ .group = G, .keeps = keeps }), MSG_VERSION);
-	msg_put_node_status(&b, &(struct msg_node_status){ 1, buf_view(&needs) }, MSG_VERSION);
+	msg_put_node_status(&b, &(struct msg_node_status){ .epoch = 1, .needs = buf_view(&needs) }, MSG_VERSION);
 	request_of(leader(), MSG_node_status, &b);
 	buf_fini(&needs);
 	run(2000000);

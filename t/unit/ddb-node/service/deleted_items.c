@@ -55,7 +55,8 @@ static struct msg_page page(struct msg_scan s, unsigned version)
 	struct buf b = { 0 };
 
 	s.group = BASE, s.table = TABLE, s.schema = 1, s.consistent = 1;
-	msg_put_scan(&b, &s, version);
+	s.no_pause = version == MSG_VERSION_MIN;
+	msg_put_scan(&b, &s, MSG_VERSION);
 	CHECK(msg_get_page(ask(MSG_scan, &b), &m, MSG_VERSION) && m.result == RESULT_OK);
 	return m;
 }

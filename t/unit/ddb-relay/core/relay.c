@@ -371,13 +371,13 @@ TEST(a_resync_for_trimmed_changes_doubts_no_item)
 TEST(a_report_says_whether_the_peer_is_silent_or_of_an_earlier_version)
 {
 	begin_following();
-	CHECK_INT(report().percent, MSG_LINK_EARLIER);
+	CHECK_INT(report().hint, MSG_LINK_EARLIER);
 	eu->merge = RESULT_INTERNAL;
 	fake_run(5000);
-	CHECK(report().state == MSG_LINK_FAILING && report().percent != MSG_LINK_SILENT);
+	CHECK(report().state == MSG_LINK_FAILING && report().hint != MSG_LINK_SILENT);
 	eu->cut = true;
 	fake_run(3000);
-	CHECK_INT(report().percent, MSG_LINK_SILENT);
+	CHECK_INT(report().hint, MSG_LINK_SILENT);
 	fake_end();
 }
 

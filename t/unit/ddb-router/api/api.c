@@ -327,7 +327,7 @@ TEST(a_read_that_is_passed_on_goes_to_the_leader_at_once)
 		if (get_is_at(&how) != cluster.leader) {
 			CHECK(i > 0);                    /* a partition that is rarely read is read at its leader */
 			passed++;
-			node_answers(RESULT_NOT_LEADER, MSG_PASSED_ON "7", true);
+			node_is_behind(7);
 		}
 		CHECK(get_is_at(&how) == cluster.leader && how == MSG_READ_EVENTUAL);
 		node_answers(RESULT_OK, "", false);
@@ -357,11 +357,11 @@ TEST(the_last_resort_is_the_replica_that_has_most_after_all_were_asked)
 
 			asked |= 1u << at;
 			CHECK_INT(how, MSG_READ_EVENTUAL);
-			node_answers(RESULT_NOT_LEADER, at == 2 + round ? MSG_PASSED_ON "100" : MSG_PASSED_ON "99", true);
+			node_is_behind(at == 2 + round ? 100 : 99);
 		}
 		CHECK_INT(asked, 1u << 2 | 1u << 3);
 		CHECK(get_is_at(&how) == 2 + round && how == MSG_READ_LAST_RESORT);
-		node_answers(round == 0 ? RESULT_NOT_LEADER : RESULT_OK, round == 0 ? MSG_PASSED_ON "100" : "", true);
+		node_answers(round == 0 ? RESULT_BEHIND : RESULT_OK, "", true);
 		CHECK(!node_asked());                    /* the next round comes after a pause */
 	}
 	CHECK_INT(req.status, 200);
@@ -599,7 +599,7 @@ TEST(a_write_is_answered_when_its_global_indexes_have_it)
 	/* The node knows that there is nothing to wait for. */
 	ask(&f, &req, "PutItem", put);
 	memds_answers();
-	node_answers(RESULT_OK, MSG_INDEXED, false);
+	node_writes((struct msg_written){ .indexed = 1 });
 	CHECK_INT(req.status, 200);
 	CHECK(sent_find(MSG_index_wait) == NULL);
 	done(&req);

@@ -626,7 +626,7 @@ TEST(a_wrong_type_in_the_item_has_words_of_its_own)
 	ask(&f, &req, "UpdateItem", "{\"TableName\":\"tab\",\"Key\":{\"pk\":" SX "},"
 	    UPDATES("\"a\":{\"Action\":\"ADD\",\"Value\":" N1 "}") "}");
 	memds_answers();
-	node_answers(RESULT_INVALID, EXPR_WRONG_TYPE, false);
+	node_writes((struct msg_written){ .result = RESULT_INVALID, .reason = MSG_REASON_OPERAND_TYPE });
 	CHECK(strstr(body_of(&req), "\"Type mismatch for attribute to update\"") != NULL);
 	done(&req);
 	teardown(&f);

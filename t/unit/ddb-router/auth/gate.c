@@ -206,7 +206,7 @@ TEST(a_deletion_names_the_table_that_was_judged_last)
 	described(7, "red");
 	described(8, "red");
 	s = sent_find(MSG_admin);
-	assert(s != NULL && msg_read_admin(buf_view(&s->body), &m));
+	assert(s != NULL && msg_get_admin(buf_view(&s->body), &m, MSG_VERSION));
 	CHECK(bytes_is(m.verb, "delete"));
 	CHECK_INT(m.table, 8);
 	described(8, "red");

@@ -12,9 +12,9 @@
 static struct fixture f;
 static unsigned ended[RESULT_DISK_FULL], ended_n;
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
-	(void)arg, (void)t, (void)p, (void)version;
+	(void)arg, (void)t, (void)p;
 	memset(buf_room(out, WRITE_BYTES), 0, WRITE_BYTES);
 	out->n += WRITE_BYTES;
 }

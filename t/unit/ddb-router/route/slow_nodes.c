@@ -75,7 +75,7 @@ TEST(a_slow_replica_is_asked_if_no_other_is_fresh)
 	ask(&f, &req, "GetItem", GET);
 	for (unsigned i = 0; i < 2; i++) {
 		CHECK(get_of(0)->peer != cluster.node[0]);
-		answer(get_of(0), RESULT_NOT_LEADER, MSG_PASSED_ON "5");
+		answer(get_of(0), RESULT_BEHIND, "");
 	}
 	CHECK(get_of(0)->peer == cluster.node[0]);
 	answer(get_of(0), RESULT_OK, "");

@@ -2,6 +2,7 @@
 #include "t/unit/ddb-node/node_world.h"
 
 #include "cmd/ddb-node/store/change_log_id.h"
+#include "proto/msg_compat.h"
 
 #define LABEL 1700000000123u
 #define DAY_US 86400000000u
@@ -41,7 +42,7 @@ static unsigned result_for_earlier_router(void)
 	struct msg_changes_page m = { 0 };
 	struct buf b = { 0 };
 
-	stream_put_earlier_page(&b, buf_view(&w.answer));
+	msg_compat_down(MSG_changes_page, buf_view(&w.answer), MSG_VERSION_HISTORY - 1, &b);
 	CHECK(msg_get_changes_page(buf_view(&b), &m, MSG_VERSION_HISTORY - 1));
 	buf_fini(&b);
 	return m.result;

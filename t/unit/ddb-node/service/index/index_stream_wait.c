@@ -12,7 +12,7 @@ static bool is_said_to_be_indexed(void)
 {
 	struct msg_written m;
 
-	return msg_get_written(buf_view(&w.answer), &m, MSG_VERSION) && bytes_is(m.text, MSG_INDEXED);
+	return msg_get_written(buf_view(&w.answer), &m, MSG_VERSION) && m.indexed;
 }
 
 TEST(the_answer_to_a_write_says_whether_the_indexes_lack_nothing)

@@ -220,7 +220,7 @@ static void serve_one(size_t i)
 	struct buf request = { 0 }, answer = { 0 };
 	enum result result = fake.fails[i];
 
-	q->encode(q->arg, fake.call_table[i], &part, MSG_VERSION, &request);
+	q->encode(q->arg, fake.call_table[i], &part, &request);
 	if (q->type == MSG_get) {
 		struct msg_get m;
 

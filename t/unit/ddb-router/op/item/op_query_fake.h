@@ -258,7 +258,7 @@ static inline void serve(void)
 		fake.waits = false;
 		CHECK(p != NULL);
 		CHECK(fake.called == fake.rows);
-		q.encode(q.arg, fake.rows, p, MSG_VERSION, &request);
+		q.encode(q.arg, fake.rows, p, &request);
 		CHECK(msg_get_scan(buf_view(&request), &m, MSG_VERSION));
 		CHECK_INT(m.group, p->group);
 		CHECK_INT(m.table, fake.rows->table.id);

@@ -309,7 +309,7 @@ TEST(the_page_is_empty_at_once_if_every_replica_passes_the_read_on)
 		struct buf out = { 0 };
 
 		CHECK_INT(req.status, 0);
-		msg_put_changes_page(&out, &(struct msg_changes_page){ .result = RESULT_NOT_READY, .text = BYTES_LIT(MSG_PASSED_ON "5") },
+		msg_put_changes_page(&out, &(struct msg_changes_page){ .result = RESULT_BEHIND, .slot = 5 },
 				     MSG_VERSION);
 		sent_end(sent_find(MSG_changes), NET_ANSWERED, MSG_changes_page, &out);
 	}

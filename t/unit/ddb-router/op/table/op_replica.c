@@ -98,7 +98,7 @@ static bool world_answers(void)
 		return true;
 	}
 	s = sent_find(MSG_admin);
-	if (s == NULL || !msg_read_admin(buf_view(&s->body), &m) || !bytes_is(m.verb, "global"))
+	if (s == NULL || !msg_get_admin(buf_view(&s->body), &m, MSG_VERSION) || !bytes_is(m.verb, "global"))
 		return false;
 	autoadmin_answers(s, m.body);
 	return true;

@@ -159,7 +159,7 @@ static inline void agent_answers(struct sent *s)
 	struct agent_verb *a;
 	struct msg_admin m;
 
-	if (!msg_read_admin(buf_view(&s->body), &m))
+	if (!msg_get_admin(buf_view(&s->body), &m, MSG_VERSION))
 		abort();
 	a = agent_verb(m.verb);
 	if (a == agent + AGENT_VERBS_MAX || a->verb == NULL) {
@@ -206,7 +206,7 @@ static inline void serve(void)
 			agent_answers(s);
 			continue;
 		}
-		if (s == NULL || !msg_read_admin(buf_view(&s->body), &m))
+		if (s == NULL || !msg_get_admin(buf_view(&s->body), &m, MSG_VERSION))
 			abort();
 		if (bytes_is(m.verb, "restored-from")) {
 			done.result = admin.away ? RESULT_UNAVAILABLE : RESULT_NOT_SUPPORTED;

@@ -30,7 +30,7 @@ static bool asked(const char *verb)
 	struct sent *s = sent_find(MSG_admin);
 	struct msg_admin m;
 
-	return s != NULL && msg_read_admin(buf_view(&s->body), &m) && bytes_is(m.verb, verb) && bytes_is(m.name, "tab");
+	return s != NULL && msg_get_admin(buf_view(&s->body), &m, MSG_VERSION) && bytes_is(m.verb, verb) && bytes_is(m.name, "tab");
 }
 
 static void answer(enum result result, struct bytes body)
@@ -186,7 +186,7 @@ TEST(the_definition_that_was_looked_at_is_the_one_that_changes)
 	ask(&f, &req, "UpdateTimeToLive", SPEC("t", "true"));
 	answer(RESULT_OK, definition(&b, "", false, 0));
 	CHECK(asked("update"));
-	CHECK(msg_read_admin(buf_view(&sent_find(MSG_admin)->body), &m) && item_check(m.body) && item_count(m.body) == 2);
+	CHECK(msg_get_admin(buf_view(&sent_find(MSG_admin)->body), &m, MSG_VERSION) && item_check(m.body) && item_count(m.body) == 2);
 	item_build_u64((item_build_reset(&b), &b), VERSION);
 	CHECK(item_get(m.body, BYTES_LIT("Version"), &v) && bytes_eq(v.raw, item_build_view(&b)));
 	CHECK(item_get(m.body, BYTES_LIT("TimeToLive"), &v) && v.tag == ITEM_M && item_count(v.body) == 3);

@@ -562,7 +562,7 @@ static void serve_one(size_t i)
 		route_release(t);
 		return;
 	}
-	q->encode(q->arg, t, route_part(t, q->key), MSG_VERSION, &request);
+	q->encode(q->arg, t, route_part(t, q->key), &request);
 	if (q->type == MSG_write)
 		result = serve_ledger(buf_view(&request), &answer);
 	else if (q->type == MSG_tx_prepare)

@@ -1,0 +1,203 @@
+#include "proto/msg_compat.h"
+
+#include <string.h>
+
+#include "proto/result.h"
+
+/* What versions before 10 write and look for.  These never change, whatever this version says to people. */
+#define OLD_BEHIND "may be behind, at slot "
+#define OLD_INDEXED "indexed"
+#define OLD_OPERAND_TYPE "An operand in the update expression has an incorrect data type"
+#define OLD_INDEX_KEY_TYPE "One or more parameter values were invalid: Type mismatch for Index Key "
+#define OLD_NOT_PEER "`ddb region add "
+#define OLD_HINT_BASE 127 /* plus a msg_link_hint, in place of a percentage */
+
+_Static_assert(MSG_VERSION == 10, "the rules must leave the messages of version 10 alone");
+
+/* Of one message.  A rule edits its struct between decoding and encoding. */
+struct translation {
+	bool up;
+	unsigned peer;         /* its version */
+	unsigned encoded;      /* the version in which the message came */
+	struct buf text, part; /* memory for the edited fields */
+};
+
+static struct bytes translate(unsigned type, struct bytes body, bool up, unsigned peer, struct buf *room);
+
+static void translate_list(struct translation *t, unsigned type, struct bytes *list)
+{
+	struct buf room = { 0 };
+	struct bytes part;
+
+	for (; msg_list_next(list, &part); buf_clear(&room))
+		buf_lenbytes(&t->part, translate(type, part, t->up, t->peer, &room));
+	buf_bytes(&t->part, *list); /* a malformed rest stays malformed */
+	*list = buf_view(&t->part);
+	buf_fini(&room);
+}
+
+/* --- rules -------------------------------------------------------------------------------------------------------- */
+
+/* old: the result that stood for BEHIND. */
+static void rule_behind(struct translation *t, enum result old, uint16_t *result, struct bytes *text, uint64_t *slot)
+{
+	const struct bytes head = BYTES_LIT(OLD_BEHIND);
+
+	if (t->up && *result == old && bytes_starts(*text, head)) {
+		bytes_u64((struct bytes){ text->p + head.n, text->n - head.n }, UINT64_MAX, slot);
+		*result = RESULT_BEHIND;
+		*text = BYTES_NONE;
+	} else if (!t->up && *result == RESULT_BEHIND) {
+		buf_fmt(&t->text, OLD_BEHIND "%llu", (unsigned long long)*slot);
+		*result = (uint16_t)old;
+		*text = buf_view(&t->text);
+	}
+}
+
+static void rule_indexed(const struct translation *t, struct bytes *text, uint8_t *indexed)
+{
+	if (t->up)
+		*indexed = bytes_is(*text, OLD_INDEXED);
+	if (*indexed)
+		*text = t->up ? BYTES_NONE : BYTES_LIT(OLD_INDEXED);
+}
+
+static void rule_reason(struct bytes text, uint8_t *reason)
+{
+	if (bytes_is(text, OLD_OPERAND_TYPE))
+		*reason = MSG_REASON_OPERAND_TYPE;
+	else if (bytes_starts(text, BYTES_LIT(OLD_INDEX_KEY_TYPE)))
+		*reason = MSG_REASON_INDEX_KEY_TYPE;
+}
+
+/* The text of an OK had these numbers, or the first few of them.  Returns whether it has all. */
+static bool rule_numbers(struct translation *t, uint16_t result, struct bytes *text, uint64_t *const *number, size_t n)
+{
+	struct cur old = cur_of(*text);
+
+	if (result != RESULT_OK)
+		return false;
+	for (size_t i = 0; i < n; i++)
+		if (t->up)
+			*number[i] = cur_u64(&old);
+		else
+			buf_u64(&t->text, *number[i]);
+	*text = buf_view(&t->text);
+	return !old.bad;
+}
+
+static void rule_global_told(struct translation *t, struct msg_global_told *m)
+{
+	uint64_t *const numbers[] = { &m->wall_us, &m->witness_time, &m->witness_hash, &m->horizon };
+
+	m->has_horizon = rule_numbers(t, m->result, &m->text, numbers, t->up || m->has_horizon ? 4 : 3);
+	rule_behind(t, RESULT_NOT_LEADER, &m->result, &m->text, &m->slot);
+}
+
+/* A router without `missed` would let TRIM_HORIZON pass over missing changes.  It is refused, or sent elsewhere. */
+static void rule_changes_page(struct translation *t, struct msg_changes_page *m)
+{
+	if (t->peer < MSG_VERSION_HISTORY && m->missed == MSG_MISSED_LOST)
+		*m = (struct msg_changes_page){ .result = RESULT_TRIMMED };
+	else if (t->peer < MSG_VERSION_HISTORY && m->missed == MSG_MISSED_COPYING)
+		*m = (struct msg_changes_page){ .result = RESULT_BEHIND };
+	rule_behind(t, RESULT_NOT_READY, &m->result, &m->text, &m->slot);
+}
+
+static void rule_relay_report(const struct translation *t, struct msg_relay_report *m)
+{
+	if (t->up && m->percent > OLD_HINT_BASE)
+		m->hint = m->percent - OLD_HINT_BASE;
+	if (m->hint != MSG_LINK_NO_HINT)
+		m->percent = t->up ? 0 : OLD_HINT_BASE + m->hint;
+}
+
+static void rule_admin(struct translation *t, struct msg_admin *m)
+{
+	if (bytes_is(m->verb, "relay"))
+		m->body = translate(MSG_relay_sync, m->body, t->up, t->peer, &t->part);
+}
+
+/* Only its advice told NOT_PEER from a refused key. */
+static void rule_region_answer(struct translation *t, struct msg_region_answer *m)
+{
+	bool advises = m->text.n > 0 && memmem(m->text.p, m->text.n, OLD_NOT_PEER, strlen(OLD_NOT_PEER)) != NULL;
+
+	if (t->up && m->result == RESULT_ACCESS_DENIED && advises) {
+		m->result = RESULT_NOT_PEER;
+	} else if (!t->up && m->result == RESULT_NOT_PEER) {
+		buf_fmt(&t->text, "%.*s%s", BYTES_ARG(m->text), advises ? "" : "; see " OLD_NOT_PEER "--help`");
+		m->result = RESULT_ACCESS_DENIED;
+		m->text = buf_view(&t->text);
+	}
+	translate_list(t, MSG_global_told, &m->answers);
+}
+
+/* --- the messages that have changed since version 1 --------------------------------------------------------------- */
+
+/* Earlier versions encode some messages before they know the peer, in version 1. */
+#define CHANGED(name, ...)                                                              \
+	case MSG_##name: {                                                              \
+		struct msg_##name m;                                                    \
+		if (!msg_get_##name(body, &m, t->encoded) &&                            \
+		    !(t->up && msg_get_##name(body, &m, t->encoded = MSG_VERSION_MIN))) \
+			return false;                                                   \
+		__VA_ARGS__;                                                            \
+		msg_put_##name(out, &m, t->up ? MSG_VERSION : t->peer);                 \
+		return true;                                                            \
+	}
+#define NO_RULE (void)0 /* the later fields are left out, or are zero */
+
+static bool recode(struct translation *t, unsigned type, struct bytes body, struct buf *out)
+{
+	/* clang-format off */
+	switch (type) {
+	CHANGED(admin,         rule_admin(t, &m))
+	CHANGED(changes_page,  rule_changes_page(t, &m))
+	CHANGED(get,           NO_RULE)
+	CHANGED(global_told,   rule_global_told(t, &m))
+	CHANGED(got,           rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
+	CHANGED(group_state,   NO_RULE)
+	CHANGED(log_part,      rule_numbers(t, m.result, &m.text, (uint64_t *[]){ &m.wall_us }, 1))
+	CHANGED(node_state,    translate_list(t, MSG_group_state, &m.groups))
+	CHANGED(node_status,   m.needs_untold = t->encoded < MSG_VERSION_HISTORY)
+	CHANGED(page,          rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
+	CHANGED(region_answer, rule_region_answer(t, &m))
+	CHANGED(relay_report,  rule_relay_report(t, &m))
+	CHANGED(relay_sync,    translate_list(t, MSG_relay_report, &m.reports))
+	CHANGED(scan,          m.no_pause = t->encoded == MSG_VERSION_MIN)
+	CHANGED(search_found,  rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
+	CHANGED(tx_attempt,    translate_list(t, MSG_tx_result, &m.results))
+	CHANGED(tx_finish,     NO_RULE)
+	CHANGED(tx_finished,   rule_indexed(t, &m.text, &m.indexed))
+	CHANGED(tx_get,        NO_RULE)
+	CHANGED(tx_prepare,    NO_RULE)
+	CHANGED(tx_prepared,   rule_indexed(t, &m.text, &m.indexed), translate_list(t, MSG_tx_result, &m.results))
+	CHANGED(tx_result,     rule_reason(m.text, &m.reason))
+	CHANGED(tx_told,       NO_RULE)
+	CHANGED(write,         NO_RULE)
+	CHANGED(written,       rule_indexed(t, &m.text, &m.indexed), rule_reason(m.text, &m.reason))
+	}
+	/* clang-format on */
+	return false;
+}
+
+static struct bytes translate(unsigned type, struct bytes body, bool up, unsigned peer, struct buf *room)
+{
+	struct translation t = { .up = up, .peer = peer, .encoded = up ? peer : MSG_VERSION };
+	bool recoded = peer < MSG_VERSION && recode(&t, type, body, room);
+
+	buf_fini(&t.text);
+	buf_fini(&t.part);
+	return recoded ? buf_view(room) : body;
+}
+
+struct bytes msg_compat_up(unsigned type, struct bytes body, unsigned version, struct buf *room)
+{
+	return translate(type, body, true, version, room);
+}
+
+struct bytes msg_compat_down(unsigned type, struct bytes body, unsigned version, struct buf *room)
+{
+	return translate(type, body, false, version, room);
+}
