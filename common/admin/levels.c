@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "admin/cluster_state.h"
-#include "admin/metrics_parse.h"
+#include "proto/metrics_parse.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"

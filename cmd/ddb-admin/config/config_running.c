@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/metrics_parse.h"
+#include "proto/metrics_parse.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_fanout.h"

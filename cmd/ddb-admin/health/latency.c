@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/metrics_parse.h"
+#include "proto/metrics_parse.h"
 #include "base/mem.h"
 
 #define SLOWER 2.0

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "admin/metrics_parse.h"
+#include "proto/metrics_parse.h"
 #include "base/mem.h"
 
 static enum net_report_state state_of(struct bytes name)

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/metrics_parse.h"
+#include "proto/metrics_parse.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "calls/locate.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/metrics_parse.h"
+#include "proto/metrics_parse.h"
 #include "base/mem.h"
 #include "base/wait.h"
 #include "cli/report.h"

@@ -1,4 +1,4 @@
-#include "admin/metrics_parse.h"
+#include "proto/metrics_parse.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
  * between two scrapes.
  * Does not: do I/O, read a clock.
  */
-#ifndef COMMON_ADMIN_METRICS_PARSE_H
-#define COMMON_ADMIN_METRICS_PARSE_H
+#ifndef COMMON_PROTO_METRICS_PARSE_H
+#define COMMON_PROTO_METRICS_PARSE_H
 
 #include "base/bytes.h"
 

@@ -1,5 +1,5 @@
-/* common/admin/metrics_parse.c: reads what common/base/metrics.c prints. */
-#include "admin/metrics_parse.h"
+/* common/proto/metrics_parse.c: reads what common/base/metrics.c prints. */
+#include "proto/metrics_parse.h"
 
 #include <stdlib.h>
 
