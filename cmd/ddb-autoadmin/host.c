@@ -161,10 +161,11 @@ static void on_request(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 		net_conn_drop(c, offence);
 }
 
-static void on_metrics(void *arg, struct buf *out)
+static void on_metrics(void *arg, struct buf *out, struct process_state *state)
 {
 	struct host *h = arg;
 
+	(void)state;
 	core_metrics(h->core, out, clock_ms());
 }
 

@@ -10,7 +10,7 @@ static int64_t count_limits(void *arg)
 	return (int64_t)shares_count(((struct gac *)arg)->shares);
 }
 
-static void print_metrics(void *arg, struct buf *out)
+static void print_metrics(void *arg, struct buf *out, struct process_state *state)
 {
 	struct gac *g = arg;
 	const struct metrics_row rows[] = {
@@ -19,6 +19,7 @@ static void print_metrics(void *arg, struct buf *out)
 		METRICS_CALL("ddb_gac_limits", NULL, "limits with recent usage", count_limits, g),
 	};
 
+	(void)state;
 	metrics_print(rows, ARRAY_LEN(rows), out);
 }
 

@@ -29,7 +29,7 @@ void stats_second(struct stats *s)
 	s->rounds_seen = rounds;
 }
 
-void stats_print(void *arg, struct buf *out)
+void stats_print(void *arg, struct buf *out, struct process_state *state)
 {
 	const struct stats *s = arg;
 	const struct metrics_row rows[] = {
@@ -48,4 +48,5 @@ void stats_print(void *arg, struct buf *out)
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);
+	state->m.stalled_s = (uint64_t)s->stalled_s.v;
 }

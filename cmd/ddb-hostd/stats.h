@@ -3,6 +3,7 @@
 #define HOSTD_STATS_H
 
 #include "base/metrics.h"
+#include "proto/process_state.h"
 
 struct stats {
 	/* of the listening process */
@@ -19,7 +20,7 @@ struct stats {
 
 struct stats *stats_new(void); /* NULL after logging why */
 void stats_free(struct stats *s);
-void stats_second(struct stats *s);           /* the listening process calls it once a second */
-void stats_print(void *arg, struct buf *out); /* as for net_on_metrics */
+void stats_second(struct stats *s); /* the listening process calls it once a second */
+void stats_print(void *arg, struct buf *out, struct process_state *state); /* as for net_on_metrics */
 
 #endif

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "proto/result.h"
 
-static void print_metrics(void *arg, struct buf *out)
+static void print_metrics(void *arg, struct buf *out, struct process_state *state)
 {
 	struct memds *m = arg;
 	struct map_state s = map_state(m->map);
@@ -32,6 +32,7 @@ static void print_metrics(void *arg, struct buf *out)
 		METRICS_GAUGE("ddb_memds_map_bytes", NULL, "memory of the map", &bytes),
 	};
 
+	(void)state;
 	metrics_print(rows, ARRAY_LEN(rows), out);
 }
 

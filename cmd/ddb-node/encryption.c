@@ -8,8 +8,8 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/metrics.h"
 #include "crypto/host_keys.h"
-#include "crypto/key_metrics.h"
 #include "home/home_leftovers.h"
 #include "home/home_secrets.h"
 #include "os/file_watch.h"
@@ -17,9 +17,7 @@
 
 #define LOOK_EVERY_US 500000u
 
-enum kind { KIND_LOG, KIND_STORE, KIND_LEFTOVERS, KIND_SECRETS, KINDS };
-
-static const char *const kind_names[KINDS] = { "log", "store", "leftovers", "secrets" };
+#define KINDS (PROCESS_KEY_LEFTOVERS + 1) /* of files */
 
 struct errand { /* what the thread does once; while it runs, the loop reads only `done` */
 	const char *home;
@@ -140,10 +138,10 @@ void encryption_free(struct encryption *e)
 
 static void count_log_and_store(struct encryption *e)
 {
-	key_tally_fini(&e->bytes[KIND_LOG]);
-	key_tally_fini(&e->bytes[KIND_STORE]);
-	wal_disk_tally_keys(e->o.disk, e->o.wal, &e->bytes[KIND_LOG]);
-	e->has_store = lsm_tally_keys(e->o.store, &e->bytes[KIND_STORE]);
+	key_tally_fini(&e->bytes[PROCESS_KEY_LOG]);
+	key_tally_fini(&e->bytes[PROCESS_KEY_STORE]);
+	wal_disk_tally_keys(e->o.disk, e->o.wal, &e->bytes[PROCESS_KEY_LOG]);
+	e->has_store = lsm_tally_keys(e->o.store, &e->bytes[PROCESS_KEY_STORE]);
 }
 
 static void begin_errand(struct encryption *e)
@@ -155,8 +153,8 @@ static void begin_errand(struct encryption *e)
 	r->follow = e->follow;
 	if (e->has_store) {
 		key_tally_add(&r->used, e->o.key, 0);
-		key_tally_merge(&r->used, &e->bytes[KIND_LOG]);
-		key_tally_merge(&r->used, &e->bytes[KIND_STORE]);
+		key_tally_merge(&r->used, &e->bytes[PROCESS_KEY_LOG]);
+		key_tally_merge(&r->used, &e->bytes[PROCESS_KEY_STORE]);
 	}
 	if (uv_thread_create(&e->thread, run_errand, r) != 0) {
 		errand_free(r); /* the next tick tries again */
@@ -197,8 +195,8 @@ static void end_errand(struct encryption *e, uint64_t now_us)
 	if (r->follow)
 		buf_set(&e->said, buf_view(&r->why));
 	move_tally(&e->listed, &r->listed);
-	move_tally(&e->bytes[KIND_LEFTOVERS], &r->leftovers);
-	move_tally(&e->bytes[KIND_SECRETS], &r->secrets);
+	move_tally(&e->bytes[PROCESS_KEY_LEFTOVERS], &r->leftovers);
+	move_tally(&e->bytes[PROCESS_KEY_SECRETS], &r->secrets);
 	e->has_errand = true;
 	e->errand_at = now_us + key_tally_pause_us(r->took_us);
 	e->errand = NULL;
@@ -222,24 +220,27 @@ void encryption_tick(struct encryption *e, uint64_t now_us)
 /* --- metrics ------------------------------------------------------------------------------------------------------ */
 
 /* The node would not start without a key of its identity.  So that counts as a byte of the store. */
-void encryption_print(const struct encryption *e, struct buf *out)
+void encryption_print(const struct encryption *e, struct buf *out, struct process_state *state)
 {
 	struct key_tally store = { 0 };
 
 	if (e->o.key == KEYRING_NONE)
 		return;
 	if (!e->has_store || !e->has_errand) {
-		key_metrics_begin_gauge(out, "ddb_encryption_counting",
-		                        "1 until the node has counted its bytes by key");
-		buf_str(out, "ddb_encryption_counting 1\n");
+		const struct metrics_gauge one = { 1 };
+		const struct metrics_row row = METRICS_GAUGE("ddb_encryption_counting", NULL,
+		                                             "1 until the node has counted its bytes by key", &one);
+
+		metrics_print(&row, 1, out);
+		state->m.keys_counting = 1;
 		return;
 	}
-	key_tally_merge(&store, &e->bytes[KIND_STORE]);
+	key_tally_merge(&store, &e->bytes[PROCESS_KEY_STORE]);
 	for (size_t i = 0; i < e->listed.n; i++)
-		if (!key_tally_has(&e->bytes[KIND_LOG], e->listed.v[i].key))
+		if (!key_tally_has(&e->bytes[PROCESS_KEY_LOG], e->listed.v[i].key))
 			key_tally_add(&store, e->listed.v[i].key, 0);
-	key_metrics_begin_host(out, e->o.key);
-	for (size_t kind = 0; kind < KINDS; kind++)
-		key_metrics_put_host_bytes(out, kind_names[kind], kind == KIND_STORE ? &store : &e->bytes[kind]);
+	process_state_add_key(state, PROCESS_KEY_WRITES, e->o.key, 1);
+	for (enum process_key_use kind = 0; kind < KINDS; kind++)
+		process_state_add_files(state, kind, kind == PROCESS_KEY_STORE ? &store : &e->bytes[kind]);
 	key_tally_fini(&store);
 }

@@ -10,6 +10,7 @@
 #include "disk/lsm/lsm.h"
 #include "disk/wal/wal_disk.h"
 #include "identity.h"
+#include "proto/process_state.h"
 
 /*
  * Before log and store are opened: loads the host's key.  The caller notes it in the identity. *key: KEYRING_NONE if
@@ -32,6 +33,6 @@ struct encryption *encryption_new(const struct encryption_options *o);
 void encryption_free(struct encryption *e); /* waits for the thread; uses only the identity */
 /* At least once a second, and only while the cluster file has FORMAT_LEVEL_ENCRYPTION. */
 void encryption_tick(struct encryption *e, uint64_t now_us);
-void encryption_print(const struct encryption *e, struct buf *out); /* its metrics */
+void encryption_print(const struct encryption *e, struct buf *out, struct process_state *state); /* its metrics */
 
 #endif

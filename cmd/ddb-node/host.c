@@ -623,13 +623,13 @@ static void init_handles(struct host *h)
 	clock_boot_id(h->boot_id);
 }
 
-static void print_metrics(void *arg, struct buf *out)
+static void print_metrics(void *arg, struct buf *out, struct process_state *state)
 {
 	struct host *h = arg;
 
-	node_metrics_print(&h->metrics, out);
-	encryption_print(h->encryption, out);
-	host_watch_print(h->d->host_watch, out);
+	node_metrics_print(&h->metrics, out, state);
+	encryption_print(h->encryption, out, state);
+	host_watch_print(h->d->host_watch, out, state);
 }
 
 /* Only autoadmin's list takes nodes away (on_map_nodes).  The file adds them even while no autoadmin is active. */

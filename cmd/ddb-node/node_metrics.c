@@ -107,7 +107,7 @@ static int64_t clock_far(void *arg)
 	return replica_clocks(((struct node_metrics *)arg)->node)->state != MSG_CLOCK_GOOD;
 }
 
-void node_metrics_print(void *arg, struct buf *out)
+void node_metrics_print(void *arg, struct buf *out, struct process_state *state)
 {
 	struct node_metrics *m = arg;
 	struct replica_metrics *r = replica_metrics(m->node);
@@ -275,4 +275,11 @@ void node_metrics_print(void *arg, struct buf *out)
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);
+	state->m.torn_tail = torn_tail(m) != 0;
+	state->m.disk_full = m->disk_full.v != 0;
+	state->m.disk_free_bytes = (uint64_t)disk_free(m);
+	state->m.index_gaps = s->index_gaps.v;
+	state->m.clock_far = clock_far(m) != 0;
+	state->m.clock_ahead_us = (uint64_t)clock_ahead(m);
+	state->m.clock_spread_us = (uint64_t)clock_spread(m);
 }

@@ -7,6 +7,7 @@
 
 #include "base/metrics.h"
 #include "disk/reserve.h"
+#include "proto/process_state.h"
 
 struct node_metrics {
 	struct node *node;
@@ -19,6 +20,6 @@ struct node_metrics {
 	struct metrics_gauge disk_full, busy; /* 1: yes */
 };
 
-void node_metrics_print(void *arg, struct buf *out); /* arg: struct node_metrics */
+void node_metrics_print(void *arg, struct buf *out, struct process_state *state); /* arg: struct node_metrics */
 
 #endif

@@ -272,7 +272,7 @@ static int64_t count_nodes(void *arg)
 	return (int64_t)conns_nodes(arg);
 }
 
-static void print_metrics(void *arg, struct buf *out)
+static void print_metrics(void *arg, struct buf *out, struct process_state *state)
 {
 	struct host *h = arg;
 	const struct metrics_row rows[] = {
@@ -281,6 +281,7 @@ static void print_metrics(void *arg, struct buf *out)
 		METRICS_CALL("ddb_relay_nodes", NULL, "nodes that the relay has dialled", count_nodes, h->conns),
 	};
 
+	(void)state;
 	relay_metrics(h->relay, out);
 	metrics_print(rows, ARRAY_LEN(rows), out);
 }

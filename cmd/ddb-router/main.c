@@ -120,17 +120,17 @@ static void on_hup(void *arg)
 	listen_reload(&servers);
 }
 
-static void print_metrics(void *arg, struct buf *out)
+static void print_metrics(void *arg, struct buf *out, struct process_state *state)
 {
 	(void)arg;
-	api_metrics(router.api, out);
+	api_metrics(router.api, out, state);
 	listen_metrics(&servers, out);
 	full_metrics(&full, out);
-	audit_metrics(router.audit, out);
+	audit_metrics(router.audit, out, state);
 	forward_metrics(forward, out);
 	throttle_metrics(&router, out);
-	principals_feed_metrics(feed, out);
-	settings_follow_metrics(follower, out);
+	principals_feed_metrics(feed, out, state);
+	settings_follow_metrics(follower, out, state);
 }
 
 static void on_started(void)

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "admin/cluster_state.h"
-#include "proto/metrics_parse.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -66,19 +65,19 @@ static void add_supervisor(struct levels *v, const char *host, unsigned level)
 		free(name);
 }
 
-/* The first node of each other host has the level in its metrics. */
+/* The first node of each other host tells the level. */
 static void add_supervisors(struct rpc *l, const char *home, const struct cluster *c, struct levels *v)
 {
 	add_supervisor(v, NULL, supervisor_level(home));
 	for (const struct cluster_node *n = c->nodes; n < c->nodes + c->nodes_n; n++) {
 		struct buf answer = { 0 };
-		struct msg_metrics_text m;
+		struct msg_process_state m;
 
 		if (!here_has_addr(home, n->addr) && rpc_ask(l, n->addr, MSG_metrics, BYTES_NONE, &answer) &&
-		    msg_get_metrics_text(buf_view(&answer), &m, MSG_VERSION)) {
+		    process_state_get(MSG_metrics_text, buf_view(&answer), &m)) {
 			char *host = host_watch_name(c, n->addr);
 
-			add_supervisor(v, host, (unsigned)metrics_parse_value(m.text, HOST_WATCH_SUPERVISOR_LEVEL));
+			add_supervisor(v, host, m.supervisor_level);
 			free(host);
 		}
 		buf_fini(&answer);

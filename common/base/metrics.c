@@ -200,14 +200,14 @@ static double start_time(void)
 	return now - up + (double)ticks / (double)sysconf(_SC_CLK_TCK);
 }
 
-void metrics_print_process(struct buf *out)
+struct metrics_process metrics_print_process(struct buf *out)
 {
 	struct rusage ru;
-	double cpu = 0;
+	struct metrics_process p = { .started_s = start_time(), .resident_bytes = resident_bytes() };
 
 	if (getrusage(RUSAGE_SELF, &ru) == 0)
-		cpu = (double)(ru.ru_utime.tv_sec + ru.ru_stime.tv_sec) +
-		      (double)(ru.ru_utime.tv_usec + ru.ru_stime.tv_usec) / 1e6;
+		p.cpu_s = (double)(ru.ru_utime.tv_sec + ru.ru_stime.tv_sec) +
+		          (double)(ru.ru_utime.tv_usec + ru.ru_stime.tv_usec) / 1e6;
 	print_head(out, "ddb_build_info", "gauge", "1, and the version of ddb as a label");
 	buf_fmt(out, "ddb_build_info{version=\"%s\"} 1\n", version_text);
 	if (fault_armed) {
@@ -215,11 +215,12 @@ void metrics_print_process(struct buf *out)
 		buf_str(out, "ddb_faults_armed 1\n");
 	}
 	print_head(out, "process_cpu_seconds_total", "counter", "user and system CPU time spent");
-	buf_fmt(out, "process_cpu_seconds_total %.6f\n", cpu);
+	buf_fmt(out, "process_cpu_seconds_total %.6f\n", p.cpu_s);
 	print_head(out, "process_resident_memory_bytes", "gauge", "memory in use that is not swapped out");
-	buf_fmt(out, "process_resident_memory_bytes %" PRIu64 "\n", resident_bytes());
+	buf_fmt(out, "process_resident_memory_bytes %" PRIu64 "\n", p.resident_bytes);
 	print_head(out, "process_open_fds", "gauge", "open file descriptors");
 	buf_fmt(out, "process_open_fds %u\n", open_fds());
 	print_head(out, "process_start_time_seconds", "gauge", "when the process began, since 1970");
-	buf_fmt(out, "process_start_time_seconds %.2f\n", start_time());
+	buf_fmt(out, "process_start_time_seconds %.2f\n", p.started_s);
+	return p;
 }

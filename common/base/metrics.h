@@ -96,7 +96,12 @@ struct metrics_row {
 
 void metrics_print(const struct metrics_row *rows, size_t n, struct buf *out);
 
+struct metrics_process {
+	double cpu_s, started_s;
+	uint64_t resident_bytes;
+};
+
 /* What every process has: CPU seconds, resident bytes, open descriptors, start time, named as Prometheus clients do. */
-void metrics_print_process(struct buf *out);
+struct metrics_process metrics_print_process(struct buf *out);
 
 #endif

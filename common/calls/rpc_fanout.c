@@ -166,6 +166,11 @@ enum result rpc_fanout_active(const struct rpc_fanout *asks, size_t n, const cha
 	return r;
 }
 
+bool rpc_fanout_state(const struct rpc_fanout *ask, struct msg_process_state *out)
+{
+	return process_state_get(ask->answered ? ask->answer_type : 0, buf_view(&ask->answer), out);
+}
+
 void rpc_fanout_free(struct rpc_fanout *asks, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {

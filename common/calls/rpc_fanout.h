@@ -7,7 +7,7 @@
 #define COMMON_CALLS_RPC_FANOUT_H
 
 #include "home/cluster.h"
-#include "proto/msg.h"
+#include "proto/process_state.h"
 #include "proto/result.h"
 
 struct rpc_fanout {
@@ -39,6 +39,7 @@ void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc
  * asks.  RESULT_UNAVAILABLE if only standbys have answered, or nobody; *out is then undefined.
  */
 enum result rpc_fanout_active(const struct rpc_fanout *asks, size_t n, const char *verb, struct msg_admin_done *out);
+bool rpc_fanout_state(const struct rpc_fanout *ask, struct msg_process_state *out); /* as process_state_get */
 void rpc_fanout_free(struct rpc_fanout *asks, size_t n);
 /* wait_ms: how long to wait for the rest after the latest answer */
 void rpc_fanout_all(const char *home, const struct cluster *c, struct rpc_fanout *asks, size_t n, unsigned wait_ms);

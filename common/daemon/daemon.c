@@ -191,12 +191,12 @@ static void on_settings_timer(uv_timer_t *t)
 }
 
 /* Whoever has changed a setting, and asks whether it is in force, need not wait for the timer. */
-void daemon_print_settings(void *daemon, struct buf *out)
+void daemon_print_settings(void *daemon, struct buf *out, struct process_state *state)
 {
 	struct daemon *d = daemon;
 
 	daemon_reload(d, false);
-	settings_state_metrics(&d->settings, out);
+	settings_state_metrics(&d->settings, out, state);
 }
 
 static int watch(struct daemon *d)

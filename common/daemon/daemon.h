@@ -94,7 +94,8 @@ void daemon_on_settings(struct daemon *d, void (*changed)(void *arg), void *arg)
 void daemon_on_hup(struct daemon *d, void (*reload)(void *arg), void *arg); /* until the shutdown begins */
 /* For a daemon with a loop of its own: follow d->settings, every SETTINGS_STATE_POLL_MS and after SIGHUP. */
 void daemon_reload(struct daemon *d, bool after_hup);
-void daemon_print_settings(void *daemon, struct buf *out); /* for its net_on_common_metrics */
+void daemon_print_settings(void *daemon, struct buf *out,
+                           struct process_state *state); /* for its net_on_common_metrics */
 void daemon_ready(struct daemon *d);
 /* Runs the loop until daemon_end.  Returns the exit code given there. */
 int daemon_run(struct daemon *d, void (*drain)(void *arg), void *arg);

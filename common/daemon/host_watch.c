@@ -139,15 +139,16 @@ static void on_timer(uv_timer_t *t)
 	metrics_set(&w->supervisor_level, supervisor_level(w->d->home));
 }
 
-void host_watch_print(const struct host_watch *w, struct buf *out)
+void host_watch_print(const struct host_watch *w, struct buf *out, struct process_state *state)
 {
 	if (w != NULL && w->host != NULL) {
 		const struct metrics_row row =
-			METRICS_GAUGE(HOST_WATCH_SUPERVISOR_LEVEL, NULL,
+			METRICS_GAUGE("ddb_node_supervisor_level", NULL,
 		                      "Highest format level that the supervisor of this host can read; 0: none runs.",
 		                      &w->supervisor_level);
 
 		metrics_print(&row, 1, out);
+		state->m.supervisor_level = (uint32_t)w->supervisor_level.v;
 	}
 }
 

@@ -16,8 +16,8 @@ struct host_watch;
 struct host_watch *host_watch_open(struct daemon *d, const char *name);
 void host_watch_close(struct host_watch *w); /* after net_free; the loop must run once more.  NULL is harmless */
 
-#define HOST_WATCH_SUPERVISOR_LEVEL "ddb_node_supervisor_level"
-void host_watch_print(const struct host_watch *w, struct buf *out); /* that metric; nothing if w is NULL */
+/* The level of this host's supervisor; nothing if w is NULL. */
+void host_watch_print(const struct host_watch *w, struct buf *out, struct process_state *state);
 
 /*
  * For a process that has no other use for a net: one that answers pings and MSG_metrics at this address of the home.

@@ -214,13 +214,14 @@ void net_judge_again(struct net *n)
 
 /* --- metrics */
 
-void net_on_metrics(struct net *n, void (*print)(void *arg, struct buf *out), void *arg)
+void net_on_metrics(struct net *n, void (*print)(void *arg, struct buf *out, struct process_state *state), void *arg)
 {
 	n->metrics = print;
 	n->metrics_arg = arg;
 }
 
-void net_on_common_metrics(struct net *n, void (*print)(void *arg, struct buf *out), void *arg)
+void net_on_common_metrics(struct net *n, void (*print)(void *arg, struct buf *out, struct process_state *state),
+                           void *arg)
 {
 	n->common_metrics = print;
 	n->common_metrics_arg = arg;

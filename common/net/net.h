@@ -25,7 +25,7 @@
 
 #include "base/bytes.h"
 #include "net/net_frame.h"
-#include "proto/msg.h"
+#include "proto/process_state.h"
 
 #define NET_BODY_BYTES_MAX (NET_FRAME_BYTES_MAX - NET_FRAME_HEAD_BYTES)
 #define NET_QUEUE_BYTES_MAX (64u << 20)
@@ -59,11 +59,12 @@ void net_set_incarnation(struct net *n, uint32_t incarnation); /* for later hell
 
 /*
  * Every process answers MSG_metrics with what print appends, the metrics of its connections, and those of the process.
- * net_metrics appends only those of the connections.
+ * print also sets its fields of the state.  net_metrics appends only the metrics of the connections.
  */
-void net_on_metrics(struct net *n, void (*print)(void *arg, struct buf *out), void *arg);
+void net_on_metrics(struct net *n, void (*print)(void *arg, struct buf *out, struct process_state *state), void *arg);
 /* The same for what all programs have in common, such as their settings. */
-void net_on_common_metrics(struct net *n, void (*print)(void *arg, struct buf *out), void *arg);
+void net_on_common_metrics(struct net *n, void (*print)(void *arg, struct buf *out, struct process_state *state),
+                           void *arg);
 void net_metrics(struct net *n, struct buf *out);
 
 void net_flush(struct net *n); /* send now what would leave at the end of the turn; not from a callback of n */

@@ -203,9 +203,9 @@ struct net {
 	TAILQ_HEAD(, net_call) ended;
 	LIST_HEAD(, net_peer) peers, dead; /* dead: freed at the end of the turn */
 	LIST_HEAD(, net_server) servers;
-	void (*metrics)(void *arg, struct buf *out);
+	void (*metrics)(void *arg, struct buf *out, struct process_state *state);
 	void *metrics_arg;
-	void (*common_metrics)(void *arg, struct buf *out);
+	void (*common_metrics)(void *arg, struct buf *out, struct process_state *state);
 	void *common_metrics_arg;
 	struct net_stream_totals totals;
 	size_t calls; /* outstanding */
@@ -267,8 +267,9 @@ void net_detour_frame(struct net_conn *c, const struct net_frame *f);
 void net_detour_free(struct net_detour *d); /* NULL is harmless */
 
 /* net_report.c */
-void net_report_start(struct net *n);                       /* a peer has an instance over TCP */
-void net_report_failed(struct net_instance *to, int error); /* the direct way has; 0: the other side has closed it */
+void net_report_start(struct net *n);                          /* a peer has an instance over TCP */
+void net_report_failed(struct net_instance *to, int error);    /* the direct way has; 0: the other side has closed it */
+void net_report_faults(const struct net *n, struct buf *list); /* appends a list of process_link */
 void net_report_metrics(const struct net *n, struct buf *out);
 
 /* net_call.c */

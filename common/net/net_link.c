@@ -9,9 +9,11 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/version.h"
 #include "net/net_core.h"
 #include "proto/msg_compat.h"
 #include "proto/result.h"
@@ -379,19 +381,28 @@ static void on_welcome(struct net_conn *c, const struct net_frame *f)
 static void answer_metrics(struct net_conn *c, uint64_t rid)
 {
 	struct net *n = c->net;
-	struct buf text = { 0 }, *b;
+	struct process_state state = { .m = { .version = bytes_str(version_text), .faults = fault_armed } };
+	struct buf text = { 0 }, encoded = { 0 }, *b;
+	struct metrics_process own;
 
 	if (n->metrics != NULL)
-		n->metrics(n->metrics_arg, &text);
+		n->metrics(n->metrics_arg, &text, &state);
 	if (n->common_metrics != NULL)
-		n->common_metrics(n->common_metrics_arg, &text);
+		n->common_metrics(n->common_metrics_arg, &text, &state);
 	net_metrics(n, &text);
-	metrics_print_process(&text);
+	net_report_faults(n, &state.links);
+	process_state_print_keys(&state, &text);
+	own = metrics_print_process(&text);
+	state.m.cpu_us = (uint64_t)(own.cpu_s * 1e6);
+	state.m.resident_bytes = own.resident_bytes;
+	state.m.started_us = own.started_s > 0 ? (uint64_t)(own.started_s * 1e6) : 0;
+	process_state_end(&state, &encoded);
 	b = net_link_begin(c, rid, MSG_metrics_text);
 	if (b != NULL) {
-		msg_put_metrics_text(b, &(struct msg_metrics_text){ buf_view(&text) }, MSG_VERSION);
+		msg_put_metrics_text(b, &(struct msg_metrics_text){ buf_view(&text), buf_view(&encoded) }, MSG_VERSION);
 		net_link_end(c);
 	}
+	buf_fini(&encoded);
 	buf_fini(&text);
 }
 

@@ -11,7 +11,7 @@
 
 #define SAMPLE_MS 1000
 
-const char *const net_report_states[NET_REPORT_STATES] = { "unused", "direct", "detour", "silent", "down" };
+static const char *const state_labels[NET_REPORT_STATES] = { "unused", "direct", "detour", "silent", "down" };
 
 /* --- lost packets */
 
@@ -176,6 +176,25 @@ struct net_report_link *net_report_list(const struct net *n, size_t *count)
 	return v;
 }
 
+void net_report_faults(const struct net *n, struct buf *list)
+{
+	size_t count;
+	struct net_report_link *v = net_report_list(n, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		struct bytes to = bytes_str(v[i].to), via = v[i].via != NULL ? bytes_str(v[i].via) : BYTES_NONE;
+		struct msg_process_link fault = { to, via, (uint8_t)v[i].state, v[i].seconds, 0 };
+		struct msg_process_link loss = { to, BYTES_NONE, NET_REPORT_DIRECT, 0,
+			                         (uint32_t)(v[i].loss * 1000 + 0.5) };
+
+		if (fault.state != NET_REPORT_DIRECT)
+			MSG_LIST_PUT(list, process_link, &fault, MSG_VERSION);
+		if (loss.loss > 0)
+			MSG_LIST_PUT(list, process_link, &loss, MSG_VERSION);
+	}
+	free(v);
+}
+
 static void put_family(struct buf *out, const char *name, const char *help)
 {
 	buf_fmt(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
@@ -202,7 +221,7 @@ void net_report_metrics(const struct net *n, struct buf *out)
 		if (v[i].state == NET_REPORT_DIRECT)
 			continue;
 		put_label(out, NET_REPORT_FAULT "{to", v[i].to);
-		put_label(out, ",state", net_report_states[v[i].state]);
+		put_label(out, ",state", state_labels[v[i].state]);
 		if (v[i].via != NULL)
 			put_label(out, ",via", v[i].via);
 		buf_fmt(out, "} %u\n", v[i].seconds);
@@ -215,6 +234,6 @@ void net_report_metrics(const struct net *n, struct buf *out)
 		}
 	put_family(out, "ddb_net_links", "processes that this one dials over TCP, or pings on its host");
 	for (size_t s = NET_REPORT_DIRECT; s < NET_REPORT_STATES; s++)
-		buf_fmt(out, "ddb_net_links{state=\"%s\"} %zu\n", net_report_states[s], in_state[s]);
+		buf_fmt(out, "ddb_net_links{state=\"%s\"} %zu\n", state_labels[s], in_state[s]);
 	free(v);
 }

@@ -16,16 +16,14 @@
 struct net;
 struct net_peer;
 
-enum net_report_state {
-	NET_REPORT_UNUSED, /* an instance of a service that is not needed now; never listed */
-	NET_REPORT_DIRECT, /* the direct way works, though a detour may still be in use */
-	NET_REPORT_DETOUR,
-	NET_REPORT_SILENT, /* no way works, and nothing answers */
-	NET_REPORT_DOWN,   /* no way works, and connections are refused or closed */
-	NET_REPORT_STATES
+enum net_report_state {                    /* the values are on the wire */
+	                NET_REPORT_UNUSED, /* an instance of a service that is not needed now; never listed */
+	                NET_REPORT_DIRECT, /* the direct way works, though a detour may still be in use */
+	                NET_REPORT_DETOUR,
+	                NET_REPORT_SILENT, /* no way works, and nothing answers */
+	                NET_REPORT_DOWN,   /* no way works, and connections are refused or closed */
+	                NET_REPORT_STATES
 };
-
-extern const char *const net_report_states[NET_REPORT_STATES]; /* as in the label `state` */
 
 struct net_report_link { /* the strings are valid until the loop runs again */
 	const char *to;  /* an address, or a name from net_report_as */

@@ -1,7 +1,11 @@
 #include "proto/msg_compat.h"
 
-#include <string.h>
+#include <math.h>
+#include <stdlib.h>
 
+#include "base/mem.h"
+#include "proto/metrics_parse.h"
+#include "proto/process_state.h"
 #include "proto/result.h"
 
 /* What versions before 10 write and look for.  These never change, whatever this version says to people. */
@@ -41,10 +45,8 @@ static void translate_list(struct translation *t, unsigned type, struct bytes *l
 /* old: the result that stood for BEHIND. */
 static void rule_behind(struct translation *t, enum result old, uint16_t *result, struct bytes *text, uint64_t *slot)
 {
-	const struct bytes head = BYTES_LIT(OLD_BEHIND);
-
-	if (t->up && *result == old && bytes_starts(*text, head)) {
-		bytes_u64((struct bytes){ text->p + head.n, text->n - head.n }, UINT64_MAX, slot);
+	if (t->up && *result == old && bytes_skip(text, BYTES_LIT(OLD_BEHIND))) {
+		bytes_u64(*text, UINT64_MAX, slot);
 		*result = RESULT_BEHIND;
 		*text = BYTES_NONE;
 	} else if (!t->up && *result == RESULT_BEHIND) {
@@ -121,7 +123,7 @@ static void rule_admin(struct translation *t, struct msg_admin *m)
 /* Only its advice told NOT_PEER from a refused key. */
 static void rule_region_answer(struct translation *t, struct msg_region_answer *m)
 {
-	bool advises = m->text.n > 0 && memmem(m->text.p, m->text.n, OLD_NOT_PEER, strlen(OLD_NOT_PEER)) != NULL;
+	bool advises = bytes_contains(m->text, BYTES_LIT(OLD_NOT_PEER));
 
 	if (t->up && m->result == RESULT_ACCESS_DENIED && advises) {
 		m->result = RESULT_NOT_PEER;
@@ -131,6 +133,89 @@ static void rule_region_answer(struct translation *t, struct msg_region_answer *
 		m->text = buf_view(&t->text);
 	}
 	translate_list(t, MSG_global_told, &m->answers);
+}
+
+/* --- the state of a process, which only its metrics had ----------------------------------------------------------- */
+
+static void old_setting(struct process_state *p, const struct metrics_parse_sample *s)
+{
+	char *value = metrics_parse_label_text(s, "value");
+	struct msg_process_setting m = { metrics_parse_label(s, "name"), bytes_str(value),
+		                         bytes_is(metrics_parse_label(s, "source"), "flag") };
+
+	MSG_LIST_PUT(&p->settings, process_setting, &m, MSG_VERSION);
+	free(value);
+}
+
+/* A loss has no label `state`. */
+static void old_link(struct process_state *p, const struct metrics_parse_sample *s, double seconds, double loss)
+{
+	static const char *const states[] = { [1] = "", "detour", "silent", "down" }; /* as enum net_report_state */
+	struct msg_process_link m = { metrics_parse_label(s, "to"), metrics_parse_label(s, "via"), 1,
+		                      (uint32_t)llround(seconds), (uint32_t)llround(loss * 1000) };
+
+	while (m.state < ARRAY_LEN(states) && !bytes_is(metrics_parse_label(s, "state"), states[m.state]))
+		m.state++;
+	MSG_LIST_PUT(&p->links, process_link, &m, MSG_VERSION);
+}
+
+static void old_sample(struct process_state *p, const struct metrics_parse_sample *s)
+{
+	uint64_t key;
+
+	p->m.has_settings |= bytes_is(s->name, "ddb_settings_version");
+	if (bytes_is(s->name, "ddb_build_info"))
+		p->m.version = metrics_parse_label(s, "version");
+	else if (bytes_is(s->name, "ddb_setting_info"))
+		old_setting(p, s);
+	else if (bytes_is(s->name, "ddb_net_link_fault_seconds"))
+		old_link(p, s, s->value, 0);
+	else if (bytes_is(s->name, "ddb_net_link_loss_ratio"))
+		old_link(p, s, 0, s->value);
+	for (enum process_key_use use = 0; use < PROCESS_KEY_USES; use++)
+		if (bytes_is(s->name, process_state_key_metrics[use].name) &&
+		    bytes_is(metrics_parse_label(s, "kind"), process_state_key_metrics[use].kind) &&
+		    keyring_parse_name(metrics_parse_label(s, "key"), &key))
+			process_state_add_key(p, use, key, (uint64_t)llround(s->value));
+}
+
+#define OLD_METRIC(field, name, factor) p.m.field = (uint64_t)llround(metrics_parse_value(m->text, name) * (factor))
+
+static void rule_metrics_text(struct translation *t, struct msg_metrics_text *m)
+{
+	struct process_state p = { 0 };
+	struct metrics_parse_sample s;
+
+	if (!t->up)
+		return;
+	OLD_METRIC(cpu_us, "process_cpu_seconds_total", 1e6);
+	OLD_METRIC(resident_bytes, "process_resident_memory_bytes", 1);
+	OLD_METRIC(started_us, "process_start_time_seconds", 1e6);
+	OLD_METRIC(faults, "ddb_faults_armed", 1);
+	OLD_METRIC(any_key, "ddb_router_any_key", 1);
+	OLD_METRIC(keys_stale, "ddb_router_credentials_stale", 1);
+	OLD_METRIC(audit_failing, "ddb_router_audit_failing", 1);
+	OLD_METRIC(audit_after_crash, "ddb_router_audit_after_crash", 1);
+	OLD_METRIC(audit_lost, "ddb_router_audit_lost_total", 1);
+	OLD_METRIC(access_records, "ddb_router_access_records", 1);
+	OLD_METRIC(access_age_s, "ddb_router_access_age_seconds", 1);
+	OLD_METRIC(unused_definitions, "ddb_router_unused_definitions_total", 1);
+	OLD_METRIC(torn_tail, "ddb_node_log_torn_tail", 1);
+	OLD_METRIC(disk_full, "ddb_node_disk_full", 1);
+	OLD_METRIC(disk_free_bytes, "ddb_node_disk_free_bytes", 1);
+	OLD_METRIC(index_gaps, "ddb_node_index_gaps_total", 1);
+	OLD_METRIC(clock_far, "ddb_node_clock_far", 1);
+	OLD_METRIC(clock_ahead_us, "ddb_node_clock_ahead_seconds", 1e6);
+	OLD_METRIC(clock_spread_us, "ddb_node_clock_spread_seconds", 1e6);
+	OLD_METRIC(supervisor_level, "ddb_node_supervisor_level", 1);
+	OLD_METRIC(stalled_s, "ddb_hostd_stalled_seconds", 1);
+	OLD_METRIC(keys_counted_s, "ddb_archive_key_counted_seconds", 1);
+	OLD_METRIC(keys_counting, "ddb_encryption_counting", 1);
+	OLD_METRIC(archive_counting, "ddb_archive_key_counting", 1);
+	for (struct bytes rest = m->text; metrics_parse_next(&rest, &s);)
+		old_sample(&p, &s);
+	process_state_end(&p, &t->part);
+	m->state = buf_view(&t->part);
 }
 
 /* --- the messages that have changed since version 1 --------------------------------------------------------------- */
@@ -159,6 +244,7 @@ static bool recode(struct translation *t, unsigned type, struct bytes body, stru
 	CHANGED(got,           rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
 	CHANGED(group_state,   NO_RULE)
 	CHANGED(log_part,      rule_numbers(t, m.result, &m.text, (uint64_t *[]){ &m.wall_us }, 1))
+	CHANGED(metrics_text,  rule_metrics_text(t, &m))
 	CHANGED(node_state,    translate_list(t, MSG_group_state, &m.groups))
 	CHANGED(node_status,   m.needs_untold = t->encoded < MSG_VERSION_HISTORY)
 	CHANGED(page,          rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))

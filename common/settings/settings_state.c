@@ -255,8 +255,9 @@ const char *settings_state_source_name(enum setting_source source)
 	return names[source];
 }
 
-void settings_state_metrics(const struct settings_state *s, struct buf *out)
+void settings_state_metrics(const struct settings_state *s, struct buf *out, struct process_state *state)
 {
+	struct msg_process_setting m;
 	bool first = true;
 
 	for (enum setting id = 0; id < SETTINGS_N; id++) {
@@ -270,6 +271,9 @@ void settings_state_metrics(const struct settings_state *s, struct buf *out)
 			             "force\n"
 			             "# TYPE ddb_setting_info gauge\n");
 		first = false;
+		m = (struct msg_process_setting){ bytes_str(settings_info(id)->name), bytes_str(v->text),
+			                          v->source == SETTING_FROM_FLAG };
+		MSG_LIST_PUT(&state->settings, process_setting, &m, MSG_VERSION);
 		buf_fmt(out, "ddb_setting_info{name=\"%s\",value=\"", settings_info(id)->name);
 		for (const char *c = v->text; *c != '\0'; c++)
 			buf_fmt(out, "%s%c", *c == '"' || *c == '\\' ? "\\" : "", *c);
@@ -280,4 +284,5 @@ void settings_state_metrics(const struct settings_state *s, struct buf *out)
 	        "# TYPE ddb_settings_version gauge\n"
 	        "ddb_settings_version %" PRIu64 "\n",
 	        s->stored[SETTING_OF_CLUSTER].list.version);
+	state->m.has_settings = 1;
 }

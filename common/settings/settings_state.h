@@ -8,6 +8,7 @@
 #define COMMON_SETTINGS_SETTINGS_STATE_H
 
 #include "os/file_watch.h"
+#include "proto/process_state.h"
 #include "proto/throughput_limits.h"
 #include "settings/settings.h"
 
@@ -67,6 +68,6 @@ const char *settings_state_wanted(const struct settings_state *s, enum setting i
 
 const char *settings_state_source_name(enum setting_source source); /* "default", "flag", "host", "cluster" */
 /* ddb_setting_info for the flags, and for the program's stored settings; ddb_settings_version. */
-void settings_state_metrics(const struct settings_state *s, struct buf *out);
+void settings_state_metrics(const struct settings_state *s, struct buf *out, struct process_state *state);
 
 #endif

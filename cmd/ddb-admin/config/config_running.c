@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/metrics_parse.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_fanout.h"
@@ -28,26 +27,18 @@ static enum setting_program program_of(const char *kind)
 	return SETTING_BY_OTHER;
 }
 
-/* False if the process knows no settings. */
-static bool read_metrics(struct bytes text, struct config_process *p)
+static void read_running(struct bytes settings, struct config_process *p)
 {
-	struct metrics_parse_sample s;
-	bool knows = false;
+	struct msg_process_setting m;
+	struct bytes part;
 
-	while (metrics_parse_next(&text, &s)) {
-		char *name, *value;
+	while (msg_list_next(&settings, &part) && msg_get_process_setting(part, &m, MSG_VERSION)) {
+		char *name = mem_copy(m.name.p, m.name.n), *value = mem_copy(m.value.p, m.value.n);
 
-		knows |= bytes_is(s.name, "ddb_settings_version");
-		if (!bytes_is(s.name, "ddb_setting_info") || s.labels.n == 0)
-			continue;
-		name = metrics_parse_label_text(&s, "name");
-		value = metrics_parse_label_text(&s, "value");
-		settings_list_set(bytes_is(metrics_parse_label(&s, "source"), "flag") ? &p->flags : &p->stored, name,
-		                  value);
+		settings_list_set(m.from_flag ? &p->flags : &p->stored, name, value);
 		free(value);
 		free(name);
 	}
-	return knows;
 }
 
 /* The supervisor first, then the daemons of this host. */
@@ -81,19 +72,17 @@ void config_running_ask(const char *home, const struct cluster *c, struct config
 	rpc_fanout_all(home, c, asks, n, WAIT_MS);
 	for (const struct rpc_fanout *a = asks; a < asks + n; a++) {
 		struct config_process p = { .program = program_of(a->kind) };
-		struct msg_metrics_text m;
+		struct msg_process_state m;
 
-		if (!a->answered || a->answer_type != MSG_metrics_text ||
-		    !msg_get_metrics_text(buf_view(&a->answer), &m, MSG_VERSION))
+		if (!rpc_fanout_state(a, &m))
 			continue;
-		if (read_metrics(m.text, &p)) {
+		if (m.has_settings) {
+			read_running(m.settings, &p);
 			p.name = mem_str(a->name);
 			MEM_PUSH(out->v, out->n, p);
-			continue;
+		} else {
+			buf_fmt(&earlier, "%s%s", earlier.n > 0 ? ", " : "", a->name);
 		}
-		buf_fmt(&earlier, "%s%s", earlier.n > 0 ? ", " : "", a->name);
-		settings_list_fini(&p.flags);
-		settings_list_fini(&p.stored);
 	}
 	if (earlier.n > 0)
 		log_warn("these processes are of an earlier version, and keep the settings of their start: %.*s",

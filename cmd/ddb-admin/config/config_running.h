@@ -1,4 +1,4 @@
-/* config_running: the settings that are in force in this host's processes, from their metrics. */
+/* config_running: the settings that are in force in this host's processes. */
 #ifndef ADMIN_CONFIG_CONFIG_RUNNING_H
 #define ADMIN_CONFIG_CONFIG_RUNNING_H
 

@@ -2,38 +2,20 @@
 
 #include <stdlib.h>
 
-#include "proto/metrics_parse.h"
 #include "base/mem.h"
+#include "proto/msg.h"
 
-static enum net_report_state state_of(struct bytes name)
+void link_faults_read(struct link_faults *l, const char *from, struct bytes links)
 {
-	for (enum net_report_state s = NET_REPORT_DETOUR; s < NET_REPORT_STATES; s++)
-		if (bytes_is(name, net_report_states[s]))
-			return s;
-	return NET_REPORT_SILENT;
-}
+	struct msg_process_link m;
+	struct bytes part;
 
-void link_faults_read(struct link_faults *l, const char *from, struct bytes metrics)
-{
-	struct metrics_parse_sample s;
-
-	while (metrics_parse_next(&metrics, &s)) {
-		bool lossy = bytes_is(s.name, NET_REPORT_LOSS);
-		struct link_fault f = { .state = NET_REPORT_DIRECT };
-		struct bytes to, via;
-
-		if (!lossy && !bytes_is(s.name, NET_REPORT_FAULT))
-			continue;
-		to = metrics_parse_label(&s, "to");
-		via = metrics_parse_label(&s, "via");
-		f.from = mem_str(from);
-		f.to = mem_copy(to.p, to.n);
-		f.via = via.n > 0 ? mem_copy(via.p, via.n) : NULL;
-		if (!lossy)
-			f.state = state_of(metrics_parse_label(&s, "state"));
-		*(lossy ? &f.loss : &f.seconds) = s.value;
-		MEM_PUSH(l->v, l->n, f);
-	}
+	while (msg_list_next(&links, &part) && msg_get_process_link(part, &m, MSG_VERSION))
+		MEM_PUSH(l->v, l->n,
+		         (struct link_fault){ mem_str(from), mem_copy(m.to.p, m.to.n),
+		                              m.via.n > 0 ? mem_copy(m.via.p, m.via.n) : NULL,
+		                              m.state < NET_REPORT_STATES ? m.state : NET_REPORT_SILENT, m.seconds,
+		                              m.loss / 1000.0 });
 }
 
 void link_faults_fini(struct link_faults *l)

@@ -1,5 +1,5 @@
 /*
- * link_faults: the bad links that processes report in their metrics (net/net_report.h).
+ * link_faults: the bad links that processes report (net/net_report.h).
  * Does not: do I/O.
  */
 #ifndef ADMIN_HEALTH_LINK_FAULTS_H
@@ -20,8 +20,8 @@ struct link_faults { /* zeroed is empty; owns everything */
 	size_t n;
 };
 
-/* Add those in the metrics of a process.  A state that this version does not know counts as silent. */
-void link_faults_read(struct link_faults *l, const char *from, struct bytes metrics);
+/* Add the links of a process_state.  A state that this version does not know counts as silent. */
+void link_faults_read(struct link_faults *l, const char *from, struct bytes links);
 void link_faults_fini(struct link_faults *l); /* leaves *l empty */
 
 #endif

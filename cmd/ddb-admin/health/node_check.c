@@ -40,11 +40,11 @@ static const char *node_at(const struct asking *a, const char *addr, bool must_a
 	return NULL;
 }
 
-static void add_links(const struct asking *a, const char *from, struct bytes metrics, struct node_safe_seen *seen)
+static void add_links(const struct asking *a, const char *from, struct bytes links, struct node_safe_seen *seen)
 {
 	struct link_faults faults = { 0 };
 
-	link_faults_read(&faults, from, metrics);
+	link_faults_read(&faults, from, links);
 	for (const struct link_fault *f = faults.v; f < faults.v + faults.n; f++) {
 		struct node_safe_link l = { from, node_at(a, f->to, true), node_at(a, f->via, false) };
 
@@ -66,11 +66,10 @@ static void ask_nodes(const char *home, const struct cluster *c, const struct cl
 	rpc_fanout_again(pool, a.asks, a.n, ANSWER_MS);
 	rpc_fanout_close(pool);
 	for (const struct rpc_fanout *ask = a.asks; ask < a.asks + a.n; ask++) {
-		struct msg_metrics_text m;
+		struct msg_process_state m;
 
-		if (ask->answered && ask->answer_type == MSG_metrics_text &&
-		    msg_get_metrics_text(buf_view(&ask->answer), &m, MSG_VERSION))
-			add_links(&a, ask->node->name, m.text, seen);
+		if (rpc_fanout_state(ask, &m))
+			add_links(&a, ask->node->name, m.links, seen);
 		else
 			MEM_PUSH(seen->mute, seen->mute_n, ask->node->name);
 	}

@@ -6,7 +6,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "proto/metrics_parse.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -27,57 +26,6 @@
 #define WAIT_MS 3000
 #define REDIAL_MS 1500   /* a process takes up to a second to reach one that has come back */
 #define DEAD_WAIT_MS 300 /* for the processes of a host that autoadmin does not reach either */
-
-static char *version_of(struct bytes metrics)
-{
-	struct metrics_parse_sample s;
-
-	while (metrics_parse_next(&metrics, &s))
-		if (bytes_is(s.name, "ddb_build_info")) {
-			struct bytes version = metrics_parse_label(&s, "version");
-
-			return mem_copy(version.p, version.n);
-		}
-	return NULL;
-}
-
-static void read_flags(struct bytes metrics, struct buf *out)
-{
-	struct metrics_parse_sample s;
-
-	while (metrics_parse_next(&metrics, &s))
-		if (bytes_is(s.name, "ddb_setting_info") && bytes_is(metrics_parse_label(&s, "source"), "flag")) {
-			buf_lenbytes(out, metrics_parse_label(&s, "name"));
-			buf_lenbytes(out, metrics_parse_label(&s, "value"));
-		}
-}
-
-static void read_process(struct status_process *p, struct bytes metrics)
-{
-	p->cpu_s = metrics_parse_value(metrics, "process_cpu_seconds_total");
-	p->rss_bytes = metrics_parse_value(metrics, "process_resident_memory_bytes");
-	p->start_s = metrics_parse_value(metrics, "process_start_time_seconds");
-	p->faults = metrics_parse_value(metrics, "ddb_faults_armed") != 0;
-	p->any_key = metrics_parse_value(metrics, "ddb_router_any_key") != 0;
-	p->keys_stale = metrics_parse_value(metrics, "ddb_router_credentials_stale") != 0;
-	p->audit_failing = metrics_parse_value(metrics, "ddb_router_audit_failing") != 0;
-	p->audit_after_crash = metrics_parse_value(metrics, "ddb_router_audit_after_crash") != 0;
-	p->audit_lost = metrics_parse_value(metrics, "ddb_router_audit_lost_total");
-	p->access_records = metrics_parse_value(metrics, "ddb_router_access_records");
-	p->access_age_s = metrics_parse_value(metrics, "ddb_router_access_age_seconds");
-	p->torn_tail = metrics_parse_value(metrics, "ddb_node_log_torn_tail") != 0;
-	p->disk_full = metrics_parse_value(metrics, "ddb_node_disk_full") != 0;
-	p->disk_free_bytes = metrics_parse_value(metrics, "ddb_node_disk_free_bytes");
-	p->index_gaps = metrics_parse_value(metrics, "ddb_node_index_gaps_total");
-	p->clock_far = metrics_parse_value(metrics, "ddb_node_clock_far") != 0;
-	p->clock_ahead_s = metrics_parse_value(metrics, "ddb_node_clock_ahead_seconds");
-	p->clock_spread_s = metrics_parse_value(metrics, "ddb_node_clock_spread_seconds");
-	p->unused_definitions = metrics_parse_value(metrics, "ddb_router_unused_definitions_total");
-	p->stalled_s = metrics_parse_value(metrics, "ddb_hostd_stalled_seconds");
-	p->supervisor_level = metrics_parse_value(metrics, HOST_WATCH_SUPERVISOR_LEVEL);
-	p->version = version_of(metrics);
-	read_flags(metrics, &p->flags);
-}
 
 static void read_answer(struct status *s, bool answered, struct bytes answer)
 {
@@ -152,19 +100,18 @@ static void add_process(struct status *s, const struct rpc_fanout *ask)
 {
 	struct status_process *p = &s->processes[s->processes_n++];
 	size_t links_before = s->links.n;
-	struct msg_metrics_text m;
 
 	p->name = mem_str(ask->name);
 	p->kind = ask->kind;
 	p->node = ask->node;
 	p->host = strncmp(ask->addr, "tls:", 4) == 0 ? mem_str(ask->addr) : NULL;
-	p->up = ask->answered && ask->answer_type == MSG_metrics_text &&
-	        msg_get_metrics_text(buf_view(&ask->answer), &m, MSG_VERSION);
+	buf_bytes(&p->answer, buf_view(&ask->answer));
+	p->up = ask->answered && process_state_get(ask->answer_type, buf_view(&p->answer), &p->told);
 	if (!p->up)
 		return;
 	s->up++;
-	read_process(p, m.text);
-	link_faults_read(&s->links, p->name, m.text);
+	p->version = p->told.version.n > 0 ? mem_copy(p->told.version.p, p->told.version.n) : NULL;
+	link_faults_read(&s->links, p->name, p->told.links);
 	p->here = s->links.n > links_before && p->host != NULL && here_has_addr(s->home, p->host);
 }
 
@@ -217,7 +164,7 @@ static void free_process(struct status_process *p)
 	free(p->name);
 	free(p->host);
 	free(p->version);
-	buf_fini(&p->flags);
+	buf_fini(&p->answer);
 	*p = (struct status_process){ 0 };
 }
 
@@ -320,11 +267,11 @@ static void log_problems(const struct status *s)
 static void log_crash_notes(const struct status *s)
 {
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
-		if (p->audit_after_crash)
+		if (p->told.audit_after_crash)
 			log_info("note: the audit log may lack the last lines before the start of %s, because a router "
 			         "had ended abruptly; see LIMITS in ddb-audit(5)",
 			         p->name);
-		if (p->torn_tail)
+		if (p->told.torn_tail)
 			log_info("note: %s has cut a torn tail off its log, which is harmless after a power cut; if "
 			         "its disk has damaged that tail, the last writes may be lost; see ddb-wal(1)",
 			         p->name);
@@ -336,9 +283,9 @@ static void log_fault_note(const struct status *s)
 	struct buf names = { 0 };
 
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
-		if (p->faults)
+		if (p->told.faults)
 			buf_fmt(&names, ", %s", p->name);
-	if (s->hostd.faults)
+	if (s->hostd.told.faults)
 		buf_str(&names, ", hostd");
 	if (names.n > 0)
 		log_info("note: DDB_FAULT injects faults into %.*s; unless this is a test, restart them without that "
@@ -365,10 +312,11 @@ static void log_notes(const struct status *s)
 	if (s->state.policy_mode != NULL && strcmp(s->state.policy_mode, "log") == 0)
 		log_info("note: policies are not enforced, only logged; `ddb policy mode enforce` enforces them");
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
-		if (p->audit_lost > 0)
-			log_info("note: %s has lost %.0f of its lines for audit logs since it started; see LIMITS in "
+		if (p->told.audit_lost > 0)
+			log_info("note: %s has lost %" PRIu64
+			         " of its lines for audit logs since it started; see LIMITS in "
 			         "ddb-audit(5)",
-			         p->name, p->audit_lost);
+			         p->name, p->told.audit_lost);
 	log_crash_notes(s);
 	status_note_supervisors(s);
 	log_fault_note(s);
@@ -378,12 +326,12 @@ static void log_notes(const struct status *s)
 	if (s->state.redundancy != NULL && !s->in_memory)
 		log_info("note: %s", s->state.redundancy);
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
-		if (p->unused_definitions > 0)
+		if (p->told.unused_definitions > 0)
 			log_info("note: requests had unused attribute definitions, which DynamoDB would refuse; the "
 			         "warnings are in %s/log/%s.log, or on the terminal of `ddb local`",
 			         s->home, p->name);
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
-		if (p->index_gaps > 0)
+		if (p->told.index_gaps > 0)
 			log_info("note: a global index has missed changes since %s started, whose log names the "
 			         "partition; if its table refuses writes, delete the index and create it again",
 			         p->name);

@@ -26,26 +26,12 @@ struct status_process {
 	const struct cluster_node *node;
 	char *host; /* "tls:b.example:7001" if it may run on another host; else NULL */
 	bool up;
-	bool here;                        /* host is this one.  Only set if the process is not up, or has bad links */
-	enum status_absence absence;      /* if it is not up */
-	pid_t hangs;                      /* its pid, if it hangs on this host; else 0 */
-	double stalled_s;                 /* of ddb-hostd */
-	double cpu_s, rss_bytes, start_s; /* 0: not known */
-	char *version;                    /* of ddb; NULL: not known */
-	bool clock_far;                   /* a node whose clock agrees with no majority */
-	double clock_ahead_s, clock_spread_s;
-	struct buf flags; /* the samples ddb_setting_info whose source is a flag: name and value, as buf_lenbytes */
-	bool any_key;     /* a router that checks no signatures */
-	bool keys_stale;  /* a router that cannot use the changed file of root keys */
-	bool faults;      /* DDB_FAULT is set for it */
-	bool audit_failing, audit_after_crash;
-	double audit_lost, access_records, access_age_s;
-	double supervisor_level; /* from the first node of a host, if there are several hosts; else 0 */
-	bool torn_tail;          /* a node that has cut off the end of its log at its start */
-	bool disk_full;          /* a node that refuses writes because its disk is full */
-	double disk_free_bytes;
-	double index_gaps; /* how many batches a node's indexes have refused, because earlier ones are missing */
-	double unused_definitions; /* how many attribute definitions a router of `ddb local` has ignored */
+	bool here;                     /* host is this one.  Only set if the process is not up, or has bad links */
+	enum status_absence absence;   /* if it is not up */
+	pid_t hangs;                   /* its pid, if it hangs on this host; else 0 */
+	char *version;                 /* of ddb; NULL: not known */
+	struct msg_process_state told; /* points into answer; zeroed if it is not up */
+	struct buf answer;
 };
 
 struct status_trouble {

@@ -16,7 +16,7 @@
 static bool takes_any_key(const struct status *s)
 {
 	for (size_t i = 0; i < s->processes_n; i++)
-		if (s->processes[i].any_key)
+		if (s->processes[i].told.any_key)
 			return true;
 	return false;
 }
@@ -80,10 +80,10 @@ void status_show_json(const struct status *s, struct buf *out)
 		json_put_str(&w, "name", p->name);
 		json_put_bool(&w, "up", p->up);
 		if (p->up) {
-			json_put_double(&w, "cpu_seconds", p->cpu_s, 3);
-			json_put_u64(&w, "resident_bytes", (uint64_t)p->rss_bytes);
-			json_put_double(&w, "started", p->start_s, 2);
-			if (p->faults)
+			json_put_double(&w, "cpu_seconds", (double)p->told.cpu_us / 1e6, 3);
+			json_put_u64(&w, "resident_bytes", p->told.resident_bytes);
+			json_put_double(&w, "started", (double)p->told.started_us / 1e6, 2);
+			if (p->told.faults)
 				json_put_bool(&w, "faults_armed", true);
 			if (p->version != NULL)
 				json_put_str(&w, "version", p->version);
@@ -156,11 +156,14 @@ static void show_processes(const struct status *s, double now_s, struct buf *out
 
 		REPORT_ROW(&r, { "process", .text = p->name, .colour = p->up ? NULL : "red" },
 		           { "state", .text = state },
-		           { "cpu", REPORT_DIGITS, .text = report_fmt(&r, "%.1fs", p->cpu_s), .absent = !p->up },
-		           { "memory", REPORT_DIGITS, .text = report_fmt(&r, "%.1fM", p->rss_bytes / (1 << 20)),
+		           { "cpu", REPORT_DIGITS, .text = report_fmt(&r, "%.1fs", (double)p->told.cpu_us / 1e6),
 		             .absent = !p->up },
-		           { "age", REPORT_DIGITS, .text = report_keep(&r, age_text(now_s - p->start_s)),
-		             .absent = p->start_s <= 0 },
+		           { "memory", REPORT_DIGITS,
+		             .text = report_fmt(&r, "%.1fM", (double)p->told.resident_bytes / (1 << 20)),
+		             .absent = !p->up },
+		           { "age", REPORT_DIGITS,
+		             .text = report_keep(&r, age_text(now_s - (double)p->told.started_us / 1e6)),
+		             .absent = p->told.started_us == 0 },
 		           { "version", .text = p->version, .absent = p->version == NULL });
 	}
 	report_end_in(&r, out);

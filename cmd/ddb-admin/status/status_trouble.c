@@ -53,18 +53,19 @@ static void copy_troubles(struct status *s)
 static void find_clocks(struct status *s)
 {
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
-		if (p->clock_far)
+		if (p->told.clock_far)
 			status_trouble(s, "clock",
 			               "the clock of %s agrees with no majority of the nodes: it is %+.1f s from the "
 			               "cluster's time, "
 			               "and the clocks are %.1f s apart; have NTP set the clocks of all hosts",
-			               p->name, p->clock_ahead_s, p->clock_spread_s);
+			               p->name, (double)(int64_t)p->told.clock_ahead_us / 1e6,
+			               (double)p->told.clock_spread_us / 1e6);
 }
 
 static void find_stale_keys(struct status *s)
 {
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
-		if (p->keys_stale)
+		if (p->told.keys_stale)
 			status_trouble(
 				s, "keys",
 				"%s cannot use its changed credentials file, so root keys that were deleted there "
@@ -74,16 +75,16 @@ static void find_stale_keys(struct status *s)
 
 static void find_access(struct status *s)
 {
-	const double age_s_max = 15; /* longer than a failover of autoadmin */
+	const uint64_t age_s_max = 15; /* longer than a failover of autoadmin */
 
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
-		if (p->access_records > 0 && p->access_age_s > age_s_max)
+		if (p->told.access_records > 0 && p->told.access_age_s > age_s_max)
 			status_trouble(
 				s, "keys",
 				"%s has heard from no autoadmin for %.0f s, so it does not learn of revoked keys "
 				"and new policies; check ddb-autoadmin, and the network between them",
-				p->name, p->access_age_s);
-		if (p->audit_failing)
+				p->name, (double)p->told.access_age_s);
+		if (p->told.audit_failing)
 			status_trouble(s, "audit",
 			               "%s cannot write the audit log, and loses its lines; check the directory log of "
 			               "its home, and that disk",
@@ -91,20 +92,22 @@ static void find_access(struct status *s)
 	}
 }
 
-/* autoadmin compares the archive, the peers and the root keys.  The flags for other settings are in the metrics. */
+/* autoadmin compares the archive, the peers and the root keys.  Each process tells its flags for other settings. */
 static void find_overrides(struct status *s, const struct status_process *p, const struct settings_doc *doc)
 {
-	for (struct cur c = cur_of(buf_view(&p->flags)); cur_rest(&c).n > 0;) {
-		struct bytes flag = cur_lenbytes(&c), value = cur_lenbytes(&c);
-		char *name = mem_copy(flag.p, flag.n);
+	struct bytes rest = p->told.settings, part;
+	struct msg_process_setting m;
+
+	while (msg_list_next(&rest, &part) && msg_get_process_setting(part, &m, MSG_VERSION)) {
+		char *name = mem_copy(m.name.p, m.name.n);
 		const struct bytes *wanted = settings_list_find(&doc->list, name);
 
-		if (wanted != NULL && !bytes_eq(*wanted, value))
+		if (m.from_flag && wanted != NULL && !bytes_eq(*wanted, m.value))
 			status_trouble(
 				s, "settings",
 				"a flag gives %s the setting %s = %.*s, but the cluster's is %.*s; start it without "
 				"that flag, or run `ddb config set %s %.*s`",
-				p->name, name, BYTES_ARG(value), BYTES_ARG(*wanted), name, BYTES_ARG(value));
+				p->name, name, BYTES_ARG(m.value), BYTES_ARG(*wanted), name, BYTES_ARG(m.value));
 		free(name);
 	}
 }
@@ -149,12 +152,12 @@ static void find_hostd(struct status *s)
 		status_trouble(s, "hosts", HOSTD_FAILS "`kill -9 %d` restarts it", "it hangs", (int)s->hostd.hangs);
 	else if (!s->hostd.up)
 		try_hostd_port(s);
-	else if (s->hostd.stalled_s > HOSTD_STALLED_S_MAX)
+	else if (s->hostd.told.stalled_s > HOSTD_STALLED_S_MAX)
 		status_trouble(
 			s, "hosts",
 			"ddb-hostd of this host has not looked for changes of hosts for %.0f s, so the cluster file "
 			"may miss them; restart ddb-hostd",
-			s->hostd.stalled_s);
+			(double)s->hostd.told.stalled_s);
 }
 
 static void find_supervisor(struct status *s)
@@ -186,9 +189,9 @@ static unsigned level_on(const struct status *s, const struct status_process *p)
 {
 	if (p == NULL)
 		return level_here(s);
-	if (p->supervisor_level < 1 || p->host == NULL || here_has_addr(s->home, p->host))
+	if (p->told.supervisor_level < 1 || p->host == NULL || here_has_addr(s->home, p->host))
 		return 0;
-	return (unsigned)p->supervisor_level;
+	return p->told.supervisor_level;
 }
 
 /* "the supervisor of host b", if its level is known and below this one; to be freed.  Else NULL. */
@@ -254,11 +257,11 @@ void status_find_troubles(struct status *s)
 		               "no autoadmin is active, so no table is created, changed or repaired; a majority of the "
 		               "nodes must be up");
 	for (size_t i = 0; i < s->processes_n; i++)
-		if (s->processes[i].disk_full)
+		if (s->processes[i].told.disk_full)
 			status_trouble(s, "disk",
 			               "%.0f MB are left on the disk of %s: writes are refused, reads and deletes of "
 			               "tables go on",
-			               s->processes[i].disk_free_bytes / (1 << 20), s->processes[i].name);
+			               (double)s->processes[i].told.disk_free_bytes / (1 << 20), s->processes[i].name);
 	find_clocks(s);
 	find_stale_keys(s);
 	find_access(s);

@@ -168,7 +168,7 @@ void agent_queue_restores(struct agent *g, struct agent_closed *table, size_t n)
 
 /* --- agent_keys.c */
 void agent_keys_count(struct agent *g); /* start a count if one is due */
-void agent_keys_print_metrics(void *agent, struct buf *out);
+void agent_keys_print_metrics(void *agent, struct buf *out, struct process_state *state);
 
 /* --- agent_backup.c */
 extern const struct agent_kind agent_backups;

@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "crypto/host_keys.h"
-#include "crypto/key_metrics.h"
 #include "home/home.h"
 #include "keys/key_usage.h"
 
@@ -33,22 +32,7 @@ void agent_keys_count(struct agent *g)
 	key_usage_fini(&u);
 }
 
-static void print_missing(const struct repo *r, const struct key_tally *used, struct buf *out)
-{
-	bool first = true;
-
-	for (const struct key_tally_entry *e = used->v; e < used->v + used->n; e++) {
-		if (e->key == KEYRING_NONE || repo_has_key(r, e->key))
-			continue;
-		if (first)
-			key_metrics_begin_gauge(out, "ddb_archive_key_missing",
-			                        "a key that objects need, and the key file lacks");
-		key_metrics_put(out, "ddb_archive_key_missing", e->key, NULL, 1);
-		first = false;
-	}
-}
-
-void agent_keys_print_metrics(void *agent, struct buf *out)
+void agent_keys_print_metrics(void *agent, struct buf *out, struct process_state *state)
 {
 	struct metrics_gauge one = { 1 }, began_s = { 0 };
 	const struct metrics_row counting = METRICS_GAUGE("ddb_archive_key_counting", NULL,
@@ -64,15 +48,14 @@ void agent_keys_print_metrics(void *agent, struct buf *out)
 	known = key_usage_load(&g->a, &u);
 	metrics_set(&began_s, (int64_t)(u.began / 1000000));
 	metrics_print(known ? &counted : &counting, 1, out);
-	if (known && u.tally.n > 0)
-		key_metrics_begin_gauge(out, "ddb_archive_key_bytes", "bytes of the archive under each key");
+	state->m.archive_counting = !known;
+	state->m.keys_counted_s = known ? (uint64_t)began_s.v : 0;
 	for (size_t i = 0; known && i < u.tally.n; i++)
-		key_metrics_put(out, "ddb_archive_key_bytes", u.tally.v[i].key, NULL, u.tally.v[i].bytes);
-	if (known && u.tally.n > 0)
-		print_missing(g->a.repo, &u.tally, out);
-	if (repo_key(g->a.repo) != KEYRING_NONE) {
-		key_metrics_begin_gauge(out, "ddb_archive_key", "the key of new objects");
-		key_metrics_put(out, "ddb_archive_key", repo_key(g->a.repo), NULL, 1);
-	}
+		process_state_add_key(state, PROCESS_KEY_ARCHIVE, u.tally.v[i].key, u.tally.v[i].bytes);
+	for (size_t i = 0; known && i < u.tally.n; i++)
+		if (u.tally.v[i].key != KEYRING_NONE && !repo_has_key(g->a.repo, u.tally.v[i].key))
+			process_state_add_key(state, PROCESS_KEY_ARCHIVE_MISSING, u.tally.v[i].key, 1);
+	if (repo_key(g->a.repo) != KEYRING_NONE)
+		process_state_add_key(state, PROCESS_KEY_ARCHIVE_WRITES, repo_key(g->a.repo), 1);
 	key_usage_fini(&u);
 }

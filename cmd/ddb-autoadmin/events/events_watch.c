@@ -8,6 +8,7 @@
 #include "events/events.h"
 #include "events/troubles.h"
 #include "nodes/nodes.h"
+#include "proto/process_state.h"
 
 #define START_MS 3000 /* a node has this long to connect after the start of an epoch, or of its incarnation */
 #define LEADERS_MS 1000
@@ -15,7 +16,6 @@
 #define UNLED_MS 10000   /* no election takes this long */
 #define ASK_MS 2000
 #define CUT_MS 3600000 /* between two events about change logs that a node drops early */
-#define VERSION "ddb_build_info{version=\""
 
 static void set_version(struct autoadmin_node *n, struct bytes version)
 {
@@ -100,21 +100,12 @@ static void watch_stream_cut(struct autoadmin *a, struct autoadmin_node *n)
 static void on_metrics(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct autoadmin_node *n = arg;
-	struct msg_metrics_text m;
-	const uint8_t *at, *end;
-	struct bytes version;
+	struct msg_process_state m;
 
-	if (outcome != CORE_ANSWERED || type != MSG_metrics_text || !msg_get_metrics_text(body, &m, MSG_VERSION))
+	if (outcome != CORE_ANSWERED || !process_state_get(type, body, &m) || m.version.n == 0 ||
+	    bytes_is(m.version, n->noted.version))
 		return;
-	at = memmem(m.text.p, m.text.n, VERSION, strlen(VERSION));
-	end = at != NULL ? memchr(at + strlen(VERSION), '"', (size_t)(m.text.p + m.text.n - at) - strlen(VERSION))
-	                 : NULL;
-	if (end == NULL)
-		return;
-	version = (struct bytes){ at + strlen(VERSION), (size_t)(end - at) - strlen(VERSION) };
-	if (bytes_is(version, n->noted.version))
-		return;
-	set_version(n, version);
+	set_version(n, m.version);
 	events_say(n->a, "version", n->name, "node %s runs ddb %s", n->name, n->noted.version);
 }
 

@@ -136,7 +136,7 @@ static void print_ops(const struct api *a, struct buf *out)
 	free(times);
 }
 
-void api_metrics(struct api *a, struct buf *out)
+void api_metrics(struct api *a, struct buf *out, struct process_state *state)
 {
 	const struct router_metrics *m = &a->r->metrics;
 	const struct metrics_row rows[] = {
@@ -186,4 +186,7 @@ void api_metrics(struct api *a, struct buf *out)
 	metrics_print(rows, ARRAY_LEN(rows), out);
 	print_ops(a, out);
 	traffic_metrics(a->traffic, out);
+	state->m.any_key = read_any_key(a) != 0;
+	state->m.keys_stale = read_keys_stale(a) != 0;
+	state->m.unused_definitions = a->r->metrics.unused_definitions.v;
 }

@@ -11,6 +11,7 @@
 #include "api/api_impl.h"
 #include "api/api_op.h"
 #include "auth/auth.h"
+#include "proto/process_state.h"
 #include "route/router.h"
 
 #define API_INFLIGHT_DEFAULT 8192
@@ -48,6 +49,6 @@ bool api_unpack(struct api *a, struct http_req *http, struct bytes *body);
 struct api_req *api_accept(struct api *a, struct http_req *http, const struct api_op *op, const struct auth *auth,
                            uint64_t start_us);
 const struct api_op_table *api_operations(const struct api *a);
-void api_metrics(struct api *a, struct buf *out);
+void api_metrics(struct api *a, struct buf *out, struct process_state *state);
 
 #endif

@@ -80,7 +80,7 @@ void audit_count_unsent(struct audit *a)
 	a->unsent++;
 }
 
-void audit_metrics(struct audit *a, struct buf *out)
+void audit_metrics(struct audit *a, struct buf *out, struct process_state *state)
 {
 	const struct metrics_count lost = { audit_writer_lost(a->writer) + a->unsent };
 	const struct metrics_gauge failing = { audit_writer_is_failing(a->writer) };
@@ -97,4 +97,7 @@ void audit_metrics(struct audit *a, struct buf *out)
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);
+	state->m.audit_failing = failing.v != 0;
+	state->m.audit_after_crash = crash.v != 0;
+	state->m.audit_lost = lost.v;
 }

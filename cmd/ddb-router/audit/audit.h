@@ -6,6 +6,7 @@
 #define ROUTER_AUDIT_AUDIT_H
 
 #include "audit/audit_line.h"
+#include "proto/process_state.h"
 
 struct audit;
 
@@ -19,6 +20,6 @@ void audit_close(struct audit *a); /* NULL is harmless */
 void audit_add(struct audit *a, const struct audit_line *line);
 void audit_tick(struct audit *a);         /* every few seconds: says how many lines were left out or lost */
 void audit_count_unsent(struct audit *a); /* a line for the log of a peer is lost */
-void audit_metrics(struct audit *a, struct buf *out);
+void audit_metrics(struct audit *a, struct buf *out, struct process_state *state);
 
 #endif

@@ -11,7 +11,6 @@
 #include "calls/rpc_admin.h"
 #include "calls/trouble.h"
 #include "crypto/host_keys.h"
-#include "crypto/key_metrics.h"
 #include "daemon/host_watch.h"
 #include "home/here.h"
 #include "home/home.h"
@@ -375,8 +374,8 @@ void settings_follow_free(struct settings_follow *f)
 	free(f);
 }
 
-/* On other hosts the nodes print these. */
-static void print_encryption(const char *home, struct buf *out)
+/* On other hosts the nodes tell these. */
+static void add_host_keys(const char *home, struct process_state *state)
 {
 	struct key_tally secrets = { 0 };
 	struct host_keys_source source;
@@ -384,8 +383,8 @@ static void print_encryption(const char *home, struct buf *out)
 
 	if (host_keys_read_source(home, &source, &unused) == 1) {
 		home_secrets_tally(home, &secrets);
-		key_metrics_begin_host(out, source.key);
-		key_metrics_put_host_bytes(out, "secrets", &secrets);
+		process_state_add_key(state, PROCESS_KEY_WRITES, source.key, 1);
+		process_state_add_files(state, PROCESS_KEY_SECRETS, &secrets);
 	}
 	host_keys_source_fini(&source);
 	key_tally_fini(&secrets);
@@ -393,7 +392,7 @@ static void print_encryption(const char *home, struct buf *out)
 }
 
 /* Whoever reads metrics must not be able to try secrets against them, so only the ids of the keys count here. */
-void settings_follow_metrics(const struct settings_follow *f, struct buf *out)
+void settings_follow_metrics(const struct settings_follow *f, struct buf *out, struct process_state *state)
 {
 	buf_str(out,
 	        "# HELP ddb_router_setting_info what the router uses; all routers should have the same fingerprints\n"
@@ -402,5 +401,5 @@ void settings_follow_metrics(const struct settings_follow *f, struct buf *out)
 		buf_fmt(out, "ddb_router_setting_info{name=\"%s\",fingerprint=\"%016" PRIx64 "\"} 1\n",
 		        settings_msg_part_name(p), p == SETTINGS_PART_ROOT_KEYS ? f->key_ids : f->fingerprints[p]);
 	if (!f->has_node)
-		print_encryption(f->o.daemon->home, out);
+		add_host_keys(f->o.daemon->home, state);
 }

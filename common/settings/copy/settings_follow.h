@@ -7,6 +7,7 @@
 #define COMMON_SETTINGS_COPY_SETTINGS_FOLLOW_H
 
 #include "daemon/daemon.h"
+#include "proto/process_state.h"
 
 struct settings_follow;
 
@@ -25,6 +26,6 @@ struct settings_follow *settings_follow_open_node(struct daemon *d,
 /* NULL is harmless for these two.  Close it before daemon_close, and free it afterwards. */
 void settings_follow_close(struct settings_follow *f);
 void settings_follow_free(struct settings_follow *f);
-void settings_follow_metrics(const struct settings_follow *f, struct buf *out);
+void settings_follow_metrics(const struct settings_follow *f, struct buf *out, struct process_state *state);
 
 #endif

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/metrics_parse.h"
 #include "base/mem.h"
 #include "base/wait.h"
 #include "cli/report.h"
@@ -15,32 +14,25 @@
 
 #define ANSWER_MS 3000
 #define COUNT_MS 5000 /* for nodes that have just started */
-#define KEY "ddb_encryption_key"
-#define COUNTING "ddb_encryption_counting"
 
 const char *encrypt_census_kind_name(enum encrypt_census_kind kind)
 {
-	static const char *const names[ENCRYPT_CENSUS_KINDS] = { "log", "store", "secrets", "leftovers" };
-
-	return names[kind];
+	return process_state_key_metrics[kind].kind;
 }
 
-/* --- metrics */
+/* --- what processes tell */
 
-static bool get_metrics(const struct rpc_fanout *ask, struct bytes *text)
+static bool next_key(struct bytes *keys, struct msg_process_key *k)
 {
-	struct msg_metrics_text m = { 0 };
-	bool ok = ask->answered && ask->answer_type == MSG_metrics_text &&
-	          msg_get_metrics_text(buf_view(&ask->answer), &m, MSG_VERSION);
+	struct bytes part;
 
-	*text = m.text;
-	return ok;
-}
-
-static bool get_key(const struct metrics_parse_sample *s, const char *name, uint64_t *key)
-{
-	return bytes_is(s->name, name) && s->value > 0 && s->value < (double)UINT64_MAX &&
-	       keyring_parse_name(metrics_parse_label(s, "key"), key);
+	while (msg_list_next(keys, &part) && msg_get_process_key(part, k, MSG_VERSION)) {
+		if (k->use >= PROCESS_KEY_USES) /* a kind of a later version is still a file that needs its key */
+			k->use = PROCESS_KEY_STORE;
+		if (k->bytes > 0)
+			return true;
+	}
+	return false;
 }
 
 /* Takes ownership of why. */
@@ -52,32 +44,22 @@ static void note_unknown(struct encrypt_census_host *h, char *why)
 		free(why);
 }
 
-/* A kind of a later version is still a file that needs its key. */
-static enum encrypt_census_kind kind_of(const struct metrics_parse_sample *s)
-{
-	for (enum encrypt_census_kind k = 0; k < ENCRYPT_CENSUS_KINDS; k++)
-		if (bytes_is(metrics_parse_label(s, "kind"), encrypt_census_kind_name(k)))
-			return k;
-	return ENCRYPT_CENSUS_STORE;
-}
-
 /* All nodes of a host report the same secrets.  This host's leftovers are counted afresh from its files. */
-static void read_process(struct encrypt_census_host *h, const char *name, struct bytes text)
+static void read_process(struct encrypt_census_host *h, const char *name, struct msg_process_state m)
 {
 	const bool counted[ENCRYPT_CENSUS_KINDS] = {
 		[ENCRYPT_CENSUS_SECRETS] = h->bytes[ENCRYPT_CENSUS_SECRETS].n > 0,
 		[ENCRYPT_CENSUS_LEFTOVERS] = h->home != NULL,
 	};
-	bool counting = metrics_parse_value(text, COUNTING) != 0, keyed = false;
-	struct metrics_parse_sample s;
-	uint64_t key;
+	bool counting = m.keys_counting, keyed = false;
+	struct msg_process_key k;
 
-	while (metrics_parse_next(&text, &s))
-		if (get_key(&s, KEY, &key) && key != KEYRING_NONE) {
-			key_tally_add(&h->writing, key, 0);
+	while (next_key(&m.keys, &k))
+		if (k.use == PROCESS_KEY_WRITES && k.key != KEYRING_NONE) {
+			key_tally_add(&h->writing, k.key, 0);
 			keyed = true;
-		} else if (get_key(&s, "ddb_encrypted_bytes", &key) && !counted[kind_of(&s)]) {
-			key_tally_add(&h->bytes[kind_of(&s)], key, (uint64_t)s.value);
+		} else if (k.use < ENCRYPT_CENSUS_KINDS && !counted[k.use]) {
+			key_tally_add(&h->bytes[k.use], k.key, k.bytes);
 		}
 	h->keyed |= keyed || counting;
 	h->plain |= !keyed && !counting;
@@ -122,23 +104,21 @@ static void read_archive(struct encrypt_census *c, const char *home, const struc
                          const struct rpc_fanout *ask)
 {
 	uint64_t plain_bytes = 0, lacked = KEYRING_NONE;
-	struct metrics_parse_sample s;
-	struct bytes text;
-	uint64_t key, counted_s;
+	struct msg_process_state m;
+	struct msg_process_key k;
 
-	c->archive_away |= !get_metrics(ask, &text);
-	c->archive_counts |= metrics_parse_value(text, "ddb_archive_key_counting") != 0;
-	counted_s = (uint64_t)metrics_parse_value(text, "ddb_archive_key_counted_seconds");
-	if (counted_s > 0 && (c->archive_counted_s == 0 || counted_s < c->archive_counted_s))
-		c->archive_counted_s = counted_s;
-	while (metrics_parse_next(&text, &s))
-		if (get_key(&s, "ddb_archive_key_bytes", &key)) {
-			key_tally_add(&c->archive, key, (uint64_t)s.value);
-			plain_bytes += key == KEYRING_NONE ? (uint64_t)s.value : 0;
-		} else if (get_key(&s, "ddb_archive_key", &key)) {
-			key_tally_add(&c->archive_writing, key, 0);
-		} else if (get_key(&s, "ddb_archive_key_missing", &key)) {
-			lacked = key;
+	c->archive_away |= !rpc_fanout_state(ask, &m);
+	c->archive_counts |= m.archive_counting;
+	if (m.keys_counted_s > 0 && (c->archive_counted_s == 0 || m.keys_counted_s < c->archive_counted_s))
+		c->archive_counted_s = m.keys_counted_s;
+	while (next_key(&m.keys, &k))
+		if (k.use == PROCESS_KEY_ARCHIVE) {
+			key_tally_add(&c->archive, k.key, k.bytes);
+			plain_bytes += k.key == KEYRING_NONE ? k.bytes : 0;
+		} else if (k.use == PROCESS_KEY_ARCHIVE_WRITES) {
+			key_tally_add(&c->archive_writing, k.key, 0);
+		} else if (k.use == PROCESS_KEY_ARCHIVE_MISSING) {
+			lacked = k.key;
 		}
 	if (c->archive_trouble == NULL)
 		c->archive_trouble = find_archive_trouble(home, cluster, plain_bytes, lacked);
@@ -146,12 +126,11 @@ static void read_archive(struct encrypt_census *c, const char *home, const struc
 
 bool encrypt_census_is_needed(const char *home, const struct rpc_fanout *asks, size_t n)
 {
-	static const char prefix[] = "\nddb_encryption_";
-	struct bytes text;
+	struct msg_process_state m;
 
 	for (size_t i = 0; i < n; i++)
-		if (get_metrics(&asks[i], &text) && text.n > 0 &&
-		    memmem(text.p, text.n, prefix, strlen(prefix)) != NULL)
+		if (strcmp(asks[i].kind, "archive") != 0 && rpc_fanout_state(&asks[i], &m) &&
+		    (m.keys_counting || m.keys.n > 0))
 			return true;
 	return encrypt_files_have_source(home) || settings_file_is_on(home, SETTING_ENCRYPTION);
 }
@@ -222,12 +201,12 @@ static struct encrypt_census_host *host_at(struct adding *a, const char *addr, b
 
 static void add_answer(struct encrypt_census_host *h, const struct rpc_fanout *ask)
 {
-	struct bytes text;
+	struct msg_process_state m;
 
 	if (h == NULL)
 		return;
-	if (get_metrics(ask, &text)) {
-		read_process(h, ask->name, text);
+	if (rpc_fanout_state(ask, &m)) {
+		read_process(h, ask->name, m);
 	} else {
 		h->away = true;
 		note_unknown(h, mem_fmt("%s does not answer", ask->name));

@@ -1,5 +1,5 @@
 /*
- * encrypt_census: which hosts encrypt, and how many bytes they have under each key.  It is taken from the metrics of
+ * encrypt_census: which hosts encrypt, and how many bytes they have under each key.  It is taken from the states of
  * nodes and from the files of this home.  What a node has not said is unknown, and never zero.
  */
 #ifndef ADMIN_ENCRYPT_CENSUS_ENCRYPT_CENSUS_H
@@ -10,10 +10,10 @@
 #include "encrypt/encrypt_files.h"
 
 enum encrypt_census_kind {
-	ENCRYPT_CENSUS_LOG,
-	ENCRYPT_CENSUS_STORE,
-	ENCRYPT_CENSUS_SECRETS,
-	ENCRYPT_CENSUS_LEFTOVERS, /* nothing rewrites or deletes these */
+	ENCRYPT_CENSUS_LOG = PROCESS_KEY_LOG,
+	ENCRYPT_CENSUS_STORE = PROCESS_KEY_STORE,
+	ENCRYPT_CENSUS_SECRETS = PROCESS_KEY_SECRETS,
+	ENCRYPT_CENSUS_LEFTOVERS = PROCESS_KEY_LEFTOVERS, /* nothing rewrites or deletes these */
 	ENCRYPT_CENSUS_KINDS
 };
 

@@ -261,7 +261,7 @@ void principals_feed_tick(struct principals_feed *f)
 	follow_seal(f);
 }
 
-void principals_feed_metrics(const struct principals_feed *f, struct buf *out)
+void principals_feed_metrics(const struct principals_feed *f, struct buf *out, struct process_state *state)
 {
 	char why[ACCESS_WHY_MAX];
 	const struct principals *p = f->principals;
@@ -279,4 +279,6 @@ void principals_feed_metrics(const struct principals_feed *f, struct buf *out)
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);
+	state->m.access_records = (uint64_t)records.v;
+	state->m.access_age_s = (uint64_t)age.v;
 }

@@ -9,6 +9,7 @@
 
 #include "auth/caller/principals.h"
 #include "daemon/daemon.h"
+#include "proto/process_state.h"
 #include "route/router.h"
 
 struct principals_feed_options {
@@ -25,6 +26,6 @@ void principals_feed_free(struct principals_feed *f);  /* after it.  For both NU
 /* Call then once: when the set is loaded or need not be, at the latest after a second; perhaps at once. */
 void principals_feed_await(struct principals_feed *f, void (*then)(void));
 void principals_feed_tick(struct principals_feed *f); /* every few seconds */
-void principals_feed_metrics(const struct principals_feed *f, struct buf *out);
+void principals_feed_metrics(const struct principals_feed *f, struct buf *out, struct process_state *state);
 
 #endif

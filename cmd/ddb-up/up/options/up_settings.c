@@ -236,12 +236,12 @@ static void on_timer(uv_timer_t *t)
 	u->bequeathed_loads = u->settings.loads;
 }
 
-static void print_metrics(void *arg, struct buf *out)
+static void print_metrics(void *arg, struct buf *out, struct process_state *state)
 {
 	struct up *u = arg;
 
 	refresh(u, false);
-	settings_state_metrics(&u->settings, out);
+	settings_state_metrics(&u->settings, out, state);
 }
 
 void up_settings_begin(struct up *u, struct net *net)

@@ -400,20 +400,23 @@ TEST(bad_addresses_are_refused)
 
 /* --- metrics */
 
-static void print_metrics(void *arg, struct buf *out)
+static void print_metrics(void *arg, struct buf *out, struct process_state *state)
 {
 	(void)arg;
 	buf_str(out, "mine 1\n");
+	state->m.index_gaps = 7;
 }
 
 static struct buf metrics_seen;
 
 static void on_metrics(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
+	struct msg_process_state state;
 	struct msg_metrics_text m;
 
 	*(bool *)arg = true;
 	CHECK(outcome == NET_ANSWERED && type == MSG_metrics_text && msg_get_metrics_text(body, &m, MSG_VERSION));
+	CHECK(process_state_get(type, body, &state) && state.index_gaps == 7 && state.resident_bytes > 0);
 	buf_bytes(&metrics_seen, m.text);
 	buf_u8(&metrics_seen, 0);
 }

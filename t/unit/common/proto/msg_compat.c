@@ -5,6 +5,7 @@
 #include "data/index.h"
 #include "expr/expr_eval.h"
 #include "msg_fill.h"
+#include "proto/process_state.h"
 #include "proto/result.h"
 
 static struct buf pool[256];
@@ -154,10 +155,27 @@ TEST(an_earlier_peer_may_encode_in_version_1)
 	}
 }
 
+TEST(the_state_of_an_earlier_process_comes_from_its_metrics)
+{
+	struct process_state p = { .m = { .version = BYTES_LIT("1.2"), .clock_ahead_us = (uint64_t)-1500000, .disk_full = 1,
+		                          .has_settings = 1 } };
+	struct buf *text = fresh(), *state = fresh();
+
+	buf_str(text, "ddb_build_info{version=\"1.2\"} 1\nddb_node_clock_ahead_seconds -1.500000\nddb_node_disk_full 1\n"
+	              "ddb_setting_info{name=\"a\",value=\"b\\\"c\",source=\"flag\"} 1\nddb_settings_version 0\n");
+	buf_lenbytes(&p.settings, ENCODE(process_setting, MSG_VERSION, BYTES_LIT("a"), BYTES_LIT("b\"c"), 1));
+	for (enum process_key_use use = 0; use < PROCESS_KEY_USES; use++)
+		process_state_add_key(&p, use, use == PROCESS_KEY_LOG ? KEYRING_NONE : 0xabc0 + use, 1 + use);
+	process_state_print_keys(&p, text);
+	process_state_end(&p, state);
+	TWINS(metrics_text, (buf_view(text), buf_view(state)), (.text = buf_view(text)));
+}
+
 CHECK_MAIN(X(every_message_has_the_fields_of_every_version)
 X(a_replica_that_is_behind_tells_its_slot)
 X(a_write_tells_that_it_is_indexed_or_why_it_is_invalid)
 X(clock_witness_and_horizon_are_in_the_text)
 X(a_region_that_is_no_peer_differs_from_a_refused_key)
 X(the_hint_of_a_link_is_a_percentage_inside_the_verb)
-X(an_earlier_peer_may_encode_in_version_1))
+X(an_earlier_peer_may_encode_in_version_1)
+X(the_state_of_an_earlier_process_comes_from_its_metrics))

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "check.h"
 #include "cmd/ddb-admin/status/status.h"
+#include "proto/msg_compat.h"
 
 #define DETOUR(to, via, s) NET_REPORT_FAULT "{to=\"tls:" to "\",state=\"detour\",via=\"tls:" via ":1\"} " s "\n"
 #define FAULT(to, state, s) NET_REPORT_FAULT "{to=\"" to "\",state=\"" state "\"} " s "\n"
@@ -34,7 +35,13 @@ static void begin(void)
 
 static void says(int process, const char *metrics)
 {
-	link_faults_read(&s.links, processes[process].name, bytes_str(metrics));
+	struct buf old = { 0 }, room = { 0 };
+	struct msg_process_state m;
+
+	msg_put_metrics_text(&old, &(struct msg_metrics_text){ .text = bytes_str(metrics) }, 9);
+	CHECK(process_state_get(MSG_metrics_text, msg_compat_up(MSG_metrics_text, buf_view(&old), 9, &room), &m));
+	link_faults_read(&s.links, processes[process].name, m.links);
+	buf_fini(&old), buf_fini(&room);
 }
 
 static void fails(int process, enum status_absence how)
