@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
-# The programs of commit 97854d98 and today's, in one cluster and as peers.  The load and its judge are t/kill's.
+# The programs of commit 97854d98 or 72cd8ac3 and today's, in one cluster and as peers.  The load and its judge are t/kill's.
 # prepare: t/tools/earlier --all 97854d98
+# prepare: t/tools/earlier --all 72cd8ac3
 load bash/helpers
 load bash/bank
 load bash/keys
@@ -11,7 +12,9 @@ load bash/versions
 A=us-east-1 B=eu-west-1
 
 setup() {
-	need_release
+	RELEASE=97854d98 LEVEL=8
+	[[ $BATS_TEST_DESCRIPTION != *72cd8ac3* ]] || RELEASE=72cd8ac3 LEVEL=9
+	need_release $RELEASE
 	load_setup
 	temp_dir
 	cd "$TEMP" || return
@@ -26,7 +29,7 @@ teardown() {
 	load_teardown
 }
 
-# start MOST OTHER PROGRAM...: a home of 97854d98, whose PROGRAMs are from the directory OTHER, and the rest from MOST.
+# start MOST OTHER PROGRAM...: a home of the release, whose PROGRAMs are from the directory OTHER, and the rest from MOST.
 start() {
 	install_all "$1"
 	install_from "${@:2}"
@@ -88,7 +91,7 @@ nothing_is_lost() {
 		"$version/ddb-archive" verify
 		wait_for "$version/ddb" status
 	done
-	level '.level == 8'
+	level ".level == $LEVEL"
 }
 
 drains() { # [OPTION]
@@ -186,6 +189,38 @@ drains() { # [OPTION]
 	assert_output --partial 'cannot read'
 }
 
+# What protocol 9 has in texts and metrics: why a write is invalid, and the state of each process.
+facts_arrive() {
+	local version
+	ddb create typed --key id
+	ddb index typed add by-colour=colour
+	ddb put typed '{"id":"a","word":"x"}'
+	run post UpdateItem '{"TableName":"typed","Key":{"id":{"S":"a"}},"AttributeUpdates":{"word":{"Action":"ADD","Value":{"N":"1"}}}}'
+	assert_output --partial 'Type mismatch for attribute to update'
+	run post TransactWriteItems '{"TransactItems":[{"Update":{"TableName":"typed","Key":{"id":{"S":"a"}},
+		"UpdateExpression":"SET colour = if_not_exists(absent, :n)","ExpressionAttributeValues":{":n":{"N":"1"}}}}]}'
+	assert_output --partial 'update the secondary index key to unsupported type'
+	for version in "$OLD" "$NEW"; do
+		"$version/ddb" status --json | jq -e '.processes | all(.resident_bytes > 0 and .started > 0) and (map(.version) | unique | length == 2)'
+	done
+}
+
+# bats test_tags=long
+@test "mixed with 72cd8ac3: its nodes, today's router, autoadmin and archive" {
+	expect_faults
+	start "$NEW" "$OLD" ddb-node
+	facts_arrive
+	drains
+}
+
+# bats test_tags=long
+@test "mixed with 72cd8ac3: its router, autoadmin and archive, today's nodes" {
+	expect_faults
+	start "$OLD" "$NEW" ddb-node
+	facts_arrive
+	drains
+}
+
 # --- regions
 
 peer_start() { # DIR
@@ -264,6 +299,22 @@ replicas_come_and_go() {
 @test "peers: replicas come and go in a region that has only the nodes of 97854d98" {
 	expect_faults
 	start "$NEW" "$OLD" ddb-node
+	peer_start "$OLD"
+	replicas_come_and_go
+}
+
+# bats test_tags=long
+@test "peers: replicas come and go in a region that has only the relay of 72cd8ac3" {
+	expect_faults
+	start "$NEW" "$OLD" ddb-relay
+	peer_start "$NEW"
+	replicas_come_and_go
+}
+
+# bats test_tags=long
+@test "peers: replicas come and go between regions of 72cd8ac3, of which one has today's relay" {
+	expect_faults
+	start "$OLD" "$NEW" ddb-relay
 	peer_start "$OLD"
 	replicas_come_and_go
 }
