@@ -258,7 +258,7 @@ definition() { # [TABLE]
 	ddb reset --seed t.yaml --parameter Name=orders
 	printf 'id\ncaf\xe9\n' >orders.csv
 	run -10 ddb reset --seed orders.csv
-	assert_line --partial 'a seed cannot take that option'
+	assert_line --partial 'a seed takes no options for reading items'
 	seq 9000 | sed 's/.*/{"id":"&"}/' | gzip | head -c 9000 >orders.json.gz
 	run -9 ddb reset --seed orders.json.gz
 	refute_output --regexp 'option|--from'

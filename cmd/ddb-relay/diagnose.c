@@ -60,12 +60,6 @@ static enum result diagnose_silence(const char *self, const char *peer, const st
 	return a->certificate ? RESULT_INTERNAL : RESULT_UNAVAILABLE; /* only the latter suggests that it is lost */
 }
 
-static bool says(const char *message, const char *start)
-{
-	return bytes_starts(bytes_str(message), bytes_str(start));
-}
-
-/* The texts are those of aws/sigv4_verify.c, which are DynamoDB's, and so do not change. */
 static enum result diagnose_error(const char *self, const char *peer, const char *key_id,
                                   const struct client_async_answer *a, struct buf *why)
 {
@@ -77,13 +71,13 @@ static enum result diagnose_error(const char *self, const char *peer, const char
 		        peer, a->url);
 		return RESULT_NOT_SUPPORTED;
 	}
-	if (says(message, "Signature expired") || says(message, "Signature not yet current")) {
+	if (client_error_says(bytes_str(message), CAUSE_WRONG_CLOCK)) {
 		buf_fmt(why,
 		        "the clocks of regions %s and %s are more than 15 minutes apart; synchronize them with NTP",
 		        self, peer);
 		return RESULT_ACCESS_DENIED;
 	}
-	if (says(message, "Credential should be scoped to a valid region")) {
+	if (client_error_says(bytes_str(message), CAUSE_WRONG_REGION)) {
 		buf_fmt(why, "%s is not a router of region %s; correct the URL of that peer in the cluster file of %s",
 		        a->url, peer, self);
 		return RESULT_INVALID;

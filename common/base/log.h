@@ -32,7 +32,7 @@ void log_info(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_debug(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 bool log_unless(bool ok, struct buf *why); /* logs why as an error unless ok, frees it, and returns ok */
 
-/* The text of this thread's last log_err, for a caller that passes the reason on; empty if there was none. */
+/* The text of this thread's last log_err, to pass on to people; empty if there was none.  Nothing decides by it. */
 const char *log_last_error(void);
 void log_set_last_error(const char *text); /* to what another thread has logged */
 

@@ -58,6 +58,56 @@ void client_error_read_answer(const struct client_http_answer *head, struct clie
 		         head->location, a->status);
 }
 
+static const struct wording {
+	enum client_cause cause;
+	bool (*match)(struct bytes message, struct bytes words);
+	const char *words;
+} wordings[] = {
+	{ CAUSE_INDEX_KEY_MISFITS, bytes_contains, " IndexName: " },
+	{ CAUSE_INDEX_NOT_CONSISTENT, bytes_starts,
+	  "Strongly consistent read is not supported on Global Secondary Indexes" },
+	{ CAUSE_INDEX_NOT_CONSISTENT, bytes_starts, "Consistent reads are not supported on global secondary indexes" },
+	{ CAUSE_KEY_TYPE_DIFFERS, bytes_starts, "Key attribute's data type should match" },
+	{ CAUSE_MALFORMED_STATEMENT, bytes_starts, "Statement wasn't well formed" },
+	{ CAUSE_NO_SUCH_SHARD, bytes_contains, "Shard does not exist" },
+	{ CAUSE_NOT_SUPPORTED, bytes_contains, "is not supported" },
+	{ CAUSE_REPLICA_EXISTS, bytes_contains, "already existed as tables" },
+	{ CAUSE_RESET_LACKS_SEED, bytes_starts, "A reset has only the members TableNames and Drop" },
+	{ CAUSE_RESTORE_FAILED, bytes_starts, "The restore of table " },
+	{ CAUSE_RETRY_LATER, bytes_contains, "retry later" },
+	{ CAUSE_TASK_TIMED_OUT, bytes_starts, "Task timed out" },
+	{ CAUSE_WRONG_CLOCK, bytes_starts, "Signature expired" },
+	{ CAUSE_WRONG_CLOCK, bytes_starts, "Signature not yet current" },
+	{ CAUSE_WRONG_REGION, bytes_starts, "Credential should be scoped to a valid region" },
+};
+
+bool client_error_says(struct bytes message, enum client_cause cause)
+{
+	for (const struct wording *w = wordings; w < wordings + ARRAY_LEN(wordings); w++)
+		if (w->cause == cause && w->match(message, bytes_str(w->words)))
+			return true;
+	return false;
+}
+
+bool client_error_is(const struct client_answer *a, enum client_cause cause)
+{
+	return client_error_says(bytes_str(a->message), cause);
+}
+
+bool client_error_names(const struct client_answer *a, const char *name)
+{
+	return strstr(a->message, name) != NULL;
+}
+
+void client_error_drop_count(char *message)
+{
+	static const char count[] = "1 validation error detected: ";
+	const size_t n = sizeof count - 1;
+
+	if (strncmp(message, count, n) == 0 && strstr(message, " failed to satisfy constraint") == NULL)
+		memmove(message, message + n, strlen(message + n) + 1);
+}
+
 bool client_error_blames_key(const struct client_answer *a)
 {
 	static const char *const types[] = { "ExpiredToken",          "ExpiredTokenException",

@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/wait.h"
+#include "client/client_error.h"
 #include "json/json_member.h"
 #include "remote/table_settings.h"
 
@@ -134,7 +135,7 @@ static int set_recovery(struct data *d, struct bytes specification)
 		json_put_raw(&d->w, SCHEMA_RECOVERY, specification);
 		if (data_try(d, "UpdateContinuousBackups") == 200)
 			return 0;
-		if (strstr(d->answer.message, "retry later") == NULL || !wait_more(&w))
+		if (!client_error_is(&d->answer, CAUSE_RETRY_LATER) || !wait_more(&w))
 			return data_fail(d);
 	}
 }

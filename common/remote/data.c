@@ -8,12 +8,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "client/client_error.h"
 #include "json/djson.h"
 #include "json/json_member.h"
 #include "json/pjson.h"
 #include "remote/isolation.h"
-
-#define ONE_ERROR "1 validation error detected: "
 
 int data_open(struct data *d, const char *table)
 {
@@ -57,17 +56,6 @@ void data_begin(struct data *d)
 		json_put_str(&d->w, "TableName", d->table);
 }
 
-/*
- * Single writes prefix their error with "1 validation error detected".  Drop that, unless a failed constraint follows.
- */
-static void drop_count(char *message)
-{
-	const size_t n = sizeof ONE_ERROR - 1;
-
-	if (strncmp(message, ONE_ERROR, n) == 0 && strstr(message, " failed to satisfy constraint") == NULL)
-		memmove(message, message + n, strlen(message + n) + 1);
-}
-
 int data_try(struct data *d, const char *op)
 {
 	int status;
@@ -80,7 +68,7 @@ int data_try(struct data *d, const char *op)
 		return d->answer.status;
 	}
 	status = client_call(d->client, op, buf_view(&d->body), &d->answer);
-	drop_count(d->answer.message);
+	client_error_drop_count(d->answer.message);
 	return status;
 }
 
@@ -110,7 +98,7 @@ int data_fail(const struct data *d)
 {
 	static const char *const of_tables[] = { "ResourceNotFoundException", "ResourceInUseException",
 		                                 "TableNotFoundException" };
-	bool named = d->table == NULL || strstr(d->answer.message, d->table) != NULL;
+	bool named = d->table == NULL || client_error_names(&d->answer, d->table);
 	bool needs_name = false;
 
 	for (size_t i = 0; !named && i < ARRAY_LEN(of_tables); i++)
@@ -133,7 +121,7 @@ int data_fail_with(struct data *d, struct client_answer *a)
 
 	d->answer = *a;
 	*a = own;
-	drop_count(d->answer.message);
+	client_error_drop_count(d->answer.message);
 	return data_fail(d);
 }
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/client_error.h"
 #include "json/json_member.h"
 
 bool answer_is_blank(struct bytes text)
@@ -83,5 +84,5 @@ bool answer_is_error(struct bytes text)
 {
 	struct bytes raw;
 
-	return json_member(text, "errorType", &raw) || bytes_starts(text, BYTES_LIT("Task timed out"));
+	return json_member(text, "errorType", &raw) || client_error_says(text, CAUSE_TASK_TIMED_OUT);
 }

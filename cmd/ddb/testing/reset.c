@@ -4,14 +4,13 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "client/client_error.h"
 #include "data/dump/seed.h"
 #include "data/table.h"
 #include "grammar/command.h"
 #include "json/json_member.h"
 
 #define TIMEOUT_MS 3600000 /* the server answers when it has deleted all items, and limits each of its steps */
-/* from a server of 0.1.1945, which loads no seed after a reset */
-#define NO_MEMBER_SEED "A reset has only the members TableNames and Drop"
 
 struct reset {
 	struct data d;
@@ -61,7 +60,7 @@ static int send_reset(struct reset *r, bool may_lack)
 	struct data *d = &r->d;
 	int status = ask_reset(r, r->no_seed || r->seed != NULL);
 
-	if (status != 200 && strcmp(d->answer.message, NO_MEMBER_SEED) == 0)
+	if (status != 200 && client_error_is(&d->answer, CAUSE_RESET_LACKS_SEED))
 		status = ask_reset(r, false);
 	if (status == 200) {
 		report(r);

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/timestamp.h"
 #include "base/wait.h"
+#include "client/client_error.h"
 #include "data/backup/backup.h"
 #include "grammar/command.h"
 #include "json/json_member.h"
@@ -96,7 +97,7 @@ static int log_restore_failure(const struct data *d)
 {
 	if (strcmp(d->answer.type, "ResourceNotFoundException") != 0)
 		return data_fail(d);
-	if (strstr(d->answer.message, "The restore of table ") == d->answer.message)
+	if (client_error_is(&d->answer, CAUSE_RESTORE_FAILED))
 		log_err("%s", d->answer.message);
 	else
 		log_err("table %s was dropped during its restore, or the restore has failed; see `ddb events`",

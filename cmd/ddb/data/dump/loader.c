@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "client/client_error.h"
 #include "data/core/dir.h"
 #include "data/dump/change.h"
 #include "data/dump/node_buffer.h"
@@ -45,7 +46,7 @@ static int write_reject(struct loader *l, struct bytes text)
 static int refuse_line(struct loader *l, uint64_t number, struct bytes text, const char *why)
 {
 	l->refused++;
-	l->misfits |= strstr(why, " IndexName: ") != NULL;
+	l->misfits |= client_error_says(bytes_str(why), CAUSE_INDEX_KEY_MISFITS);
 	if (l->refused <= LOGGED_MAX)
 		log_err("%s: %s: line %" PRIu64 ": %s", l->d.table, l->in.name, number, why);
 	if (l->refused == LOGGED_MAX)

@@ -477,17 +477,6 @@ static int add_all(struct seed *s, const char *path)
 	return code;
 }
 
-/* The readers of files advise options of `ddb load`.  Call this right after their error. */
-static void explain_options(int code)
-{
-	const char *error = log_last_error();
-
-	if (code != DDB_EXIT_UNAVAILABLE && strstr(error, " --") != NULL && strstr(error, "--parameter") == NULL &&
-	    strstr(error, "--stage") == NULL)
-		log_err("a seed cannot take that option: change the file, or give the option to `ddb load` once, and "
-		        "make the seed with `ddb dump --all DIRECTORY`");
-}
-
 /* Each option must be of use to one file at least. */
 static int check_use(const struct seed *s, const char *path)
 {
@@ -515,8 +504,6 @@ int seed_open(struct seed *s, const char *path, const struct home_seed_opts *opt
 	if (code != 0)
 		return code;
 	code = add_all(s, path);
-	if (code != 0)
-		explain_options(code);
 	if (code == 0 && s->n == 0) { /* a container's runtime makes an empty directory for a mistyped mount */
 		log_err("%s: this seed has no files; ddb-reset(1) says what it takes", path);
 		code = DDB_EXIT_USAGE;
@@ -610,9 +597,17 @@ static int load_seed_source(struct seed *s, const struct seed_part *p, bool seed
 
 static int log_stop(const char *path, int code)
 {
-	explain_options(code);
 	log_err("%s: the seed stops at this file", path);
 	return code;
+}
+
+/* A reader that refuses lines, or a whole file, may have advised an option of `ddb load`. */
+static int log_stop_of_items(const char *path, int code)
+{
+	if (code == DDB_EXIT_LINES || code == DDB_EXIT_USAGE)
+		log_err("a seed takes no options for reading items: change the file, or load it once with `ddb load`, "
+		        "and make the seed with `ddb dump --all DIRECTORY`");
+	return log_stop(path, code);
 }
 
 static int make_table(struct seed *s, struct seed_table *t)
@@ -647,7 +642,7 @@ int seed_apply(struct seed *s)
 			return log_stop(t->path, code);
 	for (const struct seed_part *p = s->part; p < s->part + s->parts; p++)
 		if (p->source != NULL && (code = load_seed_source(s, p, true)) != 0)
-			return log_stop(p->path, code);
+			return log_stop_of_items(p->path, code);
 	for (const struct seed_part *p = s->part; p < s->part + s->parts; p++) {
 		if (p->source != NULL)
 			code = load_seed_source(s, p, false);
@@ -656,7 +651,7 @@ int seed_apply(struct seed *s)
 		if (p->named)
 			code = forgive_lines(p->path, code);
 		if (code != 0)
-			return log_stop(p->path, code);
+			return log_stop_of_items(p->path, code);
 	}
 	return 0;
 }

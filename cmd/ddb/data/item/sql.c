@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "client/client_error.h"
 #include "data/core/reading.h"
 #include "data/core/rewrite.h"
 #include "grammar/command.h"
@@ -18,11 +19,6 @@
 #include "remote/data.h"
 
 #define TEXT_MAX ((size_t)64 << 10) /* the server enforces a lower limit */
-#define MALFORMED "Statement wasn't well formed"
-#define KEY_TYPE "Key attribute's data type should match"
-#define NOT_CONSISTENT "Strongly consistent read is not supported on Global Secondary Indexes"
-/* the text of older routers */
-#define NOT_CONSISTENT_EARLIER "Consistent reads are not supported on global secondary indexes"
 /* A bare or a quoted name, and then a comma or FROM. */
 #define SELECTED_NAME "^[[:space:]]*(([[:alnum:]_]+)|\"([^\"]+)\")[[:space:]]*(,|from[[:space:]\"])"
 
@@ -180,7 +176,7 @@ static bool has_bare_hyphen(const char *text)
 static int fail(struct sql *s)
 {
 	char *text = mem_copy(s->text.p, s->text.n);
-	bool malformed = bytes_starts(bytes_str(s->d.answer.message), BYTES_LIT(MALFORMED));
+	bool malformed = client_error_is(&s->d.answer, CAUSE_MALFORMED_STATEMENT);
 	int code = data_fail(&s->d);
 
 	if (malformed &&
@@ -188,8 +184,7 @@ static int fail(struct sql *s)
 		log_err("the statement has typographic quotes; write 'strings' and \"names\" with plain ones");
 	else if (malformed && has_bare_hyphen(text))
 		log_err("a table's name with a hyphen needs double quotes, as in FROM \"dev-orders\"");
-	else if (s->parameters.n > 0 && !s->d.typed &&
-	         bytes_starts(bytes_str(s->d.answer.message), BYTES_LIT(KEY_TYPE)))
+	else if (s->parameters.n > 0 && !s->d.typed && client_error_is(&s->d.answer, CAUSE_KEY_TYPE_DIFFERS))
 		log_err("a parameter that looks like a number is sent as a number; write '\"1\"' for the string");
 	free(text);
 	return code;
@@ -204,8 +199,7 @@ static int read_all_pages(struct sql *s)
 		code = execute_statement(s);
 		/* A global index refuses consistent reads.  Unless the user asked for one, retry without. */
 		if (code != 200 && s->strong && !s->consistent &&
-		    (strcmp(s->d.answer.message, NOT_CONSISTENT) == 0 ||
-		     strcmp(s->d.answer.message, NOT_CONSISTENT_EARLIER) == 0)) {
+		    client_error_is(&s->d.answer, CAUSE_INDEX_NOT_CONSISTENT)) {
 			s->strong = false;
 			code = execute_statement(s);
 		}

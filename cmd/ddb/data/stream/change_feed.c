@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
+#include "client/client_error.h"
 #include "follow/positions.h"
 #include "json/json_member.h"
 
@@ -53,7 +54,7 @@ static const struct shards_consumer consumer = { new_held, free_held, is_passed,
 
 static bool is_trimmed(const struct source *s)
 {
-	return s->code == DDB_EXIT_WINDOW || strstr(s->answer.message, "Shard does not exist") != NULL;
+	return s->code == DDB_EXIT_WINDOW || client_error_is(&s->answer, CAUSE_NO_SUCH_SHARD);
 }
 
 /* The last request of the source has failed.  x: the shard that it was for, or NULL. */

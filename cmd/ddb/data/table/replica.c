@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "cli/report.h"
+#include "client/client_error.h"
 #include "data/table/links.h"
 #include "grammar/verb.h"
 #include "json/json_member.h"
@@ -220,8 +221,8 @@ static void explain_existing(struct data *d, const char *region)
 {
 	struct bytes replica;
 
-	if (strstr(d->answer.message, "already existed as tables") == NULL ||
-	    strcmp(region, client_region(d->client)) == 0 || data_describe(d) != 0)
+	if (!client_error_is(&d->answer, CAUSE_REPLICA_EXISTS) || strcmp(region, client_region(d->client)) == 0 ||
+	    data_describe(d) != 0)
 		return;
 	if (find_replica(&d->schema, region, &replica))
 		log_info("%s: region %s is a member already; if it has lost the table, run `ddb replica %s remove %s "
@@ -339,9 +340,9 @@ static int refuse_own_region(const struct data *d, const char *region)
 /* A server without that region says so, or has no replicas at all, and then does not name the region. */
 static bool lacks_region(const struct client_answer *a, const char *region)
 {
-	if (strcmp(a->type, "ValidationException") != 0 || strstr(a->message, "already existed as tables") != NULL)
+	if (strcmp(a->type, "ValidationException") != 0 || client_error_is(a, CAUSE_REPLICA_EXISTS))
 		return false;
-	return strstr(a->message, "is not supported") != NULL || strstr(a->message, region) == NULL;
+	return client_error_is(a, CAUSE_NOT_SUPPORTED) || !client_error_names(a, region);
 }
 
 static int create_replica(struct data *d, const struct template_replica *r)
@@ -361,7 +362,7 @@ static int create_replica(struct data *d, const struct template_replica *r)
 	status = data_try(d, "UpdateTable");
 	if (status == 200 ? !is_listed(d, r->region) : lacks_region(&d->answer, r->region)) {
 		log_warn("%s: the replica in %s is left out: %s; see ddb-regions(7)", d->table, r->region,
-		         status == 200 || strstr(d->answer.message, "is not supported") != NULL
+		         status == 200 || client_error_is(&d->answer, CAUSE_NOT_SUPPORTED)
 		                 ? "the cluster has no such region"
 		                 : d->answer.message);
 		return 0;
