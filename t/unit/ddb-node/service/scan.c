@@ -296,7 +296,7 @@ TEST(followers_show_what_they_know)
 	put("{'pk':'p','sk':'a','n':2,'w':1}");
 	run(1000000);
 	follower = up(2);
-	CHECK_INT(page_at(follower, &ask).result, RESULT_NOT_LEADER);    /* until the leader has said what is chosen */
+	CHECK_INT(page_at(follower, &ask).result, RESULT_BEHIND);    /* until the leader has said what is chosen */
 	run(100000);
 	CHECK_INT(page_at(follower, &ask).count, 1);
 	CHECK_INT(page_at(follower, &ask).fetched_units, 1);

@@ -155,7 +155,7 @@ TEST(a_stale_replica_never_says_that_there_is_no_more)
 	p = ask_changes(up(3), PLAIN_ASK, from);
 	check_some(p);
 	CHECK(p->m.more);
-	CHECK_INT(ask_changes(up(3), PLAIN_ASK, position_after(p))->result, RESULT_NOT_LEADER);
+	CHECK_INT(ask_changes(up(3), PLAIN_ASK, position_after(p))->result, RESULT_BEHIND);
 	CHECK_INT(ask_changes(up(3), PLAIN_ASK, (struct msg_global_changes){ .after_time = UINT64_MAX })->result, RESULT_NOT_LEADER);
 	stop();
 }

@@ -384,7 +384,7 @@ TEST(writes_update_the_cache_of_leader_and_follower)
 	for (unsigned round = 0; round < 2; round++) {
 		run(20 * STEP_US);
 		for (uint32_t id = 1; id <= 3; id++) {
-			if (search(up(id), plain(1)).result == RESULT_NOT_LEADER) /* it now asks how fresh it is */
+			if (search(up(id), plain(1)).result == RESULT_BEHIND) /* it now asks how fresh it is */
 				run(4 * STEP_US);
 			CHECK_INT(check_search(up(id), plain(100)), 100);
 			CHECK(round == 0 ? from_store(up(id)) > 0 : from_store(up(id)) == read[id - 1]);
