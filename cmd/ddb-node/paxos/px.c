@@ -154,7 +154,7 @@ void px_init(struct px *px, const struct px_options *options, const struct px_le
 		px->told = px->leader;
 	}
 	px->told_ballot = px->promised;
-	px->life = now + 1;
+	px->restart_id = now + 1;
 	px->greeted = px->promised == 0 || px->top == 0 || PX_BALLOT_REPLICA(px->promised) == px->self;
 }
 
@@ -212,14 +212,8 @@ void px_installed(struct px *px, uint64_t slot, const struct px_config *config, 
 		px->config[0] = *config;
 		px_emit(out, PX_DO_CONFIG)->config = &px->config[0];
 	}
-	if (px->leader != 0 && px->leader != px->self) {
-		struct px_msg *m = px_send(px, PX_ACCEPTED, px->leader, px->token, out);
-
-		m->ballot = m->promised = px->promised;
-		m->ok = true;
-		m->match = px->match;
-		m->base = px->life;
-	}
+	if (px->leader != 0 && px->leader != px->self)
+		px_acknowledge(px, px->leader, false, out);
 }
 
 void px_check(const struct px *px)
@@ -279,13 +273,8 @@ void px_message(struct px *px, const struct px_msg *m, uint64_t now, uint64_t ra
 /* Tell the leader of our restart: it still believes that we know what we knew before. */
 static void announce_restart(struct px *px, uint64_t now, struct px_actions *out)
 {
-	struct px_msg *m = px_send(px, PX_ACCEPTED, PX_BALLOT_REPLICA(px->promised), px->token, out);
-
 	px->asked = now;
-	m->ballot = m->promised = px->promised;
-	m->ok = m->gap = true;
-	m->match = px->match;
-	m->base = px->life;
+	px_acknowledge(px, PX_BALLOT_REPLICA(px->promised), true, out);
 }
 
 /* The others honour the leases of our former process for about as long as we are silent. */
@@ -328,7 +317,7 @@ static void resign(struct px *px, uint64_t now, struct px_actions *out)
 			continue;
 		m = px_send(px, PX_RELEASE, px->peer[i].replica, 0, out);
 		m->ballot = px->promised;
-		m->target = successor(px);
+		m->release.target = successor(px);
 		m->committed = 0; /* a snapshot may have brought us slots that were chosen in a later ballot */
 	}
 }

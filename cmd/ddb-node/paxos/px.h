@@ -38,7 +38,7 @@
 #define PX_ACTIONS_MAX 128   /* actions of one step */
 #define PX_CATCHUP_SLOTS 128 /* slots sent to a member ahead of its match while it catches up */
 #define PX_PAGE_SLOTS 32     /* slots above committed that one PROMISE brings */
-#define PX_TOP_UNKNOWN UINT64_MAX
+#define PX_END_UNKNOWN UINT64_MAX
 
 struct px_member {
 	uint32_t replica;
@@ -87,57 +87,67 @@ enum px_msg_type {
 	PX_RELEASE, /* the ballot's leader serves no more, so its leases are void; `target` may campaign at once */
 };
 
+struct px_inquire {
+	uint64_t config_slot; /* of the newest configuration that the sender has accepted */
+	bool forgetful;       /* as in struct px */
+};
+
+struct px_prepare {
+	uint64_t wanted;      /* the first slot that the promise is to cover */
+	uint64_t config_slot; /* as in px_inquire */
+	uint64_t vouched;     /* a ballot whose leader has released it in the sender's favour; 0 = none */
+};
+
+struct px_promise {
+	uint64_t base; /* the first slot whose entry the sender still has */
+	uint64_t top;  /* the highest slot that it has accepted.  The page that covers it ends the promise */
+	uint64_t unknown_first, unknown_last; /* the slots that it has lost to corruption; none if first > last */
+	bool forgetful;                       /* as in struct px */
+};
+
+/* The caller uses the two flags to notice diverged histories. */
+struct px_accept {
+	uint64_t restart_id; /* the receiver's, as it was last told; 0 = unknown */
+	uint64_t log_end;    /* the leader's last slot; PX_END_UNKNOWN from a candidate, 0 from an older version */
+	bool serving;        /* the sender holds the leases of a quorum */
+	bool refutes;        /* the receiver has reported a chosen entry that the sender lacks */
+};
+
+struct px_accepted {
+	uint64_t restart_id; /* the sender's */
+	uint64_t match;      /* everything up to here is accepted in the ballot, or chosen */
+	bool gap;            /* slots before those of the ACCEPT are missing; send from match + 1 */
+};
+
+struct px_release {
+	uint32_t target; /* who should lead next; 0 = anybody */
+};
+
 struct px_msg {
 	enum px_msg_type type;
-	uint32_t from, to; /* replicas: a message to another incarnation is never delivered */
-	uint64_t ballot;   /* INQUIRE: the ballot that would be used */
-	bool ok;           /* INQUIRED, PROMISE, ACCEPTED: granted or refused */
-	bool healthy;      /* INQUIRED, PROMISE refused: a lease to a live leader stands in the way */
-	bool gap;          /* ACCEPTED: slots between match and first are missing; send from match + 1 */
-	/*
-	 * answers: the highest ballot promised by the sender.  PREPARE: a ballot whose leader has released it in the
-	 * candidate's favour; 0 = none
-	 */
-	uint64_t promised;
-	/*
-	 * PREPARE: first slot wanted.  PROMISE, ACCEPT: the slots this message covers: for a promise, everything
-	 * accepted in first..last is in it, and last >= top means complete
-	 */
-	uint64_t first, last;
-	/*
-	 * ACCEPTED: everything up to here is accepted in ballot, or chosen.  INQUIRE, PREPARE: the slot of the newest
-	 * configuration that the sender has accepted
-	 */
-	uint64_t match;
-	uint64_t committed; /* the sender's */
-	/*
-	 * PROMISE: first slot whose entry the sender still has.  ACCEPTED: names this life of the sender, which a
-	 * restart ends.  ACCEPT: the life of the receiver, as far as known; 0 = not
-	 */
-	uint64_t base;
-	/*
-	 * PROMISE: highest slot the sender has accepted.  ACCEPT: the end of the leader's log; PX_TOP_UNKNOWN from a
-	 * candidate, 0 from an older version.  ACCEPTED: the caller's, for backpressure
-	 */
-	uint64_t top;
-	uint64_t unknown_first, unknown_last; /* PROMISE: slots the sender lost to corruption; none if first > last */
-	uint32_t target;                      /* RELEASE: who should lead next; 0 = anybody */
-	bool forgetful;                       /* INQUIRE, PROMISE: as in struct px */
-	/*
-	 * The caller's, to notice diverged histories.  The fingerprint identifies the chosen entry at slot `committed`,
-	 * or at first - 1 if there is one and it is lower; 0 = unknown.  An ACCEPT is `serving` if its sender holds the
-	 * leases of a quorum; it `refutes` if the receiver has reported a chosen entry that the sender lacks
-	 */
-	uint32_t fingerprint;
-	bool serving, refutes;
+	uint32_t from, to;    /* replicas: a message to another incarnation is never delivered */
+	uint32_t fingerprint; /* the caller's, of a chosen entry (standing_fingerprint); 0 = unknown */
+	uint64_t ballot;      /* in which the candidate or leader acts, or would act after its inquiry */
+	uint64_t committed;   /* the sender's */
 
-	/* PROMISE, as received: ballots[i] is the ballot in which slot first + i was accepted, 0 = none there. */
-	const uint64_t *ballots;
-	/*
-	 * PROMISE and ACCEPT: the configuration among the carried entries.  The sender ends a message at one, so
-	 * config, if not NULL, is the entry of slot config->slot == last.
-	 */
-	const struct px_config *config;
+	/* The verdict of an answer: INQUIRED, which has nothing else, PROMISE or ACCEPTED. */
+	bool ok;           /* granted or refused */
+	bool healthy;      /* it is refused because a leader lives */
+	uint64_t promised; /* the highest ballot that the sender has promised */
+
+	/* The entries of a PROMISE or an ACCEPT. */
+	uint64_t first, last;           /* the message has every entry that the sender has accepted in these slots */
+	const uint64_t *ballots;        /* as received: ballots[i] is that of slot first + i; 0 = it has no entry */
+	const struct px_config *config; /* NULL, or the entry of slot `last`: a configuration ends a message */
+
+	union { /* by type.  The largest is the first, so that an initializer zeroes all */
+		struct px_promise promise;
+		struct px_inquire inquire;
+		struct px_prepare prepare;
+		struct px_accept accept;
+		struct px_accepted accepted;
+		struct px_release release;
+	};
 };
 
 enum px_action_type {
@@ -196,14 +206,14 @@ struct px_progress {
 	uint64_t match, next;               /* leader: accepted up to; next slot to send */
 	uint64_t committed, committed_sent; /* as it reported last; as we sent last */
 	/* changes when the member restarts: it has then forgotten what was not synced, and what is chosen */
-	uint64_t life;
-	uint64_t heard, sent; /* times of the last answer and the last message */
-	uint64_t owing;       /* since when we have been waiting for its answer */
-	uint64_t rewound;     /* when a gap last made us go back to match + 1 */
-	bool probing;         /* an answer is overdue: until it comes, we only probe for its match */
-	bool covers;          /* leader: its grants cover this group */
-	bool snapshot;        /* waits for a snapshot to be installed */
-	uint64_t snapshot_at; /* when that was last asked for */
+	uint64_t restart_id;
+	uint64_t heard, sent;      /* times of the last answer and the last message */
+	uint64_t awaited_since_us; /* since when we have been waiting for its answer */
+	uint64_t rewound;          /* when a gap last made us go back to match + 1 */
+	bool probing;              /* an answer is overdue: until it comes, we only probe for its match */
+	bool covers;               /* leader: its grants cover this group */
+	bool snapshot;             /* waits for a snapshot to be installed */
+	uint64_t snapshot_at;      /* when that was last asked for */
 	/* phase 1 (answered and ok: the inquiry too) */
 	bool answered, ok, forgetful;
 	bool held_back;     /* has more pages, beyond our window */
@@ -230,8 +240,8 @@ struct px {
 	uint64_t honoured_until; /* a lease that was granted before the group was uncovered holds until then */
 	uint32_t leader;         /* who leads in `promised`, as far as known; 0 = unknown */
 	uint64_t leader_seen;    /* when it was last heard of */
-	uint64_t life;           /* a number that differs after each restart */
-	bool greeted;            /* the leader knows `life`, or knew no former one */
+	uint64_t restart_id;     /* a number that differs after each restart */
+	bool greeted;            /* the leader knows `restart_id`, or knew no former one */
 	uint64_t released;       /* the last ballot whose leader gave up its lease; it never gets another one */
 	uint32_t told;           /* the leader named by the last FOLLOW */
 	uint64_t told_ballot;

@@ -100,11 +100,11 @@ void px_page(struct px *px, uint32_t to, uint64_t first, struct px_actions *out)
 	m->first = first;
 	m->last = px_min(first + PX_CATCHUP_SLOTS - 1, px_max(px->committed, first - 1) + PX_PAGE_SLOTS);
 	m->last = px_max(px_min(m->last, px->top), first - 1);
-	m->base = px->base;
-	m->top = px->top;
-	m->forgetful = px->forgetful;
-	m->unknown_first = px->unknown_first;
-	m->unknown_last = px->unknown_last;
+	m->promise.base = px->base;
+	m->promise.top = px->top;
+	m->promise.forgetful = px->forgetful;
+	m->promise.unknown_first = px->unknown_first;
+	m->promise.unknown_last = px->unknown_last;
 }
 
 static void refuse(struct px *px, const struct px_msg *m, enum px_msg_type type, bool healthy, struct px_actions *out)
@@ -127,9 +127,9 @@ static bool holds_lease(const struct px *px, uint32_t replica)
  * earlier, we have forgotten what we accepted then.  A candidate that does not know this configuration might rely on
  * those votes.
  */
-static bool has_forgotten(const struct px *px, const struct px_msg *m)
+static bool has_forgotten(const struct px *px, uint64_t config_slot)
 {
-	return px->top < px->config[0].slot && m->match < px->config[0].slot;
+	return px->top < px->config[0].slot && config_slot < px->config[0].slot;
 }
 
 void px_on_inquire(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out)
@@ -140,8 +140,8 @@ void px_on_inquire(struct px *px, const struct px_msg *m, uint64_t now, struct p
 	answer->ballot = m->ballot;
 	answer->promised = px->promised;
 	answer->healthy = healthy;
-	answer->ok = !healthy && !silent(px, now) && !has_forgotten(px, m);
-	if (m->forgetful)
+	answer->ok = !healthy && !silent(px, now) && !has_forgotten(px, m->inquire.config_slot);
+	if (m->inquire.forgetful)
 		px_probe(px, m->from, now, out);
 }
 
@@ -150,7 +150,7 @@ static bool lease_in_the_way(const struct px *px, const struct px_msg *m, uint64
 {
 	if (px->state == PX_LEADER && px_lease_until(px) > now)
 		return true;
-	if (holds_lease(px, m->from) || px->promised == m->promised)
+	if (holds_lease(px, m->from) || px->promised == m->prepare.vouched)
 		return false;
 	return px_lease_stands(px, now);
 }
@@ -159,10 +159,10 @@ void px_on_prepare(struct px *px, const struct px_msg *m, uint64_t now, struct p
 {
 	bool standing;
 
-	if (PX_BALLOT_REPLICA(m->ballot) != m->from || m->from == px->self || m->first == 0)
+	if (PX_BALLOT_REPLICA(m->ballot) != m->from || m->from == px->self || m->prepare.wanted == 0)
 		return;
 	standing = m->ballot > px->promised && lease_in_the_way(px, m, now);
-	if (m->ballot < px->promised || silent(px, now) || standing || has_forgotten(px, m)) {
+	if (m->ballot < px->promised || silent(px, now) || standing || has_forgotten(px, m->prepare.config_slot)) {
 		refuse(px, m, PX_PROMISE, standing, out);
 		return;
 	}
@@ -176,7 +176,7 @@ void px_on_prepare(struct px *px, const struct px_msg *m, uint64_t now, struct p
 		a->ballot = px->promised;
 		a->token = ++px->token;
 	}
-	px_page(px, m->from, m->first, out);
+	px_page(px, m->from, m->prepare.wanted, out);
 }
 
 /* Accept entries match + 1 .. m->last.  False if they violate the protocol. */
@@ -204,18 +204,13 @@ static bool accept_entries(struct px *px, const struct px_msg *m, struct px_acti
 	return true;
 }
 
-static void answer_accept(struct px *px, const struct px_msg *m, bool gap, struct px_actions *out)
+void px_acknowledge(struct px *px, uint32_t leader, bool gap, struct px_actions *out)
 {
-	uint64_t token = px->token;
-	struct px_msg *answer;
+	struct px_msg *m = px_send(px, PX_ACCEPTED, leader, px->token, out);
 
-	answer = px_send(px, PX_ACCEPTED, m->from, token, out);
-	answer->ballot = m->ballot;
-	answer->promised = px->promised;
-	answer->ok = true;
-	answer->gap = gap;
-	answer->match = px->match;
-	answer->base = px->life;
+	m->ballot = m->promised = px->promised;
+	m->ok = true;
+	m->accepted = (struct px_accepted){ .restart_id = px->restart_id, .match = px->match, .gap = gap };
 }
 
 void px_set_forgetful(struct px *px, bool forgetful)
@@ -233,8 +228,8 @@ void px_check_caught_up(struct px *px)
 /* A leader's log has every entry that we may have voted for.  Its first word counts, or we might never catch up. */
 static void catch_up(struct px *px, const struct px_msg *m)
 {
-	if (px->forgetful && px->catch_up_to == 0 && m->top != PX_TOP_UNKNOWN)
-		px->catch_up_to = px_max(m->top, m->committed);
+	if (px->forgetful && px->catch_up_to == 0 && m->accept.log_end != PX_END_UNKNOWN)
+		px->catch_up_to = px_max(m->accept.log_end, m->committed);
 	px_check_caught_up(px);
 }
 
@@ -260,8 +255,8 @@ void px_on_accept(struct px *px, const struct px_msg *m, uint64_t now, struct px
 	px->leader = m->from;
 	px->leader_seen = now;
 	px->tries = 0;
-	if (m->base != 0)
-		px->greeted = m->base == px->life;
+	if (m->accept.restart_id != 0)
+		px->greeted = m->accept.restart_id == px->restart_id;
 	/* Take the chosen entries first: a configuration among them must govern before the next one can be accepted. */
 	px_commit(px, px_min(m->committed, px->match), out);
 	gap = m->first > px->match + 1;
@@ -276,7 +271,7 @@ void px_on_accept(struct px *px, const struct px_msg *m, uint64_t now, struct px
 		return;
 	}
 	px_commit(px, px_min(m->committed, px->match), out);
-	answer_accept(px, m, gap, out);
+	px_acknowledge(px, m->from, gap, out);
 	catch_up(px, m);
 }
 
@@ -289,7 +284,7 @@ void px_on_release(struct px *px, const struct px_msg *m, uint64_t now, struct p
 	px->released = m->ballot;
 	px->covered = px->honoured_until = 0;
 	px->leader_seen = 0;
-	if (m->target == px->self && px_can_campaign(px, now)) {
+	if (m->release.target == px->self && px_can_campaign(px, now)) {
 		px->vouched = m->ballot;
 		px_campaign(px, now, out);
 	}

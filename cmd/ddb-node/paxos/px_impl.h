@@ -33,8 +33,9 @@ bool px_can_campaign(const struct px *px, uint64_t now);
 bool px_alone(const struct px *px);            /* no other replica has a vote */
 void px_raise(struct px *px, uint64_t ballot); /* promised becomes ballot (to be persisted by the caller) */
 void px_check_caught_up(struct px *px);        /* after match has grown: ends px.forgetful */
-void px_commit(struct px *px, uint64_t upto, struct px_actions *out);             /* upto <= match */
-void px_page(struct px *px, uint32_t to, uint64_t first, struct px_actions *out); /* PROMISE, from first on */
+void px_commit(struct px *px, uint64_t upto, struct px_actions *out);                  /* upto <= match */
+void px_page(struct px *px, uint32_t to, uint64_t first, struct px_actions *out);      /* PROMISE, from first on */
+void px_acknowledge(struct px *px, uint32_t leader, bool gap, struct px_actions *out); /* ACCEPTED, up to match */
 void px_on_inquire(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out);
 void px_on_prepare(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out);
 void px_on_accept(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out);

@@ -235,8 +235,8 @@ static void send_accept(struct px *px, struct px_progress *p, uint64_t first, ui
 
 	m->first = first;
 	m->last = last;
-	m->base = p->life;
-	m->top = px->state == PX_LEADER ? px->match : PX_TOP_UNKNOWN;
+	m->accept.restart_id = p->restart_id;
+	m->accept.log_end = px->state == PX_LEADER ? px->match : PX_END_UNKNOWN;
 	p->sent = now;
 	p->committed_sent = px->committed;
 }
@@ -265,7 +265,7 @@ void px_flush(struct px *px, uint64_t now, struct px_actions *out)
 			continue;
 		if (p->next <= upto) {
 			if (p->next == p->match + 1)
-				p->owing = now;
+				p->awaited_since_us = now;
 			send_accept(px, p, p->next, upto, now, out);
 			p->next = upto + 1;
 		} else if (has_unsent_commit(px, p)) {
@@ -288,8 +288,8 @@ bool px_wants_flush(const struct px *px)
 /* The member has restarted or reports a gap: resend from its match.  It gets a message even if it lacks nothing. */
 static void begin_again(struct px_progress *p, const struct px_msg *m)
 {
-	p->match = m->match;
-	p->next = m->match + 1;
+	p->match = m->accepted.match;
+	p->next = m->accepted.match + 1;
 	p->committed = m->committed;
 	p->committed_sent = 0;
 }
@@ -301,7 +301,7 @@ void px_accepted(struct px *px, const struct px_msg *m, uint64_t now, struct px_
 
 	if (!proposing(px) || m->ballot != px->ballot || p == NULL || p->replica == px->self)
 		return;
-	p->heard = p->owing = now;
+	p->heard = p->awaited_since_us = now;
 	p->committed = px_max(p->committed, m->committed);
 	if (!m->ok) {
 		if (m->promised <= px->ballot)
@@ -314,19 +314,20 @@ void px_accepted(struct px *px, const struct px_msg *m, uint64_t now, struct px_
 			px_inquire(px, now, out);
 		return;
 	}
-	if (p->life != 0 && m->base != p->life) {
+	if (p->restart_id != 0 && m->accepted.restart_id != p->restart_id) {
 		begin_again(p, m);
-	} else if (m->gap) {
+	} else if (m->accepted.gap) {
 		/* Each message behind a lost one brings a gap answer.  React to one of them only. */
-		if (m->match == p->match && p->rewound != 0 && now < p->rewound + px->options->retry_us && !p->probing)
+		if (m->accepted.match == p->match && p->rewound != 0 && now < p->rewound + px->options->retry_us &&
+		    !p->probing)
 			return;
 		p->rewound = now;
 		begin_again(p, m);
 	} else {
-		p->match = px_max(p->match, m->match);
+		p->match = px_max(p->match, m->accepted.match);
 		p->next = p->probing ? p->match + 1 : px_max(p->next, p->match + 1);
 	}
-	p->life = m->base;
+	p->restart_id = m->accepted.restart_id;
 	p->probing = false;
 	if (p->snapshot && p->match + 1 >= px->base) {
 		p->snapshot = false;
@@ -354,8 +355,8 @@ void px_retry(struct px *px, uint64_t now, struct px_actions *out)
 		struct px_progress *p = &px->peer[i];
 
 		if (!owes(px, p)) {
-			if (lacks_commit(px, p) && now >= p->owing + px->options->retry_us) {
-				p->owing = now;
+			if (lacks_commit(px, p) && now >= p->awaited_since_us + px->options->retry_us) {
+				p->awaited_since_us = now;
 				send_accept(px, p, p->next, p->next - 1, now, out);
 			}
 			continue;
@@ -366,10 +367,10 @@ void px_retry(struct px *px, uint64_t now, struct px_actions *out)
 			p->snapshot = true;
 			p->snapshot_at = now;
 		}
-		if (now < p->owing + px->options->retry_us)
+		if (now < p->awaited_since_us + px->options->retry_us)
 			continue;
 		p->probing = true;
-		p->owing = now;
+		p->awaited_since_us = now;
 		send_accept(px, p, p->match + 1, p->match, now, out);
 	}
 }
@@ -477,7 +478,7 @@ void px_release(struct px *px, uint32_t target, uint64_t now, struct px_actions 
 	target = best_target(px, target);
 	for (uint32_t i = 0; i < px->npeers; i++)
 		if (px->peer[i].replica != px->self)
-			px_send(px, PX_RELEASE, px->peer[i].replica, 0, out)->target = target;
+			px_send(px, PX_RELEASE, px->peer[i].replica, 0, out)->release.target = target;
 	px->released = px->ballot;
 	px_step_down(px, 0, now, out);
 	px->wait = 4 * px->options->election_us; /* the target campaigns first */

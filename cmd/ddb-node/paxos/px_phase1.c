@@ -32,8 +32,8 @@ static void send_inquire(struct px *px, const struct px_progress *p, struct px_a
 {
 	struct px_msg *m = px_send(px, PX_INQUIRE, p->replica, 0, out);
 
-	m->match = px->config[px->nconfig - 1].slot;
-	m->forgetful = px->forgetful;
+	m->inquire.config_slot = px->config[px->nconfig - 1].slot;
+	m->inquire.forgetful = px->forgetful;
 }
 
 bool px_seeks_leader(const struct px *px)
@@ -112,9 +112,9 @@ static void request_promise(struct px *px, struct px_progress *p, struct px_acti
 	 * again.
 	 */
 	m = px_send(px, PX_PREPARE, p->replica, px->promise_token, out);
-	m->first = first;
-	m->promised = px->vouched;
-	m->match = px->config[px->nconfig - 1].slot;
+	m->prepare.wanted = first;
+	m->prepare.vouched = px->vouched;
+	m->prepare.config_slot = px->config[px->nconfig - 1].slot;
 }
 
 void px_campaign(struct px *px, uint64_t now, struct px_actions *out)
@@ -282,7 +282,7 @@ void px_promised(struct px *px, const struct px_msg *m, uint64_t now, struct px_
 		refused(px, m, now, out);
 		return;
 	}
-	if (m->base > px->committed + 1 && m->committed > px->committed) {
+	if (m->promise.base > px->committed + 1 && m->committed > px->committed) {
 		px_step_down(px, 0, now, out);
 		px_emit(out, PX_DO_SNAPSHOT)->replica = m->from;
 		return;
@@ -296,10 +296,10 @@ void px_promised(struct px *px, const struct px_msg *m, uint64_t now, struct px_
 	p->ok = p->answered = true;
 	p->heard = now;
 	p->committed = px_max(p->committed, m->committed);
-	p->top = m->top;
-	p->forgetful = m->forgetful;
-	p->unknown_first = m->unknown_first;
-	p->unknown_last = m->unknown_last;
+	p->top = m->promise.top;
+	p->forgetful = m->promise.forgetful;
+	p->unknown_first = m->promise.unknown_first;
+	p->unknown_last = m->promise.unknown_last;
 	if (m->first <= px_max(p->upto, px->committed) + 1)
 		process_page(px, m, now, out);
 	px_progress(px, now, out);

@@ -77,7 +77,7 @@ bool group_is_thin(const struct node *n, const struct group *g)
 		if (p->replica == px->self)
 			continue;
 		if (p->heard == 0 || p->probing || p->snapshot || p->match + PX_WINDOW < px->committed ||
-		    (p->match < px->committed && n->now > p->owing + n->opt.retry_us))
+		    (p->match < px->committed && n->now > p->awaited_since_us + n->opt.retry_us))
 			return true;
 	}
 	return false;

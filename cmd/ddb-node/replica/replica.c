@@ -184,7 +184,7 @@ static void on_px(struct node *n, struct bytes body)
 		if (must_drop(n, g, &in->m))
 			return;
 		if (in->m.type == PX_RELEASE && (n->stopping > 0 || hung_disk_is_ours(n)))
-			in->m.target = 0; /* let another member lead */
+			in->m.release.target = 0; /* let another member lead */
 		if (g != NULL && in->m.type == PX_ACCEPT && log_replica_waits(g))
 			g->log_only->leader = in->m.from;
 		/*

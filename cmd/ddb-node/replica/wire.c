@@ -76,6 +76,67 @@ static bool get_entries(struct bytes list, struct inbound *in)
 	return list.n == 0;
 }
 
+/* On the wire all types share one set of fields.  Only this file knows what each type keeps in which. */
+static void unpack(const struct msg_px *w, struct px_msg *m)
+{
+	bool forgetful = w->flags & FLAG_FORGETFUL;
+
+	*m = (struct px_msg){
+		.type = w->type,
+		.from = w->from,
+		.to = w->to,
+		.fingerprint = w->type == PX_RELEASE ? 0 : w->target,
+		.ballot = w->ballot,
+		.committed = w->committed,
+		.ok = w->flags & FLAG_OK,
+		.healthy = w->flags & FLAG_HEALTHY,
+		.promised = w->type == PX_PREPARE ? 0 : w->promised,
+		.first = w->type == PX_PREPARE ? 0 : w->first,
+		.last = w->last,
+	};
+	if (m->type == PX_INQUIRE)
+		m->inquire = (struct px_inquire){ .config_slot = w->match, .forgetful = forgetful };
+	else if (m->type == PX_PREPARE)
+		m->prepare = (struct px_prepare){ .wanted = w->first, .config_slot = w->match, .vouched = w->promised };
+	else if (m->type == PX_PROMISE)
+		m->promise = (struct px_promise){ w->base, w->top, w->unknown_first, w->unknown_last, forgetful };
+	else if (m->type == PX_ACCEPT)
+		m->accept = (struct px_accept){ w->base, w->top, w->flags & FLAG_SERVING, w->flags & FLAG_REFUTES };
+	else if (m->type == PX_ACCEPTED)
+		m->accepted = (struct px_accepted){ w->base, w->match, w->flags & FLAG_GAP };
+	else if (m->type == PX_RELEASE)
+		m->release.target = w->target;
+}
+
+/* Add the fields of m's type to the common ones in w. */
+static void pack_type(const struct px_msg *m, struct msg_px *w)
+{
+	if (m->type == PX_INQUIRE) {
+		w->match = m->inquire.config_slot;
+		w->flags |= m->inquire.forgetful ? FLAG_FORGETFUL : 0;
+	} else if (m->type == PX_PREPARE) {
+		w->first = m->prepare.wanted;
+		w->match = m->prepare.config_slot;
+		w->promised = m->prepare.vouched;
+	} else if (m->type == PX_PROMISE) {
+		w->base = m->promise.base;
+		w->top = m->promise.top;
+		w->unknown_first = m->promise.unknown_first;
+		w->unknown_last = m->promise.unknown_last;
+		w->flags |= m->promise.forgetful ? FLAG_FORGETFUL : 0;
+	} else if (m->type == PX_ACCEPT) {
+		w->base = m->accept.restart_id;
+		w->top = m->accept.log_end;
+		w->flags |= m->accept.refutes ? FLAG_REFUTES : 0;
+	} else if (m->type == PX_ACCEPTED) {
+		w->base = m->accepted.restart_id;
+		w->match = m->accepted.match;
+		w->flags |= m->accepted.gap ? FLAG_GAP : 0;
+	} else if (m->type == PX_RELEASE) {
+		w->target = m->release.target;
+	}
+}
+
 bool wire_get(struct bytes body, uint64_t *group, struct inbound *in)
 {
 	struct msg_px w;
@@ -84,29 +145,7 @@ bool wire_get(struct bytes body, uint64_t *group, struct inbound *in)
 		return false;
 	*group = w.group;
 	in->note = (struct backpressure_note){ w.flags & FLAG_QUIET, w.type == PX_ACCEPTED ? w.top : 0 };
-	in->m = (struct px_msg){
-		.type = w.type,
-		.from = w.from,
-		.to = w.to,
-		.ballot = w.ballot,
-		.promised = w.promised,
-		.ok = w.flags & FLAG_OK,
-		.healthy = w.flags & FLAG_HEALTHY,
-		.gap = w.flags & FLAG_GAP,
-		.first = w.first,
-		.last = w.last,
-		.match = w.match,
-		.committed = w.committed,
-		.base = w.base,
-		.top = w.top,
-		.unknown_first = w.unknown_first,
-		.unknown_last = w.unknown_last,
-		.target = w.type == PX_RELEASE ? w.target : 0,
-		.forgetful = w.flags & FLAG_FORGETFUL,
-		.fingerprint = w.type == PX_RELEASE ? 0 : w.target,
-		.serving = w.flags & FLAG_SERVING,
-		.refutes = w.flags & FLAG_REFUTES,
-	};
+	unpack(&w, &in->m);
 	if (w.type != PX_PROMISE && w.type != PX_ACCEPT)
 		return w.entries.n == 0;
 	if (w.type == PX_PROMISE && !in->m.ok)
@@ -142,33 +181,27 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
 	/* A member that drops our entries is soon probed with an empty ACCEPT, so only those need to say it. */
 	bool serving = m->type == PX_ACCEPT && m->last < m->first && px_may_serve(&g->px, n->now);
 	struct backpressure_note note = backpressure_tell(n, g, m->type);
+	struct msg_px w = {
+		.group = g->id,
+		.type = (uint8_t)m->type,
+		.flags = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->healthy ? FLAG_HEALTHY : 0) |
+		                   (serving ? FLAG_SERVING : 0) | (note.quiet ? FLAG_QUIET : 0)),
+		.from = m->from,
+		.to = m->to,
+		.ballot = m->ballot,
+		.promised = m->promised,
+		.first = m->first,
+		.last = m->last,
+		.committed = m->committed,
+		.top = note.level,
+		.target = standing_fingerprint(g, m),
+		.entries = entries,
+	};
 	struct buf b = { 0 };
 
+	pack_type(m, &w);
 	buf_room(&b, entries.n + HEAD_BYTES);
-	msg_put_px(&b,
-	           &(struct msg_px){
-			   .group = g->id,
-			   .type = (uint8_t)m->type,
-			   .flags = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->healthy ? FLAG_HEALTHY : 0) |
-	                                      (m->gap ? FLAG_GAP : 0) | (m->forgetful ? FLAG_FORGETFUL : 0) |
-	                                      (serving ? FLAG_SERVING : 0) | (m->refutes ? FLAG_REFUTES : 0) |
-	                                      (note.quiet ? FLAG_QUIET : 0)),
-			   .from = m->from,
-			   .to = m->to,
-			   .ballot = m->ballot,
-			   .promised = m->promised,
-			   .first = m->first,
-			   .last = m->last,
-			   .match = m->match,
-			   .committed = m->committed,
-			   .base = m->base,
-			   .top = m->type == PX_ACCEPTED ? note.level : m->top,
-			   .unknown_first = m->unknown_first,
-			   .unknown_last = m->unknown_last,
-			   .target = m->type == PX_RELEASE ? m->target : standing_fingerprint(g, m),
-			   .entries = entries,
-		   },
-	           MSG_VERSION);
+	msg_put_px(&b, &w, MSG_VERSION);
 	turn_send(n, m->to, MSG_px, buf_view(&b), end);
 	buf_fini(&b);
 }

@@ -249,10 +249,11 @@ bool standing_may_discard(struct node *n)
 static uint64_t compared_slot(const struct px_msg *m)
 {
 	bool has = m->type == PX_ACCEPT || m->type == PX_PREPARE || (m->type == PX_PROMISE && m->ok);
+	uint64_t first = m->type == PX_PREPARE ? m->prepare.wanted : m->first;
 
 	if (m->type == PX_ACCEPTED)
 		return m->ok ? m->committed : 0;
-	return has && m->first > 0 ? MIN(m->first - 1, m->committed) : 0;
+	return has && first > 0 ? MIN(first - 1, m->committed) : 0;
 }
 
 uint32_t standing_fingerprint(const struct group *g, const struct px_msg *m)
@@ -281,7 +282,7 @@ static bool contradicts(const struct node *n, const struct group *g, const struc
  */
 static bool admits_accepted(struct node *n, struct group *g, const struct px_msg *m)
 {
-	struct px_msg refutation = { .type = PX_ACCEPT, .from = n->self, .to = m->from, .refutes = true };
+	struct px_msg refutation = { .type = PX_ACCEPT, .from = n->self, .to = m->from, .accept.refutes = true };
 	uint32_t ours = standing_fingerprint(g, m);
 
 	if (g->px.state != PX_LEADER || m->ballot != g->px.ballot || !m->ok ||
@@ -302,14 +303,14 @@ bool standing_admits(struct node *n, struct group *g, const struct px_msg *m)
 {
 	if (m->type == PX_ACCEPTED)
 		return admits_accepted(n, g, m);
-	if (!m->refutes && !contradicts(n, g, m))
+	if (!(m->type == PX_ACCEPT && m->accept.refutes) && !contradicts(n, g, m))
 		return true;
 	if (n->now >= n->standing.warn_at) {
 		log_warn("group %llu: the log of incarnation %u does not match ours, which is chosen up to slot %llu",
 		         (unsigned long long)g->id, m->from, (unsigned long long)g->chosen);
 		n->standing.warn_at = n->now + WARN_EVERY_US;
 	}
-	if (m->type == PX_ACCEPT && m->serving)
+	if (m->type == PX_ACCEPT && m->accept.serving)
 		diverge(n, m->from, "leads with other entries");
 	return false;
 }

@@ -68,7 +68,7 @@ static void hear_accept(uint64_t ballot, uint64_t first, uint64_t last, uint64_t
 
 static void hear_prepare(uint64_t ballot, uint64_t now)
 {
-	hear((struct px_msg){ .type = PX_PREPARE, .ballot = ballot, .first = 1 }, now);
+	hear((struct px_msg){ .type = PX_PREPARE, .ballot = ballot, .prepare.wanted = 1 }, now);
 }
 
 TEST(accept_is_answered_after_its_record)
@@ -78,22 +78,22 @@ TEST(accept_is_answered_after_its_record)
 	CHECK_INT(find(PX_DO_PERSIST_ENTRIES)->first, 1);
 	CHECK_INT(find(PX_DO_PERSIST_ENTRIES)->last, 3);
 	CHECK_INT(token_of(PX_ACCEPTED), find(PX_DO_PERSIST_ENTRIES)->token);
-	CHECK(sent(PX_ACCEPTED, 1)->ok && sent(PX_ACCEPTED, 1)->match == 3);
+	CHECK(sent(PX_ACCEPTED, 1)->ok && sent(PX_ACCEPTED, 1)->accepted.match == 3);
 }
 
 TEST(a_copy_is_forgetful_until_it_has_what_the_leader_has_inherited)
 {
-	struct px_msg m = { .type = PX_ACCEPT, .ballot = B(2, 1), .first = 6, .last = 6, .committed = 6, .top = PX_TOP_UNKNOWN };
+	struct px_msg m = { .type = PX_ACCEPT, .ballot = B(2, 1), .first = 6, .last = 6, .committed = 6, .accept.log_end = PX_END_UNKNOWN };
 
 	begin_at(B(1, 1), 5);
 	px_set_forgetful(&px, true);
 	hear(m, 1000000);
 	px_covered(&px, B(2, 1), 1000000);
 	CHECK(px.forgetful);
-	m.first = m.last = 7, m.top = 9;
+	m.first = m.last = 7, m.accept.log_end = 9;
 	hear(m, 1000000);
 	CHECK(px.forgetful);
-	m.first = 8, m.last = 9, m.top = 20;
+	m.first = 8, m.last = 9, m.accept.log_end = 20;
 	hear(m, 1000000);
 	CHECK(!px.forgetful);
 }
@@ -123,7 +123,7 @@ TEST(a_gap_is_answered_with_the_place_to_go_on)
 	hear_accept(B(1, 1), 1, 3, 0, 1000000);
 	hear_accept(B(1, 1), 7, 8, 0, 1000000);
 	CHECK(find(PX_DO_PERSIST_ENTRIES) == NULL);
-	CHECK(sent(PX_ACCEPTED, 1)->gap && sent(PX_ACCEPTED, 1)->match == 3);
+	CHECK(sent(PX_ACCEPTED, 1)->accepted.gap && sent(PX_ACCEPTED, 1)->accepted.match == 3);
 }
 
 TEST(a_higher_ballot_starts_again_behind_committed)
@@ -132,7 +132,7 @@ TEST(a_higher_ballot_starts_again_behind_committed)
 	hear_accept(B(1, 1), 1, 9, 4, 1000000);
 	CHECK_INT(px.committed, 4);
 	hear_accept(B(2, 3), 10, 12, 4, 1000000);
-	CHECK(sent(PX_ACCEPTED, 3)->gap && sent(PX_ACCEPTED, 3)->match == 4);
+	CHECK(sent(PX_ACCEPTED, 3)->accepted.gap && sent(PX_ACCEPTED, 3)->accepted.match == 4);
 	CHECK_INT(find(PX_DO_PERSIST_PROMISE)->ballot, B(2, 3));
 	CHECK_INT(find(PX_DO_FOLLOW)->replica, 3);
 	hear_accept(B(2, 3), 5, 6, 4, 1000000);
@@ -156,7 +156,7 @@ TEST(a_promise_leaves_after_its_record)
 	hear_prepare(B(2, 3), 5000000);
 	CHECK_INT(find(PX_DO_PERSIST_PROMISE)->ballot, B(2, 3));
 	CHECK_INT(token_of(PX_PROMISE), find(PX_DO_PERSIST_PROMISE)->token);
-	CHECK(sent(PX_PROMISE, 3)->ok && sent(PX_PROMISE, 3)->top == 40 && sent(PX_PROMISE, 3)->committed == 2);
+	CHECK(sent(PX_PROMISE, 3)->ok && sent(PX_PROMISE, 3)->promise.top == 40 && sent(PX_PROMISE, 3)->committed == 2);
 	CHECK_INT(sent(PX_PROMISE, 3)->last, 2 + PX_PAGE_SLOTS);
 	hear_prepare(B(2, 3), 5000000);
 	CHECK(find(PX_DO_PERSIST_PROMISE) == NULL && sent(PX_PROMISE, 3)->ok);
@@ -247,8 +247,8 @@ TEST(a_restarted_leader_releases_its_ballot_and_names_one_successor)
 		restart_in(B(4, 2), role == 0 ? PX_STORAGE : PX_LOG, &three);    /* PX_LOG: it has lost its rows */
 		tick(1000000);
 		m = sent(PX_RELEASE, 1);
-		CHECK(m != NULL && m->ballot == B(4, 2) && (m->target == 1 || m->target == 3));
-		CHECK(m != NULL && sent(PX_RELEASE, 3)->target == m->target && sent(PX_RELEASE, 2) == NULL);
+		CHECK(m != NULL && m->ballot == B(4, 2) && (m->release.target == 1 || m->release.target == 3));
+		CHECK(m != NULL && sent(PX_RELEASE, 3)->release.target == m->release.target && sent(PX_RELEASE, 2) == NULL);
 		CHECK(m != NULL && m->committed == 0);
 	}
 }
@@ -257,7 +257,7 @@ TEST(a_restarted_leader_still_does_not_vote)
 {
 	restart_in(B(4, 2), PX_STORAGE, &three);
 	tick(1000000);
-	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(5, 3), .first = 1, .promised = B(4, 2) }, 1999999);
+	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(5, 3), .prepare.wanted = 1, .prepare.vouched = B(4, 2) }, 1999999);
 	CHECK(!sent(PX_PROMISE, 3)->ok && px.promised == B(4, 2));
 }
 
@@ -271,7 +271,7 @@ TEST(a_restarted_leader_repeats_its_release_ever_more_rarely_and_tries_each_succ
 		if (sent(PX_RELEASE, 1) == NULL)
 			continue;
 		releases++;
-		targets |= 1u << sent(PX_RELEASE, 1)->target;
+		targets |= 1u << sent(PX_RELEASE, 1)->release.target;
 	}
 	CHECK_INT(releases, 7);                  /* after 0, 10, 30, 70, 150, 310 and 630 ms */
 	CHECK_INT(targets, 1u << 1 | 1u << 3);
@@ -293,9 +293,9 @@ TEST(a_late_release_does_not_end_a_later_lease_of_its_sender)
 	begin_at(B(3, 1), 0);
 	px_covered(&px, B(3, 1), 1000000);
 	lease[0].granted_until = 2000000;
-	hear((struct px_msg){ .type = PX_RELEASE, .ballot = B(1, 1), .target = 2 }, 1100000);
+	hear((struct px_msg){ .type = PX_RELEASE, .ballot = B(1, 1), .release.target = 2 }, 1100000);
 	CHECK(px.state == PX_FOLLOWER && px_consents(&px, B(3, 1)));
-	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(4, 3), .first = 1, .promised = B(1, 1) }, 1100000);
+	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(4, 3), .prepare.wanted = 1, .prepare.vouched = B(1, 1) }, 1100000);
 	CHECK(!sent(PX_PROMISE, 3)->ok);
 }
 
@@ -316,7 +316,7 @@ TEST(a_release_ends_the_lease_for_good)
 	begin_at(B(1, 1), 0);
 	px_covered(&px, B(1, 1), 1000000);
 	lease[0].granted_until = 2000000;
-	hear((struct px_msg){ .type = PX_RELEASE, .ballot = B(1, 1), .target = 3 }, 1100000);
+	hear((struct px_msg){ .type = PX_RELEASE, .ballot = B(1, 1), .release.target = 3 }, 1100000);
 	CHECK_INT(px.leader, 0);
 	CHECK(!px_consents(&px, B(1, 1)));
 	hear_prepare(B(2, 3), 1100000);
@@ -328,7 +328,7 @@ TEST(a_candidate_may_carry_the_release_itself)
 	begin_at(B(1, 1), 0);
 	px_covered(&px, B(1, 1), 1000000);
 	lease[0].granted_until = 2000000;
-	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(2, 3), .first = 1, .promised = B(1, 1) }, 1100000);
+	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(2, 3), .prepare.wanted = 1, .prepare.vouched = B(1, 1) }, 1100000);
 	CHECK(sent(PX_PROMISE, 3)->ok);
 }
 
@@ -337,9 +337,9 @@ TEST(the_target_of_a_release_campaigns_at_once)
 	begin_at(B(1, 1), 0);
 	px_covered(&px, B(1, 1), 1000000);
 	lease[0].granted_until = 2000000;
-	hear((struct px_msg){ .type = PX_RELEASE, .ballot = B(1, 1), .target = 2 }, 1100000);
+	hear((struct px_msg){ .type = PX_RELEASE, .ballot = B(1, 1), .release.target = 2 }, 1100000);
 	CHECK_INT(px.state, PX_PREPARING);
-	CHECK_INT(sent(PX_PREPARE, 3)->promised, B(1, 1));
+	CHECK_INT(sent(PX_PREPARE, 3)->prepare.vouched, B(1, 1));
 }
 
 TEST(prepare_waits_for_the_candidates_own_promise)
@@ -387,11 +387,11 @@ TEST(a_restarted_follower_greets_its_leader)
 	begin_at(B(1, 1), 5);
 	CHECK(px_wants_tick(&px, 1000000));
 	px_tick(&px, 1030000, 1, &out);
-	CHECK(sent(PX_ACCEPTED, 1) != NULL && sent(PX_ACCEPTED, 1)->gap && sent(PX_ACCEPTED, 1)->match == 5);
-	hear((struct px_msg){ .type = PX_ACCEPT, .ballot = B(1, 1), .first = 6, .last = 5, .base = 7 }, 1040000);
+	CHECK(sent(PX_ACCEPTED, 1) != NULL && sent(PX_ACCEPTED, 1)->accepted.gap && sent(PX_ACCEPTED, 1)->accepted.match == 5);
+	hear((struct px_msg){ .type = PX_ACCEPT, .ballot = B(1, 1), .first = 6, .last = 5, .accept.restart_id = 7 }, 1040000);
 	px_tick(&px, 1090000, 1, &out);
 	CHECK(sent(PX_ACCEPTED, 1) != NULL);     /* that was meant for an earlier life */
-	hear((struct px_msg){ .type = PX_ACCEPT, .ballot = B(1, 1), .first = 6, .last = 5, .base = px.life }, 1100000);
+	hear((struct px_msg){ .type = PX_ACCEPT, .ballot = B(1, 1), .first = 6, .last = 5, .accept.restart_id = px.restart_id }, 1100000);
 	px_tick(&px, 1150000, 1, &out);
 	CHECK(sent(PX_ACCEPTED, 1) == NULL);
 }
@@ -448,7 +448,7 @@ TEST(lost_slots_are_known_again_when_accepted_again)
 	px_init(&px, &options, &leases, &s, 1000000, &out);
 	CHECK_INT(px.committed, 4);
 	hear_prepare(B(2, 3), 5000000);
-	CHECK(sent(PX_PROMISE, 3)->unknown_first == 5 && sent(PX_PROMISE, 3)->unknown_last == 6);
+	CHECK(sent(PX_PROMISE, 3)->promise.unknown_first == 5 && sent(PX_PROMISE, 3)->promise.unknown_last == 6);
 	hear_accept(B(2, 3), 5, 5, 4, 5000000);
 	CHECK(px.unknown_first == 6 && px.unknown_last == 6);
 	hear_accept(B(2, 3), 6, 7, 4, 5000000);
@@ -461,11 +461,11 @@ TEST(who_joined_without_the_log_helps_nobody_who_knows_less)
 
 	s.config[0].slot = 9;
 	px_init(&px, &options, &leases, &s, 1000000, &out);
-	hear((struct px_msg){ .type = PX_INQUIRE, .ballot = B(2, 3), .match = 8 }, 5000000);
+	hear((struct px_msg){ .type = PX_INQUIRE, .ballot = B(2, 3), .inquire.config_slot = 8 }, 5000000);
 	CHECK(!sent(PX_INQUIRED, 3)->ok && !sent(PX_INQUIRED, 3)->healthy);
-	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(2, 3), .first = 1, .match = 8 }, 5000000);
+	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(2, 3), .prepare.wanted = 1, .prepare.config_slot = 8 }, 5000000);
 	CHECK(!sent(PX_PROMISE, 3)->ok && px.promised == B(1, 1));
-	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(2, 3), .first = 1, .match = 9 }, 5000000);
+	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(2, 3), .prepare.wanted = 1, .prepare.config_slot = 9 }, 5000000);
 	CHECK(sent(PX_PROMISE, 3)->ok);
 }
 
@@ -512,7 +512,7 @@ TEST(a_proposal_costs_about_a_microsecond)
 			break;
 		px_flush(&leader, 0, &out);
 		px_persisted(&leader, leader.token, 0, &out);
-		m.match = slot;
+		m.accepted.match = slot;
 		px_message(&leader, &m, 0, 0, &out);
 	}
 	clock_gettime(CLOCK_MONOTONIC, &b);

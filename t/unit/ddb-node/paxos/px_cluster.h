@@ -445,10 +445,10 @@ static void act(struct cluster *c, struct replica *r, const struct packet *in)
 			       (unsigned long long)a->token);
 			if (a->type == PX_DO_SEND)
 				printf(" msg %d to %u ballot %llx ok %d healthy %d gap %d %llu..%llu match %llu committed %llu top %llu",
-				       a->msg.type, a->msg.to, (unsigned long long)a->msg.ballot, a->msg.ok, a->msg.healthy, a->msg.gap,
+				       a->msg.type, a->msg.to, (unsigned long long)a->msg.ballot, a->msg.ok, a->msg.healthy, a->msg.type == PX_ACCEPTED && a->msg.accepted.gap,
 				       (unsigned long long)a->msg.first, (unsigned long long)a->msg.last,
-				       (unsigned long long)a->msg.match, (unsigned long long)a->msg.committed,
-				       (unsigned long long)a->msg.top);
+				       (unsigned long long)(a->msg.type == PX_ACCEPTED ? a->msg.accepted.match : 0), (unsigned long long)a->msg.committed,
+				       (unsigned long long)(a->msg.type == PX_PROMISE ? a->msg.promise.top : 0));
 			printf("\n");
 		}
 	/* do_action never calls px, so c->out stays as it is. */
