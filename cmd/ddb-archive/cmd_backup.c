@@ -243,7 +243,7 @@ static int request_backup(struct archive *a, const char *table, const char *name
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
-	enum result r = rpc_admin_ask(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &m);
+	enum result r = rpc_admin_ask(a->link, &a->cluster, admin_describe(bytes_str(table)), &answer, &m);
 	int code;
 
 	if (r == RESULT_OK && rejoin_was_filling(m.body)) {

@@ -4,7 +4,6 @@
 
 #include "access/readers.h"
 #include "access/records.h"
-#include "admin.h"
 #include "balance/balance_admin.h"
 #include "balance/hot_splits.h"
 #include "balance/log_replicas.h"
@@ -32,6 +31,7 @@
 #include "control/node_poll.h"
 #include "control/push.h"
 #include "control/timeline_row.h"
+#include "dispatch.h"
 #include "events/events.h"
 #include "events/events_limits.h"
 #include "events/events_watch.h"
@@ -304,7 +304,7 @@ const char *core_request(struct autoadmin *a, const struct core_client *from, ui
 {
 	a->now = now;
 	if (type == MSG_admin)
-		admin_dispatch(a, from->conn, rid, body);
+		dispatch_admin(a, from->conn, rid, body);
 	else if (type != MSG_join)
 		return "not a message for autoadmin";
 	else if (!from->is_node)

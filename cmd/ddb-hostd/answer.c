@@ -68,11 +68,9 @@ static bool read_file(struct admitting *d, const char *name, struct buf *out)
 }
 
 /* *body is valid until the next call. */
-static bool ask_autoadmin(struct admitting *d, const char *verb, struct bytes request, struct bytes *body)
+static bool ask_autoadmin(struct admitting *d, struct admin_request request, struct bytes *body)
 {
-	const struct rpc_admin q = {
-		.verb = verb, .name = d->request.token, .body = request, .patience_ms = PATIENCE_MS
-	};
+	const struct rpc_admin q = { .request = request, .patience_ms = PATIENCE_MS };
 	struct msg_admin_done m;
 	enum result r = rpc_admin_call(d->rpc, &d->cluster, &q, &d->said, &m);
 
@@ -99,7 +97,7 @@ static bool check_token(struct admitting *d)
 	struct bytes list, part;
 	struct msg_token t;
 
-	if (!ask_autoadmin(d, "tokens", BYTES_NONE, &list))
+	if (!ask_autoadmin(d, admin_tokens(d->request.token), &list))
 		return false;
 	if (!msg_list_next(&list, &part) || !msg_get_token(part, &t, MSG_VERSION) ||
 	    !join_token_is_signed(t.verifier, &d->ends, d->request.signature))
@@ -141,7 +139,7 @@ static bool allow_key(struct admitting *d)
 /* The catalogue is asked, because this host's copy may lag.  An earlier autoadmin has no settings. */
 static bool allow_no_key(struct admitting *d)
 {
-	const struct rpc_admin q = { .verb = SETTINGS_VERB_READ,
+	const struct rpc_admin q = { .request = admin_settings(BYTES_NONE),
 		                     .patience_ms = PATIENCE_MS,
 		                     .retry_unavailable = true };
 	struct settings_doc doc = { 0 };
@@ -155,7 +153,7 @@ static bool allow_no_key(struct admitting *d)
 			d, RESULT_NOT_SUPPORTED,
 			"the cluster demands encryption; make a key with `ddb encrypt new-key FILE`, and join with "
 			"--encryption-key FILE; the token is not used up");
-	return r == RESULT_OK || r == RESULT_NOT_SUPPORTED || refuse(d, RESULT_UNAVAILABLE, NO_AUTOADMIN);
+	return r == RESULT_OK || r == RESULT_UNKNOWN_VERB || refuse(d, RESULT_UNAVAILABLE, NO_AUTOADMIN);
 }
 
 /* The files are read first, so that no host is admitted that could not get them. */
@@ -165,14 +163,12 @@ static bool admit(struct admitting *d)
 		                       .zone = d->request.zone,
 		                       .addr = d->request.addr,
 		                       .key = { d->ends.client, sizeof d->ends.client } };
-	struct buf request = { 0 };
 	struct bytes list;
 	bool ok;
 
-	msg_put_host(&request, &host, MSG_VERSION);
 	ok = read_file(d, HOST_CERT_AUTHORITY_KEY, &d->authority_key) && read_file(d, "credentials", &d->credentials) &&
-	     read_file(d, ACCESS_SEAL_FILE, &d->access_key) && ask_autoadmin(d, "host-add", buf_view(&request), &list);
-	buf_fini(&request);
+	     read_file(d, ACCESS_SEAL_FILE, &d->access_key) &&
+	     ask_autoadmin(d, admin_host_add(d->request.token, &host), &list);
 	if (!ok)
 		return false;
 	join_file_update(d->h->home, d->h->key, list); /* so that the new host finds this one open at once */

@@ -53,14 +53,13 @@ static void reopen(struct follower *f)
 
 static bool poll_autoadmin(struct follower *f)
 {
-	uint8_t version[sizeof f->version];
-	const struct rpc_admin q = { .verb = "hosts", .body = { version, sizeof version }, .answer_ms = ANSWER_MS };
+	const struct msg_hosts_since since = { home_has(f->h->home, JOIN_FILE_HOSTS) ? f->version : 0 };
+	const struct rpc_admin q = { .request = admin_hosts(&since), .answer_ms = ANSWER_MS };
 	struct buf answer = { 0 };
 	struct msg_host_list list;
 	struct msg_admin_done m;
 	bool answered;
 
-	store_u64(version, home_has(f->h->home, JOIN_FILE_HOSTS) ? f->version : 0);
 	answered = rpc_admin_call(f->rpc, &f->cluster, &q, &answer, &m) == RESULT_OK;
 	if (answered && msg_get_host_list(m.body, &list, MSG_VERSION) &&
 	    join_file_update(f->h->home, f->h->key, m.body))

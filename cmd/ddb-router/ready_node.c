@@ -74,7 +74,7 @@ static void on_verdict(void *arg, enum result result, const struct msg_admin_don
 
 void ready_node_ask(struct ready_node *n)
 {
-	const uint8_t was_fit = n->fit;
+	const struct msg_node_ready ask = { .was_ready = n->fit };
 
 	if (n->name == NULL && n->r->peers->hosts_n > 0) {
 		const struct cluster_host *self = host_cert_self(n->home, n->r->peers);
@@ -85,9 +85,7 @@ void ready_node_ask(struct ready_node *n)
 		return;
 	n->asking = true;
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = n->r->autoadmin,
-	                                          .verb = "node-ready",
-	                                          .name = bytes_str(n->name),
-	                                          .body = { &was_fit, 1 },
+	                                          .request = admin_node_ready(bytes_str(n->name), &ask),
 	                                          .deadline_ms = clock_ms() + ANSWER_MS },
 	               on_verdict, n);
 }

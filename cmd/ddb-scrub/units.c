@@ -89,19 +89,15 @@ static int add_tables(struct scrub *s, struct units *u)
 	struct msg_admin_done m;
 	int code = 0;
 
-	if (rpc_admin_ask(s->link, &s->cluster, "archived", BYTES_NONE, BYTES_LIT("all"), &answer, &m) != RESULT_OK) {
+	if (rpc_admin_ask(s->link, &s->cluster, admin_archived(BYTES_NONE, BYTES_LIT(ADMIN_ALL)), &answer, &m) !=
+	    RESULT_OK) {
 		log_err("ddb-autoadmin does not answer");
 		code = DDB_EXIT_UNAVAILABLE;
 	}
-	for (struct cur c = cur_of(code == 0 ? m.body : BYTES_NONE);
-	     code == 0 && !c.bad && !cur_done(&c) && !scrub_must_stop(s);) {
-		struct bytes name;
-		char *text;
+	for (struct msg_listed_table t = { .next = m.body };
+	     code == 0 && !scrub_must_stop(s) && msg_get_listed_table(t.next, &t, MSG_VERSION);) {
+		char *text = mem_copy(t.name.p, t.name.n);
 
-		cur_u8(&c);
-		cur_u64(&c);
-		name = cur_lenbytes(&c);
-		text = mem_fmt("%.*s", BYTES_ARG(name));
 		code = add_table(s, u, text);
 		free(text);
 	}

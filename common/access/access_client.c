@@ -16,7 +16,7 @@
 
 static enum result explain(const struct msg_admin_done *m, char *why)
 {
-	if (m->result == RESULT_NOT_SUPPORTED && bytes_is(m->text, "unknown verb"))
+	if (m->result == RESULT_UNKNOWN_VERB)
 		snprintf(why, ACCESS_WHY_MAX,
 		         "the cluster runs an earlier version, which has no users, roles or keys; see ddb-upgrade(1)");
 	else if (m->text.n > 0)
@@ -29,7 +29,7 @@ static enum result explain(const struct msg_admin_done *m, char *why)
 enum result access_client_read(struct rpc *l, const struct cluster *c, uint64_t patience_ms, struct access_set *set,
                                char why[ACCESS_WHY_MAX])
 {
-	struct rpc_admin q = { .verb = ACCESS_VERB_READ, .patience_ms = patience_ms, .retry_unavailable = true };
+	struct rpc_admin q = { .patience_ms = patience_ms, .retry_unavailable = true };
 	struct msg_admin_done m = { .result = RESULT_OK, .more = true };
 	struct buf body = { 0 }, answer = { 0 };
 	enum result r;
@@ -37,14 +37,14 @@ enum result access_client_read(struct rpc *l, const struct cluster *c, uint64_t 
 	for (unsigned pages = 1; m.result == RESULT_OK && m.more; pages++) {
 		buf_clear(&body);
 		access_msg_put_read(&body, &(struct access_read){ .after = access_set_cursor(set) });
-		q.body = buf_view(&body);
+		q.request = admin_access_read(buf_view(&body));
 		if (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK &&
 		    (pages > PAGES_MAX || !access_set_take(set, m.body, m.more)))
 			m = (struct msg_admin_done){ .result = RESULT_INTERNAL,
 				                     .text = BYTES_LIT(
 							     "autoadmin's list of users and keys is malformed") };
 	}
-	r = m.result == RESULT_OK || m.result == RESULT_NOT_SUPPORTED ? RESULT_OK : explain(&m, why);
+	r = m.result == RESULT_OK || m.result == RESULT_UNKNOWN_VERB ? RESULT_OK : explain(&m, why);
 	buf_fini(&body);
 	buf_fini(&answer);
 	return r;
@@ -168,7 +168,7 @@ enum result access_client_change(struct rpc *l, const struct cluster *c, const s
 	access_msg_put_change(&body, &signed_change);
 	/* The token makes it safe to repeat a change whose outcome autoadmin does not know. */
 	for (unsigned tries = 0; tries < CHANGE_TRIES_MAX && (r == RESULT_UNKNOWN || r == RESULT_OVERLOADED); tries++)
-		r = rpc_admin_ask(l, c, ACCESS_VERB_CHANGE, BYTES_NONE, buf_view(&body), &answer, &m);
+		r = rpc_admin_ask(l, c, admin_access_change(buf_view(&body)), &answer, &m);
 	if (r == RESULT_OK || r == RESULT_UNKNOWN)
 		audit_change(rpc_home(l), before, &signed_change, r == RESULT_OK ? "ok" : "InternalServerError");
 	if (r != RESULT_OK)

@@ -18,9 +18,6 @@
 
 #include "access/access_record.h"
 
-#define ACCESS_VERB_READ "access-read"
-#define ACCESS_VERB_CHANGE "access-change"
-
 #define ACCESS_WAIT_MS 1000 /* a read that waits is answered after this time at the latest */
 #define ACCESS_EDITS_MAX 90 /* of one change */
 #define ACCESS_CHANGE_BYTES_MAX ((size_t)512 << 10)
@@ -89,7 +86,7 @@ struct access_edit {
  *   INVALID           a bad record or policy, a key without its user, another fingerprint
  *   IN_USE            a user would be deleted, but not all of its keys
  *   LIMIT             ACCESS_RECORDS_MAX or ACCESS_BYTES_MAX
- *   NOT_SUPPORTED     the cluster is below FORMAT_LEVEL_ACCESS, or autoadmin is of an earlier version
+ *   NOT_SUPPORTED     the cluster is below FORMAT_LEVEL_ACCESS
  */
 struct access_change {
 	uint64_t token; /* random, not 0.  A change with the token of a recent one gets OK, and does nothing */

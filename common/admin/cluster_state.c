@@ -192,7 +192,7 @@ bool cluster_state_parse(struct cluster_state *s, struct bytes json)
 
 int cluster_state_fetch(struct cluster_state *s, struct rpc *l, const struct cluster *c)
 {
-	const struct rpc_admin q = { .verb = "status", .patience_ms = PATIENCE_MS, .retry_unavailable = true };
+	const struct rpc_admin q = { .request = admin_status(), .patience_ms = PATIENCE_MS, .retry_unavailable = true };
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
 	bool good = cluster_state_parse(s, rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK ? m.body : BYTES_LIT(""));

@@ -156,7 +156,7 @@ static int raise_level(struct rpc *l, const struct cluster *c, unsigned level, b
 		attr_put_u64(&b, "Automatic", 1);
 	attr_put_u64(&b, "Level", level);
 	item_build_close(&b);
-	r = rpc_admin_ask(l, c, "level", BYTES_NONE, item_build_view(&b), &answer, &m);
+	r = rpc_admin_ask(l, c, admin_level(item_build_view(&b)), &answer, &m);
 	if (r != RESULT_OK)
 		log_err("%.*s", (int)m.text.n, m.text.n > 0 ? (const char *)m.text.p : "");
 	item_build_fini(&b);

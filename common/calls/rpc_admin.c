@@ -1,7 +1,6 @@
 #include "calls/rpc_admin.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
@@ -14,36 +13,22 @@ static bool report_says_active(struct bytes report)
 	return bytes_is(json_member_find(report, BYTES_LIT("active")), "true");
 }
 
-bool rpc_admin_decode(const char *verb, struct bytes body, struct msg_admin_done *out)
+bool rpc_admin_decode(enum admin_verb verb, struct bytes body, struct msg_admin_done *out)
 {
 	if (!msg_get_admin_done(body, out, MSG_VERSION))
 		return false;
 	if (out->result >= RESULT_COUNT)
 		out->result = RESULT_INTERNAL;
-	else if (out->result == RESULT_OK && strcmp(verb, "status") == 0 && !report_says_active(out->body))
+	else if (out->result == RESULT_OK && verb == ADMIN_status && !report_says_active(out->body))
 		out->result = RESULT_NOT_READY;
 	return true;
-}
-
-bool rpc_admin_is_read(const char *verb)
-{
-	static const char *const reads[] = {
-		"access-read",      "archive-lease", "archived",     "describe",       "events", "hosts",
-		"job-describe",     "job-poll",      "job-progress", "journal",        "list",   "restored-from",
-		"scaling-describe", "scaling-list",  "settings",     "settings-hosts", "status", "stream",
-		"streams",          "timeline",      "tokens",       "trouble",
-	};
-
-	for (size_t i = 0; i < ARRAY_LEN(reads); i++)
-		if (strcmp(verb, reads[i]) == 0)
-			return true;
-	return false;
 }
 
 /* --- from an event loop ------------------------------------------------------------------------------------------- */
 
 struct pending {
-	struct rpc_admin_async q; /* owns name, body and by */
+	struct rpc_admin_async q; /* of its request only the verb stays valid */
+	struct buf encoded;
 	void (*done)(void *arg, enum result result, const struct msg_admin_done *m);
 	void *arg;
 	uv_timer_t timer; /* initialized at the first retry; data is NULL until then */
@@ -59,9 +44,7 @@ static void on_timer_closed(uv_handle_t *timer)
 static void finish(struct pending *p, enum result result, const struct msg_admin_done *m)
 {
 	p->done(p->arg, result, m);
-	free((void *)p->q.name.p);
-	free((void *)p->q.body.p);
-	free((void *)p->q.by.p);
+	buf_fini(&p->encoded);
 	if (p->timer.data != NULL)
 		uv_close((uv_handle_t *)&p->timer, on_timer_closed);
 	else
@@ -91,11 +74,11 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	struct pending *p = arg;
 	struct msg_admin_done m;
 
-	if (outcome == NET_LOST && !rpc_admin_is_read(p->q.verb)) {
+	if (outcome == NET_LOST && !admin_info(p->q.request.verb)->reads) {
 		finish(p, RESULT_UNKNOWN, NULL);
 	} else if (outcome != NET_ANSWERED) {
 		retry_or_finish(p, RESULT_UNAVAILABLE);
-	} else if (type != MSG_admin_done || !rpc_admin_decode(p->q.verb, body, &m)) {
+	} else if (type != MSG_admin_done || !rpc_admin_decode(p->q.request.verb, body, &m)) {
 		finish(p, RESULT_INTERNAL, NULL);
 	} else if (m.result == RESULT_NOT_READY) {
 		net_elsewhere(p->q.peer);
@@ -114,9 +97,8 @@ static void send_request(struct pending *p)
 		retry_or_finish(p, RESULT_UNAVAILABLE);
 		return;
 	}
-	msg_put_admin(b, &(struct msg_admin){ bytes_str(q->verb), q->name, q->body, q->limit, q->by, q->table },
-	              MSG_VERSION);
-	if (rpc_admin_is_read(q->verb))
+	buf_bytes(b, buf_view(&p->encoded));
+	if (admin_info(q->request.verb)->reads)
 		net_repeatable(q->peer);
 	net_requested(q->peer);
 }
@@ -127,9 +109,7 @@ void rpc_admin_send(const struct rpc_admin_async *q,
 	struct pending *p = mem_new(sizeof *p);
 
 	p->q = *q;
-	p->q.name = bytes_copy(q->name);
-	p->q.body = bytes_copy(q->body);
-	p->q.by = bytes_copy(q->by);
+	admin_put(&p->encoded, &q->request);
 	p->done = done;
 	p->arg = arg;
 	send_request(p);

@@ -1,13 +1,14 @@
 /*
  * rpc_admin: send a request to the active autoadmin, blocking or from an event loop.
  * A cluster may have several autoadmins, and only the one that holds the lease is active.  The others are standbys: a
- * request that reaches one goes on to the next.  The verbs are listed in common/proto/messages.def, at `admin`.
+ * request that reaches one goes on to the next.  proto/admin.h makes the requests.
  * Does not: log why a request failed, except that the cluster file lists no autoadmin.
  */
 #ifndef COMMON_CALLS_RPC_ADMIN_H
 #define COMMON_CALLS_RPC_ADMIN_H
 
 #include "calls/rpc.h"
+#include "proto/admin.h"
 #include "proto/result.h"
 
 #define RPC_ADMIN_PATIENCE_MS 30000
@@ -15,8 +16,7 @@
 /* --- blocking */
 
 struct rpc_admin {
-	const char *verb;
-	struct bytes name, body;
+	struct admin_request request;
 	uint64_t patience_ms;   /* how long to look for an active autoadmin; with 0, each one is tried once */
 	uint64_t answer_ms;     /* how long to wait for one answer; 0: RPC_MS */
 	bool retry_unavailable; /* repeat the request also while the active autoadmin answers RESULT_UNAVAILABLE */
@@ -34,9 +34,11 @@ struct rpc_admin {
 enum result rpc_admin_call(struct rpc *l, const struct cluster *c, const struct rpc_admin *q, struct buf *answer,
                            struct msg_admin_done *out);
 
+/* rpc_admin_call for a caller that needs only the result. */
+enum result rpc_admin_tell(struct rpc *l, const struct cluster *c, const struct rpc_admin *q);
 /* rpc_admin_call with RPC_ADMIN_PATIENCE_MS and retry_unavailable. */
-enum result rpc_admin_ask(struct rpc *l, const struct cluster *c, const char *verb, struct bytes name,
-                          struct bytes body, struct buf *answer, struct msg_admin_done *out);
+enum result rpc_admin_ask(struct rpc *l, const struct cluster *c, struct admin_request request, struct buf *answer,
+                          struct msg_admin_done *out);
 
 bool rpc_admin_is_reached(struct rpc *l, const struct cluster *c); /* does any autoadmin answer, active or not? */
 
@@ -44,20 +46,14 @@ bool rpc_admin_is_reached(struct rpc *l, const struct cluster *c); /* does any a
  * Decode the body of an admin_done that answers verb.  False: it is malformed.  A standby answers "status" with
  * RESULT_OK and a report that says so; here that becomes RESULT_NOT_READY, as with every other verb.
  */
-bool rpc_admin_decode(const char *verb, struct bytes body, struct msg_admin_done *out);
-
-bool rpc_admin_is_read(const char *verb); /* does it change nothing that a repetition could harm? */
+bool rpc_admin_decode(enum admin_verb verb, struct bytes body, struct msg_admin_done *out);
 
 /* --- from an event loop */
 
 struct rpc_admin_async {
-	struct net_peer *peer;   /* from daemon_dial, with the addresses of all autoadmins; or ddb-archive's agent */
-	const char *verb;        /* must outlive the request */
-	struct bytes name, body; /* copied */
-	struct bytes by;         /* copied; a peer of an earlier version does not get it */
-	uint64_t table;          /* as in the message; nor does it get this */
-	uint32_t limit;
-	uint64_t deadline_ms; /* for the answer, as clock_ms() */
+	struct net_peer *peer; /* from daemon_dial, with the addresses of all autoadmins; or ddb-archive's agent */
+	struct admin_request request; /* copied */
+	uint64_t deadline_ms;         /* for the answer, as clock_ms() */
 	/*
 	 * Until retry_until_ms the request is repeated if it is a read, or was certainly not carried out.  0: one
 	 * attempt, no loop.

@@ -27,7 +27,7 @@ static void leave_standby(struct net_peer *from, const struct rpc_request *reque
 	const struct call *call = (const struct call *)request;
 	struct msg_admin_done m;
 
-	if (!rpc_admin_decode(call->q->verb, answer, &m) || !is_final(call->q, &m))
+	if (!rpc_admin_decode(call->q->request.verb, answer, &m) || !is_final(call->q, &m))
 		net_elsewhere(from);
 }
 
@@ -43,7 +43,7 @@ static bool try_each(struct rpc_peer *p, const struct call *call)
 			*call->out = (struct msg_admin_done){ .result = RESULT_UNKNOWN };
 			return true;
 		}
-		if (outcome != NET_ANSWERED || !rpc_admin_decode(call->q->verb, buf_view(&got), &m) ||
+		if (outcome != NET_ANSWERED || !rpc_admin_decode(call->q->request.verb, buf_view(&got), &m) ||
 		    hides_reason(&m, call->out)) {
 			buf_fini(&got);
 			continue;
@@ -65,11 +65,10 @@ enum result rpc_admin_call(struct rpc *l, const struct cluster *c, const struct 
 	struct buf body = { 0 };
 
 	/* The request is encoded first, because its name or body may point into *answer. */
-	msg_put_admin(&body, &(struct msg_admin){ .verb = bytes_str(q->verb), .name = q->name, .body = q->body },
-	              MSG_VERSION);
+	admin_put(&body, &q->request);
 	call.request = (struct rpc_request){ .type = MSG_admin,
 		                             .body = buf_view(&body),
-		                             .kind = rpc_admin_is_read(q->verb) ? RPC_READ : RPC_PATIENT,
+		                             .kind = admin_info(q->request.verb)->reads ? RPC_READ : RPC_PATIENT,
 		                             .answer_ms = q->answer_ms };
 	buf_clear(answer);
 	*out = (struct msg_admin_done){ .result = RESULT_UNAVAILABLE };
@@ -80,14 +79,20 @@ enum result rpc_admin_call(struct rpc *l, const struct cluster *c, const struct 
 	return (enum result)out->result;
 }
 
-enum result rpc_admin_ask(struct rpc *l, const struct cluster *c, const char *verb, struct bytes name,
-                          struct bytes body, struct buf *answer, struct msg_admin_done *out)
+enum result rpc_admin_tell(struct rpc *l, const struct cluster *c, const struct rpc_admin *q)
 {
-	struct rpc_admin q = { .verb = verb,
-		               .name = name,
-		               .body = body,
-		               .patience_ms = RPC_ADMIN_PATIENCE_MS,
-		               .retry_unavailable = true };
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	enum result r = rpc_admin_call(l, c, q, &answer, &m);
+
+	buf_fini(&answer);
+	return r;
+}
+
+enum result rpc_admin_ask(struct rpc *l, const struct cluster *c, struct admin_request request, struct buf *answer,
+                          struct msg_admin_done *out)
+{
+	struct rpc_admin q = { .request = request, .patience_ms = RPC_ADMIN_PATIENCE_MS, .retry_unavailable = true };
 
 	return rpc_admin_call(l, c, &q, answer, out);
 }

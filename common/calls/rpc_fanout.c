@@ -145,17 +145,17 @@ struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, u
 	return asks;
 }
 
-void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks, const char *verb,
-                           struct bytes body)
+void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks,
+                           struct admin_request request)
 {
 	for (size_t i = 0; i < c->autoadmin.n; i++) {
 		asks[i] = (struct rpc_fanout){ .type = MSG_admin };
-		init_request(&asks[i], home, mem_str(verb), c->autoadmin.v[i], MSG_admin);
-		msg_put_admin(&asks[i].body, &(struct msg_admin){ .verb = bytes_str(verb), .body = body }, MSG_VERSION);
+		init_request(&asks[i], home, mem_str(admin_info(request.verb)->word), c->autoadmin.v[i], MSG_admin);
+		admin_put(&asks[i].body, &request);
 	}
 }
 
-enum result rpc_fanout_active(const struct rpc_fanout *asks, size_t n, const char *verb, struct msg_admin_done *out)
+enum result rpc_fanout_active(const struct rpc_fanout *asks, size_t n, enum admin_verb verb, struct msg_admin_done *out)
 {
 	enum result r = RESULT_UNAVAILABLE;
 

@@ -7,6 +7,7 @@
 #define COMMON_CALLS_RPC_FANOUT_H
 
 #include "home/cluster.h"
+#include "proto/admin.h"
 #include "proto/process_state.h"
 #include "proto/result.h"
 
@@ -32,13 +33,14 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c, unsigned type, size_t *n);
 struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, unsigned type, size_t *n);
 /* Set asks to one request for each autoadmin, for a caller that polls all at once.  Others use rpc_admin.h. */
-void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks, const char *verb,
-                           struct bytes body);
+void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks,
+                           struct admin_request request);
 /*
  * The result of the active autoadmin among the answers to these requests, and its answer in *out, which points into
  * asks.  RESULT_UNAVAILABLE if only standbys have answered, or nobody; *out is then undefined.
  */
-enum result rpc_fanout_active(const struct rpc_fanout *asks, size_t n, const char *verb, struct msg_admin_done *out);
+enum result rpc_fanout_active(const struct rpc_fanout *asks, size_t n, enum admin_verb verb,
+                              struct msg_admin_done *out);
 bool rpc_fanout_state(const struct rpc_fanout *ask, struct msg_process_state *out); /* as process_state_get */
 void rpc_fanout_free(struct rpc_fanout *asks, size_t n);
 /* wait_ms: how long to wait for the rest after the latest answer */

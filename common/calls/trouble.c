@@ -90,17 +90,15 @@ static void on_told(void *arg, enum result result, const struct msg_admin_done *
 }
 
 /* Paths and the answers of servers may have any length and encoding, but events are JSON. */
-static void put_text(struct buf *b, const char *text)
+static struct bytes printable(const char *text, uint8_t copy[TROUBLE_TEXT_MAX])
 {
 	size_t n = strnlen(text, TROUBLE_TEXT_MAX);
-	uint8_t *copy = mem_copy(text, n);
-	bool utf8 = bytes_utf8((struct bytes){ copy, n });
+	bool utf8 = bytes_utf8((struct bytes){ memcpy(copy, text, n), n });
 
 	for (size_t i = 0; i < n; i++)
 		if (copy[i] < ' ' || (copy[i] > '~' && !utf8))
 			copy[i] = '?';
-	buf_lenbytes(b, (struct bytes){ copy, n });
-	free(copy);
+	return (struct bytes){ copy, n };
 }
 
 static char *source_of(const struct trouble *t)
@@ -114,16 +112,10 @@ static char *source_of(const struct trouble *t)
 	return source;
 }
 
-void trouble_put(struct buf *body, const char *kind, const char *source, const char *text)
-{
-	put_text(body, kind);
-	put_text(body, source);
-	put_text(body, text != NULL ? text : "");
-}
-
 void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *text)
 {
-	struct buf body = { 0 };
+	uint8_t source_copy[TROUBLE_TEXT_MAX], text_copy[TROUBLE_TEXT_MAX];
+	struct msg_trouble m = { .kind = bytes_str(t->kind) };
 	char *source;
 
 	if (t->asking || (text == NULL && !t->known))
@@ -133,12 +125,11 @@ void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *tex
 	t->asking = t->known = true;
 	t->ending = text == NULL;
 	source = source_of(t);
-	trouble_put(&body, t->kind, source, text);
+	m.source = printable(source, source_copy);
+	m.text = printable(text != NULL ? text : "", text_copy);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = autoadmin,
-	                                          .verb = "trouble",
-	                                          .body = buf_view(&body),
+	                                          .request = admin_trouble(&m),
 	                                          .deadline_ms = clock_ms() + ASK_MS },
 	               on_told, t);
-	buf_fini(&body);
 	free(source);
 }

@@ -3,9 +3,6 @@
  * A process of that host sends it to the active autoadmin repeatedly while it lasts, and once when it is over.
  * Autoadmin turns it into events, and shows it in its status and metrics.  Autoadmin keeps troubles only in memory;
  * after a failover the next one learns them from the repeated messages.
- *
- * The message is `admin` with the verb "trouble".  Its body has kind, source and text, each prefixed with its length.
- * An empty text ends the trouble.
  */
 #ifndef COMMON_CALLS_TROUBLE_H
 #define COMMON_CALLS_TROUBLE_H
@@ -29,8 +26,6 @@ struct trouble {
 
 /* text: what is wrong and what to do; NULL: nothing is.  t must live until net_free. */
 void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *text);
-/* The body of the message, for a program without an event loop. */
-void trouble_put(struct buf *body, const char *kind, const char *source, const char *text);
 
 char *trouble_source(const char *home); /* "HOST:HOME"; to be freed */
 uint64_t trouble_source_hash(const char *home);

@@ -13,22 +13,6 @@
  *   PolicyTime N   when the policy was created.  Times are seconds since 1970
  *   Adjust BOOL    the capacity has yet to be moved between the bounds
  *   Activities L   the latest steps, newest first: Time N, From N, To N, Cause S, and FailureMessage S if it failed
- *
- * autoadmin's verbs take items.  A request's name is the namespace, or for scaling-describe and -replicas the table.
- *   scaling-change    Action S, and ResourceId with ScalableDimension, or Id.  The answer is the record, if any
- *                       Register      may have the bounds, RoleARN, SuspendedState and Tags; others stay as they are
- *                       Set           has all settings, or none to remove the target if there is one
- *                       PutPolicy     PolicyName, Policy.  DeletePolicy: PolicyName.  Deregister
- *                       Tag           Tags, in which NULL removes one
- *                     RESULT_NO_TABLE: there is no such target or policy
- *   scaling-list      Of S (targets, policies, activities), and the filters ResourceIds L, PolicyNames L,
- *                     ScalableDimension, Id, TableName and After S.  The answer is a list of items, each with its
- *                     Position S for After.  A target that has no provisioned capacity says why in Rests S.  An
- *                     activity has the Id, ResourceId and ScalableDimension of its target
- *   scaling-describe  the description of a global table, with Scaling L: settings, each with Write BOOL, IndexName of
- *                     an index, and RegionName for reads
- *   scaling-replicas  Scaling L to change; an entry without settings removes a target.  The answer is that description
- *   unmeasured        no name or body.  A router that reports nothing to ddb-gac sends it every SCALABLE_NOTICE_MS
  */
 #ifndef COMMON_DATA_SCALABLE_H
 #define COMMON_DATA_SCALABLE_H

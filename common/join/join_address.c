@@ -92,18 +92,16 @@ enum result join_address_tell(struct rpc *l, const struct cluster *c, const stru
 		                       .zone = bytes_str(node != NULL ? node->zone : ""),
 		                       .addr = bytes_str(addr),
 		                       .key = { self->key, sizeof self->key } };
-	struct rpc_admin q = { .verb = check_only ? "host-move-check" : "host-move", .patience_ms = patience_ms };
-	struct buf request = { 0 }, answer = { 0 };
+	struct rpc_admin q = { .request = check_only ? admin_host_move_check(&host) : admin_host_move(&host),
+		               .patience_ms = patience_ms };
+	struct buf answer = { 0 };
 	struct msg_admin_done m;
 	enum result r;
 
-	msg_put_host(&request, &host, MSG_VERSION);
-	q.body = buf_view(&request);
 	r = rpc_admin_call(l, c, &q, &answer, &m);
 	buf_set(why, r != RESULT_OK ? m.text : BYTES_NONE);
 	if (r == RESULT_OK && !check_only)
 		join_file_update(rpc_home(l), self->key, m.body);
-	buf_fini(&request);
 	buf_fini(&answer);
 	return r;
 }

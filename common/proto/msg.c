@@ -34,6 +34,11 @@ static inline size_t size_bytes(struct bytes v)
 	return n + v.n;
 }
 
+static inline size_t size_rest(struct bytes v)
+{
+	return v.n;
+}
+
 static inline uint8_t *put_u8(uint8_t *p, uint8_t v)
 {
 	*p = v;
@@ -66,12 +71,16 @@ static inline uint8_t *put_length(uint8_t *p, size_t n)
 	return p;
 }
 
-static inline uint8_t *put_bytes(uint8_t *p, struct bytes v)
+static inline uint8_t *put_rest(uint8_t *p, struct bytes v)
 {
-	p = put_length(p, v.n);
 	if (v.n > 0)
 		memcpy(p, v.p, v.n);
 	return p + v.n;
+}
+
+static inline uint8_t *put_bytes(uint8_t *p, struct bytes v)
+{
+	return put_rest(put_length(p, v.n), v);
 }
 
 #define MSG(number, name)                                                              \
@@ -114,6 +123,7 @@ static inline uint8_t *put_bytes(uint8_t *p, struct bytes v)
 #define get_u32 cur_u32
 #define get_u64 cur_u64
 #define get_bytes cur_lenbytes
+#define get_rest(c) cur_bytes(c, cur_rest(c).n)
 
 #define MSG(number, name)                                                             \
 	bool msg_get_##name(struct bytes raw, struct msg_##name *m, unsigned version) \

@@ -51,8 +51,6 @@ enum msg_history { MSG_HISTORY_WHOLE, MSG_HISTORY_LOST, MSG_HISTORY_COPYING, MSG
 enum msg_missed { MSG_MISSED_NOTHING, MSG_MISSED_TRIMMED, MSG_MISSED_LOST, MSG_MISSED_COPYING };
 /* Whether a replica keeps its log for a continuous archive. */
 enum msg_keeps { MSG_KEEPS_UNTOLD, MSG_KEEPS_NOTHING, MSG_KEEPS_UNARCHIVED };
-/* the body of the verb "archived" from a process that archives every table continuously */
-#define MSG_FOLLOWS_ALL "follows all"
 
 enum msg_change_kind { MSG_CHANGE_INSERT = 1, MSG_CHANGE_MODIFY = 2, MSG_CHANGE_REMOVE = 3 };
 /* For a hot partition. */
@@ -128,6 +126,7 @@ enum msg_global_action {
 #define MSG_TYPE_u32 uint32_t
 #define MSG_TYPE_u64 uint64_t
 #define MSG_TYPE_bytes struct bytes
+#define MSG_TYPE_rest struct bytes
 #define MSG(number, name) struct msg_##name {
 #define F(version, type, name) MSG_TYPE_##type name;
 #define END(name) \

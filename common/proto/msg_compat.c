@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "proto/metrics_parse.h"
 #include "proto/process_state.h"
+#include "proto/admin.h"
 #include "proto/result.h"
 
 /* What versions before 10 write and look for.  These never change, whatever this version says to people. */
@@ -14,6 +15,7 @@
 #define OLD_OPERAND_TYPE "An operand in the update expression has an incorrect data type"
 #define OLD_INDEX_KEY_TYPE "One or more parameter values were invalid: Type mismatch for Index Key "
 #define OLD_NOT_PEER "`ddb region add "
+#define OLD_UNKNOWN_VERB "unknown verb"
 #define OLD_HINT_BASE 127 /* plus a msg_link_hint, in place of a percentage */
 
 _Static_assert(MSG_VERSION == 10, "the rules must leave the messages of version 10 alone");
@@ -116,8 +118,15 @@ static void rule_relay_report(const struct translation *t, struct msg_relay_repo
 
 static void rule_admin(struct translation *t, struct msg_admin *m)
 {
-	if (bytes_is(m->verb, "relay"))
+	if (admin_find(m->verb) == ADMIN_relay)
 		m->body = translate(MSG_relay_sync, m->body, t->up, t->peer, &t->part);
+}
+
+/* No answer is translated down, because this version has all verbs that an earlier one sends. */
+static void rule_admin_done(const struct translation *t, struct msg_admin_done *m)
+{
+	if (t->up && m->result == RESULT_NOT_SUPPORTED && bytes_is(m->text, OLD_UNKNOWN_VERB))
+		m->result = RESULT_UNKNOWN_VERB;
 }
 
 /* Only its advice told NOT_PEER from a refused key. */
@@ -238,6 +247,7 @@ static bool recode(struct translation *t, unsigned type, struct bytes body, stru
 	/* clang-format off */
 	switch (type) {
 	CHANGED(admin,         rule_admin(t, &m))
+	CHANGED(admin_done,    rule_admin_done(t, &m))
 	CHANGED(changes_page,  rule_changes_page(t, &m))
 	CHANGED(get,           NO_RULE)
 	CHANGED(global_told,   rule_global_told(t, &m))

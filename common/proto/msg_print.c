@@ -1,4 +1,4 @@
-#include "proto/msg.h"
+#include "proto/admin.h"
 
 #define PRINT_TEXT_MAX 48 /* bytes shown of a field */
 #define PRINT_HEX_MAX 24
@@ -29,6 +29,7 @@ static void print_number(struct buf *out, uint64_t v)
 #define print_u16 print_number
 #define print_u32 print_number
 #define print_u64 print_number
+#define print_rest print_bytes
 
 static bool is_text(struct bytes v)
 {
@@ -123,7 +124,7 @@ static void print_malformed(struct bytes raw, struct buf *out)
 #undef L
 #undef END
 
-void msg_print(unsigned type, struct bytes raw, unsigned version, struct buf *out)
+static void print_any(unsigned type, struct bytes raw, unsigned version, struct buf *out)
 {
 	switch (type) {
 #define MSG(number, name)                        \
@@ -140,4 +141,19 @@ void msg_print(unsigned type, struct bytes raw, unsigned version, struct buf *ou
 	buf_fmt(out, "unknown(%u){", type);
 	print_bytes(out, raw);
 	buf_str(out, "}");
+}
+
+void msg_print(unsigned type, struct bytes raw, unsigned version, struct buf *out)
+{
+	const struct admin_info *verb;
+	struct msg_admin m;
+
+	print_any(type, raw, version, out);
+	if (type != MSG_admin || !msg_get_admin(raw, &m, version) || m.body.n == 0)
+		return;
+	verb = admin_info(admin_find(m.verb));
+	if (verb->body.form == ADMIN_MSG) {
+		buf_str(out, " ");
+		print_any(verb->body.type, m.body, version, out);
+	}
 }

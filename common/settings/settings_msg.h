@@ -15,10 +15,6 @@
 
 #include "settings/settings.h"
 
-#define SETTINGS_VERB_READ "settings"
-#define SETTINGS_VERB_HOSTS "settings-hosts"
-#define SETTINGS_VERB_CHANGE "settings-change"
-
 #define SETTINGS_DOC_BYTES_MAX ((size_t)256 << 10) /* of a document */
 #define SETTINGS_DOC_PAIRS_MAX 2048
 #define SETTINGS_TEXT_MAX 700 /* of each text of a report, and of an event */
@@ -80,7 +76,7 @@ bool settings_msg_get_report(struct bytes body, struct settings_report *out);
  * Results:
  *   OK                the catalogue has the document.  A repeated request gets this, too
  *   CONDITION_FAILED  the catalogue has another stamp than expected: read again
- *   NOT_SUPPORTED     the cluster is below FORMAT_LEVEL_SETTINGS, or autoadmin is of an earlier version
+ *   NOT_SUPPORTED     the cluster is below FORMAT_LEVEL_SETTINGS
  */
 struct settings_change {
 	uint64_t expect;

@@ -1,8 +1,8 @@
 /* fuzz: any bytes as the catalogue's row about the timeline, or as its claim; a claim that is accepted can be used. */
 #include <assert.h>
 
-#include "calls/timeline_msg.h"
 #include "cmd/ddb-archive/timeline/claim.h"
+#include "proto/admin.h"
 
 #define CLUSTER "0123456789abcdef0123456789abcdef"
 
@@ -11,10 +11,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	const struct claim_now now = { .epoch = 1, .interval_ms = 100, .random = 7 };
 	struct bytes raw = { data, n };
 	struct buf again = { 0 };
-	struct timeline_msg m;
+	struct msg_timeline m;
 	struct claim c, read;
 
-	if (!claim_get(timeline_msg_get(raw, &m) ? m.state : raw, CLUSTER, &c))
+	if (!claim_get(msg_get_timeline(raw, &m, MSG_VERSION) ? m.state : raw, CLUSTER, &c))
 		return 0;
 	claim_advance(&c, claim_begin(&c, &now, false), &now);
 	assert(claim_owns(&c, &c.series[0].last));

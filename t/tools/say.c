@@ -109,6 +109,7 @@ static struct bytes value(void)
 #define VALUE_u32 (uint32_t)number(UINT32_MAX)
 #define VALUE_u64 number(UINT64_MAX)
 #define VALUE_bytes value()
+#define VALUE_rest value()
 
 #define MSG(id, name)                                                                                                  \
 	static void read_##name(struct buf *out)                                                                       \

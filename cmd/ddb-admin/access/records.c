@@ -23,6 +23,7 @@ static int exit_code_of(enum result result)
 	case RESULT_IN_USE:
 	case RESULT_LIMIT:
 	case RESULT_NOT_SUPPORTED:
+	case RESULT_UNKNOWN_VERB:
 		return DDB_EXIT_NEGATIVE;
 	case RESULT_CONDITION_FAILED:
 		return DDB_EXIT_BUSY;

@@ -137,25 +137,21 @@ static int check_tables(struct config_edit *e, bool stops)
 	struct msg_admin_done m;
 	int code = 0;
 
-	if (rpc_admin_ask(e->rpc, e->cluster, "archived", BYTES_NONE, BYTES_NONE, &answer, &m) != RESULT_OK) {
+	if (rpc_admin_ask(e->rpc, e->cluster, admin_archived(BYTES_NONE, BYTES_NONE), &answer, &m) != RESULT_OK) {
 		log_err("no autoadmin says which tables need the archive; see `ddb status`, and try again");
 		code = DDB_EXIT_UNAVAILABLE;
 	}
-	for (struct cur list = cur_of(code == 0 ? m.body : BYTES_NONE); code == 0 && !list.bad && !cur_done(&list);) {
-		bool filling = cur_u8(&list) != 0;
-		struct bytes name;
-
-		cur_u64(&list);
-		name = cur_lenbytes(&list);
-		if (filling)
+	for (struct msg_listed_table t = { .next = m.body };
+	     code == 0 && msg_get_listed_table(t.next, &t, MSG_VERSION);) {
+		if (t.restoring)
 			log_err("table %.*s is being restored or imported, which needs the present archive; let that "
 			        "end first, or give --force",
-			        BYTES_ARG(name));
+			        BYTES_ARG(t.name));
 		else if (stops)
 			log_err("table %.*s has point-in-time recovery, which needs an archive; set another archive, "
 			        "run `ddb recovery %.*s off` first, or give --force",
-			        BYTES_ARG(name), BYTES_ARG(name));
-		code = filling || stops ? DDB_EXIT_NEGATIVE : 0;
+			        BYTES_ARG(t.name), BYTES_ARG(t.name));
+		code = t.restoring || stops ? DDB_EXIT_NEGATIVE : 0;
 	}
 	buf_fini(&answer);
 	return code;

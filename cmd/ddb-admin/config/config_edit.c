@@ -33,7 +33,7 @@ void config_edit_close(struct config_edit *e)
 
 enum result config_edit_try_read(struct config_edit *e, uint64_t patience_ms)
 {
-	const struct rpc_admin q = { .verb = SETTINGS_VERB_READ,
+	const struct rpc_admin q = { .request = admin_settings(BYTES_NONE),
 		                     .patience_ms = patience_ms,
 		                     .retry_unavailable = true };
 	struct buf answer = { 0 };
@@ -47,7 +47,7 @@ enum result config_edit_try_read(struct config_edit *e, uint64_t patience_ms)
 	if (r == RESULT_OK && !settings_msg_get_doc(m.body, &e->doc))
 		r = RESULT_INVALID;
 	buf_fini(&answer);
-	return r == RESULT_NOT_SUPPORTED ? RESULT_OK : r;
+	return r == RESULT_UNKNOWN_VERB ? RESULT_OK : r;
 }
 
 int config_edit_read(struct config_edit *e)
@@ -164,7 +164,7 @@ static enum result send_doc(struct config_edit *e, struct buf *answer, struct ms
 	c.doc = buf_view(&raw);
 	settings_msg_put_change(&body, &c);
 	for (unsigned tries = 0; tries < TRIES_MAX && (r == RESULT_UNKNOWN || r == RESULT_OVERLOADED); tries++)
-		r = rpc_admin_ask(e->rpc, e->cluster, SETTINGS_VERB_CHANGE, BYTES_NONE, buf_view(&body), answer, m);
+		r = rpc_admin_ask(e->rpc, e->cluster, admin_settings_change(buf_view(&body)), answer, m);
 	buf_fini(&body);
 	buf_fini(&raw);
 	buf_fini(&event);
@@ -173,11 +173,13 @@ static enum result send_doc(struct config_edit *e, struct buf *answer, struct ms
 
 static int explain(const struct msg_admin_done *m, enum result r)
 {
-	if (r == RESULT_NOT_SUPPORTED && bytes_is(m->text, "unknown verb"))
+	if (r == RESULT_UNKNOWN_VERB) {
 		log_err("the cluster runs an earlier version, which keeps no settings in its catalogue; upgrade all "
 		        "hosts, "
 		        "and run `ddb upgrade finish`");
-	else if (m->text.n > 0)
+		return DDB_EXIT_NEGATIVE;
+	}
+	if (m->text.n > 0)
 		log_err("%.*s", BYTES_ARG(m->text));
 	else
 		log_err("no autoadmin has confirmed the change; see `ddb status`, and run the command again");

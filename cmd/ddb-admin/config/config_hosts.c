@@ -27,18 +27,18 @@ struct reports {
 
 static void ask(struct rpc *l, const struct cluster *c, struct reports *all)
 {
-	const struct rpc_admin q = { .verb = SETTINGS_VERB_HOSTS, .patience_ms = ASK_MS };
+	const struct rpc_admin q = { .request = admin_settings_hosts(), .patience_ms = ASK_MS };
 	struct settings_report r;
 	struct msg_admin_done m;
-	struct cur list;
+	struct msg_reports told;
+	struct bytes one;
 
 	all->n = 0;
-	if (rpc_admin_call(l, c, &q, &all->answer, &m) != RESULT_OK)
+	if (rpc_admin_call(l, c, &q, &all->answer, &m) != RESULT_OK || !msg_get_reports(m.body, &told, MSG_VERSION))
 		return;
-	list = cur_of(m.body);
-	all->stamp = cur_u64(&list);
-	while (!list.bad && cur_rest(&list).n > 0)
-		if (settings_msg_get_report(cur_lenbytes(&list), &r))
+	all->stamp = told.stamp;
+	while (msg_list_next(&told.list, &one))
+		if (settings_msg_get_report(one, &r))
 			MEM_PUSH(all->v, all->n, r);
 }
 

@@ -151,7 +151,7 @@ bool balance_show(struct bytes json, bool begun, struct buf *out)
 
 static int log_failure(const struct msg_admin_done *m)
 {
-	if (m->result == RESULT_NOT_SUPPORTED) {
+	if (m->result == RESULT_UNKNOWN_VERB) {
 		log_err("the active ddb-autoadmin is of an earlier version, which has no `ddb node balance`; "
 		        "upgrade it with `ddb deploy`");
 		return DDB_EXIT_NEGATIVE;
@@ -186,7 +186,7 @@ static int print_answer(struct bytes answer, const char *action, bool json)
 
 int balance_run(struct rpc *l, const struct cluster *c, const char *action, bool json)
 {
-	struct rpc_admin q = { .verb = "balance", .patience_ms = PATIENCE_MS, .retry_unavailable = true };
+	struct rpc_admin q = { .patience_ms = PATIENCE_MS, .retry_unavailable = true };
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
 	struct item_build b;
@@ -196,7 +196,7 @@ int balance_run(struct rpc *l, const struct cluster *c, const char *action, bool
 	item_build_item(&b);
 	attr_put_str(&b, "Action", action);
 	item_build_close(&b);
-	q.body = item_build_view(&b);
+	q.request = admin_balance(item_build_view(&b));
 	q.once = strcmp(action, "run") == 0;
 	code = rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK ? print_answer(m.body, action, json)
 	                                                          : log_failure(&m);

@@ -46,15 +46,10 @@ struct job {
 /* --- requests to autoadmin */
 
 /* Send a request about the node.  *m points into *answer. */
-static enum result call_autoadmin(struct job *j, const char *verb, struct bytes body, struct buf *answer,
+static enum result call_autoadmin(struct job *j, struct admin_request request, struct buf *answer,
                                   struct msg_admin_done *m)
 {
-	const struct rpc_admin q = {
-		.verb = verb,
-		.name = bytes_str(j->name),
-		.body = body,
-		.patience_ms = ASK_MS_MAX,
-	};
+	const struct rpc_admin q = { .request = request, .patience_ms = ASK_MS_MAX };
 
 	return rpc_admin_call(j->rpc, &j->cluster, &q, answer, m);
 }
@@ -66,6 +61,7 @@ static int code_of(enum result r)
 		return DDB_EXIT_DONE;
 	case RESULT_INVALID:
 	case RESULT_NOT_SUPPORTED:
+	case RESULT_UNKNOWN_VERB:
 		return DDB_EXIT_USAGE;
 	case RESULT_NO_GROUP:
 	case RESULT_IN_USE:
@@ -255,7 +251,7 @@ static int add_node(void *job)
 	attr_put_str(&b, "zone", j->zone);
 	attr_put_str(&b, "addr", j->addr);
 	item_build_close(&b);
-	call_autoadmin(j, "node-add", item_build_view(&b), &answer, &done);
+	call_autoadmin(j, admin_node_add(bytes_str(j->name), item_build_view(&b)), &answer, &done);
 	code = check_answer(j, &done);
 	if (code == 0 && !(msg_get_node(done.body, &m, MSG_VERSION) && m.number > 0 && m.incarnation > 0)) {
 		log_err("%s: the answer of autoadmin is malformed; try again", j->name);
@@ -341,11 +337,11 @@ static int refuse_early_drain(const struct job *j, const char *why)
 }
 
 /* Refuses the drain if autoadmin's answer to the verb lists any table. */
-static int refuse_if_listed(struct job *j, const char *verb, struct bytes body, const char *why)
+static int refuse_if_listed(struct job *j, struct admin_request request, const char *why)
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
-	enum result r = rpc_admin_ask(j->rpc, &j->cluster, verb, BYTES_NONE, body, &answer, &m);
+	enum result r = rpc_admin_ask(j->rpc, &j->cluster, request, &answer, &m);
 	int code = code_of(r) == DDB_EXIT_USAGE ? 0 : check_answer(j, &m); /* it may be older than the feature */
 
 	if (r == RESULT_OK && m.body.n > 0)
@@ -363,14 +359,16 @@ static int check_drain(struct job *j)
 		return 0;
 	if (j->cluster.isolated) /* streams are listed only for one access key at a time */
 		return refuse_early_drain(j, "a table of some access key may have a stream");
-	code = refuse_if_listed(j, "streams", BYTES_NONE, "a table has a stream");
+	code = refuse_if_listed(j, admin_streams(BYTES_NONE, NULL), "a table has a stream");
 	return code != 0 ? code
-	                 : refuse_if_listed(j, "archived", bytes_str(all ? "all" : ""), "a table has an archive");
+	                 : refuse_if_listed(j, admin_archived(BYTES_NONE, bytes_str(all ? ADMIN_ALL : "")),
+	                                    "a table has an archive");
 }
 
 static int drain_node(void *job)
 {
 	struct job *j = job;
+	struct bytes name = bytes_str(j->name);
 	struct buf answer = { 0 };
 	struct msg_admin_done done;
 	int code = check_drain(j);
@@ -378,8 +376,8 @@ static int drain_node(void *job)
 	if (code != 0)
 		return code;
 	/* An earlier autoadmin lacks the verb, and forces every drain. */
-	if (!j->force || call_autoadmin(j, "node-drain-force", BYTES_NONE, &answer, &done) == RESULT_NOT_SUPPORTED)
-		call_autoadmin(j, j->cancel ? "node-activate" : "node-drain", BYTES_NONE, &answer, &done);
+	if (!j->force || call_autoadmin(j, admin_node_drain_force(name), &answer, &done) == RESULT_UNKNOWN_VERB)
+		call_autoadmin(j, j->cancel ? admin_node_activate(name) : admin_node_drain(name), &answer, &done);
 	code = check_answer(j, &done);
 	buf_fini(&answer);
 	return code != 0 || j->cancel || j->no_wait ? code : await_drain(j);
@@ -415,7 +413,9 @@ static int remove_checked(struct job *j)
 	struct wait w = wait_begin(STOP_MS_MAX, WAIT_CLUSTER);
 	struct buf answer = { 0 };
 	struct msg_admin_done done;
-	enum result r = call_autoadmin(j, j->lost ? "node-remove-lost" : "node-remove", BYTES_NONE, &answer, &done);
+	struct bytes name = bytes_str(j->name);
+	enum result r = call_autoadmin(j, j->lost ? admin_node_remove_lost(name) : admin_node_remove(name), &answer,
+	                               &done);
 	/* An earlier `ddb node remove` may have died before it took the node out of the cluster file. */
 	int code = r == RESULT_NO_GROUP && n != NULL ? 0 : check_answer(j, &done);
 

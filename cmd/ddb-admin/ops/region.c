@@ -316,7 +316,8 @@ static bool drop_peer(const struct region_job *j, struct cluster *c)
 /* Returns an exit code, after logging why, unless the table is known to have no replica in the peer. */
 static int refuse_replica(const struct region_job *j, const char *table)
 {
-	struct buf edit = { 0 }, answer = { 0 };
+	const struct msg_global_edit edit = { .action = MSG_GLOBAL_DESCRIBE };
+	struct buf answer = { 0 };
 	const struct global_member *member;
 	struct msg_global_state state;
 	struct msg_admin_done m;
@@ -324,8 +325,7 @@ static int refuse_replica(const struct region_job *j, const char *table)
 	enum result r;
 	int code = 0;
 
-	msg_put_global_edit(&edit, &(struct msg_global_edit){ .action = MSG_GLOBAL_DESCRIBE }, MSG_VERSION);
-	r = rpc_admin_ask(j->rpc, &j->cluster, "global", bytes_str(table), buf_view(&edit), &answer, &m);
+	r = rpc_admin_ask(j->rpc, &j->cluster, admin_global(bytes_str(table), &edit), &answer, &m);
 	if (r == RESULT_OK && msg_get_global_state(m.body, &state, MSG_VERSION)) {
 		global_init(&g, state.definition);
 	} else if (r != RESULT_NO_TABLE) {
@@ -339,7 +339,6 @@ static int refuse_replica(const struct region_job *j, const char *table)
 		        table, j->peer, table, j->peer);
 		code = DDB_EXIT_NEGATIVE;
 	}
-	buf_fini(&edit);
 	buf_fini(&answer);
 	return code;
 }

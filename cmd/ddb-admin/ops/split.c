@@ -33,6 +33,7 @@ static int split_exit_code(enum result r)
 	case RESULT_LIMIT:
 	case RESULT_INVALID:
 	case RESULT_NOT_SUPPORTED:
+	case RESULT_UNKNOWN_VERB:
 	case RESULT_CONFLICT:
 		return DDB_EXIT_NEGATIVE;
 	default:
@@ -89,8 +90,6 @@ static int request_split(struct split_job *j, uint64_t *group, struct bytes key,
 	struct buf answer = { 0 };
 	struct msg_admin_done m = { 0 };
 	struct item_build b;
-	struct value v;
-	struct num n;
 	enum result r;
 	int code = 0;
 
@@ -103,10 +102,10 @@ static int request_split(struct split_job *j, uint64_t *group, struct bytes key,
 	if (*group == 0 && key.n > 0)
 		item_build_name(&b, BYTES_LIT("Key")), item_build_b(&b, key);
 	item_build_close(&b);
-	r = rpc_admin_ask(j->rpc, &j->cluster, "split", bytes_str(j->table), item_build_view(&b), &answer, &m);
+	r = rpc_admin_ask(j->rpc, &j->cluster, admin_split(bytes_str(j->table), item_build_view(&b)), &answer, &m);
 	if (r != RESULT_OK)
 		code = log_split_failure(j, r, m.text);
-	else if (!item_get(m.body, BYTES_LIT("Group"), &v) || !item_value_num(v, &n) || !num_to_u64(&n, group))
+	else if (!attr_u64(m.body, "Group", UINT64_MAX, group) || *group == 0)
 		code = log_split_failure(j, RESULT_INTERNAL, BYTES_LIT("the control plane's answer is malformed"));
 	else if (m.text.n > 0)
 		log_progress("%s: partition %llu waits: %.*s", j->table, (unsigned long long)*group, BYTES_ARG(m.text));

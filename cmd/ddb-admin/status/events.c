@@ -30,33 +30,15 @@
 
 /* --- lines -------------------------------------------------------------------------------------------------------- */
 
-static void put_question(struct buf *body, uint64_t after, uint64_t most)
-{
-	buf_u64(body, after);
-	buf_u64(body, most);
-}
-
-void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *asks, uint64_t after, uint64_t most)
-{
-	struct buf body = { 0 };
-
-	put_question(&body, after, most);
-	rpc_fanout_autoadmins(home, c, asks, "events", buf_view(&body));
-	buf_fini(&body);
-}
-
 void events_record_deploy(struct rpc *l, const struct cluster *c, const char *process, const char *dir)
 {
-	struct rpc_admin q = { .verb = "event", .answer_ms = RECORD_MS, .once = true };
+	struct rpc_admin q = { .answer_ms = RECORD_MS, .once = true };
 	char host[HOST_MAX] = "", *text;
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
 
 	gethostname(host, sizeof host - 1);
 	text = mem_fmt("%s on %s restarts with the programs in %s", process, host, dir);
-	q.body = bytes_str(text);
-	rpc_admin_call(l, c, &q, &answer, &m);
-	buf_fini(&answer);
+	q.request = admin_deploy_event(bytes_str(text));
+	rpc_admin_tell(l, c, &q);
 	free(text);
 }
 
@@ -136,15 +118,15 @@ static void put_new_events(struct job *j, struct bytes lines, struct buf *out)
 /* Print the new events.  Returns RESULT_OK, or why there is no answer. */
 static enum result fetch_and_print(struct job *j, int *code)
 {
-	struct rpc_admin q = { .verb = "events", .answer_ms = WAIT_MS };
+	struct rpc_admin q = { .answer_ms = WAIT_MS };
 	struct msg_admin_done m = { .more = 1 };
 	enum result r = RESULT_OK;
 
 	while (r == RESULT_OK && *code == 0 && m.more && !signals_asked(&j->stop)) {
-		struct buf body = { 0 }, answer = { 0 }, out = { 0 };
+		const struct msg_events_ask ask = { .after = j->after, .newest = j->most };
+		struct buf answer = { 0 }, out = { 0 };
 
-		put_question(&body, j->after, j->most);
-		q.body = buf_view(&body);
+		q.request = admin_events(&ask);
 		r = rpc_admin_call(j->rpc, &j->cluster, &q, &answer, &m);
 		if (r == RESULT_OK) {
 			put_new_events(j, m.body, &out);
@@ -152,7 +134,6 @@ static enum result fetch_and_print(struct job *j, int *code)
 			j->most = 0; /* the limit applies only to the first request */
 		}
 		buf_fini(&out);
-		buf_fini(&body);
 		buf_fini(&answer);
 	}
 	return r;
@@ -181,7 +162,7 @@ static int run(struct job *j)
 		r = fetch_and_print(j, &code);
 	if (signals_asked(&j->stop))
 		return code;
-	if (r == RESULT_NOT_SUPPORTED) {
+	if (r == RESULT_UNKNOWN_VERB) {
 		log_err("the cluster runs an earlier version, which records no events");
 		return DDB_EXIT_UNAVAILABLE;
 	}

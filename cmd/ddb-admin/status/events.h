@@ -6,13 +6,6 @@
 #define ADMIN_STATUS_EVENTS_H
 
 #include "calls/rpc.h"
-#include "calls/rpc_fanout.h"
-
-/*
- * Prepare one request for each autoadmin, for the newest `most` events (0: all) with a number above `after`.
- * rpc_fanout_active finds the answer of the active one.
- */
-void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *asks, uint64_t after, uint64_t most);
 
 /* Record the event that a process of this host restarts from dir.  It is lost if no autoadmin is active. */
 void events_record_deploy(struct rpc *l, const struct cluster *c, const char *process, const char *dir);

@@ -187,8 +187,7 @@ static int show_all(struct limits_job *j)
 	int code = 0;
 
 	while (code == 0 && m.more) {
-		if (rpc_admin_ask(j->rpc, &j->cluster, "list", bytes_str(after), BYTES_NONE, &answer, &m) !=
-		    RESULT_OK) {
+		if (rpc_admin_ask(j->rpc, &j->cluster, admin_list(bytes_str(after)), &answer, &m) != RESULT_OK) {
 			log_err("the control plane does not answer");
 			code = DDB_EXIT_UNAVAILABLE;
 		}

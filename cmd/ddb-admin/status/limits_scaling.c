@@ -84,14 +84,14 @@ void limits_scaling_fini(struct limits_scaling *s)
 
 int limits_scaling_read(struct limits_scaling *s, const char *table, uint64_t patience_ms)
 {
-	struct rpc_admin q = { .verb = "scaling-list", .patience_ms = patience_ms, .answer_ms = ANSWER_MS };
+	struct rpc_admin q = { .patience_ms = patience_ms, .answer_ms = ANSWER_MS };
 	struct bytes record, after = BYTES_LIT("");
 	struct msg_admin_done m = { .more = 1 };
 	enum result r = RESULT_OK;
 	struct buf answer = { 0 };
 	struct item_build b;
+	struct bytes ns = table != NULL ? namespace_of(bytes_str(table)) : BYTES_NONE;
 
-	q.name = table != NULL ? namespace_of(bytes_str(table)) : BYTES_NONE;
 	item_build_init(&b);
 	while (r == RESULT_OK && m.more) {
 		item_build_reset(&b);
@@ -100,7 +100,7 @@ int limits_scaling_read(struct limits_scaling *s, const char *table, uint64_t pa
 		if (table != NULL)
 			attr_put_str(&b, "TableName", table);
 		item_build_close(&b);
-		q.body = item_build_view(&b);
+		q.request = admin_scaling_list(ns, item_build_view(&b));
 		r = rpc_admin_call(s->rpc, s->cluster, &q, &answer, &m);
 		while (r == RESULT_OK && msg_list_next(&m.body, &record) && item_check(record)) {
 			attr_s(record, "Position", &after);
@@ -110,7 +110,7 @@ int limits_scaling_read(struct limits_scaling *s, const char *table, uint64_t pa
 	item_build_fini(&b);
 	buf_fini(&answer);
 	sort_targets(s);
-	if (r == RESULT_OK || r == RESULT_NOT_SUPPORTED) /* an earlier version has no targets */
+	if (r == RESULT_OK || r == RESULT_UNKNOWN_VERB) /* an earlier version has no targets */
 		return 0;
 	log_warn("the control plane does not answer, so the settings of auto scaling are unknown");
 	return DDB_EXIT_UNAVAILABLE;
@@ -159,11 +159,11 @@ int limits_scaling_set(struct limits_scaling *s, const struct scalable_key *k, c
 	if (wish->min > 0)
 		put_settings(&b, k, wish, limits_scaling_find(s, k));
 	item_build_close(&b);
-	r = rpc_admin_ask(s->rpc, s->cluster, "scaling-change", namespace_of(k->table), item_build_view(&b), &answer,
-	                  &m);
+	r = rpc_admin_ask(s->rpc, s->cluster, admin_scaling_change(namespace_of(k->table), item_build_view(&b)),
+	                  &answer, &m);
 	if (r == RESULT_OK)
 		replace_target(s, k, m.body);
-	else if (r == RESULT_NOT_SUPPORTED)
+	else if (r == RESULT_UNKNOWN_VERB)
 		log_err("the active autoadmin is of a version without auto scaling; upgrade all hosts");
 	else
 		log_err("the auto scaling of %s is not set: %.*s", k->write ? "writes" : "reads",

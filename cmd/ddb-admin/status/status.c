@@ -140,7 +140,7 @@ static bool ask_all(struct status *s, bool hasty)
 	 * cost only one timeout.
 	 */
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
-	rpc_fanout_autoadmins(s->home, &s->cluster, asks + n, "status", BYTES_NONE);
+	rpc_fanout_autoadmins(s->home, &s->cluster, asks + n, admin_status());
 	pool = rpc_fanout_open(s->home, &s->cluster, 0);
 	asking = (struct asking){ .s = s, .asks = asks, .n = n, .admins = admins };
 	if (hasty)

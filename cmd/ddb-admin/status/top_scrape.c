@@ -2,13 +2,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "calls/rpc_fanout.h"
 #include "proto/metrics_parse.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "calls/locate.h"
 #include "data/namespace.h"
 #include "health/hot_keys.h"
-#include "status/events.h"
 #include "status/top.h"
 
 struct times { /* the latency histograms of a process, since it started */
@@ -181,7 +181,8 @@ static void ask_processes(struct scrape *k, unsigned wait_ms)
 	struct msg_admin_done events;
 
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
-	events_ask(l->home, l->cluster, asks + n, 0, TOP_EVENTS);
+	rpc_fanout_autoadmins(l->home, l->cluster, asks + n,
+	                      admin_events(&(struct msg_events_ask){ .newest = TOP_EVENTS }));
 	rpc_fanout_again(l->pool, asks, n + admins, wait_ms);
 	t->us = clock_wall_us();
 	k->seconds = l->last_us > 0 && t->us > l->last_us ? (double)(t->us - l->last_us) / 1e6 : 0;
@@ -211,7 +212,7 @@ static void ask_processes(struct scrape *k, unsigned wait_ms)
 			k->node->behind_ms = metrics_parse_times_at(&l->now[i].behind, &l->before[i].behind, 0.99);
 		}
 	}
-	if (rpc_fanout_active(asks + n, admins, "events", &events) == RESULT_OK)
+	if (rpc_fanout_active(asks + n, admins, ADMIN_events, &events) == RESULT_OK)
 		buf_bytes(&t->events, events.body);
 	rpc_fanout_free(asks, n + admins);
 }

@@ -15,7 +15,6 @@
 #include "calls/rpc_admin.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
-#include "run/control_plane.h"
 #include "run/sentinel.h"
 #include "settings/copy/settings_copy.h"
 #include "timeline/timeline.h"
@@ -51,13 +50,12 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 	bool recovery = g->a.archives_all || g->has_keys;
 	struct agent_closed *closed = NULL;
 	size_t n = 0;
-	struct control_plane_listed t;
 
 	if (result != RESULT_OK)
 		return;
 	adopt_predecessor(g);
 	agent_forget_tables(g);
-	for (struct cur c = cur_of(m->body); control_plane_next_listed(&c, &t);) {
+	for (struct msg_listed_table t = { .next = m->body }; msg_get_listed_table(t.next, &t, MSG_VERSION);) {
 		if (t.restoring)
 			MEM_PUSH(closed, n, (struct agent_closed){ t.id, t.name });
 		else
@@ -107,8 +105,7 @@ static void ask_for_keys(struct agent *g)
 
 	access_msg_put_read(&body, &(struct access_read){ .wait = false });
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
-	                                          .verb = ACCESS_VERB_READ,
-	                                          .body = buf_view(&body),
+	                                          .request = admin_access_read(buf_view(&body)),
 	                                          .deadline_ms = clock_ms() + ANSWER_MS },
 	               on_keys, g);
 	buf_fini(&body);
@@ -140,8 +137,7 @@ static void on_poll(uv_timer_t *t)
 	if (!g->has_keys)
 		ask_for_keys(g);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
-	                                          .verb = "archived",
-	                                          .name = bytes_str(g->host),
+	                                          .request = admin_archived(bytes_str(g->host), BYTES_NONE),
 	                                          .deadline_ms = clock_ms() + ANSWER_MS },
 	               on_table_list, g);
 }

@@ -14,7 +14,7 @@
 
 static int get_backup(struct agent_request *q, struct archive *of)
 {
-	int code = backup_get(of, q->id, bytes_is(q->m.verb, "backup-delete"), &q->build);
+	int code = backup_get(of, q->id, q->verb == ADMIN_backup_delete, &q->build);
 	bool hidden = false;
 
 	if (code == 0)
@@ -87,7 +87,7 @@ static void describe_backup(struct agent_request *q)
 
 	if (bytes_is(object_bytes(backup, "Status"), "CREATING")) {
 		job_notice_build(&q->build, &(struct job_notice){ .kind = BACKUP_KIND, .id = q->id });
-		agent_ask(q, "job-describe", BYTES_NONE, item_build_view(&q->build), on_progress);
+		agent_ask(q, admin_job_describe(item_build_view(&q->build)), on_progress);
 		return;
 	}
 	if (listed != NULL && listed->code == 0)
@@ -155,15 +155,15 @@ static void cancel_job(struct agent_request *q)
 void agent_backup(struct agent_request *q)
 {
 	q->kind = &agent_backups;
-	if (bytes_is(q->m.verb, "backup-create")) {
+	if (q->verb == ADMIN_backup_create) {
 		agent_reserve(q, bytes_is(object_bytes(q->m.body, "Type"), "SYSTEM") ? JOB_SYSTEM_BACKUP : JOB_BACKUP);
 		agent_defer(q, AGENT_REQUESTS, create_backup, start_job);
-	} else if (bytes_is(q->m.verb, "backup-delete")) {
+	} else if (q->verb == ADMIN_backup_delete) {
 		agent_defer(q, AGENT_REQUESTS, delete_backup, cancel_job);
-	} else if (bytes_is(q->m.verb, "backup-pending")) {
+	} else if (q->verb == ADMIN_backup_pending) {
 		q->result = job_works_on(q->g->jobs, JOB_BACKUP, q->m.name) ? RESULT_BACKUP_IN_USE : RESULT_OK;
 		agent_finish(q);
-	} else if (bytes_is(q->m.verb, "backup-list")) {
+	} else if (q->verb == ADMIN_backup_list) {
 		agent_list(q);
 	} else {
 		agent_defer(q, AGENT_REQUESTS, read_backup, describe_backup);

@@ -21,6 +21,7 @@
 #include "format/job_state.h"
 #include "home/cluster_watch.h"
 #include "pitr/pitr.h"
+#include "proto/admin.h"
 #include "proto/result.h"
 #include "run/job.h"
 
@@ -75,6 +76,7 @@ struct agent_request {
 	struct archive *a;
 	uint64_t conn, rid, came_ms;
 	struct msg_admin m; /* points into raw; its body is a valid item */
+	enum admin_verb verb;
 	struct bytes raw;
 	void (*work)(struct agent_request *q), (*then)(struct agent_request *q);
 	const struct agent_kind *kind; /* of the records that it is about */
@@ -99,7 +101,7 @@ void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 void agent_defer(struct agent_request *q, enum agent_pool pool, void (*work)(struct agent_request *q),
                  void (*then)(struct agent_request *q));
 /* Ask autoadmin once.  The request is the argument of done. */
-void agent_ask(struct agent_request *q, const char *verb, struct bytes name, struct bytes body,
+void agent_ask(struct agent_request *q, struct admin_request request,
                void (*done)(void *q, enum result result, const struct msg_admin_done *m));
 void agent_finish(struct agent_request *q); /* send the answer, and free q */
 
@@ -122,7 +124,7 @@ bool agent_may_see(struct bytes name, struct bytes record);
 #define AGENT_BULK_MARK ":bulk-operation/"
 
 struct agent_kind {
-	const char *name; /* of records, verbs and the sub-command */
+	const char *name; /* of records and the sub-command */
 	const char *arn;  /* name of the attribute */
 	enum result none;
 	const char *not_found;

@@ -79,11 +79,11 @@ void agent_hurry_bulk(struct agent *g, const char *id, struct bytes table)
 	job_hurry(g->jobs, (const char *const[]){ JOB_STATE_BULK, "--record", id, NULL });
 }
 
-static void ask_autoadmin(struct agent *g, struct rpc_admin_async ask,
+static void ask_autoadmin(struct agent *g, struct admin_request request,
                           void (*done)(void *arg, enum result result, const struct msg_admin_done *m), void *arg)
 {
-	ask.peer = g->autoadmin;
-	ask.deadline_ms = clock_ms() + ANSWER_MS;
+	const struct rpc_admin_async ask = { g->autoadmin, request, .deadline_ms = clock_ms() + ANSWER_MS };
+
 	rpc_admin_send(&ask, done, arg);
 }
 
@@ -149,7 +149,7 @@ void agent_attend_jobs(struct agent *g)
 	job_each(g->jobs, JOB_BACKUP, name_job, &list);
 	job_each(g->jobs, JOB_SYSTEM_BACKUP, name_job, &list);
 	job_each(g->jobs, JOB_EXPORT, name_job, &list);
-	ask_autoadmin(g, (struct rpc_admin_async){ .verb = "job-poll", .body = buf_view(&list) }, on_unattended, g);
+	ask_autoadmin(g, admin_job_poll(buf_view(&list)), on_unattended, g);
 	buf_fini(&list);
 }
 
@@ -175,27 +175,22 @@ static void on_claimed(void *arg, enum result result, const struct msg_admin_don
 {
 	struct agent_request *q = arg;
 	struct bytes definition = buf_view(&q->body);
-	const struct rpc_admin_async create = { .verb = "create",
-		                                .name = object_bytes(definition, "TableName"),
-		                                .body = definition };
 
 	if (m == NULL)
 		on_created(q, result, m);
 	else
-		ask_autoadmin(q->g, create, on_created, q);
+		ask_autoadmin(q->g, admin_create(object_bytes(definition, "TableName"), definition), on_created, q);
 }
 
 void agent_create(struct agent_request *q, struct bytes definition, void (*then)(struct agent_request *q))
 {
-	struct rpc_admin_async claim = { .verb = "job-claim", .name = object_bytes(definition, "TableName") };
 	struct item_build b;
 
 	q->then = then;
 	buf_set(&q->body, definition);
 	item_build_init(&b);
 	job_notice_build_claim(&b, &q->g->a, 0);
-	claim.body = item_build_view(&b);
-	ask_autoadmin(q->g, claim, on_claimed, q);
+	ask_autoadmin(q->g, admin_job_claim(object_bytes(definition, "TableName"), item_build_view(&b)), on_claimed, q);
 	item_build_fini(&b);
 }
 

@@ -101,7 +101,7 @@ void agent_finish_found(struct agent_request *q)
 	agent_answer_built(q);
 	if (attr_number(found, "Ended") > 0 &&
 	    (listed == NULL || !bytes_eq(object_bytes(listed->item, "Status"), object_bytes(found, "Status"))))
-		agent_ask(q, "journal-add", bytes_str(job), BYTES_NONE, on_announced);
+		agent_ask(q, admin_journal_add(bytes_str(job)), on_announced);
 	else
 		agent_finish(q);
 	free(job);

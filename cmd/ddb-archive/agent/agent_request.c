@@ -111,12 +111,12 @@ void agent_defer(struct agent_request *q, enum agent_pool pool, void (*work)(str
 	pool_submit(q->g->pool[pool], &q->task);
 }
 
-void agent_ask(struct agent_request *q, const char *verb, struct bytes name, struct bytes body,
+void agent_ask(struct agent_request *q, struct admin_request request,
                void (*done)(void *q, enum result result, const struct msg_admin_done *m))
 {
-	const struct rpc_admin_async ask = {
-		.peer = q->g->autoadmin, .verb = verb, .name = name, .body = body, .deadline_ms = clock_ms() + ASK_MS
-	};
+	const struct rpc_admin_async ask = { .peer = q->g->autoadmin,
+		                             .request = request,
+		                             .deadline_ms = clock_ms() + ASK_MS };
 
 	rpc_admin_send(&ask, done, q);
 }
@@ -131,26 +131,20 @@ static void turn_away(struct agent_request *q, enum result r, const char *text)
 
 static void dispatch(struct agent_request *q)
 {
-	struct bytes verb = q->m.verb;
+	static void (*const handlers[ADMIN_VERBS])(struct agent_request *q) = {
+#define VERB(...)
+#define AGENT(id, word, name, body, answer, flags, handler) [ADMIN_##id] = handler,
+#include "proto/admin.def"
+	};
 
 	if (q->g->stopped_ms != 0)
 		turn_away(q, RESULT_NOT_READY, "");
 	else if (q->g->requests > REQUESTS_MAX)
 		turn_away(q, RESULT_UNAVAILABLE, "Too many requests are waiting for the archive. Please retry");
-	else if (bytes_is(verb, "window"))
-		agent_window(q);
-	else if (bytes_starts(verb, BYTES_LIT("backup-")))
-		agent_backup(q);
-	else if (bytes_is(verb, "restore"))
-		agent_restore(q);
-	else if (bytes_starts(verb, BYTES_LIT("export-")))
-		agent_export(q);
-	else if (bytes_starts(verb, BYTES_LIT("import-")))
-		agent_import(q);
-	else if (bytes_starts(verb, BYTES_LIT("bulk-")))
-		agent_bulk(q);
+	else if (handlers[q->verb] != NULL)
+		handlers[q->verb](q);
 	else
-		turn_away(q, RESULT_NOT_SUPPORTED, "unknown verb");
+		turn_away(q, RESULT_UNKNOWN_VERB, "unknown verb");
 }
 
 void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
@@ -172,6 +166,7 @@ void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 		                     .rid = rid,
 		                     .came_ms = clock_ms(),
 		                     .m = m,
+		                     .verb = admin_find(m.verb),
 		                     .raw = raw,
 		                     .queue = JOB_QUEUES };
 	item_build_init(&q->build);

@@ -273,19 +273,16 @@ static void hurry_job(struct agent_request *q)
 
 /* --- dispatch ----------------------------------------------------------------------------------------------------- */
 
-static void handle(struct agent_request *q, const struct transfer_kind *k)
+static void handle(struct agent_request *q, const struct transfer_kind *k, enum admin_verb create, enum admin_verb list)
 {
-	size_t skip = strlen(k->of.name) + 1;
-	struct bytes verb = { q->m.verb.p + skip, q->m.verb.n - skip };
-
 	q->kind = &k->of;
-	if (bytes_is(verb, "create")) {
+	if (q->verb == create) {
 		agent_reserve(q, k->queue);
 		agent_identify_table(q, q->m.name);
 		agent_defer(q, AGENT_IN_TURN, accept_request, on_accepted);
-	} else if (bytes_is(verb, "list")) {
+	} else if (q->verb == list) {
 		agent_list(q);
-	} else if (bytes_is(verb, "cancel") && k->queue == JOB_BULK) {
+	} else if (q->verb == ADMIN_bulk_cancel) {
 		agent_defer(q, AGENT_REQUESTS, request_cancel, hurry_job);
 	} else {
 		agent_defer(q, AGENT_REQUESTS, read_record, agent_finish_found);
@@ -303,7 +300,7 @@ void agent_export(struct agent_request *q)
 		"Export conflict: Duplicate request detected with conflicting parameters",
 	};
 
-	handle(q, &exports);
+	handle(q, &exports, ADMIN_export_create, ADMIN_export_list);
 }
 
 void agent_import(struct agent_request *q)
@@ -315,7 +312,7 @@ void agent_import(struct agent_request *q)
 		"Import conflict: Duplicate request detected with conflicting parameters",
 	};
 
-	handle(q, &imports);
+	handle(q, &imports, ADMIN_import_create, ADMIN_import_list);
 }
 
 void agent_bulk(struct agent_request *q)
@@ -328,5 +325,5 @@ void agent_bulk(struct agent_request *q)
 		"The ClientToken was used in the last 8 hours for a bulk put with other parameters",
 	};
 
-	handle(q, &bulk_puts);
+	handle(q, &bulk_puts, ADMIN_bulk_create, ADMIN_bulk_list);
 }

@@ -304,16 +304,15 @@ static void advance(struct record_index *x)
 /* While no autoadmin was active, changes may have gone unannounced. */
 static bool take_journal(struct record_index *x, enum result result, const struct msg_admin_done *m)
 {
-	struct cur c = cur_of(result == RESULT_OK ? m->body : BYTES_NONE);
-	uint64_t epoch = cur_u64(&c), serial = cur_u64(&c);
+	struct msg_journal told;
 
-	if (c.bad)
+	if (result != RESULT_OK || !msg_get_journal(m->body, &told, MSG_VERSION))
 		return false;
-	for (size_t i = 0; i < ARRAY_LEN(kinds) && x->epoch != 0 && x->epoch != epoch; i++)
+	for (size_t i = 0; i < ARRAY_LEN(kinds) && x->epoch != 0 && x->epoch != told.epoch; i++)
 		x->kind[i].scans_wanted = next_scan(&x->kind[i]);
-	x->epoch = epoch;
-	x->serial = serial;
-	buf_set(&x->names, cur_rest(&c));
+	x->epoch = told.epoch;
+	x->serial = told.serial;
+	buf_set(&x->names, told.names);
 	return true;
 }
 
@@ -321,7 +320,7 @@ static void ask_journal(struct record_index *x, uint64_t retry_ms,
                         void (*done)(void *arg, enum result result, const struct msg_admin_done *m), void *arg)
 {
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = x->o.autoadmin,
-	                                          .verb = "journal",
+	                                          .request = admin_journal(),
 	                                          .deadline_ms = clock_ms() + JOURNAL_MS,
 	                                          .retry_until_ms = clock_ms() + retry_ms,
 	                                          .loop = x->o.loop },

@@ -70,16 +70,11 @@ static void tell_event(const struct bulk_put *m, bool loss, const char *what, st
 {
 	char *text = mem_fmt("table %.*s: bulk put %s %s%.*s", BYTES_ARG(object_bytes(m->r->asked, "TableName")), m->id,
 	                     what, BYTES_ARG(detail));
-	struct buf answer = { 0 };
-	struct msg_admin_done done;
 
-	rpc_admin_call(m->r->a->link, &m->r->a->cluster,
-	               &(struct rpc_admin){ .verb = "bulk-event",
-	                                    .name = bytes_str(loss ? "loss" : ""),
-	                                    .body = bytes_str(text),
-	                                    .patience_ms = loss ? RPC_ADMIN_PATIENCE_MS : 0 },
-	               &answer, &done);
-	buf_fini(&answer);
+	rpc_admin_tell(m->r->a->link, &m->r->a->cluster,
+	               &(struct rpc_admin){
+			       .request = admin_bulk_event(bytes_str(loss ? ADMIN_LOSS : ""), bytes_str(text)),
+			       .patience_ms = loss ? RPC_ADMIN_PATIENCE_MS : 0 });
 	free(text);
 }
 

@@ -277,8 +277,6 @@ static bool is_level_noted(const struct archive *a)
 
 static bool raise_level(const struct archive *a)
 {
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
 	struct item_build b;
 	bool muted = log_is_muted();
 	enum result r;
@@ -289,11 +287,9 @@ static bool raise_level(const struct archive *a)
 	attr_put_u64(&b, "Level", FORMAT_LEVEL_ARCHIVE);
 	item_build_close(&b);
 	log_mute(true); /* a stopped cluster is not an error here */
-	r = rpc_admin_call(a->link, &a->cluster, &(struct rpc_admin){ "level", .body = item_build_view(&b) }, &answer,
-	                   &m);
+	r = rpc_admin_tell(a->link, &a->cluster, &(struct rpc_admin){ .request = admin_level(item_build_view(&b)) });
 	log_mute(muted);
 	item_build_fini(&b);
-	buf_fini(&answer);
 	return r == RESULT_OK;
 }
 
@@ -424,7 +420,7 @@ static void send_event(struct archive *a, struct bytes name, struct bytes text)
 	struct msg_admin_done m;
 
 	log_warn("%.*s", BYTES_ARG(text));
-	rpc_admin_ask(a->link, &a->cluster, "restore-event", name, text, &answer, &m);
+	rpc_admin_ask(a->link, &a->cluster, admin_restore_event(name, text), &answer, &m);
 	buf_fini(&answer);
 }
 
@@ -435,7 +431,7 @@ void archive_event(struct archive *a, struct bytes text)
 
 void archive_loss_event(struct archive *a, struct bytes text)
 {
-	send_event(a, BYTES_LIT("loss"), text);
+	send_event(a, BYTES_LIT(ADMIN_LOSS), text);
 }
 
 int archive_failed(const struct archive *a, const char *name, enum repo_result r)

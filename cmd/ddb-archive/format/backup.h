@@ -34,7 +34,7 @@ int backup_fixed_time(struct job_state *r, uint64_t *time, uint64_t *finished); 
 int backup_mark_lost(struct archive *a, const char *id, const char *why);
 int backup_unmark_lost(struct archive *a, const char *id); /* if it has a mark */
 int backup_delete(struct archive *a, const char *id);
-/* Build the item that agent.h describes.  Returns DDB_EXIT_NEGATIVE, without logging, if there is no such backup. */
+/* Build the record of ddb-protocol(5).  Returns DDB_EXIT_NEGATIVE, without logging, if there is no such backup. */
 int backup_get(struct archive *a, const char *id, bool deleted, struct item_build *out);
 struct bytes backup_why_lost(struct bytes backup); /* from such an item; empty: it is not lost */
 

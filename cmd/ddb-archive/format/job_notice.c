@@ -8,7 +8,6 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "calls/job_verbs.h"
 #include "calls/rpc_admin.h"
 #include "calls/trouble.h"
 #include "data/attr.h"
@@ -22,7 +21,7 @@ static void put_failure(struct item_build *b, const char *failure)
 	struct buf text = { 0 };
 
 	escape_put(&text, bytes_str(failure[0] != '\0' ? failure : "the reason is unknown"), "");
-	while (text.n > JOB_VERBS_FAILURE_MAX || !bytes_utf8(buf_view(&text)))
+	while (text.n > ADMIN_JOB_FAILURE_MAX || !bytes_utf8(buf_view(&text)))
 		text.n--;
 	attr_put_s(b, "Failure", buf_view(&text));
 	buf_fini(&text);
@@ -48,26 +47,29 @@ void job_notice_build(struct item_build *b, const struct job_notice *n)
 static enum result call(const struct archive *a, struct rpc_admin q, uint64_t *count)
 {
 	struct buf answer = { 0 };
+	struct msg_job_count changed;
 	struct msg_admin_done m;
 	enum result r;
 
 	q.retry_unavailable = true;
 	r = rpc_admin_call(a->link, &a->cluster, &q, &answer, &m);
-	if (r == RESULT_OK && count != NULL && m.body.n == sizeof *count)
-		*count += load_u64(m.body.p);
+	if (r == RESULT_OK && count != NULL && msg_get_job_count(m.body, &changed, MSG_VERSION))
+		*count += changed.jobs;
 	buf_fini(&answer);
-	return r == RESULT_NOT_SUPPORTED ? RESULT_OK : r;
+	return r == RESULT_UNKNOWN_VERB ? RESULT_OK : r;
 }
 
-static enum result send_notice(const struct archive *a, const char *verb, const struct job_notice *n)
+static enum result send_notice(const struct archive *a,
+                               struct admin_request (*verb)(struct bytes table, struct bytes job),
+                               const struct job_notice *n)
 {
-	struct rpc_admin q = { .verb = verb, .name = n->table, .patience_ms = PATIENCE_MS };
+	struct rpc_admin q = { .patience_ms = PATIENCE_MS };
 	struct item_build b;
 	enum result r;
 
 	item_build_init(&b);
 	job_notice_build(&b, n);
-	q.body = item_build_view(&b);
+	q.request = verb(n->table, item_build_view(&b));
 	r = call(a, q, NULL);
 	item_build_fini(&b);
 	return r;
@@ -83,7 +85,7 @@ static int exit_code_of(enum result r)
 
 int job_notice_begin(const struct archive *a, const struct job_notice *n)
 {
-	enum result r = send_notice(a, "job-begin", n);
+	enum result r = send_notice(a, admin_job_begin, n);
 
 	if (r != RESULT_NO_TABLE)
 		return exit_code_of(r);
@@ -93,7 +95,7 @@ int job_notice_begin(const struct archive *a, const struct job_notice *n)
 
 void job_notice_end(const struct archive *a, const struct job_notice *n)
 {
-	enum result r = send_notice(a, "job-end", n);
+	enum result r = send_notice(a, admin_job_end, n);
 
 	if (r != RESULT_OK)
 		log_info("%s %s: the catalogue has not noted its end yet (%s)", n->kind, n->id, result_info(r)->name);
@@ -117,13 +119,13 @@ void job_notice_build_claim(struct item_build *b, const struct archive *a, uint6
 
 static int claim(const struct archive *a, struct bytes table, uint64_t renewed)
 {
-	struct rpc_admin q = { .verb = "job-claim", .name = table, .patience_ms = RPC_ADMIN_PATIENCE_MS };
+	struct rpc_admin q = { .patience_ms = RPC_ADMIN_PATIENCE_MS };
 	struct item_build b;
 	enum result r;
 
 	item_build_init(&b);
 	job_notice_build_claim(&b, a, renewed);
-	q.body = item_build_view(&b);
+	q.request = admin_job_claim(table, item_build_view(&b));
 	r = call(a, q, NULL);
 	item_build_fini(&b);
 	switch (r) {
@@ -152,27 +154,27 @@ int job_notice_renew(const struct archive *a, const struct table *t)
 	return claim(a, t->name, t->id);
 }
 
-static int change_jobs_of(const struct archive *a, const char *verb, const char *table, uint64_t *n)
+static int change_jobs_of(const struct archive *a, struct admin_request request, uint64_t *n)
 {
-	const struct rpc_admin q = { .verb = verb, .name = bytes_str(table), .patience_ms = PATIENCE_MS };
+	const struct rpc_admin q = { .request = request, .patience_ms = PATIENCE_MS };
 
 	return exit_code_of(call(a, q, n));
 }
 
 int job_notice_abandon(const struct archive *a, const char *table, uint64_t *n)
 {
-	return change_jobs_of(a, "job-abandon", table, n);
+	return change_jobs_of(a, admin_job_abandon(bytes_str(table)), n);
 }
 
 int job_notice_acknowledge(const struct archive *a, const char *table, uint64_t *n)
 {
-	return change_jobs_of(a, "job-acknowledge", table, n);
+	return change_jobs_of(a, admin_job_acknowledge(bytes_str(table)), n);
 }
 
 void job_notice_changed(const struct archive *a, const char *kind, const char *id)
 {
 	char *job = kind != NULL ? mem_fmt("%s/%s", kind, id) : mem_str("");
-	const struct rpc_admin q = { .verb = "journal-add", .name = bytes_str(job), .patience_ms = JOURNAL_MS };
+	const struct rpc_admin q = { .request = admin_journal_add(bytes_str(job)), .patience_ms = JOURNAL_MS };
 	bool muted = log_is_muted();
 
 	log_mute(true); /* a stopped cluster is not an error here */

@@ -1,5 +1,5 @@
 /*
- * job_notice: tells the catalogue about jobs and their records (calls/job_verbs.h).
+ * job_notice: tells the catalogue about jobs and their records (ddb-protocol(5)).
  * Functions that return int return 0, or an exit code after logging why.  An autoadmin of an earlier version keeps no
  * account of jobs, which is no failure.
  */

@@ -1,7 +1,7 @@
 /*
  * job_state: the persistent record of a backup, an export, an import or a bulk put, as objects of the archive.
  *
- *	CLUSTER/KIND/ID/asked          the request: the item that agent.h describes, as far as it is known then
+ *	CLUSTER/KIND/ID/asked          the request: the record of ddb-protocol(5), as far as it is known then
  *	CLUSTER/KIND/ID/step/NUMBER    progress, from which another process resumes after a crash
  *	CLUSTER/KIND/ID/cancel         asks a bulk put to stop
  *	CLUSTER/KIND/ID/done           the attributes that the result adds to the item

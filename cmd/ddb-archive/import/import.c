@@ -70,11 +70,10 @@ static const char *id_of(const struct import *m)
 	return strrchr(m->r->dir, '/') + 1;
 }
 
-static enum result ask_admin(struct import *m, const char *verb, const struct item_build *body, struct buf *answer,
+static enum result ask_admin(struct import *m, struct admin_request request, struct buf *answer,
                              struct msg_admin_done *done)
 {
-	return rpc_admin_ask(m->r->a->link, &m->r->a->cluster, verb, bytes_str(m->table),
-	                     body != NULL ? item_build_view(body) : BYTES_NONE, answer, done);
+	return rpc_admin_ask(m->r->a->link, &m->r->a->cluster, request, answer, done);
 }
 
 /* RESULT_OK: the table is closed, and belongs to this import.  Else `otherwise`, or RESULT_UNAVAILABLE. */
@@ -97,7 +96,7 @@ static int make_table(struct import *m)
 
 	item_build_init(&b);
 	restore_schema_for_import(&b, object_bytes(m->r->asked, "Definition"), id_of(m), BYTES_NONE);
-	result = ask_admin(m, "create", &b, &answer, &done);
+	result = ask_admin(m, admin_create(bytes_str(m->table), item_build_view(&b)), &answer, &done);
 	if (result == RESULT_IN_USE)
 		result = check_ours(m, result);
 	if (result == RESULT_UNAVAILABLE || result == RESULT_UNKNOWN || result == RESULT_NOT_READY)
@@ -128,11 +127,11 @@ static int open_table(struct import *m, struct item_build *end)
 	attr_put_null(&change, "Restore");
 	item_build_close(&change);
 	if (result == RESULT_OK) {
-		result = ask_admin(m, "update", &change, &answer, &done);
+		result = ask_admin(m, admin_update(bytes_str(m->table), item_build_view(&change)), &answer, &done);
 		m->over = true;
 	}
 	if ((result == RESULT_OK || result == RESULT_NO_TABLE) && m->over &&
-	    ask_admin(m, "describe", NULL, &answer, &done) == RESULT_OK)
+	    ask_admin(m, admin_describe(bytes_str(m->table)), &answer, &done) == RESULT_OK)
 		item_build_name(end, BYTES_LIT("Definition")), item_build_b(end, done.body);
 	item_build_fini(&change);
 	buf_fini(&answer);
@@ -329,7 +328,7 @@ int import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX])
 	struct msg_admin_done done;
 	struct value restore;
 	struct bytes is = BYTES_NONE;
-	enum result r = rpc_admin_ask(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &done);
+	enum result r = rpc_admin_ask(a->link, &a->cluster, admin_describe(bytes_str(table)), &answer, &done);
 
 	if (r == RESULT_OK && item_get(done.body, BYTES_LIT("Restore"), &restore) && restore.tag == ITEM_M)
 		is = object_bytes(restore.body, "Import");

@@ -19,13 +19,9 @@
 
 static bool autoadmin_answers(struct archive *a)
 {
-	const struct rpc_admin q = { .verb = "archived", .answer_ms = ANSWER_MS };
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
-	bool answers = rpc_admin_call(a->link, &a->cluster, &q, &answer, &m) == RESULT_OK;
+	const struct rpc_admin q = { .request = admin_archived(BYTES_NONE, BYTES_NONE), .answer_ms = ANSWER_MS };
 
-	buf_fini(&answer);
-	return answers;
+	return rpc_admin_tell(a->link, &a->cluster, &q) == RESULT_OK;
 }
 
 /* By the archive alone; also true if that is unreadable. */

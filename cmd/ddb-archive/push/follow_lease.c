@@ -20,23 +20,16 @@ void follow_lease_init(struct follow_lease *l, const struct archive *a)
 
 static void ask(struct follow_lease *l, struct archive *a, uint32_t term_ms)
 {
-	struct rpc_admin q = { .verb = "archive-lease", .answer_ms = ANSWER_MS };
-	struct buf body = { 0 }, answer = { 0 };
-	struct msg_admin_done m;
+	const struct msg_archive_lease lease = { bytes_fnv(a->repo_hash, bytes_str(a->id)), l->host, term_ms };
+	const struct rpc_admin q = { .request = admin_archive_lease(&lease), .answer_ms = ANSWER_MS };
 	enum result r;
 
 	if (l->host == 0)
 		return;
 	l->asked_ms = clock_ms();
-	buf_u64(&body, bytes_fnv(a->repo_hash, bytes_str(a->id)));
-	buf_u64(&body, l->host);
-	buf_u32(&body, term_ms);
-	q.body = buf_view(&body);
-	r = rpc_admin_call(a->link, &a->cluster, &q, &answer, &m);
+	r = rpc_admin_tell(a->link, &a->cluster, &q);
 	if (r != RESULT_UNAVAILABLE && r != RESULT_NOT_READY) /* an earlier version refuses the verb: all archive */
 		l->held = term_ms > 0 && r != RESULT_CONFLICT;
-	buf_fini(&body);
-	buf_fini(&answer);
 }
 
 bool follow_lease_take(struct follow_lease *l, struct archive *a)

@@ -101,8 +101,6 @@ int push_ahead_record(struct archive *a, struct push_ahead *k, const struct push
 void push_ahead_correct_since(struct archive *a, const struct push_ahead *k, const struct table *t, uint64_t floor)
 {
 	uint64_t since = gap_matters_since(t);
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
 	struct item_build b;
 
 	if (!t->recovery || !timestamp_is_ahead(since, k->wall) || !timestamp_is_ahead(since, floor))
@@ -116,12 +114,10 @@ void push_ahead_correct_since(struct archive *a, const struct push_ahead *k, con
 	attr_put_u64(&b, "Since", floor / 1000);
 	item_build_close(&b);
 	item_build_close(&b);
-	if (rpc_admin_call(a->link, &a->cluster,
-	                   &(struct rpc_admin){ .verb = "update", .name = t->name, .body = item_build_view(&b) },
-	                   &answer, &m) == RESULT_OK)
+	if (rpc_admin_tell(a->link, &a->cluster,
+	                   &(struct rpc_admin){ .request = admin_update(t->name, item_build_view(&b)) }) == RESULT_OK)
 		log_warn("table %.*s: recovery was turned on by a clock that was ahead; it now counts from the "
 		         "beginning of the table's archive",
 		         BYTES_ARG(t->name));
 	item_build_fini(&b);
-	buf_fini(&answer);
 }

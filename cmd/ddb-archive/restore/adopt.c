@@ -24,7 +24,7 @@
 static int describe(struct archive *own, const char *name, struct buf *answer, struct table *out)
 {
 	struct msg_admin_done m;
-	enum result r = rpc_admin_ask(own->link, &own->cluster, "describe", bytes_str(name), BYTES_NONE, answer, &m);
+	enum result r = rpc_admin_ask(own->link, &own->cluster, admin_describe(bytes_str(name)), answer, &m);
 
 	if (r == RESULT_OK && table_init(out, m.body))
 		return 0;

@@ -174,7 +174,7 @@ static void build_regional(struct item_build *b, struct bytes definition)
 }
 
 /* A new table is in use until its partitions are up. */
-static int ask_admin(struct archive *a, const struct table *t, const char *verb, struct bytes body, const char *failure)
+static int ask_admin(struct archive *a, const struct table *t, struct admin_request request, const char *failure)
 {
 	struct wait w = wait_begin(RPC_ADMIN_PATIENCE_MS, WAIT_CLUSTER);
 	struct buf answer = { 0 };
@@ -182,7 +182,7 @@ static int ask_admin(struct archive *a, const struct table *t, const char *verb,
 	enum result r;
 
 	do
-		r = rpc_admin_ask(a->link, &a->cluster, verb, t->name, body, &answer, &m);
+		r = rpc_admin_ask(a->link, &a->cluster, request, &answer, &m);
 	while (r == RESULT_IN_USE && wait_more(&w));
 	if (r == RESULT_NO_TABLE)
 		log_err("table %.*s: the other regions have removed this replica; in one of them, run "
@@ -197,25 +197,23 @@ static int ask_admin(struct archive *a, const struct table *t, const char *verb,
 
 int rejoin_table(struct archive *a, const struct table *t)
 {
-	struct buf edit = { 0 };
+	struct msg_global_edit edit = { .action = MSG_GLOBAL_MERGE };
 	struct item_build b;
 	int code;
 
 	item_build_init(&b);
 	build_offer(&b, t->definition);
-	msg_put_global_edit(&edit, &(struct msg_global_edit){ .action = MSG_GLOBAL_MERGE, .body = item_build_view(&b) },
-	                    MSG_VERSION);
-	code = ask_admin(a, t, "global", buf_view(&edit), "cannot be created");
+	edit.body = item_build_view(&b);
+	code = ask_admin(a, t, admin_global(t->name, &edit), "cannot be created");
 	item_build_reset(&b);
 	build_regional(&b, t->definition);
 	if (code == 0)
-		code = ask_admin(a, t, "update", item_build_view(&b),
+		code = ask_admin(a, t, admin_update(t->name, item_build_view(&b)),
 		                 "lacks its tags, resource policy, recovery and protection");
 	if (code == 0)
 		log_warn("table %.*s is global, so it was created empty, and is being filled from the other regions; "
 		         "see `ddb replica %.*s`",
 		         BYTES_ARG(t->name), BYTES_ARG(t->name));
 	item_build_fini(&b);
-	buf_fini(&edit);
 	return code;
 }

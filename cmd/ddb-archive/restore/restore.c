@@ -11,7 +11,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
-#include "calls/job_verbs.h"
 #include "calls/rpc_admin.h"
 #include "data/attr.h"
 #include "format/ahead_range.h"
@@ -41,7 +40,7 @@ static int create_table(struct archive *a, const struct pitr *p, uint64_t time, 
 	restore_schema_for_restore(&b, item_build_view(&like),
 	                           &(struct restore_schema_source){
 					   .table = &p->table, .time = time, .cluster = a->id });
-	result = rpc_admin_ask(a->link, &a->cluster, "create", bytes_str(name), item_build_view(&b), &answer, &m);
+	result = rpc_admin_ask(a->link, &a->cluster, admin_create(bytes_str(name), item_build_view(&b)), &answer, &m);
 	if (result != RESULT_OK)
 		log_err("table %s cannot be created: %.*s", name, BYTES_ARG(m.text));
 	item_build_fini(&like);
@@ -87,8 +86,9 @@ static int open_or_delete(struct archive *a, const char *name, const struct tabl
 	if (code != 0)
 		item_build_name(&change, BYTES_LIT("Failure")), item_build_b(&change, bytes_str(why));
 	item_build_close(&change);
-	result = rpc_admin_ask(a->link, &a->cluster, code != 0 ? "delete" : "update", bytes_str(name),
-	                       item_build_view(&change), &answer, &m);
+	result = rpc_admin_ask(a->link, &a->cluster,
+	                       (code != 0 ? admin_delete : admin_update)(bytes_str(name), item_build_view(&change)),
+	                       &answer, &m);
 	if (result == RESULT_STALE_SCHEMA && control_plane_table(a, name, t->id) == CONTROL_PLANE_PRESENT)
 		result = RESULT_OK; /* an earlier attempt opened it, and its answer was lost */
 	if (result != RESULT_OK)
@@ -290,7 +290,7 @@ static int fill_locked(struct archive *a, const char *name, bool for_agent)
 		return code;
 	if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore)) {
 		struct reporter *reporter = reporter_open(
-			a, (struct reporter_subject){ .kind = JOB_VERBS_FILL, .id = name, .shown = name });
+			a, (struct reporter_subject){ .kind = ADMIN_JOB_FILL, .id = name, .shown = name });
 
 		code = fill_table(a, name, &to, restore.body, for_agent);
 		reporter_close(reporter);

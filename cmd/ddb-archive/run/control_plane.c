@@ -24,30 +24,20 @@ bool control_plane_allows_encryption(struct archive *a)
 	return control_plane_is_up(a) && settings_level_reach(a->link, &a->cluster, RPC_ADMIN_PATIENCE_MS) == RESULT_OK;
 }
 
-bool control_plane_next_listed(struct cur *list, struct control_plane_listed *out)
-{
-	if (cur_done(list))
-		return false;
-	out->restoring = cur_u8(list) != 0;
-	out->id = cur_u64(list);
-	out->name = cur_lenbytes(list);
-	return !list->bad;
-}
-
 static int each_table(struct archive *a, struct bytes which, int (*each)(void *arg, const char *name, uint64_t id),
                       void *arg)
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m = { 0 };
-	struct control_plane_listed t;
-	enum result r = rpc_admin_ask(a->link, &a->cluster, "archived", BYTES_NONE, which, &answer, &m);
+	enum result r = rpc_admin_ask(a->link, &a->cluster, admin_archived(BYTES_NONE, which), &answer, &m);
 	int code = 0;
 
 	if (r != RESULT_OK) {
 		log_err("cannot get the list of tables with point-in-time recovery: %s", result_info(r)->name);
 		code = DDB_EXIT_UNAVAILABLE;
 	}
-	for (struct cur c = cur_of(m.body); code == 0 && control_plane_next_listed(&c, &t);) {
+	for (struct msg_listed_table t = { .next = m.body };
+	     code == 0 && msg_get_listed_table(t.next, &t, MSG_VERSION);) {
 		char *name = mem_copy(t.name.p, t.name.n);
 
 		if (!t.restoring)
@@ -65,17 +55,17 @@ int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const ch
 
 int control_plane_all_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
 {
-	return each_table(a, BYTES_LIT("all"), each, arg);
+	return each_table(a, BYTES_LIT(ADMIN_ALL), each, arg);
 }
 
 int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
 {
-	return each_table(a, a->archives_all ? BYTES_LIT("all") : BYTES_NONE, each, arg);
+	return each_table(a, a->archives_all ? BYTES_LIT(ADMIN_ALL) : BYTES_NONE, each, arg);
 }
 
 int control_plane_follow(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
 {
-	return each_table(a, a->archives_all ? BYTES_LIT(MSG_FOLLOWS_ALL) : BYTES_NONE, each, arg);
+	return each_table(a, a->archives_all ? BYTES_LIT(ADMIN_FOLLOWS_ALL) : BYTES_NONE, each, arg);
 }
 
 enum control_plane_presence control_plane_table(struct archive *a, const char *name, uint64_t id)
@@ -88,7 +78,7 @@ enum control_plane_presence control_plane_table(struct archive *a, const char *n
 
 	if (!control_plane_is_up(a))
 		return CONTROL_PLANE_UNKNOWN;
-	r = rpc_admin_ask(a->link, &a->cluster, "describe", bytes_str(name), BYTES_NONE, &answer, &m);
+	r = rpc_admin_ask(a->link, &a->cluster, admin_describe(bytes_str(name)), &answer, &m);
 	if (r == RESULT_NO_TABLE) {
 		there = CONTROL_PLANE_GONE;
 	} else if (r == RESULT_OK && table_init(&t, m.body)) {

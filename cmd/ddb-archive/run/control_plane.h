@@ -21,15 +21,6 @@ int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, cons
 /* The same for the process that follows them; autoadmin then has the nodes keep their logs. */
 int control_plane_follow(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
 
-struct control_plane_listed {
-	uint64_t id;
-	struct bytes name;
-	bool restoring; /* a restore or an import still has to fill the table; otherwise it is to be archived */
-};
-
-/* The next table in autoadmin's answer to the verb "archived".  Returns false at the end. */
-bool control_plane_next_listed(struct cur *list, struct control_plane_listed *out);
-
 enum control_plane_presence { CONTROL_PLANE_UNKNOWN, CONTROL_PLANE_PRESENT, CONTROL_PLANE_GONE };
 
 /* Does the table with this name and id exist?  If id is 0, any table of that name counts. */

@@ -32,9 +32,7 @@ static void tell_autoadmin(struct reporter *r, struct progress now)
 {
 	const struct reporter_subject *s = &r->subject;
 	char *job = s->kind != NULL ? mem_fmt("%s/%s", s->kind, s->id) : mem_str("");
-	struct rpc_admin q = { .verb = "job-progress", .answer_ms = ANSWER_MS };
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
+	struct rpc_admin q = { .answer_ms = ANSWER_MS };
 	struct item_build b;
 
 	item_build_init(&b);
@@ -45,12 +43,11 @@ static void tell_autoadmin(struct reporter *r, struct progress now)
 	attr_put_bool(&b, "Moved", now.done != r->last.done);
 	attr_put_bool(&b, "Waits", s->is_queued || now.waits);
 	item_build_close(&b);
-	q.body = item_build_view(&b);
+	q.request = admin_job_progress(item_build_view(&b));
 	if (r->link == NULL)
 		r->link = rpc_open(r->a->home, &r->a->cluster);
-	rpc_admin_call(r->link, &r->a->cluster, &q, &answer, &m);
+	rpc_admin_tell(r->link, &r->a->cluster, &q);
 	item_build_fini(&b);
-	buf_fini(&answer);
 	free(job);
 }
 

@@ -7,7 +7,6 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
-#include "calls/timeline_msg.h"
 #include "home/home_timeline.h"
 #include "run/cron.h"
 
@@ -16,10 +15,10 @@
 static bool decode_row(const struct archive *a, struct bytes raw, struct claim_row *out)
 {
 	char cluster[HOME_TIMELINE_BYTES];
-	struct timeline_msg m;
+	struct msg_timeline m;
 
 	home_timeline_first(&a->cluster, cluster);
-	if (!timeline_msg_get(raw, &m) || !claim_get(m.state, cluster, &out->claim))
+	if (!msg_get_timeline(raw, &m, MSG_VERSION) || !claim_get(m.state, cluster, &out->claim))
 		return false;
 	out->version = m.version;
 	out->epoch = m.epoch;
@@ -71,9 +70,11 @@ static void keep_copy(const struct archive *a, struct bytes raw, const struct cl
 	free(path);
 }
 
-static enum result call(const struct archive *a, struct bytes body, uint64_t patience_ms, struct claim_row *out)
+static enum result call(const struct archive *a, const struct msg_timeline *wanted, uint64_t patience_ms,
+                        struct claim_row *out)
 {
-	const struct rpc_admin q = { TIMELINE_MSG_VERB, .body = body, .patience_ms = patience_ms,
+	const struct rpc_admin q = { .request = admin_timeline(wanted),
+		                     .patience_ms = patience_ms,
 		                     .retry_unavailable = true };
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
@@ -91,20 +92,18 @@ static enum result call(const struct archive *a, struct bytes body, uint64_t pat
 
 enum result claim_row_read(const struct archive *a, uint64_t patience_ms, struct claim_row *out)
 {
-	return call(a, BYTES_NONE, patience_ms, out);
+	return call(a, NULL, patience_ms, out);
 }
 
 enum result claim_row_replace(const struct archive *a, struct claim_row *row)
 {
-	struct buf state = { 0 }, body = { 0 };
+	struct msg_timeline wanted = { row->version, .note = bytes_str(row->note), .trouble = bytes_str(row->trouble) };
+	struct buf state = { 0 };
 	enum result r;
 
 	claim_put(&state, &row->claim);
-	timeline_msg_put(&body,
-	                 &(struct timeline_msg){ row->version, .state = buf_view(&state), .note = bytes_str(row->note),
-	                                         .trouble = bytes_str(row->trouble) });
-	r = call(a, buf_view(&body), RPC_ADMIN_PATIENCE_MS, row);
+	wanted.state = buf_view(&state);
+	r = call(a, &wanted, RPC_ADMIN_PATIENCE_MS, row);
 	buf_fini(&state);
-	buf_fini(&body);
 	return r;
 }

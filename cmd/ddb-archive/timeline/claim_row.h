@@ -10,13 +10,13 @@
 #include "proto/result.h"
 #include "timeline/claim.h"
 
-struct claim_row { /* as in calls/timeline_msg.h */
+struct claim_row { /* as in the message `timeline` */
 	uint64_t version, epoch, now_ms;
 	struct claim claim;
 	char note[TROUBLE_TEXT_MAX], trouble[TROUBLE_TEXT_MAX];
 };
 
-/* RESULT_NOT_SUPPORTED: autoadmin is of a version without timelines.  This and the next also update HOME_TIMELINE. */
+/* RESULT_UNKNOWN_VERB: autoadmin is of a version without timelines.  This and the next also update HOME_TIMELINE. */
 enum result claim_row_read(const struct archive *a, uint64_t patience_ms, struct claim_row *out);
 /* RESULT_CONDITION_FAILED: another process was faster.  With that or RESULT_OK, *row becomes the catalogue's. */
 enum result claim_row_replace(const struct archive *a, struct claim_row *row);

@@ -106,8 +106,8 @@ void keepalive_run(struct archive *a)
 		if (r == RESULT_OK && keep_beating(&k, &row))
 			look_for_rivals(&k, &row);
 		if (a->dir != NULL)
-			check_directory(&k, r == RESULT_OK || r == RESULT_NOT_SUPPORTED);
-		rpc_rest(a->link, k.beat_at_ms == 0 && r != RESULT_NOT_SUPPORTED ? FIRST_TICK_MS
-		                                                                 : MIN(TICK_MS, k.interval_ms / 2));
+			check_directory(&k, r == RESULT_OK || r == RESULT_UNKNOWN_VERB);
+		rpc_rest(a->link, k.beat_at_ms == 0 && r != RESULT_UNKNOWN_VERB ? FIRST_TICK_MS
+		                                                                : MIN(TICK_MS, k.interval_ms / 2));
 	}
 }

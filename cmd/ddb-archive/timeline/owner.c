@@ -127,7 +127,7 @@ enum repo_result owner_check(struct archive *a)
 	enum result read = claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row);
 	enum repo_result r;
 
-	if (read == RESULT_NOT_SUPPORTED)
+	if (read == RESULT_UNKNOWN_VERB)
 		return REPO_OK;
 	r = heed(a, read, &row);
 	return r == REPO_OK ? check(a, &newest, &row) : r;
@@ -221,7 +221,7 @@ enum repo_result owner_beat(struct archive *a, struct owner *o)
 	enum repo_result r;
 
 	o->old.n = 0;
-	if (read == RESULT_NOT_SUPPORTED)
+	if (read == RESULT_UNKNOWN_VERB)
 		return REPO_OK;
 	r = heed(a, read, &row);
 	for (unsigned i = 0; i < STEPS_MAX && r == REPO_OK; i++) {

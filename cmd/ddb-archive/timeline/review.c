@@ -18,7 +18,7 @@
 
 static int answered(enum result r)
 {
-	if (r == RESULT_OK || r == RESULT_NOT_SUPPORTED)
+	if (r == RESULT_OK || r == RESULT_UNKNOWN_VERB)
 		return 0;
 	log_err("autoadmin does not answer about the cluster's timeline (%s); see `ddb status`", result_info(r)->name);
 	return DDB_EXIT_UNAVAILABLE;

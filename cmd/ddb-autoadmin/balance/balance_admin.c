@@ -211,7 +211,7 @@ void balance_admin_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 {
 	struct bytes action;
 
-	if (!item_check(m->body) || !catalogue_bytes(m->body, "Action", ITEM_S, &action))
+	if (!catalogue_bytes(m->body, "Action", ITEM_S, &action))
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 	else if (bytes_is(action, "plan") || bytes_is(action, "run"))
 		answer_plan(a, conn, rid, bytes_is(action, "run"));

@@ -15,12 +15,12 @@
 #include "events/events.h"
 #include "nodes/nodes.h"
 
-enum node_verb { ADD, DRAIN, FORCE, ACTIVATE, REMOVE, REMOVE_LOST, MARK /* by autoadmin itself */ };
+#define MARK ADMIN_UNKNOWN /* in place of a verb: autoadmin marks the node by itself */
 
 struct node_change {
 	uint64_t conn, rid; /* 0: nobody waits */
-	enum node_verb verb;
-	struct autoadmin_node like; /* strings owned.  ADD: the new node; otherwise only its name counts */
+	enum admin_verb verb;
+	struct autoadmin_node like; /* strings owned.  node-add: the new node; otherwise only its name counts */
 };
 
 static void free_node_change(struct node_change *w)
@@ -104,20 +104,20 @@ static bool build_remove(struct autoadmin *a, struct node_change *w, struct cata
 	bool never = n->attempt == NODE_NEVER_JOINED;
 	char *text;
 
-	if (w->verb == REMOVE_LOST && node_is_up(n))
+	if (w->verb == ADMIN_node_remove_lost && node_is_up(n))
 		return refuse_change(a, w, RESULT_IN_USE,
 		                     "the node is up, so --lost does not apply: drain it, then remove it");
-	if (w->verb == REMOVE && !never && (!node_is_up(n) || !n->known))
+	if (w->verb == ADMIN_node_remove && !never && (!node_is_up(n) || !n->known))
 		return refuse_change(
 			a, w, RESULT_IN_USE,
 			"the node is down, and may still have replicas; if its disk is permanently lost, use --lost");
-	if (w->verb == REMOVE && mover_count_replicas(a, n) > 0) {
+	if (w->verb == ADMIN_node_remove && mover_count_replicas(a, n) > 0) {
 		text = mem_fmt("it has %zu replicas: drain it first", mover_count_replicas(a, n));
 		refuse_change(a, w, RESULT_IN_USE, text);
 		free(text);
 		return false;
 	}
-	return put_node_row(a, write, n, w->verb == REMOVE_LOST ? NODE_LOST : n->wanted, false, true);
+	return put_node_row(a, write, n, w->verb == ADMIN_node_remove_lost ? NODE_LOST : n->wanted, false, true);
 }
 
 /*
@@ -156,22 +156,22 @@ static bool build_node_change(struct autoadmin *a, void *arg, struct catalogue_w
 	struct autoadmin_node *n = nodes_by_name(a, bytes_str(w->like.name));
 	bool outdated;
 
-	if (w->verb == ADD)
+	if (w->verb == ADMIN_node_add)
 		return build_add(a, w, write);
 	if (n == NULL)
 		return refuse_change(a, w, RESULT_NO_GROUP, "there is no node of this name");
 	w->like.number = n->number;
 	w->like.incarnation = n->incarnation;
 	switch (w->verb) {
-	case REMOVE:
-	case REMOVE_LOST:
+	case ADMIN_node_remove:
+	case ADMIN_node_remove_lost:
 		return build_remove(a, w, write, n);
-	case DRAIN:
-	case FORCE:
+	case ADMIN_node_drain:
+	case ADMIN_node_drain_force:
 		if (n->wanted != NODE_DRAINING && !mover_can_drain(a, n, &outdated))
 			return refuse_drain(a, w, n, outdated);
 		w->like.wanted = NODE_DRAINING;
-		w->like.forced = n->forced || w->verb == FORCE;
+		w->like.forced = n->forced || w->verb == ADMIN_node_drain_force;
 		break;
 	case MARK:
 		if (n->wanted == NODE_DRAINING)
@@ -189,10 +189,12 @@ static void on_node_changed(struct autoadmin *a, void *arg, enum result r)
 {
 	struct node_change *w = arg;
 	struct autoadmin_node *n = nodes_by_name(a, bytes_str(w->like.name));
-	bool removes = w->verb == REMOVE || w->verb == REMOVE_LOST;
-	const char *news = w->verb == ADD ? "added" : removes ? "removed" : nodes_wanted_name(w->like.wanted);
+	bool removes = w->verb == ADMIN_node_remove || w->verb == ADMIN_node_remove_lost;
+	const char *news = w->verb == ADMIN_node_add ? "added"
+	                   : removes                 ? "removed"
+	                                             : nodes_wanted_name(w->like.wanted);
 
-	if (r == RESULT_OK && w->verb == ADD)
+	if (r == RESULT_OK && w->verb == ADMIN_node_add)
 		n = nodes_add(a, &w->like);
 	if (r != RESULT_OK || n == NULL || n->incarnation != w->like.incarnation) {
 		refuse_change(a, w, r != RESULT_OK ? r : RESULT_UNKNOWN,
@@ -202,9 +204,9 @@ static void on_node_changed(struct autoadmin *a, void *arg, enum result r)
 	n->marking = false;
 	n->wanted = w->like.wanted;
 	n->forced = w->like.forced;
-	if (w->verb == FORCE)
+	if (w->verb == ADMIN_node_drain_force)
 		news = "draining, without waiting for the archive";
-	if (w->verb == REMOVE_LOST)
+	if (w->verb == ADMIN_node_remove_lost)
 		nodes_note_lost(a, n->addr);
 	if (removes)
 		nodes_remove(a, n);
@@ -246,53 +248,22 @@ static bool get_text(struct bytes item, const char *name, size_t most, char **ou
 	return true;
 }
 
-static void request_change(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
-                           enum node_verb verb)
+void node_admin_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct node_change *w = mem_new(sizeof *w);
 
 	*w = (struct node_change){
 		.conn = conn,
 		.rid = rid,
-		.verb = verb,
+		.verb = admin_find(m->verb),
 		.like = { .name = mem_copy(m->name.p, m->name.n) },
 	};
 	if (m->name.n == 0 || m->name.n > CLUSTER_NAME_MAX ||
-	    (w->verb == ADD && (!item_check(m->body) || !get_text(m->body, "zone", CLUSTER_NAME_MAX, &w->like.zone) ||
-	                        !get_text(m->body, "addr", CLUSTER_ADDR_MAX, &w->like.addr))))
+	    (w->verb == ADMIN_node_add && (!get_text(m->body, "zone", CLUSTER_NAME_MAX, &w->like.zone) ||
+	                                   !get_text(m->body, "addr", CLUSTER_ADDR_MAX, &w->like.addr))))
 		refuse_change(a, w, RESULT_INVALID, "malformed");
 	else
 		queue_node_change(a, w);
-}
-
-void node_admin_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	request_change(a, conn, rid, m, ADD);
-}
-
-void node_admin_drain_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	request_change(a, conn, rid, m, DRAIN);
-}
-
-void node_admin_force_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	request_change(a, conn, rid, m, FORCE);
-}
-
-void node_admin_activate_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	request_change(a, conn, rid, m, ACTIVATE);
-}
-
-void node_admin_remove_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	request_change(a, conn, rid, m, REMOVE);
-}
-
-void node_admin_lost_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	request_change(a, conn, rid, m, REMOVE_LOST);
 }
 
 /* --- nodes that are down for long --------------------------------------------------------------------------------- */

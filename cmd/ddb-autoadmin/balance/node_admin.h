@@ -7,15 +7,7 @@
 
 #include "env/autoadmin.h"
 
-/* m->name is the node.  The body of an addition is an item: zone S, addr S. */
-void node_admin_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void node_admin_drain_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void node_admin_force_request(struct autoadmin *a, uint64_t conn, uint64_t rid,
-                              const struct msg_admin *m); /* a drain */
-void node_admin_activate_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void node_admin_remove_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-/* Remove a node that is down, with whatever it has. */
-void node_admin_lost_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void node_admin_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 /* Mark nodes as lost after core_options.replace_ms, and as active when they are back. */
 void node_admin_tick(struct autoadmin *a);

@@ -77,9 +77,10 @@ static char *why_not(struct autoadmin *a, const struct autoadmin_node *n, bool w
 	                    : NULL;
 }
 
-void readiness_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void readiness_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                       const struct msg_node_ready *q)
 {
-	char *why = why_not(a, nodes_by_name(a, m->name), m->body.n == 1 && m->body.p[0] == 1);
+	char *why = why_not(a, nodes_by_name(a, m->name), q->was_ready);
 
 	reply_result(a, conn, rid, why != NULL ? RESULT_CONFLICT : RESULT_OK, why);
 	free(why);

@@ -1,9 +1,6 @@
 /*
  * readiness: the verb "node-ready", by which a router asks whether the node of its host runs and has caught up.  Only
  * then may a rollout stop the next host (cmd/ddb-router/DESIGN, Readiness).
- * The request's name is the node's.  Its body is a byte: 1 if the last answer was OK.  Then catching up is not judged
- * again, so a node that lags under load stays ready.
- * The answer is OK, or CONFLICT with a text that continues "node NAME ...".
  * A group without a leader is left out, because no replica of it can catch up.  A drained node is always ready.
  */
 #ifndef AUTOADMIN_READINESS_H
@@ -11,6 +8,7 @@
 
 #include "env/autoadmin.h"
 
-void readiness_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void readiness_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                       const struct msg_node_ready *q);
 
 #endif

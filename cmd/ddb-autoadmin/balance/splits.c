@@ -636,7 +636,7 @@ void splits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const stru
 	struct value key = { .tag = ITEM_NONE };
 	uint64_t child, token = 0;
 
-	if (m->name.n == 0 || !item_check(m->body) ||
+	if (m->name.n == 0 ||
 	    (item_get(m->body, BYTES_LIT("Key"), &key) && (key.tag != ITEM_B || key.body.n > KEY_BYTES_MAX)))
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 	else if (catalogue_u64(m->body, "Group", &child))

@@ -23,10 +23,6 @@ bool splits_may(const struct autoadmin *a, const struct autoadmin_table *t, uint
 bool splits_is_pending(const struct autoadmin *a, uint64_t group);
 /* key: n = 0 lets the leader choose the middle. */
 void splits_begin(struct autoadmin *a, struct bytes name, uint64_t group, struct bytes key, enum split_reason reason);
-/*
- * The body is an item.  With Group N the answer says how far the split with that child is.  Otherwise a split begins,
- * at Key B or in the middle of the largest partition.  Token N is the same when the request is repeated.
- */
 void splits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

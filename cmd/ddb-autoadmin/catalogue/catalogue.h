@@ -23,7 +23,7 @@
  *   "access" KIND/NAME    record B: a user, role, key or setting (access/access_record.h)
  *   "access" "state"      version N and tokens B (u64 each) of the latest changes of records, fingerprint S
  *   "settings" "cluster"  document B: the cluster's settings (settings/settings_msg.h), from level 9 on
- *   "timeline" "cluster"  record B: which folder of the archive the cluster owns (calls/timeline_msg.h)
+ *   "timeline" "cluster"  record B: which folder of the archive the cluster owns (the message `timeline`)
  *   "relay"  "lease"      epoch N, holder N: the relays' lease (regions/relays.h); holder 0: released
  *   "progress" TABLE-ID   progress B: the relay_progress of a global table
  *   "scaling" ID          record B: a scalable target (data/scalable.h).  Its namespace stands before ID

@@ -12,10 +12,7 @@ struct archive_lease {
 	uint64_t archive, host, until;
 };
 
-/*
- * The verb "archive-lease".  Its body has two u64 that stand for the archive and the host, and the term in milliseconds
- * as a u32; 0 releases the lease.  RESULT_CONFLICT: another host holds it for the same archive.
- */
-void archive_lease_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void archive_lease_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                           const struct msg_archive_lease *q);
 
 #endif

@@ -122,7 +122,7 @@ void level_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struc
 	uint64_t level, automatic;
 
 	*r = (struct raising){ .conn = conn, .rid = rid };
-	if (!item_check(m->body) || !catalogue_u64(m->body, "Level", &level)) {
+	if (!catalogue_u64(m->body, "Level", &level)) {
 		answer_raise(a, r, RESULT_INVALID, mem_str("malformed"));
 		return;
 	}

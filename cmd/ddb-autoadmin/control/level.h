@@ -29,7 +29,6 @@ bool level_may(struct autoadmin *a, unsigned level);
 enum result level_need(struct autoadmin *a, unsigned level, const char *feature, struct buf *why);
 unsigned level_reach(const struct autoadmin *a); /* the level, or the higher one to which level_may would raise it */
 void level_tell(struct autoadmin *a, struct autoadmin_node *n); /* unless n, which is up, has been told */
-/* The body is an item: Level N; with Automatic 1, a cluster that an earlier version has made refuses. */
 void level_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -9,6 +9,8 @@
 #include "env/reply.h"
 #include "events/troubles.h"
 
+#define ROW_BYTES_MAX 16384
+
 struct replacement {
 	uint64_t conn, rid, expected;
 	struct buf raw;
@@ -20,10 +22,16 @@ void timeline_row_clear(struct autoadmin *a)
 	*a->timeline_row = (struct timeline_row){ .is.version = 0 };
 }
 
+static bool is_valid_row(struct bytes raw, const struct msg_timeline *row)
+{
+	return raw.n <= ROW_BYTES_MAX && bytes_utf8(row->note) && bytes_utf8(row->trouble);
+}
+
 static bool keep(struct autoadmin *a, struct bytes raw)
 {
 	buf_set(&a->timeline_row->raw, raw);
-	if (timeline_msg_get(buf_view(&a->timeline_row->raw), &a->timeline_row->is))
+	if (msg_get_timeline(buf_view(&a->timeline_row->raw), &a->timeline_row->is, MSG_VERSION) &&
+	    is_valid_row(raw, &a->timeline_row->is))
 		return true;
 	timeline_row_clear(a);
 	return false;
@@ -42,12 +50,12 @@ void timeline_row_tick(struct autoadmin *a)
 
 static void answer(struct autoadmin *a, uint64_t conn, uint64_t rid, enum result r)
 {
-	struct timeline_msg m = a->timeline_row->is;
+	struct msg_timeline m = a->timeline_row->is;
 	struct buf body = { 0 };
 
 	m.epoch = a->lease->epoch;
 	m.now_ms = a->now;
-	timeline_msg_put(&body, &m);
+	msg_put_timeline(&body, &m, MSG_VERSION);
 	reply_admin(a, conn, rid, r, NULL, buf_view(&body), false);
 	buf_fini(&body);
 }
@@ -81,24 +89,23 @@ static bool build_replacement(struct autoadmin *a, void *arg, struct catalogue_w
 	return true;
 }
 
-static void replace(struct autoadmin *a, uint64_t conn, uint64_t rid, struct timeline_msg wanted)
+static void replace(struct autoadmin *a, uint64_t conn, uint64_t rid, struct msg_timeline wanted)
 {
 	struct replacement *q = mem_new(sizeof *q);
 
 	*q = (struct replacement){ .conn = conn, .rid = rid, .expected = wanted.version++ };
-	timeline_msg_put(&q->raw, &wanted);
+	msg_put_timeline(&q->raw, &wanted, MSG_VERSION);
 	if (!changes_queue(a, &(struct change){ .build = build_replacement, .done = on_replaced, .arg = q }))
 		on_replaced(a, q, RESULT_OVERLOADED);
 }
 
-void timeline_row_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void timeline_row_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                          const struct msg_timeline *wanted)
 {
-	struct timeline_msg wanted;
-
 	if (m->body.n == 0)
 		answer(a, conn, rid, RESULT_OK);
-	else if (timeline_msg_get(m->body, &wanted))
-		replace(a, conn, rid, wanted);
+	else if (is_valid_row(m->body, wanted))
+		replace(a, conn, rid, *wanted);
 	else
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 }

@@ -7,6 +7,7 @@
 
 #include "env/env.h"
 #include "item/item_build.h"
+#include "proto/admin.h"
 
 #define AUTOADMIN_REST_MS_MAX 5000 /* no change in the cluster goes unnoticed for longer */
 

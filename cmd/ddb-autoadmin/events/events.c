@@ -184,15 +184,6 @@ void events_say(struct autoadmin *a, const char *kind, const char *node, const c
 	free(text);
 }
 
-void events_told(struct autoadmin *a, const char *kind, const struct msg_admin *m)
-{
-	char *text = mem_copy(m->body.p, m->body.n);
-
-	events_add(a,
-	           &(struct event){ .kind = kind, .before = text, .lost = bytes_is(m->name, "loss") ? "items" : NULL });
-	free(text);
-}
-
 /* --- as JSON ------------------------------------------------------------------------------------------------------ */
 
 /* "partition 5", or "12 partitions (2, 3, 5, 7, 11, ...)" */
@@ -384,27 +375,35 @@ size_t events_losses(const struct autoadmin *a, const char **newest)
 	return count;
 }
 
-void events_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void events_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                    const struct msg_events_ask *q)
 {
-	struct cur c = cur_of(m->body);
-	uint64_t after = cur_u64(&c), most = cur_u64(&c);
 	struct buf lines = { 0 };
 	bool more;
 
-	if (c.bad || !cur_done(&c) || after == UINT64_MAX) {
+	(void)m;
+	if (q->after == UINT64_MAX) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}
-	more = events_print(a, after, most, &lines);
+	more = events_print(a, q->after, q->newest, &lines);
 	reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&lines), more);
 	buf_fini(&lines);
 }
 
 void events_record_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
+	enum admin_verb verb = admin_find(m->verb);
+	char *text = mem_copy(m->body.p, m->body.n);
+	const struct event e = { .kind = verb == ADMIN_bulk_event      ? "bulk"
+		                         : verb == ADMIN_restore_event ? "restore"
+		                                                       : "deploy",
+		                 .before = text,
+		                 .lost = bytes_is(m->name, ADMIN_LOSS) ? "items" : NULL };
 	bool good = m->body.n > 0 && m->body.n <= TOLD_MAX && bytes_utf8(m->body);
 
 	if (good)
-		events_told(a, bytes_is(m->verb, "bulk-event") ? "bulk" : "deploy", m);
+		events_add(a, &e);
 	reply_result(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "no text");
+	free(text);
 }

@@ -38,8 +38,6 @@ void events_changed(struct autoadmin *a, struct bytes table, const char *by);
 void events_add(struct autoadmin *a, const struct event *e);
 void events_say(struct autoadmin *a, const char *kind, const char *node, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
-/* The request's body is the text.  The name "loss" marks a loss of items; earlier versions ignore the name. */
-void events_told(struct autoadmin *a, const char *kind, const struct msg_admin *m);
 
 bool events_load(struct autoadmin *a, struct bytes row);
 /* All rows are read: call recall with each, oldest first, and record that this autoadmin is active. */
@@ -53,8 +51,8 @@ bool events_print(const struct autoadmin *a, uint64_t after, uint64_t most, stru
 size_t events_losses(const struct autoadmin *a, const char **newest); /* within a day; sets *newest to a line, if any */
 bool events_member(const char *line, const char *name, struct buf *out); /* a string in a line; replaces *out */
 
-void events_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-/* The body is the text of an event of a deployment, or of a bulk put. */
+void events_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                    const struct msg_events_ask *q);
 void events_record_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -4,7 +4,6 @@
 #include <uthash.h>
 
 #include "base/mem.h"
-#include "env/reply.h"
 #include "events/events.h"
 
 #define FAILURES_MAX 256 /* the oldest is forgotten */
@@ -74,14 +73,4 @@ void failures_free(struct autoadmin *a)
 {
 	while (a->failures->by_table != NULL)
 		forget_failure(a, a->failures->by_table);
-}
-
-void failures_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	struct bytes text = m->body;
-	bool good = is_text(text);
-
-	if (good)
-		events_told(a, "restore", m);
-	reply_result(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "no text");
 }

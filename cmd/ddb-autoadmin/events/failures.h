@@ -16,7 +16,5 @@ void failures_add(struct autoadmin *a, struct bytes table,
 const char *failures_of(struct autoadmin *a, struct bytes table); /* a message for clients; NULL: none */
 void failures_forget(struct autoadmin *a, struct bytes table);
 void failures_free(struct autoadmin *a);
-/* The body is the text of an event: the archive has lost a range of times. */
-void failures_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

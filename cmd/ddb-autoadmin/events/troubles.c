@@ -127,18 +127,18 @@ static bool is_trouble_text(struct bytes v)
 	return v.n <= TROUBLE_TEXT_MAX && bytes_utf8(v) && (v.n == 0 || memchr(v.p, '\0', v.n) == NULL);
 }
 
-void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                      const struct msg_trouble *q)
 {
-	struct cur c = cur_of(m->body);
-	struct bytes name = cur_lenbytes(&c), source = cur_lenbytes(&c), text = cur_lenbytes(&c);
 	enum troubles_kind kind = 0;
 	bool good;
 
-	while (kind < TROUBLES_KINDS && !bytes_is(name, kinds[kind].name))
+	(void)m;
+	while (kind < TROUBLES_KINDS && !bytes_is(q->kind, kinds[kind].name))
 		kind++;
-	good = !c.bad && cur_done(&c) && kind < TROUBLES_KINDS && is_trouble_text(source) && is_trouble_text(text);
+	good = kind < TROUBLES_KINDS && is_trouble_text(q->source) && is_trouble_text(q->text);
 	if (good)
-		troubles_set(a, kind, source, text);
+		troubles_set(a, kind, q->source, q->text);
 	reply_result(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "malformed");
 }
 

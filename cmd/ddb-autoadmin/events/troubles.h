@@ -37,7 +37,8 @@ struct troubles {
 /* Kind and source name a trouble.  It begins, or lasts for another TROUBLE_KEPT_MS; with an empty text it is over. */
 void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text);
 void troubles_end_others(struct autoadmin *a, enum troubles_kind kind); /* those that were not set at this very time */
-void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                      const struct msg_trouble *q);
 /* An event from the catalogue, oldest first.  So a trouble begins once and ends once, whichever autoadmin is active. */
 void troubles_recall(struct autoadmin *a, struct bytes kind, struct bytes text);
 void troubles_tick(struct autoadmin *a);

@@ -105,29 +105,20 @@ static void on_moved(struct autoadmin *a, void *arg, enum result r)
 	free_move(m);
 }
 
-static void request(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes body, bool check_only)
+void addresses_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *q,
+                       const struct msg_host *h)
 {
+	bool check_only = admin_find(q->verb) == ADMIN_host_move_check;
 	struct move *m = mem_copy(&(struct move){ .conn = conn, .rid = rid, .check_only = check_only }, sizeof *m);
-	struct msg_host h;
 
-	if (!msg_get_host(body, &h, MSG_VERSION) || !join_list_is_host(&h) || !join_list_host_of(h.addr, &m->host)) {
+	if (!join_list_is_host(h) || !join_list_host_of(h->addr, &m->host)) {
 		refuse_address(a, m, RESULT_INVALID, mem_str("the address of the host is malformed"));
 		return;
 	}
-	memcpy(m->key, h.key.p, h.key.n);
-	m->addr = mem_copy(h.addr.p, h.addr.n);
+	memcpy(m->key, h->key.p, h->key.n);
+	m->addr = mem_copy(h->addr.p, h->addr.n);
 	if (!changes_queue(a, &(struct change){ .build = build_move, .done = on_moved, .arg = m }))
 		refuse_address(a, m, RESULT_OVERLOADED, mem_str("too many changes are queued"));
-}
-
-void addresses_move_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	request(a, conn, rid, m->body, false);
-}
-
-void addresses_check_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	request(a, conn, rid, m->body, true);
 }
 
 /* --- following the cluster file */

@@ -8,10 +8,8 @@
 
 #include "catalogue/catalogue.h"
 
-/* The body is a msg_host with the key of a listed host, and its new address.  The answer is a msg_host_list. */
-void addresses_move_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void addresses_check_request(struct autoadmin *a, uint64_t conn, uint64_t rid,
-                             const struct msg_admin *m); /* writes nothing */
+void addresses_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                       const struct msg_host *h);
 
 void addresses_follow(struct autoadmin *a, const struct cluster *c); /* the cluster file has changed */
 

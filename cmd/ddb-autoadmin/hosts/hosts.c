@@ -107,11 +107,12 @@ void hosts_reply_list(struct autoadmin *a, uint64_t conn, uint64_t rid)
 	buf_fini(&list);
 }
 
-void hosts_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void hosts_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                        const struct msg_hosts_since *q)
 {
 	if (a->hosts->n == 0)
 		reply_result(a, conn, rid, RESULT_INVALID, "this cluster was not made by `ddb init`");
-	else if (m->body.n == sizeof(uint64_t) && load_u64(m->body.p) == a->changes->counters.version)
+	else if (m->body.n > 0 && q->version == a->changes->counters.version)
 		reply_ok(a, conn, rid, BYTES_NONE);
 	else
 		hosts_reply_list(a, conn, rid);
@@ -284,21 +285,20 @@ static void on_admitted(struct autoadmin *a, void *arg, enum result r)
 	free_admission(d);
 }
 
-void hosts_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void hosts_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                       const struct msg_host *h)
 {
 	struct admission *d = mem_copy(&(struct admission){ .conn = conn, .rid = rid }, sizeof *d);
-	struct msg_host h;
 
-	if (!join_token_is_id(m->name) || !msg_get_host(m->body, &h, MSG_VERSION) || !join_list_is_host(&h) ||
-	    !join_list_host_of(h.addr, &d->host)) {
+	if (!join_token_is_id(m->name) || !join_list_is_host(h) || !join_list_host_of(h->addr, &d->host)) {
 		refuse(a, d, RESULT_INVALID, "the name, zone or address of the host is malformed");
 		return;
 	}
 	memcpy(d->token, m->name.p, m->name.n);
-	memcpy(d->key, h.key.p, h.key.n);
-	d->like.name = h.name.n > 0 ? mem_copy(h.name.p, h.name.n) : NULL;
-	d->like.zone = mem_copy(h.zone.p, h.zone.n);
-	d->like.addr = mem_copy(h.addr.p, h.addr.n);
+	memcpy(d->key, h->key.p, h->key.n);
+	d->like.name = h->name.n > 0 ? mem_copy(h->name.p, h->name.n) : NULL;
+	d->like.zone = mem_copy(h->zone.p, h->zone.n);
+	d->like.addr = mem_copy(h->addr.p, h->addr.n);
 	if (!changes_queue(a, &(struct change){ .build = build_admission, .done = on_admitted, .arg = d }))
 		refuse(a, d, RESULT_OVERLOADED, "too many changes are queued");
 }

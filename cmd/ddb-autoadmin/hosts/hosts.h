@@ -26,12 +26,9 @@ struct autoadmin_node *hosts_node_with_key(const struct autoadmin *a,
                                            const uint8_t key[CLUSTER_KEY_BYTES]); /* NULL: not listed */
 void hosts_reply_list(struct autoadmin *a, uint64_t conn, uint64_t rid);          /* with a msg_host_list */
 
-/* The body is a u64, the version that the client has.  The answer is a msg_host_list, or empty if that is the same. */
-void hosts_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-/*
- * Admit a host, or give a listed one that has lost its disk a new key.  One write does that and counts the use of the
- * token.  A request with a key that is listed already changes nothing.  RESULT_NOT_READY with a text: ask again.
- */
-void hosts_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void hosts_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                        const struct msg_hosts_since *q);
+void hosts_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                       const struct msg_host *h);
 
 #endif

@@ -166,20 +166,19 @@ static void queue_change(struct autoadmin *a, uint64_t conn, uint64_t rid, struc
 
 /* --- requests */
 
-void tokens_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tokens_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                        const struct msg_token_add *q)
 {
 	struct token t = { 0 };
-	struct msg_token_add q;
 
-	if (!msg_get_token_add(m->body, &q, MSG_VERSION) || q.verifier.n != sizeof t.verifier ||
-	    q.lifetime_ms > LIFETIME_MS_MAX) {
+	if (q->verifier.n != sizeof t.verifier || q->lifetime_ms > LIFETIME_MS_MAX) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 	} else if (a->options.cluster->hosts_n == 0) {
 		reply_result(a, conn, rid, RESULT_INVALID, "this cluster was not made by `ddb init`");
 	} else {
-		memcpy(t.verifier, q.verifier.p, q.verifier.n);
-		t.uses = q.uses;
-		t.expires_ms = q.lifetime_ms != 0 ? autoadmin_wall_ms(a) + q.lifetime_ms : 0;
+		memcpy(t.verifier, q->verifier.p, q->verifier.n);
+		t.uses = q->uses;
+		t.expires_ms = q->lifetime_ms != 0 ? autoadmin_wall_ms(a) + q->lifetime_ms : 0;
 		queue_change(a, conn, rid, m->name, &t, build_add);
 	}
 }

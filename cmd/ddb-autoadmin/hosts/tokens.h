@@ -33,7 +33,8 @@ struct token *tokens_find(const struct autoadmin *a, struct bytes id); /* NULL: 
 enum join_token_state tokens_state(const struct autoadmin *a, const struct token *t);
 void tokens_put(struct autoadmin *a, struct catalogue_write *w, const struct token *t);
 
-void tokens_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void tokens_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                        const struct msg_token_add *q);
 void tokens_revoke_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void tokens_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid,
                          const struct msg_admin *m); /* no name: all */

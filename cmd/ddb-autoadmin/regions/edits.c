@@ -333,39 +333,38 @@ static void queue_edit(struct autoadmin *a, uint64_t conn, uint64_t rid, const s
 		on_edited(a, e, RESULT_OVERLOADED);
 }
 
-void edits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void edits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                   const struct msg_global_edit *edit)
 {
 	const struct rules_case c = case_of(a, m->name);
-	struct msg_global_edit edit;
 	struct rules_verdict v;
 	enum result r;
 
-	if (!msg_get_global_edit(m->body, &edit, MSG_VERSION) || edit.body.n > TABLE_DEFINITION_MAX ||
-	    (edit.body.n > 0 && !item_check(edit.body))) {
+	if (edit->body.n > TABLE_DEFINITION_MAX || (edit->body.n > 0 && !item_check(edit->body))) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}
 	/* The cursors of a former relay are outdated, and look like those of a copy. */
-	if ((edit.action == MSG_GLOBAL_RESYNC || edit.action == MSG_GLOBAL_SYNCED) &&
-	    attr_number(edit.body, "Epoch") != a->relays->epoch) {
+	if ((edit->action == MSG_GLOBAL_RESYNC || edit->action == MSG_GLOBAL_SYNCED) &&
+	    attr_number(edit->body, "Epoch") != a->relays->epoch) {
 		reply_result(a, conn, rid, RESULT_FENCED, "another relay has the lease");
 		return;
 	}
 	/* What changes nothing need not wait for the catalogue. */
-	r = rules_edit(&c, &edit, &v);
+	r = rules_edit(&c, edit, &v);
 	if (v.overflows)
 		state_table(a, m->name)->overflow_at = a->now;
-	if (r == RESULT_OK && edit.action == MSG_GLOBAL_CHECK)
-		r = check_level(a, edit.action, &v);
+	if (r == RESULT_OK && edit->action == MSG_GLOBAL_CHECK)
+		r = check_level(a, edit->action, &v);
 	if (r != RESULT_OK) {
 		reply_refusal(a, conn, rid, r, &v.why);
 	} else if (v.effect == RULES_NOTHING) {
 		answer_state(a, conn, rid, m->name);
 	} else {
-		if (edit.action == MSG_GLOBAL_ADD || edit.action == MSG_GLOBAL_MERGE)
+		if (edit->action == MSG_GLOBAL_ADD || edit->action == MSG_GLOBAL_MERGE)
 			level_may(a, FORMAT_LEVEL_GLOBAL_TABLES); /* if the level has to rise, that is written first */
-		if (edit.action == MSG_GLOBAL_MERGE)
-			tables_index_prepare(a, edit.body);
+		if (edit->action == MSG_GLOBAL_MERGE)
+			tables_index_prepare(a, edit->body);
 		queue_edit(a, conn, rid, m, false);
 	}
 	rules_fini(&v);

@@ -4,8 +4,8 @@
 
 #include "env/autoadmin.h"
 
-/* The body is a global_edit, and that of the answer a global_state. */
-void edits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void edits_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                   const struct msg_global_edit *edit);
 /* As tables_delete_request, but a global table only becomes DELETING. */
 void edits_delete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 

@@ -177,23 +177,24 @@ static bool are_valid_saves(struct bytes saves)
 }
 
 /* Either change has a write of its own, so no table changes between its two steps. */
-void relays_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void relays_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                    const struct msg_relay_sync *asked)
 {
 	struct change job = { 0 };
-	struct msg_relay_sync asked;
 	struct sync *s;
 
-	if (!msg_get_relay_sync(m->body, &asked, MSG_VERSION) || !are_valid_saves(asked.saves)) {
+	(void)m;
+	if (!are_valid_saves(asked->saves)) {
 		reply_result(a, conn, rid, RESULT_INVALID, "the progress of the relay is malformed, or too large");
 		return;
 	}
 	s = mem_new(sizeof *s);
-	*s = (struct sync){ conn, rid, asked.holder, asked.epoch, asked.release, { 0 } };
+	*s = (struct sync){ conn, rid, asked->holder, asked->epoch, asked->release, { 0 } };
 	if (is_holder(a, s)) {
 		a->relays->renewed_at = a->now;
-		links_report(a, asked.reports);
-		buf_bytes(&s->saves, asked.saves);
-		if (asked.saves.n > 0 || s->release)
+		links_report(a, asked->reports);
+		buf_bytes(&s->saves, asked->saves);
+		if (asked->saves.n > 0 || s->release)
 			job = (struct change){ .build = build_saves, .done = on_saved, .arg = s };
 	} else if (may_acquire(a, s)) {
 		job = (struct change){ .build = build_grant, .done = on_granted, .arg = s };

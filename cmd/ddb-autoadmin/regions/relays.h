@@ -15,8 +15,8 @@ struct relays {
 	bool ended; /* the holder has given the lease up, or it is being granted anew */
 };
 
-/* The body is a relay_sync, and that of the answer a relay_synced. */
-void relays_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void relays_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                    const struct msg_relay_sync *asked);
 bool relays_active(const struct autoadmin *a); /* one holds the lease */
 
 bool relays_load(struct autoadmin *a, struct bytes row);

@@ -175,7 +175,7 @@ void mirror_admin_change_request(struct autoadmin *a, uint64_t conn, uint64_t ri
 {
 	struct mirroring *c;
 
-	if (m->name.n == 0 || !item_check(m->body)) {
+	if (m->name.n == 0) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}

@@ -1,4 +1,4 @@
-/* mirror_admin: the verbs that show and change the auto scaling of all replicas of a table (data/scalable.h). */
+/* mirror_admin: the verbs that show and change the auto scaling of all replicas of a table (ddb-protocol(5)). */
 #ifndef AUTOADMIN_MIRROR_ADMIN_H
 #define AUTOADMIN_MIRROR_ADMIN_H
 

@@ -256,13 +256,12 @@ static bool find_key(struct autoadmin *a, uint64_t conn, uint64_t rid, const str
 
 void targets_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
-	bool is_item = m->body.n <= TABLE_DEFINITION_MAX && item_check(m->body);
-	const struct action *action = is_item ? find_action(attr_string(m->body, "Action")) : NULL;
+	const struct action *action = find_action(attr_string(m->body, "Action"));
 	struct namespace_name room;
 	struct scalable_key k;
 	struct changing *c;
 
-	if (action == NULL) {
+	if (action == NULL || m->body.n > TABLE_DEFINITION_MAX) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}

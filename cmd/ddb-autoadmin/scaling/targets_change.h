@@ -1,4 +1,4 @@
-/* targets_change: the verb "scaling-change" (data/scalable.h). */
+/* targets_change: the verb "scaling-change" (ddb-protocol(5)). */
 #ifndef AUTOADMIN_TARGETS_CHANGE_H
 #define AUTOADMIN_TARGETS_CHANGE_H
 

@@ -121,10 +121,6 @@ void targets_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, cons
 	struct bytes ns = namespace_of(m->name);
 	struct buf list = { 0 };
 
-	if (!item_check(m->body)) {
-		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
-		return;
-	}
 	p.after = attr_string(m->body, "After");
 	for (const struct autoadmin_target *x = a->targets->all; x != NULL; x = x->hh.next)
 		if (namespace_has(ns, x->key.table) && passes(m->body, x->record))

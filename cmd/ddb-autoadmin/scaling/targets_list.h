@@ -1,4 +1,4 @@
-/* targets_list: the verb "scaling-list" (data/scalable.h). */
+/* targets_list: the verb "scaling-list" (ddb-protocol(5)). */
 #ifndef AUTOADMIN_TARGETS_LIST_H
 #define AUTOADMIN_TARGETS_LIST_H
 

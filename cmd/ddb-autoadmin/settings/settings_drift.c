@@ -84,7 +84,7 @@ void settings_drift_hosts_request(struct autoadmin *a, uint64_t conn, uint64_t r
 	struct buf list = { 0 };
 
 	(void)m;
-	buf_u64(&list, a->settings_row->doc.stamp);
+	msg_put_reports(&list, &(struct msg_reports){ .stamp = a->settings_row->doc.stamp }, MSG_VERSION);
 	for (const struct settings_drift_process *p = a->settings_drift->processes; p != NULL; p = p->hh.next)
 		buf_lenbytes(&list, buf_view(&p->raw));
 	reply_ok(a, conn, rid, buf_view(&list));

@@ -83,14 +83,13 @@ struct autoadmin_table *deleted_add(struct autoadmin *a, const struct autoadmin_
 	return added;
 }
 
-void deleted_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void deleted_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                     const struct msg_stream_ask *q)
 {
-	uint64_t label = m->body.n == 8 ? load_u64(m->body.p) : 0;
-
 	for (const struct autoadmin_table *t = a->state->deleted > 0 ? a->state->tables : NULL; t != NULL;
 	     t = t->hh.next)
 		if (t->deleted && bytes_eq(state_deleted_name(t->t.definition), m->name) &&
-		    tables_stream_has(a, t, label)) {
+		    tables_stream_has(a, t, q->label)) {
 			reply_ok(a, conn, rid, t->t.name);
 			return;
 		}

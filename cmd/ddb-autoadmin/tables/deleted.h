@@ -17,7 +17,7 @@ bool deleted_is_wanted(const struct autoadmin *a,
 void deleted_put(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_table *t, struct table *rest);
 /* The write has succeeded: add the hidden table to the state.  The caller removes t afterwards. */
 struct autoadmin_table *deleted_add(struct autoadmin *a, const struct autoadmin_table *t, const struct table *rest);
-/* m->name: a deleted table; body: the label of a stream, u64.  Answers with the name of the hidden table. */
-void deleted_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void deleted_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                     const struct msg_stream_ask *q);
 
 #endif

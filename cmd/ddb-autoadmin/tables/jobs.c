@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "calls/job_verbs.h"
 #include "calls/trouble.h"
 #include "catalogue/changes.h"
 #include "catalogue/lease.h"
@@ -39,7 +38,7 @@ static struct autoadmin_job *find_job(const struct autoadmin *a, struct bytes na
 
 static char *fill_name(struct bytes table)
 {
-	return mem_fmt(JOB_VERBS_FILL "/%.*s", BYTES_ARG(table));
+	return mem_fmt(ADMIN_JOB_FILL "/%.*s", BYTES_ARG(table));
 }
 
 static struct autoadmin_job *find_fill(const struct autoadmin *a, struct bytes table)
@@ -175,10 +174,11 @@ struct job_change {
 /* Returns false, for build functions. */
 static bool answer(struct autoadmin *a, struct job_change *c, enum result r)
 {
-	uint8_t count[sizeof c->count];
+	struct buf body = { 0 };
 
-	store_u64(count, c->count);
-	reply_admin(a, c->conn, c->rid, r, NULL, (struct bytes){ count, sizeof count }, false);
+	msg_put_job_count(&body, &(struct msg_job_count){ c->count }, MSG_VERSION);
+	reply_admin(a, c->conn, c->rid, r, NULL, buf_view(&body), false);
+	buf_fini(&body);
 	free((void *)c->table.p);
 	free((void *)c->body.p);
 	buf_fini(&c->row);
@@ -231,7 +231,7 @@ static bool build_begin(struct autoadmin *a, void *arg, struct catalogue_write *
 	struct autoadmin_job j = { .name = attr_string(c->body, "Job"), .table = c->table };
 	uint64_t id = attr_number(c->body, "Table");
 
-	if (j.name.n == 0 || j.name.n > JOB_VERBS_NAME_MAX)
+	if (j.name.n == 0 || j.name.n > ADMIN_JOB_NAME_MAX)
 		return answer(a, c, RESULT_INVALID);
 	if (t == NULL || (id != 0 && id != t->t.id))
 		return answer(a, c, RESULT_NO_TABLE);
@@ -270,7 +270,7 @@ static bool build_claim(struct autoadmin *a, void *arg, struct catalogue_write *
 	struct bytes host = attr_string(c->body, "Host");
 	uint64_t renewed = attr_number(c->body, "Table");
 
-	if (host.n == 0 || host.n > JOB_VERBS_NAME_MAX || !namespace_name_ok(c->table))
+	if (host.n == 0 || host.n > ADMIN_JOB_NAME_MAX || !namespace_name_ok(c->table))
 		return answer(a, c, RESULT_INVALID);
 	if (renewed != 0 && (t == NULL || t->t.id != renewed))
 		return answer(a, c, RESULT_NO_TABLE);
@@ -293,7 +293,7 @@ static bool build_end(struct autoadmin *a, void *arg, struct catalogue_write *w)
 	const struct autoadmin_job *j = find_job(a, attr_string(c->body, "Job"));
 	struct bytes failure = attr_string(c->body, "Failure");
 
-	if (failure.n > JOB_VERBS_FAILURE_MAX)
+	if (failure.n > ADMIN_JOB_FAILURE_MAX)
 		return answer(a, c, RESULT_INVALID);
 	if (j == NULL || (j->failure.n > 0 && failure.n > 0))
 		return answer(a, c, RESULT_OK);
@@ -365,44 +365,19 @@ static void on_written(struct autoadmin *a, void *arg, enum result r)
 		answer(a, c, r == RESULT_OK || r == RESULT_NOT_READY ? r : RESULT_UNAVAILABLE);
 }
 
-static struct bytes body_of(const struct msg_admin *m)
+void jobs_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
-	return item_check(m->body) ? m->body : ITEM_EMPTY;
-}
-
-static void begin_change(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
-                         bool (*build)(struct autoadmin *a, void *arg, struct catalogue_write *w))
-{
-	struct job_change c = {
-		.conn = conn, .rid = rid, .table = bytes_copy(m->name), .body = bytes_copy(body_of(m)), .build = build
+	static bool (*const builders[])(struct autoadmin *a, void *arg, struct catalogue_write *w) = {
+		[ADMIN_job_begin] = build_begin,
+		[ADMIN_job_end] = build_end,
+		[ADMIN_job_claim] = build_claim,
+		[ADMIN_job_abandon] = build_abandon,
+		[ADMIN_job_acknowledge] = build_acknowledge,
 	};
+	struct job_change c = { .conn = conn, .rid = rid, .table = bytes_copy(m->name), .body = bytes_copy(m->body) };
 
+	c.build = builders[admin_find(m->verb)];
 	queue_write(a, mem_copy(&c, sizeof c));
-}
-
-void jobs_claim_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	begin_change(a, conn, rid, m, build_claim);
-}
-
-void jobs_begin_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	begin_change(a, conn, rid, m, build_begin);
-}
-
-void jobs_end_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	begin_change(a, conn, rid, m, build_end);
-}
-
-void jobs_abandon_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	begin_change(a, conn, rid, m, build_abandon);
-}
-
-void jobs_acknowledge_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	begin_change(a, conn, rid, m, build_acknowledge);
 }
 
 /* --- what is kept only in memory ---------------------------------------------------------------------------------- */
@@ -433,7 +408,7 @@ void jobs_describe_fill(const struct autoadmin *a, const struct autoadmin_table 
 
 void jobs_progress_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
-	struct bytes body = body_of(m);
+	struct bytes body = m->body;
 	struct autoadmin_job *j = find_job(a, attr_string(body, "Job"));
 
 	a->jobs->activity += attr_is(body, "Moved", ITEM_TRUE);
@@ -450,7 +425,7 @@ void jobs_progress_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 
 void jobs_describe_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
-	const struct autoadmin_job *j = find_job(a, attr_string(body_of(m), "Job"));
+	const struct autoadmin_job *j = find_job(a, attr_string(m->body, "Job"));
 
 	item_build_reset(&a->build);
 	item_build_item(&a->build);

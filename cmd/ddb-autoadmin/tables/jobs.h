@@ -1,5 +1,5 @@
 /*
- * jobs: the backups and exports that are pending, and the backups that have failed (calls/job_verbs.h).
+ * jobs: the backups and exports that are pending, and the backups that have failed (ddb-protocol(5)).
  * Each is a row of the catalogue.  Its write takes its turn with those that delete tables, so either the job finds no
  * table, or the deletion finds the job.  No time limit ends a job: one that nobody attends is given to an agent.
  * A failed backup is a trouble until a later one of its table is made, it is deleted, or an operator acknowledges it.
@@ -26,11 +26,7 @@ bool jobs_offer_fill(struct autoadmin *a, const struct autoadmin_table *t, struc
 void jobs_describe_fill(const struct autoadmin *a, const struct autoadmin_table *t,
                         struct item_build *b); /* adds its Progress */
 
-void jobs_claim_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void jobs_begin_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void jobs_end_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void jobs_abandon_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void jobs_acknowledge_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void jobs_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void jobs_progress_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void jobs_describe_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void jobs_poll_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "calls/job_verbs.h"
 #include "catalogue/changes.h"
 #include "catalogue/lease.h"
 #include "data/attr.h"
@@ -63,7 +62,7 @@ void journal_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const
 	struct addition *x = mem_new(sizeof *x);
 
 	*x = (struct addition){ .conn = conn, .rid = rid, .name = bytes_copy(m->name) };
-	if (m->name.n > JOB_VERBS_NAME_MAX)
+	if (m->name.n > ADMIN_JOB_NAME_MAX)
 		on_added(a, x, RESULT_INVALID);
 	else if (!changes_queue(a, &(struct change){ .build = build_addition, .done = on_added, .arg = x }))
 		on_added(a, x, RESULT_OVERLOADED);
@@ -71,12 +70,11 @@ void journal_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const
 
 void journal_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
+	const struct msg_journal told = { a->lease->epoch, a->journal->serial, buf_view(&a->journal->names) };
 	struct buf body = { 0 };
 
 	(void)m;
-	buf_u64(&body, a->lease->epoch);
-	buf_u64(&body, a->journal->serial);
-	buf_bytes(&body, buf_view(&a->journal->names));
+	msg_put_journal(&body, &told, MSG_VERSION);
 	reply_ok(a, conn, rid, buf_view(&body));
 	buf_fini(&body);
 }

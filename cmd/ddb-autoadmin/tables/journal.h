@@ -1,5 +1,5 @@
 /*
- * journal: the names of the archive's records that have changed last (calls/job_verbs.h), as one row of the catalogue.
+ * journal: the names of the archive's records that have changed last (ddb-protocol(5)), as one row of the catalogue.
  * From it the agent of each host learns what to read again for its index.
  */
 #ifndef AUTOADMIN_JOURNAL_H

@@ -4,7 +4,6 @@
 
 #include "catalogue/state.h"
 
-/* Answers as CreateTable does: IN_USE if the ledger exists. */
 void ledger_table_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 /* If t is the ledger, write a new format level into its definition.  That is how routers learn it. */
 void ledger_table_follow_level(struct autoadmin *a, struct autoadmin_table *t);

@@ -124,15 +124,13 @@ void tables_archived_request(struct autoadmin *a, uint64_t conn, uint64_t rid, c
 	bool all = m->body.n > 0;
 	struct buf list = { 0 };
 
-	a->state->archives_all |= bytes_is(m->body, MSG_FOLLOWS_ALL);
+	a->state->archives_all |= bytes_is(m->body, ADMIN_FOLLOWS_ALL);
 	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next) {
+		const struct msg_listed_table one = { .restoring = t->t.restoring, .id = t->t.id, .name = t->t.name };
 		bool wanted = t->t.restoring ? jobs_offer_fill(a, t, m->name) : state_is_archived(t, all);
 
-		if (wanted && t->serving && !state_is_filling(t)) {
-			buf_u8(&list, t->t.restoring);
-			buf_u64(&list, t->t.id);
-			buf_lenbytes(&list, t->t.name);
-		}
+		if (wanted && t->serving && !state_is_filling(t))
+			msg_put_listed_table(&list, &one, MSG_VERSION);
 	}
 	reply_ok(a, conn, rid, buf_view(&list));
 	buf_fini(&list);

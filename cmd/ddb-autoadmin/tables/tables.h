@@ -11,15 +11,8 @@ void tables_describe(struct autoadmin *a, const struct autoadmin_table *t, enum 
 void tables_not_found(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes name); /* answer so */
 
 void tables_describe_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-/* The names after m->name, in order. */
 void tables_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-/*
- * For ddb-archive: the tables that are being restored or have point-in-time recovery; with a body, all others, too.  A
- * new replica of a global table is listed only when it is filled.  An agent gives its host as the name, and then gets
- * no table that another host restores.
- */
 void tables_archived_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-/* The name of a table that is being restored from the backup whose ARN is the body; empty: there is none. */
 void tables_restored_from_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

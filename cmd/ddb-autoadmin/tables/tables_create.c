@@ -156,7 +156,7 @@ void tables_create_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 	struct creating *c;
 	struct value name;
 
-	if (m->body.n > TABLE_DEFINITION_MAX || !item_check(m->body)) {
+	if (m->body.n > TABLE_DEFINITION_MAX) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed definition");
 		return;
 	}

@@ -5,7 +5,6 @@
 #include "catalogue/changes.h"
 #include "catalogue/state.h"
 
-/* The body is the definition, as the router has checked it. */
 void tables_create_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 /* The two steps of a change that creates a table whose name is free.  A refusal appends its text to why. */
 enum result tables_create_build(struct autoadmin *a, struct catalogue_write *w, struct bytes asked,

@@ -10,7 +10,6 @@ struct tables_deleting {
 	struct table rest;           /* what stays for its streams; id 0: nothing */
 };
 
-/* The body is empty, or an item from ddb-archive, which could not restore the table: Version N, Failure B. */
 void tables_delete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void tables_delete(struct autoadmin *a, struct bytes name); /* by autoadmin itself */
 

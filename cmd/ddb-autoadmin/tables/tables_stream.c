@@ -235,10 +235,10 @@ static struct found *collect_streams(const struct autoadmin *a, struct bytes nam
 	return v;
 }
 
-void tables_stream_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tables_stream_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                           const struct msg_streams_ask *q)
 {
-	struct cur c = cur_of(m->body);
-	struct found last = { .label = m->body.n > 0 ? cur_u64(&c) : 0, .table = cur_rest(&c) }, *v;
+	struct found last = { .label = q->label, .table = q->table }, *v;
 	uint32_t left = m->limit > 0 && m->limit < LIST_MAX ? m->limit : LIST_MAX;
 	struct buf out = { 0 };
 	size_t n;
@@ -247,8 +247,8 @@ void tables_stream_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 	for (size_t i = 0; i < n && left > 0; i++) {
 		if (m->body.n > 0 && newest_first(&v[i], &last) <= 0)
 			continue;
-		buf_u64(&out, v[i].label);
-		buf_lenbytes(&out, v[i].table);
+		msg_put_listed_stream(&out, &(struct msg_listed_stream){ v[i].label, .table = v[i].table },
+		                      MSG_VERSION);
 		left--;
 	}
 	reply_ok(a, conn, rid, buf_view(&out));

@@ -29,10 +29,7 @@ bool tables_stream_has(const struct autoadmin *a, const struct autoadmin_table *
                        uint64_t label); /* and it can be read */
 void tables_stream_for_groups(struct bytes definition, struct item_build *b);
 void tables_stream_describe(const struct autoadmin_table *t, struct item_build *b);
-/*
- * ListStreams, of the table m->name or of all.  The answer has label (u64) and table name of each, newest first.  The
- * body of the request is the last stream that the client has, in the same form but without the length of the name.
- */
-void tables_stream_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void tables_stream_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                           const struct msg_streams_ask *q);
 
 #endif

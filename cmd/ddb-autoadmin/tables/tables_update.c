@@ -298,7 +298,7 @@ void tables_update_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 	struct updating *u;
 	struct change job;
 
-	if (change.n > TABLE_DEFINITION_MAX || !item_check(change)) {
+	if (change.n > TABLE_DEFINITION_MAX) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed change");
 		return;
 	}

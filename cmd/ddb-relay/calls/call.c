@@ -44,13 +44,13 @@ void call_end_all(struct call_table *t)
 		call_end(t, t->open->id, &(struct call_end){ .result = RESULT_UNAVAILABLE });
 }
 
-void call_admin(struct call_table *t, enum env_target target, const char *verb, struct bytes name, struct bytes body,
+void call_admin(struct call_table *t, enum env_target target, struct admin_request request,
                 void (*done)(void *arg, const struct call_end *e), void *arg)
 {
 	struct env_call c = { .target = target, .type = MSG_admin, .timeout_ms = ADMIN_MS };
 	struct buf out = { 0 };
 
-	msg_put_admin(&out, &(struct msg_admin){ .verb = bytes_str(verb), .name = name, .body = body }, MSG_VERSION);
+	admin_put(&out, &request);
 	c.body = buf_view(&out);
 	call_start(t, &c, done, arg);
 	buf_fini(&out);

@@ -3,6 +3,7 @@
 #define RELAY_CALLS_CALL_H
 
 #include "calls/env.h"
+#include "proto/admin.h"
 
 struct call_end {
 	unsigned type; /* of the answer; 0: none came */
@@ -25,7 +26,7 @@ void call_end(struct call_table *t, uint64_t id, const struct call_end *e); /* a
 void call_end_all(struct call_table *t);                                    /* as if no answer had come */
 
 /* Ask the active autoadmin, or ddb-archive. */
-void call_admin(struct call_table *t, enum env_target target, const char *verb, struct bytes name, struct bytes body,
+void call_admin(struct call_table *t, enum env_target target, struct admin_request request,
                 void (*done)(void *arg, const struct call_end *e), void *arg);
 /* autoadmin's answer.  If none came, or that of a standby, the result is UNAVAILABLE, with a text. */
 struct msg_admin_done call_admin_answer(const struct call_end *e);

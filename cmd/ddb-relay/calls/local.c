@@ -160,6 +160,8 @@ static void on_admin(void *arg, const struct call_end *e)
 {
 	struct msg_admin_done m = call_admin_answer(e);
 
+	if (m.result == RESULT_UNKNOWN_VERB) /* the asking region may be too old to know this result */
+		m.result = RESULT_NOT_SUPPORTED;
 	finish(arg, &(struct msg_global_told){ .result = m.result, .text = m.text, .body = m.body });
 }
 
@@ -183,7 +185,8 @@ static void attempt(struct local_request *q)
 	if (q->ask == NULL)
 		refuse(q, RESULT_UNAVAILABLE, "");
 	else if (q->m.type == MSG_global_edit)
-		call_admin(q->local->calls, ENV_AUTOADMIN, "global", q->m.name, q->m.body, on_admin, q);
+		call_admin(q->local->calls, ENV_AUTOADMIN,
+		           (struct admin_request){ ADMIN_global, .name = q->m.name, .body = q->m.body }, on_admin, q);
 	else
 		try_node(q);
 }

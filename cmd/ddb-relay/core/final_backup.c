@@ -96,17 +96,18 @@ static void on_call_ended(void *holder, const struct call_end *e)
 
 static void send_request(struct final_backup *b)
 {
-	static const char *const verbs[] = {
-		[FINAL_BACKUP_PENDING] = "backup-pending", [FINAL_BACKUP_DESCRIBE] = "describe",
-		[FINAL_BACKUP_CREATE] = "backup-create",   [FINAL_BACKUP_POLL] = "backup-get",
-		[FINAL_BACKUP_DISCARD] = "backup-delete",
+	const struct admin_request requests[] = {
+		[FINAL_BACKUP_PENDING] = admin_backup_pending(b->sink->table.name),
+		[FINAL_BACKUP_DESCRIBE] = admin_describe(b->sink->table.name),
+		[FINAL_BACKUP_CREATE] = admin_backup_create(b->sink->table.name, buf_view(&b->request)),
+		[FINAL_BACKUP_POLL] = admin_backup_get(buf_view(&b->arn)),
+		[FINAL_BACKUP_DISCARD] = admin_backup_delete(buf_view(&b->arn)),
 	};
 	struct ask **holder = mem_new(sizeof *holder); /* the call may outlive b */
 
 	ask_hold(holder, &b->ask);
 	call_admin(b->sink->shared->calls, b->stage == FINAL_BACKUP_DESCRIBE ? ENV_AUTOADMIN : ENV_ARCHIVE,
-	           verbs[b->stage], b->stage > FINAL_BACKUP_CREATE ? buf_view(&b->arn) : b->sink->table.name,
-	           b->stage == FINAL_BACKUP_CREATE ? buf_view(&b->request) : BYTES_NONE, on_call_ended, holder);
+	           requests[b->stage], on_call_ended, holder);
 }
 
 bool final_backup_step(struct final_backup *b)

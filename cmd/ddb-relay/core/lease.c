@@ -94,7 +94,7 @@ static void put_saves(struct lease *l, struct buf *saves)
 
 static void renew(struct lease *l)
 {
-	struct buf saves = { 0 }, reports = { 0 }, body = { 0 };
+	struct buf saves = { 0 }, reports = { 0 };
 	struct msg_relay_sync m = { .holder = l->holder, .epoch = l->epoch, .release = l->stop != LEASE_RUNNING };
 	bool changing = false;
 
@@ -105,11 +105,9 @@ static void renew(struct lease *l)
 	}
 	m.saves = buf_view(&saves);
 	m.reports = buf_view(&reports);
-	msg_put_relay_sync(&body, &m, MSG_VERSION);
 	l->asking = true;
 	l->renew_at = l->shared->calls->now + (changing ? CHANGING_MS : STEADY_MS);
-	call_admin(l->shared->calls, ENV_AUTOADMIN, "relay", BYTES_NONE, buf_view(&body), on_synced, l);
-	buf_fini(&body);
+	call_admin(l->shared->calls, ENV_AUTOADMIN, admin_relay(&m), on_synced, l);
 	buf_fini(&reports);
 	buf_fini(&saves);
 }

@@ -25,7 +25,7 @@ struct admin {
 	void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m);
 	enum result unreachable; /* the result if the peer never gets the request */
 	const char *text;        /* its message; empty: the one from result.def */
-	const char *verb;
+	enum admin_verb verb;
 	struct bytes mapped; /* owned: the table that the routing map describes if autoadmin does not; or empty */
 	void (*from_map)(struct api_req *q, enum result result, const struct msg_admin_done *m);
 };
@@ -38,7 +38,7 @@ static void finish(struct admin *x, enum result result, const struct msg_admin_d
 		result = x->unreachable;
 		none = (struct msg_admin_done){ .result = (uint16_t)result, .text = bytes_str(x->text) };
 	}
-	if (result == RESULT_OK && strcmp(x->verb, "describe") == 0 && gate_use_described(x->q, m->body) != RESULT_OK) {
+	if (result == RESULT_OK && x->verb == ADMIN_describe && gate_use_described(x->q, m->body) != RESULT_OK) {
 		none.result = result = RESULT_ACCESS_DENIED;
 		m = NULL;
 	}
@@ -86,26 +86,27 @@ static void on_answer_or_silence(void *arg, enum result result, const struct msg
 	free((void *)name.p);
 }
 
-static void send_request(struct rpc_admin_async *request, struct admin x)
+static void send_request(struct rpc_admin_async *call, struct admin x)
 {
 	struct buf by = { 0 }, name = { 0 }, body = { 0 };
 
 	if (x.q->ns.n > 0) {
 		buf_bytes(&name, x.q->ns);
-		buf_bytes(&name, request->name);
-		api_namespace_put_request(&body, x.q->ns, request->body);
-		request->name = buf_view(&name);
-		request->body = buf_view(&body);
+		buf_bytes(&name, call->request.name);
+		api_namespace_put_request(&body, x.q->ns, call->request.body);
+		call->request.name = buf_view(&name);
+		call->request.body = buf_view(&body);
 	}
 	api_admin_by(x.q, &by);
-	request->by = buf_view(&by);
-	request->loop = x.q->r->loop;
-	request->deadline_ms = x.q->deadline_ms;
-	if (x.mapped.n > 0 && clock_ms() + CATALOGUE_MS < request->deadline_ms)
-		request->deadline_ms = clock_ms() + CATALOGUE_MS;
-	if (request->retry_until_ms > request->deadline_ms)
-		request->retry_until_ms = request->deadline_ms;
-	rpc_admin_send(request, x.mapped.n > 0 ? on_answer_or_silence : on_answer, mem_copy(&x, sizeof x));
+	call->request.by = buf_view(&by);
+	call->request.table = call->peer == x.q->r->autoadmin ? gate_judged_id(x.q) : 0;
+	call->loop = x.q->r->loop;
+	call->deadline_ms = x.q->deadline_ms;
+	if (x.mapped.n > 0 && clock_ms() + CATALOGUE_MS < call->deadline_ms)
+		call->deadline_ms = clock_ms() + CATALOGUE_MS;
+	if (call->retry_until_ms > call->deadline_ms)
+		call->retry_until_ms = call->deadline_ms;
+	rpc_admin_send(call, x.mapped.n > 0 ? on_answer_or_silence : on_answer, mem_copy(&x, sizeof x));
 	buf_fini(&by);
 	buf_fini(&name);
 	buf_fini(&body);
@@ -126,53 +127,40 @@ void api_admin_by(const struct api_req *q, struct buf *out)
 		buf_fmt(out, " (%.*s)", (int)(c->iam.arn.p + c->iam.arn.n - colon - 1), (const char *)colon + 1);
 }
 
-void api_admin(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
+void api_admin(struct api_req *q, struct admin_request request,
                void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
-	struct rpc_admin_async request = { .peer = q->r->autoadmin,
-		                           .verb = verb,
-		                           .name = name,
-		                           .body = body,
-		                           .table = gate_judged_id(q),
-		                           .limit = limit,
-		                           .retry_until_ms = q->deadline_ms };
+	struct rpc_admin_async call = { .peer = q->r->autoadmin, .request = request, .retry_until_ms = q->deadline_ms };
 
-	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", verb, BYTES_NONE, NULL });
+	send_request(&call, (struct admin){ q, done, RESULT_UNAVAILABLE, "", request.verb, BYTES_NONE, NULL });
 }
 
 void api_admin_describe(struct api_req *q, struct bytes name,
                         void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m),
                         void (*from_map)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
-	struct rpc_admin_async request = { .peer = q->r->autoadmin,
-		                           .verb = "describe",
-		                           .name = name,
-		                           .table = gate_judged_id(q),
-		                           .retry_until_ms = q->deadline_ms };
+	struct rpc_admin_async call = { .peer = q->r->autoadmin,
+		                        .request = admin_describe(name),
+		                        .retry_until_ms = q->deadline_ms };
 	bool eventual = name.n > 0 && bytes_is(httpmsg_header(http_msg(q->http), "x-ddb-describe", NULL), "eventual");
 
-	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", request.verb,
-	                                       eventual ? bytes_copy(name) : BYTES_NONE, from_map });
+	send_request(&call, (struct admin){ q, done, RESULT_UNAVAILABLE, "", ADMIN_describe,
+	                                    eventual ? bytes_copy(name) : BYTES_NONE, from_map });
 }
 
-void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
+void api_archive(struct api_req *q, struct admin_request request,
                  void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
-	struct rpc_admin_async request = {
-		.peer = q->r->archive,
-		.verb = verb,
-		.name = name,
-		.body = body,
-		.limit = limit,
-	};
+	struct rpc_admin_async call = { .peer = q->r->archive, .request = request };
 
 	if (q->r->no_archive) { /* one attempt: somebody may have started an agent by hand */
-		send_request(&request,
-		             (struct admin){ q, done, RESULT_NO_BACKUPS, ARCHIVE_NONE, verb, BYTES_NONE, NULL });
+		send_request(&call, (struct admin){ q, done, RESULT_NO_BACKUPS, ARCHIVE_NONE, request.verb, BYTES_NONE,
+		                                    NULL });
 		return;
 	}
-	request.retry_until_ms = clock_ms() + ARCHIVE_MS;
-	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, ARCHIVE_DOWN, verb, BYTES_NONE, NULL });
+	call.retry_until_ms = clock_ms() + ARCHIVE_MS;
+	send_request(&call,
+	             (struct admin){ q, done, RESULT_UNAVAILABLE, ARCHIVE_DOWN, request.verb, BYTES_NONE, NULL });
 }
 
 bool api_archive_ok(struct api_req *q, enum result result, const struct msg_admin_done *m)

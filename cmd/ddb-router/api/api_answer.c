@@ -198,10 +198,12 @@ static void write_throttled(struct api *a, const struct api_throttled *t, const 
 static void write_result(struct api_req *q, enum result result, const char *text)
 {
 	const struct result_info *info = result_info(result);
-	const char *space = result == RESULT_INVALID                                           ? API_SPACE_VALIDATE
-	                    : result == RESULT_NOT_SUPPORTED || result == RESULT_ACCESS_DENIED ? API_SPACE_SERVICE
-	                    : result == RESULT_EXPIRED_ITERATOR || result == RESULT_TRIMMED    ? API_SPACE_STREAMS
-	                                                                                       : API_SPACE_DYNAMODB;
+	const char *space = result == RESULT_INVALID ? API_SPACE_VALIDATE
+	                    : result == RESULT_NOT_SUPPORTED || result == RESULT_UNKNOWN_VERB ||
+	                                    result == RESULT_ACCESS_DENIED
+	                            ? API_SPACE_SERVICE
+	                    : result == RESULT_EXPIRED_ITERATOR || result == RESULT_TRIMMED ? API_SPACE_STREAMS
+	                                                                                    : API_SPACE_DYNAMODB;
 
 	if (text == NULL || text[0] == '\0')
 		text = info->message != NULL ? info->message : "";

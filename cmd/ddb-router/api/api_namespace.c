@@ -96,12 +96,12 @@ void api_namespace_put_request(struct buf *out, struct bytes ns, struct bytes bo
 	put_item(out, ns, INWARD, body);
 }
 
-void api_namespace_put_answer(struct buf *out, struct bytes ns, const char *verb, struct bytes body)
+void api_namespace_put_answer(struct buf *out, struct bytes ns, enum admin_verb verb, struct bytes body)
 {
 	struct buf one = { 0 };
 	struct bytes item;
 
-	if (strstr(verb, "-list") == NULL) {
+	if (admin_info(verb)->answer.form != ADMIN_ITEMS) {
 		put_item(out, ns, OUTWARD, body);
 		return;
 	}

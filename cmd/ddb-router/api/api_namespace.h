@@ -7,6 +7,7 @@
 #define ROUTER_API_API_NAMESPACE_H
 
 #include "api/api_req.h"
+#include "proto/admin.h"
 
 /* Set q->ns to the namespace that this key and region have here.  An empty region is the cluster's. */
 void api_namespace_set(struct api_req *q, struct bytes key, struct bytes region);
@@ -22,7 +23,7 @@ void api_namespace_fetch(const struct api_req *q, struct bytes name, struct byte
  */
 void api_namespace_put_request(struct buf *out, struct bytes ns, struct bytes body);
 /* Append the body of the answer to a verb, with plain names.  That of a verb *-list is a list of items. */
-void api_namespace_put_answer(struct buf *out, struct bytes ns, const char *verb, struct bytes body);
+void api_namespace_put_answer(struct buf *out, struct bytes ns, enum admin_verb verb, struct bytes body);
 void api_namespace_put_text(struct buf *out, struct bytes ns, struct bytes text); /* a message, with plain names */
 
 #endif

@@ -360,7 +360,7 @@ void gate_judge(struct api_req *q)
 	if (g->ntables == 0)
 		judge_all(q);
 	else
-		api_admin(q, "describe", text_of(g, g->table->name), BYTES_NONE, 0, on_table_described);
+		api_admin(q, admin_describe(text_of(g, g->table->name)), on_table_described);
 }
 
 /* --- while the operation runs ------------------------------------------------------------------------------------- */

@@ -16,7 +16,7 @@ static void on_timer(uv_timer_t *t)
 {
 	const struct unmeasured *u = t->data;
 	const struct rpc_admin_async notice = { .peer = u->autoadmin,
-		                                .verb = "unmeasured",
+		                                .request = admin_unmeasured(),
 		                                .deadline_ms = clock_ms() + ANSWER_MS };
 
 	rpc_admin_send(&notice, ignore_answer, NULL);

@@ -159,7 +159,7 @@ static int say_refusal(const struct job *j, const struct join_move *own, enum re
 	struct endpoint at;
 	char *text;
 
-	if (r == RESULT_NOT_SUPPORTED) {
+	if (r == RESULT_NOT_SUPPORTED || r == RESULT_UNKNOWN_VERB) {
 		log_err("not all hosts can follow a new address (%.*s); nothing was changed, so deploy this version "
 		        "first",
 		        BYTES_ARG(why));

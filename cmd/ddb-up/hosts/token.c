@@ -122,15 +122,15 @@ void token_describe(const struct join_token *t, struct token_limits l, struct bu
 /* --- requests */
 
 /* *body points into *answer. */
-static int ask(const char *home, const struct cluster *c, struct rpc_admin q, struct buf *answer, struct bytes *body)
+static int ask(const char *home, const struct cluster *c, struct admin_request request, struct buf *answer,
+               struct bytes *body)
 {
 	struct rpc *l = rpc_open(home, c);
 	struct msg_admin_done m = { .result = RESULT_UNAVAILABLE };
 	bool reached = rpc_admin_is_reached(l, c);
 
-	q.patience_ms = ASK_MS_MAX;
 	if (reached)
-		rpc_admin_call(l, c, &q, answer, &m);
+		rpc_admin_call(l, c, &(struct rpc_admin){ request, .patience_ms = ASK_MS_MAX }, answer, &m);
 	rpc_close(l);
 	*body = m.body;
 	if (m.result == RESULT_OK)
@@ -146,11 +146,11 @@ static int ask(const char *home, const struct cluster *c, struct rpc_admin q, st
 	return m.result == RESULT_INVALID ? DDB_EXIT_USAGE : DDB_EXIT_UNAVAILABLE;
 }
 
-static int tell(const char *home, const struct cluster *c, const char *verb, const char *id, struct bytes body)
+static int tell(const char *home, const struct cluster *c, struct admin_request request)
 {
+	struct bytes body;
 	struct buf answer = { 0 };
-	int code = ask(home, c, (struct rpc_admin){ .verb = verb, .name = bytes_str(id), .body = body }, &answer,
-	               &body);
+	int code = ask(home, c, request, &answer, &body);
 
 	buf_fini(&answer);
 	return code;
@@ -159,14 +159,10 @@ static int tell(const char *home, const struct cluster *c, const char *verb, con
 int token_register(const char *home, const struct cluster *c, const struct join_token *t, struct token_limits l)
 {
 	const struct bytes verifier = { t->verifier, sizeof t->verifier };
-	struct buf body = { 0 };
-	int code;
 
 	l = with_defaults(t, l);
-	msg_put_token_add(&body, &(struct msg_token_add){ verifier, (uint32_t)l.uses, l.ttl_ms }, MSG_VERSION);
-	code = tell(home, c, "token-add", t->id, buf_view(&body));
-	buf_fini(&body);
-	return code;
+	return tell(home, c,
+	            admin_token_add(bytes_str(t->id), &(struct msg_token_add){ verifier, (uint32_t)l.uses, l.ttl_ms }));
 }
 
 /* --- the command */
@@ -212,7 +208,7 @@ static int list(const struct token_job *j)
 	struct bytes all, part;
 	struct msg_token t;
 	struct report r;
-	int code = ask(j->home, &j->cluster, (struct rpc_admin){ .verb = "tokens" }, &answer, &all);
+	int code = ask(j->home, &j->cluster, admin_tokens(BYTES_NONE), &answer, &all);
 
 	if (code == 0) {
 		report_begin(&r, j->json);
@@ -231,13 +227,13 @@ static int revoke_one(const struct token_job *j, char *what)
 	int code;
 
 	if (join_token_is_id(bytes_str(what)))
-		return tell(j->home, &j->cluster, "token-revoke", what, BYTES_NONE);
+		return tell(j->home, &j->cluster, admin_token_revoke(bytes_str(what)));
 	if (!bytes_starts(bytes_str(what), BYTES_LIT(JOIN_TOKEN_PREFIX))) {
 		log_err("revoke takes a token, or its id of 12 hexadecimal digits; `ddb token list` shows the ids");
 		return DDB_EXIT_USAGE;
 	}
 	code = token_read_text("revoke", what, false, &t);
-	return code != 0 ? code : tell(j->home, &j->cluster, "token-revoke", t.id, BYTES_NONE);
+	return code != 0 ? code : tell(j->home, &j->cluster, admin_token_revoke(bytes_str(t.id)));
 }
 
 static int open_home(struct token_job *j, const struct home_opts *where)

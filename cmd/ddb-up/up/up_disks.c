@@ -43,16 +43,10 @@ static bool tell(struct rpc *l, const struct up_child *c)
 	char *text = mem_fmt("the disk of node %s hangs: the node waits for it, and answers nothing; see the log of "
 	                     "that host's kernel",
 	                     c->node);
-	struct buf body = { 0 }, answer = { 0 };
-	struct rpc_admin q = { .verb = "trouble", .patience_ms = TELL_MS, .answer_ms = ANSWER_MS };
-	struct msg_admin_done done;
-	enum result result;
+	const struct msg_trouble m = { BYTES_LIT("disk"), bytes_str(c->node), bytes_str(is_blocked(c) ? text : "") };
+	const struct rpc_admin q = { .request = admin_trouble(&m), .patience_ms = TELL_MS, .answer_ms = ANSWER_MS };
+	enum result result = rpc_admin_tell(l, &c->up->cluster, &q);
 
-	trouble_put(&body, "disk", c->node, is_blocked(c) ? text : NULL);
-	q.body = buf_view(&body);
-	result = rpc_admin_call(l, &c->up->cluster, &q, &answer, &done);
-	buf_fini(&body);
-	buf_fini(&answer);
 	free(text);
 	return result != RESULT_UNAVAILABLE && result != RESULT_NOT_READY;
 }

@@ -95,16 +95,13 @@ int up_hosts_check_listed(const struct up *u)
 /* Does the cluster serve, with the nodes of other hosts?  Those hosts may not have started yet. */
 static bool is_active(const struct up *u)
 {
-	const struct rpc_admin q = { .verb = "status", .answer_ms = ASK_MS };
+	const struct rpc_admin q = { .request = admin_status(), .answer_ms = ASK_MS };
 	struct rpc *l = rpc_open(u->home, &u->cluster);
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
 	bool active;
 
 	log_mute(true);
-	active = rpc_admin_call(l, &u->cluster, &q, &answer, &m) == RESULT_OK;
+	active = rpc_admin_tell(l, &u->cluster, &q) == RESULT_OK;
 	log_mute(false);
-	buf_fini(&answer);
 	rpc_close(l);
 	return active;
 }

@@ -44,7 +44,7 @@ static bool is_healthy(struct client_http *h)
 /* False also if autoadmin does not say. */
 static bool is_node_missing(struct rpc *l, const struct cluster *c)
 {
-	const struct rpc_admin q = { .verb = "status", .answer_ms = NODES_MS };
+	const struct rpc_admin q = { .request = admin_status(), .answer_ms = NODES_MS };
 	struct cluster_state s = { 0 };
 	struct buf answer = { 0 };
 	struct msg_admin_done m;

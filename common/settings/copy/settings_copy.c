@@ -347,7 +347,9 @@ uint64_t settings_copy_apply(const char *home, struct cluster *c, struct bytes d
 /* Leaves out empty unless the catalogue has settings. */
 static void ask(const char *home, const struct cluster *c, uint64_t patience_ms, struct buf *out)
 {
-	const struct rpc_admin q = { .verb = SETTINGS_VERB_READ, .patience_ms = patience_ms, .answer_ms = ANSWER_MS };
+	const struct rpc_admin q = { .request = admin_settings(BYTES_NONE),
+		                     .patience_ms = patience_ms,
+		                     .answer_ms = ANSWER_MS };
 	struct rpc *l = rpc_open(home, c);
 	struct buf answer = { 0 };
 	struct msg_admin_done m;

@@ -308,8 +308,7 @@ static void on_timer(uv_timer_t *t)
 	}
 	put_report(f, &body);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = f->o.autoadmin,
-	                                          .verb = SETTINGS_VERB_READ,
-	                                          .body = buf_view(&body),
+	                                          .request = admin_settings(buf_view(&body)),
 	                                          .deadline_ms = clock_ms() + ANSWER_MS },
 	               on_answer, f);
 	buf_fini(&body);

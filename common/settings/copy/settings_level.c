@@ -7,13 +7,10 @@ _Static_assert(FORMAT_LEVEL_SETTINGS >= FORMAT_LEVEL_ENCRYPTION, "one level impl
 
 enum result settings_level_reach(struct rpc *l, const struct cluster *c, uint64_t patience_ms)
 {
-	const struct rpc_admin q = { .verb = SETTINGS_VERB_CHANGE,
+	const struct rpc_admin q = { .request = admin_settings_change(BYTES_NONE),
 		                     .patience_ms = patience_ms,
 		                     .retry_unavailable = true };
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
-	enum result r = rpc_admin_call(l, c, &q, &answer, &m);
+	enum result r = rpc_admin_tell(l, c, &q);
 
-	buf_fini(&answer);
-	return r;
+	return r == RESULT_UNKNOWN_VERB ? RESULT_NOT_SUPPORTED : r;
 }

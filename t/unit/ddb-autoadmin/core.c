@@ -116,7 +116,7 @@ TEST(a_standby_answers_only_for_its_status)
 	CHECK_INT(result_of(&w, "no-such-verb", ""), RESULT_NOT_READY);
 	run_for(&w, 100);
 	CHECK_INT(result_of(&w, "list", ""), RESULT_OK);
-	CHECK_INT(result_of(&w, "no-such-verb", ""), RESULT_NOT_SUPPORTED);
+	CHECK_INT(result_of(&w, "no-such-verb", ""), RESULT_UNKNOWN_VERB);
 	fake_stop(&w.h);
 }
 
@@ -441,6 +441,26 @@ TEST(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on)
 	fake_stop(&other.h);
 }
 
+TEST(no_handler_gets_a_malformed_item_or_message)
+{
+	struct world w = { .hung = 0 };
+
+	fake_start(&w.h, "ABC");
+	run_for(&w, 100);
+	for (enum admin_verb verb = 0; verb < ADMIN_VERBS; verb++) {
+		const struct admin_info *v = admin_info(verb);
+		enum result refusal = verb < ADMIN_window ? RESULT_INVALID : RESULT_UNKNOWN_VERB; /* the agent's come last */
+
+		if (v->body.form != ADMIN_ITEM && v->body.form != ADMIN_MSG)
+			continue;
+		ask_with(&w, v->word, "notes", BYTES_LIT("\xff\xff"));
+		CHECK_INT(w.h.result, refusal);
+		CHECK((result_of(&w, v->word, "notes") == RESULT_INVALID && strcmp(w.h.why, "malformed") == 0) ==
+		      (refusal == RESULT_INVALID && !v->optional));
+	}
+	fake_stop(&w.h);
+}
+
 CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_it_is_renewed)
            X(the_groups_of_a_new_table_are_created_without_waiting_for_a_tick)
            X(the_indexes_of_a_new_table_cost_a_round_trip_only_with_earlier_nodes)
@@ -454,4 +474,5 @@ CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_
            X(a_command_to_leave_is_remembered_by_what_is_kept_of_a_deleted_table)
            X(a_log_replica_waits_only_for_the_status_of_a_node_that_has_just_connected)
            X(who_loses_the_lease_during_a_move_stops_asking_the_nodes_so_often)
-           X(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on))
+           X(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on)
+X(no_handler_gets_a_malformed_item_or_message))

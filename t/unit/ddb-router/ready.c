@@ -196,7 +196,7 @@ TEST(a_host_is_ready_when_autoadmin_says_that_its_node_is)
 
 TEST(with_an_earlier_autoadmin_it_is_enough_that_the_node_answers)
 {
-	start_on_host_of_node_1(RESULT_NOT_SUPPORTED);
+	start_on_host_of_node_1(RESULT_UNKNOWN_VERB);
 	cluster.leader = 2;
 	cluster.node[0]->up = false;
 	CHECK(says("not ready: node a of this host does not answer\n"));

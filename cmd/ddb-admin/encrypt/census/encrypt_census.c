@@ -268,7 +268,7 @@ static void ask_cluster(struct encrypt_census *c, const struct home_region *regi
 
 	asks = mem_resize(asks, (all + admins) * sizeof *asks);
 	if (admins > 0)
-		rpc_fanout_autoadmins(region->home, cluster, asks + all, "status", BYTES_NONE);
+		rpc_fanout_autoadmins(region->home, cluster, asks + all, admin_status());
 	for (size_t i = 0; i < all + admins; i++) { /* the wanted ones move to the front, in their order */
 		struct rpc_fanout ask = asks[i];
 
@@ -278,7 +278,7 @@ static void ask_cluster(struct encrypt_census *c, const struct home_region *regi
 		}
 	}
 	rpc_fanout_all(region->home, cluster, asks, n, ANSWER_MS);
-	if (rpc_fanout_active(asks + n - admins, admins, "status", &m) == RESULT_OK)
+	if (rpc_fanout_active(asks + n - admins, admins, ADMIN_status, &m) == RESULT_OK)
 		cluster_state_parse(&state, m.body);
 	encrypt_census_add(c, region, cluster, &state, asks, n - admins);
 	cluster_state_fini(&state);

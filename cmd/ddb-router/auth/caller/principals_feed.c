@@ -173,7 +173,7 @@ static void on_answer(void *arg, enum result result, const struct msg_admin_done
 		return;
 	if (result == RESULT_OK) {
 		take_page(f, m);
-	} else if (result == RESULT_NOT_SUPPORTED && principals_count(f->principals) == 0) {
+	} else if (result == RESULT_UNKNOWN_VERB && principals_count(f->principals) == 0) {
 		note_up_to_date(f); /* an earlier version, so there are no records */
 		search_in(f, ACCESS_WAIT_MS);
 	} else if (m != NULL) {
@@ -194,8 +194,7 @@ static void send_read(struct principals_feed *f)
 	f->reading = true;
 	access_msg_put_read(&body, &read);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = f->o.router->autoadmin,
-	                                          .verb = ACCESS_VERB_READ,
-	                                          .body = buf_view(&body),
+	                                          .request = admin_access_read(buf_view(&body)),
 	                                          .deadline_ms = clock_ms() + READ_MS },
 	               on_answer, f);
 	buf_fini(&body);

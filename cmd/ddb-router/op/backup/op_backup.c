@@ -167,12 +167,12 @@ static void create_backup(struct api_req *q, enum result result, const struct ms
 	attr_put_s(b, "BackupName", q->m[API_BACKUP_NAME].s);
 	item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, m->body);
 	item_build_close(b);
-	api_archive(q, "backup-create", name, item_build_view(b), 0, on_created);
+	api_archive(q, admin_backup_create(name, item_build_view(b)), on_created);
 }
 
 void op_backup_create(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, create_backup);
+	api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), create_backup);
 }
 
 /* --- describe, delete --------------------------------------------------------------------------------------------- */
@@ -201,7 +201,7 @@ static void answer_description(struct api_req *q, enum result result, const stru
 void op_backup_describe(struct api_req *q)
 {
 	if (op_backup_arn_ok(q))
-		api_archive(q, "backup-get", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, answer_description);
+		api_archive(q, admin_backup_get(q->m[API_BACKUP_ARN].s), answer_description);
 }
 
 /* An autoadmin of an earlier version refuses the verb.  Then the backup counts as unused. */
@@ -209,16 +209,16 @@ static void delete_unless_in_use(struct api_req *q, enum result result, const st
 {
 	if (result == RESULT_OK && m->body.n > 0)
 		api_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being used to restore table: %.*s", BYTES_ARG(m->body));
-	else if (result != RESULT_OK && result != RESULT_NOT_SUPPORTED)
+	else if (result != RESULT_OK && result != RESULT_UNKNOWN_VERB)
 		api_fail(q, result, m->text);
 	else
-		api_archive(q, "backup-delete", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, answer_description);
+		api_archive(q, admin_backup_delete(q->m[API_BACKUP_ARN].s), answer_description);
 }
 
 void op_backup_delete(struct api_req *q)
 {
 	if (op_backup_arn_ok(q))
-		api_admin(q, "restored-from", BYTES_NONE, q->m[API_BACKUP_ARN].s, 0, delete_unless_in_use);
+		api_admin(q, admin_restored_from(BYTES_NONE, q->m[API_BACKUP_ARN].s), delete_unless_in_use);
 }
 
 /* --- list --------------------------------------------------------------------------------------------------------- */
@@ -281,6 +281,8 @@ void op_backup_list(struct api_req *q)
 	put_bound(q, API_TIME_LOWER, "From");
 	put_bound(q, API_TIME_UPPER, "Until");
 	item_build_close(b);
-	api_archive(q, "backup-list", q->m[API_EXCLUSIVE_START_BACKUP].s, item_build_view(b),
-	            q->m[API_LIMIT].given ? (uint32_t)q->m[API_LIMIT].i : LIST_MAX, answer_list);
+	api_archive(q,
+	            admin_limited(admin_backup_list(q->m[API_EXCLUSIVE_START_BACKUP].s, item_build_view(b)),
+	                          q->m[API_LIMIT].given ? (uint32_t)q->m[API_LIMIT].i : LIST_MAX),
+	            answer_list);
 }

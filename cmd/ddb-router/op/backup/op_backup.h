@@ -1,5 +1,5 @@
 /*
- * op_backup: backups as ddb-archive describes them (cmd/ddb-archive/agent/agent.h), for the operations that show or use
+ * op_backup: backups as ddb-archive describes them (ddb-protocol(5)), for the operations that show or use
  * one.
  */
 #ifndef ROUTER_OP_BACKUP_OP_BACKUP_H

@@ -273,7 +273,7 @@ static bool is_answered(struct api_req *q, enum result result, const struct msg_
 	if (result == RESULT_IMPORT_CONFLICT) {
 		api_begin_error(q, "IdempotentParameterMismatchException", m->text);
 		api_end_error(q);
-	} else if (result == RESULT_NOT_SUPPORTED) {
+	} else if (result == RESULT_UNKNOWN_VERB) {
 		api_refuse(q, result,
 		           "This host runs an earlier ddb-archive, which has no bulk puts; restart ddb there");
 	} else {
@@ -300,7 +300,7 @@ void op_bulk_describe(struct api_req *q)
 	struct bytes id;
 
 	if (op_bulk_id(q, &id))
-		api_archive(q, "bulk-get", q->m[API_BULK_ARN].s, BYTES_NONE, 0, answer_job);
+		api_archive(q, admin_bulk_get(q->m[API_BULK_ARN].s), answer_job);
 }
 
 static void answer_cancellation(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -320,7 +320,7 @@ void op_bulk_cancel(struct api_req *q)
 	struct bytes id;
 
 	if (op_bulk_id(q, &id))
-		api_archive(q, "bulk-cancel", q->m[API_BULK_ARN].s, BYTES_NONE, 0, answer_cancellation);
+		api_archive(q, admin_bulk_cancel(q->m[API_BULK_ARN].s), answer_cancellation);
 }
 
 static void answer_jobs(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -333,7 +333,7 @@ void op_bulk_list(struct api_req *q)
 	if (!q->m[API_MAX_RESULTS].given)
 		q->m[API_MAX_RESULTS] = (struct api_value){ .given = true, .i = LIST_DEFAULT };
 	if (op_job_list_ok(q))
-		op_job_list(q, "bulk-list", API_MAX_RESULTS, BYTES_NONE, answer_jobs);
+		op_job_list(q, admin_bulk_list, API_MAX_RESULTS, BYTES_NONE, answer_jobs);
 }
 
 /* --- starting ----------------------------------------------------------------------------------------------------- */
@@ -430,7 +430,7 @@ static void on_table_described(struct api_req *q, enum result result, const stru
 		return;
 	}
 	build_request(q, &q->item, m->body);
-	api_archive(q, "bulk-create", name, item_build_view(&q->item), 0, answer_job);
+	api_archive(q, admin_bulk_create(name, item_build_view(&q->item)), answer_job);
 }
 
 void op_bulk_start(struct api_req *q)
@@ -438,5 +438,5 @@ void op_bulk_start(struct api_req *q)
 	struct bytes prefix, bucket = op_bulk_output(q, &prefix);
 
 	api_audit_bucket(q, bucket, prefix);
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_table_described);
+	api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), on_table_described);
 }

@@ -138,7 +138,7 @@ static void answer_export(struct api_req *q, enum result result, const struct ms
 void op_export_describe(struct api_req *q)
 {
 	if (op_job_arn_ok(q, q->m[API_EXPORT_ARN].s, "export", "Export"))
-		api_archive(q, "export-get", q->m[API_EXPORT_ARN].s, BYTES_NONE, 0, answer_export);
+		api_archive(q, admin_export_get(q->m[API_EXPORT_ARN].s), answer_export);
 }
 
 static void write_export_summary(struct json_write *w, struct bytes export)
@@ -165,7 +165,7 @@ static void list_of_table(struct api_req *q, enum result result, const struct ms
 	if (result == RESULT_NO_TABLE)
 		answer_exports(q, RESULT_OK, &(struct msg_admin_done){ .more = false });
 	else if (op_table_definition_ok(q, result, m))
-		op_job_list(q, "export-list", API_MAX_RESULTS, attr_string(m->body, "TableId"), answer_exports);
+		op_job_list(q, admin_export_list, API_MAX_RESULTS, attr_string(m->body, "TableId"), answer_exports);
 }
 
 void op_export_list(struct api_req *q)
@@ -173,9 +173,9 @@ void op_export_list(struct api_req *q)
 	if (!op_job_list_ok(q))
 		return;
 	if (q->m[API_TABLE_ARN].given)
-		api_admin(q, "describe", api_table_name(q->m[API_TABLE_ARN].s), BYTES_NONE, 0, list_of_table);
+		api_admin(q, admin_describe(api_table_name(q->m[API_TABLE_ARN].s)), list_of_table);
 	else
-		op_job_list(q, "export-list", API_MAX_RESULTS, BYTES_NONE, answer_exports);
+		op_job_list(q, admin_export_list, API_MAX_RESULTS, BYTES_NONE, answer_exports);
 }
 
 /* --- export ------------------------------------------------------------------------------------------------------- */
@@ -226,7 +226,7 @@ static void start_export(struct api_req *q, struct bytes definition)
 			item_build_name(b, bytes_str(programs[i].name)), item_build_b(b, q->prog[programs[i].prog]);
 	attr_put_s(b, "TableId", attr_string(definition, "TableId"));
 	item_build_close(b);
-	api_archive(q, "export-create", op_table_spec_of(q)->name, item_build_view(b), 0, answer_export);
+	api_archive(q, admin_export_create(op_table_spec_of(q)->name, item_build_view(b)), answer_export);
 }
 
 /* 2026-10-09T00:41:50Z, and with milliseconds if there are some. */
@@ -331,7 +331,7 @@ static void on_exported_table(struct api_req *q, enum result result, const struc
 		return;
 	}
 	buf_set(&s->old, m->body);
-	api_archive(q, "window", s->name, BYTES_NONE, 0, on_window);
+	api_archive(q, admin_window(s->name, BYTES_NONE), on_window);
 }
 
 /* The message for members that contradict each other, or NULL. */
@@ -369,5 +369,5 @@ void op_export(struct api_req *q)
 		return;
 	}
 	op_table_spec_of(q)->name = api_table_name(arn);
-	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, on_exported_table);
+	api_admin(q, admin_describe(op_table_spec_of(q)->name), on_exported_table);
 }

@@ -267,7 +267,7 @@ static void describe_import(struct api_req *q, struct bytes import)
 		return;
 	}
 	buf_set(kept, import);
-	api_admin(q, "describe", attr_string(op_backup_definition(buf_view(kept)), "TableName"), BYTES_NONE, 0,
+	api_admin(q, admin_describe(attr_string(op_backup_definition(buf_view(kept)), "TableName")),
 	          on_target_described);
 }
 
@@ -280,7 +280,7 @@ static void on_import_record(struct api_req *q, enum result result, const struct
 void op_import_describe(struct api_req *q)
 {
 	if (op_job_arn_ok(q, q->m[API_IMPORT_ARN].s, "import", "Import"))
-		api_archive(q, "import-get", q->m[API_IMPORT_ARN].s, BYTES_NONE, 0, on_import_record);
+		api_archive(q, admin_import_get(q->m[API_IMPORT_ARN].s), on_import_record);
 }
 
 static void write_import_summary(struct json_write *w, struct bytes import)
@@ -304,7 +304,7 @@ static void answer_imports(struct api_req *q, enum result result, const struct m
 void op_import_list(struct api_req *q)
 {
 	if (op_job_list_ok(q))
-		op_job_list(q, "import-list", API_PAGE_SIZE, BYTES_NONE, answer_imports);
+		op_job_list(q, admin_import_list, API_PAGE_SIZE, BYTES_NONE, answer_imports);
 }
 
 /* --- import ------------------------------------------------------------------------------------------------------- */
@@ -330,7 +330,7 @@ static void start_import(struct api_req *q)
 		attr_put_raw(&b, "Headers", item_build_view(&q->value));
 	item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, item_build_view(&q->item));
 	item_build_close(&b);
-	api_archive(q, "import-create", q->m[API_TABLE_NAME].s, item_build_view(&b), 0, on_import_record);
+	api_archive(q, admin_import_create(q->m[API_TABLE_NAME].s, item_build_view(&b)), on_import_record);
 	item_build_fini(&b);
 }
 
@@ -367,7 +367,8 @@ static void on_table_checked(struct api_req *q, enum result result, const struct
 		item_build_item(b);
 		attr_put_s(b, "TableName", q->m[API_TABLE_NAME].s);
 		item_build_close(b);
-		api_archive(q, "import-list", BYTES_NONE, item_build_view(b), AGAIN_MAX, find_repeated_request);
+		api_archive(q, admin_limited(admin_import_list(BYTES_NONE, item_build_view(b)), AGAIN_MAX),
+		            find_repeated_request);
 	}
 }
 
@@ -377,7 +378,7 @@ void op_import(struct api_req *q)
 		api_refuse(q, RESULT_INVALID,
 		           DJSON_PREFIX "InputFormatOptions for Csv can only be specified when InputFormat is CSV");
 	else if (op_table_create_define(q))
-		api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_table_checked);
+		api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), on_table_checked);
 	else
 		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 }

@@ -136,7 +136,8 @@ bool op_job_list_ok(struct api_req *q)
 	return r == RESULT_OK;
 }
 
-void op_job_list(struct api_req *q, const char *verb, enum api_member limit, struct bytes table_id,
+void op_job_list(struct api_req *q, struct admin_request (*verb)(struct bytes after, struct bytes filter),
+                 enum api_member limit, struct bytes table_id,
                  void (*listed)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
 	struct item_build *b = &q->item;
@@ -152,8 +153,10 @@ void op_job_list(struct api_req *q, const char *verb, enum api_member limit, str
 	if (table_id.n > 0)
 		attr_put_s(b, "TableId", table_id);
 	item_build_close(b);
-	api_archive(q, verb, (struct bytes){ arn, n }, item_build_view(b),
-	            q->m[limit].given ? (uint32_t)q->m[limit].i : LIST_MAX, listed);
+	api_archive(q,
+	            admin_limited(verb((struct bytes){ arn, n }, item_build_view(b)),
+	                          q->m[limit].given ? (uint32_t)q->m[limit].i : LIST_MAX),
+	            listed);
 }
 
 struct bytes op_job_write_list(struct json_write *w, const char *name, struct bytes list, const char *arn,

@@ -1,11 +1,12 @@
 /*
  * op_job: what exports and imports have in common.  Both are jobs of ddb-archive, which describes them as items
- * (cmd/ddb-archive/agent/agent.h).
+ * (ddb-protocol(5)).
  */
 #ifndef ROUTER_OP_BACKUP_OP_JOB_H
 #define ROUTER_OP_BACKUP_OP_JOB_H
 
 #include "op/backup/op_recovery.h"
+#include "proto/admin.h"
 
 /* An attribute of the item, and the member of the API's structure that it becomes. */
 struct op_job_member {
@@ -35,13 +36,14 @@ void op_job_validate_token(struct api_req *q);
 /*
  * One page of ListExports or ListImports.  op_job_list_ok checks the request, and returns false after refusing it.
  * Then op_job_list asks ddb-archive; its callback calls op_job_listed, which answers the client.
- *   verb      "export-list"
+ *   verb      admin_export_list
  *   table_id  if not empty, the jobs of other tables with the same name are left out
  *   arn       the name of the attribute with the job's ARN
  *   each      writes the members of one job into an open object
  */
 bool op_job_list_ok(struct api_req *q);
-void op_job_list(struct api_req *q, const char *verb, enum api_member limit, struct bytes table_id,
+void op_job_list(struct api_req *q, struct admin_request (*verb)(struct bytes after, struct bytes filter),
+                 enum api_member limit, struct bytes table_id,
                  void (*listed)(struct api_req *q, enum result result, const struct msg_admin_done *m));
 void op_job_listed(struct api_req *q, enum result result, const struct msg_admin_done *m, const char *name,
                    const char *arn, void (*each)(struct json_write *w, struct bytes job));

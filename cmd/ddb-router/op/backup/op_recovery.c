@@ -115,7 +115,7 @@ void op_recovery_ask(struct api_req *q, struct bytes definition, const char *fir
 	if (first != NULL)
 		attr_put_str(b, "First", first);
 	item_build_close(b);
-	api_archive(q, "window", attr_string(definition, "TableName"), item_build_view(b), 0, done);
+	api_archive(q, admin_window(attr_string(definition, "TableName"), item_build_view(b)), done);
 }
 
 bool op_recovery_table(struct api_req *q, struct bytes name, enum result result, const struct msg_admin_done *m)
@@ -212,7 +212,7 @@ static void on_recovery_table(struct api_req *q, enum result result, const struc
 
 void op_recovery_describe(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_recovery_table);
+	api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), on_recovery_table);
 }
 
 /* --- update ------------------------------------------------------------------------------------------------------- */
@@ -330,5 +330,5 @@ void op_recovery_update(struct api_req *q)
 			q, RESULT_INVALID,
 			"Invalid Request: Cannot specify RecoveryPeriodInDays when disabling point-in-time recovery.");
 	else
-		api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, update_pitr);
+		api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), update_pitr);
 }

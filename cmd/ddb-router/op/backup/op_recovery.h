@@ -37,7 +37,7 @@ uint64_t op_recovery_time(const struct op_recovery_window *w, uint64_t asked);
 bool op_recovery_in_gap(const struct op_recovery_window *w, uint64_t first, uint64_t last, struct buf *why);
 /*
  * Ask ddb-archive for the restore window of the table with this definition.  first: NULL, or what ddb-archive is to do
- * before it answers (cmd/ddb-archive/agent/agent.h).
+ * before it answers (ddb-protocol(5)).
  */
 void op_recovery_ask(struct api_req *q, struct bytes definition, const char *first,
                      void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));

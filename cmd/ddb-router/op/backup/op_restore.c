@@ -49,7 +49,7 @@ static void on_restore_started(struct api_req *q, enum result result, const stru
 
 	if (result == RESULT_TABLE_EXISTS) {
 		buf_bytes(&q->failed, m->text);
-		api_admin(q, "describe", q->m[API_TARGET_TABLE].s, BYTES_NONE, 0, refuse_existing_target);
+		api_admin(q, admin_describe(q->m[API_TARGET_TABLE].s), refuse_existing_target);
 		return;
 	}
 	if (!api_archive_ok(q, result, m))
@@ -78,7 +78,7 @@ static void start_restore(struct api_req *q, struct bytes source, const char *fr
 		if (time > 0)
 			attr_put_u64(b, "Time", time);
 		item_build_close(b);
-		api_archive(q, "restore", q->m[API_TARGET_TABLE].s, item_build_view(b), 0, on_restore_started);
+		api_archive(q, admin_restore(q->m[API_TARGET_TABLE].s, item_build_view(b)), on_restore_started);
 	}
 	item_build_fini(&definition);
 }
@@ -94,7 +94,7 @@ static void on_backup_found(struct api_req *q, enum result result, const struct 
 void op_restore_backup(struct api_req *q)
 {
 	if (op_backup_arn_ok(q))
-		api_archive(q, "backup-get", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, on_backup_found);
+		api_archive(q, admin_backup_get(q->m[API_BACKUP_ARN].s), on_backup_found);
 }
 
 /* --- to a time ---------------------------------------------------------------------------------------------------- */
@@ -162,5 +162,5 @@ void op_restore_time(struct api_req *q)
 		return;
 	}
 	op_table_spec_of(q)->name = arn.n > 0 ? api_table_name(arn) : q->m[API_SOURCE_NAME].s;
-	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, on_source_described);
+	api_admin(q, admin_describe(op_table_spec_of(q)->name), on_source_described);
 }

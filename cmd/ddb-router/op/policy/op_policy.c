@@ -120,7 +120,7 @@ void op_policy_get(struct api_req *q)
 	struct bytes name;
 
 	if (find_table(q, &name))
-		api_admin(q, "describe", name, BYTES_NONE, 0, on_described);
+		api_admin(q, admin_describe(name), on_described);
 }
 
 /* --- what put and delete share ------------------------------------------------------------------------------------ */

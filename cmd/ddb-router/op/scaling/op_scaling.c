@@ -133,7 +133,7 @@ void op_scaling_fail(struct api_req *q, enum result result, struct bytes text)
 		type = "TooManyTagsException";
 	else if (result == RESULT_IN_USE)
 		type = "ConcurrentUpdateException";
-	else if (result == RESULT_NOT_SUPPORTED)
+	else if (result == RESULT_UNKNOWN_VERB)
 		text = BYTES_LIT("The active autoadmin is of a version without auto scaling. Upgrade all hosts");
 	if (type == NULL) {
 		api_fail(q, result, text);
@@ -202,7 +202,7 @@ static void send_change(struct api_req *q, const struct op_scaling_target *targe
 	if (attr_list(request, "TagKeys", &keys) && keys.n > 0)
 		put_removals(b, keys);
 	item_build_close(b);
-	api_admin(q, "scaling-change", BYTES_NONE, item_build_view(b), 0, answer_change);
+	api_admin(q, admin_scaling_change(BYTES_NONE, item_build_view(b)), answer_change);
 }
 
 static void change(struct api_req *q, const char *action)

@@ -166,7 +166,9 @@ static void ask_page(struct api_req *q, const char *of,
 		item_build_close(b);
 	}
 	item_build_close(b);
-	api_admin(q, "scaling-list", BYTES_NONE, item_build_view(b), (uint32_t)attr_number(request, "MaxResults"),
+	api_admin(q,
+	          admin_limited(admin_scaling_list(BYTES_NONE, item_build_view(b)),
+	                        (uint32_t)attr_number(request, "MaxResults")),
 	          done);
 }
 
@@ -222,7 +224,7 @@ void op_scaling_find(struct api_req *q, const struct op_scaling_target *target,
 	item_build_item(b);
 	attr_put_str(b, "Id", target->id);
 	item_build_close(b);
-	api_admin(q, "scaling-list", BYTES_NONE, item_build_view(b), 1, done);
+	api_admin(q, admin_limited(admin_scaling_list(BYTES_NONE, item_build_view(b)), 1), done);
 }
 
 void op_scaling_tags(struct api_req *q)

@@ -117,15 +117,15 @@ static void answer_description(struct api_req *q, enum result result, const stru
 /* An autoadmin of an earlier version lacks the verb, and scales nothing. */
 static void on_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	if (result == RESULT_NOT_SUPPORTED)
-		api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, answer_description);
+	if (result == RESULT_UNKNOWN_VERB)
+		api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), answer_description);
 	else
 		answer_description(q, result, m);
 }
 
 void op_scaling_replicas(struct api_req *q)
 {
-	api_admin(q, "scaling-describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_described);
+	api_admin(q, admin_scaling_describe(q->m[API_TABLE_NAME].s), on_described);
 }
 
 /* --- updates ------------------------------------------------------------------------------------------------------ */
@@ -189,7 +189,7 @@ static void on_updated(struct api_req *q, enum result result, const struct msg_a
 		op_replica_access_audit(q, m->body, true);
 	else if (result == RESULT_UNKNOWN)
 		op_replica_access_audit(q, gate_judged_definition(q), false);
-	if (result == RESULT_NOT_SUPPORTED)
+	if (result == RESULT_UNKNOWN_VERB)
 		op_scaling_fail(q, result, m->text);
 	else
 		answer_description(q, result, m);
@@ -208,7 +208,7 @@ static bool scales(const struct api_req *q, struct bytes region)
 
 static void send_update(struct api_req *q)
 {
-	api_admin(q, "scaling-replicas", q->m[API_TABLE_NAME].s, item_build_view(&q->value), 0, on_updated);
+	api_admin(q, admin_scaling_replicas(q->m[API_TABLE_NAME].s, item_build_view(&q->value)), on_updated);
 }
 
 void op_scaling_update(struct api_req *q)

@@ -34,7 +34,7 @@ static size_t limit_of(const struct api_req *q)
  */
 static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	struct cur c = cur_of(m->body);
+	struct msg_listed_stream s = { .next = m->body };
 	struct buf arn = { 0 }, label = { 0 };
 	struct json_write *w;
 	size_t n = 0;
@@ -45,16 +45,13 @@ static void answer_list(struct api_req *q, enum result result, const struct msg_
 	}
 	w = api_begin(q);
 	json_put_array(w, "Streams");
-	for (; !cur_done(&c) && !c.bad; n++) {
-		uint64_t ms = cur_u64(&c);
-		struct bytes table = cur_lenbytes(&c);
-
+	for (; msg_get_listed_stream(s.next, &s, MSG_VERSION); n++) {
 		buf_clear(&arn);
-		op_stream_arn(&arn, api_arn_own(q), table, ms);
-		op_stream_label(&label, ms);
+		op_stream_arn(&arn, api_arn_own(q), s.table, s.label);
+		op_stream_label(&label, s.label);
 		json_write_object(w);
 		json_put_string(w, "StreamArn", buf_view(&arn));
-		json_put_string(w, "TableName", table);
+		json_put_string(w, "TableName", s.table);
 		write_text(w, "StreamLabel", &label);
 		json_write_object_end(w);
 	}
@@ -70,6 +67,7 @@ void op_stream_list(struct api_req *q)
 {
 	struct bytes start = q->m[API_EXCLUSIVE_START_STREAM].s;
 	struct op_stream_arn at = { .table = BYTES_NONE };
+	struct msg_streams_ask after;
 
 	if (limit_of(q) > LIST_MAX) {
 		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "Limit cannot be greater than the maximum allowed size: %d",
@@ -80,12 +78,11 @@ void op_stream_list(struct api_req *q)
 		api_refuse(q, RESULT_INVALID, "Invalid StreamArn");
 		return;
 	}
-	buf_clear(&q->values);
-	if (start.n > 0) {
-		buf_u64(&q->values, at.label_ms);
-		buf_bytes(&q->values, at.table);
-	}
-	api_admin(q, "streams", q->m[API_TABLE_NAME].s, buf_view(&q->values), (uint32_t)limit_of(q), answer_list);
+	after = (struct msg_streams_ask){ at.label_ms, at.table };
+	api_admin(q,
+	          admin_limited(admin_streams(q->m[API_TABLE_NAME].s, start.n > 0 ? &after : NULL),
+	                        (uint32_t)limit_of(q)),
+	          answer_list);
 }
 
 /* --- DescribeStream ----------------------------------------------------------------------------------------------- */

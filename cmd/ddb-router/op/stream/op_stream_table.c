@@ -14,10 +14,7 @@ struct finding {
 void op_stream_deleted(struct api_req *q, const struct op_stream_arn *arn,
                        void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
-	uint8_t label[8];
-
-	store_u64(label, arn->label_ms);
-	api_admin(q, "stream", arn->table, (struct bytes){ label, sizeof label }, 0, done);
+	api_admin(q, admin_stream(arn->table, &(struct msg_stream_ask){ arn->label_ms }), done);
 }
 
 /*
@@ -26,9 +23,7 @@ void op_stream_deleted(struct api_req *q, const struct op_stream_arn *arn,
  */
 enum result op_stream_deleted_result(enum result result)
 {
-	return result == RESULT_NOT_SUPPORTED ? RESULT_NO_TABLE
-	       : result == RESULT_UNKNOWN     ? RESULT_UNAVAILABLE
-	                                      : result;
+	return result == RESULT_UNKNOWN_VERB ? RESULT_NO_TABLE : result == RESULT_UNKNOWN ? RESULT_UNAVAILABLE : result;
 }
 
 static void finish(struct api_req *q, enum result result, const struct route_whole *t, const struct op_stream *s)

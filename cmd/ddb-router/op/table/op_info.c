@@ -64,7 +64,7 @@ static void answer_kinesis(struct api_req *q, enum result result, const struct m
 
 void op_info_kinesis(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, answer_kinesis);
+	api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), answer_kinesis);
 }
 
 void op_info_no_kinesis(struct api_req *q)

@@ -112,7 +112,7 @@ static void answer_description(struct api_req *q, enum result result, const stru
 
 void op_insights_describe(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, answer_description);
+	api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), answer_description);
 }
 
 /* --- update ------------------------------------------------------------------------------------------------------- */
@@ -303,7 +303,7 @@ static void describe_table(struct api_req *q)
 {
 	const struct listing *l = q->own;
 
-	api_admin(q, "describe", l->at.table, BYTES_NONE, 0, on_described);
+	api_admin(q, admin_describe(l->at.table), on_described);
 }
 
 static void next_table(struct api_req *q)
@@ -350,5 +350,5 @@ void op_insights_list(struct api_req *q)
 	else if (table->given)
 		describe_table(q);
 	else
-		api_admin(q, "list", l->at.table, BYTES_NONE, PAGE_TABLES_MAX, on_listed);
+		api_admin(q, admin_limited(admin_list(l->at.table), PAGE_TABLES_MAX), on_listed);
 }

@@ -35,7 +35,7 @@ static struct global members_of(struct api_req *q)
 /* An autoadmin of an earlier version does not know the verb, and answers NOT_SUPPORTED, too. */
 static bool accepted_here(struct api_req *q, const struct op_replica_told *told)
 {
-	if (told->result == RESULT_NOT_SUPPORTED)
+	if (told->result == RESULT_NOT_SUPPORTED || told->result == RESULT_UNKNOWN_VERB)
 		api_refuse(
 			q, RESULT_INVALID,
 			"Global tables need format level %u, and this cluster still writes the formats of an earlier "
@@ -67,7 +67,7 @@ static void on_replica_changed(struct api_req *q, const struct op_replica_told *
 	if (told->result != RESULT_OK)
 		api_fail(q, told->result, told->text);
 	else
-		api_admin(q, "describe", table_of(q), BYTES_NONE, 0, answer_global_table);
+		api_admin(q, admin_describe(table_of(q)), answer_global_table);
 }
 
 static void change_replica(struct api_req *q)

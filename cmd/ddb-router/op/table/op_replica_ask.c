@@ -61,22 +61,19 @@ void op_replica_ask_here(struct api_req *q, const struct msg_global_edit *edit,
                          void (*done)(struct api_req *q, const struct op_replica_told *told))
 {
 	struct question x = { .q = q, .done = done };
-	struct buf body = { 0 }, by = { 0 };
+	struct admin_request request = admin_global(q->m[API_TABLE_NAME].s, edit);
+	struct buf by = { 0 };
 
-	msg_put_global_edit(&body, edit, MSG_VERSION);
 	api_admin_by(q, &by);
+	request.by = buf_view(&by);
+	request.table = gate_judged_id(q);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = q->r->autoadmin,
-	                                          .verb = "global",
-	                                          .name = q->m[API_TABLE_NAME].s,
-	                                          .body = buf_view(&body),
-	                                          .by = buf_view(&by),
-	                                          .table = gate_judged_id(q),
+	                                          .request = request,
 	                                          .deadline_ms = q->deadline_ms,
 	                                          .retry_until_ms = q->deadline_ms,
 	                                          .loop = q->r->loop },
 	               on_admin_answer, mem_copy(&x, sizeof x));
 	buf_fini(&by);
-	buf_fini(&body);
 }
 
 /* --- a peer ------------------------------------------------------------------------------------------------------- */

@@ -165,12 +165,12 @@ static void apply_edit(struct api_req *q, enum result result, const struct msg_a
 	if (r != RESULT_OK)
 		api_fail(q, r, buf_view(&q->failed));
 	else
-		api_admin(q, "update", s->name, item_build_view(&q->item), 0, on_edited);
+		api_admin(q, admin_update(s->name, item_build_view(&q->item)), on_edited);
 }
 
 static void begin_edit(struct api_req *q)
 {
-	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, apply_edit);
+	api_admin(q, admin_describe(op_table_spec_of(q)->name), apply_edit);
 }
 
 void op_table_edit(struct api_req *q, struct bytes name, enum result (*change)(struct api_req *q, struct bytes old),
@@ -223,5 +223,5 @@ void op_table_list(struct api_req *q)
 		api_valid_or_refuse(q);
 		return;
 	}
-	api_admin(q, "list", q->m[API_EXCLUSIVE_START_TABLE_NAME].s, BYTES_NONE, (uint32_t)limit, answer_list);
+	api_admin(q, admin_limited(admin_list(q->m[API_EXCLUSIVE_START_TABLE_NAME].s), (uint32_t)limit), answer_list);
 }

@@ -171,5 +171,5 @@ void op_table_create(struct api_req *q)
 	else if (q->m[API_GLOBAL_TABLE_SOURCE].given || q->m[API_GLOBAL_TABLE_SETTINGS].given)
 		api_refuse(q, RESULT_NOT_SUPPORTED, "Replicas in other accounts are not supported yet");
 	else
-		api_admin(q, "create", q->m[API_TABLE_NAME].s, item_build_view(&q->item), 0, on_created);
+		api_admin(q, admin_create(q->m[API_TABLE_NAME].s, item_build_view(&q->item)), on_created);
 }

@@ -9,7 +9,6 @@
 #include "api/api_answer.h"
 #include "base/clock.h"
 #include "base/mem.h"
-#include "calls/job_verbs.h"
 #include "data/attr.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_settings.h"
@@ -72,7 +71,7 @@ static void on_deleted(struct api_req *q, enum result result, const struct msg_a
 
 static void delete_table(struct api_req *q)
 {
-	api_admin(q, "delete", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_deleted);
+	api_admin(q, admin_delete(q->m[API_TABLE_NAME].s, BYTES_NONE), on_deleted);
 }
 
 /* --- the backup --------------------------------------------------------------------------------------------------- */
@@ -106,7 +105,7 @@ static void on_backup_polled(struct api_req *q, enum result result, const struct
 	else if (clock_ms() + DROP_MS < q->deadline_ms)
 		pause_for(q->r->loop, POLL_MS, poll_backup, q);
 	else
-		api_archive(q, "backup-delete", buf_view(&d->backup), BYTES_NONE, 0, on_backup_abandoned);
+		api_archive(q, admin_backup_delete(buf_view(&d->backup)), on_backup_abandoned);
 }
 
 static void poll_backup(void *arg)
@@ -114,7 +113,7 @@ static void poll_backup(void *arg)
 	struct api_req *q = arg;
 	struct deletion *d = q->own;
 
-	api_archive(q, "backup-get", buf_view(&d->backup), BYTES_NONE, 0, on_backup_polled);
+	api_archive(q, admin_backup_get(buf_view(&d->backup)), on_backup_polled);
 }
 
 static void on_backup_started(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -145,7 +144,7 @@ static void back_up(struct api_req *q, struct bytes definition)
 	item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, definition);
 	item_build_close(b);
 	buf_fini(&name);
-	api_archive(q, "backup-create", table, item_build_view(b), 0, on_backup_started);
+	api_archive(q, admin_backup_create(table, item_build_view(b)), on_backup_started);
 }
 
 /* autoadmin refuses to delete a table that is protected, or being changed; then there is no backup. */
@@ -167,9 +166,9 @@ static void back_up_or_delete(struct api_req *q, struct bytes definition)
 /* Only the agent knows of its backups, if it or autoadmin is of an earlier version. */
 static bool must_ask_agent(const struct router *r)
 {
-	if (net_peer_version(r->autoadmin) < JOB_VERBS_VERSION)
+	if (net_peer_version(r->autoadmin) < ADMIN_JOBS_VERSION)
 		return net_is_up(r->archive) || net_hangs(r->archive);
-	return net_is_up(r->archive) && net_peer_version(r->archive) < JOB_VERBS_VERSION;
+	return net_is_up(r->archive) && net_peer_version(r->archive) < ADMIN_JOBS_VERSION;
 }
 
 static void on_agent_answered(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -197,7 +196,7 @@ static void on_described_for_delete(struct api_req *q, enum result result, const
 	if (m->more)
 		wait_for_jobs(q, m->text);
 	else if (must_ask_agent(q->r))
-		api_archive(q, "backup-pending", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_agent_answered);
+		api_archive(q, admin_backup_pending(q->m[API_TABLE_NAME].s), on_agent_answered);
 	else
 		back_up_or_delete(q, m->body);
 }
@@ -206,7 +205,7 @@ static void describe_before_delete(void *arg)
 {
 	struct api_req *q = arg;
 
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_described_for_delete);
+	api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), on_described_for_delete);
 }
 
 void op_table_delete(struct api_req *q)

@@ -166,7 +166,7 @@ static void describe(void *step)
 {
 	struct api_req *q = step;
 
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_described);
+	api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), on_described);
 }
 
 /* --- all tables --------------------------------------------------------------------------------------------------- */
@@ -278,7 +278,7 @@ static void on_listed(struct api_req *q, enum result result, const struct msg_ad
 	while (msg_list_next(&names, &name))
 		add_table(r, name);
 	if (m->more && m->body.n > 0)
-		api_admin(q, "list", r->table[r->n - 1].name, BYTES_NONE, LIST_PAGE, on_listed);
+		api_admin(q, admin_limited(admin_list(r->table[r->n - 1].name), LIST_PAGE), on_listed);
 	else
 		proceed(r);
 }
@@ -348,7 +348,7 @@ static void begin(struct api_req *q)
 	if (r->named)
 		proceed(r);
 	else
-		api_admin(q, "list", BYTES_NONE, BYTES_NONE, LIST_PAGE, on_listed);
+		api_admin(q, admin_limited(admin_list(BYTES_NONE), LIST_PAGE), on_listed);
 }
 
 void op_reset(struct api_req *q)

@@ -70,7 +70,7 @@ static void on_ledger_fetched(void *arg, enum result result, struct route_table 
 	else if (result == RESULT_UNAVAILABLE || clock_ms() >= tx->deadline_ms)
 		api_fail(tx->q, RESULT_UNAVAILABLE, BYTES_NONE);
 	else if (result == RESULT_NO_TABLE)
-		api_admin(tx->q, "ledger", BYTES_NONE, BYTES_NONE, 0, on_ledger_created);
+		api_admin(tx->q, admin_ledger(), on_ledger_created);
 	else
 		pause_for(tx->r->loop, FIND_MS, fetch_ledger, tx);
 }

@@ -63,9 +63,9 @@ void links_close(struct links *l)
 }
 
 /* The body of the answer; empty if there is none. */
-static struct bytes ask_once(struct links *l, const char *verb, struct bytes body)
+static struct bytes ask_once(struct links *l, struct admin_request request)
 {
-	struct rpc_admin q = { .verb = verb, .body = body, .answer_ms = ANSWER_MS };
+	struct rpc_admin q = { .request = request, .answer_ms = ANSWER_MS };
 	struct msg_admin_done m;
 
 	l->list = BYTES_NONE;
@@ -75,7 +75,7 @@ static struct bytes ask_once(struct links *l, const char *verb, struct bytes bod
 
 void links_fetch(struct links *l)
 {
-	json_member(ask_once(l, "status", BYTES_NONE), "links", &l->list);
+	json_member(ask_once(l, admin_status()), "links", &l->list);
 }
 
 bool links_find(const struct links *l, const char *from, struct bytes *link)
@@ -88,12 +88,9 @@ bool links_find(const struct links *l, const char *from, struct bytes *link)
 
 char *links_event(struct links *l, const char *region)
 {
-	uint8_t range[16] = { 0 };
-	struct bytes rest;
+	struct bytes rest = ask_once(l, admin_events(&(struct msg_events_ask){ .newest = EVENTS_MAX }));
 	char *newest = NULL;
 
-	store_u64(range + 8, EVENTS_MAX);
-	rest = ask_once(l, "events", (struct bytes){ range, sizeof range });
 	for (const uint8_t *end; rest.n > 0 && (end = memchr(rest.p, '\n', rest.n)) != NULL;) {
 		struct bytes event = { rest.p, (size_t)(end - rest.p) };
 		char *text = schema_text(event, "text");
@@ -176,7 +173,7 @@ static void audit_loss(const struct links *l, const char *region)
 
 int links_lose(struct links *l, const char *region)
 {
-	struct buf edit = { 0 };
+	const struct msg_global_edit edit = { .action = MSG_GLOBAL_LOST, .region = bytes_str(region) };
 	struct msg_admin_done m;
 	enum result r;
 
@@ -185,11 +182,8 @@ int links_lose(struct links *l, const char *region)
 		        "--home");
 		return DDB_EXIT_USAGE;
 	}
-	msg_put_global_edit(&edit, &(struct msg_global_edit){ .action = MSG_GLOBAL_LOST, .region = bytes_str(region) },
-	                    MSG_VERSION);
 	l->list = BYTES_NONE;
-	r = rpc_admin_ask(l->rpc, &l->cluster, "global", bytes_str(l->table), buf_view(&edit), &l->answer, &m);
-	buf_fini(&edit);
+	r = rpc_admin_ask(l->rpc, &l->cluster, admin_global(bytes_str(l->table), &edit), &l->answer, &m);
 	if (r == RESULT_OK) {
 		audit_loss(l, region);
 		return 0;

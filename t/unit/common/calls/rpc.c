@@ -92,9 +92,9 @@ static unsigned autoadmin(size_t i, unsigned type, struct bytes body, struct buf
 }
 
 /* No time limit of an answer ends these calls. */
-static enum result call(const char *verb, bool once)
+static enum result call(enum admin_verb verb, bool once)
 {
-	const struct rpc_admin q = { .verb = verb, .patience_ms = 60000, .answer_ms = 3600000, .once = once };
+	const struct rpc_admin q = { .request.verb = verb, .patience_ms = 60000, .answer_ms = 3600000, .once = once };
 	struct msg_admin_done m;
 
 	return rpc_admin_call(w.rpc, &w.cluster, &q, &w.answer, &m);
@@ -104,7 +104,7 @@ static void hang_the_active_one(void)
 {
 	begin(autoadmin);
 	active = 0;
-	CHECK_INT(call("list", false), RESULT_OK);
+	CHECK_INT(call(ADMIN_list, false), RESULT_OK);
 	w.p[0].hangs_until_ms = FOR_EVER;
 	active = 2;
 }
@@ -114,9 +114,9 @@ TEST(a_read_goes_on_to_the_new_autoadmin_and_stays_there)
 	int before;
 
 	hang_the_active_one();
-	CHECK_INT(call("describe", false), RESULT_OK);
+	CHECK_INT(call(ADMIN_describe, false), RESULT_OK);
 	before = w.p[1].got;
-	CHECK_INT(call("describe", false), RESULT_OK);
+	CHECK_INT(call(ADMIN_describe, false), RESULT_OK);
 	CHECK(w.p[1].got == before && w.p[2].got == 2);
 	end();
 }
@@ -124,7 +124,7 @@ TEST(a_read_goes_on_to_the_new_autoadmin_and_stays_there)
 TEST(a_change_that_must_be_made_once_is_not_repeated)
 {
 	hang_the_active_one();
-	CHECK_INT(call("event", true), RESULT_UNKNOWN);
+	CHECK_INT(call(ADMIN_deploy_event, true), RESULT_UNKNOWN);
 	CHECK(w.p[1].got == 0 && w.p[2].got == 0);
 	end();
 }
@@ -133,7 +133,7 @@ TEST(a_lost_answer_does_not_count_against_the_next_autoadmin)
 {
 	hang_the_active_one();
 	active = 1;
-	CHECK_INT(call("create", false), RESULT_OK);
+	CHECK_INT(call(ADMIN_create, false), RESULT_OK);
 	CHECK(w.p[1].got == 1 && w.p[2].got == 0);
 	end();
 }
@@ -145,7 +145,7 @@ TEST(a_changed_list_of_instances_is_followed)
 	w.cluster.autoadmin.n = 1;
 	CHECK(rpc_admin_is_reached(w.rpc, &w.cluster));
 	w.cluster.autoadmin.n = 3;
-	CHECK_INT(call("list", false), RESULT_OK);
+	CHECK_INT(call(ADMIN_list, false), RESULT_OK);
 	end();
 }
 

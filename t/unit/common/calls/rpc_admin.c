@@ -96,15 +96,15 @@ static enum result call(struct rpc_admin q)
 	return rpc_admin_call(w.rpc, &w.cluster, &q, &w.answer, &w.m);
 }
 
-static enum result ask(const char *verb)
+static enum result ask(enum admin_verb verb)
 {
-	return rpc_admin_ask(w.rpc, &w.cluster, verb, BYTES_NONE, BYTES_LIT("body"), &w.answer, &w.m);
+	return rpc_admin_ask(w.rpc, &w.cluster, (struct admin_request){ verb, .body = BYTES_LIT("body") }, &w.answer, &w.m);
 }
 
 TEST(a_cluster_file_without_autoadmin_is_unavailable)
 {
 	begin(0);
-	CHECK_INT(ask("list"), RESULT_UNAVAILABLE);
+	CHECK_INT(ask(ADMIN_list), RESULT_UNAVAILABLE);
 	CHECK(w.m.result == RESULT_UNAVAILABLE && w.m.text.n == 0 && !rpc_admin_is_reached(w.rpc, &w.cluster));
 	end();
 }
@@ -113,8 +113,8 @@ TEST(a_standby_is_passed_over_and_not_asked_again)
 {
 	begin(2);
 	w.fake[1].active = true;
-	CHECK(ask("status") == RESULT_OK && bytes_is(w.m.body, "{\"active\":true}"));
-	CHECK(ask("list") == RESULT_OK && bytes_is(w.m.body, "body"));
+	CHECK(ask(ADMIN_status) == RESULT_OK && bytes_is(w.m.body, "{\"active\":true}"));
+	CHECK(ask(ADMIN_list) == RESULT_OK && bytes_is(w.m.body, "body"));
 	CHECK(w.fake[0].requests == 1 && w.fake[1].requests == 2);
 	end();
 }
@@ -123,9 +123,9 @@ TEST(patience_outlasts_a_failover)
 {
 	begin(2);
 	w.fake[1].active_after = 3;
-	CHECK_INT(call((struct rpc_admin){ .verb = "list" }), RESULT_NOT_READY);
+	CHECK_INT(call((struct rpc_admin){ .request.verb = ADMIN_list }), RESULT_NOT_READY);
 	CHECK(w.fake[0].requests == 1 && w.fake[1].requests == 1);
-	CHECK_INT(ask("list"), RESULT_OK);
+	CHECK_INT(ask(ADMIN_list), RESULT_OK);
 	CHECK_INT(w.fake[1].requests, 4);
 	end();
 }
@@ -134,7 +134,7 @@ TEST(a_standby_does_not_hide_why_the_active_one_refuses)
 {
 	begin(2);
 	w.fake[0].refusal = "node b is not up";
-	CHECK_INT(call((struct rpc_admin){ .verb = "node-drain" }), RESULT_NOT_READY);
+	CHECK_INT(call((struct rpc_admin){ .request.verb = ADMIN_node_drain }), RESULT_NOT_READY);
 	CHECK(w.fake[1].requests == 1 && bytes_is(w.m.text, "node b is not up"));
 	end();
 }
@@ -144,8 +144,8 @@ TEST(unavailable_is_repeated_only_on_request)
 	begin(1);
 	w.fake[0].active = true;
 	w.fake[0].unavailable_left = 2;
-	CHECK_INT(call((struct rpc_admin){ .verb = "list", .patience_ms = PATIENCE_MS }), RESULT_UNAVAILABLE);
-	CHECK_INT(ask("list"), RESULT_OK);
+	CHECK_INT(call((struct rpc_admin){ .request.verb = ADMIN_list, .patience_ms = PATIENCE_MS }), RESULT_UNAVAILABLE);
+	CHECK_INT(ask(ADMIN_list), RESULT_OK);
 	CHECK_INT(w.fake[0].requests, 3);
 	end();
 }
@@ -154,7 +154,7 @@ TEST(an_autoadmin_that_hangs_is_given_up)
 {
 	begin(1);
 	w.fake[0].silent = true;
-	CHECK_INT(call((struct rpc_admin){ .verb = "list", .answer_ms = 30 }), RESULT_UNAVAILABLE);
+	CHECK_INT(call((struct rpc_admin){ .request.verb = ADMIN_list, .answer_ms = 30 }), RESULT_UNAVAILABLE);
 	end();
 }
 
@@ -168,8 +168,8 @@ TEST(a_fanout_finds_the_active_one_among_its_answers)
 		asks[i] = (struct rpc_fanout){ .answered = true, .answer_type = MSG_admin_done };
 		msg_put_admin_done(&asks[i].answer, &(struct msg_admin_done){ .body = bytes_str(reports[i - 1]) }, MSG_VERSION);
 	}
-	CHECK_INT(rpc_fanout_active(asks, 2, "status", &m), RESULT_UNAVAILABLE);
-	CHECK(rpc_fanout_active(asks, 4, "status", &m) == RESULT_OK && bytes_is(m.body, reports[1]));
+	CHECK_INT(rpc_fanout_active(asks, 2, ADMIN_status, &m), RESULT_UNAVAILABLE);
+	CHECK(rpc_fanout_active(asks, 4, ADMIN_status, &m) == RESULT_OK && bytes_is(m.body, reports[1]));
 	rpc_fanout_free(asks, 4);
 }
 
@@ -181,11 +181,11 @@ static void on_done(void *arg, enum result result, const struct msg_admin_done *
 	w.answered = m != NULL && bytes_is(m->body, "body");
 }
 
-static void send_and_wait(const char *verb, uint64_t answer_ms, uint64_t retry_ms)
+static void send_and_wait(enum admin_verb verb, uint64_t answer_ms, uint64_t retry_ms)
 {
 	char *addrs[] = { w.fake[0].addr, w.fake[1].addr };
 	struct net_peer *peer = net_dial_service(w.rpc->net, &(struct net_service){ .addrs = addrs, .addrs_n = 2 });
-	struct rpc_admin_async q = { .peer = peer, .verb = verb, .body = BYTES_LIT("body"), .loop = &w.rpc->loop };
+	struct rpc_admin_async q = { .peer = peer, .request.verb = verb, .request.body = BYTES_LIT("body"), .loop = &w.rpc->loop };
 
 	while (!net_is_up(peer))
 		rpc_rest(w.rpc, 1);
@@ -200,7 +200,7 @@ TEST(async_goes_on_to_the_active_one)
 {
 	begin(2);
 	w.fake[1].active = true;
-	send_and_wait("list", PATIENCE_MS, PATIENCE_MS);
+	send_and_wait(ADMIN_list, PATIENCE_MS, PATIENCE_MS);
 	end();
 	CHECK(w.calls == 1 && w.result == RESULT_OK && w.answered && w.fake[0].requests == 1);
 }
@@ -209,7 +209,7 @@ TEST(async_without_retries_stops_at_a_standby)
 {
 	begin(2);
 	w.fake[1].active = true;
-	send_and_wait("list", PATIENCE_MS, 0);
+	send_and_wait(ADMIN_list, PATIENCE_MS, 0);
 	end();
 	CHECK(w.calls == 1 && w.result == RESULT_NOT_READY && !w.answered && w.fake[1].requests == 0);
 }
@@ -218,7 +218,7 @@ TEST(async_repeats_a_read_whose_answer_is_lost)
 {
 	begin(2);
 	w.fake[0].drops = w.fake[1].active = true;
-	send_and_wait("describe", PATIENCE_MS, PATIENCE_MS);
+	send_and_wait(ADMIN_describe, PATIENCE_MS, PATIENCE_MS);
 	end();
 	CHECK(w.calls == 1 && w.result == RESULT_OK && w.answered && w.fake[0].requests == 1);
 }
@@ -227,7 +227,7 @@ TEST(async_never_repeats_a_change_whose_answer_is_lost)
 {
 	begin(2);
 	w.fake[0].silent = true;
-	send_and_wait("create", 1000, PATIENCE_MS);
+	send_and_wait(ADMIN_create, 1000, PATIENCE_MS);
 	end();
 	CHECK(w.calls == 1 && w.result == RESULT_UNKNOWN && w.fake[0].requests <= 1 && w.fake[1].requests == 0);
 }

@@ -24,6 +24,12 @@ TEST(every_message_comes_back_as_it_was)
 	}
 }
 
+static bool ends_with_rest(unsigned type)
+{
+	return type == MSG_streams_ask || type == MSG_listed_stream || type == MSG_listed_table || type == MSG_journal ||
+	       type == MSG_reports;
+}
+
 TEST(short_and_long_messages_are_refused)
 {
 	for (size_t i = 0; i < FILL_COUNT; i++) {
@@ -40,7 +46,7 @@ TEST(short_and_long_messages_are_refused)
 			free(copy);
 		}
 		buf_u8(&a, 0);
-		CHECK(!fill_again(fill_all[i].type, buf_view(&a), V, &b));
+		CHECK(fill_again(fill_all[i].type, buf_view(&a), V, &b) == ends_with_rest(fill_all[i].type));
 		buf_fini(&a);
 		buf_fini(&b);
 	}

@@ -171,6 +171,17 @@ TEST(the_state_of_an_earlier_process_comes_from_its_metrics)
 	TWINS(metrics_text, (buf_view(text), buf_view(state)), (.text = buf_view(text)));
 }
 
+TEST(an_unknown_verb_differs_from_a_format_level_that_is_too_low)
+{
+	struct msg_admin_done m;
+
+	old = ENCODE(admin_done, 9, .result = RESULT_NOT_SUPPORTED, .text = BYTES_LIT("unknown verb"));
+	CHECK(msg_get_admin_done(msg_compat_up(MSG_admin_done, old, 9, fresh()), &m, MSG_VERSION));
+	CHECK_INT(m.result, RESULT_UNKNOWN_VERB);
+	old = ENCODE(admin_done, 9, .result = RESULT_NOT_SUPPORTED, .text = BYTES_LIT("run `ddb upgrade finish`"));
+	CHECK(are_twins(MSG_admin_done, old, old));
+}
+
 CHECK_MAIN(X(every_message_has_the_fields_of_every_version)
 X(a_replica_that_is_behind_tells_its_slot)
 X(a_write_tells_that_it_is_indexed_or_why_it_is_invalid)
@@ -178,4 +189,5 @@ X(clock_witness_and_horizon_are_in_the_text)
 X(a_region_that_is_no_peer_differs_from_a_refused_key)
 X(the_hint_of_a_link_is_a_percentage_inside_the_verb)
 X(an_earlier_peer_may_encode_in_version_1)
-X(the_state_of_an_earlier_process_comes_from_its_metrics))
+X(the_state_of_an_earlier_process_comes_from_its_metrics)
+X(an_unknown_verb_differs_from_a_format_level_that_is_too_low))

@@ -62,6 +62,7 @@ static inline struct bytes fill_text(const char *name, unsigned *n, struct buf *
 #define FILL_u16(name) m.name = fill_value_u16(n)
 #define FILL_u32(name) m.name = fill_value_u32(n)
 #define FILL_u64(name) m.name = fill_value_u64(n)
+#define FILL_rest(name) m.name = BYTES_NONE
 #define FILL_bytes(name) m.name = fill_text(#name, n, &b[used++])
 #define F(since, type, name) if (version >= since) FILL_##type(name);
 #define L(since, part, name)                                                                                           \

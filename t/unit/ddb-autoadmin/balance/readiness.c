@@ -44,7 +44,7 @@ static void start(struct msg_member third, bool has_leader)
 
 static const char *verdict(const char *name, uint8_t was_ready)
 {
-	readiness_request(host.a, 1, 1, &(struct msg_admin){ .name = bytes_str(name), .body = { &was_ready, 1 } });
+	readiness_request(host.a, 1, 1, &(struct msg_admin){ .name = bytes_str(name) }, &(struct msg_node_ready){ was_ready });
 	CHECK(host.result == RESULT_OK || host.result == RESULT_CONFLICT);
 	return host.result == RESULT_OK ? "ready" : host.why;
 }

@@ -29,38 +29,36 @@ static enum result settle(void)
 	return host.result;
 }
 
-static void ask(void (*verb)(struct autoadmin *, uint64_t, uint64_t, const struct msg_admin *), unsigned token, struct buf *body)
+/* Valid until the next call. */
+static const struct msg_admin *naming(unsigned token)
 {
-	char id[JOIN_TOKEN_ID_DIGITS + 1];
+	static char id[JOIN_TOKEN_ID_DIGITS + 1];
+	static struct msg_admin m;
 
 	snprintf(id, sizeof id, "%012u", token);
-	verb(a, 1, 1, &(struct msg_admin){ .name = bytes_str(id), .body = buf_view(body) });
-	buf_fini(body);
+	m.name = bytes_str(id);
+	return &m;
 }
 
 static enum result add_token(unsigned token, uint32_t uses, uint64_t lifetime_ms)
 {
 	static const uint8_t verifier[JOIN_TOKEN_VERIFIER_BYTES];
-	struct buf body = { 0 };
 
-	msg_put_token_add(&body, &(struct msg_token_add){ { verifier, sizeof verifier }, uses, lifetime_ms }, MSG_VERSION);
-	ask(tokens_add_request, token, &body);
+	tokens_add_request(a, 1, 1, naming(token), &(struct msg_token_add){ { verifier, sizeof verifier }, uses, lifetime_ms });
 	return settle();
 }
 
 static enum result revoke_token(unsigned token)
 {
-	ask(tokens_revoke_request, token, &(struct buf){ 0 });
+	tokens_revoke_request(a, 1, 1, naming(token));
 	return settle();
 }
 
 static void begin_join(unsigned token, uint8_t key_byte, const char *name, const char *addr)
 {
 	const uint8_t key[CLUSTER_KEY_BYTES] = { key_byte };
-	struct buf body = { 0 };
 
-	msg_put_host(&body, &(struct msg_host){ 0, 0, bytes_str(name), BYTES_LIT("b"), bytes_str(addr), { key, sizeof key } }, MSG_VERSION);
-	ask(hosts_add_request, token, &body);
+	hosts_add_request(a, 1, 1, naming(token), &(struct msg_host){ 0, 0, bytes_str(name), BYTES_LIT("b"), bytes_str(addr), { key, sizeof key } });
 }
 
 static enum result join(unsigned token, uint8_t key_byte, const char *name, const char *addr)

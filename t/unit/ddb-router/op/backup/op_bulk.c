@@ -51,7 +51,7 @@ TEST(a_cancellation_under_way_and_an_earlier_agent_are_told)
 	begin(&f, "{\"TableStatus\":\"ACTIVE\"}");
 	agent_says("bulk-get", RESULT_OK, "{\"BulkOperationArn\":\"" BULK "\",\"Status\":\"CANCELLING\",\"TableName\":\"tab\"}");
 	told(&f, "DescribeBulkOperation", "{\"BulkOperationArn\":\"" BULK "\"}", 200, "\"BulkOperationStatus\":\"CANCELLING\"", NULL);
-	agent_says("bulk-create", RESULT_NOT_SUPPORTED, "unknown verb");
+	agent_says("bulk-create", RESULT_UNKNOWN_VERB, "unknown verb");
 	told(&f, "StartBulkPutItems", START, 400, "UnknownOperationException", "an earlier ddb-archive", NULL);
 	end(&f);
 }

@@ -209,7 +209,7 @@ static inline void serve(void)
 		if (s == NULL || !msg_get_admin(buf_view(&s->body), &m, MSG_VERSION))
 			abort();
 		if (bytes_is(m.verb, "restored-from")) {
-			done.result = admin.away ? RESULT_UNAVAILABLE : RESULT_NOT_SUPPORTED;
+			done.result = admin.away ? RESULT_UNAVAILABLE : RESULT_UNKNOWN_VERB;
 		} else if (!bytes_is(m.name, "tab") && !bytes_is(m.verb, "create")) {
 			done.result = RESULT_NO_TABLE;
 			done.text = BYTES_LIT("Requested resource not found: Table: x not found");
