@@ -62,7 +62,8 @@ enum result tables_create_build(struct autoadmin *a, struct catalogue_write *w, 
 	char limit[256];
 
 	if (HASH_COUNT(a->state->tables) - a->state->deleted >= STATE_TABLES_MAX) {
-		buf_str(why, "Subscriber limit exceeded: There is a limit of 10000 tables per subscriber");
+		buf_fmt(why, "Subscriber limit exceeded: There is a limit of %d tables per subscriber",
+		        STATE_TABLES_MAX);
 		return RESULT_LIMIT;
 	}
 	if (!is_reachable(a, attr_string(asked, "TableName"), why))
