@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "json/json_member.h"
 #include "proto/metrics_parse.h"
 #include "proto/process_state.h"
 #include "proto/admin.h"
@@ -16,6 +17,7 @@
 #define OLD_INDEX_KEY_TYPE "One or more parameter values were invalid: Type mismatch for Index Key "
 #define OLD_NOT_PEER "`ddb region add "
 #define OLD_UNKNOWN_VERB "unknown verb"
+#define OLD_REPLICA_EVENT "\"table %s: the replica in %s "
 #define OLD_HINT_BASE 127 /* plus a msg_link_hint, in place of a percentage */
 
 _Static_assert(MSG_VERSION == 10, "the rules must leave the messages of version 10 alone");
@@ -296,4 +298,15 @@ struct bytes msg_compat_up(unsigned type, struct bytes body, unsigned version, s
 struct bytes msg_compat_down(unsigned type, struct bytes body, unsigned version, struct buf *room)
 {
 	return translate(type, body, false, version, room);
+}
+
+bool msg_compat_is_replica_event(struct bytes event, const char *table, const char *region)
+{
+	struct buf head = { 0 };
+	bool is;
+
+	buf_fmt(&head, OLD_REPLICA_EVENT, table, region);
+	is = bytes_starts(json_member_find(event, BYTES_LIT("text")), buf_view(&head));
+	buf_fini(&head);
+	return is;
 }

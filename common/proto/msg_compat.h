@@ -18,4 +18,7 @@
 struct bytes msg_compat_up(unsigned type, struct bytes body, unsigned version, struct buf *room);
 struct bytes msg_compat_down(unsigned type, struct bytes body, unsigned version, struct buf *room);
 
+/* Is this line of JSON an event about that replica, from a version that gave table and region only in the text? */
+bool msg_compat_is_replica_event(struct bytes event, const char *table, const char *region);
+
 #endif

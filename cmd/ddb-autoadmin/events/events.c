@@ -30,6 +30,7 @@ struct waiting {
 	uint64_t us;
 	const char *kind, *lost;
 	char *node, *before, *behind, *by; /* node and by may be NULL */
+	char *table, *region;              /* of a replica, or NULL */
 	enum events_of of;
 	char *named[NAMED_MAX];
 	size_t n; /* partitions or tables; the first NAMED_MAX have their names here */
@@ -67,6 +68,8 @@ static void drop_first(struct events *v)
 	free(w->before);
 	free(w->behind);
 	free(w->by);
+	free(w->table);
+	free(w->region);
 	free(w);
 }
 
@@ -134,6 +137,8 @@ void events_add(struct autoadmin *a, const struct event *e)
 			               .lost = e->lost,
 			               .node = mem_str_or_null(e->node),
 			               .by = mem_str_or_null(e->by),
+			               .table = e->region.n > 0 ? mem_copy(e->table.p, e->table.n) : NULL,
+			               .region = e->region.n > 0 ? mem_copy(e->region.p, e->region.n) : NULL,
 			               .of = e->of,
 			               .before = mem_str(e->before),
 			               .behind = mem_str(e->behind != NULL ? e->behind : "") };
@@ -228,6 +233,10 @@ static void put_line(const struct waiting *w, uint64_t number, struct buf *line)
 		json_write_array_end(&j);
 	}
 	json_put_string(&j, "text", buf_view(&text));
+	if (w->region != NULL) {
+		json_put_str(&j, "table", w->table);
+		json_put_str(&j, "region", w->region);
+	}
 	if (w->lost != NULL)
 		json_put_str(&j, "lost", w->lost);
 	if (w->by != NULL)

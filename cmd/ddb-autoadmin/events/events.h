@@ -18,6 +18,7 @@ struct event {
 	const char *node; /* or NULL */
 	enum events_of of;
 	struct bytes table;
+	struct bytes region; /* not empty: the event is about the replica of `table` there */
 	uint64_t partition;
 	const char *before, *behind; /* behind may be NULL */
 	const char *by;              /* from events_by, or NULL */

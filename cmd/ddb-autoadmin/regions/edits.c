@@ -145,7 +145,11 @@ static void record_member(struct autoadmin *a, const struct edit *e, const struc
 	char *text = mem_fmt("table %.*s: the replica in %.*s %s%s%.*s", BYTES_ARG(e->name), BYTES_ARG(m->region), news,
 	                     reason.n > 0 ? ": " : "", BYTES_ARG(reason));
 
-	events_add(a, &(struct event){ .kind = "region", .before = text, .lost = is_loss ? "items" : NULL });
+	events_add(a, &(struct event){ .kind = "region",
+	                               .table = e->name,
+	                               .region = m->region,
+	                               .before = text,
+	                               .lost = is_loss ? "items" : NULL });
 	free(text);
 }
 

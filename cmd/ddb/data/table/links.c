@@ -11,6 +11,7 @@
 #include "home/home_region.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
+#include "proto/msg_compat.h"
 
 #define ANSWER_MS 2000 /* for what is only shown */
 #define EVENTS_MAX 100 /* the newest ones, among which the reason is looked for */
@@ -93,14 +94,12 @@ char *links_event(struct links *l, const char *region)
 
 	for (const uint8_t *end; rest.n > 0 && (end = memchr(rest.p, '\n', rest.n)) != NULL;) {
 		struct bytes event = { rest.p, (size_t)(end - rest.p) };
-		char *text = schema_text(event, "text");
 
-		if (json_member_is(event, "kind", "region") && strstr(text, l->table) != NULL &&
-		    strstr(text, region) != NULL) {
+		if ((json_member_is(event, "table", l->table) && json_member_is(event, "region", region)) ||
+		    msg_compat_is_replica_event(event, l->table, region)) {
 			free(newest);
-			newest = mem_str(text);
+			newest = schema_text(event, "text");
 		}
-		free(text);
 		rest = (struct bytes){ end + 1, rest.n - event.n - 1 };
 	}
 	return newest;

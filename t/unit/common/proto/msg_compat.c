@@ -182,6 +182,15 @@ TEST(an_unknown_verb_differs_from_a_format_level_that_is_too_low)
 	CHECK(are_twins(MSG_admin_done, old, old));
 }
 
+TEST(the_event_of_a_replica_is_found_by_whole_names)
+{
+	struct bytes event = BYTES_LIT("{\"kind\":\"region\",\"text\":\"table notes2: the replica in eu-west-10 is gone\"}");
+
+	CHECK(msg_compat_is_replica_event(event, "notes2", "eu-west-10"));
+	CHECK(!msg_compat_is_replica_event(event, "notes", "eu-west-10"));
+	CHECK(!msg_compat_is_replica_event(event, "notes2", "eu-west-1"));
+}
+
 CHECK_MAIN(X(every_message_has_the_fields_of_every_version)
 X(a_replica_that_is_behind_tells_its_slot)
 X(a_write_tells_that_it_is_indexed_or_why_it_is_invalid)
@@ -190,4 +199,5 @@ X(a_region_that_is_no_peer_differs_from_a_refused_key)
 X(the_hint_of_a_link_is_a_percentage_inside_the_verb)
 X(an_earlier_peer_may_encode_in_version_1)
 X(the_state_of_an_earlier_process_comes_from_its_metrics)
-X(an_unknown_verb_differs_from_a_format_level_that_is_too_low))
+X(an_unknown_verb_differs_from_a_format_level_that_is_too_low)
+X(the_event_of_a_replica_is_found_by_whole_names))

@@ -124,7 +124,7 @@ TEST(a_region_that_cannot_have_the_replica_says_why)
 	CHECK_INT(region_tell(a, b), RESULT_TABLE_EXISTS);
 
 	CHECK_INT(region_edit(a, MSG_GLOBAL_LOST, "b", "{'Why':'it has no room\\nat all'}"), RESULT_OK);
-	CHECK(region_recorded(a, "the replica in b has failed: it has no room'"));
+	CHECK(region_recorded(a, "the replica in b has failed: it has no room','table':'notes','region':'b'"));
 	CHECK_STR(region_shows(a, "Replicas"), "");
 	CHECK_INT(groups_region(a), 0);
 	CHECK_INT(region_table(a)->indexes.version, region_table(a)->t.version);
