@@ -44,7 +44,7 @@ $(units) $(tools): $(build)/%: $(obj)/%.o $(common)
 # A test replaces a function by defining it.  In a unity build the original is linked, too, and the first definition counts.
 ifneq ($(UNITY),)
 $(build)/t/%: ldflags += -Wl,--allow-multiple-definition
-$(units) $(fuzz) $(tools): ld := $(fast_linker)
+$(units) $(fuzz): ld := $(fast_linker)
 endif
 
 # Programs of any kind load these, so they have no sanitizers.

@@ -40,20 +40,13 @@ export TMPDIR=${TMPDIR:-/tmp}
 # Only against hanging: the machine may be slow, and its disk may stall.
 WAIT_SECONDS=${WAIT_SECONDS:-120}
 
-# jq 1.6 with -e succeeds if it is given nothing at all, such as what a command printed that failed.  Here that is a failure, as in jq 1.7.
+# gojq judges the conditions, which tests poll: it starts in a tenth of the time of jq 1.6.  Like jq 1.7, it also fails if it is given
+# nothing at all, such as what a command printed that failed.  It sorts the keys of objects, so other filters go to jq.
 jq() {
-	local all
 	case " $* " in
-	*" -e"* | *" -se "* | *" -re "*) ;;
-	*)
-		command jq "$@"
-		return
-		;;
+	*" -e"* | *" -se "* | *" -re "*) gojq "$@" ;;
+	*) command jq "$@" ;;
 	esac
-	all=$(command jq "$@"; echo ".$?")
-	printf '%s' "${all%.*}"
-	[ "$all" != .0 ] || return 4
-	return "${all##*.}"
 }
 
 # jq 1.6 prints the number 2.0 as 2, and jq 1.7 as it was given.  This filter makes the second like the first.
