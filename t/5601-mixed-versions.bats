@@ -133,7 +133,7 @@ drains() { # [OPTION]
 # bats test_tags=long
 @test "mixed with 97854d98: its nodes and autoadmin, today's router and archive" {
 	expect_faults
-	start "$OLD" "$NEW" ddb ddb-{router,archive}
+	start "$OLD" "$NEW" ddb ddb-{up,admin,bench,router,archive}
 	drains --force
 }
 
