@@ -163,13 +163,12 @@ void api_fail_item(struct api_req *q, enum result result, struct bytes item)
 	api_fail(q, result, BYTES_NONE);
 }
 
-void api_admin(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
+void api_admin(struct api_req *q, struct admin_request request,
                void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
 	static const struct msg_admin_done nothing;
 
-	(void)name, (void)body, (void)limit;
-	CHECK_STR(verb, "ledger");
+	CHECK(request.verb == ADMIN_ledger);
 	fake.admins++;
 	fake.absent = false;
 	done(q, RESULT_OK, &nothing);
