@@ -38,6 +38,8 @@ refused() { # OPTION VALUE COMMAND...
 	ddb user add app
 	refused --profile staging user remove app
 	refused --profile staging down --home home
+	run -2 ddb --profile staging admin user remove app
+	assert_output --partial 'unknown command "admin"'
 	run -2 ddb --profile stagin user remove app
 	assert_output --regexp 'ddb user: --profile: .*stagin'
 

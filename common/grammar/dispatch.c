@@ -107,12 +107,21 @@ static void export_region_home(const struct client_opts *g)
 	free(named);
 }
 
+/* Run as an external program, it would take the global options for variables, and not refuse another server. */
+static bool is_sibling(const char *program)
+{
+	for (const struct command *c = command_table; c->name != NULL; c++)
+		if (c->program != NULL && strcmp(c->program, program) == 0)
+			return true;
+	return false;
+}
+
 /* Run ddb-NAME, from this program's directory or from PATH.  Returns only if there is none. */
 static void exec_external(char **argv)
 {
 	char *dir = spawn_own_dir(), *name = mem_fmt("ddb-%s", argv[0]), *beside;
 
-	if (strchr(argv[0], '/') == NULL && dir != NULL) {
+	if (strchr(argv[0], '/') == NULL && dir != NULL && !is_sibling(name)) {
 		beside = mem_fmt("%s/%s", dir, name);
 		argv[0] = name;
 		execv(beside, argv);

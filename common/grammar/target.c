@@ -112,7 +112,8 @@ static void check_profile(const struct opt_usage *usage, const char *profile)
 	         (fault = profile_stray(profile)) != NULL)
 		opt_fail(usage, "--profile: %s", fault);
 	else
-		log_warn("the profile %s has no endpoint; this command works on a home of this machine", profile);
+		log_warn("the profile %s has no endpoint in effect; this command works on a home of this machine",
+		         profile);
 	free(url);
 }
 
