@@ -79,6 +79,11 @@ struct bytes text_trim_space(struct bytes v)
 	return trim_class(v, text_is_space);
 }
 
+struct bytes text_trim_json_space(struct bytes v)
+{
+	return trim_class(v, text_is_json_space);
+}
+
 bool text_is_word(struct bytes v, const char *marks, size_t max)
 {
 	for (size_t i = 0; i < v.n; i++)

@@ -61,9 +61,10 @@ void text_decode(struct buf *text);
 struct bytes text_line(struct bytes *rest);
 /* Takes what precedes the first separator from *rest, and the separator; or else all of it. */
 struct bytes text_take_until(struct bytes *rest, char separator);
-struct bytes text_trim(struct bytes v);       /* without spaces and tabs at its ends */
-struct bytes text_trim_space(struct bytes v); /* without any white space there */
-void text_forget(struct buf *text);           /* wipes and frees */
+struct bytes text_trim(struct bytes v);            /* without spaces and tabs at its ends */
+struct bytes text_trim_space(struct bytes v);      /* without any white space there */
+struct bytes text_trim_json_space(struct bytes v); /* the same, but \v and \f stay */
+void text_forget(struct buf *text);                /* wipes and frees */
 
 #define TEXT_DISTANCE_MAX 32
 

@@ -154,7 +154,7 @@ const char *join_token_parse(struct bytes text, struct join_token *t)
 	struct buf raw = { 0 };
 
 	*t = (struct join_token){ .pinned = true };
-	text = text_trim_space(text);
+	text = text_trim_json_space(text);
 	if (text.n == 0)
 		return "the token is empty";
 	if (text.n > JOIN_TOKEN_TEXT_BYTES_MAX || !bytes_starts(text, BYTES_LIT(JOIN_TOKEN_PREFIX)))
@@ -174,7 +174,7 @@ const char *join_token_parse(struct bytes text, struct join_token *t)
 const char *join_token_parse_shared(struct bytes text, struct join_token *t)
 {
 	*t = (struct join_token){ .pinned = false };
-	text = text_trim_space(text);
+	text = text_trim_json_space(text);
 	if (bytes_starts(text, BYTES_LIT(JOIN_TOKEN_PREFIX)))
 		return "this is a token, not a shared secret";
 	if (text.n < JOIN_TOKEN_SHARED_BYTES_MIN || text.n > JOIN_TOKEN_TEXT_BYTES_MAX)

@@ -56,6 +56,15 @@ TEST(a_shared_secret_is_long_and_ignores_its_line_end)
 	CHECK_STR(a.id, b.id);
 }
 
+TEST(a_binary_shared_secret_keeps_a_vertical_tab_or_form_feed_at_its_ends)
+{
+	struct join_token a, b;
+
+	CHECK(join_token_parse_shared(BYTES_LIT("\v012345678901234567890123456789\f"), &a) == NULL);
+	CHECK(join_token_parse_shared(BYTES_LIT("\f012345678901234567890123456789\v"), &b) == NULL);
+	CHECK(strcmp(a.id, b.id) != 0);
+}
+
 TEST(a_proof_holds_only_for_its_token_and_its_connection)
 {
 	const struct join_token_ends ends = { { 1 }, { 2 } }, others[] = { { { 3 }, { 2 } }, { { 1 }, { 3 } }, { { 2 }, { 1 } } };
@@ -76,4 +85,5 @@ TEST(a_proof_holds_only_for_its_token_and_its_connection)
 }
 
 CHECK_MAIN(X(a_token_reads_as_it_was_printed) X(every_cut_and_every_wrong_digit_is_noticed)
-           X(a_shared_secret_is_long_and_ignores_its_line_end) X(a_proof_holds_only_for_its_token_and_its_connection))
+           X(a_shared_secret_is_long_and_ignores_its_line_end) X(a_proof_holds_only_for_its_token_and_its_connection)
+           X(a_binary_shared_secret_keeps_a_vertical_tab_or_form_feed_at_its_ends))
