@@ -125,13 +125,30 @@ static int by_id(const void *a, const void *b)
 	return strcmp(((const struct archive *)a)->id, ((const struct archive *)b)->id);
 }
 
-/* Nobody else verifies the predecessors that were taken over.  The folders ascend, so one resume point serves all. */
+/* Append the predecessors that a has taken over; nobody else verifies those. */
+static int add_taken(struct archive *a, struct archive **folder, size_t *folders)
+{
+	struct predecessor *v;
+	size_t n;
+	int code = predecessor_list(a, &v, &n);
+
+	for (size_t i = 0; i < n && code == 0; i++) {
+		enum succession_state state;
+
+		code = succession_state(a, v[i].id, &state);
+		if (state == SUCCESSION_TAKEN)
+			MEM_PUSH(*folder, *folders, predecessor_view(a, v[i].id));
+	}
+	free(v);
+	return code;
+}
+
+/* The folders ascend, so one resume point serves all. */
 static int verify_folders(struct verify *c, bool sums, char *const *tables, size_t n)
 {
 	struct archive *named = c->a, *folder = mem_copy(named, sizeof *named);
 	size_t folders = 1;
-	int code = n > 0 || predecessor_is_view(named) ? 0
-	                                               : succession_list(named, SUCCESSION_TAKEN, &folder, &folders);
+	int code = n > 0 || predecessor_is_view(named) ? 0 : add_taken(named, &folder, &folders);
 
 	qsort(folder, folders, sizeof *folder, by_id);
 	for (c->a = folder; c->a < folder + folders && code == 0; c->a++)

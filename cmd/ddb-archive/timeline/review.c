@@ -41,16 +41,21 @@ static int describe_dispute(struct archive *a, const struct claim *c, char text[
 
 static int describe_predecessors(struct archive *a, char text[TROUBLE_TEXT_MAX])
 {
-	struct archive *v = NULL;
-	size_t n = 0;
-	int code = succession_list(a, SUCCESSION_INHERITED, &v, &n);
+	struct predecessor *v;
+	size_t n;
+	int code = predecessor_list(a, &v, &n);
 
 	text[0] = '\0';
-	if (n > 0)
-		snprintf(text, TROUBLE_TEXT_MAX,
-		         "this cluster only reads the archive of a predecessor, and never prunes it; if that "
-		         "cluster is gone for good, run `ddb-archive take-over --cluster %s`",
-		         v[0].id);
+	for (size_t i = 0; i < n && code == 0 && text[0] == '\0'; i++) {
+		enum succession_state state;
+
+		code = succession_state(a, v[i].id, &state);
+		if (state == SUCCESSION_INHERITED)
+			snprintf(text, TROUBLE_TEXT_MAX,
+			         "this cluster only reads the archive of a predecessor, and never prunes it; if that "
+			         "cluster is gone for good, run `ddb-archive take-over --cluster %s`",
+			         v[i].id);
+	}
 	free(v);
 	return code;
 }

@@ -40,23 +40,6 @@ int succession_state(struct archive *a, const char *folder, enum succession_stat
 	return code;
 }
 
-int succession_list(struct archive *a, enum succession_state wanted, struct archive **v, size_t *n)
-{
-	struct predecessor *link;
-	size_t links;
-	int code = predecessor_list(a, &link, &links);
-
-	for (size_t i = 0; i < links && code == 0; i++) {
-		enum succession_state state;
-
-		code = succession_state(a, link[i].id, &state);
-		if (state == wanted)
-			MEM_PUSH(*v, *n, predecessor_view(a, link[i].id));
-	}
-	free(link);
-	return code;
-}
-
 /* --- taking over -------------------------------------------------------------------------------------------------- */
 
 struct signs {

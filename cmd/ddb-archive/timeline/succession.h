@@ -20,8 +20,6 @@ enum succession_life {
 };
 
 int succession_state(struct archive *a, const char *folder, enum succession_state *out);
-/* Append views of the predecessors that have this state to *v, which has *n elements and is to be freed. */
-int succession_list(struct archive *a, enum succession_state wanted, struct archive **v, size_t *n);
 /* Watch the folder view->id for as long as a running owner may be silent, at most 25 s. */
 int succession_watch(struct archive *view, enum succession_life *out);
 /* Without force this refuses if the owner shows that it lives. */
