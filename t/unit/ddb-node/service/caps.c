@@ -1,4 +1,5 @@
 /* service/caps.c: clients get what one partition may have, and the cluster's own requests are never refused for that. */
+#include "proto/msg_compat.h"
 #include "t/unit/ddb-node/node_world.h"
 
 #define CHILD 40u
@@ -8,11 +9,14 @@ static unsigned version;                         /* of the protocol, as the rout
 
 static void ask(struct peer *p, unsigned type, struct buf *b)
 {
+	struct buf room = { 0 };
+
 	w.type = 0;
-	node_request(p->n, 1, 1, type, buf_view(b), w.now);
+	node_request(p->n, 1, 1, type, msg_compat_up(type, buf_view(b), version, &room), w.now);
 	turn(p);
 	for (unsigned i = 0; i < 200 && w.type == 0; i++)
 		run(STEP_US);
+	buf_fini(&room);
 	buf_fini(b);
 }
 
