@@ -89,7 +89,7 @@ OPT ?= full
 obj := $(build)
 ifeq ($(OPT),quick)
 obj    := $(patsubst build/rel,build/quick,$(build))
-CFLAGS ?= -O1 -g1
+CFLAGS ?= -Og -g1
 else ifneq ($(OPT),full)
 $(error OPT is "$(OPT)"; it must be full or quick)
 endif
@@ -313,9 +313,10 @@ endef
 $(foreach p,$(programs),$(eval $(call program,$(p))))
 $(addprefix $(bin)/,$(filter $(whole),$(programs))): $(build)/whole
 
-# These programs spend their time in common/ and in libraries, so the quick build does not optimize them.
+# These programs and folders spend their time in the rest of common/ and in libraries, so the quick build does not optimize them.
 waiting := ddb ddb-up ddb-admin ddb-sync ddb-bench ddb-archive ddb-canary ddb-hostd ddb-scrub ddb-trigger
 $(foreach p,$(waiting),build/quick/cmd/$(p)/%.o): CFLAGS += -O0
+$(foreach d,admin aws cli client encrypt grammar join provider remote settings,build/quick/common/$(d)/%.o): CFLAGS += -O0
 
 # A tree for a package has no tests.
 -include t/tests.mk
