@@ -228,6 +228,8 @@ first_life() {
 	first_life
 	ddb down
 	lost=$EPOCHREALTIME
+	# A time in the second in which a gap ends stands for that end.
+	wait_for eval '[ "$EPOCHSECONDS" -gt $((${lost%.*} + 1)) ]'
 	new_cluster b "$TEMP/repo"
 	ddb-archive recover
 	wait_for has_gaps 1
