@@ -20,7 +20,7 @@ small_tree() {
 	unset OPT LTO UNITY WERROR CFLAGS
 	mkdir -p "$TEMP/cmd/prog" "$TEMP/common/base"
 	cp "$DDB_ROOT/Makefile" "$TEMP"
-	cp "$DDB_ROOT"/common/base/{mem,bytes,escape,exit,opt,out,log,log_queue,condvar,clock,text,version}.[ch] "$TEMP/common/base"
+	cp "$DDB_ROOT"/common/base/*.[ch] "$TEMP/common/base"
 	cat >"$TEMP/cmd/prog/main.c" <<-'C'
 		#include "base/opt.h"
 		#include "base/log.h"
