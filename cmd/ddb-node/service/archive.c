@@ -35,7 +35,7 @@ void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 	struct group *g;
 
 	if (!msg_get_log_read(body, &m, MSG_VERSION)) {
-		reply_refuse(n, NULL, conn, rid, MSG_log_part, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_log_part, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = replica_find(n, m.group);
@@ -76,7 +76,7 @@ void archive_advance(struct node *n, uint64_t conn, uint64_t rid, struct bytes b
 	enum result r;
 
 	if (!msg_get_log_advance(body, &m, MSG_VERSION) || m.time > SERVICE_TIME_US_MAX) {
-		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = replica_find(n, m.group);

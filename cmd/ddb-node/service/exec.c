@@ -8,8 +8,6 @@
 #include "service/index/index_stream.h"
 #include "service/mutation.h"
 
-static const char malformed[] = "malformed request";
-
 /* --- get ---------------------------------------------------------------------------------------------------------- */
 
 static void put_answer(const struct msg_get *m, const struct image *im, struct buf *out)
@@ -52,7 +50,7 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 
 	if (!msg_get_get(body, &m, MSG_VERSION) ||
 	    (m.projection.n > 0 && !expr_check(m.projection, EXPR_KIND_PROJECTION))) {
-		reply_refuse(n, NULL, conn, rid, MSG_got, RESULT_INTERNAL, malformed);
+		reply_refuse(n, NULL, conn, rid, MSG_got, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = service_route(n, conn, rid, MSG_got, m.group, m.table, m.schema);
@@ -81,7 +79,7 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		else
 			turn_answer(n, conn, rid, MSG_got, buf_view(&out), 0);
 	} else if (!attempt_missed(n)) {
-		reply_refuse(n, g, conn, rid, MSG_got, RESULT_INTERNAL, "a stored row is malformed");
+		reply_refuse(n, g, conn, rid, MSG_got, RESULT_INTERNAL, SERVICE_BAD_ROW);
 	}
 	buf_fini(&out);
 	buf_fini(&im.row);
@@ -136,7 +134,7 @@ static enum result apply_update(const struct msg_op *op, const struct image *old
 	enum expr_result r = expr_apply_update(op->update, old->found ? old->item : BYTES_NONE, op->item, &e->made,
 	                                       &message);
 
-	*text = bytes_str(r == EXPR_INVALID ? message : malformed);
+	*text = bytes_str(r == EXPR_INVALID ? message : SERVICE_BAD_REQUEST);
 	if (r == EXPR_INVALID && bytes_is(*text, EXPR_WRONG_TYPE))
 		e->reason = MSG_REASON_OPERAND_TYPE;
 	if (r != EXPR_TRUE)
@@ -256,7 +254,7 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op, bool 
 	if (!is_blind_put(w, op) && !image_get(w->n, w->g, op->key, OVERLAY_NEWEST, &old)) {
 		buf_fini(&old.row);
 		/* After a miss the other ops are read, too, so that their fetches overlap. */
-		return attempt_missed(w->n) || refuse(w, i, RESULT_INTERNAL, bytes_str("a stored row is malformed"));
+		return attempt_missed(w->n) || refuse(w, i, RESULT_INTERNAL, bytes_str(SERVICE_BAD_ROW));
 	}
 	if (old.slot > w->depends)
 		w->depends = old.slot;
@@ -295,7 +293,7 @@ static bool decide(struct writing *w, struct bytes ops)
 		if (restores)
 			op.kind = MSG_OP_PUT;
 		if (i == w->nops_max || !decoded || !exec_check_op(&op, w->mutation.set))
-			return refuse(w, i, RESULT_INTERNAL, bytes_str(malformed));
+			return refuse(w, i, RESULT_INTERNAL, bytes_str(SERVICE_BAD_REQUEST));
 		w->elsewhere = op.key;
 		if (!group_in_range(w->g, op.key))
 			return refuse(w, i, RESULT_NO_GROUP, BYTES_NONE);
@@ -315,7 +313,7 @@ static bool decide(struct writing *w, struct bytes ops)
 			return false;
 	}
 	if (ops.n > 0 || w->nops == 0)
-		return refuse(w, w->nops, RESULT_INTERNAL, bytes_str(malformed));
+		return refuse(w, w->nops, RESULT_INTERNAL, bytes_str(SERVICE_BAD_REQUEST));
 	return true;
 }
 
@@ -409,7 +407,7 @@ void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct writing w = { .n = n, .result = RESULT_OK };
 
 	if (!msg_get_write(body, &m, MSG_VERSION)) {
-		reply_refuse(n, NULL, conn, rid, MSG_written, RESULT_INTERNAL, malformed);
+		reply_refuse(n, NULL, conn, rid, MSG_written, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	w.g = service_route(n, conn, rid, MSG_written, m.group, m.table, m.schema);

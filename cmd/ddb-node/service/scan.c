@@ -257,7 +257,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 
 	if (!msg_get_scan(body, m, MSG_VERSION) || (m->filter.n > 0 && !expr_check(m->filter, EXPR_KIND_CONDITION)) ||
 	    (m->projection.n > 0 && !expr_check(m->projection, EXPR_KIND_PROJECTION)) || (m->fetch && m->index == 0)) {
-		reply_refuse(n, NULL, conn, rid, MSG_page, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_page, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	s.g = service_route(n, conn, rid, MSG_page, m->group, m->table, m->schema);
@@ -292,7 +292,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	                    s.page.fetched_units * (m->consistent ? 2 : 1),
 	            reached);
 	if (s.bad)
-		reply_refuse(n, s.g, conn, rid, MSG_page, RESULT_INTERNAL, "a stored row is malformed");
+		reply_refuse(n, s.g, conn, rid, MSG_page, RESULT_INTERNAL, SERVICE_BAD_ROW);
 	else
 		send_page(&s, conn, rid);
 	fini(&s);

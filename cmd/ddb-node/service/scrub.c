@@ -19,7 +19,7 @@ void scrub_barrier(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 	enum result r;
 
 	if (!msg_get_barrier(body, &m, MSG_VERSION)) {
-		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = replica_find(n, m.group);
@@ -142,7 +142,7 @@ void scrub_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	bool applied;
 
 	if (!msg_get_sums_read(body, &m, MSG_VERSION) || m.rows > DIGEST_WHOLE_ROWS) {
-		reply_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_INVALID, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_INVALID, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = replica_find(n, m.group);

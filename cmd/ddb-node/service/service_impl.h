@@ -25,6 +25,8 @@ struct parked; /* a request that waits for a moment, because its group is being 
 STAILQ_HEAD(parked_list, parked);
 
 #define SERVICE_COUNTED_MAX 8
+#define SERVICE_BAD_REQUEST "malformed request"
+#define SERVICE_BAD_ROW "a stored row is malformed"
 
 struct service { /* of a node */
 	struct parked_list parked;

@@ -84,7 +84,7 @@ void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct group *g;
 
 	if (!msg_get_changes(body, &m, MSG_VERSION)) {
-		reply_refuse(n, NULL, conn, rid, MSG_changes_page, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_changes_page, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = replica_find(n, m.group);

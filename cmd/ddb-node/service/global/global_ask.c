@@ -115,7 +115,7 @@ void global_ask_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes bo
 	enum result r;
 
 	if (!msg_get_global_ask(body, &q.m, MSG_VERSION)) {
-		reply_refuse(n, NULL, conn, rid, MSG_global_told, RESULT_INVALID, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_global_told, RESULT_INVALID, SERVICE_BAD_REQUEST);
 		return;
 	}
 	q.g = replica_find(n, q.m.group);

@@ -4,8 +4,6 @@
 #define BYTES_MAX (1u << 20) /* of one page: other requests wait meanwhile */
 #define ROWS_MAX 4000u
 
-static const char malformed[] = "malformed request";
-
 static void send_page(const struct global_request *q, enum global_when when, const struct msg_global_page *page)
 {
 	struct buf body = { 0 };
@@ -117,7 +115,7 @@ void global_read_changes(const struct global_request *q)
 	struct msg_global_changes m;
 
 	if (!msg_get_global_changes(q->m.body, &m, MSG_VERSION))
-		global_ask_refuse(q, RESULT_INVALID, malformed);
+		global_ask_refuse(q, RESULT_INVALID, SERVICE_BAD_REQUEST);
 	else if (m.after_time == UINT64_MAX)
 		send_newest(q);
 	else
@@ -141,7 +139,7 @@ void global_read_follow(const struct global_request *q)
 	struct msg_global_follow m;
 
 	if (!msg_get_global_follow(q->m.body, &m, MSG_VERSION)) {
-		global_ask_refuse(q, RESULT_INVALID, malformed);
+		global_ask_refuse(q, RESULT_INVALID, SERVICE_BAD_REQUEST);
 		return;
 	}
 	witnessed.witness = (struct global_witness){ m.witness_time, m.witness_hash };
@@ -203,7 +201,7 @@ void global_read_scan(const struct global_request *q)
 	struct msg_global_scan m;
 
 	if (!msg_get_global_scan(q->m.body, &m, MSG_VERSION)) {
-		global_ask_refuse(q, RESULT_INVALID, malformed);
+		global_ask_refuse(q, RESULT_INVALID, SERVICE_BAD_REQUEST);
 		return;
 	}
 	heat_claim(q->n, q->g, HEAT_LEADING);
@@ -213,7 +211,7 @@ void global_read_scan(const struct global_request *q)
 		          &(struct msg_global_page){
 				  .rows = buf_view(&rows), .more = next.n > 0, .next_key = buf_view(&next) });
 	else if (!attempt_missed(q->n))
-		global_ask_refuse(q, RESULT_INTERNAL, "a stored row is malformed");
+		global_ask_refuse(q, RESULT_INTERNAL, SERVICE_BAD_ROW);
 	buf_fini(&rows);
 	buf_fini(&next);
 }

@@ -95,7 +95,7 @@ void global_sums_read(const struct global_request *q)
 	struct summing s = { .bytes = 0 };
 
 	if (!msg_get_global_sums(q->m.body, &s.m, MSG_VERSION)) {
-		global_ask_refuse(q, RESULT_INVALID, "malformed request");
+		global_ask_refuse(q, RESULT_INVALID, SERVICE_BAD_REQUEST);
 		return;
 	}
 	if (service->sums == NULL)
@@ -104,7 +104,7 @@ void global_sums_read(const struct global_request *q)
 	if (read_slice(q, &s))
 		send_slice(q, &s);
 	else if (!attempt_missed(q->n))
-		global_ask_refuse(q, RESULT_INTERNAL, "a stored row is malformed");
+		global_ask_refuse(q, RESULT_INTERNAL, SERVICE_BAD_ROW);
 	buf_fini(&s.marks);
 	buf_fini(&s.next);
 }

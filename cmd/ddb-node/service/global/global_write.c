@@ -9,8 +9,6 @@
 #include "service/index/indexes.h"
 #include "service/mutation.h"
 
-static const char malformed_write[] = "malformed request";
-
 static uint64_t later(uint64_t a, uint64_t b)
 {
 	return a > b ? a : b;
@@ -80,7 +78,7 @@ static const char *read_rows(struct replicating *w, struct bytes list)
 
 	for (; msg_list_next(&list, &raw); w->n++) {
 		if (w->n == ENTRY_OPS_MAX || !msg_get_global_row(raw, &m, MSG_VERSION) || m.time == 0)
-			return malformed_write;
+			return SERVICE_BAD_REQUEST;
 		if (m.item.n > 0 && (!item_check(m.item) || item_size(m.item) > ITEM_BYTES_MAX))
 			return "an item is malformed, or too large";
 		if (!key_fits(w, m.key, m.item))
@@ -94,7 +92,7 @@ static const char *read_rows(struct replicating *w, struct bytes list)
 		};
 	}
 	if (list.n > 0 || w->n == 0)
-		return malformed_write;
+		return SERVICE_BAD_REQUEST;
 	qsort(w->row, w->n, sizeof *w->row, by_key);
 	return NULL;
 }
@@ -251,7 +249,7 @@ static void replicate(struct replicating *w, struct bytes rows)
 	}
 	if (!read_old_images(w)) {
 		if (!attempt_missed(w->q->n))
-			global_ask_refuse(w->q, RESULT_INTERNAL, "a stored row is malformed");
+			global_ask_refuse(w->q, RESULT_INTERNAL, SERVICE_BAD_ROW);
 		return;
 	}
 	decide(w);
@@ -289,7 +287,7 @@ void global_write_rows(const struct global_request *q)
 	if (msg_get_global_write(q->m.body, &m, MSG_VERSION))
 		write_rows(q, m.rows, m.repair != 0, UINT64_MAX);
 	else
-		global_ask_refuse(q, RESULT_INVALID, malformed_write);
+		global_ask_refuse(q, RESULT_INVALID, SERVICE_BAD_REQUEST);
 }
 
 void global_write_ahead(const struct global_request *q)
@@ -299,7 +297,7 @@ void global_write_ahead(const struct global_request *q)
 	if (msg_get_global_write_ahead(q->m.body, &m, MSG_VERSION))
 		write_rows(q, m.rows, false, m.wall);
 	else
-		global_ask_refuse(q, RESULT_INVALID, malformed_write);
+		global_ask_refuse(q, RESULT_INVALID, SERVICE_BAD_REQUEST);
 }
 
 /* --- time and horizon --------------------------------------------------------------------------------------------- */
@@ -334,7 +332,7 @@ void global_write_advance(const struct global_request *q)
 	struct msg_global_advance m;
 
 	if (!msg_get_global_advance(q->m.body, &m, MSG_VERSION))
-		global_ask_refuse(q, RESULT_INVALID, malformed_write);
+		global_ask_refuse(q, RESULT_INVALID, SERVICE_BAD_REQUEST);
 	else if (later(m.time, m.horizon) > SERVICE_TIME_US_MAX)
 		global_ask_refuse(q, RESULT_INVALID, "the time is after the year 9999");
 	else if (indexes_closed(q->n, q->g) && lock_table_count(group_locks(q->g)) > 0)

@@ -67,7 +67,7 @@ void index_stream_wait(struct node *n, uint64_t conn, uint64_t rid, struct bytes
 	struct group *g;
 
 	if (!msg_get_index_wait(body, &m, MSG_VERSION)) {
-		reply_refuse(n, NULL, conn, rid, MSG_done, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_done, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = replica_find(n, m.group);

@@ -13,8 +13,6 @@
 #include "service/index/index_stream.h"
 #include "service/tx/tx_impl.h"
 
-static const char malformed[] = "malformed request";
-
 /* --- finish ------------------------------------------------------------------------------------------------------- */
 
 bool tx_finish_one(struct tx_finishing *f, struct bytes key)
@@ -97,7 +95,7 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	bool any;
 
 	if (!msg_get_tx_finish(body, &m, MSG_VERSION) || m.txid.n != TX_LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX) {
-		reply_refuse(n, NULL, conn, rid, MSG_tx_finished, RESULT_INTERNAL, malformed);
+		reply_refuse(n, NULL, conn, rid, MSG_tx_finished, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = replica_find(n, m.group);
@@ -116,7 +114,7 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	if (r == RESULT_NO_GROUP) {
 		reply_refuse_key(n, g, elsewhere, conn, rid, MSG_tx_finished);
 	} else if (r != RESULT_OK) {
-		reply_refuse(n, g, conn, rid, MSG_tx_finished, r, r == RESULT_INTERNAL ? malformed : NULL);
+		reply_refuse(n, g, conn, rid, MSG_tx_finished, r, r == RESULT_INTERNAL ? SERVICE_BAD_REQUEST : NULL);
 	} else if (v != RESULT_OK) {
 		reply_refuse(n, g, conn, rid, MSG_tx_finished, v, NULL);
 	} else {
@@ -224,7 +222,7 @@ void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	enum result r;
 
 	if (!msg_get_tx_get(body, &m, MSG_VERSION)) {
-		reply_refuse(n, NULL, conn, rid, MSG_tx_got, RESULT_INTERNAL, malformed);
+		reply_refuse(n, NULL, conn, rid, MSG_tx_got, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = service_route(n, conn, rid, MSG_tx_got, m.group, m.table, m.schema);
@@ -250,7 +248,7 @@ void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	} else if (r != RESULT_OK) {
 		reply_refuse(n, g, conn, rid, MSG_tx_got, r,
 		             r == RESULT_INVALID    ? "Aggregated size of the items exceeds the maximum of 4 MB"
-		             : r == RESULT_INTERNAL ? malformed
+		             : r == RESULT_INTERNAL ? SERVICE_BAD_REQUEST
 		                                    : NULL);
 	} else {
 		msg_put_tx_got(&out, &(struct msg_tx_got){ .result = RESULT_OK, .results = buf_view(&results) },

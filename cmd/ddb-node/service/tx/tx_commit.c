@@ -6,9 +6,6 @@
 #include "service/index/indexes.h"
 #include "service/tx/tx_ops.h"
 
-static const char malformed_commit[] = "malformed request";
-static const char damaged[] = "a stored row is malformed";
-
 static bool has_level(struct node *n)
 {
 	return service_of(n)->opt.level >= FORMAT_LEVEL_SHORT_TRANSACTIONS;
@@ -79,7 +76,7 @@ void tx_commit(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	enum result r;
 
 	if (!msg_get_tx_commit(body, &m, MSG_VERSION) || m.attempt == 0) {
-		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, malformed_commit);
+		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = service_route(n, conn, rid, MSG_tx_prepared, m.group, m.table, m.schema);
@@ -87,7 +84,7 @@ void tx_commit(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		return;
 	r = has_level(n) ? check_attempt(n, g, &m) : RESULT_NOT_SUPPORTED;
 	if (r != RESULT_OK && !attempt_missed(n)) {
-		reply_refuse(n, g, conn, rid, MSG_tx_prepared, r, r == RESULT_INTERNAL ? damaged : NULL);
+		reply_refuse(n, g, conn, rid, MSG_tx_prepared, r, r == RESULT_INTERNAL ? SERVICE_BAD_ROW : NULL);
 		return;
 	}
 	tx_ops_init(&p, n, g, m.cap, NULL);
@@ -138,7 +135,7 @@ static void answer_inquiry(struct node *n, struct group *g, const struct msg_tx_
 		return;
 	}
 	if (!good)
-		reply_refuse(n, g, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, damaged);
+		reply_refuse(n, g, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, SERVICE_BAD_ROW);
 	else if (s.last.attempt == m->attempt && s.last.state == MSG_TX_COMMITTED)
 		tell(n, g, s.row.slot, (struct msg_tx_prepared){ .result = RESULT_OK, .results = s.last.results }, conn,
 		     rid);
@@ -158,7 +155,7 @@ void tx_inquire(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct group *g;
 
 	if (!msg_get_tx_inquire(body, &m, MSG_VERSION) || m.attempt == 0) {
-		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, malformed_commit);
+		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = replica_find(n, m.group);

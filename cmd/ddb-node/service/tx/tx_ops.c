@@ -8,8 +8,6 @@
 #include "item/item.h"
 #include "service/index/index_stream.h"
 
-static const char malformed_ops[] = "malformed request";
-
 void tx_ops_init(struct tx_ops *p, struct node *n, struct group *g, uint32_t cap, const struct tx_lock *lock)
 {
 	*p = (struct tx_ops){ .n = n, .g = g, .cap = cap, .lock = lock, .result = RESULT_OK };
@@ -85,7 +83,7 @@ static enum result evaluate(struct tx_ops *p, struct tx_op *t)
 	enum result r;
 
 	if (!image_get(p->n, p->g, t->op.key, OVERLAY_NEWEST, &t->old)) {
-		t->result.text = bytes_str("a stored row is malformed");
+		t->result.text = bytes_str(SERVICE_BAD_ROW);
 		return RESULT_INTERNAL;
 	}
 	if (t->old.slot > p->depends)
@@ -200,13 +198,13 @@ static bool read_ops(struct tx_ops *p, struct bytes ops, struct bytes *elsewhere
 	while (msg_list_next(&rest, &raw))
 		count++;
 	if (rest.n > 0 || count == 0 || count > ENTRY_OPS_MAX)
-		return refuse(p, RESULT_INTERNAL, bytes_str(malformed_ops));
+		return refuse(p, RESULT_INTERNAL, bytes_str(SERVICE_BAD_REQUEST));
 	p->op = mem_new(count * sizeof *p->op);
 	while (msg_list_next(&ops, &raw)) {
 		struct msg_op *op = &p->op[p->nops].op;
 
 		if (!msg_get_op(raw, op, MSG_VERSION) || !exec_check_op(op, p->mutation.set))
-			return refuse(p, RESULT_INTERNAL, bytes_str(malformed_ops));
+			return refuse(p, RESULT_INTERNAL, bytes_str(SERVICE_BAD_REQUEST));
 		*elsewhere = op->key;
 		if (!group_in_range(p->g, op->key))
 			return refuse(p, RESULT_NO_GROUP, BYTES_NONE);

@@ -47,7 +47,7 @@ void tx_prepare(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 
 	if (!msg_get_tx_prepare(body, &m, MSG_VERSION) || m.txid.n != TX_LOCK_TXID_N || m.ledger_key.n == 0 ||
 	    m.ledger_key.n > TX_LOCK_LEDGER_KEY_MAX || m.timestamp > SERVICE_TIME_US_MAX) {
-		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 		return;
 	}
 	g = service_route(n, conn, rid, MSG_tx_prepared, m.group, m.table, m.schema);

@@ -173,7 +173,7 @@ static bool scan_page(struct node *n, struct group *g, struct search *s)
 		return true;
 	}
 	if (!vector_cache_get(n, g, &s->shape, buf_view(&s->at), to, &page))
-		return attempt_missed(n) || refuse(n, g, s, RESULT_INTERNAL, "a stored row is malformed");
+		return attempt_missed(n) || refuse(n, g, s, RESULT_INTERNAL, SERVICE_BAD_ROW);
 	metrics_add(&service_of(n)->metrics.vector_read[page.cached], page.records.n);
 	last = page.high.n == 0 || !vector_cache_below(page.high, to);
 	if (scan_records(s, page.records, last ? to : BYTES_NONE)) {
@@ -304,7 +304,7 @@ static bool step(struct node *n, struct group *g, struct search *s)
 		return answer(n, g, s);
 	if (service_of(n)->searches.held_bytes > VECTOR_SEARCH_HELD_BYTES_MAX)
 		return refuse(n, g, s, RESULT_OVERLOADED, "too many large vector searches are in progress");
-	return fetch_hit(n, g, s) || refuse(n, g, s, RESULT_INTERNAL, "a stored row is malformed");
+	return fetch_hit(n, g, s) || refuse(n, g, s, RESULT_INTERNAL, SERVICE_BAD_ROW);
 }
 
 static bool run_slice(struct node *n, struct search *s)
@@ -417,7 +417,7 @@ static bool admit(struct node *n, struct search *s, struct bytes body)
 	struct group *g;
 
 	if (!parse(s, body))
-		return refuse(n, NULL, s, RESULT_INTERNAL, "malformed request");
+		return refuse(n, NULL, s, RESULT_INTERNAL, SERVICE_BAD_REQUEST);
 	g = route(n, s);
 	if (g == NULL || !service_may_read(n, g, s->conn, s->rid, MSG_search_found, &s->m.consistent))
 		return false;
