@@ -156,8 +156,7 @@ void net_handle_closed(struct net *n)
 	assert(n->handles > 0);
 	if (--n->handles > 0 || !n->freeing)
 		return;
-	free(n->conns);
-	free(n->vacant);
+	net_ids_fini(&n->conns);
 	free((char *)n->id.tls);
 	tls_ctx_free(n->tls);
 	net_name_free(n->names);
@@ -178,9 +177,9 @@ void net_free(struct net *n)
 		net_unlisten(LIST_FIRST(&n->servers));
 	while (!LIST_EMPTY(&n->peers))
 		net_way_free(LIST_FIRST(&n->peers));
-	for (size_t i = 0; i < n->conns_cap; i++)
-		if (n->conns[i] != NULL)
-			net_link_break(n->conns[i], 0, NULL);
+	for (size_t i = 0; i < n->conns.cap; i++)
+		if (n->conns.at[i] != NULL)
+			net_link_break(n->conns.at[i], 0, NULL);
 	net_call_deliver(n);
 	while (!LIST_EMPTY(&n->dead))
 		net_way_bury(LIST_FIRST(&n->dead));
@@ -207,9 +206,12 @@ void net_set_judge(struct net *n, const char *(*judge)(void *arg, const struct n
 
 void net_judge_again(struct net *n)
 {
-	for (size_t i = 0; i < n->conns_cap; i++)
-		if (n->conns[i] != NULL && n->conns[i]->state == NET_OPEN)
-			net_link_judge(n->conns[i]);
+	for (size_t i = 0; i < n->conns.cap; i++) {
+		struct net_conn *c = n->conns.at[i];
+
+		if (c != NULL && c->state == NET_OPEN)
+			net_link_judge(c);
+	}
 }
 
 /* --- metrics */
@@ -245,7 +247,7 @@ void net_metrics(struct net *n, struct buf *out)
 	struct metrics_count lost = { n->lost }, unsent = { n->unsent }, late = { n->late }, accepted = { n->accepted };
 	struct metrics_count silences = { n->silences };
 	struct metrics_count overflows = { n->overflows };
-	struct metrics_gauge conns = { (int64_t)n->conns_n }, calls = { (int64_t)n->calls };
+	struct metrics_gauge conns = { (int64_t)n->conns.n }, calls = { (int64_t)n->calls };
 	struct metrics_gauge end = { certificate_end(n) };
 	const struct metrics_row end_row = METRICS_GAUGE("ddb_net_certificate_end_seconds", NULL,
 	                                                 "when this host's certificate expires, since 1970", &end);
@@ -322,8 +324,8 @@ static bool accept_one(struct net_server *s)
 	}
 	if (fd < 0)
 		return errno == ECONNABORTED || errno == EINTR;
-	if (n->conns_n >= NET_CONNS_MAX || !net_addr_trusts(&s->addr, fd)) {
-		if (n->conns_n < NET_CONNS_MAX)
+	if (n->conns.n >= NET_CONNS_MAX || !net_addr_trusts(&s->addr, fd)) {
+		if (n->conns.n < NET_CONNS_MAX)
 			log_warn("%s: dropped a client that runs as another user", s->addr.text);
 		n->bad++;
 		close(fd);
@@ -402,9 +404,12 @@ void net_unlisten(struct net_server *s)
 
 void net_leave(struct net *n)
 {
-	for (size_t i = 0; i < n->conns_cap; i++)
-		if (n->conns[i] != NULL && n->conns[i]->peer == NULL && n->conns[i]->state == NET_OPEN)
-			net_link_leave(n->conns[i]);
+	for (size_t i = 0; i < n->conns.cap; i++) {
+		struct net_conn *c = n->conns.at[i];
+
+		if (c != NULL && c->peer == NULL && c->state == NET_OPEN)
+			net_link_leave(c);
+	}
 }
 
 uint64_t net_conn_id(const struct net_conn *c)
@@ -517,7 +522,7 @@ void net_doubt(struct net_peer *p)
 
 bool net_give_up(struct net_peer *p)
 {
-	size_t before = p->calls_n;
+	size_t before = p->calls.n;
 	struct net_conn *c, *next;
 
 	for (c = LIST_FIRST(&p->conns); c != NULL; c = next) {
@@ -525,7 +530,7 @@ bool net_give_up(struct net_peer *p)
 		if (c->silent && c->calls > 0)
 			net_link_break(c, ETIMEDOUT, NULL);
 	}
-	return p->calls_n < before;
+	return p->calls.n < before;
 }
 
 void net_hangup(struct net_peer *p)

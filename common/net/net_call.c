@@ -4,28 +4,14 @@
 #include "base/mem.h"
 #include "net/net_core.h"
 
-#define INDEX_BITS 16 /* of a request id; the rest is a serial number */
-
-_Static_assert(NET_REQUESTS_MAX <= 1 << INDEX_BITS, "a request id has room for every index");
+_Static_assert(NET_REQUESTS_MAX <= NET_IDS_MAX, "a request id has room for every index");
 
 static struct net_call *enlist(struct net_peer *p)
 {
 	struct net_call *call = mem_new(sizeof *call);
 
-	if (p->calls_n == p->calls_cap) {
-		size_t cap = p->calls_cap > 0 ? 2 * p->calls_cap : 16;
-
-		p->calls = mem_resize(p->calls, cap * sizeof *p->calls);
-		p->vacant = mem_resize(p->vacant, cap * sizeof *p->vacant);
-		for (size_t i = p->calls_cap; i < cap; i++) {
-			p->calls[i] = NULL;
-			p->vacant[i] = (uint32_t)i;
-		}
-		p->calls_cap = cap;
-	}
 	call->conn = p->conn;
-	call->rid = ++p->serial << INDEX_BITS | p->vacant[p->calls_n++];
-	p->calls[call->rid & ((1u << INDEX_BITS) - 1)] = call;
+	call->rid = net_ids_add(&p->calls, call);
 	p->conn->calls++;
 	p->net->calls++;
 	return call;
@@ -34,11 +20,9 @@ static struct net_call *enlist(struct net_peer *p)
 static void delist(struct net_call *call)
 {
 	struct net_peer *p = call->conn->peer;
-	uint32_t i = call->rid & ((1u << INDEX_BITS) - 1);
 
 	net_wheel_unset(&p->net->wheel, &call->timer);
-	p->calls[i] = NULL;
-	p->vacant[--p->calls_n] = i;
+	net_ids_remove(&p->calls, call->rid);
 	p->net->calls--;
 	call->conn->calls--;
 	call->conn = NULL;
@@ -60,9 +44,12 @@ static struct net_call *next_call(const struct net_conn *c, size_t *i)
 {
 	const struct net_peer *p = c->peer;
 
-	for (; *i < p->calls_cap && c->calls > 0; ++*i)
-		if (p->calls[*i] != NULL && p->calls[*i]->conn == c)
-			return p->calls[(*i)++];
+	while (*i < p->calls.cap && c->calls > 0) {
+		struct net_call *call = p->calls.at[(*i)++];
+
+		if (call != NULL && call->conn == c)
+			return call;
+	}
 	return NULL;
 }
 
@@ -110,9 +97,9 @@ struct buf *net_call_begin(struct net_peer *p, unsigned type, uint64_t deadline_
 	struct buf *b;
 
 	assert(p->building == NULL);
-	if (p->conn == NULL || p->calls_n == NET_REQUESTS_MAX)
+	if (p->conn == NULL || p->calls.n == NET_REQUESTS_MAX)
 		return NULL;
-	b = net_link_begin(p->conn, (p->serial + 1) << INDEX_BITS, type);
+	b = net_link_begin(p->conn, (p->calls.serial + 1) << NET_IDS_INDEX_BITS, type);
 	if (b == NULL)
 		return NULL;
 	call = enlist(p);
@@ -153,11 +140,10 @@ void net_call_left(struct net_conn *c, uint64_t read)
 void net_call_answered(struct net_conn *c, const struct net_frame *f)
 {
 	struct net_peer *p = c->peer;
-	size_t i = f->rid & ((1u << INDEX_BITS) - 1);
-	struct net_call *call = i < p->calls_cap ? p->calls[i] : NULL;
+	struct net_call *call = net_ids_find(&p->calls, f->rid);
 	struct net_call ended;
 
-	if (f->rid == 0 || f->rid >> INDEX_BITS > p->serial) {
+	if (f->rid == 0 || f->rid >> NET_IDS_INDEX_BITS > p->calls.serial) {
 		net_link_break(c, 0, "an answer to no request");
 		return;
 	}

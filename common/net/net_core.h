@@ -13,6 +13,7 @@
 
 #include "net/net.h"
 #include "net/net_addr.h"
+#include "net/net_ids.h"
 #include "net/net_loss.h"
 #include "net/net_name.h"
 #include "net/net_report.h"
@@ -143,11 +144,8 @@ struct net_peer {
 	size_t probes;               /* counts through the better ways */
 	uint64_t doubted_ms;         /* when net_doubt last had the other instances dialled */
 	unsigned retry_ms;
-	struct net_timer retry;  /* for the next attempt; while it is up, for the next probe of a better way */
-	struct net_call **calls; /* by the low bits of the request id */
-	uint32_t *vacant;        /* indexes of calls, a stack */
-	size_t calls_n, calls_cap;
-	uint64_t serial;
+	struct net_timer retry;    /* for the next attempt; while it is up, for the next probe of a better way */
+	struct net_ids calls;      /* struct net_call, by request id */
 	uint64_t gathers_until_ms; /* lazy requests before then are batched */
 	uint64_t deadline_ms;      /* of the request under construction */
 	struct net_call *building;
@@ -193,10 +191,7 @@ struct net {
 		size_t first; /* the node that is asked first, modulo nodes_n */
 	} detours;
 	struct net_wheel wheel;
-	struct net_conn **conns; /* by the low bits of the connection id */
-	uint32_t *vacant;
-	size_t conns_n, conns_cap;
-	uint64_t serial;
+	struct net_ids conns; /* struct net_conn, by connection id */
 	TAILQ_HEAD(, net_conn) dirty;
 	TAILQ_HEAD(, net_conn) strangers; /* accepted, and not welcomed; the oldest first */
 	size_t strangers_n, strangers_max;

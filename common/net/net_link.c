@@ -20,8 +20,6 @@
 #include "tls/cert.h"
 #include "tls/tls.h"
 
-#define INDEX_BITS 16 /* of a connection id; the rest is a serial number */
-
 #define WHY_BYTES 256 /* of a refusal by the other side, in a log */
 #define WHO_BYTES (NET_NAME_MAX + NET_FROM_MAX + 8)
 
@@ -64,37 +62,11 @@ static void trace(const struct net_conn *c, char way, uint64_t rid, unsigned typ
 
 /* --- the table of connections */
 
-static void enlist_conn(struct net *n, struct net_conn *c)
-{
-	if (n->conns_n == n->conns_cap) {
-		size_t cap = n->conns_cap > 0 ? 2 * n->conns_cap : 16;
-
-		n->conns = mem_resize(n->conns, cap * sizeof *n->conns);
-		n->vacant = mem_resize(n->vacant, cap * sizeof *n->vacant);
-		for (size_t i = n->conns_cap; i < cap; i++) {
-			n->conns[i] = NULL;
-			n->vacant[i] = (uint32_t)i;
-		}
-		n->conns_cap = cap;
-	}
-	c->id = ++n->serial << INDEX_BITS | n->vacant[n->conns_n++];
-	n->conns[c->id & ((1u << INDEX_BITS) - 1)] = c;
-}
-
-static void delist_conn(struct net *n, struct net_conn *c)
-{
-	uint32_t i = c->id & ((1u << INDEX_BITS) - 1);
-
-	n->conns[i] = NULL;
-	n->vacant[--n->conns_n] = i;
-	c->id = 0;
-}
-
 struct net_conn *net_link_find(struct net *n, uint64_t id)
 {
-	size_t i = id & ((1u << INDEX_BITS) - 1);
+	struct net_conn *c = net_ids_find(&n->conns, id);
 
-	return i < n->conns_cap && n->conns[i] != NULL && n->conns[i]->id == id ? n->conns[i] : NULL;
+	return c != NULL && c->id == id ? c : NULL;
 }
 
 /* --- sending */
@@ -576,7 +548,7 @@ static struct net_conn *conn_new(struct net *n, int fd, struct net_peer *p, cons
 	c->peer = p;
 	c->version = MSG_VERSION;
 	n->handles++;
-	enlist_conn(n, c);
+	c->id = net_ids_add(&n->conns, c);
 	net_set_timer(n, &c->greeting, clock_ms() + greeting_ms, on_greeting_late);
 	return c;
 }
@@ -637,7 +609,8 @@ void net_link_break(struct net_conn *c, int error, const char *why)
 	c->dirty = false;
 	end_greeting(c);
 	net_wheel_unset(&n->wheel, &c->gathering);
-	delist_conn(n, c);
+	net_ids_remove(&n->conns, c->id);
+	c->id = 0;
 	if (p != NULL && (c->silent || p->carries != NULL))
 		net_reset_at_close(c->stream.fd);
 	net_stream_close(&c->stream);

@@ -94,8 +94,8 @@ static void on_silence_tick(uv_timer_t *t)
 	struct net *n = t->data;
 
 	uv_timer_stop(t);
-	for (size_t i = 0; i < n->conns_cap; i++) {
-		struct net_conn *c = n->conns[i];
+	for (size_t i = 0; i < n->conns.cap; i++) {
+		struct net_conn *c = n->conns.at[i];
 
 		if (c != NULL && c->peer != NULL && c->peer->watched && c->state == NET_OPEN && tick(c))
 			net_silence_start(n);

@@ -537,12 +537,11 @@ void net_way_free(struct net_peer *p)
 
 void net_way_bury(struct net_peer *p)
 {
-	assert(LIST_EMPTY(&p->conns) && p->calls_n == 0);
+	assert(LIST_EMPTY(&p->conns) && p->calls.n == 0);
 	LIST_REMOVE(p, link);
 	for (size_t i = 0; i < p->instances_n; i++)
 		instance_free(p->instances[i]);
 	free(p->instances);
-	free(p->calls);
-	free(p->vacant);
+	net_ids_fini(&p->calls);
 	free(p);
 }

@@ -250,7 +250,7 @@ TEST(hanging_up_ends_what_is_outstanding)
 	CHECK(w->calls[1].outcome == NET_LOST && w->calls[2].outcome == NET_UNSENT);
 	CHECK_INT(w->downs, 0);
 	/* An answer to somebody who has gone is no answer. */
-	WAIT(w, w->there->conns_n == 0);
+	WAIT(w, w->there->conns.n == 0);
 	CHECK(net_answer(w->there, w->asked[0].conn, w->asked[0].rid, MSG_heartbeat_ack) == NULL);
 	world_free(w);
 }

@@ -38,7 +38,7 @@ static void expect_drop(struct world *w, struct bytes sent)
 	char t[64];
 
 	CHECK_INT(send(fd, sent.p, sent.n, MSG_NOSIGNAL), (long)sent.n);
-	WAIT(w, w->there->bad == bad + 1 && w->there->conns_n == 1);
+	WAIT(w, w->there->bad == bad + 1 && w->there->conns.n == 1);
 	CHECK(read(fd, t, sizeof t) <= 0);
 	close(fd);
 }
@@ -81,7 +81,7 @@ TEST(another_user_is_dropped)
 	CHECK_INT(seteuid(65534), 0);
 	fd = raw_connect(w);
 	CHECK_INT(seteuid(0), 0);
-	WAIT(w, w->there->bad == 1 && w->there->conns_n == 1);
+	WAIT(w, w->there->bad == 1 && w->there->conns.n == 1);
 	close(fd);
 	world_free(w);
 }
@@ -118,7 +118,7 @@ TEST(another_protocol_version_is_refused)
 	msg_put_hello(&body, &m, 1);
 	raw_frame(&b, MSG_hello, buf_view(&body));
 	CHECK_INT(send(fd, b.p, b.n, 0), (long)b.n);
-	WAIT(w, w->there->refused == 1 && w->there->conns_n == 0);
+	WAIT(w, w->there->refused == 1 && w->there->conns.n == 0);
 	n = (size_t)read(fd, in, sizeof in);
 	CHECK_INT(net_frame_take((struct bytes){ in, n }, sizeof in, &f, &n), NET_FRAME_WHOLE);
 	CHECK(f.type == MSG_refuse && msg_get_refuse(f.body, &r, 1));

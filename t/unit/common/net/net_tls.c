@@ -243,7 +243,7 @@ TEST(garbage_is_dropped_and_counted)
 		int fd = raw_connect();
 
 		CHECK_INT(send(fd, garbage[i].p, garbage[i].n, MSG_NOSIGNAL), (long)garbage[i].n);
-		WAIT(t.w, t.w->there->bad == i + 1 && t.w->there->conns_n == 1);
+		WAIT(t.w, t.w->there->bad == i + 1 && t.w->there->conns.n == 1);
 		close(fd);
 	}
 	CHECK(has_said(&t, "dropped a client at 127."));
@@ -264,7 +264,7 @@ TEST(a_handshake_has_a_deadline)
 	WAIT(t.w, t.w->ups == 1);
 	fd = raw_connect();
 	CHECK_INT(send(fd, "\x16\x03\x01\x10\x01", 5, MSG_NOSIGNAL), 5);
-	WAIT(t.w, t.w->there->bad == 1 && t.w->there->conns_n == 1);
+	WAIT(t.w, t.w->there->bad == 1 && t.w->there->conns.n == 1);
 	CHECK(has_said(&t, ": no greeting"));
 	close(fd);
 	trust_fini(&t);

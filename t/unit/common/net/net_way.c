@@ -293,7 +293,7 @@ TEST(a_broken_link_is_noticed_while_idle_and_a_node_carries_the_connection)
 	CHECK(t.server[0].got == 3 && t.server[1].got == 0);
 	t.cut.s_addr = 0;
 	UNTIL(net_is_up(t.peer) && !is_detoured());
-	UNTIL(t.server[1].net->conns_n == 0);
+	UNTIL(t.server[1].net->conns.n == 0);
 	CHECK(t.client.net->bad == 0 && t.server[1].net->bad == 0);
 	end();
 }
