@@ -1,6 +1,5 @@
 #include "api/api_answer.h"
 #include "api/api_key.h"
-#include "api/api_namespace.h"
 #include "op/item/op_batch.h"
 #include "route/call.h"
 
@@ -8,7 +7,6 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "auth/gate.h"
 #include "inject/inject.h"
 #include "op/item/op_batch_read.h"
 #include "proto/msg.h"
@@ -19,14 +17,11 @@
 static void batch_free(void *own)
 {
 	struct op_batch *b = own;
-	struct router *r = b->q->r;
 
 	for (size_t i = 0; i < b->ntables; i++) {
 		struct op_batch_table *t = &b->table[i];
 
-		if (t->refresh_due) /* refused before its keys were known */
-			route_refresh(r, t->table, BYTES_NONE);
-		route_release(t->table);
+		api_lookup_fini(&t->lookup);
 		api_units_fini(&t->units);
 		expr_subst_fini(&t->names);
 		free(t->attributes);
@@ -34,7 +29,7 @@ static void batch_free(void *own)
 	}
 	for (size_t i = 0; i < b->nrows; i++)
 		free((void *)b->row[i].got.p);
-	r->held_bytes -= b->held_bytes;
+	b->q->r->held_bytes -= b->held_bytes;
 	free(b->table);
 	buf_fini(&b->items);
 	buf_fini(&b->keys);
@@ -96,7 +91,7 @@ static void inject_faults(struct op_batch *b)
 /* Rows beyond their table's throughput are returned as unprocessed. */
 static bool admit_row(struct op_batch_row *row, enum throttle_kind kind)
 {
-	const struct route_table *t = row->table->table;
+	const struct route_table *t = row->table->lookup.route;
 	struct api_req *q = row->batch->q;
 	struct bytes item = row->put ? op_batch_item(row) : BYTES_NONE;
 	uint64_t halves = kind == THROTTLE_READ ? capacity_read_halves(0, row->table->consistent)
@@ -122,8 +117,8 @@ static void settle_units(const struct op_batch *b)
 	enum throttle_kind kind = b->q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ;
 
 	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++)
-		if (throttle_applies(b->q->r, t->table))
-			throttle_settle(b->q->r, t->table, NULL, kind, &t->units, t->paid);
+		if (throttle_applies(b->q->r, t->lookup.route))
+			throttle_settle(b->q->r, t->lookup.route, NULL, kind, &t->units, t->paid);
 }
 
 /* --- concurrent calls --------------------------------------------------------------------------------------------- */
@@ -148,7 +143,7 @@ static bool is_permanent(enum result result)
 
 struct bytes op_batch_text(const struct op_batch_row *row, enum result result, struct bytes text, struct bytes units)
 {
-	const struct route_table *t = row->table->table;
+	const struct route_table *t = row->table->lookup.route;
 	struct api_req *q = row->batch->q;
 
 	if (result != RESULT_THROTTLED)
@@ -210,7 +205,7 @@ void op_batch_call(struct op_batch *b, unsigned type,
 		call.kind = type == MSG_write                                     ? CALL_WRITE
 		            : call_is_consistent(b->q->r, row->table->consistent) ? CALL_READ_LEADER
 		                                                                  : CALL_READ_ANY;
-		call_start(b->q->r, row->table->table, &call);
+		call_start(b->q->r, row->table->lookup.route, &call);
 	}
 	count_down(b);
 }
@@ -229,7 +224,7 @@ bool op_batch_is_duplicate(struct op_batch_row *row, struct bytes (*what)(const 
 /* Check a put against the keys of the table's indexes.  False after refusing. */
 static bool fits_indexes(struct op_batch *b, const struct op_batch_row *row)
 {
-	const struct index_set *s = &row->table->table->indexes;
+	const struct index_set *s = &row->table->lookup.route->indexes;
 
 	if (!row->put || s->n == 0 || index_check(s, op_batch_item(row), &b->why))
 		return true;
@@ -244,7 +239,7 @@ static bool compute_keys(struct op_batch *b)
 
 	for (size_t i = 0; i < b->nrows; i++) {
 		struct op_batch_row *row = &b->row[i];
-		const struct key_schema *s = &row->table->table->table.key;
+		const struct key_schema *s = &row->table->lookup.route->table.key;
 		enum key_result result;
 		size_t part;
 
@@ -274,33 +269,20 @@ static void on_tables_found(struct op_batch *b)
 	void (*next)(struct op_batch *b) = b->then;
 
 	for (size_t i = 0; i < b->ntables; i++)
-		if (b->table[i].result != RESULT_OK) {
-			api_refuse(b->q, b->table[i].result, NULL);
+		if (b->table[i].lookup.result != RESULT_OK) {
+			api_refuse(b->q, b->table[i].lookup.result, NULL);
 			return;
 		}
 	if (!compute_keys(b))
 		return;
-	for (size_t i = 0; i < b->nrows; i++) {
-		struct op_batch_table *t = b->row[i].table;
-
-		if (t->refresh_due) /* one lookup for each table, however many rows it has */
-			route_refresh(b->q->r, t->table, op_batch_key(&b->row[i]));
-		t->refresh_due = false;
-	}
+	for (size_t i = 0; i < b->nrows; i++)
+		api_lookup_refresh(&b->row[i].table->lookup, op_batch_key(&b->row[i]));
 	next(b);
 }
 
-static void on_table_fetched(void *arg, enum result result, struct route_table *found)
+static void on_table_found(struct api_req *q)
 {
-	struct op_batch_table *t = arg;
-
-	t->result = result == RESULT_OK && !route_serves(found) ? RESULT_NO_TABLE : result;
-	if (t->result == RESULT_OK) {
-		t->table = route_hold(found);
-		api_count_table(t->batch->q, found);
-		t->result = gate_use(t->batch->q, found);
-	}
-	count_down(t->batch);
+	count_down(q->own);
 }
 
 void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b))
@@ -308,18 +290,8 @@ void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b))
 	b->then = next;
 	begin_phase(b, on_tables_found);
 	for (size_t i = 0; i < b->ntables; i++) {
-		struct op_batch_table *t = &b->table[i];
-		struct route_table *cached = api_namespace_cached(b->q, t->name);
-
-		if (cached != NULL && route_serves(cached)) {
-			t->table = route_hold(cached);
-			api_count_table(b->q, cached);
-			t->result = gate_use(b->q, cached);
-			t->refresh_due = true;
-			continue;
-		}
 		b->pending++;
-		api_namespace_fetch(b->q, t->name, BYTES_NONE, on_table_fetched, t);
+		api_lookup_start(&b->table[i].lookup, b->q, b->table[i].name, on_table_found);
 	}
 	count_down(b);
 }
@@ -357,6 +329,7 @@ void op_batch_consumed(const struct op_batch *b, struct json_write *w)
 		return;
 	json_put_array(w, "ConsumedCapacity");
 	for (size_t i = 0; i < b->ntables; i++)
-		api_consumed_value(w, b->q, b->table[i].name, &b->table[i].table->indexes, &b->table[i].units, NULL);
+		api_consumed_value(w, b->q, b->table[i].name, &b->table[i].lookup.route->indexes, &b->table[i].units,
+		                   NULL);
 	json_write_array_end(w);
 }

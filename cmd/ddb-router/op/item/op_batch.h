@@ -11,6 +11,7 @@
 #define ROUTER_OP_ITEM_OP_BATCH_H
 
 #include "api/api_capacity.h"
+#include "api/api_lookup.h"
 #include "api/api_req.h"
 
 #define OP_BATCH_GET_MAX 100  /* keys */
@@ -25,14 +26,10 @@ void op_batch_write(struct api_req *q); /* BatchWriteItem */
 extern const uint16_t op_batch_get_members[], op_batch_write_members[];
 enum djson_result op_batch_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
 
-struct op_batch;
-
 struct op_batch_table {
 	struct op_batch *batch;
-	struct bytes given, name;  /* given: as in the request, perhaps an ARN; name: the plain name */
-	struct route_table *table; /* held */
-	bool refresh_due;
-	enum result result;     /* of the lookup */
+	struct bytes given, name; /* given: as in the request, perhaps an ARN; name: the plain name */
+	struct api_lookup lookup;
 	unsigned rows;          /* in the request; may be more than were kept */
 	struct api_units units; /* consumed */
 	uint64_t paid;          /* half units paid in advance (throttle.h) */

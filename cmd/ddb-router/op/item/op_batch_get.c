@@ -162,7 +162,7 @@ static void encode_gets(void *arg, const struct route_table *t, const struct rou
 	/* Send the id of the table for which the key was computed, not that of a newer table with the same name. */
 	msg_put_get(out,
 	            &(struct msg_get){ .group = part->group,
-	                               .table = row->table->table->table.id,
+	                               .table = row->table->lookup.route->table.id,
 	                               .schema = t->table.schema,
 	                               .consistent = mode,
 	                               .key = op_batch_key(row),
@@ -198,7 +198,7 @@ static void on_rows_got(void *arg, enum result result, struct route_table *t, st
 	if (result == RESULT_OK && !readable)
 		result = RESULT_INTERNAL;
 	if (result == RESULT_OK)
-		budget_measure(row->table->table, m.item.n);
+		budget_measure(row->table->lookup.route, m.item.n);
 	if (result == RESULT_OK && m.found && !keep_item(row, m.item))
 		result = RESULT_OVERLOADED;
 	if (result == RESULT_OK)
@@ -216,11 +216,11 @@ static void on_routed(struct op_batch *b)
 	size_t expected = 0;
 
 	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++) {
-		if (!api_key_scalars(t->table, buf_view(&t->program), EXPR_KIND_PROJECTION, &b->why)) {
+		if (!api_key_scalars(t->lookup.route, buf_view(&t->program), EXPR_KIND_PROJECTION, &b->why)) {
 			api_fail(b->q, RESULT_INVALID, buf_view(&b->why));
 			return;
 		}
-		expected += t->rows * budget_item_bytes(t->table);
+		expected += t->rows * budget_item_bytes(t->lookup.route);
 	}
 	budget_enter(b->q, expected, read_all);
 }

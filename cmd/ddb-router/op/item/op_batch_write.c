@@ -49,7 +49,7 @@ static void write_collections(const struct op_batch *b, struct json_write *w)
 	bool any = false;
 
 	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++) {
-		if (!api_wants_collection(b->q, t->table))
+		if (!api_wants_collection(b->q, t->lookup.route))
 			continue;
 		if (!any)
 			json_put_object(w, "ItemCollectionMetrics");
@@ -58,7 +58,7 @@ static void write_collections(const struct op_batch *b, struct json_write *w)
 		json_write_array(w);
 		for (const struct op_batch_row *r = b->row; r < b->row + b->nrows; r++)
 			if (r->table == t && is_first_of_collection(b, r))
-				api_collection(w, t->table, op_batch_item(r), r->group_bytes);
+				api_collection(w, t->lookup.route, op_batch_item(r), r->group_bytes);
 		json_write_array_end(w);
 	}
 	if (any)
@@ -93,7 +93,7 @@ static void encode_writes(void *arg, const struct route_table *t, const struct r
 	/* Send the id of the table for which the key was computed, not that of a newer table with the same name. */
 	msg_put_write(out,
 	              &(struct msg_write){ .group = part->group,
-	                                   .table = row->table->table->table.id,
+	                                   .table = row->table->lookup.route->table.id,
 	                                   .schema = t->table.schema,
 	                                   .ops = buf_view(&ops),
 	                                   .cap = throttle_cap(row->batch->q->r, t, NULL, t, THROTTLE_WRITE) },
@@ -114,7 +114,7 @@ static void on_rows_written(void *arg, enum result result, struct route_table *t
 		struct op_batch_table *of = row->table;
 
 		of->units.table += capacity_write_halves(m.old_bytes > m.new_bytes ? m.old_bytes : m.new_bytes);
-		api_units_written(&of->units, &of->table->indexes, m.indexes);
+		api_units_written(&of->units, &of->lookup.route->indexes, m.indexes);
 		row->group_bytes = m.group_bytes;
 	}
 	op_batch_row_done(row, result,

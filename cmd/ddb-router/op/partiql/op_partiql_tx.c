@@ -61,7 +61,7 @@ static bool is_get(const struct partiql *s, const struct key_schema *key, struct
 /* Make the item's row and programs.  A SELECT has no program, because its item is read whole. */
 static bool resolve(struct op_tx *tx, struct op_tx_item *i, struct partiql *s, struct buf *err)
 {
-	const struct route_table *t = i->table->route;
+	const struct route_table *t = i->table->lookup.route;
 	struct bytes row = s->item;
 	struct expr_subst none = { 0 };
 

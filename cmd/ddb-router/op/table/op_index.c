@@ -13,14 +13,6 @@ static bool is_hash(const struct op_table_pair *p)
 	return bytes_is(p->b, "HASH");
 }
 
-static bool is_defined(const struct op_table_spec *s, struct bytes name)
-{
-	for (size_t i = 0; i < s->definitions; i++)
-		if (bytes_eq(s->definition[i].a, name))
-			return true;
-	return false;
-}
-
 static void append_names(const struct op_table_pair *p, size_t n, const char *mark, struct buf *out)
 {
 	buf_str(out, mark);
@@ -56,7 +48,7 @@ void op_index_validate_keys(const struct op_table_pair *schema, size_t n, const 
 	if (n > s->definitions)
 		buf_str(err, "Invalid KeySchema: Some index key attribute have no definition");
 	for (size_t i = 0; err->n == 0 && i < n; i++) {
-		if (is_defined(s, schema[i].a))
+		if (op_index_has_attribute(s->definition, s->definitions, schema[i].a))
 			continue;
 		buf_str(err, DJSON_PREFIX "Some index key attributes are not defined in AttributeDefinitions. Keys: ");
 		append_names(schema, n, "[", err);

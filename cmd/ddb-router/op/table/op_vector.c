@@ -9,13 +9,6 @@ static struct bytes attribute_of(struct bytes index)
 	return attr_string(attr_map(index, "VectorAttribute"), "AttributeName");
 }
 
-static struct item_iter iterate_member(struct bytes map, const char *name)
-{
-	struct bytes list;
-
-	return item_iter(attr_list(map, name, &list) ? list : BYTES_NONE);
-}
-
 static size_t count_filters(const struct op_index_spec *x)
 {
 	size_t n = 0;
@@ -81,7 +74,7 @@ void op_vector_validate_pair(const struct op_index_spec *x, struct bytes attribu
 
 void op_vector_validate_attributes(const struct op_index_spec *x, struct bytes definition, struct buf *err)
 {
-	struct item_iter it = iterate_member(definition, "VectorIndexes");
+	struct item_iter it = attr_iter(definition, "VectorIndexes");
 	struct value v;
 
 	if (x->vector && op_index_uses(definition, x->attribute))
@@ -100,7 +93,7 @@ size_t op_vector_projected_in(struct bytes index)
 	size_t n = attribute_of(index).n > 0;
 	struct value v;
 
-	for (struct item_iter it = iterate_member(index, "SearchSchema"); item_next_value(&it, &v);)
+	for (struct item_iter it = attr_iter(index, "SearchSchema"); item_next_value(&it, &v);)
 		n += bytes_is(attr_string(v.body, "SearchSchemaElementType"), "INLINE_FILTER");
 	return n;
 }
@@ -130,7 +123,7 @@ static bool has_element(const struct op_index_spec *x, struct bytes element)
 
 bool op_vector_same(const struct op_index_spec *x, struct bytes index)
 {
-	struct item_iter it = iterate_member(index, "SearchSchema");
+	struct item_iter it = attr_iter(index, "SearchSchema");
 	bool same = it.left == x->schemas && bytes_eq(x->attribute, attribute_of(index)) &&
 	            (uint64_t)x->dimensions.v == attr_number(index, "Dimensions") &&
 	            bytes_eq(x->distance, attr_string(index, "DistanceFunction"));

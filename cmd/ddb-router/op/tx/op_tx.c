@@ -1,6 +1,5 @@
 #include "api/api_answer.h"
 #include "api/api_key.h"
-#include "api/api_namespace.h"
 #include "budget/budget.h"
 #include "op/tx/op_tx.h"
 #include "route/call.h"
@@ -11,7 +10,6 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "auth/gate.h"
 #include "inject/inject.h"
 #include "route/hot_keys.h"
 
@@ -44,9 +42,7 @@ static void free_item(struct op_tx_item *i)
 static void free_tables(struct op_tx *tx)
 {
 	for (size_t i = 0; i < tx->ntables; i++) {
-		if (tx->table[i].refresh_due) /* refused before its keys were known */
-			route_refresh(tx->r, tx->table[i].route, BYTES_NONE);
-		route_release(tx->table[i].route);
+		api_lookup_fini(&tx->table[i].lookup);
 		api_units_fini(&tx->table[i].units);
 	}
 	free(tx->table);
@@ -193,8 +189,8 @@ static void split_participant(struct op_tx_participant *s, struct route_table *t
 	struct op_tx_item *i = s->first->next, *next;
 
 	assert(tx->nparticipants < tx->nitems); /* each participant has at least one item */
-	if (t != s->table->route)
-		route_replace(&s->table->route, t);
+	if (t != s->table->lookup.route)
+		route_replace(&s->table->lookup.route, t);
 	*other = (struct op_tx_participant){ .tx = tx, .table = s->table, .last = &other->first, .due = true };
 	s->last = &s->first->next;
 	s->first->next = NULL;
@@ -231,7 +227,7 @@ static void send_to_participant(struct op_tx_participant *s)
 
 	tx->pending++;
 	/* All these messages are idempotent. */
-	call_start(tx->r, s->table->route,
+	call_start(tx->r, s->table->lookup.route,
 	           &(struct call_request){ .kind = CALL_READ_LEADER,
 	                                   .type = tx->sending.type,
 	                                   .key = op_tx_key(tx, s->first),
@@ -313,7 +309,7 @@ static uint64_t least_cost(const struct op_tx *tx, const struct op_tx_item *i, e
 
 static bool has_capacity(struct op_tx *tx, struct op_tx_item *i, enum throttle_kind kind)
 {
-	const struct route_table *t = i->table->route;
+	const struct route_table *t = i->table->lookup.route;
 	const struct index *by;
 
 	if (!throttle_applies(tx->r, t) ||
@@ -329,15 +325,15 @@ static void pay(struct op_tx *tx, struct op_tx_item *i, enum throttle_kind kind)
 {
 	uint64_t halves = least_cost(tx, i, kind);
 
-	if (!throttle_applies(tx->r, i->table->route))
+	if (!throttle_applies(tx->r, i->table->lookup.route))
 		return;
-	throttle_pay(tx->r, i->table->route, NULL, kind, halves);
+	throttle_pay(tx->r, i->table->lookup.route, NULL, kind, halves);
 	i->table->paid += halves;
 }
 
 static void count_hot_key(const struct op_tx *tx, const struct op_tx_item *i, bool write)
 {
-	const struct route_table *t = i->table->route;
+	const struct route_table *t = i->table->lookup.route;
 	const struct route_part *p = route_part(t, op_tx_key(tx, i));
 
 	if (p != NULL)
@@ -359,7 +355,7 @@ static bool passes_faults(struct op_tx *tx, enum throttle_kind kind)
 	i->result = rule->kind == INJECT_THROTTLE ? RESULT_THROTTLED : RESULT_CONFLICT;
 	buf_clear(&i->text);
 	if (i->result == RESULT_THROTTLED)
-		buf_bytes(&i->text, throttle_injected_message(tx->q, i->table->route, NULL, kind));
+		buf_bytes(&i->text, throttle_injected_message(tx->q, i->table->lookup.route, NULL, kind));
 	return false;
 }
 
@@ -381,8 +377,8 @@ bool op_tx_admit(struct op_tx *tx, enum throttle_kind kind)
 void op_tx_settle_units(const struct op_tx *tx, enum throttle_kind kind)
 {
 	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++)
-		if (throttle_applies(tx->r, t->route))
-			throttle_settle(tx->r, t->route, NULL, kind, &t->units, t->paid);
+		if (throttle_applies(tx->r, t->lookup.route))
+			throttle_settle(tx->r, t->lookup.route, NULL, kind, &t->units, t->paid);
 }
 
 /* --- expressions -------------------------------------------------------------------------------------------------- */
@@ -390,7 +386,7 @@ void op_tx_settle_units(const struct op_tx *tx, enum throttle_kind kind)
 /* Compile again, now with the checks that need the key schema. */
 static bool compile_keyed(struct op_tx_item *i, struct buf *err)
 {
-	const struct route_table *t = i->table->route;
+	const struct route_table *t = i->table->lookup.route;
 
 	if (!i->update.given)
 		return api_key_scalars(t, buf_view(&i->program), EXPR_KIND_PROJECTION, err);
@@ -407,7 +403,7 @@ static bool compile_keyed(struct op_tx_item *i, struct buf *err)
  */
 static bool make_key(struct op_tx *tx, struct op_tx_item *i)
 {
-	const struct key_schema *s = &i->table->route->table.key;
+	const struct key_schema *s = &i->table->lookup.route->table.key;
 	bool put = i->kind == MSG_OP_PUT;
 	enum key_result result;
 	size_t part;
@@ -427,7 +423,7 @@ static bool make_key(struct op_tx *tx, struct op_tx_item *i)
 /* The same rule holds for the keys of indexes. */
 static bool fits_indexes(struct op_tx *tx, struct op_tx_item *i)
 {
-	const struct index_set *s = &i->table->route->indexes;
+	const struct index_set *s = &i->table->lookup.route->indexes;
 	enum key_result result;
 
 	if (i->kind != MSG_OP_PUT || i->result != RESULT_OK || s->n == 0)
@@ -490,7 +486,7 @@ static bool compute_keys(struct op_tx *tx)
 
 static struct op_tx_participant *participant_of(struct op_tx *tx, const struct op_tx_item *i)
 {
-	uint64_t group = route_part(i->table->route, op_tx_key(tx, i))->group;
+	uint64_t group = route_part(i->table->lookup.route, op_tx_key(tx, i))->group;
 	struct op_tx_participant *s;
 
 	for (s = tx->participant; s < tx->participant + tx->nparticipants; s++)
@@ -519,8 +515,8 @@ static void on_partition_fetched(void *arg, enum result result, struct route_tab
 {
 	struct op_tx_table *t = arg;
 
-	if (result == RESULT_OK && found->table.id == t->route->table.id && found != t->route)
-		route_replace(&t->route, found);
+	if (result == RESULT_OK && found->table.id == t->lookup.route->table.id && found != t->lookup.route)
+		route_replace(&t->lookup.route, found);
 	count_down(t->tx);
 }
 
@@ -533,13 +529,13 @@ static void locate_partitions(struct op_tx *tx)
 	for (size_t n = 0; n < tx->nitems; n++) {
 		struct op_tx_item *i = &tx->item[n];
 
-		if (route_part(i->table->route, op_tx_key(tx, i)) != NULL)
+		if (route_part(i->table->lookup.route, op_tx_key(tx, i)) != NULL)
 			continue;
 		missing = true;
 		if (tx->rounds == LOCATE_MAX)
 			continue;
 		tx->pending++;
-		route_fetch_by(tx->r, i->table->route->table.name, op_tx_key(tx, i), tx->deadline_ms,
+		route_fetch_by(tx->r, i->table->lookup.route->table.name, op_tx_key(tx, i), tx->deadline_ms,
 		               on_partition_fetched, i->table);
 	}
 	if (!missing)
@@ -556,34 +552,21 @@ static void locate_partitions(struct op_tx *tx)
 static void on_tables_found(struct op_tx *tx)
 {
 	for (size_t i = 0; i < tx->ntables; i++)
-		if (tx->table[i].result != RESULT_OK) {
-			api_refuse(tx->q, tx->table[i].result, NULL);
+		if (tx->table[i].lookup.result != RESULT_OK) {
+			api_refuse(tx->q, tx->table[i].lookup.result, NULL);
 			return;
 		}
 	if (!compute_keys(tx))
 		return;
-	for (size_t n = 0; n < tx->nitems; n++) {
-		struct op_tx_table *t = tx->item[n].table;
-
-		if (t->refresh_due) /* one lookup for each table */
-			route_refresh(tx->r, t->route, op_tx_key(tx, &tx->item[n]));
-		t->refresh_due = false;
-	}
+	for (size_t n = 0; n < tx->nitems; n++)
+		api_lookup_refresh(&tx->item[n].table->lookup, op_tx_key(tx, &tx->item[n]));
 	tx->rounds = 0;
 	locate_partitions(tx);
 }
 
-static void on_table_fetched(void *arg, enum result result, struct route_table *found)
+static void on_table_found(struct api_req *q)
 {
-	struct op_tx_table *t = arg;
-
-	t->result = result == RESULT_OK && !route_serves(found) ? RESULT_NO_TABLE : result;
-	if (t->result == RESULT_OK) {
-		t->route = route_hold(found);
-		api_count_table(t->tx->q, found);
-		t->result = gate_use(t->tx->q, found);
-	}
-	count_down(t->tx);
+	count_down(q->own);
 }
 
 static void name_tables(struct op_tx *tx)
@@ -609,18 +592,8 @@ static void find_tables(struct op_tx *tx)
 	name_tables(tx);
 	begin_phase(tx, on_tables_found);
 	for (size_t i = 0; i < tx->ntables; i++) {
-		struct op_tx_table *t = &tx->table[i];
-		struct route_table *cached = api_namespace_cached(tx->q, t->name);
-
-		if (cached != NULL && route_serves(cached)) {
-			t->route = route_hold(cached);
-			api_count_table(tx->q, cached);
-			t->result = gate_use(tx->q, cached);
-			t->refresh_due = true;
-			continue;
-		}
 		tx->pending++;
-		api_namespace_fetch(tx->q, t->name, BYTES_NONE, on_table_fetched, t);
+		api_lookup_start(&tx->table[i].lookup, tx->q, tx->table[i].name, on_table_found);
 	}
 	count_down(tx);
 }

@@ -11,6 +11,7 @@
 #define ROUTER_OP_TX_OP_TX_H
 
 #include "api/api_capacity.h"
+#include "api/api_lookup.h"
 #include "data/ledger.h"
 #include "throttle/throttle.h"
 
@@ -55,10 +56,8 @@ struct op_tx_text { /* an expression: a view into the request */
 
 struct op_tx_table {
 	struct op_tx *tx;
-	struct bytes name;         /* a view into the request */
-	struct route_table *route; /* held */
-	bool refresh_due;
-	enum result result;     /* of the lookup */
+	struct bytes name; /* a view into the request */
+	struct api_lookup lookup;
 	struct api_units units; /* consumed */
 	uint64_t paid;          /* half units paid in advance (throttle.h) */
 };

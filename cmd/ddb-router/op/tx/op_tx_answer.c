@@ -10,7 +10,8 @@
 /* The reason of one item; an item without a reason gets "None". */
 static const char *code_of(const struct op_tx_item *i)
 {
-	bool on_demand = i->table->route != NULL && i->table->route->table.billing == TABLE_PAY_PER_REQUEST;
+	bool on_demand = i->table->lookup.route != NULL &&
+	                 i->table->lookup.route->table.billing == TABLE_PAY_PER_REQUEST;
 
 	switch (i->result) {
 	case RESULT_CONDITION_FAILED:
@@ -91,7 +92,7 @@ void op_tx_consumed(const struct op_tx *tx, struct json_write *w, const char *ki
 		return;
 	json_put_array(w, "ConsumedCapacity");
 	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++)
-		api_consumed_value(w, tx->q, t->name, &t->route->indexes, &t->units, kind);
+		api_consumed_value(w, tx->q, t->name, &t->lookup.route->indexes, &t->units, kind);
 	json_write_array_end(w);
 }
 
@@ -131,7 +132,7 @@ static void write_collections(const struct op_tx *tx, const struct op_tx_table *
 	for (const struct op_tx_participant *s = tx->participant; s < tx->participant + tx->nparticipants; s++)
 		for (const struct op_tx_item *i = s->first; s->table == t && i != NULL; i = i->next)
 			if (is_first_of_collection(tx, s, i))
-				api_collection(w, t->route, op_tx_row(tx, i), s->group_bytes);
+				api_collection(w, t->lookup.route, op_tx_row(tx, i), s->group_bytes);
 	json_write_array_end(w);
 }
 
@@ -140,7 +141,7 @@ void op_tx_collections(const struct op_tx *tx, struct json_write *w)
 	bool any = false;
 
 	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++) {
-		if (!api_wants_collection(tx->q, t->route) || !has_writes(tx, t))
+		if (!api_wants_collection(tx->q, t->lookup.route) || !has_writes(tx, t))
 			continue;
 		if (!any)
 			json_put_object(w, "ItemCollectionMetrics");

@@ -36,7 +36,7 @@ static void put_tx_get(const struct op_tx_participant *s, const struct route_tab
 	}
 	msg_put_tx_get(out,
 	               &(struct msg_tx_get){ .group = p->group,
-	                                     .table = s->table->route->table.id,
+	                                     .table = s->table->lookup.route->table.id,
 	                                     .schema = t->table.schema,
 	                                     .gets = buf_view(&gets),
 	                                     .cap = cap },
@@ -52,7 +52,7 @@ static enum result record_item(struct op_tx *tx, struct op_tx_item *i, const str
 	i->slot = m->slot;
 	i->old_bytes = m->item_bytes;
 	if (i->kind == OP_TX_GET)
-		budget_measure(i->table->route, m->item.n);
+		budget_measure(i->table->lookup.route, m->item.n);
 	if (!i->found || i->steady || i->kind != OP_TX_GET)
 		return RESULT_OK;
 	return op_tx_keep(tx, i, m->item) ? RESULT_OK : RESULT_OVERLOADED;
@@ -234,7 +234,7 @@ static void on_routed(struct op_tx *tx)
 	size_t expected = 0;
 
 	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++) {
-		size_t each = budget_item_bytes(t->route);
+		size_t each = budget_item_bytes(t->lookup.route);
 
 		for (size_t i = 0; i < tx->nitems; i++)
 			expected += tx->item[i].table == t ? each : 0;

@@ -202,7 +202,7 @@ static void whole_row(const struct op_tx *tx, const char *state, struct item_bui
 	attr_put_u64(b, LEDGER_UNTIL, tx->ledger.until_s);
 	attr_put_u64(b, LEDGER_TIME, clock_wall_us());
 	if (tx->ledger.step == OP_TX_DEFER) {
-		attr_put_u64(b, LEDGER_TABLE_ID, tx->table->route->table.id);
+		attr_put_u64(b, LEDGER_TABLE_ID, tx->table->lookup.route->table.id);
 		item_build_name(b, BYTES_LIT(LEDGER_LOW)), item_build_b(b, buf_view(&tx->low));
 	} else if (tx->ledger.step == OP_TX_SETTLE) {
 		item_build_name(b, BYTES_LIT(LEDGER_READS)), item_build_b(b, buf_view(&tx->ledger.reads));

@@ -67,7 +67,7 @@ static void encode_inquiry(void *arg, const struct route_table *t, const struct 
 static void inquire(struct op_tx *tx,
                     void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body))
 {
-	call_start(tx->r, tx->table->route,
+	call_start(tx->r, tx->table->lookup.route,
 	           &(struct call_request){ .kind = CALL_READ_LEADER,
 	                                   .type = MSG_tx_inquire,
 	                                   .key = buf_view(&tx->other.low),
@@ -128,9 +128,9 @@ static void on_told_of_other(void *arg, enum result result, struct route_table *
 void op_tx_one_phase_repeat(struct op_tx *tx)
 {
 	tx->deadline_ms = tx->q->deadline_ms;
-	if (tx->other.table == tx->table->route->table.id)
+	if (tx->other.table == tx->table->lookup.route->table.id)
 		inquire(tx, on_told_of_other);
-	else if (tx->other.table < tx->table->route->table.id) /* its table was deleted */
+	else if (tx->other.table < tx->table->lookup.route->table.id) /* its table was deleted */
 		replace_other(tx);
 	else /* ours was, and the cache does not know yet */
 		op_tx_write_in_progress(tx);
@@ -247,7 +247,7 @@ static void encode_one_phase(void *arg, const struct route_table *t, const struc
  */
 static void commit(struct op_tx *tx)
 {
-	call_start(tx->r, tx->table->route,
+	call_start(tx->r, tx->table->lookup.route,
 	           &(struct call_request){ .kind = CALL_WRITE,
 	                                   .type = MSG_tx_commit,
 	                                   .key = buf_view(&tx->low),
@@ -272,7 +272,7 @@ static void on_deferred(struct op_tx *tx, unsigned fate)
 
 bool op_tx_one_phase_begin(struct op_tx *tx)
 {
-	const struct route_part *p = route_part(tx->table->route, op_tx_key(tx, tx->item));
+	const struct route_part *p = route_part(tx->table->lookup.route, op_tx_key(tx, tx->item));
 
 	if (tx->nparticipants > 1 || tx->needs_two_phases || p == NULL || !op_tx_ledger_allows_short(tx))
 		return false;

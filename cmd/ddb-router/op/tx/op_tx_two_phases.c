@@ -41,7 +41,7 @@ static void encode_finish(const struct op_tx_participant *s, const struct route_
 		buf_lenbytes(&keys, op_tx_key(s->tx, i));
 	msg_put_tx_finish(out,
 	                  &(struct msg_tx_finish){ .group = p->group,
-	                                           .table = s->table->route->table.id,
+	                                           .table = s->table->lookup.route->table.id,
 	                                           .txid = { s->tx->id, sizeof s->tx->id },
 	                                           .commit = commit,
 	                                           .keys = buf_view(&keys),
@@ -178,7 +178,7 @@ static void encode_prepare(void *arg, const struct route_table *t, const struct 
 	op_tx_write_ops(s, &ops);
 	msg_put_tx_prepare(out,
 	                   &(struct msg_tx_prepare){ .group = p->group,
-	                                             .table = s->table->route->table.id,
+	                                             .table = s->table->lookup.route->table.id,
 	                                             .schema = t->table.schema,
 	                                             .txid = { tx->id, sizeof tx->id },
 	                                             .timestamp = tx->timestamp,

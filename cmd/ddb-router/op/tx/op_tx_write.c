@@ -57,9 +57,9 @@ static void record_result(struct op_tx *tx, struct op_tx_item *i, const struct m
 		buf_str(&i->text,
 		        "The update expression attempted to update the secondary index key to unsupported type");
 	else if (m->result == RESULT_THROTTLED)
-		buf_bytes(&i->text,
-		          throttle_cap_message(tx->q, i->table->route,
-		                               throttle_exhausted_index(i->table->route, m->indexes), THROTTLE_WRITE));
+		buf_bytes(&i->text, throttle_cap_message(tx->q, i->table->lookup.route,
+		                                         throttle_exhausted_index(i->table->lookup.route, m->indexes),
+		                                         THROTTLE_WRITE));
 	else
 		buf_bytes(&i->text, m->text);
 	buf_set(&i->indexes, m->indexes);
@@ -138,7 +138,7 @@ void op_tx_write_committed(struct op_tx *tx, enum op_tx_step step, void (*then)(
 		struct op_tx_table *t = i->table;
 
 		t->units.table += 2 * capacity_write_halves(i->old_bytes > i->new_bytes ? i->old_bytes : i->new_bytes);
-		api_units_written(&t->units, &t->route->indexes, buf_view(&i->indexes));
+		api_units_written(&t->units, &t->lookup.route->indexes, buf_view(&i->indexes));
 	}
 	op_tx_settle_units(tx, THROTTLE_WRITE);
 	metrics_add(&tx->r->metrics.tx_committed, 1);
