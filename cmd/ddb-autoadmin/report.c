@@ -95,8 +95,7 @@ static void put_partition(struct autoadmin *a, struct json_write *w, const struc
 		json_put_u64(w, "config_slot", s->config_slot);
 		if (!replicas_has_member(newest, s->node->incarnation))
 			json_put_bool(w, "voting", false);
-		if (lack != NULL)
-			json_put_str(w, "lacks", lack);
+		json_put_optional(w, "lacks", lack);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);

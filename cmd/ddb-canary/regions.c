@@ -98,9 +98,7 @@ bool regions_init(struct regions *r, const struct regions_options *o, const stru
 void regions_fini(struct regions *r)
 {
 	for (struct regions_one *one = r->v; one < r->v + r->n; one++) {
-		for (size_t i = 0; i < one->urls.n; i++)
-			free(one->urls.v[i]);
-		free(one->urls.v);
+		MEM_FREE_ALL(one->urls.v, one->urls.n);
 		free(one->name);
 		free(one->profile);
 		free(one->cacert);

@@ -400,8 +400,7 @@ uint64_t show_log_group(const struct show_log *l, uint64_t holder, struct bytes 
 	for (size_t i = 0; i < l->splits && !system_row_is(key); i++) {
 		const struct show_log_split *s = &l->split[i];
 
-		if (s->parent == holder && bytes_cmp(key, s->low) >= 0 &&
-		    (s->high.n == 0 || bytes_cmp(key, s->high) < 0))
+		if (s->parent == holder && bytes_within(key, s->low, s->high))
 			holder = s->child;
 	}
 	return holder;

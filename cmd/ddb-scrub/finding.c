@@ -197,13 +197,6 @@ static int make_id(struct scrub *s, const struct finding *f, char id[FINDING_ID_
 	return code;
 }
 
-static void put_text_member(struct json_write *w, const char *name, const char *text)
-{
-	if (text == NULL)
-		return;
-	json_put_str(w, name, text);
-}
-
 static void put_raw(struct json_write *w, const char *name, struct bytes json)
 {
 	if (json.n == 0)
@@ -217,14 +210,14 @@ static void print(const struct finding *f, const char *id, uint64_t first, uint6
 	struct buf hex = { 0 };
 
 	json_write_object(&w);
-	put_text_member(&w, "id", id);
-	put_text_member(&w, "verdict", judge_name(f->verdict));
-	put_text_member(&w, "scope", f->scope);
+	json_put_optional(&w, "id", id);
+	json_put_optional(&w, "verdict", judge_name(f->verdict));
+	json_put_optional(&w, "scope", f->scope);
 	json_put_u64(&w, "first_us", first);
 	json_put_u64(&w, "last_us", now);
-	put_text_member(&w, "node", f->node);
-	put_text_member(&w, "table", f->table);
-	put_text_member(&w, "region", f->region);
+	json_put_optional(&w, "node", f->node);
+	json_put_optional(&w, "table", f->table);
+	json_put_optional(&w, "region", f->region);
 	if (f->table != NULL)
 		json_put_u64(&w, "partition", f->partition);
 	if (f->table != NULL && f->region == NULL)
@@ -232,11 +225,11 @@ static void print(const struct finding *f, const char *id, uint64_t first, uint6
 	if (f->key.n > 0) {
 		buf_hex(&hex, f->key);
 		buf_u8(&hex, 0);
-		put_text_member(&w, "stored_key", (const char *)hex.p);
+		json_put_optional(&w, "stored_key", (const char *)hex.p);
 	}
 	put_raw(&w, "key", f->shown);
 	put_raw(&w, "values", f->values);
-	put_text_member(&w, "file", f->file);
+	json_put_optional(&w, "file", f->file);
 	if (f->file != NULL) {
 		json_put_u64(&w, "from", f->from);
 		json_put_u64(&w, "to", f->to);
@@ -300,8 +293,7 @@ static bool is_in_range(const struct resolving *r, struct bytes item)
 	struct bytes hex = attr_string(item, "stored_key");
 	uint8_t *raw = mem_new(hex.n / 2);
 	struct bytes key = { raw, hex.n / 2 };
-	bool inside = bytes_hex(hex, raw, key.n) && bytes_cmp(key, r->low) >= 0 &&
-	              (r->high.n == 0 || bytes_cmp(key, r->high) < 0);
+	bool inside = bytes_hex(hex, raw, key.n) && bytes_within(key, r->low, r->high);
 
 	free(raw);
 	return inside;

@@ -178,18 +178,15 @@ uint64_t state_time(const struct state *s, const struct state_part *of, uint64_t
 	return all ? time : 0;
 }
 
-static struct bytes copy(struct bytes key)
-{
-	return key.n > 0 ? bytes_copy(key) : BYTES_NONE;
-}
-
 /* Cut `of` out of p, which overlaps it; what is left is added at the end. */
 static void cut(struct state *s, struct state_part p, const struct state_part *of)
 {
 	if (of->node == NULL && bytes_cmp(p.low, of->low) < 0)
-		add_part(s, (struct state_part){ NULL, p.table, copy(p.low), copy(of->low), p.time, p.bytes });
+		add_part(s, (struct state_part){ NULL, p.table, bytes_copy_or_none(p.low), bytes_copy_or_none(of->low),
+		                                 p.time, p.bytes });
 	if (of->node == NULL && of->high.n > 0 && !ends_before(p.high, of->high))
-		add_part(s, (struct state_part){ NULL, p.table, copy(of->high), copy(p.high), p.time, p.bytes });
+		add_part(s, (struct state_part){ NULL, p.table, bytes_copy_or_none(of->high),
+		                                 bytes_copy_or_none(p.high), p.time, p.bytes });
 }
 
 void state_note(struct state *s, const struct state_part *of)
@@ -212,8 +209,8 @@ void state_note(struct state *s, const struct state_part *of)
 		state_sort(s->part, s->parts);
 		i = first_of(s, of);
 	}
-	add_part(s, (struct state_part){ mem_str_or_null(of->node), of->table, copy(of->low), copy(of->high), of->time,
-	                                 of->bytes });
+	add_part(s, (struct state_part){ mem_str_or_null(of->node), of->table, bytes_copy_or_none(of->low),
+	                                 bytes_copy_or_none(of->high), of->time, of->bytes });
 	state_sort(s->part, s->parts);
 }
 

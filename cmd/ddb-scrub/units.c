@@ -22,11 +22,6 @@ static struct unit *add_unit(struct units *u, struct state_part is, const char *
 	return &u->v[u->n++];
 }
 
-static struct bytes copy_key(struct bytes key)
-{
-	return key.n > 0 ? bytes_copy(key) : BYTES_NONE;
-}
-
 static int add_table(struct scrub *s, struct units *u, const char *name);
 
 /* The rows of global indexes are in tables of their own. */
@@ -74,8 +69,8 @@ static int add_table(struct scrub *s, struct units *u, const char *name)
 	for (size_t i = 0; i < parts; i++)
 		add_unit(u,
 		         (struct state_part){ .table = p.table.id,
-		                              .low = copy_key(p.part[i].low),
-		                              .high = copy_key(p.part[i].high) },
+		                              .low = bytes_copy_or_none(p.part[i].low),
+		                              .high = bytes_copy_or_none(p.part[i].high) },
 		         name, p.part[i].group);
 	if (name[0] != '#' && !regions) /* each region derives its indexes by itself */
 		code = add_indexes(s, u, p.table.definition);

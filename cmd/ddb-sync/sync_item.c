@@ -143,14 +143,6 @@ bool sync_item_parse(struct bytes json, struct item_build *b)
 	return ok;
 }
 
-static char *text_of(struct buf *b)
-{
-	char *text = mem_copy(b->p, b->n);
-
-	buf_fini(b);
-	return text;
-}
-
 char *sync_item_json(struct bytes json, struct item_build *scratch)
 {
 	struct buf text = { 0 };
@@ -160,7 +152,7 @@ char *sync_item_json(struct bytes json, struct item_build *scratch)
 	if (!sync_item_parse(json, scratch))
 		return NULL;
 	djson_write_item(&(struct json_write){ .b = &text }, item_build_view(scratch));
-	return text_of(&text);
+	return buf_take_str(&text);
 }
 
 char *sync_item_key(const struct sync_table *t, struct bytes item)
@@ -180,7 +172,7 @@ char *sync_item_key(const struct sync_table *t, struct bytes item)
 		djson_write_value(&w, v);
 	}
 	json_write_object_end(&w);
-	return text_of(&text);
+	return buf_take_str(&text);
 }
 
 static bool has_expired(struct bytes item, const char *attribute, uint64_t now_s)

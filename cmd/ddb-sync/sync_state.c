@@ -201,19 +201,13 @@ void sync_state_reverse(struct sync_state *s)
 
 /* --- writing */
 
-static void put_optional(struct json_write *w, const char *name, const char *value)
-{
-	if (value != NULL)
-		json_put_str(w, name, value);
-}
-
 static void put_server(struct json_write *w, const char *name, const struct sync_server *server)
 {
 	json_put_object(w, name);
-	put_optional(w, "Home", server->home);
-	put_optional(w, "Endpoint", server->endpoint);
-	put_optional(w, "Region", server->region);
-	put_optional(w, "Profile", server->profile);
+	json_put_optional(w, "Home", server->home);
+	json_put_optional(w, "Endpoint", server->endpoint);
+	json_put_optional(w, "Region", server->region);
+	json_put_optional(w, "Profile", server->profile);
 	json_write_object_end(w);
 }
 

@@ -235,8 +235,7 @@ static int update_stream(struct sync *s, struct sync_table *t, enum sync_side si
 	data_begin(d);
 	json_put_object(&d->w, "StreamSpecification");
 	json_put_bool(&d->w, "StreamEnabled", view != NULL);
-	if (view != NULL)
-		json_put_str(&d->w, "StreamViewType", view);
+	json_put_optional(&d->w, "StreamViewType", view);
 	json_write_object_end(&d->w);
 	if (sync_tables_try(s, d, "UpdateTable") != 200 && !is_own_doing(d))
 		return blame(s, side, data_fail(d));

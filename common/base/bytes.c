@@ -103,9 +103,19 @@ bool bytes_skip(struct bytes *a, struct bytes prefix)
 	return has;
 }
 
+bool bytes_within(struct bytes a, struct bytes low, struct bytes high)
+{
+	return bytes_cmp(a, low) >= 0 && (high.n == 0 || bytes_cmp(a, high) < 0);
+}
+
 struct bytes bytes_copy(struct bytes a)
 {
 	return (struct bytes){ mem_copy(a.p, a.n), a.n };
+}
+
+struct bytes bytes_copy_or_none(struct bytes a)
+{
+	return a.n > 0 ? bytes_copy(a) : BYTES_NONE;
 }
 
 /* How many bytes the sequence at p takes, or 0 if it is malformed (RFC 3629, section 4). */
@@ -211,6 +221,22 @@ void buf_clear(struct buf *b)
 {
 	b->n = 0;
 	b->over = false;
+}
+
+void buf_recycle(struct buf *b, size_t cap)
+{
+	if (b->cap > cap)
+		buf_fini(b);
+	else
+		buf_clear(b);
+}
+
+char *buf_take_str(struct buf *b)
+{
+	char *text = mem_copy(b->p, b->n);
+
+	buf_fini(b);
+	return text;
 }
 
 void buf_fit(struct buf *b)

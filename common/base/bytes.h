@@ -29,14 +29,16 @@ bool bytes_is(struct bytes a, const char *s);
 bool bytes_starts(struct bytes a, struct bytes prefix);
 bool bytes_ends(struct bytes a, struct bytes suffix);
 bool bytes_contains(struct bytes a, struct bytes part);
-bool bytes_among(struct bytes a, const char *const *words, size_t n); /* is a one of the n words? */
-bool bytes_listed(struct bytes a, const char *const *words);          /* the same, for words that NULL ends */
-size_t bytes_common(struct bytes a, struct bytes b);                  /* the length of their common prefix */
-int bytes_order(const void *a, const void *b);                        /* bytes_cmp for qsort and bsearch */
-struct bytes bytes_from(struct bytes a, size_t n);                    /* a without its first n bytes, n <= a.n */
+bool bytes_within(struct bytes a, struct bytes low, struct bytes high); /* low <= a < high; an empty high: no end */
+bool bytes_among(struct bytes a, const char *const *words, size_t n);   /* is a one of the n words? */
+bool bytes_listed(struct bytes a, const char *const *words);            /* the same, for words that NULL ends */
+size_t bytes_common(struct bytes a, struct bytes b);                    /* the length of their common prefix */
+int bytes_order(const void *a, const void *b);                          /* bytes_cmp for qsort and bsearch */
+struct bytes bytes_from(struct bytes a, size_t n);                      /* a without its first n bytes, n <= a.n */
 bool bytes_skip(struct bytes *a, struct bytes prefix); /* removes the prefix; false: *a lacks it, and stays */
 
 struct bytes bytes_copy(struct bytes a);                  /* mem_copy of a; free((void *)r.p) */
+struct bytes bytes_copy_or_none(struct bytes a);          /* the same, but BYTES_NONE if a is empty */
 bool bytes_utf8(struct bytes a);                          /* well-formed UTF-8 (RFC 3629), NUL allowed */
 size_t bytes_char(struct bytes a);                        /* length of the first character of a; 0: it is not UTF-8 */
 uint64_t bytes_fnv(uint64_t hash, struct bytes a);        /* FNV-1a; hash: BYTES_FNV, or that of what comes before */
@@ -59,11 +61,13 @@ struct buf {
 
 void buf_init(struct buf *b, size_t max);
 void buf_fini(struct buf *b);
-void buf_clear(struct buf *b);              /* n = 0, over = false; keeps the memory */
-void buf_fit(struct buf *b);                /* frees the unused capacity; the bytes may move */
-struct bytes buf_view(const struct buf *b); /* valid until the next put */
-uint8_t *buf_room(struct buf *b, size_t n); /* n writable bytes at the end, not yet counted; NULL if over */
-void buf_drop(struct buf *b, size_t n);     /* removes n bytes at the front, n <= b->n */
+void buf_clear(struct buf *b);               /* n = 0, over = false; keeps the memory */
+void buf_recycle(struct buf *b, size_t cap); /* the same, but frees memory of more than cap bytes */
+char *buf_take_str(struct buf *b);           /* buf_fini; returns the contents as a string, to be freed */
+void buf_fit(struct buf *b);                 /* frees the unused capacity; the bytes may move */
+struct bytes buf_view(const struct buf *b);  /* valid until the next put */
+uint8_t *buf_room(struct buf *b, size_t n);  /* n writable bytes at the end, not yet counted; NULL if over */
+void buf_drop(struct buf *b, size_t n);      /* removes n bytes at the front, n <= b->n */
 void buf_put(struct buf *b, const void *p, size_t n);
 void buf_bytes(struct buf *b, struct bytes v); /* the bytes alone */
 void buf_set(struct buf *b, struct bytes v);   /* buf_clear, then buf_bytes; v must not lie in b */

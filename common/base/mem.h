@@ -29,6 +29,14 @@
 		}                                                             \
 	} while (0)
 
+/* Free the n pointers of an array, and then the array. */
+#define MEM_FREE_ALL(array, n)                      \
+	do {                                        \
+		for (size_t i_ = 0; i_ < (n); i_++) \
+			free((array)[i_]);          \
+		free(array);                        \
+	} while (0)
+
 /*
  * Binary search.  is_before is an expression in the variable i, true for some first indexes below n and false for the
  * others.  i becomes the first index for which it is false, or n.

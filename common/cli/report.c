@@ -162,7 +162,6 @@ static void print_value(struct buf *out, const struct report_value *v)
 static char *cell_text(const struct report_value *v)
 {
 	struct buf b = { 0 };
-	char *text;
 
 	if (v->shown != NULL)
 		return mem_str(v->shown);
@@ -171,9 +170,7 @@ static char *cell_text(const struct report_value *v)
 	if (is_none(v))
 		return mem_str("-");
 	print_value(&b, v);
-	text = mem_copy(b.p, b.n);
-	buf_fini(&b);
-	return text;
+	return buf_take_str(&b);
 }
 
 static char *title_of(const struct report_value *v)

@@ -493,9 +493,7 @@ struct client_async *client_async_new(uv_loop_t *loop)
 
 static void forget_aim(struct client_async *c)
 {
-	for (size_t i = 0; i < c->urls.n; i++)
-		free(c->urls.v[i]);
-	free(c->urls.v);
+	MEM_FREE_ALL(c->urls.v, c->urls.n);
 	free(c->cacert);
 }
 

@@ -22,13 +22,6 @@ struct tests {
 	size_t dropped; /* tests for which there was no room: more than any key has */
 };
 
-static bool fail_key(struct buf *err, const char *message, struct bytes what)
-{
-	buf_str(err, message);
-	expr_text_quote(what, err);
-	return false;
-}
-
 static bool operator(struct tests *t, const struct expr_node *n, enum expr_op *op)
 {
 	static const enum expr_op compare[] = { EXPR_OP_EQ, 0, EXPR_OP_LT, EXPR_OP_LE, EXPR_OP_GT, EXPR_OP_GE };
@@ -77,29 +70,31 @@ static bool attribute(struct tests *t, const struct expr_node *n, size_t *at)
 		const struct expr_node *k = &t->a->nodes[kid];
 
 		if (k->kind == EXPR_N_FUNCTION)
-			return fail_key(t->err, "KeyConditionExpressions cannot contain nested operations", BYTES_NONE);
+			return expr_text_fail(t->err, "KeyConditionExpressions cannot contain nested operations",
+			                      BYTES_NONE);
 		if (k->kind != EXPR_N_PATH)
 			continue;
 		if (found != NULL)
-			return fail_key(
+			return expr_text_fail(
 				t->err,
 				"Invalid condition in KeyConditionExpression: Multiple attribute names used in one "
 				"condition",
 				BYTES_NONE);
 		if (k->steps > 1)
-			return fail_key(t->err, "KeyConditionExpressions cannot have conditions on nested attributes",
-			                BYTES_NONE);
+			return expr_text_fail(t->err,
+			                      "KeyConditionExpressions cannot have conditions on nested attributes",
+			                      BYTES_NONE);
 		found = k;
 		*at = i;
 	}
 	if (found == NULL)
-		return fail_key(t->err, "Invalid condition in KeyConditionExpression: No key attribute specified",
-		                BYTES_NONE);
+		return expr_text_fail(t->err, "Invalid condition in KeyConditionExpression: No key attribute specified",
+		                      BYTES_NONE);
 	if (n->kind == EXPR_N_COMPARE || *at == 0)
 		return true;
-	fail_key(t->err, "Invalid condition in KeyConditionExpression: ",
-	         n->kind == EXPR_N_BETWEEN ? BYTES_LIT("BETWEEN") : n->text);
-	return fail_key(t->err, " operator must have the key attribute as its first operand", BYTES_NONE);
+	expr_text_fail(t->err, "Invalid condition in KeyConditionExpression: ",
+	               n->kind == EXPR_N_BETWEEN ? BYTES_LIT("BETWEEN") : n->text);
+	return expr_text_fail(t->err, " operator must have the key attribute as its first operand", BYTES_NONE);
 }
 
 static bool collect(struct tests *t, const struct expr_node *n)
@@ -119,8 +114,8 @@ static bool collect(struct tests *t, const struct expr_node *n)
 		test.hi = &t->a->nodes[n->last];
 	for (size_t i = 0; i < t->n; i++)
 		if (bytes_eq(t->a->steps[t->test[i].path->step].name, t->a->steps[test.path->step].name))
-			return fail_key(t->err, "KeyConditionExpressions must only contain one condition per key",
-			                BYTES_NONE);
+			return expr_text_fail(t->err, "KeyConditionExpressions must only contain one condition per key",
+			                      BYTES_NONE);
 	if (t->n == ARRAY_LEN(t->test))
 		t->dropped++;
 	else
@@ -141,20 +136,20 @@ static bool value_ok(const struct tests *t, const struct key_part *part, bool so
 	struct value v = item_value(n->to);
 
 	if (v.tag != part->tag)
-		return fail_key(
+		return expr_text_fail(
 			t->err,
 			"One or more parameter values were invalid: Condition parameter type does not match schema "
 			"type",
 			BYTES_NONE);
 	if (v.body.n > (sort ? KEY_SORT_BYTES_MAX : KEY_PARTITION_BYTES_MAX))
-		return fail_key(t->err, key_too_large(sort), BYTES_NONE);
+		return expr_text_fail(t->err, key_too_large(sort), BYTES_NONE);
 	if (v.body.n > 0)
 		return true;
 	buf_fmt(t->err,
 	        "One or more parameter values are not valid. The AttributeValue for a key attribute cannot contain an "
 	        "empty %s value. Key: ",
 	        v.tag == ITEM_S ? "string" : "binary");
-	return fail_key(t->err, "", part->name);
+	return expr_text_fail(t->err, "", part->name);
 }
 
 static bool hash_parts(struct tests *t, const struct key_schema *schema, struct expr_key_condition *out)
@@ -163,9 +158,10 @@ static bool hash_parts(struct tests *t, const struct key_schema *schema, struct 
 		struct test *test = test_of(t, schema->part[i].name);
 
 		if (test == NULL)
-			return fail_key(t->err, "Query condition missed key schema element: ", schema->part[i].name);
+			return expr_text_fail(t->err,
+			                      "Query condition missed key schema element: ", schema->part[i].name);
 		if (test->op != EXPR_OP_EQ)
-			return fail_key(t->err, "Query key condition not supported", BYTES_NONE);
+			return expr_text_fail(t->err, "Query key condition not supported", BYTES_NONE);
 		if (!value_ok(t, &schema->part[i], false, test->lo))
 			return false;
 		test->taken = true;
@@ -187,12 +183,13 @@ static bool range_parts(struct tests *t, const struct key_schema *schema, struct
 			continue;
 		}
 		if (open != NULL) {
-			fail_key(t->err, "RANGE key attributes ", open->name);
-			return fail_key(t->err,
-			                " must have equality conditions specified in the query because a condition is "
-			                "present on "
-			                "key attribute ",
-			                schema->part[i].name);
+			expr_text_fail(t->err, "RANGE key attributes ", open->name);
+			return expr_text_fail(
+				t->err,
+				" must have equality conditions specified in the query because a condition is "
+				"present on "
+				"key attribute ",
+				schema->part[i].name);
 		}
 		if (!value_ok(t, &schema->part[i], true, test->lo) ||
 		    (test->hi != NULL && !value_ok(t, &schema->part[i], true, test->hi)))
@@ -226,9 +223,9 @@ static bool match(struct tests *t, const struct key_schema *schema, struct expr_
 		 * that lacks a condition.
 		 */
 		if (out->range_n == 0 && schema->n > schema->hash_n)
-			return fail_key(t->err, "Query condition missed key schema element: ",
-			                schema->part[schema->hash_n].name);
-		return fail_key(t->err, "Query key condition not supported", BYTES_NONE);
+			return expr_text_fail(t->err, "Query condition missed key schema element: ",
+			                      schema->part[schema->hash_n].name);
+		return expr_text_fail(t->err, "Query key condition not supported", BYTES_NONE);
 	}
 	return true;
 }

@@ -7,13 +7,6 @@
 
 #define PARAMETER "SearchConditionExpression"
 
-static bool fail_search(struct buf *err, const char *message, struct bytes what)
-{
-	buf_str(err, message);
-	expr_text_quote(what, err);
-	return false;
-}
-
 static struct bytes name_of(const struct expr_ast *a, const struct expr_node *path)
 {
 	return a->steps[path->step].name;
@@ -26,12 +19,12 @@ static bool check_form(const struct expr_ast *a, struct buf *err)
 	for (const struct expr_node *n = a->nodes + 1; n < a->nodes + a->nodes_n; n++) {
 		if (n->kind == EXPR_N_FUNCTION && !bytes_is(n->text, "attribute_exists") &&
 		    !bytes_is(n->text, "attribute_not_exists"))
-			return fail_search(err, "Invalid operator used in " PARAMETER ": ", n->text);
+			return expr_text_fail(err, "Invalid operator used in " PARAMETER ": ", n->text);
 		if (n->kind == EXPR_N_PATH && n->steps > 1)
-			return fail_search(err,
-			                   PARAMETER
-			                   " cannot have conditions on nested attributes. Invalid attribute: ",
-			                   name_of(a, n));
+			return expr_text_fail(err,
+			                      PARAMETER
+			                      " cannot have conditions on nested attributes. Invalid attribute: ",
+			                      name_of(a, n));
 		conditions += n->kind == EXPR_N_FUNCTION || n->kind == EXPR_N_COMPARE || n->kind == EXPR_N_BETWEEN ||
 		              n->kind == EXPR_N_IN;
 	}
@@ -67,10 +60,10 @@ static bool check_attributes(const struct expr_ast *a, const struct index *x, st
 {
 	for (const struct expr_node *n = a->nodes + 1; n < a->nodes + a->nodes_n; n++)
 		if (n->kind == EXPR_N_PATH && !is_in_schema(x, name_of(a, n)))
-			return fail_search(err,
-			                   PARAMETER " must not contain any attributes that is not in SearchSchema. "
-			                             "Invalid attribute: ",
-			                   name_of(a, n));
+			return expr_text_fail(err,
+			                      PARAMETER " must not contain any attributes that is not in SearchSchema. "
+			                                "Invalid attribute: ",
+			                      name_of(a, n));
 	return true;
 }
 
@@ -99,10 +92,10 @@ static bool match_hash(const struct expr_ast *a, const struct index *x, struct e
 
 	equality.root = find_equality(a, a->root, key.part[0].name);
 	if (equality.root == 0)
-		return fail_search(err,
-		                   PARAMETER
-		                   " must have an equality condition on the HASH key, outside any OR and NOT: ",
-		                   key.part[0].name);
+		return expr_text_fail(err,
+		                      PARAMETER
+		                      " must have an equality condition on the HASH key, outside any OR and NOT: ",
+		                      key.part[0].name);
 	out->filters = equality.root != a->root;
 	return expr_compile_range(&equality, &key, &out->key, err);
 }
@@ -116,7 +109,7 @@ bool expr_search_match(struct bytes text, struct expr_subst *s, const struct ind
 	out->filters = text.n > 0;
 	if (text.n == 0)
 		return x->own == 0 ||
-		       fail_search(err, PARAMETER " must be provided when SearchSchema has a HASH key", BYTES_NONE);
+		       expr_text_fail(err, PARAMETER " must be provided when SearchSchema has a HASH key", BYTES_NONE);
 	ok = expr_compile_parse(text, s, PARAMETER, &a, err) && check_attributes(&a, x, err) &&
 	     (x->own == 0 || match_hash(&a, x, out, err));
 	expr_ast_fini(&a);

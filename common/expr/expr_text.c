@@ -101,3 +101,10 @@ void expr_text_value(struct value v, struct buf *out)
 	assert(v.tag != ITEM_NONE);
 	value(v, out, out->n + EXPR_TEXT_QUOTE_MAX, 0);
 }
+
+bool expr_text_fail(struct buf *err, const char *message, struct bytes quoted)
+{
+	buf_str(err, message);
+	expr_text_quote(quoted, err);
+	return false;
+}

@@ -47,8 +47,7 @@ void positions_write(struct json_write *w, const struct shards *s,
 
 		json_write_object(w);
 		json_put_str(w, "ShardId", x->id);
-		if (x->parent_id != NULL)
-			json_put_str(w, "ParentShardId", x->parent_id);
+		json_put_optional(w, "ParentShardId", x->parent_id);
 		if (p.place == SHARDS_DONE)
 			json_put_bool(w, "Done", true);
 		else if (p.place == SHARDS_AFTER)

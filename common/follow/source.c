@@ -44,12 +44,6 @@ static struct json_write begin(struct source *s)
 	return w;
 }
 
-static void put(struct json_write *w, const char *name, const char *value)
-{
-	if (value != NULL)
-		json_put_str(w, name, value);
-}
-
 static bool has_failed_with(const struct source *s, const char *type)
 {
 	return strcmp(s->answer.type, type) == 0;
@@ -113,7 +107,7 @@ bool source_describe_table(struct source *s, const char *table, struct bytes *de
 {
 	struct json_write w = begin(s);
 
-	put(&w, "TableName", table);
+	json_put_optional(&w, "TableName", table);
 	if (!call(s, &w, "DescribeTable"))
 		return false;
 	*description = json_member_find(buf_view(&s->answer.body), BYTES_LIT("Table"));
@@ -144,8 +138,8 @@ bool source_find(struct source *s, const char *table, const char *after, char **
 	do {
 		struct json_write w = begin(s);
 
-		put(&w, "TableName", table);
-		put(&w, "ExclusiveStartStreamArn", start);
+		json_put_optional(&w, "TableName", table);
+		json_put_optional(&w, "ExclusiveStartStreamArn", start);
 		free(start);
 		ok = call(s, &w, CLIENT_STREAM_OP("ListStreams"));
 		if (ok && (++pages > SOURCE_PAGES_MAX || !choose_stream(buf_view(&s->answer.body), after, arn)))
@@ -177,8 +171,8 @@ static bool describe(struct source *s, const char *arn, const char *after)
 
 	if (s->listed_ms[0] != 0 && due_ms > now_ms)
 		wait_sleep_ms(due_ms - now_ms);
-	put(&w, "StreamArn", arn);
-	put(&w, "ExclusiveStartShardId", after);
+	json_put_optional(&w, "StreamArn", arn);
+	json_put_optional(&w, "ExclusiveStartShardId", after);
 	ok = call(s, &w, CLIENT_STREAM_OP("DescribeStream"));
 	memmove(s->listed_ms, s->listed_ms + 1, sizeof s->listed_ms - sizeof *s->listed_ms);
 	s->listed_ms[SOURCE_LISTINGS_MAX - 1] = clock_ms();
@@ -247,13 +241,13 @@ static bool ask_iterator(struct source *s, const char *arn, struct shard *x, str
 	};
 	struct json_write w = begin(s);
 
-	put(&w, "StreamArn", arn);
-	put(&w, "ShardId", x->id);
-	put(&w, "ShardIteratorType", types[p.place]);
+	json_put_optional(&w, "StreamArn", arn);
+	json_put_optional(&w, "ShardId", x->id);
+	json_put_optional(&w, "ShardIteratorType", types[p.place]);
 	if (p.place == SHARDS_SINCE)
 		json_write_name(&w, "Timestamp"), json_write_number(&w, bytes_str(p.number));
 	else if (p.place == SHARDS_AT || p.place == SHARDS_AFTER)
-		put(&w, "SequenceNumber", p.number);
+		json_put_optional(&w, "SequenceNumber", p.number);
 	if (!call(s, &w, CLIENT_STREAM_OP("GetShardIterator")))
 		return false;
 	x->iterator = json_member_text(buf_view(&s->answer.body), "ShardIterator");
@@ -370,7 +364,7 @@ static bool begin_in_ddb(struct source *s, const char *arn, struct shard *x, uin
 		if (!ask_iterator(s, arn, x, x->unread))
 			continue;
 		w = begin(s);
-		put(&w, "ShardIterator", x->iterator);
+		json_put_optional(&w, "ShardIterator", x->iterator);
 		json_put_u64(&w, "Limit", 1);
 		ok = call(s, &w, CLIENT_STREAM_OP("GetRecords"));
 		drop_iterator(x);
@@ -417,7 +411,7 @@ static bool get_records(struct source *s, const char *arn, struct shard *x)
 	if (x->iterator == NULL && !source_seek(s, arn, x, x->unread.place))
 		return false;
 	w = begin(s);
-	put(&w, "ShardIterator", x->iterator);
+	json_put_optional(&w, "ShardIterator", x->iterator);
 	if (call(s, &w, CLIENT_STREAM_OP("GetRecords")))
 		return true;
 	if (!client_throttled(&s->answer) && s->answer.status != 0 && s->answer.status < 500)

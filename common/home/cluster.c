@@ -16,17 +16,10 @@
 #include "home/cluster_impl.h"
 #include "tls/cert.h"
 
-static void free_addrs(struct cluster_addrs *a)
-{
-	for (size_t i = 0; i < a->n; i++)
-		free(a->v[i]);
-	free(a->v);
-}
-
 static void free_peer(struct cluster_peer *peer)
 {
 	free(peer->region);
-	free_addrs(&peer->urls);
+	MEM_FREE_ALL(peer->urls.v, peer->urls.n);
 	free(peer->profile);
 	free(peer->cacert);
 }
@@ -42,7 +35,7 @@ void cluster_fini(struct cluster *c)
 	}
 	free(c->nodes);
 	for (size_t k = 0; k < ARRAY_LEN(lists); k++)
-		free_addrs(lists[k]);
+		MEM_FREE_ALL(lists[k]->v, lists[k]->n);
 	for (size_t i = 0; i < c->peers_n; i++)
 		free_peer(&c->peers[i]);
 	free(c->peers);
@@ -131,7 +124,7 @@ void cluster_add_addr(struct cluster_addrs *a, const char *addr)
 
 void cluster_clear_addrs(struct cluster_addrs *a)
 {
-	free_addrs(a);
+	MEM_FREE_ALL(a->v, a->n);
 	*a = (struct cluster_addrs){ 0 };
 }
 

@@ -4,6 +4,7 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #include "base/mem.h"
@@ -360,17 +361,12 @@ static void input(struct http_conn *c, struct bytes in)
 		buf_put(&c->rest, in.p + used, in.n - used);
 }
 
-static size_t at_most(size_t n, size_t most)
-{
-	return n < most ? n : most;
-}
-
 static void decrypt(struct http_conn *c, struct bytes in)
 {
 	int got = 0;
 
 	for (size_t at = 0; at < in.n && got == 0; at += TLS_PIECE_BYTES) {
-		tls_feed(c->tls, (struct bytes){ in.p + at, at_most(in.n - at, TLS_PIECE_BYTES) });
+		tls_feed(c->tls, (struct bytes){ in.p + at, MIN(in.n - at, TLS_PIECE_BYTES) });
 		while ((got = tls_read(c->tls, c->server->plain, HTTP_CONN_READ_BYTES)) > 0)
 			input(c, (struct bytes){ c->server->plain, (size_t)got });
 	}
@@ -418,14 +414,6 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 
-static void trim(struct buf *b)
-{
-	if (b->cap > HTTP_CONN_KEEP_BYTES)
-		buf_fini(b);
-	else
-		buf_clear(b);
-}
-
 static void on_written(uv_write_t *w, int status)
 {
 	struct http_conn *c = w->data;
@@ -433,7 +421,7 @@ static void on_written(uv_write_t *w, int status)
 	c->writing = false;
 	if (c->sent == c->sending.n) {
 		c->again |= c->encrypted == 0; /* the client has read whole answers, so the time limit starts again */
-		trim(&c->sending);
+		buf_recycle(&c->sending, HTTP_CONN_KEEP_BYTES);
 		c->sent = 0;
 	}
 	if (c->closing)
@@ -451,7 +439,7 @@ static void on_written(uv_write_t *w, int status)
 static void write_slice(struct http_conn *c)
 {
 	uv_buf_t v = uv_buf_init((char *)c->sending.p + c->sent,
-	                         (unsigned)at_most(c->sending.n - c->sent, HTTP_CONN_SLICE_BYTES));
+	                         (unsigned)MIN(c->sending.n - c->sent, HTTP_CONN_SLICE_BYTES));
 
 	c->sent += v.len;
 	c->sliced += v.len;
@@ -489,7 +477,7 @@ static void start_sending(struct http_conn *c, struct buf *b, size_t n)
 static bool encrypt_slice(struct http_conn *c, struct bytes plain)
 {
 	for (size_t at = 0; at < plain.n; at += TLS_PIECE_BYTES) {
-		if (tls_write(c->tls, (struct bytes){ plain.p + at, at_most(plain.n - at, TLS_PIECE_BYTES) }) != 0) {
+		if (tls_write(c->tls, (struct bytes){ plain.p + at, MIN(plain.n - at, TLS_PIECE_BYTES) }) != 0) {
 			http_conn_close(c);
 			return false;
 		}
@@ -508,7 +496,7 @@ static void write_part(struct http_conn *c)
 		whole = take_part(c);
 	} else {
 		/* With the records' overhead it must fit into one slice. */
-		size_t n = at_most(first->n - c->encrypted, HTTP_CONN_SLICE_BYTES - 1024);
+		size_t n = MIN(first->n - c->encrypted, HTTP_CONN_SLICE_BYTES - 1024);
 
 		if (!encrypt_slice(c, (struct bytes){ first->p + c->encrypted, n }))
 			return;
@@ -540,7 +528,7 @@ static void write_out(struct http_conn *c)
 	if (c->tls != NULL) {
 		if (!encrypt_slice(c, buf_view(&c->out)))
 			return;
-		trim(&c->out);
+		buf_recycle(&c->out, HTTP_CONN_KEEP_BYTES);
 		b = tls_out(c->tls);
 	}
 	if (b->n == 0)
@@ -549,7 +537,7 @@ static void write_out(struct http_conn *c)
 	v = uv_buf_init((char *)b->p, (unsigned)b->n);
 	n = uv_try_write(&c->h.stream, &v, 1);
 	if (n == (int)b->n)
-		trim(b);
+		buf_recycle(b, HTTP_CONN_KEEP_BYTES);
 	else if (n >= 0 || n == UV_EAGAIN)
 		start_sending(c, b, n > 0 ? (size_t)n : 0);
 	else
@@ -635,7 +623,7 @@ void http_conn_turn(struct http_conn *c)
 			return;
 		buf_drop(&c->rest, c->stop ? c->rest.n : used);
 		if (c->rest.n == 0)
-			trim(&c->rest);
+			buf_recycle(&c->rest, HTTP_CONN_KEEP_BYTES);
 	}
 	if (c->ended && quiet(c) && !c->lingering && !c->eof)
 		linger(c);

@@ -151,19 +151,11 @@ void httpmsg_fini(struct httpmsg *m)
 	m->peer = NULL;
 }
 
-static void slim(struct buf *b)
-{
-	if (b->cap > KEEP_BYTES_MAX)
-		buf_fini(b);
-	else
-		buf_clear(b);
-}
-
 void httpmsg_reset(struct httpmsg *m)
 {
-	slim(&m->head);
-	slim(&m->store);
-	slim(&m->plain);
+	buf_recycle(&m->head, KEEP_BYTES_MAX);
+	buf_recycle(&m->store, KEEP_BYTES_MAX);
+	buf_recycle(&m->plain, KEEP_BYTES_MAX);
 	m->store.max = HTTPMSG_BODY_BYTES_MAX;
 	m->method = m->path = m->query = m->body = BYTES_NONE;
 	m->headers_n = m->scanned = m->head_line_n = m->line_n = 0;

@@ -121,6 +121,7 @@ void json_put_double(struct json_write *w, const char *name, double v, unsigned 
 void json_put_bool(struct json_write *w, const char *name, bool v);
 void json_put_null(struct json_write *w, const char *name);
 void json_put_raw(struct json_write *w, const char *name, struct bytes json);
+void json_put_optional(struct json_write *w, const char *name, const char *s); /* json_put_str, unless s is NULL */
 
 /* Strict base64 (RFC 4648, padded, no spaces, zero trailing bits). */
 size_t json_base64_size(struct bytes text); /* bytes that a well-formed text decodes to, at most */

@@ -182,6 +182,12 @@ void json_put_str(struct json_write *w, const char *name, const char *s)
 	json_write_str(w, s);
 }
 
+void json_put_optional(struct json_write *w, const char *name, const char *s)
+{
+	if (s != NULL)
+		json_put_str(w, name, s);
+}
+
 void json_put_u64(struct json_write *w, const char *name, uint64_t v)
 {
 	json_write_name(w, name);

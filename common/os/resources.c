@@ -16,14 +16,12 @@
 /* To be freed; empty if the file cannot be read. */
 static char *read_text(const char *dir, const char *name)
 {
-	char *path = mem_fmt("%s/%s", dir, name), *text;
+	char *path = mem_fmt("%s/%s", dir, name);
 	struct buf b = { 0 };
 
 	file_read(path, &b);
-	text = mem_copy(b.p, b.n);
-	buf_fini(&b);
 	free(path);
-	return text;
+	return buf_take_str(&b);
 }
 
 /* The first or second number of a file; 0 if there is none, as in "max" and "-1". */

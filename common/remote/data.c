@@ -52,8 +52,7 @@ void data_begin_bare(struct data *d)
 void data_begin(struct data *d)
 {
 	data_begin_bare(d);
-	if (d->table != NULL)
-		json_put_str(&d->w, "TableName", d->table);
+	json_put_optional(&d->w, "TableName", d->table);
 }
 
 int data_try(struct data *d, const char *op)

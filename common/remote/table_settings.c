@@ -93,8 +93,7 @@ bool table_settings_try_tags(struct data *d, const char *arn, struct buf *tags)
 	buf_str(tags, "[");
 	do {
 		table_settings_begin(d, arn);
-		if (next != NULL)
-			json_put_str(&d->w, "NextToken", next);
+		json_put_optional(&d->w, "NextToken", next);
 		free(next);
 		next = NULL;
 		ok = data_try_description(d, "ListTagsOfResource") == 200 && read_tags(d, tags);

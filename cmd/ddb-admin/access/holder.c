@@ -26,17 +26,6 @@ static struct bytes name_of(const struct job *j)
 
 /* --- list and show */
 
-/* Takes the contents of b, which is left empty. */
-static const char *keep_in_report(struct report *r, struct buf *b)
-{
-	const char *text;
-
-	buf_u8(b, 0);
-	text = report_keep(r, (char *)b->p);
-	*b = (struct buf){ 0 };
-	return text;
-}
-
 static const char *list_pairs(struct report *r, const struct access_pair *v, size_t n, bool with_values)
 {
 	struct buf b = { 0 };
@@ -46,7 +35,7 @@ static const char *list_pairs(struct report *r, const struct access_pair *v, siz
 		if (with_values)
 			buf_fmt(&b, "=%.*s", BYTES_ARG(v[i].value));
 	}
-	return n > 0 ? keep_in_report(r, &b) : "-";
+	return n > 0 ? report_keep(r, buf_take_str(&b)) : "-";
 }
 
 static void write_key_ids(struct buf *out, const struct records_key *keys, size_t n)
@@ -74,15 +63,15 @@ static void put_row(struct report *r, const struct records *records, const struc
 	           { "arn", .text = report_keep(r, records_arn(records, h)), .hidden = true },
 	           { "id", .text = report_fmt(r, "%.*s", BYTES_ARG(h->id)), .hidden = true },
 	           { "created", REPORT_TIME, .number = h->created_ms * 1000 },
-	           { "keys", REPORT_JSON, .text = keep_in_report(r, &ids), .shown = report_fmt(r, "%zu", keys_n),
-	             .absent = !is_user, .hidden = !is_user },
+	           { "keys", REPORT_JSON, .text = report_keep(r, buf_take_str(&ids)),
+	             .shown = report_fmt(r, "%zu", keys_n), .absent = !is_user, .hidden = !is_user },
 	           { "max_session_s", REPORT_SECONDS, .number = h->session_s, .title = "SESSION", .absent = is_user,
 	             .hidden = is_user },
-	           { "trust_policy", REPORT_JSON, .text = keep_in_report(r, &trust), .absent = is_user,
+	           { "trust_policy", REPORT_JSON, .text = report_keep(r, buf_take_str(&trust)), .absent = is_user,
 	             .hidden = true },
-	           { "policies", REPORT_JSON, .text = keep_in_report(r, &policies),
+	           { "policies", REPORT_JSON, .text = report_keep(r, buf_take_str(&policies)),
 	             .shown = list_pairs(r, h->policies, h->npolicies, false) },
-	           { "tags", REPORT_JSON, .text = keep_in_report(r, &tags),
+	           { "tags", REPORT_JSON, .text = report_keep(r, buf_take_str(&tags)),
 	             .shown = list_pairs(r, h->tags, h->ntags, true), .cut = true });
 }
 

@@ -259,7 +259,7 @@ static void queue(struct records *r, const struct access_record *record, struct 
 		MEM_PUSH(r->edits, r->edits_n, e);
 	}
 	free((void *)e->record.p);
-	e->record = item.n > 0 ? bytes_copy(item) : BYTES_NONE;
+	e->record = bytes_copy_or_none(item);
 }
 
 int records_put(struct records *r, const struct access_record *record)

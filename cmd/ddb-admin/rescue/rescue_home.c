@@ -86,9 +86,7 @@ static void keep_own_addrs(const char *home, struct cluster_addrs *a, const char
 		free(addr);
 		free(at);
 	}
-	for (size_t i = 0; i < a->n; i++)
-		free(a->v[i]);
-	free(a->v);
+	MEM_FREE_ALL(a->v, a->n);
 	*a = own;
 }
 

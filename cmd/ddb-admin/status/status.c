@@ -411,9 +411,7 @@ static void free_status(struct status *s)
 		free(s->regions[i].home);
 		free(s->regions[i].endpoint);
 	}
-	for (size_t i = 0; i < s->gone_n; i++)
-		free(s->gone[i]);
-	free(s->gone);
+	MEM_FREE_ALL(s->gone, s->gone_n);
 	free(s->regions);
 	status_free_troubles(s);
 	encrypt_source_fini(&s->source);

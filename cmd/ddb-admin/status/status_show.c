@@ -37,8 +37,7 @@ static void write_regions(const struct status *s, struct json_write *w)
 		json_write_object(w);
 		json_put_str(w, "region", r->name);
 		json_put_str(w, "state", r->state);
-		if (r->endpoint != NULL)
-			json_put_str(w, "endpoint", r->endpoint);
+		json_put_optional(w, "endpoint", r->endpoint);
 		json_put_str(w, "home", r->home);
 		json_write_object_end(w);
 	}
@@ -85,8 +84,7 @@ void status_show_json(const struct status *s, struct buf *out)
 			json_put_double(&w, "started", (double)p->told.started_us / 1e6, 2);
 			if (p->told.faults)
 				json_put_bool(&w, "faults_armed", true);
-			if (p->version != NULL)
-				json_put_str(&w, "version", p->version);
+			json_put_optional(&w, "version", p->version);
 		} else {
 			json_put_str(&w, "state", absences[p->absence]);
 		}

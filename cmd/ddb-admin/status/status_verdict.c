@@ -79,7 +79,6 @@ static char *text_of_process(const struct status *s, const struct status_process
 		[STATUS_FOREIGN] = "belongs to another cluster",
 	};
 	struct buf line = { 0 };
-	char *text;
 
 	buf_fmt(&line, "%s %s", p->name, p->host != NULL || p->absence == STATUS_HANGS ? "does not answer" : "is down");
 	if (p->host != NULL)
@@ -94,9 +93,7 @@ static char *text_of_process(const struct status *s, const struct status_process
 		buf_str(&line, "; kill its process, and start it again");
 	else
 		buf_fmt(&line, "; the reason is in %s/log, or on the terminal of `ddb up`", s->home);
-	text = mem_copy(line.p, line.n);
-	buf_fini(&line);
-	return text;
+	return buf_take_str(&line);
 }
 
 char *status_verdict_of_process(const struct status *s, const struct status_process *p)

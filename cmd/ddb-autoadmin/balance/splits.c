@@ -253,7 +253,7 @@ static void begin_split(struct autoadmin *a, uint64_t conn, uint64_t rid, struct
 		                          .group = like->group,
 		                          .token = like->token,
 		                          .reason = like->reason,
-		                          .key = like->key.n > 0 ? bytes_copy(like->key) : BYTES_NONE };
+		                          .key = bytes_copy_or_none(like->key) };
 	split_rows_append(&a->split_rows->queued, b->s);
 	if (!changes_queue(a, &(struct change){ .about = b->about, .build = build_begin, .done = on_begun, .arg = b }))
 		refuse_split(a, b, RESULT_OVERLOADED, "too many changes are queued; try again");

@@ -74,9 +74,7 @@ struct peer *peer_dial(struct autoadmin *a, enum core_peer_kind kind, char *cons
 		*p = (struct peer){ .id = id, .a = a, .changed = changed, .arg = arg };
 		HASH_ADD(hh, a->peers->by_id, id, sizeof p->id, p);
 	}
-	for (size_t i = 0; i < n; i++)
-		free(absolute[i]);
-	free(absolute);
+	MEM_FREE_ALL(absolute, n);
 	return p;
 }
 

@@ -221,8 +221,7 @@ static void put_line(const struct waiting *w, uint64_t number, struct buf *line)
 	json_put_string(&j, "time", buf_view(&when));
 	json_put_u64(&j, "number", number);
 	json_put_str(&j, "kind", w->kind);
-	if (w->node != NULL)
-		json_put_str(&j, "node", w->node);
+	json_put_optional(&j, "node", w->node);
 	if (w->of != EVENTS_OF_NOTHING) {
 		json_put_array(&j, w->of == EVENTS_OF_TABLES ? "tables" : "partitions");
 		for (size_t i = 0; i < w->n && i < NAMED_MAX; i++)
@@ -237,10 +236,8 @@ static void put_line(const struct waiting *w, uint64_t number, struct buf *line)
 		json_put_str(&j, "table", w->table);
 		json_put_str(&j, "region", w->region);
 	}
-	if (w->lost != NULL)
-		json_put_str(&j, "lost", w->lost);
-	if (w->by != NULL)
-		json_put_str(&j, "by", w->by);
+	json_put_optional(&j, "lost", w->lost);
+	json_put_optional(&j, "by", w->by);
 	json_write_object_end(&j);
 	buf_fini(&text);
 	buf_fini(&when);

@@ -203,7 +203,5 @@ void nodes_fini(struct autoadmin *a)
 	for (size_t i = 0; i < a->nodes->nremoved; i++)
 		free_node(a->nodes->removed[i]);
 	free(a->nodes->removed);
-	for (size_t i = 0; i < a->nodes->nlost; i++)
-		free(a->nodes->lost[i]);
-	free(a->nodes->lost);
+	MEM_FREE_ALL(a->nodes->lost, a->nodes->nlost);
 }

@@ -28,7 +28,7 @@ struct bytes group_high(const struct group *g)
 
 bool group_in_range(const struct group *g, struct bytes key)
 {
-	return bytes_cmp(key, g->low) >= 0 && (g->high.n == 0 || bytes_cmp(key, g->high) < 0);
+	return bytes_within(key, g->low, g->high);
 }
 
 void *group_owner(const struct group *g)

@@ -71,8 +71,7 @@ static const struct split_child *child_of(struct group *g, struct bytes key)
 	for (size_t i = 0; i < g->split.n; i++) {
 		const struct split_child *h = &g->split.children[i];
 
-		if (key.n == 0 ? h->high.n == 0
-		               : bytes_cmp(key, h->low) >= 0 && (h->high.n == 0 || bytes_cmp(key, h->high) < 0))
+		if (key.n == 0 ? h->high.n == 0 : bytes_within(key, h->low, h->high))
 			return h;
 	}
 	return NULL;

@@ -63,9 +63,7 @@ void linear_hash_add(struct linear_hash *h, struct linear_hash_entry *e)
 
 void linear_hash_fini(struct linear_hash *h)
 {
-	for (size_t i = 0; i < h->parts; i++)
-		free(h->part[i]);
-	free(h->part);
+	MEM_FREE_ALL(h->part, h->parts);
 	*h = (struct linear_hash){ .buckets = 0 };
 }
 

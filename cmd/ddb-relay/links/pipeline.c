@@ -18,7 +18,7 @@ static void set_mark(struct pipeline_mark *mark, const struct pipeline_mark *to)
 	struct bytes old = mark->key;
 
 	*mark = *to;
-	mark->key = to->key.n > 0 ? bytes_copy(to->key) : BYTES_NONE;
+	mark->key = bytes_copy_or_none(to->key);
 	free((void *)old.p);
 }
 

@@ -127,9 +127,7 @@ void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes)
 
 void up_child_fini(struct up_child *c)
 {
-	for (size_t i = 0; i < c->args_n; i++)
-		free(c->args[i]);
-	free(c->args);
+	MEM_FREE_ALL(c->args, c->args_n);
 	free(c->node);
 	free(c->name);
 	free(c->program);

@@ -13,13 +13,6 @@
 
 enum form { FORM_NONE, FORM_STACK, FORM_SERVERLESS, FORM_MODEL, FORM_DESCRIPTION, FORM_REQUEST };
 
-static void free_paths(struct template_paths *paths)
-{
-	for (size_t i = 0; i < paths->n; i++)
-		free(paths->v[i]);
-	free(paths->v);
-}
-
 void template_fini(struct template *t)
 {
 	for (size_t i = 0; i < t->n; i++) {
@@ -34,7 +27,7 @@ void template_fini(struct template *t)
 		buf_fini(&table->notes);
 		buf_fini(&table->schema);
 		buf_fini(&table->items);
-		free_paths(&table->seeds);
+		MEM_FREE_ALL(table->seeds.v, table->seeds.n);
 		for (size_t k = 0; k < table->replicas_n; k++) {
 			free(table->replicas[k].region);
 			free(table->replicas[k].settings);
@@ -53,7 +46,7 @@ void template_fini(struct template *t)
 	buf_fini(&t->error);
 	buf_fini(&t->gaps);
 	buf_fini(&t->seed_gaps);
-	free_paths(&t->named);
+	MEM_FREE_ALL(t->named.v, t->named.n);
 	buf_fini(&t->notes);
 }
 

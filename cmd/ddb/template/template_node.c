@@ -47,15 +47,12 @@ __attribute__((format(printf, 2, 0))) static char *message(const struct template
 char *template_node_choices(const struct template_node *node)
 {
 	struct buf all = { 0 };
-	char *text;
 
 	for (size_t i = 0; i < node->n && i < CHOICES_MAX; i++)
 		buf_fmt(&all, "%s%.40s", i > 0 ? ", " : "",
 		        (node->v[i].key != NULL ? node->v[i].key : node->v[i].value)->text);
 	buf_str(&all, node->n == 0 ? "none" : node->n > CHOICES_MAX ? ", ..." : "");
-	text = mem_copy(all.p, all.n);
-	buf_fini(&all);
-	return text;
+	return buf_take_str(&all);
 }
 
 void template_node_report(struct buf *report, const char *text)

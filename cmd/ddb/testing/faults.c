@@ -117,13 +117,6 @@ static void add_row(struct report *r, struct bytes f)
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
 
-static void put_text(struct json_write *w, const char *name, const char *text)
-{
-	if (text == NULL)
-		return;
-	json_put_str(w, name, text);
-}
-
 static void put_number(struct json_write *w, const char *name, uint64_t v, uint64_t none)
 {
 	if (v == none)
@@ -138,11 +131,11 @@ static int add(struct job *j, const struct kind *k, double share, uint64_t ms)
 	int code;
 
 	data_begin(&j->d);
-	put_text(w, "Kind", k->name);
+	json_put_optional(w, "Kind", k->name);
 	put_number(w, "Milliseconds", ms, 0);
-	put_text(w, "TableName", j->table.v[0]);
-	put_text(w, "IndexName", j->index.v[0]);
-	put_text(w, "Operation", j->op.v[0]);
+	json_put_optional(w, "TableName", j->table.v[0]);
+	json_put_optional(w, "IndexName", j->index.v[0]);
+	json_put_optional(w, "Operation", j->op.v[0]);
 	json_put_double(w, "Share", share, 6);
 	put_number(w, "Seed", j->seed, UNSET);
 	put_number(w, "Count", j->count, 0);

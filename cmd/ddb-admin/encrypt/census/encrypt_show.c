@@ -131,8 +131,7 @@ static void write_host(struct json_write *w, const struct encrypt_census_host *h
 		put_key(w, h->key);
 	else
 		json_put_null(w, "key");
-	if (h->unknown != NULL)
-		json_put_str(w, "unknown", h->unknown);
+	json_put_optional(w, "unknown", h->unknown);
 	json_put_array(w, "files");
 	for (enum encrypt_census_kind k = 0; k < ENCRYPT_CENSUS_KINDS; k++)
 		for (size_t i = 0; i < h->bytes[k].n; i++) {

@@ -38,5 +38,5 @@ uint32_t share_space_of(const struct share *s, uint32_t space, struct bytes key)
 		return space;
 	if (system_row_is(key))
 		return s->system_space;
-	return bytes_cmp(key, s->low) >= 0 && (s->high.n == 0 || bytes_cmp(key, s->high) < 0) ? space : 0;
+	return bytes_within(key, s->low, s->high) ? space : 0;
 }

@@ -64,7 +64,7 @@ static bool check_scan_start(struct op_query_page *p)
 	bool ok = op_query_page_start(p, &why), within;
 	struct bytes key = buf_view(&p->start), low = buf_view(&p->low), high = buf_view(&p->high);
 
-	within = key.n == 0 || (bytes_cmp(key, low) >= 0 && (high.n == 0 || bytes_cmp(key, high) < 0));
+	within = key.n == 0 || bytes_within(key, low, high);
 	if (!ok)
 		api_fail(q, RESULT_INVALID, buf_view(&why));
 	else if (!within)

@@ -116,8 +116,7 @@ static void answer_added(struct api_req *q, const struct adding *a)
 
 	json_write_name(w, "Fault");
 	inject_rule_write(w, &a->rule);
-	if (a->warning != NULL)
-		json_put_str(w, "Warning", a->warning);
+	json_put_optional(w, "Warning", a->warning);
 	api_end(q);
 }
 

@@ -160,17 +160,12 @@ void op_tx_due(struct op_tx *tx)
 		tx->participant[i].due = true;
 }
 
-static bool is_in(const struct route_part *p, struct bytes key)
-{
-	return bytes_cmp(key, p->low) >= 0 && (p->high.n == 0 || bytes_cmp(key, p->high) < 0);
-}
-
 bool op_tx_is_whole(void *participant, const struct route_part *p)
 {
 	const struct op_tx_participant *s = participant;
 
 	for (const struct op_tx_item *i = s->first; i != NULL; i = i->next)
-		if (!is_in(p, op_tx_key(s->tx, i)))
+		if (!bytes_within(op_tx_key(s->tx, i), p->low, p->high))
 			return false;
 	return true;
 }
@@ -195,7 +190,7 @@ static void split_participant(struct op_tx_participant *s, struct route_table *t
 	s->last = &s->first->next;
 	s->first->next = NULL;
 	for (; i != NULL; i = next) {
-		struct op_tx_participant *to = p != NULL && is_in(p, op_tx_key(tx, i)) ? s : other;
+		struct op_tx_participant *to = p != NULL && bytes_within(op_tx_key(tx, i), p->low, p->high) ? s : other;
 
 		next = i->next;
 		i->next = NULL;

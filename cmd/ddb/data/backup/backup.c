@@ -178,10 +178,8 @@ static int list_page(struct data *d, const char *type, char **last, void (*each)
 	int code;
 
 	data_begin(d);
-	if (type != NULL)
-		json_put_str(&d->w, "BackupType", type);
-	if (*last != NULL)
-		json_put_str(&d->w, "ExclusiveStartBackupArn", *last);
+	json_put_optional(&d->w, "BackupType", type);
+	json_put_optional(&d->w, "ExclusiveStartBackupArn", *last);
 	free(*last);
 	*last = NULL;
 	code = data_call(d, "ListBackups");

@@ -219,7 +219,5 @@ int dir_items(const char *schema, struct dir_files *files)
 
 void dir_files_fini(struct dir_files *files)
 {
-	for (size_t i = 0; i < files->n; i++)
-		free(files->v[i]);
-	free(files->v);
+	MEM_FREE_ALL(files->v, files->n);
 }

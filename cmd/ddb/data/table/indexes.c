@@ -34,14 +34,6 @@ static char *status_of(struct bytes index)
 	return text;
 }
 
-static char *text_of(struct buf *b)
-{
-	char *text = mem_copy(b->p, b->n);
-
-	buf_fini(b);
-	return text;
-}
-
 static void add_row(struct report *r, const struct schema *s, struct bytes index, bool global)
 {
 	struct buf keys = { 0 }, has = { 0 };
@@ -50,7 +42,8 @@ static void add_row(struct report *r, const struct schema *s, struct bytes index
 	schema_projection_text(index, &has);
 	REPORT_ROW(r, { "index", .text = report_keep(r, schema_text(index, "IndexName")) },
 	           { "kind", .text = schema_index_kind(index, global) },
-	           { "key", .text = report_keep(r, text_of(&keys)) }, { "has", .text = report_keep(r, text_of(&has)) },
+	           { "key", .text = report_keep(r, buf_take_str(&keys)) },
+	           { "has", .text = report_keep(r, buf_take_str(&has)) },
 	           { "status", .text = report_keep(r, status_of(index)) },
 	           { "items", REPORT_DIGITS, .text = report_keep(r, schema_text(index, "ItemCount")) },
 	           { "bytes", REPORT_DIGITS, .text = report_keep(r, schema_text(index, "IndexSizeBytes")) });

@@ -23,12 +23,9 @@
 static char *key_text(const struct key_schema *key)
 {
 	struct buf b = { 0 };
-	char *text;
 
 	schema_key_text(key, &b);
-	text = mem_copy(b.p, b.n);
-	buf_fini(&b);
-	return text;
+	return buf_take_str(&b);
 }
 
 static char *billing_of(struct bytes table)
@@ -259,8 +256,7 @@ int tables_list(struct data *d, struct tables_names *names)
 
 	do {
 		data_begin(d);
-		if (last != NULL)
-			json_put_str(&d->w, "ExclusiveStartTableName", last);
+		json_put_optional(&d->w, "ExclusiveStartTableName", last);
 		code = data_call(d, "ListTables");
 		if (code == 0 && !read_page(d, names, &last)) {
 			log_err("ListTables: malformed response from the server");
@@ -273,9 +269,7 @@ int tables_list(struct data *d, struct tables_names *names)
 
 void tables_list_fini(struct tables_names *names)
 {
-	for (size_t i = 0; i < names->n; i++)
-		free(names->v[i]);
-	free(names->v);
+	MEM_FREE_ALL(names->v, names->n);
 }
 
 static void add_table_row(struct report *r, const struct data *d)
