@@ -2,6 +2,8 @@
 
 #include <libdeflate.h>
 
+#include "base/mem.h"
+
 #define CRC_BYTES 4
 #define HEAD_BYTES 8 /* the checksum, and how many bytes of rows follow */
 
@@ -56,4 +58,31 @@ bool block_next(struct bytes *rows, struct bytes *key, struct bytes *row)
 	*row = cur_lenbytes(&c);
 	*rows = cur_rest(&c);
 	return !c.bad;
+}
+
+void block_walk_begin(struct block_walk *w, struct bytes rows, struct bytes from, bool reverse)
+{
+	struct bytes key, row;
+
+	w->rest = reverse ? BYTES_NONE : rows;
+	while (reverse && block_next(&rows, &key, &row) && (from.n == 0 || bytes_cmp(key, from) <= 0)) {
+		MEM_GROW(w->back, w->nback, w->cap, 64);
+		w->back[w->nback].key = key;
+		w->back[w->nback++].row = row;
+	}
+}
+
+bool block_walk_next(struct block_walk *w, struct buf *from, struct bytes *key, struct bytes *row)
+{
+	bool found = w->nback > 0;
+
+	if (found) {
+		*key = w->back[--w->nback].key;
+		*row = w->back[w->nback].row;
+	}
+	while (!found && block_next(&w->rest, key, row))
+		found = from->n == 0 || bytes_cmp(*key, buf_view(from)) >= 0;
+	if (found)
+		buf_clear(from);
+	return found;
 }

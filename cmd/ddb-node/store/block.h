@@ -35,4 +35,17 @@ void block_seal(struct buf *b, uint64_t run, uint64_t number, struct bytes until
 bool block_open(struct bytes raw, uint64_t run, uint64_t number, struct block *out); /* false: it is damaged */
 bool block_next(struct bytes *rows, struct bytes *key, struct bytes *row);           /* false: there is no more */
 
+/* Gives out the rows of a block in either direction, beginning at the key `from`.  An empty `from` means all rows. */
+struct block_walk {
+	struct bytes rest; /* forward: the rows that are left */
+	struct {
+		struct bytes key, row;
+	} *back; /* reverse: the same, the next one last.  The owner frees it after the last block */
+	size_t nback, cap;
+};
+
+void block_walk_begin(struct block_walk *w, struct bytes rows, struct bytes from, bool reverse);
+/* As block_next.  The first row clears `from`, because later ones need no comparison. */
+bool block_walk_next(struct block_walk *w, struct buf *from, struct bytes *key, struct bytes *row);
+
 #endif

@@ -48,13 +48,9 @@ struct sql_run_walk {
 	struct old_store_walk *old;
 	struct buf key; /* of old, with its space */
 
-	sqlite3_stmt *read; /* positioned at the current block */
-	uint64_t next;      /* number of the next block; 0: none */
-	struct bytes rows;  /* what remains of the current block */
-	struct {
-		struct bytes key, row;
-	} *back; /* reverse: those that are left, the next one last */
-	size_t nback, cap;
+	sqlite3_stmt *read;     /* positioned at the current block */
+	uint64_t next;          /* number of the next block; 0: none */
+	struct block_walk rows; /* of the current block */
 };
 
 /* --- errors ------------------------------------------------------------------------------------------------------- */
@@ -384,36 +380,6 @@ struct sql_run_walk *sql_run_seek(struct sql_run *r, struct bytes from, bool rev
 	return NULL;
 }
 
-/* The rows of a block that a reverse walk may give out, in order. */
-static void reverse_block(struct sql_run_walk *w)
-{
-	struct bytes key, row;
-
-	while (block_next(&w->rows, &key, &row) && (w->from.n == 0 || bytes_cmp(key, buf_view(&w->from)) <= 0)) {
-		MEM_GROW(w->back, w->nback, w->cap, 64);
-		w->back[w->nback].key = key;
-		w->back[w->nback++].row = row;
-	}
-	w->rows = BYTES_NONE;
-}
-
-static bool next_here(struct sql_run_walk *w, struct bytes *key, struct bytes *row)
-{
-	if (!w->reverse) {
-		while (block_next(&w->rows, key, row))
-			if (w->from.n == 0 || bytes_cmp(*key, buf_view(&w->from)) >= 0) {
-				buf_clear(&w->from); /* the following rows need no comparison */
-				return true;
-			}
-		return false;
-	}
-	if (w->nback == 0)
-		return false;
-	*key = w->back[--w->nback].key;
-	*row = w->back[w->nback].row;
-	return true;
-}
-
 static int select_block(struct sql_run_walk *w, struct block *out)
 {
 	struct sql_run *r = w->run;
@@ -434,9 +400,7 @@ static int next_block(struct sql_run_walk *w)
 
 	if (!open_mapped(r, w->next, &b) && select_block(w, &b) != 0)
 		return -1;
-	w->rows = b.rows;
-	if (w->reverse)
-		reverse_block(w);
+	block_walk_begin(&w->rows, b.rows, buf_view(&w->from), w->reverse);
 	if (w->reverse)
 		w->next--;
 	else
@@ -464,7 +428,7 @@ int sql_run_next(struct sql_run_walk *w, struct bytes *key, struct bytes *row)
 		return fail_fault(w->run, "read", err);
 	if (w->run->old != NULL)
 		return next_old(w, key, row);
-	while (!next_here(w, key, row)) {
+	while (!block_walk_next(&w->rows, &w->from, key, row)) {
 		if (w->next == 0)
 			return 0;
 		if (next_block(w) != 0)
@@ -488,7 +452,7 @@ void sql_run_end(struct sql_run_walk *w)
 	old_store_end(w->old);
 	buf_fini(&w->from);
 	buf_fini(&w->key);
-	free(w->back);
+	free(w->rows.back);
 	free(w);
 }
 

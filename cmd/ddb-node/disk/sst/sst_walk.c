@@ -32,11 +32,7 @@ struct sst_walk {
 	struct fetch_range valid;  /* in `stored` */
 
 	struct cache_item *block;
-	struct bytes rows; /* what remains of it */
-	struct {
-		struct bytes key, row;
-	} *back; /* reverse: those that are left, the next one last */
-	size_t nback, cap;
+	struct block_walk rows; /* of the current block */
 };
 
 struct sst_walk *sst_walk_new(struct sst *t, struct bytes from, struct bytes until, bool reverse, bool narrow)
@@ -61,7 +57,7 @@ void sst_walk_free(struct sst_walk *w)
 	buf_fini(&w->from);
 	buf_fini(&w->until);
 	buf_fini(&w->stored);
-	free(w->back);
+	free(w->rows.back);
 	free(w);
 }
 
@@ -200,19 +196,6 @@ static int walk_get_block(struct sst_walk *w, struct fetch_range r, struct cache
 	return 0;
 }
 
-/* Lists the rows of a block that a reverse walk may give out. */
-static void reverse_block(struct sst_walk *w)
-{
-	struct bytes key, row;
-
-	while (block_next(&w->rows, &key, &row) && (w->from.n == 0 || bytes_cmp(key, buf_view(&w->from)) <= 0)) {
-		MEM_GROW(w->back, w->nback, w->cap, 64);
-		w->back[w->nback].key = key;
-		w->back[w->nback++].row = row;
-	}
-	w->rows = BYTES_NONE;
-}
-
 static int next_block(struct sst_walk *w)
 {
 	struct fetch_range r = sst_index_range(&w->page, w->next, w->next);
@@ -223,32 +206,15 @@ static int next_block(struct sst_walk *w)
 		return rc;
 	cache_item_release(w->block);
 	w->block = block;
-	w->rows = cache_item_bytes(block);
+	block_walk_begin(&w->rows, cache_item_bytes(block), buf_view(&w->from), w->reverse);
 	w->taken += r.n;
-	if (w->reverse)
-		reverse_block(w);
 	pass_block(w);
 	return 0;
 }
 
-static bool next_in_block(struct sst_walk *w, struct bytes *key, struct bytes *row)
-{
-	bool found = w->nback > 0;
-
-	if (found) {
-		*key = w->back[--w->nback].key;
-		*row = w->back[w->nback].row;
-	}
-	while (!found && block_next(&w->rows, key, row))
-		found = w->from.n == 0 || bytes_cmp(*key, buf_view(&w->from)) >= 0;
-	if (found)
-		buf_clear(&w->from);
-	return found;
-}
-
 int sst_walk_next(struct sst_walk *w, struct bytes *key, struct bytes *row)
 {
-	while (!next_in_block(w, key, row)) {
+	while (!block_walk_next(&w->rows, &w->from, key, row)) {
 		int rc = reach_page(w);
 
 		if (rc != 0 || w->ended)
@@ -262,5 +228,5 @@ int sst_walk_next(struct sst_walk *w, struct bytes *key, struct bytes *row)
 
 struct bytes sst_walk_rest(const struct sst_walk *w)
 {
-	return w->rows;
+	return w->rows.rest;
 }
