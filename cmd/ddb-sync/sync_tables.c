@@ -354,7 +354,7 @@ int sync_tables_move_ttl(struct sync *s, struct sync_table *t)
 
 /* --- identity */
 
-static bool watch_tables_job(struct sync_worker *w, size_t i, void *tables)
+static bool check_table_id(struct sync_worker *w, size_t i, void *tables)
 {
 	const struct sync_table *t = (struct sync_table *)tables + i / SYNC_SIDES;
 	enum sync_side side = (enum sync_side)(i % SYNC_SIDES);
@@ -381,5 +381,5 @@ static bool watch_tables_job(struct sync_worker *w, size_t i, void *tables)
 
 int sync_tables_watch(struct sync *s)
 {
-	return sync_workers_run(s->workers, s->state.tables_n * SYNC_SIDES, watch_tables_job, s->state.tables);
+	return sync_workers_run(s->workers, s->state.tables_n * SYNC_SIDES, check_table_id, s->state.tables);
 }

@@ -141,7 +141,7 @@ bool sync_workers_doubt(const struct sync_workers *all)
 }
 
 /* False: the step has failed. */
-static bool pause_workers_until(struct sync_workers *all, uint64_t end_ms)
+static bool pause_unless_failed(struct sync_workers *all, uint64_t end_ms)
 {
 	bool ok;
 
@@ -220,7 +220,7 @@ static bool endure(struct sync_worker *w, enum sync_side side, int code, const c
 		all->warned_ms = now;
 	}
 	pthread_mutex_unlock(&all->mutex);
-	return pause_workers_until(all, now + pause_ms);
+	return pause_unless_failed(all, now + pause_ms);
 }
 
 bool sync_worker_throttled(struct sync_worker *w, enum sync_side side, const struct sync_table *t, uint64_t pause_ms)
@@ -319,7 +319,7 @@ static bool reserve(struct sync_workers *all, uint64_t units)
 	bool ok;
 
 	if (all->o.read_units == 0)
-		return pause_workers_until(all, 0);
+		return pause_unless_failed(all, 0);
 	pthread_mutex_lock(&all->mutex);
 	due_us = (double)charge(all, cost_us(all, (double)units)) - all->corrected_us;
 	while (all->code == 0 && (left_us = due_us + all->corrected_us - (double)clock_us()) >= 1)

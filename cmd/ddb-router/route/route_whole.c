@@ -31,7 +31,7 @@ static void finish_whole(struct whole *x, enum result result)
 	free(x);
 }
 
-static void retry_whole_or_give_up(struct whole *x)
+static void retry_until_deadline(struct whole *x)
 {
 	if (clock_ms() + RETRY_MS >= x->deadline_ms)
 		finish_whole(x, RESULT_UNAVAILABLE);
@@ -46,7 +46,7 @@ static void on_whole_route(void *arg, enum net_outcome outcome, unsigned type, s
 	struct msg_route m;
 
 	if (outcome != NET_ANSWERED || !route_read_answer(x->r, type, body, &m)) {
-		retry_whole_or_give_up(x);
+		retry_until_deadline(x);
 		return;
 	}
 	if (m.result != RESULT_OK) {
@@ -57,7 +57,7 @@ static void on_whole_route(void *arg, enum net_outcome outcome, unsigned type, s
 	if (page == ROUTE_LIST_MORE)
 		send_whole_lookup(x);
 	else if (page == ROUTE_LIST_CHANGED)
-		retry_whole_or_give_up(x);
+		retry_until_deadline(x);
 	else
 		finish_whole(x, page == ROUTE_LIST_WHOLE ? RESULT_OK : RESULT_INTERNAL);
 }
@@ -68,7 +68,7 @@ static void send_whole_lookup(void *whole)
 	struct buf *b = net_request(x->r->memds, MSG_lookup, x->deadline_ms, on_whole_route, x);
 
 	if (b == NULL) {
-		retry_whole_or_give_up(x);
+		retry_until_deadline(x);
 		return;
 	}
 	metrics_add(&x->r->metrics.lookups, 1);

@@ -95,7 +95,7 @@ static void end_install(struct worker *w, struct worker_install *i)
 	free(i);
 }
 
-static int run_install_begin(struct worker *w, struct lsm_job *job)
+static int do_install_begin(struct worker *w, struct lsm_job *job)
 {
 	struct worker_install *i;
 
@@ -123,7 +123,7 @@ static int end_install_run(struct worker *w, struct worker_install *i)
 }
 
 /* The size of a batch predicts the size of the run: a large snapshot comes in large batches. */
-static int run_install_rows(struct worker *w, struct lsm_job *job)
+static int do_install_rows(struct worker *w, struct lsm_job *job)
 {
 	struct worker_install *i = install_of(w, job->group);
 	const struct store_batch *b = job->batch;
@@ -149,7 +149,7 @@ static int run_install_rows(struct worker *w, struct lsm_job *job)
 	return r;
 }
 
-static int run_install_end(struct worker *w, struct lsm_job *job)
+static int do_install_end(struct worker *w, struct lsm_job *job)
 {
 	struct worker_install *i = install_of(w, job->group);
 	struct manifest_group g = { .group = job->group, .space = job->space };
@@ -209,11 +209,11 @@ static int run_short_job(struct worker *w, struct lsm_job *job)
 	case LSM_JOB_FORGET:
 		return forget_runs(w, job);
 	case LSM_JOB_INSTALL_BEGIN:
-		return run_install_begin(w, job);
+		return do_install_begin(w, job);
 	case LSM_JOB_INSTALL_ROWS:
-		return run_install_rows(w, job);
+		return do_install_rows(w, job);
 	case LSM_JOB_INSTALL_END:
-		return run_install_end(w, job);
+		return do_install_end(w, job);
 	case LSM_JOB_INSTALL_ABORT:
 		end_install(w, install_of(w, job->group));
 		return 0;

@@ -152,7 +152,7 @@ void sst_walk_ahead(struct sst_walk *w)
 		fetch_ahead(w->sst->file, ahead_from(w, i));
 }
 
-static int walk_read_stored(struct sst_walk *w, struct fetch_range block)
+static int read_with_readahead(struct sst_walk *w, struct fetch_range block)
 {
 	struct fetch_range want = ahead_from(w, w->next), got;
 	int rc;
@@ -173,7 +173,7 @@ static int walk_read_stored(struct sst_walk *w, struct fetch_range block)
 /* --- rows --------------------------------------------------------------------------------------------------------- */
 
 /* The caller holds *out.  Of a client's scan only the first block is cached, which a short scan may read again. */
-static int walk_get_block(struct sst_walk *w, struct fetch_range r, struct cache_item **out)
+static int hold_block(struct sst_walk *w, struct fetch_range r, struct cache_item **out)
 {
 	struct sst *t = w->sst;
 	bool background = fetch_is_background(t->context->fetcher), keep = w->narrow || (!background && w->taken == 0);
@@ -183,7 +183,7 @@ static int walk_get_block(struct sst_walk *w, struct fetch_range r, struct cache
 	*out = w->narrow || !background ? cache_find(t->context->cache, &t->owner, r.at, keep) : NULL;
 	if (*out != NULL)
 		return 0;
-	rc = r.n > 0 && fetch_covers(w->valid, r) ? 0 : walk_read_stored(w, r);
+	rc = r.n > 0 && fetch_covers(w->valid, r) ? 0 : read_with_readahead(w, r);
 	if (rc != 0)
 		return rc;
 	*out = sst_unpack(t, (struct bytes){ w->stored.p + (r.at - w->stored_at), r.n }, r.at, &kind);
@@ -200,7 +200,7 @@ static int next_block(struct sst_walk *w)
 {
 	struct fetch_range r = sst_index_range(&w->page, w->next, w->next);
 	struct cache_item *block;
-	int rc = walk_get_block(w, r, &block);
+	int rc = hold_block(w, r, &block);
 
 	if (rc != 0)
 		return rc;

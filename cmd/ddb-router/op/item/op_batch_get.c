@@ -154,7 +154,7 @@ static void answer(struct op_batch *b)
 
 /* --- the rows ----------------------------------------------------------------------------------------------------- */
 
-static void encode_gets(void *arg, const struct route_table *t, const struct route_part *part, struct buf *out)
+static void encode_row_get(void *arg, const struct route_table *t, const struct route_part *part, struct buf *out)
 {
 	const struct op_batch_row *row = arg;
 	uint8_t mode = call_read_mode(row->batch->q->r, row->table->consistent, row->table->stale);
@@ -188,7 +188,7 @@ static bool keep_item(struct op_batch_row *row, struct bytes item)
 	return true;
 }
 
-static void on_rows_got(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_row_read(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_batch_row *row = arg;
 	struct msg_got m = { .result = RESULT_OK };
@@ -208,7 +208,7 @@ static void on_rows_got(void *arg, enum result result, struct route_table *t, st
 
 static void read_all(struct api_req *q)
 {
-	op_batch_call(q->own, MSG_get, encode_gets, on_rows_got, answer);
+	op_batch_call(q->own, MSG_get, encode_row_get, on_row_read, answer);
 }
 
 static void on_routed(struct op_batch *b)

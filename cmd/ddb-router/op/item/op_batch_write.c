@@ -78,7 +78,7 @@ static void answer_writes(struct op_batch *b)
 	api_end(b->q);
 }
 
-static void encode_writes(void *arg, const struct route_table *t, const struct route_part *part, struct buf *out)
+static void encode_row_write(void *arg, const struct route_table *t, const struct route_part *part, struct buf *out)
 {
 	const struct op_batch_row *row = arg;
 	const struct msg_op op = {
@@ -101,7 +101,7 @@ static void encode_writes(void *arg, const struct route_table *t, const struct r
 	buf_fini(&ops);
 }
 
-static void on_rows_written(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_row_written(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_batch_row *row = arg;
 	struct msg_written m = { .result = RESULT_OK };
@@ -124,7 +124,7 @@ static void on_rows_written(void *arg, enum result result, struct route_table *t
 
 static void write_all(struct op_batch *b)
 {
-	op_batch_call(b, MSG_write, encode_writes, on_rows_written, answer_writes);
+	op_batch_call(b, MSG_write, encode_row_write, on_row_written, answer_writes);
 }
 
 void op_batch_write(struct api_req *q)

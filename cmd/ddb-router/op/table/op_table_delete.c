@@ -186,7 +186,7 @@ static void on_agent_answered(struct api_req *q, enum result result, const struc
 }
 
 /* The final backup must have the last writes, so the wait comes before it. */
-static void on_described_for_delete(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_table_to_delete(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct deletion *d = q->own;
 
@@ -205,7 +205,7 @@ static void describe_before_delete(void *arg)
 {
 	struct api_req *q = arg;
 
-	api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), on_described_for_delete);
+	api_admin(q, admin_describe(q->m[API_TABLE_NAME].s), on_table_to_delete);
 }
 
 void op_table_delete(struct api_req *q)
