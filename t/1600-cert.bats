@@ -32,6 +32,12 @@ processes() { # FILE
 	assert_equal "$(find "$TEMP/b" -name 'ca-key*')" ''
 }
 
+@test "cert: tls/ is synced after tls/issued is made" {
+	need strace
+	run -0 strace -y -e trace=/mkdir,fsync ddb cert host b.example --out "$TEMP/b"
+	assert_regex "$(grep -A 1 'mkdir.*tls/issued"' <<<"$output")" 'fsync\([0-9]+<[^>]*/tls>'
+}
+
 @test "cert: a host gets access.key if there is one" {
 	ddb cert host b.example --out "$TEMP/b"
 	assert_file_not_exist "$TEMP/b/access.key"

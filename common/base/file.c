@@ -274,7 +274,7 @@ bool file_has_ending(const char *name, const char *ending)
 bool file_make_dir(const char *parent, const char *name)
 {
 	char *path = mem_fmt("%s/%s", parent, name);
-	bool ok = (mkdir(path, 0700) == 0 || errno == EEXIST) && file_sync(parent) == 0;
+	bool ok = (mkdir(path, 0700) == 0 || errno == EEXIST) && file_sync_parent(path) == 0;
 
 	if (!ok)
 		file_failed(path);
