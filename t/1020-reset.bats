@@ -258,7 +258,18 @@ definition() { # [TABLE]
 	ddb reset --seed t.yaml --parameter Name=orders
 	printf 'id\ncaf\xe9\n' >orders.csv
 	run -10 ddb reset --seed orders.csv
-	assert_line --partial 'a seed takes no options for reading items'
+	assert_line --partial 'a seed cannot take that option'
+	for text in 'id,n:N\na,"1,000.5"\nb,"1,5"' 'id,a,b\n1,2' 'id\ta\n1\t"b"' 'id,caf\xe9\n1,2' '{"id":"caf\xe9"}' 'Resources:\n  caf\xe9: 1'; do
+		printf '%b\n' "$text" >orders.txt
+		run ! ddb reset --seed orders.txt
+		assert_output --regexp ' --[a-z].*a seed cannot take that option'
+	done
+	for text in 'id,n:N\na,many' 'id,id\n1,2' '{"id":' '{"name":"no key"}' 'id,n:N\na,1 --2'; do
+		printf '%b\n' "$text" >orders.txt
+		run ! ddb reset --seed orders.txt
+		assert_line --partial 'the seed stops at this file'
+		refute_output --partial option
+	done
 	seq 9000 | sed 's/.*/{"id":"&"}/' | gzip | head -c 9000 >orders.json.gz
 	run -9 ddb reset --seed orders.json.gz
 	refute_output --regexp 'option|--from'

@@ -41,7 +41,7 @@ tables_of() { # KEY
 	by "$1" post ListTables '{}' | jq -r '.TableNames | join(" ")'
 }
 
-# The child of the supervisor that has not called exec.
+# The only child of the supervisor that is called ddb.
 seeder() {
 	pgrep -x -P "$(<"$DDB_HOME/ddb.pid")" ddb
 }
@@ -244,6 +244,7 @@ catch_seeder() { # KEY
 
 	echo 'Resources: [' >seed/broken.yaml
 	run -2 by bob ddb reset orders
+	assert_output --partial seed/broken.yaml
 	run -2 by ann ddb reset
 	rm seed/broken.yaml
 	ddb down

@@ -148,7 +148,8 @@ static bool read_quoted(struct reading *x, const uint8_t *from)
 		return bad(x, x->p, "text after a closing quote");
 	for (size_t i = at; i < text->n && !needed && x->style == INPUT_CSV_EITHER; i++)
 		needed = text->p[i] == ',' || text->p[i] == x->separator || is_end_of_line(text->p[i]);
-	if (x->style == INPUT_CSV_EITHER && !needed)
+	x->row->ambiguous = x->style == INPUT_CSV_EITHER && !needed;
+	if (x->row->ambiguous)
 		return bad(x, from,
 		           "quotes that may belong to the text: --format csv takes them off, --format tsv keeps them");
 	x->row->quotes = true;
@@ -169,7 +170,8 @@ static bool read_cell(struct reading *x)
 	while (x->p < x->end && *x->p != x->separator)
 		x->p++;
 	cell = (struct bytes){ from, (size_t)(x->p - from) };
-	if (x->style == INPUT_CSV_EITHER && has_escape(cell))
+	x->row->ambiguous = x->style == INPUT_CSV_EITHER && has_escape(cell);
+	if (x->row->ambiguous)
 		return bad(x, from,
 		           "a backslash that may begin an escape: use --format tsv if it does, or else --format csv");
 	if (x->style == INPUT_CSV_ESCAPES)
@@ -220,6 +222,7 @@ static enum input_csv_result read_row(struct input_csv_row *row, struct search *
 	row->n = 0;
 	row->quotes = false;
 	row->error = NULL;
+	row->ambiguous = false;
 	buf_clear(&row->text);
 	x = (struct reading){ row, text.p, text.p, text.p + s->n, separator, style };
 	while (read_cell(&x) && x.p < x.end)

@@ -40,6 +40,7 @@ struct input_csv_row {
 	bool quotes;       /* at least one cell has quotes around it */
 	const char *error; /* NULL, or why it is BAD; error_at: at which byte of the input */
 	size_t error_at;
+	bool ambiguous; /* the error is only that the style is unknown */
 };
 
 enum input_csv_result {

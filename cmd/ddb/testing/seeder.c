@@ -1,5 +1,6 @@
 /* ddb seed--helper: the supervisor runs it to apply --seed (cmd/ddb-up/up/DESIGN, Seeds). */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -20,6 +21,7 @@ struct seeder {
 	struct client_opts where;
 	const char *seed;
 	struct home_seed_opts opts;
+	char why[LOG_LINE_BYTES_MAX]; /* for the router, if a file has stopped the seed */
 };
 
 /* The table may be protected against deletion. */
@@ -120,7 +122,7 @@ static int note_end(const struct seeder *job, const char *note, struct bytes ns)
 }
 
 /* An empty q->ns stands for the tables that all keys share. */
-static int seed_namespace(const struct seeder *job, const char *url, const struct home_seed_request *q)
+static int seed_namespace(struct seeder *job, const char *url, const struct home_seed_request *q)
 {
 	bool done = q->ns.n > 0 && home_seed_is_done(job->where.home, q->ns);
 	struct client_opts where = job->where;
@@ -140,6 +142,8 @@ static int seed_namespace(const struct seeder *job, const char *url, const struc
 		code = seed_open(&s, job->seed, &job->opts, &where);
 		if (code == 0)
 			code = done ? seed_after_reset(&s, q->tables) : seed_missing(&s, &where, note);
+		if (s.bad_file != NULL)
+			snprintf(job->why, sizeof job->why, "%s: " SEED_STOPS, s.bad_file);
 		seed_close(&s);
 	}
 	if (code == 0)
@@ -149,7 +153,7 @@ static int seed_namespace(const struct seeder *job, const char *url, const struc
 	return code;
 }
 
-static int seed_home_key(const struct seeder *job)
+static int seed_home_key(struct seeder *job)
 {
 	struct home_seed_request q = { 0 };
 	struct namespace_text room;
@@ -178,7 +182,7 @@ static bool read_request(int router, struct buf *in, struct home_seed_request *q
 	return false;
 }
 
-static int answer_router(const struct seeder *job, int router)
+static int answer_router(struct seeder *job, int router)
 {
 	struct buf in = { 0 }, answer = { 0 };
 	struct home_seed_request q;
@@ -195,7 +199,8 @@ static int answer_router(const struct seeder *job, int router)
 	code = seed_namespace(job, url, &q);
 	buf_u8(&answer, (uint8_t)code);
 	if (code != 0) {
-		buf_fmt(&answer, "%s; the cluster's log has the details", log_last_error());
+		buf_fmt(&answer, "%s; the cluster's log has the details",
+		        job->why[0] != '\0' ? job->why : exit_meaning(code));
 		log_err("--seed: the tables of %.*s are not seeded", (int)q.ns.n - 1, (const char *)q.ns.p);
 	}
 	file_write_all(router, buf_view(&answer));

@@ -248,6 +248,12 @@ static bool refuse_cell(struct columns *c, struct bytes cell, const char *why)
 	return refuse(c, "\"%.*s%s\" %s", (int)n, (const char *)cell.p, cut ? "..." : "", why);
 }
 
+static bool advise_option(struct columns *c, struct bytes cell, const char *why)
+{
+	c->advised = true;
+	return refuse_cell(c, cell, why);
+}
+
 unsigned columns_decimals(const struct columns *c, const struct input_csv_row *row)
 {
 	unsigned seen = 0;
@@ -265,9 +271,9 @@ static bool read_number(struct columns *c, struct bytes cell, struct num *n)
 	bool by_point, by_comma;
 
 	if (c->decimal == INPUT_DECIMAL_EITHER && input_decimal_of(cell) == INPUT_DECIMAL_EITHER)
-		return refuse_cell(c, cell,
-		                   "has a point that may separate thousands: use --decimal-comma if it does, or else "
-		                   "--decimal-point");
+		return advise_option(c, cell,
+		                     "has a point that may separate thousands: use --decimal-comma if it does, or else "
+		                     "--decimal-point");
 	if (r == NUM_OK)
 		return true;
 	if (r != NUM_MALFORMED)
@@ -276,14 +282,15 @@ static bool read_number(struct columns *c, struct bytes cell, struct num *n)
 	by_point = input_decimal_parse(n, cell, '.', true) == NUM_OK;
 	by_comma = input_decimal_parse(n, cell, ',', true) == NUM_OK;
 	if (by_point && by_comma)
-		return refuse_cell(c, cell,
-		                   "is not a plain number: --decimal-point or --decimal-comma says how it is written");
+		return advise_option(
+			c, cell, "is not a plain number: --decimal-point or --decimal-comma says how it is written");
 	if (by_point)
-		return refuse_cell(c, cell,
-		                   comma ? "is not a number with a decimal comma; --decimal-point reads it"
-		                         : "has separators of thousands; --decimal-point reads it");
+		return advise_option(c, cell,
+		                     comma ? "is not a number with a decimal comma; --decimal-point reads it"
+		                           : "has separators of thousands; --decimal-point reads it");
 	if (by_comma)
-		return refuse_cell(c, cell, "is not a number; if its comma is a decimal one, --decimal-comma reads it");
+		return advise_option(c, cell,
+		                     "is not a number; if its comma is a decimal one, --decimal-comma reads it");
 	return refuse_cell(c, cell, "is not a number");
 }
 
@@ -452,11 +459,11 @@ static bool check_key(struct columns *c, const struct column *column, const stru
 	if (column->key && is_rounded(cell))
 		return refuse_cell(c, cell, "is a long number that a spreadsheet has rounded: save the column as text");
 	if (column->partition_key && column->tag == ITEM_S && ends_in_point_zero(cell))
-		return refuse_cell(
+		return advise_option(
 			c, cell,
 			"is perhaps a whole number that a program wrote with a point; --format csv takes it as it is");
 	if (column->partition_key && is_total(row, cell))
-		return refuse_cell(c, cell, "begins what may be a row of totals; --format csv takes it as an item");
+		return advise_option(c, cell, "begins what may be a row of totals; --format csv takes it as an item");
 	return true;
 }
 
@@ -521,6 +528,7 @@ bool columns_item(struct columns *c, const struct input_csv_row *row, struct ite
 	}
 	if (row->n < c->n && !c->short_rows) {
 		*cell = row->n;
+		c->advised = true;
 		return refuse(c, "only %zu of %zu cells; if the others are empty, --short-rows reads such rows", row->n,
 		              c->n);
 	}

@@ -36,6 +36,7 @@ struct columns {
 	bool short_rows;            /* rows may have fewer cells than the header */
 	bool wary;                  /* refuse keys that a spreadsheet or a program has probably altered */
 	bool formulas;              /* drop the apostrophe that keeps a spreadsheet from seeing a formula */
+	bool advised;               /* a message has named an option that reads the row */
 	struct item_build part;     /* a list or a map */
 	struct buf text;            /* the JSON of a cell, rewritten */
 	struct json_read json;

@@ -141,8 +141,9 @@ static size_t check_name(const struct definitions *s, const struct template_tabl
 	if (table_name_ok(bytes_str(table->name)))
 		return 0;
 	log("%s: \"%.255s\" cannot be the name of a table, which has %d to %d letters, digits, _, - and dots; "
-	    "rename it there, or in place of --all name a new table and add --like '%.255s'",
-	    s->name, table->name, TABLE_NAME_MIN, TABLE_NAME_MAX, table->name);
+	    "rename it there, or %s name a new table and add --like '%.255s'",
+	    s->name, table->name, TABLE_NAME_MIN, TABLE_NAME_MAX,
+	    s->opts.seeding ? "with `ddb create`" : "in place of --all", table->name);
 	return 1;
 }
 

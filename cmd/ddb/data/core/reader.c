@@ -183,6 +183,7 @@ int reader_rest(struct reader *in, struct bytes *text)
 		log_err("%s: %s", in->name, in->window.source.message);
 		return DDB_EXIT_IO;
 	}
+	in->needs_option = in->window.state == INPUT_DECODE_END && !bytes_utf8(*text);
 	if (in->window.state == INPUT_DECODE_END)
 		return 0;
 	log_err("%s: more than %zu MB, too much for a file that describes tables", in->name,
@@ -260,6 +261,7 @@ static int no_header(struct reader *in, const struct schema *schema, const char 
 	if (end_result(in) == READER_FAILED)
 		return DDB_EXIT_IO;
 	schema_key_text(&schema->key, &key);
+	in->needs_option = guess != NULL;
 	log_err("%s: %s: line %" PRIu64
 	        ": neither JSON nor a row that names the key of %s, %.*s; the first row of CSV and TSV names "
 	        "the columns%s%s",
@@ -292,8 +294,9 @@ static int find_header(struct reader *in, const struct schema *schema, const cha
 
 		r = try_header(in, at, schema);
 		rest = input_window_rest(&in->window);
-		if (r != COLUMNS_NONE &&
-		    input_decode_blame((struct bytes){ rest.p + at, in->row.length }, &wrong, blame))
+		in->needs_option = r != COLUMNS_NONE &&
+		                   input_decode_blame((struct bytes){ rest.p + at, in->row.length }, &wrong, blame);
+		if (in->needs_option)
 			return bad_header(in, at, table, blame);
 		if (r == COLUMNS_BAD)
 			return bad_header(in, at, table, in->columns.message);
@@ -350,6 +353,7 @@ static enum reader_result refuse_row(struct reader *in, size_t cell)
 		at = row->error_at;
 		why = row->error;
 	}
+	in->needs_option |= why == blame || row->ambiguous || c->advised;
 	input_window_locate(&in->window, in->text, at, &in->where, &column);
 	if (why != NULL)
 		snprintf(in->message, sizeof in->message, PJSON_WHERE "%zu: %s", column, why);
@@ -467,6 +471,7 @@ static enum reader_result json_result(struct reader *in, enum input_json_result 
 	in->where = in->json.where;
 	if (r == INPUT_JSON_ITEM)
 		return READER_ITEM;
+	in->needs_option |= !bytes_utf8(in->text);
 	snprintf(in->message, sizeof in->message, "%s", in->json.message);
 	return READER_REFUSED;
 }
@@ -547,7 +552,8 @@ bool reader_item(struct reader *in, struct bytes text, bool typed, struct item_b
 			snprintf(in->message, sizeof in->message, PJSON_WHERE "%zu: %s", json_read_where(r),
 			         in->json.message);
 		else
-			snprintf(in->message, sizeof in->message, "%s", in->json.message);
+			in->needs_option |= !bytes_utf8(in->text);
+		snprintf(in->message, sizeof in->message, "%s", in->json.message);
 		return false;
 	}
 	if (json_read_next(r) == JSON_END)

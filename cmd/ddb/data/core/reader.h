@@ -47,6 +47,7 @@ struct reader {
 	struct bytes text;                /* of the last item, as it is in the input; valid until the next call */
 	struct bytes header;              /* of CSV and TSV, owned; needed to save a row in a loadable form */
 	char message[READER_MESSAGE_MAX]; /* after REFUSED */
+	bool needs_option;                /* the input has a fault for which the message advises one of READER_OPTS */
 
 	/* private */
 	const struct reader_opts *opts;

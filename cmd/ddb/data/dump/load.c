@@ -11,7 +11,7 @@
 #include "data/dump/manifest.h"
 #include "grammar/command.h"
 
-int load_part(const struct loader *given, const struct definitions *s, const struct definitions_table *table, size_t i)
+int load_part(struct loader *given, const struct definitions *s, const struct definitions_table *table, size_t i)
 {
 	struct loader l = *given;
 	int code = 0;
@@ -38,11 +38,12 @@ int load_part(const struct loader *given, const struct definitions *s, const str
 	if (code == 0 && l.in_memory && table->items.n == 0)
 		log_info("%s: %s; %s has no items for it", table->name, l.made ? "made" : "the table already exists",
 		         s->name);
+	given->advised = l.in.needs_option;
 	return loader_close(&l, code);
 }
 
 /* Load the tables of l's input, or of a directory.  Refused lines do not stop the next file. */
-static int load_source(const struct loader *given, struct loader *l, const char *directory)
+static int load_source(struct loader *given, struct loader *l, const char *directory)
 {
 	struct definitions s;
 	int code, worst = 0;
@@ -102,6 +103,7 @@ int load_path(struct loader *given, const char *table, const char *path)
 	} else if (code == 0) {
 		code = loader_run(&l);
 	}
+	given->advised = l.in.needs_option;
 	return loader_close(&l, code);
 }
 

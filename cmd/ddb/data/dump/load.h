@@ -16,6 +16,6 @@
 /* Load a file or a directory.  table NULL: all tables that it describes. */
 int load_path(struct loader *given, const char *table, const char *path);
 /* Load file i of a source's table.  If the table has no files, load its items from memory. */
-int load_part(const struct loader *given, const struct definitions *s, const struct definitions_table *table, size_t i);
+int load_part(struct loader *given, const struct definitions *s, const struct definitions_table *table, size_t i);
 
 #endif

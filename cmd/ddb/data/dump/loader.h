@@ -32,6 +32,7 @@ struct loader {
 	bool seeding;   /* the input belongs to a seed, which cannot resume at a line */
 	bool made;      /* the table was missing */
 	bool misfits;   /* a refused item does not fit the key of an index */
+	bool advised;   /* after load_part and load_path: needs_option of their reader */
 	bool continued; /* another file of that table follows */
 	struct signals stop;
 	struct pool *pool;

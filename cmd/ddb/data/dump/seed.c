@@ -59,6 +59,15 @@ static struct seed_part *add_part(struct seed *s, const char *path)
 	return &s->part[s->parts - 1];
 }
 
+/* advised: the file's error has named an option of `ddb load` */
+static void blame_file(struct seed *s, const char *path, bool advised)
+{
+	s->bad_file = mem_str(path);
+	if (advised)
+		log_err("a seed cannot take that option: change the file, or give the option to `ddb load` once, and "
+		        "make the seed with `ddb dump --all DIRECTORY`");
+}
+
 static int ask_for(struct seed *s, const char *table, bool *exists)
 {
 	s->d.table = table;
@@ -408,6 +417,8 @@ static int add_seed_file(struct seed *s, const char *path, const char *table)
 
 	if (code == 0)
 		code = s->surveying ? survey_input(s, path, &in) : add_input(s, path, &in, own);
+	if (code != 0)
+		blame_file(s, path, in.needs_option);
 	reader_close(&in);
 	free(own);
 	return code;
@@ -522,6 +533,7 @@ void seed_close(struct seed *s)
 	}
 	for (size_t i = 0; i < s->n; i++)
 		free(s->table[i].name);
+	free(s->bad_file);
 	free(s->part);
 	free(s->named);
 	free(s->alone);
@@ -532,7 +544,7 @@ void seed_close(struct seed *s)
 
 /* --- the server --------------------------------------------------------------------------------------------------- */
 
-static int refuse_undefined(const struct seed *s, const struct seed_table *missing)
+static int refuse_undefined(struct seed *s, const struct seed_table *missing)
 {
 	struct buf others = { .max = LISTED_BYTES_MAX };
 	bool by_name = false;
@@ -547,6 +559,7 @@ static int refuse_undefined(const struct seed *s, const struct seed_table *missi
 	        by_name ? "rename the file" : "correct the name", BYTES_ARG(buf_view(&others)),
 	        others.over ? " and more" : "");
 	buf_fini(&others);
+	blame_file(s, missing->path, false);
 	return DDB_EXIT_USAGE;
 }
 
@@ -595,19 +608,11 @@ static int load_seed_source(struct seed *s, const struct seed_part *p, bool seed
 	return code;
 }
 
-static int log_stop(const char *path, int code)
+static int log_stop(struct seed *s, const char *path, int code)
 {
-	log_err("%s: the seed stops at this file", path);
+	blame_file(s, path, s->options->advised);
+	log_err("%s: " SEED_STOPS, path);
 	return code;
-}
-
-/* A reader that refuses lines, or a whole file, may have advised an option of `ddb load`. */
-static int log_stop_of_items(const char *path, int code)
-{
-	if (code == DDB_EXIT_LINES || code == DDB_EXIT_USAGE)
-		log_err("a seed takes no options for reading items: change the file, or load it once with `ddb load`, "
-		        "and make the seed with `ddb dump --all DIRECTORY`");
-	return log_stop(path, code);
 }
 
 static int make_table(struct seed *s, struct seed_table *t)
@@ -639,10 +644,10 @@ int seed_apply(struct seed *s)
 
 	for (struct seed_table *t = s->table; t < s->table + s->n; t++)
 		if (t->wanted && (code = make_table(s, t)) != 0)
-			return log_stop(t->path, code);
+			return log_stop(s, t->path, code);
 	for (const struct seed_part *p = s->part; p < s->part + s->parts; p++)
 		if (p->source != NULL && (code = load_seed_source(s, p, true)) != 0)
-			return log_stop_of_items(p->path, code);
+			return log_stop(s, p->path, code);
 	for (const struct seed_part *p = s->part; p < s->part + s->parts; p++) {
 		if (p->source != NULL)
 			code = load_seed_source(s, p, false);
@@ -651,7 +656,7 @@ int seed_apply(struct seed *s)
 		if (p->named)
 			code = forgive_lines(p->path, code);
 		if (code != 0)
-			return log_stop_of_items(p->path, code);
+			return log_stop(s, p->path, code);
 	}
 	return 0;
 }

@@ -16,6 +16,7 @@
 #include "home/home_seed.h"
 
 #define SEED_FILES_MAX 10000
+#define SEED_STOPS "the seed stops at this file"
 
 struct seed_table {
 	char *name;
@@ -35,6 +36,7 @@ struct seed_table {
 struct seed {
 	struct seed_table *table;
 	size_t n;
+	char *bad_file; /* after a failure: the file at which the seed has stopped, or NULL */
 
 	/* private */
 	struct loader *options; /* its d is not open */
