@@ -253,6 +253,19 @@ catch_seeder() { # KEY
 }
 
 # bats test_tags=long
+@test "seed for each key: without the directory of the start, a request gets an error that clients do not retry" {
+	mkdir work
+	mv seed work
+	cd work
+	cluster_start --isolate --seed seed
+	cd ..
+	rm -r work
+	run -0 by ann post ListTables '{}'
+	assert_output --regexp 'ValidationException.*The seed was not loaded'
+	assert_file_contains "$DDB_HOME/log/ddb.log" 'work/seed: No such file'
+}
+
+# bats test_tags=long
 @test "seed for each key: ddb run passes it on with its parameters, also for a request without a key" {
 	# shellcheck disable=SC2016
 	run -0 --separate-stderr ddb run --isolate --seed seed --parameter Name=memos -- sh -c '

@@ -18,12 +18,10 @@
 #define SEED_MS_MAX 600000 /* without --wait */
 
 /* A supervisor in the background has left its directory, from which the paths of the seed count. */
-static _Noreturn void be_seeder(const struct up *u, int router)
+static _Noreturn void be_seeder(struct up *u, int router)
 {
-	if (u->cwd != NULL && chdir(u->cwd) != 0 && u->seed[0] != '/') {
-		log_err("--seed %s: %s: %m", u->seed, u->cwd);
-		_exit(DDB_EXIT_USAGE);
-	}
+	if (u->cwd != NULL && chdir(u->cwd) != 0 && u->seed[0] != '/')
+		u->seed = mem_fmt("%s/%s", u->cwd, u->seed); /* the seeder fails, and answers the router */
 	signal(SIGPIPE, SIG_IGN);
 	dup2(router, STDIN_FILENO);
 	up_seed_exec(u, mem_fmt("http://%s", endpoint_text(endpoint_local(u->at.host), u->at.port)), "request");
