@@ -41,10 +41,12 @@ small_tree() {
 
 @test "every program prints its help and its version" {
 	for p in $(programs); do
+		name=$p
+		[[ ! $p =~ ^ddb-(up|sync|bench)$ ]] || name=${p/-/ } # it is that command of ddb
 		run -0 --separate-stderr "$p" --help
-		assert_line --index 0 --partial "usage: $p"
+		assert_line --index 0 --partial "usage: $name"
 		run -0 --separate-stderr "$p" --version
-		assert_output --regexp "^$p [0-9]+\.[0-9]+\.[0-9]+$"
+		assert_output --regexp "^$name [0-9]+\.[0-9]+\.[0-9]+$"
 	done
 }
 

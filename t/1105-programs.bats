@@ -42,6 +42,20 @@ teardown() {
 	assert_equal "$(xargs -0 <"/proc/$pid/cmdline")" './ddb --home home up -d --port 0 --replicas 1'
 }
 
+@test "programs: called by their own names, three are their command, and ddb-admin lists its commands" {
+	for c in up sync bench; do
+		assert_equal "$("ddb-$c" --help)" "$(ddb $c --help)"
+	done
+	run -2 ddb-sync --status
+	assert_output --partial 'ddb sync: --state FILE is needed'
+	export DDB_HOME=$TEMP/home
+	ddb-up -d --port 0 --replicas 1 >greeting 3>&-
+	assert_file_contains greeting ' ddb down'
+	ddb-admin user add app
+	assert_equal "$(ddb-admin --help | awk '/^  [a-z]/ { print $1 }')" \
+		"$(awk -F '"' '/^COMMAND.* ADMIN,/ { print $2 }' "$DDB_ROOT/common/grammar/commands.def")"
+}
+
 @test "programs: pid, descriptors, and blocked and pending signals reach ddb-up" {
 	cp "$DDB_ROOT/bin/ddb" .
 	cat >ddb-up <<-'END'

@@ -9,7 +9,6 @@
 #include "cmd.h"
 #include "data/attr.h"
 #include "finding.h"
-#include "grammar/target.h"
 #include "item/item.h"
 #include "json/pjson.h"
 
@@ -53,7 +52,7 @@ int cmd_findings(int argc, char **argv)
 	struct scrub s;
 	int code;
 
-	target_parse(&usage, argc, argv);
+	opt_parse(&usage, argc, argv);
 	code = scrub_open(&s, &o);
 	if (code == 0)
 		code = finding_each(&s, all, NULL, list_one, &l) >= 0 ? out_write(buf_view(&l.out)) : DDB_EXIT_IO;
@@ -148,7 +147,7 @@ int cmd_explain(int argc, char **argv)
 		.operands_min = 1,
 		.operands_max = 1,
 	};
-	int i = target_parse(&usage, argc, argv), code, n;
+	int i = opt_parse(&usage, argc, argv), code, n;
 	struct buf out = { 0 };
 	struct scrub s;
 

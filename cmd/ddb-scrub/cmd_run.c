@@ -11,7 +11,6 @@
 #include "cli/jitter.h"
 #include "cmd.h"
 #include "finding.h"
-#include "grammar/target.h"
 #include "home/home.h"
 #include "partition.h"
 #include "progress.h"
@@ -228,7 +227,7 @@ int cmd_run(int argc, char **argv)
 	};
 	int code;
 
-	target_parse(&usage, argc, argv);
+	opt_parse(&usage, argc, argv);
 	if (r.repair.on && o.level != SCRUB_REGIONS)
 		opt_fail(&usage, "--repair works only with --level regions; run `ddb-scrub --level regions --repair`");
 	if (trusted.n > 1)

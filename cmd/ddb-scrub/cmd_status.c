@@ -12,7 +12,6 @@
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cmd.h"
-#include "grammar/target.h"
 #include "home/home.h"
 #include "json/json.h"
 #include "progress.h"
@@ -102,7 +101,7 @@ int cmd_status(int argc, char **argv)
 	};
 	int code;
 
-	target_parse(&usage, argc, argv);
+	opt_parse(&usage, argc, argv);
 	code = scrub_open(&s, &o);
 	if (code == 0) {
 		progress_make(&s, interval_ms, now, &r);
@@ -139,7 +138,7 @@ int cmd_pause(int argc, char **argv)
 	char *path;
 	int code;
 
-	target_parse(&usage, argc, argv);
+	opt_parse(&usage, argc, argv);
 	code = scrub_open(&s, &o);
 	if (code == 0) {
 		path = mem_fmt("%s/paused", s.dir);
@@ -165,7 +164,7 @@ int cmd_resume(int argc, char **argv)
 	char *path;
 	int code;
 
-	target_parse(&usage, argc, argv);
+	opt_parse(&usage, argc, argv);
 	code = scrub_open(&s, &o);
 	if (code == 0) {
 		path = mem_fmt("%s/paused", s.dir);

@@ -62,11 +62,19 @@ void command_exec(const char *program, const char *const *argv)
 	_exit(DDB_EXIT_USAGE);
 }
 
+static const char *option_text(const struct opt_usage *usage, const char *name)
+{
+	const struct opt *o = opt_find(usage->opts, name);
+
+	return o != NULL && o->type == OPT_TYPE_STR ? *o->to.str : NULL;
+}
+
 int command_parse(const struct opt_usage *usage, int argc, char **argv)
 {
 	const struct command *c = command_find(usage->program + strlen("ddb "));
 	struct opt_usage whole = *usage;
 	char both[256];
+	int first;
 
 	assert(c != NULL);
 	whole.what = c->summary;
@@ -74,7 +82,11 @@ int command_parse(const struct opt_usage *usage, int argc, char **argv)
 		snprintf(both, sizeof both, "%s\n%s", whole.what, usage->what);
 		whole.what = both;
 	}
-	return c->target == COMMAND_ON_HOME ? target_parse(&whole, argc, argv) : opt_parse(&whole, argc, argv);
+	first = opt_parse(&whole, argc, argv);
+	if (c->target == COMMAND_ON_HOME && opt_find(usage->opts, "port") == NULL)
+		target_check(usage, &(struct target){ .home = option_text(usage, "home"),
+		                                      .region = option_text(usage, "region") });
+	return first;
 }
 
 bool command_confirm(const char *fmt, ...)

@@ -11,7 +11,7 @@
 
 struct command {
 	const char *name, *program, *summary; /* without a program, the name is the title of a group */
-	enum { COMMAND_ON_HOME, COMMAND_ON_SERVER, COMMAND_ON_BOTH } target;
+	enum { COMMAND_ON_HOME, COMMAND_ON_SERVER, COMMAND_ON_PAIR } target;
 };
 
 extern const struct command command_table[]; /* ends with a NULL name */
@@ -21,8 +21,8 @@ const struct command *command_find(const char *word); /* also by a synonym; NULL
 _Noreturn void command_exec(const char *program, const char *const *argv);
 
 /*
- * As opt_parse, and for a command ON_HOME as target_parse.  --help has the summary from commands.def; usage->what is
- * NULL, or a further line below that.
+ * As opt_parse, followed by target_check for a command ON_HOME.  One with --port calls that itself, when it knows its
+ * address.  --help has the summary from commands.def; usage->what is NULL, or a further line below that.
  */
 int command_parse(const struct opt_usage *usage, int argc, char **argv);
 

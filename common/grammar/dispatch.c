@@ -15,24 +15,30 @@
 #include "base/spawn.h"
 #include "base/version.h"
 #include "client/client_find.h"
+#include "grammar/target.h"
 #include "home/home_region.h"
 #include "os/reaper.h"
 
 static void put_help(const struct opt_usage *usage, struct buf *out)
 {
+	bool all = strcmp(usage->program, "ddb") == 0;
+
 	opt_help(usage, out);
+	if (all)
+		buf_str(out, "\nA first cluster, table and item:\n"
+		             "  ddb up -d && eval \"$(ddb env)\"\n"
+		             "  ddb create music --key song\n"
+		             "  ddb put music '{\"song\": \"Help\", \"year\": 1965}'\n"
+		             "  ddb get music Help\n");
 	buf_str(out,
-	        "\nA first cluster, table and item:\n"
-	        "  ddb up -d && eval \"$(ddb env)\"\n"
-	        "  ddb create music --key song\n"
-	        "  ddb put music '{\"song\": \"Help\", \"year\": 1965}'\n"
-	        "  ddb get music Help\n"
 	        "\nCommands, each with its own --help.  Lists and states are printed as JSON with -j or --json.\n");
 	for (const struct command *c = command_table; c->name != NULL; c++)
-		if (c->program == NULL)
+		if (c->program == NULL && (all || strcmp(c[1].program, usage->program) == 0))
 			buf_fmt(out, "\n%s:\n", c->name);
-		else if (c->summary != NULL)
+		else if (c->summary != NULL && (all || strcmp(c->program, usage->program) == 0))
 			buf_fmt(out, "  %-12s  %s\n", c->name, c->summary);
+	if (!all)
+		return;
 	buf_str(out, "\nAny other COMMAND runs the program ddb-COMMAND.  `ddb archive` looks after the archive, and\n"
 	             "recovers a lost cluster from it.  `ddb scrub` verifies the stored data.  `ddb trigger` calls\n"
 	             "a function with the changes of a table.\n");
@@ -138,15 +144,24 @@ static void exec_external(char **argv)
 }
 
 /*
- * argv[i] names c.  Its program gets the whole command line, so ps shows what the user has typed.  Nothing may disturb
- * a hand-over on the way there: no descriptor is closed, and no signal is touched.
+ * If c is of another program, that gets the whole command line, so ps shows what the user has typed.  Nothing may
+ * disturb a hand-over on the way there: no descriptor is closed, and no signal is touched.
  */
-static int run_command(const char *self, const struct opt_command *own, const struct command *c, int argc, char **argv,
-                       int i)
+static void exec_owner(const char *self, const struct command *c, char **argv)
 {
-	if (strcmp(c->program, self) != 0)
+	if (c != NULL && strcmp(c->program, self) != 0)
 		command_exec(c->program, (const char *const *)argv);
-	return own[c - command_table].run(argc - i, argv + i);
+}
+
+/* `ddb-up -d` becomes `ddb up -d`, for ps and for advice too.  suffix: "-up" */
+static void exec_as_command(const char *suffix, int argc, char **argv)
+{
+	const char **words = mem_new(((size_t)argc + 2) * sizeof *words);
+
+	memcpy(words + 1, argv, ((size_t)argc + 1) * sizeof *words);
+	words[0] = mem_fmt("%.*s", (int)(strlen(argv[0]) - strlen(suffix)), argv[0]);
+	words[1] = suffix + 1;
+	command_exec("ddb", words);
 }
 
 /* topic may be NULL. */
@@ -156,8 +171,9 @@ static int help(const struct opt_usage *usage, const struct opt_command *own, ch
 	const struct command *c = topic != NULL ? command_find(topic) : NULL;
 	struct buf text = { 0 };
 
+	exec_owner(usage->program, c, words);
 	if (c != NULL)
-		return run_command(usage->program, own, c, 3, words, 1);
+		return own[c - command_table].run(2, words + 1);
 	if (topic != NULL && strcmp(topic, "help") != 0 && strcmp(topic, "version") != 0) {
 		exec_external(words + 1);
 		opt_fail(usage, "unknown command \"%s\"", topic);
@@ -177,6 +193,7 @@ static int version(int argc, char **argv)
 
 int dispatch_main(const char *program, const struct opt_command *own, int argc, char **argv)
 {
+	const char *dash = strchr(program, '-');
 	struct client_opts g = { 0 };
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &g.home),
@@ -189,7 +206,8 @@ int dispatch_main(const char *program, const struct opt_command *own, int argc, 
 	const struct opt_usage usage = {
 		.program = program,
 		.operands = "COMMAND ...",
-		.what = "a DynamoDB of one's own, and a client for any DynamoDB",
+		.what = dash != NULL ? "some commands of ddb"
+		                     : "a DynamoDB of one's own, and a client for any DynamoDB",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,
@@ -201,6 +219,8 @@ int dispatch_main(const char *program, const struct opt_command *own, int argc, 
 	int i;
 
 	log_open_tool("ddb");
+	if (dash != NULL && command_find(dash + 1) != NULL && strcmp(basename(argv[0]), program) == 0)
+		exec_as_command(dash, argc, argv);
 	prctl(PR_SET_NAME, basename(argv[0])); /* scripts look for the supervisor by the name ddb */
 	reaper_start(argv);
 	setlocale(LC_CTYPE, ""); /* libsmartcols must know which characters are printable */
@@ -213,14 +233,17 @@ int dispatch_main(const char *program, const struct opt_command *own, int argc, 
 		opt_fail(&usage, "%.*s", BYTES_ARG(say));
 	buf_fini(&say);
 	c = command_find(argv[i]);
-	if (c == NULL || strcmp(c->program, program) == 0)
-		set_globals(&g);
+	exec_owner(program, c, argv);
+	set_globals(&g);
 	if (strcmp(argv[i], "help") == 0)
 		return help(&usage, own, argv[i + 1]);
 	if (strcmp(argv[i], "version") == 0)
 		return version(argc - i, argv + i);
+	if (c != NULL && c->target == COMMAND_ON_PAIR && (g.endpoint != NULL || g.profile != NULL))
+		log_warn("--endpoint and --profile do not count here; name the servers with --from-... and --to-...");
 	if (c != NULL)
-		return run_command(program, own, c, argc, argv, i);
+		return own[c - command_table].run(argc - i, argv + i);
+	target_check_program(argv + i);
 	export_region_home(&g);
 	exec_external(argv + i);
 	near = opt_command_near(own, argv[i]);

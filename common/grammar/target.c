@@ -9,39 +9,30 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "client/client_find.h"
+#include "grammar/command.h"
 #include "home/here.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
 #include "provider/service_config.h"
 #include "settings/settings_file.h"
 
-static const char *option_text(const struct opt_usage *usage, const char *name)
-{
-	const struct opt *o = opt_find(usage->opts, name);
-
-	return o != NULL && o->type == OPT_TYPE_STR ? *o->to.str : NULL;
-}
-
-/* From this command line, from the flags of the last start, or from the stored settings.  To be freed; may be NULL. */
-static char *start_setting(const struct opt_usage *usage, const char *home, const char *name)
+/* From the flags of the last start, or from the stored settings.  To be freed; may be NULL. */
+static char *start_setting(const char *home, const char *name)
 {
 	static const char *const files[] = { SETTINGS_FILE_FLAGS, SETTINGS_FILE_HOST };
-	const struct opt *o = opt_find(usage->opts, name);
-	char *value = mem_str_or_null(option_text(usage, name));
 	struct settings_list list;
+	char *value = NULL;
 
-	if (o != NULL && o->type == OPT_TYPE_U64)
-		return mem_fmt("%d", (int)*o->to.u64); /* the port of ddb local */
 	for (size_t i = 0; value == NULL && i < ARRAY_LEN(files); i++) {
-		if (settings_file_load(home, files[i], &list) == 0 && settings_list_get(&list, name) != NULL)
-			value = mem_str(settings_list_get(&list, name));
+		if (settings_file_load(home, files[i], &list) == 0)
+			value = mem_str_or_null(settings_list_get(&list, name));
 		settings_list_fini(&list);
 	}
 	return value;
 }
 
 /* Does url reach a server of this machine that listens there?  listen may be NULL. */
-static bool reaches(const char *url, const char *home, const char *listen)
+static bool reaches(const char *url, const char *listen)
 {
 	char *own = listen != NULL ? mem_fmt("http://%s", listen) : NULL;
 	bool does = service_url_is_same(own, url);
@@ -53,7 +44,7 @@ static bool reaches(const char *url, const char *home, const char *listen)
 	    strcmp(endpoint_local(at.host), at.host) != 0) {
 		char *place = endpoint_text(named.host, at.port), *addr = mem_fmt("tcp:%s", place);
 
-		does = here_has_addr(home, addr); /* the server listens at every address */
+		does = here_has_addr("/", addr); /* the server listens at every address */
 		free(addr);
 		free(place);
 	}
@@ -62,16 +53,16 @@ static bool reaches(const char *url, const char *home, const char *listen)
 	return does;
 }
 
-/* A home that is down, or is being started, has the address that a start gives it. */
-static bool is_own_router(const struct opt_usage *usage, const char *home, const char *url)
+/* A home that is down has the addresses of its last start. */
+static bool is_own_router(const char *home, const char *url)
 {
-	char *running = home_endpoint(home), *port = start_setting(usage, home, "port");
-	char *listen = start_setting(usage, home, "listen"), *https = start_setting(usage, home, "tls-listen");
+	char *running = home_endpoint(home), *port = start_setting(home, "port");
+	char *listen = start_setting(home, "listen"), *https = start_setting(home, "tls-listen");
 	bool is;
 
-	if (listen == NULL && (running == NULL || opt_find(usage->opts, "port") != NULL))
+	if (listen == NULL && running == NULL)
 		listen = endpoint_text("localhost", port != NULL ? atoi(port) : STARTUP_PORT);
-	is = service_url_is_same(running, url) || reaches(url, home, listen) || reaches(url, home, https);
+	is = service_url_is_same(running, url) || reaches(url, listen) || reaches(url, https);
 	free(port);
 	free(https);
 	free(listen);
@@ -79,35 +70,54 @@ static bool is_own_router(const struct opt_usage *usage, const char *home, const
 	return is;
 }
 
-/* The router of the first region forwards to the others, so it counts for all. */
-static void check_url(const struct opt_usage *usage, const char *option, const char *url)
+/* The router of the first region forwards to the others, so it counts for all.  So does the server of the archive. */
+static bool is_of_home(const struct target *t, const char *url)
 {
-	const char *region = home_region_wanted(option_text(usage, "region"));
-	char *home = home_memory_or_usual(option_text(usage, "home")), *first, *its, *router;
+	const char *region = home_region_wanted(t->region);
+	char *home = t->listen != NULL ? home_find(t->home) : home_memory_or_usual(t->home), *first, *its, *router;
+	struct cluster c = { 0 };
+	bool is;
 
 	if (home == NULL)
 		exit(DDB_EXIT_USAGE);
 	first = home_region_first(home);
 	its = region != NULL ? home_region_of(home, region) : NULL;
 	router = home_endpoint(its != NULL ? its : home);
-	if (!service_url_is_same(router, url) && !is_own_router(usage, first, url))
-		opt_fail(usage,
-		         "%s names another server, %s, but this command works on a home of this machine; leave the "
-		         "option out, or run the command on a host of that cluster",
-		         option, url);
+	is = (t->listen == NULL || home_supervisor(first, true, &(pid_t){ 0 }) != PIDFILE_FREE) &&
+	     (service_url_is_same(router, url) || is_own_router(first, url));
+	is = is || (cluster_load(home, &c) == 0 && service_url_is_same(c.archive.endpoint, url));
+	cluster_fini(&c);
 	free(router);
 	free(its);
 	free(first);
 	free(home);
+	return is;
+}
+
+static void check_url(const struct opt_usage *usage, const struct target *t, const char *option, const char *url)
+{
+	struct service_url parts;
+
+	if (!service_url_init(&parts, url))
+		opt_fail(usage, "%s: \"%s\" is not of the form http://host:port or https://host", option, url);
+	service_url_fini(&parts);
+	if (service_url_is_same(t->endpoint, url) || reaches(url, t->listen) || reaches(url, t->tls_listen) ||
+	    (!t->temporary && is_of_home(t, url)))
+		return;
+	opt_fail(usage,
+	         "%s names another server, %s, but this command works on a home of this machine; leave the option out, "
+	         "or %s",
+	         option, url,
+	         t->listen != NULL ? "make the cluster listen there" : "run the command on a host of that cluster");
 }
 
 /* A profile that is mistyped, or cannot be read, may stand for another server. */
-static void check_profile(const struct opt_usage *usage, const char *profile)
+static void check_profile(const struct opt_usage *usage, const struct target *t, const char *profile)
 {
 	char *url = service_config_of_profile(&(struct service_config){ .profile = profile }, SERVICE_DYNAMODB), *fault;
 
 	if (url != NULL)
-		check_url(usage, "--profile", url);
+		check_url(usage, t, "--profile", url);
 	else if ((fault = profile_fault(profile)) != NULL || (fault = profile_missing(profile)) != NULL ||
 	         (fault = profile_stray(profile)) != NULL)
 		opt_fail(usage, "--profile: %s", fault);
@@ -117,15 +127,59 @@ static void check_profile(const struct opt_usage *usage, const char *profile)
 	free(url);
 }
 
-int target_parse(const struct opt_usage *usage, int argc, char **argv)
+/* The value of a global option, or NULL. */
+static const char *global(const struct opt_usage *usage, const char *option, const char *variable)
 {
 	const char *given = profile_env(CLIENT_FIND_OPTIONS);
-	const char *url = profile_env("AWS_ENDPOINT_URL_DYNAMODB"), *profile = profile_env("AWS_PROFILE");
-	int first = opt_parse(usage, argc, argv);
 
-	if (given != NULL && url != NULL && strstr(given, "--endpoint") != NULL)
-		check_url(usage, "--endpoint", url);
-	if (given != NULL && profile != NULL && strstr(given, "--profile") != NULL)
-		check_profile(usage, profile);
-	return first;
+	if (given == NULL || strstr(given, option) == NULL)
+		return NULL;
+	if (profile_env(variable) == NULL)
+		opt_fail(usage, "%s is empty; give it a value, or leave it out", option);
+	return profile_env(variable);
+}
+
+void target_check(const struct opt_usage *usage, const struct target *t)
+{
+	const char *url = global(usage, "--endpoint", "AWS_ENDPOINT_URL_DYNAMODB");
+	const char *profile = global(usage, "--profile", "AWS_PROFILE");
+
+	if (url != NULL)
+		check_url(usage, t, "--endpoint", url);
+	if (profile != NULL)
+		check_profile(usage, t, profile);
+}
+
+/* What follows the last such option of another program.  NULL: it is not given. */
+static const char *peek(char **argv, const char *option)
+{
+	const char *value = NULL;
+
+	for (size_t n = strlen(option); *argv != NULL && strcmp(*argv, "--") != 0; argv++)
+		if (strncmp(*argv, option, n) == 0 && strcspn(*argv, "=") == n)
+			value = (*argv)[n] == '=' ? *argv + n + 1 : argv[1] != NULL ? argv[1] : "";
+	return value;
+}
+
+void target_check_program(char **argv)
+{
+	static const char *const names[] = { COMMAND_HOME_PROGRAMS };
+	struct target t = { peek(argv, "--home"), peek(argv, "--region"), .endpoint = peek(argv, "--endpoint") };
+	const char *repo = peek(argv, "--repo");
+	char *program, *s3 = NULL;
+
+	if (peek(argv, "--help") != NULL || peek(argv, "-h") != NULL || peek(argv, "--version") != NULL ||
+	    (strcmp(argv[0], "canary") == 0 && argv[1] != NULL && strcmp(argv[1], "check") == 0))
+		return;
+	if (t.endpoint == NULL)
+		t.endpoint = peek(argv, "-e"); /* of ddb-canary */
+	if (t.endpoint == NULL && repo != NULL && bytes_starts(bytes_str(repo), BYTES_LIT("s3://")))
+		t.endpoint = s3 = service_config_url(&(struct service_config){ .profile = peek(argv, "--profile") },
+		                                     SERVICE_S3, NULL);
+	program = mem_fmt("ddb %s", argv[0]);
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (strcmp(argv[0], names[i]) == 0)
+			target_check(&(struct opt_usage){ .program = program }, &t);
+	free(program);
+	free(s3);
 }

@@ -4,7 +4,15 @@
 
 #include "base/opt.h"
 
-/* As opt_parse.  It is a mistake, too, if a global option names another server than the router of the home. */
-int target_parse(const struct opt_usage *usage, int argc, char **argv);
+struct target {                          /* each text may be NULL */
+	const char *home, *region;       /* from the command's own options */
+	const char *endpoint;            /* another server that the command uses, such as that of a bucket */
+	const char *listen, *tls_listen; /* where the cluster that it starts will listen */
+	bool temporary;                  /* that cluster gets a new home */
+};
+
+/* Ends in opt_fail if the global --endpoint or --profile names a server that is not the target's. */
+void target_check(const struct opt_usage *usage, const struct target *t);
+void target_check_program(char **argv); /* the same, if argv[0] is among COMMAND_HOME_PROGRAMS */
 
 #endif

@@ -14,7 +14,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
-#include "client/client_find.h"
 #include "grammar/command.h"
 #include "up/env.h"
 #include "up/up.h"
@@ -90,7 +89,6 @@ static void be_supervisor(const struct run_opts *w, int ready)
 		words[n++] = "--parameter";
 		words[n++] = parameters->v[i];
 	}
-	unsetenv(CLIENT_FIND_OPTIONS); /* they have been checked */
 	up_parse(&u, &usage, n, (char **)words, &home, &region);
 	log_limit(LOG_LEVEL_WARN);
 	u.greet = tell_home;

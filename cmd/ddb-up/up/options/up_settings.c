@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "cli/quote.h"
 #include "crypto/host_keys.h"
+#include "grammar/target.h"
 #include "home/home.h"
 #include "net/net.h"
 #include "settings/settings_file.h"
@@ -117,10 +118,12 @@ static void put_stored_hint(const struct up *u, struct buf *why)
 
 void up_settings_load(struct up *u, const struct opt_usage *usage, const char *wanted)
 {
+	struct target t = { .home = wanted, .temporary = u->ephemeral || u->in_memory };
 	struct buf why = { 0 };
+	char *listen;
 
 	u->hangup = choose_hangup(u);
-	if (!resume(u) && !u->ephemeral && !u->in_memory) {
+	if (!resume(u) && !t.temporary) {
 		char *home = home_find(wanted);
 		bool ok = home != NULL && settings_state_open(&u->settings, home);
 
@@ -128,10 +131,14 @@ void up_settings_load(struct up *u, const struct opt_usage *usage, const char *w
 		if (!ok)
 			exit(DDB_EXIT_USAGE);
 	}
-	if (take_settings(u, &why))
-		return;
-	put_stored_hint(u, &why);
-	opt_fail(usage, "%.*s", BYTES_ARG(why));
+	if (!take_settings(u, &why)) {
+		put_stored_hint(u, &why);
+		opt_fail(usage, "%.*s", BYTES_ARG(why));
+	}
+	t.listen = listen = endpoint_text(u->at.host, u->at.port);
+	t.tls_listen = u->tls.listen;
+	target_check(usage, &t);
+	free(listen);
 }
 
 /* --- children */
