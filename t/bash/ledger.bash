@@ -24,16 +24,21 @@ has_paid() { # KEY VALUES
 	[ "$(paid "$1")" = "$2" ]
 }
 
+is_absent_and_unlocked() { # TABLE KEY
+	[ "$(post DeleteItem "{\"TableName\":\"$1\",\"Key\":{\"pk\":{\"S\":\"$2\"}},\"ConditionExpression\":\"attribute_not_exists(pk)\"}")" = '{}' ]
+}
+
 ledger() { # JQ-FILTER on its partitions
 	ddb status --json | jq -e '.cluster.tables[] | select(.name == "#ledger").partitions | '"$1"
 }
 
-# The tokens PREFIX0, PREFIX1 and so on whose hashes (ddb-item(5)) begin with a byte from LOW to HIGH.
+# The tokens PREFIX0, PREFIX1 and so on whose hashes (ddb-item(5)) begin with a byte from LOW to HIGH, in the order of their hashes.
 tokens_within() { # PREFIX LOW HIGH COUNT
 	python3 -c 'import hashlib, itertools, sys
 prefix, (low, high, count) = sys.argv[1], map(int, sys.argv[2:])
 names = (f"{prefix}{i}" for i in itertools.count())
-print(*itertools.islice((n for n in names if low <= hashlib.md5(b"Outliers" + n.encode()).digest()[0] <= high), count))' "$@"
+def key_hash(name): return hashlib.md5(b"Outliers" + name.encode()).digest()
+print(*sorted(itertools.islice((n for n in names if low <= key_hash(n)[0] <= high), count), key=key_hash))' "$@"
 }
 
 # Two coordinators stop with their items locked, before and after they have decided.  Their rows are at the end of the ledger's last
@@ -49,10 +54,12 @@ ledger_survives_splits() {
 	table_make even
 	table_make odd
 	pays first first
-	ONCE=1 run -0 pay prepared "${stopped[0]}"
+	ONCE=1 run -0 pay prepared "${stopped[1]}"
 	assert_output --partial InternalServerError
-	ONCE=1 run -0 pay committed "${stopped[1]}"
+	ONCE=1 run -0 pay committed "${stopped[0]}"
 	assert_output --partial InternalServerError
+
+	# Seven rows make a partition too large.  The rows come in key order, so however early the first split is, its upper part gets more.
 	for token in "${tokens[@]}"; do
 		pays many "$token"
 	done
@@ -67,13 +74,20 @@ ledger_survives_splits() {
 	assert_output --partial IdempotentParameterMismatchException
 	assert_equal "$(paid prepared), $(paid committed)" '- -, - -'
 
+	# No transaction runs while the locks are short: nodes would cancel a slow one, and leave a second fence.
 	cluster_stop
 	daemon_options ddb-node --lock 100ms
-	cluster_start --sweep 50ms
+	cluster_start
 	wait_for has_paid committed '1 1'
-	wait_for pays prepared another
-	pays committed "${stopped[1]}"
-	pays prepared "${stopped[0]}"
+	wait_for is_absent_and_unlocked even prepared
+	wait_for is_absent_and_unlocked odd prepared
+
+	cluster_stop
+	daemon_options ddb-node --lock 10m
+	cluster_start --sweep 50ms
+	pays prepared another
+	pays committed "${stopped[0]}"
+	pays prepared "${stopped[1]}"
 	assert_equal "$(paid prepared), $(paid committed)" '2 2, 1 1'
 
 	# Each new partition expires its tokens.  The fence of the cancelled attempt stays for a day.
