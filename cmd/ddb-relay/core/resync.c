@@ -7,7 +7,7 @@
 
 /* --- telling autoadmin -------------------------------------------------------------------------------------------- */
 
-/* A link keeps its gap until the catalogue has the resync, so the next relay would find the gap again. */
+/* The link goes on only when the catalogue has the resync.  If this relay dies before, the next one finds the gap. */
 static void bridge_reported_gap(struct resync *s)
 {
 	for (struct replication_peer *p = LIST_FIRST(&s->replication->peers); p != NULL; p = LIST_NEXT(p, next))
@@ -16,7 +16,7 @@ static void bridge_reported_gap(struct resync *s)
 			link_bridge_gap(&p->link);
 }
 
-/* An autoadmin of an earlier version knows no resyncs.  A fill alone then has to do for a trimmed change log. */
+/* An autoadmin of an earlier version knows no resyncs.  A trimmed change log then gets only a fill. */
 static void on_told(void *arg, const struct msg_global_told *told)
 {
 	struct resync *s = arg;
@@ -70,7 +70,7 @@ static void report_gap(struct resync *s, enum cursors_gap gap, const struct glob
 
 /*
  * A peer of an earlier version cannot take part in a resync.  So its trimmed change log gets only a fill, and we set
- * its Synced for it.  We do not while a region that was put back has yet to finish.
+ * its Synced for it.  That waits until every region that was put back has finished.
  */
 static void watch_link(struct resync *s, struct link *l)
 {
@@ -115,7 +115,7 @@ static void begin_our_part(struct resync *s)
 	}
 }
 
-/* Does nothing while a horizon is missing.  The answers of our groups also tell our own horizon. */
+/* Does nothing until every peer's horizon is known.  The round also finds our own horizon, for begin_fills. */
 static void begin_advance(struct resync *s)
 {
 	const struct replication *r = s->replication;
@@ -144,7 +144,7 @@ static void begin_fills(struct resync *s)
 	sink_wake(&r->sink);
 }
 
-/* True: this region lacks nothing, and has nothing that was deleted. */
+/* True: the fills have ended, and no orphan is left.  Orphans are sought only after a PutBack since our last resync. */
 static bool step_fetch(struct resync *s)
 {
 	struct replication *r = s->replication;

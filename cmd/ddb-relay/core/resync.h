@@ -3,10 +3,13 @@
  *
  * Example: region A is put back from Monday's copy of its disks.  B has Tuesday's writes, also those that A made, and
  * no change log will bring them to A.  B's link from A notices the other history, and stops at this gap.  B's relay
- * reports the gap to autoadmin, which raises the table's Resync to 1 and sets A's PutBack.  Now each region whose
+ * reports the gap to autoadmin, which raises the table's Resync to 1 and sets A's PutBack to 1.  Now each region whose
  * Synced is below 1 goes through the stages below, A first, and then has its Synced set to 1.
  *
- * A horizon is a time up to which a group has the writes of all regions.
+ * A link that finds the peer's change log trimmed also begins a resync, but without a PutBack.
+ *
+ * A horizon is a time up to which a group has the writes of all regions.  A fill scans a peer's replica (fill.h).  An
+ * orphan is an old item that a peer lacks (orphans.h).
  * Source: cmd/ddb-relay/DESIGN, A region that was put back.
  */
 #ifndef RELAY_CORE_RESYNC_H
@@ -26,7 +29,7 @@ enum resync_stage {
 struct resync {
 	struct replication *replication;
 
-	/* This region's part.  It begins anew when the table's definition changes one of the three numbers. */
+	/* This region's part.  It begins anew when the table's definition changes one of these three. */
 	uint64_t number, members_digest, put_back_sum;
 	enum resync_stage stage;
 	struct round advance;
