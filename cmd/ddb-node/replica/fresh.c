@@ -52,9 +52,10 @@ void fresh_renew(struct node *n, struct group *g)
 	if (g->px.leader == 0 || g->px.leader == n->self || n->now < g->fresh.ask_at)
 		return;
 	g->fresh.ask_at = n->now + RENEW_US;
-	msg_put_chosen_ask(
-		&b, &(struct msg_chosen_ask){ .group = g->id, .from = n->self, .life = n->list_life, .asked = n->now },
-		MSG_VERSION);
+	msg_put_chosen_ask(&b,
+	                   &(struct msg_chosen_ask){
+				   .group = g->id, .from = n->self, .restart_id = n->restart_id, .asked = n->now },
+	                   MSG_VERSION);
 	turn_send(n, g->px.leader, MSG_chosen_ask, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -73,9 +74,10 @@ void fresh_on_ask(struct node *n, struct bytes body)
 	g = replica_find(n, m.group);
 	if (g == NULL || !g->ready || !px_may_serve(&g->px, n->now))
 		return;
-	msg_put_chosen_told(
-		&b, &(struct msg_chosen_told){ .group = g->id, .life = m.life, .asked = m.asked, .chosen = g->chosen },
-		MSG_VERSION);
+	msg_put_chosen_told(&b,
+	                    &(struct msg_chosen_told){
+				    .group = g->id, .restart_id = m.restart_id, .asked = m.asked, .chosen = g->chosen },
+	                    MSG_VERSION);
 	turn_send(n, m.from, MSG_chosen_told, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -90,7 +92,8 @@ void fresh_on_answer(struct node *n, struct bytes body)
 		return;
 	}
 	g = replica_find(n, m.group);
-	if (g == NULL || m.life != n->list_life || m.asked > n->now || good_until(n, m.asked) <= g->fresh.then_until)
+	if (g == NULL || m.restart_id != n->restart_id || m.asked > n->now ||
+	    good_until(n, m.asked) <= g->fresh.then_until)
 		return;
 	g->fresh.until = fresh_until(g);
 	g->fresh.wanted = m.chosen;

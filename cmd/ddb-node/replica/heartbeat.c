@@ -223,7 +223,7 @@ static void send_heartbeat(struct node *n, struct heartbeat_peer *p)
 	                                           .to = p->replica,
 	                                           .nonce = p->nonce,
 	                                           .lease_us = n->opt.lease_us,
-	                                           .life = n->list_life,
+	                                           .restart_id = n->restart_id,
 	                                           .after = p->taken,
 	                                           .upto = n->list_upto,
 	                                           .list = buf_view(&changes) },
@@ -380,7 +380,7 @@ static void forget_list(struct node *n, struct heartbeat_peer *p)
 			uncover(n, g);
 	HASH_ITER(hh, p->claims, c, next)
 		unclaim(p, c);
-	p->life = p->upto = 0;
+	p->restart_id = p->upto = 0;
 }
 
 static void apply_change(struct node *n, struct heartbeat_peer *p, const struct msg_cover *m)
@@ -404,11 +404,11 @@ static bool apply_list(struct node *n, struct heartbeat_peer *p, const struct ms
 	struct msg_cover c;
 	bool ok;
 
-	if (m->life == p->life && m->upto <= p->upto)
+	if (m->restart_id == p->restart_id && m->upto <= p->upto)
 		return true;
 	if (m->after == 0)
 		forget_list(n, p);
-	else if (m->life != p->life || m->after > p->upto)
+	else if (m->restart_id != p->restart_id || m->after > p->upto)
 		return false;
 	while (next_cover(&rest, &c, &ok))
 		apply_change(n, p, &c);
@@ -417,7 +417,7 @@ static bool apply_list(struct node *n, struct heartbeat_peer *p, const struct ms
 		forget_list(n, p);
 		return false;
 	}
-	p->life = m->life;
+	p->restart_id = m->restart_id;
 	p->upto = m->upto;
 	return true;
 }

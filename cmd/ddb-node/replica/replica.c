@@ -63,7 +63,7 @@ struct node *replica_new(const struct node_env *env, const struct replica_option
 	LIST_INIT(&n->unnoted);
 	TAILQ_INIT(&n->awake);
 	TAILQ_INIT(&n->barriers);
-	n->list_life = env->random(env->ctx) | 1;
+	n->restart_id = env->random(env->ctx) | 1;
 	*lost = false;
 	if (!recover_run(n, io, wal, lost)) {
 		replica_free(n);

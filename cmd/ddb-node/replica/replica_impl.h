@@ -250,8 +250,8 @@ struct heartbeat_peer {
 	bool full;            /* its disk was full at its last answer */
 	uint64_t hangs_until; /* its disk counts as hung until then */
 	/* its list */
-	uint64_t life, upto;  /* we have it up to change upto of the peer's process `life`; 0: not at all */
-	struct claim *claims; /* uthash by group */
+	uint64_t restart_id, upto; /* we have it up to change upto of that start of the peer; 0: not at all */
+	struct claim *claims;      /* uthash by group */
 	/* as of the last tick */
 	bool holds, grants; /* its lease to us, and ours to it, had not expired */
 };
@@ -357,8 +357,8 @@ struct node {
 	struct px_leases leases;
 	struct px_lease lease[REPLICA_PEERS_MAX];
 	struct heartbeat_peer peer[REPLICA_PEERS_MAX];
-	uint64_t list_life, list_upto; /* a random number for this process; the newest change of any list */
-	size_t list_n;                 /* groups we lead */
+	uint64_t restart_id, list_upto; /* a random number for this process; the newest change of any list */
+	size_t list_n;                  /* groups we lead */
 	uint64_t heartbeat_at;
 
 	size_t cached;            /* bytes of entries that all groups had in memory at the last tick */

@@ -19,8 +19,10 @@ static void send_clock_ask(struct node *n, uint32_t replica, bool in_return, uin
 	struct buf b = { 0 };
 
 	msg_put_clock_ask(&b,
-	                  &(struct msg_clock_ask){
-				  .from = n->self, .life = n->list_life, .asked = n->now, .in_return = in_return },
+	                  &(struct msg_clock_ask){ .from = n->self,
+	                                           .restart_id = n->restart_id,
+	                                           .asked = n->now,
+	                                           .in_return = in_return },
 	                  MSG_VERSION);
 	turn_send(n, replica, MSG_clock_ask, buf_view(&b), end);
 	buf_fini(&b);
@@ -42,8 +44,10 @@ void skew_on_ask(struct node *n, struct bytes body)
 		return;
 	}
 	msg_put_clock_told(&b,
-	                   &(struct msg_clock_told){
-				   .from = n->self, .life = m.life, .asked = m.asked, .wall = own_wall_us(n) },
+	                   &(struct msg_clock_told){ .from = n->self,
+	                                             .restart_id = m.restart_id,
+	                                             .asked = m.asked,
+	                                             .wall = own_wall_us(n) },
 	                   MSG_VERSION);
 	turn_send(n, m.from, MSG_clock_told, buf_view(&b), 0);
 	buf_fini(&b);
@@ -57,7 +61,7 @@ void skew_on_answer(struct node *n, struct bytes body)
 
 	if (!msg_get_clock_told(body, &m, MSG_VERSION) || m.from == 0 || m.from == n->self)
 		replica_bad_message(n);
-	else if (m.life == n->list_life)
+	else if (m.restart_id == n->restart_id)
 		clocks_told(&n->clocks, m.from, m.asked, m.wall, n->now, own_wall_us(n));
 }
 

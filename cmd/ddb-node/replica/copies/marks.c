@@ -191,7 +191,7 @@ void marks_start(struct node *n)
 
 	if (k->nstarts == MARKS_STARTS_MAX)
 		memmove(k->start, k->start + 1, --k->nstarts * sizeof *k->start);
-	k->start[k->nstarts++] = (struct msg_start){ n->list_life, wal_durable(n->wal) };
+	k->start[k->nstarts++] = (struct msg_start){ n->restart_id, wal_durable(n->wal) };
 	/* The others may be retired, or may return in place of a log replica.  Their marks stay, but nobody waits. */
 	for (size_t i = 0; i < k->npeers; i++)
 		k->peer[i].answered = !heartbeat_is_member(n, k->peer[i].replica);
@@ -235,7 +235,7 @@ static bool has_voted_since(const struct node *n, const struct log_mark *m)
 	const struct marks *k = &n->marks;
 	size_t fork = 0;
 
-	if (start_of(m) == n->list_life)
+	if (start_of(m) == n->restart_id)
 		return false; /* the machine was resumed with its memory, at a position that we cannot know */
 	while (fork + 1 < k->nstarts && k->start[fork].position < m->start[0].position)
 		fork++;

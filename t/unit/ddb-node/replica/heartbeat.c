@@ -297,7 +297,7 @@ TEST(a_leader_of_version_8_is_told_which_of_its_groups_we_lack)
 	begin(3);
 	for (uint64_t group = BASE; group < BASE + 3; group++)
 		MSG_LIST_PUT(&list, cover, (&(struct msg_cover){ group, PX_BALLOT(1, 1) }), 8);
-	msg_put_heartbeat(&b, &(struct msg_heartbeat){ .from = 1, .to = 2, .nonce = 1, .lease_us = SECOND, .life = 2, .upto = 3,
+	msg_put_heartbeat(&b, &(struct msg_heartbeat){ .from = 1, .to = 2, .nonce = 1, .lease_us = SECOND, .restart_id = 2, .upto = 3,
 						       .list = buf_view(&list) }, 8);
 	node_message(up(2)->n, MSG_heartbeat, buf_view(&b), w.now);
 	turn(up(2));

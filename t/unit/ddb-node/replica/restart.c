@@ -142,7 +142,7 @@ static void beat_for(uint64_t lease_us, uint64_t after, unsigned groups)
 	for (unsigned i = 0; i < groups; i++)
 		MSG_LIST_PUT(&list, cover, (&(struct msg_cover){ G + i, PX_BALLOT(1, LEADER) }), MSG_VERSION);
 	w.granted = false;
-	msg_put_heartbeat(&b, &(struct msg_heartbeat){ .from = LEADER, .to = SELF, .nonce = 77, .lease_us = lease_us, .life = 1,
+	msg_put_heartbeat(&b, &(struct msg_heartbeat){ .from = LEADER, .to = SELF, .nonce = 77, .lease_us = lease_us, .restart_id = 1,
 						       .after = after, .upto = ++w.serial, .list = buf_view(&list) }, MSG_VERSION);
 	buf_fini(&list);
 	give(MSG_heartbeat, &b);
