@@ -170,15 +170,35 @@ static void old_link(struct process_state *p, const struct metrics_parse_sample 
 	MSG_LIST_PUT(&p->links, process_link, &m, MSG_VERSION);
 }
 
-static void old_sample(struct process_state *p, const struct metrics_parse_sample *s)
+/* times collects the lines of one histogram. */
+static void old_times(struct process_state *p, struct metrics_parse_times *times, const struct metrics_parse_sample *s)
 {
-	uint64_t key;
+	struct msg_process_times m = { .op = metrics_parse_label(s, "op") };
 
+	metrics_parse_times_add(times, s);
+	if (!bytes_is(metrics_parse_label(s, "le"), "+Inf"))
+		return;
+	for (; m.step < METRICS_PARSE_STEPS; m.step++) {
+		m.count = (uint64_t)llround(times->step[m.step]);
+		if (m.count > 0)
+			MSG_LIST_PUT(&p->times, process_times, &m, MSG_VERSION);
+	}
+	*times = (struct metrics_parse_times){ 0 };
+}
+
+static void old_sample(struct process_state *p, struct metrics_parse_times *times, const struct metrics_parse_sample *s)
+{
+	uint64_t key, requests = bytes_is(s->name, "ddb_requests_total") ? (uint64_t)llround(s->value) : 0;
+
+	p->m.requests += requests;
+	p->m.failed += bytes_is(metrics_parse_label(s, "status"), "5xx") ? requests : 0;
 	p->m.has_settings |= bytes_is(s->name, "ddb_settings_version");
 	if (bytes_is(s->name, "ddb_build_info"))
 		p->m.version = metrics_parse_label(s, "version");
 	else if (bytes_is(s->name, "ddb_setting_info"))
 		old_setting(p, s);
+	else if (bytes_is(s->name, "ddb_request_seconds_bucket"))
+		old_times(p, times, s);
 	else if (bytes_is(s->name, "ddb_net_link_fault_seconds"))
 		old_link(p, s, s->value, 0);
 	else if (bytes_is(s->name, "ddb_net_link_loss_ratio"))
@@ -195,6 +215,7 @@ static void old_sample(struct process_state *p, const struct metrics_parse_sampl
 static void rule_metrics_text(struct translation *t, struct msg_metrics_text *m)
 {
 	struct process_state p = { 0 };
+	struct metrics_parse_times times = { 0 };
 	struct metrics_parse_sample s;
 
 	if (!t->up)
@@ -224,7 +245,7 @@ static void rule_metrics_text(struct translation *t, struct msg_metrics_text *m)
 	OLD_METRIC(keys_counting, "ddb_encryption_counting", 1);
 	OLD_METRIC(archive_counting, "ddb_archive_key_counting", 1);
 	for (struct bytes rest = m->text; metrics_parse_next(&rest, &s);)
-		old_sample(&p, &s);
+		old_sample(&p, &times, &s);
 	process_state_end(&p, &t->part);
 	m->state = buf_view(&t->part);
 }

@@ -16,6 +16,18 @@ const struct process_key_metric process_state_key_metrics[PROCESS_KEY_USES] = {
 	[PROCESS_KEY_ARCHIVE_WRITES] = { "ddb_archive_key", "", "the key of new objects" },
 };
 
+void process_state_add_times(struct process_state *s, const char *op, const struct metrics_hist *us)
+{
+	for (size_t first = 0; first < METRICS_BUCKETS; first += 16) {
+		struct msg_process_times m = { .op = bytes_str(op), .step = (uint8_t)(4 + first / 16) };
+
+		for (size_t i = first; i < first + 16; i++)
+			m.count += us->bucket[i];
+		if (m.count > 0)
+			MSG_LIST_PUT(&s->times, process_times, &m, MSG_VERSION);
+	}
+}
+
 void process_state_add_key(struct process_state *s, enum process_key_use use, uint64_t key, uint64_t bytes)
 {
 	MSG_LIST_PUT(&s->keys, process_key, (&(struct msg_process_key){ (uint8_t)use, key, bytes }), MSG_VERSION);
@@ -47,10 +59,12 @@ void process_state_print_keys(const struct process_state *s, struct buf *out)
 
 void process_state_end(struct process_state *s, struct buf *out)
 {
+	s->m.times = buf_view(&s->times);
 	s->m.links = buf_view(&s->links);
 	s->m.settings = buf_view(&s->settings);
 	s->m.keys = buf_view(&s->keys);
 	msg_put_process_state(out, &s->m, MSG_VERSION);
+	buf_fini(&s->times);
 	buf_fini(&s->links);
 	buf_fini(&s->settings);
 	buf_fini(&s->keys);

@@ -5,6 +5,7 @@
 #ifndef COMMON_PROTO_PROCESS_STATE_H
 #define COMMON_PROTO_PROCESS_STATE_H
 
+#include "base/metrics.h"
 #include "crypto/key_tally.h"
 #include "proto/msg.h"
 
@@ -27,9 +28,10 @@ extern const struct process_key_metric {
 
 struct process_state { /* under construction; zeroed is empty */
 	struct msg_process_state m;
-	struct buf links, settings, keys; /* the lists of m */
+	struct buf times, links, settings, keys; /* the lists of m */
 };
 
+void process_state_add_times(struct process_state *s, const char *op, const struct metrics_hist *us);
 /* The uses of one metric must follow one another.  bytes: 1 if the use has no size. */
 void process_state_add_key(struct process_state *s, enum process_key_use use, uint64_t key, uint64_t bytes);
 void process_state_add_files(struct process_state *s, enum process_key_use use, const struct key_tally *t);

@@ -58,26 +58,24 @@ static struct canaries_one canaries_increase(const struct deploy_watch *w, const
 	return gain;
 }
 
-/* Scrape the routers' metrics. */
-static struct latency_snapshot *scrape_routers(const struct deploy_watch *w)
+static struct latency_snapshot *ask_routers(const struct deploy_watch *w)
 {
 	struct latency_snapshot *l = latency_snapshot_new();
 	size_t n;
 	struct rpc_fanout *asks = rpc_fanout_routers(w->home, w->cluster, MSG_metrics, &n);
-	struct msg_metrics_text m;
+	struct msg_process_state m;
 
 	rpc_fanout_all(w->home, w->cluster, asks, n, LOOK_MS);
 	for (size_t i = 0; i < n; i++)
-		if (asks[i].answered && asks[i].answer_type == MSG_metrics_text &&
-		    msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION))
-			latency_snapshot_add(l, asks[i].name, m.text);
+		if (rpc_fanout_state(&asks[i], &m))
+			latency_snapshot_add(l, asks[i].name, &m);
 	rpc_fanout_free(asks, n);
 	return l;
 }
 
 static void latency_since(const struct deploy_watch *w, const struct latency_snapshot *then, struct latency *out)
 {
-	struct latency_snapshot *now = scrape_routers(w);
+	struct latency_snapshot *now = ask_routers(w);
 
 	latency_between(then, now, out);
 	latency_snapshot_free(now);
@@ -92,7 +90,7 @@ void deploy_watch_before(const struct deploy_watch *w, struct latency *out)
 	*out = (struct latency){ .n = 0 };
 	if (w->ms == 0)
 		return;
-	then = scrape_routers(w);
+	then = ask_routers(w);
 	rpc_rest(w->rpc, w->ms / 2);
 	latency_since(w, then, out);
 	latency_snapshot_free(then);
@@ -171,7 +169,7 @@ enum half { HALF_GOOD, HALF_SUSPECT, HALF_BAD };
 
 static enum half second_half(struct watching *g, struct buf *why)
 {
-	struct latency_snapshot *then = scrape_routers(g->w);
+	struct latency_snapshot *then = ask_routers(g->w);
 	struct canaries canaries;
 	struct canaries_one seen;
 	enum half half = HALF_BAD;
@@ -209,7 +207,7 @@ bool deploy_watch_run(struct deploy_watch *w, const char *process, const struct 
 		.before = before,
 		.lives = lives,
 		.arg = arg,
-		.begin = scrape_routers(w),
+		.begin = ask_routers(w),
 	};
 	enum half half = stays_healthy(&g, w->ms / 2) ? HALF_GOOD : HALF_BAD;
 	struct buf why = { 0 };

@@ -54,36 +54,31 @@ static struct histogram *find_histogram(const struct latency_snapshot *l, size_t
 	return NULL;
 }
 
-static void add_times(struct latency_snapshot *l, size_t router, const struct metrics_parse_sample *s)
+static void add_times(struct latency_snapshot *l, size_t router, const struct msg_process_times *m)
 {
-	struct bytes op = metrics_parse_label(s, "op");
 	char name[LATENCY_OP_BYTES];
 	struct histogram *a;
 
-	if (op.n == 0 || op.n >= sizeof name)
+	if (m->op.n == 0 || m->op.n >= sizeof name || m->step >= METRICS_PARSE_STEPS)
 		return;
-	snprintf(name, sizeof name, "%.*s", BYTES_ARG(op));
+	snprintf(name, sizeof name, "%.*s", BYTES_ARG(m->op));
 	a = find_histogram(l, router, name);
 	if (a == NULL) {
 		MEM_PUSH(l->v, l->n, (struct histogram){ .router = router });
 		a = &l->v[l->n - 1];
 		memcpy(a->op, name, sizeof name);
 	}
-	metrics_parse_times_add(&a->times, s);
+	a->times.step[m->step] += (double)m->count;
 }
 
-void latency_snapshot_add(struct latency_snapshot *l, const char *router, struct bytes metrics)
+void latency_snapshot_add(struct latency_snapshot *l, const char *router, const struct msg_process_state *state)
 {
-	struct router r = { .name = mem_str(router) };
-	struct metrics_parse_sample s;
+	const struct router r = { mem_str(router), (double)state->requests, (double)state->failed };
+	struct bytes rest = state->times, part;
+	struct msg_process_times m;
 
-	while (metrics_parse_next(&metrics, &s))
-		if (bytes_is(s.name, "ddb_request_seconds_bucket")) {
-			add_times(l, l->routers, &s);
-		} else if (bytes_is(s.name, "ddb_requests_total")) {
-			r.requests += s.value;
-			r.failed += bytes_is(metrics_parse_label(&s, "status"), "5xx") ? s.value : 0;
-		}
+	while (msg_list_next(&rest, &part) && msg_get_process_times(part, &m, MSG_VERSION))
+		add_times(l, l->routers, &m);
 	MEM_PUSH(l->router, l->routers, r);
 }
 

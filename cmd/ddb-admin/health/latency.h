@@ -1,12 +1,12 @@
 /*
- * latency: computes the p99 latency of each operation and the failure count from the routers' metrics, and detects a
+ * latency: computes the p99 latency of each operation and the failure count from the routers' states, and detects a
  * regression.
  * Does not: do I/O.
  */
 #ifndef ADMIN_HEALTH_LATENCY_H
 #define ADMIN_HEALTH_LATENCY_H
 
-#include "base/bytes.h"
+#include "proto/msg.h"
 
 #define LATENCY_OP_BYTES 64
 #define LATENCY_REQUESTS_MIN 500 /* of an operation; with fewer requests the p99 is noise */
@@ -15,7 +15,7 @@ struct latency_snapshot; /* the routers' cumulative counters at one moment */
 
 struct latency_snapshot *latency_snapshot_new(void);
 void latency_snapshot_free(struct latency_snapshot *l); /* NULL is harmless */
-void latency_snapshot_add(struct latency_snapshot *l, const char *router, struct bytes metrics);
+void latency_snapshot_add(struct latency_snapshot *l, const char *router, const struct msg_process_state *state);
 
 struct latency_op {
 	char op[LATENCY_OP_BYTES]; /* "GetItem" */

@@ -112,7 +112,7 @@ static int64_t read_tx_behind(void *arg)
 }
 
 /* Print only operations that have been requested: the others would be 3,000 lines of zeros. */
-static void print_ops(const struct api *a, struct buf *out)
+static void print_ops(const struct api *a, struct buf *out, struct process_state *state)
 {
 	struct metrics_row *counts = mem_new(a->ops.n * API_CLASSES * sizeof *counts),
 			   *times = mem_new(a->ops.n * sizeof *times);
@@ -129,6 +129,9 @@ static void print_ops(const struct api *a, struct buf *out)
 		if (metrics_hist_n(&m->us) > 0)
 			times[ntimes++] = (struct metrics_row)METRICS_HIST("ddb_request_seconds", m->label,
 			                                                   "time to answer", &m->us, METRICS_US);
+		state->m.requests += m->answered[API_2XX].v + m->answered[API_4XX].v + m->answered[API_5XX].v;
+		state->m.failed += m->answered[API_5XX].v;
+		process_state_add_times(state, a->ops.op[i].name, &m->us);
 	}
 	metrics_print(counts, ncounts, out);
 	metrics_print(times, ntimes, out);
@@ -184,7 +187,7 @@ void api_metrics(struct api *a, struct buf *out, struct process_state *state)
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);
-	print_ops(a, out);
+	print_ops(a, out, state);
 	traffic_metrics(a->traffic, out);
 	state->m.any_key = read_any_key(a) != 0;
 	state->m.keys_stale = read_keys_stale(a) != 0;

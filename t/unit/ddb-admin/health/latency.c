@@ -8,7 +8,8 @@
 #include "home/canaries.h"
 #include "check.h"
 #include "home/home.h"
-#include "base/metrics.h"
+#include "proto/msg_compat.h"
+#include "proto/process_state.h"
 
 struct router {                                          /* what one counts */
 	struct metrics_hist get, put;
@@ -21,6 +22,7 @@ static void serve(struct metrics_hist *h, int n, uint64_t us)
 		metrics_observe(h, us);
 }
 
+/* The metrics of an earlier router must give the state that this version sends. */
 static void look_at(struct latency_snapshot *l, const char *name, const struct router *r)
 {
 	const struct metrics_row rows[] = {
@@ -29,10 +31,23 @@ static void look_at(struct latency_snapshot *l, const char *name, const struct r
 		METRICS_HIST("ddb_request_seconds", "op=\"GetItem\"", "time", &r->get, METRICS_US),
 		METRICS_HIST("ddb_request_seconds", "op=\"PutItem\"", "time", &r->put, METRICS_US),
 	};
-	struct buf text = { 0 };
+	struct process_state p = { .m = { .requests = r->good.v + r->failed.v, .failed = r->failed.v } };
+	struct buf text = { 0 }, state = { 0 }, old = { 0 }, room = { 0 };
+	struct msg_metrics_text answer;
+	struct msg_process_state m;
 
+	process_state_add_times(&p, "GetItem", &r->get);
+	process_state_add_times(&p, "PutItem", &r->put);
+	process_state_end(&p, &state);
 	metrics_print(rows, sizeof rows / sizeof *rows, &text);
-	latency_snapshot_add(l, name, buf_view(&text));
+	msg_put_metrics_text(&old, &(struct msg_metrics_text){ .text = buf_view(&text) }, 9);
+	CHECK(msg_get_metrics_text(msg_compat_up(MSG_metrics_text, buf_view(&old), 9, &room), &answer, MSG_VERSION));
+	CHECK(bytes_eq(answer.state, buf_view(&state)));
+	CHECK(msg_get_process_state(answer.state, &m, MSG_VERSION));
+	latency_snapshot_add(l, name, &m);
+	buf_fini(&state);
+	buf_fini(&old);
+	buf_fini(&room);
 	buf_fini(&text);
 }
 
@@ -61,6 +76,10 @@ TEST(speeds_are_those_between_two_looks)
 	struct latency_snapshot *then, *now;
 	struct latency s;
 
+	for (unsigned bit = 0; bit <= METRICS_BITS; bit++) { /* both edges of every step */
+		serve(&b.put, 1, (1ull << bit) - 1);
+		serve(&b.put, 2, 1ull << bit);
+	}
 	serve(&a.get, 9000, 900000);
 	metrics_add(&a.good, 9000);
 	metrics_add(&a.failed, 70);
