@@ -139,7 +139,7 @@ static bool allow_key(struct admitting *d)
 /* The catalogue is asked, because this host's copy may lag.  An earlier autoadmin has no settings. */
 static bool allow_no_key(struct admitting *d)
 {
-	const struct rpc_admin q = { .request = admin_settings(BYTES_NONE),
+	const struct rpc_admin q = { .request = admin_settings(NULL),
 		                     .patience_ms = PATIENCE_MS,
 		                     .retry_unavailable = true };
 	struct settings_doc doc = { 0 };

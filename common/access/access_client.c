@@ -31,13 +31,13 @@ enum result access_client_read(struct rpc *l, const struct cluster *c, uint64_t 
 {
 	struct rpc_admin q = { .patience_ms = patience_ms, .retry_unavailable = true };
 	struct msg_admin_done m = { .result = RESULT_OK, .more = true };
-	struct buf body = { 0 }, answer = { 0 };
+	struct buf answer = { 0 };
 	enum result r;
 
 	for (unsigned pages = 1; m.result == RESULT_OK && m.more; pages++) {
-		buf_clear(&body);
-		access_msg_put_read(&body, &(struct access_read){ .after = access_set_cursor(set) });
-		q.request = admin_access_read(buf_view(&body));
+		const struct msg_access_read read = access_set_cursor(set);
+
+		q.request = admin_access_read(&read);
 		if (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK &&
 		    (pages > PAGES_MAX || !access_set_take(set, m.body, m.more)))
 			m = (struct msg_admin_done){ .result = RESULT_INTERNAL,
@@ -45,7 +45,6 @@ enum result access_client_read(struct rpc *l, const struct cluster *c, uint64_t 
 							     "autoadmin's list of users and keys is malformed") };
 	}
 	r = m.result == RESULT_OK || m.result == RESULT_UNKNOWN_VERB ? RESULT_OK : explain(&m, why);
-	buf_fini(&body);
 	buf_fini(&answer);
 	return r;
 }
@@ -156,7 +155,8 @@ enum result access_client_change(struct rpc *l, const struct cluster *c, const s
                                  const struct access_change *change, char why[ACCESS_WHY_MAX])
 {
 	struct access_change signed_change = *change;
-	struct buf body = { 0 }, answer = { 0 };
+	struct buf edits = { 0 }, answer = { 0 };
+	struct msg_access_change body;
 	struct msg_admin_done m;
 	char by[ACCESS_BY_MAX + 1];
 	enum result r = RESULT_UNKNOWN;
@@ -165,15 +165,15 @@ enum result access_client_change(struct rpc *l, const struct cluster *c, const s
 	signed_change.token |= 1;
 	if (change->by.n == 0)
 		signed_change.by = access_client_own_name(by);
-	access_msg_put_change(&body, &signed_change);
+	body = access_msg_of_change(&signed_change, &edits);
 	/* The token makes it safe to repeat a change whose outcome autoadmin does not know. */
 	for (unsigned tries = 0; tries < CHANGE_TRIES_MAX && (r == RESULT_UNKNOWN || r == RESULT_OVERLOADED); tries++)
-		r = rpc_admin_ask(l, c, admin_access_change(buf_view(&body)), &answer, &m);
+		r = rpc_admin_ask(l, c, admin_access_change(&body), &answer, &m);
 	if (r == RESULT_OK || r == RESULT_UNKNOWN)
 		audit_change(rpc_home(l), before, &signed_change, r == RESULT_OK ? "ok" : "InternalServerError");
 	if (r != RESULT_OK)
 		explain(&m, why);
-	buf_fini(&body);
+	buf_fini(&edits);
 	buf_fini(&answer);
 	return r;
 }

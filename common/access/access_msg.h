@@ -1,15 +1,7 @@
 /*
- * access_msg: the bodies of autoadmin's two verbs for access records.  Programs that may block use access_client.h.
- * Below, `bytes` is a varint length and the bytes, and a list goes on to the end of the bytes that hold it.
- *
- * "access-read"    cursor (three u64), wait u8
- *   its answer     cursor, whole u8, version u64, fingerprint bytes, notes bytes (a list of note), records bytes (a
- *                  list of bytes)
- *   note           kind u8, name bytes, version u64
- * "access-change"  token u64, flags u8, by bytes, fingerprint bytes, then a list of edit
- *   edit           kind u8, name bytes, expect u64, record bytes
- *
- * A reader begins with a zero cursor, and asks with the cursor of each answer until one lacks admin_done.more.  In
+ * access_msg: checks the messages of autoadmin's two verbs for access records.  Programs that may block use
+ * access_client.h.
+ * A reader begins at position zero, and asks with the position of each answer until one lacks admin_done.more.  In
  * each page the notes come before the records.  Only after the last page is the set one that the catalogue has had.
  * Does not: do I/O.
  */
@@ -17,6 +9,7 @@
 #define COMMON_ACCESS_ACCESS_MSG_H
 
 #include "access/access_record.h"
+#include "proto/msg.h"
 
 #define ACCESS_WAIT_MS 1000 /* a read that waits is answered after this time at the latest */
 #define ACCESS_EDITS_MAX 90 /* of one change */
@@ -25,44 +18,13 @@
 
 /* --- reading */
 
-/* How far a reader has come.  Only autoadmin interprets it. */
-struct access_cursor {
-	uint64_t history; /* each autoadmin that becomes active begins a new one */
-	uint64_t records, notes;
-};
-
-struct access_read {
-	struct access_cursor after;
-	bool wait; /* if there is no news, wait for some.  A change is answered once such readers have it */
-};
-
-struct access_page {
-	struct access_cursor next;
-	bool whole;               /* the set begins anew with this page: forget all records */
-	uint64_t version;         /* of the last change, whichever autoadmin made it; 0: there was none */
-	struct bytes fingerprint; /* of access.key; empty: the catalogue has none yet */
-	struct bytes notes;       /* for access_msg_next_note */
-	struct bytes records;     /* new and changed ones, for cur_lenbytes.  They are not checked */
-};
-
+/*
+ * A note of this kind says that a table has this new Version, and perhaps another policy or other tags.  Before the
+ * first change of records there are no such notes, for then policies concern nobody.
+ */
 #define ACCESS_NOTE_TABLE 0
 
-/*
- * A record was deleted.  Or, with ACCESS_NOTE_TABLE, a table has this new Version, and perhaps another policy or other
- * tags.  Before the first change of records there are no such notes, for then policies concern nobody.
- */
-struct access_note {
-	uint8_t kind; /* enum access_kind */
-	struct bytes name;
-	uint64_t version;
-};
-
-void access_msg_put_read(struct buf *b, const struct access_read *q);
-bool access_msg_get_read(struct bytes body, struct access_read *out);
-void access_msg_put_page(struct buf *b, const struct access_page *p);
-bool access_msg_get_page(struct bytes body, struct access_page *out);
-void access_msg_put_note(struct buf *b, const struct access_note *n);
-bool access_msg_next_note(struct cur *c, struct access_note *out); /* false at the end */
+bool access_msg_get_page(struct bytes body, struct msg_access_page *out); /* does not look into the records */
 
 /* --- changing */
 
@@ -98,7 +60,7 @@ struct access_change {
 	size_t n;
 };
 
-void access_msg_put_change(struct buf *b, const struct access_change *c);
+struct msg_access_change access_msg_of_change(const struct access_change *c, struct buf *edits); /* borrows both */
 bool access_msg_get_change(struct bytes body, struct access_change *out); /* does not look into the records */
 
 #endif

@@ -20,7 +20,7 @@ struct entry {
 struct access_set {
 	struct access_set_hooks hooks;
 	struct entry *entries;
-	struct access_cursor cursor;
+	struct msg_access_read cursor;
 	struct buf pending; /* the pages of a reading that has not ended, each with its length */
 	char fingerprint[ACCESS_FINGERPRINT_BYTES + 1];
 	uint64_t version;
@@ -101,7 +101,7 @@ static void add_record(struct access_set *s, struct bytes item)
 	add_entry(s, kind, name, item);
 }
 
-static void take_note(struct access_set *s, const struct access_note *n)
+static void take_note(struct access_set *s, const struct msg_access_note *n)
 {
 	struct entry *e = find_entry(s, n->kind, n->name);
 
@@ -111,13 +111,11 @@ static void take_note(struct access_set *s, const struct access_note *n)
 		s->hooks.table(s->hooks.arg, n->name, n->version);
 }
 
-static void take_page(struct access_set *s, const struct access_page *p)
+static void take_page(struct access_set *s, const struct msg_access_page *p)
 {
-	struct access_note note;
-
 	for (struct entry *e = s->entries; p->whole && e != NULL; e = e->hh.next)
 		e->stale = true;
-	for (struct cur c = cur_of(p->notes); access_msg_next_note(&c, &note);)
+	for (struct msg_access_note note = { .next = p->notes }; msg_get_access_note(note.next, &note, MSG_VERSION);)
 		take_note(s, &note);
 	for (struct cur c = cur_of(p->records); cur_rest(&c).n > 0;)
 		add_record(s, cur_lenbytes(&c));
@@ -129,7 +127,7 @@ static void take_page(struct access_set *s, const struct access_page *p)
 
 static void take_pending(struct access_set *s)
 {
-	struct access_page p;
+	struct msg_access_page p;
 	struct entry *e, *next;
 	bool whole = false, first = s->version == 0;
 
@@ -148,14 +146,15 @@ static void take_pending(struct access_set *s)
 
 bool access_set_take(struct access_set *s, struct bytes page, bool more)
 {
-	struct access_page p;
+	struct msg_access_page p;
 	bool ok = access_msg_get_page(page, &p);
 
 	if (ok && p.whole)
 		buf_clear(&s->pending);
 	buf_lenbytes(&s->pending, page);
 	ok = ok && !s->pending.over;
-	s->cursor = ok ? p.next : (struct access_cursor){ 0 };
+	s->cursor = ok ? (struct msg_access_read){ p.history, p.last_record, p.last_note, .wait = false }
+	               : (struct msg_access_read){ 0 };
 	if (ok && more)
 		return true;
 	if (ok)
@@ -167,7 +166,7 @@ bool access_set_take(struct access_set *s, struct bytes page, bool more)
 
 /* --- looking ------------------------------------------------------------------------------------------------------ */
 
-struct access_cursor access_set_cursor(const struct access_set *s)
+struct msg_access_read access_set_cursor(const struct access_set *s)
 {
 	return s->cursor;
 }

@@ -32,12 +32,12 @@ struct access_set_hooks {
 struct access_set *access_set_new(const struct access_set_hooks *hooks); /* hooks: copied; or NULL */
 void access_set_free(struct access_set *s);
 
-struct access_cursor access_set_cursor(const struct access_set *s); /* for the next request */
+struct msg_access_read access_set_cursor(const struct access_set *s); /* for the next request */
 /* Take an answer.  False: it is malformed, or too much; the set is unchanged, and the next request asks for all. */
 bool access_set_take(struct access_set *s, struct bytes page, bool more);
 
 struct bytes access_set_fingerprint(const struct access_set *s); /* empty: the catalogue has none */
-uint64_t access_set_version(const struct access_set *s);         /* as in struct access_page */
+uint64_t access_set_version(const struct access_set *s);         /* as in struct msg_access_page */
 size_t access_set_count(const struct access_set *s);
 struct access_entry *access_set_find(const struct access_set *s, enum access_kind kind,
                                      struct bytes name); /* or NULL */

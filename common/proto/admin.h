@@ -27,7 +27,7 @@ enum admin_verb {
 };
 
 /* Of a body.  Each of the ITEMS or NAMES follows its length. */
-enum admin_form { ADMIN_NONE, ADMIN_MSG, ADMIN_ITEM, ADMIN_ITEMS, ADMIN_NAMES, ADMIN_TEXT, ADMIN_JSON, ADMIN_PACKED };
+enum admin_form { ADMIN_NONE, ADMIN_MSG, ADMIN_ITEM, ADMIN_ITEMS, ADMIN_NAMES, ADMIN_TEXT, ADMIN_JSON };
 
 struct admin_info {
 	const char *word;

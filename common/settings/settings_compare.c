@@ -26,26 +26,31 @@ const char *settings_compare_subject(unsigned which)
 	return texts[which].subject;
 }
 
-static bool tells(const struct settings_report *r, unsigned which)
+static bool tells(const struct msg_settings_report *r, unsigned which)
 {
 	if (!(r->flags & SETTINGS_OF_ROUTER))
 		return false;
 	if (which == SETTINGS_OF_ARCHIVE_KEYS)
-		return r->fingerprints[SETTINGS_PART_ARCHIVE] != 0;
-	return which != SETTINGS_OF_ARCHIVE_DIRECTORY || r->fingerprints[which] != 0;
+		return r->archive != 0;
+	return which != SETTINGS_OF_ARCHIVE_DIRECTORY || r->archive_directory != 0;
+}
+
+static uint64_t fingerprint_in(const struct msg_settings_report *r, unsigned which)
+{
+	return (const uint64_t[]){ r->archive, r->peers, r->root_keys, r->archive_directory, r->archive_keys }[which];
 }
 
 /* The directory and the keys count only among hosts that name the same archive. */
-static bool differ(const struct settings_report *a, const struct settings_report *b, unsigned which)
+static bool differ(const struct msg_settings_report *a, const struct msg_settings_report *b, unsigned which)
 {
-	if (which >= SETTINGS_PARTS && a->fingerprints[SETTINGS_PART_ARCHIVE] != b->fingerprints[SETTINGS_PART_ARCHIVE])
+	if (which >= SETTINGS_PARTS && a->archive != b->archive)
 		return false;
-	return a->fingerprints[which] != b->fingerprints[which];
+	return fingerprint_in(a, which) != fingerprint_in(b, which);
 }
 
-char *settings_compare(const struct settings_report *v, size_t n, unsigned which)
+char *settings_compare(const struct msg_settings_report *v, size_t n, unsigned which)
 {
-	const struct settings_report *first = NULL;
+	const struct msg_settings_report *first = NULL;
 
 	for (size_t i = 0; i < n; i++) {
 		if (!tells(&v[i], which))

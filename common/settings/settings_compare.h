@@ -11,7 +11,7 @@
  * which: an index of a report's fingerprints.  Returns a text that names the two hosts and the remedy, to be freed;
  * NULL if none are known to differ.
  */
-char *settings_compare(const struct settings_report *v, size_t n, unsigned which);
+char *settings_compare(const struct msg_settings_report *v, size_t n, unsigned which);
 const char *settings_compare_subject(unsigned which); /* "the peers" */
 
 #endif

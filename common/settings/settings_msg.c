@@ -60,8 +60,7 @@ void settings_msg_keep(struct settings_doc *d, enum settings_part part)
 
 void settings_msg_put_doc(struct buf *b, const struct settings_doc *d)
 {
-	buf_u64(b, d->list.version);
-	buf_u64(b, d->stamp);
+	msg_put_settings_doc(b, &(struct msg_settings_doc){ d->list.version, d->stamp, BYTES_NONE }, MSG_VERSION);
 	for (size_t i = 0; i < d->list.n; i++) {
 		buf_lenbytes(b, bytes_str(d->list.v[i].name));
 		buf_lenbytes(b, d->list.v[i].whole);
@@ -88,12 +87,11 @@ static bool is_pair(const char *name, struct bytes value)
 
 bool settings_msg_get_doc(struct bytes body, struct settings_doc *out)
 {
-	struct cur c = cur_of(body);
-	bool ok = body.n <= SETTINGS_DOC_BYTES_MAX;
+	struct msg_settings_doc m;
+	bool ok = msg_get_settings_doc(body, &m, MSG_VERSION) && body.n <= SETTINGS_DOC_BYTES_MAX;
+	struct cur c = cur_of(m.pairs);
 
-	*out = (struct settings_doc){ 0 };
-	out->list.version = cur_u64(&c);
-	out->stamp = cur_u64(&c);
+	*out = (struct settings_doc){ .list.version = m.version, .stamp = m.stamp };
 	while (ok && cur_rest(&c).n > 0) {
 		struct bytes name = cur_lenbytes(&c), value = cur_lenbytes(&c);
 		char *key = mem_copy(name.p, name.n);
@@ -112,67 +110,23 @@ bool settings_msg_get_doc(struct bytes body, struct settings_doc *out)
 /* --- reports and changes */
 
 /* Paths may have any length and encoding, but events are JSON. */
-static void put_text(struct buf *b, struct bytes text)
+struct bytes settings_msg_text(struct bytes raw, uint8_t room[SETTINGS_TEXT_MAX])
 {
-	size_t n = text.n < SETTINGS_TEXT_MAX ? text.n : SETTINGS_TEXT_MAX;
-	uint8_t *copy = mem_copy(text.p, n);
-	bool utf8 = bytes_utf8((struct bytes){ copy, n });
+	size_t n = raw.n < SETTINGS_TEXT_MAX ? raw.n : SETTINGS_TEXT_MAX;
+	bool utf8 = bytes_utf8((struct bytes){ raw.p, n });
 
 	for (size_t i = 0; i < n; i++)
-		if (copy[i] < ' ' || copy[i] == 0x7f || (copy[i] > 0x7f && !utf8))
-			copy[i] = '?';
-	buf_lenbytes(b, (struct bytes){ copy, n });
-	free(copy);
+		room[i] = raw.p[i] < ' ' || raw.p[i] == 0x7f || (raw.p[i] > 0x7f && !utf8) ? '?' : raw.p[i];
+	return (struct bytes){ room, n };
 }
 
-static struct bytes get_text(struct cur *c)
+bool settings_msg_is_text(struct bytes text)
 {
-	struct bytes text = cur_lenbytes(c);
-
-	c->bad |= text.n > SETTINGS_TEXT_MAX || !is_line(text);
-	return text;
+	return text.n <= SETTINGS_TEXT_MAX && is_line(text);
 }
 
-void settings_msg_put_report(struct buf *b, const struct settings_report *r)
+bool settings_msg_is_report(const struct msg_settings_report *r)
 {
-	put_text(b, r->source);
-	put_text(b, r->process);
-	put_text(b, r->host);
-	buf_u64(b, r->stamp);
-	buf_u8(b, r->flags);
-	for (size_t i = 0; i < SETTINGS_FINGERPRINTS; i++)
-		buf_u64(b, r->fingerprints[i]);
-	put_text(b, r->problem);
-}
-
-bool settings_msg_get_report(struct bytes body, struct settings_report *out)
-{
-	struct cur c = cur_of(body);
-
-	out->source = get_text(&c);
-	out->process = get_text(&c);
-	out->host = get_text(&c);
-	out->stamp = cur_u64(&c);
-	out->flags = cur_u8(&c);
-	for (size_t i = 0; i < SETTINGS_FINGERPRINTS; i++)
-		out->fingerprints[i] = cur_u64(&c);
-	out->problem = get_text(&c);
-	return cur_done(&c) && out->source.n > 0;
-}
-
-void settings_msg_put_change(struct buf *b, const struct settings_change *c)
-{
-	buf_u64(b, c->expect);
-	put_text(b, c->event);
-	buf_bytes(b, c->doc);
-}
-
-bool settings_msg_get_change(struct bytes body, struct settings_change *out)
-{
-	struct cur c = cur_of(body);
-
-	out->expect = cur_u64(&c);
-	out->event = get_text(&c);
-	out->doc = cur_rest(&c);
-	return !c.bad;
+	return r->source.n > 0 && settings_msg_is_text(r->source) && settings_msg_is_text(r->process) &&
+	       settings_msg_is_text(r->host) && settings_msg_is_text(r->problem);
 }

@@ -1,18 +1,12 @@
 /*
- * settings_msg: the document with the cluster's settings, and the bodies of autoadmin's verbs for it.  DESIGN says what
- * the names in a document mean.  Below, `bytes` is a varint length and the bytes, and a list goes on to the end.
- *
- * document           version u64, stamp u64, then a list of (name bytes, value bytes), ordered by name
- * report             source bytes, process bytes, host bytes, stamp u64, flags u8, 5 fingerprints u64, problem bytes
- * "settings"         nothing, or a report.  The answer is the document, or nothing if the report has its stamp
- * "settings-hosts"   nothing.  The answer is the document's stamp u64, and a list of bytes: the recent reports
- * "settings-change"  the stamp of the document that it replaces u64, the text of the event bytes, the new document.
- *                    An empty body only raises the format level (settings_level.h)
+ * settings_msg: the document with the cluster's settings, and checks of the messages of autoadmin's verbs for it.
+ * DESIGN says what the names in a document mean.
  * Does not: do I/O.
  */
 #ifndef COMMON_SETTINGS_SETTINGS_MSG_H
 #define COMMON_SETTINGS_SETTINGS_MSG_H
 
+#include "proto/msg.h"
 #include "settings/settings.h"
 
 #define SETTINGS_DOC_BYTES_MAX ((size_t)256 << 10) /* of a document */
@@ -61,29 +55,9 @@ enum settings_flag {
 	SETTINGS_DIRECTORY_DUE = 8, /* the fingerprint of the archive's directory will follow */
 };
 
-struct settings_report {                    /* of views, which are UTF-8 without control characters */
-	struct bytes source, process, host; /* as trouble_source; "router-2"; the host as people call it */
-	uint64_t stamp;                     /* of the document that is in force there */
-	uint8_t flags;
-	uint64_t fingerprints[SETTINGS_FINGERPRINTS]; /* of what the process uses; 0: nothing */
-	struct bytes problem; /* why a part of the document is not in force, and what to do; or empty */
-};
-
-void settings_msg_put_report(struct buf *b, const struct settings_report *r); /* cleans and shortens the texts */
-bool settings_msg_get_report(struct bytes body, struct settings_report *out);
-
-/*
- * Results:
- *   OK                the catalogue has the document.  A repeated request gets this, too
- *   CONDITION_FAILED  the catalogue has another stamp than expected: read again
- *   NOT_SUPPORTED     the cluster is below FORMAT_LEVEL_SETTINGS
- */
-struct settings_change {
-	uint64_t expect;
-	struct bytes event, doc; /* doc is not checked here */
-};
-
-void settings_msg_put_change(struct buf *b, const struct settings_change *c);
-bool settings_msg_get_change(struct bytes body, struct settings_change *out);
+/* The texts of reports and changes are UTF-8 without control characters.  This makes one in room, from any bytes. */
+struct bytes settings_msg_text(struct bytes raw, uint8_t room[SETTINGS_TEXT_MAX]);
+bool settings_msg_is_text(struct bytes text);
+bool settings_msg_is_report(const struct msg_settings_report *r);
 
 #endif

@@ -21,11 +21,14 @@ static void as_record(struct bytes input)
 static void as_change(struct bytes input)
 {
 	struct access_change c;
-	struct buf again = { 0 };
+	struct msg_access_change m;
+	struct buf again = { 0 }, edits = { 0 };
 
 	if (!access_msg_get_change(input, &c))
 		return;
-	access_msg_put_change(&again, &c);
+	m = access_msg_of_change(&c, &edits);
+	msg_put_access_change(&again, &m, MSG_VERSION);
+	buf_fini(&edits);
 	assert(bytes_eq(buf_view(&again), input));
 	for (size_t i = 0; i < c.n; i++)
 		as_record(c.edits[i].record);

@@ -27,15 +27,18 @@ static void as_doc(struct bytes input)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	const struct bytes input = { data, n };
-	struct settings_change change;
-	struct settings_report report;
+	struct msg_settings_change change;
+	struct msg_settings_report report;
 	struct buf again = { 0 };
+	uint8_t room[SETTINGS_TEXT_MAX];
 
+	assert(settings_msg_is_text(settings_msg_text(input, room)));
+	assert(!settings_msg_is_text(input) || bytes_eq(settings_msg_text(input, room), input));
 	as_doc(input);
-	if (settings_msg_get_change(input, &change))
+	if (msg_get_settings_change(input, &change, MSG_VERSION))
 		as_doc(change.doc);
-	if (settings_msg_get_report(input, &report)) {
-		settings_msg_put_report(&again, &report);
+	if (msg_get_settings_report(input, &report, MSG_VERSION) && settings_msg_is_report(&report)) {
+		msg_put_settings_report(&again, &report, MSG_VERSION);
 		assert(bytes_eq(buf_view(&again), input));
 	}
 	buf_fini(&again);

@@ -33,7 +33,7 @@ void config_edit_close(struct config_edit *e)
 
 enum result config_edit_try_read(struct config_edit *e, uint64_t patience_ms)
 {
-	const struct rpc_admin q = { .request = admin_settings(BYTES_NONE),
+	const struct rpc_admin q = { .request = admin_settings(NULL),
 		                     .patience_ms = patience_ms,
 		                     .retry_unavailable = true };
 	struct buf answer = { 0 };
@@ -149,8 +149,9 @@ void config_edit_drop_secret(struct config_edit *e, const char *file)
 /* The stamp makes it safe to repeat a change whose outcome autoadmin does not know. */
 static enum result send_doc(struct config_edit *e, struct buf *answer, struct msg_admin_done *m)
 {
-	struct settings_change c = { .expect = e->doc.stamp };
-	struct buf body = { 0 }, raw = { 0 }, event = { 0 };
+	struct msg_settings_change c = { .expect = e->doc.stamp };
+	struct buf raw = { 0 }, event = { 0 };
+	uint8_t text[SETTINGS_TEXT_MAX];
 	enum result r = RESULT_UNKNOWN;
 	char by[ACCESS_BY_MAX + 1];
 
@@ -160,12 +161,10 @@ static enum result send_doc(struct config_edit *e, struct buf *answer, struct ms
 	settings_msg_put_doc(&raw, &e->doc);
 	access_client_own_name(by);
 	buf_fmt(&event, "%.*s, by %s", BYTES_ARG(e->event), by);
-	c.event = buf_view(&event);
+	c.event = settings_msg_text(buf_view(&event), text);
 	c.doc = buf_view(&raw);
-	settings_msg_put_change(&body, &c);
 	for (unsigned tries = 0; tries < TRIES_MAX && (r == RESULT_UNKNOWN || r == RESULT_OVERLOADED); tries++)
-		r = rpc_admin_ask(e->rpc, e->cluster, admin_settings_change(buf_view(&body)), answer, m);
-	buf_fini(&body);
+		r = rpc_admin_ask(e->rpc, e->cluster, admin_settings_change(&c), answer, m);
 	buf_fini(&raw);
 	buf_fini(&event);
 	return r;

@@ -20,15 +20,15 @@
 
 struct reports {
 	struct buf answer;
-	uint64_t stamp;            /* of the catalogue's document; it stays if autoadmin does not answer */
-	struct settings_report *v; /* views of answer */
+	uint64_t stamp;                /* of the catalogue's document; it stays if autoadmin does not answer */
+	struct msg_settings_report *v; /* views of answer */
 	size_t n;
 };
 
 static void ask(struct rpc *l, const struct cluster *c, struct reports *all)
 {
 	const struct rpc_admin q = { .request = admin_settings_hosts(), .patience_ms = ASK_MS };
-	struct settings_report r;
+	struct msg_settings_report r;
 	struct msg_admin_done m;
 	struct msg_reports told;
 	struct bytes one;
@@ -38,7 +38,7 @@ static void ask(struct rpc *l, const struct cluster *c, struct reports *all)
 		return;
 	all->stamp = told.stamp;
 	while (msg_list_next(&told.list, &one))
-		if (settings_msg_get_report(one, &r))
+		if (msg_get_settings_report(one, &r, MSG_VERSION) && settings_msg_is_report(&r))
 			MEM_PUSH(all->v, all->n, r);
 }
 
@@ -70,7 +70,7 @@ static size_t count_lacking(const struct reports *all, uint64_t ours, bool say)
 	struct bytes named = BYTES_NONE;
 	size_t n = 0;
 
-	for (const struct settings_report *r = all->v; r < all->v + all->n; r++) {
+	for (const struct msg_settings_report *r = all->v; r < all->v + all->n; r++) {
 		struct bytes why = r->problem.n > 0 ? r->problem : BYTES_LIT("it has not taken the change yet");
 
 		if ((r->stamp == ours || r->stamp == all->stamp) &&
@@ -142,7 +142,7 @@ int config_hosts_await(struct rpc *l, const char *home, const struct cluster *c,
 int config_hosts_await_same(struct rpc *l, const struct cluster *c, unsigned which)
 {
 	struct wait w = wait_begin(AWAIT_MS, WAIT_PACE(50, 200));
-	const struct settings_report *due;
+	const struct msg_settings_report *due;
 	struct reports all = { 0 };
 	char *text = NULL;
 	int code;

@@ -93,7 +93,7 @@ static void on_repair(uv_timer_t *t)
 static void on_keys(void *arg, enum result result, const struct msg_admin_done *m)
 {
 	struct agent *g = arg;
-	struct access_page page;
+	struct msg_access_page page;
 
 	if (result == RESULT_OK && access_msg_get_page(m->body, &page) && page.version != 0)
 		g->has_keys = true;
@@ -101,14 +101,10 @@ static void on_keys(void *arg, enum result result, const struct msg_admin_done *
 
 static void ask_for_keys(struct agent *g)
 {
-	struct buf body = { 0 };
-
-	access_msg_put_read(&body, &(struct access_read){ .wait = false });
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
-	                                          .request = admin_access_read(buf_view(&body)),
+	                                          .request = admin_access_read(&(struct msg_access_read){ 0 }),
 	                                          .deadline_ms = clock_ms() + ANSWER_MS },
 	               on_keys, g);
-	buf_fini(&body);
 }
 
 static void update_index(struct agent *g)

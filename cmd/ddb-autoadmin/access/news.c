@@ -6,7 +6,7 @@
 
 struct news_note {
 	uint64_t number;
-	struct access_note note; /* owns its name */
+	struct msg_access_note note; /* owns its name */
 };
 
 uint64_t news_number(struct news *v)
@@ -14,7 +14,7 @@ uint64_t news_number(struct news *v)
 	return ++v->last;
 }
 
-void news_add(struct news *v, const struct access_note *note)
+void news_add(struct news *v, const struct msg_access_note *note)
 {
 	struct news_note *slot;
 
@@ -23,7 +23,8 @@ void news_add(struct news *v, const struct access_note *note)
 	slot = &v->ring[v->notes++ % NEWS_NOTES_MAX];
 	v->forgotten = slot->number;
 	free((void *)slot->note.name.p);
-	*slot = (struct news_note){ news_number(v), { note->kind, bytes_copy(note->name), note->version } };
+	*slot = (struct news_note){ news_number(v), *note };
+	slot->note.name = bytes_copy(note->name);
 }
 
 void news_put(const struct news *v, uint64_t after, struct buf *out)
@@ -33,7 +34,7 @@ void news_put(const struct news *v, uint64_t after, struct buf *out)
 	while (i > oldest && v->ring[(i - 1) % NEWS_NOTES_MAX].number > after)
 		i--;
 	for (; i < v->notes; i++)
-		access_msg_put_note(out, &v->ring[i % NEWS_NOTES_MAX].note);
+		msg_put_access_note(out, &v->ring[i % NEWS_NOTES_MAX].note, MSG_VERSION);
 }
 
 void news_fini(struct news *v)

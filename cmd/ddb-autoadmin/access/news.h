@@ -17,7 +17,7 @@ struct news {
 };
 
 uint64_t news_number(struct news *v); /* the next one */
-void news_add(struct news *v, const struct access_note *note);
+void news_add(struct news *v, const struct msg_access_note *note);
 void news_put(const struct news *v, uint64_t after, struct buf *out); /* the notes with higher numbers, oldest first */
 void news_fini(struct news *v);
 

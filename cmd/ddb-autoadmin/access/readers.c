@@ -13,8 +13,8 @@
 struct reader {
 	uint64_t conn, rid;
 	bool waiting;
-	struct access_cursor after; /* of its last read */
-	uint64_t until;             /* waiting: then it is answered.  Else: then it is taken to be gone */
+	struct msg_access_read after; /* its last read */
+	uint64_t until;               /* waiting: then it is answered.  Else: then it is taken to be gone */
 };
 
 struct held_answer {
@@ -31,34 +31,35 @@ static uint64_t history(struct autoadmin *a)
 	return a->readers->history;
 }
 
-static bool can_go_on(struct autoadmin *a, const struct access_cursor *after)
+static bool can_go_on(struct autoadmin *a, const struct msg_access_read *after)
 {
-	return after->history == history(a) && after->notes >= a->records->news.forgotten &&
-	       after->notes <= a->records->news.last && after->records <= after->notes;
+	return after->history == history(a) && after->last_note >= a->records->news.forgotten &&
+	       after->last_note <= a->records->news.last && after->last_record <= after->last_note;
 }
 
-static bool has_news_up_to(struct autoadmin *a, const struct access_cursor *after, uint64_t number)
+static bool has_news_up_to(struct autoadmin *a, const struct msg_access_read *after, uint64_t number)
 {
-	return can_go_on(a, after) && after->records >= number;
+	return can_go_on(a, after) && after->last_record >= number;
 }
 
-static void send_page(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct access_cursor *after)
+static void send_page(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_access_read *after)
 {
-	struct access_page p = { .next = { history(a), 0, a->records->news.last },
-		                 .whole = !can_go_on(a, after),
-		                 .version = a->records->state.version,
-		                 .fingerprint = bytes_str(a->records->state.fingerprint) };
-	const struct autoadmin_record *r = records_after(a, p.whole ? 0 : after->records);
+	struct msg_access_page p = { .history = history(a),
+		                     .last_note = a->records->news.last,
+		                     .whole = !can_go_on(a, after),
+		                     .version = a->records->state.version,
+		                     .fingerprint = bytes_str(a->records->state.fingerprint) };
+	const struct autoadmin_record *r = records_after(a, p.whole ? 0 : after->last_record);
 	struct buf notes = { 0 }, records = { 0 }, body = { 0 };
 
 	if (!p.whole)
-		news_put(&a->records->news, after->notes, &notes);
+		news_put(&a->records->news, after->last_note, &notes);
 	for (; r != NULL && records.n < PAGE_BYTES; r = r->hh.next)
 		buf_lenbytes(&records, r->item);
-	p.next.records = r != NULL ? r->number - 1 : a->records->news.last;
+	p.last_record = r != NULL ? r->number - 1 : a->records->news.last;
 	p.notes = buf_view(&notes);
 	p.records = buf_view(&records);
-	access_msg_put_page(&body, &p);
+	msg_put_access_page(&body, &p, MSG_VERSION);
 	reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&body), r != NULL);
 	buf_fini(&notes);
 	buf_fini(&records);
@@ -88,17 +89,14 @@ static struct reader *reader_of(struct readers *all, uint64_t conn)
 	return &all->v[all->n - 1];
 }
 
-void readers_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void readers_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                     const struct msg_access_read *q)
 {
-	struct access_read q;
 	struct reader *r;
 
-	if (!access_msg_get_read(m->body, &q)) {
-		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
-		return;
-	}
-	if (!q.wait) {
-		send_page(a, conn, rid, &q.after);
+	(void)m;
+	if (!q->wait) {
+		send_page(a, conn, rid, q);
 		return;
 	}
 	r = reader_of(a->readers, conn);
@@ -108,15 +106,15 @@ void readers_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const str
 	}
 	if (r->waiting)
 		answer_reader(a, r);
-	*r = (struct reader){ conn, rid, true, q.after, a->now + ACCESS_WAIT_MS };
-	if (!has_news_up_to(a, &q.after, a->records->news.last))
+	*r = (struct reader){ conn, rid, true, *q, a->now + ACCESS_WAIT_MS };
+	if (!has_news_up_to(a, q, a->records->news.last))
 		answer_reader(a, r);
 }
 
 void readers_note_table(struct autoadmin *a, struct bytes name, uint64_t version)
 {
 	if (a->records->state.version != 0)
-		news_add(&a->records->news, &(struct access_note){ ACCESS_NOTE_TABLE, name, version });
+		news_add(&a->records->news, &(struct msg_access_note){ ACCESS_NOTE_TABLE, name, version, BYTES_NONE });
 }
 
 /* --- answers to changes ------------------------------------------------------------------------------------------- */

@@ -20,7 +20,8 @@ struct readers {
 	uint64_t told; /* no reader waits that lacks news up to this number */
 };
 
-void readers_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void readers_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                     const struct msg_access_read *q);
 void readers_answer_when_told(struct autoadmin *a, uint64_t conn, uint64_t rid);   /* with RESULT_OK */
 void readers_note_table(struct autoadmin *a, struct bytes name, uint64_t version); /* it has changed, or is gone */
 void readers_flush(struct autoadmin *a);

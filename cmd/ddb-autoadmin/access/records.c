@@ -76,7 +76,7 @@ void records_apply(struct autoadmin *a, enum access_kind kind, struct bytes name
 	if (item.n > 0)
 		add_record(a, key, item);
 	else if (old != NULL)
-		news_add(&a->records->news, &(struct access_note){ .kind = (uint8_t)kind, .name = name });
+		news_add(&a->records->news, &(struct msg_access_note){ .kind = (uint8_t)kind, .name = name });
 }
 
 /* --- rows --------------------------------------------------------------------------------------------------------- */

@@ -334,11 +334,13 @@ static enum result read_change(struct changing *c)
 	return r;
 }
 
-void records_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void records_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                            const struct msg_access_change *q)
 {
 	struct changing *c = mem_new(sizeof *c);
 	enum result r;
 
+	(void)q; /* the change outlives the request, so it is read from a copy */
 	c->conn = conn;
 	c->rid = rid;
 	c->body = bytes_copy(m->body);

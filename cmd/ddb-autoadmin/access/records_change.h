@@ -4,6 +4,7 @@
 
 #include "env/autoadmin.h"
 
-void records_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void records_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                            const struct msg_access_change *q);
 
 #endif

@@ -19,7 +19,7 @@ struct settings_drift_process {
 	UT_hash_handle hh;
 	char *key;
 	struct buf raw;
-	struct settings_report report; /* views of raw */
+	struct msg_settings_report report; /* views of raw */
 	uint64_t heard_ms, lacks_ms;
 };
 
@@ -40,7 +40,7 @@ void settings_drift_clear(struct autoadmin *a)
 
 /* --- requests */
 
-static void remember(struct autoadmin *a, const struct settings_report *r, struct bytes raw)
+static void remember(struct autoadmin *a, const struct msg_settings_report *r, struct bytes raw)
 {
 	char *key = mem_fmt("%.*s %.*s", BYTES_ARG(r->process), BYTES_ARG(r->source));
 	struct settings_drift_process *p;
@@ -57,23 +57,23 @@ static void remember(struct autoadmin *a, const struct settings_report *r, struc
 	if (r->flags != p->report.flags) /* a command may wait for this report, and `ddb status` may follow it */
 		a->settings_drift->judge_at = 0;
 	buf_set(&p->raw, raw);
-	settings_msg_get_report(buf_view(&p->raw), &p->report);
+	msg_get_settings_report(buf_view(&p->raw), &p->report, MSG_VERSION);
 	p->heard_ms = a->now;
 }
 
-void settings_drift_read_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void settings_drift_read_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                                 const struct msg_settings_report *r)
 {
 	const struct settings_doc *doc = &a->settings_row->doc;
-	struct settings_report r = { 0 };
 	struct buf out = { 0 };
 
-	if (m->body.n > 0 && !settings_msg_get_report(m->body, &r)) {
+	if (m->body.n > 0 && !settings_msg_is_report(r)) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}
 	if (m->body.n > 0)
-		remember(a, &r, m->body);
-	if (m->body.n == 0 || r.stamp != doc->stamp)
+		remember(a, r, m->body);
+	if (m->body.n == 0 || r->stamp != doc->stamp)
 		settings_msg_put_doc(&out, doc);
 	reply_ok(a, conn, rid, buf_view(&out));
 	buf_fini(&out);
@@ -109,7 +109,7 @@ static void complain(struct autoadmin *a, struct bytes source, char *text)
 
 static void judge_process(struct autoadmin *a, struct settings_drift_process *p)
 {
-	const struct settings_report *r = &p->report;
+	const struct msg_settings_report *r = &p->report;
 	struct bytes why = r->problem.n > 0 ? r->problem
 	                                    : BYTES_LIT("it does not take the newest ones; see the logs in its home");
 
@@ -121,7 +121,7 @@ static void judge_process(struct autoadmin *a, struct settings_drift_process *p)
 /* What the catalogue keeps, each host compares by itself. */
 static void judge_differences(struct autoadmin *a)
 {
-	struct settings_report *reports = NULL;
+	struct msg_settings_report *reports = NULL;
 	size_t n = 0;
 
 	for (const struct settings_drift_process *p = a->settings_drift->processes; p != NULL; p = p->hh.next)

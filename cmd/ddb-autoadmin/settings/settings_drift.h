@@ -17,7 +17,8 @@ struct settings_drift {
 	uint64_t judge_at;
 };
 
-void settings_drift_read_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void settings_drift_read_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                                 const struct msg_settings_report *r);
 void settings_drift_hosts_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void settings_drift_tick(struct autoadmin *a);
 void settings_drift_clear(struct autoadmin *a);

@@ -81,20 +81,20 @@ static void on_changed(struct autoadmin *a, void *arg, enum result r)
 	answer(a, c, r, r == RESULT_OK ? NULL : "the change could not be written to the catalogue; try again");
 }
 
-void settings_row_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void settings_row_change_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                                 const struct msg_settings_change *q)
 {
 	struct changing *c = mem_copy(&(struct changing){ .conn = conn, .rid = rid }, sizeof *c);
-	struct settings_change q = { 0 };
 	struct buf why = { 0 };
 	enum result r;
 
 	if (m->body.n > 0 &&
-	    (!settings_msg_get_change(m->body, &q) || !settings_msg_get_doc(q.doc, &c->doc) || c->doc.stamp == 0)) {
+	    (!settings_msg_is_text(q->event) || !settings_msg_get_doc(q->doc, &c->doc) || c->doc.stamp == 0)) {
 		answer(a, c, RESULT_INVALID, "the new settings are malformed, or larger than 256 KB");
 		return;
 	}
-	c->expect = q.expect;
-	c->event = mem_copy(q.event.p, q.event.n);
+	c->expect = q->expect;
+	c->event = mem_copy(q->event.p, q->event.n);
 	r = level_need(a, FORMAT_LEVEL_SETTINGS, "settings of the cluster", &why);
 	buf_u8(&why, 0);
 	if (r != RESULT_OK || m->body.n == 0)

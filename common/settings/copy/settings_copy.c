@@ -347,15 +347,16 @@ uint64_t settings_copy_apply(const char *home, struct cluster *c, struct bytes d
 /* Leaves out empty unless the catalogue has settings. */
 static void ask(const char *home, const struct cluster *c, uint64_t patience_ms, struct buf *out)
 {
-	const struct rpc_admin q = { .request = admin_settings(BYTES_NONE),
+	const struct rpc_admin q = { .request = admin_settings(NULL),
 		                     .patience_ms = patience_ms,
 		                     .answer_ms = ANSWER_MS };
 	struct rpc *l = rpc_open(home, c);
 	struct buf answer = { 0 };
+	struct msg_settings_doc doc;
 	struct msg_admin_done m;
 
-	if (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK && m.body.n >= sizeof(uint64_t) &&
-	    load_u64(m.body.p) > 0)
+	if (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK && msg_get_settings_doc(m.body, &doc, MSG_VERSION) &&
+	    doc.version > 0)
 		buf_bytes(out, m.body);
 	buf_fini(&answer);
 	rpc_close(l);

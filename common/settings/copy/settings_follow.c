@@ -262,24 +262,27 @@ static void on_answer(void *arg, enum result result, const struct msg_admin_done
 	uv_timer_start(&f->timer, on_timer, f->stamp != before ? 0 : SETTINGS_POLL_MS, 0);
 }
 
-static void put_report(struct settings_follow *f, struct buf *out)
+static void send_report(struct settings_follow *f)
 {
-	struct settings_report r = { .source = bytes_str(f->source),
-		                     .process = bytes_str(f->process),
-		                     .host = bytes_str(f->host),
-		                     .stamp = f->stamp,
-		                     .problem = buf_view(&f->problem) };
+	uint8_t text[4][SETTINGS_TEXT_MAX];
+	struct msg_settings_report r = { .source = settings_msg_text(bytes_str(f->source), text[0]),
+		                         .process = settings_msg_text(bytes_str(f->process), text[1]),
+		                         .host = settings_msg_text(bytes_str(f->host), text[2]),
+		                         .stamp = f->stamp,
+		                         .archive = f->fingerprints[SETTINGS_PART_ARCHIVE],
+		                         .peers = f->fingerprints[SETTINGS_PART_PEERS],
+		                         .root_keys = f->fingerprints[SETTINGS_PART_ROOT_KEYS],
+		                         .archive_keys = f->fingerprints[SETTINGS_OF_ARCHIVE_KEYS],
+		                         .problem = buf_view(&f->problem) };
 	bool agent = has_socket(f, CLUSTER_ARCHIVE);
 
-	memcpy(r.fingerprints, f->fingerprints, sizeof r.fingerprints);
 	if (f->o.reload != NULL)
 		r.flags |= SETTINGS_OF_ROUTER;
-	if (f->spans_hosts && !agent && f->fingerprints[SETTINGS_PART_ARCHIVE] == 0)
+	if (f->spans_hosts && !agent && r.archive == 0)
 		r.flags |= SETTINGS_NO_ARCHIVE;
 	if (f->has_directory && agent) {
-		r.fingerprints[SETTINGS_OF_ARCHIVE_DIRECTORY] =
-			settings_archive_directory(f->o.daemon->home, f->fingerprints[SETTINGS_PART_ARCHIVE]);
-		r.flags |= r.fingerprints[SETTINGS_OF_ARCHIVE_DIRECTORY] == 0 ? SETTINGS_DIRECTORY_DUE : 0;
+		r.archive_directory = settings_archive_directory(f->o.daemon->home, r.archive);
+		r.flags |= r.archive_directory == 0 ? SETTINGS_DIRECTORY_DUE : 0;
 	}
 	f->old_agent = f->old_agent && !has_agent_changed(f);
 	if (r.problem.n == 0 && f->old_agent)
@@ -293,25 +296,22 @@ static void put_report(struct settings_follow *f, struct buf *out)
 		r.problem = buf_view(&f->override);
 		r.flags |= SETTINGS_FLAG_WINS;
 	}
-	settings_msg_put_report(out, &r);
+	r.problem = settings_msg_text(r.problem, text[3]);
+	rpc_admin_send(&(struct rpc_admin_async){ .peer = f->o.autoadmin,
+	                                          .request = admin_settings(&r),
+	                                          .deadline_ms = clock_ms() + ANSWER_MS },
+	               on_answer, f);
 }
 
 static void on_timer(uv_timer_t *t)
 {
 	struct settings_follow *f = t->data;
-	struct buf body = { 0 };
 	bool due = have_files_changed(f) || clock_ms() >= f->retry_ms;
 
-	if ((due && !apply(f, BYTES_NONE)) || !net_is_up(f->o.autoadmin)) {
+	if ((due && !apply(f, BYTES_NONE)) || !net_is_up(f->o.autoadmin))
 		retry_soon(f);
-		return;
-	}
-	put_report(f, &body);
-	rpc_admin_send(&(struct rpc_admin_async){ .peer = f->o.autoadmin,
-	                                          .request = admin_settings(buf_view(&body)),
-	                                          .deadline_ms = clock_ms() + ANSWER_MS },
-	               on_answer, f);
-	buf_fini(&body);
+	else
+		send_report(f);
 }
 
 /* --- opening and closing */

@@ -7,7 +7,7 @@ _Static_assert(FORMAT_LEVEL_SETTINGS >= FORMAT_LEVEL_ENCRYPTION, "one level impl
 
 enum result settings_level_reach(struct rpc *l, const struct cluster *c, uint64_t patience_ms)
 {
-	const struct rpc_admin q = { .request = admin_settings_change(BYTES_NONE),
+	const struct rpc_admin q = { .request = admin_settings_change(NULL),
 		                     .patience_ms = patience_ms,
 		                     .retry_unavailable = true };
 	enum result r = rpc_admin_tell(l, c, &q);

@@ -186,18 +186,16 @@ static void on_answer(void *arg, enum result result, const struct msg_admin_done
 
 static void send_read(struct principals_feed *f)
 {
-	const struct access_read read = { .after = access_set_cursor(principals_set(f->principals)), .wait = true };
-	struct buf body = { 0 };
+	struct msg_access_read read = access_set_cursor(principals_set(f->principals));
 
 	if (f->reading || f->closed)
 		return;
 	f->reading = true;
-	access_msg_put_read(&body, &read);
+	read.wait = true;
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = f->o.router->autoadmin,
-	                                          .request = admin_access_read(buf_view(&body)),
+	                                          .request = admin_access_read(&read),
 	                                          .deadline_ms = clock_ms() + READ_MS },
 	               on_answer, f);
-	buf_fini(&body);
 }
 
 static void on_table_version(void *renew, struct bytes name, uint64_t version)

@@ -79,17 +79,17 @@ static inline struct bytes mode_item(const char *mode)
 }
 
 /* Give the set a page: p, with this note (or NULL) and these items, of which an empty one is the last. */
-static inline void give_page(struct access_set *s, struct access_page p, bool more, const struct access_note *note, const struct bytes *items)
+static inline void give_page(struct access_set *s, struct msg_access_page p, bool more, const struct msg_access_note *note, const struct bytes *items)
 {
 	struct buf notes = { 0 }, records = { 0 }, body = { 0 };
 
 	if (note != NULL)
-		access_msg_put_note(&notes, note);
+		msg_put_access_note(&notes, note, MSG_VERSION);
 	for (; items->n > 0; items++)
 		buf_lenbytes(&records, *items);
 	p.notes = buf_view(&notes);
 	p.records = buf_view(&records);
-	access_msg_put_page(&body, &p);
+	msg_put_access_page(&body, &p, MSG_VERSION);
 	CHECK(access_set_take(s, buf_view(&body), more));
 	buf_fini(&notes);
 	buf_fini(&records);

@@ -13,7 +13,7 @@ static void put_version(uint64_t version, const struct bytes *items)
 	struct access_set *set = access_set_new(NULL);
 
 	bench.cluster.region = region;
-	give_page(set, (struct access_page){ .whole = true, .version = version, .fingerprint = BYTES_LIT("00112233aabbccdd") }, false, NULL, items);
+	give_page(set, (struct msg_access_page){ .whole = true, .version = version, .fingerprint = BYTES_LIT("00112233aabbccdd") }, false, NULL, items);
 	CHECK_INT(access_object_put(&bench, set), 0);
 	access_set_free(set);
 }

@@ -123,11 +123,13 @@ static void drop(enum access_kind kind, const char *name)
 
 static void send_change(void)
 {
-	struct buf body = { 0 };
+	struct buf body = { 0 }, edits = { 0 };
+	const struct msg_access_change m = access_msg_of_change(&change, &edits);
 
 	host.result = NO_ANSWER;
-	access_msg_put_change(&body, &change);
-	records_change_request(host.a, CLIENT, 1, &(struct msg_admin){ .body = buf_view(&body) });
+	msg_put_access_change(&body, &m, MSG_VERSION);
+	records_change_request(host.a, CLIENT, 1, &(struct msg_admin){ .body = buf_view(&body) }, &m);
+	buf_fini(&edits);
 	buf_fini(&body);
 }
 
@@ -148,26 +150,25 @@ static void check_refused(enum result wanted, const char *part)
 
 static void send_read(bool wait)
 {
-	struct buf body = { 0 };
+	struct msg_access_read m = access_set_cursor(set);
 
 	host.result = NO_ANSWER;
-	access_msg_put_read(&body, &(struct access_read){ access_set_cursor(set), wait });
-	readers_request(host.a, ROUTER, 1, &(struct msg_admin){ .body = buf_view(&body) });
-	buf_fini(&body);
+	m.wait = wait;
+	readers_request(host.a, ROUTER, 1, &(struct msg_admin){ 0 }, &m);
 }
 
-static struct access_page take_answer(void)
+static struct msg_access_page take_answer(void)
 {
-	struct access_page p = { 0 };
+	struct msg_access_page p = { 0 };
 
 	CHECK(host.result == RESULT_OK && access_msg_get_page(buf_view(&host.body), &p) && access_set_take(set, buf_view(&host.body), host.more));
 	return p;
 }
 
 /* Returns the last page. */
-static struct access_page read_all(void)
+static struct msg_access_page read_all(void)
 {
-	struct access_page p;
+	struct msg_access_page p;
 
 	do {
 		send_read(false);
@@ -279,7 +280,7 @@ TEST(a_change_whose_answer_was_lost_is_made_once_even_after_a_failover)
 
 TEST(a_reader_gets_only_the_news_and_after_a_failover_everything)
 {
-	struct access_page p;
+	struct msg_access_page p;
 
 	begin_with_a_key();
 	CHECK(read_all().whole);

@@ -3,7 +3,7 @@
 
 #include "t/unit/common/access/access_fixture.h"
 
-static const struct access_page whole = { .next = { 1, 1, 1 }, .whole = true, .version = 1 }, later = { .next = { 1, 2, 2 }, .version = 2 };
+static const struct msg_access_page whole = { 1, 1, 1, .whole = true, .version = 1 }, later = { 1, 2, 2, .version = 2 };
 static struct principals *p;
 static struct access_set *set;
 
@@ -41,7 +41,7 @@ TEST(a_key_is_found_until_it_expires_or_is_revoked)
 	CHECK_INT(find_key("AKIA1", 4999), PRINCIPALS_FOUND);
 	CHECK_INT(find_key("AKIA1", 5000), PRINCIPALS_UNKNOWN);
 	CHECK_INT(find_key("app", 0), PRINCIPALS_UNKNOWN);
-	give_page(set, later, false, &(struct access_note){ ACCESS_KEY, BYTES_LIT("AKIA1"), 0 }, NO_ITEMS);
+	give_page(set, later, false, &(struct msg_access_note){ ACCESS_KEY, BYTES_LIT("AKIA1"), 0, BYTES_NONE }, NO_ITEMS);
 	CHECK_INT(find_key("AKIA1", 0), PRINCIPALS_UNKNOWN);
 	principals_free(p);
 }
@@ -132,10 +132,10 @@ TEST(all_tables_are_renewed_with_the_first_record_and_after_a_gap)
 	p = principals_new("123456789012");
 	set = principals_set(p);
 	principals_on_table(p, on_table, &told);
-	give_page(set, (struct access_page){ .whole = true }, false, NULL, NO_ITEMS);
+	give_page(set, (struct msg_access_page){ .whole = true }, false, NULL, NO_ITEMS);
 	CHECK_INT(told.n, 0);
 	give_page(set, later, false, NULL, ITEMS(user_item("app", ALLOW_ALL)));
-	give_page(set, later, false, &(struct access_note){ ACCESS_NOTE_TABLE, BYTES_LIT("app"), 9 }, NO_ITEMS);
+	give_page(set, later, false, &(struct msg_access_note){ ACCESS_NOTE_TABLE, BYTES_LIT("app"), 9, BYTES_NONE }, NO_ITEMS);
 	CHECK_INT(principals_count(p), 1);
 	give_page(set, whole, false, NULL, NO_ITEMS);
 	CHECK(bytes_is(buf_view(&told), "[ 0][app 9][ 0]"));

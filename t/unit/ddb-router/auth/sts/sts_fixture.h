@@ -20,16 +20,17 @@ static const struct access_seal access_key = { { 1, 2, 3 } };
 static inline void page_take(struct fixture *f, struct buf *notes, struct buf *records)
 {
 	struct access_set *set = principals_set(f->r.principals);
-	struct access_page page = { .next = access_set_cursor(set), .notes = buf_view(notes), .records = buf_view(records) };
+	const struct msg_access_read at = access_set_cursor(set);
+	struct msg_access_page page = { at.history, at.last_record, at.last_note, .notes = buf_view(notes), .records = buf_view(records) };
 	char fingerprint[ACCESS_FINGERPRINT_BYTES + 1];
 	struct buf b = { 0 };
 
 	access_seal_fingerprint(&access_key, fingerprint);
 	page.fingerprint = bytes_str(fingerprint);
-	page.whole = page.next.history == 0;
-	page.next.history = 1;
-	page.next.records++;
-	access_msg_put_page(&b, &page);
+	page.whole = page.history == 0;
+	page.history = 1;
+	page.last_record++;
+	msg_put_access_page(&b, &page, MSG_VERSION);
 	assert(access_set_take(set, buf_view(&b), false));
 	buf_fini(&b);
 	buf_fini(notes);
@@ -38,7 +39,7 @@ static inline void page_take(struct fixture *f, struct buf *notes, struct buf *r
 
 static inline uint64_t next_version(struct fixture *f)
 {
-	return access_set_cursor(principals_set(f->r.principals)).records + 1;
+	return access_set_cursor(principals_set(f->r.principals)).last_record + 1;
 }
 
 static inline void record_put(struct fixture *f, struct access_record r)
@@ -57,7 +58,7 @@ static inline void record_delete(struct fixture *f, enum access_kind kind, const
 {
 	struct buf notes = { 0 };
 
-	access_msg_put_note(&notes, &(struct access_note){ (uint8_t)kind, bytes_str(name), next_version(f) });
+	msg_put_access_note(&notes, &(struct msg_access_note){ (uint8_t)kind, bytes_str(name), next_version(f), BYTES_NONE }, MSG_VERSION);
 	page_take(f, &notes, &(struct buf){ 0 });
 }
 
