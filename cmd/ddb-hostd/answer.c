@@ -99,7 +99,7 @@ static bool check_token(struct admitting *d)
 
 	if (!ask_autoadmin(d, admin_tokens(d->request.token), &list))
 		return false;
-	if (!msg_list_next(&list, &part) || !msg_get_token(part, &t, MSG_VERSION) ||
+	if (!msg_list_next(&list, &part) || !admin_tokens_answer(part, &t) ||
 	    !join_token_is_signed(t.verifier, &d->ends, d->request.signature))
 		return refuse(
 			d, RESULT_ACCESS_DENIED,

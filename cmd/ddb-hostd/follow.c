@@ -61,8 +61,7 @@ static bool poll_autoadmin(struct follower *f)
 	bool answered;
 
 	answered = rpc_admin_call(f->rpc, &f->cluster, &q, &answer, &m) == RESULT_OK;
-	if (answered && msg_get_host_list(m.body, &list, MSG_VERSION) &&
-	    join_file_update(f->h->home, f->h->key, m.body))
+	if (answered && admin_hosts_answer(m.body, &list) && join_file_update(f->h->home, f->h->key, m.body))
 		f->version = list.version;
 	buf_fini(&answer);
 	metrics_add(answered ? &f->h->stats->answered : &f->h->stats->unanswered, 1);

@@ -90,7 +90,7 @@ static int add_tables(struct scrub *s, struct units *u)
 		code = DDB_EXIT_UNAVAILABLE;
 	}
 	for (struct msg_listed_table t = { .next = m.body };
-	     code == 0 && !scrub_must_stop(s) && msg_get_listed_table(t.next, &t, MSG_VERSION);) {
+	     code == 0 && !scrub_must_stop(s) && admin_archived_answer(t.next, &t);) {
 		char *text = mem_copy(t.name.p, t.name.n);
 
 		code = add_table(s, u, text);

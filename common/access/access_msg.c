@@ -1,6 +1,7 @@
 #include "access/access_msg.h"
 
 #include "access/access_seal.h"
+#include "proto/admin.h"
 
 static bool is_fingerprint_or_none(struct bytes v)
 {
@@ -25,8 +26,7 @@ static bool has_whole_lists(const struct msg_access_page *p)
 
 bool access_msg_get_page(struct bytes body, struct msg_access_page *out)
 {
-	return msg_get_access_page(body, out, MSG_VERSION) && is_fingerprint_or_none(out->fingerprint) &&
-	       has_whole_lists(out);
+	return admin_access_read_answer(body, out) && is_fingerprint_or_none(out->fingerprint) && has_whole_lists(out);
 }
 
 /* --- changing ----------------------------------------------------------------------------------------------------- */

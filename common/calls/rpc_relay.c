@@ -172,7 +172,7 @@ static enum result take_state(struct rpc_relay *r, struct bytes body)
 	struct global g;
 	uint64_t indexes;
 
-	if (!msg_get_global_state(body, &m, MSG_VERSION))
+	if (!admin_global_answer(body, &m))
 		return rpc_relay_malformed(r);
 	if (m.definition.n == 0)
 		return refused(r, RESULT_NO_TABLE, BYTES_NONE);

@@ -4,6 +4,7 @@
  * the verb has them:
  *	admin_status()    admin_update(table, item)    admin_events(&(struct msg_events_ask){ .newest = 10 })
  * An OPTIONAL body may be BYTES_NONE, or NULL if it is a message.
+ * If the answer is made of messages, admin_ID_answer(body, &message) decodes one; false: it is malformed.
  * Does not: send (calls/rpc_admin.h), check the attributes of an item.
  */
 #ifndef COMMON_PROTO_ADMIN_H
@@ -66,8 +67,24 @@ void admin_put(struct buf *out, const struct admin_request *r); /* appends the m
 #define ADMIN_VOID(nothing) void
 #define ADMIN_PARAMETERS(...) ADMIN_FOURTH(__VA_ARGS__, ADMIN_TAIL, ADMIN_TAIL, ADMIN_VOID, )(__VA_ARGS__)
 
-#define VERB(id, word, name, body, ...) \
-	struct admin_request admin_##id(ADMIN_PARAMETERS(ADMIN_TAKES_##name ADMIN_TAKES_##body));
+/* The column `answer` becomes a macro, and the type for it. */
+#define ADMIN_GIVES_NONE ADMIN_NO_READER,
+#define ADMIN_GIVES_RAW(form) ADMIN_NO_READER,
+#define ADMIN_GIVES_ONE(type) ADMIN_READER, type
+#define ADMIN_GIVES_RUN ADMIN_GIVES_ONE
+#define ADMIN_GIVES_LIST ADMIN_GIVES_ONE
+#define ADMIN_APPLY(id, macro, type) macro(id, type)
+#define ADMIN_ANSWER(...) ADMIN_APPLY(__VA_ARGS__)
+#define ADMIN_NO_READER(id, type)
+#define ADMIN_READER(id, type)                                                            \
+	static inline bool admin_##id##_answer(struct bytes body, struct msg_##type *out) \
+	{                                                                                 \
+		return msg_get_##type(body, out, MSG_VERSION);                            \
+	}
+
+#define VERB(id, word, name, body, answer, ...)                                                   \
+	struct admin_request admin_##id(ADMIN_PARAMETERS(ADMIN_TAKES_##name ADMIN_TAKES_##body)); \
+	ADMIN_ANSWER(id, ADMIN_GIVES_##answer)
 #include "proto/admin.def"
 
 #endif

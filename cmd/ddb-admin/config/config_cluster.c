@@ -141,8 +141,7 @@ static int check_tables(struct config_edit *e, bool stops)
 		log_err("no autoadmin says which tables need the archive; see `ddb status`, and try again");
 		code = DDB_EXIT_UNAVAILABLE;
 	}
-	for (struct msg_listed_table t = { .next = m.body };
-	     code == 0 && msg_get_listed_table(t.next, &t, MSG_VERSION);) {
+	for (struct msg_listed_table t = { .next = m.body }; code == 0 && admin_archived_answer(t.next, &t);) {
 		if (t.restoring)
 			log_err("table %.*s is being restored or imported, which needs the present archive; let that "
 			        "end first, or give --force",

@@ -34,7 +34,7 @@ static void ask(struct rpc *l, const struct cluster *c, struct reports *all)
 	struct bytes one;
 
 	all->n = 0;
-	if (rpc_admin_call(l, c, &q, &all->answer, &m) != RESULT_OK || !msg_get_reports(m.body, &told, MSG_VERSION))
+	if (rpc_admin_call(l, c, &q, &all->answer, &m) != RESULT_OK || !admin_settings_hosts_answer(m.body, &told))
 		return;
 	all->stamp = told.stamp;
 	while (msg_list_next(&told.list, &one))

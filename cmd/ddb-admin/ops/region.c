@@ -326,7 +326,7 @@ static int refuse_replica(const struct region_job *j, const char *table)
 	int code = 0;
 
 	r = rpc_admin_ask(j->rpc, &j->cluster, admin_global(bytes_str(table), &edit), &answer, &m);
-	if (r == RESULT_OK && msg_get_global_state(m.body, &state, MSG_VERSION)) {
+	if (r == RESULT_OK && admin_global_answer(m.body, &state)) {
 		global_init(&g, state.definition);
 	} else if (r != RESULT_NO_TABLE) {
 		log_err("table %s: autoadmin does not say where its replicas are (%s)", table, result_info(r)->name);

@@ -55,7 +55,7 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 		return;
 	adopt_predecessor(g);
 	agent_forget_tables(g);
-	for (struct msg_listed_table t = { .next = m->body }; msg_get_listed_table(t.next, &t, MSG_VERSION);) {
+	for (struct msg_listed_table t = { .next = m->body }; admin_archived_answer(t.next, &t);) {
 		if (t.restoring)
 			MEM_PUSH(closed, n, (struct agent_closed){ t.id, t.name });
 		else

@@ -306,7 +306,7 @@ static bool take_journal(struct record_index *x, enum result result, const struc
 {
 	struct msg_journal told;
 
-	if (result != RESULT_OK || !msg_get_journal(m->body, &told, MSG_VERSION))
+	if (result != RESULT_OK || !admin_journal_answer(m->body, &told))
 		return false;
 	for (size_t i = 0; i < ARRAY_LEN(kinds) && x->epoch != 0 && x->epoch != told.epoch; i++)
 		x->kind[i].scans_wanted = next_scan(&x->kind[i]);

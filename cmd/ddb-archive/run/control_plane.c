@@ -36,8 +36,7 @@ static int each_table(struct archive *a, struct bytes which, int (*each)(void *a
 		log_err("cannot get the list of tables with point-in-time recovery: %s", result_info(r)->name);
 		code = DDB_EXIT_UNAVAILABLE;
 	}
-	for (struct msg_listed_table t = { .next = m.body };
-	     code == 0 && msg_get_listed_table(t.next, &t, MSG_VERSION);) {
+	for (struct msg_listed_table t = { .next = m.body }; code == 0 && admin_archived_answer(t.next, &t);) {
 		char *name = mem_copy(t.name.p, t.name.n);
 
 		if (!t.restoring)

@@ -118,7 +118,7 @@ static void on_answer(void *arg, const struct msg_global_told *told)
 	struct replication *r = x->replication;
 	enum global_state state = global_member(&r->global, x->source->region)->state;
 	struct msg_global_state m;
-	bool ok = told->result == RESULT_OK && msg_get_global_state(told->body, &m, MSG_VERSION);
+	bool ok = told->result == RESULT_OK && admin_global_answer(told->body, &m);
 
 	sink_wake(&r->sink);
 	if (told->result == RESULT_NO_TABLE || (ok && (m.definition.n == 0 || has_forgotten_us(x, m.definition))))

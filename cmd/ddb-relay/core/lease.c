@@ -61,7 +61,7 @@ static void on_synced(void *arg, const struct call_end *e)
 	struct msg_admin_done done = call_admin_answer(e);
 	struct lease *l = arg;
 	struct msg_relay_synced m;
-	bool ok = done.result == RESULT_OK && msg_get_relay_synced(done.body, &m, MSG_VERSION);
+	bool ok = done.result == RESULT_OK && admin_relay_answer(done.body, &m);
 
 	l->asking = false;
 	for (struct replication *r = l->tables; r != NULL; r = r->hh.next)

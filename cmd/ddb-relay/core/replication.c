@@ -145,7 +145,7 @@ bool replication_take_state(struct replication *r, const struct msg_global_told 
 	struct table t;
 
 	sink_wake(&r->sink);
-	if (told->result != RESULT_OK || !msg_get_global_state(told->body, &m, MSG_VERSION))
+	if (told->result != RESULT_OK || !admin_global_answer(told->body, &m))
 		return false;
 	if (!table_init(&t, m.definition)) /* the table is gone, and the next list will not have it */
 		return true;

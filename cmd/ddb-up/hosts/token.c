@@ -212,7 +212,7 @@ static int list(const struct token_job *j)
 
 	if (code == 0) {
 		report_begin(&r, j->json);
-		while (msg_list_next(&all, &part) && msg_get_token(part, &t, MSG_VERSION))
+		while (msg_list_next(&all, &part) && admin_tokens_answer(part, &t))
 			add_row(&r, &t);
 		code = report_end(&r);
 	}

@@ -355,7 +355,7 @@ static void ask(const char *home, const struct cluster *c, uint64_t patience_ms,
 	struct msg_settings_doc doc;
 	struct msg_admin_done m;
 
-	if (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK && msg_get_settings_doc(m.body, &doc, MSG_VERSION) &&
+	if (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK && admin_settings_answer(m.body, &doc) &&
 	    doc.version > 0)
 		buf_bytes(out, m.body);
 	buf_fini(&answer);

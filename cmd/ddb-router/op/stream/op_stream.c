@@ -45,7 +45,7 @@ static void answer_list(struct api_req *q, enum result result, const struct msg_
 	}
 	w = api_begin(q);
 	json_put_array(w, "Streams");
-	for (; msg_get_listed_stream(s.next, &s, MSG_VERSION); n++) {
+	for (; admin_streams_answer(s.next, &s); n++) {
 		buf_clear(&arn);
 		op_stream_arn(&arn, api_arn_own(q), s.table, s.label);
 		op_stream_label(&label, s.label);

@@ -38,7 +38,7 @@ static struct op_replica_told read_answer(unsigned result, struct bytes text, st
 
 	if (result != RESULT_OK && result < RESULT_COUNT) {
 		told.result = (enum result)result;
-	} else if (result == RESULT_OK && msg_get_global_state(body, &m, MSG_VERSION) &&
+	} else if (result == RESULT_OK && admin_global_answer(body, &m) &&
 	           (m.definition.n == 0 || item_check(m.definition))) {
 		told.result = RESULT_OK;
 		told.definition = m.definition;
