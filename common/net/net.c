@@ -432,11 +432,6 @@ uint32_t net_conn_number(const struct net_conn *c)
 	return c->number;
 }
 
-unsigned net_conn_version(const struct net_conn *c)
-{
-	return c->version;
-}
-
 void net_conn_drop(struct net_conn *c, const char *why)
 {
 	if (!c->stream.closed)

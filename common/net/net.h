@@ -110,7 +110,6 @@ enum net_role net_conn_role(const struct net_conn *c);
 uint32_t net_conn_incarnation(const struct net_conn *c); /* of a node that dialled us */
 /* of a node that dialled us over tls:, as its certificate says; else 0 */
 uint32_t net_conn_number(const struct net_conn *c);
-unsigned net_conn_version(const struct net_conn *c);     /* the protocol version agreed on */
 void net_conn_drop(struct net_conn *c, const char *why); /* c is invalid or superseded: count, log, close */
 /* Begin a frame to a connection; write the body into the buffer; finish.  NULL if it is gone or its queue is full. */
 struct buf *net_answer(struct net *n, uint64_t conn, uint64_t rid, unsigned type);
@@ -196,7 +195,7 @@ void net_hangup(struct net_peer *p);                     /* outstanding requests
 bool net_is_up(const struct net_peer *p);                /* connected, welcomed, and not silent */
 bool net_hangs(const struct net_peer *p);                /* down, but it has a connection: silent, or not welcomed */
 uint32_t net_peer_incarnation(const struct net_peer *p); /* from its welcome; 0 while down */
-unsigned net_peer_version(const struct net_peer *p);     /* as net_conn_version; while down the lowest */
+unsigned net_peer_version(const struct net_peer *p);     /* the version agreed on; while down the lowest */
 
 /*
  * Send a one-way message: as net_answer, write the body, then call net_sent.  NULL while p is down: the message is

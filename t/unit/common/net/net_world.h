@@ -183,7 +183,6 @@ static inline void on_request(void *arg, struct net_conn *c, uint64_t rid, unsig
 	w->got_role = net_conn_role(c);
 	w->got_incarnation = net_conn_incarnation(c);
 	w->got_number = net_conn_number(c);
-	CHECK(net_conn_version(c) == MSG_VERSION);
 	if (rid == 0)
 		return;
 	w->asked[w->asked_n++] = (struct asked){ net_conn_id(c), rid };
@@ -206,6 +205,7 @@ static inline void world_connect(struct world *w)
 	w->peer = net_dial(w->here, w->addr, on_up, w);
 	CHECK(w->peer != NULL && !net_is_up(w->peer));
 	WAIT(w, w->ups == 1);
+	CHECK(net_peer_version(w->peer) == MSG_VERSION);
 }
 
 static inline void on_done(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
