@@ -350,7 +350,7 @@ static void refuse(struct buf *why, const struct index *x, const struct key_part
 {
 	switch (result) {
 	case KEY_WRONG_TYPE:
-		buf_str(why, INDEX_WRONG_TYPE);
+		buf_str(why, "One or more parameter values were invalid: Type mismatch for Index Key ");
 		buf_bytes(why, p->name);
 		buf_fmt(why, " Expected: %s Actual: %s IndexName: ", item_type_name(p->tag), item_type_name(tag));
 		buf_bytes(why, x->name);
@@ -442,7 +442,7 @@ static void refuse_vector(struct buf *why, const struct index *x, struct value v
 }
 
 /* The vector and the filter attributes may be missing.  Puts and updates have the same messages. */
-static bool check_vector(const struct index *x, struct bytes item, struct buf *why)
+static enum key_result check_vector(const struct index *x, struct bytes item, struct buf *why)
 {
 	enum vector_result result;
 	struct value v;
@@ -450,14 +450,14 @@ static bool check_vector(const struct index *x, struct bytes item, struct buf *w
 
 	if (item_get(item, x->vector, &v) && (result = vector_check(v, x->dimensions, &at)) != VECTOR_OK) {
 		refuse_vector(why, x, v, result, at);
-		return false;
+		return KEY_BAD_VECTOR;
 	}
 	for (size_t i = 0; i < x->nfilters; i++)
 		if (item_get(item, x->filter[i].name, &v) && v.tag != x->filter[i].tag) {
 			refuse(why, x, &x->filter[i], KEY_WRONG_TYPE, v.tag);
-			return false;
+			return KEY_WRONG_TYPE;
 		}
-	return true;
+	return KEY_OK;
 }
 
 static enum key_result check(const struct index_set *s, struct bytes item, struct buf *why,
@@ -478,8 +478,8 @@ static enum key_result check(const struct index_set *s, struct bytes item, struc
 			say(why, x, &x->key.part[bad], result, v[bad].tag);
 			return result;
 		}
-		if (x->dimensions > 0 && !check_vector(x, item, why))
-			return KEY_WRONG_TYPE;
+		if (x->dimensions > 0 && (result = check_vector(x, item, why)) != KEY_OK)
+			return result;
 		/* No local row is larger than its item, so rows of small items need not be measured. */
 		if (x->local && !missing && item_bytes > ITEM_BYTES_MAX / (1 + INDEX_LOCAL_MAX))
 			bytes += row_bytes(x, item);
@@ -500,9 +500,9 @@ bool index_check(const struct index_set *s, struct bytes item, struct buf *why)
 	return check(s, item, why, refuse) == KEY_OK;
 }
 
-bool index_check_updated(const struct index_set *s, struct bytes item, struct buf *why)
+enum key_result index_judge_updated(const struct index_set *s, struct bytes item, struct buf *why)
 {
-	return check(s, item, why, refuse_update) == KEY_OK;
+	return check(s, item, why, refuse_update);
 }
 
 /* --- rows --------------------------------------------------------------------------------------------------------- */

@@ -25,7 +25,7 @@
  *
  * The router checks all items of a put or a batch (index_judge) before it sends the first one, because a refused batch
  * must leave nothing behind.  What an update makes of an item is known, and checked, only by the leader
- * (index_check_updated).
+ * (index_judge_updated).
  * Does not: store rows, send anything.
  */
 #ifndef COMMON_DATA_INDEX_H
@@ -49,11 +49,6 @@
 
 /* What a vector index has in place of KeySchema, for lists of names. */
 #define INDEX_VECTOR_MEMBERS "VectorAttribute", "Dimensions", "DistanceFunction", "SearchSchema"
-
-/*
- * The start of the message of index_check and its variants when an attribute's type differs from that of an index key.
- */
-#define INDEX_WRONG_TYPE "One or more parameter values were invalid: Type mismatch for Index Key "
 
 enum index_projection { INDEX_ALL, INDEX_KEYS_ONLY, INDEX_INCLUDE };
 enum index_status { INDEX_CREATING, INDEX_ACTIVE, INDEX_UPDATING, INDEX_DELETING };
@@ -111,13 +106,10 @@ bool index_read_vector(struct index *x, const struct key_schema *base, struct by
  * indexes are too large together: false, and the API's message for RESULT_INVALID is appended to why.
  */
 bool index_check(const struct index_set *s, struct bytes item, struct buf *why);
-/*
- * The same check; returns KEY_OK, key_check's result for the wrong attribute (KEY_WRONG_TYPE for a vector), or
- * KEY_ITEM_TOO_LARGE.
- */
+/* The same check; returns KEY_OK, key_check's result for the wrong attribute, KEY_BAD_VECTOR or KEY_ITEM_TOO_LARGE. */
 enum key_result index_judge(const struct index_set *s, struct bytes item, struct buf *why);
 /* The same check of an item that an update has made, with the API's messages for updates. */
-bool index_check_updated(const struct index_set *s, struct bytes item, struct buf *why);
+enum key_result index_judge_updated(const struct index_set *s, struct bytes item, struct buf *why);
 
 /*
  * Append the key of the row that item, stored under base, has in x.  False: the item has no row there, because an

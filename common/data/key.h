@@ -51,6 +51,7 @@ enum key_result {
 	KEY_SORT_TOO_LARGE,
 	KEY_EXTRA,          /* attributes beyond the key's; key_of_exact only */
 	KEY_ITEM_TOO_LARGE, /* with its rows in local indexes; index_judge only */
+	KEY_BAD_VECTOR,     /* index_judge only */
 };
 
 /* A reusable digest context, one for each thread. */

@@ -42,6 +42,7 @@ struct update {
 	struct expr_find old;
 	struct buf scratch;
 	const char *message;
+	enum expr_result failure;
 	struct pending *pending, pending_inline[INLINE_ACTIONS];
 	struct item_step *steps, steps_inline[INLINE_STEPS];
 	size_t n, steps_n, steps_cap;
@@ -53,6 +54,13 @@ static bool fail(struct update *u, const char *message)
 	if (u->message == NULL)
 		u->message = message;
 	return false;
+}
+
+static bool fail_by_type(struct update *u)
+{
+	if (u->message == NULL)
+		u->failure = EXPR_WRONG_TYPE;
+	return fail(u, "An operand in the update expression has an incorrect data type");
 }
 
 static struct value view(const struct update *u, const struct made *m)
@@ -76,7 +84,7 @@ static bool arith(struct update *u, struct value a, struct value b, bool minus, 
 	size_t at = u->scratch.n;
 
 	if (!item_value_num(a, &x) || !item_value_num(b, &y))
-		return fail(u, EXPR_WRONG_TYPE);
+		return fail_by_type(u);
 	r = minus ? num_sub(&x, &x, &y) : num_add(&x, &x, &y);
 	if (r == NUM_TOO_PRECISE)
 		r = NUM_OVERFLOW; /* DynamoDB reports an overflow here, because a stored number has at most 38 digits */
@@ -94,7 +102,7 @@ static bool append(struct update *u, const struct made *x, const struct made *y,
 	if (buf_room(&u->scratch, view(u, x).raw.n + view(u, y).raw.n + 32) == NULL)
 		return fail(u, ITEM_UPDATE_TOO_LARGE);
 	if (view(u, x).tag != ITEM_L || view(u, y).tag != ITEM_L)
-		return fail(u, EXPR_WRONG_TYPE);
+		return fail_by_type(u);
 	item_edit_concat(&u->scratch, view(u, x), view(u, y));
 	return made(u, at, out);
 }
@@ -161,7 +169,7 @@ static bool combine(struct update *u, uint8_t kind, const struct expr_path *path
 		return true;
 	}
 	if (old.tag != v.tag)
-		return fail(u, EXPR_WRONG_TYPE);
+		return fail_by_type(u);
 	if (number)
 		return arith(u, old, v, false, out);
 	if (kind == EXPR_PROG_ADD)
@@ -289,6 +297,7 @@ enum expr_result expr_apply_update(struct bytes prog, struct bytes old, struct b
 	enum expr_result r = EXPR_TRUE;
 
 	u.message = NULL;
+	u.failure = EXPR_INVALID;
 	u.makes = false;
 	u.n = u.steps_n = 0;
 	u.steps_cap = INLINE_STEPS;
@@ -303,8 +312,8 @@ enum expr_result expr_apply_update(struct bytes prog, struct bytes old, struct b
 	 * item.
 	 */
 	if (!actions(&u) || ((old.n > 0 || u.makes) && !finish(&u, old.n > 0 ? old : key, out)))
-		r = u.c.bad ? EXPR_MALFORMED : EXPR_INVALID;
-	if (r == EXPR_INVALID) {
+		r = u.c.bad ? EXPR_MALFORMED : u.failure;
+	if (r == u.failure) {
 		assert(u.message != NULL);
 		*message = u.message;
 	}

@@ -12,16 +12,14 @@
 
 #include "base/bytes.h"
 
-/* What expr_apply_update says of an attribute, or of a value, whose type does not suit the operation. */
-#define EXPR_WRONG_TYPE "An operand in the update expression has an incorrect data type"
-
 enum expr_kind { EXPR_KIND_CONDITION = 1, EXPR_KIND_PROJECTION, EXPR_KIND_UPDATE };
 
 enum expr_result {
-	EXPR_FALSE,     /* the condition does not hold */
-	EXPR_TRUE,      /* it holds; an update: done */
-	EXPR_INVALID,   /* ValidationException with the message given */
-	EXPR_MALFORMED, /* not a program: the peer is at fault */
+	EXPR_FALSE,      /* the condition does not hold */
+	EXPR_TRUE,       /* it holds; an update: done */
+	EXPR_INVALID,    /* ValidationException with the message given */
+	EXPR_WRONG_TYPE, /* likewise, because the type of an attribute or a value does not suit the operation */
+	EXPR_MALFORMED,  /* not a program: the peer is at fault */
 };
 
 /* Is prog a well-formed program of this kind?  Version known, depth and size within bounds, nothing left over. */
@@ -57,9 +55,9 @@ bool expr_attributes(struct bytes prog, enum expr_kind kind, void (*visit)(void 
  *   out      the new binary item is appended; undefined unless EXPR_TRUE is returned.  Nothing is appended if there was
  *            no item and the program only removes, from whatever path: then there is none afterwards either (Developer
  *            Guide, "AttributeUpdates (legacy)", on DELETE; scylladb/scylladb#5862 saw it)
- *   message  set for EXPR_INVALID: a constant string, the whole message of the ValidationException
+ *   message  set for EXPR_INVALID and EXPR_WRONG_TYPE: a constant, the whole message of the ValidationException
  * All right-hand sides see old (never key).  An update without effect gives bytes equal to old's.
- * Returns EXPR_TRUE, EXPR_INVALID or EXPR_MALFORMED.
+ * Returns EXPR_TRUE, EXPR_INVALID, EXPR_WRONG_TYPE or EXPR_MALFORMED.
  */
 enum expr_result expr_apply_update(struct bytes prog, struct bytes old, struct bytes key, struct buf *out,
                                    const char **message);

@@ -33,7 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		assert(item_check(buf_view(&out)));
 	buf_clear(&out);
 	r = expr_apply_update(prog, item, ITEM_EMPTY, &out, &message);
-	assert(r != EXPR_INVALID || message != NULL);
+	assert((r != EXPR_INVALID && r != EXPR_WRONG_TYPE) || message != NULL);
 	if (r == EXPR_TRUE && update)
 		assert(item_check(buf_view(&out)));
 	buf_clear(&out);

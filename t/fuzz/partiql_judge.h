@@ -67,7 +67,7 @@ static void judge_changes(const struct partiql *s, struct bytes item)
 
 	assert(expr_code_update(&s->what, &none, &prog) == NULL && expr_check(buf_view(&prog), EXPR_KIND_UPDATE));
 	result = expr_apply_update(buf_view(&prog), item, ITEM_EMPTY, &new, &message);
-	assert(result == EXPR_TRUE || (result == EXPR_INVALID && message != NULL));
+	assert(result == EXPR_TRUE || ((result == EXPR_INVALID || result == EXPR_WRONG_TYPE) && message != NULL));
 	if (result == EXPR_TRUE) {
 		assert(item_check(buf_view(&new)) && item_size(buf_view(&new)) <= ITEM_BYTES_MAX);
 		assert(expr_updated(buf_view(&prog), buf_view(&new), &changed) == EXPR_TRUE && item_check(buf_view(&changed)));

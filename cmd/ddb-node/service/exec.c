@@ -130,15 +130,15 @@ static void set_return_values(struct writing *w, const struct msg_op *op, const 
 
 static enum result apply_update(const struct msg_op *op, const struct image *old, struct effect *e, struct bytes *text)
 {
-	const char *message = NULL;
+	const char *message = SERVICE_BAD_REQUEST;
 	enum expr_result r = expr_apply_update(op->update, old->found ? old->item : BYTES_NONE, op->item, &e->made,
 	                                       &message);
 
-	*text = bytes_str(r == EXPR_INVALID ? message : SERVICE_BAD_REQUEST);
-	if (r == EXPR_INVALID && bytes_is(*text, EXPR_WRONG_TYPE))
+	*text = bytes_str(message);
+	if (r == EXPR_WRONG_TYPE)
 		e->reason = MSG_REASON_OPERAND_TYPE;
 	if (r != EXPR_TRUE)
-		return r == EXPR_INVALID ? RESULT_INVALID : RESULT_INTERNAL;
+		return r == EXPR_MALFORMED ? RESULT_INTERNAL : RESULT_INVALID;
 	e->image = buf_view(&e->made);
 	*text = bytes_str("Item size to update has exceeded the maximum allowed size");
 	if (item_size(e->image) > ITEM_BYTES_MAX)
@@ -172,15 +172,18 @@ enum result exec_effect(const struct msg_op *op, const struct image *old, const 
                         struct bytes *text)
 {
 	enum result r = compute_effect(op, old, e, text);
+	enum key_result fit;
 
 	/* Also a write that changes nothing must win against an older one of another region. */
 	if (set->region != 0 && r == RESULT_OK && op->kind != MSG_OP_CHECK)
 		e->changes = true;
-	if (r != RESULT_OK || set->n == 0 || e->image.n == 0 ||
-	    (op->kind == MSG_OP_UPDATE ? index_check_updated : index_check)(set, e->image, &e->why))
+	if (r != RESULT_OK || set->n == 0 || e->image.n == 0)
 		return r;
+	fit = (op->kind == MSG_OP_UPDATE ? index_judge_updated : index_judge)(set, e->image, &e->why);
+	if (fit == KEY_OK)
+		return RESULT_OK;
 	*text = buf_view(&e->why);
-	if (bytes_starts(*text, BYTES_LIT(INDEX_WRONG_TYPE)))
+	if (fit == KEY_WRONG_TYPE)
 		e->reason = MSG_REASON_INDEX_KEY_TYPE;
 	return RESULT_INVALID;
 }

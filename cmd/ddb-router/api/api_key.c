@@ -27,6 +27,7 @@ void api_key_message(struct buf *out, const struct key_schema *s, enum key_resul
 	case KEY_MISSING:
 	case KEY_WRONG_TYPE:
 	case KEY_EXTRA:
+	case KEY_BAD_VECTOR:
 	case KEY_ITEM_TOO_LARGE:
 		break;
 	}

@@ -425,7 +425,7 @@ static bool fits_indexes(struct op_tx *tx, struct op_tx_item *i)
 		return true;
 	result = index_judge(s, op_tx_row(tx, i), &i->text);
 	i->result = result == KEY_OK ? RESULT_OK : RESULT_INVALID;
-	return result == KEY_OK || result == KEY_WRONG_TYPE;
+	return result == KEY_OK || result == KEY_WRONG_TYPE || result == KEY_BAD_VECTOR;
 }
 
 static bool is_duplicate(const struct op_tx *tx, const struct op_tx_item *i)

@@ -489,7 +489,10 @@ static const char *updated(struct fixture *f, const char *json)
 	struct bytes one = item(json);
 
 	buf_clear(&f->text);
-	CHECK(index_check_updated(&f->s, one, &f->text) == (f->text.n == 0));
+	enum key_result r = index_judge_updated(&f->s, one, &f->text);
+
+	CHECK((r == KEY_OK) == (f->text.n == 0));
+	CHECK((r == KEY_WRONG_TYPE) == bytes_contains(buf_view(&f->text), BYTES_LIT("Type mismatch for Index Key")));
 	buf_u8(&f->text, 0);
 	drop(one);
 	return (const char *)f->text.p;

@@ -106,7 +106,8 @@ static void one(const struct row *row)
 	else
 		r = expr_apply_update(buf_view(&prog), old, key, &out, &message);
 	CHECK(expr_check(buf_view(&prog), EXPR_KIND_UPDATE));
-	if (r == EXPR_INVALID)
+	CHECK((r == EXPR_WRONG_TYPE) == (message != NULL && strstr(message, "incorrect data type") != NULL));
+	if (r == EXPR_INVALID || r == EXPR_WRONG_TYPE)
 		buf_fmt(&text, "!%s", message);
 	else if (r == EXPR_TRUE)
 		notation_print(buf_view(&out), &text);

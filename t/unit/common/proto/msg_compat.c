@@ -2,8 +2,7 @@
 #include "proto/msg_compat.h"
 
 #include "check.h"
-#include "data/index.h"
-#include "expr/expr_eval.h"
+#include "base/mem.h"
 #include "msg_fill.h"
 #include "proto/process_state.h"
 #include "proto/result.h"
@@ -86,7 +85,8 @@ TEST(a_replica_that_is_behind_tells_its_slot)
 /* Earlier routers look for the messages that nodes still write, so those must not change. */
 TEST(a_write_tells_that_it_is_indexed_or_why_it_is_invalid)
 {
-	const struct bytes operand = BYTES_LIT(EXPR_WRONG_TYPE), key = BYTES_LIT(INDEX_WRONG_TYPE "x");
+	const struct bytes operand = BYTES_LIT("An operand in the update expression has an incorrect data type");
+	const struct bytes key = BYTES_LIT("One or more parameter values were invalid: Type mismatch for Index Key x");
 
 	TWINS(written, (.indexed = 1), (.text = BYTES_LIT("indexed")));
 	CHECK(msg_is_indexed(MSG_write, now));

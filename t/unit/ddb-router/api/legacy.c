@@ -601,8 +601,8 @@ TEST(updates_change_items)
 			"{\"TableName\":\"tab\",\"Key\":{\"pk\":" SX "},\"AttributeUpdates\":{%s}}",
 			changes[i].updates);
 		run("UpdateItem", body, &o);
-		if (expr_apply_update(buf_view(&o.update), old, key, &new, &message) == EXPR_INVALID) {
-			CHECK_STR(message, EXPR_WRONG_TYPE);
+		if (expr_apply_update(buf_view(&o.update), old, key, &new, &message) != EXPR_TRUE) {
+			CHECK_STR(message, "An operand in the update expression has an incorrect data type");
 			buf_str(&text, "!");
 		} else {
 			notation_print(buf_view(&new), &text);
