@@ -13,17 +13,16 @@ void client_error_read(int status, struct bytes body, char type[CLIENT_TYPE_MAX]
 /* The same for the whole answer, whose headers may have the type, or a redirect.  Sets a->type and a->message. */
 void client_error_read_answer(const struct client_http_answer *head, struct client_answer *a);
 
-/* Causes that share their type with others, so that only the message tells them.  No other module matches messages. */
+/* Causes that share their type with others, so that only AWS's wording tells them.  No other module matches it. */
 enum client_cause {
 	CAUSE_INDEX_KEY_MISFITS,
 	CAUSE_INDEX_NOT_CONSISTENT,
 	CAUSE_KEY_TYPE_DIFFERS,
 	CAUSE_MALFORMED_STATEMENT,
+	CAUSE_NO_SUCH_RESOURCE,
 	CAUSE_NO_SUCH_SHARD,
 	CAUSE_NOT_SUPPORTED,
 	CAUSE_REPLICA_EXISTS,
-	CAUSE_RESET_LACKS_SEED, /* from ddb 0.1.1945, which loads no seed after a reset */
-	CAUSE_RESTORE_FAILED,
 	CAUSE_RETRY_LATER,
 	CAUSE_TASK_TIMED_OUT, /* from Lambda */
 	CAUSE_WRONG_CLOCK,

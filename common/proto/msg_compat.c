@@ -18,6 +18,7 @@
 #define OLD_NOT_PEER "`ddb region add "
 #define OLD_UNKNOWN_VERB "unknown verb"
 #define OLD_REPLICA_EVENT "\"table %s: the replica in %s "
+#define OLD_RESET "A reset has only the members TableNames and Drop"
 #define OLD_HINT_BASE 127 /* plus a msg_link_hint, in place of a percentage */
 
 _Static_assert(MSG_VERSION == 10, "the rules must leave the messages of version 10 alone");
@@ -96,6 +97,8 @@ static void rule_global_told(struct translation *t, struct msg_global_told *m)
 {
 	uint64_t *const numbers[] = { &m->wall_us, &m->witness_time, &m->witness_hash, &m->horizon };
 
+	if (!t->up && m->result == RESULT_UNKNOWN_VERB) /* a relay passes on what its autoadmin says */
+		m->result = RESULT_NOT_SUPPORTED;
 	m->has_horizon = rule_numbers(t, m->result, &m->text, numbers, t->up || m->has_horizon ? 4 : 3);
 	rule_behind(t, RESULT_NOT_LEADER, &m->result, &m->text, &m->slot);
 }
@@ -319,6 +322,11 @@ struct bytes msg_compat_up(unsigned type, struct bytes body, unsigned version, s
 struct bytes msg_compat_down(unsigned type, struct bytes body, unsigned version, struct buf *room)
 {
 	return translate(type, body, false, version, room);
+}
+
+bool msg_compat_reset_lacks_seed(const char *message)
+{
+	return bytes_starts(bytes_str(message), BYTES_LIT(OLD_RESET));
 }
 
 bool msg_compat_is_replica_event(struct bytes event, const char *table, const char *region)

@@ -18,6 +18,9 @@
 struct bytes msg_compat_up(unsigned type, struct bytes body, unsigned version, struct buf *room);
 struct bytes msg_compat_down(unsigned type, struct bytes body, unsigned version, struct buf *room);
 
+/* Is this the error of ddb 0.1.1945 for a reset that speaks of the seed?  That version loads none after a reset. */
+bool msg_compat_reset_lacks_seed(const char *message);
+
 /* Is this line of JSON an event about that replica, from a version that gave table and region only in the text? */
 bool msg_compat_is_replica_event(struct bytes event, const char *table, const char *region);
 

@@ -160,8 +160,6 @@ static void on_admin(void *arg, const struct call_end *e)
 {
 	struct msg_admin_done m = call_admin_answer(e);
 
-	if (m.result == RESULT_UNKNOWN_VERB) /* the asking region may be too old to know this result */
-		m.result = RESULT_NOT_SUPPORTED;
 	finish(arg, &(struct msg_global_told){ .result = m.result, .text = m.text, .body = m.body });
 }
 

@@ -4,11 +4,11 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "client/client_error.h"
 #include "data/dump/seed.h"
 #include "data/table.h"
 #include "grammar/command.h"
 #include "json/json_member.h"
+#include "proto/msg_compat.h"
 
 #define TIMEOUT_MS 3600000 /* the server answers when it has deleted all items, and limits each of its steps */
 
@@ -60,7 +60,7 @@ static int send_reset(struct reset *r, bool may_lack)
 	struct data *d = &r->d;
 	int status = ask_reset(r, r->no_seed || r->seed != NULL);
 
-	if (status != 200 && client_error_is(&d->answer, CAUSE_RESET_LACKS_SEED))
+	if (status != 200 && msg_compat_reset_lacks_seed(d->answer.message))
 		status = ask_reset(r, false);
 	if (status == 200) {
 		report(r);

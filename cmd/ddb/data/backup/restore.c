@@ -92,12 +92,12 @@ static void put_restore_source(struct buf *out, struct bytes answer, const char 
 	free(backup);
 }
 
-/* A failed restore deletes its table; a ddb server gives the reason in its message. */
+/* A failed restore deletes its table; a ddb server gives the reason in place of AWS's message. */
 static int log_restore_failure(const struct data *d)
 {
 	if (strcmp(d->answer.type, "ResourceNotFoundException") != 0)
 		return data_fail(d);
-	if (client_error_is(&d->answer, CAUSE_RESTORE_FAILED))
+	if (d->answer.message[0] != '\0' && !client_error_is(&d->answer, CAUSE_NO_SUCH_RESOURCE))
 		log_err("%s", d->answer.message);
 	else
 		log_err("table %s was dropped during its restore, or the restore has failed; see `ddb events`",

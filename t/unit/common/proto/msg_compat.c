@@ -180,6 +180,11 @@ TEST(an_unknown_verb_differs_from_a_format_level_that_is_too_low)
 	CHECK_INT(m.result, RESULT_UNKNOWN_VERB);
 	old = ENCODE(admin_done, 9, .result = RESULT_NOT_SUPPORTED, .text = BYTES_LIT("run `ddb upgrade finish`"));
 	CHECK(are_twins(MSG_admin_done, old, old));
+	now = list_of(ENCODE(global_told, MSG_VERSION, .result = RESULT_UNKNOWN_VERB));
+	now = ENCODE(region_answer, MSG_VERSION, .answers = now);
+	old = list_of(ENCODE(global_told, 9, .result = RESULT_NOT_SUPPORTED));
+	old = ENCODE(region_answer, 9, .answers = old);
+	CHECK(bytes_eq(msg_compat_down(MSG_region_answer, now, MSG_COMPAT_REGIONS, fresh()), old));
 }
 
 TEST(the_event_of_a_replica_is_found_by_whole_names)
