@@ -371,7 +371,7 @@ void core_tick(struct autoadmin *a, uint64_t now)
 	troubles_tick(a);
 	events_watch_tick(a);
 	consumption_tick(a);
-	events_tick(a);
+	events_tick(a, a->level->current);
 }
 
 uint64_t core_tick_at(const struct autoadmin *a)

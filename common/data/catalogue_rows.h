@@ -23,6 +23,8 @@ void catalogue_rows_counters(struct item_build *b, uint64_t table, uint64_t grou
 void catalogue_rows_node(struct item_build *b, const struct catalogue_rows_node *n);
 void catalogue_rows_host(struct item_build *b, uint32_t number, struct bytes key);
 void catalogue_rows_table(struct item_build *b, struct bytes name, struct bytes definition, struct bytes partitions);
+/* From format level 10 on, an event's row has this as `trouble`.  It may have the `version` of its node, too. */
+enum catalogue_trouble { CATALOGUE_NO_TROUBLE, CATALOGUE_TROUBLE_BEGINS, CATALOGUE_TROUBLE_ENDS };
 void catalogue_rows_event(struct item_build *b, uint64_t number, struct bytes json);
 
 #endif

@@ -38,6 +38,8 @@
 #define FORMAT_LEVEL_ENCRYPTION 9u
 /* timelines, zstd and merged segments in the archive; an earlier agent would use the wrong folder, or see damage */
 #define FORMAT_LEVEL_ARCHIVE 10u
+/* events with fields for troubles and versions; an earlier autoadmin would go by their texts */
+#define FORMAT_LEVEL_EVENT_FIELDS 10u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

@@ -2,6 +2,7 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mem.h"
 #include "json/json_member.h"
@@ -17,7 +18,8 @@
 #define OLD_INDEX_KEY_TYPE "One or more parameter values were invalid: Type mismatch for Index Key "
 #define OLD_NOT_PEER "`ddb region add "
 #define OLD_UNKNOWN_VERB "unknown verb"
-#define OLD_REPLICA_EVENT "\"table %s: the replica in %s "
+#define OLD_REPLICA_EVENT "table %s: the replica in %s "
+#define OLD_SILENT "no longer reported: "
 #define OLD_RESET "A reset has only the members TableNames and Drop"
 #define OLD_HINT_BASE 127 /* plus a msg_link_hint, in place of a percentage */
 
@@ -329,13 +331,64 @@ bool msg_compat_reset_lacks_seed(const char *message)
 	return bytes_starts(bytes_str(message), BYTES_LIT(OLD_RESET));
 }
 
+/* --- events ------------------------------------------------------------------------------------------------------- */
+
+static bool event_starts(struct bytes event, const char *words)
+{
+	struct bytes text = json_member_find(event, BYTES_LIT("text"));
+
+	return bytes_skip(&text, BYTES_LIT("\"")) && bytes_starts(text, bytes_str(words));
+}
+
 bool msg_compat_is_replica_event(struct bytes event, const char *table, const char *region)
 {
-	struct buf head = { 0 };
-	bool is;
+	char *head = mem_fmt(OLD_REPLICA_EVENT, table, region);
+	bool is = event_starts(event, head);
 
-	buf_fmt(&head, OLD_REPLICA_EVENT, table, region);
-	is = bytes_starts(json_member_find(event, BYTES_LIT("text")), buf_view(&head));
-	buf_fini(&head);
+	free(head);
 	return is;
+}
+
+enum catalogue_trouble msg_compat_event_trouble(struct bytes event)
+{
+	static const struct {
+		const char *kind;
+		const char *over, *news; /* how the end of a trouble begins, and an event that is about none */
+	} old[] = {
+		{ "disk", "the disk no longer blocks node ", NULL },
+		{ "archive", "the archive works again for ", NULL },
+		{ "scrub", "the scrub has no open finding any more in ", NULL },
+		{ "quorum", "every partition has a leader again", NULL },
+		{ "region", "replication has recovered: ", "table " },
+		{ "replicas", "no partition waits for a replica any more", NULL },
+		{ "keys", "all users, roles and keys can be used again in ", NULL },
+		{ "router", "there is room for clients again in ", NULL },
+		{ "history", "nothing is left to do about the old files of node ", NULL },
+		{ "stream", "no lost record is missed any more in the stream of ", NULL },
+		{ "link", "the links to other hosts work again for ", NULL },
+		{ "settings", "the settings are in order again for ", "changed: " },
+		{ "backup", "nothing is left to do about ", "table " },
+	};
+	struct bytes kind = json_member_find(event, BYTES_LIT("kind")), unused;
+
+	for (size_t i = 0; kind.n > 2 && i < ARRAY_LEN(old); i++) {
+		if (!bytes_is((struct bytes){ kind.p + 1, kind.n - 2 }, old[i].kind))
+			continue;
+		if (json_member(event, "node", &unused) || json_member(event, "lost", &unused) ||
+		    (old[i].news != NULL && event_starts(event, old[i].news)))
+			break;
+		return event_starts(event, old[i].over) || event_starts(event, OLD_SILENT) ? CATALOGUE_TROUBLE_ENDS
+		                                                                           : CATALOGUE_TROUBLE_BEGINS;
+	}
+	return CATALOGUE_NO_TROUBLE;
+}
+
+/* The last word of "node a runs ddb 1.2". */
+struct bytes msg_compat_event_version(struct bytes event)
+{
+	struct bytes text = json_member_find(event, BYTES_LIT("text"));
+	const uint8_t *blank = text.n > 0 && json_member_is(event, "kind", "version") ? memrchr(text.p, ' ', text.n - 1)
+	                                                                              : NULL;
+
+	return blank != NULL ? (struct bytes){ blank + 1, (size_t)(text.p + text.n - 2 - blank) } : BYTES_NONE;
 }

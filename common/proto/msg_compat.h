@@ -7,6 +7,7 @@
 #ifndef COMMON_PROTO_MSG_COMPAT_H
 #define COMMON_PROTO_MSG_COMPAT_H
 
+#include "data/catalogue_rows.h"
 #include "proto/msg.h"
 
 #define MSG_COMPAT_REGIONS 9u /* the version of messages between regions, which agree on none */
@@ -23,5 +24,8 @@ bool msg_compat_reset_lacks_seed(const char *message);
 
 /* Is this line of JSON an event about that replica, from a version that gave table and region only in the text? */
 bool msg_compat_is_replica_event(struct bytes event, const char *table, const char *region);
+/* What the row of an event lacks below format level 10, from its line of JSON. */
+enum catalogue_trouble msg_compat_event_trouble(struct bytes event);
+struct bytes msg_compat_event_version(struct bytes event); /* a view, or empty */
 
 #endif

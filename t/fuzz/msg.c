@@ -23,6 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		buf_clear(&again), buf_clear(&text);
 		msg_compat_down(type, msg_compat_up(type, raw, version, &again), version, &text);
 	}
+	assert(msg_compat_event_trouble(raw) <= CATALOGUE_TROUBLE_ENDS && msg_compat_event_version(raw).n <= raw.n);
 	buf_fini(&again);
 	buf_fini(&text);
 	return 0;

@@ -14,6 +14,8 @@
 #include "data/attr.h"
 #include "env/reply.h"
 #include "json/json_member.h"
+#include "proto/format_level.h"
+#include "proto/msg_compat.h"
 
 #define WRITE_MS 500
 #define WRITE_EVENTS 50      /* of one write */
@@ -29,17 +31,20 @@ struct waiting {
 	struct waiting *next;
 	uint64_t us;
 	const char *kind, *lost;
-	char *node, *before, *behind, *by; /* node and by may be NULL */
-	char *table, *region;              /* of a replica, or NULL */
+	char *node, *before, *behind, *by, *version; /* node, by and version may be NULL */
+	char *table, *region;                        /* of a replica, or NULL */
+	enum catalogue_trouble trouble;
 	enum events_of of;
 	char *named[NAMED_MAX];
 	size_t n; /* partitions or tables; the first NAMED_MAX have their names here */
 };
 
 struct events {
-	char *line[EVENTS_MAX];   /* JSON; [number % EVENTS_MAX] */
-	bool is_loss[EVENTS_MAX]; /* of each line */
-	uint64_t last;            /* the highest number */
+	char *line[EVENTS_MAX];    /* JSON; [number % EVENTS_MAX] */
+	bool is_loss[EVENTS_MAX];  /* of each line */
+	char *version[EVENTS_MAX]; /* this and the next: of the rows as they were loaded */
+	uint8_t trouble[EVENTS_MAX];
+	uint64_t last; /* the highest number */
 	struct waiting *first, **end;
 	size_t waiting;
 	size_t writing; /* how many of the first ones are on their way to the catalogue */
@@ -68,6 +73,7 @@ static void drop_first(struct events *v)
 	free(w->before);
 	free(w->behind);
 	free(w->by);
+	free(w->version);
 	free(w->table);
 	free(w->region);
 	free(w);
@@ -79,7 +85,8 @@ void events_clear(struct autoadmin *a)
 
 	for (size_t i = 0; i < EVENTS_MAX; i++) {
 		free(v->line[i]);
-		v->line[i] = NULL;
+		free(v->version[i]);
+		v->line[i] = v->version[i] = NULL;
 		v->is_loss[i] = false;
 	}
 	v->last = 0;
@@ -139,6 +146,8 @@ void events_add(struct autoadmin *a, const struct event *e)
 			               .by = mem_str_or_null(e->by),
 			               .table = e->region.n > 0 ? mem_copy(e->table.p, e->table.n) : NULL,
 			               .region = e->region.n > 0 ? mem_copy(e->region.p, e->region.n) : NULL,
+			               .version = mem_str_or_null(e->version),
+			               .trouble = e->trouble,
 			               .of = e->of,
 			               .before = mem_str(e->before),
 			               .behind = mem_str(e->behind != NULL ? e->behind : "") };
@@ -243,50 +252,55 @@ static void put_line(const struct waiting *w, uint64_t number, struct buf *line)
 	buf_fini(&when);
 }
 
-bool events_member(const char *line, const char *name, struct buf *out)
-{
-	char *text = json_member_text(bytes_str(line), name);
-
-	if (text == NULL)
-		return false;
-	buf_set(out, bytes_str(text));
-	free(text);
-	return true;
-}
-
 /* --- the catalogue ------------------------------------------------------------------------------------------------ */
-
-static void put_event_row(struct autoadmin *a, struct catalogue_write *w, uint64_t number, struct bytes line)
-{
-	catalogue_rows_event(&a->build, number, line);
-	catalogue_put(a, w, NULL);
-}
 
 static void keep_line(struct events *v, uint64_t number, struct bytes line)
 {
 	char **at = &v->line[number % EVENTS_MAX];
-	struct buf lost = { 0 };
+	struct bytes lost;
 
 	free(*at);
 	*at = mem_copy(line.p, line.n);
 	if (number > v->last)
 		v->last = number;
-	v->is_loss[number % EVENTS_MAX] = events_member(*at, "lost", &lost);
-	buf_fini(&lost);
+	v->is_loss[number % EVENTS_MAX] = json_member(line, "lost", &lost);
 }
 
 bool events_load(struct autoadmin *a, struct bytes row)
 {
-	uint64_t number;
+	struct bytes version = attr_string(row, "version");
+	uint64_t number, trouble;
 	struct value v;
 
 	if (!catalogue_u64(row, "number", &number) || !item_get(row, BYTES_LIT("event"), &v) || v.tag != ITEM_S)
 		return false;
 	keep_line(a->events, number, v.body);
+	if (!catalogue_u64(row, "trouble", &trouble)) {
+		trouble = msg_compat_event_trouble(v.body);
+		version = msg_compat_event_version(v.body);
+	}
+	free(a->events->version[number % EVENTS_MAX]);
+	a->events->version[number % EVENTS_MAX] = version.n > 0 ? mem_copy(version.p, version.n) : NULL;
+	a->events->trouble[number % EVENTS_MAX] = (uint8_t)trouble;
 	return true;
 }
 
-void events_loaded(struct autoadmin *a, void (*recall)(struct autoadmin *a, const char *line))
+static void recall_row(struct autoadmin *a, size_t at, void (*recall)(struct autoadmin *a, const struct event *e))
+{
+	const struct events *v = a->events;
+	struct bytes line = bytes_str(v->line[at]);
+	char *kind = json_member_text(line, "kind"), *node = json_member_text(line, "node");
+	char *text = json_member_text(line, "text");
+	const struct event e = { kind, node, .before = text, .version = v->version[at], .trouble = v->trouble[at] };
+
+	if (kind != NULL && text != NULL)
+		recall(a, &e);
+	free(kind);
+	free(node);
+	free(text);
+}
+
+void events_loaded(struct autoadmin *a, void (*recall)(struct autoadmin *a, const struct event *e))
 {
 	struct events *v = a->events;
 
@@ -296,7 +310,7 @@ void events_loaded(struct autoadmin *a, void (*recall)(struct autoadmin *a, cons
 	v->epoch = a->lease->epoch;
 	for (uint64_t n = v->last > EVENTS_MAX ? v->last - EVENTS_MAX + 1 : 1; n <= v->last; n++)
 		if (v->line[n % EVENTS_MAX] != NULL)
-			recall(a, v->line[n % EVENTS_MAX]);
+			recall_row(a, n % EVENTS_MAX, recall);
 	events_say(a, "control", NULL, "ddb-autoadmin %s is active, in epoch %llu", version_text,
 	           (unsigned long long)a->lease->epoch);
 }
@@ -323,7 +337,7 @@ static void on_events_written(void *arg, enum result r)
 	buf_fini(&line);
 }
 
-void events_tick(struct autoadmin *a)
+void events_tick(struct autoadmin *a, unsigned format_level)
 {
 	struct events *v = a->events;
 	struct buf line = { 0 };
@@ -337,7 +351,13 @@ void events_tick(struct autoadmin *a)
 		v->writing++;
 		buf_clear(&line);
 		put_line(e, v->last + v->writing, &line);
-		put_event_row(a, &w, v->last + v->writing, buf_view(&line));
+		catalogue_rows_event(&a->build, v->last + v->writing, buf_view(&line));
+		if (format_level >= FORMAT_LEVEL_EVENT_FIELDS) {
+			attr_put_u64(&a->build, "trouble", e->trouble);
+			if (e->version != NULL)
+				attr_put_s(&a->build, "version", bytes_str(e->version));
+		}
+		catalogue_put(a, &w, NULL);
 	}
 	buf_fini(&line);
 	lease_commit(a, &w, on_events_written, a);
@@ -366,17 +386,20 @@ size_t events_losses(const struct autoadmin *a, const char **newest)
 {
 	const struct events *v = a->events;
 	uint64_t now_us = a->env.wall_us(a->env.ctx);
-	struct buf time = { 0 }, since = { 0 };
+	struct buf since = { 0 };
 	size_t count = 0;
 
 	timestamp_print(&since, now_us > LOSS_US ? now_us - LOSS_US : 0);
-	for (uint64_t n = v->last > EVENTS_MAX ? v->last - EVENTS_MAX + 1 : 1; n <= v->last; n++)
-		if (v->is_loss[n % EVENTS_MAX] && events_member(v->line[n % EVENTS_MAX], "time", &time) &&
-		    bytes_cmp(buf_view(&time), buf_view(&since)) >= 0) {
-			*newest = v->line[n % EVENTS_MAX];
+	for (uint64_t n = v->last > EVENTS_MAX ? v->last - EVENTS_MAX + 1 : 1; n <= v->last; n++) {
+		const char *line = v->line[n % EVENTS_MAX];
+		char *time = v->is_loss[n % EVENTS_MAX] ? json_member_text(bytes_str(line), "time") : NULL;
+
+		if (time != NULL && bytes_cmp(bytes_str(time), buf_view(&since)) >= 0) {
+			*newest = line;
 			count++;
 		}
-	buf_fini(&time);
+		free(time);
+	}
 	buf_fini(&since);
 	return count;
 }

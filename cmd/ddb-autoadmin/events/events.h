@@ -23,11 +23,13 @@ struct event {
 	const char *before, *behind; /* behind may be NULL */
 	const char *by;              /* from events_by, or NULL */
 	const char *lost;            /* a literal: "records" or "items", if the event reports their loss; else NULL */
+	const char *version;         /* that the node runs from now on, or NULL */
+	enum catalogue_trouble trouble;
 };
 
 void events_open(struct autoadmin *a);
 void events_free(struct autoadmin *a);
-void events_tick(struct autoadmin *a);
+void events_tick(struct autoadmin *a, unsigned format_level);
 
 /* Who has asked for a change, as text that the caller frees; NULL if the request does not say. */
 char *events_by(const struct msg_admin *m);
@@ -41,8 +43,11 @@ void events_say(struct autoadmin *a, const char *kind, const char *node, const c
 	__attribute__((format(printf, 4, 5)));
 
 bool events_load(struct autoadmin *a, struct bytes row);
-/* All rows are read: call recall with each, oldest first, and record that this autoadmin is active. */
-void events_loaded(struct autoadmin *a, void (*recall)(struct autoadmin *a, const char *line));
+/*
+ * All rows are read: call recall with each, oldest first, and record that this autoadmin is active.  A recalled event
+ * has kind, node, version and trouble, and its whole text in `before`.
+ */
+void events_loaded(struct autoadmin *a, void (*recall)(struct autoadmin *a, const struct event *e));
 void events_clear(struct autoadmin *a); /* forget what was read; events that are yet to be written stay */
 
 /*
@@ -50,7 +55,6 @@ void events_clear(struct autoadmin *a); /* forget what was read; events that are
  */
 bool events_print(const struct autoadmin *a, uint64_t after, uint64_t most, struct buf *lines);
 size_t events_losses(const struct autoadmin *a, const char **newest); /* within a day; sets *newest to a line, if any */
-bool events_member(const char *line, const char *name, struct buf *out); /* a string in a line; replaces *out */
 
 void events_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
                     const struct msg_events_ask *q);

@@ -5,7 +5,6 @@
 
 #include "catalogue/lease.h"
 #include "catalogue/state.h"
-#include "events/events.h"
 #include "events/troubles.h"
 #include "nodes/nodes.h"
 #include "proto/process_state.h"
@@ -25,29 +24,18 @@ static void set_version(struct autoadmin_node *n, struct bytes version)
 	n->noted.version[size] = '\0';
 }
 
-void events_watch_recall(struct autoadmin *a, const char *line)
+void events_watch_recall(struct autoadmin *a, const struct event *e)
 {
-	struct buf kind = { 0 }, name = { 0 }, version = { 0 }, text = { 0 };
-	struct autoadmin_node *n = events_member(line, "kind", &kind) && events_member(line, "node", &name)
-	                                   ? nodes_by_name(a, buf_view(&name))
-	                                   : NULL;
+	struct autoadmin_node *n = e->node != NULL ? nodes_by_name(a, bytes_str(e->node)) : NULL;
 
-	if (n != NULL && bytes_is(buf_view(&kind), "away"))
+	if (n == NULL)
+		troubles_recall(a, e);
+	else if (strcmp(e->kind, "away") == 0)
 		n->noted.away = true;
-	else if (n != NULL && (bytes_is(buf_view(&kind), "back") || bytes_is(buf_view(&kind), "node")))
+	else if (strcmp(e->kind, "back") == 0 || strcmp(e->kind, "node") == 0)
 		n->noted.away = false;
-	else if (n != NULL && bytes_is(buf_view(&kind), "version") && events_member(line, "text", &version)) {
-		const uint8_t *blank = memrchr(version.p, ' ', version.n);
-
-		if (blank != NULL)
-			set_version(n, (struct bytes){ blank + 1, (size_t)(version.p + version.n - blank - 1) });
-	}
-	if (n == NULL && !events_member(line, "lost", &text) && events_member(line, "text", &text))
-		troubles_recall(a, buf_view(&kind), buf_view(&text));
-	buf_fini(&text);
-	buf_fini(&kind);
-	buf_fini(&name);
-	buf_fini(&version);
+	else if (e->version != NULL)
+		set_version(n, bytes_str(e->version));
 }
 
 /* --- nodes -------------------------------------------------------------------------------------------------------- */
@@ -101,12 +89,15 @@ static void on_metrics(void *arg, enum core_outcome outcome, unsigned type, stru
 {
 	struct autoadmin_node *n = arg;
 	struct msg_process_state m;
+	char *text;
 
 	if (outcome != CORE_ANSWERED || !process_state_get(type, body, &m) || m.version.n == 0 ||
 	    bytes_is(m.version, n->noted.version))
 		return;
 	set_version(n, m.version);
-	events_say(n->a, "version", n->name, "node %s runs ddb %s", n->name, n->noted.version);
+	text = mem_fmt("node %s runs ddb %s", n->name, n->noted.version);
+	events_add(n->a, &(struct event){ "version", .node = n->name, .before = text, .version = n->noted.version });
+	free(text);
 }
 
 /* Once for each connection. */

@@ -23,23 +23,20 @@ struct autoadmin_trouble {
 static const struct {
 	const char *name, *label;
 	const char *over; /* the event at its end; the source follows */
-	const char *news; /* events of the kind that begin so are about no trouble; NULL: all are */
 } kinds[TROUBLES_KINDS] = {
-	[TROUBLES_DISK] = { "disk", "kind=\"disk\"", "the disk no longer blocks node ", "the disk of node " },
-	[TROUBLES_ARCHIVE] = { "archive", "kind=\"archive\"", "the archive works again for ", NULL },
-	[TROUBLES_SCRUB] = { "scrub", "kind=\"scrub\"", "the scrub has no open finding any more in ", NULL },
-	[TROUBLES_QUORUM] = { "quorum", "kind=\"quorum\"", "every partition has a leader again", NULL },
-	[TROUBLES_REGION] = { "region", "kind=\"region\"", "replication has recovered: ", "table " },
-	[TROUBLES_REPLICAS] = { "replicas", "kind=\"replicas\"", "no partition waits for a replica any more", NULL },
-	[TROUBLES_ACCESS] = { "keys", "kind=\"keys\"", "all users, roles and keys can be used again in ", NULL },
-	[TROUBLES_ROUTER] = { "router", "kind=\"router\"", "there is room for clients again in ", NULL },
-	[TROUBLES_HISTORY] = { "history", "kind=\"history\"", "nothing is left to do about the old files of node ",
-	                       NULL },
-	[TROUBLES_STREAM] = { "stream", "kind=\"stream\"", "no lost record is missed any more in the stream of ",
-	                      NULL },
-	[TROUBLES_LINK] = { "link", "kind=\"link\"", "the links to other hosts work again for ", NULL },
-	[TROUBLES_SETTINGS] = { "settings", "kind=\"settings\"", "the settings are in order again for ", "changed: " },
-	[TROUBLES_BACKUP] = { "backup", "kind=\"backup\"", "nothing is left to do about ", "table " },
+	[TROUBLES_DISK] = { "disk", "kind=\"disk\"", "the disk no longer blocks node " },
+	[TROUBLES_ARCHIVE] = { "archive", "kind=\"archive\"", "the archive works again for " },
+	[TROUBLES_SCRUB] = { "scrub", "kind=\"scrub\"", "the scrub has no open finding any more in " },
+	[TROUBLES_QUORUM] = { "quorum", "kind=\"quorum\"", "every partition has a leader again" },
+	[TROUBLES_REGION] = { "region", "kind=\"region\"", "replication has recovered: " },
+	[TROUBLES_REPLICAS] = { "replicas", "kind=\"replicas\"", "no partition waits for a replica any more" },
+	[TROUBLES_ACCESS] = { "keys", "kind=\"keys\"", "all users, roles and keys can be used again in " },
+	[TROUBLES_ROUTER] = { "router", "kind=\"router\"", "there is room for clients again in " },
+	[TROUBLES_HISTORY] = { "history", "kind=\"history\"", "nothing is left to do about the old files of node " },
+	[TROUBLES_STREAM] = { "stream", "kind=\"stream\"", "no lost record is missed any more in the stream of " },
+	[TROUBLES_LINK] = { "link", "kind=\"link\"", "the links to other hosts work again for " },
+	[TROUBLES_SETTINGS] = { "settings", "kind=\"settings\"", "the settings are in order again for " },
+	[TROUBLES_BACKUP] = { "backup", "kind=\"backup\"", "nothing is left to do about " },
 };
 
 static void forget_trouble(struct autoadmin_trouble **at)
@@ -58,15 +55,20 @@ static void forget_recalled(struct autoadmin *a, enum troubles_kind kind)
 	a->troubles->recalled[kind] = NULL;
 }
 
-void troubles_recall(struct autoadmin *a, struct bytes kind, struct bytes text)
+static void record_end(struct autoadmin *a, enum troubles_kind kind, const char *before, const char *behind)
+{
+	events_add(a, &(struct event){ kinds[kind].name, .before = before, .behind = behind,
+	                               .trouble = CATALOGUE_TROUBLE_ENDS });
+}
+
+void troubles_recall(struct autoadmin *a, const struct event *e)
 {
 	for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++) {
-		if (!bytes_is(kind, kinds[k].name) ||
-		    (kinds[k].news != NULL && bytes_starts(text, bytes_str(kinds[k].news))))
+		if (e->trouble == CATALOGUE_NO_TROUBLE || strcmp(e->kind, kinds[k].name) != 0)
 			continue;
 		forget_recalled(a, k);
-		if (!bytes_starts(text, bytes_str(kinds[k].over)) && !bytes_starts(text, BYTES_LIT(SILENT)))
-			a->troubles->recalled[k] = mem_copy(text.p, text.n);
+		if (e->trouble == CATALOGUE_TROUBLE_BEGINS)
+			a->troubles->recalled[k] = mem_str(e->before);
 		a->troubles->recalled_until = a->now + TROUBLE_KEPT_MS;
 	}
 }
@@ -83,7 +85,7 @@ static void end_trouble(struct autoadmin *a, struct autoadmin_trouble **at)
 {
 	enum troubles_kind kind = (*at)->kind;
 
-	events_say(a, kinds[kind].name, NULL, "%s%s", kinds[kind].over, (*at)->source);
+	record_end(a, kind, kinds[kind].over, (*at)->source);
 	forget_recalled(a, kind);
 	forget_trouble(at);
 }
@@ -101,6 +103,7 @@ void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes sou
 {
 	struct autoadmin_trouble **at = &a->troubles->list, *t;
 	size_t before = 0;
+	char *copy;
 
 	for (; *at != NULL && ((*at)->kind != kind || !bytes_is(source, (*at)->source)); at = &(*at)->next)
 		before++;
@@ -109,16 +112,18 @@ void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes sou
 		end_trouble(a, at);
 	if (text.n == 0 || before >= TROUBLES_MAX)
 		return;
+	copy = mem_copy(text.p, text.n);
 	if (t == NULL) {
 		t = *at = mem_new(sizeof *t);
 		t->kind = kind;
 		t->source = mem_copy(source.p, source.n);
 		if (a->troubles->recalled[kind] == NULL || !bytes_is(text, a->troubles->recalled[kind]))
-			events_say(a, kinds[kind].name, NULL, "%.*s", BYTES_ARG(text));
+			events_add(a, &(struct event){ kinds[kind].name, .before = copy,
+			                               .trouble = CATALOGUE_TROUBLE_BEGINS });
 	}
 	forget_recalled(a, kind);
 	free(t->text);
-	t->text = mem_copy(text.p, text.n);
+	t->text = copy;
 	t->until_ms = a->now + TROUBLE_KEPT_MS;
 }
 
@@ -154,12 +159,12 @@ void troubles_tick(struct autoadmin *a)
 			at = &(*at)->next;
 			continue;
 		}
-		events_say(a, kinds[(*at)->kind].name, NULL, SILENT "%s", (*at)->text);
+		record_end(a, (*at)->kind, SILENT, (*at)->text);
 		forget_trouble(at);
 	}
 	for (enum troubles_kind k = 0; k < TROUBLES_KINDS && now >= a->troubles->recalled_until; k++) {
 		if (a->troubles->recalled[k] != NULL)
-			events_say(a, kinds[k].name, NULL, SILENT "%s", a->troubles->recalled[k]);
+			record_end(a, k, SILENT, a->troubles->recalled[k]);
 		forget_recalled(a, k);
 	}
 }

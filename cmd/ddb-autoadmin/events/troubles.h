@@ -8,6 +8,7 @@
 
 #include "env/autoadmin.h"
 
+struct event;
 struct json_write;
 
 enum troubles_kind {
@@ -40,7 +41,7 @@ void troubles_end_others(struct autoadmin *a, enum troubles_kind kind); /* those
 void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
                       const struct msg_trouble *q);
 /* An event from the catalogue, oldest first.  So a trouble begins once and ends once, whichever autoadmin is active. */
-void troubles_recall(struct autoadmin *a, struct bytes kind, struct bytes text);
+void troubles_recall(struct autoadmin *a, const struct event *e);
 void troubles_tick(struct autoadmin *a);
 void troubles_write(const struct autoadmin *a,
                     struct json_write *w); /* the report's member "troubles", if there are any */

@@ -2,6 +2,7 @@
 #include "cmd/ddb-autoadmin/events/events.h"
 #include "cmd/ddb-autoadmin/events/events_watch.h"
 #include "cmd/ddb-autoadmin/events/troubles.h"
+#include "cmd/ddb-autoadmin/nodes/nodes.h"
 #include "ddb-autoadmin/fake_host.h"
 
 #include <stdlib.h>
@@ -10,10 +11,12 @@
 #include "golden.h"
 #include "base/mem.h"
 #include "calls/trouble.h"
+#include "proto/format_level.h"
 
 /* --- the catalogue ------------------------------------------------------------------------------------------------ */
 
 static struct fake_host host;
+static unsigned level = FORMAT_LEVEL_FIRST;
 static struct bytes rows[EVENTS_MAX]; /* by sort key */
 
 static void store_row(struct bytes item)
@@ -69,7 +72,7 @@ static struct autoadmin *begin(uint64_t epoch)
 static void write_all(struct autoadmin *a)
 {
 	fake_pass(&host, 1000);
-	for (events_tick(a); fake_call_of(&host, MSG_write) != NULL; events_tick(a)) {
+	for (events_tick(a, level); fake_call_of(&host, MSG_write) != NULL; events_tick(a, level)) {
 		carry_out(true);
 		fake_pass(&host, 1000);
 	}
@@ -146,7 +149,7 @@ TEST(a_write_without_an_answer_is_repeated_in_place)
 	write_all(a);
 	events_say(a, "away", "a", "node a does not answer");
 	fake_pass(&host, 1000);
-	events_tick(a);
+	events_tick(a, level);
 	carry_out(false);
 	events_say(a, "back", "a", "node a answers again");
 	write_all(a);
@@ -256,6 +259,67 @@ TEST(a_trouble_has_one_beginning_and_one_end_whoever_is_active)
 	forget_all();
 }
 
-CHECK_MAIN(X(a_trouble_has_one_beginning_and_one_end_whoever_is_active)
+static struct autoadmin *hand_over(struct autoadmin *a)
+{
+	uint64_t epoch = a->lease->epoch;
+
+	write_all(a);
+	fake_stop(&host);
+	return begin(epoch + 1);
+}
+
+TEST(every_kind_of_trouble_is_recalled_in_both_formats)
+{
+	const char *bad = "the disk of node a hangs"; /* as a supervisor reports it */
+
+	for (level = FORMAT_LEVEL_EVENT_FIELDS - 1; level <= FORMAT_LEVEL_EVENT_FIELDS; level++) {
+		struct autoadmin *a = begin(1);
+
+		for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++)
+			troubles_set(a, k, BYTES_LIT("a"), bytes_str(bad));
+		events_say(a, "settings", NULL, "changed: x");
+		events_say(a, "region", NULL, "table t: news");
+		events_say(a, "backup", NULL, "table t: news");
+		events_say(a, "disk", "gone", "the disk of node gone is full");
+		events_add(a, &(struct event){ "version", "a", .before = "node a runs ddb 1.2", .version = "1.2" });
+		a = hand_over(a);
+		CHECK_STR(a->nodes->v[0]->noted.version, "1.2");
+		for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++) {
+			CHECK(a->troubles->recalled[k] != NULL && strcmp(a->troubles->recalled[k], bad) == 0);
+			troubles_set(a, k, BYTES_LIT("a"), bytes_str(bad));
+			troubles_set(a, k, BYTES_LIT("a"), BYTES_NONE);
+		}
+		a = hand_over(a);
+		for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++)
+			CHECK(a->troubles->recalled[k] == NULL);
+		fake_stop(&host);
+		forget_all();
+	}
+	level = FORMAT_LEVEL_FIRST;
+}
+
+TEST(the_words_of_an_event_with_fields_decide_nothing)
+{
+	struct autoadmin *a = begin(1);
+	struct buf text = { 0 };
+
+	level = FORMAT_LEVEL_EVENT_FIELDS;
+	troubles_set(a, TROUBLES_REGION, BYTES_LIT("a"), BYTES_LIT("table t lags"));
+	events_add(a, &(struct event){ "version", "a", .before = "1.2 runs on a", .version = "1.2" });
+	events_say(a, "settings", NULL, "x is new");
+	a = hand_over(a);
+	CHECK(a->troubles->recalled[TROUBLES_REGION] != NULL && a->troubles->recalled[TROUBLES_SETTINGS] == NULL);
+	CHECK_STR(a->nodes->v[0]->noted.version, "1.2");
+	golden_line(&text, "trouble", rows[2]);
+	golden_line(&text, "version", rows[3]);
+	CHECK(golden_same("t/golden/event-v2.txt", &text));
+	buf_fini(&text);
+	fake_stop(&host);
+	forget_all();
+	level = FORMAT_LEVEL_FIRST;
+}
+
+CHECK_MAIN(X(every_kind_of_trouble_is_recalled_in_both_formats) X(the_words_of_an_event_with_fields_decide_nothing)
+X(a_trouble_has_one_beginning_and_one_end_whoever_is_active)
 X(a_row_matches_the_golden_file) X(events_of_many_partitions_are_one) X(a_write_without_an_answer_is_repeated_in_place)
 X(the_next_autoadmin_goes_on_where_this_one_ended) X(only_the_newest_stay))
