@@ -6,6 +6,7 @@
 #include "cmd/ddb-autoadmin/control/groups.h"
 #include "cmd/ddb-autoadmin/nodes/nodes.h"
 #include "cmd/ddb-autoadmin/tables/deleted.h"
+#include "cmd/ddb-autoadmin/tables/tables_create.h"
 #include "data/catalogue.h"
 #include "fake_host.h"
 #include "json/pjson.h"
@@ -461,7 +462,27 @@ TEST(no_handler_gets_a_malformed_item_or_message)
 	fake_stop(&w.h);
 }
 
-CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_it_is_renewed)
+TEST(the_refusal_of_one_table_too_many_names_the_limit)
+{
+	struct autoadmin_table *all = mem_new(65536 * sizeof *all);
+	struct world w = { .hung = 0 };
+	struct autoadmin *a = fake_start(&w.h, "ABC");
+	struct buf why = { 0 };
+
+	for (size_t i = 0; i < 65536; i++) {
+		all[i].t.id = i;
+		HASH_ADD(hh, a->state->tables, t.id, sizeof all[i].t.id, &all[i]);
+	}
+	CHECK_INT(tables_create_build(a, NULL, ITEM_EMPTY, NULL, &why), RESULT_LIMIT);
+	CHECK(bytes_is(buf_view(&why), "Subscriber limit exceeded: There is a limit of 65536 tables per subscriber"));
+	HASH_CLEAR(hh, a->state->tables);
+	free(all);
+	buf_fini(&why);
+	fake_stop(&w.h);
+}
+
+CHECK_MAIN(X(the_refusal_of_one_table_too_many_names_the_limit)
+           X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_it_is_renewed)
            X(the_groups_of_a_new_table_are_created_without_waiting_for_a_tick)
            X(the_indexes_of_a_new_table_cost_a_round_trip_only_with_earlier_nodes)
            X(a_table_takes_no_items_before_the_groups_of_its_index_are_up)
