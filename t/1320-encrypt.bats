@@ -218,6 +218,8 @@ has_plain() {
 	run -1 ddb encrypt drop-key "$(id_of key)" --yes
 	run -0 ddb encrypt rotate
 	assert_output --partial "The key $old may go"
+	run -0 bash --norc -c 'source "$1"; COMP_WORDS=(ddb encrypt drop-key "") COMP_CWORD=3; _ddb; echo "${COMPREPLY[*]}"' - "$DDB_ROOT/contrib/completion/ddb"
+	assert_output "$old"
 	assert_equal "$(current)" "$(id_of key)"
 	run -2 ddb encrypt drop-key "$old" </dev/null
 	assert_output --partial 'give --yes'
