@@ -83,3 +83,37 @@ write_on() { # HOST
 	deploy "$NEW" "$OLD/ddb" "$DDB_HOME" --force
 	wait_for ddb status --region eu-west-1
 }
+
+read_on() {
+	until [ -e enough ]; do
+		ddb bench --workload c --items 1000 --connections 128 --rate 300 --duration 5s >/dev/null || true
+	done
+}
+
+# Only the router has yet to go from FROM to TO, whose router is slow.  Today's ddb must compare the two, and go back.
+refuses_slow_router() { # FROM TO
+	local pid
+	mkdir slow
+	cp "$2"/ddb* slow
+	with "$TEMP/slow" cluster_start
+	pid=$(pid_of ddb-router)
+	echo "router $1" >"$DDB_HOME/programs"
+	kill "$pid"
+	wait_for is_dead "$pid"
+	wait_for ddb bench --load --items 1000 --duration 0
+	read_on 3>&- &
+	WRITERS+=($!)
+	mv slow/ddb-router slow/really
+	printf '%s\n' '#!/bin/bash' "DDB_FAULT=net.recv:delay=20ms exec -a ddb-router '$TEMP/slow/really' \"\$@\"" >slow/ddb-router
+	chmod +x slow/ddb-router
+	run -1 "$NEW/ddb" deploy --watch 8s --wait "${WAIT_SECONDS}s" "$TEMP/slow"
+	assert_output --regexp 'router: since its start 99 % of GetItem take up to [0-9.]+ ms, and took [0-9.]+ ms before'
+}
+
+@test "72cd8ac3: a deploy from there goes back when the new router is slow" {
+	refuses_slow_router "$OLD" "$NEW"
+}
+
+@test "72cd8ac3: a deploy to there goes back when the old router is slow" {
+	refuses_slow_router "$NEW" "$OLD"
+}
