@@ -5,6 +5,7 @@
 load bash/helpers
 load bash/hosts
 load bash/kubelet
+load bash/tour
 
 setup_file() {
 	"$DDB_ROOT/contrib/install-deps" package
@@ -87,6 +88,16 @@ main_job() { # DIR
 	assert grep -q '^ddb:' "$root/etc/passwd"
 	assert grep -q '^ExecStart=/usr/bin/ddb up' "$root/usr/lib/systemd/system/ddb.service"
 	main_job "$root/usr/lib/ddb/$VERSION"
+}
+
+@test "packages: the tour" {
+	need_root
+	installer -i "$TEMP"/deb/ddb{,-"$VERSION"}_*.deb
+	cd "$BATS_TEST_TMPDIR"
+	PATH=$root/usr/lib/ddb/$VERSION:${PATH//"$DDB_ROOT/bin:"/}
+	ddb up -d --port 0 3>&-
+	assert [ "/proc/$(<"$DDB_HOME/ddb.pid")/exe" -ef "$root/usr/lib/ddb/$VERSION/ddb-up" ]
+	QUICK=1 tour
 }
 
 @test "packages: another version is installed beside the first, and runs when it is chosen" {
@@ -213,6 +224,26 @@ keeps_items_as() { # UID
 	else
 		assert_equal "$(container exec ddb tables)" music
 	fi
+}
+
+# From now on NAME runs this command on the host a.
+on_a_as() { # NAME COMMAND...
+	local words=(nsenter -n -t "$(<"$TEMP/pids/a")" "${@:2}")
+	printf '#!/bin/bash\nexec %s "$@" 3>&-\n' "${words[*]@Q}" >"$BATS_TEST_TMPDIR/$1"
+	chmod +x "$BATS_TEST_TMPDIR/$1"
+}
+
+@test "image: the tour, with every ddb in a container" {
+	# The shell keeps the container beyond `ddb down`.
+	compose_file <<-END
+		entrypoint: [sh, -c, "ddb-up -d && while sleep 60; do :; done"]
+		volumes: ["./volume:/data"]
+	END
+	compose_up
+	assert_equal "$(stat -c %u "$project/volume/cluster")" 8000
+	on_a_as ddb "$DDB_ROOT/t/tools/container" "$project/compose.yaml" dynamodb-local exec ddb
+	on_a_as aws "$(command -v aws)"
+	(PATH=$BATS_TEST_TMPDIR:$PATH QUICK=1 tour)
 }
 
 @test "compose: a file for DynamoDB Local works with a volume of root's, takes over no file there, and does not stay root" {
