@@ -1,5 +1,4 @@
 /* The sub-commands findings and explain. */
-#include <inttypes.h>
 
 #include "base/exit.h"
 #include "base/log.h"

@@ -1,7 +1,6 @@
 /* The sub-command run: verifies what is due, least recently verified first. */
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "base/exit.h"

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/global_json.h"

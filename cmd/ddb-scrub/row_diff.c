@@ -1,7 +1,6 @@
 #include "row_diff.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <uthash.h>
 
 #include "archive_copy.h"

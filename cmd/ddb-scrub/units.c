@@ -1,7 +1,6 @@
 #include "units.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/exit.h"
 #include "base/log.h"

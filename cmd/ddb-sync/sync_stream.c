@@ -1,7 +1,6 @@
 #include "sync_stream.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "base/exit.h"

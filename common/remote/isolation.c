@@ -1,6 +1,5 @@
 #include "remote/isolation.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

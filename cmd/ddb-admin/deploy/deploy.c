@@ -3,7 +3,6 @@
  * The command can be killed and run again, because it keeps no state in memory alone: /proc shows which processes are
  * replaced, HOME/programs tells `ddb up` what to start, and deploy_note has the rest.
  */
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

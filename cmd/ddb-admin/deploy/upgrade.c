@@ -8,7 +8,6 @@
 #include "admin/levels.h"
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
 #include "cli/report.h"

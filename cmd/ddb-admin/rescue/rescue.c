@@ -1,7 +1,6 @@
 /* ddb rescue.  Source: ddb-rescue(1), cmd/ddb-admin/rescue/DESIGN. */
 #include <errno.h>
 #include <poll.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

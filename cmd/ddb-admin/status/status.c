@@ -1,6 +1,5 @@
 #include "status/status.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,7 +12,6 @@
 #include "base/opt.h"
 #include "base/out.h"
 #include "base/wait.h"
-#include "daemon/host_watch.h"
 #include "data/ledger.h"
 #include "grammar/command.h"
 #include "home/here.h"

@@ -1,6 +1,5 @@
 /* Finds troubles: what is wrong although the processes answer. */
 #include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -7,7 +7,6 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/text.h"
 #include "hosts/enrol.h"
 #include "join/join_link.h"

@@ -12,7 +12,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
-#include "calls/trouble.h"
 #include "os/compat.h"
 #include "os/proc.h"
 #include "up/up.h"

@@ -1,5 +1,4 @@
 /* ddb reset: empties or drops tables, and perhaps seeds them. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/exit.h"

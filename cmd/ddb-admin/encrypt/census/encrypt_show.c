@@ -1,7 +1,5 @@
 #include "encrypt/census/encrypt_show.h"
 
-#include <stdio.h>
-
 #include "base/out.h"
 #include "cli/report.h"
 #include "encrypt/census/encrypt_verdict.h"

@@ -6,7 +6,6 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "data/backup/s3_job.h"
 #include "data/core/reader.h"
 #include "data/core/spec.h"

@@ -11,7 +11,6 @@
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/wait.h"
 #include "client/client_error.h"
 #include "data/core/dir.h"

@@ -1,6 +1,5 @@
 /* indexes: ddb index. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -1,5 +1,4 @@
 /* tables: ddb tables, ddb desc and ddb drop. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
