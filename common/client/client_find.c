@@ -74,7 +74,7 @@ static char *usual_home(const struct find *f)
 	return NULL;
 }
 
-static bool is_router_of(const char *home, const char *url)
+bool client_find_is_router(const char *home, const char *url)
 {
 	char *router = home != NULL ? home_endpoint(home) : NULL;
 	bool is = service_url_is_same(router, url);
@@ -254,7 +254,8 @@ static bool profile_comes_first(const struct find *f, const char *home, const ch
 {
 	if (home == NULL || f->o.profile != NULL)
 		return true;
-	return f->profile != NULL && (is_router_of(home, url) ? may_have_key(f) : profile_env("DDB_HOME") == NULL);
+	return f->profile != NULL &&
+	       (client_find_is_router(home, url) ? may_have_key(f) : profile_env("DDB_HOME") == NULL);
 }
 
 /* Does the cluster give the configured region other tables than its own region? */
@@ -283,7 +284,7 @@ static int use_profile_or_home(struct find *f)
 	if (url != NULL && profile_first) {
 		f->way = BY_PROFILE;
 		code = use_profile_url(f, SERVICE_DYNAMODB, url);
-		if (code == 0 && is_router_of(home, url) && !region_chooses_tables(f, home))
+		if (code == 0 && client_find_is_router(home, url) && !region_chooses_tables(f, home))
 			code = use_home_region(f, home);
 	} else if (home != NULL) { /* who has set DDB_HOME does not want AWS, even if there is no cluster in it */
 		f->way = BY_USUAL_HOME;
@@ -464,7 +465,7 @@ static bool router_is_sts(const struct find *f)
 {
 	char *variable = service_config_from(&f->config, SERVICE_STS, SERVICE_FROM_VARIABLE);
 	char *setting = service_config_from(&f->config, SERVICE_STS, SERVICE_FROM_PROFILE), *home = usual_home(f);
-	bool is = f->p->home != NULL || f->o.home != NULL || is_router_of(home, tables_url(f)) ||
+	bool is = f->p->home != NULL || f->o.home != NULL || client_find_is_router(home, tables_url(f)) ||
 	          service_url_is_same(variable, tables_url(f)) || service_url_is_same(setting, tables_url(f));
 
 	free(home);
@@ -520,7 +521,7 @@ static void check_guess(struct find *f, bool key_of_home)
 		.url = tables_url(f),
 		.variable = f->variable,
 		.by_url = f->way == BY_VARIABLE,
-		.home = f->p->home == NULL && is_router_of(named, tables_url(f)) ? named : f->p->home,
+		.home = f->p->home == NULL && client_find_is_router(named, tables_url(f)) ? named : f->p->home,
 	});
 }
 

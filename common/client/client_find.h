@@ -39,5 +39,6 @@ int client_find(const struct client_opts *o, struct client_place *p);
  */
 int client_find_beside(const struct client_place *first, const char *endpoint, struct client_place *p);
 void client_find_fini(struct client_place *p);
+bool client_find_is_router(const char *home, const char *url); /* does home serve at url?  Either may be NULL */
 
 #endif

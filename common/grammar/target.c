@@ -74,7 +74,7 @@ static bool is_own_router(const char *home, const char *url)
 static bool is_of_home(const struct target *t, const char *url)
 {
 	const char *region = home_region_wanted(t->region);
-	char *home = t->listen != NULL ? home_find(t->home) : home_memory_or_usual(t->home), *first, *its, *router;
+	char *home = t->listen != NULL ? home_find(t->home) : home_memory_or_usual(t->home), *first, *its;
 	struct cluster c = { 0 };
 	bool is;
 
@@ -82,12 +82,10 @@ static bool is_of_home(const struct target *t, const char *url)
 		exit(DDB_EXIT_USAGE);
 	first = home_region_first(home);
 	its = region != NULL ? home_region_of(home, region) : NULL;
-	router = home_endpoint(its != NULL ? its : home);
 	is = (t->listen == NULL || home_supervisor(first, true, &(pid_t){ 0 }) != PIDFILE_FREE) &&
-	     (service_url_is_same(router, url) || is_own_router(first, url));
+	     (client_find_is_router(its != NULL ? its : home, url) || is_own_router(first, url));
 	is = is || (cluster_load(home, &c) == 0 && service_url_is_same(c.archive.endpoint, url));
 	cluster_fini(&c);
-	free(router);
 	free(its);
 	free(first);
 	free(home);

@@ -151,7 +151,7 @@ static int work_all(void *arg)
 	}
 	if (code == 0 && isatty(STDERR_FILENO))
 		log_info("%zu tables with %" PRIu64 " items written to %s", done, o->items, o->dir.path);
-	tables_list_fini(&names);
+	MEM_FREE_ALL(names.v, names.n);
 	return data_close(&o->d, code);
 }
 

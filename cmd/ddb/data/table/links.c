@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
+#include "client/client_find.h"
 #include "home/home_region.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
@@ -16,24 +17,15 @@
 #define ANSWER_MS 2000 /* for what is only shown */
 #define EVENTS_MAX 100 /* the newest ones, among which the reason is looked for */
 
-static bool is_endpoint_of(const char *home, const char *url)
-{
-	char *endpoint = home_exists(home) ? home_endpoint(home) : NULL;
-	bool same = endpoint != NULL && strcmp(endpoint, url) == 0;
-
-	free(endpoint);
-	return same;
-}
-
 /* Is the server at url a router of this home, in any of its regions? */
 static bool serves(const char *home, const char *url)
 {
-	bool found = is_endpoint_of(home, url);
+	bool found = client_find_is_router(home, url);
 	struct home_regions all;
 
 	home_region_list(home, &all);
 	for (size_t i = 0; i < all.n; i++)
-		found = found || is_endpoint_of(all.v[i].home, url);
+		found = found || client_find_is_router(all.v[i].home, url);
 	home_region_fini(&all);
 	return found;
 }

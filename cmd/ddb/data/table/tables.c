@@ -266,11 +266,6 @@ int tables_list(struct data *d, struct tables_names *names)
 	return code;
 }
 
-void tables_list_fini(struct tables_names *names)
-{
-	MEM_FREE_ALL(names->v, names->n);
-}
-
 static void add_table_row(struct report *r, const struct data *d)
 {
 	struct bytes table = buf_view(&d->schema.text);
@@ -358,7 +353,7 @@ int tables_run(int argc, char **argv)
 		out_text(&d.out, bytes_str(names.v[i]));
 		buf_str(&d.out, "\n");
 	}
-	tables_list_fini(&names);
+	MEM_FREE_ALL(names.v, names.n);
 	return data_close(&d, code);
 }
 

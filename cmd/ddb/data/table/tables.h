@@ -11,6 +11,5 @@ struct tables_names {
 
 /* Append the names of all tables.  0, or an exit code after logging why. */
 int tables_list(struct data *d, struct tables_names *names);
-void tables_list_fini(struct tables_names *names);
 
 #endif
