@@ -45,13 +45,14 @@ commands() { # TARGET
 }
 
 @test "every other program refuses another server for each of its commands, or is its client" {
-	local p c
+	local p c subcommands
 	for p in "$DDB_ROOT"/bin/ddb-*; do
 		p=${p##*/ddb-}
 		[[ ! $p =~ ^(up|admin|sync|bench|trigger)$ ]] || continue
 		refused --endpoint "$OTHER" "$p"
 		run -0 ddb --profile staging "$p" --help
-		for c in $(awk '/^Commands/ { on = 1; next } on { print $1 }' <<<"$output"); do
+		subcommands=$(awk '/^Commands/ { on = 1; next } on { print $1 }' <<<"$output")
+		for c in $subcommands; do
 			refused --profile staging "$p" "$c"
 		done
 	done

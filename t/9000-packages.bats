@@ -236,7 +236,7 @@ on_a_as() { # NAME COMMAND...
 @test "image: the tour, with every ddb in a container" {
 	# The shell keeps the container beyond `ddb down`.
 	compose_file <<-END
-		entrypoint: [sh, -c, "ddb-up -d && while sleep 60; do :; done"]
+		entrypoint: [sh, -c, "ddb-up -d; sleep infinity & wait"]
 		volumes: ["./volume:/data"]
 	END
 	compose_up
