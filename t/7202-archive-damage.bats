@@ -103,6 +103,18 @@ unreadable() { # FILE
 	restores "$ARN" 0
 }
 
+@test "damage: an export that fails names the object, on stderr and in its record" {
+	local part cause
+	backed_up spoilt
+	part=$(find "$DIR" -name 00000000 | sort | tail -n 1)
+	cause="${part#"$DDB_HOME"/archive/} is damaged"
+	damage "$part"
+	run -1 ddb-archive export spoilt --bucket test --record first
+	assert_output --partial "$cause"
+	run -1 ddb-archive export --record first
+	assert_output --partial "first failed: $cause"
+}
+
 @test "damage: a backup whose segment is missing is not restored without it, though none follows" {
 	local arn missing
 	backed_up holes
@@ -225,6 +237,7 @@ unreadable() { # FILE
 	unreadable "$(find "$DIR/def" -type f | sort | tail -n 1)"
 	run -1 ddb backup stuck
 	assert_output --partial 'the object is too large'
+	wait_for sh -c 'ddb events | grep "table stuck: backup/.* has failed: .*the object is too large"'
 	assert_equal "$(state "$ARN")" AVAILABLE
 }
 

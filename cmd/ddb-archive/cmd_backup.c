@@ -104,10 +104,8 @@ static int finish_at_present(struct archive *a, struct job_state *r, const char 
 	uint64_t time = 0;
 	int code = push_begin(a, table, &p);
 
-	if (code == 0 && p.location.table.id != attr_number(r->asked, "Table")) {
-		log_err("table %s was deleted and created again", table);
-		code = DDB_EXIT_NEGATIVE;
-	}
+	if (code == 0 && p.location.table.id != attr_number(r->asked, "Table"))
+		code = archive_error(a, DDB_EXIT_NEGATIVE, "table %s was deleted and created again", table);
 	if (code == 0)
 		code = is_system(r) ? archive_last_writes(a, &p, &time) : repair_table(a, &p, &time, 0);
 	if (code == 0)
@@ -169,7 +167,7 @@ static int run_backup(struct archive *a, const char *id, struct job_state *r, bo
 		code = make_backup(a, r, time_only);
 	}
 	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO)
-		fail_backup(a, id, log_last_error());
+		fail_backup(a, id, archive_why(a, code));
 	if (code == 0)
 		code = backup_unmark_lost(a, id);
 	if (code == 0 && !time_only) {

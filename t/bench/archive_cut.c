@@ -129,6 +129,7 @@ int main(int argc, char **argv)
 		                         4,
 		                         4,
 		                         false };
+	char cause[ARCHIVE_WHY_MAX] = "";
 	int i, code;
 
 	log_open_tool(usage.program);
@@ -139,6 +140,7 @@ int main(int argc, char **argv)
 		opt_fail(&usage, "%s names no partition", argv[i + 3]);
 	log_limit(LOG_LEVEL_WARN);
 	file_stop_syncing();
+	k.bucket.why = cause;
 	k.scratch = k.bucket;
 	k.bucket.repo = repo_open(&o, &why);
 	k.scratch.repo = repo_open(&(struct repo_options){ .url = argv[i + 2] }, &why);

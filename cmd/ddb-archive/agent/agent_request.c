@@ -4,7 +4,6 @@
 #include "agent/agent_impl.h"
 #include "base/clock.h"
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 
@@ -54,7 +53,7 @@ void agent_fail_for(struct agent_request *q, int code, const char *why)
 
 void agent_fail(struct agent_request *q, int code)
 {
-	agent_fail_for(q, code, log_last_error());
+	agent_fail_for(q, code, archive_why(q->a, code));
 }
 
 void agent_finish(struct agent_request *q)

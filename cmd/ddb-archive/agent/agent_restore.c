@@ -5,7 +5,6 @@
 #include "agent/agent_impl.h"
 #include "base/clock.h"
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "data/namespace.h"
@@ -216,7 +215,7 @@ static bool is_exact(struct agent_request *q, struct archive *of, const struct p
 	int code = ahead_range_check(of, p->table.id, p->table.name, time);
 
 	if (code == DDB_EXIT_WINDOW)
-		agent_answer(q, RESULT_RESTORE_TIME, bytes_str(log_last_error()));
+		agent_answer(q, RESULT_RESTORE_TIME, bytes_str(archive_why(of, code)));
 	else if (code != 0)
 		agent_fail(q, code);
 	return code == 0;

@@ -108,7 +108,7 @@ static void read_records(struct index_task *x, struct archive *a, bool all)
 	if (code == 0 && x->out.n > 0 && is_of_backups(x))
 		code = remove_hidden(a, &x->out);
 	x->code = code;
-	x->why = mem_str(log_last_error());
+	x->why = mem_str(archive_why(a, code));
 	free(r.found);
 	free(r.older);
 }

@@ -51,6 +51,7 @@ static void *run_thread(void *arg)
 			continue;
 		}
 		pthread_mutex_unlock(&p->lock);
+		self->a.why[0] = '\0'; /* that was another request's */
 		t->work(t, &self->a);
 		pthread_mutex_lock(&p->lock);
 		STAILQ_INSERT_TAIL(&p->finished, t, next);

@@ -123,10 +123,8 @@ static int resume_from(struct bulk_put *m, struct bytes step)
 	uint64_t now_ms = clock_wall_us() / 1000, then_ms = attr_number(step, "Time");
 
 	if (attr_number(step, "Worker") != m->worker && then_ms + ABANDONED_MS > now_ms &&
-	    then_ms < now_ms + ABANDONED_MS) {
-		log_err("bulk put %s: another host is running it", m->id);
-		return DDB_EXIT_BUSY;
-	}
+	    then_ms < now_ms + ABANDONED_MS)
+		return archive_error(m->r->a, DDB_EXIT_BUSY, "bulk put %s: another host is running it", m->id);
 	m->file = attr_number(step, "Files");
 	m->records = attr_number(step, "Records");
 	m->line = attr_number(step, "Line");

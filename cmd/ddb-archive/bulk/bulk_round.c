@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "data/global.h"
@@ -26,10 +25,9 @@ static int check_table(struct bulk_round *w, const char *name, enum result locat
 	if (found ? w->to.table.status == TABLE_DELETING : control_plane_table(w->r->a, name, id) == CONTROL_PLANE_GONE)
 		return job_state_fail(w->r, DDB_EXIT_NEGATIVE, "DynamoDBResourceNotFoundException",
 		                      "table %.*s was deleted during the bulk put", BYTES_ARG(shown));
-	if (!found || !index_set_init(&w->indexes, w->to.table.definition)) {
-		log_err("table %s: the cluster does not say where it is", name);
-		return DDB_EXIT_UNAVAILABLE;
-	}
+	if (!found || !index_set_init(&w->indexes, w->to.table.definition))
+		return archive_error(w->r->a, DDB_EXIT_UNAVAILABLE, "table %s: the cluster does not say where it is",
+		                     name);
 	if (global_init(&g, w->to.table.definition) && global_is(&g))
 		return job_state_fail(w->r, DDB_EXIT_NEGATIVE, "ResourceInUseException",
 		                      "table %.*s has become a global table; write the other items with BatchWriteItem",
@@ -118,11 +116,9 @@ int bulk_round_write(struct bulk_round *w)
 	int code = 0;
 
 	while (code == 0 && (open = attempt(w)) != NULL) {
-		if (!rpc_retry(w->r->a->link, &patience)) {
-			log_err("table %.*s: items cannot be written: %s", BYTES_ARG(w->to.table.name),
-			        result_info(open->result)->name);
-			return DDB_EXIT_UNAVAILABLE;
-		}
+		if (!rpc_retry(w->r->a->link, &patience))
+			return archive_error(w->r->a, DDB_EXIT_UNAVAILABLE, "table %.*s: items cannot be written: %s",
+			                     BYTES_ARG(w->to.table.name), result_info(open->result)->name);
 		code = bulk_round_locate(w);
 	}
 	return code;

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "data/attr.h"
@@ -324,7 +323,7 @@ static int archive_last_writes(struct export *e, const char *table, uint64_t *re
 		return timeline_confirm(e->r->a);
 	if (code != DDB_EXIT_NEGATIVE)
 		return code;
-	why = mem_str(log_last_error());
+	why = mem_str(archive_why(e->r->a, code));
 	code = id > 0 && control_plane_table(e->r->a, table, id) != CONTROL_PLANE_GONE
 	               ? job_state_fail(e->r, code, "InternalError", "the last writes cannot be archived: %s", why)
 	               : 0;

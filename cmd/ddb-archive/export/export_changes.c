@@ -5,9 +5,8 @@
 #include <unistd.h>
 
 #include "base/exit.h"
-#include "base/log.h"
+#include "base/file.h"
 #include "base/mem.h"
-#include "base/out.h"
 #include "crypto/cipher.h"
 
 #define PARTS 256                      /* with 24 GB of changes a part has 100 MB */
@@ -23,12 +22,12 @@ struct part {
 };
 
 struct changes {
+	const struct archive *a;
 	const struct pitr *p;
 	struct key_hasher *hasher;
 	struct last_version *changed; /* time of each key's last write */
 	struct buf key;
-	const char *dir; /* for the temporary files, which are unlinked */
-	bool later;      /* we are reading the items as of the later time */
+	bool later; /* we are reading the items as of the later time */
 	struct part part[PARTS];
 };
 
@@ -46,31 +45,34 @@ static struct part *part_of(struct changes *c, struct bytes key)
 	return &c->part[(h ^ h >> 32) % PARTS];
 }
 
-static bool create_file(const char *dir, struct part *p)
+/* The file lies in the home, and is unlinked. */
+static int create_file(const struct archive *a, struct part *p)
 {
-	char *name = mem_fmt("%s/changes.XXXXXX", dir);
+	char *name = mem_fmt("%s/changes.XXXXXX", a->home);
+	int code = 0;
 
 	p->fd = mkostemp(name, O_CLOEXEC);
 	if (p->fd < 0) {
-		log_err("%s: %m", name);
+		code = archive_error(a, DDB_EXIT_IO, "%s: %m", name);
 	} else {
 		unlink(name);
 		p->cipher = cipher_new_random();
 	}
 	free(name);
-	return p->fd >= 0;
+	return code;
 }
 
 static int spill(struct changes *c, struct part *p)
 {
-	int code;
+	int code = p->fd < 0 ? create_file(c->a, p) : 0;
 
-	if (p->fd < 0 && !create_file(c->dir, p))
-		return DDB_EXIT_IO;
+	if (code != 0)
+		return code;
 	buf_room(&p->rest, CIPHER_TAG_BYTES);
 	cipher_seal(p->cipher, cipher_nonce_at(p->bytes), BYTES_NONE, buf_view(&p->rest), p->rest.p);
 	p->rest.n += CIPHER_TAG_BYTES;
-	code = out_to(p->fd, "a temporary file", buf_view(&p->rest));
+	if (file_write_all(p->fd, buf_view(&p->rest)) != 0)
+		code = archive_error(c->a, DDB_EXIT_IO, "a temporary file: %m");
 	MEM_PUSH(p->spill, p->spills, p->rest.n);
 	p->bytes += p->rest.n;
 	buf_clear(&p->rest);
@@ -85,10 +87,8 @@ static int add_item(void *arg, struct bytes item)
 	size_t wrong;
 
 	buf_clear(&c->key);
-	if (key_of_item(&c->key, c->hasher, &c->p->table.key, item, &wrong) != KEY_OK) {
-		log_err("an archived item lacks the key of its table");
-		return DDB_EXIT_NEGATIVE;
-	}
+	if (key_of_item(&c->key, c->hasher, &c->p->table.key, item, &wrong) != KEY_OK)
+		return archive_error(c->a, DDB_EXIT_NEGATIVE, "an archived item lacks the key of its table");
 	time = last_version_of(c->changed, buf_view(&c->key));
 	if (time == 0)
 		return 0;
@@ -101,39 +101,35 @@ static int add_item(void *arg, struct bytes item)
 }
 
 /* Append what the n bytes at this offset have sealed.  all has room for n bytes. */
-static int load_spill(const struct part *p, size_t at, size_t n, struct buf *all)
+static int load_spill(const struct archive *a, const struct part *p, size_t at, size_t n, struct buf *all)
 {
 	uint8_t *room = all->p + all->n;
 
 	for (size_t done = 0; done < n;) {
 		ssize_t got = pread(p->fd, room + done, n - done, (off_t)(at + done));
 
-		if (got <= 0) {
-			log_err("a temporary file: %m");
-			return DDB_EXIT_IO;
-		}
+		if (got <= 0)
+			return archive_error(a, DDB_EXIT_IO, "a temporary file: %m");
 		done += (size_t)got;
 	}
-	if (!cipher_open(p->cipher, cipher_nonce_at(at), BYTES_NONE, (struct bytes){ room, n }, room)) {
-		log_err("a temporary file does not have what was written to it; check the disk of the home");
-		return DDB_EXIT_IO;
-	}
+	if (!cipher_open(p->cipher, cipher_nonce_at(at), BYTES_NONE, (struct bytes){ room, n }, room))
+		return archive_error(
+			a, DDB_EXIT_IO,
+			"a temporary file does not have what was written to it; check the disk of the home");
 	all->n += n - CIPHER_TAG_BYTES;
 	return 0;
 }
 
 /* Read the part's file, and append what is still in memory. */
-static int load(const struct part *p, struct buf *all)
+static int load(const struct archive *a, const struct part *p, struct buf *all)
 {
 	int code = 0;
 
 	buf_init(all, PART_BYTES_MAX);
-	if (buf_room(all, p->bytes + p->rest.n) == NULL) {
-		log_err("too many changes: export a shorter period");
-		return DDB_EXIT_NEGATIVE;
-	}
+	if (buf_room(all, p->bytes + p->rest.n) == NULL)
+		return archive_error(a, DDB_EXIT_NEGATIVE, "too many changes: export a shorter period");
 	for (size_t i = 0, at = 0; i < p->spills && code == 0; at += p->spill[i++])
-		code = load_spill(p, at, p->spill[i], all);
+		code = load_spill(a, p, at, p->spill[i], all);
 	buf_bytes(all, buf_view(&p->rest));
 	return code;
 }
@@ -193,7 +189,7 @@ static int compare_all(struct changes *c, int (*each)(void *arg, const struct ex
 		struct version *v = NULL;
 		size_t n = 0;
 
-		code = load(&c->part[i], &all);
+		code = load(c->a, &c->part[i], &all);
 		if (code == 0)
 			n = read_versions(buf_view(&all), &v);
 		if (code == 0)
@@ -210,7 +206,7 @@ int export_changes_read(struct archive *a, const struct pitr *p, size_t group, u
 	struct changes *c = mem_new(sizeof *c);
 	int code;
 
-	*c = (struct changes){ .p = p, .hasher = key_hasher_new(), .changed = last_version_new(), .dir = a->home };
+	*c = (struct changes){ .a = a, .p = p, .hasher = key_hasher_new(), .changed = last_version_new() };
 	for (size_t i = 0; i < PARTS; i++)
 		c->part[i].fd = -1;
 	code = pitr_changed(a, p, group, from, until, c->changed);

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
 
@@ -101,7 +100,7 @@ int ahead_range_check(struct archive *a, uint64_t table, struct bytes name, uint
 	if (code != 0 || r.to == 0)
 		return code;
 	ahead_range_explain(&why, name, r);
-	log_err("%.*s", BYTES_ARG(why));
+	code = archive_error(a, DDB_EXIT_WINDOW, "%.*s", BYTES_ARG(why));
 	buf_fini(&why);
-	return DDB_EXIT_WINDOW;
+	return code;
 }

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -173,7 +174,7 @@ static struct archive_shared *shared_new(void)
 
 int archive_open(struct archive *a, const struct archive_options *o)
 {
-	*a = (struct archive){ .verbose = o->verbose, .home = find_home(o->home) };
+	*a = (struct archive){ .verbose = o->verbose, .home = find_home(o->home), .why = mem_new(ARCHIVE_WHY_MAX) };
 	if (a->home == NULL) {
 		log_err("no home: give --home, or set DDB_HOME");
 		return DDB_EXIT_USAGE;
@@ -227,6 +228,7 @@ void archive_close(struct archive *a)
 	repo_close(a->repo);
 	cluster_fini(&a->cluster);
 	free(a->bucket_key);
+	free(a->why);
 	free(a->dir);
 	free(a->router);
 	free(a->home);
@@ -245,6 +247,7 @@ struct archive archive_borrow(const struct archive *a)
 	struct archive b = *a;
 
 	b.repo = repo_borrow(a->repo);
+	b.why = mem_new(ARCHIVE_WHY_MAX);
 	if (s == NULL) /* a repository without a cluster */
 		return b;
 	pthread_mutex_lock(&s->links_lock);
@@ -258,6 +261,7 @@ void archive_give_back(struct archive *borrowed)
 	struct archive_shared *s = borrowed->shared;
 
 	repo_give_back(borrowed->repo);
+	free(borrowed->why);
 	if (s == NULL)
 		return;
 	pthread_mutex_lock(&s->links_lock);
@@ -434,26 +438,44 @@ void archive_loss_event(struct archive *a, struct bytes text)
 	send_event(a, BYTES_LIT(ADMIN_LOSS), text);
 }
 
+int archive_error(const struct archive *a, int code, const char *fmt, ...)
+{
+	char text[ARCHIVE_WHY_MAX]; /* an argument may be a->why */
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof text, fmt, ap);
+	va_end(ap);
+	log_err("%s", text);
+	archive_pass_why(a, text);
+	return code;
+}
+
+const char *archive_why(const struct archive *a, int code)
+{
+	const char *meaning = exit_meaning(code);
+
+	return a->why[0] != '\0' ? a->why : meaning != NULL ? meaning : "unknown";
+}
+
+void archive_pass_why(const struct archive *to, const char *why)
+{
+	if (why[0] != '\0')
+		snprintf(to->why, ARCHIVE_WHY_MAX, "%s", why);
+}
+
 int archive_failed(const struct archive *a, const char *name, enum repo_result r)
 {
 	bool lacks_inherited_key = r == REPO_NO_KEY && strcmp(a->id, a->timeline) != 0; /* archiving goes on */
+	int code = r == REPO_ABSENT || r == REPO_EXISTS || r == REPO_DAMAGED ? DDB_EXIT_NEGATIVE
+	           : r == REPO_REFUSED || r == REPO_NO_KEY                   ? DDB_EXIT_REFUSED
+	           : r == REPO_UNAVAILABLE                                   ? DDB_EXIT_UNAVAILABLE
+	                                                                     : DDB_EXIT_IO;
 
-	log_err("%s: %s", name, repo_why(a->repo));
-	if (r != REPO_ABSENT && r != REPO_EXISTS && r != REPO_DAMAGED && !lacks_inherited_key)
+	archive_error(a, code, "%s: %s", name, repo_why(a->repo));
+	if (code != DDB_EXIT_NEGATIVE && !lacks_inherited_key)
 		health_pipe_send(HEALTH_PIPE_FAILED, repo_why(a->repo));
-	switch (r) {
-	case REPO_ABSENT:
-	case REPO_EXISTS:
-	case REPO_DAMAGED:
-		return DDB_EXIT_NEGATIVE;
-	case REPO_REFUSED:
-	case REPO_NO_KEY:
-		return DDB_EXIT_REFUSED;
-	case REPO_UNAVAILABLE:
-		return DDB_EXIT_UNAVAILABLE;
-	default:
-		return DDB_EXIT_IO;
-	}
+	return code;
 }
 
 enum repo_result archive_peek(const struct archive *a, const char *name, uint64_t bytes, struct buf *raw,

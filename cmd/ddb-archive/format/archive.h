@@ -41,6 +41,7 @@ struct archive_options {
 	uint64_t retry_ms; /* 0: the repository's default */
 };
 
+#define ARCHIVE_WHY_MAX 2048
 #define ARCHIVE_FENCE "fenced"
 #define ARCHIVE_OWNER "owner/"
 #define ARCHIVE_TAKE_OVER (UINT64_C(1) << 63) /* the serial number of the first, above all heartbeats */
@@ -81,6 +82,7 @@ struct archive {
 	char *bucket_key; /* the file with the key that the cluster's settings have for its archive; NULL: none */
 	struct rpc *link;
 	struct repo *repo;
+	char *why;                    /* ARCHIVE_WHY_MAX bytes; see archive_error */
 	char *dir;                    /* path of the repository; NULL: it is a bucket */
 	uint64_t repo_hash;           /* of its URL; distinguishes the home's state files for several repositories */
 	bool archives_all;            /* archive every table continuously, not only those with PITR */
@@ -98,11 +100,22 @@ void archive_close(struct archive *a);
 bool archive_is_configured(const struct archive *a); /* false: --repo names another repository than the cluster's */
 
 /*
- * A view of a for another thread, with a repo and a link of its own.  Call archive_borrow on a's thread.  Give all
- * views back before archive_close; their connections serve the next borrower.
+ * A view of a for another thread, with a repo, a link and a why of its own.  Call archive_borrow on a's thread.  Give
+ * all views back before archive_close; their connections serve the next borrower.
  */
 struct archive archive_borrow(const struct archive *a);
 void archive_give_back(struct archive *borrowed);
+
+/*
+ * Log why the work on a fails, keep that text in a->why, and return code.  All code that a job or a request may reach
+ * fails in this way, because clients see no log.  Copies of a, such as the views of predecessors, share its why.
+ */
+int archive_error(const struct archive *a, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+/* The same for a failed request for an object, which is also reported to the agent.  Returns its exit code. */
+int archive_failed(const struct archive *a, const char *name, enum repo_result r);
+/* For people: why a call has just returned code, or else what code means.  The next failure overwrites the text. */
+const char *archive_why(const struct archive *a, int code);
+void archive_pass_why(const struct archive *to, const char *why); /* of a borrowed view; "" changes nothing */
 
 /*
  * May formats of FORMAT_LEVEL_ARCHIVE be written?  Until they may, this asks autoadmin every few seconds, which raises
@@ -149,8 +162,6 @@ bool archive_obey_fence(const struct archive *a);
 /* Log a warning about what can be restored, and make it an event of the cluster. */
 void archive_event(struct archive *a, struct bytes text);
 void archive_loss_event(struct archive *a, struct bytes text); /* `ddb status` also repeats this one for a day */
-/* Log a failed request for an object, report it to the agent, and return its exit code. */
-int archive_failed(const struct archive *a, const char *name, enum repo_result r);
 /* Read only the head of an object whose size is `bytes`.  *head points into raw, and is empty if it is malformed. */
 enum repo_result archive_peek(const struct archive *a, const char *name, uint64_t bytes, struct buf *raw,
                               struct bytes *head);

@@ -275,7 +275,8 @@ static void encode_segment(const struct archive *a, const struct chain *c, const
 }
 
 /* Advance past a segment of another process, unless it is damaged.  The entries that both have must be equal. */
-static int take_segment(struct chain *c, const char *name, struct bytes raw, struct bytes entries, bool *taken)
+static int take_segment(const struct archive *a, struct chain *c, const char *name, struct bytes raw,
+                        struct bytes entries, bool *taken)
 {
 	struct buf all = { 0 };
 	struct bytes head, theirs;
@@ -292,8 +293,8 @@ static int take_segment(struct chain *c, const char *name, struct bytes raw, str
 			*taken = advance_past(c, raw);
 			c->bytes += raw.n;
 		} else {
-			log_err("%s differs from the partition's log: two replicas have diverged", name);
-			code = DDB_EXIT_NEGATIVE;
+			code = archive_error(a, DDB_EXIT_NEGATIVE,
+			                     "%s differs from the partition's log: two replicas have diverged", name);
 		}
 	}
 	buf_fini(&all);
@@ -309,7 +310,7 @@ static int take_merged(struct archive *a, struct chain *c, const struct segment 
 	segment_reader_init(&r, log_of(a, c), merged, 0, 1);
 	segment_reader_next(&r);
 	code = r.result == REPO_OK || r.result == REPO_DAMAGED
-	               ? take_segment(c, r.name, buf_view(&r.raw), entries, &taken)
+	               ? take_segment(a, c, r.name, buf_view(&r.raw), entries, &taken)
 	               : archive_failed(a, r.name, r.result);
 	if (code == 0 && !taken) {
 		log_warn("%s is damaged", r.name);
@@ -363,7 +364,7 @@ static int adopt_segment(struct archive *a, struct chain *c, struct bytes entrie
 		code = follow_merge(a, c, entries, adopted, later);
 	if (code == 0 && !*adopted)
 		code = r == REPO_ABSENT && !optional ? archive_failed(a, name, r)
-		                                     : take_segment(c, name, buf_view(&raw), entries, adopted);
+		                                     : take_segment(a, c, name, buf_view(&raw), entries, adopted);
 	buf_fini(&raw);
 	free(name);
 	return code;
@@ -442,10 +443,10 @@ int chain_append(struct archive *a, struct chain *c, struct bytes entries)
 {
 	struct contents s = { .whole = c->whole, .quiet = c->quiet, .entries = entries };
 
-	if (!scan_entries(&s, c->next)) {
-		log_err("partition %" PRIu64 ", slot %" PRIu64 ": the node sent malformed entries", c->group, c->next);
-		return DDB_EXIT_NEGATIVE;
-	}
+	if (!scan_entries(&s, c->next))
+		return archive_error(a, DDB_EXIT_NEGATIVE,
+		                     "partition %" PRIu64 ", slot %" PRIu64 ": the node sent malformed entries",
+		                     c->group, c->next);
 	return put_segment(a, c, &s);
 }
 

@@ -6,7 +6,6 @@
 #include <sys/param.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "data/table.h"
@@ -366,13 +365,11 @@ int inventory_segment_times(struct archive *a, const struct inventory *i, const 
 		r = archive_peek(a, name, s.bytes, &raw, &head);
 	} while (r == REPO_ABSENT && (r = segment_find_merged(&log, &s)) == REPO_OK);
 	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
-	if (code == 0 && head.n == 0) {
-		log_err("%s is damaged", name);
-		code = DDB_EXIT_NEGATIVE;
-	} else if (code == 0) {
+	if (code == 0 && head.n == 0)
+		code = archive_error(a, DDB_EXIT_NEGATIVE, "%s is damaged", name);
+	else if (code == 0)
 		*out = (struct inventory_times){ attr_number(head, "Last"), attr_number(head, "FirstTime"),
 			                         attr_number(head, "LastTime"), attr_number(head, "Number"), s };
-	}
 	buf_fini(&raw);
 	free(name);
 	return code;
@@ -535,8 +532,7 @@ static int survey_end(struct survey *s, int code, const char *unknown)
 	survey_fini(s);
 	if (code != 0 || unknown == NULL)
 		return code;
-	log_err("table %s: the archive has no table of this name", unknown);
-	return DDB_EXIT_NEGATIVE;
+	return archive_error(s->a, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name", unknown);
 }
 
 static void set_restorable_time(const struct survey *s, struct inventory *i)

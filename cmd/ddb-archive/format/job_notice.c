@@ -75,12 +75,12 @@ static enum result send_notice(const struct archive *a,
 	return r;
 }
 
-static int exit_code_of(enum result r)
+static int exit_code_of(const struct archive *a, enum result r)
 {
 	if (r == RESULT_OK)
 		return 0;
-	log_err("the catalogue cannot be written (%s); see `ddb status`", result_info(r)->name);
-	return DDB_EXIT_UNAVAILABLE;
+	return archive_error(a, DDB_EXIT_UNAVAILABLE, "the catalogue cannot be written (%s); see `ddb status`",
+	                     result_info(r)->name);
 }
 
 int job_notice_begin(const struct archive *a, const struct job_notice *n)
@@ -88,9 +88,9 @@ int job_notice_begin(const struct archive *a, const struct job_notice *n)
 	enum result r = send_notice(a, admin_job_begin, n);
 
 	if (r != RESULT_NO_TABLE)
-		return exit_code_of(r);
-	log_err("table %.*s was deleted before its %s began", BYTES_ARG(n->table), n->kind);
-	return DDB_EXIT_NEGATIVE;
+		return exit_code_of(a, r);
+	return archive_error(a, DDB_EXIT_NEGATIVE, "table %.*s was deleted before its %s began", BYTES_ARG(n->table),
+	                     n->kind);
 }
 
 void job_notice_end(const struct archive *a, const struct job_notice *n)
@@ -130,16 +130,15 @@ static int claim(const struct archive *a, struct bytes table, uint64_t renewed)
 	item_build_fini(&b);
 	switch (r) {
 	case RESULT_CONFLICT:
-		log_err("table %.*s: another host is filling it", BYTES_ARG(table));
-		return DDB_EXIT_BUSY;
+		return archive_error(a, DDB_EXIT_BUSY, "table %.*s: another host is filling it", BYTES_ARG(table));
 	case RESULT_IN_USE:
 		log_warn("table %.*s: another host has filled it", BYTES_ARG(table));
 		return DDB_EXIT_INCOMPLETE;
 	case RESULT_NO_TABLE:
-		log_err("table %.*s was dropped while it was restored", BYTES_ARG(table));
-		return DDB_EXIT_NEGATIVE;
+		return archive_error(a, DDB_EXIT_NEGATIVE, "table %.*s was dropped while it was restored",
+		                     BYTES_ARG(table));
 	default:
-		return exit_code_of(r);
+		return exit_code_of(a, r);
 	}
 }
 
@@ -158,7 +157,7 @@ static int change_jobs_of(const struct archive *a, struct admin_request request,
 {
 	const struct rpc_admin q = { .request = request, .patience_ms = PATIENCE_MS };
 
-	return exit_code_of(call(a, q, n));
+	return exit_code_of(a, call(a, q, n));
 }
 
 int job_notice_abandon(const struct archive *a, const char *table, uint64_t *n)

@@ -13,8 +13,6 @@
 #include "base/clock.h"
 #include "base/escape.h"
 #include "base/exit.h"
-#include "base/file.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "format/object.h"
@@ -56,12 +54,10 @@ static int put_head(struct archive *a, const char *dir, const char *which, const
 	object_make(head, BYTES_NONE, &raw);
 	object_sanitize_text(&raw);
 	r = repo_put(a->repo, name, buf_view(&raw));
-	if (r == REPO_EXISTS && strcmp(which, JOB_STATE_ASKED) != 0) {
-		log_err("%s: another process has written it", name);
-		code = DDB_EXIT_BUSY;
-	} else {
+	if (r == REPO_EXISTS && strcmp(which, JOB_STATE_ASKED) != 0)
+		code = archive_error(a, DDB_EXIT_BUSY, "%s: another process has written it", name);
+	else
 		code = r == REPO_OK ? 0 : archive_failed(a, name, r);
-	}
 	buf_fini(&raw);
 	free(name);
 	return code;
@@ -78,10 +74,8 @@ static int get_head(struct archive *a, const char *dir, const char *which, struc
 		code = DDB_EXIT_IO;
 	if (code == 0)
 		object_sanitize_text(raw); /* earlier versions wrote messages that are not UTF-8 */
-	if (code == 0 && !object_open(buf_view(raw), head, NULL)) {
-		log_err("%s is damaged", name);
-		code = DDB_EXIT_IO;
-	}
+	if (code == 0 && !object_open(buf_view(raw), head, NULL))
+		code = archive_error(a, DDB_EXIT_IO, "%s is damaged", name);
 	free(name);
 	return code;
 }
@@ -318,13 +312,12 @@ static int lock(struct job_state *r, const char *kind, const char *id)
 	r->lock_path = mem_fmt("%s/run/%s-%s.lock", r->a->home, kind, id);
 	r->lock = open(r->lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (r->lock < 0)
-		return file_failed(r->lock_path);
+		return archive_error(r->a, DDB_EXIT_IO, "%s: %m", r->lock_path);
 	if (flock(r->lock, LOCK_EX | LOCK_NB) == 0)
 		return 0;
-	log_err("%s %s: another process is running it", kind, id);
 	close(r->lock);
 	r->lock = -1;
-	return DDB_EXIT_BUSY;
+	return archive_error(r->a, DDB_EXIT_BUSY, "%s %s: another process is running it", kind, id);
 }
 
 static bool count_object(void *arg, const char *name, uint64_t bytes)
@@ -348,7 +341,7 @@ int job_state_open(struct archive *a, const char *kind, const char *id, struct j
 		return code;
 	code = get_head(a, r->dir, JOB_STATE_ASKED, &r->raw, &r->asked);
 	if (code == DDB_EXIT_NEGATIVE)
-		log_err("there is no %s %s", kind, id);
+		archive_error(a, code, "there is no %s %s", kind, id);
 	if (code != 0)
 		return code;
 	code = get_head(a, r->dir, JOB_STATE_DONE, &done, &head);
@@ -381,8 +374,7 @@ int job_state_result(const struct job_state *r)
 {
 	if (r->why.n == 0)
 		return 0;
-	log_err("%s failed: %.*s", strrchr(r->dir, '/') + 1, BYTES_ARG(r->why));
-	return DDB_EXIT_NEGATIVE;
+	return archive_error(r->a, DDB_EXIT_NEGATIVE, "%s failed: %.*s", strrchr(r->dir, '/') + 1, BYTES_ARG(r->why));
 }
 
 static char *step_name(uint64_t i)
@@ -422,7 +414,7 @@ int job_state_steps(struct job_state *r, int (*each)(void *arg, struct bytes hea
 		if (code == 0)
 			code = each(arg, head);
 		else
-			log_err("%s/%s cannot be read", r->dir, name);
+			archive_error(r->a, code, "%s/%s cannot be read", r->dir, name);
 		buf_fini(&raw);
 		free(name);
 	}
@@ -450,11 +442,10 @@ int job_state_fail(struct job_state *r, int exit, const char *code, const char *
 	va_end(ap);
 	if (n >= WHY_BYTES_MAX)
 		end_in_dots(text, sizeof text);
-	log_err("%s", text);
 	snprintf(r->code, sizeof r->code, "%s", code);
 	buf_clear(&r->why);
 	escape_put(&r->why, bytes_str(text), "");
-	return exit;
+	return archive_error(r->a, exit, "%s", text);
 }
 
 bool job_state_is_transient(int exit)
@@ -464,7 +455,6 @@ bool job_state_is_transient(int exit)
 
 int job_state_done(struct job_state *r, int exit, struct item_build *more)
 {
-	const char *meaning = exit_meaning(exit), *said = log_last_error();
 	bool worked = exit == 0;
 	int code = 0;
 
@@ -475,10 +465,7 @@ int job_state_done(struct job_state *r, int exit, struct item_build *more)
 	if (!worked) {
 		attr_put_str(more, "FailureCode", r->code[0] != '\0' ? r->code : "InternalError");
 		attr_put_s(more, "FailureMessage",
-		           r->why.n > 0 ? buf_view(&r->why)
-		                        : bytes_str(said[0] != '\0'   ? said
-		                                    : meaning != NULL ? meaning
-		                                                      : "unknown"));
+		           r->why.n > 0 ? buf_view(&r->why) : bytes_str(archive_why(r->a, exit)));
 	}
 	item_build_close(more);
 	code = put_head(r->a, r->dir, JOB_STATE_DONE, more);

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "format/predecessor.h"
 #include "format/workers.h"
@@ -178,7 +177,7 @@ static int read_one(struct archive *a, size_t i, void *arg)
 	if (r->code == 0)
 		r->item = bytes_copy(item_build_view(&b));
 	else
-		r->why = mem_str(log_last_error());
+		r->why = mem_str(archive_why(a, r->code));
 	item_build_fini(&b);
 	return r->code == DDB_EXIT_UNAVAILABLE ? r->code : 0;
 }

@@ -6,7 +6,6 @@
 #include <sys/param.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "format/object.h"
@@ -112,10 +111,8 @@ int retention_load(struct archive *a, uint64_t table, uint64_t time, struct rete
 
 	*out = (struct retention){ .n = 0 };
 	if (code == 0 && (!object_open(buf_view(&raw), &head, NULL) || attr_number(head, "Table") != table ||
-	                  !item_get(head, BYTES_LIT("Kept"), &v) || v.tag != ITEM_L)) {
-		log_err("%s is damaged", name);
-		code = DDB_EXIT_NEGATIVE;
-	}
+	                  !item_get(head, BYTES_LIT("Kept"), &v) || v.tag != ITEM_L))
+		code = archive_error(a, DDB_EXIT_NEGATIVE, "%s is damaged", name);
 	if (code == 0)
 		for (struct item_iter it = item_iter(v.body); item_next_value(&it, &one);)
 			retention_add(out, attr_number(one.body, "Group"), attr_number(one.body, "From"),

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "format/object.h"
@@ -212,8 +211,7 @@ int segment_reader_open(const struct segment_reader *r, struct bytes *head, stru
 		return archive_failed(r->log.a, r->name, r->result);
 	if (object_open(buf_view(&r->raw), head, entries))
 		return 0;
-	log_err("%s is damaged", r->name);
-	return DDB_EXIT_NEGATIVE;
+	return archive_error(r->log.a, DDB_EXIT_NEGATIVE, "%s is damaged", r->name);
 }
 
 void segment_reader_fini(struct segment_reader *r)

@@ -47,7 +47,7 @@ static void run_step(struct loop *l, struct archive *own, size_t i)
 	int none = 0, code = l->each(own, i, l->arg);
 
 	if (code != 0 && atomic_compare_exchange_strong(&l->code, &none, code))
-		l->why = mem_str(log_last_error());
+		l->why = mem_str(own->why);
 }
 
 static void *run_worker(void *arg)
@@ -108,7 +108,7 @@ int workers_run_large(struct archive *a, size_t n, size_t at_once, size_t bytes,
 		free(w);
 	}
 	if (l.why != NULL)
-		log_set_last_error(l.why);
+		archive_pass_why(a, l.why);
 	free(l.why);
 	return l.code;
 }

@@ -16,7 +16,7 @@
 /*
  * Call each for i = 0 .. n-1.  The calls begin in this order, and at most at_once run at a time.  own is a, or a view
  * of it that belongs to the calling thread.  each returns 0, or an exit code after logging why.  After a failure no
- * further call begins.  Returns the first failure when all calls have ended, with its log_last_error.
+ * further call begins.  Returns the first failure when all calls have ended, and passes its cause to a.
  * The caller's thread takes part, and works alone if no other is to be had.  So loops may be nested, and a call must
  * never wait for a later one.
  */

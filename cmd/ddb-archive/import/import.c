@@ -110,7 +110,7 @@ static int make_table(struct import *m)
 	if (code == 0 && locate_table(m->r->a->link, &m->r->a->cluster, m->table, &m->to) != RESULT_OK)
 		code = DDB_EXIT_UNAVAILABLE;
 	if (code == DDB_EXIT_UNAVAILABLE)
-		log_err("table %s: the cluster does not answer", m->table);
+		archive_error(m->r->a, code, "table %s: the cluster does not answer", m->table);
 	return code;
 }
 
@@ -137,8 +137,7 @@ static int open_table(struct import *m, struct item_build *end)
 	buf_fini(&answer);
 	if (result == RESULT_OK || result == RESULT_NO_TABLE)
 		return 0;
-	log_err("table %s: %s", m->table, result_info(result)->name);
-	return DDB_EXIT_UNAVAILABLE;
+	return archive_error(m->r->a, DDB_EXIT_UNAVAILABLE, "table %s: %s", m->table, result_info(result)->name);
 }
 
 /* --- steps -------------------------------------------------------------------------------------------------------- */
@@ -339,8 +338,7 @@ int import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX])
 	buf_fini(&answer);
 	if (r == RESULT_OK || r == RESULT_NO_TABLE || r == RESULT_INVALID)
 		return 0;
-	log_err("table %s: the cluster does not answer", table);
-	return DDB_EXIT_UNAVAILABLE;
+	return archive_error(a, DDB_EXIT_UNAVAILABLE, "table %s: the cluster does not answer", table);
 }
 
 /* --- the whole import --------------------------------------------------------------------------------------------- */

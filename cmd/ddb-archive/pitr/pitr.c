@@ -105,8 +105,7 @@ static int read_definition(struct archive *a, const char *dir, const char *name,
 	if (r != REPO_OK) {
 		code = archive_failed(a, last != NULL ? last : prefix, r);
 	} else if (last != NULL && !object_open(buf_view(&raw), &head, NULL)) {
-		log_err("%s is damaged", last);
-		code = DDB_EXIT_NEGATIVE;
+		code = archive_error(a, DDB_EXIT_NEGATIVE, "%s is damaged", last);
 	} else if (last != NULL && (name == NULL || bytes_is(object_bytes(head, "TableName"), name))) {
 		*same = load_definition(out, head);
 		if (!*same)
@@ -188,12 +187,10 @@ int pitr_version(struct archive *a, uint64_t version, struct pitr *p)
 
 	if (version != 0 && version != p->table.version)
 		r = repo_get(a->repo, name, &raw);
-	if (r != REPO_OK) {
+	if (r != REPO_OK)
 		code = archive_failed(a, name, r);
-	} else if (raw.n > 0 && (!object_open(buf_view(&raw), &head, NULL) || !load_definition(p, head))) {
-		log_err("%s is damaged", name);
-		code = DDB_EXIT_NEGATIVE;
-	}
+	else if (raw.n > 0 && (!object_open(buf_view(&raw), &head, NULL) || !load_definition(p, head)))
+		code = archive_error(a, DDB_EXIT_NEGATIVE, "%s is damaged", name);
 	p->restorable_time = restorable_time;
 	buf_fini(&raw);
 	free(name);
@@ -507,7 +504,7 @@ static uint64_t gap_before(struct archive *a, uint64_t table, uint64_t time)
 	return from;
 }
 
-static void log_not_restorable(struct archive *a, const struct pitr *p, uint64_t time)
+static void explain_not_restorable(struct archive *a, const struct pitr *p, uint64_t time)
 {
 	struct buf wanted = { 0 }, first = { 0 };
 	uint64_t earliest;
@@ -517,17 +514,21 @@ static void log_not_restorable(struct archive *a, const struct pitr *p, uint64_t
 	timestamp_print(&wanted, time);
 	if (gap > 0) {
 		timestamp_print(&first, gap);
-		log_err("table %.*s: %.*s lies in a gap of its archive, which begins after %.*s; see `ddb-archive list "
-		        "--gaps`",
-		        BYTES_ARG(p->table.name), BYTES_ARG(wanted), BYTES_ARG(first));
+		archive_error(
+			a, DDB_EXIT_WINDOW,
+			"table %.*s: %.*s lies in a gap of its archive, which begins after %.*s; see `ddb-archive list "
+			"--gaps`",
+			BYTES_ARG(p->table.name), BYTES_ARG(wanted), BYTES_ARG(first));
 	} else if (is_early) {
 		timestamp_print(&first, earliest);
-		log_err("table %.*s: %.*s is before the earliest restorable time, %.*s", BYTES_ARG(p->table.name),
-		        BYTES_ARG(wanted), BYTES_ARG(first));
+		archive_error(a, DDB_EXIT_WINDOW, "table %.*s: %.*s is before the earliest restorable time, %.*s",
+		              BYTES_ARG(p->table.name), BYTES_ARG(wanted), BYTES_ARG(first));
 	} else {
-		log_err("table %.*s: the archive does not have %.*s: it begins later, has a gap there, or lacks a "
-		        "segment; see ddb-archive verify",
-		        BYTES_ARG(p->table.name), BYTES_ARG(wanted));
+		archive_error(
+			a, DDB_EXIT_WINDOW,
+			"table %.*s: the archive does not have %.*s: it begins later, has a gap there, or lacks a "
+			"segment; see ddb-archive verify",
+			BYTES_ARG(p->table.name), BYTES_ARG(wanted));
 	}
 	buf_fini(&wanted);
 	buf_fini(&first);
@@ -552,7 +553,7 @@ int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t t
 	if (i.log_bytes > SHORT_LOG_BYTES)
 		pthread_mutex_unlock(&a->bounds->long_log);
 	if (code == DDB_EXIT_WINDOW)
-		log_not_restorable(a, p, time);
+		explain_not_restorable(a, p, time);
 	tx_outcome_free(i.own);
 	key_hasher_free(i.hasher);
 	buf_fini(&i.key);
@@ -609,7 +610,7 @@ int pitr_changed(struct archive *a, const struct pitr *p, size_t group, uint64_t
 	log.arg = &c;
 	code = with_snapshot(&(struct items){ .arg = &c }, p, &log, read_changed);
 	if (code == DDB_EXIT_WINDOW)
-		log_err("table %.*s: the archive begins later, or has a gap between these times",
-		        BYTES_ARG(p->table.name));
+		archive_error(a, code, "table %.*s: the archive begins later, or has a gap between these times",
+		              BYTES_ARG(p->table.name));
 	return code;
 }

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "data/key.h"
@@ -82,11 +81,10 @@ static int deliver_entries(struct replay *r, struct bytes entries, uint64_t firs
 	for (uint64_t slot = first; !cur_done(&c) && !r->over && code == 0; slot++) {
 		struct bytes raw = cur_lenbytes(&c), rest;
 
-		if (c.bad || !entry_get(raw, &e)) {
-			log_err("partition %" PRIu64 ", slot %" PRIu64 ": the archived entry is malformed", r->group,
-			        slot);
-			return DDB_EXIT_NEGATIVE;
-		}
+		if (c.bad || !entry_get(raw, &e))
+			return archive_error(r->a, DDB_EXIT_NEGATIVE,
+			                     "partition %" PRIu64 ", slot %" PRIu64 ": the archived entry is malformed",
+			                     r->group, slot);
 		if (slot < r->next)
 			continue;
 		r->over = e.timestamp > r->split_time || !is_wanted(r, e.timestamp);

@@ -4,7 +4,6 @@
 #include <sys/param.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "format/inventory.h"
 #include "format/object.h"
 #include "format/progress.h"
@@ -82,7 +81,7 @@ static int read_part(struct archive *a, struct reading *r, uint64_t number, stru
 		else
 			code = opened ? deliver(r->s, buf_view(&p->items)) : DDB_EXIT_NEGATIVE;
 		if (code == DDB_EXIT_NEGATIVE)
-			log_err("%s is damaged", name);
+			archive_error(a, code, "%s is damaged", name);
 		end_turn(r, code != 0);
 	}
 	free(name);

@@ -8,8 +8,8 @@ struct snapshot_read {
 	uint64_t table, group, slot, parts;
 	double share; /* of its table, for progress.h */
 	/*
-	 * Called on any thread, but on one at a time; it must not use the archive's repo.  Returns 0, or an exit code
-	 * that ends the reading.
+	 * Called on any thread, but on one at a time; it may call archive_error, but must not use the archive's repo.
+	 * Returns 0, or an exit code that ends the reading.
 	 */
 	int (*each)(void *arg, struct bytes item);
 	void *arg;

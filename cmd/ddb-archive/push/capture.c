@@ -4,7 +4,6 @@
 #include <sys/file.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "format/progress.h"
 #include "push/repair.h"
 
@@ -19,8 +18,7 @@ static int begin(struct archive *a, const char *table, uint64_t id, struct push 
 	code = push_begin(a, table, p);
 	if (code != 0 || id == 0 || p->location.table.id == id)
 		return code;
-	log_err("table %s was deleted and created again", table);
-	return DDB_EXIT_NEGATIVE;
+	return archive_error(a, DDB_EXIT_NEGATIVE, "table %s was deleted and created again", table);
 }
 
 static int capture_log(struct archive *a, const char *table, uint64_t id, struct push *p)

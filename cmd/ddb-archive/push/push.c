@@ -227,8 +227,8 @@ static int locate(struct archive *a, const char *table, struct push *p)
 	p->version = p->restorable_time = p->confirmed = p->published = p->floor = p->announced = 0;
 	if (r == RESULT_OK)
 		return 0;
-	log_err("table %s: %s", table, r == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
-	return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+	return archive_error(a, r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE, "table %s: %s", table,
+	                     r == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
 }
 
 int push_begin(struct archive *a, const char *table, struct push *p)
@@ -272,8 +272,8 @@ static int relocate(struct archive *a, struct push *p)
 		code = load_chains(a, p, old, n, true);
 		free(old);
 	} else {
-		log_err("table %s: %s", name,
-		        code == DDB_EXIT_NEGATIVE ? "it was deleted" : "the cluster does not answer");
+		archive_error(a, code, "table %s: %s", name,
+		              code == DDB_EXIT_NEGATIVE ? "it was deleted" : "the cluster does not answer");
 	}
 	free(name);
 	return code;
@@ -448,12 +448,12 @@ int push_run(struct archive *a, struct push *p)
 		if (version != p->version)
 			w = wait_begin(SPLIT_MS, WAIT_CLUSTER);
 		version = p->version;
-		if (!rpc_retry(a->link, &w)) {
-			log_err("table %.*s: the routing map still lacks a split of one of its partitions; `ddb "
-			        "status` shows whether autoadmin is active",
-			        BYTES_ARG(p->location.table.name));
-			return DDB_EXIT_UNAVAILABLE;
-		}
+		if (!rpc_retry(a->link, &w))
+			return archive_error(
+				a, DDB_EXIT_UNAVAILABLE,
+				"table %.*s: the routing map still lacks a split of one of its partitions; `ddb "
+				"status` shows whether autoadmin is active",
+				BYTES_ARG(p->location.table.name));
 	}
 	return code;
 }
@@ -559,10 +559,9 @@ static int run_until(struct archive *a, struct push *p, uint64_t time)
 			return code;
 		if (w.end_ms == 0) /* the first push may have taken snapshots, which is no waiting */
 			w = wait_begin(LEADER_LOCK_MS, LOCK_PACE);
-		if (!rpc_retry(a->link, &w)) {
-			log_err("table %.*s: %s", BYTES_ARG(p->location.table.name), leader_why(RESULT_CONFLICT));
-			return DDB_EXIT_UNAVAILABLE;
-		}
+		if (!rpc_retry(a->link, &w))
+			return archive_error(a, DDB_EXIT_UNAVAILABLE, "table %.*s: %s",
+			                     BYTES_ARG(p->location.table.name), leader_why(RESULT_CONFLICT));
 	}
 }
 

@@ -10,8 +10,7 @@ static int read_catalogue(struct archive *a, struct access_set *set)
 
 	if (access_client_read(a->link, &a->cluster, RPC_ADMIN_PATIENCE_MS, set, why) == RESULT_OK)
 		return 0;
-	log_err("cannot read the users, roles and keys: %s", why);
-	return DDB_EXIT_UNAVAILABLE;
+	return archive_error(a, DDB_EXIT_UNAVAILABLE, "cannot read the users, roles and keys: %s", why);
 }
 
 /* The catalogue was read after `there`, so it is at least as new, unless the cluster was reset. */
@@ -21,12 +20,12 @@ static int replace(struct archive *a, const struct access_object *there, struct 
 	enum repo_result r;
 	int code = 0;
 
-	if (there->version > version) {
-		log_err("%s is newer than the cluster's users, roles and keys, so the cluster was reset to an older "
-		        "copy; revoke again the keys that were revoked since, then delete that object",
-		        there->name);
-		return DDB_EXIT_NEGATIVE;
-	}
+	if (there->version > version)
+		return archive_error(
+			a, DDB_EXIT_NEGATIVE,
+			"%s is newer than the cluster's users, roles and keys, so the cluster was reset to an older "
+			"copy; revoke again the keys that were revoked since, then delete that object",
+			there->name);
 	if (there->version == version && there->damaged) {
 		log_warn("%s is damaged, and is written again", there->name);
 		r = repo_discard(a->repo, there->name);

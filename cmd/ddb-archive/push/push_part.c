@@ -28,17 +28,16 @@
 
 static int no_answer(const struct push_part *o, enum result r)
 {
-	log_err("table %.*s, partition %" PRIu64 ": %s", BYTES_ARG(o->p->location.table.name), o->at->group,
-	        leader_why(r));
-	return DDB_EXIT_UNAVAILABLE;
+	return archive_error(o->a, DDB_EXIT_UNAVAILABLE, "table %.*s, partition %" PRIu64 ": %s",
+	                     BYTES_ARG(o->p->location.table.name), o->at->group, leader_why(r));
 }
 
 static int no_follower_answer(const struct push_part *o, uint64_t from)
 {
-	log_err("table %.*s, partition %" PRIu64 ": the leader's log lacks slot %" PRIu64
-	        ", and a replica that may have it does not answer",
-	        BYTES_ARG(o->p->location.table.name), o->at->group, from);
-	return DDB_EXIT_UNAVAILABLE;
+	return archive_error(o->a, DDB_EXIT_UNAVAILABLE,
+	                     "table %.*s, partition %" PRIu64 ": the leader's log lacks slot %" PRIu64
+	                     ", and a replica that may have it does not answer",
+	                     BYTES_ARG(o->p->location.table.name), o->at->group, from);
 }
 
 /* The partition's log does not continue the archive.  Several threads may find that at once. */

@@ -76,7 +76,7 @@ int repair_read_table(struct archive *a, uint64_t table, uint64_t time)
 		code = pitr_table(a, table, &r.pitr);
 	}
 	if (code == DDB_EXIT_NEGATIVE)
-		log_err("table %" PRIu64 ": its definition in the archive is damaged or missing", table);
+		archive_error(a, code, "table %" PRIu64 ": its definition in the archive is damaged or missing", table);
 	if (code == 0)
 		code = pitr_each_partition(a, &r.pitr, read_part, &r);
 	pitr_fini(&r.pitr);
@@ -206,7 +206,7 @@ static int inspect_part(struct archive *a, size_t i, void *arg)
 
 	if (!is_damage(code) && code != DDB_EXIT_IO)
 		return code;
-	r->found[i] = (struct damage){ r->pitr.group[i], mem_str(log_last_error()), .lost = is_damage(code) };
+	r->found[i] = (struct damage){ r->pitr.group[i], mem_str(archive_why(a, code)), .lost = is_damage(code) };
 	return 0;
 }
 
@@ -362,7 +362,7 @@ static bool check_backup(void *arg, const char *id)
 	code = repair_read_table(b->a, b->table, attr_number(is, "Time"));
 	if (is_damage(code) || (code == DDB_EXIT_IO && b->unreadable)) {
 		b->lost++;
-		code = backup_mark_lost(b->a, id, log_last_error());
+		code = backup_mark_lost(b->a, id, archive_why(b->a, code));
 	} else if (code == 0 && backup_why_lost(is).n > 0) {
 		code = backup_unmark_lost(b->a, id);
 	}

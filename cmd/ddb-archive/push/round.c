@@ -5,7 +5,6 @@
 
 #include "base/clock.h"
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "format/gap.h"
 #include "format/intent.h"
@@ -193,8 +192,7 @@ static int begin_table(struct round *r, struct archive *own, struct round_table 
 	free(k.chain);
 	if (code != 0 || t->p.location.table.id == t->id)
 		return code;
-	log_err("table %s was deleted and created again", t->name);
-	return DDB_EXIT_NEGATIVE;
+	return archive_error(own, DDB_EXIT_NEGATIVE, "table %s was deleted and created again", t->name);
 }
 
 void round_push(struct round *r, struct archive *own, struct round_table *t, uint64_t wanted)

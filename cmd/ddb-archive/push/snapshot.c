@@ -58,13 +58,12 @@ static void copier_fini(struct copier *c)
 	buf_fini(&c->raw);
 }
 
-static int fail(const struct taking *t, enum result r)
+static int fail(const struct archive *a, const struct taking *t, enum result r)
 {
 	if (r == RESULT_NO_GROUP)
 		return SNAPSHOT_SPLIT;
-	log_err("table %.*s, partition %" PRIu64 ": the snapshot failed: %s", BYTES_ARG(t->p->table.name),
-	        t->part->group, leader_why(r));
-	return DDB_EXIT_UNAVAILABLE;
+	return archive_error(a, DDB_EXIT_UNAVAILABLE, "table %.*s, partition %" PRIu64 ": the snapshot failed: %s",
+	                     BYTES_ARG(t->p->table.name), t->part->group, leader_why(r));
 }
 
 /* Write one object of the snapshot, with the items collected so far. */
@@ -189,7 +188,7 @@ static int take_part(struct taking *t, struct copier *c)
 		enum result r = read_page(t, c->a->link, &m);
 
 		if (r != RESULT_OK)
-			return fail(t, r);
+			return fail(c->a, t, r);
 		buf_bytes(&c->items, m.items);
 		t->count += m.count;
 		if (!m.more && m.paused.n == 0) /* the node pauses at a tombstone, after many of them */
@@ -264,7 +263,7 @@ static int leave_slot(struct taking *t)
 
 	if (r == RESULT_OK)
 		r = leader_advance(&l, newest + 1, &newest);
-	return r == RESULT_OK ? SNAPSHOT_TAKEN : fail(t, r);
+	return r == RESULT_OK ? SNAPSHOT_TAKEN : fail(t->a, t, r);
 }
 
 /*
@@ -299,7 +298,7 @@ static int put_end(struct taking *t, uint64_t *time)
 	int code;
 
 	if (r != RESULT_OK)
-		return fail(t, r);
+		return fail(t->a, t, r);
 	/* The items may show a part of a transaction.  The log gives that an intent, unless it begins too late. */
 	code = t->begins ? intent_put(t->a, (struct intent){ t->p->table.id, *time - 1, *time - 1, *time, 0 })
 	                 : t->between(t->arg);

@@ -8,7 +8,6 @@
 
 #include "base/exit.h"
 #include "base/fault.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "calls/rpc_admin.h"
@@ -33,6 +32,7 @@ static int create_table(struct archive *a, const struct pitr *p, uint64_t time, 
 	struct item_build like, b;
 	struct msg_admin_done m = { 0 };
 	enum result result;
+	int code = 0;
 
 	item_build_init(&like);
 	item_build_init(&b);
@@ -42,11 +42,12 @@ static int create_table(struct archive *a, const struct pitr *p, uint64_t time, 
 					   .table = &p->table, .time = time, .cluster = a->id });
 	result = rpc_admin_ask(a->link, &a->cluster, admin_create(bytes_str(name), item_build_view(&b)), &answer, &m);
 	if (result != RESULT_OK)
-		log_err("table %s cannot be created: %.*s", name, BYTES_ARG(m.text));
+		code = archive_error(a, result == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE,
+		                     "table %s cannot be created: %.*s", name, BYTES_ARG(m.text));
 	item_build_fini(&like);
 	item_build_fini(&b);
 	buf_fini(&answer);
-	return result == RESULT_OK ? 0 : result == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+	return code;
 }
 
 /* Would a retry fail too?  A full disk counts, because the half-filled table takes space that others need. */
@@ -68,10 +69,8 @@ static int open_or_delete(struct archive *a, const char *name, const struct tabl
 	enum result result;
 	int claimed;
 
-	if (there == CONTROL_PLANE_GONE) {
-		log_err("table %s was dropped while it was restored", name);
-		return DDB_EXIT_NEGATIVE;
-	}
+	if (there == CONTROL_PLANE_GONE)
+		return archive_error(a, DDB_EXIT_NEGATIVE, "table %s was dropped while it was restored", name);
 	if (there == CONTROL_PLANE_UNKNOWN)
 		return code != 0 ? code : DDB_EXIT_UNAVAILABLE;
 	claimed = job_notice_renew(a, t);
@@ -92,10 +91,11 @@ static int open_or_delete(struct archive *a, const char *name, const struct tabl
 	if (result == RESULT_STALE_SCHEMA && control_plane_table(a, name, t->id) == CONTROL_PLANE_PRESENT)
 		result = RESULT_OK; /* an earlier attempt opened it, and its answer was lost */
 	if (result != RESULT_OK)
-		log_err("table %s: %s", name, result_info(result)->name);
+		code = archive_error(a, code != 0 && result == RESULT_NO_TABLE ? code : DDB_EXIT_UNAVAILABLE,
+		                     "table %s: %s", name, result_info(result)->name);
 	item_build_fini(&change);
 	buf_fini(&answer);
-	return result == RESULT_OK || (code != 0 && result == RESULT_NO_TABLE) ? code : DDB_EXIT_UNAVAILABLE;
+	return code;
 }
 
 /*
@@ -107,10 +107,8 @@ static int lock_table(struct archive *a, const char *name, int *fd)
 	int code;
 
 	*fd = archive_lock_file(a, "restore", name);
-	if (*fd < 0) {
-		log_err("table %s: cannot create its lock in %s/run: %m", name, a->home);
-		return DDB_EXIT_IO;
-	}
+	if (*fd < 0)
+		return archive_error(a, DDB_EXIT_IO, "table %s: cannot create its lock in %s/run: %m", name, a->home);
 	code = flock(*fd, LOCK_EX | LOCK_NB) == 0 ? job_notice_claim(a, bytes_str(name)) : DDB_EXIT_BUSY;
 	if (code != 0)
 		close(*fd);
@@ -176,11 +174,13 @@ static int check_whole(struct archive *a, const struct table *t, uint64_t time)
 	if (code != 0 || whole == time)
 		return code;
 	timestamp_print(&end, whole);
-	log_err("table %.*s does not answer, and its archive may have only a part of a transaction after %.*s; restore "
-	        "to that time",
-	        BYTES_ARG(t->name), BYTES_ARG(end));
+	code = archive_error(
+		a, DDB_EXIT_WINDOW,
+		"table %.*s does not answer, and its archive may have only a part of a transaction after %.*s; restore "
+		"to that time",
+		BYTES_ARG(t->name), BYTES_ARG(end));
 	buf_fini(&end);
-	return DDB_EXIT_WINDOW;
+	return code;
 }
 
 /* The cluster may have forked since the request. */
@@ -193,8 +193,9 @@ static int check_before_fork(struct archive *a, const char *folder, uint64_t tim
 		code = predecessor_find(a, folder, &link);
 	if (code != 0 || !link.is_fork || time <= link.end)
 		return code;
-	log_err("the cluster has begun a new timeline, and that time may be another copy's; restore the table again");
-	return DDB_EXIT_WINDOW;
+	return archive_error(
+		a, DDB_EXIT_WINDOW,
+		"the cluster has begun a new timeline, and that time may be another copy's; restore the table again");
 }
 
 /* Make the restore time final.  A backup's time already is; any other may only have been promised by former leaders. */
@@ -220,17 +221,22 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 	int code = pitr_table(&from, attr_number(restore, "Table"), &p);
 
 	if (code == DDB_EXIT_NEGATIVE)
-		log_err("table %.*s: the definition of its source in the archive is damaged or missing",
-		        BYTES_ARG(to->table.name));
+		archive_error(a, code, "table %.*s: the definition of its source in the archive is damaged or missing",
+		              BYTES_ARG(to->table.name));
 	if (code == 0) {
+		struct archive writer = archive_borrow(a); /* the threads of all partitions use it in turn */
+
 		fault_hit("restore.fill");
 		p.any_time = object_bytes(restore, "Backup").n == 0;
-		f.load = table_fill_begin(a, to);
+		f.load = table_fill_begin(&writer, to);
 		code = pitr_each_partition(&from, &p, load_partition, &f);
 		if (code == 0)
 			code = f.code = table_fill_end(f.load);
 		else
 			table_fill_abandon(f.load);
+		if (code == f.code)
+			archive_pass_why(a, writer.why);
+		archive_give_back(&writer);
 	}
 	*damaged = f.code == 0 && (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO) &&
 	           is_from_here(a, restore);
@@ -256,7 +262,7 @@ static int fill_table(struct archive *a, const char *name, const struct location
 		code = ahead_range_check(&from, attr_number(restore, "Table"), source, named);
 	if (code == 0)
 		code = fill_from(a, to, restore, &damaged);
-	why = mem_str(log_last_error());
+	why = mem_str(archive_why(a, code));
 	if (damaged && id != NULL && job_state_is_id(id + 1))
 		repair_backup(a, attr_number(restore, "Table"), id + 1);
 	code = open_or_delete(a, name, &to->table, code, why);
@@ -275,8 +281,8 @@ static int locate_target(struct archive *a, const char *name, struct location *t
 
 	if (found == RESULT_OK)
 		return 0;
-	log_err("table %s: %s", name, found == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
-	return found == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+	return archive_error(a, found == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE, "table %s: %s",
+	                     name, found == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
 }
 
 /* for_agent: the time is not final yet, and damage is to be repaired. */
@@ -316,7 +322,7 @@ int restore_table(struct archive *a, const struct pitr *p, uint64_t time, const 
 	int fd, code = lock_table(a, name, &fd);
 
 	if (code == DDB_EXIT_BUSY)
-		log_err("table %s: another process is restoring it", name);
+		archive_error(a, code, "table %s: another process is restoring it", name);
 	if (code != 0)
 		return code;
 	code = create_table(a, p, time, name, whole);

@@ -6,7 +6,6 @@
 
 #include "base/clock.h"
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "data/index.h"
 #include "data/key.h"
@@ -106,15 +105,17 @@ static int send_again(struct table_fill *f)
 			                                          "dropping a table, and try again"
 			                                        : result_info(r)->name;
 
-			log_err("partition %" PRIu64 ": items cannot be written: %.*s", b->part->group,
-			        (int)(told ? m.text.n : strlen(why)), told ? (const char *)m.text.p : why);
-			if (r == RESULT_INTERNAL && b->misfits)
-				log_err("table %.*s has items that do not fit the key of an index, and nodes of "
-				        "earlier versions cannot restore those; upgrade all nodes, and try again",
-				        BYTES_ARG(f->to->table.name));
 			code = r == RESULT_DISK_FULL ? DDB_EXIT_IO
 			       : rejects_items(r)    ? DDB_EXIT_NEGATIVE
 			                             : DDB_EXIT_UNAVAILABLE;
+			archive_error(f->a, code, "partition %" PRIu64 ": items cannot be written: %.*s",
+			              b->part->group, (int)(told ? m.text.n : strlen(why)),
+			              told ? (const char *)m.text.p : why);
+			if (r == RESULT_INTERNAL && b->misfits)
+				archive_error(f->a, code,
+				              "table %.*s has items that do not fit the key of an index, and nodes of "
+				              "earlier versions cannot restore those; upgrade all nodes, and try again",
+				              BYTES_ARG(f->to->table.name));
 		}
 		free_batch(b);
 	}
@@ -159,10 +160,9 @@ int table_fill_item(struct table_fill *f, struct bytes item)
 	size_t wrong;
 
 	buf_clear(&f->key);
-	if (key_of_item(&f->key, f->hasher, &f->to->table.key, item, &wrong) != KEY_OK) {
-		log_err("an archived item lacks the key of table %.*s", BYTES_ARG(f->to->table.name));
-		return DDB_EXIT_NEGATIVE;
-	}
+	if (key_of_item(&f->key, f->hasher, &f->to->table.key, item, &wrong) != KEY_OK)
+		return archive_error(f->a, DDB_EXIT_NEGATIVE, "an archived item lacks the key of table %.*s",
+		                     BYTES_ARG(f->to->table.name));
 	part = locate_key(f->to, buf_view(&f->key));
 	at = &f->open[part - f->to->part];
 	if (*at == NULL) {

@@ -32,10 +32,10 @@ static int each_table(struct archive *a, struct bytes which, int (*each)(void *a
 	enum result r = rpc_admin_ask(a->link, &a->cluster, admin_archived(BYTES_NONE, which), &answer, &m);
 	int code = 0;
 
-	if (r != RESULT_OK) {
-		log_err("cannot get the list of tables with point-in-time recovery: %s", result_info(r)->name);
-		code = DDB_EXIT_UNAVAILABLE;
-	}
+	if (r != RESULT_OK)
+		code = archive_error(a, DDB_EXIT_UNAVAILABLE,
+		                     "cannot get the list of tables with point-in-time recovery: %s",
+		                     result_info(r)->name);
 	for (struct msg_listed_table t = { .next = m.body }; code == 0 && admin_archived_answer(t.next, &t);) {
 		char *name = mem_copy(t.name.p, t.name.n);
 

@@ -79,10 +79,12 @@ static enum repo_result await_heartbeat(struct guard *g, struct repo *repo, bool
 {
 	struct heartbeat_listing old = { .n = 0 };
 	struct archive a = g->view;
+	char why[ARCHIVE_WHY_MAX] = "";
 	enum repo_result r;
 	uint64_t needed, seen;
 
 	a.repo = repo;
+	a.why = why;
 	pthread_mutex_lock(&g->lock);
 	seen = g->ended;
 	needed = deletes && clock_ms() < g->deletes_until_ms ? g->ended : g->begun + 1;

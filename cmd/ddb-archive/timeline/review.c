@@ -6,7 +6,6 @@
 #include <sys/param.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "calls/rpc_admin.h"
 #include "format/predecessor.h"
 #include "timeline/claim_row.h"
@@ -16,12 +15,13 @@
 
 #define REPLACES_MAX 64
 
-static int answered(enum result r)
+static int answered(const struct archive *a, enum result r)
 {
 	if (r == RESULT_OK || r == RESULT_UNKNOWN_VERB)
 		return 0;
-	log_err("autoadmin does not answer about the cluster's timeline (%s); see `ddb status`", result_info(r)->name);
-	return DDB_EXIT_UNAVAILABLE;
+	return archive_error(a, DDB_EXIT_UNAVAILABLE,
+	                     "autoadmin does not answer about the cluster's timeline (%s); see `ddb status`",
+	                     result_info(r)->name);
 }
 
 static int describe_dispute(struct archive *a, const struct claim *c, char text[TROUBLE_TEXT_MAX])
@@ -75,7 +75,7 @@ int review_publish(struct archive *a, bool predecessors)
 		return 0;
 	r = claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row);
 	if (r != RESULT_OK)
-		return answered(r);
+		return answered(a, r);
 	wanted = row;
 	code = describe_dispute(a, &row.claim, wanted.trouble);
 	if (code == 0 && predecessors)
@@ -84,7 +84,7 @@ int review_publish(struct archive *a, bool predecessors)
 		memcpy(row.note, wanted.note, sizeof row.note);
 		memcpy(row.trouble, wanted.trouble, sizeof row.trouble);
 		r = claim_row_replace(a, &row);
-		code = r == RESULT_CONDITION_FAILED ? 0 : answered(r);
+		code = r == RESULT_CONDITION_FAILED ? 0 : answered(a, r);
 		if (!predecessors)
 			memcpy(wanted.note, row.note, sizeof row.note);
 	}
@@ -116,7 +116,7 @@ static int judge(struct archive *a, bool has_waited, struct verdict *out)
 	} else {
 		const struct claim_series *s;
 
-		code = answered(claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row));
+		code = answered(a, claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row));
 		s = claim_find(&row.claim, guard_series(a));
 		if (s != NULL && (s->epoch != row.epoch || s->erase_ms == CLAIM_NOT_YET))
 			out->wait_ms = silence_ms;
@@ -148,6 +148,5 @@ int review_await_erasure(struct archive *a, struct cron *cron)
 	if (code != 0 || v.dispute[0] == '\0')
 		return code;
 	review_publish(a, false);
-	log_err("nothing has changed: %s", v.dispute);
-	return DDB_EXIT_NEGATIVE;
+	return archive_error(a, DDB_EXIT_NEGATIVE, "nothing has changed: %s", v.dispute);
 }

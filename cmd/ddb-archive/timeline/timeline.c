@@ -73,10 +73,10 @@ int timeline_confirm(struct archive *a)
 
 	if (predecessor_is_view(a))
 		return 0;
-	if (guard_has_diverged(a) || timeline_has_changed(a)) {
-		log_err("the archive %s has another history than this cluster; try again, or see `ddb status`", a->id);
-		return DDB_EXIT_UNAVAILABLE;
-	}
+	if (guard_has_diverged(a) || timeline_has_changed(a))
+		return archive_error(
+			a, DDB_EXIT_UNAVAILABLE,
+			"the archive %s has another history than this cluster; try again, or see `ddb status`", a->id);
 	if (!guard_has_heartbeats(a))
 		return 0;
 	if (guard_is_stopped(a)) {
@@ -96,14 +96,14 @@ int timeline_leave(struct archive *a)
 	guard_note_divergence(a);
 	if (r == REPO_OK)
 		r = owner_leave(a);
-	log_err("%s", repo_why(a->repo));
-	return r == REPO_UNAVAILABLE ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_NEGATIVE;
+	return archive_error(a, r == REPO_UNAVAILABLE ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_NEGATIVE, "%s",
+	                     repo_why(a->repo));
 }
 
-static int no_catalogue(enum result r)
+static int no_catalogue(const struct archive *a, enum result r)
 {
-	log_err("the timeline cannot be linked to its parent: autoadmin answers %s", result_info(r)->name);
-	return DDB_EXIT_UNAVAILABLE;
+	return archive_error(a, DDB_EXIT_UNAVAILABLE,
+	                     "the timeline cannot be linked to its parent: autoadmin answers %s", result_info(r)->name);
 }
 
 static bool is_unlinked(const struct archive *a, const struct claim *c)
@@ -120,7 +120,7 @@ int timeline_link_parent(struct archive *a, struct claim_fork *out)
 
 	*out = (struct claim_fork){ .end = 0 };
 	if (r != RESULT_OK)
-		return no_catalogue(r);
+		return no_catalogue(a, r);
 	if (!is_unlinked(a, &row.claim))
 		return 0;
 	*out = row.claim.fork;
@@ -145,5 +145,5 @@ int timeline_finish_fork(struct archive *a)
 		row.claim.fork = (struct claim_fork){ .end = 0 };
 		r = claim_row_replace(a, &row);
 	}
-	return no_catalogue(r);
+	return no_catalogue(a, r);
 }

@@ -29,7 +29,8 @@ static bool bench_begins;                        /* snapshots have nothing befor
 static uint64_t bench_previous;                  /* the slot of the snapshot before the next one */
 static char bench_dir[] = "/tmp/ddb-archive.XXXXXX";
 static struct archive_bounds bench_bounds;
-static struct archive bench = { .bounds = &bench_bounds, .id = "000102030405060708090a0b0c0d0e0f" };
+static char bench_why[ARCHIVE_WHY_MAX];
+static struct archive bench = { .why = bench_why, .bounds = &bench_bounds, .id = "000102030405060708090a0b0c0d0e0f" };
 
 static inline void bench_open(void)
 {
@@ -42,6 +43,7 @@ static inline void bench_open(void)
 	url = mem_fmt("dir:%s/a", bench_dir);
 	bench.repo = repo_open(&(struct repo_options){ .url = url }, &why);
 	assert(bench.repo != NULL);
+	bench_why[0] = '\0';
 	log_limit(LOG_LEVEL_ERR);
 	free(url);
 }

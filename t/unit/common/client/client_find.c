@@ -5,9 +5,9 @@
 
 #include "aws_fixture.h"
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "provider/provider_sts.h"
+#include "said.h"
 
 #define KEY(id) "aws_access_key_id = " id "\naws_secret_access_key = s\n"
 #define AWS(region) "https://dynamodb." region ".amazonaws.com https://streams.dynamodb." region ".amazonaws.com " \
@@ -31,13 +31,24 @@ static void check_place(struct client_opts o, const char *wanted)
 	client_find_fini(&p);
 }
 
-static void check_refused(struct client_opts o, const char *part)
+static int find_and_listen(struct client_opts o, struct said *said)
 {
 	struct client_place p;
+	int code;
 
-	CHECK_INT(client_find(&o, &p), DDB_EXIT_USAGE);
-	CHECK(strstr(log_last_error(), part) != NULL);
+	said_begin(said);
+	code = client_find(&o, &p);
+	said_end(said);
 	client_find_fini(&p);
+	return code;
+}
+
+static void check_refused(struct client_opts o, const char *part)
+{
+	struct said said;
+
+	CHECK_INT(find_and_listen(o, &said), DDB_EXIT_USAGE);
+	CHECK(strstr(said.text, part) != NULL);
 }
 
 static void put(const char *path, const char *text)
@@ -171,11 +182,10 @@ TEST(a_profile_that_is_not_named_does_not_turn_a_variables_requests_to_aws)
 
 static void check_no_key(struct client_opts o, const char *part)
 {
-	struct client_place p;
+	struct said said;
 
-	CHECK_INT(client_find(&o, &p), DDB_EXIT_REFUSED);
-	CHECK(strstr(log_last_error(), part) != NULL && strstr(log_last_error(), "/config or /") != NULL);
-	client_find_fini(&p);
+	CHECK_INT(find_and_listen(o, &said), DDB_EXIT_REFUSED);
+	CHECK(strstr(said.text, part) != NULL && strstr(said.text, "/config or /") != NULL);
 }
 
 TEST(a_mistyped_profile_is_named_with_the_files_that_lack_it)

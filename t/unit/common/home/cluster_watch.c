@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "check.h"
+#include "said.h"
 
 #define HEAD "format 5\ncluster 000102030405060708090a0b0c0d0e0f\nregion a\n"
 
@@ -30,6 +30,7 @@ TEST(follows_the_file)
 	char home[] = "/tmp/ddb-watch-XXXXXX", *path = mem_fmt("%s/cluster", mkdtemp(home));
 	struct cluster_watch w;
 	struct rlimit files;
+	struct said said;
 	uv_loop_t loop;
 	int changes = 0;
 
@@ -45,8 +46,11 @@ TEST(follows_the_file)
 	CHECK(cluster_peer(&w.now, "b") != NULL);
 
 	append(path, "peer c");
-	while (strstr(log_last_error(), "line 5: peer takes") == NULL)
+	do {
+		said_begin(&said);
 		uv_run(&loop, UV_RUN_ONCE);
+		said_end(&said);
+	} while (strstr(said.text, "line 5: peer takes") == NULL);
 	CHECK(changes == 1 && w.now.peers_n == 1);
 
 	append(path, " https://c\n");

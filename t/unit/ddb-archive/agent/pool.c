@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 
+#include "base/exit.h"
 #include "check.h"
 
 #define TASKS 200
@@ -10,6 +11,7 @@
 struct task {
 	struct pool_task task;
 	const struct repo *repo;
+	bool found_a_cause;
 	size_t ended_as; /* from 1 */
 };
 
@@ -19,6 +21,8 @@ static size_t ended;
 static void work(struct pool_task *t, struct archive *a)
 {
 	((struct task *)t)->repo = a->repo;
+	((struct task *)t)->found_a_cause = strcmp(archive_why(a, DDB_EXIT_IO), exit_meaning(DDB_EXIT_IO)) != 0;
+	archive_pass_why(a, "this task has failed");
 	pthread_barrier_wait(&together);
 }
 
@@ -71,4 +75,13 @@ TEST(one_thread_keeps_their_order)
 		CHECK_INT(v[i].ended_as, i + 1);
 }
 
-CHECK_MAIN(X(tasks_run_at_once_with_a_repo_each) X(one_thread_keeps_their_order))
+TEST(no_task_inherits_the_cause_of_another)
+{
+	struct task v[TASKS];
+
+	run_all(v, 2);
+	for (size_t i = 0; i < TASKS; i++)
+		CHECK(!v[i].found_a_cause);
+}
+
+CHECK_MAIN(X(tasks_run_at_once_with_a_repo_each) X(one_thread_keeps_their_order) X(no_task_inherits_the_cause_of_another))

@@ -3,6 +3,7 @@
 
 #include "../archive_bench.h"
 #include "cmd/ddb-archive/format/workers.h"
+#include "said.h"
 
 #define AT_ONCE 4
 
@@ -71,20 +72,60 @@ TEST(nested_loops_share_one_bound)
 	bench_close();
 }
 
+/* arg: the archive that gets the cause; NULL: the thread's own. */
 static int fail_elsewhere(struct archive *own, size_t i, void *arg)
 {
-	(void)i, (void)arg;
+	(void)i;
 	if (own == &bench)
 		return 0;
-	log_set_last_error("the reason");
-	return 7;
+	return archive_error(arg != NULL ? arg : own, 7, "the reason");
 }
 
 TEST(a_failure_ends_the_loop_and_reaches_the_caller)
 {
 	bench_open();
 	CHECK_INT(workers_run(&bench, SIZE_MAX, 2, fail_elsewhere, NULL), 7);
-	CHECK(strcmp(log_last_error(), "the reason") == 0);
+	CHECK_STR(archive_why(&bench, 7), "the reason");
+	bench_close();
+}
+
+/* The callbacks of snapshot_read know only the caller's archive. */
+TEST(a_cause_that_is_left_with_the_caller_stays)
+{
+	bench_open();
+	CHECK_INT(workers_run(&bench, SIZE_MAX, 2, fail_elsewhere, &bench), 7);
+	CHECK_STR(archive_why(&bench, 7), "the reason");
+	bench_close();
+}
+
+/* All calls meet an error, and all but one get over it. */
+static int stumble(struct archive *own, size_t i, void *fatal)
+{
+	int code = archive_error(own, 7, "cause %zu", i);
+
+	pthread_barrier_wait(&barrier);
+	return i == *(size_t *)fatal ? code : 0;
+}
+
+TEST(all_errors_are_logged_and_the_cause_is_that_of_the_failed_call)
+{
+	static const char *const cause[AT_ONCE] = { "cause 0", "cause 1", "cause 2", "cause 3" };
+
+	bench_open();
+	pthread_barrier_init(&barrier, NULL, AT_ONCE);
+	for (size_t fatal = 0; fatal < AT_ONCE; fatal++) {
+		struct said said;
+		int code;
+
+		said_begin(&said);
+		code = workers_run(&bench, AT_ONCE, AT_ONCE, stumble, &fatal);
+		said_end(&said);
+		CHECK_INT(code, 7);
+		CHECK_STR(archive_why(&bench, code), cause[fatal]);
+		for (size_t i = 0; i < AT_ONCE; i++)
+			CHECK(strstr(said.text, cause[i]) != NULL);
+	}
+	pthread_barrier_destroy(&barrier);
 	bench_close();
 }
 
@@ -123,5 +164,6 @@ TEST(the_guard_sees_the_changes_of_all_threads)
 	bench_close();
 }
 
-CHECK_MAIN(X(calls_run_together_each_with_its_own_repo) X(nested_loops_share_one_bound) X(a_failure_ends_the_loop_and_reaches_the_caller)
+CHECK_MAIN(X(calls_run_together_each_with_its_own_repo) X(nested_loops_share_one_bound) X(a_failure_ends_the_loop_and_reaches_the_caller) X(a_cause_that_is_left_with_the_caller_stays)
+           X(all_errors_are_logged_and_the_cause_is_that_of_the_failed_call)
            X(memory_bounds_the_threads_and_is_given_back) X(the_guard_sees_the_changes_of_all_threads))
