@@ -104,16 +104,12 @@ int cmd_adopt(int argc, char **argv)
 static int need_predecessor(struct archive *a, const char *id)
 {
 	struct archive view = predecessor_view(a, id);
-	struct predecessor *v;
-	size_t n, i = 0;
-	int code = predecessor_list(a, &v, &n);
+	struct predecessor link;
+	int code = predecessor_find(a, id, &link);
 
-	while (i < n && strcmp(v[i].id, id) != 0)
-		i++;
-	free(v);
 	if (code == 0)
 		code = clusters_need_other(&view);
-	if (code != 0 || i < n)
+	if (code != 0 || link.id[0] != '\0')
 		return code;
 	log_err("cluster %s is no predecessor of this one; `ddb status` names those, and `ddb-archive adopt` adds one",
 	        id);

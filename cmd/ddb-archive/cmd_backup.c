@@ -191,23 +191,21 @@ static void begin_old_job(struct job_state *r, const char *id)
 static int end_without_record(struct archive *a, const char *id)
 {
 	const char *failure = "it was interrupted, and the cluster's archive has no record from which to resume it";
-	struct predecessor *older;
+	struct predecessor_walk w = predecessor_walk_begin(a);
 	struct item_build b;
-	size_t n;
-	int code = predecessor_list(a, &older, &n);
 
 	item_build_init(&b);
-	for (size_t i = 0; i < n && code != DDB_EXIT_UNAVAILABLE && failure != NULL; i++) {
-		struct archive of = predecessor_view(a, older[i].id);
+	while (failure != NULL && predecessor_walk_next(&w)) {
+		int code = backup_get(&w.view, id, false, &b);
 
-		code = backup_get(&of, id, false, &b);
-		if (code == 0 && backup_why_lost(item_build_view(&b)).n == 0)
+		if (code == DDB_EXIT_UNAVAILABLE)
+			w.code = code;
+		else if (code == 0 && backup_why_lost(item_build_view(&b)).n == 0)
 			failure = NULL;
 	}
 	item_build_fini(&b);
-	free(older);
-	if (code == DDB_EXIT_UNAVAILABLE)
-		return code;
+	if (predecessor_walk_end(&w) == DDB_EXIT_UNAVAILABLE)
+		return DDB_EXIT_UNAVAILABLE;
 	end_job(a, id, failure);
 	return failure != NULL ? DDB_EXIT_NEGATIVE : 0;
 }

@@ -129,20 +129,18 @@ static int choose_inherited(void *arg, struct inventory *i)
 /* Choose among the tables of the archive and of its predecessors.  c->table stays 0 if it has no predecessor. */
 static int find_inherited(struct archive *a, struct choice *c)
 {
-	struct predecessor *older;
-	size_t n;
-	int code = predecessor_list(a, &older, &n);
+	struct predecessor_walk w = predecessor_walk_begin(a);
 
-	for (size_t i = 0; n > 0 && i <= n && code == 0; i++) {
-		struct archive view = i < n ? predecessor_view(a, older[i].id) : *a;
-
-		c->at = &view;
-		c->link = i < n ? &older[i] : NULL;
-		code = inventory_each(&view, NULL, 0, choose_inherited, c);
+	c->at = &w.view;
+	while (predecessor_walk_next(&w)) {
+		c->link = w.link;
+		w.code = inventory_each(&w.view, NULL, 0, choose_inherited, c);
 	}
-	c->at = NULL;
-	free(older);
-	return code;
+	c->at = a;
+	c->link = NULL;
+	if (w.code == 0 && w.n > 0)
+		w.code = inventory_each(a, NULL, 0, choose_inherited, c);
+	return predecessor_walk_end(&w);
 }
 
 /* restorable_time: a final time of the table that has the name now; 0: there is none. */

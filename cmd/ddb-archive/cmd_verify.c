@@ -128,19 +128,16 @@ static int by_id(const void *a, const void *b)
 /* Append the predecessors that a has taken over; nobody else verifies those. */
 static int add_taken(struct archive *a, struct archive **folder, size_t *folders)
 {
-	struct predecessor *v;
-	size_t n;
-	int code = predecessor_list(a, &v, &n);
+	struct predecessor_walk w = predecessor_walk_begin(a);
 
-	for (size_t i = 0; i < n && code == 0; i++) {
+	while (predecessor_walk_next(&w)) {
 		enum succession_state state;
 
-		code = succession_state(a, v[i].id, &state);
+		w.code = succession_state(a, w.view.id, &state);
 		if (state == SUCCESSION_TAKEN)
-			MEM_PUSH(*folder, *folders, predecessor_view(a, v[i].id));
+			MEM_PUSH(*folder, *folders, w.view);
 	}
-	free(v);
-	return code;
+	return predecessor_walk_end(&w);
 }
 
 /* The folders ascend, so one resume point serves all. */

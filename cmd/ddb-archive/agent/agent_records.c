@@ -53,19 +53,15 @@ void agent_copy_without(struct agent_request *q, struct bytes record, const char
 
 static int get_from_any(struct agent_request *q, struct archive *of)
 {
-	struct predecessor *older = NULL;
-	size_t n = 0;
-	int code = q->kind->get(q, q->a), listed = 0;
+	struct predecessor_walk w = { .view = *q->a };
+	int code = q->kind->get(q, q->a);
 
-	*of = *q->a;
 	if (code == DDB_EXIT_NEGATIVE)
-		listed = predecessor_list(q->a, &older, &n);
-	for (size_t i = 0; i < n && code == DDB_EXIT_NEGATIVE; i++) {
-		*of = predecessor_view(q->a, older[i].id);
-		code = q->kind->get(q, of);
-	}
-	free(older);
-	return listed != 0 ? listed : code;
+		w = predecessor_walk_begin(q->a);
+	while (code == DDB_EXIT_NEGATIVE && predecessor_walk_next(&w))
+		code = q->kind->get(q, &w.view);
+	*of = w.view;
+	return predecessor_walk_end(&w) != 0 ? w.code : code;
 }
 
 bool agent_find(struct agent_request *q, struct bytes arn, struct archive *of)

@@ -76,15 +76,14 @@ static int pass_ids_of(struct archive *a, const char *folder, uint64_t *ms)
 /* The id sorts after those of all earlier backups, whatever their clocks or this one say. */
 static int choose_id(struct archive *a, uint64_t ms, char id[JOB_STATE_ID_MAX])
 {
-	struct predecessor *older;
-	size_t n;
-	int code = predecessor_list(a, &older, &n);
+	struct predecessor_walk w = predecessor_walk_begin(a);
 
-	for (size_t i = 0; i <= n && code == 0; i++)
-		code = pass_ids_of(a, i < n ? older[i].id : a->id, &ms);
+	while (predecessor_walk_next(&w))
+		w.code = pass_ids_of(a, w.view.id, &ms);
+	if (w.code == 0)
+		w.code = pass_ids_of(a, a->id, &ms);
 	job_state_id_at(id, ms);
-	free(older);
-	return code;
+	return predecessor_walk_end(&w);
 }
 
 static void build_request(struct item_build *b, const struct backup_request *q, const char *id, uint64_t now_ms)

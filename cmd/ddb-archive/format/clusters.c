@@ -104,27 +104,24 @@ static const char *listed_id(const struct clusters *c, size_t i)
 static int find_replaced(struct archive *a, const struct clusters *c, size_t i, bool *replaced)
 {
 	struct archive view = predecessor_view(a, listed_id(c, i));
-	struct predecessor *v;
-	size_t n;
-	int code = predecessor_list(&view, &v, &n);
+	struct predecessor_walk w = predecessor_walk_begin(&view);
 
-	for (size_t p = 0; p < n && code == 0; p++) {
+	while (predecessor_walk_next(&w)) {
 		enum predecessor_fate fate;
 
-		code = predecessor_read_fate(a, &v[p], &fate);
-		for (size_t k = 0; k < c->others && code == 0 && fate != PREDECESSOR_WENT_ON; k++) {
-			if (replaced[k] || memcmp(listed_id(c, k), v[p].id, CLUSTERS_ID_DIGITS) != 0)
+		w.code = predecessor_read_fate(a, w.link, &fate);
+		for (size_t k = 0; k < c->others && w.code == 0 && fate != PREDECESSOR_WENT_ON; k++) {
+			if (replaced[k] || memcmp(listed_id(c, k), w.view.id, CLUSTERS_ID_DIGITS) != 0)
 				continue;
 			replaced[k] = true;
 			if (fate == PREDECESSOR_SILENT)
 				log_warn(
 					"cluster %s is left out, because %s has succeeded it; if that was a rehearsal, "
 					"give --cluster %s",
-					v[p].id, view.id, v[p].id);
+					w.view.id, view.id, w.view.id);
 		}
 	}
-	free(v);
-	return code;
+	return predecessor_walk_end(&w);
 }
 
 static int leave_out_replaced(struct archive *a, struct clusters *c)
@@ -151,23 +148,20 @@ static int describe_cluster(struct archive *a, const struct clusters *c, size_t 
                             bool *follows)
 {
 	struct archive view = predecessor_view(a, listed_id(c, i));
-	struct predecessor *v;
 	uint64_t end = 0;
-	size_t n;
-	int code = predecessor_list(&view, &v, &n);
+	struct predecessor_walk w = predecessor_walk_begin(&view);
 
-	if (code == 0)
-		code = predecessor_last_written(&view, &end);
+	if (w.code == 0)
+		w.code = predecessor_last_written(&view, &end);
 	buf_fmt(out, "%s: %s", view.id, end > 0 ? "last archived " : "no backup, and no continuous archiving");
 	if (end > 0)
 		timestamp_print_seconds(out, end);
 	*follows = false;
-	for (size_t p = 0; p < n; p++) {
-		buf_fmt(out, "%s%s", p == 0 ? "; successor of " : ", ", v[p].id);
-		*follows |= strcmp(v[p].id, id) == 0;
+	while (predecessor_walk_next(&w)) {
+		buf_fmt(out, "%s%s", w.done == 1 ? "; successor of " : ", ", w.view.id);
+		*follows |= strcmp(w.view.id, id) == 0;
 	}
-	free(v);
-	return code;
+	return predecessor_walk_end(&w);
 }
 
 static int ask_for_one(struct archive *a, const struct clusters *c)

@@ -89,6 +89,29 @@ int predecessor_list(struct archive *a, struct predecessor **out, size_t *n)
 	return code;
 }
 
+struct predecessor_walk predecessor_walk_begin(struct archive *a)
+{
+	struct predecessor_walk w = { .view = *a };
+
+	w.code = predecessor_list(a, &w.all, &w.n);
+	return w;
+}
+
+bool predecessor_walk_next(struct predecessor_walk *w)
+{
+	if (w->code != 0 || w->done == w->n)
+		return false;
+	w->link = &w->all[w->done++];
+	w->view = predecessor_view(&w->view, w->link->id);
+	return true;
+}
+
+int predecessor_walk_end(struct predecessor_walk *w)
+{
+	free(w->all);
+	return w->code;
+}
+
 static bool note_highest(void *arg, const char *name, uint64_t bytes)
 {
 	uint64_t *highest = arg, number;
@@ -145,19 +168,15 @@ static int put_link(struct archive *a, const struct predecessor *p)
 
 static int put_links(struct archive *a, struct archive *old, struct predecessor link)
 {
-	struct predecessor *v;
-	size_t n;
-	int code = predecessor_list(old, &v, &n);
+	struct predecessor_walk w = predecessor_walk_begin(old);
 
 	memcpy(link.id, old->id, sizeof link.id);
-	for (size_t i = 0; i <= n && code == 0; i++) {
-		const struct predecessor *p = i < n ? &v[i] : &link;
-
-		if (strcmp(p->id, a->id) != 0)
-			code = put_link(a, p);
-	}
-	free(v);
-	return code;
+	while (predecessor_walk_next(&w))
+		if (strcmp(w.link->id, a->id) != 0)
+			w.code = put_link(a, w.link);
+	if (w.code == 0 && strcmp(link.id, a->id) != 0)
+		w.code = put_link(a, &link);
+	return predecessor_walk_end(&w);
 }
 
 int predecessor_link(struct archive *a, struct archive *old)

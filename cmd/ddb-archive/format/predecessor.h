@@ -45,6 +45,19 @@ bool predecessor_parse_origin(const char *name, struct predecessor_origin *out);
 struct archive predecessor_view(const struct archive *a, const char *id);
 bool predecessor_is_view(const struct archive *a); /* is it another cluster's archive than the home's? */
 
+/* A loop over the predecessors of an archive.  It ends early once its body sets code to a failure. */
+struct predecessor_walk {
+	int code;
+	const struct predecessor *link; /* the current one */
+	struct archive view;            /* of its folder */
+	struct predecessor *all;
+	size_t n, done;
+};
+
+struct predecessor_walk predecessor_walk_begin(struct archive *a);
+bool predecessor_walk_next(struct predecessor_walk *w);
+int predecessor_walk_end(struct predecessor_walk *w); /* frees the links, and returns code */
+
 /* Ascending by id, each once.  The caller frees *out. */
 int predecessor_list(struct archive *a, struct predecessor **out, size_t *n);
 int predecessor_find(struct archive *a, const char *id, struct predecessor *out); /* all zero if it has no link */

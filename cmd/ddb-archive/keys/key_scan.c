@@ -112,23 +112,20 @@ static int scan_folder(struct scan *s, const char *folder)
 
 static int scan_predecessors(struct scan *s, bool ours_only)
 {
-	struct predecessor *v;
-	size_t n;
-	int code = predecessor_list(s->a, &v, &n);
+	struct predecessor_walk w = predecessor_walk_begin(s->a);
 
-	for (size_t i = 0; i < n && code == 0; i++) {
+	while (predecessor_walk_next(&w)) {
 		enum succession_state state = SUCCESSION_TAKEN;
 
 		if (ours_only)
-			code = succession_state(s->a, v[i].id, &state);
+			w.code = succession_state(s->a, w.view.id, &state);
 		if (state == SUCCESSION_INHERITED)
 			log_warn("the objects of cluster %s keep their keys until `ddb-archive take-over --cluster %s`",
-			         v[i].id, v[i].id);
-		else if (code == 0)
-			code = scan_folder(s, v[i].id);
+			         w.view.id, w.view.id);
+		else if (w.code == 0)
+			w.code = scan_folder(s, w.view.id);
 	}
-	free(v);
-	return code;
+	return predecessor_walk_end(&w);
 }
 
 /* folder NULL: the cluster's, and those of its predecessors. */

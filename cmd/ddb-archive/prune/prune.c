@@ -223,31 +223,27 @@ static int each_archive(struct prune *p, char *const *names, size_t n,
 /* Only those that this cluster has taken over are pruned. */
 static int find_predecessors(struct prune *p)
 {
-	struct predecessor *v;
-	size_t n;
-	int code = predecessor_list(p->own, &v, &n);
+	struct predecessor_walk w = predecessor_walk_begin(p->own);
 
-	if (code == 0 && n > 0)
-		code = predecessor_origins(p->own, &p->origin, &p->origins);
-	for (size_t i = 0; i < n && code == 0; i++) {
-		struct archive view = predecessor_view(p->own, v[i].id);
+	if (w.code == 0 && w.n > 0)
+		w.code = predecessor_origins(p->own, &p->origin, &p->origins);
+	while (predecessor_walk_next(&w)) {
 		enum succession_state state;
 
-		code = succession_state(p->own, view.id, &state);
-		if (code == 0 && state == SUCCESSION_INHERITED)
+		w.code = succession_state(p->own, w.view.id, &state);
+		if (w.code == 0 && state == SUCCESSION_INHERITED)
 			log_warn(
 				"prune: the archive of cluster %s is only read; if that cluster is gone for good, run: "
 				"ddb-archive take-over --cluster %s",
-				view.id, view.id);
-		if (code != 0 || state != SUCCESSION_TAKEN)
+				w.view.id, w.view.id);
+		if (w.code != 0 || state != SUCCESSION_TAKEN)
 			continue;
-		MEM_PUSH(p->older, p->olders, view);
-		code = predecessor_origins(&view, &p->origin, &p->origins);
+		MEM_PUSH(p->older, p->olders, w.view);
+		w.code = predecessor_origins(&w.view, &p->origin, &p->origins);
 	}
-	if (code == 0 && n > 0 && !p->dry)
+	if (w.code == 0 && w.n > 0 && !p->dry)
 		review_publish(p->own, true); /* an earlier version has left no note */
-	free(v);
-	return code;
+	return predecessor_walk_end(&w);
 }
 
 static void warn_of_versions(const struct prune *p)

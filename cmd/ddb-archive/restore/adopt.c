@@ -194,8 +194,7 @@ static void warn_of_cluster(struct archive *own, struct archive *old, const char
 
 void adopt_warn(struct archive *own, struct archive *old, const char *repo)
 {
-	struct predecessor *v;
-	size_t n;
+	struct predecessor_walk w;
 
 	if (own->repo_hash == 0 && here_lacks_some(own->home, &own->cluster)) {
 		log_warn("this cluster has no archive, so the backups and earlier times of cluster %s stay behind in "
@@ -205,11 +204,8 @@ void adopt_warn(struct archive *own, struct archive *old, const char *repo)
 		return;
 	}
 	warn_of_cluster(own, old, repo);
-	predecessor_list(old, &v, &n);
-	for (size_t i = 0; i < n; i++) {
-		struct archive older = predecessor_view(old, v[i].id);
-
-		warn_of_cluster(own, &older, repo);
-	}
-	free(v);
+	w = predecessor_walk_begin(old);
+	while (predecessor_walk_next(&w))
+		warn_of_cluster(own, &w.view, repo);
+	predecessor_walk_end(&w);
 }

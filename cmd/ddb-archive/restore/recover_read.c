@@ -363,18 +363,12 @@ static int warn_if_missing(void *arg, struct inventory *i)
 
 static int warn_of_unlinked(struct reading *r)
 {
-	struct predecessor *v;
-	size_t n;
-	int code = predecessor_list(&r->old, &v, &n);
+	struct predecessor_walk w = predecessor_walk_begin(&r->old);
 
 	/* An earlier archive that cannot be read does not keep the lost cluster's tables from being recovered. */
-	for (size_t i = 0; i < n; i++) {
-		struct archive view = predecessor_view(&r->old, v[i].id);
-
-		inventory_each(&view, NULL, 0, warn_if_missing, &(struct search){ r, view.id });
-	}
-	free(v);
-	return code;
+	while (predecessor_walk_next(&w))
+		inventory_each(&w.view, NULL, 0, warn_if_missing, &(struct search){ r, w.view.id });
+	return predecessor_walk_end(&w);
 }
 
 static int by_id(const void *a, const void *b)

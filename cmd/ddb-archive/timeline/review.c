@@ -41,23 +41,20 @@ static int describe_dispute(struct archive *a, const struct claim *c, char text[
 
 static int describe_predecessors(struct archive *a, char text[TROUBLE_TEXT_MAX])
 {
-	struct predecessor *v;
-	size_t n;
-	int code = predecessor_list(a, &v, &n);
+	struct predecessor_walk w = predecessor_walk_begin(a);
 
 	text[0] = '\0';
-	for (size_t i = 0; i < n && code == 0 && text[0] == '\0'; i++) {
+	while (predecessor_walk_next(&w) && text[0] == '\0') {
 		enum succession_state state;
 
-		code = succession_state(a, v[i].id, &state);
+		w.code = succession_state(a, w.view.id, &state);
 		if (state == SUCCESSION_INHERITED)
 			snprintf(text, TROUBLE_TEXT_MAX,
 			         "this cluster only reads the archive of a predecessor, and never prunes it; if that "
 			         "cluster is gone for good, run `ddb-archive take-over --cluster %s`",
-			         v[i].id);
+			         w.view.id);
 	}
-	free(v);
-	return code;
+	return predecessor_walk_end(&w);
 }
 
 static bool has_same_texts(const struct claim_row *x, const struct claim_row *y)
