@@ -7,14 +7,10 @@
 #include "data/attr.h"
 #include "format/object.h"
 
+#define ACCESS_DIR "%s/access/"
 #define GETS_MAX 5 /* a writer may replace the object between the listing and the get */
 
 _Static_assert(ACCESS_BYTES_MAX + 16 * ACCESS_RECORDS_MAX <= OBJECT_DATA_BYTES_MAX, "all records fit into one object");
-
-static char *prefix_of(const struct archive *a)
-{
-	return mem_fmt("%s/access/", a->id);
-}
 
 static bool open_object(struct access_object *k)
 {
@@ -48,7 +44,7 @@ static bool note_newest(void *arg, const char *name, uint64_t bytes)
 
 int access_object_get(struct archive *a, struct access_object *out)
 {
-	char *prefix = prefix_of(a);
+	char *prefix = mem_fmt(ACCESS_DIR, a->id);
 	enum repo_result r = REPO_ABSENT;
 	int code = 0;
 
@@ -134,10 +130,7 @@ static bool delete_if_older(void *arg, const char *name, uint64_t bytes)
 int access_object_delete_older(struct archive *a, uint64_t version)
 {
 	struct deleting d = { a, version, 0 };
-	char *prefix = prefix_of(a);
-	enum repo_result r = repo_list(a->repo, prefix, NULL, delete_if_older, &d);
-	int code = r == REPO_OK ? d.code : archive_failed(a, prefix, r);
+	int code = archive_list(a, delete_if_older, &d, ACCESS_DIR, a->id);
 
-	free(prefix);
-	return code;
+	return code != 0 ? code : d.code;
 }

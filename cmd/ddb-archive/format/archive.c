@@ -410,6 +410,18 @@ int archive_list(const struct archive *a, bool (*each)(void *arg, const char *na
 	return code;
 }
 
+int archive_has_folder(const struct archive *a, bool *has)
+{
+	char *prefix = mem_fmt("%s/", a->id), *first;
+	enum repo_result r = repo_first(a->repo, prefix, NULL, &first);
+	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+
+	*has = first != NULL;
+	free(first);
+	free(prefix);
+	return code;
+}
+
 int archive_delete(const struct archive *a, const char *name)
 {
 	enum repo_result r = repo_delete(a->repo, name);

@@ -331,12 +331,10 @@ static bool add_hidden(void *arg, const char *name, uint64_t bytes)
 /* prefix: taken over. */
 static int list_markers(struct archive *own, char *prefix, struct records *out)
 {
-	enum repo_result r;
 	int code;
 
 	*out = (struct records){ 0 };
-	r = repo_list(own->repo, prefix, NULL, add_hidden, out);
-	code = r == REPO_OK ? 0 : archive_failed(own, prefix, r);
+	code = archive_list(own, add_hidden, out, "%s", prefix);
 	records_sort(out);
 	free(prefix);
 	return code;

@@ -79,19 +79,16 @@ int clusters_need_own(struct archive *a, const struct archive_options *o)
 
 int clusters_need_other(struct archive *view)
 {
-	char *prefix = mem_fmt("%s/", view->id), *first = NULL;
-	enum repo_result r = repo_first(view->repo, prefix, NULL, &first);
-	int code = r == REPO_OK ? 0 : archive_failed(view, prefix, r);
+	bool has;
+	int code = archive_has_folder(view, &has);
 
 	if (code == 0 && !predecessor_is_view(view)) {
 		log_err("--cluster %s: that is this cluster; name a lost one, or leave the option out", view->id);
 		code = DDB_EXIT_USAGE;
-	} else if (code == 0 && first == NULL) {
+	} else if (code == 0 && !has) {
 		log_err("the repository has no archive of cluster %s; name the one that has it with --repo", view->id);
 		code = DDB_EXIT_NEGATIVE;
 	}
-	free(first);
-	free(prefix);
 	return code;
 }
 

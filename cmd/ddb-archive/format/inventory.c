@@ -206,10 +206,9 @@ static void sort_segments(struct inventory *i)
 /* Replace i by a new listing of its table.  The definition stays if it is still the newest. */
 static int list_table(struct archive *a, struct inventory *i)
 {
-	char *dir = archive_table(a, i->table), *prefix = mem_fmt("%s/", dir);
+	char *dir = archive_table(a, i->table);
 	struct inventory now = { .table = i->table };
-	enum repo_result r = repo_list(a->repo, prefix, NULL, on_object, &(struct reading){ a, &now, strlen(prefix) });
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	int code = archive_list(a, on_object, &(struct reading){ a, &now, strlen(dir) + 1 }, "%s/", dir);
 
 	sort_segments(&now);
 	if (i->name != NULL && i->versions == now.versions) {
@@ -218,18 +217,21 @@ static int list_table(struct archive *a, struct inventory *i)
 	}
 	inventory_fini(i);
 	*i = now;
-	free(prefix);
 	free(dir);
 	return code;
 }
 
+static int read_table(struct archive *a, struct inventory *i)
+{
+	int code = list_table(a, i);
+
+	return code == 0 ? read_definition(a, i) : code;
+}
+
 int inventory_read(struct archive *a, uint64_t table, struct inventory *out)
 {
-	int code;
-
 	*out = (struct inventory){ .table = table };
-	code = list_table(a, out);
-	return code == 0 ? read_definition(a, out) : code;
+	return read_table(a, out);
 }
 
 void inventory_fini(struct inventory *i)
@@ -404,6 +406,7 @@ struct survey {
 	char *after; /* where the listing has to go on; NULL: it has ended */
 	struct restorable_time *time;
 	size_t times;
+	const char *unknown; /* a name that was asked for, and that no table has */
 	const struct inventory_visitor *visitor;
 	pthread_mutex_t heavy; /* is held during the visit of a heavy table */
 	_Atomic int failed;    /* the exit code of a visit; a time limit in another one must not hide it */
@@ -482,9 +485,8 @@ static int define_one(struct archive *own, size_t k, void *inventories)
 static int complete_one(struct archive *own, size_t k, void *inventories)
 {
 	struct inventory *i = (struct inventory *)inventories + k;
-	int code = i->partial ? list_table(own, i) : 0;
 
-	return code == 0 ? read_definition(own, i) : code;
+	return i->partial ? read_table(own, i) : 0;
 }
 
 static bool has_name(const struct inventory *i, char *const *names, size_t n)
@@ -495,8 +497,8 @@ static bool has_name(const struct inventory *i, char *const *names, size_t n)
 	return n == 0;
 }
 
-/* Read all definitions, and keep the tables with these names, if any.  *unknown: a name that no table has. */
-static int survey_choose(struct archive *a, struct survey *s, char *const *names, size_t n, const char **unknown)
+/* Read all definitions, and keep the tables with these names, if any. */
+static int survey_choose(struct archive *a, struct survey *s, char *const *names, size_t n)
 {
 	int code = workers_run(a, s->n, at_once(a, READS_AT_ONCE), define_one, s->v);
 	size_t kept = 0;
@@ -510,11 +512,11 @@ static int survey_choose(struct archive *a, struct survey *s, char *const *names
 			inventory_fini(&s->v[k]);
 	}
 	s->n = kept;
-	for (size_t k = 0; k < n && *unknown == NULL; k++) {
-		*unknown = names[k];
+	for (size_t k = 0; k < n && s->unknown == NULL; k++) {
+		s->unknown = names[k];
 		for (size_t t = 0; t < s->n; t++)
 			if (has_name(&s->v[t], &names[k], 1))
-				*unknown = NULL;
+				s->unknown = NULL;
 	}
 	return 0;
 }
@@ -527,12 +529,12 @@ static int survey_begin(struct archive *a, struct survey *s)
 	return code == 0 ? survey_list(a, s) : code;
 }
 
-static int survey_end(struct survey *s, int code, const char *unknown)
+static int survey_end(struct survey *s, int code)
 {
 	survey_fini(s);
-	if (code != 0 || unknown == NULL)
+	if (code != 0 || s->unknown == NULL)
 		return code;
-	return archive_error(s->a, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name", unknown);
+	return archive_error(s->a, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name", s->unknown);
 }
 
 static void set_restorable_time(const struct survey *s, struct inventory *i)
@@ -551,11 +553,10 @@ int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(
 {
 	size_t batch = at_once(a, TABLES_AT_ONCE);
 	struct survey s = { .n = 0 };
-	const char *unknown = NULL;
 	int code = survey_begin(a, &s);
 
 	if (code == 0)
-		code = survey_choose(a, &s, names, n, &unknown);
+		code = survey_choose(a, &s, names, n);
 	for (size_t k = 0; k < s.n && code == 0; k++) {
 		if (s.v[k].partial)
 			code = workers_run(a, MIN(batch, s.n - k), batch, complete_one, &s.v[k]);
@@ -564,15 +565,13 @@ int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(
 			code = each(arg, &s.v[k]);
 		inventory_fini(&s.v[k]);
 	}
-	return survey_end(&s, code, unknown);
+	return survey_end(&s, code);
 }
 
 static int visit_anew(struct archive *own, const struct survey *s, struct inventory *i)
 {
-	int code = list_table(own, i);
+	int code = read_table(own, i);
 
-	if (code == 0)
-		code = read_definition(own, i);
 	if (code != 0 || i->objects == 0) /* another host may have pruned the last of it */
 		return code;
 	set_restorable_time(s, i);
@@ -603,12 +602,11 @@ static int visit_one(struct archive *own, size_t k, void *arg)
 int inventory_visit(struct archive *a, char *const *names, size_t n, const struct inventory_visitor *v)
 {
 	struct survey s = { .visitor = v, .heavy = PTHREAD_MUTEX_INITIALIZER };
-	const char *unknown = NULL;
 	int code = survey_begin(a, &s);
 
 	if (code == 0 && n > 0)
-		code = survey_choose(a, &s, names, n, &unknown);
+		code = survey_choose(a, &s, names, n);
 	if (code == 0)
 		code = workers_run(a, s.n, at_once(a, TABLES_AT_ONCE), visit_one, &s);
-	return survey_end(&s, s.failed != 0 ? s.failed : code, unknown);
+	return survey_end(&s, s.failed != 0 ? s.failed : code);
 }

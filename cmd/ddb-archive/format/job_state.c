@@ -247,13 +247,9 @@ static bool on_request(void *arg, const char *name, uint64_t bytes)
 
 int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, const char *id), void *arg)
 {
-	char *prefix = mem_fmt("%s/%s/", a->id, kind);
-	struct job_listing l = { strlen(prefix), each, arg };
-	enum repo_result r = repo_list(a->repo, prefix, NULL, on_request, &l);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	struct job_listing l = { strlen(a->id) + strlen(kind) + 2, each, arg };
 
-	free(prefix);
-	return code;
+	return archive_list(a, on_request, &l, "%s/%s/", a->id, kind);
 }
 
 int job_state_delete(struct archive *a, const char *kind, const char *id)
@@ -295,14 +291,12 @@ static bool purge_object(void *arg, const char *name, uint64_t bytes)
 /* The request and the result go last, so an interrupted purge leaves a finished job for the next one. */
 int job_state_purge(struct archive *a, const char *kind, const char *id)
 {
-	char *prefix = mem_fmt("%s/%s/%s/", a->id, kind, id);
 	struct purge p = { a, 0 };
-	enum repo_result r = repo_list(a->repo, prefix, NULL, purge_object, &p);
+	int code = archive_list(a, purge_object, &p, "%s/%s/%s/", a->id, kind, id);
 
-	if (p.code == 0)
-		p.code = r == REPO_OK ? job_state_delete(a, kind, id) : archive_failed(a, prefix, r);
-	free(prefix);
-	return p.code;
+	if (p.code != 0)
+		return p.code;
+	return code != 0 ? code : job_state_delete(a, kind, id);
 }
 
 /* --- running a job ------------------------------------------------------------------------------------------------ */
@@ -331,8 +325,6 @@ int job_state_open(struct archive *a, const char *kind, const char *id, struct j
 {
 	struct buf done = { 0 };
 	struct bytes head;
-	char *steps;
-	enum repo_result listed;
 	int code;
 
 	*r = (struct job_state){ .a = a, .kind = kind, .dir = dir_of(a, kind, id), .lock = -1 };
@@ -351,11 +343,7 @@ int job_state_open(struct archive *a, const char *kind, const char *id, struct j
 	buf_fini(&done);
 	if (code != 0 && code != DDB_EXIT_NEGATIVE)
 		return code;
-	steps = mem_fmt("%s/" STEP, r->dir);
-	listed = repo_list(a->repo, steps, NULL, count_object, &r->steps);
-	code = listed == REPO_OK ? 0 : archive_failed(a, steps, listed);
-	free(steps);
-	return code;
+	return archive_list(a, count_object, &r->steps, "%s/" STEP, r->dir);
 }
 
 void job_state_close(struct job_state *r)

@@ -128,16 +128,13 @@ static bool note_object(void *arg, const char *name, uint64_t bytes)
 
 static int list_kind(struct listing *l, const char *kind, const char *id)
 {
-	char *prefix = id != NULL ? mem_fmt("%s/%s/%s/", l->a->id, kind, id) : mem_fmt("%s/%s/", l->a->id, kind);
-	enum repo_result r;
 	int code;
 
 	l->skip = strlen(l->a->id) + strlen(kind) + 2;
-	r = repo_list(l->a->repo, prefix, NULL, note_object, l);
-	code = r == REPO_OK ? 0 : archive_failed(l->a, prefix, r);
+	code = id != NULL ? archive_list(l->a, note_object, l, "%s/%s/%s/", l->a->id, kind, id)
+	                  : archive_list(l->a, note_object, l, "%s/%s/", l->a->id, kind);
 	if (l->n > 1)
 		qsort(l->v, l->n, sizeof *l->v, compare_records);
-	free(prefix);
 	return code;
 }
 

@@ -102,12 +102,9 @@ static bool on_object(void *arg, const char *name, uint64_t bytes)
 
 static int scan_folder(struct scan *s, const char *folder)
 {
-	char *prefix = mem_fmt("%s/", folder);
-	enum repo_result r = repo_list(s->a->repo, prefix, NULL, on_object, s);
-	int code = r == REPO_OK ? s->code : archive_failed(s->a, prefix, r);
+	int code = archive_list(s->a, on_object, s, "%s/", folder);
 
-	free(prefix);
-	return code;
+	return code != 0 ? code : s->code;
 }
 
 static int scan_predecessors(struct scan *s, bool ours_only)

@@ -253,18 +253,15 @@ static int inherit_table(struct reading *r, uint64_t id, const struct predecesso
 /* A table that is missing in a folder which is there has expired. */
 static int check_folder(struct reading *r, const struct reading *older)
 {
-	char *prefix = mem_fmt("%s/", older->old.id), *first = NULL;
-	enum repo_result result = repo_first(r->old.repo, prefix, NULL, &first);
-	int code = result == REPO_OK ? 0 : archive_failed(&r->old, prefix, result);
+	bool has;
+	int code = archive_has_folder(&older->old, &has);
 
-	if (code == 0 && first == NULL && r->o->names_n == 0) {
+	if (code == 0 && !has && r->o->names_n == 0) {
 		log_err("%zu of the tables are left out: only cluster %s has archived them, and this repository lacks "
 		        "its folder; copy that here, or recover them with --repo URL --cluster %s",
 		        older->needed.n, older->old.id, older->old.id);
 		r->incomplete = true;
 	}
-	free(first);
-	free(prefix);
 	return code;
 }
 

@@ -25,18 +25,17 @@ static int read_newest(const struct archive *view, struct heartbeat *out)
 int succession_state(struct archive *a, const char *folder, enum succession_state *out)
 {
 	struct archive view = predecessor_view(a, folder);
-	char *prefix = mem_fmt("%s/", folder), *first;
-	enum repo_result r = repo_first(a->repo, prefix, NULL, &first);
 	struct heartbeat newest = { .is.serial = 0 };
-	int code = r == REPO_OK ? read_newest(&view, &newest) : archive_failed(a, prefix, r);
+	bool has;
+	int code = archive_has_folder(&view, &has);
 
-	*out = first != NULL ? SUCCESSION_INHERITED : SUCCESSION_ABSENT;
+	if (code == 0)
+		code = read_newest(&view, &newest);
+	*out = has ? SUCCESSION_INHERITED : SUCCESSION_ABSENT;
 	if (code == 0 && strcmp(newest.successor, a->id) == 0) {
 		*out = SUCCESSION_TAKEN;
 		guard_allow(a, folder);
 	}
-	free(first);
-	free(prefix);
 	return code;
 }
 

@@ -86,12 +86,10 @@ static bool add_listed(void *arg, const char *name, uint64_t bytes)
 int verify_checksums(struct verify *c)
 {
 	struct checking k = { .c = c };
-	char *prefix = mem_fmt("%s/", c->a->id);
-	enum repo_result r = repo_list(c->a->repo, prefix, NULL, add_listed, &k);
+	int code = archive_list(c->a, add_listed, &k, "%s/", c->a->id);
 
-	if (r != REPO_OK && k.code == 0)
-		k.code = archive_failed(c->a, prefix, r);
+	if (k.code == 0)
+		k.code = code;
 	check_batch(&k);
-	free(prefix);
 	return k.code;
 }
