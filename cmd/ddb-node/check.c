@@ -146,27 +146,18 @@ static int is_wanted(const struct dirent *e)
 	       (n == 28 && strcmp(e->d_name + 25, ".db") == 0 && strncmp(e->d_name, "0000000000000000.", 17) != 0);
 }
 
-int check_files(const char *path, uint64_t bytes_per_s)
+/* Frees the n entries.  Prints a line for each file, unless damaged is given.  An I/O error ends the check. */
+static int check_entries(const char *dir, struct dirent **all, int n, uint64_t bytes_per_s,
+                         void (*damaged)(void *arg, const char *name), void *arg)
 {
-	struct dirent **all = NULL;
-	struct stat st;
-	int n, code = 0;
+	int code = 0;
 
-	if (stat(path, &st) != 0 || (S_ISDIR(st.st_mode) && access(path, R_OK | X_OK) != 0)) {
-		log_err("%s: %m", path);
-		return DDB_EXIT_USAGE;
-	}
-	if (!S_ISDIR(st.st_mode))
-		return check_one(path, bytes_per_s, true);
-	n = scandir(path, &all, is_wanted, alphasort);
-	if (n <= 0 && !file_exists(path, MANIFEST_FILE)) {
-		log_err("%s is no store, so nothing was checked; name the directory node-NAME/store of a home", path);
-		code = DDB_EXIT_USAGE;
-	}
 	for (int i = 0; i < n; i++) {
-		char *whole = mem_fmt("%s/%s", path, all[i]->d_name);
-		int one = code == DDB_EXIT_IO ? 0 : check_one(whole, bytes_per_s, true);
+		char *whole = mem_fmt("%s/%s", dir, all[i]->d_name);
+		int one = code == DDB_EXIT_IO ? 0 : check_one(whole, bytes_per_s, damaged == NULL);
 
+		if (one == DDB_EXIT_NEGATIVE && damaged != NULL)
+			damaged(arg, all[i]->d_name);
 		code = one != 0 ? one : code;
 		free(whole);
 		free(all[i]);
@@ -175,24 +166,32 @@ int check_files(const char *path, uint64_t bytes_per_s)
 	return code;
 }
 
+int check_files(const char *path, uint64_t bytes_per_s)
+{
+	struct dirent **all = NULL;
+	struct stat st;
+	int n, code;
+
+	if (stat(path, &st) != 0 || (S_ISDIR(st.st_mode) && access(path, R_OK | X_OK) != 0)) {
+		log_err("%s: %m", path);
+		return DDB_EXIT_USAGE;
+	}
+	if (!S_ISDIR(st.st_mode))
+		return check_one(path, bytes_per_s, true);
+	n = scandir(path, &all, is_wanted, alphasort);
+	code = check_entries(path, all, n, bytes_per_s, NULL, NULL);
+	if (n > 0 || file_exists(path, MANIFEST_FILE))
+		return code;
+	log_err("%s is no store, so nothing was checked; name the directory node-NAME/store of a home", path);
+	return DDB_EXIT_USAGE;
+}
+
 bool check_store(const char *dir, void (*damaged)(void *arg, const char *name), void *arg)
 {
 	struct dirent **all = NULL;
 	int n = scandir(dir, &all, is_wanted, alphasort);
-	bool ok = n >= 0;
 
-	if (!ok)
+	if (n < 0)
 		log_err("%s: %m", dir);
-	for (int i = 0; i < n; i++) {
-		char *whole = mem_fmt("%s/%s", dir, all[i]->d_name);
-		int code = ok ? check_one(whole, 0, false) : 0;
-
-		if (code == DDB_EXIT_NEGATIVE)
-			damaged(arg, all[i]->d_name);
-		ok &= code != DDB_EXIT_IO;
-		free(whole);
-		free(all[i]);
-	}
-	free(all);
-	return ok;
+	return n >= 0 && check_entries(dir, all, n, 0, damaged, arg) != DDB_EXIT_IO;
 }
