@@ -27,7 +27,6 @@ static enum { STYLE_PLAIN, STYLE_JOURNAL, STYLE_FILE } log_style;
 static _Atomic int log_most = LOG_LEVEL_INFO;
 static _Atomic bool log_passing; /* the terminal's last line is a progress line */
 static _Thread_local bool log_muted;
-static _Thread_local char log_error[LOG_LINE_BYTES_MAX];
 
 /* An inherited JOURNAL_STREAM does not apply if stderr has been redirected since. */
 static bool is_journal(int fd)
@@ -170,10 +169,6 @@ __attribute__((format(printf, 2, 0))) static void log_line(enum log_level level,
 	if ((size_t)n >= sizeof text)
 		while (len > 0 && ((uint8_t)text[len] & 0xc0) == 0x80)
 			len--;
-	if (level == LOG_LEVEL_ERR) {
-		memcpy(log_error, text, len);
-		log_error[len] = '\0';
-	}
 	n = (int)put_erase(line);
 	n += (int)put_prefix(line + n, sizeof line - LOG_LINE_BYTES_MAX - (size_t)n, level);
 	len = (size_t)n + put_text(line + n, LOG_LINE_BYTES_MAX, text, len);
@@ -191,16 +186,6 @@ void log_err(const char *fmt, ...)
 	va_start(ap, fmt);
 	log_line(LOG_LEVEL_ERR, fmt, ap);
 	va_end(ap);
-}
-
-const char *log_last_error(void)
-{
-	return log_error;
-}
-
-void log_set_last_error(const char *text)
-{
-	snprintf(log_error, sizeof log_error, "%s", text);
 }
 
 void log_warn(const char *fmt, ...)

@@ -32,10 +32,6 @@ void log_info(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_debug(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 bool log_unless(bool ok, struct buf *why); /* logs why as an error unless ok, frees it, and returns ok */
 
-/* The text of this thread's last log_err, to pass on to people; empty if there was none.  Nothing decides by it. */
-const char *log_last_error(void);
-void log_set_last_error(const char *text); /* to what another thread has logged */
-
 /*
  * Show the progress of a long command, if stderr is a terminal: one line, which the next output replaces.  An empty
  * text removes the line.  Only one thread may call this.
