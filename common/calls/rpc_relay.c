@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "data/attr.h"
+#include "proto/admin.h"
 
 #define WRITE_ROWS_MAX 100
 #define WRITE_BYTES_MAX ((size_t)512 << 10) /* the row that reaches it is the last */
