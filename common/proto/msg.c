@@ -88,8 +88,8 @@ static inline uint8_t *put_bytes(uint8_t *p, struct bytes v)
 	{                                                                              \
 		size_t n = 0;                                                          \
 		(void)m, (void)version;
-#define F(since, type, name)  \
-	if (version >= since) \
+#define F(added, type, name)  \
+	if (version >= added) \
 		n += size_##type(m->name);
 #define END(name) \
 	return n; \
@@ -107,8 +107,8 @@ static inline uint8_t *put_bytes(uint8_t *p, struct bytes v)
 		if (p == NULL)                                                           \
 			return;                                                          \
 		b->n += n;
-#define F(since, type, name)  \
-	if (version >= since) \
+#define F(added, type, name)  \
+	if (version >= added) \
 		p = put_##type(p, m->name);
 #define END(name) \
 	(void)p;  \
@@ -131,8 +131,8 @@ static inline uint8_t *put_bytes(uint8_t *p, struct bytes v)
 		struct cur c = cur_of(raw);                                           \
 		memset(m, 0, sizeof *m);                                              \
 		(void)version;
-#define F(since, type, name)  \
-	if (version >= since) \
+#define F(added, type, name)  \
+	if (version >= added) \
 		m->name = get_##type(&c);
 #define END(name)            \
 	return cur_done(&c); \

@@ -598,7 +598,7 @@ static struct iam_verdict decide(struct check *c)
 		c->settled = "because this action needs no Allow";
 	else if (lacks_allow && is_bucket_open(c))
 		c->settled = "because no policy names this bucket";
-	return c->settled != NULL ? (struct iam_verdict){ .outcome = IAM_ALLOWED } : v;
+	return c->settled == NULL ? v : (struct iam_verdict){ .outcome = IAM_ALLOWED };
 }
 
 static int judge(struct check *c)

@@ -198,7 +198,7 @@ static void spawn_job(struct job *job)
 
 	args[n++] = j->program;
 	args[n++] = job->args[0];
-	for (size_t i = 0; j->options[i] != NULL && i < OPTIONS_MAX; i++)
+	for (size_t i = 0; i < OPTIONS_MAX && j->options[i] != NULL; i++)
 		args[n++] = j->options[i];
 	if (job->give_up != NULL)
 		args[n++] = give_up, args[n++] = job->give_up;
@@ -260,7 +260,7 @@ static void add_job(struct jobs *j, enum job_queue queue, struct bytes table, co
 		             .needs_time = timed,
 		             .state = WAITING,
 		             .wanted = true };
-	for (size_t i = 0; args[i] != NULL && i < JOB_ARGS_MAX; i++)
+	for (size_t i = 0; i < JOB_ARGS_MAX && args[i] != NULL; i++)
 		job->args[i] = mem_str(args[i]);
 	uv_timer_init(j->loop, &job->again);
 	job->again.data = job;

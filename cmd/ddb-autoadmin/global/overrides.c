@@ -57,11 +57,11 @@ void overrides_enter(struct shared *shared, struct bytes action, struct bytes re
 		if (p->shape.dimensions == 0)
 			override_reads(&o, part_of(action, p->index), p, table[SHARED_ON_DEMAND].number);
 	override(&o, SHARED_CLASS, BYTES_NONE,
-	         class.n > 0 ? (struct shared_value){ .text = class } : table[SHARED_CLASS]);
+	         class.n == 0 ? table[SHARED_CLASS] : (struct shared_value){ .text = class });
 	if (key.n > 0)
 		settings_key_arn(otherwise, &arn, key, region);
 	override(&o, SHARED_KEY, BYTES_NONE,
-	         key.n > 0 ? (struct shared_value){ .text = buf_view(&arn) } : table[SHARED_KEY]);
+	         key.n == 0 ? table[SHARED_KEY] : (struct shared_value){ .text = buf_view(&arn) });
 	buf_fini(&arn);
 }
 

@@ -119,7 +119,7 @@ void cursors_load_witnesses(struct cursors *c, struct bytes saved)
 		struct global_witness w = { .time = cur_u64(&in) };
 
 		w.hash = cur_u64(&in);
-		one->pipeline.next.witness = one->pipeline.done.witness = in.bad ? (struct global_witness){ 0 } : w;
+		one->pipeline.next.witness = one->pipeline.done.witness = !in.bad ? w : (struct global_witness){ 0 };
 	}
 }
 

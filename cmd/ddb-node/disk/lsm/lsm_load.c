@@ -263,7 +263,7 @@ static bool is_lost(const struct load *l, const struct manifest_run *run, const 
 /* A read-only store keeps a run that lacks a blob file: its other rows can still be read. */
 static int find_lost(struct load *l)
 {
-	struct blob_uses missing = l->s->o.look ? (struct blob_uses){ 0 } : missing_blobs(l);
+	struct blob_uses missing = !l->s->o.look ? missing_blobs(l) : (struct blob_uses){ 0 };
 	bool none = true;
 	size_t kept = 0;
 	int r = 0;

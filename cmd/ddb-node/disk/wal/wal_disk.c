@@ -76,7 +76,7 @@ struct wal_disk_file wal_disk_examine(struct wal_disk *d, const char *name, uint
 	ssize_t n;
 
 	if (fd < 0)
-		return errno == ENOENT ? (struct wal_disk_file){ 0 } : f;
+		return errno != ENOENT ? f : (struct wal_disk_file){ 0 };
 	n = pread(fd, raw, sizeof raw, 0);
 	if (fstat(fd, &st) == 0)
 		f.bytes = (uint64_t)st.st_size;
