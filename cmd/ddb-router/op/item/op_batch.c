@@ -21,7 +21,7 @@ static void batch_free(void *own)
 	for (size_t i = 0; i < b->ntables; i++) {
 		struct op_batch_table *t = &b->table[i];
 
-		api_lookup_fini(&t->lookup);
+		op_lookup_fini(&t->lookup);
 		api_units_fini(&t->units);
 		expr_subst_fini(&t->names);
 		free(t->attributes);
@@ -276,7 +276,7 @@ static void on_tables_found(struct op_batch *b)
 	if (!compute_keys(b))
 		return;
 	for (size_t i = 0; i < b->nrows; i++)
-		api_lookup_refresh(&b->row[i].table->lookup, op_batch_key(&b->row[i]));
+		op_lookup_refresh(&b->row[i].table->lookup, op_batch_key(&b->row[i]));
 	next(b);
 }
 
@@ -291,7 +291,7 @@ void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b))
 	begin_phase(b, on_tables_found);
 	for (size_t i = 0; i < b->ntables; i++) {
 		b->pending++;
-		api_lookup_start(&b->table[i].lookup, b->q, b->table[i].name, on_table_found);
+		op_lookup_start(&b->table[i].lookup, b->q, b->table[i].name, on_table_found);
 	}
 	count_down(b);
 }

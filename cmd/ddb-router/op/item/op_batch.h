@@ -11,8 +11,8 @@
 #define ROUTER_OP_ITEM_OP_BATCH_H
 
 #include "api/api_capacity.h"
-#include "api/api_lookup.h"
 #include "api/api_req.h"
+#include "op/item/op_lookup.h"
 
 #define OP_BATCH_GET_MAX 100  /* keys */
 #define OP_BATCH_WRITE_MAX 25 /* puts and deletes */
@@ -29,7 +29,7 @@ enum djson_result op_batch_read(struct api_req *q, enum api_member m, struct jso
 struct op_batch_table {
 	struct op_batch *batch;
 	struct bytes given, name; /* given: as in the request, perhaps an ARN; name: the plain name */
-	struct api_lookup lookup;
+	struct op_lookup lookup;
 	unsigned rows;          /* in the request; may be more than were kept */
 	struct api_units units; /* consumed */
 	uint64_t paid;          /* half units paid in advance (throttle.h) */

@@ -42,7 +42,7 @@ static void free_item(struct op_tx_item *i)
 static void free_tables(struct op_tx *tx)
 {
 	for (size_t i = 0; i < tx->ntables; i++) {
-		api_lookup_fini(&tx->table[i].lookup);
+		op_lookup_fini(&tx->table[i].lookup);
 		api_units_fini(&tx->table[i].units);
 	}
 	free(tx->table);
@@ -554,7 +554,7 @@ static void on_tables_found(struct op_tx *tx)
 	if (!compute_keys(tx))
 		return;
 	for (size_t n = 0; n < tx->nitems; n++)
-		api_lookup_refresh(&tx->item[n].table->lookup, op_tx_key(tx, &tx->item[n]));
+		op_lookup_refresh(&tx->item[n].table->lookup, op_tx_key(tx, &tx->item[n]));
 	tx->rounds = 0;
 	locate_partitions(tx);
 }
@@ -588,7 +588,7 @@ static void find_tables(struct op_tx *tx)
 	begin_phase(tx, on_tables_found);
 	for (size_t i = 0; i < tx->ntables; i++) {
 		tx->pending++;
-		api_lookup_start(&tx->table[i].lookup, tx->q, tx->table[i].name, on_table_found);
+		op_lookup_start(&tx->table[i].lookup, tx->q, tx->table[i].name, on_table_found);
 	}
 	count_down(tx);
 }

@@ -11,8 +11,8 @@
 #define ROUTER_OP_TX_OP_TX_H
 
 #include "api/api_capacity.h"
-#include "api/api_lookup.h"
 #include "data/ledger.h"
+#include "op/item/op_lookup.h"
 #include "throttle/throttle.h"
 
 #define OP_TX_ITEMS_MAX 100
@@ -57,7 +57,7 @@ struct op_tx_text { /* an expression: a view into the request */
 struct op_tx_table {
 	struct op_tx *tx;
 	struct bytes name; /* a view into the request */
-	struct api_lookup lookup;
+	struct op_lookup lookup;
 	struct api_units units; /* consumed */
 	uint64_t paid;          /* half units paid in advance (throttle.h) */
 };
