@@ -26,8 +26,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 
 	buf_put(&sealed, data, n);
 	buf_fmt(&sealed, "crc32 %08x\n", (unsigned)libdeflate_crc32(0, data, n));
-	if (copy((struct bytes){ data, n }, &first) || copy(buf_view(&sealed), &first))
-		assert(copy(buf_view(&first), &second) && bytes_eq(buf_view(&first), buf_view(&second)));
+	if (copy((struct bytes){ data, n }, &first) || copy(buf_view(&sealed), &first)) {
+		bool is_read = copy(buf_view(&first), &second);
+
+		assert(is_read && bytes_eq(buf_view(&first), buf_view(&second)));
+	}
 	buf_fini(&sealed);
 	buf_fini(&first);
 	buf_fini(&second);

@@ -6,6 +6,7 @@
 
 #include "access/access_seal.h"
 #include "access/access_set.h"
+#include "base/mem.h"
 #include "check.h"
 
 #define ALLOW_ALL "{\"Statement\":{\"Effect\":\"Allow\",\"Action\":\"dynamodb:*\",\"Resource\":\"*\"}}"
@@ -22,7 +23,7 @@ static inline struct bytes item_of_record(const struct access_record *r)
 	static size_t n;
 	char why[ACCESS_WHY_MAX] = "";
 
-	kept = realloc(kept, ++n * sizeof *kept);
+	kept = mem_resize(kept, ++n * sizeof *kept);
 	kept[n - 1] = (struct buf){ 0 };
 	CHECK(access_record_encode(r, &kept[n - 1], why));
 	CHECK_STR(why, "");
