@@ -44,8 +44,8 @@ programs := $(foreach p,$(folders),$(if $(wildcard cmd/$(p)/main.c),$(p)))
 
 # --- variants -------------------------------------------------------------------------------------------------------
 
-# For the hundreds of programs of the tests.
-fast_linker = $(if $(shell command -v ld.mold),-fuse-ld=mold)
+# For the hundreds of programs of the tests.  make keeps the cores busy, so threads would only cost time.
+fast_linker = $(if $(shell command -v ld.mold),-fuse-ld=mold -Xlinker --no-threads -Xlinker --build-id=none)
 
 build := build/rel
 bin   := bin
@@ -300,7 +300,7 @@ endif
 common := $(obj)/libcommon.a $(build)/linked
 link_with = $(CC) $(werror) $(cflags) $(if $(fat),$(if $(and $(LTO),$(filter $(whole:%=$(bin)/%),$@)),-flto=$(LTO),-fno-lto)) $(1) $(ldflags) -o $@.$$$$ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(libs)
 # For some sizes of sections, mold 1.10 never ends its layout.  The usual linker then takes over.
-link = $(call quiet,ld)$(folder) $(if $(ld),(ulimit -t 5; $(call link_with,$(ld))) || )$(call link_with) && mv $@.$$$$ $@
+link = $(call quiet,ld)$(folder) $(if $(ld),(ulimit -t 1; $(call link_with,$(ld))) || )$(call link_with) && mv $@.$$$$ $@
 
 # Programs say which version they are of.  The tests, which are linked with the common/base/version.o of the library, need not be linked anew for that.
 $(obj)/version.o: common/base/version.c $(obj)/flags $(build)/version.txt
