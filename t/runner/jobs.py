@@ -6,14 +6,17 @@ import signal
 import subprocess
 import threading
 import time
+from collections import deque
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from dataclasses import dataclass, field
+from pathlib import Path
 
 VERDICT = re.compile(r"(ok|not ok|skip) (.*)")
 SKIPPED = re.compile(r"# *skip\b", re.IGNORECASE)
 PLAN = re.compile(r"1\.\.(\d+)$")
 GRACE_SECONDS = 20  # for the teardown of a job that is interrupted
+LOOK_SECONDS = 0.1  # between two looks at the idle time of the cores
 
 
 @dataclass
@@ -115,15 +118,30 @@ class Run:
         job.seconds = time.monotonic() - self.began
 
 
-def run_all(jobs: list[Job], at_once: int, interrupted: threading.Event, ended: Callable[[Job], None]) -> None:
-    """Begin the jobs in their order, and none once `interrupted` is set.  `ended` is called for one job at a time."""
-    lock = threading.Lock()
+def idle_seconds() -> float:
+    """How long the cores that this process may use have had nothing to do."""
+    cores = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+    rows = [line.split() for line in Path("/proc/stat").read_text().splitlines()]
+    return sum(int(row[4]) for row in rows if row[0] in cores) / os.sysconf("SC_CLK_TCK")
 
-    def run(job: Job) -> None:
-        if not interrupted.is_set():
-            Run(job, interrupted).run()
-            with lock:
-                ended(job)
 
-    with ThreadPoolExecutor(at_once) as pool:
-        list(pool.map(run, jobs))
+def run_all(jobs: list[Job], at_once: int, at_most: int, interrupted: threading.Event, ended: Callable[[Job], None]) -> None:
+    """Begin the jobs in their order, and none once `interrupted` is set.  `ended` is called for one job at a time.
+
+    More than `at_once` run, up to `at_most`, while those leave half a core idle.
+    """
+    queue = deque(jobs)
+    running: dict[Future[None], Job] = {}
+    wanted, looked, idle = at_once, time.monotonic(), idle_seconds()
+    with ThreadPoolExecutor(at_most) as pool:
+        while running or queue and not interrupted.is_set():
+            while queue and len(running) < wanted and not interrupted.is_set():
+                job = queue.popleft()
+                running[pool.submit(Run(job, interrupted).run)] = job
+            for future in wait(running, LOOK_SECONDS, FIRST_COMPLETED).done:
+                future.result()
+                ended(running.pop(future))
+            if (elapsed := time.monotonic() - looked) >= LOOK_SECONDS:
+                before, idle, looked = idle, idle_seconds(), looked + elapsed
+                wanted = max(wanted, len(running)) + 1 if idle - before >= elapsed / 2 else wanted - 1
+                wanted = min(max(wanted, at_once), at_most)
