@@ -406,3 +406,49 @@ house() {
 	run -0 jq .x </dev/null
 	assert_output ""
 }
+
+@test "a failure is reported at its line, also in a function, in setup and in teardown" {
+	temp_dir
+	sed 's/^|//' >"$TEMP/lines.bats" <<-END
+		|load $DDB_ROOT/t/bash/helpers
+		|inner() {
+		|	false
+		|	true
+		|}
+		|setup() { [ \$BATS_TEST_NUMBER != 5 ]; }
+		|teardown() { [ \$BATS_TEST_NUMBER != 6 ]; }
+		|@test function { inner; }
+		|@test library { assert_equal 1 2; }
+		|@test run { run -0 false; }
+		|@test helper { wait_for -t 0 false; }
+		|@test setup { true; }
+		|@test teardown { true; }
+	END
+	run -1 bats --tap "$TEMP/lines.bats"
+	assert_equal "$(grep -oP 'lines.bats, line \K\d+' <<<"$output" | xargs)" '3 8 9 10 11 6 7'
+}
+
+@test "further jobs begin while a core is idle, and not while all are busy" {
+	temp_dir
+	run -0 /usr/bin/python3 -B - <<-'END'
+		import os, sys, threading, time
+		sys.path.insert(0, os.environ["DDB_ROOT"] + "/t/runner")
+		import jobs
+		os.chdir(os.environ["TEMP"])
+		def run(*scripts):
+		    all = [jobs.Job("f", "j", ["sh", "-c", f"{script} && echo ok 1 j"], True, silence_seconds=120) for script in scripts]
+		    jobs.run_all(all, 1, 2, threading.Event(), lambda job: print(job.tests[0].verdict, end=" "))
+		jobs.idle_seconds = time.monotonic
+		os.mkfifo("meet")
+		run("cat meet", ": >meet")
+		looks = []
+		def busy():
+		    looks.append(0)
+		    if len(looks) == 4:
+		        open("meet", "w").close()
+		    return 0
+		jobs.idle_seconds = busy
+		run("cat meet && touch first", "test -e first")
+	END
+	assert_output 'ok ok ok ok '
+}

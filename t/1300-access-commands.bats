@@ -121,7 +121,7 @@ setup() {
 	run -5 as carol ddb scan music
 	assert_output --partial 'explicit deny'
 	assert_equal "$(ddb policy list carol | awk 'NR > 1 { print $1, $2 }' | xargs)" 'user/carol default user/carol no-scan'
-	assert_equal "$(ddb policy show carol no-scan)" "$(policy Deny Scan '"*"' | jq .)"
+	assert_equal "$(ddb policy show carol no-scan)" "$(policy Deny Scan '"*"' | command jq .)"
 	ddb policy remove carol no-scan
 	as carol ddb scan music
 	run -1 ddb policy remove carol no-scan

@@ -40,13 +40,20 @@ export TMPDIR=${TMPDIR:-/tmp}
 # Only against hanging: the machine may be slow, and its disk may stall.
 WAIT_SECONDS=${WAIT_SECONDS:-120}
 
-# gojq judges the conditions, which tests poll: it starts in a tenth of the time of jq 1.6.  Like jq 1.7, it also fails if it is given
-# nothing at all, such as what a command printed that failed.  It sorts the keys of objects, so other filters go to jq.
+# gojq starts in a tenth of the time of jq 1.6.  With -e it fails, as jq 1.7 does, if it is given nothing at all, such as what a command
+# printed that failed.  But it always sorts the keys of objects.  So jq itself gets the calls with -c and without -S, -e or -n: they
+# show an answer as it is.  Other filters that depend on the order of keys say `command jq`.
 jq() {
-	case " $* " in
-	*" -e"* | *" -se "* | *" -re "*) gojq "$@" ;;
-	*) command jq "$@" ;;
-	esac
+	local flags=
+	while [[ ${1:-} == -[a-zA-Z]* ]]; do
+		flags+=${1#-}
+		shift
+	done
+	if [[ $flags == *c* && $flags != *[Sen]* ]]; then
+		command jq "-$flags" "$@"
+	else
+		gojq "-M${flags//S/}" "$@"
+	fi
 }
 
 # jq 1.6 prints the number 2.0 as 2, and jq 1.7 as it was given.  This filter makes the second like the first.
@@ -399,3 +406,6 @@ need() {
 need_npm() { # PACKAGE
 	[ -d "$DDB_ROOT/t/sdk/node_modules/$1" ] || skip "needs $1 of npm: npm ci --prefix t/sdk"
 }
+
+# shellcheck source=t/bash/tracing.bash
+. "${BASH_SOURCE[0]%/*}/tracing.bash"

@@ -126,8 +126,7 @@ def has_only_long_tests(text: str) -> bool:
 def bats(family: str, paths: list[Path], tags: str = "", env: dict[str, str] | None = None, prefix: str = "") -> Plan:
     """A job for each file: its tests run one after the other.  What a line "# prepare: COMMAND" names runs before, among jobs that compute."""
     plan = Plan([], PROGRAMS, needs_npm=True)
-    # bats notes the stack before each command, but not in these folders.
-    env = {"BATS_DEBUG_EXCLUDE_PATHS": "/usr/lib/bats", **(env or {})}
+    env = env or {}
     for path in paths:
         text = path.read_text()
         file_tags = re.findall(r"\w+", " ".join(re.findall(r"^# bats file_tags=(.*)", text, re.MULTILINE)))
