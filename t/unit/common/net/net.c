@@ -381,7 +381,7 @@ TEST(tcp_works_on_loopback_alone)
 	CHECK(ask(w, 1, 60000));
 	WAIT(w, w->ended == 1);
 	CHECK_INT(w->calls[1].outcome, NET_ANSWERED);
-	CHECK(net_dial(w->here, "tcp:192.0.2.1:80", NULL, NULL) == NULL);
+	CHECK(net_dial(w->here, "tcp:0.0.0.0:1", NULL, NULL) == NULL);
 	CHECK(net_listen(w->here, "tcp:0.0.0.0:0", on_request, w) == NULL);
 	world_free(w);
 }
