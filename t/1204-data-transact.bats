@@ -133,3 +133,8 @@ has() { # KEY N ITEM
 	run -2 ddb transact <<<"{\"delete\":\"$T\",$key,\"if\":\"a =\"}"
 	assert_output --partial ValidationException
 }
+
+@test "transact: a fault inside an item is named by its byte" {
+	run -2 ddb transact <<<'{"put":"'"$T"'","item":{"pk":"a","n":1e999}}'
+	assert_output --regexp 'line 1: byte [0-9]+: '
+}

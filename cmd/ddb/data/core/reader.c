@@ -552,8 +552,7 @@ bool reader_item(struct reader *in, struct bytes text, bool typed, struct item_b
 			snprintf(in->message, sizeof in->message, PJSON_WHERE "%zu: %s", json_read_where(r),
 			         in->json.message);
 		else
-			in->needs_option |= !bytes_utf8(in->text);
-		snprintf(in->message, sizeof in->message, "%s", in->json.message);
+			snprintf(in->message, sizeof in->message, "%s", in->json.message);
 		return false;
 	}
 	if (json_read_next(r) == JSON_END)
