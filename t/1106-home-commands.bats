@@ -81,13 +81,18 @@ commands() { # TARGET
 	cp "$DDB_ROOT/bin/ddb" .
 	ln -s /bin/echo ddb-archive
 	./ddb --profile staging archive list --repo s3://bucket
-	./ddb --profile staging archive list --endpoint="$OTHER"
+	./ddb --profile staging archive list --repo s3://bucket --endpoint="$OTHER"
+	run -2 ddb archive prune --profile staging
+	assert_output --partial "--profile names another server"
+	run -2 ddb archive prune --endpoint "$OTHER"
+	assert_output --partial "--endpoint names another server"
 	PATH=$PWD:$PATH refused --profile staging archive list --repo s3://bucket --endpoint http://127.0.0.2:1
 	PATH=$PWD:$PATH refused --endpoint "$OTHER" archive list --repo s3://bucket
 	refused --profile staging archive list --repo dir:repo
 	sed -i '/^archive /d' home/cluster
 	echo "archive s3://bucket endpoint $OTHER" >>home/cluster
 	./ddb --profile staging archive prune
+	./ddb archive prune --endpoint http://127.0.0.2:1
 }
 
 @test "another server's profile changes nothing here; the home's own router, and variables, are accepted" {
@@ -113,8 +118,8 @@ commands() { # TARGET
 	DDB_HOME=$TEMP/none ddb --profile own archive list --home=home
 	refused --profile own archive prune --home none
 
-	refused --profile own run true
-	refused --profile own up --in-memory --port 0
+	ddb --profile own run true 3>&-
+	refused --profile staging up --in-memory --port 0
 	refused --profile own local -port 0
 	ddb --profile staging run --port "${OTHER##*:}" true 3>&-
 }

@@ -206,7 +206,7 @@ int dispatch_main(const char *program, const struct opt_command *own, int argc, 
 	const struct opt_usage usage = {
 		.program = program,
 		.operands = "COMMAND ...",
-		.what = dash != NULL ? "some commands of ddb"
+		.what = dash != NULL ? "the commands of ddb that monitor and change a cluster"
 		                     : "a DynamoDB of one's own, and a client for any DynamoDB",
 		.opts = opts,
 		.operands_min = 1,

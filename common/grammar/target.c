@@ -74,7 +74,8 @@ static bool is_own_router(const char *home, const char *url)
 static bool is_of_home(const struct target *t, const char *url)
 {
 	const char *region = home_region_wanted(t->region);
-	char *home = t->listen != NULL ? home_find(t->home) : home_memory_or_usual(t->home), *first, *its;
+	bool starts_home = t->listen != NULL && !t->temporary;
+	char *home = starts_home ? home_find(t->home) : home_memory_or_usual(t->home), *first, *its;
 	struct cluster c = { 0 };
 	bool is;
 
@@ -82,7 +83,7 @@ static bool is_of_home(const struct target *t, const char *url)
 		exit(DDB_EXIT_USAGE);
 	first = home_region_first(home);
 	its = region != NULL ? home_region_of(home, region) : NULL;
-	is = (t->listen == NULL || home_supervisor(first, true, &(pid_t){ 0 }) != PIDFILE_FREE) &&
+	is = (!starts_home || home_supervisor(first, true, &(pid_t){ 0 }) != PIDFILE_FREE) &&
 	     (client_find_is_router(its != NULL ? its : home, url) || is_own_router(first, url));
 	is = is || (cluster_load(home, &c) == 0 && service_url_is_same(c.archive.endpoint, url));
 	cluster_fini(&c);
@@ -100,13 +101,12 @@ static void check_url(const struct opt_usage *usage, const struct target *t, con
 		opt_fail(usage, "%s: \"%s\" is not of the form http://host:port or https://host", option, url);
 	service_url_fini(&parts);
 	if (service_url_is_same(t->endpoint, url) || reaches(url, t->listen) || reaches(url, t->tls_listen) ||
-	    (!t->temporary && is_of_home(t, url)))
+	    is_of_home(t, url))
 		return;
-	opt_fail(usage,
-	         "%s names another server, %s, but this command works on a home of this machine; leave the option out, "
-	         "or %s",
-	         option, url,
-	         t->listen != NULL ? "make the cluster listen there" : "run the command on a host of that cluster");
+	opt_fail(usage, "%s names another server, %s, but this command works on a home of this machine; %s", option,
+	         url,
+	         t->listen != NULL ? "leave the option out, or make the cluster listen there"
+	                           : "run it on a host of that cluster, and name the home with --home");
 }
 
 /* A profile that is mistyped, or cannot be read, may stand for another server. */
@@ -137,15 +137,19 @@ static const char *global(const struct opt_usage *usage, const char *option, con
 	return profile_env(variable);
 }
 
-void target_check(const struct opt_usage *usage, const struct target *t)
+static void check_options(const struct opt_usage *usage, const struct target *t, const char *url, const char *profile)
 {
-	const char *url = global(usage, "--endpoint", "AWS_ENDPOINT_URL_DYNAMODB");
-	const char *profile = global(usage, "--profile", "AWS_PROFILE");
-
 	if (url != NULL)
 		check_url(usage, t, "--endpoint", url);
 	if (profile != NULL)
 		check_profile(usage, t, profile);
+}
+
+void target_check(const struct opt_usage *usage, const struct target *t)
+{
+	const char *url = global(usage, "--endpoint", "AWS_ENDPOINT_URL_DYNAMODB");
+
+	check_options(usage, t, url, global(usage, "--profile", "AWS_PROFILE"));
 }
 
 /* What follows the last such option of another program.  NULL: it is not given. */
@@ -157,6 +161,25 @@ static const char *peek(char **argv, const char *option)
 		if (strncmp(*argv, option, n) == 0 && strcspn(*argv, "=") == n)
 			value = (*argv)[n] == '=' ? *argv + n + 1 : argv[1] != NULL ? argv[1] : "";
 	return value;
+}
+
+static bool is_bucket(const char *repo)
+{
+	return repo != NULL && bytes_starts(bytes_str(repo), BYTES_LIT("s3://"));
+}
+
+/* The archive's own two options are for a bucket.  Without one, they can only be meant as the global ones. */
+static void check_archive_options(const struct opt_usage *usage, char **argv)
+{
+	const char *repo = peek(argv, "--repo"), *url = peek(argv, "--endpoint"), *profile = peek(argv, "--profile");
+	const struct target t = { .home = peek(argv, "--home") };
+	char *home = url != NULL || profile != NULL ? home_find(t.home) : NULL;
+	struct cluster c = { 0 };
+
+	if (home != NULL && cluster_load(home, &c) == 0 && !is_bucket(repo != NULL ? repo : c.archive.url))
+		check_options(usage, &t, url, profile);
+	cluster_fini(&c);
+	free(home);
 }
 
 void target_check_program(char **argv)
@@ -171,13 +194,14 @@ void target_check_program(char **argv)
 		return;
 	if (t.endpoint == NULL)
 		t.endpoint = peek(argv, "-e"); /* of ddb-canary */
-	if (t.endpoint == NULL && repo != NULL && bytes_starts(bytes_str(repo), BYTES_LIT("s3://")))
+	if (t.endpoint == NULL && is_bucket(repo))
 		t.endpoint = s3 = service_config_url(&(struct service_config){ .profile = peek(argv, "--profile") },
 		                                     SERVICE_S3, NULL);
 	program = mem_fmt("ddb %s", argv[0]);
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (strcmp(argv[0], names[i]) == 0)
-			target_check(&(struct opt_usage){ .program = program }, &t);
+	if (bytes_among(bytes_str(argv[0]), names, ARRAY_LEN(names)))
+		target_check(&(struct opt_usage){ .program = program }, &t);
+	if (strcmp(argv[0], "archive") == 0)
+		check_archive_options(&(struct opt_usage){ .program = program }, argv);
 	free(program);
 	free(s3);
 }
