@@ -79,14 +79,13 @@ answering() { # ANSWER COMMAND...
 	assert_output --partial '--zone does not apply to list; --zone is for add'
 }
 
-@test "list refuses the options of verbs that change something" {
+@test "list refuses an option that would change something; --no-wait is harmless" {
 	ddb create "$T" --key id
 	ddb tag "$T" a=1
-	for line in "tag $T list --remove a" {"index $T","replica $T",node}' list --no-wait' 'cert list --days 3'; do
-		# shellcheck disable=SC2086
-		run -2 ddb $line
-		assert_output --partial 'does not apply to list'
-	done
+	run -2 ddb tag "$T" list --remove a
+	assert_output --partial 'does not apply to list'
+	ddb index "$T" list --no-wait
+	ddb node balance --dry-run --no-wait
 	assert_equal "$(ddb tag "$T" list)" a=1
 }
 

@@ -375,9 +375,9 @@ static int list_certs(const char *home, bool json)
 /* --- the command -------------------------------------------------------------------------------------------------- */
 
 static const struct verb cert_verbs[] = {
-	{ "authority", "no operands", 0, 0, "list days", NULL },
+	{ "authority", "no operands", 0, 0, "list", NULL },
 	{ "list", "no operands", 0, 0, "list", NULL },
-	{ "host", "NAME...", 1, SIZE_MAX, "out role days", NULL },
+	{ "host", "NAME...", 1, SIZE_MAX, "out role", NULL },
 	{ 0 },
 };
 

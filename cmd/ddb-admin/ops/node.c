@@ -445,9 +445,9 @@ static int balance(void *job)
 
 static const struct verb verbs[] = {
 	{ "list", "no operands", 0, 0, "json", list },
-	{ "add", "NAME", 1, 1, "zone addr no-wait", add_node },
-	{ "drain", "NAME", 1, 1, "cancel force no-wait", drain_node },
-	{ "remove", "NAME", 1, 1, "lost no-wait", remove_node },
+	{ "add", "NAME", 1, 1, "zone addr", add_node },
+	{ "drain", "NAME", 1, 1, "cancel force", drain_node },
+	{ "remove", "NAME", 1, 1, "lost", remove_node },
 	{ "safe", "NAME", 1, 1, "", check_safe },
 	{ "balance", "on, off, or no operand", 0, 1, "dry-run json", balance },
 	{ 0 },

@@ -402,8 +402,8 @@ static int drop_index(struct data *d, const char *name, bool vector, bool wait)
 
 static const struct verb verbs[] = {
 	{ "list", "no operands", 0, 0, "", NULL },
-	{ "add", "NAME=KEY", 1, 1, "vector provisioned no-wait", NULL },
-	{ "drop", "NAME", 1, 1, "vector no-wait", NULL },
+	{ "add", "NAME=KEY", 1, 1, "vector provisioned", NULL },
+	{ "drop", "NAME", 1, 1, "vector", NULL },
 	{ 0 },
 };
 

@@ -393,8 +393,8 @@ void replica_create(struct data *d, const struct definitions_table *table)
 
 static const struct verb replica_verbs[] = {
 	{ "list", "no operands", 0, 0, "", NULL },
-	{ "add", "REGION", 1, 1, "no-wait", NULL },
-	{ "remove", "REGION", 1, 1, "keep lost no-wait", NULL },
+	{ "add", "REGION", 1, 1, "", NULL },
+	{ "remove", "REGION", 1, 1, "keep lost", NULL },
 	{ 0 },
 };
 
