@@ -6,7 +6,7 @@
 #include "iam/iam_bucket.h"
 
 /* bucket: empty for any */
-static bool actions_allow(const struct api_req *q, struct bytes bucket)
+static bool needs_allow(const struct api_req *q, struct bytes bucket)
 {
 	return iam_bucket_is_confined(&q->caller->policies) || principals_name_bucket(q->r->principals, bucket);
 }
@@ -25,7 +25,7 @@ static void need_objects(struct api_req *q, enum iam_action action, struct bytes
 		bucket = BYTES_NONE;
 	buf_u8(&path, '*');
 	gate_need(q, &(struct gate_need){
-			     .action = action, .bucket = buf_view(&path), .only_deny = !actions_allow(q, bucket) });
+			     .action = action, .bucket = buf_view(&path), .only_deny = !needs_allow(q, bucket) });
 	buf_fini(&path);
 }
 
