@@ -223,7 +223,7 @@ static uint64_t flush(struct process *p)
 	return (core_tick_at(h->core) > now_ms(h) ? core_tick_at(h->core) : now_ms(h) + 1) * MS;
 }
 
-void admin_host_add(struct world *w, struct region *r)
+void admin_add_host(struct world *w, struct region *r)
 {
 	static const struct process_kind memds = { "memds", start_memds, end_memds, ask_memds, NULL, NULL };
 	static const struct process_kind autoadmin = { "autoadmin", start, end, request, tick, flush };

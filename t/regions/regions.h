@@ -251,7 +251,7 @@ struct process *node_host_at(const struct region *r, struct bytes addr);
 struct node *node_host_core(const struct process *p); /* NULL: it is down */
 
 /* --- admin.c */
-void admin_host_add(struct world *w, struct region *r); /* autoadmin and memds */
+void admin_add_host(struct world *w, struct region *r); /* autoadmin and memds */
 void admin_host_push(struct region *r, const struct msg_map_push *m);
 /* What memds says of a table, from this key on.  route points into out.  False: it does not have the table. */
 bool admin_host_route(const struct region *r, struct bytes table, struct bytes key, struct buf *out,

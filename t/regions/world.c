@@ -174,7 +174,7 @@ static void init_region(struct world *w, struct region *r)
 			cluster_add_peer(&r->cluster, peer->name, "https://peer", &why);
 	for (unsigned n = world_chance(w, 150) ? NODES_MAX : 1; n > 0; n--)
 		node_host_add(w, r);
-	admin_host_add(w, r);
+	admin_add_host(w, r);
 	for (unsigned n = world_chance(w, 500) ? RELAYS_MAX : 1; n > 0; n--)
 		relay_host_add(w, r);
 	for (unsigned i = 0; i < CLIENTS; i++)
