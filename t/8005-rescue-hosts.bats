@@ -353,6 +353,7 @@ dead_cluster_with_archive() {
 	mkdir "$TEMP/repo"
 	by_hand "archive dir:$TEMP/repo"
 	on c ddb create notes --key id
+	wait_for on c bash -c "$(declare -f applied); applied"
 	for host in a b c; do
 		dies $host
 	done
@@ -392,7 +393,7 @@ has_gone_on_with_a_warning() {
 @test "rescue: if the watch of the archive hangs, it says so after a minute and goes on" {
 	dead_cluster_with_archive
 	mkdir "$TEMP/bin"
-	cp "$DDB_ROOT"/bin/{ddb,ddb-node} "$TEMP/bin"
+	cp "$DDB_ROOT"/bin/{ddb,ddb-admin,ddb-node} "$TEMP/bin"
 	cat >"$TEMP/bin/ddb-archive" <<-END
 		#!/bin/sh
 		[ "\$1" != probe ] || exec tail -f /dev/null
