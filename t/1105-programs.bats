@@ -96,3 +96,15 @@ teardown() {
 	run -2 ddb seed--helper
 	assert_output --partial 'ddb reset --seed'
 }
+
+@test "programs: scripts may stand in their place, although they lose the name ddb" {
+	cp "$DDB_ROOT/bin/ddb" .
+	for pair in up:up down:up sync:sync bench:bench; do
+		printf '#!/bin/sh\nexec "%s" "$@"\n' "$DDB_ROOT/bin/ddb-${pair#*:}" >"ddb-${pair#*:}"
+		chmod +x "ddb-${pair#*:}"
+		run -0 ./ddb --home none "${pair%:*}" --help
+		assert_line --index 0 --partial "usage: ddb ${pair%:*} "
+	done
+	run -2 ./ddb sync
+	assert_output "$(ddb sync 2>&1)"
+}
