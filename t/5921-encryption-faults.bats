@@ -76,19 +76,27 @@ starts_are_refused() { # NODE MESSAGE
 	has_all_items
 }
 
+# Leaders keep what the stopped node lacks, and so its key, until their logs exceed the watermark.
+others_give_up() { # KEY
+	items 1 700 | ddb load filler && refute grep -q "$1" "$DDB_HOME"/node-{a,b}/identity
+}
+
 # Node c is stopped while the others rotate.  So only its files need the old key.
 # bats test_tags=long
 @test "wrong keys: nor does it start without an old key that the files of one node still need" {
 	local old rotation
+	little_log
 	start_with_items 500
 	restart_with_runs
 	add_items 501 700
+	ddb create filler --key id:N
 	old=$(ddb encrypt status --json | jq -r '.hosts[0].key')
 	kill -STOP "$(pid_of ddb-node c)"
+	add_items 801 802
 	ddb encrypt new-key "$KEYS"
 	ddb encrypt rotate 3>&- &
 	rotation=$!
-	wait_for refute grep -q "$old" "$DDB_HOME"/node-{a,b}/identity
+	wait_for others_give_up "$old"
 	add_items 701 800
 	kill -KILL "$rotation"
 	kill_everything
