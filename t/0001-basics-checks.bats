@@ -452,3 +452,16 @@ house() {
 	END
 	assert_output 'ok ok ok ok '
 }
+
+@test "the runner finds the CPU quota of a container, in both versions of cgroups" {
+	temp_dir
+	cd "$TEMP" || return 1
+	mkdir -p none {free,limited}{1/cpu,2}
+	echo -1 >free1/cpu/cpu.cfs_quota_us
+	echo 50000 >limited1/cpu/cpu.cfs_quota_us
+	echo max 100000 >free2/cpu.max
+	echo 200000 100000 >limited2/cpu.max
+	PYTHONPATH=$DDB_ROOT/t/runner run -0 /usr/bin/python3 -B -c 'import jobs, pathlib
+print(*sorted(filter(jobs.has_cpu_quota, pathlib.Path().iterdir())))'
+	assert_output 'limited1 limited2'
+}

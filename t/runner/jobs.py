@@ -125,6 +125,12 @@ def idle_seconds() -> float:
     return sum(int(row[4]) for row in rows if row[0] in cores) / os.sysconf("SC_CLK_TCK")
 
 
+def has_cpu_quota(cgroup: Path = Path("/sys/fs/cgroup")) -> bool:
+    """A container with a quota sees idle cores that it cannot use."""
+    limits = (cgroup / "cpu.max", cgroup / "cpu/cpu.cfs_quota_us")
+    return any(limit.exists() and limit.read_text().split()[0].isdigit() for limit in limits)
+
+
 def run_all(jobs: list[Job], at_once: int, at_most: int, interrupted: threading.Event, ended: Callable[[Job], None]) -> None:
     """Begin the jobs in their order, and none once `interrupted` is set.  `ended` is called for one job at a time.
 
