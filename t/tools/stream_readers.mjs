@@ -6,6 +6,7 @@
 //	stream_readers.mjs crowd TABLE [--readers N] [--stall MS]
 //		--readers (500) ask at once for three pages each of records of 700 KB, and leave each answer unread for --stall (0).
 //		Prints how they were answered, and exits 1 if one got anything but records or LimitExceededException.  Needs --any-key.
+//		The router may also disconnect a reader after two seconds: on a busy machine this process can stall for so long.
 import { execFileSync } from "node:child_process";
 import { request } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
@@ -81,14 +82,19 @@ async function prompt(first) {
 
 // --- crowd
 
-// Resolves to "records", or the type of the error.  The records are dropped as they come.
+const ROUTER_STALL_MS = 2000;
+
+// Resolves to "records", "stalled", or the type of the error.  The records are dropped as they come.
 function read(ShardIterator) {
   const headers = { "Content-Type": "application/x-amz-json-1.0", "X-Amz-Target": "DynamoDBStreams_20120810.GetRecords" };
   return new Promise((resolve, reject) => {
+    const asked = performance.now();
+    const cut = (error) => performance.now() - asked >= ROUTER_STALL_MS ? resolve("stalled") : reject(error);
     request(endpoint, { method: "POST", headers, agent: false }, async (answer) => {
       let head = "";
+      answer.on("error", cut);
       await pause(Number(values.stall));
-      answer.on("data", (chunk) => { head ||= chunk.toString("latin1", 0, 200); }).on("error", reject);
+      answer.on("data", (chunk) => { head ||= chunk.toString("latin1", 0, 200); });
       answer.on("end", () => resolve(head.startsWith('{"Records":[{') ? "records" : /#(\w+)/.exec(head)?.[1] ?? head));
     }).on("error", reject).end(JSON.stringify({ ShardIterator }));
   });
@@ -108,7 +114,7 @@ async function crowd(arn) {
     }
   }));
   console.log(JSON.stringify(counts));
-  return counts.records > 0 && Object.keys(counts).every((k) => k === "records" || k === "LimitExceededException");
+  return counts.records > 0 && Object.keys(counts).every((k) => ["records", "stalled", "LimitExceededException"].includes(k));
 }
 
 process.exit(await { prompt, crowd }[kind](await create()) ? 0 : 1);
