@@ -17,7 +17,7 @@ test_objects := $(patsubst $(build)/%,$(obj)/%.o,$(units) $(fuzz))
 
 unit: $(units)
 fuzz: $(fuzz)
-tools: $(tools) $(build)/t/kill/kill $(build)/t/tools/clock.so $(build)/t/tools/witness.so
+tools: $(tools) $(build)/t/kill/kill $(patsubst t/tools/preload/%.c,$(build)/t/tools/%.so,$(wildcard t/tools/preload/*.c))
 
 bench: all tools $(build)/t/unit/ddb-node/store/compaction_plan_random
 	t/bench/run $(ARGS)
