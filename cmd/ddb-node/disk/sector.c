@@ -21,10 +21,10 @@ bool sector_is_media_error(int error)
 }
 
 /* Returns 0, or errno. */
-static int read_range(const char *path, uint64_t at, uint64_t n)
+static int read_range(const char *file, uint64_t at, uint64_t n)
 {
 	uint8_t piece[4 * SECTOR_BYTES];
-	int fd = open(path, O_RDONLY | O_CLOEXEC), error;
+	int fd = open(file, O_RDONLY | O_CLOEXEC), error;
 	ssize_t got = 0;
 
 	if (fd < 0)
@@ -62,10 +62,10 @@ static ssize_t read_witness(int dir, const char *name)
 }
 
 /* If the directory has no other file with data, it must do as the witness itself. */
-static bool others_are_readable(const char *path)
+static bool others_are_readable(const char *file)
 {
-	const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
-	char *copy = mem_str(path);
+	const char *slash = strrchr(file, '/'), *name = slash != NULL ? slash + 1 : file;
+	char *copy = mem_str(file);
 	DIR *dir = opendir(dirname(copy));
 	const struct dirent *e;
 	unsigned failures = 0;
@@ -83,11 +83,11 @@ static bool others_are_readable(const char *path)
 	return readable;
 }
 
-static enum sector_verdict judge(const char *path, uint64_t at, uint64_t n)
+static enum sector_verdict judge(const char *file, uint64_t at, uint64_t n)
 {
 	/* The last try follows the witness, so that a disk that has just come back is not blamed. */
 	for (int i = 1;; i++) {
-		int error = read_range(path, at, n);
+		int error = read_range(file, at, n);
 
 		if (error == 0)
 			return SECTOR_READABLE;
@@ -95,15 +95,15 @@ static enum sector_verdict judge(const char *path, uint64_t at, uint64_t n)
 			return SECTOR_UNKNOWN;
 		if (i == TRIES)
 			return SECTOR_BAD;
-		if (!others_are_readable(path))
+		if (!others_are_readable(file))
 			return SECTOR_UNKNOWN;
 	}
 }
 
-enum sector_verdict sector_judge(const char *path, uint64_t at, uint64_t n)
+enum sector_verdict sector_judge(const char *file, uint64_t at, uint64_t n)
 {
 	int error = errno;
-	enum sector_verdict verdict = judge(path, at, n);
+	enum sector_verdict verdict = judge(file, at, n);
 
 	errno = error;
 	return verdict;

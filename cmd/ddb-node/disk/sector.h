@@ -20,7 +20,7 @@ enum sector_verdict {
 };
 
 bool sector_is_media_error(int error); /* EIO, and what file systems return for bad checksums and bad metadata */
-/* Opening path, or reading n bytes of it at `at`, has failed.  Waits for the disk, and preserves errno. */
-enum sector_verdict sector_judge(const char *path, uint64_t at, uint64_t n);
+/* Opening the file, or reading n bytes of it at `at`, has failed.  Waits for the disk, and preserves errno. */
+enum sector_verdict sector_judge(const char *file, uint64_t at, uint64_t n);
 
 #endif
