@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 
 #include "base/exit.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "cmd.h"
 #include "format/workers.h"
@@ -39,6 +40,7 @@ static int push_continuously(struct archive *a, const struct archive_options *o)
 	int code;
 
 	archive_args(a, o, args);
+	log_queue_open();
 	code = follow_run(a, args);
 	for (size_t i = 0; args[i] != NULL; i++)
 		free(args[i]);

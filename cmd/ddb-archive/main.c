@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/fault.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/opt.h"
 #include "cmd.h"
 #include "os/reaper.h"
@@ -44,6 +45,8 @@ int main(int argc, char **argv)
 	log_open_tool("ddb-archive");
 	reaper_start(argv);
 	job_exit_with_parent();
+	if (job_is_child())
+		log_queue_open();
 	if (fault_arm(getenv("DDB_FAULT")) != 0)
 		return DDB_EXIT_USAGE;
 	return opt_run("ddb-archive", "archive and restore tables", commands, argc, argv);

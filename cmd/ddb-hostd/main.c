@@ -6,6 +6,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "crypto/host_keys.h"
 #include "daemon/daemon.h"
 #include "home/home.h"
@@ -63,6 +64,7 @@ int main(int argc, char **argv)
 
 	log_open("ddb-hostd");
 	daemon_parse(&d, SETTING_BY_OTHER, &usage, argc, argv);
+	log_queue_open();
 	umask(077);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);

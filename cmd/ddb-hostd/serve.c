@@ -12,6 +12,7 @@
 #include "answer.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "home/home.h"
 #include "daemon/daemon.h"
@@ -104,7 +105,7 @@ static void accept_client(struct server *s)
 		c.pid = fork_child(s);
 	if (c.pid == 0) {
 		answer_connection(s->h, fd, c.from, c.claimed);
-		_exit(DDB_EXIT_DONE);
+		log_queue_exit(DDB_EXIT_DONE);
 	}
 	if (c.pid > 0)
 		s->clients[s->clients_n++] = c;
@@ -247,7 +248,7 @@ int serve_run(const struct hostd *h, const struct cluster *c, const char *addr, 
 		if (ready_fd >= 0)
 			close(ready_fd);
 		follow_run(h);
-		_exit(DDB_EXIT_DONE);
+		log_queue_exit(DDB_EXIT_DONE);
 	}
 	code = s.follower > 0 ? loop(&s, c, ready_fd, life_fd) : DDB_EXIT_UNAVAILABLE;
 	end_child(s.follower);

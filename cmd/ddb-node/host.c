@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "batching.h"
 #include "daemon/host_watch.h"
@@ -374,7 +375,7 @@ static void wake_store(void *arg)
 static void failed(void *arg)
 {
 	(void)arg;
-	_exit(DDB_EXIT_IO);
+	log_queue_exit(DDB_EXIT_IO);
 }
 
 /* --- messages ----------------------------------------------------------------------------------------------------- */

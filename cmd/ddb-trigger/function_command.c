@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/file.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/spawn.h"
 #include "function_impl.h"
@@ -126,7 +126,7 @@ static bool take_output(struct run *r, struct buf *out)
 	while (!out->over && (piece = take(&r->child.out, room)).n > 0)
 		buf_bytes(out, piece);
 	while (r->err_bytes <= ANSWER_BYTES_MAX && (piece = take(&r->err[0], room)).n > 0) {
-		file_write_all(STDERR_FILENO, piece);
+		log_queue_write(piece);
 		r->err_bytes += piece.n;
 	}
 	return !out->over && r->err_bytes <= ANSWER_BYTES_MAX;

@@ -7,6 +7,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/signals.h"
 #include "http/http.h"
 #include "lister.h"
@@ -106,7 +107,7 @@ static int run(struct serving *s)
 	if (start_thread(&thread, run_threads, s)) {
 		code = daemon_run(s->d, drain, s);
 		if (!s->has_stopped)
-			_exit(code); /* a second signal: like a crash, this kills the commands */
+			log_queue_exit(code); /* a second signal: like a crash, this kills the commands */
 		pthread_join(thread, NULL);
 	}
 	uv_close((uv_handle_t *)&s->stopped, NULL);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/wait.h"
@@ -156,8 +157,10 @@ int fault_strike(const char *name)
 			continue;
 		if (!atomic_exchange(&f->told, true))
 			log_warn("fault %s: %s", f->name, f->what);
-		if (f->kill)
+		if (f->kill) {
+			log_queue_flush();
 			kill(getpid(), SIGKILL);
+		}
 		if (f->delay_ms > 0)
 			wait_sleep_ms(f->delay_ms);
 		if (f->err != 0)

@@ -157,7 +157,6 @@ __attribute__((format(printf, 2, 0))) static void log_line(enum log_level level,
 {
 	char text[LOG_LINE_BYTES_MAX], line[LOG_LINE_BYTES_MAX + 200];
 	int keep = errno, n;
-	unsigned lost;
 	size_t len;
 
 	if (!log_wants(level))
@@ -173,9 +172,7 @@ __attribute__((format(printf, 2, 0))) static void log_line(enum log_level level,
 	n += (int)put_prefix(line + n, sizeof line - LOG_LINE_BYTES_MAX - (size_t)n, level);
 	len = (size_t)n + put_text(line + n, LOG_LINE_BYTES_MAX, text, len);
 	line[len++] = '\n';
-	lost = log_queue_write(line, len);
-	if (lost > 0)
-		log_warn("%u lines of this log were lost while its disk hung", lost);
+	log_queue_write((struct bytes){ (const uint8_t *)line, len });
 	errno = keep;
 }
 
@@ -236,9 +233,7 @@ void log_progress(const char *fmt, ...)
 	vsnprintf(text, sizeof text, fmt, ap);
 	va_end(ap);
 	n = put_text(line + len, sizeof text, text, strlen(text));
-	if (write(STDERR_FILENO, line, len + n) < 0) {
-		/* There is nowhere else to report this. */
-	}
+	log_queue_write((struct bytes){ (const uint8_t *)line, len + n });
 	log_passing = n > 0;
 }
 

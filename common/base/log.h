@@ -3,10 +3,10 @@
  *   on a terminal      "program: text"
  *   into the journal   "<N>text", N as in syslog(3); used if JOURNAL_STREAM names stderr's file
  *   otherwise          "2024-05-04T03:02:01.123456Z program[pid] level: text"
- * Control characters are escaped (escape.h).  A text longer than LOG_LINE_BYTES_MAX is cut and ends in "...".  Each
- * message is one write(2), and any thread may log.  errno is preserved, and %m prints it.
+ * Control characters are escaped (escape.h).  A text longer than LOG_LINE_BYTES_MAX is cut and ends in "...".  No
+ * line is split among writes, and any thread may log.  errno is preserved, and %m prints it.
  * log_open also opens those of descriptors 0 to 2 that are closed, so that no file or socket becomes a standard stream.
- * Does not: fail, buffer (a full pipe blocks the caller), manage log files.
+ * A full pipe blocks a command, but not a daemon (log_queue.h).
  */
 #ifndef COMMON_BASE_LOG_H
 #define COMMON_BASE_LOG_H

@@ -1,20 +1,29 @@
 /*
- * log_queue: keeps a log file on a disk that hangs from blocking a daemon.
- * A thread writes the lines, and exists only while there are any.  The caller waits until its line is written, so a
- * crash loses none.  But once a write has lasted LOG_QUEUE_WAIT_MS, callers go on, and their lines wait in memory.
- * Those beyond LOG_QUEUE_BYTES_MAX are lost.
- * Does not: apply to pipes, sockets and terminals, nor to a child after fork.
+ * log_queue: keeps standard error from blocking a daemon, whether it is a file, a pipe, a socket or a terminal.
+ * A thread writes the lines, and exists only while there are any.  Lines that do not fit into the queue, or whose write
+ * fails, are lost and counted.
+ *
+ * The caller that starts the thread waits for it, so that a crash loses no line while standard error works.  All such
+ * waits together get a hundredth of the time, and at most LOG_QUEUE_WAIT_US in a row.
+ * A child of fork begins with an empty queue.
  */
 #ifndef COMMON_BASE_LOG_QUEUE_H
 #define COMMON_BASE_LOG_QUEUE_H
 
-#include <stddef.h>
+#include "base/bytes.h"
 
-#define LOG_QUEUE_WAIT_MS 200
-#define LOG_QUEUE_BYTES_MAX (64u << 10)
+#define LOG_QUEUE_WAIT_US 20000
+#define LOG_QUEUE_FLUSH_US 2000000
+#define LOG_QUEUE_BYTES_MAX (1u << 20)
 
-void log_queue_open(void); /* before threads start.  Until then, lines are written directly */
-/* For log.c: write a line to standard error.  Returns how many lines were lost before this one, once the file works. */
-unsigned log_queue_write(const char *line, size_t n);
+/* Until this call, lines are written directly.  Call it before threads start, and again after log_file_open. */
+void log_queue_open(void);
+bool log_queue_takes(int fd); /* is the queue open, and does fd lead where standard error does? */
+void log_queue_write(struct bytes lines);
+uint64_t log_queue_lost(void); /* lines, since the start of the process */
+
+/* Wait until all is written, or the present write is LOG_QUEUE_FLUSH_US old.  exit(3) does this by itself. */
+void log_queue_flush(void);
+_Noreturn void log_queue_exit(int code); /* flush, then _exit */
 
 #endif

@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/fault.h"
+#include "base/log_queue.h"
 #include "base/version.h"
 
 static size_t bucket_of(uint64_t v)
@@ -214,6 +215,8 @@ struct metrics_process metrics_print_process(struct buf *out)
 		print_head(out, "ddb_faults_armed", "gauge", "1 if DDB_FAULT injects faults into the process");
 		buf_str(out, "ddb_faults_armed 1\n");
 	}
+	print_head(out, "ddb_log_lines_lost_total", "counter", "log lines that standard error did not take");
+	buf_fmt(out, "ddb_log_lines_lost_total %" PRIu64 "\n", log_queue_lost());
 	print_head(out, "process_cpu_seconds_total", "counter", "user and system CPU time spent");
 	buf_fmt(out, "process_cpu_seconds_total %.6f\n", p.cpu_s);
 	print_head(out, "process_resident_memory_bytes", "gauge", "memory in use that is not swapped out");

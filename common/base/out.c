@@ -9,12 +9,17 @@
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 
 #define STANDARD "standard output"
 #define PIECE_BYTES ((size_t)65536)
 
 static int put(int fd, const char *name, struct bytes text)
 {
+	if (log_queue_takes(fd)) {
+		log_queue_write(text);
+		return DDB_EXIT_DONE;
+	}
 	while (text.n > 0) {
 		ssize_t n = write(fd, text.p, text.n);
 

@@ -9,6 +9,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "os/entropy.h"
 
 /* A struct cipher is OpenSSL's context itself, which keeps the expanded key. */
@@ -26,7 +27,7 @@ static void must(int result)
 		return;
 	reason = ERR_reason_error_string(ERR_get_error());
 	log_err("OpenSSL cannot run AES-256-GCM: %s", reason != NULL ? reason : "out of memory");
-	_exit(DDB_EXIT_IO);
+	log_queue_exit(DDB_EXIT_IO);
 }
 
 struct cipher *cipher_new(const uint8_t key[CIPHER_KEY_BYTES])

@@ -22,7 +22,6 @@
 #include "home/home.h"
 #include "home/host_cert.h"
 #include "net/net_addr.h"
-#include "os/descriptors.h"
 #include "settings/settings_opts.h"
 
 #define CLOSING_TURNS_MAX 1000
@@ -149,25 +148,12 @@ void daemon_on_hup(struct daemon *d, void (*reload)(void *arg), void *arg)
 	d->hup_arg = arg;
 }
 
-/* Has another process that shares the log file made a new one? */
-static bool is_log_replaced(const char *path)
-{
-	struct stat named, ours;
-
-	return stat(path, &named) == 0 && fstat(STDERR_FILENO, &ours) == 0 && named.st_ino != ours.st_ino &&
-	       access(path, W_OK) == 0;
-}
-
 void daemon_reload(struct daemon *d, bool after_hup)
 {
-	const char *log = getenv(DAEMON_ENV_LOG);
-
 	if (d->ended)
 		return;
 	if (d->settings.home != NULL)
 		host_keys_guard_core(d->settings.home);
-	if (log != NULL && (after_hup || is_log_replaced(log))) /* a program that rotates logs has renamed the file */
-		descriptors_log_to(log);
 	if (after_hup)
 		log_info("reloading: SIGHUP");
 	if (settings_state_refresh(&d->settings, after_hup)) {
@@ -302,6 +288,7 @@ static void follow_hosts(struct daemon *d)
 static int open_process(const struct daemon *d, const char *program)
 {
 	log_open(program);
+	log_queue_open();
 	daemon_limit_log(d);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
@@ -342,8 +329,6 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 	char *tls;
 
 	umask(077);
-	if (role != NET_NODE && role != NET_TOOL) /* these serve without their disk */
-		log_queue_open();
 	if (code == 0)
 		code = find_home(d);
 	if (code == 0)

@@ -17,7 +17,7 @@
  * SIGTERM, SIGINT, and the closing of what --life-fd names (a pipe that the parent holds) call drain once, from the
  * loop.  The program then finishes what it has begun and calls daemon_end; after DAEMON_DRAIN_MS_MAX, or at a second
  * signal, it is ended anyway.  SIGPIPE is ignored.  DDB_HOME stands in for --home.  DDB_FAULT is armed.
- * The daemon follows the settings of its home.  SIGHUP reads them at once, and reopens the supervisor's log file.
+ * The daemon follows the settings of its home.  SIGHUP reads them at once.
  * If the cluster file has lines `host`, the daemon follows it (admission.h), and renews the host's certificate.
  * On several hosts, nodes and routers watch their host (host_watch.h).
  * On an encrypting host it dumps no core, and its loop does not wait for a key command (host_keys_hurry).
@@ -37,7 +37,6 @@
 #define DAEMON_DRAIN_MS_MAX 10000
 #define DAEMON_FILES_MIN 128 /* the fewest descriptors with which a daemon starts */
 #define DAEMON_FD_NONE UINT64_MAX
-#define DAEMON_ENV_LOG "DDB_LOG_FILE" /* from the supervisor: the path of the file that is standard error */
 
 struct daemon {
 	/* options */

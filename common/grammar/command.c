@@ -13,6 +13,7 @@
 #include "base/escape.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/spawn.h"
@@ -51,7 +52,7 @@ void command_exec(const char *program, const char *const *argv)
 	/* The second way serves without /proc, and when an upgrade has replaced this program's file. */
 	if (realpath(SPAWN_SELF, own) == NULL && realpath((const char *)getauxval(AT_EXECFN), own) == NULL) {
 		log_err("%s cannot be found, because the file of this program has gone: %m", program);
-		_exit(DDB_EXIT_USAGE);
+		log_queue_exit(DDB_EXIT_USAGE);
 	}
 	path = mem_fmt("%.*s/%s", (int)(strrchr(own, '/') - own), own, program);
 	loops = realpath(path, its) != NULL && strcmp(its, own) == 0;
@@ -59,7 +60,7 @@ void command_exec(const char *program, const char *const *argv)
 		execv(path, (char *const *)argv);
 	log_err("%s: %s; this command needs that program, so install all programs of ddb in one directory", path,
 	        loops ? "it is a link to another program, or a copy of one" : strerror(errno));
-	_exit(DDB_EXIT_USAGE);
+	log_queue_exit(DDB_EXIT_USAGE);
 }
 
 static const char *option_text(const struct opt_usage *usage, const char *name)

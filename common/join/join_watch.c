@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/wait.h"
 #include "home/home.h"
@@ -97,7 +98,8 @@ static pid_t begin_question(const char *home, const struct cluster *c, const str
 	compat_close_from(STDERR_FILENO + 1); /* the child may outlive its parent, and must not keep its locks */
 	alarm(QUESTION_S);
 	tls = join_link_ctx(home);
-	_exit(EXIT_BASE + (int)(tls != NULL ? join_watch_ask(home, tls, c, other, &list) : JOIN_WATCH_UNKNOWN));
+	log_queue_exit(EXIT_BASE +
+	               (int)(tls != NULL ? join_watch_ask(home, tls, c, other, &list) : JOIN_WATCH_UNKNOWN));
 }
 
 /* Returns the number of questions that are still open. */

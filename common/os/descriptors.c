@@ -1,10 +1,6 @@
 #include "os/descriptors.h"
 
-#include <fcntl.h>
 #include <sys/resource.h>
-#include <unistd.h>
-
-#include "base/log.h"
 
 #define LIMIT_MAX (1u << 24)
 #define OWN_MIN 64 /* for files, and for connections to the cluster */
@@ -43,18 +39,4 @@ uint64_t descriptors_raise_limit(void)
 	    setrlimit(RLIMIT_NOFILE, &(struct rlimit){ files.rlim_max, files.rlim_max }) == 0)
 		return files.rlim_max;
 	return files.rlim_cur;
-}
-
-bool descriptors_log_to(const char *path)
-{
-	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-
-	if (fd < 0) {
-		log_err("%s: %m", path);
-		return false;
-	}
-	dup2(fd, STDOUT_FILENO);
-	dup2(fd, STDERR_FILENO);
-	close(fd);
-	return true;
 }

@@ -1,11 +1,10 @@
 /*
  * descriptors: divides the limit of open files among the listeners of a process.  Connections that anybody can open
- * must leave descriptors for files, and for connections to the cluster.  It also points the standard streams at a log.
+ * must leave descriptors for files, and for connections to the cluster.
  */
 #ifndef COMMON_OS_DESCRIPTORS_H
 #define COMMON_OS_DESCRIPTORS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct descriptors {
@@ -16,7 +15,5 @@ struct descriptors {
 struct descriptors descriptors_divide(uint64_t limit);
 struct descriptors descriptors_available(void); /* by the soft limit of this process */
 uint64_t descriptors_raise_limit(void);         /* to the hard limit; returns the limit, or 0 if it is unknown */
-
-bool descriptors_log_to(const char *path); /* append stdout and stderr to that file; false after logging why */
 
 #endif

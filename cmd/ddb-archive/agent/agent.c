@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/spawn.h"
 #include "calls/rpc_admin.h"
@@ -252,7 +253,7 @@ static int serve(struct agent *g, const struct archive_options *o)
 	code = daemon_run(&g->d, drain, g);
 	if (!is_idle(g)) { /* a thread cannot be interrupted, and still uses what would be freed */
 		net_unlisten(s);
-		_exit(code);
+		log_queue_exit(code);
 	}
 	cluster_watch_close(&g->file);
 	buf_fini(&g->archive);

@@ -4,6 +4,7 @@
 #include <sys/queue.h>
 
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "data/attr.h"
 #include "data/catalogue.h"
 #include "data/catalogue_rows.h"
@@ -222,6 +223,7 @@ static void compile_expression(struct autoadmin *a, bool update, const char *tex
 	                                          : expr_compile_condition(bytes_str(text), &s, prog, &err));
 	if (!ok) {
 		log_err("the expression \"%s\" does not compile: %.*s", text, BYTES_ARG(err));
+		log_queue_flush();
 		abort(); /* the text is a literal of this program */
 	}
 	for (size_t i = 0; i < n; i++)

@@ -7,6 +7,7 @@
 
 #include "base/file.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/spawn.h"
@@ -139,6 +140,7 @@ void handover_exec(const struct handover *h, const char *dir, char *const *words
 
 	if (launch_begin(&l, h, dir, words)) {
 		handover_each_fd(h, keep_at_exec);
+		log_queue_flush();
 		execv(l.args[0], l.args);
 	}
 	buf_fmt(why, "%s: %m", l.args[0]);

@@ -12,6 +12,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "grammar/command.h"
@@ -93,7 +94,7 @@ static void be_supervisor(const struct run_opts *w, int ready)
 	log_limit(LOG_LEVEL_WARN);
 	u.greet = tell_home;
 	u.greet_arg = &ready;
-	_exit(up_start(&u, home, region));
+	log_queue_exit(up_start(&u, home, region));
 }
 
 static void export_settings(const struct shell_settings *s, void *arg)

@@ -17,6 +17,7 @@
 #include "admin/cluster_state.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
@@ -426,7 +427,7 @@ static int resume(struct up *u)
 	code = run_children(u);
 	home_unlock(u->lock);
 	if (u->role == UP_REGION)
-		_exit(code); /* the home belongs to its parent */
+		log_queue_exit(code); /* the home belongs to its parent */
 	return code;
 }
 
@@ -437,6 +438,7 @@ static int run_home(struct up *u)
 
 	if (code != 0)
 		return code;
+	log_queue_open();
 	if (u->taken != NULL) {
 		code = resume(u);
 	} else if (u->regions.n > 1 || home_has_regions(u->home)) {

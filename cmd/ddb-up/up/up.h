@@ -17,9 +17,8 @@
 #define UP_CHILDREN_MAX (7 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
 #define UP_RESTART_MS 20 /* the first delay before a dead child is restarted; it doubles each time */
 #define UP_RESTART_MS_MAX 5000
-#define UP_LIVED_MS 10000           /* a child that has lived so long starts again with the first delay */
-#define UP_STOP_MS_MAX 12000        /* a little more than a daemon's own limit for draining (daemon.h) */
-#define UP_LOG_BYTES_MAX (16 << 20) /* at a start, a longer log is rotated to NAME.log.1 */
+#define UP_LIVED_MS 10000    /* a child that has lived so long starts again with the first delay */
+#define UP_STOP_MS_MAX 12000 /* a little more than a daemon's own limit for draining (daemon.h) */
 
 #define UP_UNSET UINT64_MAX
 #define UP_HANGUP_MS 5000 /* a shell passes its SIGHUP on before it exits, so the terminal may go this much later */

@@ -14,13 +14,13 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_file.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/wait.h"
-#include "daemon/daemon.h"
 #include "home/home.h"
 #include "os/compat.h"
-#include "os/descriptors.h"
 #include "up/up.h"
 
 #define READY_FD 3
@@ -136,14 +136,13 @@ void up_child_fini(struct up_child *c)
 
 void up_child_log(const struct up *u, const char *name)
 {
-	char *path = mem_fmt("%s/log/%s.log", u->home, name), *old = mem_fmt("%s.1", path);
-	struct stat st;
+	char *path = mem_fmt("%s/log/%s.log", u->home, name);
 
-	if (stat(path, &st) == 0 && st.st_size > UP_LOG_BYTES_MAX)
-		rename(path, old);
-	if (descriptors_log_to(path))
-		setenv(DAEMON_ENV_LOG, path, 1);
-	free(old);
+	log_queue_flush();
+	if (log_file_open(path))
+		log_queue_open();
+	else
+		log_err("%s: %m", path);
 	free(path);
 }
 
@@ -195,7 +194,7 @@ static void exec_child(struct up_child *c, int ready_fd, int share_fd)
 
 	null = open("/dev/null", O_RDONLY);
 	dup2(null, STDIN_FILENO);
-	unsetenv(DAEMON_ENV_LOG);
+	unsetenv(LOG_FILE_ENV);
 	if (c->up->detach)
 		up_child_log(c->up, c->name);
 	else
@@ -207,7 +206,7 @@ static void exec_child(struct up_child *c, int ready_fd, int share_fd)
 	program = c->dir != NULL ? mem_fmt("%s%s", c->dir, strrchr(c->program, '/')) : c->program;
 	execv(program, c->args);
 	log_err("%s: %m", program);
-	_exit(DDB_EXIT_USAGE);
+	log_queue_exit(DDB_EXIT_USAGE);
 }
 
 static void close_ready(struct up_child *c)

@@ -10,6 +10,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "home/here.h"
 #include "home/home.h"
@@ -82,7 +83,7 @@ static void start(struct up *u, const char *command)
 		compat_close_from(STDERR_FILENO + 1);
 		execv(program, args);
 		log_err("%s: %m", program);
-		_exit(DDB_EXIT_USAGE);
+		log_queue_exit(DDB_EXIT_USAGE);
 	}
 }
 

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/out.h"
 #include "handover/handover_exec.h"
@@ -61,7 +62,7 @@ static void supervise_regions(const struct up_regions *r, const struct up_region
 		u.tls.listen = u.seed = NULL;
 	code = up_serve(&u);
 	up_report(&u, code);
-	_exit(code);
+	log_queue_exit(code);
 }
 
 static bool start_region(struct up_regions *r, struct up_region *region, int report)
@@ -255,8 +256,6 @@ static void on_hup(struct up_regions *r)
 	r->up->hup_ms = clock_ms();
 	if (r->stopping || up_settings_has_hung_up(r->up))
 		return;
-	if (r->up->detach && r->up->ready)
-		up_child_log(r->up, "regions");
 	log_info("reloading: SIGHUP");
 	for (size_t i = 0; i < r->n; i++)
 		if (r->v[i].pid > 0)

@@ -9,6 +9,7 @@
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "client/client_libcurl.h"
 #include "home/here.h"
@@ -60,7 +61,7 @@ static int raise_level(const struct up *u)
 		alone.at = (struct endpoint){ .host = LOOPBACK };
 		alone.tls.listen = NULL;
 		settings_state_flag(&alone.settings, SETTING_DRAIN_WAIT, "0");
-		_exit(up_serve(&alone));
+		log_queue_exit(up_serve(&alone));
 	}
 	if (pid < 0 || waitpid(pid, &status, 0) != pid) {
 		log_err("starting the cluster of %s: %m", u->home);
@@ -80,7 +81,7 @@ static bool lacks_libcurl(void)
 	if (pid == 0) {
 		struct client_libcurl curl;
 
-		_exit(client_libcurl_load(&curl) ? 0 : DDB_EXIT_IO);
+		log_queue_exit(client_libcurl_load(&curl) ? 0 : DDB_EXIT_IO);
 	}
 	return pid > 0 && waitpid(pid, &status, 0) == pid && status != 0;
 }

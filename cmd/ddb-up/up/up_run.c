@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/wait.h"
 #include "client/client.h"
@@ -124,7 +125,7 @@ static void start_probe(struct up *u)
 		code = u->router ? probe(u) : 0;
 		if (code == 0 && up_encryption_is_unfinished(u))
 			up_encryption_finish(u);
-		_exit(code);
+		log_queue_exit(code);
 	}
 	if (u->probe < 0) {
 		log_err("fork: %m");

@@ -9,6 +9,7 @@
 #include "admin/programs.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "home/here.h"
 #include "home/home.h"
@@ -83,7 +84,7 @@ static void exec_scrub(const struct up *u, bool regions)
 	compat_close_from(STDERR_FILENO + 1);
 	execv(program, args);
 	log_err("%s: %m", program);
-	_exit(DDB_EXIT_USAGE);
+	log_queue_exit(DDB_EXIT_USAGE);
 }
 
 static void start_scrub(struct up *u, bool regions)

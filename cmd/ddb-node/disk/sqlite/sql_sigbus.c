@@ -10,6 +10,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "disk/reserve.h"
 
 /* The file that is mapped at an address; see proc(5). */
@@ -55,7 +56,7 @@ static void on_bus(int number, siginfo_t *info, void *context)
 	 */
 	errno = writable ? ENOSPC : EIO;
 	log_err("%s: %m", path);
-	_exit(DDB_EXIT_IO);
+	log_queue_exit(DDB_EXIT_IO);
 }
 
 void sql_sigbus_watch(void)

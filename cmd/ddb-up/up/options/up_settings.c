@@ -271,8 +271,6 @@ void up_settings_on_hup(uv_signal_t *s, int number)
 	stop_if_hung_up(u);
 	if (u->stopping)
 		return;
-	if (u->detach && u->ready)
-		up_child_log(u, "ddb");
 	log_info("reloading: SIGHUP");
 	refresh(u, true);
 	for (size_t i = 0; i < u->children_n; i++)

@@ -1,46 +1,153 @@
-/* log_queue: lines are written before the call returns, unless the file hangs.  A full pipe stands in for that file. */
+/* log_queue and log_file: standard error blocks nobody, lost lines are counted, and a log file is bounded. */
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "check.h"
+#include "base/log_file.h"
 #include "base/log_queue.h"
+#include "base/out.h"
 
-#define LINE "0123456\n"
+#define LINE "012345678\n"
 #define LINE_N (sizeof LINE - 1)
+#define FIT (LOG_QUEUE_BYTES_MAX / LINE_N)
 
-TEST(a_file_that_hangs_blocks_nobody_and_loses_only_what_does_not_fit)
+static int saved_out, saved_err;
+
+static void redirect(int fd)
 {
-	int saved = dup(STDERR_FILENO), fds[2];
-	const unsigned fit = LOG_QUEUE_BYTES_MAX / LINE_N;
-	FILE *file = tmpfile();
-	unsigned lost = 0;
-	size_t filled = 0;
-	char text[LINE_N];
-
-	dup2(fileno(file), STDERR_FILENO);
+	fflush(stdout);
+	saved_out = dup(STDOUT_FILENO);
+	saved_err = dup(STDERR_FILENO);
+	dup2(fd, STDERR_FILENO);
 	log_queue_open();
-	for (unsigned i = 1; i <= 20; i++) {
-		CHECK_INT(log_queue_write(LINE, LINE_N), 0);
-		CHECK_INT(lseek(STDERR_FILENO, 0, SEEK_CUR), i * LINE_N);
-	}
-	CHECK(pipe2(fds, O_NONBLOCK) == 0);
-	while (write(fds[1], LINE, LINE_N) > 0)
-		filled++;
-	fcntl(fds[0], F_SETFL, 0), fcntl(fds[1], F_SETFL, 0);
-	dup2(fds[1], STDERR_FILENO);
-	for (unsigned i = 0; i < fit + 7; i++)
-		lost += log_queue_write(LINE, LINE_N);
-	CHECK_INT(lost, 0);
-	for (size_t i = 0; i < filled + fit; i++)
-		CHECK(read(fds[0], text, LINE_N) == LINE_N && memcmp(text, LINE, LINE_N) == 0);
-	dup2(fileno(file), STDERR_FILENO);
-	while (lost == 0)
-		lost = log_queue_write(LINE, LINE_N);
-	CHECK(lost >= 7);
-	CHECK_INT(log_queue_write(LINE, LINE_N), 0);
-	dup2(saved, STDERR_FILENO);
-	close(saved), close(fds[0]), close(fds[1]), fclose(file);
 }
 
-CHECK_MAIN(X(a_file_that_hangs_blocks_nobody_and_loses_only_what_does_not_fit))
+static void restore(void)
+{
+	log_queue_flush();
+	dup2(saved_out, STDOUT_FILENO);
+	dup2(saved_err, STDERR_FILENO);
+	close(saved_out), close(saved_err);
+}
+
+static void write_line(void)
+{
+	log_queue_write(BYTES_LIT(LINE));
+	log_queue_flush();
+}
+
+static size_t fill(int fd, int flags)
+{
+	size_t lines = 0;
+
+	fcntl(fd, F_SETFL, O_NONBLOCK);
+	while (write(fd, LINE, LINE_N) > 0)
+		lines++;
+	fcntl(fd, F_SETFL, flags);
+	return lines;
+}
+
+static void check_stall(const int fds[2], int flags)
+{
+	size_t filled = fill(fds[1], flags), lines = 0;
+	uint64_t before = log_queue_lost();
+	FILE *reader = fdopen(fds[0], "r");
+	char text[200] = "";
+
+	redirect(fds[1]);
+	for (size_t i = 0; i < FIT + 6; i++)
+		log_queue_write(BYTES_LIT(LINE));
+	out_to(fds[1], "the same stream", BYTES_LIT(LINE));
+	while (fgets(text, sizeof text, reader) != NULL && strcmp(text, LINE) == 0)
+		lines++;
+	restore();
+	CHECK_INT(lines, filled + FIT);
+	CHECK_INT(log_queue_lost() - before, 7);
+	CHECK(strstr(text, "this log has lost 7 lines") != NULL);
+	fclose(reader), close(fds[1]);
+}
+
+TEST(a_stalled_pipe_or_socket_blocks_nobody_and_loses_only_what_does_not_fit)
+{
+	int fds[2];
+
+	CHECK(pipe(fds) == 0);
+	check_stall(fds, 0);
+	CHECK(pipe(fds) == 0);
+	check_stall(fds, O_NONBLOCK);
+	CHECK(socketpair(AF_UNIX, SOCK_STREAM, 0, fds) == 0);
+	check_stall(fds, 0);
+}
+
+TEST(lines_for_a_full_disk_are_counted_and_reported_later)
+{
+	int full = open("/dev/full", O_WRONLY);
+	FILE *file = tmpfile();
+	char text[200] = "";
+
+	redirect(full);
+	write_line(), write_line();
+	dup2(fileno(file), STDERR_FILENO);
+	write_line();
+	restore();
+	CHECK(pread(fileno(file), text, sizeof text - 1, 0) > 0);
+	CHECK(strstr(text, LINE "ddb: this log has lost 2 lines") == text);
+	fclose(file), close(full);
+}
+
+TEST(a_child_writes_all_its_lines_before_it_exits)
+{
+	FILE *file = tmpfile();
+	int status;
+
+	redirect(fileno(file));
+	if (fork() == 0) {
+		for (size_t i = 0; i < 5000; i++)
+			log_queue_write(BYTES_LIT(LINE));
+		log_queue_exit(3);
+	}
+	wait(&status);
+	restore();
+	CHECK_INT(WEXITSTATUS(status), 3);
+	CHECK_INT(lseek(fileno(file), 0, SEEK_END), 5000 * LINE_N);
+	fclose(file);
+}
+
+static long size_of(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 ? st.st_size : -1;
+}
+
+TEST(a_log_file_is_rotated_and_comes_back_when_it_is_deleted)
+{
+	char dir[] = "/tmp/ddb-log.XXXXXX";
+	long rotated;
+	bool ok;
+
+	CHECK(mkdtemp(dir) != NULL && chdir(dir) == 0);
+	redirect(STDERR_FILENO);
+	ok = log_file_open("log") && truncate("log", LOG_FILE_BYTES_MAX) == 0;
+	log_queue_open();
+	write_line(), write_line(), write_line();
+	rotated = size_of("log");
+	unlink("log");
+	write_line();
+	restore();
+	CHECK(ok);
+	CHECK_INT(size_of("log.1"), LOG_FILE_BYTES_MAX + LINE_N);
+	CHECK_INT(rotated, 2 * LINE_N);
+	CHECK_INT(size_of("log"), LINE_N);
+	CHECK(unlink("log") == 0 && unlink("log.1") == 0 && rmdir(dir) == 0);
+}
+
+CHECK_MAIN(X(a_child_writes_all_its_lines_before_it_exits)
+           X(a_stalled_pipe_or_socket_blocks_nobody_and_loses_only_what_does_not_fit)
+           X(lines_for_a_full_disk_are_counted_and_reported_later)
+           X(a_log_file_is_rotated_and_comes_back_when_it_is_deleted))
