@@ -113,7 +113,6 @@ static int prepare_home(struct enrol *e)
 static int run_enrolment(struct enrol *e)
 {
 	static const int stops[] = { SIGTERM, SIGINT, 0 };
-	uint64_t wait_ms = e->up.wait_ms; /* up_start puts in its default */
 	pid_t first = getpid();
 	int code;
 
@@ -137,7 +136,7 @@ static int run_enrolment(struct enrol *e)
 		code = up_start(&e->up, e->home, e->region);
 	/* The supervisor, too, returns from up_start, when the cluster has ended. */
 	if (code == 0 && !e->foreground && !e->no_wait && getpid() == first)
-		code = enrol_wait(e->home, wait_ms);
+		code = enrol_wait(e->home, e->up.wait_ms);
 	text_forget(&e->printed);
 	free(e->home);
 	return code;

@@ -33,7 +33,6 @@
 #include "up/up_cores.h"
 #include "up/up_regions.h"
 
-#define DETACHED_WAIT_MS 60000
 #define REPLICAS_MS 1000 /* for autoadmin to say how many there are */
 
 static const struct {
@@ -86,13 +85,11 @@ static int go_background(struct up *u)
 	return -1;
 }
 
-void up_report(struct up *u, int code)
+void up_report(struct up *u, struct up_outcome o)
 {
-	unsigned char said = (unsigned char)code;
-
 	if (u->exit_pipe < 0)
 		return;
-	if (write(u->exit_pipe, &said, 1) != 1)
+	if (write(u->exit_pipe, &o, sizeof o) != sizeof o)
 		log_warn("the `ddb up` that started this supervisor has ended");
 	close(u->exit_pipe);
 	u->exit_pipe = -1;
@@ -202,16 +199,17 @@ static void greet_user(const struct up *u, const char *home, const struct endpoi
 	free(me);
 }
 
-static void report_ready(struct up *u, const char *log)
+static void report_ready(struct up *u, const char *log, int code)
 {
 	log_ready(-1);
 	if (u->detach)
 		leave_terminal(u, log);
-	up_report(u, DDB_EXIT_DONE);
+	up_report(u, (struct up_outcome){ .code = (uint8_t)code, .serves = 1 });
 }
 
 void up_announce(struct up *u)
 {
+	int code = up_missing_code(u);
 	char *region;
 
 	if (u->router && home_set_port(u->home, u->at.port) != 0) {
@@ -222,16 +220,18 @@ void up_announce(struct up *u)
 	if (u->role == UP_ALONE)
 		greet_user(u, u->home, &u->at, u->guard.any_key ? "any key and region" : region);
 	free(region);
-	report_ready(u, "ddb");
+	if (code != 0)
+		up_missing_tell(u);
+	report_ready(u, "ddb", code);
 }
 
-void up_announce_regions(struct up *u, const char *home, const struct endpoint *at, const char *names)
+void up_announce_regions(struct up *u, const char *home, const struct endpoint *at, const char *names, int code)
 {
 	char *regions = mem_fmt("%s%s", u->guard.any_key ? "any key, " : "", names);
 
 	greet_user(u, home, at, regions);
 	free(regions);
-	report_ready(u, "regions");
+	report_ready(u, "regions", code);
 }
 
 /* --- wiring */
@@ -513,8 +513,6 @@ int up_start(struct up *u, const char *home, const char *region)
 		u->hangup = UP_HANGUP_RELOADS;
 	if (u->hangup == UP_HANGUP_RELOADS)
 		signal(SIGHUP, SIG_IGN); /* until the loop runs */
-	if (u->detach && u->wait_ms == 0)
-		u->wait_ms = DETACHED_WAIT_MS;
 	umask(077);
 	signal(SIGPIPE, SIG_IGN);
 	u->bin = spawn_own_dir();
@@ -542,7 +540,7 @@ int up_start(struct up *u, const char *home, const char *region)
 	}
 	if (code < 0) {
 		code = run_home(u);
-		up_report(u, code);
+		up_report(u, (struct up_outcome){ .code = (uint8_t)code });
 	}
 	cluster_fini(&u->cluster);
 	up_handover_forget(u);

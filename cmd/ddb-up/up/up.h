@@ -15,6 +15,7 @@
 #include "net/port_share.h"
 
 #define UP_CHILDREN_MAX (7 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
+#define UP_WAIT_MS 60000 /* the limit of a start without --wait */
 #define UP_RESTART_MS 20 /* the first delay before a dead child is restarted; it doubles each time */
 #define UP_RESTART_MS_MAX 5000
 #define UP_LIVED_MS 10000    /* a child that has lived so long starts again with the first delay */
@@ -65,6 +66,7 @@ struct up_child {
 	bool ready;      /* has reported that it is ready since its last start */
 	bool removed;    /* it is no longer in the cluster file, and is not restarted */
 	bool late;       /* it was added after the start */
+	int refusal;     /* the exit code of an error during the start that a restart does not cure; else 0 */
 	uint64_t started_ms, restart_ms, restart_at;
 	char *dir;      /* owned: its directory in HOME/programs at the last start, or NULL */
 	uv_poll_t poll; /* of the readiness pipe */
@@ -163,9 +165,10 @@ struct up {
 	uv_timer_t scrub_timer;
 	pid_t scrub;        /* of ddb-scrub; 0: it does not run */
 	bool scrub_regions; /* that run has --level regions */
-	/* when the command started; when the loop did; the limit of the start, or 0 */
+	/* when the command started; when the loop did; --wait, or 0 */
 	uint64_t born_ms, start_ms, wait_ms;
 	bool ready, stopping;
+	bool impatient;      /* the start no longer waits for daemons that it can do without */
 	enum up_phase phase; /* while stopping */
 	int signals_n;       /* how many stop signals have come */
 	int code;
@@ -270,13 +273,24 @@ void up_child_adopt(struct up_child *c, const struct handover_child *its); /* in
 void up_child_ended(struct up_child *c, int status);                       /* status: from waitpid */
 void up_child_signal(struct up_child *c, int number);                      /* does nothing if it does not run */
 void up_child_log(const struct up *u, const char *name); /* from now on stdout and stderr go to that log */
+void up_child_show_log(const struct up_child *c);        /* prints the end of its log file, if it has one */
 void up_child_fini(struct up_child *c);
+
+/* --- up_missing.c: the daemons that are not ready during the start. */
+
+bool up_missing_holds_start(const struct up *u);   /* must the start wait for one of them? */
+bool up_missing_ends_start(const struct up *u);    /* does the cluster need those with a refusal? */
+bool up_missing_keeps_failing(const struct up *u); /* has one reached the longest backoff? */
+int up_missing_refusal(const struct up *u);        /* the first of their refusals, or 0 */
+int up_missing_code(const struct up *u);           /* the exit code of a start that serves now */
+void up_missing_list(const struct up *u, struct buf *who);
+void up_missing_tell(const struct up *u); /* logs that the cluster serves without them */
 
 /* --- up_run.c */
 
 /* Start all processes.  Returns an exit code when all have ended. */
 int up_run_loop(struct up *u);
-void up_run_child_ready(struct up_child *c);
+void up_run_continue_start(struct up *u); /* a child is ready, or is no longer waited for */
 /* A child has ended and must not be started again: stop all others, and exit with code. */
 void up_run_give_up(struct up *u, int code);
 
@@ -377,9 +391,14 @@ struct up_child *up_add_control(struct up *u, enum up_control control);
 bool up_wants_archive(const struct up *u);
 struct up_child *up_add_archive(struct up *u);
 bool up_wants_relay(const struct up *u);
-void up_report(struct up *u, int code); /* tells the process that waits for our start, if there is one */
-void up_announce(struct up *u);         /* tells the user, the home and the first process that the cluster is ready */
+/* How a start has ended, as exit_pipe carries it.  Earlier versions write and read only the code. */
+struct up_outcome {
+	uint8_t code;
+	uint8_t serves; /* 1: the cluster stays up, whatever the code is */
+};
+void up_report(struct up *u, struct up_outcome o); /* tells the process that waits for our start, if there is one */
+void up_announce(struct up *u); /* tells the user, the home and the first process that the cluster is ready */
 /* The same for several regions.  home and at: of the first that runs.  names: "regions A, B". */
-void up_announce_regions(struct up *u, const char *home, const struct endpoint *at, const char *names);
+void up_announce_regions(struct up *u, const char *home, const struct endpoint *at, const char *names, int code);
 
 #endif

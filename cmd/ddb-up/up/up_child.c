@@ -232,7 +232,8 @@ static void on_ready(uv_poll_t *p, int status, int events)
 	close_ready(c);
 	if (n > 0) {
 		c->ready = true;
-		up_run_child_ready(c);
+		c->refusal = 0;
+		up_run_continue_start(c->up);
 	}
 }
 
@@ -359,11 +360,10 @@ static char *describe_exit(const char *home, int status)
 	return text;
 }
 
-/* Print the end of the child's log. */
-static void show_log(const struct up_child *c)
+void up_child_show_log(const struct up_child *c)
 {
 	char *path = mem_fmt("%s/log/%s.log", c->up->home, c->name), text[SHOWN_BYTES_MAX + 1], *line = text, *end;
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int fd = c->up->detach ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 	struct stat st;
 	ssize_t n = 0;
 
@@ -396,6 +396,24 @@ static bool is_final(const struct up_child *c, int status)
 	return false;
 }
 
+static void on_refusal(struct up_child *c, int code, const char *how)
+{
+	struct up *u = c->up;
+
+	if (c->refusal == 0) {
+		up_child_show_log(c);
+		log_err("%s %s%s%s%s", c->name, how, u->detach ? "; the logs are in " : "", u->detach ? u->home : "",
+		        u->detach ? "/log" : "");
+	}
+	c->refusal = code;
+	if (up_missing_ends_start(u)) {
+		up_run_give_up(u, code);
+		return;
+	}
+	schedule_restart(c);
+	up_run_continue_start(u);
+}
+
 void up_child_ended(struct up_child *c, int status)
 {
 	char *how = describe_exit(c->up->home, status);
@@ -409,11 +427,7 @@ void up_child_ended(struct up_child *c, int status)
 		if (status != 0 && !(WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM))
 			log_warn("%s (pid %d) %s", c->name, (int)pid, how);
 	} else if (is_final(c, status)) {
-		if (c->up->detach)
-			show_log(c);
-		log_err("%s %s%s%s%s", c->name, how, c->up->detach ? "; the logs are in " : "",
-		        c->up->detach ? c->up->home : "", c->up->detach ? "/log" : "");
-		up_run_give_up(c->up, WEXITSTATUS(status));
+		on_refusal(c, WEXITSTATUS(status), how);
 	} else {
 		if (clock_ms() - c->started_ms >= UP_LIVED_MS)
 			c->restart_ms = UP_RESTART_MS;

@@ -25,12 +25,13 @@
 #define REQUEST_S_MAX 1
 #define SOCKET "run/regions.sock" /* where the process that runs the home takes requests */
 
-/* The exit code that a supervisor reports at the end of its start. */
-static int read_report(int fd)
+static struct up_outcome read_report(int fd)
 {
-	unsigned char code;
+	struct up_outcome o = { .code = DDB_EXIT_UNAVAILABLE };
 
-	return read(fd, &code, 1) == 1 ? code : DDB_EXIT_UNAVAILABLE;
+	if (read(fd, &o, sizeof o) == sizeof o.code)
+		o.serves = o.code == 0;
+	return o;
 }
 
 /* --- supervisors */
@@ -61,7 +62,7 @@ static void supervise_regions(const struct up_regions *r, const struct up_region
 	if (region != r->v)
 		u.tls.listen = u.seed = NULL;
 	code = up_serve(&u);
-	up_report(&u, code);
+	up_report(&u, (struct up_outcome){ .code = (uint8_t)code });
 	log_queue_exit(code);
 }
 
@@ -161,7 +162,7 @@ static void announce(struct up_regions *r)
 	buf_u8(&names, 0);
 	r->up->ready = true;
 	if (shown != NULL)
-		up_announce_regions(r->up, shown->home, &shown->at, (const char *)names.p);
+		up_announce_regions(r->up, shown->home, &shown->at, (const char *)names.p, r->start_code);
 	else
 		give_up(r, DDB_EXIT_UNAVAILABLE);
 	buf_fini(&names);
@@ -178,15 +179,17 @@ static struct up_region *starting(struct up_regions *r)
 
 static void on_report(struct up_regions *r, struct up_region *region)
 {
-	int code = read_report(region->report);
+	struct up_outcome o = read_report(region->report);
 
 	close(region->report);
 	region->report = -1;
 	if (r->stopping)
 		return;
-	if (code != 0) {
+	if (r->start_code == 0)
+		r->start_code = o.code;
+	if (!o.serves) {
 		log_err("region %s has not started", region->name);
-		give_up(r, code);
+		give_up(r, o.code);
 	} else if (starting(r) == NULL) {
 		announce(r);
 	}
@@ -392,43 +395,46 @@ int up_regions_serve(struct up *u)
 
 /* --- in a later `ddb up` */
 
-static int request_region(const char *home, const struct home_region *region)
+static struct up_outcome request_region(const char *home, const struct home_region *region)
 {
-	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0), code = DDB_EXIT_UNAVAILABLE;
+	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	char *path = mem_fmt("%s/" SOCKET, home), *endpoint = NULL, *line = NULL;
+	struct up_outcome o = { .code = DDB_EXIT_UNAVAILABLE };
 
 	if (fd >= 0 && unix_socket_connect(fd, path) == 0 && send(fd, region->name, strlen(region->name), 0) > 0)
-		code = read_report(fd);
-	if (code == 0)
+		o = read_report(fd);
+	if (o.code == 0)
 		endpoint = home_endpoint(region->home);
 	if (endpoint != NULL) {
 		line = mem_fmt("Region %s is ready at %s, with the options of the `ddb up` that runs the home.\n",
 		               region->name, endpoint);
-		code = out_write(bytes_str(line));
+		o.code = (uint8_t)out_write(bytes_str(line));
 	} else {
-		log_err("region %s has not started; see %s/log/regions.log, or the output of the `ddb up` that runs "
-		        "the home",
-		        region->name, home);
+		log_err("region %s %s; see %s/log/regions.log, or the output of the `ddb up` that runs the home",
+		        region->name, o.serves ? "serves without some of its processes" : "has not started", home);
 	}
 	if (fd >= 0)
 		close(fd);
 	free(line);
 	free(endpoint);
 	free(path);
-	return code;
+	return o;
 }
 
 int up_regions_request(const struct up *u)
 {
 	struct home_regions all = { 0 };
+	struct up_outcome last = { .serves = 1 };
 	int code = -1;
 	pid_t pid;
 
 	if (u->regions.n == 0 && home_supervisor(u->home, true, &pid) != PIDFILE_FREE)
 		home_region_list(u->home, &all);
-	for (size_t i = 0; i < all.n && code <= 0; i++)
-		if ((u->only == NULL || strcmp(u->only, all.v[i].name) == 0) && !home_running(all.v[i].home, &pid))
-			code = request_region(u->home, &all.v[i]);
+	for (size_t i = 0; i < all.n && last.serves; i++)
+		if ((u->only == NULL || strcmp(u->only, all.v[i].name) == 0) && !home_running(all.v[i].home, &pid)) {
+			last = request_region(u->home, &all.v[i]);
+			code = code > 0 ? code : last.code;
+		}
 	home_region_fini(&all);
 	return code;
 }

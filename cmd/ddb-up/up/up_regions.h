@@ -25,6 +25,7 @@ struct up_regions {
 	int signals, requests; /* a signalfd; the socket at which later runs of `ddb up` ask for a region */
 	int handover;          /* of handover_socket_listen */
 	bool stopping;
+	int start_code; /* of the first region that serves without some of its processes; else 0 */
 	int code;
 };
 

@@ -160,15 +160,12 @@ static void on_serving(struct up *u)
 		up_announce(u);
 }
 
-void up_run_child_ready(struct up_child *c)
+void up_run_continue_start(struct up *u)
 {
-	struct up *u = c->up;
-
 	if (u->stopping || u->ready || u->probe > 0 || (u->seed_router != NULL && u->seed_router->removed))
 		return;
-	for (enum up_phase p = UP_ROUTER; p < UP_PHASES; p++)
-		if (!are_ready(u, p))
-			return;
+	if (up_missing_holds_start(u))
+		return;
 	if (u->router || up_encryption_is_unfinished(u))
 		start_probe(u);
 	else
@@ -455,14 +452,11 @@ static bool stays_for_others(struct up *u)
 	return true;
 }
 
-static void on_slow_start(uv_timer_t *t)
+static void explain_wait(const struct up *u)
 {
-	struct up *u = t->data;
 	struct buf who = { 0 };
 
-	for (size_t i = 0; i < u->children_n; i++)
-		if (!u->children[i].ready && !u->children[i].removed)
-			buf_fmt(&who, "%s%s", who.n > 0 ? ", " : "", u->children[i].name);
+	up_missing_list(u, &who);
 	if (who.n == 0 && u->seed_router != NULL)
 		buf_str(&who, "the seed");
 	if (who.n == 0)
@@ -470,13 +464,36 @@ static void on_slow_start(uv_timer_t *t)
 	log_warn("not ready after %u s: waiting for %.*s", (unsigned)((clock_ms() - u->start_ms) / 1000),
 	         BYTES_ARG(who));
 	buf_fini(&who);
+}
+
+/* True: the start goes on without the missing daemons from now on.  Its probe has until the next tick. */
+static bool stop_waiting_for_all(struct up *u)
+{
+	bool was_held = up_missing_holds_start(u);
+
+	u->impatient = true;
+	up_run_continue_start(u);
+	return was_held && !up_missing_holds_start(u);
+}
+
+static void on_slow_start(uv_timer_t *t)
+{
+	struct up *u = t->data;
+	bool late = clock_ms() - u->start_ms >= (u->wait_ms > 0 ? u->wait_ms : UP_WAIT_MS);
+	int refusal = up_missing_refusal(u);
+
+	explain_wait(u);
 	if (stays_for_others(u))
 		return;
 	if (home_say_lost(u->home, &u->cluster)) {
 		up_run_give_up(u, DDB_EXIT_UNAVAILABLE);
-	} else if (u->wait_ms > 0 && clock_ms() - u->start_ms >= u->wait_ms) {
+		return;
+	}
+	if ((late || (u->wait_ms == 0 && up_missing_keeps_failing(u))) && stop_waiting_for_all(u))
+		return;
+	if (late && (u->wait_ms > 0 || u->detach || refusal != 0)) {
 		log_err("giving up; the logs are in %s/log", u->home);
-		up_run_give_up(u, DDB_EXIT_UNAVAILABLE);
+		up_run_give_up(u, refusal != 0 ? refusal : DDB_EXIT_UNAVAILABLE);
 	}
 }
 

@@ -15,7 +15,7 @@
 #include "os/unix_socket.h"
 #include "up/up.h"
 
-#define SEED_MS_MAX 600000 /* without --wait */
+#define SEED_MS_MAX 600000 /* in the foreground, without --wait */
 
 /* A supervisor in the background has left its directory, from which the paths of the seed count. */
 static _Noreturn void be_seeder(struct up *u, int router)
@@ -49,8 +49,10 @@ static void on_router(uv_poll_t *p, int status, int events)
 	if (u->seeder.pid == 0)
 		be_seeder(u, fd);
 	if (u->seeder.pid > 0) {
+		uint64_t usual_ms = u->detach ? UP_WAIT_MS : SEED_MS_MAX;
+
 		uv_poll_stop(p);
-		uv_timer_start(&u->seeder.limit, on_late, u->wait_ms > 0 ? u->wait_ms : SEED_MS_MAX, 0);
+		uv_timer_start(&u->seeder.limit, on_late, u->wait_ms > 0 ? u->wait_ms : usual_ms, 0);
 	} else {
 		log_err("--seed: fork: %m");
 	}

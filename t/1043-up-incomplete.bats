@@ -1,0 +1,98 @@
+#!/usr/bin/env bats
+# A start that lacks some processes stays up if it has a quorum.
+load bash/helpers
+
+setup() {
+	temp_dir
+	export DDB_HOME=$TEMP/home
+	mkdir "$TEMP/bin"
+	cp "$DDB_ROOT"/bin/ddb{,-up} "$TEMP/bin"
+	ln -s "$DDB_ROOT"/bin/ddb-{admin,memds,autoadmin,router,archive,gac,relay} "$TEMP/bin"
+	# A node first runs the shell commands in HOME/before-NODE.
+	cat >"$TEMP/bin/ddb-node" <<-END
+		#!/bin/sh
+		[ ! -e "\$2/before-\$8" ] || . "\$2/before-\$8"
+		exec "$DDB_ROOT/bin/ddb-node" "\$@"
+	END
+	chmod +x "$TEMP/bin/ddb-node"
+	PATH=$TEMP/bin:$PATH
+}
+
+has_served() { # OPTION...
+	ddb up -d --port 0 "$@" 3>&-
+	ddb create things --key id
+	ddb down
+}
+
+is_down() {
+	flock -n "$DDB_HOME/ddb.pid" true
+}
+
+@test "incomplete start: two nodes stay up, the exit code is the third's, and it joins when it is mended" {
+	has_served
+	echo 'echo the cause; exit 6' >"$DDB_HOME/before-b"
+	run -6 ddb up -d --port 0
+	assert_line 'the cause'
+	assert_output --partial 'node-b did not start, but the other processes serve'
+	ddb put things '{"id":"1"}'
+	run -1 ddb status
+	rm "$DDB_HOME/before-b"
+	wait_for ddb status -q
+}
+
+@test "incomplete start: a node that keeps failing gives 4" {
+	has_served
+	echo 'echo the cause; exit 9' >"$DDB_HOME/before-a"
+	run -4 ddb up -d --port 0
+	assert_line 'the cause'
+	assert_output --partial 'node-a did not start'
+	ddb put things '{"id":"1"}'
+}
+
+@test "incomplete start: a node that hangs gives 4 after --wait" {
+	has_served
+	echo 'exec tail -f /dev/null' >"$DDB_HOME/before-c"
+	run -4 ddb up -d --port 0 --wait 8s
+	assert_output --partial 'node-c did not start'
+	ddb put things '{"id":"1"}'
+}
+
+@test "incomplete start: in the foreground it serves, and ends with 0 after a signal" {
+	has_served
+	echo 'exit 2' >"$DDB_HOME/before-a"
+	ddb up --port 0 &>"$TEMP/out" 3>&- &
+	pid=$!
+	wait_for grep -q 'node-a did not start' "$TEMP/out"
+	ddb put things '{"id":"1"}'
+	kill "$pid"
+	wait "$pid"
+}
+
+@test "incomplete start: without a quorum nothing stays" {
+	has_served
+	echo 'exit 2' | tee "$DDB_HOME"/before-{a,c}
+	run -2 ddb up -d --port 0
+	is_down
+	echo 'exit 9' | tee "$DDB_HOME"/before-{a,c}
+	run -4 ddb up -d --port 0 --wait 500ms
+	is_down
+}
+
+@test "incomplete start: the first start needs all nodes" {
+	mkdir "$DDB_HOME"
+	echo 'exit 2' >"$DDB_HOME/before-a"
+	run -2 ddb up -d --port 0
+	is_down
+}
+
+@test "incomplete start: a region that lacks a node stops no region" {
+	has_served --regions us-east-1,eu-west-1
+	echo 'exit 2' >"$DDB_HOME/regions/eu-west-1/before-a"
+	run -2 ddb up -d --port 0
+	ddb put things '{"id":"1"}'
+	ddb tables --region eu-west-1
+	ddb down --region eu-west-1
+	run -2 ddb up --region eu-west-1
+	assert_output --partial 'region eu-west-1 serves without some of its processes'
+	ddb tables --region eu-west-1
+}
