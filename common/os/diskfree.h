@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define DISKFREE_HEADROOM_BYTES (6u << 20) /* what background work always leaves to writes that cannot wait */
+
 struct diskfree {
 	uint64_t free;  /* bytes */
 	uint64_t floor; /* with less than this it is full: 256 MB, or an eighth of a smaller disk */

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -26,6 +27,13 @@ static void allocate(struct reserve *r)
 		close(fd);
 	if (!there)
 		unlink(path);
+}
+
+uint64_t reserve_held(void)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
 bool reserve_spend(void)

@@ -137,6 +137,7 @@ static void freeze(struct lsm *s, struct lsm_memtable **active)
 	size_t n = 0;
 
 	f = *active;
+	s->frozen_bytes += memtable_bytes(f->rows) + memtable_replaced(f->rows);
 	f->change_log = active == &s->change_log;
 	*active = lsm_memtable_new();
 	TAILQ_FOREACH(k, &s->dirty, next)
@@ -529,8 +530,7 @@ static void finish_job(struct lsm *s, struct lsm_job *job)
 		lsm_compacted(s, job);
 		break;
 	case LSM_JOB_MEASURE:
-		job->input[0]->dead = job->dead;
-		s->compacting = false;
+		lsm_purge_measured(s, job);
 		break;
 	case LSM_JOB_COUNT:
 		lsm_counted(s, job);
@@ -620,7 +620,7 @@ struct lsm *lsm_open(const struct lsm_options *o)
 	set_defaults(&s->o);
 	s->dir = mem_str(o->dir);
 	s->o.dir = s->dir;
-	s->drops = 1;
+	s->drops = s->search = 1;
 	s->tombstones.state = 1;
 	empty_ranges_init(&s->tombstones.empty);
 	TAILQ_INIT(&s->dirty);

@@ -56,7 +56,8 @@ uint64_t lsm_stalled_us(struct lsm *s, uint64_t now_us); /* of its threads, as s
 void lsm_flush(struct lsm *s);                           /* begin to flush the memtables */
 /*
  * Begins to purge the runs in which dropped groups have left many rows, and to collect garbage in blob files, as far as
- * the disk has room for that.  Call it about once a second; it is cheap if there are none.
+ * the disk has room for that.  If the disk is full or the store is quiet, the same goes for deleted and overwritten
+ * rows.  Call it once a second; it is cheap if there are none.
  */
 void lsm_reclaim(struct lsm *s, bool disk_full);
 

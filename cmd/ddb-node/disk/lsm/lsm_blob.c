@@ -155,10 +155,10 @@ static int emptiest_first(const void *pa, const void *pb)
 /* Does somebody wait for the file's garbage?  The limits are those for purging a run. */
 static bool is_awaited(const struct lsm *s, const struct lsm_blob *b)
 {
-	if (!s->disk_full)
-		return b->dropped > 0 && b->dropped >= b->bytes / LSM_DEAD_DIVISOR;
-	return garbage_of(b) >= b->bytes / LSM_DEAD_DIVISOR ||
-	       (b->dropped > 0 && b->dropped >= b->bytes / LSM_DEAD_DIVISOR_FULL);
+	if (s->disk_full)
+		return garbage_of(b) > b->bytes / LSM_DEAD_DIVISOR_FULL;
+	return (b->dropped > 0 && b->dropped >= b->bytes / LSM_DEAD_DIVISOR) ||
+	       (s->reclaim.quiet && garbage_of(b) > b->bytes / LSM_OBSOLETE_DIVISOR);
 }
 
 /*
@@ -178,12 +178,14 @@ static bool choose(struct lsm *s, uint64_t excess)
 			v[n++] = b;
 	}
 	qsort(v, n, sizeof *v, emptiest_first);
+	if (n > 0)
+		lsm_purge_find_room(s, v[0]->used);
 	if (n == 0 || !diskfree_of(s->dir, &room))
 		room.free = UINT64_MAX;
 	for (size_t i = 0; i < n; i++) {
 		uint64_t needed = copied == 0 ? v[i]->used : (copied + v[i]->used) * ROOM_DIVISOR;
 
-		v[i]->victim = (freed < excess || is_awaited(s, v[i])) && needed + LSM_PURGE_HEADROOM_BYTES < room.free;
+		v[i]->victim = (freed < excess || is_awaited(s, v[i])) && needed + DISKFREE_HEADROOM_BYTES < room.free;
 		freed += v[i]->victim ? garbage_of(v[i]) : 0;
 		copied += v[i]->victim ? v[i]->used : 0;
 	}

@@ -100,14 +100,25 @@ uint64_t lsm_run_bytes(const struct lsm *s)
 	return limits_of(s, UINT64_MAX).run_bytes;
 }
 
-/* A compaction may use half of the space that is kept free on a full disk, because in the end it frees more. */
+/*
+ * A compaction may use half of the space that is kept free on a full disk, because in the end it frees more.  With less
+ * than that, small ones must go on: deletes keep adding runs.
+ */
 static uint64_t room_of(const struct lsm *s)
 {
 	struct diskfree room;
 
 	if (!diskfree_of(s->dir, &room))
 		return UINT64_MAX;
-	return room.free > room.floor / 2 ? room.free - room.floor / 2 : 0;
+	return MAX(room.free - MIN(room.free, room.floor / 2),
+	           (room.free - MIN(room.free, DISKFREE_HEADROOM_BYTES)) / 8);
+}
+
+static uint64_t keep_bytes_of(const struct lsm *s)
+{
+	struct diskfree room;
+
+	return diskfree_of(s->dir, &room) ? MIN(room.floor / 4, room.free / 2) : 0;
 }
 
 /*
@@ -141,6 +152,7 @@ static struct lsm_job *job_of(struct lsm *s, struct compaction_plan p, const str
 	job = lsm_job_new(LSM_JOB_COMPACT);
 	job->level = p.age == OVERLAP_AGE_L1 ? MANIFEST_L1 : MANIFEST_L0;
 	job->age = p.age;
+	job->keep_bytes = keep_bytes_of(s);
 	job->cuts = p.cuts;
 	p.cuts = (struct compaction_cuts){ 0 };
 	if (job->level == MANIFEST_L1)
@@ -303,6 +315,7 @@ void lsm_reclaim(struct lsm *s, bool disk_full)
 	s->reclaiming = s->converting = s->keys.rewriting = true;
 	s->settled = false; /* the disk may have more room */
 	s->disk_full = disk_full;
+	lsm_purge_tick(s);
 	pay_for_ranges(s, s->o.flush_bytes / RANGE_SECONDS_PER_UNIT);
 	lsm_plan(s);
 }
@@ -314,6 +327,7 @@ static void note_flush(struct lsm *s, const struct lsm_job *job)
 	for (size_t i = 0; i < s->ranges.n; i++)
 		s->ranges.range[i].flushes -= s->ranges.range[i].flushes > 0;
 	pay_for_ranges(s, memtable_bytes(job->frozen->rows) / RANGE_NEW_BYTES_PER_BYTE);
+	s->unsearched_bytes += memtable_replaced(job->frozen->rows);
 }
 
 void lsm_replace(struct lsm *s, struct lsm_job *job)
@@ -338,14 +352,17 @@ void lsm_replace(struct lsm *s, struct lsm_job *job)
 void lsm_compacted(struct lsm *s, struct lsm_job *job)
 {
 	const struct blob_uses none = { 0 };
+	bool for_drop = job->kind == LSM_JOB_FORGET || (job->purge && !job->for_key && !job->for_obsolete);
 
 	s->compacting = false;
+	if (job->for_obsolete)
+		lsm_purge_ended(s, job);
 	if (job->no_room) { /* lsm_reclaim tries again */
 		s->reclaiming = s->keys.rewriting = false;
 		s->settled = true;
 		return;
 	}
-	for (size_t i = 0; i < job->ninput && ((job->purge && !job->for_key) || job->kind == LSM_JOB_FORGET); i++)
+	for (size_t i = 0; i < job->ninput && for_drop; i++)
 		lsm_blob_dropped(s, &job->input[i]->info.blobs, job->nmade > 0 ? &job->made->blobs : &none);
 	lsm_replace(s, job);
 }

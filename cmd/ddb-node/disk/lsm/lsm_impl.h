@@ -3,7 +3,7 @@
  *   lsm.c             applies batches, freezes memtables, handles completed jobs
  *   lsm_read.c        gets, cursors, snapshots
  *   lsm_compaction.c  starts and finishes compactions
- *   lsm_purge.c       reclaims the space of dropped groups
+ *   lsm_purge.c       reclaims the space of dropped groups and of obsolete rows
  *   lsm_blob.c        collects the garbage of blob files
  *   lsm_keys.c        changes the key of the files, and counts them by key
  *   lsm_split.c       splits or empties a group
@@ -20,9 +20,11 @@
 #include "disk/lsm/lsm_pools.h"
 #include "disk/lsm/lsm_tombstones.h"
 #include "disk/lsm/worker_thread.h"
+#include "store/reclaim_plan.h"
 
 #define LSM_DEAD_DIVISOR 16       /* a file is purged if this fraction of it is dead */
-#define LSM_DEAD_DIVISOR_FULL 256 /* on a full disk */
+#define LSM_OBSOLETE_DIVISOR 8    /* or obsolete, in a quiet store */
+#define LSM_DEAD_DIVISOR_FULL 256 /* either of them, on a full disk */
 
 /* What the loop knows of a group. */
 struct lsm_group {
@@ -100,6 +102,11 @@ struct lsm {
 	bool settled;               /* the plan has found nothing to do, and nothing has changed since */
 	struct lsm_ranges ranges;
 
+	struct reclaim_plan reclaim;
+	uint64_t frozen_bytes;     /* of all memtables that were frozen, and of the rows that they replaced */
+	uint64_t search;           /* the number of the current search for obsolete rows, from 1 */
+	uint64_t unsearched_bytes; /* of the rows that flushes have replaced, or purges dropped, since it began */
+
 	struct lsm_blob *blobs; /* uthash: the blob files that the runs of any view use */
 	size_t victims_age;     /* major compactions since victims were chosen */
 	bool blobs_allowed;
@@ -174,6 +181,11 @@ void lsm_compaction_close(struct lsm *s);
 struct lsm_job *lsm_purge(struct lsm *s);
 struct lsm_job *lsm_purge_old_format(struct lsm *s); /* the same for a run that is to become an SST */
 struct lsm_job *lsm_purge_old_key(struct lsm *s);    /* and for one that has an old key, or uses a blob file that has */
+void lsm_purge_tick(struct lsm *s);                  /* once a second */
+void lsm_purge_measured(struct lsm *s, const struct lsm_job *job); /* a MEASURE job is back */
+void lsm_purge_ended(struct lsm *s, const struct lsm_job *job); /* a purge of obsolete rows is back, or was aborted */
+/* May a purge write so much?  On a full disk it spends the reserve, if that helps. */
+bool lsm_purge_find_room(const struct lsm *s, uint64_t bytes);
 
 /* --- lsm_blob.c */
 void lsm_blob_count(struct lsm *s, const struct lsm_change *c); /* of the current view */

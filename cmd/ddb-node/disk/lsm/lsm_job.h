@@ -10,8 +10,7 @@
 #include "disk/lsm/lsm_view.h"
 #include "store/compaction_cuts.h"
 
-#define LSM_PURGE_HEADROOM_BYTES (6u << 20) /* free space that a purge leaves to the WAL and to flushes */
-#define LSM_JOB_SAVED_PREFIX "left-"        /* of the directories of lsm_salvage.c */
+#define LSM_JOB_SAVED_PREFIX "left-" /* of the directories of lsm_salvage.c */
 #define LSM_JOB_GAPS_FILE "gaps"
 
 enum lsm_job_kind {
@@ -19,7 +18,7 @@ enum lsm_job_kind {
 	LSM_JOB_FLUSH,  /* write a frozen memtable to a run */
 	LSM_JOB_COMPACT,
 	LSM_JOB_COUNT,   /* count the rows of a group in the runs */
-	LSM_JOB_MEASURE, /* measure the dead rows of one run */
+	LSM_JOB_MEASURE, /* measure the dead rows of one run, or its obsolete ones */
 	LSM_JOB_FORGET,  /* remove runs without live rows from the manifest */
 	LSM_JOB_INSTALL_BEGIN,
 	LSM_JOB_INSTALL_ROWS,
@@ -50,16 +49,19 @@ struct lsm_job {
 	/* COMPACT, COUNT, MEASURE, FORGET: runs of the view.  Of two that overlap, the newer one comes first. */
 	struct lsm_run **input;
 	size_t ninput;
-	struct bytes from, until;    /* COUNT: owned; keys in from <= key < until */
-	enum manifest_level level;   /* COMPACT: of the output, which replaces all the input, */
-	uint64_t age;                /* and its age */
-	struct compaction_cuts cuts; /* COMPACT, INSTALL_ROWS: where a run of the output ends */
-	bool purge;                  /* COMPACT: rewrites one run to reclaim space */
-	bool for_key;                /* such a purge is for an old key instead: the rows that it copies are not dead */
-	bool awaited;                /* somebody waits for it, so it pauses less */
-	bool no_room;                /* out: it was aborted because the disk filled up; nothing has changed */
-	struct lsm_dead dead;        /* MEASURE: out */
-	uint32_t *live;              /* spaces that are in use, ascending; and all from next_space on */
+	struct bytes from, until;     /* COUNT: owned; keys in from <= key < until */
+	enum manifest_level level;    /* COMPACT: of the output, which replaces all the input, */
+	uint64_t age;                 /* and its age */
+	struct compaction_cuts cuts;  /* COMPACT, INSTALL_ROWS: where a run of the output ends */
+	bool purge;                   /* COMPACT: rewrites one run to reclaim space */
+	bool for_key;                 /* such a purge is for an old key instead: the rows that it copies are not dead */
+	bool for_obsolete;            /* a purge also drops obsolete rows; MEASURE takes a sample for them */
+	bool awaited;                 /* somebody waits for it, so it pauses less */
+	bool no_room;                 /* out: it was aborted because the disk filled up; nothing has changed */
+	struct lsm_dead dead;         /* MEASURE: out */
+	struct lsm_obsolete obsolete; /* MEASURE: out */
+	uint64_t keep_bytes;          /* COMPACT: it is aborted when the disk has less room */
+	uint32_t *live;               /* spaces that are in use, ascending; and all from next_space on */
 	size_t nlive;
 	uint32_t next_space;
 	struct share **share; /* the ranges that groups own in shared spaces, by space and key */

@@ -2,6 +2,7 @@
  * A run may have rows of many groups, so it stays when some of them are dropped.  Compaction drops such dead rows, but
  * an idle store does not compact.  So after a drop, each run that may have dead rows is measured.  If it has enough of
  * them, it is purged: rewritten by itself, without them.  That needs room only for the live rows of this one run.
+ * In a quiet store, and on a full disk, the same is done for obsolete rows, which are measured by a sample.
  * Purges also empty the blob files that lsm_blob.c has chosen as victims, if major compactions are too slow at that.
  * And they rewrite the runs of earlier formats, which the loop cannot read without waiting for the disk, and the
  * files that have an old key.
@@ -11,6 +12,7 @@
 #include "base/mem.h"
 #include "os/diskfree.h"
 #include "disk/lsm/lsm_impl.h"
+#include "disk/reserve.h"
 
 #define SEARCH_USES_MAX 50000 /* uses of blob files that one search for an old key looks at; that takes milliseconds */
 
@@ -70,11 +72,18 @@ static bool is_worth_it(const struct lsm *s, const struct lsm_run *f)
 	                             f->dead.bytes >= all / (s->disk_full ? LSM_DEAD_DIVISOR_FULL : LSM_DEAD_DIVISOR));
 }
 
-static bool has_room(const struct lsm *s, uint64_t bytes)
+static bool has_room(const struct lsm *s, uint64_t bytes, uint64_t reserved)
 {
 	struct diskfree room;
 
-	return !diskfree_of(s->dir, &room) || room.free > LSM_PURGE_HEADROOM_BYTES + bytes;
+	return !diskfree_of(s->dir, &room) || room.free + reserved > DISKFREE_HEADROOM_BYTES + bytes;
+}
+
+bool lsm_purge_find_room(const struct lsm *s, uint64_t bytes)
+{
+	if (s->disk_full && !has_room(s, bytes, 0) && has_room(s, bytes, reserve_held()))
+		reserve_spend();
+	return has_room(s, bytes, 0);
 }
 
 /* The size of the run's file after a purge, at most.  Its dead rows may be those in blob files. */
@@ -92,6 +101,7 @@ static struct lsm_job *purge_new(const struct lsm *s, size_t i)
 	struct lsm_run *f = lsm_view_run(s->view, i);
 
 	job->purge = true;
+	job->keep_bytes = DISKFREE_HEADROOM_BYTES;
 	job->level = f->info.level;
 	job->age = f->info.age;
 	MEM_PUSH(job->input, job->ninput, f);
@@ -108,7 +118,7 @@ static struct lsm_job *next_purge(struct lsm *s)
 	for (size_t i = 0; i < lsm_view_count(v); i++) {
 		const struct lsm_run *f = lsm_view_run(v, i);
 
-		if (f->dead.bytes > most && is_worth_it(s, f) && has_room(s, purged_bytes(f))) {
+		if (f->dead.bytes > most && is_worth_it(s, f) && lsm_purge_find_room(s, purged_bytes(f))) {
 			most = f->dead.bytes;
 			best = i;
 		}
@@ -127,7 +137,7 @@ static struct lsm_job *next_collection(struct lsm *s)
 		struct blob_uses victims = { 0 };
 
 		lsm_blob_list_victims(s, f, false, &victims);
-		if (victims.n > 0 && has_room(s, f->shape.file_bytes + victims.bytes)) {
+		if (victims.n > 0 && lsm_purge_find_room(s, f->shape.file_bytes + victims.bytes)) {
 			struct lsm_job *job = purge_new(s, i);
 
 			job->victims = victims;
@@ -138,13 +148,143 @@ static struct lsm_job *next_collection(struct lsm *s)
 	return NULL;
 }
 
+/* --- obsolete rows ------------------------------------------------------------------------------------------------ */
+
+static bool seeks_obsolete(const struct lsm *s)
+{
+	return s->disk_full || s->reclaim.quiet;
+}
+
+static uint64_t search_bytes(const struct lsm *s)
+{
+	const struct overlap_tree *t = &s->view->items->tree;
+
+	return reclaim_plan_search_bytes(t->l0_bytes + t->base_bytes, s->o.flush_bytes, s->disk_full);
+}
+
+/* A row is obsolete only when the row that replaces it is in a run. */
+void lsm_purge_tick(struct lsm *s)
+{
+	uint64_t replaced = memtable_replaced(s->active->rows);
+
+	reclaim_plan_tick(&s->reclaim, s->frozen_bytes + memtable_bytes(s->active->rows) + replaced, s->o.flush_bytes);
+	if (seeks_obsolete(s) && replaced >= search_bytes(s) && s->view->nfrozen == 0)
+		lsm_freeze(s);
+}
+
+static struct lsm_job *for_obsolete(const struct lsm *s, struct lsm_job *job)
+{
+	job->for_obsolete = true;
+	job->awaited = s->disk_full;
+	job->obsolete.search = s->search;
+	return job;
+}
+
+/* A run of the base has no tombstones, so only a run above it can make its rows obsolete. */
+static struct lsm_job *next_sample(const struct lsm *s)
+{
+	const struct overlap_tree *t = &s->view->items->tree;
+
+	for (uint32_t i = 0; i < t->n; i++) {
+		const struct overlap_node *x = &t->node[i];
+		struct lsm_run *f = lsm_run_of(x->run);
+
+		if (f->obsolete.search != s->search && (x->parent != OVERLAP_NONE || !overlap_is_base(x))) {
+			struct lsm_job *job = job_new(s, LSM_JOB_MEASURE);
+
+			MEM_PUSH(job->input, job->ninput, f);
+			return for_obsolete(s, job);
+		}
+	}
+	return NULL;
+}
+
+static uint64_t disk_bytes(const struct lsm_run *f)
+{
+	return f->shape.file_bytes + f->info.blobs.bytes;
+}
+
+static uint64_t obsolete_bytes(const struct lsm_run *f)
+{
+	return f->obsolete.file_bytes + f->obsolete.blob_bytes;
+}
+
+/* Purges the run that has most obsolete bytes, if they exceed this fraction of it. */
+static struct lsm_job *next_obsolete(const struct lsm *s, unsigned divisor)
+{
+	uint64_t most = 0;
+	size_t best = 0;
+
+	for (size_t i = 0; i < s->view->items->tree.n; i++) {
+		const struct lsm_run *f = lsm_view_run(s->view, i);
+
+		if (obsolete_bytes(f) > MAX(most, disk_bytes(f) / divisor) &&
+		    lsm_purge_find_room(s, f->shape.file_bytes - f->obsolete.file_bytes)) {
+			most = obsolete_bytes(f);
+			best = i;
+		}
+	}
+	return most > 0 ? for_obsolete(s, purge_new(s, best)) : NULL;
+}
+
+static struct lsm_job *continue_search(const struct lsm *s)
+{
+	struct lsm_job *job = next_obsolete(s, LSM_OBSOLETE_DIVISOR);
+
+	return job != NULL ? job : next_sample(s);
+}
+
+static bool is_search_due(const struct lsm *s)
+{
+	return seeks_obsolete(s) && s->unsearched_bytes >= search_bytes(s);
+}
+
+static struct lsm_job *begin_search(struct lsm *s)
+{
+	s->search++;
+	s->unsearched_bytes = 0;
+	return next_sample(s);
+}
+
+void lsm_purge_measured(struct lsm *s, const struct lsm_job *job)
+{
+	if (job->for_obsolete)
+		job->input[0]->obsolete = job->obsolete;
+	else
+		job->input[0]->dead = job->dead;
+	s->compacting = false;
+}
+
+void lsm_purge_ended(struct lsm *s, const struct lsm_job *job)
+{
+	struct lsm_run *f = job->input[0];
+
+	if (job->no_room) /* the sample may have promised too much, so the next attempt waits for more room */
+		f->obsolete.file_bytes -= f->obsolete.file_bytes / 8;
+	else /* the tombstones of the dropped rows are obsolete now */
+		s->unsearched_bytes += (uint64_t)((double)f->info.bytes * (double)obsolete_bytes(f) /
+		                                  (double)disk_bytes(f));
+}
+
+/* --- what comes next ---------------------------------------------------------------------------------------------- */
+
+/* Blob files are collected when no obsolete row would be copied.  The purges that gain little come after that. */
 struct lsm_job *lsm_purge(struct lsm *s)
 {
 	struct lsm_job *job = next_purge(s);
 
 	if (job == NULL)
 		job = next_measure(s);
-	return job != NULL ? job : next_collection(s);
+	if (job == NULL && seeks_obsolete(s))
+		job = continue_search(s);
+	if (job == NULL && !s->disk_full && is_search_due(s))
+		job = begin_search(s);
+	if (job == NULL)
+		job = next_collection(s);
+	if (job == NULL && s->disk_full)
+		job = next_obsolete(s, LSM_DEAD_DIVISOR_FULL);
+	/* On a full disk deletes may never pause, so there a new search comes last. */
+	return job == NULL && is_search_due(s) ? begin_search(s) : job;
 }
 
 /* The newest runs go first, because every get probes them.  Nobody waits for the space, so the job has no hurry. */
@@ -153,7 +293,7 @@ struct lsm_job *lsm_purge_old_format(struct lsm *s)
 	for (size_t i = 0; i < lsm_view_count(s->view) && s->ssts_allowed && !s->disk_full; i++) {
 		const struct lsm_run *f = lsm_view_run(s->view, i);
 
-		if (!f->info.sst && has_room(s, 2 * f->shape.file_bytes)) {
+		if (!f->info.sst && lsm_purge_find_room(s, 2 * f->shape.file_bytes)) {
 			struct lsm_job *job = purge_new(s, i);
 
 			job->awaited = false;

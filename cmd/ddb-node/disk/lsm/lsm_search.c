@@ -65,6 +65,24 @@ int lsm_search_get(struct lsm_layers in, struct run_pool *p, struct bytes key, s
 	return found;
 }
 
+/* The tables of sizes would be faster, but they compare only hashes. */
+int lsm_search_is_obsolete(const struct lsm_view *v, struct run_pool *p, const struct lsm_run *run, struct bytes key,
+                           bool tombstone, struct buf *scratch)
+{
+	struct lsm_layers all = lsm_view_layers(v, false);
+	size_t own = all.n - 1;
+	int found;
+
+	while (lsm_layer_find(&all.layer[own], run->info.low) != run)
+		own--;
+	buf_clear(scratch);
+	found = lsm_search_get((struct lsm_layers){ all.layer, own }, p, key, scratch);
+	if (found != 0 || !tombstone)
+		return found;
+	found = lsm_search_get((struct lsm_layers){ all.layer + own + 1, all.n - own - 1 }, p, key, scratch);
+	return found < 0 ? found : !found;
+}
+
 int lsm_search_replaced(const struct lsm_view *v, struct run_pool *p, uint32_t space, struct store_row *row,
                         struct buf *key)
 {

@@ -16,12 +16,18 @@ struct lsm_dead { /* the rows of a run that no group owns any more */
 	uint64_t drops; /* lsm.drops when the run was measured; 0: it never was */
 };
 
+struct lsm_obsolete { /* the rows of a run that no read needs (lsm_search_is_obsolete), by a sample */
+	uint64_t file_bytes, blob_bytes; /* what they take of its file, and of blob files */
+	uint64_t search;                 /* lsm.search when the sample was taken; 0: none was */
+};
+
 struct lsm_run {
 	struct overlap_run shape; /* what compaction knows of it */
 	unsigned refs;
-	bool change_log;          /* it has only rows of change logs */
-	struct lsm_dead dead;     /* used only by the loop */
-	struct manifest_run info; /* owned */
+	bool change_log;              /* it has only rows of change logs */
+	struct lsm_dead dead;         /* used only by the loop */
+	struct lsm_obsolete obsolete; /* likewise */
+	struct manifest_run info;     /* owned */
 };
 
 struct lsm_memtable { /* once it is in a view it is frozen: no row is added, and it is being flushed */

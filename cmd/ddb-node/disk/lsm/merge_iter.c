@@ -113,6 +113,8 @@ static int begin_run(struct merge_iter *m, struct merge_iter_source *s)
 			return may;
 		if (may > 0) {
 			s->walk = run_seek_range(r, m->from, m->until, m->reverse, m->narrow);
+			if (s->walk != NULL && m->one_in > 1)
+				run_sample(s->walk, m->one_in);
 			return s->walk != NULL ? 1 : -1;
 		}
 	}

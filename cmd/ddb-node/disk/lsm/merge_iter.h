@@ -22,7 +22,8 @@ struct merge_iter {
 	uint64_t *losses; /* set by the caller, as in lsm_options; older rows may then show in place of lost ones */
 	bool single;      /* all keys of the range are in `collection` */
 	struct run_collection collection;
-	bool narrow; /* as for run_seek_range */
+	bool narrow;     /* as for run_seek_range */
+	uint32_t one_in; /* set by the caller, as for run_sample */
 	struct merge_iter_source *source;
 	size_t n, cap;
 	size_t *heap, nheap;   /* the sources that have a row; the first has the next one */

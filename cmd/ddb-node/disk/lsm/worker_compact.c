@@ -4,12 +4,20 @@
 
 #include "os/diskfree.h"
 #include "base/mem.h"
+#include "disk/lsm/lsm_search.h"
 #include "disk/lsm/merge_iter.h"
 #include "disk/lsm/worker.h"
 #include "disk/run/blob.h"
 
-#define SEEK_BYTES (16u << 10) /* a seek takes as long as reading so much */
-#define SURPLUS_DIVISOR 16     /* a surplus below this fraction of the weight is none */
+#define SEEK_BYTES (16u << 10)    /* a seek takes as long as reading so much */
+#define SURPLUS_DIVISOR 16        /* a surplus below this fraction of the weight is none */
+#define SAMPLE_BYTES (512u << 10) /* of a run's file */
+#define SEARCH_BYTES 256          /* the search for a key in other runs takes as long as reading so much */
+
+struct row_sizes {
+	uint64_t own, blobs; /* in the run, and in blob files */
+	uint64_t tombstones; /* their number */
+};
 
 struct worker_compaction {
 	struct lsm_job *job;
@@ -20,6 +28,7 @@ struct worker_compaction {
 	uint64_t tombstones, *tombstones_by; /* written so far; and by the end of each run of job->made */
 	struct buf from;                     /* MEASURE: the key of the last seek */
 	struct buf large;                    /* a row that is copied out of a victim */
+	struct row_sizes tested, obsolete;   /* with job->for_obsolete */
 };
 
 /* Runs that follow one another in key order are one source. */
@@ -43,6 +52,12 @@ static uint64_t input_weight(const struct lsm_job *job)
 	return sum;
 }
 
+/* One block of references may stand for most of a run's bytes, so a sample could miss them. */
+static uint32_t sample_one_in(const struct lsm_run *f)
+{
+	return f->info.blobs.bytes > f->shape.file_bytes / 8 ? 1 : (uint32_t)(f->shape.file_bytes / SAMPLE_BYTES);
+}
+
 void worker_compact_begin(struct worker *w, struct lsm_job *job)
 {
 	struct worker_compaction *m = mem_new(sizeof *m);
@@ -52,6 +67,8 @@ void worker_compact_begin(struct worker *w, struct lsm_job *job)
 	m->job = job;
 	m->expected = input_weight(job);
 	merge_iter_init(&m->rows, w->pool, job->from, job->until, false);
+	if (job->kind == LSM_JOB_MEASURE && job->for_obsolete)
+		m->rows.one_in = sample_one_in(job->input[0]);
 	add_input_runs(m);
 }
 
@@ -103,11 +120,38 @@ static void count_row(struct lsm_job *job, struct bytes key, struct bytes row)
 	store_count(&job->meta, &worth, &none);
 }
 
+static void add_size(struct row_sizes *sum, struct bytes key, struct bytes row)
+{
+	struct blob_ref ref;
+
+	sum->own += key.n + row.n;
+	sum->blobs += blob_ref_get(row, &ref) ? ref.n : 0;
+	sum->tombstones += row.n == 0;
+}
+
+/* As lsm_search_is_obsolete.  Adds its cost to *bytes. */
+static int test_row(struct worker *w, struct worker_compaction *m, struct bytes key, struct bytes row, size_t *bytes)
+{
+	int obsolete = lsm_search_is_obsolete(m->job->view, w->pool, m->job->input[0], key, row.n == 0, &m->large);
+
+	*bytes += SEARCH_BYTES;
+	add_size(&m->tested, key, row);
+	if (obsolete > 0)
+		add_size(&m->obsolete, key, row);
+	return obsolete;
+}
+
+static uint64_t part_of(uint64_t bytes, uint64_t some, uint64_t all)
+{
+	return all > 0 ? (uint64_t)((double)bytes * (double)some / (double)all) : 0;
+}
+
 /* Adds the bytes that it copies out of a blob file to *bytes. */
 static int write_row(struct worker *w, struct worker_compaction *m, struct bytes key, struct bytes row, size_t *bytes)
 {
 	struct lsm_job *job = m->job;
 	struct blob_ref ref;
+	int obsolete;
 
 	if (job->kind == LSM_JOB_COUNT) {
 		count_row(job, key, row);
@@ -116,6 +160,8 @@ static int write_row(struct worker *w, struct worker_compaction *m, struct bytes
 	/* In L1 a tombstone has no older row left to hide. */
 	if ((row.n == 0 && job->level == MANIFEST_L1) || !lsm_job_is_live(job, key))
 		return 0;
+	if (job->for_obsolete && (obsolete = test_row(w, m, key, row, bytes)) != 0)
+		return obsolete < 0 ? -1 : 0;
 	if (blob_ref_get(row, &ref) && blob_uses_of(&job->victims, ref.file) > 0) {
 		buf_clear(&m->large);
 		if (run_pool_read_blob(w->pool, &ref, &m->large) != 0)
@@ -140,6 +186,7 @@ static void add_surplus(struct worker_compaction *m)
 	struct lsm_job *job = m->job;
 	uint64_t weight = input_weight(job), surplus = weight - MIN(weight, m->read + m->rows.hidden_bytes);
 
+	surplus -= MIN(surplus, part_of(surplus, m->obsolete.tombstones, m->tested.tombstones));
 	for (size_t i = 0; i < job->nmade && surplus > weight / SURPLUS_DIVISOR; i++) {
 		uint64_t own = m->tombstones_by[i] - (i > 0 ? m->tombstones_by[i - 1] : 0);
 		double share = m->tombstones > 0 ? (double)own / (double)m->tombstones : 1 / (double)job->nmade;
@@ -200,6 +247,25 @@ static int measure_piece(struct worker *w, size_t *bytes)
 	return 0;
 }
 
+static int sample_piece(struct worker *w, size_t *bytes)
+{
+	struct worker_compaction *m = w->compaction;
+	const struct lsm_run *f = m->job->input[0];
+	struct bytes key, row;
+	int r = 1;
+
+	while (*bytes < WORKER_PIECE_BYTES && (r = merge_iter_next(&m->rows, &key, &row)) > 0) {
+		*bytes += key.n + row.n;
+		if (test_row(w, m, key, row, bytes) < 0)
+			return -1;
+	}
+	if (r != 0)
+		return r < 0 ? -1 : 0;
+	m->job->obsolete.file_bytes = part_of(f->shape.file_bytes, m->obsolete.own, m->tested.own);
+	m->job->obsolete.blob_bytes = part_of(f->info.blobs.bytes, m->obsolete.blobs, m->tested.blobs);
+	return deliver(w);
+}
+
 /*
  * Nodes that share a disk all compact at the same time, and each has counted on the same free space.  A write that
  * finds no room would end the process.
@@ -209,8 +275,7 @@ static bool must_abort(const struct worker *w)
 	const struct lsm_job *job = w->compaction->job;
 	struct diskfree room;
 
-	return job->kind == LSM_JOB_COMPACT && diskfree_of(w->dir, &room) &&
-	       room.free < (job->purge ? LSM_PURGE_HEADROOM_BYTES : room.floor / 4);
+	return job->kind == LSM_JOB_COMPACT && diskfree_of(w->dir, &room) && room.free < job->keep_bytes;
 }
 
 bool worker_compact_is_awaited(const struct worker *w)
@@ -226,7 +291,7 @@ int worker_compact_piece(struct worker *w, size_t *bytes)
 
 	*bytes = 0;
 	if (m->job->kind == LSM_JOB_MEASURE)
-		return measure_piece(w, bytes);
+		return m->job->for_obsolete ? sample_piece(w, bytes) : measure_piece(w, bytes);
 	if (must_abort(w)) {
 		m->job->no_room = true;
 		worker_discard(w, &m->job->made, &m->job->nmade);

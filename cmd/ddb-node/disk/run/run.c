@@ -293,6 +293,12 @@ void run_ahead(struct run_walk *w)
 		sst_walk_ahead(w->sst);
 }
 
+void run_sample(struct run_walk *w, uint32_t one_in)
+{
+	if (w->sst != NULL)
+		sst_walk_sample(w->sst, one_in);
+}
+
 struct bytes run_rest(const struct run_walk *w)
 {
 	return w->sst != NULL ? sst_walk_rest(w->sst) : BYTES_NONE;

@@ -88,6 +88,7 @@ struct run_walk *run_seek_range(struct run *r, struct bytes from, struct bytes u
 int run_next(struct run_walk *w, struct bytes *key, struct bytes *row); /* 1, valid until the next call; 0 at the end */
 void run_ahead(struct run_walk *w);                                     /* as sst_walk_ahead */
 struct bytes run_rest(const struct run_walk *w);                        /* as sst_walk_rest */
+void run_sample(struct run_walk *w, uint32_t one_in);                   /* as sst_walk_sample; format 1 reads all */
 void run_end(struct run_walk *w);
 
 /*

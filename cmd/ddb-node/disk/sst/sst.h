@@ -50,6 +50,7 @@ struct sst_walk;
  */
 struct sst_walk *sst_walk_new(struct sst *t, struct bytes from, struct bytes until, bool reverse, bool narrow);
 void sst_walk_free(struct sst_walk *w);
+void sst_walk_sample(struct sst_walk *w, uint32_t one_in); /* from now on it reads about one in so many blocks */
 /* 1, valid until the next call; 0 at the end */
 int sst_walk_next(struct sst_walk *w, struct bytes *key, struct bytes *row);
 void sst_walk_ahead(struct sst_walk *w);              /* another read has missed: fetches the next blocks with it */

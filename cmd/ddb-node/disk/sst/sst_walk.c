@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/mem.h"
+#include "base/prng.h"
 #include "disk/sst/sst_impl.h"
 #include "store/block.h"
 
@@ -19,6 +20,7 @@
 struct sst_walk {
 	struct sst *sst;
 	bool reverse, narrow;
+	uint32_t one_in;        /* above 1: the walk is a sample */
 	struct buf from, until; /* from is cleared when the walk has passed it */
 
 	bool begun, ended; /* begun: the next two are set.  ended: it has read its last block */
@@ -106,6 +108,22 @@ static void pass_block(struct sst_walk *w)
 	w->page_item = NULL;
 }
 
+void sst_walk_sample(struct sst_walk *w, uint32_t one_in)
+{
+	w->one_in = one_in;
+}
+
+/* Blocks at equal distances might all miss a pattern in the rows. */
+static bool is_left_out(const struct sst_walk *w)
+{
+	uint64_t dice;
+
+	if (w->one_in <= 1)
+		return false;
+	dice = prng_seed(w->sst->run << 32 ^ (uint64_t)w->page_number << 16 ^ w->next);
+	return prng_below(&dice, w->one_in) > 0;
+}
+
 /* --- reading ahead ------------------------------------------------------------------------------------------------ */
 
 static size_t ahead_bytes(const struct sst_walk *w)
@@ -113,7 +131,7 @@ static size_t ahead_bytes(const struct sst_walk *w)
 	bool background = fetch_is_background(w->sst->context->fetcher);
 	size_t least = w->narrow ? AHEAD_BYTES_NARROW : background ? AHEAD_BYTES_BACKGROUND : AHEAD_BYTES_WIDE;
 
-	return (size_t)MIN(MAX(AHEAD_FACTOR * w->taken, least), AHEAD_BYTES_MAX);
+	return w->one_in > 1 ? 0 : (size_t)MIN(MAX(AHEAD_FACTOR * w->taken, least), AHEAD_BYTES_MAX);
 }
 
 /* The block `first` of the page, and as many of the walk's following ones as fit into what it reads ahead. */
@@ -219,7 +237,10 @@ int sst_walk_next(struct sst_walk *w, struct bytes *key, struct bytes *row)
 
 		if (rc != 0 || w->ended)
 			return rc;
-		rc = next_block(w);
+		if (is_left_out(w))
+			pass_block(w);
+		else
+			rc = next_block(w);
 		if (rc != 0)
 			return rc;
 	}
