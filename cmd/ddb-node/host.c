@@ -330,6 +330,7 @@ static void on_tick(uv_timer_t *t)
 
 	check_disk_space(h, clock_us());
 	check_stalls(h, clock_us());
+	wal_disk_tick(h->disk, clock_us());
 	reclaim_space(h, clock_us());
 	if (h->level >= FORMAT_LEVEL_ENCRYPTION)
 		encryption_tick(h->encryption, clock_us());

@@ -201,7 +201,7 @@ static void fail(void *ctx)
 
 struct wal_io disk_io(struct disk *d)
 {
-	return (struct wal_io){ d, list, read_at, sync_file, prepare, submit, recycle, shorten, fail };
+	return (struct wal_io){ d, list, read_at, sync_file, prepare, submit, recycle, shorten, fail, NULL };
 }
 
 /* --- what happens to it ------------------------------------------------------------------------------------------- */

@@ -368,7 +368,7 @@ bool machine_has_old_keys(const struct machine *m)
 {
 	uint64_t end;
 
-	return m->up && wal_has_old_keys(replica_wal(m->node), &end);
+	return m->up && wal_has_unfit_segments(replica_wal(m->node), &end);
 }
 
 static void on_tick(struct machine *m)

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "home/home_store.h"
 
 #define TRIES 2
 #define WITNESSES_MAX 8 /* other files that are tried */
@@ -75,8 +76,10 @@ static bool others_are_readable(const char *file)
 	free(copy);
 	if (dir == NULL)
 		return false;
+	/* To close a descriptor of the manifest would release SQLite's lock. */
 	while (got <= 0 && failures < WITNESSES_MAX && (e = readdir(dir)) != NULL)
-		if (strcmp(e->d_name, name) != 0 && (got = read_witness(dirfd(dir), e->d_name)) < 0)
+		if (strcmp(e->d_name, name) != 0 && strstr(e->d_name, MANIFEST_FILE) == NULL &&
+		    (got = read_witness(dirfd(dir), e->d_name)) < 0)
 			failures++;
 	readable = got > 0 || (failures == 0 && fsync(dirfd(dir)) == 0);
 	closedir(dir);

@@ -332,7 +332,7 @@ static void advance(struct wal *w)
 		return;
 	if (b->key != active(w)->stamp.key)
 		start_segment_of_key(w, b);
-	else if (w->born && padded(b->bytes.n) > w->bytes - w->used)
+	else if (w->born && (active(w)->damaged || padded(b->bytes.n) > w->bytes - w->used))
 		start_segment(w, active(w)->seq + 1, w->options.segment_bytes, b->first, b->key);
 	if (!w->born) {
 		/*
@@ -476,39 +476,48 @@ static bool read_memory(struct wal *w, uint64_t position, uint64_t group, uint64
 	return false;
 }
 
+/* Reads a sound record, with its body behind the end of out. */
+static bool read_record(struct wal *w, const struct wal_segment *s, uint64_t position, struct wal_segment_record *r,
+                        struct buf *out)
+{
+	uint64_t off = WAL_SEGMENT_HEADER_BYTES + (position - s->first);
+	uint8_t raw[WAL_SEGMENT_RECORD_BYTES];
+	uint8_t *p;
+
+	if (w->io.read(w->io.ctx, s->seq, off, raw, sizeof raw) != (long)sizeof raw ||
+	    wal_segment_record_get((struct bytes){ raw, sizeof raw }, &s->salt, &position, r) != WAL_SEGMENT_OK)
+		return false;
+	p = buf_room(out, r->body_bytes);
+	return p != NULL && w->io.read(w->io.ctx, s->seq, off + sizeof raw, p, r->body_bytes) == (long)r->body_bytes &&
+	       wal_segment_body_crc((struct bytes){ p, r->body_bytes }) == r->body_crc;
+}
+
+/* The node still knows all that it needs of s.  So s is to be trimmed before a start has to read it. */
+static bool mend_segment(struct wal *w, struct wal_segment *s)
+{
+	struct wal_mending m;
+
+	if (s->damaged)
+		return false;
+	s->damaged = true;
+	return w->io.mend != NULL && w->io.mend(w->io.ctx, s->seq, &m) == 0;
+}
+
 bool wal_read(struct wal *w, uint64_t position, uint64_t group, uint64_t slot, struct buf *out)
 {
-	uint8_t raw[WAL_SEGMENT_RECORD_BYTES];
-	const struct wal_segment *s = NULL;
 	struct wal_segment_record r;
-	uint64_t off;
-	uint8_t *p;
+	struct wal_segment *s;
+	size_t after;
 
 	if (position >= w->durable)
 		return read_memory(w, position, group, slot, out);
-	for (size_t lo = 0, hi = w->n; lo < hi;) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (w->segments[mid].first <= position) {
-			s = &w->segments[mid];
-			lo = mid + 1;
-		} else
-			hi = mid;
-	}
-	if (s == NULL)
+	ARRAY_BISECT(after, w->n, w->segments[after].first <= position);
+	if (after == 0)
 		return false;
-	off = WAL_SEGMENT_HEADER_BYTES + (position - s->first);
-	if (w->io.read(w->io.ctx, s->seq, off, raw, sizeof raw) != (long)sizeof raw)
+	s = &w->segments[after - 1];
+	if (!read_record(w, s, position, &r, out) && !(mend_segment(w, s) && read_record(w, s, position, &r, out)))
 		return false;
-	if (wal_segment_record_get((struct bytes){ raw, sizeof raw }, &s->salt, &position, &r) != WAL_SEGMENT_OK ||
-	    r.group != group || r.slot != slot)
-		return false;
-	p = buf_room(out, r.body_bytes);
-	if (p == NULL ||
-	    w->io.read(w->io.ctx, s->seq, off + WAL_SEGMENT_RECORD_BYTES, p, r.body_bytes) != (long)r.body_bytes ||
-	    wal_segment_body_crc((struct bytes){ p, r.body_bytes }) != r.body_crc)
-		return false;
-	return take_body(w, s, &r, out);
+	return r.group == group && r.slot == slot && take_body(w, s, &r, out);
 }
 
 uint64_t wal_trim(struct wal *w, uint64_t position)
@@ -545,11 +554,11 @@ void wal_set_key(struct wal *w, uint64_t key)
 	w->options.key = key;
 }
 
-bool wal_has_old_keys(const struct wal *w, uint64_t *end)
+bool wal_has_unfit_segments(const struct wal *w, uint64_t *end)
 {
 	size_t i = w->n;
 
-	while (i > 0 && w->segments[i - 1].stamp.key == w->options.key)
+	while (i > 0 && w->segments[i - 1].stamp.key == w->options.key && !w->segments[i - 1].damaged)
 		i--;
 	*end = i < w->n ? w->segments[i].first : w->end;
 	return i > 0;

@@ -23,9 +23,14 @@
 #define WAL_SEGMENT_BYTES_MAX (64u << 20)
 #define WAL_SEGMENTS_MAX 65536
 
+struct wal_mending {
+	bool damaged;    /* the file is to be replaced, whether or not it could be mended */
+	uint64_t synced; /* in a damaged file, acknowledged records may reach this offset; 0: not known */
+};
+
 /*
- * What a disk does.  list, read, sync and shorten are synchronous: used at start, or for single reads.  The others
- * return at once, and are carried out one after the other.
+ * What a disk does.  list, read, sync, mend and shorten are synchronous: used at start, or for single reads.  The
+ * others return at once, and are carried out one after the other.
  * A function that returns -1 has logged the reason; the caller then ends the process, because a failed fsync cannot be
  * repeated.
  */
@@ -59,6 +64,11 @@ struct wal_io {
 	void (*shorten)(void *ctx, uint64_t seq, uint64_t bytes);
 	/* A record was altered while the log was open, and that is logged: end the process. */
 	void (*fail)(void *ctx);
+	/*
+	 * At start, and after a bad read: look for damage in segment seq.  From then on `read` returns the mended
+	 * bytes, and zeros for bad sectors that could not be mended.  NULL: the disk keeps no parity.
+	 */
+	int (*mend)(void *ctx, uint64_t seq, struct wal_mending *out);
 };
 
 struct wal_options {
@@ -126,8 +136,11 @@ uint64_t wal_trim(struct wal *w, uint64_t position);
 uint64_t wal_bytes(const struct wal *w); /* from the first kept position to the end */
 
 void wal_set_key(struct wal *w, uint64_t key); /* for the records that are appended from now on; the keyring has it */
-/* Has a segment another key than new records get?  Then *end is the position below which wal_trim must delete. */
-bool wal_has_old_keys(const struct wal *w, uint64_t *end);
+/*
+ * Is a segment damaged, or has it another key than new records get?  Then *end is the position below which wal_trim
+ * must delete.
+ */
+bool wal_has_unfit_segments(const struct wal *w, uint64_t *end);
 void wal_tally_keys(const struct wal *w, struct key_tally *out); /* adds the used part of segments, and the batches */
 
 #endif

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -18,6 +19,7 @@ struct recovery {
 	struct wal_found *out;
 	uint64_t *seqs;
 	struct wal_segment_header *headers; /* of seqs */
+	struct wal_mending *mendings;       /* likewise */
 	size_t n, born; /* number of files; of those with a valid header: all, or all but the last */
 	uint8_t *image;
 	size_t image_room;
@@ -74,6 +76,18 @@ static bool find_segments(struct recovery *r)
 	/* Only the newest file with records can have a torn end.  A younger file is empty. */
 	for (size_t i = r->n > 2 ? r->n - 2 : 0; i < r->n; i++) {
 		if (r->io->sync(r->io->ctx, r->seqs[i]) != 0) {
+			give_up(r, WAL_FAILED);
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool mend_segments(struct recovery *r)
+{
+	r->mendings = mem_new(r->n * sizeof *r->mendings);
+	for (size_t i = 0; i < r->n && r->io->mend != NULL; i++) {
+		if (r->io->mend(r->io->ctx, r->seqs[i], &r->mendings[i]) != 0) {
 			give_up(r, WAL_FAILED);
 			return false;
 		}
@@ -207,6 +221,8 @@ static bool read_segment(struct recovery *r, size_t i)
 	                  &image))
 		return false;
 	proven = last ? wal_segment_proven(image, &r->headers[i]) : bound;
+	if (last && r->mendings[i].synced > WAL_SEGMENT_HEADER_BYTES)
+		proven = MAX(proven, r->headers[i].first_position + r->mendings[i].synced - WAL_SEGMENT_HEADER_BYTES);
 	wal_segment_walk_init(&w, image, &r->headers[i]);
 	for (;;) {
 		struct wal_segment_walk at = w;
@@ -241,7 +257,8 @@ static bool check_unborn(struct recovery *r)
 
 	if (!load_segment(r, seq, UINT64_MAX, &image))
 		return false;
-	if (wal_segment_any(image, r->born > 0 ? &r->out->end : NULL))
+	if (r->mendings[r->born].synced > WAL_SEGMENT_HEADER_BYTES ||
+	    wal_segment_any(image, r->born > 0 ? &r->out->end : NULL))
 		return lost(r, seq, r->out->end, "the segment's header is bad");
 	return true;
 }
@@ -253,14 +270,15 @@ void wal_recover(const struct wal_io *io, const struct wal_options *options,
 	bool good;
 
 	*out = (struct wal_found){ .verdict = WAL_CLEAN, .next_seq = 1 };
-	good = find_segments(&r) && read_headers(&r);
+	good = find_segments(&r) && mend_segments(&r) && read_headers(&r);
 	if (good) {
 		out->segments = mem_new((r.n + 1) * sizeof *out->segments);
 		for (size_t i = 0; good && i < r.born; i++) {
 			const struct wal_segment_header *h = &r.headers[i];
 			struct wal_segment *s = &out->segments[out->n++];
 
-			*s = (struct wal_segment){ h->sequence, h->first_position, h->salt, h->stamp, NULL };
+			*s = (struct wal_segment){ h->sequence, h->first_position,    h->salt, h->stamp,
+				                   NULL,        r.mendings[i].damaged };
 			if (h->stamp.key != KEYRING_NONE)
 				s->cipher = keyring_cipher(&h->stamp, WAL_SEGMENT_PURPOSE);
 			good = read_segment(&r, i);
@@ -274,5 +292,6 @@ void wal_recover(const struct wal_io *io, const struct wal_options *options,
 	}
 	free(r.seqs);
 	free(r.headers);
+	free(r.mendings);
 	free(r.image);
 }

@@ -11,6 +11,7 @@ struct wal_segment {
 	uint64_t seq, first, salt;
 	struct keyring_stamp stamp;
 	struct cipher *cipher; /* owned; NULL: the segment is plain */
+	bool damaged;          /* it takes no more batches, and is trimmed early */
 };
 
 struct wal_found {

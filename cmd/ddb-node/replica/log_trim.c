@@ -5,6 +5,7 @@
  * that lie before it.  When these are durable, log_trim_durable deletes the segments.
  * To shrink is to trim a log that is below the limit, in order to give back the space of dropped groups.
  * A log below the limit is also trimmed after a change of the host key, as soon as all segments of old keys can go.
+ * Damaged segments go in the same way.
  */
 #include <sys/param.h>
 
@@ -203,7 +204,7 @@ void log_trim_tick(struct node *n)
 		return;
 	n->trim_at = n->now + TRIM_EVERY_US;
 	checkpoint_ahead(n);
-	if (is_below_limit(n) && !is_shrinking(n) && !wal_has_old_keys(n->wal, &goal))
+	if (is_below_limit(n) && !is_shrinking(n) && !wal_has_unfit_segments(n->wal, &goal))
 		return;
 	keep = keep_position(n, goal);
 	if (goal != UINT64_MAX && keep < goal)

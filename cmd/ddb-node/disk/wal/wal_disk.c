@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,6 +20,8 @@
 #include "base/mem.h"
 #include "base/signals.h"
 #include "disk/wal/wal_disk_impl.h"
+
+#define PARITY_EVERY_US 500000u
 
 void wal_disk_segment_name(char out[WAL_DISK_NAME_BYTES], uint64_t seq)
 {
@@ -68,7 +71,7 @@ int wal_disk_sync_file(struct wal_disk *d, int fd, const char *name)
 struct wal_disk_file wal_disk_examine(struct wal_disk *d, const char *name, uint64_t seq)
 {
 	static const uint8_t zeros[WAL_SEGMENT_HEADER_BYTES + WAL_SEGMENT_BLOCK];
-	struct wal_disk_file f = { seq, KEYRING_NONE, WAL_SEGMENT_HEADER_BYTES };
+	struct wal_disk_file f = { .seq = seq, .key = KEYRING_NONE, .bytes = WAL_SEGMENT_HEADER_BYTES };
 	int fd = openat(d->dirfd, name, O_RDONLY | O_CLOEXEC);
 	struct wal_segment_header h;
 	uint8_t raw[sizeof zeros];
@@ -154,7 +157,8 @@ static long disk_read(void *ctx, uint64_t seq, uint64_t off, void *p, size_t n)
 {
 	struct wal_disk *d = ctx;
 	char name[WAL_DISK_NAME_BYTES];
-	size_t got = 0;
+	struct bytes image = wal_disk_image(d, seq);
+	size_t got = off < image.n ? MIN(n, image.n - off) : 0;
 	int fd = reader(d, seq);
 
 	if (fd < 0)
@@ -162,6 +166,8 @@ static long disk_read(void *ctx, uint64_t seq, uint64_t off, void *p, size_t n)
 	wal_disk_segment_name(name, seq);
 	if (wal_disk_fault(d, "wal.read", name, "read") != 0)
 		return -1;
+	if (got > 0)
+		memcpy(p, image.p + off, got);
 	while (got < n) {
 		ssize_t r = pread(fd, (uint8_t *)p + got, n - got, (off_t)(off + got));
 
@@ -195,6 +201,13 @@ static int disk_sync(void *ctx, uint64_t seq)
 	return errno == 0 ? 0 : wal_disk_fail(d, name, "fadvise");
 }
 
+static int disk_mend(void *ctx, uint64_t seq, struct wal_mending *out)
+{
+	int fd = reader(ctx, seq);
+
+	return fd >= 0 ? wal_disk_mend(ctx, seq, fd, out) : -1;
+}
+
 /* The thread may remove this file. */
 static void close_reader(struct wal_disk *d, uint64_t seq)
 {
@@ -204,6 +217,17 @@ static void close_reader(struct wal_disk *d, uint64_t seq)
 	}
 }
 
+/* The start has found that the prepared file is damaged.  The thread has had no order yet. */
+static void remove_unused(struct wal_disk *d, uint64_t seq)
+{
+	char name[WAL_DISK_NAME_BYTES];
+
+	wal_disk_segment_name(name, seq);
+	wal_disk_parity_remove(d, seq);
+	if (unlinkat(d->dirfd, name, 0) == 0)
+		d->stock.reused.seq = 0;
+}
+
 static void disk_prepare(void *ctx, uint64_t seq, uint64_t bytes, uint64_t key)
 {
 	struct wal_disk *d = ctx;
@@ -211,6 +235,8 @@ static void disk_prepare(void *ctx, uint64_t seq, uint64_t bytes, uint64_t key)
 	if (d->never_sync && key == KEYRING_NONE)
 		return;
 	close_reader(d, seq);
+	if (wal_disk_image_forget(d, seq))
+		remove_unused(d, seq);
 	pthread_mutex_lock(&d->lock);
 	d->prepare_seq = seq;
 	d->prepare_bytes = bytes;
@@ -252,13 +278,14 @@ static void disk_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, si
 static void disk_recycle(void *ctx, uint64_t seq, uint64_t key)
 {
 	struct wal_disk *d = ctx;
+	bool damaged = wal_disk_image_forget(d, seq);
 
 	close_reader(d, seq);
 	pthread_mutex_lock(&d->lock);
 	while (d->recycles == WAL_DISK_RECYCLES_MAX && !d->broken)
 		pthread_cond_wait(&d->wake, &d->lock);
 	if (!d->broken)
-		d->recycle[d->recycles++] = (struct wal_disk_file){ seq, key, WAL_SEGMENT_HEADER_BYTES };
+		d->recycle[d->recycles++] = (struct wal_disk_file){ seq, key, WAL_SEGMENT_HEADER_BYTES, damaged };
 	pthread_cond_broadcast(&d->wake);
 	pthread_mutex_unlock(&d->lock);
 }
@@ -298,6 +325,7 @@ struct wal_io wal_disk_io(struct wal_disk *d)
 		.recycle = disk_recycle,
 		.shorten = disk_shorten,
 		.fail = disk_fail,
+		.mend = d->never_sync ? NULL : disk_mend,
 	};
 }
 
@@ -333,6 +361,19 @@ void wal_disk_probe(struct wal_disk *d)
 	pthread_mutex_lock(&d->lock);
 	d->probe = true;
 	pthread_cond_broadcast(&d->wake);
+	pthread_mutex_unlock(&d->lock);
+}
+
+void wal_disk_tick(struct wal_disk *d, uint64_t now_us)
+{
+	if (now_us < d->parity_at)
+		return;
+	pthread_mutex_lock(&d->lock);
+	if (d->parity_changed) {
+		d->parity_at = now_us + PARITY_EVERY_US;
+		d->save_parity = true;
+		pthread_cond_broadcast(&d->wake);
+	}
 	pthread_mutex_unlock(&d->lock);
 }
 
@@ -448,6 +489,22 @@ static int find_reused(struct wal_disk *d)
 	return n < 0 ? -1 : 0;
 }
 
+/* Earlier versions leave the parity of the segments that they trim. */
+static int remove_stray_parity(struct wal_disk *d)
+{
+	uint64_t *found = mem_resize(NULL, WAL_SEGMENTS_MAX * sizeof *found);
+	int n = list_files(d, WAL_DISK_PARITY, found, WAL_SEGMENTS_MAX);
+	char name[WAL_DISK_NAME_BYTES];
+
+	for (int i = 0; i < n; i++) {
+		wal_disk_segment_name(name, found[i]);
+		if (faccessat(d->dirfd, name, F_OK, 0) != 0 && errno == ENOENT)
+			wal_disk_parity_remove(d, found[i]);
+	}
+	free(found);
+	return n < 0 ? -1 : 0;
+}
+
 static int open_dir(struct wal_disk *d)
 {
 	if (mkdir(d->dir, 0700) != 0 && errno != EEXIST)
@@ -459,7 +516,7 @@ static int open_dir(struct wal_disk *d)
 		return -1;
 	if (unlinkat(d->dirfd, WAL_DISK_TEMPORARY, 0) != 0 && errno != ENOENT)
 		return wal_disk_fail(d, WAL_DISK_TEMPORARY, "unlink");
-	if (find_spares(d) != 0 || find_reused(d) != 0)
+	if (find_spares(d) != 0 || find_reused(d) != 0 || remove_stray_parity(d) != 0)
 		return -1;
 	d->shown = d->stock;
 	/* The last renames of an earlier process may not be durable yet. */
@@ -506,6 +563,9 @@ void wal_disk_close(struct wal_disk *d)
 	for (int *fd = (int[]){ d->dirfd, d->read_fd, d->fd, d->next.fd, d->probe_fd, -2 }; *fd != -2; fd++)
 		if (*fd >= 0)
 			close(*fd);
+	while (d->nimages > 0)
+		wal_disk_image_forget(d, d->images[0].seq);
+	free(d->images);
 	pthread_mutex_destroy(&d->lock);
 	pthread_cond_destroy(&d->wake);
 	free(d->dir);

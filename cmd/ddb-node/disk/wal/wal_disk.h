@@ -1,7 +1,7 @@
 /*
  * wal_disk: the files of the write-ahead log (WAL): a directory of segments, and the thread that writes them.
  * Files: NNNNNNNNNNNN.seg (its sequence number), NNNNNNNNNNNN.spare (recycled, its old number), new.tmp (being made),
- * and for a moment probe.tmp.
+ * NNNNNNNNNNNN.parity (log/wal_parity.h), and for a moment probe.tmp.
  *
  * The thread's priorities are: recycle segments, write batches, fill the next segment with zeros.  It fills a slice
  * whenever no batch waits.  To stay ahead, it fills twice the size of each batch before the next, with one sync.
@@ -61,6 +61,8 @@ void wal_disk_shed(struct wal_disk *d);
 
 /* Adds each key that bytes of the log may still have: in any file, even one whose deletion is not durable, or in w. */
 void wal_disk_tally_keys(struct wal_disk *d, const struct wal *w, struct key_tally *out);
+
+void wal_disk_tick(struct wal_disk *d, uint64_t now_us); /* has the thread save the parity of new batches */
 
 /* Has the thread write and sync a block of a scratch file, so that a hang shows on an idle node, too. */
 void wal_disk_probe(struct wal_disk *d);

@@ -2,6 +2,7 @@
  * wal_disk_impl: what the files of wal_disk share.  Private to them.
  *   wal_disk.c         opening, and the loop's side: reads, orders
  *   wal_disk_thread.c  the thread's side: it writes, syncs, and makes segments
+ *   wal_disk_parity.c  parity files, and damaged segments
  */
 #ifndef NODE_DISK_WAL_WAL_DISK_IMPL_H
 #define NODE_DISK_WAL_WAL_DISK_IMPL_H
@@ -12,11 +13,13 @@
 #include "disk/stall.h"
 #include "disk/wal/wal_disk.h"
 #include "disk/wal/wal_pace.h"
+#include "log/wal_parity.h"
 
 #define WAL_DISK_RECYCLES_MAX 1024 /* queued segments; log trimming is slower than the thread */
 #define WAL_DISK_NAME_BYTES 64
 #define WAL_DISK_TEMPORARY "new.tmp"
 #define WAL_DISK_PROBE "probe.tmp"
+#define WAL_DISK_PARITY ".parity"
 
 struct wal_disk_job {
 	uint64_t seq, off;
@@ -29,6 +32,12 @@ struct wal_disk_job {
 struct wal_disk_file {
 	uint64_t seq; /* the number in its name; 0: there is no such file */
 	uint64_t key, bytes;
+	bool damaged; /* so it does not become a spare */
+};
+
+struct wal_disk_image { /* what reads get in place of the first bytes of a damaged segment */
+	uint64_t seq;
+	struct buf bytes;
 };
 
 struct wal_disk_stock {
@@ -54,6 +63,9 @@ struct wal_disk {
 	struct wal_pace pace;
 	enum wal_disk_offer offer;
 	struct wal_disk_job left; /* to the loop; n 0: none */
+	struct wal_disk_image *images;
+	size_t nimages;
+	uint64_t parity_at; /* when it may be saved next */
 
 	pthread_t thread;
 	pthread_mutex_t lock;
@@ -67,7 +79,10 @@ struct wal_disk {
 	uint64_t prepare_key;
 	struct wal_disk_file recycle[WAL_DISK_RECYCLES_MAX]; /* each stays here until it is done */
 	size_t recycles;
-	bool shed, probe;
+	bool shed, probe, save_parity;
+	struct wal_parity parity; /* of the segment written to */
+	uint64_t parity_seq;      /* only the thread changes it; 0: nothing was written yet */
+	bool parity_changed;
 	struct wal_disk_stock shown; /* `stock` as of the thread's last piece of work */
 
 	/* The thread's own.  Only a job changes fd and fd_seq, so between jobs the loop may use them. */
@@ -98,6 +113,14 @@ int wal_disk_sync_file(struct wal_disk *d, int fd, const char *name);
 struct wal_disk_file wal_disk_examine(struct wal_disk *d, const char *name, uint64_t seq);
 /* Writes and syncs j, whose segment must be open.  -1 after an error. */
 int wal_disk_put(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *took_us);
+
+void wal_disk_parity_add(struct wal_disk *d, const struct wal_disk_job *j); /* j is synced */
+void wal_disk_parity_save(struct wal_disk *d, bool closed);                 /* that of the segment written to */
+void wal_disk_parity_remove(struct wal_disk *d, uint64_t seq);
+/* The loop's. */
+int wal_disk_mend(struct wal_disk *d, uint64_t seq, int fd, struct wal_mending *out); /* as in wal_io */
+struct bytes wal_disk_image(const struct wal_disk *d, uint64_t seq); /* empty: the segment is not damaged */
+bool wal_disk_image_forget(struct wal_disk *d, uint64_t seq);        /* false: there was none */
 
 /* The thread; arg is the struct wal_disk.  Ends once d->stop is set and no order is left, or after an error. */
 void *wal_disk_run(void *arg);

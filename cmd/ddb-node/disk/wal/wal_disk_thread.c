@@ -91,7 +91,7 @@ static int next_begin(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 
 			wal_disk_spare_name(spare, f.seq);
 			if (f.bytes >= bytes) {
-				d->stock.reused = (struct wal_disk_file){ seq, f.key, f.bytes };
+				d->stock.reused = (struct wal_disk_file){ .seq = seq, .key = f.key, .bytes = f.bytes };
 				return rename_synced(d, spare, name);
 			}
 			if (unlinkat(d->dirfd, spare, 0) != 0)
@@ -194,6 +194,7 @@ int wal_disk_put(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *too
 	if (write_all(d, d->fd, name, j->p, j->n, j->off) != 0 || wal_disk_sync_file(d, d->fd, name) != 0)
 		return -1;
 	*took_us = clock_us() - start;
+	wal_disk_parity_add(d, j);
 	metrics_observe(&d->metrics.sync_us, *took_us);
 	metrics_add(&d->metrics.syncs, 1);
 	metrics_add(&d->metrics.bytes, j->n);
@@ -208,6 +209,7 @@ static int do_job(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *to
 		return -1;
 	if (d->fd < 0 || d->fd_seq != j->seq) {
 		wal_disk_segment_name(name, j->seq);
+		wal_disk_parity_save(d, true);
 		if (d->fd >= 0)
 			close(d->fd);
 		d->fd_seq = j->seq;
@@ -227,7 +229,8 @@ static int do_recycle(struct wal_disk *d, struct wal_disk_file f)
 	struct stat st;
 
 	wal_disk_segment_name(name, f.seq);
-	if (d->stock.nspares == WAL_DISK_SPARES_MAX || d->never_sync || f.key != d->key)
+	wal_disk_parity_remove(d, f.seq);
+	if (d->stock.nspares == WAL_DISK_SPARES_MAX || d->never_sync || f.damaged || f.key != d->key)
 		return remove_synced(d, name);
 	if (fstatat(d->dirfd, name, &st, 0) != 0)
 		return wal_disk_fail(d, name, "stat");
@@ -316,6 +319,11 @@ static int work(struct wal_disk *d)
 		d->shed = false;
 		pthread_mutex_unlock(&d->lock);
 		r = do_shed(d);
+	} else if (d->save_parity) {
+		d->save_parity = false;
+		pthread_mutex_unlock(&d->lock);
+		wal_disk_parity_save(d, false);
+		r = 0;
 	} else if (may_write(d) && (d->next.seq == 0 || d->owed < WAL_DISK_SLICE_BYTES)) {
 		struct wal_disk_job j = d->job;
 
@@ -377,7 +385,7 @@ void *wal_disk_run(void *arg)
 
 		if (d->rest_until > 0 && clock_us() >= d->rest_until)
 			signal_ready(d);
-		orders = d->recycles > 0 || d->shed || d->probe || may_prepare(d) || may_write(d);
+		orders = d->recycles > 0 || d->shed || d->probe || d->save_parity || may_prepare(d) || may_write(d);
 		if (!orders && d->stop)
 			break;
 		if (!orders && d->next.seq == 0) {
@@ -398,5 +406,7 @@ void *wal_disk_run(void *arg)
 	pthread_mutex_unlock(&d->lock);
 	if (r != 0)
 		d->failed(d->arg);
+	else
+		wal_disk_parity_save(d, true);
 	return NULL;
 }

@@ -565,7 +565,7 @@ TEST(the_key_changes_while_batches_wait)
 	struct wal *w = reopen(&f, &seen, &v);
 	uint64_t at[3], end;
 
-	CHECK(!wal_has_old_keys(w, &end));
+	CHECK(!wal_has_unfit_segments(w, &end));
 	for (size_t i = 0; i < 3; i++) {
 		wal_set_key(w, keys[i]);
 		at[i] = put(w, i + 1, 100);
@@ -576,11 +576,11 @@ TEST(the_key_changes_while_batches_wait)
 		for (size_t i = 0; i < 3; i++)
 			CHECK(reads_back(w, at[i], i + 1, 100));
 	} while (fake_step(&f, w));
-	CHECK(wal_idle(w) && wal_has_old_keys(w, &end) && end == at[2]);
+	CHECK(wal_idle(w) && wal_has_unfit_segments(w, &end) && end == at[2]);
 	wal_trim(w, at[1]);
-	CHECK(wal_has_old_keys(w, &end) && has_only_keys(w, keys + 1, 2));
+	CHECK(wal_has_unfit_segments(w, &end) && has_only_keys(w, keys + 1, 2));
 	wal_trim(w, end);
-	CHECK(!wal_has_old_keys(w, &end) && has_only_keys(w, keys + 2, 1) && reads_back(w, at[2], 3, 100));
+	CHECK(!wal_has_unfit_segments(w, &end) && has_only_keys(w, keys + 2, 1) && reads_back(w, at[2], 3, 100));
 	wal_free(w);
 	fake_fini(&f);
 }
@@ -594,10 +594,10 @@ TEST(a_segment_that_has_no_header_yet_takes_the_new_key)
 	uint64_t end;
 
 	wal_set_key(w, new);
-	CHECK(wal_has_old_keys(w, &end));
+	CHECK(wal_has_unfit_segments(w, &end));
 	put(w, 1, 100);
 	settle(&f, w);
-	CHECK(!wal_has_old_keys(w, &end) && has_only_keys(w, &new, 1) && fake_find(&f, 1)->key == new);
+	CHECK(!wal_has_unfit_segments(w, &end) && has_only_keys(w, &new, 1) && fake_find(&f, 1)->key == new);
 	wal_free(w);
 	fake_fini(&f);
 }

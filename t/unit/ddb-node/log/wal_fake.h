@@ -163,7 +163,7 @@ static void fake_fail(void *ctx)
 static struct wal_io fake_io(struct fake *f)
 {
 	return (struct wal_io){ f, fake_list, fake_read, fake_sync, fake_prepare, fake_submit, fake_recycle, fake_shorten,
-		fake_fail };
+		fake_fail, NULL };
 }
 
 /* Carry out the job that waits, if any. */
