@@ -129,6 +129,7 @@ void node_flush_early(struct node *n, uint64_t now)
 	service_flush(n);
 	do {
 		turn_deliver(n, dispatch_own);
+		elections_run(n);
 		while ((g = turn_next_changed(n)) != NULL) {
 			replica_flush_group(n, g);
 			service_flush_group(n, g);

@@ -9,6 +9,7 @@
  * Time: each replica's clock ticks by itself, but never gets more than DRIFT ticks ahead of another.  The leader believes in a lease for
  * HOLD ticks of its clock, from when it asked; the replica that granted it honours it for HONOUR ticks of its own, from when it was asked.
  * A heartbeat that comes twice only makes the replica honour the lease for longer, so that is left out.
+ * So are several heartbeats under way to one replica: a read rests on the answer to one of them, and the others have only that effect.
  *
  * Writes: the first leader makes one, the second another.  A write is chosen when two replicas have it.
  *
@@ -100,7 +101,7 @@ inline tick(r)
 	fi
 }
 
-/* The leader asks for a lease.  From now on only the answer to this heartbeat counts. */
+/* The leader asks for a lease.  From now on the model follows only this heartbeat. */
 inline ask(r)
 {
 #ifdef OLD_ANSWER_COUNTS

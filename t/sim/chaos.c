@@ -68,6 +68,8 @@ void chaos_roll(struct sim *s)
 	o->replica.election_us = 60 * MS + world_below(s, 200 * MS);
 	o->replica.retry_us = 40 * MS + world_below(s, 120 * MS);
 	o->replica.heartbeat_us = o->replica.lease_us / 5;
+	if (world_lot(s, 7701) % 2 == 0) /* so that the few groups of a node have to take turns */
+		o->replica.campaigns_max = 2 + (unsigned)(world_lot(s, 7702) % 3);
 	o->replica.apply_delay_us = world_below(s, 60 * MS);
 	o->replica.apply_rows = 1 + up_to(s, world_chance(s, 500) ? 8 : 200);
 	o->replica.trim_bytes = (32 + world_below(s, 200)) << 10;

@@ -41,12 +41,35 @@ uint64_t px_jitter(struct px *px)
 	return election + (px->random >> 33) % (election + 1);
 }
 
+static uint64_t excused_us(const struct px *px, uint64_t now)
+{
+	return now < px->leases->excused_until ? px->leases->paused_us : 0;
+}
+
+uint64_t px_slack_us(const struct px *px, uint64_t now)
+{
+	uint64_t slack = excused_us(px, now);
+
+	for (uint32_t i = 0; i < px->config[0].n; i++) {
+		const struct px_lease *l = px_lease_of(px, px->config[0].m[i].replica);
+
+		if (l != NULL)
+			slack = px_max(slack, l->round_trip_us);
+	}
+	return slack;
+}
+
+bool px_is_overdue(const struct px *px, uint64_t deadline, uint64_t now)
+{
+	return now >= deadline && now - deadline >= px_slack_us(px, now);
+}
+
 /* The interval grows, so that retries do not add to the load of a slow peer. */
 bool px_ask_again(const struct px *px, uint64_t now)
 {
 	uint64_t every = px_max(px->options->retry_us, px->asked - px_min(px->since, px->asked));
 
-	return now >= px->asked + px_min(every, ASK_RETRIES_MAX * px->options->retry_us);
+	return px_is_overdue(px, px->asked + px_min(every, ASK_RETRIES_MAX * px->options->retry_us), now);
 }
 
 uint32_t px_quorum(const struct px_config *c)
@@ -126,6 +149,7 @@ void px_init(struct px *px, const struct px_options *options, const struct px_le
 	set_unknown(px, start->unknown_first, start->unknown_last);
 	px->silent_until = start->silent_until;
 	px->crashed = start->crashed;
+	px->held = start->held;
 	px->nconfig = start->nconfig;
 	memcpy(px->config, start->config, sizeof px->config);
 	px->random = now ^ (uint64_t)px->self << 32;
@@ -283,16 +307,15 @@ bool px_must_resign(const struct px *px, uint64_t now)
 	return px->crashed && now < px->silent_until && PX_BALLOT_REPLICA(px->promised) == px->self;
 }
 
-/* The storage replica that px->successor selects among the others; 0: there is none. */
-static uint32_t successor(const struct px *px)
+uint32_t px_other(const struct px *px, uint32_t but, uint32_t pick)
 {
 	const struct px_config *c = &px->config[0];
 	uint32_t others[PX_MEMBERS_MAX], n = 0;
 
 	for (uint32_t i = 0; i < c->n; i++)
-		if (c->m[i].replica != px->self && c->m[i].role == PX_STORAGE)
+		if (c->m[i].replica != but && c->m[i].role == PX_STORAGE)
 			others[n++] = c->m[i].replica;
-	return n > 0 ? others[px->successor % n] : 0;
+	return n > 0 ? others[pick % n] : 0;
 }
 
 /*
@@ -309,6 +332,8 @@ static void resign(struct px *px, uint64_t now, struct px_actions *out)
 	px->successor += px->resign_us > px->options->retry_us / 2;
 	px->resign_us = px_max(RESIGN_US, 2 * px->resign_us);
 	px->asked = now;
+	px->released = px->promised;
+	px->heir = px_other(px, px->self, px->successor);
 	px_peers(px);
 	for (uint32_t i = 0; i < px->npeers; i++) {
 		struct px_msg *m;
@@ -317,16 +342,36 @@ static void resign(struct px *px, uint64_t now, struct px_actions *out)
 			continue;
 		m = px_send(px, PX_RELEASE, px->peer[i].replica, 0, out);
 		m->ballot = px->promised;
-		m->release.target = successor(px);
+		m->release.target = px->heir;
 		m->committed = 0; /* a snapshot may have brought us slots that were chosen in a later ballot */
 	}
 }
 
-static void follower_tick(struct px *px, uint64_t now, struct px_actions *out)
+uint32_t px_heir(const struct px *px)
+{
+	return px->released == px->promised && px->heir != 0 ? px->heir : PX_BALLOT_REPLICA(px->promised);
+}
+
+static bool needs_no_inquiry(const struct px *px)
+{
+	return px_alone(px) || (px->vouched != 0 && px->vouched == px->promised);
+}
+
+bool px_is_due(const struct px *px, uint64_t now)
 {
 	const struct px_lease *l = px->covered != 0 ? px_lease_of(px, PX_BALLOT_REPLICA(px->covered)) : NULL;
 	uint64_t healthy_until = px_max(px_max(px->honoured_until, px->silent_until),
 	                                px_max(px->since, px->leader_seen));
+
+	if (px->state != PX_FOLLOWER || !px_can_campaign(px, now))
+		return false;
+	if (l != NULL)
+		healthy_until = px_max(healthy_until, l->granted_until);
+	return needs_no_inquiry(px) || now >= healthy_until + px->wait + px->defer_us + excused_us(px, now);
+}
+
+static void follower_tick(struct px *px, uint64_t now, struct px_actions *out)
+{
 	bool asks = px_ask_again(px, now);
 
 	if (asks && !px->greeted)
@@ -335,15 +380,11 @@ static void follower_tick(struct px *px, uint64_t now, struct px_actions *out)
 		px_seek_leader(px, now, out);
 	if (px_must_resign(px, now))
 		resign(px, now, out);
-	if (!px_can_campaign(px, now))
+	if (px->held || !px_is_due(px, now))
 		return;
-	if (px_alone(px)) {
+	if (needs_no_inquiry(px))
 		px_campaign(px, now, out);
-		return;
-	}
-	if (l != NULL)
-		healthy_until = px_max(healthy_until, l->granted_until);
-	if (now >= healthy_until + px->wait + px->defer_us)
+	else
 		px_inquire(px, now, out);
 }
 

@@ -62,11 +62,15 @@ struct px_lease {
 	uint64_t held_until; /* the lease that the peer granted: from when we asked, shortened by the drift of clocks */
 	/* the lease that we granted: from when we were asked, lengthened by the drift of clocks */
 	uint64_t granted_until;
+	uint64_t round_trip_us; /* of the last heartbeat that it has answered; it lengthens timeouts, never a lease */
+	bool away;              /* it answers no heartbeats, so leaders do not probe it */
 };
 
 struct px_leases {
 	uint32_t n;
 	struct px_lease *v;
+	/* This node did not run for paused_us.  Until excused_until its timeouts are longer by as much. */
+	uint64_t paused_us, excused_until;
 };
 
 struct px_options {
@@ -243,6 +247,7 @@ struct px {
 	uint64_t restart_id;     /* a number that differs after each restart */
 	bool greeted;            /* the leader knows `restart_id`, or knew no former one */
 	uint64_t released;       /* the last ballot whose leader gave up its lease; it never gets another one */
+	uint32_t heir;           /* the target of that release; 0 = none */
 	uint32_t told;           /* the leader named by the last FOLLOW */
 	uint64_t told_ballot;
 	/*
@@ -265,6 +270,7 @@ struct px {
 	uint64_t asked;         /* when the peers were last asked */
 	uint64_t wait;          /* jittered election timeout now in force */
 	uint64_t defer_us;      /* set by the caller: a follower waits so much longer, to let the others go first */
+	bool held;              /* set by the caller: no campaign begins, although px_is_due */
 	uint32_t tries;         /* attempts that led to no leader, since one was heard of */
 	uint64_t random;        /* as last given by the caller */
 	uint64_t vouched;       /* candidate by hand-over: the ballot whose leader released it */
@@ -300,6 +306,7 @@ struct px_start {
 	/* an entry above config[1], of its ballot or a higher one, is in the log: so it is chosen */
 	bool config_passed;
 	bool lead;
+	bool held; /* as in struct px */
 };
 
 /* May emit CHOSEN and CONFIG: a configuration in the log proves that everything before it is chosen. */
@@ -312,6 +319,13 @@ void px_message(struct px *px, const struct px_msg *msg, uint64_t now, uint64_t 
 void px_tick(struct px *px, uint64_t now, uint64_t random, struct px_actions *out);
 bool px_wants_tick(const struct px *px, uint64_t now); /* false: an idle leader, or a follower of a healthy leader */
 void px_persisted(struct px *px, uint64_t token, uint64_t now, struct px_actions *out);
+
+/* For a caller that lets many groups take turns (px.held). */
+bool px_is_due(const struct px *px, uint64_t now); /* a tick would begin a campaign */
+uint32_t px_heir(const struct px *px); /* who should lead next: the last leader, or the one that it has named */
+/* The storage replica that `pick` selects among the members other than `but`; 0: there is none. */
+uint32_t px_other(const struct px *px, uint32_t but, uint32_t pick);
+uint64_t px_slack_us(const struct px *px, uint64_t now); /* how late answers may be, because nodes are slow */
 
 enum px_verdict {
 	PX_OK,

@@ -282,11 +282,13 @@ void px_on_release(struct px *px, const struct px_msg *m, uint64_t now, struct p
 	px_step_down(px, 0, now, out);
 	px_commit(px, px_min(m->committed, px->match), out);
 	px->released = m->ballot;
+	px->heir = m->release.target;
 	px->covered = px->honoured_until = 0;
 	px->leader_seen = 0;
 	if (m->release.target == px->self && px_can_campaign(px, now)) {
 		px->vouched = m->ballot;
-		px_campaign(px, now, out);
+		if (!px->held)
+			px_campaign(px, now, out);
 	}
 }
 

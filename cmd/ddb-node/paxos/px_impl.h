@@ -19,7 +19,8 @@ struct px_action *px_emit(struct px_actions *out, enum px_action_type type); /* 
 /* A zeroed message in our ballot with our committed, to be sent once token is durable. */
 struct px_msg *px_send(struct px *px, enum px_msg_type type, uint32_t to, uint64_t token, struct px_actions *out);
 uint64_t px_jitter(struct px *px); /* election_us to twice that, longer after each attempt that failed */
-bool px_ask_again(const struct px *px, uint64_t now); /* an unanswered question is due again */
+bool px_ask_again(const struct px *px, uint64_t now);                     /* an unanswered question is due again */
+bool px_is_overdue(const struct px *px, uint64_t deadline, uint64_t now); /* by more than px_slack_us */
 uint32_t px_quorum(const struct px_config *c);
 const struct px_lease *px_lease_of(const struct px *px, uint32_t replica);
 void px_rewritten(struct px *px, uint64_t upto); /* slots up to there were accepted again: no longer unknown */
@@ -59,6 +60,7 @@ uint64_t px_lease_until(const struct px *px);     /* a quorum's grants stand unt
 bool px_keeps(const struct px *px, uint64_t now); /* a leader: holds its lease, or lost it not long ago */
 
 /* --- px_phase1.c */
+/* If px.held: become a follower that is due. */
 void px_inquire(struct px *px, uint64_t now, struct px_actions *out);
 bool px_seeks_leader(const struct px *px);
 void px_seek_leader(struct px *px, uint64_t now, struct px_actions *out);

@@ -348,14 +348,25 @@ static bool lacks_commit(const struct px *px, const struct px_progress *p)
 	return may_accept(px, p) && p->committed < px->committed;
 }
 
+/* Heartbeats find out for all groups when a node is back. */
+static bool is_left_alone(const struct px *px, const struct px_progress *p)
+{
+	const struct px_lease *l = px->ready && (p->probing || !owes(px, p)) ? px_lease_of(px, p->replica) : NULL;
+
+	return l != NULL && l->away;
+}
+
 /* An answer is overdue: send no entries, but ask up to where the member has accepted. */
 void px_retry(struct px *px, uint64_t now, struct px_actions *out)
 {
 	for (uint32_t i = 0; i < px->npeers; i++) {
 		struct px_progress *p = &px->peer[i];
 
+		if (is_left_alone(px, p))
+			continue;
 		if (!owes(px, p)) {
-			if (lacks_commit(px, p) && now >= p->awaited_since_us + px->options->retry_us) {
+			if (lacks_commit(px, p) &&
+			    px_is_overdue(px, p->awaited_since_us + px->options->retry_us, now)) {
 				p->awaited_since_us = now;
 				send_accept(px, p, p->next, p->next - 1, now, out);
 			}
@@ -367,7 +378,7 @@ void px_retry(struct px *px, uint64_t now, struct px_actions *out)
 			p->snapshot = true;
 			p->snapshot_at = now;
 		}
-		if (now < p->awaited_since_us + px->options->retry_us)
+		if (!px_is_overdue(px, p->awaited_since_us + px->options->retry_us, now))
 			continue;
 		p->probing = true;
 		p->awaited_since_us = now;
@@ -433,7 +444,7 @@ bool px_keeps(const struct px *px, uint64_t now)
 {
 	uint64_t until = px_max(px->quorum_seen, px_lease_until(px));
 
-	return until > now || now - until <= px->options->lease_us;
+	return until > now || now - until <= px->options->lease_us + px_slack_us(px, now);
 }
 
 bool px_may_serve(const struct px *px, uint64_t now)
@@ -480,6 +491,7 @@ void px_release(struct px *px, uint32_t target, uint64_t now, struct px_actions 
 		if (px->peer[i].replica != px->self)
 			px_send(px, PX_RELEASE, px->peer[i].replica, 0, out)->release.target = target;
 	px->released = px->ballot;
+	px->heir = target;
 	px_step_down(px, 0, now, out);
 	px->wait = 4 * px->options->election_us; /* the target campaigns first */
 }
@@ -521,7 +533,7 @@ bool px_wants_tick(const struct px *px, uint64_t now)
 	if (px->state != PX_LEADER || px->draining || !px->ready || px->more || px_lease_until(px) <= now)
 		return true;
 	for (uint32_t i = 0; i < px->npeers; i++)
-		if (owes(px, &px->peer[i]) || lacks_commit(px, &px->peer[i]))
+		if ((owes(px, &px->peer[i]) || lacks_commit(px, &px->peer[i])) && !is_left_alone(px, &px->peer[i]))
 			return true;
 	return false;
 }

@@ -53,6 +53,11 @@ void px_seek_leader(struct px *px, uint64_t now, struct px_actions *out)
 
 void px_inquire(struct px *px, uint64_t now, struct px_actions *out)
 {
+	if (px->held) {
+		px->state = PX_FOLLOWER;
+		px->wait = 0;
+		return;
+	}
 	enter_state(px, PX_INQUIRING, now);
 	px->ballot = PX_BALLOT(px_max(px->round_seen, PX_BALLOT_ROUND(px->promised)) + 1, px->self);
 	px_peers(px);
@@ -84,7 +89,7 @@ void px_inquire_tick(struct px *px, uint64_t now, struct px_actions *out)
 {
 	if (px_healthy(px, now) || !px_can_campaign(px, now)) {
 		enter_state(px, PX_FOLLOWER, now);
-	} else if (now >= px->since + px->wait) {
+	} else if (px_is_overdue(px, px->since + px->wait, now)) {
 		px->tries++;
 		px_inquire(px, now, out); /* old answers do not count */
 	} else if (px_ask_again(px, now)) {
@@ -158,7 +163,7 @@ static void request_next_pages(struct px *px, struct px_actions *out)
 
 void px_prepare_tick(struct px *px, uint64_t now, struct px_actions *out)
 {
-	if (now >= px->since + px->wait) {
+	if (px_is_overdue(px, px->since + px->wait, now)) {
 		px->tries++;
 		px_step_down(px, 0, now, out);
 		return;

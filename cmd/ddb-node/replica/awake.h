@@ -1,6 +1,6 @@
 /*
  * awake: the groups that need ticks.  A group that waits only for events sleeps, so thousands of idle tables cost no
- * CPU.  An event that changes a group wakes it (turn_changed); an expired lease wakes all groups.
+ * CPU.  An event that changes a group wakes it (turn_changed); an expired lease wakes those that it covered.
  *
  * One tick visits at most AWAKE_TICK_MAX groups, and the next tick continues there.  Otherwise heartbeats would wait
  * behind thousands of groups.  A round is one pass over all groups that are awake.

@@ -123,6 +123,7 @@ void create_durable(struct node *n)
 		g->ready = true;
 		n->creating--;
 		heartbeat_members(n, &g->config);
+		g->start->held = true;
 		px_init(&g->px, &n->px_options, &n->leases, g->start, n->now, &n->actions);
 		standing_group_started(n, g);
 		group_act(n, g, NULL);

@@ -47,6 +47,7 @@ void group_free(struct node *n, struct group *g)
 	heartbeat_forget(n, g);
 	fresh_forget(g);
 	n->events.closed(n, g);
+	elections_forget(n, g);
 	if (g->changed)
 		STAILQ_REMOVE(&n->changed, g, group, changed_next);
 	awake_remove(n, g);
@@ -199,6 +200,8 @@ static void log_entry(struct node *n, struct group *g, uint64_t slot, uint64_t b
 	g->logged_origin = e.origin;
 	if (e.timestamp > g->clock)
 		g->clock = e.timestamp;
+	if (e.type != ENTRY_NOOP)
+		g->election.used_at = n->now;
 	if (e.type == ENTRY_SPLIT)
 		split_logged(g, slot);
 	/* A leader needs proposed rows for conditions.  Other replicas load an entry when it is chosen. */
@@ -382,6 +385,8 @@ void group_act(struct node *n, struct group *g, const struct inbound *in)
 		run_action(n, g, &n->actions.v[i], in);
 	n->actions.n = 0;
 	heartbeat_moved(n, g);
+	if (g->election.place != ELECTION_NONE || g->px.leader == 0)
+		elections_moved(n, g);
 	turn_changed(n, g);
 }
 

@@ -2,7 +2,7 @@
  * Heartbeats renew leases per pair of nodes, however many groups the two share.  Source: DESIGN, D4.
  *
  * For each peer a node keeps a list of the groups that it leads and of which that peer is a member, chosen or proposed.
- * It numbers the changes of these lists.  A heartbeat carries the changes that the peer has not confirmed.  The answer
+ * It numbers the changes of these lists.  A heartbeat carries the changes since the previous heartbeat.  The answer
  * grants a lease that covers the peer's whole list up to a given change, except for the groups that it names: those in
  * which the peer's promise is another ballot.  So trouble in one group never costs another group its lease.  A peer
  * whose list is empty gets no heartbeats.
@@ -12,12 +12,21 @@
  */
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
 #define WITHDRAWN_MAX 1024 /* unconfirmed withdrawals; beyond that the peer gets its whole list instead */
+#define AWAY_LEASES 2      /* a peer is away when it has answered no heartbeat for so long */
+#define ROUND_TRIP_LEASES_MAX 4
+
+/*
+ * A heartbeat's stamp is the time of its sending, times this, plus a count that makes it unique.  Its nonce is the
+ * stamp plus a random number of this process.  So an answer says when its lease began, however many are under way.
+ */
+#define STAMPS_PER_US 1024
 
 static struct heartbeat_peer *find_peer(struct node *n, uint32_t replica)
 {
@@ -158,7 +167,8 @@ static void list_anew(struct heartbeat_peer *p)
 	HASH_ITER(hh, p->listings, l, next)
 		if (l->ballot == 0)
 			unlist(p, l);
-	p->taken = p->sent = p->nonce = 0;
+	p->taken = p->sent = 0;
+	p->closed = p->beat;
 }
 
 /* From now on the peer's leases do not count for g, because it stops honouring them there when it hears of this. */
@@ -211,20 +221,21 @@ void heartbeat_list_again(struct node *n, struct group *g)
 static void send_heartbeat(struct node *n, struct heartbeat_peer *p)
 {
 	struct buf b = { 0 }, changes = { 0 };
+	uint64_t after = p->sent;
 
-	for (const struct listing *l = last_listing(p); l != NULL && l->at > p->taken; l = l->hh.prev)
-		if (l->ballot != 0 || p->taken != 0)
+	for (const struct listing *l = last_listing(p); l != NULL && l->at > after; l = l->hh.prev)
+		if (l->ballot != 0 || after != 0)
 			MSG_LIST_PUT(&changes, cover, (&(struct msg_cover){ l->group, l->ballot }), MSG_VERSION);
-	p->nonce = n->env.random(n->env.ctx) | 1;
-	p->nonce_at = n->now;
-	p->sent = n->list_upto;
+	p->beat = MAX(p->beat + 1, n->now * STAMPS_PER_US);
+	p->sent = p->changed;
+	p->sent_whole = after == 0;
 	msg_put_heartbeat(&b,
 	                  &(struct msg_heartbeat){ .from = n->self,
 	                                           .to = p->replica,
-	                                           .nonce = p->nonce,
+	                                           .nonce = p->beat + n->restart_id,
 	                                           .lease_us = n->opt.lease_us,
 	                                           .restart_id = n->restart_id,
-	                                           .after = p->taken,
+	                                           .after = after,
 	                                           .upto = n->list_upto,
 	                                           .list = buf_view(&changes) },
 	                  MSG_VERSION);
@@ -244,9 +255,23 @@ void heartbeat_tick(struct node *n)
 	if (n->now < n->heartbeat_at || !may_beat(n))
 		return;
 	n->heartbeat_at = n->now + n->opt.heartbeat_us;
-	for (uint32_t i = 0; i < n->leases.n; i++)
-		if (n->peer[i].nlisted > 0)
-			send_heartbeat(n, &n->peer[i]);
+	for (uint32_t i = 0; i < n->leases.n; i++) {
+		if (n->peer[i].nlisted == 0)
+			continue;
+		send_heartbeat(n, &n->peer[i]);
+		n->lease[i].away = n->peer[i].unanswered++ * n->opt.heartbeat_us >= AWAY_LEASES * n->opt.lease_us;
+		n->peer[i].was_away |= n->lease[i].away;
+	}
+}
+
+void heartbeat_heard(struct node *n, uint32_t replica)
+{
+	struct heartbeat_peer *p = find_peer(n, replica);
+
+	if (p == NULL)
+		return;
+	p->unanswered = 0;
+	lease_of(n, p)->away = false;
 }
 
 /*
@@ -258,7 +283,7 @@ void heartbeat_flush(struct node *n)
 	for (uint32_t i = 0; i < n->leases.n; i++) {
 		struct heartbeat_peer *p = &n->peer[i];
 
-		if (p->sent < p->changed && p->nonce == 0 && p->nlisted > 0 && may_beat(n))
+		if (p->sent < p->changed && p->closed == p->beat && !p->refuses && p->nlisted > 0 && may_beat(n))
 			send_heartbeat(n, p);
 	}
 }
@@ -311,31 +336,36 @@ void heartbeat_on_ack(struct node *n, struct bytes body)
 {
 	struct msg_heartbeat_ack m;
 	struct heartbeat_peer *p;
-	uint64_t held;
+	uint64_t stamp, asked, held;
 
-	if (!msg_get_heartbeat_ack(body, &m, MSG_VERSION) || m.to != n->self || (p = find_peer(n, m.from)) == NULL ||
-	    m.nonce != p->nonce || m.nonce == 0)
-		return; /* late or repeated: it confirms nothing */
-	p->nonce = 0;
+	if (!msg_get_heartbeat_ack(body, &m, MSG_VERSION) || m.to != n->self || (p = find_peer(n, m.from)) == NULL)
+		return;
+	stamp = m.nonce - n->restart_id;
+	if (stamp <= p->closed || stamp > p->beat)
+		return; /* overtaken or repeated: it confirms nothing */
+	asked = MIN(stamp / STAMPS_PER_US, n->now);
+	p->closed = stamp;
 	p->full = m.full != 0;
+	p->answered_at = n->now;
+	lease_of(n, p)->round_trip_us = MIN(n->now - asked, ROUND_TRIP_LEASES_MAX * n->opt.lease_us);
+	heartbeat_heard(n, m.from);
+	p->refuses = p->sent_whole; /* until the answer proves good */
 	if (m.upto < p->taken || m.upto == 0 || m.upto > n->list_upto) {
-		if (p->taken != 0)
-			p->sent = 0; /* the peer has lost our list: send all of it at once */
-		p->taken = 0;
+		list_anew(p);
 		return;
 	}
 	if (!apply_ack(n, p, m.upto, m.uncovered)) {
 		replica_bad_message(n);
 		for (struct group *g = n->groups; g != NULL; g = g->hh.next)
 			set_covers(n, p, g->id, false);
-		p->taken = 0;
+		list_anew(p);
 		return;
 	}
-	held = p->nonce_at + n->opt.lease_us - n->opt.lease_us * n->opt.drift_permille / 1000;
+	p->refuses = false;
+	held = asked + n->opt.lease_us - n->opt.lease_us * n->opt.drift_permille / 1000;
 	if (held > lease_of(n, p)->held_until)
 		lease_of(n, p)->held_until = held;
-	for (struct group *g = n->nwaiters > 0 ? awake_next(n, NULL) : NULL; g != NULL; g = awake_next(n, g))
-		reply_release(n, g);
+	reply_leased(n);
 }
 
 /* --- a peer's list ------------------------------------------------------------------------------------------------ */
@@ -442,10 +472,11 @@ void heartbeat_on_beat(struct node *n, struct bytes body)
 	struct heartbeat_peer *p;
 	uint64_t upto = 0;
 
-	if (!msg_get_heartbeat(body, &m, MSG_VERSION) || m.to != n->self || (p = find_peer(n, m.from)) == NULL)
+	if (!msg_get_heartbeat(body, &m, MSG_VERSION) || m.to != n->self || m.from == 0)
 		return;
+	p = find_peer(n, m.from);
 	/* Grant no lease longer than our own: after a crash we wait out only that length. */
-	if (apply_list(n, p, &m) && m.lease_us <= n->opt.lease_us) {
+	if (p != NULL && apply_list(n, p, &m) && m.lease_us <= n->opt.lease_us) {
 		uint64_t until = n->now + m.lease_us + m.lease_us * n->opt.drift_permille / 1000;
 
 		upto = p->upto;
@@ -474,7 +505,10 @@ bool heartbeat_lapsed(struct node *n)
 		struct heartbeat_peer *p = &n->peer[i];
 		bool holds = n->lease[i].held_until > n->now, grants = n->lease[i].granted_until > n->now;
 
-		lapsed |= (p->holds && !holds) || (p->grants && !grants);
+		lapsed |= (p->holds && !holds) || (p->grants && !grants) || (p->was_away && !n->lease[i].away);
+		if (n->now >= p->answered_at + AWAY_LEASES * n->opt.lease_us)
+			n->lease[i].round_trip_us = 0;
+		p->was_away = n->lease[i].away;
 		p->holds = holds;
 		p->grants = grants;
 	}

@@ -502,6 +502,7 @@ static void start_group(struct recovery *r, struct found *f)
 		         (unsigned long long)f->unknown_last);
 	}
 	start.role = recover_role(g, n->self);
+	start.held = true;
 	heartbeat_members(n, &start.config[0]);
 	g->chosen = f->committed;
 	g->overlay_top = f->committed;
@@ -526,6 +527,7 @@ static void start_group(struct recovery *r, struct found *f)
 		fresh_chosen(n, g); /* only the store knows this, and a power cut may undo the store's last batches */
 	px_init(&g->px, &n->px_options, &n->leases, &start, n->now, &n->actions);
 	group_act(n, g, NULL);
+	elections_watch(n, g);
 	split_chosen(n, g);
 	n->env.changed(n->env.ctx, g->id);
 }

@@ -9,7 +9,6 @@
 #include "store/change_log_id.h"
 
 #define TICK_US 20000u
-#define CAMPAIGNS_MAX 256u    /* elections that this node runs at the same time */
 #define STOP_GRACE_US 150000u /* peers' releases may still be on their way */
 
 void replica_options_default(struct replica_options *o)
@@ -20,6 +19,7 @@ void replica_options_default(struct replica_options *o)
 		.election_us = 300000,
 		.retry_us = 200000,
 		.heartbeat_us = 200000,
+		.campaigns_max = 128,
 		.apply_delay_us = 100000,
 		.apply_rows = STORE_BATCH_ROWS,
 		.apply_bytes = STORE_BATCH_BYTES,
@@ -56,11 +56,13 @@ struct node *replica_new(const struct node_env *env, const struct replica_option
 	n->now = now;
 	n->leases.v = n->lease;
 	turn_init(n);
+	elections_init(n);
 	backpressure_init(n);
 	STAILQ_INIT(&n->dropped);
 	LIST_INIT(&n->snaps);
 	LIST_INIT(&n->ready_slices);
 	LIST_INIT(&n->unnoted);
+	LIST_INIT(&n->checking);
 	TAILQ_INIT(&n->awake);
 	TAILQ_INIT(&n->barriers);
 	n->restart_id = env->random(env->ctx) | 1;
@@ -290,47 +292,29 @@ static void sum_memory(struct node *n)
 	}
 }
 
-/* An election that has lasted long, perhaps for lack of a quorum, no longer counts against CAMPAIGNS_MAX. */
-static bool is_campaigning(const struct node *n, const struct group *g)
-{
-	const struct px *px = &g->px;
-
-	return px->state != PX_FOLLOWER && (px->state != PX_LEADER || !px->ready) &&
-	       n->now < px->since + 2 * n->opt.lease_us;
-}
-
-/*
- * After a start, thousands of groups need a leader.  If all campaigned at once, the event loops would be so busy that
- * heartbeats came late, and the new leaders would lose their leases again.
- * A candidate whose log hangs cannot win, but its promise to itself would depose the next leader.
- */
-static bool may_campaign(const struct node *n)
-{
-	return n->stopping == 0 && n->campaigns < CAMPAIGNS_MAX && n->hung_disk.overdue_since == 0;
-}
-
 void replica_tick_group(struct node *n, struct group *g)
 {
-	if ((g->px.state != PX_FOLLOWER || may_campaign(n)) && px_wants_tick(&g->px, n->now)) {
-		bool before = is_campaigning(n, g);
-
-		g->px.defer_us = hung_disk_defer_us(n);
-		px_tick(&g->px, n->now, n->env.random(n->env.ctx), &n->actions);
-		group_act(n, g, NULL);
-		n->campaigns += !before && is_campaigning(n, g);
-	}
-	n->campaigns_seen += is_campaigning(n, g);
+	elections_tick_group(n, g);
+	if (g->log.cached > 0 && group_leads(g) && !px_wants_tick(&g->px, n->now))
+		glog_forget(&g->log,
+		            g->meta.applied); /* only members that are away lag, and sum_memory will not see g */
 	reply_expire(n, g);
 	if ((g->chosen > g->submitted.slot && (!g->rowless || g->log_only != NULL)) || g->batch != NULL ||
 	    px_wants_flush(&g->px))
 		turn_changed(n, g);
 }
 
+static bool consensus_rests(const struct node *n, const struct group *g)
+{
+	return elections_is_queued(g) ||
+	       (!px_wants_tick(&g->px, n->now) && (g->px.state == PX_LEADER || g->px.covered != 0));
+}
+
 bool replica_rests(const struct node *n, const struct group *g)
 {
 	return g->ready && !g->changed && !snap_is_due(n, g) && !log_replica_waits(g) && STAILQ_EMPTY(&g->writes) &&
-	       STAILQ_EMPTY(&g->checks) && !px_wants_tick(&g->px, n->now) && !px_wants_flush(&g->px) &&
-	       apply_rests(g) && !log_trim_is_ahead(g) && (g->px.state == PX_LEADER || g->px.covered != 0);
+	       STAILQ_EMPTY(&g->checks) && consensus_rests(n, g) && !px_wants_flush(&g->px) && apply_rests(g) &&
+	       !log_trim_is_ahead(g);
 }
 
 /*
@@ -341,7 +325,8 @@ uint64_t replica_tick_at(const struct node *n, bool waits)
 {
 	uint64_t at = n->tick_at + n->opt.heartbeat_us - TICK_US, due = heartbeat_due(n);
 
-	if (waits || n->awake_n > 0 || n->stopping > 0 || n->change_log_short || !LIST_EMPTY(&n->snaps))
+	if (waits || n->awake_n > 0 || n->elections.queued > 0 || n->stopping > 0 || n->change_log_short ||
+	    !LIST_EMPTY(&n->snaps))
 		return n->tick_at;
 	if (due < at)
 		at = due;
@@ -359,16 +344,24 @@ void replica_ticked(struct node *n)
 
 static void stop_tick(struct node *n);
 
+static void wake_for_leases(struct node *n)
+{
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
+		if (g->ready && !consensus_rests(n, g)) {
+			awake_add(n, g);
+			elections_watch(n, g);
+		}
+}
+
 static void tick_replicas(struct node *n, bool round)
 {
 	if (heartbeat_lapsed(n))
-		awake_add_all(n);
+		wake_for_leases(n);
+	elections_tick(n);
 	heartbeat_tick(n);
 	hung_disk_tick(n);
 	skew_tick(n);
 	if (round) {
-		n->campaigns = n->campaigns_seen;
-		n->campaigns_seen = 0;
 		sum_memory(n);
 		backpressure_tick(n);
 		snap_tick(n);

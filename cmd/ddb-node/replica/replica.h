@@ -59,6 +59,7 @@ struct replica_options {
 	uint64_t election_us;             /* 300 ms */
 	uint64_t retry_us;                /* an unanswered message between nodes is repeated after this long; 200 ms */
 	uint64_t heartbeat_us;            /* 200 ms */
+	unsigned campaigns_max;           /* of idle groups at a time; twice as many with those in use */
 	uint64_t apply_delay_us;          /* a chosen entry waits at most this long for a fuller batch; 100 ms */
 	uint32_t apply_rows, apply_bytes; /* what makes a batch full */
 	/* of all groups: above this, only tables with a small part of it may write; the others slow down long before */
@@ -123,6 +124,7 @@ void replica_tick(struct node *n, bool round);
 void replica_tick_group(struct node *n, struct group *g);
 /* May the group sleep?  True if it has nothing to do until an event comes or a lease expires. */
 bool replica_rests(const struct node *n, const struct group *g);
+void elections_run(struct node *n);                        /* begin the campaigns that have their turn */
 void replica_flush_group(struct node *n, struct group *g); /* at the end of a turn that has changed it */
 void replica_flush(struct node *n);                        /* at the end of a turn */
 void replica_stop(struct node *n); /* transfer leaderships, release leases, write the clean mark */

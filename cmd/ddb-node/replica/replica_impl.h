@@ -130,6 +130,28 @@ struct fresh {
 	LIST_ENTRY(group) next;
 };
 
+/* Where a group is on its way to a leader (elections.c).  From URGENT on these are queues, in their order. */
+enum election_place {
+	ELECTION_NONE,
+	ELECTION_WATCHED, /* it is in use, and may soon be due */
+	ELECTION_RUNNING,
+	ELECTION_URGENT,
+	ELECTION_FIRST, /* our rank among the members */
+	ELECTION_SECOND,
+	ELECTION_THIRD,
+	ELECTION_AGAIN, /* our last campaign has failed */
+	ELECTION_PLACES,
+};
+
+struct election {
+	enum election_place place;
+	TAILQ_ENTRY(group) next;
+	uint64_t since;   /* when it got there */
+	uint64_t used_at; /* of the last write, or the last request that found no leader; 0: never */
+	uint32_t heir;    /* px_heir when it was queued */
+	bool failed;
+};
+
 struct group {
 	UT_hash_handle hh;
 	uint64_t id, table;
@@ -150,6 +172,7 @@ struct group {
 	uint64_t logged_bytes;          /* group_logged_bytes */
 	uint64_t state_position;        /* WAL position of its newest description, which has its promise */
 	struct backpressure_group backpressure;
+	struct election election;
 
 	/* leases (heartbeat.c) */
 	uint32_t covered_by;    /* the leader whose list covers this group; 0 = none */
@@ -206,8 +229,9 @@ struct group {
 	struct repair *repair; /* owned; NULL: no repair is under way */
 	struct split split;
 
-	struct waiters writes, checks; /* waiting answers: reply_when_chosen; reply_when_leased */
-	bool awake;                    /* in node->awake */
+	struct waiters writes, checks;   /* waiting answers: reply_when_chosen; reply_when_leased */
+	LIST_ENTRY(group) checking_next; /* in node->checking, while it has checks */
+	bool awake;                      /* in node->awake */
 	TAILQ_ENTRY(group) awake_next;
 	bool changed; /* in node->changed */
 	STAILQ_ENTRY(group) changed_next;
@@ -221,6 +245,12 @@ STAILQ_HEAD(pendings, pending);
 /* px of this group gets `token` once the log is durable up to `end`. */
 struct sync_wait {
 	uint64_t end, group, token;
+};
+
+struct elections {
+	TAILQ_HEAD(, group) list[ELECTION_PLACES];
+	uint64_t put_off_at[ELECTION_PLACES]; /* the wait of that queue has begun again */
+	unsigned running, queued;
 };
 
 /* A leadership in a peer's list for which we grant no lease. */
@@ -243,9 +273,13 @@ struct heartbeat_peer {
 	struct listing *listings; /* uthash by group, in the order of the changes */
 	size_t nlisted;           /* those that are not withdrawn */
 	uint64_t changed;         /* the last change */
-	uint64_t nonce, nonce_at; /* our last heartbeat; nonce 0: answered */
-	uint64_t sent, taken;     /* last change sent to it, and confirmed by it; taken 0: it needs the whole list */
-	uint64_t *uncovered;      /* groups for which its last answer granted nothing */
+	uint64_t beat, closed;    /* the stamp of our last heartbeat; answers up to this stamp count no more */
+	uint64_t sent, taken;     /* last change sent to it, and confirmed by it; sent 0: it needs the whole list */
+	bool sent_whole;          /* the last heartbeat had the whole list */
+	bool refuses;             /* it has refused that, and gets it again only with the regular heartbeats */
+	uint64_t answered_at;
+	uint64_t unanswered; /* regular heartbeats since we last heard of it */
+	uint64_t *uncovered; /* groups for which its last answer granted nothing */
 	size_t nuncovered;
 	bool full;            /* its disk was full at its last answer */
 	uint64_t hangs_until; /* its disk counts as hung until then */
@@ -254,6 +288,7 @@ struct heartbeat_peer {
 	struct claim *claims;      /* uthash by group */
 	/* as of the last tick */
 	bool holds, grants; /* its lease to us, and ours to it, had not expired */
+	bool was_away;
 };
 
 /* As msg_log_mark. */
@@ -340,11 +375,11 @@ struct node {
 	struct group *groups; /* uthash by id */
 	TAILQ_HEAD(, group) awake;
 	size_t awake_n, awake_left, awake_taken; /* groups awake; still to visit in this round; visited in this tick */
-	unsigned campaigns;                      /* elections that this node runs, as of the last round */
-	unsigned campaigns_seen;                 /* the same, counted so far in this round */
+	struct elections elections;
 	STAILQ_HEAD(, group) changed;
 	const struct group *flushing; /* the group being flushed; it is not added to `changed` again */
 	uint64_t nwaiters;
+	LIST_HEAD(, group) checking;
 	LIST_HEAD(, group) unnoted;
 	uint64_t unnoted_since; /* when the oldest of these CHOSEN records became due */
 
@@ -476,6 +511,7 @@ bool split_was_born_at(const struct group *g, uint64_t time); /* by its store */
 
 /* --- reply.c */
 void reply_release(struct node *n, struct group *g);  /* send the answers that are due */
+void reply_leased(struct node *n);                    /* the same for all groups that wait for a lease */
 void reply_fail_all(struct node *n, struct group *g); /* the leadership has ended */
 void reply_expire(struct node *n, struct group *g);
 
@@ -539,9 +575,20 @@ void log_trim_checkpoint(struct node *n, struct group *g);
 void log_trim_dropped(struct node *n, const struct group *g); /* g or its items are dropped: the log may shrink */
 void log_trim_durable(struct node *n);
 
+/* --- elections.c */
+void elections_init(struct node *n);
+void elections_moved(struct node *n, struct group *g); /* g may have become due, or its campaign may have ended */
+void elections_watch(struct node *n, struct group *g); /* g may have lost its leader */
+void elections_want(struct node *n, uint64_t group);   /* a request was refused because this replica does not lead */
+bool elections_is_queued(const struct group *g);       /* then px needs no ticks */
+void elections_tick_group(struct node *n, struct group *g); /* gives px its tick */
+void elections_tick(struct node *n);
+void elections_forget(struct node *n, struct group *g); /* g is being freed */
+
 /* --- heartbeat.c */
-bool heartbeat_lapsed(struct node *n);        /* a lease has run out since the last tick */
-uint64_t heartbeat_due(const struct node *n); /* when a heartbeat has to leave, or a lease runs out */
+void heartbeat_heard(struct node *n, uint32_t replica); /* that node is not away */
+bool heartbeat_lapsed(struct node *n);                  /* since the last tick a lease has run out, or a node is back */
+uint64_t heartbeat_due(const struct node *n);           /* when a heartbeat has to leave, or a lease runs out */
 void heartbeat_tick(struct node *n);
 void heartbeat_flush(struct node *n); /* send changes of our list to the peers that have answered */
 void heartbeat_on_beat(struct node *n, struct bytes body);

@@ -40,6 +40,7 @@ void reply_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_
 
 	group_partition(g, &partition);
 	metrics_add(&n->metrics.passed_on, 1);
+	elections_want(n, g->id);
 	send_refusal(n, buf_view(&partition), conn, rid, type, RESULT_BEHIND, BYTES_NONE, g->chosen);
 	buf_fini(&partition);
 }
@@ -51,6 +52,8 @@ void reply_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t
 
 	if (g != NULL && g->ready && (r == RESULT_NOT_LEADER || r == RESULT_NO_GROUP || r == RESULT_NOT_READY))
 		group_partition(g, &partition);
+	if (g != NULL && r == RESULT_NOT_LEADER)
+		elections_want(n, g->id);
 	refuse(n, buf_view(&partition), conn, rid, type, r, text != NULL ? bytes_str(text) : BYTES_NONE);
 	buf_fini(&partition);
 }
@@ -84,6 +87,8 @@ static void add_waiter(struct node *n, struct group *g, enum waiter_kind kind, u
 		              .body = bytes_copy(body) };
 	n->nwaiters++;
 	awake_add(n, g);
+	if (kind == WAIT_CHECK && STAILQ_EMPTY(&g->checks))
+		LIST_INSERT_HEAD(&n->checking, g, checking_next);
 	if (kind == WAIT_WRITE)
 		STAILQ_INSERT_TAIL(&g->writes, w, next);
 	else
@@ -115,6 +120,13 @@ static void remove_first(struct node *n, struct waiters *q, struct waiter *w)
 	free(w);
 }
 
+static void remove_check(struct node *n, struct group *g, struct waiter *w)
+{
+	remove_first(n, &g->checks, w);
+	if (STAILQ_EMPTY(&g->checks))
+		LIST_REMOVE(g, checking_next);
+}
+
 void reply_release(struct node *n, struct group *g)
 {
 	struct waiter *w;
@@ -126,7 +138,15 @@ void reply_release(struct node *n, struct group *g)
 	/* A read is valid only if the lease still holds afterwards (DESIGN, D4). */
 	while ((w = STAILQ_FIRST(&g->checks)) != NULL && w->slot <= g->chosen && px_may_serve(&g->px, n->now)) {
 		n->env.answer(n->env.ctx, w->conn, w->rid, w->type, w->body);
-		remove_first(n, &g->checks, w);
+		remove_check(n, g, w);
+	}
+}
+
+void reply_leased(struct node *n)
+{
+	for (struct group *g = LIST_FIRST(&n->checking), *next; g != NULL; g = next) {
+		next = LIST_NEXT(g, checking_next);
+		reply_release(n, g);
 	}
 }
 
@@ -141,7 +161,7 @@ void reply_fail_all(struct node *n, struct group *g)
 	}
 	while ((w = STAILQ_FIRST(&g->checks)) != NULL) {
 		reply_refuse(n, g, w->conn, w->rid, w->type, RESULT_NOT_LEADER, NULL);
-		remove_first(n, &g->checks, w);
+		remove_check(n, g, w);
 	}
 }
 
@@ -155,6 +175,6 @@ void reply_expire(struct node *n, struct group *g)
 	}
 	while ((w = STAILQ_FIRST(&g->checks)) != NULL && n->now - w->since > n->opt.waiter_us) {
 		reply_refuse(n, g, w->conn, w->rid, w->type, RESULT_NOT_READY, NULL);
-		remove_first(n, &g->checks, w);
+		remove_check(n, g, w);
 	}
 }

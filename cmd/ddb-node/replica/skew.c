@@ -43,6 +43,7 @@ void skew_on_ask(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
+	heartbeat_heard(n, m.from); /* before protocol version 10, a node answers only heartbeats of known members */
 	msg_put_clock_told(&b,
 	                   &(struct msg_clock_told){ .from = n->self,
 	                                             .restart_id = m.restart_id,

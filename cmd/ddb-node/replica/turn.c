@@ -45,8 +45,22 @@ void turn_fini(struct node *n)
 	free(n->sync_waits);
 }
 
+/* The peers' messages of that time are yet to be read, and they have had no heartbeat to answer. */
+static void excuse_pause(struct node *n, uint64_t now)
+{
+	uint64_t paused_us = now - n->now - n->opt.heartbeat_us;
+
+	if (now < n->leases.excused_until && paused_us < n->leases.paused_us)
+		return;
+	n->leases.paused_us = paused_us;
+	n->leases.excused_until = now + n->opt.lease_us;
+}
+
+/* Even an idle node has a turn for each heartbeat. */
 void turn_begin(struct node *n, uint64_t now)
 {
+	if (now > n->now + 2 * n->opt.heartbeat_us)
+		excuse_pause(n, now);
 	n->now = now;
 }
 

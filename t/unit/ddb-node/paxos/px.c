@@ -11,7 +11,7 @@
 
 static const struct px_options options = { .election_us = 60000, .retry_us = 30000, .lease_us = LEASE_US };
 static struct px_lease lease[2] = { { .replica = 1 }, { .replica = 3 } };
-static const struct px_leases leases = { 2, lease };
+static const struct px_leases leases = { .n = 2, .v = lease };
 static const struct px_config three = { .n = 3, .m = { { 1, PX_STORAGE }, { 2, PX_STORAGE }, { 3, PX_STORAGE } } };
 static struct px px;
 static struct px_actions out;
