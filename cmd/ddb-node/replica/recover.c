@@ -366,7 +366,9 @@ static void find_configs(struct node *n, struct found *f, struct px_start *start
 		struct bytes raw;
 
 		start->config_passed |= start->nconfig == 2 && at != NULL && at->ballot >= ballot;
-		if (s <= g->config.slot || !wire_entry(n, g, s, &scratch, &raw) || !wire_config_of_entry(raw, s, &c))
+		if (s <= g->config.slot || s <= g->meta.applied)
+			continue; /* the store has the last configuration that it has applied */
+		if (!wire_entry(n, g, s, &scratch, &raw) || !wire_config_of_entry(raw, s, &c))
 			continue;
 		if (s <= f->committed) {
 			start->config[0] = c;
