@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "http/http.h"
 #include "net/net_timer.h"
 #include "proto/msg.h"
 #include "route/call.h"
@@ -65,7 +66,7 @@ struct call {
 	struct fair_window_item held;
 };
 
-static void next_attempt(void *call);
+static void next_attempt(struct call *c);
 static void send_to_one(struct call *c);
 static void release_held(struct fair_window *w);
 
@@ -121,11 +122,23 @@ static bool is_refetch_due(const struct call *c, enum result result)
 	return (c->pauses + 1) % REFETCH_PAUSES == 0 && !may_hurry(c, result);
 }
 
+/* A client that has only closed its sending side still waits.  So it loses its retries only in a crowd. */
+static void on_pause_over(void *call)
+{
+	struct call *c = call;
+
+	if (--c->r->retrying >= PAUSE_CROWD && c->q.client != NULL && http_hung_up(c->q.client))
+		finish(c, RESULT_UNAVAILABLE, BYTES_NONE);
+	else
+		next_attempt(c);
+}
+
 /* Try again, as a rule after a pause, if there is time; otherwise finish with `result`. */
 static void retry_or_finish(struct call *c, enum result result, struct bytes body)
 {
 	bool hurry = may_hurry(c, result);
-	uint64_t pause = hurry ? 0 : wait_backoff(BACKOFF_MS_MIN, BACKOFF_MS_MAX, ++c->pauses);
+	uint64_t backoff_ms = hurry ? 0 : wait_backoff(BACKOFF_MS_MIN, BACKOFF_MS_MAX, ++c->pauses);
+	uint64_t pause = pause_stretch(backoff_ms, c->r->retrying);
 
 	if (clock_ms() + pause >= c->q.deadline_ms) {
 		finish(c, result, body);
@@ -133,7 +146,8 @@ static void retry_or_finish(struct call *c, enum result result, struct bytes bod
 	}
 	metrics_add(&c->r->metrics.retries, 1);
 	c->hurried = hurry ? c->hurried + 1 : 0;
-	pause_for(c->r->loop, pause, next_attempt, c);
+	c->r->retrying++;
+	pause_for(c->r->loop, pause, on_pause_over, c);
 }
 
 static void on_route_fetched(void *arg, enum result result, struct route_table *t)
@@ -505,10 +519,8 @@ static void send_to_one(struct call *c)
 		transmit(c, p);
 }
 
-static void next_attempt(void *call)
+static void next_attempt(struct call *c)
 {
-	struct call *c = call;
-
 	c->attempts++;
 	send_to_one(c);
 }

@@ -4,6 +4,8 @@
 
 #include "route/route.h"
 
+struct http_req;
+
 enum call_kind { CALL_READ_ANY, CALL_READ_LEADER, CALL_WRITE }; /* CALL_READ_LEADER is also for idempotent writes */
 
 /*
@@ -18,10 +20,11 @@ enum call_kind { CALL_READ_ANY, CALL_READ_LEADER, CALL_WRITE }; /* CALL_READ_LEA
  */
 struct call_request {
 	enum call_kind kind;
-	unsigned type;        /* MSG_get, MSG_write, MSG_scan, MSG_search */
-	struct bytes key;     /* copied */
-	uint32_t replica;     /* for CALL_READ_ANY: asked first, if it is up; 0: any */
-	uint64_t deadline_ms; /* absolute, as clock_ms() */
+	unsigned type;                 /* MSG_get, MSG_write, MSG_scan, MSG_search */
+	struct bytes key;              /* copied */
+	uint32_t replica;              /* for CALL_READ_ANY: asked first, if it is up; 0: any */
+	uint64_t deadline_ms;          /* absolute, as clock_ms() */
+	const struct http_req *client; /* the call may end unexecuted if this client hangs up; may be NULL */
 	void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out);
 	bool (*whole)(void *arg, const struct route_part *p);
 	void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body);

@@ -1,6 +1,7 @@
 #include "route/pause.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 
@@ -38,4 +39,9 @@ struct pause *pause_for(uv_loop_t *loop, uint64_t ms, void (*then)(void *arg), v
 void pause_cancel(struct pause *p)
 {
 	uv_close((uv_handle_t *)&p->timer, on_closed);
+}
+
+uint64_t pause_stretch(uint64_t backoff_ms, unsigned retrying)
+{
+	return MIN(backoff_ms * (1 + retrying / PAUSE_CROWD), PAUSE_STRETCHED_MS_MAX);
 }

@@ -285,20 +285,27 @@ static void finish_lookup(struct lookup *a, enum result result, struct route_tab
 	free(a);
 }
 
+static void end_lookup_pause(struct lookup *a)
+{
+	LIST_REMOVE(a, link);
+	a->r->retrying--;
+}
+
 static void retry(void *lookup)
 {
-	LIST_REMOVE((struct lookup *)lookup, link);
+	end_lookup_pause(lookup);
 	send_lookup(lookup);
 }
 
 static void retry_or_give_up(struct lookup *a)
 {
+	uint64_t backoff_ms = wait_backoff(MISS_RETRY_MS_MIN, MISS_RETRY_MS_MAX, a->retries++ / 3);
+
 	if (a->r->stopped || clock_ms() >= a->deadline_ms) {
 		finish_lookup(a, RESULT_UNAVAILABLE, NULL);
 		return;
 	}
-	a->pause = pause_for(a->r->loop, wait_backoff(MISS_RETRY_MS_MIN, MISS_RETRY_MS_MAX, a->retries++ / 3), retry,
-	                     a);
+	a->pause = pause_for(a->r->loop, pause_stretch(backoff_ms, a->r->retrying++), retry, a);
 	LIST_INSERT_HEAD(&a->r->paused_lookups, a, link);
 }
 
@@ -306,7 +313,7 @@ void route_stop(struct router *r)
 {
 	r->stopped = true;
 	for (struct lookup *a; (a = LIST_FIRST(&r->paused_lookups)) != NULL;) {
-		LIST_REMOVE(a, link);
+		end_lookup_pause(a);
 		pause_cancel(a->pause);
 		finish_lookup(a, RESULT_UNAVAILABLE, NULL);
 	}

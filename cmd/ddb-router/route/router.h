@@ -78,6 +78,7 @@ struct router {
 	struct call_window *windows; /* route/call_window.h */
 	uint64_t doubt_ms;           /* since when memds has said that its map may be out of date; 0: it does not */
 	LIST_HEAD(, lookup) paused_lookups;
+	unsigned retrying;    /* calls and lookups that pause before their next attempt */
 	bool stopped;         /* by route_stop */
 	uint32_t round_robin; /* a counter for choosing replicas */
 	bool ignores_latency; /* that choice does not depend on time, for tests */

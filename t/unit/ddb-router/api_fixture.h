@@ -27,6 +27,7 @@ struct http_req {
 	unsigned answers;
 	struct buf body;
 	struct http_source source;
+	bool hung_up;
 };
 
 struct httpmsg *http_msg(struct http_req *req)
@@ -47,7 +48,7 @@ bool http_gone(const struct http_req *req)
 
 bool http_hung_up(const struct http_req *req)
 {
-	return http_gone(req);
+	return req->hung_up;
 }
 
 void http_last(struct http_req *req)

@@ -195,6 +195,7 @@ void op_batch_call(struct op_batch *b, unsigned type,
 		struct call_request call = { .type = type,
 			                     .key = op_batch_key(row),
 			                     .deadline_ms = b->q->deadline_ms,
+			                     .client = b->q->http,
 			                     .encode = encode,
 			                     .done = done,
 			                     .arg = row };

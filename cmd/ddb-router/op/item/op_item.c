@@ -282,6 +282,7 @@ static void write_routed(struct api_req *q)
 	                                   .type = MSG_write,
 	                                   .key = buf_view(&q->key),
 	                                   .deadline_ms = q->deadline_ms,
+	                                   .client = q->http,
 	                                   .encode = encode_write,
 	                                   .done = on_written,
 	                                   .arg = q });
@@ -388,6 +389,7 @@ static void get_routed(struct api_req *q)
 	                                   .type = MSG_get,
 	                                   .key = buf_view(&q->key),
 	                                   .deadline_ms = q->deadline_ms,
+	                                   .client = q->http,
 	                                   .encode = encode_get,
 	                                   .done = on_got,
 	                                   .arg = q });

@@ -358,6 +358,7 @@ static void scan_partition(struct op_query_page *p, struct bytes key)
 		.type = MSG_scan,
 		.key = key,
 		.deadline_ms = p->q->deadline_ms,
+		.client = p->q->http,
 		.encode = encode_scan,
 		.done = on_page,
 		.arg = p,
