@@ -45,3 +45,11 @@ starts_with_all_items() {
 	ddb-wal verify "$A/wal"
 	starts_with_all_items
 }
+
+@test "manifest: a bad sector costs nothing" {
+	fill --replicas 1
+	cluster_stop
+	bad_sector "$A"/store/*.db 8192
+	starts_with_all_items
+	grep 'is made anew from that' "$DDB_HOME/log/node-a.log"
+}

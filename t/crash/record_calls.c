@@ -125,13 +125,23 @@ int __wrap_mkdir(const char *path, mode_t mode)
 	return r;
 }
 
+/* The lie that covers a file.  The backup of the manifest goes with SQLite's files. */
+static enum record_lie lie_about(int fd)
+{
+	char *link = mem_fmt("/proc/self/fd/%d", fd), path[512] = "";
+	bool backup = readlink(link, path, sizeof path - 1) > 0 && strstr(path, ".db-backup") != NULL;
+
+	free(link);
+	return backup ? RECORD_LIE_STORE : RECORD_LIE_LOG;
+}
+
 int __wrap_fsync(int fd)
 {
 	uint32_t o = object_of(fd);
 	struct stat st;
 	size_t begin;
 
-	if (o == 0 || fstat(fd, &st) != 0 || record.lie == (S_ISDIR(st.st_mode) ? RECORD_LIE_NAMES : RECORD_LIE_LOG))
+	if (o == 0 || fstat(fd, &st) != 0 || record.lie == (S_ISDIR(st.st_mode) ? RECORD_LIE_NAMES : lie_about(fd)))
 		return 0;
 	begin = disk_sync_begin(record.disk);
 	record_pause();

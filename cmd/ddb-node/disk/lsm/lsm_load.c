@@ -306,7 +306,7 @@ static bool is_named(const struct load *l, struct lsm_run *const *sorted, const 
 	struct lsm_run wanted = { .info.file = (char *)name }, *w = &wanted;
 
 	return strcmp(name, MANIFEST_FILE) == 0 || strcmp(name, MANIFEST_FILE "-wal") == 0 ||
-	       blob_uses_of(blobs, blob_number(name)) > 0 ||
+	       strcmp(name, MANIFEST_BACKUP_FILE) == 0 || blob_uses_of(blobs, blob_number(name)) > 0 ||
 	       (l->n > 0 && bsearch(&w, sorted, l->n, sizeof *sorted, by_file) != NULL);
 }
 
@@ -439,6 +439,8 @@ int lsm_load(struct lsm *s, struct manifest **m, struct manifest_next *next)
 		unload(&l);
 		r = access(path, F_OK) != 0 ? load(&l, path, next) : -1;
 	}
+	if (r == 0)
+		r = manifest_verified(l.m);
 	if (r == 0 && !s->o.look)
 		r = remove_orphans(&l);
 	if (r == 0)

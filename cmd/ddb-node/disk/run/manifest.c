@@ -1,6 +1,7 @@
 #include "disk/run/manifest.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,7 +12,7 @@
 #include "crypto/sealed_value.h"
 #include "disk/run/crc.h"
 #include "disk/run/manifest_impl.h"
-#include "disk/run/run.h"
+#include "disk/sector.h"
 #include "disk/sqlite/sql.h"
 #include "disk/sqlite/sql_meta.h"
 
@@ -60,28 +61,73 @@ _Static_assert(STATEMENTS <= MANIFEST_STATEMENTS_MAX, "room for all of them");
 
 int manifest_damaged(struct manifest *m)
 {
-	char *wal = mem_fmt("%s-wal", m->path);
+	char *wal, *aside;
 
-	if (!m->read_only)
+	if (m->read_only) {
+		log_err("%s: the manifest is damaged, or this is no file of a store", m->path);
+		return -1;
+	}
+	if (m->verified && sql_backup_exists(m->backup)) {
+		log_err("%s: the manifest is damaged; the next start makes it anew from its backup", m->path);
+		return -1;
+	}
+	log_err("%s: the manifest is damaged, and has no sound backup; the file is put aside, and the rows come from "
+	        "other replicas",
+	        m->path);
+	wal = mem_fmt("%s-wal", m->path);
+	aside = mem_fmt("%s.damaged", m->path);
+	if (sql_backup_remove(m->backup) == 0 && rename(m->path, aside) == 0)
 		unlink(wal);
+	else
+		log_err("%s: rename: %m", m->path);
 	free(wal);
-	return run_damaged(m->path, "the manifest", m->read_only);
+	free(aside);
+	return -1;
+}
+
+/* SQLite reports some failed reads as corruption, and others as I/O errors. */
+static bool is_damage(const struct manifest *m, int code)
+{
+	/* Our statements are valid, so SQLITE_ERROR means a damaged schema. */
+	bool corrupt = code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR;
+	enum sector_verdict v;
+	char *wal;
+
+	if (!corrupt && code != SQLITE_IOERR && code != SQLITE_CANTOPEN)
+		return false;
+	v = sector_judge(m->path, 0, SECTOR_WHOLE_FILE);
+	wal = mem_fmt("%s-wal", m->path);
+	if (v == SECTOR_READABLE && access(wal, F_OK) == 0)
+		v = sector_judge(wal, 0, SECTOR_WHOLE_FILE);
+	free(wal);
+	return v == SECTOR_BAD || (v == SECTOR_READABLE && corrupt);
 }
 
 int manifest_fail(struct manifest *m, const char *what)
 {
 	int code = sqlite3_errcode(m->db), err = code == SQLITE_FULL ? ENOSPC : sqlite3_system_errno(m->db);
 
-	/* Our statements are valid, so SQLITE_ERROR means a damaged schema. */
-	if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR)
+	if (is_damage(m, code))
 		return manifest_damaged(m);
 	log_err("%s: %s: %s%s%s", m->path, what, sqlite3_errmsg(m->db), err != 0 ? ": " : "",
 	        err != 0 ? strerror(err) : "");
 	return -1;
 }
 
+static bool is_backed_up(const struct manifest *m)
+{
+	return m->backup != NULL && sql_backup_exists(m->backup) && !sqlite3_get_autocommit(m->db);
+}
+
+int manifest_save_backup(struct manifest *m)
+{
+	return m->backup != NULL ? sql_backup_save(m->backup, m->db) : 0;
+}
+
 int manifest_exec(struct manifest *m, const char *text)
 {
+	if (is_backed_up(m))
+		sql_backup_note(m->backup, text);
 	return sqlite3_exec(m->db, text, NULL, NULL, NULL) == SQLITE_OK ? 0 : manifest_fail(m, "open");
 }
 
@@ -134,6 +180,7 @@ static int set_up(struct manifest *m, bool *fresh)
 	    query_number(m, "PRAGMA application_id", &id) != 0 || query_number(m, "PRAGMA user_version", &version) != 0)
 		return -1;
 	*fresh = id == 0 && version == 0;
+	m->verified = *fresh;
 	m->format = MANIFEST_FORMAT_FIRST;
 	if (*fresh)
 		return create(m);
@@ -155,6 +202,10 @@ struct manifest *manifest_open(const char *path, bool read_only, bool *fresh)
 
 	m->path = mem_str(path);
 	m->read_only = read_only;
+	if (!read_only && (m->backup = sql_backup_open(path, "SELECT run FROM next")) == NULL) {
+		manifest_close(m);
+		return NULL;
+	}
 	if (sql_open(path, SQL_CREATE, &m->db) != SQLITE_OK)
 		manifest_fail(m, "open");
 	else if (set_up(m, fresh) == 0)
@@ -170,6 +221,7 @@ void manifest_close(struct manifest *m)
 	for (int i = 0; i < STATEMENTS; i++)
 		sqlite3_finalize(m->statement[i]);
 	sqlite3_close(m->db);
+	sql_backup_close(m->backup);
 	free(m->keys.v);
 	free(m->path);
 	free(m);
@@ -189,8 +241,17 @@ static int run_once(struct manifest *m, sqlite3_stmt *s)
 {
 	int rc = sqlite3_step(s);
 
-	if (rc != SQLITE_DONE)
+	if (rc != SQLITE_DONE) {
 		manifest_fail(m, "write");
+	} else if (is_backed_up(m) && s != m->statement[BEGIN]) {
+		char *text = sqlite3_expanded_sql(s);
+
+		if (text != NULL)
+			sql_backup_note(m->backup, text);
+		else if (sql_backup_remove(m->backup) != 0)
+			rc = SQLITE_NOMEM;
+		sqlite3_free(text);
+	}
 	sqlite3_reset(s);
 	return rc == SQLITE_DONE ? 0 : -1;
 }
@@ -433,7 +494,13 @@ int manifest_commit(struct manifest *m)
 		log_err("%s: commit: %s", m->path, strerror(err));
 		return -1;
 	}
-	return s != NULL ? run_once(m, s) : -1;
+	return s != NULL && run_once(m, s) == 0 ? manifest_save_backup(m) : -1;
+}
+
+int manifest_verified(struct manifest *m)
+{
+	m->verified = true;
+	return manifest_save_backup(m);
 }
 
 /* From now on versions that do not know this format refuse the store. */

@@ -14,8 +14,11 @@
 #include "disk/run/blob_uses.h"
 #include "disk/run/file_keys.h"
 #include "disk/run/share.h"
+#include "disk/sqlite/sql_backup.h"
 #include "home/home_store.h"
 #include "store/store.h"
+
+#define MANIFEST_BACKUP_FILE MANIFEST_FILE SQL_BACKUP_SUFFIX
 
 struct manifest;
 
@@ -55,7 +58,8 @@ struct manifest_next { /* the lowest numbers that were never used */
 };
 
 /*
- * Creates the manifest if it is missing.  *fresh: it was created, in a transaction that the caller must commit.
+ * Makes a damaged or missing manifest anew from its backup (sql_backup.h), unless read_only is set.
+ * Creates it if both are missing.  *fresh: it was created, in a transaction that the caller must commit.
  * read_only: as in run.h.
  */
 struct manifest *manifest_open(const char *path, bool read_only, bool *fresh);
@@ -65,6 +69,8 @@ int manifest_next(struct manifest *m, struct manifest_next *out);
 int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_run *run), void *arg);
 /* `each` takes ownership of the group's share. */
 int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct manifest_group *group), void *arg);
+/* All its rows have been read, and are sound.  It gets a backup if it has none. */
+int manifest_verified(struct manifest *m);
 
 int manifest_begin(struct manifest *m);
 int manifest_put_run(struct manifest *m, const struct manifest_run *run);

@@ -20,15 +20,17 @@ enum manifest_format {
 struct manifest {
 	sqlite3 *db;
 	char *path;
-	bool read_only;
+	bool read_only, verified;
+	struct sql_backup *backup; /* NULL if read_only */
 	enum manifest_format format;
 	struct file_keys keys;
 	size_t wiped; /* so many entries of keys have had the file rebuilt after them */
 	sqlite3_stmt *statement[MANIFEST_STATEMENTS_MAX];
 };
 
-int manifest_damaged(struct manifest *m); /* sets it aside; the next start makes a new one.  Returns -1 */
+int manifest_damaged(struct manifest *m);                /* the next start makes a new one.  Returns -1 */
 int manifest_fail(struct manifest *m, const char *what); /* after an error of SQLite.  Returns -1 */
+int manifest_save_backup(struct manifest *m);            /* outside a transaction */
 int manifest_exec(struct manifest *m, const char *text);
 int manifest_raise(struct manifest *m, enum manifest_format format); /* within a transaction */
 

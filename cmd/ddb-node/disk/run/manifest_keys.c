@@ -117,11 +117,16 @@ int manifest_wipe(struct manifest *m)
 {
 	static const char text[] = "PRAGMA temp_store=MEMORY; VACUUM; PRAGMA wal_checkpoint(TRUNCATE);"
 				   "UPDATE key SET wiped = 1";
-	int rc = m->wiped < m->keys.n ? sqlite3_exec(m->db, text, NULL, NULL, NULL) : SQLITE_OK;
+	int rc;
 
+	if (m->wiped == m->keys.n)
+		return 0;
+	if (sql_backup_remove(m->backup) != 0) /* it has rows of earlier keys, too */
+		return -1;
+	rc = sqlite3_exec(m->db, text, NULL, NULL, NULL);
 	if (rc == SQLITE_OK)
 		m->wiped = m->keys.n;
-	return rc == SQLITE_OK || rc == SQLITE_FULL ? 0 : manifest_fail(m, "rebuild");
+	return rc == SQLITE_OK || rc == SQLITE_FULL ? manifest_save_backup(m) : manifest_fail(m, "rebuild");
 }
 
 void manifest_tally_keys(const struct manifest *m, struct key_tally *out)

@@ -605,7 +605,7 @@ static uint64_t key_number(uint8_t i)
 	return keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ i });
 }
 
-static int files_with(const void *p, size_t n)
+static int files_of_kind_with(const char *suffix, const void *p, size_t n)
 {
 	DIR *d = opendir(dir);
 	struct dirent *e;
@@ -615,12 +615,17 @@ static int files_with(const void *p, size_t n)
 		char *path = mem_fmt("%s/%s", dir, e->d_name);
 		struct buf all = { 0 };
 
-		files += file_read(path, &all) == 0 && all.n > 0 && memmem(all.p, all.n, p, n) != NULL;
+		files += file_has_ending(e->d_name, suffix) && file_read(path, &all) == 0 && all.n > 0 && memmem(all.p, all.n, p, n) != NULL;
 		buf_fini(&all);
 		free(path);
 	}
 	closedir(d);
 	return files;
+}
+
+static int files_with(const void *p, size_t n)
+{
+	return files_of_kind_with("", p, n);
 }
 
 static bool is_tallied(struct wal_disk *d, const struct wal *w, uint64_t key)
@@ -677,7 +682,7 @@ static void change_key(uint64_t old, uint64_t new, bool live)
 	options.key = old;
 	fault_arm("wal.dirsync:delay=20ms");
 	w = begin_with_old_files(&d, trace);
-	CHECK(files_with(trace, trace_n) >= count(".seg") + count(".spare"));
+	CHECK(files_of_kind_with(".seg", trace, trace_n) == count(".seg") && files_of_kind_with(".spare", trace, trace_n) == count(".spare"));
 	options.key = new;
 	if (live) {
 		wal_set_key(w, new);
