@@ -15,7 +15,7 @@
 #include "daemon/host_watch.h"
 #include "data/catalogue.h"
 #include "disk/lsm/lsm.h"
-#include "disk/reserve.h"
+#include "disk/room.h"
 #include "disk/wal/wal_disk.h"
 #include "encryption.h"
 #include "item/item.h"
@@ -29,7 +29,9 @@
 #include "permit.h"
 #include "wakeup.h"
 
-#define ROOM_EVERY_US 250000u
+#define FULL_FLUSH_EVERY_US 250000u
+#define FULL_FLUSH_BYTES_MIN (256u << 10)
+#define FLUSH_BYTES_MIN (1u << 20)
 #define TIDY_EVERY_US 1000000u
 #define REST_EVERY_US 1000000u
 #define STALL_EVERY_US 100000u
@@ -38,7 +40,6 @@
 #define PROBE_US 5000000u /* after so long without a sync, the disk is probed */
 #define TICK_MS_MAX 1000u /* the supervisor takes a loop that sleeps much longer for one that is blocked */
 #define REST_MIN 5        /* per cent of the time; a loop that is idle for less is busy */
-#define OWED 3            /* pending writes count thrice: all three replicas may share one disk */
 #define STORE_FILES_MAX 65536u
 #define FILES_OURS 64 /* descriptors for everything but stores */
 
@@ -49,9 +50,8 @@ struct host {
 	struct node *node;
 	struct node_env env;
 	struct wal_disk *disk;
-	struct reserve reserve;
-	uint64_t room_at; /* when to check the free space next */
-	bool disk_full;
+	struct room room;
+	uint64_t flush_at;         /* when a full disk may cause the next flush */
 	uint64_t tidy_at, shrinks; /* when to reclaim space next; log_trim_shrinks as of the last time */
 	struct {
 		/* time of the last check, and the loop's total idle time then */
@@ -159,9 +159,9 @@ static bool env_healthy(void *ctx)
 	return wal_disk_healthy(h->disk, clock_us(), h->overdue_us);
 }
 
-static bool env_full(void *ctx)
+static enum msg_room env_room(void *ctx)
 {
-	return ((struct host *)ctx)->disk_full;
+	return ((struct host *)ctx)->room.is.takes;
 }
 
 static uint64_t wal_random(void *arg)
@@ -201,6 +201,26 @@ static void write_log(struct host *h)
 	node_flush_early(h->node, clock_us());
 }
 
+/* A full disk gets the memtables while it still has room for them. */
+static void check_disk_space(struct host *h, uint64_t now)
+{
+	const struct wal *w = replica_wal(h->node);
+	uint64_t unflushed = lsm_unflushed_bytes(h->stores);
+
+	room_check(&h->room,
+	           &(struct room_needs){ .unflushed_bytes = replica_behind(h->node) + unflushed,
+	                                 .lacks_segment = wal_disk_lacks_segment(h->disk),
+	                                 .segment_used = wal_end(w) - wal_segment_begins(w) },
+	           now);
+	if (h->room.is.takes == MSG_ROOM_FOR_ALL || now < h->flush_at)
+		return;
+	h->flush_at = now + FULL_FLUSH_EVERY_US;
+	if (unflushed >= FULL_FLUSH_BYTES_MIN)
+		lsm_flush(h->stores);
+	if (h->room.is.exhausted)
+		wal_disk_shed(h->disk);
+}
+
 static void on_turn(uv_prepare_t *p)
 {
 	struct host *h = p->data;
@@ -220,27 +240,11 @@ static void on_turn(uv_prepare_t *p)
 	else
 		uv_idle_stop(&h->awake);
 	now = clock_us();
+	if (now >= h->room.check_at)
+		check_disk_space(h, now);
 	set_tick(h, now);
 	batching_turn_ends(&h->batching, now);
 	map_push_flush(&h->map_push);
-}
-
-static void check_disk_space(struct host *h, uint64_t now)
-{
-	bool was = h->disk_full;
-
-	if (now < h->room_at)
-		return;
-	h->room_at = now + ROOM_EVERY_US;
-	h->disk_full = reserve_check(&h->reserve, OWED * (replica_behind(h->node) + lsm_unflushed_bytes(h->stores)));
-	metrics_set(&h->metrics.disk_full, h->disk_full);
-	if (h->disk_full)
-		lsm_flush(h->stores); /* write the memtables while there is still room */
-	if (h->disk_full && !was)
-		log_warn("the disk is full, writes are refused: %llu MB are left",
-		         (unsigned long long)(h->reserve.room.free >> 20));
-	else if (was && !h->disk_full)
-		log_info("the disk has free space again");
 }
 
 static void check_stalls(struct host *h, uint64_t now)
@@ -275,13 +279,13 @@ static void update_blob_gauges(struct host *h)
 	metrics_set(&h->metrics.blob_garbage, (int64_t)t.garbage);
 }
 
-/* Gives back the space of dropped groups. */
+/* Gives back the space of dropped groups and deleted rows. */
 static void reclaim_space(struct host *h, uint64_t now)
 {
 	if (now < h->tidy_at)
 		return;
 	h->tidy_at = now + TIDY_EVERY_US;
-	lsm_reclaim(h->stores, h->disk_full);
+	lsm_reclaim(h->stores, h->room.is.takes != MSG_ROOM_FOR_ALL);
 	update_blob_gauges(h);
 	update_merging_gauge(h);
 	if (h->shrinks != log_trim_shrinks(h->node))
@@ -319,8 +323,9 @@ static void measure_pressure(struct host *h, uint64_t now)
 	                                        .sync_us = w->sync_us.sum,
 	                                        .syncs = w->syncs.v,
 	                                        .sync_bytes = w->bytes.v,
-	                                        .disk_bytes = h->reserve.room.size,
-	                                        .free_bytes = h->reserve.room.free },
+	                                        .disk_bytes = room_tightest(&h->room)->size,
+	                                        .free_bytes = room_tightest(&h->room)->free,
+	                                        .disk_low = h->room.is.low },
 	             now);
 }
 
@@ -328,7 +333,6 @@ static void on_tick(uv_timer_t *t)
 {
 	struct host *h = t->data;
 
-	check_disk_space(h, clock_us());
 	check_stalls(h, clock_us());
 	wal_disk_tick(h->disk, clock_us());
 	reclaim_space(h, clock_us());
@@ -527,24 +531,26 @@ static unsigned store_files_max(void)
 
 /*
  * The replicas of a group get the same rows.  Their memtables differ in size, so that they do not all flush at once,
- * which would leave no fast quorum.
+ * which would leave no fast quorum.  A small disk gets smaller runs, so that it can rewrite one when it is full.
  */
-static uint64_t flush_bytes(uint32_t incarnation)
+static uint64_t flush_bytes(uint32_t incarnation, const struct diskfree *disk)
 {
-	return (uint64_t)(29 + incarnation * 3 % 7) << 20;
+	uint64_t bytes = (uint64_t)(29 + incarnation * 3 % 7) << 20;
+
+	return disk->floor > 0 ? MAX(bytes * disk->floor / DISKFREE_FLOOR_BYTES_MAX, FLUSH_BYTES_MIN) : bytes;
 }
 
 static bool open_storage(struct host *h, const char *dir, const struct host_options *o)
 {
 	char *wal = mem_fmt("%s/wal", dir), *store = mem_fmt("%s/store", dir);
 
-	reserve_open(&h->reserve, dir);
+	room_open(&h->room, dir);
 	h->disk = wal_disk_open(wal, wake_wal, failed, h);
 	h->stores = lsm_open(&(struct lsm_options){ .dir = store,
 	                                            .change_log_bytes = o->node.replica.stream_bytes,
 	                                            .memory_bytes = o->memory_bytes,
 	                                            .open_max = store_files_max(),
-	                                            .flush_bytes = flush_bytes(h->incarnation),
+	                                            .flush_bytes = flush_bytes(h->incarnation, &h->room.store),
 	                                            .key = o->key,
 	                                            .notify = wake_store,
 	                                            .failed = failed,
@@ -619,7 +625,7 @@ static void init_handles(struct host *h)
 	uv_idle_init(loop, &h->awake);
 	uv_timer_init(loop, &h->tick);
 	h->turn.data = h->tick.data = h;
-	h->env = (struct node_env){ h, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_full };
+	h->env = (struct node_env){ h, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room };
 	h->seed[0] = wal_random(NULL);
 	h->seed[1] = wal_random(NULL) | 1;
 	clock_boot_id(h->boot_id);
@@ -694,7 +700,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	h->metrics.node = h->node;
 	h->metrics.disk = h->disk;
 	h->metrics.store = h->stores;
-	h->metrics.reserve = &h->reserve;
+	h->metrics.room = &h->room;
 	net_on_metrics(h->d->net, print_metrics, h);
 	notices_open(&h->notices, id->dir, self->name, h->node);
 	others_init(&h->others, h->d->net, h->node, daemon_addr(h->d, self->addr));
@@ -764,6 +770,7 @@ void host_free(struct host *h)
 	others_fini(&h->others);
 	if (h->stores != NULL)
 		lsm_close(h->stores);
+	room_close(&h->room);
 	encryption_free(h->encryption);
 	wakeup_close(&h->wal_done);
 	wakeup_close(&h->store_done);

@@ -34,7 +34,17 @@ static int64_t torn_tail(void *arg)
 
 static int64_t disk_free(void *arg)
 {
-	return (int64_t)((struct node_metrics *)arg)->reserve->room.free;
+	return (int64_t)room_tightest(((struct node_metrics *)arg)->room)->free;
+}
+
+static int64_t disk_low(void *arg)
+{
+	return ((struct node_metrics *)arg)->room->is.low;
+}
+
+static int64_t disk_full(void *arg)
+{
+	return ((struct node_metrics *)arg)->room->is.takes != MSG_ROOM_FOR_ALL;
 }
 
 static int64_t group_count(void *arg)
@@ -248,8 +258,9 @@ void node_metrics_print(void *arg, struct buf *out, struct process_state *state)
 		METRICS_CALL("ddb_node_log_torn_tail", NULL, "1: the start has cut a torn tail off the log", torn_tail,
 		             m),
 		METRICS_CALL("ddb_node_disk_free_bytes", NULL, "free disk space", disk_free, m),
-		METRICS_GAUGE("ddb_node_disk_full", NULL, "1: writes are refused because the disk is full",
-		              &m->disk_full),
+		METRICS_CALL("ddb_node_disk_low", NULL, "1: the disk is low on space", disk_low, m),
+		METRICS_CALL("ddb_node_disk_full", NULL, "1: writes are refused because the disk is full", disk_full,
+		             m),
 		METRICS_GAUGE("ddb_node_busy", NULL,
 		              "1: the node is saturated, so its partitions get no burst capacity", &m->busy),
 		RATIO("ddb_node_pressure_ratio", NULL, "how near the node is to saturation, from 0 to 1", pressure, m),
@@ -276,7 +287,8 @@ void node_metrics_print(void *arg, struct buf *out, struct process_state *state)
 
 	metrics_print(rows, ARRAY_LEN(rows), out);
 	state->m.torn_tail = torn_tail(m) != 0;
-	state->m.disk_full = m->disk_full.v != 0;
+	state->m.disk_full = (uint8_t)m->room->is.takes;
+	state->m.disk_low = m->room->is.low ? bytes_str(room_tightest_dir(m->room)) : BYTES_NONE;
 	state->m.disk_free_bytes = (uint64_t)disk_free(m);
 	state->m.index_gaps = s->index_gaps.v;
 	state->m.clock_far = clock_far(m) != 0;

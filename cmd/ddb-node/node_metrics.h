@@ -6,18 +6,18 @@
 #define NODE_NODE_METRICS_H
 
 #include "base/metrics.h"
-#include "disk/reserve.h"
+#include "disk/room.h"
 #include "proto/process_state.h"
 
 struct node_metrics {
 	struct node *node;
 	struct wal_disk *disk;
 	const struct lsm *store;
-	const struct reserve *reserve;
+	const struct room *room;
 	struct metrics_gauge store_queued; /* bytes given to the stores and not yet applied */
 	struct metrics_gauge merging;      /* 1: a compaction is running */
 	struct metrics_gauge blob_bytes, blob_garbage;
-	struct metrics_gauge disk_full, busy; /* 1: yes */
+	struct metrics_gauge busy; /* 1: yes */
 };
 
 void node_metrics_print(void *arg, struct buf *out, struct process_state *state); /* arg: struct node_metrics */

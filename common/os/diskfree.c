@@ -1,9 +1,9 @@
 #include "os/diskfree.h"
 
+#include <sys/param.h>
 #include <sys/statvfs.h>
 #include <sys/vfs.h>
 
-#define FLOOR_BYTES (256ull << 20)
 #define FLOOR_PART 8
 #define TMPFS_TYPE 0x01021994
 #define RAMFS_TYPE 0x858458f6
@@ -18,8 +18,9 @@ bool diskfree_of(const char *path, struct diskfree *out)
 	size = (uint64_t)fs.f_blocks * fs.f_frsize;
 	part = size / FLOOR_PART;
 	*out = (struct diskfree){ .free = (uint64_t)fs.f_bavail * fs.f_frsize,
-		                  .floor = part < FLOOR_BYTES ? part : FLOOR_BYTES,
-		                  .size = size };
+		                  .floor = MIN(part, DISKFREE_FLOOR_BYTES_MAX),
+		                  .size = size,
+		                  .used = size - MIN(size, (uint64_t)fs.f_bfree * fs.f_frsize) };
 	return true;
 }
 

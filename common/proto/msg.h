@@ -51,6 +51,8 @@ enum msg_history { MSG_HISTORY_WHOLE, MSG_HISTORY_LOST, MSG_HISTORY_COPYING, MSG
 enum msg_missed { MSG_MISSED_NOTHING, MSG_MISSED_TRIMMED, MSG_MISSED_LOST, MSG_MISSED_COPYING };
 /* Whether a replica keeps its log for a continuous archive. */
 enum msg_keeps { MSG_KEEPS_UNTOLD, MSG_KEEPS_NOTHING, MSG_KEEPS_UNARCHIVED };
+/* The writes of clients for which a disk has room.  Versions before 10 take the third for the second. */
+enum msg_room { MSG_ROOM_FOR_ALL, MSG_ROOM_FOR_NOTHING, MSG_ROOM_FOR_DELETES };
 
 enum msg_change_kind { MSG_CHANGE_INSERT = 1, MSG_CHANGE_MODIFY = 2, MSG_CHANGE_REMOVE = 3 };
 /* For a hot partition. */

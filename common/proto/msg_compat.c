@@ -286,6 +286,7 @@ static bool recode(struct translation *t, unsigned type, struct bytes body, stru
 	CHANGED(node_state,    translate_list(t, MSG_group_state, &m.groups))
 	CHANGED(node_status,   m.needs_untold = t->encoded < MSG_VERSION_HISTORY)
 	CHANGED(page,          rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
+	CHANGED(pressure_told, NO_RULE)
 	CHANGED(region_answer, rule_region_answer(t, &m))
 	CHANGED(relay_report,  rule_relay_report(t, &m))
 	CHANGED(relay_sync,    translate_list(t, MSG_relay_report, &m.reports))

@@ -90,12 +90,20 @@ groups:
           summary: "{{ $labels.instance }} does not know where all tables are"
           action: "Is ddb-autoadmin running, and do most replicas of the catalogue?  `ddb status`"
 
+      - alert: DdbDiskLow
+        expr: ddb_node_disk_low > 0 or ddb_archive_disk_low > 0
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.instance }} is low on disk space"
+          action: "Add space or delete data, before writes stop.  `ddb status` names the directory."
+
       - alert: DdbDiskFull
         expr: ddb_node_disk_full > 0
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} takes no writes: its disk is full"
-          action: "Free some space, or drop a table: reads and drops still work."
+          action: "Add space, or delete items or tables: reads and deletes still work."
 
       - alert: DdbDiskHangs
         expr: ddb_autoadmin_troubles{kind="disk"} > 0

@@ -77,10 +77,10 @@ static bool env_disk_healthy(void *ctx)
 	return true;
 }
 
-static bool env_disk_full(void *ctx)
+static enum msg_room env_disk_room(void *ctx)
 {
 	(void)ctx;
-	return false;
+	return MSG_ROOM_FOR_ALL;
 }
 
 static bool open_wal(struct rig *h, const char *dir)
@@ -115,7 +115,7 @@ static bool open_store(struct rig *h, const char *dir)
 bool rig_open(struct rig *h, const char *dir)
 {
 	struct node_env env = { .ctx = h, .send = env_send, .answer = env_answer, .changed = env_changed, .random = env_random,
-		.wall_us = env_wall_us, .disk_healthy = env_disk_healthy, .disk_full = env_disk_full };
+		.wall_us = env_wall_us, .disk_healthy = env_disk_healthy, .disk_room = env_disk_room };
 	struct wal_options log = { .first_bytes = 64 << 10, .segment_bytes = 128 << 10, .cluster = "crash", .node = 1,
 		.incarnation = SELF, .random = env_random, .random_arg = h, .key = h->key };
 	struct node_options o;

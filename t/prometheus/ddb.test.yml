@@ -13,6 +13,7 @@ tests:
       - { series: 'ddb_memds_complete{instance="memds"}', values: '1x120' }
       - { series: 'ddb_node_index_gaps_total{instance="node-a"}', values: '0x120' }
       - { series: 'ddb_node_disk_full{instance="node-a"}', values: '0x120' }
+      - { series: 'ddb_node_disk_low{instance="node-a"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="disk"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="quorum"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="replicas"}', values: '0x120' }
@@ -54,6 +55,7 @@ tests:
       - { eval_time: 110m, alertname: DdbIndexGap }
       - { eval_time: 110m, alertname: DdbMapIncomplete }
       - { eval_time: 110m, alertname: DdbDiskFull }
+      - { eval_time: 110m, alertname: DdbDiskLow }
       - { eval_time: 110m, alertname: DdbDiskHangs }
       - { eval_time: 110m, alertname: DdbNoLeader }
       - { eval_time: 110m, alertname: DdbNoControlPlane }
@@ -131,6 +133,7 @@ tests:
       - { series: 'ddb_memds_complete{instance="memds"}', values: '0x120' }
       - { series: 'ddb_node_index_gaps_total{instance="node-a"}', values: '0x108 1x12' }
       - { series: 'ddb_node_disk_full{instance="node-a"}', values: '1x120' }
+      - { series: 'ddb_node_disk_low{instance="node-a"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="disk"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="quorum"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="replicas"}', values: '1x120' }
@@ -185,6 +188,7 @@ tests:
           - { labels: '{alertname="DdbIndexLag"}', value: 1 }
           - { labels: '{alertname="DdbMapIncomplete"}', value: 1 }
           - { labels: '{alertname="DdbDiskFull"}', value: 1 }
+          - { labels: '{alertname="DdbDiskLow"}', value: 1 }
           - { labels: '{alertname="DdbDiskHangs"}', value: 1 }
           - { labels: '{alertname="DdbNoLeader"}', value: 1 }
           - { labels: '{alertname="DdbNoControlPlane"}', value: 1 }

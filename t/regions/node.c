@@ -89,11 +89,13 @@ static bool env_healthy(void *ctx)
 	return true;
 }
 
-static bool env_full(void *ctx)
+static enum msg_room env_room(void *ctx)
 {
 	const struct process *p = ctx;
 
-	return p->w->now < p->region->full_until;
+	if (p->w->now >= p->region->full_until)
+		return MSG_ROOM_FOR_ALL;
+	return p->region->full_until % 2 == 0 ? MSG_ROOM_FOR_DELETES : MSG_ROOM_FOR_NOTHING;
 }
 
 /* --- disk and store ----------------------------------------------------------------------------------------------- */
@@ -174,7 +176,7 @@ static void create_catalogue(struct host *h)
 static void start(struct process *p)
 {
 	struct host *h = (struct host *)p;
-	struct node_env env = { h, env_send, env_answer, env_changed, env_random, env_wall_us, env_healthy, env_full };
+	struct node_env env = { h, env_send, env_answer, env_changed, env_random, env_wall_us, env_healthy, env_room };
 	struct wal_options wal = { .first_bytes = 16 * WAL_SEGMENT_BLOCK,
 		                   .segment_bytes = 64 * WAL_SEGMENT_BLOCK,
 		                   .cluster = "simulated",

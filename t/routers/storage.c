@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "cmd/ddb-node/check.h"
 #include "cmd/ddb-node/disk/lsm/lsm.h"
-#include "cmd/ddb-node/disk/reserve.h"
+#include "cmd/ddb-node/disk/room.h"
 #include "cmd/ddb-node/disk/wal/wal_disk.h"
 #include "cmd/ddb-node/rescue/rescue.h"
 #include "cmd/ddb-node/show.h"
@@ -241,8 +241,10 @@ int uv_thread_create(uv_thread_t *thread, uv_thread_cb run, void *arg) { abort()
 int uv_thread_join(uv_thread_t *thread) { abort(); }
 struct lsm_read_totals lsm_read_totals(const struct lsm *l) { return (struct lsm_read_totals){ 0 }; }
 struct lsm_blob_totals lsm_blob_totals(const struct lsm *l) { return (struct lsm_blob_totals){ 0 }; }
-void reserve_open(struct reserve *r, const char *dir) { r->room = (struct diskfree){ DISK_BYTES, 0, DISK_BYTES }; }
-bool reserve_check(struct reserve *r, uint64_t owed) { return false; }
+bool wal_disk_lacks_segment(const struct wal_disk *d) { return false; }
+void room_open(struct room *r, const char *dir) { r->store = (struct diskfree){ .free = DISK_BYTES, .size = DISK_BYTES }; }
+void room_check(struct room *r, const struct room_needs *n, uint64_t now_us) { r->check_at = UINT64_MAX; }
+void room_close(struct room *r) {}
 int show_rows(const char *path) { abort(); }
 int rescue_run(const char *home) { abort(); }
 int check_files(const char *path, uint64_t bytes_per_s) { abort(); }

@@ -161,13 +161,14 @@ static bool env_healthy(void *ctx)
 }
 
 /* With some seeds a machine's disk is full every now and then. */
-static bool env_full(void *ctx)
+static enum msg_room env_room(void *ctx)
 {
 	const struct machine *m = ctx;
 	const struct sim *s = m->s;
+	bool full = (s->phase == PHASE_REPAIRABLE || s->phase == PHASE_UNLIMITED) && world_lot(s, 350 + m->index) % 4 == 0 &&
+	            s->now / SEC % 4 == 3;
 
-	return (s->phase == PHASE_REPAIRABLE || s->phase == PHASE_UNLIMITED) && world_lot(s, 350 + m->index) % 4 == 0 &&
-	       s->now / SEC % 4 == 3;
+	return !full ? MSG_ROOM_FOR_ALL : s->now / SEC % 8 == 3 ? MSG_ROOM_FOR_NOTHING : MSG_ROOM_FOR_DELETES;
 }
 
 /* --- what the disk gets ------------------------------------------------------------------------------------------- */
@@ -212,7 +213,7 @@ static void no_matter(void *arg, uint64_t queued_bytes)
 static struct node *boot_node(struct machine *m, bool *lost)
 {
 	const struct sim *s = m->s;
-	struct node_env env = { m, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_full };
+	struct node_env env = { m, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room };
 	struct wal_options wal = { .first_bytes = s->first_bytes, .segment_bytes = s->segment_bytes,
 				   .cluster = "simulated", .node = m->number, .incarnation = m->incarnation,
 				   .key = m->key, .random = env_random, .random_arg = m };

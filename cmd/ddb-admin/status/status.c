@@ -276,6 +276,15 @@ static void log_crash_notes(const struct status *s)
 	}
 }
 
+static void log_space_notes(const struct status *s)
+{
+	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
+		if (p->told.disk_low.n > 0 && p->told.disk_full == MSG_ROOM_FOR_ALL)
+			log_info("note: %s is low on disk space: %" PRIu64
+			         " MB are left for %.*s; add space or delete data, before writes stop",
+			         p->name, p->told.disk_free_bytes >> 20, BYTES_ARG(p->told.disk_low));
+}
+
 static void log_fault_note(const struct status *s)
 {
 	struct buf names = { 0 };
@@ -315,6 +324,7 @@ static void log_notes(const struct status *s)
 			         " of its lines for audit logs since it started; see LIMITS in "
 			         "ddb-audit(5)",
 			         p->name, p->told.audit_lost);
+	log_space_notes(s);
 	log_crash_notes(s);
 	status_note_supervisors(s);
 	log_fault_note(s);

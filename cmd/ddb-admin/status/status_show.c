@@ -84,6 +84,10 @@ void status_show_json(const struct status *s, struct buf *out)
 			json_put_double(&w, "started", (double)p->told.started_us / 1e6, 2);
 			if (p->told.faults)
 				json_put_bool(&w, "faults_armed", true);
+			if (p->told.disk_low.n > 0) {
+				json_put_string(&w, "disk_low", p->told.disk_low);
+				json_put_u64(&w, "disk_free_bytes", p->told.disk_free_bytes);
+			}
 			json_put_optional(&w, "version", p->version);
 		} else {
 			json_put_str(&w, "state", absences[p->absence]);

@@ -259,8 +259,10 @@ void status_find_troubles(struct status *s)
 		if (s->processes[i].told.disk_full)
 			status_trouble(s, "disk",
 			               "%.0f MB are left on the disk of %s: writes are refused, reads and deletes of "
-			               "tables go on",
-			               (double)s->processes[i].told.disk_free_bytes / (1 << 20), s->processes[i].name);
+			               "tables go on; add space, or delete %s",
+			               (double)s->processes[i].told.disk_free_bytes / (1 << 20), s->processes[i].name,
+			               s->processes[i].told.disk_full == MSG_ROOM_FOR_DELETES ? "items or tables"
+			                                                                      : "tables");
 	find_clocks(s);
 	find_stale_keys(s);
 	find_access(s);

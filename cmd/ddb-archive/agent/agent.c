@@ -215,6 +215,14 @@ static bool open_pools(struct agent *g)
 	return true;
 }
 
+static void print_agent_metrics(void *arg, struct buf *out, struct process_state *state)
+{
+	struct agent *g = arg;
+
+	health_print_metrics(g->health, out, state);
+	agent_keys_print_metrics(g, out, state);
+}
+
 static int serve(struct agent *g, const struct archive_options *o)
 {
 	char *addr = daemon_addr(&g->d, CLUSTER_ARCHIVE);
@@ -240,7 +248,7 @@ static int serve(struct agent *g, const struct archive_options *o)
 		g->health = health_open(&g->d.loop, &g->a, g->jobs, g->pool[AGENT_REQUESTS], g->autoadmin);
 	if (g->health == NULL)
 		return DDB_EXIT_IO;
-	net_on_metrics(g->d.net, agent_keys_print_metrics, g);
+	net_on_metrics(g->d.net, print_agent_metrics, g);
 	if (!cluster_watch_open(&g->file, &g->d.loop, g->d.home, on_cluster_file, g))
 		return DDB_EXIT_USAGE;
 	if (o->repo == NULL)

@@ -11,6 +11,7 @@
 #include "calls/trouble.h"
 #include "format/health_pipe.h"
 #include "os/diskfree.h"
+#include "proto/process_state.h"
 #include "run/cron.h"
 #include "run/sentinel.h"
 #include "settings/settings_archive.h"
@@ -24,7 +25,10 @@ struct health {
 	struct pool_task look; /* at the directory; must be the first field */
 	struct pool *pool;
 	bool looks;     /* that task is under way, */
-	bool looks_bad; /* and owns this */
+	bool looks_bad; /* and owns these two */
+	struct diskfree seen;
+	uint64_t free_bytes; /* at the last look */
+	struct metrics_gauge disk_low;
 	struct archive *a;
 	struct jobs *jobs;
 	struct net_peer *autoadmin;
@@ -81,11 +85,10 @@ static void apply_message(struct health *h, const struct health_pipe_message *n,
 }
 
 /* A missing directory is fine: the first write creates it. */
-static bool looks_unwritable(const char *dir)
+static bool looks_unwritable(const char *dir, struct diskfree *room)
 {
 	char *inside = mem_fmt("%s/.", dir);
-	struct diskfree room;
-	bool bad = access(inside, W_OK) != 0 ? errno != ENOENT : diskfree_of(dir, &room) && room.free < ROOM_BYTES_MIN;
+	bool bad = access(inside, W_OK) != 0 ? errno != ENOENT : diskfree_of(dir, room) && room->free < ROOM_BYTES_MIN;
 
 	free(inside);
 	return bad;
@@ -146,7 +149,7 @@ static void look_at_directory(struct pool_task *t, struct archive *a)
 	char id[JOB_STATE_ID_MAX];
 
 	fault_hit("agent.look");
-	h->looks_bad = looks_unwritable(a->dir);
+	h->looks_bad = looks_unwritable(a->dir, &h->seen);
 	if (!guard_has_heartbeats(a))
 		sentinel_check(a, id);
 }
@@ -156,8 +159,21 @@ static void on_looked(struct pool_task *t)
 	struct health *h = (struct health *)t;
 
 	h->looks = false;
+	h->free_bytes = h->seen.free;
+	metrics_set(&h->disk_low, diskfree_is_low(&h->seen, h->disk_low.v != 0));
 	if (h->looks_bad)
 		start_probe(h);
+}
+
+void health_print_metrics(struct health *h, struct buf *out, struct process_state *state)
+{
+	const struct metrics_row low = METRICS_GAUGE("ddb_archive_disk_low", NULL,
+	                                             "1: the disk of the archive's directory is low on space",
+	                                             &h->disk_low);
+
+	metrics_print(&low, 1, out);
+	state->m.disk_free_bytes = h->free_bytes;
+	state->m.disk_low = h->disk_low.v != 0 ? bytes_str(h->a->dir) : BYTES_NONE;
 }
 
 static void keep_alive(struct health *h)

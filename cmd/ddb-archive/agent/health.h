@@ -27,5 +27,6 @@ void health_set_following(struct health *h, bool follows); /* whether push --fol
 void health_stop(struct health *h);                        /* it submits no more tasks */
 void health_close(struct health *h);                       /* closes the timer; NULL is fine here and below */
 void health_free(struct health *h);                        /* after net_free, and after the loop has run */
+void health_print_metrics(struct health *h, struct buf *out, struct process_state *state);
 
 #endif

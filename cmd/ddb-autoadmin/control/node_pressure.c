@@ -19,6 +19,7 @@ static void on_pressure(void *arg, enum core_outcome outcome, unsigned type, str
 	n->pressure.now = m.pressure;
 	n->pressure.disk_bytes = m.disk_bytes;
 	n->pressure.free_bytes = m.free_bytes < m.disk_bytes ? m.free_bytes : m.disk_bytes;
+	n->pressure.disk_low = m.disk_low != 0;
 	replicas_heat_reported(n, m.groups);
 }
 

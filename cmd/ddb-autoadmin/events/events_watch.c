@@ -34,6 +34,8 @@ void events_watch_recall(struct autoadmin *a, const struct event *e)
 		n->noted.away = true;
 	else if (strcmp(e->kind, "back") == 0 || strcmp(e->kind, "node") == 0)
 		n->noted.away = false;
+	else if (strcmp(e->kind, "space") == 0 || strcmp(e->kind, "room") == 0)
+		n->noted.disk_low = strcmp(e->kind, "space") == 0;
 	else if (e->version != NULL)
 		set_version(n, bytes_str(e->version));
 }
@@ -69,6 +71,21 @@ static void watch_disk(struct autoadmin *a, struct autoadmin_node *n)
 		return;
 	n->noted.disk = disk;
 	events_say(a, "disk", n->name, "the disk of node %s %s", n->name, says[disk]);
+}
+
+static void watch_space(struct autoadmin *a, struct autoadmin_node *n)
+{
+	unsigned long long mb = n->pressure.free_bytes >> 20;
+
+	if (n->pressure.disk_bytes == 0 || n->pressure.disk_low == n->noted.disk_low)
+		return;
+	n->noted.disk_low = n->pressure.disk_low;
+	if (n->noted.disk_low)
+		events_say(a, "space", n->name,
+		           "node %s is low on disk space: %llu MB are left; add space, or delete items or tables",
+		           n->name, mb);
+	else
+		events_say(a, "room", n->name, "node %s has enough disk space again: %llu MB are free", n->name, mb);
 }
 
 static void watch_stream_cut(struct autoadmin *a, struct autoadmin_node *n)
@@ -172,6 +189,7 @@ void events_watch_tick(struct autoadmin *a)
 		return;
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		watch_presence(a, a->nodes->v[i]);
+		watch_space(a, a->nodes->v[i]);
 		watch_disk(a, a->nodes->v[i]);
 		watch_stream_cut(a, a->nodes->v[i]);
 		ask_version(a->nodes->v[i]);

@@ -78,11 +78,13 @@ struct autoadmin_node {
 		uint64_t answers;
 		uint32_t now; /* as in msg_pressure_told */
 		uint64_t disk_bytes, free_bytes;
+		bool disk_low;
 	} pressure;
 	struct {
 		bool away, seen; /* seen: up at some time in the life of this process */
 		uint64_t away_at;
 		int disk;
+		bool disk_low;
 		uint64_t stream_cut, stream_cut_at;
 		bool version_asked; /* since it connected */
 		char version[32];

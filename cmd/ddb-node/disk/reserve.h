@@ -10,17 +10,9 @@
 
 #include "os/diskfree.h"
 
-struct reserve {
-	const char *dir; /* the caller's */
-	bool never;      /* the node does not sync, or this file system has no fallocate */
-	bool full;
-	struct diskfree room; /* at the last check */
-};
-
-void reserve_open(struct reserve *r, const char *dir); /* before anything else needs the disk */
-/* Is the disk full, counting `owed` bytes that were accepted and are not yet written?  Costs some microseconds. */
-bool reserve_check(struct reserve *r, uint64_t owed);
-uint64_t reserve_held(void); /* the size of the file; 0: there is none */
+void reserve_open(const char *dir);
+void reserve_renew(const struct diskfree *room); /* allocates the file, if it is missing and its disk has room */
+uint64_t reserve_held(void);                     /* the size of the file; 0: there is none */
 /*
  * Call it when a write has found no room.  True: the file was deleted, so try again.  Safe in any thread and in signal
  * handlers; errno is preserved.

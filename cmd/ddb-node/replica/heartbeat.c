@@ -345,7 +345,7 @@ void heartbeat_on_ack(struct node *n, struct bytes body)
 		return; /* overtaken or repeated: it confirms nothing */
 	asked = MIN(stamp / STAMPS_PER_US, n->now);
 	p->closed = stamp;
-	p->full = m.full != 0;
+	p->room = m.full <= MSG_ROOM_FOR_DELETES ? m.full : MSG_ROOM_FOR_NOTHING;
 	p->answered_at = n->now;
 	lease_of(n, p)->round_trip_us = MIN(n->now - asked, ROUND_TRIP_LEASES_MAX * n->opt.lease_us);
 	heartbeat_heard(n, m.from);
@@ -489,7 +489,7 @@ void heartbeat_on_beat(struct node *n, struct bytes body)
 	                                                   .to = m.from,
 	                                                   .nonce = m.nonce,
 	                                                   .upto = upto,
-	                                                   .full = n->env.disk_full(n->env.ctx),
+	                                                   .full = (uint8_t)n->env.disk_room(n->env.ctx),
 	                                                   .uncovered = buf_view(&uncovered) },
 	                      MSG_VERSION);
 	turn_send(n, m.from, MSG_heartbeat_ack, buf_view(&b), n->alive_end);

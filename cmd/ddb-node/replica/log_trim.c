@@ -5,7 +5,7 @@
  * that lie before it.  When these are durable, log_trim_durable deletes the segments.
  * To shrink is to trim a log that is below the limit, in order to give back the space of dropped groups.
  * A log below the limit is also trimmed after a change of the host key, as soon as all segments of old keys can go.
- * Damaged segments go in the same way.
+ * Damaged segments go in the same way.  So do all older segments on a full disk, so that deletes reuse their files.
  */
 #include <sys/param.h>
 
@@ -131,7 +131,7 @@ static uint64_t first_needed(const struct node *n, const struct group *g, bool p
 /* The first position that is needed.  Asks for checkpoints of the entries below `goal`; UINT64_MAX: of all groups. */
 static uint64_t keep_position(struct node *n, uint64_t goal)
 {
-	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes;
+	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes && n->env.disk_room(n->env.ctx) != MSG_ROOM_FOR_NOTHING;
 	uint64_t keep = wal_end(n->wal);
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
@@ -183,6 +183,15 @@ static bool is_shrinking(const struct node *n)
 	       n->now < (n->shrink_at > from ? n->shrink_at : from) + SHRINK_US;
 }
 
+/* Must the log reuse its older segments, because it has no room to grow?  *goal: the end of these. */
+static bool is_confined(const struct node *n, uint64_t *goal)
+{
+	if (!replica_disk_full(n) || (n->started_bytes > 0 && n->now < n->started + START_SHRINK_US))
+		return false;
+	*goal = wal_segment_begins(n->wal);
+	return wal_end(n->wal) - wal_bytes(n->wal) < *goal;
+}
+
 uint64_t log_trim_shrinks(const struct node *n)
 {
 	return n->shrinks;
@@ -204,7 +213,7 @@ void log_trim_tick(struct node *n)
 		return;
 	n->trim_at = n->now + TRIM_EVERY_US;
 	checkpoint_ahead(n);
-	if (is_below_limit(n) && !is_shrinking(n) && !wal_has_unfit_segments(n->wal, &goal))
+	if (is_below_limit(n) && !is_shrinking(n) && !wal_has_unfit_segments(n->wal, &goal) && !is_confined(n, &goal))
 		return;
 	keep = keep_position(n, goal);
 	if (goal != UINT64_MAX && keep < goal)

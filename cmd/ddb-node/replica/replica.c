@@ -529,7 +529,7 @@ bool replica_disk_slow(const struct node *n)
 
 bool replica_disk_full(const struct node *n)
 {
-	return n->env.disk_full(n->env.ctx);
+	return n->env.disk_room(n->env.ctx) != MSG_ROOM_FOR_ALL;
 }
 
 size_t replica_leads(const struct node *n)

@@ -281,7 +281,7 @@ struct heartbeat_peer {
 	uint64_t unanswered; /* regular heartbeats since we last heard of it */
 	uint64_t *uncovered; /* groups for which its last answer granted nothing */
 	size_t nuncovered;
-	bool full;            /* its disk was full at its last answer */
+	enum msg_room room;   /* of its disk, at its last answer */
 	uint64_t hangs_until; /* its disk counts as hung until then */
 	/* its list */
 	uint64_t restart_id, upto; /* we have it up to change upto of that start of the peer; 0: not at all */

@@ -176,10 +176,10 @@ static bool env_healthy(void *ctx)
 	return true;
 }
 
-static bool env_full(void *ctx)
+static enum msg_room env_room(void *ctx)
 {
 	(void)ctx;
-	return false;
+	return MSG_ROOM_FOR_ALL;
 }
 
 static struct wal_options log_options(const struct survivor *s, const uint8_t cluster[16])
@@ -253,7 +253,7 @@ bool survivor_verify(struct survivor *s, void (*damaged)(void *arg, const struct
 bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c, bool *lost)
 {
 	const struct node_env env = {
-		s, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_full
+		s, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room
 	};
 	const struct wal_options log = log_options(s, c->id);
 	struct store_events events;

@@ -416,7 +416,7 @@ void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	w.g = service_route(n, conn, rid, MSG_written, m.group, m.table, m.schema);
 	if (w.g == NULL)
 		return;
-	if (!service_may_write(n, w.g, conn, rid, MSG_written))
+	if (!service_may_write(n, w.g, conn, rid, MSG_written, m.for_deletes ? BYTES_NONE : m.ops))
 		return;
 	service_count(n, &service_of(n)->metrics.writes, 1);
 	for (rest = m.ops; w.nops_max < ENTRY_OPS_MAX && msg_list_next(&rest, &part);)

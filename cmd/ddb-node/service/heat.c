@@ -326,6 +326,7 @@ void heat_tell(struct node *n, uint64_t conn, uint64_t rid)
 				      .sync = pressure_millionths(p->sync),
 				      .disk_bytes = p->totals.disk_bytes,
 				      .free_bytes = p->totals.free_bytes,
+				      .disk_low = p->totals.disk_low,
 				      .groups = buf_view(&list),
 			      },
 	                      MSG_VERSION);

@@ -19,6 +19,7 @@ struct pressure_totals {
 	uint64_t syncs, sync_bytes; /* so many times, with so many bytes in all */
 	/* At present. */
 	uint64_t disk_bytes, free_bytes; /* of the file system; 0: unknown */
+	bool disk_low;
 };
 
 struct pressure_window { /* the time between two updates */

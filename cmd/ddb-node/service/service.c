@@ -190,14 +190,36 @@ void service_admit(struct node *n, struct group *g, enum heat_part part)
 		(void)fault_hit("node.request"); /* for delays: there is no system call that could fail */
 }
 
+static bool stores_item(unsigned type, struct bytes change)
+{
+	struct msg_global_row row;
+	struct msg_op op;
+
+	if (type == MSG_global_told)
+		return !msg_get_global_row(change, &row, MSG_VERSION) || row.item.n > 0;
+	return !msg_get_op(change, &op, MSG_VERSION) || (op.kind != MSG_OP_DELETE && op.kind != MSG_OP_CHECK);
+}
+
+static bool disks_take(const struct node *n, const struct group *g, unsigned type, struct bytes changes)
+{
+	enum msg_room room = group_id(g) == CATALOGUE_GROUP ? MSG_ROOM_FOR_ALL : group_room(n, g);
+	struct bytes change;
+
+	while (room == MSG_ROOM_FOR_DELETES && msg_list_next(&changes, &change))
+		if (stores_item(type, change))
+			return false;
+	return room != MSG_ROOM_FOR_NOTHING;
+}
+
 /* A prepared transaction may always finish, because other writes wait for its locks. */
-bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type)
+bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type,
+                       struct bytes changes)
 {
 	enum result r = group_leads(g) ? replica_room_for(n, g) : RESULT_NOT_LEADER;
 
 	if (r == RESULT_OK && type != MSG_tx_finished && type != MSG_global_told && indexes_closed(n, g))
 		r = RESULT_NO_TABLE;
-	if (r == RESULT_OK && type != MSG_tx_finished && group_id(g) != CATALOGUE_GROUP && !group_has_room(n, g))
+	if (r == RESULT_OK && type != MSG_tx_finished && !disks_take(n, g, type, changes))
 		r = RESULT_DISK_FULL;
 	if (r == RESULT_OK && type != MSG_tx_finished && index_stream_behind(n, g))
 		r = RESULT_OVERLOADED;

@@ -106,8 +106,12 @@ struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigne
                             uint32_t schema);
 /* g will serve the client's request that is being dispatched: its time is heat of g, in this part. */
 void service_admit(struct node *n, struct group *g, enum heat_part part);
-/* May the group take a write now?  If not, this refuses it. */
-bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type);
+/*
+ * May the group take a write now?  If not, this refuses it.  changes: its list of op, or for global_told of global_row.
+ * A full disk takes it if none of them stores an item.
+ */
+bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type,
+                       struct bytes changes);
 /*
  * The same for a get or a scan.  *consistent: an enum msg_read; afterwards 1 for a strongly consistent read, and 0 for
  * others.

@@ -26,10 +26,10 @@ static inline bool env_healthy(void *ctx)
 	return true;
 }
 
-static inline bool env_full(void *ctx)
+static inline enum msg_room env_room(void *ctx)
 {
 	(void)ctx;
-	return false;
+	return MSG_ROOM_FOR_ALL;
 }
 
 static inline void on_progress(void *arg, uint64_t queued)

@@ -127,7 +127,7 @@ static uint64_t env_wall(void *ctx)
 
 static void boot(struct peer *p)
 {
-	struct node_env env = { p, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_full };
+	struct node_env env = { p, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room };
 
 	p->n = boot_node(&env, &w.opt, p->id, w.now, &p->disk, p->store);
 }

@@ -162,13 +162,14 @@ static uint64_t search_bytes(const struct lsm *s)
 	return reclaim_plan_search_bytes(t->l0_bytes + t->base_bytes, s->o.flush_bytes, s->disk_full);
 }
 
-/* A row is obsolete only when the row that replaces it is in a run. */
+/* A row is obsolete only when the row that replaces it is in a run.  A full disk also hurries log trimming. */
 void lsm_purge_tick(struct lsm *s)
 {
 	uint64_t replaced = memtable_replaced(s->active->rows);
 
 	reclaim_plan_tick(&s->reclaim, s->frozen_bytes + memtable_bytes(s->active->rows) + replaced, s->o.flush_bytes);
-	if (seeks_obsolete(s) && replaced >= search_bytes(s) && s->view->nfrozen == 0)
+	if (s->view->nfrozen == 0 &&
+	    ((seeks_obsolete(s) && replaced >= search_bytes(s)) || (s->disk_full && s->checkpoint_wanted)))
 		lsm_freeze(s);
 }
 

@@ -346,6 +346,11 @@ void wal_disk_tally_keys(struct wal_disk *d, const struct wal *w, struct key_tal
 	pthread_mutex_unlock(&d->lock);
 }
 
+bool wal_disk_lacks_segment(const struct wal_disk *d)
+{
+	return atomic_load(&d->lacks_segment);
+}
+
 void wal_disk_shed(struct wal_disk *d)
 {
 	pthread_mutex_lock(&d->lock);

@@ -56,6 +56,7 @@ bool wal_disk_is_left(const struct wal_disk *d); /* to the loop */
 /* Writes and syncs the batch that was left, and goes on as wal_disk_poll.  Returns how long the loop has waited. */
 uint64_t wal_disk_write(struct wal_disk *d, struct wal *w);
 
+bool wal_disk_lacks_segment(const struct wal_disk *d); /* the disk has had no room for the next one */
 /* Deletes the spare segments, including those whose recycling is still queued. */
 void wal_disk_shed(struct wal_disk *d);
 

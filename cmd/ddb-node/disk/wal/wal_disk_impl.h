@@ -55,6 +55,7 @@ struct wal_disk {
 	bool never_sync;
 	struct wal_disk_metrics metrics;
 	_Atomic uint64_t since_us; /* when the pending batch was submitted; 0: there is none */
+	atomic_bool lacks_segment;
 	struct stall stall;
 
 	/* The loop's own. */
@@ -97,7 +98,7 @@ struct wal_disk {
 		int fd;
 		uint64_t filled;
 	} next;
-	uint64_t room_again; /* when to try once more to make the next segment; 0: the disk had room */
+	uint64_t room_again; /* when to try once more to make the next segment; 0: at once */
 	uint64_t owed;       /* bytes of the next segment to fill now, to keep ahead of the batches */
 };
 

@@ -46,7 +46,7 @@ static int rename_synced(struct wal_disk *d, const char *from, const char *to)
 /* The disk is full, but nothing was written to the next segment yet, so it can be begun again. */
 static int postpone_next(struct wal_disk *d, const char *name)
 {
-	if (d->room_again == 0)
+	if (!wal_disk_lacks_segment(d))
 		log_warn("%s: no disk space for the next segment; the log will stall when the current one is full",
 		         d->dir);
 	d->room_again = clock_us() + ROOM_AGAIN_US;
@@ -70,6 +70,15 @@ static bool is_needed(struct wal_disk *d, uint64_t seq)
 	yes = d->submitted && d->job.seq >= seq;
 	pthread_mutex_unlock(&d->lock);
 	return yes;
+}
+
+/* A segment that no batch waits for must not take the last space from the store. */
+static bool must_wait_for_room(struct wal_disk *d, uint64_t seq, uint64_t bytes)
+{
+	struct diskfree room;
+
+	return d->fd_seq != 0 && !is_needed(d, seq) && diskfree_of(d->dir, &room) && room.size > 0 &&
+	       room.free < bytes + diskfree_least(&room);
 }
 
 /*
@@ -110,6 +119,8 @@ static int next_begin(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 	d->next.seq = seq;
 	d->next.bytes = bytes;
 	d->next.filled = (uint64_t)st.st_size;
+	if (must_wait_for_room(d, seq, bytes - d->next.filled))
+		return postpone_next(d, name);
 	do {
 		errno = fault_hit("wal.allocate");
 		if (errno == 0)
@@ -117,7 +128,6 @@ static int next_begin(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 	} while (errno == ENOSPC && is_needed(d, seq) && reserve_spend());
 	if (errno == ENOSPC && d->fd_seq != 0) /* else there is no segment to go on with */
 		return postpone_next(d, name);
-	d->room_again = 0;
 	return errno == 0 || errno == EOPNOTSUPP ? 0 : wal_disk_fail(d, name, "allocate");
 }
 
@@ -153,7 +163,11 @@ static int do_prepare(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 		d->stock.reused.seq = 0; /* that segment is in use by now */
 	if (remove_other_keys(d, seq) != 0)
 		return -1;
-	return d->never_sync ? 0 : next_begin(d, seq, bytes);
+	d->room_again = 0;
+	if (!d->never_sync && next_begin(d, seq, bytes) != 0)
+		return -1;
+	atomic_store(&d->lacks_segment, d->room_again != 0);
+	return 0;
 }
 
 /* Fill so many slices of the next segment, at least one, with a single sync.  When it is full it gets its name. */
@@ -237,6 +251,7 @@ static int do_recycle(struct wal_disk *d, struct wal_disk_file f)
 	f.bytes = (uint64_t)st.st_size;
 	wal_disk_spare_name(spare, f.seq);
 	d->stock.spares[d->stock.nspares++] = f;
+	d->room_again = 0; /* a postponed segment takes the spare before that can be shed */
 	return rename_synced(d, name, spare);
 }
 

@@ -263,7 +263,7 @@ static void write_rows(const struct global_request *q, struct bytes rows, bool r
 {
 	struct replicating w = { .q = q, .cap = q->m.background ? 0 : service_group(q->g)->caps.named[CAPS_WRITE] };
 
-	if (!service_may_write(q->n, q->g, q->conn, q->rid, MSG_global_told))
+	if (!service_may_write(q->n, q->g, q->conn, q->rid, MSG_global_told, rows))
 		return;
 	heat_claim(q->n, q->g, HEAT_LEADING);
 	w.repair = repair;

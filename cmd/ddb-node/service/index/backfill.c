@@ -176,7 +176,7 @@ static bool is_due(struct node *n, struct group *g)
 			                                        .version = set->version,
 			                                        .over = set->version == 0 };
 	return !service_group(g)->backfill.over && index_stream_knows(n, g, service_group(g)->backfill.time) &&
-	       group_may_serve(n, g) && replica_room(n) == RESULT_OK && group_has_room(n, g);
+	       group_may_serve(n, g) && replica_room(n) == RESULT_OK && group_room(n, g) == MSG_ROOM_FOR_ALL;
 }
 
 bool backfill_rests(struct node *n, struct group *g)

@@ -100,7 +100,7 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	}
 	g = replica_find(n, m.group);
 	g = service_route(n, conn, rid, MSG_tx_finished, m.group, m.table, g != NULL ? group_schema(g) : 0);
-	if (g == NULL || !service_may_write(n, g, conn, rid, MSG_tx_finished))
+	if (g == NULL || !service_may_write(n, g, conn, rid, MSG_tx_finished, BYTES_NONE))
 		return;
 	service_admit(n, g, HEAT_LEADING);
 	tx_finishing_init(&f, n, g, m.txid, m.commit != 0, m.time);

@@ -80,7 +80,7 @@ void tx_commit(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		return;
 	}
 	g = service_route(n, conn, rid, MSG_tx_prepared, m.group, m.table, m.schema);
-	if (g == NULL || !service_may_write(n, g, conn, rid, MSG_tx_prepared))
+	if (g == NULL || !service_may_write(n, g, conn, rid, MSG_tx_prepared, m.ops))
 		return;
 	r = has_level(n) ? check_attempt(n, g, &m) : RESULT_NOT_SUPPORTED;
 	if (r != RESULT_OK && !attempt_missed(n)) {

@@ -51,7 +51,7 @@ void tx_prepare(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		return;
 	}
 	g = service_route(n, conn, rid, MSG_tx_prepared, m.group, m.table, m.schema);
-	if (g == NULL || !service_may_write(n, g, conn, rid, MSG_tx_prepared))
+	if (g == NULL || !service_may_write(n, g, conn, rid, MSG_tx_prepared, m.ops))
 		return;
 	if (lock_table_count(group_locks(g)) > LOCKS_MAX) {
 		reply_refuse(n, g, conn, rid, MSG_tx_prepared, RESULT_OVERLOADED, NULL);

@@ -351,6 +351,14 @@ static void put_fence_check(const struct op_tx *tx, struct buf *ops)
 	buf_fini(&c);
 }
 
+static bool only_deletes(const struct op_tx *tx)
+{
+	for (size_t i = 0; i < tx->nitems; i++)
+		if (tx->item[i].kind != MSG_OP_DELETE && tx->item[i].kind != MSG_OP_CHECK)
+			return false;
+	return true;
+}
+
 static void encode_step(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	struct op_tx *tx = arg;
@@ -375,7 +383,8 @@ static void encode_step(void *arg, const struct route_table *t, const struct rou
 	              &(struct msg_write){ .group = p->group,
 	                                   .table = tx->ledger.route->table.id,
 	                                   .schema = t->table.schema,
-	                                   .ops = buf_view(&ops) },
+	                                   .ops = buf_view(&ops),
+	                                   .for_deletes = only_deletes(tx) },
 	              MSG_VERSION);
 	item_build_fini(&row);
 	expr_subst_fini(&w.s);

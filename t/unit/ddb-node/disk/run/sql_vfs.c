@@ -132,12 +132,12 @@ TEST(failed_sync)
 TEST(full_disk)
 {
 	char dir[] = "/var/tmp/ddb-vfs.XXXXXX", *path;
-	struct reserve r;
 	sqlite3_file *f = open_one();
 
 	CHECK(mkdtemp(dir) != NULL);
 	path = mem_fmt("%s/reserve", dir);
-	reserve_open(&r, dir);
+	reserve_open(dir);
+	reserve_renew(&(struct diskfree){ .free = 8u << 20, .floor = 1u << 20 });
 	if (access(path, F_OK) != 0)                     /* the disk is really full, or cannot keep room */
 		fclose(fopen(path, "w"));
 	seen.full_with = path;

@@ -1,0 +1,92 @@
+#include "disk/room.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "disk/reserve.h"
+
+#define OWED 3                        /* pending writes count thrice: all three replicas may share one disk */
+#define LAST_SEGMENT_BYTES (6u << 20) /* clients may use so much of a segment that has no successor */
+#define CHECK_US_MIN 1000u
+#define CHECK_US_MAX 250000u
+#define BYTES_PER_US_MAX 2000u /* no disk fills faster */
+
+static bool is_below_floor(const struct room *r, const struct diskfree *d, uint64_t owed)
+{
+	return d->free < d->floor + owed + (r->is.takes != MSG_ROOM_FOR_ALL ? d->floor / 4 : 0);
+}
+
+struct room_state room_judge(const struct room *r, const struct room_needs *n, uint64_t reserved)
+{
+	uint64_t owed = OWED * n->unflushed_bytes;
+	struct room_state s = { .takes = MSG_ROOM_FOR_ALL };
+
+	if (is_below_floor(r, &r->store, owed) || is_below_floor(r, &r->wal, 0) || n->lacks_segment) {
+		bool log_ends = n->lacks_segment && n->segment_used > LAST_SEGMENT_BYTES;
+
+		s.exhausted = r->store.free + reserved < diskfree_least(&r->store) + owed;
+		s.takes = s.exhausted || log_ends ? MSG_ROOM_FOR_NOTHING : MSG_ROOM_FOR_DELETES;
+	}
+	s.low = diskfree_is_low(&r->store, r->is.low) || diskfree_is_low(&r->wal, r->is.low);
+	return s;
+}
+
+static void log_change(const struct room *r, const struct room_state *was)
+{
+	unsigned long long mb = room_tightest(r)->free >> 20;
+
+	if (r->is.low && !was->low)
+		log_warn("disk space is low: %llu MB are left for %s", mb, room_tightest_dir(r));
+	if (r->is.takes != MSG_ROOM_FOR_ALL && was->takes == MSG_ROOM_FOR_ALL)
+		log_warn("the disk is full, writes are refused: %llu MB are left for %s", mb, room_tightest_dir(r));
+	else if (r->is.takes == MSG_ROOM_FOR_ALL && was->takes != MSG_ROOM_FOR_ALL)
+		log_info("the disk has free space again");
+}
+
+/* After an error the last figures stay: the next write will report it. */
+void room_check(struct room *r, const struct room_needs *n, uint64_t now_us)
+{
+	struct room_state was = r->is;
+	uint64_t spare;
+
+	diskfree_of(r->store_dir, &r->store);
+	if (r->apart)
+		diskfree_of(r->wal_dir, &r->wal);
+	else
+		r->wal = r->store;
+	reserve_renew(&r->store);
+	r->is = room_judge(r, n, reserve_held());
+	log_change(r, &was);
+	spare = r->store.free - MIN(r->store.free, r->store.floor + OWED * n->unflushed_bytes);
+	r->check_at = now_us + MIN(MAX(spare / BYTES_PER_US_MAX, CHECK_US_MIN), CHECK_US_MAX);
+}
+
+/* A directory that is missing will be made in its parent. */
+static dev_t device_of(const char *dir, const char *parent)
+{
+	struct stat st;
+
+	return stat(dir, &st) == 0 || stat(parent, &st) == 0 ? st.st_dev : 0;
+}
+
+/* The reserve is on the store's disk: the WAL can wait for room, and a flush cannot. */
+void room_open(struct room *r, const char *dir)
+{
+	const char *beside_store;
+
+	*r = (struct room){ .store_dir = mem_fmt("%s/store", dir), .wal_dir = mem_fmt("%s/wal", dir) };
+	r->apart = device_of(r->store_dir, dir) != device_of(r->wal_dir, dir);
+	beside_store = device_of(r->store_dir, dir) == device_of(dir, dir) ? dir : r->store_dir;
+	diskfree_of(beside_store, &r->store);
+	reserve_open(beside_store);
+	room_check(r, &(struct room_needs){ 0 }, 0);
+}
+
+void room_close(struct room *r)
+{
+	free(r->store_dir);
+	free(r->wal_dir);
+}

@@ -1,0 +1,235 @@
+#!/usr/bin/env bats
+# A disk that fills up: the warnings before, the deletes that it still takes, and their space.
+load bash/helpers
+
+# on_disk SIZE FUNCTION [ARGUMENT...]: runs it in a mount namespace, with the home on a disk of that size.  No process may die.
+on_disk() {
+	need_root
+	unshare -m true 2>/dev/null || skip "needs to mount"
+	temp_dir
+	mkdir "$TEMP/small" "$TEMP/log"
+	export DDB_HOME=$TEMP/small/home TEMP WAIT_SECONDS
+	export -f "${2?}" inside start leave items delete_items is_full has_event has_note wait_for refute
+	run unshare -m bash -ec 'inside "$@"' - "$@" 3>&-
+	assert_success
+	run -1 grep -h 'ended with code\|killed by signal' "$TEMP/log/ddb.log"
+}
+
+inside() {
+	mount -t tmpfs -o "size=$1" none "$TEMP/small"
+	mkdir "$DDB_HOME"
+	ln -s "$TEMP/log" "$DDB_HOME/log"
+	trap 'echo "last: $BASH_COMMAND"; df -m "$DDB_HOME"; du -sm "$DDB_HOME"/node-?/*; ddb down' EXIT
+	"${@:2}"
+}
+
+start() { # REPLICAS
+	ddb up -d --port 0 --no-throttle --replicas "$1"
+}
+
+leave() { # MB [DIR]: another file takes the rest of the disk
+	local dir=${2:-$TEMP/small}
+	touch "$dir/filler"
+	local size=$(($(stat -c %s "$dir/filler") + $(stat -f -c '%a * %S' "$dir") - ($1 << 20)))
+	truncate -s $size "$dir/filler"
+	fallocate -l $size "$dir/filler"
+}
+
+items() { # MB BYTES: items of that size, which hardly compress
+	head -c $(($1 * 3 << 18)) /dev/urandom | base64 -w "$2" | awk '{ print "{\"id\":\"" NR "\",\"v\":\"" $0 "\"}" }'
+}
+
+delete_items() { # those whose ids are on standard input
+	sed 's/.*/{"DeleteRequest":{"Key":{"id":{"S":"&"}}}}/' | xargs -d '\n' -n 25 | sed 's/ /,/g; s/.*/{"RequestItems":{"notes":[&]}}/' |
+		xargs -d '\n' -n 1 -P 4 ddb call BatchWriteItem >/dev/null
+}
+
+is_full() {
+	ddb put notes '{"id":"probe","n":0}' --timeout 500ms 2>&1 | grep 'The disks are full.*Delete items or tables, or add disk space'
+}
+
+has_event() {
+	ddb events | grep "$1"
+}
+
+has_note() {
+	ddb status 2>&1 | grep "note: $1"
+}
+
+warn_and_recover() {
+	start 1
+	ddb create notes --key id
+	ddb backup notes
+	refute has_note '.*disk space'
+	leave 45
+	wait_for has_note 'node-a is low on disk space: 4. MB are left for .*/node-a/store'
+	wait_for has_note 'archive is low on disk space'
+	ddb status -q
+	ddb status --json | jq -e '.processes[] | select(.name == "node-a") | (.disk_low | endswith("store")) and .disk_free_bytes > 4e7'
+	[ "$(ddb metrics | grep -cE '^ddb_(node|archive)_disk_low.* 1$')" = 2 ]
+	ddb put notes '{"id":"1"}'
+	wait_for has_event 'node a is low on disk space'
+	ddb down
+	rm "$TEMP/small/filler"
+	start 1
+	wait_for has_event 'node a has enough disk space again'
+	refute has_note '.*disk space'
+}
+
+@test "full disk: status, an event and a metric warn while writes still succeed" {
+	on_disk 160m warn_and_recover
+}
+
+fill_one_directory() { # wal | store
+	local dir=$DDB_HOME/node-a/$1
+	start 1
+	ddb create notes --key id
+	ddb put notes '{"id":"1"}'
+	ddb down
+	mv "$dir" "$TEMP/moved"
+	mkdir "$dir"
+	mount -t tmpfs -o size=160m,mode=700 none "$dir"
+	cp -a "$TEMP/moved/." "$dir"
+	start 1
+	leave 45 "$dir"
+	wait_for has_note "node-a is low on disk space: .* for $dir;"
+	leave 15 "$dir"
+	wait_for is_full
+	ddb del notes 1 --return
+	rm "$dir/filler"
+	wait_for ddb put notes '{"id":"2"}'
+}
+
+@test "full disk: the log has a file system of its own" {
+	on_disk 1g fill_one_directory wal
+}
+
+@test "full disk: the store has a file system of its own" {
+	on_disk 1g fill_one_directory store
+}
+
+delete_in_every_way() {
+	local table
+	key() { echo "\"Key\":{\"id\":{\"S\":\"$1\"},\"n\":{\"N\":\"0\"}}"; }
+	op() { echo "{\"$1\":{\"TableName\":\"$2\",$(key "$3"),\"ConditionExpression\":\"attribute_exists(id)\"${4:-}}}"; }
+	has_left() { [ "$(ddb scan notes "${@:2}" | jq -r .id)" = "$1" ]; }
+	start 3
+	for table in notes other; do
+		ddb create $table --key id --sort n:N --local near=v --global far=v
+		seq 9 | sed 's/.*/{"id":"&","n":0,"v":"x"}/' | ddb load $table
+	done
+	ddb put notes "{\"id\":\"8\",\"n\":0,\"v\":\"x\",\"until\":$((EPOCHSECONDS - 60))}"
+	ddb tail notes --enable --once
+	ddb recovery notes on
+	leave 25
+	wait_for eval "ddb metrics | grep -c '^ddb_node_disk_full.* 1$' | grep -x 3"
+	wait_for is_full
+	ddb del notes probe 0
+	ddb del notes 1 0
+	ddb del notes 2 0 --if 'attribute_exists(v)'
+	ddb call BatchWriteItem "{\"RequestItems\":{\"notes\":[{\"DeleteRequest\":{$(key 3)}}]}}"
+	ddb sql "DELETE FROM notes WHERE id = '4' AND n = 0"
+	ddb call TransactWriteItems "{\"TransactItems\":[$(op Delete notes 5),$(op ConditionCheck other 1),$(op Delete other 2)]}"
+	ddb call TransactWriteItems "{\"TransactItems\":[$(op Delete notes 6)]}"
+	ddb call TransactWriteItems "{\"TransactItems\":[$(op Delete notes 7)],\"ClientRequestToken\":\"once\"}"
+	ddb call TransactWriteItems "{\"TransactItems\":[$(op Delete notes 9),$(op Update other 9 ',"UpdateExpression":"SET w = v"')]}" \
+		--timeout 500ms 2>&1 | grep 'The disks are full'
+	ddb ttl notes until
+	wait_for has_left 9
+	wait_for has_left 9 --index near
+	wait_for has_left 9 --index far
+	is_full
+}
+
+@test "full disk: deletes of every kind succeed, with indexes, a stream and recovery" {
+	on_disk 300m delete_in_every_way
+}
+
+fill_and_delete() { # REPLICAS BYTES
+	start "$1"
+	ddb create notes --key id
+	items 400 "$2" | refute ddb load notes --patience 8s
+	is_full
+	ddb scan notes --consistent --select id | jq -r .id | sort >"$TEMP/ids"
+	sed -n '1~3p' "$TEMP/ids" | delete_items
+	wait_for ddb put notes '{"id":"probe"}'
+	ddb del notes probe
+	ddb scan notes --consistent --select id | jq -r .id | sort | cmp - <(sed '1~3d' "$TEMP/ids")
+	items 8 "$2" | sed 's/"id":"/&new-/' | ddb load notes
+}
+
+# bats test_tags=long
+@test "full disk: deletes of small items make room for puts, with one replica" {
+	on_disk 160m fill_and_delete 1 1000
+}
+
+# bats test_tags=long
+@test "full disk: deletes of small items make room for puts, with three replicas" {
+	on_disk 600m fill_and_delete 3 2000
+}
+
+# bats test_tags=long
+@test "full disk: deletes of large items make room for puts, with one replica" {
+	on_disk 160m fill_and_delete 1 100000
+}
+
+# bats test_tags=long
+@test "full disk: deletes of large items make room for puts, with three replicas" {
+	on_disk 600m fill_and_delete 3 100000
+}
+
+delete_at_the_last_byte() {
+	start 1
+	ddb create notes --key id
+	items 250 8000 | ddb load notes
+	ddb down
+	start 1
+	refute cp /dev/zero "$TEMP/small/filler"
+	wait_for is_full
+	seq 30000 | delete_items
+	wait_for ddb put notes '{"id":"1"}'
+}
+
+# bats test_tags=long
+@test "full disk: the reserve serves deletes when another file has taken the last byte" {
+	on_disk 800m delete_at_the_last_byte
+}
+
+# The stream gets a copy of each deleted item, so these deletes free nothing.
+delete_into_a_stream() {
+	empty() {
+		ddb scan notes --consistent --select id >"$TEMP/left" || return 1
+		[ -s "$TEMP/left" ] || return 0
+		jq -r .id "$TEMP/left" | delete_items
+		return 1
+	}
+	start 3
+	ddb create notes --key id
+	items 100 300000 | ddb load notes
+	ddb tail notes --enable --once
+	leave 50
+	wait_for is_full
+	wait_for -t 120 empty
+}
+
+# bats test_tags=long
+@test "full disk: deletes that write much wait for room, and end no node" {
+	on_disk 800m delete_into_a_stream
+}
+
+delete_and_rest() {
+	is_small() { [ "$(du -sm "$DDB_HOME/node-a/store" | cut -f1)" -le 10 ]; }
+	start 1
+	ddb create notes --key id
+	items 80 8000 | ddb load notes
+	seq 9500 | delete_items
+	ddb down
+	start 1
+	refute is_small
+	wait_for -t 120 is_small
+}
+
+# bats test_tags=long
+@test "full disk: an idle node gives the space of deletes back before that, also after a restart" {
+	on_disk 3g delete_and_rest
+}
