@@ -84,12 +84,17 @@ static void follow_sockets(struct host_watch *w)
 }
 
 /* Without a detour the other process may as well be dead, and autoadmin notices that by itself. */
+static bool is_link_broken(const struct net_report_link *l)
+{
+	return l->state == NET_REPORT_DETOUR && l->seconds >= NET_REPORT_LASTING_S;
+}
+
 static const struct net_report_link *worst_link(const struct net_report_link *v, size_t n)
 {
 	const struct net_report_link *lossy = NULL;
 
 	for (size_t i = 0; i < n; i++) {
-		if (v[i].state == NET_REPORT_DETOUR && v[i].seconds >= NET_REPORT_LASTING_S)
+		if (is_link_broken(&v[i]) || v[i].fault != NET_PATH_SOUND)
 			return &v[i];
 		if (v[i].loss > (lossy != NULL ? lossy->loss : 0))
 			lossy = &v[i];
@@ -97,17 +102,31 @@ static const struct net_report_link *worst_link(const struct net_report_link *v,
 	return lossy;
 }
 
+static char *describe_fault(const struct net_report_link *l)
+{
+	if (l->fault == NET_PATH_BLACK_HOLE)
+		return mem_str("drops large packets");
+	if (l->fault == NET_PATH_FLAPPING)
+		return mem_str("flaps");
+	if (is_link_broken(l))
+		return mem_str("is broken");
+	if (l->fault == NET_PATH_SLOW)
+		return mem_fmt("is slow, with a round trip of %u ms", l->rtt_ms);
+	return mem_fmt("loses %.0f %% of its packets", 100 * l->loss);
+}
+
 static char *describe(const struct host_watch *w, const struct net_report_link *l)
 {
 	const struct cluster *c = daemon_cluster(w->d);
-	char *to = host_watch_name(c, l->to), *via = l->via != NULL ? host_watch_name(c, l->via) : NULL, *text;
+	char *to = host_watch_name(c, l->to), *via = l->via != NULL ? host_watch_name(c, l->via) : NULL;
+	char *fault = describe_fault(l), *text;
 
-	if (via != NULL && l->seconds >= NET_REPORT_LASTING_S)
-		text = mem_fmt("the link from host %s to host %s is broken, and host %s carries the traffic", w->host,
-		               to, via);
+	if (via != NULL)
+		text = mem_fmt("the link from host %s to host %s %s, and host %s carries the traffic", w->host, to,
+		               fault, via);
 	else
-		text = mem_fmt("the link from host %s to host %s loses %.0f %% of its packets", w->host, to,
-		               100 * l->loss);
+		text = mem_fmt("the link from host %s to host %s %s", w->host, to, fault);
+	free(fault);
 	free(to);
 	free(via);
 	return text;

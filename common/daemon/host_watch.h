@@ -1,7 +1,7 @@
 /*
  * host_watch: in a cluster of several hosts, makes known what only this host can see.
  * Some processes have only a Unix socket.  They are pinged, so the metrics of links (net/net_report.h) show whether
- * they answer.  The host's first node also tells autoadmin of its broken and lossy links (trouble.h).
+ * they answer.  The host's first node also tells autoadmin of its bad links (trouble.h).
  */
 #ifndef COMMON_DAEMON_HOST_WATCH_H
 #define COMMON_DAEMON_HOST_WATCH_H

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/random.h>
 #include <unistd.h>
 
@@ -22,6 +23,9 @@
 #define ACCEPTS_A_TURN 64
 #define TLS_ACCEPTS_A_TURN 4 /* a handshake may take milliseconds, so more would delay heartbeats */
 #define ACCEPT_PAUSE_MS 100  /* when descriptors have run out, a ready listener would spin */
+#define HANDSHAKE_SHARE 2    /* handshakes get one part in so many of the loop's time */
+#define HANDSHAKE_BURST_US 400000
+#define HANDSHAKE_STEP_US_MAX 100000u /* a step that takes longer was not scheduled */
 
 /* --- the process's net */
 
@@ -102,9 +106,9 @@ struct net *net_new(uv_loop_t *loop, const struct net_identity *id)
 	uv_timer_init(loop, &n->eager);
 	uv_timer_init(loop, &n->watch);
 	uv_unref((uv_handle_t *)&n->watch);
-	uv_timer_init(loop, &n->report);
-	uv_unref((uv_handle_t *)&n->report);
-	n->timer.data = n->eager.data = n->watch.data = n->report.data = n;
+	uv_timer_init(loop, &n->sample);
+	uv_unref((uv_handle_t *)&n->sample);
+	n->timer.data = n->eager.data = n->watch.data = n->sample.data = n;
 	uv_prepare_init(loop, &n->prepare);
 	n->prepare.data = n;
 	uv_prepare_start(&n->prepare, on_prepare);
@@ -183,10 +187,11 @@ void net_free(struct net *n)
 	net_call_deliver(n);
 	while (!LIST_EMPTY(&n->dead))
 		net_way_bury(LIST_FIRST(&n->dead));
+	net_inquiry_expire(n, UINT64_MAX);
 	net_detour_set(n, NULL, 0, 0);
 	n->freeing = true;
 	uv_close((uv_handle_t *)&n->watch, on_own_closed);
-	uv_close((uv_handle_t *)&n->report, on_own_closed);
+	uv_close((uv_handle_t *)&n->sample, on_own_closed);
 	uv_close((uv_handle_t *)&n->timer, on_own_closed);
 	uv_close((uv_handle_t *)&n->eager, on_own_closed);
 	uv_close((uv_handle_t *)&n->prepare, on_own_closed);
@@ -245,7 +250,9 @@ void net_metrics(struct net *n, struct buf *out)
 	struct metrics_count reads = { n->totals.reads }, writes = { n->totals.writes };
 	struct metrics_count bad = { n->bad }, refused = { n->refused }, oversized = { n->oversized };
 	struct metrics_count lost = { n->lost }, unsent = { n->unsent }, late = { n->late }, accepted = { n->accepted };
-	struct metrics_count silences = { n->silences };
+	struct metrics_count silences = { n->silences }, knocks = { n->knocks };
+	struct metrics_count shaken_out = { n->handshakes_dialled }, shaken_in = { n->handshakes_accepted };
+	struct metrics_count put_off = { n->handshakes_put_off };
 	struct metrics_count overflows = { n->overflows };
 	struct metrics_gauge conns = { (int64_t)n->conns.n }, calls = { (int64_t)n->calls };
 	struct metrics_gauge end = { certificate_end(n) };
@@ -265,6 +272,10 @@ void net_metrics(struct net *n, struct buf *out)
 		METRICS_COUNT("ddb_net_requests_ended_total", "how=\"unsent\"", NULL, &unsent),
 		METRICS_COUNT("ddb_net_late_total", NULL, "answers that came after their deadline", &late),
 		METRICS_COUNT("ddb_net_silences_total", NULL, "times that a peer did not answer a ping", &silences),
+		METRICS_COUNT("ddb_net_handshakes_total", "way=\"in\"", "TLS handshakes begun", &shaken_in),
+		METRICS_COUNT("ddb_net_handshakes_total", "way=\"out\"", NULL, &shaken_out),
+		METRICS_COUNT("ddb_net_handshakes_put_off_total", NULL, "times that their budget was spent", &put_off),
+		METRICS_COUNT("ddb_net_knocks_total", NULL, "probes that need no handshake", &knocks),
 		METRICS_COUNT("ddb_net_refused_total", NULL, "greetings refused", &refused),
 		METRICS_COUNT("ddb_net_dropped_total", NULL, "connections dropped as invalid or superseded", &bad),
 		METRICS_COUNT("ddb_net_overflows_total", NULL, "answers dropped, because their queue was full",
@@ -296,25 +307,42 @@ static void pause_accepting(struct net_server *s, unsigned ms)
 	net_set_timer(s->net, &s->pause, clock_ms() + ms, resume);
 }
 
-/*
- * A process that has hung finds hundreds of connections whose diallers have given up.  Their handshakes would keep it
- * from the new ones until those time out, too.
- */
-static bool is_abandoned(int fd)
+void net_charge_handshake(struct net *n, uint64_t us)
 {
-	return poll(&(struct pollfd){ .fd = fd, .events = POLLRDHUP }, 1, 0) > 0;
+	net_budget_spend(&n->handshake_time, HANDSHAKE_SHARE * MIN(us, HANDSHAKE_STEP_US_MAX), HANDSHAKE_BURST_US,
+	                 clock_us());
 }
 
-static bool accept_one(struct net_server *s)
+static bool may_accept(struct net_server *s)
+{
+	struct net *n = s->net;
+	uint64_t us = s->addr.host != NULL ? net_budget_wait_us(&n->handshake_time, HANDSHAKE_BURST_US, clock_us()) : 0;
+
+	n->handshakes_put_off += us > 0;
+	if (us == 0 && net_link_make_room(n))
+		return true;
+	pause_accepting(s, NET_WHEEL_STEP_MS);
+	return false;
+}
+
+/* A small knock, or a dialler that has given up while this process hung.  Neither is worth a handshake. */
+static bool is_abandoned(int fd)
+{
+	int unread = 0;
+
+	return poll(&(struct pollfd){ .fd = fd, .events = POLLRDHUP }, 1, 0) > 0 &&
+	       (ioctl(fd, FIONREAD, &unread) != 0 || unread != NET_KNOCK_LARGE_BYTES);
+}
+
+/* False if there is no more to accept in this turn.  May set *abandoned to a socket that the caller must close. */
+static bool accept_one(struct net_server *s, int *abandoned)
 {
 	struct net *n = s->net;
 	struct net_conn *c;
 	int fd, fault;
 
-	if (!net_link_make_room(n)) {
-		pause_accepting(s, NET_WHEEL_STEP_MS);
+	if (!may_accept(s))
 		return false;
-	}
 	errno = fault = fault_hit("net.accept");
 	fd = fault != 0 ? -1 : accept4(s->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)) {
@@ -332,24 +360,32 @@ static bool accept_one(struct net_server *s)
 		return true;
 	}
 	if (s->addr.host != NULL && is_abandoned(fd)) {
-		close(fd);
+		*abandoned = fd;
 		return true;
 	}
 	n->accepted++;
 	c = net_link_accepted(n, fd, &s->addr);
 	c->handler = s->handler;
 	c->arg = s->arg;
+	if (s->addr.host != NULL && net_stream_has_unread(&c->stream))
+		net_stream_receive(&c->stream);
 	return true;
 }
 
+/* Knocks are answered last, so that the next one cannot come in the same turn (net_inquiry.c). */
 static void on_listener(uv_poll_t *handle, int status, int events)
 {
 	struct net_server *s = handle->data;
-	int most = s->addr.host != NULL ? TLS_ACCEPTS_A_TURN : ACCEPTS_A_TURN;
+	uint64_t most = s->net->accepted + (s->addr.host != NULL ? TLS_ACCEPTS_A_TURN : ACCEPTS_A_TURN);
+	int abandoned[ACCEPTS_A_TURN], n = 0;
 
 	(void)status, (void)events;
-	for (int i = 0; i < most && accept_one(s); i++)
-		;
+	do
+		abandoned[n] = -1;
+	while (accept_one(s, &abandoned[n++]) && n < ACCEPTS_A_TURN && s->net->accepted < most);
+	while (n-- > 0)
+		if (abandoned[n] >= 0)
+			close(abandoned[n]);
 }
 
 struct net_server *net_listen(struct net *n, const char *addr,

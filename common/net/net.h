@@ -183,8 +183,8 @@ void net_doubt(struct net_peer *p);
 bool net_give_up(struct net_peer *p);
 
 /*
- * Allow detours: when a link is broken, a node of a third host carries the connection.  The carrier sees only TLS
- * records, and the two ends check each other as always.  The direct way is taken again when it works.
+ * Allow detours: when a link is bad, a node of a third host carries the connection.  The carrier sees only TLS
+ * records, and the two ends check each other as always.  The direct way is taken again when it is sound.
  *   addrs    those of the processes on other hosts; copied.  This process dials only them by a detour, and carries
  *            connections only to them
  *   nodes_n  so many of the first are nodes

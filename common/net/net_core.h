@@ -5,6 +5,9 @@
  *   net_way.c      one peer that is dialled: which of its instances is used, and by which way
  *   net_call.c     its outstanding requests
  *   net_silence.c  pings, and which connections are silent
+ *   net_host.c     one host that is dialled: measures the link to it
+ *   net_inquiry.c  finds out whether a process runs, also for others
+ *   net_carrier.c  finds the node for a detour
  *   net_detour.c   carries one connection on another
  *   net_report.c   the state of each link, and its metrics
  */
@@ -14,8 +17,9 @@
 #include "net/net.h"
 #include "net/net_addr.h"
 #include "net/net_ids.h"
-#include "net/net_loss.h"
+#include "net/net_knock.h"
 #include "net/net_name.h"
+#include "net/net_path.h"
 #include "net/net_report.h"
 #include "net/net_stream.h"
 #include "net/net_timer.h"
@@ -29,9 +33,10 @@
 #define NET_EAGER_RETRY_MS_MAX 80 /* until its retry_ms has passed this */
 #define NET_ELSEWHERE_MS 100      /* before an instance that was a standby is asked again */
 #define NET_TRIAL_MS 300          /* after so long without a welcome, the next way is tried as well */
-#define NET_DETOUR_STEP_MS \
-	2000            /* for each step of a detour: the carrier's welcome, the target's first bytes, its welcome */
-#define NET_TICK_MS 180 /* of net_silence */
+#define NET_DETOUR_STEP_MS 2000   /* a detour that makes no progress for so long may be dialled again */
+#define NET_TICK_MS 180           /* of net_silence */
+#define NET_LATE_MS 100           /* a timer that is so late shows that this process was not scheduled */
+#define NET_WITNESSES_MAX 3
 
 #define NET_SAID_MAX 64     /* refusals that are remembered, so that each is logged once */
 #define NET_SAID_MS 3600000 /* and again after this time */
@@ -41,21 +46,45 @@
 
 enum net_state { NET_GREETING, NET_OPEN, NET_REFUSED, NET_LEFT };
 
+enum net_way { NET_DIRECT, NET_DETOURED };
+
+/* It lives as long as it has instances. */
+struct net_host {
+	char *name; /* their addresses without the port */
+	bool is_own;
+	struct net_path path;
+	LIST_HEAD(, net_instance) instances;
+	size_t instances_n;
+	struct net_survey {
+		const struct net_instance *at; /* NULL: none is under way */
+		struct net_knock *large, *small;
+		bool overtaken;
+		unsigned seconds; /* since it began, or since the last one ended */
+	} survey;
+	LIST_ENTRY(net_host) link;
+};
+
 /* One process of a peer. */
 struct net_instance {
 	struct net_addr addr;
-	size_t rank;           /* its index in the peer */
-	uint64_t detour_at_ms; /* when the next detour may be tried; 0: the direct way has not failed */
-	unsigned detours;      /* tried since the last welcome */
-	size_t carriers;       /* counts through the nodes that may carry one */
-	bool hangs;            /* it has been silent, or late with a welcome, and has not spoken or refused since */
-	uint64_t left_ms;      /* of the last net_elsewhere */
+	struct net_peer *peer;
+	size_t rank; /* its index in the peer */
+	struct net_host *host;
+	LIST_ENTRY(net_instance) host_link;
+	bool has_shaken;    /* its first handshake is free */
+	unsigned redials;   /* connections that were dialled beside a stalled one, since the last welcome */
+	uint64_t failed_ms; /* since when its last direct connection does not work */
+	uint64_t ask_at_ms; /* when a carrier may be sought; 0: the direct way has not failed */
+	unsigned asks;      /* for a carrier, since the last welcome */
+	size_t turns;       /* counts through the nodes, from the carrier of its path on */
+	bool lacks_witness; /* nobody could be asked */
+	bool hangs;         /* it has been silent, or late with a welcome, and has not spoken or refused since */
+	uint64_t left_ms;   /* of the last net_elsewhere */
 	uint64_t doubted_until_ms;
 	/* of net_report: */
 	bool refuses;                /* that is how the direct way has last failed */
 	enum net_report_state state; /* at the last sample */
 	unsigned state_s;
-	struct net_loss loss;
 };
 
 /*
@@ -77,7 +106,9 @@ struct net_conn {
 	char name[NET_NAME_MAX + 1]; /* of the other side, for logs */
 	char from[NET_FROM_MAX];     /* accepted over tls: its address, for logs */
 	struct net_timer greeting;
-	uint64_t accepted_ms; /* while it is in net.strangers; else 0 */
+	uint64_t greeting_ms;     /* when that is due */
+	unsigned greeting_rounds; /* how often it was */
+	uint64_t accepted_ms;     /* while it is in net.strangers; else 0 */
 	TAILQ_ENTRY(net_conn) stranger_link;
 	uint64_t read;      /* accepted: the highest request id that was read */
 	uint64_t frame_rid; /* of the frame under construction */
@@ -94,13 +125,15 @@ struct net_conn {
 	size_t calls;         /* outstanding */
 	bool said;            /* it was logged; a spare is taken again in each round of standbys */
 	unsigned spare_ticks; /* since it was last current, or had requests */
+	uint64_t waits_ms;    /* a trial: when it last made progress; else when it was last pinged */
 	/* of net_silence: */
 	uint64_t ended_seen;  /* stream.ended when bytes last came */
 	uint64_t mute_ms;     /* accepted: since when it receives, and has sent nothing */
 	unsigned quiet_ticks; /* since bytes last came */
 	unsigned ping_ticks;  /* since the ping; 0: none is unanswered */
 	bool silent;
-	/* of net_report: */
+	bool has_only_pings; /* nothing else can be on its way */
+	/* of net_host: */
 	uint32_t packets_sent, packets_lost; /* at the last sample */
 	bool packets_known;                  /* there has been one since it was opened, or last silent */
 };
@@ -124,8 +157,9 @@ struct net_peer {
 	size_t tried;           /* the instance of the current connection, or of the last attempt */
 	enum net_role expected; /* 0: any */
 	enum net_choice choice;
-	bool follows;               /* see net_readdress */
-	bool watched;               /* for silence */
+	bool follows;   /* see net_readdress */
+	bool watched;   /* for silence */
+	bool auxiliary; /* net has dialled it for its own use: it gets no detour, report or line in the log */
 	struct net_detour *carries; /* it was dialled to carry this detour; else NULL */
 	const char *reported_as;    /* these two as in net_report_as */
 	bool may_end;
@@ -138,10 +172,10 @@ struct net_peer {
 	bool said;                   /* it was logged as unreachable */
 	bool dead;                   /* in net.dead */
 	uint64_t up_ms;              /* when the current connection became that */
-	uint64_t returned_ms;        /* when a better connection last replaced one that worked */
-	unsigned flaps;              /* how often in a row such a connection was soon left again */
-	uint64_t stays_until_ms;     /* it does not return to a better way before */
-	size_t probes;               /* counts through the better ways */
+	uint64_t returned_ms;        /* when a better instance last replaced one that worked */
+	unsigned relapses;           /* how often in a row such an instance was soon left again */
+	uint64_t stays_until_ms;     /* it does not return to a better instance before */
+	size_t probes;               /* counts through the better instances */
 	uint64_t doubted_ms;         /* when net_doubt last had the other instances dialled */
 	unsigned retry_ms;
 	struct net_timer retry;    /* for the next attempt; while it is up, for the next probe of a better way */
@@ -181,15 +215,25 @@ struct net {
 	uv_prepare_t prepare;
 	uv_timer_t timer;
 	bool ticking;
-	uv_timer_t eager; /* see on_eager */
-	uv_timer_t watch; /* of net_silence */
-	uv_timer_t report;
-	size_t handles; /* not closed yet */
+	uv_timer_t eager;    /* see on_eager */
+	uv_timer_t watch;    /* of net_silence */
+	uint64_t watch_ms;   /* when that is due */
+	unsigned late_ticks; /* of it, in a row */
+	uv_timer_t sample;   /* of net_host */
+	size_t handles;      /* not closed yet */
 	struct net_detours {
 		char **addrs; /* owned; as in net_set_detours */
 		size_t addrs_n, nodes_n;
 		size_t first; /* the node that is asked first, modulo nodes_n */
 	} detours;
+	struct net_witness {
+		struct net_peer *peer;
+		uint64_t dialled_ms;
+	} witnesses[NET_WITNESSES_MAX];
+	uint64_t sought_ms; /* when a carrier last was */
+	LIST_HEAD(, net_host) hosts;
+	LIST_HEAD(, net_inquiry) inquiries;
+	struct net_budget handshake_time;
 	struct net_wheel wheel;
 	struct net_ids conns; /* struct net_conn, by connection id */
 	TAILQ_HEAD(, net_conn) dirty;
@@ -205,11 +249,13 @@ struct net {
 	struct net_stream_totals totals;
 	size_t calls; /* outstanding */
 	uint64_t accepted, bad, lost, unsent, late, oversized, overflows, refused, silences;
+	uint64_t handshakes_dialled, handshakes_accepted, handshakes_put_off, knocks;
 };
 
 /* net.c */
 uint64_t net_random(struct net *n); /* for jitter alone */
 void net_handle_closed(struct net *n);
+void net_charge_handshake(struct net *n, uint64_t us); /* a step of one has taken so long */
 
 /* Is this refusal to be logged?  A peer that is refused tries again every second. */
 bool net_is_news(struct net *n, struct bytes who, const char *why);
@@ -237,6 +283,8 @@ void net_link_leave(struct net_conn *c); /* tell the client which requests were 
 
 /* net_way.c */
 struct net_peer *net_way_new(struct net *n, const struct net_service *s);
+/* As net_dial, for a node that is to be a carrier or a witness. */
+struct net_peer *net_way_auxiliary(struct net *n, const char *node, void (*up)(void *arg, bool up), void *arg);
 void net_way_free(struct net_peer *p); /* frees it at the end of the turn */
 void net_way_bury(struct net_peer *p); /* frees it now */
 void net_way_readdress(struct net_peer *p, char *const *addrs, size_t n);
@@ -245,6 +293,29 @@ void net_way_doubt(struct net_peer *p);
 void net_way_offer(struct net_conn *c); /* it was welcomed, or is no longer silent */
 void net_way_silent(struct net_conn *c);
 void net_way_broken(struct net_conn *c, const char *why);
+struct net_conn *net_way_working(const struct net_instance *to, enum net_way way); /* open, and not silent; or NULL */
+void net_way_review(struct net_peer *p);                                           /* look for a better way soon */
+/* The next four follow a question of asked_ms, whose answer is that the process runs.  They run no callback. */
+void net_way_blame(struct net_instance *to, uint64_t asked_ms);   /* a silence is thus the link's fault */
+void net_way_reached(struct net_instance *to, uint64_t asked_ms); /* dial it again, if that would help */
+bool net_way_detour(struct net_instance *to, const char *node, uint64_t asked_ms); /* the same through this node */
+bool net_way_bypass(struct net_instance *to, const char *node, uint64_t asked_ms); /* even if the direct way works */
+
+/* net_host.c */
+void net_host_add(struct net *n, struct net_instance *to); /* sets to->host */
+void net_host_remove(struct net_instance *to);
+struct net_host *net_host_find(const struct net *n, const char *addr); /* NULL if nothing is dialled there */
+void net_host_start(struct net *n);                                    /* there is something to do each second */
+
+/* net_inquiry.c */
+void net_inquiry_begin(const struct net_instance *to); /* net_way_reached follows if it runs */
+void net_inquiry_asked(struct net_conn *c, struct bytes body);
+void net_inquiry_expire(struct net *n, uint64_t now_ms);
+
+/* net_carrier.c */
+bool net_carrier_seek(struct net_instance *to); /* false if no answer is to be expected */
+void net_carrier_answered(struct net_conn *c, struct bytes body);
+void net_carrier_expire(struct net *n, uint64_t now_ms);
 
 /* net_silence.c */
 void net_silence_start(struct net *n);         /* a watched connection has opened, or has got a request */
@@ -253,16 +324,17 @@ void net_silence_pong(struct net_conn *c);
 
 /* net_detour.c */
 void net_detour_set(struct net *n, char *const *addrs, size_t addrs_n, size_t nodes_n);
-/* A detour to this instance, and in *fd the socket that leads into it.  NULL if there is no node to carry it. */
-struct net_detour *net_detour_dial(struct net *n, struct net_instance *to, int *fd);
-const char *net_detour_carrier(const struct net_detour *d); /* the address of the node that net_detour_dial chose */
-bool net_detour_has_advanced(struct net_detour *d);         /* by one of its steps, since the last call */
+const char *net_detour_listed(const struct net *n, struct bytes addr); /* the same address in that list, or NULL */
+/* A detour through the node, and in *fd the socket that leads into it.  NULL if the system has no socket. */
+struct net_detour *net_detour_dial(struct net *n, const char *to, const char *node, int *fd);
+const char *net_detour_carrier(const struct net_detour *d); /* that node */
+uint64_t net_detour_carried_ms(const struct net_detour *d); /* when it took the detour on; 0: not yet */
 /* A frame for the detour that c carries, or is to carry. */
 void net_detour_frame(struct net_conn *c, const struct net_frame *f);
 void net_detour_free(struct net_detour *d); /* NULL is harmless */
 
 /* net_report.c */
-void net_report_start(struct net *n);                          /* a peer has an instance over TCP */
+void net_report_sample(struct net_instance *to);               /* once a second */
 void net_report_failed(struct net_instance *to, int error);    /* the direct way has; 0: the other side has closed it */
 void net_report_faults(const struct net *n, struct buf *list); /* appends a list of process_link */
 void net_report_metrics(const struct net *n, struct buf *out);

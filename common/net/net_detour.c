@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/fault.h"
 #include "base/mem.h"
 #include "net/net_core.h"
 
@@ -34,10 +33,7 @@ struct net_detour {
 	size_t unconfirmed; /* bytes sent in frames, and not reported as taken */
 	size_t taken;       /* bytes given to the socket, and not reported yet */
 	bool other_ended, ended;
-	/* on the dialling side: */
-	const struct net_instance *target;
-	uint64_t busy_until_ms; /* so long the carrier counts as working on it */
-	bool target_spoke, advanced;
+	uint64_t carried_ms;
 };
 
 /* --- the addresses */
@@ -54,60 +50,12 @@ void net_detour_set(struct net *n, char *const *addrs, size_t addrs_n, size_t no
 		MEM_PUSH(all->addrs, all->addrs_n, mem_str(addrs[i]));
 }
 
-static bool is_listed(const struct net *n, const char *addr)
+const char *net_detour_listed(const struct net *n, struct bytes addr)
 {
 	for (size_t i = 0; i < n->detours.addrs_n; i++)
-		if (strcmp(n->detours.addrs[i], addr) == 0)
-			return true;
-	return false;
-}
-
-static bool is_same_host(const char *a, const char *b)
-{
-	const char *port = strrchr(a, ':');
-
-	return port != NULL && strncmp(a, b, (size_t)(port + 1 - a)) == 0;
-}
-
-/* Does this process dial the node for its own use, and have no direct connection to it? */
-static bool is_out_of_reach(const struct net *n, const char *node)
-{
-	for (const struct net_peer *p = LIST_FIRST(&n->peers); p != NULL; p = LIST_NEXT(p, link))
-		if (p->carries == NULL && strcmp(p->instances[0]->addr.text, node) == 0)
-			return p->conn == NULL || p->conn->detour != NULL;
-	return false;
-}
-
-/* More handshakes would only slow down a node that is late with this one. */
-static bool is_busy_with(const struct net *n, const char *node, const struct net_instance *to)
-{
-	for (const struct net_peer *p = LIST_FIRST(&n->peers); p != NULL; p = LIST_NEXT(p, link))
-		if (p->carries != NULL && p->carries->target == to && clock_ms() < p->carries->busy_until_ms &&
-		    strcmp(p->instances[0]->addr.text, node) == 0)
-			return true;
-	return false;
-}
-
-/* Each target takes its own turns.  With one count for all, two targets could each get the same node for ever. */
-static const char *next_carrier(const struct net *n, struct net_instance *to, bool any)
-{
-	const struct net_detours *all = &n->detours;
-
-	for (size_t i = 0; i < all->nodes_n; i++) {
-		const char *node = all->addrs[(all->first + to->carriers++) % all->nodes_n];
-
-		if (!is_same_host(to->addr.text, node) && (any || !is_out_of_reach(n, node)) &&
-		    !is_busy_with(n, node, to))
-			return node;
-	}
+		if (bytes_is(addr, n->detours.addrs[i]))
+			return n->detours.addrs[i];
 	return NULL;
-}
-
-static const char *choose_carrier(const struct net *n, struct net_instance *to)
-{
-	const char *node = next_carrier(n, to, false);
-
-	return node != NULL ? node : next_carrier(n, to, true);
 }
 
 /* --- carrying */
@@ -255,9 +203,7 @@ static void on_carrier(void *arg, bool up)
 	struct net_detour *d = arg;
 
 	d->conn = NULL;
-	/* From now on its link to the target may be at fault, and a new attempt may find it mended. */
-	d->busy_until_ms = 0;
-	d->advanced |= up;
+	d->carried_ms = clock_ms();
 	if (!up || d->other_ended || net_peer_version(d->carrier) < MSG_VERSION_PING) {
 		d->other_ended = true;
 	} else {
@@ -269,39 +215,30 @@ static void on_carrier(void *arg, bool up)
 	go_on(d);
 }
 
-struct net_detour *net_detour_dial(struct net *n, struct net_instance *to, int *fd)
+struct net_detour *net_detour_dial(struct net *n, const char *to, const char *node, int *fd)
 {
-	const char *carrier = is_listed(n, to->addr.text) ? choose_carrier(n, to) : NULL;
 	struct net_detour *d;
 	int pair[2];
 
-	if (carrier == NULL || fault_hit("net.detour") != 0 ||
-	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) != 0)
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) != 0)
 		return NULL;
-	d = detour_new(n, bytes_str(to->addr.text));
+	d = detour_new(n, bytes_str(to));
 	set_socket(d, pair[0]);
-	d->carrier = net_dial(n, carrier, on_carrier, d);
+	d->carrier = net_way_auxiliary(n, node, on_carrier, d);
 	if (d->carrier == NULL) {
 		close(pair[1]);
 		net_detour_free(d);
 		return NULL;
 	}
-	net_expect(d->carrier, NET_NODE);
-	net_optional(d->carrier);
-	d->target = to;
-	d->busy_until_ms = clock_ms() + NET_DETOUR_STEP_MS;
 	d->carrier->carries = d;
 	d->carrier->watched = false; /* the carried connection is */
 	*fd = pair[1];
 	return d;
 }
 
-bool net_detour_has_advanced(struct net_detour *d)
+uint64_t net_detour_carried_ms(const struct net_detour *d)
 {
-	bool advanced = d->advanced;
-
-	d->advanced = false;
-	return advanced;
+	return d->carried_ms;
 }
 
 const char *net_detour_carrier(const struct net_detour *d)
@@ -338,7 +275,7 @@ static void begin_carrying(struct net_conn *c, struct bytes to)
 	c->detour = d;
 	c->stream.heeds_reset = true; /* after a hang, pass nothing on that the other side has given up */
 	d->conn = c;
-	if (is_listed(c->net, d->to) && net_addr_init_lazily(&d->addr, d->to) == 0)
+	if (net_detour_listed(c->net, to) != NULL && net_addr_init_lazily(&d->addr, d->to) == 0)
 		connect_target(&d->look_up);
 	else
 		end(d);
@@ -350,10 +287,6 @@ static bool take_bytes(struct net_detour *d, const struct msg_detour_bytes *m)
 {
 	if (m->taken > d->unconfirmed || m->bytes.n > WINDOW_BYTES - d->out.n)
 		return false;
-	if (d->carrier != NULL && m->bytes.n > 0 && !d->target_spoke) {
-		d->target_spoke = d->advanced = true;
-		d->busy_until_ms = clock_ms() + NET_DETOUR_STEP_MS;
-	}
 	d->unconfirmed -= m->taken;
 	d->other_ended |= m->last != 0;
 	buf_bytes(&d->out, m->bytes);

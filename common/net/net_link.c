@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -20,7 +19,8 @@
 #include "tls/cert.h"
 #include "tls/tls.h"
 
-#define WHY_BYTES 256 /* of a refusal by the other side, in a log */
+#define WHY_BYTES 256          /* of a refusal by the other side, in a log */
+#define GREETING_ROUNDS_MAX 12 /* of NET_GREETING_MS each */
 #define WHO_BYTES (NET_NAME_MAX + NET_FROM_MAX + 8)
 
 static const char *who_in(const struct net_conn *c, char text[WHO_BYTES])
@@ -400,6 +400,8 @@ static void from_server(struct net_conn *c, const struct net_frame *f)
 		net_call_left(c, f->rid);
 	else if (c->peer->carries != NULL)
 		net_detour_frame(c, f);
+	else if (f->type == MSG_reached)
+		net_carrier_answered(c, f->body);
 	else if (f->rid != 0 || (f->type != MSG_pong && f->type != MSG_metrics_text)) /* else a sign of life */
 		net_call_answered(c, f);
 }
@@ -416,6 +418,8 @@ static void from_client(struct net_conn *c, const struct net_frame *f)
 		answer_metrics(c, f->rid);
 	else if (f->type == MSG_ping)
 		net_silence_pong(c);
+	else if (f->type == MSG_reach)
+		net_inquiry_asked(c, f->body);
 	else if (f->type == MSG_detour || f->type == MSG_detour_bytes)
 		net_detour_frame(c, f);
 	else
@@ -453,6 +457,8 @@ static void on_received(struct net_stream *s)
 
 	if (c->state == NET_OPEN)
 		net_silence_received(c);
+	else
+		c->waits_ms = clock_ms();
 }
 
 /* --- lifecycle */
@@ -465,13 +471,33 @@ static void on_connected(struct net_stream *s)
 		net_link_break(c, 0, "its socket belongs to another user");
 		return;
 	}
+	c->waits_ms = clock_ms();
 	send_hello(c);
+}
+
+static void on_shaken(struct net_stream *s, uint64_t us, bool first)
+{
+	struct net_conn *c = (struct net_conn *)s;
+	struct net_instance *to = c->instance;
+
+	net_charge_handshake(c->net, us);
+	if (first && to == NULL) {
+		c->net->handshakes_accepted++;
+	} else if (first) {
+		c->net->handshakes_dialled++;
+		c->waits_ms = clock_ms();
+		if (to->has_shaken)
+			net_path_handshake(&to->host->path, to->host->instances_n, c->waits_ms);
+		to->has_shaken = true;
+	}
 }
 
 static void on_broken(struct net_stream *s, int error, const char *why)
 {
 	struct net_conn *c = (struct net_conn *)s;
 
+	if (error == 0 && why == NULL && !s->has_spoken && s->shake_bytes == NET_KNOCK_LARGE_BYTES)
+		net_knock_send_large(s->fd);
 	/* A handshake that failed will fail again.  That is logged once, and not at each attempt. */
 	if (why != NULL && c->peer != NULL && c->state == NET_GREETING && s->tls != NULL) {
 		c->peer->retry_ms = NET_RETRY_MS_MAX;
@@ -490,12 +516,26 @@ static void on_link_closed(struct net_stream *s)
 	net_handle_closed(n);
 }
 
+static void on_greeting_late(struct net_timer *t);
+
+static void await_greeting(struct net_conn *c)
+{
+	c->greeting_ms = clock_ms() + NET_GREETING_MS;
+	net_set_timer(c->net, &c->greeting, c->greeting_ms, on_greeting_late);
+}
+
+/* A handshake that has begun is worth waiting for, because the next would be no faster. */
+static bool deserves_more_time(const struct net_conn *c)
+{
+	return c->stream.has_spoken || clock_ms() >= c->greeting_ms + NET_LATE_MS;
+}
+
 static void on_greeting_late(struct net_timer *t)
 {
 	struct net_conn *c = NET_OF(t, struct net_conn, greeting);
 
-	if (c->peer != NULL && c->detour != NULL && net_detour_has_advanced(c->detour))
-		net_set_timer(c->net, t, clock_ms() + NET_DETOUR_STEP_MS, on_greeting_late);
+	if (++c->greeting_rounds < GREETING_ROUNDS_MAX && deserves_more_time(c))
+		await_greeting(c);
 	else if (c->peer != NULL)
 		net_link_break(c, ETIMEDOUT, NULL); /* a hang is not a protocol violation */
 	else
@@ -528,11 +568,11 @@ static void set_remote_address(int fd, char out[NET_FROM_MAX])
 		         ntohs(four->sin_port));
 }
 
-static struct net_conn *conn_new(struct net *n, int fd, struct net_peer *p, const struct net_addr *at,
-                                 unsigned greeting_ms)
+static struct net_conn *conn_new(struct net *n, int fd, struct net_peer *p, const struct net_addr *at)
 {
 	static const struct net_stream_ops ops = {
 		.connected = on_connected,
+		.shaken = on_shaken,
 		.frame = on_frame,
 		.received = on_received,
 		.broken = on_broken,
@@ -549,13 +589,13 @@ static struct net_conn *conn_new(struct net *n, int fd, struct net_peer *p, cons
 	c->version = MSG_VERSION;
 	n->handles++;
 	c->id = net_ids_add(&n->conns, c);
-	net_set_timer(n, &c->greeting, clock_ms() + greeting_ms, on_greeting_late);
+	await_greeting(c);
 	return c;
 }
 
 struct net_conn *net_link_accepted(struct net *n, int fd, const struct net_addr *at)
 {
-	struct net_conn *c = conn_new(n, fd, NULL, at, NET_GREETING_MS);
+	struct net_conn *c = conn_new(n, fd, NULL, at);
 
 	c->accepted_ms = clock_ms();
 	TAILQ_INSERT_TAIL(&n->strangers, c, stranger_link);
@@ -569,12 +609,10 @@ bool net_link_make_room(struct net *n)
 	struct net_conn *c = TAILQ_FIRST(&n->strangers), *next;
 
 	for (; n->strangers_n > n->strangers_max; c = next) {
-		int unread = 0;
-
 		if (c == NULL || clock_ms() - c->accepted_ms < NET_GREETING_GRACE_MS)
 			return false;
 		next = TAILQ_NEXT(c, stranger_link);
-		if (ioctl(c->stream.fd, FIONREAD, &unread) == 0 && unread > 0)
+		if (net_stream_has_unread(&c->stream))
 			continue; /* its greeting has just arrived */
 		if (net_is_news(n, BYTES_NONE, why))
 			log_warn("%s, such as %s", why, who(c));
@@ -586,10 +624,11 @@ bool net_link_make_room(struct net *n)
 
 struct net_conn *net_link_dialled(struct net_peer *p, int fd, struct net_instance *to, struct net_detour *detour)
 {
-	struct net_conn *c = conn_new(p->net, fd, p, &to->addr, detour != NULL ? NET_DETOUR_STEP_MS : NET_GREETING_MS);
+	struct net_conn *c = conn_new(p->net, fd, p, &to->addr);
 
 	c->instance = to;
 	c->detour = detour;
+	c->waits_ms = clock_ms();
 	LIST_INSERT_HEAD(&p->conns, c, peer_link);
 	return c;
 }

@@ -9,8 +9,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "net/net_path.h"
+
 #define NET_REPORT_FAULT "ddb_net_link_fault_seconds"
 #define NET_REPORT_LOSS "ddb_net_link_loss_ratio"
+#define NET_REPORT_DEGRADED "ddb_net_link_degraded"
 #define NET_REPORT_LASTING_S 3 /* restarts and lost races leave a link in a bad state for less */
 
 struct net;
@@ -27,10 +30,13 @@ enum net_report_state {                    /* the values are on the wire */
 
 struct net_report_link { /* the strings are valid until the loop runs again */
 	const char *to;  /* an address, or a name from net_report_as */
-	const char *via; /* the address of the node that carries a detour; else NULL */
+	const char *via; /* the address of the node that carries the detour in use; else NULL */
 	enum net_report_state state;
 	unsigned seconds; /* in this state */
-	double loss;      /* the share of lost packets; 0 unless it is lossy (net_loss.h) */
+	/* of the host's net_path: */
+	enum net_path_fault fault;
+	unsigned rtt_ms;
+	double loss; /* the share of lost packets; 0 unless it is lossy (net_loss.h) */
 };
 
 /* One link for each `to`, sorted by that.  Of several peers at one address the worst counts.  To be freed. */

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/fault.h"
 #include "base/mem.h"
 #include "tls/tls.h"
@@ -55,6 +56,7 @@ void net_stream_open(struct net_stream *s, uv_loop_t *loop, int fd, struct tls *
 		.totals = totals,
 		.fd = fd,
 		.tls = tls,
+		.shaking = tls != NULL,
 		.connecting = connecting,
 		.may_pause = may_pause,
 		.frame_max = NET_FRAME_BYTES_MAX,
@@ -281,12 +283,30 @@ static void refuse(struct net_stream *s)
 	s->ops->broken(s, 0, tls_why(s->tls));
 }
 
+/* As tls_read, during the handshake. */
+static int shake(struct net_stream *s, uint8_t *p, size_t room)
+{
+	uint64_t began_us = clock_us();
+	int n = tls_read(s->tls, p, room);
+	bool first = !s->has_spoken && tls_out(s->tls)->n > 0;
+
+	s->has_spoken |= first;
+	s->shaking = !tls_is_open(s->tls);
+	s->ops->shaken(s, clock_us() - began_us, first);
+	return n;
+}
+
+static int decrypt(struct net_stream *s, uint8_t *p, size_t room)
+{
+	return s->shaking ? shake(s, p, room) : tls_read(s->tls, p, room);
+}
+
 /* Hands out what has been fed to tls.  False as with hand_out. */
 static bool decode(struct net_stream *s)
 {
 	int n;
 
-	while ((n = tls_read(s->tls, s->in + s->in_n, s->in_cap - s->in_n)) > 0) {
+	while ((n = decrypt(s, s->in + s->in_n, s->in_cap - s->in_n)) > 0) {
 		s->in_n += (size_t)n;
 		if (!hand_out(s))
 			return false;
@@ -327,11 +347,13 @@ static bool receive_coded(struct net_stream *s)
 
 	if (!has_come(s, n))
 		return false;
+	if (s->shaking)
+		s->shake_bytes += (size_t)n;
 	tls_feed(s->tls, (struct bytes){ cipher, (size_t)n });
 	return decode(s) && (size_t)n == sizeof cipher;
 }
 
-static void receive(struct net_stream *s)
+void net_stream_receive(struct net_stream *s)
 {
 	uint64_t before = s->totals->bytes_in;
 
@@ -339,6 +361,13 @@ static void receive(struct net_stream *s)
 		;
 	if (!s->closed && s->totals->bytes_in != before)
 		s->ops->received(s);
+}
+
+bool net_stream_has_unread(const struct net_stream *s)
+{
+	uint8_t byte;
+
+	return !s->connecting && recv(s->fd, &byte, 1, MSG_PEEK) > 0;
 }
 
 static int pending_error(const struct net_stream *s)
@@ -355,7 +384,7 @@ static void on_poll(uv_poll_t *handle, int status, int events)
 
 	/* A peer that rejects a certificate sends an alert and closes.  Data and error may then arrive together. */
 	if (status < 0 && !s->connecting && s->tls != NULL && !s->held && !s->heeds_reset)
-		receive(s);
+		net_stream_receive(s);
 	if (s->closed)
 		return;
 	if (status < 0 || s->connecting) {
@@ -376,5 +405,5 @@ static void on_poll(uv_poll_t *handle, int status, int events)
 	if (!s->closed && s->held && hand_out(s) && s->tls != NULL)
 		decode(s);
 	if (!s->closed && !s->held && (events & UV_READABLE))
-		receive(s);
+		net_stream_receive(s);
 }

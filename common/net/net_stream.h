@@ -22,6 +22,8 @@ struct tls;
 
 struct net_stream_ops {
 	void (*connected)(struct net_stream *s);
+	/* A step of the TLS handshake has taken so long.  first: this side has sent its first bytes in it. */
+	void (*shaken)(struct net_stream *s, uint64_t us, bool first);
 	/* One frame; its body is valid during the call.  May close the stream. */
 	void (*frame)(struct net_stream *s, const struct net_frame *f);
 	void (*received)(struct net_stream *s); /* bytes have come, and their frames were handed out.  May close it. */
@@ -53,12 +55,15 @@ struct net_stream {
 	size_t in_n, in_cap;
 	struct buf out; /* bytes since `sent`, from out_at on */
 	size_t out_at;
-	size_t out_bytes; /* the size of the last large buffer that was freed; the next one reserves as much */
-	uint64_t sent;    /* bytes passed to the kernel; an encrypted chunk counts once its first byte is passed */
-	struct tls *tls;  /* NULL: frames travel as they are */
-	size_t coded;     /* encrypted, and none of them sent */
-	uint64_t ended;   /* the stream offset after the last finished frame */
-	size_t frame_at;  /* in out: the frame under construction */
+	size_t out_bytes;   /* the size of the last large buffer that was freed; the next one reserves as much */
+	uint64_t sent;      /* bytes passed to the kernel; an encrypted chunk counts once its first byte is passed */
+	struct tls *tls;    /* NULL: frames travel as they are */
+	bool shaking;       /* its handshake is not done */
+	bool has_spoken;    /* in the handshake */
+	size_t shake_bytes; /* received during the handshake */
+	size_t coded;       /* encrypted, and none of them sent */
+	uint64_t ended;     /* the stream offset after the last finished frame */
+	size_t frame_at;    /* in out: the frame under construction */
 	bool building;
 };
 
@@ -76,6 +81,8 @@ size_t net_stream_waiting(const struct net_stream *s); /* bytes collected and no
 struct buf *net_stream_begin(struct net_stream *s);
 /* false: the frame was too large, and is discarded */
 bool net_stream_end(struct net_stream *s, uint64_t rid, unsigned type);
-void net_stream_flush(struct net_stream *s); /* may call ops->broken */
+void net_stream_flush(struct net_stream *s);   /* may call ops->broken */
+void net_stream_receive(struct net_stream *s); /* what has come, without waiting for the loop; may call any of ops */
+bool net_stream_has_unread(const struct net_stream *s);
 
 #endif

@@ -41,6 +41,7 @@ enum msg_read { MSG_READ_EVENTUAL, MSG_READ_STRONG, MSG_READ_LAST_RESORT, MSG_RE
 enum msg_reason { MSG_REASON_OTHER, MSG_REASON_OPERAND_TYPE, MSG_REASON_INDEX_KEY_TYPE };
 
 #define MSG_VERSION_PING 9u    /* from which a process answers ping, and carries detours */
+#define MSG_VERSION_REACH 10u  /* from which a process answers reach */
 #define MSG_VERSION_HISTORY 9u /* from which a node's status says how complete its replicas are */
 /*
  * The state of a replica's change log.  LOST: no member has the oldest changes of the retention period.

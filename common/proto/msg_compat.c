@@ -167,8 +167,13 @@ static void old_setting(struct process_state *p, const struct metrics_parse_samp
 static void old_link(struct process_state *p, const struct metrics_parse_sample *s, double seconds, double loss)
 {
 	static const char *const states[] = { [1] = "", "detour", "silent", "down" }; /* as enum net_report_state */
-	struct msg_process_link m = { metrics_parse_label(s, "to"), metrics_parse_label(s, "via"), 1,
-		                      (uint32_t)llround(seconds), (uint32_t)llround(loss * 1000) };
+	struct msg_process_link m = { metrics_parse_label(s, "to"),
+		                      metrics_parse_label(s, "via"),
+		                      1,
+		                      (uint32_t)llround(seconds),
+		                      (uint32_t)llround(loss * 1000),
+		                      0,
+		                      0 };
 
 	while (m.state < ARRAY_LEN(states) && !bytes_is(metrics_parse_label(s, "state"), states[m.state]))
 		m.state++;

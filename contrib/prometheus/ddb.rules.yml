@@ -205,6 +205,14 @@ groups:
           summary: "a link between two hosts is broken, so the cluster depends on a third that carries their traffic"
           action: "`ddb status` names the hosts.  Check routes and firewalls between them, and do not stop the third."
 
+      - alert: DdbLinkDegraded
+        expr: max by (fault) (max_over_time(ddb_net_link_degraded[2m])) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "a link between two hosts flaps, is slow, or drops large packets"
+          action: "`ddb status` names the hosts and the fault.  Check the network between them."
+
       - alert: DdbLinkLossy
         expr: max(max_over_time(ddb_net_link_loss_ratio[2m])) > 0
         for: 10m

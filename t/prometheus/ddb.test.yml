@@ -83,6 +83,7 @@ tests:
       - { series: 'ddb_net_link_fault_seconds{instance="node-c",to="tls:b:7001",state="detour",via="tls:a:7001"}', values: '_x20 5+60x10 stale' }
       - { series: 'ddb_net_link_fault_seconds{instance="node-b",to="tls:d:7001",state="silent"}', values: '0+60x60' }
       - { series: 'ddb_net_link_fault_seconds{instance="node-b",to="archive",state="silent"}', values: '10x19 0+60x10 stale' }
+      - { series: 'ddb_net_link_degraded{instance="node-b",to="tls:c:7001",fault="flapping"}', values: '1 stale _x18 1x20 stale' }
       - { series: 'ddb_net_link_loss_ratio{instance="node-b",to="tls:c:7001"}', values: '0.1x3 stale _x15 0.1x20 stale' }
       - { series: 'ddb_hostd_stalled_seconds{instance="hostd"}', values: '8x19 0+60x10 0x30' }
     alert_rule_test:
@@ -97,6 +98,14 @@ tests:
             exp_annotations:
               summary: "a link between two hosts is broken, so the cluster depends on a third that carries their traffic"
               action: "`ddb status` names the hosts.  Check routes and firewalls between them, and do not stop the third."
+      - { eval_time: 6m, alertname: DdbLinkDegraded }
+      - eval_time: 30m
+        alertname: DdbLinkDegraded
+        exp_alerts:
+          - exp_labels: { severity: ticket, fault: flapping }
+            exp_annotations:
+              summary: "a link between two hosts flaps, is slow, or drops large packets"
+              action: "`ddb status` names the hosts and the fault.  Check the network between them."
       - eval_time: 35m
         alertname: DdbLinkLossy
         exp_alerts:

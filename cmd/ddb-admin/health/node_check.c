@@ -48,7 +48,7 @@ static void add_links(const struct asking *a, const char *from, struct bytes lin
 	for (const struct link_fault *f = faults.v; f < faults.v + faults.n; f++) {
 		struct node_safe_link l = { from, node_at(a, f->to, true), node_at(a, f->via, false) };
 
-		if (l.to != NULL && f->state != NET_REPORT_DIRECT)
+		if (l.to != NULL && link_faults_stalls(f))
 			MEM_PUSH(seen->links, seen->links_n, l);
 	}
 	link_faults_fini(&faults);

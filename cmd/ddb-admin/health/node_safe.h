@@ -9,7 +9,7 @@
 
 #include "admin/cluster_state.h"
 
-struct node_safe_link {        /* one that is not direct; by the names of nodes */
+struct node_safe_link {        /* one that is broken, or stalls; by the names of nodes */
 	const char *from, *to; /* both answer */
 	const char *via;       /* NULL: nothing carries it */
 };

@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "daemon/host_watch.h"
@@ -11,6 +12,10 @@
 
 #define PAIRS_MAX 256 /* of each kind; more are not shown */
 #define NAMES_MAX 8   /* in a line */
+#define FLAP_S_MAX 10 /* a link that has been broken for so long is no longer said to flap */
+
+/* Of several kinds that a pair has, the last explains the others.  Loss is told besides. */
+enum pair_kind { PAIR_LOSSY, PAIR_SLOW, PAIR_BROKEN, PAIR_FLAPPING, PAIR_BLACK_HOLE };
 
 struct names { /* distinct and sorted; not owned */
 	const char *v[NAMES_MAX];
@@ -20,11 +25,13 @@ struct names { /* distinct and sorted; not owned */
 
 struct pair { /* of hosts */
 	char *a, *b;
+	enum pair_kind kind;
+	unsigned rtt_ms;
 	double seconds;
 	double loss; /* the sum of so many reports: one alone has few packets */
 	unsigned reports;
 	struct names carriers;
-	bool uncarried; /* some process has no way at all */
+	bool uncarried; /* some process has no detour */
 	bool told;
 };
 
@@ -82,7 +89,9 @@ static bool is_lasting(const struct link_fault *f)
 
 static bool is_link_to_blame(const struct status *s, const struct link_fault *f)
 {
-	const struct status_process *to = is_lasting(f) || f->loss > 0 ? process_at(s, f->to) : NULL;
+	const struct status_process *to = is_lasting(f) || f->loss > 0 || f->fault != NET_PATH_SOUND
+	                                          ? process_at(s, f->to)
+	                                          : NULL;
 
 	return to != NULL && to->up && reporter_of(s, f) != NULL;
 }
@@ -131,6 +140,18 @@ static struct pair *pair_of(const struct status *s, struct pairs *all, const str
 	return p < all->v + all->n ? p : NULL;
 }
 
+static enum pair_kind kind_of_fault(const struct link_fault *f)
+{
+	static const enum pair_kind kinds[] = {
+		[NET_PATH_SOUND] = PAIR_BROKEN,
+		[NET_PATH_FLAPPING] = PAIR_FLAPPING,
+		[NET_PATH_SLOW] = PAIR_SLOW,
+		[NET_PATH_BLACK_HOLE] = PAIR_BLACK_HOLE,
+	};
+
+	return f->loss > 0 ? PAIR_LOSSY : kinds[f->fault];
+}
+
 static void add_fault(const struct status *s, struct pairs *all, const struct link_fault *f)
 {
 	const struct status_process *carrier = process_at(s, f->via);
@@ -139,6 +160,10 @@ static void add_fault(const struct status *s, struct pairs *all, const struct li
 	if (p == NULL)
 		return;
 	p->seconds = f->seconds > p->seconds ? f->seconds : p->seconds;
+	p->kind = MAX(p->kind, kind_of_fault(f));
+	if (p->kind == PAIR_FLAPPING && p->seconds >= FLAP_S_MAX)
+		p->kind = PAIR_BROKEN;
+	p->rtt_ms = MAX(p->rtt_ms, f->rtt_ms);
 	p->loss += f->loss;
 	p->reports++;
 	p->uncarried |= f->via == NULL;
@@ -181,6 +206,8 @@ static struct pair take_pairs(struct pairs *all, const char *host, struct names 
 		add_name(others, other_end(p, host));
 		p->told = true;
 		sum.seconds = p->seconds > sum.seconds ? p->seconds : sum.seconds;
+		sum.kind = p->kind;
+		sum.rtt_ms = MAX(sum.rtt_ms, p->rtt_ms);
 		sum.loss += p->loss;
 		sum.reports += p->reports;
 		sum.uncarried |= p->uncarried;
@@ -190,17 +217,52 @@ static struct pair take_pairs(struct pairs *all, const char *host, struct names 
 	return sum;
 }
 
-static void put_break(struct buf *out, const struct pair *sum, bool several)
+static void put_carriers(struct buf *out, const struct pair *sum)
 {
-	buf_fmt(out, " %s broken for %.0f s; ", several ? "are" : "is", sum->seconds);
-	buf_str(out, sum->carriers.n == 0 ? "nothing" : sum->carriers.n == 1 ? "node " : "nodes ");
+	if (sum->carriers.n == 0) {
+		buf_str(out, sum->kind == PAIR_BROKEN ? "nothing carries the traffic" : "no detour is in use");
+		return;
+	}
+	buf_str(out, sum->carriers.n == 1 ? "node " : "nodes ");
 	put_names(out, &sum->carriers);
-	buf_fmt(out, " %s %sthe traffic; check the network and the firewalls, in both directions",
-	        sum->carriers.n > 1 ? "carry" : "carries", sum->uncarried && sum->carriers.n > 0 ? "a part of " : "");
+	buf_fmt(out, " %s %sthe traffic", sum->carriers.n > 1 ? "carry" : "carries",
+	        sum->uncarried ? "a part of " : "");
 }
 
-static void tell_pairs(struct status *s, struct pairs *all)
+static void put_fault(struct buf *out, const struct pair *sum, bool several)
 {
+	const char *is = several ? "are" : "is", *s = several ? "" : "s", *check = "";
+
+	switch (sum->kind) {
+	case PAIR_LOSSY:
+		buf_fmt(out, " lose%s %.0f %% of %s packets; requests are slower, so check the network", s,
+		        100 * sum->loss / sum->reports, several ? "their" : "its");
+		return;
+	case PAIR_SLOW:
+		buf_fmt(out, " %s slow, with a round trip of %u ms; ", is, sum->rtt_ms);
+		check = "the routes, and the load of the network";
+		break;
+	case PAIR_BROKEN:
+		buf_fmt(out, " %s broken for %.0f s; ", is, sum->seconds);
+		check = "the network and the firewalls, in both directions";
+		break;
+	case PAIR_FLAPPING:
+		buf_fmt(out, " flap%s; ", s);
+		check = "the cables, switches and routes";
+		break;
+	case PAIR_BLACK_HOLE:
+		buf_fmt(out, " drop%s large packets; ", s);
+		check = "the MTU of each hop, and that ICMP passes";
+		break;
+	}
+	put_carriers(out, sum);
+	buf_fmt(out, "; check %s", check);
+}
+
+static void tell_pairs(struct status *s, struct pairs *all, enum pair_kind kind)
+{
+	for (size_t i = 0; i < all->n; i++)
+		all->v[i].told = all->v[i].kind != kind;
 	for (const char *host; (host = most_suspect(all)) != NULL;) {
 		struct names others = { 0 };
 		struct pair sum = take_pairs(all, host, &others);
@@ -215,18 +277,9 @@ static void tell_pairs(struct status *s, struct pairs *all)
 			        host);
 			put_names(&line, &others);
 		}
-		if (sum.loss > 0)
-			buf_fmt(&line, " %s %.0f %% of %s packets; requests are slower, so check the network",
-			        others.n > 1 ? "lose" : "loses", 100 * sum.loss / sum.reports,
-			        others.n > 1 ? "their" : "its");
-		else
-			put_break(&line, &sum, others.n > 1);
+		put_fault(&line, &sum, others.n > 1);
 		status_trouble(s, "link", "%.*s", BYTES_ARG(line));
 		buf_fini(&line);
-	}
-	for (size_t i = 0; i < all->n; i++) {
-		free(all->v[i].a);
-		free(all->v[i].b);
 	}
 }
 
@@ -237,7 +290,12 @@ static void find_pairs(struct status *s, bool lossy)
 	for (const struct link_fault *f = s->links.v; f < s->links.v + s->links.n; f++)
 		if ((f->loss > 0) == lossy && is_link_to_blame(s, f))
 			add_fault(s, all, f);
-	tell_pairs(s, all);
+	for (int kind = PAIR_BLACK_HOLE; kind >= PAIR_LOSSY; kind--)
+		tell_pairs(s, all, (enum pair_kind)kind);
+	for (size_t i = 0; i < all->n; i++) {
+		free(all->v[i].a);
+		free(all->v[i].b);
+	}
 	free(all);
 }
 

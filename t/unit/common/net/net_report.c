@@ -41,11 +41,13 @@ TEST(a_mended_link_is_reported_while_its_detour_is_still_in_use)
 	cut(0);
 	dial_servers(1, NET_STAY);
 	UNTIL(reports("{to=\"%s\",state=\"detour\",via=\"%s\"} ", t.server[0].addr, t.server[1].addr));
-	t.peer->stays_until_ms = UINT64_MAX;
+	path()->breaks = NET_PATH_FLAPS - 1;
+	path()->broken = true;
+	path()->broken_ms = clock_ms();
 	t.cut.s_addr = 0;
 	UNTIL(LINKS("direct", "1"));
 	CHECK(is_detoured());
-	t.peer->stays_until_ms = 0;
+	path()->breaks = 0;
 	UNTIL(net_is_up(t.peer) && !is_detoured());
 	end();
 }

@@ -155,12 +155,12 @@ TEST(an_instance_that_hangs_again_and_again_waits_longer)
 
 	begin(false);
 	dial_servers(2, NET_PREFER_FIRST);
-	for (unsigned flaps = 0; flaps < 2; flaps++) {
+	for (unsigned relapses = 0; relapses < 2; relapses++) {
 		UNTIL(current() == 0);
 		t.server[0].hangs = true;
 		request(&read, 0, true);
 		UNTIL(current() == 1);
-		CHECK_INT(t.peer->flaps, flaps);
+		CHECK_INT(t.peer->relapses, relapses);
 		t.server[0].hangs = false;
 	}
 	end();
@@ -269,7 +269,7 @@ TEST(a_process_that_wakes_spends_no_handshake_on_diallers_that_have_given_up)
 	step();
 	t.server[0].hangs = false;
 	UNTIL(current() == 0);
-	CHECK_INT(t.server[0].net->accepted, 1);
+	CHECK_INT(t.server[0].net->handshakes_accepted, 1);
 	end();
 }
 
@@ -293,6 +293,8 @@ TEST(a_broken_link_is_noticed_while_idle_and_a_node_carries_the_connection)
 	CHECK(t.server[0].got == 3 && t.server[1].got == 0);
 	t.cut.s_addr = 0;
 	UNTIL(net_is_up(t.peer) && !is_detoured());
+	net_way_working(t.peer->instances[0], NET_DETOURED)->spare_ticks = 1000; /* as if minutes had passed */
+	net_carrier_expire(t.client.net, UINT64_MAX);
 	UNTIL(t.server[1].net->conns.n == 0);
 	CHECK(t.client.net->bad == 0 && t.server[1].net->bad == 0);
 	end();
@@ -312,46 +314,51 @@ TEST(a_carrier_that_hangs_is_passed_over)
 	end();
 }
 
-/* The node of the next detour to this instance. */
-static int next_carrier(struct net_instance *to)
+/* Server 0 is dead, and the client is connected to the two others. */
+static void begin_with_carriers(struct net_peer *node[SERVERS])
 {
-	int fd, node = 0;
-	struct net_detour *d = net_detour_dial(t.client.net, to, &fd);
+	begin(true);
+	end_process(&t.server[0]);
+	for (int i = 0; i < SERVERS; i++)
+		node[i] = net_dial(t.client.net, t.server[i].addr, NULL, NULL);
+	UNTIL(net_is_up(node[1]) && net_is_up(node[2]));
+	allow_detours(&t.client, 3);
+}
 
-	while (strcmp(net_detour_carrier(d), t.server[node].addr) != 0)
-		node++;
-	close(fd);
-	net_detour_free(d);
-	return node;
+/* The node that gets the next question about this peer, or 0. */
+static int next_carrier(const struct net_peer *to)
+{
+	net_flush(t.client.net);
+	return net_carrier_seek(to->instances[0]) ? (int)TAILQ_FIRST(&t.client.net->dirty)->incarnation - 1 : 0;
 }
 
 TEST(targets_that_ask_in_turn_each_get_every_carrier)
 {
-	struct net_instance to[2] = { { .addr.text = t.server[0].addr }, { .addr.text = t.server[0].addr } };
+	struct net_peer *node[SERVERS];
 	int got[2] = { 0 };
 
-	begin(true);
-	allow_detours(&t.client, 3);
+	begin_with_carriers(node);
+	dial_servers(1, NET_STAY);
 	for (int i = 0; i < 4; i++)
-		got[i % 2] |= 1 << next_carrier(&to[i % 2]);
+		got[i % 2] |= 1 << next_carrier(i % 2 ? t.peer : node[0]);
 	CHECK(got[0] == 6 && got[1] == 6);
 	end();
 }
 
-TEST(a_node_that_is_known_to_hang_is_no_carrier_while_there_is_another)
+TEST(a_node_that_is_known_to_hang_is_no_carrier_until_it_wakes)
 {
-	struct net_instance to = { .addr.text = t.server[0].addr };
-	struct net_peer *hung;
+	struct net_peer *node[SERVERS];
 
-	begin(true);
-	allow_detours(&t.client, 3);
+	begin_with_carriers(node);
 	t.server[1].hangs = true;
-	hung = net_dial(t.client.net, t.server[1].addr, NULL, NULL);
-	CHECK(!net_is_up(hung));
+	UNTIL(!net_is_up(node[1]));
 	for (int i = 0; i < 4; i++)
-		CHECK_INT(next_carrier(&to), 2);
+		CHECK_INT(next_carrier(node[0]), 2);
 	allow_detours(&t.client, 2);
-	CHECK_INT(next_carrier(&to), 1);
+	CHECK_INT(next_carrier(node[0]), 0);
+	t.server[1].hangs = false;
+	UNTIL(net_is_up(node[1]));
+	CHECK_INT(next_carrier(node[0]), 1);
 	end();
 }
 
@@ -364,9 +371,9 @@ TEST(detours_do_not_get_rare_while_the_link_is_silent)
 	cut(0);
 	dial_servers(1, NET_STAY);
 	to = t.peer->instances[0];
-	to->detours = 100;
-	UNTIL(to->detours > 100);
-	CHECK(to->hangs && to->detour_at_ms <= clock_ms() + NET_RETRY_MS_MAX);
+	to->asks = 100;
+	UNTIL(to->asks > 100);
+	CHECK(to->hangs && to->ask_at_ms <= clock_ms() + NET_RETRY_MS_MAX);
 	t.server[1].hangs = false;
 	UNTIL(is_detoured());
 	end();
@@ -374,21 +381,18 @@ TEST(detours_do_not_get_rare_while_the_link_is_silent)
 
 TEST(a_carrier_is_not_asked_again_while_it_works_on_a_detour)
 {
-	struct net_instance to = { .addr.text = t.server[0].addr }, other = to;
-	struct net_detour *first;
+	struct net_instance *to;
 	uint64_t began;
-	int fd, second_fd;
-	bool advanced = false;
 
-	begin_with_detours();
+	begin(true);
+	t.server[0].hangs = t.server[1].hangs = true;
+	dial_servers(1, NET_STAY);
+	to = t.peer->instances[0];
 	began = clock_ms();
-	first = net_detour_dial(t.client.net, &to, &fd);
-	CHECK(net_detour_dial(t.client.net, &to, &second_fd) == NULL || clock_ms() >= began + NET_DETOUR_STEP_MS);
-	CHECK_INT(next_carrier(&other), 1);
-	UNTIL(advanced |= net_detour_has_advanced(first));
-	CHECK_INT(next_carrier(&to), 1);
-	close(fd);
-	net_detour_free(first);
+	CHECK(net_way_bypass(to, t.server[1].addr, began));
+	while (!net_way_bypass(to, t.server[1].addr, clock_ms()) && clock_ms() < began + PATIENCE_MS)
+		step();
+	CHECK(clock_ms() >= began + NET_DETOUR_STEP_MS && to->redials == 1);
 	end();
 }
 
@@ -403,9 +407,7 @@ TEST(a_slow_carrier_gets_the_time_to_finish_a_detour)
 	dial_servers(1, NET_STAY);
 	while (t.ups == 0 && clock_ms() < end_ms) {
 		let_timers_run(NET_DETOUR_STEP_MS / 4);
-		t.running = &t.server[1];
-		uv_run(&t.server[1].loop, UV_RUN_NOWAIT);
-		t.running = &t.client;
+		run_once(&t.server[1]);
 	}
 	CHECK(t.ups > 0);
 	end();
@@ -487,8 +489,11 @@ TEST(a_node_carries_only_to_addresses_that_it_knows)
 	allow_detours(&t.client, 2);
 	cut(0);
 	dial_servers(1, NET_STAY);
-	UNTIL(t.server[1].net->accepted == 2);
-	CHECK(t.ups == 0 && t.server[0].net->accepted == 1);
+	UNTIL(t.server[1].net->totals.frames_in >= 3);
+	CHECK_INT(t.server[1].net->knocks, 0);
+	CHECK(net_way_bypass(t.peer->instances[0], t.server[1].addr, clock_ms()));
+	UNTIL(t.server[1].net->handshakes_accepted == 2 && t.server[1].net->conns.n == 1);
+	CHECK(t.ups == 0 && t.server[0].net->handshakes_accepted == 0);
 	end();
 }
 
@@ -519,7 +524,7 @@ CHECK_MAIN(
 	X(a_doubted_instance_serves_until_another_is_reached) X(a_peer_that_hangs_is_told_from_one_that_is_dead)
 	X(a_broken_link_is_noticed_while_idle_and_a_node_carries_the_connection) X(a_carrier_that_hangs_is_passed_over)
 	X(targets_that_ask_in_turn_each_get_every_carrier) X(detours_do_not_get_rare_while_the_link_is_silent)
-	X(a_node_that_is_known_to_hang_is_no_carrier_while_there_is_another)
+	X(a_node_that_is_known_to_hang_is_no_carrier_until_it_wakes)
 	X(a_carrier_is_not_asked_again_while_it_works_on_a_detour) X(a_slow_carrier_gets_the_time_to_finish_a_detour)
 	X(a_process_that_wakes_spends_no_handshake_on_diallers_that_have_given_up)
 	X(a_carrier_holds_little_for_a_target_that_hangs) X(the_last_words_of_the_target_pass_the_detour)

@@ -1,10 +1,11 @@
 /*
  * net_ways.h: a client and three servers that may hang, with links that may break.
  * Each process has a loop of its own, and hangs while the test does not run that.  The test breaks the client's link to
- * one address by replacing connect and send.
+ * one address by replacing connect, send, shutdown and getsockopt.
  */
 #include <arpa/inet.h>
 #include <assert.h>
+#include <netinet/tcp.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
@@ -21,7 +22,7 @@ struct process {
 	char addr[128];
 	bool hangs, holds; /* holds: it answers no request, but runs */
 	int got;
-	size_t bytes;
+	size_t bytes, longest_send;
 	struct asked held;
 };
 
@@ -39,6 +40,8 @@ static struct {
 	struct in_addr leads_to[FDS]; /* the client's sockets */
 	bool spoiled[FDS];            /* it has lost bytes */
 	struct in_addr cut;
+	size_t passing_bytes; /* a send of so many passes the cut */
+	uint32_t rtt_us;      /* what TCP says of the cut link; 0: the truth */
 } t;
 
 int connect(int fd, __CONST_SOCKADDR_ARG to, socklen_t n)
@@ -59,22 +62,49 @@ int socketpair(int domain, int type, int protocol, int pair[2])
 	return rc;
 }
 
+static inline bool is_cut(int fd)
+{
+	return t.running == &t.client && t.leads_to[fd].s_addr != 0 && t.leads_to[fd].s_addr == t.cut.s_addr;
+}
+
+static inline bool is_lost(int fd, size_t bytes)
+{
+	t.spoiled[fd] |= is_cut(fd) && bytes > t.passing_bytes;
+	return t.running == &t.client && t.leads_to[fd].s_addr != 0 && t.spoiled[fd];
+}
+
 ssize_t send(int fd, const void *p, size_t n, int flags)
 {
-	if (t.running == &t.client && t.leads_to[fd].s_addr != 0) {
-		t.spoiled[fd] |= t.leads_to[fd].s_addr == t.cut.s_addr;
-		if (t.spoiled[fd])
-			return (ssize_t)n;
-	}
-	return syscall(SYS_sendto, fd, p, n, flags, NULL, 0);
+	t.running->longest_send = MAX(t.running->longest_send, n);
+	return is_lost(fd, n) ? (ssize_t)n : syscall(SYS_sendto, fd, p, n, flags, NULL, 0);
+}
+
+int shutdown(int fd, int how)
+{
+	return is_lost(fd, 1) ? 0 : (int)syscall(SYS_shutdown, fd, how);
+}
+
+int getsockopt(int fd, int level, int name, void *value, socklen_t *n)
+{
+	int rc = (int)syscall(SYS_getsockopt, fd, level, name, value, n);
+
+	if (rc == 0 && level == IPPROTO_TCP && name == TCP_INFO && is_cut(fd) && t.rtt_us > 0)
+		memcpy((char *)value + offsetof(struct tcp_info, tcpi_rtt), &t.rtt_us, sizeof t.rtt_us);
+	return rc;
+}
+
+/* Also if it hangs. */
+static inline void run_once(struct process *p)
+{
+	t.running = p;
+	uv_run(&p->loop, UV_RUN_NOWAIT);
+	t.running = &t.client;
 }
 
 static inline void run(struct process *p)
 {
-	t.running = p;
 	if (!p->hangs && p->net != NULL)
-		uv_run(&p->loop, UV_RUN_NOWAIT);
-	t.running = &t.client;
+		run_once(p);
 }
 
 static inline void step(void)
@@ -148,7 +178,7 @@ static inline void begin(bool tls)
 	const char *hosts[SERVERS];
 	struct buf ca = { 0 }, key = { 0 }, pem = { 0 }, why = { 0 };
 	struct net_identity id = here_id;
-	char path[160];
+	char file[160];
 
 	memset(&t, 0, sizeof t);
 	t.running = &t.client;
@@ -162,10 +192,10 @@ static inline void begin(bool tls)
 	}
 	cert_authority(id.cluster, 90, &ca, &key);
 	CHECK(cert_issue(buf_view(&ca), buf_view(&key), id.cluster, &(struct cert_host){ hosts, SERVERS, roles, 2, BYTES_NONE }, 60, &pem, &why));
-	snprintf(path, sizeof path, "%s/ca.pem", t.dir);
-	assert(file_replace(path, buf_view(&ca), 0) == 0);
-	snprintf(path, sizeof path, "%s/host.pem", t.dir);
-	assert(file_replace(path, buf_view(&pem), 0) == 0);
+	snprintf(file, sizeof file, "%s/ca.pem", t.dir);
+	assert(file_replace(file, buf_view(&ca), 0) == 0);
+	snprintf(file, sizeof file, "%s/host.pem", t.dir);
+	assert(file_replace(file, buf_view(&pem), 0) == 0);
 	for (int i = 0; i < SERVERS; i++) {
 		if (tls)
 			snprintf(t.server[i].addr, sizeof t.server[i].addr, "tls:%s:7000", t.host[i]);
@@ -211,6 +241,12 @@ static inline int current(void)
 static inline bool is_detoured(void)
 {
 	return net_is_up(t.peer) && t.peer->conn->detour != NULL;
+}
+
+/* To the host of server 0. */
+static inline struct net_path *path(void)
+{
+	return &t.peer->instances[0]->host->path;
 }
 
 static inline void dial_servers(size_t n, enum net_choice choice)

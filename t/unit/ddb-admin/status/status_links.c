@@ -104,6 +104,39 @@ TEST(links_with_a_host_in_common_share_a_line)
 	       "link: the links between host c and hosts a, b, d lose 10 % of their packets; requests are slower, so check the network\n");
 }
 
+static void finds(int process, const char *to, const char *via, enum net_path_fault fault)
+{
+	struct msg_process_link m = { bytes_str(to), bytes_str(via), NET_REPORT_DIRECT, .fault = (uint8_t)fault, .rtt_ms = 210 };
+	struct buf list = { 0 };
+
+	MSG_LIST_PUT(&list, process_link, &m, MSG_VERSION);
+	link_faults_read(&s.links, processes[process].name, buf_view(&list));
+	CHECK(link_faults_stalls(&s.links.v[s.links.n - 1]) == (fault != NET_PATH_SLOW));
+	buf_fini(&list);
+}
+
+TEST(a_link_is_named_by_the_fault_that_explains_the_others)
+{
+	begin();
+	finds(NODE_B, "tls:c:1", "tls:a:1", NET_PATH_FLAPPING);
+	says(NODE_C, DETOUR("b:1", "a", "4"));
+	finds(NODE_A, "tls:d:1", "", NET_PATH_SLOW);
+	finds(NODE_B, "tls:d:1", "", NET_PATH_SLOW);
+	expect("link: the link between hosts b and c flaps; node a carries the traffic; check the cables, switches and routes\n"
+	       "link: the links between host d and hosts a, b are slow, with a round trip of 210 ms; no detour is in use; "
+	       "check the routes, and the load of the network\n");
+	begin();
+	says(NODE_C, DETOUR("b:1", "a", "12"));
+	finds(NODE_B, "tls:c:1", "tls:a:1", NET_PATH_FLAPPING);
+	expect("link: the link between hosts b and c is broken for 12 s; node a carries the traffic" ADVICE);
+	begin();
+	finds(NODE_B, "tls:c:1", "tls:a:1", NET_PATH_BLACK_HOLE);
+	finds(NODE_C, "tls:b:1", "tls:a:1", NET_PATH_FLAPPING);
+	says(NODE_C, DETOUR("b:1", "a", "12"));
+	expect("link: the link between hosts b and c drops large packets; node a carries the traffic; "
+	       "check the MTU of each hop, and that ICMP passes\n");
+}
+
 TEST(short_faults_and_strangers_are_no_trouble)
 {
 	begin();
@@ -154,5 +187,6 @@ TEST(processes_without_a_port_are_named_once_for_other_hosts)
 }
 
 CHECK_MAIN(X(a_broken_link_is_one_line_that_names_the_carriers) X(links_with_a_host_in_common_share_a_line)
+           X(a_link_is_named_by_the_fault_that_explains_the_others)
            X(short_faults_and_strangers_are_no_trouble) X(the_links_to_a_process_that_does_not_answer_are_not_blamed)
            X(a_host_whose_processes_all_fail_alike_is_one_line) X(processes_without_a_port_are_named_once_for_other_hosts))
