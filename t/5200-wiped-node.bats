@@ -52,6 +52,7 @@ equal() {
 wipe() { # node-NAME[/DIRECTORY]
 	local node=${1%%/*} pid
 	pid=$(pid_of ddb-node "${node#node-}")
+	kill -STOP "$pid" # or it would restore the files
 	mv "$DDB_HOME/$1" "$(mktemp -d -p "$DDB_HOME/..")"
 	kill -9 "$pid" 2>/dev/null || :
 }

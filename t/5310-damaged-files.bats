@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The log, the manifest and the identity of a node are damaged.  A cluster with one replica shows that the node needs no other to heal.
+# The files of a node are damaged or deleted.  A cluster with one replica shows that the node needs no other to heal.
 load bash/helpers
 load bash/damage
 
@@ -52,4 +52,54 @@ starts_with_all_items() {
 	bad_sector "$A"/store/*.db 8192
 	starts_with_all_items
 	grep 'is made anew from that' "$DDB_HOME/log/node-a.log"
+}
+
+has_restored() { # TIMES
+	[ "$(grep -cE 'has restored ([1-9][0-9]*) of \1 such files' "$DDB_HOME/log/node-a.log")" -eq "$1" ]
+}
+
+add_item() {
+	ITEMS=$((ITEMS + 1))
+	wait_for ddb put items "{\"id\":$ITEMS}"
+}
+
+@test "deleted: no write is acknowledged before the log is back" {
+	fill --replicas 1
+	rm "$A"/wal/*.seg
+	add_item
+	assert_file_exist "$A/wal/000000000001.seg"
+	kill -KILL "$(pid_of ddb-node a)"
+	cluster_stop
+	starts_with_all_items
+}
+
+replace_wal() {
+	mv "$A/wal" "$TEMP/wal" && cp -a "$TEMP/wal" "$A/wal"
+}
+
+# bats test_tags=long
+@test "deleted: an idle node restores any file or directory" {
+	local times=0 harm
+	fill --replicas 1
+	cluster_stop
+	cluster_start
+	for harm in "rm $A/store/*.run" "rm $A/store/*.db*" "rm $A/identity" "mv $A/store $TEMP" replace_wal "rm -r $A"; do
+		$harm
+		wait_for has_restored $((++times))
+		add_item
+	done
+	rm "$A"/store/*
+	cluster_stop
+	starts_with_all_items
+}
+
+# bats test_tags=long
+@test "deleted: a truncated log is replaced" {
+	fill --replicas 1
+	wait_for test -e "$A/wal/000000000001.parity"
+	truncate -s 0 "$A"/wal/*.seg
+	wait_for test ! -e "$A/wal/000000000001.seg"
+	add_item
+	cluster_stop
+	starts_with_all_items
 }

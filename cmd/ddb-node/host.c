@@ -6,6 +6,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "disk/held.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -335,6 +336,8 @@ static void on_tick(uv_timer_t *t)
 
 	check_stalls(h, clock_us());
 	wal_disk_tick(h->disk, clock_us());
+	if (held_patrol(clock_us()))
+		wal_distrust(replica_wal(h->node));
 	reclaim_space(h, clock_us());
 	if (h->level >= FORMAT_LEVEL_ENCRYPTION)
 		encryption_tick(h->encryption, clock_us());
@@ -380,6 +383,7 @@ static void wake_store(void *arg)
 static void failed(void *arg)
 {
 	(void)arg;
+	held_check_all();
 	log_queue_exit(DDB_EXIT_IO);
 }
 

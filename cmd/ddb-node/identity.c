@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "disk/held.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -131,13 +132,12 @@ static int put_all_aside(struct identity *id)
 	return 0;
 }
 
-int identity_open(struct identity *id, const char *home, const char *name, const uint8_t cluster[16])
+int identity_lock(struct identity *id, const char *home, const char *name)
 {
 	char *path;
 	int code = 0;
 
 	*id = (struct identity){ .lock = -1 };
-	memcpy(id->cluster, cluster, 16);
 	id->dir = mem_fmt("%s/node-%s", home, name);
 	path = mem_fmt("%s/lock", id->dir);
 	if (mkdir(id->dir, 0700) < 0 && errno != EEXIST) {
@@ -147,11 +147,17 @@ int identity_open(struct identity *id, const char *home, const char *name, const
 	} else if (flock(id->lock, LOCK_EX | LOCK_NB) < 0) {
 		log_err("%s: another process uses this directory", id->dir);
 		code = DDB_EXIT_BUSY;
-	} else {
-		code = load(id, cluster);
 	}
 	free(path);
 	return code;
+}
+
+int identity_open(struct identity *id, const char *home, const char *name, const uint8_t cluster[16])
+{
+	int code = identity_lock(id, home, name);
+
+	memcpy(id->cluster, cluster, 16);
+	return code != 0 ? code : load(id, cluster);
 }
 
 int identity_expect(struct identity *id, uint32_t number)
@@ -175,7 +181,9 @@ int identity_save(const struct identity *id)
 	for (size_t i = 0; i < id->keys.n; i++)
 		buf_fmt(&text, "%s" KEYRING_ID "%s", i == 0 ? "keys " : "", id->keys.v[i].key,
 		        i + 1 < id->keys.n ? " " : "\n");
+	held_drop(id->dir, "identity");
 	rc = file_replace(path, buf_view(&text), FILE_DURABLE);
+	held_add(-1, id->dir, "identity", HELD_STATE);
 	buf_fini(&text);
 	free(path);
 	return rc == 0 ? 0 : DDB_EXIT_IO;

@@ -27,6 +27,7 @@ struct identity {
  * format, a key cannot be had).
  */
 int identity_open(struct identity *id, const char *home, const char *name, const uint8_t cluster[16]);
+int identity_lock(struct identity *id, const char *home, const char *name); /* the same, but reads nothing */
 /*
  * If the directory belongs to another node number, a removed node had the same name: put its files aside.  Returns 0,
  * or an exit code after saying why.

@@ -1,6 +1,8 @@
 /* ddb-node: storage and log replicas of many partitions.  See ddb-node(8). */
 #include <stdlib.h>
+#include <string.h>
 
+#include "disk/held.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -16,6 +18,7 @@
 #include "settings/copy/settings_follow.h"
 #include "settings/settings_file.h"
 #include "show.h"
+#include "undelete.h"
 
 #define SEGMENT_BYTES_MIN (8u << 20)
 #define SEGMENT_BYTES (16u << 20)
@@ -123,14 +126,17 @@ static int serve(const struct cluster_node *self, struct identity *id)
 		return code;
 	choose_log_sizes(&o);
 	read_settings(&o);
+	undelete_arm(d.home, name, id);
 	h = host_new(&d, self, id, &o, &code);
 	if (h == NULL)
 		return code;
+	held_add(-1, id->dir, "identity", HELD_STATE);
 	daemon_ready(&d);
 	log_info("serves as incarnation %u", id->incarnation);
 	config = settings_follow_open_node(&d, self->name);
 	code = daemon_run(&d, host_stop, h);
 	settings_follow_close(config);
+	held_check_all();
 	retired = host_retired_as(h);
 	host_free(h);
 	return retired != MSG_STANDING_SOUND ? retire(id, retired) : code;
@@ -145,6 +151,8 @@ int main(int argc, char **argv)
 
 	mem_keep((size_t)128 << 20); /* batches of entries */
 	log_open("ddb-node");
+	if (argc > 1 && strcmp(argv[1], UNDELETE_OPTION) == 0)
+		return undelete_run(argv + 2);
 	node_options_default(&node);
 	node.service.vector_bytes = default_vector_bytes();
 	daemon_parse(&d, SETTING_BY_NODE, &usage, argc, argv);

@@ -205,6 +205,23 @@ pid_t compat_gettid(void)
 	return (pid_t)syscall(SYS_gettid);
 }
 
+int compat_inode(const char *path, uint64_t *inode)
+{
+	struct stat st;
+#ifdef STATX_INO
+	struct statx x;
+
+	if (statx(AT_FDCWD, path, 0, STATX_INO, &x) == 0) {
+		*inode = x.stx_ino;
+		return 0;
+	}
+#endif
+	if (stat(path, &st) != 0)
+		return -1;
+	*inode = st.st_ino;
+	return 0;
+}
+
 uint64_t compat_birth_s(const char *path)
 {
 	struct stat st;

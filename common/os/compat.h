@@ -44,6 +44,8 @@ int compat_rename_exchange(int dir, const char *one, const char *other);
  * file system cannot tell, and the caller must read in a way that may wait.
  */
 ssize_t compat_pread_cached(int fd, void *to, size_t n, uint64_t at);
+/* The number of a file, without its times: from Linux 6.13 on, to look at them makes the next write update them. */
+int compat_inode(const char *path, uint64_t *inode);
 pid_t compat_gettid(void);
 /* When a file was made (statx, Linux 4.11), since the epoch.  The fallback is its last change.  0: unknown. */
 uint64_t compat_birth_s(const char *path);

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/mem.h"
+#include "cmd/ddb-node/undelete.h"
 #include "cmd/ddb-node/check.h"
 #include "cmd/ddb-node/disk/lsm/lsm.h"
 #include "cmd/ddb-node/disk/room.h"
@@ -225,6 +226,8 @@ bool wal_disk_is_left(const struct wal_disk *d) { return false; }
 uint64_t wal_disk_write(struct wal_disk *d, struct wal *w) { abort(); }
 void wal_disk_tally_keys(struct wal_disk *d, const struct wal *w, struct key_tally *out) { wal_tally_keys(w, out); }
 void wal_disk_tick(struct wal_disk *d, uint64_t now_us) {}
+void undelete_arm(const char *home, const char *node, const struct identity *id) {}
+int undelete_run(char **args) { abort(); }
 void wal_disk_shed(struct wal_disk *d) {}
 void wal_disk_probe(struct wal_disk *d) {}
 uint64_t wal_disk_stalled_us(struct wal_disk *d, uint64_t now_us) { return 0; }

@@ -520,6 +520,12 @@ bool wal_read(struct wal *w, uint64_t position, uint64_t group, uint64_t slot, s
 	return r.group == group && r.slot == slot && take_body(w, s, &r, out);
 }
 
+void wal_distrust(struct wal *w)
+{
+	for (size_t i = 0; i < w->n; i++)
+		w->segments[i].damaged = true;
+}
+
 uint64_t wal_trim(struct wal *w, uint64_t position)
 {
 	size_t gone = 0;

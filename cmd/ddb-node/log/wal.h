@@ -133,6 +133,7 @@ bool wal_read(struct wal *w, uint64_t position, uint64_t group, uint64_t slot, s
  * kept.
  */
 uint64_t wal_trim(struct wal *w, uint64_t position);
+void wal_distrust(struct wal *w);        /* all present segments count as damaged */
 uint64_t wal_bytes(const struct wal *w); /* from the first kept position to the end */
 
 void wal_set_key(struct wal *w, uint64_t key); /* for the records that are appended from now on; the keyring has it */

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "disk/held.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -300,17 +301,22 @@ static int by_file(const void *a, const void *b)
 	return strcmp((*(struct lsm_run *const *)a)->info.file, (*(struct lsm_run *const *)b)->info.file);
 }
 
+static bool is_manifest(const char *name)
+{
+	return strcmp(name, MANIFEST_FILE) == 0 || strcmp(name, MANIFEST_FILE "-wal") == 0 ||
+	       strcmp(name, MANIFEST_BACKUP_FILE) == 0;
+}
+
 static bool is_named(const struct load *l, struct lsm_run *const *sorted, const struct blob_uses *blobs,
                      const char *name)
 {
 	struct lsm_run wanted = { .info.file = (char *)name }, *w = &wanted;
 
-	return strcmp(name, MANIFEST_FILE) == 0 || strcmp(name, MANIFEST_FILE "-wal") == 0 ||
-	       strcmp(name, MANIFEST_BACKUP_FILE) == 0 || blob_uses_of(blobs, blob_number(name)) > 0 ||
+	return blob_uses_of(blobs, blob_number(name)) > 0 ||
 	       (l->n > 0 && bsearch(&w, sorted, l->n, sizeof *sorted, by_file) != NULL);
 }
 
-/* Deletes the files that the manifest does not name: uncommitted, half-written and damaged ones. */
+/* Deletes the files that the manifest does not name: uncommitted, half-written and damaged ones.  Holds the rest. */
 static int remove_orphans(const struct load *l)
 {
 	struct lsm_run **sorted = mem_copy(l->run, l->n * sizeof *sorted);
@@ -322,8 +328,10 @@ static int remove_orphans(const struct load *l)
 	if (l->n > 0)
 		qsort(sorted, l->n, sizeof *sorted, by_file);
 	while (r == 0 && (e = readdir(d)) != NULL)
-		if (is_ours(e->d_name) && !is_named(l, sorted, &blobs, e->d_name) &&
-		    unlinkat(dirfd(d), e->d_name, 0) != 0 && errno != ENOENT)
+		if (is_named(l, sorted, &blobs, e->d_name))
+			held_add(dirfd(d), l->s->dir, e->d_name, HELD_ROWS);
+		else if (is_ours(e->d_name) && !is_manifest(e->d_name) && unlinkat(dirfd(d), e->d_name, 0) != 0 &&
+		         errno != ENOENT)
 			r = -1;
 	if (r != 0)
 		log_err("%s: %m", l->s->dir);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include <uthash.h>
 
+#include "disk/held.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm_search.h"
@@ -36,6 +37,7 @@ int worker_open(struct worker *w)
 
 int worker_unlink(const struct worker *w, const char *name)
 {
+	held_drop(w->dir, name);
 	return unlinkat(w->fd, name, 0) == 0 || errno == ENOENT ? 0 : worker_fail(w, name, "unlink");
 }
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "disk/held.h"
 #include "base/fault.h"
 #include "base/file.h"
 #include "base/mem.h"
@@ -26,6 +27,7 @@ static int publish_file(struct worker *w, const char *name)
 	if (fd >= 0)
 		close(fd);
 	free(from);
+	held_add(w->fd, w->dir, name, HELD_ROWS);
 	return r;
 }
 

@@ -1,6 +1,7 @@
 #include "disk/run/manifest.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,6 +60,20 @@ static const char *const statement_texts[STATEMENTS] = {
 
 _Static_assert(STATEMENTS <= MANIFEST_STATEMENTS_MAX, "room for all of them");
 
+static void set_held(struct manifest *m, bool held)
+{
+	static const char *const names[] = { MANIFEST_FILE, MANIFEST_FILE "-wal" };
+	char *copy = mem_str(m->path);
+	const char *dir = dirname(copy);
+
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		if (m->held[i] != NULL)
+			held_drop(dir, names[i]);
+		m->held[i] = held ? held_add(-1, dir, names[i], HELD_STATE) : NULL;
+	}
+	free(copy);
+}
+
 int manifest_damaged(struct manifest *m)
 {
 	char *wal, *aside;
@@ -74,6 +89,7 @@ int manifest_damaged(struct manifest *m)
 	log_err("%s: the manifest is damaged, and has no sound backup; the file is put aside, and the rows come from "
 	        "other replicas",
 	        m->path);
+	set_held(m, false);
 	wal = mem_fmt("%s-wal", m->path);
 	aside = mem_fmt("%s.damaged", m->path);
 	if (sql_backup_remove(m->backup) == 0 && rename(m->path, aside) == 0)
@@ -121,6 +137,8 @@ static bool is_backed_up(const struct manifest *m)
 
 int manifest_save_backup(struct manifest *m)
 {
+	for (size_t i = 0; i < ARRAY_LEN(m->held); i++)
+		held_check(m->held[i]);
 	return m->backup != NULL ? sql_backup_save(m->backup, m->db) : 0;
 }
 
@@ -220,6 +238,7 @@ void manifest_close(struct manifest *m)
 		return;
 	for (int i = 0; i < STATEMENTS; i++)
 		sqlite3_finalize(m->statement[i]);
+	set_held(m, false);
 	sqlite3_close(m->db);
 	sql_backup_close(m->backup);
 	free(m->keys.v);
@@ -500,6 +519,7 @@ int manifest_commit(struct manifest *m)
 int manifest_verified(struct manifest *m)
 {
 	m->verified = true;
+	set_held(m, !m->read_only);
 	return manifest_save_backup(m);
 }
 

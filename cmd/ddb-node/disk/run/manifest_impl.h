@@ -4,6 +4,7 @@
 
 #include <sqlite3.h>
 
+#include "disk/held.h"
 #include "disk/run/manifest.h"
 
 /* Each has the tables of the one before.  It is written only when it is needed, so that a node can be downgraded. */
@@ -21,7 +22,8 @@ struct manifest {
 	sqlite3 *db;
 	char *path;
 	bool read_only, verified;
-	struct sql_backup *backup; /* NULL if read_only */
+	struct sql_backup *backup;       /* NULL if read_only */
+	const struct held_file *held[2]; /* the database and its -wal */
 	enum manifest_format format;
 	struct file_keys keys;
 	size_t wiped; /* so many entries of keys have had the file rebuilt after them */

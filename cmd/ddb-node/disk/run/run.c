@@ -4,11 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "disk/held.h"
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -69,6 +71,9 @@ int run_damaged(const char *path, const char *what, bool read_only)
 		return -1;
 	}
 	log_err("%s: %s is damaged; the file is put aside, and its rows come from other replicas", path, what);
+	aside = mem_str(path);
+	held_drop(dirname(aside), strrchr(path, '/') + 1);
+	free(aside);
 	aside = mem_fmt("%s.damaged", path);
 	if (rename(path, aside) != 0)
 		log_err("%s: rename: %m", path);

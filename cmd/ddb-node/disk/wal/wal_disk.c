@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "disk/held.h"
 #include "base/clock.h"
 #include "base/condvar.h"
 #include "base/fault.h"
@@ -223,6 +224,7 @@ static void remove_unused(struct wal_disk *d, uint64_t seq)
 	char name[WAL_DISK_NAME_BYTES];
 
 	wal_disk_segment_name(name, seq);
+	held_drop(d->dir, name);
 	wal_disk_parity_remove(d, seq);
 	if (unlinkat(d->dirfd, name, 0) == 0)
 		d->stock.reused.seq = 0;
@@ -480,15 +482,17 @@ static int find_spares(struct wal_disk *d)
 }
 
 /* Only the last segment can be an unused one. */
-static int find_reused(struct wal_disk *d)
+static int find_segments_on_disk(struct wal_disk *d)
 {
 	uint64_t *found = mem_resize(NULL, WAL_SEGMENTS_MAX * sizeof *found);
 	int n = list_files(d, ".seg", found, WAL_SEGMENTS_MAX);
 	char name[WAL_DISK_NAME_BYTES];
 
-	if (n > 0) {
-		wal_disk_segment_name(name, found[n - 1]);
-		d->stock.reused = wal_disk_examine(d, name, found[n - 1]);
+	for (int i = 0; i < n; i++) {
+		wal_disk_segment_name(name, found[i]);
+		held_add(d->dirfd, d->dir, name, HELD_SEGMENT);
+		if (i + 1 == n)
+			d->stock.reused = wal_disk_examine(d, name, found[i]);
 	}
 	free(found);
 	return n < 0 ? -1 : 0;
@@ -521,7 +525,7 @@ static int open_dir(struct wal_disk *d)
 		return -1;
 	if (unlinkat(d->dirfd, WAL_DISK_TEMPORARY, 0) != 0 && errno != ENOENT)
 		return wal_disk_fail(d, WAL_DISK_TEMPORARY, "unlink");
-	if (find_spares(d) != 0 || find_reused(d) != 0 || remove_stray_parity(d) != 0)
+	if (find_spares(d) != 0 || find_segments_on_disk(d) != 0 || remove_stray_parity(d) != 0)
 		return -1;
 	d->shown = d->stock;
 	/* The last renames of an earlier process may not be durable yet. */

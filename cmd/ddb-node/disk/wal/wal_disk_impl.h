@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "disk/held.h"
 #include "disk/stall.h"
 #include "disk/wal/wal_disk.h"
 #include "disk/wal/wal_pace.h"
@@ -90,8 +91,9 @@ struct wal_disk {
 	uint64_t rest_until; /* end of the pause after a batch; 0: no pause */
 	int fd;              /* of the segment written to */
 	uint64_t fd_seq;
-	int probe_fd; /* of a file without a name */
-	uint64_t key; /* of the last order to prepare */
+	const struct held_file *held; /* that segment */
+	int probe_fd;                 /* of a file without a name */
+	uint64_t key;                 /* of the last order to prepare */
 	struct wal_disk_stock stock;
 	struct {
 		uint64_t seq, bytes; /* seq 0: nothing being made */

@@ -154,6 +154,7 @@ static int remove_other_keys(struct wal_disk *d, uint64_t seq)
 		return 0;
 	s->reused.seq = 0;
 	wal_disk_segment_name(name, seq);
+	held_drop(d->dir, name);
 	return remove_synced(d, name);
 }
 
@@ -208,6 +209,7 @@ int wal_disk_put(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *too
 	if (write_all(d, d->fd, name, j->p, j->n, j->off) != 0 || wal_disk_sync_file(d, d->fd, name) != 0)
 		return -1;
 	*took_us = clock_us() - start;
+	held_check(d->held);
 	wal_disk_parity_add(d, j);
 	metrics_observe(&d->metrics.sync_us, *took_us);
 	metrics_add(&d->metrics.syncs, 1);
@@ -230,6 +232,9 @@ static int do_job(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *to
 		d->fd = openat(d->dirfd, name, O_WRONLY | O_CLOEXEC | (d->never_sync ? O_CREAT : 0), 0600);
 		if (d->fd < 0)
 			return wal_disk_fail(d, name, "open");
+		d->held = held_add(d->dirfd, d->dir, name, HELD_SEGMENT);
+		if (faccessat(d->dirfd, name, F_OK, 0) != 0) /* deleted before it was held */
+			return wal_disk_fail(d, name, "open");
 		metrics_add(&d->metrics.segments, 1);
 		d->owed = 0;
 	}
@@ -243,6 +248,7 @@ static int do_recycle(struct wal_disk *d, struct wal_disk_file f)
 	struct stat st;
 
 	wal_disk_segment_name(name, f.seq);
+	held_drop(d->dir, name);
 	wal_disk_parity_remove(d, f.seq);
 	if (d->stock.nspares == WAL_DISK_SPARES_MAX || d->never_sync || f.damaged || f.key != d->key)
 		return remove_synced(d, name);
