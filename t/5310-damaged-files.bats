@@ -103,3 +103,30 @@ replace_wal() {
 	cluster_stop
 	starts_with_all_items
 }
+
+@test "identity: a flipped bit and a bad sector cost nothing" {
+	temp_dir
+	ddb encrypt new-key "$TEMP/key"
+	fill --replicas 1 --encryption-key "$TEMP/key"
+	cp "$A/identity" "$TEMP/identity"
+	for harm in flip_bit bad_sector; do
+		cluster_stop
+		"$harm" "$A/identity" $(($(wc -c <"$TEMP/identity") - 3)) # in the id of the key
+		starts_with_all_items
+		cmp "$A/identity" "$TEMP/identity"
+	done
+}
+
+# bats test_tags=long
+@test "manifest: if its backup is gone too, the runs are kept, and status names them" {
+	fill
+	cluster_stop
+	rm "$A"/store/*.db-backup
+	bad_sector "$A"/store/*.db 0
+	cluster_start
+	wait_for ddb status
+	compgen -G "$A/lost-1-store/*.run"
+	run -0 ddb status
+	assert_output --regexp 'note: node-a has set [0-9.]+[KM] of old files aside'
+	assert_equal "$(ddb scan items --count)" "$ITEMS"
+}

@@ -6,6 +6,7 @@
 #include "balance/node_admin.h"
 #include "balance/readiness.h"
 #include "balance/splits.h"
+#include "balance/standings.h"
 #include "catalogue/lease.h"
 #include "catalogue/state.h"
 #include "control/archive_lease.h"

@@ -544,21 +544,26 @@ static uint64_t flush_bytes(uint32_t incarnation, const struct diskfree *disk)
 	return disk->floor > 0 ? MAX(bytes * disk->floor / DISKFREE_FLOOR_BYTES_MAX, FLUSH_BYTES_MIN) : bytes;
 }
 
-static bool open_storage(struct host *h, const char *dir, const struct host_options *o)
+static bool open_storage(struct host *h, const struct identity *id, const struct host_options *o)
 {
-	char *wal = mem_fmt("%s/wal", dir), *store = mem_fmt("%s/store", dir);
+	char *wal = mem_fmt("%s/wal", id->dir), *store = mem_fmt("%s/store", id->dir);
+	bool unlisted = false;
+	struct lsm_options options = { .dir = store,
+		                       .change_log_bytes = o->node.replica.stream_bytes,
+		                       .memory_bytes = o->memory_bytes,
+		                       .open_max = store_files_max(),
+		                       .key = o->key,
+		                       .unlisted = &unlisted,
+		                       .notify = wake_store,
+		                       .failed = failed,
+		                       .arg = h };
 
-	room_open(&h->room, dir);
+	room_open(&h->room, id->dir);
 	h->disk = wal_disk_open(wal, wake_wal, failed, h);
-	h->stores = lsm_open(&(struct lsm_options){ .dir = store,
-	                                            .change_log_bytes = o->node.replica.stream_bytes,
-	                                            .memory_bytes = o->memory_bytes,
-	                                            .open_max = store_files_max(),
-	                                            .flush_bytes = flush_bytes(h->incarnation, &h->room.store),
-	                                            .key = o->key,
-	                                            .notify = wake_store,
-	                                            .failed = failed,
-	                                            .arg = h });
+	options.flush_bytes = flush_bytes(h->incarnation, &h->room.store);
+	h->stores = lsm_open(&options);
+	if (unlisted && identity_put_store_aside(id) == 0)
+		h->stores = lsm_open(&options);
 	free(wal);
 	free(store);
 	if (h->stores != NULL)
@@ -671,7 +676,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	if (!wakeup_open(&h->wal_done, &h->d->loop, on_wal, h) ||
 	    !wakeup_open(&h->store_done, &h->d->loop, on_store, h))
 		return DDB_EXIT_IO;
-	if (!open_storage(h, id->dir, o))
+	if (!open_storage(h, id, o))
 		return DDB_EXIT_IO;
 	memcpy(wal.cluster, h->d->cluster.id, 16);
 	update_merging_gauge(h);
@@ -695,13 +700,13 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 		return DDB_EXIT_USAGE;
 	if (first)
 		await_disk(h);
-	id->used = true;
-	if (first && identity_save(id) != 0)
+	if (identity_use(id) != 0)
 		return DDB_EXIT_IO;
 	h->encryption = encryption_new(
 		&(struct encryption_options){ h->d->home, id, replica_wal(h->node), h->disk, h->stores, o->key });
 	net_set_incarnation(h->d->net, id->incarnation);
 	h->metrics.node = h->node;
+	h->metrics.leftover_bytes = o->leftover_bytes;
 	h->metrics.disk = h->disk;
 	h->metrics.store = h->stores;
 	h->metrics.room = &h->room;

@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #include "disk/held.h"
+#include "home/home_identity.h"
+#include "home/home_mount.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -20,7 +22,6 @@
 
 #define FORMAT_PLAIN 1
 #define FORMAT 2 /* with the line `keys` */
-#define FILE_BYTES_MAX 16384
 #define LOST_MAX 1000
 #define INCARNATION_MAX 0xffffffu /* a ballot has 24 bits for its replica */
 
@@ -35,7 +36,7 @@ static bool log_exists(const char *dir)
 	if (d == NULL)
 		return false;
 	while (!found && (e = readdir(d)) != NULL)
-		found = strstr(e->d_name, ".seg") != NULL;
+		found = file_has_ending(e->d_name, ".seg");
 	closedir(d);
 	return found;
 }
@@ -74,17 +75,21 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 static int load(struct identity *id, const uint8_t cluster[16])
 {
 	char *path = mem_fmt("%s/identity", id->dir);
-	char text[FILE_BYTES_MAX + 1];
-	FILE *f = fopen(path, "re");
+	struct buf text = { .max = HOME_LEFTOVERS_IDENTITY_BYTES_MAX };
 	int code = 0;
 
-	if (f != NULL) {
-		text[fread(text, 1, FILE_BYTES_MAX, f)] = '\0';
-		fclose(f);
-		code = parse(id, path, text, cluster);
+	if (home_identity_read(path, &text, &id->unsure) == 0) {
+		char *copy = buf_take_str(&text);
+
+		if (id->unsure)
+			log_warn("%s is damaged; its backup takes its place", path);
+		code = parse(id, path, copy, cluster);
+		id->replaceable = code == 0;
+		free(copy);
 	} else if (errno != ENOENT) {
 		code = file_failed(path);
 	}
+	buf_fini(&text);
 	if (code == 0 && !host_keys_need_all(id->dir, &id->keys))
 		code = DDB_EXIT_USAGE;
 	if (code == 0 && id->used && !log_exists(id->dir)) {
@@ -98,8 +103,11 @@ static int load(struct identity *id, const uint8_t cluster[16])
 
 static int put_aside(const struct identity *id, const char *what)
 {
-	char *from = mem_fmt("%s/%s", id->dir, what), *to = mem_fmt("%s/lost-%u-%s", id->dir, id->incarnation, what);
-	int rc;
+	bool stays = home_mount_is(id->dir, what);
+	char *from = mem_fmt("%s/%s", id->dir, what);
+	const char *within = stays ? from : id->dir;
+	char *to = mem_fmt("%s/lost-%u-%s", within, id->incarnation, what);
+	int rc = 0;
 
 	/*
 	 * An incarnation is lost once.  But files without one, such as wal/ without an identity, may be put aside
@@ -107,24 +115,57 @@ static int put_aside(const struct identity *id, const char *what)
 	 */
 	for (int i = 2; i < LOST_MAX && access(to, F_OK) == 0; i++) {
 		free(to);
-		to = mem_fmt("%s/lost-%u.%d-%s", id->dir, id->incarnation, i, what);
+		to = mem_fmt("%s/lost-%u.%d-%s", within, id->incarnation, i, what);
 	}
-	rc = rename(from, to);
-
-	if (rc < 0 && errno == ENOENT)
-		rc = 0;
-	if (rc < 0)
+	if (stays) {
+		rc = home_mount_move(from, to) ? 0 : -1;
+		rmdir(to); /* if there was nothing to move */
+	} else if (rename(from, to) != 0 && errno != ENOENT) {
 		log_err("%s: %m", from);
+		rc = -1;
+	}
 	free(from);
 	free(to);
 	return rc;
+}
+
+/* The mark names the cluster, because after a rescue the other replicas are not the same. */
+static char *replaceable_mark(const struct identity *id, const char *store)
+{
+	struct buf path = { 0 };
+
+	buf_fmt(&path, "%s/replaceable-", store);
+	buf_hex(&path, (struct bytes){ id->cluster, sizeof id->cluster });
+	return buf_take_str(&path);
+}
+
+bool identity_is_replaceable(const struct identity *id, const char *store)
+{
+	char *mark = replaceable_mark(id, store);
+	bool is = access(mark, F_OK) == 0;
+
+	free(mark);
+	return is;
+}
+
+int identity_put_store_aside(const struct identity *id)
+{
+	char *store = mem_fmt("%s/store", id->dir), *mark = replaceable_mark(id, store);
+
+	if (id->replaceable)
+		mknod(mark, S_IFREG | 0600, 0);
+	else if (unlink(mark) == 0) /* the operator has put this store back */
+		file_sync(store);
+	free(store);
+	free(mark);
+	return put_aside(id, "store") == 0 && file_sync(id->dir) == 0 ? 0 : DDB_EXIT_IO;
 }
 
 static int put_all_aside(struct identity *id)
 {
 	/* Remove the identity first: without it the node cannot vote. */
 	if (put_aside(id, "identity") < 0 || file_sync(id->dir) < 0 || put_aside(id, "wal") < 0 ||
-	    put_aside(id, "store") < 0 || file_sync(id->dir) < 0)
+	    identity_put_store_aside(id) != 0)
 		return DDB_EXIT_IO;
 	id->incarnation = 0;
 	id->used = false;
@@ -166,27 +207,50 @@ int identity_expect(struct identity *id, uint32_t number)
 		return 0;
 	log_info("%s: node %u, which was removed, has left files here; they stay in lost-%u-*", id->dir, id->number,
 	         id->incarnation);
+	id->replaceable = false;
 	return put_all_aside(id);
+}
+
+static void put_text(const struct identity *id, struct buf *text)
+{
+	buf_fmt(text, "format %d\ncluster ", id->keys.n > 0 ? FORMAT : FORMAT_PLAIN);
+	buf_hex(text, (struct bytes){ id->cluster, sizeof id->cluster });
+	buf_fmt(text, "\nnode %u\nincarnation %u\nused %s\n", id->number, id->incarnation, id->used ? "yes" : "no");
+	for (size_t i = 0; i < id->keys.n; i++)
+		buf_fmt(text, "%s" KEYRING_ID "%s", i == 0 ? "keys " : "", id->keys.v[i].key,
+		        i + 1 < id->keys.n ? " " : "\n");
+}
+
+static int write_identity(const struct identity *id, bool changed)
+{
+	char *path = mem_fmt("%s/identity", id->dir);
+	struct buf text = { 0 };
+	int rc = 0;
+
+	put_text(id, &text);
+	held_drop(id->dir, "identity");
+	if (changed)
+		rc = file_replace(path, buf_view(&text), FILE_DURABLE);
+	held_add(-1, id->dir, "identity", HELD_STATE);
+	if (rc == 0 && id->used && file_exists(id->dir, "wal"))
+		home_identity_back_up(path, buf_view(&text));
+	buf_fini(&text);
+	free(path);
+	return rc == 0 ? 0 : DDB_EXIT_IO;
 }
 
 int identity_save(const struct identity *id)
 {
-	char *path = mem_fmt("%s/identity", id->dir);
-	struct buf text = { 0 };
-	int rc;
+	return write_identity(id, true);
+}
 
-	buf_fmt(&text, "format %d\ncluster ", id->keys.n > 0 ? FORMAT : FORMAT_PLAIN);
-	buf_hex(&text, (struct bytes){ id->cluster, sizeof id->cluster });
-	buf_fmt(&text, "\nnode %u\nincarnation %u\nused %s\n", id->number, id->incarnation, id->used ? "yes" : "no");
-	for (size_t i = 0; i < id->keys.n; i++)
-		buf_fmt(&text, "%s" KEYRING_ID "%s", i == 0 ? "keys " : "", id->keys.v[i].key,
-		        i + 1 < id->keys.n ? " " : "\n");
-	held_drop(id->dir, "identity");
-	rc = file_replace(path, buf_view(&text), FILE_DURABLE);
-	held_add(-1, id->dir, "identity", HELD_STATE);
-	buf_fini(&text);
-	free(path);
-	return rc == 0 ? 0 : DDB_EXIT_IO;
+int identity_use(struct identity *id)
+{
+	bool changed = !id->used || id->unsure;
+
+	id->used = id->replaceable = true;
+	id->unsure = false;
+	return write_identity(id, changed);
 }
 
 int identity_add_key(struct identity *id, uint64_t key)

@@ -18,7 +18,8 @@ struct identity {
 	bool used;                    /* a log was written under it: an empty one means that the disk was wiped */
 	/* the host keys that log and store may need, without sizes; empty: they were never encrypted */
 	struct key_tally keys;
-	bool unsure; /* a save has failed, so the file may lack some of them */
+	bool unsure;      /* the file may lack some of them: a save has failed, or it is damaged */
+	bool replaceable; /* the store is this node's, and has the cluster's history */
 };
 
 /*
@@ -34,12 +35,16 @@ int identity_lock(struct identity *id, const char *home, const char *name); /* t
  */
 int identity_expect(struct identity *id, uint32_t number);
 int identity_save(const struct identity *id); /* durably; 0, or an exit code after saying why */
+int identity_use(struct identity *id);        /* its log is on the disk, and open.  Returns likewise */
 /* Before the first use of a key: saves the identity with it, unless it is KEYRING_NONE or there.  Returns likewise. */
 int identity_add_key(struct identity *id, uint64_t key);
 /* Saves it without the keys that are not in `used`, which has one of them.  After a failure id keeps all. */
 void identity_keep_keys(struct identity *id, const struct key_tally *used);
 /* The files lack what the node has promised: log why, and put everything aside, so that the next start joins anew. */
 int identity_give_up(struct identity *id, const char *why);
+int identity_put_store_aside(const struct identity *id); /* 0, or an exit code */
+/* Has a store that was put aside only rows that the other replicas should have, too? */
+bool identity_is_replaceable(const struct identity *id, const char *store);
 /* `ddb node add` marks the directory of a node that has never joined.  identity_not_new removes the mark. */
 bool identity_is_new(const struct identity *id);
 void identity_not_new(const struct identity *id);

@@ -12,6 +12,7 @@
 #include "home/home_memory.h"
 #include "host.h"
 #include "join.h"
+#include "leftovers.h"
 #include "notices.h"
 #include "os/resources.h"
 #include "rescue/rescue.h"
@@ -104,6 +105,7 @@ static void choose_log_sizes(struct host_options *o)
 /* The next start joins anew.  Only a failure makes a supervisor start the node again. */
 static int retire(struct identity *id, enum msg_standing why)
 {
+	id->replaceable = why != MSG_STANDING_DIVERGED;
 	if (why != MSG_STANDING_DIVERGED)
 		identity_give_up(id, "the node runs from an older copy");
 	else if (notices_note_diverged(id->dir, id->incarnation) == 0)
@@ -112,10 +114,11 @@ static int retire(struct identity *id, enum msg_standing why)
 }
 
 static struct settings_follow *config;
+static struct leftovers leftovers;
 
 static int serve(const struct cluster_node *self, struct identity *id)
 {
-	struct host_options o = { .node = node };
+	struct host_options o = { .node = node, .leftover_bytes = &leftovers.bytes };
 	enum msg_standing retired;
 	struct host *h;
 	int code = encryption_prepare(d.home, d.cluster.level, id, &o.key);
@@ -130,13 +133,14 @@ static int serve(const struct cluster_node *self, struct identity *id)
 	h = host_new(&d, self, id, &o, &code);
 	if (h == NULL)
 		return code;
-	held_add(-1, id->dir, "identity", HELD_STATE);
+	leftovers_open(&leftovers, &d, id);
 	daemon_ready(&d);
 	log_info("serves as incarnation %u", id->incarnation);
 	config = settings_follow_open_node(&d, self->name);
 	code = daemon_run(&d, host_stop, h);
 	settings_follow_close(config);
 	held_check_all();
+	leftovers_close(&leftovers);
 	retired = host_retired_as(h);
 	host_free(h);
 	return retired != MSG_STANDING_SOUND ? retire(id, retired) : code;

@@ -286,6 +286,7 @@ void node_metrics_print(void *arg, struct buf *out, struct process_state *state)
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);
+	state->m.leftover_bytes = *m->leftover_bytes;
 	state->m.torn_tail = torn_tail(m) != 0;
 	state->m.disk_full = (uint8_t)m->room->is.takes;
 	state->m.disk_low = m->room->is.low ? bytes_str(room_tightest_dir(m->room)) : BYTES_NONE;

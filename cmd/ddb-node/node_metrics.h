@@ -14,6 +14,7 @@ struct node_metrics {
 	struct wal_disk *disk;
 	const struct lsm *store;
 	const struct room *room;
+	const uint64_t *leftover_bytes;
 	struct metrics_gauge store_queued; /* bytes given to the stores and not yet applied */
 	struct metrics_gauge merging;      /* 1: a compaction is running */
 	struct metrics_gauge blob_bytes, blob_garbage;

@@ -148,19 +148,40 @@ static void show_group(void *arg, uint64_t group, const struct store_meta *meta)
 	s->store.ops->close(c);
 }
 
-/* The log of NODE/store is NODE/wal, and that of NODE/lost-1-store is NODE/lost-1-wal.  NULL: it has none. */
+/*
+ * The log of NODE/store is NODE/wal, and that of NODE/lost-1-store is NODE/lost-1-wal.  Either of the latter may be
+ * within a mount (home/home_mount.h).  NULL: it has none.
+ */
+static char *log_beside(const char *store)
+{
+	const char *slash = strrchr(store, '/');
+	struct bytes name = bytes_str(slash != NULL ? slash + 1 : store);
+	struct bytes node = { (const uint8_t *)store, strlen(store) - name.n };
+
+	if (!bytes_ends(name, BYTES_LIT("store")))
+		return NULL;
+	name.n -= strlen("store");
+	if (name.n > 0 && (bytes_is(node, "store/") || bytes_ends(node, BYTES_LIT("/store/"))))
+		node.n -= strlen("store/");
+	for (int within = 0; within < 2; within++) {
+		char *log = mem_fmt("%.*s%s%.*swal", BYTES_ARG(node), within ? "wal/" : "", BYTES_ARG(name));
+
+		if (show_log_is(log))
+			return log;
+		free(log);
+	}
+	return NULL;
+}
+
+/* The path as given comes first, because the store may be a link to another disk. */
 static char *find_log(const char *store)
 {
-	char *real = realpath(store, NULL), *log = NULL;
-	size_t n = real != NULL ? strlen(real) : 0, suffix = strlen("store");
+	char *log = log_beside(store), *real = log == NULL ? realpath(store, NULL) : NULL;
 
-	if (n > suffix && strcmp(real + n - suffix, "store") == 0)
-		log = mem_fmt("%.*swal", (int)(n - suffix), real);
+	if (real != NULL)
+		log = log_beside(real);
 	free(real);
-	if (log != NULL && show_log_is(log))
-		return log;
-	free(log);
-	return NULL;
+	return log;
 }
 
 /*

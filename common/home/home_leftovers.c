@@ -6,6 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "home/home_identity.h"
+#include "home/home_mount.h"
 #include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -27,7 +29,7 @@ bool home_leftovers_parse_keys(struct bytes rest, struct key_tally *out)
 bool home_leftovers_read_keys(const char *identity, struct key_tally *out)
 {
 	struct buf text = { .max = HOME_LEFTOVERS_IDENTITY_BYTES_MAX };
-	bool ok = file_read(identity, &text) == 0;
+	bool mended, ok = home_identity_read(identity, &text, &mended) == 0;
 	struct bytes rest = buf_view(&text);
 
 	while (rest.n > 0 && !bytes_starts(rest, BYTES_LIT("keys ")))
@@ -59,7 +61,7 @@ static uint64_t size_of(const char *path, unsigned depth)
 	for (const struct dirent *e; (e = readdir(d)) != NULL;) {
 		char *below = mem_fmt("%s/%s", path, e->d_name);
 
-		bytes += e->d_name[0] != '.' ? size_of(below, depth + 1) : 0;
+		bytes += home_mount_is_content(e->d_name) ? size_of(below, depth + 1) : 0;
 		free(below);
 	}
 	closedir(d);
@@ -78,35 +80,49 @@ static char *identity_of(const char *dir, const char *name, bool removed)
 	return NULL;
 }
 
-static void tally_one(const char *dir, const char *name, const char *identity, struct key_tally *out)
+static bool visit_leftovers_in(const char *node_dir, const char *part, bool removed, home_leftovers_visit *visit,
+                               void *arg)
 {
-	char *path = mem_fmt("%s/%s", dir, name);
-	uint64_t bytes = size_of(path, 0);
+	char *dir = mem_fmt("%s%s", node_dir, part);
+	DIR *d = opendir(dir);
+	bool ok = d != NULL || errno == ENOENT || errno == ENOTDIR;
+
+	for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
+		char *identity = identity_of(node_dir, e->d_name, removed), *path;
+
+		if (identity == NULL)
+			continue;
+		path = mem_fmt("%s/%s", dir, e->d_name);
+		visit(arg, &(struct home_leftover){ path, identity, size_of(path, 0) });
+		free(path);
+		free(identity);
+	}
+	if (d != NULL)
+		closedir(d);
+	free(dir);
+	return ok;
+}
+
+bool home_leftovers_each(const char *node_dir, bool removed, home_leftovers_visit *visit, void *arg)
+{
+	return visit_leftovers_in(node_dir, "", removed, visit, arg) &&
+	       visit_leftovers_in(node_dir, "/wal", false, visit, arg) &&
+	       visit_leftovers_in(node_dir, "/store", false, visit, arg);
+}
+
+static void tally_one(void *arg, const struct home_leftover *found)
+{
 	struct key_tally keys = { 0 };
 
-	if (!home_leftovers_read_keys(identity, &keys))
+	if (!home_leftovers_read_keys(found->identity, &keys))
 		key_tally_add(&keys, KEYRING_UNKNOWN, 0);
-	for (size_t i = 0; i < keys.n && bytes > 0; i++)
-		key_tally_add(out, keys.v[i].key, bytes);
+	for (size_t i = 0; i < keys.n && found->bytes > 0; i++)
+		key_tally_add(arg, keys.v[i].key, found->bytes);
 	key_tally_fini(&keys);
-	free(path);
 }
 
 void home_leftovers_tally(const char *node_dir, bool removed, struct key_tally *out)
 {
-	DIR *d = opendir(node_dir);
-
-	if (d == NULL) {
-		if (errno != ENOENT && errno != ENOTDIR)
-			key_tally_add(out, KEYRING_UNKNOWN, 1);
-		return;
-	}
-	for (const struct dirent *e; (e = readdir(d)) != NULL;) {
-		char *identity = identity_of(node_dir, e->d_name, removed);
-
-		if (identity != NULL)
-			tally_one(node_dir, e->d_name, identity, out);
-		free(identity);
-	}
-	closedir(d);
+	if (!home_leftovers_each(node_dir, removed, tally_one, out))
+		key_tally_add(out, KEYRING_UNKNOWN, 1);
 }

@@ -15,10 +15,19 @@ bool home_leftovers_parse_keys(struct bytes rest, struct key_tally *out);
 /* Adds the keys of an identity file: KEYRING_NONE if it lists none.  False, with errno: it cannot be read. */
 bool home_leftovers_read_keys(const char *identity, struct key_tally *out);
 
+struct home_leftover {
+	const char *path, *identity; /* the latter may be missing */
+	uint64_t bytes;
+};
+
+typedef void home_leftovers_visit(void *arg, const struct home_leftover *found);
+
 /*
- * Adds the size of each leftover under each key of its identity; without an identity, under KEYRING_UNKNOWN.
- * removed: the node is gone, so its log and its store are leftovers, too.
+ * Visits each leftover, also those within a mount (home_mount.h).  removed: the node is gone, so its log and its store
+ * are leftovers, too.  False: a directory cannot be read.
  */
+bool home_leftovers_each(const char *node_dir, bool removed, home_leftovers_visit *visit, void *arg);
+/* Adds the size of each under each key of its identity; without an identity, under KEYRING_UNKNOWN. */
 void home_leftovers_tally(const char *node_dir, bool removed, struct key_tally *out);
 
 #endif

@@ -6,13 +6,14 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "cmd/ddb-node/undelete.h"
 #include "cmd/ddb-node/check.h"
 #include "cmd/ddb-node/disk/lsm/lsm.h"
 #include "cmd/ddb-node/disk/room.h"
 #include "cmd/ddb-node/disk/wal/wal_disk.h"
+#include "cmd/ddb-node/leftovers.h"
 #include "cmd/ddb-node/rescue/rescue.h"
 #include "cmd/ddb-node/show.h"
+#include "cmd/ddb-node/undelete.h"
 #include "routers.h"
 #include "t/lib/store_mem.h"
 
@@ -228,6 +229,8 @@ void wal_disk_tally_keys(struct wal_disk *d, const struct wal *w, struct key_tal
 void wal_disk_tick(struct wal_disk *d, uint64_t now_us) {}
 void undelete_arm(const char *home, const char *node, const struct identity *id) {}
 int undelete_run(char **args) { abort(); }
+void leftovers_open(struct leftovers *l, struct daemon *d, const struct identity *id) {}
+void leftovers_close(struct leftovers *l) {}
 void wal_disk_shed(struct wal_disk *d) {}
 void wal_disk_probe(struct wal_disk *d) {}
 uint64_t wal_disk_stalled_us(struct wal_disk *d, uint64_t now_us) { return 0; }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "home/home_mount.h"
 #include "base/fault.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -181,10 +182,14 @@ bool rescue_home_discard(const char *home, const struct cluster *old)
 	bool ok = true;
 
 	for (size_t i = 0; i < old->nodes_n; i++) {
-		char *dir = mem_fmt("%s/node-%s", home, old->nodes[i].name);
+		static const char *const places[] = { "/wal", "/store", "" };
 
-		ok &= remove_stage(dir);
-		free(dir);
+		for (size_t k = 0; k < ARRAY_LEN(places); k++) {
+			char *dir = mem_fmt("%s/node-%s%s", home, old->nodes[i].name, places[k]);
+
+			ok &= remove_stage(dir);
+			free(dir);
+		}
 	}
 	return remove_stage(home) && ok;
 }
@@ -256,6 +261,26 @@ static bool move(const char *from_dir, const char *to_dir, const char *name)
 	return ok;
 }
 
+/* The old files of a mount go to the directory `name` within it.  That gets its name when it has them all. */
+static bool exchange_mount(const char *dir, const char *part, const char *name, bool replaced)
+{
+	char *mount = mem_fmt("%s/%s", dir, part), *stage = mem_fmt("%s/" HOME_RESCUE, mount);
+	char *saved = mem_fmt("%s/%s", mount, name), *saving = mem_fmt("%s" FILE_TEMPORARY, saved);
+	bool ok = true;
+
+	if (!home_has(mount, name) && (ok = home_mount_move(mount, saving)) &&
+	    (fault_hit("rescue.step") != 0 || rename(saving, saved) != 0 || file_sync(mount) != 0)) {
+		file_failed(saved);
+		ok = false;
+	}
+	ok = ok && (!replaced || home_mount_move(stage, mount));
+	free(mount);
+	free(stage);
+	free(saved);
+	free(saving);
+	return ok;
+}
+
 /* Each of `replaced` goes to the directory `name` if a new one waits, and each of `dropped` in any case. */
 static bool exchange(const char *dir, const char *name, const char *const *replaced, const char *const *dropped)
 {
@@ -273,12 +298,19 @@ static bool exchange(const char *dir, const char *name, const char *const *repla
 
 static bool exchange_node(const char *home, const char *name, const char *node, bool survives)
 {
-	static const char *const data[] = { "identity", "wal", "store", NULL };
+	static const char *const parts[] = { "wal", "store" };
 	static const char *const notes[] = { HOME_NOTICE, HOME_NEW, NULL };
 	static const char *const none[] = { NULL };
 	char *dir = mem_fmt("%s/node-%s", home, node);
-	bool ok = !home_has(dir, "") || exchange(dir, name, survives ? data : none, survives ? notes : data);
+	const char *data[ARRAY_LEN(parts) + 2] = { "identity" }, **next = data + 1;
+	bool ok = true;
 
+	for (size_t i = 0; ok && i < ARRAY_LEN(parts); i++)
+		if (home_mount_is(dir, parts[i]))
+			ok = exchange_mount(dir, parts[i], name, survives);
+		else
+			*next++ = parts[i];
+	ok = ok && (!home_has(dir, "") || exchange(dir, name, survives ? data : none, survives ? notes : data));
 	free(dir);
 	return ok;
 }

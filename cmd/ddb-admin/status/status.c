@@ -20,6 +20,7 @@
 #include "home/host_cert.h"
 #include "os/diskfree.h"
 #include "proto/result.h"
+#include "status/status_leftovers.h"
 
 #define WAIT_MS 3000
 #define REDIAL_MS 1500   /* a process takes up to a second to reach one that has come back */
@@ -328,6 +329,7 @@ static void log_notes(const struct status *s)
 	log_crash_notes(s);
 	status_note_supervisors(s);
 	log_fault_note(s);
+	status_leftovers_log(s);
 	log_level_note(&s->state);
 	if (s->state.archive_note != NULL)
 		log_info("note: %s", s->state.archive_note);

@@ -4,6 +4,7 @@
 
 #include "balance/completeness.h"
 #include "catalogue/lease.h"
+#include "env/reply.h"
 #include "events/events.h"
 #include "events/troubles.h"
 #include "nodes/nodes.h"
@@ -76,6 +77,39 @@ static void retire_if_possible(struct autoadmin *a, struct autoadmin_node *n)
 		return;
 	msg_put_node_retire(peer_scratch(n->peer), &(struct msg_node_retire){ n->incarnation }, MSG_VERSION);
 	peer_call_scratch(n->peer, MSG_node_retire, ASK_MS, on_retired, NULL);
+}
+
+/* --- may an old store go? ----------------------------------------------------------------------------------------- */
+
+/* Does the group serve, and have most of its members all rows? */
+static bool has_complete_quorum(const struct autoadmin *a, const struct autoadmin_table *t,
+                                const struct autoadmin_partition *p)
+{
+	const struct autoadmin_node *leader = replicas_leader(a, p->group);
+	const struct replica_report *led = leader != NULL ? replicas_on(leader, p->group) : NULL;
+	uint32_t complete = 0;
+
+	if (led == NULL || led->leading != 2)
+		return false;
+	for (uint32_t i = 0; i < led->nmembers; i++) {
+		const struct autoadmin_node *n = nodes_find(a, led->member[i]);
+
+		complete += n != NULL && node_is_up(n) && n->known && !n->sick &&
+		            n->standing.is == MSG_STANDING_SOUND &&
+		            completeness_of(a, t, p, replicas_on(n, p->group)) <= LACKS_LOG;
+	}
+	return 2 * complete > led->nmembers;
+}
+
+void standings_complete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	bool complete = has_complete_quorum(a, NULL, &a->state->catalogue);
+
+	(void)m;
+	for (const struct autoadmin_table *t = a->state->tables; complete && t != NULL; t = t->hh.next)
+		for (size_t i = 0; complete && i < t->nparts; i++)
+			complete = has_complete_quorum(a, t, &t->part[i]);
+	reply_result(a, conn, rid, complete ? RESULT_OK : RESULT_CONFLICT, NULL);
 }
 
 /* --- what the operator hears -------------------------------------------------------------------------------------- */

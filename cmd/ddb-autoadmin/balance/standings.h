@@ -8,5 +8,7 @@
 #include "env/autoadmin.h"
 
 void standings_tick(struct autoadmin *a);
+/* The verb "complete": can all groups do without the stores that nodes have put aside? */
+void standings_complete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

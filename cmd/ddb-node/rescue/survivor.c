@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "home/home_mount.h"
+#include "home/home_rescue.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/file.h"
@@ -53,7 +55,7 @@ static bool copy_file(const char *from, const char *to)
 /* The manifest and its journals are the only files of a store that change. */
 static bool copy_dir(const char *from, const char *to, bool links)
 {
-	DIR *d = mkdir(to, 0700) == 0 ? opendir(from) : NULL;
+	DIR *d = mkdir(to, 0700) == 0 || errno == EEXIST ? opendir(from) : NULL;
 	bool ok = d != NULL;
 	struct dirent *e;
 
@@ -64,9 +66,11 @@ static bool copy_dir(const char *from, const char *to, bool links)
 		bool may_link = links && strncmp(e->d_name, MANIFEST_FILE, strlen(MANIFEST_FILE)) != 0;
 		struct stat st;
 
-		if (stat(a, &st) != 0 || !S_ISDIR(st.st_mode))
+		if (!home_mount_is_content(e->d_name))
+			ok = true;
+		else if (stat(a, &st) != 0 || !S_ISDIR(st.st_mode))
 			ok = (may_link && link(a, b) == 0) || copy_file(a, b);
-		else if (e->d_name[0] != '.')
+		else
 			ok = copy_dir(a, b, links);
 		free(a);
 		free(b);
@@ -99,6 +103,28 @@ bool survivor_remove(const struct survivor *s, const char *name)
 	return ok;
 }
 
+/* The new files of a mount are made within it, so that they can be linked and renamed. */
+static bool stage_in_mount(const struct survivor *s, const char *part)
+{
+	char *mount, *target, *name;
+	bool ok;
+
+	if (!home_mount_is(s->id.dir, part))
+		return true;
+	mount = mem_fmt("%s/%s", s->id.dir, part);
+	target = mem_fmt("../%s/" HOME_RESCUE, part);
+	name = mem_fmt("%s/%s", s->dir, part);
+	ok = survivor_remove(s, target) && file_make_dir(mount, HOME_RESCUE);
+	if (ok && (symlink(target, name) != 0 || file_sync(s->dir) != 0)) {
+		file_failed(name);
+		ok = false;
+	}
+	free(mount);
+	free(target);
+	free(name);
+	return ok;
+}
+
 bool survivor_copy(struct survivor *s, const char *wal)
 {
 	if (!survivor_remove(s, ""))
@@ -108,7 +134,7 @@ bool survivor_copy(struct survivor *s, const char *wal)
 		return false;
 	}
 	/* A store without a manifest is of an old format, and is converted in place. */
-	return copy_part(s, "wal", wal, false) &&
+	return stage_in_mount(s, "wal") && stage_in_mount(s, "store") && copy_part(s, "wal", wal, false) &&
 	       copy_part(s, "store", "store", home_has(s->id.dir, "store/" MANIFEST_FILE));
 }
 

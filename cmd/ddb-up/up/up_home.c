@@ -11,6 +11,7 @@
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "home/home_mount.h"
 #include "base/mem.h"
 #include "encrypt/encrypt_home.h"
 #include "home/home.h"
@@ -192,7 +193,7 @@ static void warn_of_conversion(const struct up *u)
 		char *store = mem_fmt("node-%s/store", u->cluster.nodes[i].name),
 		     *manifest = mem_fmt("%s/" MANIFEST_FILE, store);
 
-		old |= home_has(u->home, store) && !home_has(u->home, manifest);
+		old |= home_has(u->home, store) && !home_mount_is(u->home, store) && !home_has(u->home, manifest);
 		free(store);
 		free(manifest);
 	}

@@ -14,6 +14,7 @@
 #include "base/fault.h"
 #include "base/mem.h"
 #include "base/signals.h"
+#include "disk/held.h"
 #include "disk/stall.h"
 
 #define BACKGROUND_MAX 4u /* background reads under way */
@@ -61,6 +62,8 @@ static int open_file(const char *path, struct readers_file *out)
 
 	if (fd < 0 && errno == EPERM)
 		fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0 && errno == ENOENT)
+		held_check_all();
 	if (fd < 0)
 		return errno;
 	if (fstat(fd, &st) != 0) {

@@ -28,6 +28,8 @@ struct lsm_options {
 	bool look;
 	/* NULL, or with `look`: forward cursors go on past damage, and each loss is logged and counted here */
 	uint64_t *losses;
+	/* NULL, or runs without a manifest are not deleted: lsm_open sets this, and fails */
+	bool *unlisted;
 	unsigned open_max; /* descriptors of the loop, and as many of the worker; 0 = LSM_FILES / 2 */
 	/* Called by any thread: the caller is to call lsm_poll on the loop soon. */
 	void (*notify)(void *arg);

@@ -400,12 +400,29 @@ static int read_manifest(struct load *l, struct manifest_next *next)
 	return manifest_runs(l->m, found_run, l);
 }
 
+/* Without a manifest they are of no use to the node.  But they may be the last copy of their rows. */
+static bool has_unlisted_runs(const char *dir)
+{
+	DIR *d = opendir(dir);
+	bool has = false;
+
+	for (const struct dirent *e; d != NULL && !has && (e = readdir(d)) != NULL;)
+		has = is_ours(e->d_name) && file_has_ending(e->d_name, ".run");
+	if (d != NULL)
+		closedir(d);
+	if (has)
+		log_err("%s has lost its manifest; its runs are put aside, and the rows come from other replicas", dir);
+	return has;
+}
+
 static int load(struct load *l, const char *path, struct manifest_next *next)
 {
 	bool fresh;
 
 	l->m = manifest_open(path, l->s->o.look, &fresh);
 	if (l->m == NULL)
+		return -1;
+	if (fresh && l->s->o.unlisted != NULL && (*l->s->o.unlisted = has_unlisted_runs(l->s->dir)))
 		return -1;
 	if (fresh)
 		return manifest_next(l->m, next) == 0 ? adopt_all(l, next) : -1;

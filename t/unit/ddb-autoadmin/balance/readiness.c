@@ -1,6 +1,7 @@
 /* readiness: is node c ready?  The catalogue is the only group, and node a leads it. */
 #include "cmd/ddb-autoadmin/balance/readiness.h"
 
+#include "cmd/ddb-autoadmin/balance/standings.h"
 #include "cmd/ddb-autoadmin/catalogue/state.h"
 #include "cmd/ddb-autoadmin/nodes/nodes.h"
 #include "cmd/ddb-autoadmin/nodes/replicas.h"
@@ -50,6 +51,28 @@ static const char *verdict(const char *name, uint8_t was_ready)
 }
 
 static const struct msg_member c = { C, PX_STORAGE };
+
+static bool is_complete(void)
+{
+	standings_complete_request(host.a, 1, 1, &(struct msg_admin){ 0 });
+	return host.result == RESULT_OK;
+}
+
+TEST(an_old_store_may_go_only_if_a_serving_majority_has_the_rows)
+{
+	const struct msg_member retired = { RETIRED, PX_STORAGE };
+
+	start(retired, false);
+	CHECK(!is_complete());
+	report(1, SLOT, retired, 5, true);
+	CHECK(is_complete());
+	report(2, 0, retired, 5, false);
+	CHECK(!is_complete());
+	report(2, SLOT, retired, 5, false);
+	nodes_find(host.a, 2)->silent = true;
+	CHECK(!is_complete());
+	fake_stop(&host);
+}
 
 TEST(a_node_is_ready_when_it_has_caught_up_and_stays_so_while_it_lags)
 {
@@ -101,7 +124,8 @@ TEST(a_group_without_a_leader_keeps_no_node_from_being_ready)
 	fake_stop(&host);
 }
 
-CHECK_MAIN(X(a_node_is_ready_when_it_has_caught_up_and_stays_so_while_it_lags)
+CHECK_MAIN(X(an_old_store_may_go_only_if_a_serving_majority_has_the_rows)
+           X(a_node_is_ready_when_it_has_caught_up_and_stays_so_while_it_lags)
 	X(a_node_that_is_away_or_whose_disk_hangs_is_not_ready_unless_it_is_drained)
 	X(a_node_with_a_new_disk_is_not_ready_while_groups_name_the_old_one) X(a_node_is_not_ready_while_a_log_replica_stands_in_for_it)
 	X(a_group_without_a_leader_keeps_no_node_from_being_ready))

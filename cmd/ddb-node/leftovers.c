@@ -1,0 +1,119 @@
+#include "leftovers.h"
+
+#include <dirent.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "calls/rpc_admin.h"
+#include "home/home.h"
+#include "home/home_leftovers.h"
+#include "os/diskfree.h"
+
+#define ROUND_MS 500
+#define IDLE_ROUND_MS 3000
+#define ANSWER_MS 2000
+#define SPARE_PART 5 /* of the disk is left for compactions beside both stores */
+
+/* The numbered files go first, so a store that is half deleted still has the mark that allows the rest. */
+static void delete_store(const char *store)
+{
+	DIR *d = opendir(store);
+
+	for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;)
+		if (e->d_name[0] == '0')
+			unlinkat(dirfd(d), e->d_name, 0);
+	if (d != NULL)
+		closedir(d);
+	home_remove(store);
+}
+
+static void visit_leftover(void *arg, const struct home_leftover *found)
+{
+	struct leftovers *l = arg;
+	struct diskfree room;
+	bool in_the_way = identity_is_replaceable(l->id, found->path) && diskfree_of(found->path, &room) &&
+	                  room.free < found->bytes + MIN(room.size / SPARE_PART, found->bytes) + 2 * room.floor;
+
+	l->round.bytes += found->bytes;
+	l->round.in_the_way |= in_the_way;
+	if (!in_the_way || !l->round.may_delete)
+		return;
+	log_warn("deleting %s: the node needs its %llu MB, and all partitions are complete without it", found->path,
+	         (unsigned long long)(found->bytes >> 20));
+	delete_store(found->path);
+}
+
+static void run_round(void *arg)
+{
+	struct leftovers *l = arg;
+
+	home_leftovers_each(l->id->dir, false, visit_leftover, l);
+	atomic_store(&l->round.done, true);
+}
+
+static void begin_round(struct leftovers *l, bool may_delete)
+{
+	l->round = (struct leftovers_round){ .may_delete = may_delete };
+	l->running = uv_thread_create(&l->thread, run_round, l) == 0;
+}
+
+static void on_complete(void *arg, enum result result, const struct msg_admin_done *m)
+{
+	struct leftovers *l = arg;
+
+	l->asking = false;
+	if (l->d != NULL)
+		begin_round(l, m != NULL && result == RESULT_OK);
+}
+
+static void ask_complete(struct leftovers *l)
+{
+	l->asking = true;
+	rpc_admin_send(&(struct rpc_admin_async){ .peer = l->autoadmin,
+	                                          .request = admin_complete(),
+	                                          .deadline_ms = clock_ms() + ANSWER_MS },
+	               on_complete, l);
+}
+
+static void on_round_due(uv_timer_t *t)
+{
+	struct leftovers *l = t->data;
+
+	if (l->asking || (l->running && !atomic_load(&l->round.done)))
+		return;
+	if (l->running) {
+		uv_thread_join(&l->thread);
+		l->running = false;
+		l->bytes = l->round.bytes;
+	}
+	if (l->round.in_the_way && l->autoadmin == NULL)
+		l->autoadmin = daemon_dial(l->d, &daemon_cluster(l->d)->autoadmin, NET_AUTOADMIN);
+	uv_timer_set_repeat(t, l->round.in_the_way ? ROUND_MS : IDLE_ROUND_MS);
+	if (l->bytes == 0)
+		uv_timer_stop(t);
+	else if (l->round.in_the_way && l->autoadmin != NULL)
+		ask_complete(l);
+	else
+		begin_round(l, false);
+}
+
+void leftovers_open(struct leftovers *l, struct daemon *d, const struct identity *id)
+{
+	*l = (struct leftovers){ .d = d, .id = id };
+	run_round(l);
+	l->bytes = l->round.bytes;
+	uv_timer_init(&d->loop, &l->timer);
+	l->timer.data = l;
+	if (l->bytes > 0)
+		uv_timer_start(&l->timer, on_round_due, 0, ROUND_MS);
+}
+
+void leftovers_close(struct leftovers *l)
+{
+	if (l->running)
+		uv_thread_join(&l->thread);
+	l->d = NULL;
+	uv_close((uv_handle_t *)&l->timer, NULL);
+}
