@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # A disk that fills up: the warnings before, the deletes that it still takes, and their space.
+# shellcheck disable=SC2317 # wait_for calls the inner functions
 load bash/helpers
 
 # on_disk SIZE FUNCTION [ARGUMENT...]: runs it in a mount namespace, with the home on a disk of that size.  No process may die.

@@ -306,7 +306,7 @@ static void write_one(struct requests *l, struct rig *h, int g, int k)
 	if (conditional)
 		op.condition = buf_view(&l->absent);
 	MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
-	msg_put_write(&body, &(struct msg_write){ 10 + (uint64_t)g, REQUESTS_TABLE, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&body, &(struct msg_write){ 10 + (uint64_t)g, REQUESTS_TABLE, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	f = flight(l, g, k, key->n);
 	key->n++;
 	node_request(h->node, 1, l->flight[f].rid, MSG_write, buf_view(&body), h->now);

@@ -125,7 +125,7 @@ static void write_item(struct client *c, const struct target *to)
 	c->group = to->group;
 	c->global_since = history_global_since(c->p.w, c->p.region, to->group);
 	put_op(c, c->key, &ops);
-	msg_put_write(&body, &(struct msg_write){ to->group, to->table, to->schema, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&body, &(struct msg_write){ to->group, to->table, to->schema, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	ask(c, to, MSG_write, &body, on_written);
 	buf_fini(&ops);
 }

@@ -201,7 +201,7 @@ unsigned bank_put_inquire(const struct sim *s, uint32_t id, bool cancel, struct 
 
 static void put_ops(const struct sim *s, unsigned group, const struct buf *ops, struct buf *out)
 {
-	msg_put_write(out, &(struct msg_write){ world_home(s, group), world_table(s, group), 1, buf_view(ops), 0 }, MSG_VERSION);
+	msg_put_write(out, &(struct msg_write){ world_home(s, group), world_table(s, group), 1, buf_view(ops), 0, 0 }, MSG_VERSION);
 }
 
 unsigned bank_put_begin(struct sim *s, uint32_t id, struct buf *out)

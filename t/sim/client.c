@@ -252,7 +252,7 @@ static void put_write(struct sim *s, const struct op *op, uint32_t id, struct bu
 		MSG_LIST_PUT(&ops, op, (&(struct msg_op){ .kind = MSG_OP_CHECK, .key = sim_key_view(&key[2]),
 							  .condition = condition }), MSG_VERSION);
 	msg_put_write(out, &(struct msg_write){ world_home(s, op->group), world_table(s, op->group), 1, buf_view(&ops),
-		op->capped ? s->units : 0 }, MSG_VERSION);
+		op->capped ? s->units : 0, 0 }, MSG_VERSION);
 	buf_fini(&ops);
 	buf_fini(&test);
 	buf_fini(&program);

@@ -45,6 +45,7 @@ struct peer {
 	struct fake disk;
 	uint64_t sync_us, sync_at;               /* what a write to the log takes; when the present one began, 0: there is none */
 	int64_t wall_off;                        /* of its own clock, from the world's */
+	enum msg_room room;
 	struct store_mem *store;
 	bool fetches_hang;                       /* else the reads that have missed are there after a step */
 	bool store_hangs;                        /* else it carries out its jobs in each turn */
@@ -125,9 +126,14 @@ static uint64_t env_wall(void *ctx)
 	return WALL_US + w.now + (uint64_t)(w.wall_off + ((struct peer *)ctx)->wall_off);
 }
 
+static enum msg_room peer_room(void *ctx)
+{
+	return ((const struct peer *)ctx)->room;
+}
+
 static void boot(struct peer *p)
 {
-	struct node_env env = { p, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room };
+	struct node_env env = { p, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, peer_room };
 
 	p->n = boot_node(&env, &w.opt, p->id, w.now, &p->disk, p->store);
 }
@@ -301,7 +307,7 @@ static void send_ops(struct buf *ops)
 	struct buf b = { 0 };
 
 	w.type = 0;
-	msg_put_write(&b, &(struct msg_write){ BASE, TABLE, 1, buf_view(ops), 0 }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ BASE, TABLE, 1, buf_view(ops), 0, 0 }, MSG_VERSION);
 	node_request(p->n, 1, 1, MSG_write, buf_view(&b), w.now);
 	turn(p);
 	buf_fini(&b);

@@ -148,7 +148,7 @@ static void ask(uint32_t id, uint64_t group)
 	struct buf ops = { 0 }, b = { 0 };
 
 	add_item(&ops, "key", "a", NULL, 0);
-	msg_put_write(&b, &(struct msg_write){ group, TABLE, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ group, TABLE, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	node_request(up(id)->n, 1, 1, MSG_write, buf_view(&b), w.now);
 	buf_fini(&ops);
 	buf_fini(&b);

@@ -38,7 +38,7 @@ static enum result try_put(uint64_t group, unsigned i, const char *value, struct
 	struct msg_written m;
 
 	add_item(&ops, name_of(i), value, NULL, 0);
-	msg_put_write(&b, &(struct msg_write){ group, TABLE, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ group, TABLE, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	ask(leader(group), MSG_write, &b);
 	assert(w.type == MSG_written && msg_get_written(buf_view(&w.answer), &m, MSG_VERSION));
 	if (partition != NULL && m.result != RESULT_OK)

@@ -30,7 +30,7 @@ static enum result write_key(uint64_t group, const char *key, uint32_t cap, size
 	struct buf ops = { 0 }, b = { 0 };
 
 	add_item(&ops, key, "v", NULL, bytes);
-	msg_put_write(&b, &(struct msg_write){ group, TABLE, 1, buf_view(&ops), cap }, version);
+	msg_put_write(&b, &(struct msg_write){ group, TABLE, 1, buf_view(&ops), cap, 0 }, version);
 	ask(leader(group), MSG_write, &b);
 	buf_fini(&ops);
 	return result_of();

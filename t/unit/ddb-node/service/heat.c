@@ -149,7 +149,7 @@ static void write_item(size_t bytes)
 
 	snprintf(name, sizeof name, "%u", (unsigned)prng_below(&dice, 1000));
 	add_item(&ops, name, "v", NULL, bytes);
-	msg_put_write(&b, &(struct msg_write){ BASE, TABLE, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ BASE, TABLE, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	submit(leader(BASE), MSG_write, &b);
 	buf_fini(&ops);
 }

@@ -41,7 +41,7 @@ static void send_write(uint64_t conn, uint64_t group, uint64_t table, size_t siz
 
 	tally[conn].sent++;
 	add_item(&ops, "k", "v", NULL, size);
-	msg_put_write(&b, &(struct msg_write){ group, table, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ group, table, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	node_request(p->n, conn, 1, MSG_write, buf_view(&b), w.now);
 	buf_fini(&ops);
 	buf_fini(&b);

@@ -222,7 +222,7 @@ static const char *moves_of(uint8_t kind, const char *text)
 	static char out[TEXT_MAX];
 
 	add_op(&ops, kind, text, NULL, NULL);
-	msg_put_write(&b, &(struct msg_write){ G, G, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ G, G, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	node_request(p->n, 1, 1, MSG_write, buf_view(&b), w.now);
 	buf_fini(&ops);
 	buf_fini(&b);

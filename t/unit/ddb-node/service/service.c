@@ -41,7 +41,7 @@ static void send_write(bool background)
 	struct buf ops = { 0 }, b = { 0 };
 
 	add_item(&ops, "k", "v", NULL, 0);
-	msg_put_write(&b, &(struct msg_write){ QUIET, QUIET_TABLE, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ QUIET, QUIET_TABLE, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	(background ? node_background_request : node_request)(up(1)->n, 1, 1, MSG_write, buf_view(&b), w.now);
 	buf_fini(&ops);
 	buf_fini(&b);

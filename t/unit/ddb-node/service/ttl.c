@@ -157,7 +157,7 @@ static void send_put(const char *key, enum kind kind, uint64_t end)
 	assert(item_build_ok(&w.build));
 	MSG_LIST_PUT(&ops, op, (&(struct msg_op){ .kind = MSG_OP_PUT, .key = bytes_str(key), .item = item_build_view(&w.build) }),
 		     MSG_VERSION);
-	msg_put_write(&b, &(struct msg_write){ G, G, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ G, G, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	request(MSG_write, &b);
 	buf_fini(&ops);
 }

@@ -181,7 +181,7 @@ static inline unsigned write_ops(struct bench *b, struct buf *ops)
 	struct msg_written a;
 	struct buf out = { 0 };
 
-	msg_put_write(&out, &(struct msg_write){ 1, 1, 1, buf_view(ops), 0 }, MSG_VERSION);
+	msg_put_write(&out, &(struct msg_write){ 1, 1, 1, buf_view(ops), 0, 0 }, MSG_VERSION);
 	ask(b, MSG_write, &out);
 	buf_fini(ops);
 	assert(msg_get_written(buf_view(&b->body), &a, MSG_VERSION));

@@ -252,7 +252,7 @@ TEST(changes_before_a_split_have_the_item_before)
 		snprintf(value, sizeof value, "%u", i);
 		add_item(&ops, key, value, NULL, 0);
 	}
-	msg_put_write(&write, &(struct msg_write){ BASE, TABLE, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&write, &(struct msg_write){ BASE, TABLE, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	msg_put_group_split(&split, &(struct msg_group_split){ 1, BASE, 40, HALF }, MSG_VERSION);
 	node_request(p->n, 1, 1, MSG_write, buf_view(&write), w.now);
 	node_request(p->n, 1, 2, MSG_group_split, buf_view(&split), w.now);

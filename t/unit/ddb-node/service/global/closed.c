@@ -15,7 +15,7 @@ static enum result try_put(uint64_t group, unsigned type)
 
 	add_item(&ops, name_in(group == CHILD, 0), "late", NULL, 0);
 	if (type == MSG_write)
-		msg_put_write(&body, &(struct msg_write){ group, TABLE, 1, buf_view(&ops), 0 }, MSG_VERSION);
+		msg_put_write(&body, &(struct msg_write){ group, TABLE, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	else if (type == MSG_tx_prepare)
 		msg_put_tx_prepare(&body, &(struct msg_tx_prepare){ group, TABLE, 1, TXID, wall_us(), 99, TXID, buf_view(&ops), 0 }, MSG_VERSION);
 	else

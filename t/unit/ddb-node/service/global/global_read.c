@@ -221,7 +221,7 @@ TEST(the_parent_has_the_changes_before_a_split_and_the_child_those_after)
 	put(name_in(true, 0), "before", NULL);
 	child.born = split_in_half();
 	add_item(&ops, name_in(true, 0), "after", NULL, 0);
-	msg_put_write(&body, &(struct msg_write){ CHILD, TABLE, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&body, &(struct msg_write){ CHILD, TABLE, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	send_request(leader(CHILD), MSG_write, &body);
 	CHECK_INT(await_result(), RESULT_OK);
 	p = changes(from);

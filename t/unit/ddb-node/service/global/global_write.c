@@ -416,7 +416,7 @@ static enum result put_with_cap(uint32_t cap)
 	struct buf ops = { 0 }, body = { 0 };
 
 	add_item(&ops, "ours", "one", NULL, 0);
-	msg_put_write(&body, &(struct msg_write){ BASE, TABLE, 1, buf_view(&ops), cap }, MSG_VERSION);
+	msg_put_write(&body, &(struct msg_write){ BASE, TABLE, 1, buf_view(&ops), cap, 0 }, MSG_VERSION);
 	send_request(leader(BASE), MSG_write, &body);
 	buf_fini(&ops);
 	return await_result();

@@ -255,7 +255,7 @@ static inline struct msg_written send_ops(struct buf *ops)
 	struct msg_written m = { .result = RESULT_UNKNOWN };
 	struct buf b = { 0 };
 
-	msg_put_write(&b, &(struct msg_write){ G, G, 1, buf_view(ops), 0 }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ G, G, 1, buf_view(ops), 0, 0 }, MSG_VERSION);
 	buf_fini(ops);
 	request_of(leader(), MSG_write, &b);
 	CHECK(w.type == MSG_written && msg_get_written(buf_view(&w.answer), &m, MSG_VERSION));

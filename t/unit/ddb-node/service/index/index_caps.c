@@ -64,7 +64,7 @@ static enum result write_one(uint32_t cap, const char *key, const char *a, size_
 	struct buf ops = { 0 }, b = { 0 };
 
 	add_op(&ops, key, a, bytes);
-	msg_put_write(&b, &(struct msg_write){ BASE, TABLE, 1, buf_view(&ops), cap }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ BASE, TABLE, 1, buf_view(&ops), cap, 0 }, MSG_VERSION);
 	buf_fini(&ops);
 	return ask(MSG_write, &b);
 }

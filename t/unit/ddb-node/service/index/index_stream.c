@@ -697,7 +697,7 @@ static void write_much(uint64_t group, size_t bytes)
 	for (unsigned i = 0; i * (size_t)400000 < bytes; i++)
 		add_item(&ops, name(i), "x", NULL, 399000);
 	w.type = 0;
-	msg_put_write(&b, &(struct msg_write){ group, TABLE + group, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ group, TABLE + group, 1, buf_view(&ops), 0, 0 }, MSG_VERSION);
 	node_request(up(1)->n, 1, 1, MSG_write, buf_view(&b), w.now);
 	turn(up(1));
 	CHECK_INT(answered(), RESULT_OK);

@@ -81,7 +81,7 @@ static void propose(uint64_t group, struct buf *ops)
 	struct buf b = { 0 };
 
 	w.type = 0;
-	msg_put_write(&b, &(struct msg_write){ group, TABLE, 1, buf_view(ops), 0 }, MSG_VERSION);
+	msg_put_write(&b, &(struct msg_write){ group, TABLE, 1, buf_view(ops), 0, 0 }, MSG_VERSION);
 	node_request(p->n, 1, 1, MSG_write, buf_view(&b), w.now);
 	for (node_flush_early(p->n, w.now); fake_step(&p->disk, replica_wal(p->n)); node_flush_early(p->n, w.now))
 		node_written(p->n, w.now);
