@@ -168,6 +168,7 @@ void core_options_default(struct core_options *o)
 		.await_ms = 1000,
 		.split_bytes = (uint64_t)10 << 30, /* about the most that a partition of DynamoDB has */
 		.split_hot_ms = 60000,
+		.page = 2048,
 		.minute_ms = 60000,
 		.stream_ms = CORE_STREAM_MS_MAX,
 	};

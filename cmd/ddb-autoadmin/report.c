@@ -1,5 +1,7 @@
 #include "report.h"
 
+#include <stdlib.h>
+
 #include "access/records.h"
 #include "balance/completeness.h"
 #include "balance/mover.h"
@@ -9,17 +11,22 @@
 #include "catalogue/split_rows.h"
 #include "catalogue/state.h"
 #include "control/level.h"
+#include "control/node_poll.h"
 #include "control/timeline_row.h"
 #include "data/ledger.h"
 #include "env/reply.h"
 #include "events/events.h"
+#include "events/leaderless.h"
 #include "events/troubles.h"
 #include "json/json.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
+#include "proto/admin.h"
 #include "regions/links.h"
 #include "regions/relays.h"
 #include "tables/tables.h"
+
+#define REPORT_BYTES_MAX ((18u << 20) - 1024) /* what a frame holds */
 
 static void put_node(struct autoadmin *a, struct json_write *w, const struct autoadmin_node *n)
 {
@@ -195,20 +202,79 @@ static bool is_left_out(const struct autoadmin_table *t)
 	return state_is_hidden(t->t.name) && !bytes_is(t->t.name, LEDGER_TABLE);
 }
 
-/* `ddb node safe` needs their partitions. */
-static void put_deleted_tables(struct autoadmin *a, struct json_write *w)
+struct table_list {
+	const struct autoadmin_table **v;
+	size_t n;
+};
+
+/* Those with an id above `after`.  The caller frees v. */
+static struct table_list list_tables(const struct autoadmin *a, uint64_t after)
 {
-	if (a->state->deleted == 0)
-		return;
-	json_put_array(w, "deleted_tables");
+	struct table_list l = { mem_new((HASH_COUNT(a->state->tables) + 1) * sizeof *l.v), 0 };
+
 	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
-		if (t->deleted) {
-			json_write_object(w);
-			json_put_u64(w, "id", t->t.id);
-			put_partitions(a, w, t);
-			json_write_object_end(w);
-		}
+		if (t->t.id > after && (t->deleted || !is_left_out(t)))
+			l.v[l.n++] = t;
+	return l;
+}
+
+/* How many of the first tables reach that number of partitions, with those of their indexes. */
+static size_t count_page(const struct autoadmin *a, struct table_list l, size_t limit)
+{
+	size_t n = 0;
+
+	for (size_t partitions = 0; n < l.n && partitions < limit; n++) {
+		const struct index_set *indexes = &l.v[n]->indexes;
+
+		partitions += l.v[n]->nparts;
+		for (const struct index *x = indexes->v; x < indexes->v + indexes->n; x++)
+			if (!x->local && state_table(a, x->table) != NULL)
+				partitions += state_table(a, x->table)->nparts;
+	}
+	return n;
+}
+
+/* `ddb node safe` needs their partitions. */
+static void put_deleted_tables(struct autoadmin *a, struct json_write *w, struct table_list l)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < l.n; i++) {
+		if (!l.v[i]->deleted)
+			continue;
+		if (n++ == 0)
+			json_put_array(w, "deleted_tables");
+		json_write_object(w);
+		json_put_u64(w, "id", l.v[i]->t.id);
+		put_partitions(a, w, l.v[i]);
+		json_write_object_end(w);
+	}
+	if (n > 0)
+		json_write_array_end(w);
+}
+
+static void put_tables(struct autoadmin *a, struct json_write *w, struct table_list l)
+{
+	json_put_array(w, "tables");
+	for (size_t i = 0; i < l.n && w->b->n <= REPORT_BYTES_MAX; i++)
+		if (!l.v[i]->deleted)
+			put_table(a, w, l.v[i]);
 	json_write_array_end(w);
+	put_deleted_tables(a, w, l);
+}
+
+/* Whoever has asked will ask again, and should then get newer figures. */
+static void put_troubles(struct autoadmin *a, struct json_write *w)
+{
+	size_t leaderless = leaderless_count(a);
+
+	troubles_write(a, leaderless, w);
+	if (leaderless == 0)
+		return;
+	json_put_object(w, "leaderless");
+	json_put_u64(w, "partitions", leaderless);
+	json_write_object_end(w);
+	node_poll_soon(a);
 }
 
 static void put_losses(const struct autoadmin *a, struct json_write *w)
@@ -235,7 +301,7 @@ static void put_policy_mode(const struct autoadmin *a, struct json_write *w)
 		json_put_string(w, "policy_mode", mode.value);
 }
 
-static void write_report(struct autoadmin *a, struct buf *out)
+static void write_report(struct autoadmin *a, struct table_list tables, struct buf *out)
 {
 	struct json_write w = { .b = out };
 	struct buf id = { 0 };
@@ -254,19 +320,14 @@ static void write_report(struct autoadmin *a, struct buf *out)
 	json_write_array_end(&w);
 	json_write_name(&w, "catalogue");
 	put_partition(a, &w, NULL, &a->state->catalogue);
-	json_put_array(&w, "tables");
-	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
-		if (!is_left_out(t))
-			put_table(a, &w, t);
-	json_write_array_end(&w);
-	put_deleted_tables(a, &w);
+	put_tables(a, &w, tables);
 	if (a->split_rows->pending != NULL)
 		put_splits(a, &w);
 	redundancy_write(a, &w);
 	put_drains(a, &w);
 	put_lost(a, &w);
 	put_losses(a, &w);
-	troubles_write(a, &w);
+	put_troubles(a, &w);
 	if (a->timeline_row->is.note.n > 0)
 		json_put_string(&w, "archive_note", a->timeline_row->is.note);
 	json_put_bool(&w, "balancing", !a->rebalance->off);
@@ -278,10 +339,44 @@ static void write_report(struct autoadmin *a, struct buf *out)
 
 void report_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
+	struct table_list tables = list_tables(a, 0);
+	bool more = m->limit > 0 && count_page(a, tables, m->limit) < tables.n;
 	struct buf json = { 0 };
 
-	(void)m;
-	write_report(a, &json);
-	reply_ok(a, conn, rid, buf_view(&json));
+	write_report(a, more ? (struct table_list){ 0 } : tables, &json);
+	if (json.n <= REPORT_BYTES_MAX)
+		reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&json), more);
+	else
+		reply_result(a, conn, rid, RESULT_INVALID,
+		             "the cluster has too many partitions for this version of the command; use the cluster's "
+		             "version");
 	buf_fini(&json);
+	free(tables.v);
+}
+
+static int compare_table_ids(const void *pa, const void *pb)
+{
+	const struct autoadmin_table *const *x = pa, *const *y = pb;
+
+	return mem_order_u64(&(*x)->t.id, &(*y)->t.id);
+}
+
+/* Pages go by id, so each table that exists all the time is in exactly one, whichever autoadmin answers. */
+void report_tables_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                           const struct msg_tables_after *after)
+{
+	struct table_list rest = list_tables(a, after->id), page = rest;
+	struct buf json = { 0 };
+	struct json_write w = { .b = &json };
+
+	qsort(rest.v, rest.n, sizeof *rest.v, compare_table_ids);
+	page.n = count_page(a, rest,
+	                    m->limit > 0 && m->limit < ADMIN_REPORT_PARTITIONS ? m->limit : ADMIN_REPORT_PARTITIONS);
+	json_write_object(&w);
+	json_put_u64(&w, "last", page.n > 0 ? page.v[page.n - 1]->t.id : after->id);
+	put_tables(a, &w, page);
+	json_write_object_end(&w);
+	reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&json), page.n < rest.n);
+	buf_fini(&json);
+	free(rest.v);
 }

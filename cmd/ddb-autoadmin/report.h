@@ -5,5 +5,8 @@
 #include "env/autoadmin.h"
 
 void report_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+/* A page of the tables that a report has left out. */
+void report_tables_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
+                           const struct msg_tables_after *after);
 
 #endif

@@ -1,10 +1,12 @@
 #include "map_push.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 
 #define CHANGED_MAX (2 * NODE_GROUPS_MAX)
+#define PUSH_GROUPS_MAX 1024 /* in one message */
 
 static void dedup_changed(struct map_push *m)
 {
@@ -27,7 +29,7 @@ void map_push_changed(struct map_push *m, uint64_t group)
 	m->changed[m->nchanged++] = group;
 }
 
-static void push(const struct map_push *m, struct net_peer *p, const uint64_t *groups, size_t n)
+static void push_some(const struct map_push *m, struct net_peer *p, const uint64_t *groups, size_t n)
 {
 	struct buf list = { 0 }, one = { 0 };
 	struct buf *b;
@@ -48,6 +50,12 @@ static void push(const struct map_push *m, struct net_peer *p, const uint64_t *g
 	}
 	buf_fini(&list);
 	buf_fini(&one);
+}
+
+static void push(const struct map_push *m, struct net_peer *p, const uint64_t *groups, size_t n)
+{
+	for (size_t at = 0; at < n; at += PUSH_GROUPS_MAX)
+		push_some(m, p, groups + at, MIN(n - at, PUSH_GROUPS_MAX));
 }
 
 static void on_memds(void *arg, bool up)

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "json/json_fields.h"
+#include "json/json_member.h"
 
 #define PATIENCE_MS 10000
 
@@ -166,6 +167,8 @@ static void read_cluster(struct json_read *r, struct cluster_state *s)
 			read_loss(r, s);
 		else if (r->token == JSON_OBJECT && bytes_is(name, "losses"))
 			json_fields_object(r, &(struct json_field){ "count", .number = &s->losses }, 1);
+		else if (r->token == JSON_OBJECT && bytes_is(name, "leaderless"))
+			json_fields_object(r, &(struct json_field){ "partitions", .number = &s->leaderless }, 1);
 		else
 			find_partitions(r, s);
 	}
@@ -183,6 +186,7 @@ bool cluster_state_parse(struct cluster_state *s, struct bytes json)
 		read_cluster(&r, s);
 	good = good && json_read_finish(&r);
 	json_read_fini(&r);
+	s->json.max = CLUSTER_STATE_BYTES_MAX;
 	if (good)
 		buf_bytes(&s->json, json);
 	else
@@ -190,15 +194,68 @@ bool cluster_state_parse(struct cluster_state *s, struct bytes json)
 	return good;
 }
 
+/* Append the elements of the page's list of that name. */
+static void gather(struct buf *elements, struct bytes page, const char *name)
+{
+	struct bytes list = json_member_find(page, bytes_str(name));
+
+	if (list.n <= 2)
+		return;
+	buf_str(elements, elements->n > 0 ? "," : "");
+	buf_bytes(elements, (struct bytes){ list.p + 1, list.n - 2 });
+}
+
+static bool fetch_tables(struct rpc *l, const struct cluster *c, struct buf *tables, struct buf *deleted)
+{
+	struct msg_tables_after after = { 0 };
+	const struct rpc_admin q = { .request = admin_status_tables(&after), .patience_ms = PATIENCE_MS };
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	uint64_t last;
+
+	while (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK) {
+		gather(tables, m.body, "tables");
+		gather(deleted, m.body, "deleted_tables");
+		if (!m.more || !bytes_u64(json_member_find(m.body, BYTES_LIT("last")), UINT64_MAX, &last) ||
+		    last <= after.id)
+			break;
+		after.id = last;
+	}
+	buf_fini(&answer);
+	return m.result == RESULT_OK && !m.more && !tables->over && !deleted->over;
+}
+
+bool cluster_state_add_tables(struct cluster_state *s, struct rpc *l, const struct cluster *c)
+{
+	struct bytes empty = json_member_find(buf_view(&s->json), BYTES_LIT("tables"));
+	struct buf tables = { .max = CLUSTER_STATE_BYTES_MAX }, deleted = tables, whole = tables;
+	bool good;
+
+	if (bytes_is(empty, "[]") && fetch_tables(l, c, &tables, &deleted)) {
+		size_t inside = (size_t)(empty.p + 1 - s->json.p);
+
+		buf_bytes(&whole, (struct bytes){ s->json.p, inside });
+		buf_bytes(&whole, buf_view(&tables));
+		buf_str(&whole, deleted.n > 0 ? "],\"deleted_tables\":[" : "");
+		buf_bytes(&whole, buf_view(&deleted));
+		buf_bytes(&whole, (struct bytes){ s->json.p + inside, s->json.n - inside });
+	}
+	buf_fini(&tables);
+	buf_fini(&deleted);
+	good = cluster_state_parse(s, buf_view(&whole));
+	buf_fini(&whole);
+	return good;
+}
+
 int cluster_state_fetch(struct cluster_state *s, struct rpc *l, const struct cluster *c)
 {
-	const struct rpc_admin q = { .request = admin_status(), .patience_ms = PATIENCE_MS, .retry_unavailable = true };
+	const struct rpc_admin q = { .request = admin_report(), .patience_ms = PATIENCE_MS, .retry_unavailable = true };
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
 	bool good = cluster_state_parse(s, rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK ? m.body : BYTES_LIT(""));
 
 	buf_fini(&answer);
-	if (good)
+	if (good && (!m.more || cluster_state_add_tables(s, l, c)))
 		return 0;
 	log_err("no autoadmin is active: try again when `ddb status` shows that the cluster is healthy");
 	return DDB_EXIT_UNAVAILABLE;

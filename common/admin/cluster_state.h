@@ -7,7 +7,8 @@
 
 #include "calls/rpc.h"
 
-#define CLUSTER_STATE_DEPTH_MAX 64 /* of the JSON */
+#define CLUSTER_STATE_DEPTH_MAX 64                   /* of the JSON */
+#define CLUSTER_STATE_BYTES_MAX ((size_t)2000 << 20) /* of the JSON: 1 KB for each partition that ddb-memds holds */
 
 struct cluster_state_node {
 	char *name, *zone;
@@ -58,6 +59,7 @@ struct cluster_state {          /* zeroed is empty; all strings and arrays are o
 	char *redundancy;       /* why data has fewer than three replicas, if that is no trouble; else NULL */
 	char *archive_note;     /* about a predecessor; or NULL */
 	char *loss_time, *loss; /* of the newest event that reports a loss, within a day; or NULL */
+	uint64_t leaderless;    /* partitions; 0 if autoadmin does not say */
 	uint64_t losses;        /* how many such events there are */
 };
 
@@ -65,6 +67,8 @@ struct cluster_state {          /* zeroed is empty; all strings and arrays are o
 bool cluster_state_parse(struct cluster_state *s, struct bytes json); /* false: it is not a JSON object */
 /* Ask the active autoadmin.  Returns 0, or an exit code after logging that none answered within 10 s. */
 int cluster_state_fetch(struct cluster_state *s, struct rpc *l, const struct cluster *c);
+/* Add the tables to a report that came with `more`.  False: a page did not come, and *s is empty. */
+bool cluster_state_add_tables(struct cluster_state *s, struct rpc *l, const struct cluster *c);
 
 void cluster_state_fini(struct cluster_state *s); /* leaves *s empty */
 

@@ -18,7 +18,8 @@
 #define ADMIN_JOBS_VERSION 10u          /* the protocol version from which the catalogue has the jobs */
 #define ADMIN_JOB_FILL "fill"           /* the kind of job that restores or imports a table */
 #define ADMIN_JOB_NAME_MAX 48
-#define ADMIN_JOB_FAILURE_MAX 400 /* bytes */
+#define ADMIN_JOB_FAILURE_MAX 400    /* bytes */
+#define ADMIN_REPORT_PARTITIONS 2048 /* the `limit` of "status" and "status-tables": about 1 MB */
 
 enum admin_verb {
 	ADMIN_UNKNOWN,
@@ -86,5 +87,11 @@ void admin_put(struct buf *out, const struct admin_request *r); /* appends the m
 	struct admin_request admin_##id(ADMIN_PARAMETERS(ADMIN_TAKES_##name ADMIN_TAKES_##body)); \
 	ADMIN_ANSWER(id, ADMIN_GIVES_##answer)
 #include "proto/admin.def"
+
+/* A large cluster answers this without its tables; cluster_state.h fetches them. */
+static inline struct admin_request admin_report(void)
+{
+	return admin_limited(admin_status(), ADMIN_REPORT_PARTITIONS);
+}
 
 #endif

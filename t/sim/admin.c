@@ -187,6 +187,8 @@ void admin_init(struct sim *s)
 	all->n = world_chance(s, 600) ? 2 : 1;
 	all->speed = costs_are_hot(s) ? SPEED_MAX : 1 + world_below(s, SPEED_MAX);
 	core_options_default(&all->options);
+	if (world_lot(s, 7703) % 2 == 0)
+		all->options.page = 2 + (uint32_t)(world_lot(s, 7704) % 6);
 	all->options.home = "/";
 	all->options.lease_ms = all->speed * (700 + world_below(s, 1300));
 	all->options.replace_ms = world_chance(s, 400) ? 0 : 1000 + world_below(s, 3000);

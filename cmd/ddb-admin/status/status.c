@@ -24,6 +24,7 @@
 
 #define WAIT_MS 3000
 #define REDIAL_MS 1500   /* a process takes up to a second to reach one that has come back */
+#define LEADERS_MS 1500  /* autoadmin may have yet to hear of elections that have ended */
 #define DEAD_WAIT_MS 300 /* for the processes of a host that autoadmin does not reach either */
 
 static void read_answer(struct status *s, bool answered, struct bytes answer)
@@ -39,6 +40,7 @@ static void read_answer(struct status *s, bool answered, struct bytes answer)
 		        BYTES_ARG(m.text));
 		return;
 	}
+	s->lacks_tables = m.more;
 	if (!cluster_state_parse(&s->state, m.body))
 		buf_str(&s->why, "the control plane's report is not JSON");
 }
@@ -139,7 +141,7 @@ static bool ask_all(struct status *s, bool hasty)
 	 * cost only one timeout.
 	 */
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
-	rpc_fanout_autoadmins(s->home, &s->cluster, asks + n, admin_status());
+	rpc_fanout_autoadmins(s->home, &s->cluster, asks + n, admin_report());
 	pool = rpc_fanout_open(s->home, &s->cluster, 0);
 	asking = (struct asking){ .s = s, .asks = asks, .n = n, .admins = admins };
 	if (hasty)
@@ -181,7 +183,26 @@ static void forget_answers(struct status *s)
 	buf_clear(&s->why);
 }
 
-static void collect(struct status *s)
+static void add_tables(struct status *s)
+{
+	struct rpc *l = rpc_open(s->home, &s->cluster);
+
+	if (!cluster_state_add_tables(&s->state, l, &s->cluster))
+		buf_str(&s->why, "the control plane has stopped answering in the middle of its report");
+	rpc_close(l);
+}
+
+static void await_leaders(struct status *s)
+{
+	struct wait w = wait_begin(LEADERS_MS, WAIT_PACE(150, 500));
+
+	while (s->state.leaderless > 0 && status_verdict_all_answer(s) && wait_more(&w)) {
+		forget_answers(s);
+		ask_all(s, true);
+	}
+}
+
+static void collect(struct status *s, bool with_tables)
 {
 	home_running(s->home, &s->supervisor);
 	if (ask_all(s, true) && !status_links_confirm_hangs(s)) {
@@ -193,6 +214,9 @@ static void collect(struct status *s)
 		wait_sleep_ms(REDIAL_MS);
 		ask_all(s, true);
 	}
+	await_leaders(s);
+	if (with_tables && s->state.active && s->lacks_tables)
+		add_tables(s);
 	status_hosts_forget_removed(s);
 	status_find_troubles(s);
 }
@@ -385,13 +409,13 @@ static bool wants_messages_beside_json(void)
 
 static int show_status(struct status *s, bool json)
 {
-	struct buf out = { 0 };
+	struct buf out = { .max = CLUSTER_STATE_BYTES_MAX + BUF_BYTES_MAX };
 	bool runs;
 	int code;
 
 	s->endpoint = home_endpoint(s->home);
 	s->in_memory = home_memory_is(s->home);
-	collect(s);
+	collect(s, true);
 	list_regions(s);
 	runs = s->up > 0 || s->supervisor != 0;
 	if (json) {
@@ -458,7 +482,7 @@ int status_run(int argc, char **argv)
 	if (code == 0 && home_need_secret(s.home, HOST_CERT_OWN) != 0) {
 		code = DDB_EXIT_USAGE;
 	} else if (code == 0 && quiet) {
-		collect(&s);
+		collect(&s, false);
 		if (s.up == s.processes_n && !status_verdict_is_healthy(&s))
 			log_problems(&s);
 		code = exit_code(&s);

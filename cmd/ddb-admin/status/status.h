@@ -58,6 +58,7 @@ struct status {
 	char **gone; /* addresses in the cluster file that were removed from the cluster; they are no processes */
 	size_t gone_n;
 	struct cluster_state state;      /* from autoadmin; empty if none has answered */
+	bool lacks_tables;               /* the cluster is so large that they come in pages */
 	struct buf why;                  /* why state is empty */
 	struct status_trouble *troubles; /* what is wrong, apart from processes that do not answer */
 	size_t troubles_n;

@@ -143,7 +143,7 @@ static void spread_leadership(struct autoadmin *a, struct group_view *g)
 		if (g->leader == NULL || !group_view_is_current(g, to))
 			return;
 		if (g->leader != to)
-			groups_hand_over(a, g->leader, g->p->group, to);
+			groups_hand_over(a, g->leader, g->p, to);
 	}
 	g->p->growth.spreads = false;
 }

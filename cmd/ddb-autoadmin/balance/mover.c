@@ -12,8 +12,8 @@
 #include "env/peer.h"
 #include "nodes/nodes.h"
 
-#define TRANSFERS_MAX 4 /* away from one node in one pass */
-#define ASK_MS 300      /* between two requests about one group */
+#define INQUIRIES_MAX 64 /* groups without a leader that one pass asks about */
+#define ASK_MS 300       /* between two requests about one group */
 
 /* A move may take this long, and the time for its rows at a tenth of a snapshot's lowest speed. */
 #define MOVE_MS 3600000
@@ -128,15 +128,20 @@ static struct autoadmin_node *next_leader(const struct group_view *g, uint32_t b
 	return best;
 }
 
+static bool has_transfers_left(const struct autoadmin_node *n)
+{
+	return n->load.transfers < planner_transfers_max(n->load.replicas);
+}
+
 /* False: nothing was sent. */
 static bool hand_over(struct autoadmin *a, struct group_view *g, struct autoadmin_node *to)
 {
-	if (to == NULL || g->leader->load.transfers >= TRANSFERS_MAX || !may_ask(a, g))
+	if (to == NULL || !has_transfers_left(g->leader) || !may_ask(a, g))
 		return false;
 	g->leader->load.transfers++;
 	g->leader->load.leads--;
 	to->load.leads++;
-	groups_hand_over(a, g->leader, g->p->group, to);
+	groups_hand_over(a, g->leader, g->p, to);
 	return true;
 }
 
@@ -417,6 +422,15 @@ static void set_log_need(struct autoadmin *a, const struct group_view *g, const 
 	replicas_set_need(a, &need);
 }
 
+/* After a start no group has a leader.  So the groups take turns, in rounds of several passes. */
+static void inquire(struct autoadmin *a, struct mover_pass *pass, struct group_view *g)
+{
+	if (pass->inquiries == INQUIRIES_MAX || g->p->move_at > a->moves->inquired_at || !may_ask(a, g))
+		return;
+	pass->inquiries++;
+	proposed_ask(a, g->p->group);
+}
+
 static void continue_group(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	struct mover_pass *pass = arg;
@@ -426,8 +440,8 @@ static void continue_group(struct autoadmin *a, void *arg, struct group_view *g)
 
 	spread_catalogue(a, g);
 	m = moves_of(a, g->p->group);
-	if (g->leader == NULL && a->nodes->n > g->n && may_ask(a, g))
-		proposed_ask(a, g->p->group);
+	if (g->leader == NULL && a->nodes->n > g->n)
+		inquire(a, pass, g);
 	if (moves_is_active(m)) {
 		m->seen_at = a->now;
 		update_stage(a, g, m);
@@ -466,6 +480,8 @@ void mover_continue(struct autoadmin *a, struct mover_pass *pass)
 {
 	recount_load(a);
 	group_view_each(a, continue_group, pass);
+	if (pass->inquiries < INQUIRIES_MAX)
+		a->moves->inquired_at = a->now;
 	moves_expire(a);
 	group_view_each(a, drain_group, pass);
 	group_view_each(a, grow_group, &pass->growth);
@@ -493,7 +509,7 @@ static void begin_group(struct autoadmin *a, void *arg, struct group_view *g)
 	if (!can_begin(a, g, &m->move)) {
 		moves_end(a, m);
 	} else if (m->move.action == PLANNER_LEAD) {
-		if (g->leader->load.transfers >= TRANSFERS_MAX)
+		if (!has_transfers_left(g->leader))
 			return;
 		m->stage = MOVE_LEADERSHIP;
 		m->alive_at = a->now;

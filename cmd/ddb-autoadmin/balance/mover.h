@@ -23,6 +23,7 @@ struct mover_pass {
 	size_t transfers; /* of leaderships */
 	size_t leaving;   /* replicas that wait for their leader's word before they leave */
 	size_t begun;     /* moves of replicas that began in this pass */
+	size_t inquiries; /* about the proposed members of groups without a leader */
 	struct growth_pass growth;
 };
 

@@ -46,6 +46,7 @@ struct moving {
 
 struct moves {
 	struct moving *by_group; /* uthash */
+	uint64_t inquired_at;    /* the end of the last round of inquiries (mover.c) */
 };
 
 struct moving *moves_of(const struct autoadmin *a, uint64_t group); /* NULL: there is none */

@@ -427,7 +427,7 @@ static bool build_save(struct autoadmin *a, void *arg, struct catalogue_write *w
 	msg_get_partition(s->partition, &m, MSG_VERSION);
 	partition_from_message(&m, &child);
 	child.parent = s->group;
-	child.split_at = a->now;
+	child.split_at = child.handed_at = a->now;
 	for (size_t i = 0; i < PX_MEMBERS_MAX; i++)
 		child.create_at[i] = a->now + HEAL_MS;
 	v->at = partition_index(t, s->group);

@@ -287,11 +287,12 @@ void groups_leave(struct autoadmin *a, struct autoadmin_node *n, struct autoadmi
 	send_command(n, MSG_group_leave, on_command_done, NULL);
 }
 
-void groups_hand_over(struct autoadmin *a, struct autoadmin_node *leader, uint64_t group,
+void groups_hand_over(struct autoadmin *a, struct autoadmin_node *leader, struct autoadmin_partition *p,
                       const struct autoadmin_node *to)
 {
+	p->handed_at = a->now;
 	msg_put_group_lead(peer_scratch(leader->peer),
-	                   &(struct msg_group_lead){ a->lease->epoch, group, to->incarnation }, MSG_VERSION);
+	                   &(struct msg_group_lead){ a->lease->epoch, p->group, to->incarnation }, MSG_VERSION);
 	send_command(leader, MSG_group_lead, on_command_done, NULL);
 }
 

@@ -36,7 +36,7 @@ bool groups_join_log(struct autoadmin *a, struct autoadmin_node *n, const struct
                      const struct autoadmin_table *t);
 /* n drops its replica.  It must be no member, and no proposed one (proposed_is_none). */
 void groups_leave(struct autoadmin *a, struct autoadmin_node *n, struct autoadmin_partition *p);
-void groups_hand_over(struct autoadmin *a, struct autoadmin_node *leader, uint64_t group,
+void groups_hand_over(struct autoadmin *a, struct autoadmin_node *leader, struct autoadmin_partition *p,
                       const struct autoadmin_node *to);
 /*
  * Ask the leader to replace member `at` of the configuration s by `successor` in that role; at most once a second.

@@ -62,6 +62,19 @@ static void note_standing(struct autoadmin_node *n, const struct msg_node_state 
 	n->standing.diverged = m->diverged;
 }
 
+static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, struct bytes body);
+
+static void request_next_page(struct autoadmin_node *n, const struct msg_node_state *last)
+{
+	const struct msg_node_status m = { .epoch = n->poll.asked_epoch,
+		                           .limit = n->a->options.page,
+		                           .group = last->next_group,
+		                           .serial = last->next_serial };
+
+	n->poll.continued = true;
+	n->poll.asking = PEER_CALL(n->peer, node_status, &m, POLL_DEADLINE_MS, on_node_state, n);
+}
+
 static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct autoadmin_node *n = arg;
@@ -75,6 +88,12 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	if (outcome != CORE_ANSWERED || type != MSG_node_state || !msg_get_node_state(body, &m, MSG_VERSION) ||
 	    m.incarnation != n->incarnation)
 		return;
+	if (m.next_group != 0) {
+		replicas_reported_part(n, m.groups);
+		n->poll.took_ms += autoadmin_cpu_ms(n->a) - began;
+		request_next_page(n, &m);
+		return;
+	}
 	n->sick = m.result == RESULT_UNAVAILABLE;
 	n->slow = m.result == RESULT_OVERLOADED;
 	n->full = m.result == RESULT_DISK_FULL;
@@ -88,7 +107,7 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	n->poll.status_at = n->poll.asked_at;
 	if (n->poll.asked_clean)
 		n->poll.clean_at = n->poll.asked_at;
-	n->poll.took_ms = autoadmin_cpu_ms(n->a) - began + n->a->nodes->reconcile_ms;
+	n->poll.took_ms += autoadmin_cpu_ms(n->a) - began + n->a->nodes->reconcile_ms;
 	n->a->nodes->reported = true;
 }
 
@@ -99,12 +118,16 @@ static void request_status(struct autoadmin_node *n)
 	if (lease_active(n->a))
 		replicas_put_needs(n, &needs);
 	msg_put_node_status(peer_scratch(n->peer),
-	                    &(struct msg_node_status){ .epoch = n->a->lease->epoch, .needs = buf_view(&needs) },
+	                    &(struct msg_node_status){ .epoch = n->a->lease->epoch,
+	                                               .needs = buf_view(&needs),
+	                                               .limit = n->a->options.page },
 	                    MSG_VERSION);
 	buf_fini(&needs);
 	if (!peer_call_scratch(n->peer, MSG_node_status, POLL_DEADLINE_MS, on_node_state, n))
 		return;
 	n->poll.asking = true;
+	n->poll.continued = false;
+	n->poll.took_ms = 0;
 	n->poll.asked_at = n->a->now;
 	n->poll.asked_epoch = n->a->lease->epoch;
 	n->poll.asked_clean = n->commands == 0;

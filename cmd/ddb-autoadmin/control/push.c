@@ -8,6 +8,7 @@
 #include "nodes/nodes.h"
 
 #define PUSH_MS 5000
+#define PARTITION_BYTES 512 /* a definition weighs as much as a partition for each so many bytes */
 
 struct push_link {
 	struct autoadmin *a;
@@ -15,13 +16,24 @@ struct push_link {
 	struct peer *peer;
 	uint64_t heard;   /* number of the last push of a table that it has answered */
 	unsigned waiting; /* pushes that it has not answered yet; it answers in order */
+	size_t weight;    /* of these, in partitions */
+	/* A round sends the whole map, as fast as the memds answers. */
+	struct {
+		uint64_t epoch;   /* 0: none is under way */
+		struct buf names; /* of the tables at its beginning; later ones are sent as changes */
+		struct bytes rest;
+		uint32_t sent;
+	} round;
 };
 
 /* A push of a table to one memds. */
 struct table_push {
 	struct push_link *l;
 	uint64_t push; /* number */
+	size_t weight;
 };
+
+static void continue_round(struct push_link *l);
 
 static void on_map_ack(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
@@ -42,8 +54,10 @@ static void on_table_ack(void *arg, enum core_outcome outcome, unsigned type, st
 
 	l->heard = t->push;
 	l->waiting--;
+	l->weight -= t->weight;
 	free(t);
 	on_map_ack(l, outcome, type, body);
+	continue_round(l);
 }
 
 bool push_heard(const struct autoadmin *a, uint64_t pushed)
@@ -65,6 +79,7 @@ static void send_table(struct push_link *l, const struct autoadmin_table *t, boo
 
 	if (!peer_is_up(l->peer))
 		return;
+	l->round.sent -= gone && l->round.sent > 0; /* memds no longer counts it, if this round has sent it */
 	if (!gone) {
 		state_partitions(t, &partitions);
 		m.version = t->t.version;
@@ -72,11 +87,13 @@ static void send_table(struct push_link *l, const struct autoadmin_table *t, boo
 		m.partitions = buf_view(&partitions);
 	}
 	table_push = mem_new(sizeof *table_push);
-	*table_push = (struct table_push){ l, a->push->count };
-	if (PEER_CALL(l->peer, map_table, &m, PUSH_MS, on_table_ack, table_push))
+	*table_push = (struct table_push){ l, a->push->count, t->nparts + m.definition.n / PARTITION_BYTES };
+	if (PEER_CALL(l->peer, map_table, &m, PUSH_MS, on_table_ack, table_push)) {
 		l->waiting++;
-	else
+		l->weight += table_push->weight;
+	} else {
 		free(table_push);
+	}
 	buf_fini(&partitions);
 }
 
@@ -109,22 +126,50 @@ static void send_nodes(struct push_link *l)
 		push_send_nodes(l->a, l->peer, PUSH_MS, on_map_ack, l);
 }
 
+static void end_round(struct push_link *l)
+{
+	buf_fini(&l->round.names);
+	memset(&l->round, 0, sizeof l->round);
+}
+
+static void continue_round(struct push_link *l)
+{
+	struct autoadmin *a = l->a;
+	struct bytes name;
+
+	if (!a->lease->loaded || l->round.epoch != a->lease->epoch || !peer_is_up(l->peer)) {
+		end_round(l);
+		return;
+	}
+	while (l->weight < a->options.page && msg_list_next(&l->round.rest, &name)) {
+		const struct autoadmin_table *t = state_table(a, name);
+
+		if (t == NULL || t->t.status == TABLE_CREATING)
+			continue; /* its groups would take items that its indexes never learn of */
+		/* Requests to a table that has served before may be routed at once: the nodes tell memds who leads. */
+		send_table(l, t, false);
+		l->round.sent++;
+	}
+	if (l->round.rest.n > 0)
+		return;
+	PEER_CALL(l->peer, map_complete, (&(struct msg_map_complete){ a->lease->epoch, l->round.sent }), PUSH_MS,
+	          on_map_ack, l);
+	end_round(l);
+}
+
 static void send_all(struct push_link *l)
 {
 	struct autoadmin *a = l->a;
-	uint32_t n = 0;
 
 	if (!a->lease->loaded || !peer_is_up(l->peer))
 		return;
 	send_nodes(l);
-	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next) {
-		if (t->t.status == TABLE_CREATING)
-			continue; /* its groups would take items that its indexes never learn of */
-		/* Requests to a table that has served before may be routed at once: the nodes tell memds who leads. */
-		send_table(l, t, false);
-		n++;
-	}
-	PEER_CALL(l->peer, map_complete, (&(struct msg_map_complete){ a->lease->epoch, n }), PUSH_MS, on_map_ack, l);
+	end_round(l);
+	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
+		buf_lenbytes(&l->round.names, t->t.name);
+	l->round.rest = buf_view(&l->round.names);
+	l->round.epoch = a->lease->epoch;
+	continue_round(l);
 }
 
 static void on_memds_changed(void *arg, bool up)
@@ -171,6 +216,7 @@ void push_follow(struct autoadmin *a, const struct cluster_addrs *memds)
 void push_close(struct autoadmin *a)
 {
 	for (size_t i = 0; i < a->push->nlinks; i++) {
+		end_round(a->push->links[i]);
 		free(a->push->links[i]->addr);
 		free(a->push->links[i]);
 	}

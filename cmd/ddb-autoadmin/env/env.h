@@ -52,6 +52,7 @@ struct core_options {
 	uint64_t split_hot_ms; /* partitions that are hot for this long are split; 0: never */
 	uint64_t minute_ms;    /* of auto scaling; at least a second */
 	uint64_t stream_ms;    /* the stream of a deleted table can be read for this long */
+	uint32_t page;         /* groups in one status of a node, and partitions of the map on their way to a memds */
 	bool one_partition;    /* new tables and indexes have one partition, whatever their throughput */
 	struct throughput_limits figures;
 };

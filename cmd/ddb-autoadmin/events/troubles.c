@@ -185,12 +185,25 @@ static void put_trouble(struct json_write *w, size_t *n, const char *kind, const
 	json_write_object_end(w);
 }
 
-void troubles_write(const struct autoadmin *a, struct json_write *w)
+static void put_leaderless(struct json_write *w, size_t *n, size_t partitions)
 {
+	char *text = mem_fmt("%zu %s no leader, so requests wait; elections end by themselves if most replicas of a "
+	                     "partition are up",
+	                     partitions, partitions > 1 ? "partitions have" : "partition has");
+
+	put_trouble(w, n, kinds[TROUBLES_QUORUM].name, "", text);
+	free(text);
+}
+
+void troubles_write(const struct autoadmin *a, size_t leaderless, struct json_write *w)
+{
+	bool has_lasted = false;
 	size_t n = 0;
 
-	for (const struct autoadmin_trouble *t = a->troubles->list; t != NULL; t = t->next)
+	for (const struct autoadmin_trouble *t = a->troubles->list; t != NULL; t = t->next) {
 		put_trouble(w, &n, kinds[t->kind].name, t->source, t->text);
+		has_lasted |= t->kind == TROUBLES_QUORUM;
+	}
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (disk_hangs(a->nodes->v[i])) {
 			char *text = mem_fmt("the disk of node %s hangs: its replicas take no writes; see the log of "
@@ -200,6 +213,8 @@ void troubles_write(const struct autoadmin *a, struct json_write *w)
 			put_trouble(w, &n, "disk", a->nodes->v[i]->name, text);
 			free(text);
 		}
+	if (leaderless > 0 && !has_lasted)
+		put_leaderless(w, &n, leaderless);
 	if (n > 0)
 		json_write_array_end(w);
 }

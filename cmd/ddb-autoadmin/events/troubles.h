@@ -43,8 +43,8 @@ void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const st
 /* An event from the catalogue, oldest first.  So a trouble begins once and ends once, whichever autoadmin is active. */
 void troubles_recall(struct autoadmin *a, const struct event *e);
 void troubles_tick(struct autoadmin *a);
-void troubles_write(const struct autoadmin *a,
-                    struct json_write *w); /* the report's member "troubles", if there are any */
+/* The member "troubles" of the report, if there are any.  leaderless: partitions, as of now. */
+void troubles_write(const struct autoadmin *a, size_t leaderless, struct json_write *w);
 void troubles_metrics(const struct autoadmin *a, struct buf *out);
 void troubles_clear(struct autoadmin *a);
 

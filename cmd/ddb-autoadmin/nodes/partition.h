@@ -23,6 +23,7 @@ struct autoadmin_partition {
 	uint64_t indexes_at;                /* maintain the indexes ... */
 	uint64_t indexes_version;           /* ... of this IndexVersion */
 	uint64_t move_at;                   /* join, or transfer leadership */
+	uint64_t handed_at;                 /* transfer leadership, or split it from its parent; 0: not in this epoch */
 	uint64_t leave_at;                  /* drop a replica that is no member */
 	uint64_t log_at;                    /* create a log replica */
 

@@ -151,18 +151,24 @@ static void store_report(struct autoadmin_node *n, const struct msg_group_state 
 	}
 }
 
-void replicas_reported(struct autoadmin_node *n, struct bytes groups)
+void replicas_reported_part(struct autoadmin_node *n, struct bytes groups)
 {
-	struct replica_report *s, *next;
 	struct bytes part;
 
-	n->statuses++;
+	n->statuses += !n->poll.continued;
 	while (msg_list_next(&groups, &part)) {
 		struct msg_group_state m;
 
 		if (msg_get_group_state(part, &m, MSG_VERSION))
 			store_report(n, &m);
 	}
+}
+
+void replicas_reported(struct autoadmin_node *n, struct bytes groups)
+{
+	struct replica_report *s, *next;
+
+	replicas_reported_part(n, groups);
 	for (s = LIST_FIRST(&n->reports); s != NULL; s = next) {
 		next = LIST_NEXT(s, of_node);
 		if (s->status != n->statuses && s->told_at < n->poll.asked_at)

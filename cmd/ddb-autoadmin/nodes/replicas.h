@@ -70,6 +70,7 @@ uint32_t replicas_log_member(const struct replica_report *s); /* the index of a 
 
 /* A status that was requested at n->poll.asked_at.  groups: list of group_state. */
 void replicas_reported(struct autoadmin_node *n, struct bytes groups);
+void replicas_reported_part(struct autoadmin_node *n, struct bytes groups); /* a page before its last one */
 void replicas_heat_reported(struct autoadmin_node *n, struct bytes groups); /* list of group_heat */
 void replicas_forget(struct autoadmin_node *n);                             /* all that n has reported */
 

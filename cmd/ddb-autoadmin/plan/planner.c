@@ -29,7 +29,8 @@
 #define AHEAD 16 /* elements of an array that are prefetched */
 
 #define TRANSFERS_OF_NODE 4 /* in one plan */
-#define NODES_PER_MOVE 4    /* each move loads the disks of two nodes, so half of the nodes are left alone */
+#define REPLICAS_PER_TRANSFER 128
+#define NODES_PER_MOVE 4 /* each move loads the disks of two nodes, so half of the nodes are left alone */
 
 uint32_t planner_limit(uint32_t mean, uint32_t percent, uint32_t least)
 {
@@ -77,9 +78,16 @@ bool planner_may_move(const struct plan *p, uint16_t node)
 	return c->at_once || (c->moves < planner_moves_max(c->nnodes) && c->node[node].moves < PLANNER_MOVES_OF_NODE);
 }
 
-bool planner_may_transfer(const struct plan *p, uint16_t from)
+/* A pass takes time in proportion to the partitions, so the number of passes must not grow with them. */
+uint32_t planner_transfers_max(uint64_t replicas)
 {
-	return p->c->at_once || p->transfers[from] < TRANSFERS_OF_NODE;
+	return TRANSFERS_OF_NODE + (uint32_t)(replicas / REPLICAS_PER_TRANSFER);
+}
+
+bool planner_may_transfer(const struct plan *p, uint16_t from, bool idle)
+{
+	return p->c->at_once ||
+	       p->transfers[from] < (idle ? planner_transfers_max(p->c->node[from].replicas) : TRANSFERS_OF_NODE);
 }
 
 static bool remembers(const struct plan *p, const struct planner_partition_memory *m)
@@ -310,7 +318,7 @@ void planner_take(struct plan *p, struct planner_step s)
 		c->node[s.from].moves++;
 		c->node[s.to].moves++;
 		c->moves++;
-	} else if (p->transfers[s.from] < TRANSFERS_OF_NODE) {
+	} else {
 		p->transfers[s.from]++;
 	}
 	if (s.leads)
@@ -321,7 +329,11 @@ void planner_take(struct plan *p, struct planner_step s)
 
 size_t planner_plan(struct planner_cluster *c, uint64_t now, struct planner_step *steps, size_t max)
 {
-	struct plan p = { .c = c, .now = now, .steps = steps, .max = max, .transfers = mem_new(c->nnodes + 1) };
+	struct plan p = { .c = c,
+		          .now = now,
+		          .steps = steps,
+		          .max = max,
+		          .transfers = mem_new((c->nnodes + 1) * sizeof *p.transfers) };
 
 	weigh_nodes(&p);
 	watch_nodes(&p);

@@ -18,7 +18,7 @@ struct plan {
 	uint32_t cold;    /* a node with less pressure begins a round, if it also has too few replicas or leaderships */
 	bool any_to_part; /* some partition has to_part */
 	bool any_idle;    /* some partition has no heat */
-	uint8_t *transfers; /* by node: the leaderships that it gives up in this plan */
+	uint32_t *transfers; /* by node: the leaderships that it gives up in this plan */
 	/* on[first[i]] up to on[first[i + 1]] are the partitions of node i; NULL: not needed yet */
 	uint32_t *first, *on;
 };
@@ -49,7 +49,7 @@ bool planner_in_round(const struct plan *p);
 void planner_prolong_round(struct plan *p);
 
 /* Budgets. */
-bool planner_may_transfer(const struct plan *p, uint16_t from);
+bool planner_may_transfer(const struct plan *p, uint16_t from, bool idle);
 bool planner_may_move(const struct plan *p, uint16_t node); /* from it or to it */
 /* Hysteresis: x has moved a moment ago, or has left `to` recently. */
 bool planner_rests(const struct plan *p, const struct planner_partition *x, uint16_t to);

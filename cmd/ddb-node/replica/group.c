@@ -14,6 +14,7 @@ struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t sc
 	struct group *g = mem_new(sizeof *g);
 
 	g->id = id;
+	g->serial = ++n->last_serial;
 	g->table = table;
 	g->schema = schema;
 	g->low = bytes_copy(low);

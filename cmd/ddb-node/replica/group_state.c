@@ -6,6 +6,11 @@ uint64_t group_id(const struct group *g)
 	return g->id;
 }
 
+uint64_t group_serial(const struct group *g)
+{
+	return g->serial;
+}
+
 uint64_t group_table(const struct group *g)
 {
 	return g->table;

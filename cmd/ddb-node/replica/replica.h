@@ -186,6 +186,7 @@ uint64_t drop_leave(struct node *n, struct group *g);
 /* --- one group ---------------------------------------------------------------------------------------------------- */
 
 uint64_t group_id(const struct group *g);
+uint64_t group_serial(const struct group *g); /* from 1; rises in the order of replica_next */
 uint64_t group_table(const struct group *g);
 uint32_t group_schema(const struct group *g);
 struct bytes group_low(const struct group *g);  /* its range of keys: from low on, */

@@ -155,6 +155,7 @@ struct election {
 struct group {
 	UT_hash_handle hh;
 	uint64_t id, table;
+	uint64_t serial; /* rises in the order of node->groups */
 	uint32_t schema;
 	struct bytes low, high; /* owned; high.n = 0: to the end */
 	void *owner;            /* group_owner */
@@ -373,6 +374,7 @@ struct node {
 	uint64_t epoch; /* highest fencing epoch obeyed */
 
 	struct group *groups; /* uthash by id */
+	uint64_t last_serial;
 	TAILQ_HEAD(, group) awake;
 	size_t awake_n, awake_left, awake_taken; /* groups awake; still to visit in this round; visited in this tick */
 	struct elections elections;

@@ -241,19 +241,35 @@ static void put_state(struct node *n, struct group *g, struct buf *list)
 	buf_fini(&filled);
 }
 
+/* A new group comes last, so the pages leave out none that exists when the last one is sent. */
+static struct group *first_of_page(const struct node *n, const struct msg_node_status *m)
+{
+	struct group *g = replica_find(n, m->group);
+
+	if (g == NULL || group_serial(g) != m->serial)
+		g = replica_next(n, NULL);
+	while (g != NULL && group_serial(g) < m->serial)
+		g = replica_next(n, g);
+	return g;
+}
+
 /* A status request fences as a command does.  So a former autoadmin cannot change what the new one has been told. */
 static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct buf b = { 0 }, groups = { 0 };
 	struct msg_node_status m;
+	struct group *g;
 	enum result r = hung_disk_is_ours(n) || standing_is_suspended(n) ? RESULT_UNAVAILABLE
 	                : replica_disk_slow(n)                           ? RESULT_OVERLOADED
 	                : replica_disk_full(n)                           ? RESULT_DISK_FULL
 	                                                                 : RESULT_OK;
 
-	if (msg_get_node_status(body, &m, MSG_VERSION) && !replica_fenced(n, m.epoch) && !m.needs_untold)
+	if (!msg_get_node_status(body, &m, MSG_VERSION))
+		m = (struct msg_node_status){ 0 };
+	else if (!replica_fenced(n, m.epoch) && !m.needs_untold && m.group == 0)
 		log_trim_set_needs(n, m.needs);
-	for (struct group *g = NULL; (g = replica_next(n, g)) != NULL;)
+	g = first_of_page(n, &m);
+	for (uint32_t i = 0; g != NULL && (m.limit == 0 || i < m.limit); i++, g = replica_next(n, g))
 		if (group_is_ready(g))
 			put_state(n, g, &groups);
 	msg_put_node_state(&b,
@@ -264,7 +280,9 @@ static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct by
 	                                             .stream_cut = replica_metrics(n)->change_log_cut.v,
 	                                             .standing = (uint8_t)standing_of(n),
 	                                             .witness = standing_witness(n),
-	                                             .diverged = standing_diverged(n) },
+	                                             .diverged = standing_diverged(n),
+	                                             .next_group = g != NULL ? group_id(g) : 0,
+	                                             .next_serial = g != NULL ? group_serial(g) : 0 },
 	                   MSG_VERSION);
 	turn_answer(n, conn, rid, MSG_node_state, buf_view(&b), 0);
 	buf_fini(&b);

@@ -113,7 +113,7 @@ static void leave_terminal(struct up *u, const char *log)
 /* Two zones have two replicas only if the cluster began with both, and the file does not say that. */
 static size_t count_replicas(const struct up *u)
 {
-	const struct rpc_admin q = { .request = admin_status(), .answer_ms = REPLICAS_MS };
+	const struct rpc_admin q = { .request = admin_report(), .answer_ms = REPLICAS_MS };
 	size_t zones = cluster_replicas(&u->cluster), most = 0;
 	struct cluster_state s = { 0 };
 	struct buf answer = { 0 };

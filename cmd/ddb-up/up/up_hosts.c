@@ -95,7 +95,7 @@ int up_hosts_check_listed(const struct up *u)
 /* Does the cluster serve, with the nodes of other hosts?  Those hosts may not have started yet. */
 static bool is_active(const struct up *u)
 {
-	const struct rpc_admin q = { .request = admin_status(), .answer_ms = ASK_MS };
+	const struct rpc_admin q = { .request = admin_report(), .answer_ms = ASK_MS };
 	struct rpc *l = rpc_open(u->home, &u->cluster);
 	bool active;
 

@@ -40,35 +40,40 @@ static bool is_healthy(struct client_http *h)
 	return ok;
 }
 
-/* False also if autoadmin does not say. */
-static bool is_node_missing(struct rpc *l, const struct cluster *c)
+/* Nodes that autoadmin does not hear, and partitions without a leader.  0 also if it does not say. */
+static uint64_t count_missing(struct rpc *l, const struct cluster *c)
 {
-	const struct rpc_admin q = { .request = admin_status(), .answer_ms = NODES_MS };
+	const struct rpc_admin q = { .request = admin_report(), .answer_ms = NODES_MS };
 	struct cluster_state s = { 0 };
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
-	bool missing = false;
+	uint64_t missing;
 
 	if (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK)
 		cluster_state_parse(&s, m.body);
+	missing = s.leaderless;
 	for (size_t i = 0; i < s.nodes_n; i++)
-		missing |= !s.nodes[i].up && cluster_node(c, s.nodes[i].name) != NULL;
+		missing += !s.nodes[i].up && cluster_node(c, s.nodes[i].name) != NULL;
 	cluster_state_fini(&s);
 	buf_fini(&answer);
 	return missing;
 }
 
 /*
- * The catalogue needs only a quorum of its own nodes, but a script that runs `ddb status` next expects all nodes.  The
- * cluster serves without the others, so a node that is late does not fail the start.
+ * The catalogue needs only a quorum of its own nodes, but a script that runs `ddb status` next expects all nodes, and a
+ * leader for each partition.  The cluster serves without these, so the wait ends when they stop coming, and well before --wait would fail the start.
  */
 static void await_nodes(struct up *u)
 {
 	struct rpc *l = rpc_open(u->home, &u->cluster);
 	struct wait w = wait_begin(NODES_MS, WAIT_PACE(5, 100));
+	uint64_t missing, least = UINT64_MAX, until = u->start_ms + (u->wait_ms > 0 ? u->wait_ms : UP_WAIT_MS) / 2;
 
-	while (is_node_missing(l, &u->cluster) && rpc_retry(l, &w))
-		;
+	while ((missing = count_missing(l, &u->cluster)) > 0 && clock_ms() < until && rpc_retry(l, &w))
+		if (missing < least) {
+			least = missing;
+			w = wait_begin(NODES_MS, WAIT_PACE(5, 100));
+		}
 	rpc_close(l);
 }
 

@@ -268,7 +268,7 @@ static void ask_cluster(struct encrypt_census *c, const struct home_region *regi
 
 	asks = mem_resize(asks, (all + admins) * sizeof *asks);
 	if (admins > 0)
-		rpc_fanout_autoadmins(region->home, cluster, asks + all, admin_status());
+		rpc_fanout_autoadmins(region->home, cluster, asks + all, admin_report());
 	for (size_t i = 0; i < all + admins; i++) { /* the wanted ones move to the front, in their order */
 		struct rpc_fanout ask = asks[i];
 

@@ -68,7 +68,7 @@ static struct bytes ask_once(struct links *l, struct admin_request request)
 
 void links_fetch(struct links *l)
 {
-	json_member(ask_once(l, admin_status()), "links", &l->list);
+	json_member(ask_once(l, admin_report()), "links", &l->list);
 }
 
 bool links_find(const struct links *l, const char *from, struct bytes *link)

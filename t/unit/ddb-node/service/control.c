@@ -75,4 +75,46 @@ TEST(they_are_not_confirmed_without_a_quorum)
 	stop();
 }
 
-CHECK_MAIN(X(the_indexes_of_a_new_group_share_the_sync_of_its_first_entry) X(they_are_not_confirmed_without_a_quorum))
+static struct msg_node_state page_after(struct msg_node_state last, uint64_t expected)
+{
+	struct buf b = { 0 };
+	struct msg_group_state g;
+	struct bytes part;
+
+	msg_put_node_status(&b, &(struct msg_node_status){ .epoch = 1, .limit = 1, .group = last.next_group, .serial = last.next_serial },
+	                    MSG_VERSION);
+	command(MSG_node_status, &b);
+	CHECK(w.type == MSG_node_state && msg_get_node_state(buf_view(&w.answer), &last, MSG_VERSION));
+	CHECK(msg_list_next(&last.groups, &part) && msg_get_group_state(part, &g, MSG_VERSION) && g.group == expected);
+	CHECK_INT(last.groups.n, 0);
+	return last;
+}
+
+static void add_group(uint64_t id)
+{
+	struct buf config = { 0 };
+
+	entry_put_config(&config, 0, &(struct entry_member){ 1, PX_STORAGE }, 1);
+	CHECK_INT(node_bootstrap(up(1)->n, &(struct msg_group_create){ .group = id, .table = id, .schema = 1, .incarnation = 1,
+	                         .config = buf_view(&config), .ballot = PX_BALLOT(1, 1) }, w.now), 0);
+	sync_once();
+	sync_once();
+	buf_fini(&config);
+}
+
+TEST(the_pages_of_a_status_skip_no_group_when_the_next_one_leaves_and_returns)
+{
+	struct msg_node_state page;
+
+	start(1);
+	add_group(NEW);
+	add_group(NEW + 1);
+	page = page_after((struct msg_node_state){ 0 }, G);
+	group_free(up(1)->n, replica_find(up(1)->n, NEW));
+	add_group(NEW);
+	CHECK_INT(page_after(page_after(page, NEW + 1), NEW).next_group, 0);
+	stop();
+}
+
+CHECK_MAIN(X(the_pages_of_a_status_skip_no_group_when_the_next_one_leaves_and_returns)
+	   X(the_indexes_of_a_new_group_share_the_sync_of_its_first_entry) X(they_are_not_confirmed_without_a_quorum))
