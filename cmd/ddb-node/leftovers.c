@@ -90,7 +90,7 @@ static void on_round_due(uv_timer_t *t)
 	}
 	if (l->round.in_the_way && l->autoadmin == NULL)
 		l->autoadmin = daemon_dial(l->d, &daemon_cluster(l->d)->autoadmin, NET_AUTOADMIN);
-	uv_timer_set_repeat(t, l->round.in_the_way ? ROUND_MS : IDLE_ROUND_MS);
+	uv_timer_start(t, on_round_due, l->round.in_the_way ? ROUND_MS : IDLE_ROUND_MS, ROUND_MS);
 	if (l->bytes == 0)
 		uv_timer_stop(t);
 	else if (l->round.in_the_way && l->autoadmin != NULL)
