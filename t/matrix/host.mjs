@@ -38,6 +38,12 @@ export class Host extends Cluster {
     return spawn("nsenter", [...this.enter, program, ...args], { env: this.env, stdio });
   }
 
+  // How many the daemons that answer have dialled.
+  async handshakes() {
+    const { stdout } = await this.attempt("ddb", ["metrics"]);
+    return [...stdout.matchAll(/^ddb_net_handshakes_total\{.*way="out".* (\d+)$/gm)].reduce((sum, line) => sum + Number(line[1]), 0);
+  }
+
   // The object of `ddb status --json`, with its exit status as `code`, and all that it complains of as `problems`.
   async status() {
     const { code, stdout, stderr } = await this.attempt("ddb", ["status", "--json"]);

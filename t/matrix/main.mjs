@@ -19,12 +19,15 @@ import { Canaries, sdk } from "./soak.mjs";
 import { TABLE, Table } from "./table.mjs";
 
 const OBJECTIVE = 99.99, MINUTE = 60000, FAILOVER_MS = 3000, CALM_MS = 7000, FAILURES_SHOWN = 3;
+const UNNAMED_LOOKS = 4, SETTLED_MS = 8000, SETTLED_HANDSHAKES = 4;
 
 const text = (value) => ({ type: "string", default: String(value) });
 const { values: options, positionals } = parseArgs({
   allowPositionals: true, options: { pace: text(1000), hold: text(0), figures: text(""), minutes: text(0), seed: text(1) },
 });
-const names = positionals.length > 0 ? positionals : Object.keys(CASES), minutes = Number(options.minutes);
+const minutes = Number(options.minutes);
+// The case cpu takes the quorum away for a while, so the soak's objective does not apply to it.
+const names = positionals.length > 0 ? positionals : Object.keys(CASES).filter((name) => minutes === 0 || name !== "cpu");
 const holdMs = minutes > 0 ? MINUTE / 2 : options.hold * 1000;
 const table = new Table(hosts[1]);
 let clients, failed = false;
@@ -56,6 +59,27 @@ async function named(fault) {
   }));
 }
 
+async function unnamed() {
+  for (let look = 0; look < UNNAMED_LOOKS; look++) {
+    await pause(FAILOVER_MS);
+    const blamed = (await hosts[look % hosts.length].status()).troubles.find((trouble) => trouble.kind === "link");
+    if (blamed) throw new Error(`a false alarm: ${blamed.text}`);
+  }
+  return ["no link is blamed"];
+}
+
+async function settled(fault) {
+  const asked = hosts.find((host) => host !== fault.unsound);
+  let total = await asked.handshakes(), more;
+  await until(() => `the handshakes stop; there were ${more} in ${seconds(SETTLED_MS)}`, async () => {
+    await pause(SETTLED_MS);
+    more = await asked.handshakes() - total;
+    total += more;
+    console.log(`# ${more} handshakes in ${seconds(SETTLED_MS)}`);
+    return total > 0 && more >= 0 && more <= SETTLED_HANDSHAKES;
+  });
+}
+
 const served = (period, since) => until(() => `service goes on; ${period.stalled(since)}`, () => !period.stalled(since));
 const archived = (time) => until("the archive goes on", () => clients.restorable > time);
 
@@ -75,7 +99,8 @@ async function runCase(name) {
   await spreadLeaders(TABLE, fault.at);
   const period = clients.beginPeriod(fault.unsound), mend = await fault.begin(), began = Date.now();
   console.log(`# ${new Date(began).toISOString()} ${fault.what}`);
-  const naming = named(fault).then(([said]) => console.log(`# after ${seconds(Date.now() - began)}: ${said}`));
+  const naming = (fault.named ? named(fault) : unnamed()).then(([said]) => console.log(`# after ${seconds(Date.now() - began)}: ${said}`))
+    .then(() => fault.settles && settled(fault));
   const wrong = await Promise.all([naming, archived(began), pause(holdMs)].map(wrongIn));
   // The first requests may have been lucky, so this comes when the fault has had its effect.
   wrong.push(await wrongIn(served(period, Date.now())));
