@@ -62,6 +62,21 @@ go_on() {
 }
 
 # bats test_tags=long
+@test "links: an idle one that drops large packets is a problem, an event and a metric, and its carrier may not stop" {
+	need nft nftables
+	on b nft 'table ip hole { chain input { type filter hook input priority 0; ip saddr 10.77.0.3 meta length > 1400 drop; }; }'
+	wait_for says a 'the link between hosts b and c drops large packets; node a carries the traffic;'
+	wait_for noted '^the link from host b to host c drops large packets'
+	run -1 on a ddb node safe a
+	assert_output --regexp 'would not serve: [bc] (reaches [bc] only through a|does not reach [bc])$'
+	run -0 on a ddb metrics
+	assert_line --regexp '^ddb_net_link_degraded.*"node-b".*to="tls:10.77.0.3:7001",fault="black_hole". 1$'
+	on b nft delete table ip hole
+	wait_for on b ddb status -q
+	wait_for on a ddb node safe a
+}
+
+# bats test_tags=long
 @test "links: one that loses packets is a problem, wherever they are dropped" {
 	need nft nftables
 	for hook in input output; do

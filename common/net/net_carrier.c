@@ -12,7 +12,7 @@
 #include "net/net_core.h"
 
 #define WITNESS_MS 60000      /* a witness is kept so long after its last question */
-#define WITNESS_TURN_MS 10000 /* and so long in any case before it gives way to another, if it is up */
+#define WITNESS_TURN_MS 30000 /* and so long in any case before it gives way to another, if it is up */
 #define WITNESS_DOWN_MS 2000  /* the same if it is not */
 
 static const char *node_in_turn(const struct net *n, size_t turn)

@@ -71,7 +71,7 @@ struct net_instance {
 	size_t rank; /* its index in the peer */
 	struct net_host *host;
 	LIST_ENTRY(net_instance) host_link;
-	bool has_shaken;    /* its first handshake is free */
+	bool has_shaken;    /* false: its next handshake is free */
 	unsigned redials;   /* connections that were dialled beside a stalled one, since the last welcome */
 	uint64_t failed_ms; /* since when its last direct connection does not work */
 	uint64_t ask_at_ms; /* when a carrier may be sought; 0: the direct way has not failed */
@@ -129,6 +129,7 @@ struct net_conn {
 	/* of net_silence: */
 	uint64_t ended_seen;  /* stream.ended when bytes last came */
 	uint64_t mute_ms;     /* accepted: since when it receives, and has sent nothing */
+	uint64_t received_ms; /* accepted over tls: when bytes last came */
 	unsigned quiet_ticks; /* since bytes last came */
 	unsigned ping_ticks;  /* since the ping; 0: none is unanswered */
 	bool silent;

@@ -18,7 +18,7 @@
 #define WANTED_MS 3000    /* an inquiry ends so long after the last question */
 #define CONNECT_MS 500    /* then a knock is renewed, because TCP would wait longer and longer */
 #define WAIT_MS 1000      /* the same for one that has connected; doubles, because each stays in the listen queue */
-#define WAIT_MS_MAX 32000
+#define WAIT_MS_MAX 8000
 
 struct asker {
 	uint64_t conn; /* 0: this process */

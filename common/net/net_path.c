@@ -130,12 +130,12 @@ bool net_path_is_held(const struct net_path *p, uint64_t now_ms)
 	return p->unproven || is_unsettled(p, now_ms) || net_path_is_bypassed(p, now_ms);
 }
 
-bool net_path_is_futile(const struct net_path *p, uint64_t now_ms)
-{
-	return p->unproven || is_flapping(p, now_ms);
-}
-
 /* --- handshakes */
+
+bool net_path_is_worth_dialling(const struct net_path *p, bool has_stalled, uint64_t now_ms)
+{
+	return !is_black_hole(p) && !(has_stalled && (p->unproven || is_flapping(p, now_ms)));
+}
 
 bool net_path_may_handshake(const struct net_path *p, uint64_t now_ms)
 {

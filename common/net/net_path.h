@@ -57,9 +57,10 @@ bool net_path_is_reliable(const struct net_path *p, uint64_t now_ms);  /* enough
 bool net_path_wants_detour(const struct net_path *p, uint64_t now_ms); /* one should be compared with it */
 bool net_path_is_bypassed(const struct net_path *p, uint64_t now_ms);  /* connections leave it although it works */
 bool net_path_is_held(const struct net_path *p, uint64_t now_ms);      /* those that have left it do not return yet */
-bool net_path_is_futile(const struct net_path *p, uint64_t now_ms);    /* a new connection would soon stall, too */
 unsigned net_path_patience_ms(const struct net_path *p); /* to be added to each time limit for an answer */
 
+/* Is a direct connection beside a detour worth a handshake?  has_stalled: there is one already, which is stuck. */
+bool net_path_is_worth_dialling(const struct net_path *p, bool has_stalled, uint64_t now_ms);
 bool net_path_may_handshake(const struct net_path *p, uint64_t now_ms);
 /* Charge one to the budget.  dialled is the number of the host's processes that this one dials; at least 1. */
 void net_path_handshake(struct net_path *p, size_t dialled, uint64_t now_ms);

@@ -27,6 +27,18 @@ void net_silence_pong(struct net_conn *c)
 	send_empty(c, MSG_pong);
 }
 
+/*
+ * If this process has stalled, the other side has given up on its ping, and knocks.  It must hear something before the
+ * knocks are answered, or it would blame the link.
+ */
+static bool ends_long_gap(struct net_conn *c)
+{
+	uint64_t before_ms = c->received_ms;
+
+	c->received_ms = uv_now(c->net->loop);
+	return before_ms != 0 && c->received_ms - before_ms >= PING_TICKS * NET_TICK_MS && !c->dirty;
+}
+
 void net_silence_received(struct net_conn *c)
 {
 	bool has_sent = c->stream.ended != c->ended_seen;
@@ -37,7 +49,7 @@ void net_silence_received(struct net_conn *c)
 		c->quiet_ticks = c->ping_ticks = 0;
 		if (c->silent)
 			net_way_offer(c);
-	} else if (has_sent) {
+	} else if (!(c->stream.tls != NULL && ends_long_gap(c)) && has_sent) {
 		c->mute_ms = uv_now(c->net->loop);
 	} else if (uv_now(c->net->loop) - c->mute_ms >= NET_TICK_MS && c->version >= MSG_VERSION_PING) {
 		net_silence_pong(c);

@@ -20,6 +20,8 @@
 #include "net/net_tcp.h"
 
 #define STEADY_MS 1000 /* a connection that lasted so long resets the backoff */
+#define EARNED_MS \
+	10000 /* and after so long the next handshake is free, whatever the host's other processes have spent */
 #define PROBE_MS 1000
 #define DOUBT_MS 5000
 #define RELAPSE_MS 30000 /* an instance that is left so soon after the return to it has relapsed */
@@ -130,6 +132,8 @@ static void leave_current(struct net_peer *p)
 
 	if (now - p->up_ms >= STEADY_MS)
 		p->retry_ms = NET_RETRY_MS_MIN;
+	if (now - p->up_ms >= EARNED_MS)
+		p->conn->instance->has_shaken = false;
 	if (p->returned_ms == 0 || now - p->returned_ms >= RELAPSE_MS)
 		p->relapses = 0;
 	else if (p->returned_ms == p->up_ms)
@@ -373,7 +377,7 @@ static void try_other_way(struct net_peer *p)
 		seek_carrier(to);
 	if (other != NULL && is_better(other, p->conn))
 		make_current(other);
-	else if (other == NULL && p->conn->detour != NULL && !(is_stalled && net_path_is_futile(path, clock_ms())))
+	else if (other == NULL && p->conn->detour != NULL && net_path_is_worth_dialling(path, is_stalled, clock_ms()))
 		dial(p, to, &why);
 }
 

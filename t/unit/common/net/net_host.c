@@ -41,6 +41,27 @@ TEST(a_process_that_hangs_and_wakes_costs_no_handshake_and_is_no_break)
 	end();
 }
 
+TEST(a_process_that_wakes_to_a_backlog_speaks_in_its_first_turn)
+{
+	struct ask write;
+	uint64_t before;
+
+	begin_connected();
+	t.server[0].holds = true;
+	request(&write, 0, false);
+	UNTIL(t.server[0].got == 1);
+	reply(&t.server[0], t.server[0].held, 0);
+	UNTIL(write.times == 1);
+	t.server[0].hangs = true;
+	pad(net_send(t.peer, MSG_heartbeat), 4 << 20);
+	net_sent(t.peer);
+	UNTIL(!net_is_up(t.peer));
+	before = t.server[0].net->totals.frames_out;
+	run_once(&t.server[0]);
+	CHECK(t.server[0].net->totals.frames_out > before && t.server[0].got == 1);
+	end();
+}
+
 TEST(questions_about_a_dead_process_share_one_connection)
 {
 	begin_with_detours();
@@ -80,13 +101,16 @@ TEST(a_connection_that_the_network_has_stalled_is_replaced_once)
 	end();
 }
 
-TEST(a_dialler_without_budget_waits)
+TEST(a_dialler_without_budget_waits_unless_its_connection_was_old)
 {
 	begin_connected();
 	path()->handshakes.paid_us = UINT64_MAX / 2;
+	t.peer->up_ms = 0;
+	net_link_break(t.peer->conn, 0, NULL);
+	UNTIL(net_is_up(t.peer));
 	net_link_break(t.peer->conn, 0, NULL);
 	UNTIL(t.client.net->handshakes_put_off >= 8);
-	CHECK_INT(HANDSHAKES, 0);
+	CHECK_INT(HANDSHAKES, 1);
 	path()->handshakes.paid_us = 0;
 	UNTIL(net_is_up(t.peer));
 	CHECK(path()->handshakes.paid_us > 0);
@@ -224,7 +248,8 @@ TEST(a_flapping_link_is_bypassed_while_it_works)
 CHECK_MAIN(
 	X(a_process_that_hangs_and_wakes_costs_no_handshake_and_is_no_break) X(questions_about_a_dead_process_share_one_connection)
 	X(a_slow_handshake_is_not_begun_again) X(a_connection_that_the_network_has_stalled_is_replaced_once)
-	X(a_dialler_without_budget_waits) X(a_server_without_budget_serves_its_connections_and_accepts_none)
+	X(a_process_that_wakes_to_a_backlog_speaks_in_its_first_turn) X(a_dialler_without_budget_waits_unless_its_connection_was_old)
+	X(a_server_without_budget_serves_its_connections_and_accepts_none)
 	X(a_process_that_is_seldom_scheduled_is_patient_but_notices_a_hang) X(a_carrier_of_version_9_gets_a_detour_without_a_question)
 	X(a_malformed_question_ends_the_connection) X(a_large_knock_is_answered_in_kind_and_costs_no_handshake)
 	X(a_black_hole_is_bypassed_before_a_request_falls_into_it) X(a_slow_link_is_bypassed)

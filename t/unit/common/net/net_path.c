@@ -47,7 +47,8 @@ TEST(each_break_in_a_row_holds_the_link_longer_and_the_third_is_flapping)
 		CHECK_INT(net_path_fault(&p, now), i < 2 ? NET_PATH_SOUND : NET_PATH_FLAPPING);
 		CHECK_INT(net_path_fault(&p, now + holds[i]), NET_PATH_SOUND);
 	}
-	CHECK(net_path_is_futile(&p, now) && !net_path_is_reliable(&p, now) && !net_path_is_bypassed(&p, now));
+	CHECK(net_path_is_worth_dialling(&p, false, now) && !net_path_is_worth_dialling(&p, true, now));
+	CHECK(!net_path_is_reliable(&p, now) && !net_path_is_bypassed(&p, now));
 	CHECK(net_path_compare(&p, 500 * MS, now) && net_path_is_bypassed(&p, now));
 }
 
@@ -96,6 +97,7 @@ TEST(only_large_packets_that_are_lost_in_a_row_make_a_black_hole)
 	for (int i = 0; i < NET_PATH_STRIKES; i++)
 		net_path_large(&p, NET_PATH_LOST);
 	CHECK_INT(net_path_fault(&p, now), NET_PATH_BLACK_HOLE);
+	CHECK(!net_path_is_worth_dialling(&p, false, now));
 	net_path_large(&p, NET_PATH_PASSED);
 	CHECK(net_path_fault(&p, now) == NET_PATH_SOUND && held_ms() == 0);
 }
