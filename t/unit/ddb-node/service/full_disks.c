@@ -50,8 +50,9 @@ TEST(a_full_disk_takes_the_deletes_of_another_region)
 	start_global(1);
 	CHECK_STR(replicate("x", "one", 100, THERE), "a");
 	set_room(1, MSG_ROOM_FOR_DELETES);
-	replicate("x", "two", 101, THERE);
-	CHECK_INT(relay.told.result, RESULT_DISK_FULL);
+	add_row("x", "two", 101, THERE);
+	send_rows(NULL, PLAIN_ASK, false);
+	CHECK_INT(await_result(), RESULT_DISK_FULL);
 	CHECK_STR(replicate("x", NULL, 102, THERE), "a");
 	stop();
 }
