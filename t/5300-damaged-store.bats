@@ -1,7 +1,9 @@
 #!/usr/bin/env bats
 # Stores are damaged while the cluster is stopped.  The cluster must start, never answer with changed bytes, and mend each store from the
 # other nodes.
+# prepare: t/tools/earlier --all 72cd8ac3
 load bash/helpers
+load bash/damage
 
 ITEMS=1500
 
@@ -11,10 +13,10 @@ collected() {
 }
 
 # A table of which the nodes have given back the oldest log, so that rows cannot be made again from it.
-fill_and_stop() {
+fill_and_stop() { # [OPTION...]
 	temp_dir
 	little_log
-	cluster_start
+	cluster_start "$@"
 	ddb create items --key id:N
 	for round in {1..9}; do
 		seq "$ITEMS" | sed "s/.*/{\"id\":&,\"value\":\"GOODVALUE $round N&- $(printf '%01000d' 0)\"}/" >"$TEMP/items"
@@ -32,7 +34,7 @@ good() { # OPTION...
 mended() { # [NODE]
 	local node=${1:-a}
 	! compgen -G "$DDB_HOME/node-$node/store/*.damaged" >/dev/null && ! compgen -G "$DDB_HOME/node-$node/store/left-*" >/dev/null &&
-		! "$DDB_ROOT/build/rel/t/tools/say" "$DDB_HOME" tool "unix:run/node-$node.sock" 'node_status{}' | grep -q '^group_state{.* role=2 '
+		! "$DDB_ROOT/build/rel/t/tools/say" "$DDB_HOME" tool "unix:run/node-$node.sock" 'node_status{}' | grep -qE '^group_state\{.* (role=2 |damage=[12])'
 }
 
 # The numbers of all items, in the order in which stores have them.
@@ -45,10 +47,63 @@ hurt() { # NODE ITEM: change the bytes of an item on the disk
 	sed -i "s/N$2-/X$2-/g" "$DDB_HOME/node-$1"/store/*.run
 }
 
+node_metric() { # NODE NAME
+	"$DDB_ROOT/build/rel/t/tools/say" "$DDB_HOME" tool "unix:run/node-$1.sock" 'metrics{}' | awk -v name="$2" '$1 == name { print $2 }'
+}
+
+a_has_applied() {
+	[ "$(node_metric a ddb_node_unapplied_entries)" = 0 ]
+}
+
+has_repaired() { # NODE
+	[ "$(node_metric "$1" ddb_node_repairs_total)" -gt 0 ]
+}
+
+# Since the second start of the cluster.
+no_node_has_ended() {
+	assert_equal "$(grep -hc 'serves as incarnation' "$DDB_HOME"/log/node-?.log | sort -u)" 2
+}
+
+has_event() { # PATTERN
+	ddb events | grep "$1"
+}
+
+status_says() { # PATTERN
+	! ddb status >"$TEMP/status" 2>&1 && grep "$1" "$TEMP/status"
+}
+
+# One item is lost, and those in other blocks of its partition serve.
+only_its_block_fails() { # ITEM OTHER-ITEM
+	run ddb get items "$1"
+	assert_failure
+	assert_output --partial 'damaged on the disks of all replicas'
+	wait_for status_says 'some items of table items are damaged on every replica'
+	ddb get items "$2" | grep -q 'GOODVALUE 9 '
+	ddb get items "$2" | ddb load items
+}
+
+a_bad_sector_is_repaired() { # [OPTION...]
+	local run
+	expect_faults
+	worn_disks
+	fill_and_stop "$@"
+	run=$(find "$DDB_HOME/node-a/store" -name '*.run' -size +40k | sort | tail -1)
+	bad_sector "$run" $(($(stat -c %s "$run") / 3))
+	ddb up -d --port "$DDB_PORT" 3>&-
+	good
+	ddb-scrub run --level sums --limit-rate 1G || true
+	wait_for has_event 'node a has repaired damage in its store, with [1-9][0-9]* bytes'
+	assert [ "$(node_metric a ddb_node_repair_bytes_total)" -lt $((ITEMS * 1000 / 10)) ]
+	wait_for mended
+	wait_for ddb-scrub run --level sums --limit-rate 1G
+	assert_file_not_exist "$run"
+	no_node_has_ended
+}
+
 # Only reads that follow each other quickly go to other replicas than the leader.
 a_meets_damage() {
 	seq 8 | xargs -P 8 -I{} ddb scan items --eventual >>"$TEMP/scanned"
-	grep -q 'a block is damaged; the file is put aside' "$DDB_HOME"/log/node-a.log
+	grep -q 'a new file has its sound rows' "$DDB_HOME"/log/node-a.log
 }
 
 @test "changed bytes in a store are never answered, and are mended" {
@@ -95,12 +150,14 @@ a_meets_damage() {
 	hurt b "${id[150]}"
 	hurt c "${id[250]}"
 	ddb up -d --port "$DDB_PORT" 3>&-
-	wait_for good
+	good
+	ddb-scrub run --level sums --limit-rate 1G || true # so do the followers
 	for node in a b c; do
+		wait_for has_repaired "$node"
 		wait_for mended "$node"
-		grep -q 'is damaged; the file is put aside' "$DDB_HOME/log/node-$node.log"
 	done
-	grep -q 'every replica has lost rows' "$DDB_HOME"/log/node-{a,b,c}.log
+	no_node_has_ended
+	wait_for ddb-scrub run --level sums --limit-rate 1G
 	good
 	ddb put items '{"id":0,"value":"new"}'
 	assert_equal "$(ddb get items 0 | jq -r .value)" new
@@ -121,8 +178,88 @@ a_meets_damage() {
 	ddb up -d --port "$DDB_PORT" 3>&-
 	ddb scan items >/dev/null 2>&1 || true
 	wait_for grep -q 'are damaged on every replica' "$DDB_HOME"/log/node-{a,b,c}.log
+	only_its_block_fails "${id[150]}" "${id[50]}"
 	wait_for ddb-archive restore --offline items --as again
 	assert_equal "$(ddb scan again | grep -c '"GOODVALUE 9 ')" "$ITEMS"
+}
+
+# bats test_tags=long
+@test "a bad sector costs a few rows, and no restart" {
+	a_bad_sector_is_repaired
+}
+
+# bats test_tags=long
+@test "so does a bad sector in an encrypted run" {
+	temp_dir
+	ddb encrypt new-key "$TEMP/key"
+	a_bad_sector_is_repaired --encryption-key "$TEMP/key"
+}
+
+# bats test_tags=long
+@test "the only replica serves all but a damaged block, and keeps the file until the table is deleted" {
+	local id
+	expect_faults
+	fill_and_stop --replicas 1
+	mapfile -t id < <(in_order)
+	hurt a "${id[150]}"
+	for _ in 1 2; do
+		ddb up -d --port "$DDB_PORT" 3>&-
+		only_its_block_fails "${id[150]}" "${id[50]}"
+		ddb down
+	done
+	compgen -G "$DDB_HOME/node-a/store/*.run.damaged"
+	run -9 --separate-stderr ddb-node --rows "$DDB_HOME/node-a"
+	assert [ "$(grep -c 'GOODVALUE 9 ' <<<"$output")" -gt $((ITEMS - 20)) ]
+	ddb up -d --port "$DDB_PORT" 3>&-
+	ddb drop items --yes
+	wait_for mended
+	wait_for ddb status -q
+}
+
+@test "the only replica gets the rows of missing runs from a log that has all entries" {
+	expect_faults
+	cluster_start --replicas 1
+	ddb create items --key id:N
+	seq 100 | sed 's/.*/{"id":&}/' | ddb load items
+	ddb del items 7
+	wait_for a_has_applied
+	ddb down
+	rm "$DDB_HOME"/node-a/store/*.run
+	ddb up -d --port "$DDB_PORT" 3>&-
+	assert_equal "$(ddb scan items | jq .id | sort -n)" "$(seq 100 | grep -vx 7)"
+}
+
+# Only node a has today's program.
+start_among_released_nodes() {
+	mv "$TEMP/bin/ddb-node" "$TEMP/released-node"
+	cat >"$TEMP/bin/ddb-node" <<-END
+		#!/bin/bash
+		[[ " \$* " != *" a "* ]] || exec "$DDB_ROOT/bin/ddb-node" "\$@"
+		exec "$TEMP/released-node" "\$@"
+	END
+	chmod +x "$TEMP/bin/ddb-node"
+	ddb up -d --port "$DDB_PORT" 3>&-
+}
+
+# bats test_tags=long
+@test "among nodes of 72cd8ac3 a damaged block costs a snapshot of one partition" {
+	local id released
+	expect_faults
+	temp_dir
+	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
+	cp -r "$released" "$TEMP/bin"
+	PATH=$TEMP/bin:$PATH
+	fill_and_stop
+	mapfile -t id < <(in_order)
+	hurt a "${id[150]}"
+	start_among_released_nodes
+	wait_for a_meets_damage
+	good
+	wait_for has_repaired a
+	assert_equal "$(node_metric a 'ddb_node_snapshots_total{direction="got"}')" 1
+	wait_for mended
+	no_node_has_ended
+	wait_for ddb-scrub run --level sums --limit-rate 1G
 }
 
 @test "a check of a directory that is no store fails, and says what to name" {

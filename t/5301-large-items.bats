@@ -24,7 +24,7 @@ blob_bytes_are_counted() {
 }
 
 is_rebuilt() { # NODE
-	[ -n "$(find "$DDB_HOME/node-$1/store" -name '*.blob')" ] && [ ! -e "$DDB_HOME/node-$1/store/left-1" ] && applied
+	[ -n "$(find "$DDB_HOME/node-$1/store" -name '*.blob')" ] && ddb events | grep "node $1 has repaired damage" && applied
 }
 
 no_blob_files() {

@@ -153,12 +153,12 @@ flip_bits() { # N
 # The node has got all its rows from the others.
 mended() { # NODE
 	! "$DDB_ROOT/build/rel/t/tools/say" "$DDB_HOME" tool "unix:run/node-$1.sock" 'node_status{}' >"$TEMP/state" && return 1
-	! grep -q '^group_state{.* role=2 ' "$TEMP/state"
+	! grep -qE '^group_state\{.* (role=2 |damage=[12])' "$TEMP/state"
 }
 
 # bats test_tags=long
-@test "scrub: a node whose file is put aside as ddb-scrub explain says is sound again" {
-	local file pid
+@test "scrub: a node repairs the file that the scrub has found damaged" {
+	local file
 	expect_faults
 	temp_dir
 	cluster_start
@@ -171,11 +171,8 @@ mended() { # NODE
 	assert_equal "$(findings 'select(.file) | .file')" "$file"
 	assert_equal "$(findings 'select(.table) | "\(.verdict) \(.node)"' | sort -u)" 'media a'
 	run -0 ddb-scrub explain "$(findings 'select(.file) | .id')"
-	assert_output --partial 'rename the file to FILE.damaged and end the node'
-	mv "$file" "$file.damaged"
-	pid=$(pid_of ddb-node a)
-	kill "$pid"
-	wait_for is_dead "$pid"
+	assert_output --partial 'The node repairs the file by itself'
+	wait_for test ! -e "$file"
 	wait_for mended a
 	quiet ddb-scrub run --limit-rate 1G
 	quiet ddb-scrub findings

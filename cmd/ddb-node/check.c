@@ -73,7 +73,7 @@ static void add_keys(void *arg, struct bytes from, struct bytes until)
 /* Find the key ranges of the damaged blocks.  If the run cannot even be opened, report all keys. */
 static void find_keys(struct checking *c, uint64_t number, bool old)
 {
-	struct run *r = old ? run_open_old(c->path, 1, true) : run_open(c->path, number, true);
+	struct run *r = old ? run_open_old(c->path, 1) : run_open(c->path, number, true);
 
 	if (r == NULL || run_check(r, add_keys, c) != 0)
 		add_keys(c, BYTES_NONE, BYTES_NONE);

@@ -92,6 +92,11 @@ static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes bo
 	others_send(&((struct host *)ctx)->others, replica, type, body);
 }
 
+static bool env_understands(void *ctx, uint32_t replica, unsigned type)
+{
+	return others_understands(&((struct host *)ctx)->others, replica, type);
+}
+
 #define SMALL_ANSWER_BYTES (64u << 10)
 #define SMALL_ANSWERS_ROOM (8u << 20) /* of a connection's queue, which large reads leave free */
 
@@ -288,6 +293,7 @@ static void reclaim_space(struct host *h, uint64_t now)
 	h->tidy_at = now + TIDY_EVERY_US;
 	lsm_reclaim(h->stores, h->room.is.takes != MSG_ROOM_FOR_ALL);
 	update_blob_gauges(h);
+	replica_metrics(h->node)->damaged_files.v = lsm_damaged_files(h->stores);
 	update_merging_gauge(h);
 	if (h->shrinks != log_trim_shrinks(h->node))
 		wal_disk_shed(h->disk);
@@ -445,6 +451,16 @@ static void allow_formats(struct host *h, uint32_t level)
 		lsm_sst_allow(h->stores);
 }
 
+static void on_suspect(struct host *h, uint64_t conn, uint64_t rid, struct bytes body)
+{
+	struct msg_file_suspect m;
+	bool good = msg_get_file_suspect(body, &m, MSG_VERSION);
+
+	if (good)
+		lsm_suspect(h->stores, m.file);
+	answer_done(h, conn, rid, good ? RESULT_OK : RESULT_INVALID);
+}
+
 static void on_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_level m;
@@ -478,6 +494,8 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 		net_conn_drop(c, forbidden);
 	else if (type == MSG_map_nodes)
 		on_map_nodes(h, net_conn_id(c), rid, body);
+	else if (type == MSG_file_suspect)
+		on_suspect(h, net_conn_id(c), rid, body);
 	else if (type == MSG_level)
 		on_level(h, net_conn_id(c), rid, body);
 	else if (type >= 0x0200 && type < 0x0300)
@@ -509,6 +527,13 @@ static void on_installed(void *arg, uint64_t group, const struct store_meta *met
 	struct store_events e = node_store_events(((struct host *)arg)->node);
 
 	e.installed(e.arg, group, meta);
+}
+
+static void on_holed(void *arg, uint64_t group)
+{
+	struct store_events e = node_store_events(((struct host *)arg)->node);
+
+	e.holed(e.arg, group);
 }
 
 static void on_progress(void *arg, uint64_t queued_bytes)
@@ -571,6 +596,7 @@ static bool open_storage(struct host *h, const struct identity *id, const struct
 		                                              .applied = on_applied,
 		                                              .checkpointed = on_checkpointed,
 		                                              .installed = on_installed,
+		                                              .holed = on_holed,
 		                                              .progress = on_progress });
 	return h->disk != NULL && h->stores != NULL;
 }
@@ -634,7 +660,8 @@ static void init_handles(struct host *h)
 	uv_idle_init(loop, &h->awake);
 	uv_timer_init(loop, &h->tick);
 	h->turn.data = h->tick.data = h;
-	h->env = (struct node_env){ h, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room };
+	h->env = (struct node_env){ h,        env_send,    env_answer, env_changed,    env_random,
+		                    env_wall, env_healthy, env_room,   env_understands };
 	h->seed[0] = wal_random(NULL);
 	h->seed[1] = wal_random(NULL) | 1;
 	clock_boot_id(h->boot_id);

@@ -27,6 +27,11 @@ static int64_t log_bytes(void *arg)
 	return (int64_t)wal_bytes(replica_wal(((struct node_metrics *)arg)->node));
 }
 
+static int64_t repairing(void *arg)
+{
+	return (int64_t)wal_bytes(replica_wal(((struct node_metrics *)arg)->node));
+}
+
 static int64_t torn_tail(void *arg)
 {
 	return wal_was_torn(replica_wal(((struct node_metrics *)arg)->node));
@@ -174,6 +179,13 @@ void node_metrics_print(void *arg, struct buf *out, struct process_state *state)
 		              "times that a replica of this node stepped down as leader", &r->stepdowns),
 		METRICS_COUNT("ddb_node_snapshots_total", "direction=\"sent\"", "snapshots", &r->snapshots_sent),
 		METRICS_COUNT("ddb_node_snapshots_total", "direction=\"got\"", "", &r->snapshots_got),
+		METRICS_COUNT("ddb_node_damaged_files_total", NULL, "runs that were replaced because of damage",
+		              &r->damaged_files),
+		METRICS_COUNT("ddb_node_repairs_total", NULL, "replicas that have got back what damage had taken",
+		              &r->repairs),
+		METRICS_COUNT("ddb_node_repair_bytes_total", NULL, "bytes that repairs have copied from other replicas",
+		              &r->repair_bytes),
+		METRICS_CALL("ddb_node_repairing", NULL, "replicas that lack rows because of damage", repairing, m),
 		METRICS_COUNT("ddb_node_throttled_total", "kind=\"read\"",
 		              "requests throttled at the throughput limit of a partition", &s->throttled[0]),
 		METRICS_COUNT("ddb_node_throttled_total", "kind=\"write\"", NULL, &s->throttled[1]),

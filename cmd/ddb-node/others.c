@@ -97,9 +97,19 @@ static bool understands(const struct net_peer *p, unsigned type)
 {
 	if (type == MSG_disk_hangs)
 		return net_peer_version(p) >= 9;
+	if (type == MSG_repair_ask)
+		return net_peer_version(p) >= MSG_VERSION_REPAIR;
 	if (type == MSG_marks)
 		return net_peer_version(p) >= MSG_VERSION_MARKS;
 	return (type != MSG_clock_ask && type != MSG_chosen_ask) || net_peer_version(p) >= 3;
+}
+
+bool others_understands(const struct others *o, uint32_t incarnation, unsigned type)
+{
+	for (size_t i = 0; i < o->n; i++)
+		if (net_is_up(o->v[i].peer) && net_peer_incarnation(o->v[i].peer) == incarnation)
+			return understands(o->v[i].peer, type);
+	return true;
 }
 
 void others_send(struct others *o, uint32_t incarnation, unsigned type, struct bytes body)

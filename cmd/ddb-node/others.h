@@ -30,6 +30,7 @@ void others_add(struct others *o, char *addr);
 /* nodes is a list of msg_node, which replaces ours.  False, and nothing changes, if this node is not in it. */
 bool others_replace(struct others *o, struct bytes nodes);
 
+bool others_understands(const struct others *o, uint32_t incarnation, unsigned type); /* as in node_env */
 /* To the node with this incarnation; 0: to all. */
 void others_send(struct others *o, uint32_t incarnation, unsigned type, struct bytes body);
 

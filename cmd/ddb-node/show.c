@@ -228,7 +228,7 @@ static int show_run_row(void *arg, struct bytes key, struct bytes row)
 {
 	struct run_rows *s = arg;
 
-	if (blob_resolve(s->dir, &row, true, &s->large) == 0)
+	if (blob_resolve(s->dir, &row, &s->large) == 0)
 		return print_stored_row("space", run_space(key), run_short_key(key), row, false);
 	++*s->losses;
 	return 0;
@@ -239,7 +239,7 @@ static void note_lost_block(void *arg, struct bytes from, struct bytes until)
 	struct run_rows *s = arg;
 
 	(void)from, (void)until;
-	run_damaged(s->path, "a block", true);
+	run_say_damaged(s->path, "a block");
 	++*s->losses;
 }
 
@@ -274,9 +274,9 @@ static int show_run(const char *path, uint64_t *losses)
 		              .losses = losses };
 	uint64_t number = strtoull(name, NULL, 16);
 	bool sst = run_is_sst(path);
-	struct run *r = sst ? run_open_sst(path, number, true, NULL) : run_open(path, number, true);
+	struct run *r = sst ? run_open_sst(path, number, NULL) : run_open(path, number, true);
 	int code = r == NULL ? DDB_EXIT_IO
-	           : sst     ? run_find_remains(r, &(struct run_remains){ show_run_row, note_lost_block, &s })
+	           : sst     ? run_find_remains(r, &(struct run_remains){ show_run_row, note_lost_block, &s, false })
 	                     : show_sql_run(r, &s);
 
 	run_close(r);

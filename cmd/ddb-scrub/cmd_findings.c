@@ -70,11 +70,9 @@ static const struct {
 	enum judge_verdict verdict;
 	const char *text;
 } meanings[] = {
-	{ JUDGE_MEDIA,
-	  "A disk returns other data than was written to it.  The other replicas have the data.\n"
-	  "To repair the node, rename the file to FILE.damaged and end the node's process; ddb up restarts it.\n"
-	  "If several nodes are damaged, repair one at a time, and let a run verify it before the next.\n"
-	  "If this happens again, replace the disk.\n" },
+	{ JUDGE_MEDIA, "A disk returns other data than was written to it.  The other replicas have the data.\n"
+	               "The node repairs the file by itself, and the next run resolves this finding.\n"
+	               "If this happens again, replace the disk.\n" },
 	{ JUDGE_DIVERGED,
 	  "One replica has other rows than the others, though its disk is sound.  The majority need not be right:\n"
 	  "if a node was put back from an older copy, this replica may be the only one with acknowledged writes.\n"

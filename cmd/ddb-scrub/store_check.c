@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -47,6 +48,21 @@ static int add_store_finding(struct store_checking *c, const char *file, struct 
 	return code;
 }
 
+/* A node that is down, or of an earlier version, is told again by the next run. */
+static void have_repaired(const struct store_checking *c, const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	struct msg_file_suspect m = { strtoull(slash != NULL ? slash + 1 : path, NULL, 16) };
+	struct buf q = { 0 }, answer = { 0 };
+
+	msg_put_file_suspect(&q, &m, MSG_VERSION);
+	for (size_t i = 0; i < c->s->cluster.nodes_n; i++)
+		if (strcmp(c->s->cluster.nodes[i].name, c->node) == 0)
+			rpc_ask(c->s->link, c->s->cluster.nodes[i].addr, MSG_file_suspect, buf_view(&q), &answer);
+	buf_fini(&q);
+	buf_fini(&answer);
+}
+
 /* A line of ddb-node --check (ddb-node(8)). */
 static bool parse_file_line(void *arg, char *line)
 {
@@ -69,6 +85,8 @@ static bool parse_file_line(void *arg, char *line)
 		item_get(item, BYTES_LIT("keys"), &keys);
 		for (it = item_iter(damaged.body); c->code == 0 && item_next_value(&it, &range);)
 			c->code = add_store_finding(c, file, range.body, keys.raw);
+		if (item_list_get(damaged.body, 0, &range))
+			have_repaired(c, file);
 		free(file);
 	} else {
 		log_err("cannot parse the output of ddb-node --check");

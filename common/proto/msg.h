@@ -55,6 +55,12 @@ enum msg_keeps { MSG_KEEPS_UNTOLD, MSG_KEEPS_NOTHING, MSG_KEEPS_UNARCHIVED };
 /* The writes of clients for which a disk has room.  Versions before 10 take the third for the second. */
 enum msg_room { MSG_ROOM_FOR_ALL, MSG_ROOM_FOR_NOTHING, MSG_ROOM_FOR_DELETES };
 
+#define MSG_VERSION_REPAIR 10u /* from which nodes answer `repair_ask` and `file_suspect` */
+/* Whether damage has left holes in a replica.  LOST: no member has the rows. */
+enum msg_damage { MSG_DAMAGE_NONE, MSG_DAMAGE_REPAIRING, MSG_DAMAGE_LOST };
+/* What a member has of a range of keys.  LATER: it is behind, and cannot tell yet. */
+enum msg_repair_has { MSG_REPAIR_ROWS, MSG_REPAIR_LACKS, MSG_REPAIR_LATER };
+
 enum msg_change_kind { MSG_CHANGE_INSERT = 1, MSG_CHANGE_MODIFY = 2, MSG_CHANGE_REMOVE = 3 };
 /* For a hot partition. */
 enum msg_hot_advice {

@@ -151,6 +151,13 @@ groups:
           summary: "hosts differ in their archive, peers or root keys, one lacks a setting, or no host archives"
           action: "`ddb status` names the hosts, and the command that mends it."
 
+      - alert: DdbItemsDamaged
+        expr: ddb_autoadmin_troubles{kind="damage"} > 0
+        labels: { severity: page }
+        annotations:
+          summary: "some items are damaged on every replica"
+          action: "`ddb status` names the table.  Restore it; see DAMAGE in ddb-node(8)."
+
       - alert: DdbStreamRecordsLost
         expr: ddb_autoadmin_troubles{kind="stream"} > 0
         labels: { severity: page }

@@ -243,7 +243,7 @@ int main(int argc, char **argv)
 		{ 0 },
 	};
 	struct bench b = { .keys = 20000, .rows = 20000, .size = 1024, .batch = 100 };
-	struct store_events e = { &b, on_applied, on_checkpointed, on_installed, on_progress };
+	struct store_events e = { &b, on_applied, on_checkpointed, on_installed, on_progress, NULL };
 	char made[] = "/tmp/store-bench-XXXXXX";
 	struct lsm_options o = { .notify = notify, .failed = failed, .arg = &b };
 	int opt;

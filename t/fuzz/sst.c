@@ -101,7 +101,7 @@ static void read_all(struct bytes file)
 	walk(t, BYTES_LIT("k"), false);
 	walk(t, BYTES_LIT("k"), true);
 	assert(sst_locked(t, &locked) == 0 || locked.n == 0);
-	assert(sst_salvage(t, &(struct sst_salvage){ take_block, ignore, &(uint64_t){ 0 } }) != SST_MISSED);
+	assert(sst_salvage(t, &(struct sst_salvage){ take_block, ignore, &(uint64_t){ 0 }, true }) != SST_MISSED);
 	sst_close(t);
 	sst_context_fini(&context);
 	cache_free(context.cache);

@@ -85,6 +85,8 @@ static struct group *find_or_add(struct store_mem *m, uint64_t group)
 static void state_clear(struct state *s)
 {
 	rowtree_release(s->root);
+	rowtree_release(s->remains);
+	holes_drop(s->holes);
 	*s = (struct state){ 0 };
 }
 
@@ -97,6 +99,10 @@ static void keep_states(struct group *g, unsigned from, unsigned n)
 			state_clear(&g->states[i]);
 	if (n > 0)
 		memmove(g->states, g->states + from, n * sizeof *g->states);
+	if (from + n < g->n || n == 0) { /* these rows may never have been written now */
+		rowtree_release(g->former);
+		g->former = NULL;
+	}
 	g->n = n;
 	g->since = n > 0 ? n - 1 : 0;
 	rowtree_release(g->deleted);
@@ -110,6 +116,44 @@ static void add_state(struct group *g, struct state s)
 		g->states = mem_resize(g->states, g->cap * sizeof *g->states);
 	}
 	g->states[g->n++] = s;
+}
+
+struct state store_mem_hold(const struct state *s)
+{
+	rowtree_hold(s->root);
+	rowtree_hold(s->remains);
+	holes_hold(s->holes);
+	return *s;
+}
+
+void store_mem_push(struct store_mem *m, struct group *g)
+{
+	add_state(g, store_mem_hold(store_mem_last(g)));
+	store_mem_last(g)->number = ++m->transactions;
+}
+
+static void make_durable(struct group *g)
+{
+	keep_states(g, g->n - 1, 1);
+	if (g->parent != NULL && g->parent->n > 0)       /* one change of the manifest has both */
+		keep_states(g->parent, g->parent->n - 1, 1);
+	g->parent = NULL;
+}
+
+static bool has_job(const struct job_list *l, const struct group *g)
+{
+	for (const struct job *job = l->first; job != NULL; job = job->next)
+		if (job->g == g)
+			return true;
+	return false;
+}
+
+bool store_mem_settle(struct store_mem *m, struct group *g)
+{
+	if (m->dead || has_job(&m->queue, g) || has_job(&m->done, g))
+		return false;
+	make_durable(g);
+	return true;
 }
 
 static void catch_up(struct group *g)
@@ -244,6 +288,8 @@ static void write_rows(struct state *s, const struct store_batch *b)
 		struct rowtree_change c;
 
 		s->root = rowtree_put(s->root, b->rows[i].key, b->rows[i].row, &c);
+		if (s->holes != NULL)
+			s->remains = rowtree_put(s->remains, b->rows[i].key, b->rows[i].row, &(struct rowtree_change){ 0 });
 		assert(!was->known || (was->item == (c.gone.rows > 0) && was->bytes == c.gone.bytes));
 		store_count(&s->meta, &c.come, &c.gone);
 	}
@@ -256,7 +302,7 @@ static void split(struct store_mem *m, struct job *job, struct state *s)
 
 	if (b->child != 0) {
 		struct group *child = find_or_add(m, b->child);
-		struct state born = { rowtree_cut(all, b->split, BYTES_NONE, true), b->child_meta, s->number };
+		struct state born = { .root = rowtree_cut(all, b->split, BYTES_NONE, true), .meta = b->child_meta, .number = s->number };
 
 		rowtree_count(born.root, &born.meta);
 		keep_states(child, 0, 0);
@@ -266,6 +312,7 @@ static void split(struct store_mem *m, struct job *job, struct state *s)
 		job->child = child;
 		job->child_meta = born.meta;
 	}
+	store_mem_holes_split(s, job->child != NULL ? store_mem_last(job->child) : NULL, b->split);
 	s->root = rowtree_cut(all, BYTES_NONE, b->split, false);
 	rowtree_release(all);
 	rowtree_count(s->root, &s->meta);
@@ -280,6 +327,16 @@ static void note_deletes(struct group *g, const struct store_batch *b)
 			g->deleted = rowtree_put(g->deleted, b->rows[i].key, BYTES_LIT("-"), &unused);
 }
 
+static void note_former(struct group *g, const struct store_batch *b)
+{
+	for (size_t i = 0; i < b->n; i++) {
+		const struct rowtree *old = rowtree_find(store_mem_last(g)->root, b->rows[i].key);
+
+		if (old != NULL)
+			g->former = rowtree_put(g->former, b->rows[i].key, rowtree_row(old), &(struct rowtree_change){ 0 });
+	}
+}
+
 static void do_apply(struct store_mem *m, struct job *job)
 {
 	struct group *g = job->g;
@@ -287,7 +344,9 @@ static void do_apply(struct store_mem *m, struct job *job)
 
 	if (g->n == 0)
 		add_state(g, s);                 /* the file is made first, durably */
-	s.root = rowtree_hold(store_mem_last(g)->root);
+	note_former(g, job->batch);
+	s = store_mem_hold(store_mem_last(g));
+	s.number = m->transactions;
 	s.meta = job->batch->meta;
 	store_counted(&s.meta, &store_mem_last(g)->meta);
 	write_rows(&s, job->batch);
@@ -323,10 +382,7 @@ static void do_checkpoint(struct store_mem *m, struct group *g)
 	want(m, g, false);
 	if (g->n > 0) {
 		slot = store_mem_last(g)->meta.applied;
-		keep_states(g, g->n - 1, 1);
-		if (g->parent != NULL && g->parent->n > 0)       /* one change of the manifest has both */
-			keep_states(g->parent, g->parent->n - 1, 1);
-		g->parent = NULL;
+		make_durable(g);
 	}
 	report_checkpoint(m, g, slot);
 }
@@ -358,11 +414,10 @@ static void do_install_end(struct store_mem *m, struct job *job)
 	job->report = true;
 	s.meta = job->meta;
 	g->damaged = false;
-	state_clear(&g->left);
 	g->parent = NULL;
 	leave_children(m, g);
 	if (g->there && !g->behind) {
-		g->before = (struct state){ .root = rowtree_hold(store_mem_last(g)->root), .meta = store_mem_last(g)->meta };
+		g->before = store_mem_hold(store_mem_last(g));
 		g->behind = true;
 	}
 	keep_states(g, 0, 0);
@@ -374,7 +429,6 @@ static void do_drop(struct store_mem *m, struct group *g)
 	abort_install(g);
 	want(m, g, false);
 	g->damaged = false;
-	state_clear(&g->left);
 	g->parent = NULL;
 	leave_children(m, g);
 	keep_states(g, 0, 0);
@@ -496,6 +550,8 @@ void store_mem_poll(struct store_mem *m)
 		report(m, job);
 		free(job);
 	}
+	if (any)
+		store_mem_miss_unblock(m);
 	if (any && !m->dead)
 		m->events.progress(m->events.arg, m->queued);
 }
@@ -605,10 +661,8 @@ struct store_mem *store_mem_copy(const struct store_mem *m)
 
 	copy->transactions = m->transactions;
 	for (struct group *g = m->groups; g != NULL; g = g->hh.next)
-		if (g->n > 0) {
-			rowtree_hold(store_mem_last(g)->root);
-			add_state(find_or_add(copy, g->group), *store_mem_last(g));
-		}
+		if (g->n > 0)
+			add_state(find_or_add(copy, g->group), store_mem_hold(store_mem_last(g)));
 	store_mem_crash(copy, NULL, NULL);
 	return copy;
 }
@@ -621,21 +675,16 @@ void store_mem_wipe(struct store_mem *m)
 	HASH_ITER(hh, m->groups, g, after) {
 		keep_states(g, 0, 0);
 		g->there = g->damaged = false;
-		state_clear(&g->left);
 		g->reported = (struct store_meta){ 0 };
 	}
 }
 
-bool store_mem_damage(struct store_mem *m, uint64_t group, unsigned from, unsigned until)
+bool store_mem_damage(struct store_mem *m, uint64_t group)
 {
 	struct group *g = store_mem_find(m, group);
 
 	if (g == NULL || !g->there)
 		return false;
-	state_clear(&g->left);
-	g->left = (struct state){ .root = rowtree_hold(store_mem_last(g)->root), .meta = store_mem_last(g)->meta };
-	g->lost_from = from;
-	g->lost_until = until;
 	g->parent = NULL;
 	leave_children(m, g);
 	keep_states(g, 0, 0);
@@ -692,5 +741,6 @@ struct store store_mem_store(struct store_mem *m)
 	ops.install_abort = install_abort;
 	ops.drop = drop;
 	ops.empty = empty;
+	ops.mend = store_mem_holes_mend;
 	return (struct store){ &ops, m };
 }

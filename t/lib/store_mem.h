@@ -44,7 +44,8 @@ void store_mem_miss(struct store_mem *m, unsigned permille, uint64_t seed);
 bool store_mem_fetch(struct store_mem *m);
 struct store_mem_reads {
 	uint64_t missed;
-	uint64_t blocking;                       /* reads outside an attempt, but for those of a damaged store's remains */
+	uint64_t blocking;                       /* reads outside an attempt */
+	uint64_t blocked, mends, wrong_mends;    /* reads that met a hole; mends; those that left other rows than were lost */
 	size_t waits, awaited;                   /* that are not released; of these, those that store_mem_fetch can end */
 };
 const struct store_mem_reads *store_mem_reads(const struct store_mem *m);
@@ -57,11 +58,14 @@ const struct store_mem_reads *store_mem_reads(const struct store_mem *m);
 void store_mem_crash(struct store_mem *m, unsigned (*keep)(void *arg, uint64_t group, unsigned n), void *arg);
 struct store_mem *store_mem_copy(const struct store_mem *m); /* after a crash: a new store, with all that m has applied */
 void store_mem_wipe(struct store_mem *m);                /* a crash, and a new disk */
+/* After a crash, before the next start: the group has given up all its rows.  False: it has no store. */
+bool store_mem_damage(struct store_mem *m, uint64_t group);
 /*
- * After a crash, before the next start: the store of a group is damaged, and the rows are lost whose key has a first byte in from .. until - 1.
- * False: it has no store.
+ * At any time: the range becomes a hole, in which rows vanish and former ones come back, by the seed.  A node that runs
+ * is told.  False: the group has no store, or a job under way.
  */
-bool store_mem_damage(struct store_mem *m, uint64_t group, unsigned from, unsigned until);
+bool store_mem_hole(struct store_mem *m, uint64_t group, struct hole range, uint64_t seed);
+bool store_mem_has_holes(const struct store_mem *m);     /* now, or after a power cut */
 void store_mem_fail_next(struct store_mem *m);           /* the next job carried out fails; poll then calls failed */
 
 /* For invariants.  False: no such store.  durable: what a power cut leaves; else what is applied. */

@@ -21,6 +21,8 @@ struct state {
 	struct rowtree *root;
 	struct store_meta meta;
 	uint64_t number;                         /* of the transaction that made it, among those of all groups */
+	struct holes *holes;
+	struct rowtree *remains;                 /* with holes: what damage has left.  `root` stays whole, to judge the mends */
 };
 
 struct group {
@@ -36,10 +38,8 @@ struct group {
 	unsigned snapshots;
 	/* The loop's view: as in store_sqlite, it changes by reports, but for a drop. */
 	bool there;
-	bool damaged;                            /* until an installation or a drop; till then: */
-	struct state left;                       /* what was there, and is lost for keys whose first byte is in lost_from .. lost_until - 1 */
-	unsigned lost_from, lost_until;
-	uint8_t edge;                            /* the key before which an answer of left() holds */
+	bool damaged;                            /* until an installation or a drop */
+	struct rowtree *former;                  /* rows that were replaced or deleted; damage may bring them back */
 	bool behind;                             /* an installation was carried out and not reported: readers see `before` */
 	struct state before;
 	struct store_meta reported;
@@ -78,9 +78,19 @@ static inline struct state *store_mem_last(struct group *g)
 	return &g->states[g->n - 1];
 }
 
+struct state store_mem_hold(const struct state *s);                              /* a copy with references of its own */
+void store_mem_push(struct store_mem *m, struct group *g);                       /* adds a copy of the last state */
+bool store_mem_settle(struct store_mem *m, struct group *g);                     /* makes it durable.  False: it has a job under way */
+
+/* store_mem_holes.c */
+void store_mem_holes_split(struct state *parent, struct state *child, struct bytes at); /* child may be NULL */
+void store_mem_holes_mend(void *ctx, struct store_batch *b, struct hole range);
+
 /* store_mem_miss.c.  True: the read misses.  rest: the rows that the cursor has yet to return. */
 bool store_mem_miss_get(struct store_mem *m, uint64_t group, struct bytes key);
 bool store_mem_miss_next(struct store_mem *m, uint64_t group, const struct rowtree_walk *rest);
+void store_mem_miss_block(struct store_mem *m, uint64_t group); /* a read has met a hole */
+void store_mem_miss_unblock(struct store_mem *m);
 void store_mem_miss_attempt(void *ctx, struct store_attempt *a);
 void store_mem_miss_await(struct store_wait *w, void (*ready)(void *arg), void *arg);
 void store_mem_miss_release(struct store_wait *w);

@@ -19,6 +19,7 @@ struct store_wait {
 	size_t n, fetched;        /* the first so many are pinned */
 	void (*ready)(void *arg); /* NULL: nobody awaits it */
 	void *arg;
+	bool blocked; /* by a hole; it does not count as awaited */
 	TAILQ_ENTRY(store_wait) next;
 };
 
@@ -74,6 +75,26 @@ static void ask_for(struct store_mem *m, uint64_t block)
 	MEM_PUSH(a->wait->block, a->wait->n, block);
 }
 
+void store_mem_miss_block(struct store_mem *m, uint64_t group)
+{
+	if (m->attempt == NULL)
+		return;
+	ask_for(m, 0);
+	m->attempt->damaged = group;
+	m->attempt->wait->blocked = true;
+	m->reads.blocked++;
+}
+
+void store_mem_miss_unblock(struct store_mem *m)
+{
+	struct store_wait *w;
+
+	TAILQ_FOREACH(w, &m->waits, next) {
+		m->reads.awaited += w->blocked && w->ready != NULL;
+		w->blocked = false;
+	}
+}
+
 static bool misses(struct store_mem *m, uint64_t block)
 {
 	if (find_pin(m, block) != NULL || !dice_chance(&m->dice, m->miss_permille))
@@ -124,7 +145,7 @@ void store_mem_miss_await(struct store_wait *w, void (*ready)(void *arg), void *
 	assert(w->ready == NULL && w->fetched < w->n);
 	w->ready = ready;
 	w->arg = arg;
-	w->m->reads.awaited++;
+	w->m->reads.awaited += !w->blocked;
 }
 
 static void detach(struct store_wait *w)
@@ -135,7 +156,7 @@ static void detach(struct store_wait *w)
 		unpin(m, w->block[i]);
 	TAILQ_REMOVE(&m->waits, w, next);
 	m->reads.waits--;
-	m->reads.awaited -= w->ready != NULL;
+	m->reads.awaited -= w->ready != NULL && !w->blocked;
 	w->m = NULL;
 }
 
@@ -171,7 +192,7 @@ bool store_mem_fetch(struct store_mem *m)
 	void (*ready)(void *arg);
 
 	assert(m->attempt == NULL);
-	while (w != NULL && (w->ready == NULL || skip-- > 0))
+	while (w != NULL && (w->ready == NULL || w->blocked || skip-- > 0))
 		w = TAILQ_NEXT(w, next);
 	if (w == NULL)
 		return false;

@@ -11,7 +11,10 @@ struct store_cursor {
 	struct rowtree_walk walk;
 	struct bytes until;                      /* owned */
 	bool reverse;
-	uint64_t group;                          /* 0: it reads remains, and never misses */
+	uint64_t group;
+	struct holes *holes;
+	const struct hole *ahead;
+	bool looks, damaged;
 	struct rowtree *deleted;                 /* the group's, when it was opened */
 	struct rowtree_walk deleted_walk;
 	struct bytes tombstone;                  /* the next key of that walk; n = 0: there is none */
@@ -23,7 +26,17 @@ static struct state visible(struct group *g)
 		return (struct state){ 0 };
 	if (g->behind)
 		return g->before;
-	return (struct state){ .root = store_mem_last(g)->root, .meta = g->reported };
+	return *store_mem_last(g);
+}
+
+static struct rowtree *remains_of(struct group *g)
+{
+	return visible(g).holes != NULL ? visible(g).remains : visible(g).root;
+}
+
+static const struct holes *holes(void *ctx, uint64_t group)
+{
+	return visible(store_mem_find(ctx, group)).holes;
 }
 
 static int scan_all(void *ctx, void (*each)(void *arg, uint64_t group, const struct store_meta *meta), void *arg)
@@ -50,6 +63,10 @@ static int get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
 {
 	const struct rowtree *at = rowtree_find(visible(store_mem_find(ctx, group)).root, key);
 
+	if (holes_have(holes(ctx, group), key)) {
+		store_mem_miss_block(ctx, group);
+		return -1;
+	}
 	if (store_mem_miss_get(ctx, group, key))
 		return -1;
 	if (at == NULL)
@@ -85,6 +102,12 @@ static struct store_cursor *with_tombstones(struct store_cursor *c, struct rowtr
 	return c;
 }
 
+static void set_holes(struct store_cursor *c, struct holes *h, struct bytes from)
+{
+	c->holes = holes_hold(h);
+	c->ahead = holes_ahead(h, from, c->until, c->reverse);
+}
+
 static struct store_cursor *seek(void *ctx, uint64_t group, struct bytes from, struct bytes until, bool reverse)
 {
 	struct group *g = store_mem_find(ctx, group);
@@ -92,13 +115,22 @@ static struct store_cursor *seek(void *ctx, uint64_t group, struct bytes from, s
 
 	c->until = bytes_copy(until);
 	c->reverse = reverse;
+	set_holes(c, visible(g).holes, from);
 	c->group = group;
 	return c;
 }
 
-static bool misses(const struct store_cursor *c)
+static bool misses(struct store_cursor *c)
 {
-	return c->group != 0 && store_mem_miss_next(c->m, c->group, &c->walk);
+	if (c->ahead != NULL) {
+		struct rowtree_walk ahead = c->walk;
+		struct bytes key, row;
+
+		c->damaged = !rowtree_next(&ahead, &key, &row) || holes_reached(c->ahead, key, c->reverse);
+	}
+	if (c->damaged && !c->looks)
+		store_mem_miss_block(c->m, c->group);
+	return c->damaged || store_mem_miss_next(c->m, c->group, &c->walk);
 }
 
 /* Rows that may be missing are. */
@@ -140,13 +172,14 @@ static void close_cursor(struct store_cursor *c)
 	}
 	rowtree_release(c->root);
 	rowtree_release(c->deleted);
+	holes_drop(c->holes);
 	free((void *)c->until.p);
 	free(c);
 }
 
-static void locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row), void *arg)
+static bool locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row), void *arg)
 {
-	struct rowtree *root = visible(store_mem_find(ctx, group)).root;
+	struct rowtree *root = remains_of(store_mem_find(ctx, group));
 	struct rowtree_walk walk;
 	struct bytes key, row;
 
@@ -154,6 +187,7 @@ static void locks(void *ctx, uint64_t group, void (*each)(void *arg, struct byte
 	while (rowtree_next(&walk, &key, &row))
 		if (store_row_worth(key, row).locked && !store_mem_miss_get(ctx, group, key))
 			each(arg, key, row);
+	return true;
 }
 
 static struct store_cursor *snapshot(void *ctx, uint64_t group, struct store_meta *out)
@@ -167,6 +201,7 @@ static struct store_cursor *snapshot(void *ctx, uint64_t group, struct store_met
 	*out = g->behind ? g->before.meta : store_mem_last(g)->meta;      /* of the rows, which may be ahead of what was reported */
 	c = with_tombstones(cursor_new(m, visible(g).root, BYTES_NONE, false), g->deleted, BYTES_NONE);
 	c->g = g;
+	set_holes(c, visible(g).holes, BYTES_NONE);
 	c->group = group;
 	g->snapshots++;
 	m->snapshots++;
@@ -178,30 +213,27 @@ static struct store_cursor *look(struct store_cursor *snapshot, struct bytes fro
 	struct store_cursor *c = with_tombstones(cursor_new(snapshot->m, snapshot->root, from, false), snapshot->deleted, from);
 
 	c->group = snapshot->group;
+	c->looks = true;
+	set_holes(c, snapshot->holes, from);
 	return c;
 }
 
 static bool damaged(const struct store_cursor *c)
 {
-	(void)c;
-	return false;
+	return c->damaged;
 }
 
-static void left(void *ctx, uint64_t group, struct bytes from, struct store_left *out)
+static struct store_cursor *remains(void *ctx, uint64_t group, struct hole range, struct store_meta *out)
 {
 	struct group *g = store_mem_find(ctx, group);
-	unsigned first = from.n > 0 ? from.p[0] : 0, until;
-	bool lost;
+	struct store_cursor *c;
 
-	*out = (struct store_left){ .rows = NULL };
-	if (g == NULL || !g->damaged)
-		return;
-	lost = first >= g->lost_from && first < g->lost_until;
-	until = lost ? g->lost_until : first < g->lost_from ? g->lost_from : 256;
-	g->edge = (uint8_t)until;
-	out->meta = g->left.meta;
-	out->until = (struct bytes){ &g->edge, until < 256 };
-	out->rows = lost ? NULL : cursor_new(ctx, g->left.root, from, false);
+	if (g == NULL || !g->there)
+		return NULL;
+	*out = visible(g).meta;
+	c = with_tombstones(cursor_new(ctx, remains_of(g), range.from, false), g->deleted, range.from);
+	c->group = group;
+	return c;
 }
 
 const struct store_ops store_mem_readers = {
@@ -219,5 +251,6 @@ const struct store_ops store_mem_readers = {
 	.snapshot = snapshot,
 	.look = look,
 	.damaged = damaged,
-	.left = left,
+	.holes = holes,
+	.remains = remains,
 };

@@ -20,6 +20,7 @@ tests:
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="backup"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="stream"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="damage"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="history"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="settings"}', values: '0x120' }
@@ -62,6 +63,7 @@ tests:
       - { eval_time: 110m, alertname: DdbArchiveFails }
       - { eval_time: 110m, alertname: DdbBackupFailed }
       - { eval_time: 110m, alertname: DdbStreamRecordsLost }
+      - { eval_time: 110m, alertname: DdbItemsDamaged }
       - { eval_time: 110m, alertname: DdbNodeHistory }
       - { eval_time: 110m, alertname: DdbScrubFinding }
       - { eval_time: 110m, alertname: DdbProcessDown }
@@ -149,6 +151,7 @@ tests:
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="backup"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="stream"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="damage"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="history"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="settings"}', values: '1x120' }
@@ -205,6 +208,7 @@ tests:
           - { labels: '{alertname="DdbArchiveFails"}', value: 1 }
           - { labels: '{alertname="DdbBackupFailed"}', value: 1 }
           - { labels: '{alertname="DdbStreamRecordsLost"}', value: 1 }
+          - { labels: '{alertname="DdbItemsDamaged"}', value: 1 }
           - { labels: '{alertname="DdbNodeHistory"}', value: 1 }
           - { labels: '{alertname="DdbScrubFinding"}', value: 1 }
           - { labels: '{alertname="DdbProcessDown"}', value: 1 }

@@ -698,6 +698,7 @@ void bank_answer(struct sim *s, uint32_t teller, uint64_t rid, unsigned type, st
 	case RESULT_NOT_LEADER:
 	case RESULT_NOT_READY:
 	case RESULT_NO_GROUP:
+	case RESULT_DAMAGED: /* blocks_judge says when rows may be lost */
 	case RESULT_OVERLOADED:
 	case RESULT_DISK_FULL:
 		if (r.result != RESULT_OVERLOADED && r.result != RESULT_DISK_FULL)

@@ -399,7 +399,8 @@ void books_held(const struct machine *m, const struct group *g)
 		if (s->bank.key[group][i].holder == 0)
 			continue;
 		key = bank_put_key(s, group, i);
-		if (!lock_table_has(&g->locks, sim_key_view(&key)))
+		if (!lock_table_has(&g->locks, sim_key_view(&key)) && !g->unloaded &&
+		    !holes_have(m->node->store.ops->holes(m->store, g->id), sim_key_view(&key)))
 			world_fail(s, "machine %u, group %llu: does not know that transaction %u holds key %u", m->index, U(g->id),
 				   s->bank.key[group][i].holder, i);
 	}

@@ -35,6 +35,7 @@ static void roll_faults(struct sim *s)
 		k->weight[i] = world_chance(s, 400) ? 0 : 1 + up_to(s, 9);
 	k->weight[HANDOFF] = up_to(s, 3);
 	k->weight[CONTROL] *= 2;
+	k->weight[SPOIL] += world_lot(s, 7701) % 3 == 0 ? 20 : 0;
 	k->reset_permille = world_chance(s, 600) ? 0 : up_to(s, 10);
 	k->doom_permille = world_chance(s, 300) ? 0 : up_to(s, 500);
 }
@@ -131,7 +132,7 @@ static bool repaired(const struct machine *m)
 {
 	const struct sim *s = m->s;
 
-	if ((m->number != 0 && (!m->up || m->rots || copies_in_use(m))) || !spread_whole(s))
+	if ((m->number != 0 && (!m->up || m->rots || copies_in_use(m) || store_mem_has_holes(m->store))) || !spread_whole(s))
 		return false;
 	for (uint32_t i = 0; m->up && i < s->nmodels; i++) {
 		const struct model_group *model = &s->group[i];
@@ -230,36 +231,45 @@ static void put_back(struct sim *s, struct machine *m)
 	copies_put_back(m);
 }
 
-/* All stores of a group are damaged, each in another part of the keys. */
-static void spoil_everywhere(struct sim *s, uint64_t group)
+/* Each machine loses blocks of some groups, in another part of the keys than the others. */
+static void spoil_everywhere(struct sim *s, unsigned one, bool all)
 {
+	unsigned turn = up_to(s, s->nmachines - 1);
+
 	s->count.spoilt_everywhere++;
 	for (uint32_t i = 0; i < s->nmachines; i++) {
 		struct machine *m = &s->machine[i];
 
 		take_damage(m);
-		down(m, world_chance(s, 500) ? CRASH_KILL : CRASH_POWER, world_below(s, SEC));
-		s->count.spoilt_stores += store_mem_damage(m->store, group, i * 256 / s->nmachines, (i + 1) * 256 / s->nmachines);
+		for (unsigned k = 0; k < s->nmodels; k++)
+			if (all || k == one)
+				blocks_damage(m, s->group[k].id, (i + turn) % s->nmachines, s->nmachines);
+		if (world_chance(s, 300))
+			down(m, world_chance(s, 500) ? CRASH_KILL : CRASH_POWER, world_below(s, SEC));
 	}
 }
 
-/* The rows of some groups are unreadable when the machine comes back. */
+/* Blocks are damaged, or some groups have given up their rows when the machine comes back, as in earlier versions. */
 static void spoil(struct sim *s, struct machine *m)
 {
 	unsigned one = up_to(s, s->ngroups);     /* or the catalogue's */
-	bool all = world_chance(s, 300);
+	bool all = world_chance(s, 300), blocks = world_chance(s, 700);
 
 	if (!may_damage(s, m))
 		return;
-	if (s->phase == PHASE_REPAIRABLE && world_lot(s, s->now) % 16 == 0) {
-		spoil_everywhere(s, s->group[one].id);
+	if (blocks && world_chance(s, 600)) {
+		spoil_everywhere(s, one, all || world_chance(s, 500));
 		return;
 	}
 	take_damage(m);
-	down(m, world_chance(s, 500) ? CRASH_KILL : CRASH_POWER, world_below(s, SEC));
-	for (unsigned i = 0; i < s->nmodels; i++)
+	for (unsigned i = 0; i < s->nmodels && blocks; i++)
 		if (all || i == one)
-			s->count.spoilt_stores += store_mem_damage(m->store, s->group[i].id, 0, 256);
+			blocks_damage(m, s->group[i].id, 0, 1);
+	if (!blocks || world_chance(s, 500))
+		down(m, world_chance(s, 500) ? CRASH_KILL : CRASH_POWER, world_below(s, SEC));
+	for (unsigned i = 0; i < s->nmodels && !blocks; i++)
+		if (all || i == one)
+			s->count.spoilt_stores += store_mem_damage(m->store, s->group[i].id);
 }
 
 /* --- the network -------------------------------------------------------------------------------------------------- */

@@ -500,6 +500,7 @@ void client_answer(struct sim *s, uint32_t client, uint64_t rid, unsigned type, 
 	case RESULT_BEHIND:
 	case RESULT_NOT_READY:
 	case RESULT_NO_GROUP:
+	case RESULT_DAMAGED: /* blocks_judge says when rows may be lost */
 	case RESULT_OVERLOADED:
 	case RESULT_DISK_FULL:
 		refused(s, c, op, id, late, result, partition);

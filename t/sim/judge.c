@@ -345,8 +345,9 @@ static void check_held(struct machine *m, struct group *g, unsigned i)
 	while (barrier_next(m->node, c, &key, &row))
 		if (row.n > 0)
 			digest_add_row(h, &sum, key, row, NULL);
-	barrier_end(m->node, c);
 	digest_hasher_free(h);
+	if (!barrier_end(m->node, c)) /* it has a hole, and says so */
+		return;
 	hash = dice_hash(1, &sum, sizeof sum) | 1;
 	m->s->count.held += at->held != 0;
 	if (at->held != 0 && at->held != hash)
@@ -457,7 +458,7 @@ bool judge_converged(struct sim *s, const char **why)
 	for (uint32_t i = 0; i < s->nmachines; i++)
 		if (copies_in_use(&s->machine[i]))
 			return false;
-	if (!admin_settled(s, why) || !spread_settled(s, why) || !audit_settled(s, why) || !operator_settled(s, why) ||
+	if (!blocks_settled(s, why) || !admin_settled(s, why) || !spread_settled(s, why) || !audit_settled(s, why) || !operator_settled(s, why) ||
 	    !routing_settled(s, why) || !books_settled(s, why) || !balance_settled(s, why))
 		return false;
 	for (uint32_t i = 0; i < s->nmodels; i++)

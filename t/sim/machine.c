@@ -210,10 +210,19 @@ static void no_matter(void *arg, uint64_t queued_bytes)
 	(void)arg, (void)queued_bytes;
 }
 
+/* In some seeds the others often seem to be of an earlier version, so that repairs ask for snapshots. */
+static bool env_understands(void *ctx, uint32_t replica, unsigned type)
+{
+	struct sim *s = ((struct machine *)ctx)->s;
+
+	(void)replica, (void)type;
+	return s->phase != PHASE_REPAIRABLE || world_lot(s, 7702) % 5 != 0 || world_chance(s, 300);
+}
+
 static struct node *boot_node(struct machine *m, bool *lost)
 {
 	const struct sim *s = m->s;
-	struct node_env env = { m, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room };
+	struct node_env env = { m, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room, env_understands };
 	struct wal_options wal = { .first_bytes = s->first_bytes, .segment_bytes = s->segment_bytes,
 				   .cluster = "simulated", .node = m->number, .incarnation = m->incarnation,
 				   .key = m->key, .random = env_random, .random_arg = m };
@@ -534,6 +543,7 @@ void machine_event(struct machine *m, struct sim_event *e)
 		dispatch(m, e);
 		if (m->dying == CRASH_NONE)
 			end_turn(m, e->kind == SIM_TURN);
+		blocks_judge(m);
 		if (store_mem_reads(m->store)->blocking != blocking)
 			world_fail(s, "machine %u has read its store outside an attempt, so its loop would wait for the disk", m->index);
 		judge_step(m);

@@ -74,7 +74,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(slots) X(leaders) X(serving_checks) X(configurations) X(snapshots) X(collections) X(drops)                   \
 	X(lulls) X(kills) X(power_cuts) X(blackouts) X(mid_step_crashes) X(clean_stops) X(pauses) X(partitions) X(clogs)        \
 	X(disk_errors) X(store_errors) X(slow_disks) X(torn_writes) X(lost_writes) X(undone_names) X(bit_flips)        \
-	X(damaged_logs) X(lost_logs) X(spoilt_stores) X(spoilt_everywhere) X(wipes) X(put_backs) X(handoffs) X(returns) \
+	X(damaged_logs) X(lost_logs) X(spoilt_stores) X(holes) X(spoilt_everywhere) X(wipes) X(put_backs) X(handoffs) X(returns) \
 	X(clock_jumps) X(beside_far_clock) X(restarts) X(resignations)                                                 \
 	X(tx_begun) X(tx_prepares) X(tx_commits) X(tx_cancels) X(tx_conflicts) X(tx_late) X(tx_reads) X(tx_deaths)      \
 	X(tx_one_phase) X(tx_fences) X(tx_inquiries) \
@@ -546,6 +546,11 @@ uint64_t post_delay(struct sim *s);                              /* of a message
 void post_send(struct machine *from, uint32_t replica, unsigned type, struct bytes body);
 void post_request(struct sim *s, uint32_t machine, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 void post_answer(struct machine *from, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
+
+/* --- blocks.c */
+void blocks_damage(struct machine *m, uint64_t group, unsigned part, unsigned parts); /* different parts share no key */
+void blocks_judge(struct machine *m);
+bool blocks_settled(const struct sim *s, const char **why);
 
 /* --- chaos.c */
 void chaos_roll(struct sim *s);

@@ -89,7 +89,7 @@ static void look(void *arg, uint64_t group, const struct store_meta *meta)
 
 int main(int argc, char **argv)
 {
-	struct store_events events = { NULL, on_applied, on_slot, on_meta, on_progress };
+	struct store_events events = { NULL, on_applied, on_slot, on_meta, on_progress, NULL };
 	struct lsm *s;
 	uint64_t group;
 

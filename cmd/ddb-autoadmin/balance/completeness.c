@@ -41,7 +41,7 @@ static bool has_rows(const struct autoadmin *a, const struct replica_report *s)
 {
 	const struct replica_report *newest = replicas_newest(a, s->group);
 
-	return s->role != PX_LOG &&
+	return s->role != PX_LOG && s->damage == MSG_DAMAGE_NONE &&
 	       s->applied >= (replicas_has_member(newest, s->node->incarnation) ? newest->config_slot : 1);
 }
 

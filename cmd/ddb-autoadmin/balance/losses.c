@@ -64,12 +64,34 @@ static void set_trouble(struct autoadmin *a, struct bytes table)
 	buf_fini(&text);
 }
 
+static void report_damage(struct autoadmin *a, const struct group_view *g)
+{
+	struct bytes name = g->t != NULL ? g->t->t.name : BYTES_LIT("the catalogue");
+	struct buf text = { 0 };
+	bool lost = false;
+
+	for (uint32_t i = 0; i < g->n; i++) {
+		const struct replica_report *s = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
+
+		lost |= s != NULL && s->damage == MSG_DAMAGE_LOST;
+	}
+	if (!lost || (g->t != NULL && g->t->deleted))
+		return;
+	buf_fmt(&text,
+	        "some items of %s%.*s are damaged on every replica, so requests for their keys fail; see DAMAGE in "
+	        "ddb-node(8)",
+	        g->t != NULL ? "table " : "", BYTES_ARG(name));
+	troubles_set(a, TROUBLES_DAMAGE, name, buf_view(&text));
+	buf_fini(&text);
+}
+
 static void report_group(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	unsigned losses = g->t != NULL ? losses_of(a, g) : 0, noted = 0;
 	struct bytes name;
 
 	(void)arg;
+	report_damage(a, g);
 	for (size_t i = 0; losses != 0 && i < g->t->nparts; i++)
 		noted |= g->t->part[i].noted.losses;
 	g->p->noted.losses = losses;
@@ -94,4 +116,5 @@ void losses_report(struct autoadmin *a)
 {
 	group_view_each(a, report_group, NULL);
 	troubles_end_others(a, TROUBLES_STREAM);
+	troubles_end_others(a, TROUBLES_DAMAGE);
 }

@@ -45,6 +45,8 @@ static bool has_data(const struct group_view *g, const struct autoadmin_node *n)
 	if (s != NULL && s->history == MSG_HISTORY_COPYING && g->t != NULL &&
 	    tables_stream_has(n->a, g->t, s->first_stream))
 		return false;
+	if (s != NULL && s->damage != MSG_DAMAGE_NONE)
+		return s->damage == MSG_DAMAGE_LOST; /* nothing is being copied; losses.c reports it */
 	return !n->known || is_too_early(g, n) || (s != NULL && s->role != PX_LOG && s->applied > 0);
 }
 

@@ -99,6 +99,9 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	n->full = m.result == RESULT_DISK_FULL;
 	n->log_bytes = m.log_bytes;
 	n->stream_cut = m.stream_cut;
+	n->damaged_files = m.damaged_files;
+	n->repairing = m.repairing;
+	n->repair_bytes = m.repair_bytes;
 	note_standing(n, &m);
 	replicas_reported(n, m.groups);
 	if (n->a->level->current < FORMAT_LEVEL_SST && lease_active(n->a))

@@ -88,6 +88,22 @@ static void watch_space(struct autoadmin *a, struct autoadmin_node *n)
 		events_say(a, "room", n->name, "node %s has enough disk space again: %llu MB are free", n->name, mb);
 }
 
+/* The node counts from its start. */
+static void watch_repairs(struct autoadmin *a, struct autoadmin_node *n)
+{
+	if (n->damaged_files < n->noted.damaged_files || n->repair_bytes < n->noted.repair_bytes)
+		n->noted.damaged_files = n->noted.repair_bytes = 0;
+	if (n->repairing > 0 ||
+	    (n->damaged_files == n->noted.damaged_files && n->repair_bytes == n->noted.repair_bytes))
+		return;
+	events_say(a, "repair", n->name,
+	           "node %s has repaired damage in its store, with %llu bytes from other replicas; if this happens "
+	           "again, replace its disk",
+	           n->name, (unsigned long long)(n->repair_bytes - n->noted.repair_bytes));
+	n->noted.damaged_files = n->damaged_files;
+	n->noted.repair_bytes = n->repair_bytes;
+}
+
 static void watch_stream_cut(struct autoadmin *a, struct autoadmin_node *n)
 {
 	if (n->stream_cut > n->noted.stream_cut && a->now >= n->noted.stream_cut_at) {
@@ -192,6 +208,7 @@ void events_watch_tick(struct autoadmin *a)
 		watch_space(a, a->nodes->v[i]);
 		watch_disk(a, a->nodes->v[i]);
 		watch_stream_cut(a, a->nodes->v[i]);
+		watch_repairs(a, a->nodes->v[i]);
 		ask_version(a->nodes->v[i]);
 	}
 	watch_leaders(a);

@@ -37,6 +37,7 @@ static const struct {
 	[TROUBLES_LINK] = { "link", "kind=\"link\"", "the links to other hosts work again for " },
 	[TROUBLES_SETTINGS] = { "settings", "kind=\"settings\"", "the settings are in order again for " },
 	[TROUBLES_BACKUP] = { "backup", "kind=\"backup\"", "nothing is left to do about " },
+	[TROUBLES_DAMAGE] = { "damage", "kind=\"damage\"", "no damaged items are left in " },
 };
 
 static void forget_trouble(struct autoadmin_trouble **at)

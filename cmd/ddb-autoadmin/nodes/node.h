@@ -35,8 +35,8 @@ struct autoadmin_node {
 	bool silent;           /* it is connected, but did not answer the last request for one */
 	bool sick, slow, full; /* its disk hangs; is so slow that others should lead; is full */
 	uint64_t log_bytes;
-	uint64_t stream_cut;                 /* as in msg_node_state */
-	LIST_HEAD(, replica_report) reports; /* one for each of its groups (replicas.c) */
+	uint64_t stream_cut, damaged_files, repairing, repair_bytes; /* as in msg_node_state */
+	LIST_HEAD(, replica_report) reports;                         /* one for each of its groups (replicas.c) */
 	size_t nreports;
 	struct {
 		enum msg_standing is; /* this, witness and diverged: as in msg_node_state */
@@ -87,6 +87,7 @@ struct autoadmin_node {
 		int disk;
 		bool disk_low;
 		uint64_t stream_cut, stream_cut_at;
+		uint64_t damaged_files, repair_bytes;
 		bool version_asked; /* since it connected */
 		char version[32];
 	} noted; /* what the last events said (events_watch.c) */

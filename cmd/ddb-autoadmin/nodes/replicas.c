@@ -139,6 +139,7 @@ static void store_report(struct autoadmin_node *n, const struct msg_group_state 
 	s->trimmed_early = m->trimmed_early;
 	s->expired_early = m->expired_early;
 	s->stream_lost = m->stream_lost;
+	s->damage = m->damage;
 	s->log_begins = m->log_begins;
 	s->archived = m->archived;
 	while (s->nmembers < PX_MEMBERS_MAX && msg_list_next(&rest, &part)) {

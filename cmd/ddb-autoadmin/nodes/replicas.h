@@ -41,6 +41,7 @@ struct replica_report {
 	/* As in msg_group_state.  log_begins 0: the node does not report these. */
 	uint8_t history, keeps;
 	bool stream_lost, trimmed_early, expired_early;
+	uint8_t damage; /* enum msg_damage */
 	uint64_t first_stream, log_begins, archived;
 	struct msg_log_need need; /* what the node is to be told; group 0: not decided yet */
 };

@@ -2,7 +2,7 @@
 
 #include "replica/replica_impl.h"
 
-/* After a repair (repair.c), the store has rows and deletes of later entries, until the log has been replayed. */
+/* The repair of an earlier version leaves rows and deletes of later entries, until the log has been replayed. */
 static bool has_later_rows(const struct group *g, const struct store_meta *meta)
 {
 	return g->install.newest > meta->clock || meta->deleted_clock > meta->clock;

@@ -61,6 +61,7 @@ void drop_items(struct node *n, struct group *g)
 	log_trim_dropped(n, g);
 	n->store.ops->empty(n->store.ctx, g->id);
 	group_recount(n, g);
+	repair_begin(n, g);
 }
 
 /* --- groups that this node has left ------------------------------------------------------------------------------- */

@@ -43,7 +43,7 @@ void group_free(struct node *n, struct group *g)
 	reply_fail_all(n, g);
 	backpressure_forget(n, g);
 	snap_fini(n, g);
-	repair_free(g);
+	repair_free(n, g);
 	barrier_release(n, g);
 	heartbeat_forget(n, g);
 	fresh_forget(g);

@@ -68,7 +68,7 @@ bool group_is_ready(const struct group *g)
 
 bool group_has_rows(const struct group *g)
 {
-	return !g->rowless;
+	return !g->rowless && !g->unloaded;
 }
 
 /* A member keeps up if it has accepted everything, or if what it lacks was sent only a moment ago. */
@@ -209,6 +209,7 @@ void group_state(struct node *n, struct group *g, struct msg_group_state *out, s
 		.log_begins = g->log.base,
 		.archived = g->archived,
 		.keeps = (uint8_t)g->keeps,
+		.damage = (uint8_t)repair_state(g),
 	};
 	change_log_report(n, g, out);
 }

@@ -388,7 +388,7 @@ static void find_configs(struct node *n, struct found *f, struct px_start *start
 
 uint8_t recover_role(const struct group *g, uint32_t self)
 {
-	if (g->rowless)
+	if (!group_has_rows(g))
 		return PX_LOG;
 	for (uint32_t i = 0; i < g->config.n; i++)
 		if (g->config.m[i].replica == self)
@@ -503,14 +503,13 @@ static void start_group(struct recovery *r, struct found *f)
 		         (unsigned long long)g->id, (unsigned long long)f->unknown_first,
 		         (unsigned long long)f->unknown_last);
 	}
+	g->unloaded = !g->rowless && !rows_load_stored(n, g);
 	start.role = recover_role(g, n->self);
 	start.held = true;
 	heartbeat_members(n, &start.config[0]);
 	g->chosen = f->committed;
 	g->overlay_top = f->committed;
 	if (!g->rowless) {
-		resident_load(&g->resident, &n->store, g->id);
-		rows_load_locks(n, g);
 		rows_load(n, g, g->submitted.slot + 1, f->committed);
 		g->apply_since = f->committed > g->submitted.slot ? n->now : 0;
 	}
@@ -589,6 +588,8 @@ static void finish_recovery(struct recovery *r)
 		HASH_DEL(r->applied, a);
 		free(a);
 	}
+	for (struct group *g = r->n->groups; g != NULL; g = g->hh.next)
+		repair_begin(r->n, g);
 }
 
 /* Groups without a description: old records of dropped groups. */

@@ -143,6 +143,17 @@ static void on_installed(void *arg, uint64_t group, const struct store_meta *met
 		snap_installed(n, g, meta);
 }
 
+static void on_holed(void *arg, uint64_t group)
+{
+	uint64_t of = change_log_id_group(group);
+	struct group *g = replica_find(arg, of > 0 ? of : group);
+
+	if (g != NULL && of > 0)
+		change_log_copy_stop(arg, g); /* the hole may be in the unfinished copy */
+	if (g != NULL)
+		repair_begin(arg, g);
+}
+
 struct store_events replica_store_events(struct node *n)
 {
 	return (struct store_events){
@@ -150,6 +161,7 @@ struct store_events replica_store_events(struct node *n)
 		.applied = on_applied,
 		.checkpointed = on_checkpointed,
 		.installed = on_installed,
+		.holed = on_holed,
 	};
 }
 
@@ -249,11 +261,10 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 	case MSG_snap_got:
 		snap_on_got(n, body);
 		return true;
-	case MSG_rows_want:
-		repair_on_want(n, body);
+	case MSG_repair_told:
+		repair_on_answer(n, body);
 		return true;
-	case MSG_rows_left:
-		repair_on_left(n, body);
+	case MSG_rows_want: /* its sender gets a snapshot when we lead */
 		return true;
 	case MSG_history_part:
 		if (!n->hung_disk.stalled)
@@ -300,7 +311,7 @@ void replica_tick_group(struct node *n, struct group *g)
 		            g->meta.applied); /* only members that are away lag, and sum_memory will not see g */
 	reply_expire(n, g);
 	if ((g->chosen > g->submitted.slot && (!g->rowless || g->log_only != NULL)) || g->batch != NULL ||
-	    px_wants_flush(&g->px))
+	    g->repair != NULL || px_wants_flush(&g->px))
 		turn_changed(n, g);
 }
 
@@ -312,9 +323,9 @@ static bool consensus_rests(const struct node *n, const struct group *g)
 
 bool replica_rests(const struct node *n, const struct group *g)
 {
-	return g->ready && !g->changed && !snap_is_due(n, g) && !log_replica_waits(g) && STAILQ_EMPTY(&g->writes) &&
-	       STAILQ_EMPTY(&g->checks) && consensus_rests(n, g) && !px_wants_flush(&g->px) && apply_rests(g) &&
-	       !log_trim_is_ahead(g);
+	return g->ready && !g->changed && g->repair == NULL && !snap_is_due(n, g) && !log_replica_waits(g) &&
+	       STAILQ_EMPTY(&g->writes) && STAILQ_EMPTY(&g->checks) && consensus_rests(n, g) &&
+	       !px_wants_flush(&g->px) && apply_rests(g) && !log_trim_is_ahead(g);
 }
 
 /*
@@ -394,6 +405,8 @@ void replica_flush_group(struct node *n, struct group *g)
 		group_act(n, g, NULL);
 		n->flushing = NULL;
 	}
+	if (g->repair != NULL)
+		repair_run(n, g);
 	apply_run(n, g);
 }
 

@@ -22,6 +22,7 @@
 #include "replica/clocks.h"
 #include "replica/fresh.h"
 #include "replica/copies/marks.h"
+#include "replica/repair/repair.h"
 #include "replica/reply.h"
 #include "replica/rows/attempt.h"
 #include "replica/rows/image.h"
@@ -51,6 +52,8 @@ struct node_env {
 	uint64_t (*wall_us)(void *ctx);  /* may jump or be wrong: use turn_wall_us */
 	bool (*disk_healthy)(void *ctx); /* no sync is overdue */
 	enum msg_room (*disk_room)(void *ctx);
+	/* False: that node is connected, and its version lacks this type of message.  NULL: all have our version. */
+	bool (*understands)(void *ctx, uint32_t replica, unsigned type);
 };
 
 struct replica_options {
@@ -82,6 +85,7 @@ struct replica_metrics {
 	struct metrics_count refused, chosen, elections, stepdowns, snapshots_sent, snapshots_got, trimmed_bytes,
 		bad_messages, change_log_cut;
 	struct metrics_count passed_on, last_resorts;
+	struct metrics_count repairs, repair_bytes, damaged_files; /* the host counts the files */
 	struct metrics_hist apply_lag_us;
 };
 

@@ -49,7 +49,7 @@ struct install {
 	uint64_t heard;
 	uint64_t acked_at, answered_at; /* when `acked` last grew; when it was last sent */
 	struct buf last;                /* the last key received: rows must come in order */
-	/* the newest row's time; after a repair it may be later than meta.clock */
+	/* the newest row's time; after the repair of an earlier version it may be later than meta.clock */
 	uint64_t newest;
 	bool complete; /* received, but not durable in the store yet; the replica does not vote meanwhile */
 	uint64_t end;  /* of the INSTALLED record: the store switches over when it is durable; 0: it was told to */
@@ -194,11 +194,13 @@ struct group {
 
 	/* the store */
 	/*
-	 * The replica has no rows, and its log reaches back only to log.base: its store was damaged, or it is a log
+	 * The replica has no rows, and its log reaches back only to log.base: its store is gone, or it is a log
 	 * replica.  It votes, but does not lead.  Nothing goes into the overlay or is applied until a snapshot is
 	 * installed.
 	 */
 	bool rowless;
+	/* Damage has hidden its resident rows or locks at the start.  It applies, but neither leads nor answers. */
+	bool unloaded;
 	/* owned; not NULL: it is a log replica, or was one and awaits its rows */
 	struct log_only *log_only;
 	uint64_t log_wanted;    /* when a log replica first asked us where its log begins */
@@ -423,6 +425,11 @@ struct node {
 	uint64_t change_log_bytes, change_log_trim_at; /* of all groups; when to search for expired segments next */
 	bool change_log_short;                         /* some group may have to copy older changes */
 
+	struct {
+		size_t n, canvasses;  /* repair_count; canvasses that have a place */
+		uint64_t by_snapshot; /* the group that last had to ask for one */
+	} repairs;
+
 	struct past_rows *past; /* NULL: no test asks for stale reads */
 	struct backpressure backpressure;
 	struct slow_disk slow_disk;
@@ -632,12 +639,6 @@ void standing_tick(struct node *n);
 uint32_t standing_fingerprint(const struct group *g, const struct px_msg *m); /* ours, for the slot that m compares */
 /* False: m is of another history, and must be dropped.  The node may be suspended then. */
 bool standing_admits(struct node *n, struct group *g, const struct px_msg *m);
-
-/* --- repair.c */
-bool repair_tick(struct node *n, struct group *g); /* true: it has read rows from the store */
-void repair_on_want(struct node *n, struct bytes body);
-void repair_on_left(struct node *n, struct bytes body);
-void repair_free(struct group *g);
 
 /* --- snap.c */
 void snap_start(struct node *n, struct group *g, uint32_t replica);

@@ -18,7 +18,6 @@
 #define BACKLOG_CHUNKS_MAX 16u   /* that wait for the store; beyond that, senders get no acknowledgements */
 #define BACKLOG_US_MAX 60000000u /* a sender waits so long at most, because its cursor holds disk space */
 #define JOIN_US 60000000u        /* after its snapshot, a future member is named in a configuration within this time */
-#define REPAIR_PARTS 4u          /* parts that repairs read in one tick */
 
 struct snap_out {
 	LIST_ENTRY(snap_out) next;
@@ -176,7 +175,7 @@ void snap_start(struct node *n, struct group *g, uint32_t replica)
 		busy++;
 	if (find_out(n, g->id, replica) != NULL)
 		return;
-	if (busy >= SNAP_OUT_MAX) {
+	if (busy >= SNAP_OUT_MAX || n->store.ops->holes(n->store.ctx, g->id) != NULL) {
 		px_snapshot_deferred(&g->px, replica);
 		return;
 	}
@@ -223,11 +222,20 @@ void snap_on_got(struct node *n, struct bytes body)
 
 /* --- the receiving end -------------------------------------------------------------------------------------------- */
 
+/* A replica without rows takes any snapshot that its log continues. */
+static bool is_of_use(const struct node *n, const struct group *g, uint64_t slot)
+{
+	if (g->rowless)
+		return slot + 1 >= g->log.base;
+	return repair_awaits_snapshot(n, g) ? slot >= g->submitted.slot : slot > g->chosen;
+}
+
 void snap_ask(struct node *n, struct group *g, uint32_t replica)
 {
 	struct buf b = { 0 };
+	uint64_t applied = repair_awaits_snapshot(n, g) ? g->submitted.slot - 1 : g->meta.applied;
 
-	msg_put_snap_want(&b, &(struct msg_snap_want){ g->id, n->self, replica, g->meta.applied }, MSG_VERSION);
+	msg_put_snap_want(&b, &(struct msg_snap_want){ g->id, n->self, replica, applied }, MSG_VERSION);
 	turn_send(n, replica, MSG_snap_want, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -431,9 +439,7 @@ static bool finish_transfer(struct node *n, struct group *g, const struct msg_sn
 
 	if (g->log_only != NULL && g->log_only->end > 0)
 		return false; /* its log is about to begin later, maybe behind this snapshot */
-	/* A replica without rows takes any snapshot that its log continues. */
-	if (m->hash.n != sizeof meta.hash.b || m->config.n > sizeof meta.config ||
-	    (g->rowless ? m->slot + 1 < g->log.base : m->slot <= g->chosen) ||
+	if (m->hash.n != sizeof meta.hash.b || m->config.n > sizeof meta.config || !is_of_use(n, g, m->slot) ||
 	    !wire_config_of_entry(m->config, m->config_slot, &c))
 		return false;
 	memcpy(meta.hash.b, m->hash.p, m->hash.n);
@@ -461,8 +467,8 @@ void snap_on_rows(struct node *n, struct bytes body)
 		refuse_chunk(n, &m);
 		return;
 	}
-	/* The first acknowledgement is the one that tick_install repeats.  A repair paces itself. */
-	if (m.seq == 0 || m.done || m.from == n->self || !snap_store_is_behind(n))
+	/* The first acknowledgement is the one that tick_install repeats. */
+	if (m.seq == 0 || m.done || !snap_store_is_behind(n))
 		ack_chunks(n, g);
 	else
 		n->holds_chunk_acks = true;
@@ -472,7 +478,6 @@ void snap_on_rows(struct node *n, struct bytes body)
 static void regain_rows(struct node *n, struct group *g)
 {
 	g->rowless = false;
-	repair_free(g);
 	log_replica_free(n, g);
 	px_trimmed(&g->px, g->log.base);
 	g->px.role = recover_role(g, n->self);
@@ -536,6 +541,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	g->config = g->px.config[0];
 	if (g->rowless)
 		regain_rows(n, g);
+	repair_installed(n, g);
 	if (n->past != NULL) /* it lacks the entries that the snapshot has skipped */
 		past_rows_forget(n, g, 0);
 	change_log_is_ready(n, g); /* starts copying the change log, even if no item is ever written again */
@@ -586,12 +592,11 @@ static void tick_install(struct node *n, struct group *g)
 void snap_tick(struct node *n)
 {
 	struct snap_out *s, *next;
-	unsigned parts = 0;
 
 	snap_durable(n); /* an installation may have waited for standing_may_discard */
 	for (s = LIST_FIRST(&n->snaps); s != NULL; s = next) {
 		next = LIST_NEXT(s, next);
-		if (n->now - s->heard > SNAP_PATIENCE_US) {
+		if (n->now - s->heard > SNAP_PATIENCE_US || n->store.ops->damaged(s->cursor)) {
 			end_out(n, s);
 		} else if (s->rows.n + s->passed > 0 && s->sent == s->acked &&
 		           n->now - s->heard > SNAP_PATIENCE_US / 4) {
@@ -607,8 +612,6 @@ void snap_tick(struct node *n)
 			tick_install(n, g);
 		if (g->ready && snap_is_due(n, g))
 			ask_for_rows(n, g);
-		if (g->ready && parts < REPAIR_PARTS)
-			parts += repair_tick(n, g);
 	}
 }
 

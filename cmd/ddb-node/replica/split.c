@@ -165,7 +165,8 @@ enum result split_propose(struct node *n, struct group *g, uint64_t child, struc
 	 * the child starts with the parent's rows.
 	 */
 	if (g->px.nconfig != 1 || !px_is_member(&g->px.config[0], n->self) || g->split.next != 0 ||
-	    split_needs_checkpoint(n, g) || replica_find(n, child) != NULL || group_has_log_replica(g))
+	    split_needs_checkpoint(n, g) || replica_find(n, child) != NULL || group_has_log_replica(g) ||
+	    repair_state(g) == MSG_DAMAGE_REPAIRING)
 		return RESULT_NOT_READY;
 	entry_put_split(&entry, group_timestamp(n, g), child, key, g->high, m, members_of(&g->px.config[0], m));
 	r = group_propose(n, g, buf_view(&entry), slot);
@@ -411,6 +412,12 @@ static void start_child(struct node *n, struct group *g, struct group *c)
 	c->split.born = n->now;
 	split_mark_recent(n);
 	resident_inherit(&c->resident, &g->resident);
+	c->unloaded = g->unloaded;
+	if (c->unloaded) {
+		c->start->role = PX_LOG;
+		c->start->lead = false;
+	}
+	repair_begin(n, c);
 	change_log_forget(c);
 	change_log_load(n, c);
 	n->events.store_changed(n, c);
@@ -424,6 +431,7 @@ void split_applied(struct node *n, struct group *g, uint64_t child)
 
 	if (c != NULL)
 		start_child(n, g, c);
+	repair_begin(n, g);
 	drop_moved_locks(g, &g->locks.fresh);
 	drop_moved_locks(g, &g->locks.asked);
 	drop_moved_locks(g, &g->locks.released);
@@ -433,7 +441,7 @@ void split_applied(struct node *n, struct group *g, uint64_t child)
 
 /*
  * The parent has installed a snapshot, so its unborn child can no longer get rows from it.  The child votes, and
- * fetches a snapshot of its own, as if its store were damaged.
+ * fetches a snapshot of its own.
  */
 static void orphan(struct group *c)
 {

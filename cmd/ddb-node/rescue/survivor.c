@@ -233,8 +233,13 @@ static struct wal_disk *open_disk(struct survivor *s, const char *name)
 static struct lsm *open_store(struct survivor *s)
 {
 	char *dir = mem_fmt("%s/store", s->dir);
-	struct lsm *store = lsm_open(&(struct lsm_options){
-		.dir = dir, .key = s->key, .wake_us = 1000, .notify = ignore, .failed = failed, .arg = s });
+	struct lsm *store = lsm_open(&(struct lsm_options){ .dir = dir,
+	                                                    .key = s->key,
+	                                                    .alone = true,
+	                                                    .wake_us = 1000,
+	                                                    .notify = ignore,
+	                                                    .failed = failed,
+	                                                    .arg = s });
 
 	free(dir);
 	return store;
@@ -278,9 +283,8 @@ bool survivor_verify(struct survivor *s, void (*damaged)(void *arg, const struct
 
 bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c, bool *lost)
 {
-	const struct node_env env = {
-		s, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room
-	};
+	const struct node_env env = { s,        env_send,    env_answer, env_changed, env_random,
+		                      env_wall, env_healthy, env_room,   NULL };
 	const struct wal_options log = log_options(s, c->id);
 	struct store_events events;
 	struct node_options o;

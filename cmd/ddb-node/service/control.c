@@ -282,7 +282,10 @@ static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct by
 	                                             .witness = standing_witness(n),
 	                                             .diverged = standing_diverged(n),
 	                                             .next_group = g != NULL ? group_id(g) : 0,
-	                                             .next_serial = g != NULL ? group_serial(g) : 0 },
+	                                             .next_serial = g != NULL ? group_serial(g) : 0,
+	                                             .damaged_files = replica_metrics(n)->damaged_files.v,
+	                                             .repairing = (uint32_t)repair_count(n),
+	                                             .repair_bytes = replica_metrics(n)->repair_bytes.v },
 	                   MSG_VERSION);
 	turn_answer(n, conn, rid, MSG_node_state, buf_view(&b), 0);
 	buf_fini(&b);

@@ -177,10 +177,23 @@ static void begin_wait(struct node *n, struct disk_request *w)
 	TAILQ_INSERT_TAIL(&queue_of(n)->all, w, in_all);
 }
 
+/* It would hold a place for as long as the repair takes.  Its sender tries again instead, perhaps elsewhere. */
+static void refuse_for_damage(struct node *n, const struct scheduler_request *r, struct attempt *a)
+{
+	refuse_queued(n, r, service_met_damage(n, a), NULL);
+	if (r->waited != NULL)
+		disk_queue_remove(n, r->waited);
+}
+
 void disk_queue_add(struct node *n, const struct scheduler_request *r, struct attempt *a)
 {
-	struct disk_request *w = r->waited != NULL ? r->waited : admit_to_queue(n, a->store.table, r);
+	struct disk_request *w;
 
+	if (a->store.damaged != 0) {
+		refuse_for_damage(n, r, a);
+		return;
+	}
+	w = r->waited != NULL ? r->waited : admit_to_queue(n, a->store.table, r);
 	if (w == NULL) {
 		attempt_fini(a);
 		return;

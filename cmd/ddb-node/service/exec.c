@@ -223,7 +223,8 @@ bool exec_check_op(const struct msg_op *op, const struct index_set *set)
 static bool is_blind_put(const struct writing *w, const struct msg_op *op)
 {
 	return op->kind == MSG_OP_PUT && op->condition.n == 0 && op->returns == MSG_RETURN_NONE && !op->measure &&
-	       w->mutation.set->n == 0 && !lock_table_has(group_locks(w->g), op->key);
+	       w->mutation.set->n == 0 && !lock_table_has(group_locks(w->g), op->key) &&
+	       repair_state(w->g) == MSG_DAMAGE_NONE; /* a hole may hide a lock */
 }
 
 /* Put the sizes and index units of the first op into the answer. */

@@ -159,6 +159,12 @@ const struct replica_events service_events = {
 
 /* --- requests and messages ---------------------------------------------------------------------------------------- */
 
+enum result service_met_damage(struct node *n, struct attempt *a)
+{
+	attempt_fini(a);
+	return repair_met(n, a->store.damaged) ? RESULT_DAMAGED : RESULT_NOT_READY;
+}
+
 struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table,
                             uint32_t schema)
 {
@@ -169,7 +175,7 @@ struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigne
 		return NULL;
 	}
 	if (!group_has_rows(g)) {
-		reply_refuse(n, g, conn, rid, type, RESULT_NOT_LEADER, NULL);
+		reply_refuse(n, g, conn, rid, type, repair_is_hopeless(g) ? RESULT_DAMAGED : RESULT_NOT_LEADER, NULL);
 		return NULL;
 	}
 	if (indexes_deleted(n, g)) { /* the router's cache is outdated; the name may be another table's by now */
@@ -354,6 +360,8 @@ static void handle_message(struct node *n, unsigned type, struct bytes body)
 		tx_told(n, body);
 	else if (type == MSG_index_batch)
 		index_stream_on_batch(n, body);
+	else if (type == MSG_repair_ask)
+		repair_on_ask(n, body);
 	else
 		change_log_copy_on_want(n, body);
 }
@@ -533,6 +541,7 @@ bool service_message(struct node *n, unsigned type, struct bytes body)
 	case MSG_tx_told:
 	case MSG_index_batch:
 	case MSG_history_want:
+	case MSG_repair_ask:
 		if (!held_writes_take(n, &r))
 			attempt_request(n, &r);
 		return true;

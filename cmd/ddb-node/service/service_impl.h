@@ -100,7 +100,8 @@ static inline uint32_t service_limit(uint32_t wanted, uint32_t max)
 void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 /* As metrics_add, for a request that may yet miss: the count is taken back if it does. */
 void service_count(struct node *n, struct metrics_count *counter, uint64_t by);
-unsigned service_answer_type(unsigned request); /* of the message that answers one of this type */
+enum result service_met_damage(struct node *n, struct attempt *a); /* ends a; returns the refusal of its request */
+unsigned service_answer_type(unsigned request);                    /* of the message that answers one of this type */
 /* The group that a request is for.  NULL: it cannot serve the request, and this has refused it. */
 struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table,
                             uint32_t schema);

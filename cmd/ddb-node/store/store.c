@@ -6,6 +6,19 @@
 #include "item/item.h"
 #include "store/system_row.h"
 
+void store_batch_point(struct store_batch *b)
+{
+	uint8_t *p = b->memory.p;
+
+	for (size_t i = 0; i < b->n; i++) {
+		struct store_row *r = &b->rows[i];
+
+		r->key.p = p;
+		r->row.p = p + r->key.n;
+		p += r->key.n + r->row.n;
+	}
+}
+
 struct store_worth store_row_worth(struct bytes key, struct bytes row)
 {
 	struct store_worth w = { .local = key_local(key) };

@@ -5,9 +5,9 @@
  * simulator's (t/lib/store_mem.c).
  *
  * A row is an item header (item_head_put) and a binary item.  Calls come from the loop; what is submitted is carried
- * out in order, in the background, and reported on the loop by store_events.  Any I/O error ends the process: the
- * implementation's `failed` callback is called on the loop and does not return, so that no caller sees a wrong
- * "absent".
+ * out in order, in the background, and reported on the loop by store_events.  A read that meets damage misses, so no
+ * caller sees a wrong "absent".  Any other I/O error ends the process: the implementation's `failed` callback is called
+ * on the loop and does not return.
  *
  * A power cut may lose the newest batches of a group and of its change log (change_log_id.h).  If a batch of the group
  * survives, so does every batch of its change log that was submitted earlier.
@@ -17,6 +17,7 @@
 
 #include "base/bytes.h"
 #include "proto/entry.h"
+#include "store/holes.h"
 
 #define STORE_LOCALS_MAX 5 /* local indexes of a table: INDEX_LOCAL_MAX */
 
@@ -77,13 +78,6 @@ struct store_batch {
 	struct buf memory; /* what rows point into; the store frees it, rows and the batch */
 };
 
-/* The remains of a group whose store was damaged. */
-struct store_left {
-	struct store_meta meta;    /* their state; applied = 0: nothing remains, or the check is not done yet */
-	struct store_cursor *rows; /* to be closed; NULL: they are lost */
-	struct bytes until; /* `rows` describes the keys before this one; n = 0: all.  Valid until the next call */
-};
-
 struct store_cursor; /* over one group, in key order; sees a consistent state until closed */
 
 /*
@@ -95,6 +89,9 @@ struct store_cursor; /* over one group, in key order; sees a consistent state un
  * What was fetched for a wait stays in memory until the wait is released, however little memory there is.  So a reader
  * that passes the same wait to each of its attempts gets through.  One that keeps its progress, like a snapshot, passes
  * none, and releases the previous wait after the attempt.  Callers must bound the number of their waits.
+ *
+ * A read also misses if it meets damage, or a hole that damage has left.  That wait ends when the store has changed, or
+ * after about a second, and the next attempt may miss again.
  */
 struct store_wait;
 
@@ -102,6 +99,7 @@ struct store_attempt {
 	uint64_t table;          /* tables take turns at the disk */
 	bool background;         /* no client waits: the fetches go last, and the cache does not keep what they bring */
 	bool missed;             /* out */
+	uint64_t damaged;        /* out: the group in which a read has met damage or a hole; 0: none has */
 	struct store_wait *wait; /* in: of an earlier attempt, or NULL.  A miss creates it if needed */
 };
 
@@ -144,9 +142,9 @@ struct store_ops {
 	void (*close)(struct store_cursor *c);
 	/*
 	 * Calls each(arg, key, row) for every applied row that has a lock, in key order.  It does not scan the runs.
-	 * If it misses, it has left out some.
+	 * If it misses, it has left out some.  In holes it goes by what remains.  False: it has met damage.
 	 */
-	void (*locks)(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row),
+	bool (*locks)(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row),
 	              void *arg);
 
 	void (*apply)(void *ctx, struct store_batch *b); /* takes ownership; creates the store if needed */
@@ -164,15 +162,24 @@ struct store_ops {
 	struct store_cursor *(*snapshot)(void *ctx, uint64_t group, struct store_meta *meta);
 	/*
 	 * Another cursor over the state that a snapshot holds, from the first key >= from; to be closed before the
-	 * snapshot.  If it meets damage, the process does not end, but next returns false, and then damaged true.
+	 * snapshot.  Damage and holes end it without a miss.
 	 */
 	struct store_cursor *(*look)(struct store_cursor *snapshot, struct bytes from);
-	bool (*damaged)(const struct store_cursor *c);
+	bool (*damaged)(const struct store_cursor *c); /* any cursor: damage or a hole has ended it, for good */
+
+	/* The group's holes, valid until the store changes.  They outlast a restart, and a split divides them. */
+	const struct holes *(*holes)(void *ctx, uint64_t group);
 	/*
-	 * For a group that scan_all has reported as damaged: what remains of its rows from the first key >= from on.
-	 * The first call starts a check in the background, which takes a while.
+	 * As snapshot, over a range, whose end is a hint.  It reads on in holes, where rows may be missing, outdated or
+	 * deleted ones.
 	 */
-	void (*left)(void *ctx, uint64_t group, struct bytes from, struct store_left *out);
+	struct store_cursor *(*remains)(void *ctx, uint64_t group, struct hole range, struct store_meta *meta);
+	/*
+	 * At once writes the rows of b, which make the range right as of the applied slot, and closes its holes.  Takes
+	 * ownership, and ignores meta.  No batch of the group may be under way, except for a change log.
+	 */
+	void (*mend)(void *ctx, struct store_batch *b, struct hole range);
+
 	/*
 	 * Installs a snapshot.  It is built aside, and replaces the group's rows durably at install_end, which reports
 	 * `installed`.
@@ -180,7 +187,7 @@ struct store_ops {
 	void (*install_begin)(void *ctx, uint64_t group); /* aborts one that is under way */
 	/* takes ownership; keys ascend over all batches; meta is ignored */
 	void (*install_rows)(void *ctx, struct store_batch *b);
-	uint64_t (*install_backlog)(void *ctx); /* the bytes of such batches, of all groups, that are not written yet */
+	uint64_t (*install_backlog)(void *ctx); /* the bytes of such batches, and of mends, that wait to be written */
 	void (*install_end)(void *ctx, uint64_t group, const struct store_meta *meta);
 	void (*install_abort)(void *ctx, uint64_t group);
 	/* Remove the store, its files and its installation.  Readers see none from now on. */
@@ -200,12 +207,16 @@ struct store_events {
 	void (*checkpointed)(void *arg, uint64_t group, uint64_t slot);            /* survives a power cut up to slot */
 	void (*installed)(void *arg, uint64_t group, const struct store_meta *meta); /* durable */
 	void (*progress)(void *arg, uint64_t queued_bytes);                          /* for flow control and metrics */
+	void (*holed)(void *arg, uint64_t group); /* it has lost rows just now, perhaps within a hole that it had */
 };
 
 struct store {
 	const struct store_ops *ops;
 	void *ctx;
 };
+
+/* b->memory has each key and its row, one after the other, and no longer grows.  Points the rows into it. */
+void store_batch_point(struct store_batch *b);
 
 /* Append what a store keeps for a row of the entry e: an item, or the tombstone of a global table. */
 void store_row_put(struct buf *out, uint64_t slot, const struct entry *e, const struct entry_row *row);

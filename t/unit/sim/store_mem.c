@@ -60,7 +60,7 @@ static void on_failed(void *arg)
 
 static void listen(struct store_mem *m, struct seen *s)
 {
-	struct store_events e = { s, on_applied, on_checkpointed, on_installed, on_progress };
+	struct store_events e = { s, on_applied, on_checkpointed, on_installed, on_progress, NULL };
 
 	*s = (struct seen){ 0 };
 	store_mem_events(m, &e, on_failed, s);
@@ -392,7 +392,7 @@ TEST(it_does_as_store_runs_does)
 	char dir[] = "/tmp/ddb-mem-XXXXXX", command[64];
 	struct pair_of p = { .m = store_mem_new() };
 	struct lsm_options o = { .dir = dir, .notify = wake, .failed = on_failed };
-	struct store_events e = { &p.sqlite_seen, on_applied, on_checkpointed, on_installed, on_progress };
+	struct store_events e = { &p.sqlite_seen, on_applied, on_checkpointed, on_installed, on_progress, NULL };
 
 	rolled = getenv("SEED") != NULL ? strtoull(getenv("SEED"), NULL, 0) : (uint64_t)time(NULL);
 	printf("# SEED=%llu\n", (unsigned long long)rolled);

@@ -11,6 +11,7 @@
 #include "base/fault.h"
 #include "base/mem.h"
 #include "disk/cache/readers.h"
+#include "disk/sector.h"
 #include "os/compat.h"
 
 #define THREADS_DIVISOR 4 /* this fraction of the descriptors is for threads, each of which may open a file */
@@ -36,7 +37,8 @@ struct store_wait {
 	size_t spans, pending;
 	void (*ready)(void *arg); /* NULL: nobody awaits it */
 	void *arg;
-	bool is_over; /* it is in fetcher.over */
+	bool is_over;    /* it is in fetcher.over */
+	bool is_blocked; /* it is in fetcher.blocked, which counts as pending */
 	TAILQ_ENTRY(store_wait) link;
 };
 
@@ -61,6 +63,7 @@ struct fetcher {
 	bool probing, cold; /* cold: the page cache counts as empty */
 	int files, files_max;
 	TAILQ_HEAD(, fetch_file) open; /* the least recently used first */
+	TAILQ_HEAD(, store_wait) blocked;
 	TAILQ_HEAD(, store_wait) over; /* ready is yet to be called */
 	struct spans begun;            /* the kernel reads them, and no thread has them yet */
 	size_t under_way;
@@ -242,15 +245,49 @@ static void join_over_if_due(struct store_wait *w)
 	TAILQ_INSERT_TAIL(&w->fetcher->over, w, link);
 }
 
+static struct store_wait *wait_of_attempt(struct fetcher *f)
+{
+	if (f->attempt->wait == NULL) {
+		f->attempt->wait = mem_new(sizeof *f->attempt->wait);
+		f->attempt->wait->fetcher = f;
+	}
+	return f->attempt->wait;
+}
+
+void fetch_block(struct fetcher *f, uint64_t group)
+{
+	struct store_wait *w;
+
+	if (f->attempt == NULL)
+		return;
+	f->attempt->missed = true;
+	f->attempt->damaged = group;
+	w = wait_of_attempt(f);
+	if (w->is_blocked)
+		return;
+	leave_over(w);
+	w->is_blocked = true;
+	w->pending++;
+	TAILQ_INSERT_TAIL(&f->blocked, w, link);
+}
+
+void fetch_unblock(struct fetcher *f)
+{
+	if (!TAILQ_EMPTY(&f->blocked))
+		f->notify(f->arg);
+	for (struct store_wait *w; (w = TAILQ_FIRST(&f->blocked)) != NULL;) {
+		TAILQ_REMOVE(&f->blocked, w, link);
+		w->is_blocked = false;
+		w->pending--;
+		join_over_if_due(w);
+	}
+}
+
 /* Makes the attempt's wait hold the span. */
 static void hold(struct fetcher *f, struct span *s)
 {
-	struct store_wait *w = f->attempt->wait;
+	struct store_wait *w = wait_of_attempt(f);
 
-	if (w == NULL) {
-		w = f->attempt->wait = mem_new(sizeof *w);
-		w->fetcher = f;
-	}
 	for (size_t i = 0; i < s->waits; i++)
 		if (s->wait[i] == w)
 			return;
@@ -329,6 +366,8 @@ void fetch_release(struct store_wait *w)
 	if (w == NULL)
 		return;
 	leave_over(w);
+	if (w->is_blocked)
+		TAILQ_REMOVE(&w->fetcher->blocked, w, link);
 	for (size_t i = 0; i < w->spans; i++) {
 		struct span *s = w->span[i];
 		size_t at = 0;
@@ -464,6 +503,18 @@ enum fetch_result fetch_read(struct fetch_file *file, struct fetch_range need, s
 	return miss(file, s, need, want);
 }
 
+enum fetch_result fetch_salvage(struct fetch_file *file, struct fetch_range r, uint8_t *to)
+{
+	struct fetch_range got;
+	enum fetch_result result = fetch_read(file, r, r, to, &got);
+
+	if (result != FETCH_FAILED)
+		return result;
+	if (errno == ENOENT || (sector_is_media_error(errno) && sector_judge(file->path, r.at, r.n) == SECTOR_BAD))
+		return FETCH_SHORT;
+	return fetch_read(file, r, r, to, &got);
+}
+
 enum fetch_result fetch_size(struct fetch_file *file, uint64_t *size)
 {
 	struct fetch_range none = { 0 }, got;
@@ -512,6 +563,7 @@ struct fetcher *fetch_new(unsigned files_max, void (*notify)(void *arg), void *a
 	f->files_max = (int)files_max - (int)threads;
 	TAILQ_INIT(&f->open);
 	TAILQ_INIT(&f->over);
+	TAILQ_INIT(&f->blocked);
 	STAILQ_INIT(&f->begun);
 	return f;
 }

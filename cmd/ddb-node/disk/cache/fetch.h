@@ -61,6 +61,9 @@ uint64_t fetch_stalled_us(struct fetcher *f, uint64_t now_us); /* of its threads
 void fetch_attempt(struct fetcher *f, struct store_attempt *a);
 void fetch_await(struct store_wait *w, void (*ready)(void *arg), void *arg);
 void fetch_release(struct store_wait *w);
+/* A read of that group has met damage.  The attempt, if there is one, misses, and waits for fetch_unblock. */
+void fetch_block(struct fetcher *f, uint64_t group);
+void fetch_unblock(struct fetcher *f);
 
 /*
  * While yes, reads only probe: one that would wait misses, and asks the kernel to read in the background.  That leaves
@@ -87,6 +90,8 @@ enum fetch_result fetch_size(struct fetch_file *file, uint64_t *size);
  */
 enum fetch_result fetch_read(struct fetch_file *file, struct fetch_range need, struct fetch_range want, uint8_t *to,
                              struct fetch_range *got);
+/* Outside an attempt: as fetch_read, but a missing file and a bad sector (disk/sector.h) are FETCH_SHORT, too. */
+enum fetch_result fetch_salvage(struct fetch_file *file, struct fetch_range r, uint8_t *to);
 /* These bytes will be read soon.  After a miss they join the attempt's wait; outside an attempt the kernel is told. */
 void fetch_ahead(struct fetch_file *file, struct fetch_range r);
 /* The offset up to which the bytes from `at` on were fetched for waits, or are being fetched. */

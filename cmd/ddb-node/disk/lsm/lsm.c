@@ -151,6 +151,8 @@ static void freeze(struct lsm *s, struct lsm_memtable **active)
 		lsm_set_dirty(s, k, false);
 	}
 	f->next_space = s->next_space;
+	if (s->damage.changed && !f->change_log)
+		lsm_damage_list(s, f);
 	lsm_change_view(s, &(struct lsm_change){ .frozen = f });
 	lsm_memtable_drop(f); /* the view holds it now */
 	job = lsm_job_new(LSM_JOB_FLUSH);
@@ -169,7 +171,7 @@ void lsm_freeze(struct lsm *s)
 {
 	s->checkpoint_wanted = false;
 	freeze_change_log(s);
-	if (memtable_count(s->active->rows) == 0 && TAILQ_EMPTY(&s->dirty))
+	if (memtable_count(s->active->rows) == 0 && TAILQ_EMPTY(&s->dirty) && !s->damage.changed)
 		return;
 	if (s->uncounted > 0)
 		lsm_count_baseline(s);
@@ -206,7 +208,7 @@ static bool lookup_on_loop(struct lsm *s, const struct lsm_group *k, struct lsm_
 			r->was.known = nothing;
 		/* Clients wait for an urgent batch, and the worker may be busy. */
 		if (urgent && lsm_search_replaced_at_hand(s->view, s->pools.loop, k->space, r, &s->key) != 0)
-			lsm_failed(s);
+			lsm_damage_met(s, s->pools.loop);
 		all &= r->was.known;
 	}
 	return all;
@@ -282,6 +284,8 @@ static void add_batch(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 	}
 	k->meta = m;
 	lsm_set_dirty(s, k, true);
+	if (job->suspect != 0)
+		lsm_count_again(s, k);
 	if (is_split)
 		lsm_split(s, k, job->batch, at);
 	free((void *)at.p);
@@ -343,7 +347,9 @@ static void install_rows(void *ctx, struct store_batch *b)
 
 static uint64_t install_backlog(void *ctx)
 {
-	return ((const struct lsm *)ctx)->install_bytes;
+	const struct lsm *s = ctx;
+
+	return s->install_bytes + (s->damage.listed > 0 && s->view->nfrozen > 2 ? lsm_unflushed_bytes(s) : 0);
 }
 
 static void install_end(void *ctx, uint64_t group, const struct store_meta *to)
@@ -373,6 +379,7 @@ void lsm_abandon_space(struct lsm *s, struct lsm_group *k)
 
 	if (active->refs == 1 && k->share == NULL)
 		memtable_drop(active->rows, k->space);
+	lsm_damage_close_holes(s, k, (struct hole){ 0 });
 	lsm_note_dropped(s, k->space);
 	if (k->share != NULL)
 		lsm_note_dropped(s, k->share->system_space);
@@ -511,6 +518,14 @@ static void finish_job(struct lsm *s, struct lsm_job *job)
 {
 	uint64_t group = job->group;
 
+	if (job->suspect != 0 && s->o.alone)
+		lsm_failed(s);
+	lsm_suspect(s, job->suspect);
+	if (job->aborted) {
+		lsm_compaction_aborted(s, job);
+		release_job(s, job);
+		return;
+	}
 	switch (job->kind) {
 	case LSM_JOB_LOOKUP:
 	case LSM_JOB_INSTALL_BEGIN:
@@ -545,6 +560,11 @@ static void finish_job(struct lsm *s, struct lsm_job *job)
 		if (s->checkpoint_wanted)
 			lsm_freeze(s);
 		break;
+	case LSM_JOB_SALVAGE:
+		lsm_damage_salvaged(s, job);
+		break;
+	case LSM_JOB_SWAP:
+	case LSM_JOB_TIDY:
 	case LSM_JOB_REMOVE:
 		break;
 	case LSM_JOB_FAILED:
@@ -571,7 +591,7 @@ void lsm_poll(struct lsm *s)
 	fetch_poll(s->pools.fetcher);
 	done = worker_thread_done(s->thread, &queued);
 	loop_jobs = s->loop_jobs;
-	if (done == NULL && loop_jobs == NULL)
+	if (done == NULL && loop_jobs == NULL && !s->damage.due)
 		return;
 	s->loop_jobs = NULL;
 	s->loop_jobs_end = &s->loop_jobs;
@@ -579,7 +599,6 @@ void lsm_poll(struct lsm *s)
 	finish_jobs(s, done);
 	checkpoint_change_logs(s);
 	lsm_plan(s);
-	lsm_salvage_tick(s);
 	s->events.progress(s->events.arg, queued);
 }
 
@@ -630,7 +649,6 @@ struct lsm *lsm_open(const struct lsm_options *o)
 	lsm_pools_init(&s->pools, &s->o);
 	s->view = lsm_view_new(NULL, &(struct lsm_change){ 0 });
 	if (lsm_load(s, &m, &next) == 0) {
-		lsm_salvage_open(s);
 		s->next_space = next.space;
 		s->thread = worker_thread_new(s->dir, m, next, s->pools.worker, s->o.wake_us, o->notify, o->arg);
 		if (worker_thread_start(s->thread) == 0)
@@ -655,7 +673,7 @@ void lsm_close(struct lsm *s)
 		s->loop_jobs = job->next;
 		lsm_job_free(job);
 	}
-	lsm_salvage_close(s);
+	blob_uses_fini(&s->damage.suspects);
 	lsm_blob_close(s);
 	lsm_pools_fini(&s->pools);
 	lsm_view_drop(s->view, NULL, NULL);
@@ -664,6 +682,7 @@ void lsm_close(struct lsm *s)
 	HASH_ITER(hh, s->groups, k, next) {
 		HASH_DEL(s->groups, k);
 		share_drop(k->share);
+		holes_drop(k->holes);
 		free(k->baseline);
 		free(k);
 	}
@@ -727,7 +746,9 @@ struct store lsm_store(struct lsm *s)
 		.snapshot = lsm_snapshot,
 		.look = lsm_look,
 		.damaged = lsm_damaged,
-		.left = lsm_salvage_read,
+		.holes = lsm_damage_holes,
+		.remains = lsm_remains,
+		.mend = lsm_damage_mend,
 		.install_begin = install_begin,
 		.install_rows = install_rows,
 		.install_backlog = install_backlog,

@@ -5,8 +5,8 @@
  *
  * A worker thread writes.  The event loop reads through descriptors of its own, so a read never waits for the worker.
  * Reader threads fetch what the loop has missed.  lsm_poll, on the loop, reports what the threads have done.
- * Any error of SQLite or of the disk is logged once, with the file's name, then `failed` is called on the loop.
- * Does not: retry, repair, know what is in a row beyond its size.
+ * Errors are logged with the file's name.  Damage leaves holes; after any other error `failed` is called on the loop.
+ * Does not: fetch lost rows, know what is in a row beyond its size.
  */
 #ifndef NODE_DISK_LSM_LSM_H
 #define NODE_DISK_LSM_LSM_H
@@ -30,6 +30,8 @@ struct lsm_options {
 	uint64_t *losses;
 	/* NULL, or runs without a manifest are not deleted: lsm_open sets this, and fails */
 	bool *unlisted;
+	/* No replica can mend it: a group with holes or missing files gives up all its rows, and damage is a failure. */
+	bool alone;
 	unsigned open_max; /* descriptors of the loop, and as many of the worker; 0 = LSM_FILES / 2 */
 	/* Called by any thread: the caller is to call lsm_poll on the loop soon. */
 	void (*notify)(void *arg);
@@ -62,6 +64,10 @@ void lsm_flush(struct lsm *s);                           /* begin to flush the m
  * rows.  Call it once a second; it is cheap if there are none.
  */
 void lsm_reclaim(struct lsm *s, bool disk_full);
+
+/* The run or blob file with this number may be damaged.  It is replaced by a copy of its sound rows. */
+void lsm_suspect(struct lsm *s, uint64_t file);
+uint64_t lsm_damaged_files(const struct lsm *s); /* runs that were so replaced since the start */
 
 /* From now on large rows are written to blob files, which versions below FORMAT_LEVEL_LARGE_ROWS cannot read. */
 void lsm_blob_allow(struct lsm *s);

@@ -292,6 +292,8 @@ void lsm_plan(struct lsm *s)
 	if (s->emptied)
 		lsm_freeze(s);
 	s->emptied = false;
+	if (lsm_damage_salvage(s))
+		return;
 	if (!s->compacting)
 		limit_change_log_runs(s);
 	l = limits_of(s, UINT64_MAX);
@@ -303,7 +305,7 @@ void lsm_plan(struct lsm *s)
 	if (items.urgent || logs.urgent)
 		job = next_compaction(s, logs.ratio > items.ratio);
 	job = job != NULL ? job : next_while(s, &s->reclaiming, lsm_purge);
-	job = job != NULL ? job : next_of_range(s);
+	job = job != NULL || s->damage.suspects.n > 0 ? job : next_of_range(s);
 	job = job != NULL ? job : next_in_turn(s, logs.ratio > items.ratio);
 	job = job != NULL ? job : next_while(s, &s->converting, lsm_purge_old_format);
 	if (job != NULL)
@@ -316,6 +318,7 @@ void lsm_reclaim(struct lsm *s, bool disk_full)
 	s->settled = false; /* the disk may have more room */
 	s->disk_full = disk_full;
 	lsm_purge_tick(s);
+	lsm_damage_tick(s);
 	pay_for_ranges(s, s->o.flush_bytes / RANGE_SECONDS_PER_UNIT);
 	lsm_plan(s);
 }
@@ -349,6 +352,15 @@ void lsm_replace(struct lsm *s, struct lsm_job *job)
 	free(made);
 }
 
+/* lsm_reclaim tries again. */
+void lsm_compaction_aborted(struct lsm *s, const struct lsm_job *job)
+{
+	if (job->kind == LSM_JOB_COMPACT && job->for_obsolete)
+		lsm_purge_ended(s, job);
+	s->compacting = s->reclaiming = s->converting = s->keys.rewriting = false;
+	s->settled = true;
+}
+
 void lsm_compacted(struct lsm *s, struct lsm_job *job)
 {
 	const struct blob_uses none = { 0 };
@@ -357,11 +369,6 @@ void lsm_compacted(struct lsm *s, struct lsm_job *job)
 	s->compacting = false;
 	if (job->for_obsolete)
 		lsm_purge_ended(s, job);
-	if (job->no_room) { /* lsm_reclaim tries again */
-		s->reclaiming = s->keys.rewriting = false;
-		s->settled = true;
-		return;
-	}
 	for (size_t i = 0; i < job->ninput && for_drop; i++)
 		lsm_blob_dropped(s, &job->input[i]->info.blobs, job->nmade > 0 ? &job->made->blobs : &none);
 	lsm_replace(s, job);
@@ -369,5 +376,5 @@ void lsm_compacted(struct lsm *s, struct lsm_job *job)
 
 bool lsm_is_compacting(const struct lsm *s)
 {
-	return s->compacting;
+	return s->compacting || s->damage.salvaging;
 }

@@ -8,7 +8,7 @@
  *   lsm_keys.c        changes the key of the files, and counts them by key
  *   lsm_split.c       splits or empties a group
  *   lsm_load.c        opens the store
- *   lsm_salvage.c     keeps and reads the remains of a damaged store
+ *   lsm_damage.c      turns damage into holes, and closes them
  */
 #ifndef NODE_DISK_LSM_LSM_IMPL_H
 #define NODE_DISK_LSM_LSM_IMPL_H
@@ -32,6 +32,7 @@ struct lsm_group {
 	uint64_t group;
 	uint32_t space;      /* where its rows are; 0: no store */
 	struct share *share; /* its key range in the space; NULL: all of it */
+	struct holes *holes;
 	/* while its rows must be counted: meta as of the last freeze */
 	struct store_meta *baseline;
 	uint32_t install_space; /* of the snapshot that is being installed; 0: none */
@@ -69,6 +70,15 @@ struct lsm_keys {
 	struct key_tally tally; /* empty: there is no count since the last change */
 	bool counting;
 	uint64_t count_at;
+};
+
+struct lsm_damage {
+	struct blob_uses suspects; /* runs and blob files that could not be read; the bytes mean nothing */
+	bool due, salvaging;       /* a SALVAGE job may be needed; one is under way */
+	bool changed;              /* holes have, since the last freeze */
+	size_t listed;             /* holes in the manifest, after the flushes under way */
+	bool has_remains;          /* a TIDY job is due when no group lacks rows */
+	uint64_t files;
 };
 
 struct lsm {
@@ -114,8 +124,7 @@ struct lsm {
 
 	struct lsm_tombstones tombstones;
 	struct lsm_keys keys;
-
-	struct lsm_salvage *salvage; /* NULL: no group has lost its rows, or no remains were saved */
+	struct lsm_damage damage;
 
 	struct buf key; /* scratch for run_key */
 };
@@ -144,10 +153,11 @@ struct store_cursor *lsm_seek(void *ctx, uint64_t group, struct bytes from, stru
 bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row);
 bool lsm_step(struct store_cursor *c, struct bytes *key, struct bytes *row);
 void lsm_cursor_close(struct store_cursor *c);
-void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row), void *arg);
+bool lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row), void *arg);
 struct store_cursor *lsm_snapshot(void *ctx, uint64_t group, struct store_meta *meta);
 
 struct store_cursor *lsm_look(struct store_cursor *snapshot, struct bytes from);
+struct store_cursor *lsm_remains(void *ctx, uint64_t group, struct hole range, struct store_meta *meta);
 bool lsm_damaged(const struct store_cursor *c);
 
 /* --- lsm_split.c */
@@ -158,6 +168,7 @@ void lsm_empty(void *ctx, uint64_t group);
 void lsm_add(struct lsm *s, const struct lsm_group *k, struct store_batch *b);
 
 bool lsm_count(struct lsm *s); /* true: it has begun to count the rows of a group that was split */
+void lsm_count_again(struct lsm *s, struct lsm_group *k); /* damage may have made its counts wrong */
 void lsm_counted(struct lsm *s, struct lsm_job *job);
 void lsm_count_baseline(struct lsm *s); /* call when the memtable of items is frozen */
 
@@ -173,7 +184,8 @@ uint64_t lsm_run_bytes(const struct lsm *s);                  /* the size of an 
 void lsm_note_dropped(struct lsm *s, uint32_t space);         /* some of its rows, or all, are dead from now on */
 /* The job's output replaces its input, and for a flush the oldest frozen memtable. */
 void lsm_replace(struct lsm *s, struct lsm_job *job);
-void lsm_compacted(struct lsm *s, struct lsm_job *job); /* a COMPACT or FORGET job is back */
+void lsm_compacted(struct lsm *s, struct lsm_job *job);                /* a COMPACT or FORGET job is back */
+void lsm_compaction_aborted(struct lsm *s, const struct lsm_job *job); /* it is back without a result */
 void lsm_compaction_close(struct lsm *s);
 
 /* --- lsm_purge.c */
@@ -212,13 +224,17 @@ bool lsm_keys_may_have_old(const struct lsm *s);                 /* false: no fi
 void lsm_keys_changed(struct lsm *s, const struct lsm_job *job); /* a KEY job is back */
 void lsm_keys_counted(struct lsm *s, struct lsm_job *job);       /* a TALLY job is back */
 
-/* --- lsm_salvage.c */
-/* Saves the store's files in left-N, before groups give up their rows.  run: all runs of the manifest. */
-void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *const *run, size_t n);
-void lsm_salvage_open(struct lsm *s); /* finds the saved stores; deletes them if no group needs them */
-void lsm_salvage_tick(struct lsm *s); /* deletes them once no group needs them */
-void lsm_salvage_close(struct lsm *s);
-void lsm_salvage_read(void *ctx, uint64_t group, struct bytes from, struct store_left *out);
+/* --- lsm_damage.c */
+void lsm_damage_met(struct lsm *s, struct run_pool *pool); /* a read of the loop has failed */
+bool lsm_damage_salvage(struct lsm *s); /* begins a SALVAGE job if one is due.  True: one is under way */
+void lsm_damage_salvaged(struct lsm *s, struct lsm_job *job);
+void lsm_damage_tick(struct lsm *s); /* about once a second */
+/* Gives the group its part of `lost`, whose keys have their spaces.  False: it has none. */
+bool lsm_damage_assign(struct lsm *s, struct lsm_group *k, const struct holes *lost);
+void lsm_damage_close_holes(struct lsm *s, struct lsm_group *k, struct hole range);
+void lsm_damage_list(struct lsm *s, struct lsm_memtable *f); /* the flush of f is to record all holes */
+const struct holes *lsm_damage_holes(void *ctx, uint64_t group);
+void lsm_damage_mend(void *ctx, struct store_batch *b, struct hole range);
 
 /* --- lsm_load.c */
 int lsm_load(struct lsm *s, struct manifest **m, struct manifest_next *next);

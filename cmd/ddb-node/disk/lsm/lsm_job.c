@@ -1,6 +1,7 @@
 #include "disk/lsm/lsm_job.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mem.h"
 
@@ -29,6 +30,7 @@ void lsm_job_free(struct lsm_job *job)
 	manifest_run_fini(&job->run);
 	lsm_view_drop(job->view, NULL, NULL);
 	blob_uses_fini(&job->victims);
+	holes_drop(job->holes);
 	key_tally_fini(&job->tally);
 	free(job->live);
 	for (size_t i = 0; i < job->nshares; i++)
@@ -119,4 +121,13 @@ bool lsm_job_needs_run(const struct lsm_job *job, const struct manifest_run *run
 		if (run->old_format || has_live_keys(job, space, run))
 			return true;
 	return false;
+}
+
+bool lsm_job_is_remains(const char *name)
+{
+	const char *suffix = strchr(name, '.');
+
+	return bytes_starts(bytes_str(name), BYTES_LIT(LSM_JOB_SAVED_PREFIX)) ||
+	       (suffix != NULL && (strcmp(suffix, ".run" RUN_DAMAGED_SUFFIX) == 0 ||
+	                           strcmp(suffix, BLOB_SUFFIX RUN_DAMAGED_SUFFIX) == 0));
 }

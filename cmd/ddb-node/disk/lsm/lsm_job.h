@@ -10,8 +10,9 @@
 #include "disk/lsm/lsm_view.h"
 #include "store/compaction_cuts.h"
 
-#define LSM_JOB_SAVED_PREFIX "left-" /* of the directories of lsm_salvage.c */
+#define LSM_JOB_SAVED_PREFIX "left-" /* of the directories in which earlier versions saved damaged stores */
 #define LSM_JOB_GAPS_FILE "gaps"
+#define LSM_JOB_HOLE_FIRST ((uint64_t)1 << 62) /* the number of the first hole in the manifest */
 
 enum lsm_job_kind {
 	LSM_JOB_LOOKUP, /* find the rows that a batch replaces */
@@ -20,6 +21,9 @@ enum lsm_job_kind {
 	LSM_JOB_COUNT,   /* count the rows of a group in the runs */
 	LSM_JOB_MEASURE, /* measure the dead rows of one run, or its obsolete ones */
 	LSM_JOB_FORGET,  /* remove runs without live rows from the manifest */
+	LSM_JOB_SALVAGE, /* copy the sound rows of a run to a new one; aborts a compaction */
+	LSM_JOB_SWAP,    /* put that copy into the manifest, in place of the run */
+	LSM_JOB_TIDY,    /* delete what was kept of damaged files */
 	LSM_JOB_INSTALL_BEGIN,
 	LSM_JOB_INSTALL_ROWS,
 	LSM_JOB_INSTALL_END,
@@ -57,7 +61,9 @@ struct lsm_job {
 	bool for_key;                 /* such a purge is for an old key instead: the rows that it copies are not dead */
 	bool for_obsolete;            /* a purge also drops obsolete rows; MEASURE takes a sample for them */
 	bool awaited;                 /* somebody waits for it, so it pauses less */
-	bool no_room;                 /* out: it was aborted because the disk filled up; nothing has changed */
+	bool aborted;                 /* out: by damage, or because the disk filled up; nothing has changed */
+	uint64_t suspect;             /* out: a file that could not be read; 0: none */
+	struct holes *holes;          /* SALVAGE: out.  SWAP: in.  Keys with their space */
 	struct lsm_dead dead;         /* MEASURE: out */
 	struct lsm_obsolete obsolete; /* MEASURE: out */
 	uint64_t keep_bytes;          /* COMPACT: it is aborted when the disk has less room */
@@ -69,7 +75,7 @@ struct lsm_job {
 	bool sst;                  /* set by submit: new runs are in format 2 */
 	uint64_t large_bytes;      /* set by submit: rows of this size go to blob files; 0: none do */
 	uint64_t blob_file_bytes;  /* set by submit: a blob file ends at this size */
-	struct blob_uses victims;  /* COMPACT: the rows in these blob files are copied */
+	struct blob_uses victims;  /* COMPACT, SALVAGE: the rows in these blob files are copied */
 	struct manifest_run run;   /* REMOVE: number and file */
 	struct manifest_run *made; /* out: the new runs */
 	size_t nmade;
@@ -101,5 +107,6 @@ bool lsm_job_is_live(const struct lsm_job *job, struct bytes key);
 bool lsm_job_next_dead(const struct lsm_job *job, struct bytes from, struct bytes last, struct buf *out);
 /* May the run have a live row, judging by its lowest and highest key? */
 bool lsm_job_needs_run(const struct lsm_job *job, const struct manifest_run *run);
+bool lsm_job_is_remains(const char *name); /* of a damaged file that is kept, or of a saved store */
 
 #endif

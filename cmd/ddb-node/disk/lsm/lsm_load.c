@@ -1,8 +1,10 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -207,15 +209,12 @@ static bool may_have_space(const struct manifest_run *run, uint32_t space)
 	return space >= run_space(run->low) && space <= run_space(run->high);
 }
 
-/*
- * The run or one of its blob files is missing, or run_damaged has renamed it.  Every group that may have had rows in
- * the run loses all its rows.
- */
+/* For lsm_options.alone: every group that may have had rows in the run loses all its rows. */
 static int give_up_run(struct load *l, const struct manifest_run *run)
 {
 	struct lsm_group *k, *next;
 
-	log_warn("%s/%s is damaged or missing: its rows come from other replicas", l->s->dir, run->file);
+	log_warn("%s/%s is damaged or missing; its partitions give up their rows", l->s->dir, run->file);
 	HASH_ITER(hh, l->s->groups, k, next) {
 		if (k->space == 0 || (!may_have_space(run, k->space) &&
 		                      (k->share == NULL || !may_have_space(run, k->share->system_space))))
@@ -262,17 +261,12 @@ static bool is_lost(const struct load *l, const struct manifest_run *run, const 
 }
 
 /* A read-only store keeps a run that lacks a blob file: its other rows can still be read. */
-static int find_lost(struct load *l)
+static int leave_out_lost(struct load *l)
 {
 	struct blob_uses missing = !l->s->o.look ? missing_blobs(l) : (struct blob_uses){ 0 };
-	bool none = true;
 	size_t kept = 0;
 	int r = 0;
 
-	for (size_t i = 0; i < l->n && none && !l->s->o.look; i++)
-		none = !is_lost(l, &l->run[i]->info, &missing);
-	if (!none)
-		lsm_salvage_keep(l->s, l->m, l->run, l->n);
 	for (size_t i = 0; i < l->n; i++) {
 		if (is_lost(l, &l->run[i]->info, &missing)) {
 			if (l->s->o.losses != NULL)
@@ -292,6 +286,62 @@ static int find_lost(struct load *l)
 	blob_uses_fini(&missing);
 	l->n = kept;
 	return r;
+}
+
+/* Earlier versions rename a damaged file. */
+static void suspect_if_missing(const struct load *l, const char *name, uint64_t number)
+{
+	char *path = mem_fmt("%s/%s", l->s->dir, name), *aside = mem_fmt("%s" RUN_DAMAGED_SUFFIX, path);
+
+	if (access(path, F_OK) != 0) {
+		if (rename(aside, path) != 0)
+			log_warn("%s: %m", path);
+		blob_uses_add(&l->s->damage.suspects, number, 1);
+		l->s->damage.due = true;
+	}
+	free(path);
+	free(aside);
+}
+
+static void find_missing(const struct load *l)
+{
+	struct blob_uses blobs = lsm_runs_blobs(l->run, l->n);
+
+	for (size_t i = 0; i < l->n; i++)
+		suspect_if_missing(l, l->run[i]->info.file, l->run[i]->info.number);
+	for (size_t i = 0; i < blobs.n; i++) {
+		char *name = blob_name(blobs.v[i].file);
+
+		suspect_if_missing(l, name, blobs.v[i].file);
+		free(name);
+	}
+	blob_uses_fini(&blobs);
+}
+
+/* The manifest lists holes among the runs. */
+static void take_holes(struct load *l)
+{
+	struct lsm_damage *d = &l->s->damage;
+	struct holes *all = NULL;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < l->n; i++) {
+		struct manifest_run *run = &l->run[i]->info;
+
+		if (run->number < LSM_JOB_HOLE_FIRST) {
+			l->run[kept++] = l->run[i];
+			continue;
+		}
+		holes_add(&all, (struct hole){ run->low, run->high });
+		d->listed = MAX(d->listed, (size_t)(run->number - LSM_JOB_HOLE_FIRST) + 1);
+		manifest_run_fini(run);
+		free(l->run[i]);
+	}
+	l->n = kept;
+	for (struct lsm_group *k = all != NULL ? l->s->groups : NULL; k != NULL; k = k->hh.next)
+		lsm_damage_assign(l->s, k, all);
+	d->changed = all != NULL; /* some may be of dropped groups */
+	holes_drop(all);
 }
 
 /* --- files that no manifest names --------------------------------------------------------------------------------- */
@@ -316,7 +366,7 @@ static bool is_named(const struct load *l, struct lsm_run *const *sorted, const 
 	       (l->n > 0 && bsearch(&w, sorted, l->n, sizeof *sorted, by_file) != NULL);
 }
 
-/* Deletes the files that the manifest does not name: uncommitted, half-written and damaged ones.  Holds the rest. */
+/* Deletes the files that the manifest does not name: uncommitted and half-written ones.  Holds the rest. */
 static int remove_orphans(const struct load *l)
 {
 	struct lsm_run **sorted = mem_copy(l->run, l->n * sizeof *sorted);
@@ -330,6 +380,8 @@ static int remove_orphans(const struct load *l)
 	while (r == 0 && (e = readdir(d)) != NULL)
 		if (is_named(l, sorted, &blobs, e->d_name))
 			held_add(dirfd(d), l->s->dir, e->d_name, HELD_ROWS);
+		else if (lsm_job_is_remains(e->d_name))
+			l->s->damage.has_remains = true;
 		else if (is_ours(e->d_name) && !is_manifest(e->d_name) && unlinkat(dirfd(d), e->d_name, 0) != 0 &&
 		         errno != ENOENT)
 			r = -1;
@@ -428,7 +480,11 @@ static int load(struct load *l, const char *path, struct manifest_next *next)
 		return manifest_next(l->m, next) == 0 ? adopt_all(l, next) : -1;
 	if (read_manifest(l, next) != 0 || !lsm_keys_are_at_hand(l->s->dir, manifest_keys(l->m), l->run, l->n))
 		return -1;
-	return find_lost(l);
+	if (l->s->o.look || l->s->o.alone)
+		return leave_out_lost(l);
+	take_holes(l);
+	find_missing(l);
+	return 0;
 }
 
 static void unload(struct load *l)
@@ -442,6 +498,7 @@ static void unload(struct load *l)
 	l->n = 0;
 	HASH_ITER(hh, l->s->groups, k, next) {
 		HASH_DEL(l->s->groups, k);
+		holes_drop(k->holes);
 		share_drop(k->share);
 		free(k->baseline);
 		free(k);

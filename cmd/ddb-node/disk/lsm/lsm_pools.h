@@ -11,7 +11,7 @@
 struct lsm_pools {
 	struct fetcher *fetcher; /* the loop's */
 	struct run_pool *loop;
-	struct run_pool *scrub; /* for store_ops.look: it shares no cached block, and renames no damaged file */
+	struct run_pool *scrub; /* for store_ops.look: it shares no cached block */
 	struct fetcher *worker_fetcher;
 	struct run_pool *worker;
 };

@@ -260,7 +260,7 @@ void lsm_purge_ended(struct lsm *s, const struct lsm_job *job)
 {
 	struct lsm_run *f = job->input[0];
 
-	if (job->no_room) /* the sample may have promised too much, so the next attempt waits for more room */
+	if (job->aborted) /* the sample may have promised too much, so the next attempt waits for more room */
 		f->obsolete.file_bytes -= f->obsolete.file_bytes / 8;
 	else /* the tombstones of the dropped rows are obsolete now */
 		s->unsearched_bytes += (uint64_t)((double)f->info.bytes * (double)obsolete_bytes(f) /

@@ -29,7 +29,10 @@ struct store_cursor {
 	bool reverse;
 	unsigned parts_left;    /* spaces to read after this one: system rows may have their own */
 	bool begun;             /* `rows` is initialized */
-	bool tolerant, damaged; /* tolerant: damage ends the cursor, not the process (store_ops.look) */
+	bool tolerant, damaged; /* tolerant: damage is no miss (store_ops.look) */
+	uint64_t group;
+	struct holes *holes;
+	const struct hole *ahead; /* the first of them on its way; NULL: none */
 };
 
 static struct lsm_layers layers_of(const struct lsm *s, uint64_t group)
@@ -74,10 +77,9 @@ struct lsm_read_totals lsm_read_totals(const struct lsm *s)
 	};
 }
 
-int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
+/* Ignores holes.  1 found, 0 absent, RUN_MISSED, or -1 for damage. */
+static inline int get_row(struct lsm *s, const struct lsm_group *k, struct bytes key, struct buf *row)
 {
-	struct lsm *s = ctx;
-	const struct lsm_group *k = lsm_group_find(s, group);
 	uint32_t space = k != NULL && k->space != 0 ? share_space_of(k->share, k->space, key) : 0;
 	size_t before = row->n;
 	struct bytes in_memory;
@@ -86,19 +88,28 @@ int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
 	worker_thread_served(s->thread);
 	if (space == 0)
 		return 0;
-	if (lsm_get_memtable(s, group, space, key, &in_memory)) {
+	if (lsm_get_memtable(s, k->group, space, key, &in_memory)) {
 		buf_bytes(row, in_memory);
 		return in_memory.n > 0;
 	}
 	run_key(&s->key, space, key);
-	r = lsm_search_get(layers_of(s, group), s->pools.loop, buf_view(&s->key), row);
+	r = lsm_search_get(layers_of(s, k->group), s->pools.loop, buf_view(&s->key), row);
 	if (r > 0)
 		r = resolve(s, row, before);
-	if (r == RUN_MISSED)
-		return -1;
-	if (r < 0)
-		lsm_failed(s);
-	return row->n > before;
+	if (r == -1)
+		lsm_damage_met(s, s->pools.loop);
+	return r < 0 ? r : row->n > before;
+}
+
+int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
+{
+	struct lsm *s = ctx;
+	const struct lsm_group *k = lsm_group_find(s, group);
+	int r = k != NULL && k->holes != NULL && holes_have(k->holes, key) ? -1 : get_row(s, k, key, row);
+
+	if (r == -1)
+		fetch_block(s->pools.fetcher, group);
+	return r < 0 ? -1 : r;
 }
 
 /* --- cursors ------------------------------------------------------------------------------------------------------ */
@@ -131,6 +142,16 @@ static struct store_cursor *cursor_new(struct lsm *s, struct lsm_view *view, str
 	};
 	view->refs++;
 	active->refs++;
+	return c;
+}
+
+static struct store_cursor *cursor_of_group(struct lsm *s, const struct lsm_group *k)
+{
+	struct store_cursor *c = cursor_new(s, s->view, layers_of(s, k->group), *lsm_active(s, k->group), k->space,
+	                                    k->share, false);
+
+	c->group = k->group;
+	c->holes = holes_hold(k->holes);
 	return c;
 }
 
@@ -172,6 +193,7 @@ static void begin(struct store_cursor *c, struct bytes from, struct bytes until,
 	bool both = until.n == 0 || (bytes_cmp(until, low) < 0) == reverse;
 
 	c->reverse = reverse;
+	c->ahead = holes_ahead(c->holes, from, until, reverse);
 	c->parts_left = apart && system == !reverse && both;
 	if (apart && system)
 		begin_part(c, s->system_space, BYTES_NONE, BYTES_NONE, from, BYTES_NONE);
@@ -202,7 +224,7 @@ struct store_cursor *lsm_seek(void *ctx, uint64_t group, struct bytes from, stru
 		c->store = s;
 		return c;
 	}
-	c = cursor_new(s, s->view, layers_of(s, group), *lsm_active(s, group), k->space, k->share, false);
+	c = cursor_of_group(s, k);
 	c->passed.state = s->tombstones.state;
 	begin(c, from, until, reverse);
 	return c;
@@ -267,7 +289,9 @@ bool lsm_step(struct store_cursor *c, struct bytes *key, struct bytes *row)
 	if (!c->begun)
 		begin(c, BYTES_NONE, BYTES_NONE, false);
 	r = c->pending ? 1 : next_row(c);
-	if (r > 0)
+	if (c->ahead != NULL && (r == 0 || (r > 0 && holes_reached(c->ahead, run_short_key(c->key), c->reverse))))
+		c->damaged = true;
+	else if (r > 0)
 		r = read_large(c);
 	while (r == -1 && c->store->o.losses != NULL) { /* the row's blob is damaged */
 		++*c->store->o.losses;
@@ -275,10 +299,12 @@ bool lsm_step(struct store_cursor *c, struct bytes *key, struct bytes *row)
 		if (r > 0)
 			r = read_large(c);
 	}
-	if (r == -1 && !c->tolerant)
-		lsm_failed(c->store);
+	if (r == -1)
+		lsm_damage_met(c->store, c->rows.pool);
 	c->damaged |= r == -1;
-	if (r <= 0)
+	if (c->damaged && !c->tolerant)
+		fetch_block(c->store->pools.fetcher, c->group);
+	if (r <= 0 || c->damaged)
 		return false;
 	*key = run_short_key(c->key);
 	*row = c->row;
@@ -303,16 +329,14 @@ void lsm_cursor_close(struct store_cursor *c)
 		lsm_release_view(c->store, c->view);
 	lsm_memtable_drop(c->active);
 	share_drop(c->share);
+	holes_drop(c->holes);
 	buf_fini(&c->from);
 	buf_fini(&c->until);
 	buf_fini(&c->large);
 	free(c);
 }
 
-/*
- * Rows that are applied later go to a new memtable (lsm_unshare_memtable).  No run is opened yet: a scrub may meet
- * damage, and that must not end the process.
- */
+/* Rows that are applied later go to a new memtable (lsm_unshare_memtable). */
 struct store_cursor *lsm_snapshot(void *ctx, uint64_t group, struct store_meta *meta)
 {
 	struct lsm *s = ctx;
@@ -321,7 +345,7 @@ struct store_cursor *lsm_snapshot(void *ctx, uint64_t group, struct store_meta *
 	if (k == NULL || k->space == 0)
 		return NULL;
 	*meta = k->meta;
-	return cursor_new(s, s->view, layers_of(s, group), *lsm_active(s, group), k->space, k->share, false);
+	return cursor_of_group(s, k);
 }
 
 struct store_cursor *lsm_look(struct store_cursor *snapshot, struct bytes from)
@@ -329,7 +353,19 @@ struct store_cursor *lsm_look(struct store_cursor *snapshot, struct bytes from)
 	struct store_cursor *c = cursor_new(snapshot->store, snapshot->view, snapshot->layers, snapshot->active,
 	                                    snapshot->space, snapshot->share, true);
 
+	c->holes = holes_hold(snapshot->holes);
 	begin(c, from, BYTES_NONE, false);
+	return c;
+}
+
+struct store_cursor *lsm_remains(void *ctx, uint64_t group, struct hole range, struct store_meta *meta)
+{
+	struct store_cursor *c = lsm_snapshot(ctx, group, meta);
+
+	if (c == NULL)
+		return NULL;
+	begin(c, range.from, range.until, false);
+	c->ahead = NULL;
 	return c;
 }
 
@@ -344,6 +380,7 @@ struct candidates { /* keys that are locked somewhere, perhaps in an old version
 	uint32_t space;
 	struct bytes *key; /* owned */
 	size_t n, cap;
+	bool damaged;
 };
 
 static void add_candidate(void *arg, struct bytes key)
@@ -363,8 +400,11 @@ static void add_of_run(struct lsm *s, const struct lsm_run *f, struct candidates
 	if (f->info.locked == 0)
 		return;
 	r = run_pool_open(s->pools.loop, &f->info);
-	if (r == NULL || run_locked(r, add_candidate, c) == -1)
-		lsm_failed(s);
+	if (r == NULL || run_locked(r, add_candidate, c) == -1) {
+		run_pool_blame(s->pools.loop, f->info.number);
+		lsm_damage_met(s, s->pools.loop);
+		c->damaged = true;
+	}
 }
 
 static void add_of_layers(struct lsm *s, struct lsm_layers in, struct candidates *c)
@@ -397,7 +437,7 @@ static void add_of_memtable(const struct memtable *rows, struct candidates *c)
 	buf_fini(&with_space);
 }
 
-void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row), void *arg)
+bool lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row), void *arg)
 {
 	struct lsm *s = ctx;
 	const struct lsm_group *k = lsm_group_find(s, group);
@@ -405,7 +445,7 @@ void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes k
 	struct buf row = { 0 };
 
 	if (k == NULL || k->space == 0)
-		return;
+		return true;
 	c.space = k->space;
 	add_of_memtable((*lsm_active(s, group))->rows, &c);
 	for (size_t i = 0; i < s->view->nfrozen; i++)
@@ -414,14 +454,20 @@ void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes k
 	if (c.n > 0)
 		qsort(c.key, c.n, sizeof *c.key, bytes_order);
 	for (size_t i = 0; i < c.n; i++) {
+		int found;
+
 		buf_clear(&row);
-		/* lsm_get does not find the keys of other groups that share the space. */
-		if ((i == 0 || !bytes_eq(c.key[i], c.key[i - 1])) && lsm_get(s, group, c.key[i], &row) > 0 &&
-		    store_row_worth(c.key[i], buf_view(&row)).locked)
+		/* get_row does not find the keys of other groups that share the space. */
+		found = i == 0 || !bytes_eq(c.key[i], c.key[i - 1]) ? get_row(s, k, c.key[i], &row) : 0;
+		c.damaged |= found == -1;
+		if (found > 0 && store_row_worth(c.key[i], buf_view(&row)).locked)
 			each(arg, c.key[i], buf_view(&row));
 	}
 	for (size_t i = 0; i < c.n; i++)
 		free((void *)c.key[i].p);
 	free(c.key);
 	buf_fini(&row);
+	if (c.damaged)
+		fetch_block(s->pools.fetcher, group);
+	return !c.damaged;
 }

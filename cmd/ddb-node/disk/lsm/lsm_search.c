@@ -50,7 +50,8 @@ static int search_runs(struct lsm_layers in, struct run_pool *p, struct search *
 		for (size_t i = 0; i < n; i++)
 			run_pool_prefetch(p, run[i]->info.number, s->hash);
 		for (size_t i = 0; i < n && found == 0; i++)
-			found = search_run(s, run_pool_open(p, &run[i]->info));
+			if ((found = search_run(s, run_pool_open(p, &run[i]->info))) == -1)
+				run_pool_blame(p, run[i]->info.number);
 	}
 	return s->missed && found >= 0 ? RUN_MISSED : found;
 }

@@ -20,18 +20,9 @@ static void add_rows(struct lsm *s, struct lsm_memtable *to, uint32_t space, str
 	memtable_add(to->rows, space, b);
 }
 
-/* b->memory has each key and its row, one after the other.  It no longer grows, so the rows can point into it now. */
 static void add_to_memtable(struct lsm *s, uint32_t space, struct store_batch *b)
 {
-	uint8_t *p = b->memory.p;
-
-	for (size_t i = 0; i < b->n; i++) {
-		struct store_row *r = &b->rows[i];
-
-		r->key.p = p;
-		r->row.p = p + r->key.n;
-		p += r->key.n + r->row.n;
-	}
+	store_batch_point(b);
 	if (b->n > 0)
 		add_rows(s, s->active, space, b);
 	free(b->rows);
@@ -65,9 +56,10 @@ void lsm_add(struct lsm *s, const struct lsm_group *k, struct store_batch *b)
 
 /*
  * Numbers in the keys of system rows are small.  So the rows of a kind follow one another, and no item comes between
- * them.
+ * them.  If damage hides some, their range is added to `lost`.
  */
-static void copy_kind(struct lsm *s, const struct lsm_group *k, struct system_key first, struct store_batch *to)
+static void copy_kind(struct lsm *s, const struct lsm_group *k, struct system_key first, struct store_batch *to,
+                      struct holes **lost)
 {
 	struct system_key end = system_row_end((enum system_row_kind)first.p[1]);
 	struct store_cursor *c = lsm_seek(s, k->group, system_row_view(&first), system_row_view(&end), false);
@@ -79,6 +71,8 @@ static void copy_kind(struct lsm *s, const struct lsm_group *k, struct system_ke
 		buf_bytes(&to->memory, row);
 		push_row(to, key, row);
 	}
+	if (lsm_damaged(c))
+		holes_add(lost, (struct hole){ system_row_view(&first), system_row_view(&end) });
 	lsm_cursor_close(c);
 }
 
@@ -86,14 +80,14 @@ static void copy_kind(struct lsm *s, const struct lsm_group *k, struct system_ke
  * Copies the system rows that the child needs from the start: its indexes, its horizon, its parents and, in a global
  * index, how far it has applied the changes of each partition of the table.
  */
-static void inherit(struct lsm *s, const struct lsm_group *k, uint32_t system_space)
+static void inherit(struct lsm *s, const struct lsm_group *k, uint32_t system_space, struct holes **lost)
 {
 	struct store_batch b = { .group = k->group };
 
-	copy_kind(s, k, system_row_source(0), &b);
-	copy_kind(s, k, system_row_horizon(), &b);
-	copy_kind(s, k, system_row_indexes(), &b);
-	copy_kind(s, k, system_row_parent(0), &b);
+	copy_kind(s, k, system_row_source(0), &b, lost);
+	copy_kind(s, k, system_row_horizon(), &b, lost);
+	copy_kind(s, k, system_row_indexes(), &b, lost);
+	copy_kind(s, k, system_row_parent(0), &b, lost);
 	lsm_unshare_memtable(s, k->group);
 	add_to_memtable(s, system_space, &b);
 }
@@ -128,8 +122,11 @@ void lsm_split(struct lsm *s, struct lsm_group *k, const struct store_batch *b, 
 	right.low = left.high = at;
 	if (b->child != 0) {
 		s->next_space++;
-		inherit(s, k, right.system_space);
 		child = lsm_group_get(s, b->child);
+		child->holes = holes_hold(k->holes);
+		holes_remove(&child->holes, (struct hole){ .until = at });
+		inherit(s, k, right.system_space, &child->holes);
+		s->damage.changed |= child->holes != NULL;
 		child->space = k->space;
 		child->share = share_new(&right);
 		child->meta = b->child_meta;
@@ -137,6 +134,7 @@ void lsm_split(struct lsm *s, struct lsm_group *k, const struct store_batch *b, 
 		lsm_set_dirty(s, child, true);
 		s->uncounted++;
 	}
+	lsm_damage_close_holes(s, k, (struct hole){ .from = at });
 	k->share = share_new(&left);
 	share_drop(old);
 	free(k->baseline);
@@ -153,14 +151,17 @@ void lsm_empty(void *ctx, uint64_t group)
 	struct lsm *s = ctx;
 	struct lsm_group *k = lsm_group_find(s, group);
 	struct store_batch b = { .group = group };
+	struct holes *lost = NULL;
 
 	if (k == NULL || k->space == 0)
 		return;
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-		copy_kind(s, k, kinds[i], &b);
+		copy_kind(s, k, kinds[i], &b, &lost);
 	lsm_unshare_memtable(s, group);
 	lsm_abandon_space(s, k);
 	k->space = s->next_space++;
+	k->holes = lost;
+	s->damage.changed |= lost != NULL;
 	add_to_memtable(s, k->space, &b);
 	store_counted(&k->meta, &(struct store_meta){ 0 });
 	lsm_set_dirty(s, k, true);
@@ -177,6 +178,23 @@ void lsm_empty(void *ctx, uint64_t group)
 static bool is_uncounted(const struct lsm_group *k)
 {
 	return k->share != NULL && !k->share->counted;
+}
+
+void lsm_count_again(struct lsm *s, struct lsm_group *k)
+{
+	struct share *old = k->share, share = { .space = k->space, .system_space = k->space };
+
+	if (old != NULL)
+		share = *old;
+	share.counted = false;
+	k->share = share_new(&share);
+	share_drop(old);
+	free(k->baseline);
+	k->baseline = NULL;
+	k->meta.estimated = true;
+	s->uncounted++;
+	lsm_set_dirty(s, k, true);
+	lsm_flush_soon(s);
 }
 
 void lsm_count_baseline(struct lsm *s)
@@ -198,9 +216,9 @@ bool lsm_count(struct lsm *s)
 	struct buf from = { 0 }, until = { 0 };
 	struct lsm_job *job;
 
-	while (k != NULL && (!is_uncounted(k) || k->baseline == NULL))
+	while (k != NULL && (!is_uncounted(k) || k->baseline == NULL || k->holes != NULL))
 		k = k->hh.next;
-	if (k == NULL || v->nfrozen > 0)
+	if (k == NULL || v->nfrozen > 0 || s->damage.suspects.n > 0)
 		return false;
 	job = lsm_job_new(LSM_JOB_COUNT);
 	job->group = k->group;

@@ -8,14 +8,21 @@
 #include "base/mem.h"
 #include "data/key.h"
 
-/* The manifest names only the space of a store of an earlier version.  No hash of a key is above this one. */
-static void cover_space(struct manifest_run *run)
+/* No hash of a key is above this one. */
+void lsm_view_top_key(struct buf *out, uint32_t space)
 {
 	uint8_t top[KEY_HASH_N + 1];
-	struct buf high = { 0 };
 
 	memset(top, 0xff, sizeof top);
-	run_key(&high, run_space(run->low), (struct bytes){ top, sizeof top });
+	run_key(out, space, (struct bytes){ top, sizeof top });
+}
+
+/* The manifest names only the space of a store of an earlier version. */
+static void cover_space(struct manifest_run *run)
+{
+	struct buf high = { 0 };
+
+	lsm_view_top_key(&high, run_space(run->low));
 	free((void *)run->high.p);
 	run->high = bytes_copy(buf_view(&high));
 	buf_fini(&high);
@@ -71,6 +78,7 @@ void lsm_memtable_drop(struct lsm_memtable *f)
 	memtable_free(f->rows);
 	for (size_t i = 0; i < f->ngroups; i++)
 		share_drop(f->groups[i].share);
+	holes_drop(f->holes);
 	free(f->groups);
 	free(f);
 }

@@ -35,6 +35,8 @@ struct lsm_memtable { /* once it is in a view it is frozen: no row is added, and
 	unsigned refs;
 	struct manifest_group *groups; /* when frozen: the groups that have changed since the last flush */
 	size_t ngroups;
+	struct holes *holes; /* when frozen, if they have changed: those of all groups, with their spaces, */
+	size_t holes_before; /* and how many the manifest has */
 	uint32_t next_space;
 	bool change_log; /* it has only rows of change logs */
 };
@@ -81,6 +83,7 @@ struct lsm_change {                  /* from one view to the next */
 /* Called with each run whose last reference is dropped, before it is freed. */
 typedef void lsm_run_gone(void *arg, const struct manifest_run *run);
 
+void lsm_view_top_key(struct buf *out, uint32_t space); /* a key of the space that is above all its rows */
 /* Takes over what run points to; refs = 0.  Its file is in dir. */
 struct lsm_run *lsm_run_new(const char *dir, struct manifest_run *run);
 struct blob_uses lsm_runs_blobs(struct lsm_run *const *run, size_t n); /* what they use together; to be finished */

@@ -18,6 +18,7 @@ struct merge_iter_source {
 	struct lsm_run *const *run;
 	size_t nruns, at; /* of those that it has not begun */
 	struct run_walk *walk;
+	uint64_t number;          /* of the run that it reads */
 	struct buf last, resumed; /* with `losses`: the last key that was read; where the walk began after damage */
 };
 
@@ -105,6 +106,7 @@ static int begin_run(struct merge_iter *m, struct merge_iter_source *s)
 		struct run *r = run_pool_open(m->pool, &s->run[s->at]->info);
 		int may = r == NULL ? -1 : m->single ? run_may_have(r, &m->collection) : 1;
 
+		s->number = s->run[s->at]->info.number;
 		if (may < 0 && m->losses == NULL)
 			return may;
 		s->nruns--;
@@ -132,6 +134,8 @@ static int next_of_runs(struct merge_iter *m, struct merge_iter_source *s)
 		if (r <= 0)
 			break;
 	}
+	if (r == -1)
+		run_pool_blame(m->pool, s->number);
 	return r;
 }
 

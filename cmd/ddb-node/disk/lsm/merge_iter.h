@@ -6,7 +6,7 @@
  * 	while (merge_iter_next(&m, &key, &row) > 0) ...      -- row.n = 0: a tombstone
  * 	merge_iter_fini(&m);
  *
- * Every -1 has been logged; the process must then end.  Only merge_iter_next reads runs.
+ * Every -1 has been logged, blames a run (run_pool_blame), and ends the merge.  Only merge_iter_next reads runs.
  */
 #ifndef NODE_DISK_LSM_MERGE_ITER_H
 #define NODE_DISK_LSM_MERGE_ITER_H

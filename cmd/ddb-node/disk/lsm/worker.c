@@ -63,6 +63,7 @@ void worker_discard(const struct worker *w, struct manifest_run **made, size_t *
 
 /* --- lookups ------------------------------------------------------------------------------------------------------ */
 
+/* A lookup only serves the counts, so the batch goes on after damage. */
 static int look_up_batch(struct worker *w, struct lsm_job *job)
 {
 	struct buf key = { 0 };
@@ -74,7 +75,8 @@ static int look_up_batch(struct worker *w, struct lsm_job *job)
 	for (size_t i = 0; i < job->batch->n && r == 0; i++)
 		r = lsm_search_replaced(job->view, w->pool, job->space, &job->batch->rows[i], &key);
 	buf_fini(&key);
-	return r;
+	job->suspect = run_pool_take_suspect(w->pool);
+	return 0;
 }
 
 /* --- installing --------------------------------------------------------------------------------------------------- */
@@ -210,6 +212,13 @@ static int run_short_job(struct worker *w, struct lsm_job *job)
 		return look_up_batch(w, job);
 	case LSM_JOB_FORGET:
 		return forget_runs(w, job);
+	case LSM_JOB_SALVAGE:
+		return worker_salvage_run(w, job);
+	case LSM_JOB_SWAP:
+		return worker_salvage_swap(w, job);
+	case LSM_JOB_TIDY:
+		worker_salvage_tidy(w);
+		break;
 	case LSM_JOB_INSTALL_BEGIN:
 		return do_install_begin(w, job);
 	case LSM_JOB_INSTALL_ROWS:

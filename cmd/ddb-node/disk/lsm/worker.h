@@ -46,7 +46,14 @@ void worker_flush_free(struct worker *w);
 void worker_compact_begin(struct worker *w, struct lsm_job *job);
 int worker_compact_piece(struct worker *w, size_t *bytes); /* of the one under way; *bytes: how much it has read */
 bool worker_compact_is_awaited(const struct worker *w);    /* lsm_job.awaited */
+void worker_compact_abort(struct worker *w);               /* delivers the one under way, if any */
 void worker_compact_free(struct worker *w);
+
+/* --- damage (worker_salvage.c) */
+int worker_salvage_run(struct worker *w, struct lsm_job *job);
+int worker_salvage_swap(struct worker *w, const struct lsm_job *job);
+void worker_salvage_tidy(const struct worker *w);
+int worker_salvage_put_holes(struct worker *w, const struct lsm_memtable *f); /* within the transaction of its flush */
 
 /* --- keys (worker_keys.c) */
 int worker_keys_change(struct worker *w, struct lsm_job *job);

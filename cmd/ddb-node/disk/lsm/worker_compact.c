@@ -283,7 +283,18 @@ bool worker_compact_is_awaited(const struct worker *w)
 	return w->compaction->job->awaited;
 }
 
-int worker_compact_piece(struct worker *w, size_t *bytes)
+void worker_compact_abort(struct worker *w)
+{
+	struct lsm_job *job = w->compaction != NULL ? w->compaction->job : NULL;
+
+	if (job == NULL)
+		return;
+	job->aborted = true;
+	worker_discard(w, &job->made, &job->nmade);
+	deliver(w);
+}
+
+static int merge_piece(struct worker *w, size_t *bytes)
 {
 	struct worker_compaction *m = w->compaction;
 	struct bytes key, row;
@@ -293,9 +304,8 @@ int worker_compact_piece(struct worker *w, size_t *bytes)
 	if (m->job->kind == LSM_JOB_MEASURE)
 		return m->job->for_obsolete ? sample_piece(w, bytes) : measure_piece(w, bytes);
 	if (must_abort(w)) {
-		m->job->no_room = true;
-		worker_discard(w, &m->job->made, &m->job->nmade);
-		return deliver(w);
+		worker_compact_abort(w);
+		return 0;
 	}
 	while (*bytes < WORKER_PIECE_BYTES && (r = merge_iter_next(&m->rows, &key, &row)) > 0) {
 		*bytes += key.n + row.n;
@@ -309,4 +319,15 @@ int worker_compact_piece(struct worker *w, size_t *bytes)
 	if (m->job->kind == LSM_JOB_COMPACT && (end_run(w, m) != 0 || commit(w, m) != 0))
 		return -1;
 	return deliver(w);
+}
+
+int worker_compact_piece(struct worker *w, size_t *bytes)
+{
+	if (merge_piece(w, bytes) == 0)
+		return 0;
+	w->compaction->job->suspect = run_pool_take_suspect(w->pool);
+	if (w->compaction->job->suspect == 0)
+		return -1;
+	worker_compact_abort(w);
+	return 0;
 }

@@ -36,6 +36,8 @@ static int commit_checkpoint(struct worker *w, const struct lsm_job *job)
 	for (size_t i = 0; i < f->ngroups; i++)
 		if (manifest_put_group(w->manifest, &f->groups[i]) != 0)
 			return -1;
+	if (worker_salvage_put_holes(w, f) != 0)
+		return -1;
 	if (f->next_space > w->next.space)
 		w->next.space = f->next_space;
 	return manifest_put_next(w->manifest, &w->next) == 0 ? manifest_commit(w->manifest) : -1;

@@ -41,7 +41,7 @@ static int count_directory(const struct worker *w, const char *name, bool saved,
 			close(fd);
 		return r;
 	}
-	/* The manifest and `gaps` of a saved store have one key (lsm_salvage.c). */
+	/* The manifest and `gaps` of a saved store have one key. */
 	r = saved && sealed_file_key_at(fd, LSM_JOB_GAPS_FILE, &others) < 0 ? -1 : 0;
 	while (r == 0 && (errno = 0, e = readdir(d)) != NULL) {
 		const char *file = e->d_name;

@@ -107,7 +107,7 @@ uint64_t blob_bytes(const char *dir, uint64_t file)
 	return n;
 }
 
-int blob_fetch(struct fetch_file *file, const struct blob_ref *ref, bool read_only, struct buf *out)
+int blob_fetch(struct fetch_file *file, const struct blob_ref *ref, struct buf *out)
 {
 	struct fetch_range row = { ref->at, ref->n }, got;
 	uint8_t *to = buf_room(out, ref->n);
@@ -123,19 +123,30 @@ int blob_fetch(struct fetch_file *file, const struct blob_ref *ref, bool read_on
 		return -1;
 	}
 	if (r == FETCH_SHORT || crc_add(0, (struct bytes){ to, ref->n }) != ref->sum)
-		return run_damaged(fetch_path(file), "a row", read_only);
+		return run_say_damaged(fetch_path(file), "a row");
 	if (ref->sealed && !sealed_value_open(fetch_path(file), place_of(ref), (struct bytes){ to, ref->n }, to))
 		return -1;
 	out->n += ref->n - (ref->sealed ? SEALED_VALUE_OVERHEAD : 0);
 	return 0;
 }
 
-static int read_once(const char *dir, const struct blob_ref *ref, bool read_only, struct buf *out)
+int blob_salvage(struct fetch_file *file, const struct blob_ref *ref, struct buf *out)
+{
+	uint8_t *to = buf_room(out, ref->n);
+	enum fetch_result r = to != NULL ? fetch_salvage(file, (struct fetch_range){ ref->at, ref->n }, to)
+	                                 : FETCH_SHORT;
+
+	if (r == FETCH_SHORT || (r == FETCH_OK && crc_add(0, (struct bytes){ to, ref->n }) != ref->sum))
+		return 0;
+	return blob_fetch(file, ref, out) == 0 ? 1 : -1;
+}
+
+static int read_once(const char *dir, const struct blob_ref *ref, struct buf *out)
 {
 	char *path = blob_path(dir, ref->file);
 	struct fetcher *f = fetch_new(1, NULL, NULL);
 	struct fetch_file *file = fetch_open(f, path);
-	int r = blob_fetch(file, ref, read_only, out);
+	int r = blob_fetch(file, ref, out);
 
 	fetch_close(file);
 	fetch_free(f);
@@ -143,14 +154,14 @@ static int read_once(const char *dir, const struct blob_ref *ref, bool read_only
 	return r;
 }
 
-int blob_resolve(const char *dir, struct bytes *row, bool read_only, struct buf *scratch)
+int blob_resolve(const char *dir, struct bytes *row, struct buf *scratch)
 {
 	struct blob_ref ref;
 
 	if (!blob_ref_get(*row, &ref))
 		return 0;
 	buf_clear(scratch);
-	if (read_once(dir, &ref, read_only, scratch) != 0)
+	if (read_once(dir, &ref, scratch) != 0)
 		return -1;
 	*row = buf_view(scratch);
 	return 0;

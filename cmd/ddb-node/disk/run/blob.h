@@ -4,7 +4,7 @@
  *
  * A reference takes the place of its row in the run.  It has the row's checksum, so a wrong file counts as damaged.
  * In an encrypted file each row is a sealed_value.
- * Errors and read_only are as in run.h.
+ * Errors are as in run.h.
  * Fault point: store.read.
  */
 #ifndef NODE_DISK_RUN_BLOB_H
@@ -41,9 +41,11 @@ uint64_t blob_number(const char *name);              /* 0: this is not the name 
 uint64_t blob_bytes(const char *dir, uint64_t file); /* of all its rows; 0: the file is missing */
 
 /* Appends the row, or returns RUN_MISSED. */
-int blob_fetch(struct fetch_file *file, const struct blob_ref *ref, bool read_only, struct buf *out);
+int blob_fetch(struct fetch_file *file, const struct blob_ref *ref, struct buf *out);
+/* Outside an attempt.  1: it has appended the row; 0: damage has taken it; -1: another error. */
+int blob_salvage(struct fetch_file *file, const struct blob_ref *ref, struct buf *out);
 /* If *row is a reference, reads the row into scratch and points *row to it.  It opens the file only for that. */
-int blob_resolve(const char *dir, struct bytes *row, bool read_only, struct buf *scratch);
+int blob_resolve(const char *dir, struct bytes *row, struct buf *scratch);
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 

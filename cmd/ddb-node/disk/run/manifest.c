@@ -676,17 +676,6 @@ int manifest_put_next(struct manifest *m, const struct manifest_next *next)
 	return run_once(m, s);
 }
 
-int manifest_copy(struct manifest *m, const char *path)
-{
-	char *text = sqlite3_mprintf("VACUUM INTO %Q", path);
-	int rc = sqlite3_exec(m->db, text, NULL, NULL, NULL);
-
-	if (rc != SQLITE_OK)
-		log_err("%s: %s", path, sqlite3_errmsg(m->db));
-	sqlite3_free(text);
-	return rc == SQLITE_OK ? 0 : -1;
-}
-
 uint64_t manifest_run_blob_weight(const struct manifest_run *run)
 {
 	return run->blobs.bytes / (run->level == MANIFEST_L1 ? MANIFEST_BLOB_L1_DIVISOR : 1);

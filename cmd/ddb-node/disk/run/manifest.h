@@ -60,7 +60,7 @@ struct manifest_next { /* the lowest numbers that were never used */
 /*
  * Makes a damaged or missing manifest anew from its backup (sql_backup.h), unless read_only is set.
  * Creates it if both are missing.  *fresh: it was created, in a transaction that the caller must commit.
- * read_only: as in run.h.
+ * read_only: no file is changed.
  */
 struct manifest *manifest_open(const char *path, bool read_only, bool *fresh);
 void manifest_close(struct manifest *m);
@@ -79,7 +79,6 @@ int manifest_put_group(struct manifest *m, const struct manifest_group *group);
 int manifest_remove_group(struct manifest *m, uint64_t group);
 int manifest_put_next(struct manifest *m, const struct manifest_next *next);
 int manifest_commit(struct manifest *m);
-int manifest_copy(struct manifest *m, const char *path); /* all of it, into a new file, which is not synced */
 
 /* --- keys (manifest_keys.c); not within a transaction */
 const struct file_keys *manifest_keys(const struct manifest *m); /* valid until manifest_set_key */

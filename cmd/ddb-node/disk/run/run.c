@@ -3,20 +3,18 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
-#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "disk/held.h"
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/run/run_format.h"
 #include "disk/run/run_sums.h"
 #include "disk/sqlite/sql_run.h"
+#include "disk/sqlite/sql_sigbus.h"
 #include "disk/sst/sst.h"
 #include "disk/sst/sst_part.h"
 #include "store/block.h"
@@ -29,8 +27,8 @@ struct run { /* it has either sst or sql */
 	struct sst *sst;
 	struct sql_run *sql;
 	unsigned walks;
-	char *path; /* of sst */
-	bool read_only;
+	char *path;
+	bool blanked;             /* a mapped page of sql could not be read */
 	struct sst_context *own;  /* NULL: the context is the caller's */
 	bool searched;            /* for damage, by run_seek_past_damage */
 	struct bytes *resumption; /* owned: the key after each damaged range, in order */
@@ -62,22 +60,9 @@ uint32_t run_space(struct bytes key)
 
 /* --- errors ------------------------------------------------------------------------------------------------------- */
 
-int run_damaged(const char *path, const char *what, bool read_only)
+int run_say_damaged(const char *path, const char *what)
 {
-	char *aside;
-
-	if (read_only) {
-		log_err("%s: %s is damaged, or this is no file of a store", path, what);
-		return -1;
-	}
-	log_err("%s: %s is damaged; the file is put aside, and its rows come from other replicas", path, what);
-	aside = mem_str(path);
-	held_drop(dirname(aside), strrchr(path, '/') + 1);
-	free(aside);
-	aside = mem_fmt("%s.damaged", path);
-	if (rename(path, aside) != 0)
-		log_err("%s: rename: %m", path);
-	free(aside);
+	log_err("%s: %s is damaged, or this is no file of a store", path, what);
 	return -1;
 }
 
@@ -85,10 +70,16 @@ int run_damaged(const char *path, const char *what, bool read_only)
 static int result_of(const struct run *r, int rc)
 {
 	if (rc == SST_DAMAGED)
-		return run_damaged(r->path, sst_damage(r->sst), r->read_only);
+		return run_say_damaged(r->path, sst_damage(r->sst));
 	if (rc == SST_FAILED)
 		log_err("%s: read: %m", r->path);
 	return rc == SST_REFUSED ? -1 : rc;
+}
+
+static int result_of_sql(struct run *r, int rc)
+{
+	r->blanked |= sql_sigbus_has_blanked();
+	return r->blanked ? run_say_damaged(r->path, "a page") : rc;
 }
 
 static bool is_struck(const char *fault)
@@ -120,22 +111,27 @@ bool run_is_sst(const char *path)
 	return is;
 }
 
-static struct run *of_sql(struct sql_run *sql)
+static struct run *of_sql(const char *path, struct sql_run *sql)
 {
-	return sql != NULL ? mem_copy(&(struct run){ .sql = sql }, sizeof(struct run)) : NULL;
+	struct run r = { .sql = sql, .blanked = sql_sigbus_has_blanked() };
+
+	if (sql == NULL)
+		return NULL;
+	r.path = mem_str(path);
+	return mem_copy(&r, sizeof r);
 }
 
 struct run *run_open_sql(const char *path, uint64_t number, bool read_only)
 {
-	return of_sql(sql_run_open(path, number, read_only));
+	return of_sql(path, sql_run_open(path, number, read_only));
 }
 
-struct run *run_open_old(const char *path, uint32_t space, bool read_only)
+struct run *run_open_old(const char *path, uint32_t space)
 {
-	return of_sql(sql_run_open_old(path, space, read_only));
+	return of_sql(path, sql_run_open_old(path, space));
 }
 
-struct run *run_open_sst(const char *path, uint64_t number, bool read_only, struct sst_context *context)
+struct run *run_open_sst(const char *path, uint64_t number, struct sst_context *context)
 {
 	struct run *r;
 
@@ -151,13 +147,12 @@ struct run *run_open_sst(const char *path, uint64_t number, bool read_only, stru
 	}
 	r->sst = sst_open(context, path, number);
 	r->path = mem_str(path);
-	r->read_only = read_only;
 	return r;
 }
 
 struct run *run_open(const char *path, uint64_t number, bool read_only)
 {
-	return run_is_sst(path) ? run_open_sst(path, number, read_only, NULL) : run_open_sql(path, number, read_only);
+	return run_is_sst(path) ? run_open_sst(path, number, NULL) : run_open_sql(path, number, read_only);
 }
 
 void run_close(struct run *r)
@@ -208,7 +203,7 @@ int run_may_have_key(struct run *r, uint64_t hash)
 int run_get(struct run *r, struct bytes key, uint64_t hash, struct buf *row)
 {
 	if (r->sql != NULL)
-		return sql_run_get(r->sql, key, hash, row);
+		return result_of_sql(r, sql_run_get(r->sql, key, hash, row));
 	return result_of(r, is_struck("store.read") ? SST_FAILED : sst_get(r->sst, key, row));
 }
 
@@ -218,7 +213,7 @@ int run_worth(struct run *r, struct bytes key, uint64_t hash, struct store_worth
 	int found;
 
 	if (r->sql != NULL)
-		return sql_run_worth(r->sql, key, hash, out);
+		return result_of_sql(r, sql_run_worth(r->sql, key, hash, out));
 	found = result_of(r, sst_size(r->sst, hash, &size));
 	if (found > 0) {
 		out->rows = size > 0;
@@ -274,7 +269,10 @@ struct run_walk *run_seek_range(struct run *r, struct bytes from, struct bytes u
 
 	if (r->sst != NULL)
 		w.sst = sst_walk_new(r->sst, from, until, reverse, narrow);
-	else if ((w.sql = sql_run_seek(r->sql, from, reverse)) == NULL)
+	else
+		w.sql = sql_run_seek(r->sql, from, reverse);
+	r->blanked |= sql_sigbus_has_blanked();
+	if (w.sst == NULL && w.sql == NULL)
 		return NULL;
 	r->walks++;
 	return mem_copy(&w, sizeof w);
@@ -288,7 +286,7 @@ struct run_walk *run_seek(struct run *r, struct bytes from, bool reverse)
 int run_next(struct run_walk *w, struct bytes *key, struct bytes *row)
 {
 	if (w->sql != NULL)
-		return sql_run_next(w->sql, key, row);
+		return result_of_sql(w->run, sql_run_next(w->sql, key, row));
 	return result_of(w->run, is_struck("store.read") ? SST_FAILED : sst_walk_next(w->sst, key, row));
 }
 
@@ -352,8 +350,10 @@ static int pass_rows_on(void *arg, struct bytes rows)
 int run_find_remains(struct run *r, const struct run_remains *to)
 {
 	struct search s = { .to = to };
-	int rc = sst_salvage(r->sst, &(struct sst_salvage){ pass_rows_on, note_loss, &s });
+	int rc = sst_salvage(r->sst, &(struct sst_salvage){ pass_rows_on, note_loss, &s, to->strict });
 
+	if (rc == SST_FAILED && errno != 0)
+		log_err("%s: read: %m", r->path);
 	if (rc == 0 && s.lost)
 		to->lost(to->arg, buf_view(&s.after), BYTES_NONE);
 	buf_fini(&s.after);

@@ -4,9 +4,8 @@
  *
  * A key here begins with the number of its space, RUN_SPACE_BYTES, big-endian.  A row with n = 0 is a tombstone.
  * A row may be a reference to a blob file (blob.h); readers get the reference.
- * Functions that return int return -1 after logging an error, with the file's name; the process must then end.  A run
- * that turns out to be damaged is renamed (run_damaged), so that the next start does without it.  A run that was opened
- * read_only keeps its name, and so does one that cannot be decrypted.  A reader belongs to one thread.
+ * Functions that return int return -1 after logging an error, with the file's name.
+ * A reader belongs to one thread.
  * The reads of an SST may also return RUN_MISSED (disk/cache/fetch.h), and can be repeated then.
  * Fault points: store.open, store.read.
  */
@@ -18,8 +17,9 @@
 #define RUN_SPACE_BYTES 4
 #define RUN_MISSED (-2)
 
-/* logs it, renames the file unless read_only, returns -1 */
-int run_damaged(const char *path, const char *what, bool read_only);
+#define RUN_DAMAGED_SUFFIX ".damaged"
+
+int run_say_damaged(const char *path, const char *what); /* returns -1 */
 
 void run_key(struct buf *out, uint32_t space, struct bytes key); /* clears out */
 uint32_t run_space(struct bytes key);
@@ -50,13 +50,14 @@ struct run;
 
 struct sst_context;
 
-bool run_is_sst(const char *path);                                       /* by the file itself, also if it is damaged */
-struct run *run_open(const char *path, uint64_t number, bool read_only); /* in either format */
+bool run_is_sst(const char *path); /* by the file itself, also if it is damaged */
+/* In either format.  read_only: format 1 is not mapped, so that an error of the disk raises no signal. */
+struct run *run_open(const char *path, uint64_t number, bool read_only);
 struct run *run_open_sql(const char *path, uint64_t number, bool read_only);
 /* Does no I/O.  context = NULL: it gets one of its own, whose reads wait for the disk. */
-struct run *run_open_sst(const char *path, uint64_t number, bool read_only, struct sst_context *context);
+struct run *run_open_sst(const char *path, uint64_t number, struct sst_context *context);
 /* a store of an earlier version: all its keys are of one space */
-struct run *run_open_old(const char *path, uint32_t space, bool read_only);
+struct run *run_open_old(const char *path, uint32_t space);
 void run_close(struct run *r);         /* no walk may be open */
 bool run_is_busy(const struct run *r); /* a walk is open */
 
@@ -108,6 +109,7 @@ struct run_remains {
 	int (*row)(void *arg, struct bytes key, struct bytes row);      /* may be NULL; other than 0 ends the search */
 	void (*lost)(void *arg, struct bytes from, struct bytes until); /* as `each` of run_check */
 	void *arg;
+	bool strict; /* the lost rows will be given up, so an error that may pass ends the search */
 };
 
 /* Goes through the sound rows and the lost key ranges of an SST, in order.  Returns 0, -1, or the result of `row`. */

@@ -23,6 +23,7 @@ struct run_pool {
 	struct pooled *all;
 	TAILQ_HEAD(, pooled) sql; /* the least recently used first */
 	unsigned nsql;
+	uint64_t suspect;
 	/*
 	 * A direct-mapped cache in front of `all`, because one read visits a dozen runs.  A slot may be NULL or have
 	 * another run.
@@ -48,6 +49,19 @@ struct fetcher *run_pool_fetcher(const struct run_pool *p)
 struct cache_totals run_pool_totals(const struct run_pool *p)
 {
 	return cache_totals(p->context.cache);
+}
+
+void run_pool_blame(struct run_pool *p, uint64_t number)
+{
+	p->suspect = number;
+}
+
+uint64_t run_pool_take_suspect(struct run_pool *p)
+{
+	uint64_t number = p->suspect;
+
+	p->suspect = 0;
+	return number;
 }
 
 static struct pooled **recent_slot(struct run_pool *p, uint64_t number)
@@ -131,8 +145,8 @@ static struct pooled *open_entry(struct run_pool *p, const struct manifest_run *
 
 	if (!of->sst)
 		make_room_for_sql(p);
-	r = of->sst          ? run_open_sst(path, of->number, p->o.read_only, &p->context)
-	    : of->old_format ? run_open_old(path, run_space(of->low), p->o.read_only)
+	r = of->sst          ? run_open_sst(path, of->number, &p->context)
+	    : of->old_format ? run_open_old(path, run_space(of->low))
 	                     : run_open_sql(path, of->number, p->o.read_only);
 	free(path);
 	return r != NULL ? add(p, &(struct pooled){ .number = of->number, .run = r, .sql = !of->sst }) : NULL;
@@ -176,7 +190,16 @@ static struct fetch_file *blob_of(struct run_pool *p, uint64_t number)
 
 int run_pool_read_blob(struct run_pool *p, const struct blob_ref *ref, struct buf *out)
 {
-	return blob_fetch(blob_of(p, ref->file), ref, p->o.read_only, out);
+	int r = blob_fetch(blob_of(p, ref->file), ref, out);
+
+	if (r == -1)
+		run_pool_blame(p, ref->file);
+	return r;
+}
+
+int run_pool_salvage_blob(struct run_pool *p, const struct blob_ref *ref, struct buf *out)
+{
+	return blob_salvage(blob_of(p, ref->file), ref, out);
 }
 
 void run_pool_blob_ahead(struct run_pool *p, const struct blob_ref *ref)

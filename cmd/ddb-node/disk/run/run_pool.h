@@ -28,12 +28,17 @@ void run_pool_free(struct run_pool *p); /* no walk may be open */
 struct fetcher *run_pool_fetcher(const struct run_pool *p);
 struct cache_totals run_pool_totals(const struct run_pool *p);
 
-/* NULL after logging why; the process must then end.  It may close another run in format 1 that has no walk. */
+/* A read of this file has failed.  Those who read a run say so; run_pool_read_blob does it by itself. */
+void run_pool_blame(struct run_pool *p, uint64_t number);
+uint64_t run_pool_take_suspect(struct run_pool *p); /* the last such file since the previous call; 0: none */
+
+/* NULL after logging why.  It may close another run in format 1 that has no walk. */
 struct run *run_pool_open(struct run_pool *p, const struct manifest_run *of);
 /* run_prefetch, if the run is open and was used lately */
 void run_pool_prefetch(struct run_pool *p, uint64_t number, uint64_t hash);
-int run_pool_read_blob(struct run_pool *p, const struct blob_ref *ref, struct buf *out); /* as blob_fetch */
-void run_pool_blob_ahead(struct run_pool *p, const struct blob_ref *ref);                /* as fetch_ahead */
+int run_pool_read_blob(struct run_pool *p, const struct blob_ref *ref, struct buf *out);    /* as blob_fetch */
+int run_pool_salvage_blob(struct run_pool *p, const struct blob_ref *ref, struct buf *out); /* as blob_salvage */
+void run_pool_blob_ahead(struct run_pool *p, const struct blob_ref *ref);                   /* as fetch_ahead */
 /* The run or blob file is about to be deleted; no walk may be open. */
 void run_pool_close(struct run_pool *p, uint64_t number);
 

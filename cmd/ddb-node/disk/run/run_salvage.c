@@ -1,15 +1,13 @@
 #include "disk/run/run_salvage.h"
 
-#include <fcntl.h>
+#include <errno.h>
 #include <sqlite3.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/fault.h"
 #include "base/log.h"
-#include "base/mem.h"
-#include "disk/run/blob.h"
-#include "disk/run/run.h"
+#include "disk/sector.h"
 #include "disk/sqlite/sql.h"
 #include "store/block.h"
 
@@ -55,58 +53,7 @@ static bool read_block(struct salvage *s, uint64_t number, struct block *out)
 	return sqlite3_step(s->read) == SQLITE_ROW && block_open(sql_column(s->read, 0), s->run, number, out);
 }
 
-static bool is_readable(const char *dir, struct bytes row)
-{
-	struct buf scratch = { 0 };
-	bool yes = blob_resolve(dir, &row, true, &scratch) == 0;
-
-	buf_fini(&scratch);
-	return yes;
-}
-
-bool run_salvage_has_blobs(const char *dir, const char *path, uint64_t number)
-{
-	struct run *r = run_open(path, number, true);
-	struct run_walk *w = r != NULL ? run_seek(r, BYTES_NONE, false) : NULL;
-	struct bytes key, row;
-	int more = -1;
-
-	while (w != NULL && (more = run_next(w, &key, &row)) > 0 && is_readable(dir, row))
-		;
-	run_end(w);
-	run_close(r);
-	return more == 0;
-}
-
-struct copy {
-	const char *dir;
-	struct run_writer *to;
-	void (*each)(void *arg, struct bytes from, struct bytes until);
-	void *arg;
-};
-
-static void lose_range(void *arg, struct bytes from, struct bytes until)
-{
-	struct copy *c = arg;
-
-	c->each(c->arg, from, until);
-}
-
-static int copy_row(void *arg, struct bytes key, struct bytes row)
-{
-	struct copy *c = arg;
-	struct buf next = { 0 };
-
-	if (is_readable(c->dir, row))
-		return run_add(c->to, key, row);
-	buf_bytes(&next, key);
-	buf_u8(&next, 0);
-	lose_range(c, key, buf_view(&next));
-	buf_fini(&next);
-	return 0;
-}
-
-static int copy_sql(struct copy *c, const char *from, uint64_t run)
+static int salvage_sql(const struct run_remains *to, const char *from, uint64_t run)
 {
 	struct salvage s = { .run = run };
 	struct buf until = { 0 }; /* the first key after the last sound block */
@@ -124,52 +71,72 @@ static int copy_sql(struct copy *c, const char *from, uint64_t run)
 		}
 		while (r == 0 && block_next(&b.rows, &key, &row)) {
 			if (lost)
-				lose_range(c, buf_view(&until), key);
+				to->lost(to->arg, buf_view(&until), key);
 			lost = false;
-			r = copy_row(c, key, row);
+			r = to->row(to->arg, key, row);
 		}
 		end = b.until.n == 0;
 		buf_set(&until, b.until);
 	}
 	if (!end)
-		lose_range(c, buf_view(&until), BYTES_NONE);
+		to->lost(to->arg, buf_view(&until), BYTES_NONE);
 	sqlite3_finalize(s.read);
 	sqlite3_close(s.db);
 	buf_fini(&until);
 	return r;
 }
 
-static int copy_sst(struct copy *c, const char *from, uint64_t run)
+static void ignore_range(void *arg, struct bytes from, struct bytes until)
 {
-	struct run *r = run_open_sst(from, run, true, NULL);
-	int rc = r != NULL ? run_find_remains(r, &(struct run_remains){ copy_row, lose_range, c }) : -1;
+	(void)arg, (void)from, (void)until;
+}
+
+/* A store of an earlier version is whole, or all of it counts as lost. */
+static int salvage_old(const struct run_remains *to, const char *path, uint32_t space)
+{
+	struct run *r = run_open_old(path, space);
+	struct run_walk *w = r != NULL && run_check(r, ignore_range, NULL) == 0 ? run_seek(r, BYTES_NONE, false) : NULL;
+	struct bytes key, row;
+	int rc = 0;
+
+	if (w == NULL)
+		to->lost(to->arg, BYTES_NONE, BYTES_NONE);
+	while (w != NULL && rc == 0 && (rc = run_next(w, &key, &row)) > 0)
+		rc = to->row(to->arg, key, row);
+	run_end(w);
+	run_close(r);
+	return rc;
+}
+
+static int salvage_sst(const struct run_remains *to, const char *path, uint64_t number)
+{
+	struct run *r = run_open_sst(path, number, NULL);
+	int rc = r != NULL ? run_find_remains(r, to) : -1;
 
 	run_close(r);
 	return rc;
 }
 
-static struct run_writer *create_sst(const char *dir, const char *path, uint64_t number, uint64_t key)
+/* SQLite does not say which read has failed, so its files are judged as a whole. */
+static bool has_other_trouble(const char *path)
 {
-	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	struct run_writer *w;
-
-	if (fd < 0) {
-		log_err("%s: %m", dir);
-		return NULL;
-	}
-	w = run_create_sst(dir, fd, strrchr(path, '/') + 1, number, key);
-	close(fd);
-	return w;
+	return (access(path, F_OK) == 0 || errno != ENOENT) &&
+	       sector_judge(path, 0, SECTOR_WHOLE_FILE) == SECTOR_UNKNOWN;
 }
 
-int run_salvage(const char *dir, const char *from, const char *to, const struct manifest_run *run, uint64_t key,
-                void (*each)(void *arg, struct bytes from, struct bytes until), void *arg)
+int run_salvage(const char *path, const struct manifest_run *run, struct run_remains to)
 {
-	struct copy c = { .dir = dir, .each = each, .arg = arg };
-
-	c.to = run->sst ? create_sst(dir, to, run->number, key) : run_create(to, run->number, run->bytes, 0);
-	if (c.to != NULL && (run->sst ? copy_sst : copy_sql)(&c, from, run->number) == 0)
-		return run_finish(c.to);
-	run_abort(c.to);
-	return -1;
+	if ((errno = fault_hit("store.open")) != 0 || (errno = fault_hit("store.read")) != 0) {
+		log_err("%s: read: %m", path);
+		return -1;
+	}
+	to.strict = true;
+	if (run->sst)
+		return salvage_sst(&to, path, run->number);
+	if (has_other_trouble(path)) {
+		log_err("%s cannot be read, and a bad sector is not the cause; see the log of this host's kernel",
+		        path);
+		return -1;
+	}
+	return run->old_format ? salvage_old(&to, path, run_space(run->low)) : salvage_sql(&to, path, run->number);
 }

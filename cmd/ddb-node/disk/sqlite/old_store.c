@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <sqlite3.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -41,7 +42,12 @@ struct old_store_walk {
 
 static int store_damaged(const struct old_store *s, const char *what)
 {
-	return run_damaged(s->path, what, s->read_only);
+	char *aside = mem_fmt("%s" RUN_DAMAGED_SUFFIX, s->path);
+
+	if (!s->read_only && rename(s->path, aside) != 0)
+		log_err("%s: rename: %m", s->path);
+	free(aside);
+	return run_say_damaged(s->path, what);
 }
 
 static int fail_store(const struct old_store *s, const char *what)

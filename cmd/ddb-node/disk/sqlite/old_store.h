@@ -2,7 +2,7 @@
  * old_store: reads the stores of earlier versions: an SQLite database for each replication group, with an SQL row for
  * each key.  Formats 1 to 4 are in ddb-store(5).  Only old_store_settle changes such a file, once.
  * Functions that return int return -1 after logging an error, with the file's name.  A store that turns out to be
- * damaged is renamed (run_damaged).
+ * damaged is renamed, unless it is read_only.
  */
 #ifndef NODE_DISK_SQLITE_OLD_STORE_H
 #define NODE_DISK_SQLITE_OLD_STORE_H

@@ -50,6 +50,7 @@ struct sql_run_walk {
 
 	sqlite3_stmt *read;     /* positioned at the current block */
 	uint64_t next;          /* number of the next block; 0: none */
+	struct buf block;       /* a copy, because a mapped page may fail while the caller has a row */
 	struct block_walk rows; /* of the current block */
 };
 
@@ -57,7 +58,7 @@ struct sql_run_walk {
 
 static int damaged(const struct sql_run *r, const char *what)
 {
-	return run_damaged(r->path, what, r->read_only);
+	return run_say_damaged(r->path, what);
 }
 
 static int fail_read(const struct sql_run *r, const char *what)
@@ -168,13 +169,13 @@ struct sql_run *sql_run_open(const char *path, uint64_t number, bool read_only)
 	return NULL;
 }
 
-struct sql_run *sql_run_open_old(const char *path, uint32_t space, bool read_only)
+struct sql_run *sql_run_open_old(const char *path, uint32_t space)
 {
 	struct sql_run *r = mem_new(sizeof *r);
 
 	r->path = mem_str(path);
 	r->space = space;
-	r->old = old_store_open(path, read_only);
+	r->old = old_store_open(path, true);
 	if (r->old != NULL)
 		return r;
 	sql_run_close(r);
@@ -400,7 +401,8 @@ static int next_block(struct sql_run_walk *w)
 
 	if (!open_mapped(r, w->next, &b) && select_block(w, &b) != 0)
 		return -1;
-	block_walk_begin(&w->rows, b.rows, buf_view(&w->from), w->reverse);
+	buf_set(&w->block, b.rows);
+	block_walk_begin(&w->rows, buf_view(&w->block), buf_view(&w->from), w->reverse);
 	if (w->reverse)
 		w->next--;
 	else
@@ -452,6 +454,7 @@ void sql_run_end(struct sql_run_walk *w)
 	old_store_end(w->old);
 	buf_fini(&w->from);
 	buf_fini(&w->key);
+	buf_fini(&w->block);
 	free(w->rows.back);
 	free(w);
 }

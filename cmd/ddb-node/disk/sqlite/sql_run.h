@@ -22,7 +22,7 @@ struct sql_run;
 struct sql_run_walk;
 
 struct sql_run *sql_run_open(const char *path, uint64_t number, bool read_only);
-struct sql_run *sql_run_open_old(const char *path, uint32_t space, bool read_only);
+struct sql_run *sql_run_open_old(const char *path, uint32_t space);
 void sql_run_close(struct sql_run *r);
 
 void sql_run_prefetch(const struct sql_run *r, uint64_t hash);

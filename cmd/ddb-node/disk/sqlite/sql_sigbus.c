@@ -6,12 +6,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/log_queue.h"
 #include "disk/reserve.h"
+
+static _Thread_local volatile sig_atomic_t blanked;
 
 /* The file that is mapped at an address; see proc(5). */
 static bool find_mapping(uintptr_t at, char path[PATH_MAX], bool *writable)
@@ -33,6 +37,27 @@ static bool find_mapping(uintptr_t at, char path[PATH_MAX], bool *writable)
 	return found && path[0] == '/';
 }
 
+static bool blank_page_of_run(const char *path, uintptr_t at)
+{
+	const char *suffix = strrchr(path, '.');
+	uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
+
+	if (suffix == NULL || strncmp(suffix, ".run", strlen(".run")) != 0 ||
+	    mmap((void *)(at - at % page), page, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) ==
+	            MAP_FAILED)
+		return false;
+	blanked = 1;
+	return true;
+}
+
+bool sql_sigbus_has_blanked(void)
+{
+	if (!blanked)
+		return false;
+	blanked = 0;
+	return true;
+}
+
 /*
  * The signal interrupts an access to mapped memory, never a function that holds a lock.  So any function may be called
  * here.
@@ -48,7 +73,7 @@ static void on_bus(int number, siginfo_t *info, void *context)
 		raise(number);
 		return;
 	}
-	if (writable && reserve_spend())
+	if (writable ? reserve_spend() : blank_page_of_run(path, (uintptr_t)info->si_addr))
 		return; /* the access is retried */
 	/*
 	 * The kernel does not give the cause.  Databases are mapped read-only; a -shm file is new, and seldom read from

@@ -61,9 +61,10 @@ struct sst_salvage {
 	int (*block)(void *arg, struct bytes rows); /* a sound one; a result other than 0 ends the search */
 	void (*lost)(void *arg);                    /* blocks are missing here */
 	void *arg;
+	bool strict; /* a failed read is SST_FAILED, unless fetch_salvage takes it for damage */
 };
 
-/* Finds all sound blocks, in order, without index or summary.  Returns 0, SST_REFUSED, or the result of `block`. */
+/* Finds all sound blocks, in order, without index or summary.  Returns 0, a trouble, or the result of `block`. */
 int sst_salvage(struct sst *t, const struct sst_salvage *to);
 
 #endif

@@ -2,35 +2,52 @@
  * Finds the sound blocks of a damaged SST.  Blocks follow one another from the magic on, and each says how long it is.
  * After damage the search tries every offset.  A checksum covers its offset, so nothing else passes for a block.
  */
+#include <errno.h>
 #include <sys/param.h>
 
 #include "disk/run/run_sums.h"
+#include "disk/sector.h"
 #include "disk/sst/sst_impl.h"
 
 #define WINDOW_BYTES (256u << 10)
-#define SECTOR_BYTES 4096u
 
 struct search {
 	struct sst *sst;
 	uint64_t size;
 	struct buf window;
 	struct fetch_range valid;
+	uint64_t failed_until; /* the end of the last window that could not be read */
+	bool strict;
+	int error; /* with `strict`: of a read that has failed without damage */
 };
 
-static bool read_window(struct search *s, struct fetch_range need, size_t n)
+/* A disk may take seconds to give up on a sector, so a window that has failed is not tried again. */
+static bool read_window(struct search *s, struct fetch_range need)
 {
-	struct fetch_range want = { need.at, MAX(n, need.n) };
+	struct fetch_range want = { need.at, MAX(WINDOW_BYTES, need.n) };
 
+	if (need.at < s->failed_until)
+		return false;
 	if (fetch_read(s->sst->file, need, want, buf_room(&s->window, want.n), &s->valid) == FETCH_OK)
 		return true;
-	s->valid = (struct fetch_range){ 0 };
+	s->failed_until = fetch_end(want);
 	return false;
+}
+
+static bool read_exactly(struct search *s, struct fetch_range r)
+{
+	enum fetch_result result = fetch_salvage(s->sst->file, r, buf_room(&s->window, r.n));
+
+	if (result == FETCH_FAILED && s->strict)
+		s->error = errno;
+	s->valid = result == FETCH_OK ? r : (struct fetch_range){ 0 };
+	return result == FETCH_OK;
 }
 
 /* NULL: the disk cannot read them.  A bad sector further on must not hide these bytes. */
 static const uint8_t *bytes_at(struct search *s, struct fetch_range r)
 {
-	if (!fetch_covers(s->valid, r) && !read_window(s, r, WINDOW_BYTES) && !read_window(s, r, r.n))
+	if (!fetch_covers(s->valid, r) && !read_window(s, r) && !read_exactly(s, r))
 		return NULL;
 	return s->window.p + (r.at - s->valid.at);
 }
@@ -72,18 +89,19 @@ static int find_stamp(struct search *s)
 
 int sst_salvage(struct sst *t, const struct sst_salvage *to)
 {
-	struct search s = { .sst = t, .window.max = SST_PART_BYTES_MAX };
+	struct search s = { .sst = t, .window.max = SST_PART_BYTES_MAX, .strict = to->strict };
 	enum sst_part_kind kind = SST_PART_BLOCK;
 	bool lost = false;
 	uint64_t at;
 	size_t n;
 	int rc;
 
-	if (fetch_size(t->file, &s.size) != FETCH_OK)
+	if (fetch_size(t->file, &s.size) != FETCH_OK &&
+	    (!read_exactly(&s, (struct fetch_range){ 0, 1 }) || fetch_size(t->file, &s.size) != FETCH_OK))
 		s.size = 0;
 	rc = find_stamp(&s);
 	at = SST_MAGIC_BYTES + (t->cipher != NULL ? SST_PART_STAMP_BYTES : 0);
-	for (; rc == 0 && kind == SST_PART_BLOCK && at + SST_PART_HEAD_BYTES <= s.size; at += n) {
+	for (; rc == 0 && s.error == 0 && kind == SST_PART_BLOCK && at + SST_PART_HEAD_BYTES <= s.size; at += n) {
 		struct cache_item *part = part_at(&s, at, &n, &kind);
 
 		if (t->altered) {
@@ -102,5 +120,6 @@ int sst_salvage(struct sst *t, const struct sst_salvage *to)
 	if (rc == 0 && kind != SST_PART_LAST_BLOCK)
 		to->lost(to->arg);
 	buf_fini(&s.window);
-	return rc;
+	errno = s.error;
+	return s.error != 0 ? SST_FAILED : rc;
 }

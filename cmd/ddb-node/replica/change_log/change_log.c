@@ -283,7 +283,34 @@ bool change_log_is_ready(struct node *n, struct group *g)
 	if (!g->ready || g->rowless || g->install.complete)
 		return false;
 	change_log_load(n, g);
-	return true;
+	return !g->unloaded || g->change_log.n > 0;
+}
+
+/* Begins an empty change log after h->reached. */
+static void begin_anew(struct node *n, struct group *g)
+{
+	const struct change_log *h = &g->change_log;
+
+	append_segment(n, g,
+	               (struct change_log_segment){ .stream = h->latest,
+	                                            .begin = h->reached,
+	                                            .ended = h->on == 0 ? h->reached : 0,
+	                                            .is_short = !split_was_born_at(g, h->reached) });
+}
+
+void change_log_give_up(struct node *n, struct group *g, struct change_log_segment *c, uint64_t time)
+{
+	struct change_log *h = &g->change_log;
+
+	c->damaged = true;
+	drop_broken(n, g);
+	n->change_log_short = true;
+	if (h->n > 0)
+		return;
+	change_log_rows_clear(&h->rows);
+	h->switched = 0;
+	h->reached = h->reached > time ? h->reached : time;
+	begin_anew(n, g);
 }
 
 void change_log_load(struct node *n, struct group *g)
@@ -297,11 +324,16 @@ void change_log_load(struct node *n, struct group *g)
 		return;
 	h->known = true;
 	drop_broken(n, g);
+	if (g->unloaded && h->n == 0) { /* nothing is recorded until the definition can be read */
+		set_stream(h, &state);
+		h->reached = UINT64_MAX;
+		return;
+	}
 	if (image_get(n, g, system_row_view(&key), g->submitted.slot, &im) && im.found)
 		state = parse_definition(im.item);
 	buf_fini(&im.row);
-	if (h->n > 0 && covered_until(last(h)) > g->submitted.clock) {
-		/* The change log is ahead of the rows: its last entries will be applied again. */
+	if (h->n > 0 && (g->unloaded || covered_until(last(h)) > g->submitted.clock)) {
+		/* The change log knows more than the rows.  If it is ahead, its last entries will be applied again. */
 		state.on = last(h)->ended == 0;
 		state.stream = last(h)->stream;
 	}
@@ -312,17 +344,13 @@ void change_log_load(struct node *n, struct group *g)
 		end_stream(n, g, g->submitted.clock);
 	if (h->n == 0 && h->latest != 0) {
 		/*
-		 * After a repair, some rows and deletes are newer than the snapshot's slot.  Replaying their entries
-		 * yields no change records, so the change log can only begin after them.
+		 * After the repair of an earlier version, some rows and deletes are newer than the snapshot's slot.
+		 * Replaying their entries yields no change records, so the change log can only begin after them.
 		 */
 		h->reached = g->install.newest > g->submitted.clock ? g->install.newest : g->submitted.clock;
 		if (g->deleted_clock > h->reached)
 			h->reached = g->deleted_clock;
-		append_segment(n, g,
-		               (struct change_log_segment){ .stream = h->latest,
-		                                            .begin = h->reached,
-		                                            .ended = h->on == 0 ? h->reached : 0,
-		                                            .is_short = !split_was_born_at(g, h->reached) });
+		begin_anew(n, g);
 	} else if (h->on != 0 && last(h)->ended != 0) {
 		open_segment(n, g, h->on, g->submitted.clock);
 	}

@@ -133,6 +133,21 @@ static struct store_was record_change(struct node *n, struct group *g, const str
 	return was;
 }
 
+/* False: no other replica has given us the record, so it must be made from the old image. */
+static bool record_borrowed(struct group *g, const struct change_log_entry *at)
+{
+	struct system_key key = change_log_key(at->e->timestamp, at->ordinal);
+	struct change_log_change c;
+	struct image im = { 0 };
+	struct bytes row;
+
+	if (!repair_changes_borrowed(g, system_row_view(&key), &row))
+		return false;
+	if (image_of_row(row, &im) && change_log_change_get(im.item, &c))
+		change_log_rows_add(&g->change_log.rows, &c);
+	return true;
+}
+
 struct change_log_entry change_log_record_entry(const struct group *g, uint64_t slot, const struct entry *e)
 {
 	const struct change_log *c = &g->change_log;
@@ -182,7 +197,8 @@ struct store_was change_log_record_row(struct node *n, struct group *g, struct c
 		return (struct store_was){ 0 };
 	if (system_row_kind(row->key, &of) == SYSTEM_ROW_INDEXES)
 		h->switches |= change_log_define(g, row->image, h->e->timestamp);
-	else if (g->change_log.on != 0 && entry_row_is_item(row) && ++h->ordinal > 0 && row->lock.n == 0)
+	else if (g->change_log.on != 0 && entry_row_is_item(row) && ++h->ordinal > 0 && row->lock.n == 0 &&
+	         (g->repair == NULL || !record_borrowed(g, h)))
 		return record_change(n, g, h, row);
 	return (struct store_was){ 0 };
 }

@@ -261,10 +261,14 @@ static void grow_batch(struct node *n, struct group *g)
 	change_log_load(n, g); /* before any entry: a missing change log begins at the time of the store */
 	if (g->batch == NULL)
 		g->batch = new_batch(g);
+	if (n->past != NULL && g->repair != NULL)
+		past_rows_forget(n, g, 0);
 	if (n->past == NULL || past_rows_complete(n, g, last))
 		add_entries(n, g, g->batch, last);
-	if (attempt_missed(n))
-		g->old_images_upto = prefetch(n, g, last);
+	if (g->old_images.store.damaged != 0)
+		repair_changes_stalled(n, g);
+	if (attempt_missed(n)) /* a later entry must not make this one wait for a repair */
+		g->old_images_upto = g->repair == NULL ? prefetch(n, g, last) : last;
 	if (attempt_end_slice(n, &g->old_images, g) && resumes && g->submitted.slot < g->chosen)
 		turn_changed(n, g);
 	assert(!g->batch->b->memory.over);
@@ -313,7 +317,8 @@ void apply_run(struct node *n, struct group *g)
 		log_replica_run(n, g);
 	if (g->install.complete || g->rowless || !g->ready)
 		return;
-	grow_batch(n, g);
+	if (g->repair == NULL || !repair_awaits_snapshot(n, g))
+		grow_batch(n, g);
 	t = g->batch;
 	/* A stalled store would pile up memtables.  The overlays have a limit. */
 	if (t == NULL || t->before == g->submitted.slot || g->applying || !is_due(n, g) || n->hung_disk.stalled)

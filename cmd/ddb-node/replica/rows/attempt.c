@@ -25,6 +25,7 @@ bool attempt_begin(struct node *n, struct attempt *a, enum attempt_for purpose)
 	set_idle(a);
 	a->store.background = purpose == ATTEMPT_BACKGROUND;
 	a->store.missed = a->acted = false;
+	a->store.damaged = 0;
 	a->ops = n->store.ops;
 	a->n = n;
 	a->outer = n->attempt;

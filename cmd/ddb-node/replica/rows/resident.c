@@ -77,8 +77,10 @@ void resident_put(struct resident *r, struct bytes key, struct bytes row)
  * The keys of items begin with a hash, so some lie among the system rows.  The numbers of indexes, groups and slots are
  * counted up, and begin with a byte 0, which leaves hardly any items in a range.
  */
-void resident_load(struct resident *r, const struct store *store, uint64_t group)
+bool resident_load(struct resident *r, const struct store *store, uint64_t group)
 {
+	bool whole = true;
+
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
 		const uint8_t end[] = { 0, (uint8_t)kinds[i], 1 };
 		struct bytes from = { end, 2 }, until = { end, sizeof end }, key, row;
@@ -86,8 +88,10 @@ void resident_load(struct resident *r, const struct store *store, uint64_t group
 
 		while (store->ops->next(c, &key, &row) && bytes_cmp(key, until) < 0)
 			resident_put(r, key, row);
+		whole &= !store->ops->damaged(c);
 		store->ops->close(c);
 	}
+	return whole;
 }
 
 void resident_inherit(struct resident *child, const struct resident *parent)

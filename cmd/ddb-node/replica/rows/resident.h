@@ -28,8 +28,8 @@ bool resident_is(struct bytes key);     /* is it the key of such a row? */
 struct bytes resident_get(const struct resident *r, struct bytes key);
 /* The store gets this row; row.n = 0 deletes it.  Other keys are ignored. */
 void resident_put(struct resident *r, struct bytes key, struct bytes row);
-/* Read them from the store.  This waits for the disk, so it is only for the start. */
-void resident_load(struct resident *r, const struct store *store, uint64_t group);
+/* Read them from the store.  False: damage hides some. */
+bool resident_load(struct resident *r, const struct store *store, uint64_t group);
 /* Give an empty child the rows that the store copies in a split (store_batch.split). */
 void resident_inherit(struct resident *child, const struct resident *parent);
 

@@ -72,18 +72,26 @@ struct stored {
 	struct group *g;
 };
 
+void rows_note_lock(struct node *n, struct group *g, struct bytes key, struct bytes row)
+{
+	struct overlay_version newer;
+	struct image im = { 0 };
+
+	if (image_of_row(row, &im) && im.locked && !overlay_get(g->overlay, key, g->chosen, &newer))
+		lock_table_add(&g->locks, key, im.lock.txid, n->now);
+}
+
 static void stored_lock(void *arg, struct bytes key, struct bytes row)
 {
 	struct stored *s = arg;
-	struct image im = { 0 };
 
-	if (image_of_row(row, &im) && im.locked)
-		lock_table_add(&s->g->locks, key, im.lock.txid, s->n->now);
+	rows_note_lock(s->n, s->g, key, row);
 }
 
-void rows_load_locks(struct node *n, struct group *g)
+bool rows_load_stored(struct node *n, struct group *g)
 {
-	n->store.ops->locks(n->store.ctx, g->id, stored_lock, &(struct stored){ n, g });
+	return resident_load(&g->resident, &n->store, g->id) &&
+	       n->store.ops->locks(n->store.ctx, g->id, stored_lock, &(struct stored){ n, g });
 }
 
 void rows_retract(struct node *n, struct group *g)

@@ -16,7 +16,9 @@ void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to); /* 
 /* Load one entry that is already decoded.  e points into raw. */
 void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct refbuf *raw);
 
-void rows_load_locks(struct node *n, struct group *g); /* at the start: add the store's locked rows to the lock table */
-void rows_retract(struct node *n, struct group *g);    /* unload all entries that are not chosen */
+/* Read the resident rows and the locks from the store.  False: damage hides some. */
+bool rows_load_stored(struct node *n, struct group *g);
+void rows_note_lock(struct node *n, struct group *g, struct bytes key, struct bytes row); /* of a row in the store */
+void rows_retract(struct node *n, struct group *g); /* unload all entries that are not chosen */
 
 #endif

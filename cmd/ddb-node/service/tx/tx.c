@@ -131,7 +131,7 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 uint64_t tx_oldest_lock(struct node *n, struct group *g)
 {
 	struct image im = { 0 };
-	uint64_t oldest = UINT64_MAX;
+	uint64_t oldest = repair_state(g) == MSG_DAMAGE_REPAIRING ? 1 : UINT64_MAX; /* a hole may hide a lock */
 
 	for (const struct lock_table_key *k = group_locks(g)->keys; k != NULL; k = k->hh.next)
 		if (image_get(n, g, (struct bytes){ k->key, k->n }, group_chosen(g), &im) && im.locked &&

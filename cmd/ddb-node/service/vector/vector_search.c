@@ -337,6 +337,11 @@ static void wait_for_disk(struct node *n, struct search *s)
 {
 	struct vector_searches *all = &service_of(n)->searches;
 
+	if (s->attempt.store.damaged != 0) {
+		refuse(n, NULL, s, service_met_damage(n, &s->attempt), NULL);
+		search_free(all, s);
+		return;
+	}
 	metrics_add(&service_of(n)->metrics.disk_waited, s->waits_since == 0);
 	s->waits_since = turn_now(n);
 	TAILQ_INSERT_TAIL(&all->waiting, s, waiting);

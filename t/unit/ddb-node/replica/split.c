@@ -351,7 +351,7 @@ TEST(a_replica_without_rows_sees_a_split_and_then_gets_an_older_snapshot)
 	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
 	check_equal(CHILD);
 	node_down(3);
-	CHECK(store_mem_damage(w.peer[2].store, CHILD, 0, 256));
+	CHECK(store_mem_damage(w.peer[2].store, CHILD));
 	w.fate = keep_snapshots;
 	boot(&w.peer[2]);
 	run(100 * STEP_US);
@@ -378,7 +378,7 @@ TEST(a_parent_without_rows_may_leave_and_its_child_fetches_rows_elsewhere)
 	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
 	check_equal(CHILD);
 	node_down(3);
-	CHECK(store_mem_damage(w.peer[2].store, CHILD, 0, 256));
+	CHECK(store_mem_damage(w.peer[2].store, CHILD));
 	w.fate = keep_snapshots;
 	boot(&w.peer[2]);
 	run(100 * STEP_US);

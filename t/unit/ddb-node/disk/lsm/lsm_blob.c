@@ -366,57 +366,31 @@ static void spoil_second_row(const char *path)
 	fclose(f);
 }
 
-/* The exit status of a process that opens the store and gets this row. */
-static int status_of_get(struct bench *b, unsigned i)
-{
-	int status;
-	pid_t pid;
-
-	lsm_close(b->s);
-	b->s = NULL;
-	fflush(NULL);
-	pid = fork();
-	if (pid == 0) {
-		restart(b);
-		_exit(strtoul(get(b, G, key_of(i)), NULL, 10) == i + 1 ? 0 : 1);
-	}
-	CHECK_INT(waitpid(pid, &status, 0), pid);
-	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-}
-
-/* What the remains say of the rows of G: "+" for each that is there, "-" for each that is lost. */
+/* After the salvage: "+" for each row of G that is there, "-" for each that is lost. */
 static const char *remains(struct bench *b)
 {
 	static char text[4];
 
+	await_salvage(b);
 	for (unsigned i = 0; i < 3; i++) {
-		struct store_left left;
-		struct bytes key, row;
+		const char *value = get(b, G, key_of(i));
 
-		/* A thread checks the remains first, and does not report its end. */
-		while (b->store.ops->left(b->store.ctx, G, bytes_str(key_of(i)), &left), left.meta.applied == 0)
-			sched_yield();
-		text[i] = left.rows == NULL ? '-' : '?';
-		if (left.rows != NULL && b->store.ops->next(left.rows, &key, &row) &&
-		    strtoul(value_of(row), NULL, 10) == i + 1)
-			text[i] = '+';
-		b->store.ops->close(left.rows);
+		text[i] = strtoul(value, NULL, 10) == i + 1 ? '+' : *value == '?' ? '-' : '!';
 	}
 	return text;
 }
 
-TEST(a_damaged_row_ends_the_process_and_the_others_are_salvaged)
+TEST(a_damaged_row_becomes_a_hole_and_the_others_are_salvaged)
 {
 	struct bench b;
 	char path[512];
 
 	begin_damage(&b, path, sizeof path);
 	spoil_second_row(path);
-	CHECK_INT(status_of_get(&b, 0), 0);
-	CHECK_INT(status_of_get(&b, 1), 9);
-	CHECK_INT(files(&b, BLOB_SUFFIX ".damaged"), 1);
+	CHECK_STR(get(&b, G, key_of(1)), "?");
+	await_salvage(&b);
 	restart(&b);
-	CHECK(lsm_group_find(b.s, G)->meta.damaged);
+	CHECK_INT(files(&b, BLOB_SUFFIX ".damaged"), 1);
 	CHECK_STR(get(&b, H, "other"), "7");
 	CHECK_STR(remains(&b), "+-+");
 	stop(&b);
@@ -429,8 +403,7 @@ TEST(a_file_that_was_cut_short_is_damaged)
 
 	begin_damage(&b, path, sizeof path);
 	CHECK_INT(truncate(path, ROW_BYTES * 5 / 2), 0);
-	CHECK_INT(status_of_get(&b, 2), 9);
-	restart(&b);
+	CHECK_STR(get(&b, G, key_of(2)), "?");
 	CHECK_STR(remains(&b), "++-");
 	stop(&b);
 }
@@ -443,8 +416,24 @@ TEST(a_missing_file_is_noticed_at_the_start)
 	begin_damage(&b, path, sizeof path);
 	CHECK_INT(unlink(path), 0);
 	restart(&b);
-	CHECK(lsm_group_find(b.s, G)->meta.damaged);
 	CHECK_STR(remains(&b), "---");
+	CHECK_INT(b.holed, 1);
+	stop(&b);
+}
+
+TEST(a_damaged_row_that_a_newer_run_hides_is_no_loss)
+{
+	struct bench b;
+	char path[512];
+
+	begin_damage(&b, path, sizeof path);
+	put(&b, G, key_of(1), "2");
+	restart(&b);
+	spoil_second_row(path);
+	lsm_suspect(b.s, blob_number(strrchr(path, '/') + 1));
+	CHECK_STR(remains(&b), "+++");
+	restart(&b);
+	CHECK(access(path, F_OK) != 0);
 	stop(&b);
 }
 
@@ -500,6 +489,7 @@ CHECK_MAIN(X(no_blob_file_is_written_before_that_is_allowed) X(small_rows_locked
 	X(compaction_copies_no_row_of_a_file_without_garbage) X(overwrites_keep_the_files_within_their_bound)
 	X(an_idle_store_collects_what_deletes_have_left) X(a_drop_gives_the_space_of_shared_files_back)
 	X(few_dropped_rows_are_collected_only_on_a_full_disk) X(a_cursor_keeps_the_files_of_its_view)
-	X(a_start_deletes_the_blob_files_that_no_run_uses) X(a_damaged_row_ends_the_process_and_the_others_are_salvaged)
+	X(a_start_deletes_the_blob_files_that_no_run_uses) X(a_damaged_row_becomes_a_hole_and_the_others_are_salvaged)
 	X(a_file_that_was_cut_short_is_damaged) X(a_missing_file_is_noticed_at_the_start)
+	X(a_damaged_row_that_a_newer_run_hides_is_no_loss)
 	X(a_scrub_reports_damage_and_renames_nothing) X(the_size_of_a_file_tells_the_size_of_its_rows))

@@ -151,6 +151,7 @@ static void body_install(struct bench *b)
 static void body_get(struct bench *b)
 {
 	get(b, G, "a");
+	await_salvage(b);
 }
 
 static void body_drop(struct bench *b)
@@ -174,8 +175,8 @@ TEST(errors_end_the_process)
 	CHECK_INT(with_fault(&b, "store.publish:EIO:1", body_checkpoint), 9);
 	CHECK_INT(with_fault(&b, "store.publish:EIO:1", body_install), 9);
 	CHECK_STR(walk(&b, "", false), "a=old");
-	CHECK_INT(with_fault(&b, "store.open:EMFILE:1", body_get), 9);
-	CHECK_INT(with_fault(&b, "store.read:EIO:1", body_get), 9);
+	CHECK_INT(with_fault(&b, "store.open:EMFILE:1+", body_get), 9);
+	CHECK_INT(with_fault(&b, "store.read:EIO:1+", body_get), 9);
 	CHECK_INT(with_fault(&b, "", body_checkpoint), 0);
 	CHECK_STR(walk(&b, "", false), "a=old b=new");
 	stop(&b);
@@ -215,18 +216,19 @@ static void body_short_file(struct bench *b)
 
 	file_name(b, ".run", path, sizeof path);
 	get(b, G, "a");
-	if (truncate(path, 0) == 0)
-		get(b, G, "a");
+	if (truncate(path, 0) != 0 || *get(b, G, "a") != '?')
+		_exit(1);
+	WAIT(b, b->holed == 1);
 }
 
-TEST(a_page_that_cannot_be_read_ends_the_process)
+TEST(a_page_that_cannot_be_read_is_damage)
 {
 	struct bench b;
 
 	start(&b);
 	apply_one(&b, G, 1, "a", "old");
 	WAIT(&b, b.applied == 1);
-	CHECK_INT(with_fault(&b, "", body_short_file), 9);
+	CHECK_INT(with_fault(&b, "", body_short_file), 0);
 	stop(&b);
 }
 
@@ -285,6 +287,19 @@ static void note_damaged(void *arg, uint64_t group, const struct store_meta *met
 	is_damaged |= meta->damaged;
 }
 
+static bool meets_damage(struct bench *b)
+{
+	struct store_cursor *c = b->store.ops->seek(b->store.ctx, G, BYTES_NONE, BYTES_NONE, false);
+	struct bytes key, row;
+	bool met;
+
+	while (b->store.ops->next(c, &key, &row))
+		;
+	met = b->store.ops->damaged(c);
+	b->store.ops->close(c);
+	return met || *get(b, H, "a") == '?' || !b->store.ops->locks(b->store.ctx, H, add_lock, &(unsigned){ 0 });
+}
+
 /* Everything is as it was, or the store says itself that it is not.  Exit codes: 9 damage was met, 2 wrong data were given out. */
 static void body_look_at_all(struct bench *b)
 {
@@ -292,6 +307,8 @@ static void body_look_at_all(struct bench *b)
 
 	check_failures = 0;
 	is_damaged = false;
+	if (meets_damage(b))
+		_exit(9);
 	b->store.ops->scan_all(b->store.ctx, note_damaged, NULL);
 	if (is_damaged || meta_of(b, H).applied == 0 || meta_of(b, G).applied == 0)
 		_exit(3);                                /* without a group, the node compares the store with its log */
@@ -375,5 +392,5 @@ TEST(an_unwritable_directory_is_said)
 
 CHECK_MAIN(
 	X(killed_while_applying) X(errors_end_the_process) X(a_full_disk_ends_the_process_and_harms_nothing)
-	X(a_page_that_cannot_be_read_ends_the_process) X(killed_while_installing_or_dropping) X(changed_bits_are_never_served)
+	X(a_page_that_cannot_be_read_is_damage) X(killed_while_installing_or_dropping) X(changed_bits_are_never_served)
 	X(an_unwritable_directory_is_said))

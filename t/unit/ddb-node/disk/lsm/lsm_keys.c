@@ -324,8 +324,12 @@ static int status_of_get(struct bench *b, unsigned i)
 	shut(b);
 	fflush(NULL);
 	pid = fork();
-	if (pid == 0)
-		_exit(restart(b, one) && strtoul(get(b, G, key_of(i)), NULL, 10) == i + 1 ? 0 : 1);
+	if (pid == 0) {
+		bool right = restart(b, one) && strtoul(get(b, G, key_of(i)), NULL, 10) == i + 1;
+
+		await_salvage(b);
+		_exit(right ? 0 : 1);
+	}
 	CHECK_INT(waitpid(pid, &status, 0), pid);
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
@@ -370,21 +374,6 @@ TEST(a_wrong_tag_under_a_sound_checksum_ends_the_process_and_changes_no_byte)
 
 /* --- damage ------------------------------------------------------------------------------------------------------- */
 
-static bool remains_have(struct bench *b, unsigned i)
-{
-	struct store_left left;
-	struct bytes key, row;
-	bool has;
-
-	/* A thread checks the remains first, and does not report its end. */
-	while (b->store.ops->left(b->store.ctx, G, bytes_str(key_of(i)), &left), left.meta.applied == 0)
-		sched_yield();
-	has = left.rows != NULL && b->store.ops->next(left.rows, &key, &row) &&
-	      strtoul(value_of(row), NULL, 10) == i + 1;
-	b->store.ops->close(left.rows);
-	return has;
-}
-
 TEST(damage_is_salvaged_under_the_key_that_the_remains_keep_in_use)
 {
 	struct lsm_options one_run = { .large_bytes = 1 << 20 };
@@ -396,15 +385,16 @@ TEST(damage_is_salvaged_under_the_key_that_the_remains_keep_in_use)
 		put(&b, G, i);
 	shut(&b);
 	alter_block(&b, false);
-	CHECK_INT(status_of_get(&b, 0), 9);
-	CHECK_INT(files(&b, ".run.damaged"), 1);
+	CHECK(restart(&b, one));
+	CHECK_STR(get(&b, G, key_of(0)), "?");
+	await_salvage(&b);
 	CHECK(restart(&b, two));
-	CHECK(!remains_have(&b, 0));
-	CHECK(remains_have(&b, ROWS - 1));
+	CHECK_INT(files(&b, ".run.damaged"), 1);
+	CHECK_STR(get(&b, G, key_of(0)), "?");
+	CHECK_INT(strtoul(get(&b, G, key_of(ROWS - 1)), NULL, 10), ROWS);
 	CHECK(!shows_items(&b));
 	CHECK_STR(settle(&b, false), "12");
 	b.store.ops->drop(b.store.ctx, G);
-	WAIT(&b, b.s->salvage == NULL);
 	CHECK_STR(settle(&b, false), "2");
 	stop(&b);
 }

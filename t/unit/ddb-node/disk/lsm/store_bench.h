@@ -26,7 +26,7 @@ struct bench {
 	int wake;
 	struct lsm *s;
 	struct store store;
-	unsigned applied, checkpointed, installed;
+	unsigned applied, checkpointed, installed, holed;
 	uint64_t slot, checkpointed_slot, installed_slot, rows, queued;
 };
 
@@ -87,10 +87,16 @@ static inline void on_progress(void *arg, uint64_t queued)
 	((struct bench *)arg)->queued = queued;
 }
 
+static inline void on_holed(void *arg, uint64_t group)
+{
+	(void)group;
+	((struct bench *)arg)->holed++;
+}
+
 static inline bool reopen_with(struct bench *b, const struct lsm_options *more)
 {
 	struct lsm_options o = *more;
-	struct store_events e = { b, on_applied, on_checkpointed, on_installed, on_progress };
+	struct store_events e = { b, on_applied, on_checkpointed, on_installed, on_progress, on_holed };
 	int wake = b->wake;
 	char dir[64];
 
@@ -195,6 +201,13 @@ static inline void turn(struct bench *b)
 	while (!(condition))                                                                                           \
 		turn(b)
 
+/* Waits until the files that reads have failed on are replaced. */
+static inline void await_salvage(struct bench *b)
+{
+	lsm_poll(b->s);
+	WAIT(b, !lsm_is_compacting(b->s));
+}
+
 static inline void put_keyed(struct store_batch *b, struct bytes key, const char *value, struct bytes lock)
 {
 	struct item_head h = { .time_us = 1, .slot = b->meta.applied, .lock = lock };
@@ -291,10 +304,9 @@ static inline const char *value_of(struct bytes row)
 static inline const char *get(struct bench *b, uint64_t group, const char *key)
 {
 	struct buf row = { 0 };
-	const char *text = "-";
+	int found = b->store.ops->get(b->store.ctx, group, bytes_str(key), &row);
+	const char *text = found > 0 ? value_of(buf_view(&row)) : found == 0 ? "-" : "?";
 
-	if (b->store.ops->get(b->store.ctx, group, bytes_str(key), &row) == 1)
-		text = value_of(buf_view(&row));
 	buf_fini(&row);
 	return text;
 }

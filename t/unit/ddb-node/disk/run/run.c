@@ -175,7 +175,7 @@ TEST(changes_fill_their_pages)
 
 TEST(a_changed_bit_is_found)
 {
-	char *path = path_new(), *aside = mem_fmt("%s.damaged", path), byte;
+	char *path = path_new(), byte;
 	unsigned damaged = 0;
 	long size;
 	FILE *f;
@@ -209,7 +209,6 @@ TEST(a_changed_bit_is_found)
 			if (found == 1 && !is_right(k, buf_view(&b)))
 				CHECK(!"a changed row is given out");
 		}
-		CHECK_INT(rename(aside, path), r == NULL || found < 0 ? 0 : -1);
 		damaged += r == NULL || found < 0;
 		run_close(r);
 		buf_fini(&b);
@@ -223,7 +222,6 @@ TEST(a_changed_bit_is_found)
 	fclose(f);
 	unlink(path);
 	free(path);
-	free(aside);
 }
 
 static void add_batch(struct memtable *r, uint32_t space, unsigned from, unsigned step)

@@ -220,9 +220,8 @@ TEST(a_changed_bit_is_never_taken_for_data_or_for_a_missing_key)
 	CHECK_INT(unnoticed, 8 + 24 + (file_key != KEYRING_NONE ? SST_PART_STAMP_BYTES : 0));
 }
 
-TEST(damage_puts_the_run_aside_and_so_does_another_number)
+TEST(a_short_file_is_damaged_and_so_is_one_of_another_number)
 {
-	char *aside = mem_fmt("%s.damaged", path);
 	struct run *r;
 
 	make_rows(12, 0, 80, 26);
@@ -230,40 +229,49 @@ TEST(damage_puts_the_run_aside_and_so_does_another_number)
 	r = run_open(path, NUMBER + 1, false);
 	CHECK_INT(judge(r, 1), -1);
 	run_close(r);
-	CHECK_INT(rename(aside, path), 0);
 	CHECK_INT(truncate(path, file_bytes() - 100), 0);
 	r = run_open(path, NUMBER, false);
 	CHECK_INT(judge(r, 1), -1);
 	run_close(r);
-	CHECK_INT(unlink(aside), 0);
-	free(aside);
+}
+
+struct copy {
+	struct run_writer *to;
+	unsigned lost;
+};
+
+static int copy_row(void *arg, struct bytes key, struct bytes value)
+{
+	return run_add(((struct copy *)arg)->to, key, value);
 }
 
 static void mark_lost(void *arg, struct bytes from, struct bytes until)
 {
-	for (unsigned i = 0; i < rows; i++) {
-		struct bytes key = buf_view(&row[i].key);
-
-		if (row[i].there && bytes_cmp(key, from) >= 0 && (until.n == 0 || bytes_cmp(key, until) < 0)) {
+	for (unsigned i = 0; i < rows; i++)
+		if (row[i].there && bytes_within(buf_view(&row[i].key), from, until)) {
 			row[i].there = false;
-			++*(unsigned *)arg;
+			((struct copy *)arg)->lost++;
 		}
-	}
+}
+
+static int salvage_to(struct copy *c)
+{
+	return run_salvage(path, &(struct manifest_run){ .number = NUMBER, .sst = true },
+	                   (struct run_remains){ .row = copy_row, .lost = mark_lost, .arg = c });
 }
 
 /* Returns how many rows were lost.  All others must be in the copy. */
 static unsigned salvage(void)
 {
-	char *copy = mem_fmt("%s-new", path);
-	unsigned lost = 0;
+	int fd = open(dir, O_RDONLY | O_DIRECTORY);
+	struct copy c = { .to = run_create_sst(dir, fd, "copy", NUMBER, file_key) };
 
-	CHECK_INT(run_salvage(dir, path, copy, &(struct manifest_run){ .number = NUMBER, .sst = true }, file_key,
-	                      mark_lost, &lost),
-	          0);
-	CHECK_INT(rename(copy, path), 0);
+	CHECK_INT(salvage_to(&c), 0);
+	CHECK_INT(run_finish(c.to), 0);
+	CHECK_INT(renameat(fd, "copy", fd, NAME), 0);
+	close(fd);
 	check_all();
-	free(copy);
-	return lost;
+	return c.lost;
 }
 
 TEST(salvage_loses_only_the_damaged_blocks)
@@ -299,7 +307,7 @@ TEST(an_encrypted_sst_has_what_was_written)
 TEST(a_changed_bit_of_an_encrypted_sst_is_damage)
 {
 	with_key(test_a_changed_bit_is_never_taken_for_data_or_for_a_missing_key);
-	with_key(test_damage_puts_the_run_aside_and_so_does_another_number);
+	with_key(test_a_short_file_is_damaged_and_so_is_one_of_another_number);
 }
 
 static void salvage_by_either_stamp(void)
@@ -322,8 +330,7 @@ TEST(an_encrypted_sst_is_salvaged_by_either_stamp)
 
 static void read_without_key(void)
 {
-	char *copy = mem_fmt("%s-new", path);
-	unsigned lost = 0;
+	struct copy c = { .to = NULL };
 	struct run *r;
 
 	make_rows(12, 0, 80, 26);
@@ -333,12 +340,8 @@ static void read_without_key(void)
 	CHECK_INT(judge(r, 1), -1);
 	run_close(r);
 	CHECK_INT(access(path, F_OK), 0);
-	CHECK_INT(run_salvage(dir, path, copy, &(struct manifest_run){ .number = NUMBER, .sst = true }, KEYRING_NONE,
-	                      mark_lost, &lost),
-	          -1);
-	CHECK_INT(lost, 0);
-	unlink(copy);
-	free(copy);
+	CHECK_INT(salvage_to(&c), -1);
+	CHECK_INT(c.lost, 0);
 }
 
 TEST(a_missing_key_is_no_damage)
@@ -384,7 +387,7 @@ int main(int argc, char **argv)
 	X(an_sst_has_what_was_written)
 	X(few_absent_keys_pass_the_filter_and_blocks_are_compressed)
 	X(a_changed_bit_is_never_taken_for_data_or_for_a_missing_key)
-	X(damage_puts_the_run_aside_and_so_does_another_number)
+	X(a_short_file_is_damaged_and_so_is_one_of_another_number)
 	X(salvage_loses_only_the_damaged_blocks)
 	X(an_encrypted_sst_has_what_was_written)
 	X(a_changed_bit_of_an_encrypted_sst_is_damage)

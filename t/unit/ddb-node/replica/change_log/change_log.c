@@ -327,7 +327,7 @@ TEST(a_replica_that_was_healed_gets_the_whole_history)
 	put_numbers(50, 60);
 	run(5000000);
 	node_down(3);
-	CHECK(store_mem_damage(w.peer[2].store, BASE, 0, 256));
+	CHECK(store_mem_damage(w.peer[2].store, BASE));
 	boot(&w.peer[2]);
 	put_numbers(60, 70);
 	for (unsigned i = 0; i < 1000 && (!group_has_rows(replica_find(up(3)->n, BASE)) || all(3, LABEL)->n < 50); i++)
@@ -361,7 +361,7 @@ static void damage_change_log(uint32_t id, uint64_t group)
 	uint64_t segment = change_log_id(group, replica_find(up(id)->n, group)->change_log.v[0].number);
 
 	node_down(id);
-	CHECK(store_mem_damage(w.peer[id - 1].store, segment, 0, 256));
+	CHECK(store_mem_damage(w.peer[id - 1].store, segment));
 }
 
 static void start_with_changes(unsigned nodes)
@@ -423,6 +423,67 @@ TEST(changes_that_no_member_has_are_lost_until_they_expire)
 	run(3000000);
 	CHECK(!state_of(1, BASE).stream_lost && all(1, LABEL)->page.missed == MSG_MISSED_TRIMMED);
 	CHECK_INT(result_for_earlier_router(), RESULT_OK);
+	stop();
+}
+
+/* The records from the first to before the end, on that node. */
+static void hole_records(uint32_t id, size_t first, size_t end)
+{
+	const struct read *r = all(id, LABEL);
+	struct system_key from = change_log_key(r->v[first].time, 0), until = change_log_key(r->v[end].time, 0);
+	uint64_t segment = change_log_id(BASE, replica_find(up(id)->n, BASE)->change_log.v[0].number);
+
+	CHECK(store_mem_hole(up(id)->store, segment, (struct hole){ system_row_view(&from), system_row_view(&until) }, id));
+}
+
+static void check_repaired(unsigned changes)
+{
+	for (uint32_t id = 1; id <= 3; id++) {
+		check_numbers(all(id, LABEL), 0, changes);
+		CHECK_INT(state_of(id, BASE).history, MSG_HISTORY_WHOLE);
+		CHECK_INT(replica_metrics(up(id)->n)->repairs.v, 1);
+		CHECK_INT(store_mem_reads(up(id)->store)->wrong_mends, 0);
+	}
+}
+
+TEST(holes_in_different_records_of_all_replicas_lose_none)
+{
+	start_with_changes(3);
+	for (uint32_t id = 1; id <= 3; id++)
+		hole_records(id, 5 * (id - 1), 5 * id + 2);
+	run(1000000);
+	check_repaired(20);
+	stop();
+}
+
+TEST(a_hole_in_the_same_records_of_all_replicas_is_told_to_readers)
+{
+	start_with_changes(3);
+	for (uint32_t id = 1; id <= 3; id++)
+		hole_records(id, 5, 10);
+	run(5000000);
+	put_numbers(20, 25);
+	run(1000000);
+	CHECK(state_of(1, BASE).stream_lost && all(1, LABEL)->page.missed == MSG_MISSED_LOST);
+	check_numbers(all(1, LABEL), 20, 25);
+	stop();
+}
+
+TEST(a_replica_borrows_the_records_whose_old_images_it_has_lost)
+{
+	uint32_t segment;
+
+	start_with_changes(3);
+	segment = replica_find(up(3)->n, BASE)->change_log.v[0].number;
+	node_down(3);
+	CHECK(store_mem_hole(w.peer[2].store, BASE, (struct hole){ 0 }, 1));
+	put_numbers(20, 40);
+	run(1000000);
+	boot(&w.peer[2]);
+	run(3000000);
+	check_numbers(all(3, LABEL), 0, 40);
+	CHECK_INT(replica_find(up(3)->n, BASE)->change_log.v[0].number, segment); /* it was not copied anew */
+	CHECK_INT(repair_count(up(3)->n) + store_mem_reads(up(3)->store)->wrong_mends, 0);
 	stop();
 }
 
@@ -563,7 +624,10 @@ X(a_copy_that_is_reported_as_whole_survives_a_power_cut)
 X(replicas_wait_for_the_only_member_that_has_the_changes)
 X(changes_that_no_member_has_are_lost_until_they_expire)
 X(a_stream_ends_and_another_one_begins)
-X(copies_become_whole_although_their_source_dies_at_once)
+X(holes_in_different_records_of_all_replicas_lose_none)
+	X(a_hole_in_the_same_records_of_all_replicas_is_told_to_readers)
+	X(a_replica_borrows_the_records_whose_old_images_it_has_lost)
+	X(copies_become_whole_although_their_source_dies_at_once)
 X(replicas_know_the_last_change_that_was_trimmed_and_whether_that_was_early)
 X(changes_go_after_a_day)
 X(histories_take_no_more_than_they_may))

@@ -195,7 +195,7 @@ TEST(a_healed_replica_gets_tombstones_and_all_records)
 	write_some();
 	run(5 * SECOND_US);
 	node_down(3);
-	CHECK(store_mem_damage(w.peer[2].store, BASE, 0, 256));
+	CHECK(store_mem_damage(w.peer[2].store, BASE));
 	w.fate = lose_change_log;
 	boot(&w.peer[2]);
 	run(3 * SECOND_US);

@@ -1,0 +1,36 @@
+/*
+ * repair: fills the holes that damage has left in the store of a replica.  Source: cmd/ddb-node/replica/repair/DESIGN.
+ * Does not: find damage, or know files.
+ */
+#ifndef NODE_REPLICA_REPAIR_REPAIR_H
+#define NODE_REPLICA_REPAIR_REPAIR_H
+
+#include "proto/msg.h"
+
+struct node;
+struct group;
+
+/* --- for service/ */
+enum msg_damage repair_state(const struct group *g);
+bool repair_is_hopeless(const struct group *g); /* its system rows are lost, and it knows of no leader */
+size_t repair_count(const struct node *n);      /* replicas whose state is not MSG_DAMAGE_NONE */
+/* A request has met damage in the store with this id.  True: no replica has these rows. */
+bool repair_met(struct node *n, uint64_t store);
+void repair_on_ask(struct node *n, struct bytes body); /* within an attempt */
+
+/* --- for replica/ */
+/* g may have new holes, or other keys.  Answers to earlier questions no longer count. */
+void repair_begin(struct node *n, struct group *g);
+void repair_run(struct node *n, struct group *g); /* if g->repair: before its next batch, and with each tick */
+void repair_on_answer(struct node *n, struct bytes body);
+void repair_installed(struct node *n, struct group *g); /* a snapshot has replaced all rows */
+void repair_free(struct node *n, struct group *g);
+/* True: g applies nothing, because a snapshot of any slot from submitted.slot on is to replace its rows. */
+bool repair_awaits_snapshot(const struct node *n, const struct group *g);
+
+/* The entry after `submitted` needs an old image for its change record, and has met damage. */
+void repair_changes_stalled(struct node *n, struct group *g);
+/* True: another replica has said which record has this key.  row->n = 0: none has. */
+bool repair_changes_borrowed(const struct group *g, struct bytes key, struct bytes *row);
+
+#endif

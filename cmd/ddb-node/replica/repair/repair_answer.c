@@ -1,0 +1,157 @@
+/* Tells another replica how a range of its keys differs from ours. */
+#include <sys/param.h>
+
+#include "replica/repair/repair_impl.h"
+#include "store/change_log_id.h"
+
+struct comparison {
+	const struct msg_repair_ask *ask;
+	struct bytes have;     /* the rest of ask->have, */
+	struct msg_row theirs; /* after this row; key.n = 0: there is none left */
+	uint64_t slot;         /* these three as in msg_repair_told */
+	struct buf until, rows;
+};
+
+static void next_of_theirs(struct comparison *c)
+{
+	struct bytes part;
+
+	if (!msg_list_next(&c->have, &part) || !msg_get_row(part, &c->theirs, MSG_VERSION))
+		c->theirs.key = BYTES_NONE;
+}
+
+/* A lost tombstone has brought these rows back.  key.n = 0: the end of all keys. */
+static void delete_theirs_before(struct comparison *c, struct bytes key)
+{
+	for (; c->theirs.key.n > 0 && bytes_within(c->theirs.key, BYTES_NONE, key); next_of_theirs(c))
+		MSG_LIST_PUT(&c->rows, row, (&(struct msg_row){ c->theirs.key, BYTES_NONE }), MSG_VERSION);
+}
+
+static void compare_row(struct comparison *c, struct bytes key, struct bytes row)
+{
+	uint8_t hash[ROW_PATCH_HASH_BYTES];
+	bool same = false;
+
+	delete_theirs_before(c, key);
+	if (bytes_eq(c->theirs.key, key)) {
+		same = bytes_eq(c->theirs.value, row_patch_hash(row, hash));
+		next_of_theirs(c);
+	}
+	if (!same)
+		MSG_LIST_PUT(&c->rows, row, (&(struct msg_row){ key, row }), MSG_VERSION);
+}
+
+/* The change records of one entry stay together, because an entry is applied as a whole. */
+static bool ends_part(struct comparison *c, struct bytes key, uint64_t *last_time, bool full)
+{
+	uint64_t before = *last_time;
+	struct system_key first;
+	uint16_t ordinal;
+
+	if (c->ask->changes) {
+		change_log_position(key, last_time, &ordinal);
+		first = change_log_key(*last_time, 0);
+		key = system_row_view(&first);
+		full &= *last_time != before;
+	}
+	if (full)
+		buf_set(&c->until, key);
+	return full;
+}
+
+static enum msg_repair_has compare_range(struct node *n, struct comparison *c, uint64_t store, struct hole range)
+{
+	const struct hole *ours = holes_next(n->store.ops->holes(n->store.ctx, store), range.from);
+	struct store_meta meta = { .applied = 0 };
+	struct store_cursor *rows;
+	struct bytes key, row;
+	uint64_t time = 0;
+	size_t bytes = 0;
+
+	if (ours != NULL && holes_reached(ours, range.from, false)) {
+		buf_set(&c->until, ours->until);
+		return MSG_REPAIR_LACKS;
+	}
+	holes_intersect(&range, (struct hole){ .until = ours != NULL ? ours->from : BYTES_NONE });
+	rows = n->store.ops->remains(n->store.ctx, store, range, &meta);
+	if (rows == NULL)
+		return MSG_REPAIR_LATER;
+	c->slot = meta.applied;
+	buf_set(&c->until, range.until);
+	next_of_theirs(c);
+	while (n->store.ops->step(rows, &key, &row) && bytes_within(key, range.from, range.until) &&
+	       !ends_part(c, key, &time, bytes >= 2 * (size_t)n->opt.snapshot_bytes)) {
+		bytes += row.n > 0 ? key.n + row.n : STORE_STEP_BYTES;
+		if (row.n > 0)
+			compare_row(c, key, row);
+	}
+	delete_theirs_before(c, buf_view(&c->until));
+	n->store.ops->close(rows);
+	return MSG_REPAIR_ROWS;
+}
+
+static bool is_before_end_of(struct bytes key, uint64_t time)
+{
+	struct system_key end = change_log_key(time + 1, 0);
+
+	return bytes_cmp(key, system_row_view(&end)) < 0;
+}
+
+/* Replicas have the same records, but in different segments.  An answer is about one of ours. */
+static enum msg_repair_has compare_changes(struct node *n, struct group *g, struct comparison *c, struct hole range)
+{
+	const struct change_log *h = &g->change_log;
+	struct system_key end;
+	size_t i = 0;
+
+	if (!is_before_end_of(range.from, g->meta.clock))
+		return MSG_REPAIR_LATER;
+	if (!change_log_is_ready(n, g) || h->n == 0 || is_before_end_of(range.from, h->v[0].begin))
+		return MSG_REPAIR_LACKS;
+	while (i + 1 < h->n && !is_before_end_of(range.from, h->v[i].newest))
+		i++;
+	end = change_log_key(MIN(i + 1 < h->n ? h->v[i].newest : UINT64_MAX, g->meta.clock) + 1, 0);
+	holes_intersect(&range, (struct hole){ .until = system_row_view(&end) });
+	return compare_range(n, c, change_log_id(g->id, h->v[i].number), range);
+}
+
+static enum msg_repair_has compare(struct node *n, struct group *g, struct comparison *c)
+{
+	struct hole range = { c->ask->key, c->ask->until };
+
+	if (g == NULL || !g->ready || g->install.complete)
+		return MSG_REPAIR_LATER;
+	if (g->rowless)
+		return MSG_REPAIR_LACKS;
+	attempt_reads(n, g);
+	if (c->ask->changes)
+		return compare_changes(n, g, c, range);
+	return g->meta.applied >= c->ask->slot ? compare_range(n, c, g->id, range) : MSG_REPAIR_LATER;
+}
+
+void repair_on_ask(struct node *n, struct bytes body)
+{
+	struct msg_repair_ask m;
+	struct comparison c = { .ask = &m };
+	enum msg_repair_has has;
+	struct buf b = { 0 };
+	struct group *g;
+
+	if (!msg_get_repair_ask(body, &m, MSG_VERSION) || m.to != n->self || m.from == 0 ||
+	    !bytes_within(m.key, BYTES_NONE, m.until))
+		return;
+	g = replica_find(n, m.group);
+	c.have = m.have;
+	has = compare(n, g, &c);
+	if (has == MSG_REPAIR_LATER && g != NULL && g->ready)
+		group_hurry(n, g);
+	msg_put_repair_told(&b,
+	                    &(struct msg_repair_told){ m.group, n->self, m.from, m.id, (uint8_t)has, c.slot,
+	                                               buf_view(&c.until), buf_view(&c.rows) },
+	                    MSG_VERSION);
+	if (!attempt_missed(n) && !c.rows.over)
+		turn_send(n, m.from, MSG_repair_told, buf_view(&b), 0);
+	buf_fini(&b);
+	buf_fini(&c.until);
+	buf_fini(&c.rows);
+}

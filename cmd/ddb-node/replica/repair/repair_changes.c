@@ -1,0 +1,136 @@
+/* Fills the holes in a change log, and gets the change records whose old images lie in a hole of the rows. */
+#include "replica/repair/repair_impl.h"
+#include "store/change_log_id.h"
+
+/* --- holes in segments -------------------------------------------------------------------------------------------- */
+
+static const struct holes *holes_of_segment(const struct node *n, const struct group *g, uint32_t segment)
+{
+	return n->store.ops->holes(n->store.ctx, change_log_id(g->id, segment));
+}
+
+struct change_log_segment *repair_changes_holed(const struct node *n, const struct group *g)
+{
+	for (size_t i = g->change_log.n; i > 0; i--)
+		if (holes_of_segment(n, g, g->change_log.v[i - 1].number) != NULL)
+			return &g->change_log.v[i - 1];
+	return NULL;
+}
+
+/* Closes the segment's first hole up to the end of the patch, or all of it.  Records never change, so slots do not matter. */
+static void mend_segment(struct node *n, const struct group *g, uint32_t segment, struct row_patch *p, bool all)
+{
+	const struct holes *holes = holes_of_segment(n, g, segment);
+
+	if (holes != NULL)
+		n->store.ops->mend(n->store.ctx, row_patch_batch(p, change_log_id(g->id, segment), holes),
+		                   (struct hole){ .until = all ? holes->v[0].until : buf_view(&p->until) });
+	row_patch_close(p);
+}
+
+/* A hole may reach beyond the times of its segment.  No record is missing there. */
+static bool compare_segment(struct node *n, struct group *g, struct repair_changes *r,
+                            const struct change_log_segment *c)
+{
+	struct system_key first = change_log_key(c->begin + 1, 0), end = change_log_key(c->newest + 1, 0);
+	struct hole range = { system_row_view(&first), system_row_view(&end) };
+	struct row_patch none = { .rows = NULL };
+
+	if (!holes_intersect(&range, holes_of_segment(n, g, c->number)->v[0])) {
+		row_patch_open(&none, range);
+		mend_segment(n, g, c->number, &none, true);
+		return false;
+	}
+	if (!canvass_compare(n, g, &r->canvass, change_log_id(g->id, c->number), range))
+		return false;
+	r->to_the_end = bytes_eq(buf_view(&r->canvass.until), range.until);
+	return true;
+}
+
+static bool fill_segments(struct node *n, struct group *g, struct repair_changes *r)
+{
+	struct change_log_segment *c = change_log_is_ready(n, g) ? repair_changes_holed(n, g) : NULL;
+
+	if (c == NULL || c->number != r->segment)
+		canvass_close(n, &r->canvass);
+	if (c == NULL)
+		return false;
+	r->segment = c->number;
+	if ((r->canvass.id != 0 || compare_segment(n, g, r, c)) && canvass_fails(n, g, &r->canvass) &&
+	    (!r->canvass.unsure || r->canvass.earlier != 0))
+		change_log_give_up(n, g, c, g->submitted.clock);
+	return true;
+}
+
+/* --- records that we cannot make ---------------------------------------------------------------------------------- */
+
+void repair_changes_stalled(struct node *n, struct group *g)
+{
+	struct repair_changes *r = &repair_of(n, g)->changes;
+
+	if (r->stalled == g->submitted.slot + 1)
+		return;
+	r->stalled = g->submitted.slot + 1;
+	canvass_close(n, &r->borrowing);
+	turn_changed(n, g);
+}
+
+bool repair_changes_borrowed(const struct group *g, struct bytes key, struct bytes *row)
+{
+	return g->repair != NULL && row_patch_get(&g->repair->changes.borrowed, key, row);
+}
+
+/* The group must go on, so its change log begins anew after the entry.  Readers are told what is missing. */
+static void skip_stalled(struct node *n, struct group *g)
+{
+	struct buf scratch = { 0 };
+	struct bytes raw;
+	struct entry e;
+
+	if (g->change_log.n > 0 && wire_entry(n, g, g->submitted.slot + 1, &scratch, &raw) && entry_get(raw, &e))
+		change_log_give_up(n, g, &g->change_log.v[g->change_log.n - 1], e.timestamp);
+	buf_fini(&scratch);
+	attempt_fini(&g->old_images);
+}
+
+static bool borrow_records(struct node *n, struct group *g, struct repair_changes *r)
+{
+	const struct repair_rows *rows = &g->repair->rows;
+	struct system_key next = change_log_key(g->submitted.clock + 1, 0);
+
+	if (r->stalled != g->submitted.slot + 1)
+		return false;
+	if (!attempt_waits(&g->old_images) || !g->old_images.store.damaged)
+		return true;
+	if (r->borrowing.id == 0 && n->now >= r->borrowing.due)
+		canvass_open(n, &r->borrowing, (struct hole){ .from = system_row_view(&next) });
+	if (r->borrowing.id == 0 || !canvass_fails(n, g, &r->borrowing))
+		return true;
+	r->borrowing.due = n->now + n->opt.retry_us / REPAIR_PAUSE_DIVISOR;
+	if (rows->lost || (!r->borrowing.unsure && rows->patch.rows != NULL && rows->slot >= r->stalled))
+		skip_stalled(n, g);
+	return true;
+}
+
+/* --- both --------------------------------------------------------------------------------------------------------- */
+
+bool repair_changes_run(struct node *n, struct group *g)
+{
+	bool holed = fill_segments(n, g, &g->repair->changes);
+
+	return borrow_records(n, g, &g->repair->changes) || holed;
+}
+
+void repair_changes_take(struct node *n, struct group *g, const struct msg_repair_told *m)
+{
+	struct repair_changes *r = &g->repair->changes;
+	struct row_patch p = { .rows = NULL };
+
+	if (m->id == r->canvass.id && canvass_take(n, &r->canvass, m, &p))
+		mend_segment(n, g, r->segment, &p,
+		             r->to_the_end && bytes_eq(buf_view(&p.until), buf_view(&r->canvass.until)));
+	if (m->id == r->borrowing.id && canvass_take(n, &r->borrowing, m, &r->borrowed)) {
+		r->borrowing.member++; /* this one may have a hole within the entry */
+		attempt_fini(&g->old_images);
+	}
+}

@@ -1,0 +1,86 @@
+/* repair_impl: what the files of this folder share.  Private to them. */
+#ifndef NODE_REPLICA_REPAIR_REPAIR_IMPL_H
+#define NODE_REPLICA_REPAIR_REPAIR_IMPL_H
+
+#include "replica/repair/row_patch.h"
+#include "replica/replica_impl.h"
+
+#define REPAIR_PAUSE_DIVISOR 4u /* of retry_us, before members that were behind are asked again */
+
+/* Asks the other members for a range of keys, one after the other, until one gives it. */
+struct canvass {
+	uint64_t id; /* 0: none is open */
+	bool changes;
+	uint64_t slot;
+	struct buf from, until, have; /* these five as in msg_repair_ask */
+	struct attempt reading;
+	bool has_place;         /* among CANVASSES_MAX */
+	uint32_t member, asked; /* a counter over the members; how many of them have had their turn */
+	uint32_t to;            /* whose answer is awaited; 0: nobody's */
+	uint64_t due;           /* when that wait ends; if none is open, when the next may begin */
+	unsigned silences;      /* canvasses in a row that have failed with a silent member */
+	/* If it has failed: */
+	bool unsure;       /* a member may yet have the rows */
+	bool silent;       /* one has not answered */
+	uint32_t earlier;  /* one whose version cannot be asked; 0: none */
+	struct buf lacked; /* the members that lack the rows do so at least up to this key; empty: to the end */
+};
+
+struct repair_rows {
+	struct canvass canvass;
+	struct buf at;          /* this pass over the holes goes on here */
+	bool unsure;            /* of a range that it has skipped */
+	bool lost;              /* the last pass has found that no member has what is left */
+	uint64_t floor;         /* our log cannot bring rows forward from before this slot */
+	struct row_patch patch; /* if it is open: as of `slot` */
+	uint64_t slot, patch_at;
+	uint32_t snapshot_from; /* who is asked for a snapshot, until snapshot_until */
+	uint64_t snapshot_until;
+};
+
+struct repair_changes {
+	struct canvass canvass;
+	uint32_t segment;         /* which that is about, */
+	bool to_the_end;          /* and it has all records that the segment's first hole may lack */
+	struct canvass borrowing; /* for the records of entries that we cannot apply */
+	uint64_t stalled;         /* the slot of the first such entry */
+	struct row_patch borrowed;
+};
+
+struct repair {
+	struct repair_rows rows;
+	struct repair_changes changes;
+	struct attempt loading;
+	bool holed;                          /* false: only reads have failed so far */
+	uint64_t refusing_since, refused_at; /* requests, because of the damage; 0: never */
+	uint64_t bytes;                      /* received */
+};
+
+/* --- repair.c */
+struct repair *repair_of(struct node *n, struct group *g); /* creates it if needed */
+bool repair_hand_over(struct node *n, struct group *g);    /* false: we do not lead, or no member could */
+
+/* --- canvass.c */
+/*
+ * Reads what remains of the range in that store, as far as one message takes it, and opens c for that part.
+ * False: it has to wait for its turn, or for the disk.
+ */
+bool canvass_compare(struct node *n, struct group *g, struct canvass *c, uint64_t store, struct hole range);
+void canvass_open(struct node *n, struct canvass *c, struct hole range);
+bool canvass_fails(struct node *n, struct group *g,
+                   struct canvass *c); /* asks on.  True: all were asked; c is closed */
+/* m has c's id.  True: it has the rows, which are now in out, and c is closed. */
+bool canvass_take(struct node *n, struct canvass *c, const struct msg_repair_told *m, struct row_patch *out);
+void canvass_close(struct node *n, struct canvass *c);
+void canvass_fini(struct node *n, struct canvass *c);
+
+/* --- repair_rows.c */
+bool repair_rows_run(struct node *n, struct group *g); /* false: the rows have no hole */
+void repair_rows_take(struct node *n, struct group *g, const struct msg_repair_told *m);
+
+/* --- repair_changes.c */
+struct change_log_segment *repair_changes_holed(const struct node *n, const struct group *g); /* the newest, or NULL */
+bool repair_changes_run(struct node *n, struct group *g); /* false: there is nothing to do */
+void repair_changes_take(struct node *n, struct group *g, const struct msg_repair_told *m);
+
+#endif

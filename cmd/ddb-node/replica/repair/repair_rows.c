@@ -1,0 +1,161 @@
+/* Fills the holes in a group's rows: with those of another member, which our log brings forward to our own slot. */
+#include <sys/param.h>
+
+#include "base/log.h"
+#include "replica/repair/repair_impl.h"
+#include "replica/rows/rows.h"
+
+/* A step reads more of the log than a batch has, so it catches up with the store. */
+#define STEP_SLOTS (2 * STORE_BATCH_ROWS)
+#define STEP_BYTES (2 * STORE_BATCH_BYTES)
+/* in units of retry_us */
+#define LOST_RETRIES 25    /* between passes over rows that nobody has: a member may be put back from a copy */
+#define PATIENCE_RETRIES 5 /* for a snapshot to begin, and for the entries that a member has applied before us */
+
+/* --- from a patch to the store ------------------------------------------------------------------------------------ */
+
+/* False: the log lacks an entry, or has a split, whose rows are not in its entry. */
+static bool bring_forward(struct node *n, struct group *g, struct repair_rows *r)
+{
+	uint64_t last = MIN(g->meta.applied, r->slot + STEP_SLOTS);
+	struct buf scratch = { 0 };
+	struct bytes raw = BYTES_NONE;
+	struct entry e;
+	bool ok = true;
+
+	for (size_t bytes = 0; ok && r->slot < last && bytes < STEP_BYTES; bytes += raw.n) {
+		ok = wire_entry(n, g, ++r->slot, &scratch, &raw) && entry_get(raw, &e) && e.type != ENTRY_SPLIT;
+		if (ok)
+			row_patch_add_entry(&r->patch, r->slot, &e);
+	}
+	buf_fini(&scratch);
+	return ok;
+}
+
+static void mend_rows(struct node *n, struct group *g, struct repair_rows *r)
+{
+	struct store_batch *b = row_patch_batch(&r->patch, g->id, n->store.ops->holes(n->store.ctx, g->id));
+
+	for (size_t i = 0; i < b->n; i++)
+		rows_note_lock(n, g, b->rows[i].key, b->rows[i].row);
+	n->store.ops->mend(n->store.ctx, b, row_patch_range(&r->patch));
+	row_patch_close(&r->patch);
+	r->lost = false;
+}
+
+static void advance_patch(struct node *n, struct group *g, struct repair_rows *r)
+{
+	if (!bring_forward(n, g, r)) {
+		r->floor = r->slot;
+		row_patch_close(&r->patch);
+	} else if (r->slot == g->meta.applied && !g->applying) {
+		mend_rows(n, g, r);
+	} else if (r->slot > g->chosen && n->now > r->patch_at + PATIENCE_RETRIES * n->opt.retry_us) {
+		r->canvass.member++; /* without a leader we may never learn of these entries */
+		row_patch_close(&r->patch);
+	} else {
+		g->hurried = MAX(g->hurried, MIN(r->slot, g->chosen));
+	}
+}
+
+void repair_rows_take(struct node *n, struct group *g, const struct msg_repair_told *m)
+{
+	struct repair_rows *r = &g->repair->rows;
+
+	if (!canvass_take(n, &r->canvass, m, &r->patch))
+		return;
+	r->slot = m->slot;
+	r->patch_at = n->now;
+}
+
+/* --- members of an earlier version -------------------------------------------------------------------------------- */
+
+bool repair_awaits_snapshot(const struct node *n, const struct group *g)
+{
+	uint64_t until = g != NULL && g->repair != NULL ? g->repair->rows.snapshot_until : 0;
+
+	return until > 0 && (n->now < until || g->install.transfer != 0);
+}
+
+/* One replica at a time, because the disk holds its rows twice for a while. */
+static void want_snapshot(struct node *n, struct group *g, struct repair_rows *r)
+{
+	if (repair_awaits_snapshot(n, replica_find(n, n->repairs.by_snapshot)))
+		return;
+	if (group_is_leader(g) && !repair_hand_over(n, g))
+		return;
+	n->repairs.by_snapshot = g->id;
+	r->snapshot_from = r->canvass.earlier;
+	r->snapshot_until = n->now + PATIENCE_RETRIES * n->opt.retry_us;
+}
+
+static void ask_for_snapshot(struct node *n, struct group *g, const struct repair_rows *r)
+{
+	if (g->install.transfer != 0 || n->now < g->asked + n->opt.retry_us)
+		return;
+	g->asked = n->now;
+	snap_ask(n, g, r->snapshot_from);
+}
+
+/* --- a pass over the holes ---------------------------------------------------------------------------------------- */
+
+static void end_pass(struct node *n, const struct group *g, struct repair_rows *r)
+{
+	if (!r->unsure && !r->lost)
+		log_err("group %llu of table %llu: some rows are damaged on every replica, so requests for their keys "
+		        "fail; see DAMAGE in ddb-node(8)",
+		        (unsigned long long)g->id, (unsigned long long)g->table);
+	r->lost |= !r->unsure;
+	if (r->lost)
+		r->canvass.due = n->now + LOST_RETRIES * n->opt.retry_us;
+	r->unsure = false;
+	buf_clear(&r->at);
+}
+
+/* No member has given the beginning of the range. */
+static void do_without_members(struct node *n, struct group *g, struct repair_rows *r, struct hole range)
+{
+	if (r->canvass.slot == 0) { /* the log has every key that was ever written */
+		row_patch_open(&r->patch, (struct hole){ 0 });
+		r->slot = 0;
+		return;
+	}
+	if (r->canvass.earlier != 0)
+		want_snapshot(n, g, r);
+	r->unsure |= r->canvass.unsure;
+	holes_intersect(&range, (struct hole){ .until = buf_view(&r->canvass.lacked) });
+	buf_set(&r->at, range.until);
+	if (r->at.n == 0)
+		end_pass(n, g, r);
+}
+
+static void canvass_rows(struct node *n, struct group *g, struct repair_rows *r, const struct holes *holes)
+{
+	const struct hole *next = holes_next(holes, buf_view(&r->at));
+	struct hole range = { .from = buf_view(&r->at) };
+
+	if (next == NULL) {
+		end_pass(n, g, r);
+		return;
+	}
+	holes_intersect(&range, *next);
+	r->canvass.slot = MAX(r->floor, g->log.base - 1);
+	if ((r->canvass.id != 0 || canvass_compare(n, g, &r->canvass, g->id, range)) &&
+	    canvass_fails(n, g, &r->canvass))
+		do_without_members(n, g, r, range);
+}
+
+bool repair_rows_run(struct node *n, struct group *g)
+{
+	struct repair_rows *r = &g->repair->rows;
+	const struct holes *holes;
+
+	if (r->patch.rows != NULL)
+		advance_patch(n, g, r);
+	holes = n->store.ops->holes(n->store.ctx, g->id);
+	if (repair_awaits_snapshot(n, g))
+		ask_for_snapshot(n, g, r);
+	else if (holes != NULL && r->patch.rows == NULL)
+		canvass_rows(n, g, r, holes);
+	return holes != NULL;
+}

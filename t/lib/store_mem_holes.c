@@ -1,0 +1,107 @@
+/* The holes of store_mem.  It keeps the whole rows beside what damage has left, and so can judge each mend. */
+#include <stdlib.h>
+
+#include "cmd/ddb-node/store/change_log_id.h"
+#include "store_mem_impl.h"
+
+static void put_remains(struct state *s, struct bytes key, struct bytes row)
+{
+	s->remains = rowtree_put(s->remains, key, row, &(struct rowtree_change){ 0 });
+}
+
+/* Half of the rows of `of` in the range vanish, or else come back. */
+static void spoil_rows(struct state *s, const struct rowtree *of, struct hole range, bool vanish, struct dice *dice)
+{
+	struct rowtree_walk walk;
+	struct bytes key, row;
+
+	rowtree_seek(of, range.from, false, &walk);
+	while (rowtree_next(&walk, &key, &row) && bytes_within(key, range.from, range.until))
+		if (dice_chance(dice, 500))
+			put_remains(s, key, vanish ? BYTES_NONE : row);
+}
+
+bool store_mem_hole(struct store_mem *m, uint64_t group, struct hole range, uint64_t seed)
+{
+	struct group *g = store_mem_find(m, group);
+	struct dice dice;
+	struct state *s;
+
+	if (g == NULL || !g->there || !store_mem_settle(m, g) || store_mem_last(g)->meta.applied == 0)
+		return false;
+	s = store_mem_last(g);
+	if (s->holes == NULL) {
+		rowtree_release(s->remains);
+		s->remains = rowtree_hold(s->root);
+	}
+	holes_add(&s->holes, range);
+	dice_init(&dice, seed);
+	spoil_rows(s, s->root, range, true, &dice);
+	spoil_rows(s, g->former, range, false, &dice);
+	if (m->events.holed != NULL)
+		m->events.holed(m->events.arg, group);
+	return true;
+}
+
+bool store_mem_has_holes(const struct store_mem *m)
+{
+	for (const struct group *g = m->groups; g != NULL; g = g->hh.next)
+		if (g->n > 0 && g->states[0].holes != NULL)
+			return true;
+	return false;
+}
+
+void store_mem_holes_split(struct state *parent, struct state *child, struct bytes at)
+{
+	struct rowtree *all = parent->remains;
+
+	if (parent->holes == NULL)
+		return;
+	if (child != NULL) {
+		child->remains = rowtree_cut(all, at, BYTES_NONE, true);
+		child->holes = holes_hold(parent->holes);
+		holes_remove(&child->holes, (struct hole){ BYTES_LIT("\1"), at });
+	}
+	parent->remains = rowtree_cut(all, BYTES_NONE, at, false);
+	rowtree_release(all);
+	holes_remove(&parent->holes, (struct hole){ .from = at });
+}
+
+/* Has b all rows that a has outside the holes? */
+static bool includes(const struct rowtree *a, const struct rowtree *b, const struct holes *holes)
+{
+	struct rowtree_walk walk;
+	struct bytes key, row;
+
+	rowtree_seek(a, BYTES_NONE, false, &walk);
+	while (rowtree_next(&walk, &key, &row)) {
+		const struct rowtree *other = rowtree_find(b, key);
+
+		if (!holes_have(holes, key) && (other == NULL || !bytes_eq(rowtree_row(other), row)))
+			return false;
+	}
+	return true;
+}
+
+/* The mend of a change log may bring the records of a batch that is under way. */
+void store_mem_holes_mend(void *ctx, struct store_batch *b, struct hole range)
+{
+	struct store_mem *m = ctx;
+	struct group *g = store_mem_find(m, b->group);
+	struct state *s;
+
+	store_mem_push(m, g);
+	s = store_mem_last(g);
+	for (size_t i = 0; i < b->n; i++)
+		put_remains(s, b->rows[i].key, b->rows[i].row);
+	holes_remove(&s->holes, range);
+	m->reads.mends++;
+	m->reads.wrong_mends += !includes(s->root, s->remains, s->holes) ||
+	                        (change_log_id_group(b->group) == 0 && !includes(s->remains, s->root, s->holes));
+	store_mem_miss_unblock(m);
+	if (s->holes == NULL)
+		store_mem_store(m).ops->checkpoint(m, b->group);
+	free(b->rows);
+	buf_fini(&b->memory);
+	free(b);
+}

@@ -1,0 +1,359 @@
+/* lsm_damage: damage in real files becomes holes, whoever meets it, and mends close them. */
+#include "bad_sector.h"
+
+#include <signal.h>
+#include <sqlite3.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include "base/fault.h"
+#include "base/file.h"
+#include "cmd/ddb-node/disk/lsm/lsm_impl.h"
+#include "crypto/keyring.h"
+#include "golden.h"
+#include "store_bench.h"
+
+#define ROWS 3000u
+#define BLOCK_ROWS_MAX 200u
+
+static uint64_t store_key;
+static bool format_1;
+static char newer[512]; /* the path of the newer of two runs */
+
+static const char *key_of(unsigned i)
+{
+	static char text[32];
+
+	snprintf(text, sizeof text, "the-key-of-an-item-%05u", i);
+	return text;
+}
+
+/* The newer run deletes every third row.  Its other rows hardly compress. */
+static const char *value_at(unsigned i)
+{
+	static char text[48];
+
+	snprintf(text, sizeof text, "%016llx%016llx", i * 0x9e3779b97f4a7c15ull, i * 0xbf58476d1ce4e5b9ull);
+	return i % 3 == 0 ? NULL : text;
+}
+
+static void restart(struct bench *b)
+{
+	CHECK(reopen_with(b, &(struct lsm_options){ .key = store_key }));
+	if (!format_1)
+		lsm_sst_allow(b->s);
+}
+
+static void write_all(struct bench *b, bool old)
+{
+	struct store_batch *t = batch(G, meta_of(b, G).applied + 1);
+	unsigned before = b->applied;
+
+	for (unsigned i = 0; i < ROWS; i++)
+		put_row(t, key_of(i), old ? "old" : value_at(i));
+	apply(b, t);
+	WAIT(b, b->applied > before);
+}
+
+/* Returns the size of the newer run. */
+static long begin(struct bench *b)
+{
+	start(b);
+	restart(b);
+	write_all(b, true);
+	restart(b);
+	write_all(b, false);
+	restart(b);
+	snprintf(newer, sizeof newer, "%s/%s", b->dir, lsm_view_run(b->s->view, 0)->info.file);
+	return (long)lsm_view_run(b->s->view, 0)->shape.file_bytes;
+}
+
+static void flip(long at)
+{
+	FILE *f = fopen(newer, "r+");
+	int c;
+
+	fseek(f, at, SEEK_SET);
+	c = fgetc(f);
+	fseek(f, at, SEEK_SET);
+	fputc(c ^ 1, f);
+	fclose(f);
+}
+
+/* The rows that gets refuse after the salvage.  All others must be right. */
+static unsigned refused(struct bench *b, uint64_t group, unsigned from, unsigned until)
+{
+	unsigned n = 0;
+
+	for (unsigned i = from; i < until; i++) {
+		if (*get(b, group, key_of(i)) == '?')
+			await_salvage(b);
+		if (*get(b, group, key_of(i)) == '?')
+			n++;
+		else
+			CHECK_STR(get(b, group, key_of(i)), value_at(i) != NULL ? value_at(i) : "-");
+	}
+	return n;
+}
+
+static void mend(struct bench *b, uint64_t group)
+{
+	struct store_batch *t = batch(group, 2);
+
+	for (unsigned i = 0; i < ROWS; i++)
+		if (holes_have(b->store.ops->holes(b->s, group), bytes_str(key_of(i))))
+			put_row(t, key_of(i), value_at(i));
+	b->store.ops->mend(b->s, ready(t), (struct hole){ 0 });
+}
+
+static void mend_and_stop(struct bench *b)
+{
+	mend(b, G);
+	WAIT(b, !meta_of(b, G).estimated);
+	lsm_reclaim(b->s, false);
+	restart(b);
+	CHECK_INT(refused(b, G, 0, ROWS), 0);
+	CHECK_INT(meta_of(b, G).rows, ROWS / 3 * 2);
+	CHECK_INT(files(b, ".damaged"), 0);
+	CHECK(access(newer, F_OK) != 0);
+	stop(b);
+}
+
+/* The rows that a cursor gives before a hole ends it. */
+static unsigned rows_before_hole(struct bench *b, bool reverse)
+{
+	struct store_cursor *c = b->store.ops->seek(b->s, G, BYTES_NONE, BYTES_NONE, reverse);
+	struct bytes key, row;
+	unsigned n = 0;
+
+	for (; b->store.ops->next(c, &key, &row); n++)
+		CHECK(strcmp(value_of(row), "old") != 0);
+	CHECK(b->store.ops->damaged(c));
+	b->store.ops->close(c);
+	return n;
+}
+
+TEST(a_flipped_bit_costs_one_block_until_it_is_mended)
+{
+	struct bench b;
+	unsigned lost;
+
+	flip(begin(&b) / 2);
+	lost = refused(&b, G, 0, ROWS);
+	CHECK(lost > 0 && lost < BLOCK_ROWS_MAX);
+	CHECK_INT(b.holed, 1);
+	lsm_reclaim(b.s, false);
+	restart(&b);
+	CHECK_INT(files(&b, ".run.damaged"), 1);
+	CHECK_INT(refused(&b, G, 0, ROWS), lost);
+	CHECK(rows_before_hole(&b, false) + rows_before_hole(&b, true) >= (ROWS - lost) / 3 * 2 - 2);
+	mend_and_stop(&b);
+}
+
+TEST(a_bad_sector_costs_the_blocks_in_it_and_none_behind_them)
+{
+	for (long at = 0, size = 1; at < size; at += at < size * 2 / 3 ? 8 * 4096 : 4096) {
+		struct bench b;
+
+		size = begin(&b);
+		bad_sector(newer, (uint64_t)at, 4096);
+		lsm_suspect(b.s, strtoull(strrchr(newer, '/') + 1, NULL, 16));
+		await_salvage(&b);
+		CHECK(refused(&b, G, 0, ROWS) <= (at > size - 8 * ROWS ? 0 : 3 * BLOCK_ROWS_MAX));
+		mend_and_stop(&b);
+	}
+}
+
+TEST(a_short_or_missing_run_is_a_larger_hole)
+{
+	struct bench b;
+	unsigned lost;
+
+	CHECK_INT(truncate(newer, begin(&b) / 3), 0);
+	lost = refused(&b, G, 0, ROWS);
+	CHECK(lost > ROWS / 3 && (lost < ROWS || format_1));
+	mend_and_stop(&b);
+	begin(&b);
+	CHECK_INT(unlink(newer), 0);
+	restart(&b);
+	WAIT(&b, (lsm_poll(b.s), b.holed == 1));
+	CHECK_INT(refused(&b, G, 0, ROWS), ROWS);
+	mend_and_stop(&b);
+}
+
+TEST(the_same_holds_under_a_key_and_in_format_1)
+{
+	store_key = keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ 1 });
+	test_a_flipped_bit_costs_one_block_until_it_is_mended();
+	test_a_bad_sector_costs_the_blocks_in_it_and_none_behind_them();
+	store_key = KEYRING_NONE;
+	format_1 = true;
+	test_a_flipped_bit_costs_one_block_until_it_is_mended();
+	test_a_short_or_missing_run_is_a_larger_hole();
+	format_1 = false;
+}
+
+TEST(a_batch_goes_on_past_a_damaged_table_of_sizes_and_the_counts_become_exact)
+{
+	struct bench b;
+
+	flip(begin(&b) - 4 * ROWS);
+	write_all(&b, false);
+	CHECK(meta_of(&b, G).estimated);
+	WAIT(&b, !meta_of(&b, G).estimated);
+	CHECK_INT(meta_of(&b, G).rows, ROWS / 3 * 2);
+	CHECK_INT(lsm_damaged_files(b.s), 1);
+	CHECK_INT(b.holed, 0);
+	stop(&b);
+}
+
+TEST(compaction_meets_damage_and_goes_on_across_the_hole)
+{
+	struct bench b;
+
+	flip(begin(&b) / 3);
+	lsm_compact_range(b.s, BYTES_NONE, BYTES_NONE);
+	lsm_reclaim(b.s, false);
+	WAIT(&b, b.holed == 1 && lsm_view_count(b.s->view) == 1);
+	CHECK(refused(&b, G, 0, ROWS) > 0);
+	mend_and_stop(&b);
+}
+
+TEST(a_split_divides_a_hole)
+{
+	struct store_batch *t = batch(G, 3);
+	struct bench b;
+
+	begin(&b);
+	CHECK_INT(unlink(newer), 0);
+	restart(&b);
+	await_salvage(&b);
+	t->split = BYTES_LIT("the-key-of-an-item-01");
+	t->child = H;
+	t->child_meta = t->meta;
+	apply(&b, t);
+	WAIT(&b, b.applied == 1);
+	mend(&b, G);
+	restart(&b);
+	CHECK_INT(refused(&b, G, 0, 1000), 0);
+	CHECK_INT(refused(&b, H, 1000, ROWS), ROWS - 1000);
+	mend(&b, H);
+	CHECK_INT(refused(&b, H, 1000, ROWS), 0);
+	stop(&b);
+}
+
+static int add_columns(void *text, int n, char **value, char **name)
+{
+	for (int i = 0; i < n; i++)
+		buf_fmt(text, "%s %s\n", name[i], value[i]);
+	return 0;
+}
+
+TEST(a_hole_is_listed_as_a_missing_run)
+{
+	struct buf text = { 0 };
+	struct bench b;
+	char path[512];
+	sqlite3 *db;
+
+	begin(&b);
+	CHECK_INT(unlink(newer), 0);
+	restart(&b);
+	await_salvage(&b);
+	lsm_close(b.s);
+	b.s = NULL;
+	file_name(&b, MANIFEST_FILE, path, sizeof path);
+	CHECK_INT(sqlite3_open(path, &db), SQLITE_OK);
+	CHECK_INT(sqlite3_exec(db, "SELECT number, file, hex(low), hex(high) FROM run WHERE bytes = 0", add_columns, &text, NULL),
+	          SQLITE_OK);
+	sqlite3_close(db);
+	CHECK(golden_same("t/golden/store-hole.txt", &text));
+	CHECK(reopen_with(&b, &(struct lsm_options){ .alone = true }));
+	CHECK(lsm_group_find(b.s, G)->meta.damaged);
+	buf_fini(&text);
+	stop(&b);
+}
+
+/* False: the repair has ended before the fault came. */
+static bool is_killed_at(const char *point, unsigned nth)
+{
+	struct bench b;
+	int status;
+	pid_t pid;
+
+	flip(begin(&b) / 3);
+	lsm_close(b.s);
+	b.s = NULL;
+	fflush(NULL);
+	pid = fork();
+	if (pid == 0) {
+		CHECK_INT(fault_arm(mem_fmt("%s:kill:%u", point, nth)), 0);
+		restart(&b);
+		refused(&b, G, 0, ROWS);
+		mend(&b, G);
+		lsm_close(b.s);
+		_exit(0);
+	}
+	CHECK_INT(waitpid(pid, &status, 0), pid);
+	restart(&b);
+	lsm_suspect(b.s, strtoull(strrchr(newer, '/') + 1, NULL, 16));
+	CHECK(refused(&b, G, 0, ROWS) < BLOCK_ROWS_MAX);
+	await_salvage(&b);
+	mend_and_stop(&b);
+	return WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
+}
+
+TEST(a_crash_at_any_step_brings_no_old_row_back)
+{
+	unsigned commits = 0, files = 0;
+
+	while (is_killed_at("store.commit", commits + 1))
+		commits++;
+	while (is_killed_at("store.publish", files + 1))
+		files++;
+	CHECK(commits >= 3 && files >= 2);
+}
+
+TEST(an_error_that_passes_loses_nothing)
+{
+	struct bench b;
+
+	begin(&b);
+	CHECK_INT(fault_arm("store.read:EIO:1"), 0);
+	CHECK_INT(refused(&b, G, 0, ROWS), 0);
+	CHECK_INT(lsm_damaged_files(b.s), 1);
+	stop(&b);
+}
+
+TEST(what_an_earlier_version_has_saved_stays_while_a_group_lacks_its_rows)
+{
+	char saved[128];
+	struct bench b;
+
+	begin(&b);
+	CHECK_INT(unlink(newer), 0);
+	CHECK(reopen_with(&b, &(struct lsm_options){ .alone = true }));
+	snprintf(saved, sizeof saved, "%s/left-1", b.dir);
+	CHECK_INT(mkdir(saved, 0700), 0);
+	restart(&b);
+	lsm_reclaim(b.s, false);
+	restart(&b);
+	CHECK(file_exists(b.dir, "left-1"));
+	install(&b, "z", "new", 9);
+	WAIT(&b, b.installed == 1);
+	lsm_reclaim(b.s, false);
+	WAIT(&b, !file_exists(b.dir, "left-1"));
+	stop(&b);
+}
+
+CHECK_MAIN(X(a_flipped_bit_costs_one_block_until_it_is_mended)
+	X(a_bad_sector_costs_the_blocks_in_it_and_none_behind_them)
+	X(a_short_or_missing_run_is_a_larger_hole)
+	X(the_same_holds_under_a_key_and_in_format_1)
+	X(a_batch_goes_on_past_a_damaged_table_of_sizes_and_the_counts_become_exact)
+	X(compaction_meets_damage_and_goes_on_across_the_hole)
+	X(a_split_divides_a_hole)
+	X(a_hole_is_listed_as_a_missing_run)
+	X(a_crash_at_any_step_brings_no_old_row_back)
+	X(an_error_that_passes_loses_nothing)
+	X(what_an_earlier_version_has_saved_stays_while_a_group_lacks_its_rows))
