@@ -293,7 +293,6 @@ static void reclaim_space(struct host *h, uint64_t now)
 	h->tidy_at = now + TIDY_EVERY_US;
 	lsm_reclaim(h->stores, h->room.is.takes != MSG_ROOM_FOR_ALL);
 	update_blob_gauges(h);
-	replica_metrics(h->node)->damaged_files.v = lsm_damaged_files(h->stores);
 	update_merging_gauge(h);
 	if (h->shrinks != log_trim_shrinks(h->node))
 		wal_disk_shed(h->disk);
@@ -369,7 +368,12 @@ static void on_wal(void *arg)
 
 static void on_store(void *arg)
 {
-	lsm_poll(((struct host *)arg)->stores);
+	struct host *h = arg;
+
+	lsm_poll(h->stores);
+	metrics_set(&h->metrics.store_queued, (int64_t)lsm_queued_bytes(h->stores));
+	replica_metrics(h->node)->damaged_files.v = lsm_damaged_files(h->stores);
+	update_merging_gauge(h);
 }
 
 static void wake_wal(void *arg)
@@ -506,44 +510,6 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 		node_request(h->node, net_conn_id(c), rid, type, body, clock_us());
 }
 
-/* --- store events: the store is opened before the node exists ----------------------------------------------------- */
-
-static void on_applied(void *arg, uint64_t group, const struct store_meta *meta)
-{
-	struct store_events e = node_store_events(((struct host *)arg)->node);
-
-	e.applied(e.arg, group, meta);
-}
-
-static void on_checkpointed(void *arg, uint64_t group, uint64_t slot)
-{
-	struct store_events e = node_store_events(((struct host *)arg)->node);
-
-	e.checkpointed(e.arg, group, slot);
-}
-
-static void on_installed(void *arg, uint64_t group, const struct store_meta *meta)
-{
-	struct store_events e = node_store_events(((struct host *)arg)->node);
-
-	e.installed(e.arg, group, meta);
-}
-
-static void on_holed(void *arg, uint64_t group)
-{
-	struct store_events e = node_store_events(((struct host *)arg)->node);
-
-	e.holed(e.arg, group);
-}
-
-static void on_progress(void *arg, uint64_t queued_bytes)
-{
-	struct host *h = arg;
-
-	metrics_set(&h->metrics.store_queued, (int64_t)queued_bytes);
-	update_merging_gauge(h);
-}
-
 /* --- lifecycle ---------------------------------------------------------------------------------------------------- */
 
 /* How many files the loop and the store's worker may each have open.  A high limit leaves half to connections. */
@@ -591,13 +557,6 @@ static bool open_storage(struct host *h, const struct identity *id, const struct
 		h->stores = lsm_open(&options);
 	free(wal);
 	free(store);
-	if (h->stores != NULL)
-		lsm_events(h->stores, &(struct store_events){ .arg = h,
-		                                              .applied = on_applied,
-		                                              .checkpointed = on_checkpointed,
-		                                              .installed = on_installed,
-		                                              .holed = on_holed,
-		                                              .progress = on_progress });
 	return h->disk != NULL && h->stores != NULL;
 }
 
@@ -696,6 +655,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 		                   .key = o->key,
 		                   .random = wal_random };
 	struct node_options options = o->node;
+	struct store_events events;
 	struct wal_io io;
 	struct store store;
 	bool lost = false, first = !id->used;
@@ -722,6 +682,8 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	}
 	if (h->node == NULL)
 		return DDB_EXIT_IO;
+	events = node_store_events(h->node);
+	lsm_events(h->stores, &events);
 	node_set_stopwatch(h->node, stopwatch, NULL);
 	if (first && is_founder(&h->d->cluster, self, id) && first_group(h, self) < 0)
 		return DDB_EXIT_USAGE;

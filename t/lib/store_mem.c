@@ -552,7 +552,7 @@ void store_mem_poll(struct store_mem *m)
 	}
 	if (any)
 		store_mem_miss_unblock(m);
-	if (any && !m->dead)
+	if (any && !m->dead && m->events.progress != NULL)
 		m->events.progress(m->events.arg, m->queued);
 }
 

@@ -145,11 +145,6 @@ static void ignore(void *arg)
 	(void)arg;
 }
 
-static void no_progress(void *arg, uint64_t queued_bytes)
-{
-	(void)arg, (void)queued_bytes;
-}
-
 static void failed(void *arg)
 {
 	const struct survivor *s = arg;
@@ -312,7 +307,6 @@ bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c,
 	if (s->node == NULL || *lost)
 		return false;
 	events = node_store_events(s->node);
-	events.progress = no_progress;
 	lsm_events(s->store, &events);
 	return true;
 }

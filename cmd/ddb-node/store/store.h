@@ -206,7 +206,7 @@ struct store_events {
 	void (*applied)(void *arg, uint64_t group, const struct store_meta *meta); /* readers see it from now on */
 	void (*checkpointed)(void *arg, uint64_t group, uint64_t slot);            /* survives a power cut up to slot */
 	void (*installed)(void *arg, uint64_t group, const struct store_meta *meta); /* durable */
-	void (*progress)(void *arg, uint64_t queued_bytes);                          /* for flow control and metrics */
+	void (*progress)(void *arg, uint64_t queued_bytes);                          /* for flow control; may be NULL */
 	void (*holed)(void *arg, uint64_t group); /* it has lost rows just now, perhaps within a hole that it had */
 };
 

@@ -586,10 +586,9 @@ static void finish_jobs(struct lsm *s, struct lsm_job *job)
 void lsm_poll(struct lsm *s)
 {
 	struct lsm_job *done, *loop_jobs;
-	uint64_t queued;
 
 	fetch_poll(s->pools.fetcher);
-	done = worker_thread_done(s->thread, &queued);
+	done = worker_thread_done(s->thread, &s->queued_bytes);
 	loop_jobs = s->loop_jobs;
 	if (done == NULL && loop_jobs == NULL && !s->damage.due)
 		return;
@@ -599,7 +598,13 @@ void lsm_poll(struct lsm *s)
 	finish_jobs(s, done);
 	checkpoint_change_logs(s);
 	lsm_plan(s);
-	s->events.progress(s->events.arg, queued);
+	if (s->events.progress != NULL)
+		s->events.progress(s->events.arg, s->queued_bytes);
+}
+
+uint64_t lsm_queued_bytes(const struct lsm *s)
+{
+	return s->queued_bytes;
 }
 
 /* --- opening ------------------------------------------------------------------------------------------------------ */

@@ -30,7 +30,7 @@ struct lsm_options {
 	uint64_t *losses;
 	/* NULL, or runs without a manifest are not deleted: lsm_open sets this, and fails */
 	bool *unlisted;
-	/* No replica can mend it: a group with holes or missing files gives up all its rows, and damage is a failure. */
+	/* Nobody can mend it: a group with holes or missing files gives up all its rows, and damage is a failure. */
 	bool alone;
 	unsigned open_max; /* descriptors of the loop, and as many of the worker; 0 = LSM_FILES / 2 */
 	/* Called by any thread: the caller is to call lsm_poll on the loop soon. */
@@ -48,13 +48,14 @@ struct lsm;
  */
 struct lsm *lsm_open(const struct lsm_options *o);
 struct store lsm_store(struct lsm *s);
-void lsm_events(struct lsm *s, const struct store_events *e); /* before the first submit */
+void lsm_events(struct lsm *s, const struct store_events *e); /* before the first poll */
 void lsm_poll(struct lsm *s);                                 /* deliver events; cheap when there are none */
 /*
  * Flushes the memtables, ends the worker and closes the files.  Cursors must be closed.  No more events are reported.
  */
 void lsm_close(struct lsm *s);
 bool lsm_is_compacting(const struct lsm *s);
+uint64_t lsm_queued_bytes(const struct lsm *s);          /* that waited for the worker at the last poll */
 uint64_t lsm_unflushed_bytes(const struct lsm *s);       /* bytes in memtables */
 uint64_t lsm_stalled_us(struct lsm *s, uint64_t now_us); /* of its threads, as stall_look (disk/stall.h) */
 void lsm_flush(struct lsm *s);                           /* begin to flush the memtables */

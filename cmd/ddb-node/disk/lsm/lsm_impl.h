@@ -100,7 +100,8 @@ struct lsm {
 	bool change_log_wanted;                     /* a change log waits for a checkpoint */
 	bool checkpoint_wanted;                     /* a WAKE job is under way */
 	struct lsm_job *loop_jobs, **loop_jobs_end; /* queue of the jobs that need no worker */
-	uint64_t install_bytes;                     /* in the INSTALL_ROWS jobs under way */
+	uint64_t queued_bytes;
+	uint64_t install_bytes; /* in the INSTALL_ROWS jobs under way */
 
 	size_t uncounted; /* about how many groups have estimated row counts */
 	bool compacting;  /* a COMPACT, COUNT, MEASURE or FORGET job is under way */

@@ -115,8 +115,8 @@ void change_log_forget(struct group *g); /* discard them instead */
 /* Drop all segments, because a snapshot replaces the rows or the group is dropped. */
 void change_log_drop(struct node *n, struct group *g);
 /*
- * Damage has taken records of c.  Drop it and all before it; they are then copied from the members, or reported as lost.
- * If c is the last, the change log begins anew after `time`, which is not before submitted.clock.
+ * Damage has taken records of c.  Drop it and all before it; they are then copied from the members, or reported as
+ * lost.  If c is the last, the change log begins anew after `time`, which is not before submitted.clock.
  */
 void change_log_give_up(struct node *n, struct group *g, struct change_log_segment *c, uint64_t time);
 void change_log_fini(struct node *n, struct group *g);

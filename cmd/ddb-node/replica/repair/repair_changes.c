@@ -17,7 +17,7 @@ struct change_log_segment *repair_changes_holed(const struct node *n, const stru
 	return NULL;
 }
 
-/* Closes the segment's first hole up to the end of the patch, or all of it.  Records never change, so slots do not matter. */
+/* Closes the segment's first hole up to the end of the patch, or all of it. */
 static void mend_segment(struct node *n, const struct group *g, uint32_t segment, struct row_patch *p, bool all)
 {
 	const struct holes *holes = holes_of_segment(n, g, segment);
