@@ -130,3 +130,15 @@ replace_wal() {
 	assert_output --regexp 'note: node-a has set [0-9.]+[KM] of old files aside'
 	assert_equal "$(ddb scan items --count)" "$ITEMS"
 }
+
+# bats test_tags=long
+@test "rescue: bad sectors in the survivor's log and manifest cost nothing" {
+	fill
+	wait_for applied
+	cluster_stop
+	rm -r "$DDB_HOME"/node-{b,c}
+	bad_sector "$A/wal/000000000001.seg" 16384
+	bad_sector "$A"/store/*.db 8192
+	ddb rescue --yes
+	starts_with_all_items
+}

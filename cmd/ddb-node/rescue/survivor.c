@@ -15,6 +15,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/sector.h"
 #include "base/wait.h"
 #include "check.h"
 #include "home/home.h"
@@ -31,6 +32,20 @@
 
 /* --- files */
 
+/* As pread.  A bad sector becomes zeros, which the copy's checksums, parity or backup then deal with. */
+static ssize_t read_chunk(const char *path, int fd, uint8_t *to, off_t at)
+{
+	ssize_t n = pread(fd, to, CHUNK_BYTES, at);
+
+	if (n < 0)
+		n = pread(fd, to, SECTOR_BYTES, at);
+	if (n >= 0 || sector_judge(path, (uint64_t)at, SECTOR_BYTES) != SECTOR_BAD)
+		return n;
+	log_warn("%s: the sector at byte %lld cannot be read", path, (long long)at);
+	memset(to, 0, SECTOR_BYTES);
+	return SECTOR_BYTES;
+}
+
 static bool copy_file(const char *from, const char *to)
 {
 	int in = open(from, O_RDONLY | O_CLOEXEC);
@@ -39,7 +54,7 @@ static bool copy_file(const char *from, const char *to)
 	bool ok = out >= 0;
 	ssize_t n = 0;
 
-	while (ok && (n = read(in, chunk, CHUNK_BYTES)) > 0)
+	for (off_t at = 0; ok && (n = read_chunk(from, in, chunk, at)) > 0; at += n)
 		ok = file_write_all(out, (struct bytes){ chunk, (size_t)n }) == 0;
 	ok = ok && n == 0 && file_sync_fd(out) == 0;
 	if (!ok)
