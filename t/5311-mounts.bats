@@ -63,14 +63,15 @@ notes_nothing() {
 }
 
 # bats test_tags=long
-@test "mounts stay, and an old store that is in the way is deleted" {
+@test "mounts stay, and an old store that is in the way is deleted before the node copies" {
 	make_mount wal
 	make_mount store
 	lose_log
 	fallocate -l 300M "$A/store/more-rows"
 	cluster_start
 	wait_for has_rejoined
-	wait_for test ! -e "$A/store/lost-1-store"
+	assert_not_exists "$A/store/lost-1-store"
+	assert_equal "$(grep -m 1 -oE 'deleting|serves as incarnation 4' "$DDB_HOME/log/node-a.log")" deleting
 	ls -d "$A"/{wal,store}/lost+found "$A/wal/lost-1-wal"
 	cluster_stop
 	assert_equal "$(items_in "$A")" 100

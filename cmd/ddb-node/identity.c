@@ -130,41 +130,46 @@ static int put_aside(const struct identity *id, const char *what)
 }
 
 /* The mark names the cluster, because after a rescue the other replicas are not the same. */
-static char *replaceable_mark(const struct identity *id, const char *store)
+static char *replaceable_mark(const struct identity *id, const char *dir)
 {
 	struct buf path = { 0 };
 
-	buf_fmt(&path, "%s/replaceable-", store);
+	buf_fmt(&path, "%s/replaceable-", dir);
 	buf_hex(&path, (struct bytes){ id->cluster, sizeof id->cluster });
 	return buf_take_str(&path);
 }
 
-bool identity_is_replaceable(const struct identity *id, const char *store)
+bool identity_is_replaceable(const struct identity *id, const char *dir)
 {
-	char *mark = replaceable_mark(id, store);
+	char *mark = replaceable_mark(id, dir);
 	bool is = access(mark, F_OK) == 0;
 
 	free(mark);
 	return is;
 }
 
-int identity_put_store_aside(const struct identity *id)
+static int put_part_aside(const struct identity *id, const char *part)
 {
-	char *store = mem_fmt("%s/store", id->dir), *mark = replaceable_mark(id, store);
+	char *dir = mem_fmt("%s/%s", id->dir, part), *mark = replaceable_mark(id, dir);
 
 	if (id->replaceable)
 		mknod(mark, S_IFREG | 0600, 0);
-	else if (unlink(mark) == 0) /* the operator has put this store back */
-		file_sync(store);
-	free(store);
+	else if (unlink(mark) == 0) /* the operator has put these files back */
+		file_sync(dir);
+	free(dir);
 	free(mark);
-	return put_aside(id, "store") == 0 && file_sync(id->dir) == 0 ? 0 : DDB_EXIT_IO;
+	return put_aside(id, part);
+}
+
+int identity_put_store_aside(const struct identity *id)
+{
+	return put_part_aside(id, "store") == 0 && file_sync(id->dir) == 0 ? 0 : DDB_EXIT_IO;
 }
 
 static int put_all_aside(struct identity *id)
 {
 	/* Remove the identity first: without it the node cannot vote. */
-	if (put_aside(id, "identity") < 0 || file_sync(id->dir) < 0 || put_aside(id, "wal") < 0 ||
+	if (put_aside(id, "identity") < 0 || file_sync(id->dir) < 0 || put_part_aside(id, "wal") < 0 ||
 	    identity_put_store_aside(id) != 0)
 		return DDB_EXIT_IO;
 	id->incarnation = 0;

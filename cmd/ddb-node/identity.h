@@ -19,7 +19,7 @@ struct identity {
 	/* the host keys that log and store may need, without sizes; empty: they were never encrypted */
 	struct key_tally keys;
 	bool unsure;      /* the file may lack some of them: a save has failed, or it is damaged */
-	bool replaceable; /* the store is this node's, and has the cluster's history */
+	bool replaceable; /* the files are this node's, and have the cluster's history */
 };
 
 /*
@@ -43,8 +43,8 @@ void identity_keep_keys(struct identity *id, const struct key_tally *used);
 /* The files lack what the node has promised: log why, and put everything aside, so that the next start joins anew. */
 int identity_give_up(struct identity *id, const char *why);
 int identity_put_store_aside(const struct identity *id); /* 0, or an exit code */
-/* Has a store that was put aside only rows that the other replicas should have, too? */
-bool identity_is_replaceable(const struct identity *id, const char *store);
+/* Has a log or store that was put aside only rows that the other replicas should have, too? */
+bool identity_is_replaceable(const struct identity *id, const char *dir);
 /* `ddb node add` marks the directory of a node that has never joined.  identity_not_new removes the mark. */
 bool identity_is_new(const struct identity *id);
 void identity_not_new(const struct identity *id);

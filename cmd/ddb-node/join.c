@@ -107,6 +107,7 @@ int join_run(struct daemon *d, const struct cluster_node *self, struct identity 
 	uv_timer_start(&j.again, on_again, 0, ASK_EVERY_MS);
 	code = daemon_run(d, give_up, &j);
 	d->ended = d->draining; /* unless the process is to end, the node itself runs next */
+	d->drain = NULL;        /* it points to j */
 	uv_timer_stop(&j.again);
 	uv_close((uv_handle_t *)&j.again, closed);
 	net_hangup(j.autoadmin);

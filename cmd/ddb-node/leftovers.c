@@ -6,34 +6,37 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "home/home.h"
 #include "home/home_leftovers.h"
 #include "os/diskfree.h"
 
-#define ROUND_MS 500
+#define ROUND_MS 250
 #define IDLE_ROUND_MS 3000
+#define START_WAIT_MS 10000
 #define ANSWER_MS 2000
 #define SPARE_PART 5 /* of the disk is left for compactions beside both stores */
 
-/* The numbered files go first, so a store that is half deleted still has the mark that allows the rest. */
-static void delete_store(const char *store)
+/* The numbered files go first, so a directory that is half deleted still has the mark that allows the rest. */
+static void delete_leftover(const char *dir)
 {
-	DIR *d = opendir(store);
+	DIR *d = opendir(dir);
 
 	for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;)
 		if (e->d_name[0] == '0')
 			unlinkat(dirfd(d), e->d_name, 0);
 	if (d != NULL)
 		closedir(d);
-	home_remove(store);
+	home_remove(dir);
 }
 
 static void visit_leftover(void *arg, const struct home_leftover *found)
 {
 	struct leftovers *l = arg;
 	struct diskfree room;
-	bool in_the_way = identity_is_replaceable(l->id, found->path) && diskfree_of(found->path, &room) &&
+	bool in_the_way = found->bytes > 0 && identity_is_replaceable(l->id, found->path) &&
+	                  diskfree_of(found->path, &room) &&
 	                  room.free < found->bytes + MIN(room.size / SPARE_PART, found->bytes) + 2 * room.floor;
 
 	l->round.bytes += found->bytes;
@@ -42,7 +45,7 @@ static void visit_leftover(void *arg, const struct home_leftover *found)
 		return;
 	log_warn("deleting %s: the node needs its %llu MB, and all partitions are complete without it", found->path,
 	         (unsigned long long)(found->bytes >> 20));
-	delete_store(found->path);
+	delete_leftover(found->path);
 }
 
 static void run_round(void *arg)
@@ -87,27 +90,57 @@ static void on_round_due(uv_timer_t *t)
 		uv_thread_join(&l->thread);
 		l->running = false;
 		l->bytes = l->round.bytes;
+		l->in_the_way = l->round.in_the_way;
 	}
-	if (l->round.in_the_way && l->autoadmin == NULL)
+	if (l->in_the_way && l->autoadmin == NULL)
 		l->autoadmin = daemon_dial(l->d, &daemon_cluster(l->d)->autoadmin, NET_AUTOADMIN);
-	uv_timer_start(t, on_round_due, l->round.in_the_way ? ROUND_MS : IDLE_ROUND_MS, ROUND_MS);
+	uv_timer_start(t, on_round_due, l->in_the_way ? ROUND_MS : IDLE_ROUND_MS, ROUND_MS);
 	if (l->bytes == 0)
 		uv_timer_stop(t);
-	else if (l->round.in_the_way && l->autoadmin != NULL)
+	else if (l->in_the_way && l->autoadmin != NULL)
 		ask_complete(l);
 	else
 		begin_round(l, false);
 }
 
-void leftovers_open(struct leftovers *l, struct daemon *d, const struct identity *id)
+void leftovers_look(struct leftovers *l)
 {
-	*l = (struct leftovers){ .d = d, .id = id };
+	if (l->bytes > 0)
+		return; /* the rounds go on */
+	l->round = (struct leftovers_round){ .may_delete = false };
 	run_round(l);
 	l->bytes = l->round.bytes;
-	uv_timer_init(&d->loop, &l->timer);
-	l->timer.data = l;
+	l->in_the_way = l->round.in_the_way;
 	if (l->bytes > 0)
 		uv_timer_start(&l->timer, on_round_due, 0, ROUND_MS);
+}
+
+/* Snapshots would fill the disk sooner than autoadmin answers.  But a node with rows may be needed for that answer. */
+static bool must_wait(const struct leftovers *l)
+{
+	char *store = mem_fmt("%s/store", l->id->dir);
+	struct diskfree room;
+	bool must = l->in_the_way && (!l->id->used || (diskfree_of(store, &room) && diskfree_is_full(&room)));
+
+	free(store);
+	return must;
+}
+
+void leftovers_open(struct leftovers *l, struct daemon *d, const struct identity *id)
+{
+	uint64_t until_ms = clock_ms() + START_WAIT_MS;
+
+	*l = (struct leftovers){ .d = d, .id = id };
+	uv_timer_init(&d->loop, &l->timer);
+	l->timer.data = l;
+	leftovers_look(l);
+	while (must_wait(l) && clock_ms() < until_ms && !d->draining)
+		uv_run(&d->loop, UV_RUN_ONCE);
+	if (must_wait(l))
+		log_warn("%s: the node needs the room of its lost-* files, but keeps them until all partitions are "
+		         "complete "
+		         "on other nodes",
+		         id->dir);
 }
 
 void leftovers_close(struct leftovers *l)

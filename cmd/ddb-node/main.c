@@ -129,11 +129,14 @@ static int serve(const struct cluster_node *self, struct identity *id)
 		return code;
 	choose_log_sizes(&o);
 	read_settings(&o);
+	leftovers_open(&leftovers, &d, id);
 	undelete_arm(d.home, name, id);
 	h = host_new(&d, self, id, &o, &code);
-	if (h == NULL)
+	if (h == NULL) {
+		leftovers_close(&leftovers);
 		return code;
-	leftovers_open(&leftovers, &d, id);
+	}
+	leftovers_look(&leftovers);
 	daemon_ready(&d);
 	log_info("serves as incarnation %u", id->incarnation);
 	config = settings_follow_open_node(&d, self->name);

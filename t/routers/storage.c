@@ -230,6 +230,7 @@ void wal_disk_tick(struct wal_disk *d, uint64_t now_us) {}
 void undelete_arm(const char *home, const char *node, const struct identity *id) {}
 int undelete_run(char **args) { abort(); }
 void leftovers_open(struct leftovers *l, struct daemon *d, const struct identity *id) {}
+void leftovers_look(struct leftovers *l) {}
 void leftovers_close(struct leftovers *l) {}
 void wal_disk_shed(struct wal_disk *d) {}
 void wal_disk_probe(struct wal_disk *d) {}
