@@ -229,6 +229,30 @@ a_meets_damage() {
 	assert_equal "$(ddb scan items | jq .id | sort -n)" "$(seq 100 | grep -vx 7)"
 }
 
+# bats test_tags=long
+@test "missing runs of a table with a stream, an index and a split are repaired while it is written" {
+	expect_faults
+	fill_and_stop
+	ddb up -d --port "$DDB_PORT" 3>&-
+	ddb tail items --enable --once
+	ddb index items add by-kind=kind
+	jq -c '.kind = "first"' "$TEMP/items" | ddb load items
+	ddb split items
+	wait_for applied
+	ddb down
+	rm "$(find "$DDB_HOME/node-a/store" -name '*.run' | sort | tail -1)"
+	rm "$DDB_HOME"/node-b/store/*.run
+	ddb up -d --port "$DDB_PORT" 3>&-
+	jq -c '.kind = "second"' "$TEMP/items" | ddb load items
+	wait_for mended a
+	wait_for mended b
+	wait_for ddb status -q
+	ddb-scrub run --level sums --limit-rate 1G
+	assert_equal "$(ddb tail items --from start --once | wc -l)" $((2 * ITEMS))
+	assert_equal "$(node_metric b 'ddb_node_snapshots_total{direction="got"}')" 0
+	good
+}
+
 # Only node a has today's program.
 start_among_released_nodes() {
 	mv "$TEMP/bin/ddb-node" "$TEMP/released-node"
