@@ -7,6 +7,7 @@
 
 #include "base/fault.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "disk/sector.h"
 #include "disk/sqlite/sql.h"
 #include "store/block.h"
