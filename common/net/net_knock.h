@@ -2,8 +2,8 @@
  * net_knock: finds out, without a handshake, whether a process runs and can be reached.
  * A knock connects, and ends its half of the connection.  A process of any version answers by closing the other half.
  * The kernel of a process that hangs only accepts the connection.
- * A large knock first sends the beginning of a TLS record, which fills a packet on any link.  From version 10 on as many
- * bytes come back.  TCP delivers the end behind the bytes, so an answer proves that large packets pass.
+ * A large knock first sends the beginning of a TLS record, which fills a packet on any link.  From version 10 on as
+ * many bytes come back.  TCP delivers the end behind the bytes, so an answer proves that large packets pass.
  * Does not: time out, retry, look up names.
  */
 #ifndef COMMON_NET_NET_KNOCK_H

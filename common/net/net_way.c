@@ -324,8 +324,8 @@ static void on_look_up(struct net_timer *t)
 }
 
 /*
- * A way to an instance that hangs may open at any time.  The questions about others get rare: most processes that refuse
- * connections are dead.  False if no question is due, or nobody can be asked.
+ * A way to an instance that hangs may open at any time.  The questions about others get rare: most processes that
+ * refuse connections are dead.  False if no question is due, or nobody can be asked.
  */
 static bool seek_carrier(struct net_instance *to)
 {
