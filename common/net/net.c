@@ -23,9 +23,6 @@
 #define ACCEPTS_A_TURN 64
 #define TLS_ACCEPTS_A_TURN 4 /* a handshake may take milliseconds, so more would delay heartbeats */
 #define ACCEPT_PAUSE_MS 100  /* when descriptors have run out, a ready listener would spin */
-#define HANDSHAKE_SHARE 2    /* handshakes get one part in so many of the loop's time */
-#define HANDSHAKE_BURST_US 400000
-#define HANDSHAKE_STEP_US_MAX 100000u /* a step that takes longer was not scheduled */
 
 /* --- the process's net */
 
@@ -307,24 +304,6 @@ static void pause_accepting(struct net_server *s, unsigned ms)
 	net_set_timer(s->net, &s->pause, clock_ms() + ms, resume);
 }
 
-void net_charge_handshake(struct net *n, uint64_t us)
-{
-	net_budget_spend(&n->handshake_time, HANDSHAKE_SHARE * MIN(us, HANDSHAKE_STEP_US_MAX), HANDSHAKE_BURST_US,
-	                 clock_us());
-}
-
-static bool may_accept(struct net_server *s)
-{
-	struct net *n = s->net;
-	uint64_t us = s->addr.host != NULL ? net_budget_wait_us(&n->handshake_time, HANDSHAKE_BURST_US, clock_us()) : 0;
-
-	n->handshakes_put_off += us > 0;
-	if (us == 0 && net_link_make_room(n))
-		return true;
-	pause_accepting(s, NET_WHEEL_STEP_MS);
-	return false;
-}
-
 /* A small knock, or a dialler that has given up while this process hung.  Neither is worth a handshake. */
 static bool is_abandoned(int fd)
 {
@@ -341,8 +320,10 @@ static bool accept_one(struct net_server *s, int *abandoned)
 	struct net_conn *c;
 	int fd, fault;
 
-	if (!may_accept(s))
+	if ((s->addr.host != NULL && !net_link_has_budget(n)) || !net_link_make_room(n)) {
+		pause_accepting(s, NET_WHEEL_STEP_MS);
 		return false;
+	}
 	errno = fault = fault_hit("net.accept");
 	fd = fault != 0 ? -1 : accept4(s->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)) {
@@ -368,7 +349,7 @@ static bool accept_one(struct net_server *s, int *abandoned)
 	c->handler = s->handler;
 	c->arg = s->arg;
 	if (s->addr.host != NULL && net_stream_has_unread(&c->stream))
-		net_stream_receive(&c->stream);
+		net_stream_resume(&c->stream);
 	return true;
 }
 

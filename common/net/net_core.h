@@ -235,6 +235,7 @@ struct net {
 	LIST_HEAD(, net_host) hosts;
 	LIST_HEAD(, net_inquiry) inquiries;
 	struct net_budget handshake_time;
+	struct net_timer handshakes_due; /* set while some strangers are put off */
 	struct net_wheel wheel;
 	struct net_ids conns; /* struct net_conn, by connection id */
 	TAILQ_HEAD(, net_conn) dirty;
@@ -256,7 +257,6 @@ struct net {
 /* net.c */
 uint64_t net_random(struct net *n); /* for jitter alone */
 void net_handle_closed(struct net *n);
-void net_charge_handshake(struct net *n, uint64_t us); /* a step of one has taken so long */
 
 /* Is this refusal to be logged?  A peer that is refused tries again every second. */
 bool net_is_news(struct net *n, struct bytes who, const char *why);
@@ -272,6 +272,7 @@ void net_reset_at_close(int fd);
 struct net_conn *net_link_accepted(struct net *n, int fd, const struct net_addr *at);
 /* Close connections without a greeting, if there are too many.  False: none may be closed yet. */
 bool net_link_make_room(struct net *n);
+bool net_link_has_budget(struct net *n); /* for one more handshake, and none waits for it */
 /* detour: NULL, or the one that fd leads to; takes ownership */
 struct net_conn *net_link_dialled(struct net_peer *p, int fd, struct net_instance *to, struct net_detour *detour);
 struct net_conn *net_link_find(struct net *n, uint64_t id);

@@ -22,6 +22,9 @@
 #define WHY_BYTES 256          /* of a refusal by the other side, in a log */
 #define GREETING_ROUNDS_MAX 12 /* of NET_GREETING_MS each */
 #define WHO_BYTES (NET_NAME_MAX + NET_FROM_MAX + 8)
+#define HANDSHAKE_SHARE 2 /* handshakes get one part in so many of the loop's time */
+#define HANDSHAKE_BURST_US 400000
+#define HANDSHAKE_STEP_US_MAX 100000u /* a step that takes longer was not scheduled */
 
 static const char *who_in(const struct net_conn *c, char text[WHO_BYTES])
 {
@@ -475,12 +478,46 @@ static void on_connected(struct net_stream *s)
 	send_hello(c);
 }
 
+bool net_link_has_budget(struct net *n)
+{
+	bool has = n->handshakes_due.step == 0 &&
+	           net_budget_wait_us(&n->handshake_time, HANDSHAKE_BURST_US, clock_us()) == 0;
+
+	n->handshakes_put_off += !has;
+	return has;
+}
+
+/* The oldest go first, until one is put off again. */
+static void on_handshakes_due(struct net_timer *t)
+{
+	struct net *n = NET_OF(t, struct net, handshakes_due);
+	struct net_conn *c, *next;
+
+	for (c = TAILQ_FIRST(&n->strangers); c != NULL && t->step == 0; c = next) {
+		next = TAILQ_NEXT(c, stranger_link);
+		if (c->stream.put_off)
+			net_stream_resume(&c->stream);
+	}
+}
+
+static bool may_shake(struct net_stream *s)
+{
+	struct net *n = ((struct net_conn *)s)->net;
+
+	if (net_link_has_budget(n))
+		return true;
+	if (n->handshakes_due.step == 0)
+		net_set_timer(n, &n->handshakes_due, clock_ms(), on_handshakes_due);
+	return false;
+}
+
 static void on_shaken(struct net_stream *s, uint64_t us, bool first)
 {
 	struct net_conn *c = (struct net_conn *)s;
 	struct net_instance *to = c->instance;
 
-	net_charge_handshake(c->net, us);
+	net_budget_spend(&c->net->handshake_time, HANDSHAKE_SHARE * MIN(us, HANDSHAKE_STEP_US_MAX), HANDSHAKE_BURST_US,
+	                 clock_us());
 	if (first && to == NULL) {
 		c->net->handshakes_accepted++;
 	} else if (first) {
@@ -527,7 +564,7 @@ static void await_greeting(struct net_conn *c)
 /* A handshake that has begun is worth waiting for, because the next would be no faster. */
 static bool deserves_more_time(const struct net_conn *c)
 {
-	return c->stream.has_spoken || clock_ms() >= c->greeting_ms + NET_LATE_MS;
+	return c->stream.has_spoken || c->stream.put_off || clock_ms() >= c->greeting_ms + NET_LATE_MS;
 }
 
 static void on_greeting_late(struct net_timer *t)
@@ -572,6 +609,7 @@ static struct net_conn *conn_new(struct net *n, int fd, struct net_peer *p, cons
 {
 	static const struct net_stream_ops ops = {
 		.connected = on_connected,
+		.may_shake = may_shake,
 		.shaken = on_shaken,
 		.frame = on_frame,
 		.received = on_received,

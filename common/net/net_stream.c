@@ -353,14 +353,26 @@ static bool receive_coded(struct net_stream *s)
 	return decode(s) && (size_t)n == sizeof cipher;
 }
 
-void net_stream_receive(struct net_stream *s)
+static void receive(struct net_stream *s)
 {
 	uint64_t before = s->totals->bytes_in;
 
+	if (s->shaking && !s->has_spoken && !s->ops->may_shake(s)) {
+		s->put_off = true;
+		poll_for(s, 0);
+		return;
+	}
 	for (int turn = 0; turn < READS_A_TURN && (s->tls != NULL ? receive_coded(s) : receive_plain(s)); turn++)
 		;
 	if (!s->closed && s->totals->bytes_in != before)
 		s->ops->received(s);
+}
+
+void net_stream_resume(struct net_stream *s)
+{
+	s->put_off = false;
+	poll_again(s);
+	receive(s);
 }
 
 bool net_stream_has_unread(const struct net_stream *s)
@@ -384,7 +396,7 @@ static void on_poll(uv_poll_t *handle, int status, int events)
 
 	/* A peer that rejects a certificate sends an alert and closes.  Data and error may then arrive together. */
 	if (status < 0 && !s->connecting && s->tls != NULL && !s->held && !s->heeds_reset)
-		net_stream_receive(s);
+		receive(s);
 	if (s->closed)
 		return;
 	if (status < 0 || s->connecting) {
@@ -405,5 +417,5 @@ static void on_poll(uv_poll_t *handle, int status, int events)
 	if (!s->closed && s->held && hand_out(s) && s->tls != NULL)
 		decode(s);
 	if (!s->closed && !s->held && (events & UV_READABLE))
-		net_stream_receive(s);
+		receive(s);
 }

@@ -22,6 +22,8 @@ struct tls;
 
 struct net_stream_ops {
 	void (*connected)(struct net_stream *s);
+	/* May the other side's TLS handshake be read now?  If not, nothing is read until net_stream_resume. */
+	bool (*may_shake)(struct net_stream *s);
 	/* A step of the TLS handshake has taken so long.  first: this side has sent its first bytes in it. */
 	void (*shaken)(struct net_stream *s, uint64_t us, bool first);
 	/* One frame; its body is valid during the call.  May close the stream. */
@@ -59,6 +61,7 @@ struct net_stream {
 	uint64_t sent;      /* bytes passed to the kernel; an encrypted chunk counts once its first byte is passed */
 	struct tls *tls;    /* NULL: frames travel as they are */
 	bool shaking;       /* its handshake is not done */
+	bool put_off;       /* by ops->may_shake */
 	bool has_spoken;    /* in the handshake */
 	size_t shake_bytes; /* received during the handshake */
 	size_t coded;       /* encrypted, and none of them sent */
@@ -81,8 +84,8 @@ size_t net_stream_waiting(const struct net_stream *s); /* bytes collected and no
 struct buf *net_stream_begin(struct net_stream *s);
 /* false: the frame was too large, and is discarded */
 bool net_stream_end(struct net_stream *s, uint64_t rid, unsigned type);
-void net_stream_flush(struct net_stream *s);   /* may call ops->broken */
-void net_stream_receive(struct net_stream *s); /* what has come, without waiting for the loop; may call any of ops */
+void net_stream_flush(struct net_stream *s);  /* may call ops->broken */
+void net_stream_resume(struct net_stream *s); /* read now what has come; may call any of ops */
 bool net_stream_has_unread(const struct net_stream *s);
 
 #endif

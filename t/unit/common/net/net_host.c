@@ -138,6 +138,25 @@ TEST(a_server_without_budget_serves_its_connections_and_accepts_none)
 	end();
 }
 
+TEST(the_budget_also_holds_for_a_connection_that_was_accepted_before)
+{
+	struct net *server;
+
+	begin(true);
+	server = t.server[0].net;
+	t.client.hangs = true;
+	dial_servers(1, NET_STAY);
+	UNTIL(server->accepted == 1);
+	server->handshake_time.paid_us = UINT64_MAX / 2;
+	t.client.hangs = false;
+	UNTIL(server->handshakes_put_off >= 3 && t.client.net->knocks > 0);
+	CHECK_INT(server->handshakes_accepted, 0);
+	server->handshake_time.paid_us = 0;
+	UNTIL(net_is_up(t.peer));
+	CHECK_INT(HANDSHAKES, 1);
+	end();
+}
+
 TEST(a_process_that_is_seldom_scheduled_is_patient_but_notices_a_hang)
 {
 	struct ask read;
@@ -250,6 +269,7 @@ CHECK_MAIN(
 	X(a_slow_handshake_is_not_begun_again) X(a_connection_that_the_network_has_stalled_is_replaced_once)
 	X(a_process_that_wakes_to_a_backlog_speaks_in_its_first_turn) X(a_dialler_without_budget_waits_unless_its_connection_was_old)
 	X(a_server_without_budget_serves_its_connections_and_accepts_none)
+	X(the_budget_also_holds_for_a_connection_that_was_accepted_before)
 	X(a_process_that_is_seldom_scheduled_is_patient_but_notices_a_hang) X(a_carrier_of_version_9_gets_a_detour_without_a_question)
 	X(a_malformed_question_ends_the_connection) X(a_large_knock_is_answered_in_kind_and_costs_no_handshake)
 	X(a_black_hole_is_bypassed_before_a_request_falls_into_it) X(a_slow_link_is_bypassed)
