@@ -293,6 +293,7 @@ static void reclaim_space(struct host *h, uint64_t now)
 	h->tidy_at = now + TIDY_EVERY_US;
 	lsm_reclaim(h->stores, h->room.is.takes != MSG_ROOM_FOR_ALL);
 	update_blob_gauges(h);
+	repair_set_unexamined(h->node, lsm_salvage_lacks_room(h->stores));
 	update_merging_gauge(h);
 	if (h->shrinks != log_trim_shrinks(h->node))
 		wal_disk_shed(h->disk);

@@ -428,6 +428,7 @@ struct node {
 	struct {
 		size_t n, canvasses;  /* repair_count; canvasses that have a place */
 		uint64_t by_snapshot; /* the group that last had to ask for one */
+		bool unexamined;
 	} repairs;
 
 	struct past_rows *past; /* NULL: no test asks for stale reads */

@@ -585,7 +585,7 @@ static void tick_install(struct node *n, struct group *g)
 		if (n->now - i->answered_at > SNAP_PATIENCE_US / 4)
 			send_ack(n, g);
 	}
-	if (n->now - i->heard > SNAP_PATIENCE_US)
+	if (n->now - i->heard > SNAP_PATIENCE_US || (repair_awaits_snapshot(n, g) && replica_disk_full(n)))
 		stop_install(n, g);
 }
 

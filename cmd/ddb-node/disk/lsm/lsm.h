@@ -68,7 +68,8 @@ void lsm_reclaim(struct lsm *s, bool disk_full);
 
 /* The run or blob file with this number may be damaged.  It is replaced by a copy of its sound rows. */
 void lsm_suspect(struct lsm *s, uint64_t file);
-uint64_t lsm_damaged_files(const struct lsm *s); /* runs that were so replaced since the start */
+bool lsm_salvage_lacks_room(const struct lsm *s); /* for such a copy, so nobody knows yet which rows are lost */
+uint64_t lsm_damaged_files(const struct lsm *s);  /* runs that were so replaced since the start */
 
 /* From now on large rows are written to blob files, which versions below FORMAT_LEVEL_LARGE_ROWS cannot read. */
 void lsm_blob_allow(struct lsm *s);

@@ -9,7 +9,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
-#include "os/diskfree.h"
 #include "store/change_log_id.h"
 
 /* --- the holes of groups ------------------------------------------------------------------------------------------ */
@@ -184,22 +183,22 @@ bool lsm_damage_salvage(struct lsm *s)
 {
 	struct lsm_damage *d = &s->damage;
 	struct lsm_job *job = NULL;
-	struct diskfree room;
 
 	if (d->salvaging || !d->due)
 		return d->salvaging;
-	d->due = false;
-	for (size_t i = 0; i < lsm_view_count(s->view) && job == NULL; i++)
+	d->due = d->lacks_room = false;
+	for (size_t i = 0; i < lsm_view_count(s->view) && job == NULL; i++) {
 		job = salvage_job(s, lsm_view_run(s->view, i));
-	if (job == NULL) {
+		if (job != NULL && !lsm_purge_find_room(s, job->input[0]->shape.file_bytes + job->victims.bytes)) {
+			lsm_job_free(job);
+			job = NULL;
+			d->lacks_room = true;
+		}
+	}
+	if (job == NULL && !d->lacks_room)
 		blob_uses_fini(&d->suspects);
+	if (job == NULL)
 		return false;
-	}
-	if (diskfree_of(s->dir, &room) &&
-	    room.free < DISKFREE_HEADROOM_BYTES + job->input[0]->shape.file_bytes + job->victims.bytes) {
-		lsm_job_free(job);
-		return false;
-	}
 	lsm_list_live(s, job);
 	submit_with_view(s, job);
 	d->salvaging = true;
@@ -281,6 +280,11 @@ void lsm_damage_salvaged(struct lsm *s, struct lsm_job *job)
 	else if (job->nmade > 0)
 		discard_salvage(s, job->made);
 	fetch_unblock(s->pools.fetcher);
+}
+
+bool lsm_salvage_lacks_room(const struct lsm *s)
+{
+	return s->damage.lacks_room;
 }
 
 uint64_t lsm_damaged_files(const struct lsm *s)

@@ -75,6 +75,7 @@ struct lsm_keys {
 struct lsm_damage {
 	struct blob_uses suspects; /* runs and blob files that could not be read; the bytes mean nothing */
 	bool due, salvaging;       /* a SALVAGE job may be needed; one is under way */
+	bool lacks_room;           /* for one */
 	bool changed;              /* holes have, since the last freeze */
 	size_t listed;             /* holes in the manifest, after the flushes under way */
 	bool has_remains;          /* a TIDY job is due when no group lacks rows */

@@ -366,8 +366,21 @@ static bool is_named(const struct load *l, struct lsm_run *const *sorted, const 
 	       (l->n > 0 && bsearch(&w, sorted, l->n, sizeof *sorted, by_file) != NULL);
 }
 
+/* A missing file that somebody has put back may be the last copy of a hole's rows.  Its number is never used again. */
+static int remove_orphan(const struct load *l, int dir_fd, const char *name, const struct manifest_next *next)
+{
+	char *aside = mem_fmt("%s" RUN_DAMAGED_SUFFIX, name);
+	bool keep = l->s->damage.listed > 0 && lsm_job_is_remains(aside) && strtoull(name, NULL, 16) < next->run;
+	int r = keep ? renameat(dir_fd, name, dir_fd, aside) : unlinkat(dir_fd, name, 0);
+
+	r = r == 0 || errno == ENOENT ? 0 : -1;
+	l->s->damage.has_remains |= keep;
+	free(aside);
+	return r;
+}
+
 /* Deletes the files that the manifest does not name: uncommitted and half-written ones.  Holds the rest. */
-static int remove_orphans(const struct load *l)
+static int remove_orphans(const struct load *l, const struct manifest_next *next)
 {
 	struct lsm_run **sorted = mem_copy(l->run, l->n * sizeof *sorted);
 	struct blob_uses blobs = lsm_runs_blobs(l->run, l->n);
@@ -382,9 +395,8 @@ static int remove_orphans(const struct load *l)
 			held_add(dirfd(d), l->s->dir, e->d_name, HELD_ROWS);
 		else if (lsm_job_is_remains(e->d_name))
 			l->s->damage.has_remains = true;
-		else if (is_ours(e->d_name) && !is_manifest(e->d_name) && unlinkat(dirfd(d), e->d_name, 0) != 0 &&
-		         errno != ENOENT)
-			r = -1;
+		else if (is_ours(e->d_name) && !is_manifest(e->d_name))
+			r = remove_orphan(l, dirfd(d), e->d_name, next);
 	if (r != 0)
 		log_err("%s: %m", l->s->dir);
 	if (d != NULL)
@@ -524,7 +536,7 @@ int lsm_load(struct lsm *s, struct manifest **m, struct manifest_next *next)
 	if (r == 0)
 		r = manifest_verified(l.m);
 	if (r == 0 && !s->o.look)
-		r = remove_orphans(&l);
+		r = remove_orphans(&l, next);
 	if (r == 0)
 		r = lsm_keys_open(s, l.m, next);
 	if (r == 0) {

@@ -8,6 +8,7 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/held.h"
 #include "disk/sector.h"
 #include "disk/sqlite/sql.h"
 #include "store/block.h"
@@ -131,6 +132,8 @@ int run_salvage(const char *path, const struct manifest_run *run, struct run_rem
 		log_err("%s: read: %m", path);
 		return -1;
 	}
+	if (access(path, F_OK) != 0)
+		held_check_all(); /* a descriptor may still lead to the file */
 	to.strict = true;
 	if (run->sst)
 		return salvage_sst(&to, path, run->number);

@@ -31,6 +31,7 @@ void repair_begin(struct node *n, struct group *g)
 	r->holed |= holed;
 	canvass_close(n, &r->rows.canvass);
 	canvass_close(n, &r->changes.canvass);
+	r->changes.tally.batch = 0;
 	row_patch_close(&r->rows.patch);
 	buf_clear(&r->rows.at);
 	r->rows.lost = r->rows.unsure = false;
@@ -50,6 +51,8 @@ void repair_free(struct node *n, struct group *g)
 	row_patch_close(&r->rows.patch);
 	row_patch_close(&r->changes.borrowed);
 	buf_fini(&r->rows.at);
+	buf_fini(&r->changes.tally.at);
+	attempt_fini(&r->changes.tally.reading);
 	attempt_fini(&r->loading);
 	free(r);
 	g->repair = NULL;
@@ -194,4 +197,9 @@ bool repair_is_hopeless(const struct group *g)
 size_t repair_count(const struct node *n)
 {
 	return n->repairs.n;
+}
+
+void repair_set_unexamined(struct node *n, bool yes)
+{
+	n->repairs.unexamined = yes;
 }

@@ -16,6 +16,8 @@ bool repair_is_hopeless(const struct group *g); /* its system rows are lost, and
 size_t repair_count(const struct node *n);      /* replicas whose state is not MSG_DAMAGE_NONE */
 /* A request has met damage in the store with this id.  True: no replica has these rows. */
 bool repair_met(struct node *n, uint64_t store);
+/* The store has damage of unknown extent, so no replica may count as complete. */
+void repair_set_unexamined(struct node *n, bool yes);
 void repair_on_ask(struct node *n, struct bytes body); /* within an attempt */
 
 /* --- for replica/ */

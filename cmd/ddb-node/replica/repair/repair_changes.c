@@ -1,4 +1,5 @@
 /* Fills the holes in a change log, and gets the change records whose old images lie in a hole of the rows. */
+#include "base/mem.h"
 #include "replica/repair/repair_impl.h"
 #include "store/change_log_id.h"
 
@@ -47,18 +48,71 @@ static bool compare_segment(struct node *n, struct group *g, struct repair_chang
 	return true;
 }
 
+/* Reads a slice.  True: the tally is complete. */
+static bool tally_slice(struct node *n, struct group *g, struct repair_tally *t, uint64_t store)
+{
+	struct system_key end = change_log_key(t->newest + 1, 0);
+	struct store_cursor *rows;
+	struct store_meta meta;
+	struct bytes key, row;
+	bool more = true;
+
+	if (!attempt_begin(n, &t->reading, ATTEMPT_BACKGROUND))
+		return false;
+	attempt_reads(n, g);
+	rows = n->store.ops->remains(n->store.ctx, store, (struct hole){ .from = buf_view(&t->at) }, &meta);
+	for (size_t bytes = 0; meta.applied >= t->batch && bytes < STORE_BATCH_BYTES; bytes += key.n + row.n) {
+		more = n->store.ops->next(rows, &key, &row) && bytes_cmp(key, system_row_view(&end)) < 0;
+		if (!more)
+			break;
+		t->bytes -= key.n + row.n;
+		buf_set(&t->at, key);
+		buf_u8(&t->at, 0);
+	}
+	n->store.ops->close(rows);
+	return attempt_end_slice(n, &t->reading, g) && !more;
+}
+
+/* A block between two partitions makes holes of the segments between them, which seldom had a record in it. */
+static void give_up_unless_whole(struct node *n, struct group *g, struct repair_tally *t, struct change_log_segment *c)
+{
+	struct store_batch none = { .group = change_log_id(g->id, c->number) };
+
+	if (t->batch == 0) {
+		t->batch = c->batch;
+		t->newest = c->newest;
+		t->bytes = c->bytes;
+		buf_clear(&t->at);
+	}
+	if (!tally_slice(n, g, t, none.group))
+		return;
+	t->batch = 0;
+	if (t->bytes == 0)
+		n->store.ops->mend(n->store.ctx, mem_copy(&none, sizeof none), (struct hole){ 0 });
+	else
+		change_log_give_up(n, g, c, g->submitted.clock);
+}
+
+static bool no_member_gives(struct node *n, struct group *g, struct repair_changes *r,
+                            const struct change_log_segment *c)
+{
+	return (r->canvass.id != 0 || compare_segment(n, g, r, c)) && canvass_fails(n, g, &r->canvass) &&
+	       (!r->canvass.unsure || r->canvass.earlier != 0);
+}
+
 static bool fill_segments(struct node *n, struct group *g, struct repair_changes *r)
 {
 	struct change_log_segment *c = change_log_is_ready(n, g) ? repair_changes_holed(n, g) : NULL;
 
-	if (c == NULL || c->number != r->segment)
+	if (c == NULL || c->number != r->segment) {
 		canvass_close(n, &r->canvass);
+		r->tally.batch = 0;
+	}
 	if (c == NULL)
 		return false;
 	r->segment = c->number;
-	if ((r->canvass.id != 0 || compare_segment(n, g, r, c)) && canvass_fails(n, g, &r->canvass) &&
-	    (!r->canvass.unsure || r->canvass.earlier != 0))
-		change_log_give_up(n, g, c, g->submitted.clock);
+	if (r->tally.batch != 0 || no_member_gives(n, g, r, c))
+		give_up_unless_whole(n, g, &r->tally, c);
 	return true;
 }
 

@@ -38,10 +38,18 @@ struct repair_rows {
 	uint64_t snapshot_until;
 };
 
+struct repair_tally {           /* adds up what remains of a segment */
+	uint64_t batch;         /* the segment's last one when the tally began; 0: none is under way */
+	uint64_t newest, bytes; /* of the segment then; bytes: less the records before `at` */
+	struct buf at;
+	struct attempt reading;
+};
+
 struct repair_changes {
 	struct canvass canvass;
-	uint32_t segment;         /* which that is about, */
-	bool to_the_end;          /* and it has all records that the segment's first hole may lack */
+	uint32_t segment; /* which that is about, */
+	bool to_the_end;  /* and it has all records that the segment's first hole may lack */
+	struct repair_tally tally;
 	struct canvass borrowing; /* for the records of entries that we cannot apply */
 	uint64_t stalled;         /* the slot of the first such entry */
 	struct row_patch borrowed;

@@ -80,7 +80,7 @@ bool repair_awaits_snapshot(const struct node *n, const struct group *g)
 /* One replica at a time, because the disk holds its rows twice for a while. */
 static void want_snapshot(struct node *n, struct group *g, struct repair_rows *r)
 {
-	if (repair_awaits_snapshot(n, replica_find(n, n->repairs.by_snapshot)))
+	if (replica_disk_full(n) || repair_awaits_snapshot(n, replica_find(n, n->repairs.by_snapshot)))
 		return;
 	if (group_is_leader(g) && !repair_hand_over(n, g))
 		return;

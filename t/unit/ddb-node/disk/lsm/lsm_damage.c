@@ -177,6 +177,10 @@ TEST(a_short_or_missing_run_is_a_larger_hole)
 	CHECK_INT(unlink(newer), 0);
 	restart(&b);
 	WAIT(&b, (lsm_poll(b.s), b.holed == 1));
+	restart(&b);
+	CHECK_INT(file_replace(newer, BYTES_LIT("put back too late"), 0), 0);
+	restart(&b);
+	CHECK_INT(files(&b, ".run.damaged"), 1);
 	CHECK_INT(refused(&b, G, 0, ROWS), ROWS);
 	mend_and_stop(&b);
 }

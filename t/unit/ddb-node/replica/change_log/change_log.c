@@ -469,6 +469,23 @@ TEST(a_hole_in_the_same_records_of_all_replicas_is_told_to_readers)
 	stop();
 }
 
+TEST(the_only_replica_keeps_a_segment_whose_hole_has_taken_no_record)
+{
+	struct system_key from, until;
+	uint64_t segment;
+
+	start_with_changes(1);
+	from = change_log_key(all(1, LABEL)->v[5].time, 2);
+	until = change_log_key(all(1, LABEL)->v[6].time, 0);
+	segment = change_log_id(BASE, replica_find(up(1)->n, BASE)->change_log.v[0].number);
+	CHECK(store_mem_hole(up(1)->store, segment, (struct hole){ system_row_view(&from), system_row_view(&until) }, 1));
+	put_numbers(20, 25);
+	run(1000000);
+	check_numbers(all(1, LABEL), 0, 25);
+	CHECK_INT(repair_count(up(1)->n), 0);
+	stop();
+}
+
 TEST(a_replica_borrows_the_records_whose_old_images_it_has_lost)
 {
 	uint32_t segment;
@@ -626,6 +643,7 @@ X(changes_that_no_member_has_are_lost_until_they_expire)
 X(a_stream_ends_and_another_one_begins)
 X(holes_in_different_records_of_all_replicas_lose_none)
 	X(a_hole_in_the_same_records_of_all_replicas_is_told_to_readers)
+	X(the_only_replica_keeps_a_segment_whose_hole_has_taken_no_record)
 	X(a_replica_borrows_the_records_whose_old_images_it_has_lost)
 	X(copies_become_whole_although_their_source_dies_at_once)
 X(replicas_know_the_last_change_that_was_trimmed_and_whether_that_was_early)
