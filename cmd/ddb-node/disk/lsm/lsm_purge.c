@@ -16,6 +16,12 @@
 
 #define SEARCH_USES_MAX 50000 /* uses of blob files that one search for an old key looks at; that takes milliseconds */
 
+/* A job on it would be aborted again and again, while its salvage waits for the room that other runs could give. */
+static bool is_suspect(const struct lsm *s, const struct lsm_run *f)
+{
+	return blob_uses_of(&s->damage.suspects, f->info.number) > 0;
+}
+
 static struct lsm_job *job_new(const struct lsm *s, enum lsm_job_kind kind)
 {
 	struct lsm_job *job = lsm_job_new(kind);
@@ -39,7 +45,7 @@ static struct lsm_job *next_measure(struct lsm *s)
 	for (size_t i = 0; i < lsm_view_count(v) && !found; i++) {
 		struct lsm_run *f = lsm_view_run(v, i);
 
-		if (f->dead.drops == s->drops || f->info.old_format)
+		if (f->dead.drops == s->drops || f->info.old_format || is_suspect(s, f))
 			continue;
 		if (job == NULL)
 			job = job_new(s, LSM_JOB_MEASURE);
@@ -118,7 +124,8 @@ static struct lsm_job *next_purge(struct lsm *s)
 	for (size_t i = 0; i < lsm_view_count(v); i++) {
 		const struct lsm_run *f = lsm_view_run(v, i);
 
-		if (f->dead.bytes > most && is_worth_it(s, f) && lsm_purge_find_room(s, purged_bytes(f))) {
+		if (f->dead.bytes > most && !is_suspect(s, f) && is_worth_it(s, f) &&
+		    lsm_purge_find_room(s, purged_bytes(f))) {
 			most = f->dead.bytes;
 			best = i;
 		}
@@ -137,7 +144,7 @@ static struct lsm_job *next_collection(struct lsm *s)
 		struct blob_uses victims = { 0 };
 
 		lsm_blob_list_victims(s, f, false, &victims);
-		if (victims.n > 0 && lsm_purge_find_room(s, f->shape.file_bytes + victims.bytes)) {
+		if (victims.n > 0 && !is_suspect(s, f) && lsm_purge_find_room(s, f->shape.file_bytes + victims.bytes)) {
 			struct lsm_job *job = purge_new(s, i);
 
 			job->victims = victims;
@@ -190,7 +197,8 @@ static struct lsm_job *next_sample(const struct lsm *s)
 		const struct overlap_node *x = &t->node[i];
 		struct lsm_run *f = lsm_run_of(x->run);
 
-		if (f->obsolete.search != s->search && (x->parent != OVERLAP_NONE || !overlap_is_base(x))) {
+		if (f->obsolete.search != s->search && !is_suspect(s, f) &&
+		    (x->parent != OVERLAP_NONE || !overlap_is_base(x))) {
 			struct lsm_job *job = job_new(s, LSM_JOB_MEASURE);
 
 			MEM_PUSH(job->input, job->ninput, f);
@@ -219,7 +227,7 @@ static struct lsm_job *next_obsolete(const struct lsm *s, unsigned divisor)
 	for (size_t i = 0; i < s->view->items->tree.n; i++) {
 		const struct lsm_run *f = lsm_view_run(s->view, i);
 
-		if (obsolete_bytes(f) > MAX(most, disk_bytes(f) / divisor) &&
+		if (obsolete_bytes(f) > MAX(most, disk_bytes(f) / divisor) && !is_suspect(s, f) &&
 		    lsm_purge_find_room(s, f->shape.file_bytes - f->obsolete.file_bytes)) {
 			most = obsolete_bytes(f);
 			best = i;
