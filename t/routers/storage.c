@@ -237,6 +237,10 @@ void wal_disk_probe(struct wal_disk *d) {}
 uint64_t wal_disk_stalled_us(struct wal_disk *d, uint64_t now_us) { return 0; }
 bool lsm_is_compacting(const struct lsm *l) { return false; }
 uint64_t lsm_unflushed_bytes(const struct lsm *l) { return 0; }
+uint64_t lsm_queued_bytes(const struct lsm *l) { return 0; }
+uint64_t lsm_damaged_files(const struct lsm *l) { return 0; }
+bool lsm_salvage_lacks_room(const struct lsm *l) { return false; }
+void lsm_suspect(struct lsm *l, uint64_t file) { abort(); }
 void lsm_flush(struct lsm *l) {}
 void lsm_reclaim(struct lsm *l, bool disk_full) {}
 void lsm_blob_allow(struct lsm *l) {}
