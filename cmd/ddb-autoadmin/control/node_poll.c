@@ -34,6 +34,21 @@ static void note_responsive(struct autoadmin_node *n, bool answered)
 	log_info("node %s %s", n->name, answered ? "answers again" : "does not answer");
 }
 
+static void note_own_pause(struct autoadmin *a)
+{
+	if (a->now >= a->nodes->ticked_at + POLL_DEADLINE_MS / 2)
+		a->nodes->resumed_at = a->now;
+	a->nodes->ticked_at = a->now;
+}
+
+/* The answer may have waited in our socket.  The next timeout counts, or a slow autoadmin would never notice a hang. */
+static bool is_excused(struct autoadmin_node *n, enum core_outcome outcome)
+{
+	note_own_pause(n->a);
+	n->poll.excused = outcome != CORE_ANSWERED && !n->poll.excused && n->a->nodes->resumed_at > n->poll.asked_at;
+	return n->poll.excused;
+}
+
 /* The format level that the node's store would profit from. */
 static unsigned level_for_store(const struct autoadmin_node *n)
 {
@@ -83,7 +98,7 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 
 	n->poll.asking = false;
 	n->poll.done_at = n->poll.answered_at = n->a->now;
-	if (node_is_connected(n))
+	if (!is_excused(n, outcome) && node_is_connected(n))
 		note_responsive(n, outcome == CORE_ANSWERED);
 	if (outcome != CORE_ANSWERED || type != MSG_node_state || !msg_get_node_state(body, &m, MSG_VERSION) ||
 	    m.incarnation != n->incarnation)
@@ -156,7 +171,7 @@ static void send_node_list(struct autoadmin *a, struct autoadmin_node *n)
 static bool is_status_due(const struct autoadmin_node *n, bool fast)
 {
 	uint64_t rest_ms = autoadmin_rest_ms(n->poll.took_ms,
-	                                     fast || n->poll.done_at == 0 ? POLL_REST_FAST : POLL_REST);
+	                                     fast || !n->known || n->poll.done_at == 0 ? POLL_REST_FAST : POLL_REST);
 
 	if (n->poll.asking || n->a->now < n->poll.answered_at + rest_ms)
 		return false;
@@ -168,6 +183,7 @@ void node_poll_tick(struct autoadmin *a, bool busy)
 	/* Answers to commands tell when a new table is up.  If none has come up for a while, an answer may be lost. */
 	bool late = a->state->creating > 0 && a->now >= a->state->created_at + POLL_FAST_MS;
 
+	note_own_pause(a);
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		struct autoadmin_node *n = a->nodes->v[i];
 

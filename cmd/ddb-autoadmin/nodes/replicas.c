@@ -13,11 +13,12 @@ struct group_reports { /* of one group */
 	struct replica_report *first; /* in the order of the nodes' numbers */
 };
 
+/* Ids are consecutive, and so are their own hash.  A pass over a table then finds the buckets in the cache. */
 static struct group_reports *find_group(const struct autoadmin *a, uint64_t group)
 {
 	struct group_reports *r;
 
-	HASH_FIND(hh, a->replicas->by_group, &group, sizeof group, r);
+	HASH_FIND_BYHASHVALUE(hh, a->replicas->by_group, &group, sizeof group, (unsigned)group, r);
 	return r;
 }
 
@@ -58,7 +59,7 @@ static struct replica_report *add_report(struct autoadmin_node *n, uint64_t grou
 	if (r == NULL) {
 		r = mem_new(sizeof *r);
 		*r = (struct group_reports){ .group = group };
-		HASH_ADD(hh, n->a->replicas->by_group, group, sizeof r->group, r);
+		HASH_ADD_BYHASHVALUE(hh, n->a->replicas->by_group, group, sizeof r->group, (unsigned)group, r);
 	}
 	at = &r->first;
 	while (*at != NULL && (*at)->node->number < n->number)

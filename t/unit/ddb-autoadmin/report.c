@@ -113,7 +113,29 @@ TEST(groups_without_a_leader_are_asked_about_in_turns)
 	end();
 }
 
-CHECK_MAIN(X(a_report_has_all_tables_or_none)
+static void stand_still_while_asking(void)
+{
+	fake_pass(&fleet.h, 1100);
+	core_tick(fleet.h.a, fleet.h.now);
+	fake_pass(&fleet.h, 2000);
+	while (fake_call_of(&fleet.h, MSG_node_status) != NULL)
+		fake_end_call(&fleet.h, fake_call_of(&fleet.h, MSG_node_status), CORE_LOST, 0, BYTES_NONE);
+	fleet_run(0);
+	ask(admin_report());
+}
+
+TEST(an_autoadmin_that_stood_still_asks_again_before_it_calls_a_node_down)
+{
+	begin(3, PARTS);
+	stand_still_while_asking();
+	CHECK(told.nodes[0].up && told.leaderless == 0);
+	stand_still_while_asking();
+	CHECK(!told.nodes[0].up && told.leaderless == TABLES * PARTS);
+	end();
+}
+
+CHECK_MAIN(X(an_autoadmin_that_stood_still_asks_again_before_it_calls_a_node_down)
+	   X(a_report_has_all_tables_or_none)
 	   X(the_pages_have_each_table_once_although_earlier_ones_are_deleted)
 	   X(partitions_without_a_leader_are_a_trouble_from_the_first_report_on)
 	   X(a_node_that_has_restarted_leads_nothing_until_it_has_reported)
