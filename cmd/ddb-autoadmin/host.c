@@ -1,12 +1,15 @@
 #include "host.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 #include <uthash.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
 #include "calls/trouble.h"
 #include "host_nodes.h"
+
+#define SLOWDOWN_MAX 20 /* work that takes more than so many times its CPU time has met a pause */
 
 struct host_peer {
 	UT_hash_handle hh;
@@ -27,6 +30,9 @@ struct host {
 	uv_timer_t tick, scrub;
 	uint64_t tick_at; /* for which the timer is set; 0: it is not */
 	uv_prepare_t turn;
+	struct {
+		uint64_t ms, cpu_ms, read_at;
+	} work;                      /* as of the last env_cpu_ms */
 	struct trouble findings;     /* of the scrub, in this home */
 	struct net_peer *autoadmins; /* the active one is told of the findings; NULL: there were none yet */
 };
@@ -135,10 +141,16 @@ static uint64_t env_wall_us(void *ctx)
 	return clock_wall_us();
 }
 
+/* Under a CPU limit, a tenth of a core may be all that the host has.  So the wait for a core counts, too. */
 static uint64_t env_cpu_ms(void *ctx)
 {
-	(void)ctx;
-	return clock_cpu_ms();
+	struct host *h = ctx;
+	uint64_t cpu_ms = clock_cpu_ms(), now = clock_ms();
+
+	h->work.ms += MIN(now - h->work.read_at, SLOWDOWN_MAX * (cpu_ms - h->work.cpu_ms));
+	h->work.cpu_ms = cpu_ms;
+	h->work.read_at = now;
+	return h->work.ms;
 }
 
 static void env_nodes_discovered(void *ctx, struct bytes nodes)

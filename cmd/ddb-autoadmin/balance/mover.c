@@ -133,10 +133,11 @@ static bool has_transfers_left(const struct autoadmin_node *n)
 	return n->load.transfers < planner_transfers_max(n->load.replicas);
 }
 
-/* False: nothing was sent. */
+/* False: nothing was sent.  A transfer is repeated only when a later report shows that it has failed. */
 static bool hand_over(struct autoadmin *a, struct group_view *g, struct autoadmin_node *to)
 {
-	if (to == NULL || !has_transfers_left(g->leader) || !may_ask(a, g))
+	if (to == NULL || !has_transfers_left(g->leader) ||
+	    replicas_on(g->leader, g->p->group)->asked_at < g->p->handed_at || !may_ask(a, g))
 		return false;
 	g->leader->load.transfers++;
 	g->leader->load.leads--;

@@ -1,6 +1,7 @@
 #include "plan/planner.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "plan/planner_impl.h"
@@ -81,13 +82,12 @@ bool planner_may_move(const struct plan *p, uint16_t node)
 /* A pass takes time in proportion to the partitions, so the number of passes must not grow with them. */
 uint32_t planner_transfers_max(uint64_t replicas)
 {
-	return TRANSFERS_OF_NODE + (uint32_t)(replicas / REPLICAS_PER_TRANSFER);
+	return (uint32_t)MAX(TRANSFERS_OF_NODE, replicas / REPLICAS_PER_TRANSFER);
 }
 
-bool planner_may_transfer(const struct plan *p, uint16_t from, bool idle)
+bool planner_may_transfer(const struct plan *p, uint16_t from)
 {
-	return p->c->at_once ||
-	       p->transfers[from] < (idle ? planner_transfers_max(p->c->node[from].replicas) : TRANSFERS_OF_NODE);
+	return p->c->at_once || p->transfers[from] < planner_transfers_max(p->c->node[from].replicas);
 }
 
 static bool remembers(const struct plan *p, const struct planner_partition_memory *m)

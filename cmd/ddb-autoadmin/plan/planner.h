@@ -124,7 +124,7 @@ struct planner_step {
  */
 size_t planner_plan(struct planner_cluster *c, uint64_t now, struct planner_step *steps, size_t max);
 
-uint32_t planner_transfers_max(uint64_t replicas); /* of idle leaderships that such a node gives up in one pass */
+uint32_t planner_transfers_max(uint64_t replicas); /* leaderships that such a node gives up in one pass */
 uint32_t planner_moves_max(size_t nodes);          /* replicas that move at the same time in a cluster of this size */
 /* How much new replicas should avoid n: a sum of enum planner_shuns, by its disk and n->pressure. */
 unsigned planner_shuns(const struct planner_node *n, uint32_t mean);

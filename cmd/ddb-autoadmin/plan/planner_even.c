@@ -160,8 +160,8 @@ static void fill_with_leaders(struct plan *p, uint16_t to, bool idle, uint32_t l
 		uint16_t from = is_candidate(x, idle) ? x->member[x->leader] : to;
 
 		if (node[from].leads >= node[to].leads + 2 && is_still(p, &node[from]) &&
-		    node[to].pressure + x->leader_heat - x->follower_heat <= limit &&
-		    planner_may_transfer(p, from, idle) && !planner_rests(p, x, to))
+		    node[to].pressure + x->leader_heat - x->follower_heat <= limit && planner_may_transfer(p, from) &&
+		    !planner_rests(p, x, to))
 			take_step(p,
 			          (struct planner_step){ .action = PLANNER_LEAD,
 			                                 .reason = PLANNER_COUNT,

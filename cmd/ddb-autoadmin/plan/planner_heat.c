@@ -134,8 +134,7 @@ static bool is_allowed(const struct plan *p, const struct planner_step *step)
 {
 	if (planner_rests(p, &p->c->partition[step->partition], step->to))
 		return false;
-	return step->action == PLANNER_LEAD ? planner_may_transfer(p, step->from, false)
-	                                    : planner_may_move(p, step->from);
+	return step->action == PLANNER_LEAD ? planner_may_transfer(p, step->from) : planner_may_move(p, step->from);
 }
 
 /*

@@ -49,7 +49,7 @@ bool planner_in_round(const struct plan *p);
 void planner_prolong_round(struct plan *p);
 
 /* Budgets. */
-bool planner_may_transfer(const struct plan *p, uint16_t from, bool idle);
+bool planner_may_transfer(const struct plan *p, uint16_t from);
 bool planner_may_move(const struct plan *p, uint16_t node); /* from it or to it */
 /* Hysteresis: x has moved a moment ago, or has left `to` recently. */
 bool planner_rests(const struct plan *p, const struct planner_partition *x, uint16_t to);

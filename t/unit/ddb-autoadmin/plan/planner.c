@@ -1,6 +1,8 @@
 /* cmd/ddb-autoadmin/plan/planner.c: one example for each rule. */
 #include "cmd/ddb-autoadmin/plan/planner.h"
 
+#include <stdlib.h>
+
 #include "base/mem.h"
 #include "check.h"
 
@@ -96,6 +98,35 @@ TEST(leaderships_leave_a_node_that_stays_hot)
 	for (int i = 0; i < 3; i++)
 		CHECK_INT(w.node[i].pressure, 30 * PC);
 	CHECK_INT(settle(&w, 3600), 0);
+}
+
+static unsigned plans_to_spread_leaders(size_t partitions)
+{
+	struct planner_partition *part = mem_new(partitions * sizeof *part);
+	unsigned plans = 0;
+	struct world w;
+
+	begin(&w, 6);
+	w.c.partition = part;
+	w.c.npartitions = partitions;
+	for (size_t i = 0; i < partitions; i++) {
+		uint16_t first = i % 2 == 0 ? A1 : A2;
+
+		part[i] = (struct planner_partition){ .member = { first, first + 1, first + 2 }, .nmembers = 3, .settled = true };
+	}
+	while (planner_plan(&w.c, w.now += 1000, w.step, ARRAY_LEN(w.step)) > 0) {
+		plans++;
+		for (size_t i = 0; i < partitions; i++)
+			part[i].settled = true;
+	}
+	CHECK(w.node[A1].leads <= partitions / 6 + 1);
+	free(part);
+	return plans;
+}
+
+TEST(ten_times_the_leaderships_are_spread_in_less_than_twice_the_plans)
+{
+	CHECK(plans_to_spread_leaders(18000) < 2 * plans_to_spread_leaders(1800));
 }
 
 TEST(short_bursts_move_nothing)
@@ -392,7 +423,8 @@ TEST(nodes_that_share_a_crowded_disk_are_balanced_all_the_same)
 	CHECK_INT(w.node[A2].replicas, 2);
 }
 
-CHECK_MAIN(X(leaderships_leave_a_node_that_stays_hot)
+CHECK_MAIN(X(ten_times_the_leaderships_are_spread_in_less_than_twice_the_plans)
+	   X(leaderships_leave_a_node_that_stays_hot)
            X(short_bursts_move_nothing) X(a_node_that_is_barely_hot_is_watched_for_longer)
            X(a_node_below_half_of_saturation_waits_longer_for_a_split)
           
