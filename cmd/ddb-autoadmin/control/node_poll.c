@@ -103,12 +103,6 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	if (outcome != CORE_ANSWERED || type != MSG_node_state || !msg_get_node_state(body, &m, MSG_VERSION) ||
 	    m.incarnation != n->incarnation)
 		return;
-	if (m.next_group != 0) {
-		replicas_reported_part(n, m.groups);
-		n->poll.took_ms += autoadmin_cpu_ms(n->a) - began;
-		request_next_page(n, &m);
-		return;
-	}
 	n->sick = m.result == RESULT_UNAVAILABLE;
 	n->slow = m.result == RESULT_OVERLOADED;
 	n->full = m.result == RESULT_DISK_FULL;
@@ -118,6 +112,12 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	n->repairing = m.repairing;
 	n->repair_bytes = m.repair_bytes;
 	note_standing(n, &m);
+	if (m.next_group != 0) {
+		replicas_reported_part(n, m.groups);
+		n->poll.took_ms += autoadmin_cpu_ms(n->a) - began;
+		request_next_page(n, &m);
+		return;
+	}
 	replicas_reported(n, m.groups);
 	if (n->a->level->current < FORMAT_LEVEL_SST && lease_active(n->a))
 		level_may(n->a, level_for_store(n));

@@ -50,7 +50,7 @@ struct autoadmin_node {
 	unsigned commands; /* about groups, which it has not answered yet */
 	struct {
 		bool asking;
-		bool excused; /* the last request has timed out while this process stood still */
+		bool excused;   /* the last request has timed out while this process stood still */
 		bool continued; /* some pages of the answer have arrived */
 		uint64_t asked_at, answered_at;
 		uint64_t status_at;   /* when the last status that has arrived was requested */

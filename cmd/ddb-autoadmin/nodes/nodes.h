@@ -15,11 +15,11 @@ struct nodes {
 	size_t nremoved;
 	char **lost; /* the addresses of nodes that were removed as lost, oldest first */
 	size_t nlost;
-	uint32_t highest_number; /* that a node has or had */
-	uint64_t list_version;   /* grows with every change of v */
-	bool reported;           /* a status has arrived since the last reconciliation of all tables */
+	uint32_t highest_number;        /* that a node has or had */
+	uint64_t list_version;          /* grows with every change of v */
+	bool reported;                  /* a status has arrived since the last reconciliation of all tables */
 	uint64_t ticked_at, resumed_at; /* the last tick; the last one after this process had stood still */
-	uint64_t reconcile_ms;   /* the CPU time of that reconciliation, which every status costs */
+	uint64_t reconcile_ms;          /* the CPU time of that reconciliation, which every status costs */
 };
 
 /*

@@ -61,7 +61,8 @@ static uint64_t count_missing(struct rpc *l, const struct cluster *c)
 
 /*
  * The catalogue needs only a quorum of its own nodes, but a script that runs `ddb status` next expects all nodes, and a
- * leader for each partition.  The cluster serves without these, so the wait ends when they stop coming, and well before --wait would fail the start.
+ * leader for each partition.  The cluster serves without these, so the wait ends when they stop coming, and well before
+ * --wait would fail the start.
  */
 static void await_nodes(struct up *u)
 {
