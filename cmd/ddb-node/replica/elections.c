@@ -39,6 +39,9 @@ static void move_to(struct node *n, struct group *g, enum election_place to)
 		TAILQ_INSERT_TAIL(&e->list[to], g, election.next);
 	e->running = e->running + (to == ELECTION_RUNNING) - (from == ELECTION_RUNNING);
 	e->queued = e->queued + is_queue(to) - is_queue(from);
+	e->insisting -= g->election.insists;
+	g->election.insists = from == ELECTION_URGENT && to == ELECTION_RUNNING && g->election.failed;
+	e->insisting += g->election.insists;
 	g->election.place = to;
 	g->election.since = n->now;
 }
@@ -191,8 +194,9 @@ static bool has_its_turn(const struct node *n, const struct group *g)
 	};
 	enum election_place p = g->election.place;
 	uint64_t since = MAX(g->election.since, n->elections.put_off_at[p]);
+	unsigned running = n->elections.running - (p == ELECTION_URGENT ? 0 : n->elections.insisting);
 
-	return 2 * n->elections.running < rule[p].halves * n->opt.campaigns_max &&
+	return 2 * running < rule[p].halves * n->opt.campaigns_max &&
 	       n->now >= since + rule[p].timeouts * (n->opt.election_us + px_slack_us(&g->px, n->now));
 }
 

@@ -150,6 +150,7 @@ struct election {
 	uint64_t used_at; /* of the last write, or the last request that found no leader; 0: never */
 	uint32_t heir;    /* px_heir when it was queued */
 	bool failed;
+	bool insists; /* it runs as urgent, although it has failed before */
 };
 
 struct group {
@@ -253,7 +254,7 @@ struct sync_wait {
 struct elections {
 	TAILQ_HEAD(, group) list[ELECTION_PLACES];
 	uint64_t put_off_at[ELECTION_PLACES]; /* the wait of that queue has begun again */
-	unsigned running, queued;
+	unsigned running, insisting, queued;
 };
 
 /* A leadership in a peer's list for which we grant no lease. */

@@ -181,6 +181,27 @@ TEST(a_group_that_was_just_written_goes_first)
 	stop();
 }
 
+static enum fate cut_off_first_half(const struct packet *p)
+{
+	return p->type == MSG_px && load_u64(p->body) < FIRST + MANY / 2 ? LOSE : DELIVER;
+}
+
+TEST(requests_for_groups_without_a_quorum_do_not_starve_idle_groups)
+{
+	begin(MANY);
+	node_down(1);
+	w.fate = cut_off_first_half;
+	for (unsigned i = 0; i < 20; i++) {
+		for (uint64_t id = FIRST; id < FIRST + MANY / 2; id += 3) {
+			ask(2, id);
+			ask(3, id);
+		}
+		run(SECOND / 4);
+	}
+	CHECK_INT(served(), MANY - MANY / 6);
+	stop();
+}
+
 TEST(the_successors_of_a_node_that_stops_take_turns)
 {
 	begin(MANY);
@@ -274,7 +295,8 @@ TEST(nodes_that_pause_all_the_time_still_replace_a_dead_leader)
 	stop();
 }
 
-CHECK_MAIN(X(after_a_restart_each_group_elects_once_and_the_leaders_are_spread)
+CHECK_MAIN(X(requests_for_groups_without_a_quorum_do_not_starve_idle_groups)
+	   X(after_a_restart_each_group_elects_once_and_the_leaders_are_spread)
 	   X(the_end_of_one_election_begins_the_next)
 	   X(a_group_that_a_request_waits_for_goes_first)
 	   X(a_group_that_was_just_written_goes_first)
