@@ -29,7 +29,7 @@ static int64_t log_bytes(void *arg)
 
 static int64_t repairing(void *arg)
 {
-	return (int64_t)wal_bytes(replica_wal(((struct node_metrics *)arg)->node));
+	return (int64_t)repair_count(((struct node_metrics *)arg)->node);
 }
 
 static int64_t torn_tail(void *arg)
