@@ -73,8 +73,15 @@ add_item() {
 	starts_with_all_items
 }
 
-replace_wal() {
-	mv "$A/wal" "$TEMP/wal" && cp -a "$TEMP/wal" "$A/wal"
+# The node is paused, because it may make new files while rm runs.
+remove_node() {
+	local pid
+	pid=$(pid_of ddb-node a)
+	kill -STOP "$pid" && wait_for rm -r "$A" && kill -CONT "$pid"
+}
+
+replace_segment() {
+	cp "$A/wal/000000000001.seg" "$A/copy" && mv "$A/copy" "$A/wal/000000000001.seg"
 }
 
 # bats test_tags=long
@@ -83,7 +90,7 @@ replace_wal() {
 	fill --replicas 1
 	cluster_stop
 	cluster_start
-	for harm in "rm $A/store/*.run" "rm $A/store/*.db*" "rm $A/identity" "mv $A/store $TEMP" replace_wal "rm -r $A"; do
+	for harm in "rm $A/store/*.run" "rm $A/store/*.db*" "rm $A/identity" "mv $A/store $TEMP" replace_segment remove_node; do
 		$harm
 		wait_for has_restored $((++times))
 		add_item
@@ -141,4 +148,14 @@ replace_wal() {
 	bad_sector "$A"/store/*.db 8192
 	ddb rescue --yes
 	starts_with_all_items
+}
+
+# bats test_tags=long
+@test "deleted: a node that cannot restore all of its log gives up its incarnation" {
+	fill
+	mkdir "$A/wal/000000000001.seg.new"
+	rm "$A/wal/000000000001.seg"
+	wait_for grep -x 'incarnation 4' "$A/identity"
+	assert_file_exist "$A/lost-log-identity"
+	assert_equal "$(ddb scan items --count)" "$ITEMS"
 }

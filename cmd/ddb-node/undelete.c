@@ -51,7 +51,7 @@ static void execute_self(const struct held_file *all, size_t n)
 
 	memcpy(args, head, sizeof head);
 	for (const struct held_file *f = all; f < all + n; f++)
-		if (fcntl(f->fd, F_SETFD, 0) == 0)
+		if (fcntl(f->fd, F_SETFD, 0) == 0 || f->kind == HELD_SEGMENT)
 			*next++ = mem_fmt("%d:%d:%s", (int)f->kind, f->fd, f->name + strlen(armed.id->dir) + 1);
 	sigfillset(&signals); /* SIGTERM would take the last copy of the files with it */
 	pthread_sigmask(SIG_SETMASK, &signals, NULL);
@@ -143,19 +143,27 @@ static bool name_file(const struct held_file *f)
 	return ok;
 }
 
-/* A part of the log could pass for all of it.  So segments get their names only when all are written. */
-static size_t restore_kind(const struct held_file *all, size_t n, enum held_kind kind)
+/* A part of the log could pass for all of it.  So the node has no identity until every segment is back. */
+static bool restore_log(const char *dir, const struct held_file *all, size_t n, size_t *restored)
 {
-	size_t restored = 0;
-	bool whole = true;
+	char *identity = mem_fmt("%s/identity", dir), *aside = mem_fmt("%s/lost-log-identity", dir);
+	bool whole = true, moved = false;
 
-	for (const struct held_file *f = all; f < all + n; f++)
-		if (f->kind == kind && kind == HELD_SEGMENT)
-			whole = whole && stage_file(f);
-	for (const struct held_file *f = all; f < all + n; f++)
-		if (f->kind == kind)
-			restored += (kind == HELD_SEGMENT ? whole : stage_file(f)) && name_file(f);
-	return restored;
+	for (const struct held_file *f = all; f < all + n; f++) {
+		if (f->kind != HELD_SEGMENT)
+			continue;
+		if (!moved && (moved = rename(identity, aside) == 0))
+			file_sync(dir);
+		if (stage_file(f) && name_file(f))
+			++*restored;
+		else
+			whole = false;
+	}
+	if (moved && whole && (rename(aside, identity) != 0 || file_sync(dir) != 0))
+		file_failed(identity);
+	free(identity);
+	free(aside);
+	return whole;
 }
 
 /* False: the file still has its name, or the argument is malformed. */
@@ -168,7 +176,7 @@ static bool find_gone(const char *dir, const char *arg, struct held_file *out)
 		return false;
 	*out = (struct held_file){ .name = mem_fmt("%s/%s", dir, arg + name), .fd = fd, .kind = (enum held_kind)kind };
 	snprintf(own, sizeof own, "/proc/self/fd/%d", fd);
-	if (!file_is_same(own, out->name))
+	if (fd >= 0 ? !file_is_same(own, out->name) : access(out->name, F_OK) != 0)
 		return true;
 	free(out->name);
 	return false;
@@ -178,14 +186,18 @@ static void restore_files(const char *dir, char **args)
 {
 	struct held_file *gone = NULL, f;
 	size_t n = 0, restored = 0;
+	bool whole;
 
 	restore_directory(dir, "wal");
 	restore_directory(dir, "store");
 	for (; *args != NULL; args++)
 		if (find_gone(dir, *args, &f))
 			MEM_PUSH(gone, n, f);
-	for (enum held_kind kind = HELD_SEGMENT; kind <= HELD_ROWS; kind++)
-		restored += restore_kind(gone, n, kind);
+	whole = restore_log(dir, gone, n, &restored);
+	for (enum held_kind kind = HELD_STATE; kind <= HELD_ROWS; kind++)
+		for (size_t i = 0; i < n; i++)
+			if (gone[i].kind == kind && (whole || !file_has_ending(gone[i].name, "/identity")))
+				restored += stage_file(&gone[i]) && name_file(&gone[i]);
 	log_err("%s was deleted, renamed or replaced while the node ran; the node has restored %zu of %zu such files, "
 	        "and must start again; see DELETED FILES in ddb-node(8)",
 	        n > 0 ? gone[0].name : "a file", restored, n);

@@ -36,7 +36,7 @@ void held_start(unsigned descriptors, void (*gone)(const struct held_file *all, 
 	held.gone = gone;
 }
 
-/* Rows leave a quarter of the descriptors to the files that no other replica has. */
+/* Rows leave half of the descriptors to the files that no other replica has. */
 static struct holding *hold(int dir_fd, const char *name, const char *whole, enum held_kind kind)
 {
 	struct holding *h;
@@ -46,7 +46,7 @@ static struct holding *hold(int dir_fd, const char *name, const char *whole, enu
 		return NULL;
 	h = mem_new(sizeof *h);
 	h->file = (struct held_file){ mem_str(whole), -1, kind, st.st_ino };
-	if (held.used < held.descriptors - (kind == HELD_ROWS ? held.descriptors / 4 : 0))
+	if (held.used < held.descriptors - (kind == HELD_ROWS ? held.descriptors / 2 : 0))
 		h->file.fd = openat(dir_fd, name, O_RDONLY | O_CLOEXEC);
 	held.used += h->file.fd >= 0;
 	HASH_ADD_KEYPTR(hh, held.all, h->file.name, strlen(whole), h);

@@ -18,6 +18,7 @@
 #define BACKUP_MAGIC "ddbsqlb1"
 #define BACKUP_BYTES_MAX ((size_t)1 << 30)
 #define BACKUP_SLACK_BYTES (256u << 10) /* a file of twice its dump and this much is compacted */
+#define BACKUP_LAG_MAX (1 << 24)        /* a database that is further ahead has a flipped bit */
 
 struct sql_backup {
 	int dir;
@@ -263,13 +264,13 @@ static int rebuild_database(const struct sql_backup *b, const char *path, const 
 static int reconcile(struct sql_backup *b, sqlite3 *own, const char *path, const char *progress)
 {
 	struct buf ours = { .max = BACKUP_BYTES_MAX }, theirs = { .max = BACKUP_BYTES_MAX };
-	int64_t reached;
+	int64_t reached, known = number_of(own, progress);
 	int rc = inspect_database(path, progress, &reached, &theirs), r = 0;
 
 	if (rc == SQLITE_BUSY || rc == SQLITE_FULL) {
 		log_err("%s: %s", path, sqlite3_errstr(rc));
 		r = -1;
-	} else if (reached > number_of(own, progress) || dump_database(own, &ours) != SQLITE_OK) {
+	} else if ((reached > known && reached - known < BACKUP_LAG_MAX) || dump_database(own, &ours) != SQLITE_OK) {
 		r = sql_backup_remove(b);
 	} else if (rc != SQLITE_OK || !bytes_eq(buf_view(&ours), buf_view(&theirs))) {
 		r = rebuild_database(b, path, (const char *)ours.p);
