@@ -374,6 +374,7 @@ enum catalogue_trouble msg_compat_event_trouble(struct bytes event)
 		{ "link", "the links to other hosts work again for ", NULL },
 		{ "settings", "the settings are in order again for ", "changed: " },
 		{ "backup", "nothing is left to do about ", "table " },
+		{ "damage", "no damaged items are left in ", NULL },
 	};
 	struct bytes kind = json_member_find(event, BYTES_LIT("kind")), unused;
 
