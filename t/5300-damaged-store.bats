@@ -286,6 +286,25 @@ start_among_released_nodes() {
 	wait_for ddb-scrub run --level sums --limit-rate 1G
 }
 
+# bats test_tags=long
+@test "after a rollback to 72cd8ac3 a hole is not taken for absent rows, and today's version opens what that leaves" {
+	local id released
+	expect_faults
+	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
+	fill_and_stop --replicas 1
+	mapfile -t id < <(in_order)
+	hurt a "${id[150]}"
+	ddb up -d --port "$DDB_PORT" 3>&-
+	only_its_block_fails "${id[150]}" "${id[50]}"
+	ddb down
+	PATH=$released:$PATH ddb up -d --port "$DDB_PORT" 3>&-
+	assert_equal "$(grep -c 'its store was damaged or is missing' "$DDB_HOME/log/node-a.log")" 1
+	ddb down
+	ddb up -d --port "$DDB_PORT" 3>&-
+	ddb get items "${id[-1]}" | grep -q 'GOODVALUE 9 '
+	assert_dir_exists "$DDB_HOME/node-a/store/left-1"
+}
+
 @test "a check of a directory that is no store fails, and says what to name" {
 	run ddb-node --check "$BATS_TEST_TMPDIR"
 	assert_failure 2

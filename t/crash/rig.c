@@ -103,6 +103,7 @@ static bool open_store(struct rig *h, const char *dir)
 		o.flush_bytes = 1 << 20;
 	/* Mostly half of the rows go to blob files.  Runs of both kinds get mixed over the rounds. */
 	o.large_bytes = 1000;
+	o.alone = true; /* a repair would hide the damage that a power cut must not cause */
 	h->store = lsm_open(&o);
 	if (h->store != NULL && rig_random(h) % 4 > 0)
 		lsm_blob_allow(h->store);
