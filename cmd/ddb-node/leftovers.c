@@ -1,6 +1,7 @@
 #include "leftovers.h"
 
 #include <dirent.h>
+#include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 
