@@ -157,5 +157,7 @@ replace_segment() {
 	rm "$A/wal/000000000001.seg"
 	wait_for grep -x 'incarnation 4' "$A/identity"
 	assert_file_exist "$A/lost-log-identity"
+	cluster_stop
+	cluster_start
 	assert_equal "$(ddb scan items --count)" "$ITEMS"
 }
