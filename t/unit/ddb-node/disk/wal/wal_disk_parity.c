@@ -1,8 +1,7 @@
 /* wal_disk_parity: bad sectors and flipped bits in the segments of a log. */
-#include "wal_disk_bench.h"
-
 #include "bad_sector.h"
 #include "golden.h"
+#include "wal_disk_bench.h"
 
 #define BLOCK WAL_SEGMENT_BLOCK
 #define RECORDS 12
