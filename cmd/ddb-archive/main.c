@@ -46,7 +46,7 @@ int main(int argc, char **argv)
 	reaper_start(argv);
 	job_exit_with_parent();
 	if (job_is_child())
-		log_queue_open();
+		log_queue_open_for_output();
 	if (fault_arm(getenv("DDB_FAULT")) != 0)
 		return DDB_EXIT_USAGE;
 	return opt_run("ddb-archive", "archive and restore tables", commands, argc, argv);

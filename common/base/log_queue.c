@@ -19,7 +19,7 @@
 
 /* This state is global, like that of log.c. */
 static struct {
-	bool open;
+	bool open, takes_output;
 	pthread_mutex_t lock;
 	pthread_cond_t ended; /* the thread */
 	const char *path;     /* of the log file, or NULL */
@@ -52,9 +52,15 @@ void log_queue_open(void)
 	pthread_mutex_unlock(&queue.lock);
 }
 
+void log_queue_open_for_output(void)
+{
+	log_queue_open();
+	queue.takes_output = true;
+}
+
 bool log_queue_takes(int fd)
 {
-	return queue.open && log_file_is_stderr(fd);
+	return queue.takes_output && log_file_is_stderr(fd);
 }
 
 /* --- the thread */

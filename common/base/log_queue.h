@@ -18,7 +18,9 @@
 
 /* Until this call, lines are written directly.  Call it before threads start, and again after log_file_open. */
 void log_queue_open(void);
-bool log_queue_takes(int fd); /* is the queue open, and does fd lead where standard error does? */
+/* The same, if the program's output (out.h) is only messages.  It is queued where it shares standard error's stream. */
+void log_queue_open_for_output(void);
+bool log_queue_takes(int fd); /* for out.c */
 void log_queue_write(struct bytes lines);
 uint64_t log_queue_lost(void); /* lines, since the start of the process */
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "check.h"
+#include "base/exit.h"
 #include "base/log_file.h"
 #include "base/log_queue.h"
 #include "base/out.h"
@@ -60,6 +61,7 @@ static void check_stall(const int fds[2], int flags)
 	char text[200] = "";
 
 	redirect(fds[1]);
+	log_queue_open_for_output();
 	for (size_t i = 0; i < FIT + 6; i++)
 		log_queue_write(BYTES_LIT(LINE));
 	out_to(fds[1], "the same stream", BYTES_LIT(LINE));
@@ -70,6 +72,20 @@ static void check_stall(const int fds[2], int flags)
 	CHECK_INT(log_queue_lost() - before, 7);
 	CHECK(strstr(text, "this log has lost 7 lines") != NULL);
 	fclose(reader), close(fds[1]);
+}
+
+TEST(output_that_is_data_is_not_queued_so_its_failure_is_seen)
+{
+	int full = open("/dev/full", O_WRONLY), status;
+
+	if (fork() == 0) {
+		dup2(full, STDERR_FILENO);
+		log_queue_open();
+		log_queue_exit(out_to(full, "the same stream", BYTES_LIT(LINE)));
+	}
+	wait(&status);
+	CHECK_INT(WEXITSTATUS(status), DDB_EXIT_IO);
+	close(full);
 }
 
 TEST(a_stalled_pipe_or_socket_blocks_nobody_and_loses_only_what_does_not_fit)
@@ -147,7 +163,8 @@ TEST(a_log_file_is_rotated_and_comes_back_when_it_is_deleted)
 	CHECK(unlink("log") == 0 && unlink("log.1") == 0 && rmdir(dir) == 0);
 }
 
-CHECK_MAIN(X(a_child_writes_all_its_lines_before_it_exits)
+CHECK_MAIN(X(output_that_is_data_is_not_queued_so_its_failure_is_seen)
+           X(a_child_writes_all_its_lines_before_it_exits)
            X(a_stalled_pipe_or_socket_blocks_nobody_and_loses_only_what_does_not_fit)
            X(lines_for_a_full_disk_are_counted_and_reported_later)
            X(a_log_file_is_rotated_and_comes_back_when_it_is_deleted))
