@@ -35,8 +35,10 @@
 #define READ_ATTEMPT_MS 2000 /* after that a read is sent to another replica */
 #define HANG_CHECK_MS 250    /* how often a waiting call checks its node */
 #define DEPOSED_MS 2000
-#define HELD_PARTS 3 /* a held write is refused when it has waited so many times as long as it has left */
-#define RARE_MS 100  /* a partition that was not read for so long has no load to spread */
+#define WASTED_MS 250      /* a client that hangs up sooner has not left because of the node */
+#define CONGESTED_MS 60000 /* after the last wasted answer for a table */
+#define HELD_PARTS 3       /* a held write is refused when it has waited so many times as long as it has left */
+#define RARE_MS 100        /* a partition that was not read for so long has no load to spread */
 
 /* The replicas that a read has been sent to. */
 struct round {
@@ -64,6 +66,7 @@ struct call {
 	struct fair_window *window; /* of the node of the last attempt, if that is a write; else NULL */
 	size_t sent_bytes;          /* that it has in the window */
 	struct fair_window_item held;
+	struct congestion *congestion; /* of the node of the last attempt, if the call has a client; else NULL */
 };
 
 static void next_attempt(struct call *c);
@@ -122,12 +125,13 @@ static bool is_refetch_due(const struct call *c, enum result result)
 	return (c->pauses + 1) % REFETCH_PAUSES == 0 && !may_hurry(c, result);
 }
 
-/* A client that has only closed its sending side still waits.  So it loses its retries only in a crowd. */
+/* A client that has only closed its sending side still waits.  So it loses its retries only in an overload. */
 static void on_pause_over(void *call)
 {
 	struct call *c = call;
+	bool overloaded = --c->r->retrying >= PAUSE_CROWD || c->sent_ms < c->t->congested_until_ms;
 
-	if (--c->r->retrying >= PAUSE_CROWD && c->q.client != NULL && http_hung_up(c->q.client))
+	if (overloaded && c->q.client != NULL && http_hung_up(c->q.client))
 		finish(c, RESULT_UNAVAILABLE, BYTES_NONE);
 	else
 		next_attempt(c);
@@ -190,6 +194,16 @@ static void pass_on(struct call *c, uint64_t slot)
 	send_to_one(c);
 }
 
+static void note_congestion(struct call *c)
+{
+	if (!c->abandoned && http_hung_up(c->q.client) && clock_ms() >= c->sent_ms + WASTED_MS) {
+		congestion_wasted(c->congestion, c->sent_ms, clock_ms());
+		c->t->congested_until_ms = clock_ms() + CONGESTED_MS;
+	} else {
+		congestion_ended(c->congestion);
+	}
+}
+
 static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct call *c = arg;
@@ -198,6 +212,8 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	enum result result;
 	bool behind;
 
+	if (c->congestion != NULL)
+		note_congestion(c);
 	if (c->window != NULL)
 		fair_window_end(c->window, c->t->table.id, c->sent_bytes, clock_us());
 	if (c->window != NULL && outcome == NET_ANSWERED) /* else the connection may be going down: see on_held_check */
@@ -435,6 +451,8 @@ static void transmit(struct call *c, const struct route_part *p)
 			retry_or_finish(c, RESULT_UNAVAILABLE, BYTES_NONE);
 		return;
 	}
+	if (c->congestion != NULL)
+		congestion_sent(c->congestion);
 	before = b->n;
 	if (c->round.last_resort)
 		encode_last_resort(c, p, b);
@@ -501,6 +519,14 @@ static bool hold(struct call *c)
 	return true;
 }
 
+/* Nothing was sent, so the next attempt may choose the same replica. */
+static void defer(struct call *c)
+{
+	c->tried = 0;
+	c->round = (struct round){ 0 };
+	retry_or_finish(c, RESULT_OVERLOADED, BYTES_NONE);
+}
+
 static void send_to_one(struct call *c)
 {
 	struct route_part *p;
@@ -513,8 +539,11 @@ static void send_to_one(struct call *c)
 		return;
 	count_hot_key(c, p);
 	c->tried = c->q.kind == CALL_READ_ANY ? choose_any(c, p) : choose_leader(c, p);
+	c->congestion = c->q.client != NULL && c->tried != 0 ? call_window_congestion(c->r, c->tried) : NULL;
 	if (c->round.last_resort && c->q.type == MSG_changes)
 		finish(c, RESULT_NOT_READY, BYTES_NONE); /* no replica has anything new */
+	else if (c->sent_ms < c->t->congested_until_ms && c->congestion != NULL && !congestion_admits(c->congestion))
+		defer(c);
 	else if (!hold(c))
 		transmit(c, p);
 }

@@ -1,11 +1,12 @@
 /*
- * call_window: for each node, the window that limits the bytes of this router's unanswered writes.
+ * call_window: for each node, the window that limits the bytes of this router's unanswered writes, and its congestion.
  * Source: cmd/ddb-router/api/DESIGN, Fair queueing.
  */
 #ifndef ROUTER_ROUTE_CALL_WINDOW_H
 #define ROUTER_ROUTE_CALL_WINDOW_H
 
 #include "data/fair_window.h"
+#include "route/congestion.h"
 #include "route/router.h"
 
 #define CALL_WINDOW_BYTES ((size_t)16 << 20) /* as much as a node takes from a table that is alone */
@@ -13,6 +14,7 @@
 
 /* Valid until call_window_free_all. */
 struct fair_window *call_window_of(struct router *r, uint32_t incarnation);
+struct congestion *call_window_congestion(struct router *r, uint32_t incarnation);
 void call_window_free_all(struct router *r);
 
 #endif

@@ -29,6 +29,7 @@ struct route_table {
 	struct route_policy *policy; /* the resource policies, once `compiled` is set */
 	size_t npolicies;
 	bool compiled;
+	uint64_t congested_until_ms; /* its calls obey the limits of congestion.h until then */
 	/* of budget/budget.c: */
 	enum { ROUTE_UNREAD, ROUTE_BEING_READ, ROUTE_MEASURED } sizing;
 	size_t item_bytes; /* the mean size of the items that were read last */
