@@ -131,7 +131,7 @@ static uint64_t first_needed(const struct node *n, const struct group *g, bool p
 /* The first position that is needed.  Asks for checkpoints of the entries below `goal`; UINT64_MAX: of all groups. */
 static uint64_t keep_position(struct node *n, uint64_t goal)
 {
-	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes && n->env.disk_room(n->env.ctx) != MSG_ROOM_FOR_NOTHING;
+	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes;
 	uint64_t keep = wal_end(n->wal);
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {

@@ -320,6 +320,8 @@ static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_r
 {
 	if (g->install.complete || g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
 		return false;
+	if (g->id != CATALOGUE_GROUP && n->env.disk_room(n->env.ctx) == MSG_ROOM_FOR_NOTHING)
+		return false; /* a write that finds no room would end the process */
 	if (m->seq > 0)
 		return g->install.transfer == m->transfer && g->install.from == m->from && g->install.seq == m->seq;
 	if (g->install.transfer != 0) {
