@@ -2,7 +2,7 @@
  * scheduler: decides which request a node serves next, and when a turn has served enough.
  * Source: cmd/ddb-node/DESIGN, Fair queueing.
  *
- * Clients' requests wait by table, and tables get equal time (base/fair_queue.h).  Background requests wait apart.
+ * Clients' requests wait by table, and tables get equal time (data/fair_queue.h).  Background requests wait apart.
  * They are served in turns without clients' requests, and otherwise get one part in SCHEDULER_SHARE of the time.
  * Does not: know what a request means, refuse one, read a clock.
  */
@@ -10,7 +10,7 @@
 #define NODE_SERVICE_SCHEDULER_H
 
 #include "base/bytes.h"
-#include "base/fair_queue.h"
+#include "data/fair_queue.h"
 
 /* A turn begins no request after it has spent this much on requests: while tables compete, and otherwise. */
 #define SCHEDULER_TURN_US 250u

@@ -3,7 +3,7 @@
 #define ROUTER_API_API_REQ_H
 
 #include "api/api_op.h"
-#include "base/fair_queue.h"
+#include "data/fair_queue.h"
 #include "auth/caller/caller.h"
 #include "home/cluster.h"
 #include "data/capacity.h"

@@ -11,7 +11,7 @@
 
 #include <sys/types.h>
 
-#include "base/fair_queue.h"
+#include "data/fair_queue.h"
 
 #define READERS_MAX 64u
 

@@ -6,7 +6,7 @@
 #define NODE_SERVICE_VECTOR_VECTOR_SEARCH_H
 
 #include "base/bytes.h"
-#include "base/fair_queue.h"
+#include "data/fair_queue.h"
 
 #define VECTOR_SEARCH_TOP_K_MAX 100u
 #define VECTOR_SEARCH_RUNNING_MAX 256u                    /* on a node */

@@ -1,5 +1,5 @@
 /* fair_queue: whose item comes next. */
-#include "base/fair_queue.h"
+#include "data/fair_queue.h"
 
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-#include "base/fair_queue.h"
+#include "data/fair_queue.h"
 
 #include <assert.h>
 #include <stdlib.h>
