@@ -94,9 +94,12 @@ static struct route_part *insert(struct route_list *l, const struct msg_partitio
 	return &l->part[at];
 }
 
+/* Each request refreshes its partition, so a known one must be found without a scan. */
 struct route_part *route_list_put(struct route_list *l, const struct msg_partition *m)
 {
-	for (size_t i = 0; i < l->n; i++) {
+	const struct route_part *known = route_list_find(l, m->low);
+
+	for (size_t i = known != NULL && known->group == m->group ? (size_t)(known - l->part) : 0; i < l->n; i++) {
 		if (l->part[i].group != m->group)
 			continue;
 		if (is_newer(m, &l->part[i]))
