@@ -65,7 +65,7 @@ void fair_queue_push(struct fair_queue *q, uint64_t key, struct fair_item *item)
  * An empty flow is forgotten only when its debt is paid and the old flows have had a round.  Otherwise a flow with one
  * item at a time would be new each time, and starve the others.
  */
-static struct fair_flow *next_flow(struct fair_queue *q)
+static struct fair_flow *flow_in_turn(struct fair_queue *q)
 {
 	for (;;) {
 		struct fair_flows *list = STAILQ_EMPTY(&q->new_flows) ? &q->old_flows : &q->new_flows;
@@ -91,7 +91,7 @@ struct fair_item *fair_queue_pop(struct fair_queue *q)
 
 	if (q->n == 0)
 		return NULL;
-	q->popped = next_flow(q);
+	q->popped = flow_in_turn(q);
 	item = STAILQ_FIRST(&q->popped->items);
 	STAILQ_REMOVE_HEAD(&q->popped->items, next);
 	q->popped->credit_us--; /* no item is free, even if nobody charges for it */
