@@ -137,7 +137,8 @@ has_plain() {
 	cluster_start --replicas 1 --encryption-key key
 	grep "encrypted with the key $(id_of key)" up.log
 	grep 'same file system' up.log
-	assert_equal "$(head -n 1 home/cluster) $(ddb config get encryption)" 'format 9 on'
+	assert_equal "$(ddb config get encryption)" on
+	wait_for grep -qx 'format 10' home/cluster
 	fill
 	refute has_plain
 	assert_equal "$(head -c 13 home/archive.key)" 'ddb encrypted'

@@ -148,9 +148,8 @@ flip() { # FILE BYTE
 	assert_equal "$(cat "$TEMP/dir/0123456789abcdef.txt")" 'my own text'
 }
 
-# Flips a bit so far into the last batch of node a's log (ddb-wal(5)), and removes the parity that would mend it.
+# Flips a bit so far into the last batch of node a's log (ddb-wal(5)).
 damage_last_batch() { # OFFSET
-	rm "$DDB_HOME"/node-a/wal/*.parity
 	python3 - "$(grep -l wlR1 "$DDB_HOME"/node-a/wal/*.seg | tail -1)" "$1" <<-'END'
 		import sys
 		with open(sys.argv[1], "r+b") as f:

@@ -197,9 +197,8 @@ entry_at() { # NODE N
 		tail -n "$2" | head -1
 }
 
-# Flip a bit of the record at a position: of its header (20: the position it says) or of its body (80).  No parity mends it.
+# Flip a bit of the record at a position: of its header (20: the position it says) or of its body (80).
 flip() { # NODE POSITION OFFSET
-	rm -f "$DDB_HOME/node-$1"/wal/*.parity
 	python3 - "$DDB_HOME/node-$1/wal" "$2" "$3" <<-'END'
 		import glob, struct, sys
 		dir, position, offset = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])

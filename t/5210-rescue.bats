@@ -174,7 +174,6 @@ ids() { # TABLE
 	make_music
 	crash
 	lose c
-	rm -f "$DDB_HOME"/node-b/wal/*.parity
 	dd if=/dev/zero of="$(echo "$DDB_HOME"/node-b/wal/*1.seg)" bs=4096 seek=4 count=4 conv=notrunc status=none
 	DDB_FAULT=rescue.step:kill:1 run -137 ddb rescue --yes
 	assert_line --partial 'node b is left out: its log is missing, or has lost records'
@@ -642,7 +641,6 @@ put_large() { # TABLE FIRST LAST
 	wait_for applied
 	crash
 	lose b c
-	rm -f "$DDB_HOME"/node-a/wal/*.parity
 	log=$(grep -l to-be-damaged "$DDB_HOME"/node-a/wal/*.seg)
 	at=$(grep -abo to-be-damaged "$log" | tail -n 1)
 	flip "$log" "${at%%:*}"

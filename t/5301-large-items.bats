@@ -8,7 +8,7 @@ items() { # COUNT: of 100 KB each
 }
 
 level_is_noted() {
-	grep -qx 'format [69]' "$DDB_HOME/cluster"
+	grep -qxE 'format (6|9|10)' "$DDB_HOME/cluster"
 }
 
 again() {

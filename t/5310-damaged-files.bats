@@ -5,7 +5,7 @@ load bash/damage
 
 ITEMS=300
 
-fill() { # OPTION...
+fill_new_cluster() { # OPTION...
 	expect_faults
 	worn_disks
 	cluster_start "$@"
@@ -14,10 +14,66 @@ fill() { # OPTION...
 	seq "$ITEMS" | sed "s/.*/{\"id\":&,\"value\":\"$(printf '%01000d' 0)\"}/" | ddb load items -
 }
 
+has_redundancy() {
+	ls "$A"/wal/{000000000001.parity,identity-backup} "$A"/store/*.db-backup
+}
+
+redundant_files() {
+	find "$DDB_HOME"/node-* -name '*.parity' -o -name '*-backup'
+}
+
+fill() { # OPTION...
+	fill_new_cluster "$@"
+	wait_for ddb upgrade finish
+	wait_for has_redundancy
+}
+
 starts_with_all_items() {
 	cluster_start
 	assert_equal "$(ddb scan items --count)" "$ITEMS"
 	refute compgen -G "$A/lost-*"
+}
+
+@test "level: parity and backups begin at level 10, also for older segments" {
+	fill_new_cluster --replicas 1
+	cluster_stop
+	sed -i 's/^format 1$/format 9/' "$DDB_HOME/cluster" # the node goes by this, and the catalogue stays at 1
+	starts_with_all_items
+	cluster_stop
+	assert_equal "$(redundant_files)" ''
+	cluster_start
+	wait_for ddb upgrade finish
+	wait_for has_redundancy
+}
+
+# bats test_tags=long
+@test "level: a new cluster rises to 10 with 16 MB of items" {
+	fill_new_cluster --replicas 1
+	ddb bench -t more -n 20000 -s 1000 --load --batch -d 0
+	wait_for grep -x 'format 10' "$DDB_HOME/cluster"
+	wait_for compgen -G "$A/store/*.db-backup"
+}
+
+# bats test_tags=long
+@test "level: below 10 a damaged log or manifest heals by a copy" {
+	local harm file
+	fill_new_cluster
+	for harm in bad_sector flip_bit; do
+		for file in store/0000000000000000.00000000.db:60 wal/000000000001.seg:4116; do
+			wait_for applied
+			cluster_stop
+			rm -rf "$A"/lost-* "$DDB_HOME"/log/*
+			"$harm" "$A/${file%:*}" "${file#*:}"
+			cluster_start
+			wait_for ddb status
+			wait_for applied
+			compgen -G "$A/lost-*-store"
+			assert_equal "$(grep -cE 'gives up incarnation|the manifest is damaged' "$DDB_HOME/log/node-a.log")" 1
+		done
+	done
+	cluster_stop
+	assert_equal "$(ddb-node --rows "$A" | jq -s 'map(select(.item.id.N)) | length')" "$ITEMS"
+	assert_equal "$(redundant_files)" ''
 }
 
 @test "log: a bad sector and a flipped bit cost nothing" {
@@ -103,7 +159,6 @@ replace_segment() {
 # bats test_tags=long
 @test "deleted: a truncated log is replaced" {
 	fill --replicas 1
-	wait_for test -e "$A/wal/000000000001.parity"
 	truncate -s 0 "$A"/wal/*.seg
 	wait_for test ! -e "$A/wal/000000000001.seg"
 	add_item

@@ -137,7 +137,7 @@ three_hosts() {
 	enrol a init >token
 	run -0 enrol b join --token-file token --encryption-key b.key
 	assert_output --partial 'on these hosts, too: a'
-	assert_equal "$(head -n 1 b/cluster)" 'format 9'
+	wait_for grep -qx 'format 10' b/cluster
 	refute has_plain b
 	enrol c join --token-file token
 	run -1 at c encrypt status

@@ -61,6 +61,7 @@ struct host {
 	struct batching batching;
 	struct lsm *stores;
 	struct encryption *encryption;
+	struct identity *identity;
 	uint32_t level; /* that the cluster file is known to have */
 	struct net_server *server;
 	struct others others;
@@ -449,6 +450,11 @@ static enum result save_level(struct host *h, uint32_t level)
 /* level is in the cluster file, so no earlier version starts here. */
 static void allow_formats(struct host *h, uint32_t level)
 {
+	if (level >= FORMAT_LEVEL_REDUNDANCY && h->level < FORMAT_LEVEL_REDUNDANCY) {
+		wal_disk_parity_allow(h->disk);
+		lsm_backup_allow(h->stores);
+		identity_backup_allow(h->identity);
+	}
 	h->level = MAX(h->level, level);
 	if (level >= FORMAT_LEVEL_LARGE_ROWS)
 		lsm_blob_allow(h->stores);
@@ -670,6 +676,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	update_merging_gauge(h);
 	options.replica.boot_id = h->boot_id;
 	options.service.level = h->d->cluster.level;
+	h->identity = id;
 	allow_formats(h, h->d->cluster.level);
 	h->overdue_us = options.replica.lease_us / 2;
 	h->stalled_us = MAX(STALLED_LEASES * options.replica.lease_us, STALLED_US_MIN);

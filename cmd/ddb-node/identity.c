@@ -237,7 +237,8 @@ static int write_identity(const struct identity *id, bool changed)
 	if (changed)
 		rc = file_replace(path, buf_view(&text), FILE_DURABLE);
 	held_add(-1, id->dir, "identity", HELD_STATE);
-	if (rc == 0 && id->used && file_exists(id->dir, "wal"))
+	/* A backup that exists is kept up to date, even before the level is known. */
+	if (rc == 0 && id->used && file_exists(id->dir, id->backup_allowed ? "wal" : "wal/identity-backup"))
 		home_identity_back_up(path, buf_view(&text));
 	buf_fini(&text);
 	free(path);
@@ -256,6 +257,12 @@ int identity_use(struct identity *id)
 	id->used = id->replaceable = true;
 	id->unsure = false;
 	return write_identity(id, changed);
+}
+
+void identity_backup_allow(struct identity *id)
+{
+	id->backup_allowed = true;
+	write_identity(id, false);
 }
 
 int identity_add_key(struct identity *id, uint64_t key)

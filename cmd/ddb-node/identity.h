@@ -20,6 +20,7 @@ struct identity {
 	struct key_tally keys;
 	bool unsure;      /* the file may lack some of them: a save has failed, or it is damaged */
 	bool replaceable; /* the files are this node's, and have the cluster's history */
+	bool backup_allowed;
 };
 
 /*
@@ -34,8 +35,9 @@ int identity_lock(struct identity *id, const char *home, const char *name); /* t
  * or an exit code after saying why.
  */
 int identity_expect(struct identity *id, uint32_t number);
-int identity_save(const struct identity *id); /* durably; 0, or an exit code after saying why */
-int identity_use(struct identity *id);        /* its log is on the disk, and open.  Returns likewise */
+int identity_save(const struct identity *id);    /* durably; 0, or an exit code after saying why */
+int identity_use(struct identity *id);           /* its log is on the disk, and open.  Returns likewise */
+void identity_backup_allow(struct identity *id); /* the cluster has FORMAT_LEVEL_REDUNDANCY */
 /* Before the first use of a key: saves the identity with it, unless it is KEYRING_NONE or there.  Returns likewise. */
 int identity_add_key(struct identity *id, uint64_t key);
 /* Saves it without the keys that are not in `used`, which has one of them.  After a failure id keeps all. */

@@ -33,7 +33,7 @@ static bool read_identity_backup(const char *path, struct buf *text)
 	return ok;
 }
 
-/* Earlier versions change the keys and leave the backup as it is.  So not every difference is damage. */
+/* After a crash the backup may still have the former keys.  So not every difference is damage. */
 static bool is_garbled(struct bytes text, struct bytes backup)
 {
 	size_t changed = 0;

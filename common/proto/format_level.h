@@ -40,6 +40,8 @@
 #define FORMAT_LEVEL_ARCHIVE 10u
 /* events with fields for troubles and versions; an earlier autoadmin would go by their texts */
 #define FORMAT_LEVEL_EVENT_FIELDS 10u
+/* the log's parity, and backups of manifest and identity; an earlier node would leave them stale, and in plaintext */
+#define FORMAT_LEVEL_REDUNDANCY 10u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

@@ -88,6 +88,8 @@ static bool open_wal(struct rig *h, const char *dir)
 	char *path = mem_fmt("%s/wal", dir);
 
 	h->disk = wal_disk_open(path, wake, failed, h);
+	if (h->disk != NULL && rig_random(h) % 4 > 0)
+		wal_disk_parity_allow(h->disk);
 	free(path);
 	return h->disk != NULL;
 }
@@ -109,6 +111,8 @@ static bool open_store(struct rig *h, const char *dir)
 		lsm_blob_allow(h->store);
 	if (h->store != NULL && rig_random(h) % 4 > 0)
 		lsm_sst_allow(h->store);
+	if (h->store != NULL && rig_random(h) % 4 == 0) /* it then stays for all later rounds */
+		lsm_backup_allow(h->store);
 	free(path);
 	return h->store != NULL;
 }

@@ -226,6 +226,7 @@ void wal_disk_offer(struct wal_disk *d, enum wal_disk_offer offer) {}
 bool wal_disk_is_left(const struct wal_disk *d) { return false; }
 uint64_t wal_disk_write(struct wal_disk *d, struct wal *w) { abort(); }
 void wal_disk_tally_keys(struct wal_disk *d, const struct wal *w, struct key_tally *out) { wal_tally_keys(w, out); }
+void wal_disk_parity_allow(struct wal_disk *d) {}
 void wal_disk_tick(struct wal_disk *d, uint64_t now_us) {}
 void undelete_arm(const char *home, const char *node, const struct identity *id) {}
 int undelete_run(char **args) { abort(); }
@@ -246,6 +247,7 @@ void lsm_reclaim(struct lsm *l, bool disk_full) {}
 void lsm_blob_allow(struct lsm *l) {}
 struct lsm_tombstone_totals lsm_tombstones_totals(const struct lsm *l) { return (struct lsm_tombstone_totals){ 0 }; }
 void lsm_sst_allow(struct lsm *l) {}
+void lsm_backup_allow(struct lsm *l) {}
 void lsm_set_key(struct lsm *l, uint64_t key) { abort(); }
 bool lsm_tally_keys(struct lsm *l, struct key_tally *out) { abort(); }
 int uv_thread_create(uv_thread_t *thread, uv_thread_cb run, void *arg) { abort(); }

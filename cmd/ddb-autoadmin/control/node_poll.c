@@ -49,6 +49,15 @@ static bool is_excused(struct autoadmin_node *n, enum core_outcome outcome)
 	return n->poll.excused;
 }
 
+/* A node that is down may have been rolled back, and could not start again. */
+static bool may_add_redundancy(const struct autoadmin *a)
+{
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (!node_is_up(a->nodes->v[i]))
+			return false;
+	return level_reach(a) >= FORMAT_LEVEL_REDUNDANCY;
+}
+
 /* The format level that the node's store would profit from. */
 static unsigned level_for_store(const struct autoadmin_node *n)
 {
@@ -60,6 +69,8 @@ static unsigned level_for_store(const struct autoadmin_node *n)
 		bytes += s->bytes;
 		large_items |= s->bytes >= LARGE_REPLICA_BYTES && s->bytes / LARGE_ITEM_BYTES >= s->rows;
 	}
+	if ((bytes >= LARGE_STORE_BYTES || n->a->level->current >= FORMAT_LEVEL_SST) && may_add_redundancy(n->a))
+		return FORMAT_LEVEL_REDUNDANCY;
 	if (bytes >= LARGE_STORE_BYTES && level_reach(n->a) >= FORMAT_LEVEL_SST)
 		return FORMAT_LEVEL_SST;
 	return large_items ? FORMAT_LEVEL_LARGE_ROWS : FORMAT_LEVEL_FIRST;
@@ -119,7 +130,7 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 		return;
 	}
 	replicas_reported(n, m.groups);
-	if (n->a->level->current < FORMAT_LEVEL_SST && lease_active(n->a))
+	if (n->a->level->current < FORMAT_LEVEL_REDUNDANCY && lease_active(n->a))
 		level_may(n->a, level_for_store(n));
 	n->known = true;
 	n->poll.status_at = n->poll.asked_at;

@@ -7,6 +7,7 @@
 #include "home/home_leftovers.h"
 #include "cmd/ddb-node/identity.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "golden.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -273,6 +274,23 @@ TEST(leftovers_count_under_the_keys_of_their_identity)
 	identity_close(&id);
 }
 
+TEST(the_backup_waits_until_it_is_allowed_and_is_golden)
+{
+	char *path = mem_fmt("%s/node-m/wal/identity-backup", home);
+	struct buf text = { 0 };
+	struct identity id;
+
+	make_node("m", true, true);
+	CHECK(identity_open(&id, home, "m", cluster) == 0 && identity_use(&id) == 0 && access(path, F_OK) != 0);
+	identity_backup_allow(&id);
+	CHECK(file_read(path, &text) == 0 && golden_same("t/golden/identity-backup-v10.txt", &text));
+	identity_close(&id);
+	write_file("node-m/identity", "form");
+	CHECK_INT(incarnation_of("m"), 7);
+	buf_fini(&text);
+	free(path);
+}
+
 TEST(an_unwritable_home_is_an_io_error)
 {
 	struct identity id;
@@ -285,6 +303,7 @@ TEST(an_unwritable_home_is_an_io_error)
 	X(another_cluster_is_refused) X(a_newer_format_is_refused) X(the_file_is_golden) X(nonsense_is_refused) X(the_directory_is_locked) \
 	X(a_torn_temporary_file_is_nothing) X(given_up_it_leaves_everything_aside) X(leftovers_never_stand_in_the_way) \
 	X(it_lists_a_key_from_before_its_first_use_until_after_its_last) \
+	X(the_backup_waits_until_it_is_allowed_and_is_golden) \
 	X(leftovers_count_under_the_keys_of_their_identity) X(an_unwritable_home_is_an_io_error)
 
 int main(int argc, char **argv)

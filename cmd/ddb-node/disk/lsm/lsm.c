@@ -564,6 +564,7 @@ static void finish_job(struct lsm *s, struct lsm_job *job)
 		lsm_damage_salvaged(s, job);
 		break;
 	case LSM_JOB_SWAP:
+	case LSM_JOB_BACKUP:
 	case LSM_JOB_TIDY:
 	case LSM_JOB_REMOVE:
 		break;
@@ -719,6 +720,11 @@ uint64_t lsm_stalled_us(struct lsm *s, uint64_t now_us)
 void lsm_sst_allow(struct lsm *s)
 {
 	s->ssts_allowed = true;
+}
+
+void lsm_backup_allow(struct lsm *s)
+{
+	lsm_submit(s, lsm_job_new(LSM_JOB_BACKUP));
 }
 
 void lsm_flush(struct lsm *s)

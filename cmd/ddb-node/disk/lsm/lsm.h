@@ -77,6 +77,9 @@ void lsm_blob_allow(struct lsm *s);
 /* From now on runs are written in format 2, which versions below FORMAT_LEVEL_SST cannot read. */
 void lsm_sst_allow(struct lsm *s);
 
+/* From now on the manifest has a backup, which versions below FORMAT_LEVEL_REDUNDANCY do not know. */
+void lsm_backup_allow(struct lsm *s);
+
 /*
  * From now on files are encrypted with this key of the keyring, and lsm_reclaim has all others rewritten.
  * Versions below FORMAT_LEVEL_ENCRYPTION cannot read them.

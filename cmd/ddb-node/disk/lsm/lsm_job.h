@@ -32,6 +32,7 @@ enum lsm_job_kind {
 	LSM_JOB_REMOVE, /* delete a run or blob file that is in no view any more */
 	LSM_JOB_KEY,    /* change the key of new files */
 	LSM_JOB_TALLY,  /* count the bytes under each key */
+	LSM_JOB_BACKUP, /* begin to keep a backup of the manifest */
 	LSM_JOB_WAKE,   /* a timer: comes back after wake_us */
 	LSM_JOB_ECHO,   /* never reaches the worker: reports a checkpoint that exists already */
 	LSM_JOB_FAILED, /* from the worker only: it has logged an error and ended */

@@ -534,7 +534,7 @@ int lsm_load(struct lsm *s, struct manifest **m, struct manifest_next *next)
 		r = access(path, F_OK) != 0 ? load(&l, path, next) : -1;
 	}
 	if (r == 0)
-		r = manifest_verified(l.m);
+		manifest_verified(l.m);
 	if (r == 0 && !s->o.look)
 		r = remove_orphans(&l, next);
 	if (r == 0)

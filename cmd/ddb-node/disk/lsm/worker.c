@@ -236,6 +236,8 @@ static int run_short_job(struct worker *w, struct lsm_job *job)
 		return worker_keys_change(w, job);
 	case LSM_JOB_TALLY:
 		return worker_keys_count(w, job);
+	case LSM_JOB_BACKUP:
+		return manifest_backup_allow(w->manifest);
 	case LSM_JOB_FLUSH:
 	case LSM_JOB_COMPACT:
 	case LSM_JOB_COUNT:

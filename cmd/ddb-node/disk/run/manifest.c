@@ -101,6 +101,17 @@ int manifest_damaged(struct manifest *m)
 	return -1;
 }
 
+/* SQLite only reads a file whose header has a write version that it does not know. */
+static bool has_bad_write_version(const struct manifest *m)
+{
+	enum { WRITE_VERSION_AT = 18, WRITE_VERSION_WAL = 2 };
+	sqlite3_file *f = NULL;
+	uint8_t version;
+
+	return sqlite3_file_control(m->db, "main", SQLITE_FCNTL_FILE_POINTER, &f) == SQLITE_OK && f->pMethods != NULL &&
+	       f->pMethods->xRead(f, &version, 1, WRITE_VERSION_AT) == SQLITE_OK && version > WRITE_VERSION_WAL;
+}
+
 /* SQLite reports some failed reads as corruption, and others as I/O errors. */
 static bool is_damage(const struct manifest *m, int code)
 {
@@ -109,6 +120,8 @@ static bool is_damage(const struct manifest *m, int code)
 	enum sector_verdict v;
 	char *wal;
 
+	if (code == SQLITE_READONLY)
+		return has_bad_write_version(m);
 	if (!corrupt && code != SQLITE_IOERR && code != SQLITE_CANTOPEN)
 		return false;
 	v = sector_judge(m->path, 0, SECTOR_WHOLE_FILE);
@@ -139,7 +152,15 @@ int manifest_save_backup(struct manifest *m)
 {
 	for (size_t i = 0; i < ARRAY_LEN(m->held); i++)
 		held_check(m->held[i]);
-	return m->backup != NULL ? sql_backup_save(m->backup, m->db) : 0;
+	if (m->backup == NULL || (!m->backup_allowed && !sql_backup_exists(m->backup)))
+		return 0;
+	return sql_backup_save(m->backup, m->db);
+}
+
+int manifest_backup_allow(struct manifest *m)
+{
+	m->backup_allowed = true;
+	return manifest_save_backup(m);
 }
 
 int manifest_exec(struct manifest *m, const char *text)
@@ -190,6 +211,22 @@ static int create(struct manifest *m)
 	               : manifest_exec(m, text);
 }
 
+static bool is_one_bit_from(int64_t found, uint32_t right)
+{
+	return __builtin_popcount((uint32_t)found ^ right) == 1;
+}
+
+/* SQLite's header has no checksum.  The format after the last known one counts as that of a newer version. */
+static bool has_flipped_bit(int64_t id, int64_t version)
+{
+	if (id != APPLICATION_ID)
+		return is_one_bit_from(id, APPLICATION_ID);
+	for (uint32_t known = MANIFEST_FORMAT_FIRST; known <= MANIFEST_FORMAT_KEYS; known++)
+		if (is_one_bit_from(version, known))
+			return version != MANIFEST_FORMAT_KEYS + 1;
+	return false;
+}
+
 static int set_up(struct manifest *m, bool *fresh)
 {
 	int64_t id, version;
@@ -206,6 +243,8 @@ static int set_up(struct manifest *m, bool *fresh)
 		m->format = (enum manifest_format)version;
 		return m->format >= MANIFEST_FORMAT_KEYS ? manifest_keys_load(m) : 0;
 	}
+	if (has_flipped_bit(id, version))
+		return manifest_damaged(m);
 	if (id != APPLICATION_ID)
 		log_err("%s: not a store of ddb (application id %lld)", m->path, (long long)id);
 	else
@@ -516,11 +555,10 @@ int manifest_commit(struct manifest *m)
 	return s != NULL && run_once(m, s) == 0 ? manifest_save_backup(m) : -1;
 }
 
-int manifest_verified(struct manifest *m)
+void manifest_verified(struct manifest *m)
 {
 	m->verified = true;
 	set_held(m, !m->read_only);
-	return manifest_save_backup(m);
 }
 
 /* From now on versions that do not know this format refuse the store. */

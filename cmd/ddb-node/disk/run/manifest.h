@@ -69,8 +69,9 @@ int manifest_next(struct manifest *m, struct manifest_next *out);
 int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_run *run), void *arg);
 /* `each` takes ownership of the group's share. */
 int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct manifest_group *group), void *arg);
-/* All its rows have been read, and are sound.  It gets a backup if it has none. */
-int manifest_verified(struct manifest *m);
+void manifest_verified(struct manifest *m); /* all its rows have been read, and are sound */
+/* Outside a transaction: from now on it gets a backup if it has none.  One that exists is always kept up to date. */
+int manifest_backup_allow(struct manifest *m);
 
 int manifest_begin(struct manifest *m);
 int manifest_put_run(struct manifest *m, const struct manifest_run *run);

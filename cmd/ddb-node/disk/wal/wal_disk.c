@@ -498,7 +498,7 @@ static int find_segments_on_disk(struct wal_disk *d)
 	return n < 0 ? -1 : 0;
 }
 
-/* Earlier versions leave the parity of the segments that they trim. */
+/* A power cut may leave the parity of a segment that was trimmed. */
 static int remove_stray_parity(struct wal_disk *d)
 {
 	uint64_t *found = mem_resize(NULL, WAL_SEGMENTS_MAX * sizeof *found);
@@ -575,6 +575,9 @@ void wal_disk_close(struct wal_disk *d)
 	while (d->nimages > 0)
 		wal_disk_image_forget(d, d->images[0].seq);
 	free(d->images);
+	for (size_t i = 0; i < d->nwithheld; i++)
+		buf_fini(&d->withheld[i].bytes);
+	free(d->withheld);
 	pthread_mutex_destroy(&d->lock);
 	pthread_cond_destroy(&d->wake);
 	free(d->dir);

@@ -63,6 +63,8 @@ void wal_disk_shed(struct wal_disk *d);
 /* Adds each key that bytes of the log may still have: in any file, even one whose deletion is not durable, or in w. */
 void wal_disk_tally_keys(struct wal_disk *d, const struct wal *w, struct key_tally *out);
 
+/* The cluster has FORMAT_LEVEL_REDUNDANCY: all segments get parity files.  Until then their parity is in memory. */
+void wal_disk_parity_allow(struct wal_disk *d);
 void wal_disk_tick(struct wal_disk *d, uint64_t now_us); /* has the thread save the parity of new batches */
 
 /* Has the thread write and sync a block of a scratch file, so that a hang shows on an idle node, too. */

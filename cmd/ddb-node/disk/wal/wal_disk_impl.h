@@ -84,7 +84,9 @@ struct wal_disk {
 	bool shed, probe, save_parity;
 	struct wal_parity parity; /* of the segment written to */
 	uint64_t parity_seq;      /* only the thread changes it; 0: nothing was written yet */
-	bool parity_changed;
+	bool parity_changed, parity_allowed;
+	struct wal_disk_image *withheld; /* parity files that wait until they are allowed */
+	size_t nwithheld;
 	struct wal_disk_stock shown; /* `stock` as of the thread's last piece of work */
 
 	/* The thread's own.  Only a job changes fd and fd_seq, so between jobs the loop may use them. */

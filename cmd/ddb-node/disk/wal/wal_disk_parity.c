@@ -17,6 +17,18 @@
 
 #define PASSING_ERRORS_MAX 8
 
+static bool drop_image(struct wal_disk_image *v, size_t *n, uint64_t seq)
+{
+	for (size_t i = 0; i < *n; i++) {
+		if (v[i].seq != seq)
+			continue;
+		buf_fini(&v[i].bytes);
+		v[i] = v[--*n];
+		return true;
+	}
+	return false;
+}
+
 /* --- parity files: the log is whole without them, so they are not synced, and errors do not matter ---------------- */
 
 static void parity_name(char out[WAL_DISK_NAME_BYTES], uint64_t seq)
@@ -37,6 +49,45 @@ static void write_parity(struct wal_disk *d, uint64_t seq, struct bytes raw)
 		close(fd);
 }
 
+/* Takes ownership of raw. */
+static void keep_parity(struct wal_disk *d, uint64_t seq, struct buf raw)
+{
+	bool allowed;
+
+	pthread_mutex_lock(&d->lock);
+	allowed = d->parity_allowed;
+	drop_image(d->withheld, &d->nwithheld, seq);
+	if (!allowed)
+		MEM_PUSH(d->withheld, d->nwithheld, (struct wal_disk_image){ seq, raw });
+	pthread_mutex_unlock(&d->lock);
+	if (allowed) {
+		write_parity(d, seq, buf_view(&raw));
+		buf_fini(&raw);
+	}
+}
+
+static void write_withheld(struct wal_disk *d)
+{
+	pthread_mutex_lock(&d->lock);
+	while (d->parity_allowed && d->nwithheld > 0) {
+		struct wal_disk_image file = d->withheld[--d->nwithheld];
+
+		pthread_mutex_unlock(&d->lock);
+		keep_parity(d, file.seq, file.bytes);
+		pthread_mutex_lock(&d->lock);
+	}
+	pthread_mutex_unlock(&d->lock);
+}
+
+void wal_disk_parity_allow(struct wal_disk *d)
+{
+	pthread_mutex_lock(&d->lock);
+	d->parity_allowed = true;
+	d->save_parity |= d->nwithheld > 0;
+	pthread_cond_broadcast(&d->wake);
+	pthread_mutex_unlock(&d->lock);
+}
+
 void wal_disk_parity_add(struct wal_disk *d, const struct wal_disk_job *j)
 {
 	if (d->never_sync)
@@ -55,6 +106,7 @@ void wal_disk_parity_save(struct wal_disk *d, bool closed)
 {
 	struct buf raw = { 0 };
 
+	write_withheld(d);
 	if (d->parity_seq == 0)
 		return;
 	pthread_mutex_lock(&d->lock);
@@ -62,14 +114,16 @@ void wal_disk_parity_save(struct wal_disk *d, bool closed)
 	wal_parity_put(&raw, &d->parity);
 	d->parity_changed = false;
 	pthread_mutex_unlock(&d->lock);
-	write_parity(d, d->parity_seq, buf_view(&raw));
-	buf_fini(&raw);
+	keep_parity(d, d->parity_seq, raw);
 }
 
 void wal_disk_parity_remove(struct wal_disk *d, uint64_t seq)
 {
 	char name[WAL_DISK_NAME_BYTES];
 
+	pthread_mutex_lock(&d->lock);
+	drop_image(d->withheld, &d->nwithheld, seq);
+	pthread_mutex_unlock(&d->lock);
 	parity_name(name, seq);
 	unlinkat(d->dirfd, name, 0);
 }
@@ -150,7 +204,7 @@ static uint64_t perhaps_synced(const struct examination *x)
 	return synced;
 }
 
-/* A crash leaves the last batches without parity, and an earlier version all of them. */
+/* A crash leaves the last batches without parity, and a lower format level all of them. */
 static void extend_parity(struct wal_disk *d, struct examination *x, uint64_t end)
 {
 	struct buf raw = { 0 };
@@ -160,8 +214,7 @@ static void extend_parity(struct wal_disk *d, struct examination *x, uint64_t en
 	wal_parity_add(&x->parity, bytes_from((struct bytes){ x->image.p, end }, x->parity.covered));
 	x->parity.closed = false;
 	wal_parity_put(&raw, &x->parity);
-	write_parity(d, x->seq, buf_view(&raw));
-	buf_fini(&raw);
+	keep_parity(d, x->seq, raw);
 }
 
 static struct wal_mending mend_image(struct wal_disk *d, struct examination *x)
@@ -221,12 +274,5 @@ struct bytes wal_disk_image(const struct wal_disk *d, uint64_t seq)
 
 bool wal_disk_image_forget(struct wal_disk *d, uint64_t seq)
 {
-	for (size_t i = 0; i < d->nimages; i++) {
-		if (d->images[i].seq != seq)
-			continue;
-		buf_fini(&d->images[i].bytes);
-		d->images[i] = d->images[--d->nimages];
-		return true;
-	}
-	return false;
+	return drop_image(d->images, &d->nimages, seq);
 }

@@ -686,13 +686,11 @@ TEST(other_formats_are_refused)
 	apply_one(&b, G, 1, "a", "b");
 	WAIT(&b, b.applied == 1);
 	change(&b, MANIFEST_FILE, "PRAGMA user_version=10");
-	remove_backup(&b);
 	CHECK(!reopen(&b));
 	change(&b, MANIFEST_FILE, "PRAGMA user_version = 5");
 	CHECK(reopen(&b));
 	CHECK_STR(get(&b, G, "a"), "b");
 	change(&b, MANIFEST_FILE, "PRAGMA application_id = 1");
-	remove_backup(&b);
 	CHECK(!reopen(&b));
 	stop(&b);
 }
@@ -760,7 +758,6 @@ TEST(without_its_manifest_a_store_is_empty)
 	f = fopen(path, "r+");
 	fputs("not a database.", f);
 	fclose(f);
-	remove_backup(&b);
 	CHECK(reopen(&b));
 	CHECK_STR(stores(&b), "");
 	CHECK_INT(files(&b, ".run"), 0);

@@ -167,15 +167,6 @@ static inline void file_name(struct bench *b, const char *suffix, char *out, siz
 	closedir(d);
 }
 
-/* The store is closed.  Its next start takes the manifest as it is. */
-static inline void remove_backup(struct bench *b)
-{
-	char path[512];
-
-	file_name(b, ".db-backup", path, sizeof path);
-	CHECK_INT(unlink(path), 0);
-}
-
 static inline void stop(struct bench *b)
 {
 	char command[128];

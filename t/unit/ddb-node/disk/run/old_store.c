@@ -107,7 +107,6 @@ static void close_store(struct bench *b)
 	b->s = NULL;
 	file_name(b, "0000000000000000.00000000.db", path, sizeof path);
 	CHECK_INT(unlink(path), 0);
-	remove_backup(b);
 }
 
 static void add_lock(void *arg, struct bytes key, struct bytes row)

@@ -13,6 +13,7 @@
 
 static char dir[] = "/tmp/ddb-backup-XXXXXX", path[128], backup[128];
 static uint64_t commits;
+static bool with_backup = true;
 
 /* Nothing here cuts the power. */
 int fsync(int fd)
@@ -41,8 +42,8 @@ static bool goes_on(void)
 	ok = m != NULL && fresh == (commits == 0);
 	if (ok && !fresh)
 		ok = manifest_next(m, &next) == 0 && next.run >= commits && next.space == 7 &&
-		     manifest_groups(m, count_current, &current) == 0 && current == GROUPS && manifest_verified(m) == 0 &&
-		     manifest_begin(m) == 0;
+		     manifest_groups(m, count_current, &current) == 0 && current == GROUPS &&
+		     (!with_backup || manifest_backup_allow(m) == 0) && manifest_begin(m) == 0;
 	commits++;
 	for (uint32_t g = 1; ok && g <= GROUPS; g++)
 		ok = manifest_put_group(m, &(struct manifest_group){ .group = g, .space = g, .meta.applied = commits }) == 0;
@@ -116,6 +117,34 @@ TEST(so_do_a_bad_sector_and_a_missing_file)
 	CHECK(unlink(path) == 0 && goes_on() && unlink(backup) == 0 && goes_on());
 }
 
+/* It opens and takes a commit, whatever it holds, or it is put aside. */
+static bool blocks_no_start(void)
+{
+	bool fresh, ok;
+	struct manifest *m = manifest_open(path, false, &fresh);
+	struct manifest_next next;
+	unsigned current = 0;
+
+	ok = m != NULL && manifest_next(m, &next) == 0 && manifest_groups(m, count_current, &current) == 0 &&
+	     manifest_begin(m) == 0 && manifest_put_group(m, &(struct manifest_group){ .group = 1, .space = 1 }) == 0 &&
+	     manifest_put_next(m, &next) == 0 && manifest_commit(m) == 0;
+	manifest_close(m);
+	return ok || access(path, F_OK) != 0;
+}
+
+TEST(without_a_backup_no_flipped_bit_blocks_the_start)
+{
+	with_backup = false;
+	begin();
+	CHECK(access(backup, F_OK) != 0);
+	for (off_t bit = 0, bits = 8 * size_of(path); bit < bits; bit += bit < 900 ? 5 / CHECK_ROUNDS(5) : 1499) {
+		flip_bit(path, bit);
+		CHECK_INT(blocks_no_start() ? -1 : bit, -1);
+		begin();
+	}
+	with_backup = true;
+}
+
 TEST(an_outdated_backup_undoes_nothing)
 {
 	off_t before;
@@ -147,4 +176,5 @@ TEST(the_first_format_is_read)
 }
 
 CHECK_MAIN(X(a_flipped_bit_in_either_file_costs_nothing) X(so_do_a_bad_sector_and_a_missing_file) X(an_outdated_backup_undoes_nothing)
+           X(without_a_backup_no_flipped_bit_blocks_the_start)
            X(a_backup_does_not_grow_for_ever) X(the_first_format_is_read))

@@ -69,6 +69,8 @@ static char event(void)
 	return c;
 }
 
+static bool with_parity = true;
+
 static struct wal *begin(struct wal_disk **d, enum wal_verdict *v)
 {
 	struct wal_io io;
@@ -77,6 +79,8 @@ static struct wal *begin(struct wal_disk **d, enum wal_verdict *v)
 	*d = wal_disk_open(dir, notify, failed, NULL);
 	if (*d == NULL)
 		return NULL;
+	if (with_parity)
+		wal_disk_parity_allow(*d);
 	io = wal_disk_io(*d);
 	return wal_open(&io, &options, visit, NULL, v);
 }

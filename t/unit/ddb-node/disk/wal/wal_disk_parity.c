@@ -141,6 +141,42 @@ TEST(a_running_log_mends_a_segment_and_gives_it_up)
 	buf_fini(&body);
 }
 
+TEST(parity_files_wait_until_they_are_allowed)
+{
+	struct wal_disk *d;
+	enum wal_verdict v;
+	struct wal *w;
+
+	with_parity = false;
+	write_records();
+	CHECK(verdict_of_start() == WAL_CLEAN && count(".parity") == 0);
+	w = begin(&d, &v);
+	wal_disk_parity_allow(d);
+	end(d, w);
+	with_parity = true;
+	bad_sector(file_of(1, "seg"), 2 * BLOCK, BLOCK);
+	CHECK(verdict_of_start() == WAL_CLEAN && seen == RECORDS);
+}
+
+TEST(without_parity_no_damage_blocks_the_start)
+{
+	with_parity = false;
+	log_mute(true);
+	for (uint64_t at = 0, used = write_records(); at < used; at += at < 72 ? 4 : BLOCK - at % BLOCK) {
+		enum wal_verdict v;
+
+		flip_bit(file_of(1, "seg"), at);
+		v = verdict_of_start();
+		CHECK_INT(v == WAL_LOST || seen > 0 ? -1 : (int)at, -1);
+		flip_bit(file_of(1, "seg"), at);
+		bad_sector(file_of(1, "seg"), at - at % BLOCK, BLOCK);
+		CHECK(verdict_of_start() != WAL_FAILED);
+		bad_sector(file_of(1, "seg"), 0, 0);
+	}
+	log_mute(false);
+	with_parity = true;
+}
+
 TEST(the_parity_file_keeps_its_format)
 {
 	static uint8_t blocks[9 * BLOCK] = { [0] = 1, [1] = 2, [BLOCK] = 7, [8 * BLOCK] = 4 };
@@ -164,6 +200,8 @@ int main(int argc, char **argv)
 	X(damage_beyond_the_parity_is_no_torn_tail)
 	X(a_disk_that_fails_as_a_whole_loses_no_log)
 	X(a_running_log_mends_a_segment_and_gives_it_up)
+	X(parity_files_wait_until_they_are_allowed)
+	X(without_parity_no_damage_blocks_the_start)
 	X(the_parity_file_keeps_its_format)
 	fresh();
 	rmdir(home);
