@@ -284,6 +284,7 @@ bool up_missing_keeps_failing(const struct up *u); /* has one reached the longes
 int up_missing_refusal(const struct up *u);        /* the first of their refusals, or 0 */
 int up_missing_code(const struct up *u);           /* the exit code of a start that serves now */
 void up_missing_list(const struct up *u, struct buf *who);
+void up_missing_show_logs(const struct up *u);
 void up_missing_tell(const struct up *u); /* logs that the cluster serves without them */
 
 /* --- up_run.c */

@@ -113,14 +113,20 @@ void up_missing_list(const struct up *u, struct buf *who)
 			buf_fmt(who, "%s%s", who->n > 0 ? ", " : "", u->children[i].name);
 }
 
+/* The log of a refusal was shown at once. */
+void up_missing_show_logs(const struct up *u)
+{
+	for (size_t i = 0; i < u->children_n; i++)
+		if (is_missing(&u->children[i]) && !has_refused(&u->children[i]))
+			up_child_show_log(&u->children[i]);
+}
+
 void up_missing_tell(const struct up *u)
 {
 	char *option = home_option(u->home);
 	struct buf who = { 0 };
 
-	for (size_t i = 0; i < u->children_n; i++)
-		if (is_missing(&u->children[i]) && !has_refused(&u->children[i]))
-			up_child_show_log(&u->children[i]);
+	up_missing_show_logs(u);
 	up_missing_list(u, &who);
 	log_err("%.*s did not start, but the other processes serve and stay up.  Mend the cause: the supervisor keeps "
 	        "trying, and `ddb status%s` shows the result",

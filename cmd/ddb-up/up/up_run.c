@@ -498,6 +498,7 @@ static void on_slow_start(uv_timer_t *t)
 	if ((late || (u->wait_ms == 0 && up_missing_keeps_failing(u))) && stop_waiting_for_all(u))
 		return;
 	if (late && (u->wait_ms > 0 || u->detach || refusal != 0)) {
+		up_missing_show_logs(u);
 		log_err("giving up; the logs are in %s/log", u->home);
 		up_run_give_up(u, refusal != 0 ? refusal : DDB_EXIT_UNAVAILABLE);
 	}
