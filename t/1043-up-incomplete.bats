@@ -73,8 +73,9 @@ is_down() {
 	echo 'exit 2' | tee "$DDB_HOME"/before-{a,c}
 	run -2 ddb up -d --port 0
 	is_down
-	echo 'exit 9' | tee "$DDB_HOME"/before-{a,c}
-	run -4 ddb up -d --port 0 --wait 500ms
+	echo 'echo the cause; exit 9' | tee "$DDB_HOME"/before-{a,c}
+	run -4 ddb up -d --port 0 --wait 2s
+	assert_line 'the cause'
 	is_down
 }
 
@@ -95,4 +96,17 @@ is_down() {
 	run -2 ddb up --region eu-west-1
 	assert_output --partial 'region eu-west-1 serves without some of its processes'
 	ddb tables --region eu-west-1
+}
+
+@test "incomplete start: a lone node whose written segment was deleted keeps its store" {
+	ddb up -d --port 0 --replicas 1 3>&-
+	ddb create things --key id
+	ddb put things '{"id":"precious"}'
+	wait_for compgen -G "$DDB_HOME/node-a/wal/*02.seg"
+	ddb down
+	rm "$DDB_HOME"/node-a/wal/*01.*
+	run -4 ddb up -d --port 0 --wait 3s
+	assert_output --partial 'ddb has deleted nothing'
+	run "$DDB_ROOT/bin/ddb-node" --rows "$DDB_HOME/node-a/lost-1-store"
+	assert_output --partial precious
 }

@@ -40,7 +40,7 @@ struct recovery {
 	size_t nbirths;
 	struct applied *applied;
 	struct found *found;
-	bool clean, failed;
+	bool has_records, clean, failed;
 	bool left_lost; /* the last NODE record is damaged, and had promises of groups that the node has left */
 	bool foreign;   /* the log has a sound record that this program cannot read */
 	uint64_t granted_until;
@@ -230,6 +230,7 @@ static void visit(void *arg, const struct wal_record *rec)
 	struct recovery *r = arg;
 	struct found *f = find(r, rec->group);
 
+	r->has_records |= rec->kind != WAL_SEGMENT_PAD;
 	if (f == NULL &&
 	    (rec->kind == WAL_SEGMENT_ENTRY || rec->kind == WAL_SEGMENT_PROMISE || rec->kind == WAL_SEGMENT_CHOSEN))
 		f = find_or_add(r, rec->group);
@@ -619,6 +620,11 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 	}
 	/* If the log could not be read to its end, nothing is known to be lost. */
 	*lost = n->wal != NULL && (verdict == WAL_LOST || r.failed || r.left_lost);
+	if (n->wal != NULL && !*lost && !r.has_records &&
+	    r.applied != NULL) { /* or all groups would count as dropped */
+		log_err("the store has rows, but the log is empty: its segments were deleted");
+		*lost = true;
+	}
 	for (struct found *f = n->wal != NULL ? r.found : NULL; f != NULL; f = f->hh.next) {
 		if (has_gap(&r, f)) {
 			log_err("group %llu: entries are missing between its store and its log",
