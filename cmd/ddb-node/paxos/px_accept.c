@@ -3,6 +3,8 @@
 
 #include <assert.h>
 
+#define ABSTAIN_LEASES 5 /* after its removal; autoadmin has normally dropped a replica by then */
+
 /* --- acceptor ----------------------------------------------------------------------------------------------------- */
 
 void px_raise(struct px *px, uint64_t ballot)
@@ -132,6 +134,23 @@ static bool has_forgotten(const struct px *px, uint64_t config_slot)
 	return px->top < px->config[0].slot && config_slot < px->config[0].slot;
 }
 
+/*
+ * We were removed, and the candidate has missed that.  No leader speaks to us any more, so silence proves nothing.
+ * A member that knows the configuration can campaign instead, unless it is a log replica or has lost its rows.  We
+ * cannot see the latter, so we abstain only for a while.
+ */
+static bool abstains(const struct px *px, uint64_t config_slot, uint64_t now)
+{
+	const struct px_config *c = &px->config[0];
+
+	if (px_is_member(c, px->self) || config_slot >= c->slot || px->leader_seen == 0)
+		return false;
+	for (uint32_t i = 0; i < c->n; i++)
+		if (c->m[i].role != PX_STORAGE)
+			return false;
+	return now < px->leader_seen + ABSTAIN_LEASES * px->options->lease_us;
+}
+
 void px_on_inquire(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out)
 {
 	bool healthy = px_healthy(px, now) && !holds_lease(px, m->from);
@@ -140,7 +159,8 @@ void px_on_inquire(struct px *px, const struct px_msg *m, uint64_t now, struct p
 	answer->ballot = m->ballot;
 	answer->promised = px->promised;
 	answer->healthy = healthy;
-	answer->ok = !healthy && !silent(px, now) && !has_forgotten(px, m->inquire.config_slot);
+	answer->ok = !healthy && !silent(px, now) && !has_forgotten(px, m->inquire.config_slot) &&
+	             !abstains(px, m->inquire.config_slot, now);
 	if (m->inquire.forgetful)
 		px_probe(px, m->from, now, out);
 }

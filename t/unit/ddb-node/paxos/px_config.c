@@ -28,6 +28,36 @@ TEST(a_member_is_replaced)
 	cluster_fini(&cl);
 }
 
+static bool gives_pre_vote(struct replica *r, uint64_t config_slot)
+{
+	struct px_msg m = { .type = PX_INQUIRE, .from = 2, .to = r->px.self, .ballot = PX_BALLOT(9, 2) };
+
+	m.inquire.config_slot = config_slot;
+	px_message(&r->px, &m, clock_of(&cl, r), 7, &cl.out);
+	return cl.out.n == 1 && cl.out.v[0].msg.type == PX_INQUIRED && cl.out.v[0].msg.ok;
+}
+
+TEST(a_removed_member_abstains_for_a_while_if_the_candidate_has_missed_that)
+{
+	struct replica *removed;
+
+	cluster_of(3);
+	run(10000);
+	removed = cl.r[2];
+	newcomer(4);
+	new_config(3, (uint32_t[]){ 1, 2, 4 });
+	CHECK_INT(propose(&cl, cl.r[0], CONFIG_VALUE + 1), PX_OK);
+	run(100000);
+	isolate(3);
+	run(2 * LEASE_US);
+	CHECK(!gives_pre_vote(removed, 0));
+	CHECK(gives_pre_vote(removed, removed->px.config[0].slot));
+	run(4 * LEASE_US);
+	CHECK(gives_pre_vote(removed, 0));
+	heal();
+	cluster_fini(&cl);
+}
+
 TEST(a_configuration_waits_for_all_before_it)
 {
 	size_t n;
@@ -164,6 +194,7 @@ CHECK_MAIN(
 	X(a_member_is_replaced) X(a_configuration_waits_for_all_before_it)
 	X(a_configuration_is_refused_before_an_entry_of_this_ballot_is_chosen)
 	X(a_configuration_needs_the_new_members_too) X(a_leader_has_a_lease_time_to_hear_from_a_new_member_that_it_needs)
+	X(a_removed_member_abstains_for_a_while_if_the_candidate_has_missed_that)
 	X(a_leader_that_is_left_out_steps_down)
 	X(a_new_leader_finishes_an_inherited_configuration) X(a_handoff_takes_no_lease_time)
 	X(a_handoff_to_the_dead_ends_in_an_ordinary_election))
