@@ -300,9 +300,75 @@ start_among_released_nodes() {
 	PATH=$released:$PATH ddb up -d --port "$DDB_PORT" 3>&-
 	assert_equal "$(grep -c 'its store was damaged or is missing' "$DDB_HOME/log/node-a.log")" 1
 	ddb down
+	echo nonsense >"$DDB_HOME/node-a/store/left-1/gaps"
 	ddb up -d --port "$DDB_PORT" 3>&-
 	ddb get items "${id[-1]}" | grep -q 'GOODVALUE 9 '
 	assert_dir_exists "$DDB_HOME/node-a/store/left-1"
+	grep -q 'its rows were not taken over' "$DDB_HOME/log/node-a.log"
+	ddb down
+	rm "$DDB_HOME/node-a/store/left-1/gaps"
+	ddb up -d --port "$DDB_PORT" 3>&-
+	only_its_block_fails "${id[150]}" "${id[50]}"
+}
+
+# The release meets the damage alone, so it cannot finish a repair.
+release_gives_up_rows() { # RELEASE NODE RUN
+	local released=$1 node=$2 pid
+	mv "$3" "$3.damaged"
+	"$released/ddb-node" --node "$node" >"$TEMP/$node.log" 2>&1 3>&- &
+	pid=$!
+	wait_for grep -q 'keeping its sound blocks' "$TEMP/$node.log" || true
+	kill "$pid"
+	wait "$pid"
+	assert [ -s "$DDB_HOME/node-$node/store/left-1/gaps" ]
+}
+
+add_large_item_and_split() {
+	ddb up -d --port "$DDB_PORT" 3>&-
+	ddb upgrade finish
+	ddb put items "{\"id\":9999,\"large\":\"$(printf '%050000d' 0)\"}"
+	ddb split items
+	ddb load items "$TEMP/items"
+	ddb down
+	compgen -G "$DDB_HOME/node-a/store/*.blob"
+}
+
+repair_of_release_is_finished() { # [OPTION...]
+	local released node file eighths=1
+	expect_faults
+	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
+	PATH=$released:$PATH fill_and_stop "$@"
+	PATH=$released:$PATH add_large_item_and_split
+	for node in a b c; do
+		file=$(find "$DDB_HOME/node-$node/store" -name '*.run' -size +8k | sort | tail -1)
+		flip_bit "$file" $(($(stat -c %s "$file") * eighths / 10))
+		eighths=$((eighths + 2))
+		release_gives_up_rows "$released" "$node" "$file"
+	done
+	ddb up -d --port "$DDB_PORT" 3>&-
+	for node in a b c; do
+		grep -q 'left-1: taking over' "$DDB_HOME/log/node-$node.log"
+		wait_for mended "$node"
+	done
+	good
+	ddb put items '{"id":0,"value":"new"}'
+	ddb down
+	ddb up -d --port "$DDB_PORT" 3>&-
+	good
+	assert_equal "$(ddb get items 9999 | jq '.large | length')" 50000
+	wait_for ddb-scrub run --limit-rate 1G
+}
+
+# bats test_tags=long
+@test "every node has given up its rows under 72cd8ac3, and today's version finishes the repair" {
+	repair_of_release_is_finished
+}
+
+# bats test_tags=long
+@test "so it does in encrypted stores" {
+	temp_dir
+	ddb encrypt new-key "$TEMP/key"
+	repair_of_release_is_finished --encryption-key "$TEMP/key"
 }
 
 @test "a check of a directory that is no store fails, and says what to name" {

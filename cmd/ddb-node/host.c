@@ -556,7 +556,6 @@ static bool open_storage(struct host *h, const struct identity *id, const struct
 		                       .failed = failed,
 		                       .arg = h };
 
-	room_open(&h->room, id->dir);
 	h->disk = wal_disk_open(wal, wake_wal, failed, h);
 	options.flush_bytes = flush_bytes(h->incarnation, &h->room.store);
 	h->stores = lsm_open(&options);
@@ -653,7 +652,7 @@ static void dial_peers(void *arg)
 	map_push_dial(&h->map_push, h->d);
 }
 
-static int start(struct host *h, const struct cluster_node *self, struct identity *id, const struct host_options *o)
+static bool open_core(struct host *h, struct identity *id, const struct host_options *o)
 {
 	struct wal_options wal = { .first_bytes = o->first_segment_bytes,
 		                   .segment_bytes = o->segment_bytes,
@@ -662,16 +661,12 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 		                   .key = o->key,
 		                   .random = wal_random };
 	struct node_options options = o->node;
-	struct store_events events;
 	struct wal_io io;
 	struct store store;
-	bool lost = false, first = !id->used;
+	bool lost = false;
 
-	if (!wakeup_open(&h->wal_done, &h->d->loop, on_wal, h) ||
-	    !wakeup_open(&h->store_done, &h->d->loop, on_store, h))
-		return DDB_EXIT_IO;
 	if (!open_storage(h, id, o))
-		return DDB_EXIT_IO;
+		return false;
 	memcpy(wal.cluster, h->d->cluster.id, 16);
 	update_merging_gauge(h);
 	options.replica.boot_id = h->boot_id;
@@ -684,11 +679,36 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	io = wal_disk_io(h->disk);
 	store = lsm_store(h->stores);
 	h->node = node_new(&h->env, &options, &io, &wal, &store, clock_us(), &lost);
-	if (lost) {
+	if (lost)
 		identity_give_up(id, IDENTITY_LOST_RECORDS);
+	return !lost && h->node != NULL;
+}
+
+static void close_core(struct host *h)
+{
+	wal_disk_close(h->disk);
+	node_free(h->node);
+	h->node = NULL;
+	lsm_close(h->stores);
+}
+
+static int start(struct host *h, const struct cluster_node *self, struct identity *id, const struct host_options *o)
+{
+	bool first = !id->used, ok, taken = true;
+	struct store_events events;
+	struct lsm_saved *saved;
+
+	if (!wakeup_open(&h->wal_done, &h->d->loop, on_wal, h) ||
+	    !wakeup_open(&h->store_done, &h->d->loop, on_store, h))
 		return DDB_EXIT_IO;
+	room_open(&h->room, id->dir);
+	ok = open_core(h, id, o);
+	while (ok && taken && (saved = lsm_saved_find(h->stores, repair_can_resume, h->node)) != NULL) {
+		close_core(h);
+		taken = lsm_saved_take_over(saved);
+		ok = open_core(h, id, o);
 	}
-	if (h->node == NULL)
+	if (!ok)
 		return DDB_EXIT_IO;
 	events = node_store_events(h->node);
 	lsm_events(h->stores, &events);
@@ -757,9 +777,7 @@ static void freed(uv_handle_t *handle)
 /* The handles that were closed with this one may still be in libuv's list, so h is freed one turn later. */
 static void on_tick_closed(uv_handle_t *tick)
 {
-	struct host *h = tick->data;
-
-	uv_close((uv_handle_t *)&h->turn, freed);
+	uv_close((uv_handle_t *)&((struct host *)tick->data)->turn, freed);
 }
 
 void host_free(struct host *h)
@@ -768,14 +786,9 @@ void host_free(struct host *h)
 		return;
 	if (h->server != NULL)
 		net_unlisten(h->server);
-	if (h->disk != NULL)
-		wal_disk_close(h->disk);
-	node_free(h->node);
-	h->node = NULL;
+	close_core(h);
 	map_push_fini(&h->map_push);
 	others_fini(&h->others);
-	if (h->stores != NULL)
-		lsm_close(h->stores);
 	room_close(&h->room);
 	encryption_free(h->encryption);
 	wakeup_close(&h->wal_done);

@@ -71,6 +71,19 @@ void lsm_suspect(struct lsm *s, uint64_t file);
 bool lsm_salvage_lacks_room(const struct lsm *s); /* for such a copy, so nobody knows yet which rows are lost */
 uint64_t lsm_damaged_files(const struct lsm *s);  /* runs that were so replaced since the start */
 
+struct lsm_saved; /* a damaged store that an earlier version has saved in a directory left-N */
+
+/* Does the group need rows, and can its log continue from this slot? */
+typedef bool lsm_saved_fits(void *arg, uint64_t group, uint64_t applied);
+
+/* The newest saved store that fits any group without rows, or NULL.  Changes no file. */
+struct lsm_saved *lsm_saved_find(struct lsm *s, lsm_saved_fits *fits, void *arg);
+/*
+ * Gives those groups their sound rows, and holes for the others, in one commit.  The store must be closed.
+ * Frees saved.  False after logging why.
+ */
+bool lsm_saved_take_over(struct lsm_saved *saved);
+
 /* From now on large rows are written to blob files, which versions below FORMAT_LEVEL_LARGE_ROWS cannot read. */
 void lsm_blob_allow(struct lsm *s);
 

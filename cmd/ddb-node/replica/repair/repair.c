@@ -203,3 +203,10 @@ void repair_set_unexamined(struct node *n, bool yes)
 {
 	n->repairs.unexamined = yes;
 }
+
+bool repair_can_resume(void *node, uint64_t group, uint64_t applied)
+{
+	const struct group *g = replica_find(node, group);
+
+	return g != NULL && g->rowless && g->log_only == NULL && applied + 1 >= g->log.base;
+}

@@ -35,4 +35,7 @@ void repair_changes_stalled(struct node *n, struct group *g);
 /* True: another replica has said which record has this key.  row->n = 0: none has. */
 bool repair_changes_borrowed(const struct group *g, struct bytes key, struct bytes *row);
 
+/* The replica has lost its rows, and its log could continue rows as of that slot. */
+bool repair_can_resume(void *node, uint64_t group, uint64_t applied);
+
 #endif
