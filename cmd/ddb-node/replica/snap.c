@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/catalogue.h"
 #include "replica/replica_impl.h"
 #include "replica/rows/apply.h"
 #include "replica/rows/rows.h"
