@@ -48,7 +48,8 @@ starts_with_all_items() {
 
 # bats test_tags=long
 @test "level: a new cluster rises to 10 with 16 MB of items" {
-	fill_new_cluster --replicas 1
+	cluster_start --replicas 1
+	A=$DDB_HOME/node-a
 	ddb bench -t more -n 20000 -s 1000 --load --batch -d 0
 	wait_for grep -x 'format 10' "$DDB_HOME/cluster"
 	wait_for compgen -G "$A/store/*.db-backup"
