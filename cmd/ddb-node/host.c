@@ -1,38 +1,23 @@
 #include "host.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
-#include "disk/held.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/log_queue.h"
 #include "base/mem.h"
-#include "batching.h"
 #include "daemon/host_watch.h"
 #include "data/catalogue.h"
-#include "disk/lsm/lsm.h"
-#include "disk/room.h"
-#include "disk/wal/wal_disk.h"
-#include "encryption.h"
+#include "disk/held.h"
+#include "host_impl.h"
 #include "item/item.h"
-#include "leisure.h"
-#include "map_push.h"
-#include "node_metrics.h"
-#include "notices.h"
-#include "os/entropy.h"
-#include "others.h"
 #include "paxos/px.h"
 #include "permit.h"
-#include "wakeup.h"
 
 #define FULL_FLUSH_EVERY_US 250000u
 #define FULL_FLUSH_BYTES_MIN (256u << 10)
-#define FLUSH_BYTES_MIN (1u << 20)
 #define TIDY_EVERY_US 1000000u
 #define REST_EVERY_US 1000000u
 #define STALL_EVERY_US 100000u
@@ -41,144 +26,6 @@
 #define PROBE_US 5000000u /* after so long without a sync, the disk is probed */
 #define TICK_MS_MAX 1000u /* the supervisor takes a loop that sleeps much longer for one that is blocked */
 #define REST_MIN 5        /* per cent of the time; a loop that is idle for less is busy */
-#define STORE_FILES_MAX 65536u
-#define FILES_OURS 64 /* descriptors for everything but stores */
-
-_Static_assert(FILES_OURS + 2 <= DAEMON_FILES_MIN, "both threads can always open a run");
-
-struct host {
-	struct daemon *d;
-	struct node *node;
-	struct node_env env;
-	struct wal_disk *disk;
-	struct room room;
-	uint64_t flush_at;         /* when a full disk may cause the next flush */
-	uint64_t tidy_at, shrinks; /* when to reclaim space next; log_trim_shrinks as of the last time */
-	struct {
-		/* time of the last check, and the loop's total idle time then */
-		uint64_t from, idle_us;
-	} rest;
-	struct batching batching;
-	struct lsm *stores;
-	struct encryption *encryption;
-	struct identity *identity;
-	uint32_t level; /* that the cluster file is known to have */
-	struct net_server *server;
-	struct others others;
-	struct notices notices;
-	struct map_push map_push;
-	uint32_t incarnation;
-	uint64_t overdue_us, stalled_us;
-	struct {
-		uint64_t look_at, probe_at;
-		uint64_t syncs; /* as of the last look */
-	} stalls;
-	struct node_metrics metrics;
-	uint64_t seed[2];
-	char boot_id[CLOCK_BOOT_ID_MAX];
-	struct wakeup wal_done, store_done;
-	struct leisure leisure;
-	uint64_t synced_us; /* how long the loop has waited for its own syncs, in all */
-	uv_prepare_t turn;
-	uv_idle_t awake; /* active while work is left, so that the loop polls without waiting */
-	uv_timer_t tick;
-	uint64_t tick_at; /* when that timer fires, if it is set */
-	bool stopping;
-};
-
-/* --- what the core needs ------------------------------------------------------------------------------------------ */
-
-static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes body)
-{
-	others_send(&((struct host *)ctx)->others, replica, type, body);
-}
-
-static bool env_understands(void *ctx, uint32_t replica, unsigned type)
-{
-	return others_understands(&((struct host *)ctx)->others, replica, type);
-}
-
-#define SMALL_ANSWER_BYTES (64u << 10)
-#define SMALL_ANSWERS_ROOM (8u << 20) /* of a connection's queue, which large reads leave free */
-
-/*
- * Queued requests are served although their router is behind.  An answer that finds the connection's queue full is
- * dropped, whatever its size.  So a large read is refused before that.  False: this answer is to be sent.
- */
-static bool refuse_large_read(struct buf *b, unsigned type)
-{
-	if (type != MSG_got && type != MSG_page && type != MSG_tx_got && type != MSG_search_found &&
-	    type != MSG_changes_page)
-		return false;
-	msg_put_refusal(b, type, &(struct msg_done){ .result = RESULT_OVERLOADED }, 0);
-	return true;
-}
-
-static void env_answer(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
-{
-	struct host *h = ctx;
-	struct buf *b = net_answer(h->d->net, conn, rid, type);
-
-	if (b == NULL)
-		return;
-	if (body.n > SMALL_ANSWER_BYTES &&
-	    net_backlog(h->d->net, conn) + body.n > NET_QUEUE_BYTES_MAX - SMALL_ANSWERS_ROOM &&
-	    refuse_large_read(b, type))
-		log_debug("a router is behind with its answers: a large read is refused");
-	else
-		buf_bytes(b, body);
-	net_answered(h->d->net, conn);
-}
-
-static void env_changed(void *ctx, uint64_t group)
-{
-	map_push_changed(&((struct host *)ctx)->map_push, group);
-}
-
-/* xorshift128+: jitter and nonces, nothing secret. */
-static uint64_t env_random(void *ctx)
-{
-	struct host *h = ctx;
-	uint64_t a = h->seed[0], b = h->seed[1];
-
-	h->seed[0] = b;
-	a ^= a << 23;
-	h->seed[1] = a ^ b ^ a >> 17 ^ b >> 26;
-	return h->seed[1] + b;
-}
-
-static uint64_t env_wall(void *ctx)
-{
-	(void)ctx;
-	return clock_wall_us();
-}
-
-static uint64_t stopwatch(void *ctx)
-{
-	(void)ctx;
-	return clock_us();
-}
-
-static bool env_healthy(void *ctx)
-{
-	struct host *h = ctx;
-
-	return wal_disk_healthy(h->disk, clock_us(), h->overdue_us);
-}
-
-static enum msg_room env_room(void *ctx)
-{
-	return ((struct host *)ctx)->room.is.takes;
-}
-
-static uint64_t wal_random(void *arg)
-{
-	uint64_t v;
-
-	(void)arg;
-	entropy_fill(&v, sizeof v);
-	return v;
-}
 
 /* --- the loop ----------------------------------------------------------------------------------------------------- */
 
@@ -378,27 +225,6 @@ static void on_store(void *arg)
 	update_merging_gauge(h);
 }
 
-static void wake_wal(void *arg)
-{
-	wakeup_send(&((struct host *)arg)->wal_done);
-}
-
-static void wake_store(void *arg)
-{
-	wakeup_send(&((struct host *)arg)->store_done);
-}
-
-/*
- * A disk error, already logged.  The node must stop answering at once: a failed sync is not repaired by another one
- * (Rebello et al., "Can Applications Recover from fsync Failures?", ATC'20).
- */
-static void failed(void *arg)
-{
-	(void)arg;
-	held_check_all();
-	log_queue_exit(DDB_EXIT_IO);
-}
-
 /* --- messages ----------------------------------------------------------------------------------------------------- */
 
 static void answer_done(struct host *h, uint64_t conn, uint64_t rid, enum result r)
@@ -447,21 +273,6 @@ static enum result save_level(struct host *h, uint32_t level)
 	return rc == 0 ? RESULT_OK : RESULT_INTERNAL;
 }
 
-/* level is in the cluster file, so no earlier version starts here. */
-static void allow_formats(struct host *h, uint32_t level)
-{
-	if (level >= FORMAT_LEVEL_REDUNDANCY && h->level < FORMAT_LEVEL_REDUNDANCY) {
-		wal_disk_parity_allow(h->disk);
-		lsm_backup_allow(h->stores);
-		identity_backup_allow(h->identity);
-	}
-	h->level = MAX(h->level, level);
-	if (level >= FORMAT_LEVEL_LARGE_ROWS)
-		lsm_blob_allow(h->stores);
-	if (level >= FORMAT_LEVEL_SST)
-		lsm_sst_allow(h->stores);
-}
-
 static void on_suspect(struct host *h, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_file_suspect m;
@@ -480,7 +291,7 @@ static void on_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes b
 	if (msg_get_level(body, &m, MSG_VERSION) && m.level <= FORMAT_LEVEL_LAST)
 		r = replica_fenced(h->node, m.epoch) ? RESULT_FENCED : save_level(h, m.level);
 	if (r == RESULT_OK)
-		allow_formats(h, m.level);
+		host_core_allow_formats(h, m.level);
 	if (r == RESULT_OK || r == RESULT_NOT_READY)
 		service_raise_level(h->node, m.level);
 	answer_done(h, conn, rid, r);
@@ -518,53 +329,6 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 }
 
 /* --- lifecycle ---------------------------------------------------------------------------------------------------- */
-
-/* How many files the loop and the store's worker may each have open.  A high limit leaves half to connections. */
-static unsigned store_files_max(void)
-{
-	struct rlimit files;
-
-	if (getrlimit(RLIMIT_NOFILE, &files) != 0)
-		return LSM_FILES / 2;
-	if (files.rlim_cur < FILES_OURS + LSM_FILES)
-		return ((unsigned)files.rlim_cur - FILES_OURS) / 2;
-	return (unsigned)MIN(MAX(files.rlim_cur / 4, LSM_FILES / 2), STORE_FILES_MAX);
-}
-
-/*
- * The replicas of a group get the same rows.  Their memtables differ in size, so that they do not all flush at once,
- * which would leave no fast quorum.  A small disk gets smaller runs, so that it can rewrite one when it is full.
- */
-static uint64_t flush_bytes(uint32_t incarnation, const struct diskfree *disk)
-{
-	uint64_t bytes = (uint64_t)(29 + incarnation * 3 % 7) << 20;
-
-	return disk->floor > 0 ? MAX(bytes * disk->floor / DISKFREE_FLOOR_BYTES_MAX, FLUSH_BYTES_MIN) : bytes;
-}
-
-static bool open_storage(struct host *h, const struct identity *id, const struct host_options *o)
-{
-	char *wal = mem_fmt("%s/wal", id->dir), *store = mem_fmt("%s/store", id->dir);
-	bool unlisted = false;
-	struct lsm_options options = { .dir = store,
-		                       .change_log_bytes = o->node.replica.stream_bytes,
-		                       .memory_bytes = o->memory_bytes,
-		                       .open_max = store_files_max(),
-		                       .key = o->key,
-		                       .unlisted = &unlisted,
-		                       .notify = wake_store,
-		                       .failed = failed,
-		                       .arg = h };
-
-	h->disk = wal_disk_open(wal, wake_wal, failed, h);
-	options.flush_bytes = flush_bytes(h->incarnation, &h->room.store);
-	h->stores = lsm_open(&options);
-	if (unlisted && identity_put_store_aside(id) == 0)
-		h->stores = lsm_open(&options);
-	free(wal);
-	free(store);
-	return h->disk != NULL && h->stores != NULL;
-}
 
 /* A file that lists hosts has the present incarnations, and only the node of `ddb init` has the first. */
 static bool is_founder(const struct cluster *c, const struct cluster_node *self, const struct identity *id)
@@ -625,11 +389,6 @@ static void init_handles(struct host *h)
 	uv_idle_init(loop, &h->awake);
 	uv_timer_init(loop, &h->tick);
 	h->turn.data = h->tick.data = h;
-	h->env = (struct node_env){ h,        env_send,    env_answer, env_changed,    env_random,
-		                    env_wall, env_healthy, env_room,   env_understands };
-	h->seed[0] = wal_random(NULL);
-	h->seed[1] = wal_random(NULL) | 1;
-	clock_boot_id(h->boot_id);
 }
 
 static void print_metrics(void *arg, struct buf *out, struct process_state *state)
@@ -652,67 +411,20 @@ static void dial_peers(void *arg)
 	map_push_dial(&h->map_push, h->d);
 }
 
-static bool open_core(struct host *h, struct identity *id, const struct host_options *o)
-{
-	struct wal_options wal = { .first_bytes = o->first_segment_bytes,
-		                   .segment_bytes = o->segment_bytes,
-		                   .node = id->number,
-		                   .incarnation = id->incarnation,
-		                   .key = o->key,
-		                   .random = wal_random };
-	struct node_options options = o->node;
-	struct wal_io io;
-	struct store store;
-	bool lost = false;
-
-	if (!open_storage(h, id, o))
-		return false;
-	memcpy(wal.cluster, h->d->cluster.id, 16);
-	update_merging_gauge(h);
-	options.replica.boot_id = h->boot_id;
-	options.service.level = h->d->cluster.level;
-	h->identity = id;
-	allow_formats(h, h->d->cluster.level);
-	h->overdue_us = options.replica.lease_us / 2;
-	h->stalled_us = MAX(STALLED_LEASES * options.replica.lease_us, STALLED_US_MIN);
-	h->stalls.probe_at = clock_us() + PROBE_US;
-	io = wal_disk_io(h->disk);
-	store = lsm_store(h->stores);
-	h->node = node_new(&h->env, &options, &io, &wal, &store, clock_us(), &lost);
-	if (lost)
-		identity_give_up(id, IDENTITY_LOST_RECORDS);
-	return !lost && h->node != NULL;
-}
-
-static void close_core(struct host *h)
-{
-	wal_disk_close(h->disk);
-	node_free(h->node);
-	h->node = NULL;
-	lsm_close(h->stores);
-}
-
 static int start(struct host *h, const struct cluster_node *self, struct identity *id, const struct host_options *o)
 {
-	bool first = !id->used, ok, taken = true;
-	struct store_events events;
-	struct lsm_saved *saved;
+	bool first = !id->used;
 
 	if (!wakeup_open(&h->wal_done, &h->d->loop, on_wal, h) ||
 	    !wakeup_open(&h->store_done, &h->d->loop, on_store, h))
 		return DDB_EXIT_IO;
 	room_open(&h->room, id->dir);
-	ok = open_core(h, id, o);
-	while (ok && taken && (saved = lsm_saved_find(h->stores, repair_can_resume, h->node)) != NULL) {
-		close_core(h);
-		taken = lsm_saved_take_over(saved);
-		ok = open_core(h, id, o);
-	}
-	if (!ok)
+	h->overdue_us = o->node.replica.lease_us / 2;
+	h->stalled_us = MAX(STALLED_LEASES * o->node.replica.lease_us, STALLED_US_MIN);
+	if (!host_core_open(h, id, o))
 		return DDB_EXIT_IO;
-	events = node_store_events(h->node);
-	lsm_events(h->stores, &events);
-	node_set_stopwatch(h->node, stopwatch, NULL);
+	h->stalls.probe_at = clock_us() + PROBE_US;
+	update_merging_gauge(h);
 	if (first && is_founder(&h->d->cluster, self, id) && first_group(h, self) < 0)
 		return DDB_EXIT_USAGE;
 	if (first)
@@ -786,7 +498,7 @@ void host_free(struct host *h)
 		return;
 	if (h->server != NULL)
 		net_unlisten(h->server);
-	close_core(h);
+	host_core_close(h);
 	map_push_fini(&h->map_push);
 	others_fini(&h->others);
 	room_close(&h->room);
