@@ -9,6 +9,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/condvar.h"
 #include "base/log.h"
@@ -16,6 +17,7 @@
 #include "base/signals.h"
 
 #define WAIT_COST 100 /* a wait is repaid after so many times its length */
+#define WAIT_BURST_US (LOG_QUEUE_WAIT_US * WAIT_COST)
 
 /* This state is global, like that of log.c. */
 static struct {
@@ -25,7 +27,7 @@ static struct {
 	const char *path;     /* of the log file, or NULL */
 	bool has_thread;
 	uint64_t writing_us; /* when the thread was started, or took its present lines */
-	uint64_t repaid_us;  /* when all waits so far are repaid */
+	struct wait_budget waits;
 	uint64_t lost, told; /* lines; those of them that the log has reported */
 	size_t n;
 	uint8_t text[LOG_QUEUE_BYTES_MAX];
@@ -36,7 +38,8 @@ static void reset_queue(void)
 	pthread_mutex_init(&queue.lock, NULL);
 	condvar_init(&queue.ended);
 	queue.has_thread = false;
-	queue.repaid_us = queue.lost = queue.told = queue.n = 0;
+	queue.waits = (struct wait_budget){ 0 };
+	queue.lost = queue.told = queue.n = 0;
 }
 
 void log_queue_open(void)
@@ -143,12 +146,12 @@ static void await_thread(uint64_t end_us)
 
 static void await_within_budget(void)
 {
-	uint64_t begin_us = clock_us(), owed_us = (MAX(queue.repaid_us, begin_us) - begin_us) / WAIT_COST;
-	uint64_t allowed_us = LOG_QUEUE_WAIT_US - MIN(owed_us, LOG_QUEUE_WAIT_US), waited_us;
+	uint64_t begin_us = clock_us();
+	uint64_t allowed_us = wait_budget_left_us(&queue.waits, WAIT_BURST_US, begin_us) / WAIT_COST, waited_us;
 
 	await_thread(begin_us + allowed_us);
 	waited_us = clock_us() - begin_us;
-	queue.repaid_us = begin_us + (owed_us + MIN(waited_us, allowed_us)) * WAIT_COST;
+	wait_budget_spend(&queue.waits, MIN(waited_us, allowed_us) * WAIT_COST, WAIT_BURST_US, begin_us);
 }
 
 static bool start_thread(void)

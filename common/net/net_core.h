@@ -234,7 +234,7 @@ struct net {
 	uint64_t sought_ms; /* when a carrier last was */
 	LIST_HEAD(, net_host) hosts;
 	LIST_HEAD(, net_inquiry) inquiries;
-	struct net_budget handshake_time;
+	struct wait_budget handshake_time;
 	struct net_timer handshakes_due; /* set while some strangers are put off */
 	struct net_wheel wheel;
 	struct net_ids conns; /* struct net_conn, by connection id */

@@ -481,7 +481,7 @@ static void on_connected(struct net_stream *s)
 bool net_link_has_budget(struct net *n)
 {
 	bool has = n->handshakes_due.step == 0 &&
-	           net_budget_wait_us(&n->handshake_time, HANDSHAKE_BURST_US, clock_us()) == 0;
+	           wait_budget_delay_us(&n->handshake_time, HANDSHAKE_BURST_US, clock_us()) == 0;
 
 	n->handshakes_put_off += !has;
 	return has;
@@ -516,8 +516,8 @@ static void on_shaken(struct net_stream *s, uint64_t us, bool first)
 	struct net_conn *c = (struct net_conn *)s;
 	struct net_instance *to = c->instance;
 
-	net_budget_spend(&c->net->handshake_time, HANDSHAKE_SHARE * MIN(us, HANDSHAKE_STEP_US_MAX), HANDSHAKE_BURST_US,
-	                 clock_us());
+	wait_budget_spend(&c->net->handshake_time, HANDSHAKE_SHARE * MIN(us, HANDSHAKE_STEP_US_MAX), HANDSHAKE_BURST_US,
+	                  clock_us());
 	if (first && to == NULL) {
 		c->net->handshakes_accepted++;
 	} else if (first) {

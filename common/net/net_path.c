@@ -139,10 +139,10 @@ bool net_path_is_worth_dialling(const struct net_path *p, bool has_stalled, uint
 
 bool net_path_may_handshake(const struct net_path *p, uint64_t now_ms)
 {
-	return net_budget_wait_us(&p->handshakes, HANDSHAKES_BURST_US, 1000 * now_ms) == 0;
+	return wait_budget_delay_us(&p->handshakes, HANDSHAKES_BURST_US, 1000 * now_ms) == 0;
 }
 
 void net_path_handshake(struct net_path *p, size_t dialled, uint64_t now_ms)
 {
-	net_budget_spend(&p->handshakes, HANDSHAKE_US / dialled, HANDSHAKES_BURST_US, 1000 * now_ms);
+	wait_budget_spend(&p->handshakes, HANDSHAKE_US / dialled, HANDSHAKES_BURST_US, 1000 * now_ms);
 }

@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#include "net/net_budget.h"
+#include "base/backoff.h"
 #include "net/net_loss.h"
 
 #define NET_PATH_FLAPS 3             /* so many breaks in a row are flapping */
@@ -36,7 +36,7 @@ struct net_path {                      /* zeroed, nothing is known */
 	uint64_t bypass_until_ms;      /* so long a better detour is known to exist */
 	size_t carrier;                /* the turn of the node that last offered a detour; it is asked first */
 	struct net_loss loss;
-	struct net_budget handshakes;
+	struct wait_budget handshakes;
 };
 
 /* --- what is observed */

@@ -85,6 +85,20 @@ TEST(a_handler_does_not_shorten_a_sleep)
 	CHECK(clock_us() >= began + 21500);
 }
 
+TEST(an_overdrawn_budget_waits_for_one_cost_at_most)
+{
+	struct wait_budget b = { 0 };
+
+	for (int i = 0; i < 1000; i++)
+		wait_budget_spend(&b, 30, 100, 5000);
+	CHECK_INT(wait_budget_delay_us(&b, 100, 5000), 30);
+	CHECK_INT(wait_budget_delay_us(&b, 100, 5030), 0);
+	CHECK_INT(wait_budget_left_us(&b, 100, 5000), 0);
+	CHECK_INT(wait_budget_left_us(&b, 100, 5040), 10);
+	CHECK_INT(wait_budget_left_us(&b, 100, 9000), 100);
+}
+
 CHECK_MAIN(X(backoff_doubles_up_to_its_maximum) X(jitter_covers_its_range_and_no_more)
 	X(pauses_grow_by_half_and_the_last_ends_at_the_deadline) X(a_wait_ends_no_sooner_than_its_deadline)
-	X(a_signal_ends_a_wait_without_a_deadline) X(a_handler_does_not_shorten_a_sleep))
+	X(a_signal_ends_a_wait_without_a_deadline) X(a_handler_does_not_shorten_a_sleep)
+	X(an_overdrawn_budget_waits_for_one_cost_at_most))

@@ -1,4 +1,4 @@
-/* net_path and net_budget: which links count as bad, and when they are used. */
+/* net_path: which links count as bad, and when they are used. */
 #include "net/net_path.h"
 
 #include "check.h"
@@ -161,20 +161,10 @@ TEST(handshakes_have_a_burst_and_then_a_rate)
 	CHECK_INT(handshakes_in(1, 1), NET_PATH_HANDSHAKES_BURST);
 }
 
-TEST(an_overdrawn_budget_waits_for_one_cost_at_most)
-{
-	struct net_budget b = { 0 };
-
-	for (int i = 0; i < 1000; i++)
-		net_budget_spend(&b, 30, 100, 5000);
-	CHECK_INT(net_budget_wait_us(&b, 100, 5000), 30);
-	CHECK_INT(net_budget_wait_us(&b, 100, 5030), 0);
-}
-
 CHECK_MAIN(
 	X(each_break_in_a_row_holds_the_link_longer_and_the_third_is_flapping) X(rare_breaks_and_long_ones_are_not_flapping)
 	X(one_break_counts_once_for_all_connections) X(a_mended_link_is_held_until_a_large_packet_has_passed)
 	X(only_large_packets_that_are_lost_in_a_row_make_a_black_hole)
 	X(a_link_that_has_become_slow_is_left_only_for_a_much_faster_detour)
 	X(a_link_that_was_never_fast_is_slow_only_if_a_detour_is_faster) X(even_distance_and_delayed_acknowledgements_are_not_slow)
-	X(handshakes_have_a_burst_and_then_a_rate) X(an_overdrawn_budget_waits_for_one_cost_at_most))
+	X(handshakes_have_a_burst_and_then_a_rate))
