@@ -1,6 +1,7 @@
 #include "base/log_file.h"
 
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,13 +24,15 @@ bool log_file_is_stderr(int fd)
 
 static bool reopen(const char *path, bool with_stdout)
 {
-	char old[PATH_MAX];
+	char old[PATH_MAX], dir[PATH_MAX];
 	struct stat named;
 	int fd;
 
 	if (stat(path, &named) == 0 && named.st_size > LOG_FILE_BYTES_MAX &&
 	    snprintf(old, sizeof old, "%s.1", path) < (int)sizeof old)
 		rename(path, old);
+	if (snprintf(dir, sizeof dir, "%s", path) < (int)sizeof dir)
+		mkdir(dirname(dir), 0700);
 	fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return false;
@@ -45,12 +48,18 @@ bool log_file_open(const char *path)
 	return reopen(path, true) && setenv(LOG_FILE_ENV, path, 1) == 0;
 }
 
+const char *log_file_path(void)
+{
+	const char *path = getenv(LOG_FILE_ENV);
+	struct stat named;
+
+	return path != NULL && stat(path, &named) == 0 && S_ISREG(named.st_mode) && is_stderr(&named) ? path : NULL;
+}
+
 void log_file_follow(const char *path)
 {
-	struct stat ours, named;
+	struct stat named;
 
-	if (fstat(STDERR_FILENO, &ours) != 0 || !S_ISREG(ours.st_mode))
-		return; /* the path was inherited without the file */
 	if (stat(path, &named) != 0 || !is_stderr(&named) || named.st_size > LOG_FILE_BYTES_MAX)
 		reopen(path, log_file_is_stderr(STDOUT_FILENO));
 }

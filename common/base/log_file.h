@@ -11,7 +11,8 @@
 #define LOG_FILE_ENV "DDB_LOG_FILE" /* the path, for the programs that inherit the file */
 
 bool log_file_open(const char *path); /* appends standard output and error to it from now on; false with errno */
-/* Before a write: rotate the file if it is due, and open path again if it was renamed or deleted.  Logs nothing. */
+const char *log_file_path(void);      /* NULL: there is none, or the path was inherited without the file */
+/* Before a write: rotate the file if it is due, and make it again if it or its directory is gone.  Logs nothing. */
 void log_file_follow(const char *path);
 bool log_file_is_stderr(int fd); /* do both lead to the same file, pipe, socket or terminal? */
 

@@ -51,7 +51,7 @@ void log_queue_open(void)
 		queue.open = true;
 	}
 	pthread_mutex_lock(&queue.lock);
-	queue.path = getenv(LOG_FILE_ENV);
+	queue.path = log_file_path();
 	pthread_mutex_unlock(&queue.lock);
 }
 

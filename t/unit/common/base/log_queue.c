@@ -163,8 +163,40 @@ TEST(a_log_file_is_rotated_and_comes_back_when_it_is_deleted)
 	CHECK(unlink("log") == 0 && unlink("log.1") == 0 && rmdir(dir) == 0);
 }
 
+TEST(the_directory_of_a_log_file_comes_back)
+{
+	char dir[] = "/tmp/ddb-log.XXXXXX";
+	bool ok;
+
+	CHECK(mkdtemp(dir) != NULL && chdir(dir) == 0 && mkdir("logs", 0700) == 0);
+	redirect(STDERR_FILENO);
+	ok = log_file_open("logs/log");
+	log_queue_open();
+	ok &= unlink("logs/log") == 0 && rmdir("logs") == 0;
+	write_line();
+	restore();
+	CHECK(ok);
+	CHECK_INT(size_of("logs/log"), LINE_N);
+	CHECK(unlink("logs/log") == 0 && rmdir("logs") == 0 && rmdir(dir) == 0);
+}
+
+TEST(an_inherited_path_does_not_replace_another_file)
+{
+	char ours[] = "/tmp/ddb-log.XXXXXX", theirs[] = "/tmp/ddb-log.XXXXXX";
+	int fd = mkstemp(ours);
+
+	CHECK(fd >= 0 && close(mkstemp(theirs)) == 0 && setenv(LOG_FILE_ENV, theirs, 1) == 0);
+	redirect(fd);
+	write_line();
+	restore();
+	CHECK_INT(size_of(ours), LINE_N);
+	CHECK_INT(size_of(theirs), 0);
+	CHECK(close(fd) == 0 && unlink(ours) == 0 && unlink(theirs) == 0);
+}
+
 CHECK_MAIN(X(output_that_is_data_is_not_queued_so_its_failure_is_seen)
            X(a_child_writes_all_its_lines_before_it_exits)
            X(a_stalled_pipe_or_socket_blocks_nobody_and_loses_only_what_does_not_fit)
            X(lines_for_a_full_disk_are_counted_and_reported_later)
-           X(a_log_file_is_rotated_and_comes_back_when_it_is_deleted))
+           X(a_log_file_is_rotated_and_comes_back_when_it_is_deleted)
+           X(the_directory_of_a_log_file_comes_back) X(an_inherited_path_does_not_replace_another_file))
