@@ -43,10 +43,48 @@ is_down() {
 @test "incomplete start: a node that keeps failing gives 4" {
 	has_served
 	echo 'echo the cause; exit 9' >"$DDB_HOME/before-a"
-	run -4 ddb up -d --port 0
+	run -4 ddb up -d --port 0 --wait 4s
 	assert_line 'the cause'
 	assert_output --partial 'node-a did not start'
 	ddb put things '{"id":"1"}'
+}
+
+# bats test_tags=long
+@test "incomplete start: a node that fails for over ten seconds and then starts gives 0" {
+	has_served
+	echo 'exit 9' >"$DDB_HOME/before-a"
+	ddb up -d --port 0 &>"$TEMP/out" 3>&- &
+	pid=$!
+	wait_for -t 40 awk '/waiting for node-a/ { n++ } END { exit n < 2 }' "$TEMP/out"
+	rm "$DDB_HOME/before-a"
+	wait "$pid"
+}
+
+@test "incomplete start: a deleted manifest is not taken for a store of an earlier version" {
+	has_served
+	rm "$DDB_HOME"/node-a/store/*.db
+	run -0 ddb up -d --port 0
+	refute_output --partial 'earlier version'
+}
+
+start_on_a_full_disk() {
+	mount -t tmpfs -o size=400m none "$DDB_HOME"
+	trap 'ddb down' EXIT
+	has_served
+	refute cp /dev/zero "$DDB_HOME/filler"
+	ddb up -d --port 0
+	ddb scan things
+	ddb drop things --yes
+}
+
+@test "incomplete start: a disk that is full to the last byte gives up the reserves" {
+	need_root
+	unshare -m true 2>/dev/null || skip "needs to mount"
+	mkdir "$DDB_HOME"
+	export -f start_on_a_full_disk has_served refute
+	run unshare -m bash -ec start_on_a_full_disk 3>&-
+	assert_success
+	assert_output --partial "the start uses the space of $DDB_HOME/node-a/reserve"
 }
 
 @test "incomplete start: a node that hangs gives 4 after --wait" {

@@ -439,6 +439,8 @@ static int run_home(struct up *u)
 	if (code != 0)
 		return code;
 	log_queue_open_for_output();
+	if (u->taken == NULL)
+		up_home_make_room(u->home);
 	if (u->taken != NULL) {
 		code = resume(u);
 	} else if (u->regions.n > 1 || home_has_regions(u->home)) {

@@ -184,7 +184,8 @@ int up_home_prepare(struct up *u);
 int up_home_identify(struct up *u);       /* gives u->cluster, which is new, its identity, region and account */
 bool up_home_is_region(const char *name); /* may a new cluster have this region? */
 int up_home_started(struct up *u); /* records that the cluster has served: from now on a node without files was wiped */
-int up_home_ephemeral(struct up *u);                           /* makes a temporary directory, and sets home */
+int up_home_ephemeral(struct up *u);      /* makes a temporary directory, and sets home */
+void up_home_make_room(const char *home); /* deletes the reserves of its nodes if the disk has no room for a start */
 void up_home_warn_wiped(const struct up *u, const char *node); /* warns if the disk of that node, "node-a", was wiped */
 
 /* --- up_encryption.c: those that return a code return 0, or an exit code after saying why. */
@@ -278,11 +279,10 @@ void up_child_fini(struct up_child *c);
 
 /* --- up_missing.c: the daemons that are not ready during the start. */
 
-bool up_missing_holds_start(const struct up *u);   /* must the start wait for one of them? */
-bool up_missing_ends_start(const struct up *u);    /* does the cluster need those with a refusal? */
-bool up_missing_keeps_failing(const struct up *u); /* has one reached the longest backoff? */
-int up_missing_refusal(const struct up *u);        /* the first of their refusals, or 0 */
-int up_missing_code(const struct up *u);           /* the exit code of a start that serves now */
+bool up_missing_holds_start(const struct up *u); /* must the start wait for one of them? */
+bool up_missing_ends_start(const struct up *u);  /* does the cluster need those with a refusal? */
+int up_missing_refusal(const struct up *u);      /* the first of their refusals, or 0 */
+int up_missing_code(const struct up *u);         /* the exit code of a start that serves now */
 void up_missing_list(const struct up *u, struct buf *who);
 void up_missing_show_logs(const struct up *u);
 void up_missing_tell(const struct up *u); /* logs that the cluster serves without them */

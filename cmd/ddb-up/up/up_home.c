@@ -1,3 +1,4 @@
+#include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -11,7 +12,6 @@
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "home/home_mount.h"
 #include "base/mem.h"
 #include "encrypt/encrypt_home.h"
 #include "home/home.h"
@@ -185,17 +185,31 @@ void up_home_warn_wiped(const struct up *u, const char *node)
 	free(mark);
 }
 
+/* Such a store has a database for each group, and no manifest. */
+static bool is_old_store(const char *dir)
+{
+	DIR *d = opendir(dir);
+	bool has_databases = false, has_manifest = false;
+
+	if (d == NULL)
+		return false;
+	for (const struct dirent *e; (e = readdir(d)) != NULL;) {
+		has_databases |= file_has_ending(e->d_name, ".db");
+		has_manifest |= bytes_starts(bytes_str(e->d_name), BYTES_LIT(MANIFEST_FILE));
+	}
+	closedir(d);
+	return has_databases && !has_manifest;
+}
+
 static void warn_of_conversion(const struct up *u)
 {
 	bool old = false;
 
 	for (size_t i = 0; i < u->cluster.nodes_n; i++) {
-		char *store = mem_fmt("node-%s/store", u->cluster.nodes[i].name),
-		     *manifest = mem_fmt("%s/" MANIFEST_FILE, store);
+		char *store = mem_fmt("%s/node-%s/store", u->home, u->cluster.nodes[i].name);
 
-		old |= home_has(u->home, store) && !home_mount_is(u->home, store) && !home_has(u->home, manifest);
+		old |= is_old_store(store);
 		free(store);
-		free(manifest);
 	}
 	if (old)
 		log_warn("%s was made by an earlier version; its stores get a new format now, which that version "
@@ -288,6 +302,27 @@ static int fetch_settings(struct up *u)
 	bool joins = u->cluster.hosts_n > 1 && !home_has(u->home, "started");
 
 	return settings_copy_fetch(u->home, &u->cluster, u->credentials != NULL, joins ? JOIN_MS : 0) ? 0 : DDB_EXIT_IO;
+}
+
+void up_home_make_room(const char *home)
+{
+	struct diskfree room;
+	pid_t pid;
+	DIR *d;
+
+	if (!diskfree_of(home, &room) || room.size == 0 || room.free >= DISKFREE_HEADROOM_BYTES ||
+	    home_running(home, &pid) || (d = opendir(home)) == NULL)
+		return;
+	for (const struct dirent *e; (e = readdir(d)) != NULL;) {
+		char *path = mem_fmt("%s/%s/reserve", home, e->d_name);
+
+		if (bytes_starts(bytes_str(e->d_name), BYTES_LIT("node-")) && unlink(path) == 0)
+			log_warn("the disk is full, so the start uses the space of %s; delete items or tables, or add "
+			         "disk space",
+			         path);
+		free(path);
+	}
+	closedir(d);
 }
 
 int up_home_prepare(struct up *u)

@@ -25,11 +25,6 @@ static bool is_awaited(const struct up_child *c)
 	return is_missing(c) && c->refusal == 0 && !c->up->impatient;
 }
 
-static bool keeps_failing(const struct up_child *c)
-{
-	return is_missing(c) && c->restart_ms == UP_RESTART_MS_MAX;
-}
-
 static const struct up_child *first_that(const struct up *u, bool (*matches)(const struct up_child *))
 {
 	for (size_t i = 0; i < u->children_n; i++)
@@ -85,11 +80,6 @@ bool up_missing_holds_start(const struct up *u)
 bool up_missing_ends_start(const struct up *u)
 {
 	return !may_serve_without(u, has_refused);
-}
-
-bool up_missing_keeps_failing(const struct up *u)
-{
-	return first_that(u, keeps_failing) != NULL;
 }
 
 int up_missing_refusal(const struct up *u)

@@ -1,6 +1,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -28,6 +29,11 @@
 
 /* --- readiness */
 
+static uint64_t start_limit_ms(const struct up *u)
+{
+	return u->wait_ms > 0 ? u->wait_ms : UP_WAIT_MS;
+}
+
 static bool is_healthy(struct client_http *h)
 {
 	struct httpmsg_header host = { BYTES_LIT("Host"), BYTES_LIT("localhost") };
@@ -41,9 +47,10 @@ static bool is_healthy(struct client_http *h)
 }
 
 /* Nodes that autoadmin does not hear, and partitions without a leader.  0 also if it does not say. */
-static uint64_t count_missing(struct rpc *l, const struct cluster *c)
+static uint64_t count_missing(struct rpc *l, const struct cluster *c, bool with_leaders)
 {
-	const struct rpc_admin q = { .request = admin_report(), .answer_ms = NODES_MS };
+	/* The lowest limit leaves the tables out of the report. */
+	const struct rpc_admin q = { .request = admin_limited(admin_status(), 1), .answer_ms = NODES_MS };
 	struct cluster_state s = { 0 };
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
@@ -51,7 +58,7 @@ static uint64_t count_missing(struct rpc *l, const struct cluster *c)
 
 	if (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK)
 		cluster_state_parse(&s, m.body);
-	missing = s.leaderless;
+	missing = with_leaders ? s.leaderless : 0;
 	for (size_t i = 0; i < s.nodes_n; i++)
 		missing += !s.nodes[i].up && cluster_node(c, s.nodes[i].name) != NULL;
 	cluster_state_fini(&s);
@@ -61,20 +68,24 @@ static uint64_t count_missing(struct rpc *l, const struct cluster *c)
 
 /*
  * The catalogue needs only a quorum of its own nodes, but a script that runs `ddb status` next expects all nodes, and a
- * leader for each partition.  The cluster serves without these, so the wait ends when they stop coming, and well before
- * --wait would fail the start.
+ * leader for each partition.  The cluster serves without these, so the wait ends when they stop coming.  Leaders count
+ * only in the first half of the start's time, so that they never fail it.
  */
 static void await_nodes(struct up *u)
 {
 	struct rpc *l = rpc_open(u->home, &u->cluster);
 	struct wait w = wait_begin(NODES_MS, WAIT_PACE(5, 100));
-	uint64_t missing, least = UINT64_MAX, until = u->start_ms + (u->wait_ms > 0 ? u->wait_ms : UP_WAIT_MS) / 2;
+	uint64_t missing, least = UINT64_MAX;
 
-	while ((missing = count_missing(l, &u->cluster)) > 0 && clock_ms() < until && rpc_retry(l, &w))
-		if (missing < least) {
+	do {
+		bool early = clock_ms() - u->start_ms < start_limit_ms(u) / 2;
+
+		missing = count_missing(l, &u->cluster, early);
+		if (early && missing < least) {
 			least = missing;
-			w = wait_begin(NODES_MS, WAIT_PACE(5, 100));
+			w = wait_begin(NODES_MS, w.pace);
 		}
+	} while (missing > 0 && rpc_retry(l, &w));
 	rpc_close(l);
 }
 
@@ -485,7 +496,7 @@ static bool stop_waiting_for_all(struct up *u)
 static void on_slow_start(uv_timer_t *t)
 {
 	struct up *u = t->data;
-	bool late = clock_ms() - u->start_ms >= (u->wait_ms > 0 ? u->wait_ms : UP_WAIT_MS);
+	bool late = clock_ms() - u->start_ms >= start_limit_ms(u);
 	int refusal = up_missing_refusal(u);
 
 	explain_wait(u);
@@ -495,7 +506,7 @@ static void on_slow_start(uv_timer_t *t)
 		up_run_give_up(u, DDB_EXIT_UNAVAILABLE);
 		return;
 	}
-	if ((late || (u->wait_ms == 0 && up_missing_keeps_failing(u))) && stop_waiting_for_all(u))
+	if (late && stop_waiting_for_all(u))
 		return;
 	if (late && (u->wait_ms > 0 || u->detach || refusal != 0)) {
 		up_missing_show_logs(u);
@@ -520,8 +531,7 @@ static void start_watchers(struct up *u)
 		log_warn("%s cannot be watched: nodes that are added start with the next `ddb up`", u->home);
 	uv_timer_init(&u->loop, &u->patience);
 	u->patience.data = u;
-	uv_timer_start(&u->patience, on_slow_start,
-	               u->wait_ms > 0 && u->wait_ms < PATIENCE_MS ? u->wait_ms : PATIENCE_MS, PATIENCE_MS);
+	uv_timer_start(&u->patience, on_slow_start, MIN(start_limit_ms(u), PATIENCE_MS), PATIENCE_MS);
 }
 
 static int supervise(struct up *u)
