@@ -229,6 +229,27 @@ a_meets_damage() {
 	assert_equal "$(ddb scan items | jq .id | sort -n)" "$(seq 100 | grep -vx 7)"
 }
 
+@test "so it gets the records of its stream, with their old images" {
+	expect_faults
+	temp_dir
+	daemon_options ddb-autoadmin --one-partition
+	cluster_start --replicas 1
+	ddb create items --key id:N
+	seq 3000 | sed "s/.*/{\"id\":&,\"old\":\"$(printf '%01000d' 0)\"}/" | ddb load items
+	ddb tail items --enable --once
+	seq 3100 | sed 's/.*/{"id":&}/' | ddb load items
+	post TransactWriteItems '{"TransactItems":[{"Delete":{"TableName":"items","Key":{"id":{"N":"7"}}}},
+		{"Put":{"TableName":"items","Item":{"id":{"N":"0"}}}}]}'
+	wait_for a_has_applied
+	ddb tail items --from start --once >"$TEMP/changes"
+	assert_equal "$(wc -l <"$TEMP/changes")" 3102
+	ddb down
+	rm "$DDB_HOME"/node-a/store/*.run
+	ddb up -d --port "$DDB_PORT" 3>&-
+	ddb tail items --from start --once | cmp - "$TEMP/changes"
+	wait_for ddb status -q
+}
+
 # bats test_tags=long
 @test "missing runs of a table with a stream, an index and a split are repaired while it is written" {
 	expect_faults

@@ -510,8 +510,10 @@ void split_find_next(struct node *n, struct group *g, uint64_t from); /* set spl
 void split_chosen(struct node *n, struct group *g);                   /* carry out the splits that are chosen */
 bool split_may_apply(const struct node *n, const struct group *g, uint64_t slot);
 bool split_is_near(const struct group *g); /* a split is pending, so batches for the store are urgent */
-/* The split entry goes into the batch b.  Returns the content of the system row that describes the child. */
-struct bytes split_apply(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct store_batch *b);
+/* Gives the batch of a split its child. */
+void split_apply(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct store_batch *b);
+/* The split's two system rows: one names the parent and goes to both groups, the other describes the child. */
+struct entry split_as_write(const struct group *g, uint64_t slot, const struct entry *e, struct buf *rows);
 /* The store has applied the split.  child: the group that got rows; 0: it is not on this node. */
 void split_applied(struct node *n, struct group *g, uint64_t child);
 void split_orphan_children(struct node *n, const struct group *g); /* g goes before it has given them their rows */

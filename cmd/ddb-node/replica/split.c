@@ -269,18 +269,14 @@ static bool is_narrow(const struct group *g, struct bytes low)
 	return g->high.n > 0 && bytes_cmp(g->high, low) <= 0;
 }
 
-static void remember_child(struct group *g, uint64_t slot, const struct entry *e)
+static void describe_child(uint64_t slot, const struct entry *e, struct buf *partition)
 {
-	struct buf members = { 0 }, partition = { 0 };
+	struct buf members = { 0 };
 
-	load_children(g);
-	for (size_t i = 0; i < g->split.n; i++)
-		if (g->split.children[i].slot == slot)
-			return;
 	for (uint32_t i = 0; i < e->nmembers; i++)
 		MSG_LIST_PUT(&members, member, (&(struct msg_member){ e->member[i].replica, e->member[i].role }),
 		             MSG_VERSION);
-	msg_put_partition(&partition,
+	msg_put_partition(partition,
 	                  &(struct msg_partition){
 				  .group = e->child,
 				  .low = e->low,
@@ -291,8 +287,19 @@ static void remember_child(struct group *g, uint64_t slot, const struct entry *e
 				  .members = buf_view(&members),
 			  },
 	                  MSG_VERSION);
-	add_child(g, slot, e->timestamp, buf_view(&partition));
 	buf_fini(&members);
+}
+
+static void remember_child(struct group *g, uint64_t slot, const struct entry *e)
+{
+	struct buf partition = { 0 };
+
+	load_children(g);
+	for (size_t i = 0; i < g->split.n; i++)
+		if (g->split.children[i].slot == slot)
+			return;
+	describe_child(slot, e, &partition);
+	add_child(g, slot, e->timestamp, buf_view(&partition));
 	buf_fini(&partition);
 }
 
@@ -352,7 +359,7 @@ static struct group *unborn_child(struct node *n, const struct group *parent, ui
 	return c != NULL && c->split.unborn && c->split.parent == parent->id ? c : NULL;
 }
 
-struct bytes split_apply(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct store_batch *b)
+void split_apply(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct store_batch *b)
 {
 	struct buf config = { 0 };
 
@@ -364,11 +371,25 @@ struct bytes split_apply(struct node *n, struct group *g, uint64_t slot, const s
 	memcpy(b->child_meta.config, config.p, config.n);
 	b->child_meta.config_bytes = (uint32_t)config.n;
 	buf_fini(&config);
-	for (size_t i = 0; i < g->split.n; i++)
-		if (g->split.children[i].slot == slot)
-			return g->split.children[i].partition;
-	assert(!"a split that was not seen to be chosen");
-	return BYTES_NONE;
+}
+
+struct entry split_as_write(const struct group *g, uint64_t slot, const struct entry *e, struct buf *rows)
+{
+	struct system_key key = system_row_split(slot), parent = system_row_parent(g->id);
+	struct buf partition = { 0 };
+	uint8_t time[8];
+
+	store_u64(time, e->timestamp);
+	describe_child(slot, e, &partition);
+	buf_clear(rows);
+	entry_put_row(rows, &(struct entry_row){ .flags = ENTRY_ROW_PUT,
+	                                         .key = system_row_view(&parent),
+	                                         .image = { time, sizeof time } });
+	entry_put_row(rows, &(struct entry_row){ .flags = ENTRY_ROW_PUT,
+	                                         .key = system_row_view(&key),
+	                                         .image = buf_view(&partition) });
+	buf_fini(&partition);
+	return (struct entry){ .type = ENTRY_WRITE, .timestamp = e->timestamp, .rows = buf_view(rows) };
 }
 
 static void inherit_locks(struct node *n, struct group *c, const struct lock_table_keys *keys)

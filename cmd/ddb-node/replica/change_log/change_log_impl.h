@@ -100,6 +100,10 @@ struct change_log_entry change_log_record_entry(const struct group *g, uint64_t 
 struct store_was change_log_record_row(struct node *n, struct group *g, struct change_log_entry *h,
                                        const struct entry_row *row);
 void change_log_record_undo(struct group *g, const struct change_log_entry *h); /* a read of that entry has missed */
+/* For a caller that has the old images: call the first with each row, and the second if that returns true. */
+bool change_log_record_next(struct change_log_entry *at, const struct entry_row *row);
+void change_log_record_write(struct change_log_rows *out, const struct change_log_entry *at,
+                             const struct entry_row *row, struct bytes old);
 /* Have the store fetch the old images that a later entry will need.  Returns their number. */
 size_t change_log_record_prefetch(struct node *n, struct group *g, uint64_t slot, const struct entry *e);
 

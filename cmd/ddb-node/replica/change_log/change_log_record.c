@@ -97,27 +97,21 @@ static bool is_for_peers(const struct entry_row *row)
 	return (row->flags & ENTRY_ROW_VERSIONED) && (row->version_us == 0 || (row->flags & ENTRY_ROW_EXPIRED));
 }
 
-/*
- * The old image is the newest one below the entry's slot, from the overlay or the store.  The row has no lock, so its
- * image is what clients see.
- */
-static struct store_was record_change(struct node *n, struct group *g, const struct change_log_entry *at,
-                                      const struct entry_row *row)
+bool change_log_record_next(struct change_log_entry *at, const struct entry_row *row)
 {
-	struct change_log *h = &g->change_log;
-	struct image im = { .row = h->row };
+	return entry_row_is_item(row) && ++at->ordinal > 0 && row->lock.n == 0;
+}
+
+void change_log_record_write(struct change_log_rows *out, const struct change_log_entry *at,
+                             const struct entry_row *row, struct bytes old)
+{
 	struct change_log_change c = { .m = { .time = at->e->timestamp,
 		                              .n = at->ordinal,
 		                              .expired = (row->flags & ENTRY_ROW_EXPIRED) != 0,
+		                              .old = old,
 		                              .new = row->image } };
 	struct msg_change *m = &c.m;
-	struct store_was was = { .known = image_before(n, g, row->key, at->slot, &im) };
 
-	if (was.known && im.found) {
-		m->old = im.item;
-		was.item = true;
-		was.bytes = (uint32_t)item_size(im.item);
-	}
 	if (bytes_eq(m->old, m->new)) /* equal items have equal bytes */
 		m->old = BYTES_NONE;
 	else
@@ -128,7 +122,24 @@ static struct store_was record_change(struct node *n, struct group *g, const str
 		c.region = row->region;
 	}
 	if (m->kind != 0 || c.key.n > 0)
-		change_log_rows_add(&h->rows, &c);
+		change_log_rows_add(out, &c);
+}
+
+/*
+ * The old image is the newest one below the entry's slot, from the overlay or the store.  The row has no lock, so its
+ * image is what clients see.
+ */
+static struct store_was record_change(struct node *n, struct group *g, const struct change_log_entry *at,
+                                      const struct entry_row *row)
+{
+	struct change_log *h = &g->change_log;
+	struct image im = { .row = h->row };
+	struct store_was was = { .known = image_before(n, g, row->key, at->slot, &im) };
+
+	was.item = was.known && im.found;
+	if (was.item)
+		was.bytes = (uint32_t)item_size(im.item);
+	change_log_record_write(&h->rows, at, row, was.item ? im.item : BYTES_NONE);
 	h->row = im.row;
 	return was;
 }
@@ -197,7 +208,7 @@ struct store_was change_log_record_row(struct node *n, struct group *g, struct c
 		return (struct store_was){ 0 };
 	if (system_row_kind(row->key, &of) == SYSTEM_ROW_INDEXES)
 		h->switches |= change_log_define(g, row->image, h->e->timestamp);
-	else if (g->change_log.on != 0 && entry_row_is_item(row) && ++h->ordinal > 0 && row->lock.n == 0 &&
+	else if (g->change_log.on != 0 && change_log_record_next(h, row) &&
 	         (g->repair == NULL || !record_borrowed(g, h)))
 		return record_change(n, g, h, row);
 	return (struct store_was){ 0 };

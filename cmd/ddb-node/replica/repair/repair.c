@@ -30,8 +30,7 @@ void repair_begin(struct node *n, struct group *g)
 	n->repairs.n += holed && !r->holed;
 	r->holed |= holed;
 	canvass_close(n, &r->rows.canvass);
-	canvass_close(n, &r->changes.canvass);
-	r->changes.tally.batch = 0;
+	repair_changes_forget(n, &r->changes);
 	row_patch_close(&r->rows.patch);
 	buf_clear(&r->rows.at);
 	r->rows.lost = r->rows.unsure = false;
@@ -50,6 +49,7 @@ void repair_free(struct node *n, struct group *g)
 	canvass_fini(n, &r->changes.borrowing);
 	row_patch_close(&r->rows.patch);
 	row_patch_close(&r->changes.borrowed);
+	row_patch_close(&r->changes.replay.items);
 	buf_fini(&r->rows.at);
 	buf_fini(&r->changes.tally.at);
 	attempt_fini(&r->changes.tally.reading);

@@ -29,6 +29,7 @@ void repair_installed(struct node *n, struct group *g); /* a snapshot has replac
 void repair_free(struct node *n, struct group *g);
 /* True: g applies nothing, because a snapshot of any slot from submitted.slot on is to replace its rows. */
 bool repair_awaits_snapshot(const struct node *n, const struct group *g);
+bool repair_holds_entries(const struct node *n, const struct group *g); /* if g->repair: g applies nothing for now */
 
 /* The entry after `submitted` needs an old image for its change record, and has met damage. */
 void repair_changes_stalled(struct node *n, struct group *g);

@@ -18,7 +18,7 @@ struct change_log_segment *repair_changes_holed(const struct node *n, const stru
 	return NULL;
 }
 
-/* Closes the segment's first hole up to the end of the patch, or all of it. */
+/* Closes the segment's holes up to the end of the patch, or all of the first. */
 static void mend_segment(struct node *n, const struct group *g, uint32_t segment, struct row_patch *p, bool all)
 {
 	const struct holes *holes = holes_of_segment(n, g, segment);
@@ -73,10 +73,18 @@ static bool tally_slice(struct node *n, struct group *g, struct repair_tally *t,
 	return attempt_end_slice(n, &t->reading, g) && !more;
 }
 
-/* A block between two partitions makes holes of the segments between them, which seldom had a record in it. */
-static void give_up_unless_whole(struct node *n, struct group *g, struct repair_tally *t, struct change_log_segment *c)
+static void close_segment(struct node *n, const struct group *g, const struct change_log_segment *c)
 {
 	struct store_batch none = { .group = change_log_id(g->id, c->number) };
+
+	n->store.ops->mend(n->store.ctx, mem_copy(&none, sizeof none), (struct hole){ 0 });
+}
+
+/* A block between two partitions makes holes of the segments between them, which seldom had a record in it. */
+static void replay_unless_whole(struct node *n, struct group *g, struct repair_changes *r,
+                                const struct change_log_segment *c)
+{
+	struct repair_tally *t = &r->tally;
 
 	if (t->batch == 0) {
 		t->batch = c->batch;
@@ -84,12 +92,31 @@ static void give_up_unless_whole(struct node *n, struct group *g, struct repair_
 		t->bytes = c->bytes;
 		buf_clear(&t->at);
 	}
-	if (!tally_slice(n, g, t, none.group))
+	if (!tally_slice(n, g, t, change_log_id(g->id, c->number)))
 		return;
 	t->batch = 0;
+	r->replay = (struct repair_replay){ .newest = t->newest };
 	if (t->bytes == 0)
-		n->store.ops->mend(n->store.ctx, mem_copy(&none, sizeof none), (struct hole){ 0 });
+		close_segment(n, g, c);
 	else
+		row_patch_open(&r->replay.items, (struct hole){ 0 });
+}
+
+static void replay_or_give_up(struct node *n, struct group *g, struct repair_replay *r, struct change_log_segment *c)
+{
+	struct row_patch records = { .rows = NULL };
+	bool ok;
+
+	if (snap_store_is_behind(n))
+		return;
+	ok = repair_replay_step(n, g, r, c, &records);
+	mend_segment(n, g, c->number, &records, false);
+	if (ok && r->time < r->newest)
+		return;
+	row_patch_close(&r->items);
+	if (ok)
+		close_segment(n, g, c);
+	else if (holes_of_segment(n, g, c->number) != NULL)
 		change_log_give_up(n, g, c, g->submitted.clock);
 }
 
@@ -100,19 +127,26 @@ static bool no_member_gives(struct node *n, struct group *g, struct repair_chang
 	       (!r->canvass.unsure || r->canvass.earlier != 0);
 }
 
+void repair_changes_forget(struct node *n, struct repair_changes *r)
+{
+	canvass_close(n, &r->canvass);
+	r->tally.batch = 0;
+	row_patch_close(&r->replay.items);
+}
+
 static bool fill_segments(struct node *n, struct group *g, struct repair_changes *r)
 {
 	struct change_log_segment *c = change_log_is_ready(n, g) ? repair_changes_holed(n, g) : NULL;
 
-	if (c == NULL || c->number != r->segment) {
-		canvass_close(n, &r->canvass);
-		r->tally.batch = 0;
-	}
+	if (c == NULL || c->number != r->segment)
+		repair_changes_forget(n, r);
 	if (c == NULL)
 		return false;
 	r->segment = c->number;
-	if (r->tally.batch != 0 || no_member_gives(n, g, r, c))
-		give_up_unless_whole(n, g, &r->tally, c);
+	if (r->replay.items.rows != NULL)
+		replay_or_give_up(n, g, &r->replay, c);
+	else if (r->tally.batch != 0 || no_member_gives(n, g, r, c))
+		replay_unless_whole(n, g, r, c);
 	return true;
 }
 

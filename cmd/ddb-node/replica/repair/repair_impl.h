@@ -6,6 +6,9 @@
 #include "replica/replica_impl.h"
 
 #define REPAIR_PAUSE_DIVISOR 4u /* of retry_us, before members that were behind are asked again */
+/* A step reads more of the log than a batch has, so it catches up with the store. */
+#define REPAIR_STEP_SLOTS (2 * STORE_BATCH_ROWS)
+#define REPAIR_STEP_BYTES (2 * STORE_BATCH_BYTES)
 
 /* Asks the other members for a range of keys, one after the other, until one gives it. */
 struct canvass {
@@ -45,11 +48,18 @@ struct repair_tally {           /* adds up what remains of a segment */
 	struct attempt reading;
 };
 
+struct repair_replay {          /* makes the records of a segment again, from a complete log */
+	struct row_patch items; /* as of `slot`; not open: no replay is under way */
+	uint64_t slot, time;    /* time: of the last write up to there */
+	uint64_t newest;        /* of the segment when the replay began */
+};
+
 struct repair_changes {
 	struct canvass canvass;
 	uint32_t segment; /* which that is about, */
 	bool to_the_end;  /* and it has all records that the segment's first hole may lack */
 	struct repair_tally tally;
+	struct repair_replay replay;
 	struct canvass borrowing; /* for the records of entries that we cannot apply */
 	uint64_t stalled;         /* the slot of the first such entry */
 	struct row_patch borrowed;
@@ -88,7 +98,13 @@ void repair_rows_take(struct node *n, struct group *g, const struct msg_repair_t
 
 /* --- repair_changes.c */
 struct change_log_segment *repair_changes_holed(const struct node *n, const struct group *g); /* the newest, or NULL */
-bool repair_changes_run(struct node *n, struct group *g); /* false: there is nothing to do */
+void repair_changes_forget(struct node *n, struct repair_changes *r); /* the work on a segment */
+bool repair_changes_run(struct node *n, struct group *g);             /* false: there is nothing to do */
 void repair_changes_take(struct node *n, struct group *g, const struct msg_repair_told *m);
+
+/* --- repair_replay.c */
+/* Goes on through the log, and opens `records` with those of c up to there.  False: the log lacks an entry. */
+bool repair_replay_step(struct node *n, struct group *g, struct repair_replay *r, const struct change_log_segment *c,
+                        struct row_patch *records);
 
 #endif

@@ -5,30 +5,30 @@
 #include "replica/repair/repair_impl.h"
 #include "replica/rows/rows.h"
 
-/* A step reads more of the log than a batch has, so it catches up with the store. */
-#define STEP_SLOTS (2 * STORE_BATCH_ROWS)
-#define STEP_BYTES (2 * STORE_BATCH_BYTES)
 /* in units of retry_us */
 #define LOST_RETRIES 25    /* between passes over rows that nobody has: a member may be put back from a copy */
 #define PATIENCE_RETRIES 5 /* for a snapshot to begin, and for the entries that a member has applied before us */
 
 /* --- from a patch to the store ------------------------------------------------------------------------------------ */
 
-/* False: the log lacks an entry, or has a split, whose rows are not in its entry. */
+/* False: the log lacks an entry. */
 static bool bring_forward(struct node *n, struct group *g, struct repair_rows *r)
 {
-	uint64_t last = MIN(g->meta.applied, r->slot + STEP_SLOTS);
-	struct buf scratch = { 0 };
+	uint64_t last = MIN(g->meta.applied, r->slot + REPAIR_STEP_SLOTS);
+	struct buf scratch = { 0 }, rows = { 0 };
 	struct bytes raw = BYTES_NONE;
 	struct entry e;
 	bool ok = true;
 
-	for (size_t bytes = 0; ok && r->slot < last && bytes < STEP_BYTES; bytes += raw.n) {
-		ok = wire_entry(n, g, ++r->slot, &scratch, &raw) && entry_get(raw, &e) && e.type != ENTRY_SPLIT;
+	for (size_t bytes = 0; ok && r->slot < last && bytes < REPAIR_STEP_BYTES; bytes += raw.n) {
+		ok = wire_entry(n, g, ++r->slot, &scratch, &raw) && entry_get(raw, &e);
+		if (ok && e.type == ENTRY_SPLIT)
+			e = split_as_write(g, r->slot, &e, &rows);
 		if (ok)
 			row_patch_add_entry(&r->patch, r->slot, &e);
 	}
 	buf_fini(&scratch);
+	buf_fini(&rows);
 	return ok;
 }
 
@@ -143,6 +143,17 @@ static void canvass_rows(struct node *n, struct group *g, struct repair_rows *r,
 	if ((r->canvass.id != 0 || canvass_compare(n, g, &r->canvass, g->id, range)) &&
 	    canvass_fails(n, g, &r->canvass))
 		do_without_members(n, g, r, range);
+}
+
+/*
+ * The only replica first replays a complete log.  The child of a split could not, and no change is recorded while the
+ * stream's definition is in a hole.
+ */
+bool repair_holds_entries(const struct node *n, const struct group *g)
+{
+	return repair_awaits_snapshot(n, g) ||
+	       (g->config.n == 1 && g->log.base == 1 && !g->repair->rows.lost && !n->repairs.unexamined &&
+	        (g->unloaded || n->store.ops->holes(n->store.ctx, g->id) != NULL));
 }
 
 bool repair_rows_run(struct node *n, struct group *g)

@@ -41,7 +41,7 @@ static bool covers(const struct row_patch *p, struct bytes key)
 }
 
 /* All versions have one slot, so the overlay keeps only the last. */
-static void put_row(struct row_patch *p, struct bytes key, struct bytes row)
+void row_patch_put(struct row_patch *p, struct bytes key, struct bytes row)
 {
 	struct refbuf *copy = refbuf_new(row);
 
@@ -58,7 +58,7 @@ bool row_patch_add_list(struct row_patch *p, struct bytes rows)
 		if (!msg_get_row(part, &r, MSG_VERSION) || r.key.n == 0)
 			return false;
 		if (covers(p, r.key))
-			put_row(p, r.key, r.value);
+			row_patch_put(p, r.key, r.value);
 	}
 	return rows.n == 0;
 }
@@ -75,7 +75,7 @@ void row_patch_add_entry(struct row_patch *p, uint64_t slot, const struct entry 
 		buf_clear(&stored);
 		if (row.flags & (ENTRY_ROW_PUT | ENTRY_ROW_VERSIONED))
 			store_row_put(&stored, slot, e, &row);
-		put_row(p, row.key, buf_view(&stored));
+		row_patch_put(p, row.key, buf_view(&stored));
 	}
 	buf_fini(&stored);
 }

@@ -18,7 +18,8 @@ void row_patch_open(struct row_patch *p, struct hole range); /* without rows */
 void row_patch_close(struct row_patch *p);                   /* accepts one that is not open */
 struct hole row_patch_range(const struct row_patch *p);
 
-/* These two ignore keys outside the range.  An empty row deletes. */
+void row_patch_put(struct row_patch *p, struct bytes key, struct bytes row); /* an empty row deletes */
+/* These two ignore keys outside the range. */
 bool row_patch_add_list(struct row_patch *p, struct bytes rows); /* of `row`.  False: the list is malformed */
 void row_patch_add_entry(struct row_patch *p, uint64_t slot, const struct entry *e);
 

@@ -98,22 +98,15 @@ static size_t bytes_of(const struct group *g, const struct batch *t)
 	return t->b->memory.n + g->change_log.rows.memory.n;
 }
 
-/* Add two system rows: one names the parent and goes to both groups, the other describes the child. */
 static void add_split(struct node *n, struct group *g, struct batch *t, uint64_t slot, const struct entry *e)
 {
-	struct system_key key = system_row_split(slot), parent = system_row_parent(g->id);
-	uint8_t time[8];
+	struct buf rows = { 0 };
+	struct entry_row row;
 
-	store_u64(time, e->timestamp);
-	add_row(t, slot, e,
-	        &(struct entry_row){
-			.flags = ENTRY_ROW_PUT, .key = system_row_view(&parent), .image = { time, sizeof time } },
-	        (struct store_was){ 0 });
-	add_row(t, slot, e,
-	        &(struct entry_row){ .flags = ENTRY_ROW_PUT,
-	                             .key = system_row_view(&key),
-	                             .image = split_apply(n, g, slot, e, t->b) },
-	        (struct store_was){ 0 });
+	for (struct bytes rest = split_as_write(g, slot, e, &rows).rows; entry_row_next(&rest, &row);)
+		add_row(t, slot, e, &row, (struct store_was){ 0 });
+	buf_fini(&rows);
+	split_apply(n, g, slot, e, t->b);
 	t->low = t->b->memory.n;
 	t->low_n = e->low.n;
 	buf_bytes(&t->b->memory, e->low);
@@ -317,7 +310,7 @@ void apply_run(struct node *n, struct group *g)
 		log_replica_run(n, g);
 	if (g->install.complete || g->rowless || !g->ready)
 		return;
-	if (g->repair == NULL || !repair_awaits_snapshot(n, g))
+	if (g->repair == NULL || !repair_holds_entries(n, g))
 		grow_batch(n, g);
 	t = g->batch;
 	/* A stalled store would pile up memtables.  The overlays have a limit. */

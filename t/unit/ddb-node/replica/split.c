@@ -368,6 +368,20 @@ TEST(a_replica_without_rows_sees_a_split_and_then_gets_an_older_snapshot)
 	stop();
 }
 
+TEST(the_only_replica_of_a_parent_gets_its_rows_from_a_log_with_a_split)
+{
+	start(1);
+	fill();
+	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
+	run(100 * STEP_US);
+	for (uint64_t seed = 1; seed <= 8; seed++) {
+		CHECK(store_mem_hole(up(1)->store, BASE, (struct hole){ .until = replica_find(up(1)->n, BASE)->high }, seed));
+		run(100 * STEP_US);
+		CHECK_INT(repair_count(up(1)->n) + store_mem_reads(up(1)->store)->wrong_mends, 0);
+	}
+	stop();
+}
+
 TEST(a_parent_without_rows_may_leave_and_its_child_fetches_rows_elsewhere)
 {
 	struct buf b = { 0 };
@@ -604,5 +618,6 @@ CHECK_MAIN(X(global_indexes_follow_both_groups) X(global_indexes_hear_first_what
 	X(what_cannot_be_split_is_refused) X(a_power_cut_loses_nothing) X(a_replica_that_was_away_gets_both)
 	X(a_replica_that_was_away_makes_the_new_group_itself) X(a_new_group_without_a_store_fetches_its_rows_after_a_restart)
 	X(a_replica_without_rows_sees_a_split_and_then_gets_an_older_snapshot)
-	X(two_generations_of_splits_survive_a_power_cut) X(a_parent_without_rows_may_leave_and_its_child_fetches_rows_elsewhere)
+	X(two_generations_of_splits_survive_a_power_cut) X(the_only_replica_of_a_parent_gets_its_rows_from_a_log_with_a_split)
+	X(a_parent_without_rows_may_leave_and_its_child_fetches_rows_elsewhere)
 	X(a_replica_that_has_left_does_not_come_back) X(a_scan_that_goes_too_far_is_refused))

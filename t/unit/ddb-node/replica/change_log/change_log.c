@@ -456,11 +456,32 @@ TEST(holes_in_different_records_of_all_replicas_lose_none)
 	stop();
 }
 
-TEST(a_hole_in_the_same_records_of_all_replicas_is_told_to_readers)
+TEST(a_complete_log_makes_the_records_again_that_no_replica_has)
 {
 	start_with_changes(3);
 	for (uint32_t id = 1; id <= 3; id++)
+		hole_records(id, 3, 15);
+	put_numbers(20, 25);
+	run(1000000);
+	check_repaired(25);
+	stop();
+}
+
+static void trim_first_entry(uint32_t id)
+{
+	struct group *g = replica_find(up(id)->n, BASE);
+
+	glog_trim(&g->log, 2);
+	px_trimmed(&g->px, 2);
+}
+
+TEST(a_hole_in_the_same_records_of_all_replicas_is_told_to_readers)
+{
+	start_with_changes(3);
+	for (uint32_t id = 1; id <= 3; id++) {
+		trim_first_entry(id);
 		hole_records(id, 5, 10);
+	}
 	run(5000000);
 	put_numbers(20, 25);
 	run(1000000);
@@ -475,6 +496,7 @@ TEST(the_only_replica_keeps_a_segment_whose_hole_has_taken_no_record)
 	uint64_t segment;
 
 	start_with_changes(1);
+	trim_first_entry(1);
 	from = change_log_key(all(1, LABEL)->v[5].time, 2);
 	until = change_log_key(all(1, LABEL)->v[6].time, 0);
 	segment = change_log_id(BASE, replica_find(up(1)->n, BASE)->change_log.v[0].number);
@@ -642,6 +664,7 @@ X(replicas_wait_for_the_only_member_that_has_the_changes)
 X(changes_that_no_member_has_are_lost_until_they_expire)
 X(a_stream_ends_and_another_one_begins)
 X(holes_in_different_records_of_all_replicas_lose_none)
+	X(a_complete_log_makes_the_records_again_that_no_replica_has)
 	X(a_hole_in_the_same_records_of_all_replicas_is_told_to_readers)
 	X(the_only_replica_keeps_a_segment_whose_hole_has_taken_no_record)
 	X(a_replica_borrows_the_records_whose_old_images_it_has_lost)
