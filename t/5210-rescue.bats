@@ -548,7 +548,7 @@ put_large() { # TABLE FIRST LAST
 
 # bats test_tags=long
 @test "rescue: a store larger than memtable and cache has its locks settled; with a damaged catalogue it refuses" {
-	local A=one A2=two sound=240 blob
+	local A=one A2=two sound=240 blob file
 	daemon_options ddb-node --lock 10m --collect 1M
 	daemon_options ddb-autoadmin --one-partition
 	cluster_start
@@ -575,19 +575,23 @@ put_large() { # TABLE FIRST LAST
 	assert_equal "$(ddb scan large --count --consistent)" 240
 	ddb down
 
-	# The log is trimmed, and the runs of the large items also have rows of the catalogue.
+	# The log is trimmed.  A damaged blob costs one item.
 	rm -r "$DDB_HOME"
 	mv sound "$DDB_HOME"
 	for blob in "$DDB_HOME"/node-a/store/*.blob; do
 		flip "$blob"
 		sound=$((sound - 1))
 	done
+	assert_equal "$(ddb rescue --dry-run --accept-loss --json | jq '.tables[] | select(.name == "large") | .items')" $sound
+	[ "$({ ddb-node --rows "$DDB_HOME/node-a" || :; } | grep -c '"large[0-9]')" -ge $sound ]
+	for file in "$DDB_HOME"/node-a/store/*.run; do
+		flip "$file" 20 # the catalogue's rows come first
+	done
 	files >before
 	run -4 ddb rescue --yes --accept-loss
 	assert_line --partial "$blob is damaged"
 	assert_line --partial "\`ddb-archive recover\`; \`ddb-node --rows $DDB_HOME/node-NAME\`"
 	files | diff before -
-	[ "$({ ddb-node --rows "$DDB_HOME/node-a" || :; } | grep -c '"large[0-9]')" -ge $sound ]
 }
 
 # bats test_tags=long

@@ -72,9 +72,8 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 	return 0;
 }
 
-static int load(struct identity *id, const uint8_t cluster[16])
+int identity_read(struct identity *id, const char *path, const uint8_t cluster[16])
 {
-	char *path = mem_fmt("%s/identity", id->dir);
 	struct buf text = { .max = HOME_LEFTOVERS_IDENTITY_BYTES_MAX };
 	int code = 0;
 
@@ -92,6 +91,14 @@ static int load(struct identity *id, const uint8_t cluster[16])
 	buf_fini(&text);
 	if (code == 0 && !host_keys_need_all(id->dir, &id->keys))
 		code = DDB_EXIT_USAGE;
+	return code;
+}
+
+static int load(struct identity *id, const uint8_t cluster[16])
+{
+	char *path = mem_fmt("%s/identity", id->dir);
+	int code = identity_read(id, path, cluster);
+
 	if (code == 0 && id->used && !log_exists(id->dir)) {
 		log_warn("%s: the log of incarnation %u is gone", id->dir, id->incarnation);
 		id->incarnation = 0;

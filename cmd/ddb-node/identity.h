@@ -30,6 +30,8 @@ struct identity {
  */
 int identity_open(struct identity *id, const char *home, const char *name, const uint8_t cluster[16]);
 int identity_lock(struct identity *id, const char *home, const char *name); /* the same, but reads nothing */
+/* After identity_lock: reads that file, whether it has a log or not.  Returns likewise. */
+int identity_read(struct identity *id, const char *path, const uint8_t cluster[16]);
 /*
  * If the directory belongs to another node number, a removed node had the same name: put its files aside.  Returns 0,
  * or an exit code after saying why.

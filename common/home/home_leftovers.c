@@ -110,6 +110,37 @@ bool home_leftovers_each(const char *node_dir, bool removed, home_leftovers_visi
 	       visit_leftovers_in(node_dir, "/store", false, visit, arg);
 }
 
+struct last_store {
+	const char *node_dir;
+	char *name, *identity;
+	time_t written;
+};
+
+/* The numbers in the names say nothing: a node whose log is gone uses 0. */
+static void note_store(void *arg, const struct home_leftover *found)
+{
+	struct last_store *last = arg;
+	struct stat st;
+
+	if (!file_has_ending(found->path, "store") || found->bytes == 0 || stat(found->identity, &st) != 0 ||
+	    (last->name != NULL && st.st_mtime < last->written))
+		return;
+	free(last->name);
+	free(last->identity);
+	last->name = mem_str(found->path + strlen(last->node_dir) + 1);
+	last->identity = mem_str(found->identity);
+	last->written = st.st_mtime;
+}
+
+char *home_leftovers_last_store(const char *node_dir, char **identity)
+{
+	struct last_store last = { .node_dir = node_dir };
+
+	home_leftovers_each(node_dir, true, note_store, &last);
+	*identity = last.identity;
+	return last.name;
+}
+
 static void tally_one(void *arg, const struct home_leftover *found)
 {
 	struct key_tally keys = { 0 };

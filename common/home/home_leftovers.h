@@ -29,5 +29,10 @@ typedef void home_leftovers_visit(void *arg, const struct home_leftover *found);
 bool home_leftovers_each(const char *node_dir, bool removed, home_leftovers_visit *visit, void *arg);
 /* Adds the size of each under each key of its identity; without an identity, under KEYRING_UNKNOWN. */
 void home_leftovers_tally(const char *node_dir, bool removed, struct key_tally *out);
+/*
+ * The store of the node's last incarnation, in its place or set aside, as a name within node_dir.  NULL: there is none.
+ * *identity: the path of the file that belongs to it, or NULL.  The caller frees both.
+ */
+char *home_leftovers_last_store(const char *node_dir, char **identity);
 
 #endif

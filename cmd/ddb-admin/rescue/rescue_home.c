@@ -14,6 +14,7 @@
 #include "crypto/host_keys.h"
 #include "home/here.h"
 #include "home/home.h"
+#include "home/home_leftovers.h"
 #include "home/home_rescue.h"
 #include "home/home_timeline.h"
 #include "home/host_cert.h"
@@ -42,9 +43,11 @@ static bool copy_file(const char *from_dir, const char *to_dir, const char *name
 
 bool rescue_home_has_node(const char *home, const struct cluster_node *n)
 {
-	char *identity = mem_fmt("node-%s/identity", n->name);
-	bool has = home_has(home, identity) && here_has_addr(home, n->addr);
+	char *dir = mem_fmt("%s/node-%s", home, n->name), *identity, *store = home_leftovers_last_store(dir, &identity);
+	bool has = (home_has(dir, "identity") || store != NULL) && here_has_addr(home, n->addr);
 
+	free(dir);
+	free(store);
 	free(identity);
 	return has;
 }

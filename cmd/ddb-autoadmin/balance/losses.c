@@ -78,7 +78,9 @@ static void report_damage(struct autoadmin *a, const struct group_view *g)
 	if (!lost || (g->t != NULL && g->t->deleted))
 		return;
 	buf_fmt(&text,
-	        "some items of %s%.*s are damaged on every replica, so requests for their keys fail; see DAMAGE in "
+	        "some items of %s%.*s are damaged on every replica, so scans and requests for their keys fail, and "
+	        "their "
+	        "partition cannot move; restore a backup, or give them up with `ddb rescue`; see DAMAGE in "
 	        "ddb-node(8)",
 	        g->t != NULL ? "table " : "", BYTES_ARG(name));
 	troubles_set(a, TROUBLES_DAMAGE, name, buf_view(&text));

@@ -11,6 +11,7 @@
 #include "data/catalogue.h"
 #include "encryption.h"
 #include "home/home.h"
+#include "home/home_leftovers.h"
 #include "home/home_rescue.h"
 #include "rescue/rescue_impl.h"
 
@@ -27,32 +28,69 @@ static void close_survivor(struct survivor *s)
 	free(s->dir);
 }
 
-/* A node that is of no use leaves the new cluster file. */
-static int open_survivor(struct rescue *r, const char *home, const struct cluster_node *line)
+/* These two return an exit code.  *lost: the node is of no use. */
+static int open_with_log(struct rescue *r, struct survivor *s, const struct cluster_node *line, bool *lost)
+{
+	int code = identity_open(&s->id, r->home, line->name, r->old.id);
+
+	*lost = !s->id.used || s->id.number != line->number;
+	if (code == 0)
+		code = encryption_prepare(r->home, r->old.level, &s->id, &s->key);
+	if (code == 0 && !*lost &&
+	    !(survivor_copy(s, LOG_FOUND, "store") && survivor_verify(s, rescue_report_damaged, r) &&
+	      survivor_open(s, LOG_FOUND, &r->old, lost)) &&
+	    !*lost)
+		code = DDB_EXIT_IO;
+	return code;
+}
+
+static bool replace_log(struct rescue *r, struct survivor *s, const char *store)
+{
+	const struct alone_log *out = NULL;
+
+	if (survivor_copy(s, NULL, store) && survivor_verify(s, rescue_report_damaged, r) && survivor_open_store(s))
+		out = survivor_begin_log(s, LOG_FOUND, r->old.id);
+	if (out == NULL)
+		return false;
+	rescue_store_describe(s, out);
+	survivor_end_log(s);
+	survivor_close(s);
+	return true;
+}
+
+static int open_without_log(struct rescue *r, struct survivor *s, const struct cluster_node *line, bool *lost)
+{
+	int code = identity_lock(&s->id, r->home, line->name);
+	char *identity, *store = home_leftovers_last_store(s->id.dir, &identity);
+
+	if (code == 0 && store != NULL)
+		code = identity_read(&s->id, identity, r->old.id);
+	*lost = !s->id.used || s->id.number != line->number;
+	if (code == 0)
+		code = encryption_prepare(r->home, r->old.level, &s->id, &s->key);
+	if (code == 0 && !*lost && !(replace_log(r, s, store) && survivor_open(s, LOG_FOUND, &r->old, lost)) && !*lost)
+		code = DDB_EXIT_IO;
+	if (code == 0 && !*lost)
+		rescue_report_lost_log(r, s, store);
+	free(identity);
+	free(store);
+	return code;
+}
+
+static int open_survivor(struct rescue *r, const struct cluster_node *line, bool with_log)
 {
 	struct survivor *s = &r->survivor[r->nsurvivors];
-	int code = identity_open(&s->id, home, line->name, r->old.id);
-	bool lost = !s->id.used || s->id.number != line->number;
+	bool lost;
+	int code;
 
-	s->name = line->name;
-	s->dir = mem_fmt("%s/" HOME_RESCUE, s->id.dir);
-	if (code == 0)
-		code = encryption_prepare(home, r->old.level, &s->id, &s->key);
-	if (code == 0 && !lost &&
-	    !(survivor_copy(s, LOG_FOUND) && survivor_verify(s, rescue_report_damaged, r) &&
-	      survivor_open(s, LOG_FOUND, &r->old, &lost)) &&
-	    !lost)
-		code = DDB_EXIT_IO;
-	if (code == 0 && !lost) {
+	*s = (struct survivor){ .name = line->name,
+		                .level = r->old.level,
+		                .dir = mem_fmt("%s/node-%s/" HOME_RESCUE, r->home, line->name) };
+	code = (with_log ? open_with_log : open_without_log)(r, s, line, &lost);
+	if (code == 0 && !lost)
 		r->nsurvivors++;
-		return 0;
-	}
-	if (code == 0) {
-		log_warn("node %s is left out: its log is missing, or has lost records", line->name);
-		cluster_remove_node(&r->new, line->name);
-	}
-	close_survivor(s);
-	*s = (struct survivor){ 0 };
+	else
+		close_survivor(s);
 	return code;
 }
 
@@ -73,7 +111,7 @@ static bool write_alone(struct rescue *r, struct survivor *s, const struct alone
 {
 	struct index_set set;
 	bool ok = survivor_indexes(s, g, &set);
-	struct alone_gap gap = { .may_skip = set.locals == 0 };
+	struct alone_gap gap = { .may_skip = set.locals == 0 && group_has_rows(g) };
 
 	index_set_fini(&set);
 	ok = ok && alone_write(out, s->node, g, nodes, &gap);
@@ -121,13 +159,17 @@ static struct rescue_group *find_group(const struct rescue *r, uint64_t id)
 static void note_groups(struct rescue *r, struct survivor *s, bool better)
 {
 	for (struct group *g = NULL; (g = replica_next(s->node, g)) != NULL;) {
-		const struct rescue_group ours = { group_id(g),    s, NULL,  group_chosen(g),
-			                           group_clock(g), 0, false, false };
+		const struct rescue_group ours = {
+			.id = group_id(g), .on = s, .slot = group_chosen(g), .time = group_clock(g)
+		};
 		struct rescue_group *known = find_group(r, ours.id);
 
 		if (known == NULL)
 			MEM_PUSH(r->group, r->ngroups, ours);
-		else if (better && ours.slot > known->slot)
+		if (known == NULL || !better)
+			continue;
+		MEM_PUSH(r->spare, r->nspares, ours.slot > known->slot ? *known : ours);
+		if (ours.slot > known->slot)
 			*known = ours;
 	}
 }
@@ -174,6 +216,23 @@ static bool run_alone(struct rescue *r)
 	return true;
 }
 
+/* Recovery reads the system rows and the locks that the holes have hidden. */
+static bool close_holes(struct rescue *r)
+{
+	bool lost;
+
+	if (!rescue_holes_close(r))
+		return true;
+	for (struct survivor *s = r->survivor; s < r->survivor + r->nsurvivors; s++) {
+		survivor_close(s);
+		if (!survivor_open(s, LOG_ALONE, &r->new, &lost) || !survivor_settle(s))
+			return false;
+	}
+	for (struct rescue_group *g = r->group; g < r->group + r->ngroups; g++)
+		g->g = replica_find(g->on->node, g->id);
+	return true;
+}
+
 /* --- 3. the new files */
 
 static void write_empty_groups(const struct rescue *r, const struct alone_log *out)
@@ -181,12 +240,12 @@ static void write_empty_groups(const struct rescue *r, const struct alone_log *o
 	for (const struct rescue_table *t = r->table; t < r->table + r->ntables; t++)
 		for (const struct rescue_range *p = t->range; p < t->range + t->nranges; p++)
 			if (p->from == NULL)
-				alone_write_empty(out, p->group,
-				                  &(struct msg_group_desc){ .table = t->t.id,
-				                                            .schema = t->t.schema,
-				                                            .low = p->low,
-				                                            .high = p->high },
-				                  r->time);
+				alone_write_stored(out, p->group,
+				                   &(struct msg_group_desc){ .table = t->t.id,
+				                                             .schema = t->t.schema,
+				                                             .low = p->low,
+				                                             .high = p->high },
+				                   &(struct store_meta){ .clock = r->time });
 }
 
 /* At its start the node drops the rows of the groups that its log lacks. */
@@ -232,30 +291,52 @@ static bool write_files(struct rescue *r, const char *stage)
 	return ok && cluster_save(stage, &r->new) == 0 && rescue_report_save(r);
 }
 
-static int open_survivors(struct rescue *r, const char *home)
+static int open_each(struct rescue *r, bool with_log)
 {
 	int code = 0;
 
-	r->survivor = mem_new(r->old.nodes_n * sizeof *r->survivor);
 	for (size_t i = 0; code == 0 && i < r->old.nodes_n; i++)
 		if (cluster_node(&r->new, r->old.nodes[i].name) != NULL)
-			code = open_survivor(r, home, &r->old.nodes[i]);
-	/* Both are in the order of the old file. */
-	for (size_t i = 0; code == 0 && i < r->nsurvivors; i++)
-		r->new.nodes[i].incarnation = r->survivor[i].id.incarnation;
+			code = open_survivor(r, &r->old.nodes[i], with_log);
+	return code;
+}
+
+/* A node that is of no use leaves the new cluster file.  That and the survivors are in the order of the old file. */
+static int open_survivors(struct rescue *r)
+{
+	int code;
+
+	r->survivor = mem_new(r->old.nodes_n * sizeof *r->survivor);
+	code = open_each(r, true);
+	if (code == 0 && r->nsurvivors == 0) {
+		rescue_report_fini(&r->report);
+		r->report = (struct rescue_report){ .committed = 0 };
+		code = open_each(r, false);
+	}
+	for (size_t i = 0, kept = 0; code == 0 && i < r->old.nodes_n; i++) {
+		const char *name = r->old.nodes[i].name;
+
+		if (kept < r->nsurvivors && r->survivor[kept].name == name) {
+			r->new.nodes[kept].incarnation = r->survivor[kept].id.incarnation;
+			kept++;
+		} else if (cluster_node(&r->new, name) != NULL) {
+			log_warn("node %s is left out: its log is missing, or has lost records", name);
+			cluster_remove_node(&r->new, name);
+		}
+	}
 	return code;
 }
 
 static int run(struct rescue *r, const char *home, const char *stage)
 {
-	int code = open_survivors(r, home);
+	int code = open_survivors(r);
 	bool quorum;
 
 	if (code != 0)
 		return code;
-	if (!write_alone_logs(r, &quorum) || !run_alone(r))
+	if (!write_alone_logs(r, &quorum) || !run_alone(r) || !close_holes(r))
 		return DDB_EXIT_IO;
-	if (r->catalogue == NULL) {
+	if (r->catalogue == NULL || r->catalogue->lost != NULL) {
 		log_err("no node of %s has an intact replica of the catalogue, which defines the tables; rescue "
 		        "another host, or restore the archive with `ddb-archive recover`; `ddb-node --rows "
 		        "%s/node-NAME` prints the items that can still be read",
@@ -265,7 +346,7 @@ static int run(struct rescue *r, const char *home, const char *stage)
 	code = rescue_plan_make(r);
 	if (code != 0)
 		return code;
-	if (quorum && r->report.lost.n == 0) {
+	if (quorum && r->report.lost.n + r->report.lost_logs.n == 0 && !r->has_lost_rows) {
 		log_err("the nodes of %s are a quorum of every partition, so nothing needs a rescue; start them with "
 		        "`ddb up`",
 		        home);
@@ -273,7 +354,9 @@ static int run(struct rescue *r, const char *home, const char *stage)
 	}
 	if (!write_files(r, stage))
 		return DDB_EXIT_IO;
-	return r->report.lost.n + r->report.unlisted.n + r->report.left_out.n > 0 ? DDB_EXIT_INCOMPLETE : DDB_EXIT_DONE;
+	return r->report.lost.n + r->report.unlisted.n + r->report.left_out.n + r->report.lost_logs.n > 0
+	               ? DDB_EXIT_INCOMPLETE
+	               : DDB_EXIT_DONE;
 }
 
 int rescue_run(const char *home)
@@ -294,7 +377,10 @@ int rescue_run(const char *home)
 		free((void *)r.table[i].partitions.p);
 		free(r.table[i].range);
 	}
+	for (size_t i = 0; i < r.ngroups; i++)
+		holes_drop(r.group[i].lost);
 	free(r.survivor);
+	free(r.spare);
 	free(r.group);
 	free(r.gap);
 	free(r.table);

@@ -9,12 +9,13 @@
 struct rescue_group { /* the most advanced replica of a group */
 	uint64_t id;
 	struct survivor *on;
-	struct group *g;   /* NULL until the survivor has settled */
-	uint64_t slot;     /* of the last entry that the survivor had, */
-	uint64_t time;     /* and the time up to which it has all entries */
-	uint64_t left_out; /* entries that cannot be applied to it: of a log replica, or from a damaged one on */
-	bool emptied;      /* it has dropped its items for a DeleteTable */
-	bool kept;         /* it is a partition of the new cluster */
+	struct group *g;    /* NULL until the survivor has settled */
+	uint64_t slot;      /* of the last entry that the survivor had, */
+	uint64_t time;      /* and the time up to which it has all entries */
+	uint64_t left_out;  /* entries that cannot be applied to it: of a log replica, or from a damaged one on */
+	struct holes *lost; /* the ranges that damage has taken, and that are now without items */
+	bool emptied;       /* it has dropped its items for a DeleteTable */
+	bool kept;          /* it is a partition of the new cluster */
 };
 
 struct rescue_gap {
@@ -37,7 +38,7 @@ struct rescue_table {
 	struct bytes partitions; /* as in the catalogue; owned */
 	struct rescue_range *range;
 	size_t nranges;
-	bool has_gaps;     /* some range begins empty */
+	bool has_gaps;     /* some range begins empty, or has lost rows */
 	uint64_t index_id; /* the highest that its groups know */
 	bool has_indexes;  /* a group has a system row for indexes */
 };
@@ -46,7 +47,7 @@ struct rescue_report { /* each list as JSON values with commas between them, and
 	struct rescue_list {
 		struct buf json, text;
 		size_t n;
-	} tables, lost, unlisted, left_out, torn, unproven, cancelled, damaged, keys;
+	} tables, lost, unlisted, left_out, lost_logs, torn, unproven, cancelled, damaged, keys;
 	size_t committed; /* open transactions that were finished whole */
 };
 
@@ -57,6 +58,9 @@ struct rescue {
 	size_t nsurvivors;
 	struct rescue_group *group; /* ascending by id */
 	size_t ngroups;
+	struct rescue_group *spare; /* the other replicas of these groups */
+	size_t nspares;
+	bool has_lost_rows; /* in any group, also those of indexes */
 	struct rescue_gap *gap;
 	size_t ngaps;
 	struct rescue_group *catalogue;
@@ -68,6 +72,12 @@ struct rescue {
 	uint64_t time; /* of the newest entry of all groups */
 	struct rescue_report report;
 };
+
+/* --- rescue_store.c: writes a log without entries for the groups of the store, which is open */
+void rescue_store_describe(struct survivor *s, const struct alone_log *out);
+
+/* --- rescue_holes.c: closes the holes of all groups.  True: there were some, so the survivors must be opened anew */
+bool rescue_holes_close(struct rescue *r);
 
 /* --- rescue_plan.c: reads the catalogue, and gives each table its partitions */
 int rescue_plan_make(struct rescue *r); /* returns an exit code */
@@ -86,6 +96,7 @@ struct rescue_item {
 void rescue_report_table(struct rescue *r, const struct rescue_table *t); /* and its lost ranges */
 void rescue_report_left_out(struct rescue *r, struct bytes table, const struct rescue_group *g);
 void rescue_report_damaged(void *rescue, const struct survivor *s, const char *file);
+void rescue_report_lost_log(struct rescue *r, const struct survivor *s, const char *store);
 void rescue_report_root_keys(struct rescue *r);
 void rescue_report_access(struct rescue *r, struct bytes record); /* lists it if it is a valid key */
 void rescue_report_unlisted(struct rescue *r, const struct rescue_group *g);

@@ -138,6 +138,7 @@ static int plan_table(struct rescue *r, struct rescue_table *t)
 		end = group_high(g->g);
 		MEM_PUSH(t->range, t->nranges, (struct rescue_range){ g->id, group_low(g->g), end, g });
 		g->kept = true;
+		t->has_gaps |= g->lost != NULL;
 	}
 	if (before == NULL || end.n > 0)
 		add_empty(r, t, end, BYTES_NONE);

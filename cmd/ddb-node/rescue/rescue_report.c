@@ -57,17 +57,33 @@ static void put_bound(struct json_write *w, const char *name, struct bytes key, 
 	json_put_string(w, name, (struct bytes){ line->p + at, line->n - at });
 }
 
-static void put_lost(struct rescue_list *l, const struct rescue_table *t, const struct rescue_range *p)
+static void put_lost(struct rescue_list *l, const struct rescue_table *t, struct hole range)
 {
 	struct json_write w = begin_entry(l);
 
 	json_put_string(&w, "table", t->t.name);
 	buf_fmt(&l->text, "  table %.*s: the keys whose hashes are from ", BYTES_ARG(t->t.name));
-	put_bound(&w, "low", p->low, "the beginning", &l->text);
+	put_bound(&w, "low", range.from, "the beginning", &l->text);
 	buf_str(&l->text, " to ");
-	put_bound(&w, "high", p->high, "the end", &l->text);
+	put_bound(&w, "high", range.until, "the end", &l->text);
 	buf_u8(&l->text, '\n');
 	json_write_object_end(&w);
+}
+
+/* A hole may reach beyond its partition's keys, or have only system rows. */
+static void put_lost_of(struct rescue_list *l, const struct rescue_table *t, const struct rescue_range *p)
+{
+	const struct hole all = { p->low, p->high };
+	const struct holes *lost = p->from != NULL ? p->from->lost : NULL;
+
+	if (p->from == NULL)
+		put_lost(l, t, all);
+	for (size_t i = 0; lost != NULL && i < lost->n; i++) {
+		struct hole part = all;
+
+		if (holes_intersect(&part, lost->v[i]))
+			put_lost(l, t, part);
+	}
 }
 
 void rescue_report_left_out(struct rescue *r, struct bytes table, const struct rescue_group *g)
@@ -104,13 +120,14 @@ void rescue_report_table(struct rescue *r, const struct rescue_table *t)
 {
 	struct rescue_list *l = &r->report.tables;
 	uint64_t items = 0, until = UINT64_MAX;
+	size_t lost_before = r->report.lost.n;
 	struct json_write w;
+	bool whole;
 
 	for (const struct rescue_range *p = t->range; p < t->range + t->nranges; p++) {
-		if (p->from == NULL) {
-			put_lost(&r->report.lost, t, p);
+		put_lost_of(&r->report.lost, t, p);
+		if (p->from == NULL)
 			continue;
-		}
 		if (p->from->left_out > 0)
 			rescue_report_left_out(r, t->t.name, p->from);
 		items += group_stored(p->from->g)->rows;
@@ -118,11 +135,12 @@ void rescue_report_table(struct rescue *r, const struct rescue_table *t)
 	}
 	if (t->kind != RESCUE_TABLE)
 		return;
+	whole = r->report.lost.n == lost_before;
 	w = begin_entry(l);
 	json_put_string(&w, "name", t->t.name);
 	json_put_u64(&w, "items", items);
-	json_put_bool(&w, "whole", !t->has_gaps);
-	buf_fmt(&l->text, "  %.*s: %s%llu items", BYTES_ARG(t->t.name), t->has_gaps ? "INCOMPLETE, " : "",
+	json_put_bool(&w, "whole", whole);
+	buf_fmt(&l->text, "  %.*s: %s%llu items", BYTES_ARG(t->t.name), whole ? "" : "INCOMPLETE, ",
 	        (unsigned long long)items);
 	if (until != UINT64_MAX) {
 		buf_str(&l->text, ", may lack writes after ");
@@ -146,15 +164,24 @@ void rescue_report_unlisted(struct rescue *r, const struct rescue_group *g)
 	        (unsigned long long)group_stored(g->g)->rows);
 }
 
-void rescue_report_damaged(void *rescue, const struct survivor *s, const char *file)
+static void put_file(struct rescue_list *l, const struct survivor *s, const char *file)
 {
-	struct rescue_list *l = &((struct rescue *)rescue)->report.damaged;
 	struct json_write w = begin_entry(l);
 
 	json_put_str(&w, "node", s->name);
 	json_put_str(&w, "file", file);
 	json_write_object_end(&w);
 	buf_fmt(&l->text, "  node-%s/%s\n", s->name, file);
+}
+
+void rescue_report_damaged(void *rescue, const struct survivor *s, const char *file)
+{
+	put_file(&((struct rescue *)rescue)->report.damaged, s, file);
+}
+
+void rescue_report_lost_log(struct rescue *r, const struct survivor *s, const char *store)
+{
+	put_file(&r->report.lost_logs, s, store);
 }
 
 /* user.n = 0: root. */
@@ -324,6 +351,7 @@ bool rescue_report_save(const struct rescue *r)
 	put_list(&w, "lost", &p->lost);
 	put_list(&w, "unlisted", &p->unlisted);
 	put_list(&w, "left_out", &p->left_out);
+	put_list(&w, "lost_logs", &p->lost_logs);
 	json_put_array(&w, "transactions");
 	put_entries(&w, &p->torn);
 	put_entries(&w, &p->unproven);
@@ -333,23 +361,23 @@ bool rescue_report_save(const struct rescue *r)
 	put_list(&w, "keys", &p->keys);
 	json_put_u64(&w, "committed", p->committed);
 	put_section(&text, "Keys that will be valid; `ddb key revoke ID` revokes one", &p->keys);
-	put_section(&text,
-	            "DAMAGED files; a partition with rows in one is rebuilt from the log, or else is listed as LOST",
+	put_section(&text, "DAMAGED files; what no log and no other replica can replace is listed as LOST",
 	            &p->damaged);
 	put_section(&text, "Tables", &p->tables);
 	put_section(&text, "LOST key ranges, of which no surviving node has the items", &p->lost);
 	put_section(&text, "LOST partitions of tables that are newer than the surviving catalogue", &p->unlisted);
 	put_section(&text, "LOST entries that only a log replica has, or that begin at a damaged one", &p->left_out);
+	put_section(&text, "LOST logs: these stores lack all writes after their last checkpoint", &p->lost_logs);
 	put_section(&text, "TORN transactions: only these of their items are written", &p->torn);
 	put_section(&text, "Unproven transactions: these items are written, and others may be missing", &p->unproven);
 	put_section(&text, "Cancelled transactions, which the lost nodes may have committed", &p->cancelled);
 	buf_fmt(&text, "\nOpen transactions that are committed whole: %zu.\n", p->committed);
-	if (p->damaged.n > 0)
+	if (p->damaged.n > 0 || r->has_lost_rows)
+		buf_str(&text, "Streams LOSE the damaged records that no log can replace, and all earlier ones of "
+		               "their shards.\n");
+	if (r->has_lost_rows || p->lost_logs.n > 0)
 		buf_str(&text,
-		        "Streams LOSE the records that the damaged files had, and all earlier ones of their shards.\n");
-	if (p->lost.n > 0 && p->damaged.n > 0)
-		buf_str(&text,
-		        "`ddb-node --rows` prints the items that the damaged files still have; see ddb-rescue(1).\n");
+		        "`ddb-node --rows` prints the items that the old files still have; see ddb-rescue(1).\n");
 	put_old_hosts(r, &w, &text);
 	json_write_object_end(&w);
 	buf_u8(&json, '\n');
@@ -364,7 +392,7 @@ bool rescue_report_save(const struct rescue *r)
 void rescue_report_fini(struct rescue_report *p)
 {
 	struct rescue_list *lists[] = { &p->tables,   &p->lost,      &p->unlisted, &p->left_out, &p->torn,
-		                        &p->unproven, &p->cancelled, &p->damaged,  &p->keys };
+		                        &p->unproven, &p->cancelled, &p->damaged,  &p->keys,     &p->lost_logs };
 
 	for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
 		buf_fini(&lists[i]->json);

@@ -246,7 +246,7 @@ static bool may_lack_part(const struct rescue *r, const struct tx *t)
 {
 	for (const struct rescue_table *x = r->table; x < r->table + r->ntables; x++)
 		for (const struct rescue_range *p = x->range; x->kind == RESCUE_TABLE && p < x->range + x->nranges; p++)
-			if (p->from == NULL ||
+			if (p->from == NULL || p->from->lost != NULL ||
 			    (rescue_verdict_may_lack(&t->is, p->from->time) && !takes_part(t, p->from)))
 				return true;
 	return false;

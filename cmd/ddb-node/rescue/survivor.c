@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -15,12 +16,14 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/run/run.h"
 #include "disk/sector.h"
 #include "base/wait.h"
 #include "check.h"
 #include "home/home.h"
 #include "home/home_store.h"
 #include "os/entropy.h"
+#include "replica/repair/repair.h"
 #include "store/system_row.h"
 
 #define ADVICE "`ddb-node --rows %s` prints the items that can be read, and `ddb-archive recover` restores an archive"
@@ -140,8 +143,11 @@ static bool stage_in_mount(const struct survivor *s, const char *part)
 	return ok;
 }
 
-bool survivor_copy(struct survivor *s, const char *wal)
+bool survivor_copy(struct survivor *s, const char *wal, const char *store)
 {
+	char *manifest;
+	bool links;
+
 	if (!survivor_remove(s, ""))
 		return false;
 	if (mkdir(s->dir, 0700) != 0 || file_sync_parent(s->dir) != 0) {
@@ -149,8 +155,11 @@ bool survivor_copy(struct survivor *s, const char *wal)
 		return false;
 	}
 	/* A store without a manifest is of an old format, and is converted in place. */
-	return stage_in_mount(s, "wal") && stage_in_mount(s, "store") && copy_part(s, "wal", wal, false) &&
-	       copy_part(s, "store", "store", home_has(s->id.dir, "store/" MANIFEST_FILE));
+	manifest = mem_fmt("%s/" MANIFEST_FILE, store);
+	links = home_has(s->id.dir, manifest);
+	free(manifest);
+	return stage_in_mount(s, "wal") && stage_in_mount(s, "store") &&
+	       (wal == NULL || copy_part(s, "wal", wal, false)) && copy_part(s, store, "store", links);
 }
 
 /* --- what the core needs */
@@ -240,19 +249,29 @@ static struct wal_disk *open_disk(struct survivor *s, const char *name)
 	return d;
 }
 
-static struct lsm *open_store(struct survivor *s)
+static struct lsm *open_store(struct survivor *s, bool alone)
 {
 	char *dir = mem_fmt("%s/store", s->dir);
 	struct lsm *store = lsm_open(&(struct lsm_options){ .dir = dir,
 	                                                    .key = s->key,
-	                                                    .alone = true,
+	                                                    .alone = alone,
 	                                                    .wake_us = 1000,
 	                                                    .notify = ignore,
 	                                                    .failed = failed,
 	                                                    .arg = s });
 
+	if (store != NULL && s->level >= FORMAT_LEVEL_LARGE_ROWS)
+		lsm_blob_allow(store);
+	if (store != NULL && s->level >= FORMAT_LEVEL_SST)
+		lsm_sst_allow(store);
 	free(dir);
 	return store;
+}
+
+bool survivor_open_store(struct survivor *s)
+{
+	s->store = open_store(s, true);
+	return s->store != NULL;
 }
 
 struct verifying {
@@ -262,15 +281,48 @@ struct verifying {
 	bool ok;
 };
 
-static void drop_damaged(void *arg, const char *name)
+/* The store suspects a file that has such a name, in any format. */
+static void mark_damaged(void *arg, const char *name)
 {
 	struct verifying *v = arg;
-	char *path = mem_fmt("store/%s", name);
+	char *file = mem_fmt("store/%s", name), *path = mem_fmt("%s/%s", v->s->dir, file);
+	char *aside = mem_fmt("%s" RUN_DAMAGED_SUFFIX, path);
 
-	log_warn("%s/%s is damaged, so the rescue does without it", v->s->id.dir, path);
-	v->damaged(v->arg, v->s, path);
-	v->ok &= survivor_remove(v->s, path);
+	log_warn("%s/%s is damaged, so the rescue takes only its sound rows", v->s->id.dir, file);
+	v->damaged(v->arg, v->s, file);
+	if ((unlink(aside) != 0 && errno != ENOENT) || rename(path, aside) != 0) {
+		file_failed(aside);
+		v->ok = false;
+	}
+	free(file);
 	free(path);
+	free(aside);
+}
+
+static void ignore_checkpoint(void *arg, uint64_t group, uint64_t slot)
+{
+	(void)arg, (void)group, (void)slot;
+}
+
+static bool salvage(struct survivor *s)
+{
+	struct lsm *store = open_store(s, false);
+	bool ok;
+
+	if (store == NULL)
+		return false;
+	lsm_events(store, &(struct store_events){ .checkpointed = ignore_checkpoint, .holed = env_changed });
+	while (lsm_has_suspects(store) && !lsm_salvage_lacks_room(store)) {
+		wait_sleep_us(TURN_US);
+		lsm_poll(store);
+	}
+	ok = !lsm_has_suspects(store);
+	if (!ok)
+		log_err("%s: the disk has no room for the sound rows of a damaged file; nothing has changed; free some "
+		        "space, and try again",
+		        s->id.dir);
+	lsm_close(store);
+	return ok;
 }
 
 bool survivor_verify(struct survivor *s, void (*damaged)(void *arg, const struct survivor *s, const char *name),
@@ -278,15 +330,10 @@ bool survivor_verify(struct survivor *s, void (*damaged)(void *arg, const struct
 {
 	struct verifying v = { s, damaged, arg, true };
 	char *dir = mem_fmt("%s/store", s->dir);
-	bool ok = home_has(dir, MANIFEST_FILE);
+	/* The files of an old format are settled when they are taken over. */
+	bool ok = (home_has(dir, MANIFEST_FILE) || salvage(s)) && check_store(dir, mark_damaged, &v) && v.ok &&
+	          salvage(s);
 
-	if (!ok) { /* the files of an old format are settled when they are taken over */
-		struct lsm *store = open_store(s);
-
-		ok = store != NULL;
-		lsm_close(store);
-	}
-	ok = ok && check_store(dir, drop_damaged, &v) && v.ok;
 	free(dir);
 	return ok;
 }
@@ -303,13 +350,8 @@ bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c,
 
 	*lost = false;
 	s->disk = open_disk(s, wal);
-	s->store = open_store(s);
-	if (s->disk == NULL || s->store == NULL)
+	if (s->disk == NULL || !survivor_open_store(s))
 		return false;
-	if (c->level >= FORMAT_LEVEL_LARGE_ROWS)
-		lsm_blob_allow(s->store);
-	if (c->level >= FORMAT_LEVEL_SST)
-		lsm_sst_allow(s->store);
 	node_options_default(&o);
 	o.service.level = c->level;
 	o.service.lock_us = NEVER; /* rescue_tx.c knows more than the ledger */
@@ -414,8 +456,9 @@ static bool is_settled(struct node *n)
 	for (struct group *g = NULL; (g = replica_next(n, g)) != NULL;) {
 		if (group_is_ready(g))
 			group_hurry(n, g);
-		all &= group_leads(g) && group_may_serve(n, g) && !split_needs_checkpoint(n, g) &&
-		       group_stored(g)->applied == group_chosen(g);
+		all &= (repair_state(g) == MSG_DAMAGE_LOST ||
+		        (repair_state(g) == MSG_DAMAGE_NONE && group_leads(g) && group_may_serve(n, g))) &&
+		       !split_needs_checkpoint(n, g) && group_stored(g)->applied == group_chosen(g);
 	}
 	return all;
 }
@@ -426,7 +469,7 @@ static bool is_counted(struct node *n)
 
 	for (struct group *g = NULL; (g = replica_next(n, g)) != NULL;) {
 		group_recount(n, g);
-		all &= !group_stored(g)->estimated;
+		all &= !group_stored(g)->estimated || repair_state(g) == MSG_DAMAGE_LOST;
 	}
 	return all;
 }

@@ -17,26 +17,31 @@ struct survivor {
 	const char *name;
 	struct identity id;
 	uint64_t key;      /* of the host; the copy's new files are encrypted with it */
+	unsigned level;    /* the format level of the cluster */
 	char *dir;         /* of the copy */
 	struct node *node; /* NULL: the copy is not open */
+	struct lsm *store;
 	/* private */
 	struct wal_disk *disk, *out_disk;
-	struct lsm *store;
 	struct alone_log out;
 	bool answered;
 	enum result answer;
 };
 
-/* Copy the log to `wal` and the store; runs become hard links.  These functions return false after logging why. */
-bool survivor_copy(struct survivor *s, const char *wal);
 /*
- * Verify every run and blob file of the copy.  Call damaged for each damaged one, and delete it from the copy.
- * So the groups that had rows in them are without rows when the copy is opened, unless their logs are complete.
+ * Copy the log to `wal`, unless that is NULL, and the store with this name in the node's directory.  Runs become hard
+ * links.  These functions return false after logging why.
+ */
+bool survivor_copy(struct survivor *s, const char *wal, const char *store);
+/*
+ * Verify every run and blob file of the copy, and call damaged for each damaged one.  The copy keeps the sound rows, and
+ * has holes for the others.
  */
 bool survivor_verify(struct survivor *s, void (*damaged)(void *arg, const struct survivor *s, const char *name),
                      void *arg);
 /* Recover from the copy's log of that name.  *lost: the log has lost records, so the node is of no use. */
 bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c, bool *lost);
+bool survivor_open_store(struct survivor *s); /* without a log and a node */
 void survivor_close(struct survivor *s);
 bool survivor_remove(const struct survivor *s, const char *name); /* a directory of the copy; "": all of it */
 
@@ -48,8 +53,9 @@ void survivor_scan_open(const struct survivor *s, struct group *g, struct bytes 
 bool survivor_scan_close(const struct survivor *s, struct group *g, struct row_iter *m);
 bool survivor_unreadable(const struct survivor *s, const struct group *g, const char *what); /* logs it; false */
 
-void survivor_turn(struct survivor *s);   /* one turn of the core */
-bool survivor_settle(struct survivor *s); /* turns, until all groups lead and the store has what they have chosen */
+void survivor_turn(struct survivor *s); /* one turn of the core */
+/* Turns, until the store has all that is chosen, and each group leads, or has holes that its log cannot fill. */
+bool survivor_settle(struct survivor *s);
 /* Write a row, as an entry of a group that the node leads, and wait until that is chosen. */
 bool survivor_write(struct survivor *s, struct group *g, const struct entry_row *row);
 bool survivor_ask(struct survivor *s, unsigned type, struct bytes request); /* and wait for the answer OK */

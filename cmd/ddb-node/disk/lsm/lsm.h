@@ -30,8 +30,7 @@ struct lsm_options {
 	uint64_t *losses;
 	/* NULL, or runs without a manifest are not deleted: lsm_open sets this, and fails */
 	bool *unlisted;
-	/* Nobody can mend it: a group with holes or missing files gives up all its rows, and damage is a failure. */
-	bool alone;
+	bool alone;        /* new damage is a failure, and so is a missing file */
 	unsigned open_max; /* descriptors of the loop, and as many of the worker; 0 = LSM_FILES / 2 */
 	/* Called by any thread: the caller is to call lsm_poll on the loop soon. */
 	void (*notify)(void *arg);
@@ -68,6 +67,7 @@ void lsm_reclaim(struct lsm *s, bool disk_full);
 
 /* The run or blob file with this number may be damaged.  It is replaced by a copy of its sound rows. */
 void lsm_suspect(struct lsm *s, uint64_t file);
+bool lsm_has_suspects(const struct lsm *s);       /* that are not replaced yet */
 bool lsm_salvage_lacks_room(const struct lsm *s); /* for such a copy, so nobody knows yet which rows are lost */
 uint64_t lsm_damaged_files(const struct lsm *s);  /* runs that were so replaced since the start */
 

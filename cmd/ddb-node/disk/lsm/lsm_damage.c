@@ -242,7 +242,7 @@ static void adopt_salvage(struct lsm *s, struct lsm_job *job)
 			MEM_PUSH(hit, n, k->group);
 	log_warn("%s/%s%s is damaged or missing; a new file has its sound rows, and %s", s->dir, f->info.file,
 	         job->victims.n > 0 ? " uses a blob file that" : "",
-	         n > 0 ? "the others come from other replicas" : "none is lost");
+	         n > 0 ? "the others need a repair" : "none is lost");
 	s->damage.files++;
 	s->damage.has_remains = true;
 	s->damage.changed |= n > 0;
@@ -280,6 +280,11 @@ void lsm_damage_salvaged(struct lsm *s, struct lsm_job *job)
 	else if (job->nmade > 0)
 		discard_salvage(s, job->made);
 	fetch_unblock(s->pools.fetcher);
+}
+
+bool lsm_has_suspects(const struct lsm *s)
+{
+	return s->damage.suspects.n > 0;
 }
 
 bool lsm_salvage_lacks_room(const struct lsm *s)

@@ -204,88 +204,31 @@ static int adopt_all(struct load *l, struct manifest_next *next)
 
 /* --- damage ------------------------------------------------------------------------------------------------------- */
 
-static bool may_have_space(const struct manifest_run *run, uint32_t space)
+/* A read-only store keeps a run that lacks a blob file, and reads on in holes: it shows all that is left. */
+static void leave_out_lost(struct load *l)
 {
-	return space >= run_space(run->low) && space <= run_space(run->high);
-}
-
-/* For lsm_options.alone: every group that may have had rows in the run loses all its rows. */
-static int give_up_run(struct load *l, const struct manifest_run *run)
-{
-	struct lsm_group *k, *next;
-
-	log_warn("%s/%s is damaged or missing; its partitions give up their rows", l->s->dir, run->file);
-	HASH_ITER(hh, l->s->groups, k, next) {
-		if (k->space == 0 || (!may_have_space(run, k->space) &&
-		                      (k->share == NULL || !may_have_space(run, k->share->system_space))))
-			continue;
-		k->space = 0;
-		share_drop(k->share);
-		k->share = NULL;
-		free(k->baseline);
-		k->baseline = NULL;
-		k->durable = 0;
-		k->meta = (struct store_meta){ .damaged = true };
-		if (manifest_put_group(l->m, &(struct manifest_group){ .group = k->group }) != 0)
-			return -1;
-	}
-	return manifest_remove_run(l->m, run->number);
-}
-
-static struct blob_uses missing_blobs(const struct load *l)
-{
-	struct blob_uses all = lsm_runs_blobs(l->run, l->n), missing = { 0 };
-
-	for (size_t i = 0; i < all.n; i++) {
-		char *path = blob_path(l->s->dir, all.v[i].file);
-
-		if (access(path, F_OK) != 0) {
-			log_warn("%s is damaged or missing", path);
-			blob_uses_add(&missing, all.v[i].file, all.v[i].bytes);
-		}
-		free(path);
-	}
-	blob_uses_fini(&all);
-	return missing;
-}
-
-static bool is_lost(const struct load *l, const struct manifest_run *run, const struct blob_uses *missing)
-{
-	char *path = mem_fmt("%s/%s", l->s->dir, run->file);
-	bool lost = access(path, F_OK) != 0;
-
-	for (size_t i = 0; i < missing->n && !lost; i++)
-		lost = blob_uses_of(&run->blobs, missing->v[i].file) > 0;
-	free(path);
-	return lost;
-}
-
-/* A read-only store keeps a run that lacks a blob file: its other rows can still be read. */
-static int leave_out_lost(struct load *l)
-{
-	struct blob_uses missing = !l->s->o.look ? missing_blobs(l) : (struct blob_uses){ 0 };
-	size_t kept = 0;
-	int r = 0;
+	size_t kept = 0, holes = 0;
 
 	for (size_t i = 0; i < l->n; i++) {
-		if (is_lost(l, &l->run[i]->info, &missing)) {
-			if (l->s->o.losses != NULL)
-				++*l->s->o.losses;
-			if (l->s->o.look)
-				log_warn("%s/%s is missing; its rows are left out", l->s->dir, l->run[i]->info.file);
-			else if (r == 0)
-				r = manifest_begin(l->m) == 0 && give_up_run(l, &l->run[i]->info) == 0
-				            ? manifest_commit(l->m)
-				            : -1;
-			manifest_run_fini(&l->run[i]->info);
-			free(l->run[i]);
-		} else {
+		struct manifest_run *run = &l->run[i]->info;
+
+		if (file_exists(l->s->dir, run->file)) {
 			l->run[kept++] = l->run[i];
+			continue;
 		}
+		if (run->number >= LSM_JOB_HOLE_FIRST)
+			holes++;
+		else
+			log_warn("%s/%s is missing; its rows are left out", l->s->dir, run->file);
+		manifest_run_fini(run);
+		free(l->run[i]);
 	}
-	blob_uses_fini(&missing);
+	if (holes > 0)
+		log_warn("%s: damage has taken rows from %zu key range%s, which the node has not repaired", l->s->dir,
+		         holes, holes > 1 ? "s" : "");
+	if (l->s->o.losses != NULL)
+		*l->s->o.losses += l->n - kept;
 	l->n = kept;
-	return r;
 }
 
 /* Earlier versions rename a damaged file. */
@@ -492,11 +435,13 @@ static int load(struct load *l, const char *path, struct manifest_next *next)
 		return manifest_next(l->m, next) == 0 ? adopt_all(l, next) : -1;
 	if (read_manifest(l, next) != 0 || !lsm_keys_are_at_hand(l->s->dir, manifest_keys(l->m), l->run, l->n))
 		return -1;
-	if (l->s->o.look || l->s->o.alone)
-		return leave_out_lost(l);
+	if (l->s->o.look) {
+		leave_out_lost(l);
+		return 0;
+	}
 	take_holes(l);
 	find_missing(l);
-	return 0;
+	return l->s->o.alone && lsm_has_suspects(l->s) ? -1 : 0;
 }
 
 static void unload(struct load *l)

@@ -55,11 +55,14 @@ static void write_end(const struct alone_log *out, uint64_t group, struct msg_gr
 	buf_fini(&desc);
 }
 
-void alone_write_empty(const struct alone_log *out, uint64_t group, const struct msg_group_desc *d, uint64_t time)
+void alone_write_stored(const struct alone_log *out, uint64_t group, const struct msg_group_desc *d,
+                        const struct store_meta *m)
 {
+	uint64_t origin = wire_origin((struct bytes){ m->config, m->config_bytes });
+
 	write_end(out, group,
 	          (struct msg_group_desc){ .table = d->table, .schema = d->schema, .low = d->low, .high = d->high },
-	          (struct tail){ .time = time });
+	          (struct tail){ m->applied, m->clock, origin, origin });
 }
 
 /* As in phase 1: a chosen entry, else the one with the highest ballot.  Returns its ballot; 0: nobody has one. */

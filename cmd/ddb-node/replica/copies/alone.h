@@ -33,8 +33,9 @@ struct alone_gap {        /* between the end of a replica and the entries of a l
 /* Write g, a replica of n that has rows, and the entries that `nodes` have beyond it.  False after logging why. */
 bool alone_write(const struct alone_log *out, struct node *n, struct group *g, struct alone_nodes nodes,
                  struct alone_gap *gap);
-/* Write a new group without rows.  Of d only table, schema, low and high count. */
+/* Write a group whose log begins after that state of its store.  Of d only table, schema, low and high count. */
 struct msg_group_desc;
-void alone_write_empty(const struct alone_log *out, uint64_t group, const struct msg_group_desc *d, uint64_t time);
+void alone_write_stored(const struct alone_log *out, uint64_t group, const struct msg_group_desc *d,
+                        const struct store_meta *m);
 
 #endif

@@ -102,9 +102,10 @@ static void ask_for_snapshot(struct node *n, struct group *g, const struct repai
 static void end_pass(struct node *n, const struct group *g, struct repair_rows *r)
 {
 	if (!r->unsure && !r->lost)
-		log_err("group %llu of table %llu: some rows are damaged on every replica, so requests for their keys "
-		        "fail; see DAMAGE in ddb-node(8)",
-		        (unsigned long long)g->id, (unsigned long long)g->table);
+		log_err("group %llu of table %llu: some rows are damaged on %s, and the log cannot rebuild them; see "
+		        "DAMAGE in ddb-node(8)",
+		        (unsigned long long)g->id, (unsigned long long)g->table,
+		        g->config.n > 1 ? "every replica" : "this replica");
 	r->lost |= !r->unsure;
 	if (r->lost)
 		r->canvass.due = n->now + LOST_RETRIES * n->opt.retry_us;

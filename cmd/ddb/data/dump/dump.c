@@ -60,7 +60,8 @@ static int dump_table(struct dump *o, const char *what)
 /* Say what else can be tried if a ddb cluster runs, but is unavailable.  Returns code. */
 static int advise(const struct dump *o, int code)
 {
-	if (code != DDB_EXIT_UNAVAILABLE || !o->d.answer.connected || client_home(o->d.client) == NULL)
+	if (code != DDB_EXIT_UNAVAILABLE || !o->d.answer.connected || client_home(o->d.client) == NULL ||
+	    strcmp(o->d.answer.type, "InternalServerError") == 0)
 		return code;
 	if (o->table == NULL || !o->d.eventual)
 		log_info("note: if the cluster has lost its quorum, `ddb dump --eventual TABLE` reads one table from "

@@ -712,7 +712,7 @@ static const char *stores(struct bench *b)
 }
 
 /* The groups that had rows in a missing run say so until they are installed anew; others go on. */
-TEST(a_missing_run_costs_the_groups_of_a_lone_store_their_rows)
+TEST(a_missing_run_fails_a_lone_store_and_a_group_without_rows_stays_so)
 {
 	struct bench b;
 	char path[512];
@@ -727,8 +727,10 @@ TEST(a_missing_run_costs_the_groups_of_a_lone_store_their_rows)
 	lsm_close(b.s);
 	b.s = NULL;
 	CHECK_INT(unlink(path), 0);
+	CHECK(!reopen_with(&b, &(struct lsm_options){ .alone = true }));
+	give_up_rows(&b, G);
 	for (int i = 0; i < 2; i++) {
-		CHECK(reopen_with(&b, &(struct lsm_options){ .alone = i == 0 }));
+		CHECK(reopen(&b));
 		CHECK_STR(stores(&b), "7 damaged 9 ");
 		CHECK_STR(get(&b, G, "a"), "-");
 		CHECK_STR(get(&b, 9, "a"), "nine");
@@ -777,5 +779,5 @@ CHECK_MAIN(
 	X(merging_leaves_histories_alone) X(too_much_history_is_merged_like_items) X(an_installation_replaces_all)
 	X(an_installation_can_be_the_first_content) X(an_installation_given_up_leaves_nothing)
 	X(a_dropped_store_is_gone_at_once) X(more_runs_than_may_be_open) X(the_format_is_golden) X(other_formats_are_refused)
-	X(a_missing_run_costs_the_groups_of_a_lone_store_their_rows) X(without_its_manifest_a_store_is_empty)
+	X(a_missing_run_fails_a_lone_store_and_a_group_without_rows_stays_so) X(without_its_manifest_a_store_is_empty)
 	X(locked_keys_are_known_and_no_items) X(rows_of_local_indexes_are_counted_for_themselves))

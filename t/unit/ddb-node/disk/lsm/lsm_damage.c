@@ -273,7 +273,7 @@ TEST(a_hole_is_listed_as_a_missing_run)
 	sqlite3_close(db);
 	CHECK(golden_same("t/golden/store-hole.txt", &text));
 	CHECK(reopen_with(&b, &(struct lsm_options){ .alone = true }));
-	CHECK(lsm_group_find(b.s, G)->meta.damaged);
+	CHECK_INT(refused(&b, G, 0, ROWS), ROWS);
 	buf_fini(&text);
 	stop(&b);
 }
@@ -335,8 +335,7 @@ TEST(what_an_earlier_version_has_saved_stays_while_a_group_lacks_its_rows)
 	struct bench b;
 
 	begin(&b);
-	CHECK_INT(unlink(newer), 0);
-	CHECK(reopen_with(&b, &(struct lsm_options){ .alone = true }));
+	give_up_rows(&b, G);
 	snprintf(saved, sizeof saved, "%s/left-1", b.dir);
 	CHECK_INT(mkdir(saved, 0700), 0);
 	restart(&b);

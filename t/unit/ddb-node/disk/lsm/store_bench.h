@@ -14,6 +14,7 @@
 
 #include "check.h"
 #include "cmd/ddb-node/disk/lsm/lsm.h"
+#include "cmd/ddb-node/disk/run/manifest.h"
 #include "item/item.h"
 #include "data/tx_lock.h"
 #include "base/mem.h"
@@ -193,6 +194,20 @@ static inline void turn(struct bench *b)
 		turn(b)
 
 /* Waits until the files that reads have failed on are replaced. */
+/* As earlier versions did after damage.  The store is closed afterwards. */
+static inline void give_up_rows(struct bench *b, uint64_t group)
+{
+	char *path = mem_fmt("%s/" MANIFEST_FILE, b->dir);
+	struct manifest *m;
+
+	lsm_close(b->s);
+	b->s = NULL;
+	m = manifest_open(path, false, &(bool){ false });
+	CHECK(manifest_begin(m) == 0 && manifest_put_group(m, &(struct manifest_group){ .group = group }) == 0 && manifest_commit(m) == 0);
+	manifest_close(m);
+	free(path);
+}
+
 static inline void await_salvage(struct bench *b)
 {
 	lsm_poll(b->s);

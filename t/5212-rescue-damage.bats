@@ -1,0 +1,171 @@
+#!/usr/bin/env bats
+# ddb rescue accepts the loss of what damage has taken from the last copy, and of no more.
+load bash/helpers
+load bash/damage
+
+setup() {
+	expect_faults
+	temp_dir
+	cd "$TEMP" || return
+}
+
+up() {
+	ddb up -d --port "$DDB_PORT" --no-throttle 3>&-
+}
+
+items() { # [OPTION...]
+	ddb scan items "$@" | jq -Sc . | sort
+}
+
+has_items() { # FILE [OPTION...]
+	items "${@:2}" | cmp - "$1"
+}
+
+logs_are_trimmed() {
+	! compgen -G "$DDB_HOME/node-*/wal/000000000001.seg" >/dev/null
+}
+
+has_applied() {
+	ddb metrics | awk '/^ddb_node_unapplied_entries/ { n++; sum += $NF } END { exit n == 0 || sum > 0 }'
+}
+
+# Three items have one partition key.  Their rows hardly compress.
+put_round() { # ROUND
+	head -c 450000 /dev/urandom | base64 -w 1000 |
+		awk -v r="$1" '{ printf "{\"id\":%d,\"n\":%d,\"year\":\"y%d\",\"town\":\"t%d\",\"pad\":\"R%dN%d-%s\"}\n", NR / 3, NR, r, NR, r, NR, $0 }' |
+		ddb load items
+}
+
+fill() { # [OPTION...]
+	little_log
+	daemon_options ddb-autoadmin --one-partition
+	cluster_start "$@"
+	ddb create items --key id:N --sort n:N --local by-year=year --global by-town=town
+	put_round 0
+	ddb split items
+	ddb tail items --enable --once
+}
+
+trim_and_stop() {
+	for round in {1..4}; do
+		put_round "$round"
+	done
+	wait_for logs_are_trimmed
+	items --consistent >before
+	wait_for has_applied
+	ddb down
+}
+
+# In the table, its indexes and its stream.
+hurt() { # NODE ITEM
+	grep -q "R4N$2-" "$DDB_HOME/node-$1"/store/*.run
+	sed -i "s/R4N$2-/R4X$2-/g" "$DDB_HOME/node-$1"/store/*.run
+}
+
+has_change() { # TEXT
+	ddb tail items --state position --once --quiet | grep -c "$1"
+}
+
+# Leaves the items in `after`.  None is outdated, the report counts them, and the indexes have the same.
+works_with_what_is_left() {
+	up
+	wait_for ddb put items '{"id":-1,"n":0}'
+	ddb del items -- -1 0
+	items --consistent >after
+	assert_equal "$(comm -13 before after)" ''
+	assert_equal "$(wc -l <after)" "$(jq '.tables[0].items' report)"
+	has_items after --index by-year --consistent
+	wait_for has_items after --index by-town
+	ddb tail items --state position --once --quiet
+	put_round 5
+	wait_for has_change R5N300-
+	items --consistent >again
+	has_items again --index by-year --consistent
+	wait_for ddb-scrub run --limit-rate 1G
+}
+
+only_a_range_is_lost() {
+	run -3 ddb rescue --yes
+	assert_line --partial 'LOST key ranges'
+	ddb rescue --yes --accept-loss --json >report
+	jq -e '.lost[0].table == "items" and (.tables[0].whole | not)' report
+	works_with_what_is_left
+	refute grep -q R4N300- after
+	assert [ "$(wc -l <after)" -gt 570 ]
+}
+
+@test "rescue: the only replica loses a damaged range, which a scan has met, and keeps the rest" {
+	fill --replicas 1
+	trim_and_stop
+	hurt a 300
+	up
+	run ddb dump items
+	assert_failure
+	assert_output --partial 'ddb rescue'
+	refute_output --partial quorum
+	ddb down
+	run -9 --separate-stderr ddb-node --rows "$DDB_HOME/node-a"
+	assert_regex "$stderr" 'damage has taken rows from [0-9]+ key range'
+	only_a_range_is_lost
+}
+
+# bats test_tags=long
+@test "rescue: three replicas lose only the range that none of them has" {
+	fill
+	trim_and_stop
+	hurt a 100
+	hurt b 100
+	hurt a 200
+	hurt c 200
+	run -1 ddb rescue --dry-run
+	for node in a b c; do
+		hurt "$node" 300
+	done
+	only_a_range_is_lost
+	assert_equal "$(grep -cE 'R4N(100|200)-' after)" 2
+}
+
+# bats test_tags=long
+@test "rescue: partitions whose system rows are lost learn their indexes and their stream again" {
+	local file at
+	fill --replicas 1
+	trim_and_stop
+	for file in "$DDB_HOME"/node-a/store/*.run; do
+		for at in $(LC_ALL=C grep -aboP '\x06\x00\x00\x00[\x02-\x09]\x00i' "$file" | cut -d : -f 1); do
+			flip_bit "$file" "$at"
+		done
+	done
+	ddb rescue --yes --accept-loss --json >report
+	works_with_what_is_left
+	assert [ "$(wc -l <after)" -gt 540 ]
+}
+
+store_alone_is_rescued() { # NAME
+	run -3 ddb rescue --yes
+	assert_line --partial 'LOST logs'
+	ddb rescue --yes --accept-loss --json >report
+	assert_equal "$(jq -r '.lost_logs[].file, .lost[]' report)" "$1"
+	works_with_what_is_left
+	cmp before after
+	wait_for ddb status -q
+}
+
+@test "rescue: a lone node that has lost its log goes on from its store" {
+	fill --replicas 1
+	items --consistent >before
+	wait_for has_applied
+	ddb down
+	rm -r "$DDB_HOME/node-a/wal"
+	store_alone_is_rescued store
+}
+
+# bats test_tags=long
+@test "rescue: so it does after it has set an encrypted store aside" {
+	ddb encrypt new-key key
+	fill --replicas 1 --encryption-key "$TEMP/key"
+	trim_and_stop
+	rm "$DDB_HOME"/node-a/wal/*.seg
+	run -4 ddb up -d --port 0 --wait 3s
+	ddb down || true
+	store_alone_is_rescued lost-0-store
+}
