@@ -10,7 +10,7 @@ on_disk() {
 	temp_dir
 	mkdir "$TEMP/small" "$TEMP/log"
 	export DDB_HOME=$TEMP/small/home TEMP WAIT_SECONDS
-	export -f "${2?}" inside start leave items delete_items is_full has_event has_note wait_for refute
+	export -f "${2?}" inside start leave items delete_items is_full has_event has_note has_trouble shrink_disk_of_c wait_for refute
 	run unshare -m bash -ec 'inside "$@"' - "$@" 3>&-
 	assert_success
 	run -1 grep -h 'ended with code\|killed by signal' "$TEMP/log/ddb.log"
@@ -24,8 +24,9 @@ inside() {
 	"${@:2}"
 }
 
-start() { # REPLICAS
-	ddb up -d --port 0 --no-throttle --replicas "$1"
+start() { # REPLICAS [encrypted]
+	[ $# = 1 ] || ddb encrypt new-key "$TEMP/keys"
+	ddb up -d --port 0 --no-throttle --replicas "$1" ${2:+--encryption-key "$TEMP/keys"}
 }
 
 leave() { # MB [DIR]: another file takes the rest of the disk
@@ -55,6 +56,10 @@ has_event() {
 
 has_note() {
 	ddb status 2>&1 | grep "note: $1"
+}
+
+has_trouble() {
+	ddb status 2>&1 | grep "MB are left on the disk of $1"
 }
 
 warn_and_recover() {
@@ -146,8 +151,8 @@ delete_in_every_way() {
 	on_disk 300m delete_in_every_way
 }
 
-fill_and_delete() { # REPLICAS BYTES
-	start "$1"
+fill_and_delete() { # REPLICAS BYTES [encrypted]
+	start "$1" "${@:3}"
 	ddb create notes --key id
 	items 400 "$2" | refute ddb load notes --patience 8s
 	is_full
@@ -177,6 +182,60 @@ fill_and_delete() { # REPLICAS BYTES
 # bats test_tags=long
 @test "full disk: deletes of large items make room for puts, with three replicas" {
 	on_disk 600m fill_and_delete 3 100000
+}
+
+# bats test_tags=long
+@test "full disk: deletes of small items make room for puts, with encryption" {
+	on_disk 160m fill_and_delete 1 1000 encrypted
+}
+
+# bats test_tags=long
+@test "full disk: deletes of large items make room for puts, with encryption" {
+	on_disk 600m fill_and_delete 3 100000 encrypted
+}
+
+shrink_disk_of_c() { # [encrypted]
+	start 3 "$@"
+	ddb create notes --key id
+	ddb down
+	mv "$DDB_HOME/node-c" "$TEMP/moved"
+	mkdir "$DDB_HOME/node-c"
+	mount -t tmpfs -o size=200m,mode=700 none "$DDB_HOME/node-c"
+	cp -a "$TEMP/moved/." "$DDB_HOME/node-c"
+	start 3
+}
+
+outgrow_one_disk() { # MB delete|grow [encrypted]
+	shrink_disk_of_c "${@:3}"
+	items "$1" 50000 | ddb load notes
+	wait_for has_trouble 'node-c: .*has paused . of its replicas'
+	ddb down
+	start 3
+	ddb put notes '{"id":"probe"}'
+	wait_for has_trouble 'node-c: .*has paused . of its replicas'
+	if [ "$2" = delete ]; then
+		seq 500 $(($1 * 21)) | delete_items
+	else
+		mount -o remount,size=1g "$DDB_HOME/node-c"
+	fi
+	wait_for -t 120 ddb status -q
+	wait_for ddb node safe a
+	ddb scrub run
+}
+
+# bats test_tags=long
+@test "full disk: one of three pauses its replicas, and catches up when the disk has grown" {
+	on_disk 3g outgrow_one_disk 250 grow
+}
+
+# bats test_tags=long
+@test "full disk: one of three recovers when items are deleted" {
+	on_disk 3g outgrow_one_disk 250 delete
+}
+
+# bats test_tags=long
+@test "full disk: one of three recovers when items are deleted, with encryption, and far behind" {
+	on_disk 4g outgrow_one_disk 500 delete encrypted
 }
 
 delete_at_the_last_byte() {
@@ -211,6 +270,8 @@ delete_into_a_stream() {
 	leave 50
 	wait_for is_full
 	wait_for -t 120 empty
+	leave 50
+	wait_for has_trouble 'node-a: .* MB are changes of streams .* stream-bytes'
 }
 
 # bats test_tags=long

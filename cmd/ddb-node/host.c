@@ -15,6 +15,7 @@
 #include "item/item.h"
 #include "paxos/px.h"
 #include "permit.h"
+#include "replica/space/space.h"
 
 #define FULL_FLUSH_EVERY_US 250000u
 #define FULL_FLUSH_BYTES_MIN (256u << 10)
@@ -66,6 +67,7 @@ static void check_disk_space(struct host *h, uint64_t now)
 	                                 .lacks_segment = wal_disk_lacks_segment(h->disk),
 	                                 .segment_used = wal_end(w) - wal_segment_begins(w) },
 	           now);
+	space_set_spare(h->node, h->room.is.spare_bytes);
 	if (h->room.is.takes == MSG_ROOM_FOR_ALL || now < h->flush_at)
 		return;
 	h->flush_at = now + FULL_FLUSH_EVERY_US;

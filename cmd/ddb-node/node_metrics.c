@@ -4,6 +4,7 @@
 #include "disk/lsm/lsm.h"
 #include "disk/wal/wal_disk.h"
 #include "node.h"
+#include "replica/space/space.h"
 
 #define RATIO METRICS_CALL_TIME /* millionths are printed as a fraction, like microseconds as seconds */
 
@@ -303,6 +304,7 @@ void node_metrics_print(void *arg, struct buf *out, struct process_state *state)
 	state->m.disk_full = (uint8_t)m->room->is.takes;
 	state->m.disk_low = m->room->is.low ? bytes_str(room_tightest_dir(m->room)) : BYTES_NONE;
 	state->m.disk_free_bytes = (uint64_t)disk_free(m);
+	space_report(m->node, &state->m);
 	state->m.index_gaps = s->index_gaps.v;
 	state->m.clock_far = clock_far(m) != 0;
 	state->m.clock_ahead_us = (uint64_t)clock_ahead(m);

@@ -245,6 +245,36 @@ static void find_notice(struct status *s)
 	free(notice);
 }
 
+static void add_holder(struct buf *text, uint64_t bytes, const char *what)
+{
+	if (bytes >> 20 > 0)
+		buf_fmt(text, "; %" PRIu64 " MB %s", bytes >> 20, what);
+}
+
+static void find_full_disk(struct status *s, const char *name, const struct msg_process_state *m)
+{
+	struct buf text = { 0 };
+
+	if (m->disk_full == MSG_ROOM_FOR_ALL && m->paused == 0)
+		return;
+	buf_fmt(&text, "%.0f MB are left on the disk of %s: ", (double)m->disk_free_bytes / (1 << 20), name);
+	if (m->disk_full != MSG_ROOM_FOR_ALL)
+		buf_fmt(&text,
+		        "writes are refused unless two other replicas have room; reads and deletes of tables go on; ");
+	if (m->paused > 0)
+		buf_fmt(&text, "the node has paused %" PRIu32 " of its replicas until there is room; ", m->paused);
+	buf_fmt(&text, "add space, or delete %s",
+	        m->disk_full == MSG_ROOM_FOR_DELETES || m->paused > 0 ? "items or tables" : "tables");
+	add_holder(&text, m->lacking_bytes, "more would probably let a snapshot fit");
+	add_holder(&text, m->change_log_bytes,
+	           "are changes of streams and global tables, which include deleted items: wait until they expire, or "
+	           "lower the setting stream-bytes");
+	add_holder(&text, m->lagging_log_bytes, "of log are kept for replicas that lag: bring their nodes back");
+	add_holder(&text, m->unarchived_bytes, "of log are kept for the archive: see `ddb-archive status`");
+	status_trouble(s, "disk", "%.*s", BYTES_ARG(buf_view(&text)));
+	buf_fini(&text);
+}
+
 void status_find_troubles(struct status *s)
 {
 	char *findings = trouble_of_scrub(s->home);
@@ -256,13 +286,7 @@ void status_find_troubles(struct status *s)
 		               "no autoadmin is active, so no table is created, changed or repaired; a majority of the "
 		               "nodes must be up");
 	for (size_t i = 0; i < s->processes_n; i++)
-		if (s->processes[i].told.disk_full)
-			status_trouble(s, "disk",
-			               "%.0f MB are left on the disk of %s: writes are refused, reads and deletes of "
-			               "tables go on; add space, or delete %s",
-			               (double)s->processes[i].told.disk_free_bytes / (1 << 20), s->processes[i].name,
-			               s->processes[i].told.disk_full == MSG_ROOM_FOR_DELETES ? "items or tables"
-			                                                                      : "tables");
+		find_full_disk(s, s->processes[i].name, &s->processes[i].told);
 	find_clocks(s);
 	find_stale_keys(s);
 	find_access(s);

@@ -146,7 +146,7 @@ static inline bool node_can_take_replica(const struct autoadmin_node *n)
 /* Such a node would give up any leadership at once. */
 static inline bool node_shuns_leading(const struct autoadmin_node *n)
 {
-	return n->slow || n->clock.verdict == MSG_CLOCK_FAR;
+	return n->slow || n->full || n->clock.verdict == MSG_CLOCK_FAR;
 }
 
 /* Is its last report of its pressure recent? */

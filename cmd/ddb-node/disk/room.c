@@ -22,12 +22,13 @@ static bool is_below_floor(const struct room *r, const struct diskfree *d, uint6
 struct room_state room_judge(const struct room *r, const struct room_needs *n, uint64_t reserved)
 {
 	uint64_t owed = OWED * n->unflushed_bytes;
-	struct room_state s = { .takes = MSG_ROOM_FOR_ALL };
+	uint64_t has = r->store.free + reserved, least = diskfree_least(&r->store) + owed;
+	struct room_state s = { .takes = MSG_ROOM_FOR_ALL, .spare_bytes = has - MIN(has, least) };
 
 	if (is_below_floor(r, &r->store, owed) || is_below_floor(r, &r->wal, 0) || n->lacks_segment) {
 		bool log_ends = n->lacks_segment && n->segment_used > LAST_SEGMENT_BYTES;
 
-		s.exhausted = r->store.free + reserved < diskfree_least(&r->store) + owed;
+		s.exhausted = has < least;
 		s.takes = s.exhausted || log_ends ? MSG_ROOM_FOR_NOTHING : MSG_ROOM_FOR_DELETES;
 	}
 	s.low = diskfree_is_low(&r->store, r->is.low) || diskfree_is_low(&r->wal, r->is.low);

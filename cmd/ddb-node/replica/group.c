@@ -370,7 +370,7 @@ static void run_action(struct node *n, struct group *g, const struct px_action *
 		break;
 	case PX_DO_SNAPSHOT:
 		if (g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
-			snap_start(n, g, a->replica);
+			snap_offer(n, g, a->replica);
 		else
 			snap_ask(n, g, log_replica_instead(n, g, a->replica));
 		break;

@@ -213,23 +213,3 @@ void group_state(struct node *n, struct group *g, struct msg_group_state *out, s
 	};
 	change_log_report(n, g, out);
 }
-
-/* Followers refuse no entry, so deletes wait for every member that is up. */
-enum msg_room group_room(const struct node *n, const struct group *g)
-{
-	enum msg_room own = n->env.disk_room(n->env.ctx);
-	uint32_t full = own != MSG_ROOM_FOR_ALL;
-	bool exhausted = own == MSG_ROOM_FOR_NOTHING;
-
-	for (uint32_t i = 0; i < n->leases.n; i++) {
-		const struct heartbeat_peer *p = &n->peer[i];
-
-		if (p->room != MSG_ROOM_FOR_ALL && px_is_member(&g->config, p->replica)) {
-			full++;
-			exhausted |= p->room == MSG_ROOM_FOR_NOTHING && p->holds;
-		}
-	}
-	if (g->config.n - full > g->config.n / 2)
-		return MSG_ROOM_FOR_ALL;
-	return exhausted ? MSG_ROOM_FOR_NOTHING : MSG_ROOM_FOR_DELETES;
-}

@@ -332,6 +332,14 @@ static bool apply_ack(struct node *n, struct heartbeat_peer *p, uint64_t upto, s
 	return ok;
 }
 
+const struct heartbeat_peer *heartbeat_peer(const struct node *n, uint32_t replica)
+{
+	for (uint32_t i = 0; i < n->leases.n; i++)
+		if (n->peer[i].replica == replica)
+			return &n->peer[i];
+	return NULL;
+}
+
 void heartbeat_on_ack(struct node *n, struct bytes body)
 {
 	struct msg_heartbeat_ack m;
@@ -349,6 +357,8 @@ void heartbeat_on_ack(struct node *n, struct bytes body)
 	p->answered_at = n->now;
 	lease_of(n, p)->round_trip_us = MIN(n->now - asked, ROUND_TRIP_LEASES_MAX * n->opt.lease_us);
 	heartbeat_heard(n, m.from);
+	if (p->room != MSG_ROOM_FOR_ALL)
+		space_note_full_peer(n);
 	p->refuses = p->sent_whole; /* until the answer proves good */
 	if (m.upto < p->taken || m.upto == 0 || m.upto > n->list_upto) {
 		list_anew(p);

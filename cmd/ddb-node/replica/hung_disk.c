@@ -59,10 +59,9 @@ void hung_disk_on_message(struct node *n, struct bytes body)
 
 bool hung_disk_of_peer(const struct node *n, uint32_t replica)
 {
-	for (uint32_t i = 0; n->now < n->hung_disk.peers_until && i < n->leases.n; i++)
-		if (n->peer[i].replica == replica)
-			return n->now < n->peer[i].hangs_until;
-	return false;
+	const struct heartbeat_peer *p = n->now < n->hung_disk.peers_until ? heartbeat_peer(n, replica) : NULL;
+
+	return p != NULL && n->now < p->hangs_until;
 }
 
 /* Different groups prefer different members. */

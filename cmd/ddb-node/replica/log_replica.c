@@ -94,6 +94,12 @@ static uint64_t begin_slot(const struct group *g, uint32_t replica)
 	return slot + 1 < g->log.base ? g->log.base - 1 : slot;
 }
 
+static bool is_whole(struct node *n, const struct group *g)
+{
+	return px_is_member(&g->config, n->self) && group_has_rows(g) && g->repair == NULL && !n->repairs.unexamined &&
+	       change_log_history(n, g) != MSG_HISTORY_COPYING;
+}
+
 static void send_log_state(struct node *n, const struct group *g, uint32_t replica, bool begin)
 {
 	struct buf b = { 0 }, config = { 0 };
@@ -110,6 +116,7 @@ static void send_log_state(struct node *n, const struct group *g, uint32_t repli
 				 .slot = begin ? begin_slot(g, replica) : 0,
 				 .config_slot = g->px.config[0].slot,
 				 .config = buf_view(&config),
+				 .size = is_whole(n, g) ? space_size(g) : 0,
 			 },
 	                 MSG_VERSION);
 	turn_send(n, replica, MSG_log_told, buf_view(&b), 0);
@@ -162,7 +169,7 @@ void log_replica_on_want(struct node *n, struct bytes body)
 	 */
 	leads = (g->px.state == PX_LEADER || g->px.state == PX_PREPARING) &&
 	        px_is_member(&g->px.config[g->px.nconfig - 1], m.from);
-	if (m.begun)
+	if (m.begun && (m.enough == 0 || g->checkpointed < m.enough))
 		log_trim_checkpoint(n, g); /* so that the log replica can trim more after its next question */
 	if (m.begun)
 		send_log_state(n, g, m.from, false);
@@ -172,11 +179,12 @@ void log_replica_on_want(struct node *n, struct bytes body)
 
 /* --- the log replica's side --------------------------------------------------------------------------------------- */
 
-static void send_want(struct node *n, const struct group *g, uint32_t to)
+void log_replica_send_want(struct node *n, const struct group *g, uint32_t to, uint64_t enough)
 {
+	bool begun = g->log_only == NULL || g->log_only->begun;
 	struct buf b = { 0 };
 
-	msg_put_log_want(&b, &(struct msg_log_want){ g->id, n->self, to, g->log_only->begun }, MSG_VERSION);
+	msg_put_log_want(&b, &(struct msg_log_want){ g->id, n->self, to, begun, enough }, MSG_VERSION);
 	turn_send(n, to, MSG_log_want, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -191,10 +199,10 @@ void log_replica_ask(struct node *n, struct group *g)
 	g->log_only->asked = n->now;
 	for (uint32_t i = 0; i < c->n; i++)
 		if (c->m[i].replica != n->self && c->m[i].role == PX_STORAGE)
-			send_want(n, g, c->m[i].replica);
+			log_replica_send_want(n, g, c->m[i].replica, 0);
 	/* Only the leader says where the log begins, and it may be newer than our configuration. */
 	if (!g->log_only->begun && leader != 0 && !px_is_member(c, leader))
-		send_want(n, g, leader);
+		log_replica_send_want(n, g, leader, 0);
 }
 
 static uint64_t stored_by(const struct log_only *o, uint32_t replica)
@@ -273,8 +281,12 @@ void log_replica_on_told(struct node *n, struct bytes body)
 		return;
 	}
 	g = m.to == n->self ? replica_find(n, m.group) : NULL;
-	if (g == NULL || !g->ready || !log_replica_is(n, g))
+	if (g == NULL || !g->ready)
 		return;
+	if (!log_replica_is(n, g)) {
+		space_on_told(n, g, &m);
+		return;
+	}
 	set_stored(n, g, m.from, m.stored);
 	/* A log that began now would not continue the snapshot that the store is taking. */
 	if (!m.begin || g->log_only->end > 0 || g->install.complete)
@@ -282,6 +294,34 @@ void log_replica_on_told(struct node *n, struct bytes body)
 	if (m.slot > g->chosen)
 		log_begin_slot(n, g, m.slot, &c);
 	g->log_only->begun = true;
+}
+
+/* The record comes first: without it, recovery would take the missing store for a sign of forgotten votes. */
+void log_replica_discard_rows(struct node *n, struct group *g)
+{
+	log_replica_new(n, g, true);
+	g->log_only->has_store = true;
+	g->px.role = PX_LOG;
+	log_begin_slot(n, g, g->chosen, &g->config);
+}
+
+static void drop_store(struct node *n, struct group *g)
+{
+	g->log_only->has_store = false;
+	snap_fini(n, g);
+	repair_free(n, g);
+	barrier_release(n, g);
+	change_log_copy_stop(n, g);
+	change_log_drop(n, g);
+	n->store.ops->drop(n->store.ctx, g->id);
+	g->meta = (struct store_meta){ 0 };
+	g->checkpointed = 0;
+	g->checkpointing = false;
+	resident_fini(&g->resident);
+	lock_table_fini(&g->locks);
+	px_trimmed(&g->px, g->log.base);
+	n->events.store_changed(n, g);
+	awake_add(n, g);
 }
 
 static void on_begin_durable(struct node *n, struct group *g)
@@ -294,6 +334,10 @@ static void on_begin_durable(struct node *n, struct group *g)
 		glog_reset(&g->log, o->begin + 1);
 	else
 		glog_trim(&g->log, o->begin + 1);
+	if (o->has_store) {
+		drop_store(n, g);
+		return;
+	}
 	if (g->submitted.slot < o->begin)
 		g->submitted.slot = o->begin;
 	if (g->overlay_top < o->begin)

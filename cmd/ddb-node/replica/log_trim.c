@@ -17,6 +17,8 @@
 #define START_SHRINK_US 30000000u /* the same before shrinking on a full disk: three of the archive's rounds */
 #define SHRINK_US 120000000u      /* shrinking is tried for this long; what is needed longer waits for the limit */
 #define SHRINK_BYTES (1u << 20)   /* shrink once dropped groups add up to this size */
+#define MEMBER_LEASES 5           /* so long an exhausted disk keeps the log for a member that lags, */
+#define ARCHIVE_LEASES 30         /* and so long for the archive */
 
 /*
  * Is there a gap between the last checkpoint and the group's log?  Damaged records of applied entries are skipped.
@@ -84,7 +86,7 @@ static uint64_t first_unarchived(const struct node *n, const struct group *g)
 {
 	uint64_t first = n->now < g->archive_until ? g->archive_from : UINT64_MAX;
 
-	if (wal_bytes(n->wal) >= n->opt.archive_bytes)
+	if (wal_bytes(n->wal) >= n->opt.archive_bytes || space_is_exhausted_for(n, ARCHIVE_LEASES))
 		return UINT64_MAX;
 	return may_be_archived(n, g) ? MIN(first, g->archived) : first;
 }
@@ -128,10 +130,25 @@ static uint64_t first_needed(const struct node *n, const struct group *g, bool p
 	return lowest_position(g, MIN(first, first_unarchived(n, g)));
 }
 
+/* The segment that is being written stays in any case. */
+void log_trim_report(const struct node *n, struct msg_process_state *out)
+{
+	uint64_t end = wal_segment_begins(n->wal), members = end, archive = end;
+
+	for (const struct group *g = replica_disk_full(n) ? n->groups : NULL; g != NULL; g = g->hh.next) {
+		if (log_trim_is_ahead(g))
+			continue;
+		members = MIN(members, lowest_position(g, group_lagging(g)));
+		archive = MIN(archive, lowest_position(g, first_unarchived(n, g)));
+	}
+	out->lagging_log_bytes = end - members;
+	out->unarchived_bytes = end - archive;
+}
+
 /* The first position that is needed.  Asks for checkpoints of the entries below `goal`; UINT64_MAX: of all groups. */
 static uint64_t keep_position(struct node *n, uint64_t goal)
 {
-	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes;
+	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes && !space_is_exhausted_for(n, MEMBER_LEASES);
 	uint64_t keep = wal_end(n->wal);
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {

@@ -58,6 +58,7 @@ struct node *replica_new(const struct node_env *env, const struct replica_option
 	turn_init(n);
 	elections_init(n);
 	backpressure_init(n);
+	space_set_spare(n, UINT64_MAX);
 	STAILQ_INIT(&n->dropped);
 	LIST_INIT(&n->snaps);
 	LIST_INIT(&n->ready_slices);
@@ -195,7 +196,7 @@ static void on_px(struct node *n, struct bytes body)
 			fresh_heard(n, g, in->m.committed);
 		if (g != NULL)
 			backpressure_heard(n, g, &in->m, in->note);
-		if (must_drop(n, g, &in->m))
+		if (must_drop(n, g, &in->m) || (g != NULL && g->ready && !space_admits(n, g, in)))
 			return;
 		if (in->m.type == PX_RELEASE && (n->stopping > 0 || hung_disk_is_ours(n)))
 			in->m.release.target = 0; /* let another member lead */
@@ -371,6 +372,7 @@ static void tick_replicas(struct node *n, bool round)
 	elections_tick(n);
 	heartbeat_tick(n);
 	hung_disk_tick(n);
+	space_tick(n);
 	skew_tick(n);
 	if (round) {
 		sum_memory(n);

@@ -207,8 +207,6 @@ bool group_has_log_replica(const struct group *g); /* in place of a member that 
 bool group_is_ready(const struct group *g); /* it takes part: its creation is durable, and the node not suspended */
 /* False for a log replica, and while a replica that has lost its rows waits for a snapshot. */
 bool group_has_rows(const struct group *g);
-/* For a leader: the writes for which the members' disks have room. */
-enum msg_room group_room(const struct node *n, const struct group *g);
 /* True if we lead and some member does not acknowledge writes, so that they are on fewer disks than they should be. */
 bool group_is_thin(const struct node *n, const struct group *g);
 bool group_is_leader(const struct group *g); /* it may still be recovering earlier leaders' entries */

@@ -13,6 +13,7 @@
 #include "replica/replica.h"
 #include "replica/rows/overlay.h"
 #include "replica/rows/resident.h"
+#include "replica/space/space.h"
 
 #define REPLICA_PEERS_MAX 2000        /* incarnations that a node knows: two for each node of the largest cluster */
 #define REPLICA_LEFT_MAX 4096         /* groups that the node has left whose promises are kept one by one */
@@ -95,6 +96,7 @@ struct log_only {
 	uint32_t leader; /* who last sent it entries before it had begun; 0: nobody */
 	/* its log will begin after slot `begin` when the WAL is durable up to `end`; end 0: nothing is pending */
 	uint64_t begin, end;
+	bool has_store;          /* which it drops then (log_replica_discard_rows) */
 	struct px_config config; /* as of slot `begin` */
 	uint64_t released;       /* all storage replicas have checkpoints up to this slot */
 	struct {
@@ -174,6 +176,7 @@ struct group {
 	uint64_t logged_bytes;          /* group_logged_bytes */
 	uint64_t state_position;        /* WAL position of its newest description, which has its promise */
 	struct backpressure_group backpressure;
+	struct space_group space;
 	struct election election;
 
 	/* leases (heartbeat.c) */
@@ -436,6 +439,7 @@ struct node {
 	struct backpressure backpressure;
 	struct slow_disk slow_disk;
 	struct hung_disk hung_disk;
+	struct space_node space;
 	struct marks marks;
 	struct standing standing;
 	struct clocks clocks;
@@ -538,6 +542,9 @@ bool log_replica_named(const struct group *g, uint32_t replica);   /* is that me
 uint32_t log_replica_instead(const struct node *n, struct group *g, uint32_t replica);
 /* For a leader: tell that log replica where its log begins. */
 void log_replica_begin(struct node *n, struct group *g, uint32_t replica);
+/* A storage replica drops its store, and awaits a snapshot.  A checkpoint must have all that it knows to be chosen. */
+void log_replica_discard_rows(struct node *n, struct group *g);
+void log_replica_send_want(struct node *n, const struct group *g, uint32_t to, uint64_t enough); /* a log_want */
 void log_replica_on_want(struct node *n, struct bytes body);
 void log_replica_on_told(struct node *n, struct bytes body);
 void log_replica_durable(struct node *n); /* more of the log is durable */
@@ -581,6 +588,7 @@ void barrier_take(struct node *n, struct group *g, uint64_t slot); /* the store 
 void barrier_tick(struct node *n);
 
 /* --- log_trim.c */
+void log_trim_report(const struct node *n, struct msg_process_state *out); /* for whom the log is kept */
 void log_trim_tick(struct node *n);
 bool log_trim_is_ahead(const struct group *g); /* it needs a checkpoint soon, and stays awake until then */
 /* ask the store for one, if more was applied since the last */
@@ -602,6 +610,7 @@ void elections_forget(struct node *n, struct group *g); /* g is being freed */
 void heartbeat_heard(struct node *n, uint32_t replica); /* that node is not away */
 bool heartbeat_lapsed(struct node *n);                  /* since the last tick a lease has run out, or a node is back */
 uint64_t heartbeat_due(const struct node *n);           /* when a heartbeat has to leave, or a lease runs out */
+const struct heartbeat_peer *heartbeat_peer(const struct node *n, uint32_t replica); /* NULL: it is no peer */
 void heartbeat_tick(struct node *n);
 void heartbeat_flush(struct node *n); /* send changes of our list to the peers that have answered */
 void heartbeat_on_beat(struct node *n, struct bytes body);
@@ -645,7 +654,7 @@ uint32_t standing_fingerprint(const struct group *g, const struct px_msg *m); /*
 bool standing_admits(struct node *n, struct group *g, const struct px_msg *m);
 
 /* --- snap.c */
-void snap_start(struct node *n, struct group *g, uint32_t replica);
+void snap_offer(struct node *n, struct group *g, uint32_t replica); /* to a member that has not asked */
 void snap_keep_log(struct node *n, struct group *g, uint64_t slot); /* for a future member, from that slot on */
 void snap_ask(struct node *n, struct group *g, uint32_t replica);
 bool snap_is_due(const struct node *n, const struct group *g); /* the replica has to ask for a snapshot */

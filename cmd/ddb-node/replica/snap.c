@@ -4,7 +4,6 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "data/catalogue.h"
 #include "replica/replica_impl.h"
 #include "replica/rows/apply.h"
 #include "replica/rows/rows.h"
@@ -163,7 +162,7 @@ static void keep_log_for(struct node *n, const struct snap_out *s)
 		snap_keep_log(n, g, s->meta.applied + 1);
 }
 
-void snap_start(struct node *n, struct group *g, uint32_t replica)
+static void start_out(struct node *n, struct group *g, uint32_t replica)
 {
 	struct snap_out *s;
 	unsigned busy = 0;
@@ -202,6 +201,14 @@ void snap_start(struct node *n, struct group *g, uint32_t replica)
 	send_window(n, s);
 }
 
+void snap_offer(struct node *n, struct group *g, uint32_t replica)
+{
+	if (backpressure_is_paused(n, g, replica))
+		px_snapshot_deferred(&g->px, replica);
+	else
+		start_out(n, g, replica);
+}
+
 void snap_on_got(struct node *n, struct bytes body)
 {
 	struct msg_snap_got m;
@@ -236,6 +243,8 @@ void snap_ask(struct node *n, struct group *g, uint32_t replica)
 	struct buf b = { 0 };
 	uint64_t applied = repair_awaits_snapshot(n, g) ? g->submitted.slot - 1 : g->meta.applied;
 
+	if (!space_may_fetch(n, g))
+		return;
 	msg_put_snap_want(&b, &(struct msg_snap_want){ g->id, n->self, replica, applied }, MSG_VERSION);
 	turn_send(n, replica, MSG_snap_want, buf_view(&b), 0);
 	buf_fini(&b);
@@ -250,7 +259,7 @@ void snap_on_want(struct node *n, struct bytes body)
 		return;
 	g = replica_find(n, m.group);
 	if (g != NULL && g->ready && g->meta.applied > m.applied)
-		snap_start(n, g, m.from);
+		start_out(n, g, m.from);
 }
 
 static void send_got(struct node *n, const struct msg_snap_got *m)
@@ -321,8 +330,6 @@ static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_r
 {
 	if (g->install.complete || g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
 		return false;
-	if (g->id != CATALOGUE_GROUP && n->env.disk_room(n->env.ctx) == MSG_ROOM_FOR_NOTHING)
-		return false; /* a write that finds no room would end the process */
 	if (m->seq > 0)
 		return g->install.transfer == m->transfer && g->install.from == m->from && g->install.seq == m->seq;
 	if (g->install.transfer != 0) {
@@ -330,6 +337,8 @@ static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_r
 			return false;
 		stop_install(n, g);
 	}
+	if (!space_may_fetch(n, g))
+		return false;
 	g->install.transfer = m->transfer;
 	awake_add(n, g);
 	g->install.from = m->from;
@@ -465,7 +474,7 @@ void snap_on_rows(struct node *n, struct bytes body)
 	}
 	g->install.heard = n->now;
 	g->install.seq = m.seq + 1;
-	if (!install_rows(n, g, m.rows) || (m.done && !finish_transfer(n, g, &m))) {
+	if (!space_takes_chunk(n, g, &m) || !install_rows(n, g, m.rows) || (m.done && !finish_transfer(n, g, &m))) {
 		stop_install(n, g);
 		refuse_chunk(n, &m);
 		return;
@@ -515,6 +524,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	log_info("group %llu: installed a snapshot of slot %llu", (unsigned long long)g->id,
 	         (unsigned long long)meta->applied);
 	g->meta = *meta;
+	g->space = (struct space_group){ 0 };
 	g->checkpointed = meta->applied;
 	apply_forget(g);
 	g->submitted.slot = meta->applied;

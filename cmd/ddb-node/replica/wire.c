@@ -13,6 +13,7 @@ enum {
 	FLAG_SERVING = 16,
 	FLAG_REFUTES = 32,
 	FLAG_QUIET = 64,
+	FLAG_PAUSED = 128,
 };
 
 bool wire_config_of_entry(struct bytes raw, uint64_t slot, struct px_config *out)
@@ -144,7 +145,8 @@ bool wire_get(struct bytes body, uint64_t *group, struct inbound *in)
 	if (!msg_get_px(body, &w, MSG_VERSION) || w.type < PX_INQUIRE || w.type > PX_RELEASE)
 		return false;
 	*group = w.group;
-	in->note = (struct backpressure_note){ w.flags & FLAG_QUIET, w.type == PX_ACCEPTED ? w.top : 0 };
+	in->note = (struct backpressure_note){ w.flags & FLAG_QUIET, w.type == PX_ACCEPTED ? w.top : 0,
+		                               w.flags & FLAG_PAUSED };
 	unpack(&w, &in->m);
 	if (w.type != PX_PROMISE && w.type != PX_ACCEPT)
 		return w.entries.n == 0;
@@ -185,7 +187,8 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
 		.group = g->id,
 		.type = (uint8_t)m->type,
 		.flags = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->healthy ? FLAG_HEALTHY : 0) |
-		                   (serving ? FLAG_SERVING : 0) | (note.quiet ? FLAG_QUIET : 0)),
+		                   (serving ? FLAG_SERVING : 0) | (note.quiet ? FLAG_QUIET : 0) |
+		                   (note.paused ? FLAG_PAUSED : 0)),
 		.from = m->from,
 		.to = m->to,
 		.ballot = m->ballot,
@@ -273,6 +276,8 @@ void wire_send(struct node *n, struct group *g, const struct px_msg *m, uint64_t
 		send_one(n, g, m, BYTES_NONE, end);
 		return;
 	}
+	if (space_withholds(n, g, m))
+		return;
 	do {
 		uint64_t last = m->last;
 

@@ -6,6 +6,7 @@
 #include "base/fault.h"
 #include "base/mem.h"
 #include "data/catalogue.h"
+#include "replica/space/space.h"
 #include "service/global/global_ask.h"
 #include "service/index/index_stream.h"
 #include "service/index/indexes.h"
@@ -208,7 +209,7 @@ static bool stores_item(unsigned type, struct bytes change)
 
 static bool disks_take(const struct node *n, const struct group *g, unsigned type, struct bytes changes)
 {
-	enum msg_room room = group_id(g) == CATALOGUE_GROUP ? MSG_ROOM_FOR_ALL : group_room(n, g);
+	enum msg_room room = space_of_group(n, g);
 	struct bytes change;
 
 	while (room == MSG_ROOM_FOR_DELETES && msg_list_next(&changes, &change))
@@ -227,6 +228,8 @@ bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t 
 		r = RESULT_NO_TABLE;
 	if (r == RESULT_OK && type != MSG_tx_finished && !disks_take(n, g, type, changes))
 		r = RESULT_DISK_FULL;
+	if (r == RESULT_OK && type != MSG_tx_finished && space_must_wait(n, g))
+		r = RESULT_NOT_READY;
 	if (r == RESULT_OK && type != MSG_tx_finished && index_stream_behind(n, g))
 		r = RESULT_OVERLOADED;
 	if (r != RESULT_OK)

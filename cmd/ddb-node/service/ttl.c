@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "item/item.h"
+#include "replica/space/space.h"
 #include "service/index/index_stream.h"
 #include "service/index/indexes.h"
 #include "service/mutation.h"
@@ -305,8 +306,7 @@ static bool advance(struct node *n, struct group *g, uint64_t now_s)
 static bool may_delete(struct node *n, struct group *g)
 {
 	return group_may_serve(n, g) && replica_room(n) == RESULT_OK && !index_stream_behind(n, g) &&
-	       replica_clocks(n)->latest != MSG_CLOCK_FAR && !indexes_closed(n, g) &&
-	       group_room(n, g) != MSG_ROOM_FOR_NOTHING;
+	       replica_clocks(n)->latest != MSG_CLOCK_FAR && !indexes_closed(n, g) && space_takes_rows(n, g);
 }
 
 /*

@@ -125,7 +125,7 @@ static int next_begin(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 		errno = fault_hit("wal.allocate");
 		if (errno == 0)
 			errno = posix_fallocate(d->next.fd, (off_t)st.st_size, (off_t)(bytes - (uint64_t)st.st_size));
-	} while (errno == ENOSPC && is_needed(d, seq) && reserve_spend());
+	} while (errno == ENOSPC && (d->fd_seq == 0 || is_needed(d, seq)) && reserve_spend());
 	if (errno == ENOSPC && d->fd_seq != 0) /* else there is no segment to go on with */
 		return postpone_next(d, name);
 	return errno == 0 || errno == EOPNOTSUPP ? 0 : wal_disk_fail(d, name, "allocate");

@@ -122,7 +122,7 @@ struct backpressure_note backpressure_tell(const struct node *n, const struct gr
 {
 	if (type == PX_ACCEPTED)
 		return (struct backpressure_note){ write_limit_has_neighbour(&n->backpressure.limit, g->table, n->now),
-			                           own_level(n, g) };
+			                           own_level(n, g), space_is_paused(n, g) };
 	return (struct backpressure_note){ .quiet = type == PX_ACCEPT && n->now < g->backpressure.quiet_until };
 }
 
@@ -145,9 +145,21 @@ void backpressure_heard(struct node *n, struct group *g, const struct px_msg *m,
 	if (m->type == PX_ACCEPT && note.quiet)
 		write_limit_note_quiet(&n->backpressure.limit, g->table, n->now);
 	if (m->type == PX_ACCEPTED)
-		*report_of(g, m->from) = (struct backpressure_report){
-			m->from, (uint16_t)MIN(note.level, WRITE_LIMIT_LEVEL_FULL), note.quiet, n->now + REPORT_US
-		};
+		*report_of(g, m->from) =
+			(struct backpressure_report){ m->from, (uint16_t)MIN(note.level, WRITE_LIMIT_LEVEL_FULL),
+			                              note.quiet, note.paused, n->now + REPORT_US };
+	if (note.paused)
+		space_note_full_peer(n);
+}
+
+bool backpressure_is_paused(const struct node *n, const struct group *g, uint32_t replica)
+{
+	const struct backpressure_report *v = g->backpressure.report;
+
+	for (const struct backpressure_report *r = v; r < v + PX_MEMBERS_MAX; r++)
+		if (r->replica == replica)
+			return r->paused && n->now < r->until;
+	return false;
 }
 
 /* A quorum needs only the best of the followers that answer, so one slow store slows down nobody. */
@@ -159,7 +171,7 @@ static struct backpressure_note sum_of_reports(const struct node *n, const struc
 	for (size_t i = 0; i < PX_MEMBERS_MAX; i++) {
 		const struct backpressure_report *r = &g->backpressure.report[i];
 
-		if (n->now >= r->until)
+		if (n->now >= r->until || r->paused)
 			continue;
 		sum.level = any ? MIN(sum.level, r->level) : r->level;
 		sum.quiet |= r->has_neighbour;

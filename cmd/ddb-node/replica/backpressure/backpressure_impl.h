@@ -25,7 +25,7 @@ struct backpressure { /* of a node */
 struct backpressure_report { /* of a follower, in its last ACCEPTED */
 	uint32_t replica;
 	uint16_t level;
-	bool has_neighbour;
+	bool has_neighbour, paused;
 	uint64_t until; /* it is outdated then */
 };
 
@@ -51,9 +51,11 @@ struct backpressure_note {
 	/* In ACCEPT: the group's table is quiet, and has clients.  In ACCEPTED: the sender has another such table. */
 	bool quiet;
 	uint64_t level; /* ACCEPTED, in the field `top`: of the table's backlog at the sender */
+	bool paused;    /* ACCEPTED: space_is_paused */
 };
 
 struct backpressure_note backpressure_tell(const struct node *n, const struct group *g, enum px_msg_type type);
 void backpressure_heard(struct node *n, struct group *g, const struct px_msg *m, struct backpressure_note note);
+bool backpressure_is_paused(const struct node *n, const struct group *g, uint32_t replica); /* by its last report */
 
 #endif

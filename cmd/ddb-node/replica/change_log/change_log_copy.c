@@ -200,7 +200,7 @@ static void continue_copy(struct node *n, struct group *g)
 		begin_round(g, c); /* the silent member may have the only copy */
 	if (c->round.members >= others || h->v[0].number <= SEGMENTS_MAX)
 		mark_complete(n, g, !c->round.whole);
-	else
+	else if (c->asked > 0 || !replica_disk_full(n))
 		request_page(n, g, c);
 }
 

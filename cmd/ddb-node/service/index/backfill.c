@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "replica/space/space.h"
 #include "service/index/index_stream.h"
 #include "service/index/indexes.h"
 #include "service/mutation.h"
@@ -176,7 +177,8 @@ static bool is_due(struct node *n, struct group *g)
 			                                        .version = set->version,
 			                                        .over = set->version == 0 };
 	return !service_group(g)->backfill.over && index_stream_knows(n, g, service_group(g)->backfill.time) &&
-	       group_may_serve(n, g) && replica_room(n) == RESULT_OK && group_room(n, g) == MSG_ROOM_FOR_ALL;
+	       group_may_serve(n, g) && replica_room(n) == RESULT_OK && space_of_group(n, g) == MSG_ROOM_FOR_ALL &&
+	       !space_must_wait(n, g);
 }
 
 bool backfill_rests(struct node *n, struct group *g)

@@ -4,6 +4,7 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "replica/space/space.h"
 #include "service/index/index_stream_impl.h"
 #include "service/mutation.h"
 #include "store/system_row.h"
@@ -195,6 +196,7 @@ void index_stream_on_batch(struct node *n, struct bytes body)
 	}
 	g = replica_find(n, m.group);
 	f = g != NULL ? index_stream_leading(n, g) : NULL;
-	if (f != NULL && group_may_serve(n, g) && replica_room_for(n, g) == RESULT_OK && !redirect(n, g, &m))
+	if (f != NULL && group_may_serve(n, g) && replica_room_for(n, g) == RESULT_OK && space_takes_rows(n, g) &&
+	    !redirect(n, g, &m))
 		apply_batch(n, g, f, &m);
 }

@@ -33,9 +33,32 @@ TEST(two_full_disks_of_three_leave_only_deletes)
 	stop();
 }
 
-TEST(deletes_wait_for_a_member_without_room_while_it_is_up)
+TEST(deletes_need_a_quorum_that_is_up_and_has_room_for_them)
 {
 	start_global(3);
+	set_room(1, MSG_ROOM_FOR_DELETES);
+	set_room(3, MSG_ROOM_FOR_NOTHING);
+	CHECK_INT(write_x(NULL), RESULT_OK);
+	node_down(2);
+	run(3 * SECOND_US);
+	CHECK_INT(write_x(NULL), RESULT_DISK_FULL);
+	set_room(1, MSG_ROOM_FOR_ALL);
+	set_room(3, MSG_ROOM_FOR_DELETES);
+	CHECK_INT(write_x("one"), RESULT_DISK_FULL);
+	CHECK_INT(write_x(NULL), RESULT_OK);
+	stop();
+}
+
+static bool third_is_earlier(void *ctx, uint32_t replica, unsigned type)
+{
+	(void)ctx;
+	return replica != 3 || type != MSG_repair_ask;
+}
+
+TEST(deletes_wait_for_a_full_member_of_an_earlier_version_while_it_is_up)
+{
+	start_global(3);
+	up(1)->n->env.understands = third_is_earlier;
 	set_room(1, MSG_ROOM_FOR_DELETES);
 	set_room(3, MSG_ROOM_FOR_NOTHING);
 	CHECK_INT(write_x(NULL), RESULT_DISK_FULL);
@@ -57,5 +80,6 @@ TEST(a_full_disk_takes_the_deletes_of_another_region)
 	stop();
 }
 
-CHECK_MAIN(X(two_full_disks_of_three_leave_only_deletes) X(deletes_wait_for_a_member_without_room_while_it_is_up)
+CHECK_MAIN(X(two_full_disks_of_three_leave_only_deletes) X(deletes_need_a_quorum_that_is_up_and_has_room_for_them)
+X(deletes_wait_for_a_full_member_of_an_earlier_version_while_it_is_up)
 X(a_full_disk_takes_the_deletes_of_another_region))

@@ -1,0 +1,228 @@
+/* A group of three in which disks run out of room.  Node 1 leads at first. */
+#include "cmd/ddb-node/replica/space/space.h"
+
+#include "t/unit/ddb-node/node_world.h"
+
+#define SECONDS 1000000u
+#define ITEM_BYTES 20000u
+
+static size_t bytes_to_third, chunks_that_fit;
+
+static struct group *on(uint32_t id)
+{
+	return replica_find(up(id)->n, BASE);
+}
+
+static void set_room(uint32_t id, enum msg_room room)
+{
+	w.peer[id - 1].room = room;
+	run(SECONDS);
+}
+
+static void write_items(unsigned count, const char *value) /* NULL: deletes them */
+{
+	for (unsigned i = 0; i < count; i++) {
+		char key[16];
+
+		snprintf(key, sizeof key, "%u", i);
+		send_put(key, value, NULL, value != NULL ? ITEM_BYTES : 0);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	run(SECONDS);
+}
+
+static struct msg_process_state report_of_node(uint32_t id)
+{
+	struct msg_process_state m = { 0 };
+
+	space_report(up(id)->n, &m);
+	return m;
+}
+
+static bool has_caught_up(uint32_t id)
+{
+	run(5 * SECONDS);
+	return group_has_rows(on(id)) && on(id)->meta.applied == on(2)->chosen && on(id)->meta.rows == on(2)->meta.rows &&
+	       report_of_node(id).paused == 0;
+}
+
+static enum fate count_bytes(const struct packet *p)
+{
+	bytes_to_third += p->to == 3 ? p->n : 0;
+	return DELIVER;
+}
+
+TEST(an_exhausted_follower_writes_nothing_and_is_sent_little)
+{
+	uint64_t end;
+
+	start(3);
+	set_room(3, MSG_ROOM_FOR_NOTHING);
+	end = wal_end(up(3)->n->wal);
+	write_items(20, "a");
+	w.fate = count_bytes;
+	run(20 * SECONDS);
+	CHECK(bytes_to_third < 3 * ITEM_BYTES);
+	CHECK(wal_end(up(3)->n->wal) < end + 5 * ITEM_BYTES && on(3)->meta.rows == 0);
+	CHECK_INT(report_of_node(3).paused, 1);
+	set_room(3, MSG_ROOM_FOR_ALL);
+	CHECK(has_caught_up(3));
+	stop();
+}
+
+TEST(an_exhausted_leader_transfers_its_leadership)
+{
+	start(3);
+	set_room(2, MSG_ROOM_FOR_DELETES);
+	set_room(1, MSG_ROOM_FOR_NOTHING);
+	CHECK_INT(leader(BASE)->id, 3);
+	stop();
+}
+
+TEST(exhausted_followers_finish_a_write_under_way_and_elect_a_leader)
+{
+	start(3);
+	w.peer[1].room = w.peer[2].room = MSG_ROOM_FOR_NOTHING;
+	write_items(1, "a");
+	node_down(1);
+	CHECK(leader(BASE) != NULL);
+	stop();
+}
+
+static enum fate starve_second(const struct packet *p)
+{
+	return p->to == 2 && p->type == MSG_px ? LOSE : DELIVER;
+}
+
+TEST(writes_wait_while_they_would_depend_on_an_exhausted_follower)
+{
+	start(3);
+	set_room(3, MSG_ROOM_FOR_NOTHING);
+	w.fate = starve_second;
+	write_items(1, "a");
+	run(3 * SECONDS);
+	send_put("x", "a", NULL, 0);
+	CHECK_INT(answered(), RESULT_NOT_READY);
+	stop();
+}
+
+static void pause_third_with_rows(void)
+{
+	start(3);
+	write_items(10, "a");
+	set_room(3, MSG_ROOM_FOR_NOTHING);
+	write_items(20, "b");
+	run(20 * SECONDS);
+	CHECK(group_has_rows(on(3)));
+}
+
+TEST(outdated_rows_go_when_the_present_ones_fit_in_their_place)
+{
+	for (int crashes = 0; crashes <= 1; crashes++) {
+		struct store_meta meta;
+
+		pause_third_with_rows();
+		write_items(15, NULL);
+		run(5 * SECONDS);
+		CHECK_INT(up(3)->n->store.ops->meta(up(3)->n->store.ctx, BASE, &meta), 0);
+		if (crashes) {
+			node_down(3);
+			boot(&w.peer[2]);
+		}
+		set_room(3, MSG_ROOM_FOR_ALL);
+		CHECK(has_caught_up(3));
+		stop();
+	}
+}
+
+static enum fate hide_second(const struct packet *p)
+{
+	return p->from == 2 && p->to == 3 ? LOSE : DELIVER;
+}
+
+TEST(outdated_rows_stay_unless_two_members_vouch_for_newer_ones)
+{
+	pause_third_with_rows();
+	w.fate = hide_second;
+	run(3 * SECONDS);
+	write_items(15, NULL);
+	run(20 * SECONDS);
+	CHECK(group_has_rows(on(3)));
+	stop();
+}
+
+static enum fate fill_third(const struct packet *p)
+{
+	struct msg_snap_got m;
+
+	if (p->type == MSG_snap_got && msg_get_snap_got((struct bytes){ p->body, p->n }, &m, MSG_VERSION))
+		w.peer[2].room = m.ok && m.seq + 1 >= chunks_that_fit ? MSG_ROOM_FOR_NOTHING : MSG_ROOM_FOR_ALL;
+	return DELIVER;
+}
+
+static void leave_room_for_chunks(size_t chunks)
+{
+	chunks_that_fit = chunks;
+	space_set_spare(up(3)->n, chunks * w.opt.replica.snapshot_bytes);
+	w.fate = fill_third;
+}
+
+/* The log of node 1 gets a second segment, and the disk is exhausted then. */
+static uint64_t exhaust_first_behind_a_segment(void)
+{
+	while (wal_segment_begins(up(1)->n->wal) <= wal_end(up(1)->n->wal) - wal_bytes(up(1)->n->wal))
+		write_items(60, "a");
+	set_room(1, MSG_ROOM_FOR_NOTHING);
+	return wal_bytes(up(1)->n->wal);
+}
+
+static void trim_log_without_third(void)
+{
+	uint64_t bytes;
+
+	start(3);
+	node_down(3);
+	run(40 * SECONDS);
+	bytes = exhaust_first_behind_a_segment();
+	CHECK(report_of_node(1).lagging_log_bytes > 0);
+	run(7 * SECONDS);
+	CHECK(wal_bytes(up(1)->n->wal) < bytes);
+	set_room(1, MSG_ROOM_FOR_ALL);
+}
+
+TEST(a_snapshot_that_did_not_fit_waits_for_room_or_for_deletes)
+{
+	for (int deletes = 0; deletes <= 1; deletes++) {
+		trim_log_without_third();
+		boot(&w.peer[2]);
+		leave_room_for_chunks(2);
+		run(60 * SECONDS);
+		CHECK_INT(up(1)->n->metrics.snapshots_sent.v, 1);
+		CHECK(report_of_node(3).paused == 1 && report_of_node(3).lacking_bytes > 0);
+		if (deletes)
+			write_items(50, NULL);
+		else
+			leave_room_for_chunks(10);
+		CHECK(has_caught_up(3));
+		stop();
+	}
+}
+
+TEST(a_disk_that_stays_exhausted_keeps_no_log_for_the_archive)
+{
+	uint64_t bytes;
+
+	start(1);
+	log_trim_keep(up(1)->n, on(1), 1, true);
+	bytes = exhaust_first_behind_a_segment();
+	run(20 * SECONDS);
+	CHECK(wal_bytes(up(1)->n->wal) >= bytes && report_of_node(1).unarchived_bytes > 0);
+	run(15 * SECONDS);
+	CHECK(wal_bytes(up(1)->n->wal) < bytes);
+	stop();
+}
+
+CHECK_MAIN(X(an_exhausted_follower_writes_nothing_and_is_sent_little) X(an_exhausted_leader_transfers_its_leadership)
+X(exhausted_followers_finish_a_write_under_way_and_elect_a_leader) X(writes_wait_while_they_would_depend_on_an_exhausted_follower)
+X(outdated_rows_go_when_the_present_ones_fit_in_their_place) X(outdated_rows_stay_unless_two_members_vouch_for_newer_ones)
+X(a_snapshot_that_did_not_fit_waits_for_room_or_for_deletes) X(a_disk_that_stays_exhausted_keeps_no_log_for_the_archive))
