@@ -491,7 +491,9 @@ bool groups_drop(struct autoadmin *a, struct autoadmin_drop *d, unsigned *sent)
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		const struct autoadmin_node *n = a->nodes->v[i];
 
-		left |= !n->known || n->sick || n->poll.clean_at <= d->since + DROP_LINGER_MS;
+		if (!n->known || n->sick || !node_is_up(n))
+			d->since = a->now; /* a node that wakes may yet carry out an old creation */
+		left |= n->poll.clean_at <= d->since + DROP_LINGER_MS;
 	}
 	for (size_t i = 0; i < d->n; i++)
 		for (const struct replica_report *s = replicas_of(a, d->group[i]); s != NULL; s = s->next) {
