@@ -274,7 +274,7 @@ put_back() { # NAME...
 most_are_lost() {
 	local n rows
 	rows=$(ddb scan kill --count)
-	ddb down
+	kill_all # after a clean stop no node would need that record
 	cp -a "$DDB_HOME/node-a/wal" "$TEMP/whole"
 	for n in a b; do
 		read -r position group slot < <(entry_at $n 30)

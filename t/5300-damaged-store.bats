@@ -92,7 +92,7 @@ a_bad_sector_is_repaired() { # [OPTION...]
 	ddb up -d --port "$DDB_PORT" 3>&-
 	good
 	ddb-scrub run --level sums --limit-rate 1G || true
-	wait_for has_event 'node a has repaired damage in its store, with [1-9][0-9]* bytes'
+	wait_for has_event 'node a has repaired damage in its files, with [1-9][0-9]* bytes'
 	assert [ "$(node_metric a ddb_node_repair_bytes_total)" -lt $((ITEMS * 1000 / 10)) ]
 	wait_for mended
 	wait_for ddb-scrub run --level sums --limit-rate 1G

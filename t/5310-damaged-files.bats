@@ -60,7 +60,7 @@ starts_with_all_items() {
 	local harm file
 	fill_new_cluster
 	for harm in bad_sector flip_bit; do
-		for file in store/0000000000000000.00000000.db:60 wal/000000000001.seg:4116; do
+		for file in store/0000000000000000.00000000.db:60 wal/000000000001.seg:20; do
 			wait_for applied
 			cluster_stop
 			rm -rf "$A"/lost-* "$DDB_HOME"/log/*
@@ -101,6 +101,49 @@ starts_with_all_items() {
 	cluster_stop
 	ddb-wal verify "$A/wal"
 	starts_with_all_items
+}
+
+has_repair_event() {
+	ddb events | grep 'node a has repaired damage'
+}
+
+@test "log: damage beyond the parity costs nothing if the store has its entries" {
+	fill --replicas 1
+	cluster_stop
+	bad_sector "$A/wal/000000000001.seg" 4096 200000
+	starts_with_all_items
+	grep 'its parity does not suffice' "$DDB_HOME/log/node-a.log"
+	wait_for has_repair_event
+}
+
+# bats test_tags=long
+@test "log: an old segment that cannot be opened, and any that cannot be synced, is replaced" {
+	local harm file
+	temp_dir
+	ddb encrypt new-key "$TEMP/key"
+	fill --replicas 1 --encryption-key "$TEMP/key"
+	for harm in open:0 fdatasync:-2 fdatasync:-1; do
+		cluster_stop
+		starts_with_all_items
+		wait_for test ! -e "$A/wal/new.tmp"
+		cluster_stop
+		segments=("$A"/wal/*.seg)
+		file=${segments[${harm#*:}]}
+		bad_call "$file" "${harm%:*}"
+		starts_with_all_items
+		grep "$file is damaged: it cannot be" "$DDB_HOME/log/node-a.log"
+		wait_for test ! -k "$file"
+	done
+}
+
+# bats test_tags=long
+@test "log: a node whose last segment cannot be opened joins anew" {
+	fill
+	cluster_stop
+	bad_call "$A/wal/000000000001.seg" open
+	cluster_start
+	wait_for grep -x 'incarnation 4' "$A/identity"
+	wait_for ddb status
 }
 
 @test "manifest: a bad sector costs nothing" {

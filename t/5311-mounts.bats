@@ -31,7 +31,7 @@ make_mount() { # PART
 }
 
 lose_log() {
-	dd if=/dev/zero of="$A/wal/000000000001.seg" bs=4096 seek=1 count=1 conv=notrunc status=none
+	dd if=/dev/zero of="$A/wal/000000000001.seg" bs=4096 count=1 conv=notrunc status=none
 }
 
 has_rejoined() {

@@ -127,6 +127,12 @@ static void update_merging_gauge(struct host *h)
 	metrics_set(&h->metrics.merging, h->tidy_at == 0 || lsm_is_compacting(h->stores));
 }
 
+static void count_damage(struct host *h)
+{
+	replica_metrics(h->node)->damaged_files.v = lsm_damaged_files(h->stores) +
+	                                            wal_damaged_files(replica_wal(h->node));
+}
+
 static void update_blob_gauges(struct host *h)
 {
 	struct lsm_blob_totals t = lsm_blob_totals(h->stores);
@@ -192,6 +198,7 @@ static void on_tick(uv_timer_t *t)
 
 	check_stalls(h, clock_us());
 	wal_disk_tick(h->disk, clock_us());
+	count_damage(h);
 	if (held_patrol(clock_us()))
 		wal_distrust(replica_wal(h->node));
 	reclaim_space(h, clock_us());
@@ -223,7 +230,7 @@ static void on_store(void *arg)
 
 	lsm_poll(h->stores);
 	metrics_set(&h->metrics.store_queued, (int64_t)lsm_queued_bytes(h->stores));
-	replica_metrics(h->node)->damaged_files.v = lsm_damaged_files(h->stores);
+	count_damage(h);
 	update_merging_gauge(h);
 }
 

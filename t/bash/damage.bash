@@ -12,6 +12,11 @@ bad_sector() {
 	ln -sfn "$(($2 / 4096 * 4096)) ${3:-4096}" "$TEST_BAD_SECTORS/$(stat -L -c %i "$1")" && chmod +t "$1"
 }
 
+# bad_call FILE CALL: open or fdatasync fails with EIO.
+bad_call() {
+	ln -sfn "$2" "$TEST_BAD_SECTORS/$(stat -L -c %i "$1")" && chmod +t "$1"
+}
+
 # flip_bit FILE OFFSET
 flip_bit() {
 	local byte

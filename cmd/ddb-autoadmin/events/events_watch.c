@@ -97,7 +97,7 @@ static void watch_repairs(struct autoadmin *a, struct autoadmin_node *n)
 	    (n->damaged_files == n->noted.damaged_files && n->repair_bytes == n->noted.repair_bytes))
 		return;
 	events_say(a, "repair", n->name,
-	           "node %s has repaired damage in its store, with %llu bytes from other replicas; if this happens "
+	           "node %s has repaired damage in its files, with %llu bytes from other replicas; if this happens "
 	           "again, replace its disk",
 	           n->name, (unsigned long long)(n->repair_bytes - n->noted.repair_bytes));
 	n->noted.damaged_files = n->damaged_files;

@@ -46,6 +46,7 @@ struct wal {
 	enum flight flight;
 	bool wanted; /* flushed while something was in flight */
 	bool lost, torn;
+	uint64_t redo_found, damaged_files;
 };
 
 static size_t batch_bytes_max(const struct wal *w)
@@ -112,7 +113,7 @@ static void shorten_segments(struct wal *w)
 	for (size_t i = 0; i + 1 < w->n; i++) {
 		uint64_t used = WAL_SEGMENT_HEADER_BYTES + w->segments[i + 1].first - w->segments[i].first;
 
-		if (used < w->options.segment_bytes / 2)
+		if (used < w->options.segment_bytes / 2 && !w->segments[i].damaged)
 			w->io.shorten(w->io.ctx, w->segments[i].seq, used);
 	}
 }
@@ -142,6 +143,9 @@ struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
 	w->room = found.n;
 	w->chain = found.chain;
 	w->torn = found.torn;
+	w->redo_found = found.redo;
+	for (size_t i = 0; i < w->n; i++)
+		w->damaged_files += w->segments[i].damaged;
 	w->end = w->durable = found.end;
 	w->lost = found.verdict == WAL_LOST;
 	if (!w->lost) {
@@ -157,6 +161,16 @@ struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
 bool wal_was_torn(const struct wal *w)
 {
 	return w->torn;
+}
+
+uint64_t wal_redo_found(const struct wal *w)
+{
+	return w->redo_found;
+}
+
+uint64_t wal_damaged_files(const struct wal *w)
+{
+	return w->damaged_files;
 }
 
 static void batch_free(struct batch *b)
@@ -500,6 +514,7 @@ static bool mend_segment(struct wal *w, struct wal_segment *s)
 	if (s->damaged)
 		return false;
 	s->damaged = true;
+	w->damaged_files++;
 	return w->io.mend != NULL && w->io.mend(w->io.ctx, s->seq, &m) == 0;
 }
 

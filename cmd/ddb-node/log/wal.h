@@ -82,6 +82,8 @@ struct wal_options {
 	void *random_arg;
 };
 
+#define WAL_GAP 0 /* in place of a kind: records before this position are lost, so all that were visited are void */
+
 struct wal_record {
 	uint8_t kind; /* enum wal_segment_kind */
 	uint64_t group, ballot, slot;
@@ -92,7 +94,7 @@ struct wal_record {
 
 enum wal_verdict {
 	WAL_CLEAN,   /* ends cleanly, or in a torn tail that was never acknowledged */
-	WAL_DAMAGED, /* bodies are bad in the synced part: each was given to the visitor as damaged */
+	WAL_DAMAGED, /* the visitor was given damaged bodies of synced records, or gaps before the redo point */
 	/* a record of an unknown group is lost: the node must give up its identity; only wal_free may follow */
 	WAL_LOST,
 	WAL_FAILED, /* an I/O error, a foreign log, a missing key or a bad tag: logged; nothing was written */
@@ -107,7 +109,9 @@ struct wal;
 struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
                      void (*visit)(void *arg, const struct wal_record *r), void *arg, enum wal_verdict *verdict);
 void wal_free(struct wal *w);
-bool wal_was_torn(const struct wal *w); /* wal_open has cut off a torn tail, or a damaged last batch */
+bool wal_was_torn(const struct wal *w);          /* wal_open has cut off a torn tail, or a damaged last batch */
+uint64_t wal_redo_found(const struct wal *w);    /* the highest redo point that wal_open has read (ddb-wal(5)) */
+uint64_t wal_damaged_files(const struct wal *w); /* segments in which damage was found, from wal_open on */
 
 /* Append a record; returns its position.  Nothing is written before wal_flush.  Bodies up to ENTRY_BYTES_MAX. */
 uint64_t wal_append(struct wal *w, uint8_t kind, uint64_t group, uint64_t ballot, uint64_t slot, struct bytes body);

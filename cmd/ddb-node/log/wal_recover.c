@@ -10,6 +10,7 @@
 #include "base/mem.h"
 
 #define CHUNK_BYTES (64u << 10)
+#define ENDLESS UINT64_MAX /* the end of a gap behind which no record was found yet */
 
 struct recovery {
 	const struct wal_io *io;
@@ -21,6 +22,11 @@ struct recovery {
 	struct wal_segment_header *headers; /* of seqs */
 	struct wal_mending *mendings;       /* likewise */
 	size_t n, born; /* number of files; of those with a valid header: all, or all but the last */
+	size_t first;   /* the files before this one end in a missing file or a bad header, and are not read */
+	struct gap {    /* the last one */
+		const char *what; /* NULL: there is none */
+		uint64_t seq, position, end;
+	} gap;
 	uint8_t *image;
 	size_t image_room;
 };
@@ -35,6 +41,26 @@ static bool lost(struct recovery *r, uint64_t seq, uint64_t position, const char
 	log_err("log segment %" PRIu64 ": position %" PRIu64 ": %s; records are lost", seq, position, what);
 	give_up(r, WAL_LOST);
 	return false;
+}
+
+/* Is the log whole from its redo point on? */
+static bool is_gap_harmless(struct recovery *r)
+{
+	const struct gap *g = &r->gap;
+
+	if (r->out->redo == 0 || g->end > r->out->redo)
+		return lost(r, g->seq, g->position, g->what);
+	log_warn("log segment %" PRIu64 ": position %" PRIu64 ": %s; the log is used from position %" PRIu64
+	         " on, where it has all promises",
+	         g->seq, g->position, g->what, g->end);
+	r->out->verdict = WAL_DAMAGED;
+	return true;
+}
+
+static void end_gap(struct recovery *r, uint64_t position)
+{
+	r->gap.end = position;
+	r->visit(r->arg, &(struct wal_record){ .kind = WAL_GAP, .position = position });
 }
 
 static bool foreign(struct recovery *r, uint64_t seq, const struct wal_segment_header *h)
@@ -117,15 +143,20 @@ static bool read_headers(struct recovery *r)
 			give_up(r, WAL_FAILED);
 			return false;
 		}
+		if (i > 0 && r->seqs[i] != r->seqs[i - 1] + 1) {
+			r->gap = (struct gap){ "the segment is missing", r->seqs[i] - 1, 0, ENDLESS };
+			r->first = i;
+		}
 		if (v == WAL_SEGMENT_OK && r->headers[i].sequence == r->seqs[i]) {
 			if (foreign(r, r->seqs[i], &r->headers[i]) || lacks_key(r, &r->headers[i]))
 				return false;
-		} else if (i + 1 < r->n)
-			return lost(r, r->seqs[i], 0, "the segment's header is bad");
-		else
+		} else if (i + 1 < r->n) {
+			r->headers[i] = (struct wal_segment_header){ .stamp.key = KEYRING_NONE };
+			r->gap = (struct gap){ "the segment's header is bad", r->seqs[i], 0, ENDLESS };
+			r->first = i + 1;
+		} else {
 			r->born = i;
-		if (r->seqs[i] != r->seqs[0] + i)
-			return lost(r, r->seqs[0] + i, 0, "the segment is missing");
+		}
 	}
 	return true;
 }
@@ -161,7 +192,7 @@ bool wal_recover_unseal(const struct wal_segment *s, const struct wal_segment_re
 }
 
 /* body lies in r->image, and is decrypted there. */
-static bool visit_record(struct recovery *r, const struct wal_segment *s, const struct wal_segment_record *record,
+static bool visit_record(struct recovery *r, struct wal_segment *s, const struct wal_segment_record *record,
                          struct bytes body, bool damaged)
 {
 	struct wal_record give = { record->kind,     record->group, record->ballot, record->slot,
@@ -180,7 +211,10 @@ static bool visit_record(struct recovery *r, const struct wal_segment *s, const 
 		log_err("log record at position %" PRIu64 " (group %" PRIu64 ", slot %" PRIu64 "): the body is damaged",
 		        record->position, record->group, record->slot);
 		r->out->verdict = WAL_DAMAGED;
+		s->damaged = true;
 	}
+	if (record->kind == WAL_SEGMENT_NODE && record->slot > r->out->redo)
+		r->out->redo = record->slot - 1;
 	r->visit(r->arg, &give);
 	return true;
 }
@@ -214,7 +248,9 @@ static bool read_segment(struct recovery *r, size_t i)
 	struct bytes image;
 	struct wal_segment_walk w;
 
-	if (i > 0 && (r->headers[i].chain != r->out->chain || r->headers[i].first_position != r->out->end))
+	if (r->gap.end == ENDLESS)
+		end_gap(r, r->headers[i].first_position);
+	else if (i > 0 && (r->headers[i].chain != r->out->chain || r->headers[i].first_position != r->out->end))
 		return lost(r, seq, r->headers[i].first_position, "the segment does not follow the one before");
 	/* Every start begins a new segment, so an older one may end long before its file does. */
 	if (!load_segment(r, seq, last ? UINT64_MAX : WAL_SEGMENT_HEADER_BYTES + bound - r->headers[i].first_position,
@@ -241,10 +277,17 @@ static bool read_segment(struct recovery *r, size_t i)
 				return false;
 			continue;
 		}
-		if (position < proven)
-			return lost(r, seq, position, "a record that was synced is gone");
-		r->out->torn = find_torn_tail(&at, seq);
-		break;
+		if (position >= proven) {
+			r->out->torn = find_torn_tail(&at, seq);
+			break;
+		}
+		if (v == WAL_SEGMENT_BAD_CHAIN)
+			return lost(r, seq, position, "the record does not follow the one before");
+		r->gap = (struct gap){ "a record that was synced is gone", seq, position, ENDLESS };
+		r->out->segments[i].damaged = true;
+		if (!wal_segment_walk_skip(&w))
+			break;
+		end_gap(r, wal_segment_walk_position(&w));
 	}
 	return true;
 }
@@ -263,6 +306,22 @@ static bool check_unborn(struct recovery *r)
 	return true;
 }
 
+/* A file that is not read counts as empty.  It stays until the log is trimmed. */
+static bool add_segment(struct recovery *r, size_t i)
+{
+	const struct wal_segment_header *h = &r->headers[i];
+	struct wal_segment *s = &r->out->segments[r->out->n++];
+
+	*s = (struct wal_segment){ .seq = r->seqs[i],
+		                   .first = r->headers[MAX(i, r->first)].first_position,
+		                   .salt = h->salt,
+		                   .stamp = h->stamp,
+		                   .damaged = r->mendings[i].damaged || i < r->first };
+	if (h->stamp.key != KEYRING_NONE)
+		s->cipher = keyring_cipher(&h->stamp, WAL_SEGMENT_PURPOSE);
+	return i < r->first || read_segment(r, i);
+}
+
 void wal_recover(const struct wal_io *io, const struct wal_options *options,
                  void (*visit)(void *arg, const struct wal_record *r), void *arg, struct wal_found *out)
 {
@@ -273,16 +332,10 @@ void wal_recover(const struct wal_io *io, const struct wal_options *options,
 	good = find_segments(&r) && mend_segments(&r) && read_headers(&r);
 	if (good) {
 		out->segments = mem_new((r.n + 1) * sizeof *out->segments);
-		for (size_t i = 0; good && i < r.born; i++) {
-			const struct wal_segment_header *h = &r.headers[i];
-			struct wal_segment *s = &out->segments[out->n++];
-
-			*s = (struct wal_segment){ h->sequence, h->first_position,    h->salt, h->stamp,
-				                   NULL,        r.mendings[i].damaged };
-			if (h->stamp.key != KEYRING_NONE)
-				s->cipher = keyring_cipher(&h->stamp, WAL_SEGMENT_PURPOSE);
-			good = read_segment(&r, i);
-		}
+		for (size_t i = 0; good && i < r.born; i++)
+			good = add_segment(&r, i);
+		if (good && r.gap.what != NULL)
+			good = is_gap_harmless(&r);
 		if (good && r.born < r.n)
 			good = check_unborn(&r);
 		if (good && r.n > 0) {

@@ -19,6 +19,7 @@ struct wal_found {
 	struct wal_segment *segments; /* oldest first; the caller frees it, and the ciphers */
 	size_t n;
 	uint64_t end;      /* position behind the last sound record */
+	uint64_t redo;     /* the highest redo point */
 	uint32_t chain;    /* its chain value */
 	uint64_t next_seq; /* of the segment to write next */
 	bool next_there;   /* that file exists, prepared but unused */

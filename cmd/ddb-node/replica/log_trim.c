@@ -13,12 +13,13 @@
 #include "replica/replica_impl.h"
 
 #define TRIM_EVERY_US 500000u
-#define START_US 600000000u       /* grace period after a start, for the archive to say what it needs */
-#define START_SHRINK_US 30000000u /* the same before shrinking on a full disk: three of the archive's rounds */
-#define SHRINK_US 120000000u      /* shrinking is tried for this long; what is needed longer waits for the limit */
-#define SHRINK_BYTES (1u << 20)   /* shrink once dropped groups add up to this size */
-#define MEMBER_LEASES 5           /* so long an exhausted disk keeps the log for a member that lags, */
-#define ARCHIVE_LEASES 30         /* and so long for the archive */
+#define START_US 600000000u         /* grace period after a start, for the archive to say what it needs */
+#define START_SHRINK_US 30000000u   /* the same before shrinking on a full disk: three of the archive's rounds */
+#define SHRINK_US 120000000u        /* shrinking is tried for this long; what is needed longer waits for the limit */
+#define SHRINK_BYTES (1u << 20)     /* shrink once dropped groups add up to this size */
+#define MEMBER_LEASES 5             /* so long an exhausted disk keeps the log for a member that lags, */
+#define ARCHIVE_LEASES 30           /* and so long for the archive */
+#define REDO_BYTES_PER_GROUP 16384u /* of log between two redo points, so descriptions are about a hundredth of it */
 
 /*
  * Is there a gap between the last checkpoint and the group's log?  Damaged records of applied entries are skipped.
@@ -221,33 +222,76 @@ static void checkpoint_ahead(struct node *n)
 			log_trim_checkpoint(n, g);
 }
 
-void log_trim_tick(struct node *n)
+/* A new description would be incomplete, or would hide an INSTALLED record from recovery. */
+static bool is_in_transition(const struct group *g)
+{
+	return !g->ready || g->install.complete || (g->log_only != NULL && g->log_only->end > 0);
+}
+
+/*
+ * Appends again the records of state that lie before `from`, or before a lower position, which it returns.  A NODE
+ * record must follow.
+ */
+static uint64_t restate(struct node *n, uint64_t from)
 {
 	struct buf b = { 0 };
+
+	for (const struct group *g = n->groups; g != NULL; g = g->hh.next)
+		if (is_in_transition(g))
+			from = MIN(from, g->state_position);
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
+		if (g->state_position >= from)
+			continue;
+		buf_clear(&b);
+		group_describe(g, &b);
+		g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
+	}
+	buf_fini(&b);
+	fresh_log_chosen(n);
+	marks_log(n, from);
+	standing_log_again(n, from);
+	n->redo = MAX(n->redo, from);
+	return from;
+}
+
+/* It needs no checkpoint: recovery sees whether the store has the chosen entries that the log lacks. */
+void log_trim_advance_redo(struct node *n)
+{
+	uint64_t from = replica_disk_full(n) ? 0 : wal_end(n->wal);
+
+	for (const struct group *g = n->groups; g != NULL; g = g->hh.next) {
+		uint64_t unapplied = lowest_position(g, (g->rowless ? safe_upto(n, g) : g->meta.applied) + 1);
+
+		from = MIN(from, unapplied);
+	}
+	restate(n, from);
+	n->redo_moved = wal_end(n->wal);
+}
+
+static bool is_redo_due(const struct node *n)
+{
+	return wal_segment_begins(n->wal) > n->redo_moved + (uint64_t)HASH_COUNT(n->groups) * REDO_BYTES_PER_GROUP;
+}
+
+void log_trim_tick(struct node *n)
+{
 	uint64_t keep, goal = UINT64_MAX;
 
 	if (n->now < n->trim_at || n->trim_keep > 0)
 		return;
 	n->trim_at = n->now + TRIM_EVERY_US;
 	checkpoint_ahead(n);
+	if (is_redo_due(n)) {
+		log_trim_advance_redo(n);
+		replica_record(n, false);
+	}
 	if (is_below_limit(n) && !is_shrinking(n) && !wal_has_unfit_segments(n->wal, &goal) && !is_confined(n, &goal))
 		return;
 	keep = keep_position(n, goal);
 	if (goal != UINT64_MAX && keep < goal)
 		return;
-	/* Append again the descriptions that lie in the part to be deleted. */
-	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		if (!g->ready || g->state_position >= keep)
-			continue;
-		buf_clear(&b);
-		group_describe(g, &b);
-		g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
-	}
-	marks_log(n, keep);
-	standing_log_again(n, keep);
+	n->trim_keep = restate(n, keep);
 	replica_record(n, false);
-	buf_fini(&b);
-	n->trim_keep = keep;
 	n->trim_after = wal_end(n->wal);
 }
 

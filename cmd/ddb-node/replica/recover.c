@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -40,9 +41,10 @@ struct recovery {
 	size_t nbirths;
 	struct applied *applied;
 	struct found *found;
-	bool has_records, clean, failed;
-	bool left_lost; /* the last NODE record is damaged, and had promises of groups that the node has left */
-	bool foreign;   /* the log has a sound record that this program cannot read */
+	bool has_records, clean;
+	bool redo_unknown; /* an earlier version wrote the last NODE record, and may have trimmed the log */
+	bool left_lost;    /* the last NODE record is damaged, and had promises of groups that the node has left */
+	bool foreign;      /* the log has a sound record that this program cannot read */
 	uint64_t granted_until;
 	bool same_boot;
 };
@@ -123,7 +125,7 @@ static void skip_snapshot_slots(struct recovery *r, struct found *f, uint64_t sl
 
 static void read_description(struct recovery *r, const struct wal_record *rec)
 {
-	struct found *f = find(r, rec->group);
+	struct found *f = find_or_add(r, rec->group);
 	struct msg_group_desc d;
 	struct px_config c;
 
@@ -131,13 +133,10 @@ static void read_description(struct recovery *r, const struct wal_record *rec)
 	    !wire_config_of_entry(d.config, d.config_slot, &c)) {
 		if (!rec->damaged)
 			r->foreign = true;
-		else if (f != NULL)
-			f->damaged = true;
 		else
-			r->failed = true; /* the group has no other record */
+			f->damaged = true;
 		return;
 	}
-	f = find_or_add(r, rec->group);
 	set_description(f, &d);
 	if (d.promised > f->promised)
 		f->promised = d.promised;
@@ -212,6 +211,7 @@ static void read_node_record(struct recovery *r, const struct wal_record *rec)
 	struct msg_node_desc d;
 
 	r->clean = false;
+	r->redo_unknown = rec->slot == 0;
 	r->left_lost = rec->damaged && has_left_groups(r->n, rec);
 	if (rec->damaged || (!msg_get_node_desc(rec->body, &d, 1) && !msg_get_node_desc(rec->body, &d, 2))) {
 		r->foreign |= !rec->damaged;
@@ -223,6 +223,16 @@ static void read_node_record(struct recovery *r, const struct wal_record *rec)
 	r->clean = d.clean;
 	r->granted_until = d.granted_until;
 	r->same_boot = d.boot_id.n > 0 && bytes_is(d.boot_id, r->n->opt.boot_id);
+}
+
+/* The lost records may have replaced any before them.  So the log counts as trimmed up to here. */
+static void read_gap(struct recovery *r, const struct wal_record *rec)
+{
+	while (r->found != NULL)
+		forget(r, r->found);
+	r->nbirths = 0;
+	marks_found_gap(&r->n->marks, rec->position);
+	standing_found(r->n, &(struct wal_record){ .ballot = PX_BALLOT(MSG_STANDING_SOUND, 0) });
 }
 
 static void visit(void *arg, const struct wal_record *rec)
@@ -264,6 +274,9 @@ static void visit(void *arg, const struct wal_record *rec)
 		break;
 	case WAL_SEGMENT_NODE:
 		read_node_record(r, rec);
+		break;
+	case WAL_GAP:
+		read_gap(r, rec);
 		break;
 	}
 }
@@ -397,6 +410,17 @@ uint8_t recover_role(const struct group *g, uint32_t self)
 	return PX_STORAGE;
 }
 
+/* An entry that was accepted again has a later record than its successors, so it may outlast them.  0: none lacks. */
+static uint64_t last_missing_chosen(const struct found *f)
+{
+	const struct glog *l = &f->g->log;
+
+	for (uint64_t s = MIN(f->committed, glog_top(l)); s >= l->base; s--)
+		if (glog_at(l, s) == NULL)
+			return s;
+	return 0;
+}
+
 /*
  * The store is damaged or missing (lacks_rows).  If a storage replica's log reaches back to the first slot, replay
  * rebuilds the rows.  Otherwise the replica needs a snapshot.  It may still vote, because all slots before its log are
@@ -406,6 +430,8 @@ static void start_without_rows(struct node *n, struct found *f, bool log_only)
 {
 	struct group *g = f->g;
 
+	if (last_missing_chosen(f) > 0)
+		glog_trim(&g->log, last_missing_chosen(f) + 1);
 	if (g->log.n == 0 && f->committed >= g->log.base)
 		glog_reset(&g->log, f->committed + 1);
 	if (g->log.base == 1 && !log_only)
@@ -552,7 +578,7 @@ static bool has_gap(struct recovery *r, const struct found *f)
 	applied = a != NULL ? a->meta.applied : 0;
 	if (f->committed > applied && f->committed > glog_top(l))
 		return true;
-	return l->n > 0 && l->base > applied + 1;
+	return l->n > 0 && (l->base > applied + 1 || last_missing_chosen(f) > applied);
 }
 
 static void set_silent_until(struct recovery *r)
@@ -603,6 +629,20 @@ static void forget_undescribed(struct recovery *r)
 			forget(r, f);
 }
 
+/* Otherwise the groups whose descriptions were there would count as dropped. */
+static bool lacks_segments(const struct recovery *r)
+{
+	const struct wal *w = r->n->wal;
+
+	if (!r->has_records && r->applied != NULL)
+		log_err("the store has rows, but the log is empty: its segments were deleted");
+	else if (!r->redo_unknown && wal_end(w) - wal_bytes(w) > wal_redo_found(w))
+		log_err("the oldest segments of the log were deleted, although the node needs them");
+	else
+		return false;
+	return true;
+}
+
 bool recover_run(struct node *n, const struct wal_io *io, const struct wal_options *options, bool *lost)
 {
 	struct recovery r = { .n = n };
@@ -619,12 +659,7 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 		n->wal = NULL;
 	}
 	/* If the log could not be read to its end, nothing is known to be lost. */
-	*lost = n->wal != NULL && (verdict == WAL_LOST || r.failed || r.left_lost);
-	if (n->wal != NULL && !*lost && !r.has_records &&
-	    r.applied != NULL) { /* or all groups would count as dropped */
-		log_err("the store has rows, but the log is empty: its segments were deleted");
-		*lost = true;
-	}
+	*lost = n->wal != NULL && (verdict == WAL_LOST || r.left_lost || lacks_segments(&r));
 	for (struct found *f = n->wal != NULL ? r.found : NULL; f != NULL; f = f->hh.next) {
 		if (has_gap(&r, f)) {
 			log_err("group %llu: entries are missing between its store and its log",
@@ -634,6 +669,8 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 		*lost |= f->damaged;
 	}
 	if (n->wal != NULL && !*lost) {
+		n->redo = MAX(wal_redo_found(n->wal), wal_end(n->wal) - wal_bytes(n->wal));
+		n->redo_moved = wal_end(n->wal);
 		n->started = n->now;
 		n->started_bytes = wal_bytes(n->wal);
 		set_silent_until(&r);

@@ -457,8 +457,7 @@ static void stop_tick(struct node *n)
 		return;
 	if (heartbeat_granted_until(n) > n->now && n->now < n->stopping + STOP_GRACE_US)
 		return;
-	fresh_log_chosen(n);
-	marks_log(n, 0);
+	log_trim_advance_redo(n);
 	replica_record(n, true);
 	n->clean_end = wal_end(n->wal);
 	wal_flush(n->wal);
@@ -497,7 +496,7 @@ void replica_record(struct node *n, bool clean)
 				  .left = buf_view(&left),
 			  },
 	                  n->nleft > 0 ? 2 : 1);
-	wal_append(n->wal, WAL_SEGMENT_NODE, 0, 0, 0, buf_view(&b));
+	wal_append(n->wal, WAL_SEGMENT_NODE, 0, 0, n->redo + 1, buf_view(&b));
 	buf_fini(&left);
 	buf_fini(&b);
 }

@@ -420,8 +420,10 @@ struct node {
 	uint64_t keeps_until;            /* until then a group waits for autoadmin to set its `keeps` */
 	/* trim up to trim_keep once the log is durable up to trim_after; 0: no trim is pending */
 	uint64_t trim_keep, trim_after;
-	uint64_t dropped_bytes;        /* of groups dropped since the last shrinking began */
-	uint64_t shrink_at;            /* when that was */
+	uint64_t redo,
+		redo_moved;     /* the redo point (ddb-wal(5)); the end of the log at the last log_trim_advance_redo */
+	uint64_t dropped_bytes; /* of groups dropped since the last shrinking began */
+	uint64_t shrink_at;     /* when that was */
 	uint64_t shrink_upto, shrinks; /* shrink the log up to this position; see log_trim_shrinks */
 	struct snap_outs snaps;
 	TAILQ_HEAD(, group) barriers; /* groups that keep the rows of a barrier, the newest last */
@@ -590,6 +592,7 @@ void barrier_tick(struct node *n);
 /* --- log_trim.c */
 void log_trim_report(const struct node *n, struct msg_process_state *out); /* for whom the log is kept */
 void log_trim_tick(struct node *n);
+void log_trim_advance_redo(struct node *n);    /* past the applied entries.  A NODE record must follow */
 bool log_trim_is_ahead(const struct group *g); /* it needs a checkpoint soon, and stays awake until then */
 /* ask the store for one, if more was applied since the last */
 void log_trim_checkpoint(struct node *n, struct group *g);
@@ -626,6 +629,7 @@ uint64_t heartbeat_granted_until(const struct node *n);
 /* --- marks.c */
 void marks_found(struct node *n, const struct wal_record *r);          /* recovery has read a WAL_SEGMENT_MARK */
 void marks_appended(struct marks *k, uint8_t kind, uint64_t position); /* a group has a record there */
+void marks_found_gap(struct marks *k, uint64_t end);                   /* recovery: records before `end` are lost */
 void marks_start(struct node *n);                                      /* at the end of recovery */
 void marks_on_message(struct node *n, struct bytes body);
 void marks_tick(struct node *n);

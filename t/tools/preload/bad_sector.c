@@ -4,36 +4,61 @@
  * TEST_BAD_SECTORS names a directory.  A symbolic link there is named after a file's inode, and its target is "OFFSET BYTES".  The file
  * must have the sticky bit, too, because inode numbers are used again.  So the fault follows renames and hard links, may begin while a
  * process runs, and ends with the file.  Writes do not cure it.  As in Linux, a read that begins before the bad bytes is short.
+ * With the target "open" or "fdatasync", that call fails instead.
  */
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #define HERE ((off_t)-1) /* the file's own offset */
+#define FAULT_BYTES 48
+
+static bool find_fault(int fd, struct stat *st, char fault[FAULT_BYTES])
+{
+	const char *dir = getenv("TEST_BAD_SECTORS");
+	char link[PATH_MAX];
+
+	if (fd < 0 || dir == NULL || fstat(fd, st) != 0 || !S_ISREG(st->st_mode) || (st->st_mode & S_ISVTX) == 0)
+		return false;
+	snprintf(link, sizeof link, "%s/%ju", dir, (uintmax_t)st->st_ino);
+	memset(fault, 0, FAULT_BYTES);
+	return readlink(link, fault, FAULT_BYTES - 1) > 0;
+}
+
+static bool call_fails(int fd, const char *call)
+{
+	char fault[FAULT_BYTES];
+	struct stat st;
+
+	if (!find_fault(fd, &st, fault) || strcmp(fault, call) != 0)
+		return false;
+	errno = EIO;
+	return true;
+}
 
 /* How many of n bytes at `at` precede the bad ones; -1 with EIO if the first is bad. */
 static ssize_t sound_bytes(int fd, off_t at, size_t n)
 {
-	const char *dir = getenv("TEST_BAD_SECTORS");
-	char link[PATH_MAX], range[48] = "";
+	char range[FAULT_BYTES];
 	long long from, bytes;
 	struct stat st;
 
-	if (dir == NULL || fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) || (st.st_mode & S_ISVTX) == 0)
+	if (!find_fault(fd, &st, range))
 		return (ssize_t)n;
-	snprintf(link, sizeof link, "%s/%ju", dir, (uintmax_t)st.st_ino);
 	if (at == HERE)
 		at = lseek(fd, 0, SEEK_CUR);
-	if (readlink(link, range, sizeof range - 1) < 0 || sscanf(range, "%lld %lld", &from, &bytes) != 2 || at >= st.st_size ||
-	    at >= from + bytes || at + (off_t)n <= from)
+	if (sscanf(range, "%lld %lld", &from, &bytes) != 2 || at >= st.st_size || at >= from + bytes || at + (off_t)n <= from)
 		return (ssize_t)n;
 	if (at < from)
 		return (ssize_t)(from - at);
@@ -87,4 +112,30 @@ ssize_t bad_pread(int fd, void *to, size_t n, off_t at)
 ssize_t bad_pread64(int fd, void *to, size_t n, off_t at)
 {
 	return bad_pread(fd, to, n, at);
+}
+
+int bad_fdatasync(int fd) __asm__("fdatasync");
+int bad_openat(int dir, const char *path, int flags, mode_t mode) __asm__("openat");
+int bad_open(const char *path, int flags, mode_t mode) __asm__("open");
+int bad_openat64(int dir, const char *path, int flags, mode_t mode) __asm__("openat64") __attribute__((alias("openat")));
+int bad_open64(const char *path, int flags, mode_t mode) __asm__("open64") __attribute__((alias("open")));
+
+int bad_fdatasync(int fd)
+{
+	return call_fails(fd, "fdatasync") ? -1 : (int)syscall(SYS_fdatasync, fd);
+}
+
+int bad_openat(int dir, const char *path, int flags, mode_t mode)
+{
+	int fd = (int)syscall(SYS_openat, dir, path, flags | O_LARGEFILE, mode);
+
+	if (!call_fails(fd, "open"))
+		return fd;
+	close(fd);
+	return -1;
+}
+
+int bad_open(const char *path, int flags, mode_t mode)
+{
+	return bad_openat(AT_FDCWD, path, flags, mode);
 }

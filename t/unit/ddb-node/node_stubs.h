@@ -49,7 +49,8 @@ static inline void on_failed(void *arg)
 #endif
 
 /* A node begins, or begins again, with what its disk and its store hold. */
-static inline struct node *boot_node(const struct node_env *env, const struct node_options *o, uint32_t id, uint64_t now,
+/* NULL: the log is lost. */
+static inline struct node *try_boot(const struct node_env *env, const struct node_options *o, uint32_t id, uint64_t now,
 				     struct fake *disk, struct store_mem *m)
 {
 	struct wal_options wal = { .first_bytes = 1u << 20, .segment_bytes = LOG_SEGMENT_BYTES, .cluster = "a unit test", .node = id,
@@ -61,10 +62,23 @@ static inline struct node *boot_node(const struct node_env *env, const struct no
 	bool lost;
 
 	n = node_new(env, o, &io, &wal, &store, now, &lost);
-	assert(n != NULL && !lost);
+	if (lost) {
+		node_free(n);
+		return NULL;
+	}
+	assert(n != NULL);
 	events = node_store_events(n);
 	events.progress = on_progress;
 	store_mem_events(m, &events, on_failed, NULL);
+	return n;
+}
+
+static inline struct node *boot_node(const struct node_env *env, const struct node_options *o, uint32_t id, uint64_t now,
+				     struct fake *disk, struct store_mem *m)
+{
+	struct node *n = try_boot(env, o, id, now, disk, m);
+
+	assert(n != NULL);
 	return n;
 }
 

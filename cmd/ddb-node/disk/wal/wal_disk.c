@@ -20,6 +20,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/signals.h"
+#include "disk/sector.h"
 #include "disk/wal/wal_disk_impl.h"
 
 #define PARITY_EVERY_US 500000u
@@ -151,7 +152,16 @@ static int reader(struct wal_disk *d, uint64_t seq)
 	wal_disk_segment_name(name, seq);
 	d->read_seq = seq;
 	d->read_fd = openat(d->dirfd, name, O_RDONLY | O_CLOEXEC);
-	return d->read_fd >= 0 ? d->read_fd : wal_disk_fail(d, name, "open");
+	return d->read_fd;
+}
+
+static bool has_bad_inode(const struct wal_disk *d, const char *name)
+{
+	char *path = mem_fmt("%s/%s", d->dir, name);
+	bool bad = sector_judge(path, 0, 0) == SECTOR_BAD;
+
+	free(path);
+	return bad;
 }
 
 static long disk_read(void *ctx, uint64_t seq, uint64_t off, void *p, size_t n)
@@ -162,14 +172,14 @@ static long disk_read(void *ctx, uint64_t seq, uint64_t off, void *p, size_t n)
 	size_t got = off < image.n ? MIN(n, image.n - off) : 0;
 	int fd = reader(d, seq);
 
-	if (fd < 0)
-		return -1;
 	wal_disk_segment_name(name, seq);
+	if (fd < 0 && image.n == 0)
+		return wal_disk_fail(d, name, "open");
 	if (wal_disk_fault(d, "wal.read", name, "read") != 0)
 		return -1;
 	if (got > 0)
 		memcpy(p, image.p + off, got);
-	while (got < n) {
+	while (fd >= 0 && got < n) {
 		ssize_t r = pread(fd, (uint8_t *)p + got, n - got, (off_t)(off + got));
 
 		if (r < 0 && errno == EINTR)
@@ -183,17 +193,29 @@ static long disk_read(void *ctx, uint64_t seq, uint64_t off, void *p, size_t n)
 	return (long)got;
 }
 
+/*
+ * A sync has failed.  Does it fail again, while that of the directory works?  The acknowledged records of such a file
+ * were synced before.  If a power cut takes others, the header of the next segment shows the loss.
+ */
+static bool fails_alone(struct wal_disk *d, int fd, const char *name)
+{
+	return sector_is_media_error(errno) && wal_disk_sync_dir(d) == 0 && wal_disk_sync_file(d, fd, name) != 0;
+}
+
 static int disk_sync(void *ctx, uint64_t seq)
 {
 	struct wal_disk *d = ctx;
 	char name[WAL_DISK_NAME_BYTES];
 	int fd = reader(d, seq);
 
-	if (fd < 0)
-		return -1;
 	wal_disk_segment_name(name, seq);
-	if (wal_disk_sync_file(d, fd, name) != 0)
-		return -1;
+	if (fd < 0)
+		return has_bad_inode(d, name) ? 0 : wal_disk_fail(d, name, "open");
+	if (wal_disk_sync_file(d, fd, name) != 0) {
+		if (!fails_alone(d, fd, name))
+			return -1;
+		MEM_PUSH(d->images, d->nimages, (struct wal_disk_image){ .seq = seq });
+	}
 	/*
 	 * After a failed write the page cache may hold data that the disk lacks, and call it clean (ATC'20).  Drop
 	 * these pages.
@@ -204,9 +226,13 @@ static int disk_sync(void *ctx, uint64_t seq)
 
 static int disk_mend(void *ctx, uint64_t seq, struct wal_mending *out)
 {
+	char name[WAL_DISK_NAME_BYTES];
 	int fd = reader(ctx, seq);
 
-	return fd >= 0 ? wal_disk_mend(ctx, seq, fd, out) : -1;
+	wal_disk_segment_name(name, seq);
+	if (fd < 0 && !has_bad_inode(ctx, name))
+		return wal_disk_fail(ctx, name, "open");
+	return wal_disk_mend(ctx, seq, fd, out);
 }
 
 /* The thread may remove this file. */

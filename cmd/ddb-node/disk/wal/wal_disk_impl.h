@@ -38,7 +38,7 @@ struct wal_disk_file {
 
 struct wal_disk_image { /* what reads get in place of the first bytes of a damaged segment */
 	uint64_t seq;
-	struct buf bytes;
+	struct buf bytes; /* empty: the sync of the file fails, and wal_disk_mend has yet to read it */
 };
 
 struct wal_disk_stock {
@@ -122,7 +122,7 @@ int wal_disk_put(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *too
 void wal_disk_parity_add(struct wal_disk *d, const struct wal_disk_job *j); /* j is synced */
 void wal_disk_parity_save(struct wal_disk *d, bool closed);                 /* that of the segment written to */
 void wal_disk_parity_remove(struct wal_disk *d, uint64_t seq);
-/* The loop's. */
+/* The loop's.  fd is -1 if the file is too damaged to be opened. */
 int wal_disk_mend(struct wal_disk *d, uint64_t seq, int fd, struct wal_mending *out); /* as in wal_io */
 struct bytes wal_disk_image(const struct wal_disk *d, uint64_t seq); /* empty: the segment is not damaged */
 bool wal_disk_image_forget(struct wal_disk *d, uint64_t seq);        /* false: there was none */

@@ -133,7 +133,8 @@ void wal_disk_parity_remove(struct wal_disk *d, uint64_t seq)
 struct examination {
 	uint64_t seq;
 	char *path;
-	bool growing; /* it is being written, so only what the parity covers is read */
+	bool growing;      /* it is being written, so only what the parity covers is read */
+	const char *fault; /* of the file as a whole, or NULL */
 	struct wal_parity parity;
 	struct buf image;
 	uint64_t *bad; /* the offsets of unreadable sectors, ascending */
@@ -188,6 +189,17 @@ static int load_image(struct examination *x, int fd, size_t bytes)
 	return 0;
 }
 
+/* Zeros stand for what the parity covers, and for the place of the next batch. */
+static void load_nothing(struct examination *x)
+{
+	size_t bytes = MIN(MAX(x->parity.covered, WAL_SEGMENT_HEADER_BYTES) + SECTOR_BYTES, x->image.max);
+
+	x->fault = "it cannot be opened";
+	memset(buf_room(&x->image, bytes), 0, bytes);
+	for (; x->image.n < bytes; x->image.n += SECTOR_BYTES)
+		MEM_PUSH(x->bad, x->nbad, x->image.n);
+}
+
 /* --- mending ------------------------------------------------------------------------------------------------------ */
 
 /* Damage, and the zeros of a bad sector, must not pass for the end of the log. */
@@ -220,7 +232,7 @@ static void extend_parity(struct wal_disk *d, struct examination *x, uint64_t en
 static struct wal_mending mend_image(struct wal_disk *d, struct examination *x)
 {
 	uint64_t sound = wal_parity_coverable(buf_view(&x->image), x->seq);
-	struct wal_mending m = { .damaged = sound < x->parity.covered || x->nbad > 0 };
+	struct wal_mending m = { .damaged = sound < x->parity.covered || x->nbad > 0 || x->fault != NULL };
 	struct wal_segment_header h;
 	bool mended;
 
@@ -232,7 +244,10 @@ static struct wal_mending mend_image(struct wal_disk *d, struct examination *x)
 		return m;
 	mended = sound >= x->parity.covered || wal_parity_mend(&x->parity, x->image.p, x->seq);
 	m.synced = perhaps_synced(x);
-	log_warn("%s is damaged: %s; %s", x->path, x->nbad > 0 ? "a sector cannot be read" : "a checksum is wrong",
+	log_warn("%s is damaged: %s; %s", x->path,
+	         x->fault != NULL ? x->fault
+	         : x->nbad > 0    ? "a sector cannot be read"
+	                          : "a checksum is wrong",
 	         mended && m.synced <= MAX(x->parity.covered, WAL_SEGMENT_HEADER_BYTES)
 	                 ? "no record is lost, and the file will be replaced"
 	                 : "its parity does not suffice to mend it");
@@ -247,12 +262,16 @@ int wal_disk_mend(struct wal_disk *d, uint64_t seq, int fd, struct wal_mending *
 	struct examination x = { .seq = seq, .image.max = WAL_SEGMENT_BYTES_MAX };
 	char name[WAL_DISK_NAME_BYTES];
 	struct stat st;
-	int r = fstat(fd, &st);
+	int r = 0;
 
 	wal_disk_segment_name(name, seq);
 	x.path = mem_fmt("%s/%s", d->dir, name);
 	load_parity(d, &x);
-	if (r == 0)
+	if (wal_disk_image(d, seq).n == 0 && wal_disk_image_forget(d, seq))
+		x.fault = "it cannot be synced";
+	if (fd < 0)
+		load_nothing(&x);
+	else if ((r = fstat(fd, &st)) == 0)
 		r = load_image(&x, fd, MAX(x.parity.covered, x.growing ? 0 : MIN((size_t)st.st_size, x.image.max)));
 	if (r == 0)
 		*out = mend_image(d, &x);

@@ -250,7 +250,12 @@ static int do_recycle(struct wal_disk *d, struct wal_disk_file f)
 	wal_disk_segment_name(name, f.seq);
 	held_drop(d->dir, name);
 	wal_disk_parity_remove(d, f.seq);
-	if (d->stock.nspares == WAL_DISK_SPARES_MAX || d->never_sync || f.damaged || f.key != d->key)
+	if (f.damaged) {
+		if (unlinkat(d->dirfd, name, 0) != 0) /* a start skips it */
+			log_warn("%s/%s is damaged, and cannot be deleted: %m; check the file system", d->dir, name);
+		return wal_disk_sync_dir(d);
+	}
+	if (d->stock.nspares == WAL_DISK_SPARES_MAX || d->never_sync || f.key != d->key)
 		return remove_synced(d, name);
 	if (fstatat(d->dirfd, name, &st, 0) != 0)
 		return wal_disk_fail(d, name, "stat");

@@ -179,6 +179,12 @@ void marks_found(struct node *n, const struct wal_record *r)
 	}
 }
 
+void marks_found_gap(struct marks *k, uint64_t end)
+{
+	k->nstarts = 0;
+	k->accepted = end;
+}
+
 void marks_appended(struct marks *k, uint8_t kind, uint64_t position)
 {
 	if (kind == WAL_SEGMENT_ENTRY || kind == WAL_SEGMENT_INSTALLED)

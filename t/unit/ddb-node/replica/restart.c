@@ -71,7 +71,7 @@ static void settle(void)
 	settle_alone(w.n, w.now, &w.disk, w.store);
 }
 
-static void start(void)
+static bool starts(void)
 {
 	struct node_env env = { &w.disk, env_send, env_answer, env_changed, fake_random, env_wall, env_healthy, env_room, NULL };
 	struct node_options o;
@@ -80,7 +80,13 @@ static void start(void)
 	o.replica.boot_id = "the same";
 	o.replica.lease_us = w.lease_us;
 	o.replica.apply_delay_us = 0;
-	w.n = boot_node(&env, &o, SELF, w.now, &w.disk, w.store);
+	w.n = try_boot(&env, &o, SELF, w.now, &w.disk, w.store);
+	return w.n != NULL;
+}
+
+static void start(void)
+{
+	assert(starts());
 }
 
 /* What was written stays; what waits for the disk is gone. */
@@ -363,6 +369,138 @@ TEST(a_promise_passes_over_nothing_that_cannot_be_read)
 	end();
 }
 
+/* --- gaps in the log */
+
+static void accept_one(uint64_t slot, uint64_t round, uint64_t committed)
+{
+	struct buf b = { 0 }, list = { 0 }, entry = { 0 };
+
+	entry_put_noop(&entry, slot);
+	MSG_LIST_PUT(&list, slot_entry, (&(struct msg_slot_entry){ slot, PX_BALLOT(round, LEADER), buf_view(&entry) }), MSG_VERSION);
+	msg_put_px(&b, &(struct msg_px){ .group = G, .type = PX_ACCEPT, .from = LEADER, .to = SELF, .ballot = PX_BALLOT(round, LEADER),
+					 .first = slot, .last = slot, .committed = committed, .entries = buf_view(&list) }, MSG_VERSION);
+	buf_fini(&entry);
+	buf_fini(&list);
+	give(MSG_px, &b);
+	settle();
+}
+
+static void lose_batch(uint64_t position)
+{
+	memset(fake_find(&w.disk, 1)->p + WAL_SEGMENT_HEADER_BYTES + position / WAL_SEGMENT_BLOCK * WAL_SEGMENT_BLOCK, 0, WAL_SEGMENT_BLOCK);
+}
+
+static uint64_t position_of(uint64_t slot)
+{
+	return glog_at(&replica_find(w.n, G)->log, slot)->position;
+}
+
+static unsigned keep_nothing(void *arg, uint64_t group, unsigned n)
+{
+	(void)arg, (void)group, (void)n;
+	return 0;
+}
+
+TEST(a_gap_before_the_redo_point_costs_no_promise)
+{
+	for (uint64_t at = 0, redo = 1; at < redo; at += WAL_SEGMENT_BLOCK) {
+		first_start();
+		choose(8);
+		CHECK(promises());
+		redo = wal_end(w.n->wal);
+		stop();
+		lose_batch(at);
+		start();
+		CHECK_INT(replica_find(w.n, G)->px.promised, PX_BALLOT(2, RIVAL));
+		CHECK_INT(replica_find(w.n, G)->chosen, 8);
+		CHECK_INT(wal_damaged_files(w.n->wal), 1);
+		CHECK(promises());
+		CHECK_INT(w.base + w.entries, 9);
+		end();
+	}
+}
+
+TEST(a_gap_that_may_hold_the_last_promise_loses_the_log)
+{
+	uint64_t promise;
+
+	first_start();
+	choose(8);
+	promise = wal_end(w.n->wal);
+	CHECK(promises());
+	replica_fenced(w.n, 7);
+	settle();
+	die();
+	lose_batch(promise);
+	CHECK(!starts());
+	end();
+}
+
+TEST(a_gap_with_an_entry_that_is_not_chosen_loses_the_log)
+{
+	uint64_t vote;
+
+	first_start();
+	choose(8);
+	accept_one(9, 1, 8);
+	vote = position_of(9);
+	stop();
+	lose_batch(vote);
+	CHECK(!starts());
+	end();
+}
+
+TEST(a_gap_with_entries_that_the_store_lacks_loses_the_log)
+{
+	uint64_t vote;
+
+	first_start();
+	choose(8);
+	vote = position_of(1);
+	stop();
+	store_mem_crash(w.store, keep_nothing, NULL);
+	lose_batch(vote);
+	CHECK(!starts());
+	end();
+}
+
+/* Group G has records only in segment 1, unless a stop has described it again. */
+static bool starts_without_oldest_segment(void (*leave)(void))
+{
+	bool started;
+
+	first_start();
+	choose(8);
+	die();
+	start();
+	make_group(G + 1, LEADER);
+	leave();
+	fake_recycle(&w.disk, 1, KEYRING_NONE);
+	started = starts();
+	CHECK(!started || replica_find(w.n, G) != NULL);
+	end();
+	return started;
+}
+
+static void trim_as_an_earlier_version(void)
+{
+	struct buf b = { 0 };
+
+	log_trim_advance_redo(w.n);
+	msg_put_node_desc(&b, &(struct msg_node_desc){ 0 }, 1);
+	wal_append(w.n->wal, WAL_SEGMENT_NODE, 0, 0, 0, buf_view(&b));
+	buf_fini(&b);
+	settle();
+	die();
+}
+
+TEST(the_oldest_segment_is_missed_if_it_is_needed)
+{
+	CHECK(!starts_without_oldest_segment(die));
+	CHECK(starts_without_oldest_segment(stop));
+	CHECK(starts_without_oldest_segment(trim_as_an_earlier_version));
+}
+
 TEST(a_follower_takes_nothing_while_its_stores_are_too_far_behind)
 {
 	first_start();
@@ -487,6 +625,11 @@ TEST(a_node_whose_groups_sleep_hardly_wakes)
 	X(a_lease_outlives_an_option_that_shortens_it)                                                                 \
 	X(who_is_no_member_any_more_makes_room) X(a_node_has_room_for_all_nodes_of_the_largest_cluster)                                                                        \
 	X(a_promise_passes_over_nothing_that_cannot_be_read)                                                           \
+	X(a_gap_before_the_redo_point_costs_no_promise)                                                                \
+	X(a_gap_that_may_hold_the_last_promise_loses_the_log)                                                          \
+	X(a_gap_with_an_entry_that_is_not_chosen_loses_the_log)                                                        \
+	X(a_gap_with_entries_that_the_store_lacks_loses_the_log)                                                       \
+	X(the_oldest_segment_is_missed_if_it_is_needed)                                                                \
 	X(a_follower_takes_nothing_while_its_stores_are_too_far_behind)                                                \
 	X(one_heartbeat_serves_all_groups_of_two_nodes)                                                                \
 	X(a_group_that_moves_costs_no_other_its_lease)                                                                 \
