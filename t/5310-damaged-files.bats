@@ -152,6 +152,23 @@ has_repair_event() {
 	bad_sector "$A"/store/*.db 8192
 	starts_with_all_items
 	grep 'is made anew from that' "$DDB_HOME/log/node-a.log"
+	wait_for has_repair_event
+}
+
+@test "manifest: a scrub has a flipped bit mended without a restart" {
+	fill --replicas 1
+	cluster_stop
+	cluster_start
+	pid=$(pid_of ddb-node a)
+	at=$(grep -abo '[0-9a-f]\{16\}\.run' "$A"/store/*.db | head -n 1)
+	flip_bit "$A"/store/*.db "${at%%:*}"
+	ddb-scrub
+	wait_for has_repair_event
+	assert_equal "$(pid_of ddb-node a)" "$pid"
+	add_item
+	cluster_stop
+	starts_with_all_items
+	assert_equal "$(grep -c 'is made anew from that' "$DDB_HOME/log/node-a.log")" 1
 }
 
 has_restored() { # TIMES

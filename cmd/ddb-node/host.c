@@ -287,8 +287,10 @@ static void on_suspect(struct host *h, uint64_t conn, uint64_t rid, struct bytes
 	struct msg_file_suspect m;
 	bool good = msg_get_file_suspect(body, &m, MSG_VERSION);
 
-	if (good)
+	if (good && m.file != 0)
 		lsm_suspect(h->stores, m.file);
+	else if (good && h->room.is.takes == MSG_ROOM_FOR_ALL)
+		lsm_examine_manifest(h->stores);
 	answer_done(h, conn, rid, good ? RESULT_OK : RESULT_INVALID);
 }
 

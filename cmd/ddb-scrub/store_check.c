@@ -12,6 +12,7 @@
 #include "child.h"
 #include "data/attr.h"
 #include "finding.h"
+#include "home/home_store.h"
 #include "item/item.h"
 #include "json/pjson.h"
 
@@ -108,6 +109,7 @@ int store_check(struct scrub *s, const char *node, size_t *found, uint64_t *byte
 	int code = 0;
 
 	if (access(store, R_OK) == 0) {
+		have_repaired(&c, MANIFEST_FILE); /* only the node can read that while it runs */
 		code = child_run(s, args, &child);
 		code = c.code != 0 ? c.code : code == DDB_EXIT_NEGATIVE ? 0 : code;
 		if (code == 0)

@@ -563,6 +563,9 @@ static void finish_job(struct lsm *s, struct lsm_job *job)
 	case LSM_JOB_SALVAGE:
 		lsm_damage_salvaged(s, job);
 		break;
+	case LSM_JOB_EXAMINE:
+		s->damage.files += job->mended;
+		break;
 	case LSM_JOB_SWAP:
 	case LSM_JOB_BACKUP:
 	case LSM_JOB_TIDY:
@@ -725,6 +728,11 @@ void lsm_sst_allow(struct lsm *s)
 void lsm_backup_allow(struct lsm *s)
 {
 	lsm_submit(s, lsm_job_new(LSM_JOB_BACKUP));
+}
+
+void lsm_examine_manifest(struct lsm *s)
+{
+	lsm_submit(s, lsm_job_new(LSM_JOB_EXAMINE));
 }
 
 void lsm_flush(struct lsm *s)

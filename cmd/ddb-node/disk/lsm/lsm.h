@@ -69,7 +69,7 @@ void lsm_reclaim(struct lsm *s, bool disk_full);
 void lsm_suspect(struct lsm *s, uint64_t file);
 bool lsm_has_suspects(const struct lsm *s);       /* that are not replaced yet */
 bool lsm_salvage_lacks_room(const struct lsm *s); /* for such a copy, so nobody knows yet which rows are lost */
-uint64_t lsm_damaged_files(const struct lsm *s);  /* runs that were so replaced since the start */
+uint64_t lsm_damaged_files(const struct lsm *s);  /* runs so replaced, and manifests mended, since the start */
 
 struct lsm_saved; /* a damaged store that an earlier version has saved in a directory left-N */
 
@@ -92,6 +92,7 @@ void lsm_sst_allow(struct lsm *s);
 
 /* From now on the manifest has a backup, which versions below FORMAT_LEVEL_REDUNDANCY do not know. */
 void lsm_backup_allow(struct lsm *s);
+void lsm_examine_manifest(struct lsm *s); /* mends it from that backup, if it is damaged.  The disk must have room */
 
 /*
  * From now on files are encrypted with this key of the keyring, and lsm_reclaim has all others rewritten.

@@ -28,14 +28,15 @@ enum lsm_job_kind {
 	LSM_JOB_INSTALL_ROWS,
 	LSM_JOB_INSTALL_END,
 	LSM_JOB_INSTALL_ABORT,
-	LSM_JOB_DROP,   /* remove a group from the manifest */
-	LSM_JOB_REMOVE, /* delete a run or blob file that is in no view any more */
-	LSM_JOB_KEY,    /* change the key of new files */
-	LSM_JOB_TALLY,  /* count the bytes under each key */
-	LSM_JOB_BACKUP, /* begin to keep a backup of the manifest */
-	LSM_JOB_WAKE,   /* a timer: comes back after wake_us */
-	LSM_JOB_ECHO,   /* never reaches the worker: reports a checkpoint that exists already */
-	LSM_JOB_FAILED, /* from the worker only: it has logged an error and ended */
+	LSM_JOB_DROP,    /* remove a group from the manifest */
+	LSM_JOB_REMOVE,  /* delete a run or blob file that is in no view any more */
+	LSM_JOB_KEY,     /* change the key of new files */
+	LSM_JOB_TALLY,   /* count the bytes under each key */
+	LSM_JOB_BACKUP,  /* begin to keep a backup of the manifest */
+	LSM_JOB_EXAMINE, /* compare the manifest with that */
+	LSM_JOB_WAKE,    /* a timer: comes back after wake_us */
+	LSM_JOB_ECHO,    /* never reaches the worker: reports a checkpoint that exists already */
+	LSM_JOB_FAILED,  /* from the worker only: it has logged an error and ended */
 };
 
 struct lsm_job {
@@ -62,6 +63,7 @@ struct lsm_job {
 	bool for_key;                 /* such a purge is for an old key instead: the rows that it copies are not dead */
 	bool for_obsolete;            /* a purge also drops obsolete rows; MEASURE takes a sample for them */
 	bool awaited;                 /* somebody waits for it, so it pauses less */
+	bool mended;                  /* EXAMINE, out */
 	bool aborted;                 /* out: by damage, or because the disk filled up; nothing has changed */
 	uint64_t suspect;             /* out: a file that could not be read; 0: none */
 	struct holes *holes;          /* SALVAGE: out.  SWAP: in.  Keys with their space */

@@ -486,6 +486,7 @@ int lsm_load(struct lsm *s, struct manifest **m, struct manifest_next *next)
 		r = lsm_keys_open(s, l.m, next);
 	if (r == 0) {
 		build_view(&l);
+		s->damage.files += manifest_was_mended(l.m);
 		*m = l.m;
 	} else {
 		unload(&l);

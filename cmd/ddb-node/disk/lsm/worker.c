@@ -236,6 +236,11 @@ static int run_short_job(struct worker *w, struct lsm_job *job)
 		return worker_keys_change(w, job);
 	case LSM_JOB_TALLY:
 		return worker_keys_count(w, job);
+	case LSM_JOB_EXAMINE:
+		if (manifest_examine(w->manifest) != 0)
+			return -1;
+		job->mended = manifest_was_mended(w->manifest);
+		break;
 	case LSM_JOB_BACKUP:
 		return manifest_backup_allow(w->manifest);
 	case LSM_JOB_FLUSH:

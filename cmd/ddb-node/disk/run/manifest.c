@@ -185,12 +185,17 @@ static int query_number(struct manifest *m, const char *query, int64_t *out)
 	return r;
 }
 
-static int create(struct manifest *m)
+static int write_header(struct manifest *m)
 {
 	char text[128];
 
 	sqlite3_snprintf(sizeof text, text, "PRAGMA application_id=%d; PRAGMA user_version=%d", APPLICATION_ID,
-	                 MANIFEST_FORMAT_FIRST);
+	                 (int)m->format);
+	return manifest_exec(m, text);
+}
+
+static int create(struct manifest *m)
+{
 	return manifest_exec(
 		       m,
 		       "BEGIN IMMEDIATE;"
@@ -208,7 +213,7 @@ static int create(struct manifest *m)
 		       " bytes INTEGER NOT NULL, config_slot INTEGER NOT NULL, config BLOB NOT NULL, locals BLOB NOT "
 		       "NULL);") != 0
 	               ? -1
-	               : manifest_exec(m, text);
+	               : write_header(m);
 }
 
 static bool is_one_bit_from(int64_t found, uint32_t right)
@@ -216,41 +221,76 @@ static bool is_one_bit_from(int64_t found, uint32_t right)
 	return __builtin_popcount((uint32_t)found ^ right) == 1;
 }
 
-/* SQLite's header has no checksum.  The format after the last known one counts as that of a newer version. */
-static bool has_flipped_bit(int64_t id, int64_t version)
+static bool has_columns(const struct manifest *m, const char *query)
 {
-	if (id != APPLICATION_ID)
-		return is_one_bit_from(id, APPLICATION_ID);
-	for (uint32_t known = MANIFEST_FORMAT_FIRST; known <= MANIFEST_FORMAT_KEYS; known++)
-		if (is_one_bit_from(version, known))
-			return version != MANIFEST_FORMAT_KEYS + 1;
-	return false;
+	return sqlite3_exec(m->db, query, NULL, NULL, NULL) == SQLITE_OK;
+}
+
+/* SQLite's header has no checksum.  Returns the format that fits the tables, if `found` differs from it in one bit. */
+static int64_t unflipped_format(const struct manifest *m, int64_t found)
+{
+	enum manifest_format right = MANIFEST_FORMAT_FIRST;
+
+	if (has_columns(m, "SELECT id FROM key LIMIT 0"))
+		right = MANIFEST_FORMAT_KEYS;
+	else if (has_columns(m, "SELECT blobs FROM run LIMIT 0"))
+		right = is_one_bit_from(found, MANIFEST_FORMAT_SST) ? MANIFEST_FORMAT_SST : MANIFEST_FORMAT_BLOBS;
+	else if (has_columns(m, "SELECT id FROM share LIMIT 0"))
+		right = MANIFEST_FORMAT_SHARED;
+	/* A known format that lacks its tables may have a damaged schema. */
+	return is_one_bit_from(found, right) && (found < right || found > MANIFEST_FORMAT_KEYS) ? right : found;
 }
 
 static int set_up(struct manifest *m, bool *fresh)
 {
-	int64_t id, version;
+	int64_t id, found, version;
 
-	if (manifest_exec(m, "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA locking_mode=EXCLUSIVE") != 0 ||
-	    query_number(m, "PRAGMA application_id", &id) != 0 || query_number(m, "PRAGMA user_version", &version) != 0)
+	if (query_number(m, "PRAGMA application_id", &id) != 0 || query_number(m, "PRAGMA user_version", &found) != 0)
 		return -1;
-	*fresh = id == 0 && version == 0;
+	*fresh = id == 0 && found == 0;
 	m->verified = *fresh;
 	m->format = MANIFEST_FORMAT_FIRST;
 	if (*fresh)
 		return create(m);
-	if (id == APPLICATION_ID && version >= MANIFEST_FORMAT_FIRST && version <= MANIFEST_FORMAT_KEYS) {
-		m->format = (enum manifest_format)version;
-		return m->format >= MANIFEST_FORMAT_KEYS ? manifest_keys_load(m) : 0;
-	}
-	if (has_flipped_bit(id, version))
-		return manifest_damaged(m);
-	if (id != APPLICATION_ID)
+	if (id != APPLICATION_ID && !is_one_bit_from(id, APPLICATION_ID)) {
 		log_err("%s: not a store of ddb (application id %lld)", m->path, (long long)id);
-	else
+		return -1;
+	}
+	version = unflipped_format(m, found);
+	if (version < MANIFEST_FORMAT_FIRST || version > MANIFEST_FORMAT_KEYS) {
 		log_err("%s: store format %lld, this program knows %d: it was written by a newer ddb", m->path,
 		        (long long)version, MANIFEST_FORMAT_KEYS);
-	return -1;
+		return -1;
+	}
+	m->format = (enum manifest_format)version;
+	if ((id != APPLICATION_ID || version != found) && !m->read_only) {
+		log_warn("%s is damaged: its header has a flipped bit, which is mended", m->path);
+		m->mended = true;
+		if (write_header(m) != 0)
+			return -1;
+	}
+	return m->format >= MANIFEST_FORMAT_KEYS ? manifest_keys_load(m) : 0;
+}
+
+static int open_database(struct manifest *m)
+{
+	if (!m->read_only && (m->backup = sql_backup_open(m->path, "SELECT run FROM next")) == NULL)
+		return -1;
+	m->mended = !m->read_only && sql_backup_has_mended(m->backup);
+	if (sql_open(m->path, m->verified ? SQL_WRITE : SQL_CREATE, &m->db) != SQLITE_OK)
+		return manifest_fail(m, "open");
+	return manifest_exec(m, "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA locking_mode=EXCLUSIVE");
+}
+
+static void close_database(struct manifest *m)
+{
+	for (int i = 0; i < STATEMENTS; i++)
+		sqlite3_finalize(m->statement[i]);
+	memset(m->statement, 0, sizeof m->statement);
+	set_held(m, false);
+	sqlite3_close(m->db);
+	m->db = NULL;
+	sql_backup_close(m->backup);
 }
 
 struct manifest *manifest_open(const char *path, bool read_only, bool *fresh)
@@ -259,13 +299,7 @@ struct manifest *manifest_open(const char *path, bool read_only, bool *fresh)
 
 	m->path = mem_str(path);
 	m->read_only = read_only;
-	if (!read_only && (m->backup = sql_backup_open(path, "SELECT run FROM next")) == NULL) {
-		manifest_close(m);
-		return NULL;
-	}
-	if (sql_open(path, SQL_CREATE, &m->db) != SQLITE_OK)
-		manifest_fail(m, "open");
-	else if (set_up(m, fresh) == 0)
+	if (open_database(m) == 0 && set_up(m, fresh) == 0)
 		return m;
 	manifest_close(m);
 	return NULL;
@@ -275,14 +309,29 @@ void manifest_close(struct manifest *m)
 {
 	if (m == NULL)
 		return;
-	for (int i = 0; i < STATEMENTS; i++)
-		sqlite3_finalize(m->statement[i]);
-	set_held(m, false);
-	sqlite3_close(m->db);
-	sql_backup_close(m->backup);
+	close_database(m);
 	free(m->keys.v);
 	free(m->path);
 	free(m);
+}
+
+/* The empty transaction takes the lock again, and replaces a damaged backup. */
+int manifest_examine(struct manifest *m)
+{
+	m->mended = false;
+	if (!sql_backup_exists(m->backup))
+		return 0;
+	held_check_all();
+	close_database(m);
+	if (open_database(m) != 0 || manifest_begin(m) != 0 || manifest_commit(m) != 0)
+		return -1;
+	set_held(m, true);
+	return 0;
+}
+
+bool manifest_was_mended(const struct manifest *m)
+{
+	return m->mended;
 }
 
 /* Ready to bind; NULL after saying why. */
@@ -576,12 +625,10 @@ int manifest_raise(struct manifest *m, enum manifest_format format)
 		[MANIFEST_FORMAT_KEYS] = "CREATE TABLE key (place INTEGER PRIMARY KEY, first INTEGER NOT NULL,"
 					 " id INTEGER NOT NULL, sum INTEGER NOT NULL, wiped INTEGER NOT NULL)",
 	};
-	char text[64];
 
 	while (m->format < format) {
 		m->format++;
-		sqlite3_snprintf(sizeof text, text, "PRAGMA user_version=%d", (int)m->format);
-		if (manifest_exec(m, change[m->format]) != 0 || manifest_exec(m, text) != 0)
+		if (manifest_exec(m, change[m->format]) != 0 || write_header(m) != 0)
 			return -1;
 	}
 	return 0;

@@ -72,6 +72,9 @@ int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct man
 void manifest_verified(struct manifest *m); /* all its rows have been read, and are sound */
 /* Outside a transaction: from now on it gets a backup if it has none.  One that exists is always kept up to date. */
 int manifest_backup_allow(struct manifest *m);
+/* Outside a transaction: if it has a backup, reads both files again, and mends either from the other. */
+int manifest_examine(struct manifest *m);
+bool manifest_was_mended(const struct manifest *m); /* by manifest_open, or by the last manifest_examine */
 
 int manifest_begin(struct manifest *m);
 int manifest_put_run(struct manifest *m, const struct manifest_run *run);

@@ -21,7 +21,7 @@ enum manifest_format {
 struct manifest {
 	sqlite3 *db;
 	char *path;
-	bool read_only, verified, backup_allowed;
+	bool read_only, verified, mended, backup_allowed;
 	struct sql_backup *backup;       /* NULL if read_only */
 	const struct held_file *held[2]; /* the database and its -wal */
 	enum manifest_format format;

@@ -25,6 +25,7 @@ struct sql_backup {
 	char *path, *name;          /* name points into path */
 	uint64_t bytes, dump_bytes; /* of the file; 0: there is none */
 	struct buf noted;
+	bool mended;
 };
 
 /* --- dumps: the functions return SQLite's codes ------------------------------------------------------------------- */
@@ -182,6 +183,11 @@ bool sql_backup_exists(const struct sql_backup *b)
 	return b->bytes > 0;
 }
 
+bool sql_backup_has_mended(const struct sql_backup *b)
+{
+	return b->mended;
+}
+
 void sql_backup_note(struct sql_backup *b, const char *statements)
 {
 	buf_str(&b->noted, statements);
@@ -265,6 +271,8 @@ static int reconcile(struct sql_backup *b, sqlite3 *own, const char *path, const
 {
 	struct buf ours = { .max = BACKUP_BYTES_MAX }, theirs = { .max = BACKUP_BYTES_MAX };
 	int64_t reached, known = number_of(own, progress);
+	char *wal = mem_fmt("%s-wal", path);
+	bool crashed = access(wal, F_OK) == 0; /* so a sound database may have one more transaction */
 	int rc = inspect_database(path, progress, &reached, &theirs), r = 0;
 
 	if (rc == SQLITE_BUSY || rc == SQLITE_FULL) {
@@ -273,11 +281,13 @@ static int reconcile(struct sql_backup *b, sqlite3 *own, const char *path, const
 	} else if ((reached > known && reached - known < BACKUP_LAG_MAX) || dump_database(own, &ours) != SQLITE_OK) {
 		r = sql_backup_remove(b);
 	} else if (rc != SQLITE_OK || !bytes_eq(buf_view(&ours), buf_view(&theirs))) {
+		b->mended = rc != SQLITE_OK || !crashed;
 		r = rebuild_database(b, path, (const char *)ours.p);
 	}
 	b->dump_bytes = ours.n;
 	buf_fini(&ours);
 	buf_fini(&theirs);
+	free(wal);
 	return r;
 }
 

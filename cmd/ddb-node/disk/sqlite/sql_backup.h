@@ -26,6 +26,7 @@ struct sql_backup *sql_backup_open(const char *path, const char *progress);
 void sql_backup_close(struct sql_backup *b);
 
 bool sql_backup_exists(const struct sql_backup *b);
+bool sql_backup_has_mended(const struct sql_backup *b);             /* sql_backup_open has found the database damaged */
 void sql_backup_note(struct sql_backup *b, const char *statements); /* the open transaction has run these */
 /* Outside a transaction: makes the noted statements durable.  If there is no backup, it dumps db. */
 int sql_backup_save(struct sql_backup *b, sqlite3 *db);

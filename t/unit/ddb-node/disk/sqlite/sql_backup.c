@@ -132,6 +132,27 @@ static bool blocks_no_start(void)
 	return ok || access(path, F_OK) != 0;
 }
 
+TEST(a_flipped_bit_is_no_newer_format)
+{
+	enum { FORMAT_AT = 63 };
+	bool fresh;
+	struct manifest *m;
+
+	with_backup = false;
+	begin();
+	m = manifest_open(path, false, &fresh);
+	CHECK(manifest_begin(m) == 0 && manifest_put_run(m, &(struct manifest_run){ .number = 1, .sst = true, .file = path }) == 0 &&
+	      manifest_commit(m) == 0);
+	manifest_close(m);
+	for (int bit = 1; bit < 8; bit++) {
+		flip_bit(path, 8 * FORMAT_AT + bit);
+		CHECK(goes_on());
+	}
+	flip_bit(path, 8 * FORMAT_AT);
+	CHECK(blocks_no_start());
+	with_backup = true;
+}
+
 TEST(without_a_backup_no_flipped_bit_blocks_the_start)
 {
 	with_backup = false;
@@ -176,5 +197,5 @@ TEST(the_first_format_is_read)
 }
 
 CHECK_MAIN(X(a_flipped_bit_in_either_file_costs_nothing) X(so_do_a_bad_sector_and_a_missing_file) X(an_outdated_backup_undoes_nothing)
-           X(without_a_backup_no_flipped_bit_blocks_the_start)
+           X(a_flipped_bit_is_no_newer_format) X(without_a_backup_no_flipped_bit_blocks_the_start)
            X(a_backup_does_not_grow_for_ever) X(the_first_format_is_read))
