@@ -55,16 +55,24 @@ starts_with_all_items() {
 	wait_for compgen -G "$A/store/*.db-backup"
 }
 
+manifest() {
+	ls "$A"/store/*.db
+}
+
+last_segment() { # with records
+	grep -l wlR1 "$A"/wal/*.seg | tail -n 1
+}
+
 # bats test_tags=long
 @test "level: below 10 a damaged log or manifest heals by a copy" {
 	local harm file
 	fill_new_cluster
 	for harm in bad_sector flip_bit; do
-		for file in store/0000000000000000.00000000.db:60 wal/000000000001.seg:20; do
+		for file in manifest last_segment; do
 			wait_for applied
 			cluster_stop
 			rm -rf "$A"/lost-* "$DDB_HOME"/log/*
-			"$harm" "$A/${file%:*}" "${file#*:}"
+			"$harm" "$("$file")" 0
 			cluster_start
 			wait_for ddb status
 			wait_for applied
@@ -162,7 +170,7 @@ has_repair_event() {
 	pid=$(pid_of ddb-node a)
 	at=$(grep -abo '[0-9a-f]\{16\}\.run' "$A"/store/*.db | head -n 1)
 	flip_bit "$A"/store/*.db "${at%%:*}"
-	ddb-scrub
+	ddb-scrub run
 	wait_for has_repair_event
 	assert_equal "$(pid_of ddb-node a)" "$pid"
 	add_item
@@ -235,6 +243,17 @@ replace_segment() {
 	for harm in flip_bit bad_sector; do
 		cluster_stop
 		"$harm" "$A/identity" $(($(wc -c <"$TEMP/identity") - 3)) # in the id of the key
+		starts_with_all_items
+		cmp "$A/identity" "$TEMP/identity"
+	done
+}
+
+@test "identity: below level 10 the log mends it" {
+	fill_new_cluster --replicas 1
+	cp "$A/identity" "$TEMP/identity"
+	for harm in flip_bit:7 flip_bit:20 flip_bit:55 flip_bit:69 bad_sector:0; do # format, cluster, node, incarnation
+		cluster_stop
+		"${harm%:*}" "$A/identity" "${harm#*:}"
 		starts_with_all_items
 		cmp "$A/identity" "$TEMP/identity"
 	done

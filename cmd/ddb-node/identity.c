@@ -20,8 +20,6 @@
 #include "crypto/host_keys.h"
 #include "home/home_leftovers.h"
 
-#define FORMAT_PLAIN 1
-#define FORMAT 2 /* with the line `keys` */
 #define LOST_MAX 1000
 #define INCARNATION_MAX 0xffffffu /* a ballot has 24 bits for its replica */
 
@@ -48,17 +46,17 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 	unsigned format = 0;
 	int end = -1;
 
-	if (sscanf(text, "format %u", &format) == 1 && format > FORMAT) {
-		log_err("%s: format %u is newer than this program knows (%d)", path, format, FORMAT);
+	if (sscanf(text, "format %u", &format) == 1 && format > HOME_IDENTITY_FORMAT) {
+		log_err("%s: format %u is newer than this program knows (%d)", path, format, HOME_IDENTITY_FORMAT);
 		return DDB_EXIT_USAGE;
 	}
 	if (sscanf(text, "format %u cluster %32s node %10llu incarnation %10llu used %3s %n", &format, hex, &number,
 	           &incarnation, used, &end) != 5 ||
-	    format < FORMAT_PLAIN || strlen(hex) != 32 || !bytes_hex(bytes_str(hex), id->cluster, 16) || number == 0 ||
-	    number > UINT32_MAX || incarnation == 0 || incarnation > INCARNATION_MAX ||
+	    format < HOME_IDENTITY_FORMAT_PLAIN || strlen(hex) != 32 || !bytes_hex(bytes_str(hex), id->cluster, 16) ||
+	    number == 0 || number > UINT32_MAX || incarnation == 0 || incarnation > INCARNATION_MAX ||
 	    (strcmp(used, "yes") != 0 && strcmp(used, "no") != 0) || end < 0 ||
-	    (format == FORMAT_PLAIN ? text[end] != '\0'
-	                            : !home_leftovers_parse_keys(bytes_str(text + end), &id->keys))) {
+	    (format == HOME_IDENTITY_FORMAT_PLAIN ? text[end] != '\0'
+	                                          : !home_leftovers_parse_keys(bytes_str(text + end), &id->keys))) {
 		log_err("%s: malformed", path);
 		return DDB_EXIT_USAGE;
 	}
@@ -81,7 +79,7 @@ int identity_read(struct identity *id, const char *path, const uint8_t cluster[1
 		char *copy = buf_take_str(&text);
 
 		if (id->unsure)
-			log_warn("%s is damaged; its backup takes its place", path);
+			log_warn("%s is damaged; it is made anew from its backup or from the log", path);
 		code = parse(id, path, copy, cluster);
 		id->replaceable = code == 0;
 		free(copy);
@@ -168,8 +166,28 @@ static int put_part_aside(const struct identity *id, const char *part)
 	return put_aside(id, part);
 }
 
+static void put_text(const struct identity *id, struct buf *text)
+{
+	home_identity_put(text,
+	                  &(struct home_identity){ id->cluster, id->number, id->incarnation, id->used, &id->keys });
+}
+
+/* An incarnation may lose several stores, so each takes along the list of its keys.  A failure only hides these. */
+static void label_store(const struct identity *id)
+{
+	char *path = mem_fmt("%s/store/identity", id->dir);
+	struct buf text = { 0 };
+
+	put_text(id, &text);
+	if (id->incarnation != 0 && file_exists(id->dir, "store"))
+		file_replace(path, buf_view(&text), FILE_DURABLE);
+	buf_fini(&text);
+	free(path);
+}
+
 int identity_put_store_aside(const struct identity *id)
 {
+	label_store(id);
 	return put_part_aside(id, "store") == 0 && file_sync(id->dir) == 0 ? 0 : DDB_EXIT_IO;
 }
 
@@ -221,16 +239,6 @@ int identity_expect(struct identity *id, uint32_t number)
 	         id->incarnation);
 	id->replaceable = false;
 	return put_all_aside(id);
-}
-
-static void put_text(const struct identity *id, struct buf *text)
-{
-	buf_fmt(text, "format %d\ncluster ", id->keys.n > 0 ? FORMAT : FORMAT_PLAIN);
-	buf_hex(text, (struct bytes){ id->cluster, sizeof id->cluster });
-	buf_fmt(text, "\nnode %u\nincarnation %u\nused %s\n", id->number, id->incarnation, id->used ? "yes" : "no");
-	for (size_t i = 0; i < id->keys.n; i++)
-		buf_fmt(text, "%s" KEYRING_ID "%s", i == 0 ? "keys " : "", id->keys.v[i].key,
-		        i + 1 < id->keys.n ? " " : "\n");
 }
 
 static int write_identity(const struct identity *id, bool changed)

@@ -93,6 +93,10 @@ static bool visit_leftovers_in(const char *node_dir, const char *part, bool remo
 		if (identity == NULL)
 			continue;
 		path = mem_fmt("%s/%s", dir, e->d_name);
+		if (file_has_ending(path, "-store") && file_exists(path, "identity")) {
+			free(identity);
+			identity = mem_fmt("%s/identity", path);
+		}
 		visit(arg, &(struct home_leftover){ path, identity, size_of(path, 0) });
 		free(path);
 		free(identity);

@@ -36,17 +36,6 @@ static bool find_fault(int fd, struct stat *st, char fault[FAULT_BYTES])
 	return readlink(link, fault, FAULT_BYTES - 1) > 0;
 }
 
-static bool call_fails(int fd, const char *call)
-{
-	char fault[FAULT_BYTES];
-	struct stat st;
-
-	if (!find_fault(fd, &st, fault) || strcmp(fault, call) != 0)
-		return false;
-	errno = EIO;
-	return true;
-}
-
 /* How many of n bytes at `at` precede the bad ones; -1 with EIO if the first is bad. */
 static ssize_t sound_bytes(int fd, off_t at, size_t n)
 {
@@ -114,11 +103,23 @@ ssize_t bad_pread64(int fd, void *to, size_t n, off_t at)
 	return bad_pread(fd, to, n, at);
 }
 
+#ifndef T_UNIT_BAD_SECTOR_H /* unit tests replace these by themselves */
 int bad_fdatasync(int fd) __asm__("fdatasync");
 int bad_openat(int dir, const char *path, int flags, mode_t mode) __asm__("openat");
 int bad_open(const char *path, int flags, mode_t mode) __asm__("open");
 int bad_openat64(int dir, const char *path, int flags, mode_t mode) __asm__("openat64") __attribute__((alias("openat")));
 int bad_open64(const char *path, int flags, mode_t mode) __asm__("open64") __attribute__((alias("open")));
+
+static bool call_fails(int fd, const char *call)
+{
+	char fault[FAULT_BYTES];
+	struct stat st;
+
+	if (!find_fault(fd, &st, fault) || strcmp(fault, call) != 0)
+		return false;
+	errno = EIO;
+	return true;
+}
 
 int bad_fdatasync(int fd)
 {
@@ -139,3 +140,4 @@ int bad_open(const char *path, int flags, mode_t mode)
 {
 	return bad_openat(AT_FDCWD, path, flags, mode);
 }
+#endif

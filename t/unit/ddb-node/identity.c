@@ -299,11 +299,30 @@ TEST(an_unwritable_home_is_an_io_error)
 	identity_close(&id);
 }
 
+TEST(a_store_that_is_put_aside_alone_keeps_its_keys)
+{
+	struct key_tally keys = { 0 };
+	struct identity id;
+
+	make_node("alone", false, false);
+	CHECK_INT(identity_open(&id, home, "alone", cluster), 0);
+	CHECK_INT(identity_add_key(&id, 77), 0);
+	for (int i = 0; i < 2; i++) {
+		make_dir("node-alone/store");
+		write_file("node-alone/store/1.run", "rows");
+		CHECK_INT(identity_put_store_aside(&id), 0);
+	}
+	home_leftovers_tally(id.dir, false, &keys);
+	CHECK(keys.n == 1 && key_tally_has(&keys, 77));
+	key_tally_fini(&keys);
+	identity_close(&id);
+}
+
 #define LIST X(what_was_saved_comes_back) X(a_wiped_log_takes_the_identity_with_it) X(before_the_first_use_no_log_is_needed) \
 	X(another_cluster_is_refused) X(a_newer_format_is_refused) X(the_file_is_golden) X(nonsense_is_refused) X(the_directory_is_locked) \
 	X(a_torn_temporary_file_is_nothing) X(given_up_it_leaves_everything_aside) X(leftovers_never_stand_in_the_way) \
 	X(it_lists_a_key_from_before_its_first_use_until_after_its_last) \
-	X(the_backup_waits_until_it_is_allowed_and_is_golden) \
+	X(a_store_that_is_put_aside_alone_keeps_its_keys) X(the_backup_waits_until_it_is_allowed_and_is_golden) \
 	X(leftovers_count_under_the_keys_of_their_identity) X(an_unwritable_home_is_an_io_error)
 
 int main(int argc, char **argv)

@@ -134,7 +134,7 @@ struct examination {
 	uint64_t seq;
 	char *path;
 	bool growing;      /* it is being written, so only what the parity covers is read */
-	const char *fault; /* of the file as a whole, or NULL */
+	const char *fault; /* for the message; NULL: none is known yet */
 	struct wal_parity parity;
 	struct buf image;
 	uint64_t *bad; /* the offsets of unreadable sectors, ascending */
@@ -244,13 +244,12 @@ static struct wal_mending mend_image(struct wal_disk *d, struct examination *x)
 		return m;
 	mended = sound >= x->parity.covered || wal_parity_mend(&x->parity, x->image.p, x->seq);
 	m.synced = perhaps_synced(x);
-	log_warn("%s is damaged: %s; %s", x->path,
-	         x->fault != NULL ? x->fault
-	         : x->nbad > 0    ? "a sector cannot be read"
-	                          : "a checksum is wrong",
-	         mended && m.synced <= MAX(x->parity.covered, WAL_SEGMENT_HEADER_BYTES)
-	                 ? "no record is lost, and the file will be replaced"
-	                 : "its parity does not suffice to mend it");
+	if (x->fault == NULL)
+		x->fault = x->nbad > 0 ? "a sector cannot be read" : "a checksum is wrong";
+	log_warn("%s is damaged: %s; %s", x->path, x->fault,
+	         x->parity.covered == 0                    ? "it has no parity"
+	         : mended && m.synced <= x->parity.covered ? "no record is lost, and the file will be replaced"
+	                                                   : "its parity does not suffice to mend it");
 	wal_disk_image_forget(d, x->seq);
 	MEM_PUSH(d->images, d->nimages, (struct wal_disk_image){ x->seq, x->image });
 	x->image = (struct buf){ 0 };
