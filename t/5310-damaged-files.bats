@@ -118,6 +118,8 @@ has_repair_event() {
 @test "log: damage beyond the parity costs nothing if the store has its entries" {
 	fill --replicas 1
 	cluster_stop
+	starts_with_all_items # and applies the last entries
+	cluster_stop
 	bad_sector "$A/wal/000000000001.seg" 4096 200000
 	starts_with_all_items
 	grep 'its parity does not suffice' "$DDB_HOME/log/node-a.log"

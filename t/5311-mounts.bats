@@ -30,8 +30,9 @@ make_mount() { # PART
 	mkdir "$A/$1/lost+found" && cp -a "$TEMP/$1-files/." "$A/$1"
 }
 
+# The newest segments seem to be missing.
 lose_log() {
-	dd if=/dev/zero of="$A/wal/000000000001.seg" bs=4096 count=1 conv=notrunc status=none
+	touch "$A/wal/000000000009.seg"
 }
 
 has_rejoined() {
