@@ -31,7 +31,9 @@ static const char *refusal_of(const struct node *n, const struct msg_group_creat
  */
 static bool is_to_be_split(const struct node *n, const struct msg_group_create *m)
 {
-	for (const struct group *g = n->groups; g != NULL; g = g->hh.next)
+	const struct group *g;
+
+	LIST_FOREACH(g, &n->by_table[m->table % REPLICA_TABLE_BUCKETS], table_next)
 		if (g->table == m->table && g->log_only == NULL && group_in_range(g, m->low))
 			return true;
 	return false;

@@ -8,6 +8,14 @@
 #include "replica/rows/apply.h"
 #include "replica/rows/rows.h"
 
+void group_set_table(struct node *n, struct group *g, uint64_t table)
+{
+	if (g->table_next.le_prev != NULL)
+		LIST_REMOVE(g, table_next);
+	g->table = table;
+	LIST_INSERT_HEAD(&n->by_table[table % REPLICA_TABLE_BUCKETS], g, table_next);
+}
+
 struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t schema, struct bytes low,
                         struct bytes high)
 {
@@ -15,7 +23,7 @@ struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t sc
 
 	g->id = id;
 	g->serial = ++n->last_serial;
-	g->table = table;
+	group_set_table(n, g, table);
 	g->schema = schema;
 	g->low = bytes_copy(low);
 	g->high = bytes_copy(high);
@@ -53,6 +61,7 @@ void group_free(struct node *n, struct group *g)
 		STAILQ_REMOVE(&n->changed, g, group, changed_next);
 	awake_remove(n, g);
 	HASH_DEL(n->groups, g);
+	LIST_REMOVE(g, table_next);
 	n->creating -= g->start != NULL;
 	n->installs -= g->install.end > 0;
 	snap_forget_rows(g);

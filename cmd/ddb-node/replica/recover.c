@@ -82,12 +82,12 @@ static struct found *find_or_add(struct recovery *r, uint64_t id)
 	return f;
 }
 
-static void set_description(struct found *f, const struct msg_group_desc *d)
+static void set_description(struct node *n, struct found *f, const struct msg_group_desc *d)
 {
 	struct group *g = f->g;
 
 	f->described = true; /* the newest one counts: a split makes the range smaller */
-	g->table = d->table;
+	group_set_table(n, g, d->table);
 	g->schema = d->schema;
 	free((void *)g->low.p);
 	free((void *)g->high.p);
@@ -137,7 +137,7 @@ static void read_description(struct recovery *r, const struct wal_record *rec)
 			f->damaged = true;
 		return;
 	}
-	set_description(f, &d);
+	set_description(r->n, f, &d);
 	if (d.promised > f->promised)
 		f->promised = d.promised;
 	if (d.committed > f->committed)

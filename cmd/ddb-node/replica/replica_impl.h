@@ -15,7 +15,8 @@
 #include "replica/rows/resident.h"
 #include "replica/space/space.h"
 
-#define REPLICA_PEERS_MAX 2000        /* incarnations that a node knows: two for each node of the largest cluster */
+#define REPLICA_PEERS_MAX 2000 /* incarnations that a node knows: two for each node of the largest cluster */
+#define REPLICA_TABLE_BUCKETS 1021
 #define REPLICA_LEFT_MAX 4096         /* groups that the node has left whose promises are kept one by one */
 #define REPLICA_PAGE_SLOTS 1024       /* entries in one replication message */
 #define REPLICA_PAGE_BYTES (1u << 20) /* of entries in one replication message; the first entry may exceed it */
@@ -158,7 +159,8 @@ struct election {
 struct group {
 	UT_hash_handle hh;
 	uint64_t id, table;
-	uint64_t serial; /* rises in the order of node->groups */
+	LIST_ENTRY(group) table_next; /* in node->by_table */
+	uint64_t serial;              /* rises in the order of node->groups */
 	uint32_t schema;
 	struct bytes low, high; /* owned; high.n = 0: to the end */
 	void *owner;            /* group_owner */
@@ -425,6 +427,7 @@ struct node {
 	uint64_t dropped_bytes; /* of groups dropped since the last shrinking began */
 	uint64_t shrink_at;     /* when that was */
 	uint64_t shrink_upto, shrinks; /* shrink the log up to this position; see log_trim_shrinks */
+	LIST_HEAD(, group) by_table[REPLICA_TABLE_BUCKETS]; /* all groups, by the remainder of their table's id */
 	struct snap_outs snaps;
 	TAILQ_HEAD(, group) barriers; /* groups that keep the rows of a barrier, the newest last */
 	size_t nbarriers;
@@ -486,6 +489,7 @@ uint64_t wire_origin(struct bytes raw); /* of an entry */
 /* --- group.c */
 struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t schema, struct bytes low,
                         struct bytes high);
+void group_set_table(struct node *n, struct group *g, uint64_t table);
 void group_free(struct node *n, struct group *g);
 void group_act(struct node *n, struct group *g, const struct inbound *in); /* carries out n->actions */
 /* Append a group_desc message: the body of a GROUP, STATE or INSTALLED record. */
