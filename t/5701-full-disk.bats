@@ -220,7 +220,7 @@ outgrow_one_disk() { # MB delete|grow [encrypted]
 	fi
 	wait_for -t 120 ddb status -q
 	wait_for ddb node safe a
-	ddb scrub run
+	ddb scrub run --limit-rate 1G
 }
 
 # bats test_tags=long
