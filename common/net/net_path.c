@@ -66,7 +66,8 @@ void net_path_sample(struct net_path *p, uint32_t rtt_us, uint32_t nearest_us)
 	p->rtt_us = rtt_us;
 	if (p->best_rtt_us == 0 || rtt_us < p->best_rtt_us)
 		p->best_rtt_us = rtt_us;
-	p->far_s = rtt_us >= NET_PATH_SLOW_US && nearest_us > 0 && rtt_us / FAR_FACTOR > nearest_us ? p->far_s + 1 : 0;
+	p->lone = nearest_us == 0;
+	p->far_s = rtt_us >= NET_PATH_SLOW_US && rtt_us / FAR_FACTOR > nearest_us ? p->far_s + 1 : 0;
 }
 
 static bool is_far(const struct net_path *p)
@@ -109,7 +110,7 @@ bool net_path_is_reliable(const struct net_path *p, uint64_t now_ms)
 
 bool net_path_wants_detour(const struct net_path *p, uint64_t now_ms)
 {
-	return stalls_connections(p, now_ms) || is_far(p);
+	return stalls_connections(p, now_ms) || (is_far(p) && !p->lone);
 }
 
 bool net_path_compare(struct net_path *p, uint64_t detour_us, uint64_t now_ms)

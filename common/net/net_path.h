@@ -27,6 +27,7 @@ enum net_path_fate { NET_PATH_PASSED, NET_PATH_LOST, NET_PATH_CUT };
 
 struct net_path {                      /* zeroed, nothing is known */
 	uint32_t rtt_us, best_rtt_us;  /* the round trip in the last sample, and the shortest of all; 0: not known */
+	bool lone;                     /* there is no other host, to compare with or to carry a detour */
 	unsigned far_s;                /* samples in a row in which it was much longer than that to another host */
 	bool broken;                   /* now */
 	unsigned breaks;               /* in a row */

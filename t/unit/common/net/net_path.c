@@ -127,11 +127,23 @@ TEST(a_link_that_was_never_fast_is_slow_only_if_a_detour_is_faster)
 	CHECK_INT(net_path_fault(&p, now), NET_PATH_SLOW);
 }
 
+TEST(the_only_link_is_slow_if_it_was_once_fast_and_seeks_no_detour)
+{
+	begin();
+	samples(100, 300 * MS, 0);
+	CHECK(net_path_fault(&p, now) == NET_PATH_SOUND && !net_path_wants_detour(&p, now));
+	samples(1, 50, 0);
+	samples(NET_PATH_SLOW_S, 300 * MS, 0);
+	CHECK(net_path_fault(&p, now) == NET_PATH_SLOW && !net_path_wants_detour(&p, now));
+	samples(1, 50, 0);
+	CHECK_INT(net_path_fault(&p, now), NET_PATH_SOUND);
+}
+
 TEST(even_distance_and_delayed_acknowledgements_are_not_slow)
 {
-	static const uint32_t pairs[][2] = { { 300 * MS, 250 * MS }, { 45 * MS, 50 }, { 300 * MS, 0 } };
+	static const uint32_t pairs[][2] = { { 300 * MS, 250 * MS }, { 45 * MS, 50 } };
 
-	for (size_t i = 0; i < 3; i++) {
+	for (size_t i = 0; i < 2; i++) {
 		begin();
 		samples(1, 50, 50);
 		samples(100, pairs[i][0], pairs[i][1]);
@@ -166,5 +178,6 @@ CHECK_MAIN(
 	X(one_break_counts_once_for_all_connections) X(a_mended_link_is_held_until_a_large_packet_has_passed)
 	X(only_large_packets_that_are_lost_in_a_row_make_a_black_hole)
 	X(a_link_that_has_become_slow_is_left_only_for_a_much_faster_detour)
-	X(a_link_that_was_never_fast_is_slow_only_if_a_detour_is_faster) X(even_distance_and_delayed_acknowledgements_are_not_slow)
+	X(a_link_that_was_never_fast_is_slow_only_if_a_detour_is_faster) X(the_only_link_is_slow_if_it_was_once_fast_and_seeks_no_detour)
+	X(even_distance_and_delayed_acknowledgements_are_not_slow)
 	X(handshakes_have_a_burst_and_then_a_rate))
