@@ -52,3 +52,17 @@ assert_all_are_led() { # DDB
 	ddb up -d --home "$DDB_HOME" --port "$DDB_PORT" >>"$TEMP/up.log" 2>&1 3>&-
 	assert_all_are_led "$OLD/ddb"
 }
+
+# bats test_tags=long
+@test "many partitions: the links of global tables come with the pages" {
+	has_links() { ddb status --json | jq -e '[.cluster.links[] | select(.state == "following") | .table] == ["early", "late"]'; }
+	cluster_start --replicas 1 --regions us-east-1,eu-west-1
+	ddb create early --key id
+	create_wide_tables
+	ddb create late --key id
+	ddb replica early add eu-west-1
+	ddb replica late add eu-west-1
+	wait_for has_links
+	run -0 ddb replica late --json
+	assert_output --partial '"link":"following"'
+}

@@ -77,6 +77,19 @@ go_on() {
 }
 
 # bats test_tags=long
+@test "links: a fault that changes its kind gets a second event" {
+	need nft nftables
+	is_last() { on a ddb events | grep 'the link from host c ' | tail -n 1 | grep "$1"; }
+	on b nft 'table ip loss { chain input { type filter hook input priority 0; ip saddr 10.77.0.3 numgen inc mod 10 == 0 drop; }; }'
+	wait_for is_last 'loses'
+	hosts_cut b c
+	wait_for is_last 'is broken\|flaps'
+	hosts_mend b c
+	on b nft delete table ip loss
+	wait_for -t 120 on a ddb status -q
+}
+
+# bats test_tags=long
 @test "links: one that loses packets is a problem, wherever they are dropped" {
 	need nft nftables
 	for hook in input output; do

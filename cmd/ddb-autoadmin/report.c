@@ -218,19 +218,24 @@ static struct table_list list_tables(const struct autoadmin *a, uint64_t after)
 	return l;
 }
 
-/* How many of the first tables reach that number of partitions, with those of their indexes. */
-static size_t count_page(const struct autoadmin *a, struct table_list l, size_t limit)
+/* Its partitions, with those of its indexes.  A link takes about as much room in the report as a partition. */
+static size_t weight_of(const struct autoadmin *a, const struct autoadmin_table *t)
+{
+	size_t partitions = t->nparts + (state_global(a, t->t.id) != NULL ? t->global->n : 0);
+
+	for (const struct index *x = t->indexes.v; x < t->indexes.v + t->indexes.n; x++)
+		if (!x->local && state_table(a, x->table) != NULL)
+			partitions += state_table(a, x->table)->nparts;
+	return partitions;
+}
+
+/* How many of the first tables stay within that weight. */
+static size_t count_within(const struct autoadmin *a, struct table_list l, size_t limit)
 {
 	size_t n = 0;
 
-	for (size_t partitions = 0; n < l.n && partitions < limit; n++) {
-		const struct index_set *indexes = &l.v[n]->indexes;
-
-		partitions += l.v[n]->nparts;
-		for (const struct index *x = indexes->v; x < indexes->v + indexes->n; x++)
-			if (!x->local && state_table(a, x->table) != NULL)
-				partitions += state_table(a, x->table)->nparts;
-	}
+	for (size_t weight = 0; n < l.n && (weight += weight_of(a, l.v[n])) <= limit;)
+		n++;
 	return n;
 }
 
@@ -332,7 +337,7 @@ static void write_report(struct autoadmin *a, struct table_list tables, struct b
 		json_put_string(&w, "archive_note", a->timeline_row->is.note);
 	json_put_bool(&w, "balancing", !a->rebalance->off);
 	put_policy_mode(a, &w);
-	links_write(a, &w, relays_active(a));
+	links_write(a, &w, relays_active(a), tables.v, tables.n);
 	json_write_object_end(&w);
 	buf_fini(&id);
 }
@@ -340,7 +345,7 @@ static void write_report(struct autoadmin *a, struct table_list tables, struct b
 void report_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct table_list tables = list_tables(a, 0);
-	bool more = m->limit > 0 && count_page(a, tables, m->limit) < tables.n;
+	bool more = m->limit > 0 && count_within(a, tables, m->limit) < tables.n;
 	struct buf json = { 0 };
 
 	write_report(a, more ? (struct table_list){ 0 } : tables, &json);
@@ -370,11 +375,13 @@ void report_tables_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 	struct json_write w = { .b = &json };
 
 	qsort(rest.v, rest.n, sizeof *rest.v, compare_table_ids);
-	page.n = count_page(a, rest,
-	                    m->limit > 0 && m->limit < ADMIN_REPORT_PARTITIONS ? m->limit : ADMIN_REPORT_PARTITIONS);
+	page.n = count_within(a, rest,
+	                      m->limit > 0 && m->limit < ADMIN_REPORT_PARTITIONS ? m->limit : ADMIN_REPORT_PARTITIONS);
+	page.n += page.n == 0 && rest.n > 0;
 	json_write_object(&w);
 	json_put_u64(&w, "last", page.n > 0 ? page.v[page.n - 1]->t.id : after->id);
 	put_tables(a, &w, page);
+	links_write(a, &w, relays_active(a), page.v, page.n);
 	json_write_object_end(&w);
 	reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&json), page.n < rest.n);
 	buf_fini(&json);

@@ -9,6 +9,7 @@
 #define SMOOTH_MS 1000  /* demand is averaged over about this time */
 #define PASSING_MS 1200 /* ddb-relay reports several times a second, but only while it uses capacity */
 #define NAME_MAX_N 255
+#define NAMES_BYTES_MAX (4u << 20) /* in one list; SHARES_LIMITS_MAX limits take 13 MB more, and a frame holds 18 */
 
 struct key {
 	uint64_t table;
@@ -266,13 +267,13 @@ size_t shares_count(const struct shares *s)
 
 void shares_print(struct shares *s, uint64_t now_ms, struct buf *list)
 {
+	size_t names_bytes = 0;
+
 	for (struct limit *l = s->limits; l != NULL; l = l->hh.next) {
 		struct msg_limit m = { .table = l->key.table,
 			               .index = l->key.index,
 			               .write = l->key.write != 0,
 			               .units = l->units,
-			               .name = l->name,
-			               .index_name = l->index_name,
 			               .refused = l->refused };
 		double used = passing_used(l, now_ms);
 
@@ -283,6 +284,11 @@ void shares_print(struct shares *s, uint64_t now_ms, struct buf *list)
 		m.used = (uint64_t)(used * TOKEN_BUCKET_RATE_UNIT);
 		m.left = (uint64_t)left_of(l);
 		m.routers = (uint32_t)l->holders;
+		if (l->refused > 0 && names_bytes < NAMES_BYTES_MAX) {
+			m.name = l->name;
+			m.index_name = l->index_name;
+			names_bytes += m.name.n + m.index_name.n;
+		}
 		MSG_LIST_PUT(list, limit, &m, MSG_VERSION);
 	}
 }

@@ -32,7 +32,7 @@ struct msg_share shares_ask(struct shares *s, uint64_t router, const struct msg_
 /* Forget the limits that no router uses and whose token bucket is full.  Call it every few seconds. */
 void shares_expire(struct shares *s, uint64_t now_ms);
 size_t shares_count(const struct shares *s);
-/* Append a list of `limit` messages. */
+/* Append a list of `limit` messages that fits into a frame.  Names serve only the events about throttling. */
 void shares_print(struct shares *s, uint64_t now_ms, struct buf *list);
 
 #endif

@@ -205,7 +205,8 @@ static void gather(struct buf *elements, struct bytes page, const char *name)
 	buf_bytes(elements, (struct bytes){ list.p + 1, list.n - 2 });
 }
 
-static bool fetch_tables(struct rpc *l, const struct cluster *c, struct buf *tables, struct buf *deleted)
+static bool fetch_tables(struct rpc *l, const struct cluster *c, struct buf *tables, struct buf *deleted,
+                         struct buf *links)
 {
 	struct msg_tables_after after = { 0 };
 	const struct rpc_admin q = { .request = admin_status_tables(&after), .patience_ms = PATIENCE_MS };
@@ -216,32 +217,45 @@ static bool fetch_tables(struct rpc *l, const struct cluster *c, struct buf *tab
 	while (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK) {
 		gather(tables, m.body, "tables");
 		gather(deleted, m.body, "deleted_tables");
+		gather(links, m.body, "links");
 		if (!m.more || !bytes_u64(json_member_find(m.body, BYTES_LIT("last")), UINT64_MAX, &last) ||
 		    last <= after.id)
 			break;
 		after.id = last;
 	}
 	buf_fini(&answer);
-	return m.result == RESULT_OK && !m.more && !tables->over && !deleted->over;
+	return m.result == RESULT_OK && !m.more && !tables->over && !deleted->over && !links->over;
+}
+
+/* Moves *rest to `whole` up to the inside of its list `empty`, if there is one, and adds the elements. */
+static void fill_list(struct buf *whole, struct bytes *rest, struct bytes empty, const struct buf *elements)
+{
+	size_t inside;
+
+	if (!bytes_is(empty, "[]") || empty.p < rest->p)
+		return;
+	inside = (size_t)(empty.p + 1 - rest->p);
+	buf_bytes(whole, (struct bytes){ rest->p, inside });
+	buf_bytes(whole, buf_view(elements));
+	*rest = (struct bytes){ rest->p + inside, rest->n - inside };
 }
 
 bool cluster_state_add_tables(struct cluster_state *s, struct rpc *l, const struct cluster *c)
 {
-	struct bytes empty = json_member_find(buf_view(&s->json), BYTES_LIT("tables"));
-	struct buf tables = { .max = CLUSTER_STATE_BYTES_MAX }, deleted = tables, whole = tables;
+	struct bytes rest = buf_view(&s->json), empty = json_member_find(rest, BYTES_LIT("tables"));
+	struct buf tables = { .max = CLUSTER_STATE_BYTES_MAX }, deleted = tables, links = tables, whole = tables;
 	bool good;
 
-	if (bytes_is(empty, "[]") && fetch_tables(l, c, &tables, &deleted)) {
-		size_t inside = (size_t)(empty.p + 1 - s->json.p);
-
-		buf_bytes(&whole, (struct bytes){ s->json.p, inside });
-		buf_bytes(&whole, buf_view(&tables));
+	if (bytes_is(empty, "[]") && fetch_tables(l, c, &tables, &deleted, &links)) {
+		fill_list(&whole, &rest, empty, &tables);
 		buf_str(&whole, deleted.n > 0 ? "],\"deleted_tables\":[" : "");
 		buf_bytes(&whole, buf_view(&deleted));
-		buf_bytes(&whole, (struct bytes){ s->json.p + inside, s->json.n - inside });
+		fill_list(&whole, &rest, json_member_find(buf_view(&s->json), BYTES_LIT("links")), &links);
+		buf_bytes(&whole, rest);
 	}
 	buf_fini(&tables);
 	buf_fini(&deleted);
+	buf_fini(&links);
 	good = cluster_state_parse(s, buf_view(&whole));
 	buf_fini(&whole);
 	return good;

@@ -115,7 +115,7 @@ static char *source_of(const struct trouble *t)
 void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *text)
 {
 	uint8_t source_copy[TROUBLE_TEXT_MAX], text_copy[TROUBLE_TEXT_MAX];
-	struct msg_trouble m = { .kind = bytes_str(t->kind) };
+	struct msg_trouble m = { .kind = bytes_str(t->kind), .cause = t->cause };
 	char *source;
 
 	if (t->asking || (text == NULL && !t->known))

@@ -19,6 +19,7 @@ struct trouble {
 	const char *kind; /* "archive", "scrub", "keys", "link" or "router" */
 	const char *home;
 	const char *process; /* NULL, or its name, if several of the home report this kind */
+	uint8_t cause;       /* of the next text, as in msg_trouble */
 	/* private; zero at first */
 	bool known;          /* autoadmin may know of it */
 	bool asking, ending; /* asking: a message is outstanding; ending: it says that the trouble is over */

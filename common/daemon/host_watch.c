@@ -102,17 +102,33 @@ static const struct net_report_link *worst_link(const struct net_report_link *v,
 	return lossy;
 }
 
-static char *describe_fault(const struct net_report_link *l)
+enum link_cause { LINK_LOSSY, LINK_SLOW, LINK_BROKEN, LINK_FLAPPING, LINK_BLACK_HOLE };
+
+static enum link_cause cause_of(const struct net_report_link *l)
 {
 	if (l->fault == NET_PATH_BLACK_HOLE)
-		return mem_str("drops large packets");
+		return LINK_BLACK_HOLE;
 	if (l->fault == NET_PATH_FLAPPING)
-		return mem_str("flaps");
+		return LINK_FLAPPING;
 	if (is_link_broken(l))
+		return LINK_BROKEN;
+	return l->fault == NET_PATH_SLOW ? LINK_SLOW : LINK_LOSSY;
+}
+
+static char *describe_fault(const struct net_report_link *l)
+{
+	switch (cause_of(l)) {
+	case LINK_BLACK_HOLE:
+		return mem_str("drops large packets");
+	case LINK_FLAPPING:
+		return mem_str("flaps");
+	case LINK_BROKEN:
 		return mem_str("is broken");
-	if (l->fault == NET_PATH_SLOW)
+	case LINK_SLOW:
 		return mem_fmt("is slow, with a round trip of %u ms", l->rtt_ms);
-	return mem_fmt("loses %.0f %% of its packets", 100 * l->loss);
+	default:
+		return mem_fmt("loses %.0f %% of its packets", 100 * l->loss);
+	}
 }
 
 static char *describe(const struct host_watch *w, const struct net_report_link *l)
@@ -139,6 +155,7 @@ static void tell_links(struct host_watch *w)
 	const struct net_report_link *worst = worst_link(v, n);
 	char *text = worst != NULL ? describe(w, worst) : NULL;
 
+	w->links.cause = worst != NULL ? (uint8_t)cause_of(worst) : 0;
 	free(v);
 	if (text != NULL && w->autoadmin == NULL)
 		w->autoadmin = daemon_dial(w->d, &w->d->cluster.autoadmin, NET_AUTOADMIN);

@@ -127,6 +127,8 @@ static void rule_admin(struct translation *t, struct msg_admin *m)
 {
 	if (admin_find(m->verb) == ADMIN_relay)
 		m->body = translate(MSG_relay_sync, m->body, t->up, t->peer, &t->part);
+	if (admin_find(m->verb) == ADMIN_trouble)
+		m->body = translate(MSG_trouble, m->body, t->up, t->peer, &t->part);
 }
 
 /* No answer is translated down, because this version has all verbs that an earlier one sends. */
@@ -299,6 +301,7 @@ static bool recode(struct translation *t, unsigned type, struct bytes body, stru
 	CHANGED(relay_sync,    translate_list(t, MSG_relay_report, &m.reports))
 	CHANGED(scan,          m.no_pause = t->encoded == MSG_VERSION_MIN)
 	CHANGED(search_found,  rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
+	CHANGED(trouble,       NO_RULE)
 	CHANGED(tx_attempt,    translate_list(t, MSG_tx_result, &m.results))
 	CHANGED(tx_finish,     NO_RULE)
 	CHANGED(tx_finished,   rule_indexed(t, &m.text, &m.indexed))

@@ -16,14 +16,15 @@
 #include "grammar/command.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
+#include "proto/limit_list.h"
 #include "status/limits_scaling.h"
 
 struct limits_job {
 	char *home;
 	struct cluster cluster;
 	struct rpc *rpc;
-	struct buf answer;   /* of ddb-gac */
-	struct bytes limits; /* in it: a list of `limit`; empty: nothing is known */
+	struct buf answer;        /* of ddb-gac */
+	struct limit_list limits; /* in it; empty: nothing is known */
 	struct limits_scaling scaling;
 	struct report report;
 	bool known; /* ddb-gac has answered */
@@ -39,7 +40,7 @@ static void ask_gac(struct limits_job *j)
 	j->known = rpc_ask_gac(j->rpc, &j->cluster, MSG_limits_ask, BYTES_NONE, &j->answer) &&
 	           msg_get_limits(buf_view(&j->answer), &m, MSG_VERSION);
 	if (j->known)
-		j->limits = m.limits;
+		j->limits = limit_list_of(m.limits);
 	else if (j->cluster.gac.n > 0)
 		log_warn("ddb-gac does not answer: each router enforces provisioned capacity on its own, or not at all "
 		         "(--no-throttle, --any-key)");
@@ -55,14 +56,10 @@ static void ask_gac(struct limits_job *j)
 static struct msg_limit find_usage(const struct limits_job *j, const struct table *t, const struct index *x, bool write,
                                    uint64_t units)
 {
-	struct msg_limit unused = { .left = (uint64_t)token_bucket_full(token_bucket_rate(units), 0).level }, m;
-	struct bytes rest = j->limits, part;
+	struct msg_limit unused = { .left = (uint64_t)token_bucket_full(token_bucket_rate(units), 0).level };
+	const struct msg_limit *m = limit_list_find(&j->limits, t->id, x != NULL ? x->id : 0, write);
 
-	while (msg_list_next(&rest, &part))
-		if (msg_get_limit(part, &m, MSG_VERSION) && m.table == t->id && m.index == (x != NULL ? x->id : 0) &&
-		    (m.write != 0) == write)
-			return m;
-	return unused;
+	return m != NULL ? *m : unused;
 }
 
 /* --- one row for each limit */
@@ -217,6 +214,7 @@ static int run_limits(struct limits_job *j, const char *table, bool json)
 		code = printed != 0 ? printed : code;
 	}
 	report_fini(&j->report);
+	free(j->limits.v);
 	buf_fini(&j->answer);
 	return code;
 }

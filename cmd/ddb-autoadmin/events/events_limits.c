@@ -22,7 +22,7 @@ static void check_limit(struct autoadmin *a, const struct msg_limit *m)
 	struct events_limit *l, like = { .key = { m->table, m->index, m->write } };
 	bool more;
 
-	if (m->refused == 0)
+	if (m->refused == 0 || m->name.n == 0)
 		return;
 	HASH_FIND(hh, a->events_limits->throttled, &like.key, sizeof like.key, l);
 	if (l == NULL) {

@@ -12,11 +12,13 @@
 
 #define TROUBLES_MAX (4 * CLUSTER_NODES_MAX) /* one for each host of each reported kind */
 #define SILENT "no longer reported: "
+#define CAUSES 32
 
 struct autoadmin_trouble {
 	struct autoadmin_trouble *next;
 	enum troubles_kind kind;
 	char *source, *text;
+	uint32_t causes;   /* a bit for each that has had its event */
 	uint64_t until_ms; /* then it is forgotten, unless it is reported again */
 };
 
@@ -100,7 +102,8 @@ void troubles_end_others(struct autoadmin *a, enum troubles_kind kind)
 			at = &(*at)->next;
 }
 
-void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text)
+static void set_with_cause(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text,
+                           unsigned cause)
 {
 	struct autoadmin_trouble **at = &a->troubles->list, *t;
 	size_t before = 0;
@@ -118,6 +121,9 @@ void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes sou
 		t = *at = mem_new(sizeof *t);
 		t->kind = kind;
 		t->source = mem_copy(source.p, source.n);
+	}
+	if ((t->causes & 1u << cause) == 0) {
+		t->causes |= 1u << cause;
 		if (a->troubles->recalled[kind] == NULL || !bytes_is(text, a->troubles->recalled[kind]))
 			events_add(a, &(struct event){ kinds[kind].name, .before = copy,
 			                               .trouble = CATALOGUE_TROUBLE_BEGINS });
@@ -126,6 +132,11 @@ void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes sou
 	free(t->text);
 	t->text = copy;
 	t->until_ms = a->now + TROUBLE_KEPT_MS;
+}
+
+void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text)
+{
+	set_with_cause(a, kind, source, text, 0);
 }
 
 static bool is_trouble_text(struct bytes v)
@@ -142,9 +153,9 @@ void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const st
 	(void)m;
 	while (kind < TROUBLES_KINDS && !bytes_is(q->kind, kinds[kind].name))
 		kind++;
-	good = kind < TROUBLES_KINDS && is_trouble_text(q->source) && is_trouble_text(q->text);
+	good = kind < TROUBLES_KINDS && q->cause < CAUSES && is_trouble_text(q->source) && is_trouble_text(q->text);
 	if (good)
-		troubles_set(a, kind, q->source, q->text);
+		set_with_cause(a, kind, q->source, q->text, q->cause);
 	reply_result(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "malformed");
 }
 

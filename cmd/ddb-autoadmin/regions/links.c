@@ -11,6 +11,7 @@
 #include "json/json.h"
 
 #define TEXT_MAX 400
+#define METRICS_LINKS_MAX 16384 /* with the longest names these take 12 MB of a frame */
 #define NO_RELAY "no relay is active"
 
 struct link {
@@ -21,6 +22,7 @@ struct link {
 	unsigned percent;
 	enum msg_link_hint hint;
 	uint64_t failing_since;
+	bool renewed; /* by a page of the present report */
 };
 
 /* --- reports ------------------------------------------------------------------------------------------------------ */
@@ -42,52 +44,77 @@ static int compare_links(const void *pa, const void *pb)
 	return x->table != y->table ? (x->table > y->table) - (x->table < y->table) : bytes_cmp(x->region, y->region);
 }
 
-static const struct link *find_link(const struct links *l, uint64_t table, struct bytes region)
+static struct link *find_link(const struct links *l, uint64_t table, struct bytes region)
 {
 	const struct link key = { .table = table, .region = region };
 
 	return l->n > 0 ? bsearch(&key, l->v, l->n, sizeof *l->v, compare_links) : NULL;
 }
 
-static void free_links(struct links *l)
+static void link_fini(struct link *l)
 {
-	for (size_t i = 0; i < l->n; i++) {
-		free((void *)l->v[i].region.p);
-		free((void *)l->v[i].text.p);
-	}
-	free(l->v);
+	free((void *)l->region.p);
+	free((void *)l->text.p);
 }
 
 void links_clear(struct autoadmin *a)
 {
-	free_links(a->links);
+	for (size_t i = 0; i < a->links->n; i++)
+		link_fini(&a->links->v[i]);
+	free(a->links->v);
 	*a->links = (struct links){ 0 };
 }
 
-void links_report(struct autoadmin *a, struct bytes reports)
+static void forget_unreported(struct links *l)
 {
-	struct links *l = a->links, old = *l;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < l->n; i++) {
+		if (!l->v[i].renewed) {
+			link_fini(&l->v[i]);
+			continue;
+		}
+		l->v[i].renewed = false;
+		l->v[kept++] = l->v[i];
+	}
+	l->n = kept;
+}
+
+void links_report(struct autoadmin *a, struct bytes reports, bool more)
+{
+	struct links *l = a->links;
 	struct msg_relay_report m;
 	struct bytes part;
+	size_t all = l->n;
 
-	l->v = NULL;
-	l->n = 0;
-	l->reported_at = a->now;
 	while (msg_list_next(&reports, &part)) {
-		const struct link *was;
+		struct link *x;
 
 		if (!msg_get_relay_report(part, &m, MSG_VERSION) || m.state > MSG_LINK_FAILING ||
 		    state_global(a, m.table) == NULL)
 			continue;
-		was = find_link(&old, m.table, m.region);
-		MEM_PUSH(l->v, l->n,
-		         (struct link){ m.table, bytes_copy(m.region), bytes_copy(links_text(m.text)), m.state,
-		                        m.lag_ms, m.percent, m.hint,
-		                        was != NULL && was->state == MSG_LINK_FAILING ? was->failing_since : a->now });
+		x = find_link(l, m.table, m.region);
+		if (x == NULL) {
+			MEM_PUSH(l->v, all, (struct link){ 0 });
+			x = &l->v[all - 1];
+		}
+		link_fini(x);
+		*x = (struct link){ m.table,
+			            bytes_copy(m.region),
+			            bytes_copy(links_text(m.text)),
+			            m.state,
+			            m.lag_ms,
+			            m.percent,
+			            m.hint,
+			            x->state == MSG_LINK_FAILING ? x->failing_since : a->now,
+			            true };
 	}
-	if (l->n > 0)
-		qsort(l->v, l->n, sizeof *l->v, compare_links);
-	free_links(&old);
+	if (all > l->n)
+		qsort(l->v, all, sizeof *l->v, compare_links);
+	l->n = all;
+	l->reported_at = a->now;
+	if (!more)
+		forget_unreported(l);
 }
 
 bool links_are_current(const struct autoadmin *a, const struct autoadmin_table *t)
@@ -303,20 +330,17 @@ void links_tick(struct autoadmin *a, bool relayed)
 
 /* --- status and metrics ------------------------------------------------------------------------------------------- */
 
-void links_write(const struct autoadmin *a, struct json_write *w, bool relayed)
+static void write_links_of(struct json_write *w, struct walk x)
 {
 	static const char *const states[] = { "following", "filling", "failing" };
-	struct walk x = begin_walk(a, relayed);
 
-	if (a->state->globals == NULL)
-		return;
-	json_put_bool(w, "relay", relayed);
-	json_put_array(w, "links");
-	for (x.all = true; next_link(&x);) {
+	for (; x.member < x.t->global->n; x.member++) {
+		if (!look_at(&x, &x.t->global->member[x.member]))
+			continue;
 		json_write_object(w);
 		json_put_string(w, "table", x.t->t.name);
 		json_put_string(w, "from", x.link.region);
-		json_put_str(w, "state", relayed && !x.reported ? "unknown" : states[x.link.state]);
+		json_put_str(w, "state", x.relayed && !x.reported ? "unknown" : states[x.link.state]);
 		json_write_name(w, "lag_ms");
 		if (x.reported)
 			json_write_u64(w, x.link.lag_ms);
@@ -330,6 +354,18 @@ void links_write(const struct autoadmin *a, struct json_write *w, bool relayed)
 			json_put_bool(w, x.link.hint == MSG_LINK_SILENT ? "silent" : "earlier", true);
 		json_write_object_end(w);
 	}
+}
+
+void links_write(const struct autoadmin *a, struct json_write *w, bool relayed,
+                 const struct autoadmin_table *const *tables, size_t n)
+{
+	if (a->state->globals == NULL)
+		return;
+	json_put_bool(w, "relay", relayed);
+	json_put_array(w, "links");
+	for (size_t i = 0; i < n; i++)
+		if (state_global(a, tables[i]->t.id) != NULL)
+			write_links_of(w, (struct walk){ .a = a, .relayed = relayed, .all = true, .t = tables[i] });
 	json_write_array_end(w);
 }
 
@@ -354,10 +390,13 @@ void links_metrics(const struct autoadmin *a, struct buf *out, bool relayed)
 	struct metrics_row *rows;
 	size_t n = 0;
 
-	for (struct walk w = begin_walk(a, relayed); next_link(&w);)
-		MEM_PUSH(v, n,
-		         (struct labelled){ w.link, mem_fmt("table=\"%.*s\",from=\"%.*s\"", BYTES_ARG(w.t->t.name),
-		                                            BYTES_ARG(w.link.region)) });
+	for (int troubled = 1; troubled >= 0; troubled--)
+		for (struct walk w = begin_walk(a, relayed); n < METRICS_LINKS_MAX && next_link(&w);)
+			if (is_troubled(a, &w.link) == troubled)
+				MEM_PUSH(v, n,
+				         (struct labelled){ w.link, mem_fmt("table=\"%.*s\",from=\"%.*s\"",
+				                                            BYTES_ARG(w.t->t.name),
+				                                            BYTES_ARG(w.link.region)) });
 	rows = mem_new(2 * n * sizeof *rows);
 	for (size_t i = 0; i < n; i++) {
 		rows[i] = (struct metrics_row)METRICS_CALL_TIME(

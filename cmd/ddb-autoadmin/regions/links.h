@@ -18,10 +18,13 @@ struct links {
 	uint64_t judged_at;
 };
 
-void links_report(struct autoadmin *a, struct bytes reports); /* list of relay_report; it replaces the one before */
+/* A page of relay_report.  After the last one, links that no page had are forgotten. */
+void links_report(struct autoadmin *a, struct bytes reports, bool more);
 /* relayed: a relay holds the lease. */
 void links_tick(struct autoadmin *a, bool relayed);
-void links_write(const struct autoadmin *a, struct json_write *w, bool relayed); /* the report's "relay" and "links" */
+/* The members "relay" and "links" of the report or of a page, for these tables. */
+void links_write(const struct autoadmin *a, struct json_write *w, bool relayed,
+                 const struct autoadmin_table *const *tables, size_t n);
 void links_metrics(const struct autoadmin *a, struct buf *out, bool relayed);
 /* Do the writes of all its peers reach this global table without delay? */
 bool links_are_current(const struct autoadmin *a, const struct autoadmin_table *t);

@@ -192,7 +192,7 @@ void relays_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const stru
 	*s = (struct sync){ conn, rid, asked->holder, asked->epoch, asked->release, { 0 } };
 	if (is_holder(a, s)) {
 		a->relays->renewed_at = a->now;
-		links_report(a, asked->reports);
+		links_report(a, asked->reports, asked->more);
 		buf_bytes(&s->saves, asked->saves);
 		if (asked->saves.n > 0 || s->release)
 			job = (struct change){ .build = build_saves, .done = on_saved, .arg = s };

@@ -11,6 +11,7 @@
 #include "env/reply.h"
 #include "events/events.h"
 #include "global/rules.h"
+#include "proto/limit_list.h"
 #include "regions/links.h"
 #include "scaling/resize.h"
 
@@ -30,42 +31,21 @@ static bool can_act(const struct autoadmin *a, const struct autoadmin_target *x,
 
 /* --- measuring ---------------------------------------------------------------------------------------------------- */
 
-static int compare_limits(const void *pa, const void *pb)
-{
-	const struct msg_limit *a = pa, *b = pb;
-
-	if (a->table != b->table)
-		return a->table < b->table ? -1 : 1;
-	return a->index != b->index ? (a->index < b->index ? -1 : 1) : a->write - b->write;
-}
-
-/* ddb-gac forgets the limits that nobody uses. */
 void scaler_sample(struct autoadmin *a, struct bytes limits)
 {
-	struct msg_limit *v;
-	struct bytes part;
-	size_t n = 0;
+	struct limit_list all = limit_list_of(limits);
 
-	for (struct bytes rest = limits; msg_list_next(&rest, &part);)
-		n++;
-	v = mem_new(n * sizeof *v);
-	for (n = 0; msg_list_next(&limits, &part);)
-		n += msg_get_limit(part, &v[n], MSG_VERSION);
-	qsort(v, n, sizeof *v, compare_limits);
 	for (struct autoadmin_target *x = a->targets->all; x != NULL; x = x->hh.next) {
-		struct msg_limit like = { .write = x->key.write };
 		const struct msg_limit *found;
 		struct targets_capacity c;
 
 		if (!can_act(a, x, &c))
 			continue;
-		like.table = c.t->t.id;
-		like.index = c.index != NULL ? c.index->id : 0;
-		found = bsearch(&like, v, n, sizeof *v, compare_limits);
+		found = limit_list_find(&all, c.t->t.id, c.index != NULL ? c.index->id : 0, x->key.write);
 		x->sum += found != NULL ? (double)found->used / TOKEN_BUCKET_RATE_UNIT : 0;
 		x->samples++;
 	}
-	free(v);
+	free(all.v);
 }
 
 uint64_t scaler_sample_ms(const struct autoadmin *a)

@@ -3,8 +3,9 @@
 #include "base/log.h"
 
 #define STEADY_MS (MSG_RELAY_LEASE_MS / 6)
-#define CHANGING_MS 100            /* somebody waits for a replica to come or go */
-#define SAVES_BYTES_MAX (1u << 20) /* the one that reaches it is the last */
+#define CHANGING_MS 100              /* somebody waits for a replica to come or go */
+#define SAVES_BYTES_MAX (1u << 20)   /* the one that reaches it is the last */
+#define REPORTS_BYTES_MAX (8u << 20) /* likewise */
 
 static void remove_table(struct lease *l, struct replication *r)
 {
@@ -92,6 +93,21 @@ static void put_saves(struct lease *l, struct buf *saves)
 	}
 }
 
+/* True: some tables are left for the next page. */
+static bool put_reports(struct lease *l, struct buf *reports)
+{
+	for (struct replication *r = l->tables; r != NULL; r = r->hh.next) {
+		if (reports->n >= REPORTS_BYTES_MAX)
+			return true;
+		if (!r->reported)
+			replication_report(r, reports);
+		r->reported = true;
+	}
+	for (struct replication *r = l->tables; r != NULL; r = r->hh.next)
+		r->reported = false;
+	return false;
+}
+
 static void renew(struct lease *l)
 {
 	struct buf saves = { 0 }, reports = { 0 };
@@ -99,14 +115,13 @@ static void renew(struct lease *l)
 	bool changing = false;
 
 	put_saves(l, &saves);
-	for (struct replication *r = l->tables; r != NULL; r = r->hh.next) {
-		replication_report(r, &reports);
+	m.more = put_reports(l, &reports);
+	for (struct replication *r = l->tables; r != NULL; r = r->hh.next)
 		changing |= replication_is_changing(r);
-	}
 	m.saves = buf_view(&saves);
 	m.reports = buf_view(&reports);
 	l->asking = true;
-	l->renew_at = l->shared->calls->now + (changing ? CHANGING_MS : STEADY_MS);
+	l->renew_at = l->shared->calls->now + (changing || m.more ? CHANGING_MS : STEADY_MS);
 	call_admin(l->shared->calls, ENV_AUTOADMIN, admin_relay(&m), on_synced, l);
 	buf_fini(&reports);
 	buf_fini(&saves);

@@ -22,10 +22,10 @@ struct replication_peer {
 
 struct replication {
 	UT_hash_handle hh;
-	uint64_t id;       /* the table's */
-	struct bytes name; /* owned */
-	uint64_t wanted;   /* the newest version of the definition that autoadmin has listed */
-	bool listed;       /* for the owner */
+	uint64_t id;           /* the table's */
+	struct bytes name;     /* owned */
+	uint64_t wanted;       /* the newest version of the definition that autoadmin has listed */
+	bool listed, reported; /* for the owner */
 	struct ask describe;
 	struct retry retry;
 	/* once it has a definition: */

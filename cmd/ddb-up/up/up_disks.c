@@ -42,7 +42,7 @@ static bool tell(struct rpc *l, const struct up_child *c)
 	char *text = mem_fmt("the disk of node %s hangs: the node waits for it, and answers nothing; see the log of "
 	                     "that host's kernel",
 	                     c->node);
-	const struct msg_trouble m = { BYTES_LIT("disk"), bytes_str(c->node), bytes_str(is_blocked(c) ? text : "") };
+	const struct msg_trouble m = { BYTES_LIT("disk"), bytes_str(c->node), bytes_str(is_blocked(c) ? text : ""), 0 };
 	const struct rpc_admin q = { .request = admin_trouble(&m), .patience_ms = TELL_MS, .answer_ms = ANSWER_MS };
 	enum result result = rpc_admin_tell(l, &c->up->cluster, &q);
 

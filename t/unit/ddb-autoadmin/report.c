@@ -44,6 +44,10 @@ TEST(a_report_has_all_tables_or_none)
 	CHECK(!fleet.h.more && told.tables_n == TABLES);
 	ask(admin_limited(admin_status(), 3 * PARTS));
 	CHECK(fleet.h.more && told.tables_n == 0 && told.nodes_n == 3);
+	ask(admin_limited(admin_status(), TABLES * PARTS - 1));
+	CHECK(fleet.h.more && told.tables_n == 0);
+	ask(admin_limited(admin_status_tables(&(struct msg_tables_after){ 0 }), 1));
+	CHECK(fleet.h.more && told.tables_n == 1);
 	end();
 }
 

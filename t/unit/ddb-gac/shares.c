@@ -4,11 +4,15 @@
  */
 #include "cmd/ddb-gac/shares.h"
 
+#include <stdlib.h>
+
 #include "data/token_bucket.h"
 #include "check.h"
 #include "cmd/ddb-router/throttle/quota.h"
 #include "base/prng.h"
 #include "base/mem.h"
+#include "net/net_frame.h"
+#include "proto/limit_list.h"
 
 #define ROUTERS 8
 #define TABLES 20
@@ -288,9 +292,29 @@ TEST(a_router_whose_requests_have_paused_serves_a_burst)
 	fleet_fini();
 }
 
+TEST(the_list_of_all_limits_fits_into_a_frame)
+{
+	static const uint8_t name[255];
+	struct msg_use use = { .units = 1, .refused = 1, .name = { name, sizeof name } };
+	struct shares *s = shares_new();
+	struct buf list = { 0 };
+	struct limit_list all;
+
+	for (use.table = 0; use.table < SHARES_LIMITS_MAX; use.table++)
+		shares_ask(s, 1, &use, 1000);
+	shares_print(s, 1000, &list);
+	all = limit_list_of(buf_view(&list));
+	CHECK(all.n == SHARES_LIMITS_MAX && list.n < NET_FRAME_BYTES_MAX - 1024);
+	CHECK_INT(limit_list_find(&all, 7, 0, false)->name.n, sizeof name);
+	CHECK(limit_list_find(&all, 7, 0, true) == NULL);
+	free(all.v);
+	buf_fini(&list);
+	shares_free(s);
+}
+
 #define TESTS X(unused_capacity_serves_bursts) X(tables_get_their_figures_wherever_requests_come_in) X(hardly_anything_is_refused_below_the_limit) \
 	X(without_any_gac_shares_go_on) X(without_any_gac_the_limit_moves_with_the_requests) X(a_new_gac_learns_what_was_used_before_a_pause) \
 	X(a_router_alone_keeps_the_limit) X(idle_limits_are_forgotten) X(a_new_figure_counts_at_once) \
-	X(a_router_whose_requests_have_paused_serves_a_burst)
+	X(a_router_whose_requests_have_paused_serves_a_burst) X(the_list_of_all_limits_fits_into_a_frame)
 
 CHECK_MAIN(TESTS)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "access/access_client.h"
+#include "admin/cluster_state.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -68,7 +69,16 @@ static struct bytes ask_once(struct links *l, struct admin_request request)
 
 void links_fetch(struct links *l)
 {
-	json_member(ask_once(l, admin_report()), "links", &l->list);
+	struct bytes report = ask_once(l, admin_report());
+	struct cluster_state paged = { 0 };
+
+	if (json_member(report, "links", &l->list) && bytes_is(l->list, "[]") && cluster_state_parse(&paged, report) &&
+	    cluster_state_add_tables(&paged, l->rpc, &l->cluster)) {
+		l->answer.max = CLUSTER_STATE_BYTES_MAX;
+		buf_set(&l->answer, json_member_find(buf_view(&paged.json), BYTES_LIT("links")));
+		l->list = buf_view(&l->answer);
+	}
+	cluster_state_fini(&paged);
 }
 
 bool links_find(const struct links *l, const char *from, struct bytes *link)

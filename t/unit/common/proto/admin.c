@@ -2,21 +2,24 @@
 #include "proto/admin.h"
 
 #include "check.h"
+#include "proto/msg_compat.h"
 
+#define RELEASED 9
 #define ONE "\1\0\0\0\0\0\0\0"
 #define TWO "\2\0\0\0\0\0\0\0"
 #define T BYTES_LIT("t")
 
 static bool sends(struct admin_request r, const char *verb, const char *name, struct bytes body)
 {
-	struct buf b = { 0 };
+	struct buf b = { 0 }, old = { 0 };
 	struct msg_admin m;
 	bool same;
 
 	admin_put(&b, &r);
-	same = msg_get_admin(buf_view(&b), &m, MSG_VERSION) && bytes_is(m.verb, verb) && bytes_is(m.name, name) &&
-	       bytes_eq(m.body, body);
+	same = msg_get_admin(msg_compat_down(MSG_admin, buf_view(&b), RELEASED, &old), &m, RELEASED) && bytes_is(m.verb, verb) &&
+	       bytes_is(m.name, name) && bytes_eq(m.body, body);
 	buf_fini(&b);
+	buf_fini(&old);
 	return same;
 }
 

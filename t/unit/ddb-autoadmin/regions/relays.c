@@ -28,7 +28,7 @@ static uint64_t save(struct region *r, uint64_t holder, uint64_t epoch, uint64_t
 
 	MSG_LIST_PUT(&saves, relay_progress, (&(struct msg_relay_progress){ .table = region_table(r)->t.id, .members = mark }),
 	             MSG_VERSION);
-	epoch = sync_with(r, (struct msg_relay_sync){ holder, epoch, release, buf_view(&saves), BYTES_NONE });
+	epoch = sync_with(r, (struct msg_relay_sync){ holder, epoch, release, buf_view(&saves), BYTES_NONE, 0 });
 	buf_fini(&saves);
 	return epoch;
 }
@@ -150,6 +150,20 @@ static bool exports(struct region *r, const char *line)
 	return strstr(region_text(r), line) != NULL;
 }
 
+TEST(a_link_is_forgotten_only_if_no_page_of_a_report_has_it)
+{
+	struct region r[2], *a = &r[0];
+
+	regions_start(r, 2, ON_DEMAND);
+	renew(a, 11, 0);
+	report_for(a, 1, MSG_LINK_FOLLOWING, 5);
+	sync_with(a, (struct msg_relay_sync){ .holder = 11, .epoch = 1, .more = 1 });
+	CHECK(region_reports(a, "'state':'following'"));
+	renew(a, 11, 1);
+	CHECK(region_reports(a, "'state':'unknown'"));
+	regions_stop(r, 2);
+}
+
 TEST(a_link_that_keeps_failing_or_lags_is_a_trouble)
 {
 	struct region r[2], *a = &r[0];
@@ -217,6 +231,7 @@ CHECK_MAIN(X(one_relay_holds_the_lease_until_it_stops_renewing_it)
            X(a_new_autoadmin_has_the_saves_and_gives_the_holder_a_whole_lease)
            X(a_released_lease_is_free_after_a_restart_and_the_lag_is_unknown)
            X(saves_go_when_the_table_is_deleted_or_becomes_plain)
+           X(a_link_is_forgotten_only_if_no_page_of_a_report_has_it)
            X(a_link_that_keeps_failing_or_lags_is_a_trouble)
            X(a_global_table_without_a_relay_is_a_trouble)
            X(a_new_replica_that_was_given_up_says_why_it_has_failed)
