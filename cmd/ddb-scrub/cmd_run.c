@@ -14,10 +14,12 @@
 #include "partition.h"
 #include "progress.h"
 #include "regions.h"
+#include "repairs.h"
 #include "store_check.h"
 #include "units.h"
 
 #define SAVE_MS 1000
+#define REPAIR_MS 10000 /* a longer repair is confirmed by the next run */
 
 struct run {
 	struct scrub s;
@@ -177,6 +179,8 @@ static int run(struct run *r, uint64_t jitter_ms, uint64_t max_ms)
 	begin_pass(r);
 	code = check_all(r);
 	log_progress("%s", "");
+	if (r->s.level != SCRUB_REGIONS)
+		repairs_confirm(&r->s, &r->units, r->found > 0 ? REPAIR_MS : 0);
 	saved = scrub_save(&r->s);
 	if (r->found > 0)
 		return DDB_EXIT_NEGATIVE; /* findings take precedence over errors */

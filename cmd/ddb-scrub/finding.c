@@ -323,16 +323,23 @@ static void move_to_resolved(const struct scrub *s, const char *id)
 	free(to);
 }
 
-static void resolve_one(void *arg, struct bytes item, bool open)
+void finding_close_saved(const struct scrub *s, struct bytes item)
 {
-	struct resolving *r = arg;
 	struct bytes id = attr_string(item, "id");
 	char name[FINDING_ID_MAX];
 
-	if (!open || id.n >= sizeof name || !is_resolved(r, item))
+	if (id.n >= sizeof name)
 		return;
 	snprintf(name, sizeof name, "%.*s", BYTES_ARG(id));
-	move_to_resolved(r->s, name);
+	move_to_resolved(s, name);
+}
+
+static void resolve_one(void *arg, struct bytes item, bool open)
+{
+	const struct resolving *r = arg;
+
+	if (open && is_resolved(r, item))
+		finding_close_saved(r->s, item);
 }
 
 void finding_close(struct scrub *s, const struct finding *f)

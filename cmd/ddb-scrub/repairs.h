@@ -1,0 +1,10 @@
+/* repairs: resolves the findings of damage that the nodes have repaired.  The next pass may be a week away. */
+#ifndef SCRUB_REPAIRS_H
+#define SCRUB_REPAIRS_H
+
+#include "units.h"
+
+/* Waits up to wait_ms for the files on this host, and then verifies the damaged partitions again. */
+void repairs_confirm(struct scrub *s, const struct units *units, uint64_t wait_ms);
+
+#endif
