@@ -276,8 +276,9 @@ static int show_run(const char *path, uint64_t *losses)
 	bool sst = run_is_sst(path);
 	struct run *r = sst ? run_open_sst(path, number, NULL) : run_open(path, number, true);
 	int code = r == NULL ? DDB_EXIT_IO
-	           : sst     ? run_find_remains(r, &(struct run_remains){ show_run_row, note_lost_block, &s, false })
-	                     : show_sql_run(r, &s);
+	           : sst     ? run_find_remains(
+                                   r, &(struct run_remains){ .row = show_run_row, .lost = note_lost_block, .arg = &s })
+	                 : show_sql_run(r, &s);
 
 	run_close(r);
 	buf_fini(&s.large);

@@ -90,6 +90,7 @@ static void read_all(struct bytes file)
 {
 	struct sst_context context = { .fetcher = fetch_new(1, NULL, NULL), .cache = cache_new(1000) };
 	int fd = memfd_create("run", MFD_CLOEXEC);
+	struct buf outline = { 0 };
 	struct bytes locked;
 	char path[32];
 	struct sst *t;
@@ -101,7 +102,8 @@ static void read_all(struct bytes file)
 	walk(t, BYTES_LIT("k"), false);
 	walk(t, BYTES_LIT("k"), true);
 	assert(sst_locked(t, &locked) == 0 || locked.n == 0);
-	assert(sst_salvage(t, &(struct sst_salvage){ take_block, ignore, &(uint64_t){ 0 }, true }) != SST_MISSED);
+	assert(sst_salvage(t, &(struct sst_salvage){ take_block, ignore, &(uint64_t){ 0 }, true, &outline }) != SST_MISSED);
+	buf_fini(&outline);
 	sst_close(t);
 	sst_context_fini(&context);
 	cache_free(context.cache);

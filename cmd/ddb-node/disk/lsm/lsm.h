@@ -83,6 +83,8 @@ struct lsm_saved *lsm_saved_find(struct lsm *s, lsm_saved_fits *fits, void *arg)
  * Frees saved.  False after logging why.
  */
 bool lsm_saved_take_over(struct lsm_saved *saved);
+/* Adds the ranges in the content of its file `gaps`.  False: that is malformed. */
+bool lsm_saved_parse_gaps(struct bytes file, uint32_t next_space, struct holes **out);
 
 /* From now on large rows are written to blob files, which versions below FORMAT_LEVEL_LARGE_ROWS cannot read. */
 void lsm_blob_allow(struct lsm *s);
@@ -90,7 +92,7 @@ void lsm_blob_allow(struct lsm *s);
 /* From now on runs are written in format 2, which versions below FORMAT_LEVEL_SST cannot read. */
 void lsm_sst_allow(struct lsm *s);
 
-/* From now on the manifest has a backup, which versions below FORMAT_LEVEL_REDUNDANCY do not know. */
+/* From now on the manifest has a backup, and runs have outlines.  Both belong to FORMAT_LEVEL_REDUNDANCY. */
 void lsm_backup_allow(struct lsm *s);
 void lsm_examine_manifest(struct lsm *s); /* mends it from that backup, if it is damaged.  The disk must have room */
 

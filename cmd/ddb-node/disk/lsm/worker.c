@@ -242,6 +242,7 @@ static int run_short_job(struct worker *w, struct lsm_job *job)
 		job->mended = manifest_was_mended(w->manifest);
 		break;
 	case LSM_JOB_BACKUP:
+		w->outlines = true;
 		return manifest_backup_allow(w->manifest);
 	case LSM_JOB_FLUSH:
 	case LSM_JOB_COMPACT:

@@ -114,6 +114,8 @@ int worker_output_begin(struct worker *w, struct worker_output *r, const struct 
 	name = mem_fmt("%s" SUFFIX_NEW, r->info.file);
 	path = mem_fmt("%s/%s", w->dir, name);
 	r->writer = sst ? run_create_sst(w->dir, w->fd, name, number, key) : run_create(path, number, bytes, row_bytes);
+	if (r->writer != NULL && w->outlines)
+		run_with_outline(r->writer);
 	free(name);
 	free(path);
 	return r->writer != NULL ? 0 : -1;

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "disk/lsm/lsm_search.h"
 #include "disk/lsm/worker.h"
+#include "disk/run/run_outline.h"
 #include "disk/run/run_salvage.h"
 #include "home/home.h"
 
@@ -72,10 +73,14 @@ int worker_salvage_run(struct worker *w, struct lsm_job *job)
 {
 	struct salvaging s = { .w = w, .job = job, .run = &job->input[0]->info };
 	char *path = mem_fmt("%s/%s", w->dir, s.run->file);
+	struct buf outline = { 0 };
 	int r;
 
 	worker_compact_abort(w); /* it may have this run as its input, and requests cannot wait for its end */
-	r = run_salvage(path, s.run, (struct run_remains){ .row = keep_row, .lost = lose_range, .arg = &s });
+	r = run_salvage(path, s.run,
+	                (struct run_remains){ .row = keep_row, .lost = lose_range, .arg = &s, .outline = &outline });
+	run_outline_narrow(buf_view(&outline), &job->holes);
+	buf_fini(&outline);
 	if (r == 0 && s.to.writer != NULL) {
 		MEM_PUSH(job->made, job->nmade, (struct manifest_run){ 0 });
 		r = worker_output_end(w, &s.to, job->made);

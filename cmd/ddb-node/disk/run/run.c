@@ -350,7 +350,7 @@ static int pass_rows_on(void *arg, struct bytes rows)
 int run_find_remains(struct run *r, const struct run_remains *to)
 {
 	struct search s = { .to = to };
-	int rc = sst_salvage(r->sst, &(struct sst_salvage){ pass_rows_on, note_loss, &s, to->strict });
+	int rc = sst_salvage(r->sst, &(struct sst_salvage){ pass_rows_on, note_loss, &s, to->strict, to->outline });
 
 	if (rc == SST_FAILED && errno != 0)
 		log_err("%s: read: %m", r->path);

@@ -37,6 +37,7 @@ struct run_writer;
 struct run_writer *run_create_sst(const char *dir, int dir_fd, const char *name, uint64_t number, uint64_t key);
 /* In format 1.  bytes and row_bytes: the expected size of the run and of one row.  They decide the page size. */
 struct run_writer *run_create(const char *path, uint64_t number, uint64_t bytes, size_t row_bytes);
+void run_with_outline(struct run_writer *w);                           /* before the first row; format 1 has none */
 int run_add(struct run_writer *w, struct bytes key, struct bytes row); /* keys ascend */
 uint64_t run_written(const struct run_writer *w);                      /* bytes of rows so far */
 uint64_t run_written_locked(const struct run_writer *w);               /* rows that a transaction has locked */
@@ -109,7 +110,8 @@ struct run_remains {
 	int (*row)(void *arg, struct bytes key, struct bytes row);      /* may be NULL; other than 0 ends the search */
 	void (*lost)(void *arg, struct bytes from, struct bytes until); /* as `each` of run_check */
 	void *arg;
-	bool strict; /* the lost rows will be given up, so an error that may pass ends the search */
+	bool strict;         /* the lost rows will be given up, so an error that may pass ends the search */
+	struct buf *outline; /* NULL, or it gets the run's outline (run_outline.h), if that is sound */
 };
 
 /* Goes through the sound rows and the lost key ranges of an SST, in order.  Returns 0, -1, or the result of `row`. */

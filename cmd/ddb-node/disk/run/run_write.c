@@ -7,6 +7,7 @@
 #include "disk/run/append_file.h"
 #include "disk/run/blob.h"
 #include "disk/run/run_format.h"
+#include "disk/run/run_outline.h"
 #include "disk/sqlite/sql_run.h"
 #include "disk/sqlite/sql_vfs.h"
 #include "store/system_row.h"
@@ -18,6 +19,8 @@ struct run_writer { /* it has either sql, or sst and file */
 	struct sst_write *sst;
 	struct append_file file;
 	uint64_t number, bytes, locked;
+	bool outlined;
+	struct run_outline outline;
 	bool in_collection;
 	uint8_t collection[RUN_COLLECTION_BYTES]; /* the last one that the filter has got */
 };
@@ -41,6 +44,11 @@ struct run_writer *run_create_sst(const char *dir, int dir_fd, const char *name,
 	return NULL;
 }
 
+void run_with_outline(struct run_writer *w)
+{
+	w->outlined = true;
+}
+
 void run_abort(struct run_writer *w)
 {
 	if (w == NULL)
@@ -49,6 +57,7 @@ void run_abort(struct run_writer *w)
 	if (w->sst != NULL)
 		append_file_close(&w->file);
 	sst_write_free(w->sst);
+	buf_fini(&w->outline.ranges);
 	free(w);
 }
 
@@ -102,6 +111,8 @@ int run_add(struct run_writer *w, struct bytes key, struct bytes row)
 	if (w->sql != NULL)
 		return sql_run_add(w->sql, &r);
 	sst_write_add(w->sst, &r);
+	if (w->outlined)
+		run_outline_add(&w->outline, key, r.in_order);
 	return sst_write_output(w->sst)->n >= WRITE_BYTES ? write_output(w) : 0;
 }
 
@@ -123,7 +134,7 @@ int run_finish(struct run_writer *w)
 		r = sql_run_finish(w->sql);
 		w->sql = NULL;
 	} else {
-		sst_write_end(w->sst);
+		sst_write_end(w->sst, buf_view(&w->outline.ranges));
 		r = write_output(w) == 0 ? append_file_end(&w->file, w->number) : -1;
 	}
 	run_abort(w);

@@ -61,7 +61,8 @@ struct sst_salvage {
 	int (*block)(void *arg, struct bytes rows); /* a sound one; a result other than 0 ends the search */
 	void (*lost)(void *arg);                    /* blocks are missing here */
 	void *arg;
-	bool strict; /* a failed read is SST_FAILED, unless fetch_salvage takes it for damage */
+	bool strict;         /* a failed read is SST_FAILED, unless fetch_salvage takes it for damage */
+	struct buf *outline; /* NULL, or it gets the content of that part, if there is a sound one */
 };
 
 /* Finds all sound blocks, in order, without index or summary.  Returns 0, a trouble, or the result of `block`. */

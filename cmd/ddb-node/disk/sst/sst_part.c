@@ -74,7 +74,7 @@ size_t sst_part_length(const uint8_t *head)
 {
 	uint32_t n = load_u32(head + LENGTH_AT);
 
-	if (head[KIND_AT] < SST_PART_BLOCK || head[KIND_AT] > SST_PART_STAMP ||
+	if (head[KIND_AT] < SST_PART_BLOCK || head[KIND_AT] > SST_PART_OUTLINE ||
 	    (head[CODEC_AT] & ~CODEC_SEALED) > CODEC_ZSTD || n > SST_PART_BYTES_MAX - SST_PART_HEAD_BYTES)
 		return 0;
 	return SST_PART_HEAD_BYTES + n;

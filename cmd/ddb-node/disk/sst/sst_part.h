@@ -26,6 +26,7 @@ enum sst_part_kind {
 	SST_PART_INDEX = 5,
 	SST_PART_SUMMARY = 6,
 	SST_PART_STAMP = 7, /* is never encrypted */
+	SST_PART_OUTLINE = 8,
 };
 
 struct sst_part_place {

@@ -87,13 +87,29 @@ static int find_stamp(struct search *s)
 	return rc == SST_DAMAGED ? 0 : rc;
 }
 
+/* Without it only more keys count as lost, so no error matters here. */
+static void find_outline(struct search *s, uint64_t at, struct buf *out)
+{
+	enum sst_part_kind kind;
+	size_t n;
+
+	s->strict = false;
+	for (; out->n == 0 && at + SST_PART_HEAD_BYTES <= s->size; at += n) {
+		struct cache_item *part = part_at(s, at, &n, &kind);
+
+		if (part != NULL && kind == SST_PART_OUTLINE)
+			buf_bytes(out, cache_item_bytes(part));
+		cache_item_release(part);
+	}
+}
+
 int sst_salvage(struct sst *t, const struct sst_salvage *to)
 {
 	struct search s = { .sst = t, .window.max = SST_PART_BYTES_MAX, .strict = to->strict };
 	enum sst_part_kind kind = SST_PART_BLOCK;
 	bool lost = false;
 	uint64_t at;
-	size_t n;
+	size_t n = 0;
 	int rc;
 
 	if (fetch_size(t->file, &s.size) != FETCH_OK &&
@@ -119,6 +135,8 @@ int sst_salvage(struct sst *t, const struct sst_salvage *to)
 	}
 	if (rc == 0 && kind != SST_PART_LAST_BLOCK)
 		to->lost(to->arg);
+	if (rc == 0 && s.error == 0 && to->outline != NULL)
+		find_outline(&s, at - n, to->outline);
 	buf_fini(&s.window);
 	errno = s.error;
 	return s.error != 0 ? SST_FAILED : rc;

@@ -6,6 +6,7 @@
 #include <zstd.h>
 
 #include "base/mem.h"
+#include "disk/sector.h"
 #include "disk/sst/sst_hashed.h"
 #include "disk/sst/sst_index.h"
 #include "disk/sst/sst_part.h"
@@ -214,13 +215,23 @@ static void add_to_summary(struct sst_write *w, struct sst_index_writer *pages, 
 	buf_lenbytes(summary, buf_view(&w->content));
 }
 
-void sst_write_end(struct sst_write *w)
+/* A bad sector must not take a block and the outline together. */
+static void put_outline(struct sst_write *w, struct bytes outline, uint64_t blocks_end)
+{
+	for (; w->length < roundup(blocks_end, SECTOR_BYTES); w->length++)
+		buf_u8(&w->out, 0);
+	put_part(w, SST_PART_OUTLINE, outline);
+}
+
+void sst_write_end(struct sst_write *w, struct bytes outline)
 {
 	struct sst_index_writer pages = { .keys.max = UNBOUNDED };
 	struct buf summary = { .max = UNBOUNDED };
 	struct fetch_range part;
+	uint64_t blocks_end;
 
 	end_block(w, SST_PART_LAST_BLOCK);
+	blocks_end = w->length;
 	buf_u32(&summary, put_filter(w, &pages));
 	add_to_summary(w, &pages, &summary);
 	put_sizes(w, &pages);
@@ -228,6 +239,8 @@ void sst_write_end(struct sst_write *w)
 	put_index(w, &pages);
 	add_to_summary(w, &pages, &summary);
 	buf_lenbytes(&summary, buf_view(&w->locked));
+	if (outline.n > 0)
+		put_outline(w, outline, blocks_end);
 	part = put_part(w, SST_PART_SUMMARY, buf_view(&summary));
 	if (w->cipher != NULL)
 		put_stamp(w);

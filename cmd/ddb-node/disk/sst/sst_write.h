@@ -23,7 +23,7 @@ void sst_write_free(struct sst_write *w);
 
 void sst_write_add(struct sst_write *w, const struct sst_write_row *r); /* keys ascend */
 void sst_write_add_hash(struct sst_write *w, uint64_t hash);            /* one more for the filter */
-void sst_write_end(struct sst_write *w);
+void sst_write_end(struct sst_write *w, struct bytes outline);          /* outline: for sst_salvage; may be empty */
 
 /* The next bytes of the file.  The caller clears the buffer whenever it has written them. */
 struct buf *sst_write_output(struct sst_write *w);

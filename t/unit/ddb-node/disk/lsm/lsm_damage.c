@@ -3,7 +3,9 @@
 
 #include <signal.h>
 #include <sqlite3.h>
+#include <stdatomic.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 
 #include "base/fault.h"
@@ -19,6 +21,17 @@
 static uint64_t store_key;
 static bool format_1;
 static char newer[512]; /* the path of the newer of two runs */
+
+static atomic_bool disk_is_full;
+
+/* Replaces that of the C library. */
+int statvfs(const char *path, struct statvfs *out)
+{
+	(void)path;
+	*out = (struct statvfs){ .f_frsize = 4096, .f_blocks = 1u << 24 };
+	out->f_bfree = out->f_bavail = disk_is_full ? 1 : out->f_blocks;
+	return 0;
+}
 
 static const char *key_of(unsigned i)
 {
@@ -185,11 +198,71 @@ TEST(a_short_or_missing_run_is_a_larger_hole)
 	mend_and_stop(&b);
 }
 
+/* Returns how many of the four rows that the run does not have are refused. */
+static unsigned collateral_of_small_run(bool outlined)
+{
+	struct bench b;
+	unsigned n;
+
+	start(&b);
+	for (uint64_t group = 1; group <= 3; group++) {
+		apply_one(&b, group, 1, "a", "old");
+		apply_one(&b, group, 2, "z", "old");
+	}
+	WAIT(&b, b.applied == 6);
+	restart(&b);
+	if (outlined)
+		lsm_backup_allow(b.s);
+	apply_one(&b, 1, 3, "a", "new");
+	apply_one(&b, 3, 3, "z", NULL);
+	WAIT(&b, b.applied == 2);
+	restart(&b);
+	snprintf(newer, sizeof newer, "%s/%s", b.dir, lsm_view_run(b.s->view, 0)->info.file);
+	bad_sector(newer, 0, 4096);
+	get(&b, 1, "a");
+	await_salvage(&b);
+	restart(&b);
+	CHECK(*get(&b, 1, "a") == '?' && *get(&b, 3, "z") == '?');
+	n = *get(&b, 1, "z") == '?';
+	n += *get(&b, 2, "a") == '?';
+	n += *get(&b, 2, "z") == '?';
+	n += *get(&b, 3, "a") == '?';
+	stop(&b);
+	return n;
+}
+
+TEST(a_bad_sector_in_a_small_run_costs_only_the_keys_that_it_had)
+{
+	CHECK_INT(collateral_of_small_run(false), 4);
+	CHECK_INT(collateral_of_small_run(true), 0);
+}
+
+TEST(a_salvage_waits_for_room_while_the_sound_blocks_serve)
+{
+	struct bench b;
+	unsigned lost;
+
+	flip(begin(&b) / 2);
+	disk_is_full = true;
+	lost = refused(&b, G, 0, ROWS);
+	CHECK(lost > 0 && lost < BLOCK_ROWS_MAX);
+	lsm_reclaim(b.s, true);
+	await_salvage(&b);
+	CHECK(lsm_salvage_lacks_room(b.s) && b.holed == 0);
+	disk_is_full = false;
+	lsm_reclaim(b.s, false);
+	WAIT(&b, b.holed == 1);
+	CHECK(!lsm_salvage_lacks_room(b.s));
+	CHECK_INT(refused(&b, G, 0, ROWS), lost);
+	mend_and_stop(&b);
+}
+
 TEST(the_same_holds_under_a_key_and_in_format_1)
 {
 	store_key = keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ 1 });
 	test_a_flipped_bit_costs_one_block_until_it_is_mended();
 	test_a_bad_sector_costs_the_blocks_in_it_and_none_behind_them();
+	test_a_bad_sector_in_a_small_run_costs_only_the_keys_that_it_had();
 	store_key = KEYRING_NONE;
 	format_1 = true;
 	test_a_flipped_bit_costs_one_block_until_it_is_mended();
@@ -349,9 +422,92 @@ TEST(what_an_earlier_version_has_saved_stays_while_a_group_lacks_its_rows)
 	stop(&b);
 }
 
+/* Leaves the store closed, as an earlier version does after damage: the group has no rows, and left-1 has its runs. */
+static void save_damaged_store(struct bench *b)
+{
+	char *copy;
+
+	flip(begin(b) / 2);
+	lsm_close(b->s);
+	b->s = NULL;
+	copy = mem_fmt("cd %s && mkdir left-1 && cp 0* left-1", b->dir);
+	CHECK_INT(system(copy), 0);
+	give_up_rows(b, G);
+	free(copy);
+}
+
+static bool always_fits(void *arg, uint64_t group, uint64_t applied)
+{
+	(void)arg, (void)group, (void)applied;
+	return true;
+}
+
+/* fault: NULL, or one that is armed just before.  False: the rows are still to be taken over. */
+static bool take_over(struct bench *b, const char *fault)
+{
+	struct lsm_saved *saved;
+
+	restart(b);
+	saved = lsm_saved_find(b->s, always_fits, NULL);
+	lsm_close(b->s);
+	b->s = NULL;
+	if (fault != NULL)
+		CHECK_INT(fault_arm(fault), 0);
+	return saved == NULL || lsm_saved_take_over(saved);
+}
+
+static void take_over_and_stop(struct bench *b)
+{
+	unsigned lost;
+
+	CHECK(take_over(b, NULL));
+	restart(b);
+	lost = refused(b, G, 0, ROWS);
+	CHECK(lost > 0 && lost < BLOCK_ROWS_MAX);
+	CHECK(file_exists(b->dir, "left-1"));
+	mend(b, G);
+	CHECK_INT(refused(b, G, 0, ROWS), 0);
+	lsm_reclaim(b->s, false);
+	WAIT(b, !file_exists(b->dir, "left-1"));
+	stop(b);
+}
+
+TEST(saved_rows_stay_until_the_disk_has_room_for_them)
+{
+	struct bench b;
+
+	save_damaged_store(&b);
+	disk_is_full = true;
+	CHECK(!take_over(&b, NULL));
+	disk_is_full = false;
+	CHECK(!take_over(&b, "store.publish:ENOSPC:2"));
+	take_over_and_stop(&b);
+}
+
+TEST(saved_rows_outlast_a_crash_while_they_are_taken_over)
+{
+	static const char *const faults[] = { "store.publish:kill:1", "store.publish:kill:2", "store.dirsync:kill:2", "store.commit:kill:1" };
+
+	for (size_t i = 0; i < ARRAY_LEN(faults); i++) {
+		struct bench b;
+		int status;
+		pid_t pid;
+
+		save_damaged_store(&b);
+		fflush(NULL);
+		pid = fork();
+		if (pid == 0)
+			_exit(take_over(&b, faults[i]));
+		CHECK(waitpid(pid, &status, 0) == pid && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
+		take_over_and_stop(&b);
+	}
+}
+
 CHECK_MAIN(X(a_flipped_bit_costs_one_block_until_it_is_mended)
 	X(a_bad_sector_costs_the_blocks_in_it_and_none_behind_them)
 	X(a_short_or_missing_run_is_a_larger_hole)
+	X(a_bad_sector_in_a_small_run_costs_only_the_keys_that_it_had)
+	X(a_salvage_waits_for_room_while_the_sound_blocks_serve)
 	X(the_same_holds_under_a_key_and_in_format_1)
 	X(a_batch_goes_on_past_a_damaged_table_of_sizes_and_the_counts_become_exact)
 	X(compaction_meets_damage_and_goes_on_across_the_hole)
@@ -359,4 +515,6 @@ CHECK_MAIN(X(a_flipped_bit_costs_one_block_until_it_is_mended)
 	X(a_hole_is_listed_as_a_missing_run)
 	X(a_crash_at_any_step_brings_no_old_row_back)
 	X(an_error_that_passes_loses_nothing)
+	X(saved_rows_stay_until_the_disk_has_room_for_them)
+	X(saved_rows_outlast_a_crash_while_they_are_taken_over)
 	X(what_an_earlier_version_has_saved_stays_while_a_group_lacks_its_rows))
