@@ -94,6 +94,7 @@ only_a_range_is_lost() {
 	assert [ "$(wc -l <after)" -gt 570 ]
 }
 
+# bats test_tags=long
 @test "rescue: the only replica loses a damaged range, which a scan has met, and keeps the rest" {
 	fill --replicas 1
 	trim_and_stop
@@ -138,6 +139,7 @@ only_a_range_is_lost() {
 	ddb rescue --yes --accept-loss --json >report
 	works_with_what_is_left
 	assert [ "$(wc -l <after)" -gt 540 ]
+	assert_equal "$(ddb tail items --from start --once | wc -l)" $((5 * 600 + 2))
 }
 
 store_alone_is_rescued() { # NAME

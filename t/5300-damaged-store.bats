@@ -354,18 +354,23 @@ add_large_item_and_split() {
 	compgen -G "$DDB_HOME/node-a/store/*.blob"
 }
 
-repair_of_release_is_finished() { # [OPTION...]
-	local released node file eighths=1
-	expect_faults
-	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
-	PATH=$released:$PATH fill_and_stop "$@"
-	PATH=$released:$PATH add_large_item_and_split
+all_give_up_rows() { # RELEASE
+	local released=$1 node file eighths=1
 	for node in a b c; do
 		file=$(find "$DDB_HOME/node-$node/store" -name '*.run' -size +8k | sort | tail -1)
 		flip_bit "$file" $(($(stat -c %s "$file") * eighths / 10))
 		eighths=$((eighths + 2))
 		release_gives_up_rows "$released" "$node" "$file"
 	done
+}
+
+repair_of_release_is_finished() { # [OPTION...]
+	local released node
+	expect_faults
+	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
+	PATH=$released:$PATH fill_and_stop "$@"
+	PATH=$released:$PATH add_large_item_and_split
+	all_give_up_rows "$released"
 	ddb up -d --port "$DDB_PORT" 3>&-
 	for node in a b c; do
 		grep -q 'left-1: taking over' "$DDB_HOME/log/node-$node.log"
@@ -390,6 +395,36 @@ repair_of_release_is_finished() { # [OPTION...]
 	temp_dir
 	ddb encrypt new-key "$TEMP/key"
 	repair_of_release_is_finished --encryption-key "$TEMP/key"
+}
+
+# The other table makes the run of items span the space of the change log.
+add_stream() {
+	ddb up -d --port "$DDB_PORT" 3>&-
+	ddb upgrade finish
+	ddb tail items --enable --once
+	jq -c '.again = true' "$TEMP/items" | ddb load items
+	ddb create other --key id:N
+	ddb put other '{"id":1}'
+	wait_for applied
+	ddb down
+}
+
+has_changes() { # COUNT
+	[ "$(ddb tail items --from start --once | wc -l)" -eq "$1" ]
+}
+
+# bats test_tags=long
+@test "the stream that 72cd8ac3 has given up with the rows comes back with them" {
+	local released
+	expect_faults
+	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
+	daemon_options ddb-autoadmin --one-partition
+	PATH=$released:$PATH fill_and_stop
+	PATH=$released:$PATH add_stream
+	all_give_up_rows "$released"
+	ddb up -d --port "$DDB_PORT" 3>&-
+	wait_for -t 30 has_changes "$ITEMS"
+	good
 }
 
 @test "a check of a directory that is no store fails, and says what to name" {

@@ -19,6 +19,7 @@
 #include "disk/run/blob.h"
 #include "disk/run/run_salvage.h"
 #include "os/diskfree.h"
+#include "store/change_log_id.h"
 
 struct lsm_saved {
 	char *dir;
@@ -74,7 +75,19 @@ struct saved_search {
 	lsm_saved_fits *fits;
 	void *arg;
 	struct lsm_saved *found;
+	bool segments; /* the second pass over the groups */
 };
+
+/* The segments of a change log go with the rows of their group. */
+static bool is_wanted_group(const struct saved_search *q, const struct manifest_group *g)
+{
+	if (!q->segments)
+		return q->fits(q->arg, g->group, g->meta.applied);
+	for (size_t i = 0; i < q->found->groups_n; i++)
+		if (q->found->group[i].group == change_log_id_group(g->group))
+			return true;
+	return false;
+}
 
 static void note_saved_group(void *arg, const struct manifest_group *g)
 {
@@ -82,7 +95,7 @@ static void note_saved_group(void *arg, const struct manifest_group *g)
 	const struct lsm_group *k = lsm_group_find(q->s, g->group);
 	struct lsm_saved *v = q->found;
 
-	if (g->space == 0 || k == NULL || !k->meta.damaged || !q->fits(q->arg, g->group, g->meta.applied)) {
+	if (g->space == 0 || k == NULL || !k->meta.damaged || !is_wanted_group(q, g)) {
 		share_drop(g->share);
 		return;
 	}
@@ -106,7 +119,11 @@ static bool read_saved(struct saved_search *q, struct manifest *m)
 {
 	struct lsm_saved *v = q->found;
 
+	q->segments = false;
 	if (manifest_next(m, &v->next) != 0 || manifest_groups(m, note_saved_group, q) != 0 || v->groups_n == 0)
+		return false;
+	q->segments = true;
+	if (manifest_groups(m, note_saved_group, q) != 0)
 		return false;
 	v->job.next_space = v->next.space;
 	qsort(v->job.live, v->job.nlive, sizeof *v->job.live, mem_order_u32);
@@ -138,7 +155,7 @@ static int is_saved_store(const struct dirent *e)
 
 struct lsm_saved *lsm_saved_find(struct lsm *s, lsm_saved_fits *fits, void *arg)
 {
-	struct saved_search q = { s, fits, arg, NULL };
+	struct saved_search q = { s, fits, arg, NULL, false };
 	struct dirent **all = NULL;
 
 	for (int i = s->damage.has_remains ? scandir(s->dir, &all, is_saved_store, versionsort) : 0; i-- > 0;) {
@@ -182,24 +199,32 @@ static void lose_saved_range(void *arg, struct bytes from, struct bytes until)
 	buf_fini(&end);
 }
 
+bool lsm_saved_parse_gaps(struct bytes file, uint32_t next_space, struct holes **out)
+{
+	for (struct cur c = cur_of(file); !cur_done(&c);) {
+		struct bytes from = cur_lenbytes(&c), until = cur_lenbytes(&c);
+
+		if (c.bad || from.n < RUN_SPACE_BYTES || until.n < RUN_SPACE_BYTES || bytes_cmp(from, until) > 0 ||
+		    run_space(until) > next_space)
+			return false;
+		holes_add(out, (struct hole){ from, until });
+	}
+	return true;
+}
+
 /* The earlier version may have cut the damaged blocks out of the runs.  Then only this file has their bounds. */
 static bool read_gaps(struct lsm_saved *v)
 {
 	char *path = mem_fmt("%s/" LSM_JOB_GAPS_FILE, v->dir);
 	struct buf gaps = { 0 }, why = { 0 };
 	bool ok = sealed_file_read(path, &gaps, &why) >= 0;
+	struct holes *lost = NULL;
 
-	log_unless(ok, &why);
-	for (struct cur c = cur_of(buf_view(&gaps)); ok && !cur_done(&c);) {
-		struct bytes from = cur_lenbytes(&c), until = cur_lenbytes(&c);
-
-		ok = !c.bad && from.n >= RUN_SPACE_BYTES && until.n >= RUN_SPACE_BYTES && bytes_cmp(from, until) <= 0 &&
-		     run_space(until) <= v->next.space;
-		if (ok)
-			lose_saved_range(v, from, until);
-		else
-			log_err("%s is damaged", path);
-	}
+	if (log_unless(ok, &why) && !(ok = lsm_saved_parse_gaps(buf_view(&gaps), v->next.space, &lost)))
+		log_err("%s is damaged", path);
+	for (size_t i = 0; lost != NULL && i < lost->n; i++)
+		lose_saved_range(v, lost->v[i].from, lost->v[i].until);
+	holes_drop(lost);
 	buf_fini(&gaps);
 	free(path);
 	return ok;
