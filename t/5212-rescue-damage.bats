@@ -162,6 +162,21 @@ store_alone_is_rescued() { # NAME
 }
 
 # bats test_tags=long
+@test "rescue: so it does from a store within a mount, if its written segment was deleted" {
+	fill --replicas 1
+	items --consistent >before
+	wait_for has_applied
+	wait_for compgen -G "$DDB_HOME/node-a/wal/*02.seg"
+	ddb down
+	mv "$DDB_HOME/node-a/store" disk
+	ln -s "$TEMP/disk" "$DDB_HOME/node-a/store"
+	rm "$DDB_HOME"/node-a/wal/*01.*
+	run -4 ddb up -d --port 0 --wait 3s
+	ddb down || true
+	store_alone_is_rescued store/lost-1-store
+}
+
+# bats test_tags=long
 @test "rescue: so it does after it has set an encrypted store aside" {
 	ddb encrypt new-key key
 	fill --replicas 1 --encryption-key "$TEMP/key"

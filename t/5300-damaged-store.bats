@@ -398,13 +398,17 @@ repair_of_release_is_finished() { # [OPTION...]
 }
 
 # The other table makes the run of items span the space of the change log.
-add_stream() {
+fill_with_stream() {
+	daemon_options ddb-autoadmin --one-partition
+	fill_and_stop
 	ddb up -d --port "$DDB_PORT" 3>&-
 	ddb upgrade finish
 	ddb tail items --enable --once
-	jq -c '.again = true' "$TEMP/items" | ddb load items
+	wait_for applied
 	ddb create other --key id:N
 	ddb put other '{"id":1}'
+	jq -c '.again = true' "$TEMP/items" | ddb load items
+	ddb put other '{"id":2}'
 	wait_for applied
 	ddb down
 }
@@ -418,9 +422,7 @@ has_changes() { # COUNT
 	local released
 	expect_faults
 	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
-	daemon_options ddb-autoadmin --one-partition
-	PATH=$released:$PATH fill_and_stop
-	PATH=$released:$PATH add_stream
+	PATH=$released:$PATH fill_with_stream
 	all_give_up_rows "$released"
 	ddb up -d --port "$DDB_PORT" 3>&-
 	wait_for -t 30 has_changes "$ITEMS"

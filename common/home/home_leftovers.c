@@ -120,14 +120,14 @@ struct last_store {
 	time_t written;
 };
 
-/* The numbers in the names say nothing: a node whose log is gone uses 0. */
+/* It goes by the time of the directory.  The numbers in the names say nothing: a node whose log is gone uses 0. */
 static void note_store(void *arg, const struct home_leftover *found)
 {
 	struct last_store *last = arg;
 	struct stat st;
 
 	if (!file_has_ending(found->path, "store") || found->bytes == 0 || stat(found->identity, &st) != 0 ||
-	    (last->name != NULL && st.st_mtime < last->written))
+	    stat(found->path, &st) != 0 || (last->name != NULL && st.st_mtime < last->written))
 		return;
 	free(last->name);
 	free(last->identity);

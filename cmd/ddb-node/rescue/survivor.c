@@ -159,7 +159,8 @@ bool survivor_copy(struct survivor *s, const char *wal, const char *store)
 	links = home_has(s->id.dir, manifest);
 	free(manifest);
 	return stage_in_mount(s, "wal") && stage_in_mount(s, "store") &&
-	       (wal == NULL || copy_part(s, "wal", wal, false)) && copy_part(s, store, "store", links);
+	       (wal == NULL || copy_part(s, "wal", wal, false)) && copy_part(s, store, "store", links) &&
+	       survivor_remove(s, "store/identity");
 }
 
 /* --- what the core needs */

@@ -11,6 +11,7 @@
 #include "base/fault.h"
 #include "base/file.h"
 #include "cmd/ddb-node/disk/lsm/lsm_impl.h"
+#include "cmd/ddb-node/store/change_log_id.h"
 #include "crypto/keyring.h"
 #include "golden.h"
 #include "store_bench.h"
@@ -426,20 +427,24 @@ TEST(what_an_earlier_version_has_saved_stays_while_a_group_lacks_its_rows)
 static void save_damaged_store(struct bench *b)
 {
 	char *copy;
+	long size = begin(b);
 
-	flip(begin(b) / 2);
+	apply_one(b, change_log_id(G, 1), 1, "time", "record");
+	WAIT(b, b->applied == 1);
+	flip(size / 2);
 	lsm_close(b->s);
 	b->s = NULL;
 	copy = mem_fmt("cd %s && mkdir left-1 && cp 0* left-1", b->dir);
 	CHECK_INT(system(copy), 0);
 	give_up_rows(b, G);
+	give_up_rows(b, change_log_id(G, 1));
 	free(copy);
 }
 
-static bool always_fits(void *arg, uint64_t group, uint64_t applied)
+static bool only_g_fits(void *arg, uint64_t group, uint64_t applied)
 {
-	(void)arg, (void)group, (void)applied;
-	return true;
+	(void)arg, (void)applied;
+	return group == G;
 }
 
 /* fault: NULL, or one that is armed just before.  False: the rows are still to be taken over. */
@@ -448,7 +453,7 @@ static bool take_over(struct bench *b, const char *fault)
 	struct lsm_saved *saved;
 
 	restart(b);
-	saved = lsm_saved_find(b->s, always_fits, NULL);
+	saved = lsm_saved_find(b->s, only_g_fits, NULL);
 	lsm_close(b->s);
 	b->s = NULL;
 	if (fault != NULL)
@@ -465,6 +470,7 @@ static void take_over_and_stop(struct bench *b)
 	lost = refused(b, G, 0, ROWS);
 	CHECK(lost > 0 && lost < BLOCK_ROWS_MAX);
 	CHECK(file_exists(b->dir, "left-1"));
+	CHECK_STR(get(b, change_log_id(G, 1), "time"), "record");
 	mend(b, G);
 	CHECK_INT(refused(b, G, 0, ROWS), 0);
 	lsm_reclaim(b->s, false);
