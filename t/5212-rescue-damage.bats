@@ -142,6 +142,31 @@ only_a_range_is_lost() {
 	assert_equal "$(ddb tail items --from start --once | wc -l)" $((5 * 600 + 2))
 }
 
+is_only_on() { # NODE TABLE
+	ddb status --json | jq -e --arg n "$1" --arg t "$2" '[.cluster.tables[] | select(.name == $t) | .partitions[].replicas[].node] == [$n]'
+}
+
+status_says() { # PATTERN
+	{ ddb status 2>&1 || true; } | grep "$1"
+}
+
+# bats test_tags=long
+@test "rescue: a drain moves the sound partitions, says why it waits, and can end after a rescue" {
+	fill --replicas 1
+	ddb create sound --key id
+	trim_and_stop
+	hurt a 300
+	up
+	ddb node add b --zone zone-a 3>&-
+	ddb node drain a --no-wait
+	wait_for is_only_on b sound
+	wait_for status_says 'index by-town of table items are damaged.*delete the index'
+	wait_for status_says 'partitions are damaged on every replica, and cannot move'
+	ddb down
+	only_a_range_is_lost
+	ddb node drain a
+}
+
 store_alone_is_rescued() { # NAME
 	run -3 ddb rescue --yes
 	assert_line --partial 'LOST logs'

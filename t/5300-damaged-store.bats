@@ -425,7 +425,7 @@ has_changes() { # COUNT
 	PATH=$released:$PATH fill_with_stream
 	all_give_up_rows "$released"
 	ddb up -d --port "$DDB_PORT" 3>&-
-	wait_for -t 30 has_changes "$ITEMS"
+	wait_for has_changes "$ITEMS"
 	good
 }
 

@@ -70,9 +70,10 @@ static const struct {
 	enum judge_verdict verdict;
 	const char *text;
 } meanings[] = {
-	{ JUDGE_MEDIA, "A disk returns other data than was written to it.  The other replicas have the data.\n"
-	               "The node repairs the file by itself, and the same run or the next resolves this finding.\n"
-	               "If this happens again, replace the disk.\n" },
+	{ JUDGE_MEDIA,
+	  "A disk returns other data than was written to it.  `ddb status` says if no replica has the data.\n"
+	  "The node repairs the file by itself, and the same run or the next resolves this finding.\n"
+	  "If this happens again, replace the disk.\n" },
 	{ JUDGE_DIVERGED,
 	  "One replica has other rows than the others, though its disk is sound.  The majority need not be right:\n"
 	  "if a node was put back from an older copy, this replica may be the only one with acknowledged writes.\n"

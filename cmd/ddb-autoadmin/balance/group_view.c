@@ -60,6 +60,17 @@ uint32_t group_view_in_zone(const struct group_view *g, const char *zone)
 	return i;
 }
 
+bool group_view_has_lost_rows(const struct group_view *g)
+{
+	for (uint32_t i = 0; i < g->n; i++) {
+		const struct replica_report *s = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
+
+		if (s != NULL && s->damage == MSG_DAMAGE_LOST)
+			return true;
+	}
+	return false;
+}
+
 bool group_view_is_current(const struct group_view *g, const struct autoadmin_node *n)
 {
 	const struct replica_report *s = replicas_on(n, g->p->group);

@@ -26,5 +26,6 @@ uint32_t group_view_in_zone(const struct group_view *g, const char *zone);
 
 /* Has the member n got its rows and the newest configuration, so that it could lead? */
 bool group_view_is_current(const struct group_view *g, const struct autoadmin_node *n);
+bool group_view_has_lost_rows(const struct group_view *g); /* on every member, so none can send a snapshot */
 
 #endif

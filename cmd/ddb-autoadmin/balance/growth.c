@@ -31,7 +31,8 @@ bool growth_has_joiner(const struct group_view *g, const struct autoadmin_node *
 static bool may_grow(const struct autoadmin *a, const struct group_view *g)
 {
 	return g->n < PARTITION_REPLICAS && g->whole && group_view_leaving(g) == g->n &&
-	       (g->t == NULL || g->t->serving) && !moves_is_active(moves_of(a, g->p->group));
+	       (g->t == NULL || g->t->serving) && !moves_is_active(moves_of(a, g->p->group)) &&
+	       !group_view_has_lost_rows(g);
 }
 
 /* After a restart the members of the catalogue can find each other only through the cluster file. */

@@ -64,25 +64,31 @@ static void set_trouble(struct autoadmin *a, struct bytes table)
 	buf_fini(&text);
 }
 
+static const char *remedy_for(const struct autoadmin *a, const struct autoadmin_table *t)
+{
+	if (t == NULL)
+		return "dump the tables while the cluster runs, or use `ddb-archive recover`";
+	if (state_owner(a, t, NULL) != NULL)
+		return "delete the index, and add it again";
+	return "restore a backup, or give them up with `ddb rescue`";
+}
+
 static void report_damage(struct autoadmin *a, const struct group_view *g)
 {
 	struct bytes name = g->t != NULL ? g->t->t.name : BYTES_LIT("the catalogue");
 	struct buf text = { 0 };
-	bool lost = false;
 
-	for (uint32_t i = 0; i < g->n; i++) {
-		const struct replica_report *s = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
-
-		lost |= s != NULL && s->damage == MSG_DAMAGE_LOST;
-	}
-	if (!lost || (g->t != NULL && g->t->deleted))
+	if (!group_view_has_lost_rows(g) || (g->t != NULL && g->t->deleted))
 		return;
+	buf_str(&text, "some items of ");
+	if (g->t != NULL)
+		state_describe(a, g->t, &text);
+	else
+		buf_bytes(&text, name);
 	buf_fmt(&text,
-	        "some items of %s%.*s are damaged on every replica, so scans and requests for their keys fail, and "
-	        "their "
-	        "partition cannot move; restore a backup, or give them up with `ddb rescue`; see DAMAGE in "
-	        "ddb-node(8)",
-	        g->t != NULL ? "table " : "", BYTES_ARG(name));
+	        " are damaged on every replica, so scans and requests for their keys fail, and their partition cannot "
+	        "move; %s; see DAMAGE in ddb-node(8)",
+	        remedy_for(a, g->t));
 	troubles_set(a, TROUBLES_DAMAGE, name, buf_view(&text));
 	buf_fini(&text);
 }

@@ -232,6 +232,8 @@ static bool is_still_wanted(struct autoadmin *a, const struct group_view *g, con
 
 	if (!is_member(g, from) || to == NULL || to->wanted != NODE_ACTIVE)
 		return false;
+	if (move->action != PLANNER_LEAD && group_view_has_lost_rows(g))
+		return false; /* it would hold the budget for ever */
 	if (move->reason == PLANNER_DRAIN)
 		return from->wanted != NODE_ACTIVE;
 	return from->wanted != NODE_ACTIVE || group_view_leaving(g) == g->n;
@@ -371,7 +373,7 @@ static void drain_group(struct autoadmin *a, void *arg, struct group_view *g)
 	struct autoadmin_node *to;
 
 	if (from == g->n || !g->whole || !is_within_drain_budget(g->node[from]) ||
-	    moves_is_active(moves_of(a, g->p->group)))
+	    moves_is_active(moves_of(a, g->p->group)) || group_view_has_lost_rows(g))
 		return;
 	if (g->n > 1 && !completeness_suffices(a, g, without_member(a, g, g->node[from], NULL)))
 		return;
@@ -447,7 +449,7 @@ static void continue_group(struct autoadmin *a, void *arg, struct group_view *g)
 		m->seen_at = a->now;
 		update_stage(a, g, m);
 	}
-	if (!moves_is_active(m) && g->whole && leaving < g->n)
+	if (!moves_is_active(m) && g->whole && leaving < g->n && !group_view_has_lost_rows(g))
 		m = resume_drain(a, g, leaving);
 	switch (m != NULL ? m->stage : MOVE_NONE) {
 	case MOVE_WAITING:
@@ -536,6 +538,7 @@ struct drain_check {
 	size_t outdated;                /* nodes that could take those if they were upgraded */
 	size_t unarchived;              /* its replicas that have waited for the archive for more than a round */
 	size_t unled;                   /* its replicas of groups without a leader */
+	size_t damaged;                 /* the same of groups that have lost rows */
 	size_t unhealed;                /* the same of groups that lack a member, or wait for one that is down */
 	size_t lacking[LACKS_ROWS + 1]; /* the same of groups whose other replicas are not complete, by their state */
 };
@@ -567,6 +570,7 @@ static void count_stuck(struct autoadmin *a, void *arg, struct group_view *g)
 		for (size_t i = 0; i < a->nodes->n; i++)
 			check->outdated += has_place(g, a->nodes->v[i], from);
 	}
+	check->damaged += group_view_has_lost_rows(g);
 	check->unled += g->leader == NULL;
 	count_lacking(a, check, g);
 	for (uint32_t i = 0; i < g->n; i++)
@@ -588,6 +592,9 @@ const char *mover_drain_obstacle(struct autoadmin *a, const struct autoadmin_nod
 	if (check.stuck > 0)
 		return "no node that is up can take its replicas; start or add one in its zone, or stop the drain with "
 		       "--cancel";
+	if (check.damaged > 0)
+		return "some of its partitions are damaged on every replica, and cannot move; `ddb status` says what "
+		       "to do";
 	if (check.unled > 0)
 		return "some of its partitions have no leader; see `ddb status`";
 	if (check.unhealed > 0)

@@ -23,7 +23,6 @@
 #include "home/home.h"
 #include "home/home_store.h"
 #include "os/entropy.h"
-#include "replica/repair/repair.h"
 #include "store/system_row.h"
 
 #define ADVICE "`ddb-node --rows %s` prints the items that can be read, and `ddb-archive recover` restores an archive"

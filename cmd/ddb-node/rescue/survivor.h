@@ -34,8 +34,8 @@ struct survivor {
  */
 bool survivor_copy(struct survivor *s, const char *wal, const char *store);
 /*
- * Verify every run and blob file of the copy, and call damaged for each damaged one.  The copy keeps the sound rows, and
- * has holes for the others.
+ * Verify every run and blob file of the copy, and call damaged for each damaged one.  The copy keeps the sound rows,
+ * and has holes for the others.
  */
 bool survivor_verify(struct survivor *s, void (*damaged)(void *arg, const struct survivor *s, const char *name),
                      void *arg);
