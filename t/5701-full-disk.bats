@@ -10,7 +10,7 @@ on_disk() {
 	temp_dir
 	mkdir "$TEMP/small" "$TEMP/log"
 	export DDB_HOME=$TEMP/small/home TEMP WAIT_SECONDS
-	export -f "${2?}" inside start leave items delete_items is_full has_event has_note has_trouble shrink_disk_of_c wait_for refute
+	export -f "${2?}" inside start leave items delete_items is_full has_event has_note has_trouble has_short_logs shrink_disk_of_c wait_for refute
 	run unshare -m bash -ec 'inside "$@"' - "$@" 3>&-
 	assert_success
 	run -1 grep -h 'ended with code\|killed by signal' "$TEMP/log/ddb.log"
@@ -56,6 +56,10 @@ has_event() {
 
 has_note() {
 	ddb status 2>&1 | grep "note: $1"
+}
+
+has_short_logs() {
+	du -sm "$DDB_HOME"/node-?/wal | awk '$1 > 40 { exit 1 }'
 }
 
 has_trouble() {
@@ -156,6 +160,7 @@ fill_and_delete() { # REPLICAS BYTES [encrypted]
 	ddb create notes --key id
 	items 400 "$2" | refute ddb load notes --patience 8s
 	is_full
+	wait_for has_short_logs
 	ddb scan notes --consistent --select id | jq -r .id | sort >"$TEMP/ids"
 	sed -n '1~3p' "$TEMP/ids" | delete_items
 	wait_for ddb put notes '{"id":"probe"}'
@@ -257,6 +262,7 @@ delete_at_the_last_byte() {
 
 # The stream gets a copy of each deleted item, so these deletes free nothing.
 delete_into_a_stream() {
+	refill() { leave 50 && "$@"; } # the nodes give back their spare segments
 	empty() {
 		ddb scan notes --consistent --select id >"$TEMP/left" || return 1
 		[ -s "$TEMP/left" ] || return 0
@@ -267,11 +273,10 @@ delete_into_a_stream() {
 	ddb create notes --key id
 	items 100 300000 | ddb load notes
 	ddb tail notes --enable --once
-	leave 50
-	wait_for is_full
+	wait_for refill has_short_logs
+	wait_for refill is_full
 	wait_for -t 120 empty
-	leave 50
-	wait_for has_trouble 'node-a: .* MB are changes of streams .* stream-bytes'
+	wait_for refill has_trouble 'node-a: .* MB are changes of streams .* stream-bytes'
 }
 
 # bats test_tags=long

@@ -73,8 +73,7 @@ static void check_disk_space(struct host *h, uint64_t now)
 	h->flush_at = now + FULL_FLUSH_EVERY_US;
 	if (unflushed >= FULL_FLUSH_BYTES_MIN)
 		lsm_flush(h->stores);
-	if (h->room.is.exhausted)
-		wal_disk_shed(h->disk);
+	wal_disk_shed(h->disk);
 }
 
 static void on_turn(uv_prepare_t *p)

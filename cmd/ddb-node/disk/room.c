@@ -28,8 +28,7 @@ struct room_state room_judge(const struct room *r, const struct room_needs *n, u
 	if (is_below_floor(r, &r->store, owed) || is_below_floor(r, &r->wal, 0) || n->lacks_segment) {
 		bool log_ends = n->lacks_segment && n->segment_used > LAST_SEGMENT_BYTES;
 
-		s.exhausted = has < least;
-		s.takes = s.exhausted || log_ends ? MSG_ROOM_FOR_NOTHING : MSG_ROOM_FOR_DELETES;
+		s.takes = has < least || log_ends ? MSG_ROOM_FOR_NOTHING : MSG_ROOM_FOR_DELETES;
 	}
 	s.low = diskfree_is_low(&r->store, r->is.low) || diskfree_is_low(&r->wal, r->is.low);
 	return s;

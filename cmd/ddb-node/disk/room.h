@@ -17,8 +17,7 @@ struct room_needs {
 struct room_state {
 	enum msg_room takes;
 	bool low;             /* it is time to warn */
-	bool exhausted;       /* the store's disk has nothing left for deletes */
-	uint64_t spare_bytes; /* what it has left for them */
+	uint64_t spare_bytes; /* what the store's disk has left before it is exhausted */
 };
 
 struct room {
