@@ -63,7 +63,7 @@ static void check_disk_space(struct host *h, uint64_t now)
 	uint64_t unflushed = lsm_unflushed_bytes(h->stores);
 
 	room_check(&h->room,
-	           &(struct room_needs){ .unflushed_bytes = replica_behind(h->node) + unflushed,
+	           &(struct room_needs){ .unflushed_bytes = space_unapplied_bytes(h->node) + unflushed,
 	                                 .lacks_segment = wal_disk_lacks_segment(h->disk),
 	                                 .segment_used = wal_end(w) - wal_segment_begins(w) },
 	           now);

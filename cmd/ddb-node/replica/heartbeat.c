@@ -359,6 +359,8 @@ void heartbeat_on_ack(struct node *n, struct bytes body)
 	heartbeat_heard(n, m.from);
 	if (p->room != MSG_ROOM_FOR_ALL)
 		space_note_full_peer(n);
+	if (p->room != MSG_ROOM_FOR_NOTHING)
+		p->had_room_at = n->now;
 	p->refuses = p->sent_whole; /* until the answer proves good */
 	if (m.upto < p->taken || m.upto == 0 || m.upto > n->list_upto) {
 		list_anew(p);

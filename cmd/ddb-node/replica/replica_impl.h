@@ -291,6 +291,7 @@ struct heartbeat_peer {
 	uint64_t *uncovered; /* groups for which its last answer granted nothing */
 	size_t nuncovered;
 	enum msg_room room;   /* of its disk, at its last answer */
+	uint64_t had_room_at; /* its last answer with room for deletes */
 	uint64_t hangs_until; /* its disk counts as hung until then */
 	/* its list */
 	uint64_t restart_id, upto; /* we have it up to change upto of that start of the peer; 0: not at all */

@@ -7,7 +7,8 @@
 #include "replica/replica_impl.h"
 #include "replica/rows/apply.h"
 
-#define TRANSFER_LEASES 2 /* so long an exhausted leader waits before it turns to a member that is full, too */
+#define AWAIT_LEASES 5                 /* so long deletes on full disks wait for an exhausted member */
+#define UNAPPLIED_BYTES_MAX (2u << 20) /* on a full disk, before writes with a change log wait */
 #define ASK_LEASES 2
 #define FULL_PEER_LEASES 10 /* a peer that was silent for so long is away */
 #define DISCARD_LEASES 10   /* so long a paused replica waits for purges and log trimming to make room */
@@ -29,6 +30,17 @@ static uint64_t spare_of(const struct node *n)
 void space_set_spare(struct node *n, uint64_t bytes)
 {
 	n->space.spare_bytes = bytes;
+}
+
+/* A delete is a small entry, but a change log gets the whole item.  Above the floor there is room for that. */
+uint64_t space_unapplied_bytes(const struct node *n)
+{
+	uint64_t bytes = n->behind;
+
+	for (const struct group *g = replica_disk_full(n) ? awake_next(n, NULL) : NULL; g != NULL; g = awake_next(n, g))
+		if (g->change_log.n > 0 && g->meta.rows > 0)
+			bytes += MIN(overlay_versions(g->overlay), g->meta.rows) * (g->meta.bytes / g->meta.rows);
+	return bytes;
 }
 
 bool space_is_exhausted_for(const struct node *n, unsigned leases)
@@ -83,10 +95,21 @@ void space_note_full_peer(struct node *n)
 	n->space.peer_full_until = n->now + FULL_PEER_LEASES * n->opt.lease_us;
 }
 
+/* Its purges may soon make room.  And if it shares our disk, it needs the rest for what it has accepted. */
+static bool is_awaited(const struct node *n, uint32_t replica)
+{
+	const struct heartbeat_peer *p = heartbeat_peer(n, replica);
+
+	if (replica == n->self)
+		return is_exhausted(n) && !space_is_exhausted_for(n, AWAIT_LEASES);
+	return p != NULL && p->room == MSG_ROOM_FOR_NOTHING &&
+	       (n->now < p->had_room_at + AWAIT_LEASES * n->opt.lease_us || !can_pause(n, replica));
+}
+
 enum msg_room space_of_group(const struct node *n, const struct group *g)
 {
 	uint32_t up = 0, for_all = 0, for_deletes = 0;
-	bool endangered = false;
+	bool awaits = false;
 
 	if (all_have_room(n, g))
 		return MSG_ROOM_FOR_ALL;
@@ -99,11 +122,11 @@ enum msg_room space_of_group(const struct node *n, const struct group *g)
 		up++;
 		for_all += room == MSG_ROOM_FOR_ALL;
 		for_deletes += room != MSG_ROOM_FOR_NOTHING;
-		endangered |= room == MSG_ROOM_FOR_NOTHING && !can_pause(n, m->replica);
+		awaits |= is_awaited(n, m->replica);
 	}
 	if (for_all == up || for_all > g->config.n / 2)
 		return MSG_ROOM_FOR_ALL;
-	return for_deletes > g->config.n / 2 && !endangered ? MSG_ROOM_FOR_DELETES : MSG_ROOM_FOR_NOTHING;
+	return for_deletes > g->config.n / 2 && !awaits ? MSG_ROOM_FOR_DELETES : MSG_ROOM_FOR_NOTHING;
 }
 
 bool space_must_wait(const struct node *n, const struct group *g)
@@ -112,6 +135,9 @@ bool space_must_wait(const struct node *n, const struct group *g)
 
 	if (all_have_room(n, g))
 		return false;
+	if (g->change_log.n > 0 && replica_disk_full(n) && space_unapplied_bytes(n) - n->behind > UNAPPLIED_BYTES_MAX &&
+	    space_of_group(n, g) != MSG_ROOM_FOR_ALL)
+		return true;
 	for (const struct px_progress *p = g->px.peer; p < g->px.peer + g->px.npeers; p++)
 		if (room_of_member(n, g, p->replica) == MSG_ROOM_FOR_NOTHING && can_pause(n, p->replica))
 			paused++;
@@ -136,10 +162,8 @@ static void transfer_to_room(struct node *n, struct group *g)
 {
 	for (uint32_t i = 0; i < g->px.npeers; i++) {
 		const struct px_progress *p = &g->px.peer[(i + replica_hash(g->id)) % g->px.npeers];
-		enum msg_room room = room_of_member(n, g, p->replica);
 
-		if (group_could_lead(n, g, p) && room != MSG_ROOM_FOR_NOTHING &&
-		    (room == MSG_ROOM_FOR_ALL || space_is_exhausted_for(n, TRANSFER_LEASES))) {
+		if (group_could_lead(n, g, p) && room_of_member(n, g, p->replica) != MSG_ROOM_FOR_NOTHING) {
 			group_hand_over(n, g, p->replica);
 			return;
 		}

@@ -33,6 +33,7 @@ struct space_group {
 
 /* The bytes that the store may write before the disk is exhausted.  Until the first call there is no limit. */
 void space_set_spare(struct node *n, uint64_t bytes);
+uint64_t space_unapplied_bytes(const struct node *n); /* what accepted entries will add to the store; an estimate */
 bool space_is_exhausted_for(const struct node *n, unsigned leases);
 void space_tick(struct node *n);
 void space_report(const struct node *n, struct msg_process_state *out); /* what waits for space, and what holds it */
@@ -41,7 +42,7 @@ void space_report(const struct node *n, struct msg_process_state *out); /* what 
 
 void space_note_full_peer(struct node *n); /* a peer has said that it is full, or paused */
 enum msg_room space_of_group(const struct node *n, const struct group *g); /* the writes for which a quorum has room */
-/* A quorum has room, but a write would now go to an exhausted disk: ours, or that of a member on which we depend. */
+/* A quorum has room, but a write could now overrun a disk: ours, or that of a member on which we depend. */
 bool space_must_wait(const struct node *n, const struct group *g);
 bool space_takes_rows(const struct node *n, const struct group *g); /* at least deletes, and without waiting */
 bool space_withholds(const struct node *n, const struct group *g, const struct px_msg *m); /* m is not worth sending */

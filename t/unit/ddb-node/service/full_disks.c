@@ -38,6 +38,8 @@ TEST(deletes_need_a_quorum_that_is_up_and_has_room_for_them)
 	start_global(3);
 	set_room(1, MSG_ROOM_FOR_DELETES);
 	set_room(3, MSG_ROOM_FOR_NOTHING);
+	CHECK_INT(write_x(NULL), RESULT_DISK_FULL);
+	run(5 * SECOND_US);
 	CHECK_INT(write_x(NULL), RESULT_OK);
 	node_down(2);
 	run(3 * SECOND_US);
@@ -61,6 +63,7 @@ TEST(deletes_wait_for_a_full_member_of_an_earlier_version_while_it_is_up)
 	up(1)->n->env.understands = third_is_earlier;
 	set_room(1, MSG_ROOM_FOR_DELETES);
 	set_room(3, MSG_ROOM_FOR_NOTHING);
+	run(10 * SECOND_US);
 	CHECK_INT(write_x(NULL), RESULT_DISK_FULL);
 	node_down(3);
 	run(3 * SECOND_US);

@@ -73,9 +73,8 @@ TEST(an_exhausted_follower_writes_nothing_and_is_sent_little)
 TEST(an_exhausted_leader_transfers_its_leadership)
 {
 	start(3);
-	set_room(2, MSG_ROOM_FOR_DELETES);
 	set_room(1, MSG_ROOM_FOR_NOTHING);
-	CHECK_INT(leader(BASE)->id, 3);
+	CHECK(leader(BASE)->id != 1);
 	stop();
 }
 
