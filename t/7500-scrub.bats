@@ -232,7 +232,7 @@ mended() { # NODE
 	damage_middle_item "$file"
 	wait_for grep -q 'ddb-scrub findings --home' "$DDB_HOME/log/ddb.log"
 	# The scrub finds the block in the file, or while it reads the rows, whichever part is due first.
-	assert_equal "$(findings '"\(.verdict) \(.node)"' | uniq)" 'media c'
+	assert_equal "$(findings '"\(.verdict) \(.node)"' --all | uniq)" 'media c'
 	run -0 ddb down
 	refute pgrep -f "ddb-scrub.*$DDB_HOME"
 }
@@ -284,6 +284,7 @@ began() {
 	local node
 	cluster_start
 	mkdir -p "$DDB_HOME/scrub/findings"
+	touch "$DDB_HOME/node-a/store/x.run"
 	for node in a f; do
 		jq -nc --arg node "$node" '{id: "0000000\($node)", verdict: "media", scope: "store/\($node)", first_us: 1, last_us: 1,
 			node: $node, file: "x.run", from: 0, to: 65536}' >"$DDB_HOME/scrub/findings/0000000$node.json"
