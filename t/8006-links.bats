@@ -45,6 +45,26 @@ go_on() {
 	wait_for on a ddb status -q
 }
 
+hostd_count() { # METRIC RESULT
+	on a ddb metrics | awk -v m="^ddb_hostd_$1_total.*\"$2\"" '$0 ~ m { print $NF }'
+}
+
+has_polled() { # TIMES
+	[ "$(hostd_count polls answered)" -ge "$1" ]
+}
+
+# Each question to a ddb-hostd costs a TLS handshake.
+is_left_alone() {
+	local before
+	before=$(hostd_count connections served)
+	wait_for has_polled $(($(hostd_count polls answered) + 28)) && [ "$(hostd_count connections served)" -eq "$before" ]
+}
+
+# bats test_tags=long
+@test "links: the hosts of a healthy cluster do not question each other" {
+	wait_for is_left_alone
+}
+
 # bats test_tags=long
 @test "links: a broken one is a problem and an event, and its carrier may not stop" {
 	hosts_cut b c

@@ -27,7 +27,6 @@ struct follower {
 	struct join_watch others;
 	uint64_t version; /* of the catalogue, when it was last read */
 	uint64_t tell_ms; /* the earliest time to tell a new address again */
-	size_t turn;      /* the host to ask next */
 };
 
 static bool has_file_changed(struct follower *f)
@@ -85,17 +84,20 @@ static void tell_address(struct follower *f)
 	buf_fini(&why);
 }
 
-/* The active autoadmin may be on a host that we have not heard of, or may no longer admit us. */
-static void ask_next_host(struct follower *f)
+/* A question to another host costs a handshake.  It is needless while that host's node answers our autoadmin. */
+static void put_off_questions(struct follower *f)
 {
-	const struct cluster_host *other = &f->cluster.hosts[f->turn++ % f->cluster.hosts_n];
-	struct buf list = { 0 };
+	const struct rpc_admin q = { .request = admin_hosts_up(), .answer_ms = ANSWER_MS };
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	struct msg_host host;
+	struct bytes part;
 
-	if (other != cluster_host_with(&f->cluster, f->h->key))
-		join_watch_mark(f->h->home, join_watch_ask(f->h->home, f->h->tls, &f->cluster, other, &list));
-	if (list.n > 0)
-		join_file_update(f->h->home, f->h->key, buf_view(&list));
-	buf_fini(&list);
+	if (rpc_admin_call(f->rpc, &f->cluster, &q, &answer, &m) == RESULT_OK)
+		while (msg_list_next(&m.body, &part) && admin_hosts_up_answer(part, &host) &&
+		       host.key.n == CLUSTER_KEY_BYTES)
+			join_watch_put_off(&f->others, host.key.p);
+	buf_fini(&answer);
 }
 
 static void rest(struct follower *f)
@@ -108,7 +110,7 @@ static void rest(struct follower *f)
 
 void follow_run(const struct hostd *h)
 {
-	struct follower f = { .h = h };
+	struct follower f = { .h = h, .others.own = h->key };
 
 	for (; !home_has(h->home, JOIN_FILE_REMOVED); rest(&f)) {
 		metrics_add(&h->stats->rounds, 1);
@@ -117,15 +119,12 @@ void follow_run(const struct hostd *h)
 			reopen(&f);
 		if (f.rpc == NULL || f.cluster.hosts_n == 0)
 			continue;
-		/* An autoadmin that answers may be that of old hosts, which have come back after a rescue. */
-		join_watch_step(&f.others, h->home, &f.cluster, cluster_host_with(&f.cluster, h->key));
-		if (home_has(h->home, JOIN_FILE_REMOVED))
-			break;
 		tell_address(&f);
-		if (poll_autoadmin(&f))
+		if (poll_autoadmin(&f)) {
 			f.reopen_ms = clock_ms() + REOPEN_MS;
-		else
-			ask_next_host(&f);
+			put_off_questions(&f);
+		}
+		join_watch_step(&f.others, h->home, &f.cluster, cluster_host_with(&f.cluster, h->key));
 	}
 	join_watch_fini(&f.others);
 	rpc_close(f.rpc);

@@ -16,11 +16,13 @@
 #include "join/join_file.h"
 #include "os/compat.h"
 
-#define ANSWER_MS 1000
+#define ANSWER_MS 2000
 #define QUESTION_S 10       /* a child ends after this time, also if the lookup of a name hangs */
 #define UNKNOWN_MS 500      /* between questions to a host that does not answer: it may be the survivor of a rescue */
 #define UNKNOWN_MS_MAX 2000 /* that time doubles up to this, which bounds how long a shut-out host serves */
 #define LISTED_MS 2500      /* between questions to those that list this host, all taken together */
+
+enum join_watch_answer { JOIN_WATCH_LISTED, JOIN_WATCH_UNKNOWN, JOIN_WATCH_REMOVED, JOIN_WATCH_RESCUED };
 
 struct join_watch_host {
 	uint8_t key[CLUSTER_KEY_BYTES];
@@ -51,8 +53,9 @@ static enum join_watch_answer judge(const char *home, const struct msg_hosts_tol
 	return ahead > HOME_RESCUE_VERSION_LEAP / 2 ? JOIN_WATCH_RESCUED : JOIN_WATCH_REMOVED;
 }
 
-enum join_watch_answer join_watch_ask(const char *home, struct tls_ctx *tls, const struct cluster *c,
-                                      const struct cluster_host *other, struct buf *list)
+/* Its list of hosts is appended to *list if it has this host, and is later than ours. */
+static enum join_watch_answer ask_host(const char *home, struct tls_ctx *tls, const struct cluster *c,
+                                       const struct cluster_host *other, struct buf *list)
 {
 	const struct cluster_node *node = cluster_node(c, other->name);
 	enum join_watch_answer answer = JOIN_WATCH_UNKNOWN;
@@ -73,23 +76,17 @@ enum join_watch_answer join_watch_ask(const char *home, struct tls_ctx *tls, con
 	return answer;
 }
 
-void join_watch_mark(const char *home, enum join_watch_answer answer)
-{
-	if (answer == JOIN_WATCH_REMOVED)
-		join_file_mark_removed(home);
-	else if (answer == JOIN_WATCH_RESCUED)
-		join_file_mark_shut_out(home);
-}
-
 /* --- all hosts */
 
 /* The answer is the exit code, above those with which a process may fail. */
 #define EXIT_BASE 64
 
-static pid_t begin_question(const char *home, const struct cluster *c, const struct cluster_host *other)
+static pid_t begin_question(const struct join_watch *w, const char *home, const struct cluster *c,
+                            const struct cluster_host *other)
 {
 	pid_t pid = fork();
 	struct buf list = { 0 };
+	enum join_watch_answer answer;
 	struct tls_ctx *tls;
 
 	if (pid != 0)
@@ -98,8 +95,10 @@ static pid_t begin_question(const char *home, const struct cluster *c, const str
 	compat_close_from(STDERR_FILENO + 1); /* the child may outlive its parent, and must not keep its locks */
 	alarm(QUESTION_S);
 	tls = join_link_ctx(home);
-	log_queue_exit(EXIT_BASE +
-	               (int)(tls != NULL ? join_watch_ask(home, tls, c, other, &list) : JOIN_WATCH_UNKNOWN));
+	answer = tls != NULL ? ask_host(home, tls, c, other, &list) : JOIN_WATCH_UNKNOWN;
+	if (list.n > 0 && w->own != NULL)
+		join_file_update(home, w->own, buf_view(&list));
+	log_queue_exit(EXIT_BASE + (int)answer);
 }
 
 /* Returns the number of questions that are still open. */
@@ -121,32 +120,39 @@ static size_t take_answers(struct join_watch *w, const char *home, const struct 
 		if (answer == JOIN_WATCH_LISTED) {
 			h->next_ms = clock_ms() + LISTED_MS * (c->hosts_n - 1);
 			h->unanswered = 0;
-		} else if (answer > 0) {
-			join_watch_mark(home, (enum join_watch_answer)answer);
+		} else if (answer == JOIN_WATCH_REMOVED) {
+			join_file_mark_removed(home);
+		} else if (answer == JOIN_WATCH_RESCUED) {
+			join_file_mark_shut_out(home);
 		}
 	}
 	return open;
 }
 
-static struct join_watch_host *find_host(struct join_watch *w, const struct cluster_host *host)
+static struct join_watch_host *find_host(struct join_watch *w, const uint8_t key[CLUSTER_KEY_BYTES])
 {
 	for (size_t i = 0; i < w->n; i++)
-		if (memcmp(w->v[i].key, host->key, sizeof host->key) == 0)
+		if (memcmp(w->v[i].key, key, CLUSTER_KEY_BYTES) == 0)
 			return &w->v[i];
 	MEM_PUSH(w->v, w->n, (struct join_watch_host){ .pid = 0 });
-	memcpy(w->v[w->n - 1].key, host->key, sizeof host->key);
+	memcpy(w->v[w->n - 1].key, key, CLUSTER_KEY_BYTES);
 	return &w->v[w->n - 1];
+}
+
+void join_watch_put_off(struct join_watch *w, const uint8_t key[CLUSTER_KEY_BYTES])
+{
+	find_host(w, key)->next_ms = clock_ms() + UNKNOWN_MS_MAX;
 }
 
 void join_watch_step(struct join_watch *w, const char *home, const struct cluster *c, const struct cluster_host *self)
 {
 	take_answers(w, home, c);
 	for (const struct cluster_host *other = c->hosts; other < c->hosts + c->hosts_n; other++) {
-		struct join_watch_host *h = find_host(w, other);
+		struct join_watch_host *h = find_host(w, other->key);
 
 		if (other == self || h->pid != 0 || clock_ms() < h->next_ms)
 			continue;
-		h->pid = begin_question(home, c, other);
+		h->pid = begin_question(w, home, c, other);
 		h->next_ms = clock_ms() + wait_backoff(UNKNOWN_MS, UNKNOWN_MS_MAX, h->unanswered++);
 	}
 }

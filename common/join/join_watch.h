@@ -8,20 +8,16 @@
 
 #include "join/join_link.h"
 
-enum join_watch_answer { JOIN_WATCH_LISTED, JOIN_WATCH_UNKNOWN, JOIN_WATCH_REMOVED, JOIN_WATCH_RESCUED };
-
-/* Ask one host, blocking.  Its list of hosts is appended to *list if it has this host, and is later than ours. */
-enum join_watch_answer join_watch_ask(const char *home, struct tls_ctx *tls, const struct cluster *c,
-                                      const struct cluster_host *other, struct buf *list);
-void join_watch_mark(const char *home, enum join_watch_answer answer); /* if the answer calls for that */
-
 struct join_watch { /* all zero at first */
 	struct join_watch_host *v;
 	size_t n;
+	const uint8_t *own; /* NULL, or the key of this host: the home then gets a later list that another host has */
 };
 
 /* Take the answers that have come, and ask the hosts whose turn it is.  Call it several times a second. */
 void join_watch_step(struct join_watch *w, const char *home, const struct cluster *c, const struct cluster_host *self);
+/* The host with this key was in the cluster a moment ago, so its turn is put off by two seconds. */
+void join_watch_put_off(struct join_watch *w, const uint8_t key[CLUSTER_KEY_BYTES]);
 void join_watch_fini(struct join_watch *w);
 
 /* Ask all other hosts at once, and wait for their answers, but no longer than limit_ms. */

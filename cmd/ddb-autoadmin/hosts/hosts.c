@@ -86,20 +86,35 @@ uint32_t hosts_count_removed(const struct autoadmin *a)
 	return n;
 }
 
-void hosts_reply_list(struct autoadmin *a, uint64_t conn, uint64_t rid)
+static void put_hosts(const struct autoadmin *a, bool only_up, struct buf *out)
 {
-	struct buf hosts = { 0 }, list = { 0 };
-
 	for (const struct hosts_key *k = a->hosts->v; k < a->hosts->v + a->hosts->n; k++) {
 		const struct autoadmin_node *n = nodes_by_number(a, k->number);
 
-		if (n != NULL)
-			MSG_LIST_PUT(&hosts, host,
+		if (n != NULL && (!only_up || node_is_up(n)))
+			MSG_LIST_PUT(out, host,
 			             (&(struct msg_host){ n->number, n->incarnation, bytes_str(n->name),
 			                                  bytes_str(n->zone), bytes_str(node_row_addr(n)),
 			                                  (struct bytes){ k->key, sizeof k->key } }),
 			             MSG_VERSION);
 	}
+}
+
+void hosts_up_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	struct buf hosts = { 0 };
+
+	(void)m;
+	put_hosts(a, true, &hosts);
+	reply_ok(a, conn, rid, buf_view(&hosts));
+	buf_fini(&hosts);
+}
+
+void hosts_reply_list(struct autoadmin *a, uint64_t conn, uint64_t rid)
+{
+	struct buf hosts = { 0 }, list = { 0 };
+
+	put_hosts(a, false, &hosts);
 	msg_put_host_list(&list, &(struct msg_host_list){ a->changes->counters.version, buf_view(&hosts) },
 	                  MSG_VERSION);
 	reply_ok(a, conn, rid, buf_view(&list));
