@@ -20,12 +20,20 @@ void route_list_fini(struct route_list *l)
 	*l = (struct route_list){ 0 };
 }
 
-bool route_list_has(const struct route_list *l, uint64_t group)
+/* Each request refreshes its partition, so a known one must be found without a scan. */
+static struct route_part *find_group(const struct route_list *l, const struct msg_partition *m)
 {
-	for (size_t i = 0; i < l->n; i++)
-		if (l->part[i].group == group)
-			return true;
-	return false;
+	const struct route_part *known = route_list_find(l, m->low);
+
+	for (size_t i = known != NULL && known->group == m->group ? (size_t)(known - l->part) : 0; i < l->n; i++)
+		if (l->part[i].group == m->group)
+			return &l->part[i];
+	return NULL;
+}
+
+bool route_list_has(const struct route_list *l, const struct msg_partition *m)
+{
+	return find_group(l, m) != NULL;
 }
 
 /* Append the storage replicas, or the others, to the first n members.  Returns how many there are then. */
@@ -94,19 +102,15 @@ static struct route_part *insert(struct route_list *l, const struct msg_partitio
 	return &l->part[at];
 }
 
-/* Each request refreshes its partition, so a known one must be found without a scan. */
 struct route_part *route_list_put(struct route_list *l, const struct msg_partition *m)
 {
-	const struct route_part *known = route_list_find(l, m->low);
+	struct route_part *known = find_group(l, m);
 
-	for (size_t i = known != NULL && known->group == m->group ? (size_t)(known - l->part) : 0; i < l->n; i++) {
-		if (l->part[i].group != m->group)
-			continue;
-		if (is_newer(m, &l->part[i]))
-			set_members(&l->part[i], m);
-		return &l->part[i];
-	}
-	return insert(l, m);
+	if (known == NULL)
+		return insert(l, m);
+	if (is_newer(m, known))
+		set_members(known, m);
+	return known;
 }
 
 struct bytes route_list_addr(struct bytes nodes, uint32_t incarnation)

@@ -41,7 +41,7 @@ static inline struct route_part *route_list_find(const struct route_list *l, str
 	return &l->part[i - 1];
 }
 
-bool route_list_has(const struct route_list *l, uint64_t group);
+bool route_list_has(const struct route_list *l, const struct msg_partition *m); /* by its group */
 /*
  * Add a partition, or update its members and leader if m is newer.  A child of a split shortens its parent.  Returns
  * the entry; entries move when one is added.

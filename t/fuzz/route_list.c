@@ -51,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		for (uint32_t i = 0; i < b[4] % (2u * PX_MEMBERS_MAX); i++)
 			MSG_LIST_PUT(&members, member, (&(struct msg_member){ i, (uint8_t)(b[3] >> i % 8 & 3) }), MSG_VERSION);
 		p.members = b[4] < 240 ? buf_view(&members) : all;
-		assert(route_list_put(&cache, &p)->group == p.group && route_list_has(&cache, p.group));
+		assert(route_list_put(&cache, &p)->group == p.group && route_list_has(&cache, &p));
 		check_order(&cache);
 		if (b[0] >= 32)
 			p.low = route_list_next_key(&whole);

@@ -13,6 +13,7 @@
  * A write may have to wait for the window of its node (call_window.h).  It is encoded only when it is sent.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -67,11 +68,13 @@ struct call {
 	size_t sent_bytes;          /* that it has in the window */
 	struct fair_window_item held;
 	struct congestion *congestion; /* of the node of the last attempt, if the call has a client; else NULL */
+	struct congestion_waiter deferred;
 };
 
 static void next_attempt(struct call *c);
 static void send_to_one(struct call *c);
 static void release_held(struct fair_window *w);
+static void release_deferred(struct congestion *congestion);
 
 /* Refusals for load or for the request's own fault say nothing about the router. */
 static void note_outcome(const struct call *c, enum result result)
@@ -194,14 +197,23 @@ static void pass_on(struct call *c, uint64_t slot)
 	send_to_one(c);
 }
 
-static void note_congestion(struct call *c)
+/* The node is not to blame for a client that has spent most of its time in the router. */
+static bool was_wasted(const struct call *c)
 {
-	if (!c->abandoned && http_hung_up(c->q.client) && clock_ms() >= c->sent_ms + WASTED_MS) {
+	return !c->abandoned && http_hung_up(c->q.client) &&
+	       clock_ms() >= c->sent_ms + MAX(WASTED_MS, c->sent_ms - c->began_ms);
+}
+
+static void note_congestion(struct call *c, enum net_outcome outcome)
+{
+	if (was_wasted(c)) {
 		congestion_wasted(c->congestion, c->sent_ms, clock_ms());
 		c->t->congested_until_ms = clock_ms() + CONGESTED_MS;
 	} else {
 		congestion_ended(c->congestion);
 	}
+	if (outcome == NET_ANSWERED)
+		release_deferred(c->congestion);
 }
 
 static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
@@ -213,7 +225,7 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	bool behind;
 
 	if (c->congestion != NULL)
-		note_congestion(c);
+		note_congestion(c, outcome);
 	if (c->window != NULL)
 		fair_window_end(c->window, c->t->table.id, c->sent_bytes, clock_us());
 	if (c->window != NULL && outcome == NET_ANSWERED) /* else the connection may be going down: see on_held_check */
@@ -487,6 +499,11 @@ static void release_held(struct fair_window *w)
 }
 
 /* A write that was sent at the last moment would end with an unknown outcome.  So it is refused before that. */
+static bool has_waited_too_long(const struct call *c, uint64_t now)
+{
+	return now + (now - c->began_ms) / HELD_PARTS >= c->q.deadline_ms;
+}
+
 static void on_held_check(struct net_timer *timer)
 {
 	struct call *c = (struct call *)timer;
@@ -495,7 +512,7 @@ static void on_held_check(struct net_timer *timer)
 	if (route_peer(c->r, c->tried) == NULL) {
 		fair_window_remove(c->window, &c->held);
 		retry_or_finish(c, RESULT_UNAVAILABLE, BYTES_NONE);
-	} else if (now + (now - c->began_ms) / HELD_PARTS >= c->q.deadline_ms) {
+	} else if (has_waited_too_long(c, now)) {
 		fair_window_remove(c->window, &c->held);
 		metrics_add(&c->r->metrics.held_refused, 1);
 		finish(c, RESULT_OVERLOADED, BYTES_NONE);
@@ -506,11 +523,11 @@ static void on_held_check(struct net_timer *timer)
 }
 
 /* Other writes wait for the locks that the finish or the inquiry of a transaction removes, so these never wait. */
-static bool hold(struct call *c)
+static bool hold(struct call *c, struct call_window *w)
 {
 	bool counts = c->q.type == MSG_write || c->q.type == MSG_tx_prepare || c->q.type == MSG_tx_commit;
 
-	c->window = counts && c->tried != 0 ? call_window_of(c->r, c->tried) : NULL;
+	c->window = counts && w != NULL ? &w->writes : NULL;
 	if (c->window == NULL || fair_window_admits(c->window, c->t->table.id, 0, c->sent_ms * 1000))
 		return false;
 	metrics_add(&c->r->metrics.held, 1);
@@ -520,15 +537,50 @@ static bool hold(struct call *c)
 }
 
 /* Nothing was sent, so the next attempt may choose the same replica. */
-static void defer(struct call *c)
+static void end_deferral(struct call *c)
 {
+	net_unset_timer(c->r->net, &c->hang_check);
 	c->tried = 0;
 	c->round = (struct round){ 0 };
-	retry_or_finish(c, RESULT_OVERLOADED, BYTES_NONE);
+	if (http_hung_up(c->q.client) || has_waited_too_long(c, clock_ms()))
+		finish(c, RESULT_OVERLOADED, BYTES_NONE);
+	else
+		next_attempt(c);
+}
+
+static void release_deferred(struct congestion *congestion)
+{
+	for (struct congestion_waiter *w; (w = congestion_pop(congestion)) != NULL;)
+		end_deferral((struct call *)((char *)w - offsetof(struct call, deferred)));
+}
+
+static void on_deferred_check(struct net_timer *timer)
+{
+	struct call *c = (struct call *)timer;
+	uint64_t now = clock_ms();
+
+	if (congestion_admits(c->congestion) || http_hung_up(c->q.client) || has_waited_too_long(c, now) ||
+	    route_peer(c->r, c->tried) == NULL) {
+		congestion_leave(&c->deferred);
+		end_deferral(c);
+	} else {
+		net_set_timer(c->r->net, &c->hang_check, now + HANG_CHECK_MS, on_deferred_check);
+	}
+}
+
+static bool defer(struct call *c, struct call_window *w)
+{
+	c->congestion = c->q.client != NULL && w != NULL ? &w->congestion : NULL;
+	if (c->sent_ms >= c->t->congested_until_ms || c->congestion == NULL || congestion_admits(c->congestion))
+		return false;
+	congestion_wait(c->congestion, &c->deferred);
+	net_set_timer(c->r->net, &c->hang_check, c->sent_ms + HANG_CHECK_MS, on_deferred_check);
+	return true;
 }
 
 static void send_to_one(struct call *c)
 {
+	struct call_window *w;
 	struct route_part *p;
 
 	c->sent_ms = clock_ms();
@@ -539,12 +591,10 @@ static void send_to_one(struct call *c)
 		return;
 	count_hot_key(c, p);
 	c->tried = c->q.kind == CALL_READ_ANY ? choose_any(c, p) : choose_leader(c, p);
-	c->congestion = c->q.client != NULL && c->tried != 0 ? call_window_congestion(c->r, c->tried) : NULL;
+	w = c->tried != 0 ? call_window_of(c->r, c->tried) : NULL;
 	if (c->round.last_resort && c->q.type == MSG_changes)
 		finish(c, RESULT_NOT_READY, BYTES_NONE); /* no replica has anything new */
-	else if (c->sent_ms < c->t->congested_until_ms && c->congestion != NULL && !congestion_admits(c->congestion))
-		defer(c);
-	else if (!hold(c))
+	else if (!defer(c, w) && !hold(c, w))
 		transmit(c, p);
 }
 

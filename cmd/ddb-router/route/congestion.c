@@ -28,3 +28,23 @@ void congestion_wasted(struct congestion *c, uint64_t sent_ms, uint64_t now_ms)
 	}
 	c->in_flight--;
 }
+
+void congestion_wait(struct congestion *c, struct congestion_waiter *w)
+{
+	LIST_INSERT_HEAD(&c->waiting, w, link);
+}
+
+void congestion_leave(struct congestion_waiter *w)
+{
+	LIST_REMOVE(w, link);
+}
+
+struct congestion_waiter *congestion_pop(struct congestion *c)
+{
+	struct congestion_waiter *w = LIST_FIRST(&c->waiting);
+
+	if (w == NULL || !congestion_admits(c))
+		return NULL;
+	congestion_leave(w);
+	return w;
+}

@@ -18,6 +18,7 @@
 #include "route/route.h"
 
 #define LOOKUP_MS 2000
+#define WIDE_LOOKUPS_MAX 8  /* further misses fetch only their own partition, and so cost memds as much as hits */
 #define MISS_RETRY_MS_MIN 1 /* while memds is down or its map is not complete; doubled at every third retry */
 #define MISS_RETRY_MS_MAX 100
 
@@ -152,7 +153,7 @@ bool route_learn(struct router *r, struct route_table *t, struct bytes partition
 
 	if (partition.n == 0 || !msg_get_partition(partition, &m, MSG_VERSION))
 		return false;
-	is_new = !route_list_has(&t->parts, m.group);
+	is_new = !route_list_has(&t->parts, &m);
 	if (is_new && m.low.n == 0) /* a split never creates the first partition */
 		return false;
 	route_list_put(&t->parts, &m);
@@ -267,6 +268,7 @@ struct lookup {
 	struct router *r;
 	struct bytes name, key; /* owned */
 	uint64_t deadline_ms, retries;
+	bool is_wide;
 	uint32_t changes;                                            /* as in struct route_table */
 	void (*done)(void *arg, enum result, struct route_table *t); /* may be NULL */
 	void *arg;
@@ -354,6 +356,7 @@ static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct 
 	struct route_table *t;
 	struct msg_route m;
 
+	a->r->wide_lookups -= a->is_wide;
 	if (outcome != NET_ANSWERED || !route_read_answer(a->r, type, body, &m)) {
 		retry_or_give_up(a);
 		return;
@@ -410,7 +413,9 @@ static void send_lookup(void *lookup)
 		return;
 	}
 	a->changes = changes_of(a->r, a->name);
-	put_lookup(a->r, b, a->name, a->key, t != NULL ? t->version : 0, ROUTER_PARTITIONS_ASKED);
+	a->is_wide = a->r->wide_lookups < WIDE_LOOKUPS_MAX;
+	a->r->wide_lookups += a->is_wide;
+	put_lookup(a->r, b, a->name, a->key, t != NULL ? t->version : 0, a->is_wide ? ROUTER_PARTITIONS_ASKED : 1);
 	net_requested(a->r->memds);
 }
 

@@ -78,10 +78,11 @@ struct router {
 	struct call_window *windows; /* route/call_window.h */
 	uint64_t doubt_ms;           /* since when memds has said that its map may be out of date; 0: it does not */
 	LIST_HEAD(, lookup) paused_lookups;
-	unsigned retrying;    /* calls and lookups that pause before their next attempt */
-	bool stopped;         /* by route_stop */
-	uint32_t round_robin; /* a counter for choosing replicas */
-	bool ignores_latency; /* that choice does not depend on time, for tests */
+	unsigned wide_lookups; /* in flight, for ROUTER_PARTITIONS_ASKED partitions */
+	unsigned retrying;     /* calls and lookups that pause before their next attempt */
+	bool stopped;          /* by route_stop */
+	uint32_t round_robin;  /* a counter for choosing replicas */
+	bool ignores_latency;  /* that choice does not depend on time, for tests */
 	struct outcomes outcomes;
 	struct key_hasher *hasher;
 	const char *region, *account;

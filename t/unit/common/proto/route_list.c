@@ -68,7 +68,8 @@ TEST(log_replicas_follow_the_others_and_only_newer_members_count)
 	CHECK_INT(route_list_put(&l, &(struct msg_partition){ .group = 1, .ballot = 6, .leader = 3, .config_slot = 8 })->leader, 2);
 	m.ballot = 6;
 	m.leader = 3;
-	CHECK(route_list_put(&l, &m)->leader == 3 && l.n == 1 && route_list_has(&l, 1) && !route_list_has(&l, 2));
+	CHECK(route_list_put(&l, &m)->leader == 3 && l.n == 1 && route_list_has(&l, &m));
+	CHECK(!route_list_has(&l, &(struct msg_partition){ .group = 2 }));
 	route_list_fini(&l);
 	buf_fini(&members);
 }

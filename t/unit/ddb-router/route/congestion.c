@@ -1,4 +1,5 @@
 /* congestion: a node whose answers come too late gets fewer requests at a time. */
+#include "base/clock.h"
 #include "cmd/ddb-router/route/congestion.h"
 
 #include "base/wait.h"
@@ -28,6 +29,21 @@ TEST(one_backlog_cuts_the_limit_once_and_useful_answers_raise_it)
 	while (c.in_flight > 0)
 		congestion_wasted(&c, 3001, 6000);
 	CHECK_INT(fill(&c), 65);
+}
+
+TEST(the_newest_request_gets_a_free_place)
+{
+	struct congestion c = { .limit = 1, .in_flight = 1 };
+	struct congestion_waiter w[3];
+
+	for (size_t i = 0; i < 3; i++)
+		congestion_wait(&c, &w[i]);
+	congestion_leave(&w[1]);
+	CHECK(congestion_pop(&c) == NULL);
+	congestion_ended(&c);
+	CHECK(congestion_pop(&c) == &w[2]);
+	CHECK(congestion_pop(&c) == &w[0]);
+	CHECK(congestion_pop(&c) == NULL);
 }
 
 static size_t sent_to_nodes(void)
@@ -67,5 +83,50 @@ TEST(requests_beyond_the_limit_wait_in_the_router_and_another_table_does_not)
 	teardown(&f);
 }
 
-CHECK_MAIN(X(one_backlog_cuts_the_limit_once_and_useful_answers_raise_it)
+TEST(a_client_that_has_waited_longer_for_the_router_than_for_the_node_cuts_no_limit)
+{
+	static struct fixture f;
+	struct http_req late;
+	uint64_t resent_ms;
+
+	setup(&f, 0);
+	ask(&f, &late, PUT("tab"));
+	CHECK_INT(sent_to_nodes(), 1);
+	wait_sleep_ms(3 * LATE_MS);
+	resent_ms = clock_ms();
+	sent_end(&cluster.sent[0], NET_UNSENT, 0, NULL);
+	while (sent_to_nodes() == 0)
+		uv_run(f.r.loop, UV_RUN_NOWAIT);
+	wait_sleep_ms(LATE_MS);
+	late.hung_up = true;
+	all_answer();
+	if (clock_ms() < resent_ms + 3 * LATE_MS)
+		CHECK_INT(route_cached(&f.r, BYTES_LIT("tab"))->congested_until_ms, 0);
+	done(&late);
+	teardown(&f);
+}
+
+TEST(in_a_crowd_of_misses_few_lookups_fetch_other_partitions)
+{
+	static struct fixture f;
+	struct msg_lookup m;
+
+	setup(&f, 0);
+	for (int round = 0; round < 2; round++) {
+		unsigned wide = 0;
+
+		for (int i = 0; i < 20; i++)
+			route_fetch(&f.r, BYTES_LIT("tab"), BYTES_NONE, NULL, NULL);
+		for (size_t i = 0; i < cluster.n; i++)
+			wide += msg_get_lookup(buf_view(&cluster.sent[i].body), &m, MSG_VERSION) && m.limit > 1;
+		CHECK_INT(cluster.n, 20);
+		CHECK_INT(wide, 8);
+		all_answer();
+	}
+	teardown(&f);
+}
+
+CHECK_MAIN(X(the_newest_request_gets_a_free_place) X(in_a_crowd_of_misses_few_lookups_fetch_other_partitions)
+           X(a_client_that_has_waited_longer_for_the_router_than_for_the_node_cuts_no_limit)
+           X(one_backlog_cuts_the_limit_once_and_useful_answers_raise_it)
            X(requests_beyond_the_limit_wait_in_the_router_and_another_table_does_not))
