@@ -273,6 +273,8 @@ static uint64_t answer_ms(const struct rpc_request *q)
 
 static uint64_t patience_ms(struct rpc_peer *p, const struct rpc_request *q)
 {
+	if (q->only_if_running && net_is_dead(p->net))
+		return 0;
 	return net_hangs(p->net) && is_worth_waiting_for(p, q) ? MAX(answer_ms(q), UP_MS) : UP_MS * p->addrs.n;
 }
 

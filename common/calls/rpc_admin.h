@@ -20,6 +20,7 @@ struct rpc_admin {
 	uint64_t patience_ms;   /* how long to look for an active autoadmin; with 0, each one is tried once */
 	uint64_t answer_ms;     /* how long to wait for one answer; 0: RPC_MS */
 	bool retry_unavailable; /* repeat the request also while the active autoadmin answers RESULT_UNAVAILABLE */
+	bool only_if_running;   /* if all autoadmins refuse connections, they get no time to start */
 	bool once;              /* it must not be carried out twice: after a lost answer the result is RESULT_UNKNOWN */
 };
 

@@ -69,7 +69,8 @@ enum result rpc_admin_call(struct rpc *l, const struct cluster *c, const struct 
 	call.request = (struct rpc_request){ .type = MSG_admin,
 		                             .body = buf_view(&body),
 		                             .kind = admin_info(q->request.verb)->reads ? RPC_READ : RPC_PATIENT,
-		                             .answer_ms = q->answer_ms };
+		                             .answer_ms = q->answer_ms,
+		                             .only_if_running = q->only_if_running };
 	buf_clear(answer);
 	*out = (struct msg_admin_done){ .result = RESULT_UNAVAILABLE };
 	if (cluster_lists(&c->autoadmin, "autoadmin"))

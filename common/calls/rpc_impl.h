@@ -53,8 +53,9 @@ struct rpc_request {
 	unsigned type;
 	struct bytes body;
 	enum rpc_kind kind;
-	bool has_others;    /* processes outside the peer can answer in its place */
-	uint64_t answer_ms; /* 0: RPC_MS */
+	bool only_if_running; /* a peer that refuses connections gets no time to start */
+	bool has_others;      /* processes outside the peer can answer in its place */
+	uint64_t answer_ms;   /* 0: RPC_MS */
 };
 
 /* Dialled at the first call. */

@@ -556,6 +556,14 @@ bool net_is_up(const struct net_peer *p)
 	return p->conn != NULL;
 }
 
+bool net_is_dead(const struct net_peer *p)
+{
+	for (size_t i = 0; i < p->instances_n; i++)
+		if (!p->instances[i]->refuses)
+			return false;
+	return p->conn == NULL;
+}
+
 bool net_hangs(const struct net_peer *p)
 {
 	return p->conn == NULL && !LIST_EMPTY(&p->conns);

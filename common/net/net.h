@@ -193,6 +193,7 @@ void net_set_detours(struct net *n, char *const *addrs, size_t addrs_n, size_t n
 
 void net_hangup(struct net_peer *p);                     /* outstanding requests still end, from the loop */
 bool net_is_up(const struct net_peer *p);                /* connected, welcomed, and not silent */
+bool net_is_dead(const struct net_peer *p);              /* down, and each instance has refused its last connection */
 bool net_hangs(const struct net_peer *p);                /* down, but it has a connection: silent, or not welcomed */
 uint32_t net_peer_incarnation(const struct net_peer *p); /* from its welcome; 0 while down */
 unsigned net_peer_version(const struct net_peer *p);     /* the version agreed on; while down the lowest */

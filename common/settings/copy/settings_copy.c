@@ -349,7 +349,8 @@ static void ask(const char *home, const struct cluster *c, uint64_t patience_ms,
 {
 	const struct rpc_admin q = { .request = admin_settings(NULL),
 		                     .patience_ms = patience_ms,
-		                     .answer_ms = ANSWER_MS };
+		                     .answer_ms = ANSWER_MS,
+		                     .only_if_running = patience_ms == 0 };
 	struct rpc *l = rpc_open(home, c);
 	struct buf answer = { 0 };
 	struct msg_settings_doc doc;

@@ -101,6 +101,24 @@ static enum result ask(enum admin_verb verb)
 	return rpc_admin_ask(w.rpc, &w.cluster, (struct admin_request){ verb, .body = BYTES_LIT("body") }, &w.answer, &w.m);
 }
 
+TEST(a_call_that_needs_no_answer_does_not_wait_for_autoadmins_to_start)
+{
+	const struct rpc_admin q = { .request = { ADMIN_list }, .only_if_running = true };
+	uint64_t began;
+
+	begin(2);
+	w.fake[1].active = true;
+	net_free(w.fake[0].net);
+	w.fake[0].net = NULL;
+	CHECK_INT(call(q), RESULT_OK);
+	net_free(w.fake[1].net);
+	w.fake[1].net = NULL;
+	began = clock_ms();
+	CHECK_INT(call(q), RESULT_UNAVAILABLE);
+	CHECK(clock_ms() - began < 2000); /* else it has waited a second for each */
+	end();
+}
+
 TEST(a_cluster_file_without_autoadmin_is_unavailable)
 {
 	begin(0);
@@ -233,6 +251,7 @@ TEST(async_never_repeats_a_change_whose_answer_is_lost)
 }
 
 CHECK_MAIN(X(a_cluster_file_without_autoadmin_is_unavailable) X(a_standby_is_passed_over_and_not_asked_again)
+	X(a_call_that_needs_no_answer_does_not_wait_for_autoadmins_to_start)
 	X(patience_outlasts_a_failover) X(unavailable_is_repeated_only_on_request) X(an_autoadmin_that_hangs_is_given_up)
 	X(a_standby_does_not_hide_why_the_active_one_refuses) X(a_fanout_finds_the_active_one_among_its_answers)
 	X(async_goes_on_to_the_active_one) X(async_without_retries_stops_at_a_standby)
