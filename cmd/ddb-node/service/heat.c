@@ -1,6 +1,7 @@
 #include "service/heat.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "base/prng.h"
@@ -171,23 +172,32 @@ static uint64_t lap_us(struct heat_meter *m, uint64_t event_at)
 	return m->read_at > began ? m->read_at - began : 0;
 }
 
+/*
+ * A CPU limit interrupts a node ten times a second, and each time would make some quiet replica hot.  So such a charge
+ * at most doubles the replica's recent work.  Work that really is slow counts fully after a few times.
+ */
+static uint64_t interrupted_us(const struct heat *h, enum heat_part part)
+{
+	return MIN(CHARGE_US_MAX,
+	           OVERHEAD_US_MAX + h->charged[part].us + (uint64_t)(h->loop[part] * PRESSURE_WINDOW_US));
+}
+
 uint64_t heat_charge(struct node *n)
 {
 	struct heat_meter *m = meter_of(n);
 	struct heat *h = m->claim.heat;
-	uint64_t us = lap_us(m, turn_now(n));
+	uint64_t lap = lap_us(m, turn_now(n)), us = MIN(lap, CHARGE_US_MAX), heat_us;
 
-	if (us > CHARGE_US_MAX)
-		us = CHARGE_US_MAX;
 	if (h == NULL)
 		return us;
+	heat_us = lap > us ? interrupted_us(h, m->claim.part) : us;
 	m->claim.heat = NULL;
-	count(&h->charged[m->claim.part], us);
+	count(&h->charged[m->claim.part], heat_us);
 	if (m->claim.keys == 0)
 		return us;
-	count(&h->keyed, us);
+	count(&h->keyed, heat_us);
 	if (h->sampler != NULL)
-		sampler_add(h->sampler, buf_view(&m->claim.key), us, h->step_us);
+		sampler_add(h->sampler, buf_view(&m->claim.key), heat_us, h->step_us);
 	return us;
 }
 

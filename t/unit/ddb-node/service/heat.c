@@ -253,7 +253,7 @@ TEST(neither_other_work_nor_a_stall_makes_a_quiet_partition_hot)
 	strong_reads();
 	for (unsigned i = 0; i < 8; i++) {
 		pass(SECOND / 2, NULL, 0);
-		CHECK(heat(1, BASE).leading < 2 * PER_CENT);
+		CHECK(heat(1, BASE).leading < PER_CENT / 2);
 	}
 	stop();
 }
