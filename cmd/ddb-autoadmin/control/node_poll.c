@@ -1,5 +1,7 @@
 #include "control/node_poll.h"
 
+#include <sys/param.h>
+
 #include "base/log.h"
 #include "catalogue/lease.h"
 #include "catalogue/state.h"
@@ -17,6 +19,7 @@
 /* The pause after a status, in multiples of the CPU time that it took: while something changes, and otherwise. */
 #define POLL_REST_FAST 10
 #define POLL_REST 1000
+#define POLL_REST_TRIPS 10 /* the same in round trips, between those two: a node that answers late is short of CPU */
 /* A replica of at least this size, with items of at least this average size, needs blob files (ddb-store(5)). */
 #define LARGE_REPLICA_BYTES (8u << 20)
 #define LARGE_ITEM_BYTES (16u << 10)
@@ -179,12 +182,19 @@ static void send_node_list(struct autoadmin *a, struct autoadmin_node *n)
 		n->poll.list_version = a->nodes->list_version;
 }
 
+static uint64_t status_rest_ms(const struct autoadmin_node *n, bool fast)
+{
+	uint64_t least = autoadmin_rest_ms(n->poll.took_ms, POLL_REST_FAST),
+		 most = autoadmin_rest_ms(n->poll.took_ms, POLL_REST);
+
+	if (!n->known || (!fast && n->poll.done_at == 0))
+		return least;
+	return fast ? MIN(most, MAX(least, POLL_REST_TRIPS * (n->poll.answered_at - n->poll.asked_at))) : most;
+}
+
 static bool is_status_due(const struct autoadmin_node *n, bool fast)
 {
-	uint64_t rest_ms = autoadmin_rest_ms(n->poll.took_ms,
-	                                     fast || !n->known || n->poll.done_at == 0 ? POLL_REST_FAST : POLL_REST);
-
-	if (n->poll.asking || n->a->now < n->poll.answered_at + rest_ms)
+	if (n->poll.asking || n->a->now < n->poll.answered_at + status_rest_ms(n, fast))
 		return false;
 	return !n->known || n->a->now >= n->poll.done_at + (fast || n->sick ? POLL_FAST_MS : POLL_MS);
 }

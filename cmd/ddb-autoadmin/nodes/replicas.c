@@ -22,6 +22,14 @@ static struct group_reports *find_group(const struct autoadmin *a, uint64_t grou
 	return r;
 }
 
+/* Ids are consecutive, so uthash would let all chains grow to nine.  Most of a pass would then be cache misses. */
+static void add_group(struct autoadmin *a, struct group_reports *r)
+{
+	HASH_ADD_BYHASHVALUE(hh, a->replicas->by_group, group, sizeof r->group, (unsigned)r->group, r);
+	if (r->hh.tbl->num_items > r->hh.tbl->num_buckets)
+		HASH_EXPAND_BUCKETS(hh, r->hh.tbl, unused);
+}
+
 const struct replica_report *replicas_of(const struct autoadmin *a, uint64_t group)
 {
 	const struct group_reports *r = find_group(a, group);
@@ -59,7 +67,7 @@ static struct replica_report *add_report(struct autoadmin_node *n, uint64_t grou
 	if (r == NULL) {
 		r = mem_new(sizeof *r);
 		*r = (struct group_reports){ .group = group };
-		HASH_ADD_BYHASHVALUE(hh, n->a->replicas->by_group, group, sizeof r->group, (unsigned)group, r);
+		add_group(n->a, r);
 	}
 	at = &r->first;
 	while (*at != NULL && (*at)->node->number < n->number)

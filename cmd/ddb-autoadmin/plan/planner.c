@@ -343,11 +343,9 @@ size_t planner_plan(struct planner_cluster *c, uint64_t now, struct planner_step
 		p.max = p.n;
 	planner_space_free(&p);
 	planner_heat_shed(&p);
-	/* With one node a zone replicas have no choice, and leaders move only for their heat. */
-	if (c->nnodes > c->nzones) {
+	if (c->nnodes > c->nzones) /* else replicas have no choice */
 		planner_even_replicas(&p);
-		planner_even_leaders(&p);
-	}
+	planner_even_leaders(&p);
 	free(p.transfers);
 	free(p.first);
 	free(p.on);

@@ -4,6 +4,7 @@
  * nodes that stay well below the mean.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "plan/planner_impl.h"
@@ -14,16 +15,24 @@
 /* Steps for heat make the numbers uneven all the time.  In a busy cluster only a node below this is worth filling. */
 #define FEW_OF_MEAN 85 /* per cent */
 
+/* A node that lacks so many further leaderships has been away.  Each has too little heat to be moved for that. */
+#define MANY_LEADS 64
+
 /* Replicas in a zone, or leaderships in the cluster. */
 struct tally {
 	uint64_t sum, nodes;
 };
 
+static bool is_few(uint32_t has, const struct tally *all)
+{
+	return 100 * has * all->nodes < FEW_OF_MEAN * all->sum;
+}
+
 /* The pressure up to which n gets idle partitions, or those with heat.  It has `has` of `all`. */
 static uint32_t fill_limit(const struct plan *p, const struct planner_node *n, bool idle, uint32_t has,
                            const struct tally *all)
 {
-	bool few = 100 * has * all->nodes < FEW_OF_MEAN * all->sum;
+	bool few = is_few(has, all);
 
 	if (idle)
 		return few || p->c->mean < QUIET ? p->hot : QUIET;
@@ -174,6 +183,7 @@ static void fill_with_leaders(struct plan *p, uint16_t to, bool idle, uint32_t l
 	}
 }
 
+/* With one node a zone, a small difference is left to heat. */
 static void even_leaders(struct plan *p, bool idle)
 {
 	const struct planner_node *node = p->c->node;
@@ -187,9 +197,13 @@ static void even_leaders(struct plan *p, bool idle)
 			most = node[i].leads;
 	}
 	for (uint16_t i = 0; i < p->c->nnodes; i++) {
+		bool lacks_many = is_few(node[i].leads + MANY_LEADS, &all);
 		uint32_t limit = fill_limit(p, &node[i], idle, node[i].leads, &all);
 
-		if (node[i].leads + 2 <= most && is_still(p, &node[i]) && node[i].may_lead && node[i].pressure < limit)
+		if (lacks_many)
+			limit = MAX(limit, p->c->mean);
+		if ((lacks_many || p->c->nnodes > p->c->nzones) && node[i].leads + 2 <= most && is_still(p, &node[i]) &&
+		    node[i].may_lead && node[i].pressure < limit)
 			fill_with_leaders(p, i, idle, limit);
 	}
 }

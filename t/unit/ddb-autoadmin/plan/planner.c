@@ -129,6 +129,32 @@ TEST(ten_times_the_leaderships_are_spread_in_less_than_twice_the_plans)
 	CHECK(plans_to_spread_leaders(18000) < 2 * plans_to_spread_leaders(1800));
 }
 
+static uint32_t leads_after_an_absence(size_t partitions, uint32_t heat)
+{
+	struct planner_partition *part = mem_new(partitions * sizeof *part);
+	struct world w;
+
+	begin(&w, 3);
+	w.c.partition = part;
+	w.c.npartitions = partitions;
+	for (size_t i = 0; i < partitions; i++)
+		part[i] = (struct planner_partition){ .member = { A1, B1, C1 }, .nmembers = 3, .leader = i % 2,
+			                              .leader_heat = 2 * heat, .follower_heat = heat };
+	do {
+		for (size_t i = 0; i < partitions; i++)
+			part[i].settled = true;
+	} while (planner_plan(&w.c, w.now += 100, w.step, ARRAY_LEN(w.step)) > 0);
+	free(part);
+	return w.node[C1].leads;
+}
+
+TEST(one_of_three_nodes_that_was_away_gets_many_leaderships_back_but_not_a_few)
+{
+	CHECK(leads_after_an_absence(6000, 0) > 1600);
+	CHECK(leads_after_an_absence(6000, 90) > 1600);
+	CHECK_INT(leads_after_an_absence(200, 0), 0);
+}
+
 TEST(short_bursts_move_nothing)
 {
 	struct world w;
@@ -425,7 +451,8 @@ TEST(nodes_that_share_a_crowded_disk_are_balanced_all_the_same)
 
 CHECK_MAIN(X(ten_times_the_leaderships_are_spread_in_less_than_twice_the_plans)
 	   X(leaderships_leave_a_node_that_stays_hot)
-           X(short_bursts_move_nothing) X(a_node_that_is_barely_hot_is_watched_for_longer)
+           X(short_bursts_move_nothing)
+	X(one_of_three_nodes_that_was_away_gets_many_leaderships_back_but_not_a_few) X(a_node_that_is_barely_hot_is_watched_for_longer)
            X(a_node_below_half_of_saturation_waits_longer_for_a_split)
           
            X(a_node_with_room_keeps_everything)
