@@ -3,7 +3,7 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } fr
 import { basename } from "node:path";
 import { family } from "../together/cluster.mjs";
 
-const V1 = existsSync("/sys/fs/cgroup/cpu/cpu.cfs_quota_us"), PERIOD_US = 100000;
+const V1 = existsSync("/sys/fs/cgroup/cpu/cpu.cfs_quota_us"), PERIOD_US = 100000, LIMITED_WEIGHT = 20;
 const { TEMP } = process.env;
 
 export class CpuLimit {
@@ -34,12 +34,18 @@ export class CpuLimit {
     writeFileSync(`${this.dir}/${V1 ? "cpu.cfs_quota_us" : "cpu.max"}`, `${value}`);
   }
 
-  // In percent of one core.
+  #weight(times) {
+    writeFileSync(`${this.dir}/${V1 ? "cpu.shares" : "cpu.weight"}`, `${times * (V1 ? 1024 : 100)}`);
+  }
+
+  // In percent of one core.  The weight keeps other work on the machine from taking a part of that.
   set(percent) {
+    this.#weight(LIMITED_WEIGHT);
     this.#quota(PERIOD_US * percent / 100);
   }
 
   lift() {
+    this.#weight(1);
     this.#quota(V1 ? -1 : "max");
   }
 }
