@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -102,7 +103,7 @@ static pid_t begin_question(const struct join_watch *w, const char *home, const 
 }
 
 /* Returns the number of questions that are still open. */
-static size_t take_answers(struct join_watch *w, const char *home, const struct cluster *c)
+static size_t take_answers(struct join_watch *w, const char *home)
 {
 	size_t open = 0;
 
@@ -118,7 +119,7 @@ static size_t take_answers(struct join_watch *w, const char *home, const struct 
 		h->pid = 0;
 		answer = WIFEXITED(status) ? WEXITSTATUS(status) - EXIT_BASE : -1;
 		if (answer == JOIN_WATCH_LISTED) {
-			h->next_ms = clock_ms() + LISTED_MS * (c->hosts_n - 1);
+			h->next_ms = w->last_turn_ms = MAX(w->last_turn_ms, clock_ms()) + LISTED_MS;
 			h->unanswered = 0;
 		} else if (answer == JOIN_WATCH_REMOVED) {
 			join_file_mark_removed(home);
@@ -141,12 +142,14 @@ static struct join_watch_host *find_host(struct join_watch *w, const uint8_t key
 
 void join_watch_put_off(struct join_watch *w, const uint8_t key[CLUSTER_KEY_BYTES])
 {
-	find_host(w, key)->next_ms = clock_ms() + UNKNOWN_MS_MAX;
+	struct join_watch_host *h = find_host(w, key);
+
+	h->next_ms = MAX(h->next_ms, clock_ms() + UNKNOWN_MS_MAX);
 }
 
 void join_watch_step(struct join_watch *w, const char *home, const struct cluster *c, const struct cluster_host *self)
 {
-	take_answers(w, home, c);
+	take_answers(w, home);
 	for (const struct cluster_host *other = c->hosts; other < c->hosts + c->hosts_n; other++) {
 		struct join_watch_host *h = find_host(w, other->key);
 
@@ -173,7 +176,7 @@ void join_watch_once(const char *home, const struct cluster *c, const struct clu
 
 	join_watch_step(&w, home, c, self);
 	wait = wait_begin(limit_ms, WAIT_PACE(2, 10));
-	while (take_answers(&w, home, c) > 0 && !home_has(home, JOIN_FILE_REMOVED) && wait_more(&wait))
+	while (take_answers(&w, home) > 0 && !home_has(home, JOIN_FILE_REMOVED) && wait_more(&wait))
 		;
 	join_watch_fini(&w);
 }

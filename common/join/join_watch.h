@@ -11,12 +11,13 @@
 struct join_watch { /* all zero at first */
 	struct join_watch_host *v;
 	size_t n;
+	uint64_t last_turn_ms; /* of the hosts that have answered */
 	const uint8_t *own; /* NULL, or the key of this host: the home then gets a later list that another host has */
 };
 
 /* Take the answers that have come, and ask the hosts whose turn it is.  Call it several times a second. */
 void join_watch_step(struct join_watch *w, const char *home, const struct cluster *c, const struct cluster_host *self);
-/* The host with this key was in the cluster a moment ago, so its turn is put off by two seconds. */
+/* The host with this key was in the cluster a moment ago, so it is not asked for two seconds. */
 void join_watch_put_off(struct join_watch *w, const uint8_t key[CLUSTER_KEY_BYTES]);
 void join_watch_fini(struct join_watch *w);
 
