@@ -467,7 +467,7 @@ let_go() {
 }
 
 waits() { # PID: and ends in order if it gets SIGTERM
-	grep -q '^SigBlk:.*[4567cdef]...$' "/proc/$1/status"
+	find "/proc/$1/fd" -lname '*signalfd*' | grep -q .
 }
 
 @test "commands: SIGTERM ends them in order with 3, and --metrics tells how they ended" {
