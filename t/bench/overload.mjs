@@ -8,9 +8,10 @@ import { signal, until } from "../together/cluster.mjs";
 import { Clients } from "./overload_clients.mjs";
 
 const LOAD = 0.7, RECOVERED = 0.9, FAULT_S = 10, GOAL_S = 10, STEADY_S = 10, WATCH_S_MAX = 60, WINDOW_S = 2;
-const TABLES = 10, ITEMS = 20000, CLOSED_LOOP_CLIENTS = 600, UNITS_OF_PARTITION = 1000;
+const TABLES_MIN = 10, PARTITIONS_OF_TABLE_MAX = 500, ITEMS = 20000, CLOSED_LOOP_CLIENTS = 600, UNITS_OF_PARTITION = 1000;
 
 const [partitions, percent, plot, ...wanted] = process.argv.slice(2);
+const tables = Math.max(TABLES_MIN, Math.ceil(partitions / PARTITIONS_OF_TABLE_MAX));
 const [, b, c] = hosts, limits = new Map(hosts.map((host) => [host, new CpuLimit(host)]));
 const samples = [], phases = [];
 let clients;
@@ -54,9 +55,10 @@ const FAULTS = { pause: () => stop([b, c]), hang: () => stop([c]), flap, triple,
 
 async function createTables() {
   const { client } = hosts[0];
-  for (let i = 0; i < TABLES; i++) {
+  for (let i = 0; i < tables; i++) {
     await client.ok("CreateTable", {
-      TableName: `table${i}`, BillingMode: "PAY_PER_REQUEST", WarmThroughput: { WriteUnitsPerSecond: partitions / TABLES * UNITS_OF_PARTITION },
+      TableName: `table${i}`, BillingMode: "PAY_PER_REQUEST",
+      WarmThroughput: { WriteUnitsPerSecond: Math.ceil(partitions / tables) * UNITS_OF_PARTITION },
       KeySchema: [{ AttributeName: "id", KeyType: "HASH" }], AttributeDefinitions: [{ AttributeName: "id", AttributeType: "S" }],
     });
     await until("the table is active", async () => (await client.ok("DescribeTable", { TableName: `table${i}` })).Table.TableStatus === "ACTIVE");
@@ -66,7 +68,7 @@ async function createTables() {
 
 function calls() {
   return Array.from({ length: ITEMS }, (_, i) => {
-    const TableName = `table${i % TABLES}`, Key = { id: { S: `item${i}` } };
+    const TableName = `table${i % tables}`, Key = { id: { S: `item${i}` } };
     return [["PutItem", { TableName, Item: { ...Key, v: { S: "v".repeat(200) } } }], ["GetItem", { TableName, Key, ConsistentRead: true }]];
   }).flat();
 }
