@@ -68,6 +68,7 @@ static void check_disk_space(struct host *h, uint64_t now)
 	                                 .segment_used = wal_end(w) - wal_segment_begins(w) },
 	           now);
 	space_set_spare(h->node, h->room.is.spare_bytes);
+	space_set_only_full(h->node, h->room.is.only_store, h->room.is.only_wal);
 	if (h->room.is.takes == MSG_ROOM_FOR_ALL || now < h->flush_at)
 		return;
 	h->flush_at = now + FULL_FLUSH_EVERY_US;

@@ -66,6 +66,7 @@ bool store_mem_damage(struct store_mem *m, uint64_t group);
  */
 bool store_mem_hole(struct store_mem *m, uint64_t group, struct hole range, uint64_t seed);
 bool store_mem_has_holes(const struct store_mem *m);     /* now, or after a power cut */
+bool store_mem_is_holed(const struct store_mem *m, uint64_t group); /* the same for one store */
 void store_mem_fail_next(struct store_mem *m);           /* the next job carried out fails; poll then calls failed */
 
 /* For invariants.  False: no such store.  durable: what a power cut leaves; else what is applied. */

@@ -51,6 +51,13 @@ bool store_mem_has_holes(const struct store_mem *m)
 	return false;
 }
 
+bool store_mem_is_holed(const struct store_mem *m, uint64_t group)
+{
+	const struct group *g = store_mem_find(m, group);
+
+	return g != NULL && g->n > 0 && g->states[0].holes != NULL;
+}
+
 void store_mem_holes_split(struct state *parent, struct state *child, struct bytes at)
 {
 	struct rowtree *all = parent->remains;

@@ -65,6 +65,9 @@ void chaos_roll(struct sim *s)
 	s->k.read_permille = 150 + up_to(s, 350);
 	s->k.timeout_us = 200 * MS + world_below(s, 2 * SEC);
 	node_options_default(o);
+	o->replica.discard_leases = (unsigned)(world_lot(s, 7710) % 3);
+	if (world_lot(s, 7714) % 4 != 0) /* tables seldom shrink here */
+		o->replica.discard_margin = -1;
 	o->replica.lease_us = 250 * MS + world_below(s, 750 * MS);
 	o->replica.election_us = 60 * MS + world_below(s, 200 * MS);
 	o->replica.retry_us = 40 * MS + world_below(s, 120 * MS);
@@ -509,6 +512,23 @@ void chaos_created(struct machine *m, const struct group *g)
 		world_at(s, s->now, (struct sim_event){ .kind = SIM_FAULT, .a = CHAOS_AMBUSH, .machine = m->index });
 }
 
+/* A store is damaged just before a paused replica's question arrives there. */
+void chaos_asked(struct sim *s, struct bytes body)
+{
+	struct msg_log_want want;
+	const struct machine *m = msg_get_log_want(body, &want, MSG_VERSION) ? machine_of(s, want.to) : NULL;
+
+	if (m != NULL && want.enough > 0 && world_chance(s, 100))
+		world_at(s, s->now, (struct sim_event){ .kind = SIM_FAULT, .a = CHAOS_SPOIL, .machine = m->index });
+}
+
+/* A machine crashes between the steps of a discard, or soon after them. */
+void chaos_discarding(struct machine *m)
+{
+	if ((m->s->phase == PHASE_REPAIRABLE || m->s->phase == PHASE_UNLIMITED) && world_chance(m->s, 400))
+		m->sends_left = world_below(m->s, 12);
+}
+
 static void ambush(struct sim *s, struct machine *m)
 {
 	for (uint32_t i = 0; i < s->nmachines; i++)
@@ -528,6 +548,8 @@ static void planned(struct sim *s, enum chaos what, struct machine *m)
 		plot(s, true);
 	else if (what == CHAOS_AMBUSH)
 		ambush(s, m);
+	else if (what == CHAOS_SPOIL)
+		spoil(s, m);
 	else if (what == CHAOS_STOP && !leads(m))
 		stop(s, m);
 }

@@ -19,7 +19,7 @@ bool complete_has_archive(const struct sim *s)
 	return world_lot(s, 950) % 3 == 0;
 }
 
-static bool is_archived(const struct sim *s, const struct model_group *g)
+bool complete_is_archived(const struct sim *s, const struct model_group *g)
 {
 	return complete_has_archive(s) && g->index < s->nbases;
 }
@@ -77,7 +77,7 @@ void complete_trimmed(const struct machine *m, const struct group *g, const stru
 {
 	bool snapshot = g->log.base <= g->install.meta.applied + 1; /* the next one may have arrived already */
 
-	if (is_archived(m->s, model) && !snapshot && g->log.base > model->archived + 1)
+	if (complete_is_archived(m->s, model) && !snapshot && g->log.base > model->archived + 1)
 		world_fail(m->s, "machine %u, group %llu: trims slot %llu, which the archive has yet to store", m->index, U(g->id),
 		           U(g->log.base - 1));
 }
@@ -85,7 +85,7 @@ void complete_trimmed(const struct machine *m, const struct group *g, const stru
 /* --- moves -------------------------------------------------------------------------------------------------------- */
 
 /* A replay of the log makes all changes again but those from before a snapshot. */
-static bool has_change_log(const struct machine *m, const struct group *g)
+bool complete_has_change_log(const struct machine *m, const struct group *g)
 {
 	const struct change_log *h = &g->change_log;
 	struct store_meta meta;
@@ -103,7 +103,7 @@ void complete_reported(struct machine *m, const struct model_group *model)
 	const struct group *g = replica_find(m->node, model->id);
 
 	word->kept_rows = g != NULL && !g->rowless && g->meta.applied > 0;
-	if (g == NULL || g->rowless || (g->meta.applied == 0 && g->config.slot > 0) || !has_change_log(m, g))
+	if (g == NULL || g->rowless || (g->meta.applied == 0 && g->config.slot > 0) || !complete_has_change_log(m, g))
 		return;
 	if (word->complete_from == 0 || g->log.base < word->complete_from)
 		word->complete_from = g->log.base;
@@ -129,7 +129,7 @@ static void check_members(struct sim *s, const struct model_group *g, const stru
 	for (uint32_t i = 0; i < c->n; i++) {
 		uint64_t begins = s->identity[c->m[i].replica].word[g->index].complete_from;
 
-		if (c->m[i].replica != from && (begins == 0 || (is_archived(s, g) && begins > g->archived + 1)))
+		if (c->m[i].replica != from && (begins == 0 || (complete_is_archived(s, g) && begins > g->archived + 1)))
 			world_fail(s, "group %llu: replica %u is %s, though replica %u lacks %s", U(g->id), from, what, c->m[i].replica,
 			           begins == 0 ? "its rows or a durable change log" : "entries that the archive needs");
 	}

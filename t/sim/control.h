@@ -172,6 +172,8 @@ bool balance_settled(const struct sim *s, const char **why);
 bool complete_has_archive(const struct sim *s);
 void complete_archive(struct sim *s); /* one round; plans the next one */
 void complete_trimmed(const struct machine *m, const struct group *g, const struct model_group *model); /* its log begins later */
+bool complete_is_archived(const struct sim *s, const struct model_group *g);
+bool complete_has_change_log(const struct machine *m, const struct group *g); /* even after a power cut */
 void complete_reported(struct machine *m, const struct model_group *model); /* m reports its replica to autoadmin */
 void complete_changed(struct sim *s, const struct model_group *g);          /* a configuration is chosen */
 void complete_left(const struct machine *m, const struct model_group *g);   /* m has deleted its replica */

@@ -287,6 +287,8 @@ static void check_forgotten(struct machine *m, const struct group *g, const stru
 			continue;
 		if (!px_is_member(model_governing(model, g->log.base), o->incarnation))
 			continue;        /* it has joined since; the slots may have been released before, and deleted only now */
+		if (identity(o)->word[model->index].discarded + 1 >= g->log.base)
+			continue;        /* it had stored them, and full_judge has allowed it to discard them */
 		if (!store_mem_meta(o->store, g->id, true, &meta) || meta.applied + 1 < g->log.base)
 			WRONG(m, g, "a log replica has deleted slots up to %llu, and a power cut would leave less in the store of machine %u",
 			      U(g->log.base - 1), o->index);
@@ -315,12 +317,13 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 		m->seen_submitted[i] = g->submitted.slot;
 	}
 	books_held(m, g);
+	full_judge(m, g, w);
 	if (g->px.state == PX_LEADER)
 		check_leader(m, g, i);
 	if (m->base[i] == 0 || m->flipped)               /* what cannot be read any more is given up before */
 		m->base[i] = g->log.base;
 	if (g->log_only != NULL && g->log.base > m->base[i]) {
-		if (g->log.base != g->log_only->begin + 1)
+		if (g->log.base != g->log_only->begin + 1 && !g->log_only->has_store)
 			check_forgotten(m, g, model);
 		m->base[i] = g->log.base;
 	}

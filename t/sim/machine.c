@@ -107,6 +107,10 @@ static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes bo
 	if (!alive(m))
 		return;
 	judge_sent(m, type, body);
+	if (type == MSG_log_told)
+		full_told(m, body);
+	if (type == MSG_log_want)
+		chaos_asked(m->s, body);
 	for (uint32_t i = 0; replica == 0 && i < m->s->nmachines; i++)
 		if (i != m->index)
 			post_send(m, m->s->machine[i].incarnation, type, body);
@@ -160,15 +164,9 @@ static bool env_healthy(void *ctx)
 	return !m->disk.job.there || m->s->now - m->submitted_at < m->s->options.replica.lease_us / 2;
 }
 
-/* With some seeds a machine's disk is full every now and then. */
 static enum msg_room env_room(void *ctx)
 {
-	const struct machine *m = ctx;
-	const struct sim *s = m->s;
-	bool full = (s->phase == PHASE_REPAIRABLE || s->phase == PHASE_UNLIMITED) && world_lot(s, 350 + m->index) % 4 == 0 &&
-	            s->now / SEC % 4 == 3;
-
-	return !full ? MSG_ROOM_FOR_ALL : s->now / SEC % 8 == 3 ? MSG_ROOM_FOR_NOTHING : MSG_ROOM_FOR_DELETES;
+	return full_room(ctx);
 }
 
 /* --- what the disk gets ------------------------------------------------------------------------------------------- */
@@ -388,6 +386,7 @@ static void on_tick(struct machine *m)
 	later(m, TICK_US + world_below(s, TICK_US), SIM_TICK);
 	costs_measure(m);
 	change_key(m);
+	full_tick(m);
 	node_tick(m->node, machine_clock(m));
 	if (m->stopping && node_stopped(m->node))
 		machine_die(m, CRASH_KILL, world_below(s, 500 * MS));

@@ -87,7 +87,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(missed) X(disk_refused) \
 	X(queued) X(held_writes) X(background) X(heat_reports) X(heat_transfers) X(heat_moves) X(heat_splits) X(partings)   \
 	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_ms) X(archived) X(complete_checks) \
-	X(key_changes)
+	X(key_changes) X(discards) X(unfit_answers)
 
 struct sim_counts {
 #define X(name) uint64_t name;
@@ -223,6 +223,9 @@ struct replica_word {
 	bool left;                               /* the group is not here any more */
 	bool kept_rows;                          /* at its last report */
 	uint64_t complete_from;                  /* its first slot when it reported with rows and change log; 0: it never has */
+	uint64_t covered_at[SIM_MACHINES_MAX];   /* when each machine last answered it while that had all its data (full.c) */
+	bool discarding;
+	uint64_t discarded;                      /* the slot of the rows that it has discarded last */
 };
 
 struct identity {
@@ -552,10 +555,18 @@ void blocks_damage(struct machine *m, uint64_t group, unsigned part, unsigned pa
 void blocks_judge(struct machine *m);
 bool blocks_settled(const struct sim *s, const char **why);
 
+/* --- full.c */
+enum msg_room full_room(const struct machine *m);
+void full_tick(struct machine *m);
+void full_told(const struct machine *from, struct bytes body); /* it sends a log_told */
+void full_judge(struct machine *m, const struct group *g, struct replica_word *w);
+
 /* --- chaos.c */
 void chaos_roll(struct sim *s);
+void chaos_asked(struct sim *s, struct bytes body); /* a log_want is sent */
+void chaos_discarding(struct machine *m);
 /* Kinds of SIM_FAULT.  CHAOS_ANY: any fault; it also plans the next one. */
-enum chaos { CHAOS_ANY, CHAOS_STRIKE, CHAOS_LULL, CHAOS_STOP, CHAOS_PLOT, CHAOS_AMBUSH };
+enum chaos { CHAOS_ANY, CHAOS_STRIKE, CHAOS_LULL, CHAOS_STOP, CHAOS_PLOT, CHAOS_SPOIL, CHAOS_AMBUSH };
 void chaos_fault(struct sim *s, enum chaos what, uint32_t machine);
 void chaos_created(struct machine *m, const struct group *g);    /* m has a new replica, durably */
 void chaos_heal(struct sim *s);

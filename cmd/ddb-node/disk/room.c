@@ -24,11 +24,14 @@ struct room_state room_judge(const struct room *r, const struct room_needs *n, u
 	uint64_t owed = OWED * n->unflushed_bytes;
 	uint64_t has = r->store.free + reserved, least = diskfree_least(&r->store) + owed;
 	struct room_state s = { .takes = MSG_ROOM_FOR_ALL, .spare_bytes = has - MIN(has, least) };
+	bool store = is_below_floor(r, &r->store, owed), wal = is_below_floor(r, &r->wal, 0) || n->lacks_segment;
 
-	if (is_below_floor(r, &r->store, owed) || is_below_floor(r, &r->wal, 0) || n->lacks_segment) {
+	if (store || wal) {
 		bool log_ends = n->lacks_segment && n->segment_used > LAST_SEGMENT_BYTES;
 
 		s.takes = has < least || log_ends ? MSG_ROOM_FOR_NOTHING : MSG_ROOM_FOR_DELETES;
+		s.only_store = r->apart && !wal;
+		s.only_wal = r->apart && !store;
 	}
 	s.low = diskfree_is_low(&r->store, r->is.low) || diskfree_is_low(&r->wal, r->is.low);
 	return s;

@@ -16,8 +16,9 @@ struct room_needs {
 
 struct room_state {
 	enum msg_room takes;
-	bool low;             /* it is time to warn */
-	uint64_t spare_bytes; /* what the store's disk has left before it is exhausted */
+	bool low;                  /* it is time to warn */
+	uint64_t spare_bytes;      /* what the store's disk has left before it is exhausted */
+	bool only_store, only_wal; /* that one is full, and the other is on a file system with room */
 };
 
 struct room {

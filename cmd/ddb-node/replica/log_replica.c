@@ -94,31 +94,25 @@ static uint64_t begin_slot(const struct group *g, uint32_t replica)
 	return slot + 1 < g->log.base ? g->log.base - 1 : slot;
 }
 
-static bool is_whole(struct node *n, const struct group *g)
-{
-	return px_is_member(&g->config, n->self) && group_has_rows(g) && g->repair == NULL && !n->repairs.unexamined &&
-	       change_log_history(n, g) != MSG_HISTORY_COPYING;
-}
-
-static void send_log_state(struct node *n, const struct group *g, uint32_t replica, bool begin)
+/* want: the question about our checkpoint; NULL: the replica's log is to begin. */
+static void send_log_state(struct node *n, struct group *g, uint32_t replica, const struct msg_log_want *want)
 {
 	struct buf b = { 0 }, config = { 0 };
+	struct msg_log_told m = { .group = g->id,
+		                  .from = n->self,
+		                  .to = replica,
+		                  .stored = g->rowless ? 0 : g->checkpointed,
+		                  .begin = want == NULL,
+		                  .config_slot = g->px.config[0].slot };
 
-	if (begin)
+	if (want == NULL) {
 		wire_config_to_entry(&config, &g->px.config[0], 0);
-	msg_put_log_told(&b,
-	                 &(struct msg_log_told){
-				 .group = g->id,
-				 .from = n->self,
-				 .to = replica,
-				 .stored = g->rowless ? 0 : g->checkpointed,
-				 .begin = begin,
-				 .slot = begin ? begin_slot(g, replica) : 0,
-				 .config_slot = g->px.config[0].slot,
-				 .config = buf_view(&config),
-				 .size = is_whole(n, g) ? space_size(g) : 0,
-			 },
-	                 MSG_VERSION);
+		m.config = buf_view(&config);
+		m.slot = begin_slot(g, replica);
+	} else if (want->id != 0) {
+		discard_answer(n, g, want, &m);
+	}
+	msg_put_log_told(&b, &m, MSG_VERSION);
 	turn_send(n, replica, MSG_log_told, buf_view(&b), 0);
 	buf_fini(&config);
 	buf_fini(&b);
@@ -147,7 +141,7 @@ static bool is_too_early(const struct node *n, struct group *g, uint32_t replica
 void log_replica_begin(struct node *n, struct group *g, uint32_t replica)
 {
 	if (!is_too_early(n, g, replica))
-		send_log_state(n, g, replica, true);
+		send_log_state(n, g, replica, NULL);
 }
 
 void log_replica_on_want(struct node *n, struct bytes body)
@@ -172,19 +166,22 @@ void log_replica_on_want(struct node *n, struct bytes body)
 	if (m.begun && (m.enough == 0 || g->checkpointed < m.enough))
 		log_trim_checkpoint(n, g); /* so that the log replica can trim more after its next question */
 	if (m.begun)
-		send_log_state(n, g, m.from, false);
+		send_log_state(n, g, m.from, &m);
 	else if (leads)
 		log_replica_begin(n, g, m.from);
 }
 
 /* --- the log replica's side --------------------------------------------------------------------------------------- */
 
-void log_replica_send_want(struct node *n, const struct group *g, uint32_t to, uint64_t enough)
+void log_replica_send_want(struct node *n, const struct group *g, uint32_t to, struct msg_log_want m)
 {
-	bool begun = g->log_only == NULL || g->log_only->begun;
 	struct buf b = { 0 };
 
-	msg_put_log_want(&b, &(struct msg_log_want){ g->id, n->self, to, begun, enough }, MSG_VERSION);
+	m.group = g->id;
+	m.from = n->self;
+	m.to = to;
+	m.begun = g->log_only == NULL || g->log_only->begun;
+	msg_put_log_want(&b, &m, MSG_VERSION);
 	turn_send(n, to, MSG_log_want, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -199,10 +196,10 @@ void log_replica_ask(struct node *n, struct group *g)
 	g->log_only->asked = n->now;
 	for (uint32_t i = 0; i < c->n; i++)
 		if (c->m[i].replica != n->self && c->m[i].role == PX_STORAGE)
-			log_replica_send_want(n, g, c->m[i].replica, 0);
+			log_replica_send_want(n, g, c->m[i].replica, (struct msg_log_want){ 0 });
 	/* Only the leader says where the log begins, and it may be newer than our configuration. */
 	if (!g->log_only->begun && leader != 0 && !px_is_member(c, leader))
-		log_replica_send_want(n, g, leader, 0);
+		log_replica_send_want(n, g, leader, (struct msg_log_want){ 0 });
 }
 
 static uint64_t stored_by(const struct log_only *o, uint32_t replica)
@@ -284,6 +281,9 @@ void log_replica_on_told(struct node *n, struct bytes body)
 	if (g == NULL || !g->ready)
 		return;
 	if (!log_replica_is(n, g)) {
+		/* It may wait long for room, and must not hold the node's log.  But its log must continue a snapshot. */
+		if (g->log_only != NULL && g->install.transfer == 0 && space_is_paused(n, g))
+			set_stored(n, g, m.from, m.stored);
 		space_on_told(n, g, &m);
 		return;
 	}

@@ -82,22 +82,25 @@ static bool may_be_archived(const struct node *n, const struct group *g)
 	       (n->started_bytes > 0 && n->now < n->started + start_grace_us(n));
 }
 
-/* The first slot that is kept for the archive; UINT64_MAX: none is. */
-static uint64_t first_unarchived(const struct node *n, const struct group *g)
+uint64_t log_trim_unarchived(const struct node *n, const struct group *g)
 {
 	uint64_t first = n->now < g->archive_until ? g->archive_from : UINT64_MAX;
 
-	if (wal_bytes(n->wal) >= n->opt.archive_bytes || space_is_exhausted_for(n, ARCHIVE_LEASES))
-		return UINT64_MAX;
 	return may_be_archived(n, g) ? MIN(first, g->archived) : first;
 }
 
-/* Slots up to this one are safe without our log: in our checkpoint or, for a log replica, in those of the others. */
-static uint64_t safe_upto(const struct node *n, const struct group *g)
+/* The first slot that is kept for the archive; UINT64_MAX: none is. */
+static uint64_t first_unarchived(const struct node *n, const struct group *g)
 {
-	if (g->log_only == NULL)
-		return g->checkpointed;
-	return log_replica_is(n, g) ? g->log_only->released : 0;
+	if (wal_bytes(n->wal) >= n->opt.archive_bytes || space_log_is_exhausted_for(n, ARCHIVE_LEASES))
+		return UINT64_MAX;
+	return log_trim_unarchived(n, g);
+}
+
+/* Slots up to this one are safe without our log: in our checkpoint or, for a log replica, in those of the others. */
+static uint64_t safe_upto(const struct group *g)
+{
+	return g->log_only == NULL ? g->checkpointed : g->log_only->released;
 }
 
 /* The lowest position of the group's entries from slot `first` on. */
@@ -122,7 +125,7 @@ static uint64_t lowest_position(const struct group *g, uint64_t first)
  */
 static uint64_t first_needed(const struct node *n, const struct group *g, bool peers)
 {
-	uint64_t first = safe_upto(n, g) + 1, lagging = group_lagging(g);
+	uint64_t first = safe_upto(g) + 1, lagging = group_lagging(g);
 
 	if (peers && lagging < first)
 		first = lagging;
@@ -149,7 +152,7 @@ void log_trim_report(const struct node *n, struct msg_process_state *out)
 /* The first position that is needed.  Asks for checkpoints of the entries below `goal`; UINT64_MAX: of all groups. */
 static uint64_t keep_position(struct node *n, uint64_t goal)
 {
-	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes && !space_is_exhausted_for(n, MEMBER_LEASES);
+	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes && !space_log_is_exhausted_for(n, MEMBER_LEASES);
 	uint64_t keep = wal_end(n->wal);
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
@@ -157,7 +160,7 @@ static uint64_t keep_position(struct node *n, uint64_t goal)
 
 		if (k < keep)
 			keep = k;
-		if (goal != UINT64_MAX && lowest_position(g, safe_upto(n, g) + 1) >= goal)
+		if (goal != UINT64_MAX && lowest_position(g, safe_upto(g) + 1) >= goal)
 			continue;
 		log_trim_checkpoint(n, g);
 		if (g->ready && g->log_only != NULL && g->log_only->begun)
@@ -260,7 +263,7 @@ void log_trim_advance_redo(struct node *n)
 	uint64_t from = replica_disk_full(n) ? 0 : wal_end(n->wal);
 
 	for (const struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		uint64_t unapplied = lowest_position(g, (g->rowless ? safe_upto(n, g) : g->meta.applied) + 1);
+		uint64_t unapplied = lowest_position(g, (g->rowless ? safe_upto(g) : g->meta.applied) + 1);
 
 		from = MIN(from, unapplied);
 	}
@@ -308,7 +311,7 @@ void log_trim_durable(struct node *n)
 	n->trim_keep = 0;
 	metrics_add(&n->metrics.trimmed_bytes, before - wal_bytes(n->wal));
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		uint64_t base = g->log.base, upto = g->log_only != NULL ? safe_upto(n, g) : g->meta.applied;
+		uint64_t base = g->log.base, upto = g->log_only != NULL ? safe_upto(g) : g->meta.applied;
 
 		while (base <= glog_top(&g->log) && base <= upto) {
 			const struct glog_slot *s = glog_at(&g->log, base);

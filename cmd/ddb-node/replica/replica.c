@@ -20,6 +20,8 @@ void replica_options_default(struct replica_options *o)
 		.retry_us = 200000,
 		.heartbeat_us = 200000,
 		.campaigns_max = 128,
+		.discard_leases = 10,
+		.discard_margin = 1.0 / 16,
 		.apply_delay_us = 100000,
 		.apply_rows = STORE_BATCH_ROWS,
 		.apply_bytes = STORE_BATCH_BYTES,

@@ -63,6 +63,8 @@ struct replica_options {
 	uint64_t retry_us;                /* an unanswered message between nodes is repeated after this long; 200 ms */
 	uint64_t heartbeat_us;            /* 200 ms */
 	unsigned campaigns_max;           /* of idle groups at a time; twice as many with those in use */
+	unsigned discard_leases;          /* so long a paused replica waits for room before it discards its rows */
+	double discard_margin;            /* the share of its size that the snapshot must then have to spare */
 	uint64_t apply_delay_us;          /* a chosen entry waits at most this long for a fuller batch; 100 ms */
 	uint32_t apply_rows, apply_bytes; /* what makes a batch full */
 	/* of all groups: above this, only tables with a small part of it may write; the others slow down long before */

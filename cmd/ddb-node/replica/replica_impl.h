@@ -516,7 +516,8 @@ void drop_found(struct node *n, struct bytes list); /* recovery: restore these p
 void drop_fini(struct node *n);
 
 /* --- split.c */
-void split_logged(struct group *g, uint64_t slot);                    /* the entry at slot is a split */
+void split_logged(struct group *g, uint64_t slot); /* the entry at slot is a split */
+const struct split_child *split_children(struct group *g, size_t *count);
 void split_find_next(struct node *n, struct group *g, uint64_t from); /* set split.next, searching from that slot */
 void split_chosen(struct node *n, struct group *g);                   /* carry out the splits that are chosen */
 bool split_may_apply(const struct node *n, const struct group *g, uint64_t slot);
@@ -551,7 +552,7 @@ uint32_t log_replica_instead(const struct node *n, struct group *g, uint32_t rep
 void log_replica_begin(struct node *n, struct group *g, uint32_t replica);
 /* A storage replica drops its store, and awaits a snapshot.  A checkpoint must have all that it knows to be chosen. */
 void log_replica_discard_rows(struct node *n, struct group *g);
-void log_replica_send_want(struct node *n, const struct group *g, uint32_t to, uint64_t enough); /* a log_want */
+void log_replica_send_want(struct node *n, const struct group *g, uint32_t to, struct msg_log_want m); /* addresses m */
 void log_replica_on_want(struct node *n, struct bytes body);
 void log_replica_on_told(struct node *n, struct bytes body);
 void log_replica_durable(struct node *n); /* more of the log is durable */
@@ -596,6 +597,7 @@ void barrier_tick(struct node *n);
 
 /* --- log_trim.c */
 void log_trim_report(const struct node *n, struct msg_process_state *out); /* for whom the log is kept */
+uint64_t log_trim_unarchived(const struct node *n, const struct group *g); /* its first such slot; UINT64_MAX: none */
 void log_trim_tick(struct node *n);
 void log_trim_advance_redo(struct node *n);    /* past the applied entries.  A NODE record must follow */
 bool log_trim_is_ahead(const struct group *g); /* it needs a checkpoint soon, and stays awake until then */

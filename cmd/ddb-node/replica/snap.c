@@ -234,7 +234,7 @@ void snap_on_got(struct node *n, struct bytes body)
 static bool is_of_use(const struct node *n, const struct group *g, uint64_t slot)
 {
 	if (g->rowless)
-		return slot + 1 >= g->log.base;
+		return slot + 1 >= g->log.base && (g->log_only == NULL || slot >= g->log_only->released);
 	return repair_awaits_snapshot(n, g) ? slot >= g->submitted.slot : slot > g->chosen;
 }
 

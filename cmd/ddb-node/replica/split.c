@@ -77,6 +77,13 @@ static const struct split_child *child_of(struct group *g, struct bytes key)
 	return NULL;
 }
 
+const struct split_child *split_children(struct group *g, size_t *count)
+{
+	load_children(g);
+	*count = g->split.n;
+	return g->split.children;
+}
+
 bool split_has_left(struct group *g, struct bytes key)
 {
 	return child_of(g, key) != NULL;

@@ -67,6 +67,7 @@ static void count_received(struct node *n, struct repair *r, uint64_t bytes)
 static void finish_repair(struct node *n, struct group *g)
 {
 	if (g->repair->holed) {
+		g->space.repaired = g->submitted.slot;
 		metrics_add(&n->metrics.repairs, 1);
 		log_info("group %llu: repaired, with %llu bytes from other replicas", (unsigned long long)g->id,
 		         (unsigned long long)g->repair->bytes);

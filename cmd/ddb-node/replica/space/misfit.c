@@ -44,7 +44,7 @@ uint64_t misfit_needs(const struct misfit *m, uint64_t now_us)
 	return now_us < m->until ? (uint64_t)MIN(on_disk(m, snapshot_size(m)), BYTES_MAX) : 0;
 }
 
-bool misfit_fits_instead(const struct misfit *m, uint64_t own, uint64_t spare)
+bool misfit_fits_instead(const struct misfit *m, uint64_t own, uint64_t spare, double margin)
 {
-	return m->size > 0 && on_disk(m, snapshot_size(m)) * 17 / 16 < on_disk(m, (double)own) + (double)spare;
+	return m->size > 0 && on_disk(m, snapshot_size(m)) * (1 + margin) < on_disk(m, (double)own) + (double)spare;
 }

@@ -20,6 +20,6 @@ void misfit_fail(struct misfit *m, uint64_t now_us);
 void misfit_set_size(struct misfit *m, uint64_t size);
 uint64_t misfit_needs(const struct misfit *m, uint64_t now_us); /* the room for another attempt; 0: any */
 /* Would the leader's rows fit well in the place of ours, which have the size `own`? */
-bool misfit_fits_instead(const struct misfit *m, uint64_t own, uint64_t spare);
+bool misfit_fits_instead(const struct misfit *m, uint64_t own, uint64_t spare, double margin);
 
 #endif

@@ -5,15 +5,13 @@
 #include "base/log.h"
 #include "data/catalogue.h"
 #include "replica/replica_impl.h"
-#include "replica/rows/apply.h"
 
 #define AWAIT_LEASES 5                 /* so long deletes on full disks wait for an exhausted member */
 #define UNAPPLIED_BYTES_MAX (2u << 20) /* on a full disk, before writes with a change log wait */
 #define ASK_LEASES 2
 #define FULL_PEER_LEASES 10 /* a peer that was silent for so long is away */
-#define DISCARD_LEASES 10   /* so long a paused replica waits for purges and log trimming to make room */
 #define SMALL_LAG_BYTES 4096u
-#define ROW_BYTES 48 /* what key and head add to an item */
+#define CATCH_UP_SHARE 4 /* unapplied old images may take this part of the spare room */
 
 /* --- the node ----------------------------------------------------------------------------------------------------- */
 
@@ -32,20 +30,41 @@ void space_set_spare(struct node *n, uint64_t bytes)
 	n->space.spare_bytes = bytes;
 }
 
-/* A delete is a small entry, but a change log gets the whole item.  Above the floor there is room for that. */
-uint64_t space_unapplied_bytes(const struct node *n)
+void space_set_only_full(struct node *n, bool store, bool wal)
 {
-	uint64_t bytes = n->behind;
+	n->space.only_store = store;
+	n->space.only_wal = wal;
+}
 
-	for (const struct group *g = replica_disk_full(n) ? awake_next(n, NULL) : NULL; g != NULL; g = awake_next(n, g))
-		if (g->change_log.n > 0 && g->meta.rows > 0)
-			bytes += MIN(overlay_versions(g->overlay), g->meta.rows) * (g->meta.bytes / g->meta.rows);
+/* A delete is a small entry, but a change log gets the whole item. */
+static uint64_t old_image_bytes(const struct group *g, uint64_t writes)
+{
+	return g->change_log.n > 0 && g->meta.rows > 0 ? MIN(writes, g->meta.rows) * (g->meta.bytes / g->meta.rows) : 0;
+}
+
+static uint64_t unapplied_image_bytes(const struct node *n)
+{
+	uint64_t bytes = 0;
+
+	for (const struct group *g = NULL; (g = awake_next(n, g)) != NULL;)
+		bytes += old_image_bytes(g, overlay_versions(g->overlay));
 	return bytes;
 }
 
-bool space_is_exhausted_for(const struct node *n, unsigned leases)
+/* Above the floor there is room for the old images. */
+uint64_t space_unapplied_bytes(const struct node *n)
+{
+	return n->behind + (replica_disk_full(n) ? unapplied_image_bytes(n) : 0);
+}
+
+static bool is_exhausted_for(const struct node *n, unsigned leases)
 {
 	return n->space.exhausted_since != 0 && n->now >= n->space.exhausted_since + leases * n->opt.lease_us;
+}
+
+bool space_log_is_exhausted_for(const struct node *n, unsigned leases)
+{
+	return !n->space.only_store && is_exhausted_for(n, leases);
 }
 
 static bool is_behind(const struct node *n, const struct group *g)
@@ -101,7 +120,7 @@ static bool is_awaited(const struct node *n, uint32_t replica)
 	const struct heartbeat_peer *p = heartbeat_peer(n, replica);
 
 	if (replica == n->self)
-		return is_exhausted(n) && !space_is_exhausted_for(n, AWAIT_LEASES);
+		return is_exhausted(n) && !is_exhausted_for(n, AWAIT_LEASES);
 	return p != NULL && p->room == MSG_ROOM_FOR_NOTHING &&
 	       (n->now < p->had_room_at + AWAIT_LEASES * n->opt.lease_us || !can_pause(n, replica));
 }
@@ -135,7 +154,7 @@ bool space_must_wait(const struct node *n, const struct group *g)
 
 	if (all_have_room(n, g))
 		return false;
-	if (g->change_log.n > 0 && replica_disk_full(n) && space_unapplied_bytes(n) - n->behind > UNAPPLIED_BYTES_MAX &&
+	if (g->change_log.n > 0 && replica_disk_full(n) && unapplied_image_bytes(n) > UNAPPLIED_BYTES_MAX &&
 	    space_of_group(n, g) != MSG_ROOM_FOR_ALL)
 		return true;
 	for (const struct px_progress *p = g->px.peer; p < g->px.peer + g->px.npeers; p++)
@@ -197,53 +216,36 @@ static bool lacks_room(const struct node *n, const struct group *g)
 	       (is_exhausted(n) || (m->until != 0 && misfit_needs(m, n->now) > spare_of(n)));
 }
 
-uint64_t space_size(const struct group *g)
-{
-	uint64_t size = g->meta.bytes + ROW_BYTES * (g->meta.rows + 1);
-
-	for (size_t i = 0; i < STORE_LOCALS_MAX; i++)
-		size += g->meta.local[i].bytes;
-	return size;
-}
-
 static void ask_members(struct node *n, struct group *g)
 {
 	struct space_group *s = &g->space;
 	uint64_t every_us = ASK_LEASES * n->opt.lease_us;
+	struct msg_log_want want;
 
 	if (n->now < s->ask_at || !is_behind(n, g) || log_replica_is(n, g))
 		return;
 	if (s->ask_at == 0 || n->now > s->ask_at + every_us)
 		s->paused_since = n->now;
 	s->ask_at = n->now + every_us;
-	s->ahead = 0;
-	log_trim_checkpoint(n, g);
+	want = discard_ask(n, g);
 	for (const struct px_member *m = g->config.m; m < g->config.m + g->config.n; m++)
 		if (m->replica != n->self && can_pause(n, m->replica))
-			log_replica_send_want(n, g, m->replica, g->chosen + 1);
-}
-
-/* Until the drop of the store is durable, a crash brings it back.  The log must continue it then. */
-static bool may_discard(struct node *n, const struct group *g)
-{
-	return (uint32_t)__builtin_popcount(g->space.ahead) > g->config.n / 2 && px_is_member(&g->config, n->self) &&
-	       g->px.state == PX_FOLLOWER && g->px.nconfig == 1 && group_has_rows(g) && g->repair == NULL &&
-	       g->chosen > 0 && apply_rests(g) && g->checkpointed == g->chosen && standing_may_discard(n);
+			log_replica_send_want(n, g, m->replica, want);
 }
 
 void space_on_told(struct node *n, struct group *g, const struct msg_log_told *m)
 {
 	struct space_group *s = &g->space;
+	uint64_t own = discard_size(g) - MIN(discard_size(g), m->children_size);
 
 	if (!lacks_room(n, g) || m->size == 0 || n->now >= s->ask_at)
 		return;
 	if (m->from == g->px.leader || g->px.leader == 0)
 		misfit_set_size(&s->misfit, m->size);
-	for (uint32_t i = 0; i < g->config.n; i++)
-		if (g->config.m[i].replica == m->from && m->stored > g->chosen)
-			s->ahead |= 1u << i;
-	if (n->now < s->paused_since + DISCARD_LEASES * n->opt.lease_us || !lacks_room(n, g) ||
-	    !misfit_fits_instead(&s->misfit, space_size(g), spare_of(n)) || !may_discard(n, g))
+	discard_count(g, m);
+	if (n->now < s->paused_since + n->opt.discard_leases * n->opt.lease_us || !lacks_room(n, g) ||
+	    n->space.only_wal || !misfit_fits_instead(&s->misfit, own, spare_of(n), n->opt.discard_margin) ||
+	    !discard_is_safe(n, g))
 		return;
 	log_info("group %llu: discarding its outdated rows, to make room for a snapshot", (unsigned long long)g->id);
 	*s = (struct space_group){ .discarded = true };
@@ -278,23 +280,46 @@ static bool is_vote_needed(const struct node *n, struct space_group *s, const st
 	return m->last > m->committed && n->now >= s->declined_at + n->opt.retry_us;
 }
 
+/* A configuration is always the last entry of its message. */
+static void decline_from(struct px_msg *m, uint64_t slot)
+{
+	m->last = slot - 1;
+	m->config = NULL;
+}
+
+/* One page of chosen deletes can put hundreds of MB into a change log.  The leader repeats what we decline. */
+static void pace_catch_up(const struct node *n, const struct group *g, struct inbound *in)
+{
+	uint64_t slot = MAX(in->m.first, g->px.top + 1), last = MIN(in->m.last, in->m.committed), bytes;
+	struct entry e;
+
+	if (slot > last)
+		return;
+	for (bytes = unapplied_image_bytes(n); slot <= last && bytes <= spare_of(n) / CATCH_UP_SHARE; slot++)
+		if (entry_get(in->entry[slot - in->m.first], &e))
+			bytes += old_image_bytes(g, e.nrows);
+	if (slot <= last)
+		decline_from(&in->m, slot);
+}
+
 bool space_admits(struct node *n, struct group *g, struct inbound *in)
 {
 	struct px_msg *m = &in->m;
 
 	if (g->space.misfit.until != 0 && m->type == PX_ACCEPT && !is_behind(n, g))
 		g->space.misfit.until = 0; /* it needs no snapshot any more */
-	if (!space_is_paused(n, g))
+	if (!space_is_paused(n, g)) {
+		if (g->change_log.n > 0 && m->type == PX_ACCEPT)
+			pace_catch_up(n, g, in);
 		return true;
+	}
 	if (m->type == PX_INQUIRED || m->type == PX_PROMISE)
 		return m->committed <= g->px.top; /* a candidate would have to catch up */
 	if (m->type != PX_ACCEPT)
 		return true;
 	ask_members(n, g);
-	if (has_new_rows(g, in) && !is_vote_needed(n, &g->space, m)) {
-		m->last = m->first - 1;
-		m->config = NULL;
-	}
+	if (has_new_rows(g, in) && !is_vote_needed(n, &g->space, m))
+		decline_from(m, m->first);
 	return true;
 }
 

@@ -7,6 +7,7 @@
 
 #include "paxos/px.h"
 #include "proto/msg.h"
+#include "replica/space/discard.h"
 #include "replica/space/misfit.h"
 
 struct node;
@@ -14,27 +15,31 @@ struct group;
 struct inbound;
 
 struct space_node {
-	uint64_t spare_bytes;     /* space_set_spare */
-	uint64_t exhausted_since; /* 0: the disk is not exhausted */
-	uint64_t transfer_at;     /* when leaderships are next transferred */
-	uint64_t peer_full_until; /* from then on no peer that is up is full or paused */
-	uint64_t retrying;        /* the last group that has begun a snapshot after a misfit */
+	uint64_t spare_bytes;      /* space_set_spare */
+	bool only_store, only_wal; /* space_set_only_full */
+	uint64_t exhausted_since;  /* 0: the disk is not exhausted */
+	uint64_t transfer_at;      /* when leaderships are next transferred */
+	uint64_t peer_full_until;  /* from then on no peer that is up is full or paused */
+	uint64_t retrying;         /* the last group that has begun a snapshot after a misfit */
 };
 
 struct space_group {
 	struct misfit misfit;
 	uint64_t declined_at, declined_chosen; /* when we first declined entries while the leader had chosen so far */
 	uint64_t paused_since, ask_at;
-	uint32_t ahead; /* by index: the complete members whose checkpoint is beyond our log, in their last answers */
-	bool discarded; /* it has discarded its rows, and awaits a snapshot */
+	struct discard_round round;
+	uint64_t repaired; /* the slot at which a repair last ended; only a later checkpoint surely has its rows */
+	bool discarded;    /* it has discarded its rows, and awaits a snapshot */
 };
 
 /* --- the node */
 
 /* The bytes that the store may write before the disk is exhausted.  Until the first call there is no limit. */
 void space_set_spare(struct node *n, uint64_t bytes);
+/* Only the store or only the log is full, so it is of no use to shrink the other. */
+void space_set_only_full(struct node *n, bool store, bool wal);
 uint64_t space_unapplied_bytes(const struct node *n); /* what accepted entries will add to the store; an estimate */
-bool space_is_exhausted_for(const struct node *n, unsigned leases);
+bool space_log_is_exhausted_for(const struct node *n, unsigned leases);
 void space_tick(struct node *n);
 void space_report(const struct node *n, struct msg_process_state *out); /* what waits for space, and what holds it */
 
@@ -55,7 +60,6 @@ bool space_admits(struct node *n, struct group *g, struct inbound *in);
 bool space_may_fetch(struct node *n, struct group *g); /* may a snapshot begin? */
 /* Counts a chunk of the snapshot under way.  False: it does not fit, so abort the snapshot. */
 bool space_takes_chunk(struct node *n, struct group *g, const struct msg_snap_rows *m);
-uint64_t space_size(const struct group *g); /* of the replica's rows, roughly as in a snapshot */
 void space_on_told(struct node *n, struct group *g, const struct msg_log_told *m);
 
 #endif

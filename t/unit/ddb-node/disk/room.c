@@ -64,5 +64,16 @@ TEST(deletes_leave_the_end_of_the_last_segment)
 	CHECK_INT(room_judge(&r, &(struct room_needs){ .lacks_segment = true, .segment_used = 7 * MB }, 0).takes, MSG_ROOM_FOR_NOTHING);
 }
 
-CHECK_MAIN(X(disks_of_all_sizes_warn_a_tenth_before_writes_stop) X(warning_and_refusal_end_later_than_they_begin)
+TEST(a_full_file_system_says_nothing_of_the_other)
+{
+	struct room r = disk(10000);
+
+	CHECK(!room_judge(&r, &(struct room_needs){ .lacks_segment = true }, 0).only_wal);
+	r.apart = true;
+	CHECK(room_judge(&r, &(struct room_needs){ .lacks_segment = true }, 0).only_wal);
+	CHECK(leave(&r, 1).only_store && !r.is.only_wal);
+}
+
+CHECK_MAIN(X(a_full_file_system_says_nothing_of_the_other)
+X(disks_of_all_sizes_warn_a_tenth_before_writes_stop) X(warning_and_refusal_end_later_than_they_begin)
 X(deletes_may_use_the_reserve_but_not_what_accepted_writes_need) X(deletes_leave_the_end_of_the_last_segment))

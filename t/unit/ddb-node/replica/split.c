@@ -612,7 +612,27 @@ TEST(a_group_of_a_global_index_can_be_split)
 	stop();
 }
 
-CHECK_MAIN(X(global_indexes_follow_both_groups) X(global_indexes_hear_first_what_came_first)
+TEST(a_paused_replica_that_missed_the_split_discards_only_what_both_groups_have)
+{
+	start(3);
+	fill();
+	w.peer[2].room = MSG_ROOM_FOR_NOTHING;
+	fill();
+	CHECK_INT(split(CHILD, HALF).result, RESULT_OK);
+	run(20000000);
+	CHECK(!replica_find(up(3)->n, BASE)->rowless); /* nothing was deleted */
+	for (uint32_t id = 1; id <= 2; id++)
+		CHECK(store_mem_hole(up(id)->store, CHILD, (struct hole){ .from = HALF }, 1));
+	run(3000000);
+	for (unsigned i = 0; i < ITEMS; i++)
+		try_put(BASE, i, NULL, NULL);
+	run(20000000);
+	CHECK(!replica_find(up(3)->n, BASE)->rowless);
+	stop();
+}
+
+CHECK_MAIN(X(a_paused_replica_that_missed_the_split_discards_only_what_both_groups_have)
+X(global_indexes_follow_both_groups) X(global_indexes_hear_first_what_came_first)
 	X(a_group_of_a_global_index_can_be_split)
 	X(a_new_group_gets_half_of_the_items) X(whoever_asks_again_gets_the_same_answer) X(a_request_learns_who_has_the_key)
 	X(what_cannot_be_split_is_refused) X(a_power_cut_loses_nothing) X(a_replica_that_was_away_gets_both)

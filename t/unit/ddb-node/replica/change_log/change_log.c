@@ -651,7 +651,60 @@ TEST(histories_take_no_more_than_they_may)
 	stop();
 }
 
-CHECK_MAIN(X(a_change_has_the_item_before_and_after)
+static void write_large_items(const char *value) /* NULL: deletes them */
+{
+	for (char key[] = "a"; key[0] <= 'z'; key[0]++) {
+		send_put(key, value, NULL, value != NULL ? 20000 : 0);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	run(1000000);
+}
+
+TEST(a_paused_replica_keeps_changes_that_a_member_has_lost)
+{
+	struct change_log_segment *first;
+
+	start_with_changes(3);
+	write_large_items("a");
+	first = replica_find(up(2)->n, BASE)->change_log.v;
+	first->lost = true;
+	first->begin++;
+	w.peer[2].room = MSG_ROOM_FOR_NOTHING;
+	write_large_items(NULL);
+	run(20000000);
+	CHECK(!replica_find(up(3)->n, BASE)->rowless);
+	replica_find(up(2)->n, BASE)->change_log.v[0].begin--;
+	run(5000000);
+	CHECK(replica_find(up(3)->n, BASE)->rowless);
+	stop();
+}
+
+TEST(a_replica_catches_up_on_no_more_deletes_at_once_than_its_disk_has_room_for)
+{
+	uint64_t slot;
+
+	start_with_changes(3);
+	write_large_items("a");
+	slot = replica_find(up(3)->n, BASE)->chosen;
+	node_down(3);
+	write_large_items(NULL);
+	boot(&w.peer[2]);
+	w.peer[2].room = MSG_ROOM_FOR_NOTHING;
+	run(1000000);
+	w.peer[2].room = MSG_ROOM_FOR_ALL;
+	w.peer[2].store_hangs = true;
+	space_set_spare(up(3)->n, 200000);
+	run(3000000);
+	CHECK(replica_find(up(3)->n, BASE)->chosen > slot && replica_find(up(3)->n, BASE)->chosen < slot + 10);
+	w.peer[2].store_hangs = false;
+	run(10000000);
+	CHECK_INT(replica_find(up(3)->n, BASE)->meta.applied, replica_find(up(1)->n, BASE)->chosen);
+	stop();
+}
+
+CHECK_MAIN(X(a_paused_replica_keeps_changes_that_a_member_has_lost)
+X(a_replica_catches_up_on_no_more_deletes_at_once_than_its_disk_has_room_for)
+X(a_change_has_the_item_before_and_after)
 X(what_changes_nothing_leaves_no_record)
 X(changes_of_one_item_follow_each_other)
 X(pages_continue_where_the_last_one_ended)

@@ -221,7 +221,99 @@ TEST(a_disk_that_stays_exhausted_keeps_no_log_for_the_archive)
 	stop();
 }
 
-CHECK_MAIN(X(an_exhausted_follower_writes_nothing_and_is_sent_little) X(an_exhausted_leader_transfers_its_leadership)
+TEST(a_full_store_takes_no_log_from_the_archive_on_another_file_system)
+{
+	uint64_t bytes;
+
+	start(1);
+	log_trim_keep(up(1)->n, on(1), 1, true);
+	space_set_only_full(up(1)->n, true, false);
+	bytes = exhaust_first_behind_a_segment();
+	run(35 * SECONDS);
+	CHECK(wal_bytes(up(1)->n->wal) >= bytes);
+	stop();
+}
+
+static bool third_discards(void)
+{
+	run(10 * SECONDS);
+	return !group_has_rows(on(3));
+}
+
+TEST(a_full_log_takes_no_rows_from_another_file_system)
+{
+	pause_third_with_rows();
+	space_set_only_full(up(3)->n, false, true);
+	write_items(15, NULL);
+	CHECK(!third_discards());
+	stop();
+}
+
+TEST(outdated_rows_stay_while_the_archive_needs_entries_that_a_member_lacks)
+{
+	pause_third_with_rows();
+	log_trim_keep(up(3)->n, on(3), 2, true);
+	glog_trim(&on(2)->log, 5);
+	px_trimmed(&on(2)->px, 5);
+	write_items(15, NULL);
+	CHECK(!third_discards());
+	log_trim_keep(up(3)->n, on(3), 5, true);
+	CHECK(third_discards());
+	stop();
+}
+
+static enum fate delay_second(const struct packet *p)
+{
+	return p->from == 2 && p->type == MSG_log_told ? KEEP : DELIVER;
+}
+
+TEST(answers_to_earlier_questions_allow_no_discard)
+{
+	pause_third_with_rows();
+	w.fate = delay_second;
+	run(3 * SECONDS);
+	write_items(15, NULL);
+	node_down(2);
+	run(5 * SECONDS);
+	CHECK(!STAILQ_EMPTY(&w.kept));
+	w.fate = NULL;
+	STAILQ_CONCAT(&w.way, &w.kept);
+	CHECK(!third_discards());
+	stop();
+}
+
+static enum fate lose_snapshots(const struct packet *p)
+{
+	return p->type == MSG_snap_rows ? LOSE : DELIVER;
+}
+
+/* After a restart it takes entries again. */
+TEST(a_replica_that_waits_for_room_without_rows_holds_no_log)
+{
+	pause_third_with_rows();
+	write_items(15, NULL);
+	CHECK(third_discards());
+	node_down(3);
+	boot(&w.peer[2]);
+	w.fate = lose_snapshots;
+	set_room(3, MSG_ROOM_FOR_ALL);
+	for (uint64_t begins = wal_segment_begins(up(3)->n->wal); wal_segment_begins(up(3)->n->wal) == begins;)
+		write_items(60, "c");
+	set_room(3, MSG_ROOM_FOR_NOTHING);
+	run(40 * SECONDS);
+	CHECK_INT(wal_end(up(3)->n->wal) - wal_bytes(up(3)->n->wal), wal_segment_begins(up(3)->n->wal));
+	w.fate = NULL;
+	set_room(3, MSG_ROOM_FOR_ALL);
+	CHECK(has_caught_up(3));
+	stop();
+}
+
+CHECK_MAIN(X(a_full_store_takes_no_log_from_the_archive_on_another_file_system)
+X(a_full_log_takes_no_rows_from_another_file_system)
+X(outdated_rows_stay_while_the_archive_needs_entries_that_a_member_lacks)
+X(answers_to_earlier_questions_allow_no_discard)
+X(a_replica_that_waits_for_room_without_rows_holds_no_log)
+X(an_exhausted_follower_writes_nothing_and_is_sent_little) X(an_exhausted_leader_transfers_its_leadership)
 X(exhausted_followers_finish_a_write_under_way_and_elect_a_leader) X(writes_wait_while_they_would_depend_on_an_exhausted_follower)
 X(outdated_rows_go_when_the_present_ones_fit_in_their_place) X(outdated_rows_stay_unless_two_members_vouch_for_newer_ones)
 X(a_snapshot_that_did_not_fit_waits_for_room_or_for_deletes) X(a_disk_that_stays_exhausted_keeps_no_log_for_the_archive))
