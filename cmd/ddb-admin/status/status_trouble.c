@@ -270,7 +270,9 @@ static void find_full_disk(struct status *s, const char *name, const struct msg_
 	           "are changes of streams and global tables, which include deleted items: wait until they expire, or "
 	           "lower the setting stream-bytes");
 	add_holder(&text, m->lagging_log_bytes, "of log are kept for replicas that lag: bring their nodes back");
-	add_holder(&text, m->unarchived_bytes, "of log are kept for the archive: see `ddb-archive status`");
+	add_holder(&text, m->unarchived_bytes,
+	           "of log are kept for the archive: repair it (`ddb-archive status`), "
+	           "or accept a gap in recovery and lower the setting keep-unarchived");
 	status_trouble(s, "disk", "%.*s", BYTES_ARG(buf_view(&text)));
 	buf_fini(&text);
 }

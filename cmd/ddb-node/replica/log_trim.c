@@ -17,8 +17,7 @@
 #define START_SHRINK_US 30000000u   /* the same before shrinking on a full disk: three of the archive's rounds */
 #define SHRINK_US 120000000u        /* shrinking is tried for this long; what is needed longer waits for the limit */
 #define SHRINK_BYTES (1u << 20)     /* shrink once dropped groups add up to this size */
-#define MEMBER_LEASES 5             /* so long an exhausted disk keeps the log for a member that lags, */
-#define ARCHIVE_LEASES 30           /* and so long for the archive */
+#define MEMBER_LEASES 5             /* so long an exhausted disk keeps the log for a member that lags */
 #define REDO_BYTES_PER_GROUP 16384u /* of log between two redo points, so descriptions are about a hundredth of it */
 
 /*
@@ -71,15 +70,15 @@ static uint64_t start_grace_us(const struct node *n)
 
 /*
  * A replica that is new or has restarted counts as archived until autoadmin says otherwise.  A full disk does not wait
- * long for an archive that has never spoken.
+ * long if neither has spoken, autoadmin or the archive.
  */
 static bool may_be_archived(const struct node *n, const struct group *g)
 {
-	if (g->keeps == MSG_KEEPS_NOTHING ||
-	    (g->archived == 0 && n->now >= n->started + START_SHRINK_US && replica_disk_full(n)))
+	if (g->keeps != MSG_KEEPS_UNTOLD)
+		return g->keeps == MSG_KEEPS_UNARCHIVED;
+	if (g->archived == 0 && n->now >= n->started + START_SHRINK_US && replica_disk_full(n))
 		return false;
-	return g->keeps == MSG_KEEPS_UNARCHIVED || n->now < n->keeps_until ||
-	       (n->started_bytes > 0 && n->now < n->started + start_grace_us(n));
+	return n->now < n->keeps_until || (n->started_bytes > 0 && n->now < n->started + start_grace_us(n));
 }
 
 uint64_t log_trim_unarchived(const struct node *n, const struct group *g)
@@ -92,9 +91,7 @@ uint64_t log_trim_unarchived(const struct node *n, const struct group *g)
 /* The first slot that is kept for the archive; UINT64_MAX: none is. */
 static uint64_t first_unarchived(const struct node *n, const struct group *g)
 {
-	if (wal_bytes(n->wal) >= n->opt.archive_bytes || space_log_is_exhausted_for(n, ARCHIVE_LEASES))
-		return UINT64_MAX;
-	return log_trim_unarchived(n, g);
+	return wal_bytes(n->wal) < n->opt.archive_bytes ? log_trim_unarchived(n, g) : UINT64_MAX;
 }
 
 /* Slots up to this one are safe without our log: in our checkpoint or, for a log replica, in those of the others. */

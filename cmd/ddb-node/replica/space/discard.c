@@ -71,7 +71,7 @@ void discard_answer(struct node *n, struct group *g, const struct msg_log_want *
 
 /* --- the paused replica ------------------------------------------------------------------------------------------- */
 
-/* Unlike log trimming, a discard also waits for an archive that has never spoken. */
+/* Unlike log trimming, a discard waits without a limit to learn whether the table is archived. */
 static uint64_t first_to_archive(const struct node *n, const struct group *g)
 {
 	uint64_t first = log_trim_unarchived(n, g);

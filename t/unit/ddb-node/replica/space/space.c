@@ -207,26 +207,28 @@ TEST(a_snapshot_that_did_not_fit_waits_for_room_or_for_deletes)
 	}
 }
 
-TEST(a_disk_that_stays_exhausted_keeps_no_log_for_the_archive)
+TEST(a_disk_that_stays_exhausted_keeps_its_log_for_the_archive)
 {
 	uint64_t bytes;
 
 	start(1);
-	log_trim_keep(up(1)->n, on(1), 1, true);
+	on(1)->keeps = MSG_KEEPS_UNARCHIVED;
 	bytes = exhaust_first_behind_a_segment();
-	run(20 * SECONDS);
+	run(90 * SECONDS);
 	CHECK(wal_bytes(up(1)->n->wal) >= bytes && report_of_node(1).unarchived_bytes > 0);
-	run(15 * SECONDS);
+	log_trim_keep(up(1)->n, on(1), on(1)->chosen + 1, true);
+	run(5 * SECONDS);
 	CHECK(wal_bytes(up(1)->n->wal) < bytes);
 	stop();
 }
 
-TEST(a_full_store_takes_no_log_from_the_archive_on_another_file_system)
+TEST(a_full_store_takes_no_log_from_a_member_on_another_file_system)
 {
 	uint64_t bytes;
 
-	start(1);
-	log_trim_keep(up(1)->n, on(1), 1, true);
+	start(3);
+	node_down(3);
+	run(40 * SECONDS);
 	space_set_only_full(up(1)->n, true, false);
 	bytes = exhaust_first_behind_a_segment();
 	run(35 * SECONDS);
@@ -308,7 +310,7 @@ TEST(a_replica_that_waits_for_room_without_rows_holds_no_log)
 	stop();
 }
 
-CHECK_MAIN(X(a_full_store_takes_no_log_from_the_archive_on_another_file_system)
+CHECK_MAIN(X(a_full_store_takes_no_log_from_a_member_on_another_file_system)
 X(a_full_log_takes_no_rows_from_another_file_system)
 X(outdated_rows_stay_while_the_archive_needs_entries_that_a_member_lacks)
 X(answers_to_earlier_questions_allow_no_discard)
@@ -316,4 +318,4 @@ X(a_replica_that_waits_for_room_without_rows_holds_no_log)
 X(an_exhausted_follower_writes_nothing_and_is_sent_little) X(an_exhausted_leader_transfers_its_leadership)
 X(exhausted_followers_finish_a_write_under_way_and_elect_a_leader) X(writes_wait_while_they_would_depend_on_an_exhausted_follower)
 X(outdated_rows_go_when_the_present_ones_fit_in_their_place) X(outdated_rows_stay_unless_two_members_vouch_for_newer_ones)
-X(a_snapshot_that_did_not_fit_waits_for_room_or_for_deletes) X(a_disk_that_stays_exhausted_keeps_no_log_for_the_archive))
+X(a_snapshot_that_did_not_fit_waits_for_room_or_for_deletes) X(a_disk_that_stays_exhausted_keeps_its_log_for_the_archive))
