@@ -185,7 +185,7 @@ void log_trim_dropped(struct node *n, const struct group *g)
 	if (n->dropped_bytes < SHRINK_BYTES)
 		return;
 	n->dropped_bytes = 0;
-	n->shrink_upto = wal_segment_begins(n->wal);
+	n->shrink_upto = wal_end(n->wal);
 	n->shrink_at = n->now;
 	n->shrinks++;
 }
@@ -197,8 +197,8 @@ static bool is_shrinking(const struct node *n)
 	                        ? 0
 	                        : n->started + (replica_disk_full(n) ? START_SHRINK_US : start_grace_us(n));
 
-	return wal_end(n->wal) - wal_bytes(n->wal) < n->shrink_upto && n->now >= from &&
-	       n->now < (n->shrink_at > from ? n->shrink_at : from) + SHRINK_US;
+	return wal_end(n->wal) - wal_bytes(n->wal) < MIN(n->shrink_upto, wal_segment_begins(n->wal)) &&
+	       n->now >= from && n->now < (n->shrink_at > from ? n->shrink_at : from) + SHRINK_US;
 }
 
 /* Must the log reuse its older segments, because it has no room to grow?  *goal: the end of these. */

@@ -310,7 +310,23 @@ TEST(a_replica_that_waits_for_room_without_rows_holds_no_log)
 	stop();
 }
 
-CHECK_MAIN(X(a_full_store_takes_no_log_from_a_member_on_another_file_system)
+TEST(a_segment_that_ends_soon_after_a_drop_goes_too)
+{
+	uint64_t end;
+
+	start(1);
+	write_items(60, "a");
+	log_trim_dropped(up(1)->n, on(1));
+	end = wal_end(up(1)->n->wal);
+	while (wal_segment_begins(up(1)->n->wal) < end)
+		write_items(60, "b");
+	run(3 * SECONDS);
+	CHECK(wal_end(up(1)->n->wal) - wal_bytes(up(1)->n->wal) >= end);
+	stop();
+}
+
+CHECK_MAIN(X(a_segment_that_ends_soon_after_a_drop_goes_too)
+X(a_full_store_takes_no_log_from_a_member_on_another_file_system)
 X(a_full_log_takes_no_rows_from_another_file_system)
 X(outdated_rows_stay_while_the_archive_needs_entries_that_a_member_lacks)
 X(answers_to_earlier_questions_allow_no_discard)
