@@ -158,7 +158,7 @@ static bool scope_exists(void *arg, struct bytes scope)
 static int run(struct run *r, uint64_t jitter_ms, uint64_t max_ms)
 {
 	uint64_t until;
-	int code = scrub_lock(&r->s), saved;
+	int code = scrub_lock(&r->s), confirmed = 0, saved;
 
 	if (code != 0)
 		return code;
@@ -180,7 +180,9 @@ static int run(struct run *r, uint64_t jitter_ms, uint64_t max_ms)
 	code = check_all(r);
 	log_progress("%s", "");
 	if (r->s.level != SCRUB_REGIONS)
-		repairs_confirm(&r->s, &r->units, r->found > 0 ? REPAIR_MS : 0);
+		confirmed = repairs_confirm(&r->s, &r->units, r->found > 0 ? REPAIR_MS : 0, &r->found);
+	if (r->code == 0)
+		r->code = confirmed;
 	saved = scrub_save(&r->s);
 	if (r->found > 0)
 		return DDB_EXIT_NEGATIVE; /* findings take precedence over errors */

@@ -48,15 +48,21 @@ static void confirm_finding(void *arg, struct bytes item, bool open)
 		c->damaged[i] |= c->units->v[i].table != NULL && c->units->v[i].group == attr_number(item, "partition");
 }
 
-void repairs_confirm(struct scrub *s, const struct units *units, uint64_t wait_ms)
+int repairs_confirm(struct scrub *s, const struct units *units, uint64_t wait_ms, size_t *found)
 {
 	struct confirming c = { s, units, mem_new(units->n * sizeof *c.damaged), wait_begin(wait_ms, WAIT_CLUSTER) };
-	uint64_t bytes;
-	size_t found;
+	int code = 0;
 
 	finding_each(s, false, NULL, confirm_finding, &c);
 	for (size_t i = 0; i < units->n; i++)
-		if (c.damaged[i] && !scrub_must_stop(s))
-			partition_check(s, &units->v[i], s->level == SCRUB_REFERENCE, true, &found, &bytes);
+		if (c.damaged[i] && !scrub_must_stop(s)) {
+			uint64_t bytes;
+			size_t n;
+			int checked = partition_check(s, &units->v[i], s->level == SCRUB_REFERENCE, true, &n, &bytes);
+
+			*found += n;
+			code = code != 0 ? code : checked;
+		}
 	free(c.damaged);
+	return code;
 }
