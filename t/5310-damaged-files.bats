@@ -261,6 +261,25 @@ replace_segment() {
 	done
 }
 
+refuses_identity() { # EDIT MESSAGE
+	sed "$1" "$TEMP/identity" | tee "$TEMP/edited" >"$A/identity"
+	run timeout 20 ddb-node --home "$DDB_HOME" --node a
+	assert_failure
+	assert_output --partial "$2"
+	cmp "$A/identity" "$TEMP/edited"
+}
+
+@test "identity: neither backup nor log overrules another incarnation or a newer format" {
+	fill --replicas 1
+	cluster_stop
+	cp "$A/identity" "$TEMP/identity"
+	for _ in backup log; do
+		refuses_identity 's/^incarnation 1$/incarnation 4/' 'belongs to another replica'
+		refuses_identity 's/^format 1$/format 3/' 'format 3 is newer'
+		rm -f "$A/wal/identity-backup"
+	done
+}
+
 # bats test_tags=long
 @test "manifest: if its backup is gone too, the runs are kept, and status names them" {
 	fill

@@ -107,6 +107,29 @@ static bool is_garbled(struct bytes text, struct bytes backup)
 	return text.n == backup.n ? changed == 1 : text.n < backup.n && changed == 0;
 }
 
+/* The number in the line that begins with `name`.  0: there is none. */
+static uint64_t number_in_line(struct bytes text, const char *name)
+{
+	char *lines = mem_fmt("\n%.*s", BYTES_ARG(text)), *start = mem_fmt("\n%s ", name), *end = NULL;
+	const char *at = strstr(lines, start);
+	uint64_t number = at != NULL ? strtoull(at + strlen(start), &end, 10) : 0;
+
+	if (end != NULL && *end != '\n')
+		number = 0;
+	free(lines);
+	free(start);
+	return number;
+}
+
+/* A newer version may have written the file.  Or an old log was put back, and its incarnation must not vote again. */
+static bool may_be_sound(struct bytes text, struct bytes backup)
+{
+	uint64_t incarnation = number_in_line(text, "incarnation");
+
+	return number_in_line(text, "format") > HOME_IDENTITY_FORMAT ||
+	       (incarnation != 0 && incarnation != number_in_line(backup, "incarnation"));
+}
+
 int home_identity_read(const char *path, struct buf *text, bool *mended)
 {
 	struct buf backup = { .max = text->max };
@@ -114,7 +137,8 @@ int home_identity_read(const char *path, struct buf *text, bool *mended)
 
 	*mended = error != ENOENT && error != EACCES &&
 	          (read_identity_backup(path, &backup) || derive_from_log(path, &backup)) &&
-	          (error != 0 || is_garbled(buf_view(text), buf_view(&backup)));
+	          (error != 0 || is_garbled(buf_view(text), buf_view(&backup))) &&
+	          !may_be_sound(buf_view(text), buf_view(&backup));
 	if (*mended)
 		buf_set(text, buf_view(&backup));
 	buf_fini(&backup);

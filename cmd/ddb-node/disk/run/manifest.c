@@ -237,6 +237,8 @@ static int64_t unflipped_format(const struct manifest *m, int64_t found)
 		right = is_one_bit_from(found, MANIFEST_FORMAT_SST) ? MANIFEST_FORMAT_SST : MANIFEST_FORMAT_BLOBS;
 	else if (has_columns(m, "SELECT id FROM share LIMIT 0"))
 		right = MANIFEST_FORMAT_SHARED;
+	if (right == MANIFEST_FORMAT_KEYS && found > right) /* a newer format has all our tables, too */
+		return found;
 	/* A known format that lacks its tables may have a damaged schema. */
 	return is_one_bit_from(found, right) && (found < right || found > MANIFEST_FORMAT_KEYS) ? right : found;
 }

@@ -10,6 +10,7 @@
 #include "home/home.h"
 
 #define GROUPS 40
+#define FORMAT_AT 63
 
 static char dir[] = "/tmp/ddb-backup-XXXXXX", path[128], backup[128];
 static uint64_t commits;
@@ -134,7 +135,6 @@ static bool blocks_no_start(void)
 
 TEST(a_flipped_bit_is_no_newer_format)
 {
-	enum { FORMAT_AT = 63 };
 	bool fresh;
 	struct manifest *m;
 
@@ -150,6 +150,25 @@ TEST(a_flipped_bit_is_no_newer_format)
 	}
 	flip_bit(path, 8 * FORMAT_AT);
 	CHECK(blocks_no_start());
+	with_backup = true;
+}
+
+TEST(a_newer_format_is_no_flipped_bit)
+{
+	with_backup = false;
+	for (int format = 10; format <= 15; format++) {
+		char *text = sqlite3_mprintf("CREATE TABLE key (place, first, id, sum, wiped); PRAGMA user_version=%d", format);
+		struct buf file = { 0 };
+		sqlite3 *db;
+
+		begin();
+		CHECK(sqlite3_open(path, &db) == SQLITE_OK && sqlite3_exec(db, text, NULL, NULL, NULL) == SQLITE_OK);
+		sqlite3_close(db);
+		CHECK(!goes_on());
+		CHECK(file_read(path, &file) == 0 && file.p[FORMAT_AT] == format);
+		buf_fini(&file);
+		sqlite3_free(text);
+	}
 	with_backup = true;
 }
 
@@ -197,5 +216,5 @@ TEST(the_first_format_is_read)
 }
 
 CHECK_MAIN(X(a_flipped_bit_in_either_file_costs_nothing) X(so_do_a_bad_sector_and_a_missing_file) X(an_outdated_backup_undoes_nothing)
-           X(a_flipped_bit_is_no_newer_format) X(without_a_backup_no_flipped_bit_blocks_the_start)
+           X(a_flipped_bit_is_no_newer_format) X(a_newer_format_is_no_flipped_bit) X(without_a_backup_no_flipped_bit_blocks_the_start)
            X(a_backup_does_not_grow_for_ever) X(the_first_format_is_read))
