@@ -320,6 +320,32 @@ ids() { # TABLE
 }
 
 # bats test_tags=long
+@test "rescue: so it does without a log, although only another store has the catalogue" {
+	two_survivors
+	put_many "$A2" 1 40
+	ddb split "$A2"
+	items "$A2" --consistent >wanted
+	remember a2
+	up
+	ddb split "$A2"
+	ddb split "$A2"
+	wait_for applied
+	ddb down
+	lose b c b2 c2 a2
+	mv older "$DDB_HOME/node-a2"
+	rm -r "$DDB_HOME"/node-{a,a2}/wal
+	mv "$DDB_HOME/node-a/store" store
+	run -4 ddb rescue --yes --accept-loss
+	assert_line --partial 'node a2 is left out'
+	mv store "$DDB_HOME/node-a"
+	ddb rescue --yes --accept-loss --json | jq -e '.lost == []'
+	up
+	has_items wanted "$A2" --consistent
+	ddb split "$A2"
+	has_items wanted "$A2" --consistent
+}
+
+# bats test_tags=long
 @test "rescue: splits and indexes that the catalogue has not seen do no harm, and a table that it lacks is a loss" {
 	local i
 	two_survivors

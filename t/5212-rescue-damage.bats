@@ -127,19 +127,106 @@ only_a_range_is_lost() {
 }
 
 # bats test_tags=long
-@test "rescue: partitions whose system rows are lost learn their indexes and their stream again" {
-	local file at
+@test "scrub: a run in which nothing is due fails if it finds the damage again" {
 	fill --replicas 1
 	trim_and_stop
+	hurt a 300
+	up
+	run -1 ddb-scrub run --limit-rate 1G
+	run -1 ddb-scrub run --limit-rate 1G --target-interval 1000h
+}
+
+hurt_definitions() {
+	local file at
 	for file in "$DDB_HOME"/node-a/store/*.run; do
 		for at in $(LC_ALL=C grep -aboP '\x06\x00\x00\x00[\x02-\x09]\x00i' "$file" | cut -d : -f 1); do
 			flip_bit "$file" "$at"
 		done
 	done
+}
+
+# bats test_tags=long
+@test "rescue: partitions whose system rows are lost learn their indexes and their stream again" {
+	fill --replicas 1
+	trim_and_stop
+	hurt_definitions
 	ddb rescue --yes --accept-loss --json >report
 	works_with_what_is_left
 	assert [ "$(wc -l <after)" -gt 540 ]
 	assert_equal "$(ddb tail items --from start --once | wc -l)" $((5 * 600 + 2))
+}
+
+# bats test_tags=long
+@test "rescue: an open transaction changes the local index of a partition that has lost its definition" {
+	fill --replicas 1
+	trim_and_stop
+	little_log --lock 10m
+	DDB_FAULT=tx.committed:EIO:1 up
+	post_once TransactWriteItems "$(jq -nc '{ TransactItems: [range(1; 21) | { Put: { TableName: "items",
+		Item: { id: { N: "\(.)" }, n: { N: "\(3 * .)" }, year: { S: "moved" } } } }] }')" | grep InternalServerError
+	ddb down
+	hurt_definitions
+	ddb rescue --yes --accept-loss
+	up
+	wait_for active items
+	items --consistent >after
+	grep -q moved after
+	has_items after --index by-year --consistent
+}
+
+fills_log_beyond() { # SEGMENT
+	[ -n "$1" ] && put_round 1 && [ ! -e "$1" ]
+}
+
+# Node b has only round 0, knows no stream, and cannot catch up from a log.  Node a is damaged, and node c is lost.
+rescue_with_lagging_replica() { # OPTION OF THE TABLE...
+	little_log
+	daemon_options ddb-autoadmin --one-partition
+	cluster_start
+	ddb create items --key id:N --sort n:N --global by-town=town "$@"
+	put_round 0
+	wait_for applied
+	ddb down
+	cp -a "$DDB_HOME/node-b" older
+	up
+	ddb tail items --enable --once
+	put_round 1
+	wait_for fills_log_beyond "$(grep -l R1N "$DDB_HOME"/node-a/wal/*.seg | tail -n 1)"
+	trim_and_stop
+	up
+	wait_for ddb put items '{"id":100,"n":300,"year":"y5","town":"t300","pad":"R5N300-"}'
+	wait_for applied
+	ddb down
+	rm -r "$DDB_HOME"/node-{b,c}
+	mv older "$DDB_HOME/node-b"
+	hurt_definitions
+	hurt a 300
+	run -3 ddb rescue --yes
+	assert_line --partial 'only writes after'
+	ddb rescue --yes --accept-loss --json >report
+	jq -e '(.lost | length > 0 and all(.until)) and (.tables[0] | .items == 600 and (.whole | not))' report
+	ddb-node --rows "$DDB_HOME/node-a" | grep -a '"items"' | jq -r '.item.definition.B // empty' | base64 -d |
+		grep -aP 'TableStatus.{1,5}CREATING'
+	up
+	wait_for active items
+	items --consistent >after
+	wait_for has_items after --index by-town
+	ddb tail items --state position --once --quiet
+	ddb put items '{"id":-1,"n":0,"pad":"afterwards"}'
+	wait_for has_change afterwards
+}
+
+# bats test_tags=long
+@test "rescue: rows from a replica that lags are a loss, and replace no newer ones" {
+	rescue_with_lagging_replica
+	grep -q R0N after
+	grep -q R5N300- after
+}
+
+# bats test_tags=long
+@test "rescue: rows from a replica that lags fit their local index" {
+	rescue_with_lagging_replica --local by-year=year
+	has_items after --index by-year --consistent
 }
 
 is_only_on() { # NODE TABLE

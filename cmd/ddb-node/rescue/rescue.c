@@ -26,6 +26,7 @@ static void close_survivor(struct survivor *s)
 	survivor_close(s);
 	identity_close(&s->id);
 	free(s->dir);
+	free(s->lone_store);
 }
 
 /* These two return an exit code.  *lost: the node is of no use. */
@@ -44,20 +45,6 @@ static int open_with_log(struct rescue *r, struct survivor *s, const struct clus
 	return code;
 }
 
-static bool replace_log(struct rescue *r, struct survivor *s, const char *store)
-{
-	const struct alone_log *out = NULL;
-
-	if (survivor_copy(s, NULL, store) && survivor_verify(s, rescue_report_damaged, r) && survivor_open_store(s))
-		out = survivor_begin_log(s, LOG_FOUND, r->old.id);
-	if (out == NULL)
-		return false;
-	rescue_store_describe(s, out);
-	survivor_end_log(s);
-	survivor_close(s);
-	return true;
-}
-
 static int open_without_log(struct rescue *r, struct survivor *s, const struct cluster_node *line, bool *lost)
 {
 	int code = identity_lock(&s->id, r->home, line->name);
@@ -68,13 +55,42 @@ static int open_without_log(struct rescue *r, struct survivor *s, const struct c
 	*lost = !s->id.used || s->id.number != line->number;
 	if (code == 0)
 		code = encryption_prepare(r->home, r->old.level, &s->id, &s->key);
-	if (code == 0 && !*lost && !(replace_log(r, s, store) && survivor_open(s, LOG_FOUND, &r->old, lost)) && !*lost)
+	if (code == 0 && !*lost &&
+	    !(survivor_copy(s, NULL, store) && survivor_verify(s, rescue_report_damaged, r) && survivor_open_store(s)))
 		code = DDB_EXIT_IO;
-	if (code == 0 && !*lost)
-		rescue_report_lost_log(r, s, store);
+	s->lone_store = store;
 	free(identity);
-	free(store);
 	return code;
+}
+
+/* A survivor is of no use if no catalogue describes any of its groups. */
+static bool replace_logs(struct rescue *r)
+{
+	bool lost;
+
+	for (struct survivor *s = r->survivor; s < r->survivor + r->nsurvivors; s++) {
+		const struct alone_log *out = survivor_begin_log(s, LOG_FOUND, r->old.id);
+
+		if (out == NULL)
+			return false;
+		rescue_store_describe(r, s, out);
+		survivor_end_log(s);
+	}
+	for (size_t i = 0; i < r->nsurvivors; i++) /* an open one must not move */
+		survivor_close(&r->survivor[i]);
+	for (size_t i = 0; i < r->nsurvivors; i += !lost) {
+		struct survivor *s = &r->survivor[i];
+
+		if (!survivor_open(s, LOG_FOUND, &r->old, &lost) && !lost)
+			return false;
+		if (lost) {
+			close_survivor(s);
+			memmove(s, s + 1, (--r->nsurvivors - i) * sizeof *s);
+		} else {
+			rescue_report_lost_log(r, s, s->lone_store);
+		}
+	}
+	return true;
 }
 
 static int open_survivor(struct rescue *r, const struct cluster_node *line, bool with_log)
@@ -312,6 +328,8 @@ static int open_survivors(struct rescue *r)
 		rescue_report_fini(&r->report);
 		r->report = (struct rescue_report){ .committed = 0 };
 		code = open_each(r, false);
+		if (code == 0 && !replace_logs(r))
+			code = DDB_EXIT_IO;
 	}
 	for (size_t i = 0, kept = 0; code == 0 && i < r->old.nodes_n; i++) {
 		const char *name = r->old.nodes[i].name;
@@ -377,8 +395,10 @@ int rescue_run(const char *home)
 		free((void *)r.table[i].partitions.p);
 		free(r.table[i].range);
 	}
-	for (size_t i = 0; i < r.ngroups; i++)
+	for (size_t i = 0; i < r.ngroups; i++) {
 		holes_drop(r.group[i].lost);
+		holes_drop(r.group[i].outdated);
+	}
 	free(r.survivor);
 	free(r.spare);
 	free(r.group);

@@ -9,7 +9,11 @@
 
 #define UNFLUSHED_BYTES_MAX (128u << 20)
 
-enum transfer { COPY_ROWS, DELETE_ROWS, DELETE_ITEMS };
+struct transfer {
+	const struct rescue_group *to;
+	const struct rescue_group *from;    /* gives the rows that `to` lacks.  NULL: `to` deletes its rows, */
+	uint64_t items_until, system_until; /* if they were written up to these times */
+};
 
 static struct holes *copy_of_holes(const struct rescue_group *g)
 {
@@ -25,16 +29,18 @@ static struct holes *copy_of_holes(const struct rescue_group *g)
 /* By the counts, because the definition may be in a hole. */
 static bool has_local_rows(const struct rescue_group *g)
 {
+	const struct store_meta *meta = group_stored(replica_find(g->on->node, g->id));
+
 	for (size_t i = 0; i < STORE_LOCALS_MAX; i++)
-		if (group_stored(g->g)->local[i].index != 0)
+		if (meta->local[i].index != 0)
 			return true;
 	return false;
 }
 
 /* An item and its rows in local indexes must be of the same time.  Their keys have only the hash in common. */
-static void widen_to_collections(const struct rescue_group *g, struct holes **holes)
+static void widen_to_collections(struct holes **holes)
 {
-	struct holes *narrow = has_local_rows(g) ? holes_hold(*holes) : NULL;
+	struct holes *narrow = holes_hold(*holes);
 
 	for (size_t i = 0; narrow != NULL && i < narrow->n; i++) {
 		struct hole h = narrow->v[i];
@@ -50,9 +56,27 @@ static void widen_to_collections(const struct rescue_group *g, struct holes **ho
 	holes_drop(narrow);
 }
 
-/* Opens `out` for as much of the range as a batch takes. */
-static void read_slice(const struct rescue_group *of, struct hole range, enum transfer what, struct row_patch *out)
+static bool has_row(const struct rescue_group *g, struct bytes key)
 {
+	const struct store store = lsm_store(g->on->store);
+	struct buf row = { 0 };
+	bool has = store.ops->get(store.ctx, g->id, key, &row) == 1;
+
+	buf_fini(&row);
+	return has;
+}
+
+static bool is_written_after(struct bytes row, uint64_t time)
+{
+	struct image im = { 0 };
+
+	return image_of_row(row, &im) && im.time > time;
+}
+
+/* Opens `out` for as much of the range as a batch takes. */
+static void read_slice(const struct transfer *t, struct hole range, struct row_patch *out)
+{
+	const struct rescue_group *of = t->from != NULL ? t->from : t->to;
 	const struct store store = lsm_store(of->on->store);
 	struct store_cursor *rows = store.ops->remains(store.ctx, of->id, range, &(struct store_meta){ 0 });
 	struct bytes key, row;
@@ -65,20 +89,22 @@ static void read_slice(const struct rescue_group *of, struct hole range, enum tr
 			break;
 		}
 		bytes += key.n + row.n;
-		if (what != DELETE_ITEMS || !key_is_system(key))
-			row_patch_put(out, key, what == COPY_ROWS ? row : BYTES_NONE);
+		if (t->from != NULL && !has_row(t->to, key))
+			row_patch_put(out, key, row);
+		if (t->from == NULL && !is_written_after(row, key_is_system(key) ? t->system_until : t->items_until))
+			row_patch_put(out, key, BYTES_NONE);
 	}
 	store.ops->close(rows);
 }
 
-static void transfer(const struct rescue_group *from, const struct rescue_group *to, struct holes *ranges,
-                     enum transfer what)
+static void transfer(struct transfer t, struct holes *ranges)
 {
+	const struct rescue_group *to = t.to;
 	const struct store store = lsm_store(to->on->store);
 	struct row_patch patch = { .rows = NULL };
 
 	for (struct holes *rest = holes_hold(ranges); rest != NULL; holes_remove(&rest, row_patch_range(&patch))) {
-		read_slice(from, rest->v[0], what, &patch);
+		read_slice(&t, rest->v[0], &patch);
 		store.ops->mend(store.ctx, row_patch_batch(&patch, to->id, rest), row_patch_range(&patch));
 		while (lsm_unflushed_bytes(to->on->store) > UNFLUSHED_BYTES_MAX) {
 			wait_sleep_ms(1);
@@ -96,19 +122,24 @@ static void subtract_holes(struct holes **from, const struct holes *these)
 
 static void fill_from_spare(struct rescue_group *g, const struct rescue_group *spare)
 {
+	const bool lags = spare->slot != g->slot, has_locals = has_local_rows(g) || has_local_rows(spare);
+	const uint64_t until = lags ? spare->time : UINT64_MAX;
 	struct holes *lacked = copy_of_holes(spare), *given;
 
-	if (spare->slot != g->slot) {
-		widen_to_collections(g, &g->lost);
-		widen_to_collections(g, &lacked);
+	if (lags && has_locals) {
+		widen_to_collections(&g->lost);
+		widen_to_collections(&lacked);
 	}
 	given = holes_hold(g->lost);
 	subtract_holes(&given, lacked);
-	transfer(g, g, given, DELETE_ROWS);
+	transfer((struct transfer){ .to = g, .items_until = has_locals ? UINT64_MAX : until, .system_until = until },
+	         given);
 	subtract_holes(&g->lost, given);
 	if (group_high(g->g).n > 0) /* the spare may not have seen a split */
 		holes_remove(&given, (struct hole){ .from = group_high(g->g) });
-	transfer(spare, g, given, COPY_ROWS);
+	transfer((struct transfer){ .to = g, .from = spare }, given);
+	for (size_t i = 0; lags && given != NULL && i < given->n; i++)
+		holes_add(&g->outdated, given->v[i]);
 	if (given != NULL)
 		g->time = MIN(g->time, spare->time);
 	holes_drop(given);
@@ -134,9 +165,10 @@ bool rescue_holes_close(struct rescue *r)
 		for (size_t i = 0; i < r->nspares && g->lost != NULL; i++)
 			if (r->spare[i].id == g->id)
 				fill_from_spare(g, &r->spare[i]);
-		widen_to_collections(g, &g->lost);
-		transfer(g, g, g->lost, DELETE_ITEMS);
-		r->has_lost_rows |= g->lost != NULL;
+		if (has_local_rows(g))
+			widen_to_collections(&g->lost);
+		transfer((struct transfer){ .to = g, .items_until = UINT64_MAX }, g->lost);
+		r->has_lost_rows |= rescue_group_is_damaged(g);
 	}
 	return any;
 }

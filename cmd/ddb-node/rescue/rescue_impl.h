@@ -9,14 +9,20 @@
 struct rescue_group { /* the most advanced replica of a group */
 	uint64_t id;
 	struct survivor *on;
-	struct group *g;    /* NULL until the survivor has settled */
-	uint64_t slot;      /* of the last entry that the survivor had, */
-	uint64_t time;      /* and the time up to which it has all entries */
-	uint64_t left_out;  /* entries that cannot be applied to it: of a log replica, or from a damaged one on */
-	struct holes *lost; /* the ranges that damage has taken, and that are now without items */
-	bool emptied;       /* it has dropped its items for a DeleteTable */
-	bool kept;          /* it is a partition of the new cluster */
+	struct group *g;        /* NULL until the survivor has settled */
+	uint64_t slot;          /* of the last entry that the survivor had, */
+	uint64_t time;          /* and the time up to which it has all entries */
+	uint64_t left_out;      /* entries that cannot be applied to it: of a log replica, or from a damaged one on */
+	struct holes *lost;     /* the ranges that damage has taken, and that are now without items */
+	struct holes *outdated; /* those that a replica which lags has filled */
+	bool emptied;           /* it has dropped its items for a DeleteTable */
+	bool kept;              /* it is a partition of the new cluster */
 };
+
+static inline bool rescue_group_is_damaged(const struct rescue_group *g)
+{
+	return g->lost != NULL || g->outdated != NULL;
+}
 
 struct rescue_gap {
 	uint64_t group;
@@ -38,7 +44,7 @@ struct rescue_table {
 	struct bytes partitions; /* as in the catalogue; owned */
 	struct rescue_range *range;
 	size_t nranges;
-	bool has_gaps;     /* some range begins empty, or has lost rows */
+	bool has_gaps;     /* some range begins empty, or has lost or outdated rows */
 	uint64_t index_id; /* the highest that its groups know */
 	bool has_indexes;  /* a group has a system row for indexes */
 };
@@ -73,8 +79,8 @@ struct rescue {
 	struct rescue_report report;
 };
 
-/* --- rescue_store.c: writes a log without entries for the groups of the store, which is open */
-void rescue_store_describe(struct survivor *s, const struct alone_log *out);
+/* --- rescue_store.c: writes a log without entries for the groups of s.  The stores of all survivors are open */
+void rescue_store_describe(const struct rescue *r, struct survivor *s, const struct alone_log *out);
 
 /* --- rescue_holes.c: closes the holes of all groups.  True: there were some, so the survivors must be opened anew */
 bool rescue_holes_close(struct rescue *r);
@@ -94,7 +100,7 @@ struct rescue_item {
 	struct bytes key;
 };
 void rescue_report_table(struct rescue *r, const struct rescue_table *t); /* and its lost ranges */
-void rescue_report_left_out(struct rescue *r, struct bytes table, const struct rescue_group *g);
+void rescue_report_lost(struct rescue *r, struct bytes table, const struct rescue_range *p);
 void rescue_report_damaged(void *rescue, const struct survivor *s, const char *file);
 void rescue_report_lost_log(struct rescue *r, const struct survivor *s, const char *store);
 void rescue_report_root_keys(struct rescue *r);

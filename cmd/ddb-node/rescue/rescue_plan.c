@@ -138,7 +138,7 @@ static int plan_table(struct rescue *r, struct rescue_table *t)
 		end = group_high(g->g);
 		MEM_PUSH(t->range, t->nranges, (struct rescue_range){ g->id, group_low(g->g), end, g });
 		g->kept = true;
-		t->has_gaps |= g->lost != NULL;
+		t->has_gaps |= rescue_group_is_damaged(g);
 	}
 	if (before == NULL || end.n > 0)
 		add_empty(r, t, end, BYTES_NONE);
@@ -168,8 +168,7 @@ int rescue_plan_make(struct rescue *r)
 	if (code != 0)
 		return code;
 	r->catalogue->kept = true;
-	if (r->catalogue->left_out > 0)
-		rescue_report_left_out(r, BYTES_LIT("#catalogue"), r->catalogue);
+	rescue_report_lost(r, BYTES_LIT("#catalogue"), &(struct rescue_range){ .from = r->catalogue });
 	last_listed = r->last.table;
 	for (const struct rescue_group *g = r->group; g < r->group + r->ngroups; g++) {
 		if (group_table(g->g) > last_listed && group_stored(g->g)->rows > 0 && !note_unlisted(r, g))

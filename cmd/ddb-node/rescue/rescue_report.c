@@ -57,36 +57,36 @@ static void put_bound(struct json_write *w, const char *name, struct bytes key, 
 	json_put_string(w, name, (struct bytes){ line->p + at, line->n - at });
 }
 
-static void put_lost(struct rescue_list *l, const struct rescue_table *t, struct hole range)
+/* until: the range has all writes up to that time; 0: it is empty. */
+static void put_lost(struct rescue_list *l, struct bytes table, struct hole range, uint64_t until)
 {
 	struct json_write w = begin_entry(l);
 
-	json_put_string(&w, "table", t->t.name);
-	buf_fmt(&l->text, "  table %.*s: the keys whose hashes are from ", BYTES_ARG(t->t.name));
+	json_put_string(&w, "table", table);
+	buf_fmt(&l->text, "  table %.*s: the keys whose hashes are from ", BYTES_ARG(table));
 	put_bound(&w, "low", range.from, "the beginning", &l->text);
 	buf_str(&l->text, " to ");
 	put_bound(&w, "high", range.until, "the end", &l->text);
+	if (until != 0) {
+		buf_str(&l->text, "; only writes after ");
+		put_time(&w, "until", until, &l->text);
+	}
 	buf_u8(&l->text, '\n');
 	json_write_object_end(&w);
 }
 
 /* A hole may reach beyond its partition's keys, or have only system rows. */
-static void put_lost_of(struct rescue_list *l, const struct rescue_table *t, const struct rescue_range *p)
+static void put_holes(struct rescue_list *l, struct bytes table, struct hole all, const struct holes *h, uint64_t until)
 {
-	const struct hole all = { p->low, p->high };
-	const struct holes *lost = p->from != NULL ? p->from->lost : NULL;
-
-	if (p->from == NULL)
-		put_lost(l, t, all);
-	for (size_t i = 0; lost != NULL && i < lost->n; i++) {
+	for (size_t i = 0; h != NULL && i < h->n; i++) {
 		struct hole part = all;
 
-		if (holes_intersect(&part, lost->v[i]))
-			put_lost(l, t, part);
+		if (holes_intersect(&part, h->v[i]))
+			put_lost(l, table, part, until);
 	}
 }
 
-void rescue_report_left_out(struct rescue *r, struct bytes table, const struct rescue_group *g)
+static void put_left_out(struct rescue *r, struct bytes table, const struct rescue_group *g)
 {
 	struct rescue_list *l = &r->report.left_out;
 	struct json_write w = begin_entry(l);
@@ -97,6 +97,20 @@ void rescue_report_left_out(struct rescue *r, struct bytes table, const struct r
 	json_write_object_end(&w);
 	buf_fmt(&l->text, "  table %.*s, partition %llu: %llu entries\n", BYTES_ARG(table), (unsigned long long)g->id,
 	        (unsigned long long)g->left_out);
+}
+
+void rescue_report_lost(struct rescue *r, struct bytes table, const struct rescue_range *p)
+{
+	const struct hole all = { p->low, p->high };
+
+	if (p->from == NULL) {
+		put_lost(&r->report.lost, table, all, 0);
+		return;
+	}
+	put_holes(&r->report.lost, table, all, p->from->lost, 0);
+	put_holes(&r->report.lost, table, all, p->from->outdated, p->from->time);
+	if (p->from->left_out > 0)
+		put_left_out(r, table, p->from);
 }
 
 static void report_indexes(struct json_write *w, const struct rescue_table *t, struct buf *line)
@@ -125,11 +139,9 @@ void rescue_report_table(struct rescue *r, const struct rescue_table *t)
 	bool whole;
 
 	for (const struct rescue_range *p = t->range; p < t->range + t->nranges; p++) {
-		put_lost_of(&r->report.lost, t, p);
+		rescue_report_lost(r, t->t.name, p);
 		if (p->from == NULL)
 			continue;
-		if (p->from->left_out > 0)
-			rescue_report_left_out(r, t->t.name, p->from);
 		items += group_stored(p->from->g)->rows;
 		until = MIN(until, p->from->time);
 	}

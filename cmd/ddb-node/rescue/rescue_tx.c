@@ -10,6 +10,7 @@
 #include "item/item_edit.h"
 #include "rescue/rescue_impl.h"
 #include "rescue/rescue_verdict.h"
+#include "store/system_row.h"
 
 struct part { /* an item that a transaction has locked */
 	struct rescue_item item;
@@ -214,6 +215,32 @@ static bool consult_ledger(struct settling *s, struct tx *t)
 	return ok;
 }
 
+/* A commit changes local indexes, and damage may have taken their definition.  Autoadmin tells the rest later. */
+static bool define_local_indexes(const struct rescue_group *g, struct bytes table)
+{
+	const struct system_key key = system_row_indexes();
+	struct index_set set;
+	struct item_build b;
+	bool ok = survivor_indexes(g->on, g->g, &set), is_defined = set.definition.n > 0;
+
+	index_set_fini(&set);
+	if (!ok || is_defined || !attr_has(table, "LocalSecondaryIndexes"))
+		return ok;
+	item_build_init(&b);
+	item_build_item(&b);
+	attr_copy(&b, table, "KeySchema");
+	attr_copy(&b, table, "AttributeDefinitions");
+	attr_copy(&b, table, "IndexVersion");
+	attr_copy(&b, table, "LocalSecondaryIndexes");
+	item_build_close(&b);
+	ok = survivor_write(g->on, g->g,
+	                    &(struct entry_row){ .flags = ENTRY_ROW_PUT,
+	                                         .key = system_row_view(&key),
+	                                         .image = item_build_view(&b) });
+	item_build_fini(&b);
+	return ok;
+}
+
 static bool finish(const struct tx *t, const struct part *p)
 {
 	struct buf keys = { 0 }, request = { 0 };
@@ -246,7 +273,7 @@ static bool may_lack_part(const struct rescue *r, const struct tx *t)
 {
 	for (const struct rescue_table *x = r->table; x < r->table + r->ntables; x++)
 		for (const struct rescue_range *p = x->range; x->kind == RESCUE_TABLE && p < x->range + x->nranges; p++)
-			if (p->from == NULL || p->from->lost != NULL ||
+			if (p->from == NULL || rescue_group_is_damaged(p->from) ||
 			    (rescue_verdict_may_lack(&t->is, p->from->time) && !takes_part(t, p->from)))
 				return true;
 	return false;
@@ -282,7 +309,7 @@ static bool settle(struct settling *s, struct tx *t)
 
 	for (const struct part *p = t->part; ok && p < t->part + t->nparts; p++) {
 		t->is.open |= p->open;
-		ok = !p->open || finish(t, p);
+		ok = !p->open || (define_local_indexes(p->group, p->item.table->t.definition) && finish(t, p));
 	}
 	judge(s, t);
 	return ok;

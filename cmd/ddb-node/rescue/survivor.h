@@ -19,6 +19,7 @@ struct survivor {
 	uint64_t key;      /* of the host; the copy's new files are encrypted with it */
 	unsigned level;    /* the format level of the cluster */
 	char *dir;         /* of the copy */
+	char *lone_store;  /* the name of the store, if the log is lost */
 	struct node *node; /* NULL: the copy is not open */
 	struct lsm *store;
 	/* private */
