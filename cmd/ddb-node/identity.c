@@ -57,7 +57,9 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 	    (strcmp(used, "yes") != 0 && strcmp(used, "no") != 0) || end < 0 ||
 	    (format == HOME_IDENTITY_FORMAT_PLAIN ? text[end] != '\0'
 	                                          : !home_leftovers_parse_keys(bytes_str(text + end), &id->keys))) {
-		log_err("%s: malformed", path);
+		log_err("%s: malformed; write it anew as ddb-node(8) describes, or delete it if other nodes have all "
+		        "the data",
+		        path);
 		return DDB_EXIT_USAGE;
 	}
 	if (memcmp(id->cluster, cluster, 16) != 0) {

@@ -66,7 +66,8 @@ static char *scrub_findings(const char *home)
 	source = trouble_source(home);
 	text = mem_fmt(
 		"the scrub has %zu open finding%s in %s: some data is damaged, or differs between nodes or regions; "
-		"see `ddb-scrub findings`; after a repair from another region, run `ddb-scrub --level regions` here",
+		"see `ddb-scrub findings`; `ddb-scrub run` closes those that are over; after a repair from another "
+		"region, run `ddb-scrub --level regions` here",
 		n, n == 1 ? "" : "s", source);
 	free(source);
 	return text;

@@ -58,7 +58,8 @@ static void set_trouble(struct autoadmin *a, struct bytes table)
 
 	buf_fmt(&text,
 	        "the stream of table %.*s has lost records, because no replica has the whole change log; readers that "
-	        "have missed them must read the table again",
+	        "have missed them must read the table again; this ends when those records would have expired, or the "
+	        "stream is disabled",
 	        BYTES_ARG(table));
 	troubles_set(a, TROUBLES_STREAM, table, buf_view(&text));
 	buf_fini(&text);

@@ -109,6 +109,9 @@ static void describe_rescue(const struct rescue *r, struct buf *text)
 	buf_str(text, "; writes that only other nodes had are lost, and so are changes of tables, keys, policies and "
 	              "settings after ");
 	timestamp_print(text, r->catalogue->time);
+	if (r->report.lost.n > 0)
+		buf_fmt(text, "; its report names %zu lost key range%s", r->report.lost.n,
+		        r->report.lost.n == 1 ? "" : "s");
 }
 
 /* As a row, the event exists exactly if the rescue does. */

@@ -176,8 +176,8 @@ void up_home_warn_wiped(const struct up *u, const char *node)
 
 	if (!u->first_life && home_has(u->home, "started") && !home_has(u->home, mark) &&
 	    (!home_has(u->home, identity) || (!home_has(u->home, wal) && has_had_log(u, node))))
-		log_warn("%s was wiped: it rejoins as a new node and copies its data from the others.  If you have "
-		         "added it to the cluster file "
+		log_warn("%s was wiped, or has lost its log: it rejoins as a new node and copies its data from the "
+		         "others.  Without others, see `ddb rescue`.  If you have added it to the cluster file "
 		         "yourself, remove that line and use `ddb node add`",
 		         node);
 	free(identity);
