@@ -622,7 +622,7 @@ put_large() { # TABLE FIRST LAST
 
 # bats test_tags=long
 @test "rescue: damage that the log cannot mend is a loss, and the cluster works without those rows" {
-	local file lost=0
+	local file quarter lost=0
 	two_survivors --collect 1M --segment 8M
 	ddb tail "$A2" --enable --once
 	put_many "$A" 1 5
@@ -636,7 +636,9 @@ put_large() { # TABLE FIRST LAST
 	for file in sound/node-a2/store/*.run; do
 		rm -rf "$DDB_HOME"
 		cp -a sound "$DDB_HOME"
-		flip "$DDB_HOME/${file#sound/}"
+		for quarter in 1 2 3; do # a run may have items in one half, and their stream in the other
+			flip "$DDB_HOME/${file#sound/}" $(($(stat -c %s "$file") * quarter / 4))
+		done
 		run ddb rescue --dry-run
 		assert_line "  ${file#sound/}"
 		if [ "$status" -ne 0 ]; then
