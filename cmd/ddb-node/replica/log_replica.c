@@ -281,7 +281,7 @@ void log_replica_on_told(struct node *n, struct bytes body)
 	if (g == NULL || !g->ready)
 		return;
 	if (!log_replica_is(n, g)) {
-		/* It may wait long for room, and must not hold the node's log.  But its log must continue a snapshot. */
+		/* While it waits for room it must not hold the node's log.  But its log must continue a snapshot. */
 		if (g->log_only != NULL && g->install.transfer == 0 && space_is_paused(n, g))
 			set_stored(n, g, m.from, m.stored);
 		space_on_told(n, g, &m);
