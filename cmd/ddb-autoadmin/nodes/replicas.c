@@ -6,6 +6,7 @@
 #include <uthash.h>
 
 #include "base/mem.h"
+#include "data/by_id.h"
 
 struct group_reports { /* of one group */
 	UT_hash_handle hh;
@@ -13,21 +14,12 @@ struct group_reports { /* of one group */
 	struct replica_report *first; /* in the order of the nodes' numbers */
 };
 
-/* Ids are consecutive, and so are their own hash.  A pass over a table then finds the buckets in the cache. */
 static struct group_reports *find_group(const struct autoadmin *a, uint64_t group)
 {
 	struct group_reports *r;
 
-	HASH_FIND_BYHASHVALUE(hh, a->replicas->by_group, &group, sizeof group, (unsigned)group, r);
+	BY_ID_FIND(a->replicas->by_group, group, r);
 	return r;
-}
-
-/* Ids are consecutive, so uthash would let all chains grow to nine.  Most of a pass would then be cache misses. */
-static void add_group(struct autoadmin *a, struct group_reports *r)
-{
-	HASH_ADD_BYHASHVALUE(hh, a->replicas->by_group, group, sizeof r->group, (unsigned)r->group, r);
-	if (r->hh.tbl->num_items > r->hh.tbl->num_buckets)
-		HASH_EXPAND_BUCKETS(hh, r->hh.tbl, unused);
 }
 
 const struct replica_report *replicas_of(const struct autoadmin *a, uint64_t group)
@@ -67,7 +59,7 @@ static struct replica_report *add_report(struct autoadmin_node *n, uint64_t grou
 	if (r == NULL) {
 		r = mem_new(sizeof *r);
 		*r = (struct group_reports){ .group = group };
-		add_group(n->a, r);
+		BY_ID_ADD(n->a->replicas->by_group, group, r);
 	}
 	at = &r->first;
 	while (*at != NULL && (*at)->node->number < n->number)

@@ -6,6 +6,7 @@
  */
 #include <sys/param.h>
 
+#include "data/by_id.h"
 #include "data/catalogue.h"
 #include "replica/replica_impl.h"
 
@@ -73,7 +74,7 @@ static enum election_place queue_for(const struct node *n, const struct group *g
 		return ELECTION_AGAIN;
 	if (g->election.heir == n->self)
 		return ELECTION_FIRST;
-	return px_other(&g->px, g->election.heir, replica_hash(g->id)) == n->self ? ELECTION_SECOND : ELECTION_THIRD;
+	return px_other(&g->px, g->election.heir, by_id_hash(g->id)) == n->self ? ELECTION_SECOND : ELECTION_THIRD;
 }
 
 static void end_campaign(struct node *n, struct group *g)

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/by_id.h"
 #include "replica/replica_impl.h"
 #include "replica/rows/apply.h"
 #include "replica/rows/rows.h"
@@ -32,7 +33,7 @@ struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t sc
 	glog_init(&g->log, 1);
 	STAILQ_INIT(&g->writes);
 	STAILQ_INIT(&g->checks);
-	HASH_ADD_BYHASHVALUE(hh, n->groups, id, sizeof g->id, replica_hash(id), g);
+	BY_ID_ADD(n->groups, id, g);
 	awake_add(n, g);
 	n->events.opened(n, g);
 	return g;

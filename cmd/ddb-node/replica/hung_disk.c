@@ -6,6 +6,7 @@
  * last heartbeat still hold then, so the transfer causes no gap in service.  The host notices when other work stalls.
  */
 #include "base/log.h"
+#include "data/by_id.h"
 #include "replica/replica_impl.h"
 
 #define DEFER_LEASES 3 /* enough for two elections among the others */
@@ -68,7 +69,7 @@ bool hung_disk_of_peer(const struct node *n, uint32_t replica)
 uint32_t hung_disk_successor(const struct node *n, const struct group *g)
 {
 	for (uint32_t i = 0; i < g->px.npeers; i++) {
-		const struct px_progress *p = &g->px.peer[(i + replica_hash(g->id)) % g->px.npeers];
+		const struct px_progress *p = &g->px.peer[(i + by_id_hash(g->id)) % g->px.npeers];
 
 		if (group_could_lead(n, g, p))
 			return p->replica;

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/by_id.h"
 #include "replica/replica_impl.h"
 #include "replica/rows/rows.h"
 #include "store/change_log_id.h"
@@ -56,14 +57,14 @@ static void found_store(void *arg, uint64_t group, const struct store_meta *meta
 
 	a->group = group;
 	a->meta = *meta;
-	HASH_ADD(hh, r->applied, group, sizeof a->group, a);
+	BY_ID_ADD(r->applied, group, a);
 }
 
 static struct found *find(struct recovery *r, uint64_t id)
 {
 	struct found *f;
 
-	HASH_FIND(hh, r->found, &id, sizeof id, f);
+	BY_ID_FIND(r->found, id, f);
 	return f;
 }
 
@@ -78,7 +79,7 @@ static struct found *find_or_add(struct recovery *r, uint64_t id)
 	f->id = id;
 	f->g = group_new(r->n, id, 0, 0, BYTES_NONE, BYTES_NONE);
 	f->unknown_first = 1;
-	HASH_ADD(hh, r->found, id, sizeof f->id, f);
+	BY_ID_ADD(r->found, id, f);
 	return f;
 }
 
@@ -112,7 +113,7 @@ static void skip_snapshot_slots(struct recovery *r, struct found *f, uint64_t sl
 	struct glog *l = &f->g->log;
 	struct applied *a;
 
-	HASH_FIND(hh, r->applied, &f->id, sizeof f->id, a);
+	BY_ID_FIND(r->applied, f->id, a);
 	if (!log_only && (a == NULL || (!a->meta.damaged && a->meta.applied < slot)))
 		return;
 	if (slot > f->committed)
@@ -161,7 +162,7 @@ static void read_entry(struct recovery *r, struct found *f, const struct wal_rec
 
 	if (rec->ballot > f->promised)
 		f->promised = rec->ballot;
-	HASH_FIND(hh, r->applied, &g->id, sizeof g->id, a);
+	BY_ID_FIND(r->applied, g->id, a);
 	if (rec->slot < g->log.base) {
 		if (rec->slot == 0 || (a != NULL && rec->slot <= a->meta.applied))
 			return;
@@ -456,14 +457,14 @@ static const struct birth *birth_of(const struct recovery *r, const struct found
 	const struct glog *l = &f->g->log;
 	const struct applied *a;
 
-	HASH_FIND(hh, r->applied, &f->id, sizeof f->id, a);
+	BY_ID_FIND(r->applied, f->id, a);
 	for (size_t i = 0; i < r->nbirths && a == NULL && !f->log_only; i++) {
 		const struct birth *b = &r->birth[i];
 		const struct applied *parent;
 		const struct found *p;
 
-		HASH_FIND(hh, r->applied, &b->parent, sizeof b->parent, parent);
-		HASH_FIND(hh, r->found, &b->parent, sizeof b->parent, p);
+		BY_ID_FIND(r->applied, b->parent, parent);
+		BY_ID_FIND(r->found, b->parent, p);
 		if (b->child == f->id && p != NULL && (parent == NULL || parent->meta.applied < b->slot) &&
 		    (l->n > 0 ? l->base == b->slot + 1 : f->committed == b->slot))
 			return b;
@@ -505,7 +506,7 @@ static void start_group(struct recovery *r, struct found *f)
 	uint64_t noted = f->committed;
 	struct applied *a;
 
-	HASH_FIND(hh, r->applied, &g->id, sizeof g->id, a);
+	BY_ID_FIND(r->applied, g->id, a);
 	g->submitted.config = g->config;
 	if (lacks_rows(r, f, a))
 		start_without_rows(n, f, a == NULL && f->log_only);
@@ -572,7 +573,7 @@ static bool has_gap(struct recovery *r, const struct found *f)
 
 	if (birth_of(r, f) != NULL)
 		return false;
-	HASH_FIND(hh, r->applied, &f->id, sizeof f->id, a);
+	BY_ID_FIND(r->applied, f->id, a);
 	if (lacks_rows(r, f, a))
 		return l->n > 0 && f->committed > glog_top(l);
 	applied = a != NULL ? a->meta.applied : 0;

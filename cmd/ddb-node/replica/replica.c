@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "data/by_id.h"
 #include "replica/replica_impl.h"
 #include "replica/rows/apply.h"
 #include "store/change_log_id.h"
@@ -595,7 +596,7 @@ struct group *replica_find(const struct node *n, uint64_t id)
 {
 	struct group *g;
 
-	HASH_FIND_BYHASHVALUE(hh, n->groups, &id, sizeof id, replica_hash(id), g);
+	BY_ID_FIND(n->groups, id, g);
 	return g;
 }
 

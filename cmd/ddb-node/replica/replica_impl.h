@@ -465,11 +465,6 @@ struct node {
 /* --- replica.c */
 void replica_record(struct node *n, bool clean); /* append a NODE record; clean: it is the mark of a clean stop */
 
-static inline unsigned replica_hash(uint64_t group) /* cheap, because every message looks up its group */
-{
-	return (unsigned)(group * 0x9e3779b97f4a7c15u >> 32);
-}
-
 /* --- turn.c */
 void turn_init(struct node *n);
 void turn_fini(struct node *n);

@@ -4,6 +4,7 @@
  * Source: cmd/ddb-node/replica/DESIGN, Clocks.
  */
 #include "base/log.h"
+#include "data/by_id.h"
 #include "replica/replica_impl.h"
 
 #define HAND_OVER_EVERY_US 1000000u
@@ -70,7 +71,7 @@ void skew_on_answer(struct node *n, struct bytes body)
 static uint32_t pick_successor(const struct node *n, const struct group *g)
 {
 	for (uint32_t i = 0; i < g->px.npeers; i++) {
-		const struct px_progress *p = &g->px.peer[(i + replica_hash(g->id)) % g->px.npeers];
+		const struct px_progress *p = &g->px.peer[(i + by_id_hash(g->id)) % g->px.npeers];
 
 		if (group_could_lead(n, g, p) && clocks_trusts(&n->clocks, p->replica))
 			return p->replica;

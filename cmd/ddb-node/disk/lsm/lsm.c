@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "data/by_id.h"
 #include "disk/lsm/lsm_impl.h"
 #include "disk/lsm/lsm_search.h"
 #include "disk/sqlite/sql_sigbus.h"
@@ -25,7 +26,7 @@ struct lsm_group *lsm_group_find(const struct lsm *s, uint64_t group)
 {
 	struct lsm_group *k;
 
-	HASH_FIND(hh, s->groups, &group, sizeof group, k);
+	BY_ID_FIND(s->groups, group, k);
 	return k;
 }
 
@@ -36,7 +37,7 @@ struct lsm_group *lsm_group_get(struct lsm *s, uint64_t group)
 	if (k == NULL) {
 		k = mem_new(sizeof *k);
 		k->group = group;
-		HASH_ADD(hh, s->groups, group, sizeof k->group, k);
+		BY_ID_ADD(s->groups, group, k);
 	}
 	return k;
 }

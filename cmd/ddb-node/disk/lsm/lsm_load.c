@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "data/by_id.h"
 #include "disk/held.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -39,7 +40,7 @@ static void add_group(struct lsm *s, const struct manifest_group *g)
 		k->baseline = mem_copy(&k->meta, sizeof k->meta);
 		s->uncounted++;
 	}
-	HASH_ADD(hh, s->groups, group, sizeof k->group, k);
+	BY_ID_ADD(s->groups, group, k);
 }
 
 static void found_group(void *arg, const struct manifest_group *g)

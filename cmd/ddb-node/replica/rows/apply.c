@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "data/by_id.h"
 #include "item/item.h"
 #include "replica/replica_impl.h"
 #include "store/system_row.h"
@@ -285,7 +286,7 @@ static bool is_due(const struct node *n, const struct group *g)
 
 	return t->barrier != 0 || t->ends || split_is_near(g) || g->submitted.slot - t->before >= n->opt.apply_rows ||
 	       bytes_of(g, t) >= n->opt.apply_bytes || g->hurried > t->before ||
-	       n->now >= t->since + half + replica_hash(g->id + t->before + ((uint64_t)n->self << 40)) % (half + 1);
+	       n->now >= t->since + half + by_id_hash(g->id + t->before + ((uint64_t)n->self << 40)) % (half + 1);
 }
 
 static void finish_split(struct batch *t)

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "base/log.h"
+#include "data/by_id.h"
 #include "data/catalogue.h"
 #include "replica/replica_impl.h"
 
@@ -180,7 +181,7 @@ bool space_withholds(const struct node *n, const struct group *g, const struct p
 static void transfer_to_room(struct node *n, struct group *g)
 {
 	for (uint32_t i = 0; i < g->px.npeers; i++) {
-		const struct px_progress *p = &g->px.peer[(i + replica_hash(g->id)) % g->px.npeers];
+		const struct px_progress *p = &g->px.peer[(i + by_id_hash(g->id)) % g->px.npeers];
 
 		if (group_could_lead(n, g, p) && room_of_member(n, g, p->replica) != MSG_ROOM_FOR_NOTHING) {
 			group_hand_over(n, g, p->replica);
