@@ -347,6 +347,17 @@ bool sql_run_may_have(const struct sql_run *r, const struct run_collection *c)
 
 /* --- walking ------------------------------------------------------------------------------------------------------ */
 
+/* b is the block with the number w->next. */
+static void enter_block(struct sql_run_walk *w, const struct block *b)
+{
+	buf_set(&w->block, b->rows);
+	block_walk_begin(&w->rows, buf_view(&w->block), buf_view(&w->from), w->reverse);
+	if (w->reverse)
+		w->next--;
+	else
+		w->next = w->next < w->run->blocks ? w->next + 1 : 0;
+}
+
 struct sql_run_walk *sql_run_seek(struct sql_run *r, struct bytes from, bool reverse)
 {
 	struct sql_run_walk *w = mem_new(sizeof *w);
@@ -370,6 +381,8 @@ struct sql_run_walk *sql_run_seek(struct sql_run *r, struct bytes from, bool rev
 		w->next = reverse ? r->blocks : 1;
 		if (w->read != NULL && from.n > 0) {
 			found = find_block(r, from, &w->next, &b);
+			if (found == 0)
+				enter_block(w, &b);
 			sqlite3_reset(r->find);
 		}
 		if (w->read == NULL)
@@ -401,12 +414,7 @@ static int next_block(struct sql_run_walk *w)
 
 	if (!open_mapped(r, w->next, &b) && select_block(w, &b) != 0)
 		return -1;
-	buf_set(&w->block, b.rows);
-	block_walk_begin(&w->rows, buf_view(&w->block), buf_view(&w->from), w->reverse);
-	if (w->reverse)
-		w->next--;
-	else
-		w->next = w->next < r->blocks ? w->next + 1 : 0;
+	enter_block(w, &b);
 	return 0;
 }
 
