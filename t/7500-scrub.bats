@@ -43,8 +43,8 @@ quiet() { # COMMAND...: succeeds without a word
 	assert_output ''
 }
 
-findings() { # FILTER-OF-JQ [OPTION]
-	ddb-scrub findings --json "${@:2}" | jq -r "$1" | sort
+findings() { # FILTER of jq
+	ddb-scrub findings --json | jq -r "$1" | sort
 }
 
 # Until $TEMP/busy is gone.
@@ -138,13 +138,13 @@ flip_bits() { # N
 	flip_bits "$bits" >"$TEMP/flips"
 	run -1 ddb-scrub run --limit-rate 1G
 	assert_equal "$(cat "$DDB_HOME"/log/node-?.log | grep -c 'serves as incarnation')" "$lives"
-	findings 'select(.file) | "\(.verdict) \(.file) \(.from) \(.to)"' --all >"$TEMP/found"
+	findings 'select(.file) | "\(.verdict) \(.file) \(.from) \(.to)"' >"$TEMP/found"
 	while read -r file at; do
 		awk -v file="$file" -v at="$at" '$1 == "media" && $2 == file && $3 <= at && at < $4 { found = 1 } END { exit !found }' "$TEMP/found" ||
 			fail "the bit at $at of $file is not found"
 	done <"$TEMP/flips"
 	# Nothing but the disks is blamed.
-	assert_equal "$(findings .verdict --all | uniq)" media
+	assert_equal "$(findings .verdict | uniq)" media
 	quiet ddb-scrub pause
 	quiet ddb-scrub run
 	quiet ddb-scrub resume
@@ -168,12 +168,11 @@ mended() { # NODE
 	file=$(grep -l text "$DDB_HOME"/node-a/store/*.run | head -1)
 	damage_middle_item "$file"
 	run -1 ddb-scrub run --level sums --limit-rate 1G
-	assert_equal "$(findings 'select(.file) | .file' --all)" "$file"
-	assert_equal "$(findings 'select(.table) | "\(.verdict) \(.node)"' --all | sort -u)" 'media a'
-	run -0 ddb-scrub explain "$(findings 'select(.file) | .id' --all)"
+	assert_equal "$(findings 'select(.file) | .file')" "$file"
+	assert_equal "$(findings 'select(.table) | "\(.verdict) \(.node)"' | sort -u)" 'media a'
+	run -0 ddb-scrub explain "$(findings 'select(.file) | .id')"
 	assert_output --partial 'The node repairs the file by itself'
 	assert_file_not_exist "$file"
-	quiet ddb-scrub findings
 	wait_for ddb status -q
 	wait_for mended a
 	quiet ddb-scrub run --limit-rate 1G
@@ -232,7 +231,7 @@ mended() { # NODE
 	damage_middle_item "$file"
 	wait_for grep -q 'ddb-scrub findings --home' "$DDB_HOME/log/ddb.log"
 	# The scrub finds the block in the file, or while it reads the rows, whichever part is due first.
-	assert_equal "$(findings '"\(.verdict) \(.node)"' --all | uniq)" 'media c'
+	assert_equal "$(findings '"\(.verdict) \(.node)"' | uniq)" 'media c'
 	run -0 ddb down
 	refute pgrep -f "ddb-scrub.*$DDB_HOME"
 }

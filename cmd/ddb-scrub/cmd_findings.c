@@ -72,7 +72,7 @@ static const struct {
 } meanings[] = {
 	{ JUDGE_MEDIA,
 	  "A disk returns other data than was written to it.  `ddb status` says if no replica has the data.\n"
-	  "The node repairs the file by itself, and the same run or the next resolves this finding.\n"
+	  "The node repairs the file by itself, and the next run resolves this finding.\n"
 	  "If this happens again, replace the disk.\n" },
 	{ JUDGE_DIVERGED,
 	  "One replica has other rows than the others, though its disk is sound.  The majority need not be right:\n"

@@ -169,6 +169,7 @@ static int run(struct run *r, uint64_t jitter_ms, uint64_t max_ms)
 	jitter_wait(&r->s.stop, r->s.home, "scrub", jitter_ms);
 	if (locate_is_stopped(r->s.link, &r->s.cluster, r->s.home))
 		return home_say_away(r->s.home);
+	r->s.began_us = clock_wall_us();
 	r->s.end_ms = max_ms > 0 ? clock_ms() + max_ms : 0;
 	code = units_find(&r->s, &r->units);
 	if (code != 0)

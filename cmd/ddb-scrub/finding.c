@@ -15,6 +15,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "calls/trouble.h"
 #include "crypto/host_keys.h"
 #include "crypto/sealed_file.h"
 #include "data/attr.h"
@@ -250,6 +251,17 @@ static char *path_of(const struct scrub *s, bool open, const char *id)
 	return path;
 }
 
+static void mark_repaired(const struct scrub *s, const char *id, bool repaired)
+{
+	char *path = mem_fmt("%s/%s/%s" TROUBLE_REPAIRED, s->dir, folders[0], id);
+
+	if (!repaired)
+		unlink(path);
+	else if (file_replace(path, BYTES_NONE, 0) == 0)
+		log_info("finding %s is repaired; the next run resolves it", id);
+	free(path);
+}
+
 int finding_put(struct scrub *s, const struct finding *f)
 {
 	uint64_t now = clock_wall_us(), first = now;
@@ -259,6 +271,7 @@ int finding_put(struct scrub *s, const struct finding *f)
 	int code = make_id(s, f, id), found;
 
 	path = path_of(s, true, id);
+	mark_repaired(s, id, false);
 	item_build_init(&item);
 	found = load(path, &item);
 	if (found == 1)
@@ -319,6 +332,7 @@ static void move_to_resolved(const struct scrub *s, const char *id)
 	else if (errno != ENOENT)
 		log_err("%s: %m", from);
 	file_abort(&turn);
+	mark_repaired(s, id, false);
 	free(from);
 	free(to);
 }
@@ -331,7 +345,10 @@ void finding_close_saved(const struct scrub *s, struct bytes item)
 	if (id.n >= sizeof name)
 		return;
 	snprintf(name, sizeof name, "%.*s", BYTES_ARG(id));
-	move_to_resolved(s, name);
+	if (attr_number(item, "last_us") >= s->began_us)
+		mark_repaired(s, name, true);
+	else
+		move_to_resolved(s, name);
 }
 
 static void resolve_one(void *arg, struct bytes item, bool open)

@@ -35,8 +35,9 @@ int finding_put(struct scrub *s, const struct finding *f);
 void finding_resolve(struct scrub *s, const char *scope, uint64_t since);
 /* The same for the keys from low up to high; an empty high is the end. */
 void finding_resolve_range(struct scrub *s, const char *scope, struct bytes low, struct bytes high, uint64_t since);
-void finding_close(struct scrub *s, const struct finding *f);       /* it is repaired: resolve it, if it was saved */
-void finding_close_saved(const struct scrub *s, struct bytes item); /* the same, for one of finding_each */
+void finding_close(struct scrub *s, const struct finding *f); /* it is repaired: resolve it, if it was saved */
+/* The same, for one of finding_each.  One that this run has found is only marked, so that its caller can list it. */
+void finding_close_saved(const struct scrub *s, struct bytes item);
 /* Resolves the findings of every scope for which `there` returns false. */
 void finding_forget(struct scrub *s, bool (*there)(void *arg, struct bytes scope), void *arg);
 

@@ -32,6 +32,7 @@ struct scrub {
 	struct buf salt;        /* of the ids of findings, on an encrypting host; read when it is needed */
 	struct signals stop;
 	int lock;             /* -1: not taken */
+	uint64_t began_us;    /* of this run, since 1970 */
 	uint64_t end_ms;      /* 0: no limit */
 	uint64_t bytes_per_s; /* 0: no limit */
 };

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "home/home.h"
@@ -45,6 +46,15 @@ static char *scrub_failure(const char *home)
 	return text;
 }
 
+static bool is_unrepaired(const char *dir, const char *name)
+{
+	char *mark = mem_fmt("%.*s" TROUBLE_REPAIRED, (int)strcspn(name, "."), name);
+	bool is = file_has_ending(name, FINDING) && !file_exists(dir, mark);
+
+	free(mark);
+	return is;
+}
+
 static char *scrub_findings(const char *home)
 {
 	char *path = mem_fmt("%s/scrub/findings", home), *source, *text;
@@ -52,15 +62,11 @@ static char *scrub_findings(const char *home)
 	struct dirent *e;
 	size_t n = 0;
 
+	while (d != NULL && (e = readdir(d)) != NULL)
+		n += is_unrepaired(path, e->d_name);
+	if (d != NULL)
+		closedir(d);
 	free(path);
-	if (d == NULL)
-		return NULL;
-	while ((e = readdir(d)) != NULL) {
-		const char *dot = strrchr(e->d_name, '.');
-
-		n += dot != NULL && strcmp(dot, FINDING) == 0;
-	}
-	closedir(d);
 	if (n == 0)
 		return NULL;
 	source = trouble_source(home);
