@@ -84,19 +84,28 @@ static void tell_address(struct follower *f)
 	buf_fini(&why);
 }
 
-/* A question to another host costs a handshake.  It is needless while that host's node answers our autoadmin. */
-static void put_off_questions(struct follower *f)
+static bool is_among(struct bytes down, const struct cluster_host *h)
 {
-	const struct rpc_admin q = { .request = admin_hosts_up(), .answer_ms = ANSWER_MS };
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
 	struct msg_host host;
 	struct bytes part;
 
+	while (msg_list_next(&down, &part))
+		if (admin_hosts_down_answer(part, &host) && bytes_is(host.name, h->name))
+			return true;
+	return false;
+}
+
+/* A question to another host costs a handshake.  It is needless while that host's node answers our autoadmin. */
+static void put_off_questions(struct follower *f)
+{
+	const struct rpc_admin q = { .request = admin_hosts_down(), .answer_ms = ANSWER_MS };
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+
 	if (rpc_admin_call(f->rpc, &f->cluster, &q, &answer, &m) == RESULT_OK)
-		while (msg_list_next(&m.body, &part) && admin_hosts_up_answer(part, &host) &&
-		       host.key.n == CLUSTER_KEY_BYTES)
-			join_watch_put_off(&f->others, host.key.p);
+		for (size_t i = 0; i < f->cluster.hosts_n; i++)
+			if (!is_among(m.body, &f->cluster.hosts[i]))
+				join_watch_put_off(&f->others, f->cluster.hosts[i].key);
 	buf_fini(&answer);
 }
 

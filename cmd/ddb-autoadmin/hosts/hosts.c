@@ -86,12 +86,12 @@ uint32_t hosts_count_removed(const struct autoadmin *a)
 	return n;
 }
 
-static void put_hosts(const struct autoadmin *a, bool only_up, struct buf *out)
+static void put_hosts(const struct autoadmin *a, bool only_down, struct buf *out)
 {
 	for (const struct hosts_key *k = a->hosts->v; k < a->hosts->v + a->hosts->n; k++) {
 		const struct autoadmin_node *n = nodes_by_number(a, k->number);
 
-		if (n != NULL && (!only_up || node_is_up(n)))
+		if (n != NULL && (!only_down || !node_is_up(n)))
 			MSG_LIST_PUT(out, host,
 			             (&(struct msg_host){ n->number, n->incarnation, bytes_str(n->name),
 			                                  bytes_str(n->zone), bytes_str(node_row_addr(n)),
@@ -100,7 +100,7 @@ static void put_hosts(const struct autoadmin *a, bool only_up, struct buf *out)
 	}
 }
 
-void hosts_up_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void hosts_down_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct buf hosts = { 0 };
 

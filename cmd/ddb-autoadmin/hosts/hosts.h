@@ -26,7 +26,7 @@ struct autoadmin_node *hosts_node_with_key(const struct autoadmin *a,
                                            const uint8_t key[CLUSTER_KEY_BYTES]); /* NULL: not listed */
 void hosts_reply_list(struct autoadmin *a, uint64_t conn, uint64_t rid);          /* with a msg_host_list */
 
-void hosts_up_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void hosts_down_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void hosts_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
                         const struct msg_hosts_since *q);
 void hosts_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
