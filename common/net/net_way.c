@@ -20,8 +20,8 @@
 #include "net/net_tcp.h"
 
 #define STEADY_MS 1000 /* a connection that lasted so long resets the backoff */
-#define EARNED_MS \
-	10000 /* and after so long the next handshake is free, whatever the host's other processes have spent */
+/* After a connection that lasted so long, the next handshake is free, whatever the host's budget has left. */
+#define EARNED_MS 10000
 #define PROBE_MS 1000
 #define DOUBT_MS 5000
 #define RELAPSE_MS 30000 /* an instance that is left so soon after the return to it has relapsed */
