@@ -8,6 +8,7 @@ PARTITIONS=512
 
 create_wide_tables() {
 	local i
+	ddb node balance off >/dev/null # a healthy status may show no leader during a transfer
 	for ((i = 1; i <= TABLES; i++)); do
 		ddb call CreateTable '{"TableName":"tab'"$i"'","BillingMode":"PAY_PER_REQUEST",
 			"WarmThroughput":{"WriteUnitsPerSecond":'"$PARTITIONS"'000},"KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],
