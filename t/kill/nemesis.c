@@ -1,6 +1,7 @@
 #include "nemesis.h"
 
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -449,10 +450,11 @@ static bool wipe(struct nemesis *m, const char *name)
 	char *dir = mem_fmt("%s/%s", m->o->home, name), *away = mem_fmt("%s.wiped", m->o->home);
 	char *command = mem_fmt("rm -rf '%s'", away);
 	bool ok = settle(m);
+	struct proc p;
 
 	log_info("%s is wiped", name);
-	/* The process may notice, and end by itself; it is killed in any case. */
-	ok = ok && rename(dir, away) == 0 && kill_name(m, name) && system(command) == 0;
+	/* A node that runs would restore its files. */
+	ok = ok && find(m, name, &p) && kill(p.pid, SIGSTOP) == 0 && rename(dir, away) == 0 && kill_one(m, &p) && system(command) == 0;
 	free(command);
 	free(away);
 	free(dir);
