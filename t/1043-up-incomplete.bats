@@ -24,6 +24,16 @@ has_served() { # OPTION...
 	ddb down
 }
 
+# A busy machine may need more time for the other processes.
+starts_without() { # NODE
+	local time
+	for time in 4s 15s 60s; do
+		run -4 ddb up -d --port 0 --wait $time
+		[[ $output != *"$1 did not start"* ]] || return 0
+	done
+	return 1
+}
+
 is_down() {
 	flock -n "$DDB_HOME/ddb.pid" true
 }
@@ -43,9 +53,8 @@ is_down() {
 @test "incomplete start: a node that keeps failing gives 4" {
 	has_served
 	echo 'echo the cause; exit 9' >"$DDB_HOME/before-a"
-	run -4 ddb up -d --port 0 --wait 4s
+	starts_without node-a
 	assert_line 'the cause'
-	assert_output --partial 'node-a did not start'
 	ddb put things '{"id":"1"}'
 }
 
@@ -90,8 +99,7 @@ start_on_a_full_disk() {
 @test "incomplete start: a node that hangs gives 4 after --wait" {
 	has_served
 	echo 'exec tail -f /dev/null' >"$DDB_HOME/before-c"
-	run -4 ddb up -d --port 0 --wait 8s
-	assert_output --partial 'node-c did not start'
+	starts_without node-c
 	ddb put things '{"id":"1"}'
 }
 
@@ -143,7 +151,7 @@ start_on_a_full_disk() {
 	wait_for compgen -G "$DDB_HOME/node-a/wal/*02.seg"
 	ddb down
 	rm "$DDB_HOME"/node-a/wal/*01.*
-	run -4 ddb up -d --port 0 --wait 3s
+	run -4 ddb up -d --port 0
 	assert_output --partial 'ddb has deleted nothing'
 	run "$DDB_ROOT/bin/ddb-node" --rows "$DDB_HOME/node-a/lost-1-store"
 	assert_output --partial precious

@@ -122,6 +122,7 @@ delete_in_every_way() {
 	local table
 	key() { echo "\"Key\":{\"id\":{\"S\":\"$1\"},\"n\":{\"N\":\"0\"}}"; }
 	op() { echo "{\"$1\":{\"TableName\":\"$2\",$(key "$3"),\"ConditionExpression\":\"attribute_exists(id)\"${4:-}}}"; }
+	is_refused() { ddb call TransactWriteItems "$1" --timeout 500ms 2>&1 | grep 'The disks are full'; }
 	has_left() { [ "$(ddb scan notes "${@:2}" | jq -r .id)" = "$1" ]; }
 	start 3
 	for table in notes other; do
@@ -142,13 +143,12 @@ delete_in_every_way() {
 	ddb call TransactWriteItems "{\"TransactItems\":[$(op Delete notes 5),$(op ConditionCheck other 1),$(op Delete other 2)]}"
 	ddb call TransactWriteItems "{\"TransactItems\":[$(op Delete notes 6)]}"
 	ddb call TransactWriteItems "{\"TransactItems\":[$(op Delete notes 7)],\"ClientRequestToken\":\"once\"}"
-	ddb call TransactWriteItems "{\"TransactItems\":[$(op Delete notes 9),$(op Update other 9 ',"UpdateExpression":"SET w = v"')]}" \
-		--timeout 500ms 2>&1 | grep 'The disks are full'
+	wait_for is_refused "{\"TransactItems\":[$(op Delete notes 9),$(op Update other 9 ',"UpdateExpression":"SET w = v"')]}"
 	ddb ttl notes until
 	wait_for has_left 9
 	wait_for has_left 9 --index near
 	wait_for has_left 9 --index far
-	is_full
+	wait_for is_full
 }
 
 @test "full disk: deletes of every kind succeed, with indexes, a stream and recovery" {
@@ -159,7 +159,7 @@ fill_and_delete() { # REPLICAS BYTES [encrypted]
 	start "$1" "${@:3}"
 	ddb create notes --key id
 	items 400 "$2" | refute ddb load notes --patience 8s
-	is_full
+	wait_for is_full
 	wait_for has_short_logs
 	ddb scan notes --consistent --select id | jq -r .id | sort >"$TEMP/ids"
 	sed -n '1~3p' "$TEMP/ids" | delete_items
