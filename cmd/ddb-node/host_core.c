@@ -103,15 +103,6 @@ static enum msg_room env_room(void *ctx)
 	return ((struct host *)ctx)->room.is.takes;
 }
 
-static uint64_t wal_random(void *arg)
-{
-	uint64_t v;
-
-	(void)arg;
-	entropy_fill(&v, sizeof v);
-	return v;
-}
-
 static void wake_wal(void *arg)
 {
 	wakeup_send(&((struct host *)arg)->wal_done);
@@ -203,7 +194,7 @@ static bool open_core(struct host *h, struct identity *id, const struct host_opt
 		                   .node = id->number,
 		                   .incarnation = id->incarnation,
 		                   .key = o->key,
-		                   .random = wal_random };
+		                   .random = entropy_u64 };
 	struct node_options options = o->node;
 	struct wal_io io;
 	struct store store;
@@ -240,8 +231,8 @@ bool host_core_open(struct host *h, struct identity *id, const struct host_optio
 
 	h->env = (struct node_env){ h,        env_send,    env_answer, env_changed,    env_random,
 		                    env_wall, env_healthy, env_room,   env_understands };
-	h->seed[0] = wal_random(NULL);
-	h->seed[1] = wal_random(NULL) | 1;
+	h->seed[0] = entropy_u64(NULL);
+	h->seed[1] = entropy_u64(NULL) | 1;
 	clock_boot_id(h->boot_id);
 	ok = open_core(h, id, o);
 	while (ok && taken && (saved = lsm_saved_find(h->stores, repair_can_resume, h->node)) != NULL) {

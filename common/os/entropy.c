@@ -16,3 +16,12 @@ void entropy_fill(void *out, size_t n)
 		abort();
 	}
 }
+
+uint64_t entropy_u64(void *unused)
+{
+	uint64_t v;
+
+	(void)unused;
+	entropy_fill(&v, sizeof v);
+	return v;
+}

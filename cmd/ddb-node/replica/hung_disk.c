@@ -6,7 +6,6 @@
  * last heartbeat still hold then, so the transfer causes no gap in service.  The host notices when other work stalls.
  */
 #include "base/log.h"
-#include "data/by_id.h"
 #include "replica/replica_impl.h"
 
 #define DEFER_LEASES 3 /* enough for two elections among the others */
@@ -65,18 +64,6 @@ bool hung_disk_of_peer(const struct node *n, uint32_t replica)
 	return p != NULL && n->now < p->hangs_until;
 }
 
-/* Different groups prefer different members. */
-uint32_t hung_disk_successor(const struct node *n, const struct group *g)
-{
-	for (uint32_t i = 0; i < g->px.npeers; i++) {
-		const struct px_progress *p = &g->px.peer[(i + by_id_hash(g->id)) % g->px.npeers];
-
-		if (group_could_lead(n, g, p))
-			return p->replica;
-	}
-	return 0;
-}
-
 /* --- our own */
 
 static void tell_peers(struct node *n)
@@ -92,8 +79,8 @@ static void tell_peers(struct node *n)
 static void hand_over_for_hung_disk(struct node *n)
 {
 	for (struct group *g = n->list_n > 0 ? n->groups : NULL; g != NULL; g = g->hh.next)
-		if (group_leads(g) && !g->px.draining && hung_disk_successor(n, g) != 0)
-			group_hand_over(n, g, hung_disk_successor(n, g));
+		if (group_leads(g) && !g->px.draining && group_successor(n, g, NULL) != 0)
+			group_hand_over(n, g, group_successor(n, g, NULL));
 }
 
 /* The file for diagnostics may be on the same disk, and block the loop.  So the line waits for the second round. */

@@ -493,8 +493,12 @@ void group_describe(const struct group *g, struct buf *out);
 uint64_t group_append(struct node *n, struct group *g, uint8_t kind, uint64_t ballot, uint64_t slot, struct bytes body);
 /* The lowest slot that some member, as far as this leader knows, lacks; UINT64_MAX if we do not lead. */
 uint64_t group_lagging(const struct group *g);
-/* For a leader: could that member take over at once?  It must be a storage replica that has all chosen entries. */
-bool group_could_lead(const struct node *n, const struct group *g, const struct px_progress *p);
+/*
+ * For a leader: a member that could take over at once, and that suits (NULL: any does); 0: there is none.  It is a
+ * storage replica that has all chosen entries.  Different groups prefer different members.
+ */
+uint32_t group_successor(const struct node *n, const struct group *g,
+                         bool (*suits)(const struct node *n, const struct group *g, uint32_t replica));
 
 /* --- recover.c */
 uint8_t recover_role(const struct group *g, uint32_t self); /* of this replica, by the group's configuration */
@@ -561,7 +565,6 @@ void hung_disk_on_message(struct node *n, struct bytes body);
 bool hung_disk_is_log(const struct node *n);       /* does our log hang? */
 uint64_t hung_disk_defer_us(const struct node *n); /* for px.defer_us */
 bool hung_disk_of_peer(const struct node *n, uint32_t replica);
-uint32_t hung_disk_successor(const struct node *n, const struct group *g); /* a member that could lead; 0: none */
 
 /* --- slow_disk.c */
 void slow_disk_proposed(struct node *n, const struct group *g, uint64_t slot);

@@ -4,7 +4,6 @@
  * Source: cmd/ddb-node/replica/DESIGN, Clocks.
  */
 #include "base/log.h"
-#include "data/by_id.h"
 #include "replica/replica_impl.h"
 
 #define HAND_OVER_EVERY_US 1000000u
@@ -67,16 +66,10 @@ void skew_on_answer(struct node *n, struct bytes body)
 		clocks_told(&n->clocks, m.from, m.asked, m.wall, n->now, own_wall_us(n));
 }
 
-/* A member with a good clock that could lead at once; 0: there is none.  Different groups prefer different members. */
-static uint32_t pick_successor(const struct node *n, const struct group *g)
+static bool has_good_clock(const struct node *n, const struct group *g, uint32_t replica)
 {
-	for (uint32_t i = 0; i < g->px.npeers; i++) {
-		const struct px_progress *p = &g->px.peer[(i + by_id_hash(g->id)) % g->px.npeers];
-
-		if (group_could_lead(n, g, p) && clocks_trusts(&n->clocks, p->replica))
-			return p->replica;
-	}
-	return 0;
+	(void)g;
+	return clocks_trusts(&n->clocks, replica);
 }
 
 /* A group without a successor keeps its leader, which uses the majority's time. */
@@ -84,8 +77,8 @@ static void hand_over_for_skew(struct node *n)
 {
 	n->skew.hand_over_at = n->now + HAND_OVER_EVERY_US;
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (px_may_serve(&g->px, n->now) && !g->px.draining && pick_successor(n, g) != 0)
-			group_hand_over(n, g, pick_successor(n, g));
+		if (px_may_serve(&g->px, n->now) && !g->px.draining && group_successor(n, g, has_good_clock) != 0)
+			group_hand_over(n, g, group_successor(n, g, has_good_clock));
 }
 
 static void log_state(const struct clocks *c)

@@ -29,20 +29,12 @@ void slow_disk_chosen(struct node *n, const struct group *g)
 		n->slow_disk.chosen_at = n->now;
 }
 
-static bool has_successor(const struct node *n, const struct group *g)
-{
-	for (uint32_t i = 0; i < g->px.npeers; i++)
-		if (group_could_lead(n, g, &g->px.peer[i]))
-			return true;
-	return false;
-}
-
 static void hand_over_for_slow_disk(struct node *n)
 {
 	log_warn("the disk is slow compared with those of the other replicas; transferring leadership");
 	n->slow_disk.until = n->now + REST_US;
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (px_may_serve(&g->px, n->now) && !g->px.draining && has_successor(n, g))
+		if (px_may_serve(&g->px, n->now) && !g->px.draining && group_successor(n, g, NULL) != 0)
 			group_hand_over(n, g, 0);
 }
 

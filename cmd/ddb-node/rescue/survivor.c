@@ -200,15 +200,6 @@ static void env_changed(void *ctx, uint64_t group)
 	(void)ctx, (void)group;
 }
 
-static uint64_t env_random(void *ctx)
-{
-	uint64_t v;
-
-	(void)ctx;
-	entropy_fill(&v, sizeof v);
-	return v;
-}
-
 static uint64_t env_wall(void *ctx)
 {
 	(void)ctx;
@@ -234,7 +225,7 @@ static struct wal_options log_options(const struct survivor *s, const uint8_t cl
 		                 .node = s->id.number,
 		                 .incarnation = s->id.incarnation,
 		                 .key = s->key,
-		                 .random = env_random };
+		                 .random = entropy_u64 };
 
 	memcpy(o.cluster, cluster, sizeof o.cluster);
 	return o;
@@ -340,7 +331,7 @@ bool survivor_verify(struct survivor *s, void (*damaged)(void *arg, const struct
 
 bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c, bool *lost)
 {
-	const struct node_env env = { s,        env_send,    env_answer, env_changed, env_random,
+	const struct node_env env = { s,        env_send,    env_answer, env_changed, entropy_u64,
 		                      env_wall, env_healthy, env_room,   NULL };
 	const struct wal_options log = log_options(s, c->id);
 	struct store_events events;

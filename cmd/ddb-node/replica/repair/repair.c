@@ -128,7 +128,7 @@ bool repair_met(struct node *n, uint64_t store)
 
 bool repair_hand_over(struct node *n, struct group *g)
 {
-	uint32_t successor = group_leads(g) && !g->px.draining ? hung_disk_successor(n, g) : 0;
+	uint32_t successor = group_leads(g) && !g->px.draining ? group_successor(n, g, NULL) : 0;
 
 	if (successor != 0)
 		group_hand_over(n, g, successor);

@@ -3,7 +3,6 @@
 #include <sys/param.h>
 
 #include "base/log.h"
-#include "data/by_id.h"
 #include "data/catalogue.h"
 #include "replica/replica_impl.h"
 
@@ -178,16 +177,17 @@ bool space_withholds(const struct node *n, const struct group *g, const struct p
 	       glog_bytes(&g->log, m->first, m->committed, SMALL_LAG_BYTES) >= SMALL_LAG_BYTES;
 }
 
+static bool member_has_room(const struct node *n, const struct group *g, uint32_t replica)
+{
+	return room_of_member(n, g, replica) != MSG_ROOM_FOR_NOTHING;
+}
+
 static void transfer_to_room(struct node *n, struct group *g)
 {
-	for (uint32_t i = 0; i < g->px.npeers; i++) {
-		const struct px_progress *p = &g->px.peer[(i + by_id_hash(g->id)) % g->px.npeers];
+	uint32_t successor = group_successor(n, g, member_has_room);
 
-		if (group_could_lead(n, g, p) && room_of_member(n, g, p->replica) != MSG_ROOM_FOR_NOTHING) {
-			group_hand_over(n, g, p->replica);
-			return;
-		}
-	}
+	if (successor != 0)
+		group_hand_over(n, g, successor);
 }
 
 void space_tick(struct node *n)
