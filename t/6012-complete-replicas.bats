@@ -168,7 +168,7 @@ lose_records() { # [COMMAND...], which runs before
 	run ! ddb status
 	assert_output --partial 'the stream of table notes has lost records'
 	run ! ddb tail notes --from start --once
-	assert_output --partial 'no longer has the changes'
+	assert_output --regexp 'no longer has the changes at the start of a shard.*--from now'
 	ddb tail notes --once
 	ddb put notes '{"id":"after-the-loss"}'
 	run -8 timeout "$WAIT_SECONDS" ddb-trigger notes --checkpoint "$TEMP/checkpoint" --starting-position TRIM_HORIZON --once -- cat

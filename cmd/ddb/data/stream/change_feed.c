@@ -68,8 +68,14 @@ static int fail(struct change_feed *s, const struct shard *x)
 	}
 	if (!gone && !is_trimmed(&s->source))
 		return data_fail_with(s->d, &s->source.answer);
-	log_err("%s: the stream no longer has the changes to resume from; start again with a new copy of the table",
-	        s->d->table);
+	if (x != NULL && x->listed && x->unread.place == SHARDS_OLDEST)
+		log_err("%s: the stream no longer has the changes at the start of a shard; `ddb scan` prints the "
+		        "present items, and --from now, with a new --state if any, the changes to come",
+		        s->d->table);
+	else
+		log_err("%s: the stream no longer has the changes to resume from; start again with a new copy of the "
+		        "table",
+		        s->d->table);
 	return DDB_EXIT_WINDOW;
 }
 
