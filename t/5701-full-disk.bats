@@ -260,6 +260,26 @@ delete_at_the_last_byte() {
 	on_disk 800m delete_at_the_last_byte
 }
 
+# A node that stops early, or on a full disk, has prepared no segment.  The three reserves are smaller than three new ones.
+start_at_the_last_byte() {
+	local id
+	start 3
+	ddb create notes --key id
+	seq 3 | sed 's/.*/{"id":"&"}/' | ddb load notes
+	ddb down
+	rm -f "$DDB_HOME"/node-?/wal/{000000000002.seg,new.tmp}
+	refute cp /dev/zero "$TEMP/small/filler"
+	for id in 1 2 3; do
+		start 3 2>>"$TEMP/log/ddb.log"
+		ddb del notes $id --if 'attribute_exists(id)'
+		ddb down
+	done
+}
+
+@test "full disk: nodes without a prepared segment start after another file has taken the last byte" {
+	on_disk 240m start_at_the_last_byte
+}
+
 # The stream gets a copy of each deleted item, so these deletes free nothing.
 delete_into_a_stream() {
 	refill() { leave 50 && "$@"; } # the nodes give back their spare segments

@@ -194,6 +194,7 @@ static bool open_core(struct host *h, struct identity *id, const struct host_opt
 		                   .node = id->number,
 		                   .incarnation = id->incarnation,
 		                   .key = o->key,
+		                   .disk_low = h->room.is.low,
 		                   .random = entropy_u64 };
 	struct node_options options = o->node;
 	struct wal_io io;

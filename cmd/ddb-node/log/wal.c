@@ -118,6 +118,16 @@ static void shorten_segments(struct wal *w)
 	}
 }
 
+/*
+ * The new segment may need the unused rest of the last one.  If that rest has none of its records, a start after a
+ * power cut finds the same log with either size.
+ */
+static void shorten_last_segment(struct wal *w)
+{
+	if (w->n > 0 && !w->torn && !active(w)->damaged)
+		w->io.shorten(w->io.ctx, active(w)->seq, WAL_SEGMENT_HEADER_BYTES + w->end - active(w)->first);
+}
+
 struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
                      void (*visit)(void *arg, const struct wal_record *r), void *arg, enum wal_verdict *verdict)
 {
@@ -152,6 +162,8 @@ struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
 		uint64_t bytes = found.next_there ? options->segment_bytes : options->first_bytes;
 
 		shorten_segments(w);
+		if (!found.next_there && options->disk_low)
+			shorten_last_segment(w);
 		start_segment(w, found.next_seq, bytes, found.end, options->key);
 		w->io.prepare(w->io.ctx, found.next_seq, bytes, options->key);
 	}

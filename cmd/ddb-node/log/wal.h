@@ -80,6 +80,7 @@ struct wal_options {
 	uint64_t key; /* the host key of new records, or KEYRING_NONE.  The keyring has it, and those of old segments */
 	uint64_t (*random)(void *arg); /* for salts: with a key, its values must never repeat */
 	void *random_arg;
+	bool disk_low; /* at the start: there may be no room for a new file */
 };
 
 #define WAL_GAP 0 /* in place of a kind: records before this position are lost, so all that were visited are void */

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,6 +16,7 @@
 #include "disk/reserve.h"
 
 #define ROOM_AGAIN_US 100000u
+#define STARTING_BYTES (1u << 20) /* a node that has logged less is in no hurry for another segment */
 
 static int write_all(struct wal_disk *d, int fd, const char *name, const void *p, size_t n, uint64_t off)
 {
@@ -72,13 +74,21 @@ static bool is_needed(struct wal_disk *d, uint64_t seq)
 	return yes;
 }
 
+/* Two other nodes may be starting on this disk, and have just freed the space for their first segments. */
+static uint64_t room_to_leave(const struct wal_disk *d, const struct diskfree *room, uint64_t segment_bytes)
+{
+	uint64_t least = diskfree_least(room);
+
+	return d->metrics.bytes.v < STARTING_BYTES ? MAX(least, MIN(least + 2 * segment_bytes, room->floor)) : least;
+}
+
 /* A segment that no batch waits for must not take the last space from the store. */
 static bool must_wait_for_room(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 {
 	struct diskfree room;
 
 	return d->fd_seq != 0 && !is_needed(d, seq) && diskfree_of(d->dir, &room) && room.size > 0 &&
-	       room.free < bytes + diskfree_least(&room);
+	       room.free < bytes + room_to_leave(d, &room, bytes);
 }
 
 /*

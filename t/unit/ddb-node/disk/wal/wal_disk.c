@@ -63,6 +63,33 @@ TEST(restarts_leave_no_unused_space_behind)
 	CHECK(segment_bytes(starts - 1) >= options.first_bytes);
 }
 
+TEST(a_start_without_a_prepared_file_frees_the_rest_of_the_last_segment)
+{
+	struct wal_disk *d;
+	enum wal_verdict v;
+	struct wal *w;
+	char next[160];
+
+	fresh();
+	snprintf(next, sizeof next, "%s/000000000002.seg", dir);
+	w = begin(&d, &v);
+	wal_append(w, WAL_SEGMENT_NODE, 1, 1, 0, BYTES_LIT("start"));
+	CHECK(settle(d, w));
+	end(d, w);
+	options.disk_low = true;
+	for (int i = 0; i < 3; i++) { /* none of these starts writes a header */
+		if (i == 0)
+			fclose(fopen(next, "a"));
+		else
+			unlink(next);
+		w = begin(&d, &v);
+		CHECK(v == WAL_CLEAN && seen == 1 && !wal_was_torn(w) && wal_damaged_files(w) == 0);
+		end(d, w);
+		CHECK_INT(segment_bytes(1), i == 0 ? options.first_bytes : WAL_SEGMENT_HEADER_BYTES + WAL_SEGMENT_BLOCK);
+	}
+	options.disk_low = false;
+}
+
 TEST(a_fresh_log_is_ready_at_once)
 {
 	struct wal_disk *d;
@@ -545,6 +572,7 @@ int main(int argc, char **argv)
 	else {
 		X(written_comes_back_and_segments_are_recycled)
 		X(restarts_leave_no_unused_space_behind)
+		X(a_start_without_a_prepared_file_frees_the_rest_of_the_last_segment)
 		X(a_fresh_log_is_ready_at_once)
 		X(every_disk_error_is_final)
 		X(a_full_disk_is_waited_for)
