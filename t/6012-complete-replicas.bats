@@ -78,11 +78,14 @@ use_released() { # PROGRAM PATTERN
 	sed -i "1a case \"\$* \" in $2) exec '$old/$1' \"\$@\" ;; esac" "$TEMP/with-options/$1"
 }
 
-# The only replica loses its change log, and no item.
+# The only replica loses its change log, and no item.  Its log is trimmed, or the records would be made again from that.
 lose_records() { # [COMMAND...], which runs before
 	ddb put notes '{"id":"only-in-the-stream"}'
 	ddb del notes only-in-the-stream
 	wait_for has_records 2
+	ddb create filler --key id
+	printf '{"id":"%d","pad":"%0300000d"}\n' {1..40}{,} | ddb load filler
+	wait_for test ! -e "$DDB_HOME/node-a/wal/000000000001.seg"
 	"$@"
 	ddb down
 	rm "$(grep -rl only-in-the-stream "$DDB_HOME/node-a/store" | sort | head -n 1)"
@@ -162,6 +165,7 @@ lose_records() { # [COMMAND...], which runs before
 
 # bats test_tags=long
 @test "complete replicas: records that are lost all the same are an error, an event and a trouble" {
+	little_log
 	start_with_stream --replicas 1
 	lose_records
 	wait_for has_event 'the stream of table notes has lost records'
@@ -203,6 +207,7 @@ lose_records() { # [COMMAND...], which runs before
 # bats test_tags=long
 @test "complete replicas: a released router reads a stream, and refuses to pass over lost records" {
 	use_released ddb-router '*'
+	little_log
 	start_with_stream --replicas 1
 	lose_records
 	wait_for has_event 'the stream of table notes has lost records'
@@ -212,6 +217,7 @@ lose_records() { # [COMMAND...], which runs before
 
 # bats test_tags=long
 @test "complete replicas: lost records of a disabled stream are a note" {
+	little_log
 	start_with_stream --replicas 1
 	lose_records ddb call UpdateTable '{"TableName":"notes","StreamSpecification":{"StreamEnabled":false}}'
 	wait_for has_note 'a stream that has ended has lost records, of table notes'
