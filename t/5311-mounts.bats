@@ -62,6 +62,20 @@ notes_nothing() {
 	assert_equal "$(items_in "$A")" 100
 }
 
+@test "a link to a disk that is not there costs no incarnation" {
+	local part
+	for part in wal store; do
+		make_link $part
+		mv "$TEMP/$part-disk" "$TEMP/away"
+		run -9 timeout 60 ddb-node --home "$DDB_HOME" --node a
+		assert_output --partial "$part is a link to a missing directory; mount its disk"
+		mv "$TEMP/away" "$TEMP/$part-disk"
+	done
+	cluster_start
+	grep -x 'incarnation 1' "$A/identity"
+	refute compgen -G "$A/lost-*"
+}
+
 # bats test_tags=long
 @test "mounts stay, and an old store that is in the way is deleted before the node copies" {
 	make_mount wal

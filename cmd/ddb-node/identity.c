@@ -94,11 +94,23 @@ int identity_read(struct identity *id, const char *path, const uint8_t cluster[1
 	return code;
 }
 
+static bool says_disk_is_away(const struct identity *id, const char *part)
+{
+	bool away = home_mount_is_away(id->dir, part);
+
+	if (away)
+		log_err("%s/%s is a link to a missing directory; mount its disk, or create the directory if it is lost",
+		        id->dir, part);
+	return away;
+}
+
 static int load(struct identity *id, const uint8_t cluster[16])
 {
 	char *path = mem_fmt("%s/identity", id->dir);
 	int code = identity_read(id, path, cluster);
 
+	if (code == 0 && (says_disk_is_away(id, "wal") || says_disk_is_away(id, "store")))
+		code = DDB_EXIT_IO;
 	if (code == 0 && id->used && !log_exists(id->dir)) {
 		log_warn("%s: the log of incarnation %u is gone", id->dir, id->incarnation);
 		id->incarnation = 0;

@@ -27,6 +27,16 @@ bool home_mount_is(const char *node_dir, const char *part)
 	return is;
 }
 
+bool home_mount_is_away(const char *node_dir, const char *part)
+{
+	char *path = mem_fmt("%s/%s", node_dir, part);
+	struct stat st;
+	bool away = lstat(path, &st) == 0 && stat(path, &st) != 0 && errno == ENOENT;
+
+	free(path);
+	return away;
+}
+
 bool home_mount_is_content(const char *name)
 {
 	static const char *const others[] = { ".", "lost", HOME_RESCUE, HOME_RESCUE_SAVED, "reserve" };

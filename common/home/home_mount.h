@@ -9,6 +9,7 @@
 #include <stdbool.h>
 
 bool home_mount_is(const char *node_dir, const char *part);
+bool home_mount_is_away(const char *node_dir, const char *part); /* a link whose target is missing */
 /* Is this entry of such a directory a part of the log or store?  Not so leftovers, lost+found, and the reserve. */
 bool home_mount_is_content(const char *name);
 /* Durably moves the contents of `from` into `to`, which is made if need be.  False after logging why. */

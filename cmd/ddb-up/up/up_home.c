@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "encrypt/encrypt_home.h"
 #include "home/home.h"
+#include "home/home_mount.h"
 #include "home/home_store.h"
 #include "join/join_address.h"
 #include "os/diskfree.h"
@@ -175,6 +176,7 @@ void up_home_warn_wiped(const struct up *u, const char *node)
 	     *mark = mem_fmt("%s/" HOME_NEW, node);
 
 	if (!u->first_life && home_has(u->home, "started") && !home_has(u->home, mark) &&
+	    !home_mount_is_away(u->home, wal) &&
 	    (!home_has(u->home, identity) || (!home_has(u->home, wal) && has_had_log(u, node))))
 		log_warn("%s was wiped, or has lost its log: it rejoins as a new node and copies its data from the "
 		         "others.  Without others, see `ddb rescue`.  If you have added it to the cluster file "
