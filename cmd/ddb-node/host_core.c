@@ -207,6 +207,7 @@ static bool open_core(struct host *h, struct identity *id, const struct host_opt
 	options.replica.boot_id = h->boot_id;
 	options.service.level = h->d->cluster.level;
 	h->identity = id;
+	h->level = 0; /* a log and a store that are opened again know no level */
 	host_core_allow_formats(h, h->d->cluster.level);
 	io = wal_disk_io(h->disk);
 	store = lsm_store(h->stores);
