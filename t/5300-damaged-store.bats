@@ -307,6 +307,12 @@ start_among_released_nodes() {
 	wait_for ddb-scrub run --level sums --limit-rate 1G
 }
 
+last_segment_has_parity() {
+	local segment
+	segment=$(grep -l wlR1 "$DDB_HOME"/node-a/wal/*.seg | tail -n 1)
+	[ -e "${segment%.seg}.parity" ]
+}
+
 # bats test_tags=long
 @test "after a rollback to 72cd8ac3 a hole is not taken for absent rows, and today's version opens what that leaves" {
 	local id released
@@ -328,7 +334,9 @@ start_among_released_nodes() {
 	grep -q 'its rows were not taken over' "$DDB_HOME/log/node-a.log"
 	ddb down
 	rm "$DDB_HOME/node-a/store/left-1/gaps"
+	sed -i '1s/.*/format 10/' "$DDB_HOME/cluster"
 	ddb up -d --port "$DDB_PORT" 3>&-
+	wait_for last_segment_has_parity
 	only_its_block_fails "${id[150]}" "${id[50]}"
 }
 
@@ -415,6 +423,27 @@ fill_with_stream() {
 
 has_changes() { # COUNT
 	[ "$(ddb tail items --from start --once | wc -l)" -eq "$1" ]
+}
+
+# bats test_tags=long
+@test "a shard whose damaged records wait for a node that is down does not pass for empty" {
+	expect_faults
+	temp_dir
+	daemon_options ddb-autoadmin --one-partition
+	cluster_start
+	ddb create items --key id:N
+	ddb tail items --enable --once
+	ddb put items '{"id":1,"value":"N1-"}'
+	ddb del items 1
+	wait_for applied
+	ddb down
+	hurt a 1
+	hurt b 1
+	sed -i 's/^format 1$/format 3/' "$DDB_HOME/node-c/identity"
+	run -2 ddb up -d --port "$DDB_PORT" 3>&-
+	run -4 ddb tail items --from start --once --timeout 5s
+	sed -i 's/^format 3$/format 1/' "$DDB_HOME/node-c/identity"
+	wait_for has_changes 2
 }
 
 # bats test_tags=long

@@ -180,7 +180,10 @@ static void begin_wait(struct node *n, struct disk_request *w)
 /* It would hold a place for as long as the repair takes.  Its sender tries again instead, perhaps elsewhere. */
 static void refuse_for_damage(struct node *n, const struct scheduler_request *r, struct attempt *a)
 {
-	refuse_queued(n, r, service_met_damage(n, a), NULL);
+	enum result why = service_met_damage(n, a);
+
+	/* To a reader of a stream, NOT_READY would say that there is nothing new. */
+	refuse_queued(n, r, why == RESULT_NOT_READY && r->type == MSG_changes ? RESULT_NOT_LEADER : why, NULL);
 	if (r->waited != NULL)
 		disk_queue_remove(n, r->waited);
 }
