@@ -496,9 +496,12 @@ static bool stop_waiting_for_all(struct up *u)
 static void on_slow_start(uv_timer_t *t)
 {
 	struct up *u = t->data;
-	bool late = clock_ms() - u->start_ms >= start_limit_ms(u);
+	uint64_t waited_ms = clock_ms() - u->start_ms;
+	bool late = waited_ms >= start_limit_ms(u);
 	int refusal = up_missing_refusal(u);
 
+	if (!late)
+		uv_timer_start(t, on_slow_start, MIN(start_limit_ms(u) - waited_ms, PATIENCE_MS), PATIENCE_MS);
 	explain_wait(u);
 	if (stays_for_others(u))
 		return;
