@@ -122,6 +122,8 @@ static int check_one(const char *path, uint64_t bytes_per_s, bool prints)
 		log_err("%s: %m", path);
 	if ((r == RUN_SUMS_DAMAGED || r == RUN_SUMS_NONE) && blob_number(name) != 0)
 		add_keys(&c, BYTES_NONE, BYTES_NONE); /* a blob file has no keys, and never lacks its checksums */
+	else if (r == RUN_SUMS_DAMAGED && access(path, F_OK) != 0)
+		add_keys(&c, BYTES_NONE, BYTES_NONE); /* its node has just replaced it */
 	else if (r == RUN_SUMS_DAMAGED || r == RUN_SUMS_NONE)
 		find_keys(&c, number, old);
 	if (r == RUN_SUMS_NONE && c.keys.n > 1) {

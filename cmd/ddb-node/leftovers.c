@@ -139,8 +139,7 @@ void leftovers_open(struct leftovers *l, struct daemon *d, const struct identity
 		uv_run(&d->loop, UV_RUN_ONCE);
 	if (must_wait(l))
 		log_warn("%s: the node needs the room of its lost-* files, but keeps them until all partitions are "
-		         "complete "
-		         "on other nodes",
+		         "complete on other nodes",
 		         id->dir);
 }
 

@@ -275,10 +275,8 @@ static int show_run(const char *path, uint64_t *losses)
 	uint64_t number = strtoull(name, NULL, 16);
 	bool sst = run_is_sst(path);
 	struct run *r = sst ? run_open_sst(path, number, NULL) : run_open(path, number, true);
-	int code = r == NULL ? DDB_EXIT_IO
-	           : sst     ? run_find_remains(
-                                   r, &(struct run_remains){ .row = show_run_row, .lost = note_lost_block, .arg = &s })
-	                 : show_sql_run(r, &s);
+	const struct run_remains to = { .row = show_run_row, .lost = note_lost_block, .arg = &s };
+	int code = r == NULL ? DDB_EXIT_IO : sst ? run_find_remains(r, &to) : show_sql_run(r, &s);
 
 	run_close(r);
 	buf_fini(&s.large);
