@@ -7,6 +7,7 @@
 #define ROUTER_ROUTE_CONGESTION_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>
 
