@@ -242,6 +242,9 @@ uint64_t lsm_queued_bytes(const struct lsm *l) { return 0; }
 uint64_t lsm_damaged_files(const struct lsm *l) { return 0; }
 bool lsm_salvage_lacks_room(const struct lsm *l) { return false; }
 void lsm_suspect(struct lsm *l, uint64_t file) { abort(); }
+void lsm_examine_manifest(struct lsm *l) { abort(); }
+struct lsm_saved *lsm_saved_find(struct lsm *l, lsm_saved_fits *fits, void *arg) { return NULL; }
+bool lsm_saved_take_over(struct lsm_saved *saved) { abort(); }
 void lsm_flush(struct lsm *l) {}
 void lsm_reclaim(struct lsm *l, bool disk_full) {}
 void lsm_blob_allow(struct lsm *l) {}
