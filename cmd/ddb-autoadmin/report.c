@@ -348,7 +348,7 @@ void report_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const stru
 	bool more = m->limit > 0 && count_within(a, tables, m->limit) < tables.n;
 	struct buf json = { 0 };
 
-	write_report(a, more ? (struct table_list){ 0 } : tables, &json);
+	write_report(a, (struct table_list){ tables.v, more ? 0 : tables.n }, &json);
 	if (json.n <= REPORT_BYTES_MAX)
 		reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&json), more);
 	else

@@ -25,9 +25,9 @@ static void damage_changes(struct machine *m, const struct group *g, unsigned pa
 	const struct change_log_segment *c = &g->change_log.v[world_below(m->s, g->change_log.n)];
 	uint64_t time = c->begin + world_below(m->s, c->newest - c->begin + 1), stripe = time / STRIPE_US / parts * parts + part;
 	struct system_key from = change_log_key(stripe * STRIPE_US, 0), until = change_log_key((stripe + 1) * STRIPE_US, 0);
+	const struct hole all = { 0 }, one = { system_row_view(&from), system_row_view(&until) };
 
-	make_hole(m, change_log_id(g->id, c->number),
-	          parts == 1 ? (struct hole){ 0 } : (struct hole){ system_row_view(&from), system_row_view(&until) });
+	make_hole(m, change_log_id(g->id, c->number), parts == 1 ? all : one);
 }
 
 void blocks_damage(struct machine *m, uint64_t group, unsigned part, unsigned parts)

@@ -17,10 +17,11 @@ static const char *file_of(int seq, const char *suffix)
 static void flip_bit(const char *path, uint64_t at)
 {
 	FILE *f = fopen(path, "r+");
-	int c;
+	int c = f != NULL && fseek(f, (long)at, SEEK_SET) == 0 ? fgetc(f) : EOF;
 
-	assert(f != NULL && fseek(f, (long)at, SEEK_SET) == 0 && (c = fgetc(f)) != EOF);
-	assert(fseek(f, (long)at, SEEK_SET) == 0 && fputc(c ^ 4, f) != EOF && fclose(f) == 0);
+	if (c == EOF || fseek(f, (long)at, SEEK_SET) != 0 || fputc(c ^ 4, f) == EOF)
+		abort();
+	fclose(f);
 }
 
 /* A new log with records of many sizes in segment 1. */
