@@ -36,6 +36,9 @@ static void on_put_back(struct world *w, const struct event *e)
 	struct region *r = &w->region[e->number];
 	uint64_t wall = world_wall_us(w, r), us = MARGIN_US + (w->latest_time > wall ? w->latest_time - wall : 0);
 
+	/* A rival addition has replaced the copied replica.  Only `ddb replica remove --lost` would mend such a copy. */
+	if (r->copy == NULL || r->copy->joined != r->copied_joined)
+		return;
 	if (!stop_region(w, r, us)) {
 		try_again(w, e);
 		return;
@@ -65,6 +68,7 @@ static void on_copy(struct world *w, const struct event *e)
 	for (unsigned i = 0; i < r->nodes; i++)
 		node_host_copy(r->node[i]);
 	history_copy(w, r->copy);
+	r->copied_joined = r->copy->joined;
 	world_at(w, LAST_US - world_below(w, world_chance(w, 300) ? LAST_US - w->now : 5 * SEC),
 	         (struct event){ .happen = on_put_back, .number = r->index });
 }

@@ -148,6 +148,7 @@ struct region {
 	uint64_t far_us, far_until, wall_max_us; /* they are further ahead for a while; the most that they have shown */
 	uint64_t cut_until[REGIONS];             /* its calls to that region fail */
 	uint64_t overloaded_until, full_until;
+	uint64_t copied_joined; /* of the replica in the copy of its disks */
 	uint64_t called_at; /* when it last called a peer */
 };
 
