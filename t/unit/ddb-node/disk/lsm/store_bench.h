@@ -193,7 +193,6 @@ static inline void turn(struct bench *b)
 	while (!(condition))                                                                                           \
 		turn(b)
 
-/* Waits until the files that reads have failed on are replaced. */
 /* As earlier versions did after damage.  The store is closed afterwards. */
 static inline void give_up_rows(struct bench *b, uint64_t group)
 {
@@ -208,6 +207,7 @@ static inline void give_up_rows(struct bench *b, uint64_t group)
 	free(path);
 }
 
+/* Waits until the files that reads have failed on are replaced. */
 static inline void await_salvage(struct bench *b)
 {
 	lsm_poll(b->s);
