@@ -12,6 +12,11 @@ collected() {
 	! compgen -G "$DDB_HOME/node-*/wal/000000000001.seg" >/dev/null
 }
 
+# For each number of an item, a mark by which to find it in a run.  Marks have little in common, so compression leaves them whole.
+marks() {
+	awk '{ printf "%07x\n", $1 * 165902235 % 268435456 }'
+}
+
 # A table of which the nodes have given back the oldest log, so that rows cannot be made again from it.
 fill_and_stop() { # [OPTION...]
 	temp_dir
@@ -19,7 +24,8 @@ fill_and_stop() { # [OPTION...]
 	cluster_start "$@"
 	ddb create items --key id:N
 	for round in {1..9}; do
-		seq "$ITEMS" | sed "s/.*/{\"id\":&,\"value\":\"GOODVALUE $round N&- $(printf '%01000d' 0)\"}/" >"$TEMP/items"
+		seq "$ITEMS" | marks |
+			awk -v round="$round" '{ printf "{\"id\":%d,\"value\":\"GOODVALUE %d %d-%s-%d %01000d\"}\n", NR, round, NR, $0, NR, 0 }' >"$TEMP/items"
 		ddb load items "$TEMP/items"
 	done
 	wait_for collected
@@ -43,8 +49,8 @@ in_order() {
 }
 
 hurt() { # NODE ITEM: change the bytes of an item on the disk
-	grep -q "N$2-" "$DDB_HOME/node-$1"/store/*.run
-	sed -i "s/N$2-/X$2-/g" "$DDB_HOME/node-$1"/store/*.run
+	sed -i "s/$(marks <<<"$2")/DAMAGED/g" "$DDB_HOME/node-$1"/store/*.run
+	run -1 ddb-node --check "$DDB_HOME/node-$1/store"
 }
 
 node_metric() { # NODE NAME
@@ -433,7 +439,7 @@ has_changes() { # COUNT
 	cluster_start
 	ddb create items --key id:N
 	ddb tail items --enable --once
-	ddb put items '{"id":1,"value":"N1-"}'
+	ddb put items "{\"id\":1,\"value\":\"$(marks <<<1)\"}"
 	ddb del items 1
 	wait_for applied
 	ddb down
