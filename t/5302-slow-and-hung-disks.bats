@@ -139,7 +139,12 @@ b_gets_percent() { # FROM TO, of the gets that nodes serve
 	others_take_over true
 }
 
-# The disk is mounted in a namespace that ends with the cluster.
+router_has_missed_a_ping() {
+	bench -w c -d 500ms || true
+	ddb metrics | awk '/^ddb_net_silences_total.*"router"/ { n += $NF } END { exit !n }'
+}
+
+# The disk is mounted in a namespace that ends with the cluster.  Node b may still answer pings, so it is stopped: then the router has a line to log.
 # bats test_tags=long
 @test "hung disk: a frozen file system with node b and the router's log stops neither the router nor the others" {
 	need_root
@@ -159,6 +164,10 @@ b_gets_percent() { # FROM TO, of the gets that nodes serve
 	wait_for b_leads_again
 	fsfreeze -f "$DISK"
 	others_take_over bench -w a -d 1s
+	kill -STOP "$(pid_of ddb-node b)"
+	wait_for router_has_missed_a_ping
+	bench -w a -d 500ms
+	kill -CONT "$(pid_of ddb-node b)"
 	fsfreeze -u "$DISK"
 	wait_for ddb status -q
 	wait_for grep -q 'no answer to a ping' "$DISK/router.log"
