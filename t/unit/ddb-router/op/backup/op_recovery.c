@@ -217,8 +217,36 @@ TEST(unconfirmed_a_table_that_is_being_created_has_no_backups_yet)
 	end(&f);
 }
 
+static void told_despite_death(struct fixture *f, const char *verb, const char *op, const char *body, const char *want)
+{
+	struct http_req req;
+
+	agent_verb(bytes_str(verb))->dies = true;
+	ask(f, &req, op, body);
+	for (serve(); req.answers == 0; serve())
+		uv_run(&f->loop, UV_RUN_ONCE);
+	CHECK_INT(req.status, 200);
+	CHECK(strstr(body_of(&req), want) != NULL);
+	done(&req);
+	uv_run(&f->loop, UV_RUN_NOWAIT);
+}
+
+TEST(a_question_is_repeated_if_the_agent_dies_before_it_answers)
+{
+	struct fixture f;
+
+	begin(&f);
+	enabled(35, NOW - 100);
+	archived_until_now();
+	told_despite_death(&f, "window", "DescribeContinuousBackups", TAB, "EarliestRestorableDateTime");
+	agent_says("backup-list", RESULT_OK, "");
+	told_despite_death(&f, "backup-list", "ListBackups", "{}", "BackupSummaries");
+	end(&f);
+}
+
 CHECK_MAIN(X(off_at_first_and_off_again) X(no_time_is_announced_while_nothing_is_archived)
            X(the_times_are_those_that_are_archived) X(nothing_counts_that_was_archived_before_recovery_was_enabled_or_is_too_old)
            X(days_can_be_chosen_and_the_beginning_stays) X(without_ddb_archive_recovery_cannot_be_enabled) X(mistakes_are_refused)
            X(unconfirmed_a_table_that_is_being_created_has_no_backups_yet)
+           X(a_question_is_repeated_if_the_agent_dies_before_it_answers)
 	X(the_earliest_time_lies_before_a_gap_but_never_in_one))

@@ -62,6 +62,7 @@ struct agent_verb {
 	enum result result;
 	const char *answer;                      /* an item in plain JSON, or of a list one on each line; of a refusal its text */
 	bool more;
+	bool dies;                               /* once, before it answers */
 	struct bytes definition;                 /* if it is not empty, the answer has it as Definition */
 	unsigned asked;
 	char name[1100], body[4096];             /* of the last question; body is plain JSON, too */
@@ -167,6 +168,11 @@ static inline void agent_answers(struct sent *s)
 		abort();
 	}
 	agent_hears(a, &m);
+	if (a->dies) {
+		a->dies = false;
+		sent_end(s, NET_LOST, 0, NULL);
+		return;
+	}
 	done.result = (uint16_t)a->result;
 	done.more = a->more;
 	if (a->result != RESULT_OK)
