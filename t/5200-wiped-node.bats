@@ -191,17 +191,11 @@ replaced_in_b() { # OLD NEW
 
 # --- damaged logs, found when the node starts again
 
-# The position of the Nth last entry in a node's log, with its group and slot.
-entry_at() { # NODE N
-	ddb-wal cat --json "$DDB_HOME/node-$1/wal" 2>/dev/null | jq -r 'select(.kind == "entry") | "\(.position) \(.group) \(.slot)"' |
-		tail -n "$2" | head -1
-}
-
-# Flip a bit of the record at a position: of its header (20: the position it says) or of its body (80).
-flip() { # NODE POSITION OFFSET
-	python3 - "$DDB_HOME/node-$1/wal" "$2" "$3" <<-'END'
+# The file and the offset of a position in a node's log.
+place_of() { # NODE POSITION
+	python3 - "$DDB_HOME/node-$1/wal" "$2" <<-'END'
 		import glob, struct, sys
-		dir, position, offset = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
+		dir, position = sys.argv[1], int(sys.argv[2])
 		best = None
 		for name in glob.glob(dir + "/*.seg"):
 		    with open(name, "rb") as f:
@@ -209,10 +203,31 @@ flip() { # NODE POSITION OFFSET
 		    first = struct.unpack_from("<Q", head, 48)[0]
 		    if head[:7] == b"ddbwal1" and first <= position and (best is None or first > best[0]):
 		        best = (first, name)
-		with open(best[1], "r+b") as f:
-		    f.seek(4096 + position - best[0])
+		print(best[1], 4096 + position - best[0])
+	END
+}
+
+# The position, group and slot of the Nth last entry that a node's log proves synced.  Damage to a later one is a torn tail.
+entry_at() { # NODE N
+	local records file offset durable
+	records=$(ddb-wal cat --json "$DDB_HOME/node-$1/wal" 2>/dev/null || :)
+	read -r file offset < <(place_of "$1" "$(tail -n 1 <<<"$records" | jq .position)")
+	durable=$(od -An -tu8 -N8 -j $((offset + 56)) "$file")
+	jq -r --argjson durable "$durable" 'select(.kind == "entry" and .position < $durable) | "\(.position) \(.group) \(.slot)"' <<<"$records" |
+		tail -n "$2" | head -1
+}
+
+# Flip a bit of the record at a position: of its header (20: the position it says) or of its body (80).
+flip() { # NODE POSITION OFFSET
+	local file offset
+	read -r file offset < <(place_of "$1" "$2")
+	python3 - "$file" "$offset" "$3" <<-'END'
+		import sys
+		record, offset = int(sys.argv[2]), int(sys.argv[3])
+		with open(sys.argv[1], "r+b") as f:
+		    f.seek(record)
 		    assert f.read(4) != b"\0\0\0\0"
-		    f.seek(4096 + position - best[0] + offset)
+		    f.seek(record + offset)
 		    byte = f.read(1)[0]
 		    f.seek(-1, 1)
 		    f.write(bytes([byte ^ 1]))
