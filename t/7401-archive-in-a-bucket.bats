@@ -49,7 +49,7 @@ is_archived() { # TABLE TIME
 }
 
 repo() {
-	"$DDB_ROOT/build/rel/t/tools/repo" --endpoint "http://127.0.0.1:$(<"$S3/port")" --path-style s3://test/emptied "$@"
+	"$DDB_ROOT/build/rel/t/tools/repo" --endpoint "http://127.0.0.1:$(<"$S3/port")" --path-style "s3://test/${folder:-emptied}" "$@"
 }
 
 is_followed() {
@@ -74,6 +74,32 @@ is_followed() {
 	assert_output --partial 'the archive has vanished'
 	ddb restore "$(ddb backup things)" --as copy
 	assert_equal "$(ddb get copy 1 --consistent)" '{"id":"1","v":1}'
+}
+
+@test "archive: a table is archived anew if its objects vanish after the agent has noticed the loss" {
+	local name names folder=slowly
+	ddb up -d --port 0 >/dev/null
+	ddb create things --key id >/dev/null
+	ddb put things '{"id":"1","v":1}'
+	ddb down
+	echo "archive s3://test/$folder endpoint http://127.0.0.1:$(<"$S3/port") path-style" >>"$DDB_HOME/cluster"
+	ddb up -d --port 0 >/dev/null
+	wait_for is_followed
+	wait_for eval 'repo list | grep /serial/'
+	names=$(repo list | grep -oE '[0-9a-f]{32}/[^[:space:]]+')
+	for name in $names; do
+		[[ $name == */t/* ]] || repo delete "$name"
+	done
+	wait_for eval 'ddb status -q 2>&1 | grep "the archive has vanished"'
+	wait_for is_followed
+	for name in $names; do
+		[[ $name != */t/* ]] || repo delete "$name"
+	done
+	wait_for has_begun things
+	ddb put things '{"id":"1","v":2}'
+	wait_for is_archived things "$(date +%s.%N)"
+	run -0 ddb-archive restore things --offline --print
+	assert_output '{"id":{"S":"1"},"v":{"N":"2"}}'
 }
 
 @test "archive: a cluster that is recovered from its own bucket has the backups of the lost one" {

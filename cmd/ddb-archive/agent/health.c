@@ -18,7 +18,8 @@
 #include "timeline/guard.h"
 #include "timeline/timeline.h"
 
-#define PROBE_MS 3000 /* between probes */
+#define PROBE_MS 3000       /* between probes */
+#define MEND_AGAIN_MS 20000 /* after the archive has vanished; doubles each time */
 #define ROOM_BYTES_MIN (1u << 20)
 
 struct health {
@@ -43,6 +44,7 @@ struct health {
 	struct trouble loss; /* has its own source, so that each trouble makes an event */
 	char *state;         /* that source: the directory of the notice */
 	uint64_t lost_at;    /* from sentinel_lost_at */
+	uint64_t mend_at, mend_pause_ms;
 	struct health_pipe_message gaps;
 	struct trouble gap;
 	char *gap_source;
@@ -129,14 +131,22 @@ static void start_probe(struct health *h)
 }
 
 /* After a loss the tables are repaired, because a snapshot that was in progress may lack its first parts. */
-static void report_loss(struct health *h)
+static void report_loss(struct health *h, uint64_t now)
 {
 	uint64_t before = h->lost_at;
 	char *text;
 
 	h->lost_at = sentinel_lost_at(h->a);
-	if (h->lost_at > 0 && h->lost_at != before)
+	if (h->lost_at != before) {
+		h->mend_at = now;
+		h->mend_pause_ms = MEND_AGAIN_MS;
+	}
+	/* Emptying a bucket takes time, so objects may still vanish after the sentinel. */
+	if (h->lost_at > 0 && now >= h->mend_at) {
 		job_start(h->jobs, (const char *const[]){ "mend", NULL });
+		h->mend_at = now + h->mend_pause_ms;
+		h->mend_pause_ms *= 2;
+	}
 	text = h->lost_at > 0 ? sentinel_notice(h->a, h->lost_at) : NULL;
 	trouble_tell(&h->loss, h->autoadmin, text);
 	free(text);
@@ -215,7 +225,7 @@ static void on_tick(uv_timer_t *t)
 		pool_submit(h->pool, &h->look);
 	}
 	keep_alive(h);
-	report_loss(h);
+	report_loss(h, now);
 	report_gaps(h);
 	if (!timeline_has_changed(h->a)) /* else all jobs fail, and the agent is about to start anew */
 		report_trouble(h, now);
