@@ -240,10 +240,11 @@ has_no_tables() { # REGION
 	own_cluster --regions us-east-1,eu-west-1
 	write_provider
 	sed -i '/skip_credentials_validation\|skip_requesting_account_id/d' provider.tf
+	# Reads begin at their minimum: a step for them reaches the replica only if it comes before that is added.
 	cat >main.tf <<-'END'
 		resource "aws_dynamodb_table" "orders" {
 		  name             = "orders"
-		  read_capacity    = 5
+		  read_capacity    = 8
 		  write_capacity   = 5
 		  hash_key         = "id"
 		  stream_enabled   = true
@@ -259,7 +260,7 @@ has_no_tables() { # REGION
 		    name            = "by-shop"
 		    hash_key        = "shop"
 		    projection_type = "ALL"
-		    read_capacity   = 5
+		    read_capacity   = 8
 		    write_capacity  = 5
 		  }
 		  lifecycle { ignore_changes = [read_capacity, write_capacity, global_secondary_index, replica] }
