@@ -94,7 +94,7 @@ make_newer() { # SEGMENT
 	store=$DDB_HOME/node-a/store
 	# What was written last may be in the log only; another start applies it.
 	ddb up -d --port "$DDB_PORT" 3>&-
-	wait_for applied
+	wait_for stores_have_all
 	ddb down
 	ddb-node --rows "$store" >"$TEMP/rows"
 	assert_equal "$(jq -r 'select(.item.v.S == "GOODVALUE") | .item.id.N' "$TEMP/rows" | sort -n)" "$(seq 30)"

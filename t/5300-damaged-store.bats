@@ -29,6 +29,7 @@ fill_and_stop() { # [OPTION...]
 		ddb load items "$TEMP/items"
 	done
 	wait_for collected
+	if [[ $* == *'--replicas 1'* ]]; then wait_for stores_are_idle; else wait_for stores_have_all; fi
 	ddb down
 }
 
@@ -265,7 +266,7 @@ a_meets_damage() {
 	ddb index items add by-kind=kind
 	jq -c '.kind = "first"' "$TEMP/items" | ddb load items
 	ddb split items
-	wait_for applied
+	wait_for stores_have_all
 	ddb down
 	rm "$(find "$DDB_HOME/node-a/store" -name '*.run' | sort | tail -1)"
 	rm "$DDB_HOME"/node-b/store/*.run
@@ -423,7 +424,7 @@ fill_with_stream() {
 	ddb put other '{"id":1}'
 	jq -c '.again = true' "$TEMP/items" | ddb load items
 	ddb put other '{"id":2}'
-	wait_for applied
+	wait_for stores_have_all
 	ddb down
 }
 
@@ -441,7 +442,7 @@ has_changes() { # COUNT
 	ddb tail items --enable --once
 	ddb put items "{\"id\":1,\"value\":\"$(marks <<<1)\"}"
 	ddb del items 1
-	wait_for applied
+	wait_for stores_have_all
 	ddb down
 	hurt a 1
 	hurt b 1

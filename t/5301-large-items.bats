@@ -41,7 +41,7 @@ no_blob_files() {
 	items 400 | ddb load large
 	wait_for level_is_noted
 	items 400 | ddb load large
-	wait_for applied
+	wait_for stores_have_all
 	ddb down
 
 	run -0 ddb-node --check "$store"

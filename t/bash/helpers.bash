@@ -386,7 +386,11 @@ restart_with_runs() {
 
 # A node that stops flushes only what it has applied.
 stores_have_all() {
-	applied && ddb metrics | awk '/^ddb_(node_unapplied_entries|store_queued_bytes)/ { n++; s += $2 } END { exit n == 0 || s > 0 }'
+	applied && stores_are_idle
+}
+
+stores_are_idle() {
+	ddb metrics | awk '/^ddb_(node_unapplied_entries|store_queued_bytes)/ { n++; s += $2 } END { exit n == 0 || s > 0 }'
 }
 
 # held_port [ADDRESS]: a port that is this test's until it ends.  Connections are refused until a daemon of the test listens there.
