@@ -1,0 +1,52 @@
+# boxes.bash: hosts with a real systemd for a test; see t/boxes/README.
+#
+#	load bash/helpers
+#	load bash/boxes
+
+box() { # COMMAND...
+	"$DDB_ROOT/t/boxes/box" "$@" 3>&- 4>&-
+}
+
+# Runs a command there, as root.
+at() { # HOST COMMAND...
+	box run "$@"
+}
+
+# Boots empty hosts, or skips the test.  Sets and exports TEMP and BOXES.
+boxes_start() { # HOST...
+	local host why
+	temp_dir
+	export BOXES=$TEMP/boxes
+	why=$(box probe 2>&1) || skip "a host with systemd ${why#box: }"
+	box begin $$
+	for host; do
+		box boot "$host"
+	done
+}
+
+# Puts the packages into /shared/deb, and installs them on these hosts, if any.
+boxes_install() { # [HOST...]
+	local host
+	"$DDB_ROOT/contrib/install-deps" package
+	[ -d "$BOXES/shared/deb" ] || "$DDB_ROOT/t/boxes/packages" "$BOXES/shared/deb"
+	for host; do
+		at "$host" dpkg --force-unsafe-io --install --recursive /shared/deb >/dev/null
+	done
+}
+
+boxes_logs() {
+	local file
+	for file in "${BOXES:-}"/?.pid; do
+		[ ! -f "$file" ] || at "$(basename "$file" .pid)" journalctl -n 40 -u 'ddb*' || :
+	done
+}
+
+boxes_stop() {
+	[ ! -d "${BOXES:-}" ] || box end
+	temp_remove
+}
+
+teardown() {
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || boxes_logs
+	boxes_stop
+}
