@@ -88,9 +88,9 @@ tables_for_sdks() {
 		add --error 1 --table abc --op ListTables|ListTables has no TableName
 		add --error 1 --table a/b|TableName must be a name
 		add --delay 3m|from 1 to 120000
-		add --delay 100|a whole number and its unit
-		add --stale 1.5s|a whole number and its unit
-		add --stale 0s|a whole number and its unit
+		add --delay 100|a number and its unit
+		add --stale 1.5|a number and its unit
+		add --stale 0s|a number and its unit
 		add --error 1 --op PutItem --op GetItem|add a fault for each
 		add --error 1 --table abc --table def|add a fault for each
 		clear --table abc|--table does not apply to clear; --table is for add

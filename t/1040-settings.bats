@@ -46,6 +46,26 @@ for r in map(json.loads, sys.stdin):
 	assert_output 10
 }
 
+@test "settings: the spellings of Docker, Kubernetes and systemd are stored as earlier versions read them" {
+	while IFS='|' read -r name given stored; do
+		ddb config set "$name" "$given"
+		grep -qx "$name = $stored" "$DDB_HOME/settings"
+	done <<-END
+		memory|8GB|8G
+		memory|512m|512M
+		memory|1.5Gi|1536M
+		sweep|5min|5m
+		lease|1.5s|1500ms
+		mend-every|1h 30min|90m
+		log-level|error|err
+		log-level|WARNING|warn
+	END
+	run -2 ddb config set sweep 5M
+	assert_output --partial '"5M" is not a time'
+	run -2 ddb config set sweep 1.5
+	assert_output --partial 'needs a unit'
+}
+
 @test "settings: bad names, values and combinations are refused before anything changes" {
 	certificate one
 	certificate two

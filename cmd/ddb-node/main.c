@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/quantity.h"
 #include "disk/held.h"
 #include "base/exit.h"
 #include "base/file.h"
@@ -61,7 +62,7 @@ static uint64_t default_vector_bytes(void)
 	uint64_t bytes = default_memory_bytes();
 	const char *wanted = getenv("DDB_VECTOR_MEMORY");
 
-	if (wanted != NULL && *wanted != '\0' && !opt_size(wanted, &bytes))
+	if (wanted != NULL && *wanted != '\0' && !quantity_size(wanted, &bytes))
 		opt_fail(&usage, "DDB_VECTOR_MEMORY is \"%s\", which is no size; write it like 512M or 2G", wanted);
 	return bytes;
 }

@@ -13,6 +13,7 @@
 #include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/opt.h"
+#include "base/quantity.h"
 #include "base/wait.h"
 
 #define FAULT_TEXT_MAX 64
@@ -100,7 +101,8 @@ static bool parse_one(struct fault *f, char *s)
 	if (strcmp(what, "kill") == 0)
 		f->kill = true;
 	else if (strncmp(what, "delay=", 6) == 0)
-		return opt_ms(what + 6, &f->delay_ms) && f->delay_ms <= FAULT_DELAY_MS_MAX && parse_hits(f, s);
+		return quantity_duration(what + 6, &f->delay_ms) && f->delay_ms <= FAULT_DELAY_MS_MAX &&
+		       parse_hits(f, s);
 	else if ((f->err = errno_by_name(what)) == 0)
 		return false;
 	return parse_hits(f, s);

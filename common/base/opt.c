@@ -13,6 +13,7 @@
 #include "base/exit.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "base/version.h"
 
@@ -24,41 +25,28 @@ struct unit {
 	uint64_t times;
 };
 
-static const struct unit units_ms[] = { { "ms", 1 },      { "s", 1000 },     { "", 1000 }, { "m", 60000 },
+/* For printing.  Earlier versions read stored values and options, and know only these. */
+static const struct unit units_ms[] = { { "ms", 1 },      { "s", 1000 },     { "m", 60000 },
 	                                { "h", 3600000 }, { "d", 86400000 }, { NULL, 0 } };
-static const struct unit units_size[] = { { "", 1 },        { "B", 1 },       { "K", 1 << 10 },
-	                                  { "M", 1 << 20 }, { "G", 1 << 30 }, { "T", (uint64_t)1 << 40 },
-	                                  { NULL, 0 } };
+static const struct unit units_size[] = { { "", 1 },        { "K", 1 << 10 },           { "M", 1 << 20 },
+	                                  { "G", 1 << 30 }, { "T", (uint64_t)1 << 40 }, { NULL, 0 } };
 static const struct unit units_none[] = { { "", 1 }, { NULL, 0 } };
 
-static bool read_number(const char *s, const struct unit *units, uint64_t *v)
+bool opt_u64(const char *s, uint64_t *v)
 {
-	struct bytes digits = { (const uint8_t *)s, strspn(s, "0123456789") };
 	uint64_t n;
 
-	if (!bytes_u64(digits, UINT64_MAX, &n))
-		return false;
-	while (units->name != NULL && strcmp(units->name, s + digits.n) != 0)
-		units++;
-	if (units->name == NULL || __builtin_mul_overflow(n, units->times, &n))
+	if (!bytes_u64(bytes_str(s), UINT64_MAX, &n))
 		return false;
 	*v = n;
 	return true;
 }
 
-bool opt_u64(const char *s, uint64_t *v)
+bool opt_number(enum opt_type type, const char *s, uint64_t *v)
 {
-	return read_number(s, units_none, v);
-}
-
-bool opt_ms(const char *s, uint64_t *v)
-{
-	return read_number(s, units_ms, v);
-}
-
-bool opt_size(const char *s, uint64_t *v)
-{
-	return read_number(s, units_size, v);
+	return type == OPT_TYPE_MS     ? quantity_duration(s, v)
+	       : type == OPT_TYPE_SIZE ? quantity_size(s, v)
+	                               : opt_u64(s, v);
 }
 
 static const struct unit *units_of(enum opt_type type)
@@ -76,6 +64,21 @@ void opt_put_number(struct buf *out, enum opt_type type, uint64_t v)
 	if (v == 0)
 		best = units_none;
 	buf_fmt(out, "%" PRIu64 "%s", v / best->times, best->name);
+}
+
+void opt_put_refusal(struct buf *out, enum opt_type type, const char *s, uint64_t min, uint64_t max)
+{
+	uint64_t v;
+
+	buf_fmt(out, "\"%s\" is not a %s from ", s,
+	        type == OPT_TYPE_MS     ? "time"
+	        : type == OPT_TYPE_SIZE ? "size"
+	                                : "number");
+	opt_put_number(out, type, min);
+	buf_str(out, " to ");
+	opt_put_number(out, type, max);
+	if (type != OPT_TYPE_U64 && !opt_number(type, s, &v))
+		buf_fmt(out, ", such as %s", type == OPT_TYPE_MS ? "500ms or 10s" : "512M or 2G");
 }
 
 static unsigned near_max(const char *name)
@@ -138,17 +141,12 @@ static int set_number(const struct opt *o, const char *value, struct buf *say)
 {
 	uint64_t v;
 
-	if (read_number(value, units_of(o->type), &v) && v >= o->min && v <= o->max) {
+	if (opt_number(o->type, value, &v) && v >= o->min && v <= o->max) {
 		*o->to.u64 = v;
 		return 0;
 	}
-	buf_fmt(say, "--%s: \"%s\" is not a %s from ", o->name, value,
-	        o->type == OPT_TYPE_MS     ? "time"
-	        : o->type == OPT_TYPE_SIZE ? "size"
-	                                   : "number");
-	opt_put_number(say, o->type, o->min);
-	buf_str(say, " to ");
-	opt_put_number(say, o->type, o->max);
+	buf_fmt(say, "--%s: ", o->name);
+	opt_put_refusal(say, o->type, value, o->min, o->max);
 	return OPT_BAD;
 }
 

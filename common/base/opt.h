@@ -76,10 +76,10 @@ struct opt {
 	{ OPT_TYPE_LIST, letter, name, arg, help, { .list = target }, 0, 0, NULL }
 #define OPT_U64(letter, name, arg, help, target, min, max) \
 	{ OPT_TYPE_U64, letter, name, arg, help, { .u64 = target }, min, max, NULL }
-/* 500ms 10s 5m 2h 7d, or a bare number of seconds; the target is in milliseconds, and so are min and max */
+/* a duration of quantity.h; the target is in milliseconds, and so are min and max */
 #define OPT_MS(letter, name, arg, help, target, min, max) \
 	{ OPT_TYPE_MS, letter, name, arg, help, { .u64 = target }, min, max, NULL }
-/* 4096 16K 16M 1G 1T, powers of 1024; the target is in bytes */
+/* a size of quantity.h; the target is in bytes */
 #define OPT_SIZE(letter, name, arg, help, target, min, max) \
 	{ OPT_TYPE_SIZE, letter, name, arg, help, { .u64 = target }, min, max, NULL }
 #define OPT_CHOICE(letter, name, arg, help, target, choices) \
@@ -119,12 +119,13 @@ void opt_help(const struct opt_usage *u, struct buf *out);             /* what -
 void opt_fail(const struct opt_usage *u, const char *fmt, ...)         /* says it as opt_parse does; exits 2 */
 	__attribute__((format(printf, 2, 3), noreturn));
 
-/* Whole strings only; false leaves *v unchanged.  No sign, no blanks, no overflow. */
+/* Whole strings only; false leaves *v unchanged.  No sign, no outer blanks, no overflow. */
 bool opt_u64(const char *s, uint64_t *v);
-bool opt_ms(const char *s, uint64_t *v);
-bool opt_size(const char *s, uint64_t *v);
+bool opt_number(enum opt_type type, const char *s, uint64_t *v); /* of a U64, MS or SIZE */
 /* The reverse, in the largest unit that leaves no remainder. */
 void opt_put_number(struct buf *out, enum opt_type type, uint64_t v);
+/* Says that s is not a value from min to max. */
+void opt_put_refusal(struct buf *out, enum opt_type type, const char *s, uint64_t min, uint64_t max);
 
 /* Sub-commands.  A table is sorted by name (asserted) and ends with a NULL name. */
 struct opt_command {

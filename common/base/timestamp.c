@@ -1,14 +1,16 @@
 #include "base/timestamp.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
 
-#include "base/mem.h"
+#include "base/quantity.h"
 #include "base/text.h"
 
 #define SECOND 1000000u
+#define DURATION_BYTES 128
 
 /* Read exactly n digits, which follow the character `before` (0: none). */
 static bool digits(const char **s, char before, unsigned n, int *out)
@@ -36,32 +38,29 @@ static uint64_t fraction(const char **s)
 	return us;
 }
 
+static bool before_now(const char *duration, uint64_t now_us, uint64_t *out)
+{
+	uint64_t ms;
+
+	if (quantity_lacks_unit(duration) || !quantity_duration(duration, &ms))
+		return false;
+	*out = ms <= now_us / 1000 ? now_us - ms * 1000 : 0;
+	return true;
+}
+
+/* All words may be in any case, so 10M is ten minutes here. */
 static bool ago(const char *s, uint64_t now_us, uint64_t *out)
 {
-	static const struct {
-		const char *words;
-		uint64_t us;
-	} units[] = {
-		{ "s sec secs second seconds", SECOND },     { "m min mins minute minutes", 60 * SECOND },
-		{ "h hr hrs hour hours", 3600ull * SECOND }, { "d day days", 86400ull * SECOND },
-		{ "w week weeks", 604800ull * SECOND },
-	};
-	size_t number = strspn(s, "0123456789"), blank = strspn(s + number, " "), word;
-	uint64_t n = strtoull(s, NULL, 10);
+	const char *last = strrchr(s, ' ');
+	char duration[DURATION_BYTES];
 
-	if (number == 0 || number > 9)
+	if (last == NULL || strcasecmp(last, " ago") != 0 ||
+	    !text_to_string(text_trim((struct bytes){ (const uint8_t *)s, (size_t)(last - s) }), duration,
+	                    sizeof duration))
 		return false;
-	s += number + blank;
-	word = strcspn(s, " ");
-	if (word == 0 || strcasecmp(s + word + strspn(s + word, " "), "ago") != 0)
-		return false;
-	for (size_t i = 0; i < ARRAY_LEN(units); i++)
-		for (const char *w = units[i].words; *w != '\0'; w += strcspn(w, " "), w += *w == ' ')
-			if (strcspn(w, " ") == word && strncasecmp(w, s, word) == 0) {
-				*out = n * units[i].us < now_us ? now_us - n * units[i].us : 0;
-				return true;
-			}
-	return false;
+	for (char *c = duration; *c != '\0'; c++)
+		*c = (char)tolower((unsigned char)*c);
+	return before_now(duration, now_us, out);
 }
 
 /* Z, UTC, +HH:MM, +HHMM, +HH or nothing.  With nothing, *here is set: the time is local. */
@@ -140,7 +139,9 @@ bool timestamp_parse(const char *text, uint64_t now_us, uint64_t *out)
 		*out = now_us;
 		return true;
 	}
-	return since_1970(text, out) || ago(text, now_us, out) || calendar(text, out);
+	if (text[0] == '-')
+		return before_now(text + 1, now_us, out);
+	return since_1970(text + (text[0] == '@'), out) || ago(text, now_us, out) || calendar(text, out);
 }
 
 static void print_without_zone(struct buf *out, uint64_t us)

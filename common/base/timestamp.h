@@ -2,8 +2,8 @@
  * timestamp: parses and prints times as people write them.
  *   2026-12-23T16:00:00Z     also with a fraction, a space for the T, or an offset such as +01:00
  *   2026-12-23 16:00         less precise; also the date alone
- *   1798041600.5             seconds since 1970; with 13 digits milliseconds, with 16 microseconds
- *   10 minutes ago, 2h ago   s, m, h, d and w, and the words for them
+ *   1798041600.5             seconds since 1970, also after an @; with 13 digits milliseconds, with 16 microseconds
+ *   10 minutes ago, -2h      with any duration of quantity.h
  *   now
  * A time without an offset is in this machine's time zone.
  */

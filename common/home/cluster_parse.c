@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "base/opt.h"
+#include "base/quantity.h"
 #include "base/text.h"
 #include "home/cluster_impl.h"
 
@@ -189,7 +189,7 @@ static const char *parse_archive(struct parse *p)
 static bool get_delay(struct bytes v, uint64_t *ms)
 {
 	char *text = text_of(v);
-	bool ok = opt_ms(text, ms) && *ms <= CLUSTER_DELAY_MS_MAX;
+	bool ok = quantity_duration(text, ms) && *ms <= CLUSTER_DELAY_MS_MAX;
 
 	free(text);
 	return ok;

@@ -43,11 +43,10 @@ static const struct word {
 	uint64_t number; /* the first word with a number is the canonical one */
 } switches[] = { { "on", 1 }, { "off", 0 }, { "true", 1 }, { "false", 0 }, { "yes", 1 },
 	         { "no", 0 }, { "1", 1 },   { "0", 0 },    { NULL, 0 } },
-  levels[] = { { "err", LOG_LEVEL_ERR },
-	       { "warn", LOG_LEVEL_WARN },
-	       { "info", LOG_LEVEL_INFO },
-	       { "debug", LOG_LEVEL_DEBUG },
-	       { NULL, 0 } };
+  levels[] = { { "err", LOG_LEVEL_ERR },     { "warn", LOG_LEVEL_WARN },
+	       { "info", LOG_LEVEL_INFO },   { "debug", LOG_LEVEL_DEBUG },
+	       { "error", LOG_LEVEL_ERR },   { "warning", LOG_LEVEL_WARN },
+	       { "notice", LOG_LEVEL_INFO }, { NULL, 0 } };
 
 const struct setting_info *settings_info(enum setting id)
 {
@@ -144,37 +143,23 @@ static const struct word *find_word(const struct setting_info *s, const char *te
 	return w->text != NULL ? first : NULL;
 }
 
-static bool read_number(const struct setting_info *s, const char *text, uint64_t *v)
+static enum opt_type number_type(const struct setting_info *s)
 {
-	return s->type == SETTING_IS_TIME     ? opt_ms(text, v)
-	       : s->type == SETTING_IS_SIZE   ? opt_size(text, v)
-	       : s->type == SETTING_IS_NUMBER ? opt_u64(text, v)
-	                                      : false;
+	return s->type == SETTING_IS_TIME ? OPT_TYPE_MS : s->type == SETTING_IS_SIZE ? OPT_TYPE_SIZE : OPT_TYPE_U64;
 }
 
 void settings_put_number(const struct setting_info *s, uint64_t v, struct buf *out)
 {
-	opt_put_number(out,
-	               s->type == SETTING_IS_TIME   ? OPT_TYPE_MS
-	               : s->type == SETTING_IS_SIZE ? OPT_TYPE_SIZE
-	                                            : OPT_TYPE_U64,
-	               v);
+	opt_put_number(out, number_type(s), v);
 }
 
 static bool check_number(const struct setting_info *s, const char *text, struct buf *canonical, struct buf *why)
 {
 	uint64_t v;
 
-	if (!read_number(s, text, &v) || v < s->min || v > s->max) {
-		buf_fmt(why, "%s: \"%s\" is not a %s from ", s->name, text,
-		        s->type == SETTING_IS_TIME   ? "time"
-		        : s->type == SETTING_IS_SIZE ? "size"
-		                                     : "number");
-		settings_put_number(s, s->min, why);
-		buf_str(why, " to ");
-		settings_put_number(s, s->max, why);
-		if (s->type != SETTING_IS_NUMBER && !read_number(s, text, &v))
-			buf_fmt(why, ", such as %s", s->type == SETTING_IS_TIME ? "500ms or 10s" : "512M or 2G");
+	if (!opt_number(number_type(s), text, &v) || v < s->min || v > s->max) {
+		buf_fmt(why, "%s: ", s->name);
+		opt_put_refusal(why, number_type(s), text, s->min, s->max);
 		return false;
 	}
 	if (s->id == SETTING_SEGMENT && v % WAL_SEGMENT_BLOCK != 0) {
@@ -274,12 +259,13 @@ bool settings_check(struct bytes name, struct bytes text, struct buf *canonical,
 
 uint64_t settings_number(const struct setting_info *s, const char *canonical)
 {
+	bool is_number = s->type == SETTING_IS_NUMBER || s->type == SETTING_IS_TIME || s->type == SETTING_IS_SIZE;
 	bool is_word = s->type == SETTING_IS_SWITCH || s->type == SETTING_IS_LEVEL;
 	const struct word *w = canonical != NULL && is_word ? find_word(s, canonical) : NULL;
 	uint64_t v = w != NULL ? w->number : 0;
 
-	if (canonical != NULL)
-		read_number(s, canonical, &v);
+	if (canonical != NULL && is_number)
+		opt_number(number_type(s), canonical, &v);
 	return v;
 }
 

@@ -1,18 +1,13 @@
 #include "settings/settings_unit.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 
 bool settings_unit_is_missing(struct bytes text)
 {
-	bool zero = true;
+	char number[SETTINGS_VALUE_BYTES_MAX + 1];
 
-	text = text_trim(text);
-	for (size_t i = 0; i < text.n; i++) {
-		if ((text.p[i] < '0' || text.p[i] > '9') && text.p[i] != '.')
-			return false;
-		zero &= text.p[i] == '0' || text.p[i] == '.';
-	}
-	return !zero;
+	return text_to_string(text_trim(text), number, sizeof number) && quantity_lacks_unit(number);
 }
 
 bool settings_unit_check(const struct setting_info *s, struct bytes text, struct buf *why)

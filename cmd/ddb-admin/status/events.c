@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
+#include "base/quantity.h"
 #include "base/signals.h"
 #include "base/timestamp.h"
 #include "base/wait.h"
@@ -189,7 +190,7 @@ static bool read_since(const char *text, uint64_t *us)
 
 	if (timestamp_parse(text, now, us))
 		return true;
-	if (!opt_ms(text, &ms) || ms > now / 1000)
+	if (!quantity_duration(text, &ms) || ms > now / 1000)
 		return false;
 	*us = now - ms * 1000;
 	return true;

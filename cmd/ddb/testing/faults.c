@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/opt.h"
+#include "base/quantity.h"
 #include "cli/report.h"
 #include "grammar/verb.h"
 #include "json/json_list.h"
@@ -79,8 +80,8 @@ static uint64_t ms_of(const struct opt_usage *usage, const struct kind *k)
 {
 	uint64_t ms = 0;
 
-	if (k->time != NULL && (opt_u64(k->time, &ms) || !opt_ms(k->time, &ms) || ms == 0))
-		opt_fail(usage, "--%s: \"%s\" is no time; give a whole number and its unit, such as 1500ms, 2s or 1m",
+	if (k->time != NULL && (quantity_lacks_unit(k->time) || !quantity_duration(k->time, &ms) || ms == 0))
+		opt_fail(usage, "--%s: \"%s\" is no time; give a number and its unit, such as 1500ms, 2s or 1m",
 		         k->name, k->time);
 	return ms;
 }

@@ -196,15 +196,6 @@ TEST(numbers_are_whole_strings)
 	CHECK(opt_u64("18446744073709551615", &n) && n == UINT64_MAX);
 	CHECK(!opt_u64("18446744073709551616", &n) && n == UINT64_MAX);
 	CHECK(!opt_u64("", &n) && !opt_u64("+1", &n) && !opt_u64(" 1", &n) && !opt_u64("1 ", &n) && !opt_u64("0x1", &n));
-	CHECK(opt_ms("500ms", &n) && n == 500);
-	CHECK(opt_ms("7d", &n) && n == 604800000);
-	CHECK(opt_ms("2", &n) && n == 2000);
-	CHECK(opt_ms("3m", &n) && n == 180000);
-	CHECK(!opt_ms("ms", &n) && !opt_ms("1.5s", &n) && !opt_ms("213503982334602d", &n));
-	CHECK(opt_size("16M", &n) && n == 16 << 20);
-	CHECK(opt_size("4096", &n) && n == 4096);
-	CHECK(opt_size("1T", &n) && n == (uint64_t)1 << 40);
-	CHECK(!opt_size("16777216T", &n) && !opt_size("1m", &n) && !opt_size("K", &n));
 }
 
 static int run(int argc, char **argv)

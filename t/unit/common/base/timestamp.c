@@ -64,6 +64,7 @@ TEST(numbers)
 	is("1798041600.25", NOW + 250000);
 	is("1798041600250", NOW + 250000);
 	is("1798041600250001", NOW + 250001);
+	is("@1798041600", NOW);
 	is("now", NOW);
 }
 
@@ -79,6 +80,10 @@ TEST(how_long_ago)
 	is("2h ago", NOW - 120ull * MINUTE);
 	is("35 days ago", NOW - 35 * 1440ull * MINUTE);
 	is("1 week ago", NOW - 7 * 1440ull * MINUTE);
+	is("10M ago", NOW - 10ull * MINUTE);
+	is("1h 30min ago", NOW - 90ull * MINUTE);
+	is("1.5 hours  ago", NOW - 90ull * MINUTE);
+	is("-1h30m", NOW - 90ull * MINUTE);
 	is("0s ago", NOW);
 	is("999999999 weeks ago", 0);
 }
