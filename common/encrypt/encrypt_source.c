@@ -86,9 +86,9 @@ bool encrypt_source_is_given(const struct encrypt_source_opts *o)
 
 static int choose_file(struct encrypt_source *s, const char *file, const char *home)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], real[PATH_MAX];
 
-	if (secret_path(file, path) == NULL) {
+	if (secret_path(file, path) == NULL || realpath(path, real) == NULL) {
 		log_err("the key file %s cannot be read: %m%s", file,
 		        errno == ENOENT && home != NULL && !home_has(home, HOST_KEYS_FILE)
 		                ? "; `ddb encrypt new-key FILE` makes one"
@@ -100,7 +100,7 @@ static int choose_file(struct encrypt_source *s, const char *file, const char *h
 		return DDB_EXIT_USAGE;
 	}
 	s->at.file = mem_str(path);
-	return encrypt_source_check_place(path, home);
+	return encrypt_source_check_place(real, home);
 }
 
 static int choose_command(struct encrypt_source *s, const char *command)

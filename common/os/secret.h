@@ -17,7 +17,9 @@ bool secret_is_private(const struct stat *st, char why[SECRET_WHY_MAX]);
 /* The same, and its owner is this user or root.  For a file whose writer could give itself access to the tables. */
 bool secret_is_trusted(const struct stat *st, char why[SECRET_WHY_MAX]);
 
-/* As realpath, for a path that is stored.  In a Secret or ConfigMap volume, the result outlives updates. */
+/* As realpath, for a path that is stored.  Links stay, because secret managers turn them to each new version. */
 char *secret_path(const char *path, char out[PATH_MAX]);
+/* Is name the path, or one of the links by which that leads to its file?  Both are absolute; name need not exist. */
+bool secret_leads_to(const char *path, const char *name);
 
 #endif

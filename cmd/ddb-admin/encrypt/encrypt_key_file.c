@@ -16,6 +16,7 @@
 #include "crypto/key_list.h"
 #include "encrypt/encrypt_files.h"
 #include "encrypt/encrypt_source.h"
+#include "os/secret.h"
 
 struct edit {
 	struct file_writer w; /* it holds the lock against a second edit */
@@ -76,7 +77,7 @@ static int end(struct edit *e, const char *path, int code)
 	return code;
 }
 
-/* A link is followed, so that the file gets the key and the link stays.  To be freed; NULL after logging why. */
+/* A link is followed, so that the file changes and the link stays.  To be freed; NULL with errno. */
 static char *resolve(const char *file)
 {
 	char *real = realpath(file, NULL), *for_dir = mem_str(file), *for_name = mem_str(file), dir[PATH_MAX];
@@ -85,8 +86,6 @@ static char *resolve(const char *file)
 	if (real == NULL && errno == ENOENT && file[0] != '\0' && lstat(file, &st) != 0 &&
 	    realpath(dirname(for_dir), dir) != NULL)
 		real = mem_fmt("%s/%s", strcmp(dir, "/") == 0 ? "" : dir, basename(for_name));
-	if (real == NULL)
-		log_err("the key file %s cannot be made: %m", file);
 	free(for_dir);
 	free(for_name);
 	return real;
@@ -113,8 +112,8 @@ static int check_has_current(const char *path, const char *home)
 {
 	struct encrypt_source s = { 0 };
 	struct buf unused = { 0 };
-	bool ours = home != NULL && home_exists(home) && encrypt_files_source(home, &s.at, &unused) == 1 &&
-	            s.at.file != NULL && strcmp(s.at.file, path) == 0;
+	bool encrypts = home != NULL && home_exists(home) && encrypt_files_source(home, &s.at, &unused) == 1;
+	bool ours = encrypts && s.at.file != NULL && secret_leads_to(s.at.file, path);
 	uint64_t current = s.at.key;
 	bool ok = !ours || (encrypt_source_fetch(&s, &unused) && key_tally_has(&s.keys, current));
 
@@ -132,6 +131,8 @@ int encrypt_key_file_add(const char *file, const char *home, uint64_t *key, size
 	char *path = resolve(file);
 	int code = path != NULL ? encrypt_source_check_place(path, home) : DDB_EXIT_USAGE;
 
+	if (path == NULL)
+		log_err("the key file %s cannot be made: %m", file);
 	if (code == 0)
 		code = check_has_current(path, home);
 	if (code == 0)
@@ -140,7 +141,7 @@ int encrypt_key_file_add(const char *file, const char *home, uint64_t *key, size
 	return code;
 }
 
-int encrypt_key_file_drop(const char *path, uint64_t key)
+static int drop_at(const char *path, uint64_t key)
 {
 	struct edit e;
 	int code = begin(&e, path);
@@ -156,4 +157,13 @@ int encrypt_key_file_drop(const char *path, uint64_t key)
 		code = DDB_EXIT_BUSY;
 	}
 	return end(&e, path, code);
+}
+
+int encrypt_key_file_drop(const char *file, uint64_t key)
+{
+	char *path = resolve(file);
+	int code = path != NULL ? drop_at(path, key) : fail(file);
+
+	free(path);
+	return code;
 }

@@ -9,6 +9,6 @@
 
 /* Puts a new key first in the file, which may be missing.  *key: its id.  *kept: how many others the file has. */
 int encrypt_key_file_add(const char *file, const char *home, uint64_t *key, size_t *kept);
-int encrypt_key_file_drop(const char *path, uint64_t key); /* refuses the first key */
+int encrypt_key_file_drop(const char *file, uint64_t key); /* refuses the first key */
 
 #endif

@@ -119,7 +119,7 @@ static int link_credentials(const struct up *u, const char *file)
 		goto out;
 	}
 	code = 0;
-	if (strcmp(absolute, path) == 0)
+	if (secret_leads_to(absolute, path)) /* a link to it would be a loop */
 		goto out;
 	if (file_begin(&turn, path, FILE_SECRET | FILE_TURNS) == 0 && lstat(path, &st) == 0 && S_ISREG(st.st_mode) &&
 	    rename(path, old) == 0)
