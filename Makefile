@@ -314,7 +314,7 @@ $(foreach p,$(programs),$(eval $(call program,$(p))))
 $(addprefix $(bin)/,$(filter $(whole),$(programs))): $(build)/whole
 
 # These programs and folders spend their time in the rest of common/ and in libraries, so the quick build does not optimize them.
-waiting := ddb ddb-up ddb-admin ddb-sync ddb-bench ddb-archive ddb-canary ddb-hostd ddb-scrub ddb-trigger
+waiting := ddb ddb-up ddb-admin ddb-sync ddb-bench ddb-archive ddb-canary ddb-exporter ddb-hostd ddb-scrub ddb-trigger
 $(foreach p,$(waiting),build/quick/cmd/$(p)/%.o): CFLAGS += -O0
 $(foreach d,admin aws cli client encrypt grammar join provider remote settings,build/quick/common/$(d)/%.o): CFLAGS += -O0
 

@@ -53,6 +53,7 @@
 #include "tables/jobs.h"
 #include "tables/journal.h"
 #include "tables/reconcile.h"
+#include "tables/tables_metrics.h"
 
 /* One allocation has an autoadmin and the state of its modules. */
 struct core {
@@ -413,4 +414,6 @@ void core_metrics(struct autoadmin *a, struct buf *out, uint64_t now)
 	metrics_print(rows, ARRAY_LEN(rows), out);
 	troubles_metrics(a, out);
 	links_metrics(a, out, relays_active(a));
+	if (lease_active(a))
+		tables_metrics_print(a, out);
 }

@@ -10,14 +10,21 @@
 #include "canary.h"
 #include "check.h"
 #include "daemon/daemon.h"
+#include "daemon/host_watch.h"
+#include "home/canaries.h"
 #include "os/reaper.h"
 #include "page.h"
+#include "scrape.h"
 
 static struct daemon d = DAEMON_INIT;
 static struct regions regions;
 static struct canary canary;
-static struct scrape scrape;
-static struct page page = { .canary = &canary, .scrape = &scrape, .cluster = &d.cluster };
+static struct scrape scrape = { &canary, &d.cluster };
+static struct page page = {
+	.canary = &canary,
+	.cluster = &d.cluster,
+	.metrics = { .loop = &d.loop, .collect = scrape_all, .arg = &scrape },
+};
 static struct http_server *server;
 static uv_timer_t timer;
 
@@ -123,20 +130,34 @@ static int open_page(void)
 	return server != NULL ? 0 : DDB_EXIT_USAGE;
 }
 
+static struct net *answer_exporter(void)
+{
+	char *addr = canaries_addr(d.home, o.zone);
+	struct net *net = host_watch_answer(&d.loop, d.home, &d.cluster, addr);
+
+	net_on_metrics(net, scrape_own, &canary);
+	free(addr);
+	return net;
+}
+
 static int serve(void)
 {
 	int code = open_page();
+	struct net *net;
 
 	if (code == 0)
 		code = canary_start(&canary, &o);
 	if (code != 0)
 		return code;
-	scrape_start(&scrape, &canary, &d.cluster);
+	net = answer_exporter();
 	page_refresh(&page, clock_wall_us() / 1000000, true);
 	uv_timer_init(&d.loop, &timer);
 	uv_timer_start(&timer, on_tick, 1000, 1000);
 	daemon_ready(&d);
-	return daemon_run(&d, drain, NULL);
+	code = daemon_run(&d, drain, NULL);
+	metrics_page_fini(&page.metrics);
+	net_free(net);
+	return code;
 }
 
 int main(int argc, char **argv)
@@ -155,7 +176,6 @@ int main(int argc, char **argv)
 		read_regions();
 		code = serve();
 		canary_stop(&canary);
-		scrape_stop(&scrape);
 		canary_fini(&canary);
 		regions_fini(&regions);
 		http_free(server);

@@ -132,8 +132,8 @@ void page_answer(struct http_req *req, void *arg)
 		v = view_new(p);
 		put_json(v, &out);
 	} else if (bytes_eq(m->path, BYTES_LIT("/metrics"))) {
-		type = "text/plain; version=0.0.4";
-		scrape_read(p->scrape, &out);
+		metrics_page_answer(&p->metrics, req);
+		return;
 	} else {
 		status = 404;
 	}

@@ -6,16 +6,15 @@
 #ifndef CANARY_PAGE_H
 #define CANARY_PAGE_H
 
+#include "calls/metrics_page.h"
 #include "canary.h"
-#include "http/http.h"
-#include "scrape.h"
 #include "summary.h"
 
 #define PAGE_NOW_SECONDS 10
 
 struct page {
 	struct canary *canary;
-	struct scrape *scrape;
+	struct metrics_page metrics;
 	const struct cluster *cluster;
 	struct summary summary; /* as in the files */
 	uint64_t read_at;       /* seconds since 1970 */

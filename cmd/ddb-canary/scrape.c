@@ -3,12 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/metrics.h"
 #include "calls/metrics_merge.h"
+#include "calls/metrics_page.h"
 
-#define EVERY_US 5000000u
-#define WAIT_MS 1000
 #define LABELS_BYTES (2 * CLUSTER_NAME_MAX + 16)
 
 static const char *const verdicts[TALLY_VERDICTS] = { "ok", "failed", "wrong", "refused" };
@@ -74,14 +72,16 @@ static void put_region_metrics(struct canary *c, struct buf *out)
 	put_lags(c, out);
 }
 
-static void put_own(struct canary *c, struct buf *out)
+void scrape_own(void *canary, struct buf *out, struct process_state *state)
 {
+	struct canary *c = canary;
 	struct metrics_count n[TALLY_OPS][TALLY_VERDICTS], wrong = { 0 };
 	struct metrics_gauge succeeded = { 0 };
 	struct metrics_row row[TALLY_OPS * TALLY_VERDICTS + 2];
 	char labels[TALLY_OPS][TALLY_VERDICTS][64];
 	size_t rows = 0;
 
+	(void)state;
 	pthread_mutex_lock(&c->lock);
 	for (int op = 0; op < TALLY_OPS; op++) {
 		for (int v = 0; v < TALLY_VERDICTS; v++) {
@@ -102,62 +102,25 @@ static void put_own(struct canary *c, struct buf *out)
 	metrics_print(row, rows, out);
 	if (c->regions > 1)
 		put_region_metrics(c, out);
-	metrics_print_process(out);
 }
 
-static void scrape_all(struct scrape *g)
+void scrape_all(void *scrape, struct buf *out)
 {
-	struct metrics_merge *all = metrics_merge_new();
-	struct buf own = { 0 }, text = { 0 }, old;
+	const struct scrape *g = scrape;
+	struct metrics_merge *all = metrics_merge_new("instance");
+	struct buf own = { 0 };
 	char name[AVAILABILITY_NAME_BYTES + 8];
 	struct cluster now = { 0 };
 	bool follows = g->cluster->hosts_n > 0 && cluster_load(g->canary->o.home, &now) == 0;
 	size_t n;
 
-	metrics_merge_ask(all, g->canary->o.home, follows ? &now : g->cluster, WAIT_MS, &n);
+	metrics_merge_ask(all, g->canary->o.home, follows ? &now : g->cluster, METRICS_PAGE_WAIT_MS, &n);
 	cluster_fini(&now);
-	put_own(g->canary, &own);
+	scrape_own(g->canary, &own, NULL);
+	metrics_print_process(&own);
 	snprintf(name, sizeof name, "canary-%s", g->canary->o.zone);
 	metrics_merge_add(all, name, buf_view(&own));
-	metrics_merge_print(all, &text);
-	pthread_mutex_lock(&g->lock);
-	old = g->text;
-	g->text = text;
-	pthread_mutex_unlock(&g->lock);
-	buf_fini(&old);
+	metrics_merge_print(all, out);
 	buf_fini(&own);
 	metrics_merge_free(all);
-}
-
-static void *scrape_loop(void *arg)
-{
-	struct scrape *g = arg;
-
-	do {
-		scrape_all(g);
-	} while (canary_wait(g->canary, clock_us() + EVERY_US));
-	return NULL;
-}
-
-void scrape_start(struct scrape *g, struct canary *c, const struct cluster *cluster)
-{
-	*g = (struct scrape){ .canary = c, .cluster = cluster };
-	pthread_mutex_init(&g->lock, NULL);
-	g->started = pthread_create(&g->id, NULL, scrape_loop, g) == 0;
-}
-
-void scrape_stop(struct scrape *g)
-{
-	if (!g->started)
-		return;
-	pthread_join(g->id, NULL);
-	buf_fini(&g->text);
-	pthread_mutex_destroy(&g->lock);
-}
-
-void scrape_read(struct scrape *g, struct buf *out)
-{
-	pthread_mutex_lock(&g->lock);
-	buf_bytes(out, buf_view(&g->text));
-	pthread_mutex_unlock(&g->lock);
 }

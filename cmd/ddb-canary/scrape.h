@@ -1,24 +1,17 @@
-/*
- * scrape: collects the metrics of all processes of the cluster, and the canary's own, for /metrics.
- * A thread scrapes every few seconds, so the cost to the cluster does not depend on the number of readers.
- */
+/* scrape: the canary's own metrics, for ddb-exporter, and those of the whole cluster, for the canary's /metrics. */
 #ifndef CANARY_SCRAPE_H
 #define CANARY_SCRAPE_H
 
 #include "canary.h"
 #include "home/cluster.h"
+#include "proto/process_state.h"
 
 struct scrape {
 	struct canary *canary;
 	const struct cluster *cluster;
-	pthread_t id;
-	bool started;
-	pthread_mutex_t lock;
-	struct buf text; /* as Prometheus reads it */
 };
 
-void scrape_start(struct scrape *g, struct canary *c, const struct cluster *cluster); /* the canary has been started */
-void scrape_stop(struct scrape *g);                                                   /* the canary has been stopped */
-void scrape_read(struct scrape *g, struct buf *out);
+void scrape_own(void *canary, struct buf *out, struct process_state *state); /* for net_on_metrics */
+void scrape_all(void *scrape, struct buf *out);                              /* for struct metrics_page */
 
 #endif

@@ -18,7 +18,8 @@
 /*
  * The order of a deployment: metadata first, the router last.  Any order works, but this one fails the fewest requests.
  */
-static const char *const order[] = { "hostd", "memds", "autoadmin", "gac", "archive", "node-", "relay", "router" };
+static const char *const order[] = { "exporter", "hostd", "memds", "autoadmin", "gac",
+	                             "archive",  "node-", "relay", "router" };
 
 static size_t rank_of(const char *name)
 {

@@ -6,7 +6,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "calls/rpc_fanout.h"
 
 #define FAMILIES_MAX 4096
 #define UP "# HELP ddb_up 1: the process answers\n# TYPE ddb_up gauge\nddb_up "
@@ -17,13 +16,17 @@ struct family {
 };
 
 struct metrics_merge {
+	const char *label;
 	struct family *families;
 	size_t n;
 };
 
-struct metrics_merge *metrics_merge_new(void)
+struct metrics_merge *metrics_merge_new(const char *label)
 {
-	return mem_new(sizeof(struct metrics_merge));
+	struct metrics_merge *c = mem_new(sizeof *c);
+
+	c->label = label;
+	return c;
 }
 
 void metrics_merge_free(struct metrics_merge *c)
@@ -66,14 +69,14 @@ static struct family *family(struct metrics_merge *c, struct bytes name, bool *i
 }
 
 /* name{labels} value, or name value */
-static void put_sample(struct buf *b, struct bytes line, const char *instance)
+static void put_sample(struct buf *b, struct bytes line, const char *label, const char *process)
 {
 	size_t i = 0;
 
 	while (i < line.n && line.p[i] != '{' && line.p[i] != ' ')
 		i++;
 	buf_bytes(b, (struct bytes){ line.p, i });
-	buf_fmt(b, "{instance=\"%s\"", instance);
+	buf_fmt(b, "{%s=\"%s\"", label, process);
 	if (i < line.n && line.p[i] == '{') {
 		i++;
 		buf_str(b, i < line.n && line.p[i] != '}' ? "," : "");
@@ -84,7 +87,7 @@ static void put_sample(struct buf *b, struct bytes line, const char *instance)
 	buf_str(b, "\n");
 }
 
-void metrics_merge_add(struct metrics_merge *c, const char *instance, struct bytes text)
+void metrics_merge_add(struct metrics_merge *c, const char *process, struct bytes text)
 {
 	struct family *f = NULL;
 	bool is_new = false;
@@ -97,7 +100,7 @@ void metrics_merge_add(struct metrics_merge *c, const char *instance, struct byt
 		if (f == NULL || line.n == 0)
 			continue;
 		if (line.p[0] != '#') {
-			put_sample(&f->samples, line, instance);
+			put_sample(&f->samples, line, c->label, process);
 		} else if (is_new && name.n > 0) {
 			buf_bytes(&f->head, line);
 			buf_str(&f->head, "\n");
@@ -113,6 +116,19 @@ void metrics_merge_print(const struct metrics_merge *c, struct buf *out)
 	}
 }
 
+void metrics_merge_answers(struct metrics_merge *c, const struct rpc_fanout *asks, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		struct msg_metrics_text m;
+
+		if (asks[i].answered && asks[i].answer_type == MSG_metrics_text &&
+		    msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION))
+			metrics_merge_add(c, asks[i].name, m.text);
+	}
+	for (size_t i = 0; i < n; i++)
+		metrics_merge_add(c, asks[i].name, asks[i].answered ? BYTES_LIT(UP "1") : BYTES_LIT(UP "0"));
+}
+
 size_t metrics_merge_ask(struct metrics_merge *c, const char *home, const struct cluster *cluster, unsigned wait_ms,
                          size_t *all)
 {
@@ -120,20 +136,13 @@ size_t metrics_merge_ask(struct metrics_merge *c, const char *home, const struct
 	size_t answered = 0;
 
 	rpc_fanout_all(home, cluster, asks, *all, wait_ms);
-	for (size_t i = 0; i < *all; i++) {
-		struct msg_metrics_text m;
-
-		if (asks[i].answered && asks[i].answer_type == MSG_metrics_text &&
-		    msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION)) {
-			metrics_merge_add(c, asks[i].name, m.text);
-			answered++;
-		}
-	}
-	for (size_t i = 0; answered > 0 && i < *all; i++) {
-		metrics_merge_add(c, asks[i].name, asks[i].answered ? BYTES_LIT(UP "1") : BYTES_LIT(UP "0"));
+	for (size_t i = 0; i < *all; i++)
+		answered += asks[i].answered;
+	if (answered > 0)
+		metrics_merge_answers(c, asks, *all);
+	for (size_t i = 0; answered > 0 && i < *all; i++)
 		if (!asks[i].answered)
 			log_warn("%s does not answer", asks[i].name);
-	}
 	rpc_fanout_free(asks, *all);
 	return answered;
 }

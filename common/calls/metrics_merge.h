@@ -6,18 +6,20 @@
 #define COMMON_CALLS_METRICS_MERGE_H
 
 #include "base/bytes.h"
-#include "home/cluster.h"
+#include "calls/rpc_fanout.h"
 
 struct metrics_merge;
 
-struct metrics_merge *metrics_merge_new(void);
+struct metrics_merge *metrics_merge_new(const char *label); /* the name of that label; not copied */
 void metrics_merge_free(struct metrics_merge *c);
 
 /*
  * text: as metrics_print makes it.  A family of metrics begins with "# HELP"; samples before the first family are left
  * out.
  */
-void metrics_merge_add(struct metrics_merge *c, const char *instance, struct bytes text);
+void metrics_merge_add(struct metrics_merge *c, const char *process, struct bytes text);
+/* Add the answers to MSG_metrics, and ddb_up for each process that was asked. */
+void metrics_merge_answers(struct metrics_merge *c, const struct rpc_fanout *asks, size_t n);
 /*
  * Fetch the metrics of all processes of a cluster.  Blocks until all have answered, or for wait_ms.  Unless none has
  * answered, those that have not are logged, and shown in ddb_up.  Returns how many answered; *all gets how many were

@@ -39,6 +39,11 @@ void canaries_leave(const char *home, const char *zone)
 	free(path);
 }
 
+char *canaries_addr(const char *home, const char *zone)
+{
+	return mem_fmt("unix:%s/run/canary.%s", home, zone);
+}
+
 static bool read_one(const char *home, const char *zone, struct canaries_one *out)
 {
 	char *path = path_of_zone(home, zone);
@@ -73,7 +78,7 @@ void canaries_read(const char *home, uint64_t now, struct canaries *out)
 	while (d != NULL && (e = readdir(d)) != NULL) {
 		struct canaries_one c;
 
-		if (strncmp(e->d_name, PREFIX, strlen(PREFIX)) != 0 ||
+		if (strncmp(e->d_name, PREFIX, strlen(PREFIX)) != 0 || file_has_ending(e->d_name, ".new") ||
 		    !read_one(home, e->d_name + strlen(PREFIX), &c) || c.at + FRESH_S < now)
 			continue;
 		MEM_PUSH(out->v, out->n, c);

@@ -15,6 +15,7 @@
 #include "home/availability.h"
 
 #define CANARIES_WHY_BYTES 200
+#define CANARIES_ALSO_SILENT 0 /* as `now`: also the canaries that hang, or were killed */
 
 struct canaries_one {
 	char zone[AVAILABILITY_NAME_BYTES];
@@ -29,6 +30,7 @@ struct canaries { /* all running canaries */
 
 void canaries_note(const char *home, const struct canaries_one *c); /* write a canary's file; logs a failure */
 void canaries_leave(const char *home, const char *zone);
+char *canaries_addr(const char *home, const char *zone); /* where a canary answers MSG_metrics; to be freed */
 
 /*
  * Read the canaries that have written their file in the last seconds before `now` (seconds since 1970).  Free *out with

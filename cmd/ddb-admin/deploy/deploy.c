@@ -13,6 +13,7 @@
 #include "admin/handover_socket.h"
 #include "admin/programs.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
@@ -124,6 +125,21 @@ static bool can_decrypt(const struct job *j)
 	log_err("%s is encrypted, and the programs in %s cannot read encrypted files, so nothing was changed", j->home,
 	        j->dir);
 	return false;
+}
+
+static bool can_export(const struct job *j)
+{
+	struct children all;
+	bool ok;
+
+	children_list(j->supervisor, &all);
+	ok = children_find(&all, "exporter") == NULL || file_exists(j->dir, "ddb-exporter");
+	children_fini(&all);
+	if (!ok)
+		log_err("%s has no ddb-exporter, so nothing was changed; first restart this host without the setting "
+		        "metrics-listen",
+		        j->dir);
+	return ok;
 }
 
 /* Without this check the other processes would be replaced, and rolled back when the node's turn has timed out. */
@@ -308,8 +324,9 @@ static int replace_all(struct job *j)
 
 	children_list(j->supervisor, &all);
 	while (code == 0 && programs_other(j->home, j->dir, &all, &broken)) {
-		/* A relay whose last peer was removed is not broken.  It gets the programs for its next start. */
-		if (strcmp(broken.name, "relay") == 0 && j->cluster.peers_n == 0)
+		/* These two may no longer be wanted.  They get the programs for their next start. */
+		if ((strcmp(broken.name, "relay") == 0 && j->cluster.peers_n == 0) ||
+		    strcmp(broken.name, "exporter") == 0)
 			code = programs_set(j->home, broken.name, j->dir) == 0 ? 0 : DDB_EXIT_IO;
 		else
 			code = replace(j, &broken);
@@ -435,7 +452,7 @@ static int run(struct job *j)
 		        j->dir);
 		return DDB_EXIT_USAGE;
 	}
-	if (!can_decrypt(j) || !can_run(j) || !can_share_port(j) ||
+	if (!can_decrypt(j) || !can_run(j) || !can_share_port(j) || !can_export(j) ||
 	    (!j->force && !deploy_supervisor_check(j->home, j->dir)))
 		return DDB_EXIT_USAGE;
 	if (!may_stop_nodes(j))

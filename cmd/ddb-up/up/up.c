@@ -358,6 +358,7 @@ static void add_children(struct up *u)
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
 		if (here_has_addr(u->home, u->cluster.nodes[i].addr))
 			up_add_node(u, u->cluster.nodes[i].name);
+	up_exporter_add(u);
 }
 
 static int run_children(struct up *u)

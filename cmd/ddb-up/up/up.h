@@ -14,7 +14,7 @@
 #include "home/home_seed.h"
 #include "net/port_share.h"
 
-#define UP_CHILDREN_MAX (7 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
+#define UP_CHILDREN_MAX (8 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
 #define UP_WAIT_MS 60000 /* the limit of a start without --wait */
 #define UP_RESTART_MS 20 /* the first delay before a dead child is restarted; it doubles each time */
 #define UP_RESTART_MS_MAX 5000
@@ -230,6 +230,10 @@ void up_leftovers_await(const char *home);
 bool up_leftovers_have_ended(const char *home, uint64_t limit_ms);
 int up_leftovers_lock(const char *home); /* the descriptor that daemons inherit, or -1 */
 void up_leftovers_unlock(int fd);        /* when all of them have ended */
+
+/* --- up_exporter.c */
+
+void up_exporter_add(struct up *u); /* if the settings ask for one */
 
 /* --- up_routers.c */
 

@@ -55,7 +55,8 @@ static bool has_quorum_of_zones(const struct up *u, bool (*is_absent)(const stru
 
 static bool is_dispensable(const struct up_child *c)
 {
-	return c->phase == UP_NODE || c->phase == UP_ARCHIVE || c->phase == UP_RELAY || c->control == UP_CONTROL_GAC;
+	return c->phase == UP_NODE || c->phase == UP_ARCHIVE || c->phase == UP_RELAY || c->control == UP_CONTROL_GAC ||
+	       strcmp(c->name, "exporter") == 0;
 }
 
 /* A home that has never served has no clients to lose, and its user expects the whole cluster. */

@@ -14,7 +14,7 @@ static const char *text_of(struct buf *b)
 
 TEST(labels)
 {
-	struct metrics_merge *c = metrics_merge_new();
+	struct metrics_merge *c = metrics_merge_new("instance");
 	struct buf b = { 0 };
 
 	metrics_merge_add(c, "x", BYTES_LIT("# HELP a_total about a\n# TYPE a_total counter\na_total 1\na_total{op=\"G\"} 2\na_total{} 3\n"));
@@ -27,7 +27,7 @@ TEST(labels)
 
 TEST(families_once)
 {
-	struct metrics_merge *c = metrics_merge_new();
+	struct metrics_merge *c = metrics_merge_new("instance");
 	struct buf b = { 0 };
 
 	metrics_merge_add(c, "x", BYTES_LIT("# HELP h time\n# TYPE h histogram\nh_bucket{le=\"1\"} 1\nh_sum 1\n# HELP g now\n# TYPE g gauge\ng 1\n"));
@@ -45,7 +45,7 @@ TEST(strange_texts)
 	static const char *const texts[] = { "", "\n", "x 1\n", "# HELP", "# HELP \n", "# HELP a\n{", "# HELP a b\na{", "# TYPE a\n a" };
 
 	for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-		struct metrics_merge *c = metrics_merge_new();
+		struct metrics_merge *c = metrics_merge_new("instance");
 		struct buf b = { 0 };
 
 		metrics_merge_add(c, "x", bytes_str(texts[i]));
