@@ -149,21 +149,6 @@ beside_stranger() { # COMMAND...
 	assert_output --partial 'runs in another PID namespace'
 }
 
-@test "down: another user is told to run it as the owner" {
-	need_root
-	cluster_start --replicas 1
-	install "$DDB_ROOT"/bin/ddb{,-up} .
-	chmod 755 .
-	local path down=(setpriv --reuid 8000 --regid 8000 --clear-groups ./ddb down)
-	for path in home home/ddb.pid; do
-		run -2 "${down[@]}"
-		assert_output --partial 'Permission denied, so it is unknown whether its cluster runs'
-		chmod a+rX $path
-	done
-	run -2 "${down[@]}"
-	assert_output --partial 'run this command as its user'
-}
-
 @test "down: it fails while daemons run whose ddb.pid is gone, or that were started by hand" {
 	cluster_start --replicas 1
 	mv home/ddb.pid away

@@ -518,17 +518,6 @@ print(struct.pack("<QBQQ", stamp, 0, version + 1, 1).hex())' <home/settings.d/do
 }
 
 # bats test_tags=long
-@test "on: root is refused in the home of another user, whose daemons could not read its files" {
-	need_root
-	cluster_start --replicas 1
-	chown 8000 home/cluster
-	run -2 ddb encrypt on --key-file key
-	assert_output --partial 'belongs to uid 8000'
-	assert_equal "$(stat -c %u home/cluster) $(head -n 1 home/cluster)" '8000 format 1'
-	assert [ ! -e home/encryption ]
-}
-
-# bats test_tags=long
 @test "regions: all of a home share the keys, also one that is stopped or added later" {
 	local old
 	old=$(id_of key)

@@ -14,6 +14,7 @@
 #include "data/table.h"
 #include "format/object.h"
 #include "import/import.h"
+#include "os/privilege.h"
 #include "restore/restore.h"
 #include "timeline/timeline.h"
 
@@ -32,10 +33,12 @@ struct import_args {
 static bool read_definition(const char *path, struct item_build *b)
 {
 	bool standard = strcmp(path, "-") == 0, fine = false;
+	struct privilege turn = privilege_for_file(path);
 	FILE *f = standard ? stdin : fopen(path, "re");
 	struct buf text, why = { 0 };
 	uint8_t *room;
 
+	privilege_end(&turn);
 	buf_init(&text, DEFINITION_BYTES_MAX);
 	while (f != NULL && !feof(f) && !ferror(f) && (room = buf_room(&text, 4096)) != NULL)
 		text.n += fread(room, 1, 4096, f);

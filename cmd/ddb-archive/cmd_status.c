@@ -13,6 +13,7 @@
 #include "data/table.h"
 #include "format/access_object.h"
 #include "format/inventory.h"
+#include "os/privilege.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
 #include "timeline/timeline.h"
@@ -195,7 +196,7 @@ static int write_metrics(const struct status *s, const char *path)
 	put_command_metric(&s->a, &out, "ddb_archive_last_success_seconds",
 	                   "when the command last ended with 0, since 1970", true);
 	put_command_metric(&s->a, &out, "ddb_archive_last_exit_code", "how the command last ended", false);
-	code = file_replace(path, buf_view(&out), 0) == 0 ? 0 : DDB_EXIT_IO;
+	code = privilege_replace(path, buf_view(&out), 0) == 0 ? 0 : DDB_EXIT_IO;
 	buf_fini(&out);
 	return code;
 }

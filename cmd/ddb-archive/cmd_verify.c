@@ -13,6 +13,7 @@
 #include "format/access_object.h"
 #include "format/clusters.h"
 #include "format/predecessor.h"
+#include "os/privilege.h"
 #include "run/cron.h"
 #include "run/sentinel.h"
 #include "timeline/succession.h"
@@ -34,7 +35,7 @@ static void load_state(struct state *s)
 {
 	struct buf text = { 0 };
 
-	if (file_read(s->path, &text) == 0) {
+	if (privilege_read(s->path, &text) == 0) {
 		buf_u8(&text, 0);
 		if (sscanf((const char *)text.p, "turn %" SCNu64 "\nfrom %1024s", &s->turn, s->from) < 1)
 			log_warn("%s is malformed, so everything is verified", s->path);
@@ -48,7 +49,7 @@ static int save_state(const struct state *s)
 	int rc;
 
 	buf_fmt(&text, "turn %" PRIu64 "\nfrom %s\n", s->turn, s->from);
-	rc = file_replace(s->path, buf_view(&text), 0);
+	rc = privilege_replace(s->path, buf_view(&text), 0);
 	buf_fini(&text);
 	return rc == 0 ? 0 : DDB_EXIT_IO;
 }

@@ -15,6 +15,7 @@
 #include "join.h"
 #include "leftovers.h"
 #include "notices.h"
+#include "os/privilege.h"
 #include "os/resources.h"
 #include "rescue/rescue.h"
 #include "settings/copy/settings_follow.h"
@@ -169,7 +170,7 @@ int main(int argc, char **argv)
 	if (check != NULL)
 		return check_files(check, check_rate);
 	if (rescue && d.home_wanted != NULL)
-		return rescue_run(d.home_wanted);
+		return privilege_become_owner(d.home_wanted) ? rescue_run(d.home_wanted) : DDB_EXIT_USAGE;
 	if (name == NULL)
 		opt_fail(&usage, "--node is missing");
 	node.service.vector_kernel = vector_kernel_find(kernel);

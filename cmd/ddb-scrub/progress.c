@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "finding.h"
+#include "os/privilege.h"
 
 #define PART_BYTES (64u << 10)
 
@@ -89,7 +90,7 @@ int progress_end(struct scrub *s, uint64_t interval, const char *metrics, int co
 		gauge(&text, "ddb_scrub_finish_seconds", "when this pass will have ended, since 1970; 0: unknown",
 		      (double)pace_finish(&r.pace, now) / 1000);
 		gauge(&text, "ddb_scrub_open_findings", "findings that are not resolved", r.findings);
-		ok |= file_replace(metrics, buf_view(&text), 0);
+		ok |= privilege_replace(metrics, buf_view(&text), 0);
 	}
 	buf_fini(&text);
 	free(last);

@@ -63,9 +63,7 @@ static char *default_path(const struct trigger *t, const char *dir, const char *
 /* The home that a client would use without a profile, for our region; NULL if there is no cluster.  To be freed. */
 static char *find_home(const struct trigger *t)
 {
-	const char *named = t->o->where.home, *user = profile_env("HOME");
-	bool is_known = named != NULL || profile_env("DDB_HOME") != NULL || (user != NULL && user[0] == '/');
-	char *first = is_known ? home_find(named) : NULL, *home = NULL;
+	char *first = home_path(t->o->where.home), *home = NULL;
 
 	if (first != NULL && home_exists(first)) {
 		home = home_region_of(first, client_region(t->source.client));
@@ -182,7 +180,7 @@ static bool skip_to_latest(struct trigger *t, struct shard *x, uint64_t now_s)
 	}
 	if (!source_begin(&t->source, t->shards.arn, x, (now_s - CLOCK_MARGIN_S) * 1000))
 		return false;
-	for (unsigned empty = 0; empty < START_PAGES; empty = p->n > 0 || p->skipped ? 0 : empty + 1) {
+	for (unsigned empty = 0; empty<START_PAGES; empty = p->n> 0 || p->skipped ? 0 : empty + 1) {
 		size_t old = 0;
 
 		if (!source_read(&t->source, t->shards.arn, x))

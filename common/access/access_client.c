@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "os/entropy.h"
+#include "os/privilege.h"
 
 #define PAGES_MAX 1000 /* of one reading; ACCESS_BYTES_MAX needs far fewer */
 #define CHANGE_TRIES_MAX 5
@@ -51,14 +52,14 @@ enum result access_client_read(struct rpc *l, const struct cluster *c, uint64_t 
 
 struct bytes access_client_own_name(char out[ACCESS_BY_MAX + 1])
 {
-	const struct passwd *user = getpwuid(getuid());
+	const struct passwd *user = getpwuid(privilege_caller());
 	char host[HOST_NAME_MAX + 1] = "";
 
 	gethostname(host, sizeof host - 1);
 	if (user != NULL)
 		snprintf(out, ACCESS_BY_MAX + 1, "%s@%s", user->pw_name, host);
 	else
-		snprintf(out, ACCESS_BY_MAX + 1, "%u@%.200s", getuid(), host);
+		snprintf(out, ACCESS_BY_MAX + 1, "%u@%.200s", privilege_caller(), host);
 	for (char *p = out; *p != '\0'; p++)
 		if (*p < ' ' || *p > '~')
 			*p = '?';

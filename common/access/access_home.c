@@ -1,7 +1,6 @@
 #include "access/access_home.h"
 
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/exit.h"
@@ -34,15 +33,8 @@ static bool share_seal(const char *home)
 static int create_seal(const char *home, const struct cluster *c)
 {
 	char why[ACCESS_WHY_MAX];
-	struct stat st;
-	int created;
+	int created = share_seal(home) ? 1 : access_seal_create(home, why);
 
-	/* The routers could not read a file that `sudo ddb` has made. */
-	if (stat(home, &st) == 0 && st.st_uid != geteuid() && geteuid() == 0) {
-		log_err("%s belongs to uid %u; run this command as that user", home, (unsigned)st.st_uid);
-		return DDB_EXIT_USAGE;
-	}
-	created = share_seal(home) ? 1 : access_seal_create(home, why);
 	if (created < 0) {
 		log_err("%s", why);
 		return DDB_EXIT_IO;

@@ -23,16 +23,11 @@ static void close_quietly(int fd)
 	errno = saved;
 }
 
-/* A command that root runs must not leave a file to which the cluster's own user cannot append. */
 static int open_file(int dir, const char *name, struct stat *st)
 {
-	const int flags = O_RDWR | O_APPEND | O_CLOEXEC | O_NOFOLLOW;
-	int fd = openat(dir, name, flags | O_CREAT | O_EXCL, 0600);
-	bool gives_away = fd >= 0 && geteuid() == 0 && fstat(dir, st) == 0 && st->st_uid != 0;
+	int fd = openat(dir, name, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 
-	if (fd < 0 && errno == EEXIST)
-		fd = openat(dir, name, flags | O_CREAT, 0600);
-	if (fd >= 0 && (!gives_away || fchown(fd, st->st_uid, st->st_gid) == 0) && fstat(fd, st) == 0)
+	if (fd >= 0 && fstat(fd, st) == 0)
 		return fd;
 	close_quietly(fd);
 	return -1;

@@ -11,10 +11,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "crypto/sealed_file.h"
 #include "os/file_watch.h"
+#include "os/privilege.h"
 #include "os/secret.h"
 
 struct cred {
@@ -202,6 +204,19 @@ out:
 	return rc;
 }
 
+/* Root reads the keys of a home as its owner, who may have made the file a link. */
+static int read_as_owner(struct cred *c, char *error)
+{
+	char *copy = mem_str(c->path);
+	const char *dir = dirname(copy);
+	struct privilege turn = privilege_as_owner(file_exists(dir, "cluster") ? dir : NULL);
+	int rc = read_file(c, error);
+
+	privilege_end(&turn);
+	free(copy);
+	return rc;
+}
+
 static int decrypt(struct cred *c, char *error)
 {
 	struct buf why = { 0 };
@@ -232,7 +247,7 @@ struct cred *cred_open(const char *path, bool own, char *error)
 	c->own = own;
 	file_watch_has_changed(&c->watch, path);
 	buf_init(&c->text, CRED_FILE_BYTES_MAX + 4096);
-	if (read_file(c, error) != 0 || decrypt(c, error) != 0 || parse(c, error) != 0) {
+	if (read_as_owner(c, error) != 0 || decrypt(c, error) != 0 || parse(c, error) != 0) {
 		cred_free(c);
 		return NULL;
 	}

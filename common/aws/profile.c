@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "crypto/sealed_file.h"
@@ -152,10 +153,31 @@ const char *profile_name(const char *given)
 	return given != NULL ? given : profile_named() != NULL ? profile_named() : "default";
 }
 
+/* Root that acts as the owner of a home keeps its own ~/.aws, if it has one. */
+static const char *user_dir(void)
+{
+	const char *dir = privilege_caller_dir();
+	struct privilege turn = privilege_for_file(dir);
+	bool has = dir != NULL && file_exists(dir, ".aws");
+
+	privilege_end(&turn);
+	return has ? dir : profile_env("HOME");
+}
+
+struct privilege profile_turn(void)
+{
+	char *config = profile_path(PROFILE_CONFIG), *credentials = profile_path(PROFILE_CREDENTIALS);
+	bool is_roots = privilege_is_callers(config) && privilege_is_callers(credentials);
+
+	free(config);
+	free(credentials);
+	return is_roots ? privilege_as_caller() : (struct privilege){ 0 };
+}
+
 char *profile_path(enum profile_file file)
 {
 	const char *path = profile_env(file == PROFILE_CONFIG ? "AWS_CONFIG_FILE" : "AWS_SHARED_CREDENTIALS_FILE"),
-		   *home = profile_env("HOME");
+		   *home = user_dir();
 
 	if (path != NULL)
 		return home != NULL && strncmp(path, "~/", 2) == 0 ? mem_fmt("%s%s", home, path + 1) : mem_str(path);
@@ -165,11 +187,13 @@ char *profile_path(enum profile_file file)
 int profile_read_why(enum profile_file file, struct buf *text, struct buf *why)
 {
 	char *path = profile_path(file);
+	struct privilege turn = privilege_for_file(path);
 	int found, error;
 
 	buf_init(text, PROFILE_FILE_BYTES_MAX);
 	found = path != NULL ? sealed_file_read(path, text, why) : 0;
 	error = path != NULL ? errno : ENOENT;
+	privilege_end(&turn);
 	free(path);
 	if (found == 1)
 		text_decode(text);

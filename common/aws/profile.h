@@ -16,6 +16,7 @@
 #define COMMON_AWS_PROFILE_H
 
 #include "base/bytes.h"
+#include "os/privilege.h"
 
 #define PROFILE_FILE_BYTES_MAX ((size_t)1 << 20)
 #define PROFILE_CHAIN_MAX 8 /* roles, each of which is assumed with the key of the next */
@@ -27,6 +28,7 @@ const char *profile_named(void);             /* AWS_PROFILE, else AWS_DEFAULT_PR
 const char *profile_name(const char *given); /* given, else profile_named, else "default" */
 /* AWS_SHARED_CREDENTIALS_FILE or AWS_CONFIG_FILE, else the file in ~/.aws; to be freed.  NULL without HOME. */
 char *profile_path(enum profile_file file);
+struct privilege profile_turn(void); /* for a command or a file that a profile names: as root, if only root chose it */
 /* Read the file, which may be encrypted, into text.  The caller frees that with text_forget.  0, or -1 with errno. */
 int profile_read(enum profile_file file, struct buf *text);
 int profile_read_why(enum profile_file file, struct buf *text, struct buf *why); /* why names the file and the cause */

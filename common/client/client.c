@@ -312,8 +312,8 @@ static char *stopped_home(const struct client *c)
 
 	if (c->place.home != NULL)
 		home = mem_str(c->place.home);
-	else if (getenv("DDB_HOME") != NULL && strcmp(c->place.at[c->service].host, "127.0.0.1") == 0)
-		home = home_find(NULL);
+	else if (home_named(NULL) != NULL && strcmp(c->place.at[c->service].host, "127.0.0.1") == 0)
+		home = home_path(NULL);
 	if (home != NULL && !home_running(home, &pid) && home_exists(home))
 		return home;
 	free(home);

@@ -64,11 +64,9 @@ static int use_profile_url(struct find *f, enum service service, const char *url
 /* DDB_HOME, or ~/.ddb if there is a cluster in it; else NULL.  To be freed. */
 static char *usual_home(const struct find *f)
 {
-	const char *user = profile_env("HOME");
-	bool named = profile_env("DDB_HOME") != NULL;
-	char *home = !f->o.named_only && (named || (user != NULL && user[0] == '/')) ? home_find(NULL) : NULL;
+	char *home = !f->o.named_only ? home_path(NULL) : NULL;
 
-	if (home == NULL || named || home_exists(home))
+	if (home == NULL || home_named(NULL) != NULL || home_exists(home))
 		return home;
 	free(home);
 	return NULL;
@@ -117,7 +115,7 @@ static int use_home(struct find *f, const char *first)
 
 static int use_named_home(struct find *f, const char *wanted)
 {
-	char *home = home_find(wanted);
+	char *home = home_choose(wanted);
 	int code = home != NULL ? use_home(f, home) : DDB_EXIT_USAGE;
 
 	free(home);
@@ -222,7 +220,7 @@ static int use_aws(struct find *f)
  */
 static int use_variable(struct find *f, const char *variable)
 {
-	const char *url = profile_env(variable), *home = profile_env("DDB_HOME");
+	const char *url = profile_env(variable), *home = home_named(NULL);
 	bool from_ddb_env = home != NULL && service_url_is_same(profile_env("AWS_ENDPOINT_URL"),
 	                                                        profile_env("AWS_ENDPOINT_URL_DYNAMODB"));
 	char *its = from_ddb_env && f->region != NULL ? home_region_of(home, f->region) : NULL;
@@ -254,8 +252,7 @@ static bool profile_comes_first(const struct find *f, const char *home, const ch
 {
 	if (home == NULL || f->o.profile != NULL)
 		return true;
-	return f->profile != NULL &&
-	       (client_find_is_router(home, url) ? may_have_key(f) : profile_env("DDB_HOME") == NULL);
+	return f->profile != NULL && (client_find_is_router(home, url) ? may_have_key(f) : home_named(NULL) == NULL);
 }
 
 /* Does the cluster give the configured region other tables than its own region? */
@@ -288,9 +285,9 @@ static int use_profile_or_home(struct find *f)
 			code = use_home_region(f, home);
 	} else if (home != NULL) { /* who has set DDB_HOME does not want AWS, even if there is no cluster in it */
 		f->way = BY_USUAL_HOME;
-		f->variable = profile_env("DDB_HOME") != NULL ? "DDB_HOME" : NULL;
+		f->variable = home_named(NULL) != NULL ? "DDB_HOME" : NULL;
 		code = use_home(f, home);
-	} else if (!f->o.named_only && (home = home_find(NULL)) == NULL) {
+	} else if (!f->o.named_only && (home = home_choose(NULL)) == NULL) {
 		code = DDB_EXIT_USAGE; /* without HOME it is unknown whether the user has a cluster */
 	} else {
 		code = use_aws(f);
@@ -404,7 +401,7 @@ static bool keeps_own_key(const struct find *f)
 	if (f->way != BY_VARIABLE)
 		return false;
 	own = cred_stored(NULL, unused);
-	root = home_cred(profile_env("DDB_HOME"), unused);
+	root = home_cred(home_named(NULL), unused);
 	keeps = own != NULL && (root == NULL || cred_find(root, cred_first(own)->id) == NULL);
 	cred_free(own);
 	cred_free(root);
@@ -448,7 +445,7 @@ static char *find_home_of_key(const struct find *f)
 	if (f->p->home != NULL && !keeps_own_key(f))
 		return mem_str(f->p->home);
 	if (f->o.home != NULL)
-		return home_find(f->o.home);
+		return home_choose(f->o.home);
 	/* A signature does not reveal the key, so it may be used for another server. */
 	home = !is_aws(f) && !has_named_key(f) ? usual_home(f) : NULL;
 	cred = home != NULL && home_exists(home) ? home_cred(home, unused) : NULL;
@@ -512,7 +509,7 @@ static int load_key(const struct find *f)
 
 static void check_guess(struct find *f, bool key_of_home)
 {
-	const char *named = profile_env("DDB_HOME"); /* as after `ddb env` */
+	const char *named = home_named(NULL); /* as after `ddb env` */
 
 	f->p->doubt = client_doubt_check(&(struct client_doubt){
 		.config = &f->config,

@@ -15,6 +15,7 @@
 #include "base/spawn.h"
 #include "base/text.h"
 #include "crypto/key_list.h"
+#include "os/privilege.h"
 #include "os/secret.h"
 
 #define SOURCE_BYTES_MAX (64u << 10)
@@ -53,12 +54,12 @@ bool host_keys_parse_source(struct bytes text, struct host_keys_source *s)
 }
 
 /* Whoever can write the file chooses a command that we run. */
-static bool may_run(const char *path, struct buf *why)
+static bool may_run(int fd, const char *path, struct buf *why)
 {
 	char reason[SECRET_WHY_MAX];
 	struct stat st;
 
-	if (stat(path, &st) != 0)
+	if (fstat(fd, &st) != 0)
 		buf_fmt(why, "%s: %s", path, strerror(errno));
 	else if (!secret_is_trusted(&st, reason))
 		buf_fmt(why, "%s names a command, which is not run: %s", path, reason);
@@ -71,19 +72,24 @@ int host_keys_read_source(const char *home, struct host_keys_source *out, struct
 {
 	char *path = mem_fmt("%s/" HOST_KEYS_FILE, home);
 	struct buf text = { .max = SOURCE_BYTES_MAX };
-	int rc = -1;
+	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = -1;
+	bool is_read = fd >= 0 && file_read_fd(fd, &text) == 0;
 
 	*out = (struct host_keys_source){ 0 };
-	if (file_read_text(path, &text) != 0) {
+	if (is_read)
+		text_decode(&text);
+	if (!is_read) {
 		if (errno == ENOENT)
 			rc = 0;
 		else
 			buf_fmt(why, "%s: %s", path, strerror(errno));
 	} else if (!host_keys_parse_source(buf_view(&text), out)) {
 		buf_fmt(why, "%s is malformed, or a newer ddb wrote it; ddb-encryption(7) shows its three lines", path);
-	} else if (out->command == NULL || may_run(path, why)) {
+	} else if (out->command == NULL || may_run(fd, path, why)) {
 		rc = 1;
 	}
+	if (fd >= 0)
+		close(fd);
 	if (rc != 1)
 		host_keys_source_fini(out);
 	buf_fini(&text);
@@ -139,8 +145,10 @@ static bool read_file(const char *path, struct buf *text, struct buf *why)
 
 static bool run_command(const char *command, struct buf *text, struct buf *why)
 {
-	bool ok = spawn_key_command(command, HOST_KEYS_COMMAND_MS_MAX, text, why) == 0;
+	char *whole = privilege_shell_command(command);
+	bool ok = spawn_key_command(whole, HOST_KEYS_COMMAND_MS_MAX, text, why) == 0;
 
+	free(whole);
 	text_decode(text);
 	return ok;
 }
@@ -193,8 +201,10 @@ static bool has_file(const char *dir, const char *name)
 /* The limit does not stop a dump that the kernel pipes to a program.  The filter leaves all memory out of that one. */
 void host_keys_forbid_core(void)
 {
+	struct privilege turn = privilege_as_caller();
 	int filter = open("/proc/self/coredump_filter", O_WRONLY | O_CLOEXEC);
 
+	privilege_end(&turn);
 	setrlimit(RLIMIT_CORE, &(struct rlimit){ 0 });
 	if (filter < 0)
 		return;
@@ -410,9 +420,11 @@ static bool load_from_home(const char *path, uint64_t key, struct buf *why)
 {
 	struct host_keys_source s = { 0 };
 	char *home = home_around(path);
+	struct privilege turn = privilege_as_owner(home);
 	int found = home != NULL ? host_keys_read_source(home, &s, why) : 0;
 	bool ok = found == 1 && load_for(path, &s, key, why);
 
+	privilege_end(&turn);
 	if (found == 0 && home != NULL)
 		buf_fmt(why,
 		        "%s is encrypted with the key " KEYRING_ID ", but %s/" HOST_KEYS_FILE " is missing; "
@@ -428,12 +440,20 @@ static bool load_from_home(const char *path, uint64_t key, struct buf *why)
 	return ok;
 }
 
+static bool load_from_environment(uint64_t key, struct buf *why)
+{
+	struct host_keys_source s = { .file = getenv(HOST_KEYS_ENV) };
+	struct privilege turn = privilege_for_file(s.file);
+	bool ok = s.file != NULL && s.file[0] != '\0' && load(&s, key, why);
+
+	privilege_end(&turn);
+	return ok;
+}
+
 bool host_keys_need(const char *path, uint64_t key, struct buf *why)
 {
-	struct host_keys_source extra = { .file = getenv(HOST_KEYS_ENV) };
 	struct buf reason = { 0 }, from_home = { 0 };
-	bool ok = keyring_has(key) || (extra.file != NULL && extra.file[0] != '\0' && load(&extra, key, &reason)) ||
-	          load_from_home(path, key, &from_home);
+	bool ok = keyring_has(key) || load_from_environment(key, &reason) || load_from_home(path, key, &from_home);
 
 	if (!ok)
 		buf_bytes(why, buf_view(&from_home));

@@ -22,6 +22,7 @@
 #include "home/home.h"
 #include "home/host_cert.h"
 #include "net/net_addr.h"
+#include "os/privilege.h"
 #include "settings/settings_opts.h"
 
 #define CLOSING_TURNS_MAX 1000
@@ -30,18 +31,19 @@
 
 static int find_home(struct daemon *d)
 {
-	const char *wanted = d->home_wanted != NULL ? d->home_wanted : getenv("DDB_HOME");
-	char path[PATH_MAX];
+	char *found;
 
-	if (wanted == NULL || wanted[0] == '\0') {
+	if (home_named(d->home_wanted) == NULL) {
 		log_err("no home: give --home or set DDB_HOME");
 		return DDB_EXIT_USAGE;
 	}
-	if (realpath(wanted, path) == NULL) {
-		log_err("%s: %m", wanted);
+	found = home_find(d->home_wanted);
+	privilege_drop();
+	if (found != NULL && (d->home = realpath(found, NULL)) == NULL)
+		log_err("%s: %m", home_named(d->home_wanted));
+	free(found);
+	if (d->home == NULL)
 		return DDB_EXIT_USAGE;
-	}
-	d->home = mem_str(path);
 	switch (cluster_load(d->home, &d->cluster)) {
 	case 0:
 		return 0;

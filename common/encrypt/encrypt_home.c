@@ -149,19 +149,6 @@ int encrypt_home_check(const char *home, const struct encrypt_source_opts *o, st
 
 /* --- changing */
 
-/* The daemons could not read the files that `sudo ddb` would make. */
-bool encrypt_home_is_ours(const char *home)
-{
-	char *path = mem_fmt("%s/cluster", home);
-	struct stat st;
-	bool owns = geteuid() != 0 || stat(path, &st) != 0 || st.st_uid == 0;
-
-	if (!owns)
-		log_err("%s belongs to uid %u; run this command as that user", path, (unsigned)st.st_uid);
-	free(path);
-	return owns;
-}
-
 static int open_lock(const char *path, int *code)
 {
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600), rc = -1;
@@ -187,10 +174,8 @@ static int open_lock(const char *path, int *code)
 int encrypt_home_lock(const char *home, int *code)
 {
 	char *first = home_region_first(home), *path = mem_fmt("%s/" LOCK_FILE, first);
-	int fd;
+	int fd = open_lock(path, code);
 
-	*code = DDB_EXIT_USAGE;
-	fd = encrypt_home_is_ours(first) ? open_lock(path, code) : -1;
 	free(path);
 	free(first);
 	return fd;

@@ -16,7 +16,6 @@ int encrypt_home_check(const char *home, const struct encrypt_source_opts *o, st
 /* The same for a home that exists, and an s that is zeroed or chosen.  On failure why gets one line. */
 bool encrypt_home_would_start(const char *home, struct encrypt_source *s, struct buf *why);
 
-bool encrypt_home_is_ours(const char *home); /* false after logging that root runs this in the home of another user */
 /* Shuts out others that change the keys of this home.  Returns a descriptor to close, or -1 after logging why. */
 int encrypt_home_lock(const char *home, int *code);
 /* Makes the source's first key current in each region that is new, or whose cluster file has the format level. */

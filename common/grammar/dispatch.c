@@ -103,8 +103,7 @@ static void set_globals(const struct client_opts *g)
 /* An external program may know only DDB_HOME, and must not work on the first region when another one is named. */
 static void export_region_home(const struct client_opts *g)
 {
-	char *named = g->region != NULL && (getenv("DDB_HOME") != NULL || getenv("HOME") != NULL) ? home_find(NULL)
-	                                                                                          : NULL;
+	char *named = g->region != NULL ? home_path(NULL) : NULL;
 	char *its = named != NULL ? home_region_of(named, g->region) : NULL;
 
 	if (its != NULL)

@@ -75,7 +75,7 @@ static bool is_of_home(const struct target *t, const char *url)
 {
 	const char *region = home_region_wanted(t->region);
 	bool starts_home = t->listen != NULL && !t->temporary;
-	char *home = starts_home ? home_find(t->home) : home_memory_or_usual(t->home), *first, *its;
+	char *home = starts_home ? home_choose(t->home) : home_memory_or_usual(t->home), *first, *its;
 	struct cluster c = { 0 };
 	bool is;
 
@@ -173,7 +173,7 @@ static void check_archive_options(const struct opt_usage *usage, char **argv)
 {
 	const char *repo = peek(argv, "--repo"), *url = peek(argv, "--endpoint"), *profile = peek(argv, "--profile");
 	const struct target t = { .home = peek(argv, "--home") };
-	char *home = url != NULL || profile != NULL ? home_find(t.home) : NULL;
+	char *home = url != NULL || profile != NULL ? home_path(t.home) : NULL;
 	struct cluster c = { 0 };
 
 	if (home != NULL && cluster_load(home, &c) == 0 && !is_bucket(repo != NULL ? repo : c.archive.url))

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/cluster.h"
+#include "home/home_owner.h"
 #include "home/home_rescue.h"
 
 int cluster_load(const char *home, struct cluster *c)
@@ -22,7 +23,7 @@ int cluster_load(const char *home, struct cluster *c)
 	buf_init(&text, CLUSTER_FILE_BYTES_MAX + 4096);
 	if (file_read_text(path, &text) != 0) {
 		rc = errno == ENOENT ? 1 : -1;
-		if (rc < 0)
+		if (rc < 0 && !home_owner_say_closed(home))
 			log_err("%s: %m", path);
 	} else if (bytes_is(buf_view(&text), HOME_RESCUE_UNFINISHED)) {
 		log_err("%s: a rescue was interrupted; run `ddb rescue` again to finish it", home);

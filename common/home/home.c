@@ -22,29 +22,32 @@
 #include "cli/quote.h"
 #include "home/here.h"
 #include "home/home_memory.h"
+#include "home/home_owner.h"
 #include "home/home_secrets.h"
 #include "home/host_cert.h"
 #include "os/diskfree.h"
+#include "os/privilege.h"
 
 #define PID_FILE "ddb.pid"
 #define OPEN_DIRS_MAX 16
 #define LOCK_MS 100
 #define ROOM_MB_MIN 64 /* enough for a WAL segment of each node, and a margin */
 
-char *home_find(const char *wanted)
+const char *home_named(const char *wanted)
+{
+	if (wanted == NULL || wanted[0] == '\0')
+		wanted = getenv("DDB_HOME");
+	return wanted != NULL && wanted[0] != '\0' ? wanted : NULL;
+}
+
+char *home_path(const char *wanted)
 {
 	const char *user = getenv("HOME");
 	char cwd[PATH_MAX];
 
-	if (wanted == NULL || wanted[0] == '\0')
-		wanted = getenv("DDB_HOME");
-	if (wanted == NULL || wanted[0] == '\0') {
-		if (user == NULL || user[0] != '/') {
-			log_err("no home: give --home, or set DDB_HOME or HOME");
-			return NULL;
-		}
-		return mem_fmt("%s/.ddb", strcmp(user, "/") == 0 ? "" : user);
-	}
+	wanted = home_named(wanted);
+	if (wanted == NULL)
+		return user != NULL && user[0] == '/' ? mem_fmt("%s/.ddb", strcmp(user, "/") == 0 ? "" : user) : NULL;
 	if (wanted[0] == '/')
 		return mem_str(wanted);
 	if (getcwd(cwd, sizeof cwd) == NULL) {
@@ -54,11 +57,26 @@ char *home_find(const char *wanted)
 	return mem_fmt("%s/%s", strcmp(cwd, "/") == 0 ? "" : cwd, wanted);
 }
 
+char *home_choose(const char *wanted)
+{
+	char *home = home_path(wanted);
+
+	if (home == NULL && home_named(wanted) == NULL)
+		log_err("no home: give --home, or set DDB_HOME or HOME");
+	return home;
+}
+
+char *home_find(const char *wanted)
+{
+	char *home = home_choose(wanted);
+
+	return home != NULL ? home_owner_enter(home) : NULL;
+}
+
 char *home_option(const char *home)
 {
-	const char *set = getenv("DDB_HOME"), *user = getenv("HOME");
-	char *usual = mem_fmt("%s/.ddb", user == NULL || strcmp(user, "/") == 0 ? "" : user);
-	bool found = (set == NULL || set[0] == '\0') && strcmp(usual, home) == 0;
+	char *usual = home_named(NULL) == NULL ? home_path(NULL) : NULL;
+	bool found = usual != NULL && strcmp(usual, home) == 0;
 	struct buf b = { 0 };
 
 	free(usual);
@@ -147,6 +165,7 @@ static int lock_file(const char *home, const char *name, int *code)
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	pid_t other;
 
+	privilege_drop();
 	*code = DDB_EXIT_IO;
 	if (fd < 0) {
 		log_err("the home cannot be written: %s: %m", path);
@@ -228,7 +247,9 @@ int home_say_away(const char *home)
 	pid_t pid;
 	enum pidfile_state state = home_supervisor(home, false, &pid);
 
-	if (state == PIDFILE_UNREADABLE) {
+	if (home_owner_say_closed(home)) {
+		code = DDB_EXIT_USAGE;
+	} else if (state == PIDFILE_UNREADABLE) {
 		code = home_say_unreadable(home);
 	} else if (state == PIDFILE_FOREIGN && file_exists(home, "port")) {
 		log_err("the cluster of %s runs in another container, and does not answer here; run this command there",

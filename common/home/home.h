@@ -26,8 +26,11 @@
 #define HOME_NEW "new"       /* a file in node-NAME until the node has joined: the node is new, and has lost nothing */
 #define HOME_NOTICE "notice" /* a file in node-NAME while that node knows of an older copy that is in use: one line */
 
-/* wanted (an option; may be NULL), else DDB_HOME, else ~/.ddb.  Absolute; to be freed.  NULL after logging why. */
-char *home_find(const char *wanted);
+/* In these, wanted is the value of an option, or NULL.  The paths are absolute, and to be freed. */
+const char *home_named(const char *wanted); /* wanted, else DDB_HOME, as it is written; NULL if both are empty */
+char *home_path(const char *wanted);        /* that, else ~/.ddb; NULL without HOME.  For a look at the home */
+char *home_choose(const char *wanted);      /* that, for a command that needs a home.  NULL after logging why */
+char *home_find(const char *wanted);        /* that, to work on it: root becomes its owner (home_owner.h) */
 
 /*
  * The option that selects this home, for commands that a message suggests: " --home DIR", quoted for a shell.  Empty
@@ -43,7 +46,7 @@ char *home_program(void); /* for the same commands: this program as it was calle
 int home_make(const char *home);
 
 /*
- * Become the supervisor of this home: lock ddb.pid, and write our pid there.
+ * Become the supervisor of this home: lock ddb.pid, and write our pid there.  Root is dropped for good.
  * Returns the descriptor to keep open, or -1 after logging why; *code is then DDB_EXIT_BUSY or DDB_EXIT_IO.
  */
 int home_lock(const char *home, int *code);

@@ -263,14 +263,11 @@ void home_memory_mention(const char *wrong)
 
 char *home_memory_or_usual(const char *wanted)
 {
-	const char *set = getenv("DDB_HOME");
-	char *usual = home_find(wanted), *in_memory = NULL;
+	char *usual = home_path(wanted), *in_memory = NULL;
 
 	if (wanted == NULL && usual != NULL && !home_exists(usual) &&
-	    (set == NULL || set[0] == '\0' || home_memory_is(usual)))
+	    (home_named(NULL) == NULL || home_memory_is(usual)))
 		in_memory = home_memory_only();
-	if (in_memory == NULL)
-		return usual;
 	free(usual);
-	return in_memory;
+	return in_memory != NULL ? in_memory : home_choose(wanted);
 }

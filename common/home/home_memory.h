@@ -33,7 +33,7 @@ void home_memory_outlive(const char *home);
 char *home_memory_only(void);
 void home_memory_mention(const char *wrong); /* after an error about the home `wrong`: log that one as a hint */
 /*
- * As home_find.  But a script does not know the home of its `ddb up --in-memory`.  That home stands in for the
+ * As home_choose.  But a script does not know the home of its `ddb up --in-memory`.  That home stands in for the
  * usual one if the user has no cluster there, and has named no other, except by the settings for an earlier cluster in
  * memory.
  */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "aws/profile.h"
 #include "aws/s3_xml.h"
 #include "aws/sigv4.h"
 #include "base/file.h"
@@ -131,7 +132,11 @@ bool provider_http_make_line(struct buf *text)
 /* Read the file for each request, because the container runtime rotates it. */
 enum provider_result provider_http_read_token(struct provider_http *h, const char *path)
 {
-	if (file_read_text(path, &h->token) != 0)
+	struct privilege turn = profile_turn();
+	int rc = file_read_text(path, &h->token);
+
+	privilege_end(&turn);
+	if (rc != 0)
 		return provider_http_fail(h, PROVIDER_REFUSED, "%.300s: %s", path, strerror(errno));
 	if (!provider_http_make_line(&h->token))
 		return provider_http_fail(h, PROVIDER_REFUSED, "%.300s: a token is one line of text", path);

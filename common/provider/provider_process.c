@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "aws/profile.h"
 #include "base/mem.h"
 #include "base/spawn.h"
 #include "base/text.h"
@@ -14,13 +15,17 @@ enum provider_result provider_process_run(const char *profile, const char *comma
 	char *from = mem_fmt("credential_process of the profile %.100s", profile);
 	struct buf text = { .max = PROVIDER_GRANT_BYTES_MAX }, why = { 0 };
 	enum provider_result result = PROVIDER_REFUSED;
+	struct privilege turn = profile_turn();
+	char *whole = privilege_shell_command(command);
 
-	if (spawn_key_command(command, most_ms, &text, &why) != 0) {
+	if (spawn_key_command(whole, most_ms, &text, &why) != 0) {
 		result = errno == ETIMEDOUT ? PROVIDER_UNAVAILABLE : PROVIDER_REFUSED;
 		snprintf(error, CRED_ERROR_MAX, "%s: the command %.*s", from, BYTES_ARG(why));
 	} else if (provider_grant_read(buf_view(&text), PROVIDER_GRANT_PROCESS, from, out, error)) {
 		result = PROVIDER_OK;
 	}
+	privilege_end(&turn);
+	free(whole);
 	text_forget(&text);
 	buf_fini(&why);
 	free(from);

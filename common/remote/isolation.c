@@ -6,13 +6,14 @@
 #include "aws/profile.h"
 #include "base/log.h"
 #include "home/cluster.h"
+#include "home/home.h"
 
 #define WHY "each access key and region has its own tables here"
 
 /* unknown: the answer if there is no home to ask. */
 static bool isolates(const struct client *c, bool unknown)
 {
-	const char *home = client_home(c) != NULL ? client_home(c) : profile_env("DDB_HOME");
+	const char *home = home_named(client_home(c));
 	struct cluster cluster = { 0 };
 	bool isolated;
 

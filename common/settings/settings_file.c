@@ -81,14 +81,6 @@ bool settings_file_lacks_host_key(const char *home)
 	return !home_has(home, HOST_KEYS_FILE) && settings_file_is_on(home, SETTING_ENCRYPTION);
 }
 
-/* After `sudo ddb config set` the daemons must still be able to read the file. */
-static int give_to_owner(int fd, const char *home)
-{
-	struct stat st;
-
-	return geteuid() == 0 && stat(home, &st) == 0 && st.st_uid != 0 ? fchown(fd, st.st_uid, st.st_gid) : 0;
-}
-
 int settings_file_write(const char *home, const char *file, struct bytes text)
 {
 	char *path = settings_file_path(home, file);
@@ -96,7 +88,7 @@ int settings_file_write(const char *home, const char *file, struct bytes text)
 	int rc = file_begin(&w, path, FILE_DURABLE | FILE_SECRET);
 
 	if (rc == 0)
-		rc = give_to_owner(w.fd, home) == 0 && file_write_all(w.fd, text) == 0 ? file_commit(&w) : -1;
+		rc = file_write_all(w.fd, text) == 0 ? file_commit(&w) : -1;
 	if (rc != 0)
 		log_err("%s: %m", path);
 	file_abort(&w);

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "iam/iam_review.h"
 #include "json/json_member.h"
+#include "os/privilege.h"
 
 #define INDENT 2
 #define POLICY_FILE_BYTES_MAX ((size_t)1 << 20) /* iam_policy has the exact limit */
@@ -28,7 +29,7 @@ int document_read_text(const char *path, size_t bytes_max, struct buf *out)
 	int rc;
 
 	buf_init(out, 2 * bytes_max); /* UTF-16 may grow when it is decoded */
-	rc = strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, out) : file_read(path, out);
+	rc = strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, out) : privilege_read(path, out);
 	if (out->n > bytes_max) {
 		log_err("%s has more than %zu MB; is it the right file?", document_name(path), bytes_max >> 20);
 		return DDB_EXIT_USAGE;

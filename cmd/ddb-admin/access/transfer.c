@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/text.h"
+#include "os/privilege.h"
 
 /* --- export */
 
@@ -77,7 +78,7 @@ int transfer_export(struct records *r, const struct home_opts *where, const char
 		audit_export(r->home, to_stdout ? "standard output" : path);
 	if (code == 0 && to_stdout)
 		code = out_write(buf_view(&out));
-	else if (code == 0 && file_replace(path, buf_view(&out), FILE_DURABLE | FILE_SECRET) != 0)
+	else if (code == 0 && privilege_replace(path, buf_view(&out), FILE_DURABLE | FILE_SECRET) != 0)
 		code = DDB_EXIT_IO;
 	text_forget(&out);
 	return code;

@@ -127,7 +127,7 @@ static int fetch_keys(struct job *j)
 /* The secrets wait for the nodes.  If the daemons cannot get the key, the cluster still serves. */
 static int take_key(struct job *j)
 {
-	int code = encrypt_home_is_ours(j->home) ? 0 : DDB_EXIT_USAGE;
+	int code = 0;
 
 	for (size_t i = 0; code == 0 && i < j->running.n; i++)
 		code = encrypt_switch_reach_level(j->running.v[i].home);

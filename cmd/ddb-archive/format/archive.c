@@ -39,15 +39,6 @@ struct archive_shared {
 	uint64_t level_due_ms; /* when to ask again */
 };
 
-static char *find_home(const char *wanted)
-{
-	const char *home = wanted != NULL ? wanted : getenv("DDB_HOME"), *user = getenv("HOME");
-
-	if (home != NULL && home[0] != '\0')
-		return mem_str(home);
-	return user != NULL ? mem_fmt("%s/.ddb", user) : NULL;
-}
-
 struct repo_options archive_repo_options(const struct archive *a, const struct archive_options *o)
 {
 	static const struct cluster_archive none;
@@ -174,11 +165,9 @@ static struct archive_shared *shared_new(void)
 
 int archive_open(struct archive *a, const struct archive_options *o)
 {
-	*a = (struct archive){ .verbose = o->verbose, .home = find_home(o->home), .why = mem_new(ARCHIVE_WHY_MAX) };
-	if (a->home == NULL) {
-		log_err("no home: give --home, or set DDB_HOME");
+	*a = (struct archive){ .verbose = o->verbose, .home = home_find(o->home), .why = mem_new(ARCHIVE_WHY_MAX) };
+	if (a->home == NULL)
 		return DDB_EXIT_USAGE;
-	}
 	switch (cluster_load(a->home, &a->cluster)) {
 	case 0:
 		break;

@@ -20,6 +20,7 @@
 #include "calls/rpc_admin.h"
 #include "grammar/verb.h"
 #include "join/join_file.h"
+#include "os/privilege.h"
 
 #define ASK_MS_MAX 15000 /* for an active autoadmin */
 #define ADDRS 3          /* in a token */
@@ -43,7 +44,7 @@ int token_read_file(const char *file, bool shared, struct join_token *t)
 	struct buf text;
 
 	buf_init(&text, 4 * JOIN_TOKEN_TEXT_BYTES_MAX);
-	if (file_read_text(piped ? "/dev/stdin" : file, &text) == 0)
+	if (privilege_read_text(piped ? "/dev/stdin" : file, &text) == 0)
 		code = parse(name, buf_view(&text), shared, t);
 	else if (errno == EFBIG)
 		log_err("%s: too long for a token or a secret", name);

@@ -70,7 +70,7 @@ int env_run(int argc, char **argv)
 	if (sh && fish)
 		opt_fail(&usage, "give either --sh or --fish");
 	script.shell = fish ? SHELL_FISH : SHELL_SH;
-	where.home = first = home_memory_or_usual(where.home);
+	where.home = first = unset ? NULL : home_memory_or_usual(where.home);
 	home = first != NULL ? home_region_find(&where) : NULL;
 	if (unset)
 		shell_unset(&script.text, script.shell);

@@ -83,9 +83,7 @@ static int start_export(struct data *d, const struct export *e)
 /* A cluster without an object store keeps its buckets in the home directory. */
 static void log_local_bucket(const struct data *d, const char *bucket, const char *manifest)
 {
-	char *home = d->where.home != NULL || getenv("DDB_HOME") != NULL || getenv("HOME") != NULL
-	                     ? home_find(d->where.home)
-	                     : NULL;
+	char *home = home_path(d->where.home);
 	char *name = mem_fmt("buckets/%s/%s", bucket, manifest), *path = NULL, *real = NULL;
 	struct cluster c = { .level = 0 };
 	struct stat st;

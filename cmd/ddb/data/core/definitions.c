@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/cluster.h"
+#include "home/home.h"
 #include "json/json_member.h"
 #include "template/template_batch.h"
 
@@ -46,7 +47,7 @@ static char *find_account(const struct data *d)
 	char *account = NULL;
 
 	if (home == NULL && given == NULL && !client_is_aws(d->client))
-		home = getenv("DDB_HOME"); /* `ddb env` sets it together with the endpoint */
+		home = home_named(NULL); /* `ddb env` sets it together with the endpoint */
 	if (home != NULL && cluster_load(home, &c) == 0)
 		account = mem_str(cluster_account(&c));
 	else if (given != NULL && cluster_is_account(given))

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "client/client_find.h"
+#include "home/home_owner.h"
 #include "home/home_region.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
@@ -33,10 +34,11 @@ static bool serves(const char *home, const char *url)
 
 void links_open(struct links *l, const struct data *d, const char *region)
 {
-	char *home = home_find(d->where.home);
+	char *home = home_path(d->where.home);
 
 	*l = (struct links){ .table = d->table };
-	if (home != NULL && (d->where.home != NULL || serves(home, client_endpoint(d->client)))) {
+	if (home != NULL && (d->where.home != NULL || serves(home, client_endpoint(d->client))) &&
+	    (home = home_owner_enter(home)) != NULL) {
 		l->home = home_region_of(home, region);
 		if (l->home == NULL)
 			l->home = mem_str(home);
