@@ -59,6 +59,64 @@ noted() { # KIND TEXT
 	cut -c1-20 "$TEMP/out" | sort -c
 }
 
+@test "events: each change of a table, a scalable target, a user, a key or a host says what has changed" {
+	update() { ddb call UpdateTable "{\"TableName\": \"music\", $1}" >/dev/null; }
+	THROTTLE=1 cluster_start
+	ddb create music --key k:S
+	ddb tag music env=secret old=1
+	ddb tag music env=hidden --remove old
+	for on in true false true; do update "\"DeletionProtectionEnabled\": $on"; done
+	update '"StreamSpecification": {"StreamEnabled": true, "StreamViewType": "KEYS_ONLY"}'
+	update '"TableClass": "STANDARD_INFREQUENT_ACCESS"'
+	update '"OnDemandThroughput": {"MaxReadRequestUnits": 70}'
+	update '"OnDemandThroughput": {"MaxReadRequestUnits": -1}'
+	update '"SSESpecification": {"Enabled": true, "SSEType": "KMS"}'
+	ddb warm music --write 4001 --no-wait
+	ddb ttl music until
+	ddb recovery music on --days 7
+	ddb create units --key k:S --provisioned 5:5
+	ddb limits units --scale-reads 5:50:60
+	ddb index units add by-n=n:N
+	ddb call UpdateTable '{"TableName": "units", "GlobalSecondaryIndexUpdates": [{"Update": {"IndexName": "by-n",
+		"ProvisionedThroughput": {"ReadCapacityUnits": 9, "WriteCapacityUnits": 5}}}]}' >/dev/null
+	ddb index units drop by-n
+	ddb key create app --read music >/dev/null
+	ddb policy put user/app more --write music
+	ddb key rotate app >/dev/null
+	ddb tag units {a..j}=1
+	wait_for noted change 'and 2 more$'
+	run -0 jq -r 'select(.kind == "change").text | sub("AKIA[0-9A-Z]+"; "KEY") | sub("[-0-9T:]+Z$"; "TIME")' \
+		<(ddb events --since 1d --json)
+	assert_output - <<-END
+		table music: tag env added; tag old added
+		table music: tag old removed
+		table music: tag env changed
+		table music: deletion protection off -> on
+		table music: deletion protection on -> off
+		table music: deletion protection off -> on
+		table music: stream off -> KEYS_ONLY
+		table music: table class STANDARD -> STANDARD_INFREQUENT_ACCESS
+		table music: maximum read units none -> 70
+		table music: maximum read units 70 -> none
+		table music: KMS key none -> arn:aws:kms:us-east-1:000000000000:alias/aws/dynamodb
+		table music: warm read units default -> 12000; warm write units default -> 4001
+		table music: time to live off -> on; TTL attribute none -> until
+		table music: point-in-time recovery off -> on; days of recovery none -> 7
+		table units: the scalable target for reads: minimum none -> 5; maximum none -> 50; policy none -> DynamoDBReadCapacityUtilization:table/units; target utilization none -> 60
+		table units: index by-n added
+		table units: read capacity of index by-n 5 -> 9; warm read units of index by-n default -> 9; warm write units of index by-n default -> 5
+		table units: status of index by-n ACTIVE -> DELETING
+		user app: policy more added
+		key KEY: expiry never -> TIME
+		table units: tag a added; tag b added; tag c added; tag d added; tag e added; tag f added; tag g added; tag h added; and 2 more
+	END
+
+	ddb config set memory 1Gi sweep 1min
+	ddb config unset sweep
+	wait_for noted change '^settings of a host: sweep was unset, by [^ ]+@'
+	noted change '^settings of a host: memory = 1G; sweep = 1m, by '
+}
+
 @test "events: times that cannot be, and a cluster that is not there" {
 	temp_dir
 	run -2 ddb events --since lately

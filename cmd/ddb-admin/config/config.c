@@ -17,6 +17,7 @@
 #include "settings/settings_file.h"
 #include "settings/settings_opts.h"
 #include "settings/settings_unit.h"
+#include "status/events.h"
 
 struct job {
 	struct home_opts where;
@@ -329,6 +330,8 @@ static int change(struct job *j, bool sets)
 	}
 	if (code == 0 && has_host)
 		code = config_home_change(j->home, j->cluster, host);
+	if (code == 0 && has_host && j->cluster != NULL)
+		events_record_settings(j->home, j->cluster, &host->set, &host->unset);
 	return code == 0 ? show_changed(j, names) : code;
 }
 

@@ -282,7 +282,19 @@ static void describe_edit(const struct autoadmin *a, const struct access_edit *e
 		buf_fmt(out, " of user %.*s", BYTES_ARG(user));
 }
 
-/* One event for the whole change, so that an import of thousands of keys leaves room for other events. */
+static void record_difference(struct autoadmin *a, const struct access_edit *e)
+{
+	const struct autoadmin_record *old = records_find(a, e->kind, e->name);
+	struct buf name = { 0 };
+
+	if (old == NULL || e->record.n == 0)
+		return;
+	put_name(&name, e);
+	events_difference(a, buf_view(&name), DIFFERENCE_OF_ACCESS, old->item, e->record);
+	buf_fini(&name);
+}
+
+/* Only the first edits are named, so that an import of thousands of keys leaves room for other events. */
 static void record_event(struct autoadmin *a, const struct changing *c)
 {
 	const char *noted = a->records->state.fingerprint;
@@ -298,6 +310,8 @@ static void record_event(struct autoadmin *a, const struct changing *c)
 		buf_fmt(&text, ", and made %zu more changes", c->change.n - SAID_MAX);
 	if (text.n > 0)
 		events_say(a, "access", NULL, "%.*s%.*s", BYTES_ARG(c->change.by), BYTES_ARG(text));
+	for (size_t i = 0; i < c->change.n && i < SAID_MAX; i++)
+		record_difference(a, &c->change.edits[i]);
 	buf_fini(&text);
 }
 

@@ -108,17 +108,27 @@ static bool same_text(const char *a, const char *b)
 	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-/* An event of the same kind that has not been sent yet. */
+static bool names_table(const struct waiting *w, struct bytes table)
+{
+	return bytes_among(table, (const char *const *)w->named, w->n < NAMED_MAX ? w->n : NAMED_MAX);
+}
+
+/* An event of the same kind that has not been sent yet.  The events of one table keep their order. */
 static struct waiting *find_mergeable(struct events *v, const struct event *e)
 {
+	struct waiting *found = NULL;
 	size_t i = 0;
 
-	for (struct waiting *w = v->first; w != NULL; w = w->next)
-		if (i++ >= v->writing && w->of == e->of && e->of != EVENTS_OF_NOTHING && same_text(w->kind, e->kind) &&
-		    same_text(w->node, e->node) && same_text(w->before, e->before) && same_text(w->behind, e->behind) &&
-		    same_text(w->by, e->by))
-			return w;
-	return NULL;
+	for (struct waiting *w = v->first; w != NULL && e->of != EVENTS_OF_NOTHING; w = w->next) {
+		if (i++ < v->writing || w->of != e->of)
+			continue;
+		if (e->of == EVENTS_OF_TABLES && names_table(w, e->table))
+			found = NULL;
+		else if (found == NULL && same_text(w->kind, e->kind) && same_text(w->node, e->node) &&
+		         same_text(w->before, e->before) && same_text(w->behind, e->behind) && same_text(w->by, e->by))
+			found = w;
+	}
+	return found;
 }
 
 static void add_name(struct waiting *w, const struct event *e)
@@ -176,14 +186,29 @@ char *events_restored_by(struct bytes definition)
 	return copy_by(attr_body(attr_body(definition, "Restore", ITEM_M), "By", ITEM_B));
 }
 
-void events_changed(struct autoadmin *a, struct bytes table, const char *by)
+void events_changed(struct autoadmin *a, const struct table *old, const struct table *new, const char *by)
 {
+	char *what = difference_describe(DIFFERENCE_OF_TABLE, old->definition, new->definition);
+	char *behind = what != NULL ? mem_fmt(": %s", what) : NULL;
+
 	if (by != NULL)
-		events_add(a, &(struct event){ .kind = "table",
-		                               .of = EVENTS_OF_TABLES,
-		                               .table = table,
-		                               .before = "changed: ",
-		                               .by = by });
+		events_add(a, &(struct event){ "table", .of = EVENTS_OF_TABLES, .table = old->name,
+		                               .before = "changed: ", .by = by });
+	if (what != NULL)
+		events_add(a, &(struct event){ "change", .of = EVENTS_OF_TABLES, .table = old->name, .before = "",
+		                               .behind = behind });
+	free(behind);
+	free(what);
+}
+
+void events_difference(struct autoadmin *a, struct bytes subject, enum difference_of of, struct bytes old,
+                       struct bytes new)
+{
+	char *what = difference_describe(of, old, new);
+
+	if (what != NULL)
+		events_say(a, "change", NULL, "%.*s: %s", BYTES_ARG(subject), what);
+	free(what);
 }
 
 void events_say(struct autoadmin *a, const char *kind, const char *node, const char *fmt, ...)
@@ -426,6 +451,7 @@ void events_record_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 	char *text = mem_copy(m->body.p, m->body.n);
 	const struct event e = { .kind = verb == ADMIN_bulk_event      ? "bulk"
 		                         : verb == ADMIN_restore_event ? "restore"
+		                         : verb == ADMIN_change_event  ? "change"
 		                                                       : "deploy",
 		                 .before = text,
 		                 .lost = bytes_is(m->name, ADMIN_LOSS) ? "items" : NULL };

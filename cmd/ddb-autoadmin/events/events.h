@@ -6,7 +6,9 @@
 #define AUTOADMIN_EVENTS_H
 
 #include "data/catalogue_rows.h"
+#include "data/table.h"
 #include "env/autoadmin.h"
+#include "events/difference.h"
 
 #define EVENTS_MAX CATALOGUE_EVENTS_MAX
 
@@ -34,8 +36,11 @@ void events_tick(struct autoadmin *a, unsigned format_level);
 /* Who has asked for a change, as text that the caller frees; NULL if the request does not say. */
 char *events_by(const struct msg_admin *m);
 char *events_restored_by(struct bytes definition); /* the same for a table that a restore or an import fills */
-/* "changed: table NAME", unless by is NULL. */
-void events_changed(struct autoadmin *a, struct bytes table, const char *by);
+/* Record who changes a table, unless by is NULL, and what they change in its definition. */
+void events_changed(struct autoadmin *a, const struct table *old, const struct table *new, const char *by);
+/* Record how the two versions of a record differ, if they do. */
+void events_difference(struct autoadmin *a, struct bytes subject, enum difference_of of, struct bytes old,
+                       struct bytes new);
 
 /* Nothing is recorded while another autoadmin is active, or for a hidden table. */
 void events_add(struct autoadmin *a, const struct event *e);

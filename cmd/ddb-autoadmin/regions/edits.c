@@ -307,7 +307,7 @@ static void on_edited(struct autoadmin *a, void *arg, enum result r)
 		if (!global_is(&v->global))
 			progress_forget(a, t->t.id);
 		if (v->effect == RULES_UPDATE) {
-			events_changed(a, e->name, e->by);
+			events_changed(a, &t->t, &e->updating.new, e->by);
 			tables_update_done(a, t, &e->updating);
 			if (t->global != NULL && global_put_back(t->global) != NULL)
 				links_report_resync(a);

@@ -101,8 +101,12 @@ static void on_followed(struct autoadmin *a, void *arg, enum result r)
 {
 	struct following *f = arg;
 
-	if (r == RESULT_OK)
-		tables_update_done(a, state_table(a, f->name), &f->updating);
+	if (r == RESULT_OK) {
+		struct autoadmin_table *t = state_table(a, f->name);
+
+		events_changed(a, &t->t, &f->updating.new, NULL);
+		tables_update_done(a, t, &f->updating);
+	}
 	for (size_t at = 0; r == RESULT_OK && at < f->replaced.n; at += strlen((char *)f->replaced.p + at) + 1)
 		events_say(a, "region", NULL,
 		           "table %.*s: the index %s is replaced by a later one of that name from another region",

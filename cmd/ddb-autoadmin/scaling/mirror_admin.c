@@ -162,7 +162,7 @@ static void on_changed(struct autoadmin *a, void *arg, enum result r)
 	struct autoadmin_table *t = state_table(a, c->name);
 
 	if (r == RESULT_OK) {
-		events_changed(a, c->name, c->by);
+		events_changed(a, &t->t, &c->updating.new, c->by);
 		tables_update_done(a, t, &c->updating);
 		reply_description(a, c->conn, c->rid, t);
 	} else {

@@ -188,12 +188,18 @@ static enum result write_change(struct changing *c, struct catalogue_write *w)
 static void record_event(const struct changing *c)
 {
 	const struct scalable_key *k = &c->key;
-	char *text = mem_fmt("table %.*s%s%.*s: the scalable target for %s was %s", BYTES_ARG(k->table),
-	                     k->index.n > 0 ? ", index " : "", BYTES_ARG(k->index), k->write ? "writes" : "reads",
-	                     c->draft.record.n > 0 ? "set" : "removed");
+	const struct autoadmin_target *old = targets_find(c->a, c->draft.name);
+	char *subject = mem_fmt("table %.*s%s%.*s: the scalable target for %s", BYTES_ARG(k->table),
+	                        k->index.n > 0 ? ", index " : "", BYTES_ARG(k->index), k->write ? "writes" : "reads");
 
-	events_add(c->a, &(struct event){ .kind = "scaling", .before = text, .by = c->by });
-	free(text);
+	events_add(c->a, &(struct event){ .kind = "scaling",
+	                                  .before = subject,
+	                                  .behind = c->draft.record.n > 0 ? " was set" : " was removed",
+	                                  .by = c->by });
+	if (c->draft.record.n > 0)
+		events_difference(c->a, bytes_str(subject), DIFFERENCE_OF_TARGET,
+		                  old != NULL ? old->record : ITEM_EMPTY, c->draft.record);
+	free(subject);
 }
 
 static void end_change(struct autoadmin *a, void *arg, enum result r)
@@ -201,9 +207,9 @@ static void end_change(struct autoadmin *a, void *arg, enum result r)
 	struct changing *c = arg;
 
 	if (r == RESULT_OK) {
-		targets_done(a, &c->draft);
 		if (!c->is_idle)
 			record_event(c);
+		targets_done(a, &c->draft);
 		reply_ok(a, c->conn, c->rid, c->draft.record);
 	} else {
 		reply_refusal(a, c->conn, c->rid, r, &c->why);

@@ -284,7 +284,8 @@ static void on_updated(struct autoadmin *a, void *arg, enum result r)
 	if (r != RESULT_OK || t == NULL) {
 		reply_result(a, u->conn, u->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
 	} else {
-		events_changed(a, u->name, u->by);
+		if (u->conn != 0)
+			events_changed(a, &t->t, &u->built.new, u->by);
 		tables_update_done(a, t, &u->built);
 		tables_describe(a, t, tables_status(t), &a->build);
 		await_table(a, u->conn, u->rid, item_build_view(&a->build), t);
