@@ -185,7 +185,7 @@ rescue_with_lagging_replica() { # OPTION OF THE TABLE...
 	cluster_start
 	ddb create items --key id:N --sort n:N --global by-town=town "$@"
 	put_round 0
-	wait_for applied
+	wait_for stores_have_all
 	ddb down
 	cp -a "$DDB_HOME/node-b" older
 	up
@@ -195,7 +195,7 @@ rescue_with_lagging_replica() { # OPTION OF THE TABLE...
 	trim_and_stop
 	up
 	wait_for ddb put items '{"id":100,"n":300,"year":"y5","town":"t300","pad":"R5N300-"}'
-	wait_for applied
+	wait_for stores_have_all
 	ddb down
 	rm -r "$DDB_HOME"/node-{b,c}
 	mv older "$DDB_HOME/node-b"

@@ -14,7 +14,7 @@ again() {
 into_runs() {
 	ddb down
 	again
-	wait_for applied
+	wait_for stores_have_all
 	ddb down
 	again
 	wait_for runs_rest
