@@ -10,6 +10,7 @@
 #include "base/out.h"
 #include "cli/report.h"
 #include "config/config_cluster.h"
+#include "config/config_event.h"
 #include "config/config_home.h"
 #include "config/config_running.h"
 #include "grammar/verb.h"
@@ -17,7 +18,6 @@
 #include "settings/settings_file.h"
 #include "settings/settings_opts.h"
 #include "settings/settings_unit.h"
-#include "status/events.h"
 
 struct job {
 	struct home_opts where;
@@ -331,7 +331,7 @@ static int change(struct job *j, bool sets)
 	if (code == 0 && has_host)
 		code = config_home_change(j->home, j->cluster, host);
 	if (code == 0 && has_host && j->cluster != NULL)
-		events_record_settings(j->home, j->cluster, &host->set, &host->unset);
+		config_event_record(j->home, j->cluster, host);
 	return code == 0 ? show_changed(j, names) : code;
 }
 

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "access/access_client.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -42,27 +41,6 @@ void events_record_deploy(struct rpc *l, const struct cluster *c, const char *pr
 	q.request = admin_deploy_event(bytes_str(text));
 	rpc_admin_tell(l, c, &q);
 	free(text);
-}
-
-void events_record_settings(const char *home, const struct cluster *c, const struct settings_list *set,
-                            const struct settings_list *unset)
-{
-	struct rpc_admin q = { .answer_ms = RECORD_MS, .only_if_running = true, .once = true };
-	const char *separator = "settings of a host:";
-	struct rpc *l = rpc_open(home, c);
-	char by[ACCESS_BY_MAX + 1];
-	struct buf text = { 0 };
-
-	for (size_t i = 0; i < set->n; i++, separator = ";")
-		buf_fmt(&text, "%s %s = %s", separator, set->v[i].name, set->v[i].value);
-	for (size_t i = 0; i < unset->n; i++, separator = ";")
-		buf_fmt(&text, "%s %s was unset", separator, unset->v[i].name);
-	access_client_own_name(by);
-	buf_fmt(&text, ", by %s", by);
-	q.request = admin_change_event(buf_view(&text));
-	rpc_admin_tell(l, c, &q);
-	rpc_close(l);
-	buf_fini(&text);
 }
 
 bool events_next(struct bytes *lines, struct events_line *e)

@@ -6,13 +6,9 @@
 #define ADMIN_STATUS_EVENTS_H
 
 #include "calls/rpc.h"
-#include "settings/settings.h"
 
 /* Record the event that a process of this host restarts from dir.  It is lost if no autoadmin is active. */
 void events_record_deploy(struct rpc *l, const struct cluster *c, const char *process, const char *dir);
-/* The same for a change of this host's settings. */
-void events_record_settings(const char *home, const struct cluster *c, const struct settings_list *set,
-                            const struct settings_list *unset);
 
 struct events_line {
 	struct bytes json;      /* a view */
