@@ -9,9 +9,14 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/text.h"
+#include "home/host_cert.h"
 #include "home/routers.h"
 #include "route/hot_keys.h"
+#include "tls/tls.h"
 #include "trace/trace.h"
+
+#define ISSUE_EVERY_US (3600 * (uint64_t)1000000)
 
 /* Sets o->path, or o->host and o->port, which point into where and *e. */
 static bool parse_address(const char *where, struct http_options *o, struct endpoint *e)
@@ -52,6 +57,23 @@ bool listen_origin_ok(const char *where, const struct origin_check *g, struct bu
 	return parse_address(where, &o, &e) && origin_check_validate(g, o.path != NULL ? NULL : &e, why);
 }
 
+static const char *tls_name(const struct listen *l)
+{
+	const char *name = settings_state_text(&l->issuer->settings, SETTING_TLS_NAME);
+
+	return name != NULL ? name : "";
+}
+
+/* A failure waits for the next turn, too: the last certificate is valid for a year. */
+static bool issue_certificate(struct listen *l, struct buf *pem)
+{
+	const char *name = tls_name(l);
+
+	snprintf(l->issued_name, sizeof l->issued_name, "%s", name);
+	l->issued_us = clock_wall_us();
+	return host_cert_for_clients(l->issuer->home, &l->issuer->cluster, name[0] != '\0' ? name : NULL, pem);
+}
+
 static bool add_server(struct listen *l, uv_loop_t *loop, const char *where, bool tls, const struct listen_options *o,
                        void (*handler)(struct http_req *req, void *arg), void *arg)
 {
@@ -63,15 +85,21 @@ static bool add_server(struct listen *l, uv_loop_t *loop, const char *where, boo
 		.pass_arg = o->pass_arg,
 	};
 	struct http_server *s = NULL;
+	struct buf pem = { 0 };
 	struct endpoint e;
 
 	if (tls) {
+		l->issuer = o->issuer;
+		if (l->issuer != NULL && !issue_certificate(l, &pem))
+			return false;
+		h.tls_pem = buf_view(&pem);
 		h.tls_cert = o->tls_cert;
 		h.tls_key = o->tls_key;
 		h.tls_password = o->tls_password;
 	}
 	if (parse_address(where, &h, &e))
 		s = http_listen(loop, &h, handler, arg);
+	text_forget(&pem);
 	if (s == NULL)
 		return false;
 	l->server[l->n++] = s;
@@ -136,8 +164,29 @@ void listen_shed(struct listen *l, unsigned n)
 
 void listen_reload(struct listen *l)
 {
-	if (l->tls != NULL)
-		http_reload_tls(l->tls);
+	struct buf pem = { 0 };
+
+	if (l->tls == NULL)
+		return;
+	if (l->issuer == NULL)
+		tls_ctx_reload(http_tls(l->tls));
+	else if (issue_certificate(l, &pem))
+		tls_ctx_replace(http_tls(l->tls), buf_view(&pem));
+	text_forget(&pem);
+}
+
+/* After the clock was set back, the last certificate may not be valid yet. */
+void listen_renew(struct listen *l)
+{
+	uint64_t now_us = clock_wall_us();
+
+	if (l->tls == NULL)
+		return;
+	if (l->issuer == NULL)
+		tls_ctx_look(http_tls(l->tls));
+	else if (now_us < l->issued_us || now_us - l->issued_us > ISSUE_EVERY_US ||
+	         strcmp(tls_name(l), l->issued_name) != 0)
+		listen_reload(l);
 }
 
 static void on_drained(void *arg)

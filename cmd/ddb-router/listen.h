@@ -6,14 +6,16 @@
 #include "http/http.h"
 #include "http/origin_check.h"
 #include "route/router.h"
+#include "tls/cert.h"
 
 struct listen_options {
 	const char *where;     /* HOST:PORT, [HOST]:PORT or unix:PATH; the host numeric or localhost */
 	const char *port_file; /* the bound port is written there, atomically */
 	const char *tls_where; /* NULL, or a second address: only that one has TLS */
 	const char *tls_cert, *tls_key, *tls_password;
-	unsigned connections;       /* of each server */
-	struct http_budget *budget; /* of both */
+	const struct daemon *issuer; /* NULL, or in place of these: its home has the authority */
+	unsigned connections;        /* of each server */
+	struct http_budget *budget;  /* of both */
 	const struct origin_check *guard;
 	bool (*pass)(void *arg, int fd); /* NULL, or as in struct http_options */
 	void *pass_arg;
@@ -23,6 +25,9 @@ struct listen { /* the router's HTTP servers */
 	struct http_server *server[2];
 	size_t n;                /* 0: not open, or drained */
 	struct http_server *tls; /* the one with the certificate, or NULL */
+	const struct daemon *issuer;
+	char issued_name[CERT_NAME_MAX + 1]; /* the setting tls-name in the last certificate */
+	uint64_t issued_us;
 	size_t draining;
 	void (*drained)(void);
 };
@@ -34,7 +39,8 @@ struct http_counts listen_counts(const struct listen *l); /* of all its servers 
 unsigned listen_connections(const struct listen *l);
 bool listen_crowded(const struct listen *l);    /* as http_crowded, of any server */
 void listen_shed(struct listen *l, unsigned n); /* as http_shed; two servers divide n by their connections */
-void listen_reload(struct listen *l);           /* reads the certificate again, if there is one */
+void listen_reload(struct listen *l);           /* reads or issues the certificate again, if there is one */
+void listen_renew(struct listen *l);            /* the same, but only when that is due */
 void listen_drain(struct listen *l, void (*drained)(void)); /* as http_drain; the servers are freed before the call */
 bool listen_ok(const char *where);                          /* can the router listen at this address? */
 /* origin_check_validate for this address, which has passed listen_ok. */

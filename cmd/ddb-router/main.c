@@ -19,6 +19,7 @@
 #include "home/cluster_watch.h"
 #include "home/here.h"
 #include "home/home_memory.h"
+#include "home/host_cert.h"
 #include "inject/inject.h"
 #include "listen.h"
 #include "op/stream/op_stream_queue.h"
@@ -98,12 +99,14 @@ static void on_settings(void *arg)
 	router.audit_all = setting(SETTING_AUDIT_ALL) != 0;
 	router.ttl_change_ms = setting(SETTING_TTL_CHANGE);
 	router.limits = settings_state_limits(&d.settings);
+	listen_renew(&servers);
 }
 
 static void on_tick(uv_timer_t *t)
 {
 	(void)t;
 	api_reload(router.api);
+	listen_renew(&servers);
 	audit_tick(router.audit);
 	full_tick(&full, clock_ms());
 	trace_tick(&router);
@@ -274,6 +277,7 @@ static bool open_server(void)
 		                    .tls_cert = tls_cert,
 		                    .tls_key = tls_key,
 		                    .tls_password = tls_password,
+		                    .issuer = tls_cert == NULL ? &d : NULL,
 		                    .connections = (unsigned)setting(SETTING_CONNECTIONS),
 		                    .budget = &budget,
 		                    .guard = &router.origin_check,
@@ -415,12 +419,14 @@ int main(int argc, char **argv)
 		opt_fail(&usage, "--tls-cert and --tls-key must be given together");
 	if (tls_password != NULL && tls_key == NULL)
 		opt_fail(&usage, "--tls-password needs --tls-key");
-	if (tls_where != NULL && tls_cert == NULL)
-		opt_fail(&usage, "--tls-listen needs --tls-cert and --tls-key");
 	check_address("--listen", where);
 	if (tls_where != NULL)
 		check_address("--tls-listen", tls_where);
 	code = daemon_open(&d, "ddb-router", NET_ROUTER, NULL);
+	if (code == 0 && tls_where != NULL && tls_cert == NULL && d.cluster.hosts_n == 0) {
+		log_err(HOST_CERT_NO_ISSUER);
+		code = DDB_EXIT_USAGE;
+	}
 	if (code == 0)
 		code = home_memory_enter(d.home);
 	if (code == 0 && d.life_fd == DAEMON_FD_NONE) { /* a supervisor has done this already */

@@ -30,12 +30,13 @@ static bool is_readable(const char *path, struct buf *why)
 
 static bool check_tls(const struct startup_tls *tls, struct origin_check *guard, struct buf *why)
 {
+	bool has_files = tls->cert != NULL || tls->key != NULL || tls->password != NULL;
 	struct endpoint at;
 
-	if (tls->listen == NULL && tls->cert == NULL && tls->key == NULL && tls->password == NULL)
+	if (tls->listen == NULL && !has_files)
 		return true;
-	if (tls->listen == NULL || tls->cert == NULL || tls->key == NULL) {
-		buf_str(why, "HTTPS needs all of --tls-listen, --tls-cert and --tls-key");
+	if (has_files && (tls->listen == NULL || tls->cert == NULL || tls->key == NULL)) {
+		buf_str(why, "with your own certificate, HTTPS needs all of --tls-listen, --tls-cert and --tls-key");
 		return false;
 	}
 	endpoint_parse(tls->listen, &at);

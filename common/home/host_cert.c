@@ -151,6 +151,26 @@ static bool sign(const char *home, const uint8_t cluster[16], const char *addr)
 	return ok;
 }
 
+bool host_cert_for_clients(const char *home, const struct cluster *c, const char *name, struct buf *pem)
+{
+	char *addr = host_cert_addr(home);
+	const struct cert_host host = { .names = (const char *[]){ addr, name }, .names_n = name != NULL ? 2 : 1 };
+	struct buf ca = { 0 }, ca_key = { 0 }, why = { 0 };
+	bool ok = addr != NULL && cert_name_ok(addr);
+
+	if (!ok)
+		buf_str(&why, "this host's certificate does not say its address");
+	ok = ok && get(home, HOST_CERT_AUTHORITY, &ca) && get(home, HOST_CERT_AUTHORITY_KEY, &ca_key) &&
+	     cert_issue(buf_view(&ca), buf_view(&ca_key), c->id, &host, HOST_CERT_DAYS, pem, &why);
+	if (why.n > 0)
+		log_err("%s/tls: %.*s", home, BYTES_ARG(why));
+	buf_fini(&ca);
+	buf_fini(&why);
+	text_forget(&ca_key);
+	free(addr);
+	return ok;
+}
+
 /* A certificate that is not valid yet was made when a clock was ahead.  One that is missing is due, too. */
 static bool is_renewal_due(const char *home, const char *file)
 {

@@ -15,6 +15,7 @@
 #define HOST_CERT_AUTHORITY "tls/ca.pem"
 #define HOST_CERT_AUTHORITY_KEY "tls/ca-key.pem"
 #define HOST_CERT_OWN "tls/host.pem"
+#define HOST_CERT_NO_ISSUER "tls-listen needs tls-cert and tls-key, except on a host of `ddb init` or `ddb join`"
 #define HOST_CERT_DAYS 365
 #define HOST_CERT_RENEW_DAYS 120 /* before the end; no clock should be that far behind the others */
 
@@ -24,6 +25,12 @@ bool host_cert_put_authority(const char *home, struct bytes pem, struct bytes ke
 bool host_cert_make_key(const char *home, uint8_t hash[CLUSTER_KEY_BYTES]);
 /* Issue a certificate for that key.  addr: as in struct cluster_host. */
 bool host_cert_issue(const char *home, const uint8_t cluster[16], const char *addr);
+
+/*
+ * Append a certificate for HTTPS and its new key to pem.  It names the host's address, and `name` unless that is NULL.
+ * It has no role, so no process of the cluster accepts it.
+ */
+bool host_cert_for_clients(const char *home, const struct cluster *c, const char *name, struct buf *pem);
 
 /* The hash of the public key in a file, such as HOST_CERT_OWN.  Logs nothing if there is no such file. */
 bool host_cert_hash(const char *home, const char *file, uint8_t hash[CLUSTER_KEY_BYTES]);

@@ -334,7 +334,10 @@ struct http_server *http_listen(uv_loop_t *loop, const struct http_options *o,
 
 	s->handler = handler;
 	s->arg = arg;
-	if (o->tls_cert != NULL || o->tls_key != NULL) {
+	if (o->tls_pem.n > 0) {
+		s->tls = tls_ctx_of(o->tls_pem);
+		ok = s->tls != NULL;
+	} else if (o->tls_cert != NULL || o->tls_key != NULL) {
 		if (o->tls_cert == NULL || o->tls_key == NULL)
 			log_err("http: TLS needs both a certificate and a key");
 		else
@@ -376,9 +379,9 @@ bool http_crowded(const struct http_server *s)
 	       b->connections >= b->connections_max - b->connections_max / 10;
 }
 
-int http_reload_tls(struct http_server *s)
+struct tls_ctx *http_tls(const struct http_server *s)
 {
-	return s->tls != NULL ? tls_ctx_reload(s->tls) : 0;
+	return s->tls;
 }
 
 struct httpmsg *http_msg(struct http_req *req)

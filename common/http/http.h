@@ -39,6 +39,7 @@ struct http_options {
 	const char *path;                 /* a Unix socket instead of host and port */
 	const char *tls_cert, *tls_key;   /* PEM files; both or neither */
 	const char *tls_password;         /* file whose first line decrypts the key; NULL: it is not encrypted */
+	struct bytes tls_pem;             /* a certificate and its key, in place of these files */
 	unsigned connections_max;         /* 0 is HTTP_CONNECTIONS_DEFAULT */
 	struct http_budget *budget;       /* shared with other servers; NULL: it has one of its own */
 	const struct origin_check *guard; /* not copied; says which origins may read answers; NULL: all */
@@ -82,8 +83,7 @@ void http_adopt(struct http_server *s, int fd); /* serve a connection that was a
 void http_shed(struct http_server *s, unsigned n);
 #define HTTP_SHED_ALL (~0u)
 
-/* Read certificate and key again (SIGHUP).  0, or -1 after logging what is wrong: the old ones stay. */
-int http_reload_tls(struct http_server *s);
+struct tls_ctx *http_tls(const struct http_server *s); /* to renew its certificate; NULL: it speaks plain HTTP */
 
 /*
  * Stop accepting, answer the requests already received, and close.  Incomplete requests are dropped.

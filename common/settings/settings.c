@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "proto/throughput_limits.h"
 #include "proto/wal_segment.h"
+#include "tls/cert.h"
 
 #define NEAR_MAX 2 /* the largest edit distance for "did you mean" */
 
@@ -208,6 +209,13 @@ static bool check_text(const struct setting_info *s, const char *text, struct bu
 		if (!check_address(s, text, why))
 			return false;
 		break;
+	case SETTING_IS_HOST:
+		if (!cert_name_ok(text)) {
+			buf_fmt(why, "%s: \"%s\" is not a DNS name or an IP address; give one, without a port", s->name,
+			        text);
+			return false;
+		}
+		break;
 	case SETTING_IS_FILE:
 		if (text[0] != '/') {
 			buf_fmt(why, "%s: \"%s\" is not an absolute path", s->name, text);
@@ -275,6 +283,7 @@ const char *settings_type_word(const struct setting_info *s)
 		[SETTING_IS_SWITCH] = NULL,  [SETTING_IS_NUMBER] = "N",    [SETTING_IS_TIME] = "TIME",
 		[SETTING_IS_SIZE] = "BYTES", [SETTING_IS_LEVEL] = "LEVEL", [SETTING_IS_ADDRESS] = "HOST:PORT",
 		[SETTING_IS_FILE] = "FILE",  [SETTING_IS_TEXT] = "TEXT",   [SETTING_IS_SECRET] = "SECRET",
+		[SETTING_IS_HOST] = "HOST",
 	};
 
 	return s->id == SETTING_PORT ? "PORT" : words[s->type];

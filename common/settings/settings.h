@@ -27,6 +27,7 @@ enum setting_type {
 	SETTING_IS_SIZE,
 	SETTING_IS_LEVEL,   /* of logs */
 	SETTING_IS_ADDRESS, /* HOST:PORT; min and max are of the port */
+	SETTING_IS_HOST,    /* a DNS name or an IP address */
 	SETTING_IS_FILE,    /* an absolute path */
 	SETTING_IS_TEXT,
 	SETTING_IS_SECRET,
@@ -89,7 +90,7 @@ struct settings_list { /* owns everything; zeroed, it is empty */
 	struct settings_pair {
 		char *name, *value;
 		struct bytes whole; /* a view of value, which in the cluster's document may contain a 0 */
-	} *v;                       /* sorted by name */
+	} * v;                      /* sorted by name */
 	size_t n;
 	uint64_t version; /* 0: it has none */
 };

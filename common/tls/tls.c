@@ -118,17 +118,24 @@ static bool load_key(SSL_CTX *ssl, const char *key, struct password *p)
 	return false;
 }
 
-static SSL_CTX *load_https(const char *cert, const char *key, const char *password)
+static SSL_CTX *new_https(void)
 {
 	SSL_CTX *ssl = SSL_CTX_new(TLS_server_method());
-	struct password p = { .n = 0 };
-	bool ok;
 
 	assert(ssl != NULL);
 	SSL_CTX_set_min_proto_version(ssl, TLS1_2_VERSION);
 	SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE);
 	SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
 	SSL_CTX_set_alpn_select_cb(ssl, choose_protocol, NULL);
+	return ssl;
+}
+
+static SSL_CTX *load_https(const char *cert, const char *key, const char *password)
+{
+	SSL_CTX *ssl = new_https();
+	struct password p = { .n = 0 };
+	bool ok;
+
 	SSL_CTX_set_default_passwd_cb(ssl, on_password);
 	SSL_CTX_set_default_passwd_cb_userdata(ssl, &p);
 	ok = password == NULL || read_password(password, &p);
@@ -338,6 +345,30 @@ static struct tls_ctx *new_ctx(const char *cert, const char *key, const char *pa
 struct tls_ctx *tls_ctx_new(const char *cert, const char *key, const char *password)
 {
 	return new_ctx(cert, key, password, NULL);
+}
+
+bool tls_ctx_replace(struct tls_ctx *c, struct bytes pem)
+{
+	SSL_CTX *ssl = new_https();
+
+	if (!use_certificates(ssl, pem) || !use_key(ssl, pem)) {
+		log_err("the certificate for HTTPS: %s", reason());
+		SSL_CTX_free(ssl);
+		return false;
+	}
+	SSL_CTX_free(c->ssl);
+	c->ssl = ssl;
+	return true;
+}
+
+struct tls_ctx *tls_ctx_of(struct bytes pem)
+{
+	struct tls_ctx *c = mem_new(sizeof *c);
+
+	if (tls_ctx_replace(c, pem))
+		return c;
+	tls_ctx_free(c);
+	return NULL;
 }
 
 struct tls_ctx *tls_ctx_mutual(const char *authority, const char *own)

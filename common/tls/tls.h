@@ -21,6 +21,9 @@ struct tls;     /* one connection */
  *   password  file whose first line decrypts the key; NULL: there is none, and an encrypted key is refused
  */
 struct tls_ctx *tls_ctx_new(const char *cert, const char *key, const char *password);
+/* The same from one text with both.  Such a context has no files to read again; tls_ctx_replace renews it. */
+struct tls_ctx *tls_ctx_of(struct bytes pem);
+bool tls_ctx_replace(struct tls_ctx *c, struct bytes pem); /* false after logging: the old certificate stays */
 /*
  * The same between processes.
  *   authority  file of certificates, one of which has issued that of the other side

@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "home/home_region.h"
+#include "home/host_cert.h"
 #include "home/routers.h"
 #include "settings/settings_file.h"
 #include "tls/tls.h"
@@ -39,7 +40,8 @@ static bool do_collide(const struct endpoint *a, const struct endpoint *b)
 	return a->port == b->port && (any || strcmp(endpoint_local(a->host), endpoint_local(b->host)) == 0);
 }
 
-static bool check_tls(const struct startup_tls *https, const struct endpoint *http, struct buf *why)
+static bool check_tls(const struct startup_tls *https, const struct endpoint *http, const struct cluster *c,
+                      struct buf *why)
 {
 	struct tls_ctx *tls;
 	struct endpoint at;
@@ -53,6 +55,12 @@ static bool check_tls(const struct startup_tls *https, const struct endpoint *ht
 	}
 	if (!is_own_address("tls-listen", at, why))
 		return false;
+	if (https->cert == NULL && c != NULL && c->hosts_n == 0) {
+		buf_str(why, HOST_CERT_NO_ISSUER);
+		return false;
+	}
+	if (https->cert == NULL)
+		return true;
 	tls = tls_ctx_new(https->cert, https->key, https->password);
 	if (tls == NULL) {
 		buf_str(why, "the router could not use this certificate and key");
@@ -110,7 +118,7 @@ static bool would_start(const char *home, const struct cluster *c, const struct 
 	ok = startup_check_lease(&s, why);
 	if (ok && (has_one_of_start(&changes->set) || has_one_of_start(&changes->unset)))
 		ok = startup_choose(&s, &(struct origin_check){ 0 }, &at, &tls, why) &&
-		     is_own_address("listen", at, why) && check_tls(&tls, &at, why) &&
+		     is_own_address("listen", at, why) && check_tls(&tls, &at, c, why) &&
 		     check_home(&at, settings_state_number(&s, SETTING_ROUTERS), home, c, why);
 	settings_state_fini(&s);
 	return ok;

@@ -17,6 +17,7 @@
 #include "home/home.h"
 #include "home/home_mount.h"
 #include "home/home_store.h"
+#include "home/host_cert.h"
 #include "join/join_address.h"
 #include "os/diskfree.h"
 #include "os/secret.h"
@@ -327,6 +328,14 @@ void up_home_make_room(const char *home)
 	closedir(d);
 }
 
+static int check_issuer(const struct up *u)
+{
+	if (u->tls.listen == NULL || u->tls.cert != NULL || u->cluster.hosts_n > 0)
+		return 0;
+	log_err(HOST_CERT_NO_ISSUER);
+	return DDB_EXIT_USAGE;
+}
+
 int up_home_prepare(struct up *u)
 {
 	bool is_new = false;
@@ -336,6 +345,7 @@ int up_home_prepare(struct up *u)
 		return DDB_EXIT_IO;
 	switch (cluster_load(u->home, &u->cluster)) {
 	case 0:
+		code = check_issuer(u);
 		break;
 	case 1:
 		if (home_has(u->home, "started")) {
@@ -346,7 +356,9 @@ int up_home_prepare(struct up *u)
 		}
 		/* A key that is refused must leave no cluster file, which would fix the options of this start. */
 		is_new = true;
-		code = up_encryption_begin(u, u->home);
+		code = check_issuer(u);
+		if (code == 0)
+			code = up_encryption_begin(u, u->home);
 		if (code == 0)
 			code = check_credentials(u, u->credentials);
 		if (code == 0)

@@ -24,6 +24,7 @@
 
 #include "check.h"
 #include "aws/sigv4.h"
+#include "tls/tls.h"
 
 /* --- the server --------------------------------------------------------------------------------------------------- */
 
@@ -177,7 +178,7 @@ static void on_order(uv_async_t *a)
 		on_later(&l->timer);
 	}
 	if (reload) {
-		int rc = http_reload_tls(f->server);
+		int rc = tls_ctx_reload(http_tls(f->server));
 
 		pthread_mutex_lock(&f->lock);
 		f->reload_rc = rc;
