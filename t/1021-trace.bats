@@ -121,3 +121,19 @@ requests() {
 	assert_line --index 0 --regexp '^\["PutItem","orders","ok","[Ll]ose'
 	assert_line --index 1 --regexp '^\["GetItem","orders","[A-Za-z]+Exception","[Tt]hrottle"\]$'
 }
+
+@test "trace: --slow shows only slow requests, and more fast ones than a router keeps do not displace them" {
+	cluster_start --any-key
+	ddb create orders --key id
+	run -2 ddb trace --slow soon
+	ddb fault add --op Scan --delay 500ms --count 1
+	begin --slow 400ms --json
+	kill -STOP "$TRACER"
+	post Scan '{"TableName":"orders"}'
+	post GetItem "{\"TableName\":\"orders\",\"Key\":{\"id\":{\"S\":\"$(printf %02048d 0)\"}}}" -f "http://127.0.0.1:$DDB_PORT/?[1-4100]" >/dev/null
+	kill -CONT "$TRACER"
+	wait_for grep -q 'Scan\|missing' "$TEMP/trace" "$TEMP/trace.log"
+	if grep -q paused "$TEMP/trace.log"; then skip "the requests took so long that the router gave the tracer up"; fi
+	end
+	jq -es 'all(.[]; .ms >= 400) and any(.[]; .operation == "Scan" and .units > 0)' "$TEMP/trace"
+}

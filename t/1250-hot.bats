@@ -33,11 +33,29 @@ shared_cluster
 	assert_equal "$(jq -sc 'map([has("key"), .reads > 0]) | unique' <<<"$output")" '[[false,true]]'
 }
 
+@test "hot: without a table it compares the keys of all tables, and names indexes" {
+	ddb create carts --key k:S --global by-n=n:N
+	ddb create users --key id:N
+	ddb put users '{"id":7}'
+	ddb scan carts --index by-n
+	for _ in {1..30}; do
+		post GetItem '{"TableName":"carts","Key":{"k":{"S":"big"}}}'
+	done
+	run -0 ddb hot -n 1
+	assert_line --index 0 --regexp '^TABLE +KEY +PARTITION +READS +WRITES +SHARE$'
+	assert_line --index 1 --regexp '^carts +\{"k":"big"\} .* 100 %$'
+	assert_line --index 2 --regexp '^TABLE +PARTITION '
+	run -0 ddb hot --json
+	assert_line --partial '{"table":"users","key":{"id":7},'
+	assert_line --partial '{"table":"carts/by-n","partition":'
+	refute_output --partial '#'
+}
+
 @test "hot: tables that are not there, and names that cannot be" {
 	run -1 ddb hot nosuch
 	assert_output --partial "no such table"
 	run -2 ddb hot x
-	run -2 ddb hot
+	run -2 ddb hot music words
 }
 
 # bats test_tags=long

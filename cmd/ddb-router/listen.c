@@ -217,14 +217,47 @@ struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs
 	return daemon_dial(d, addrs, role);
 }
 
+/* x: a global index of t, or NULL for t itself. */
+static void put_hot_table(struct router *r, const struct route_table *t, const struct index *x, struct buf *list)
+{
+	const struct route_table *rows = x != NULL ? route_cached(r, x->table) : t;
+	struct buf label = { 0 };
+	struct msg_hot_table m;
+
+	if (rows == NULL || !hot_keys_peak(r->hot_keys, rows->table.id, clock_ms(), &m))
+		return;
+	buf_bytes(&label, t->table.name);
+	if (x != NULL)
+		buf_fmt(&label, "/%.*s", BYTES_ARG(x->name));
+	m.name = rows->table.name;
+	m.label = buf_view(&label);
+	MSG_LIST_PUT(list, hot_table, &m, MSG_VERSION);
+	buf_fini(&label);
+}
+
+static void put_hot_tables(struct router *r, struct buf *list)
+{
+	for (const struct route_table *t = r->tables; t != NULL; t = t->hh.next) {
+		if (namespace_name_ok(t->table.name))
+			put_hot_table(r, t, NULL, list);
+		for (size_t i = 0; i < t->indexes.n; i++)
+			if (!t->indexes.v[i].local)
+				put_hot_table(r, t, &t->indexes.v[i], list);
+	}
+}
+
 static void put_heat(struct router *r, const struct msg_heat_ask *m, struct buf *out)
 {
-	struct buf keys = { 0 }, groups = { 0 };
+	struct buf keys = { 0 }, groups = { 0 }, tables = { 0 };
 
-	hot_keys_print(r->hot_keys, m->table, clock_ms(), &keys, &groups);
-	msg_put_heat(out, &(struct msg_heat){ .keys = buf_view(&keys), .groups = buf_view(&groups) }, MSG_VERSION);
+	if (m->table == 0)
+		put_hot_tables(r, &tables);
+	else
+		hot_keys_print(r->hot_keys, m->table, clock_ms(), &keys, &groups);
+	msg_put_heat(out, &(struct msg_heat){ buf_view(&keys), buf_view(&groups), buf_view(&tables) }, MSG_VERSION);
 	buf_fini(&keys);
 	buf_fini(&groups);
+	buf_fini(&tables);
 }
 
 /* Tools ask for hot keys and for traces here.  Requests for metrics are answered by net itself. */

@@ -63,11 +63,15 @@ void process_state_end(struct process_state *s, struct buf *out)
 	s->m.links = buf_view(&s->links);
 	s->m.settings = buf_view(&s->settings);
 	s->m.keys = buf_view(&s->keys);
+	s->m.recent_times = buf_view(&s->recent_times);
+	s->m.consumers = buf_view(&s->consumers);
 	msg_put_process_state(out, &s->m, MSG_VERSION);
 	buf_fini(&s->times);
 	buf_fini(&s->links);
 	buf_fini(&s->settings);
 	buf_fini(&s->keys);
+	buf_fini(&s->recent_times);
+	buf_fini(&s->consumers);
 }
 
 bool process_state_get(unsigned type, struct bytes answer, struct msg_process_state *out)

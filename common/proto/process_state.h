@@ -28,7 +28,7 @@ extern const struct process_key_metric {
 
 struct process_state { /* under construction; zeroed is empty */
 	struct msg_process_state m;
-	struct buf times, links, settings, keys; /* the lists of m */
+	struct buf times, links, settings, keys, recent_times, consumers; /* the lists of m */
 };
 
 void process_state_add_times(struct process_state *s, const char *op, const struct metrics_hist *us);

@@ -1,6 +1,6 @@
 /*
  * The first line is the query of a reset, and the rest is its body: exactly one answer.  The rest is also the JSON of a traced request and of
- * its answer, which must stay well-formed without its ConsumedCapacity.
+ * its answer.
  */
 #include "base/text.h"
 #include "cmd/ddb-router/trace/trace_json.h"
@@ -27,21 +27,10 @@ static void read_as_traced(struct bytes text)
 {
 	struct trace_json_request asked;
 	struct trace_json_answer got;
-	struct buf without = { 0 };
 
 	trace_json_request_init(&asked, text, check_table, NULL);
 	trace_json_request_fini(&asked);
 	trace_json_answer_init(&got, text);
-	/* The router's answers have no white space. */
-	if (got.capacity.n > 0 && is_json(text) && !memmem(text.p, text.n, " ", 1) && !memmem(text.p, text.n, "\t", 1) &&
-	    !memmem(text.p, text.n, "\n", 1) && !memmem(text.p, text.n, "\r", 1)) {
-		size_t before = (size_t)(got.capacity.p - text.p);
-
-		buf_put(&without, text.p, before);
-		buf_put(&without, got.capacity.p + got.capacity.n, text.n - before - got.capacity.n);
-		assert(is_json(buf_view(&without)));
-	}
-	buf_fini(&without);
 	trace_json_answer_fini(&got);
 }
 

@@ -29,6 +29,23 @@ static void add_counts(struct hot_keys_entry **all, size_t *n, struct bytes list
 	}
 }
 
+static void add_hot_tables(struct hot_keys *s, struct bytes list)
+{
+	struct msg_hot_table m;
+	struct bytes part;
+
+	while (msg_list_next(&list, &part) && msg_get_hot_table(part, &m, MSG_VERSION)) {
+		size_t i = 0;
+
+		while (i < s->tables && !bytes_eq(s->table[i].name, m.name))
+			i++;
+		if (i == s->tables)
+			MEM_PUSH(s->table, s->tables, (struct msg_hot_table){ .name = m.name, .label = m.label });
+		s->table[i].key += m.key;
+		s->table[i].group += m.group;
+	}
+}
+
 bool hot_keys_ask(struct hot_keys *s, struct rpc_fanout_pool *a, const char *home, const struct cluster *c,
                   uint64_t table, unsigned wait_ms)
 {
@@ -48,6 +65,7 @@ bool hot_keys_ask(struct hot_keys *s, struct rpc_fanout_pool *a, const char *hom
 		answers++;
 		add_counts(&s->key, &s->keys, m.keys);
 		add_counts(&s->group, &s->groups, m.groups);
+		add_hot_tables(s, m.tables);
 	}
 	for (size_t i = 0; i < s->groups; i++)
 		s->all += hot_keys_requests(&s->group[i]);
@@ -63,5 +81,6 @@ void hot_keys_fini(struct hot_keys *s)
 	rpc_fanout_free(s->ask, s->asks);
 	free(s->key);
 	free(s->group);
+	free(s->table);
 	*s = (struct hot_keys){ 0 };
 }

@@ -4,6 +4,8 @@
 
 #include "calls/rpc_fanout.h"
 
+#define HOT_KEYS_ALL 0 /* in place of a table's id: asks which tables have requests */
+
 struct hot_keys_entry {                /* a key or a partition */
 	struct bytes key;              /* points into an answer; empty: a partition */
 	uint64_t group, reads, writes; /* reads, writes: in thousandths of a request a second */
@@ -11,7 +13,8 @@ struct hot_keys_entry {                /* a key or a partition */
 
 struct hot_keys {                           /* zeroed is empty */
 	struct hot_keys_entry *key, *group; /* hottest first */
-	size_t keys, groups;
+	struct msg_hot_table *table;        /* only for HOT_KEYS_ALL, in no order */
+	size_t keys, groups, tables;
 	uint64_t all;           /* requests of all partitions, in thousandths a second */
 	struct rpc_fanout *ask; /* one for each router; `answered` is false if its counts are missing */
 	size_t asks;

@@ -1,6 +1,6 @@
 /*
- * ddb hot: the hot keys and hot partitions of a table.  Routers count the requests.  Nodes know which partitions are at
- * their throughput limit or keep a node busy, and whether a split would help.
+ * ddb hot: the hot keys and hot partitions of a table, or of all tables.  Routers count the requests.  Nodes know which
+ * partitions are at their throughput limit or keep a node busy, and whether a split would help.
  */
 #include <stdlib.h>
 
@@ -21,14 +21,28 @@
 #include "proto/hot.h"
 
 #define WAIT_MS 2000
+#define PARTITIONS_OF_ALL 10 /* shown if no table is named */
+
+struct hot_table {
+	char *label;
+	struct location location;
+	struct hot_keys hot;
+};
+
+struct hot_row {
+	size_t table; /* index in hot_job */
+	struct hot_keys_entry entry;
+};
 
 struct hot_job {
 	char *home;
 	struct cluster cluster;
 	struct rpc *rpc;
 	struct rpc_fanout_pool *pool;
-	struct location location;
-	struct hot_keys hot;
+	const char *named; /* the table of the command line, or NULL */
+	struct hot_table *table;
+	struct hot_row *key, *group;
+	size_t tables, keys, groups;
 	struct rpc_fanout *node, *pressure; /* the answers to hot_ask and to pressure_ask */
 	size_t nodes, pressures;
 	uint64_t most; /* keys to show */
@@ -116,7 +130,7 @@ static void put_split_advice(struct hot_job *j, uint64_t group)
 /* --- rows */
 
 /* The key's attributes as JSON, as `ddb get` takes and prints them.  To be freed. */
-static char *key_json(const struct hot_job *j, struct bytes key)
+static char *key_json(const struct hot_table *t, struct bytes key)
 {
 	struct buf b = { 0 };
 	struct json_write w = { .b = &b };
@@ -125,7 +139,7 @@ static char *key_json(const struct hot_job *j, struct bytes key)
 
 	item_build_init(&item);
 	item_build_item(&item);
-	if (key_attributes(&item, &j->location.table.key, key) && item_build_close(&item))
+	if (key_attributes(&item, &t->location.table.key, key) && item_build_close(&item))
 		pjson_write_item(&w, item_build_view(&item));
 	else
 		json_write_str(&w, "?");
@@ -135,17 +149,19 @@ static char *key_json(const struct hot_job *j, struct bytes key)
 	return text;
 }
 
-static void add_key_row(const struct hot_job *j, struct report *r, const struct hot_keys_entry *s)
+static void add_key_row(const struct hot_job *j, struct report *r, const struct hot_row *row)
 {
-	double share = j->hot.all > 0 ? (double)hot_keys_requests(s) * 100 / (double)j->hot.all : 0;
+	const struct hot_table *t = &j->table[row->table];
+	const struct hot_keys_entry *s = &row->entry;
+	double share = t->hot.all > 0 ? (double)hot_keys_requests(s) * 100 / (double)t->hot.all : 0;
 	struct msg_hot_group m = { .percent = 0 };
 	bool key = s->key.n > 0, hot = !key && is_hot(j, s->group, &m);
 	struct buf why = { 0 };
 
 	if (hot || (!key && heat_of(j, s->group, &m) >= HOT_REMARKABLE_HEAT))
 		hot_why(&m, &why);
-	REPORT_ROW(r,
-	           { "key", REPORT_JSON, .text = key ? report_keep(r, key_json(j, s->key)) : NULL, .absent = !key,
+	REPORT_ROW(r, { "table", .text = t->label, .hidden = j->named != NULL, .absent = j->named != NULL },
+	           { "key", REPORT_JSON, .text = key ? report_keep(r, key_json(t, s->key)) : NULL, .absent = !key,
 	             .hidden = !key },
 	           { "partition", REPORT_NUMBER, .number = s->group, .hidden = !key },
 	           /* as the first column, the partition is aligned to the left */
@@ -159,7 +175,7 @@ static void add_key_row(const struct hot_job *j, struct report *r, const struct 
 	buf_fini(&why);
 }
 
-static void put_rows(struct hot_job *j, const struct hot_keys_entry *s, size_t n)
+static void put_rows(struct hot_job *j, const struct hot_row *s, size_t n)
 {
 	struct report r;
 
@@ -169,37 +185,119 @@ static void put_rows(struct hot_job *j, const struct hot_keys_entry *s, size_t n
 	report_end_in(&r, &j->out);
 }
 
-static int run_hot(struct hot_job *j, const char *table)
-{
-	enum result r = locate_table(j->rpc, &j->cluster, table, &j->location);
-	bool answered;
-	size_t keys;
+/* --- asking the routers */
 
-	if (r != RESULT_OK) {
-		log_err("%s: %s", table,
-		        r == RESULT_NO_TABLE ? locate_why_missing(&j->cluster) : "ddb-memds does not answer");
-		return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+static enum result add_hot_table(struct hot_job *j, const char *name, struct bytes label)
+{
+	struct hot_table t = { 0 };
+	enum result r = locate_table(j->rpc, &j->cluster, name, &t.location);
+
+	if (r != RESULT_OK)
+		return r;
+	t.label = mem_copy(label.p, label.n);
+	hot_keys_ask(&t.hot, j->pool, j->home, &j->cluster, t.location.table.id, WAIT_MS);
+	for (size_t i = 0; i < t.hot.keys; i++)
+		MEM_PUSH(j->key, j->keys, (struct hot_row){ j->tables, t.hot.key[i] });
+	for (size_t i = 0; i < t.hot.groups; i++)
+		MEM_PUSH(j->group, j->groups, (struct hot_row){ j->tables, t.hot.group[i] });
+	MEM_PUSH(j->table, j->tables, t);
+	return RESULT_OK;
+}
+
+static int say_silent_routers(const struct hot_keys *s)
+{
+	int code = DDB_EXIT_UNAVAILABLE;
+
+	for (size_t i = 0; i < s->asks; i++)
+		if (s->ask[i].answered)
+			code = 0;
+		else
+			log_warn("%s does not answer: its requests are missing here", s->ask[i].name);
+	return code;
+}
+
+static int say_not_located(const struct hot_job *j, const char *table, enum result r)
+{
+	log_err("%s: %s", table, r == RESULT_NO_TABLE ? locate_why_missing(&j->cluster) : "ddb-memds does not answer");
+	return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+}
+
+static int ask_named_table(struct hot_job *j)
+{
+	enum result r = add_hot_table(j, j->named, bytes_str(j->named));
+
+	return r == RESULT_OK ? say_silent_routers(&j->table[0].hot) : say_not_located(j, j->named, r);
+}
+
+/* The n hottest keys lie in the n tables whose hottest key is hottest.  The same holds for partitions. */
+static bool is_among_hottest(const struct hot_job *j, const struct hot_keys *all, const struct msg_hot_table *t)
+{
+	size_t by_key = 0, by_group = 0;
+
+	for (const struct msg_hot_table *x = all->table; x < all->table + all->tables; x++) {
+		by_key += x->key > t->key || (x->key == t->key && x < t);
+		by_group += x->group > t->group || (x->group == t->group && x < t);
 	}
-	answered = hot_keys_ask(&j->hot, j->pool, j->home, &j->cluster, j->location.table.id, WAIT_MS);
-	for (size_t i = 0; i < j->hot.asks; i++)
-		if (!j->hot.ask[i].answered)
-			log_warn("%s does not answer: its requests are missing here", j->hot.ask[i].name);
-	if (!answered)
-		return DDB_EXIT_UNAVAILABLE;
+	return by_key < j->most || by_group < PARTITIONS_OF_ALL;
+}
+
+static int ask_all_tables(struct hot_job *j)
+{
+	struct hot_keys all = { 0 };
+	int code;
+
+	hot_keys_ask(&all, j->pool, j->home, &j->cluster, HOT_KEYS_ALL, WAIT_MS);
+	code = say_silent_routers(&all);
+	for (size_t i = 0; code == 0 && i < all.tables; i++) {
+		const struct msg_hot_table *t = &all.table[i];
+		char *name = mem_copy(t->name.p, t->name.n);
+
+		if (is_among_hottest(j, &all, t) && add_hot_table(j, name, t->label) == RESULT_UNAVAILABLE)
+			code = say_not_located(j, name, RESULT_UNAVAILABLE);
+		free(name);
+	}
+	hot_keys_fini(&all);
+	return code;
+}
+
+/* --- the command */
+
+static int by_row_requests(const void *a, const void *b)
+{
+	uint64_t x = hot_keys_requests(&((const struct hot_row *)a)->entry),
+		 y = hot_keys_requests(&((const struct hot_row *)b)->entry);
+
+	return (x < y) - (x > y);
+}
+
+static size_t keep_hottest(struct hot_row *row, size_t n, size_t most)
+{
+	if (n > 0)
+		qsort(row, n, sizeof *row, by_row_requests);
+	return n < most ? n : most;
+}
+
+static int run_hot(struct hot_job *j)
+{
+	int code = j->named != NULL ? ask_named_table(j) : ask_all_tables(j);
+
+	if (code != 0)
+		return code;
 	ask_nodes(j);
-	keys = j->hot.keys < j->most ? j->hot.keys : j->most;
-	put_rows(j, j->hot.key, keys);
-	if (keys > 0 && !j->json)
+	j->keys = keep_hottest(j->key, j->keys, j->most);
+	j->groups = keep_hottest(j->group, j->groups, j->named != NULL ? SIZE_MAX : PARTITIONS_OF_ALL);
+	put_rows(j, j->key, j->keys);
+	if (j->keys > 0 && !j->json)
 		buf_str(&j->out, "\n");
-	put_rows(j, j->hot.group, j->hot.groups);
+	put_rows(j, j->group, j->groups);
 	if (j->json)
 		return out_write(buf_view(&j->out));
-	if (j->hot.groups == 0) {
-		log_info("%s: no recent requests", table);
+	if (j->groups == 0) {
+		log_info("%s: no recent requests", j->named != NULL ? j->named : "all tables");
 		return 0;
 	}
-	for (size_t i = 0; i < j->hot.groups; i++)
-		put_split_advice(j, j->hot.group[i].group);
+	for (size_t i = 0; i < j->groups; i++)
+		put_split_advice(j, j->group[i].entry.group);
 	return out_coloured(buf_view(&j->out));
 }
 
@@ -215,25 +313,31 @@ int hot_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb hot",
-		.operands = "TABLE",
+		.operands = "[TABLE]",
 		.opts = opts,
-		.operands_min = 1,
 		.operands_max = 1,
 	};
 	int i = command_parse(&usage, argc, argv), code;
 
-	if (!namespace_name_ok(bytes_str(argv[i])))
+	j.named = i < argc ? argv[i] : NULL;
+	if (j.named != NULL && !namespace_name_ok(bytes_str(argv[i])))
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);
 	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0) {
 		j.rpc = rpc_open(j.home, &j.cluster);
-		j.pool = rpc_fanout_open(j.home, &j.cluster, 0);
-		code = locate_is_reached(j.rpc, &j.cluster) ? run_hot(&j, argv[i]) : home_say_away(j.home);
+		j.pool = rpc_fanout_open(j.home, &j.cluster, RPC_FANOUT_KEEP);
+		code = locate_is_reached(j.rpc, &j.cluster) ? run_hot(&j) : home_say_away(j.home);
 		rpc_close(j.rpc);
 		rpc_fanout_close(j.pool);
 	}
-	locate_fini(&j.location);
-	hot_keys_fini(&j.hot);
+	for (size_t t = 0; t < j.tables; t++) {
+		free(j.table[t].label);
+		locate_fini(&j.table[t].location);
+		hot_keys_fini(&j.table[t].hot);
+	}
+	free(j.table);
+	free(j.key);
+	free(j.group);
 	rpc_fanout_free(j.node, j.nodes);
 	rpc_fanout_free(j.pressure, j.pressures);
 	buf_fini(&j.out);

@@ -4,6 +4,7 @@
 
 #include "api/api.h"
 #include "api/api_impl.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "auth/gate_values.h"
@@ -27,6 +28,8 @@ struct api *api_new(struct router *r, const struct api_options *o)
 	a->callers = callers_new(r, keys);
 	a->sigv4 = sigv4_new();
 	a->traffic = traffic_new();
+	a->recent.started_ms = clock_ms();
+	a->consumers = consumers_new(a->recent.started_ms);
 	a->ready = o->ready;
 	a->sts = o->sts;
 	a->forward = o->forward;
@@ -61,6 +64,7 @@ void api_free(struct api *a)
 	cred_free(a->keys);
 	sigv4_free(a->sigv4);
 	traffic_free(a->traffic);
+	consumers_free(a->consumers);
 	buf_fini(&a->out);
 	buf_fini(&a->scratch);
 	gate_values_fini(a->values);
@@ -189,6 +193,8 @@ void api_metrics(struct api *a, struct buf *out, struct process_state *state)
 	metrics_print(rows, ARRAY_LEN(rows), out);
 	print_ops(a, out, state);
 	traffic_metrics(a->traffic, out);
+	consumers_print(a->consumers, clock_ms(), &state->consumers);
+	recent_state(&a->recent, clock_ms(), state);
 	state->m.any_key = read_any_key(a) != 0;
 	state->m.keys_stale = read_keys_stale(a) != 0;
 	state->m.unused_definitions = a->r->metrics.unused_definitions.v;

@@ -6,6 +6,7 @@
 #include "api/api_answer.h"
 #include "api/api_audit.h"
 #include "api/api_impl.h"
+#include "base/clock.h"
 #include "budget/budget.h"
 #include "auth/gate.h"
 #include "inject/inject.h"
@@ -65,6 +66,7 @@ static void write_error(struct api *a, const char *space, const char *type, cons
 void api_answer_error(struct api *a, struct http_req *http, int status, const char *space, const char *type,
                       const char *message)
 {
+	recent_ended(&a->recent, status >= 500 ? TRAFFIC_5XX : TRAFFIC_4XX, clock_ms());
 	if (a->r->trace != NULL)
 		trace_refusal(a->r, http, status, type, message);
 	write_error(a, space, type, "message", message);
@@ -101,7 +103,7 @@ static void answer_and_end(struct api_req *q, int status, struct bytes body)
 	if (q->r->audit != NULL)
 		api_audit_end(q, status, q->api->error);
 	if (q->traced != NULL)
-		body = trace_end(q, status, q->api->error, body);
+		trace_end(q, status, q->api->error, body);
 	if (lost)
 		http_answer_never(q->http);
 	else

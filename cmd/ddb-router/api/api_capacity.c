@@ -35,10 +35,18 @@ void api_units_written(struct api_units *u, const struct index_set *s, struct by
 			api_units_index(u, s, m.index, (uint64_t)2 * m.units);
 }
 
+uint64_t api_units_total(const struct api_units *u, const struct index_set *s)
+{
+	uint64_t total = u->table;
+
+	for (size_t i = 0; u->index != NULL && i < s->n; i++)
+		total += s->v[i].dimensions == 0 ? u->index[i] : 0;
+	return total;
+}
+
 bool api_wants_capacity(const struct api_req *q)
 {
-	return q->traced != NULL ||
-	       (q->m[API_RETURN_CONSUMED_CAPACITY].given && !api_is(q, API_RETURN_CONSUMED_CAPACITY, "NONE"));
+	return q->m[API_RETURN_CONSUMED_CAPACITY].given && !api_is(q, API_RETURN_CONSUMED_CAPACITY, "NONE");
 }
 
 /* --- ConsumedCapacity --------------------------------------------------------------------------------------------- */
@@ -95,13 +103,9 @@ static void write_vectors(struct json_write *w, const struct index_set *s, const
 void api_consumed_value(struct json_write *w, const struct api_req *q, struct bytes table, const struct index_set *s,
                         const struct api_units *u, const char *kind)
 {
-	uint64_t total = u->table;
-
-	for (size_t i = 0; u->index != NULL && i < s->n; i++)
-		total += s->v[i].dimensions == 0 ? u->index[i] : 0;
 	json_write_object(w);
 	json_put_string(w, "TableName", table);
-	write_units(w, total, kind);
+	write_units(w, api_units_total(u, s), kind);
 	if (api_is(q, API_RETURN_CONSUMED_CAPACITY, "INDEXES")) {
 		json_put_object(w, "Table");
 		write_units(w, u->table, kind);

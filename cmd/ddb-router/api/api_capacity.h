@@ -7,7 +7,8 @@
 /* Capacity consumed in a table and its indexes, in half units: 1 means 0.5 capacity units. */
 struct api_units {
 	uint64_t table;
-	uint64_t *index; /* owned; one number for each index of the table's set; NULL: no index was used */
+	uint64_t *index;            /* owned; one number for each index of the table's set; NULL: no index was used */
+	uint32_t scanned, returned; /* the items of a query or a scan, before and after its filter */
 };
 
 void api_units_fini(struct api_units *u);
@@ -17,8 +18,9 @@ void api_units_fini(struct api_units *u);
 void api_units_index(struct api_units *u, const struct index_set *s, uint32_t id, uint64_t half_units);
 /* Add what a write has consumed in the indexes.  list: the index_units of the node's answer. */
 void api_units_written(struct api_units *u, const struct index_set *s, struct bytes list);
+uint64_t api_units_total(const struct api_units *u, const struct index_set *s);
 
-bool api_wants_capacity(const struct api_req *q); /* the client does, or a trace (trace/trace.h) */
+bool api_wants_capacity(const struct api_req *q);
 /* Write the member ConsumedCapacity, if the request asks for it. */
 void api_consumed(struct json_write *w, const struct api_req *q, struct bytes table, const struct index_set *s,
                   const struct api_units *u);

@@ -3,6 +3,8 @@
 #define ROUTER_API_API_IMPL_H
 
 #include "api/api_req.h"
+#include "route/consumers.h"
+#include "route/recent.h"
 #include "route/traffic.h"
 #include "aws/cred.h"
 #include "aws/sigv4.h"
@@ -38,6 +40,8 @@ struct api {
 	enum iam_action *actions;          /* likewise */
 	struct gate_values *values;
 	struct traffic *traffic;
+	struct consumers *consumers;
+	struct recent recent;
 	void (*ready)(struct http_req *http, bool leaving);
 	bool (*sts)(struct api *a, struct http_req *http, const struct auth *auth, const struct auth_refusal *refusal);
 	void (*forward)(struct http_req *http, const struct auth *auth);

@@ -8,6 +8,7 @@
 #include "api/legacy.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "budget/budget.h"
 #include "auth/gate.h"
 #include "inject/inject.h"
@@ -119,9 +120,45 @@ enum iam_action api_action(const struct api_req *q)
 	return q->api->actions[q->op - q->api->ops.op];
 }
 
+/* All sessions of a role are one caller.  Root's keys are told apart, because each application may have its own. */
+static struct consumers_key consumer_of(const struct api_req *q, const struct route_table *t)
+{
+	const struct iam_caller *who = &q->caller->iam;
+	struct consumers_key k = { .op = (q->on_outcome != NULL ? q->outer_op : q->op)->name,
+		                   .prefix = "user/",
+		                   .caller = who->name,
+		                   .table = t->table.id,
+		                   .table_name = t->table.name };
+
+	if (who->type == IAM_CALLER_ROOT) {
+		k.prefix = "root/";
+		k.caller = text_cut(q->caller->key_id, API_AUDIT_KEY_SHOWN_MAX);
+	} else if (who->type == IAM_CALLER_SESSION) {
+		const uint8_t *end = who->role_arn.p + who->role_arn.n, *name = end;
+
+		while (name > who->role_arn.p && name[-1] != '/')
+			name--;
+		k.prefix = "role/";
+		k.caller = (struct bytes){ name, (size_t)(end - name) };
+	}
+	return k;
+}
+
+void api_count_cost(const struct api_req *q, const struct route_table *t, const struct traffic_cost *cost)
+{
+	struct consumers_key consumer = consumer_of(q, t);
+	struct api *a = q->api;
+
+	traffic_consumed(a->traffic, traffic_of(a->traffic, t->table.name, q->start_us / 1000), cost);
+	consumers_consumed(a->consumers, &consumer, cost, q->start_us / 1000);
+	if (q->traced != NULL)
+		trace_units(q, cost->half_units);
+}
+
 void api_count_table(struct api_req *q, const struct route_table *t)
 {
 	uint16_t of = (uint16_t)traffic_of(q->api->traffic, t->table.name, q->start_us / 1000);
+	struct consumers_key consumer = consumer_of(q, t);
 
 	if (q->r->audit_all)
 		api_audit_table(q, t->table.name);
@@ -132,6 +169,7 @@ void api_count_table(struct api_req *q, const struct route_table *t)
 			return;
 	if (q->for_tables < API_TABLES_MAX)
 		q->for_table[q->for_tables++] = of;
+	consumers_requested(q->api->consumers, &consumer, q->start_us / 1000);
 }
 
 struct buf *api_scratch(struct api_req *q)
@@ -139,13 +177,17 @@ struct buf *api_scratch(struct api_req *q)
 	return &q->api->scratch;
 }
 
-static void count_tables(const struct api_req *q, int status, uint64_t us)
+static void count_end(const struct api_req *q, int status, uint64_t us)
 {
 	enum traffic_end end = status < 400                  ? TRAFFIC_2XX
 	                       : status >= 500               ? TRAFFIC_5XX
 	                       : q->throttled.resource.n > 0 ? TRAFFIC_THROTTLED
 	                                                     : TRAFFIC_4XX;
+	uint64_t now_ms = (q->start_us + us) / 1000;
 
+	recent_ended(&q->api->recent, end, now_ms);
+	if (q->for_tables > 0 && q->op->kind != API_OP_STREAMS) /* GetRecords may wait on purpose */
+		recent_took(&q->api->recent, us, now_ms);
 	for (unsigned i = 0; i < q->for_tables; i++)
 		traffic_ended(q->api->traffic, q->for_table[i], end, us);
 }
@@ -158,7 +200,7 @@ void api_ended(struct api_req *q, int status)
 
 	metrics_add(&m->answered[status < 400 ? API_2XX : status < 500 ? API_4XX : API_5XX], 1);
 	metrics_observe(&m->us, us);
-	count_tables(q, status, us);
+	count_end(q, status, us);
 	a->inflight--;
 	release_request(q);
 }
@@ -179,6 +221,7 @@ struct api_req *api_inner(struct api_req *outer, const char *op,
 	q->deadline_ms = outer->deadline_ms;
 	q->on_outcome = on_outcome;
 	q->outcome_arg = arg;
+	q->outer_op = outer->op;
 	return q;
 }
 

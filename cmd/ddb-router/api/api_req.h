@@ -12,6 +12,7 @@
 #include "expr/expr_eval.h"
 #include "proto/msg.h"
 #include "route/route.h"
+#include "route/traffic.h"
 
 #define API_NAMES_MAX 255             /* AttributesToGet of a request */
 #define API_TABLES_MAX 100            /* of a request: as many as items in a batch or a transaction */
@@ -91,6 +92,7 @@ struct api_req {
 	/* An inner request (api_inner) sends no answer.  This function gets its outcome. */
 	void (*on_outcome)(void *arg, const struct api_outcome *o);
 	void *outcome_arg;
+	const struct api_op *outer_op;
 	struct api_throttled throttled;
 	struct inject_req *inject; /* NULL: no rule of ddb-fault(1) can hit it.  An inner request borrows it */
 	uint8_t stale;             /* if such a rule makes its reads stale: their enum msg_read.  Else 0 */
@@ -129,6 +131,8 @@ static inline bool api_true(const struct api_req *q, enum api_member m, bool oth
 enum iam_action api_action(const struct api_req *q); /* that has the operation's name, or IAM_NO_ACTION */
 /* Count the request in this table's metrics.  A second call for the same table has no effect. */
 void api_count_table(struct api_req *q, const struct route_table *t);
+/* Count what it has consumed there: for the table, for its caller, and in a trace. */
+void api_count_cost(const struct api_req *q, const struct route_table *t, const struct traffic_cost *cost);
 /* A buffer for building a part of a message.  All requests share it, so its content is gone when the caller returns. */
 struct buf *api_scratch(struct api_req *q);
 

@@ -244,3 +244,28 @@ void hot_keys_print(struct hot_keys *h, uint64_t table, uint64_t now_ms, struct 
 		MSG_LIST_PUT(groups, hot, &m, MSG_VERSION);
 	}
 }
+
+static double higher_count(double peak, const struct counts *n)
+{
+	return n->reads + n->writes > peak ? n->reads + n->writes : peak;
+}
+
+bool hot_keys_peak(struct hot_keys *h, uint64_t table, uint64_t now_ms, struct msg_hot_table *m)
+{
+	double key = 0, group = 0;
+	struct hot_table *t;
+	uint64_t ms;
+
+	HASH_FIND(hh, h->tables, &table, sizeof table, t);
+	if (t == NULL)
+		return false;
+	decay(t, now_ms);
+	ms = now_ms > t->from_ms ? now_ms - t->from_ms : 0;
+	for (const struct hot_key *k = t->keys; k != NULL; k = k->hh.next)
+		key = higher_count(key, &k->n);
+	for (const struct hot_group *g = t->groups; g != NULL; g = g->hh.next)
+		group = higher_count(group, &g->n);
+	m->key = rate_of(key, ms);
+	m->group = rate_of(group, ms);
+	return t->groups != NULL;
+}

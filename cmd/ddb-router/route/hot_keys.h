@@ -24,5 +24,7 @@ void hot_keys_free(struct hot_keys *h); /* NULL is harmless */
 void hot_keys_add(struct hot_keys *h, uint64_t table, uint64_t group, struct bytes key, bool write, uint64_t now_ms);
 /* Append lists of `hot` messages, in no order: of keys, and of partitions, which have no key. */
 void hot_keys_print(struct hot_keys *h, uint64_t table, uint64_t now_ms, struct buf *keys, struct buf *groups);
+/* Set m->key and m->group.  False: the table has no recent requests. */
+bool hot_keys_peak(struct hot_keys *h, uint64_t table, uint64_t now_ms, struct msg_hot_table *m);
 
 #endif

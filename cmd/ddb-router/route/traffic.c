@@ -4,16 +4,17 @@
 #include <uthash.h>
 
 #include "base/mem.h"
-#include "base/metrics.h"
 
 #define OTHERS "(others)" /* no table can have this name */
+
+enum { TOTAL_US = TRAFFIC_ENDS, READ_HALVES, WRITE_HALVES, SCANNED, RETURNED, COUNTERS };
 
 struct counters {
 	UT_hash_handle hh;
 	struct bytes name; /* owned */
 	unsigned of;       /* index in traffic.table */
 	uint64_t used_ms;
-	struct metrics_count ended[TRAFFIC_ENDS], us;
+	uint64_t v[COUNTERS]; /* the first ones by enum traffic_end */
 };
 
 struct traffic {
@@ -64,7 +65,7 @@ static unsigned allocate_counters(struct traffic *t, uint64_t now_ms)
 		return ++t->n;
 	t->next = t->next % TRAFFIC_TABLES + 1;
 	c = t->table[t->next];
-	if (now_ms - c->used_ms < TRAFFIC_IDLE_MS)
+	if (now_ms < c->used_ms + TRAFFIC_IDLE_MS)
 		return TRAFFIC_OTHERS;
 	HASH_DEL(t->by_name, c);
 	counters_free(c);
@@ -91,36 +92,52 @@ unsigned traffic_of(struct traffic *t, struct bytes table, uint64_t now_ms)
 
 void traffic_ended(struct traffic *t, unsigned of, enum traffic_end end, uint64_t us)
 {
-	metrics_add(&t->table[of]->ended[end], 1);
-	metrics_add(&t->table[of]->us, us);
+	t->table[of]->v[end]++;
+	t->table[of]->v[TOTAL_US] += us;
+}
+
+void traffic_consumed(struct traffic *t, unsigned of, const struct traffic_cost *cost)
+{
+	uint64_t *v = t->table[of]->v;
+
+	v[cost->write ? WRITE_HALVES : READ_HALVES] += cost->half_units;
+	v[SCANNED] += cost->scanned;
+	v[RETURNED] += cost->returned;
+}
+
+/* clang-format off */
+static const struct family {
+	const char *name, *help;
+	size_t first; /* counter */
+	double unit;
+	int decimals;
+	const char *labels[TRAFFIC_ENDS]; /* of each of its counters, behind that of the table */
+} families[] = {
+	{ "ddb_table_requests_total", "requests answered, by table; a batch or transaction counts for each of its tables",
+	  TRAFFIC_2XX, 1, 0, { ",status=\"2xx\"", ",status=\"4xx\"", ",status=\"throttled\"", ",status=\"5xx\"" } },
+	{ "ddb_table_request_seconds_total", "total time to answer requests, by table",
+	  TOTAL_US, 1e-6, 6, { "" } },
+	{ "ddb_table_consumed_units_total", "capacity units consumed in a table and its indexes",
+	  READ_HALVES, 0.5, 1, { ",kind=\"read\"", ",kind=\"write\"" } },
+	{ "ddb_table_scanned_items_total", "items that queries and scans have read",
+	  SCANNED, 1, 0, { "" } },
+	{ "ddb_table_returned_items_total", "items that have passed the filters of queries and scans",
+	  RETURNED, 1, 0, { "" } },
+};
+/* clang-format on */
+
+static void print_counters(const struct family *f, const struct counters *c, struct buf *out)
+{
+	for (size_t i = 0; i < ARRAY_LEN(f->labels) && f->labels[i] != NULL; i++)
+		buf_fmt(out, "%s{table=\"%.*s\"%s} %.*f\n", f->name, BYTES_ARG(c->name), f->labels[i], f->decimals,
+		        (double)c->v[f->first + i] * f->unit);
 }
 
 void traffic_metrics(const struct traffic *t, struct buf *out)
 {
-	static const char *const ends[] = { "2xx", "4xx", "throttled", "5xx" };
-	size_t n = (size_t)t->n + 1;
-	struct metrics_row *counts = mem_new(n * TRAFFIC_ENDS * sizeof *counts), *times = mem_new(n * sizeof *times);
-
-	for (size_t i = 0; i < n; i++) {
-		const struct counters *c = t->table[i];
-		int name = (int)c->name.n;
-
-		for (size_t e = 0; e < TRAFFIC_ENDS; e++)
-			counts[i * TRAFFIC_ENDS + e] = (struct metrics_row)METRICS_COUNT(
-				"ddb_table_requests_total",
-				mem_fmt("table=\"%.*s\",status=\"%s\"", name, (const char *)c->name.p, ends[e]),
-				"requests answered, by table; a batch or transaction counts for each of its tables",
-				&c->ended[e]);
-		times[i] = (struct metrics_row)METRICS_TIME("ddb_table_request_seconds_total",
-		                                            mem_fmt("table=\"%.*s\"", name, (const char *)c->name.p),
-		                                            "total time to answer requests, by table", &c->us);
+	for (const struct family *f = families; f < families + ARRAY_LEN(families); f++) {
+		buf_fmt(out, "# HELP %s %s\n# TYPE %s counter\n", f->name, f->help, f->name);
+		for (unsigned i = 0; i <= t->n; i++)
+			print_counters(f, t->table[i], out);
 	}
-	metrics_print(counts, n * TRAFFIC_ENDS, out);
-	metrics_print(times, n, out);
-	for (size_t i = 0; i < n * TRAFFIC_ENDS; i++)
-		free((void *)(uintptr_t)counts[i].labels);
-	for (size_t i = 0; i < n; i++)
-		free((void *)(uintptr_t)times[i].labels);
-	free(counts);
-	free(times);
 }

@@ -8,6 +8,7 @@
 #include "data/token_bucket.h"
 #include "inject/inject.h"
 #include "throttle/quota.h"
+#include "trace/trace.h"
 
 #define ASK_MS 500 /* timeout of a request to ddb-gac */
 
@@ -366,7 +367,7 @@ bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind
 	return false;
 }
 
-void throttle_settle(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
+static void pay_rest(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
                      const struct api_units *u, uint64_t paid)
 {
 	uint64_t now_ms = clock_ms(), table = u->table;
@@ -383,4 +384,21 @@ void throttle_settle(struct router *r, const struct route_table *t, const struct
 	}
 	of = table_limit(r, t, NULL, kind);
 	charge(r->throttle, &of, cost_of(table) - (x == NULL ? cost_of(paid) : 0), now_ms);
+}
+
+void throttle_settle(const struct api_req *q, const struct route_table *t, const struct index *x,
+                     enum throttle_kind kind, const struct api_units *u, uint64_t paid)
+{
+	struct traffic_cost cost = { kind == THROTTLE_WRITE, api_units_total(u, &t->indexes), u->scanned, u->returned };
+
+	api_count_cost(q, t, &cost);
+	if (throttle_applies(q->r, t))
+		pay_rest(q->r, t, x, kind, u, paid);
+}
+
+/* With indexes the node reads the old item anyway. */
+bool throttle_needs_measure(const struct api_req *q, const struct route_table *t)
+{
+	return t->indexes.n > 0 || api_wants_capacity(q) || throttle_applies(q->r, t) ||
+	       (q->traced != NULL && trace_wants_all(q->r));
 }

@@ -81,8 +81,13 @@ struct bytes throttle_message(struct api_req *q, const struct route_table *t, co
 /* The same for a fault on demand: the limit that DynamoDB would most likely name for such a table. */
 struct bytes throttle_injected_message(struct api_req *q, const struct route_table *t, const struct index *by,
                                        enum throttle_kind kind);
-/* Pay the rest of the real cost u.  paid: what throttle_try_pay has charged to the table, or to x. */
-void throttle_settle(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
-                     const struct api_units *u, uint64_t paid);
+/*
+ * Count the real cost u in the metrics, and pay the rest of it if the table has limits.
+ *   paid  what throttle_try_pay has charged to the table, or to x
+ */
+void throttle_settle(const struct api_req *q, const struct route_table *t, const struct index *x,
+                     enum throttle_kind kind, const struct api_units *u, uint64_t paid);
+/* Must the node measure a write?  If not, a plain put does not read the item that it replaces, and costs its own size. */
+bool throttle_needs_measure(const struct api_req *q, const struct route_table *t);
 
 #endif

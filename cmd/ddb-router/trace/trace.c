@@ -19,6 +19,8 @@ struct trace_req {
 	struct bytes body;
 	struct buf tables; /* a list of names */
 	struct buf faults; /* their names, with commas */
+	bool has_units;
+	uint64_t half_units;
 	/* of the inner requests that have succeeded */
 	unsigned reads, writes;
 	uint32_t looked_at;
@@ -42,6 +44,11 @@ void trace_tick(struct router *r)
 		return;
 	trace_ring_free(r->trace);
 	r->trace = NULL;
+}
+
+bool trace_wants_all(const struct router *r)
+{
+	return r->trace != NULL && trace_ring_wants(r->trace, 0);
 }
 
 /* --- while a request runs ----------------------------------------------------------------------------------------- */
@@ -78,6 +85,12 @@ void trace_fault(struct api_req *q, const char *fault)
 
 	if (faults != NULL && (faults->n == 0 || memmem(faults->p, faults->n, fault, strlen(fault)) == NULL))
 		buf_fmt(faults, "%s%s", faults->n > 0 ? "," : "", fault);
+}
+
+void trace_units(const struct api_req *q, uint64_t half_units)
+{
+	q->traced->has_units = true;
+	q->traced->half_units += half_units;
 }
 
 static bool writes_one_item(const struct api_op *op)
@@ -146,8 +159,8 @@ static void count_items(const struct api_req *q, const struct trace_json_request
 {
 	const struct trace_req *t = q->traced;
 
-	if (got->capacity.n > 0)
-		m->half_units = got->half_units + 1;
+	if (t->has_units)
+		m->half_units = t->half_units + 1;
 	if (got->unprocessed > 0)
 		m->unprocessed = got->unprocessed + 1;
 	if (writes_one_item(q->op))
@@ -195,29 +208,19 @@ static void record(const struct api_req *q, int status, const char *error, const
 	trace_json_request_fini(&asked);
 }
 
-struct bytes trace_end(struct api_req *q, int status, const char *error, struct bytes answer)
+void trace_end(struct api_req *q, int status, const char *error, struct bytes answer)
 {
-	const struct api_value *wish = &q->m[API_RETURN_CONSUMED_CAPACITY];
-	struct trace_json_answer got;
+	if (q->r->trace != NULL && trace_ring_wants(q->r->trace, clock_us() - q->start_us)) {
+		struct trace_json_answer got;
 
-	trace_json_answer_init(&got, answer);
-	if (q->r->trace != NULL)
+		trace_json_answer_init(&got, answer);
 		record(q, status, error, &got);
-	if (got.capacity.n > 0 && (!wish->given || bytes_is(wish->s, "NONE"))) {
-		struct buf *without = api_scratch(q);
-		size_t before = (size_t)(got.capacity.p - answer.p), behind = before + got.capacity.n;
-
-		buf_clear(without);
-		buf_put(without, answer.p, before);
-		buf_put(without, answer.p + behind, answer.n - behind);
-		answer = buf_view(without);
+		trace_json_answer_fini(&got);
 	}
-	trace_json_answer_fini(&got);
 	buf_fini(&q->traced->tables);
 	buf_fini(&q->traced->faults);
 	free(q->traced);
 	q->traced = NULL;
-	return answer;
 }
 
 void trace_refusal(struct router *r, struct http_req *http, int status, const char *error, const char *message)
@@ -227,7 +230,7 @@ void trace_refusal(struct router *r, struct http_req *http, int status, const ch
 	struct bytes target = httpmsg_header(m, "x-amz-target", NULL), key = sigv4_credential(&claim).id;
 	const uint8_t *dot = target.n > 0 ? memchr(target.p, '.', target.n) : NULL;
 
-	if (target.n == 0) /* a health check, or no client of the API */
+	if (target.n == 0 || !trace_wants_all(r)) /* without a target: a health check, or no client of the API */
 		return;
 	if (dot != NULL && bytes_starts(target, BYTES_LIT("DynamoDB")))
 		target = (struct bytes){ dot + 1, (size_t)(target.p + target.n - dot) - 1 };

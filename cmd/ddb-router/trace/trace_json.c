@@ -1,7 +1,5 @@
 #include "trace/trace_json.h"
 
-#include "base/text.h"
-
 /* Read the next member of an object up to the first token of its value. */
 static bool next_member(struct json_read *j, struct bytes *name)
 {
@@ -117,34 +115,11 @@ void trace_json_request_fini(struct trace_json_request *r)
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
 
-/* Twice a number that this router has written: digits, and perhaps ".0" or ".5". */
-static uint64_t read_halves(struct json_read *j)
+static uint32_t read_count(struct json_read *j)
 {
-	struct bytes rest = enter(j, JSON_NUMBER) ? j->str : BYTES_LIT("0");
-	uint64_t whole;
+	uint64_t n;
 
-	bytes_u64(text_take_until(&rest, '.'), UINT64_MAX / 2, &whole);
-	return 2 * whole + bytes_starts(rest, BYTES_LIT("5"));
-}
-
-/* A ConsumedCapacity, or a list of them. */
-static uint64_t read_capacity(struct json_read *j)
-{
-	struct bytes name;
-	uint64_t sum = 0;
-
-	if (j->token == JSON_ARRAY) {
-		while (next_element(j))
-			sum += read_capacity(j);
-		return sum;
-	}
-	for (bool in = enter(j, JSON_OBJECT); in && next_member(j, &name);) {
-		uint64_t halves = read_halves(j);
-
-		if (bytes_is(name, "CapacityUnits"))
-			sum = halves;
-	}
-	return sum;
+	return enter(j, JSON_NUMBER) && bytes_u64(j->str, UINT32_MAX, &n) ? (uint32_t)n : 0;
 }
 
 /* The entries of all tables of a batch. */
@@ -176,14 +151,12 @@ static void read_member(struct trace_json_answer *a, struct bytes name)
 {
 	struct json_read *j = &a->json;
 
-	if (bytes_is(name, "ConsumedCapacity")) {
-		a->half_units = read_capacity(j);
-	} else if (bytes_is(name, "Items") || bytes_is(name, "SearchResults") || bytes_is(name, "Records")) {
+	if (bytes_is(name, "Items") || bytes_is(name, "SearchResults") || bytes_is(name, "Records")) {
 		a->items = count_elements(j);
 	} else if (bytes_is(name, "Count")) {
-		a->items = (uint32_t)(read_halves(j) / 2);
+		a->items = read_count(j);
 	} else if (bytes_is(name, "ScannedCount")) {
-		a->scanned = (uint32_t)(read_halves(j) / 2);
+		a->scanned = read_count(j);
 	} else if (bytes_is(name, "Responses") && j->token == JSON_ARRAY) {
 		read_responses(a);
 	} else if (bytes_is(name, "Responses")) {
@@ -198,16 +171,6 @@ static void read_member(struct trace_json_answer *a, struct bytes name)
 	}
 }
 
-/* The member from `begin` to the reader's position.  The first has no comma before it, so it takes the one behind. */
-static struct bytes member_text(const struct json_read *j, struct bytes text, size_t begin)
-{
-	size_t end = json_read_done(j);
-
-	if (text.p[begin] != ',' && end < text.n && text.p[end] == ',')
-		end++;
-	return (struct bytes){ text.p + begin, end - begin };
-}
-
 void trace_json_answer_init(struct trace_json_answer *a, struct bytes text)
 {
 	struct json_read *j = &a->json;
@@ -217,11 +180,8 @@ void trace_json_answer_init(struct trace_json_answer *a, struct bytes text)
 	json_read_init(j, text, JSON_DEPTH_MAX);
 	if (json_read_next(j) != JSON_OBJECT)
 		return;
-	for (size_t begin = json_read_done(j); next_member(j, &name); begin = json_read_done(j)) {
+	while (next_member(j, &name))
 		read_member(a, name);
-		if (bytes_is(name, "ConsumedCapacity") && j->token != JSON_ERROR)
-			a->capacity = member_text(j, text, begin);
-	}
 }
 
 void trace_json_answer_fini(struct trace_json_answer *a)

@@ -21,8 +21,6 @@ void trace_json_request_fini(struct trace_json_request *r);
 
 struct trace_json_answer {
 	uint32_t items, scanned, unprocessed;
-	uint64_t half_units;
-	struct bytes capacity; /* the member ConsumedCapacity in the text; without it the text is still an object */
 	struct bytes message;  /* of an error */
 	struct json_read json; /* private */
 };

@@ -6,7 +6,8 @@
 
 struct trace_ring {
 	uint64_t session, asked_ms;
-	uint64_t first, next; /* the numbers of the oldest record and of the next one */
+	uint64_t slow_us, slow_before_us; /* the lowest wish in the period of asked_ms, and in the one before */
+	uint64_t first, next;             /* the numbers of the oldest record and of the next one */
 	size_t bytes;
 	struct bytes record[TRACE_RING_RECORDS_MAX]; /* owned; by number, modulo the size */
 	struct buf scratch;
@@ -17,6 +18,7 @@ struct trace_ring *trace_ring_new(uint64_t session)
 	struct trace_ring *t = mem_new(sizeof *t);
 
 	t->session = session;
+	t->slow_us = t->slow_before_us = UINT64_MAX;
 	return t;
 }
 
@@ -38,6 +40,11 @@ void trace_ring_free(struct trace_ring *t)
 	free(t);
 }
 
+bool trace_ring_wants(const struct trace_ring *t, uint64_t took_us)
+{
+	return took_us >= t->slow_us || took_us >= t->slow_before_us;
+}
+
 void trace_ring_add(struct trace_ring *t, const struct msg_traced *m)
 {
 	buf_clear(&t->scratch);
@@ -57,18 +64,34 @@ static uint64_t first_wanted(const struct trace_ring *t, const struct msg_trace_
 	return ask->from < t->next ? ask->from : t->next;
 }
 
+static void note_wish(struct trace_ring *t, uint64_t slow_us, uint64_t now_ms)
+{
+	if (now_ms / TRACE_RING_IDLE_MS != t->asked_ms / TRACE_RING_IDLE_MS) {
+		t->slow_before_us = t->slow_us;
+		t->slow_us = UINT64_MAX;
+	}
+	if (slow_us < t->slow_us)
+		t->slow_us = slow_us;
+	t->asked_ms = now_ms;
+}
+
 struct msg_trace_told trace_ring_read(struct trace_ring *t, const struct msg_trace_ask *ask, uint64_t now_ms,
                                       struct buf *list)
 {
 	struct msg_trace_told told = { .session = t->session, .next = first_wanted(t, ask) };
 
-	t->asked_ms = now_ms;
+	note_wish(t, ask->slow_us, now_ms);
 	if (told.next < t->first) {
 		told.missed = t->first - told.next;
 		told.next = t->first;
 	}
-	while (told.next < t->next && list->n < TRACE_RING_PAGE_BYTES_MAX)
-		buf_lenbytes(list, t->record[told.next++ % TRACE_RING_RECORDS_MAX]);
+	while (told.next < t->next && list->n < TRACE_RING_PAGE_BYTES_MAX) {
+		struct bytes encoded = t->record[told.next++ % TRACE_RING_RECORDS_MAX];
+		struct msg_traced m;
+
+		if (msg_get_traced(encoded, &m, MSG_VERSION) && m.took >= ask->slow_us)
+			buf_lenbytes(list, encoded);
+	}
 	told.more = told.next < t->next;
 	told.requests = buf_view(list);
 	return told;

@@ -18,6 +18,8 @@ struct trace_ring;
 struct trace_ring *trace_ring_new(uint64_t session); /* not 0, and not that of an earlier ring */
 void trace_ring_free(struct trace_ring *t);
 
+/* Is a request slow enough for some tracer?  A wish lasts for once to twice TRACE_RING_IDLE_MS. */
+bool trace_ring_wants(const struct trace_ring *t, uint64_t took_us);
 void trace_ring_add(struct trace_ring *t, const struct msg_traced *m);
 /* Answer a tracer.  The result's requests are appended to list, and point into it. */
 struct msg_trace_told trace_ring_read(struct trace_ring *t, const struct msg_trace_ask *ask, uint64_t now_ms,

@@ -28,6 +28,7 @@ struct position { /* in the records of one router */
 struct trace {
 	struct opt_list tables, operations, keys; /* filters; empty: all */
 	bool errors, json;
+	uint64_t slow_ms;
 	uint64_t count; /* lines to print; 0: no limit */
 	uint64_t printed;
 	bool incomplete; /* requests are missing, or may be */
@@ -59,7 +60,8 @@ static bool is_wanted(const struct trace *t, const struct msg_traced *m)
 
 	while (!has_table && msg_list_next(&rest, &name))
 		has_table = is_listed(&t->tables, name, strncmp);
-	return has_table && is_listed(&t->operations, m->operation, strncasecmp) &&
+	/* A router of an earlier version sends the fast requests, too. */
+	return has_table && m->took >= t->slow_ms * 1000 && is_listed(&t->operations, m->operation, strncasecmp) &&
 	       is_listed(&t->keys, m->access_key, strncmp) &&
 	       (!t->errors || m->error.n > 0 || m->unprocessed > 0 || m->fault.n > 0);
 }
@@ -102,6 +104,7 @@ static bool ask_routers(struct trace *t)
 		t->router[i].answered = false;
 		buf_clear(&t->router[i].answer);
 		buf_clear(&t->router[i].body);
+		t->at[i].ask.slow_us = t->slow_ms * 1000;
 		msg_put_trace_ask(&t->router[i].body, &t->at[i].ask, MSG_VERSION);
 	}
 	rpc_fanout_again(t->pool, t->router, t->routers, ANSWER_MS);
@@ -201,6 +204,8 @@ int trace_run(int argc, char **argv)
 		OPT_LIST(0, "op", "NAME", "only this operation, such as Query", &t.operations),
 		OPT_LIST(0, "access-key", "ID", "only requests with this access key", &t.keys),
 		OPT_FLAG(0, "errors", "only requests that failed, in whole or in part, or met a fault", &t.errors),
+		OPT_MS(0, "slow", "TIME", "only requests that took at least so long, such as 50ms", &t.slow_ms, 0,
+		       3600000),
 		OPT_U64('n', "count", "N", "end after N requests", &t.count, 1, UINT64_MAX),
 		OPT_FLAG('j', "json", "one JSON object a line", &t.json),
 		HOME_OPTS(where),

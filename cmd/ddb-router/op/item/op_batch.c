@@ -117,8 +117,7 @@ static void settle_units(const struct op_batch *b)
 	enum throttle_kind kind = b->q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ;
 
 	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++)
-		if (throttle_applies(b->q->r, t->lookup.route))
-			throttle_settle(b->q->r, t->lookup.route, NULL, kind, &t->units, t->paid);
+		throttle_settle(b->q, t->lookup.route, NULL, kind, &t->units, t->paid);
 }
 
 /* --- concurrent calls --------------------------------------------------------------------------------------------- */

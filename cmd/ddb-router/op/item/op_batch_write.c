@@ -85,7 +85,7 @@ static void encode_row_write(void *arg, const struct route_table *t, const struc
 		.kind = row->put ? MSG_OP_PUT : MSG_OP_DELETE,
 		.key = op_batch_key(row),
 		.item = row->put ? op_batch_item(row) : BYTES_NONE,
-		.measure = api_wants_capacity(row->batch->q) || throttle_applies(row->batch->q->r, t),
+		.measure = throttle_needs_measure(row->batch->q, t),
 	};
 	struct buf ops = { .p = NULL };
 

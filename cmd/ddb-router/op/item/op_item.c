@@ -97,7 +97,7 @@ static void encode_write(void *arg, const struct route_table *t, const struct ro
 		.item = kind == MSG_OP_PUT ? q->m[API_ITEM].s : q->m[API_KEY].s,
 		.update = q->prog[API_PROG_UPDATE],
 		.condition = q->prog[API_PROG_CONDITION],
-		.measure = api_wants_capacity(q) || throttle_applies(q->r, t),
+		.measure = throttle_needs_measure(q, t),
 	};
 
 	if (kind == MSG_OP_DELETE)
@@ -150,12 +150,9 @@ static uint64_t least_cost(const struct api_req *q)
 
 static void settle_write(const struct api_req *q, const struct msg_written *m)
 {
-	struct api_units u;
+	struct api_units u = costs_of(q, m);
 
-	if (!throttle_applies(q->r, q->table))
-		return;
-	u = costs_of(q, m);
-	throttle_settle(q->r, q->table, NULL, THROTTLE_WRITE, &u, least_cost(q));
+	throttle_settle(q, q->table, NULL, THROTTLE_WRITE, &u, least_cost(q));
 	api_units_fini(&u);
 }
 
@@ -194,6 +191,10 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 		api_reroute(q);
 		return;
 	}
+	if (result == RESULT_CONDITION_FAILED)
+		api_count_cost(q, q->table,
+		               &(struct traffic_cost){ .write = true,
+		                                       .half_units = capacity_write_halves(m.old_bytes) });
 	if (result == RESULT_CONDITION_FAILED && m.attributes.n > 0) {
 		api_fail_item(q, result, m.attributes);
 		return;
@@ -359,9 +360,8 @@ static void on_got(void *arg, enum result result, struct route_table *t, struct 
 	}
 	units = (struct api_units){ .table = capacity_read_halves(m.item_bytes,
 		                                                  api_true(q, API_CONSISTENT_READ, false)) };
-	if (throttle_applies(q->r, q->table))
-		throttle_settle(q->r, q->table, NULL, THROTTLE_READ, &units,
-		                capacity_read_halves(0, api_true(q, API_CONSISTENT_READ, false)));
+	throttle_settle(q, q->table, NULL, THROTTLE_READ, &units,
+	                capacity_read_halves(0, api_true(q, API_CONSISTENT_READ, false)));
 	if (q->on_outcome != NULL) {
 		end_inner(q, m.item, m.found, m.item_bytes, &units);
 		return;

@@ -186,7 +186,7 @@ static struct bytes last_key(struct op_query_page *p)
 static struct api_units consumed_units(const struct op_query_page *p)
 {
 	uint64_t halves = p->half_units + p->part_half_units;
-	struct api_units u = { .table = halves };
+	struct api_units u = { .table = halves, .scanned = p->scanned, .returned = p->count };
 
 	if (p->index != NULL) {
 		u.table = p->consistent ? 2 * p->fetched_units : p->fetched_units;
@@ -204,12 +204,9 @@ static const struct index *limited_by(const struct op_query_page *p)
 static void settle_page_units(const struct op_query_page *p)
 {
 	const struct api_req *q = p->q;
-	struct api_units u;
+	struct api_units u = consumed_units(p);
 
-	if (!throttle_applies(q->r, q->table))
-		return;
-	u = consumed_units(p);
-	throttle_settle(q->r, q->table, limited_by(p), THROTTLE_READ, &u, capacity_read_halves(0, p->consistent));
+	throttle_settle(q, q->table, limited_by(p), THROTTLE_READ, &u, capacity_read_halves(0, p->consistent));
 	api_units_fini(&u);
 }
 

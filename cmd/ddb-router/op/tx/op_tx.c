@@ -372,8 +372,7 @@ bool op_tx_admit(struct op_tx *tx, enum throttle_kind kind)
 void op_tx_settle_units(const struct op_tx *tx, enum throttle_kind kind)
 {
 	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++)
-		if (throttle_applies(tx->r, t->lookup.route))
-			throttle_settle(tx->r, t->lookup.route, NULL, kind, &t->units, t->paid);
+		throttle_settle(tx->q, t->lookup.route, NULL, kind, &t->units, t->paid);
 }
 
 /* --- expressions -------------------------------------------------------------------------------------------------- */

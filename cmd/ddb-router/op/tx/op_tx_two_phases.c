@@ -128,7 +128,7 @@ void op_tx_two_phases_repeat(struct op_tx *tx)
 {
 	memcpy(tx->id, tx->other.id, sizeof tx->id);
 	tx->commit = tx->other.commit;
-	if (api_wants_capacity(tx->q) && !op_tx_ledger_reads(tx))
+	if (!op_tx_ledger_reads(tx) && api_wants_capacity(tx->q))
 		op_tx_measure(tx, finish_repeated);
 	else
 		finish_repeated(tx);

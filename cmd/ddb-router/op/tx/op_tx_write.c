@@ -147,6 +147,8 @@ void op_tx_write_committed(struct op_tx *tx, enum op_tx_step step, void (*then)(
 
 void op_tx_write_repeated(struct op_tx *tx, enum op_tx_step step, void (*then)(struct op_tx *tx, unsigned fate))
 {
+	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++)
+		api_count_cost(tx->q, t->lookup.route, &(struct traffic_cost){ .half_units = t->units.table });
 	metrics_add(&tx->r->metrics.tx_repeated, 1);
 	answer(tx, true, step, then);
 }

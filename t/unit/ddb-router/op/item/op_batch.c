@@ -143,6 +143,11 @@ bool api_arn_ok(struct api_req *q, struct bytes name)
 	return true;
 }
 
+void api_count_cost(const struct api_req *q, const struct route_table *t, const struct traffic_cost *cost)
+{
+	(void)q, (void)t, (void)cost;
+}
+
 void api_count_table(struct api_req *q, const struct route_table *t)
 {
 	(void)q;

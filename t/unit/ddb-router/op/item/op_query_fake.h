@@ -78,6 +78,11 @@ static inline void ended(struct api_req *q)
 	memset(q->m, 0, sizeof q->m);
 }
 
+void api_count_cost(const struct api_req *q, const struct route_table *t, const struct traffic_cost *cost)
+{
+	(void)q, (void)t, (void)cost;
+}
+
 void api_end(struct api_req *q)
 {
 	json_write_object_end(&fake.w);

@@ -143,7 +143,7 @@ TEST(a_table_that_is_being_restored_is_refused)
 static struct msg_trace_told read_ring(struct trace_ring *t, uint64_t session, uint64_t from)
 {
 	struct buf list = { 0 };
-	struct msg_trace_told told = trace_ring_read(t, &(struct msg_trace_ask){ session, from }, 1000, &list);
+	struct msg_trace_told told = trace_ring_read(t, &(struct msg_trace_ask){ session, from, 0 }, 1000, &list);
 
 	buf_fini(&list);
 	return told;

@@ -95,6 +95,11 @@ enum iam_action api_action(const struct api_req *q)
 	return IAM_NO_ACTION;
 }
 
+void api_count_cost(const struct api_req *q, const struct route_table *t, const struct traffic_cost *cost)
+{
+	(void)q, (void)t, (void)cost;
+}
+
 void api_count_table(struct api_req *q, const struct route_table *t)
 {
 	(void)q;
