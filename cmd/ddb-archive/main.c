@@ -10,6 +10,7 @@
 #include "base/log_queue.h"
 #include "base/opt.h"
 #include "cmd.h"
+#include "grammar/effect.h"
 #include "os/reaper.h"
 #include "run/job.h"
 
@@ -49,5 +50,6 @@ int main(int argc, char **argv)
 		log_queue_open_for_output();
 	if (fault_arm(getenv("DDB_FAULT")) != 0)
 		return DDB_EXIT_USAGE;
+	effect_declare("archive", argv + 1, "");
 	return opt_run("ddb-archive", "archive and restore tables", commands, argc, argv);
 }

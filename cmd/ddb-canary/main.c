@@ -11,6 +11,7 @@
 #include "check.h"
 #include "daemon/daemon.h"
 #include "daemon/host_watch.h"
+#include "grammar/effect.h"
 #include "home/canaries.h"
 #include "os/reaper.h"
 #include "page.h"
@@ -166,6 +167,7 @@ int main(int argc, char **argv)
 
 	if (argc > 1 && strcmp(argv[1], "check") == 0) {
 		log_open_tool("ddb-canary");
+		effect_declare("canary", argv + 1, "");
 		return check_run(argc - 1, argv + 1);
 	}
 	log_open("ddb-canary");

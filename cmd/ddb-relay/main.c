@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "daemon/daemon.h"
 #include "cmd.h"
+#include "grammar/effect.h"
 #include "host.h"
 
 static const struct opt_command commands[] = {
@@ -61,5 +62,6 @@ int main(int argc, char **argv)
 	log_open_tool("ddb-relay");
 	if (fault_arm(getenv("DDB_FAULT")) != 0)
 		return DDB_EXIT_USAGE;
+	effect_declare("relay", argv + 1, "");
 	return opt_run(usage.program, usage.what, commands, argc, argv);
 }

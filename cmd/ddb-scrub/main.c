@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/opt.h"
 #include "cmd.h"
+#include "grammar/effect.h"
 #include "os/reaper.h"
 
 static const struct opt_command commands[] = {
@@ -39,5 +40,6 @@ int main(int argc, char **argv)
 	reaper_start(argv);
 	if (implies_run(argc, argv))
 		return cmd_run(argc, argv);
+	effect_declare("scrub", argv + 1, "");
 	return opt_run("ddb-scrub", "verify the data of a cluster", commands, argc, argv);
 }

@@ -19,6 +19,7 @@
 #include "crypto/host_keys.h"
 #include "crypto/sealed_file.h"
 #include "home/home.h"
+#include "home/home_installed.h"
 #include "home/home_memory.h"
 
 #define PAUSE_FACTOR 9     /* without --limit-rate, pause so many times as long as a request took, */
@@ -90,6 +91,7 @@ int scrub_open(struct scrub *s, const struct scrub_options *o)
 		break;
 	case 1:
 		log_err("%s: there is no cluster", s->home);
+		home_installed_mention(s->home);
 		return DDB_EXIT_USAGE;
 	default:
 		return DDB_EXIT_USAGE;

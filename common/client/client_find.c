@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "client/client_doubt.h"
 #include "home/cluster.h"
+#include "home/home_installed.h"
 #include "home/home_region.h"
 #include "home/home_secrets.h"
 #include "provider/service_config.h"
@@ -268,6 +269,14 @@ static bool region_chooses_tables(const struct find *f, const char *home)
 	return does;
 }
 
+/* Nothing names a server, and AWS cannot be asked without a key. */
+static bool lacks_server(const struct find *f, const char *home, const char *url)
+{
+	return home == NULL && url == NULL && !f->o.named_only && f->profile == NULL && !may_have_key(f) &&
+	       profile_env("AWS_WEB_IDENTITY_TOKEN_FILE") == NULL && !profile_has(NULL, "sso_session") &&
+	       !profile_has(NULL, "sso_start_url");
+}
+
 /* Neither an option nor a variable names an endpoint. */
 static int use_profile_or_home(struct find *f)
 {
@@ -278,6 +287,8 @@ static int use_profile_or_home(struct find *f)
 
 	if (code != 0)
 		goto out;
+	if (lacks_server(f, home, url) && home_installed_take())
+		home = usual_home(f);
 	if (url != NULL && profile_first) {
 		f->way = BY_PROFILE;
 		code = use_profile_url(f, SERVICE_DYNAMODB, url);
@@ -287,8 +298,8 @@ static int use_profile_or_home(struct find *f)
 		f->way = BY_USUAL_HOME;
 		f->variable = home_named(NULL) != NULL ? "DDB_HOME" : NULL;
 		code = use_home(f, home);
-	} else if (!f->o.named_only && (home = home_choose(NULL)) == NULL) {
-		code = DDB_EXIT_USAGE; /* without HOME it is unknown whether the user has a cluster */
+	} else if (!f->o.named_only && (home = home_path(NULL)) == NULL) {
+		code = home_say_none(); /* without HOME it is unknown whether the user has a cluster */
 	} else {
 		code = use_aws(f);
 	}
@@ -502,8 +513,10 @@ static int load_key(const struct find *f)
 	log_err("%s", error);
 	if (f->p->doubt != NULL)
 		log_info("note: %s", f->p->doubt);
-	if (result == PROVIDER_REFUSED && f->way == BY_REGION && f->profile == NULL && !f->o.named_only)
+	if (result == PROVIDER_REFUSED && f->way == BY_REGION && f->profile == NULL && !f->o.named_only) {
 		log_err("there is no cluster in ~/.ddb either; `ddb up` makes one");
+		home_installed_mention(NULL);
+	}
 	return result == PROVIDER_UNAVAILABLE ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_REFUSED;
 }
 

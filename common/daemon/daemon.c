@@ -20,6 +20,7 @@
 #include "daemon/host_watch.h"
 #include "home/here.h"
 #include "home/home.h"
+#include "home/home_installed.h"
 #include "home/host_cert.h"
 #include "net/net_addr.h"
 #include "os/privilege.h"
@@ -35,6 +36,7 @@ static int find_home(struct daemon *d)
 
 	if (home_named(d->home_wanted) == NULL) {
 		log_err("no home: give --home or set DDB_HOME");
+		home_installed_mention(NULL);
 		return DDB_EXIT_USAGE;
 	}
 	found = home_find(d->home_wanted);

@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/spawn.h"
+#include "grammar/effect.h"
 #include "grammar/target.h"
 
 #define ANSWER_MAX 16
@@ -70,7 +71,47 @@ static const char *option_text(const struct opt_usage *usage, const char *name)
 	return o != NULL && o->type == OPT_TYPE_STR ? *o->to.str : NULL;
 }
 
-int command_parse(const struct opt_usage *usage, int argc, char **argv)
+/* A number that changes when the option is given with another value than its default. */
+static uint64_t value_of(const struct opt *o)
+{
+	switch (o->type) {
+	case OPT_TYPE_FLAG:
+		return *o->to.flag;
+	case OPT_TYPE_STR:
+		return (uintptr_t)*o->to.str;
+	case OPT_TYPE_LIST:
+		return o->to.list->n;
+	case OPT_TYPE_CHOICE:
+		return (uint64_t)*o->to.choice;
+	case OPT_TYPE_U64:
+	case OPT_TYPE_MS:
+	case OPT_TYPE_SIZE:
+		return *o->to.u64;
+	default:
+		return 0;
+	}
+}
+
+static int parse_options(const struct opt_usage *usage, int argc, char **argv, char **given)
+{
+	uint64_t *defaults = NULL;
+	struct buf names = { 0 };
+	size_t n = 0;
+	int first;
+
+	for (const struct opt *o = usage->opts; o != NULL && o->type != OPT_TYPE_END; o++)
+		MEM_PUSH(defaults, n, value_of(o));
+	first = opt_parse(usage, argc, argv);
+	for (size_t i = 0; i < n; i++)
+		if (value_of(&usage->opts[i]) != defaults[i])
+			buf_fmt(&names, "%s ", usage->opts[i].name);
+	buf_u8(&names, 0);
+	*given = (char *)names.p;
+	free(defaults);
+	return first;
+}
+
+int command_parse_given(const struct opt_usage *usage, int argc, char **argv, char **given)
 {
 	const struct command *c = command_find(usage->program + strlen("ddb "));
 	struct opt_usage whole = *usage;
@@ -83,10 +124,20 @@ int command_parse(const struct opt_usage *usage, int argc, char **argv)
 		snprintf(both, sizeof both, "%s\n%s", whole.what, usage->what);
 		whole.what = both;
 	}
-	first = opt_parse(&whole, argc, argv);
+	first = parse_options(&whole, argc, argv, given);
+	effect_declare(c->name, argv + first, *given);
 	if (c->target == COMMAND_ON_HOME && opt_find(usage->opts, "port") == NULL)
 		target_check(usage, &(struct target){ .home = option_text(usage, "home"),
 		                                      .region = option_text(usage, "region") });
+	return first;
+}
+
+int command_parse(const struct opt_usage *usage, int argc, char **argv)
+{
+	char *given;
+	int first = command_parse_given(usage, argc, argv, &given);
+
+	free(given);
 	return first;
 }
 

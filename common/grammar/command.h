@@ -25,6 +25,8 @@ _Noreturn void command_exec(const char *program, const char *const *argv);
  * address.  --help has the summary from commands.def; usage->what is NULL, or a further line below that.
  */
 int command_parse(const struct opt_usage *usage, int argc, char **argv);
+/* *given: the names of the options that differ from their defaults, with blanks between them.  To be freed. */
+int command_parse_given(const struct opt_usage *usage, int argc, char **argv, char **given);
 
 /* Ask a question on standard error, and read the answer from standard input.  Anything but yes is no. */
 bool command_confirm(const char *fmt, ...) __attribute__((format(printf, 1, 2)));

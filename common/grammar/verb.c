@@ -48,27 +48,6 @@ bool verb_confirm_name(const char *name, const char *taken_for)
 	return true;
 }
 
-/* A number that changes when the option is given with another value than its default. */
-static uint64_t value_of(const struct opt *o)
-{
-	switch (o->type) {
-	case OPT_TYPE_FLAG:
-		return *o->to.flag;
-	case OPT_TYPE_STR:
-		return (uintptr_t)*o->to.str;
-	case OPT_TYPE_LIST:
-		return o->to.list->n;
-	case OPT_TYPE_CHOICE:
-		return (uint64_t)*o->to.choice;
-	case OPT_TYPE_U64:
-	case OPT_TYPE_MS:
-	case OPT_TYPE_SIZE:
-		return *o->to.u64;
-	default:
-		return 0;
-	}
-}
-
 /* Append "a, b or c": the verbs that name this option, or all verbs if it is NULL. */
 static void put_verbs(struct buf *out, const struct verb *v, const char *option)
 {
@@ -101,30 +80,26 @@ static const struct verb *parse(const struct opt_usage *usage, const struct verb
                                 char **argv, struct verb_line *out)
 {
 	struct buf takers = { 0 };
-	uint64_t *defaults = NULL;
 	const struct verb *v;
-	size_t n = 0;
-	int i;
+	char *given;
+	int i = command_parse_given(usage, argc, argv, &given);
 
-	for (const struct opt *o = usage->opts; o->type != OPT_TYPE_END; o++)
-		MEM_PUSH(defaults, n, value_of(o));
-	i = command_parse(usage, argc, argv);
 	*out = (struct verb_line){ .usage = usage, .table = after_table ? argv[i++] : NULL };
 	v = i < argc ? find(out, verbs, argv[i++]) : verbs;
 	out->operand = argv + i;
 	out->operands = (size_t)(argc - i);
 	if (out->operands < v->operands_min || out->operands > v->operands_max)
 		opt_fail(usage, "%s takes %s", v->name, v->operands);
-	for (size_t k = 0; k < n; k++) {
-		const char *name = usage->opts[k].name;
+	for (const struct opt *o = usage->opts; o->type != OPT_TYPE_END; o++) {
+		const char *name = o->name;
 
-		if (value_of(&usage->opts[k]) != defaults[k] && !has_word(v->options, name, strncmp))
+		if (has_word(given, name, strncmp) && !has_word(v->options, name, strncmp))
 			put_verbs(&takers, verbs, name);
 		if (takers.n > 0)
 			opt_fail(usage, "--%s does not apply to %s; --%s is for %.*s", name, v->name, name,
 			         BYTES_ARG(takers));
 	}
-	free(defaults);
+	free(given);
 	return v;
 }
 

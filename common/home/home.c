@@ -21,6 +21,7 @@
 #include "base/wait.h"
 #include "cli/quote.h"
 #include "home/here.h"
+#include "home/home_installed.h"
 #include "home/home_memory.h"
 #include "home/home_owner.h"
 #include "home/home_secrets.h"
@@ -57,12 +58,19 @@ char *home_path(const char *wanted)
 	return mem_fmt("%s/%s", strcmp(cwd, "/") == 0 ? "" : cwd, wanted);
 }
 
+int home_say_none(void)
+{
+	log_err("no home: give --home, or set DDB_HOME or HOME");
+	home_installed_mention(NULL);
+	return DDB_EXIT_USAGE;
+}
+
 char *home_choose(const char *wanted)
 {
-	char *home = home_path(wanted);
+	char *home = home_path(home_named(wanted) == NULL && home_installed_take() ? HOME_INSTALLED : wanted);
 
 	if (home == NULL && home_named(wanted) == NULL)
-		log_err("no home: give --home, or set DDB_HOME or HOME");
+		home_say_none();
 	return home;
 }
 
@@ -274,6 +282,7 @@ int home_say_away(const char *home)
 	}
 	if (state == PIDFILE_FREE)
 		home_memory_mention(home);
+	home_installed_mention(home);
 	free(option);
 	return code;
 }

@@ -29,8 +29,9 @@
 /* In these, wanted is the value of an option, or NULL.  The paths are absolute, and to be freed. */
 const char *home_named(const char *wanted); /* wanted, else DDB_HOME, as it is written; NULL if both are empty */
 char *home_path(const char *wanted);        /* that, else ~/.ddb; NULL without HOME.  For a look at the home */
-char *home_choose(const char *wanted);      /* that, for a command that needs a home.  NULL after logging why */
-char *home_find(const char *wanted);        /* that, to work on it: root becomes its owner (home_owner.h) */
+char *home_choose(const char *wanted); /* that, or the installed home (home_installed.h).  NULL after logging why */
+char *home_find(const char *wanted);   /* that, to work on it: root becomes its owner (home_owner.h) */
+int home_say_none(void);               /* logs that home_path has found none; returns an exit code */
 
 /*
  * The option that selects this home, for commands that a message suggests: " --home DIR", quoted for a shell.  Empty

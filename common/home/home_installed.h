@@ -1,7 +1,18 @@
-/* home_installed: the home of the service, as the units and the Debian package have it. */
+/*
+ * home_installed: the home of the service, as the units and the Debian package have it.
+ * It counts only if no home is named, and ~/.ddb has no cluster.
+ */
 #ifndef COMMON_HOME_HOME_INSTALLED_H
 #define COMMON_HOME_HOME_INSTALLED_H
 
+#include <stdbool.h>
+
 #define HOME_INSTALLED "/var/lib/ddb"
+
+void home_installed_allow(void); /* this process only reads (grammar/effects.def) */
+/* If that is so, and the installed home has a cluster: say so, and name it in DDB_HOME. */
+bool home_installed_take(void);
+/* For a command that has not taken it, and has found no cluster in `home` (or NULL): say how to reach it. */
+void home_installed_mention(const char *home);
 
 #endif

@@ -14,6 +14,7 @@
 #include "config/config_home.h"
 #include "config/config_running.h"
 #include "grammar/verb.h"
+#include "home/home_installed.h"
 #include "home/home_region.h"
 #include "settings/settings_file.h"
 #include "settings/settings_opts.h"
@@ -389,6 +390,8 @@ int config_run(int argc, char **argv)
 	j.home = home_region_find(&j.where);
 	rc = j.home != NULL ? cluster_load(j.home, &j.loaded) : -1;
 	j.cluster = rc == 0 ? &j.loaded : NULL;
+	if (rc == 1)
+		home_installed_mention(j.home);
 	if (rc >= 0)
 		code = run_verb(&j, verb->name);
 	for (size_t i = 0; i < ARRAY_LEN(j.stored); i++) {

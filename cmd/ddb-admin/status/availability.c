@@ -12,6 +12,7 @@
 #include "cli/report.h"
 #include "grammar/command.h"
 #include "home/availability.h"
+#include "home/home_installed.h"
 #include "home/home_region.h"
 
 struct sums {
@@ -143,6 +144,7 @@ int availability_run(int argc, char **argv)
 	end = day + AVAILABILITY_DAY_SECONDS < now ? day + AVAILABILITY_DAY_SECONDS : now - now % AVAILABILITY_SECONDS;
 	if (code == 0 && sums.n == 0) {
 		log_info("%s: no canary has recorded anything in that time; see ddb-canary(8)", home);
+		home_installed_mention(home);
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0) {
 		code = show(&sums, end - (day - (days - 1) * AVAILABILITY_DAY_SECONDS), limit, json);

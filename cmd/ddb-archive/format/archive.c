@@ -18,6 +18,7 @@
 #include "format/health_pipe.h"
 #include "format/object.h"
 #include "home/home.h"
+#include "home/home_installed.h"
 #include "home/home_memory.h"
 #include "join/join_file.h"
 #include "proto/format_level.h"
@@ -173,6 +174,7 @@ int archive_open(struct archive *a, const struct archive_options *o)
 		break;
 	case 1:
 		log_err("%s: there is no cluster", a->home);
+		home_installed_mention(a->home);
 		return DDB_EXIT_USAGE;
 	default:
 		return DDB_EXIT_USAGE;

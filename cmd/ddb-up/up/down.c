@@ -7,6 +7,7 @@
 #include "base/opt.h"
 #include "base/wait.h"
 #include "grammar/command.h"
+#include "home/home_installed.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
 #include "os/compat.h"
@@ -94,6 +95,7 @@ static int report_no_supervisor(const char *home, bool all, uint64_t wait_ms)
 		code = DDB_EXIT_USAGE;
 	}
 	home_memory_mention(home);
+	home_installed_mention(home);
 	return code;
 }
 

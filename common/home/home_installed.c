@@ -1,0 +1,53 @@
+#include "home/home_installed.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/log.h"
+#include "home/home.h"
+
+#define CLUSTER_FILE HOME_INSTALLED "/cluster"
+
+static bool allowed; /* written only before threads start */
+
+/* A cluster that has lost its file is still the one that the user means. */
+static bool lacks_own_home(const char *home)
+{
+	char *usual = home_path(NULL);
+	bool lacks = home_named(NULL) == NULL &&
+	             (usual == NULL ? home == NULL
+	                            : (home == NULL || strcmp(home, usual) == 0) && !home_exists(usual) &&
+	                                      !file_exists(usual, "started"));
+
+	free(usual);
+	return lacks;
+}
+
+void home_installed_allow(void)
+{
+	allowed = true;
+}
+
+bool home_installed_take(void)
+{
+	if (!allowed || !lacks_own_home(NULL) || access(CLUSTER_FILE, R_OK) != 0)
+		return false;
+	log_info("note: using the installed home, " HOME_INSTALLED);
+	setenv("DDB_HOME", HOME_INSTALLED, 1);
+	return true;
+}
+
+void home_installed_mention(const char *home)
+{
+	if (!lacks_own_home(home))
+		return;
+	if (access(CLUSTER_FILE, R_OK) == 0)
+		log_info("note: for the installed cluster, give --home " HOME_INSTALLED);
+	else if (errno == EACCES)
+		log_info("note: " HOME_INSTALLED
+		         ": Permission denied; for the installed cluster, run this command with sudo%s",
+		         allowed ? "" : ", and give --home " HOME_INSTALLED);
+}
