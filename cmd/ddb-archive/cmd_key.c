@@ -16,6 +16,7 @@
 #include "home/here.h"
 #include "home/home.h"
 #include "keys/key_rewrite.h"
+#include "os/privilege.h"
 #include "repo/encrypt.h"
 #include "settings/copy/settings_copy.h"
 #include "settings/settings_archive.h"
@@ -140,7 +141,7 @@ static int read_keys(const char *path, struct buf *list)
 
 static int add_keys(const struct key_command *k)
 {
-	bool is_first = access(k->path, F_OK) != 0, shared;
+	bool is_first = !privilege_exists(k->path), shared;
 	struct buf list = { 0 };
 	int code = k->add != NULL ? read_keys(k->add, &list) : 0;
 

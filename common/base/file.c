@@ -160,7 +160,7 @@ static int open_temp(struct file_writer *w)
 	} else if ((w->flags & FILE_OUTPUT) == 0) {
 		w->fd = open(w->temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
 	} else {
-		w->fd = open_locked(w->temp, O_CREAT, 0666, false);
+		w->fd = open_locked(w->temp, O_CREAT | O_NOFOLLOW, 0666, false);
 		if (w->fd >= 0 &&
 		    (ftruncate(w->fd, 0) != 0 || (stat(w->path, &old) == 0 && fchmod(w->fd, old.st_mode & 0777) != 0)))
 			return -1;

@@ -5,11 +5,14 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "os/privilege.h"
 
 #define LIBRARY "libcurl.so.4"
+#define CACERT_BYTES_MAX (4u << 20)
 #define VERSION_MIN CURL_VERSION_BITS(7, 76, 0)
 
 static bool find_functions(struct client_libcurl *lib)
@@ -90,6 +93,22 @@ bool client_libcurl_load(struct client_libcurl *lib)
 	return true;
 }
 
+/* libcurl opens the file when it connects.  Root acts as the owner of a home then, so its own file is read now. */
+static void lend_cacert(const struct client_libcurl *lib, CURL *easy, const char *path)
+{
+#if LIBCURL_VERSION_NUM >= CURL_VERSION_BITS(7, 77, 0)
+	struct buf pem = { .max = CACERT_BYTES_MAX };
+
+	if (privilege_is_callers(path) && access(path, R_OK) != 0 && privilege_read(path, &pem) == 0) {
+		lib->setopt(easy, CURLOPT_CAINFO, NULL);
+		lib->setopt(easy, CURLOPT_CAINFO_BLOB, &(struct curl_blob){ pem.p, pem.n, CURL_BLOB_COPY });
+	}
+	buf_fini(&pem);
+#else
+	(void)lib, (void)easy, (void)path;
+#endif
+}
+
 void client_libcurl_prepare(const struct client_libcurl *lib, CURL *easy, const char *url, const char *cacert)
 {
 	lib->setopt(easy, CURLOPT_URL, url);
@@ -98,6 +117,7 @@ void client_libcurl_prepare(const struct client_libcurl *lib, CURL *easy, const 
 	lib->setopt(easy, CURLOPT_NOSIGNAL, 1L);
 	if (cacert != NULL)
 		lib->setopt(easy, CURLOPT_CAINFO, cacert);
+	lend_cacert(lib, easy, cacert);
 }
 
 struct curl_slist *client_libcurl_headers(const struct client_libcurl *lib, const struct httpmsg_header *v, size_t n)

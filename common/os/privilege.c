@@ -222,6 +222,15 @@ bool privilege_is_callers(const char *path)
 	       (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || (st.st_uid != geteuid() && access(path, W_OK) != 0));
 }
 
+bool privilege_exists(const char *path)
+{
+	struct privilege turn = privilege_for_file(path);
+	bool exists = access(path, F_OK) == 0;
+
+	privilege_end(&turn);
+	return exists;
+}
+
 int privilege_read(const char *path, struct buf *out)
 {
 	struct privilege turn = privilege_for_file(path);

@@ -51,7 +51,8 @@ struct privilege privilege_for_file(const char *path);
 void privilege_end(struct privilege *p);
 bool privilege_is_callers(const char *path); /* the owner can neither redirect this path nor change its file */
 
-/* file_read, file_read_text and file_replace, in a turn for that file. */
+/* As in base/file.h, in a turn for that file. */
+bool privilege_exists(const char *path);
 int privilege_read(const char *path, struct buf *out);
 int privilege_read_text(const char *path, struct buf *out);
 int privilege_replace(const char *path, struct bytes text, unsigned flags);

@@ -17,6 +17,7 @@
 #include "home/here.h"
 #include "home/home.h"
 #include "home/home_timeline.h"
+#include "os/privilege.h"
 #include "os/secret.h"
 #include "settings/copy/settings_copy.h"
 #include "settings/settings_archive.h"
@@ -69,6 +70,15 @@ static int plan_value(struct config_edit *e, void *arg)
 
 /* --- the archive */
 
+static bool find_file(const char *named, char path[PATH_MAX])
+{
+	struct privilege turn = privilege_for_file(named);
+	bool found = secret_path(named, path) != NULL;
+
+	privilege_end(&turn);
+	return found;
+}
+
 /* Give c the archive of this value; NULL: none. */
 static int put_archive(struct cluster *c, const char *value)
 {
@@ -87,7 +97,7 @@ static int put_archive(struct cluster *c, const char *value)
 		log_err("%s: give the whole path, as in dir:/mnt/archive", c->archive.url);
 		code = DDB_EXIT_USAGE;
 	} else if (*cacert != NULL && settings_msg_after(*cacert, SETTINGS_COPY_DIR) == NULL &&
-	           secret_path(*cacert, path) != NULL) {
+	           find_file(*cacert, path)) {
 		free(*cacert);
 		*cacert = mem_str(path);
 	}

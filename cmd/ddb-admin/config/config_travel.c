@@ -14,6 +14,7 @@
 #include "crypto/key_list.h"
 #include "home/here.h"
 #include "home/home.h"
+#include "os/privilege.h"
 #include "settings/copy/settings_copy.h"
 #include "settings/settings_archive.h"
 #include "settings/settings_lines.h"
@@ -94,7 +95,7 @@ static int take_cacert(struct config_edit *e, char **cacert)
 	if (*cacert == NULL || is_stored(e, *cacert))
 		return 0;
 	path = (*cacert)[0] == '/' ? mem_str(*cacert) : mem_fmt("%s/%s", e->home, *cacert);
-	if (file_read_text(path, &text) != 0)
+	if (privilege_read_text(path, &text) != 0)
 		log_err("cacert %s: %m", path);
 	else if (copy_certificates(buf_view(&text), &pem), pem.n == 0)
 		log_err("cacert %s has no certificate in PEM form", path);

@@ -21,6 +21,7 @@
 #include "encrypt/encrypt_wait.h"
 #include "grammar/command.h"
 #include "grammar/verb.h"
+#include "os/privilege.h"
 
 #define SECRET_BYTES_MAX ((size_t)64 << 20)
 
@@ -331,8 +332,9 @@ static int new_key(void *job)
 
 	if (strcmp(file, "-") == 0)
 		return print_key();
-	if (j->where.home != NULL || getenv("DDB_HOME") != NULL || getenv("HOME") != NULL)
-		j->home = home_find(j->where.home);
+	j->home = home_path(j->where.home);
+	if (!privilege_become_owner(j->home))
+		return DDB_EXIT_USAGE;
 	code = encrypt_key_file_add(file, j->home, &key, &kept);
 	if (code != 0)
 		return code;

@@ -16,6 +16,7 @@
 #include "crypto/key_list.h"
 #include "encrypt/encrypt_files.h"
 #include "encrypt/encrypt_source.h"
+#include "os/privilege.h"
 #include "os/secret.h"
 
 struct edit {
@@ -91,11 +92,14 @@ static char *resolve(const char *file)
 	return real;
 }
 
-static int add_at(const char *path, uint64_t *key, size_t *kept)
+/* A new file is for the daemons, so it goes to their user. */
+static int add_at(const char *path, uid_t user, uint64_t *key, size_t *kept)
 {
 	struct edit e;
 	int code = begin(&e, path);
 
+	if (code == 0 && e.old.n == 0 && user != geteuid() && fchown(e.w.fd, user, (gid_t)-1) != 0)
+		code = fail(path);
 	key_list_generate(&e.next);
 	*key = host_keys_hold(buf_view(&e.next));
 	*kept = e.old.n / KEY_LIST_LINE_BYTES;
@@ -128,15 +132,21 @@ static int check_has_current(const char *path, const char *home)
 
 int encrypt_key_file_add(const char *file, const char *home, uint64_t *key, size_t *kept)
 {
+	uid_t user = geteuid();
+	struct privilege turn = privilege_for_file(file);
 	char *path = resolve(file);
-	int code = path != NULL ? encrypt_source_check_place(path, home) : DDB_EXIT_USAGE;
+	int code;
 
+	privilege_end(&turn);
+	code = path != NULL ? encrypt_source_check_place(path, home) : DDB_EXIT_USAGE;
 	if (path == NULL)
 		log_err("the key file %s cannot be made: %m", file);
 	if (code == 0)
 		code = check_has_current(path, home);
+	turn = privilege_for_file(file);
 	if (code == 0)
-		code = add_at(path, key, kept);
+		code = add_at(path, user, key, kept);
+	privilege_end(&turn);
 	free(path);
 	return code;
 }
@@ -159,11 +169,16 @@ static int drop_at(const char *path, uint64_t key)
 	return end(&e, path, code);
 }
 
+/* The home names the file, so root helps only with one that is meant for the home's owner. */
 int encrypt_key_file_drop(const char *file, uint64_t key)
 {
 	char *path = resolve(file);
+	struct stat st;
+	bool is_ours = path != NULL && stat(path, &st) == 0 && (st.st_uid == geteuid() || st.st_gid == getegid());
+	struct privilege turn = privilege_for_file(is_ours ? path : NULL);
 	int code = path != NULL ? drop_at(path, key) : fail(file);
 
+	privilege_end(&turn);
 	free(path);
 	return code;
 }

@@ -24,6 +24,7 @@
 #include "home/home_secrets.h"
 #include "home/host_cert.h"
 #include "json/json.h"
+#include "os/privilege.h"
 #include "tls/cert.h"
 
 #define NAMES_MAX 16
@@ -132,10 +133,19 @@ static size_t find_roles(const struct certs *c, char **names, size_t n, char *ro
 }
 
 /* Another host has another host key.  So what goes to --out is plain, unless that home encrypts already. */
+static bool put_secret(const struct certs *c, const char *name, struct bytes text)
+{
+	struct privilege turn = privilege_for_file(c->out);
+	bool ok = home_secrets_put(c->out != NULL ? c->out : c->home, name, text);
+
+	privilege_end(&turn);
+	return ok;
+}
+
 static bool copy_secret(const struct certs *c, const char *name)
 {
 	struct buf text;
-	bool ok = read_home_file(c->home, name, &text) == 1 && home_secrets_put(c->out, name, buf_view(&text));
+	bool ok = read_home_file(c->home, name, &text) == 1 && put_secret(c, name, buf_view(&text));
 
 	text_forget(&text);
 	return ok;
@@ -169,11 +179,20 @@ static int prepare_out_dir(const struct certs *c, struct bytes authority)
 	} else if (rc < 0) {
 		code = DDB_EXIT_USAGE;
 	} else if (cluster_save(c->out, &c->cluster) != 0 || !file_make_dir(c->out, "tls") ||
-	           !write_home_file(c->out, "tls/ca.pem", authority) || !copy_credentials(c)) {
+	           !write_home_file(c->out, "tls/ca.pem", authority)) {
 		code = DDB_EXIT_IO;
 	}
 	cluster_fini(&there);
 	return code;
+}
+
+static int fill_out_dir(const struct certs *c, struct bytes authority)
+{
+	struct privilege turn = privilege_for_file(c->out);
+	int code = prepare_out_dir(c, authority);
+
+	privilege_end(&turn);
+	return code != 0 || copy_credentials(c) ? code : DDB_EXIT_IO;
 }
 
 static int issue(struct certs *c, struct bytes authority, struct bytes key, char **names, size_t n)
@@ -192,8 +211,8 @@ static int issue(struct certs *c, struct bytes authority, struct bytes key, char
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0 && c->out != NULL)
-		code = prepare_out_dir(c, authority);
-	if (code == 0 && !home_secrets_put(c->out != NULL ? c->out : c->home, "tls/host.pem", buf_view(&pem)))
+		code = fill_out_dir(c, authority);
+	if (code == 0 && !put_secret(c, "tls/host.pem", buf_view(&pem)))
 		code = DDB_EXIT_IO;
 	/* Keep a copy of the certificate, without its key. */
 	key_at = code == 0 ? memmem(pem.p, pem.n, "-----BEGIN PRIVATE KEY", 22) : NULL;

@@ -521,6 +521,8 @@ int region_run(int argc, char **argv)
 	j.urls = line.operands > 1 ? line.operand[1] : NULL;
 	check_options(&j, &usage, cacert);
 	code = home_region_open(&where, &j.home, &j.cluster);
+	if (code == 0 && j.cacert != NULL)
+		check_cacert(&usage, j.cacert); /* again, now as the user of the daemons */
 	if (code == 0)
 		code = run_region_verb(&j, v);
 	cluster_fini(&j.cluster);

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "format/predecessor.h"
+#include "os/privilege.h"
 
 #define LISTED_BYTES (CLUSTERS_ID_DIGITS + 2) /* an id, a comma and a space */
 
@@ -54,7 +55,7 @@ void clusters_check_id(const struct opt_usage *usage, const char *id)
 
 int clusters_need_repo(const struct archive *a, const struct archive_options *o)
 {
-	if (o->repo == NULL || a->dir == NULL || access(a->dir, F_OK) == 0)
+	if (o->repo == NULL || a->dir == NULL || privilege_exists(a->dir))
 		return 0;
 	log_err("--repo %s: there is no such directory; check the path, and whether its disk is mounted", o->repo);
 	return DDB_EXIT_NEGATIVE;

@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "crypto/key_list.h"
 #include "crypto/sealed_file.h"
+#include "os/privilege.h"
 #include "os/secret.h"
 #include "settings/settings_archive.h"
 
@@ -88,6 +89,7 @@ static bool is_private(const char *path, struct buf *why)
 static bool read_keys(const char *path, struct buf *list, uint64_t *host_key, struct buf *why)
 {
 	struct buf text = { .max = KEY_LIST_TEXT_BYTES_MAX };
+	struct privilege turn = privilege_for_file(path);
 	bool ok = is_private(path, why);
 
 	if (ok && file_read(path, &text) != 0) {
@@ -96,6 +98,7 @@ static bool read_keys(const char *path, struct buf *list, uint64_t *host_key, st
 	}
 	*host_key = sealed_file_key(buf_view(&text));
 	ok = ok && sealed_file_open(path, &text, why);
+	privilege_end(&turn);
 	text_decode(&text);
 	if (ok && (!key_list_add(list, buf_view(&text)) || list->n == 0)) {
 		buf_fmt(why, "%s: a key file must have 64 hexadecimal digits a line, and nothing else", path);
@@ -176,6 +179,7 @@ int encrypt_edit_keys(const char *home, const char *path, const struct encrypt_e
 {
 	struct buf list = { 0 }, old = { 0 };
 	uint64_t host_key = KEYRING_NONE;
+	struct privilege turn = privilege_for_file(home == NULL ? path : NULL);
 	int rc = -1;
 
 	if (e->generate)
@@ -187,6 +191,7 @@ int encrypt_edit_keys(const char *home, const char *path, const struct encrypt_e
 		        KEY_LIST_KEYS_MAX);
 	else
 		rc = write_keys(home, path, buf_view(&list), host_key);
+	privilege_end(&turn);
 	text_forget(&old);
 	text_forget(&list);
 	return rc;

@@ -69,6 +69,7 @@ struct repo_options {
 	 * key_file is NULL, or if key_optional is set and the file is missing.
 	 */
 	const char *key_file;
+	bool is_named; /* on the command line, so the directory may be root's own (os/privilege.h) */
 	bool key_optional;
 	const char *plain_unless; /* while a file of this path exists, nothing is put without a key; NULL: none */
 	/* Nothing is put or deleted while an object of this name exists; see REPO_FENCE_MS.  NULL: no fence. */

@@ -21,6 +21,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "os/compat.h"
+#include "os/privilege.h"
 #include "repo/repo_impl.h"
 
 #define TEMPORARY "_tmp"
@@ -32,11 +33,19 @@
 struct dir {
 	struct repo repo;
 	char *path;
-	int fd;     /* -1: the directory does not exist yet */
-	bool wrote; /* _tmp exists and has been cleaned */
+	int fd;        /* -1: the directory does not exist yet */
+	bool is_named; /* as in repo_options */
+	bool wrote;    /* _tmp exists and has been cleaned */
 	/* This subdirectory and all its parents are known to be durable. */
 	char synced[REPO_NAME_BYTES_MAX + 1];
 };
+
+static struct privilege dir_turn(const struct repo *r)
+{
+	const struct dir *d = (const struct dir *)r;
+
+	return privilege_for_file(d->is_named ? d->path : NULL);
+}
 
 static enum repo_result fail(struct dir *d, const char *name, const char *what)
 {
@@ -108,15 +117,18 @@ static struct repo *dir_open(const struct repo_options *o, const char *path, str
 	struct dir *d = mem_new(sizeof *d);
 	size_t n = strlen(path);
 	char *parent;
+	struct privilege turn;
 	bool fine;
 
-	(void)o;
+	d->is_named = o->is_named;
 	while (n > 1 && path[n - 1] == '/')
 		n--;
 	d->path = mem_copy(path, n);
 	d->fd = -1;
 	parent = parent_of(d->path);
+	turn = dir_turn(&d->repo);
 	fine = n > 0 && (open_root(d) == 0 || (errno == ENOENT && access(parent, X_OK) == 0));
+	privilege_end(&turn);
 	free(parent);
 	if (fine)
 		return &d->repo;
@@ -130,6 +142,7 @@ static struct repo *dir_copy(const struct repo *r)
 	struct dir *d = mem_new(sizeof *d);
 
 	d->path = mem_str(((const struct dir *)r)->path);
+	d->is_named = ((const struct dir *)r)->is_named;
 	d->fd = -1;
 	return &d->repo;
 }
@@ -321,7 +334,7 @@ static enum repo_result place_instead(struct dir *d, const char *temporary, cons
 }
 
 /* tag: of the object to replace, or empty for any; NULL: there must be none. */
-static enum repo_result dir_store(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
+static enum repo_result store_file(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
 {
 	struct dir *d = (struct dir *)r;
 	enum repo_result result;
@@ -345,6 +358,15 @@ static enum repo_result dir_store(struct repo *r, const char *name, const struct
 	return result;
 }
 
+static enum repo_result dir_store(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
+{
+	struct privilege turn = dir_turn(r);
+	enum repo_result result = store_file(r, name, tag, data);
+
+	privilege_end(&turn);
+	return result;
+}
+
 static enum repo_result dir_put(struct repo *r, const char *name, struct bytes data)
 {
 	return dir_store(r, name, NULL, data);
@@ -352,7 +374,7 @@ static enum repo_result dir_put(struct repo *r, const char *name, struct bytes d
 
 /* --- get, delete */
 
-static enum repo_result dir_get(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
+static enum repo_result get_file(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
 {
 	struct dir *d = (struct dir *)r;
 	enum repo_result result = REPO_OK;
@@ -388,13 +410,31 @@ static enum repo_result dir_get(struct repo *r, const char *name, uint64_t from,
 	return result;
 }
 
-static enum repo_result dir_delete(struct repo *r, const char *name)
+static enum repo_result dir_get(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
+{
+	struct privilege turn = dir_turn(r);
+	enum repo_result result = get_file(r, name, from, n, out);
+
+	privilege_end(&turn);
+	return result;
+}
+
+static enum repo_result delete_file(struct repo *r, const char *name)
 {
 	struct dir *d = (struct dir *)r;
 
 	if (open_root(d) == 0 && unlinkat(d->fd, name, 0) == 0)
 		return sync_dirs(d, name) == 0 ? REPO_OK : fail(d, name, "sync of its directory");
 	return is_missing(errno) ? REPO_OK : fail(d, name, "delete");
+}
+
+static enum repo_result dir_delete(struct repo *r, const char *name)
+{
+	struct privilege turn = dir_turn(r);
+	enum repo_result result = delete_file(r, name);
+
+	privilege_end(&turn);
+	return result;
 }
 
 /* --- list */
@@ -411,7 +451,19 @@ struct list {
 	bool (*each)(void *arg, const char *name, uint64_t bytes);
 	void *arg;
 	bool over;
+	struct privilege turn;
 };
+
+/* The caller's function may write in the home. */
+static void report_file(struct list *l, const char *name, uint64_t bytes)
+{
+	bool was_root = l->turn.taken;
+
+	privilege_end(&l->turn);
+	l->over = !l->each(l->arg, name, bytes);
+	if (was_root)
+		l->turn = dir_turn(&l->d->repo);
+}
 
 static int entry_cmp(const void *a, const void *b)
 {
@@ -492,7 +544,7 @@ static enum repo_result list_folder(struct list *l, const char *folder)
 			if (entries[i].is_dir)
 				result = list_folder(l, entries[i].name);
 			else
-				l->over = !l->each(l->arg, entries[i].name, entries[i].bytes);
+				report_file(l, entries[i].name, entries[i].bytes);
 		}
 		free(entries[i].name);
 	}
@@ -504,15 +556,14 @@ static enum repo_result dir_list(struct repo *r, const char *prefix, const char 
                                  bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
 {
 	struct dir *d = (struct dir *)r;
-	struct list l = { d, prefix, after, each, arg, false };
+	struct list l = { d, prefix, after, each, arg, false, dir_turn(r) };
 	const char *slash = strrchr(prefix, '/');
-	enum repo_result result;
-	char *folder;
+	char *folder = mem_copy(prefix, slash != NULL ? (size_t)(slash + 1 - prefix) : 0);
+	enum repo_result result = open_root(d) == 0 ? list_folder(&l, folder)
+	                          : errno == ENOENT ? REPO_OK
+	                                            : fail(d, "", "open");
 
-	if (open_root(d) != 0)
-		return errno == ENOENT ? REPO_OK : fail(d, "", "open");
-	folder = mem_copy(prefix, slash != NULL ? (size_t)(slash + 1 - prefix) : 0);
-	result = list_folder(&l, folder);
+	privilege_end(&l.turn);
 	free(folder);
 	return result;
 }

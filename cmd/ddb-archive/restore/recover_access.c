@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "os/privilege.h"
 #include "run/control_plane.h"
 
 #define BATCH_BYTES (ACCESS_CHANGE_BYTES_MAX / 2) /* a change of this size takes no further record */
@@ -35,13 +36,18 @@ struct recovering {
 static int read_old_seal(struct recovering *r)
 {
 	const char *key_file = r->o->key_file;
+	struct privilege turn;
+	int found;
 	char why[ACCESS_WHY_MAX], fingerprint[ACCESS_FINGERPRINT_BYTES + 1];
 
 	if (key_file == NULL) {
 		r->has_old = access_seal_read_for(r->a->home, r->k->fingerprint, &r->old, why) == 1;
 		return 0;
 	}
-	if (access_seal_read_file(key_file, &r->old, why) != 1) {
+	turn = privilege_for_file(key_file);
+	found = access_seal_read_file(key_file, &r->old, why);
+	privilege_end(&turn);
+	if (found != 1) {
 		log_err("--access-key: %s", why);
 		return DDB_EXIT_USAGE;
 	}
