@@ -27,6 +27,7 @@ static enum { STYLE_PLAIN, STYLE_JOURNAL, STYLE_FILE } log_style;
 static _Atomic int log_most = LOG_LEVEL_INFO;
 static _Atomic bool log_passing; /* the terminal's last line is a progress line */
 static _Thread_local bool log_muted;
+static char log_denial[128];
 
 /* An inherited JOURNAL_STREAM does not apply if stderr has been redirected since. */
 static bool is_journal(int fd)
@@ -67,6 +68,11 @@ void log_open_tool(const char *program)
 void log_limit(enum log_level most)
 {
 	atomic_store_explicit(&log_most, (int)most, memory_order_relaxed);
+}
+
+void log_explain_denial(const char *text)
+{
+	snprintf(log_denial, sizeof log_denial, "%s", text);
 }
 
 void log_mute(bool muted)
@@ -164,6 +170,8 @@ __attribute__((format(printf, 2, 0))) static void log_line(enum log_level level,
 	n = vsnprintf(text, sizeof text, fmt, ap);
 	if (n < 0)
 		n = snprintf(text, sizeof text, "(bad format) %s", fmt);
+	if (log_denial[0] != '\0' && (size_t)n < sizeof text && strstr(text, strerror(EACCES)) != NULL)
+		n += snprintf(text + n, sizeof text - (size_t)n, " (%s)", log_denial);
 	len = (size_t)n < sizeof text ? (size_t)n : sizeof text - 1;
 	if ((size_t)n >= sizeof text)
 		while (len > 0 && ((uint8_t)text[len] & 0xc0) == 0x80)

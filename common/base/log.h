@@ -25,6 +25,7 @@ void log_limit(enum log_level most);     /* drop messages less severe than `most
 void log_mute(bool muted);               /* meanwhile this thread logs only errors; others go on */
 bool log_is_muted(void);
 bool log_wants(enum log_level level);
+void log_explain_denial(const char *text); /* is added to messages that say "Permission denied"; before threads log */
 
 void log_err(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_warn(const char *fmt, ...) __attribute__((format(printf, 1, 2)));

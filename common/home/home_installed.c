@@ -35,7 +35,7 @@ bool home_installed_take(void)
 {
 	if (!allowed || !lacks_own_home(NULL) || access(CLUSTER_FILE, R_OK) != 0)
 		return false;
-	log_info("note: using the installed home, " HOME_INSTALLED);
+	log_warn("note: using the installed home, " HOME_INSTALLED);
 	setenv("DDB_HOME", HOME_INSTALLED, 1);
 	return true;
 }
@@ -45,9 +45,9 @@ void home_installed_mention(const char *home)
 	if (!lacks_own_home(home))
 		return;
 	if (access(CLUSTER_FILE, R_OK) == 0)
-		log_info("note: for the installed cluster, give --home " HOME_INSTALLED);
+		log_warn("note: for the installed cluster, give --home " HOME_INSTALLED);
 	else if (errno == EACCES)
-		log_info("note: " HOME_INSTALLED
+		log_warn("note: " HOME_INSTALLED
 		         ": Permission denied; for the installed cluster, run this command with sudo%s",
 		         allowed ? "" : ", and give --home " HOME_INSTALLED);
 }

@@ -276,7 +276,10 @@ char *privilege_shell_command(const char *command)
 static void take_environment(const struct privilege_user *u)
 {
 	const char *temporary = getenv("TMPDIR");
+	char *note = mem_fmt("root acts as %s, the owner of the home", u->name);
 
+	log_explain_denial(note);
+	free(note);
 	caller_dir = mem_str_or_null(getenv("HOME"));
 	setenv("HOME", u->dir[0] != '\0' ? u->dir : "/", 1);
 	if (u->dir[0] != '\0') {

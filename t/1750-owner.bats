@@ -1,0 +1,190 @@
+#!/usr/bin/env bats
+# Root acts as the owner of a home, and other users are told what to do.
+load bash/helpers
+load bash/commands
+
+OWNER=54321
+
+as() { # UID COMMAND...
+	setpriv --reuid "$1" --regid "$1" --clear-groups "${@:2}"
+}
+
+# Root works in a directory that is closed to others.  The sources may lie in one, too, so the programs are copied.
+setup() {
+	need_root
+	temp_dir
+	chmod 755 "$TEMP"
+	as $OWNER test -x "$TEMP" || skip "needs a second user who can reach $TEMP"
+	cp -rL "$DDB_ROOT/bin" "$TEMP/bin"
+	chmod -R a+rX "$TEMP/bin"
+	export PATH=$TEMP/bin:$PATH HOME=$TEMP/root DDB_HOME=$TEMP/lib/ddb
+	unset AWS_CONFIG_FILE AWS_SHARED_CREDENTIALS_FILE
+	install -d -o $OWNER -g $OWNER -m 750 "$DDB_HOME"
+	mkdir -m 700 "$HOME"
+	cd "$HOME" || return
+	commands_files
+}
+
+start() {
+	ddb up -d --port "$(held_port)" --replicas 1 "$@" >"$TEMP/up.log" 2>&1 3>&-
+}
+
+foreign_files() {
+	find "$DDB_HOME" ! \( -uid $OWNER -gid $OWNER \) -print 2>/dev/null
+}
+
+has_dropped_root() { # STATUS-FILE
+	assert_equal "$(awk '/^(Uid|Gid|Groups|CapPrm|CapAmb):/ { for (i = 2; i <= NF; i++) print $i }' "$1" | sort -u | xargs)" \
+		"0000000000000000 $OWNER"
+}
+
+@test "every command works for root, with files of its own, and leaves only the owner's files in the home" {
+	local codes line
+	start
+	while read -r _ codes line; do
+		eval "run ddb $line" </dev/null 3>&-
+		[[ ,$codes, == *,$status,* && $output != *'Permission denied'* ]] || fail "$line: exit code $status: $output"
+		assert_equal "$line: $(foreign_files)" "$line: "
+	done < <(grep -E '^(reads|changes|works)' "$COMMANDS")
+	run -0 ddb-node --rows "$DDB_HOME/node-a"
+	assert_equal "$(foreign_files)" ''
+	assert_equal "$(stat -c %u keys.out music.dump archive.prom scrub.prom verify.state other.home/tls/host.pem | uniq)" 0
+}
+
+@test "the supervisor and the daemons have dropped root for good, and the owner can stop them" {
+	local pid
+	ddb init --addr "127.78.$((RANDOM % 250)).$((RANDOM % 250 + 1))" --zone a --port "$(held_port)" --secret-file other.key 3>&-
+	pid=$(<"$DDB_HOME/ddb.pid")
+	for pid in "$pid" $(pgrep -P "$pid"); do
+		has_dropped_root "/proc/$pid/status"
+	done
+	run -0 ddb token create
+	run -0 as $OWNER ddb down
+	ddb-memds --ready-fd 7 7>ready 3>&- &
+	pid=$!
+	wait_for test -s ready
+	cat /proc/$pid/task/*/status >ids
+	kill $pid
+	wait $pid
+	has_dropped_root ids
+	assert_equal "$(foreign_files)" ''
+}
+
+@test "a home's key command runs as its owner, and root's own commands as root" {
+	local line
+	start --encryption-key-command "cat /proc/\$\$/status >$DDB_HOME/ids.\${MARK:-}; test \$HOME = / && echo $(<other.key)"
+	for line in tables 'key list' 'archive list' "wal cat $DDB_HOME/node-a/wal" "encrypt cat $DDB_HOME/credentials"; do
+		# shellcheck disable=SC2086
+		MARK=root run -0 ddb $line
+		has_dropped_root "$DDB_HOME/ids.root"
+		rm "$DDB_HOME/ids.root"
+	done
+	run -0 --separate-stderr ddb run id -u 3>&-
+	assert_output 0
+	mkdir .aws
+	# shellcheck disable=SC2016
+	printf '[profile mine]\ncredential_process = id -u >$HOME/who\n' >.aws/config
+	run ddb archive probe --repo s3://bucket --profile mine --endpoint "http://127.0.0.1:$(held_port)"
+	assert_equal "$(<who)" 0
+}
+
+@test "a link in the home does not lead root to a file of its own" {
+	start
+	echo kept >"$TEMP/precious"
+	for name in settings.new out.new; do
+		as $OWNER ln -s "$TEMP/precious" "$DDB_HOME/$name"
+	done
+	as $OWNER ln -s "$HOME" "$DDB_HOME/scrub"
+	ddb create music --key song
+	run ! ddb key export --out "$DDB_HOME/out"
+	assert_output --partial "Permission denied (root acts as uid $OWNER"
+	run ! ddb archive status --metrics "$DDB_HOME/out"
+	run ! ddb dump music "$DDB_HOME/out"
+	run ! ddb config set log-level debug
+	run ! ddb scrub pause
+	assert_equal "$(<"$TEMP/precious")" kept
+	assert_not_exist paused
+	as $OWNER ln -sf "$HOME/keys.ini" "$DDB_HOME/credentials"
+	run -5 ddb tables
+	assert_output --partial 'credentials: Permission denied'
+}
+
+@test "root recovers from an archive and keys that only it can read" {
+	start
+	ddb archive key
+	ddb create music --key song
+	ddb put music item.json
+	ddb key create app --read music
+	ddb recovery music on
+	ddb archive push
+	ddb down
+	cp -r "$DDB_HOME"/{archive,archive.key,access.key} .
+	find "$DDB_HOME" -mindepth 1 -delete
+	start
+	run -0 ddb archive recover --repo dir:archive --key-file archive.key --access-key access.key
+	run -0 ddb get music Help
+	run -0 ddb user show app
+	assert_equal "$(foreign_files)" ''
+}
+
+# bats test_tags=long
+@test "root rotates and drops the host keys in a directory that the owner cannot write" {
+	local old
+	old=$(ddb encrypt new-key "$TEMP/host.key" | grep -oE '[0-9a-f]{16}')
+	start --encryption-key "$TEMP/host.key"
+	ddb encrypt new-key "$TEMP/host.key"
+	ddb encrypt rotate
+	run -0 ddb encrypt drop-key "$old" --yes
+	assert_equal "$(as $OWNER grep -c . "$TEMP/host.key")" 1
+}
+
+@test "the owner is the user whose cluster it is, by whatever path root comes" {
+	ln -s "$DDB_HOME" .ddb
+	DDB_HOME='' start
+	run -0 ddb node list --home ../lib/ddb
+	chown 0 "$DDB_HOME/cluster"
+	chmod 644 "$DDB_HOME/cluster"
+	run -0 ddb node list
+	chown $OWNER "$DDB_HOME/cluster"
+	chown 0 "$DDB_HOME"
+	chmod 770 "$DDB_HOME"
+	run -0 ddb node list
+	run -2 setpriv --bounding-set -setuid,-setgid ddb status
+	assert_output --partial 'root cannot become that user here'
+	ddb down
+	cp -a "$DDB_HOME" copy
+	run -2 ddb status --home copy
+	assert_output --partial 'may not enter a directory above it'
+	run -0 ddb wal verify copy/node-a/wal
+	chown -R 0:0 "$DDB_HOME"
+	chown $OWNER "$DDB_HOME"
+	start
+	assert_equal "$(stat -c %u "$DDB_HOME/port")" 0
+}
+
+@test "another user is told what to do, by every command and daemon" {
+	local line advice="Permission denied: this home belongs to uid $OWNER; run this command with sudo"
+	start
+	chown -R 54322 .
+	while read -r line; do
+		eval "run as 54322 ddb $line" </dev/null 3>&-
+		assert_regex "$line: $status $output" ": 2 .*$advice"
+		refute_output --regexp 'kill|no cluster'
+	done < <(sed -nE '/<\(/d; s/^(reads|changes) +[^ ]+ +//p' "$COMMANDS"
+		printf '%s\n' up 'join --zone a' trace config 'archive agent' autoadmin canary gac hostd memds relay router)
+	chmod -R a+rwX "$DDB_HOME"
+	for line in status down; do
+		run -2 as 54322 ddb $line
+		assert_output --partial "$advice"
+	done
+}
+
+@test "another user who names no home learns that the installed one is closed" {
+	unshare -m true || skip "needs mount namespaces"
+	for line in status tables down; do
+		# shellcheck disable=SC2016
+		run ! unshare -m sh -c 'mount --bind "$0" /var/lib && exec "$@"' "$TEMP/lib" \
+			setpriv --reuid 54322 --regid 54322 --clear-groups env -i HOME="$TEMP" "$TEMP/bin/ddb" $line
+		assert_output --partial '/var/lib/ddb: Permission denied; for the installed cluster, run this command with sudo'
+	done
+}
