@@ -88,6 +88,20 @@ has_dropped_root() { # STATUS-FILE
 	assert_equal "$(<who)" 0
 }
 
+@test "a certificate that only root can read is trusted" {
+	local port
+	need openssl
+	port=$(held_port)
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 \
+		-keyout "$TEMP/tls.key" -out "$TEMP/tls.pem"
+	chown $OWNER "$TEMP"/tls.*
+	cp "$TEMP/tls.pem" ca.pem
+	start --tls-listen "127.0.0.1:$port" --tls-cert "$TEMP/tls.pem" --tls-key "$TEMP/tls.key"
+	AWS_SHARED_CREDENTIALS_FILE=keys.ini run ddb archive list --repo s3://bucket --profile old --path-style \
+		--endpoint "https://127.0.0.1:$port" --cacert ca.pem
+	assert_output --partial '/bucket/: 400 ' # the router is no S3, but the handshake has succeeded
+}
+
 @test "a link in the home does not lead root to a file of its own" {
 	start
 	echo kept >"$TEMP/precious"

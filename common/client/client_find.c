@@ -109,6 +109,7 @@ static int use_home(struct find *f, const char *first)
 	f->p->home = home;
 	if (url == NULL)
 		return home_say_away(home);
+	home_warn_if_copy(home);
 	code = use_url(f, SERVICE_DYNAMODB, url, home);
 	free(url);
 	return code != 0 ? code : use_home_region(f, home);

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -248,9 +249,31 @@ int home_say_unreadable(const char *home)
 	return DDB_EXIT_USAGE;
 }
 
+const char *home_loss(const char *home)
+{
+	if (!file_exists(home, "started") || home_memory_is(home))
+		return NULL;
+	if (!home_has(home, "cluster"))
+		return "has lost its file `cluster`; restore it from a copy, or from another host of the cluster";
+	if (!home_has(home, "run") && file_exists(home, "port") && home_running(home, &(pid_t){ 0 }))
+		return "has lost its directory `run`, so commands cannot reach the daemons; restart ddb on this host";
+	return NULL;
+}
+
+void home_warn_if_copy(const char *home)
+{
+	char line[32];
+	int pid = home_read_line(home, PID_FILE, line, sizeof line) ? atoi(line) : 0;
+
+	if (pid > 1 && home_supervisor(home, true, &(pid_t){ 0 }) == PIDFILE_FREE && kill(pid, 0) == 0)
+		log_warn("no supervisor runs %s; if it is a copy of a home, this command reaches the original cluster",
+		         home);
+}
+
 int home_say_away(const char *home)
 {
 	char *option = home_option(home);
+	const char *loss = home_loss(home);
 	int code = DDB_EXIT_UNAVAILABLE;
 	pid_t pid;
 	enum pidfile_state state = home_supervisor(home, false, &pid);
@@ -259,6 +282,9 @@ int home_say_away(const char *home)
 		code = DDB_EXIT_USAGE;
 	} else if (state == PIDFILE_UNREADABLE) {
 		code = home_say_unreadable(home);
+	} else if (loss != NULL) {
+		log_err("%s %s", home, loss);
+		code = state == PIDFILE_FREE ? DDB_EXIT_USAGE : code;
 	} else if (state == PIDFILE_FOREIGN && file_exists(home, "port")) {
 		log_err("the cluster of %s runs in another container, and does not answer here; run this command there",
 		        home);

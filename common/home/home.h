@@ -75,6 +75,10 @@ int home_need_secret(const char *home, const char *name);
  */
 int home_open(const char *wanted, char **home, struct cluster *c);
 
+/* What was removed from a home that has served, and what to do: "has lost ...".  NULL: nothing is known to be. */
+const char *home_loss(const char *home);
+void home_warn_if_copy(const char *home); /* of a running home: its file `port` leads to the original */
+
 /* Log why the cluster of this home does not answer, and what to do.  Returns the exit code for that. */
 int home_say_away(const char *home);
 
