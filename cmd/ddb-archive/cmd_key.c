@@ -122,7 +122,9 @@ static int announce_key(const struct key_command *k, bool is_first)
 		        " is in %s; without this file the archive cannot be read: keep a copy elsewhere\n",
 		        repo_key(a.repo), k->path);
 		code = out_write(buf_view(&line));
-		if (home_has(a.home, HOST_KEYS_FILE) && is_in_home(k->path, a.home))
+		if (k->o.key_file == NULL && home_has(a.home, SETTINGS_COPY_DIR SETTINGS_COPY_KIT))
+			log_warn("the recovery kit needs this key; run `ddb kit save FILE` now");
+		else if (home_has(a.home, HOST_KEYS_FILE) && is_in_home(k->path, a.home))
 			log_warn("a copy of that file opens only with the host key; `ddb encrypt cat` prints a "
 			         "plain one");
 	}

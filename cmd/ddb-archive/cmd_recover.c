@@ -308,7 +308,7 @@ int cmd_recover(int argc, char **argv)
 		         &options.apart),
 		OPT_FLAG(0, "plain", "restore global tables as plain ones, instead of filling them from other regions",
 		         &options.plain),
-		OPT_STR(0, "access-key", "FILE", "the lost cluster's access.key, for its keys (HOME/access.key)",
+		OPT_STR(0, "access-key", "FILE", "the lost cluster's access.key, for its keys (the loaded kit's)",
 		        &r.access_key),
 		OPT_FLAG(0, "no-tables", "recover only the users, roles and keys", &r.no_tables),
 		OPT_FLAG(0, "merge",

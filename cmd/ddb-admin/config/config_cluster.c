@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/spawn.h"
 #include "calls/rpc_admin.h"
+#include "config/config_bucket.h"
 #include "config/config_edit.h"
 #include "config/config_hosts.h"
 #include "config/config_travel.h"
@@ -51,6 +52,7 @@ struct change {
 	const char *name, *value;
 	bool force;
 	struct cluster wanted; /* only its archive counts */
+	struct buf words;      /* the value for a bucket, completed */
 	char *old;             /* the URL of the archive before the change; NULL: the default */
 };
 
@@ -231,9 +233,43 @@ static void tell_consequences(const struct config_edit *e, const struct change *
 		log_warn("the cluster has no archive now: nothing is archived, and no backup can be made");
 	if (url != NULL && settings_list_find(&e->doc.list, SETTINGS_DOC_SEALED SETTINGS_COPY_ARCHIVE_KEYS) != NULL)
 		log_info("note: all hosts get the keys in %s/" SETTINGS_ARCHIVE_KEY_FILE "; the archive cannot be read "
-		         "without them, so keep a copy outside the cluster",
+		         "without them, so keep a copy outside the cluster: `ddb kit save FILE`",
 		         e->home);
 	free(in_home);
+}
+
+/* The probe gets the key that the hosts will get.  It could not read the profile of root. */
+static void prepare_key(const struct config_edit *e, struct cluster_archive *probed)
+{
+	struct cred *key = probed->role == NULL ? config_travel_find_key(e, probed->profile) : NULL;
+
+	if (key == NULL)
+		return;
+	config_bucket_use_key(cred_first(key));
+	if (probed->profile != NULL)
+		setenv("AWS_PROFILE", probed->profile, 1);
+	free(probed->profile);
+	probed->profile = NULL;
+	cred_free(key);
+}
+
+static int prepare_bucket(const struct config_edit *e, struct change *c)
+{
+	int code = config_bucket_ask_key(&c->wanted.archive);
+	size_t given = strlen(c->value);
+
+	if (code != 0 || !config_travel_is_needed(e, c->wanted.archive.profile))
+		return code;
+	buf_str(&c->words, c->value);
+	config_bucket_complete(e->home, &c->wanted.archive, &c->words);
+	buf_u8(&c->words, 0);
+	c->value = (const char *)c->words.p;
+	if (c->value[given] != '\0')
+		log_info("note: the environment or the profile adds:%s", c->value + given);
+	code = put_archive(&c->wanted, c->value);
+	if (code == 0)
+		prepare_key(e, &c->wanted.archive);
+	return code;
 }
 
 static int change_archive(struct config_edit *e, struct change *c)
@@ -242,6 +278,8 @@ static int change_archive(struct config_edit *e, struct change *c)
 
 	if (code == 0)
 		code = config_edit_read(e);
+	if (code == 0 && cluster_archives_all(&c->wanted))
+		code = prepare_bucket(e, c);
 	if (code == 0 && c->value != NULL)
 		code = try_archive(e->home, &c->wanted.archive);
 	if (code == 0)
@@ -280,6 +318,7 @@ int config_cluster_change(const char *home, const struct cluster *c, const char 
 		code = config_edit_run(&e, name, plan_value, &change);
 	config_edit_close(&e);
 	cluster_fini(&change.wanted);
+	buf_fini(&change.words);
 	free(change.old);
 	return code;
 }

@@ -128,22 +128,37 @@ static void drop_unused(struct config_edit *e, const struct cluster *c)
 
 /* --- keys */
 
+bool config_travel_is_needed(const struct config_edit *e, const char *profile)
+{
+	return here_lacks_some(e->home, e->cluster) || cred_is_in_env(profile) || privilege_caller_dir() != NULL;
+}
+
 /*
- * One host reads its own profile.  Hosts that share no access.key cannot unseal, and a key with a token expires.  In
- * these cases each host looks for the key itself, and reports if it finds none.  So it does for a profile with a role,
- * whose stored key is only that role's source.
+ * Hosts that share no access.key cannot unseal, and a key with a token expires.  In these cases each host looks for the
+ * key itself, and reports if it finds none.  So it does for a profile with a role, whose stored key is only that role's
+ * source.
  */
+struct cred *config_travel_find_key(const struct config_edit *e, const char *profile)
+{
+	bool can_seal = !here_lacks_some(e->home, e->cluster) || home_has(e->home, ACCESS_SEAL_FILE);
+	bool has_role = !cred_is_in_env(profile) && profile_has(profile, "role_arn");
+	char error[CRED_ERROR_MAX];
+	struct cred *found = config_travel_is_needed(e, profile) && can_seal && !has_role ? cred_stored(profile, error)
+	                                                                                  : NULL;
+
+	if (found == NULL || cred_first(found)->token.n == 0)
+		return found;
+	cred_free(found);
+	return NULL;
+}
+
 static int take_key(struct config_edit *e, const char *file, const char *profile, const char *what)
 {
-	bool travels = here_lacks_some(e->home, e->cluster) ? home_has(e->home, ACCESS_SEAL_FILE)
-	                                                    : cred_is_in_env(profile);
-	char error[CRED_ERROR_MAX];
-	bool has_role = !cred_is_in_env(profile) && profile_has(profile, "role_arn");
-	struct cred *found = travels && !has_role ? cred_stored(profile, error) : NULL;
+	struct cred *found = config_travel_find_key(e, profile);
 	struct buf text = { 0 };
 	int code = 0;
 
-	if (found != NULL && cred_first(found)->token.n == 0) {
+	if (found != NULL) {
 		struct cred_key k = *cred_first(found);
 
 		k.profile = BYTES_LIT("default");

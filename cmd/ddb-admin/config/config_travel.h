@@ -15,6 +15,9 @@ int config_travel_archive(struct config_edit *e, struct cluster *c);
 int config_travel_peers(struct config_edit *e, struct cluster *c, const char *renewed);
 int config_travel_archive_keys(struct config_edit *e); /* the document gets those of this host's archive.key, or none */
 
+/* False only if the daemons read the same profile as this command: on one host, and as the same user. */
+bool config_travel_is_needed(const struct config_edit *e, const char *profile);
+struct cred *config_travel_find_key(const struct config_edit *e, const char *profile); /* NULL: none would travel */
 void config_travel_print_key(struct buf *out, const struct cred_key *k); /* as a section of a credentials file */
 
 #endif

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "os/privilege.h"
 #include "run/control_plane.h"
+#include "settings/copy/settings_copy.h"
 
 #define BATCH_BYTES (ACCESS_CHANGE_BYTES_MAX / 2) /* a change of this size takes no further record */
 
@@ -33,6 +34,17 @@ struct recovering {
 
 /* --- the two access.key ------------------------------------------------------------------------------------------- */
 
+static bool read_seal_of_kit(struct recovering *r)
+{
+	char why[ACCESS_WHY_MAX], fingerprint[ACCESS_FINGERPRINT_BYTES + 1];
+	char *path = settings_copy_path(r->a->home, "", SETTINGS_COPY_LOST_SEAL);
+	bool found = path != NULL && access_seal_read_file(path, &r->old, why) == 1;
+
+	free(path);
+	access_seal_fingerprint(&r->old, fingerprint);
+	return found && bytes_is(r->k->fingerprint, fingerprint);
+}
+
 static int read_old_seal(struct recovering *r)
 {
 	const char *key_file = r->o->key_file;
@@ -41,7 +53,8 @@ static int read_old_seal(struct recovering *r)
 	char why[ACCESS_WHY_MAX], fingerprint[ACCESS_FINGERPRINT_BYTES + 1];
 
 	if (key_file == NULL) {
-		r->has_old = access_seal_read_for(r->a->home, r->k->fingerprint, &r->old, why) == 1;
+		r->has_old = read_seal_of_kit(r) ||
+		             access_seal_read_for(r->a->home, r->k->fingerprint, &r->old, why) == 1;
 		return 0;
 	}
 	turn = privilege_for_file(key_file);

@@ -174,6 +174,15 @@ static void put_sealed(struct applying *a, const struct settings_pair *p, const 
 	buf_fini(&no_key);
 }
 
+/* No process needs this secret.  After `ddb key new-seal` it never opens again, which must not be a lasting trouble. */
+static void put_lost_seal(const struct applying *a, const struct settings_pair *p)
+{
+	struct buf unused = { 0 };
+
+	put_sealed(&(struct applying){ .home = a->home, .problem = &unused }, p, SETTINGS_COPY_LOST_SEAL);
+	buf_fini(&unused);
+}
+
 static void put_files(struct applying *a)
 {
 	for (const struct settings_pair *p = a->doc.list.v; p < a->doc.list.v + a->doc.list.n; p++) {
@@ -181,6 +190,8 @@ static void put_files(struct applying *a)
 
 		if ((name = settings_msg_after(p->name, SETTINGS_DOC_FILE)) != NULL)
 			put_file(a, name, p->whole, PUBLIC);
+		else if (strcmp(p->name, SETTINGS_DOC_SEALED SETTINGS_COPY_LOST_SEAL) == 0)
+			put_lost_seal(a, p);
 		else if ((name = settings_msg_after(p->name, SETTINGS_DOC_SEALED)) != NULL)
 			put_sealed(a, p, name);
 	}

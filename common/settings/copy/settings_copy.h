@@ -23,6 +23,8 @@
 #define SETTINGS_COPY_BUCKET_KEY "key-of-archive"
 #define SETTINGS_COPY_PEER_KEY "key-of-peer." /* the region follows */
 #define SETTINGS_COPY_ARCHIVE_KEYS "archive-keys"
+#define SETTINGS_COPY_KIT "kit"                      /* the fingerprint of the last `ddb kit save` */
+#define SETTINGS_COPY_LOST_SEAL "key-of-predecessor" /* the access.key of a lost cluster, from `ddb kit load` */
 
 /* False, with *out zeroed: the home has no copy, or one that cannot be read. */
 bool settings_copy_load(const char *home, struct settings_doc *out);

@@ -1,0 +1,182 @@
+#include "kit/kit_text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "aws/cred.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "crypto/key_list.h"
+
+#define FORMAT "ddb-kit"
+#define VERSION "1"
+#define END "end"
+#define WORD_BYTES_MAX CRED_SECRET_BYTES_MAX
+
+/* clang-format off */
+static const struct part {
+	const char *name;
+	enum { WORD, TEXT, KEY } type;
+	enum { ONCE, OPTIONAL, MANY } count;
+} parts[KIT_PARTS] = {
+	[KIT_CLUSTER]       = { "cluster",       WORD, ONCE },
+	[KIT_REGION]        = { "region",        WORD, ONCE },
+	[KIT_ACCOUNT]       = { "account",       WORD, ONCE },
+	[KIT_ARCHIVE]       = { "archive",       TEXT, ONCE },
+	[KIT_BUCKET_KEY_ID] = { "bucket-key-id", WORD, OPTIONAL },
+	[KIT_BUCKET_SECRET] = { "bucket-secret", WORD, OPTIONAL },
+	[KIT_CACERT]        = { "cacert",        TEXT, MANY },
+	[KIT_ARCHIVE_KEYS]  = { "archive-key",   KEY,  MANY },
+	[KIT_ACCESS_KEY]    = { "access-key",    KEY,  OPTIONAL },
+};
+/* clang-format on */
+
+void kit_text_fini(struct kit *k)
+{
+	for (enum kit_part p = 0; p < KIT_PARTS; p++)
+		text_forget(&k->part[p]);
+}
+
+struct bytes kit_text_line(const struct kit *k, enum kit_part part)
+{
+	struct bytes rest = buf_view(&k->part[part]);
+
+	return rest.n > 0 ? text_line(&rest) : BYTES_LIT("");
+}
+
+void kit_text_print(const struct kit *k, struct buf *out)
+{
+	buf_str(out, "# The recovery kit of a ddb cluster.  It opens all data, so keep it secret.  See ddb-kit(1).\n");
+	buf_str(out, FORMAT " " VERSION "\n");
+	for (enum kit_part p = 0; p < KIT_PARTS; p++)
+		for (struct bytes rest = buf_view(&k->part[p]); rest.n > 0;) {
+			struct bytes line = text_line(&rest);
+
+			buf_fmt(out, "%s %.*s\n", parts[p].name, BYTES_ARG(line));
+		}
+	buf_str(out, END "\n");
+}
+
+/* --- parsing */
+
+struct reader {
+	struct bytes rest, name, value;
+	unsigned line;
+};
+
+static bool next_line(struct reader *r)
+{
+	while (r->rest.n > 0) {
+		struct bytes line = text_trim(text_line(&r->rest));
+
+		r->line++;
+		if (line.n > 0 && line.p[0] != '#') {
+			r->name = text_take_until(&line, ' ');
+			r->value = text_trim(line);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Returns what is wrong with the line, or NULL. */
+static const char *take_line(struct kit *k, const struct reader *r)
+{
+	enum kit_part p = 0;
+
+	while (p < KIT_PARTS && !bytes_is(r->name, parts[p].name))
+		p++;
+	if (p == KIT_PARTS)
+		return "begins with an unknown word";
+	if (parts[p].count != MANY && k->part[p].n > 0)
+		return "repeats an earlier one";
+	if (r->value.n == 0 || !text_is_printable(r->value) ||
+	    (parts[p].type == WORD && !text_is_token(r->value, WORD_BYTES_MAX)))
+		return "has a malformed value";
+	if (parts[p].type != KEY)
+		buf_fmt(&k->part[p], "%.*s\n", BYTES_ARG(r->value));
+	else if (r->value.p[0] == '#' || !key_list_add(&k->part[p], r->value))
+		return "has no key of 64 hexadecimal digits, or one key too many";
+	return NULL;
+}
+
+static bool is_complete(const struct kit *k, struct buf *why)
+{
+	bool has_bucket_key = k->part[KIT_BUCKET_KEY_ID].n + k->part[KIT_BUCKET_SECRET].n > 0;
+
+	for (enum kit_part p = 0; p < KIT_PARTS; p++) {
+		bool needed = parts[p].count == ONCE ||
+		              (has_bucket_key && (p == KIT_BUCKET_KEY_ID || p == KIT_BUCKET_SECRET));
+
+		if (needed && k->part[p].n == 0) {
+			buf_fmt(why, "the line `%s` is missing", parts[p].name);
+			return false;
+		}
+	}
+	return true;
+}
+
+bool kit_text_parse(struct bytes text, struct kit *k, struct buf *why)
+{
+	struct reader r = { .rest = text };
+	const char *fault = NULL;
+
+	if (!next_line(&r) || !bytes_is(r.name, FORMAT)) {
+		buf_str(why, "this is not what `ddb kit save` writes");
+		return false;
+	}
+	if (!bytes_is(r.value, VERSION)) {
+		buf_str(why, "this kit needs a later version of ddb");
+		return false;
+	}
+	while (fault == NULL && next_line(&r) && !bytes_is(r.name, END))
+		fault = take_line(k, &r);
+	if (fault == NULL && !bytes_is(r.name, END))
+		fault = "is the last one, so the kit is cut off";
+	else if (fault == NULL && (r.value.n > 0 || next_line(&r)))
+		fault = "has text after the end of the kit";
+	if (fault != NULL)
+		buf_fmt(why, "line %u %s", r.line, fault);
+	return fault == NULL && is_complete(k, why);
+}
+
+/* --- comparing */
+
+static uint64_t hash_of(struct bytes text)
+{
+	uint8_t sum[HASH_SHA256_BYTES];
+
+	hash_sha256(text, sum);
+	return load_be64(sum);
+}
+
+static uint64_t hash_part(const struct kit *k, enum kit_part p)
+{
+	struct bytes rest = buf_view(&k->part[p]);
+	uint64_t sum = 0;
+
+	if (p != KIT_ARCHIVE_KEYS && rest.n > 0)
+		return hash_of(rest);
+	while (rest.n > 0)
+		sum += hash_of(text_line(&rest));
+	return sum;
+}
+
+const char *kit_text_difference(const struct kit *a, const struct kit *b)
+{
+	for (enum kit_part p = 0; p < KIT_PARTS; p++)
+		if (hash_part(a, p) != hash_part(b, p))
+			return parts[p].name;
+	return NULL;
+}
+
+/* A kit with the secret of a bucket also has the random access key, so the fingerprint does not help to guess it. */
+void kit_text_fingerprint(const struct kit *k, char out[KIT_FINGERPRINT_BYTES + 1])
+{
+	struct buf all = { 0 };
+
+	for (enum kit_part p = 0; p < KIT_PARTS; p++)
+		buf_u64(&all, hash_part(k, p));
+	snprintf(out, KIT_FINGERPRINT_BYTES + 1, "%016" PRIx64, hash_of(buf_view(&all)));
+	text_forget(&all);
+}

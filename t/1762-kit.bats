@@ -1,0 +1,214 @@
+#!/usr/bin/env bats
+# ddb kit, and the bucket of ddb config.  9020-production-page.bats has both with a real S3 server.
+load bash/helpers
+load bash/homes
+load bash/s3
+
+setup() {
+	temp_dir
+	cd "$TEMP" || return
+	choose_net
+	fake_start
+	unset "${!AWS_@}"
+	export HOME=$TEMP AWS_EC2_METADATA_DISABLED=true
+	SERVER=http://127.0.0.1:$(<"$FAKE/port")
+}
+
+teardown() {
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/?/log/{ddb,archive}.log || true
+	homes_down
+	fake_stop
+	temp_remove
+}
+
+start() { # HOST [OPTION...]
+	at "$1" up -d --port 0 --replicas 1 "${@:2}" >/dev/null
+}
+
+use_bucket() { # HOST KEY-ID
+	AWS_ACCESS_KEY_ID=$2 AWS_SECRET_ACCESS_KEY=hidden at "$1" config set archive s3://test/ddb endpoint "$SERVER"
+}
+
+lose() { # HOST
+	at "$1" archive flush
+	at "$1" down
+	rm -r "$1"
+}
+
+reads_as_app() { # HOST
+	(
+		eval "$(<app.env)"
+		ddb get notes 1 --consistent --endpoint "http://127.0.0.1:$(<"$1/port")" | grep kept
+	)
+}
+
+fill() { # HOST
+	at "$1" create notes --key id
+	at "$1" put notes '{"id":"1","text":"kept"}'
+	at "$1" recovery notes on
+	at "$1" key create app --read notes >app.env
+}
+
+@test "the kit alone recovers an encrypted cluster from its bucket, and so does the kit of its successor" {
+	ddb encrypt new-key key
+	enrol a init --encryption-key key
+	use_bucket a BUCKETKEY
+	at a kit save first.kit
+	assert_equal "$(stat -c %a first.kit)" 600
+	fill a
+	backup=$(at a backup notes)
+	at a kit check first.kit
+	lose a
+	rm key
+
+	ddb encrypt new-key key
+	enrol b init --encryption-key key
+	at b kit load first.kit
+	at b kit load first.kit
+	refute grep -rqaF -e "$(sed -n 's/^a.*-key //p' first.kit)" -e '= hidden' b
+	at b archive recover
+	wait_for reads_as_app b
+	at b kit save - >second.kit
+	refute grep "$(grep -m 1 ^archive-key second.kit)" first.kit
+	lose b
+
+	start c
+	sed 's/$/\r/' second.kit | at c kit load -
+	at c archive recover
+	wait_for reads_as_app c
+	wait_for at c restore "$backup" --as earlier
+}
+
+@test "every host tells a stale kit from a current one" {
+	enrol a init >token
+	enrol b join --token-file token
+	run -1 at a kit save kit
+	assert_output --partial 'ddb config set archive'
+	use_bucket a FIRST
+	run -1 at b kit
+	assert_output --partial 'no recovery kit was saved'
+	at a kit save kit
+	at b kit
+	use_bucket b FIRST
+	at b kit check kit
+	use_bucket b SECOND
+	run -1 at a kit check kit
+	assert_output --partial 'has another bucket-key-id'
+	at b kit save kit
+	run -0 at a archive key
+	assert_output --partial 'ddb kit save'
+	run -1 at b kit
+	assert_output --partial 'is stale'
+	at b kit save kit
+	at a kit
+	grep -rq 'the recovery kit, to kit' b/log b/audit*
+}
+
+@test "save: replaces no other file, writes no kit with a wrong key, and works on a stopped host" {
+	start a
+	use_bucket a FIRST
+	cp "$DDB_ROOT/t/golden/kit-v1.txt" other.kit
+	echo text >notes
+	ln -s nowhere link
+	for file in other.kit notes link a; do
+		run -2 at a kit save $file
+		assert_output --partial 'choose another name'
+	done
+	cmp other.kit "$DDB_ROOT/t/golden/kit-v1.txt"
+	run -1 at a kit check other.kit
+	assert_output --partial 'of another cluster'
+	run -9 at a kit save missing/kit
+	run -1 at a kit
+	at a down
+	run -3 at a kit save kit
+	at a kit check kit
+	rm a/access.key
+	run -2 at a kit save kit
+	assert_output --partial 'access.key is missing'
+}
+
+@test "load: a malformed kit, its own, or one of another region changes nothing" {
+	start a --region eu-west-1
+	use_bucket a FIRST
+	at a kit save kit
+	run -2 at a kit load kit
+	assert_output --partial "the cluster's own kit"
+	start b
+	while IFS='|' read -r edit reason; do
+		run -2 at b kit load <(sed "$edit" kit)
+		assert_output --partial "$reason"
+		refute_output --partial hidden
+	done <<-'END'
+		d|not what `ddb kit save` writes
+		s/^ddb-kit 1/ddb-kit 2/|a later version
+		$d|cut off
+		$p|after the end
+		/^archive /d|`archive` is missing
+		/^bucket-secret/d|`bucket-secret` is missing
+		/^bucket-secret/p|line 9 repeats
+		s/^bucket-secret //|line 8 begins with an unknown word
+		s/hidden/hidden too/|line 8 has a malformed value
+		/^access-key/s/.$//|64 hexadecimal digits
+		|--region eu-west-1 --account
+	END
+	assert [ ! -e b/settings.d/key-of-predecessor ]
+	fake_does '403 InvalidAccessKeyId'
+	run -5 at b kit load kit --force
+	assert_output --partial 'ddb config set archive'
+	fake_does ok
+	at b kit load kit --force
+}
+
+# bats test_tags=long
+@test "load: a cluster keeps its archive, so one that has moved is recovered; a new seal leaves no trouble" {
+	mkdir old
+	start a
+	at a config set archive "dir:$TEMP/old"
+	fill a
+	at a kit save kit
+	lose a
+	mv old new
+	start b
+	at b config set archive "dir:$TEMP/new"
+	at b kit load kit
+	at b archive recover
+	wait_for reads_as_app b
+	at b key revoke app
+	rm b/access.key
+	at b key new-seal
+	at b config set audit-all on
+}
+
+@test "bucket: the server and the key of a profile that the daemons lack become the cluster's" {
+	AWS_ENDPOINT_URL_S3=http://127.0.0.1:1 enrol a init # so that no mistake leads to AWS
+	printf '%s\n' '[profile work]' "endpoint_url = $SERVER" 'region = eu-north-1' 'aws_access_key_id = WORK' \
+		'aws_secret_access_key = hidden' 's3 =' '  addressing_style = path' >config
+	AWS_CONFIG_FILE=$TEMP/config at a config set archive s3://test/ddb profile work
+	assert_equal "$(at a config get archive)" "s3://test/ddb endpoint $SERVER region eu-north-1 profile work path-style"
+	run -0 at a archive probe
+	assert_output --partial 'key WORK'
+	run -0 at a kit save -
+	assert_line "archive s3://test/ddb endpoint $SERVER region eu-north-1 path-style"
+}
+
+type_key() { # SECRET-AND-ITS-END
+	rm -f screen
+	{
+		echo TYPED
+		wait_for grep -qs 'Secret access key' screen
+		printf %b "$1"
+	} | script -qefc "ddb config set archive s3://test/ddb endpoint $SERVER --home a" screen
+}
+
+@test "bucket: a terminal is asked for the key, and does not show the secret" {
+	need script
+	start a
+	run -2 type_key 'hid\003'
+	run -2 type_key '\n'
+	run -1 at a config get archive
+	run -0 type_key 'hidden\n'
+	refute_output --partial hidden
+	run -0 at a kit save -
+	assert_line 'bucket-key-id TYPED'
+	assert_line 'bucket-secret hidden'
+}
