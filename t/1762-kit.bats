@@ -18,6 +18,7 @@ teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/?/log/{ddb,archive}.log || true
 	homes_down
 	fake_stop
+	s3_stop
 	temp_remove
 }
 
@@ -177,6 +178,33 @@ fill() { # HOST
 	rm b/access.key
 	at b key new-seal
 	at b config set audit-all on
+}
+
+# bats test_tags=long
+@test "root's profile, certificates and kit work for a user's home, and the kit has those certificates" {
+	need_root
+	chmod 755 "$TEMP"
+	setpriv --reuid 54321 test -x "$TEMP" || skip "needs a second user who can reach $TEMP"
+	install -Dt bin "$DDB_ROOT"/bin/*
+	PATH=$TEMP/bin:$PATH
+	install -d -o 54321 -g 54321 a b
+	start a
+	start b
+	s3_start
+	mkdir -m 700 .aws
+	cp "$S3/ca.pem" .aws
+	printf '%s\n' '[profile work]' "ca_bundle = $TEMP/.aws/ca.pem" "aws_access_key_id = $AWS_ACCESS_KEY_ID" \
+		"aws_secret_access_key = $AWS_SECRET_ACCESS_KEY" >.aws/config
+	unset AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY
+	at a config set archive s3://test/ddb endpoint "https://127.0.0.1:$(<"$S3/port-tls")" profile work
+	rm -r .aws
+	fill a
+	at a kit save kit
+	assert_equal "$(stat -c '%u %a' kit)" '0 600'
+	lose a
+	at b kit load kit
+	at b archive recover
+	wait_for reads_as_app b
 }
 
 @test "bucket: the server and the key of a profile that the daemons lack become the cluster's" {

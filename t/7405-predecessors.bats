@@ -261,6 +261,7 @@ first_life() {
 	ddb export notes s3://exports/one
 	exported=$(ddb call ListExports '{}' | jq -er '.ExportSummaries[0].ExportArn')
 	mv "$DDB_HOME/buckets" "$TEMP/repo" # where a cluster on several hosts has them
+	ddb kit save "$TEMP/ddb.kit"
 	lose_cluster
 
 	new_cluster b
@@ -273,7 +274,7 @@ first_life() {
 	lose_cluster
 
 	new_cluster c
-	run -0 bash -e < <(sed -n '/^\.Ss All nodes/,/^\.Ed/s/^n\$ //p' "$DDB_ROOT/man/ddb-operate.7" | sed "s,/mnt/archive,$TEMP/repo,")
+	run -0 bash -e < <(sed -n '/^\.Ss All nodes/,/^\.Ed/s/^n\$ //p' "$DDB_ROOT/man/ddb-operate.7" | sed "s,/mnt/safe,$TEMP,")
 	assert_output --partial "$ARN"
 	assert_equal "$(ddb call ListExports '{}' | jq -r '.ExportSummaries[].ExportArn')" "$exported"
 	assert_equal "$(ddb call DescribeExport "{\"ExportArn\":\"$exported\"}" | jq -r .ExportDescription.ExportStatus)" COMPLETED

@@ -116,10 +116,9 @@ static void add_option(const char **args, size_t *n, const char *option, const c
 	}
 }
 
-static int try_archive(const char *home, const struct cluster_archive *a)
+static int run_probe(const char *home, const struct cluster_archive *a, const char *cacert)
 {
 	char *program = spawn_sibling("ddb-archive");
-	char *cacert = a->cacert == NULL || a->cacert[0] == '/' ? NULL : mem_fmt("%s/%s", home, a->cacert);
 	const char *args[PROBE_ARGS_MAX] = { program, "probe", "--home", home, "--repo", a->url };
 	int status, code = DDB_EXIT_UNAVAILABLE;
 	size_t n = 6;
@@ -127,7 +126,7 @@ static int try_archive(const char *home, const struct cluster_archive *a)
 	add_option(args, &n, "--endpoint", a->endpoint);
 	add_option(args, &n, "--region", a->region);
 	add_option(args, &n, "--profile", a->profile);
-	add_option(args, &n, "--cacert", cacert != NULL ? cacert : a->cacert);
+	add_option(args, &n, "--cacert", cacert);
 	add_option(args, &n, "--role", a->role);
 	args[n] = a->path_style ? "--path-style" : NULL;
 	if (spawn_run(&(struct spawn_opts){ .args = args, .in = SPAWN_NULL, .out = SPAWN_NULL }, PROBE_MS, NULL,
@@ -135,10 +134,21 @@ static int try_archive(const char *home, const struct cluster_archive *a)
 		log_err("%s: %m", program);
 	else if (WIFEXITED(status))
 		code = WEXITSTATUS(status);
+	free(program);
+	return code;
+}
+
+static int try_archive(const char *home, const struct cluster_archive *a)
+{
+	char *cacert = mem_fmt("%s/run/probe-%d.pem", home, (int)getpid());
+	int code = a->cacert != NULL ? config_travel_preview_cacert(home, a->cacert, cacert) : 0;
+
+	if (code == 0)
+		code = run_probe(home, a, a->cacert != NULL ? cacert : NULL);
 	if (code != 0)
 		log_err("%s cannot be the archive, so nothing was changed", a->url);
+	unlink(cacert);
 	free(cacert);
-	free(program);
 	return code;
 }
 

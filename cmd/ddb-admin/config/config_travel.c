@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/exit.h"
 #include "base/file.h"
@@ -86,28 +87,46 @@ static bool is_stored(const struct config_edit *e, const char *cacert)
 	return stored;
 }
 
+static int read_cacert(const char *home, const char *cacert, struct buf *pem)
+{
+	char *path = cacert[0] == '/' ? mem_str(cacert) : mem_fmt("%s/%s", home, cacert);
+	struct buf text = { 0 };
+
+	if (privilege_read_text(path, &text) != 0)
+		log_err("cacert %s: %m", path);
+	else if (copy_certificates(buf_view(&text), pem), pem->n == 0)
+		log_err("cacert %s has no certificate in PEM form", path);
+	text_forget(&text);
+	free(path);
+	return pem->n > 0 ? 0 : DDB_EXIT_USAGE;
+}
+
 static int take_cacert(struct config_edit *e, char **cacert)
 {
-	struct buf text = { 0 }, pem = { 0 };
-	int code = DDB_EXIT_USAGE;
-	char *path;
+	struct buf pem = { 0 };
+	int code;
 
 	if (*cacert == NULL || is_stored(e, *cacert))
 		return 0;
-	path = (*cacert)[0] == '/' ? mem_str(*cacert) : mem_fmt("%s/%s", e->home, *cacert);
-	if (privilege_read_text(path, &text) != 0)
-		log_err("cacert %s: %m", path);
-	else if (copy_certificates(buf_view(&text), &pem), pem.n == 0)
-		log_err("cacert %s has no certificate in PEM form", path);
-	else
-		code = 0;
+	code = read_cacert(e->home, *cacert, &pem);
 	if (code == 0 && pem.n <= CACERT_BYTES_MAX)
 		store_certificates(e, buf_view(&pem), cacert);
 	else if (code == 0)
-		log_info("note: %s has more than 64 KB, so it is not copied: each host needs that file", path);
-	text_forget(&text);
+		log_info("note: %s has more than 64 KB, so it is not copied: each host needs that file", *cacert);
 	buf_fini(&pem);
-	free(path);
+	return code;
+}
+
+int config_travel_preview_cacert(const char *home, const char *cacert, const char *path)
+{
+	struct buf pem = { 0 };
+	int code = read_cacert(home, cacert, &pem);
+
+	if (code == 0 && pem.n > CACERT_BYTES_MAX)
+		code = symlink(cacert, path) == 0 ? 0 : file_failed(path);
+	else if (code == 0)
+		code = file_replace(path, buf_view(&pem), 0) == 0 ? 0 : DDB_EXIT_IO;
+	buf_fini(&pem);
 	return code;
 }
 

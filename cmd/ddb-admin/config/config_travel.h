@@ -15,6 +15,8 @@ int config_travel_archive(struct config_edit *e, struct cluster *c);
 int config_travel_peers(struct config_edit *e, struct cluster *c, const char *renewed);
 int config_travel_archive_keys(struct config_edit *e); /* the document gets those of this host's archive.key, or none */
 
+/* Put at path what the daemons would get for this file, which only root may be able to read. */
+int config_travel_preview_cacert(const char *home, const char *cacert, const char *path);
 /* False only if the daemons read the same profile as this command: on one host, and as the same user. */
 bool config_travel_is_needed(const struct config_edit *e, const char *profile);
 struct cred *config_travel_find_key(const struct config_edit *e, const char *profile); /* NULL: none would travel */
