@@ -83,9 +83,9 @@ has_dropped_root() { # STATUS-FILE
 	assert_output 0
 	mkdir .aws
 	# shellcheck disable=SC2016
-	printf '[profile mine]\ncredential_process = id -u >$HOME/who\n' >.aws/config
+	printf '[profile mine]\ncredential_process = id -u >$HOME/uid\n' >.aws/config
 	run ddb archive probe --repo s3://bucket --profile mine --endpoint "http://127.0.0.1:$(held_port)"
-	assert_equal "$(<who)" 0
+	assert_equal "$(<uid)" 0
 }
 
 @test "a certificate that only root can read is trusted" {
@@ -174,6 +174,17 @@ has_dropped_root() { # STATUS-FILE
 	chown $OWNER "$DDB_HOME"
 	start
 	assert_equal "$(stat -c %u "$DDB_HOME/port")" 0
+}
+
+@test "root reaches each region of a home" {
+	start --regions us-east-1,eu-west-1
+	ddb create music --key song
+	ddb replica music add eu-west-1
+	run -0 ddb --region eu-west-1 archive list
+	run -0 ddb node list --region eu-west-1
+	ddb down --region eu-west-1
+	run -0 ddb replica music remove eu-west-1 --lost
+	assert_equal "$(foreign_files)" ''
 }
 
 @test "another user is told what to do, by every command and daemon" {
