@@ -56,8 +56,9 @@ has_dropped_root() { # STATUS-FILE
 	ddb init --addr "127.78.$((RANDOM % 250)).$((RANDOM % 250 + 1))" --zone a --port "$(held_port)" --secret-file other.key 3>&-
 	pid=$(<"$DDB_HOME/ddb.pid")
 	for pid in "$pid" $(pgrep -P "$pid"); do
-		has_dropped_root "/proc/$pid/status"
-	done
+		cat "/proc/$pid/status" || true # a job may have ended
+	done >ids
+	has_dropped_root ids
 	run -0 ddb token create
 	run -0 as $OWNER ddb down
 	ddb-memds --ready-fd 7 7>ready 3>&- &
@@ -174,6 +175,12 @@ has_dropped_root() { # STATUS-FILE
 	chown $OWNER "$DDB_HOME"
 	start
 	assert_equal "$(stat -c %u "$DDB_HOME/port")" 0
+}
+
+@test "programs that the owner cannot reach start no cluster" {
+	mv "$TEMP/bin" .
+	run -2 bin/ddb up -d --port 0 3>&-
+	assert_output --partial 'install ddb where that user can run it'
 }
 
 @test "root reaches each region of a home" {

@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/spawn.h"
 
 #define ACCOUNT_BYTES_MAX 16384
 
@@ -273,13 +274,21 @@ char *privilege_shell_command(const char *command)
 
 /* --- the whole process */
 
-static void take_environment(const struct privilege_user *u)
+static void explain_denials(const struct privilege_user *u)
 {
-	const char *temporary = getenv("TMPDIR");
-	char *note = mem_fmt("root acts as %s, the owner of the home", u->name);
+	char *programs = spawn_own_dir();
+	char *note = mem_fmt("root acts as %s, the owner of the home%s", u->name,
+	                     programs == NULL && errno == EACCES ? "; install ddb where that user can run it" : "");
 
 	log_explain_denial(note);
 	free(note);
+	free(programs);
+}
+
+static void take_environment(const struct privilege_user *u)
+{
+	const char *temporary = getenv("TMPDIR");
+
 	caller_dir = mem_str_or_null(getenv("HOME"));
 	setenv("HOME", u->dir[0] != '\0' ? u->dir : "/", 1);
 	if (u->dir[0] != '\0') {
@@ -321,6 +330,7 @@ bool privilege_become_owner(const char *home)
 	if (turn.taken) {
 		extend_to_all_threads(&turn);
 		take_environment(&owner);
+		explain_denials(&owner);
 		return true;
 	}
 	if (!file_exists(home, "cluster") && errno == ENOENT)
