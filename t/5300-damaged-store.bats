@@ -449,6 +449,8 @@ has_changes() { # COUNT
 	sed -i 's/^format 1$/format 3/' "$DDB_HOME/node-c/identity"
 	run -2 ddb up -d --port "$DDB_PORT" 3>&-
 	run -4 ddb tail items --from start --once --timeout 5s
+	names_the_wait() { ddb status --json | grep 'the repair of 1 waits for node c, which is down'; }
+	wait_for names_the_wait
 	sed -i 's/^format 3$/format 1/' "$DDB_HOME/node-c/identity"
 	wait_for has_changes 2
 }

@@ -18,13 +18,15 @@
 
 struct census {
 	size_t partitions;
-	size_t lacking;  /* those of them that lack a member, or a member its rows or change log */
-	size_t lost;     /* those of the lacking that have lost a member */
-	size_t away;     /* those of the others that have a replica on a node that is down */
-	uint32_t fewest; /* replicas that are up and have both, of any partition */
-	size_t zones;    /* that have a node which is meant to take replicas */
-	size_t zones_up; /* that have one which can */
-	bool all_up;     /* nodes */
+	size_t lacking;      /* those of them that lack a member, or a member its rows or change log */
+	size_t lost;         /* those of the lacking that have lost a member */
+	size_t away;         /* those of the others that have a replica on a node that is down */
+	size_t stuck;        /* those of the lacking whose only complete replicas are on nodes that are down */
+	const char *awaited; /* one of these nodes */
+	uint32_t fewest;     /* replicas that are up and have both, of any partition */
+	size_t zones;        /* that have a node which is meant to take replicas */
+	size_t zones_up;     /* that have one which can */
+	bool all_up;         /* nodes */
 };
 
 /*
@@ -50,6 +52,23 @@ static bool has_data(const struct group_view *g, const struct autoadmin_node *n)
 	return !n->known || is_too_early(g, n) || (s != NULL && s->role != PX_LOG && s->applied > 0);
 }
 
+/* For a group without a complete replica that is up: the node that its repair waits for, if any. */
+static const struct autoadmin_node *awaited_node(const struct group_view *g)
+{
+	const struct autoadmin_node *down = NULL;
+	bool waits = false;
+
+	for (uint32_t i = 0; i < g->n; i++) {
+		if (g->node[i] == NULL || g->s->roles[i] == PX_LOG)
+			continue;
+		if (node_is_up(g->node[i]))
+			waits = true;
+		else
+			down = g->node[i];
+	}
+	return waits ? down : NULL;
+}
+
 /* A log replica stands in for a node that is down, if there is one. */
 static void count_redundancy(struct autoadmin *a, void *arg, struct group_view *g)
 {
@@ -67,6 +86,8 @@ static void count_redundancy(struct autoadmin *a, void *arg, struct group_view *
 			away++;
 		else
 			sound += has_data(g, g->node[i]);
+	if (sound == 0 && awaited_node(g) != NULL && c->stuck++ == 0)
+		c->awaited = awaited_node(g)->name;
 	c->partitions++;
 	c->lacking += sound + away < PARTITION_REPLICAS;
 	c->lost += retired > 0;
@@ -99,13 +120,18 @@ static struct census take_census(struct autoadmin *a)
 
 static bool is_trouble(const struct census *c)
 {
-	return c->lacking > 0 && (c->lost > 0 || c->zones == PARTITION_REPLICAS);
+	return c->lacking > 0 && (c->lost > 0 || c->stuck > 0 || c->zones == PARTITION_REPLICAS);
 }
 
 static void explain_trouble(const struct census *c, struct buf *out)
 {
 	buf_fmt(out, "%zu of %zu partitions have fewer than three replicas", c->lacking, c->partitions);
-	if (c->zones < PARTITION_REPLICAS)
+	if (c->stuck > 0)
+		buf_fmt(out,
+		        "; the repair of %zu waits for node %s, which is down: no replica that is up is complete, so "
+		        "bring that node back, and do not remove it",
+		        c->stuck, c->awaited);
+	else if (c->zones < PARTITION_REPLICAS)
 		buf_str(out, ", because a node was removed: add a node in a zone that has none");
 	else if (c->zones_up < PARTITION_REPLICAS)
 		buf_str(out, "; they get the others when each of three zones has a node that is up");
