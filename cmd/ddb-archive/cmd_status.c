@@ -172,7 +172,7 @@ static void put_table_metric(const struct status *s, struct buf *out, const char
 static void put_command_metric(const struct archive *a, struct buf *out, const char *name, const char *help, bool done)
 {
 	static const char *const commands[] = { "push", "verify", "prune", "drill" };
-	struct cron_result last;
+	struct last_run last;
 
 	put_help(out, name, help);
 	for (size_t i = 0; i < ARRAY_LEN(commands); i++)

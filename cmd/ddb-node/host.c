@@ -11,6 +11,7 @@
 #include "daemon/host_watch.h"
 #include "data/catalogue.h"
 #include "disk/held.h"
+#include "host_facts.h"
 #include "host_impl.h"
 #include "item/item.h"
 #include "paxos/px.h"
@@ -409,6 +410,7 @@ static void print_metrics(void *arg, struct buf *out, struct process_state *stat
 	node_metrics_print(&h->metrics, out, state);
 	encryption_print(h->encryption, out, state);
 	host_watch_print(h->d->host_watch, out, state);
+	host_facts_add(h->d, state);
 }
 
 /* Only autoadmin's list takes nodes away (on_map_nodes).  The file adds them even while no autoadmin is active. */

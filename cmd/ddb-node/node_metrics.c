@@ -304,6 +304,8 @@ void node_metrics_print(void *arg, struct buf *out, struct process_state *state)
 	state->m.disk_full = (uint8_t)m->room->is.takes;
 	state->m.disk_low = m->room->is.low ? bytes_str(room_tightest_dir(m->room)) : BYTES_NONE;
 	state->m.disk_free_bytes = (uint64_t)disk_free(m);
+	state->m.disk_bytes = room_tightest(m->room)->used + room_tightest(m->room)->free;
+	state->m.sync_us = wal_disk_sync_us(m->disk);
 	space_report(m->node, &state->m);
 	state->m.index_gaps = s->index_gaps.v;
 	state->m.clock_far = clock_far(m) != 0;

@@ -128,6 +128,7 @@ static void print_metrics(void *arg, struct buf *out, struct process_state *stat
 	(void)arg;
 	api_metrics(router.api, out, state);
 	listen_metrics(&servers, out);
+	state->m.serves_tls = servers.tls != NULL;
 	full_metrics(&full, out);
 	audit_metrics(router.audit, out, state);
 	forward_metrics(forward, out);

@@ -1,14 +1,10 @@
 #include "progress.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/file.h"
-#include "base/mem.h"
 #include "finding.h"
+#include "os/last_run.h"
 #include "os/privilege.h"
 
 #define PART_BYTES (64u << 10)
@@ -50,38 +46,18 @@ static void gauge(struct buf *out, const char *name, const char *help, double v)
 	buf_fmt(out, "# HELP %s %s\n# TYPE %s gauge\n%s %.15g\n", name, help, name, name, v);
 }
 
-static void read_last(const char *path, uint64_t *success)
-{
-	struct buf text = { 0 };
-	uint64_t code, ran;
-
-	*success = 0;
-	if (file_read(path, &text) == 0) {
-		buf_u8(&text, 0);
-		if (sscanf((const char *)text.p, "exit %" SCNu64 "\nran %" SCNu64 "\ndone %" SCNu64, &code, &ran,
-		           success) != 3)
-			*success = 0;
-	}
-	buf_fini(&text);
-}
-
 int progress_end(struct scrub *s, uint64_t interval, const char *metrics, int code)
 {
-	uint64_t now = clock_wall_us() / 1000, success;
-	char *last = mem_fmt("%s/last%s", s->dir, s->level == SCRUB_REGIONS ? "-regions" : "");
+	uint64_t now = clock_wall_us() / 1000;
 	struct buf text = { 0 };
+	struct last_run last;
 	struct progress r;
-	int ok;
+	int ok = last_run_record(s->dir, s->level == SCRUB_REGIONS ? "last-regions" : "last", code, now, &last);
 
-	read_last(last, &success);
-	success = code == 0 ? now : success;
-	buf_fmt(&text, "exit %d\nran %" PRIu64 "\ndone %" PRIu64 "\n", code, now, success);
-	ok = file_replace(last, buf_view(&text), 0);
-	buf_clear(&text);
 	if (metrics != NULL) {
 		progress_make(s, interval, now, &r);
 		gauge(&text, "ddb_scrub_last_success_seconds", "when a run last ended with 0, since 1970",
-		      (double)success / 1000);
+		      (double)last.done / 1000);
 		gauge(&text, "ddb_scrub_last_exit_code", "how the last run ended", code);
 		gauge(&text, "ddb_scrub_verified_ratio", "share of all data that this pass has verified",
 		      r.pace.total > 0 ? (double)r.pace.done / (double)r.pace.total : 0);
@@ -93,6 +69,5 @@ int progress_end(struct scrub *s, uint64_t interval, const char *metrics, int co
 		ok |= privilege_replace(metrics, buf_view(&text), 0);
 	}
 	buf_fini(&text);
-	free(last);
 	return code == 0 && ok != 0 ? DDB_EXIT_IO : code;
 }

@@ -2,7 +2,10 @@
 
 #include <string.h>
 
-#define FILES(kind) { "ddb_encrypted_bytes", kind, "size of files, by their host key" }
+#define FILES(kind)                                                             \
+	{                                                                       \
+		"ddb_encrypted_bytes", kind, "size of files, by their host key" \
+	}
 
 const struct process_key_metric process_state_key_metrics[PROCESS_KEY_USES] = {
 	[PROCESS_KEY_LOG] = FILES("log"),
@@ -65,6 +68,7 @@ void process_state_end(struct process_state *s, struct buf *out)
 	s->m.keys = buf_view(&s->keys);
 	s->m.recent_times = buf_view(&s->recent_times);
 	s->m.consumers = buf_view(&s->consumers);
+	s->m.host = buf_view(&s->host);
 	msg_put_process_state(out, &s->m, MSG_VERSION);
 	buf_fini(&s->times);
 	buf_fini(&s->links);
@@ -72,6 +76,7 @@ void process_state_end(struct process_state *s, struct buf *out)
 	buf_fini(&s->keys);
 	buf_fini(&s->recent_times);
 	buf_fini(&s->consumers);
+	buf_fini(&s->host);
 }
 
 bool process_state_get(unsigned type, struct bytes answer, struct msg_process_state *out)

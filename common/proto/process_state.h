@@ -9,6 +9,11 @@
 #include "crypto/key_tally.h"
 #include "proto/msg.h"
 
+#define PROCESS_NEVER UINT64_MAX /* as an age */
+
+enum process_manager { PROCESS_BY_HAND, PROCESS_BY_SYSTEMD, PROCESS_BY_KUBERNETES }; /* what starts a host */
+enum process_job { PROCESS_JOB_SCRUB, PROCESS_JOB_VERIFY, PROCESS_JOB_DRILL, PROCESS_JOBS };
+
 /* What a process has to do with a key.  The first four count files under a host key. */
 enum process_key_use {
 	PROCESS_KEY_LOG,
@@ -29,6 +34,7 @@ extern const struct process_key_metric {
 struct process_state { /* under construction; zeroed is empty */
 	struct msg_process_state m;
 	struct buf times, links, settings, keys, recent_times, consumers; /* the lists of m */
+	struct buf host;
 };
 
 void process_state_add_times(struct process_state *s, const char *op, const struct metrics_hist *us);

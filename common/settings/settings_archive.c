@@ -1,9 +1,11 @@
 #include "settings/settings_archive.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -96,4 +98,19 @@ uint64_t settings_archive_directory(const char *home, uint64_t archive)
 	if (!home_read_line(home, DIRECTORY, line, sizeof line) || strtoull(line, &rest, 16) != archive || *rest != '-')
 		return 0;
 	return strtoull(rest + 1, NULL, 16);
+}
+
+void settings_archive_note_reach(const char *home, uint64_t time_us)
+{
+	const struct timespec time = { .tv_sec = (time_t)(time_us / 1000000) };
+	char *path = mem_fmt("%s/" SETTINGS_ARCHIVE_REACH_FILE, home);
+	int fd;
+
+	if (time_us == 0) {
+		unlink(path);
+	} else if ((fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644)) >= 0) {
+		futimens(fd, (struct timespec[]){ time, time });
+		close(fd);
+	}
+	free(path);
 }

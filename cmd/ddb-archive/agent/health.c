@@ -205,8 +205,10 @@ static void report_gaps(struct health *h)
 void health_set_following(struct health *h, bool follows)
 {
 	h->follows = follows;
-	if (!follows)
-		h->gaps.why[0] = h->ahead.why[0] = '\0';
+	if (follows)
+		return;
+	h->gaps.why[0] = h->ahead.why[0] = '\0';
+	settings_archive_note_reach(h->a->home, 0);
 }
 
 static void on_tick(uv_timer_t *t)

@@ -34,7 +34,7 @@ uint64_t steady_file_advance(const struct archive *a, uint64_t wall, const struc
 	char *path = cron_file(a, "clock"), boot[CLOCK_BOOT_ID_MAX];
 	uint64_t uptime = clock_us(), elapsed = 0;
 	struct buf raw = { 0 };
-	struct cron_result last;
+	struct last_run last;
 	struct bytes head;
 	struct steady s;
 

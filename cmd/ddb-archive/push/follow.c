@@ -15,6 +15,7 @@
 #include "push/push_access.h"
 #include "run/job.h"
 #include "run/sentinel.h"
+#include "settings/settings_archive.h"
 
 #define ROUND_MS 10000
 #define POLL_MS 50   /* for the end of a snapshot */
@@ -154,6 +155,8 @@ static void run_round(struct follow *f)
 		follow_snapshots_start(&f->snapshots, &f->round);
 		code = publish(f);
 	}
+	if (code == 0)
+		follow_report_lag(f->a, f->round.tables);
 	push_progress_note(&f->progress);
 	follow_report_health(f->round.tables, f->access_failures);
 	f->failing = code != 0 || f->access_failures > 0 || has_failing_table(f);
@@ -172,6 +175,7 @@ static void stand_by(struct follow *f)
 	push_progress_note(&f->progress);
 	follow_report_health(NULL, 0);
 	health_pipe_send(HEALTH_PIPE_GAPS, "");
+	settings_archive_note_reach(f->a->home, 0);
 }
 
 /* Sleep until that time, or until the last snapshot is done. */

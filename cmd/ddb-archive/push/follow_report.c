@@ -2,12 +2,14 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "format/gap.h"
 #include "format/health_pipe.h"
+#include "settings/settings_archive.h"
 
 #define FAILURES_MAX 3 /* consecutive rounds; a split or an election costs one */
 
@@ -42,6 +44,18 @@ void follow_report_leap(struct archive *a, struct round_table *all)
 	if (text.n > 0)
 		archive_loss_event(a, buf_view(&text));
 	buf_fini(&text);
+}
+
+/* A table without a restorable time lags since it was listed. */
+void follow_report_lag(const struct archive *a, const struct round_table *all)
+{
+	uint64_t earliest = UINT64_MAX;
+
+	for (const struct round_table *t = all; t != NULL; t = t->hh.next)
+		earliest = MIN(earliest, t->restorable_time > 0
+		                                 ? t->restorable_time
+		                                 : clock_wall_us() - (clock_ms() - t->confirmed_ms) * 1000);
+	settings_archive_note_reach(a->home, all != NULL ? earliest : 0);
 }
 
 /* An attempt that waits for a partition without a leader takes as long as three rounds. */

@@ -151,39 +151,13 @@ void cron_progress(struct cron *c, const char *fmt, ...)
 
 /* --- the last result ---------------------------------------------------------------------------------------------- */
 
-static bool read_last(const char *path, struct cron_result *out)
+bool cron_last(const struct archive *a, const char *command, struct last_run *out)
 {
-	struct buf text = { 0 };
-	bool ok = file_read(path, &text) == 0;
+	char *dir = mem_fmt("%s/" CRON_DIR, a->home);
+	bool ok = last_run_read(dir, command, out);
 
-	buf_u8(&text, 0);
-	ok = ok && sscanf((const char *)text.p, "exit %" SCNu64 "\nran %" SCNu64 "\ndone %" SCNu64, &out->code,
-	                  &out->ran, &out->done) == 3;
-	buf_fini(&text);
+	free(dir);
 	return ok;
-}
-
-bool cron_last(const struct archive *a, const char *command, struct cron_result *out)
-{
-	char *path = mem_fmt("%s/" CRON_DIR "/%s", a->home, command);
-	bool ok = read_last(path, out);
-
-	free(path);
-	return ok;
-}
-
-static void record_result(const struct cron *c, int code)
-{
-	char *path = mem_fmt("%s/%s", c->dir, c->command);
-	struct cron_result last = { 0 };
-	uint64_t now = clock_wall_us();
-	struct buf text = { 0 };
-
-	read_last(path, &last);
-	buf_fmt(&text, "exit %d\nran %" PRIu64 "\ndone %" PRIu64 "\n", code, now, code == 0 ? now : last.done);
-	file_replace(path, buf_view(&text), 0);
-	buf_fini(&text);
-	free(path);
 }
 
 int cron_end(struct cron *c, int code)
@@ -193,7 +167,7 @@ int cron_end(struct cron *c, int code)
 	if (c->shown_ms > 0)
 		log_progress("%s", "");
 	if (code != DDB_EXIT_BUSY)
-		record_result(c, code);
+		last_run_record(c->dir, c->command, code, clock_wall_us(), &(struct last_run){ 0 });
 	signals_close(&c->stop);
 	if (c->lock >= 0)
 		close(c->lock);

@@ -7,10 +7,7 @@
  *		code = cron_must_stop(&c) ?  DDB_EXIT_INCOMPLETE : one(...);
  *	return cron_end(&c, code);
  *
- * HOME/archive-state has the file `lock`, and one file per command, named after it, with three lines:
- *	exit CODE    of the last run
- *	ran TIME     when that run ended, in microseconds since 1970
- *	done TIME    when a run last ended with 0; 0: never
+ * HOME/archive-state has the file `lock`, and one file per command, named after it (os/last_run.h).
  */
 #ifndef ARCHIVE_RUN_CRON_H
 #define ARCHIVE_RUN_CRON_H
@@ -19,6 +16,7 @@
 
 #include "base/signals.h"
 #include "format/archive.h"
+#include "os/last_run.h"
 
 #define CRON_DIR "archive-state" /* in the home */
 
@@ -63,12 +61,8 @@ int cron_begin_count(struct cron *c);
 void cron_end_count(struct cron *c);
 int cron_end(struct cron *c, int code); /* records code, unless it is DDB_EXIT_BUSY, and returns it */
 
-struct cron_result {
-	uint64_t code, ran, done;
-};
-
 /* The result of the command's last run.  Returns false if it never ran. */
-bool cron_last(const struct archive *a, const char *command, struct cron_result *out);
+bool cron_last(const struct archive *a, const char *command, struct last_run *out);
 
 /* The path HOME/archive-state/NAME, which the caller frees.  Creates the directory. */
 char *cron_file(const struct archive *a, const char *name);

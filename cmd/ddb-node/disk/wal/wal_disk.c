@@ -415,6 +415,11 @@ uint64_t wal_disk_stalled_us(struct wal_disk *d, uint64_t now_us)
 	return stall_look(&d->stall, d->thread, now_us);
 }
 
+uint64_t wal_disk_sync_us(const struct wal_disk *d)
+{
+	return d->never_sync ? 0 : wal_pace_median_us(&d->pace);
+}
+
 static void written(struct wal_disk *d, struct wal *w, uint64_t took_us)
 {
 	wal_pace_note(&d->pace, wal_in_flight(w), took_us, clock_us());

@@ -76,5 +76,6 @@ void wal_disk_poll(struct wal_disk *d, struct wal *w);
 /* True unless a submitted batch has been waiting for longer than most_us.  now_us is from clock_us. */
 bool wal_disk_healthy(const struct wal_disk *d, uint64_t now_us, uint64_t most_us);
 struct wal_disk_metrics *wal_disk_metrics(struct wal_disk *d);
+uint64_t wal_disk_sync_us(const struct wal_disk *d); /* as wal_pace_median_us; 0 if it never syncs */
 
 #endif

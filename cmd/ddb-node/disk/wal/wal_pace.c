@@ -1,5 +1,10 @@
 #include "disk/wal/wal_pace.h"
 
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/mem.h"
+
 #define WEIGHT 16 /* the newest batch makes up one part in so many of the average */
 
 /*
@@ -10,6 +15,7 @@ void wal_pace_note(struct wal_pace *p, uint64_t records, uint64_t took_us, uint6
 {
 	uint64_t distrust_us = took_us * WAL_PACE_DISTRUST_TIMES;
 
+	p->took_us[p->syncs++ % WAL_PACE_KEPT] = took_us;
 	p->records = (p->records * (WEIGHT - 1) + records * 1000) / WEIGHT;
 	if (took_us <= WAL_PACE_FAST_US)
 		p->credit = WAL_PACE_SLOW_SYNCS;
@@ -29,4 +35,13 @@ bool wal_pace_is_shared(const struct wal_pace *p)
 bool wal_pace_is_quick(const struct wal_pace *p, size_t bytes, uint64_t now_us)
 {
 	return p->credit > 0 && now_us >= p->trusted_at && bytes <= WAL_PACE_QUICK_BYTES;
+}
+
+uint64_t wal_pace_median_us(const struct wal_pace *p)
+{
+	size_t n = (size_t)MIN(p->syncs, WAL_PACE_KEPT);
+	struct wal_pace sorted = *p;
+
+	qsort(sorted.took_us, n, sizeof *sorted.took_us, mem_order_u64);
+	return n < WAL_PACE_KEPT_MIN ? 0 : MAX(sorted.took_us[n / 2], 1);
 }

@@ -67,11 +67,26 @@ TEST(a_stall_is_remembered_however_fast_the_next_syncs_are)
 	CHECK(wal_pace_is_quick(&p, 4096, NOW + WAL_PACE_DISTRUST_US_MAX));
 }
 
+TEST(the_median_follows_the_disk_and_ignores_a_stall)
+{
+	struct wal_pace p = { 0 };
+
+	wal_pace_note(&p, 1, 5000000, 0);
+	CHECK(wal_pace_median_us(&p) == 0);
+	for (unsigned i = 0; i < 1000; i++)
+		wal_pace_note(&p, 1, i == 998 ? 5000000 : 300, 0);
+	CHECK(wal_pace_median_us(&p) == 300);
+	for (unsigned i = 0; i <= WAL_PACE_KEPT / 2; i++)
+		wal_pace_note(&p, 1, 40000, 0);
+	CHECK(wal_pace_median_us(&p) == 40000);
+}
+
 int main(int argc, char **argv)
 {
 	X(batches_are_shared_only_while_they_have_many_records)
 	X(a_disk_is_quick_only_once_it_has_been_so)
 	X(a_disk_is_slow_when_several_syncs_in_a_row_are)
 	X(a_stall_is_remembered_however_fast_the_next_syncs_are)
+	X(the_median_follows_the_disk_and_ignores_a_stall)
 	return check_failures > 0;
 }

@@ -1,0 +1,101 @@
+#include "host_facts.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "home/home.h"
+#include "home/home_installed.h"
+#include "os/descriptors.h"
+#include "os/last_run.h"
+#include "os/resources.h"
+#include "settings/settings_archive.h"
+#include "settings/settings_file.h"
+
+static uint64_t age_s(uint64_t time_s)
+{
+	uint64_t now_s = clock_wall_us() / 1000000;
+
+	return time_s == 0 ? PROCESS_NEVER : now_s > time_s ? now_s - time_s : 0;
+}
+
+static uint64_t file_age_s(const char *home, const char *name)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	struct stat st;
+	uint64_t age = stat(path, &st) == 0 ? age_s((uint64_t)st.st_mtime) : PROCESS_NEVER;
+
+	free(path);
+	return age;
+}
+
+static void put_jobs(const char *home, struct buf *out)
+{
+	static const struct {
+		const char *file;
+		uint64_t per_second;
+	} jobs[PROCESS_JOBS] = {
+		[PROCESS_JOB_SCRUB] = { "scrub/last", 1000 },
+		[PROCESS_JOB_VERIFY] = { "archive-state/verify", 1000000 },
+		[PROCESS_JOB_DRILL] = { "archive-state/drill", 1000000 },
+	};
+
+	for (uint8_t i = 0; i < PROCESS_JOBS; i++) {
+		struct msg_process_job m = { .job = i };
+		struct last_run last;
+
+		if (!last_run_read(home, jobs[i].file, &last))
+			continue;
+		m.code = (uint8_t)last.code;
+		m.ran_s = age_s(last.ran / jobs[i].per_second);
+		m.done_s = age_s(last.done / jobs[i].per_second);
+		MSG_LIST_PUT(out, process_job, &m, MSG_VERSION);
+	}
+}
+
+/* A desktop's terminal is a unit of systemd, too, so that variable alone means little. */
+static enum process_manager find_manager(const char *home)
+{
+	if (getenv("KUBERNETES_SERVICE_HOST") != NULL)
+		return PROCESS_BY_KUBERNETES;
+	return getenv("INVOCATION_ID") != NULL && strcmp(home, HOME_INSTALLED) == 0 ? PROCESS_BY_SYSTEMD
+	                                                                            : PROCESS_BY_HAND;
+}
+
+/* The setting takes effect at a start, so the stored value counts as it was when this process began. */
+static bool serves_metrics(const struct daemon *d)
+{
+	struct settings_list flags;
+	struct buf why = { 0 };
+	bool has_flag;
+
+	settings_file_read(d->home, SETTINGS_FILE_FLAGS, &flags, &why);
+	has_flag = settings_list_find(&flags, settings_info(SETTING_METRICS_LISTEN)->name) != NULL;
+	settings_list_fini(&flags);
+	buf_fini(&why);
+	return has_flag || settings_state_text(&d->settings, SETTING_METRICS_LISTEN) != NULL;
+}
+
+void host_facts_add(const struct daemon *d, struct process_state *state)
+{
+	struct msg_process_host m = {
+		.home = bytes_str(d->home),
+		.manager = (uint8_t)find_manager(d->home),
+		.memory_bytes = resources_available("").memory_bytes,
+		.files_max = descriptors_raise_limit(),
+		.has_agent = home_has(d->home, CLUSTER_ARCHIVE + strlen("unix:")),
+		.serves_metrics = serves_metrics(d),
+		.age_s = file_age_s(d->home, "started"),
+		.archive_lag_s = file_age_s(d->home, SETTINGS_ARCHIVE_REACH_FILE),
+	};
+	struct buf jobs = { 0 };
+
+	if (m.age_s == PROCESS_NEVER) /* no supervisor has run the home */
+		m.age_s = file_age_s(d->home, "cluster");
+	put_jobs(d->home, &jobs);
+	m.jobs = buf_view(&jobs);
+	msg_put_process_host(&state->host, &m, MSG_VERSION);
+	buf_fini(&jobs);
+}
