@@ -195,7 +195,7 @@ led_without() { # NODE
 	need script bsdutils
 	cluster_start
 	wait_for ddb status -q
-	run -0 script -qefc 'ddb status 2>/dev/null' /dev/null </dev/null
+	run -0 script -qefc 'NO_COLOR=1 ddb status 2>/dev/null' /dev/null </dev/null
 	assert_line --index 0 "$verdict"$'\r'
 	run -0 --separate-stderr ddb status
 	# shellcheck disable=SC2154

@@ -140,7 +140,7 @@ whole_tour() {
 @test "tarball: the system's libsmartcols can replace ours" {
 	unpack x86_64
 	rm x86_64/lib/ddb/libsmartcols.so.1
-	run -0 ddb run -- script -qec 'x86_64/bin/ddb status' /dev/null </dev/null
+	run -0 ddb run -- script -qec 'x86_64/bin/ddb status -v' /dev/null </dev/null
 	assert_output --partial ZONE
 }
 

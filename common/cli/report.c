@@ -10,22 +10,12 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/timestamp.h"
+#include "cli/figure.h"
 #include "json/json.h"
 
 void report_bytes(struct buf *out, uint64_t bytes)
 {
-	static const char units[] = "KMGTPE";
-	double v = (double)bytes;
-	int unit = -1;
-
-	while (v >= 1024 && unit < 5) {
-		v /= 1024;
-		unit++;
-	}
-	if (unit < 0)
-		buf_fmt(out, "%" PRIu64, bytes);
-	else
-		buf_fmt(out, v < 10 ? "%.1f%c" : "%.0f%c", v, units[unit]);
+	buf_str(out, figure_bytes(bytes).text);
 }
 
 void report_amount(struct buf *out, uint64_t bytes)

@@ -278,7 +278,7 @@ static void tell_pairs(struct status *s, struct pairs *all, enum pair_kind kind)
 			put_names(&line, &others);
 		}
 		put_fault(&line, &sum, others.n > 1);
-		status_trouble(s, "link", "%.*s", BYTES_ARG(line));
+		checks_add_trouble(s, "link", "%.*s", BYTES_ARG(line));
 		buf_fini(&line);
 	}
 }
@@ -303,8 +303,8 @@ static void find_pairs(struct status *s, bool lossy)
 
 static bool is_told(const struct status *s, const char *text)
 {
-	for (size_t i = 0; i < s->troubles_n; i++)
-		if (strcmp(s->troubles[i].text, text) == 0)
+	for (size_t i = 0; i < s->findings_n; i++)
+		if (strcmp(s->findings[i].text, text) == 0)
 			return true;
 	return false;
 }
@@ -323,7 +323,7 @@ static void find_portless(struct status *s)
 		text = mem_fmt("%s on host %s %s; run `ddb status` on that host", f->to, host,
 		               f->state == NET_REPORT_DOWN ? "does not run" : "hangs");
 		if (!is_told(s, text))
-			status_trouble(s, "process", "%s", text);
+			checks_add_trouble(s, "process", "%s", text);
 		free(text);
 		free(host);
 	}

@@ -2,9 +2,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "base/out.h"
+#include "cli/figure.h"
 #include "cli/report.h"
 #include "encrypt/census/encrypt_show.h"
 #include "json/json.h"
@@ -96,10 +98,12 @@ void status_show_json(const struct status *s, struct buf *out)
 	}
 	json_write_array_end(&w);
 	json_put_array(&w, "troubles");
-	for (size_t i = 0; i < s->troubles_n; i++) {
+	for (size_t i = 0; i < s->findings_n; i++) {
+		if (s->findings[i].kind == NULL)
+			continue;
 		json_write_object(&w);
-		json_put_str(&w, "kind", s->troubles[i].kind);
-		json_put_str(&w, "text", s->troubles[i].text);
+		json_put_str(&w, "kind", s->findings[i].kind);
+		json_put_str(&w, "text", s->findings[i].text);
 		json_write_object_end(&w);
 	}
 	json_write_array_end(&w);
@@ -116,22 +120,12 @@ void status_show_json(const struct status *s, struct buf *out)
 	}
 	if (!status_verdict_is_healthy(s))
 		write_verdict(s, &w);
+	status_overview_json(s, &w);
 	json_write_object_end(&w);
 	buf_str(out, "\n");
 }
 
 /* --- for people */
-
-static char *age_text(double seconds)
-{
-	if (seconds < 100)
-		return mem_fmt("%.0fs", seconds < 0 ? 0 : seconds);
-	if (seconds < 6000)
-		return mem_fmt("%.0fm", seconds / 60);
-	if (seconds < 48 * 3600)
-		return mem_fmt("%.0fh", seconds / 3600);
-	return mem_fmt("%.0fd", seconds / 86400);
-}
 
 /* A line between the tables. */
 static void put_line(struct buf *out, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -164,7 +158,7 @@ static void show_processes(const struct status *s, double now_s, struct buf *out
 		             .text = report_fmt(&r, "%.1fM", (double)p->told.resident_bytes / (1 << 20)),
 		             .absent = !p->up },
 		           { "age", REPORT_DIGITS,
-		             .text = report_keep(&r, age_text(now_s - (double)p->told.started_us / 1e6)),
+		             .text = figure_seconds((uint64_t)MAX(now_s - (double)p->told.started_us / 1e6, 0)).text,
 		             .absent = p->told.started_us == 0 },
 		           { "version", .text = p->version, .absent = p->version == NULL });
 	}
@@ -370,14 +364,17 @@ static void show_report(struct bytes report, struct buf *out)
 	json_read_fini(&r);
 }
 
-void status_show_text(const struct status *s, double now_s, struct buf *out)
+void status_show_endpoint(const struct status *s, struct buf *out)
 {
 	if (s->endpoint != NULL)
-		put_line(out, "%s, %s%shome %s", s->endpoint,
-		         takes_any_key(s) ? "any key and region (--any-key), " : "",
-		         s->in_memory ? "nothing is synced or kept (--in-memory), " : "", s->home);
+		buf_fmt(out, "%s, %s%shome %s", s->endpoint, takes_any_key(s) ? "any key and region (--any-key), " : "",
+		        s->in_memory ? "nothing is synced or kept (--in-memory), " : "", s->home);
 	else
-		put_line(out, "not ready, home %s", s->home);
+		buf_fmt(out, "not ready, home %s", s->home);
+}
+
+void status_show_text(const struct status *s, double now_s, struct buf *out)
+{
 	buf_str(out, "\n");
 	show_processes(s, now_s, out);
 	if (s->state.json.n > 0 && s->state.active)

@@ -9,22 +9,17 @@
 	"if `ddb rescue` was run there, stop this host, because the new cluster gets none of its writes; otherwise " \
 	"give that host a certificate of this cluster"
 
-static const struct cluster_state_node *first_node_down(const struct status *s)
+bool status_verdict_all_answer(const struct status *s)
 {
 	for (size_t i = 0; i < s->state.nodes_n; i++)
 		if (!s->state.nodes[i].up)
-			return &s->state.nodes[i];
-	return NULL;
-}
-
-bool status_verdict_all_answer(const struct status *s)
-{
-	return s->up == s->processes_n && s->state.json.n > 0 && first_node_down(s) == NULL;
+			return false;
+	return s->up == s->processes_n && s->state.json.n > 0;
 }
 
 bool status_verdict_is_healthy(const struct status *s)
 {
-	return status_verdict_all_answer(s) && s->troubles_n == 0;
+	return checks_count(s, CHECKS_PROBLEM) == 0;
 }
 
 static bool is_on_host_of(const struct status_process *other, const struct status_process *p)
@@ -52,11 +47,17 @@ static const struct status_process *first_of_failed_host(const struct status *s,
 static char *text_of_host(const struct status *s, const struct status_process *first)
 {
 	static const char *const says[][2] = {
-		[STATUS_DOWN] = { "does not run ddb", "start it there with `ddb up`" },
+		[STATUS_DOWN] = { "does not run ddb", NULL },
 		[STATUS_HANGS] = { "hangs", "check that machine, or restart it" },
 		[STATUS_UNREACHABLE] = { "is down or cut off", "check that machine and its network" },
 		[STATUS_FOREIGN] = { "belongs to another cluster", IF_RESCUED },
 	};
+	static const char *const start[] = {
+		[PROCESS_BY_HAND] = "start it there with `ddb up`",
+		[PROCESS_BY_SYSTEMD] = "start it there with `systemctl start ddb`",
+		[PROCESS_BY_KUBERNETES] = "see `kubectl get pods`",
+	};
+	const char *advice = first->absence == STATUS_DOWN ? start[s->manager] : says[first->absence][1];
 	char *host = host_watch_name(&s->cluster, first->host), *text;
 	struct buf others = { 0 };
 
@@ -64,7 +65,7 @@ static char *text_of_host(const struct status *s, const struct status_process *f
 		if (x != first && is_on_host_of(x, first))
 			buf_fmt(&others, "%s%s", others.n > 0 ? ", " : "", x->name);
 	text = mem_fmt("host %s %s: %s does not answer at %s, nor do its other processes (%.*s); %s", host,
-	               says[first->absence][0], first->name, first->host, BYTES_ARG(others), says[first->absence][1]);
+	               says[first->absence][0], first->name, first->host, BYTES_ARG(others), advice);
 	buf_fini(&others);
 	free(host);
 	return text;
@@ -91,6 +92,8 @@ static char *text_of_process(const struct status *s, const struct status_process
 		buf_str(&line, "; run `ddb status` on that host");
 	else if (p->absence == STATUS_HANGS)
 		buf_str(&line, "; kill its process, and start it again");
+	else if (s->manager == PROCESS_BY_SYSTEMD)
+		buf_str(&line, "; the reason is in `journalctl -u 'ddb*'`");
 	else
 		buf_fmt(&line, "; the reason is in %s/log, or on the terminal of `ddb up`", s->home);
 	return buf_take_str(&line);
@@ -105,47 +108,27 @@ char *status_verdict_of_process(const struct status *s, const struct status_proc
 	return first != NULL ? text_of_host(s, p) : text_of_process(s, p);
 }
 
-static size_t count_problems(const struct status *s)
+char *status_verdict_line(const struct checks_finding *f)
 {
-	size_t n = s->troubles_n;
+	char *text = checks_text(f),
+	     *line = f->command != NULL ? mem_fmt("%s; see `%s`", text, f->command) : mem_str(text);
 
-	for (size_t i = 0; i < s->processes_n; i++) {
-		char *text = status_verdict_of_process(s, &s->processes[i]);
-
-		n += text != NULL;
-		free(text);
-	}
-	return n;
-}
-
-/* A process that is down comes first, because it is often the cause of the other problems. */
-static void put_first_problem(const struct status *s, struct buf *out)
-{
-	char *advice = NULL;
-
-	for (size_t i = 0; i < s->processes_n && advice == NULL; i++)
-		advice = status_verdict_of_process(s, &s->processes[i]);
-	if (advice != NULL)
-		buf_str(out, advice);
-	else if (s->troubles_n > 0)
-		buf_str(out, s->troubles[0].text);
-	else if (first_node_down(s) != NULL)
-		buf_fmt(out, STATUS_UNHEARD, first_node_down(s)->name);
-	else
-		buf_fmt(out, "%.*s; see the log of ddb-autoadmin", BYTES_ARG(s->why));
-	free(advice);
+	free(text);
+	return line;
 }
 
 void status_verdict(const struct status *s, struct buf *out)
 {
-	size_t problems = count_problems(s);
+	size_t problems = checks_count(s, CHECKS_PROBLEM);
+	const struct checks_finding *first = s->findings;
 
 	if (status_verdict_is_healthy(s)) {
 		buf_fmt(out, "healthy: all %zu processes answer, no problems", s->processes_n);
 		return;
 	}
-	buf_str(out, "problem: ");
-	put_first_problem(s, out);
+	while (first->level != CHECKS_PROBLEM)
+		first++;
+	buf_fmt(out, "problem: %s", first->text);
 	if (problems > 1)
 		buf_fmt(out, " (and %zu more, listed at the end)", problems - 1);
 }
