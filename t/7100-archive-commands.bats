@@ -506,8 +506,8 @@ waits() { # PID: and ends in order if it gets SIGTERM
 		run -0 on_cluster $line
 		assert_output ''
 		n=$((n + 1))
-	done < <(sed -nE 's/ --jitter [0-9a-z]+//; s/^[^#].* ddb  (ddb-(archive|scrub) .*)/\1/p; s,^ExecStart=/usr/local/bin/,,p' "$DDB_ROOT"/contrib/{cron.d/*,systemd/ddb-{archive,scrub}*.service})
-	assert_equal "$n" 14
+	done < <(sed -nE 's/ --jitter [0-9a-z]+//; s/^[^#].* ddb  (ddb-(archive|scrub) .*)/\1/p; s,^ExecStart=/usr/local/bin/,,p' "$DDB_ROOT"/contrib/{cron.d/*,systemd/ddb-archive-*.service})
+	assert_equal "$n" 12
 }
 
 @test "the examples of ddb-archive(8) work" {

@@ -9,9 +9,11 @@
 #include "base/log_queue.h"
 #include "crypto/host_keys.h"
 #include "daemon/daemon.h"
+#include "daemon/late_address.h"
 #include "home/home.h"
 #include "home/host_cert.h"
 #include "join/join_file.h"
+#include "os/notify.h"
 #include "serve.h"
 
 static struct daemon d = DAEMON_INIT; /* only its options: this program forks */
@@ -43,6 +45,8 @@ static int run(struct hostd *h, const struct cluster *c)
 		        h->home);
 		return DDB_EXIT_USAGE;
 	}
+	if (late_address_of_host(h->home, c) != 0)
+		return DDB_EXIT_UNAVAILABLE;
 	memcpy(h->key, self->key, sizeof h->key);
 	h->tls = join_link_ctx(h->home);
 	if (h->tls == NULL)
@@ -64,11 +68,14 @@ int main(int argc, char **argv)
 
 	log_open("ddb-hostd");
 	daemon_parse(&d, SETTING_BY_OTHER, &usage, argc, argv);
+	notify_open();
 	log_queue_open();
 	umask(077);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
 	code = home_open(d.home_wanted, &h.home, &c);
+	if (c.hosts_n > 0)
+		code = notify_retry(code); /* only the host key can be missing */
 	if (code == 0)
 		host_keys_guard_core(h.home);
 	if (code == 0 && !settings_state_open(&d.settings, h.home))

@@ -20,6 +20,7 @@
 #include "follow.h"
 #include "join/join_file.h"
 #include "net/net_addr.h"
+#include "os/notify.h"
 
 struct client {
 	pid_t pid;
@@ -193,7 +194,7 @@ static int loop(struct server *s, const struct cluster *c, int ready_fd, int lif
 	s->code = DDB_EXIT_USAGE;
 	if (watch(s, &s->on_listener, s->listener) && watch(s, &s->on_signals, s->signals) &&
 	    (life_fd < 0 || watch(s, &s->on_life, life_fd))) {
-		log_ready(ready_fd);
+		notify_ready(ready_fd);
 		s->code = DDB_EXIT_UNAVAILABLE;
 		uv_run(&s->loop, UV_RUN_DEFAULT);
 	}

@@ -43,6 +43,8 @@ static int serve(int argc, char **argv)
 	options.poll_ms = settings_state_number(&d.settings, SETTING_RELAY_POLL);
 	options.horizon_ms = settings_state_number(&d.settings, SETTING_HORIZON);
 	options.page_bytes = (uint32_t)settings_state_number(&d.settings, SETTING_RELAY_PAGE);
+	if (d.life_fd == DAEMON_FD_NONE) /* a supervisor passes the option */
+		no_throttle |= settings_state_number(&d.settings, SETTING_NO_THROTTLE) != 0;
 	if (code == 0 && (h = host_open(&d, &options, !no_throttle)) == NULL)
 		code = DDB_EXIT_USAGE;
 	if (code == 0) {

@@ -1,7 +1,9 @@
 /* ddb-router: the request router, which serves DynamoDB's API over HTTP.  See ddb-router(8). */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/startup.h"
 #include "api/api.h"
 #include "api/api_queue.h"
 #include "api_ops.h"
@@ -18,6 +20,7 @@
 #include "full.h"
 #include "home/cluster_watch.h"
 #include "home/here.h"
+#include "home/home.h"
 #include "home/home_memory.h"
 #include "home/host_cert.h"
 #include "inject/inject.h"
@@ -43,7 +46,8 @@
 
 static struct daemon d = DAEMON_INIT;
 static struct router router;
-static const char *where = "127.0.0.1:8000", *port_file, *credentials, *region;
+static char own_address[ENDPOINT_HOST_BYTES + 16] = "127.0.0.1:8000"; /* without --listen */
+static const char *where = own_address, *port_file, *credentials, *region;
 static const char *tls_where, *tls_cert, *tls_key, *tls_password;
 static uint64_t number = 1, share_fd = DAEMON_FD_NONE;
 static struct settings_follow *follower;
@@ -409,6 +413,28 @@ static void check_address(const char *option, const char *addr)
 		opt_fail(&usage, "%.*s", BYTES_ARG(why));
 }
 
+/* Without a supervisor, and without an address in its options, the router listens where the home's settings say. */
+static int take_listen_settings(void)
+{
+	struct startup_tls tls;
+	struct buf why = { 0 };
+	struct endpoint at;
+	char *text;
+
+	if (where != own_address || tls_where != NULL || tls_cert != NULL)
+		return 0;
+	if (!log_unless(startup_choose(&d.settings, &router.origin_check, &at, &tls, &why), &why))
+		return DDB_EXIT_USAGE;
+	text = endpoint_text(at.host, at.port);
+	snprintf(own_address, sizeof own_address, "%s", text);
+	free(text);
+	tls_where = tls.listen;
+	tls_cert = tls.cert;
+	tls_key = tls.key;
+	tls_password = tls.password;
+	return port_file != NULL || home_set_host(d.home, endpoint_local(at.host)) == 0 ? 0 : DDB_EXIT_IO;
+}
+
 int main(int argc, char **argv)
 {
 	int code;
@@ -431,7 +457,9 @@ int main(int argc, char **argv)
 	if (code == 0)
 		code = home_memory_enter(d.home);
 	if (code == 0 && d.life_fd == DAEMON_FD_NONE) { /* a supervisor has done this already */
-		code = settings_copy_fetch(d.home, &d.cluster, credentials != NULL, 0) ? 0 : DDB_EXIT_USAGE;
+		code = settings_copy_fetch(d.home, &d.cluster, credentials != NULL, 0) ? take_listen_settings()
+		                                                                       : DDB_EXIT_USAGE;
+		no_throttle |= setting(SETTING_NO_THROTTLE) != 0;
 		daemon_reload(&d, false);
 	}
 	if (code == 0)

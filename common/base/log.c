@@ -8,9 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -24,6 +22,7 @@
 /* This state is global, because every thread of every module logs. */
 static const char *log_program = "ddb";
 static enum { STYLE_PLAIN, STYLE_JOURNAL, STYLE_FILE } log_style;
+static void (*log_error_hook)(const char *text, size_t n);
 static _Atomic int log_most = LOG_LEVEL_INFO;
 static _Atomic bool log_passing; /* the terminal's last line is a progress line */
 static _Thread_local bool log_muted;
@@ -179,6 +178,8 @@ __attribute__((format(printf, 2, 0))) static void log_line(enum log_level level,
 	n = (int)put_erase(line);
 	n += (int)put_prefix(line + n, sizeof line - LOG_LINE_BYTES_MAX - (size_t)n, level);
 	len = (size_t)n + put_text(line + n, LOG_LINE_BYTES_MAX, text, len);
+	if (level == LOG_LEVEL_ERR && log_error_hook != NULL)
+		log_error_hook(line + n, len - (size_t)n);
 	line[len++] = '\n';
 	log_queue_write((struct bytes){ (const uint8_t *)line, len });
 	errno = keep;
@@ -245,35 +246,7 @@ void log_progress(const char *fmt, ...)
 	log_passing = n > 0;
 }
 
-void log_notify(const char *state)
+void log_on_error(void (*hook)(const char *text, size_t n))
 {
-	const char *path = getenv("NOTIFY_SOCKET");
-	struct sockaddr_un to = { .sun_family = AF_UNIX };
-	size_t n = path != NULL ? strlen(path) : 0;
-	int fd;
-
-	if (n < 2 || n >= sizeof to.sun_path || (path[0] != '/' && path[0] != '@'))
-		return;
-	memcpy(to.sun_path, path, n);
-	if (path[0] == '@')
-		to.sun_path[0] = '\0'; /* a socket in the abstract namespace */
-	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0) {
-		log_warn("NOTIFY_SOCKET: socket: %m");
-		return;
-	}
-	if (sendto(fd, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&to,
-	           (socklen_t)(offsetof(struct sockaddr_un, sun_path) + n)) < 0)
-		log_warn("NOTIFY_SOCKET: %s: %m", path);
-	close(fd);
-}
-
-void log_ready(int ready_fd)
-{
-	if (ready_fd >= 0) {
-		if (write(ready_fd, "\n", 1) < 0 && errno != EPIPE)
-			log_warn("--ready-fd %d: %m", ready_fd);
-		close(ready_fd);
-	}
-	log_notify("READY=1");
+	log_error_hook = hook;
 }

@@ -12,6 +12,7 @@
 #define COMMON_BASE_LOG_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #include "base/bytes.h"
 
@@ -39,13 +40,7 @@ bool log_unless(bool ok, struct buf *why); /* logs why as an error unless ok, fr
  */
 void log_progress(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
-/*
- * Announce readiness: write a newline to ready_fd and close it (unless it is < 0), and send READY=1 to NOTIFY_SOCKET if
- * that is set.  A supervisor that has gone is not an error.
- */
-void log_ready(int ready_fd);
-
-/* Tell systemd something else, as "STOPPING=1" or "STATUS=...".  Nothing if NOTIFY_SOCKET is not set. */
-void log_notify(const char *state);
+/* The hook also gets the text of each error, in the thread that logs it.  Set it before threads start. */
+void log_on_error(void (*hook)(const char *text, size_t n));
 
 #endif

@@ -18,11 +18,13 @@
 #include "base/mem.h"
 #include "crypto/host_keys.h"
 #include "daemon/host_watch.h"
+#include "daemon/late_address.h"
 #include "home/here.h"
 #include "home/home.h"
 #include "home/home_installed.h"
 #include "home/host_cert.h"
 #include "net/net_addr.h"
+#include "os/notify.h"
 #include "os/privilege.h"
 #include "settings/settings_opts.h"
 
@@ -89,7 +91,7 @@ static void begin_drain(struct daemon *d, const char *why)
 	}
 	d->draining = true;
 	log_info("shutting down: %s", why);
-	log_notify("STOPPING=1");
+	notify_stopping(DAEMON_DRAIN_MS_MAX);
 	uv_timer_start(&d->patience, on_drain_timeout, DAEMON_DRAIN_MS_MAX, 0);
 	if (d->drain != NULL)
 		d->drain(d->arg);
@@ -292,6 +294,7 @@ static void follow_hosts(struct daemon *d)
 static int open_process(const struct daemon *d, const char *program)
 {
 	log_open(program);
+	notify_open();
 	log_queue_open();
 	daemon_limit_log(d);
 	signal(SIGPIPE, SIG_IGN);
@@ -336,7 +339,9 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 	if (code == 0)
 		code = find_home(d);
 	if (code == 0)
-		code = load_keys(d->home, role);
+		code = notify_retry(load_keys(d->home, role));
+	if (code == 0 && role != NET_TOOL)
+		code = late_address_of_host(d->home, &d->cluster);
 	if (code == 0 && !settings_state_open(&d->settings, d->home))
 		code = DDB_EXIT_USAGE;
 	daemon_limit_log(d);
@@ -360,7 +365,7 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 
 void daemon_ready(struct daemon *d)
 {
-	log_ready(d->ready_fd == DAEMON_FD_NONE ? -1 : (int)d->ready_fd);
+	notify_ready(d->ready_fd == DAEMON_FD_NONE ? -1 : (int)d->ready_fd);
 }
 
 int daemon_run(struct daemon *d, void (*drain)(void *arg), void *arg)

@@ -34,6 +34,22 @@ boxes_install() { # [HOST...]
 	done
 }
 
+unit_property() { # HOST UNIT PROPERTY
+	at "$1" systemctl show --value -p "$3" "$2"
+}
+
+unit_has() { # HOST UNIT PROPERTY REGEX
+	local value
+	value=$(unit_property "$1" "$2" "$3")
+	echo "$2 on $1: $3=$value"
+	[[ $value =~ $4 ]]
+}
+
+# A command of ddb for the installed home.
+ddb_at() { # HOST ARGUMENT...
+	at "$1" env DDB_HOME=/var/lib/ddb ddb "${@:2}"
+}
+
 boxes_logs() {
 	local file
 	for file in "${BOXES:-}"/?.pid; do

@@ -12,6 +12,7 @@
 #include "base/opt.h"
 #include "base/spawn.h"
 #include "base/text.h"
+#include "os/notify.h"
 
 #define VARIABLE "DDB_HANDOVER"
 #define TRIAL_VARIABLE "DDB_HANDOVER_TRIAL"
@@ -141,9 +142,11 @@ void handover_exec(const struct handover *h, const char *dir, char *const *words
 	if (launch_begin(&l, h, dir, words)) {
 		handover_each_fd(h, keep_at_exec);
 		log_queue_flush();
+		notify_close();
 		execv(l.args[0], l.args);
 	}
 	buf_fmt(why, "%s: %m", l.args[0]);
+	notify_open();
 	handover_each_fd(h, close_at_exec);
 	launch_end(&l);
 }

@@ -2,11 +2,14 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/spawn.h"
 #include "base/text.h"
 #include "grammar/command.h"
 #include "home/home.h"
@@ -14,6 +17,7 @@
 #include "join/join_address.h"
 #include "join/join_list.h"
 #include "net/net.h"
+#include "os/privilege.h"
 
 #define TOKEN_VARIABLE "DDB_TOKEN"
 #define SECRET_VARIABLE "DDB_SECRET"
@@ -117,7 +121,8 @@ static int run_enrolment(struct enrol *e)
 	int code;
 
 	umask(077);
-	e->home = home_find(e->home_wanted);
+	if (e->home == NULL)
+		e->home = home_find(e->home_wanted);
 	code = e->home != NULL ? up_encryption_check(&e->up, e->home) : DDB_EXIT_USAGE;
 	if (code == 0)
 		code = signals_open(&e->signals, stops);
@@ -135,9 +140,42 @@ static int run_enrolment(struct enrol *e)
 	if (code == 0)
 		code = up_start(&e->up, e->home, e->region);
 	/* The supervisor, too, returns from up_start, when the cluster has ended. */
-	if (code == 0 && !e->foreground && !e->no_wait && getpid() == first)
+	if (code == 0 && !e->foreground && !e->no_wait && !e->up.for_service && getpid() == first)
 		code = enrol_wait(e->home, e->up.wait_ms);
 	text_forget(&e->printed);
+	free(e->home);
+	return code;
+}
+
+/* A child makes and starts the host, because whoever locks a home has given up root for good. */
+static int enrol_in_child(struct enrol *e)
+{
+	struct spawn child = { .pid = fork(), .out = -1 };
+
+	if (child.pid == 0) {
+		privilege_drop();
+		prctl(PR_SET_PDEATHSIG, SIGTERM);
+		exit(run_enrolment(e));
+	}
+	if (child.pid < 0) {
+		log_err("fork: %m");
+		return DDB_EXIT_IO;
+	}
+	spawn_wait(&child);
+	return WIFEXITED(child.status) ? WEXITSTATUS(child.status) : DDB_EXIT_INCOMPLETE;
+}
+
+static int run_for_service(struct enrol *e)
+{
+	int code = enrol_service_prepare(e);
+	pid_t pid;
+
+	if (code == 0)
+		code = home_running(e->home, &pid) ? enrol_service_check_running(e) : enrol_in_child(e);
+	if (code == 0)
+		code = enrol_service_enable(e);
+	if (code == 0 && !e->no_wait)
+		code = enrol_wait(e->home, e->up.wait_ms);
 	free(e->home);
 	return code;
 }
@@ -154,6 +192,8 @@ struct given {
 	OPT_STR('z', "zone", "ZONE", "what this host fails together with; three zones give three replicas", &(e).zone), \
 	OPT_STR(0, "name", "NAME", "name of this host and of its node (that of the zone)", &(e).name), \
 	OPT_STR(0, "secret-file", "FILE", "a shared secret, in place of a token (DDB_SECRET)", &(g).secret_file), \
+	OPT_FLAG(0, "service", "as root: run the host as ddb.service, and store the options as its settings", \
+	         &(e).up.for_service), \
 	OPT_FLAG(0, "foreground", "stay in the foreground, as `ddb up` does, and wait for the others without limit", \
 	         &(e).foreground)
 /* clang-format on */
@@ -234,11 +274,13 @@ static int parse_and_run(struct enrol *e, const struct opt_usage *usage, struct 
 
 	g->operand = i < argc ? argv[i] : NULL;
 	check_host(e, usage, g);
+	if (e->up.for_service)
+		enrol_service_check(e, usage);
 	code = read_token(e, g);
 	if (code != 0)
 		return code;
 	choose_hosts(e, usage, g->via);
-	return run_enrolment(e);
+	return e->up.for_service ? run_for_service(e) : run_enrolment(e);
 }
 
 int enrol_init_run(int argc, char **argv)

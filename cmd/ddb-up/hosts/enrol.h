@@ -12,7 +12,8 @@
 #include "proto/msg.h"
 #include "up/up.h"
 
-#define ENROL_ZONES 3 /* for as many replicas */
+#define ENROL_ZONES 3                       /* for as many replicas */
+#define ENROL_SHARED_TIMERS "shared-timers" /* a file in the home: the other hosts have the same timers */
 
 struct enrol {
 	/* from the options */
@@ -51,6 +52,13 @@ int enrol_home_check_addr(const struct endpoint *host); /* the same with all_fre
 int enrol_ask(struct enrol *e);
 /* The limit of a wait: --wait, else none in the foreground, else usual_ms.  Signals end it. */
 struct wait enrol_ask_wait(struct enrol *e, uint64_t usual_ms);
+
+/* --- enrol_service.c */
+
+void enrol_service_check(const struct enrol *e, const struct opt_usage *usage); /* exits after a mistake */
+int enrol_service_prepare(struct enrol *e); /* the directory and the key file; sets e->home, and becomes its owner */
+int enrol_service_check_running(struct enrol *e); /* is the host that runs the one that the options describe? */
+int enrol_service_enable(const struct enrol *e);  /* while the host runs */
 
 /* --- enrol_wait.c */
 

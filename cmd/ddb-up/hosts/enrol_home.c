@@ -212,7 +212,10 @@ int enrol_home_check(struct enrol *e, const struct cluster *c)
 	if (join_file_say_removed(e->home))
 		return DDB_EXIT_FENCED;
 	if (n == NULL || !join_list_host_of(bytes_str(n->addr), &at) || !is_of_token(e)) {
-		log_err("%s is the home of another cluster; choose a new one with --home or DDB_HOME", e->home);
+		log_err("%s is the home of another cluster; %s", e->home,
+		        e->up.for_service
+		                ? "if nobody needs that one, run `systemctl stop ddb`, and empty the directory"
+		                : "choose a new one with --home or DDB_HOME");
 		return DDB_EXIT_USAGE;
 	}
 	if ((e->name != NULL && strcmp(e->name, n->name) != 0) || strcmp(e->zone, n->zone) != 0 ||

@@ -11,6 +11,7 @@
 #include "home/home_memory.h"
 #include "home/home_region.h"
 #include "os/compat.h"
+#include "os/proc.h"
 #include "up/up.h"
 
 #define FOREIGN_MS 200 /* a supervisor that starts or dies looks foreign for an instant */
@@ -47,6 +48,7 @@ static int report_unarchived(const char *home, bool all)
 
 static int stop_supervisor(const char *home, bool all, struct compat_process *p, uint64_t wait_ms)
 {
+	bool is_service = up_service_is(p->pid) && !up_service_is(proc_parent(p->pid)); /* and no region of it */
 	int code = DDB_EXIT_DONE;
 
 	if (compat_process_signal(p, SIGTERM) != 0 && errno != ESRCH) {
@@ -54,9 +56,13 @@ static int stop_supervisor(const char *home, bool all, struct compat_process *p,
 		        home);
 		code = DDB_EXIT_USAGE;
 	} else if (!compat_process_wait(p, wait_ms)) {
-		log_err("process %d is still stopping; its log is in %s/log", (int)p->pid, home);
+		log_err("process %d is still stopping; its log is in %s%s", (int)p->pid,
+		        is_service ? "the journal" : home, is_service ? "" : "/log");
 		code = DDB_EXIT_INCOMPLETE;
 	} else {
+		if (is_service)
+			log_info("ddb.service has stopped; `systemctl start ddb` starts it, as does a boot while it is "
+			         "enabled");
 		code = report_unarchived(home, all);
 	}
 	compat_process_close(p);

@@ -24,12 +24,14 @@
 #include "base/spawn.h"
 #include "client/client.h"
 #include "client/client_find.h"
+#include "daemon/late_address.h"
 #include "home/here.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
 #include "calls/rpc_admin.h"
 #include "grammar/command.h"
 #include "os/compat.h"
+#include "os/notify.h"
 #include "up/up_cores.h"
 #include "up/up_regions.h"
 
@@ -71,6 +73,7 @@ static int go_background(struct up *u)
 	int fds[2];
 	pid_t pid;
 
+	notify_close();
 	if (pipe2(fds, O_CLOEXEC) != 0 || (pid = fork()) < 0) {
 		log_err("going into the background: %m");
 		return DDB_EXIT_IO;
@@ -82,6 +85,7 @@ static int go_background(struct up *u)
 	close(fds[0]);
 	u->exit_pipe = fds[1];
 	setsid();
+	notify_open();
 	return -1;
 }
 
@@ -174,7 +178,6 @@ static void warn_of_access_key(const char *home)
 
 static void greet_user(const struct up *u, const char *home, const struct endpoint *at, const char *regions)
 {
-	char *option = home_option(u->home), *me = home_program();
 	struct buf b = { 0 };
 
 	warn_of_access_key(home);
@@ -186,22 +189,18 @@ static void greet_user(const struct up *u, const char *home, const struct endpoi
 		buf_fmt(&b,
 		        "The cluster's processes on this host are ready; its routers are on others.\n  home     %s\n",
 		        u->home);
-	if (u->detach)
-		buf_fmt(&b, "  stop it  %s down%s\n", me, option);
-	else
-		buf_str(&b, "  stop it  ^C\n");
+	up_service_describe(u, &b);
 	if (u->result != NULL)
 		out_to(STDERR_FILENO, "standard error", buf_view(&b));
 	out_write(u->result != NULL ? bytes_str(u->result) : buf_view(&b));
 	up_settings_record_flags(u);
 	buf_fini(&b);
-	free(option);
-	free(me);
 }
 
 static void report_ready(struct up *u, const char *log, int code)
 {
-	log_ready(-1);
+	notify_ready(-1);
+	up_status_show(u);
 	if (u->detach)
 		leave_terminal(u, log);
 	up_report(u, (struct up_outcome){ .code = (uint8_t)code, .serves = 1 });
@@ -423,6 +422,7 @@ static int resume(struct up *u)
 {
 	int code;
 
+	notify_ready(-1);
 	if (u->taken->role == HANDOVER_ALL_REGIONS)
 		return up_regions_resume(u);
 	code = run_children(u);
@@ -507,6 +507,7 @@ int up_start(struct up *u, const char *home, const char *region)
 
 	if (code >= 0)
 		exit(code);
+	notify_open();
 	if (u->in_memory) {
 		u->ephemeral = u->one_partition = true;
 		u->replicas = 1;
@@ -527,9 +528,13 @@ int up_start(struct up *u, const char *home, const char *region)
 	if (u->bin == NULL || (!u->ephemeral && !find_home(u, home, region)))
 		return DDB_EXIT_USAGE;
 	unsetenv(HOME_REGION_OPTION); /* our children are told their homes */
-	code = up_encryption_check(u, u->home);
+	code = notify_retry(up_encryption_check(u, u->home));
+	if (code == 0)
+		code = late_address_of_settings(&u->settings);
 	if (code == 0)
 		code = u->ephemeral ? -1 : up_regions_request(u);
+	if (code < 0 && !u->ephemeral && up_service_say_runs(u->home))
+		code = DDB_EXIT_BUSY;
 	if (code < 0 && !u->ephemeral && home_memory_is(u->home)) {
 		log_err("%s belongs to a run of `ddb up --in-memory`, and cannot be started again; choose another home "
 		        "with --home or DDB_HOME",
@@ -561,6 +566,7 @@ int up_run(int argc, char **argv)
 	const char *home, *region;
 	struct up u;
 
+	notify_open();
 	up_parse(&u, &usage, argc, argv, &home, &region);
 	return up_start(&u, home, region);
 }

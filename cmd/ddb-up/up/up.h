@@ -28,6 +28,7 @@ struct net;
 struct up;
 struct up_accept;
 struct up_handover;
+struct up_status;
 
 /*
  * Children stop in this order, those of one phase together.  The router goes first, so that no new requests come.  The
@@ -84,6 +85,7 @@ struct up {
 	char *home; /* absolute */
 	char *bin;  /* directory of the programs */
 	bool detach, ephemeral, first_life;
+	bool for_service;         /* --service of `ddb init` and `ddb join` */
 	bool in_memory;           /* implies ephemeral, one_partition, and one replica */
 	bool isolate;             /* a new home gives each access key and region tables of their own */
 	bool shared_db;           /* in such a home, all get the same tables during this run */
@@ -132,6 +134,7 @@ struct up {
 	char **words, *cwd;           /* of the command line, for the program that takes over */
 	struct handover *taken;       /* from the last program, until all of it is adopted; else NULL */
 	struct up_handover *handover; /* while the loop runs */
+	struct up_status *status;     /* the same, in a service; else NULL */
 	struct cluster cluster;
 	bool hosts;               /* some processes of the cluster run on other hosts */
 	bool router;              /* a router runs on this host */
@@ -295,7 +298,8 @@ void up_missing_tell(const struct up *u); /* logs that the cluster serves withou
 
 /* Start all processes.  Returns an exit code when all have ended. */
 int up_run_loop(struct up *u);
-void up_run_continue_start(struct up *u); /* a child is ready, or is no longer waited for */
+void up_run_continue_start(struct up *u);                      /* a child is ready, or is no longer waited for */
+void up_run_list_awaited(const struct up *u, struct buf *who); /* appends what the start waits for */
 /* A child has ended and must not be started again: stop all others, and exit with code. */
 void up_run_give_up(struct up *u, int code);
 
@@ -353,6 +357,20 @@ int up_seeder_begin(struct up *u);      /* before the routers start; 0, or an ex
 void up_seeder_reap(struct up *u);      /* call it when any child has ended */
 void up_seeder_interrupt(struct up *u); /* ends the seeding that is under way */
 void up_seeder_end(struct up *u);
+
+/* --- up_service.c */
+
+bool up_service_has_manager(void);                             /* systemd runs this machine */
+bool up_service_is(pid_t pid);                                 /* the process belongs to ddb.service */
+bool up_service_say_runs(const char *home);                    /* true after logging that the service runs this home */
+void up_service_describe(const struct up *u, struct buf *out); /* the end of the greeting: how the cluster stops */
+
+/* --- up_status.c: these do nothing unless the supervisor is a service. */
+
+void up_status_begin(struct up *u);
+void up_status_show(struct up *u);      /* at once; a timer does it, too */
+void up_status_interrupt(struct up *u); /* ends the child that asks the router */
+void up_status_end(struct up *u);       /* when the loop runs no more */
 
 /* --- up_settings.c */
 

@@ -127,6 +127,7 @@ static void on_tick(uv_timer_t *t)
 		log_info("the supervisor goes on with the program in %s", s->request.dir);
 		up_scrub_interrupt(u);
 		up_seeder_interrupt(u);
+		up_status_interrupt(u);
 		describe_all(u, &h);
 		fflush(NULL);
 		handover_exec(&h, s->request.dir, u->words, &why);

@@ -3,6 +3,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "daemon/late_address.h"
 #include "home/here.h"
 #include "home/home.h"
 #include "home/host_cert.h"
@@ -58,6 +59,8 @@ int up_hosts_find(struct up *u)
 		                                &u->cluster.gac };
 	size_t here = 0;
 
+	if (!home_has(u->home, JOIN_FILE_REMOVED) && late_address_of_host(u->home, &u->cluster) != 0)
+		return DDB_EXIT_UNAVAILABLE;
 	if (!up_hosts_check_address(u->home, &u->cluster))
 		return DDB_EXIT_USAGE;
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)

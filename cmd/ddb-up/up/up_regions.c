@@ -16,9 +16,11 @@
 #include "base/log_queue.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "base/version.h"
 #include "handover/handover_exec.h"
 #include "home/home_region.h"
 #include "os/compat.h"
+#include "os/notify.h"
 #include "os/unix_socket.h"
 
 #define REPORT_FD 3 /* in a region's supervisor */
@@ -44,7 +46,6 @@ static void supervise_regions(const struct up_regions *r, const struct up_region
 
 	dup2(report, REPORT_FD);
 	compat_close_from(REPORT_FD + 1);
-	unsetenv("NOTIFY_SOCKET"); /* systemd waits for all regions */
 	log_open(mem_fmt("ddb-%s", region->name));
 	signal(SIGHUP, SIG_IGN); /* until its loop runs */
 	u.hangup = UP_HANGUP_RELOADS;
@@ -279,6 +280,22 @@ static void on_signal(struct up_regions *r)
 		stop_regions(r);
 }
 
+/* The supervisors limit each step of their shutdown themselves. */
+static void tell_systemd(const struct up_regions *r)
+{
+	struct buf line = { 0 };
+
+	if (r->stopping) {
+		notify_stopping(UP_STOP_MS_MAX);
+		return;
+	}
+	for (const struct up_region *x = r->v; x < r->v + r->n; x++)
+		buf_fmt(&line, "%s %s; ", x->name, x->pid == 0 ? "is down" : x->report >= 0 ? "starts" : "runs");
+	buf_fmt(&line, "version %s", version_text);
+	notify_status(buf_view(&line));
+	buf_fini(&line);
+}
+
 static void run_loop(struct up_regions *r)
 {
 	up_settings_bequeath(r->up);
@@ -293,6 +310,7 @@ static void run_loop(struct up_regions *r)
 
 		if (!r->stopping && up_settings_has_hung_up(r->up))
 			stop_regions(r);
+		tell_systemd(r);
 		if (poll(p, ARRAY_LEN(p), SETTINGS_STATE_POLL_MS) <= 0)
 			continue;
 		if (p[0].revents != 0)

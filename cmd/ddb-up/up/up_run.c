@@ -20,6 +20,7 @@
 #include "daemon/host_watch.h"
 #include "calls/rpc_admin.h"
 #include "join/join_file.h"
+#include "os/notify.h"
 #include "up/up.h"
 
 #define PROBE_ANSWER_MS 2000
@@ -252,6 +253,7 @@ static void begin_phase(struct up *u, enum up_phase phase)
 		up_flush_begin(u);
 		wait_ms = u->archive_wait_ms;
 	}
+	notify_stopping(wait_ms);
 	signal_all(u, phase, phase, SIGTERM);
 	uv_timer_start(&u->patience, on_stuck, wait_ms, UP_STOP_MS_MAX);
 }
@@ -469,15 +471,25 @@ static bool stays_for_others(struct up *u)
 	return true;
 }
 
+void up_run_list_awaited(const struct up *u, struct buf *who)
+{
+	struct buf daemons = { 0 };
+
+	up_missing_list(u, &daemons);
+	if (daemons.n > 0)
+		buf_fmt(who, "%.*s", BYTES_ARG(daemons));
+	else if (u->seed_router != NULL)
+		buf_str(who, "the seed");
+	else
+		buf_str(who, u->hosts ? "the catalogue, which needs most of the hosts" : "the catalogue");
+	buf_fini(&daemons);
+}
+
 static void explain_wait(const struct up *u)
 {
 	struct buf who = { 0 };
 
-	up_missing_list(u, &who);
-	if (who.n == 0 && u->seed_router != NULL)
-		buf_str(&who, "the seed");
-	if (who.n == 0)
-		buf_str(&who, u->hosts ? "the catalogue, which needs most of the hosts" : "the catalogue");
+	up_run_list_awaited(u, &who);
 	log_warn("not ready after %u s: waiting for %.*s", (unsigned)((clock_ms() - u->start_ms) / 1000),
 	         BYTES_ARG(who));
 	buf_fini(&who);
@@ -546,6 +558,7 @@ static int supervise(struct up *u)
 	start_watchers(u);
 	up_scrub_begin(u);
 	up_disks_begin(u);
+	up_status_begin(u);
 	up_handover_begin(u);
 	for (size_t i = 0; i < u->children_n && !u->stopping; i++)
 		if (!u->children[i].removed && u->children[i].pid == 0)
@@ -556,6 +569,7 @@ static int supervise(struct up *u)
 	net_free(net);
 	uv_run(&u->loop, UV_RUN_NOWAIT);
 	up_handover_end(u);
+	up_status_end(u);
 	return u->code;
 }
 

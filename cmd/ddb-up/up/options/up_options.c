@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "grammar/command.h"
 #include "handover/handover_exec.h"
+#include "home/home_installed.h"
 #include "home/home_region.h"
 #include "settings/settings_opts.h"
 #include "up/up.h"
@@ -169,6 +170,8 @@ int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, c
 	u->guard.any_key |= u->isolate;
 	check_options(own, u, g.home);
 	choose_regions(own, u, g.region, g.regions);
+	if (u->for_service && g.home == NULL)
+		g.home = HOME_INSTALLED;
 	up_settings_load(u, own, g.home);
 	if (own->opts == NULL)
 		log_open("ddb"); /* from here on this is a daemon */

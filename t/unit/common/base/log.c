@@ -246,42 +246,6 @@ TEST(threads_do_not_mix_lines)
 	CHECK_INT(good, 200);
 }
 
-TEST(ready_writes_a_newline_and_closes)
-{
-	int p[2];
-	char c[2];
-
-	CHECK(pipe(p) == 0);
-	log_ready(p[1]);
-	CHECK_INT(read(p[0], c, 2), 1);
-	CHECK_INT(c[0], '\n');
-	CHECK_INT(read(p[0], c, 2), 0);
-	close(p[0]);
-	log_ready(-1);
-}
-
-TEST(ready_tells_systemd)
-{
-	struct sockaddr_un a = { .sun_family = AF_UNIX };
-	int s = socket(AF_UNIX, SOCK_DGRAM, 0);
-	char got[64] = "", env[64];
-	socklen_t n;
-
-	snprintf(env, sizeof env, "@ddb-test-%d", (int)getpid());
-	n = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + strlen(env));
-	memcpy(a.sun_path, env, strlen(env));
-	a.sun_path[0] = '\0';
-	CHECK(bind(s, (struct sockaddr *)&a, n) == 0);
-	setenv("NOTIFY_SOCKET", env, 1);
-	log_ready(-1);
-	CHECK_INT(recv(s, got, sizeof got - 1, MSG_DONTWAIT), 7);
-	CHECK_STR(got, "READY=1");
-	unsetenv("NOTIFY_SOCKET");
-	log_ready(-1);
-	CHECK_INT(recv(s, got, sizeof got - 1, MSG_DONTWAIT), -1);
-	close(s);
-}
-
 TEST(clocks_go_forward)
 {
 	uint64_t a = clock_us(), b = clock_us(), ms = clock_ms();
@@ -298,4 +262,4 @@ CHECK_MAIN(X(a_closed_standard_stream_is_no_place_for_a_file) X(journal_lines_ca
 	   X(file_lines_carry_time_program_and_level) X(limit_is_obeyed) X(only_the_muted_thread_is_silent)
 	   X(control_characters_stay_on_one_line) X(long_texts_are_cut_at_a_character) X(errno_is_printed_and_kept)
 	   X(progress_is_replaced_by_what_comes_next)
-	   X(threads_do_not_mix_lines) X(ready_writes_a_newline_and_closes) X(ready_tells_systemd) X(clocks_go_forward))
+	   X(threads_do_not_mix_lines) X(clocks_go_forward))

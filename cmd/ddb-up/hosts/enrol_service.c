@@ -1,0 +1,234 @@
+/*
+ * --service.  The host first starts as without that option, so every mistake shows on the terminal.  Then its options
+ * become settings, and ddb.service takes the home over.
+ */
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/spawn.h"
+#include "base/text.h"
+#include "crypto/key_list.h"
+#include "encrypt/encrypt_files.h"
+#include "home/home.h"
+#include "home/home_installed.h"
+#include "hosts/enrol.h"
+#include "os/privilege.h"
+#include "settings/settings_file.h"
+
+#define SERVICE_USER "ddb"
+/* The service pushes, prunes and scrubs by itself, and needs no timers for that. */
+#define UNITS "ddb.service", "ddb-canary.service", "ddb-archive-verify.timer", "ddb-archive-drill.timer"
+#define SYSTEMCTL(...) ((const char *const[]){ "/usr/bin/env", "systemctl", "--quiet", __VA_ARGS__, NULL })
+
+/* Its exit code.  Standard output is for the token alone. */
+static int run_program(const char *const *args)
+{
+	const struct spawn_opts o = { .args = args, .in = SPAWN_NULL, .out = SPAWN_NULL };
+	int status;
+
+	if (spawn_run(&o, WAIT_FOREVER, NULL, &status) != 0)
+		return file_failed(args[0]);
+	return WIFEXITED(status) ? WEXITSTATUS(status) : DDB_EXIT_INCOMPLETE;
+}
+
+static bool run_as_root(const char *const *args)
+{
+	struct privilege p = privilege_as_caller();
+	bool ok = run_program(args) == 0;
+
+	privilege_end(&p);
+	return ok;
+}
+
+void enrol_service_check(const struct enrol *e, const struct opt_usage *usage)
+{
+	if (e->foreground)
+		opt_fail(usage, "--service cannot be combined with --foreground");
+	if (e->up.guard.any_key)
+		opt_fail(usage, "--service cannot be combined with --any-key, which is never stored");
+	if (strcmp(e->home_wanted, HOME_INSTALLED) != 0 && !file_is_same(e->home_wanted, HOME_INSTALLED))
+		opt_fail(usage,
+		         "--service has its home in " HOME_INSTALLED "; leave out --home, and mount the disk there");
+	if (privilege_caller() != 0)
+		opt_fail(usage, "--service enables units of systemd; run it as root");
+	if (!up_service_has_manager())
+		opt_fail(usage, "--service needs systemd, which does not run here; other managers start this command "
+		                "with --foreground");
+}
+
+/* --- before the first start */
+
+/* A disk that was just mounted there belongs to root. */
+static int give_home(const struct passwd *user)
+{
+	struct stat st;
+
+	if ((mkdir(HOME_INSTALLED, 0750) != 0 && errno != EEXIST) || stat(HOME_INSTALLED, &st) != 0)
+		return file_failed(HOME_INSTALLED);
+	if (st.st_uid == user->pw_uid)
+		return 0;
+	if (st.st_uid != 0 || home_exists(HOME_INSTALLED) || home_has(HOME_INSTALLED, SETTINGS_FILE_HOST)) {
+		log_err(HOME_INSTALLED " does not belong to the service's user; run `chown -R " SERVICE_USER
+		                       ": " HOME_INSTALLED "`");
+		return DDB_EXIT_USAGE;
+	}
+	return chmod(HOME_INSTALLED, 0750) == 0 && chown(HOME_INSTALLED, user->pw_uid, user->pw_gid) == 0
+	               ? 0
+	               : file_failed(HOME_INSTALLED);
+}
+
+static int write_host_key(const char *file, uid_t uid, gid_t gid)
+{
+	struct file_writer w;
+	struct buf keys = { 0 };
+	int code = 0;
+
+	host_keys_forbid_core();
+	key_list_generate(&keys);
+	if (file_begin(&w, file, FILE_DURABLE | FILE_SECRET | FILE_TURNS) != 0)
+		code = file_failed(file);
+	else if (access(file, F_OK) == 0)
+		code = 0; /* another command has made it meanwhile */
+	else if (fchown(w.fd, uid, gid) != 0 || file_write_all(w.fd, buf_view(&keys)) != 0 || file_commit(&w) != 0)
+		code = file_failed(file);
+	else
+		log_info("%s has a new host key; without it nobody can read this host's disk", file);
+	file_abort(&w);
+	text_forget(&keys);
+	return code;
+}
+
+/* A home that is encrypted needs the key that it had. */
+static int make_host_key(const char *file, const char *home)
+{
+	const uid_t uid = getuid();
+	const gid_t gid = getgid();
+	struct privilege p = privilege_for_file(file);
+	char *copy = mem_str(file), *dir = dirname(copy), real[PATH_MAX];
+	mode_t mask = umask(022);
+	struct stat st;
+	int code = 0;
+
+	if (lstat(file, &st) != 0 && errno == ENOENT && !home_has(home, HOST_KEYS_FILE)) {
+		if ((mkdir(dir, 0755) == 0 ? file_sync_parent(dir) != 0 : errno != EEXIST) ||
+		    realpath(dir, real) == NULL) {
+			code = file_failed(dir);
+		} else {
+			const char *slash = strrchr(file, '/');
+			char *path = mem_fmt("%s/%s", real, slash != NULL ? slash + 1 : file);
+
+			code = encrypt_source_check_place(path, home);
+			if (code == 0)
+				code = write_host_key(path, uid, gid);
+			free(path);
+		}
+	}
+	umask(mask);
+	privilege_end(&p);
+	free(copy);
+	return code;
+}
+
+int enrol_service_prepare(struct enrol *e)
+{
+	const struct passwd *user;
+	int code;
+
+	if (!run_as_root(SYSTEMCTL("cat", UNITS))) {
+		log_err("--service needs ddb's units; install the Debian packages, or run `make install`");
+		return DDB_EXIT_USAGE;
+	}
+	user = getpwnam(SERVICE_USER);
+	if (user == NULL) {
+		log_err("--service needs the user " SERVICE_USER "; run `useradd -r -d " HOME_INSTALLED " " SERVICE_USER
+		        "`");
+		return DDB_EXIT_USAGE;
+	}
+	code = give_home(user);
+	if (code == 0 && (e->home = home_find(HOME_INSTALLED)) == NULL)
+		code = DDB_EXIT_USAGE;
+	if (code == 0 && e->up.encryption.given.file != NULL)
+		code = make_host_key(e->up.encryption.given.file, e->home);
+	return code;
+}
+
+/* --- a host that runs already */
+
+static bool has_given_keys(const struct enrol *e)
+{
+	char *credentials = mem_fmt("%s/credentials", e->home);
+	bool has = e->up.credentials == NULL || file_is_same(e->up.credentials, credentials);
+	struct host_keys_source stored = { 0 };
+	struct buf unused = { 0 };
+
+	if (has && encrypt_source_is_given(&e->up.encryption.given))
+		has = encrypt_files_source(e->home, &stored, &unused) == 1 &&
+		      encrypt_source_is_same(&stored, &e->up.encryption.source.at);
+	host_keys_source_fini(&stored);
+	buf_fini(&unused);
+	free(credentials);
+	return has;
+}
+
+int enrol_service_check_running(struct enrol *e)
+{
+	struct cluster c = { 0 };
+	int code = up_encryption_check(&e->up, e->home);
+
+	if (code == 0)
+		code = cluster_load(e->home, &c) == 0 ? enrol_home_check(e, &c) : home_say_away(e->home);
+	if (code == 0 && !has_given_keys(e)) {
+		log_err("this host runs with other keys; run `ddb down --home %s`, and repeat the command", e->home);
+		code = DDB_EXIT_BUSY;
+	}
+	cluster_fini(&c);
+	return code;
+}
+
+/* --- after the start */
+
+static int store_settings(const struct enrol *e)
+{
+	const struct settings_list *flags = &e->up.settings.flags;
+	char *ddb = spawn_sibling("ddb");
+	const char *args[7 + 2 * SETTINGS_N] = { ddb, "config", "--home", e->home, "--", "set" }, **next = args + 6;
+	int code;
+
+	for (size_t i = 0; i < flags->n; i++) {
+		*next++ = flags->v[i].name;
+		*next++ = flags->v[i].value;
+	}
+	code = flags->n > 0 ? run_program(args) : 0;
+	free(ddb);
+	return code;
+}
+
+int enrol_service_enable(const struct enrol *e)
+{
+	int code = store_settings(e);
+
+	if (code == 0 && home_write_line(e->home, ENROL_SHARED_TIMERS, "") != 0)
+		code = DDB_EXIT_IO;
+	if (code != 0) {
+		log_err("this host runs, but its service is not set up; mend that, and repeat the command");
+		return code;
+	}
+	if (!run_as_root(SYSTEMCTL("enable", "--now", UNITS))) {
+		log_err("the host is made, but a unit has not started; mend what `systemctl status ddb ddb-canary` "
+		        "shows, and repeat the command");
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	log_info("ddb.service, the canary and the timers run, and start at each boot");
+	return 0;
+}

@@ -1,0 +1,84 @@
+#!/usr/bin/env bats
+# ddb-service(7) on three hosts, under a real systemd.
+# bats file_tags=long
+load bash/helpers
+load bash/boxes
+
+setup() {
+	local token host
+	boxes_start a b c
+	boxes_install a b c
+	token=$(at a ddb init --service --addr 10.77.0.1 --zone a)
+	for host in b c; do
+		at $host ddb join "$token" --service --zone $host
+	done
+	ddb_at a config set archive dir:/shared/archive
+	ddb_at a create notes --key id
+	ddb_at a recovery notes on
+	ddb_at a put notes '{"id":"1"}'
+}
+
+@test "hosts: the status line follows the quorum, and all return after a crash, one with a late address" {
+	wait_for unit_has a ddb StatusText '^serving .*one of 3 hosts'
+	box crash b
+	box crash c
+	wait_for unit_has a ddb StatusText '^not ready: '
+	box crash a
+	box boot a
+	box boot b --no-address
+	wait_for unit_has a ddb StatusText '^starting: waiting for'
+	wait_for unit_has b ddb StatusText '^waiting for the address 10.77.0.2,.*`ddb address'
+	at b ip address add 10.77.0.2/24 dev eth0
+	box boot c
+	began=$(now_ms)
+	for host in a b c; do
+		wait_for unit_has $host ddb StatusText ^serving
+		wait_for ddb_at $host status -q
+		wait_for unit_has $host ddb-canary ActiveState ^active
+	done
+	echo "# healthy after $(($(now_ms) - began)) ms" >&3
+	ddb_at b get notes 1 --consistent
+}
+
+# Starts the job on these hosts, and prints those that have not skipped it.
+doers_of() { # UNIT HOST...
+	local host
+	for host in "${@:2}"; do
+		at "$host" systemctl start "$1".{timer,service} || echo "$host has failed"
+		[ "$(unit_property "$host" "$1" ExecMainPID)" = 0 ] || echo "$host"
+	done
+}
+
+@test "timers: each job runs on the first host that is up, or on any host that does not share them" {
+	for job in ddb-archive-{push,verify,drill,prune} ddb-scrub; do
+		assert_equal "$job: $(doers_of "$job" a b c)" "$job: a"
+	done
+	box halt a
+	wait_for ddb_at b timer--helper
+	assert_equal "$(doers_of ddb-archive-drill b c)" b
+	at c rm /var/lib/ddb/shared-timers
+	assert_equal "$(doers_of ddb-archive-drill c)" c
+}
+
+@test "units by process: they obey the settings, archive, and wait for a late address" {
+	local units=(ddb-{node@b,router,hostd,memds,autoadmin,gac,archive,exporter})
+	at b runuser -u ddb -- openssl req -x509 -newkey ed25519 -nodes -subj /CN=b -keyout /shared/key -out /shared/cert
+	ddb_at b config set listen 10.77.0.2:8100 metrics-listen 10.77.0.2:9470 tls-listen 0.0.0.0:8443 tls-cert /shared/cert tls-key /shared/key
+	at b systemctl disable --now ddb
+	at b systemctl enable --now "${units[@]}"
+	box halt b
+	box boot b --no-address
+	wait_for unit_has b ddb-node@b StatusText '^waiting for the address'
+	at b ip address add 10.77.0.2/24 dev eth0
+	for unit in "${units[@]}" ddb-canary; do
+		wait_for unit_has b "$unit" StatusText '^running; version'
+	done
+	at b systemctl reload "${units[@]}" ddb-canary
+	wait_for at a curl -fsS http://b:8100/ready
+	at a curl -fsS --cacert /shared/cert https://b:8443/ready
+	at a curl -fsS -o /dev/null http://b:9470/metrics
+	ddb_at b backup notes
+	wait_for ddb_at b status -q
+	run -0 at b journalctl -u 'ddb*'
+	refute_output --regexp 'notification message|not permitted|timed out|ordering cycle'
+}
