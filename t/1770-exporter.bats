@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# ddb-exporter: one address with the metrics of a host's processes.  t/1771-alerts.bats has several hosts.
+# ddb-exporter: one address with the metrics of a host's processes.  t/1771-exporter-hosts.bats has several hosts.
 load bash/helpers
 
 setup() {
@@ -55,6 +55,19 @@ canary_start() {
 	assert_equal "$(scrape | grep -c ^ddb_table_size_bytes)" 2
 	post DeleteTable '{"TableName":"music"}'
 	wait_for eval '! scrape | grep ^ddb_table_size_bytes'
+}
+
+# bats test_tags=long
+@test "exporter: of more than 1,000 tables the smallest are summed" {
+	local n
+	cluster_start --replicas 1 --metrics-listen "$AT"
+	for n in {1..1002}; do
+		ddb create "table$n" --key k:S
+		ddb put "table$n" "{\"k\":\"$n\"}"
+	done
+	wait_for shows 'ddb_table_items{process="autoadmin",table="(others)"} 2'
+	shows 'ddb_table_items{process="autoadmin",table="table1002"} 1'
+	assert_equal "$(scrape | grep -c ^ddb_table_items)" 1001
 }
 
 @test "exporter: processes that hang or were killed show as down, and the others still answer" {

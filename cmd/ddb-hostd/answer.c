@@ -194,12 +194,8 @@ static void free_admission(struct admitting *d)
 
 static bool read_request(struct admitting *d, unsigned type, struct bytes body)
 {
-	struct msg_admit_encrypting wrapped;
-
-	d->encrypts = type == MSG_admit_encrypting && msg_get_admit_encrypting(body, &wrapped, MSG_VERSION);
-	return (d->encrypts || type == MSG_admit) &&
-	       msg_get_admit(d->encrypts ? wrapped.admit : body, &d->request, MSG_VERSION) &&
-	       join_token_is_id(d->request.token);
+	d->encrypts = type == MSG_admit_encrypting;
+	return join_link_get_admit(type, body, &d->request) && join_token_is_id(d->request.token);
 }
 
 static void answer_admit(const struct hostd *h, const struct join_link *l, unsigned type, struct bytes body,

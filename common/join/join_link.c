@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "home/host_cert.h"
 #include "tls/cert.h"
+#include "proto/msg.h"
 
 #define HEAD_BYTES 6
 #define CHUNK_BYTES 16384
@@ -200,4 +201,13 @@ bool join_link_receive(struct join_link *l, size_t bytes_max, uint64_t limit_ms,
 	*type = load_u16(l->in.p + 4);
 	*body = (struct bytes){ l->in.p + HEAD_BYTES, n };
 	return true;
+}
+
+bool join_link_get_admit(unsigned type, struct bytes body, struct msg_admit *out)
+{
+	struct msg_admit_encrypting wrapped;
+
+	if (type == MSG_admit_encrypting && msg_get_admit_encrypting(body, &wrapped, MSG_VERSION))
+		return msg_get_admit(wrapped.admit, out, MSG_VERSION);
+	return type == MSG_admit && msg_get_admit(body, out, MSG_VERSION);
 }

@@ -42,4 +42,9 @@ bool join_link_own_address(struct join_link *l, char host[ENDPOINT_HOST_BYTES]);
 /* Look a host up.  Returns the length of its address, or 0 and a constant in *why. */
 socklen_t join_link_resolve(const struct endpoint *e, struct sockaddr_storage *out, const char **why);
 
+struct msg_admit;
+
+/* Decode the request to join of a host that encrypts, or of one that does not.  False for all else. */
+bool join_link_get_admit(unsigned type, struct bytes body, struct msg_admit *out);
+
 #endif

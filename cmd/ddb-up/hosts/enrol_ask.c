@@ -272,8 +272,8 @@ static void say_vacant(const struct attempt *a, int fd)
 	unsigned type;
 
 	if (join_link_accept(&l, a->tls, fd) &&
-	    join_link_receive(&l, JOIN_LINK_REQUEST_BYTES_MAX, JOIN_LINK_OPEN_MS, &type, &body) && type == MSG_admit &&
-	    msg_get_admit(body, &request, MSG_VERSION)) {
+	    join_link_receive(&l, JOIN_LINK_REQUEST_BYTES_MAX, JOIN_LINK_OPEN_MS, &type, &body) &&
+	    join_link_get_admit(type, body, &request)) {
 		memcpy(ends.server, a->e->key, sizeof ends.server);
 		memcpy(ends.client, l.peer, sizeof ends.client);
 		join_token_prove(verifier, &ends, proof);
