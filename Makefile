@@ -156,7 +156,7 @@ library = $(call objects,$(filter-out %/main.c $(call united,$(call sources,$(1)
 # A program's sources see its own headers, tests those of every program.
 see = $(if $(filter t/%,$(1)),-It/unit) $(patsubst %,-Icmd/%,$(if $(filter cmd/%,$(1)),$(word 2,$(subst /, ,$(1))),$(folders)))
 
-.PHONY: all objects run check check-strict check-all coverage lint format compile_commands.json soak install deb image dist clean FORCE
+.PHONY: all objects run check check-strict check-all coverage lint format compile_commands.json soak install deb image manifest dist clean FORCE
 .SECONDARY:
 .DELETE_ON_ERROR:
 
@@ -164,7 +164,7 @@ all: $(addprefix $(bin)/,$(programs))
 objects: $(call objects,$(product))
 
 # The goals for which this make compiles.  The others call another make for that, or need none.
-compiling := $(filter-out clean run check check-strict check-all coverage soak lint format compile_commands.json deb image dist,$(or $(MAKECMDGOALS),all))
+compiling := $(filter-out clean run check check-strict check-all coverage soak lint format compile_commands.json deb image manifest dist,$(or $(MAKECMDGOALS),all))
 
 ifneq ($(compiling),)
 $(call stamp,$(obj)/flags,$(CC) $(shell $(CC) -dumpfullversion 2>&1) $(cflags) $(fat))
@@ -242,6 +242,8 @@ install: all
 	$(call put,644,contrib/completion/ddb,$(PREFIX)/share/bash-completion/completions)
 	$(call put,644,contrib/cron.d/ddb-archive contrib/prometheus/ddb.rules.yml contrib/grafana/ddb.json,$(PREFIX)/share/doc/ddb)
 	$(call put,644,contrib/container/compose.yaml contrib/kubernetes/ddb.yaml,$(PREFIX)/share/doc/ddb)
+	$(call put,644,contrib/helm/ddb/*.*,$(PREFIX)/share/doc/ddb/chart)
+	$(call put,644,contrib/helm/ddb/templates/*,$(PREFIX)/share/doc/ddb/chart/templates)
 	$(call put,644,contrib/systemd/*.service contrib/systemd/*.timer,$(PREFIX)/lib/systemd/system)
 	for f in $(addprefix $(DESTDIR)$(PREFIX)/,share/doc/ddb/ddb-archive lib/systemd/system/ddb*); do \
 		[ ! -f "$$f" ] || sed -i 's#/usr/local/bin#$(PREFIX)/bin#g' "$$f" || exit; \
@@ -254,6 +256,11 @@ deb:
 
 image: deb
 	contrib/image
+
+manifest:
+	@mkdir -p build
+	contrib/helm/manifest >build/ddb.yaml
+	mv build/ddb.yaml contrib/kubernetes
 
 dist:
 	contrib/install-deps build dist

@@ -1,15 +1,10 @@
 #!/usr/bin/env bats
-# The compose file and the Kubernetes manifests of contrib, as the real programs read them.  No container runs here; t/9000-packages.bats
-# runs their commands.  The programs are conda-forge's, and the control plane has a network namespace of its own.
+# The compose file, the Helm chart and the manifest of contrib, as conda-forge's programs read them.  No container runs here:
+# t/9000-packages.bats runs their commands, and t/9030-kubernetes.bats has kubelets.
 # bats file_tags=long
 load bash/helpers
-load bash/hosts
-
-teardown() {
-	[ -n "${BATS_TEST_COMPLETED:-}" ] || [ -z "${bin:-}" ] || { tail -n 5 "$TEMP"/*.log; kube get pods,pvc,events -o wide; } || true
-	hosts_stop
-	temp_remove
-}
+load bash/boxes
+load bash/kubernetes
 
 @test "docker-compose reads compose.yaml, and asks for the secret" {
 	local compose file=$DDB_ROOT/contrib/container/compose.yaml
@@ -22,86 +17,112 @@ teardown() {
 	assert_output --partial 'make one with openssl rand'
 }
 
-kube() { # ARGUMENT...
-	HOME=$TEMP on a "$bin/kubectl" --kubeconfig "$TEMP/kubeconfig" "$@"
+@test "the manifest is what make manifest generates from the chart" {
+	need_helm
+	PATH=$HELM_BIN:$PATH "$DDB_ROOT/contrib/helm/manifest" | diff -u "$DDB_ROOT/contrib/kubernetes/ddb.yaml" -
+	"$HELM_BIN/helm" lint --strict "$CHART" --set image=ddb:1
 }
 
-background() { # PROGRAM OPTION...
-	nsenter -n -t "$(<"$TEMP/pids/a")" "$bin/$1" "${@:2}" >"$TEMP/$1.log" 2>&1 3>&- &
-	echo $! >"$TEMP/pids/a.$1"
+render() { # OPTION...
+	"$HELM_BIN/helm" template "${RELEASE:-ddb}" "$CHART" --set image=ddb:1 "$@"
 }
 
-control_plane_start() {
-	local token
-	token=$(openssl rand -hex 16)
-	echo "$token,admin,1,system:masters" >"$TEMP/tokens"
-	openssl genrsa -out "$TEMP/accounts.key" 2048
-	background etcd --data-dir "$TEMP/etcd" --unsafe-no-fsync
-	background kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.0.0.1 --advertise-address 10.77.0.1 \
-		--cert-dir "$TEMP/certs" --token-auth-file "$TEMP/tokens" --service-cluster-ip-range 10.96.0.0/24 \
-		--service-account-issuer https://test --service-account-key-file "$TEMP/accounts.key" \
-		--service-account-signing-key-file "$TEMP/accounts.key"
-	wait_for test -s "$TEMP/certs/apiserver.crt"
-	kube config set-cluster test --server https://127.0.0.1:6443 --certificate-authority "$TEMP/certs/apiserver.crt"
-	kube config set-credentials admin --token "$token"
-	kube config set-context test --cluster test --user admin --namespace shop
-	kube config use-context test
-	wait_for kube get --raw /readyz
-	background kube-controller-manager --kubeconfig "$TEMP/kubeconfig" --leader-elect=false --secure-port 0 \
-		--controllers statefulset,disruption,serviceaccount,persistentvolume-binder
-	background kube-scheduler --kubeconfig "$TEMP/kubeconfig" --leader-elect=false --secure-port 0
+@test "chart: wrong values are refused by name" {
+	local values named
+	need_helm
+	while read -r values named; do
+		run -1 render --set "$values"
+		assert_output --partial "$named"
+	done <<-END
+		image=                                                      image is missing
+		hosts=2                                                     hosts
+		replicas=5                                                  replicas
+		storage.size=20GB                                           size
+		resources.memory=1Gi                                        memory
+		keys.encryption=/etc/host.key                               encryption
+		archive.url=dir:/backups,archive.secretName=s               url
+		archive.url=s3://b                                          either archive.secretName or archive.role
+		archive.url=s3://b,archive.secretName=s,archive.role=container  either archive.secretName or archive.role
+		archive.secretName=s                                        archive.url is missing
+		zones.fromNodes=true,zones.topologyKey=rack                 leave zones.topologyKey alone
+		settings.listen=:80                                         settings.listen is the chart's own
+		metrics.rules=ddb.rules.yml                                 --set-file
+	END
+	RELEASE=a.b run -1 render
+	assert_output --partial 'the release names a service'
+}
+
+@test "chart: settings become options that ddb takes, and the operator gets all alerts" {
+	local options rules=$DDB_ROOT/contrib/prometheus/ddb.rules.yml
+	need_helm
+	echo 'settings: {audit-all: true, no-throttle: false, inflight: 1000000, memory: 2Gi, drain-wait: 0}' >"$TEMP/values"
+	run -0 render --values "$TEMP/values" --set metrics.podMonitor=true --set-file "metrics.rules=$rules"
+	assert_line 'kind: PodMonitor'
+	assert_equal "$(grep -c 'alert: ' <<<"$output")" "$(grep -c 'alert: ' "$rules")"
+	refute_output --partial drain-wait=5s
+	mapfile -t options < <(sed -n 's/^ *- "\(--.*\)"$/\1/p' <<<"$output")
+	assert_equal "${options[*]}" '--audit-all --drain-wait=0 --inflight=1000000 --memory=2Gi'
+	run -2 ddb join --home "$TEMP/home" --zone a "${options[@]}"
+	assert_output --partial 'a token is missing'
+}
+
+@test "kubernetes takes the manifest over the released one, and beside it a release with the values of the manual" {
+	kubernetes_start
+	kubectl apply -f "$DDB_ROOT/t/golden/kubernetes-v1.yaml"
+	kubectl apply -f "$DDB_ROOT/contrib/kubernetes/ddb.yaml"
+	sed -n '/^hosts: /,/^\.Ed/{/^\./!p}' "$DDB_ROOT/man/ddb-containers.7" >"$TEMP/values"
+	helm install other "$CHART" --values "$TEMP/values" --set 'image=ddb:1,nodeSelector.disk=ssd,tolerations[0].operator=Exists'
+	wait_for kubectl get pods {ddb,other}-{0,1,2}
+	assert_equal "$(kubectl get pods --selector app.kubernetes.io/name=ddb -o name | xargs)" 'pod/ddb-0 pod/ddb-1 pod/ddb-2'
+	assert_equal "$(kubectl get pvc data-other-0 -o 'jsonpath={.spec.storageClassName} {.spec.resources.requests.storage}')" 'ssd 200Gi'
+	run -1 helm upgrade other "$CHART" --reuse-values --set zones.fromNodes=false
+	assert_output --partial 'zones.fromNodes cannot change'
 }
 
 # A machine without a kubelet, and a volume that fits anywhere.
 add_machine() { # NAME ZONE
-	kube create -f - <<-END
+	kubectl create -f - <<-END
 		{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "$1", "labels": {"topology.kubernetes.io/zone": "$2"}},
 		 "status": {"allocatable": {"cpu": "8", "memory": "32Gi", "pods": "100"}}}
 		{"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "$1"},
 		 "spec": {"capacity": {"storage": "1Ti"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/none"}}}
 	END
-	kube taint node "$1" node.kubernetes.io/not-ready-
+	kubectl taint node "$1" node.kubernetes.io/not-ready-
 }
 
 placed_in() { # ZONES
-	[ "$(kube get pods -o json | jq -r '[.items[] | .spec.nodeName // "-" | .[:1]] | sort | join("")')" = "$1" ]
+	[ "$(kubectl get pods -o json | jq -r '[.items[] | .spec.nodeName // "-" | .[:1]] | sort | join("")')" = "$1" ]
 }
 
 budget_is() { # 'HEALTHY ALLOWED'
-	[ "$(kube get pdb ddb -o 'jsonpath={.status.currentHealthy} {.status.disruptionsAllowed}')" = "$1" ]
+	[ "$(kubectl get pdb ddb -o 'jsonpath={.status.currentHealthy} {.status.disruptionsAllowed}')" = "$1" ]
 }
 
 evict() { # POD
-	kube create --raw "/api/v1/namespaces/shop/pods/$1/eviction" -f - \
+	kubectl create --raw "/api/v1/namespaces/shop/pods/$1/eviction" -f - \
 		<<<"{\"apiVersion\": \"policy/v1\", \"kind\": \"Eviction\", \"metadata\": {\"name\": \"$1\"}}"
 }
 
 @test "kubernetes accepts the manifests under its strictest policy, puts each pod into another zone, and evicts only one" {
 	local pod manifests=$DDB_ROOT/contrib/kubernetes/ddb.yaml
-	bin=$("$DDB_ROOT/t/tools/packages" kubernetes kubernetes-server kubernetes-client etcd) || skip "$bin"
-	bin+=/bin
-	hosts_start a
-	control_plane_start
-	kube create namespace shop
-	kube label namespace shop pod-security.kubernetes.io/{enforce,warn}=restricted
+	kubernetes_start
 	add_machine x1 x
 	add_machine x2 x
 	add_machine y1 y
 
 	# The two commands at the head of the file.
-	kubectl() { kube --warnings-as-errors "$@"; }
 	cd "${manifests%/*}"
 	eval "$(sed -n 's/^#   //p' "$manifests")"
-	assert_equal "$(kube get secret ddb -o 'jsonpath={.data.secret}' | base64 -d | wc -c)" 64
+	assert_equal "$(kubectl get secret ddb -o 'jsonpath={.data.secret}' | base64 -d | wc -c)" 64
 	wait_for placed_in -xy
-	wait_for eval "kube get pods -o json | grep -q \"didn't match pod anti-affinity rules\""
+	wait_for eval "kubectl get pods -o json | grep -q \"didn't match pod anti-affinity rules\""
 	add_machine z1 z
 	wait_for placed_in xyz
-	assert_equal "$(kube get pod ddb-1 -o 'jsonpath={.spec.hostname}.{.spec.subdomain}')" ddb-1.ddb-hosts
-	assert_equal "$(kube get service ddb-hosts -o 'jsonpath={.spec.clusterIP} {.spec.publishNotReadyAddresses}')" 'None true'
+	assert_equal "$(kubectl get pod ddb-1 -o 'jsonpath={.spec.hostname}.{.spec.subdomain}')" ddb-1.ddb-hosts
+	assert_equal "$(kubectl get service ddb-hosts -o 'jsonpath={.spec.clusterIP} {.spec.publishNotReadyAddresses}')" 'None true'
 
 	for pod in ddb-{0,1,2}; do
-		kube patch pod "$pod" --subresource status -p '{"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}'
+		kubectl patch pod "$pod" --subresource status -p '{"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}'
 	done
 	wait_for budget_is '3 1'
 	evict ddb-0

@@ -169,6 +169,10 @@ def sync(_: Depth) -> Plan:
     return bats("sync", files("t/1223-*.bats"), "soak")
 
 
+def kubernetes(_: Depth) -> Plan:
+    return bats("kubernetes", files("t/9030-*.bats"))
+
+
 def matrix(depth: Depth) -> Plan:
     return Plan(script("matrix", False, PROGRAMS, depth).jobs, PROGRAMS, needs_npm=depth == Depth.SOAK)
 
@@ -190,6 +194,7 @@ FAMILIES = [
            soak="their times are judged, with nothing else on the machine"),
     Family("s3", Depth.SOAK, s3, "tests of archives in a bucket", soak="over MinIO, Garage and SeaweedFS"),
     Family("terraform", Depth.SOAK, terraform, "t/4910-terraform.bats", soak="Terraform and OpenTofu change, import and destroy tables, too"),
+    Family("kubernetes", Depth.SOAK, kubernetes, "the Helm chart on a real Kubernetes", soak="an upgrade, a lost volume and a fourth host"),
     Family("together", Depth.SOAK, together, "all features at once in three regions (t/together)", soak="TOGETHER_MINUTES (30)"),
     Family("sync", Depth.SOAK, sync, "ddb sync --verify finds three planted differences under writers", soak="in a million items"),
     Family("model", Depth.ALL, partial(script, "model", True, []), "formal models (t/model/run-check): all their states, and planted bugs",
