@@ -330,6 +330,8 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 		on_map_nodes(h, net_conn_id(c), rid, body);
 	else if (type == MSG_file_suspect)
 		on_suspect(h, net_conn_id(c), rid, body);
+	else if (type == MSG_usage_ask)
+		usage_ask(&h->usage, c, rid, body);
 	else if (type == MSG_level)
 		on_level(h, net_conn_id(c), rid, body);
 	else if (type >= 0x0200 && type < 0x0300)
@@ -454,6 +456,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	h->metrics.room = &h->room;
 	net_on_metrics(h->d->net, print_metrics, h);
 	notices_open(&h->notices, id->dir, self->name, h->node);
+	usage_open(&h->usage, h->d, h->node, h->stores);
 	others_init(&h->others, h->d->net, h->node, daemon_addr(h->d, self->addr));
 	h->server = net_listen(h->d->net, h->others.self, on_message, h);
 	if (h->server == NULL)
@@ -512,6 +515,7 @@ void host_free(struct host *h)
 	if (h->server != NULL)
 		net_unlisten(h->server);
 	host_core_close(h);
+	usage_close(&h->usage);
 	map_push_fini(&h->map_push);
 	others_fini(&h->others);
 	room_close(&h->room);

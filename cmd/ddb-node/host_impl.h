@@ -18,6 +18,7 @@
 #include "node_metrics.h"
 #include "notices.h"
 #include "others.h"
+#include "usage.h"
 #include "wakeup.h"
 
 struct host {
@@ -40,6 +41,7 @@ struct host {
 	struct net_server *server;
 	struct others others;
 	struct notices notices;
+	struct usage usage;
 	struct map_push map_push;
 	uint32_t incarnation;
 	uint64_t overdue_us, stalled_us;

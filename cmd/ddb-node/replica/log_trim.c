@@ -132,18 +132,18 @@ static uint64_t first_needed(const struct node *n, const struct group *g, bool p
 }
 
 /* The segment that is being written stays in any case. */
-void log_trim_report(const struct node *n, struct msg_process_state *out)
+void log_trim_held(const struct node *n, uint64_t *lagging, uint64_t *unarchived)
 {
 	uint64_t end = wal_segment_begins(n->wal), members = end, archive = end;
 
-	for (const struct group *g = replica_disk_full(n) ? n->groups : NULL; g != NULL; g = g->hh.next) {
+	for (const struct group *g = n->groups; g != NULL; g = g->hh.next) {
 		if (log_trim_is_ahead(g))
 			continue;
 		members = MIN(members, lowest_position(g, group_lagging(g)));
 		archive = MIN(archive, lowest_position(g, first_unarchived(n, g)));
 	}
-	out->lagging_log_bytes = end - members;
-	out->unarchived_bytes = end - archive;
+	*lagging = end - members;
+	*unarchived = end - archive;
 }
 
 /* The first position that is needed.  Asks for checkpoints of the entries below `goal`; UINT64_MAX: of all groups. */

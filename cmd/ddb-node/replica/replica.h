@@ -166,6 +166,8 @@ size_t replica_thin(const struct node *n);                 /* for how many group
 uint64_t replica_log_bytes(const struct node *n);
 /* A counter that grows when the log shrinks after a drop.  The host should then delete its spare WAL segments. */
 uint64_t log_trim_shrinks(const struct node *n);
+/* The bytes of log that are kept for members that lag, and for the archive.  It looks at each such entry. */
+void log_trim_held(const struct node *n, uint64_t *lagging, uint64_t *unarchived);
 bool replica_log_full(const struct node *n);                   /* nothing may be appended for now */
 struct group *replica_find(const struct node *n, uint64_t id); /* NULL: this node has no replica of that group */
 /* Iterates over all groups; g = NULL gives the first. */

@@ -594,7 +594,6 @@ void barrier_take(struct node *n, struct group *g, uint64_t slot); /* the store 
 void barrier_tick(struct node *n);
 
 /* --- log_trim.c */
-void log_trim_report(const struct node *n, struct msg_process_state *out); /* for whom the log is kept */
 uint64_t log_trim_unarchived(const struct node *n, const struct group *g); /* its first such slot; UINT64_MAX: none */
 void log_trim_tick(struct node *n);
 void log_trim_advance_redo(struct node *n);    /* past the applied entries.  A NODE record must follow */

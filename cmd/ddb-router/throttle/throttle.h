@@ -87,7 +87,7 @@ struct bytes throttle_injected_message(struct api_req *q, const struct route_tab
  */
 void throttle_settle(const struct api_req *q, const struct route_table *t, const struct index *x,
                      enum throttle_kind kind, const struct api_units *u, uint64_t paid);
-/* Must the node measure a write?  If not, a plain put does not read the item that it replaces, and costs its own size. */
+/* Must the node measure a write?  If not, a plain put does not read the old item, and costs its own size. */
 bool throttle_needs_measure(const struct api_req *q, const struct route_table *t);
 
 #endif

@@ -121,6 +121,13 @@ struct lsm_blob_totals {
 };
 struct lsm_blob_totals lsm_blob_totals(const struct lsm *s);
 
+struct lsm_purge_totals { /* in bytes of files */
+	uint64_t change_logs;
+	uint64_t obsolete; /* dropped, deleted and overwritten rows; an estimate */
+};
+/* change_bytes: the size of the rows of all change logs, which the store does not count. */
+struct lsm_purge_totals lsm_purge_totals(const struct lsm *s, uint64_t change_bytes);
+
 struct lsm_tombstone_totals { /* since the start */
 	uint64_t passed;      /* by cursors, one by one */
 	uint64_t seeks;       /* past a range that was known to have only tombstones */

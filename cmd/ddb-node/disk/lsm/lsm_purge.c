@@ -13,7 +13,9 @@
 #include "os/diskfree.h"
 #include "disk/lsm/lsm_impl.h"
 #include "disk/reserve.h"
+#include "store/change_log_id.h"
 
+#define ROW_OVERHEAD_BYTES 64 /* about what key and header add to an item */
 #define SEARCH_USES_MAX 50000 /* uses of blob files that one search for an old key looks at; that takes milliseconds */
 
 /* A job on it would be aborted again and again, while its salvage waits for the room that other runs could give. */
@@ -273,6 +275,62 @@ void lsm_purge_ended(struct lsm *s, const struct lsm_job *job)
 	else /* the tombstones of the dropped rows are obsolete now */
 		s->unsearched_bytes += (uint64_t)((double)f->info.bytes * (double)obsolete_bytes(f) /
 		                                  (double)disk_bytes(f));
+}
+
+/* --- totals ------------------------------------------------------------------------------------------------------- */
+
+static uint64_t live_item_bytes(const struct lsm *s)
+{
+	uint64_t live = 0;
+
+	for (const struct lsm_group *k = s->groups; k != NULL; k = k->hh.next) {
+		if (k->space == 0 || change_log_id_group(k->group) != 0)
+			continue;
+		live += k->meta.bytes + k->meta.rows * ROW_OVERHEAD_BYTES;
+		for (size_t i = 0; i < STORE_LOCALS_MAX; i++)
+			live += k->meta.local[i].bytes + k->meta.local[i].rows * ROW_OVERHEAD_BYTES;
+	}
+	return live;
+}
+
+/* Some changes lie among the runs of items, above all after a restart. */
+static uint64_t mixed_change_bytes(const struct lsm *s, uint64_t change_bytes)
+{
+	uint64_t apart = s->view->change_logs->tree.l0_bytes + memtable_bytes(s->change_log->rows);
+
+	for (size_t i = 0; i < s->view->nfrozen; i++)
+		apart += s->view->frozen[i]->change_log ? memtable_bytes(s->view->frozen[i]->rows) : 0;
+	return change_bytes - MIN(change_bytes, apart);
+}
+
+/*
+ * A busy store takes no samples.  But what its runs weigh beyond the live rows is obsolete, as far as L0 can have
+ * replaced it.
+ */
+struct lsm_purge_totals lsm_purge_totals(const struct lsm *s, uint64_t change_bytes)
+{
+	const struct overlap_tree *t = &s->view->items->tree;
+	uint64_t weight = t->l0_bytes + t->base_bytes, mixed = mixed_change_bytes(s, change_bytes);
+	uint64_t live = live_item_bytes(s) + mixed, items = 0;
+	struct lsm_purge_totals sum = { 0 };
+	double on_disk; /* bytes for each byte of weight */
+
+	for (size_t i = 0; i < lsm_view_count(s->view); i++) {
+		const struct lsm_run *f = lsm_view_run(s->view, i);
+
+		if (i >= t->n) {
+			sum.change_logs += disk_bytes(f);
+		} else {
+			items += disk_bytes(f);
+			sum.obsolete += MAX(obsolete_bytes(f), f->shape.file_bytes - purged_bytes(f));
+		}
+	}
+	on_disk = weight > 0 ? (double)items / (double)weight : 0;
+	sum.change_logs += (uint64_t)(on_disk * (double)MIN(mixed, weight));
+	if (!seeks_obsolete(s) && weight > live)
+		sum.obsolete = MAX(sum.obsolete, (uint64_t)(on_disk * (double)MIN(weight - live, t->l0_bytes)));
+	sum.obsolete += lsm_blob_totals(s).garbage;
+	return sum;
 }
 
 /* --- what comes next ---------------------------------------------------------------------------------------------- */

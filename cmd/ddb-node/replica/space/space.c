@@ -81,7 +81,8 @@ void space_report(const struct node *n, struct msg_process_state *out)
 		out->lacking_bytes = MAX(out->lacking_bytes, needs - MIN(needs, spare_of(n)));
 	}
 	out->change_log_bytes = n->change_log_bytes;
-	log_trim_report(n, out);
+	if (replica_disk_full(n))
+		log_trim_held(n, &out->lagging_log_bytes, &out->unarchived_bytes);
 }
 
 /* --- a leader ----------------------------------------------------------------------------------------------------- */

@@ -1,0 +1,231 @@
+/*
+ * ddb du: what fills the disks.  The command measures its own home, so it needs no process.  The nodes of other hosts
+ * measure theirs.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "admin/cluster_state.h"
+#include "base/endpoint.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "calls/locate.h"
+#include "calls/rpc_admin.h"
+#include "calls/rpc_fanout.h"
+#include "du/du_show.h"
+#include "grammar/command.h"
+#include "home/home_region.h"
+
+#define THIS_HOST "localhost" /* if no address names it */
+#define ANSWER_MS 2000
+#define STOPPED_MS 100 /* a node may run by itself in a cluster that counts as stopped */
+
+struct du_job {
+	char *home;
+	struct cluster cluster;
+	uint64_t timeout_ms;
+	bool json, incomplete;
+	const char *host; /* this one */
+	struct rpc *rpc;
+	struct rpc_fanout *ask; /* one for each node */
+	size_t answers;
+	struct buf own_home, out;
+	struct du_sum sum;
+};
+
+static char *host_of_node(const struct cluster *c, const struct cluster_node *node)
+{
+	struct endpoint at;
+
+	if (bytes_starts(bytes_str(node->addr), BYTES_LIT("unix:")) ||
+	    !endpoint_parse(node->addr + strlen("tls:"), &at))
+		return mem_str(THIS_HOST);
+	for (size_t i = 0; i < c->hosts_n; i++)
+		if (strcmp(c->hosts[i].addr, at.host) == 0)
+			return mem_str(c->hosts[i].name);
+	return mem_str(at.host);
+}
+
+/* An address does not tell, because one machine may have several homes. */
+static bool is_node_here(const char *home, const struct cluster_node *node)
+{
+	char *dir = mem_fmt("%s/node-%s", home, node->name);
+	bool here = access(dir, F_OK) == 0;
+
+	free(dir);
+	return here;
+}
+
+static void read_told(struct du_node *n, const struct rpc_fanout *a)
+{
+	n->answered = a->answered && a->answer_type == MSG_usage_told &&
+	              msg_get_usage_told(buf_view(&a->answer), &n->told, MSG_VERSION);
+}
+
+static void ask_nodes(struct du_job *j)
+{
+	struct du_sum *s = &j->sum;
+
+	j->ask = rpc_fanout_nodes(j->home, &j->cluster, MSG_usage_ask, &s->nodes);
+	s->node = mem_new((s->nodes + 1) * sizeof *s->node);
+	for (size_t i = 0; i < s->nodes; i++) {
+		const struct cluster_node *of = j->ask[i].node;
+		struct du_node *n = &s->node[i];
+
+		*n = (struct du_node){ .name = of->name,
+			               .host = host_of_node(&j->cluster, of),
+			               .here = is_node_here(j->home, of) };
+		if (n->here)
+			j->host = n->host;
+		msg_put_usage_ask(&j->ask[i].body, &(struct msg_usage_ask){ .walk = 0 }, MSG_VERSION);
+	}
+	rpc_fanout_all(j->home, &j->cluster, j->ask, s->nodes,
+	               locate_is_stopped(j->rpc, &j->cluster, j->home) ? STOPPED_MS : ANSWER_MS);
+	for (size_t i = 0; i < s->nodes; i++) {
+		read_told(&s->node[i], &j->ask[i]);
+		j->answers += j->ask[i].answered;
+	}
+}
+
+static bool is_to_walk(const struct du_node *n)
+{
+	return n->answered && !n->here;
+}
+
+/* A walk may take long, so only nodes that have just answered are waited for. */
+static void ask_other_hosts(struct du_job *j)
+{
+	struct rpc_fanout *again = NULL;
+	size_t n = 0;
+
+	for (size_t i = 0; i < j->sum.nodes; i++) {
+		struct rpc_fanout *a = &j->ask[i];
+
+		if (!is_to_walk(&j->sum.node[i]))
+			continue;
+		a->answered = false;
+		buf_clear(&a->answer);
+		buf_clear(&a->body);
+		msg_put_usage_ask(&a->body, &(struct msg_usage_ask){ .walk = 1 }, MSG_VERSION);
+		MEM_PUSH(again, n, *a);
+	}
+	if (n == 0)
+		return;
+	rpc_fanout_all(j->home, &j->cluster, again, n, (unsigned)j->timeout_ms);
+	for (size_t i = 0, k = 0; i < j->sum.nodes; i++) {
+		if (is_to_walk(&j->sum.node[i])) {
+			j->ask[i] = again[k++];
+			read_told(&j->sum.node[i], &j->ask[i]);
+		}
+	}
+	free(again);
+}
+
+static void add_home(struct du_job *j, const char *host, struct bytes measured)
+{
+	struct msg_usage_home m;
+
+	if (!msg_get_usage_home(measured, &m, MSG_VERSION))
+		return;
+	du_sum_home(&j->sum, host, m);
+	if (m.error.n > 0)
+		log_warn("%s:%.*s; what cannot be read counts as outside", host, BYTES_ARG(m.error));
+	j->incomplete |= m.error.n > 0;
+}
+
+static void add_homes(struct du_job *j)
+{
+	home_usage_measure(j->home, j->cluster.archive.url, &j->own_home);
+	add_home(j, j->host, buf_view(&j->own_home));
+	for (const struct du_node *n = j->sum.node; n < j->sum.node + j->sum.nodes; n++)
+		if (n->answered && !n->measured)
+			add_home(j, n->host, n->told.home);
+}
+
+static void say_silent_nodes(struct du_job *j)
+{
+	struct buf undivided = { 0 };
+
+	for (const struct du_node *n = j->sum.node; n < j->sum.node + j->sum.nodes; n++) {
+		if (!n->measured)
+			log_warn("node %s does not answer, or is of an earlier version: run `ddb du` on %s", n->name,
+			         n->host);
+		else if (!n->answered)
+			buf_fmt(&undivided, "%s%s", undivided.n > 0 ? ", " : "", n->name);
+		j->incomplete |= !n->measured;
+	}
+	if (undivided.n > 0)
+		log_info("no answer from node %.*s: whole stores count as tables, and whole segments as log",
+		         BYTES_ARG(undivided));
+	buf_fini(&undivided);
+}
+
+static void put_tables(struct du_job *j)
+{
+	const struct rpc_admin q = { .request = admin_report(), .answer_ms = j->timeout_ms, .only_if_running = true };
+	struct cluster_state state = { 0 };
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+
+	if (rpc_admin_call(j->rpc, &j->cluster, &q, &answer, &m) == RESULT_OK && cluster_state_parse(&state, m.body) &&
+	    (!m.more || cluster_state_add_tables(&state, j->rpc, &j->cluster)))
+		du_show_tables(buf_view(&state.json), j->json, &j->out);
+	else
+		log_info("no autoadmin is active, so the largest tables are not listed");
+	cluster_state_fini(&state);
+	buf_fini(&answer);
+}
+
+static int run_du(struct du_job *j)
+{
+	int code;
+
+	j->rpc = rpc_open(j->home, &j->cluster);
+	ask_nodes(j);
+	ask_other_hosts(j);
+	add_homes(j);
+	for (size_t i = 0; i < j->sum.disks; i++)
+		du_show_disk(&j->sum.disk[i], j->json, &j->out);
+	if (j->answers > 0)
+		put_tables(j);
+	rpc_close(j->rpc);
+	code = out_write(buf_view(&j->out));
+	say_silent_nodes(j);
+	return code == 0 && j->incomplete ? DDB_EXIT_INCOMPLETE : code;
+}
+
+int du_run(int argc, char **argv)
+{
+	struct du_job j = { .timeout_ms = 30000, .host = THIS_HOST };
+	struct home_opts where = { 0 };
+	const struct opt opts[] = {
+		OPT_MS(0, "timeout", "TIME", "how long other hosts may take to measure (30s)", &j.timeout_ms, 100,
+		       3600000),
+		OPT_FLAG('j', "json", "one JSON object a line", &j.json),
+		HOME_OPTS(where),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb du",
+		.opts = opts,
+	};
+	int code;
+
+	command_parse(&usage, argc, argv);
+	code = home_region_open(&where, &j.home, &j.cluster);
+	if (code == 0)
+		code = run_du(&j);
+	for (size_t i = 0; i < j.sum.nodes; i++)
+		free(j.sum.node[i].host);
+	rpc_fanout_free(j.ask, j.sum.nodes);
+	free(j.sum.node);
+	free(j.sum.disk);
+	buf_fini(&j.own_home);
+	buf_fini(&j.out);
+	cluster_fini(&j.cluster);
+	free(j.home);
+	return code;
+}
