@@ -37,8 +37,11 @@ busy() { # TABLE OPTION...
 	ddb create words --key k:S
 	run -0 busy words -n 2 --interval 2s
 	assert_equal "$(grep -cE '^[0-9T:-]+Z  [0-9.]+ requests/s, p99 [0-9.]+ ms, 0 throttled, 0 failed$' <<<"$output")" 2
-	assert_line --regexp '^TABLE +REQUESTS +MEAN +REFUSED +THROTTLED +FAILED$'
-	assert_line --regexp '^words +[0-9.]+ +[0-9.]+ ms +[0-9.]+ +0 +0$'
+	assert_line --regexp '^TABLE +REQUESTS +MEAN +REFUSED +THROTTLED +FAILED +RCU +WCU$'
+	assert_line --regexp '^words +[0-9.]+ +[0-9.]+ ms +[0-9.]+ +0 +0 +0 +[0-9.]+$'
+	assert_line --regexp '^OPERATION +REQUESTS +P50 +P99 +REFUSED +FAILED$'
+	assert_line --regexp '^PutItem +[0-9.]+ +[0-9.]+ ms +[0-9.]+ ms +[0-9.]+ +0$'
+	assert_line --regexp "^root/$AWS_ACCESS_KEY_ID +PutItem +words +[0-9.]+ +[0-9.]+ +-\$"
 	assert_line --regexp '^PARTITION OF +NUMBER +READS +WRITES +HEAT$'
 	assert_line --regexp '^NODE +ZONE +LEADS +REQUESTS +REFUSED +SYNC +BEHIND +FREE +CPU +PRESSURE$'
 	assert_line --regexp '^a +zone-a .* % +[0-9]+ %$'

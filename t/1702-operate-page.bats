@@ -2,9 +2,10 @@
 # What ddb-operate(7) tells its readers to type.
 load bash/helpers
 
-# The page's commands, a line each.  A test cannot wait for ten minutes, have port 8000, or be asked whether it is sure.
+# The page's commands, a line each.  A test cannot wait for ten minutes, have port 8000, press Ctrl-C, or be asked whether it is sure.
 commands() {
-	sed -n 's/^\$ //p' "$DDB_ROOT/man/ddb-operate.7" | sed 's/ --to-time "10 minutes ago"//; s/^ddb up -d$/ddb up -d --port 0/; s/^ddb drop .*/& --yes/'
+	sed -n 's/^\$ //p' "$DDB_ROOT/man/ddb-operate.7" | sed 's/ --to-time "10 minutes ago"//; s/^ddb up -d$/ddb up -d --port 0/; s/^ddb drop .*/& --yes/
+		s/^ddb trace/timeout --preserve-status 2 &/'
 }
 
 # bats test_tags=long

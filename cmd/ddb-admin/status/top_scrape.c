@@ -12,7 +12,7 @@
 #include "status/top.h"
 
 struct times { /* the latency histograms of a process, since it started */
-	struct metrics_parse_times sync, behind, answer;
+	struct metrics_parse_times sync, behind;
 };
 
 struct top_scraper {
@@ -75,12 +75,16 @@ static struct top_table *table_of(struct scrape *k, struct bytes name)
 
 static void read_table(struct scrape *k, const struct metrics_parse_sample *s, double gain)
 {
-	struct bytes status = metrics_parse_label(s, "status");
+	struct bytes status = metrics_parse_label(s, "status"), kind = metrics_parse_label(s, "kind");
 	struct top_table *t;
 
 	if (gain <= 0)
 		return;
 	t = table_of(k, metrics_parse_label(s, "table"));
+	if (kind.n > 0) {
+		*(bytes_is(kind, "write") ? &t->write_units : &t->read_units) += gain;
+		return;
+	}
 	if (status.n == 0) {
 		t->ms += gain * 1000; /* the total; counts_to_rates makes it a mean */
 		return;
@@ -90,6 +94,57 @@ static void read_table(struct scrape *k, const struct metrics_parse_sample *s, d
 	t->throttled += bytes_is(status, "throttled") ? gain : 0;
 	t->failed += bytes_is(status, "5xx") ? gain : 0;
 	k->out->throttled += bytes_is(status, "throttled") ? gain : 0;
+}
+
+static struct top_op *op_of(struct top *t, const struct metrics_parse_sample *s)
+{
+	struct bytes name = metrics_parse_label(s, "op");
+
+	for (size_t i = 0; i < t->ops; i++)
+		if (bytes_is(name, t->op[i].name))
+			return &t->op[i];
+	MEM_PUSH(t->op, t->ops, (struct top_op){ .name = mem_copy(name.p, name.n) });
+	return &t->op[t->ops - 1];
+}
+
+static void read_op(struct top *t, const struct metrics_parse_sample *s, double gain)
+{
+	struct bytes status = metrics_parse_label(s, "status");
+	struct top_op *op = op_of(t, s);
+
+	op->requests += gain;
+	op->refused += bytes_is(status, "4xx") ? gain : 0;
+	op->failed += bytes_is(status, "5xx") ? gain : 0;
+}
+
+static struct top_caller *caller_of(struct top *t, const struct msg_process_consumer *m)
+{
+	for (size_t i = 0; i < t->callers; i++) {
+		struct top_caller *c = &t->caller[i];
+
+		if (bytes_is(m->table, c->table) && bytes_is(m->caller, c->name) && bytes_is(m->op, c->op))
+			return c;
+	}
+	MEM_PUSH(t->caller, t->callers,
+	         (struct top_caller){ .name = mem_copy(m->caller.p, m->caller.n),
+	                              .op = mem_copy(m->op.p, m->op.n),
+	                              .table = mem_copy(m->table.p, m->table.n) });
+	return &t->caller[t->callers - 1];
+}
+
+static void read_callers(struct top *t, struct bytes consumers)
+{
+	struct msg_process_consumer m;
+	struct bytes one;
+
+	while (msg_list_next(&consumers, &one) && msg_get_process_consumer(one, &m, MSG_VERSION)) {
+		struct top_caller *c = caller_of(t, &m);
+
+		c->requests += (double)m.requests / 1000;
+		c->units += (double)m.units / 1000;
+		c->scanned += (double)m.scanned / 1000;
+		c->returned += (double)m.returned / 1000;
+	}
 }
 
 static struct top_link *link_of(struct top *t, const struct metrics_parse_sample *s)
@@ -134,13 +189,14 @@ static void read_scraped(struct scrape *k, struct bytes text)
 		if (k->node != NULL) {
 			read_node(k, &s, gain);
 		} else if (bytes_is(s.name, "ddb_table_requests_total") ||
+		           bytes_is(s.name, "ddb_table_consumed_units_total") ||
 		           bytes_is(s.name, "ddb_table_request_seconds_total")) {
 			read_table(k, &s, gain);
 		} else if (bytes_is(s.name, "ddb_request_seconds_bucket")) {
-			metrics_parse_times_add(&k->times->answer, &s);
+			s.value = gain;
+			metrics_parse_times_add(&op_of(k->out, &s)->times, &s);
 		} else if (bytes_is(s.name, "ddb_requests_total")) {
-			k->out->requests += gain;
-			k->out->failed += bytes_is(metrics_parse_label(&s, "status"), "5xx") ? gain : 0;
+			read_op(k->out, &s, gain);
 		} else if (bytes_is(s.name, "ddb_replication_lag_seconds")) {
 			link_of(k->out, &s)->lag_ms = s.value * 1000;
 		} else if (bytes_is(s.name, "ddb_replication_failing")) {
@@ -178,6 +234,7 @@ static void ask_processes(struct scrape *k, unsigned wait_ms)
 	size_t n, admins = l->cluster->autoadmin.n;
 	struct rpc_fanout *asks = rpc_fanout_everyone(l->home, l->cluster, MSG_metrics, &n);
 	struct msg_metrics_text m;
+	struct msg_process_state state;
 	struct msg_admin_done events;
 
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
@@ -206,8 +263,12 @@ static void ask_processes(struct scrape *k, unsigned wait_ms)
 		k->times = &l->now[i];
 		k->node = node_of(t, asks[i].name);
 		read_scraped(k, m.text);
+		rpc_fanout_state(&asks[i], &state);
+		read_callers(t, state.consumers);
 		if (k->node != NULL) {
 			k->node->up = true;
+			k->node->disk_low = state.disk_low.n > 0 || state.disk_full != 0;
+			k->node->sync_median_ms = metrics_parse_times_at(&l->now[i].sync, &l->before[i].sync, 0.5);
 			k->node->sync_ms = metrics_parse_times_at(&l->now[i].sync, &l->before[i].sync, 0.99);
 			k->node->behind_ms = metrics_parse_times_at(&l->now[i].behind, &l->before[i].behind, 0.99);
 		}
@@ -217,17 +278,40 @@ static void ask_processes(struct scrape *k, unsigned wait_ms)
 	rpc_fanout_free(asks, n + admins);
 }
 
-/* The p99 latency over all routers. */
-static double routers_p99_ms(const struct top_scraper *l)
+static int by_op_requests(const void *a, const void *b)
 {
-	struct metrics_parse_times now = { 0 }, before = { 0 };
+	double x = ((const struct top_op *)a)->requests, y = ((const struct top_op *)b)->requests;
 
-	for (size_t i = 0; i < l->processes; i++)
-		for (size_t s = 0; s < METRICS_PARSE_STEPS; s++) {
-			now.step[s] += l->now[i].answer.step[s];
-			before.step[s] += l->before[i].answer.step[s];
-		}
-	return metrics_parse_times_at(&now, &before, 0.99);
+	return (x < y) - (x > y);
+}
+
+/* Makes rates of the operations' counts, adds them up for the cluster, and drops the idle operations. */
+static void sum_ops(struct top *t, double by)
+{
+	struct metrics_parse_times all = { 0 };
+
+	for (size_t i = 0; i < t->ops; i++) {
+		struct top_op *op = &t->op[i];
+
+		op->requests *= by;
+		op->refused *= by;
+		op->failed *= by;
+		t->requests += op->requests;
+		t->failed += op->failed;
+		metrics_parse_times_between(&all, NULL, &op->times);
+	}
+	t->ms = metrics_parse_times_at(&all, NULL, 0.99);
+	if (t->ops > 0)
+		qsort(t->op, t->ops, sizeof *t->op, by_op_requests);
+	while (t->ops > 0 && t->op[t->ops - 1].requests == 0)
+		free(t->op[--t->ops].name);
+}
+
+static int by_caller_units(const void *a, const void *b)
+{
+	double x = ((const struct top_caller *)a)->units, y = ((const struct top_caller *)b)->units;
+
+	return (x < y) - (x > y);
 }
 
 static int by_requests(const void *a, const void *b)
@@ -263,10 +347,8 @@ static void counts_to_rates(struct scrape *k)
 	struct top *t = k->out;
 	double by = k->seconds > 0 ? 1 / k->seconds : 0;
 
-	t->requests *= by;
 	t->throttled *= by;
-	t->failed *= by;
-	t->ms = k->seconds > 0 ? routers_p99_ms(k->l) : 0;
+	sum_ops(t, by);
 	for (struct top_node *n = t->node; n < t->node + t->nodes; n++) {
 		n->requests *= by;
 		n->refused *= by;
@@ -278,6 +360,8 @@ static void counts_to_rates(struct scrape *k)
 		x->refused *= by;
 		x->throttled *= by;
 		x->failed *= by;
+		x->read_units *= by;
+		x->write_units *= by;
 	}
 	qsort(t->node, t->nodes, sizeof *t->node, by_node_requests);
 	if (t->tables > 0)
@@ -286,7 +370,7 @@ static void counts_to_rates(struct scrape *k)
 
 /* --- partitions of the busiest tables */
 
-static void ask_parts(struct scrape *k, const struct top_table *x, unsigned wait_ms)
+static void ask_parts(struct scrape *k, struct top_table *x, unsigned wait_ms)
 {
 	struct top *t = k->out;
 	struct location location = { 0 };
@@ -301,6 +385,10 @@ static void ask_parts(struct scrape *k, const struct top_table *x, unsigned wait
 			                                 .group = s.group[i].group,
 			                                 .reads = (double)s.group[i].reads / 1000,
 			                                 .writes = (double)s.group[i].writes / 1000 };
+	if (s.keys > 0 && s.all > 0) {
+		x->hot_requests = (double)hot_keys_requests(&s.key[0]) / 1000;
+		x->hot_share = (double)hot_keys_requests(&s.key[0]) / (double)s.all;
+	}
 	hot_keys_fini(&s);
 	locate_fini(&location);
 }
@@ -387,6 +475,8 @@ void top_scrape(struct top_scraper *l, unsigned wait_ms, struct top *out)
 	ask_pressure(&k, wait_ms);
 	if (out->parts > 0)
 		qsort(out->part, out->parts, sizeof *out->part, by_part_requests);
+	if (out->callers > 0)
+		qsort(out->caller, out->callers, sizeof *out->caller, by_caller_units);
 	if (out->links > 0)
 		qsort(out->link, out->links, sizeof *out->link, by_lag);
 }
@@ -403,6 +493,15 @@ void top_fini(struct top *t)
 		free(t->link[i].table);
 		free(t->link[i].from);
 	}
+	for (size_t i = 0; i < t->ops; i++)
+		free(t->op[i].name);
+	for (size_t i = 0; i < t->callers; i++) {
+		free(t->caller[i].name);
+		free(t->caller[i].op);
+		free(t->caller[i].table);
+	}
+	free(t->op);
+	free(t->caller);
 	free(t->link);
 	free(t->node);
 	free(t->table);

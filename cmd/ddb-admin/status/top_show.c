@@ -1,11 +1,14 @@
 #include <stdint.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "cli/report.h"
 #include "status/events.h"
 #include "status/top.h"
+
+#define CALLER_COLUMNS 25 /* enough for root and the id of its key */
 
 /* --- rows */
 
@@ -75,7 +78,52 @@ static void put_tables(const struct top *t, size_t most, bool json, struct buf *
 		           { "table", .text = x->name, .cut = true, .colour = x->failed > 0 ? "red" : NULL },
 		           per_second(&r, "requests", x->requests), real(&r, "mean_ms", "MEAN", x->ms, ms(x->ms)),
 		           per_second(&r, "refused", x->refused), per_second(&r, "throttled", x->throttled),
+		           per_second(&r, "failed", x->failed),
+		           real(&r, "read_units", "RCU", x->read_units, rate_text(x->read_units)),
+		           real(&r, "write_units", "WCU", x->write_units, rate_text(x->write_units)));
+	}
+	report_end_in(&r, out);
+}
+
+static void put_ops(const struct top *t, size_t most, bool json, struct buf *out)
+{
+	struct report r;
+
+	report_begin(&r, json);
+	for (size_t i = 0; i < t->ops && i < most; i++) {
+		const struct top_op *x = &t->op[i];
+		double p50 = metrics_parse_times_at(&x->times, NULL, 0.5),
+		       p99 = metrics_parse_times_at(&x->times, NULL, 0.99);
+
+		REPORT_ROW(&r, TIME_AND_KIND(t, "operation"),
+		           { "operation", .text = x->name, .cut = true, .colour = x->failed > 0 ? "red" : NULL },
+		           per_second(&r, "requests", x->requests), real(&r, "p50_ms", "P50", p50, ms(p50)),
+		           real(&r, "p99_ms", "P99", p99, ms(p99)), per_second(&r, "refused", x->refused),
 		           per_second(&r, "failed", x->failed));
+	}
+	report_end_in(&r, out);
+}
+
+static void put_callers(const struct top *t, size_t most, bool json, struct buf *out)
+{
+	struct report r;
+
+	report_begin(&r, json);
+	for (size_t i = 0; i < t->callers && i < most; i++) {
+		const struct top_caller *x = &t->caller[i];
+
+		REPORT_ROW(&r, TIME_AND_KIND(t, "caller"),
+		           { "caller", .text = x->name, .shown = report_fmt(&r, "%.*s", CALLER_COLUMNS, x->name),
+		             .colour = top_is_wasteful(x) ? "yellow" : NULL },
+		           { "operation", .text = x->op }, { "table", .text = x->table, .cut = true },
+		           per_second(&r, "requests", x->requests), per_second(&r, "units", x->units),
+		           { .title = "RETURNED",
+		             .form = REPORT_REAL,
+		             .shown = x->scanned > 0 ? report_fmt(&r, "%.1f %%", 100 * x->returned / x->scanned)
+		                                     : "-" },
+		           json_only(per_second(&r, "scanned", x->scanned)),
+		           json_only(per_second(&r, "returned", x->returned)),
+		           { "wasteful", REPORT_BOOL, .number = top_is_wasteful(x), .hidden = true });
 	}
 	report_end_in(&r, out);
 }
@@ -102,7 +150,10 @@ static void add_node(struct report *r, const struct top *t, const struct top_nod
 	enum { LEADS = 5 }; /* the first value that only a node that is up has */
 	struct report_value v[] = {
 		TIME_AND_KIND(t, "node"),
-		{ "node", .text = x->name, .cut = true, .colour = x->up ? NULL : "red" },
+		{ "node", .text = x->name, .cut = true,
+		  .colour = !x->up                 ? "red"
+		            : top_has_slow_disk(x) ? "yellow"
+		                                   : NULL },
 		{ "zone", .text = x->zone },
 		{ "up", REPORT_BOOL, .number = x->up, .hidden = true },
 		[LEADS] = { "leads", REPORT_NUMBER, .number = (uint64_t)x->leads },
@@ -116,6 +167,7 @@ static void add_node(struct report *r, const struct top *t, const struct top_nod
 		percent_cell(r, "pressure", x->pressure, x->measured),
 		json_only(percent_cell(r, "loop", x->loop, x->measured)),
 		json_only(percent_cell(r, "syncs", x->syncs, x->measured)),
+		{ "slow_disk", REPORT_BOOL, .number = top_has_slow_disk(x), .hidden = true },
 	};
 
 	for (size_t i = LEADS; !x->up && i < ARRAY_LEN(v); i++) {
@@ -152,6 +204,10 @@ static void put_links(const struct top *t, size_t most, bool json, struct buf *o
 	report_end_in(&r, out);
 }
 
+static void (*const put_list[])(const struct top *t, size_t most, bool json, struct buf *out) = {
+	put_tables, put_parts, put_nodes, put_links, put_ops, put_callers,
+};
+
 void top_show_json(const struct top *t, struct buf *out)
 {
 	struct report r;
@@ -161,10 +217,8 @@ void top_show_json(const struct top *t, struct buf *out)
 	           real(&r, "p99_ms", NULL, t->ms, NULL), per_second(&r, "throttled", t->throttled),
 	           per_second(&r, "failed", t->failed));
 	report_end_in(&r, out);
-	put_tables(t, SIZE_MAX, true, out);
-	put_parts(t, SIZE_MAX, true, out);
-	put_nodes(t, SIZE_MAX, true, out);
-	put_links(t, SIZE_MAX, true, out);
+	for (size_t i = 0; i < ARRAY_LEN(put_list); i++)
+		put_list[i](t, SIZE_MAX, true, out);
 }
 
 /* --- the screen */
@@ -204,6 +258,7 @@ static void put_head(const struct top *t, struct buf *out)
 	        throttled, failed);
 	if (t->away.n > 0)
 		buf_fmt(out, "no answer from%.*s\n", BYTES_ARG(t->away));
+	top_findings(t, out);
 	buf_fini(&when);
 	free(requests);
 	free(throttled);
@@ -242,25 +297,26 @@ static void share_lines(size_t room, const size_t *wanted, size_t *given, size_t
 		}
 }
 
+/* The events get only the lines that the lists leave. */
 void top_show_text(const struct top *t, size_t lines, struct buf *out)
 {
-	size_t events = count_lines(buf_view(&t->events));
-	size_t wanted[] = { t->tables, t->parts, t->nodes, t->links, events },
-	       given[] = { t->tables, t->parts, t->nodes, t->links, events };
-	size_t taken = 1 + (t->away.n > 0) + 2 * ((t->tables > 0) + (t->parts > 0) + (t->nodes > 0) + (t->links > 0)) +
-	               (events > 0);
+	enum { LISTS = ARRAY_LEN(put_list) };
+	size_t wanted[LISTS] = { t->tables, t->parts, t->nodes, t->links, t->ops, MIN(t->callers, TOP_CALLERS) };
+	size_t given[LISTS], events = count_lines(buf_view(&t->events)), taken, shown;
 
-	if (lines > 0)
-		share_lines(lines > taken ? lines - taken : 0, wanted, given, ARRAY_LEN(given));
+	if (lines == 0)
+		lines = SIZE_MAX;
 	put_head(t, out);
-	buf_str(out, given[0] > 0 ? "\n" : "");
-	put_tables(t, given[0], false, out);
-	buf_str(out, given[1] > 0 ? "\n" : "");
-	put_parts(t, given[1], false, out);
-	buf_str(out, given[2] > 0 ? "\n" : "");
-	put_nodes(t, given[2], false, out);
-	buf_str(out, given[3] > 0 ? "\n" : "");
-	put_links(t, given[3], false, out);
-	buf_str(out, given[4] > 0 ? "\n" : "");
-	put_events(t, events - given[4], out);
+	taken = count_lines(buf_view(out));
+	for (size_t i = 0; i < LISTS; i++)
+		taken += wanted[i] > 0 ? 2 : 0;
+	share_lines(lines - MIN(lines, taken), wanted, given, LISTS);
+	for (size_t i = 0; i < LISTS; i++) {
+		buf_str(out, given[i] > 0 ? "\n" : "");
+		put_list[i](t, given[i], false, out);
+	}
+	taken = count_lines(buf_view(out)) + 1;
+	shown = MIN(events, lines - MIN(lines, taken));
+	buf_str(out, shown > 0 ? "\n" : "");
+	put_events(t, events - shown, out);
 }
