@@ -45,8 +45,11 @@ static uint64_t mix_word(uint64_t hash, uint64_t word)
 static uint64_t hash_consumer(const struct consumers_key *k)
 {
 	uint64_t hash = mix_word(mix_word(mix_word(0, k->table), (uintptr_t)k->op), (uintptr_t)k->prefix);
+	size_t n = k->caller.n < CONSUMERS_CALLER_MAX ? k->caller.n : CONSUMERS_CALLER_MAX, i = 0;
 
-	for (size_t i = 0; i < k->caller.n && i < CONSUMERS_CALLER_MAX; i++)
+	for (; i + 8 <= n; i += 8)
+		hash = mix_word(hash, load_u64(k->caller.p + i));
+	for (; i < n; i++)
 		hash = mix_word(hash, k->caller.p[i]);
 	return hash | (uint64_t)1 << 63;
 }
