@@ -63,7 +63,7 @@ struct top {                                    /* of one moment; each list begi
 	struct top_node *node;
 	struct top_table *table; /* those with requests */
 	struct top_op *op;
-	struct top_caller *caller; /* by units */
+	struct top_caller *caller; /* the wasteful ones first, then by units */
 	struct top_part *part;
 	struct top_link *link; /* begins with the one that lags most */
 	size_t nodes, tables, ops, callers, parts, links;

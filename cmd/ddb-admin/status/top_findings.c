@@ -4,7 +4,8 @@
  */
 #include "status/top.h"
 
-#define SLOW_SYNC_MS 20
+#include "checks/checks.h"
+
 #define WASTEFUL_ITEMS 100  /* read in a second */
 #define WASTEFUL_SHARE 0.1  /* of them returned */
 #define HOT_KEY_REQUESTS 50 /* a second */
@@ -18,7 +19,7 @@ bool top_is_wasteful(const struct top_caller *c)
 /* The median, because any disk has a slow sync now and then. */
 bool top_has_slow_disk(const struct top_node *n)
 {
-	return n->sync_median_ms >= SLOW_SYNC_MS;
+	return n->sync_median_ms * 1000 > CHECKS_SYNC_US_MAX;
 }
 
 static void put_disk_findings(const struct top *t, struct buf *out)

@@ -268,7 +268,7 @@ static void ask_processes(struct scrape *k, unsigned wait_ms)
 		if (k->node != NULL) {
 			k->node->up = true;
 			k->node->disk_low = state.disk_low.n > 0 || state.disk_full != 0;
-			k->node->sync_median_ms = metrics_parse_times_at(&l->now[i].sync, &l->before[i].sync, 0.5);
+			k->node->sync_median_ms = (double)state.sync_us / 1000;
 			k->node->sync_ms = metrics_parse_times_at(&l->now[i].sync, &l->before[i].sync, 0.99);
 			k->node->behind_ms = metrics_parse_times_at(&l->now[i].behind, &l->before[i].behind, 0.99);
 		}
@@ -307,10 +307,13 @@ static void sum_ops(struct top *t, double by)
 		free(t->op[--t->ops].name);
 }
 
+/* Wasteful callers come first, so that a small window has them. */
 static int by_caller_units(const void *a, const void *b)
 {
 	double x = ((const struct top_caller *)a)->units, y = ((const struct top_caller *)b)->units;
 
+	if (top_is_wasteful(a) != top_is_wasteful(b))
+		return top_is_wasteful(a) ? -1 : 1;
 	return (x < y) - (x > y);
 }
 
