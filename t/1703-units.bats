@@ -92,6 +92,16 @@ seconds_of() { # FILE MACRO
 	wait_for ddb backup --list
 }
 
+@test "systemd: the scrub's unit takes the time of a pass from the setting" {
+	local script
+	cluster_start --replicas 1
+	script=$(grep -m 1 -A 1 ^ExecStart= "$DDB_ROOT/contrib/systemd/ddb-scrub.service" | sed 's/ExecStart=//; s/\$\$/$/g; s,/usr/local/bin/,,; s/exec/echo/')
+	ddb config set scrub 30d
+	assert_regex "$(eval "$script")" ' --target-interval 30d '
+	ddb config set scrub 0
+	assert_regex "$(eval "$script")" ' --target-interval 7d '
+}
+
 # Plays systemd's end of NOTIFY_SOCKET.  Each message becomes "PID TEXT" in $TEMP/notify.log.
 listen_to_service() {
 	temp_dir

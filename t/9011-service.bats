@@ -81,6 +81,25 @@ drop_in() { # UNIT
 	wait_for unit_has a ddb-canary ActiveState ^active
 }
 
+@test "service: it serves without the archive's mount, names the agent meanwhile, and follows a new address" {
+	at a ddb init --service --addr 10.77.0.1 --zone a
+	at a install -d -o ddb /srv/disk
+	at a mount --bind /srv/disk /mnt
+	at a install -d -o ddb /mnt/backups
+	ddb_at a config set archive dir:/mnt/backups/ddb
+	box halt a
+	box boot a --no-address
+	at a ip address add 10.77.0.9/24 dev eth0
+	wait_for unit_has a ddb StatusText 'stop the service, and run `ddb address'
+	at a systemctl stop ddb
+	run -0 ddb_at a address 10.77.0.9
+	assert_line '`systemctl start ddb` starts this host.'
+	at a systemctl start ddb
+	wait_for unit_has a ddb StatusText '^serving .*; restarting archive;'
+	at a mount --bind /srv/disk /mnt
+	wait_for unit_has a ddb StatusText '^serving [^;]*; version'
+}
+
 @test "service: it makes no cluster beneath a mount that has failed" {
 	at a sh -ec 'echo "/srv/disk /var/lib/ddb ext4 nofail" >/etc/fstab; systemctl daemon-reload'
 	run -1 at a systemctl start ddb
@@ -103,6 +122,7 @@ drop_in() { # UNIT
 	pid=$(unit_property a ddb MainPID)
 	"$DDB_ROOT/t/boxes/packages" --next "$BOXES/shared/next"
 	at a sh -ec 'dpkg -i /shared/next/*.deb; update-alternatives --set ddb /usr/lib/ddb/9.*'
+	unit_has a ddb NeedDaemonReload no
 	ddb_at a deploy --watch 0
 	wait_for unit_has a ddb StatusText '^serving .*version 9\.'
 	unit_has a ddb MainPID "^$pid$"
@@ -168,6 +188,7 @@ drop_in() { # UNIT
 	at a sh -ec 'mkdir -p /srv/disk/lost+found; chmod 700 /srv/disk/*; mount --bind /srv/disk /var/lib/ddb'
 	run -0 --separate-stderr at a "${init[@]}" --encryption-key /etc/ddb/host.key
 	assert_equal "${#lines[@]}" 1
+	assert_regex "$stderr" 'ddb join TOKEN --service --zone'
 	assert_equal "$(at a stat -c %U:%a /etc/ddb{,/host.key} | xargs)" 'root:755 ddb:600'
 	assert_equal "$(at a find /var/lib/ddb ! -user ddb)" /var/lib/ddb/lost+found
 	wait_for unit_has a ddb StatusText '^serving http://localhost:8100'

@@ -5,13 +5,13 @@ load bash/helpers
 load bash/boxes
 
 setup() {
-	local token host
+	local token
 	boxes_start a b c
 	boxes_install a b c
 	token=$(at a ddb init --service --addr 10.77.0.1 --zone a)
-	for host in b c; do
-		at $host ddb join "$token" --service --zone $host
-	done
+	at b ddb join "$token" --service --zone b &
+	at c ddb join "$token" --service --zone c
+	wait $!
 	ddb_at a config set archive dir:/shared/archive
 	ddb_at a create notes --key id
 	ddb_at a recovery notes on
@@ -54,10 +54,13 @@ doers_of() { # UNIT HOST...
 		assert_equal "$job: $(doers_of "$job" a b c)" "$job: a"
 	done
 	box halt a
-	wait_for ddb_at b timer--helper
-	assert_equal "$(doers_of ddb-archive-drill b c)" b
-	at c rm /var/lib/ddb/shared-timers
-	assert_equal "$(doers_of ddb-archive-drill c)" c
+	has_moved() { ddb_at b timer--helper || ddb_at c timer--helper; }
+	wait_for has_moved
+	assert_regex "$(doers_of ddb-archive-drill b c)" '^[bc]$'
+	for host in b c; do
+		at $host rm /var/lib/ddb/shared-timers
+	done
+	assert_equal "$(doers_of ddb-archive-verify b c | xargs)" 'b c'
 }
 
 @test "units by process: they obey the settings, archive, and wait for a late address" {

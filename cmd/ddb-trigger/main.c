@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "os/notify.h"
 #include "os/reaper.h"
 #include "serve.h"
 
@@ -107,6 +108,7 @@ int main(int argc, char **argv)
 
 	log_open("ddb-trigger");
 	reaper_start(argv);
+	notify_open();
 	i = daemon_parse(&d, SETTING_BY_OTHER, &usage, argc, argv);
 	daemon_limit_log(&d);
 	read_source(argv[i]);

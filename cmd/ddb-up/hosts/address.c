@@ -283,7 +283,9 @@ static int report(const struct job *j, bool starts)
 	for (const struct join_move *x = j->wanted.v; x < j->wanted.v + j->wanted.n; x++)
 		if (join_list_host_of(bytes_str(x->to), &at))
 			buf_fmt(&out, "Host %s is at %s, port %d.\n", x->name, at.host, at.port);
-	if (starts)
+	if (starts && up_service_has_home(j->home))
+		buf_str(&out, "`systemctl start ddb` starts this host.\n");
+	else if (starts)
 		buf_fmt(&out, "`%s up -d%s` starts this host.\n", me, option);
 	code = out_finish(&out);
 	free(option);

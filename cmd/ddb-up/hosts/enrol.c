@@ -46,7 +46,8 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 	buf_fmt(out, "The %s is ", e->token.pinned ? "token below" : "shared secret");
 	token_describe(&e->token, e->limits, out);
 	me = home_program();
-	buf_fmt(out, ".  On each: %s join %s --zone ZONE\n", me, e->token.pinned ? "TOKEN" : "--via HOST");
+	buf_fmt(out, ".  On each: %s join %s%s --zone ZONE%s\n", me, e->token.pinned ? "TOKEN" : "--via HOST",
+	        u->for_service ? " --service" : "", u->encryption.source.keys.n > 0 ? " --encryption-key FILE" : "");
 	free(me);
 }
 

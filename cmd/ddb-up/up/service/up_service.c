@@ -18,6 +18,11 @@ bool up_service_has_manager(void)
 	return file_exists("/run/systemd", "system"); /* as sd_booted(3) */
 }
 
+bool up_service_has_home(const char *home)
+{
+	return up_service_has_manager() && file_is_same(home, HOME_INSTALLED);
+}
+
 bool up_service_is(pid_t pid)
 {
 	int fd = proc_open(pid, "cgroup");
@@ -55,7 +60,7 @@ void up_service_describe(const struct up *u, struct buf *out)
 		buf_fmt(out, "  stop it  %s down%s\n", me, option);
 	else if (!notify_is_on())
 		buf_str(out, "  stop it  ^C\n");
-	if (!u->for_service && !notify_is_on() && up_service_has_manager() && file_is_same(u->home, HOME_INSTALLED))
+	if (!u->for_service && !notify_is_on() && up_service_has_home(u->home))
 		buf_str(out,
 		        "  service  `systemctl enable --now ddb` takes this home over, with its stored settings\n");
 	free(option);
