@@ -293,7 +293,10 @@ static int run_hot(struct hot_job *j)
 	if (j->json)
 		return out_write(buf_view(&j->out));
 	if (j->groups == 0) {
-		log_info("%s: no recent requests", j->named != NULL ? j->named : "all tables");
+		if (j->named != NULL)
+			log_info("%s: no recent requests", j->named);
+		else
+			log_info("no recent requests; if routers are of an earlier version, name a table");
 		return 0;
 	}
 	for (size_t i = 0; i < j->groups; i++)

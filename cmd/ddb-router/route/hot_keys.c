@@ -7,6 +7,7 @@
 
 #define HALVES_MAX 20 /* after this many halvings nothing is left */
 #define COLD 0.01     /* a count below this is dropped */
+#define CANDIDATES 4  /* of which the coldest table gives way to a new one */
 
 struct counts {
 	double reads, writes;
@@ -30,6 +31,7 @@ struct hot_table {
 	UT_hash_handle hh;
 	uint64_t id;
 	uint64_t from_ms; /* when its counts were last halved */
+	double requests;
 	struct hot_key *keys;
 	struct hot_group *groups;
 };
@@ -105,6 +107,7 @@ static void decay(struct hot_table *t, uint64_t now_ms)
 
 	if (halves == 0)
 		return;
+	t->requests *= by;
 	t->from_ms += halves * HOT_KEYS_HALF_MS;
 	HASH_ITER(hh, t->keys, k, next_key) {
 		k->left *= by;
@@ -121,9 +124,26 @@ static void decay(struct hot_table *t, uint64_t now_ms)
 
 /* --- counting */
 
+/* The tables take turns as candidates: each one that is looked at goes to the end of the list. */
+static void drop_cold_table(struct hot_keys *h, uint64_t now_ms)
+{
+	struct hot_table *coldest = h->tables;
+
+	for (unsigned i = 0; i < CANDIDATES; i++) {
+		struct hot_table *t = h->tables;
+
+		decay(t, now_ms);
+		if (t->requests < coldest->requests)
+			coldest = t;
+		HASH_DEL(h->tables, t);
+		HASH_ADD(hh, h->tables, id, sizeof t->id, t);
+	}
+	drop_table(h, coldest);
+}
+
 static struct hot_table *table_of(struct hot_keys *h, uint64_t id, uint64_t now_ms)
 {
-	struct hot_table *t, *next;
+	struct hot_table *t;
 
 	HASH_FIND(hh, h->tables, &id, sizeof id, t);
 	if (t != NULL) {
@@ -131,13 +151,7 @@ static struct hot_table *table_of(struct hot_keys *h, uint64_t id, uint64_t now_
 		return t;
 	}
 	if (HASH_COUNT(h->tables) >= HOT_KEYS_TABLES)
-		HASH_ITER(hh, h->tables, t, next) {
-			decay(t, now_ms);
-			if (t->groups == NULL)
-				drop_table(h, t);
-		}
-	if (HASH_COUNT(h->tables) >= HOT_KEYS_TABLES)
-		return NULL;
+		drop_cold_table(h, now_ms);
 	t = mem_new(sizeof *t);
 	t->id = id;
 	t->from_ms = now_ms;
@@ -201,6 +215,7 @@ void hot_keys_add(struct hot_keys *h, uint64_t table, uint64_t group, struct byt
 
 	if (t == NULL)
 		return;
+	t->requests++;
 	count_request(group_of(t, group), write);
 	k = key.n > 0 ? key_of(t, key) : NULL;
 	if (k == NULL)

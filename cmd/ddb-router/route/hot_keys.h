@@ -13,7 +13,7 @@
 #include "proto/msg.h"
 
 #define HOT_KEYS_KEYS 128    /* of a table */
-#define HOT_KEYS_TABLES 1024 /* while this many tables are in use, others are not counted */
+#define HOT_KEYS_TABLES 1024 /* a further table takes the place of a cold one */
 #define HOT_KEYS_HALF_MS 5000
 
 struct hot_keys;

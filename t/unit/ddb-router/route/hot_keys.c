@@ -79,21 +79,24 @@ TEST(ranges_count_for_partitions_only)
 	hot_keys_free(h);
 }
 
-TEST(tables_in_use_keep_their_counters)
+TEST(a_hot_table_gets_and_keeps_counters_among_thousands)
 {
 	struct hot_keys *h = hot_keys_new();
+	struct msg_hot_table m;
+	size_t counted = 0;
 
-	for (uint64_t t = 1; t <= HOT_KEYS_TABLES + 10; t++)
+	for (uint64_t t = 2; t <= 6000; t++) {
 		hot_keys_add(h, t, 10, BYTES_LIT("k"), true, now_ms);
-	CHECK(rate(h, "k", 0).writes > 0);
-	now_ms += 20 * HOT_KEYS_HALF_MS;
-	hot_keys_add(h, HOT_KEYS_TABLES + 11, 10, BYTES_LIT("k"), true, now_ms);      /* takes the place of one that nobody uses */
-	CHECK_INT(rate(h, "k", 0).writes, 0);
-	hot_keys_add(h, 1, 10, BYTES_LIT("k"), true, now_ms);
-	CHECK(rate(h, "k", 0).writes > 0);
+		for (unsigned i = 0; t == 3000 && i < 50; i++)
+			hot_keys_add(h, 1, 10, BYTES_LIT("k"), true, now_ms);
+	}
+	CHECK(hot_keys_peak(h, 1, now_ms, &m) && m.key == 50 * 1000000 / HOT_KEYS_HALF_MS);
+	for (uint64_t t = 1; t <= 6000; t++)
+		counted += hot_keys_peak(h, t, now_ms, &m);
+	CHECK_INT(counted, HOT_KEYS_TABLES);
 	hot_keys_add(NULL, 1, 10, BYTES_LIT("k"), true, now_ms);
 	hot_keys_free(h);
 }
 
 CHECK_MAIN(X(finds_a_hot_key_among_many) X(forgets_what_has_cooled_down) X(ranges_count_for_partitions_only)
-X(tables_in_use_keep_their_counters))
+X(a_hot_table_gets_and_keeps_counters_among_thousands))
