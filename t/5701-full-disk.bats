@@ -73,7 +73,8 @@ warn_and_recover() {
 	refute has_note '.*disk space'
 	leave 45
 	wait_for has_note 'node-a is low on disk space: 4. MB are left for .*/node-a/store'
-	wait_for has_note 'archive is low on disk space'
+	wait_for has_note 'archive is low on disk space.*; see .ddb du'
+	ddb doctor | grep -E '^fail +space +node-a is low'
 	ddb status -q
 	ddb status --json | jq -e '.processes[] | select(.name == "node-a") | (.disk_low | endswith("store")) and .disk_free_bytes > 4e7'
 	[ "$(ddb metrics | grep -cE '^ddb_(node|archive)_disk_low.* 1$')" = 2 ]

@@ -11,7 +11,7 @@
 #define LAG_S_MAX 300
 #define JOB_AGE_S_MAX (8 * 86400) /* the rarest timer is weekly */
 #define SET_BUCKET "ddb config set archive s3://BUCKET/ddb"
-#define START_AGENT "`ddb up` starts one beside each router, and without it run `ddb-archive agent`"
+#define START_AGENT "run `ddb-archive agent` beside each router, as `ddb up` and ddb-archive.service do"
 
 /* The agent of a lone host is among its processes, and is missed there. */
 void checks_agents(struct status *s)
