@@ -73,11 +73,11 @@ assert_fits() {
 	wait_for is_slow
 	run -0 on_terminal a status
 	assert_fits
-	assert_line --partial 'warning: host c: the disk of node-c is slow'
+	assert_line --partial 'warning: the disk of node-c is slow'
 	assert_output --partial '`ddb top'
 	run -1 on_terminal b doctor
 	assert_fits
-	assert_line --regexp '^fail +sync +host c: '
+	assert_line --regexp '^fail +sync +the disk of node-c '
 
 	at c down
 	run -1 on_terminal a status

@@ -171,7 +171,7 @@ void checks_sync(struct status *s)
 	}
 	for (const struct status_host *h = s->hosts; h < s->hosts + s->hosts_n; h++) {
 		if (h->sync_us > CHECKS_SYNC_US_MAX)
-			checks_add(s, ABOUT(SYNC, CHECKS_WARNING, h, checks_command(s, h, "ddb top")),
+			checks_add(s, ABOUT(SYNC, CHECKS_WARNING, .command = checks_command(s, NULL, "ddb top")),
 			           "the disk of %s is slow: a sync takes %s, and writes wait for it; take other load "
 			           "off that disk, or replace it",
 			           h->slowest, figure_us(h->sync_us).text);
