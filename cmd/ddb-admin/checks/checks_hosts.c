@@ -15,7 +15,6 @@
 #define MEMORY_BYTES_MIN (900u << 20) /* what the kernel leaves of 1 GB */
 #define USER_KEY "~/ddb-host.key"
 #define SERVICE_KEY "/etc/ddb/host.key"
-#define HELM "helm upgrade RELEASE CHART --reuse-values --set "
 
 /* If not, the point is unknown. */
 static bool has_told(struct status *s, enum checks_point point, const struct status_host *h)

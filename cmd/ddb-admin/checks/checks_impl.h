@@ -5,6 +5,7 @@
 #include "status/status.h"
 
 #define CHECKS_NAMES_MAX 8 /* of hosts or tables, in one text */
+#define HELM "helm upgrade RELEASE CHART --reuse-values --set "
 
 struct checks_about {
 	enum checks_point point;

@@ -10,7 +10,7 @@
 
 #define LAG_S_MAX 300
 #define JOB_AGE_S_MAX (8 * 86400) /* the rarest timer is weekly */
-#define SET_BUCKET "ddb config set archive s3://BUCKET/ddb"
+#define BUCKET "s3://BUCKET/ddb"
 #define START_AGENT "run `ddb-archive agent` beside each router, as `ddb up` and ddb-archive.service do"
 
 /* The agent of a lone host is among its processes, and is missed there. */
@@ -26,6 +26,13 @@ void checks_agents(struct status *s)
 		if (s->cluster.archive.url != NULL && h->known && h->routers > 0 && !h->told.has_agent)
 			checks_add(s, ABOUT(ARCHIVE, CHECKS_UNFIT, h),
 			           "no agent of the archive runs, so requests for backups fail there; " START_AGENT);
+}
+
+static char *set_bucket(const struct status *s)
+{
+	if (s->manager == PROCESS_BY_KUBERNETES)
+		return mem_str(HELM "archive.url=" BUCKET ",archive.secretName=SECRET");
+	return checks_command(s, NULL, "ddb config set archive " BUCKET);
 }
 
 /* To be freed. */
@@ -44,7 +51,7 @@ static void judge_bucket(struct status *s, const char *endpoint)
 	while (i < s->hosts_n && (s->hosts[i].addr == NULL || !cluster_is_at(s->hosts[i].addr, server)))
 		i++;
 	if (i < s->hosts_n)
-		checks_add(s, ABOUT(ARCHIVE, CHECKS_UNFIT, .command = checks_command(s, NULL, SET_BUCKET)),
+		checks_add(s, ABOUT(ARCHIVE, CHECKS_UNFIT, .command = set_bucket(s)),
 		           "the bucket's server is host %s of this cluster, so the archive is lost with it",
 		           s->hosts[i].name);
 	else if (endpoint_is_loopback(server))
@@ -66,7 +73,7 @@ static void judge_directory(struct status *s, const char *url)
 	for (size_t i = 0; i < ARRAY_LEN(remote); i++)
 		if (strcmp(type, remote[i]) == 0)
 			return;
-	checks_add(s, ABOUT(ARCHIVE, CHECKS_UNFIT, .command = checks_command(s, NULL, SET_BUCKET)),
+	checks_add(s, ABOUT(ARCHIVE, CHECKS_UNFIT, .command = set_bucket(s)),
 	           "%s is on a file system of this host (%s), and is lost with it; a new archive begins empty", url,
 	           type);
 }
@@ -80,7 +87,7 @@ void checks_archive(struct status *s)
 		           "the archive lags by %s, so a recovery would lack the writes of that time",
 		           figure_seconds(s->archive_lag_s).text);
 	if (a->url == NULL) {
-		checks_add(s, ABOUT(ARCHIVE, CHECKS_UNFIT, .command = checks_command(s, NULL, SET_BUCKET)), "%s",
+		checks_add(s, ABOUT(ARCHIVE, CHECKS_UNFIT, .command = set_bucket(s)), "%s",
 		           status_sum_has_archive(s) ? "the archive is in the home, and is lost with it"
 		                                     : "there is no archive, so there are no backups");
 		return;
