@@ -40,7 +40,7 @@ int timer_run(int argc, char **argv)
 	char *home = NULL;
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	command_parse(&usage, argc, argv);
 	code = home_open(NULL, &home, &c);
 	if (code == 0 && c.nodes_n > 1 && home_has(home, ENROL_SHARED_TIMERS))
 		chosen = choose_node(home, &c);
