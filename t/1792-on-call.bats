@@ -59,6 +59,21 @@ keep_busy() { # OPTION...
 	wait_for finds 'load and callers' '^hot key: .* 100 % .* carts; see `ddb hot`' -n 1 --interval 200ms
 }
 
+@test "on call: a partition key that is hot by queries, of a table and of its indexes" {
+	cluster_start --replicas 1
+	ddb create posts --key topic:S --sort at:N --global by-author=author --local by-votes=votes:N
+	ddb put posts '{"topic": "cats", "at": 1, "author": "ann", "votes": 3}'
+	ddb query posts cats --reverse
+	ddb query posts dogs --index by-votes
+	ddb sql "SELECT * FROM posts WHERE topic = 'fish' AND \"at\" > 5"
+	ddb query posts ann --index by-author
+	run -0 jq -c 'select(.key and .reads > 0) | [.table, .key]' <(ddb hot --json)
+	assert_line '["posts",{"topic":"cats"}]'
+	assert_line '["posts",{"topic":"dogs"}]'
+	assert_line '["posts",{"topic":"fish"}]'
+	assert_line '["posts/by-author",{"author":"ann"}]'
+}
+
 @test "on call: a disk that fills, to the last byte" {
 	need_root
 	temp_dir

@@ -134,12 +134,15 @@ static char *key_json(const struct hot_table *t, struct bytes key)
 {
 	struct buf b = { 0 };
 	struct json_write w = { .b = &b };
+	struct key_schema of_query = t->location.table.key;
 	struct item_build item;
 	char *text;
 
+	of_query.n = of_query.hash_n;
 	item_build_init(&item);
 	item_build_item(&item);
-	if (key_attributes(&item, &t->location.table.key, key) && item_build_close(&item))
+	if ((key_attributes(&item, &t->location.table.key, key) || key_attributes(&item, &of_query, key)) &&
+	    item_build_close(&item))
 		pjson_write_item(&w, item_build_view(&item));
 	else
 		json_write_str(&w, "?");

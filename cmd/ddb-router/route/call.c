@@ -423,7 +423,7 @@ static void count_hot_key(const struct call *c, const struct route_part *p)
 	if (c->q.type == MSG_get || c->q.type == MSG_write)
 		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, c->q.key, c->q.type == MSG_write, c->sent_ms);
 	else if (c->q.type == MSG_scan || c->q.type == MSG_search)
-		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, BYTES_NONE, false, c->sent_ms);
+		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, c->q.queried, false, c->sent_ms);
 }
 
 static void finish_split(void *call)

@@ -22,6 +22,7 @@ struct call_request {
 	enum call_kind kind;
 	unsigned type;                 /* MSG_get, MSG_write, MSG_scan, MSG_search */
 	struct bytes key;              /* copied */
+	struct bytes queried;          /* the partition key of a query, for `ddb hot`; valid until `done` */
 	uint32_t replica;              /* for CALL_READ_ANY: asked first, if it is up; 0: any */
 	uint64_t deadline_ms;          /* absolute, as clock_ms() */
 	const struct http_req *client; /* the call may end unexecuted if this client hangs up; may be NULL */

@@ -65,6 +65,7 @@ static void set_range(struct op_query_page *p, const struct expr_key_condition *
 	enum expr_op op = EXPR_OP_EQ;
 
 	append_partition_prefix(p, c, &prefix);
+	p->queried_n = prefix.n - (p->index != NULL && p->index->local); /* without KEY_LOCAL */
 	for (size_t i = 0; i + 1 < c->range_n; i++)
 		key_add(&prefix, item_value(c->range[i].lo));
 	if (c->range_n > 0) {

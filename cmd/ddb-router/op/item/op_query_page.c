@@ -354,6 +354,7 @@ static void scan_partition(struct op_query_page *p, struct bytes key)
 		.kind = call_is_consistent(p->q->r, p->consistent) ? CALL_READ_LEADER : CALL_READ_ANY,
 		.type = MSG_scan,
 		.key = key,
+		.queried = { p->low.p, p->queried_n },
 		.deadline_ms = p->q->deadline_ms,
 		.client = p->q->http,
 		.encode = encode_scan,

@@ -19,6 +19,7 @@ struct op_query_page {
 	const struct key_schema *key; /* of that index or table */
 	struct buf low, high;         /* low <= key < high; high empty: to the end */
 	struct buf start;             /* key of ExclusiveStartKey, within low..high; empty: none */
+	size_t queried_n;             /* so many bytes of low are the partition key of a query */
 	bool reverse;
 	bool one_row; /* the range is one key */
 
