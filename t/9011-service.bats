@@ -121,9 +121,13 @@ drop_in() { # UNIT
 
 	pid=$(unit_property a ddb MainPID)
 	"$DDB_ROOT/t/boxes/packages" --next "$BOXES/shared/next"
-	at a sh -ec 'dpkg -i /shared/next/*.deb; update-alternatives --set ddb /usr/lib/ddb/9.*'
+	at a sh -ec 'dpkg -i /shared/next/*.deb'
 	unit_has a ddb NeedDaemonReload no
-	ddb_at a deploy --watch 0
+	run -0 at a sh -c 'ddb deploy --watch 0 --home /var/lib/ddb /usr/lib/ddb/9.*'
+	assert_output --partial 'the next start of ddb.service has other programs'
+	at a update-alternatives --auto ddb
+	run -0 ddb_at a deploy --watch 0
+	refute_output --partial 'the next start'
 	wait_for unit_has a ddb StatusText '^serving .*version 9\.'
 	unit_has a ddb MainPID "^$pid$"
 	run -0 at a journalctl -u 'ddb*'

@@ -6,11 +6,13 @@
 #include "admin/children.h"
 #include "admin/handover_socket.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/wait.h"
 #include "home/home.h"
+#include "home/home_installed.h"
 #include "home/home_region.h"
 
 struct target {
@@ -101,6 +103,16 @@ static int tell(const struct target *t, const char *dir, enum handover_answer a,
 	return code;
 }
 
+/* After `ddb upgrade finish` the earlier version would refuse the home, at the next boot. */
+static void warn_of_next_start(const char *home, const char *dir)
+{
+	const char *chosen = "/etc/alternatives/ddb";
+
+	if (file_is_same(home, HOME_INSTALLED) && file_exists(chosen, "ddb") && !file_is_same(chosen, dir))
+		log_warn("the next start of ddb.service has other programs than these; choose their package with "
+		         "`update-alternatives --config ddb`");
+}
+
 int deploy_supervisor_replace(const char *home, const char *dir, uint64_t wait_ms)
 {
 	struct target v[2];
@@ -120,6 +132,8 @@ int deploy_supervisor_replace(const char *home, const char *dir, uint64_t wait_m
 		}
 		free(v[i].home);
 	}
+	if (code == 0)
+		warn_of_next_start(home, dir);
 	buf_fini(&why);
 	return code;
 }
