@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -13,6 +12,7 @@
 #include "daemon/host_watch.h"
 #include "grammar/effect.h"
 #include "home/canaries.h"
+#include "os/endpoint.h"
 #include "os/reaper.h"
 #include "page.h"
 #include "scrape.h"

@@ -1,10 +1,10 @@
 /* ddb-exporter: serves the metrics of this host's processes to Prometheus.  See ddb-exporter(8). */
-#include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "calls/metrics_page.h"
 #include "collect.h"
 #include "daemon/daemon.h"
+#include "os/endpoint.h"
 
 #define CONNECTIONS_MAX 64
 

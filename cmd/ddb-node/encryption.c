@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "crypto/host_keys.h"
-#include "home/home_leftovers.h"
+#include "home/files/home_leftovers.h"
 #include "home/home_secrets.h"
 #include "os/file_watch.h"
 #include "proto/format_level.h"

@@ -11,14 +11,14 @@
 #include <unistd.h>
 
 #include "disk/held.h"
-#include "home/home_identity.h"
-#include "home/home_mount.h"
+#include "home/files/home_identity.h"
+#include "home/files/home_mount.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "crypto/host_keys.h"
-#include "home/home_leftovers.h"
+#include "home/files/home_leftovers.h"
 
 #define LOST_MAX 1000
 #define INCARNATION_MAX 0xffffffu /* a ballot has 24 bits for its replica */

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "home/home.h"
-#include "home/home_leftovers.h"
+#include "home/files/home_leftovers.h"
 #include "os/diskfree.h"
 
 #define ROUND_MS 250

@@ -150,7 +150,7 @@ static void show_group(void *arg, uint64_t group, const struct store_meta *meta)
 
 /*
  * The log of NODE/store is NODE/wal, and that of NODE/lost-1-store is NODE/lost-1-wal.  Either of the latter may be
- * within a mount (home/home_mount.h).  NULL: it has none.
+ * within a mount (home/files/home_mount.h).  NULL: it has none.
  */
 static char *log_beside(const char *store)
 {

@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "disk/lsm/lsm.h"
-#include "usage/home_usage.h"
+#include "home/files/home_usage.h"
 #include "replica/replica.h"
 
 #define USAGE_POLL_MS 10

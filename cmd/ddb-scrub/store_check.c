@@ -12,7 +12,7 @@
 #include "child.h"
 #include "data/attr.h"
 #include "finding.h"
-#include "home/home_store.h"
+#include "home/files/home_store.h"
 #include "item/item.h"
 #include "json/pjson.h"
 

@@ -2,8 +2,8 @@
 #ifndef DDB_TRIGGER_SERVE_H
 #define DDB_TRIGGER_SERVE_H
 
-#include "base/endpoint.h"
 #include "daemon/daemon.h"
+#include "os/endpoint.h"
 #include "trigger.h"
 
 int serve(struct daemon *d, const struct trigger_opts *o, const struct endpoint *metrics); /* metrics may be NULL */

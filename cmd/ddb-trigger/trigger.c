@@ -10,7 +10,6 @@
 
 #include "base/clock.h"
 #include "base/condvar.h"
-#include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -22,6 +21,7 @@
 #include "json/json_list.h"
 #include "json/json_member.h"
 #include "mapping/checkpoint.h"
+#include "os/endpoint.h"
 
 #define COMPLAINT_MS 10000 /* between two messages about failures that are retried */
 #define CLOCK_MARGIN_S 60  /* by so much the server's clock may be behind ours */
@@ -180,7 +180,7 @@ static bool skip_to_latest(struct trigger *t, struct shard *x, uint64_t now_s)
 	}
 	if (!source_begin(&t->source, t->shards.arn, x, (now_s - CLOCK_MARGIN_S) * 1000))
 		return false;
-	for (unsigned empty = 0; empty<START_PAGES; empty = p->n> 0 || p->skipped ? 0 : empty + 1) {
+	for (unsigned empty = 0; empty < START_PAGES; empty = p->n > 0 || p->skipped ? 0 : empty + 1) {
 		size_t old = 0;
 
 		if (!source_read(&t->source, t->shards.arn, x))

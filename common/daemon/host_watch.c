@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/endpoint.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "daemon/daemon.h"
@@ -11,6 +10,7 @@
 #include "home/supervisor.h"
 #include "calls/trouble.h"
 #include "net/net_report.h"
+#include "os/endpoint.h"
 
 /* Earlier versions of the last two have no socket, so one that refuses connections may just be left over. */
 static const struct {

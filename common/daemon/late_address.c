@@ -6,7 +6,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -14,6 +13,7 @@
 #include "home/here.h"
 #include "home/home.h"
 #include "home/host_cert.h"
+#include "os/endpoint.h"
 #include "os/notify.h"
 
 #define LATE_MS 20000

@@ -6,7 +6,7 @@
 
 #include "base/file.h"
 #include "base/mem.h"
-#include "home/home_leftovers.h"
+#include "home/files/home_leftovers.h"
 #include "home/home_secrets.h"
 
 #define NODE "node-"

@@ -8,12 +8,12 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/endpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "data/global.h"
 #include "home/cluster_impl.h"
+#include "os/endpoint.h"
 #include "tls/cert.h"
 
 static void free_peer(struct cluster_peer *peer)

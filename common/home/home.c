@@ -13,7 +13,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -28,6 +27,7 @@
 #include "home/home_secrets.h"
 #include "home/host_cert.h"
 #include "os/diskfree.h"
+#include "os/endpoint.h"
 #include "os/privilege.h"
 
 #define PID_FILE "ddb.pid"

@@ -14,7 +14,7 @@
 #include "os/privilege.h"
 #include "os/unix_socket.h"
 
-/* A daemon answers only its own user, and would seem to hang.  The owners of files do not tell: a mount may fake them. */
+/* A daemon answers only its own user, and would seem to hang.  A mount may fake the owners of files. */
 static bool is_foreign_socket(const char *dir, const char *name)
 {
 	char *path = mem_fmt("%s/%s", dir, name);

@@ -12,8 +12,8 @@
 #define COMMON_HTTP_ORIGIN_CHECK_H
 
 #include "base/bytes.h"
-#include "base/endpoint.h"
 #include "base/opt.h"
+#include "os/endpoint.h"
 
 struct origin_check {
 	bool any_key;    /* false: signatures are checked, and this module refuses nothing */

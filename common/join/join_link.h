@@ -8,8 +8,8 @@
 #ifndef COMMON_JOIN_JOIN_LINK_H
 #define COMMON_JOIN_JOIN_LINK_H
 
-#include "base/endpoint.h"
 #include "home/cluster.h"
+#include "os/endpoint.h"
 #include "tls/tls.h"
 
 #define JOIN_LINK_REQUEST_BYTES_MAX 4096

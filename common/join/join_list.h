@@ -7,8 +7,8 @@
 #ifndef COMMON_JOIN_JOIN_LIST_H
 #define COMMON_JOIN_JOIN_LIST_H
 
-#include "base/endpoint.h"
 #include "home/cluster.h"
+#include "os/endpoint.h"
 #include "proto/msg.h"
 
 #define JOIN_LIST_PORT 7000 /* a host's first port, by default */

@@ -18,8 +18,8 @@
 #ifndef COMMON_JOIN_JOIN_TOKEN_H
 #define COMMON_JOIN_JOIN_TOKEN_H
 
-#include "base/endpoint.h"
 #include "home/cluster.h"
+#include "os/endpoint.h"
 
 #define JOIN_TOKEN_PREFIX "ddb1-"
 #define JOIN_TOKEN_PIN_BYTES 16

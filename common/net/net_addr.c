@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
-#include "base/endpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "os/endpoint.h"
 #include "os/unix_socket.h"
 
 #define BACKLOG 1024

@@ -2,10 +2,7 @@
 
 #include <string.h>
 
-#define FILES(kind)                                                             \
-	{                                                                       \
-		"ddb_encrypted_bytes", kind, "size of files, by their host key" \
-	}
+#define FILES(kind) { "ddb_encrypted_bytes", kind, "size of files, by their host key" }
 
 const struct process_key_metric process_state_key_metrics[PROCESS_KEY_USES] = {
 	[PROCESS_KEY_LOG] = FILES("log"),

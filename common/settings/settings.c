@@ -5,11 +5,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/endpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/text.h"
+#include "os/endpoint.h"
 #include "proto/throughput_limits.h"
 #include "proto/wal_segment.h"
 #include "tls/cert.h"

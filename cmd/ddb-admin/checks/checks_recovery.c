@@ -2,11 +2,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/endpoint.h"
 #include "base/mem.h"
 #include "checks/checks_impl.h"
 #include "cli/figure.h"
 #include "cli/quote.h"
+#include "os/endpoint.h"
 
 #define LAG_S_MAX 300
 #define JOB_AGE_S_MAX (8 * 86400) /* the rarest timer is weekly */

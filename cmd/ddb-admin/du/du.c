@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "admin/cluster_state.h"
-#include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -18,6 +17,7 @@
 #include "du/du_show.h"
 #include "grammar/command.h"
 #include "home/home_region.h"
+#include "os/endpoint.h"
 
 #define THIS_HOST "localhost" /* if no address names it */
 #define ANSWER_MS 2000

@@ -6,7 +6,7 @@
 #ifndef ADMIN_DU_DU_SUM_H
 #define ADMIN_DU_DU_SUM_H
 
-#include "usage/home_usage.h"
+#include "home/files/home_usage.h"
 #include "proto/msg.h"
 
 enum du_kind { DU_STREAMS = HOME_USAGE_KINDS, DU_UNARCHIVED, DU_LAGGING, DU_KINDS }; /* extends home_usage_kind */

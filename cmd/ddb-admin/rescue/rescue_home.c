@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "home/home_mount.h"
+#include "home/files/home_mount.h"
 #include "base/fault.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -14,7 +14,7 @@
 #include "crypto/host_keys.h"
 #include "home/here.h"
 #include "home/home.h"
-#include "home/home_leftovers.h"
+#include "home/files/home_leftovers.h"
 #include "home/home_rescue.h"
 #include "home/home_timeline.h"
 #include "home/host_cert.h"

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -13,6 +12,7 @@
 #include "calls/metrics_merge.h"
 #include "grammar/command.h"
 #include "json/json.h"
+#include "os/endpoint.h"
 #include "settings/settings_file.h"
 #include "settings/settings_state.h"
 

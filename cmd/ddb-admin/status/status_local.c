@@ -11,7 +11,7 @@
 #include "encrypt/census/encrypt_archive.h"
 #include "encrypt/encrypt_home.h"
 #include "home/here.h"
-#include "home/home_leftovers.h"
+#include "home/files/home_leftovers.h"
 #include "home/host_cert.h"
 #include "home/supervisor.h"
 #include "join/join_link.h"

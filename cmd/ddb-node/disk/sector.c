@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
-#include "home/home_store.h"
+#include "home/files/home_store.h"
 
 #define TRIES 2
 #define WITNESSES_MAX 8 /* other files that are tried */

@@ -11,7 +11,7 @@
 #include "data/catalogue.h"
 #include "encryption.h"
 #include "home/home.h"
-#include "home/home_leftovers.h"
+#include "home/files/home_leftovers.h"
 #include "home/home_rescue.h"
 #include "rescue/rescue_impl.h"
 

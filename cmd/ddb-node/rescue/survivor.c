@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "home/home_mount.h"
+#include "home/files/home_mount.h"
 #include "home/home_rescue.h"
 #include "base/clock.h"
 #include "base/exit.h"
@@ -21,7 +21,7 @@
 #include "base/wait.h"
 #include "check.h"
 #include "home/home.h"
-#include "home/home_store.h"
+#include "home/files/home_store.h"
 #include "os/entropy.h"
 #include "store/system_row.h"
 

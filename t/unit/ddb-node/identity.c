@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "home/home_leftovers.h"
+#include "home/files/home_leftovers.h"
 #include "cmd/ddb-node/identity.h"
 #include "base/exit.h"
 #include "base/file.h"

@@ -9,7 +9,7 @@
 #include "daemon/host_watch.h"
 #include "encrypt/census/encrypt_archive.h"
 #include "home/here.h"
-#include "home/home_leftovers.h"
+#include "home/files/home_leftovers.h"
 #include "settings/settings_file.h"
 
 #define ANSWER_MS 3000

@@ -15,7 +15,7 @@
 #include "disk/run/file_keys.h"
 #include "disk/run/share.h"
 #include "disk/sqlite/sql_backup.h"
-#include "home/home_store.h"
+#include "home/files/home_store.h"
 #include "store/store.h"
 
 #define MANIFEST_BACKUP_FILE MANIFEST_FILE SQL_BACKUP_SUFFIX

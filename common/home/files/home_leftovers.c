@@ -1,4 +1,4 @@
-#include "home/home_leftovers.h"
+#include "home/files/home_leftovers.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "home/home_identity.h"
-#include "home/home_mount.h"
+#include "home/files/home_identity.h"
+#include "home/files/home_mount.h"
 #include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"

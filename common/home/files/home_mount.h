@@ -3,8 +3,8 @@
  * renamed, and a link must not be, or the new files would be on another disk.  So such a directory stays, and what is
  * set aside from it moves to a directory within it.
  */
-#ifndef COMMON_HOME_HOME_MOUNT_H
-#define COMMON_HOME_HOME_MOUNT_H
+#ifndef COMMON_HOME_FILES_HOME_MOUNT_H
+#define COMMON_HOME_FILES_HOME_MOUNT_H
 
 #include <stdbool.h>
 

@@ -1,4 +1,4 @@
-#include "usage/home_usage.h"
+#include "home/files/home_usage.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -10,7 +10,7 @@
 
 #include "base/mem.h"
 #include "home/home_rescue.h"
-#include "home/home_store.h"
+#include "home/files/home_store.h"
 #include "os/diskfree.h"
 #include "proto/msg.h"
 

@@ -3,8 +3,8 @@
  * former incarnations, and the directories of a rescue.  Each has the identity under which it was written.
  * Any thread may call these functions.  They need no key, and do not log.
  */
-#ifndef COMMON_HOME_HOME_LEFTOVERS_H
-#define COMMON_HOME_HOME_LEFTOVERS_H
+#ifndef COMMON_HOME_FILES_HOME_LEFTOVERS_H
+#define COMMON_HOME_FILES_HOME_LEFTOVERS_H
 
 #include "crypto/key_tally.h"
 

@@ -3,8 +3,8 @@
  * The host is numeric, in brackets if it has colons, or localhost.
  * Does not: resolve names, make sockets.
  */
-#ifndef COMMON_BASE_ENDPOINT_H
-#define COMMON_BASE_ENDPOINT_H
+#ifndef COMMON_OS_ENDPOINT_H
+#define COMMON_OS_ENDPOINT_H
 
 #include <stdbool.h>
 #include <sys/socket.h>

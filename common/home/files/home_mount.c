@@ -1,4 +1,4 @@
-#include "home/home_mount.h"
+#include "home/files/home_mount.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "home/home_identity.h"
+#include "home/files/home_identity.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,8 +3,8 @@
  * none, and writes nothing.  It follows a symbolic link only in the place of one of the home's own directories.
  * Any thread may call it.  It does not log.
  */
-#ifndef COMMON_USAGE_HOME_USAGE_H
-#define COMMON_USAGE_HOME_USAGE_H
+#ifndef COMMON_HOME_FILES_HOME_USAGE_H
+#define COMMON_HOME_FILES_HOME_USAGE_H
 
 #include "base/bytes.h"
 

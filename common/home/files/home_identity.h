@@ -3,8 +3,8 @@
  * The backup lies in the log's directory, so every version of ddb moves it together with the log.
  * Any thread may call these functions.
  */
-#ifndef COMMON_HOME_HOME_IDENTITY_H
-#define COMMON_HOME_HOME_IDENTITY_H
+#ifndef COMMON_HOME_FILES_HOME_IDENTITY_H
+#define COMMON_HOME_FILES_HOME_IDENTITY_H
 
 #include "base/bytes.h"
 #include "crypto/key_tally.h"

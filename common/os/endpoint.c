@@ -1,4 +1,4 @@
-#include "base/endpoint.h"
+#include "os/endpoint.h"
 
 #include <arpa/inet.h>
 #include <string.h>

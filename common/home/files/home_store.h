@@ -1,6 +1,6 @@
 /* home_store: the name by which other programs than ddb-node recognise the store of a node (ddb-store(5)). */
-#ifndef COMMON_HOME_HOME_STORE_H
-#define COMMON_HOME_HOME_STORE_H
+#ifndef COMMON_HOME_FILES_HOME_STORE_H
+#define COMMON_HOME_FILES_HOME_STORE_H
 
 /*
  * The manifest, in node-NAME/store.  Versions of ddb before format 5 look for a store under this name, and refuse its
