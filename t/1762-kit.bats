@@ -57,6 +57,7 @@ fill() { # HOST
 	at a kit save first.kit
 	assert_equal "$(stat -c %a first.kit)" 600
 	fill a
+	at a create ddb-canary --key id
 	backup=$(at a backup notes)
 	at a kit check first.kit
 	lose a
@@ -67,7 +68,9 @@ fill() { # HOST
 	at b kit load first.kit
 	at b kit load first.kit
 	refute grep -rqaF -e "$(sed -n 's/^a.*-key //p' first.kit)" -e '= hidden' b
-	at b archive recover
+	at b create ddb-canary --key id
+	run -0 at b archive recover
+	assert_line --regexp '^ddb-canary .* not needed'
 	wait_for reads_as_app b
 	at b kit save - >second.kit
 	refute grep "$(grep -m 1 ^archive-key second.kit)" first.kit

@@ -14,6 +14,7 @@
 #include "format/clusters.h"
 #include "format/gap.h"
 #include "format/predecessor.h"
+#include "home/canaries.h"
 #include "restore/adopt.h"
 #include "restore/recover_access.h"
 #include "restore/recover_plan.h"
@@ -103,6 +104,13 @@ static void link_table(struct recover *r, const struct recover_plan *s)
 		warn_unlinked(r);
 }
 
+static const char *leave_out(struct recover_plan *s, const char *result)
+{
+	s->how = RECOVER_PLAN_NONE;
+	s->time = 0;
+	return result;
+}
+
 /* Returns the text for the column `result`.  If the archive is damaged, fall back to an earlier backup. */
 static const char *recover_table(struct recover *r, struct recover_plan *s)
 {
@@ -116,6 +124,8 @@ static const char *recover_table(struct recover *r, struct recover_plan *s)
 		        s->name == NULL ? "its definition is damaged or missing"
 		                        : "the archive has no snapshot or backup of it that is early enough");
 	} else if (control_plane_table(&r->old, s->as, 0) == CONTROL_PLANE_PRESENT) {
+		if (r->names_n == 0 && strcmp(s->as, CANARIES_TABLE) == 0)
+			return leave_out(s, "not needed");
 		log_err("table %s is left out: this cluster has one of that name", s->as);
 	} else if (s->how == RECOVER_PLAN_PEERS) {
 		if (rejoin_one(r, s) == 0)
@@ -134,9 +144,7 @@ static const char *recover_table(struct recover *r, struct recover_plan *s)
 			return first && !s->partial ? "recovered" : "recovered in part";
 	}
 	r->incomplete = true;
-	s->how = RECOVER_PLAN_NONE;
-	s->time = 0;
-	return "left out";
+	return leave_out(s, "left out");
 }
 
 static int show_plan(struct report *report, const struct recover_plan *s, const char *result)

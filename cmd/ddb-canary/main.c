@@ -29,7 +29,7 @@ static struct page page = {
 static struct http_server *server;
 static uv_timer_t timer;
 
-static struct canary_options o = { .zone = "zone", .table = "ddb-canary", .objective = 99.99 };
+static struct canary_options o = { .zone = "zone", .table = CANARIES_TABLE, .objective = 99.99 };
 static struct regions_options where;
 static const char *listen_at = "127.0.0.1:8001", *objective;
 

@@ -269,10 +269,14 @@ int encrypt_home_rewrite_secrets(const char *home)
 void encrypt_home_tell_archive_key(const char *home)
 {
 	char *option = home_option(home);
+	struct cluster c = { 0 };
+	bool has_kit = cluster_load(home, &c) == 0 && (c.hosts_n > 0 || c.archive.url != NULL);
 
 	log_warn("the archive has got a key of its own, without which no backup can be read; keep a copy of what `ddb "
-	         "encrypt cat " SETTINGS_ARCHIVE_KEY_FILE "%s` prints",
-	         option);
+	         "%s%s` prints%s",
+	         has_kit ? "kit save -" : "encrypt cat " SETTINGS_ARCHIVE_KEY_FILE, option,
+	         has_kit && c.archive.url == NULL ? " once the archive is set" : "");
+	cluster_fini(&c);
 	free(option);
 }
 

@@ -14,6 +14,8 @@
 #include "base/bytes.h"
 #include "home/availability.h"
 
+#define CANARIES_TABLE "ddb-canary" /* the default */
+
 #define CANARIES_WHY_BYTES 200
 #define CANARIES_ALSO_SILENT 0 /* as `now`: also the canaries that hang, or were killed */
 

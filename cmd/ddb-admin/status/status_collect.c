@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "calls/rpc_admin.h"
+#include "home/canaries.h"
 #include "home/here.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
@@ -238,7 +239,7 @@ static void list_regions(struct status *s)
 /* Of hidden tables and the canary's nobody wants an earlier state. */
 static bool deserves_recovery(const char *table)
 {
-	return table[0] != '#' && strcmp(table, "ddb-canary") != 0;
+	return table[0] != '#' && strcmp(table, CANARIES_TABLE) != 0;
 }
 
 static void list_unprotected(struct status *s)
