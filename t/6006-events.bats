@@ -99,12 +99,12 @@ noted() { # KIND TEXT
 		table music: maximum read units none -> 70
 		table music: maximum read units 70 -> none
 		table music: KMS key none -> arn:aws:kms:us-east-1:000000000000:alias/aws/dynamodb
-		table music: warm read units default -> 12000; warm write units default -> 4001
+		table music: warm throughput 12000:4000 -> 12000:4001
 		table music: time to live off -> on; TTL attribute none -> until
 		table music: point-in-time recovery off -> on; days of recovery none -> 7
 		table units: the scalable target for reads: minimum none -> 5; maximum none -> 50; policy none -> DynamoDBReadCapacityUtilization:table/units; target utilization none -> 60
 		table units: index by-n added
-		table units: read capacity of index by-n 5 -> 9; warm read units of index by-n default -> 9; warm write units of index by-n default -> 5
+		table units: read capacity of index by-n 5 -> 9; warm throughput of index by-n 5:5 -> 9:5
 		table units: status of index by-n ACTIVE -> DELETING
 		user app: policy more added
 		key KEY: expiry never -> TIME
@@ -113,6 +113,8 @@ noted() { # KIND TEXT
 
 	ddb config set memory 1Gi sweep 1min
 	ddb config unset sweep
+	ddb down # before the next batch of events is due
+	cluster_start
 	wait_for noted change '^settings of a host: sweep was unset, by [^ ]+@'
 	noted change '^settings of a host: memory = 1G; sweep = 1m, by '
 }

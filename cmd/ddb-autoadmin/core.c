@@ -271,6 +271,12 @@ void core_set_options(struct autoadmin *a, const struct core_options *options)
 	a->options = *options;
 }
 
+bool core_drain(struct autoadmin *a, uint64_t now)
+{
+	a->now = now;
+	return events_flush(a, a->level->current);
+}
+
 void core_stop(struct autoadmin *a, uint64_t now)
 {
 	a->now = now;

@@ -25,6 +25,8 @@ void core_options_default(struct core_options *o); /* all but cluster, home and 
 struct autoadmin *core_new(const struct core_env *env, const struct core_options *options, uint64_t now);
 /* Between any two calls.  Only the members that are live settings may differ from those of core_new. */
 void core_set_options(struct autoadmin *a, const struct core_options *options);
+/* Before a stop: write the events that wait for their batch.  True: call it again later. */
+bool core_drain(struct autoadmin *a, uint64_t now);
 /* Refuse the changes that have not begun, so that their clients can ask another autoadmin.  core_free follows. */
 void core_stop(struct autoadmin *a, uint64_t now);
 /* Between any two calls.  Sends nothing and hangs nothing up; the host forgets the peers and outstanding calls. */

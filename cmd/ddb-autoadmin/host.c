@@ -5,11 +5,13 @@
 #include <uthash.h>
 
 #include "base/clock.h"
+#include "base/exit.h"
 #include "base/mem.h"
 #include "calls/trouble.h"
 #include "host_nodes.h"
 
 #define SLOWDOWN_MAX 20 /* work that takes more than so many times its CPU time has met a pause */
+#define DRAIN_MS 500    /* for the last events; the catalogue may have lost its quorum */
 
 struct host_peer {
 	UT_hash_handle hh;
@@ -25,6 +27,7 @@ struct host_call {
 
 struct host {
 	struct daemon *d;
+	uint64_t drain_until;    /* 0: it is not stopping */
 	struct autoadmin *core;  /* NULL once stopped */
 	struct host_peer *peers; /* uthash by id */
 	uv_timer_t tick, scrub;
@@ -202,6 +205,8 @@ static void on_turn_end(uv_prepare_t *p)
 	struct host *h = p->data;
 	uint64_t now = clock_ms(), at;
 
+	if (h->drain_until != 0 && (now >= h->drain_until || !core_drain(h->core, now)))
+		daemon_end(h->d, DDB_EXIT_DONE);
 	core_flush(h->core, now);
 	at = core_tick_at(h->core);
 	if (at == h->tick_at)
@@ -261,6 +266,13 @@ struct host *host_new(struct daemon *d, const char *addr, const struct core_opti
 void host_set_options(struct host *h, const struct core_options *options)
 {
 	core_set_options(h->core, options);
+}
+
+void host_drain(void *host)
+{
+	struct host *h = host;
+
+	h->drain_until = clock_ms() + DRAIN_MS;
 }
 
 void host_stop(struct host *h)

@@ -27,12 +27,6 @@ static uint64_t owner_of(const char *addr)
 	return bytes_fnv(BYTES_FNV, bytes_str(addr)) >> 1;
 }
 
-static void drain(void *arg)
-{
-	(void)arg;
-	daemon_end(&d, DDB_EXIT_DONE);
-}
-
 static void read_settings(void)
 {
 	options.lease_ms = settings_state_number(&d.settings, SETTING_AUTOADMIN_LEASE);
@@ -78,7 +72,7 @@ int main(int argc, char **argv)
 	if (code == 0) {
 		daemon_on_settings(&d, on_settings, h);
 		daemon_ready(&d);
-		code = daemon_run(&d, drain, NULL);
+		code = daemon_run(&d, host_drain, h);
 	}
 	host_stop(h);
 	daemon_close(&d);

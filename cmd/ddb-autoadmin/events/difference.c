@@ -1,5 +1,6 @@
 #include "events/difference.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/mem.h"
@@ -8,6 +9,7 @@
 #include "data/attr.h"
 #include "data/table.h"
 #include "data/table_policy.h"
+#include "data/warm.h"
 #include "item/num.h"
 
 #define CLAUSES_MAX 8 /* further differences are counted */
@@ -15,6 +17,7 @@
 enum aspect_type {
 	ASPECT_VALUE,   /* both values are shown */
 	ASPECT_TIME,    /* the same, for milliseconds since 1970 */
+	ASPECT_WARM,    /* its defaults depend on other attributes */
 	ASPECT_OPAQUE,  /* added, changed or removed */
 	ASPECT_MEMBERS, /* a map, or a list of maps that `key` names */
 };
@@ -35,8 +38,7 @@ struct aspect {
 	{ "write capacity", .path = "ProvisionedThroughput.WriteCapacityUnits", .absent = "0" }, \
 	{ "maximum read units", .path = "OnDemandThroughput.MaxReadRequestUnits" }, \
 	{ "maximum write units", .path = "OnDemandThroughput.MaxWriteRequestUnits" }, \
-	{ "warm read units", .path = "WarmThroughput.ReadUnitsPerSecond", .absent = "default" }, \
-	{ "warm write units", .path = "WarmThroughput.WriteUnitsPerSecond", .absent = "default" }, \
+	{ "warm throughput", "", .type = ASPECT_WARM }, \
 	{ "Contributor Insights", .path = TABLE_INSIGHTS ".Enabled", .absent = "off" }, \
 	{ "mode of Contributor Insights", .path = TABLE_INSIGHTS ".Mode" }
 /* clang-format on */
@@ -91,9 +93,10 @@ static const struct aspect access_aspects[] = {
 	{ 0 },
 };
 
-struct clauses {
+struct comparison {
 	struct buf text;
-	size_t n;
+	size_t n;                         /* clauses */
+	bool was_on_demand, is_on_demand; /* of a table */
 };
 
 /* ITEM_NONE if it is missing. */
@@ -107,7 +110,7 @@ static struct value value_at(struct bytes item, const char *path)
 	return v;
 }
 
-static bool begin_clause(struct clauses *c, const char *subject)
+static bool begin_clause(struct comparison *c, const char *subject)
 {
 	if (c->n++ >= CLAUSES_MAX)
 		return false;
@@ -136,7 +139,7 @@ static void put_aspect_value(struct buf *out, const struct aspect *a, struct val
 	}
 }
 
-static void compare_values(struct clauses *c, const char *subject, const struct aspect *a, struct value old,
+static void compare_values(struct comparison *c, const char *subject, const struct aspect *a, struct value old,
                            struct value new)
 {
 	struct buf was = { 0 }, is = { 0 };
@@ -149,7 +152,16 @@ static void compare_values(struct clauses *c, const char *subject, const struct 
 	buf_fini(&is);
 }
 
-static void compare_opaque(struct clauses *c, const char *subject, struct value old, struct value new)
+static void compare_warm(struct comparison *c, const char *subject, struct bytes old, struct bytes new)
+{
+	struct warm was = warm_of(old, c->was_on_demand), is = warm_of(new, c->is_on_demand);
+
+	if (warm_exceeds(is, was) && begin_clause(c, subject))
+		buf_fmt(&c->text, "%" PRIu64 ":%" PRIu64 " -> %" PRIu64 ":%" PRIu64, was.read, was.write, is.read,
+		        is.write);
+}
+
+static void compare_opaque(struct comparison *c, const char *subject, struct value old, struct value new)
 {
 	if ((old.tag != new.tag || !bytes_eq(old.body, new.body)) && begin_clause(c, subject))
 		buf_str(&c->text, old.tag == ITEM_NONE ? "added" : new.tag == ITEM_NONE ? "removed" : "changed");
@@ -181,10 +193,10 @@ static struct value member_named(const struct aspect *a, struct value all, struc
 	return (struct value){ .tag = ITEM_NONE };
 }
 
-static void compare_aspects(struct clauses *c, const char *owner, const struct aspect *a, struct bytes old,
+static void compare_aspects(struct comparison *c, const char *owner, const struct aspect *a, struct bytes old,
                             struct bytes new);
 
-static void compare_member(struct clauses *c, const struct aspect *a, struct bytes name, struct value old,
+static void compare_member(struct comparison *c, const struct aspect *a, struct bytes name, struct value old,
                            struct value new)
 {
 	char *subject = mem_fmt("%s %.*s", a->label, BYTES_ARG(name));
@@ -196,7 +208,7 @@ static void compare_member(struct clauses *c, const struct aspect *a, struct byt
 	free(subject);
 }
 
-static void compare_members(struct clauses *c, const struct aspect *a, struct value old, struct value new)
+static void compare_members(struct comparison *c, const struct aspect *a, struct value old, struct value new)
 {
 	struct bytes name;
 	struct value v;
@@ -212,7 +224,7 @@ static void compare_members(struct clauses *c, const struct aspect *a, struct va
 }
 
 /* owner: the member that has these aspects, or NULL. */
-static void compare_aspects(struct clauses *c, const char *owner, const struct aspect *a, struct bytes old,
+static void compare_aspects(struct comparison *c, const char *owner, const struct aspect *a, struct bytes old,
                             struct bytes new)
 {
 	for (; a->label != NULL; a++) {
@@ -221,6 +233,8 @@ static void compare_aspects(struct clauses *c, const char *owner, const struct a
 
 		if (a->type == ASPECT_MEMBERS)
 			compare_members(c, a, was, is);
+		else if (a->type == ASPECT_WARM)
+			compare_warm(c, subject, old, new);
 		else if (a->type == ASPECT_OPAQUE)
 			compare_opaque(c, subject, was, is);
 		else
@@ -236,7 +250,7 @@ char *difference_describe(enum difference_of of, struct bytes old, struct bytes 
 		[DIFFERENCE_OF_TARGET] = target_aspects,
 		[DIFFERENCE_OF_ACCESS] = access_aspects,
 	};
-	struct clauses c = { 0 };
+	struct comparison c = { .was_on_demand = table_is_on_demand(old), .is_on_demand = table_is_on_demand(new) };
 	char *text;
 
 	compare_aspects(&c, NULL, aspects[of], old, new);

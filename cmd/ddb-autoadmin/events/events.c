@@ -388,6 +388,13 @@ void events_tick(struct autoadmin *a, unsigned format_level)
 	lease_commit(a, &w, on_events_written, a);
 }
 
+bool events_flush(struct autoadmin *a, unsigned format_level)
+{
+	a->events->write_at = 0;
+	events_tick(a, format_level);
+	return lease_active(a) && a->events->first != NULL;
+}
+
 /* --- requests ----------------------------------------------------------------------------------------------------- */
 
 bool events_print(const struct autoadmin *a, uint64_t after, uint64_t most, struct buf *lines)

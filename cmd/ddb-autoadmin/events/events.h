@@ -32,6 +32,7 @@ struct event {
 void events_open(struct autoadmin *a);
 void events_free(struct autoadmin *a);
 void events_tick(struct autoadmin *a, unsigned format_level);
+bool events_flush(struct autoadmin *a, unsigned format_level); /* write at once; true while some are not written */
 
 /* Who has asked for a change, as text that the caller frees; NULL if the request does not say. */
 char *events_by(const struct msg_admin *m);
