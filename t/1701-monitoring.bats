@@ -8,47 +8,69 @@ setup() {
 	cd "$DDB_ROOT" || return
 }
 
-# Debian's, without installing the server that comes with it.
-promtool_get() {
-	temp_dir
-	cd "$TEMP" || return
-	apt-get download -qq prometheus >apt.log 2>&1 || skip "promtool cannot be had: $(tail -n 1 apt.log)"
-	dpkg-deb --fsys-tarfile prometheus_*.deb | tar -x ./usr/bin/promtool
-	cp "$DDB_ROOT/$RULES" "$DDB_ROOT/t/prometheus/ddb.test.yml" .
+need_promtool() {
+	local debian
+	debian=$(t/tools/debian prometheus) || skip "$debian"
+	PATH+=:$debian/usr/bin
 }
 
 # bats test_tags=long
 @test "monitoring: alarms rise when they should, and only then" {
-	promtool_get
-	run -0 usr/bin/promtool check rules ddb.rules.yml
-	run -0 usr/bin/promtool test rules ddb.test.yml
-}
-
-# In $TEMP/there, a name a line.
-metrics_are_there() {
-	curl -fsS "http://$page/metrics" | sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' | sort -u >"$TEMP/there"
-	[ "$(grep -cxE 'ddb_(node_requests_total|replication_failing|encrypted_bytes)' "$TEMP/there")" -eq 3 ]
-}
-
-@test "monitoring: every metric that a rule or the dashboard names exists" {
-	local page canary
+	need_promtool
 	temp_dir
+	cp "$RULES" t/prometheus/ddb.test.yml "$TEMP"
+	run -0 promtool check rules "$RULES"
+	run -0 promtool test rules "$TEMP/ddb.test.yml"
+}
+
+# In $TEMP/metrics; their names are in $TEMP/there.
+metrics_are_there() { # ADDRESS
+	curl -fsS "http://$1/metrics" | tee "$TEMP/metrics" | sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' | sort -u >"$TEMP/there"
+	[ "$(grep -cxE 'ddb_(node_requests_total|replication_failing|encrypted_bytes|canary_wrong_total)' "$TEMP/there")" -eq 4 ]
+}
+
+# A cluster with all that alerts are about, and one scrape of it.
+everything_start() {
+	local at canary
+	temp_dir
+	at=127.0.0.1:$(held_port)
 	ddb encrypt new-key "$TEMP/key"
-	regions_start us-east-1,eu-west-1 --replicas 1 --encryption-key "$TEMP/key"
+	THROTTLE=yes regions_start us-east-1,eu-west-1 --replicas 1 --encryption-key "$TEMP/key" --metrics-listen "$at"
 	ddb create notes --key id
 	ddb replica notes add eu-west-1
-	page=127.0.0.1:$(held_port)
-	ddb-canary --listen "$page" 2>"$TEMP/canary.log" 3>&- &
+	ddb-canary --listen '' 2>"$TEMP/canary.log" 3>&- &
 	canary=$!
-	wait_for metrics_are_there
+	run wait_for metrics_are_there "$at"
 	kill "$canary"
 	wait "$canary"
+	assert_success
+}
+
+# bats test_tags=long
+@test "monitoring: promtool accepts a host's metrics, and the configuration that ddb prints" {
+	need_promtool
+	everything_start
+	run -0 promtool check metrics <"$TEMP/metrics"
+	bin/ddb metrics --prometheus >"$TEMP/prometheus.yml"
+	run -0 promtool check config "$TEMP/prometheus.yml"
+	assert_output --partial '1 rule files found'
+}
+
+@test "monitoring: every alert advises a command, and each of them works" {
+	assert_equal "$(grep -c '^ *action: .*`ddb' "$RULES")" "$(grep -c '^ *- alert: ' "$RULES")"
+	everything_start
+	wait_for ddb status -q
+	t/prometheus/advice <"$RULES"
+}
+
+@test "monitoring: every metric that a rule or the dashboard names is at the host's address" {
+	everything_start
 	{
 		grep -v '^#' "$RULES"
 		jq -r '.panels[].targets[].expr' contrib/grafana/ddb.json
 	} | grep -oE '\b(ddb|process)_[a-z0-9_]+' | sed 's/_bucket$//' | sort -u >"$TEMP/named"
 	assert [ "$(wc -l <"$TEMP/named")" -gt 15 ]
-	sed -i '/^ddb_hostd_/d' "$TEMP/named" # 8004-join.bats looks for these
+	sed -i '/^ddb_hostd_/d' "$TEMP/named" # 1771-exporter-hosts.bats looks for these
 	run -0 comm -23 "$TEMP/named" "$TEMP/there"
 	assert_output ''
 }

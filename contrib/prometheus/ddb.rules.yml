@@ -1,8 +1,7 @@
-# Alarms for a ddb cluster.  Prometheus reads the metrics of all processes from the page of a ddb-canary(8):
+# Alerts for one ddb cluster.  Prometheus scrapes the ddb-exporter(8) of each host, in a job with the name ddb.
+# `ddb metrics --prometheus` prints that configuration.
 #
-#	scrape_configs: [{ job_name: ddb, honor_labels: true, static_configs: [{ targets: ["127.0.0.1:8001"] }] }]
-#
-# Without honor_labels Prometheus puts the canary's address in the label `instance`, and no alarm names its process.
+# The commands of an action change nothing.  Run them on the host that the summary names, or else on any.
 # severity: page wakes somebody up, ticket can wait until the morning.
 groups:
   - name: ddb-clients
@@ -22,7 +21,7 @@ groups:
         expr: increase(ddb_canary_wrong_total[5m]) > 0
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} got an answer that is wrong"
+          summary: "{{ $labels.process }} at {{ $labels.instance }} got an answer that is wrong"
           action: "Stop writing what depends on it.  `ddb-scrub findings` says which copies differ."
 
       # The objective is 99.99 %: in 30 days 0.01 % of the requests may fail.
@@ -72,8 +71,8 @@ groups:
         expr: increase(ddb_node_index_gaps_total[5m]) > 0
         labels: { severity: page }
         annotations:
-          summary: "a global index has lost changes"
-          action: "Drop the index and make it again: `ddb index TABLE drop NAME`, `ddb index TABLE add ...`."
+          summary: "a global index on {{ $labels.process }} at {{ $labels.instance }} has lost changes"
+          action: "The node's log names the group with the gap, and `ddb status --json` its index.  Drop that index and add it again; see ddb-index(1)."
 
       - alert: DdbIndexLag
         expr: histogram_quantile(0.99, sum by (le) (rate(ddb_node_index_lag_seconds_bucket[5m]))) > 5
@@ -87,7 +86,7 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} does not know where all tables are"
+          summary: "{{ $labels.process }} at {{ $labels.instance }} does not know where all tables are"
           action: "Is ddb-autoadmin running, and do most replicas of the catalogue?  `ddb status`"
 
       - alert: DdbDiskLow
@@ -95,15 +94,15 @@ groups:
         for: 1m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} is low on disk space"
-          action: "Add space or delete data, before writes stop.  `ddb status` names the directory."
+          summary: "{{ $labels.process }} at {{ $labels.instance }} is low on disk space"
+          action: "`ddb du` shows what fills the disk.  Add space or delete data, before writes stop."
 
       - alert: DdbDiskFull
         expr: ddb_node_disk_full > 0
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} takes no writes: its disk is full"
-          action: "Add space, or delete items or tables: reads and deletes still work."
+          summary: "{{ $labels.process }} at {{ $labels.instance }} takes no writes: its disk is full"
+          action: "`ddb du` shows what fills the disk.  Add space, or delete items or tables: reads and deletes still work."
 
       - alert: DdbDiskHangs
         expr: ddb_autoadmin_troubles{kind="disk"} > 0
@@ -134,14 +133,14 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "the archive cannot be written, or some times cannot be restored"
-          action: "`ddb status` says why; `ddb-archive probe` tries it."
+          action: "`ddb status` says why, and `ddb-archive status` how far each table lags."
 
       - alert: DdbBackupFailed
         expr: ddb_autoadmin_troubles{kind="backup"} > 0
         labels: { severity: page }
         annotations:
           summary: "the last backup of a table has failed, or no process works on a pending one"
-          action: "`ddb status` names the table and the reason.  Make another backup, or run `ddb-archive acknowledge`."
+          action: "`ddb status` names the table and the reason.  Make another backup, or see acknowledge in ddb-archive(8)."
 
       - alert: DdbSettingsDrift
         expr: ddb_autoadmin_troubles{kind="settings"} > 0
@@ -178,30 +177,30 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "some data is damaged, or differs between nodes"
-          action: "`ddb status` names the host; there `ddb-scrub findings`, and `ddb-scrub explain ID`."
+          action: "`ddb status` names the host.  There `ddb-scrub findings` lists them; see explain in ddb-scrub(8)."
 
       - alert: DdbProcessDown
         expr: ddb_up == 0
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} has not answered for five minutes"
+          summary: "{{ $labels.process }} at {{ $labels.instance }} has not answered for five minutes"
           action: "`ddb status` says whether it is down or hangs."
 
-      # These have no port, so ddb_up has only those of the canary's host.  The instance is a process of their host.
-      - alert: DdbProcessSilent
-        expr: ddb_net_link_fault_seconds{to=~"archive|relay|hostd|supervisor"} > 300
+      - alert: DdbHostDown
+        expr: up{job="ddb"} == 0
+        for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.to }} on the host of {{ $labels.instance }} has not answered for five minutes"
-          action: "Run `ddb status` on that host."
+          summary: "host {{ $labels.instance }} has given no metrics for five minutes"
+          action: "`ddb status` on another host says whether it is down.  If not, `ddb doctor` says whether it has an address for metrics."
 
       - alert: DdbHostdStalled
         expr: ddb_hostd_stalled_seconds > 300
         labels: { severity: ticket }
         annotations:
-          summary: "ddb-hostd has not looked for changes of hosts for five minutes"
-          action: "Restart ddb-hostd on the canary's host."
+          summary: "ddb-hostd at {{ $labels.instance }} has not looked for changes of hosts for five minutes"
+          action: "Restart ddb-hostd there.  `ddb status` shows whether that has helped."
 
       # One alarm for all processes that a link concerns.
       - alert: DdbLinkBroken
@@ -233,7 +232,7 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "the clock of {{ $labels.instance }} agrees with no majority of the nodes"
+          summary: "the clock of {{ $labels.process }} at {{ $labels.instance }} agrees with no majority of the nodes"
           action: "`ddb status` says by how much.  Have NTP set the clocks of all hosts."
 
       - alert: DdbClocksApart
@@ -242,7 +241,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "the clocks of the nodes are more than half a second apart"
-          action: "The time of a restore is off by as much.  Does NTP run on all hosts?"
+          action: "The time of a restore is off by as much.  `ddb doctor` compares the clocks; have NTP set them on all hosts."
 
       - alert: DdbFewReplicas
         expr: ddb_autoadmin_troubles{kind="replicas"} > 0
@@ -257,24 +256,24 @@ groups:
         for: 15m
         labels: { severity: ticket }
         annotations:
-          summary: "partitions of {{ $labels.instance }} have had fewer than three replicas for 15 minutes"
-          action: "`ddb status` says which node is missing; `ddb node add` replaces it."
+          summary: "partitions of {{ $labels.process }} at {{ $labels.instance }} have had fewer than three replicas for 15 minutes"
+          action: "`ddb status` says which node is missing.  If it will not come back, replace it; see ddb-cluster(7)."
 
       - alert: DdbSlowDisk
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(ddb_log_sync_seconds_bucket[5m]))) > 0.05
+        expr: histogram_quantile(0.99, sum by (instance, process, le) (rate(ddb_log_sync_seconds_bucket[5m]))) > 0.05
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "the disk of {{ $labels.instance }} takes more than 50 ms for a sync"
-          action: "Every write waits for that.  What else uses the disk?"
+          summary: "the disk of {{ $labels.process }} at {{ $labels.instance }} takes more than 50 ms for a sync"
+          action: "Every write waits for that.  `ddb top -n 1` compares the nodes.  What else uses the disk?"
 
       - alert: DdbApplyLag
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(ddb_node_apply_lag_seconds_bucket[5m]))) > 5
+        expr: histogram_quantile(0.99, sum by (instance, process, le) (rate(ddb_node_apply_lag_seconds_bucket[5m]))) > 5
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} is seconds behind in applying writes"
-          action: "Its disk or its cores are too slow for this load."
+          summary: "{{ $labels.process }} at {{ $labels.instance }} is seconds behind in applying writes"
+          action: "Its disk or its cores are too slow for this load.  `ddb top -n 1` shows the busy tables and nodes."
 
       # Balancing takes a few minutes.  What lasts longer is beyond it.
       - alert: DdbNodeSaturated
@@ -282,30 +281,30 @@ groups:
         for: 15m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} has been nearly saturated for 15 minutes"
+          summary: "{{ $labels.process }} at {{ $labels.instance }} has been nearly saturated for 15 minutes"
           action: "`ddb node balance --dry-run` shows whether balancing is off; `ddb hot` finds a hot key.  If all nodes are busy, add some."
 
       - alert: DdbElections
-        expr: sum by (instance) (increase(ddb_node_elections_total[10m])) > 3 * max by (instance) (ddb_node_groups)
+        expr: sum by (instance, process) (increase(ddb_node_elections_total[10m])) > 3 * max by (instance, process) (ddb_node_groups)
         labels: { severity: ticket }
         annotations:
-          summary: "partitions of {{ $labels.instance }} change their leader again and again"
-          action: "Look for a network that loses packets, or a machine that stands still."
+          summary: "partitions of {{ $labels.process }} at {{ $labels.instance }} change their leader again and again"
+          action: "`ddb events --since 1h` shows when.  Look for a network that loses packets, or a machine that stands still."
 
       - alert: DdbOverloaded
         expr: rate(ddb_router_overloaded_total[5m]) > 0
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} turns requests away because too many are under way"
-          action: "`ddb hot` shows what they are for.  More routers share the work."
+          summary: "{{ $labels.process }} at {{ $labels.instance }} turns requests away because too many are under way"
+          action: "`ddb top -n 1` shows what they are for, and who sends them.  More routers share the work."
 
       # A shortage may come and go, so this asks for a good part of the time.
       - alert: DdbRouterFull
         expr: avg_over_time(ddb_router_full[5m]) > 0.3
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} has no room for more {{ $labels.of }}, and drops or refuses clients"
+          summary: "{{ $labels.process }} at {{ $labels.instance }} has no room for more {{ $labels.of }}, and drops or refuses clients"
           action: "Look for clients that hang or open too many connections.  `ddb status` names the limit; see Limits in ddb-router(8)."
 
       # A router that holds no keys has none that could be stale, unless it has yet to read them.
@@ -314,23 +313,23 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} hears of no change of keys or policies, so a revoked key may still work there"
+          summary: "{{ $labels.process }} at {{ $labels.instance }} hears of no change of keys or policies, so a revoked key may still work there"
           action: "It cannot use its credentials file.  Or it reaches no autoadmin, and after --access-stale refuses all but root keys.  `ddb status`"
 
       - alert: DdbAuditLinesLost
         expr: increase(ddb_router_audit_lost_total[15m]) > 0
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} has lost lines of the audit log"
-          action: "The disk of the home's log/ is full, slow or not writable.  See ddb-audit(5)."
+          summary: "{{ $labels.process }} at {{ $labels.instance }} has lost lines of the audit log"
+          action: "The disk of the home's log/ is full, slow or not writable.  `ddb du` shows its space; see ddb-audit(5)."
 
       # Only hosts that encrypt have these metrics.
       - alert: DdbEncryptionIncomplete
-        expr: sum by (instance) (ddb_encrypted_bytes unless on (instance, key) ddb_encryption_key) > 0
+        expr: sum by (instance, process) (ddb_encrypted_bytes unless on (instance, process, key) ddb_encryption_key) > 0
         for: 1d
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} has had files with an old host key, or with none, for a day"
+          summary: "{{ $labels.process }} at {{ $labels.instance }} has had files with an old host key, or with none, for a day"
           action: "`ddb encrypt status` says which.  A full disk pauses the rewrite, and only you delete leftovers."
 
   # Each region shows the links that lead to it, so every region needs these rules.
@@ -343,7 +342,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "table {{ $labels.table }} has been more than 30 s behind region {{ $labels.from }} for 15 minutes"
-          action: "Run `ddb top` in both regions.  `ddb replica TABLE` says whether the replica is still being filled."
+          action: "Run `ddb top -n 1` in both regions.  `ddb replica {{ $labels.table }}` says whether the replica is still being filled."
 
       - alert: DdbReplicationFails
         expr: count by (from) (ddb_replication_failing > 0) and on () max(ddb_relay_active) > 0

@@ -6,47 +6,47 @@ tests:
   - name: a cluster that is well
     interval: 1m
     input_series:
-      - { series: 'ddb_canary_requests_total{instance="canary-a",op="get",result="ok"}', values: '0+60x120' }
-      - { series: 'ddb_canary_requests_total{instance="canary-a",op="get",result="failed"}', values: '0x120' }
-      - { series: 'ddb_canary_wrong_total{instance="canary-a"}', values: '0x120' }
-      - { series: 'ddb_canary_last_success_time_seconds{instance="canary-a"}', values: '0+60x120' }
-      - { series: 'ddb_memds_complete{instance="memds"}', values: '1x120' }
-      - { series: 'ddb_node_index_gaps_total{instance="node-a"}', values: '0x120' }
-      - { series: 'ddb_node_disk_full{instance="node-a"}', values: '0x120' }
-      - { series: 'ddb_node_disk_low{instance="node-a"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="disk"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="quorum"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="replicas"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="backup"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="stream"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="damage"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="history"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="settings"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_active{instance="autoadmin-1"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_active{instance="autoadmin-2"}', values: '0x120' }
-      - { series: 'ddb_up{instance="archive"}', values: '1x107 0x2 1x9' }
-      - { series: 'ddb_node_thin_groups{instance="node-a"}', values: '0x120' }
-      - { series: 'ddb_node_clock_far{instance="node-a"}', values: '0x120' }
-      - { series: 'ddb_node_clock_spread_seconds{instance="node-a"}', values: '0.05x120' }
-      - { series: 'ddb_node_elections_total{instance="node-a"}', values: '5x120' }
-      - { series: 'ddb_node_groups{instance="node-a"}', values: '5x120' }
-      - { series: 'ddb_log_sync_seconds_bucket{instance="node-a",le="0.001023"}', values: '0+100x120' }
-      - { series: 'ddb_log_sync_seconds_bucket{instance="node-a",le="+Inf"}', values: '0+100x120' }
-      - { series: 'ddb_node_pressure_ratio{instance="node-a"}', values: '0.4x100 1x10 0.4x10' }
-      - { series: 'ddb_router_overloaded_total{instance="router"}', values: '0x120' }
-      - { series: 'ddb_router_full{instance="router",of="connections"}', values: '0x108 1 0x11' }
-      - { series: 'ddb_router_access_records{instance="router"}', values: '5x120' }
-      - { series: 'ddb_router_access_age_seconds{instance="router"}', values: '1x108 70 1x11' }
-      - { series: 'ddb_router_access_usable{instance="router"}', values: '1x120' }
-      - { series: 'ddb_router_access_records{instance="without-keys"}', values: '0x120' }
-      - { series: 'ddb_router_access_age_seconds{instance="without-keys"}', values: '0+60x120' }
-      - { series: 'ddb_router_audit_lost_total{instance="router"}', values: '0x20 7x100' }
-      - { series: 'ddb_table_requests_total{instance="router",table="music",status="2xx"}', values: '0+6000x120' }
-      - { series: 'ddb_table_requests_total{instance="router",table="music",status="5xx"}', values: '0x120' }
-      - { series: 'ddb_table_requests_total{instance="router",table="seldom",status="2xx"}', values: '0+10x120' }
-      - { series: 'ddb_table_requests_total{instance="router",table="seldom",status="5xx"}', values: '0+1x120' }
+      - { series: 'ddb_canary_requests_total{process="canary-a",op="get",result="ok"}', values: '0+60x120' }
+      - { series: 'ddb_canary_requests_total{process="canary-a",op="get",result="failed"}', values: '0x120' }
+      - { series: 'ddb_canary_wrong_total{process="canary-a"}', values: '0x120' }
+      - { series: 'ddb_canary_last_success_time_seconds{process="canary-a"}', values: '0+60x120' }
+      - { series: 'ddb_memds_complete{process="memds"}', values: '1x120' }
+      - { series: 'ddb_node_index_gaps_total{process="node-a"}', values: '0x120' }
+      - { series: 'ddb_node_disk_full{process="node-a"}', values: '0x120' }
+      - { series: 'ddb_node_disk_low{process="node-a"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="disk"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="quorum"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="replicas"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="archive"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="backup"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="stream"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="damage"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="history"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="scrub"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="settings"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_active{process="autoadmin-1"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_active{process="autoadmin-2"}', values: '0x120' }
+      - { series: 'ddb_up{process="archive"}', values: '1x107 0x2 1x9' }
+      - { series: 'ddb_node_thin_groups{process="node-a"}', values: '0x120' }
+      - { series: 'ddb_node_clock_far{process="node-a"}', values: '0x120' }
+      - { series: 'ddb_node_clock_spread_seconds{process="node-a"}', values: '0.05x120' }
+      - { series: 'ddb_node_elections_total{process="node-a"}', values: '5x120' }
+      - { series: 'ddb_node_groups{process="node-a"}', values: '5x120' }
+      - { series: 'ddb_log_sync_seconds_bucket{process="node-a",le="0.001023"}', values: '0+100x120' }
+      - { series: 'ddb_log_sync_seconds_bucket{process="node-a",le="+Inf"}', values: '0+100x120' }
+      - { series: 'ddb_node_pressure_ratio{process="node-a"}', values: '0.4x100 1x10 0.4x10' }
+      - { series: 'ddb_router_overloaded_total{process="router"}', values: '0x120' }
+      - { series: 'ddb_router_full{process="router",of="connections"}', values: '0x108 1 0x11' }
+      - { series: 'ddb_router_access_records{process="router"}', values: '5x120' }
+      - { series: 'ddb_router_access_age_seconds{process="router"}', values: '1x108 70 1x11' }
+      - { series: 'ddb_router_access_usable{process="router"}', values: '1x120' }
+      - { series: 'ddb_router_access_records{process="without-keys"}', values: '0x120' }
+      - { series: 'ddb_router_access_age_seconds{process="without-keys"}', values: '0+60x120' }
+      - { series: 'ddb_router_audit_lost_total{process="router"}', values: '0x20 7x100' }
+      - { series: 'ddb_table_requests_total{process="router",table="music",status="2xx"}', values: '0+6000x120' }
+      - { series: 'ddb_table_requests_total{process="router",table="music",status="5xx"}', values: '0x120' }
+      - { series: 'ddb_table_requests_total{process="router",table="seldom",status="2xx"}', values: '0+10x120' }
+      - { series: 'ddb_table_requests_total{process="router",table="seldom",status="5xx"}', values: '0+1x120' }
     alert_rule_test:
       - { eval_time: 110m, alertname: DdbWrongAnswer }
       - { eval_time: 110m, alertname: DdbUnavailable }
@@ -78,20 +78,21 @@ tests:
       - { eval_time: 110m, alertname: DdbKeysStale }
       - { eval_time: 110m, alertname: DdbAuditLinesLost }
 
-  - name: links and processes without a port
+  - name: links and hosts
     interval: 1m
     input_series:
-      - { series: 'ddb_net_link_fault_seconds{instance="node-b",to="tls:c:7001",state="detour",via="tls:a:7001"}', values: '1x19 5+60x10 stale' }
-      - { series: 'ddb_net_link_fault_seconds{instance="node-c",to="tls:b:7001",state="detour",via="tls:a:7001"}', values: '_x20 5+60x10 stale' }
-      - { series: 'ddb_net_link_fault_seconds{instance="node-b",to="tls:d:7001",state="silent"}', values: '0+60x60' }
-      - { series: 'ddb_net_link_fault_seconds{instance="node-b",to="archive",state="silent"}', values: '10x19 0+60x10 stale' }
-      - { series: 'ddb_net_link_degraded{instance="node-b",to="tls:c:7001",fault="flapping"}', values: '1 stale _x18 1x20 stale' }
-      - { series: 'ddb_net_link_loss_ratio{instance="node-b",to="tls:c:7001"}', values: '0.1x3 stale _x15 0.1x20 stale' }
-      - { series: 'ddb_hostd_stalled_seconds{instance="hostd"}', values: '8x19 0+60x10 0x30' }
+      - { series: 'ddb_net_link_fault_seconds{process="node-b",to="tls:c:7001",state="detour",via="tls:a:7001"}', values: '1x19 5+60x10 stale' }
+      - { series: 'ddb_net_link_fault_seconds{process="node-c",to="tls:b:7001",state="detour",via="tls:a:7001"}', values: '_x20 5+60x10 stale' }
+      - { series: 'ddb_net_link_fault_seconds{process="node-b",to="tls:d:7001",state="silent"}', values: '0+60x60' }
+      - { series: 'up{job="ddb",instance="b:9470"}', values: '1x10 0x2 1x5 0x10 1x30' }
+      - { series: 'up{job="other",instance="b:9100"}', values: '0x60' }
+      - { series: 'ddb_net_link_degraded{process="node-b",to="tls:c:7001",fault="flapping"}', values: '1 stale _x18 1x20 stale' }
+      - { series: 'ddb_net_link_loss_ratio{process="node-b",to="tls:c:7001"}', values: '0.1x3 stale _x15 0.1x20 stale' }
+      - { series: 'ddb_hostd_stalled_seconds{instance="a:9470",process="hostd"}', values: '8x19 0+60x10 0x30' }
     alert_rule_test:
       - { eval_time: 12m, alertname: DdbLinkBroken }
       - { eval_time: 12m, alertname: DdbLinkLossy }
-      - { eval_time: 12m, alertname: DdbProcessSilent }
+      - { eval_time: 12m, alertname: DdbHostDown }
       - { eval_time: 12m, alertname: DdbHostdStalled }
       - eval_time: 25m
         alertname: DdbLinkBroken
@@ -116,77 +117,77 @@ tests:
               summary: "a link between two hosts loses packets, which makes requests slow"
               action: "`ddb status` names the hosts.  Check the network between them."
       - eval_time: 28m
-        alertname: DdbProcessSilent
+        alertname: DdbHostDown
         exp_alerts:
-          - exp_labels: { severity: ticket, instance: node-b, to: archive, state: silent }
+          - exp_labels: { severity: ticket, job: ddb, instance: "b:9470" }
             exp_annotations:
-              summary: "archive on the host of node-b has not answered for five minutes"
-              action: "Run `ddb status` on that host."
+              summary: "host b:9470 has given no metrics for five minutes"
+              action: "`ddb status` on another host says whether it is down.  If not, `ddb doctor` says whether it has an address for metrics."
       - eval_time: 28m
         alertname: DdbHostdStalled
         exp_alerts:
-          - exp_labels: { severity: ticket, instance: hostd }
+          - exp_labels: { severity: ticket, instance: "a:9470", process: hostd }
             exp_annotations:
-              summary: "ddb-hostd has not looked for changes of hosts for five minutes"
-              action: "Restart ddb-hostd on the canary's host."
+              summary: "ddb-hostd at a:9470 has not looked for changes of hosts for five minutes"
+              action: "Restart ddb-hostd there.  `ddb status` shows whether that has helped."
       - { eval_time: 50m, alertname: DdbLinkBroken }
       - { eval_time: 50m, alertname: DdbLinkLossy }
-      - { eval_time: 50m, alertname: DdbProcessSilent }
+      - { eval_time: 50m, alertname: DdbHostDown }
       - { eval_time: 50m, alertname: DdbHostdStalled }
 
   - name: a cluster in trouble
     interval: 1m
     input_series:
-      - { series: 'ddb_canary_requests_total{instance="canary-a",op="get",result="ok"}', values: '0+60x120' }
-      - { series: 'ddb_canary_requests_total{instance="canary-a",op="get",result="failed"}', values: '0+1x120' }
-      - { series: 'ddb_canary_wrong_total{instance="canary-a"}', values: '0x108 1x12' }
-      - { series: 'ddb_canary_last_success_time_seconds{instance="canary-a"}', values: '0+60x100 6000x20' }
-      - { series: 'ddb_memds_complete{instance="memds"}', values: '0x120' }
-      - { series: 'ddb_node_index_gaps_total{instance="node-a"}', values: '0x108 1x12' }
-      - { series: 'ddb_node_disk_full{instance="node-a"}', values: '1x120' }
-      - { series: 'ddb_node_disk_low{instance="node-a"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="disk"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="quorum"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="replicas"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="backup"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="stream"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="damage"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="history"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="settings"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_active{instance="autoadmin-1"}', values: '0x120' }
-      - { series: 'ddb_autoadmin_active{instance="autoadmin-2"}', values: '0x120' }
-      - { series: 'ddb_up{instance="archive"}', values: '0x120' }
-      - { series: 'ddb_node_thin_groups{instance="node-a"}', values: '2x120' }
-      - { series: 'ddb_node_clock_far{instance="node-a"}', values: '1x120' }
-      - { series: 'ddb_node_clock_spread_seconds{instance="node-a"}', values: '3600x120' }
-      - { series: 'ddb_node_elections_total{instance="node-a"}', values: '0+5x120' }
-      - { series: 'ddb_node_groups{instance="node-a"}', values: '5x120' }
-      - { series: 'ddb_log_sync_seconds_bucket{instance="node-a",le="0.065535"}', values: '0x120' }
-      - { series: 'ddb_log_sync_seconds_bucket{instance="node-a",le="0.131071"}', values: '0+100x120' }
-      - { series: 'ddb_log_sync_seconds_bucket{instance="node-a",le="+Inf"}', values: '0+100x120' }
-      - { series: 'ddb_node_apply_lag_seconds_bucket{instance="node-a",le="8.388607"}', values: '0x120' }
-      - { series: 'ddb_node_apply_lag_seconds_bucket{instance="node-a",le="16.777215"}', values: '0+100x120' }
-      - { series: 'ddb_node_apply_lag_seconds_bucket{instance="node-a",le="+Inf"}', values: '0+100x120' }
-      - { series: 'ddb_node_index_lag_seconds_bucket{instance="node-a",le="8.388607"}', values: '0x120' }
-      - { series: 'ddb_node_index_lag_seconds_bucket{instance="node-a",le="16.777215"}', values: '0+100x120' }
-      - { series: 'ddb_node_index_lag_seconds_bucket{instance="node-a",le="+Inf"}', values: '0+100x120' }
-      - { series: 'ddb_router_overloaded_total{instance="router"}', values: '0+10x120' }
-      - { series: 'ddb_router_full{instance="router",of="connections"}', values: '0x100 1x20' }
-      - { series: 'ddb_router_full{instance="router",of="answers"}', values: '0x105 1 0 1 0 1 0x10' }
-      - { series: 'ddb_router_full{instance="router",of="requests"}', values: '0x120' }
-      - { series: 'ddb_router_access_records{instance="cut-off"}', values: '5x120' }
-      - { series: 'ddb_router_access_age_seconds{instance="cut-off"}', values: '1x100 60+60x19' }
-      - { series: 'ddb_router_access_usable{instance="cut-off"}', values: '1x120' }
-      - { series: 'ddb_router_access_records{instance="unloaded"}', values: '0x120' }
-      - { series: 'ddb_router_access_usable{instance="unloaded"}', values: '0x120' }
-      - { series: 'ddb_router_audit_lost_total{instance="router"}', values: '0x105 7x15' }
-      - { series: 'ddb_table_requests_total{instance="router",table="music",status="2xx"}', values: '0+6000x120' }
-      - { series: 'ddb_table_requests_total{instance="router",table="music",status="5xx"}', values: '0+60x120' }
-      - { series: 'ddb_node_pressure_ratio{instance="node-a"}', values: '0.97x120' }
-      - { series: 'ddb_table_requests_total{instance="router",table="books",status="2xx"}', values: '0+6000x120' }
-      - { series: 'ddb_table_requests_total{instance="router",table="books",status="5xx"}', values: '0x120' }
+      - { series: 'ddb_canary_requests_total{process="canary-a",op="get",result="ok"}', values: '0+60x120' }
+      - { series: 'ddb_canary_requests_total{process="canary-a",op="get",result="failed"}', values: '0+1x120' }
+      - { series: 'ddb_canary_wrong_total{process="canary-a"}', values: '0x108 1x12' }
+      - { series: 'ddb_canary_last_success_time_seconds{process="canary-a"}', values: '0+60x100 6000x20' }
+      - { series: 'ddb_memds_complete{process="memds"}', values: '0x120' }
+      - { series: 'ddb_node_index_gaps_total{process="node-a"}', values: '0x108 1x12' }
+      - { series: 'ddb_node_disk_full{process="node-a"}', values: '1x120' }
+      - { series: 'ddb_node_disk_low{process="node-a"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="disk"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="quorum"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="replicas"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="archive"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="backup"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="stream"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="damage"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="history"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="scrub"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="settings"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_active{process="autoadmin-1"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_active{process="autoadmin-2"}', values: '0x120' }
+      - { series: 'ddb_up{process="archive"}', values: '0x120' }
+      - { series: 'ddb_node_thin_groups{process="node-a"}', values: '2x120' }
+      - { series: 'ddb_node_clock_far{process="node-a"}', values: '1x120' }
+      - { series: 'ddb_node_clock_spread_seconds{process="node-a"}', values: '3600x120' }
+      - { series: 'ddb_node_elections_total{process="node-a"}', values: '0+5x120' }
+      - { series: 'ddb_node_groups{process="node-a"}', values: '5x120' }
+      - { series: 'ddb_log_sync_seconds_bucket{process="node-a",le="0.065535"}', values: '0x120' }
+      - { series: 'ddb_log_sync_seconds_bucket{process="node-a",le="0.131071"}', values: '0+100x120' }
+      - { series: 'ddb_log_sync_seconds_bucket{process="node-a",le="+Inf"}', values: '0+100x120' }
+      - { series: 'ddb_node_apply_lag_seconds_bucket{process="node-a",le="8.388607"}', values: '0x120' }
+      - { series: 'ddb_node_apply_lag_seconds_bucket{process="node-a",le="16.777215"}', values: '0+100x120' }
+      - { series: 'ddb_node_apply_lag_seconds_bucket{process="node-a",le="+Inf"}', values: '0+100x120' }
+      - { series: 'ddb_node_index_lag_seconds_bucket{process="node-a",le="8.388607"}', values: '0x120' }
+      - { series: 'ddb_node_index_lag_seconds_bucket{process="node-a",le="16.777215"}', values: '0+100x120' }
+      - { series: 'ddb_node_index_lag_seconds_bucket{process="node-a",le="+Inf"}', values: '0+100x120' }
+      - { series: 'ddb_router_overloaded_total{process="router"}', values: '0+10x120' }
+      - { series: 'ddb_router_full{process="router",of="connections"}', values: '0x100 1x20' }
+      - { series: 'ddb_router_full{process="router",of="answers"}', values: '0x105 1 0 1 0 1 0x10' }
+      - { series: 'ddb_router_full{process="router",of="requests"}', values: '0x120' }
+      - { series: 'ddb_router_access_records{process="cut-off"}', values: '5x120' }
+      - { series: 'ddb_router_access_age_seconds{process="cut-off"}', values: '1x100 60+60x19' }
+      - { series: 'ddb_router_access_usable{process="cut-off"}', values: '1x120' }
+      - { series: 'ddb_router_access_records{process="unloaded"}', values: '0x120' }
+      - { series: 'ddb_router_access_usable{process="unloaded"}', values: '0x120' }
+      - { series: 'ddb_router_audit_lost_total{process="router"}', values: '0x105 7x15' }
+      - { series: 'ddb_table_requests_total{process="router",table="music",status="2xx"}', values: '0+6000x120' }
+      - { series: 'ddb_table_requests_total{process="router",table="music",status="5xx"}', values: '0+60x120' }
+      - { series: 'ddb_node_pressure_ratio{process="node-a"}', values: '0.97x120' }
+      - { series: 'ddb_table_requests_total{process="router",table="books",status="2xx"}', values: '0+6000x120' }
+      - { series: 'ddb_table_requests_total{process="router",table="books",status="5xx"}', values: '0x120' }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 110m
@@ -228,12 +229,12 @@ tests:
   - name: links that follow, a short fill, and a link that fails for a minute
     interval: 1m
     input_series:
-      - { series: 'ddb_replication_lag_seconds{instance="autoadmin",table="notes",from="eu-west-1"}', values: '0.3x120' }
-      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="eu-west-1"}', values: '0x108 1 0x11' }
-      - { series: 'ddb_replication_lag_seconds{instance="autoadmin",table="notes",from="ap-south-1"}', values: '0.3x100 60+60x19' }
-      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="ap-south-1"}', values: '0x120' }
-      - { series: 'ddb_relay_active{instance="relay"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin",kind="region"}', values: '0x108 1 0x11' }
+      - { series: 'ddb_replication_lag_seconds{process="autoadmin",table="notes",from="eu-west-1"}', values: '0.3x120' }
+      - { series: 'ddb_replication_failing{process="autoadmin",table="notes",from="eu-west-1"}', values: '0x108 1 0x11' }
+      - { series: 'ddb_replication_lag_seconds{process="autoadmin",table="notes",from="ap-south-1"}', values: '0.3x100 60+60x19' }
+      - { series: 'ddb_replication_failing{process="autoadmin",table="notes",from="ap-south-1"}', values: '0x120' }
+      - { series: 'ddb_relay_active{process="relay"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin",kind="region"}', values: '0x108 1 0x11' }
     promql_expr_test:
       - expr: count by (alertname, from) (ALERTS{alertstate="firing",alertname=~"DdbRe.*|DdbNoRelay"})
         eval_time: 110m
@@ -242,14 +243,14 @@ tests:
   - name: one peer is behind, and another is down
     interval: 1m
     input_series:
-      - { series: 'ddb_replication_lag_seconds{instance="autoadmin",table="notes",from="eu-west-1"}', values: '45x120' }
-      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="eu-west-1"}', values: '0x120' }
-      - { series: 'ddb_replication_lag_seconds{instance="autoadmin",table="notes",from="ap-south-1"}', values: '0+60x120' }
-      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="ap-south-1"}', values: '1x120' }
-      - { series: 'ddb_replication_lag_seconds{instance="autoadmin",table="books",from="ap-south-1"}', values: '0+60x120' }
-      - { series: 'ddb_replication_failing{instance="autoadmin",table="books",from="ap-south-1"}', values: '1x120' }
-      - { series: 'ddb_relay_active{instance="relay"}', values: '1x120' }
-      - { series: 'ddb_autoadmin_troubles{instance="autoadmin",kind="region"}', values: '1x120' }
+      - { series: 'ddb_replication_lag_seconds{process="autoadmin",table="notes",from="eu-west-1"}', values: '45x120' }
+      - { series: 'ddb_replication_failing{process="autoadmin",table="notes",from="eu-west-1"}', values: '0x120' }
+      - { series: 'ddb_replication_lag_seconds{process="autoadmin",table="notes",from="ap-south-1"}', values: '0+60x120' }
+      - { series: 'ddb_replication_failing{process="autoadmin",table="notes",from="ap-south-1"}', values: '1x120' }
+      - { series: 'ddb_replication_lag_seconds{process="autoadmin",table="books",from="ap-south-1"}', values: '0+60x120' }
+      - { series: 'ddb_replication_failing{process="autoadmin",table="books",from="ap-south-1"}', values: '1x120' }
+      - { series: 'ddb_relay_active{process="relay"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin",kind="region"}', values: '1x120' }
     promql_expr_test:
       - expr: count by (alertname, from) (ALERTS{alertstate="firing",alertname=~"DdbRe.*|DdbNoRelay"})
         eval_time: 110m
@@ -261,25 +262,25 @@ tests:
   - name: one node has finished a rotation, one has not, and one has leftovers that are not encrypted
     interval: 1m
     input_series:
-      - { series: 'ddb_encryption_key{instance="node-a",key="02"}', values: '1x1500' }
-      - { series: 'ddb_encryption_key{instance="node-b",key="02"}', values: '1x1500' }
-      - { series: 'ddb_encryption_key{instance="node-c",key="02"}', values: '1x1500' }
-      - { series: 'ddb_encrypted_bytes{instance="node-a",key="02",kind="store"}', values: '9000x1500' }
-      - { series: 'ddb_encrypted_bytes{instance="node-a",key="01",kind="store"}', values: '9000x60' }
-      - { series: 'ddb_encrypted_bytes{instance="node-b",key="01",kind="store"}', values: '9000x1500' }
-      - { series: 'ddb_encrypted_bytes{instance="node-c",key="none",kind="leftovers"}', values: '9000x1500' }
+      - { series: 'ddb_encryption_key{process="node-a",key="02"}', values: '1x1500' }
+      - { series: 'ddb_encryption_key{process="node-b",key="02"}', values: '1x1500' }
+      - { series: 'ddb_encryption_key{process="node-c",key="02"}', values: '1x1500' }
+      - { series: 'ddb_encrypted_bytes{process="node-a",key="02",kind="store"}', values: '9000x1500' }
+      - { series: 'ddb_encrypted_bytes{process="node-a",key="01",kind="store"}', values: '9000x60' }
+      - { series: 'ddb_encrypted_bytes{process="node-b",key="01",kind="store"}', values: '9000x1500' }
+      - { series: 'ddb_encrypted_bytes{process="node-c",key="none",kind="leftovers"}', values: '9000x1500' }
     promql_expr_test:
-      - expr: count by (instance) (ALERTS{alertstate="firing",alertname="DdbEncryptionIncomplete"})
+      - expr: count by (process) (ALERTS{alertstate="firing",alertname="DdbEncryptionIncomplete"})
         eval_time: 1490m
         exp_samples:
-          - { labels: '{instance="node-b"}', value: 1 }
-          - { labels: '{instance="node-c"}', value: 1 }
+          - { labels: '{process="node-b"}', value: 1 }
+          - { labels: '{process="node-c"}', value: 1 }
 
   - name: the relay runs, but has no lease
     interval: 1m
     input_series:
-      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="eu-west-1"}', values: '1x120' }
-      - { series: 'ddb_relay_active{instance="relay"}', values: '0x120' }
+      - { series: 'ddb_replication_failing{process="autoadmin",table="notes",from="eu-west-1"}', values: '1x120' }
+      - { series: 'ddb_relay_active{process="relay"}', values: '0x120' }
     promql_expr_test:
       - expr: count by (alertname, from) (ALERTS{alertstate="firing",alertname=~"DdbRe.*|DdbNoRelay"})
         eval_time: 110m
@@ -289,7 +290,7 @@ tests:
   - name: no relay runs
     interval: 1m
     input_series:
-      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="eu-west-1"}', values: '1x120' }
+      - { series: 'ddb_replication_failing{process="autoadmin",table="notes",from="eu-west-1"}', values: '1x120' }
     promql_expr_test:
       - expr: count by (alertname, from) (ALERTS{alertstate="firing",alertname=~"DdbRe.*|DdbNoRelay"})
         eval_time: 110m
