@@ -94,6 +94,7 @@ installed() {
 	done
 	rm -r .aws
 	run -0 installed ddb config set log-level debug
+	assert_output --partial "works on $PWD/.ddb, which has no cluster, and not on the installed service"
 	assert_output --partial "$GIVE"
 	run -0 --separate-stderr installed ddb config get log-level
 	assert_output debug

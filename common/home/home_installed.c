@@ -51,3 +51,11 @@ void home_installed_mention(const char *home)
 		         ": Permission denied; for the installed cluster, run this command with sudo%s",
 		         allowed ? "" : ", and give --home " HOME_INSTALLED);
 }
+
+void home_installed_warn_of(const char *home)
+{
+	if (lacks_own_home(home) && (access(CLUSTER_FILE, R_OK) == 0 || errno == EACCES))
+		log_warn("warning: this command works on %s, which has no cluster, and not on the installed service",
+		         home);
+	home_installed_mention(home);
+}

@@ -14,5 +14,6 @@ void home_installed_allow(void); /* this process only reads (grammar/effects.def
 bool home_installed_take(void);
 /* For a command that has not taken it, and has found no cluster in `home` (or NULL): say how to reach it. */
 void home_installed_mention(const char *home);
+void home_installed_warn_of(const char *home); /* the same, for a command that succeeds without a cluster */
 
 #endif

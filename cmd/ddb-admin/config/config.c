@@ -391,7 +391,7 @@ int config_run(int argc, char **argv)
 	rc = j.home != NULL ? cluster_load(j.home, &j.loaded) : -1;
 	j.cluster = rc == 0 ? &j.loaded : NULL;
 	if (rc == 1)
-		home_installed_mention(j.home);
+		home_installed_warn_of(j.home);
 	if (rc >= 0)
 		code = run_verb(&j, verb->name);
 	for (size_t i = 0; i < ARRAY_LEN(j.stored); i++) {
