@@ -39,6 +39,28 @@ drop_in() { # UNIT
 	ddb_at a get notes 1
 }
 
+@test "service: a canary and a trigger that start before the cluster exists wait for it" {
+	at a sh -ec 'mkdir -p /etc/ddb/trigger; echo "ARGS=notes -- true" >/etc/ddb/trigger/notes'
+	run -1 at a systemctl start ddb-canary ddb-trigger@notes
+	unit_has a ddb-canary SubState ^auto-restart
+	at a ddb init --service --addr 10.77.0.1 --zone a
+	ddb_at a create notes --key id
+	ddb_at a tail notes --enable --once
+	wait_for unit_has a ddb-trigger@notes ActiveState ^active
+	unit_has a ddb-canary ActiveState ^active
+	run -0 at a journalctl -u ddb
+	refute_output --partial 'archive.sock: cannot connect'
+}
+
+@test "service: a trigger goes on from the checkpoint of root's trial" {
+	at a systemctl start ddb
+	ddb_at a create notes --key id
+	ddb_at a tail notes --enable --once
+	at a sh -ec 'mkdir -p /etc/ddb/trigger; echo "ARGS=notes -- true" >/etc/ddb/trigger/notes; install -d -o ddb -g ddb /var/lib/ddb-trigger'
+	ddb_at a trigger notes --once --checkpoint /var/lib/ddb-trigger/notes -- true
+	at a systemctl start ddb-trigger@notes
+}
+
 @test "service: up and down name it, and it takes over from a supervisor of root or of ddb" {
 	run -0 ddb_at a init --addr 10.77.0.1 --zone a
 	assert_output --partial '`systemctl enable --now ddb` takes this home over'

@@ -84,4 +84,8 @@ doers_of() { # UNIT HOST...
 	wait_for ddb_at b status -q
 	run -0 at b journalctl -u 'ddb*'
 	refute_output --regexp 'notification message|not permitted|timed out|ordering cycle'
+	pid=$(unit_property b ddb-archive MainPID)
+	ddb_at a config set archive dir:/shared/other --force
+	has_new_agent() { ! unit_has b ddb-archive MainPID "^(0|$pid)$"; }
+	wait_for has_new_agent
 }

@@ -363,6 +363,8 @@ static int serve(void)
 	router.archive = listen_dial(&d, &archive, NET_TOOL, "archive");
 	if (router.memds == NULL || router.autoadmin == NULL || router.archive == NULL || !open_api())
 		return DDB_EXIT_USAGE;
+	if (d.cluster.archive.url == NULL)
+		net_optional(router.archive);
 	if (!cluster_watch_open(&cluster_file, &d.loop, d.home, follow_peers, NULL) || !open_server())
 		return DDB_EXIT_IO;
 	feed = principals_feed_open(&(struct principals_feed_options){
