@@ -38,6 +38,7 @@ has_dropped_root() { # STATUS-FILE
 		"0000000000000000 $OWNER"
 }
 
+# bats test_tags=long
 @test "every command works for root, with files of its own, and leaves only the owner's files in the home" {
 	local codes line
 	start
@@ -80,6 +81,10 @@ has_dropped_root() { # STATUS-FILE
 		has_dropped_root "$DDB_HOME/ids.root"
 		rm "$DDB_HOME/ids.root"
 	done
+	mkdir copy
+	cp -a "$DDB_HOME"/{cluster,encryption,node-a} copy
+	run -2 ddb wal cat copy/node-a/wal
+	assert_output --partial 'names a command, which is not run'
 	run -0 --separate-stderr ddb run id -u 3>&-
 	assert_output 0
 	mkdir .aws
@@ -177,10 +182,43 @@ has_dropped_root() { # STATUS-FILE
 	assert_equal "$(stat -c %u "$DDB_HOME/port")" 0
 }
 
-@test "programs that the owner cannot reach start no cluster" {
+@test "programs that the owner cannot reach do not start the owner's home" {
+	ddb config set log-level debug
 	mv "$TEMP/bin" .
 	run -2 bin/ddb up -d --port 0 3>&-
 	assert_output --partial 'install ddb where that user can run it'
+}
+
+@test "a new cluster that needs root's private files is root's, and stays so" {
+	local line
+	cp -al "$TEMP/bin" .
+	for line in 'bin/ddb up' 'bin/ddb up --regions east,west' 'ddb up --credentials keys.ini' 'ddb up --encryption-key other.key'; do
+		find "$DDB_HOME" -mindepth 1 -delete
+		: >out
+		$line --port 0 --replicas 1 >out 2>&1 3>&- &
+		wait_for grep 'use it' out
+		assert grep "will be root's, because the owner of that directory cannot read" out
+		run -0 ddb node list
+		ddb down
+		wait $!
+		assert_equal "$(find "$DDB_HOME" -mindepth 1 ! -uid 0)" ''
+	done
+}
+
+@test "the files that root's clients make in a home are the owner's" {
+	start
+	ddb create music --key song
+	ddb tail music --enable --once --state "$DDB_HOME/tail"
+	ddb load music item.json --rejects "$DDB_HOME/rejects"
+	ddb dump music "$DDB_HOME/music.dump"
+	ddb dump --all "$DDB_HOME/all"
+	ddb trigger music --once --starting-position TRIM_HORIZON --checkpoint "$DDB_HOME/mark" --on-failure "$DDB_HOME/failed" -- touch called
+	assert_exist called
+	cd "$DDB_HOME"
+	ddb sync music=synced --from-home . --to-home . --once --state sync.state
+	assert_equal "$(foreign_files)" ''
+	chown 0 mark*
+	run -0 ddb trigger music --once --checkpoint mark -- true
 }
 
 @test "root reaches each region of a home" {

@@ -13,6 +13,7 @@
 #include "bench_table.h"
 #include "client/client.h"
 #include "grammar/command.h"
+#include "os/privilege.h"
 
 #define INDEXES_MAX 20 /* DynamoDB's limit */
 #define CHART_DEFAULT "ddb-sweep.svg"
@@ -173,10 +174,12 @@ static int run_job(const struct job *j)
 
 static int run_audited(struct job *j)
 {
+	struct privilege turn = privilege_for_output(j->audit_path);
 	int code;
 	bool failed;
 
 	j->audit = fopen(j->audit_path, "ae");
+	privilege_end(&turn);
 	if (j->audit == NULL) {
 		log_err("--audit %s: %m", j->audit_path);
 		return DDB_EXIT_IO;

@@ -16,6 +16,7 @@
 #include "base/out.h"
 #include "base/signals.h"
 #include "bench_report.h"
+#include "os/privilege.h"
 
 const char *const bench_go_workloads[] = { "a", "b", "c", "w", NULL };
 const char *const bench_go_keys[] = { "uniform", "zipf", NULL };
@@ -223,7 +224,7 @@ static int write_chart(const struct bench_opts *o, const struct bench_sweep *w)
 	bench_report_workload(o, &subtitle);
 	buf_u8(&subtitle, '\0');
 	bench_sweep_chart(w, (const char *)subtitle.p, &svg);
-	rc = file_replace(o->chart, buf_view(&svg), FILE_OUTPUT);
+	rc = privilege_replace(o->chart, buf_view(&svg), FILE_OUTPUT);
 	if (rc == 0)
 		log_info("the chart is in %s", o->chart);
 	buf_fini(&subtitle);

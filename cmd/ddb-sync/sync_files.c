@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "os/pidfile.h"
+#include "os/privilege.h"
 
 #define LOCK_MS 1000                   /* --status holds the lock for a moment, and so does a process that is dying */
 #define JOURNAL_KEYS_MIN 100000        /* so many are always kept */
@@ -50,7 +51,7 @@ int sync_files_lock(struct sync_files *f, const char *path)
 	int code;
 
 	f->path = path_of(path, "");
-	f->lock_fd = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+	f->lock_fd = privilege_create(lock_path, O_RDWR, 0666);
 	code = f->lock_fd >= 0 ? 0 : file_failed(lock_path);
 	while (code == 0 && flock(f->lock_fd, LOCK_EX | LOCK_NB) != 0) {
 		if (errno != EWOULDBLOCK)
@@ -128,7 +129,7 @@ int sync_files_save(struct sync_files *f, struct sync_state *state)
 		errno = EFBIG;
 		code = file_failed(f->path);
 	}
-	if (code == 0 && file_replace(f->path, buf_view(&text), FILE_DURABLE | FILE_OUTPUT) != 0)
+	if (code == 0 && privilege_replace(f->path, buf_view(&text), FILE_DURABLE | FILE_OUTPUT) != 0)
 		code = DDB_EXIT_IO;
 	f->saved_ms = clock_ms();
 	buf_fini(&text);
@@ -160,7 +161,7 @@ int sync_files_open_journal(struct sync_files *f, struct sync_state *state)
 	struct stat st;
 
 	f->journal_path = mem_fmt("%s.keys", f->path);
-	f->journal_fd = open(f->journal_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	f->journal_fd = privilege_create(f->journal_path, O_RDWR, 0600);
 	if (f->journal_fd < 0 || fstat(f->journal_fd, &st) != 0)
 		return file_failed(f->journal_path);
 	if ((uint64_t)st.st_size < state->journal.bytes && !state->journal.incomplete)

@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/timestamp.h"
 #include "json/json.h"
+#include "os/privilege.h"
 
 #define ID_BYTES 16
 
@@ -117,7 +118,7 @@ static int append_line(int fd, const char *path, struct bytes line)
 /* The file is opened each time, so it can be rotated. */
 static int append(const char *path, struct bytes line)
 {
-	int fd = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+	int fd = privilege_create(path, O_RDWR | O_APPEND, 0600);
 	bool ok = fd >= 0 && append_line(fd, path, line) == 0;
 
 	if (!ok)

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "os/privilege.h"
 
 /*
  * A lock belongs to an open file, and lasts until the last process that has inherited it has ended.  So the file is
@@ -28,7 +29,7 @@ static int set_lock(int fd, off_t byte, short type)
 
 static int open_twice(struct lock *l, const char *path, const char *checkpoint)
 {
-	l->own_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	l->own_fd = privilege_create(path, O_RDWR, 0600);
 	l->fd = l->own_fd >= 0 ? open(path, O_RDWR | O_CLOEXEC) : -1;
 	if (l->fd >= 0 && set_lock(l->own_fd, TRIGGER_BYTE, F_WRLCK) == 0)
 		return 0;

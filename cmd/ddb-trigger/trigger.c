@@ -22,6 +22,7 @@
 #include "json/json_member.h"
 #include "mapping/checkpoint.h"
 #include "os/endpoint.h"
+#include "os/privilege.h"
 
 #define COMPLAINT_MS 10000 /* between two messages about failures that are retried */
 #define CLOCK_MARGIN_S 60  /* by so much the server's clock may be behind ours */
@@ -382,7 +383,7 @@ bool trigger_save(struct trigger *t)
 		pthread_mutex_unlock(&t->mutex);
 		if (text.over)
 			log_err("%s: the stream has too many shards", t->checkpoint);
-		ok = !text.over && file_replace(t->checkpoint, buf_view(&text), FILE_DURABLE) == 0;
+		ok = !text.over && privilege_replace(t->checkpoint, buf_view(&text), FILE_DURABLE) == 0;
 		if (ok)
 			t->saved_changes = changes;
 	}

@@ -15,6 +15,7 @@
 #include "base/spawn.h"
 #include "base/text.h"
 #include "crypto/key_list.h"
+#include "os/ancestor.h"
 #include "os/privilege.h"
 #include "os/secret.h"
 
@@ -188,16 +189,6 @@ uint64_t host_keys_hold(struct bytes list)
 	return first;
 }
 
-static bool has_file(const char *dir, const char *name)
-{
-	char *path = mem_fmt("%s/%s", dir, name);
-	struct stat st;
-	bool has = stat(path, &st) == 0 && S_ISREG(st.st_mode);
-
-	free(path);
-	return has;
-}
-
 /* The limit does not stop a dump that the kernel pipes to a program.  The filter leaves all memory out of that one. */
 void host_keys_forbid_core(void)
 {
@@ -214,7 +205,7 @@ void host_keys_forbid_core(void)
 
 void host_keys_guard_core(const char *home)
 {
-	if (has_file(home, HOST_KEYS_FILE))
+	if (file_exists(home, HOST_KEYS_FILE))
 		host_keys_forbid_core();
 }
 
@@ -387,33 +378,12 @@ bool host_keys_current(const char *home, uint64_t *key, struct buf *why)
 	return ok;
 }
 
-/* The nearest directory around dir that has this file, or NULL.  Takes ownership of dir; the result is to be freed. */
-static char *nearest_with(char *dir, const char *name)
-{
-	for (char *slash; dir != NULL && (slash = strrchr(dir, '/')) != NULL; *slash = '\0')
-		if (has_file(dir, name))
-			return dir;
-	free(dir);
-	return NULL;
-}
-
-/* A node, its log or its store may be a link to another disk.  Then only the path as it is given leads to the home. */
-static char *dir_around(const char *path, const char *name)
-{
-	char *dir = nearest_with(realpath(path, NULL), name), *here = getcwd(NULL, 0);
-
-	if (dir == NULL && (path[0] == '/' || here != NULL))
-		dir = nearest_with(path[0] == '/' ? mem_str(path) : mem_fmt("%s/%s", here, path), name);
-	free(here);
-	return dir;
-}
-
 /* A home has directories with a cluster file of their own, such as what a rescue has put aside. */
 static char *home_around(const char *path)
 {
-	char *home = dir_around(path, HOST_KEYS_FILE);
+	char *home = ancestor_with(path, HOST_KEYS_FILE);
 
-	return home != NULL ? home : dir_around(path, "cluster");
+	return home != NULL ? home : ancestor_with(path, "cluster");
 }
 
 static bool load_from_home(const char *path, uint64_t key, struct buf *why)

@@ -2,14 +2,18 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "home/home.h"
+#include "home/home_installed.h"
 #include "home/home_region.h"
 #include "os/privilege.h"
 #include "os/unix_socket.h"
@@ -89,4 +93,47 @@ char *home_owner_enter(char *home)
 		return home;
 	free(home);
 	return NULL;
+}
+
+/* Then the directory's owner has put nothing there that ddb would read.  A failed start may have left root's files. */
+static bool has_only_roots_files(const char *home)
+{
+	DIR *dir = opendir(home);
+	bool has = dir != NULL;
+	struct stat st;
+
+	for (const struct dirent *e; has && (e = readdir(dir)) != NULL;)
+		has = e->d_name[0] == '.' ||
+		      (fstatat(dirfd(dir), e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_uid == 0);
+	if (dir != NULL)
+		closedir(dir);
+	return has;
+}
+
+static bool is_closed_to_owner(const char *home, const char *path)
+{
+	bool exists = access(path, F_OK) == 0, is;
+	char *whole = home_path(path);
+	struct privilege turn = privilege_as_owner(home);
+
+	is = exists && whole != NULL && turn.taken && access(whole, R_OK) != 0;
+	privilege_end(&turn);
+	free(whole);
+	return is;
+}
+
+void home_owner_choose(const char *wanted, const char *const *needed, size_t n)
+{
+	char *home = geteuid() == 0 ? home_path(wanted) : NULL;
+	bool is_open = home != NULL && !file_is_same(home, HOME_INSTALLED) && has_only_roots_files(home);
+
+	for (size_t i = 0; is_open && i < n; i++)
+		if (needed[i] != NULL && is_closed_to_owner(home, needed[i])) {
+			log_warn("the new cluster in %s will be root's, because the owner of that directory cannot "
+			         "read %s",
+			         home, needed[i]);
+			privilege_stay_root();
+			break;
+		}
+	free(home);
 }

@@ -3,6 +3,13 @@
 #define COMMON_HOME_HOME_OWNER_H
 
 #include <stdbool.h>
+#include <stddef.h>
+
+/*
+ * Before a start, and before home_find.  Root keeps a new cluster for itself, and says so, if the owner of the empty
+ * directory cannot read one of the paths that its daemons need.  A path may be NULL.  Never for the installed home.
+ */
+void home_owner_choose(const char *wanted, const char *const *needed, size_t n);
 
 /* Takes ownership of an absolute path.  Returns the path that the owner uses, to be freed; NULL after logging why. */
 char *home_owner_enter(char *home);

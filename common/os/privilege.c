@@ -1,7 +1,9 @@
 #include "os/privilege.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
+#include <libgen.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -17,8 +19,10 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/spawn.h"
+#include "os/ancestor.h"
 
 #define ACCOUNT_BYTES_MAX 16384
+#define TRIGGER_STATE "/var/lib/ddb-trigger" /* the StateDirectory of ddb-trigger@.service */
 
 /* The C library's functions would change all threads. */
 #ifdef SYS_setresuid32
@@ -27,7 +31,9 @@
 #define FOR_THREAD(call, ...) (syscall(SYS_##call, __VA_ARGS__) == 0)
 #endif
 
-static char *caller_dir; /* written only before threads start */
+/* These are written only before threads start. */
+static char *caller_dir;
+static bool stays_root;
 
 /* --- users */
 
@@ -155,17 +161,22 @@ static struct privilege turn_to(const struct privilege_user *u, const char *home
 
 static bool is_root_a_guest(const char *home, struct privilege_user *owner)
 {
-	return home != NULL && geteuid() == 0 && privilege_find_owner(home, owner) && owner->uid != 0;
+	return home != NULL && geteuid() == 0 && !stays_root && privilege_find_owner(home, owner) && owner->uid != 0;
+}
+
+static struct privilege turn_to_owner(const char *home, const char *to_reach)
+{
+	int error = errno;
+	struct privilege_user owner;
+	struct privilege p = is_root_a_guest(home, &owner) ? turn_to(&owner, to_reach) : (struct privilege){ 0 };
+
+	errno = error;
+	return p;
 }
 
 struct privilege privilege_as_owner(const char *home)
 {
-	int error = errno;
-	struct privilege_user owner;
-	struct privilege p = is_root_a_guest(home, &owner) ? turn_to(&owner, home) : (struct privilege){ 0 };
-
-	errno = error;
-	return p;
+	return turn_to_owner(home, home);
 }
 
 /* The owner's groups stay, so a key file that is open to one of them is still private. */
@@ -215,6 +226,40 @@ struct privilege privilege_for_file(const char *path)
 	return is_callers ? privilege_as_caller() : (struct privilege){ 0 };
 }
 
+static bool belongs_to_root(const char *path)
+{
+	struct stat st;
+
+	return lstat(path, &st) == 0 && st.st_uid == 0;
+}
+
+struct privilege privilege_for_output(const char *path)
+{
+	struct privilege turn = { 0 };
+	char *copy, *dir, *home;
+
+	if (geteuid() != 0)
+		return privilege_for_file(path);
+	copy = mem_str(path);
+	dir = dirname(copy);
+	if (!belongs_to_root(dir) && !belongs_to_root(path)) {
+		home = ancestor_with(dir, "cluster");
+		turn = turn_to_owner(home == NULL && file_is_same(dir, TRIGGER_STATE) ? dir : home, dir);
+		free(home);
+	}
+	free(copy);
+	return turn;
+}
+
+int privilege_create(const char *path, int flags, mode_t mode)
+{
+	struct privilege turn = privilege_for_output(path);
+	int fd = open(path, flags | O_CREAT | O_CLOEXEC, mode);
+
+	privilege_end(&turn);
+	return fd;
+}
+
 bool privilege_is_callers(const char *path)
 {
 	struct stat st;
@@ -252,7 +297,7 @@ int privilege_read_text(const char *path, struct buf *out)
 
 int privilege_replace(const char *path, struct bytes text, unsigned flags)
 {
-	struct privilege turn = privilege_for_file(path);
+	struct privilege turn = privilege_for_output(path);
 	int rc = file_replace(path, text, flags);
 
 	privilege_end(&turn);
@@ -343,6 +388,11 @@ bool privilege_become_owner(const char *home)
 		log_err("%s belongs to %s, and root cannot become that user here: %s; run this command as that user",
 		        home, owner.name, strerror(error));
 	return false;
+}
+
+void privilege_stay_root(void)
+{
+	stays_root = true;
 }
 
 void privilege_drop(void)

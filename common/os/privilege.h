@@ -6,7 +6,8 @@
  * good, however it is started.
  *
  * A program that works on a home becomes its owner, and takes a turn as root for the files that root has named.
- * A client stays root, and takes a turn as the owner for a home's keys.  For other users nothing here has an effect.
+ * A client stays root, and takes a turn as the owner for a home's keys, and for the files that it makes in a home.
+ * For other users nothing here has an effect.
  * Does not: guard against a user who may write the directories above the home.
  */
 #ifndef COMMON_OS_PRIVILEGE_H
@@ -30,7 +31,8 @@ bool privilege_find_owner(const char *home, struct privilege_user *out); /* fals
 
 /* Also sets HOME, USER and LOGNAME.  False after logging why the owner of a cluster cannot be had. */
 bool privilege_become_owner(const char *home);
-void privilege_drop(void); /* for good: after this, turns have no effect.  For a process that stays */
+void privilege_stay_root(void); /* root makes a cluster of its own, whoever owns the directory */
+void privilege_drop(void);      /* for good: after this, turns have no effect.  For a process that stays */
 
 uid_t privilege_caller(void);           /* who has started this process, until privilege_drop */
 const char *privilege_caller_dir(void); /* root's HOME between those two calls, else NULL */
@@ -48,6 +50,8 @@ struct privilege privilege_as_owner(const char *home); /* no effect for NULL, or
 struct privilege privilege_as_caller(void);            /* never for a path or a command that the home names */
 /* For a path that the caller names, or NULL: as the caller, unless the owner could redirect it, as in the home. */
 struct privilege privilege_for_file(const char *path);
+/* The same for a file to be made.  A client makes it as the owner in a home, unless it or its directory is root's. */
+struct privilege privilege_for_output(const char *path);
 void privilege_end(struct privilege *p);
 bool privilege_is_callers(const char *path); /* the owner can neither redirect this path nor change its file */
 
@@ -56,6 +60,7 @@ bool privilege_exists(const char *path);
 int privilege_read(const char *path, struct buf *out);
 int privilege_read_text(const char *path, struct buf *out);
 int privilege_replace(const char *path, struct bytes text, unsigned flags);
+int privilege_create(const char *path, int flags, mode_t mode); /* open(2) with O_CREAT and O_CLOEXEC */
 
 /* A turn leaves the environment alone.  This shell command first sets HOME for its user, if need be.  To be freed. */
 char *privilege_shell_command(const char *command);

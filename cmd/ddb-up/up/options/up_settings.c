@@ -10,10 +10,12 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/spawn.h"
 #include "cli/quote.h"
 #include "crypto/host_keys.h"
 #include "grammar/target.h"
 #include "home/home.h"
+#include "home/home_owner.h"
 #include "net/net.h"
 #include "settings/settings_file.h"
 #include "up/up.h"
@@ -116,6 +118,24 @@ static void put_stored_hint(const struct up *u, struct buf *why)
 		buf_str(why, "; see `ddb config`)");
 }
 
+static char *enter_home(const struct up *u, const char *wanted)
+{
+	char *programs = spawn_own_dir();
+	const char *const needed[] = {
+		programs,
+		u->credentials,
+		u->seed,
+		u->encryption.given.file,
+		settings_state_text(&u->settings, SETTING_TLS_CERT),
+		settings_state_text(&u->settings, SETTING_TLS_KEY),
+		settings_state_text(&u->settings, SETTING_TLS_PASSWORD),
+	};
+
+	home_owner_choose(wanted, needed, ARRAY_LEN(needed));
+	free(programs);
+	return home_find(wanted);
+}
+
 void up_settings_load(struct up *u, const struct opt_usage *usage, const char *wanted)
 {
 	struct target t = { .home = wanted, .temporary = u->ephemeral || u->in_memory };
@@ -124,7 +144,7 @@ void up_settings_load(struct up *u, const struct opt_usage *usage, const char *w
 
 	u->hangup = choose_hangup(u);
 	if (!resume(u) && !t.temporary) {
-		char *home = home_find(wanted);
+		char *home = enter_home(u, wanted);
 		bool ok = home != NULL && settings_state_open(&u->settings, home);
 
 		free(home);

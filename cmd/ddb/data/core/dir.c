@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "os/privilege.h"
 
 #define UNFINISHED ".new"
 #define PLAIN ".jsonl"
@@ -40,10 +41,12 @@ static void free_entries(struct dirent **v, int n)
 
 int dir_make(struct dir *d, const char *path)
 {
+	struct privilege turn = privilege_for_output(path);
 	struct dirent **v;
 	int n, code = 0;
 
 	*d = (struct dir){ .path = path, .made = mkdir(path, 0777) == 0, .fd = -1 };
+	privilege_end(&turn);
 	if (!d->made && errno != EEXIST)
 		return file_failed(path);
 	d->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "os/privilege.h"
 
 #define PACK_BYTES ((size_t)65536)
 #define GZIP_WINDOW (15 + 16) /* the largest, with gzip's header: see deflateInit2 in zlib.h */
@@ -81,8 +82,10 @@ void outfile_fini(struct outfile *f)
 
 static int begin_temp(struct outfile *f)
 {
+	struct privilege turn = privilege_for_output(f->name);
 	int rc = file_begin(&f->writer, f->path, FILE_OUTPUT | FILE_DURABLE);
 
+	privilege_end(&turn);
 	f->fd = f->writer.fd;
 	if (rc == 0)
 		return 0;

@@ -19,6 +19,7 @@
 #include "data/table/replica.h"
 #include "data/table/scaling.h"
 #include "json/djson.h"
+#include "os/privilege.h"
 #include "remote/creation.h"
 
 #define LOGGED_MAX 20       /* how many refused lines are reported one by one */
@@ -59,7 +60,7 @@ int loader_open_rejects(struct loader *l)
 	if (l->rejects == NULL)
 		return 0;
 	l->rejects_fd = strcmp(l->rejects, "-") == 0 ? STDOUT_FILENO
-	                                             : open(l->rejects, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+	                                             : privilege_create(l->rejects, O_WRONLY | O_TRUNC, 0666);
 	if (l->rejects_fd >= 0)
 		return 0;
 	return file_failed(l->rejects);

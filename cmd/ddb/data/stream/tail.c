@@ -16,6 +16,7 @@
 #include "grammar/command.h"
 #include "json/json_member.h"
 #include "json/pjson.h"
+#include "os/privilege.h"
 #include "remote/creation.h"
 
 #define STATE_MS 5000                      /* how often the state is written */
@@ -213,7 +214,7 @@ static int save_state(struct tail *t, bool last)
 	if (t->to_file && file_sync_fd(STDOUT_FILENO) != 0 && errno != EINVAL) {
 		log_err("standard output: fsync: %m");
 		code = DDB_EXIT_IO;
-	} else if (file_replace(t->state, buf_view(&t->held), FILE_DURABLE) != 0) {
+	} else if (privilege_replace(t->state, buf_view(&t->held), FILE_DURABLE) != 0) {
 		code = DDB_EXIT_IO;
 	}
 	buf_fini(&t->held);
