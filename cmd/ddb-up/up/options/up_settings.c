@@ -196,6 +196,12 @@ static void add_option(struct up_child *c, const struct setting_info *s, const c
 	free(option);
 }
 
+/* A daemon that knows such a setting reads it from the file.  An older one would refuse the option, after a rollback. */
+static bool is_newer_than_files(enum setting id)
+{
+	return id == SETTING_TLS_NAME;
+}
+
 void up_settings_pass(struct up_child *c)
 {
 	struct settings_state *s = &c->up->settings;
@@ -210,7 +216,8 @@ void up_settings_pass(struct up_child *c)
 
 		if (id == SETTING_LOG_LEVEL)
 			text = settings_state_text(s, id);
-		if (text == NULL || (info->programs & program_of(c)) == 0)
+		if (text == NULL || (info->programs & program_of(c)) == 0 ||
+		    (source != SETTING_FROM_FLAG && is_newer_than_files(id)))
 			continue;
 		add_option(c, info, text, source == SETTING_FROM_FLAG);
 		if (source != SETTING_FROM_FLAG)
