@@ -173,7 +173,7 @@ s = socket.create_server(('127.0.0.1', $port)); print(flush=True); sys.stdin.rea
 	run -2 up --regions $A,$B --region $A
 	run -2 up --region-delay 1s
 	run -2 up --tls-listen "127.0.0.1:$(held_port)"
-	assert_output --partial 'needs all of'
+	assert_output --partial 'needs tls-cert and tls-key'
 	assert_not_exists "$DDB_HOME"
 }
 

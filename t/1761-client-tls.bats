@@ -49,7 +49,7 @@ is_trusted() { # HOST NAME [AUTHORITY]
 @test "a cluster without an authority needs a certificate, and tls-name is one name" {
 	run -2 at a up -d --port 0 --tls-listen "$NET.1:8443"
 	assert_output --partial 'needs tls-cert and tls-key'
-	assert [ ! -e a/cluster ]
+	assert [ ! -e a ]
 	at a up -d --port 0 --replicas 1
 	run -2 at a config set tls-listen "$NET.1:8443"
 	assert_output --partial 'needs tls-cert and tls-key'

@@ -530,6 +530,8 @@ int up_start(struct up *u, const char *home, const char *region)
 	unsetenv(HOME_REGION_OPTION); /* our children are told their homes */
 	code = notify_retry(up_encryption_check(u, u->home));
 	if (code == 0)
+		code = up_home_check_tls(u);
+	if (code == 0)
 		code = late_address_of_settings(&u->settings);
 	if (code == 0)
 		code = u->ephemeral ? -1 : up_regions_request(u);

@@ -184,8 +184,9 @@ struct up {
  * cluster, hosts, router and first_life.
  */
 int up_home_prepare(struct up *u);
-int up_home_identify(struct up *u);       /* gives u->cluster, which is new, its identity, region and account */
-bool up_home_is_region(const char *name); /* may a new cluster have this region? */
+int up_home_check_tls(const struct up *u); /* refuses a port for HTTPS that could get no certificate */
+int up_home_identify(struct up *u);        /* gives u->cluster, which is new, its identity, region and account */
+bool up_home_is_region(const char *name);  /* may a new cluster have this region? */
 int up_home_started(struct up *u); /* records that the cluster has served: from now on a node without files was wiped */
 int up_home_ephemeral(struct up *u);      /* makes a temporary directory, and sets home */
 void up_home_make_room(const char *home); /* deletes the reserves of its nodes if the disk has no room for a start */

@@ -328,12 +328,16 @@ void up_home_make_room(const char *home)
 	closedir(d);
 }
 
-static int check_issuer(const struct up *u)
+int up_home_check_tls(const struct up *u)
 {
-	if (u->tls.listen == NULL || u->tls.cert != NULL || u->cluster.hosts_n > 0)
-		return 0;
-	log_err(HOST_CERT_NO_ISSUER);
-	return DDB_EXIT_USAGE;
+	struct cluster c = { 0 };
+	bool ok = u->tls.listen == NULL || u->tls.cert != NULL ||
+	          (u->home != NULL && cluster_load(u->home, &c) == 0 && c.hosts_n > 0);
+
+	if (!ok)
+		log_err(HOST_CERT_NO_ISSUER);
+	cluster_fini(&c);
+	return ok ? 0 : DDB_EXIT_USAGE;
 }
 
 int up_home_prepare(struct up *u)
@@ -345,7 +349,6 @@ int up_home_prepare(struct up *u)
 		return DDB_EXIT_IO;
 	switch (cluster_load(u->home, &u->cluster)) {
 	case 0:
-		code = check_issuer(u);
 		break;
 	case 1:
 		if (home_has(u->home, "started")) {
@@ -356,9 +359,7 @@ int up_home_prepare(struct up *u)
 		}
 		/* A key that is refused must leave no cluster file, which would fix the options of this start. */
 		is_new = true;
-		code = check_issuer(u);
-		if (code == 0)
-			code = up_encryption_begin(u, u->home);
+		code = up_encryption_begin(u, u->home);
 		if (code == 0)
 			code = check_credentials(u, u->credentials);
 		if (code == 0)
