@@ -98,7 +98,7 @@ endif
 UNITY ?= $(if $(filter quick,$(OPT))$(san),1)
 # The tests that simulate whole programs leave out or wrap these sources, which the linker can only do between objects.
 apart := %/main.c %/host.c cmd/ddb-autoadmin/core.c cmd/ddb-node/node.c cmd/ddb-router/audit/audit_writer.c \
-         $(patsubst %,common/%.c,base/clock base/log base/version net/net net/net_frame net/net_way)
+         $(patsubst %,common/%.c,base/clock base/log base/version calls/metrics_page net/net net/net_frame net/net_way)
 
 # With OPT=full, the programs that answer requests are optimized as a whole when they are linked.  That saves a tenth of the CPU of a
 # request, and takes as long as compiling them.  Their object files have code for both ways of linking.
