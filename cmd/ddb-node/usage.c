@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/signals.h"
 #include "disk/lsm/lsm.h"
 #include "home/files/home_usage.h"
 #include "replica/replica.h"
@@ -76,7 +77,7 @@ static void start_usage_job(struct usage *u)
 	u->job->home = mem_str(u->d->home);
 	u->job->archive_url = url != NULL ? mem_str(url) : NULL;
 	atomic_init(&u->job->refs, 2);
-	if (pthread_create(&thread, NULL, run_usage_job, u->job) == 0)
+	if (signals_start_thread(&thread, NULL, 0, run_usage_job, u->job))
 		pthread_detach(thread);
 	else
 		atomic_store(&u->job->refs, 1);

@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/signals.h"
 #include "base/spawn.h"
 #include "base/text.h"
 #include "crypto/key_list.h"
@@ -305,7 +306,7 @@ static void start_background(const char *command, uint64_t key)
 	pthread_t thread;
 
 	*s = (struct host_keys_source){ .command = mem_str(command), .key = key };
-	commands.in_background = pthread_create(&thread, NULL, load_in_background, s) == 0;
+	commands.in_background = signals_start_thread(&thread, NULL, 0, load_in_background, s);
 	if (commands.in_background) {
 		pthread_detach(thread);
 		return;
