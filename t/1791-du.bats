@@ -88,6 +88,12 @@ fill() { # MEGABYTES
 	has tables 3 5
 	has streams 9 15                                 # the second changes have the old items, too
 	has obsolete 3 5
+	run -0 ddb du
+	assert_line --regexp '^preallocated .* fixed overhead'
+	ddb config set stream-bytes 1M
+	ddb down
+	cluster_start
+	wait_for has streams 0 2
 }
 
 @test "du: the log says for whom it is kept, and tables count their replicas" {
@@ -105,6 +111,8 @@ fill() { # MEGABYTES
 	lists() { ddb du | grep -E '^music +- +2560 +10M +30M$'; }
 	wait_for lists
 	ddb du | grep -E '^music +by-n +0 '
+	post TransactWriteItems '{"ClientRequestToken":"t","TransactItems":[{"Delete":{"TableName":"music","Key":{"k":{"N":"1"}}}}]}'
+	ddb du | grep '#ledger has recent transactions'
 	wait_for has lagging 0 0
 }
 

@@ -18,11 +18,11 @@ static const struct {
 	[HOME_USAGE_TABLES]       = { "tables",       "items and indexes: `ddb drop`, `ddb index`, `ddb ttl`", false },
 	[DU_STREAMS]              = { "streams",      "a day of changes: `ddb config set stream-bytes SIZE`", false },
 	[HOME_USAGE_OBSOLETE]     = { "obsolete",     "deleted and overwritten items: compaction frees them", false },
-	[HOME_USAGE_LOG]          = { "log",          "the latest writes: `ddb config set collect SIZE`", false },
+	[HOME_USAGE_LOG]          = { "log",          "fixed overhead: the latest writes, trimmed as new ones come", false },
 	[DU_UNARCHIVED]           = { "unarchived",   "log that the archive lacks: `ddb archive status`", false },
 	[DU_LAGGING]              = { "lagging",      "log that a replica lacks: `ddb status` names its node", false },
-	[HOME_USAGE_PREALLOCATED] = { "preallocated", "a few empty log files: `ddb config set segment 8M`", false },
-	[HOME_USAGE_RESERVE]      = { "reserve",      "does not grow: a node frees it when its disk is full", false },
+	[HOME_USAGE_PREALLOCATED] = { "preallocated", "fixed overhead: empty log files, which are reused", false },
+	[HOME_USAGE_RESERVE]      = { "reserve",      "fixed overhead: a node frees it when its disk is full", false },
 	[HOME_USAGE_ARCHIVE]      = { "archive",      "writes for recovery: `ddb config set archive-bytes SIZE`", false },
 	[HOME_USAGE_SNAPSHOTS]    = { "snapshots",    "for backups: `ddb backup --delete ARN`, `ddb archive prune`", false },
 	[HOME_USAGE_BUCKETS]      = { "buckets",      "exports and imports: move or delete them", true },
@@ -160,6 +160,7 @@ void du_show_tables(struct bytes state, bool json, struct buf *out)
 	struct du_table *t = NULL;
 	struct bytes table, index;
 	struct report r;
+	bool has_own = false;
 	size_t n = 0;
 
 	for (struct json_list l = json_list_in(state, "tables"); json_list_next(&l, &table);) {
@@ -180,11 +181,14 @@ void du_show_tables(struct bytes state, bool json, struct buf *out)
 			           { "item_bytes", REPORT_BYTES, .number = t[i].bytes, .title = "SIZE" },
 			           { "replicated_bytes", REPORT_BYTES, .number = t[i].replicated_bytes,
 			             .title = "ALL REPLICAS" });
+		has_own |= i < DU_SHOW_TABLES && t[i].name != NULL && t[i].name[0] == '#';
 		free(t[i].name);
 		free(t[i].index);
 	}
 	buf_str(out,
 	        json ? "" : "\nThe largest tables, before compression.  Their latest writes count as log above.\n");
 	report_end_in(&r, out);
+	if (has_own && !json)
+		buf_str(out, "A table with # is ddb's own.  #ledger has recent transactions, which expire.\n");
 	free(t);
 }
