@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/escape.h"
+#include "base/mem.h"
 #include "base/text.h"
 
 #define CONTINUATION_COLUMNS 3 /* for " \" or " &&" */
@@ -145,6 +146,20 @@ void layout_text(struct layout *p, const char *text)
 	}
 	break_line(p, 0);
 	buf_fini(&safe);
+}
+
+void layout_line(struct buf *out, const char *label, const char *fmt, ...)
+{
+	struct layout p = layout_for_output(out);
+	va_list ap;
+	char *text;
+
+	va_start(ap, fmt);
+	text = mem_vfmt(fmt, ap);
+	va_end(ap);
+	layout_label(&p, LAYOUT_PLAIN, label, 0);
+	layout_text(&p, text);
+	free(text);
 }
 
 void layout_command(struct layout *p, size_t indent, const char *command)

@@ -32,6 +32,8 @@ struct layout layout_for_output(struct buf *out); /* plain lines, unless standar
 void layout_label(struct layout *p, enum layout_colour colour, const char *label,
                   size_t columns);                    /* padded to that width */
 void layout_text(struct layout *p, const char *text); /* ends the line; further lines begin where the text does */
+/* Appends a line for standard output, whose text may wrap behind its label. */
+void layout_line(struct buf *out, const char *label, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 void layout_command(struct layout *p, size_t indent, const char *command); /* on lines of its own */
 
 #endif

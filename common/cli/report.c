@@ -5,13 +5,18 @@
 #include <libsmartcols/libsmartcols.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/mem.h"
 #include "base/out.h"
+#include "base/text.h"
 #include "base/timestamp.h"
 #include "cli/figure.h"
 #include "json/json.h"
+
+#define ELISION ".."
+#define CUT_COLUMNS_MIN 8
 
 void report_bytes(struct buf *out, uint64_t bytes)
 {
@@ -203,10 +208,80 @@ static void add_line(struct libscols_table *t, const struct report_value *v, siz
 	}
 }
 
+static struct bytes text_of_cell(const struct libscols_cell *cell)
+{
+	const char *text = cell != NULL ? scols_cell_get_data(cell) : NULL;
+
+	return bytes_str(text != NULL ? text : "");
+}
+
+/* Bytes count as columns. */
+static size_t column_width(struct libscols_table *t, struct libscols_iter *lines, size_t c)
+{
+	size_t width = text_of_cell(scols_column_get_header(scols_table_get_column(t, c))).n;
+	struct libscols_line *line;
+
+	for (scols_reset_iter(lines, SCOLS_ITER_FORWARD); scols_table_next_line(t, lines, &line) == 0;)
+		width = MAX(width, text_of_cell(scols_line_get_cell(line, c)).n);
+	return width;
+}
+
+/* Names often share their beginning or their end, so the middle goes. */
+static void elide_cell(struct libscols_cell *cell, size_t most)
+{
+	struct bytes text = text_of_cell(cell), head;
+	const uint8_t *tail;
+
+	if (text.n <= most)
+		return;
+	head = text_cut(text, (most - strlen(ELISION)) / 2);
+	tail = text.p + text.n - (most - strlen(ELISION) - head.n);
+	while ((*tail & 0xc0) == 0x80) /* within a character */
+		tail++;
+	scols_cell_refer_data(cell, mem_fmt("%.*s" ELISION "%s", BYTES_ARG(head), (const char *)tail));
+}
+
+/* Takes one from the widest column that may be cut.  False: there is none. */
+static bool narrow_widest(struct libscols_table *t, size_t *width)
+{
+	size_t *widest = NULL;
+
+	for (size_t c = 0; c < scols_table_get_ncols(t); c++)
+		if (scols_column_is_trunc(scols_table_get_column(t, c)) &&
+		    width[c] > (widest != NULL ? *widest : CUT_COLUMNS_MIN))
+			widest = &width[c];
+	if (widest != NULL)
+		--*widest;
+	return widest != NULL;
+}
+
+static void fit_terminal(struct libscols_table *t)
+{
+	size_t n = scols_table_get_ncols(t), *width = mem_new((n + 1) * sizeof *width), all = 0;
+	struct libscols_iter *lines = scols_new_iter(SCOLS_ITER_FORWARD);
+	struct libscols_line *line;
+
+	if (lines == NULL)
+		abort(); /* out of memory */
+	for (size_t c = 0; c < n; c++) {
+		width[c] = column_width(t, lines, c);
+		all += (c > 0) + width[c];
+	}
+	while (all > scols_table_get_termwidth(t) && narrow_widest(t, width))
+		all--;
+	for (scols_reset_iter(lines, SCOLS_ITER_FORWARD); scols_table_next_line(t, lines, &line) == 0;)
+		for (size_t c = 0; c < n; c++)
+			elide_cell(scols_line_get_cell(line, c), width[c]);
+	scols_free_iter(lines);
+	free(width);
+}
+
 static void print_table(struct libscols_table *t, struct buf *out)
 {
 	char *text = NULL;
 
+	if (isatty(STDOUT_FILENO))
+		fit_terminal(t);
 	if (scols_table_get_nlines(t) > 0 && scols_print_table_to_string(t, &text) == 0) {
 		buf_str(out, text);
 		if (out->n > 0 && out->p[out->n - 1] != '\n')

@@ -48,7 +48,7 @@ struct report_value {
 	const char *shown;  /* the text of the cell, instead of the value */
 	const char *colour; /* of the whole row: "red", "yellow" */
 	bool hidden;        /* the value appears only in JSON */
-	bool cut;           /* the column may be truncated to fit the terminal */
+	bool cut;           /* the middle of a long cell may become "..", to fit the terminal */
 };
 
 struct report {                       /* private */
