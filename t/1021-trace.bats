@@ -126,6 +126,10 @@ requests() {
 	cluster_start --any-key
 	ddb create orders --key id
 	run -2 ddb trace --slow soon
+	run -2 ddb trace --slow 50
+	assert_output --partial 'needs a unit'
+	run -2 ddb trace --slow 0.1ms
+	assert_output --partial 'from 1ms to 1h'
 	ddb fault add --op Scan --delay 500ms --count 1
 	begin --slow 400ms --json
 	kill -STOP "$TRACER"
@@ -136,4 +140,15 @@ requests() {
 	if grep -q paused "$TEMP/trace.log"; then skip "the requests took so long that the router gave the tracer up"; fi
 	end
 	jq -es 'all(.[]; .ms >= 400) and any(.[]; .operation == "Scan" and .units > 0)' "$TEMP/trace"
+}
+
+@test "trace: it says why it may print nothing" {
+	cluster_start --replicas 1
+	begin --op Putitm --op transactgetitems
+	assert_equal "$(grep -o -e '--op .* operation' "$TEMP/trace.log")" '--op Putitm: there is no such operation'
+	wait_for grep -q 'no such request so far' "$TEMP/trace.log"
+	end
+	ddb down
+	run -4 ddb trace
+	refute_output --partial version
 }

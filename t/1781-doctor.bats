@@ -84,18 +84,27 @@ all_but() { # POINT
 	mend drill
 }
 
+@test "doctor, config: their restart keeps the flags of the running start" {
+	at a up -d --port 0 --replicas 1 --no-throttle --any-key --inflight 200
+	cp a/last-flags flags
+	mend metrics "s/0.0.0.0/$NET.1/"
+	diff flags a/last-flags
+	run -0 at a config set segment 8M
+	assert_line --partial 'segment: waits for a restart; node-a still has the default'
+	bash -ec "${lines[-1]#*to restart this host: }" 3>&-
+	diff flags a/last-flags
+	run -0 at a config set segment 8M
+	refute_output --partial restart
+}
+
 # bats test_tags=long
 @test "doctor: its commands bring three hosts to production, as seen from one of them" {
-	local host
 	own_clocks
 	enrol a init >/dev/null
 	follow zones >token
 	(ulimit -n 2048 && enrol b join --token-file token)
 	enrol c join --token-file token
 	wait_for is zones ok
-	for host in a b c; do
-		at "$host" config set port 0
-	done
 	mend files
 
 	clock_set node-c +2s

@@ -9,12 +9,15 @@ is() { # POINT STATE
 }
 
 mend() { # POINT HOST...
-	local others advice host
+	local others advice host report
 	wait_for is "$1" fail
 	others=$(at a ddb doctor --json | jq -r .point | grep -vx "$1" | paste -sd,)
-	advice=$(at a script -qec "NO_COLOR=1 ddb doctor -q --skip $others" /dev/null </dev/null | tr -d '\r' | sed -n '/^ \{23\}/,$p')
-	refute grep '^.\{81\}' <<<"$advice"
+	report=$(at a script -qec "NO_COLOR=1 ddb doctor -q --skip $others" /dev/null </dev/null | tr -d '\r')
+	refute grep '^.\{81\}' <<<"$report"
 	for host in "${@:2}"; do
+		advice=$(awk -v of="hosts? [a-z, ]*${host}[a-z, ]*:" '/^[a-z]/ { mine = $0 ~ of || !/ hosts? [a-z, ]*:/ } mine' <<<"$report" |
+			sed -n '/^ \{23\}/,$p')
+		[ -n "$advice" ] || fail "no command for $host in: $report"
 		at "$host" sh -xc "$advice"
 		wait_for at a ddb status -q
 	done
@@ -33,8 +36,15 @@ mend() { # POINT HOST...
 	at c ddb join "$token" --service --addr 10.77.0.3 --zone c
 	wait_for at a ddb status -q
 	mend files b
+
+	at b systemctl disable --now ddb
+	at b sh -c 'cd /etc/systemd/system && mkdir ddb-node@.service.d && cp ddb.service.d/override.conf ddb-node@.service.d'
+	at b systemctl enable --now ddb-{node@b,router,hostd,memds,autoadmin,gac}
+	mend files b
 	mend tls a b c
 	mend metrics a b c
+	refute at b systemctl is-active ddb
+	at a curl -fsS -o /dev/null http://b:9470/metrics
 	mend encryption a b c
 	at a touch -d '9 days ago' /var/lib/ddb/started
 	mend scrub a

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "home/home.h"
 #include "home/home_installed.h"
+#include "home/supervisor.h"
 #include "os/descriptors.h"
 #include "os/last_run.h"
 #include "os/resources.h"
@@ -60,22 +61,25 @@ static enum process_manager find_manager(const char *home)
 {
 	if (getenv("KUBERNETES_SERVICE_HOST") != NULL)
 		return PROCESS_BY_KUBERNETES;
-	return getenv("INVOCATION_ID") != NULL && strcmp(home, HOME_INSTALLED) == 0 ? PROCESS_BY_SYSTEMD
-	                                                                            : PROCESS_BY_HAND;
+	if (getenv("INVOCATION_ID") == NULL || strcmp(home, HOME_INSTALLED) != 0)
+		return PROCESS_BY_HAND;
+	return supervisor_level(home) > 0 ? PROCESS_BY_SYSTEMD : PROCESS_BY_UNITS;
 }
 
-/* The setting takes effect at a start, so the stored value counts as it was when this process began. */
-static bool serves_metrics(const struct daemon *d)
+/* m points into text.  A setting takes effect at a start, so it counts as it was when this process began. */
+static void read_start(const struct daemon *d, struct msg_process_host *m, struct buf *text)
 {
-	struct settings_list flags;
+	struct settings_list flags = { 0 };
 	struct buf why = { 0 };
-	bool has_flag;
 
-	settings_file_read(d->home, SETTINGS_FILE_FLAGS, &flags, &why);
-	has_flag = settings_list_find(&flags, settings_info(SETTING_METRICS_LISTEN)->name) != NULL;
+	if (m->manager != PROCESS_BY_UNITS)
+		settings_file_read(d->home, SETTINGS_FILE_FLAGS, &flags, &why);
+	m->serves_metrics = settings_list_find(&flags, settings_info(SETTING_METRICS_LISTEN)->name) != NULL ||
+	                    settings_state_text(&d->settings, SETTING_METRICS_LISTEN) != NULL;
+	settings_list_print(&flags, text);
+	m->flags = buf_view(text);
 	settings_list_fini(&flags);
 	buf_fini(&why);
-	return has_flag || settings_state_text(&d->settings, SETTING_METRICS_LISTEN) != NULL;
 }
 
 void host_facts_add(const struct daemon *d, struct process_state *state)
@@ -86,16 +90,17 @@ void host_facts_add(const struct daemon *d, struct process_state *state)
 		.memory_bytes = resources_available("").memory_bytes,
 		.files_max = descriptors_raise_limit(),
 		.has_agent = home_has(d->home, CLUSTER_ARCHIVE + strlen("unix:")),
-		.serves_metrics = serves_metrics(d),
 		.age_s = file_age_s(d->home, "started"),
 		.archive_lag_s = file_age_s(d->home, SETTINGS_ARCHIVE_REACH_FILE),
 	};
-	struct buf jobs = { 0 };
+	struct buf jobs = { 0 }, flags = { 0 };
 
 	if (m.age_s == PROCESS_NEVER) /* no supervisor has run the home */
 		m.age_s = file_age_s(d->home, "cluster");
+	read_start(d, &m, &flags);
 	put_jobs(d->home, &jobs);
 	m.jobs = buf_view(&jobs);
 	msg_put_process_host(&state->host, &m, MSG_VERSION);
 	buf_fini(&jobs);
+	buf_fini(&flags);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api_ops.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -280,7 +281,7 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 	if (is_heat)
 		put_heat(r, &heat, b);
 	else
-		trace_answer(r, &trace, b);
+		trace_answer(r, &api_ops, &trace, b);
 	net_answered(r->net, net_conn_id(c));
 }
 

@@ -303,6 +303,7 @@ static bool recode(struct translation *t, unsigned type, struct bytes body, stru
 	CHANGED(scan,          m.no_pause = t->encoded == MSG_VERSION_MIN)
 	CHANGED(search_found,  rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
 	CHANGED(trace_ask,     NO_RULE)
+	CHANGED(trace_told,    NO_RULE)
 	CHANGED(trouble,       NO_RULE)
 	CHANGED(tx_attempt,    translate_list(t, MSG_tx_result, &m.results))
 	CHANGED(tx_finish,     NO_RULE)

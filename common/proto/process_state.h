@@ -11,7 +11,8 @@
 
 #define PROCESS_NEVER UINT64_MAX /* as an age */
 
-enum process_manager { PROCESS_BY_HAND, PROCESS_BY_SYSTEMD, PROCESS_BY_KUBERNETES }; /* what starts a host */
+/* What starts a host.  SYSTEMD is ddb.service, and UNITS is a unit for each process. */
+enum process_manager { PROCESS_BY_HAND, PROCESS_BY_UNITS, PROCESS_BY_SYSTEMD, PROCESS_BY_KUBERNETES };
 enum process_job { PROCESS_JOB_SCRUB, PROCESS_JOB_VERIFY, PROCESS_JOB_DRILL, PROCESS_JOBS };
 
 /* What a process has to do with a key.  The first four count files under a host key. */

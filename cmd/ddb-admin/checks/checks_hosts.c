@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "admin/restart.h"
 #include "base/mem.h"
 #include "checks/checks_impl.h"
 #include "cli/figure.h"
@@ -27,17 +28,21 @@ static bool has_told(struct status *s, enum checks_point point, const struct sta
 	return h->known;
 }
 
-/* Takes ownership of first. */
+/* Takes ownership of first.  NULL: the cluster is in memory, so a restart would lose it. */
 static char *then_restart(const struct status *s, const struct status_host *h, char *first)
 {
-	char *down = checks_command(s, h, "ddb down"), *up = checks_command(s, h, "ddb up -d");
-	char *all = h->told.manager == PROCESS_BY_SYSTEMD ? mem_fmt("%s && systemctl restart ddb", first)
-	                                                  : mem_fmt("%s && %s && %s", first, down, up);
+	char *option = checks_command(s, h, ""), *restart = restart_command(&h->told, option);
+	char *all = s->in_memory ? NULL : mem_fmt("%s && %s", first, restart);
 
 	free(first);
-	free(down);
-	free(up);
+	free(option);
+	free(restart);
 	return all;
+}
+
+static bool is_service(const struct status_host *h)
+{
+	return h->told.manager == PROCESS_BY_SYSTEMD || h->told.manager == PROCESS_BY_UNITS;
 }
 
 static bool is_pod(const struct status_host *h)
@@ -105,14 +110,17 @@ void checks_clocks(struct status *s)
 
 static char *raise_files(const struct status *s, const struct status_host *h)
 {
-	static const char unit[] =
-		"mkdir -p /etc/systemd/system/ddb.service.d && printf '[Service]\\nLimitNOFILE=65536\\n' "
-		">/etc/systemd/system/ddb.service.d/zz-files.conf && systemctl daemon-reload";
+	const char *dir = h->told.manager == PROCESS_BY_UNITS ? "/etc/systemd/system/ddb-.service.d"
+	                                                      : "/etc/systemd/system/ddb.service.d";
 
 	if (is_pod(h))
 		return NULL;
+	if (!is_service(h))
+		return then_restart(s, h, mem_fmt("ulimit -n %d", FILES_MIN));
 	return then_restart(s, h,
-	                    h->told.manager == PROCESS_BY_SYSTEMD ? mem_str(unit) : mem_fmt("ulimit -n %d", FILES_MIN));
+	                    mem_fmt("mkdir -p %s && printf '[Service]\\nLimitNOFILE=65536\\n' "
+	                            ">%s/zz-files.conf && systemctl daemon-reload",
+	                            dir, dir));
 }
 
 void checks_files(struct status *s)
@@ -171,7 +179,7 @@ void checks_sync(struct status *s)
 	for (const struct status_host *h = s->hosts; h < s->hosts + s->hosts_n; h++) {
 		if (h->sync_us > CHECKS_SYNC_US_MAX)
 			checks_add(s, ABOUT(SYNC, CHECKS_WARNING, .command = checks_command(s, NULL, "ddb top")),
-			           "the disk of %s is slow: a sync takes %s, and writes wait for it; take other load "
+			           "the disk of %s is slow: a sync takes %s, which can delay writes; take other load "
 			           "off that disk, or replace it",
 			           h->slowest, figure_us(h->sync_us).text);
 		else if (has_told(s, CHECKS_SYNC, h) && h->sync_us == 0)
@@ -248,15 +256,14 @@ static void find_encryption_troubles(struct status *s)
 
 static char *turn_encryption_on(const struct status *s, const struct status_host *h)
 {
-	bool is_service = h->told.manager == PROCESS_BY_SYSTEMD;
 	char *make, *use, *both;
 
 	if (is_pod(h))
 		return mem_str(HELM "keys.encryption=SECRET");
 	make = checks_command(s, h,
-	                      is_service ? "mkdir -p /etc/ddb && ddb encrypt new-key " SERVICE_KEY
-	                                 : "ddb encrypt new-key " USER_KEY);
-	use = mem_fmt("%s && ddb encrypt on --key-file %s", make, is_service ? SERVICE_KEY : USER_KEY);
+	                      is_service(h) ? "mkdir -p /etc/ddb && ddb encrypt new-key " SERVICE_KEY
+	                                    : "ddb encrypt new-key " USER_KEY);
+	use = mem_fmt("%s && ddb encrypt on --key-file %s", make, is_service(h) ? SERVICE_KEY : USER_KEY);
 	both = checks_command(s, h, use);
 	free(make);
 	free(use);
@@ -273,11 +280,22 @@ void checks_encryption(struct status *s)
 	checks_add(s, ABOUT(ENCRYPTION, CHECKS_OK), "every host encrypts what it writes");
 }
 
+static char *serve_metrics(const struct status *s, const struct status_host *h)
+{
+	char *set = listen_at(s, h, "metrics-listen", 9470), *all;
+
+	if (set == NULL || h->told.manager != PROCESS_BY_UNITS)
+		return set;
+	all = mem_fmt("%s && systemctl enable --now ddb-exporter", set);
+	free(set);
+	return all;
+}
+
 void checks_metrics(struct status *s)
 {
 	for (const struct status_host *h = s->hosts; h < s->hosts + s->hosts_n; h++)
 		if (has_told(s, CHECKS_METRICS, h) && !h->told.serves_metrics)
-			checks_add(s, ABOUT(METRICS, CHECKS_UNFIT, h, listen_at(s, h, "metrics-listen", 9470)),
+			checks_add(s, ABOUT(METRICS, CHECKS_UNFIT, h, serve_metrics(s, h)),
 			           "Prometheus has no address to scrape, so no alert fires");
 	checks_add(s, ABOUT(METRICS, CHECKS_OK), "every host has an address for Prometheus");
 }

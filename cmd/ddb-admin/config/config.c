@@ -93,7 +93,7 @@ static char *note_of(const struct row *r)
 {
 	if (r->behind != NULL)
 		return mem_fmt("%s; %s still has %s", r->info->restart ? "waits for a restart" : "is on its way",
-		               r->behind->name, r->running != NULL ? r->running : "no value");
+		               r->behind->name, r->running != NULL ? r->running : "the default");
 	if (r->flag != NULL && r->stored != NULL && strcmp(r->flag, r->stored) != 0)
 		return mem_fmt("the flag --%s wins over the stored %s until a restart without it", r->name, r->stored);
 	return NULL;
@@ -285,6 +285,7 @@ static int read_names(struct job *j)
 /* Say which of the changes are not in force yet. */
 static int show_changed(struct job *j, const struct settings_list *const names[2])
 {
+	bool waits[2] = { false, false }; /* by scope */
 	struct report out;
 	int code = 0;
 
@@ -303,7 +304,14 @@ static int show_changed(struct job *j, const struct settings_list *const names[2
 				put_row(&out, &r);
 			else if (s != NULL)
 				tell_note(&r);
+			waits[scope] |= s != NULL && s->restart && r.behind != NULL;
 		}
+	if (!j->json && j->running.restart != NULL && (waits[SETTING_OF_HOST] || waits[SETTING_OF_CLUSTER]))
+		log_info("%s: %s",
+		         waits[SETTING_OF_CLUSTER] && j->cluster->hosts_n > 1
+		                 ? "restart each host in turn; this one with"
+		                 : "to restart this host",
+		         j->running.restart);
 	return report_end(&out);
 }
 

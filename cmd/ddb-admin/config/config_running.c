@@ -3,10 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/restart.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_fanout.h"
 #include "home/here.h"
+#include "home/home_memory.h"
+#include "home/home_region.h"
 
 #define WAIT_MS 3000
 
@@ -62,6 +65,21 @@ static struct rpc_fanout *list_own(const char *home, const struct cluster *c, si
 	return own;
 }
 
+static char *restart_of(const char *home, struct bytes told)
+{
+	struct msg_process_host host;
+	char *first, *option, *command;
+
+	if (!msg_get_process_host(told, &host, MSG_VERSION) || home_memory_is(home))
+		return NULL;
+	first = home_region_first(home);
+	option = home_option(first);
+	command = restart_command(&host, option);
+	free(option);
+	free(first);
+	return command;
+}
+
 void config_running_ask(const char *home, const struct cluster *c, struct config_running *out)
 {
 	size_t n;
@@ -76,6 +94,8 @@ void config_running_ask(const char *home, const struct cluster *c, struct config
 
 		if (!rpc_fanout_state(a, &m))
 			continue;
+		if (out->restart == NULL)
+			out->restart = restart_of(home, m.host);
 		if (m.has_settings) {
 			read_running(m.settings, &p);
 			p.name = mem_str(a->name);
@@ -99,6 +119,7 @@ void config_running_fini(struct config_running *r)
 		settings_list_fini(&r->v[i].stored);
 	}
 	free(r->v);
+	free(r->restart);
 	*r = (struct config_running){ 0 };
 }
 

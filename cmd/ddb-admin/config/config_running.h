@@ -12,6 +12,7 @@ struct config_running { /* zeroed: nothing runs */
 		struct settings_list flags, stored;
 	} *v;
 	size_t n;
+	char *restart; /* the command that restarts this host; NULL: unknown, or it would lose the data */
 };
 
 /* Overwrites *out.  Warns of the processes of earlier versions, which tell nothing, and leaves them out. */

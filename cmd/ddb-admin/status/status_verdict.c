@@ -54,6 +54,7 @@ static char *text_of_host(const struct status *s, const struct status_process *f
 	};
 	static const char *const start[] = {
 		[PROCESS_BY_HAND] = "start it there with `ddb up`",
+		[PROCESS_BY_UNITS] = "start its units there; see ddb-service(7)",
 		[PROCESS_BY_SYSTEMD] = "start it there with `systemctl start ddb`",
 		[PROCESS_BY_KUBERNETES] = "see `kubectl get pods`",
 	};
@@ -92,7 +93,7 @@ static char *text_of_process(const struct status *s, const struct status_process
 		buf_str(&line, "; run `ddb status` on that host");
 	else if (p->absence == STATUS_HANGS)
 		buf_str(&line, "; kill its process, and start it again");
-	else if (s->manager == PROCESS_BY_SYSTEMD)
+	else if (s->manager == PROCESS_BY_SYSTEMD || s->manager == PROCESS_BY_UNITS)
 		buf_str(&line, "; the reason is in `journalctl -u 'ddb*'`");
 	else
 		buf_fmt(&line, "; the reason is in %s/log, or on the terminal of `ddb up`", s->home);

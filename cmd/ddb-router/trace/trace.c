@@ -26,15 +26,19 @@ struct trace_req {
 	uint32_t looked_at;
 };
 
-void trace_answer(struct router *r, const struct msg_trace_ask *ask, struct buf *out)
+void trace_answer(struct router *r, const struct api_op_table *ops, const struct msg_trace_ask *ask, struct buf *out)
 {
-	struct buf list = { 0 };
+	struct buf list = { 0 }, operations = { 0 };
 	struct msg_trace_told told;
 
 	if (r->trace == NULL)
 		r->trace = trace_ring_new(clock_wall_us());
 	told = trace_ring_read(r->trace, ask, clock_ms(), &list);
+	for (size_t i = 0; ask->session == 0 && i < ops->n; i++)
+		buf_fmt(&operations, "%s ", ops->op[i].name);
+	told.operations = buf_view(&operations);
 	msg_put_trace_told(out, &told, MSG_VERSION);
+	buf_fini(&operations);
 	buf_fini(&list);
 }
 

@@ -7,12 +7,13 @@
 #ifndef ROUTER_TRACE_TRACE_H
 #define ROUTER_TRACE_TRACE_H
 
+#include "api/api_op.h"
 #include "api/api_req.h"
 
 #define TRACE_TEXT_BYTES_MAX 1024 /* of a statement, a message or a name; the rest is cut off */
 
 /* Answer the message of a tracer, and record from now on. */
-void trace_answer(struct router *r, const struct msg_trace_ask *ask, struct buf *out);
+void trace_answer(struct router *r, const struct api_op_table *ops, const struct msg_trace_ask *ask, struct buf *out);
 void trace_tick(struct router *r);            /* stops recording if the tracers are gone */
 bool trace_wants_all(const struct router *r); /* some tracer runs without --slow */
 

@@ -9,7 +9,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "base/quantity.h"
 #include "base/signals.h"
+#include "base/text.h"
 #include "calls/rpc_fanout.h"
 #include "grammar/command.h"
 #include "home/home_memory.h"
@@ -18,6 +20,8 @@
 
 #define POLL_MS 50
 #define ANSWER_MS 1000
+#define QUIET_MS 3000 /* without a first line, the user is told why there may be none */
+#define SLOW_MS_MAX 3600000
 #define AWAY_MS 10000 /* without any router, the cluster counts as gone */
 
 struct position { /* in the records of one router */
@@ -28,6 +32,7 @@ struct position { /* in the records of one router */
 struct trace {
 	struct opt_list tables, operations, keys; /* filters; empty: all */
 	bool errors, json;
+	bool operations_checked, home_runs;
 	uint64_t slow_ms;
 	uint64_t count; /* lines to print; 0: no limit */
 	uint64_t printed;
@@ -66,6 +71,15 @@ static bool is_wanted(const struct trace *t, const struct msg_traced *m)
 	       (!t->errors || m->error.n > 0 || m->unprocessed > 0 || m->fault.n > 0);
 }
 
+/* Only a warning, because a router also traces the requests for operations that it does not know. */
+static void check_operation(const char *wanted, struct bytes known)
+{
+	while (known.n > 0)
+		if (text_eq_any_case(text_take_until(&known, ' '), bytes_str(wanted)))
+			return;
+	log_warn("--op %s: there is no such operation; ddb-router(8) lists them", wanted);
+}
+
 /* --- one round */
 
 static void read_answer(struct trace *t, size_t i, struct msg_trace_told *told)
@@ -75,6 +89,11 @@ static void read_answer(struct trace *t, size_t i, struct msg_trace_told *told)
 	struct msg_traced m;
 	struct bytes part;
 
+	if (told->operations.n > 0 && !t->operations_checked) {
+		for (size_t k = 0; k < t->operations.n; k++)
+			check_operation(t->operations.v[k], told->operations);
+		t->operations_checked = true;
+	}
 	if (has_gap)
 		log_warn("%s was away, or this trace was paused: requests may be missing", t->router[i].name);
 	if (told->missed > 0)
@@ -115,7 +134,8 @@ static bool ask_routers(struct trace *t)
 			read_answer(t, i, &told);
 			any = true;
 		} else if (!t->at[i].silent) {
-			log_warn("%s does not answer, or is of an earlier version", t->router[i].name);
+			log_warn("%s does not answer%s", t->router[i].name,
+			         t->home_runs && t->at[i].ask.session == 0 ? ", or is of an earlier version" : "");
 			t->at[i].silent = true;
 		}
 	}
@@ -156,7 +176,7 @@ static int print_fresh(struct trace *t)
 /* After a signal it still prints the requests that were answered before, so a script can end it without a pause. */
 static int follow(struct trace *t, const char *home, struct signals *stop)
 {
-	uint64_t heard_ms = clock_ms(), stop_us = 0;
+	uint64_t heard_ms = clock_ms(), quiet_ms = heard_ms + QUIET_MS, stop_us = 0;
 	int code = 0;
 
 	if (!ask_routers(t))
@@ -170,6 +190,10 @@ static int follow(struct trace *t, const char *home, struct signals *stop)
 		if (ask_routers(t))
 			heard_ms = clock_ms();
 		code = clock_ms() - heard_ms < AWAY_MS ? print_fresh(t) : home_say_away(home);
+		if (t->printed == 0 && heard_ms >= quiet_ms) {
+			log_info("no such request so far; those from before this command cannot be shown");
+			quiet_ms = UINT64_MAX;
+		}
 	}
 	for (size_t i = 0; i < t->routers; i++)
 		t->incomplete |= t->at[i].silent;
@@ -183,6 +207,7 @@ static int trace_home(struct trace *t, const char *home, const struct cluster *c
 
 	if (code != 0)
 		return code;
+	t->home_runs = home_running(home, &(pid_t){ 0 });
 	t->router = rpc_fanout_routers(home, c, MSG_trace_ask, &t->routers);
 	t->at = mem_new(t->routers * sizeof *t->at);
 	t->pool = rpc_fanout_open(home, c, RPC_FANOUT_KEEP);
@@ -199,13 +224,13 @@ int trace_run(int argc, char **argv)
 {
 	struct trace t = { .count = 0 };
 	struct home_opts where = { 0 };
+	const char *slow = "0";
 	const struct opt opts[] = {
 		OPT_LIST('t', "table", "NAME", "only requests for this table", &t.tables),
 		OPT_LIST(0, "op", "NAME", "only this operation, such as Query", &t.operations),
 		OPT_LIST(0, "access-key", "ID", "only requests with this access key", &t.keys),
 		OPT_FLAG(0, "errors", "only requests that failed, in whole or in part, or met a fault", &t.errors),
-		OPT_MS(0, "slow", "TIME", "only requests that took at least so long, such as 50ms", &t.slow_ms, 0,
-		       3600000),
+		OPT_STR(0, "slow", "TIME", "only requests that took at least so long, such as 50ms", &slow),
 		OPT_U64('n', "count", "N", "end after N requests", &t.count, 1, UINT64_MAX),
 		OPT_FLAG('j', "json", "one JSON object a line", &t.json),
 		HOME_OPTS(where),
@@ -220,6 +245,10 @@ int trace_run(int argc, char **argv)
 	int code;
 
 	command_parse(&usage, argc, argv);
+	if (quantity_lacks_unit(slow))
+		opt_fail(&usage, "--slow: \"%s\" needs a unit, such as 50ms or 2s", slow);
+	if (!quantity_duration(slow, &t.slow_ms) || t.slow_ms > SLOW_MS_MAX)
+		opt_fail(&usage, "--slow: \"%s\" is not a time from 1ms to 1h", slow);
 	where.home = found = home_memory_or_usual(where.home);
 	code = found != NULL ? home_region_open(&where, &home, &cluster) : DDB_EXIT_USAGE;
 	if (code == 0)

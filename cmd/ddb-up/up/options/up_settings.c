@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "admin/restart.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -332,9 +333,7 @@ static void tell_missed(const struct up *u, const struct settings_list *last)
 
 		if (s == NULL || !is_missed(u, s, p->value))
 			continue;
-		buf_fmt(&flags, " --%s", p->name);
-		if (s->type != SETTING_IS_SWITCH || strcmp(p->value, "on") != 0)
-			buf_fmt(&flags, "%s%s", s->type == SETTING_IS_SWITCH ? "=" : " ", p->value);
+		restart_put_flag(&flags, s, p->value);
 		buf_fmt(&pairs, " %s ", p->name);
 		quote_sh(&pairs, p->value);
 	}
