@@ -51,6 +51,27 @@ shared_cluster
 	refute_output --partial '#'
 }
 
+@test "hot: an index has no count of writes, but its heat shows them" {
+	own_cluster
+	run -0 ddb hot
+	assert_output --regexp 'no recent requests$'
+	ddb create posts --key k:N --sort s:N --global by-g=g --local by-l=l
+	is_warm() {
+		seq -f '{"k":%g,"s":1,"g":"'$RANDOM'"}' 500 | ddb load posts -
+		ddb hot posts/by-g --json | jq -es 'all(.writes == null) and any(.heat > 0)'
+	}
+	wait_for is_warm
+	ddb query posts x --index by-g
+	run -0 ddb hot posts/by-g
+	assert_line --regexp '^\{"g":"x"\} +[0-9]+ +[0-9.]+ +- +100 %$'
+	assert_line --partial 'Writes to an index are not counted'
+	run -1 ddb hot posts/by-l
+	assert_output --partial 'run `ddb hot posts`'
+	run -1 ddb hot posts/nosuch
+	run -1 ddb hot nosuch/by-g
+	run -2 ddb hot posts/
+}
+
 @test "hot: tables that are not there, and names that cannot be" {
 	run -1 ddb hot nosuch
 	assert_output --partial "no such table"

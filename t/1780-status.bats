@@ -43,7 +43,7 @@ assert_fits() {
 	assert_line --index 0 --regexp '^healthy: '
 	assert_line --regexp '^localhost +up +[0-9.]+[MGT] +[0-9]+% +[0-9.]+m?s +[0-9.]+ +0 +[0-9.]+m?s$'
 	assert_line --regexp '^requests +[0-9.]+/s in the last minute$'
-	assert_line --regexp '^errors +[0-9.]+/s refused'
+	assert_line --regexp '^errors +[0-9] refused in the last minute$'
 	assert_line --regexp '^latency +p50 .*, p99 '
 	assert_line --regexp '^archive +[0-9]+s behind, in the home$'
 	assert_line --regexp '^scrub +passed [0-9]+s ago$'
@@ -54,6 +54,10 @@ assert_fits() {
 	assert_output --regexp 'INCARNATION.*SLOT.*summary: scrub: passed'
 	shows a '.requests.per_second > 0 and .requests.p99_ms > 0 and .scrub.exit_code == 0 and .drill.exit_code == null'
 	run -2 at a status -v -q
+
+	for _ in {1..10}; do refute at a get missing 1; done
+	run -0 at a status
+	assert_line --regexp '^summary: errors: [0-9.]+/s refused \(see `ddb trace --errors`\)$'
 
 	at a recovery notes off
 	wait_for shows a '.archive.lag_seconds == null'

@@ -48,8 +48,52 @@ keep_busy() { # OPTION...
 	run -0 ddb top -n 1 --interval 100ms --json
 	assert_equal "$(jq -r 'select(.wasteful) | .caller, .operation' <<<"$output" | xargs)" 'user/report Scan user/report ExecuteStatement'
 	run -0 script -qec 'stty cols 80; NO_COLOR=1 ddb top -n 1 --interval 100ms' /dev/null </dev/null
-	assert_line --regexp '^user/report +Scan +orders-of'
-	assert [ "$(grep -v '^[0-9T:-]*Z  [a-z]' <<<"$output" | wc -L)" -le 80 ]
+	assert_line --regexp '^user/report +Scan +orders-'
+	assert [ "$(wc -L <<<"$output")" -le 80 ]
+	grep "items/s of $table, and" "$TEMP/found"
+	grep 'query an index' "$TEMP/found"
+}
+
+@test "on call: 80 columns keep long names apart" {
+	local prefix=orders-of-all-customers-in-all-the-years-since-the-shop-was-opened-in-the end command
+	need script bsdutils
+	cluster_start --replicas 1
+	for end in east west; do
+		ddb create $prefix-$end --key id
+		ddb put $prefix-$end "{\"id\": \"$prefix\"}"
+	done
+	for command in du hot 'top -n 1 --interval 100ms'; do
+		run -0 script -qec "stty cols 80; NO_COLOR=1 ddb $command" /dev/null </dev/null
+		assert_line --regexp 'orders[a-z-]*\.\.[a-z-]*east '
+		assert_line --regexp 'orders[a-z-]*\.\.[a-z-]*west '
+		assert [ "$(grep -vF "$DDB_HOME" <<<"$output" | wc -L)" -le 80 ]
+	done
+	assert_line --partial ' SYNC-P99 '
+	assert_line --regexp '^a .* [0-9.]+[MGT] '
+}
+
+@test "on call: status leads to a table that is throttled" {
+	THROTTLE=yes cluster_start --replicas 1
+	ddb create carts --key k --provisioned 1:1
+	keep_busy --table carts --items 1 -s 20000 --workload w
+	wait_for finds 'load and callers' '^throttled: .* of carts; see `ddb limits`' -n 1 --interval 200ms
+	ddb status | grep -F 'throttled (see `ddb top`)'
+	ddb limits | grep carts
+}
+
+@test "on call: a node that hangs does not inflate the first rates" {
+	local node
+	expect_faults
+	cluster_start
+	while :; do post DescribeLimits '{}'; done >/dev/null 3>&- &
+	LOAD=$!
+	node=$(pid_of ddb-node c)
+	counted() { ddb metrics | awk '/^ddb_requests_total/ { n += $NF } END { print n + 0 }'; }
+	kill -STOP "$node"
+	run ddb top -n 1 --interval 1s --json
+	kill -CONT "$node"
+	# A second cannot have had more requests than there ever were.
+	jq -e --argjson all "$(counted)" 'select(.kind == "cluster").requests | . > 0 and . <= $all' <<<"$output"
 }
 
 @test "on call: a hot key" {
@@ -57,6 +101,8 @@ keep_busy() { # OPTION...
 	keep_busy --table carts --items 1 --workload c
 	wait_for finds 'hot key' '^carts +\{.*\} .* 100 %$'
 	wait_for finds 'load and callers' '^hot key: .* 100 % .* carts; see `ddb hot`' -n 1 --interval 200ms
+	grep 'cache its reads' "$TEMP/found"
+	wait_for finds 'hot key' 'cache its reads'
 }
 
 @test "on call: a partition key that is hot by queries, of a table and of its indexes" {

@@ -79,7 +79,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "global indexes are seconds behind; at 10 s writes wait for them"
-          action: "`ddb hot` shows the busy tables, `ddb status` the slow nodes."
+          action: "`ddb top -n 1` shows the busy tables and the slow nodes."
 
       - alert: DdbMapIncomplete
         expr: ddb_memds_complete == 0

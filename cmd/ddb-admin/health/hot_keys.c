@@ -4,6 +4,9 @@
 
 #include "base/mem.h"
 
+#define HOT_KEY_REQUESTS 50 /* a second */
+#define HOT_KEY_PERCENT 20  /* of the requests for its table */
+
 static int by_requests(const void *a, const void *b)
 {
 	uint64_t x = hot_keys_requests(a), y = hot_keys_requests(b);
@@ -83,4 +86,12 @@ void hot_keys_fini(struct hot_keys *s)
 	free(s->group);
 	free(s->table);
 	*s = (struct hot_keys){ 0 };
+}
+
+const char *hot_keys_advice(const struct hot_keys *s, const struct hot_keys_entry *key)
+{
+	if (hot_keys_requests(key) < HOT_KEY_REQUESTS * 1000 || hot_keys_requests(key) * 100 < s->all * HOT_KEY_PERCENT)
+		return NULL;
+	return key->reads > key->writes ? "cache its reads in the application, or copy it to several keys"
+	                                : "spread its writes over several keys, such as by a random suffix";
 }

@@ -24,6 +24,7 @@ struct hot_keys {                           /* zeroed is empty */
 bool hot_keys_ask(struct hot_keys *s, struct rpc_fanout_pool *a, const char *home, const struct cluster *c,
                   uint64_t table, unsigned wait_ms);
 void hot_keys_fini(struct hot_keys *s);
+const char *hot_keys_advice(const struct hot_keys *s, const struct hot_keys_entry *key); /* NULL: it is not hot */
 
 static inline uint64_t hot_keys_requests(const struct hot_keys_entry *s)
 {

@@ -3,15 +3,19 @@
  * partitions are at their throughput limit or keep a node busy, and whether a split would help.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
+#include "base/text.h"
 #include "calls/locate.h"
 #include "calls/rpc_fanout.h"
+#include "cli/layout.h"
 #include "cli/report.h"
+#include "data/index.h"
 #include "data/namespace.h"
 #include "grammar/command.h"
 #include "health/hot_keys.h"
@@ -25,6 +29,7 @@
 
 struct hot_table {
 	char *label;
+	bool is_index; /* nodes write it, so routers count only its reads */
 	struct location location;
 	struct hot_keys hot;
 };
@@ -79,7 +84,7 @@ static bool is_hot(const struct hot_job *j, uint64_t group, struct msg_hot_group
 	return out->percent > 0;
 }
 
-/* The heat of the group's hottest replica that has advice, and that advice in *out.  0: none has. */
+/* The heat of the group's hottest replica.  With `out` only replicas with advice count, and *out gets it. */
 static uint32_t heat_of(const struct hot_job *j, uint64_t group, struct msg_hot_group *out)
 {
 	struct msg_pressure_told told;
@@ -93,10 +98,11 @@ static uint32_t heat_of(const struct hot_job *j, uint64_t group, struct msg_hot_
 			continue;
 		while (msg_list_next(&told.groups, &part)) {
 			if (!msg_get_group_heat(part, &m, MSG_VERSION) || m.group != group ||
-			    m.advice == MSG_HOT_UNKNOWN || m.leading + m.following + m.reading <= heat)
+			    (out != NULL && m.advice == MSG_HOT_UNKNOWN) || m.leading + m.following + m.reading <= heat)
 				continue;
 			heat = m.leading + m.following + m.reading;
-			*out = (struct msg_hot_group){ .group = group, .advice = m.advice, .share = m.share };
+			if (out != NULL)
+				*out = (struct msg_hot_group){ .group = group, .advice = m.advice, .share = m.share };
 		}
 	}
 	return heat;
@@ -105,26 +111,29 @@ static uint32_t heat_of(const struct hot_job *j, uint64_t group, struct msg_hot_
 /* Append a line if the partition is at its limit, or keeps a node busy. */
 static void put_split_advice(struct hot_job *j, uint64_t group)
 {
+	struct buf line = { 0 };
 	struct msg_hot_group m;
 	bool capped = is_hot(j, group, &m);
 	uint32_t heat = capped ? 0 : heat_of(j, group, &m);
 
 	if (capped)
-		buf_fmt(&j->out, "\nPartition %llu uses %u %% of the throughput limit of a partition.",
+		buf_fmt(&line, "Partition %llu uses %u %% of the throughput limit of a partition.",
 		        (unsigned long long)group, m.percent);
 	else if (heat >= HOT_REMARKABLE_HEAT)
-		buf_fmt(&j->out, "\nPartition %llu takes %.0f %% of a node.", (unsigned long long)group,
+		buf_fmt(&line, "Partition %llu takes %.0f %% of a node.", (unsigned long long)group,
 		        100.0 * heat / MSG_PRESSURE_FULL);
 	else
 		return;
 	if (m.advice == MSG_HOT_SPLIT) {
-		buf_str(&j->out, capped ? "  If that continues, it will be split." : "  A split would halve that.");
+		buf_str(&line, capped ? "  If that continues, it will be split." : "  A split would halve that.");
 	} else if (m.advice != MSG_HOT_UNKNOWN) {
-		buf_str(&j->out, "  A split would not help: ");
-		hot_why(&m, &j->out);
-		buf_str(&j->out, ".");
+		buf_str(&line, "  A split would not help: ");
+		hot_why(&m, &line);
+		buf_str(&line, ".");
 	}
 	buf_str(&j->out, "\n");
+	layout_line(&j->out, "", "%.*s", BYTES_ARG(line));
+	buf_fini(&line);
 }
 
 /* --- rows */
@@ -159,22 +168,26 @@ static void add_key_row(const struct hot_job *j, struct report *r, const struct 
 	double share = t->hot.all > 0 ? (double)hot_keys_requests(s) * 100 / (double)t->hot.all : 0;
 	struct msg_hot_group m = { .percent = 0 };
 	bool key = s->key.n > 0, hot = !key && is_hot(j, s->group, &m);
+	bool has_heat = !key && t->is_index && j->named != NULL;
+	double heat = has_heat ? 100.0 * heat_of(j, s->group, NULL) / MSG_PRESSURE_FULL : 0;
 	struct buf why = { 0 };
 
 	if (hot || (!key && heat_of(j, s->group, &m) >= HOT_REMARKABLE_HEAT))
 		hot_why(&m, &why);
-	REPORT_ROW(r, { "table", .text = t->label, .hidden = j->named != NULL, .absent = j->named != NULL },
-	           { "key", REPORT_JSON, .text = key ? report_keep(r, key_json(t, s->key)) : NULL, .absent = !key,
-	             .hidden = !key },
-	           { "partition", REPORT_NUMBER, .number = s->group, .hidden = !key },
-	           /* as the first column, the partition is aligned to the left */
-	           { .title = "PARTITION", .text = report_fmt(r, "%llu", (unsigned long long)s->group), .hidden = key },
-	           { "reads", REPORT_REAL, .real = (double)s->reads / 1000, .decimals = 1 },
-	           { "writes", REPORT_REAL, .real = (double)s->writes / 1000, .decimals = 1 },
-	           { .title = "SHARE", .form = REPORT_REAL, .shown = report_fmt(r, "%.0f %%", share) },
-	           { "cap_used", REPORT_NUMBER, .number = m.percent, .absent = !hot, .hidden = true },
-	           { "no_split", .text = report_keep(r, mem_copy(why.p, why.n)), .absent = why.n == 0,
-	             .hidden = true });
+	REPORT_ROW(
+		r, { "table", .text = t->label, .hidden = j->named != NULL, .absent = j->named != NULL, .cut = true },
+		{ "key", REPORT_JSON, .text = key ? report_keep(r, key_json(t, s->key)) : NULL, .absent = !key,
+	          .hidden = !key, .cut = true },
+		{ "partition", REPORT_NUMBER, .number = s->group, .hidden = !key },
+		/* as the first column, the partition is aligned to the left */
+		{ .title = "PARTITION", .text = report_fmt(r, "%llu", (unsigned long long)s->group), .hidden = key },
+		{ "reads", REPORT_REAL, .real = (double)s->reads / 1000, .decimals = 1 },
+		{ "writes", REPORT_REAL, .real = (double)s->writes / 1000, .decimals = 1, .none = t->is_index },
+		{ .title = "SHARE", .form = REPORT_REAL, .shown = report_fmt(r, "%.0f %%", share) },
+		{ "heat", REPORT_REAL, .real = heat, .decimals = 2, .shown = report_fmt(r, "%.1f %%", heat),
+	          .absent = !has_heat, .hidden = !has_heat },
+		{ "cap_used", REPORT_NUMBER, .number = m.percent, .absent = !hot, .hidden = true },
+		{ "no_split", .text = report_keep(r, mem_copy(why.p, why.n)), .absent = why.n == 0, .hidden = true });
 	buf_fini(&why);
 }
 
@@ -198,6 +211,7 @@ static enum result add_hot_table(struct hot_job *j, const char *name, struct byt
 	if (r != RESULT_OK)
 		return r;
 	t.label = mem_copy(label.p, label.n);
+	t.is_index = strchr(t.label, '/') != NULL;
 	hot_keys_ask(&t.hot, j->pool, j->home, &j->cluster, t.location.table.id, WAIT_MS);
 	for (size_t i = 0; i < t.hot.keys; i++)
 		MEM_PUSH(j->key, j->keys, (struct hot_row){ j->tables, t.hot.key[i] });
@@ -225,10 +239,62 @@ static int say_not_located(const struct hot_job *j, const char *table, enum resu
 	return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 }
 
+/* A partition of an index may be busy with writes alone. */
+static void add_unread_partitions(struct hot_job *j)
+{
+	const struct hot_table *t = &j->table[0];
+
+	for (const struct location_part *p = t->location.part; p < t->location.part + t->location.parts; p++) {
+		bool listed = false;
+
+		for (size_t i = 0; i < t->hot.groups; i++)
+			listed |= t->hot.group[i].group == p->group;
+		if (!listed)
+			MEM_PUSH(j->group, j->groups, (struct hot_row){ .entry.group = p->group });
+	}
+}
+
+/* *rows gets the name of the index's hidden table, to be freed.  0, or an exit code after logging why. */
+static int find_index_rows(struct hot_job *j, const char *slash, char **rows)
+{
+	char *table = mem_copy(j->named, (size_t)(slash - j->named));
+	struct location location = { 0 };
+	struct index_set indexes = { 0 };
+	const struct index *x = NULL;
+	enum result r = locate_table(j->rpc, &j->cluster, table, &location);
+	int code = DDB_EXIT_NEGATIVE;
+
+	if (r == RESULT_OK && index_set_init(&indexes, location.table.definition))
+		x = index_set_find(&indexes, bytes_str(slash + 1));
+	if (r != RESULT_OK) {
+		code = say_not_located(j, table, r);
+	} else if (x == NULL) {
+		log_err("%s: no such index; `ddb index %s` lists them", j->named, table);
+	} else if (x->local) {
+		log_err("%s: a local index counts for its table; run `ddb hot %s`", j->named, table);
+	} else {
+		*rows = mem_copy(x->table.p, x->table.n);
+		code = 0;
+	}
+	index_set_fini(&indexes);
+	locate_fini(&location);
+	free(table);
+	return code;
+}
+
 static int ask_named_table(struct hot_job *j)
 {
-	enum result r = add_hot_table(j, j->named, bytes_str(j->named));
+	const char *slash = strchr(j->named, '/');
+	char *rows = NULL;
+	int code = slash != NULL ? find_index_rows(j, slash, &rows) : 0;
+	enum result r;
 
+	if (code != 0)
+		return code;
+	r = add_hot_table(j, rows != NULL ? rows : j->named, bytes_str(j->named));
+	free(rows);
+	if (r == RESULT_OK && slash != NULL)
+		add_unread_partitions(j);
 	return r == RESULT_OK ? say_silent_routers(&j->table[0].hot) : say_not_located(j, j->named, r);
 }
 
@@ -263,6 +329,21 @@ static int ask_all_tables(struct hot_job *j)
 	return code;
 }
 
+/* Such a router lists no tables.  It does not report its recent requests either. */
+static bool has_earlier_router(struct hot_job *j)
+{
+	size_t n;
+	struct rpc_fanout *asks = rpc_fanout_routers(j->home, &j->cluster, MSG_metrics, &n);
+	struct msg_process_state m;
+	bool has = false;
+
+	rpc_fanout_again(j->pool, asks, n, WAIT_MS);
+	for (size_t i = 0; i < n; i++)
+		has |= rpc_fanout_state(&asks[i], &m) && m.recent_ms == 0;
+	rpc_fanout_free(asks, n);
+	return has;
+}
+
 /* --- the command */
 
 static int by_row_requests(const void *a, const void *b)
@@ -278,6 +359,21 @@ static size_t keep_hottest(struct hot_row *row, size_t n, size_t most)
 	if (n > 0)
 		qsort(row, n, sizeof *row, by_row_requests);
 	return n < most ? n : most;
+}
+
+static void put_hot_notes(struct hot_job *j)
+{
+	const char *advice = j->keys > 0 ? hot_keys_advice(&j->table[j->key[0].table].hot, &j->key[0].entry) : NULL;
+	bool has_index = false;
+
+	for (size_t i = 0; i < j->groups; i++)
+		has_index |= j->table[j->group[i].table].is_index;
+	if (advice != NULL)
+		buf_fmt(&j->out, "\nThe first key is hot:\n  %s\n", advice);
+	if (has_index)
+		buf_fmt(&j->out, "\nWrites to an index are not counted; %s.\n",
+		        j->named != NULL ? "HEAT, the share of a node, has their cost"
+		                         : "`ddb hot TABLE/INDEX` shows their cost");
 }
 
 static int run_hot(struct hot_job *j)
@@ -298,13 +394,23 @@ static int run_hot(struct hot_job *j)
 	if (j->groups == 0) {
 		if (j->named != NULL)
 			log_info("%s: no recent requests", j->named);
+		else if (has_earlier_router(j))
+			log_info("a router is of an earlier version, so name a table");
 		else
-			log_info("no recent requests; if routers are of an earlier version, name a table");
+			log_info("no recent requests");
 		return 0;
 	}
 	for (size_t i = 0; i < j->groups; i++)
 		put_split_advice(j, j->group[i].entry.group);
+	put_hot_notes(j);
 	return out_coloured(buf_view(&j->out));
+}
+
+static bool is_hot_operand(const char *text)
+{
+	struct bytes rest = bytes_str(text);
+
+	return namespace_name_ok(text_take_until(&rest, '/')) && (strchr(text, '/') == NULL || table_name_ok(rest));
 }
 
 int hot_run(int argc, char **argv)
@@ -319,15 +425,16 @@ int hot_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb hot",
-		.operands = "[TABLE]",
+		.operands = "[TABLE[/INDEX]]",
 		.opts = opts,
 		.operands_max = 1,
 	};
 	int i = command_parse(&usage, argc, argv), code;
 
 	j.named = i < argc ? argv[i] : NULL;
-	if (j.named != NULL && !namespace_name_ok(bytes_str(argv[i])))
-		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);
+	if (j.named != NULL && !is_hot_operand(j.named))
+		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _, and so has an index's",
+		         argv[i]);
 	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0) {
 		j.rpc = rpc_open(j.home, &j.cluster);

@@ -41,6 +41,7 @@ struct status_process {
 struct status_traffic {                              /* of the last minute */
 	size_t routers;                              /* that have reported it */
 	double requests, failed, throttled, refused; /* per second */
+	uint64_t refusals;                           /* their number */
 	struct metrics_parse_times times;
 };
 

@@ -15,6 +15,7 @@
 #define HOSTS_SHOWN 12
 #define FINDINGS_SHOWN 5 /* of each level */
 #define SLOW_US 100000
+#define FEW_REFUSALS 10 /* are no lead: a client that starts asks for tables that do not exist yet */
 
 /* --- the cluster, a line for each subject.  A function that appends nothing has no line. */
 
@@ -39,10 +40,13 @@ static void tell_errors(const struct status *s, struct buf *out)
 	if (t->failed > 0)
 		buf_fmt(out, "%s/s failed (see `ddb events`)", figure_rate(t->failed).text);
 	if (t->throttled > 0)
-		buf_fmt(out, "%s%s/s throttled (see `ddb hot`)", out->n > 0 ? ", " : "",
+		buf_fmt(out, "%s%s/s throttled (see `ddb top`)", out->n > 0 ? ", " : "",
 		        figure_rate(t->throttled).text);
-	if (t->refused > 0)
-		buf_fmt(out, "%s%s/s refused (see `ddb trace`)", out->n > 0 ? ", " : "", figure_rate(t->refused).text);
+	if (t->refusals > 0 && t->refusals <= FEW_REFUSALS)
+		buf_fmt(out, "%s%" PRIu64 " refused in the last minute", out->n > 0 ? ", " : "", t->refusals);
+	else if (t->refusals > 0)
+		buf_fmt(out, "%s%s/s refused (see `ddb trace --errors`)", out->n > 0 ? ", " : "",
+		        figure_rate(t->refused).text);
 	if (out->n == 0 && t->routers > 0)
 		buf_str(out, "none");
 }
@@ -57,7 +61,7 @@ static void tell_latency(const struct status *s, struct buf *out)
 	else if (s->traffic.routers > 0)
 		buf_str(out, "-");
 	if (p99 >= SLOW_US) /* the estimate may be up to twice too high */
-		buf_fmt(out, " (see `ddb trace --slow %dms`)", SLOW_US / 2000);
+		buf_fmt(out, " (`ddb trace --slow %dms` shows if it lasts)", SLOW_US / 2000);
 }
 
 static void tell_data(const struct status *s, struct buf *out)
@@ -299,7 +303,7 @@ void status_overview_lines(const struct status *s, struct buf *out)
 	buf_str(out, "\n");
 	for (const struct status_host *h = s->hosts; h < s->hosts + s->hosts_n; h++)
 		if (h->disk_bytes > 0)
-			buf_fmt(out, "summary: host %s: %s free, %u%% used, sync %s\n", h->name,
+			buf_fmt(out, "summary: host %s: %s free, %u%% used, median sync %s\n", h->name,
 			        figure_bytes(h->free_bytes).text, h->used_percent,
 			        h->sync_us > 0 ? figure_us(h->sync_us).text : "-");
 	for (size_t i = 0; i < ARRAY_LEN(subjects); i++) {

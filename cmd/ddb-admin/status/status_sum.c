@@ -21,6 +21,7 @@ static void add_traffic(struct status_traffic *t, const struct msg_process_state
 	t->requests += (double)m->recent_requests / seconds;
 	t->failed += (double)m->recent_failed / seconds;
 	t->throttled += (double)m->recent_throttled / seconds;
+	t->refusals += m->recent_refused;
 	t->refused += (double)m->recent_refused / seconds;
 	while (msg_list_next(&rest, &part) && msg_get_process_times(part, &times, MSG_VERSION))
 		t->times.step[MIN(times.step, METRICS_PARSE_STEPS - 1)] += (double)times.count;

@@ -29,7 +29,8 @@ struct top_table {
 	double requests, refused, throttled, failed; /* a second; requests: all of them */
 	double ms;                                   /* mean latency */
 	double read_units, write_units;              /* a second */
-	double hot_requests, hot_share; /* of its hottest key: a second, and 0 to 1; only for TOP_HOT_TABLES */
+	double hot_share;                            /* of its hottest key, 0 to 1; only for TOP_HOT_TABLES */
+	const char *hot_advice;                      /* NULL: that key is not hot */
 };
 
 struct top_op {

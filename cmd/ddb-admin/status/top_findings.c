@@ -1,15 +1,12 @@
-/*
- * Says in words what stands out among the figures of `ddb top`.  ddb-top(1) has the same limits.
- * Long names are cut for 80 columns; the lists have them, too.
- */
+/* Says in words what stands out among the figures of `ddb top`.  ddb-top(1) has the same limits. */
 #include "status/top.h"
 
 #include "checks/checks.h"
+#include "cli/figure.h"
+#include "cli/layout.h"
 
-#define WASTEFUL_ITEMS 100  /* read in a second */
-#define WASTEFUL_SHARE 0.1  /* of them returned */
-#define HOT_KEY_REQUESTS 50 /* a second */
-#define HOT_KEY_SHARE 0.2
+#define WASTEFUL_ITEMS 100 /* read in a second */
+#define WASTEFUL_SHARE 0.1 /* of them returned */
 
 bool top_is_wasteful(const struct top_caller *c)
 {
@@ -36,36 +33,44 @@ static void put_disk_findings(const struct top *t, struct buf *out)
 		if (n->disk_low && (fullest == NULL || n->free_bytes < fullest->free_bytes))
 			fullest = n;
 	}
-	if (slowest != NULL) {
-		buf_fmt(out, "slow disk: node %s takes about %.0f ms for a sync", slowest->name,
-		        slowest->sync_median_ms);
-		if (slow > 1)
-			buf_fmt(out, "; %zu of %zu nodes are slow", slow, t->nodes);
-		buf_str(out, "\n");
-	}
+	if (slowest != NULL)
+		layout_line(out,
+		            "slow disk: ", "node %s takes about %.0f ms for a sync (median); slow nodes: %zu of %zu",
+		            slowest->name, slowest->sync_median_ms, slow, t->nodes);
 	if (fullest != NULL)
-		buf_fmt(out, "filling disk: node %s is low on space; see `ddb du`\n", fullest->name);
+		layout_line(out, "filling disk: ", "node %s is low on space; see `ddb du`", fullest->name);
+}
+
+static void put_table_findings(const struct top *t, struct buf *out)
+{
+	const struct top_table *hot = NULL, *throttled = NULL;
+
+	for (const struct top_table *x = t->table; x < t->table + t->tables; x++) {
+		if (hot == NULL && x->hot_advice != NULL)
+			hot = x;
+		if (x->throttled > (throttled != NULL ? throttled->throttled : 0))
+			throttled = x;
+	}
+	if (throttled != NULL)
+		layout_line(out, "throttled: ", "%s requests/s of %s; see `ddb limits`",
+		            figure_rate(throttled->throttled).text, throttled->name);
+	if (hot != NULL) {
+		layout_line(out, "hot key: ", "one key has %.0f %% of the load of %s; see `ddb hot`",
+		            100 * hot->hot_share, hot->name);
+		layout_line(out, "  ", "%s", hot->hot_advice);
+	}
 }
 
 void top_findings(const struct top *t, struct buf *out)
 {
+	const struct top_caller *c = t->caller;
+
 	put_disk_findings(t, out);
-	for (size_t i = 0; i < t->callers; i++) {
-		const struct top_caller *c = &t->caller[i];
-
-		if (top_is_wasteful(c)) {
-			buf_fmt(out, "wasteful %s by %.46s:\n  it reads %.0f items/s of %.32s, and returns %.1f %%\n",
-			        c->op, c->name, c->scanned, c->table, 100 * c->returned / c->scanned);
-			break;
-		}
+	if (t->callers > 0 && top_is_wasteful(c)) {
+		layout_line(out, "wasteful ", "%s by %s:", c->op, c->name);
+		layout_line(out, "  ", "it reads %.0f items/s of %s, and returns %.1f %%", c->scanned, c->table,
+		            100 * c->returned / c->scanned);
+		layout_line(out, "  ", "query an index whose key is the filter's attribute; see `ddb index --help`");
 	}
-	for (size_t i = 0; i < t->tables; i++) {
-		const struct top_table *x = &t->table[i];
-
-		if (x->hot_requests >= HOT_KEY_REQUESTS && x->hot_share >= HOT_KEY_SHARE) {
-			buf_fmt(out, "hot key: one item has %.0f %% of the load of %.22s; see `ddb hot`\n",
-			        100 * x->hot_share, x->name);
-			break;
-		}
-	}
+	put_table_findings(t, out);
 }

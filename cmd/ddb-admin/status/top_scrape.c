@@ -236,14 +236,17 @@ static void ask_processes(struct scrape *k, unsigned wait_ms)
 	struct msg_metrics_text m;
 	struct msg_process_state state;
 	struct msg_admin_done events;
+	uint64_t asked_us;
 
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
 	rpc_fanout_autoadmins(l->home, l->cluster, asks + n,
 	                      admin_events(&(struct msg_events_ask){ .newest = TOP_EVENTS }));
+	/* Processes read their counters when they are asked, however long the round then waits for one that hangs. */
+	asked_us = clock_us();
 	rpc_fanout_again(l->pool, asks, n + admins, wait_ms);
 	t->us = clock_wall_us();
-	k->seconds = l->last_us > 0 && t->us > l->last_us ? (double)(t->us - l->last_us) / 1e6 : 0;
-	l->last_us = t->us;
+	k->seconds = l->last_us > 0 ? (double)(asked_us - l->last_us) / 1e6 : 0;
+	l->last_us = asked_us;
 	free(l->before);
 	/* If the number of processes has changed, the old histograms cannot be matched with them. */
 	l->before = l->processes == n && l->now != NULL ? l->now : mem_new((n + 1) * sizeof *l->before);
@@ -389,7 +392,7 @@ static void ask_parts(struct scrape *k, struct top_table *x, unsigned wait_ms)
 			                                 .reads = (double)s.group[i].reads / 1000,
 			                                 .writes = (double)s.group[i].writes / 1000 };
 	if (s.keys > 0 && s.all > 0) {
-		x->hot_requests = (double)hot_keys_requests(&s.key[0]) / 1000;
+		x->hot_advice = hot_keys_advice(&s, &s.key[0]);
 		x->hot_share = (double)hot_keys_requests(&s.key[0]) / (double)s.all;
 	}
 	hot_keys_fini(&s);

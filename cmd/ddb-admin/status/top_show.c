@@ -1,14 +1,17 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "base/mem.h"
 #include "base/timestamp.h"
+#include "cli/figure.h"
+#include "cli/layout.h"
 #include "cli/report.h"
 #include "status/events.h"
 #include "status/top.h"
 
-#define CALLER_COLUMNS 25 /* enough for root and the id of its key */
+#define EVENT_TIME_COLUMNS 22
 
 /* --- rows */
 
@@ -27,8 +30,11 @@ static char *lag(double v)
 	return v < 9999.5 ? mem_fmt("%.0f ms", v) : mem_fmt("%.0f s", v / 1000);
 }
 
+/* A terminal gets the units of `ddb status`.  Scripts know the decimal ones. */
 static char *bytes(double v)
 {
+	if (isatty(STDOUT_FILENO))
+		return mem_str(figure_bytes((uint64_t)v).text);
 	return v < 1e9 ? mem_fmt("%.0f MB", v / 1e6) : mem_fmt("%.0f GB", v / 1e9);
 }
 
@@ -113,8 +119,7 @@ static void put_callers(const struct top *t, size_t most, bool json, struct buf 
 		const struct top_caller *x = &t->caller[i];
 
 		REPORT_ROW(&r, TIME_AND_KIND(t, "caller"),
-		           { "caller", .text = x->name, .shown = report_fmt(&r, "%.*s", CALLER_COLUMNS, x->name),
-		             .colour = top_is_wasteful(x) ? "yellow" : NULL },
+		           { "caller", .text = x->name, .cut = true, .colour = top_is_wasteful(x) ? "yellow" : NULL },
 		           { "operation", .text = x->op }, { "table", .text = x->table, .cut = true },
 		           per_second(&r, "requests", x->requests), per_second(&r, "units", x->units),
 		           { .title = "RETURNED",
@@ -154,12 +159,12 @@ static void add_node(struct report *r, const struct top *t, const struct top_nod
 		  .colour = !x->up                 ? "red"
 		            : top_has_slow_disk(x) ? "yellow"
 		                                   : NULL },
-		{ "zone", .text = x->zone },
+		{ "zone", .text = x->zone, .cut = true },
 		{ "up", REPORT_BOOL, .number = x->up, .hidden = true },
 		[LEADS] = { "leads", REPORT_NUMBER, .number = (uint64_t)x->leads },
 		per_second(r, "requests", x->requests),
 		per_second(r, "refused", x->refused),
-		real(r, "sync_p99_ms", "SYNC", x->sync_ms, ms(x->sync_ms)),
+		real(r, "sync_p99_ms", isatty(STDOUT_FILENO) ? "SYNC-P99" : "SYNC", x->sync_ms, ms(x->sync_ms)),
 		real(r, "behind_p99_ms", "BEHIND", x->behind_ms, ms(x->behind_ms)),
 		{ "free_bytes", REPORT_NUMBER, .number = (uint64_t)x->free_bytes, .title = "FREE",
 		  .shown = report_keep(r, bytes(x->free_bytes)) },
@@ -232,6 +237,18 @@ static size_t count_lines(struct bytes text)
 	return n;
 }
 
+static void put_wrapped_event(const struct events_line *e, struct buf *out)
+{
+	struct buf line = { 0 };
+	char *time;
+
+	events_put(e, &line);
+	time = mem_copy(line.p, EVENT_TIME_COLUMNS);
+	layout_line(out, time, "%.*s", (int)line.n - EVENT_TIME_COLUMNS - 1, (const char *)line.p + EVENT_TIME_COLUMNS);
+	free(time);
+	buf_fini(&line);
+}
+
 /* Print the events, without the `but` oldest ones. */
 static void put_events(const struct top *t, size_t but, struct buf *out)
 {
@@ -242,7 +259,7 @@ static void put_events(const struct top *t, size_t but, struct buf *out)
 		if (but > 0)
 			but--;
 		else if (e.number > 0)
-			events_put(&e, out);
+			(isatty(STDOUT_FILENO) ? put_wrapped_event : events_put)(&e, out);
 		events_line_fini(&e);
 	}
 }
@@ -257,7 +274,7 @@ static void put_head(const struct top *t, struct buf *out)
 	buf_fmt(out, "%.*sZ  %s requests/s, p99 %s, %s throttled, %s failed\n", 19, (const char *)when.p, requests, p99,
 	        throttled, failed);
 	if (t->away.n > 0)
-		buf_fmt(out, "no answer from%.*s\n", BYTES_ARG(t->away));
+		layout_line(out, "", "no answer from%.*s", BYTES_ARG(t->away));
 	top_findings(t, out);
 	buf_fini(&when);
 	free(requests);
@@ -302,7 +319,8 @@ void top_show_text(const struct top *t, size_t lines, struct buf *out)
 {
 	enum { LISTS = ARRAY_LEN(put_list) };
 	size_t wanted[LISTS] = { t->tables, t->parts, t->nodes, t->links, t->ops, MIN(t->callers, TOP_CALLERS) };
-	size_t given[LISTS], events = count_lines(buf_view(&t->events)), taken, shown;
+	size_t given[LISTS], taken, dropped = 0;
+	struct buf events = { 0 };
 
 	if (lines == 0)
 		lines = SIZE_MAX;
@@ -316,7 +334,11 @@ void top_show_text(const struct top *t, size_t lines, struct buf *out)
 		put_list[i](t, given[i], false, out);
 	}
 	taken = count_lines(buf_view(out)) + 1;
-	shown = MIN(events, lines - MIN(lines, taken));
-	buf_str(out, shown > 0 ? "\n" : "");
-	put_events(t, events - shown, out);
+	do {
+		buf_clear(&events);
+		put_events(t, dropped++, &events);
+	} while (count_lines(buf_view(&events)) > lines - MIN(lines, taken));
+	buf_str(out, events.n > 0 ? "\n" : "");
+	buf_bytes(out, buf_view(&events));
+	buf_fini(&events);
 }
