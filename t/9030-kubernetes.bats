@@ -98,14 +98,13 @@ make_secrets() {
 	kubectl create secret tls https --cert tls.crt --key tls.key
 }
 
+# The new volume comes first, or the scheduler may not look again for five minutes.
 lose_volume() { # POD
-	local host
-	host=$(kubectl get pod "$1" -o 'jsonpath={.spec.nodeName}')
+	kubernetes_add_volume "$(kubectl get pod "$1" -o 'jsonpath={.spec.nodeName}')"
 	kubectl delete pvc "data-$1" --wait=false
 	kubectl delete pod "$1" --grace-period 1
-	at "$host" find /srv -mindepth 2 -delete
-	kubernetes_add_volume "$host"
 	wait_for kubectl wait "pod/$1" --for condition=Ready
+	kubectl get pv | grep "Released.*/data-$1"
 }
 
 @test "chart: a rolling upgrade, a lost volume and a fourth host lose no write, and Prometheus follows" {
@@ -152,6 +151,8 @@ lose_volume() { # POD
 	in_pod 3 ddb backup notes
 	in_pod 0 ddb kit save - >saved
 	grep -q ^archive-key saved
+	in_pod 0 ddb recovery notes on
+	wait_for in_pod 0 ddb doctor --skip sync,space
 	# shellcheck disable=SC2016
 	wait_for in_pod 0 sh -c 'ddb-archive status --metrics /data/last; [ "$(grep -cE "exit_code.*(prune|verify|drill).* 0$" /data/last)" = 3 ]'
 
@@ -173,7 +174,7 @@ lose_volume() { # POD
 	wait_for in_pod 0 sh -c 'curl -fsS localhost:9470/metrics | grep "^ddb_canary_requests_total.*\"ok\"} [1-9]"'
 	nothing_is_lost "today's manifest"
 
-	helm install ddb "$CHART" --set "image=ddb:$NEXT" --take-ownership --force-conflicts
+	helm install ddb "$CHART" --set "image=ddb:$NEXT" --take-ownership --server-side=false
 	helm upgrade ddb "$CHART" --set "image=ddb:$VERSION"
 	settled 3
 	nothing_is_lost 'an update by Helm'
