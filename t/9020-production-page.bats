@@ -168,7 +168,7 @@ prometheus_finds() { # QUERY
 	box halt b
 	box boot b --no-address
 	wait_for order a without-b
-	wait_for prometheus_finds 'ALERTS{alertname="DdbThinGroups"}'
+	wait_for prometheus_finds 'ALERTS{alertname="DdbHostDown"}'
 	wait_for unit_has b ddb NRestarts '[1-9].*'
 	at b ip address add "${ADDRESS[b]}/24" dev eth0
 	all_serve_all_orders
