@@ -34,7 +34,7 @@
 
 static int find_home(struct daemon *d)
 {
-	char *found;
+	char path[PATH_MAX], *found;
 
 	if (home_named(d->home_wanted) == NULL) {
 		log_err("no home: give --home or set DDB_HOME");
@@ -43,7 +43,9 @@ static int find_home(struct daemon *d)
 	}
 	found = home_find(d->home_wanted);
 	privilege_drop();
-	if (found != NULL && (d->home = realpath(found, NULL)) == NULL)
+	if (found != NULL && realpath(found, path) != NULL)
+		d->home = mem_str(path);
+	else if (found != NULL)
 		log_err("%s: %m", home_named(d->home_wanted));
 	free(found);
 	if (d->home == NULL)
