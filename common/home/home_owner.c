@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -70,7 +71,8 @@ static bool become_owner(char **home)
 {
 	bool was_root = geteuid() == 0, ok;
 	struct privilege turn = privilege_for_file(*home);
-	char *first = home_region_first(*home), *real = realpath(first, NULL);
+	char *first = home_region_first(*home), path[PATH_MAX];
+	const char *real = realpath(first, path);
 
 	privilege_end(&turn);
 	ok = privilege_become_owner(real);
@@ -82,7 +84,6 @@ static bool become_owner(char **home)
 	}
 	if (was_root && geteuid() != 0)
 		setenv("DDB_HOME", *home, 1); /* because HOME has changed */
-	free(real);
 	free(first);
 	return ok;
 }
