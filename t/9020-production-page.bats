@@ -9,14 +9,21 @@ load bash/s3
 
 declare -gA ADDRESS=([a]=10.77.0.1 [b]=10.77.0.2 [c]=10.77.0.3)
 
+what_is_missing() {
+	BOXES=$TEMP/boxes box probe 2>&1 || return 0
+	hash radosgw script 2>/dev/null || echo 'needs radosgw and script'
+	"$DDB_ROOT/t/tools/apt-source" prometheus &>/dev/null || echo "needs to download Debian's package prometheus"
+}
+
+# bats 1.8 cannot skip here.
 setup_file() {
-	local source
-	need radosgw
-	need script
+	temp_dir
+	MISSING=$(what_is_missing | head -n 1)
+	export MISSING
+	[ -z "$MISSING" ] || return 0
 	boxes_start a b c
 	boxes_install
-	source=$("$DDB_ROOT/t/tools/apt-source" prometheus) || skip "needs to download Debian's package prometheus"
-	cp -r "$source" "$BOXES/shared/apt"
+	cp -r "$("$DDB_ROOT/t/tools/apt-source" prometheus)" "$BOXES/shared/apt"
 	s3_env
 	export S3=$TEMP/s3
 	mkdir "$S3"
@@ -26,6 +33,7 @@ setup_file() {
 }
 
 setup() {
+	[ -z "$MISSING" ] || skip "$MISSING"
 	cd "$TEMP" || return
 	[ ! -e failed ] || skip 'an earlier step has failed'
 }
