@@ -418,7 +418,7 @@ static void check_address(const char *option, const char *addr)
 /* Without a supervisor, and without an address in its options, the router listens where the home's settings say. */
 static int take_listen_settings(void)
 {
-	struct startup_tls tls;
+	struct startup_tls tls = { 0 };
 	struct buf why = { 0 };
 	struct endpoint at;
 	char *text;
