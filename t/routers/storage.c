@@ -264,6 +264,8 @@ int uv_thread_create(uv_thread_t *thread, uv_thread_cb run, void *arg) { abort()
 int uv_thread_join(uv_thread_t *thread) { abort(); }
 struct lsm_read_totals lsm_read_totals(const struct lsm *l) { return (struct lsm_read_totals){ 0 }; }
 struct lsm_blob_totals lsm_blob_totals(const struct lsm *l) { return (struct lsm_blob_totals){ 0 }; }
+struct lsm_purge_totals lsm_purge_totals(const struct lsm *l, uint64_t change_bytes) { abort(); }
+uint64_t wal_disk_sync_us(const struct wal_disk *d) { return 0; }
 bool wal_disk_lacks_segment(const struct wal_disk *d) { return false; }
 void room_open(struct room *r, const char *dir) { r->store = (struct diskfree){ .free = DISK_BYTES, .size = DISK_BYTES }; }
 void room_check(struct room *r, const struct room_needs *n, uint64_t now_us) { r->check_at = UINT64_MAX; }

@@ -15,6 +15,7 @@
 #include "cmd/ddb-router/api/api_route.h"
 #include "cmd/ddb-router/op/item/op_query.h"
 #include "cmd/ddb-router/route/call.h"
+#include "cmd/ddb-router/trace/trace.h"
 #include "t/unit/common/data/index_fixture.h"
 #include "base/mem.h"
 #include "proto/msg.h"
@@ -81,6 +82,12 @@ static inline void ended(struct api_req *q)
 void api_count_cost(const struct api_req *q, const struct route_table *t, const struct traffic_cost *cost)
 {
 	(void)q, (void)t, (void)cost;
+}
+
+bool trace_wants_all(const struct router *r)
+{
+	(void)r;
+	return false;
 }
 
 void api_end(struct api_req *q)
