@@ -89,7 +89,7 @@ void host_facts_add(const struct daemon *d, struct process_state *state)
 		.manager = (uint8_t)find_manager(d->home),
 		.memory_bytes = resources_available("").memory_bytes,
 		.files_max = descriptors_raise_limit(),
-		.has_agent = home_has(d->home, CLUSTER_ARCHIVE + strlen("unix:")),
+		.has_agent = home_has(d->home, &CLUSTER_ARCHIVE[strlen("unix:")]),
 		.age_s = file_age_s(d->home, "started"),
 		.archive_lag_s = file_age_s(d->home, SETTINGS_ARCHIVE_REACH_FILE),
 	};
