@@ -65,9 +65,11 @@ fill() { # HOST
 
 	ddb encrypt new-key key
 	enrol b init --encryption-key key
+	run -1 at b archive recover
+	assert_output --partial '`ddb kit load`'
 	at b kit load first.kit
 	at b kit load first.kit
-	refute grep -rqaF -e "$(sed -n 's/^a.*-key //p' first.kit)" -e '= hidden' b
+	refute grep -rqaF -e "$(sed -n 's/^a.*-key \(.*\) .*/\1/p' first.kit)" -e '= hidden' b
 	at b create ddb-canary --key id
 	run -0 at b archive recover
 	assert_line --regexp '^ddb-canary .* not needed'
@@ -77,7 +79,7 @@ fill() { # HOST
 	lose b
 
 	start c
-	sed 's/$/\r/' second.kit | at c kit load -
+	sed 's/-key \(.*\)/-key  \U\1/; s/^/\t/; s/$/\r/' second.kit | at c kit load -
 	at c archive recover
 	wait_for reads_as_app c
 	wait_for at c restore "$backup" --as earlier
@@ -152,7 +154,9 @@ fill() { # HOST
 		/^bucket-secret/p|line 9 repeats
 		s/^bucket-secret //|line 8 begins with an unknown word
 		s/hidden/hidden too/|line 8 has a malformed value
-		/^access-key/s/.$//|64 hexadecimal digits
+		/^access-key/s/ ./ /|64 hexadecimal digits
+		s/^access-key 0/access-key 1/; t; s/^access-key ./access-key 0/|does not match the checksum
+		/^access-key/s/ [^ ]*$//|does not match the checksum
 		|--region eu-west-1 --account
 	END
 	assert [ ! -e b/settings.d/key-of-predecessor ]

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "aws/cred.h"
 #include "base/hash.h"
@@ -44,6 +45,24 @@ struct bytes kit_text_line(const struct kit *k, enum kit_part part)
 	return rest.n > 0 ? text_line(&rest) : BYTES_LIT("");
 }
 
+static uint64_t hash_of(struct bytes text)
+{
+	uint8_t sum[HASH_SHA256_BYTES];
+
+	hash_sha256(text, sum);
+	return load_be64(sum);
+}
+
+/* key: in hexadecimal, of either case. */
+static uint32_t checksum_of(struct bytes key)
+{
+	uint8_t raw[CIPHER_KEY_BYTES];
+	uint64_t hash = bytes_hex(key, raw, sizeof raw) ? hash_of((struct bytes){ raw, sizeof raw }) : 0;
+
+	explicit_bzero(raw, sizeof raw);
+	return (uint32_t)(hash >> 32);
+}
+
 void kit_text_print(const struct kit *k, struct buf *out)
 {
 	buf_str(out, "# The recovery kit of a ddb cluster.  It opens all data, so keep it secret.  See ddb-kit(1).\n");
@@ -52,7 +71,10 @@ void kit_text_print(const struct kit *k, struct buf *out)
 		for (struct bytes rest = buf_view(&k->part[p]); rest.n > 0;) {
 			struct bytes line = text_line(&rest);
 
-			buf_fmt(out, "%s %.*s\n", parts[p].name, BYTES_ARG(line));
+			buf_fmt(out, "%s %.*s", parts[p].name, BYTES_ARG(line));
+			if (parts[p].type == KEY)
+				buf_fmt(out, " %08" PRIx32, checksum_of(line));
+			buf_str(out, "\n");
 		}
 	buf_str(out, END "\n");
 }
@@ -79,7 +101,19 @@ static bool next_line(struct reader *r)
 	return false;
 }
 
-/* Returns what is wrong with the line, or NULL. */
+/* This and the next function return what is wrong with the line, or NULL. */
+static const char *take_key(struct buf *keys, struct bytes value)
+{
+	struct bytes key = text_take_until(&value, ' ');
+	uint8_t sum[sizeof(uint64_t)] = { 0 };
+
+	if (!key_list_add(keys, key))
+		return "has no key of 64 hexadecimal digits, or one key too many";
+	if (!bytes_hex(text_trim(value), sum, sizeof(uint32_t)) || load_be64(sum) >> 32 != checksum_of(key))
+		return "has a key that does not match the checksum after it; compare it with the original";
+	return NULL;
+}
+
 static const char *take_line(struct kit *k, const struct reader *r)
 {
 	enum kit_part p = 0;
@@ -93,10 +127,9 @@ static const char *take_line(struct kit *k, const struct reader *r)
 	if (r->value.n == 0 || !text_is_printable(r->value) ||
 	    (parts[p].type == WORD && !text_is_token(r->value, WORD_BYTES_MAX)))
 		return "has a malformed value";
-	if (parts[p].type != KEY)
-		buf_fmt(&k->part[p], "%.*s\n", BYTES_ARG(r->value));
-	else if (r->value.p[0] == '#' || !key_list_add(&k->part[p], r->value))
-		return "has no key of 64 hexadecimal digits, or one key too many";
+	if (parts[p].type == KEY)
+		return take_key(&k->part[p], r->value);
+	buf_fmt(&k->part[p], "%.*s\n", BYTES_ARG(r->value));
 	return NULL;
 }
 
@@ -141,14 +174,6 @@ bool kit_text_parse(struct bytes text, struct kit *k, struct buf *why)
 }
 
 /* --- comparing */
-
-static uint64_t hash_of(struct bytes text)
-{
-	uint8_t sum[HASH_SHA256_BYTES];
-
-	hash_sha256(text, sum);
-	return load_be64(sum);
-}
 
 static uint64_t hash_part(const struct kit *k, enum kit_part p)
 {

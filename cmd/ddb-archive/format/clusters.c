@@ -220,7 +220,8 @@ int clusters_find_lost(struct archive *a, const struct archive_options *o, const
 			        "32 hexadecimal digits",
 			        o->repo);
 		else
-			log_err("the repository has no other cluster's archive: name the lost one's with --repo");
+			log_err("the repository has no other cluster's archive: load the lost one's recovery kit with "
+			        "`ddb kit load`, or name its archive with --repo");
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0 && c.others > 1) {
 		code = ask_for_one(a, &c);
