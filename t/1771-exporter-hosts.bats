@@ -41,6 +41,7 @@ sums_to() { # REGEX 'SAMPLES SUM'
 		wait_for has_own_processes $host
 		wait_for at $host tables
 	done
+	at a doctor | grep -E '^unknown +boot .*foreground'
 	at a create notes --key id
 	for host in a b c; do
 		at $host put notes "{\"id\":\"$host\"}"

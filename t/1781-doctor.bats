@@ -46,6 +46,7 @@ all_but() { # POINT
 	assert_line --index 0 --partial 'not ready for production: '
 	assert_line --regexp '^fail +zones +all data is on one machine'
 	assert_line --regexp '^fail +archive +the archive is in the home'
+	assert_line --regexp '^fail +boot +ddb was started by hand'
 	assert_line --regexp '^pending +drill +none yet'
 	run -3 at a doctor -q --skip "$(all_but clocks)"
 	assert_output --regexp '^unknown +clocks +there is no other host to compare with$'
@@ -127,5 +128,5 @@ all_but() { # POINT
 	follow archive "s|s3://BUCKET/ddb|${BUCKET_ARCHIVE[*]}|"
 	wait_for is archive unknown # the bucket is on this machine
 	mend kit
-	wait_for at b doctor -q --skip archive,space,sync # the last two are up to the machine
+	wait_for at b doctor -q --skip boot,archive,space,sync # the last two are up to the machine
 }

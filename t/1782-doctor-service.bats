@@ -36,11 +36,14 @@ mend() { # POINT HOST...
 	at c ddb join "$token" --service --addr 10.77.0.3 --zone c
 	wait_for at a ddb status -q
 	mend files b
+	at c systemctl disable ddb
+	mend boot c
 
 	at b systemctl disable --now ddb
 	at b sh -c 'cd /etc/systemd/system && mkdir ddb-node@.service.d && cp ddb.service.d/override.conf ddb-node@.service.d'
 	at b systemctl enable --now ddb-{node@b,router,hostd,memds,autoadmin,gac}
 	mend files b
+	wait_for is boot ok
 	mend tls a b c
 	mend metrics a b c
 	refute at b systemctl is-active ddb
@@ -51,5 +54,5 @@ mend() { # POINT HOST...
 
 	at c systemctl stop ddb
 	run -1 at a ddb status
-	assert_output --regexp 'host c does not run ddb.*start it there with .systemctl start ddb.'
+	assert_output --regexp 'host c does not run ddb.*start it there with .systemctl start ddb., unless its disk is lost'
 }

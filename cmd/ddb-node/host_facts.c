@@ -1,10 +1,13 @@
 #include "host_facts.h"
 
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/clock.h"
+#include "base/file.h"
+#include "base/log_file.h"
 #include "base/mem.h"
 #include "home/home.h"
 #include "home/home_installed.h"
@@ -14,6 +17,8 @@
 #include "os/resources.h"
 #include "settings/settings_archive.h"
 #include "settings/settings_file.h"
+
+#define START_S_MAX 60 /* a host without a router never has the file `port` */
 
 static uint64_t age_s(uint64_t time_s)
 {
@@ -66,6 +71,42 @@ static enum process_manager find_manager(const char *home)
 	return supervisor_level(home) > 0 ? PROCESS_BY_SYSTEMD : PROCESS_BY_UNITS;
 }
 
+static bool is_in_our_unit(void)
+{
+	struct buf groups = { 0 };
+	bool is = file_read("/proc/self/cgroup", &groups) == 0 &&
+	          bytes_contains(buf_view(&groups), BYTES_LIT("/system.slice/")) &&
+	          (bytes_contains(buf_view(&groups), BYTES_LIT("/ddb.service\n")) ||
+	           bytes_contains(buf_view(&groups), BYTES_LIT("/ddb-node@")));
+
+	buf_fini(&groups);
+	return is;
+}
+
+static bool is_enabled(const char *units)
+{
+	char *pattern = mem_fmt("/etc/systemd/system/*.wants/%s.service", units);
+	glob_t found = { 0 };
+	bool is = glob(pattern, GLOB_NOSORT, NULL, &found) == 0;
+
+	globfree(&found);
+	free(pattern);
+	return is;
+}
+
+/* Only a supervisor in the background gives its daemons log files.  Managers keep theirs in the foreground. */
+static enum process_boot find_boot(const char *home, enum process_manager manager)
+{
+	bool in_unit = is_in_our_unit();
+
+	if (manager == PROCESS_BY_KUBERNETES ||
+	    ((in_unit || strcmp(home, HOME_INSTALLED) == 0) && (is_enabled("ddb") || is_enabled("ddb-node@*"))))
+		return PROCESS_BOOT_STARTS;
+	if (in_unit)
+		return PROCESS_BOOT_DISABLED;
+	return getenv(LOG_FILE_ENV) != NULL ? PROCESS_BOOT_BY_HAND : PROCESS_BOOT_UNKNOWN;
+}
+
 /* m points into text.  A setting takes effect at a start, so it counts as it was when this process began. */
 static void read_start(const struct daemon *d, struct msg_process_host *m, struct buf *text)
 {
@@ -97,6 +138,8 @@ void host_facts_add(const struct daemon *d, struct process_state *state)
 
 	if (m.age_s == PROCESS_NEVER) /* no supervisor has run the home */
 		m.age_s = file_age_s(d->home, "cluster");
+	m.boot = (uint8_t)find_boot(d->home, m.manager);
+	m.starting = !home_has(d->home, "port") && file_age_s(d->home, "ddb.pid") < START_S_MAX;
 	read_start(d, &m, &flags);
 	put_jobs(d->home, &jobs);
 	m.jobs = buf_view(&jobs);

@@ -13,6 +13,7 @@
 
 /* What starts a host.  SYSTEMD is ddb.service, and UNITS is a unit for each process. */
 enum process_manager { PROCESS_BY_HAND, PROCESS_BY_UNITS, PROCESS_BY_SYSTEMD, PROCESS_BY_KUBERNETES };
+enum process_boot { PROCESS_BOOT_UNKNOWN, PROCESS_BOOT_STARTS, PROCESS_BOOT_DISABLED, PROCESS_BOOT_BY_HAND };
 enum process_job { PROCESS_JOB_SCRUB, PROCESS_JOB_VERIFY, PROCESS_JOB_DRILL, PROCESS_JOBS };
 
 /* What a process has to do with a key.  The first four count files under a host key. */

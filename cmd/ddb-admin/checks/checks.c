@@ -14,9 +14,9 @@ static void (*const table[])(struct status *s) = {
 	checks_processes,   status_links_find, checks_control,  checks_full_disks, checks_far_clocks,
 	checks_stale_keys,  checks_access,     checks_settings, checks_encryption, checks_hostd,
 	checks_supervisors, checks_reported,   checks_agents,   checks_unheard,    checks_zones,
-	checks_clocks,      checks_files,      checks_memory,   checks_sync,       checks_space,
-	checks_tls,         checks_metrics,    checks_archive,  checks_recovery,   checks_kit,
-	checks_jobs,        checks_notes,
+	checks_boot,        checks_version,    checks_clocks,   checks_files,      checks_memory,
+	checks_sync,        checks_space,      checks_tls,      checks_metrics,    checks_archive,
+	checks_recovery,    checks_kit,        checks_jobs,     checks_notes,
 };
 
 static const struct {
@@ -25,6 +25,8 @@ static const struct {
 } points[CHECKS_POINTS] = {
 	[CHECKS_HEALTH] = { "health", "" },
 	[CHECKS_ZONES] = { "zones", "" },
+	[CHECKS_BOOT] = { "boot", "" },
+	[CHECKS_VERSION] = { "version", "version" },
 	[CHECKS_CLOCKS] = { "clocks", "clock" },
 	[CHECKS_FILES] = { "files", "" },
 	[CHECKS_MEMORY] = { "memory", "" },

@@ -16,6 +16,8 @@ struct status;
 enum checks_point { /* as in ddb-doctor(1) */
 	            CHECKS_HEALTH,
 	            CHECKS_ZONES,
+	            CHECKS_BOOT,
+	            CHECKS_VERSION,
 	            CHECKS_CLOCKS,
 	            CHECKS_FILES,
 	            CHECKS_MEMORY,

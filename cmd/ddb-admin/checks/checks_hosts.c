@@ -89,6 +89,57 @@ void checks_zones(struct status *s)
 		           "move the tables with `ddb sync`");
 }
 
+void checks_boot(struct status *s)
+{
+	for (const struct status_host *h = s->hosts; h < s->hosts + s->hosts_n; h++) {
+		if (!has_told(s, CHECKS_BOOT, h) || h->told.boot == PROCESS_BOOT_STARTS)
+			continue;
+		if (h->told.boot == PROCESS_BOOT_BY_HAND)
+			checks_add(s, ABOUT(BOOT, CHECKS_UNFIT, h),
+			           "ddb was started by hand, and stays down after a reboot; see MOVING A HOST INTO THE "
+			           "SERVICE in ddb-service(7)");
+		else if (h->told.boot != PROCESS_BOOT_DISABLED)
+			checks_add(s, ABOUT(BOOT, CHECKS_UNKNOWN, h),
+			           "ddb runs in the foreground; if a manager starts it at boot, use --skip boot");
+		else if (h->told.manager == PROCESS_BY_UNITS)
+			checks_add(s, ABOUT(BOOT, CHECKS_UNFIT, h),
+			           "the units stay down after a reboot; enable those of UNITS BY PROCESS in "
+			           "ddb-service(7)");
+		else
+			checks_add(s, ABOUT(BOOT, CHECKS_UNFIT, h, mem_str("systemctl enable ddb")),
+			           "ddb.service is not enabled, and stays down after a reboot");
+	}
+	checks_add(s, ABOUT(BOOT, CHECKS_OK), "every host starts at boot");
+}
+
+static const char *version_of(const struct status_process *p)
+{
+	return p->version != NULL ? p->version : "an earlier version";
+}
+
+void checks_version(struct status *s)
+{
+	const struct status_process *first = NULL;
+	bool all = true;
+
+	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
+		all &= p->up;
+		if (p->up && first == NULL)
+			first = p;
+		if (p->up && strcmp(version_of(p), version_of(first)) != 0) {
+			checks_add(s, ABOUT(VERSION, CHECKS_UNFIT),
+			           "%s runs %s, but %s runs %s; upgrade the remaining hosts, as in %s", first->name,
+			           version_of(first), p->name, version_of(p),
+			           s->manager == PROCESS_BY_KUBERNETES ? "ddb-containers(7)" : "ddb-production(7)");
+			return;
+		}
+	}
+	if (all && first != NULL)
+		checks_add(s, ABOUT(VERSION, CHECKS_OK), "all processes run %s", version_of(first));
+	else
+		checks_add(s, ABOUT(VERSION, CHECKS_UNKNOWN), "a process does not answer");
+}
+
 /* The kernel knows whether NTP works, but a hardened service may not ask it. */
 void checks_clocks(struct status *s)
 {
@@ -294,7 +345,9 @@ static char *serve_metrics(const struct status *s, const struct status_host *h)
 void checks_metrics(struct status *s)
 {
 	for (const struct status_host *h = s->hosts; h < s->hosts + s->hosts_n; h++)
-		if (has_told(s, CHECKS_METRICS, h) && !h->told.serves_metrics)
+		if (h->told.starting && !h->told.serves_metrics)
+			checks_add(s, ABOUT(METRICS, CHECKS_UNKNOWN, h), CHECKS_STARTING);
+		else if (has_told(s, CHECKS_METRICS, h) && !h->told.serves_metrics)
 			checks_add(s, ABOUT(METRICS, CHECKS_UNFIT, h, serve_metrics(s, h)),
 			           "Prometheus has no address to scrape, so no alert fires");
 	checks_add(s, ABOUT(METRICS, CHECKS_OK), "every host has an address for Prometheus");

@@ -5,6 +5,7 @@
 #include "status/status.h"
 
 #define CHECKS_NAMES_MAX 8 /* of hosts or tables, in one text */
+#define CHECKS_STARTING "the start is not over"
 #define HELM "helm upgrade RELEASE CHART --reuse-values --set "
 
 struct checks_about {
@@ -38,6 +39,8 @@ void checks_unheard(struct status *s);
 
 /* checks_hosts.c */
 void checks_zones(struct status *s);
+void checks_boot(struct status *s);
+void checks_version(struct status *s);
 void checks_clocks(struct status *s);
 void checks_files(struct status *s);
 void checks_memory(struct status *s);

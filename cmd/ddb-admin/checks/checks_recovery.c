@@ -22,10 +22,15 @@ void checks_agents(struct status *s)
 		                   "backups fail; " START_AGENT);
 		return;
 	}
-	for (const struct status_host *h = s->hosts; h < s->hosts + s->hosts_n; h++)
-		if (s->cluster.archive.url != NULL && h->known && h->routers > 0 && !h->told.has_agent)
+	for (const struct status_host *h = s->hosts; h < s->hosts + s->hosts_n; h++) {
+		if (s->cluster.archive.url == NULL || !h->known || h->routers == 0 || h->told.has_agent)
+			continue;
+		if (h->told.starting)
+			checks_add(s, ABOUT(ARCHIVE, CHECKS_UNKNOWN, h), CHECKS_STARTING);
+		else
 			checks_add(s, ABOUT(ARCHIVE, CHECKS_UNFIT, h),
 			           "no agent of the archive runs, so requests for backups fail there; " START_AGENT);
+	}
 }
 
 static char *set_bucket(const struct status *s)

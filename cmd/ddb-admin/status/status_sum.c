@@ -40,7 +40,7 @@ static bool has_host_key(const struct msg_process_state *m)
 	while (msg_list_next(&rest, &part) && msg_get_process_key(part, &k, MSG_VERSION))
 		if (k.use == PROCESS_KEY_WRITES && k.key != KEYRING_NONE)
 			return true;
-	return false;
+	return m->keys_counting != 0; /* only a node with a key counts, and it names the key afterwards */
 }
 
 static void add_jobs(struct status *s, const struct status_host *h, struct bytes rest)
@@ -196,7 +196,8 @@ bool status_sum_lacks_agent(const struct status *s)
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
 		if (strcmp(p->kind, "archive") == 0 || (strcmp(p->kind, "router") == 0 && !has_node_beside(s, p)))
 			return false;
-		if (p->node != NULL && (!msg_get_process_host(p->told.host, &m, MSG_VERSION) || m.has_agent))
+		if (p->node != NULL &&
+		    (!msg_get_process_host(p->told.host, &m, MSG_VERSION) || m.has_agent || m.starting))
 			return false;
 	}
 	return true;

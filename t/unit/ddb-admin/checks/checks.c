@@ -41,6 +41,7 @@ static void begin(size_t n, const char *addr_prefix, const char *addr_suffix)
 		h->told = (struct msg_process_host){ .home = BYTES_LIT("/h"),
 			                             .memory_bytes = 4 * GB,
 			                             .files_max = 65536,
+			                             .boot = PROCESS_BOOT_STARTS,
 			                             .has_agent = 1,
 			                             .serves_metrics = 1,
 			                             .archive_lag_s = 9 };
@@ -136,6 +137,17 @@ TEST(each_fault_of_a_host_fails_one_point)
 	EXPECT("-tls", b->router->told.any_key = 1);
 	EXPECT("-encryption", b->node->told.keys = BYTES_NONE);
 	EXPECT("-metrics", b->told.serves_metrics = 0);
+	EXPECT("-boot", b->told.boot = PROCESS_BOOT_BY_HAND);
+	EXPECT("-boot", b->told.boot = PROCESS_BOOT_DISABLED);
+	EXPECT("?boot", b->told.boot = PROCESS_BOOT_UNKNOWN);
+	EXPECT("-version", b->router->version = mem_str("9.0.0"));
+}
+
+TEST(a_host_that_starts_fails_no_point)
+{
+	EXPECT("", b->node->told.keys = BYTES_NONE, b->node->told.keys_counting = 1);
+	EXPECT("?metrics ?archive", b->told.starting = 1, b->told.serves_metrics = b->told.has_agent = 0);
+	EXPECT("?archive", for (size_t i = 0; i < 3; i++) hosts[i].told.starting = 1, hosts[i].told.has_agent = 0);
 }
 
 TEST(the_archive_is_off_the_hosts_and_is_written)
@@ -178,8 +190,8 @@ TEST(the_latest_job_of_any_host_counts)
 
 TEST(what_is_not_reported_does_not_pass)
 {
-	EXPECT("!health ?clocks ?files ?memory ?sync ?space ?tls ?encryption ?metrics ?verify ?drill ?scrub", stop(b));
-	EXPECT("?clocks ?files ?memory ?sync ?space ?tls ?encryption ?metrics ?verify ?drill ?scrub",
+	EXPECT("!health ?boot ?version ?clocks ?files ?memory ?sync ?space ?tls ?encryption ?metrics ?verify ?drill ?scrub", stop(b));
+	EXPECT("?boot ?clocks ?files ?memory ?sync ?space ?tls ?encryption ?metrics ?verify ?drill ?scrub",
 	       b->told.home = BYTES_NONE, b->router->told.serves_tls = 0);
 	EXPECT("?sync", b->node->told.sync_us = 0);
 	EXPECT("?recovery", s.knows_recovery = false);
@@ -240,7 +252,7 @@ TEST(the_overview_of_thirty_hosts_fits_and_has_the_worst)
 
 int main(int argc, char **argv)
 {
-	X(each_fault_of_a_host_fails_one_point)
+	X(each_fault_of_a_host_fails_one_point) X(a_host_that_starts_fails_no_point)
 	X(the_archive_is_off_the_hosts_and_is_written)
 	X(the_latest_job_of_any_host_counts)
 	X(what_is_not_reported_does_not_pass)
