@@ -27,6 +27,7 @@ drop_in() { # UNIT
 	at a systemctl reload ddb
 	wait_for serves
 	run -0 at a journalctl -u ddb
+	assert_output --partial 'makes a new, empty one'
 	refute_output --regexp '\^C|notification message|not permitted'
 	at a systemctl kill -s KILL ddb
 	wait_for unit_has a ddb NRestarts 1
@@ -207,6 +208,25 @@ drop_in() { # UNIT
 	at a sh -c 'rm /usr/lib/systemd/system/ddb.service; systemctl daemon-reload'
 	refuses "needs ddb's units" "${init[@]}"
 	assert_equal "$(at a ls /var/lib/ddb)" ''
+}
+
+@test "--service: if it is forgotten, init and doctor say so, and the manual's commands move the host" {
+	local init=(ddb init --addr 10.77.0.1 --zone a --encryption-key /etc/host.key --metrics-listen 0.0.0.0:9470)
+	run -2 at a "${init[@]}"
+	assert_output --regexp 'without --service .*no key file is made'
+	at a ddb encrypt new-key /etc/host.key
+	run -0 at a "${init[@]}"
+	assert_line --regexp 'On each: .* --metrics-listen 0.0.0.0:9470$'
+	at a ddb create notes --key id
+	at a ddb put notes '{"id":"1"}'
+	at a ddb doctor | grep -E '^fail +boot .*MOVING A HOST'
+	at a sh -ec "$(sed -n '/^.Sh MOVING/,/^.Ed/s/^# //p' "$DDB_ROOT/man/ddb-service.7")"
+	run -2 at a "${init[@]}" --service
+	assert_output --partial '`chown ddb /etc/host.key`'
+	at a chown ddb /etc/host.key
+	at a "${init[@]}" --service
+	ddb_at a get notes 1 --consistent
+	at a ddb doctor | grep -E '^ok +boot'
 }
 
 @test "--service: it takes a new disk, stores its options, and can be repeated" {

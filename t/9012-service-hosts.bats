@@ -40,6 +40,25 @@ setup() {
 	ddb_at b get notes 1 --consistent
 }
 
+@test "hosts: one with an empty home makes no cluster, but waits for its disk, or joins again" {
+	at c sh -ec 'systemctl stop ddb ddb-canary; mv /var/lib/ddb /srv/disk; mkdir /var/lib/ddb'
+	box halt c
+	box boot c
+	wait_for unit_has c ddb StatusText 'mount its disk.*ddb join TOKEN --service'
+	run -2 at c ddb status
+	assert_output --partial 'mount its disk'
+	assert_equal "$(at c ls /var/lib/ddb)" ''
+	at c mount --bind /srv/disk /var/lib/ddb
+	wait_for unit_has c ddb StatusText '^serving .*one of 3 hosts'
+
+	box halt c
+	box boot c
+	wait_for unit_has c ddb StatusText 'mount its disk'
+	at c ddb join "$(ddb_at a token)" --service --zone c
+	wait_for ddb_at c status -q
+	ddb_at c get notes 1 --consistent
+}
+
 # Starts the job on these hosts, and prints those that have not skipped it.
 doers_of() { # UNIT HOST...
 	local host

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -128,6 +129,18 @@ void host_keys_name_source(const struct host_keys_source *s, struct buf *out)
 		buf_fmt(out, "the key command `%.200s`", s->command);
 }
 
+static void explain_unreadable(const char *path, bool is_foreign, struct buf *why)
+{
+	int error = errno;
+	struct passwd entry, *user;
+	char room[1024];
+
+	buf_fmt(why, "cannot be read: %s", strerror(error));
+	if (error == EACCES && is_foreign && getpwuid_r(geteuid(), &entry, room, sizeof room, &user) == 0 &&
+	    user != NULL)
+		buf_fmt(why, "; run `chown %s %s`", user->pw_name, path);
+}
+
 static bool read_file(const char *path, struct buf *text, struct buf *why)
 {
 	char reason[SECRET_WHY_MAX];
@@ -139,7 +152,7 @@ static bool read_file(const char *path, struct buf *text, struct buf *why)
 	else if (found && !secret_is_private(&st, reason))
 		buf_fmt(why, "is not used: %s", reason);
 	else if (!found || file_read_text(path, text) != 0)
-		buf_fmt(why, "cannot be read: %s", strerror(errno));
+		explain_unreadable(path, found && st.st_uid != geteuid(), why);
 	else
 		return true;
 	return false;

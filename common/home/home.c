@@ -302,10 +302,11 @@ int home_say_away(const char *home)
 	} else if (home_exists(home)) {
 		log_err("the cluster of %s is not running; `ddb up%s` starts it", home, option);
 	} else {
-		if (errno == ENOENT)
-			log_err("%s: no cluster here; `ddb up%s` makes one", home, option);
-		else
+		if (errno != ENOENT)
 			log_err("%s: %m", home);
+		else if (!home_installed_say_empty(option[0] == '\0' && home_named(NULL) == NULL ? HOME_INSTALLED
+		                                                                                 : home))
+			log_err("%s: no cluster here; `ddb up%s` makes one", home, option);
 		code = DDB_EXIT_USAGE;
 	}
 	if (state == PIDFILE_FREE)

@@ -59,3 +59,15 @@ void home_installed_warn_of(const char *home)
 		         home);
 	home_installed_mention(home);
 }
+
+bool home_installed_say_empty(const char *home)
+{
+	if ((strcmp(home, HOME_INSTALLED) != 0 && !file_is_same(home, HOME_INSTALLED)) ||
+	    access(HOME_INSTALLED_MARK, F_OK) != 0 || home_exists(home) || errno != ENOENT ||
+	    file_exists(home, "started"))
+		return false;
+	log_err(HOME_INSTALLED " has no data, but this host belongs to a cluster; mount its disk.  If the disk is "
+	                       "lost, run `ddb token` on another host, and `ddb join TOKEN --service` here, with the "
+	                       "earlier options.  For a new cluster, delete " HOME_INSTALLED_MARK);
+	return true;
+}

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 
 #define HOME_INSTALLED "/var/lib/ddb"
+#define HOME_INSTALLED_MARK "/etc/ddb/joined" /* --service has made a host there; it outlives that disk */
 
 void home_installed_allow(void); /* this process only reads (grammar/effects.def) */
 /* If that is so, and the installed home has a cluster: say so, and name it in DDB_HOME. */
@@ -15,5 +16,7 @@ bool home_installed_take(void);
 /* For a command that has not taken it, and has found no cluster in `home` (or NULL): say how to reach it. */
 void home_installed_mention(const char *home);
 void home_installed_warn_of(const char *home); /* the same, for a command that succeeds without a cluster */
+/* True after logging that this is the installed home, and lacks the host that --service has made. */
+bool home_installed_say_empty(const char *home);
 
 #endif

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/restart.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/spawn.h"
@@ -23,6 +24,28 @@
 #define SECRET_VARIABLE "DDB_SECRET"
 
 /* --- the start */
+
+/* The other hosts need the same ports, but have addresses and certificates of their own. */
+static void put_listeners(const struct up *u, struct buf *out)
+{
+	static const enum setting ids[] = { SETTING_LISTEN, SETTING_TLS_LISTEN, SETTING_METRICS_LISTEN,
+		                            SETTING_TLS_CERT, SETTING_TLS_KEY };
+
+	for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+		const struct setting_info *s = settings_info(ids[i]);
+		const char *value = settings_list_get(&u->settings.flags, s->name);
+		struct endpoint at;
+
+		if (value == NULL)
+			continue;
+		if (ids[i] == SETTING_TLS_CERT || ids[i] == SETTING_TLS_KEY)
+			buf_fmt(out, " --%s FILE", s->name);
+		else if (endpoint_parse(value, &at) && strcmp(endpoint_local(at.host), at.host) == 0)
+			buf_fmt(out, " --%s ADDRESS:%d", s->name, at.port);
+		else
+			restart_put_flag(out, s, value);
+	}
+}
 
 static void greet(const struct up *u, const void *arg, struct buf *out)
 {
@@ -46,8 +69,10 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 	buf_fmt(out, "The %s is ", e->token.pinned ? "token below" : "shared secret");
 	token_describe(&e->token, e->limits, out);
 	me = home_program();
-	buf_fmt(out, ".  On each: %s join %s%s --zone ZONE%s\n", me, e->token.pinned ? "TOKEN" : "--via HOST",
+	buf_fmt(out, ".  On each: %s join %s%s --zone ZONE%s", me, e->token.pinned ? "TOKEN" : "--via HOST",
 	        u->for_service ? " --service" : "", u->encryption.source.keys.n > 0 ? " --encryption-key FILE" : "");
+	put_listeners(u, out);
+	buf_str(out, "\n");
 	free(me);
 }
 
@@ -277,6 +302,8 @@ static int parse_and_run(struct enrol *e, const struct opt_usage *usage, struct 
 	check_host(e, usage, g);
 	if (e->up.for_service)
 		enrol_service_check(e, usage);
+	else
+		enrol_service_suggest(e);
 	code = read_token(e, g);
 	if (code != 0)
 		return code;

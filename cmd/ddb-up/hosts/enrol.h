@@ -56,6 +56,7 @@ struct wait enrol_ask_wait(struct enrol *e, uint64_t usual_ms);
 /* --- enrol_service.c */
 
 void enrol_service_check(const struct enrol *e, const struct opt_usage *usage); /* exits after a mistake */
+void enrol_service_suggest(const struct enrol *e); /* to root, who may have forgotten the option */
 int enrol_service_prepare(struct enrol *e); /* the directory and the key file; sets e->home, and becomes its owner */
 int enrol_service_check_running(struct enrol *e); /* is the host that runs the one that the options describe? */
 int enrol_service_enable(const struct enrol *e);  /* while the host runs */

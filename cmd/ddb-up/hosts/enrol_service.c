@@ -67,6 +67,15 @@ void enrol_service_check(const struct enrol *e, const struct opt_usage *usage)
 		                "with --foreground");
 }
 
+void enrol_service_suggest(const struct enrol *e)
+{
+	if (!e->foreground && home_named(e->home_wanted) == NULL && privilege_caller() == 0 &&
+	    up_service_has_home(HOME_INSTALLED))
+		log_warn("without --service the home is ~/.ddb, %sand nothing starts this host at boot; see "
+		         "ddb-service(7)",
+		         e->up.encryption.given.file != NULL ? "no key file is made, " : "");
+}
+
 /* --- before the first start */
 
 /* A disk that was just mounted there belongs to root. */
@@ -109,6 +118,11 @@ static int write_host_key(const char *file, uid_t uid, gid_t gid)
 	return code;
 }
 
+static bool make_public_dir(const char *dir)
+{
+	return mkdir(dir, 0755) == 0 ? file_sync_parent(dir) == 0 : errno == EEXIST;
+}
+
 /* A home that is encrypted needs the key that it had. */
 static int make_host_key(const char *file, const char *home)
 {
@@ -121,8 +135,7 @@ static int make_host_key(const char *file, const char *home)
 	int code = 0;
 
 	if (lstat(file, &st) != 0 && errno == ENOENT && !home_has(home, HOST_KEYS_FILE)) {
-		if ((mkdir(dir, 0755) == 0 ? file_sync_parent(dir) != 0 : errno != EEXIST) ||
-		    realpath(dir, real) == NULL) {
+		if (!make_public_dir(dir) || realpath(dir, real) == NULL) {
 			code = file_failed(dir);
 		} else {
 			const char *slash = strrchr(file, '/');
@@ -160,6 +173,9 @@ int enrol_service_prepare(struct enrol *e)
 		code = DDB_EXIT_USAGE;
 	if (code == 0 && e->up.encryption.given.file != NULL)
 		code = make_host_key(e->up.encryption.given.file, e->home);
+	/* A service that waits for its disk would take the home over while it is being made. */
+	if (code == 0 && !home_exists(e->home) && !run_as_root(SYSTEMCTL("stop", "ddb.service")))
+		code = DDB_EXIT_BUSY;
 	return code;
 }
 
@@ -214,10 +230,27 @@ static int store_settings(const struct enrol *e)
 	return code;
 }
 
+static int mark_machine(void)
+{
+	const char *text = "While this file exists, ddb.service makes no new cluster.  See ddb-service(7).\n";
+	struct privilege p = privilege_for_file(HOME_INSTALLED_MARK);
+	char path[] = HOME_INSTALLED_MARK, *dir = dirname(path);
+	mode_t mask = umask(022);
+	int code = make_public_dir(dir) ? 0 : file_failed(dir);
+
+	if (code == 0 && file_replace(HOME_INSTALLED_MARK, bytes_str(text), FILE_DURABLE) != 0)
+		code = DDB_EXIT_IO;
+	umask(mask);
+	privilege_end(&p);
+	return code;
+}
+
 int enrol_service_enable(const struct enrol *e)
 {
 	int code = store_settings(e);
 
+	if (code == 0)
+		code = mark_machine();
 	if (code == 0 && home_write_line(e->home, ENROL_SHARED_TIMERS, "") != 0)
 		code = DDB_EXIT_IO;
 	if (code != 0) {

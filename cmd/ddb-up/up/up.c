@@ -26,6 +26,7 @@
 #include "client/client_find.h"
 #include "daemon/late_address.h"
 #include "home/here.h"
+#include "home/home_installed.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
 #include "calls/rpc_admin.h"
@@ -528,7 +529,8 @@ int up_start(struct up *u, const char *home, const char *region)
 	if (u->bin == NULL || (!u->ephemeral && !find_home(u, home, region)))
 		return DDB_EXIT_USAGE;
 	unsetenv(HOME_REGION_OPTION); /* our children are told their homes */
-	code = notify_retry(up_encryption_check(u, u->home));
+	code = !u->ephemeral && home_installed_say_empty(u->home) ? DDB_EXIT_USAGE : up_encryption_check(u, u->home);
+	code = notify_retry(code);
 	if (code == 0)
 		code = up_home_check_tls(u);
 	if (code == 0)

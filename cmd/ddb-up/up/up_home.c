@@ -364,6 +364,10 @@ int up_home_prepare(struct up *u)
 			code = check_credentials(u, u->credentials);
 		if (code == 0)
 			code = make_cluster(u, u->replicas != 0 ? u->replicas : 3);
+		if (code == 0 && up_service_is(getpid()))
+			log_warn("%s had no cluster, so this start makes a new, empty one; to join another instead, "
+			         "run `systemctl stop ddb`, empty that directory, and run `ddb join TOKEN --service`",
+			         u->home);
 		break;
 	default:
 		return DDB_EXIT_USAGE;
