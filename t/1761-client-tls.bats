@@ -21,12 +21,14 @@ is_trusted() { # HOST NAME [AUTHORITY]
 
 @test "each host issues a certificate for its address and for tls-name, also if it encrypts" {
 	ddb encrypt new-key key
-	enrol a init --encryption-key key --tls-listen "$NET.1:8443" >token
+	enrol a init --encryption-key key --tls-listen "$NET.1:8443" >token 2>said
+	grep "On each: .* --tls-listen ADDRESS:8443" said
 	at b config set tls-listen "$NET.2:8443"
 	enrol b join --encryption-key key --token-file token
 	is_trusted b "$NET.2"
 	run -60 is_trusted b ddb.example
 	at a config set tls-name ddb.example
+	assert_equal "$(at a key create app --read notes --json | jq -r .tls_endpoint)" https://ddb.example:8443
 	is_trusted a ddb.example
 	wait_for is_trusted b ddb.example
 	openssl s_client -connect "$NET.1:8443" </dev/null >shown

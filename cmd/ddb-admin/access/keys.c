@@ -13,6 +13,9 @@
 #include "cli/report.h"
 #include "config/config_keys.h"
 #include "grammar/command.h"
+#include "os/endpoint.h"
+#include "settings/settings_file.h"
+#include "settings/settings_state.h"
 
 #define DAY_MS ((uint64_t)24 * 3600 * 1000)
 #define GRACE_MS DAY_MS
@@ -90,6 +93,31 @@ static int queue_fresh(struct key_job *j, struct bytes user)
 	return records_put_key(&j->records, &key, bytes_str(j->fresh.secret));
 }
 
+/* The URL for clients on other machines, to be freed; NULL without tls-name and tls-listen. */
+static char *find_tls_endpoint(const char *home)
+{
+	struct settings_state stored = { 0 };
+	struct settings_list flags;
+	const char *name = settings_state_open(&stored, home) ? settings_state_text(&stored, SETTING_TLS_NAME) : NULL;
+	const char *listen;
+	struct endpoint at;
+	char *url = NULL;
+
+	settings_file_load(home, SETTINGS_FILE_FLAGS, &flags);
+	listen = settings_list_get(&flags, settings_info(SETTING_TLS_LISTEN)->name);
+	if (name != NULL && listen == NULL)
+		listen = settings_state_text(&stored, SETTING_TLS_LISTEN);
+	if (name != NULL && listen != NULL && endpoint_parse(listen, &at)) {
+		char *text = endpoint_text(name, at.port);
+
+		url = mem_fmt("https://%s", text);
+		free(text);
+	}
+	settings_list_fini(&flags);
+	settings_state_fini(&stored);
+	return url;
+}
+
 static int print_fresh(const struct key_job *j, const char *endpoint)
 {
 	const struct shell_settings s = { endpoint, j->records.cluster.region, j->records.home, j->fresh.id,
@@ -99,12 +127,16 @@ static int print_fresh(const struct key_job *j, const char *endpoint)
 	int code;
 
 	if (j->json) {
+		char *tls = find_tls_endpoint(j->records.home);
+
 		report_begin(&r, true);
 		REPORT_ROW(&r, { "user", .text = j->user != NULL ? j->user : "", .none = j->user == NULL },
 		           { "access_key_id", .text = s.key_id }, { "secret_access_key", .text = s.secret },
 		           { "expires", REPORT_TIME, .number = j->expires_ms * 1000 },
-		           { "endpoint", .text = endpoint, .none = endpoint == NULL }, { "region", .text = s.region });
+		           { "endpoint", .text = endpoint, .none = endpoint == NULL }, { "region", .text = s.region },
+		           { "tls_endpoint", .text = tls, .absent = tls == NULL });
 		report_end_in(&r, &text);
+		free(tls);
 	} else {
 		shell_set(&text, j->fish ? SHELL_FISH : SHELL_SH, &s);
 	}
