@@ -14,7 +14,10 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "beacon.h"
+#include "calls/rpc.h"
 #include "home/canaries.h"
+#include "home/here.h"
+#include "home/home.h"
 
 #define BEAT_US 1000000u
 #define DEADLINE_MS 900 /* a later answer counts as a failure, so the next probe is on time */
@@ -37,6 +40,31 @@ static bool loopback_works(void)
 	if (c >= 0)
 		close(c);
 	return ok;
+}
+
+static bool reaches_other_router(const char *home)
+{
+	struct cluster cluster = { 0 };
+	bool reached = false;
+
+	log_mute(true);
+	if (cluster_load(home, &cluster) == 0 && cluster.router.n > 1) {
+		struct rpc *l = rpc_open(home, &cluster);
+
+		for (size_t i = 0; i < cluster.router.n && !reached; i++)
+			reached = !here_has_addr(home, cluster.router.v[i]) && rpc_reaches(l, cluster.router.v[i]);
+		rpc_close(l);
+	}
+	log_mute(false);
+	cluster_fini(&cluster);
+	return reached;
+}
+
+/* While the home's router is stopped or not ready, clients use other hosts, whose canaries speak for them. */
+static bool clients_go_elsewhere(const struct canary *c, bool connected)
+{
+	return c->regions == 1 && c->o.regions->v[0].urls.n == 0 && (!connected || !home_has(c->o.home, "port")) &&
+	       reaches_other_router(c->o.home);
 }
 
 /* --- a thread ----------------------------------------------------------------------------------------------------- */
@@ -78,14 +106,14 @@ static void record_acked(struct canary *c, unsigned region, enum tally_op op, ui
 
 /* Appends to why what each region has said. */
 static enum tally_verdict ask_region(struct canary_thread *t, struct client *client, unsigned region, uint64_t sequence,
-                                     struct buf *why)
+                                     struct buf *why, bool *connected)
 {
 	struct canary *c = t->canary;
 
 	if (c->regions > 1)
 		buf_fmt(why, "%s%s: ", why->n > 0 ? "; " : "", c->o.regions->v[region].name);
 	if (client != NULL)
-		return probe_send(&c->probe[region], client, (enum tally_op)t->number, sequence, why);
+		return probe_send(&c->probe[region], client, (enum tally_op)t->number, sequence, why, connected);
 	buf_str(why, "there is no router to ask");
 	return TALLY_FAILED;
 }
@@ -98,6 +126,7 @@ static void probe_once(struct canary_thread *t, uint64_t sequence)
 	struct failover_request q;
 	struct buf why = { 0 };
 	unsigned region = 0;
+	bool connected = false;
 
 	pthread_mutex_lock(&c->lock);
 	q = failover_begin(&c->failover, begun / 1000, begun / 1000 + DEADLINE_MS);
@@ -111,7 +140,7 @@ static void probe_once(struct canary_thread *t, uint64_t sequence)
 		if (regions_client(&t->clients, region, timeout_ms, &client) != 0 && c->regions == 1)
 			return;
 		sent = clock_us();
-		v = ask_region(t, client, region, sequence, &why);
+		v = ask_region(t, client, region, sequence, &why, &connected);
 		took += clock_us() - sent;
 		pthread_mutex_lock(&c->lock);
 		failover_result(&c->failover, &q, v);
@@ -119,6 +148,8 @@ static void probe_once(struct canary_thread *t, uint64_t sequence)
 	}
 	if (q.verdict == TALLY_FAILED && (took > DEADLINE_MS * 1000u + LATE_US || !loopback_works()))
 		log_debug("%s: not counted: this machine was suspended, or its network does not work", tally_names[op]);
+	else if (q.verdict == TALLY_FAILED && clients_go_elsewhere(c, connected))
+		log_debug("%s: not counted: this host takes no clients, but another does", tally_names[op]);
 	else
 		record_result(c, op, q.verdict, took, buf_view(&why));
 	buf_fini(&why);

@@ -265,11 +265,13 @@ static enum tally_verdict send_request(struct request *a, enum tally_op op, uint
 	}
 }
 
-enum tally_verdict probe_send(struct probe *p, struct client *c, enum tally_op op, uint64_t sequence, struct buf *why)
+enum tally_verdict probe_send(struct probe *p, struct client *c, enum tally_op op, uint64_t sequence, struct buf *why,
+                              bool *connected)
 {
 	struct request a = { .p = p, .c = c, .why = why };
 	enum tally_verdict v = send_request(&a, op, sequence);
 
+	*connected = a.answer.status != 0 || a.answer.connected;
 	if (v == TALLY_REFUSED && !p->global && strcmp(a.answer.type, "ResourceNotFoundException") == 0)
 		probe_table(p, c);
 	buf_fini(&a.body);

@@ -40,8 +40,10 @@ uint64_t probe_acked(struct probe *p, unsigned i);
 
 /*
  * sequence: counts the requests of this kind.  why: gets a line that says what was wrong, if anything was.
+ * connected: gets whether the router has accepted a connection.
  * A probe without a region makes the table if it is missing.
  */
-enum tally_verdict probe_send(struct probe *p, struct client *c, enum tally_op op, uint64_t sequence, struct buf *why);
+enum tally_verdict probe_send(struct probe *p, struct client *c, enum tally_op op, uint64_t sequence, struct buf *why,
+                              bool *connected);
 
 #endif

@@ -25,19 +25,20 @@ groups:
           action: "Stop writing what depends on it.  `ddb-scrub findings` says which copies differ."
 
       # The objective is 99.99 %: in 30 days 0.01 % of the requests may fail.
+      # The least numbers of failures matter only while Prometheus has less history than a window.
       - alert: DdbUnavailable
-        expr: (ddb:failed:ratio5m > 14.4 * 0.0001 and ddb:failed:ratio1h > 14.4 * 0.0001) or (ddb:failed:ratio30m > 6 * 0.0001 and ddb:failed:ratio6h > 6 * 0.0001)
+        expr: ((ddb:failed:ratio5m > 14.4 * 0.0001 and ddb:failed:ratio1h > 14.4 * 0.0001) or (ddb:failed:ratio30m > 6 * 0.0001 and ddb:failed:ratio6h > 6 * 0.0001)) and sum(increase(ddb_canary_requests_total{result="failed"}[6h])) > 30
         labels: { severity: page }
         annotations:
           summary: "requests fail so often that a month's error budget lasts only days"
           action: "`ddb status` says what is down."
 
       - alert: DdbUnavailableSlowly
-        expr: ddb:failed:ratio6h > 0.0001 and ddb:failed:ratio3d > 0.0001
+        expr: ddb:failed:ratio6h > 0.0001 and ddb:failed:ratio3d > 0.0001 and sum(increase(ddb_canary_requests_total{result="failed"}[3d])) > 100
         labels: { severity: ticket }
         annotations:
           summary: "more requests fail than the objective allows"
-          action: "`ddb availability --days 3` says which, and where."
+          action: "`ddb availability --days 3` says which.  Run it on each host: it shows only the canary there."
 
       - alert: DdbCanarySilent
         expr: time() - ddb_canary_last_success_time_seconds > 120 or absent(ddb_canary_last_success_time_seconds)

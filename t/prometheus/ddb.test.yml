@@ -3,6 +3,15 @@ rule_files: [ddb.rules.yml]
 evaluation_interval: 1m
 
 tests:
+  - name: a few failures in the first minutes
+    interval: 1m
+    input_series:
+      - { series: 'ddb_canary_requests_total{process="canary-a",op="get",result="ok"}', values: '0+360x10' }
+      - { series: 'ddb_canary_requests_total{process="canary-a",op="get",result="failed"}', values: '0x5 12x5' }
+    alert_rule_test:
+      - { eval_time: 8m, alertname: DdbUnavailable }
+      - { eval_time: 8m, alertname: DdbUnavailableSlowly }
+
   - name: a cluster that is well
     interval: 1m
     input_series:
