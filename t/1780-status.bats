@@ -114,3 +114,14 @@ assert_fits() {
 	start ddb-archive agent
 	wait_for at a status -q
 }
+
+@test "overview: a false condition is no error, alone or in a transaction" {
+	local put='{"TableName":"notes","Item":{"id":{"S":"1"}},"ConditionExpression":"attribute_exists(id)"}'
+	at a up -d --port 0 --replicas 1
+	at a create notes --key id
+	refute at a call PutItem "$put"
+	refute at a call TransactWriteItems "{\"TransactItems\":[{\"Put\":$put}]}"
+	shows a '.requests.refused_per_second == 0'
+	refute at a call PutItem "${put/notes/missing}"
+	shows a '.requests.refused_per_second > 0'
+}

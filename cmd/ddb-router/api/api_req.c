@@ -112,6 +112,7 @@ static void release_request(struct api_req *q)
 	q->traced = NULL;
 	buf_clear(&q->throttled.resource);
 	q->page_bytes = 0;
+	q->cancelled_by_conditions = false;
 	return_to_pool(q->api, q);
 }
 
@@ -177,6 +178,13 @@ struct buf *api_scratch(struct api_req *q)
 	return &q->api->scratch;
 }
 
+/* To the application that is an answer, so `ddb status` does not show it among the errors. */
+static bool is_false_condition(const struct api_req *q)
+{
+	return q->cancelled_by_conditions ||
+	       (q->api->error != NULL && strcmp(q->api->error, "ConditionalCheckFailedException") == 0);
+}
+
 static void count_end(const struct api_req *q, int status, uint64_t us)
 {
 	enum traffic_end end = status < 400                  ? TRAFFIC_2XX
@@ -185,7 +193,7 @@ static void count_end(const struct api_req *q, int status, uint64_t us)
 	                                                     : TRAFFIC_4XX;
 	uint64_t now_ms = (q->start_us + us) / 1000;
 
-	recent_ended(&q->api->recent, end, now_ms);
+	recent_ended(&q->api->recent, end == TRAFFIC_4XX && is_false_condition(q) ? TRAFFIC_2XX : end, now_ms);
 	if (q->for_tables > 0 && q->op->kind != API_OP_STREAMS) /* GetRecords may wait on purpose */
 		recent_took(&q->api->recent, us, now_ms);
 	for (unsigned i = 0; i < q->for_tables; i++)

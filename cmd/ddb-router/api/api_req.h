@@ -83,9 +83,10 @@ struct api_req {
 
 	uint16_t for_table[API_TABLES_MAX]; /* the tables whose metrics count this request (traffic.h) */
 	unsigned for_tables;
-	struct buf audited;  /* its resources, for the audit log (api_audit.h) */
-	const char *change;  /* what it has begun to change, for that log; or NULL */
-	bool denial_audited; /* that has a line on why it is refused */
+	bool cancelled_by_conditions; /* a transaction, and by nothing else */
+	struct buf audited;           /* its resources, for the audit log (api_audit.h) */
+	const char *change;           /* what it has begun to change, for that log; or NULL */
+	bool denial_audited;          /* that has a line on why it is refused */
 
 	struct trace_req *traced; /* NULL unless `ddb trace` watches; an inner request has that of its outer one */
 

@@ -75,8 +75,14 @@ void op_tx_cancelled(struct op_tx *tx)
 
 	buf_clear(&tx->why);
 	buf_str(&tx->why, "Transaction cancelled, please refer cancellation reasons for specific reasons [");
-	for (size_t i = 0; i < tx->nitems; i++)
-		buf_fmt(&tx->why, "%s%s", i > 0 ? ", " : "", code_of(&tx->item[i]));
+	tx->q->cancelled_by_conditions = true;
+	for (size_t i = 0; i < tx->nitems; i++) {
+		const char *code = code_of(&tx->item[i]);
+
+		buf_fmt(&tx->why, "%s%s", i > 0 ? ", " : "", code);
+		tx->q->cancelled_by_conditions &= tx->item[i].result == RESULT_CONDITION_FAILED ||
+		                                  strcmp(code, "None") == 0;
+	}
 	buf_str(&tx->why, "]");
 	w = api_begin_error(tx->q, "TransactionCanceledException", buf_view(&tx->why));
 	json_put_array(w, "CancellationReasons");
