@@ -84,10 +84,9 @@ status_says() { # TEXT
 	assert_equal "$(pgrep -c -P "$pid" -f -- 'ddb-router.*--audit-all')" 2
 	run -6 ddb up -d
 	ddb put music '{"id":"a"}'
-	run -0 ddb deploy "$TEMP/two"
+	run -0 --separate-stderr ddb deploy "$TEMP/two"
 	assert_output ''
-	run -0 script -qefc "'$TEMP/two/ddb' deploy --watch 0" /dev/null </dev/null
-	assert_output --partial "all processes of this host run the programs in $TEMP/two already"
+	assert_regex "$stderr" "all processes of this host run the programs in $TEMP/two already"
 	ddb down
 	wait_for is_dead "$pid"
 	assert_equal "$(find "$DDB_HOME/run" -name '*.sock')" ''

@@ -155,6 +155,7 @@ prometheus_finds() { # QUERY
 }
 
 @test "an application works over TLS, no disk has its data or a secret in plain text, and Prometheus sees all hosts" {
+	assert_equal "$(jq -r .tls_endpoint app.json)" https://ddb.example.com:8443
 	copy_authority
 	ddb_at a create orders --key id
 	ddb_at a tail orders --enable --once
@@ -167,9 +168,25 @@ prometheus_finds() { # QUERY
 	all_serve_all_orders
 	ddb_at a backup orders >backup
 	wait_for ddb_at a encrypt status
-	run -1 grep -rlaF -e marked-value -e "$(sed -En 's/^(.*-key|bucket-secret) //p' kit)" "$BOXES"/[abc]/{etc,var/lib/ddb,var/log}
+	run -1 grep -rlaF -e marked-value -e "$(sed -En 's/^(.*-key|bucket-secret) ([^ ]*).*/\2/p' kit)" "$BOXES"/[abc]/{etc,var/lib/ddb,var/log}
 	wait_for prometheus_finds 'sum(up{job="ddb"}) == 3'
 	wait_for prometheus_finds 'absent(ALERTS{alertname!~".*Disk.*"})'
+}
+
+@test "a restart of each host is no outage to its canary, and misleads no doctor" {
+	failures() { at "$1" awk 'NR == 1 { print $3 }' "/var/lib/ddb/run/canary-$1"; }
+	for host in a b c; do
+		before=$(failures $host)
+		at $host systemctl restart ddb &
+		while kill -0 $! 2>/dev/null; do
+			at $host ddb doctor -q --skip health,sync,space >>findings 2>&1 || :
+		done
+		wait $!
+		wait_for at $host ddb status
+		assert [ $(($(failures $host) - before)) -le 3 ] # a busy machine delays some
+	done
+	run -1 grep ^fail findings
+	prometheus_finds 'absent(ALERTS{alertname=~"DdbUnavailable.*"})'
 }
 
 @test "a host whose address comes late raises an alert, and then returns by itself" {
@@ -209,7 +226,10 @@ keep_ordering() {
 	load=$!
 	for host in a b c; do
 		at $host sh -ec 'rm ./*.deb; cp /shared/next/*.deb .'
-		follow < <(commands_of UPGRADING | sed -n "s/VERSION/$version/; s/^each/$host/p")
+		follow < <(commands_of UPGRADING | sed -n "s/VERSION/$version/; s/^each/$host/p") 2> >(tee said >&2)
+		grep 'this takes about' said
+		grep 'systemctl restart ddb-canary' said
+		[ $host = c ] || at a ddb doctor | grep -E "^fail +version .*$version"
 	done
 	follow < <(commands_of UPGRADING | grep -v ^each)
 	touch upgraded

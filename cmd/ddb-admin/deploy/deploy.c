@@ -12,6 +12,7 @@
 #include "admin/children.h"
 #include "admin/handover_socket.h"
 #include "admin/programs.h"
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -20,6 +21,7 @@
 #include "base/out.h"
 #include "base/spawn.h"
 #include "calls/rpc.h"
+#include "cli/figure.h"
 #include "cli/quote.h"
 #include "crypto/host_keys.h"
 #include "deploy/deploy_note.h"
@@ -27,7 +29,9 @@
 #include "deploy/deploy_watch.h"
 #include "grammar/command.h"
 #include "health/node_check.h"
+#include "home/canaries.h"
 #include "home/here.h"
+#include "home/home_installed.h"
 #include "home/home_region.h"
 #include "home/routers.h"
 #include "status/events.h"
@@ -399,14 +403,42 @@ static int watch_last(struct job *j)
 	return pid == 0 || watch_process(j, j->note.watching, pid) ? 0 : DDB_EXIT_NEGATIVE;
 }
 
-/* Only for a terminal: scripts take an empty output for "nothing was replaced". */
-static int say_unchanged(const struct job *j)
+/* Scripts take an empty standard output for "nothing was replaced". */
+static void say_unchanged(const struct job *j)
 {
-	char *line = mem_fmt("all processes of this host run the programs in %s already\n", j->dir);
-	int code = out_write(bytes_str(line));
+	log_warn("all processes of this host run the programs in %s already%s", j->dir,
+	         bytes_starts(bytes_str(j->dir), BYTES_LIT(PACKAGES "/"))
+	                 ? "; `update-alternatives --config ddb` chooses another version"
+	                 : "");
+}
 
-	free(line);
-	return code;
+static void say_duration(const struct job *j)
+{
+	struct buf line = { 0 };
+	struct children all;
+	size_t n = 0;
+
+	children_list(j->supervisor, &all);
+	for (size_t i = 0; i < all.n; i++)
+		n += strcmp(all.v[i].dir, j->dir) != 0;
+	children_fini(&all);
+	buf_fmt(&line, "this takes about %s: a baseline, and then %s of --watch for each process\n",
+	        figure_seconds((n * j->watch_ms + j->watch_ms / 2) / 1000).text,
+	        figure_seconds(j->watch_ms / 1000).text);
+	out_to(STDERR_FILENO, "standard error", buf_view(&line));
+	buf_fini(&line);
+}
+
+/* A canary is a client, and no child of the supervisor. */
+static void warn_of_canaries(const struct job *j)
+{
+	struct canaries running;
+
+	canaries_read(j->home, clock_wall_us() / 1000000, &running);
+	if (running.n > 0)
+		log_warn("the canary keeps its version until it is restarted%s",
+		         file_is_same(j->home, HOME_INSTALLED) ? "; run `systemctl restart ddb-canary`" : "");
+	canaries_fini(&running);
 }
 
 static int deploy(struct job *j)
@@ -416,8 +448,13 @@ static int deploy(struct job *j)
 
 	if (!resumed)
 		j->note = (struct deploy_note){ .to = mem_str(j->dir), .from = find_old(j) };
-	if (j->note.from == NULL)
-		return isatty(STDOUT_FILENO) && deploy_supervisor_runs_from(j->home, j->dir) ? say_unchanged(j) : 0;
+	if (j->note.from == NULL) {
+		if (deploy_supervisor_runs_from(j->home, j->dir))
+			say_unchanged(j);
+		return 0;
+	}
+	if (!j->force && j->watch_ms >= 1000)
+		say_duration(j);
 	if (!resumed && !j->force)
 		deploy_watch_before(j->watch, &j->note.before);
 	if (resumed && !j->force)
@@ -430,6 +467,8 @@ static int deploy(struct job *j)
 		if (rolls_back)
 			roll_back(j);
 	}
+	if (code == 0)
+		warn_of_canaries(j);
 	deploy_note_remove(j->home);
 	return code;
 }
