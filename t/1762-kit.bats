@@ -67,6 +67,9 @@ fill() { # HOST
 	enrol b init --encryption-key key
 	run -1 at b archive recover
 	assert_output --partial '`ddb kit load`'
+	use_bucket b BUCKETKEY
+	run ! at b archive recover
+	assert_output --partial '`ddb kit load`'
 	at b kit load first.kit
 	at b kit load first.kit
 	refute grep -rqaF -e "$(sed -n 's/^a.*-key \(.*\) .*/\1/p' first.kit)" -e '= hidden' b
