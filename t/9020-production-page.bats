@@ -185,7 +185,7 @@ prometheus_finds() { # QUERY
 		wait_for at $host ddb status
 		assert [ $(($(failures $host) - before)) -le 3 ] # a busy machine delays some
 	done
-	run -1 grep ^fail findings
+	assert_equal "$(grep ^fail findings | sort | uniq -c)" ''
 	prometheus_finds 'absent(ALERTS{alertname=~"DdbUnavailable.*"})'
 }
 

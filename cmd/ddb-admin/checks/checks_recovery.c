@@ -23,7 +23,7 @@ void checks_agents(struct status *s)
 		return;
 	}
 	for (const struct status_host *h = s->hosts; h < s->hosts + s->hosts_n; h++) {
-		if (s->cluster.archive.url == NULL || !h->known || h->routers == 0 || h->told.has_agent)
+		if (s->cluster.archive.url == NULL || !h->known || h->routers_up == 0 || h->told.has_agent)
 			continue;
 		if (h->told.starting)
 			checks_add(s, ABOUT(ARCHIVE, CHECKS_UNKNOWN, h), CHECKS_STARTING);
