@@ -94,8 +94,8 @@ all_up() {
 	wait_for sh -c "ddb events | grep 'node-c on .* restarts with the programs in $TEMP/two'"
 	run -0 ddb events --since 1h
 	assert_line --regexp "deploy +node-c on .* restarts with the programs in $TEMP/two\$"
-	run -0 --separate-stderr deploy two
-	assert_output ''
+	run -0 deploy two
+	assert_output "ddb: all processes of this host run the programs in $TEMP/two already"
 }
 
 # bats test_tags=long
