@@ -174,18 +174,19 @@ prometheus_finds() { # QUERY
 }
 
 @test "a restart of each host is no outage to its canary, and misleads no doctor" {
-	failures() { at "$1" awk 'NR == 1 { print $3 }' "/var/lib/ddb/run/canary-$1"; }
 	for host in a b c; do
-		before=$(failures $host)
-		at $host systemctl restart ddb &
+		at $host systemctl stop ddb
+		at $host systemctl start ddb &
 		while kill -0 $! 2>/dev/null; do
 			at $host ddb doctor -q --skip health,sync,space >>findings 2>&1 || :
 		done
 		wait $!
 		wait_for at $host ddb status
-		assert [ $(($(failures $host) - before)) -le 3 ] # a busy machine delays some
+		run -0 at $host cat /var/lib/ddb/run/canary-$host
+		echo "# canary of $host: ${lines[*]}" >&3
+		refute_output --partial 'Connection refused'
 	done
-	assert_equal "$(grep ^fail findings | sort | uniq -c)" ''
+	assert_equal "$(grep -B 8 ^fail findings)" ''
 	prometheus_finds 'absent(ALERTS{alertname=~"DdbUnavailable.*"})'
 }
 

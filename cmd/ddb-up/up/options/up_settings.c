@@ -197,7 +197,7 @@ static void add_option(struct up_child *c, const struct setting_info *s, const c
 	free(option);
 }
 
-/* A daemon that knows such a setting reads it from the file.  An older one would refuse the option, after a rollback. */
+/* A daemon that knows such a setting reads it from the file.  After a rollback it would refuse the option. */
 static bool is_newer_than_files(enum setting id)
 {
 	return id == SETTING_TLS_NAME;
