@@ -61,10 +61,9 @@ static bool reaches_other_router(const char *home)
 }
 
 /* While the home's router is stopped or not ready, clients use other hosts, whose canaries speak for them. */
-static bool clients_go_elsewhere(const struct canary *c, bool connected)
+static bool clients_go_elsewhere(const struct canary *c)
 {
-	return c->regions == 1 && c->o.regions->v[0].urls.n == 0 && (!connected || !home_has(c->o.home, "port")) &&
-	       reaches_other_router(c->o.home);
+	return c->regions == 1 && c->o.regions->v[0].urls.n == 0 && reaches_other_router(c->o.home);
 }
 
 /* --- a thread ----------------------------------------------------------------------------------------------------- */
@@ -126,7 +125,7 @@ static void probe_once(struct canary_thread *t, uint64_t sequence)
 	struct failover_request q;
 	struct buf why = { 0 };
 	unsigned region = 0;
-	bool connected = false;
+	bool was_ready = home_has(c->o.home, "port"), connected = false;
 
 	pthread_mutex_lock(&c->lock);
 	q = failover_begin(&c->failover, begun / 1000, begun / 1000 + DEADLINE_MS);
@@ -148,7 +147,7 @@ static void probe_once(struct canary_thread *t, uint64_t sequence)
 	}
 	if (q.verdict == TALLY_FAILED && (took > DEADLINE_MS * 1000u + LATE_US || !loopback_works()))
 		log_debug("%s: not counted: this machine was suspended, or its network does not work", tally_names[op]);
-	else if (q.verdict == TALLY_FAILED && clients_go_elsewhere(c, connected))
+	else if (q.verdict == TALLY_FAILED && !(was_ready && connected) && clients_go_elsewhere(c))
 		log_debug("%s: not counted: this host takes no clients, but another does", tally_names[op]);
 	else
 		record_result(c, op, q.verdict, took, buf_view(&why));
