@@ -155,6 +155,14 @@ bool members_merge(struct global *g, const struct global *theirs)
 	return true;
 }
 
+bool members_forgot_fill(const struct global *g, const struct global *theirs)
+{
+	const struct global_member *self = global_self(g), *said = global_member(theirs, g->region);
+
+	return self->state == GLOBAL_CREATING && self->put_back == 0 && said != NULL && said->joined == self->joined &&
+	       said->state == GLOBAL_ACTIVE;
+}
+
 bool members_are_replaced(const struct global *before, const struct global *after)
 {
 	const struct global_member *self = global_self(after);

@@ -26,5 +26,7 @@ bool members_merge(struct global *g, const struct global *theirs);
  * a copy, and the table may have been plain since.  Writes of that time have no versions, so no resync can order them.
  */
 bool members_are_replaced(const struct global *before, const struct global *after);
+/* Does a peer know that our replica was filled, and we do not?  Then we are a copy.  False once that is recorded. */
+bool members_forgot_fill(const struct global *g, const struct global *theirs);
 
 #endif

@@ -406,8 +406,12 @@ static enum result merge_definition(const struct rules_case *c, struct bytes def
 	struct bytes shared = attr_body(definition, SHARED_ATTRIBUTE, ITEM_M);
 	bool news = global_is(theirs) && !bytes_eq(shared, attr_body(c->t->t.definition, SHARED_ATTRIBUTE, ITEM_M));
 
+	if (!members_merge(&v->global, theirs))
+		return RESULT_OK;
+	if (members_forgot_fill(c->t->global, theirs))
+		members_resync(&v->global, global_self(&v->global), c->wall_us);
 	/* Nearly every merge ends here. */
-	if (!members_merge(&v->global, theirs) || (!news && members_eq(&v->global, c->t->global)))
+	if (!news && members_eq(&v->global, c->t->global))
 		return RESULT_OK;
 	if (!offer_init(&v->offer, definition, c->name) || !offer_has_key(&v->offer, &c->t->t.key))
 		return refuse_offer(v);

@@ -330,6 +330,17 @@ TEST(no_peer_makes_our_replica_active)
 	CHECK_INT(global_self(&ours)->state, GLOBAL_CREATING);
 }
 
+TEST(a_copy_from_the_time_of_the_fill_is_noticed_once)
+{
+	struct global ours = two_members("b", GLOBAL_CREATING), filling = two_members("a", GLOBAL_CREATING);
+	struct global filled = two_members("a", GLOBAL_ACTIVE), active = two_members("b", GLOBAL_ACTIVE);
+
+	CHECK(!members_forgot_fill(&ours, &filling) && !members_forgot_fill(&active, &filled));
+	CHECK(members_forgot_fill(&ours, &filled));
+	members_resync(&ours, global_self(&ours), 5);
+	CHECK(!members_forgot_fill(&ours, &filled));
+}
+
 TEST(a_full_list_forgets_the_oldest_gone_member_for_good)
 {
 	struct global g = two_members("a", GLOBAL_GONE), old = two_members("b", GLOBAL_ACTIVE);
@@ -429,6 +440,7 @@ TEST(a_resync_reaches_all_regions_and_no_replica_leaves_before_it_is_over)
 
 CHECK_MAIN(X(a_resync_reaches_all_regions_and_no_replica_leaves_before_it_is_over)
            X(of_two_replicas_that_remove_each_other_the_older_one_stays)
+           X(a_copy_from_the_time_of_the_fill_is_noticed_once)
            X(a_dropped_replica_is_never_the_one_that_stays)
            X(a_removed_replica_stays_if_it_is_given_up_or_its_relay_has_decided_before_it_closed)
            X(a_replica_is_creating_until_its_own_relay_says_ready)
