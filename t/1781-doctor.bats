@@ -86,7 +86,7 @@ all_but() { # POINT
 }
 
 @test "doctor, config: their restart keeps the flags of the running start" {
-	at a up -d --port 0 --replicas 1 --no-throttle --any-key --inflight 200
+	at a up -d --port 0 --replicas 1 --no-throttle --inflight 200
 	cp a/last-flags flags
 	mend metrics "s/0.0.0.0/$NET.1/"
 	diff flags a/last-flags
@@ -96,6 +96,12 @@ all_but() { # POINT
 	diff flags a/last-flags
 	run -0 at a config set segment 8M
 	refute_output --partial restart
+
+	at a down
+	at a up -d --port 0 --any-key --origin https://app.example.com
+	run -0 at a config set segment 12M
+	assert_output --partial 'waits for a restart'
+	refute_output --partial 'ddb down'
 }
 
 # bats test_tags=long

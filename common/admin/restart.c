@@ -19,6 +19,7 @@ static char *restart_by_hand(struct bytes last_flags, const char *home_option)
 {
 	struct buf line = { 0 }, why = { 0 };
 	struct settings_list flags = { 0 };
+	char *command = NULL;
 
 	buf_fmt(&line, "ddb down%s && ddb up -d%s", home_option, home_option);
 	settings_list_parse(last_flags, &flags, &why);
@@ -28,11 +29,12 @@ static char *restart_by_hand(struct bytes last_flags, const char *home_option)
 		if (s != NULL)
 			restart_put_flag(&line, s, flags.v[i].value);
 	}
-	if (settings_list_get(&flags, SETTINGS_FILE_ANY_KEY) != NULL)
-		buf_str(&line, " --any-key");
+	if (settings_list_get(&flags, SETTINGS_FILE_ANY_KEY) == NULL)
+		command = mem_copy(line.p, line.n);
 	settings_list_fini(&flags);
 	buf_fini(&why);
-	return buf_take_str(&line);
+	buf_fini(&line);
+	return command;
 }
 
 char *restart_command(const struct msg_process_host *h, const char *home_option)

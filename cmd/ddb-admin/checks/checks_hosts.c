@@ -32,7 +32,7 @@ static bool has_told(struct status *s, enum checks_point point, const struct sta
 static char *then_restart(const struct status *s, const struct status_host *h, char *first)
 {
 	char *option = checks_command(s, h, ""), *restart = restart_command(&h->told, option);
-	char *all = s->in_memory ? NULL : mem_fmt("%s && %s", first, restart);
+	char *all = s->in_memory ? NULL : restart == NULL ? mem_str(first) : mem_fmt("%s && %s", first, restart);
 
 	free(first);
 	free(option);
