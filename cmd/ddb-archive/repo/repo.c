@@ -248,7 +248,7 @@ static enum repo_result decryption_result(struct repo *r, const char *name, enum
 	case ENCRYPT_NO_KEY:
 		return repo_fail(r, REPO_NO_KEY,
 		                 "%s is encrypted with the key " KEYRING_ID
-		                 ", %s; `ddb kit load` adds the keys of a lost cluster",
+		                 ", %s; `ddb kit load` adds the keys of a recovery kit",
 		                 name, encrypt_id_of(raw),
 		                 r->keys.encryption != NULL ? "which the key file does not have"
 		                                            : "and there is no key file");
