@@ -270,6 +270,8 @@ jobs_have_passed() {
 
 @test "empty hosts recover tables, indexes, streams, backups, users and keys from the bucket and the kit" {
 	stream=$(request a DescribeTable '{"TableName":"orders"}' | jq -er .Table.LatestStreamArn)
+	# The recovery goes to a time that the archive has of both tables.
+	wait_for ddb_at a archive restore ddb-canary --offline --print --to-time "$(date +%s.%N)"
 	wait_for lists_all_orders ddb_at a archive restore orders --offline --print
 	for host in a b c; do
 		box wipe $host
