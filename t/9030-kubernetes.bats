@@ -154,7 +154,7 @@ lose_volume() { # POD
 	in_pod 0 ddb recovery notes on
 	wait_for in_pod 0 ddb doctor --skip sync,space
 	# shellcheck disable=SC2016
-	wait_for in_pod 0 sh -c 'ddb-archive status --metrics /data/last; [ "$(grep -cE "exit_code.*(prune|verify|drill).* 0$" /data/last)" = 3 ]'
+	wait_for in_pod 0 sh -c 'ddb-archive status --metrics /data/last; [ "$(grep -cE "exit_code.*(verify|drill).* 0$" /data/last)" = 2 ]'
 
 	in_pod 0 ddb node drain ddb-3
 	in_pod 0 ddb node remove ddb-3

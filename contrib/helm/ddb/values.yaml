@@ -46,7 +46,7 @@ archive:
   secretName: ""
   # In place of that Secret: web-identity, container or instance.  The first two need serviceAccountName.
   role: ""
-  # Of the container that prunes and tests the archive.
+  # Of the container that verifies the archive and tests a restore.
   resources:
     requests: {cpu: 10m, memory: 64Mi}
 

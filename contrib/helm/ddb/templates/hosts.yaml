@@ -133,7 +133,6 @@ spec:
                 run sleep 5
               done
               for ((day = 0; ; day++)); do
-                run ddb-archive prune --quiet
                 run ddb-archive verify --sample 1/30 --max-time 1h
                 ((day % 7)) || run ddb-archive drill
                 run sleep 1d
