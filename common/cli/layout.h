@@ -29,8 +29,8 @@ struct layout {
 
 struct layout layout_for_output(struct buf *out); /* plain lines, unless standard output is a terminal */
 
-void layout_label(struct layout *p, enum layout_colour colour, const char *label,
-                  size_t columns);                    /* padded to that width */
+/* The label is padded to so many columns. */
+void layout_label(struct layout *p, enum layout_colour colour, const char *label, size_t columns);
 void layout_text(struct layout *p, const char *text); /* ends the line; further lines begin where the text does */
 /* Appends a line for standard output, whose text may wrap behind its label. */
 void layout_line(struct buf *out, const char *label, const char *fmt, ...) __attribute__((format(printf, 3, 4)));

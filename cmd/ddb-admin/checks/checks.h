@@ -13,26 +13,27 @@
 
 struct status;
 
-enum checks_point { /* as in ddb-doctor(1) */
-	            CHECKS_HEALTH,
-	            CHECKS_ZONES,
-	            CHECKS_BOOT,
-	            CHECKS_VERSION,
-	            CHECKS_CLOCKS,
-	            CHECKS_FILES,
-	            CHECKS_MEMORY,
-	            CHECKS_SYNC,
-	            CHECKS_SPACE,
-	            CHECKS_TLS,
-	            CHECKS_ENCRYPTION,
-	            CHECKS_METRICS,
-	            CHECKS_ARCHIVE,
-	            CHECKS_RECOVERY,
-	            CHECKS_KIT,
-	            CHECKS_VERIFY,
-	            CHECKS_DRILL,
-	            CHECKS_SCRUB,
-	            CHECKS_POINTS
+/* As in ddb-doctor(1). */
+enum checks_point {
+	CHECKS_HEALTH,
+	CHECKS_ZONES,
+	CHECKS_BOOT,
+	CHECKS_VERSION,
+	CHECKS_CLOCKS,
+	CHECKS_FILES,
+	CHECKS_MEMORY,
+	CHECKS_SYNC,
+	CHECKS_SPACE,
+	CHECKS_TLS,
+	CHECKS_ENCRYPTION,
+	CHECKS_METRICS,
+	CHECKS_ARCHIVE,
+	CHECKS_RECOVERY,
+	CHECKS_KIT,
+	CHECKS_VERIFY,
+	CHECKS_DRILL,
+	CHECKS_SCRUB,
+	CHECKS_POINTS
 };
 
 /* clang-format off */
@@ -53,8 +54,8 @@ struct checks_finding { /* owns its strings, but not the names of hosts */
 	char *kind; /* of a trouble, as in ddb-events(1); else NULL */
 	char *text;
 	char *command; /* that mends it, or shows the cause; or NULL */
-	const char *
-		*hosts; /* of which the text speaks, and on which to run the command; none: the cluster, and any host */
+	/* Of which the text speaks, and on which to run the command.  None: the cluster, and any host. */
+	const char **hosts;
 	size_t hosts_n;
 };
 

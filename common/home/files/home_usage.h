@@ -10,21 +10,22 @@
 
 #define HOME_USAGE_FOREIGN_BYTES (1u << 20) /* a smaller file or directory with an unknown name counts as STATE */
 
-enum home_usage_kind { /* messages have these numbers */
-	               HOME_USAGE_STATE,
-	               HOME_USAGE_TABLES, /* all runs and blob files */
-	               HOME_USAGE_OBSOLETE,
-	               HOME_USAGE_LOG, /* all segments */
-	               HOME_USAGE_PREALLOCATED,
-	               HOME_USAGE_RESERVE,
-	               HOME_USAGE_ARCHIVE,
-	               HOME_USAGE_SNAPSHOTS,
-	               HOME_USAGE_BUCKETS,
-	               HOME_USAGE_TEXT_LOGS,
-	               HOME_USAGE_SET_ASIDE,
-	               HOME_USAGE_REGIONS,
-	               HOME_USAGE_FOREIGN,
-	               HOME_USAGE_KINDS
+/* Messages have these numbers. */
+enum home_usage_kind {
+	HOME_USAGE_STATE,
+	HOME_USAGE_TABLES, /* all runs and blob files */
+	HOME_USAGE_OBSOLETE,
+	HOME_USAGE_LOG, /* all segments */
+	HOME_USAGE_PREALLOCATED,
+	HOME_USAGE_RESERVE,
+	HOME_USAGE_ARCHIVE,
+	HOME_USAGE_SNAPSHOTS,
+	HOME_USAGE_BUCKETS,
+	HOME_USAGE_TEXT_LOGS,
+	HOME_USAGE_SET_ASIDE,
+	HOME_USAGE_REGIONS,
+	HOME_USAGE_FOREIGN,
+	HOME_USAGE_KINDS
 };
 
 /*

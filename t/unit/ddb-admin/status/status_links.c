@@ -25,8 +25,7 @@ static void begin(void)
 		char host[] = { (char)('a' + i / 2), 0 };
 
 		processes[i] = (struct status_process){ .name = mem_fmt("%s-%s", i % 2 ? "router" : "node", host),
-			                                .host = mem_fmt("tls:%s:%d", host, 1 + i % 2),
-			                                .up = true };
+			                                .host = mem_fmt("tls:%s:%d", host, 1 + i % 2), .up = true };
 		if (i % 2 == 0)
 			cluster_add_node(&s.cluster, (uint32_t)i + 1, host, host, processes[i].host, (uint32_t)i + 1);
 	}
@@ -102,14 +101,12 @@ TEST(links_with_a_host_in_common_share_a_line)
 	says(NODE_B, LOSS("c:1", "0.16"));
 	says(NODE_D, LOSS("c:1", "0.09") DETOUR("a:1", "b", "4"));
 	expect("link: the link between hosts a and d is broken for 4 s; node b carries the traffic" ADVICE
-	       "link: the links between host c and hosts a, b, d lose 10 % of their packets; requests are slower, so "
-	       "check the network\n");
+	       "link: the links between host c and hosts a, b, d lose 10 % of their packets; requests are slower, so check the network\n");
 }
 
 static void finds(int process, const char *to, const char *via, enum net_path_fault fault)
 {
-	struct msg_process_link m = { bytes_str(to), bytes_str(via), NET_REPORT_DIRECT, .fault = (uint8_t)fault,
-		                      .rtt_ms = 210 };
+	struct msg_process_link m = { bytes_str(to), bytes_str(via), NET_REPORT_DIRECT, .fault = (uint8_t)fault, .rtt_ms = 210 };
 	struct buf list = { 0 };
 
 	MSG_LIST_PUT(&list, process_link, &m, MSG_VERSION);
@@ -125,10 +122,8 @@ TEST(a_link_is_named_by_the_fault_that_explains_the_others)
 	says(NODE_C, DETOUR("b:1", "a", "4"));
 	finds(NODE_A, "tls:d:1", "", NET_PATH_SLOW);
 	finds(NODE_B, "tls:d:1", "", NET_PATH_SLOW);
-	expect("link: the link between hosts b and c flaps; node a carries the traffic; check the cables, switches and "
-	       "routes\n"
-	       "link: the links between host d and hosts a, b are slow, with a round trip of 210 ms; no detour is in "
-	       "use; "
+	expect("link: the link between hosts b and c flaps; node a carries the traffic; check the cables, switches and routes\n"
+	       "link: the links between host d and hosts a, b are slow, with a round trip of 210 ms; no detour is in use; "
 	       "check the routes, and the load of the network\n");
 	begin();
 	says(NODE_C, DETOUR("b:1", "a", "12"));
@@ -145,8 +140,7 @@ TEST(a_link_is_named_by_the_fault_that_explains_the_others)
 TEST(short_faults_and_strangers_are_no_trouble)
 {
 	begin();
-	says(NODE_B, DETOUR("c:1", "a", "2") FAULT("tls:a:1", "down", "0") FAULT("tls:gone:1", "silent", "900")
-	                     FAULT("relay", "down", "2"));
+	says(NODE_B, DETOUR("c:1", "a", "2") FAULT("tls:a:1", "down", "0") FAULT("tls:gone:1", "silent", "900") FAULT("relay", "down", "2"));
 	CHECK(!status_links_are_doubtful(&s));
 	expect("");
 }
@@ -170,8 +164,7 @@ TEST(a_host_whose_processes_all_fail_alike_is_one_line)
 	begin();
 	fails(NODE_B, STATUS_HANGS), fails(ROUTER_B, STATUS_HANGS);
 	fails(NODE_C, STATUS_UNREACHABLE), fails(ROUTER_C, STATUS_UNREACHABLE);
-	expect("host b hangs: node-b does not answer at tls:b:1, nor do its other processes (router-b); check that "
-	       "machine, or restart it\n"
+	expect("host b hangs: node-b does not answer at tls:b:1, nor do its other processes (router-b); check that machine, or restart it\n"
 	       "host c is down or cut off: node-c does not answer at tls:c:1, nor do its other processes (router-c); "
 	       "check that machine and its network\n");
 	begin();
@@ -179,8 +172,7 @@ TEST(a_host_whose_processes_all_fail_alike_is_one_line)
 	processes[NODE_A].here = processes[ROUTER_A].here = true;
 	processes[NODE_A].hangs = 77;
 	expect("node-a does not answer at tls:a:1: it hangs; `kill -9 77` restarts it\n"
-	       "router-a does not answer at tls:a:2: it does not run; the reason is in /h/log, or on the terminal of "
-	       "`ddb up`\n");
+	       "router-a does not answer at tls:a:2: it does not run; the reason is in /h/log, or on the terminal of `ddb up`\n");
 }
 
 TEST(processes_without_a_port_are_named_once_for_other_hosts)
@@ -195,7 +187,6 @@ TEST(processes_without_a_port_are_named_once_for_other_hosts)
 }
 
 CHECK_MAIN(X(a_broken_link_is_one_line_that_names_the_carriers) X(links_with_a_host_in_common_share_a_line)
-                   X(a_link_is_named_by_the_fault_that_explains_the_others) X(short_faults_and_strangers_are_no_trouble)
-                           X(the_links_to_a_process_that_does_not_answer_are_not_blamed)
-                                   X(a_host_whose_processes_all_fail_alike_is_one_line)
-                                           X(processes_without_a_port_are_named_once_for_other_hosts))
+           X(a_link_is_named_by_the_fault_that_explains_the_others)
+           X(short_faults_and_strangers_are_no_trouble) X(the_links_to_a_process_that_does_not_answer_are_not_blamed)
+           X(a_host_whose_processes_all_fail_alike_is_one_line) X(processes_without_a_port_are_named_once_for_other_hosts))
