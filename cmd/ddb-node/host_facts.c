@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -14,6 +15,7 @@
 #include "home/supervisor.h"
 #include "os/descriptors.h"
 #include "os/last_run.h"
+#include "os/proc.h"
 #include "os/resources.h"
 #include "settings/settings_archive.h"
 #include "settings/settings_file.h"
@@ -73,14 +75,10 @@ static enum process_manager find_manager(const char *home)
 
 static bool is_in_our_unit(void)
 {
-	struct buf groups = { 0 };
-	bool is = file_read("/proc/self/cgroup", &groups) == 0 &&
-	          bytes_contains(buf_view(&groups), BYTES_LIT("/system.slice/")) &&
-	          (bytes_contains(buf_view(&groups), BYTES_LIT("/ddb.service\n")) ||
-	           bytes_contains(buf_view(&groups), BYTES_LIT("/ddb-node@")));
+	pid_t self = getpid();
 
-	buf_fini(&groups);
-	return is;
+	return proc_cgroup_has(self, "/system.slice/") &&
+	       (proc_cgroup_has(self, "/ddb.service\n") || proc_cgroup_has(self, "/ddb-node@"));
 }
 
 static bool is_enabled(const char *units)

@@ -297,7 +297,7 @@ int home_say_away(const char *home)
 		log_err("the host of %s is not running, and no longer belongs to its cluster; `ddb up%s` says why, and "
 		        "what to do",
 		        home, option);
-	} else if (home_exists(home) && file_is_same(home, HOME_INSTALLED) && file_exists("/run/systemd", "system")) {
+	} else if (home_exists(home) && home_installed_has_units(home)) {
 		log_err("the cluster of %s is not running; `systemctl start ddb` starts it", home);
 	} else if (home_exists(home)) {
 		log_err("the cluster of %s is not running; `ddb up%s` starts it", home, option);

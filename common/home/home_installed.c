@@ -13,6 +13,16 @@
 
 static bool allowed; /* written only before threads start */
 
+bool home_installed_has_systemd(void)
+{
+	return file_exists("/run/systemd", "system"); /* as sd_booted(3) */
+}
+
+bool home_installed_has_units(const char *home)
+{
+	return home_installed_has_systemd() && file_is_same(home, HOME_INSTALLED);
+}
+
 /* A cluster that has lost its file is still the one that the user means. */
 static bool lacks_own_home(const char *home)
 {

@@ -10,6 +10,9 @@
 #define HOME_INSTALLED "/var/lib/ddb"
 #define HOME_INSTALLED_MARK "/etc/ddb/joined" /* --service has made a host there; it outlives that disk */
 
+bool home_installed_has_systemd(void);           /* it runs this machine */
+bool home_installed_has_units(const char *home); /* and this is the home of the units */
+
 void home_installed_allow(void); /* this process only reads (grammar/effects.def) */
 /* If that is so, and the installed home has a cluster: say so, and name it in DDB_HOME. */
 bool home_installed_take(void);

@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
+
 #define LINE_BYTES 1024
 
 /* NSpid lists our pid in each namespace from that of /proc down to our own.  Linux before 4.1 has only Pid. */
@@ -128,5 +130,19 @@ bool proc_has_flock(pid_t pid, int fd)
 		closedir(d);
 	else if (list >= 0)
 		close(list);
+	return has;
+}
+
+bool proc_cgroup_has(pid_t pid, const char *text)
+{
+	int fd = proc_open(pid, "cgroup");
+	struct buf paths = { 0 };
+	bool has;
+
+	if (fd < 0)
+		return false;
+	has = file_read_fd(fd, &paths) == 0 && bytes_contains(buf_view(&paths), bytes_str(text));
+	buf_fini(&paths);
+	close(fd);
 	return has;
 }

@@ -27,5 +27,7 @@ bool proc_read_sleep(pid_t pid, struct proc_sleep *out); /* false: /proc does no
 pid_t proc_parent(pid_t pid);                            /* 0: unknown */
 /* Has this process taken an exclusive flock on the file that we have open as fd?  False if /proc does not show it. */
 bool proc_has_flock(pid_t pid, int fd);
+/* Is text in the path of one of its control groups?  Each path ends with a newline. */
+bool proc_cgroup_has(pid_t pid, const char *text);
 
 #endif

@@ -14,10 +14,10 @@
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
 #include "calls/rpc_fanout.h"
+#include "daemon/host_watch.h"
 #include "du/du_show.h"
 #include "grammar/command.h"
 #include "home/home_region.h"
-#include "os/endpoint.h"
 
 #define THIS_HOST "localhost" /* if no address names it */
 #define ANSWER_MS 2000
@@ -38,15 +38,8 @@ struct du_job {
 
 static char *host_of_node(const struct cluster *c, const struct cluster_node *node)
 {
-	struct endpoint at;
-
-	if (bytes_starts(bytes_str(node->addr), BYTES_LIT("unix:")) ||
-	    !endpoint_parse(node->addr + strlen("tls:"), &at))
-		return mem_str(THIS_HOST);
-	for (size_t i = 0; i < c->hosts_n; i++)
-		if (strcmp(c->hosts[i].addr, at.host) == 0)
-			return mem_str(c->hosts[i].name);
-	return mem_str(at.host);
+	return bytes_starts(bytes_str(node->addr), BYTES_LIT("unix:")) ? mem_str(THIS_HOST)
+	                                                               : host_watch_name(c, node->addr);
 }
 
 /* An address does not tell, because one machine may have several homes. */

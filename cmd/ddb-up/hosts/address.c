@@ -11,6 +11,7 @@
 #include "cli/quote.h"
 #include "grammar/command.h"
 #include "home/home.h"
+#include "home/home_installed.h"
 #include "home/host_cert.h"
 #include "hosts/enrol.h"
 #include "join/join_address.h"
@@ -283,7 +284,7 @@ static int report(const struct job *j, bool starts)
 	for (const struct join_move *x = j->wanted.v; x < j->wanted.v + j->wanted.n; x++)
 		if (join_list_host_of(bytes_str(x->to), &at))
 			buf_fmt(&out, "Host %s is at %s, port %d.\n", x->name, at.host, at.port);
-	if (starts && up_service_has_home(j->home))
+	if (starts && home_installed_has_units(j->home))
 		buf_str(&out, "`systemctl start ddb` starts this host.\n");
 	else if (starts)
 		buf_fmt(&out, "`%s up -d%s` starts this host.\n", me, option);

@@ -62,7 +62,7 @@ void enrol_service_check(const struct enrol *e, const struct opt_usage *usage)
 		         "--service has its home in " HOME_INSTALLED "; leave out --home, and mount the disk there");
 	if (privilege_caller() != 0)
 		opt_fail(usage, "--service enables units of systemd; run it as root");
-	if (!up_service_has_manager())
+	if (!home_installed_has_systemd())
 		opt_fail(usage, "--service needs systemd, which does not run here; other managers start this command "
 		                "with --foreground");
 }
@@ -70,7 +70,7 @@ void enrol_service_check(const struct enrol *e, const struct opt_usage *usage)
 void enrol_service_suggest(const struct enrol *e)
 {
 	if (!e->foreground && home_named(e->home_wanted) == NULL && privilege_caller() == 0 &&
-	    up_service_has_home(HOME_INSTALLED))
+	    home_installed_has_units(HOME_INSTALLED))
 		log_warn("without --service the home is ~/.ddb, %sand nothing starts this host at boot; see "
 		         "ddb-service(7)",
 		         e->up.encryption.given.file != NULL ? "no key file is made, " : "");

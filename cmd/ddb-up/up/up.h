@@ -361,8 +361,6 @@ void up_seeder_end(struct up *u);
 
 /* --- up_service.c */
 
-bool up_service_has_manager(void);                             /* systemd runs this machine */
-bool up_service_has_home(const char *home);                    /* and this is the home of the units */
 bool up_service_is(pid_t pid);                                 /* the process belongs to ddb.service */
 bool up_service_say_runs(const char *home);                    /* true after logging that the service runs this home */
 void up_service_describe(const struct up *u, struct buf *out); /* the end of the greeting: how the cluster stops */
