@@ -55,8 +55,8 @@ static char *text_of_host(const struct status *s, const struct status_process *f
 	static const char *const start[] = {
 		[PROCESS_BY_HAND] = "start it there with `ddb up`, unless its disk is lost: then use `ddb join`",
 		[PROCESS_BY_UNITS] = "start its units there; see ddb-service(7)",
-		[PROCESS_BY_SYSTEMD] = "start it there with `systemctl start ddb`, unless its disk is lost: then use "
-				       "`ddb join --service`",
+		[PROCESS_BY_SYSTEMD] = ("start it there with `systemctl start ddb`, unless its disk is lost: then use "
+		                        "`ddb join --service`"),
 		[PROCESS_BY_KUBERNETES] = "see `kubectl get pods`",
 	};
 	const char *advice = first->absence == STATUS_DOWN ? start[s->manager] : says[first->absence][1];
