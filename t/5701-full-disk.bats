@@ -58,8 +58,10 @@ has_note() {
 	ddb status 2>&1 | grep "note: $1"
 }
 
+# Just above the floor the nodes of one disk may disagree, and only those that find it full delete their spare segments.
 has_short_logs() {
-	du -sm "$DDB_HOME"/node-?/wal | awk '$1 > 40 { exit 1 }'
+	ddb metrics | sed -n "s|^ddb_node_disk_full{instance=\"\(.*\)\"} [1-9].*|$DDB_HOME/\1/wal|p" |
+		xargs -r du -sm | awk '$1 > 40 { exit 1 }'
 }
 
 has_trouble() {
