@@ -106,7 +106,7 @@ static void forget(struct recovery *r, struct found *f)
 /*
  * An INSTALLED record: a snapshot up to `slot` was about to be installed.  If the store has it, the entries up to there
  * do not count.  A damaged store may have had it; these slots are chosen in any case.  A log replica has no store, so
- * for it the record alone decides.
+ * for it the record alone decides.  The change log is dropped before the old rows, so with these it may lack segments.
  */
 static void skip_snapshot_slots(struct recovery *r, struct found *f, uint64_t slot, bool log_only)
 {
@@ -114,6 +114,7 @@ static void skip_snapshot_slots(struct recovery *r, struct found *f, uint64_t sl
 	struct applied *a;
 
 	BY_ID_FIND(r->applied, f->id, a);
+	f->g->change_log.half_dropped = a != NULL && (log_only ? a->meta.applied <= slot : a->meta.applied < slot);
 	if (!log_only && (a == NULL || (!a->meta.damaged && a->meta.applied < slot)))
 		return;
 	if (slot > f->committed)

@@ -233,6 +233,16 @@ void change_log_found(struct node *n, struct group *g, uint64_t id, const struct
 	n->change_log_bytes += c.bytes;
 }
 
+static void mark_short(struct node *n, struct group *g)
+{
+	struct change_log *h = &g->change_log;
+
+	if (h->n == 0)
+		return;
+	h->v[0].is_short = true;
+	change_log_commit(n, g, &h->v[0]);
+}
+
 /*
  * Drop a damaged segment and all before it: their readers would skip its changes without noticing.  The same goes for a
  * segment whose copy was interrupted.  They are then copied from other replicas.
@@ -248,10 +258,7 @@ static void drop_broken(struct node *n, struct group *g)
 				         "replica",
 				         (unsigned long long)g->id);
 			drop_first(n, g, i);
-			if (h->n > 0) {
-				h->v[0].is_short = true;
-				change_log_commit(n, g, &h->v[0]);
-			}
+			mark_short(n, g);
 			return;
 		}
 }
@@ -324,6 +331,9 @@ void change_log_load(struct node *n, struct group *g)
 		return;
 	h->known = true;
 	drop_broken(n, g);
+	if (h->half_dropped)
+		mark_short(n, g);
+	h->half_dropped = false;
 	if (g->unloaded && h->n == 0) { /* nothing is recorded until the definition can be read */
 		set_stream(h, &state);
 		h->reached = UINT64_MAX;

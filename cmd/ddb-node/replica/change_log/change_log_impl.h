@@ -67,7 +67,8 @@ struct change_log_entry { /* an entry on its way to the store */
 struct change_log {
 	struct change_log_segment *v; /* by number; only the last one is written */
 	size_t n;
-	uint32_t next; /* number of the next segment */
+	uint32_t next;     /* number of the next segment */
+	bool half_dropped; /* a crash may have interrupted change_log_drop; change_log_load clears this */
 
 	/* as of the newest entry that is on its way to the store (submitted.slot) */
 	bool known;       /* the next three are loaded (change_log_load) */

@@ -679,6 +679,34 @@ TEST(a_paused_replica_keeps_changes_that_a_member_has_lost)
 	stop();
 }
 
+TEST(a_crash_in_a_discard_leaves_no_half_of_a_change_log)
+{
+	struct store_meta meta;
+	uint64_t first;
+
+	start_with_changes(3);
+	set_stream(2, LABEL, true);
+	set_stream(3, LABEL + 5, false);
+	write_large_items("a");
+	first = change_log_id(BASE, replica_find(up(3)->n, BASE)->change_log.v[0].number);
+	w.peer[2].room = MSG_ROOM_FOR_NOTHING;
+	write_large_items(NULL);
+	w.peer[2].store_hangs = true;
+	run(20000000);
+	while (store_mem_meta(w.peer[2].store, first, false, &meta) && store_mem_step(w.peer[2].store))
+		;
+	CHECK(!store_mem_meta(w.peer[2].store, first, false, &meta));
+	node_down(3);
+	w.peer[2].store_hangs = false;
+	w.peer[2].room = MSG_ROOM_FOR_ALL;
+	boot(&w.peer[2]);
+	CHECK_INT(state_of(3, BASE).history, MSG_HISTORY_COPYING);
+	run(10000000);
+	check_numbers(all(3, LABEL), 0, 20);
+	CHECK_INT(state_of(3, BASE).history, MSG_HISTORY_WHOLE);
+	stop();
+}
+
 TEST(a_replica_catches_up_on_no_more_deletes_at_once_than_its_disk_has_room_for)
 {
 	uint64_t slot;
@@ -723,5 +751,6 @@ X(holes_in_different_records_of_all_replicas_lose_none)
 	X(a_replica_borrows_the_records_whose_old_images_it_has_lost)
 	X(copies_become_whole_although_their_source_dies_at_once)
 X(replicas_know_the_last_change_that_was_trimmed_and_whether_that_was_early)
+X(a_crash_in_a_discard_leaves_no_half_of_a_change_log)
 X(changes_go_after_a_day)
 X(histories_take_no_more_than_they_may))
