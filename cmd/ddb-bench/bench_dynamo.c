@@ -324,7 +324,7 @@ struct bench_dynamo *bench_dynamo_new(const struct bench_dynamo_opts *o)
 	size_t names = strlen(o->key_name) + BENCH_PLAN_KEY_BYTES + 1 + o->indexes * (2 + BENCH_PLAN_KEY_BYTES);
 
 	d->o = *o;
-	d->dialect = (struct bench_dialect){ d, write_request, classify_answer };
+	d->dialect = (struct bench_dialect){ d, write_request, classify_answer, bench_http_read };
 	d->sigv4 = sigv4_new();
 	d->date_s = -1;
 	d->value_n = o->size > names + BENCH_PLAN_VALUE_BYTES_MIN ? o->size - names : BENCH_PLAN_VALUE_BYTES_MIN;

@@ -336,7 +336,7 @@ static void receive_answer(struct engine *e, struct conn *c)
 		return;
 	}
 	c->in.n += (size_t)n;
-	switch (bench_http_read(&c->http, &c->in)) {
+	switch (e->o->dialect->read(&c->http, &c->in)) {
 	case BENCH_HTTP_MORE:
 		return;
 	case BENCH_HTTP_BAD:

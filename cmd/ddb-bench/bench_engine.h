@@ -43,6 +43,8 @@ struct bench_dialect {
 	 */
 	enum bench_verdict (*judge)(void *arg, const struct bench_work *w, int status, struct bytes body,
 	                            char type[BENCH_ENGINE_TYPE_MAX]);
+	/* Finds the end of an answer: bench_http_read, or a function with its contract for another framing. */
+	enum bench_http_step (*read)(struct bench_http *h, struct buf *in);
 };
 
 struct bench_type {

@@ -1,6 +1,6 @@
 /*
  * bench_go: a whole run of a load generator (load, measure, report), and its options.
- * `ddb bench` and t/bench/etcdload.c use it; they differ in the dialect only.
+ * `ddb bench` and the load generators of t/bench use it; they differ in the dialect only.
  */
 #ifndef BENCH_BENCH_GO_H
 #define BENCH_BENCH_GO_H

@@ -68,7 +68,7 @@ int main(int argc, char **argv)
 	struct sockaddr_storage addr;
 	struct bench_target t = { .table = "-", .addr = (const struct sockaddr *)&addr };
 	struct etcd *e = mem_new(sizeof *e);
-	struct bench_dialect dialect = { e, request, judge };
+	struct bench_dialect dialect = { e, request, judge, bench_http_read };
 	int i, code;
 
 	log_open("etcdload");

@@ -189,7 +189,7 @@ int main(int argc, char **argv)
 	};
 	static const struct opt_usage usage = { "kinds", "HOST PORT", "measure one kind of request", opts, 2, 2, false };
 	struct sockaddr_storage addr;
-	struct bench_dialect dialect = { &k, request, judge };
+	struct bench_dialect dialect = { &k, request, judge, bench_http_read };
 	struct bench_target t = { .table = "kinds", .addr = (const struct sockaddr *)&addr, .dialect = &dialect };
 	int i, code;
 
