@@ -335,7 +335,7 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 {
 	struct net_identity id = { .role = role, .name = name != NULL ? name : program };
 	int code = open_process(d, program);
-	char *tls;
+	char *tls, *doors;
 
 	umask(077);
 	if (code == 0)
@@ -353,8 +353,11 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 		return code;
 	memcpy(id.cluster, d->cluster.id, sizeof id.cluster);
 	tls = cluster_tls(d->home);
+	doors = mem_fmt("%s/run", d->home);
 	id.tls = tls;
+	id.doors = doors;
 	d->net = net_new(&d->loop, &id);
+	free(doors);
 	free(tls);
 	net_on_common_metrics(d->net, daemon_print_settings, d);
 	uv_signal_start(&d->hup, on_hup, SIGHUP);

@@ -40,7 +40,7 @@ char *host_watch_name(const struct cluster *c, const char *addr)
 	for (size_t i = 0; i < c->hosts_n; i++)
 		if (cluster_is_at(addr, c->hosts[i].addr))
 			return mem_str(c->hosts[i].name);
-	return mem_str(strlen(addr) > 4 && endpoint_parse(addr + 4, &e) ? e.host : addr);
+	return mem_str(endpoint_parse_tls(addr, &e) > 0 ? e.host : addr);
 }
 
 static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
@@ -194,7 +194,7 @@ static char *host_of_first(const struct cluster *c, const char *name)
 	const struct cluster_node *self = strncmp(name, "node-", 5) == 0 ? cluster_node(c, name + 5) : NULL;
 	struct endpoint at;
 
-	if (self == NULL || strncmp(self->addr, "tls:", 4) != 0 || !endpoint_parse(self->addr + 4, &at))
+	if (self == NULL || endpoint_parse_tls(self->addr, &at) == 0)
 		return NULL;
 	for (const struct cluster_node *n = c->nodes; n < self; n++)
 		if (cluster_is_at(n->addr, at.host))

@@ -209,7 +209,7 @@ bool cluster_is_at(const char *addr, const char *host)
 {
 	struct endpoint e;
 
-	return strncmp(addr, "tls:", 4) == 0 && endpoint_parse(addr + 4, &e) && is_same_host(e.host, host);
+	return endpoint_parse_tls(addr, &e) > 0 && is_same_host(e.host, host);
 }
 
 /* --- peers */

@@ -23,6 +23,7 @@
 #define ACCEPTS_A_TURN 64
 #define TLS_ACCEPTS_A_TURN 4 /* a handshake may take milliseconds, so more would delay heartbeats */
 #define ACCEPT_PAUSE_MS 100  /* when descriptors have run out, a ready listener would spin */
+#define SEEKS_UNSAID 8       /* of the listening socket; they take three seconds */
 
 /* --- the process's net */
 
@@ -91,6 +92,7 @@ struct net *net_new(uv_loop_t *loop, const struct net_identity *id)
 	snprintf(n->name, sizeof n->name, "%s", id->name != NULL ? id->name : "");
 	n->id.name = n->name;
 	n->id.tls = mem_str_or_null(id->tls);
+	n->id.doors = mem_str_or_null(id->doors);
 	n->trace = trace != NULL && strstr(trace, "net") != NULL;
 	if (getrandom(&n->random, sizeof n->random, GRND_NONBLOCK) != sizeof n->random || n->random == 0)
 		n->random = clock_us() + 1;
@@ -159,6 +161,7 @@ void net_handle_closed(struct net *n)
 		return;
 	net_ids_fini(&n->conns);
 	free((char *)n->id.tls);
+	free((char *)n->id.doors);
 	tls_ctx_free(n->tls);
 	net_name_free(n->names);
 	free(n);
@@ -318,6 +321,7 @@ static bool accept_one(struct net_server *s, int *abandoned)
 {
 	struct net *n = s->net;
 	struct net_conn *c;
+	enum net_port_verdict verdict;
 	int fd, fault;
 
 	if ((s->addr.host != NULL && !net_link_has_budget(n)) || !net_link_make_room(n)) {
@@ -325,7 +329,7 @@ static bool accept_one(struct net_server *s, int *abandoned)
 		return false;
 	}
 	errno = fault = fault_hit("net.accept");
-	fd = fault != 0 ? -1 : accept4(s->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	fd = fault != 0 ? -1 : net_port_accept(s->port);
 	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)) {
 		log_err("%s: accept: %m", s->addr.text);
 		pause_accepting(s, ACCEPT_PAUSE_MS);
@@ -340,7 +344,12 @@ static bool accept_one(struct net_server *s, int *abandoned)
 		close(fd);
 		return true;
 	}
-	if (s->addr.host != NULL && is_abandoned(fd)) {
+	verdict = net_port_sort(s->port, fd);
+	if (verdict == NET_PORT_DONE) {
+		close(fd);
+		return true;
+	}
+	if (verdict == NET_PORT_OURS && s->addr.host != NULL && is_abandoned(fd)) {
 		*abandoned = fd;
 		return true;
 	}
@@ -348,6 +357,7 @@ static bool accept_one(struct net_server *s, int *abandoned)
 	c = net_link_accepted(n, fd, &s->addr);
 	c->handler = s->handler;
 	c->arg = s->arg;
+	c->unsorted = verdict != NET_PORT_OURS ? s->port : NULL;
 	if (s->addr.host != NULL && net_stream_has_unread(&c->stream))
 		net_stream_resume(&c->stream);
 	return true;
@@ -369,6 +379,19 @@ static void on_listener(uv_poll_t *handle, int status, int events)
 			close(abandoned[n]);
 }
 
+static void seek_listener(struct net_timer *t)
+{
+	struct net_server *s = NET_OF(t, struct net_server, seeking);
+
+	if (net_port_seek(s->port))
+		return;
+	if (++s->seeks == SEEKS_UNSAID)
+		log_warn("%s: cannot listen yet: the other processes at this port hang; see `ddb status`",
+		         s->addr.text);
+	net_set_timer(s->net, t, clock_ms() + wait_backoff(NET_RETRY_MS_MIN, NET_RETRY_MS_MAX, s->seeks),
+	              seek_listener);
+}
+
 struct net_server *net_listen(struct net *n, const char *addr,
                               void (*handler)(void *arg, struct net_conn *c, uint64_t rid, unsigned type,
                                               struct bytes body),
@@ -376,10 +399,9 @@ struct net_server *net_listen(struct net *n, const char *addr,
 {
 	struct net_server *s = mem_new(sizeof *s);
 
-	s->fd = -1;
 	if (net_addr_init_own(&s->addr, addr) == 0 && net_can_use(n, &s->addr))
-		s->fd = net_addr_listen(&s->addr, &s->file);
-	if (s->fd < 0) {
+		s->port = net_port_open(&s->addr, n->id.doors);
+	if (s->port == NULL) {
 		net_addr_fini(&s->addr);
 		free(s);
 		return NULL;
@@ -390,7 +412,8 @@ struct net_server *net_listen(struct net *n, const char *addr,
 	s->net = n;
 	s->handler = handler;
 	s->arg = arg;
-	uv_poll_init(n->loop, &s->poll, s->fd);
+	seek_listener(&s->seeking);
+	uv_poll_init(n->loop, &s->poll, net_port_fd(s->port));
 	s->poll.data = s;
 	uv_poll_start(&s->poll, UV_READABLE, on_listener);
 	n->handles++;
@@ -414,9 +437,14 @@ void net_unlisten(struct net_server *s)
 		return;
 	LIST_REMOVE(s, link);
 	net_wheel_unset(&s->net->wheel, &s->pause);
-	net_addr_unlink(&s->addr, &s->file);
+	net_wheel_unset(&s->net->wheel, &s->seeking);
+	for (struct net_conn *c = TAILQ_FIRST(&s->net->strangers), *next; c != NULL; c = next) {
+		next = TAILQ_NEXT(c, stranger_link);
+		if (c->unsorted == s->port)
+			net_link_break(c, 0, NULL);
+	}
 	uv_close((uv_handle_t *)&s->poll, on_unlistened);
-	close(s->fd);
+	net_port_close(s->port);
 }
 
 void net_leave(struct net *n)

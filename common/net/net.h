@@ -8,6 +8,7 @@
  *   tls:host:port   both sides show certificates (tls/cert.h), which must permit the roles that they claim.  A new
  *                   certificate in the directory is used from the next connection on.  The name of a host is
  *                   looked up again for new connections (net_name.h)
+ *   tls:host:port/N the same for the Nth process at that port (net_port.h)
  * The writes of one turn of the loop leave in one system call, when the loop runs its prepare handles.  Prepare handles
  * started after net_new may still write; those started before must not.
  * If the environment's DDB_TRACE contains "net", every frame is printed to stderr.
@@ -47,6 +48,7 @@ struct net_identity {
 	uint32_t incarnation; /* of a node; 0: none or none yet */
 	const char *name;     /* at most NET_NAME_MAX bytes count; for a node, "node-" and its name */
 	const char *tls;      /* directory with ca.pem and host.pem, for tls:; NULL: none */
+	const char *doors; /* directory in which the processes at one port find each other; NULL: no port is shared */
 };
 
 struct net *net_new(uv_loop_t *loop, const struct net_identity *id);

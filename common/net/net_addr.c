@@ -17,8 +17,6 @@
 #include "os/endpoint.h"
 #include "os/unix_socket.h"
 
-#define BACKLOG 1024
-
 static int fail(const struct net_addr *a, const char *why)
 {
 	log_err("%s: %s", a->text, why);
@@ -81,11 +79,16 @@ static int init_host(struct net_addr *a, bool tls, bool lazily)
 	char host[256];
 	const char *from = a->text + strlen("tcp:"), *colon = strrchr(from, ':');
 	size_t n = colon != NULL ? (size_t)(colon - from) : 0;
+	size_t digits = colon != NULL ? strcspn(colon + 1, tls ? "/" : "") : 0;
 	uint64_t port;
 
-	if (colon == NULL || n == 0 || n >= sizeof host || strlen(colon + 1) > 5 ||
-	    !bytes_u64(bytes_str(colon + 1), UINT16_MAX, &port))
+	if (colon == NULL || n == 0 || n >= sizeof host || digits > 5 ||
+	    !bytes_u64((struct bytes){ (const uint8_t *)colon + 1, digits }, UINT16_MAX, &port))
 		return fail(a, tls ? "not of the form tls:HOST:PORT" : "not of the form tcp:HOST:PORT");
+	if (colon[1 + digits] == '/' && (a->sibling = endpoint_parse_tls(a->text, &(struct endpoint){ 0 })) == 0) {
+		log_err("%s: the number behind the port must be 2 to %d", a->text, ENDPOINT_SIBLINGS_MAX);
+		return -1;
+	}
 	if (from[0] == '[' && from[n - 1] == ']') {
 		from++;
 		n -= 2;
@@ -101,7 +104,7 @@ static int init(struct net_addr *a, const char *text, bool lazily)
 {
 	int rc = -1;
 
-	*a = (struct net_addr){ .text = mem_str(text) };
+	*a = (struct net_addr){ .text = mem_str(text), .sibling = 1 };
 	if (strlen(text) > NET_ADDR_TEXT_MAX) {
 		rc = fail(a, "address too long");
 	} else if (strncmp(text, "unix:", 5) == 0 && text[5] != '\0' && text[strlen(text) - 1] != '/') {
@@ -203,6 +206,13 @@ int net_addr_connect(const struct net_addr *a)
 	return -1;
 }
 
+bool net_addr_select(int fd, unsigned sibling)
+{
+	uint8_t byte = (uint8_t)(NET_ADDR_SIBLING_BYTE + sibling);
+
+	return sibling == 1 || send(fd, &byte, 1, MSG_NOSIGNAL) == 1;
+}
+
 static int bind_unix(const struct net_addr *a, int fd, struct stat *file)
 {
 	return unix_socket_bind(fd, a->path) == 0 ? lstat(a->path, file) : -1;
@@ -217,12 +227,24 @@ static int bind_tcp(const struct net_addr *a, int fd)
 	return bind(fd, (const struct sockaddr *)&a->sock, a->sock_n);
 }
 
-int net_addr_listen(const struct net_addr *a, struct stat *file)
+int net_addr_bind(const struct net_addr *a, struct stat *file)
 {
-	int fd = make(a);
+	int fd = make(a), error;
 
 	*file = (struct stat){ 0 };
-	if (fd >= 0 && (a->path != NULL ? bind_unix(a, fd, file) : bind_tcp(a, fd)) == 0 && listen(fd, BACKLOG) == 0)
+	if (fd < 0 || (a->path != NULL ? bind_unix(a, fd, file) : bind_tcp(a, fd)) == 0)
+		return fd;
+	error = errno;
+	close(fd);
+	errno = error;
+	return -1;
+}
+
+int net_addr_listen(const struct net_addr *a, struct stat *file)
+{
+	int fd = net_addr_bind(a, file);
+
+	if (fd >= 0 && listen(fd, NET_ADDR_BACKLOG) == 0)
 		return fd;
 	if (errno == ENAMETOOLONG)
 		log_err("%s: cannot listen: the socket's name is longer than %d bytes", a->text, UNIX_SOCKET_NAME_MAX);

@@ -20,6 +20,7 @@
 #include "net/net_knock.h"
 #include "net/net_name.h"
 #include "net/net_path.h"
+#include "net/net_port.h"
 #include "net/net_report.h"
 #include "net/net_stream.h"
 #include "net/net_timer.h"
@@ -42,7 +43,7 @@
 #define NET_SAID_MS 3600000 /* and again after this time */
 #define NET_FROM_MAX 64     /* "[IPv6]:PORT" */
 
-#define NET_OF(p, type, member) ((type *)((char *)(p) - offsetof(type, member)))
+#define NET_OF(p, type, member) ((type *)((char *)(p)-offsetof(type, member)))
 
 enum net_state { NET_GREETING, NET_OPEN, NET_REFUSED, NET_LEFT };
 
@@ -110,8 +111,10 @@ struct net_conn {
 	unsigned greeting_rounds; /* how often it was */
 	uint64_t accepted_ms;     /* while it is in net.strangers; else 0 */
 	TAILQ_ENTRY(net_conn) stranger_link;
-	uint64_t read;      /* accepted: the highest request id that was read */
-	uint64_t frame_rid; /* of the frame under construction */
+	struct net_port *unsorted; /* accepted there, and it may be for a sibling; else NULL */
+	struct net_timer sorting;  /* set while that sibling takes no more */
+	uint64_t read;             /* accepted: the highest request id that was read */
+	uint64_t frame_rid;        /* of the frame under construction */
 	unsigned frame_type;
 	bool frame_lazy;            /* the frame may be batched with later ones */
 	unsigned gathered;          /* lazy frames since the last flush */
@@ -190,8 +193,9 @@ struct net_peer {
 struct net_server {
 	struct net *net;
 	struct net_addr addr;
-	struct stat file;
-	int fd;
+	struct net_port *port;
+	struct net_timer seeking; /* set until it has the listening socket */
+	unsigned seeks;
 	uv_poll_t poll;
 	bool polling;
 	struct net_timer pause; /* after running out of descriptors */

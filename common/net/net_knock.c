@@ -19,18 +19,19 @@ bool net_knock_send_large(int fd)
 static enum net_knock_state send_knock(struct net_knock *k)
 {
 	k->rtt_us = net_tcp_read(k->fd).rtt_us;
-	if ((k->large && !net_knock_send_large(k->fd)) || shutdown(k->fd, SHUT_WR) != 0)
+	if (!net_addr_select(k->fd, k->sibling) || (k->large && !net_knock_send_large(k->fd)) ||
+	    shutdown(k->fd, SHUT_WR) != 0)
 		return NET_KNOCK_FAILED;
 	return NET_KNOCK_WAITING;
 }
 
-/* A process that closes a large knock unread causes a reset. */
+/* An earlier version may close a large knock unread, which causes a reset.  For a further sibling that is a refusal. */
 static enum net_knock_state read_answer(const struct net_knock *k)
 {
 	uint8_t ignored[NET_KNOCK_LARGE_BYTES];
 	ssize_t n = recv(k->fd, ignored, sizeof ignored, 0);
 
-	if (n == 0 || (n < 0 && k->large && errno == ECONNRESET))
+	if (n == 0 || (n < 0 && k->large && k->sibling == 1 && errno == ECONNRESET))
 		return NET_KNOCK_ANSWERED;
 	return n > 0 || errno == EAGAIN || errno == EINTR ? NET_KNOCK_WAITING : NET_KNOCK_FAILED;
 }
@@ -64,6 +65,7 @@ struct net_knock *net_knock_new(struct net *n, const struct net_addr *to, bool l
 	*k = (struct net_knock){
 		.net = n, .fd = fd, .large = large, .began_ms = clock_ms(), .answered = answered, .arg = arg
 	};
+	k->sibling = to->sibling;
 	uv_poll_init(n->loop, &k->poll, fd);
 	uv_poll_start(&k->poll, UV_WRITABLE, on_knock_poll);
 	n->handles++;

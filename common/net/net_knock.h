@@ -23,6 +23,7 @@ struct net_knock {
 	uv_poll_t poll; /* must be the first field */
 	struct net *net;
 	int fd;
+	unsigned sibling;
 	bool large;
 	enum net_knock_state state;
 	uint64_t began_ms;

@@ -22,6 +22,7 @@
 #define WHY_BYTES 256          /* of a refusal by the other side, in a log */
 #define GREETING_ROUNDS_MAX 12 /* of NET_GREETING_MS each */
 #define WHO_BYTES (NET_NAME_MAX + NET_FROM_MAX + 8)
+#define SORT_AGAIN_MS 100
 #define HANDSHAKE_SHARE 2 /* handshakes get one part in so many of the loop's time */
 #define HANDSHAKE_BURST_US 400000
 #define HANDSHAKE_STEP_US_MAX 100000u /* a step that takes longer was not scheduled */
@@ -474,6 +475,10 @@ static void on_connected(struct net_stream *s)
 		net_link_break(c, 0, "its socket belongs to another user");
 		return;
 	}
+	if (!net_addr_select(s->fd, c->instance->addr.sibling)) {
+		net_link_break(c, errno, NULL);
+		return;
+	}
 	c->waits_ms = clock_ms();
 	send_hello(c);
 }
@@ -500,10 +505,33 @@ static void on_handshakes_due(struct net_timer *t)
 	}
 }
 
+static void on_sorting_due(struct net_timer *t)
+{
+	net_stream_resume(&NET_OF(t, struct net_conn, sorting)->stream);
+}
+
+/* Returns whether the connection is for this process.  If not, it is closed, or sorted again later. */
+static bool sort(struct net_conn *c)
+{
+	enum net_port_verdict verdict = net_port_sort(c->unsorted, c->stream.fd);
+
+	net_unset_timer(c->net, &c->sorting);
+	if (verdict == NET_PORT_OURS)
+		c->unsorted = NULL;
+	else if (verdict == NET_PORT_DONE)
+		net_link_break(c, 0, NULL);
+	else
+		net_set_timer(c->net, &c->sorting, clock_ms() + SORT_AGAIN_MS, on_sorting_due);
+	return verdict == NET_PORT_OURS;
+}
+
 static bool may_shake(struct net_stream *s)
 {
-	struct net *n = ((struct net_conn *)s)->net;
+	struct net_conn *c = (struct net_conn *)s;
+	struct net *n = c->net;
 
+	if (c->unsorted != NULL && !sort(c))
+		return false;
 	if (net_link_has_budget(n))
 		return true;
 	if (n->handshakes_due.step == 0)
@@ -535,6 +563,9 @@ static void on_broken(struct net_stream *s, int error, const char *why)
 
 	if (error == 0 && why == NULL && !s->has_spoken && s->shake_bytes == NET_KNOCK_LARGE_BYTES)
 		net_knock_send_large(s->fd);
+	/* That is how the siblings of a dead process refuse.  It has cost them no handshake. */
+	if (c->peer != NULL && s->shake_bytes == 0 && (error == ECONNRESET || error == EPIPE))
+		c->instance->has_shaken = false;
 	/* A handshake that failed will fail again.  That is logged once, and not at each attempt. */
 	if (why != NULL && c->peer != NULL && c->state == NET_GREETING && s->tls != NULL) {
 		c->peer->retry_ms = NET_RETRY_MS_MAX;
@@ -650,7 +681,7 @@ bool net_link_make_room(struct net *n)
 		if (c == NULL || clock_ms() - c->accepted_ms < NET_GREETING_GRACE_MS)
 			return false;
 		next = TAILQ_NEXT(c, stranger_link);
-		if (net_stream_has_unread(&c->stream))
+		if (c->sorting.step == 0 && net_stream_has_unread(&c->stream))
 			continue; /* its greeting has just arrived */
 		if (net_is_news(n, BYTES_NONE, why))
 			log_warn("%s, such as %s", why, who(c));
@@ -688,8 +719,9 @@ void net_link_break(struct net_conn *c, int error, const char *why)
 	net_wheel_unset(&n->wheel, &c->gathering);
 	net_ids_remove(&n->conns, c->id);
 	c->id = 0;
-	if (p != NULL && (c->silent || p->carries != NULL))
+	if (p != NULL ? c->silent || p->carries != NULL : c->sorting.step != 0)
 		net_reset_at_close(c->stream.fd);
+	net_unset_timer(n, &c->sorting);
 	net_stream_close(&c->stream);
 	if (p != NULL && c->detour == NULL)
 		net_report_failed(c->instance, error);

@@ -31,6 +31,8 @@ enum port_share_type {
 	PORT_SHARE_BOARD = 1,  /* the first message to a router: fd is the board */
 	PORT_SHARE_CONNECTION, /* fd is a connection; value is its port: 0 for --listen, 1 for --tls-listen */
 	PORT_SHARE_SHED,       /* to a router: give up `value` connections, so that others get them */
+	PORT_SHARE_ASK,        /* between siblings (net_port.h): the one with the number `value` lacks the listener */
+	PORT_SHARE_LISTENER,   /* the answer: fd is the listening socket */
 };
 
 struct port_share_msg {

@@ -1,9 +1,11 @@
 #include "os/endpoint.h"
 
 #include <arpa/inet.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/file.h"
 #include "base/mem.h"
 #include "base/opt.h"
 
@@ -32,6 +34,32 @@ bool endpoint_parse(const char *text, struct endpoint *e)
 char *endpoint_text(const char *host, int port)
 {
 	return mem_fmt(strchr(host, ':') != NULL ? "[%s]:%d" : "%s:%d", host, port);
+}
+
+unsigned endpoint_parse_tls(const char *addr, struct endpoint *e)
+{
+	const char *slash = strchrnul(addr, '/');
+	uint64_t n = 1;
+	char *first;
+	bool good;
+
+	if (strncmp(addr, "tls:", 4) != 0)
+		return 0;
+	if (*slash == '/' && (slash[1] == '0' || !bytes_u64(bytes_str(slash + 1), ENDPOINT_SIBLINGS_MAX, &n) || n < 2))
+		return 0;
+	first = mem_fmt("%.*s", (int)(slash - addr), addr);
+	good = endpoint_parse(first + 4, e);
+	free(first);
+	return good ? (unsigned)n : 0;
+}
+
+char *endpoint_sibling(const char *first, unsigned n)
+{
+	size_t stem = strlen(first) - (file_has_ending(first, ".sock") ? strlen(".sock") : 0);
+
+	if (n == 1)
+		return mem_str(first);
+	return mem_fmt("%.*s%c%u%s", (int)stem, first, strncmp(first, "unix:", 5) == 0 ? '-' : '/', n, first + stem);
 }
 
 socklen_t endpoint_addr(const struct endpoint *e, struct sockaddr_storage *out)

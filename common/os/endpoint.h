@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 
 #define ENDPOINT_HOST_BYTES 256
+#define ENDPOINT_SIBLINGS_MAX 128 /* processes at one port */
 
 struct endpoint {
 	char host[ENDPOINT_HOST_BYTES]; /* as written, without brackets */
@@ -22,6 +23,11 @@ struct endpoint {
  */
 bool endpoint_parse(const char *text, struct endpoint *e);
 char *endpoint_text(const char *host, int port); /* "[::1]:8000"; to be freed */
+
+/* Parse a process's address, tls:HOST:PORT or tls:HOST:PORT/N with N from 2 on.  Returns 1 or N; 0 for other forms. */
+unsigned endpoint_parse_tls(const char *addr, struct endpoint *e);
+/* The address of the nth process beside the one at first: tls:HOST:PORT/2, unix:run/router-2.sock.  To be freed. */
+char *endpoint_sibling(const char *first, unsigned n);
 
 /* The address to bind to, and its length; 0 if the host is no address.  localhost is 127.0.0.1. */
 socklen_t endpoint_addr(const struct endpoint *e, struct sockaddr_storage *out);

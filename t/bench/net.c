@@ -24,8 +24,8 @@ static bool up;
 static long left, depth, done;
 static struct bytes payload;
 
-static struct net_identity router = { { 1 }, NET_ROUTER, 0, "bench", NULL };
-static struct net_identity server = { { 1 }, NET_MEMDS, 0, "memds", NULL };
+static struct net_identity router = { { 1 }, NET_ROUTER, 0, "bench", NULL, NULL };
+static struct net_identity server = { { 1 }, NET_MEMDS, 0, "memds", NULL, NULL };
 
 struct stop {
 	double user, system, real;

@@ -92,7 +92,7 @@ static void put_host_of(struct buf *out, const char *addr, int port)
 {
 	struct endpoint e;
 
-	if (strncmp(addr, "tls:", 4) == 0 && endpoint_parse(addr + 4, &e))
+	if (endpoint_parse_tls(addr, &e) > 0)
 		put_target(out, e.host, port);
 }
 

@@ -87,7 +87,7 @@ TEST(a_node_is_known_by_its_certificate)
 	struct trust t;
 
 	trust_init(&t);
-	t.w->here_id = (struct net_identity){ { 1, 2, 3 }, NET_NODE, 12, "node-there", NULL };
+	t.w->here_id = (struct net_identity){ { 1, 2, 3 }, NET_NODE, 12, "node-there", NULL, NULL };
 	connect_world(&t, NET_NODE);
 	WAIT(t.w, t.w->ups == 1);
 	CHECK(ask(t.w, 1, 5000));

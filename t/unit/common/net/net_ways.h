@@ -159,7 +159,7 @@ static inline void start_server(int i)
 	struct net_identity id = there_id;
 	struct process *s = &t.server[i];
 
-	id.tls = t.dir;
+	id.tls = id.doors = t.dir;
 	id.incarnation = (uint32_t)i + 1;
 	s->net = net_new(&s->loop, &id);
 	CHECK(net_listen(s->net, s->addr, on_message, s) != NULL);

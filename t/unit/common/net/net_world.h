@@ -57,8 +57,8 @@ struct world {
 	size_t answer_bytes;
 };
 
-static const struct net_identity here_id = { { 1, 2, 3 }, NET_ROUTER, 0, "here", NULL };
-static const struct net_identity there_id = { { 1, 2, 3 }, NET_NODE, 7, "node-there", NULL };
+static const struct net_identity here_id = { { 1, 2, 3 }, NET_ROUTER, 0, "here", NULL, NULL };
+static const struct net_identity there_id = { { 1, 2, 3 }, NET_NODE, 7, "node-there", NULL, NULL };
 
 /* The tests of this list run a second time with it, on encrypted connections. */
 static bool over_tls;
