@@ -15,7 +15,7 @@
 /* Hosts may share an address for a while: one that has lost its disk, and its successor. */
 static bool owns(const struct cluster *c, const struct cluster_host *host, const struct cluster_node *node)
 {
-	const struct cluster_host *namesake = cluster_host(c, node->name);
+	const struct cluster_host *namesake = cluster_host_of(c, node);
 
 	return cluster_is_at(node->addr, host->addr) && (namesake == NULL || namesake == host);
 }

@@ -164,7 +164,7 @@ const char *cluster_add_host(struct cluster *c, const char *name, const char *ad
 		return "another host has this name or key";
 	if (c->hosts_n == CLUSTER_HOSTS_MAX)
 		return "too many hosts";
-	host = (struct cluster_host){ .name = mem_str(name), .addr = mem_str(addr) };
+	host = (struct cluster_host){ .name = mem_str(name), .addr = mem_str(addr), .routers = 1, .memds = 1 };
 	memcpy(host.key, key, sizeof host.key);
 	MEM_PUSH(c->hosts, c->hosts_n, host);
 	return NULL;
@@ -193,6 +193,48 @@ const struct cluster_host *cluster_host_with(const struct cluster *c, const uint
 		if (memcmp(c->hosts[i].key, key, CLUSTER_KEY_BYTES) == 0)
 			return &c->hosts[i];
 	return NULL;
+}
+
+const struct cluster_host *cluster_host_at(const struct cluster *c, const char *addr)
+{
+	for (size_t i = 0; i < c->hosts_n; i++)
+		if (cluster_is_at(addr, c->hosts[i].addr))
+			return &c->hosts[i];
+	return NULL;
+}
+
+const struct cluster_host *cluster_host_of(const struct cluster *c, const struct cluster_node *node)
+{
+	struct bytes name = cluster_host_name(node->name, node->addr);
+
+	for (size_t i = 0; i < c->hosts_n; i++)
+		if (bytes_is(name, c->hosts[i].name))
+			return &c->hosts[i];
+	return NULL;
+}
+
+size_t cluster_count_nodes(const struct cluster *c, const struct cluster_host *host)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < c->nodes_n; i++)
+		n += bytes_is(cluster_host_name(c->nodes[i].name, c->nodes[i].addr), host->name);
+	return n;
+}
+
+/* A host's own name may end in a dot and a number, so the address decides. */
+struct bytes cluster_host_name(const char *node, const char *addr)
+{
+	const char *dot = strrchr(node, '.'), *slash = strrchr(addr, '/');
+
+	if (dot == NULL || slash == NULL || strncmp(addr, "tls:", 4) != 0 || strcmp(dot + 1, slash + 1) != 0)
+		return bytes_str(node);
+	return (struct bytes){ (const uint8_t *)node, (size_t)(dot - node) };
+}
+
+char *cluster_node_name(const char *host, unsigned place)
+{
+	return place == 1 ? mem_str(host) : mem_fmt("%s.%u", host, place);
 }
 
 /* An IPv6 address has several spellings. */
@@ -396,6 +438,10 @@ void cluster_print(const struct cluster *c, struct buf *out)
 	for (size_t i = 0; i < c->hosts_n; i++) {
 		buf_fmt(out, "host %s addr %s key ", c->hosts[i].name, c->hosts[i].addr);
 		buf_hex(out, (struct bytes){ c->hosts[i].key, sizeof c->hosts[i].key });
+		if (c->hosts[i].routers > 1)
+			buf_fmt(out, " routers %u", c->hosts[i].routers);
+		if (c->hosts[i].memds > 1)
+			buf_fmt(out, " memds %u", c->hosts[i].memds);
 		buf_str(out, "\n");
 	}
 	for (size_t i = 0; i < c->nodes_n; i++)

@@ -6,7 +6,7 @@
  *   region us-east-1
  *   account 12-digits                                                              (from level 7 on)
  *   isolate                                                                        (from level 8 on)
- *   host NAME addr HOST key 64-hex-digits                                          (from level 7 on)
+ *   host NAME addr HOST key 64-hex-digits [routers N] [memds N]                  (from level 7 on; N from 10 on)
  *   node NUMBER NAME zone ZONE addr ADDR incarnation N
  *   memds ADDR          autoadmin ADDR          router ADDR          gac ADDR
  *   archive URL [endpoint URL] [region NAME] [profile NAME] [cacert FILE] [role KIND] [path-style]
@@ -23,9 +23,10 @@
 
 #define CLUSTER_NODES_MAX 1000
 #define CLUSTER_HOSTS_MAX 1000
-#define CLUSTER_KEY_BYTES 32 /* SHA-256 */
-#define CLUSTER_ADDRS_MAX 64 /* of each kind */
-#define CLUSTER_PEERS_MAX 31 /* a global table has at most 32 members */
+#define CLUSTER_HOST_NODES_MAX 64 /* of a joined host: one write of the catalogue changes them all */
+#define CLUSTER_KEY_BYTES 32      /* SHA-256 */
+#define CLUSTER_ADDRS_MAX 64      /* of each kind */
+#define CLUSTER_PEERS_MAX 31      /* a global table has at most 32 members */
 #define CLUSTER_DELAY_MS_MAX 5000
 #define CLUSTER_NAME_MAX 64            /* of a node, a zone, a region: letters, digits, - _ . */
 #define CLUSTER_ACCOUNT "000000000000" /* of a cluster that sets none */
@@ -39,10 +40,15 @@
 #define CLUSTER_SUPERVISOR "unix:run/supervisor.sock"
 #define CLUSTER_THROTTLE "throttle" /* this empty file in the home is equivalent to the line "gac " CLUSTER_GAC */
 
+/*
+ * A host that has joined.  Its first node has the host's name, and exists as long as the host.  The node in place N of
+ * the host is NAME.N, at the first node's address with /N.  All nodes of a host are in one zone.
+ */
 struct cluster_host {
 	char *name;                     /* distinct, as are keys */
 	char *addr;                     /* the HOST of its addresses tls:HOST:PORT, without brackets */
 	uint8_t key[CLUSTER_KEY_BYTES]; /* the hash of its public key (tls/cert.h) */
+	unsigned routers, memds;        /* from 1 on: how many its line `router` or `memds` stands for, if it has one */
 };
 
 struct cluster_node {
@@ -152,7 +158,13 @@ static inline bool cluster_archives_all(const struct cluster *c)
 /* NULL if there is no such host. */
 const struct cluster_host *cluster_host(const struct cluster *c, const char *name);
 const struct cluster_host *cluster_host_with(const struct cluster *c, const uint8_t key[CLUSTER_KEY_BYTES]);
-/* Is addr of the form tls:HOST:PORT, with this HOST?  Names are compared, not resolved. */
+const struct cluster_host *cluster_host_at(const struct cluster *c, const char *addr); /* of any of its processes */
+const struct cluster_host *cluster_host_of(const struct cluster *c, const struct cluster_node *node);
+size_t cluster_count_nodes(const struct cluster *c, const struct cluster_host *host);
+/* The name of a node's host, where hosts are listed: "b" for the node b.2 at tls:HOST:PORT/2.  Points into node. */
+struct bytes cluster_host_name(const char *node, const char *addr);
+char *cluster_node_name(const char *host, unsigned place); /* the reverse; to be freed */
+/* Is addr of the form tls:HOST:PORT[/N], with this HOST?  Names are compared, not resolved. */
 bool cluster_is_at(const char *addr, const char *host);
 
 /* NULL if there is no such node. */

@@ -6,6 +6,7 @@
 #include "base/quantity.h"
 #include "base/text.h"
 #include "home/cluster_impl.h"
+#include "os/endpoint.h"
 
 #define WORDS_MAX 16
 
@@ -119,6 +120,29 @@ static const char *parse_node(struct parse *p)
 	return NULL;
 }
 
+_Static_assert(ENDPOINT_SIBLINGS_MAX == 128, "the refusal names the limit");
+
+static const char *parse_host_numbers(struct parse *p, struct cluster_host *host)
+{
+	uint32_t routers = 0, memds = 0;
+
+	for (size_t i = 6; i < p->words; i += 2) {
+		uint32_t *n = bytes_is(p->word[i], "routers") ? &routers
+		              : bytes_is(p->word[i], "memds") ? &memds
+		                                              : NULL;
+
+		if (n == NULL || *n != 0 || i + 1 == p->words)
+			return "after its key, host takes routers N and memds N, once each";
+		if (!get_number(p->word[i + 1], n) || *n > ENDPOINT_SIBLINGS_MAX)
+			return "a host has 1 to 128 routers or memds";
+		if (p->c->level < FORMAT_LEVEL_SIBLINGS)
+			return "the numbers of a host's routers and memds need format 10";
+	}
+	host->routers = routers > 0 ? routers : 1;
+	host->memds = memds > 0 ? memds : 1;
+	return NULL;
+}
+
 static const char *parse_host(struct parse *p)
 {
 	const struct bytes *w = p->word;
@@ -126,7 +150,7 @@ static const char *parse_host(struct parse *p)
 	char *name, *addr;
 	const char *wrong;
 
-	if (p->words != 6 || !bytes_is(w[2], "addr") || !bytes_is(w[4], "key") || !cluster_impl_is_name(w[1]) ||
+	if (p->words < 6 || !bytes_is(w[2], "addr") || !bytes_is(w[4], "key") || !cluster_impl_is_name(w[1]) ||
 	    memchr(w[3].p, '\0', w[3].n) != NULL)
 		return "not of the form host NAME addr HOST key HEX";
 	if (!bytes_hex(w[5], key, sizeof key))
@@ -136,7 +160,7 @@ static const char *parse_host(struct parse *p)
 	wrong = cluster_add_host(p->c, name, addr, key);
 	free(name);
 	free(addr);
-	return wrong;
+	return wrong != NULL ? wrong : parse_host_numbers(p, &p->c->hosts[p->c->hosts_n - 1]);
 }
 
 static const char *parse_addr(struct parse *p, struct cluster_addrs *a)

@@ -81,12 +81,40 @@ bool join_list_is_host(const struct msg_host *h)
 	       h->key.n == CLUSTER_KEY_BYTES;
 }
 
-void join_list_put(struct buf *hosts, const struct cluster_node *n, const struct cluster_host *h)
+void join_list_append(struct buf *hosts, struct msg_host h, const struct msg_host_siblings *s)
 {
-	MSG_LIST_PUT(hosts, host,
-	             (&(struct msg_host){ n->number, n->incarnation, bytes_str(n->name), bytes_str(n->zone),
-	                                  bytes_str(n->addr), (struct bytes){ h->key, sizeof h->key } }),
-	             MSG_VERSION);
+	struct buf siblings = { 0 };
+
+	if (s->routers > 1 || s->memds > 1 || s->nodes.n > 0)
+		msg_put_host_siblings(&siblings, s, MSG_VERSION);
+	h.siblings = buf_view(&siblings);
+	MSG_LIST_PUT(hosts, host, &h, MSG_VERSION);
+	buf_fini(&siblings);
+}
+
+void join_list_put(struct buf *hosts, const struct cluster *c, const struct cluster_host *h)
+{
+	const struct cluster_node *first = cluster_node(c, h->name);
+	struct buf nodes = { 0 };
+	struct endpoint at;
+
+	if (first == NULL)
+		return;
+	for (const struct cluster_node *n = c->nodes; n < c->nodes + c->nodes_n; n++) {
+		const struct msg_host_node m = { (uint8_t)endpoint_parse_tls(n->addr, &at), n->number, n->incarnation };
+
+		if (n != first && bytes_is(cluster_host_name(n->name, n->addr), h->name))
+			MSG_LIST_PUT(&nodes, host_node, &m, MSG_VERSION);
+	}
+	join_list_append(hosts,
+	                 (struct msg_host){ .number = first->number,
+	                                    .incarnation = first->incarnation,
+	                                    .name = bytes_str(first->name),
+	                                    .zone = bytes_str(first->zone),
+	                                    .addr = bytes_str(first->addr),
+	                                    .key = { h->key, sizeof h->key } },
+	                 &(struct msg_host_siblings){ (uint8_t)h->routers, (uint8_t)h->memds, buf_view(&nodes) });
+	buf_fini(&nodes);
 }
 
 bool join_list_has(struct bytes hosts, const uint8_t key[CLUSTER_KEY_BYTES])
@@ -100,13 +128,48 @@ bool join_list_has(struct bytes hosts, const uint8_t key[CLUSTER_KEY_BYTES])
 	return false;
 }
 
-static bool may_follow(const struct cluster *c, const struct msg_host *h)
+static bool is_new_node(const struct cluster *c, const char *name, const struct msg_host_node *m)
 {
 	for (size_t i = 0; i < c->nodes_n; i++)
-		if (c->nodes[i].number >= h->number || c->nodes[i].incarnation == h->incarnation)
+		if (c->nodes[i].number == m->number || c->nodes[i].incarnation == m->incarnation)
 			return false;
-	return h->number > 0 && h->incarnation > 0 && h->incarnation <= INCARNATION_MAX && h->name.n > 0 &&
-	       c->nodes_n < CLUSTER_NODES_MAX;
+	return m->number > 0 && m->incarnation > 0 && m->incarnation <= INCARNATION_MAX && cluster_is_name(name) &&
+	       cluster_node(c, name) == NULL && c->nodes_n < CLUSTER_NODES_MAX;
+}
+
+/* To the last host of c. */
+static bool add_node(struct cluster *c, const struct endpoint *host, const char *zone, const struct msg_host_node *m)
+{
+	char *name = cluster_node_name(c->hosts[c->hosts_n - 1].name, m->place);
+	char *first = join_list_addr(host, JOIN_LIST_NODE), *addr = endpoint_sibling(first, m->place);
+	bool good = is_new_node(c, name, m);
+
+	if (good)
+		cluster_add_node(c, m->number, name, zone, addr, m->incarnation);
+	free(name);
+	free(first);
+	free(addr);
+	return good;
+}
+
+static bool add_siblings(struct cluster *c, const struct endpoint *host, const char *zone, struct bytes siblings)
+{
+	struct msg_host_siblings s;
+	struct msg_host_node m;
+	struct bytes part;
+
+	if (!msg_get_host_siblings(siblings, &s, MSG_VERSION) || s.routers == 0 || s.routers > ENDPOINT_SIBLINGS_MAX ||
+	    s.memds == 0 || s.memds > ENDPOINT_SIBLINGS_MAX)
+		return false;
+	c->hosts[c->hosts_n - 1].routers = s.routers;
+	c->hosts[c->hosts_n - 1].memds = s.memds;
+	if (c->level < FORMAT_LEVEL_SIBLINGS)
+		c->level = FORMAT_LEVEL_SIBLINGS;
+	for (unsigned last = 1; s.nodes.n > 0; last = m.place)
+		if (!msg_list_next(&s.nodes, &part) || !msg_get_host_node(part, &m, MSG_VERSION) || m.place <= last ||
+		    m.place > CLUSTER_HOST_NODES_MAX || !add_node(c, host, zone, &m))
+			return false;
+	return true;
 }
 
 static bool has_zone(const struct cluster *c, const char *zone)
@@ -127,10 +190,10 @@ static void add_role(struct cluster_addrs *role, const struct endpoint *host, en
 
 static bool add_host(struct cluster *c, const struct msg_host *h)
 {
-	char name[CLUSTER_NAME_MAX + 1], zone[CLUSTER_NAME_MAX + 1], *node;
+	char name[CLUSTER_NAME_MAX + 1], zone[CLUSTER_NAME_MAX + 1];
 	struct endpoint host;
 
-	if (!join_list_is_host(h) || !may_follow(c, h) || !join_list_host_of(h->addr, &host) ||
+	if (!join_list_is_host(h) || !join_list_host_of(h->addr, &host) ||
 	    !text_to_string(h->name, name, sizeof name) || !text_to_string(h->zone, zone, sizeof zone) ||
 	    cluster_add_host(c, name, host.host, h->key.p) != NULL)
 		return false;
@@ -141,10 +204,8 @@ static bool add_host(struct cluster *c, const struct msg_host *h)
 	}
 	if (c->router.n < CLUSTER_ADDRS_MAX)
 		add_role(&c->router, &host, JOIN_LIST_ROUTER);
-	node = join_list_addr(&host, JOIN_LIST_NODE);
-	cluster_add_node(c, h->number, name, zone, node, h->incarnation);
-	free(node);
-	return true;
+	return add_node(c, &host, zone, &(struct msg_host_node){ 1, h->number, h->incarnation }) &&
+	       (h->siblings.n == 0 || add_siblings(c, &host, zone, h->siblings));
 }
 
 /* Give `to` the lines of `from` that follow from hosts, without copying them. */
@@ -163,11 +224,13 @@ bool join_list_apply(struct bytes hosts, struct cluster *c)
 	struct cluster made = { .level = c->level }, old = { 0 };
 	bool good = hosts.n > 0;
 	struct bytes part;
-	struct msg_host h;
+	struct msg_host h = { 0 };
 
-	while (good && hosts.n > 0)
-		good = msg_list_next(&hosts, &part) && msg_get_host(part, &h, MSG_VERSION) && add_host(&made, &h);
+	for (uint32_t last = 0; good && hosts.n > 0; last = h.number)
+		good = msg_list_next(&hosts, &part) && msg_get_host(part, &h, MSG_VERSION) && h.number > last &&
+		       add_host(&made, &h);
 	if (good) {
+		c->level = made.level;
 		take_lines(&old, c);
 		take_lines(c, &made);
 	}

@@ -42,6 +42,8 @@
 #define FORMAT_LEVEL_EVENT_FIELDS 10u
 /* the log's parity, and backups of manifest and identity; an earlier node would leave them stale, and in plaintext */
 #define FORMAT_LEVEL_REDUNDANCY 10u
+/* joined hosts with several nodes, routers or memds; an earlier process could not dial tls:HOST:PORT/N */
+#define FORMAT_LEVEL_SIBLINGS 10u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

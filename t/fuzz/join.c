@@ -56,7 +56,7 @@ static void as_request(struct bytes input)
 	if (!msg_get_admit(input, &m, MSG_VERSION) || !join_token_is_id(m.token))
 		return;
 	assert(!join_token_is_signed((struct bytes){ verifier, sizeof verifier }, &(struct join_token_ends){ 0 }, m.signature));
-	h = (struct msg_host){ 1, 1, m.name.n > 0 ? m.name : m.zone, m.zone, m.addr, { key, sizeof key } };
+	h = (struct msg_host){ 1, 1, m.name.n > 0 ? m.name : m.zone, m.zone, m.addr, { key, sizeof key }, BYTES_NONE };
 	MSG_LIST_PUT(&hosts, host, &h, MSG_VERSION);
 	as_hosts(buf_view(&hosts), join_list_is_host(&h));
 	buf_fini(&hosts);

@@ -60,7 +60,7 @@ static bool prepare_listed(const char *home, const char *stage, struct cluster *
 	bool ok = self != NULL;
 
 	if (ok)
-		join_list_put(&list, &c->nodes[0], self);
+		join_list_put(&list, c, self);
 	ok = ok && join_list_apply(buf_view(&list), c);
 	buf_fini(&list);
 	if (!ok)

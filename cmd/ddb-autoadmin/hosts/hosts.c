@@ -95,7 +95,7 @@ static void put_hosts(const struct autoadmin *a, bool only_down, struct buf *out
 			MSG_LIST_PUT(out, host,
 			             (&(struct msg_host){ n->number, n->incarnation, bytes_str(n->name),
 			                                  bytes_str(n->zone), bytes_str(node_row_addr(n)),
-			                                  (struct bytes){ k->key, sizeof k->key } }),
+			                                  (struct bytes){ k->key, sizeof k->key }, BYTES_NONE }),
 			             MSG_VERSION);
 	}
 }

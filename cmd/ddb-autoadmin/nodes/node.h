@@ -115,6 +115,12 @@ static inline const char *node_row_addr(const struct autoadmin_node *n)
 	return n->row_addr != NULL ? n->row_addr : n->addr;
 }
 
+/* The name of its host, in a cluster that lists hosts.  In any other cluster this is the node's own name. */
+static inline struct bytes node_host(const struct autoadmin_node *n)
+{
+	return cluster_host_name(n->name, n->addr);
+}
+
 static inline bool node_has_joined(const struct autoadmin_node *n)
 {
 	return n->attempt != NODE_NEVER_JOINED;

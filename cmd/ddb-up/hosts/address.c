@@ -103,12 +103,8 @@ static bool make_list(const char *home, const struct cluster *c)
 	struct buf hosts = { 0 }, list = { 0 };
 	bool ok;
 
-	for (const struct cluster_node *n = c->nodes; n < c->nodes + c->nodes_n; n++) {
-		const struct cluster_host *h = cluster_host(c, n->name);
-
-		if (h != NULL)
-			join_list_put(&hosts, n, h);
-	}
+	for (size_t i = 0; i < c->hosts_n; i++)
+		join_list_put(&hosts, c, &c->hosts[i]);
 	msg_put_host_list(&list, &(struct msg_host_list){ 1, buf_view(&hosts) }, MSG_VERSION);
 	ok = join_file_write(home, buf_view(&list));
 	buf_fini(&hosts);

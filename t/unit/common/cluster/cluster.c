@@ -353,6 +353,11 @@ TEST(says_what_is_wrong_with_a_host)
 	static const char *const cases[][2] = {
 		{ "format 6\nhost a addr a key " KEY("01"), "line 2: the line host needs format 7" },
 		{ LEVEL_7 "host a addr a", "line 3: not of the form host NAME addr HOST key HEX" },
+		{ LEVEL_7 "host a addr a key " KEY("01") " routers 2", "line 3: the numbers of a host's routers and memds need format 10" },
+		{ "format 10\nhost a addr a key " KEY("01") " routers", "line 2: after its key, host takes routers N and memds N" },
+		{ "format 10\nhost a addr a key " KEY("01") " memds 2 memds 2", "line 2: after its key, host takes" },
+		{ "format 10\nhost a addr a key " KEY("01") " routers 0", "line 2: a host has 1 to 128 routers or memds" },
+		{ "format 10\nhost a addr a key " KEY("01") " memds 129", "line 2: a host has 1 to 128 routers or memds" },
 		{ LEVEL_7 "host a addr a key 01", "line 3: key takes 64 hexadecimal digits" },
 		{ LEVEL_7 "host a addr a:7000 key " KEY("01"), "line 3: the address of a host is an IP address or a DNS name" },
 		{ LEVEL_7 "host a addr a key " KEY("01") "\nhost a addr b key " KEY("02"), "line 4: another host has this name or key" },

@@ -27,7 +27,7 @@ TEST(every_message_comes_back_as_it_was)
 static bool ends_with_rest(unsigned type)
 {
 	return type == MSG_streams_ask || type == MSG_listed_stream || type == MSG_listed_table || type == MSG_journal ||
-	       type == MSG_reports ||
+	       type == MSG_reports || type == MSG_host ||
 	       type == MSG_access_note || type == MSG_access_change || type == MSG_access_edit ||
 	       type == MSG_settings_doc || type == MSG_settings_change;
 }

@@ -58,7 +58,7 @@ static void begin_join(unsigned token, uint8_t key_byte, const char *name, const
 {
 	const uint8_t key[CLUSTER_KEY_BYTES] = { key_byte };
 
-	hosts_add_request(a, 1, 1, naming(token), &(struct msg_host){ 0, 0, bytes_str(name), BYTES_LIT("b"), bytes_str(addr), { key, sizeof key } });
+	hosts_add_request(a, 1, 1, naming(token), &(struct msg_host){ 0, 0, bytes_str(name), BYTES_LIT("b"), bytes_str(addr), { key, sizeof key }, BYTES_NONE });
 }
 
 static enum result join(unsigned token, uint8_t key_byte, const char *name, const char *addr)
