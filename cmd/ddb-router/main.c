@@ -35,6 +35,7 @@
 #include "seed/seed.h"
 #include "settings/copy/settings_copy.h"
 #include "settings/copy/settings_follow.h"
+#include "settings/sizing_home.h"
 #include "share.h"
 #include "throttle/throttle.h"
 #include "throttle/unmeasured.h"
@@ -266,8 +267,8 @@ static bool open_api(void)
 static void open_budget(void)
 {
 	http_budget_init(&budget);
-	budget.answers_max = setting(SETTING_ANSWER_MEMORY);
-	budget.requests_max = setting(SETTING_REQUEST_MEMORY);
+	budget.answers_max = sizing_home(d.home, &d.cluster, &d.settings).bytes[SIZING_ANSWERS];
+	budget.requests_max = sizing_home(d.home, &d.cluster, &d.settings).bytes[SIZING_REQUESTS];
 	budget.assembling = &router.held_bytes;
 	router.budget = budget_new(&d.loop, &budget);
 	router.readers = op_stream_queue_new(&d.loop, &budget);

@@ -11,8 +11,6 @@
 #include "base/file.h"
 #include "base/mem.h"
 
-#define CORES_MAX 8192 /* of Linux */
-
 /* To be freed; empty if the file cannot be read. */
 static char *read_text(const char *dir, const char *name)
 {
@@ -112,7 +110,7 @@ struct resources resources_of_cgroups(const char *root)
 struct resources resources_available(const char *root)
 {
 	struct resources r = resources_of_cgroups(root);
-	cpu_set_t mask[CORES_MAX / CPU_SETSIZE];
+	cpu_set_t mask[RESOURCES_CORES_MAX / CPU_SETSIZE];
 	unsigned cores = sched_getaffinity(0, sizeof mask, mask) == 0 ? (unsigned)CPU_COUNT_S(sizeof mask, mask) : 1;
 
 	r.cores = MIN(r.cores, cores);

@@ -8,6 +8,8 @@
 
 #include <stdint.h>
 
+#define RESOURCES_CORES_MAX 8192 /* of Linux */
+
 struct resources {
 	unsigned cores; /* a quota is rounded up */
 	uint64_t memory_bytes;

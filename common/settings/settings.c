@@ -12,6 +12,7 @@
 #include "os/endpoint.h"
 #include "proto/throughput_limits.h"
 #include "proto/wal_segment.h"
+#include "settings/sizing.h"
 #include "tls/cert.h"
 
 #define NEAR_MAX 2 /* the largest edit distance for "did you mean" */
@@ -33,6 +34,7 @@ enum { LIVE, RESTART };
 	{ .id = SETTING_##ID, .name = name_, .option = option_, .type = SETTING_IS_##TYPE, .min = min_, .max = max_, \
 	  .fallback = default_, .scope = SETTING_OF_##SCOPE, .restart = effect == RESTART, .programs = programs_, \
 	  .group = SETTING_IN_##GROUP, .help = help_, .secret = SETTING_IS_##TYPE == SETTING_IS_SECRET, \
+	  .automatic = SETTING_##ID == SETTING_ROUTERS || SETTING_##ID == SETTING_NODES, \
 	  .family = SETTING_##ID == SETTING_PEER || SETTING_##ID == SETTING_ROOT_KEY },
 /* clang-format on */
 static const struct setting_info table[SETTINGS_N] = {
@@ -82,8 +84,7 @@ static const char *why_not_stored(const char *name)
 		    "seed" },
 		  "is never stored, so that no later start serves without signatures by accident; give it as an option "
 		  "of each `ddb up`" },
-		{ { "replicas", "nodes", "region", "account" },
-		  "is an option of the first `ddb up`, and the home keeps it" },
+		{ { "replicas", "region", "account" }, "is an option of the first `ddb up`, and the home keeps it" },
 		{ { "credentials", "throttle", "regions", "region-delay" },
 		  "is an option of `ddb up` that the home keeps for later starts" },
 	};
@@ -154,13 +155,23 @@ void settings_put_number(const struct setting_info *s, uint64_t v, struct buf *o
 	opt_put_number(out, number_type(s), v);
 }
 
+bool settings_is_auto(const char *text)
+{
+	return text != NULL && strcasecmp(text, SETTINGS_AUTO) == 0;
+}
+
 static bool check_number(const struct setting_info *s, const char *text, struct buf *canonical, struct buf *why)
 {
 	uint64_t v;
 
+	if (s->automatic && settings_is_auto(text)) {
+		buf_str(canonical, SETTINGS_AUTO);
+		return true;
+	}
 	if (!opt_number(number_type(s), text, &v) || v < s->min || v > s->max) {
 		buf_fmt(why, "%s: ", s->name);
 		opt_put_refusal(why, number_type(s), text, s->min, s->max);
+		buf_str(why, s->automatic ? "; " SETTINGS_AUTO " fits the number to the host" : "");
 		return false;
 	}
 	if (s->id == SETTING_SEGMENT && v % WAL_SEGMENT_BLOCK != 0) {

@@ -10,6 +10,7 @@
 #define SETTINGS_NAME_BYTES_MAX 160
 #define SETTINGS_VALUE_BYTES_MAX 8192
 #define SETTINGS_PAIRS_MAX 1024 /* in a text that is parsed */
+#define SETTINGS_AUTO "auto"
 
 enum setting {
 #define SETTING(id, ...) SETTING_##id,
@@ -52,6 +53,7 @@ enum setting_group {
 	SETTING_IN_CLIENTS,
 	SETTING_IN_THROUGHPUT,
 	SETTING_IN_TABLES,
+	SETTING_IN_SIZING,
 	SETTING_IN_SPACE,
 	SETTING_IN_ARCHIVE,
 	SETTING_IN_FAILOVER,
@@ -67,6 +69,7 @@ struct setting_info {
 	uint64_t min, max;
 	enum setting_scope scope;
 	bool restart, secret, family;
+	bool automatic; /* a NUMBER that may also be SETTINGS_AUTO, which counts as 0 */
 	unsigned programs;
 	enum setting_group group;
 };
@@ -83,6 +86,7 @@ void settings_put_unknown(struct bytes name, struct buf *why);
 bool settings_check(struct bytes name, struct bytes text, struct buf *canonical, struct buf *why);
 /* A checked value: milliseconds, bytes, 1 for on, or an enum log_level.  0 for NULL and for types without a number. */
 uint64_t settings_number(const struct setting_info *s, const char *canonical);
+bool settings_is_auto(const char *text);                                             /* false for NULL */
 void settings_put_number(const struct setting_info *s, uint64_t v, struct buf *out); /* of a NUMBER, TIME or SIZE */
 const char *settings_type_word(const struct setting_info *s); /* "TIME", as in --help; NULL for a switch */
 
@@ -90,7 +94,7 @@ struct settings_list { /* owns everything; zeroed, it is empty */
 	struct settings_pair {
 		char *name, *value;
 		struct bytes whole; /* a view of value, which in the cluster's document may contain a 0 */
-	} *v;                       /* sorted by name */
+	} * v;                      /* sorted by name */
 	size_t n;
 	uint64_t version; /* 0: it has none */
 };

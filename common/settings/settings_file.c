@@ -30,6 +30,7 @@ int settings_file_read(const char *home, const char *file, struct settings_list 
 {
 	struct buf text = { .max = SETTINGS_FILE_BYTES_MAX }, mistake = { 0 };
 	char *path = settings_file_path(home, file);
+	bool is_checked = is_of_host(file) || strcmp(file, SETTINGS_FILE_DEFAULTS) == 0;
 	int rc = 0;
 
 	*out = (struct settings_list){ 0 };
@@ -37,8 +38,7 @@ int settings_file_read(const char *home, const char *file, struct settings_list 
 		rc = errno == ENOENT || errno == ENOTDIR ? 1 : -1;
 		if (rc < 0)
 			buf_fmt(why, "%s: %s", path, strerror(errno));
-	} else if (!(is_of_host(file) ? settings_list_parse_host : settings_list_parse)(buf_view(&text), out,
-	                                                                                &mistake)) {
+	} else if (!(is_checked ? settings_list_parse_host : settings_list_parse)(buf_view(&text), out, &mistake)) {
 		buf_fmt(why, "%s, %.*s", path, BYTES_ARG(mistake));
 		rc = -1;
 	}

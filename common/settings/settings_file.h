@@ -8,9 +8,10 @@
 #include "settings/settings.h"
 
 #define SETTINGS_FILE_HOST "settings"
-#define SETTINGS_FILE_CLUSTER "settings.cluster" /* this host's copy of the catalogue's settings */
-#define SETTINGS_FILE_FLAGS "last-flags"         /* of the last start that became ready; never applied */
-#define SETTINGS_FILE_ANY_KEY "any-key"          /* is among those flags if the routers check no signatures */
+#define SETTINGS_FILE_CLUSTER "settings.cluster"   /* this host's copy of the catalogue's settings */
+#define SETTINGS_FILE_DEFAULTS "settings.defaults" /* of a host of `ddb init` or `ddb join` */
+#define SETTINGS_FILE_FLAGS "last-flags"           /* of the last start that became ready; never applied */
+#define SETTINGS_FILE_ANY_KEY "any-key"            /* is among those flags if the routers check no signatures */
 #define SETTINGS_FILE_BYTES_MAX ((size_t)4 << 20)
 
 char *settings_file_path(const char *home, const char *file); /* to be freed */

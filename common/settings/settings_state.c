@@ -23,6 +23,7 @@ void settings_state_fini(struct settings_state *s)
 		free(s->stored[i].path);
 	}
 	settings_list_fini(&s->flags);
+	settings_list_fini(&s->defaults);
 	free(s->home);
 	*s = (struct settings_state){ .program = s->program };
 }
@@ -31,8 +32,11 @@ void settings_state_fini(struct settings_state *s)
 
 const char *settings_state_text(const struct settings_state *s, enum setting id)
 {
-	if (s->v[id].text != NULL)
-		return s->v[id].text;
+	const char *text = s->v[id].text != NULL ? s->v[id].text
+	                                         : settings_list_get(&s->defaults, settings_info(id)->name);
+
+	if (text != NULL)
+		return text;
 	return id == SETTING_LOG_LEVEL && s->quiet ? "warn" : settings_info(id)->fallback;
 }
 
@@ -134,6 +138,20 @@ void settings_state_assume(struct settings_state *s, const struct settings_list 
 		take(s, id);
 }
 
+static void inherit_flags(struct settings_state *s)
+{
+	const char *text = getenv(SETTINGS_STATE_ENV_FLAGS);
+	struct settings_list flags = { 0 };
+	struct buf why = { 0 };
+
+	if (text != NULL && !settings_list_parse_host(bytes_str(text), &flags, &why))
+		log_warn(SETTINGS_STATE_ENV_FLAGS " is ignored: %.*s", BYTES_ARG(why));
+	for (size_t i = 0; i < flags.n; i++)
+		settings_list_set(&s->flags, flags.v[i].name, flags.v[i].value);
+	settings_list_fini(&flags);
+	buf_fini(&why);
+}
+
 void settings_state_inherit(struct settings_state *s)
 {
 	const char *text = getenv(SETTINGS_STATE_ENV_STORED);
@@ -148,6 +166,7 @@ void settings_state_inherit(struct settings_state *s)
 		if (flag != NULL && strcmp(flag, passed.v[i].value) == 0)
 			settings_list_unset(&s->flags, passed.v[i].name);
 	}
+	inherit_flags(s);
 	settings_state_assume(s, &passed);
 	settings_list_fini(&passed);
 	buf_fini(&why);
@@ -177,6 +196,8 @@ static void set_home(struct settings_state *s, const char *home)
 {
 	free(s->home);
 	s->home = mem_str(home);
+	if (s->defaults.n == 0)
+		settings_file_load(home, SETTINGS_FILE_DEFAULTS, &s->defaults);
 	for (size_t i = 0; i < ARRAY_LEN(s->stored); i++) {
 		free(s->stored[i].path);
 		s->stored[i].path = settings_file_path(home, files[i]);

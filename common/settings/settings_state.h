@@ -1,6 +1,6 @@
 /*
  * settings_state: the values that are in force in one process.
- * The first source that has a value wins: a flag, the file of the setting's scope, the default.  A file that gets a
+ * The first source that has a value wins: a flag, the file of the setting's scope, the home's default, that of the table.  A file that gets a
  * mistake changes nothing until it is mended.  Settings that are no option of any program are not kept here.
  * A zeroed struct has all defaults.
  */
@@ -19,15 +19,17 @@
  * passes stored values as options, too.  The first variable lists those options, which therefore are no flags.
  */
 #define SETTINGS_STATE_ENV_STORED "DDB_STORED_SETTINGS"
-#define SETTINGS_STATE_ENV_QUIET "DDB_LOG_QUIET" /* is set for the member `quiet` */
+#define SETTINGS_STATE_ENV_FLAGS "DDB_SIZING_FLAGS" /* flags that every daemon needs, but not all take as options */
+#define SETTINGS_STATE_ENV_QUIET "DDB_LOG_QUIET"    /* is set for the member `quiet` */
 
 enum setting_source { SETTING_FROM_DEFAULT, SETTING_FROM_FLAG, SETTING_FROM_HOST, SETTING_FROM_CLUSTER };
 
 struct settings_state {
 	enum setting_program program;
-	bool quiet;                 /* the default of log-level is warn */
-	struct settings_list flags; /* canonical values */
-	uint64_t loads;             /* counts how often a file was read */
+	bool quiet;                    /* the default of log-level is warn */
+	struct settings_list flags;    /* canonical values */
+	struct settings_list defaults; /* of this home, in place of those of the table */
+	uint64_t loads;                /* counts how often a file was read */
 	/* private */
 	char *home;
 	bool inherited; /* the supervisor has passed the stored values */

@@ -34,6 +34,7 @@ unset DDB_FAULT AWS_PROFILE AWS_SESSION_TOKEN AWS_CONFIG_FILE AWS_SHARED_CREDENT
 # This file is read before setup_file, and again by each test, which must know the cluster of setup_file.
 [ -n "${DDB_TESTS:-}" ] || unset DDB_HOME
 export DDB_TESTS=yes
+export DDB_CORES=${DDB_CORES:-2} # new hosts have one router and one node on any machine
 # With this, ddb does not see the caller's clusters in /dev/shm.  A test that starts one in memory gives it a TMPDIR of its own.
 export TMPDIR=${TMPDIR:-/tmp}
 

@@ -33,7 +33,7 @@
 #include "grammar/command.h"
 #include "os/compat.h"
 #include "os/notify.h"
-#include "up/up_cores.h"
+#include "up/options/up_sizing.h"
 #include "up/up_regions.h"
 
 #define REPLICAS_MS 1000 /* for autoadmin to say how many there are */
@@ -160,7 +160,7 @@ static void describe_service(const struct up *u, const char *home, const struct 
 	buf_fmt(out, "  use it   eval \"$(%s env%s)\"\n", me, option);
 	buf_fmt(out, "  then     %s tables    aws dynamodb list-tables\n", me);
 	if (u->suggests && hosts == 0)
-		up_cores_suggest(resources_available(""), cluster_replicas(&u->cluster), u->cluster.nodes_n, out);
+		up_sizing_suggest(u, out);
 	free(endpoint);
 	free(option);
 	free(me);

@@ -90,7 +90,6 @@ struct up {
 	bool isolate;             /* a new home gives each access key and region tables of their own */
 	bool shared_db;           /* in such a home, all get the same tables during this run */
 	uint64_t replicas;        /* 0: as the home has them, or 3 */
-	uint64_t nodes;           /* in each zone; 0: as the home has them, or 1 */
 	uint64_t routers;         /* on this host */
 	bool suggests;            /* the greeting may suggest more of both */
 	const char *region;       /* of a new cluster */

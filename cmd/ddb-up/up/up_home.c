@@ -23,6 +23,7 @@
 #include "os/secret.h"
 #include "settings/copy/settings_copy.h"
 #include "settings/settings_file.h"
+#include "settings/sizing_home.h"
 #include "up/up.h"
 
 #define JOIN_MS 3000 /* how long a new host waits for the cluster's settings */
@@ -85,11 +86,15 @@ int up_home_identify(struct up *u)
 
 static int make_cluster(struct up *u, size_t zones)
 {
+	struct sizing_host host = sizing_home_facts(u->home, NULL, &u->settings);
 	int code = up_home_identify(u);
 
 	if (code != 0)
 		return code;
-	for (unsigned place = 1; place == 1 || place <= u->nodes; place++)
+	host.zones = (unsigned)zones;
+	if (u->regions.n > 0)
+		host.regions = (unsigned)u->regions.n;
+	for (unsigned place = 1, nodes = sizing_derive(&host).nodes; place <= nodes; place++)
 		for (size_t i = 0; i < zones; i++)
 			add_node(&u->cluster, node_names[i], place);
 	cluster_add_addr(&u->cluster.memds, "unix:run/memds.sock");
@@ -224,19 +229,22 @@ static void warn_of_conversion(const struct up *u)
 static int check_nodes(const struct up *u)
 {
 	const struct cluster *c = &u->cluster;
-	size_t fewest = c->nodes_n;
+	size_t fewest = c->nodes_n, nodes = settings_state_number(&u->settings, SETTING_NODES);
 
-	for (size_t i = 0; u->nodes != 0 && i < c->nodes_n; i++) {
+	if (nodes == 0 || c->hosts_n > 0 || u->role == UP_REGION ||
+	    settings_state_source(&u->settings, SETTING_NODES) != SETTING_FROM_FLAG)
+		return 0;
+	for (size_t i = 0; i < c->nodes_n; i++) {
 		size_t in_zone = 0;
 
 		for (size_t k = 0; k < c->nodes_n; k++)
 			in_zone += strcmp(c->nodes[k].zone, c->nodes[i].zone) == 0;
 		fewest = in_zone < fewest ? in_zone : fewest;
 	}
-	if (u->nodes == 0 || u->nodes == fewest)
+	if (nodes == fewest)
 		return 0;
-	log_err("--nodes %u: %s has %zu in a zone; start it without --nodes, and use `ddb node %s`", (unsigned)u->nodes,
-	        u->home, fewest, u->nodes > fewest ? "add" : "remove");
+	log_err("--nodes %zu: %s has %zu in a zone; start it without --nodes, and use `ddb node %s`", nodes, u->home,
+	        fewest, nodes > fewest ? "add" : "remove");
 	return DDB_EXIT_USAGE;
 }
 

@@ -59,7 +59,7 @@ static void supervise_regions(const struct up_regions *r, const struct up_region
 	/* up_regions_prepare has dealt with these. */
 	u.credentials = NULL;
 	u.new_cluster = false;
-	u.replicas = u.nodes = 0;
+	u.replicas = 0;
 	if (region != r->v)
 		u.tls.listen = u.seed = NULL;
 	code = up_serve(&u);

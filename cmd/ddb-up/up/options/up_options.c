@@ -10,7 +10,6 @@
 #include "home/home_region.h"
 #include "settings/settings_opts.h"
 #include "up/up.h"
-#include "up/up_cores.h"
 #include "up/up_regions.h"
 
 static void choose_regions(const struct opt_usage *usage, struct up *u, const char *region, const char *list)
@@ -50,9 +49,9 @@ static void check_options(const struct opt_usage *usage, const struct up *u, con
 /* Append the rows of `all` that suit one host of several, hidden from --help. */
 static void keep_for_host(const struct opt *all, struct opt **kept, size_t *n)
 {
-	static const char *const others[] = { "ephemeral", "in-memory",    "replicas",    "nodes",    "routers",
-		                              "regions",   "region-delay", "new-cluster", "throttle", "isolate",
-		                              "seed",      "parameter",    "stage" };
+	static const char *const others[] = { "ephemeral",    "in-memory",   "replicas", "regions",
+		                              "region-delay", "new-cluster", "throttle", "isolate",
+		                              "seed",         "parameter",   "stage" };
 
 	for (; all->type != OPT_TYPE_END; all++) {
 		bool suits = all->name != NULL;
@@ -120,7 +119,6 @@ static int read_options(struct up *u, struct given *g, const struct opt_usage *o
 		HOME_SEED_OPTS(0, u->seed_opts),
 		OPT_TABLE(any_key + 1),
 		OPT_HEADING("The first start"),
-		OPT_U64(0, "nodes", "N", "nodes in each zone (1)", &u->nodes, 1, UP_CORES_NODES_MAX),
 		OPT_STR(0, "account", "ID", "account id in ARNs, 12 digits (" CLUSTER_ACCOUNT ")", &u->account),
 		OPT_FLAG(0, "new-cluster", "on several hosts: none of them has ever served", &u->new_cluster),
 		OPT_HEADING("Clients"),
@@ -131,7 +129,9 @@ static int read_options(struct up *u, struct given *g, const struct opt_usage *o
 		         &u->throttle),
 		OPT_HEADING("Tables"),
 		SETTINGS(TABLES),
-		OPT_HEADING("Memory and disk"),
+		OPT_HEADING("Cores and memory"),
+		SETTINGS(SIZING),
+		OPT_HEADING("Disk"),
 		SETTINGS(SPACE),
 		OPT_HEADING("Encryption at rest"),
 		OPT_STR(0, "encryption-key", "FILE", "encrypt the home from now on, with the host keys in this file",
@@ -175,8 +175,6 @@ int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, c
 	up_settings_load(u, own, g.home);
 	if (own->opts == NULL)
 		log_open("ddb"); /* from here on this is a daemon */
-	else if (u->routers > 1)
-		opt_fail(own, "a host of several has one router; run `ddb config unset routers` first");
 	u->suggests = settings_state_source(&u->settings, SETTING_ROUTERS) == SETTING_FROM_DEFAULT && !u->in_memory &&
 	              !u->ephemeral;
 	*home = g.home;

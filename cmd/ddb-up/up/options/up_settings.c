@@ -19,6 +19,7 @@
 #include "home/home_owner.h"
 #include "net/net.h"
 #include "settings/settings_file.h"
+#include "settings/sizing_home.h"
 #include "up/up.h"
 
 /* For the program that replaces this process: what the start has settled.  Only the pid that it names uses it. */
@@ -37,7 +38,7 @@ static bool take_settings(struct up *u, struct buf *why)
 {
 	const struct settings_state *s = &u->settings;
 
-	u->routers = settings_state_number(s, SETTING_ROUTERS);
+	u->routers = sizing_home(NULL, NULL, s).routers;
 	u->no_throttle = settings_state_number(s, SETTING_NO_THROTTLE) != 0 && !u->throttle;
 	up_settings_take_live(u);
 	return startup_choose(s, &u->guard, &u->at, &u->tls, why) && startup_check_lease(s, why);
@@ -148,6 +149,8 @@ void up_settings_load(struct up *u, const struct opt_usage *usage, const char *w
 		char *home = enter_home(u, wanted);
 		bool ok = home != NULL && settings_state_open(&u->settings, home);
 
+		if (ok && usage->opts != NULL && !home_has(home, "cluster")) /* `ddb up` has no options of its own */
+			sizing_home_adopt(&u->settings);
 		free(home);
 		if (!ok)
 			exit(DDB_EXIT_USAGE);
@@ -206,7 +209,7 @@ static bool is_newer_than_files(enum setting id)
 void up_settings_pass(struct up_child *c)
 {
 	struct settings_state *s = &c->up->settings;
-	struct buf stored = { 0 };
+	struct buf stored = { 0 }, flags = { 0 };
 
 	if (c == c->up->seed_router)
 		settings_state_flag(s, SETTING_DRAIN_WAIT, "0"); /* no load balancer knows it */
@@ -217,6 +220,8 @@ void up_settings_pass(struct up_child *c)
 
 		if (id == SETTING_LOG_LEVEL)
 			text = settings_state_text(s, id);
+		if (source == SETTING_FROM_FLAG && sizing_home_reads(id))
+			buf_fmt(&flags, "%s = %s\n", info->name, text);
 		if (text == NULL || (info->programs & program_of(c)) == 0 ||
 		    (source != SETTING_FROM_FLAG && is_newer_than_files(id)))
 			continue;
@@ -226,9 +231,12 @@ void up_settings_pass(struct up_child *c)
 	}
 	buf_u8(&stored, 0);
 	setenv(SETTINGS_STATE_ENV_STORED, (const char *)stored.p, 1);
+	buf_u8(&flags, 0);
+	setenv(SETTINGS_STATE_ENV_FLAGS, (const char *)flags.p, 1);
 	unsetenv(ENV_STARTED);
 	if (s->quiet)
 		setenv(SETTINGS_STATE_ENV_QUIET, "1", 1);
+	buf_fini(&flags);
 	buf_fini(&stored);
 }
 
@@ -317,6 +325,8 @@ static bool is_missed(const struct up *u, const struct setting_info *s, const ch
 
 	if ((s->id == SETTING_PORT || s->id == SETTING_LISTEN) &&
 	    (settings_list_get(flags, "port") != NULL || settings_list_get(flags, "listen") != NULL))
+		return false;
+	if (s->id == SETTING_NODES) /* the nodes stay */
 		return false;
 	if (now == NULL)
 		now = settings_state_text(&u->settings, s->id);

@@ -1,0 +1,125 @@
+#include "settings/sizing_home.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "home/home_memory.h"
+#include "home/home_region.h"
+#include "home/host_cert.h"
+#include "settings/settings_file.h"
+
+static const enum setting size_settings[] = { SETTING_ROUTERS, SETTING_NODES, SETTING_CORES, SETTING_HOST_MEMORY };
+static const enum setting budget_settings[SIZING_BUDGETS] = {
+	[SIZING_BLOCKS] = SETTING_MEMORY,
+	[SIZING_VECTORS] = SETTING_VECTOR_MEMORY,
+	[SIZING_ANSWERS] = SETTING_ANSWER_MEMORY,
+	[SIZING_REQUESTS] = SETTING_REQUEST_MEMORY,
+};
+
+bool sizing_home_reads(enum setting id)
+{
+	return settings_info(id)->group == SETTING_IN_SIZING;
+}
+
+static struct resources resources_allowed(const struct settings_state *s)
+{
+	uint64_t cores = settings_state_number(s, SETTING_CORES), bytes = settings_state_number(s, SETTING_HOST_MEMORY);
+	struct resources r = resources_available("");
+
+	if (settings_state_text(s, SETTING_CORES) == NULL)
+		cores = settings_number(settings_info(SETTING_CORES), getenv(SIZING_HOME_ENV_CORES));
+	if (cores > 0 && cores <= RESOURCES_CORES_MAX)
+		r.cores = (unsigned)cores;
+	if (bytes > 0)
+		r.memory_bytes = bytes;
+	return r;
+}
+
+static unsigned chosen_count(const struct settings_state *s, enum setting id)
+{
+	return settings_is_auto(settings_state_text(s, id)) ? SIZING_AUTO : (unsigned)settings_state_number(s, id);
+}
+
+/* In a cluster file that was written by hand, an address may need a lookup.  The node's directory needs none. */
+static bool is_node_of_home(const char *home, const char *own_addr, const struct cluster_node *n)
+{
+	char *dir;
+	bool here;
+
+	if (bytes_starts(bytes_str(n->addr), BYTES_LIT("unix:")))
+		return true;
+	if (own_addr != NULL)
+		return cluster_is_at(n->addr, own_addr);
+	dir = mem_fmt("node-%s", n->name);
+	here = home_has(home, dir);
+	free(dir);
+	return here;
+}
+
+static void count_nodes(const char *home, const struct cluster *c, struct sizing_host *h)
+{
+	char *own_addr = c->hosts_n > 0 ? host_cert_addr(home) : NULL;
+	struct settings_list zones = { 0 };
+
+	for (const struct cluster_node *n = c->nodes; n < c->nodes + c->nodes_n; n++)
+		if (is_node_of_home(home, own_addr, n)) {
+			h->nodes_now++;
+			settings_list_set(&zones, n->zone, "");
+		}
+	h->zones = (unsigned)zones.n;
+	settings_list_fini(&zones);
+	free(own_addr);
+}
+
+struct sizing_host sizing_home_facts(const char *home, const struct cluster *c, const struct settings_state *s)
+{
+	enum setting_source source = settings_state_source(s, SETTING_NODES);
+	struct sizing_host h = { .resources = resources_allowed(s),
+		                 .routers = chosen_count(s, SETTING_ROUTERS),
+		                 .nodes = chosen_count(s, SETTING_NODES) };
+	struct home_regions regions;
+
+	for (enum sizing_budget b = 0; b < SIZING_BUDGETS; b++) {
+		h.budget[b].given = settings_state_text(s, budget_settings[b]) != NULL;
+		h.budget[b].bytes = settings_state_number(s, budget_settings[b]);
+	}
+	if (home == NULL)
+		return h;
+	home_region_list(home, &regions);
+	h.regions = (unsigned)regions.n;
+	home_region_fini(&regions);
+	h.in_memory = home_memory_is(home);
+	if (c == NULL || c->nodes_n == 0)
+		return h;
+	count_nodes(home, c, &h);
+	/* On a single host the flag is for the first start, and must not undo `ddb node add` or `remove`. */
+	if (source == SETTING_FROM_FLAG && c->hosts_n == 0)
+		h.nodes = 0;
+	else
+		h.may_shrink = source != SETTING_FROM_DEFAULT && h.nodes != SIZING_AUTO;
+	return h;
+}
+
+struct sizing sizing_home(const char *home, const struct cluster *c, const struct settings_state *s)
+{
+	struct sizing_host h = sizing_home_facts(home, c, s);
+
+	return sizing_derive(&h);
+}
+
+void sizing_home_adopt(struct settings_state *s)
+{
+	for (size_t i = 0; i < ARRAY_LEN(size_settings); i++) {
+		const struct setting_info *info = settings_info(size_settings[i]);
+		const char *flag = settings_list_get(&s->flags, info->name);
+
+		if (flag != NULL || info->automatic)
+			settings_list_set(&s->defaults, info->name, flag != NULL ? flag : SETTINGS_AUTO);
+	}
+}
+
+int sizing_home_save(const char *home, const struct settings_state *s)
+{
+	return s->defaults.n > 0 ? settings_file_save(home, SETTINGS_FILE_DEFAULTS, &s->defaults) : 0;
+}
