@@ -141,24 +141,24 @@ for r in map(json.loads, sys.stdin):
 
 @test "settings: stored values hold for every start, flags for one, and a start names the flags that it lacks" {
 	port=$(held_port)
-	ddb config set port "$port" memory 32M inflight 100
+	ddb config set port "$port" watermark 32M inflight 100
 	up --inflight 200 --keep-unarchived 2G --any-key
 	assert_equal "$(<"$DDB_HOME/port")" "$port"
-	in_force node-a memory 32M host
+	in_force node-a watermark 32M host
 	in_force node-a keep-unarchived 2G flag
-	run -0 ddb config set inflight 300 memory 48M log-level debug
+	run -0 ddb config set inflight 300 watermark 48M log-level debug
 	assert_line --partial 'the flag --inflight wins over the stored 300'
-	assert_line --partial 'memory: waits for a restart; node-a still has 32M'
+	assert_line --partial 'watermark: waits for a restart; node-a still has 32M'
 	refute_output --partial log-level
 	assert_equal "$(member inflight value source stored)" '200 flag 300'
-	assert_equal "$(member memory value source pending in_force)" '48M host True 32M'
+	assert_equal "$(member watermark value source pending in_force)" '48M host True 32M'
 	in_force router log-level debug host
 	ddb down
 	run -0 up
 	assert_line --partial 'the last start had --inflight 200 --keep-unarchived 2G, and this one does not'
 	assert_line --partial "config set --home $DDB_HOME inflight 200 keep-unarchived 2G"
 	assert_line --partial 'the last start had --any-key'
-	assert_equal "$(member memory value pending)" '48M False'
+	assert_equal "$(member watermark value pending)" '48M False'
 	in_force router inflight 300 host
 	ddb down
 	run -0 up

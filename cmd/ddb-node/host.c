@@ -142,12 +142,14 @@ static void update_blob_gauges(struct host *h)
 	metrics_set(&h->metrics.blob_garbage, (int64_t)t.garbage);
 }
 
-/* Gives back the space of dropped groups and deleted rows. */
+/* Gives back the space of dropped groups and deleted rows, and follows the memory budgets. */
 static void reclaim_space(struct host *h, uint64_t now)
 {
 	if (now < h->tidy_at)
 		return;
 	h->tidy_at = now + TIDY_EVERY_US;
+	lsm_resize(h->stores, h->d->budgets.bytes[SIZING_BLOCKS]);
+	service_limit_vectors(h->node, h->d->budgets.bytes[SIZING_VECTORS]);
 	lsm_reclaim(h->stores, h->room.is.takes != MSG_ROOM_FOR_ALL);
 	update_blob_gauges(h);
 	repair_set_unexamined(h->node, lsm_salvage_lacks_room(h->stores));

@@ -12,7 +12,6 @@
 struct host_options {
 	struct node_options node;
 	uint64_t first_segment_bytes, segment_bytes;
-	uint64_t memory_bytes;          /* as in lsm_options */
 	uint64_t key;                   /* from encryption_prepare */
 	const uint64_t *leftover_bytes; /* for the metrics */
 };

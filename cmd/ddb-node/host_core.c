@@ -169,7 +169,7 @@ static bool open_storage(struct host *h, const struct identity *id, const struct
 	bool unlisted = false;
 	struct lsm_options options = { .dir = store,
 		                       .change_log_bytes = o->node.replica.stream_bytes,
-		                       .memory_bytes = o->memory_bytes,
+		                       .memory_bytes = h->d->budgets.bytes[SIZING_BLOCKS],
 		                       .open_max = store_files_max(),
 		                       .key = o->key,
 		                       .unlisted = &unlisted,

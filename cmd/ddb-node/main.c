@@ -16,7 +16,6 @@
 #include "leftovers.h"
 #include "notices.h"
 #include "os/privilege.h"
-#include "os/resources.h"
 #include "rescue/rescue.h"
 #include "settings/copy/settings_follow.h"
 #include "settings/settings_file.h"
@@ -26,8 +25,6 @@
 #define SEGMENT_BYTES_MIN (8u << 20)
 #define SEGMENT_BYTES (16u << 20)
 #define MEMORY_TRIM_BYTES (16u << 20)
-/* Each cache gets this part of the host's memory: `ddb up` runs three nodes there, and the page cache needs some. */
-#define MEMORY_PART 8u
 
 static struct daemon d = DAEMON_INIT;
 static const char *name, *rows, *check, *kernel;
@@ -53,19 +50,14 @@ static const struct opt_usage usage = {
 	.opts = opts,
 };
 
-static uint64_t default_memory_bytes(void)
+static void check_environment(void)
 {
-	return resources_available("").memory_bytes / MEMORY_PART;
-}
-
-static uint64_t default_vector_bytes(void)
-{
-	uint64_t bytes = default_memory_bytes();
-	const char *wanted = getenv("DDB_VECTOR_MEMORY");
+	const char *wanted = getenv(SIZING_HOME_ENV_VECTORS);
+	uint64_t bytes;
 
 	if (wanted != NULL && *wanted != '\0' && !quantity_size(wanted, &bytes))
-		opt_fail(&usage, "DDB_VECTOR_MEMORY is \"%s\", which is no size; write it like 512M or 2G", wanted);
-	return bytes;
+		opt_fail(&usage, SIZING_HOME_ENV_VECTORS " is \"%s\", which is no size; write it like 512M or 2G",
+		         wanted);
 }
 
 static uint64_t setting(enum setting id)
@@ -75,9 +67,7 @@ static uint64_t setting(enum setting id)
 
 static void read_settings(struct host_options *o)
 {
-	o->memory_bytes = setting(SETTING_MEMORY) != 0 ? setting(SETTING_MEMORY) : default_memory_bytes();
-	if (settings_state_text(&d.settings, SETTING_VECTOR_MEMORY) != NULL)
-		o->node.service.vector_bytes = setting(SETTING_VECTOR_MEMORY);
+	o->node.service.vector_bytes = d.budgets.bytes[SIZING_VECTORS];
 	o->node.replica.lease_us = setting(SETTING_LEASE) * 1000;
 	o->node.replica.heartbeat_us = setting(SETTING_HEARTBEAT) * 1000;
 	o->node.replica.election_us = setting(SETTING_ELECTION) * 1000;
@@ -163,7 +153,7 @@ int main(int argc, char **argv)
 	if (argc > 1 && strcmp(argv[1], UNDELETE_OPTION) == 0)
 		return undelete_run(argv + 2);
 	node_options_default(&node);
-	node.service.vector_bytes = default_vector_bytes();
+	check_environment();
 	daemon_parse(&d, SETTING_BY_NODE, &usage, argc, argv);
 	if (rows != NULL)
 		return show_rows(rows);

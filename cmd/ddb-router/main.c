@@ -35,7 +35,6 @@
 #include "seed/seed.h"
 #include "settings/copy/settings_copy.h"
 #include "settings/copy/settings_follow.h"
-#include "settings/sizing_home.h"
 #include "share.h"
 #include "throttle/throttle.h"
 #include "throttle/unmeasured.h"
@@ -107,9 +106,16 @@ static void on_settings(void *arg)
 	listen_renew(&servers);
 }
 
+static void follow_budgets(void)
+{
+	budget.answers_max = d.budgets.bytes[SIZING_ANSWERS];
+	budget.requests_max = d.budgets.bytes[SIZING_REQUESTS];
+}
+
 static void on_tick(uv_timer_t *t)
 {
 	(void)t;
+	follow_budgets();
 	api_reload(router.api);
 	listen_renew(&servers);
 	audit_tick(router.audit);
@@ -267,8 +273,7 @@ static bool open_api(void)
 static void open_budget(void)
 {
 	http_budget_init(&budget);
-	budget.answers_max = sizing_home(d.home, &d.cluster, &d.settings).bytes[SIZING_ANSWERS];
-	budget.requests_max = sizing_home(d.home, &d.cluster, &d.settings).bytes[SIZING_REQUESTS];
+	follow_budgets();
 	budget.assembling = &router.held_bytes;
 	router.budget = budget_new(&d.loop, &budget);
 	router.readers = op_stream_queue_new(&d.loop, &budget);

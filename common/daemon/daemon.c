@@ -156,6 +156,12 @@ void daemon_on_hup(struct daemon *d, void (*reload)(void *arg), void *arg)
 	d->hup_arg = arg;
 }
 
+static void refresh_budgets(struct daemon *d)
+{
+	if (d->home != NULL && (d->settings.program & (SETTING_BY_NODE | SETTING_BY_ROUTER)) != 0)
+		sizing_home_follow(&d->budgets, d->home, &d->cluster, &d->settings);
+}
+
 void daemon_reload(struct daemon *d, bool after_hup)
 {
 	if (d->ended)
@@ -169,6 +175,7 @@ void daemon_reload(struct daemon *d, bool after_hup)
 		if (d->on_settings != NULL)
 			d->on_settings(d->settings_arg);
 	}
+	refresh_budgets(d);
 	if (after_hup && d->on_hup != NULL && !d->draining)
 		d->on_hup(d->hup_arg);
 }
@@ -351,6 +358,7 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 		code = open_loop(d);
 	if (code != 0)
 		return code;
+	refresh_budgets(d);
 	memcpy(id.cluster, d->cluster.id, sizeof id.cluster);
 	tls = cluster_tls(d->home);
 	doors = mem_fmt("%s/run", d->home);

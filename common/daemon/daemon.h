@@ -33,6 +33,7 @@
 #include "home/cluster.h"
 #include "net/net.h"
 #include "settings/settings_state.h"
+#include "settings/sizing_home.h"
 
 #define DAEMON_DRAIN_MS_MAX 10000
 #define DAEMON_FILES_MIN 128 /* the fewest descriptors with which a daemon starts */
@@ -48,6 +49,7 @@ struct daemon {
 	struct cluster cluster; /* as it was at the start; see daemon_cluster */
 	uv_loop_t loop;
 	struct net *net;
+	struct sizing_home_budgets budgets; /* of a node or router; they change while it runs */
 	/* private */
 	bool open, draining, ended;
 	int code;
@@ -65,7 +67,10 @@ struct daemon {
 	void *settings_arg, *hup_arg;
 };
 
-#define DAEMON_INIT { .ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE }
+#define DAEMON_INIT                                                   \
+	{                                                             \
+		.ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE \
+	}
 
 /* clang-format off */
 #define DAEMON_OPTS(d) \
@@ -137,7 +142,7 @@ struct daemon_links {
 		struct daemon_links *all;
 		char *addr;
 		struct net_peer *peer;
-	} *v[CLUSTER_ADDRS_MAX];
+	} * v[CLUSTER_ADDRS_MAX];
 	size_t n;
 };
 

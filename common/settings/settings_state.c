@@ -24,6 +24,7 @@ void settings_state_fini(struct settings_state *s)
 	}
 	settings_list_fini(&s->flags);
 	settings_list_fini(&s->defaults);
+	settings_list_fini(&s->derived);
 	free(s->home);
 	*s = (struct settings_state){ .program = s->program };
 }
@@ -276,6 +277,17 @@ const char *settings_state_source_name(enum setting_source source)
 	return names[source];
 }
 
+static void put_derived(const struct settings_state *s, struct process_state *state)
+{
+	for (size_t i = 0; i < s->derived.n; i++) {
+		char *name = mem_fmt(SETTINGS_STATE_DERIVED "%s", s->derived.v[i].name);
+		struct msg_process_setting m = { .name = bytes_str(name), .value = s->derived.v[i].whole };
+
+		MSG_LIST_PUT(&state->settings, process_setting, &m, MSG_VERSION);
+		free(name);
+	}
+}
+
 void settings_state_metrics(const struct settings_state *s, struct buf *out, struct process_state *state)
 {
 	struct msg_process_setting m;
@@ -305,5 +317,6 @@ void settings_state_metrics(const struct settings_state *s, struct buf *out, str
 	        "# TYPE ddb_settings_version gauge\n"
 	        "ddb_settings_version %" PRIu64 "\n",
 	        s->stored[SETTING_OF_CLUSTER].list.version);
+	put_derived(s, state);
 	state->m.has_settings = 1;
 }

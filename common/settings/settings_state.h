@@ -22,6 +22,8 @@
 #define SETTINGS_STATE_ENV_FLAGS "DDB_SIZING_FLAGS" /* flags that every daemon needs, but not all take as options */
 #define SETTINGS_STATE_ENV_QUIET "DDB_LOG_QUIET"    /* is set for the member `quiet` */
 
+#define SETTINGS_STATE_DERIVED "derived." /* in a process_state, before the name of a derived value */
+
 enum setting_source { SETTING_FROM_DEFAULT, SETTING_FROM_FLAG, SETTING_FROM_HOST, SETTING_FROM_CLUSTER };
 
 struct settings_state {
@@ -29,6 +31,7 @@ struct settings_state {
 	bool quiet;                    /* the default of log-level is warn */
 	struct settings_list flags;    /* canonical values */
 	struct settings_list defaults; /* of this home, in place of those of the table */
+	struct settings_list derived;  /* what the sizing has made of them; only for reports */
 	uint64_t loads;                /* counts how often a file was read */
 	/* private */
 	char *home;

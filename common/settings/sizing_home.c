@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "base/mem.h"
+#include "base/quantity.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
 #include "home/host_cert.h"
@@ -78,12 +80,15 @@ struct sizing_host sizing_home_facts(const char *home, const struct cluster *c, 
 	struct sizing_host h = { .resources = resources_allowed(s),
 		                 .routers = chosen_count(s, SETTING_ROUTERS),
 		                 .nodes = chosen_count(s, SETTING_NODES) };
+	const char *vectors = getenv(SIZING_HOME_ENV_VECTORS);
 	struct home_regions regions;
 
 	for (enum sizing_budget b = 0; b < SIZING_BUDGETS; b++) {
-		h.budget[b].given = settings_state_text(s, budget_settings[b]) != NULL;
+		h.budget[b].given = settings_state_source(s, budget_settings[b]) != SETTING_FROM_DEFAULT;
 		h.budget[b].bytes = settings_state_number(s, budget_settings[b]);
 	}
+	if (!h.budget[SIZING_VECTORS].given && vectors != NULL)
+		h.budget[SIZING_VECTORS].given = quantity_size(vectors, &h.budget[SIZING_VECTORS].bytes);
 	if (home == NULL)
 		return h;
 	home_region_list(home, &regions);
@@ -106,6 +111,71 @@ struct sizing sizing_home(const char *home, const struct cluster *c, const struc
 	struct sizing_host h = sizing_home_facts(home, c, s);
 
 	return sizing_derive(&h);
+}
+
+static void note_derived(struct settings_state *s, enum setting id, uint64_t value)
+{
+	struct buf text = { 0 };
+
+	settings_put_number(settings_info(id), value, &text);
+	settings_list_put(&s->derived, settings_info(id)->name, buf_view(&text));
+	buf_fini(&text);
+}
+
+struct sizing sizing_home_note(const struct sizing_host *h, struct settings_state *s)
+{
+	struct sizing z = sizing_derive(h);
+
+	note_derived(s, SETTING_ROUTERS, z.routers);
+	note_derived(s, SETTING_NODES, z.nodes);
+	note_derived(s, SETTING_CORES, h->resources.cores);
+	note_derived(s, SETTING_HOST_MEMORY, h->resources.memory_bytes >> 20 << 20);
+	for (enum sizing_budget b = 0; b < SIZING_BUDGETS; b++)
+		note_derived(s, budget_settings[b], z.bytes[b]);
+	return z;
+}
+
+/* The home's own directory changes when a node makes its directory there. */
+static bool has_home_changed(struct sizing_home_budgets *b, const char *home)
+{
+	char *path = mem_fmt("%s/cluster", home);
+	bool changed = file_watch_has_changed(&b->cluster, path);
+
+	free(path);
+	return file_watch_has_changed(&b->home, home) || changed;
+}
+
+void sizing_home_follow(struct sizing_home_budgets *b, const char *home, const struct cluster *c,
+                        struct settings_state *s)
+{
+	bool is_first = b->bytes[SIZING_BLOCKS] == 0, is_read;
+	struct cluster now = { 0 };
+	struct sizing_host h;
+
+	if (!has_home_changed(b, home) && b->loads == s->loads && !is_first)
+		return;
+	log_mute(true); /* those who follow the cluster file report its mistakes */
+	is_read = is_first || cluster_load(home, &now) == 0;
+	log_mute(false);
+	b->loads = is_read ? s->loads : 0;
+	if (!is_read)
+		return;
+	h = sizing_home_facts(home, is_first ? c : &now, s);
+	memcpy(b->bytes, sizing_home_note(&h, s).bytes, sizeof b->bytes);
+	cluster_fini(&now);
+}
+
+const char *sizing_home_needs_level(const struct settings_list *stored, bool is_joined)
+{
+	for (size_t i = 0; i < ARRAY_LEN(size_settings); i++) {
+		const struct setting_info *info = settings_info(size_settings[i]);
+		const char *value = settings_list_get(stored, info->name);
+
+		if (value != NULL && (info->id != SETTING_ROUTERS || settings_is_auto(value) ||
+		                      (is_joined && settings_number(info, value) > 1)))
+			return info->name;
+	}
+	return NULL;
 }
 
 void sizing_home_adopt(struct settings_state *s)

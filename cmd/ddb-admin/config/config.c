@@ -19,6 +19,7 @@
 #include "settings/settings_file.h"
 #include "settings/settings_opts.h"
 #include "settings/settings_unit.h"
+#include "settings/sizing_home.h"
 
 struct job {
 	struct home_opts where;
@@ -30,6 +31,7 @@ struct job {
 	struct settings_list stored[2]; /* by scope */
 	struct settings_list of_lines;  /* from the cluster file, for what the catalogue does not keep yet */
 	struct config_running running;
+	struct settings_state next_start;      /* has the defaults of the home, and what a start would derive */
 	struct config_home_changes changes[2]; /* by scope */
 };
 
@@ -40,6 +42,7 @@ struct row {
 	const struct setting_info *info;
 	const char *value, *source; /* a flag, else the stored value, else the default, else NULL */
 	const char *stored, *flag;
+	const char *derived;                 /* by the sizing, if the value leaves it open; else NULL */
 	const struct config_process *behind; /* NULL: all have the value */
 	const char *running;                 /* what that process has */
 };
@@ -68,8 +71,32 @@ static int read_scope(struct job *j, enum setting_scope scope)
 	return j->cluster != NULL ? config_cluster_read(j->home, j->cluster, &j->stored[scope]) : 0;
 }
 
+static void derive_for_next_start(struct job *j)
+{
+	struct sizing_host host;
+
+	settings_file_load(j->home, SETTINGS_FILE_DEFAULTS, &j->next_start.defaults);
+	settings_state_assume(&j->next_start, &j->stored[SETTING_OF_HOST]);
+	host = sizing_home_facts(j->home, j->cluster, &j->next_start);
+	if (j->cluster != NULL)
+		sizing_home_note(&host, &j->next_start);
+}
+
+/* The processes know better than this command, which may be in another control group. */
+static const char *derived_value(const struct job *j, const struct row *r)
+{
+	const char *value = config_running_derived(&j->running, r->info);
+
+	if ((r->flag != NULL || r->stored != NULL) && !settings_is_auto(r->value))
+		return NULL;
+	if (j->running.n == 0)
+		value = settings_list_get(&j->next_start.derived, r->name);
+	return value != NULL && r->value != NULL && strcmp(value, r->value) == 0 ? NULL : value;
+}
+
 static void ask_processes(struct job *j)
 {
+	derive_for_next_start(j);
 	if (j->cluster != NULL)
 		config_running_ask(j->home, j->cluster, &j->running);
 }
@@ -79,12 +106,13 @@ static struct row row_of(const struct job *j, const char *name, const struct set
 	struct row r = { .name = name, .info = s, .stored = settings_list_get(&j->stored[s->scope], name) };
 
 	r.flag = config_running_flag(&j->running, s);
-	r.value = r.flag != NULL ? r.flag : r.stored != NULL ? r.stored : s->fallback;
+	r.value = r.flag != NULL ? r.flag : r.stored != NULL ? r.stored : settings_state_text(&j->next_start, s->id);
 	r.source = r.flag != NULL ? "flag" : r.stored != NULL ? scope_name(s) : "default";
 	if (r.value == NULL && (r.value = settings_list_get(&j->of_lines, name)) != NULL)
 		r.source = "home";
 	if (r.flag == NULL)
 		r.behind = config_running_behind(&j->running, s, r.stored, &r.running);
+	r.derived = derived_value(j, &r);
 	return r;
 }
 
@@ -96,7 +124,7 @@ static char *note_of(const struct row *r)
 		               r->behind->name, r->running != NULL ? r->running : "the default");
 	if (r->flag != NULL && r->stored != NULL && strcmp(r->flag, r->stored) != 0)
 		return mem_fmt("the flag --%s wins over the stored %s until a restart without it", r->name, r->stored);
-	return NULL;
+	return r->derived != NULL ? mem_fmt("%s on this host", r->derived) : NULL;
 }
 
 static const char *bound_text(struct report *out, const struct setting_info *s, uint64_t bound)
@@ -114,7 +142,8 @@ static const char *bound_text(struct report *out, const struct setting_info *s, 
 
 static void put_row(struct report *out, const struct row *r)
 {
-	const char *note = report_keep(out, note_of(r)), *running = r->behind != NULL ? r->running : r->value;
+	const char *note = report_keep(out, note_of(r));
+	const char *running = r->behind != NULL ? r->running : r->derived != NULL ? r->derived : r->value;
 	const char *min = bound_text(out, r->info, r->info->min), *max = bound_text(out, r->info, r->info->max);
 
 	REPORT_ROW(out, { "name", .text = r->name }, { TEXT_OR_NONE("value", r->value) },
@@ -408,6 +437,7 @@ int config_run(int argc, char **argv)
 		settings_list_fini(&j.changes[i].unset);
 	}
 	settings_list_fini(&j.of_lines);
+	settings_state_fini(&j.next_start);
 	config_running_fini(&j.running);
 	cluster_fini(&j.loaded);
 	free(j.home);

@@ -16,6 +16,7 @@
 #include "home/host_cert.h"
 #include "home/routers.h"
 #include "settings/settings_file.h"
+#include "settings/sizing_home.h"
 #include "tls/tls.h"
 
 /* --- what the next start would refuse */
@@ -210,10 +211,23 @@ static int make_text(const char *home, const struct cluster *c, const struct con
 	return code;
 }
 
+/* An earlier version would refuse the file, and so could not start the host after a rollback. */
+static bool level_allows(const struct cluster *c, const struct settings_list *set)
+{
+	const char *name = c != NULL && c->level < FORMAT_LEVEL_SIBLINGS ? sizing_home_needs_level(set, c->hosts_n > 0)
+	                                                                 : NULL;
+
+	if (name != NULL)
+		log_err("nothing was changed: earlier versions cannot start with %s = %s, so it needs format level %u; "
+		        "run `ddb upgrade finish` first",
+		        name, settings_list_get(set, name), FORMAT_LEVEL_SIBLINGS);
+	return name == NULL;
+}
+
 int config_home_check(const char *home, const struct cluster *c, const struct config_home_changes *changes)
 {
 	struct buf text = { 0 };
-	int code = make_text(home, c, changes, &text);
+	int code = level_allows(c, &changes->set) ? make_text(home, c, changes, &text) : DDB_EXIT_REFUSED;
 
 	buf_fini(&text);
 	return code;

@@ -10,6 +10,7 @@
 #include "home/here.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
+#include "settings/settings_state.h"
 
 #define WAIT_MS 3000
 
@@ -129,6 +130,21 @@ const char *config_running_flag(const struct config_running *r, const struct set
 
 	for (size_t i = 0; i < r->n && value == NULL; i++)
 		value = settings_list_get(&r->v[i].flags, s->name);
+	return value;
+}
+
+const char *config_running_derived(const struct config_running *r, const struct setting_info *s)
+{
+	char *name = mem_fmt(SETTINGS_STATE_DERIVED "%s", s->name);
+	const char *value = NULL;
+
+	for (size_t i = 0; i < r->n; i++) {
+		const char *own = settings_list_get(&r->v[i].stored, name);
+
+		if (own != NULL && (value == NULL || (s->programs & r->v[i].program) != 0))
+			value = own;
+	}
+	free(name);
 	return value;
 }
 

@@ -10,7 +10,7 @@ struct config_running { /* zeroed: nothing runs */
 		char *name;
 		enum setting_program program;
 		struct settings_list flags, stored;
-	} *v;
+	} * v;
 	size_t n;
 	char *restart; /* the command that restarts this host; NULL: unknown, or it would lose the data */
 };
@@ -20,6 +20,8 @@ void config_running_ask(const char *home, const struct cluster *c, struct config
 void config_running_fini(struct config_running *r);
 
 const char *config_running_flag(const struct config_running *r, const struct setting_info *s); /* NULL: none has one */
+/* What the sizing has given for s in a process, best in one that uses it.  NULL: none says. */
+const char *config_running_derived(const struct config_running *r, const struct setting_info *s);
 /*
  * A process without a flag for s, and with another value than the stored one, which may be NULL.  *value gets the one
  * that it has, or NULL.  Returns NULL if there is no such process.

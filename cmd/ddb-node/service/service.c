@@ -77,6 +77,11 @@ uint64_t service_vector_bytes(const struct node *n)
 	return service_of(n)->vector_pool.bytes;
 }
 
+void service_limit_vectors(struct node *n, uint64_t bytes)
+{
+	service_of(n)->opt.vector_bytes = bytes;
+}
+
 void service_raise_level(struct node *n, uint32_t level)
 {
 	if (level > service_of(n)->opt.level)

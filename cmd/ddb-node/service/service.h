@@ -59,7 +59,8 @@ void service_free(struct service *s);
 /* Pass these to replica_new, with the service as the owner. */
 extern const struct replica_events service_events;
 struct service_metrics *service_metrics(struct node *n);
-uint64_t service_vector_bytes(const struct node *n); /* in the cache for vector searches */
+void service_limit_vectors(struct node *n, uint64_t bytes); /* changes service_options.vector_bytes */
+uint64_t service_vector_bytes(const struct node *n);        /* in the cache for vector searches */
 void service_raise_level(struct node *n, uint32_t level);
 /*
  * While the event loop is saturated, partitions get no bursts beyond their caps (caps.h), and background work yields.

@@ -24,6 +24,7 @@
 #include "settings/copy/settings_copy.h"
 #include "settings/settings_file.h"
 #include "settings/sizing_home.h"
+#include "up/options/up_sizing.h"
 #include "up/up.h"
 
 #define JOIN_MS 3000 /* how long a new host waits for the cluster's settings */
@@ -81,6 +82,8 @@ int up_home_identify(struct up *u)
 		u->cluster.level = FORMAT_LEVEL_NAMESPACES;
 	if (u->encryption.source.keys.n > 0)
 		u->cluster.level = FORMAT_LEVEL_ENCRYPTION;
+	if (sizing_home_needs_level(&u->settings.stored[SETTING_OF_HOST].list, false) != NULL)
+		u->cluster.level = FORMAT_LEVEL_SIBLINGS;
 	return 0;
 }
 
@@ -426,6 +429,7 @@ int up_home_prepare(struct up *u)
 	if (code == 0) {
 		warn_of_conversion(u);
 		warn_of_region(u);
+		up_sizing_warn(u);
 	}
 	return code;
 }

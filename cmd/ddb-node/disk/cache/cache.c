@@ -7,6 +7,7 @@
 
 #define BUCKET_BYTES 4096u /* the limit has about so many bytes for each bucket */
 #define BUCKETS_MAX (1u << 26)
+#define REHASH_FACTOR 4u       /* reads wait for a rehash, so only a limit that has grown so much is worth one */
 #define BLOCKS_DIVISOR 8u      /* filters and indexes leave this fraction of the limit to blocks */
 #define PROBATION_DIVISOR 8u   /* hot blocks leave this fraction of the blocks' memory to new ones */
 #define SECOND_CHANCES_MAX 64u /* in one eviction, which must not walk the whole cache */
@@ -32,13 +33,21 @@ struct cache {
 	uint64_t hits, misses;
 };
 
+static size_t buckets_for(uint64_t bytes)
+{
+	size_t n = 1;
+
+	while (n < bytes / BUCKET_BYTES && n < BUCKETS_MAX)
+		n *= 2;
+	return n;
+}
+
 struct cache *cache_new(uint64_t bytes_max)
 {
 	struct cache *c = mem_new(sizeof *c);
 
 	c->bytes_max = bytes_max;
-	for (c->buckets = 1; c->buckets < bytes_max / BUCKET_BYTES && c->buckets < BUCKETS_MAX;)
-		c->buckets *= 2;
+	c->buckets = buckets_for(bytes_max);
 	c->bucket = mem_new(c->buckets * sizeof *c->bucket);
 	for (int i = 0; i < QUEUES; i++)
 		TAILQ_INIT(&c->queue[i].items);
@@ -150,6 +159,31 @@ static void make_room(struct cache *c)
 			evict(c, item);
 		}
 	}
+}
+
+static void rehash(struct cache *c, size_t buckets)
+{
+	struct bucket *old = c->bucket, *end = old + c->buckets;
+
+	c->buckets = buckets;
+	c->bucket = mem_new(buckets * sizeof *c->bucket);
+	for (const struct bucket *from = old; from < end; from++)
+		for (struct cache_item *item = from->first, *next; item != NULL; item = next) {
+			struct bucket *to = bucket_of(c, item->owner, item->at);
+
+			next = item->next;
+			item->next = to->first;
+			to->first = item;
+		}
+	free(old);
+}
+
+void cache_resize(struct cache *c, uint64_t bytes_max)
+{
+	c->bytes_max = bytes_max;
+	make_room(c);
+	if (buckets_for(bytes_max) >= REHASH_FACTOR * c->buckets)
+		rehash(c, buckets_for(bytes_max));
 }
 
 void cache_charge(struct cache *c, int64_t bytes)

@@ -41,7 +41,8 @@ struct cache;
 struct cache *cache_new(uint64_t bytes_max);
 void cache_free(struct cache *c); /* all owners must have left */
 struct cache_totals cache_totals(const struct cache *c);
-void cache_charge(struct cache *c, int64_t bytes); /* memory outside the cache that counts against its limit */
+void cache_resize(struct cache *c, uint64_t bytes_max); /* evicts at once what no longer fits */
+void cache_charge(struct cache *c, int64_t bytes);      /* memory outside the cache that counts against its limit */
 
 /* An item of n bytes that are yet to be written.  The caller holds it; it need never get into a cache. */
 struct cache_item *cache_item_new(size_t n);

@@ -13,8 +13,9 @@
 #include "store/change_log_id.h"
 #include "store/system_row.h"
 
-#define CHANGE_LOG_FLUSH_DIVISOR 2 /* change logs are flushed earlier: no read looks up their rows by key */
-#define URGENT_ROWS_MAX 1000       /* the loop looks up so many rows of an urgent batch itself, in a few milliseconds */
+#define SHRINK_STEP_BYTES (128u << 20) /* the loop evicts so much in a few milliseconds */
+#define CHANGE_LOG_FLUSH_DIVISOR 2     /* change logs are flushed earlier: no read looks up their rows by key */
+#define URGENT_ROWS_MAX 1000 /* the loop looks up so many rows of an urgent batch itself, in a few milliseconds */
 
 _Noreturn void lsm_failed(struct lsm *s)
 {
@@ -568,6 +569,7 @@ static void finish_job(struct lsm *s, struct lsm_job *job)
 		s->damage.files += job->mended;
 		break;
 	case LSM_JOB_SWAP:
+	case LSM_JOB_RESIZE:
 	case LSM_JOB_BACKUP:
 	case LSM_JOB_TIDY:
 	case LSM_JOB_REMOVE:
@@ -740,6 +742,19 @@ void lsm_flush(struct lsm *s)
 {
 	if (memtable_count(s->active->rows) + memtable_count(s->change_log->rows) > 0)
 		lsm_freeze(s);
+}
+
+void lsm_resize(struct lsm *s, uint64_t memory_bytes)
+{
+	uint64_t *now = &s->o.memory_bytes;
+	struct lsm_job *job;
+
+	if (*now == memory_bytes)
+		return;
+	*now = *now > memory_bytes + SHRINK_STEP_BYTES ? *now - SHRINK_STEP_BYTES : memory_bytes;
+	job = lsm_job_new(LSM_JOB_RESIZE);
+	job->cache_bytes = lsm_pools_resize(&s->pools, *now);
+	lsm_submit(s, job);
 }
 
 void lsm_events(struct lsm *s, const struct store_events *e)

@@ -64,6 +64,8 @@ void lsm_flush(struct lsm *s);                           /* begin to flush the m
  * rows.  Call it once a second; it is cheap if there are none.
  */
 void lsm_reclaim(struct lsm *s, bool disk_full);
+/* Changes lsm_options.memory_bytes.  The caches shrink by one step at each call, so call it once a second. */
+void lsm_resize(struct lsm *s, uint64_t memory_bytes);
 
 /* The run or blob file with this number may be damaged.  It is replaced by a copy of its sound rows. */
 void lsm_suspect(struct lsm *s, uint64_t file);

@@ -34,6 +34,7 @@ enum lsm_job_kind {
 	LSM_JOB_TALLY,   /* count the bytes under each key */
 	LSM_JOB_BACKUP,  /* begin to keep a backup of the manifest */
 	LSM_JOB_EXAMINE, /* compare the manifest with that */
+	LSM_JOB_RESIZE,  /* change the size of the worker's cache */
 	LSM_JOB_WAKE,    /* a timer: comes back after wake_us */
 	LSM_JOB_ECHO,    /* never reaches the worker: reports a checkpoint that exists already */
 	LSM_JOB_FAILED,  /* from the worker only: it has logged an error and ended */
@@ -85,6 +86,7 @@ struct lsm_job {
 	struct file_key key;    /* KEY: in, and out with its first file */
 	struct key_tally tally; /* TALLY: out; empty if it has failed */
 	uint64_t took_us;       /* TALLY: out */
+	uint64_t cache_bytes;   /* RESIZE */
 };
 
 struct lsm_job *lsm_job_new(enum lsm_job_kind kind);

@@ -19,5 +19,7 @@ struct lsm_pools {
 void lsm_pools_init(struct lsm_pools *p, const struct lsm_options *o); /* o->dir must stay */
 void lsm_pools_fini(struct lsm_pools *p);                              /* after the worker has ended */
 void lsm_pools_close(struct lsm_pools *p, uint64_t number);            /* run_pool_close, in those of the loop */
+/* Resizes the caches of the loop.  Returns the share of the worker, which must resize its own. */
+uint64_t lsm_pools_resize(struct lsm_pools *p, uint64_t memory_bytes);
 
 #endif

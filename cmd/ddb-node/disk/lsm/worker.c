@@ -241,6 +241,10 @@ static int run_short_job(struct worker *w, struct lsm_job *job)
 			return -1;
 		job->mended = manifest_was_mended(w->manifest);
 		break;
+	case LSM_JOB_RESIZE:
+		run_pool_resize(w->pool, job->cache_bytes);
+		mem_trim(); /* other processes are to get what the caches have freed */
+		break;
 	case LSM_JOB_BACKUP:
 		w->outlines = true;
 		return manifest_backup_allow(w->manifest);

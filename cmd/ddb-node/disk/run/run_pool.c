@@ -46,6 +46,11 @@ struct fetcher *run_pool_fetcher(const struct run_pool *p)
 	return p->o.fetcher;
 }
 
+void run_pool_resize(struct run_pool *p, uint64_t cache_bytes)
+{
+	cache_resize(p->context.cache, cache_bytes);
+}
+
 struct cache_totals run_pool_totals(const struct run_pool *p)
 {
 	return cache_totals(p->context.cache);

@@ -26,6 +26,7 @@ struct run_pool;
 struct run_pool *run_pool_new(const struct run_pool_options *o);
 void run_pool_free(struct run_pool *p); /* no walk may be open */
 struct fetcher *run_pool_fetcher(const struct run_pool *p);
+void run_pool_resize(struct run_pool *p, uint64_t cache_bytes);
 struct cache_totals run_pool_totals(const struct run_pool *p);
 
 /* A read of this file has failed.  Those who read a run say so; run_pool_read_blob does it by itself. */

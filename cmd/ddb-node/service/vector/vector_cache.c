@@ -132,8 +132,9 @@ static bool make_room(struct node *n, uint64_t bytes, uint64_t idle_us)
 
 void vector_cache_tick(struct node *n)
 {
-	for (unsigned i = 0; i < DROPS_A_TICK_MAX && evict(n, VECTOR_CACHE_IDLE_US); i++)
-		continue;
+	for (unsigned i = 0; i < DROPS_A_TICK_MAX; i++)
+		if (!evict(n, pool_of(n)->bytes > service_of(n)->opt.vector_bytes ? 0 : VECTOR_CACHE_IDLE_US))
+			break;
 }
 
 static struct vector_cache *cache_new(const struct group *g, const struct vector_shape *shape)

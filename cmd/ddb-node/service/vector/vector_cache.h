@@ -4,7 +4,8 @@
  *
  * A page has all records of a range of keys.  The cached pages of a group do not overlap, and may leave gaps.  They
  * follow the group's log, so a cached page is equal to one that is read from the store.
- * Invariant: between calls, the pages of all groups take at most service_options.vector_bytes.
+ * Invariant: between calls, the pages of all groups take at most service_options.vector_bytes.  After that was
+ * lowered, the next ticks drop the excess.
  */
 #ifndef NODE_SERVICE_VECTOR_VECTOR_CACHE_H
 #define NODE_SERVICE_VECTOR_VECTOR_CACHE_H

@@ -6,5 +6,7 @@
 
 /* Append a line to the greeting, if the host is worth more than one router. */
 void up_sizing_suggest(const struct up *u, struct buf *out);
+/* Warn if the budgets exceed the memory, or if `auto` keeps more nodes than the host is worth. */
+void up_sizing_warn(const struct up *u);
 
 #endif

@@ -149,6 +149,22 @@ TEST(a_file_takes_only_its_own_items_along_and_a_charge_evicts)
 	end(c);
 }
 
-CHECK_MAIN(X(blocks_that_are_read_once_do_not_push_out_hot_ones) X(new_hot_blocks_replace_old_ones)
+TEST(a_cache_keeps_its_blocks_as_it_grows_and_sheds_them_as_it_shrinks)
+{
+	struct cache *c = cache_new(LIMIT);
+
+	for (unsigned at = 0; at < 4 * BLOCKS; at++) {
+		if (at == BLOCKS / 2)
+			cache_resize(c, 8 * LIMIT);
+		add_block(c, at);
+	}
+	CHECK_INT(count(c, 0, 4 * BLOCKS), 4 * BLOCKS);
+	cache_resize(c, LIMIT);
+	CHECK(bytes(c) <= LIMIT && bytes(c) > LIMIT / 2);
+	end(c);
+}
+
+CHECK_MAIN(X(a_cache_keeps_its_blocks_as_it_grows_and_sheds_them_as_it_shrinks)
+X(blocks_that_are_read_once_do_not_push_out_hot_ones) X(new_hot_blocks_replace_old_ones)
                    X(indexes_outlast_blocks_but_leave_them_some_room) X(a_held_item_outlives_its_eviction)
                            X(a_file_takes_only_its_own_items_along_and_a_charge_evicts))
