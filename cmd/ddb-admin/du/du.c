@@ -1,6 +1,6 @@
 /*
- * ddb du: what fills the disks.  The command measures its own home, so it needs no process.  The nodes of other hosts
- * measure theirs.
+ * ddb du: what fills the disks.  The command measures its own home, so it needs no process.  One node of each other
+ * host measures its home.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -83,40 +83,6 @@ static void ask_nodes(struct du_job *j)
 	}
 }
 
-static bool is_to_walk(const struct du_node *n)
-{
-	return n->answered && !n->here;
-}
-
-/* A walk may take long, so only nodes that have just answered are waited for. */
-static void ask_other_hosts(struct du_job *j)
-{
-	struct rpc_fanout *again = NULL;
-	size_t n = 0;
-
-	for (size_t i = 0; i < j->sum.nodes; i++) {
-		struct rpc_fanout *a = &j->ask[i];
-
-		if (!is_to_walk(&j->sum.node[i]))
-			continue;
-		a->answered = false;
-		buf_clear(&a->answer);
-		buf_clear(&a->body);
-		msg_put_usage_ask(&a->body, &(struct msg_usage_ask){ .walk = 1 }, MSG_VERSION);
-		MEM_PUSH(again, n, *a);
-	}
-	if (n == 0)
-		return;
-	rpc_fanout_all(j->home, &j->cluster, again, n, (unsigned)j->timeout_ms);
-	for (size_t i = 0, k = 0; i < j->sum.nodes; i++) {
-		if (is_to_walk(&j->sum.node[i])) {
-			j->ask[i] = again[k++];
-			read_told(&j->sum.node[i], &j->ask[i]);
-		}
-	}
-	free(again);
-}
-
 static void add_home(struct du_job *j, const char *host, struct bytes measured)
 {
 	struct msg_usage_home m;
@@ -129,13 +95,71 @@ static void add_home(struct du_job *j, const char *host, struct bytes measured)
 	j->incomplete |= m.error.n > 0;
 }
 
+/* One node measures its home for all of them.  A machine with several homes takes a round for each. */
+static bool is_to_walk(const struct du_node *n, struct du_node *const *chosen, size_t got)
+{
+	for (size_t i = 0; i < got; i++)
+		if (strcmp(chosen[i]->host, n->host) == 0)
+			return false;
+	return n->answered && !n->here && !n->measured && !n->walked;
+}
+
+/* The other nodes of its host would wait for the same disk. */
+static void give_up_host(struct du_sum *s, const char *host)
+{
+	for (size_t i = 0; i < s->nodes; i++)
+		s->node[i].walked |= strcmp(s->node[i].host, host) == 0;
+}
+
+/* A walk may take long, so only nodes that have just answered are asked.  False: none was left. */
+static bool add_other_homes(struct du_job *j)
+{
+	struct du_node **chosen = mem_new((j->sum.nodes + 1) * sizeof *chosen);
+	struct rpc_fanout *again = NULL;
+	size_t n = 0;
+
+	for (size_t i = 0; i < j->sum.nodes; i++) {
+		struct rpc_fanout *a = &j->ask[i];
+
+		if (!is_to_walk(&j->sum.node[i], chosen, n))
+			continue;
+		a->answered = false;
+		buf_clear(&a->answer);
+		buf_clear(&a->body);
+		msg_put_usage_ask(&a->body, &(struct msg_usage_ask){ .walk = 1 }, MSG_VERSION);
+		chosen[n] = &j->sum.node[i];
+		MEM_PUSH(again, n, *a);
+	}
+	if (n > 0)
+		rpc_fanout_all(j->home, &j->cluster, again, n, (unsigned)j->timeout_ms);
+	for (size_t i = 0; i < n; i++) {
+		j->ask[chosen[i] - j->sum.node] = again[i];
+		read_told(chosen[i], &again[i]);
+		chosen[i]->walked = true;
+		if (!chosen[i]->answered)
+			give_up_host(&j->sum, chosen[i]->host);
+		else if (!chosen[i]->measured)
+			add_home(j, chosen[i]->host, chosen[i]->told.home);
+	}
+	free(again);
+	free(chosen);
+	return n > 0;
+}
+
 static void add_homes(struct du_job *j)
 {
 	home_usage_measure(j->home, j->cluster.archive.url, &j->own_home);
 	add_home(j, j->host, buf_view(&j->own_home));
-	for (const struct du_node *n = j->sum.node; n < j->sum.node + j->sum.nodes; n++)
-		if (n->answered && !n->measured)
-			add_home(j, n->host, n->told.home);
+	while (add_other_homes(j))
+		;
+}
+
+static bool is_first_unmeasured(const struct du_sum *s, const struct du_node *n)
+{
+	for (const struct du_node *x = s->node; x < n; x++)
+		if (!x->measured && strcmp(x->host, n->host) == 0)
+			return false;
+	return !n->measured;
 }
 
 static void say_silent_nodes(struct du_job *j)
@@ -143,10 +167,10 @@ static void say_silent_nodes(struct du_job *j)
 	struct buf undivided = { 0 };
 
 	for (const struct du_node *n = j->sum.node; n < j->sum.node + j->sum.nodes; n++) {
-		if (!n->measured)
+		if (is_first_unmeasured(&j->sum, n))
 			log_warn("node %s does not answer, or is of an earlier version: run `ddb du` on %s", n->name,
 			         n->host);
-		else if (!n->answered)
+		else if (n->measured && !n->answered)
 			buf_fmt(&undivided, "%s%s", undivided.n > 0 ? ", " : "", n->name);
 		j->incomplete |= !n->measured;
 	}
@@ -178,7 +202,6 @@ static int run_du(struct du_job *j)
 
 	j->rpc = rpc_open(j->home, &j->cluster);
 	ask_nodes(j);
-	ask_other_hosts(j);
 	add_homes(j);
 	for (size_t i = 0; i < j->sum.disks; i++)
 		du_show_disk(&j->sum.disk[i], j->json, &j->out);

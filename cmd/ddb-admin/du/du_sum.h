@@ -15,6 +15,7 @@ struct du_node { /* of the cluster file */
 	const char *name;
 	char *host;
 	bool here, answered;
+	bool walked;   /* it is not to be asked for its home again */
 	bool measured; /* du_sum_home has met its directory */
 	struct msg_usage_told told;
 };
