@@ -61,7 +61,7 @@ has_note() {
 # Just above the floor the nodes of one disk may disagree, and only those that find it full delete their spare segments.
 has_short_logs() {
 	ddb metrics | sed -n "s|^ddb_node_disk_full{instance=\"\(.*\)\"} [1-9].*|$DDB_HOME/\1/wal|p" |
-		xargs -r du -sm | awk '$1 > 40 { exit 1 }'
+		xargs -r du -sm | awk '$1 > 40 { long = 1 } END { exit long || NR == 0 }'
 }
 
 has_trouble() {
