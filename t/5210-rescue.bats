@@ -345,6 +345,66 @@ ids() { # TABLE
 	has_items wanted "$A2" --consistent
 }
 
+# Node a2 has table A2 as it was before its splits.  The partitions have then moved to other nodes of the zone.
+# bats test_tags=long
+@test "rescue: a node that has missed splits gives the keys that no other node has" {
+	local kept
+	two_survivors
+	ddb index "$A2" add by-town=town
+	ddb tail "$A2" --enable --once
+	put_many "$A2" 1 40
+	remember a2
+	up
+	ddb split "$A2"
+	ddb split "$A2"
+	ddb split "$A2"
+	put_many "$A2" 41 80
+	ddb node add a3 --zone zone-a
+	ddb node add a4 --zone zone-a
+	ddb node drain a2
+	cut_back a2
+	mv "$DDB_HOME" all
+	for kept in a3 a4 'a3 a4'; do
+		cp -a all "$DDB_HOME"
+		[[ $kept == *a3* ]] || lose a3
+		[[ $kept == *a4* ]] || lose a4
+		ddb rescue --yes
+		up
+		items "$A2" --consistent >left
+		assert_equal "$(jq -s 'map(select(.n <= 40)) | length' left)" 40
+		[ "$(wc -l <left)" -gt 40 ]
+		[ "$kept" != 'a3 a4' ] || assert_equal "$(wc -l <left)" 80
+		put_many "$A2" 81 120
+		items "$A2" --consistent >left
+		wait_for has_items left "$A2" --index by-town
+		assert_equal "$(ddb tail "$A2" --from start --once --quiet | wc -l)" "$(wc -l <left)"
+		ddb down
+		rm -r "$DDB_HOME"
+	done
+}
+
+# bats test_tags=long
+@test "rescue: a node without its log gives its store, although another node of its zone has a log" {
+	local node
+	two_survivors
+	put_many "$A" 1 20
+	put_many "$A2" 1 20
+	wait_for applied
+	ddb down
+	lose b c b2 c2
+	mv "$DDB_HOME" all
+	for node in a a2; do
+		cp -a all "$DDB_HOME"
+		rm -r "$DDB_HOME/node-$node/wal"
+		run -3 ddb rescue --yes
+		assert_equal "$(ddb rescue --yes --accept-loss --json | jq -r '.lost_logs[].node, .lost[]')" $node
+		up
+		assert_equal "$(ddb scan "$A" --count --consistent) $(ddb scan "$A2" --count --consistent)" '20 20'
+		ddb down
+		rm -r "$DDB_HOME"
+	done
+}
+
 # bats test_tags=long
 @test "rescue: splits and indexes that the catalogue has not seen do no harm, and a table that it lacks is a loss" {
 	local i
@@ -412,6 +472,24 @@ has_log_replicas() { # TABLE
 	assert_equal "$(ddb scan notes --consistent | jq -s 'map(select(.n > 100)) | length')" 30
 	items music --consistent >music
 	has_items music music --index by-year --consistent
+}
+
+# bats test_tags=long
+@test "rescue: the log replica of a child is reported if only its parent has the rows" {
+	two_survivors
+	put_many "$A" 1 30
+	remember a
+	up
+	ddb split "$A"
+	kill -STOP "$(pid_of ddb-node a)"
+	wait_for has_log_replicas "$A"
+	put_many "$A" 101 130
+	wait_for has_logged a2 'y1[0-3][0-9]' 30
+	crash
+	lose a b c b2 c2
+	mv older "$DDB_HOME/node-a"
+	run -3 ddb rescue --yes
+	assert_equal "$(ddb rescue --yes --accept-loss --json | jq -r '.left_out[].table, .lost[]')" "$A"
 }
 
 # bats test_tags=long

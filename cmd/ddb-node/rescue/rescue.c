@@ -63,12 +63,12 @@ static int open_without_log(struct rescue *r, struct survivor *s, const struct c
 	return code;
 }
 
-/* A survivor is of no use if no catalogue describes any of its groups. */
-static bool replace_logs(struct rescue *r)
+/* For the survivors from `first` on.  One is of no use if no catalogue describes any of its groups. */
+static bool replace_logs(struct rescue *r, size_t first)
 {
 	bool lost;
 
-	for (struct survivor *s = r->survivor; s < r->survivor + r->nsurvivors; s++) {
+	for (struct survivor *s = r->survivor + first; s < r->survivor + r->nsurvivors; s++) {
 		const struct alone_log *out = survivor_begin_log(s, LOG_FOUND, r->old.id);
 
 		if (out == NULL)
@@ -76,9 +76,9 @@ static bool replace_logs(struct rescue *r)
 		rescue_store_describe(r, s, out);
 		survivor_end_log(s);
 	}
-	for (size_t i = 0; i < r->nsurvivors; i++) /* an open one must not move */
+	for (size_t i = first; i < r->nsurvivors; i++) /* an open one must not move */
 		survivor_close(&r->survivor[i]);
-	for (size_t i = 0; i < r->nsurvivors; i += !lost) {
+	for (size_t i = first; i < r->nsurvivors; i += !lost) {
 		struct survivor *s = &r->survivor[i];
 
 		if (!survivor_open(s, LOG_FOUND, &r->old, &lost) && !lost)
@@ -96,6 +96,7 @@ static bool replace_logs(struct rescue *r)
 static int open_survivor(struct rescue *r, const struct cluster_node *line, bool with_log)
 {
 	struct survivor *s = &r->survivor[r->nsurvivors];
+	struct rescue_list *damaged = &r->report.damaged, before = *damaged;
 	bool lost;
 	int code;
 
@@ -103,10 +104,14 @@ static int open_survivor(struct rescue *r, const struct cluster_node *line, bool
 		                .level = r->old.level,
 		                .dir = mem_fmt("%s/node-%s/" HOME_RESCUE, r->home, line->name) };
 	code = (with_log ? open_with_log : open_without_log)(r, s, line, &lost);
-	if (code == 0 && !lost)
+	if (code == 0 && !lost) {
 		r->nsurvivors++;
-	else
-		close_survivor(s);
+		return 0;
+	}
+	close_survivor(s);
+	damaged->n = before.n; /* its store may be verified once more, without the log */
+	damaged->json.n = before.json.n;
+	damaged->text.n = before.text.n;
 	return code;
 }
 
@@ -136,28 +141,52 @@ static bool write_alone(struct rescue *r, struct survivor *s, const struct alone
 	return ok;
 }
 
+/* The logs from which s takes entries.  That of a lone store has made-up ones, which are for no other. */
+static struct alone_nodes sources_of(const struct rescue *r, const struct survivor *s)
+{
+	struct alone_nodes nodes = { 0 };
+
+	MEM_PUSH(nodes.v, nodes.n, s->node);
+	for (const struct survivor *other = r->survivor; other < r->survivor + r->nsurvivors; other++)
+		if (other != s && other->lone_store == NULL)
+			MEM_PUSH(nodes.v, nodes.n, other->node);
+	return nodes;
+}
+
+static void note_if_orphan(struct rescue *r, const struct group *g)
+{
+	for (size_t i = 0; i < r->nsurvivors; i++) {
+		const struct group *other = replica_find(r->survivor[i].node, group_id(g));
+
+		if (other != NULL && alone_has_rows(other))
+			return;
+	}
+	MEM_PUSH(r->orphan, r->norphans,
+	         (struct rescue_orphan){ group_table(g), alone_count_entries(g), bytes_copy(group_low(g)) });
+}
+
 /* *quorum: the survivors are a quorum of each group of which they have rows. */
 static bool write_alone_logs(struct rescue *r, bool *quorum)
 {
-	struct alone_nodes nodes = { 0 };
 	bool ok = true;
 
 	*quorum = true;
-	for (size_t i = 0; i < r->nsurvivors; i++)
-		MEM_PUSH(nodes.v, nodes.n, r->survivor[i].node);
 	for (struct survivor *s = r->survivor; ok && s < r->survivor + r->nsurvivors; s++) {
 		const struct alone_log *out = survivor_begin_log(s, LOG_ALONE, r->new.id);
+		struct alone_nodes nodes = sources_of(r, s);
 
 		ok = out != NULL;
 		for (struct group *g = NULL; ok && (g = replica_next(s->node, g)) != NULL;)
 			if (alone_has_rows(g)) {
 				*quorum &= has_quorum(group_id(g), nodes);
 				ok = write_alone(r, s, out, g, nodes);
+			} else {
+				note_if_orphan(r, g);
 			}
 		if (out != NULL)
 			survivor_end_log(s);
+		free(nodes.v);
 	}
-	free(nodes.v);
 	return ok;
 }
 
@@ -174,9 +203,11 @@ static struct rescue_group *find_group(const struct rescue *r, uint64_t id)
 /* better: a replica replaces one of its group that is less advanced. */
 static void note_groups(struct rescue *r, struct survivor *s, bool better)
 {
+	const uint64_t made_up = s->lone_store != NULL ? ALONE_END_ENTRIES : 0;
+
 	for (struct group *g = NULL; (g = replica_next(s->node, g)) != NULL;) {
 		const struct rescue_group ours = {
-			.id = group_id(g), .on = s, .slot = group_chosen(g), .time = group_clock(g)
+			.id = group_id(g), .on = s, .slot = group_chosen(g) - made_up, .time = group_clock(g)
 		};
 		struct rescue_group *known = find_group(r, ours.id);
 
@@ -307,36 +338,52 @@ static bool write_files(struct rescue *r, const char *stage)
 	return ok && cluster_save(stage, &r->new) == 0 && rescue_report_save(r);
 }
 
+static const struct survivor *survivor_named(const struct rescue *r, const char *name)
+{
+	for (size_t i = 0; i < r->nsurvivors; i++)
+		if (strcmp(r->survivor[i].name, name) == 0)
+			return &r->survivor[i];
+	return NULL;
+}
+
+/* Another zone has replicas of the same partitions.  The other nodes of its own zone do not. */
+static bool is_store_needed(const struct rescue *r, const struct cluster_node *line)
+{
+	for (const struct survivor *s = r->survivor; s < r->survivor + r->nsurvivors; s++)
+		if (s->lone_store == NULL && strcmp(cluster_node(&r->old, s->name)->zone, line->zone) != 0)
+			return false;
+	return survivor_named(r, line->name) == NULL;
+}
+
 static int open_each(struct rescue *r, bool with_log)
 {
 	int code = 0;
 
-	for (size_t i = 0; code == 0 && i < r->old.nodes_n; i++)
-		if (cluster_node(&r->new, r->old.nodes[i].name) != NULL)
-			code = open_survivor(r, &r->old.nodes[i], with_log);
+	for (const struct cluster_node *n = r->old.nodes; code == 0 && n < r->old.nodes + r->old.nodes_n; n++)
+		if (cluster_node(&r->new, n->name) != NULL && (with_log || is_store_needed(r, n)))
+			code = open_survivor(r, n, with_log);
 	return code;
 }
 
-/* A node that is of no use leaves the new cluster file.  That and the survivors are in the order of the old file. */
+/* A node that is of no use leaves the new cluster file.  That is in the order of the old file. */
 static int open_survivors(struct rescue *r)
 {
+	size_t with_logs;
 	int code;
 
 	r->survivor = mem_new(r->old.nodes_n * sizeof *r->survivor);
 	code = open_each(r, true);
-	if (code == 0 && r->nsurvivors == 0) {
-		rescue_report_fini(&r->report);
-		r->report = (struct rescue_report){ .committed = 0 };
+	with_logs = r->nsurvivors;
+	if (code == 0)
 		code = open_each(r, false);
-		if (code == 0 && !replace_logs(r))
-			code = DDB_EXIT_IO;
-	}
+	if (code == 0 && !replace_logs(r, with_logs))
+		code = DDB_EXIT_IO;
 	for (size_t i = 0, kept = 0; code == 0 && i < r->old.nodes_n; i++) {
 		const char *name = r->old.nodes[i].name;
+		const struct survivor *s = survivor_named(r, name);
 
-		if (kept < r->nsurvivors && r->survivor[kept].name == name) {
-			r->new.nodes[kept].incarnation = r->survivor[kept].id.incarnation;
-			kept++;
+		if (s != NULL) {
+			r->new.nodes[kept++].incarnation = s->id.incarnation;
 		} else if (cluster_node(&r->new, name) != NULL) {
 			log_warn("node %s is left out: its log is missing, or has lost records", name);
 			cluster_remove_node(&r->new, name);
@@ -399,6 +446,9 @@ int rescue_run(const char *home)
 		holes_drop(r.group[i].lost);
 		holes_drop(r.group[i].outdated);
 	}
+	for (size_t i = 0; i < r.norphans; i++)
+		free((void *)r.orphan[i].low.p);
+	free(r.orphan);
 	free(r.survivor);
 	free(r.spare);
 	free(r.group);

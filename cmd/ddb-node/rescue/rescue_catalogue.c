@@ -330,7 +330,7 @@ static void rewrite_table(struct rewrite *w, const struct rescue_table *t)
 	put_table(w, t, t->t.name);
 }
 
-/* A child sends no changes to indexes until its parent has sent its own, and the parent may be lost. */
+/* A child sends no changes to indexes until its parent has sent its own, which may be lost or outdated. */
 static void release_child(struct rewrite *w, const struct rescue_group *g)
 {
 	const struct system_key from = system_row_parent(0), end = system_row_end(SYSTEM_ROW_PARENT);
@@ -367,7 +367,7 @@ bool rescue_catalogue_rewrite(struct rescue *r)
 	for (const struct rescue_table *t = r->table; t < r->table + r->ntables; t++) {
 		if (t->kind != RESCUE_INDEX)
 			rewrite_table(&w, t);
-		for (size_t i = 0; t->has_gaps && i < t->nranges; i++)
+		for (size_t i = 0; (t->has_gaps || r->has_split) && i < t->nranges; i++)
 			if (t->range[i].from != NULL)
 				release_child(&w, t->range[i].from);
 	}

@@ -30,6 +30,11 @@ struct rescue_gap {
 	struct alone_gap is;
 };
 
+struct rescue_orphan { /* a log replica of a group whose rows no survivor has, unless as those of its parent */
+	uint64_t table, entries;
+	struct bytes low; /* owned */
+};
+
 struct rescue_range { /* a partition of the new cluster */
 	uint64_t group;
 	struct bytes low, high;    /* views of the group's, or of the table's row */
@@ -67,8 +72,11 @@ struct rescue {
 	struct rescue_group *spare; /* the other replicas of these groups */
 	size_t nspares;
 	bool has_lost_rows; /* in any group, also those of indexes */
+	bool has_split;     /* a replica that had missed a split */
 	struct rescue_gap *gap;
 	size_t ngaps;
+	struct rescue_orphan *orphan;
+	size_t norphans;
 	struct rescue_group *catalogue;
 	struct rescue_table *table;
 	size_t ntables;
@@ -84,6 +92,9 @@ void rescue_store_describe(const struct rescue *r, struct survivor *s, const str
 
 /* --- rescue_holes.c: closes the holes of all groups.  True: there were some, so the survivors must be opened anew */
 bool rescue_holes_close(struct rescue *r);
+
+/* --- rescue_splits.c: afterwards no two groups overlap.  It may add groups, so r->last must be known */
+bool rescue_splits_repeat(struct rescue *r);
 
 /* --- rescue_plan.c: reads the catalogue, and gives each table its partitions */
 int rescue_plan_make(struct rescue *r); /* returns an exit code */

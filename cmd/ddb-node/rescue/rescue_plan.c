@@ -126,11 +126,10 @@ static int plan_table(struct rescue *r, struct rescue_table *t)
 		enum rescue_verdict_fit fit = rescue_verdict_fit(before != NULL ? &end : NULL, group_low(g->g));
 
 		if (before != NULL && fit == RESCUE_VERDICT_OVERLAP) {
-			log_err("table %.*s: node %s has partition %llu as it was before a split, and node %s has "
-			        "%llu, "
-			        "which has some of its keys; move the directory of one of the two out of the home",
-			        BYTES_ARG(t->t.name), before->on->name, (unsigned long long)before->id, g->on->name,
-			        (unsigned long long)g->id);
+			log_err("table %.*s: partition %llu of node %s and partition %llu of node %s begin at the same "
+			        "key; move the directory of one of the two out of the home",
+			        BYTES_ARG(t->t.name), (unsigned long long)before->id, before->on->name,
+			        (unsigned long long)g->id, g->on->name);
 			return DDB_EXIT_UNAVAILABLE;
 		}
 		if (fit == RESCUE_VERDICT_GAP)
@@ -138,6 +137,9 @@ static int plan_table(struct rescue *r, struct rescue_table *t)
 		end = group_high(g->g);
 		MEM_PUSH(t->range, t->nranges, (struct rescue_range){ g->id, group_low(g->g), end, g });
 		g->kept = true;
+		for (const struct rescue_orphan *o = r->orphan; o < r->orphan + r->norphans; o++)
+			if (o->table == t->t.id && group_in_range(g->g, o->low))
+				g->left_out += o->entries;
 		t->has_gaps |= rescue_group_is_damaged(g);
 	}
 	if (before == NULL || end.n > 0)
@@ -176,6 +178,8 @@ int rescue_plan_make(struct rescue *r)
 		r->last.group = MAX(r->last.group, g->id);
 		r->last.table = MAX(r->last.table, group_table(g->g));
 	}
+	if (!rescue_splits_repeat(r))
+		return DDB_EXIT_IO;
 	for (struct rescue_table *t = r->table; code == 0 && t < r->table + r->ntables; t++) {
 		if (t->kind == RESCUE_INDEX)
 			plan_index(r, t);

@@ -67,29 +67,51 @@ static void describe_table(const struct describing *d, struct bytes row)
 	table_fini(&t);
 }
 
-/* The store of s, unless only others have the catalogue. */
-static struct store store_of_catalogue(const struct rescue *r, const struct survivor *s)
+/* A survivor with a log may have the catalogue only there. */
+static bool has_catalogue(const struct survivor *s)
 {
-	struct store store = lsm_store(s->store);
-	struct store_meta meta;
+	const struct store store = lsm_store(s->store);
+	const struct group *g = s->node != NULL ? replica_find(s->node, CATALOGUE_GROUP) : NULL;
 
-	for (size_t i = 0; i < r->nsurvivors && store.ops->meta(store.ctx, CATALOGUE_GROUP, &meta) == 0; i++)
-		store = lsm_store(r->survivor[i].store);
-	return store;
+	if (s->node != NULL)
+		return g != NULL && alone_has_rows(g);
+	return store.ops->meta(store.ctx, CATALOGUE_GROUP, &(struct store_meta){ 0 }) != 0;
 }
 
-void rescue_store_describe(const struct rescue *r, struct survivor *s, const struct alone_log *out)
+static void describe_by_store(const struct describing *d, const struct survivor *s)
 {
-	struct describing d = { .store = lsm_store(s->store), .out = out };
-	const struct store catalogue = store_of_catalogue(r, s);
+	const struct store catalogue = lsm_store(s->store);
 	struct store_cursor *rows = catalogue.ops->seek(catalogue.ctx, CATALOGUE_GROUP, BYTES_NONE, BYTES_NONE, false);
 	struct image im = { 0 };
 	struct bytes key, row;
 
-	describe_group(&d, &(struct table){ .id = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA },
-	               (struct msg_partition){ .group = CATALOGUE_GROUP });
 	while (catalogue.ops->next(rows, &key, &row))
 		if (!key_is_system(key) && image_of_row(row, &im) && im.found)
-			describe_table(&d, im.item);
+			describe_table(d, im.item);
 	catalogue.ops->close(rows);
+}
+
+/* The partitions of a row that cannot be read are reported as lost. */
+static void describe_by_node(const struct describing *d, const struct survivor *s)
+{
+	struct row_iter m;
+
+	survivor_scan_open(s, replica_find(s->node, CATALOGUE_GROUP), BYTES_NONE, BYTES_NONE, &m);
+	while (row_iter_next(&m))
+		if (!key_is_system(m.key))
+			describe_table(d, m.item);
+	row_iter_close(&m);
+}
+
+void rescue_store_describe(const struct rescue *r, struct survivor *s, const struct alone_log *out)
+{
+	const struct describing d = { .store = lsm_store(s->store), .out = out };
+	const struct survivor *by = s;
+
+	describe_group(&d, &(struct table){ .id = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA },
+	               (struct msg_partition){ .group = CATALOGUE_GROUP });
+	for (size_t i = 0; i < r->nsurvivors && !has_catalogue(by); i++)
+		by = &r->survivor[i];
+	if (has_catalogue(by))
+		(by->node != NULL ? describe_by_node : describe_by_store)(&d, by);
 }

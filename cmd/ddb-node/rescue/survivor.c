@@ -499,6 +499,19 @@ bool survivor_write(struct survivor *s, struct group *g, const struct entry_row 
 	return ok;
 }
 
+bool survivor_split(struct survivor *s, struct group *g, uint64_t child, struct bytes key)
+{
+	uint64_t end_ms = clock_ms() + STEP_MS, slot;
+	bool proposed = false;
+
+	while (group_in_range(g, key)) {
+		proposed = proposed || split_propose(s->node, g, child, key, &slot) == RESULT_OK;
+		if (!turn_until(s, end_ms, "split a partition"))
+			return false;
+	}
+	return survivor_settle(s);
+}
+
 bool survivor_ask(struct survivor *s, unsigned type, struct bytes request)
 {
 	uint64_t end_ms = clock_ms() + STEP_MS;

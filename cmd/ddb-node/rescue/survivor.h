@@ -59,6 +59,7 @@ void survivor_turn(struct survivor *s); /* one turn of the core */
 bool survivor_settle(struct survivor *s);
 /* Write a row, as an entry of a group that the node leads, and wait until that is chosen. */
 bool survivor_write(struct survivor *s, struct group *g, const struct entry_row *row);
+bool survivor_split(struct survivor *s, struct group *g, uint64_t child, struct bytes key); /* and settle */
 bool survivor_ask(struct survivor *s, unsigned type, struct bytes request); /* and wait for the answer OK */
 
 /* A new log of that name in the copy, for the cluster with that id; NULL after logging why.  One at a time. */

@@ -16,6 +16,11 @@ bool alone_has_rows(const struct group *g)
 	return !g->rowless && glog_top(&g->log) > 0 && glog_top(&g->log) >= g->config.slot;
 }
 
+uint64_t alone_count_entries(const struct group *g)
+{
+	return g->log.n;
+}
+
 bool alone_has_quorum(const struct group *g, struct alone_nodes nodes)
 {
 	uint32_t members = 0;
@@ -47,7 +52,7 @@ static void write_end(const struct alone_log *out, uint64_t group, struct msg_gr
 	entry_stamp(&entry, ballot, ballot);
 	append(out, WAL_SEGMENT_ENTRY, group, ballot, t.slot + 2, buf_view(&entry));
 	d.promised = ballot;
-	d.committed = d.config_slot = t.slot + 2;
+	d.committed = d.config_slot = t.slot + ALONE_END_ENTRIES;
 	d.config = buf_view(&entry);
 	msg_put_group_desc(&desc, &d, 1);
 	append(out, WAL_SEGMENT_STATE, group, ballot, d.committed, buf_view(&desc));

@@ -7,6 +7,8 @@
 
 #include "replica/replica.h"
 
+#define ALONE_END_ENTRIES 2 /* that follow those of the replica: a no-op and a configuration */
+
 struct alone_log {
 	struct wal *wal;
 	uint32_t self;            /* the incarnation that it belongs to */
@@ -21,6 +23,7 @@ struct alone_nodes { /* the nodes whose files are at hand */
 
 /* False for a log replica, and for one whose store was damaged or whose first snapshot has not come. */
 bool alone_has_rows(const struct group *g);
+uint64_t alone_count_entries(const struct group *g);                    /* in its log */
 bool alone_has_quorum(const struct group *g, struct alone_nodes nodes); /* are these a quorum of its members? */
 
 struct alone_gap {        /* between the end of a replica and the entries of a later one that has no rows */
