@@ -73,8 +73,7 @@ static int dial(const char *addr)
 	struct sockaddr_storage to;
 	struct endpoint e;
 	const char *why;
-	socklen_t n = strncmp(addr, "tls:", 4) == 0 && endpoint_parse(addr + 4, &e) ? join_link_resolve(&e, &to, &why)
-	                                                                            : 0;
+	socklen_t n = endpoint_parse_tls(addr, &e) > 0 ? join_link_resolve(&e, &to, &why) : 0;
 	int fd = n > 0 ? socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0) : -1;
 
 	if (fd >= 0 && connect(fd, (struct sockaddr *)&to, n) != 0 && errno != EINPROGRESS) {
@@ -100,8 +99,11 @@ static bool others_answer(const struct rescue *r)
 	bool any = false;
 	uint64_t end_ms;
 
-	for (size_t i = 0; i < c->nodes_n; i++)
-		fd[i] = rescue_home_has_node(r->home, &c->nodes[i]) ? -1 : dial(c->nodes[i].addr);
+	for (size_t i = 0; i < c->nodes_n; i++) {
+		bool shares_port = c->hosts_n > 0 && cluster_host(c, c->nodes[i].name) == NULL;
+
+		fd[i] = shares_port || rescue_home_has_node(r->home, &c->nodes[i]) ? -1 : dial(c->nodes[i].addr);
+	}
 	end_ms = clock_ms() + CONNECT_MS;
 	for (size_t i = 0; i < c->nodes_n; i++) {
 		if (fd[i] >= 0 && is_connected(fd[i], end_ms)) {

@@ -55,7 +55,7 @@ bool rescue_home_has_node(const char *home, const struct cluster_node *n)
 /* The host keeps its key, by which the old hosts know who tells them to stop. */
 static bool prepare_listed(const char *home, const char *stage, struct cluster *c)
 {
-	const struct cluster_host *self = cluster_host(c, c->nodes[0].name);
+	const struct cluster_host *self = cluster_host_of(c, &c->nodes[0]);
 	struct buf list = { 0 };
 	bool ok = self != NULL;
 
@@ -71,7 +71,7 @@ static bool prepare_listed(const char *home, const char *stage, struct cluster *
 
 static bool parse_tls(const char *addr, struct endpoint *e)
 {
-	return strncmp(addr, "tls:", 4) == 0 && endpoint_parse(addr + 4, e);
+	return endpoint_parse_tls(addr, e) > 0;
 }
 
 /* If only lost hosts have run the program, the host of `node` runs it, at the port of the first of them. */
@@ -152,6 +152,12 @@ static bool name_predecessor(const char *home, const char *stage, const struct c
 	return ok;
 }
 
+/* A listed host cannot be without its first node.  If that has no files, it rejoins as after the loss of its disk. */
+static bool is_kept(const char *home, const struct cluster *old, const struct cluster_node *n)
+{
+	return rescue_home_has_node(home, n) || (cluster_host(old, n->name) != NULL && here_has_addr(home, n->addr));
+}
+
 bool rescue_home_prepare(const char *home, const struct cluster *old)
 {
 	char *stage = mem_fmt("%s/" HOME_RESCUE, home);
@@ -161,7 +167,7 @@ bool rescue_home_prepare(const char *home, const struct cluster *old)
 	if (ok && home_has(home, HOST_KEYS_FILE)) /* so that the new keys are encrypted */
 		ok = copy_file(home, stage, HOST_KEYS_FILE);
 	for (size_t i = 0; ok && i < old->nodes_n; i++)
-		if (!rescue_home_has_node(home, &old->nodes[i]))
+		if (!is_kept(home, old, &old->nodes[i]))
 			cluster_remove_node(&c, old->nodes[i].name);
 	entropy_fill(c.id, sizeof c.id);
 	ok = ok && (c.hosts_n > 0 ? prepare_listed : prepare_by_hand)(home, stage, &c) &&
@@ -299,14 +305,14 @@ static bool exchange(const char *dir, const char *name, const char *const *repla
 	return ok;
 }
 
-static bool exchange_node(const char *home, const char *name, const char *node, bool survives)
+static bool exchange_node(const char *home, const char *name, const char *node, bool is_listed)
 {
 	static const char *const parts[] = { "wal", "store" };
 	static const char *const notes[] = { HOME_NOTICE, HOME_NEW, NULL };
 	static const char *const none[] = { NULL };
 	char *dir = mem_fmt("%s/node-%s", home, node);
 	const char *data[ARRAY_LEN(parts) + 2] = { "identity" }, **next = data + 1;
-	bool ok = true;
+	bool survives = is_listed && home_has(dir, HOME_RESCUE), ok = true;
 
 	for (size_t i = 0; ok && i < ARRAY_LEN(parts); i++)
 		if (home_mount_is(dir, parts[i]))

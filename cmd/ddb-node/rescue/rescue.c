@@ -84,6 +84,9 @@ static bool replace_logs(struct rescue *r, size_t first)
 		if (!survivor_open(s, LOG_FOUND, &r->old, &lost) && !lost)
 			return false;
 		if (lost) {
+			survivor_close(s);
+			if (!survivor_remove(s, ""))
+				return false;
 			close_survivor(s);
 			memmove(s, s + 1, (--r->nsurvivors - i) * sizeof *s);
 		} else {
@@ -108,6 +111,9 @@ static int open_survivor(struct rescue *r, const struct cluster_node *line, bool
 		r->nsurvivors++;
 		return 0;
 	}
+	survivor_close(s);
+	if (code == 0 && !survivor_remove(s, ""))
+		code = DDB_EXIT_IO;
 	close_survivor(s);
 	damaged->n = before.n; /* its store may be verified once more, without the log */
 	damaged->json.n = before.json.n;
@@ -365,7 +371,7 @@ static int open_each(struct rescue *r, bool with_log)
 	return code;
 }
 
-/* A node that is of no use leaves the new cluster file.  That is in the order of the old file. */
+/* A node that is of no use leaves the new cluster file, unless it is a host's first.  Both files have one order. */
 static int open_survivors(struct rescue *r)
 {
 	size_t with_logs;
@@ -386,7 +392,10 @@ static int open_survivors(struct rescue *r)
 			r->new.nodes[kept++].incarnation = s->id.incarnation;
 		} else if (cluster_node(&r->new, name) != NULL) {
 			log_warn("node %s is left out: its log is missing, or has lost records", name);
-			cluster_remove_node(&r->new, name);
+			if (cluster_host(&r->new, name) != NULL)
+				kept++;
+			else
+				cluster_remove_node(&r->new, name);
 		}
 	}
 	return code;
