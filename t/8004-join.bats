@@ -121,7 +121,7 @@ is_whole() { # HOST
 	assert_equal "$(lines b account) $(lines b host) $(lines b autoadmin)" '123456789012 a b 1:7003 2:7003'
 	refute grep -rqF "${token:37:32}" "$TEMP"/{a,b} /proc/"$(<"$TEMP/b/ddb.pid")"/cmdline
 	run -2 at b node add x --zone x
-	assert_output --partial '`ddb join` on a new host'
+	assert_output --partial 'add a host with `ddb join`'
 
 	# An edit of the lines that follow from the hosts is undone, and other lines stay.
 	sed -i '/^router/d; $a archive s3://bucket endpoint http://127.0.0.1:1' "$TEMP/b/cluster"

@@ -17,14 +17,23 @@ static const struct cluster_node *own_node(const struct ready_node *n)
 	return n->name != NULL ? cluster_node(n->r->peers, n->name) : NULL;
 }
 
-static bool is_reached(const struct ready_node *n)
+static bool is_reached(const struct ready_node *n, const struct cluster_node *node)
 {
-	const struct cluster_node *own = own_node(n);
-
-	for (size_t i = 0; own != NULL && i < n->r->nnodes; i++)
-		if (strcmp(n->r->node[i].addr, own->addr) == 0 && route_peer(n->r, n->r->node[i].incarnation) != NULL)
+	for (size_t i = 0; i < n->r->nnodes; i++)
+		if (strcmp(n->r->node[i].addr, node->addr) == 0 && route_peer(n->r, n->r->node[i].incarnation) != NULL)
 			return true;
 	return false;
+}
+
+/* The name of a node of this host that the router does not reach, or NULL. */
+static const char *find_unreached(const struct ready_node *n)
+{
+	const struct cluster *c = n->r->peers;
+
+	for (const struct cluster_node *x = c->nodes; x < c->nodes + c->nodes_n; x++)
+		if (bytes_is(cluster_host_name(x->name, x->addr), n->name) && !is_reached(n, x))
+			return x->name;
+	return NULL;
 }
 
 static void set_fit(struct ready_node *n)
@@ -34,23 +43,25 @@ static void set_fit(struct ready_node *n)
 	n->fit = true;
 }
 
-static void set_unfit(struct ready_node *n, struct bytes why)
+static void set_unfit(struct ready_node *n, const char *node, struct bytes why)
 {
 	if (n->fit)
 		n->excused_ms = clock_ms() + MIN(clock_ms() - n->fit_ms, READY_NODE_EXCUSED_MS);
 	n->fit = false;
 	free(n->why);
-	n->why = mem_fmt("node %s of this host %.*s", n->name, BYTES_ARG(why));
+	n->why = mem_fmt("node %s of this host %.*s", node, BYTES_ARG(why));
 }
 
 static void judge_alone(struct ready_node *n, bool at_once)
 {
-	if (!is_reached(n))
-		set_unfit(n, BYTES_LIT("does not answer"));
+	const char *unreached = find_unreached(n);
+
+	if (unreached != NULL)
+		set_unfit(n, unreached, BYTES_LIT("does not answer"));
 	else if (at_once || n->fit || clock_ms() >= n->unheard_ms + READY_NODE_PATIENCE_MS)
 		set_fit(n);
 	else
-		set_unfit(n, BYTES_LIT("may not have caught up, and no autoadmin answers"));
+		set_unfit(n, n->name, BYTES_LIT("may not have caught up, and no autoadmin answers"));
 }
 
 static void on_verdict(void *arg, enum result result, const struct msg_admin_done *m)
@@ -65,7 +76,7 @@ static void on_verdict(void *arg, enum result result, const struct msg_admin_don
 	if (m != NULL && result == RESULT_OK)
 		set_fit(n);
 	else if (m != NULL && result == RESULT_CONFLICT)
-		set_unfit(n, m->text);
+		set_unfit(n, n->name, m->text);
 	else
 		judge_alone(n, m != NULL);
 	if (m != NULL)

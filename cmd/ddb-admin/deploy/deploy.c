@@ -179,7 +179,7 @@ static int wait_safe(struct job *j, const char *node)
 	do {
 		buf_clear(&why);
 		code = cluster_state_fetch(&s, j->rpc, &j->cluster);
-		unsafe = node_check(j->rpc, &j->cluster, &s, node, &why);
+		unsafe = node_check(j->rpc, &j->cluster, &s, (struct node_safe_set){ &node, 1 }, &why);
 	} while (unsafe > 0 && rpc_retry(j->rpc, &w));
 	cluster_state_fini(&s);
 	if (unsafe > 0) {

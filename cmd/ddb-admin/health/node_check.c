@@ -6,7 +6,6 @@
 #include "base/mem.h"
 #include "calls/rpc_fanout.h"
 #include "health/link_faults.h"
-#include "health/node_safe.h"
 
 #define ANSWER_MS 3000
 #define DOWN_ANSWER_MS 100 /* for nodes that autoadmin does not hear either */
@@ -76,7 +75,7 @@ static void ask_nodes(const char *home, const struct cluster *c, const struct cl
 	rpc_fanout_free(a.asks, a.n);
 }
 
-unsigned node_check(struct rpc *l, const struct cluster *c, const struct cluster_state *s, const char *node,
+unsigned node_check(struct rpc *l, const struct cluster *c, const struct cluster_state *s, struct node_safe_set nodes,
                     struct buf *why)
 {
 	struct wait w = wait_begin(REDIAL_MS, WAIT_PACE(100, 500));
@@ -87,7 +86,7 @@ unsigned node_check(struct rpc *l, const struct cluster *c, const struct cluster
 
 		ask_nodes(rpc_home(l), c, s, &seen);
 		buf_clear(why);
-		unsafe = node_safe(s, &seen, node, why);
+		unsafe = node_safe(s, &seen, nodes, why);
 		again = unsafe > 0 && seen.links_n > 0 && rpc_retry(l, &w);
 		free(seen.links);
 		free(seen.mute);

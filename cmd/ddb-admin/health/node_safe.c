@@ -7,7 +7,7 @@
 struct question {
 	const struct cluster_state *s;
 	const struct node_safe_seen *seen;
-	const char *node; /* that stops; "": none does */
+	struct node_safe_set nodes;
 };
 
 struct reasons { /* of all unsafe partitions */
@@ -16,6 +16,14 @@ struct reasons { /* of all unsafe partitions */
 	const struct node_safe_link *link;
 	const struct cluster_state_replica *dependent;
 };
+
+static bool stops(const struct question *q, const char *node)
+{
+	for (size_t i = 0; i < q->nodes.n; i++)
+		if (strcmp(q->nodes.v[i], node) == 0)
+			return true;
+	return false;
+}
 
 static bool keeps_up(const struct question *q, const struct cluster_state_partition *p,
                      const struct cluster_state_replica *x)
@@ -45,7 +53,7 @@ static const struct node_safe_link *break_between(const struct question *q, cons
 		bool joins = (strcmp(l->from, a) == 0 && strcmp(l->to, b) == 0) ||
 		             (strcmp(l->from, b) == 0 && strcmp(l->to, a) == 0);
 
-		if (joins && (l->via == NULL || strcmp(l->via, q->node) == 0))
+		if (joins && (l->via == NULL || stops(q, l->via)))
 			return l;
 	}
 	return NULL;
@@ -57,7 +65,7 @@ static bool counts(const struct question *q, const struct cluster_state_partitio
 	for (size_t i = 0; i < p->replicas_n; i++)
 		if (p->replicas[i].leads && break_between(q, p->replicas[i].node, x->node) != NULL)
 			return false;
-	return x->voting && strcmp(x->node, q->node) != 0 && keeps_up(q, p, x) && !has_hung_disk(q, x->node);
+	return x->voting && !stops(q, x->node) && keeps_up(q, p, x) && !has_hung_disk(q, x->node);
 }
 
 /* One member must reach enough of the others to lead them. */
@@ -82,12 +90,13 @@ static bool needs_node(const struct question *q, const struct cluster_state_part
 	bool member = false;
 
 	for (size_t i = 0; i < p->replicas_n; i++)
-		member |= p->replicas[i].voting && strcmp(p->replicas[i].node, q->node) == 0;
-	return !has_quorum(q, p) && (member || has_quorum(&(struct question){ q->s, q->seen, "" }, p));
+		member |= p->replicas[i].voting && stops(q, p->replicas[i].node);
+	return !has_quorum(q, p) && (member || has_quorum(&(struct question){ .s = q->s, .seen = q->seen }, p));
 }
 
 /* If the node has the only complete member that is up: another member, which is not complete yet.  Else NULL. */
-static const struct cluster_state_replica *dependent_of(const struct cluster_state_partition *p, const char *node)
+static const struct cluster_state_replica *dependent_of(const struct question *q,
+                                                        const struct cluster_state_partition *p)
 {
 	const struct cluster_state_replica *dependent = NULL;
 	bool complete = false;
@@ -97,7 +106,7 @@ static const struct cluster_state_replica *dependent_of(const struct cluster_sta
 			continue;
 		if (strcmp(x->lacks, "-") != 0)
 			dependent = x;
-		else if (strcmp(x->node, node) == 0)
+		else if (stops(q, x->node))
 			complete = true;
 		else
 			return NULL;
@@ -108,7 +117,7 @@ static const struct cluster_state_replica *dependent_of(const struct cluster_sta
 static void add_reasons(const struct question *q, const struct cluster_state_partition *p, struct reasons *r)
 {
 	for (const struct cluster_state_replica *x = p->replicas; x < p->replicas + p->replicas_n; x++) {
-		if (strcmp(x->node, q->node) == 0)
+		if (stops(q, x->node))
 			continue;
 		if (!keeps_up(q, p, x)) {
 			r->several |= r->awaited != NULL && strcmp(r->awaited, x->node) != 0;
@@ -140,15 +149,16 @@ static void put_reason(const struct reasons *r, struct buf *why)
 		buf_str(why, "there are too few other replicas");
 }
 
-unsigned node_safe(const struct cluster_state *s, const struct node_safe_seen *seen, const char *node, struct buf *why)
+unsigned node_safe(const struct cluster_state *s, const struct node_safe_seen *seen, struct node_safe_set nodes,
+                   struct buf *why)
 {
-	const struct question q = { s, seen, node };
+	const struct question q = { s, seen, nodes };
 	struct reasons r = { 0 };
 	unsigned unsafe = 0;
 
 	for (const struct cluster_state_partition *p = s->partitions; p < s->partitions + s->partitions_n; p++) {
-		if (dependent_of(p, node) != NULL)
-			r.dependent = dependent_of(p, node);
+		if (dependent_of(&q, p) != NULL)
+			r.dependent = dependent_of(&q, p);
 		else if (!needs_node(&q, p))
 			continue;
 		unsafe++;

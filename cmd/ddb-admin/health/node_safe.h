@@ -20,7 +20,13 @@ struct node_safe_seen { /* what the nodes themselves have said; zeroed, all is w
 	size_t links_n, mute_n;
 };
 
-/* The number of partitions that would lose either without the node.  If there are any, why says what is missing. */
-unsigned node_safe(const struct cluster_state *s, const struct node_safe_seen *seen, const char *node, struct buf *why);
+struct node_safe_set { /* the names of nodes that stop together */
+	const char **v;
+	size_t n;
+};
+
+/* The number of partitions that would lose either without the nodes.  If there are any, why says what is missing. */
+unsigned node_safe(const struct cluster_state *s, const struct node_safe_seen *seen, struct node_safe_set nodes,
+                   struct buf *why);
 
 #endif

@@ -21,6 +21,7 @@
 #include "grammar/verb.h"
 #include "health/node_check.h"
 #include "home/home_region.h"
+#include "home/node_name.h"
 #include "item/item_build.h"
 #include "join/join_file.h"
 #include "ops/balance.h"
@@ -92,6 +93,21 @@ static int poll_node(struct job *j, bool *up)
 	*up = n != NULL && n->up;
 	cluster_state_fini(&s);
 	return code;
+}
+
+/* The next of the nodes that the name stands for, or NULL.  after: NULL at first. */
+static const struct cluster_state_node *next_named(const struct job *j, const struct cluster_state *s,
+                                                   const struct cluster_state_node *after)
+{
+	bool is_taken = cluster_state_node(s, j->name) != NULL;
+
+	for (size_t i = after != NULL ? (size_t)(after - s->nodes) + 1 : 0; i < s->nodes_n; i++) {
+		const struct cluster_node *line = cluster_node(&j->cluster, s->nodes[i].name);
+
+		if (node_name_covers(bytes_str(j->name), is_taken, s->nodes[i].name, line != NULL ? line->addr : ""))
+			return &s->nodes[i];
+	}
+	return NULL;
 }
 
 /* --- the cluster file */
@@ -186,23 +202,32 @@ static int list(void *job)
 	report_begin(&r, j->json);
 	for (size_t i = 0; i < s.nodes_n; i++) {
 		const struct cluster_state_node *n = &s.nodes[i];
+		const struct cluster_node *line = cluster_node(&j->cluster, n->name);
+		const struct cluster_host *host = line != NULL ? cluster_host_of(&j->cluster, line) : NULL;
 
 		REPORT_ROW(&r, { "name", .text = n->name, .title = "NODE" }, { "zone", .text = n->zone },
 		           { "up", REPORT_BOOL, .number = n->up, .title = "STATE", .shown = n->up ? "up" : "down" },
 		           { "wanted", .text = n->wanted }, { "replicas", REPORT_NUMBER, .number = n->replicas },
 		           { "leads", REPORT_NUMBER, .number = n->leaders },
-		           { "to_move", REPORT_NUMBER, .number = n->to_move });
+		           { "to_move", REPORT_NUMBER, .number = n->to_move },
+		           { "host", .text = host != NULL ? host->name : NULL, .hidden = true,
+		             .absent = host == NULL });
 	}
 	cluster_state_fini(&s);
 	return report_end(&r);
 }
 
-/* Succeeds if every partition keeps its quorum, and a complete replica, without the node. */
+/* Succeeds if every partition keeps its quorum, and a complete replica, without the named nodes. */
 static int refuse_if_needed(struct job *j, const struct cluster_state *s)
 {
 	struct buf why = { 0 };
-	unsigned unsafe = node_check(j->rpc, &j->cluster, s, j->name, &why);
+	struct node_safe_set nodes = { 0 };
+	unsigned unsafe;
 
+	for (const struct cluster_state_node *n = NULL; (n = next_named(j, s, n)) != NULL;)
+		MEM_PUSH(nodes.v, nodes.n, n->name);
+	unsafe = node_check(j->rpc, &j->cluster, s, nodes, &why);
+	free(nodes.v);
 	if (unsafe > 0)
 		log_err("%s: without it %u partition%s would not serve: %.*s", j->name, unsafe, unsafe == 1 ? "" : "s",
 		        BYTES_ARG(why));
@@ -216,7 +241,7 @@ static int check_safe(void *job)
 	struct cluster_state s = { 0 };
 	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
 
-	if (code == 0 && cluster_state_node(&s, j->name) == NULL) {
+	if (code == 0 && next_named(j, &s, NULL) == NULL) {
 		log_err("%s: there is no such node", j->name);
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0) {
@@ -284,10 +309,13 @@ static int poll_drain(struct job *j, struct drain *d)
 {
 	struct cluster_state s = { 0 };
 	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
-	const struct cluster_state_node *n = cluster_state_node(&s, j->name);
-	const char *why = cluster_state_stalled(&s, j->name);
+	const char *why = NULL;
 
-	d->left = n != NULL ? n->to_move : 0;
+	d->left = 0;
+	for (const struct cluster_state_node *n = NULL; (n = next_named(j, &s, n)) != NULL;) {
+		d->left += n->to_move;
+		why = why != NULL ? why : cluster_state_stalled(&s, n->name);
+	}
 	if (why == NULL || d->why == NULL || strcmp(why, d->why) != 0) {
 		free(d->why);
 		d->why = mem_str_or_null(why);
@@ -398,9 +426,13 @@ static int check_removal(struct job *j)
 {
 	struct cluster_state s = { 0 };
 	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
-	const struct cluster_state_node *n = cluster_state_node(&s, j->name);
+	bool up = false, empty = true;
 
-	if (n != NULL && n->up && n->replicas == 0)
+	for (const struct cluster_state_node *n = NULL; (n = next_named(j, &s, n)) != NULL;) {
+		up |= n->up;
+		empty &= n->replicas == 0;
+	}
+	if (up && empty)
 		code = refuse_if_needed(j, &s);
 	cluster_state_fini(&s);
 	return code;

@@ -61,9 +61,19 @@ static bool may_replace(struct autoadmin *a, const struct replica_report *s, uin
 	return true;
 }
 
-/* The node for a log replica: one that has it already, or else the least loaded one without a replica of the group. */
+/* The nodes of a host may share the disk that hangs, or be about to stop, too. */
+static bool is_better_log_node(const struct autoadmin_node *n, const struct autoadmin_node *than,
+                               const struct autoadmin_node *away)
+{
+	if (away != NULL && bytes_eq(node_host(n), node_host(away)) != bytes_eq(node_host(than), node_host(away)))
+		return bytes_eq(node_host(than), node_host(away));
+	return n->load.replicas < than->load.replicas;
+}
+
+/* The node for a log replica: one that has it already, or else the best one without a replica of the group. */
 static struct autoadmin_node *choose_log_node(struct autoadmin *a, const struct replica_report *s, uint32_t at)
 {
+	const struct autoadmin_node *away = nodes_find(a, s->member[at]);
 	struct autoadmin_node *best = NULL;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
@@ -75,7 +85,7 @@ static struct autoadmin_node *choose_log_node(struct autoadmin *a, const struct 
 		if (has != NULL && has->role == PX_LOG)
 			return n;
 		if (has == NULL && n->load.replicas < NODE_GROUPS_MAX &&
-		    (best == NULL || n->load.replicas < best->load.replicas))
+		    (best == NULL || is_better_log_node(n, best, away)))
 			best = n;
 	}
 	return best;

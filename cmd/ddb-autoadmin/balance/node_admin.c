@@ -13,14 +13,20 @@
 #include "control/push.h"
 #include "env/reply.h"
 #include "events/events.h"
+#include "home/node_name.h"
 #include "nodes/nodes.h"
 
 #define MARK ADMIN_UNKNOWN /* in place of a verb: autoadmin marks the node by itself */
+
+_Static_assert(CLUSTER_HOST_NODES_MAX + 2 <= CATALOGUE_OPS_MAX, "one write has a host's nodes, the lease and counters");
 
 struct node_change {
 	uint64_t conn, rid; /* 0: nobody waits */
 	enum admin_verb verb;
 	struct autoadmin_node like; /* strings owned.  node-add: the new node; otherwise only its name counts */
+	struct autoadmin_node *node[CLUSTER_HOST_NODES_MAX]; /* that the name stands for, when the write is built */
+	uint32_t incarnation[CLUSTER_HOST_NODES_MAX];        /* by which they are found after the write */
+	size_t n;
 };
 
 static void free_node_change(struct node_change *w)
@@ -63,7 +69,8 @@ static bool build_add(struct autoadmin *a, struct node_change *w, struct catalog
 
 	if (a->options.cluster->hosts_n > 0)
 		return refuse_change(a, w, RESULT_INVALID,
-		                     "each host of this cluster has one node; `ddb join` on a new host adds both");
+		                     "each node of this cluster belongs to a host; add a host with `ddb join`, or run "
+		                     "`ddb config set nodes N` on one");
 	/* The client of an earlier request may have died before it had put the node into the cluster file. */
 	if (old != NULL && old->attempt == NODE_NEVER_JOINED && strcmp(old->zone, w->like.zone) == 0 &&
 	    strcmp(old->addr, w->like.addr) == 0) {
@@ -86,38 +93,90 @@ static bool build_add(struct autoadmin *a, struct node_change *w, struct catalog
 	return true;
 }
 
-static bool put_node_row(struct autoadmin *a, struct catalogue_write *write, const struct autoadmin_node *n,
-                         enum node_wanted wanted, bool forced, bool retired)
+static bool is_removal(const struct node_change *w)
 {
-	struct autoadmin_node like = *n;
+	return w->verb == ADMIN_node_remove || w->verb == ADMIN_node_remove_lost;
+}
 
-	like.wanted = wanted;
-	like.forced = forced;
+static void set_wanted(const struct node_change *w, struct autoadmin_node *n)
+{
+	bool drains = w->verb == ADMIN_node_drain || w->verb == ADMIN_node_drain_force;
+
+	n->forced = drains && (n->forced || w->verb == ADMIN_node_drain_force);
+	if (w->verb != ADMIN_node_remove)
+		n->wanted = drains ? NODE_DRAINING : w->verb == ADMIN_node_remove_lost ? NODE_LOST : w->like.wanted;
+}
+
+static bool put_node_rows(struct autoadmin *a, struct node_change *w, struct catalogue_write *write)
+{
+	bool changes = is_removal(w);
+
+	for (size_t i = 0; i < w->n; i++) {
+		struct autoadmin_node like = *w->node[i];
+
+		set_wanted(w, &like);
+		changes |= like.wanted != w->node[i]->wanted || like.forced != w->node[i]->forced;
+		if (changes)
+			node_rows_put(a, write, &like, is_removal(w));
+	}
+	if (!changes)
+		return refuse_change(a, w, RESULT_OK, NULL);
 	a->changes->next.version++;
-	node_rows_put(a, write, &like, retired);
 	return true;
 }
 
-static bool build_remove(struct autoadmin *a, struct node_change *w, struct catalogue_write *write,
-                         const struct autoadmin_node *n)
+static size_t count_siblings(const struct autoadmin *a, const struct autoadmin_node *n)
 {
-	bool never = n->attempt == NODE_NEVER_JOINED;
-	char *text;
+	size_t count = 0;
 
-	if (w->verb == ADMIN_node_remove_lost && node_is_up(n))
-		return refuse_change(a, w, RESULT_IN_USE,
-		                     "the node is up, so --lost does not apply: drain it, then remove it");
-	if (w->verb == ADMIN_node_remove && !never && (!node_is_up(n) || !n->known))
-		return refuse_change(
-			a, w, RESULT_IN_USE,
-			"the node is down, and may still have replicas; if its disk is permanently lost, use --lost");
-	if (w->verb == ADMIN_node_remove && mover_count_replicas(a, n) > 0) {
-		text = mem_fmt("it has %zu replicas: drain it first", mover_count_replicas(a, n));
-		refuse_change(a, w, RESULT_IN_USE, text);
-		free(text);
-		return false;
+	for (size_t i = 0; i < a->nodes->n; i++)
+		count += bytes_eq(node_host(a->nodes->v[i]), node_host(n));
+	return count;
+}
+
+/* To be freed; NULL: the nodes can be removed. */
+static char *removal_obstacle(struct autoadmin *a, const struct node_change *w)
+{
+	size_t replicas = 0;
+
+	if (a->options.cluster->hosts_n > 0 && w->n < count_siblings(a, w->node[0]))
+		return mem_fmt("it is one of several nodes of host %.*s; remove the whole host, or lower its setting "
+		               "nodes; a node that has lost its files rejoins when it starts with an empty directory",
+		               BYTES_ARG(node_host(w->node[0])));
+	for (size_t i = 0; i < w->n; i++) {
+		const struct autoadmin_node *n = w->node[i];
+		const char *the = w->n > 1 ? "its node " : "the node", *name = w->n > 1 ? n->name : "";
+
+		if (w->verb == ADMIN_node_remove_lost && node_is_up(n))
+			return mem_fmt("%s%s is up, so --lost does not apply: drain it, then remove it", the, name);
+		if (w->verb == ADMIN_node_remove_lost)
+			continue;
+		if (node_has_joined(n) && (!node_is_up(n) || !n->known))
+			return mem_fmt("%s%s is down, and may still have replicas; if its disk is permanently lost, "
+			               "use --lost",
+			               the, name);
+		replicas += mover_count_replicas(a, n);
 	}
-	return put_node_row(a, write, n, w->verb == ADMIN_node_remove_lost ? NODE_LOST : n->wanted, false, true);
+	return replicas > 0 ? mem_fmt("it has %zu replicas: drain it first", replicas) : NULL;
+}
+
+static bool build_remove(struct autoadmin *a, struct node_change *w, struct catalogue_write *write)
+{
+	char *text = removal_obstacle(a, w);
+
+	if (text == NULL)
+		return put_node_rows(a, w, write);
+	refuse_change(a, w, RESULT_IN_USE, text);
+	free(text);
+	return false;
+}
+
+static bool is_changed(const struct node_change *w, const struct autoadmin_node *n)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (w->node[i] == n)
+			return true;
+	return false;
 }
 
 /*
@@ -130,7 +189,7 @@ static bool refuse_drain(struct autoadmin *a, struct node_change *w, const struc
 		const struct autoadmin_node *o = a->nodes->v[i];
 		char *text;
 
-		if (o == n || o->wanted != NODE_ACTIVE || (node_is_up(o) ? o->known : !node_is_up(n)))
+		if (is_changed(w, o) || o->wanted != NODE_ACTIVE || (node_is_up(o) ? o->known : !node_is_up(n)))
 			continue;
 		text = mem_fmt("no other node of its zone can take its replicas, and node %s is not up", o->name);
 		refuse_change(a, w, RESULT_NOT_READY, text);
@@ -144,77 +203,108 @@ static bool refuse_drain(struct autoadmin *a, struct node_change *w, const struc
 			"a node and run `ddb node remove --lost` for this one");
 	if (outdated)
 		return refuse_change(a, w, RESULT_UNAVAILABLE, MOVER_OUTDATED);
+	if (w->n > 1)
+		return refuse_change(a, w, RESULT_UNAVAILABLE,
+		                     "no other host of its zone can take its replicas, and another zone would have two "
+		                     "replicas of a partition: add a host with `ddb join` first");
 	return refuse_change(
 		a, w, RESULT_UNAVAILABLE,
 		"no other node of its zone can take its replicas, and another zone would have two replicas of a "
 		"partition: if `ddb status` shows a disk that hangs, repair it; otherwise add a node first");
 }
 
+/* The nodes count as draining meanwhile, so that none is the target of another. */
+static const struct autoadmin_node *find_stuck(struct autoadmin *a, const struct node_change *w, bool *outdated)
+{
+	enum node_wanted was[CLUSTER_HOST_NODES_MAX];
+	const struct autoadmin_node *stuck = NULL;
+
+	for (size_t i = 0; i < w->n; i++) {
+		was[i] = w->node[i]->wanted;
+		w->node[i]->wanted = NODE_DRAINING;
+	}
+	for (size_t i = 0; stuck == NULL && i < w->n; i++)
+		if (was[i] != NODE_DRAINING && !mover_can_drain(a, w->node[i], outdated))
+			stuck = w->node[i];
+	for (size_t i = 0; i < w->n; i++)
+		w->node[i]->wanted = was[i];
+	return stuck;
+}
+
+static void find_changed(struct autoadmin *a, struct node_change *w)
+{
+	const struct bytes name = bytes_str(w->like.name);
+	const struct autoadmin_node *named = nodes_by_name(a, name);
+
+	for (size_t i = 0; i < a->nodes->n && w->n < ARRAY_LEN(w->node); i++) {
+		struct autoadmin_node *n = a->nodes->v[i];
+
+		if (w->verb == MARK ? n == named : node_name_covers(name, named != NULL, n->name, n->addr)) {
+			w->incarnation[w->n] = n->incarnation;
+			w->node[w->n++] = n;
+		}
+	}
+}
+
 static bool build_node_change(struct autoadmin *a, void *arg, struct catalogue_write *write)
 {
 	struct node_change *w = arg;
-	struct autoadmin_node *n = nodes_by_name(a, bytes_str(w->like.name));
+	const struct autoadmin_node *stuck;
 	bool outdated;
 
 	if (w->verb == ADMIN_node_add)
 		return build_add(a, w, write);
-	if (n == NULL)
+	find_changed(a, w);
+	if (w->n == 0)
 		return refuse_change(a, w, RESULT_NO_GROUP, "there is no node of this name");
-	w->like.number = n->number;
-	w->like.incarnation = n->incarnation;
-	switch (w->verb) {
-	case ADMIN_node_remove:
-	case ADMIN_node_remove_lost:
-		return build_remove(a, w, write, n);
-	case ADMIN_node_drain:
-	case ADMIN_node_drain_force:
-		if (n->wanted != NODE_DRAINING && !mover_can_drain(a, n, &outdated))
-			return refuse_drain(a, w, n, outdated);
-		w->like.wanted = NODE_DRAINING;
-		w->like.forced = n->forced || w->verb == ADMIN_node_drain_force;
-		break;
-	case MARK:
-		if (n->wanted == NODE_DRAINING)
-			return refuse_change(a, w, RESULT_OK, NULL); /* the operator has asked for that meanwhile */
-		break;
-	default:
-		break;
-	}
-	if (n->wanted == w->like.wanted && n->forced == w->like.forced)
-		return refuse_change(a, w, RESULT_OK, NULL); /* nothing changes */
-	return put_node_row(a, write, n, w->like.wanted, w->like.forced, false);
+	if (is_removal(w))
+		return build_remove(a, w, write);
+	if (w->verb == MARK && w->node[0]->wanted == NODE_DRAINING)
+		return refuse_change(a, w, RESULT_OK, NULL); /* the operator has asked for that meanwhile */
+	if ((w->verb == ADMIN_node_drain || w->verb == ADMIN_node_drain_force) &&
+	    (stuck = find_stuck(a, w, &outdated)) != NULL)
+		return refuse_drain(a, w, stuck, outdated);
+	return put_node_rows(a, w, write);
+}
+
+static void apply_to_node(struct autoadmin *a, const struct node_change *w, struct autoadmin_node *n)
+{
+	const char *news;
+
+	n->marking = false;
+	set_wanted(w, n);
+	news = w->verb == ADMIN_node_add           ? "added"
+	       : is_removal(w)                     ? "removed"
+	       : w->verb == ADMIN_node_drain_force ? "draining, without waiting for the archive"
+	                                           : nodes_wanted_name(n->wanted);
+	log_info("node %s: %s", n->name, news);
+	events_say(a, "node", n->name, "node %s: %s", n->name, news);
+	if (w->verb == ADMIN_node_remove_lost)
+		nodes_note_lost(a, n->addr);
+	if (is_removal(w))
+		nodes_remove(a, n);
 }
 
 static void on_node_changed(struct autoadmin *a, void *arg, enum result r)
 {
 	struct node_change *w = arg;
-	struct autoadmin_node *n = nodes_by_name(a, bytes_str(w->like.name));
-	bool removes = w->verb == ADMIN_node_remove || w->verb == ADMIN_node_remove_lost;
-	const char *news = w->verb == ADMIN_node_add ? "added"
-	                   : removes                 ? "removed"
-	                                             : nodes_wanted_name(w->like.wanted);
 
-	if (r == RESULT_OK && w->verb == ADMIN_node_add)
-		n = nodes_add(a, &w->like);
-	if (r != RESULT_OK || n == NULL || n->incarnation != w->like.incarnation) {
-		refuse_change(a, w, r != RESULT_OK ? r : RESULT_UNKNOWN,
-		              "the change could not be written to the catalogue; try again");
+	if (r == RESULT_OK && w->verb == ADMIN_node_add) {
+		nodes_add(a, &w->like);
+		w->incarnation[w->n++] = w->like.incarnation;
+	}
+	for (size_t i = 0; r == RESULT_OK && i < w->n; i++)
+		if ((w->node[i] = nodes_find(a, w->incarnation[i])) == NULL)
+			r = RESULT_UNKNOWN;
+	if (r != RESULT_OK) {
+		refuse_change(a, w, r, "the change could not be written to the catalogue; try again");
 		return;
 	}
-	n->marking = false;
-	n->wanted = w->like.wanted;
-	n->forced = w->like.forced;
-	if (w->verb == ADMIN_node_drain_force)
-		news = "draining, without waiting for the archive";
-	if (w->verb == ADMIN_node_remove_lost)
-		nodes_note_lost(a, n->addr);
-	if (removes)
-		nodes_remove(a, n);
-	log_info("node %s: %s", w->like.name, news);
-	events_say(a, "node", w->like.name, "node %s: %s", w->like.name, news);
+	for (size_t i = 0; i < w->n; i++)
+		apply_to_node(a, w, w->node[i]);
 	push_nodes(a);
 	a->rebalance->next_at = 0;
-	answer_node(a, w, n);
+	answer_node(a, w, w->node[0]);
 	free_node_change(w);
 }
 

@@ -82,6 +82,16 @@ void readiness_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const s
 {
 	char *why = why_not(a, nodes_by_name(a, m->name), q->was_ready);
 
+	for (size_t i = 0; why == NULL && i < a->nodes->n; i++) {
+		const struct autoadmin_node *n = a->nodes->v[i];
+		char *its;
+
+		if (!bytes_eq(node_host(n), m->name) || bytes_is(m->name, n->name) || !node_has_joined(n))
+			continue;
+		its = why_not(a, n, q->was_ready);
+		why = its != NULL ? mem_fmt("is ready, but node %s %s", n->name, its) : NULL;
+		free(its);
+	}
 	reply_result(a, conn, rid, why != NULL ? RESULT_CONFLICT : RESULT_OK, why);
 	free(why);
 }

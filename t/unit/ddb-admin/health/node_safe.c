@@ -3,8 +3,11 @@
 
 #include "check.h"
 
-#define REPLICA(node, up, committed) "{\"node\":\"" node "\",\"up\":" up ",\"role\":\"follower\",\"committed\":" committed "}"
-#define REPORT(replicas) "{\"nodes\":[{\"name\":\"a\"}],\"tables\":[{\"name\":\"a\",\"partitions\":[{\"group\":2,\"replicas\":[" replicas "]}]}]}"
+#define REPLICA(node, up, committed) \
+	"{\"node\":\"" node "\",\"up\":" up ",\"role\":\"follower\",\"committed\":" committed "}"
+#define REPORT(replicas)                                                                                       \
+	"{\"nodes\":[{\"name\":\"a\"}],\"tables\":[{\"name\":\"a\",\"partitions\":[{\"group\":2,\"replicas\":" \
+	"[" replicas "]}]}]}"
 
 static const char *ask_with(const char *report, struct node_safe_seen seen, const char *node)
 {
@@ -14,7 +17,7 @@ static const char *ask_with(const char *report, struct node_safe_seen seen, cons
 	unsigned n;
 
 	CHECK(cluster_state_parse(&s, bytes_str(report)));
-	n = node_safe(&s, &seen, node, &why);
+	n = node_safe(&s, &seen, (struct node_safe_set){ &node, 1 }, &why);
 	cluster_state_fini(&s);
 	snprintf(out, sizeof out, "%u %.*s", n, (int)why.n, (const char *)why.p);
 	buf_fini(&why);
@@ -28,16 +31,21 @@ static const char *ask(const char *report, const char *node)
 
 TEST(a_node_may_stop_while_the_others_are_a_quorum)
 {
-	const char *whole = REPORT(REPLICA("a", "true", "20000") "," REPLICA("b", "true", "20000") "," REPLICA("c", "true", "19990"));
-	const char *down = REPORT(REPLICA("a", "true", "20000") "," REPLICA("b", "false", "20000") "," REPLICA("c", "true", "20000"));
-	const char *behind = REPORT(REPLICA("a", "true", "20000") "," REPLICA("b", "true", "20000") "," REPLICA("c", "true", "5"));
+	const char *whole = REPORT(
+		REPLICA("a", "true", "20000") "," REPLICA("b", "true", "20000") "," REPLICA("c", "true", "19990"));
+	const char *down = REPORT(
+		REPLICA("a", "true", "20000") "," REPLICA("b", "false", "20000") "," REPLICA("c", "true", "20000"));
+	const char *behind = REPORT(
+		REPLICA("a", "true", "20000") "," REPLICA("b", "true", "20000") "," REPLICA("c", "true", "5"));
 
 	CHECK_STR(ask(whole, "a"), "0 ");
 	CHECK_STR(ask(down, "a"), "1 b is down or behind");
 	CHECK_STR(ask(down, "b"), "0 ");
 	CHECK_STR(ask(down, "d"), "0 ");
 	CHECK_STR(ask(behind, "a"), "1 c is down or behind");
-	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1") "," REPLICA("b", "false", "1") "," REPLICA("c", "false", "1")), "a"), "1 several nodes are down or behind");
+	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1") "," REPLICA("b", "false", "1") "," REPLICA("c", "false", "1")),
+	              "a"),
+	          "1 several nodes are down or behind");
 	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1")), "a"), "1 there are too few other replicas");
 }
 
@@ -45,7 +53,8 @@ TEST(a_node_may_stop_while_the_others_are_a_quorum)
 
 TEST(a_replica_that_is_no_member_yet_does_not_count)
 {
-	const char *growing = "{\"catalogue\":{\"members\":1,\"replicas\":[" REPLICA("a", "true", "1") "," JOINER("b") "," JOINER("c") "]}}";
+	const char *growing = "{\"catalogue\":{\"members\":1,\"replicas\":[" REPLICA("a", "true", "1") "," JOINER(
+		"b") "," JOINER("c") "]}}";
 
 	CHECK_STR(ask(growing, "a"), "1 there are too few other replicas");
 	CHECK_STR(ask(growing, "b"), "0 ");
@@ -66,12 +75,33 @@ TEST(the_only_complete_replica_may_not_stop)
 #define LEADER(node) "{\"node\":\"" node "\",\"up\":true,\"role\":\"leader\",\"committed\":1}"
 #define CATALOGUE(replicas, rest) "{\"catalogue\":{\"replicas\":[" replicas "]}" rest "}"
 #define LED_BY_A CATALOGUE(LEADER("a") "," UP("b") "," UP("c"), "")
-#define LINKS(...) (struct node_safe_seen){ .links = (struct node_safe_link[]){ __VA_ARGS__ }, \
-	.links_n = sizeof((struct node_safe_link[]){ __VA_ARGS__ }) / sizeof(struct node_safe_link) }
+#define LINKS(...)                                                                                          \
+	(struct node_safe_seen)                                                                             \
+	{                                                                                                   \
+		.links = (struct node_safe_link[]){ __VA_ARGS__ },                                          \
+		.links_n = sizeof((struct node_safe_link[]){ __VA_ARGS__ }) / sizeof(struct node_safe_link) \
+	}
+
+TEST(the_nodes_of_a_host_are_judged_together)
+{
+	const char *report = CATALOGUE(LEADER("a") "," UP("b") "," UP("c"), "");
+	struct node_safe_seen seen = LINKS({ "a", "b", "c.2" });
+	struct cluster_state s = { 0 };
+	struct buf why = { 0 };
+
+	CHECK_STR(ask_with(report, seen, "c"), "0 ");
+	CHECK_STR(ask_with(report, seen, "c.2"), "0 ");
+	CHECK(cluster_state_parse(&s, bytes_str(report)));
+	CHECK(node_safe(&s, &seen, (struct node_safe_set){ (const char *[]){ "c", "c.2" }, 2 }, &why) == 1);
+	CHECK(bytes_is(buf_view(&why), "a reaches b only through c.2"));
+	cluster_state_fini(&s);
+	buf_fini(&why);
+}
 
 TEST(a_member_that_hangs_or_whose_disk_hangs_does_not_count)
 {
-	const char *disk = CATALOGUE(LEADER("a") "," UP("b") "," UP("c"), ",\"troubles\":[{\"kind\":\"disk\",\"source\":\"c\"}]");
+	const char *disk = CATALOGUE(LEADER("a") "," UP("b") "," UP("c"),
+	                             ",\"troubles\":[{\"kind\":\"disk\",\"source\":\"c\"}]");
 	struct node_safe_seen mute = { .mute = (const char *[]){ "b" }, .mute_n = 1 };
 
 	CHECK_STR(ask_with(LED_BY_A, mute, "a"), "1 b is down or behind");
@@ -107,7 +137,10 @@ TEST(a_node_without_replicas_may_be_needed_as_a_carrier)
 	CHECK_STR(ask_with(LED_BY_A, LINKS({ "a", "b", "d" }), "d"), "0 ");
 }
 
-CHECK_MAIN(X(a_member_that_hangs_or_whose_disk_hangs_does_not_count) X(the_members_that_stay_must_reach_each_other_without_the_node)
-           X(a_member_that_is_cut_off_from_its_leader_does_not_count) X(a_node_without_replicas_may_be_needed_as_a_carrier)
-           X(the_only_complete_replica_may_not_stop)
-           X(a_node_may_stop_while_the_others_are_a_quorum) X(a_replica_that_is_no_member_yet_does_not_count))
+CHECK_MAIN(X(the_nodes_of_a_host_are_judged_together) X(a_member_that_hangs_or_whose_disk_hangs_does_not_count)
+                   X(the_members_that_stay_must_reach_each_other_without_the_node)
+                           X(a_member_that_is_cut_off_from_its_leader_does_not_count)
+                                   X(a_node_without_replicas_may_be_needed_as_a_carrier)
+                                           X(the_only_complete_replica_may_not_stop)
+                                                   X(a_node_may_stop_while_the_others_are_a_quorum)
+                                                           X(a_replica_that_is_no_member_yet_does_not_count))
