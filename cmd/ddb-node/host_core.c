@@ -30,6 +30,11 @@ static bool env_understands(void *ctx, uint32_t replica, unsigned type)
 	return others_understands(&((struct host *)ctx)->others, replica, type);
 }
 
+static uint32_t env_clock_source(void *ctx, uint32_t replica)
+{
+	return others_clock_source(&((struct host *)ctx)->others, replica);
+}
+
 #define SMALL_ANSWER_BYTES (64u << 10)
 #define SMALL_ANSWERS_ROOM (8u << 20) /* of a connection's queue, which large reads leave free */
 
@@ -231,8 +236,8 @@ bool host_core_open(struct host *h, struct identity *id, const struct host_optio
 	struct lsm_saved *saved;
 	bool ok, taken = true;
 
-	h->env = (struct node_env){ h,        env_send,    env_answer, env_changed,    env_random,
-		                    env_wall, env_healthy, env_room,   env_understands };
+	h->env = (struct node_env){ h,        env_send,    env_answer, env_changed,     env_random,
+		                    env_wall, env_healthy, env_room,   env_understands, env_clock_source };
 	h->seed[0] = entropy_u64(NULL);
 	h->seed[1] = entropy_u64(NULL) | 1;
 	clock_boot_id(h->boot_id);

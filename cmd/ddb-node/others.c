@@ -5,11 +5,21 @@
 
 #include "base/mem.h"
 
+#define PORT_BIT 0x80000000u /* which no incarnation has */
+
+static uint32_t hash_port(const char *addr)
+{
+	struct bytes port = { (const uint8_t *)addr, strcspn(addr, "/") };
+
+	return bytes_starts(port, BYTES_LIT("tls:")) ? (uint32_t)bytes_fnv(BYTES_FNV, port) | PORT_BIT : 0;
+}
+
 void others_init(struct others *o, struct net *net, const struct node *node, char *self)
 {
 	o->node = node;
 	o->net = net;
 	o->self = self;
+	o->port = hash_port(self);
 	o->n = 0;
 }
 
@@ -58,6 +68,7 @@ void others_add(struct others *o, char *addr)
 	}
 	net_expect(p, NET_NODE);
 	o->v[o->n].addr = addr;
+	o->v[o->n].port = hash_port(addr);
 	o->v[o->n].greeted = false;
 	o->v[o->n++].peer = p;
 }
@@ -112,6 +123,14 @@ bool others_understands(const struct others *o, uint32_t incarnation, unsigned t
 	return true;
 }
 
+uint32_t others_clock_source(const struct others *o, uint32_t incarnation)
+{
+	for (size_t i = 0; i < o->n; i++)
+		if (net_peer_incarnation(o->v[i].peer) == incarnation)
+			return o->v[i].port != 0 ? o->v[i].port : incarnation;
+	return 0;
+}
+
 void others_send(struct others *o, uint32_t incarnation, unsigned type, struct bytes body)
 {
 	for (size_t i = 0; i < o->n; i++) {
@@ -119,6 +138,8 @@ void others_send(struct others *o, uint32_t incarnation, unsigned type, struct b
 		struct buf *b;
 
 		if (incarnation != 0 && net_peer_incarnation(p) != incarnation)
+			continue;
+		if (type == MSG_clock_ask && o->port != 0 && o->v[i].port == o->port)
 			continue;
 		b = understands(p, type) ? net_send(p, type) : NULL;
 		if (b != NULL) {

@@ -12,11 +12,13 @@
 struct others {
 	struct net *net;
 	const struct node *node;
-	char *self; /* our address, absolute */
+	char *self;    /* our address, absolute */
+	uint32_t port; /* as below */
 	struct {
 		char *addr; /* absolute */
 		struct net_peer *peer;
-		bool greeted; /* on its present connection */
+		uint32_t port; /* a hash of the port that it may share with the other nodes of its host; 0: it cannot */
+		bool greeted;  /* on its present connection */
 	} v[CLUSTER_NODES_MAX];
 	size_t n;
 };
@@ -31,7 +33,8 @@ void others_add(struct others *o, char *addr);
 bool others_replace(struct others *o, struct bytes nodes);
 
 bool others_understands(const struct others *o, uint32_t incarnation, unsigned type); /* as in node_env */
-/* To the node with this incarnation; 0: to all. */
+uint32_t others_clock_source(const struct others *o, uint32_t incarnation);           /* likewise */
+/* To the node with this incarnation; 0: to all.  The nodes of this host are not asked for their clock. */
 void others_send(struct others *o, uint32_t incarnation, unsigned type, struct bytes body);
 
 #endif

@@ -176,7 +176,7 @@ static void create_catalogue(struct host *h)
 static void start(struct process *p)
 {
 	struct host *h = (struct host *)p;
-	struct node_env env = { h, env_send, env_answer, env_changed, env_random, env_wall_us, env_healthy, env_room, NULL };
+	struct node_env env = { h, env_send, env_answer, env_changed, env_random, env_wall_us, env_healthy, env_room, NULL, NULL };
 	struct wal_options wal = { .first_bytes = 16 * WAL_SEGMENT_BLOCK,
 		                   .segment_bytes = 64 * WAL_SEGMENT_BLOCK,
 		                   .cluster = "simulated",

@@ -220,7 +220,7 @@ static bool env_understands(void *ctx, uint32_t replica, unsigned type)
 static struct node *boot_node(struct machine *m, bool *lost)
 {
 	const struct sim *s = m->s;
-	struct node_env env = { m, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room, env_understands };
+	struct node_env env = { m, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room, env_understands, NULL };
 	struct wal_options wal = { .first_bytes = s->first_bytes, .segment_bytes = s->segment_bytes,
 				   .cluster = "simulated", .node = m->number, .incarnation = m->incarnation,
 				   .key = m->key, .random = env_random, .random_arg = m };

@@ -15,27 +15,27 @@ static uint64_t apart(int64_t a, int64_t b)
 	return a > b ? (uint64_t)(a - b) : (uint64_t)(b - a);
 }
 
-/* c->n if the replica is unknown. */
-static unsigned index_of(const struct clocks *c, uint32_t replica)
+/* c->n if the source is unknown. */
+static unsigned index_of(const struct clocks *c, uint32_t source)
 {
 	unsigned i = 0;
 
-	while (i < c->n && c->peer[i].replica != replica)
+	while (i < c->n && c->peer[i].source != source)
 		i++;
 	return i;
 }
 
 /* The index for a new peer; CLOCKS_PEERS_MAX: it does not count. */
-static unsigned free_index(const struct clocks *c, uint32_t replica)
+static unsigned free_index(const struct clocks *c, uint32_t source)
 {
 	unsigned highest = 0;
 
 	if (c->n < CLOCKS_PEERS_MAX)
 		return c->n;
 	for (unsigned i = 1; i < c->n; i++)
-		if (c->peer[i].replica > c->peer[highest].replica)
+		if (c->peer[i].source > c->peer[highest].source)
 			highest = i;
-	return replica < c->peer[highest].replica ? highest : CLOCKS_PEERS_MAX;
+	return source < c->peer[highest].source ? highest : CLOCKS_PEERS_MAX;
 }
 
 /* --- the majority ------------------------------------------------------------------------------------------------- */
@@ -136,35 +136,37 @@ static int64_t estimate(int64_t believed, int64_t low, int64_t high)
 	return believed < low ? low : high;
 }
 
-void clocks_told(struct clocks *c, uint32_t replica, uint64_t asked, uint64_t told, uint64_t now, uint64_t wall)
+void clocks_told(struct clocks *c, uint32_t source, uint32_t replica, uint64_t asked, uint64_t told, uint64_t now,
+                 uint64_t wall)
 {
-	unsigned at = index_of(c, replica);
+	unsigned at = index_of(c, source);
 	int64_t believed = at < c->n ? c->peer[at].offset : (int64_t)(wall - now);
 
-	if (asked > now || told > WALL_US_MAX || (at < c->n && asked < c->peer[at].asked))
+	if (source == 0 || asked > now || told > WALL_US_MAX || (at < c->n && asked < c->peer[at].asked))
 		return;
 	if (at == c->n)
-		at = free_index(c, replica);
+		at = free_index(c, source);
 	if (at == CLOCKS_PEERS_MAX)
 		return;
 	c->n += at == c->n;
-	c->peer[at] = (struct clocks_peer){ replica, estimate(believed, (int64_t)(told - now), (int64_t)(told - asked)),
-		                            asked, 0 };
+	c->peer[at] = (struct clocks_peer){ source, replica,
+		                            estimate(believed, (int64_t)(told - now), (int64_t)(told - asked)), asked,
+		                            0 };
 	update_verdict(c, now, wall);
 }
 
 /* --- what is known ------------------------------------------------------------------------------------------------ */
 
-bool clocks_wants(const struct clocks *c, uint32_t replica)
+bool clocks_wants(const struct clocks *c, uint32_t source)
 {
-	return index_of(c, replica) == c->n && free_index(c, replica) < CLOCKS_PEERS_MAX;
+	return index_of(c, source) == c->n && free_index(c, source) < CLOCKS_PEERS_MAX;
 }
 
-bool clocks_trusts(const struct clocks *c, uint32_t replica)
+bool clocks_trusts(const struct clocks *c, uint32_t source)
 {
-	unsigned at = index_of(c, replica);
+	unsigned at = index_of(c, source);
 
-	return at < c->n ? apart(c->peer[at].offset, c->agreed) <= CLOCKS_FAR_US : !clocks_wants(c, replica);
+	return at < c->n ? apart(c->peer[at].offset, c->agreed) <= CLOCKS_FAR_US : !clocks_wants(c, source);
 }
 
 int64_t clocks_ahead_us(const struct clocks *c)

@@ -11,12 +11,13 @@
 
 #include "proto/msg.h"
 
-#define CLOCKS_PEERS_MAX 14       /* in a larger cluster, those with the lowest incarnations count */
+#define CLOCKS_PEERS_MAX 14       /* in a larger cluster, those with the lowest sources count */
 #define CLOCKS_FAR_US 5000000     /* clocks that are further apart disagree */
 #define CLOCKS_SETTLE_US 2000000u /* grace period: clocks that are all being set disagree for a moment */
 
 struct clocks_peer {
-	uint32_t replica;
+	uint32_t source;  /* of its time, as in node_env: the nodes of a host are one peer */
+	uint32_t replica; /* the one that has answered last */
 	int64_t offset;
 	uint64_t asked;  /* when we sent the last question that it answered */
 	unsigned missed; /* rounds of questions since */
@@ -48,11 +49,12 @@ bool clocks_tick(struct clocks *c, uint64_t now, uint64_t wall);
 /*
  * Record an answer: the replica's clock showed `told` for our question sent at `asked`.  Impossible values are ignored.
  */
-void clocks_told(struct clocks *c, uint32_t replica, uint64_t asked, uint64_t told, uint64_t now, uint64_t wall);
+void clocks_told(struct clocks *c, uint32_t source, uint32_t replica, uint64_t asked, uint64_t told, uint64_t now,
+                 uint64_t wall);
 
-bool clocks_wants(const struct clocks *c, uint32_t replica); /* Is that replica's clock unknown, and would it count? */
-/* Does that replica's clock agree with the majority?  Also true if it is not among those that count. */
-bool clocks_trusts(const struct clocks *c, uint32_t replica);
+bool clocks_wants(const struct clocks *c, uint32_t source); /* Is that clock unknown, and would it count? */
+/* Does that clock agree with the majority?  Also true if it is not among those that count. */
+bool clocks_trusts(const struct clocks *c, uint32_t source);
 int64_t clocks_ahead_us(const struct clocks *c);   /* our clock minus the agreed time */
 uint64_t clocks_spread_us(const struct clocks *c); /* from the earliest clock to the latest */
 

@@ -54,6 +54,8 @@ struct node_env {
 	enum msg_room (*disk_room)(void *ctx);
 	/* False: that node is connected, and its version lacks this type of message.  NULL: all have our version. */
 	bool (*understands)(void *ctx, uint32_t replica, unsigned type);
+	/* A number that all nodes with the same wall clock have; 0: unknown.  NULL: each node has its own clock. */
+	uint32_t (*clock_source)(void *ctx, uint32_t replica);
 };
 
 struct replica_options {

@@ -28,9 +28,14 @@ static void send_clock_ask(struct node *n, uint32_t replica, bool in_return, uin
 	buf_fini(&b);
 }
 
+static uint32_t clock_source_of(const struct node *n, uint32_t replica)
+{
+	return n->env.clock_source != NULL ? n->env.clock_source(n->env.ctx, replica) : replica;
+}
+
 void skew_ask_first(struct node *n, uint32_t replica, uint64_t end)
 {
-	if (replica != n->self && clocks_wants(&n->clocks, replica))
+	if (replica != n->self && clocks_wants(&n->clocks, clock_source_of(n, replica)))
 		send_clock_ask(n, replica, false, end);
 }
 
@@ -52,7 +57,7 @@ void skew_on_ask(struct node *n, struct bytes body)
 	                   MSG_VERSION);
 	turn_send(n, m.from, MSG_clock_told, buf_view(&b), 0);
 	buf_fini(&b);
-	if (!m.in_return && clocks_wants(&n->clocks, m.from))
+	if (!m.in_return && clocks_wants(&n->clocks, clock_source_of(n, m.from)))
 		send_clock_ask(n, m.from, true, 0);
 }
 
@@ -63,13 +68,13 @@ void skew_on_answer(struct node *n, struct bytes body)
 	if (!msg_get_clock_told(body, &m, MSG_VERSION) || m.from == 0 || m.from == n->self)
 		replica_bad_message(n);
 	else if (m.restart_id == n->restart_id)
-		clocks_told(&n->clocks, m.from, m.asked, m.wall, n->now, own_wall_us(n));
+		clocks_told(&n->clocks, clock_source_of(n, m.from), m.from, m.asked, m.wall, n->now, own_wall_us(n));
 }
 
 static bool has_good_clock(const struct node *n, const struct group *g, uint32_t replica)
 {
 	(void)g;
-	return clocks_trusts(&n->clocks, replica);
+	return clocks_trusts(&n->clocks, clock_source_of(n, replica));
 }
 
 /* A group without a successor keeps its leader, which uses the majority's time. */

@@ -332,7 +332,7 @@ bool survivor_verify(struct survivor *s, void (*damaged)(void *arg, const struct
 bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c, bool *lost)
 {
 	const struct node_env env = { s,        env_send,    env_answer, env_changed, entropy_u64,
-		                      env_wall, env_healthy, env_room,   NULL };
+		                      env_wall, env_healthy, env_room,   NULL,        NULL };
 	const struct wal_options log = log_options(s, c->id);
 	struct store_events events;
 	struct node_options o;

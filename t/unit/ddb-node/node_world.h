@@ -133,7 +133,7 @@ static enum msg_room peer_room(void *ctx)
 
 static void boot(struct peer *p)
 {
-	struct node_env env = { p, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, peer_room, NULL };
+	struct node_env env = { p, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, peer_room, NULL, NULL };
 
 	p->n = boot_node(&env, &w.opt, p->id, w.now, &p->disk, p->store);
 }

@@ -38,7 +38,7 @@ static void exchange(uint32_t replica, int64_t wrong, uint64_t there_us, uint64_
 	now += there_us;
 	told = wall(wrong);
 	now += back_us;
-	clocks_told(&c, replica, asked, told, now, wall(own));
+	clocks_told(&c, replica, replica, asked, told, now, wall(own));
 }
 
 /* Peers 1.. answer every round.  Returns the states that were seen, a bit each. */
@@ -171,9 +171,9 @@ TEST(overtaken_and_senseless_answers_are_ignored)
 {
 	begin(0);
 	exchange(1, 0, MS, MS);
-	clocks_told(&c, 1, now - SEC, wall(HOUR), now, wall(0));
-	clocks_told(&c, 1, now + 1, wall(HOUR), now, wall(0));
-	clocks_told(&c, 2, now, UINT64_MAX, now, wall(0));
+	clocks_told(&c, 1, 1, now - SEC, wall(HOUR), now, wall(0));
+	clocks_told(&c, 1, 1, now + 1, wall(HOUR), now, wall(0));
+	clocks_told(&c, 2, 2, now, UINT64_MAX, now, wall(0));
 	CHECK_INT(c.n, 1);
 	CHECK_INT(clocks_spread_us(&c), 0);
 }
@@ -189,7 +189,16 @@ TEST(of_many_peers_those_with_the_lowest_incarnations_count)
 	CHECK(!clocks_wants(&c, 1) && !clocks_wants(&c, 50) && clocks_trusts(&c, 50));
 }
 
-CHECK_MAIN(X(a_node_that_knows_no_other_clock_goes_by_its_own)
+TEST(the_nodes_of_a_host_have_one_vote)
+{
+	begin(0);
+	for (uint32_t replica = 1; replica <= 20; replica++)
+		clocks_told(&c, 7, replica, now, wall(HOUR), now, wall(0));
+	clocks_told(&c, 8, 21, now, wall(0), now, wall(0));
+	CHECK(error() == 0 && !clocks_trusts(&c, 7) && clocks_trusts(&c, 8));
+}
+
+CHECK_MAIN(X(the_nodes_of_a_host_have_one_vote) X(a_node_that_knows_no_other_clock_goes_by_its_own)
 	X(a_clock_counts_until_it_is_five_seconds_from_the_majority)
 	X(a_step_of_the_own_clock_does_not_reach_a_single_timestamp)
 	X(a_far_peer_changes_nothing_but_the_spread)

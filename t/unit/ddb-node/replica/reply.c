@@ -34,7 +34,7 @@ static uint64_t env_wall(void *ctx)
 
 static void boot(void)
 {
-	struct node_env env = { &w.disk, env_send, env_answer, env_changed, fake_random, env_wall, env_healthy, env_room, NULL };
+	struct node_env env = { &w.disk, env_send, env_answer, env_changed, fake_random, env_wall, env_healthy, env_room, NULL, NULL };
 	struct node_options o;
 
 	w = (struct world){ .store = store_mem_new() };

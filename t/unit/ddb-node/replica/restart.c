@@ -73,7 +73,7 @@ static void settle(void)
 
 static bool starts(void)
 {
-	struct node_env env = { &w.disk, env_send, env_answer, env_changed, fake_random, env_wall, env_healthy, env_room, NULL };
+	struct node_env env = { &w.disk, env_send, env_answer, env_changed, fake_random, env_wall, env_healthy, env_room, NULL, NULL };
 	struct node_options o;
 
 	node_options_default(&o);

@@ -96,7 +96,7 @@ static void create(void)
 
 static void start(const struct node_options *o)
 {
-	struct node_env env = { &w.disk, env_send, env_answer, env_changed, fake_random, env_wall, env_healthy, env_room, NULL };
+	struct node_env env = { &w.disk, env_send, env_answer, env_changed, fake_random, env_wall, env_healthy, env_room, NULL, NULL };
 
 	w = (struct world){ .now = 1000000, .wall_s = WALL_S, .store = store_mem_new() };
 	w.n = boot_node(&env, o, 1, w.now, &w.disk, w.store);
@@ -550,7 +550,7 @@ TEST(an_expiry_costs_the_rows_of_one_range)
 TEST(another_attribute_or_leadership_reads_all_again)
 {
 	struct node_options o = eager();
-	struct node_env env = { &w.disk, env_send, env_answer, env_changed, fake_random, env_wall, env_healthy, env_room, NULL };
+	struct node_env env = { &w.disk, env_send, env_answer, env_changed, fake_random, env_wall, env_healthy, env_room, NULL, NULL };
 
 	start_idle(&o);
 	ttl("end", 1, G, 1);

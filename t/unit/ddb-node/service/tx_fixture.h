@@ -83,7 +83,7 @@ static inline void run(struct bench *b, uint64_t us)
 
 static inline void boot(struct bench *b)
 {
-	struct node_env env = { b, on_send, on_answer, env_changed, on_random, on_wall, env_healthy, env_room, NULL };
+	struct node_env env = { b, on_send, on_answer, env_changed, on_random, on_wall, env_healthy, env_room, NULL, NULL };
 	struct node_options o;
 
 	node_options_default(&o);

@@ -119,7 +119,7 @@ static inline uint64_t on_wall(void *ctx)
 
 static inline void boot(struct peer *p)
 {
-	struct node_env env = { p, on_send, on_answer, env_changed, on_random, on_wall, env_healthy, env_room, NULL };
+	struct node_env env = { p, on_send, on_answer, env_changed, on_random, on_wall, env_healthy, env_room, NULL, NULL };
 
 	p->n = boot_node(&env, &w.opt, p->id, w.now, &p->disk, p->store);
 }
