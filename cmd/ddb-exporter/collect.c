@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/children.h"
 #include "base/mem.h"
 #include "calls/metrics_merge.h"
 #include "calls/metrics_page.h"
@@ -31,13 +32,13 @@ static size_t count_kind(const struct processes *p, const char *kind)
 	return n;
 }
 
-/* "router-2" counts the routers of all hosts, so its time series would end whenever an earlier host leaves. */
-static void drop_numbers(struct processes *p)
+/* "router-2" counts the routers of all hosts, so its time series would end whenever an earlier host changes. */
+static void number_within_host(struct processes *p, const struct cluster *c)
 {
 	for (struct rpc_fanout *one = p->v; one < p->v + p->n; one++)
-		if (strcmp(one->kind, "node") != 0 && count_kind(p, one->kind) == 1) {
+		if (strcmp(one->kind, "node") != 0 && (c->hosts_n > 0 || count_kind(p, one->kind) == 1)) {
 			free(one->name);
-			one->name = mem_str(one->kind);
+			one->name = children_name(one->kind, one->addr);
 		}
 }
 
@@ -50,7 +51,7 @@ static void add_daemons(struct processes *p, const char *home, const struct clus
 		if (here_has_addr(home, all[i].addr))
 			add_process(p, all[i].kind, mem_str(all[i].name), mem_str(all[i].addr));
 	rpc_fanout_free(all, n);
-	drop_numbers(p);
+	number_within_host(p, c);
 	if (home_has(home, &CLUSTER_SUPERVISOR[strlen("unix:")]))
 		add_process(p, "supervisor", mem_str("supervisor"), cluster_addr(home, CLUSTER_SUPERVISOR));
 }

@@ -414,7 +414,8 @@ static void print_metrics(void *arg, struct buf *out, struct process_state *stat
 	node_metrics_print(&h->metrics, out, state);
 	encryption_print(h->encryption, out, state);
 	host_watch_print(h->d->host_watch, out, state);
-	host_facts_add(h->d, state);
+	if (state->wants_host)
+		host_facts_add(h->d, state);
 }
 
 /* Only autoadmin's list takes nodes away (on_map_nodes).  The file adds them even while no autoadmin is active. */

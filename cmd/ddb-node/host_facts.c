@@ -19,6 +19,7 @@
 #include "os/resources.h"
 #include "settings/settings_archive.h"
 #include "settings/settings_file.h"
+#include "settings/sizing_home.h"
 
 #define START_S_MAX 60 /* a host without a router never has the file `port` */
 
@@ -121,6 +122,19 @@ static void read_start(const struct daemon *d, struct msg_process_host *m, struc
 	buf_fini(&why);
 }
 
+static void read_sizing(const struct daemon *d, struct msg_process_host *m)
+{
+	struct sizing_host h = sizing_home_facts(d->home, daemon_cluster(d), &d->settings);
+	struct sizing automatic;
+
+	m->cores = h.resources.cores;
+	m->budget_bytes = sizing_derive(&h).total_bytes;
+	h.routers = h.nodes = SIZING_AUTO;
+	automatic = sizing_derive(&h);
+	m->auto_routers = automatic.routers;
+	m->auto_nodes = automatic.nodes * h.zones;
+}
+
 void host_facts_add(const struct daemon *d, struct process_state *state)
 {
 	struct msg_process_host m = {
@@ -139,6 +153,7 @@ void host_facts_add(const struct daemon *d, struct process_state *state)
 	m.boot = (uint8_t)find_boot(d->home, m.manager);
 	m.starting = !home_has(d->home, "port") && file_age_s(d->home, "ddb.pid") < START_S_MAX;
 	read_start(d, &m, &flags);
+	read_sizing(d, &m);
 	put_jobs(d->home, &jobs);
 	m.jobs = buf_view(&jobs);
 	msg_put_process_host(&state->host, &m, MSG_VERSION);

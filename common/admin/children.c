@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "os/compat.h"
+#include "os/endpoint.h"
 #include "os/proc.h"
 
 #define FILE_BYTES_MAX 65536
@@ -78,6 +79,14 @@ static char *name_of(pid_t pid)
 		name = NULL;
 	}
 	return name;
+}
+
+char *children_name(const char *kind, const char *addr)
+{
+	struct endpoint at;
+	unsigned number = endpoint_parse_tls(addr, &at);
+
+	return number > 1 ? mem_fmt("%s-%u", kind, number) : mem_str(kind);
 }
 
 char *children_dir(pid_t pid)

@@ -23,6 +23,7 @@ struct children {
 bool children_are_visible(pid_t supervisor);                /* does /proc show them to this user? */
 void children_list(pid_t supervisor, struct children *out); /* overwrites *out */
 char *children_dir(pid_t pid); /* of its program, which may have been replaced or deleted; to be freed */
+char *children_name(const char *kind, const char *addr); /* "router-2" at tls:HOST:PORT/2; not of nodes; to be freed */
 void children_fini(struct children *c);
 const struct children_entry *children_find(const struct children *c, const char *name); /* NULL: it does not run */
 void children_end(pid_t supervisor, const struct children_entry *c); /* send SIGTERM, if it still runs */

@@ -354,13 +354,15 @@ static void on_welcome(struct net_conn *c, const struct net_frame *f)
 
 /* --- frames */
 
-static void answer_metrics(struct net_conn *c, uint64_t rid)
+static void answer_metrics(struct net_conn *c, uint64_t rid, struct bytes body)
 {
 	struct net *n = c->net;
 	struct process_state state = { .m = { .version = bytes_str(version_text), .faults = fault_armed } };
 	struct buf text = { 0 }, encoded = { 0 }, *b;
 	struct metrics_process own;
+	struct msg_metrics ask;
 
+	state.wants_host = msg_get_metrics(body, &ask, MSG_VERSION) && ask.host;
 	if (n->metrics != NULL)
 		n->metrics(n->metrics_arg, &text, &state);
 	if (n->common_metrics != NULL)
@@ -419,7 +421,7 @@ static void from_client(struct net_conn *c, const struct net_frame *f)
 	else if (f->type == MSG_refuse)
 		on_refused(c, f);
 	else if (f->type == MSG_metrics)
-		answer_metrics(c, f->rid);
+		answer_metrics(c, f->rid, f->body);
 	else if (f->type == MSG_ping)
 		net_silence_pong(c);
 	else if (f->type == MSG_reach)

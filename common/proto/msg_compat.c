@@ -292,6 +292,7 @@ static bool recode(struct translation *t, unsigned type, struct bytes body, stru
 	CHANGED(log_part,      rule_numbers(t, m.result, &m.text, (uint64_t *[]){ &m.wall_us }, 1))
 	CHANGED(log_told,      NO_RULE)
 	CHANGED(log_want,      NO_RULE)
+	CHANGED(metrics,       NO_RULE)
 	CHANGED(metrics_text,  rule_metrics_text(t, &m))
 	CHANGED(node_state,    translate_list(t, MSG_group_state, &m.groups))
 	CHANGED(node_status,   m.needs_untold = t->encoded < MSG_VERSION_HISTORY)

@@ -37,6 +37,7 @@ struct process_state { /* under construction; zeroed is empty */
 	struct msg_process_state m;
 	struct buf times, links, settings, keys, recent_times, consumers; /* the lists of m */
 	struct buf host;
+	bool wants_host; /* the request has asked for it */
 };
 
 void process_state_add_times(struct process_state *s, const char *op, const struct metrics_hist *us);

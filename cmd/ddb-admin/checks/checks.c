@@ -14,9 +14,9 @@ static void (*const table[])(struct status *s) = {
 	checks_processes,   status_links_find, checks_control,  checks_full_disks, checks_far_clocks,
 	checks_stale_keys,  checks_access,     checks_settings, checks_encryption, checks_hostd,
 	checks_supervisors, checks_reported,   checks_agents,   checks_unheard,    checks_zones,
-	checks_boot,        checks_version,    checks_clocks,   checks_files,      checks_memory,
-	checks_sync,        checks_space,      checks_tls,      checks_metrics,    checks_archive,
-	checks_recovery,    checks_kit,        checks_jobs,     checks_notes,
+	checks_boot,        checks_version,    checks_clocks,   checks_files,      checks_cores,
+	checks_memory,      checks_sync,       checks_space,    checks_tls,        checks_metrics,
+	checks_archive,     checks_recovery,   checks_kit,      checks_jobs,       checks_notes,
 };
 
 static const struct {
@@ -29,6 +29,7 @@ static const struct {
 	[CHECKS_VERSION] = { "version", "version" },
 	[CHECKS_CLOCKS] = { "clocks", "clock" },
 	[CHECKS_FILES] = { "files", "" },
+	[CHECKS_CORES] = { "cores", "" },
 	[CHECKS_MEMORY] = { "memory", "" },
 	[CHECKS_SYNC] = { "sync", "" },
 	[CHECKS_SPACE] = { "space", "" },
@@ -47,11 +48,21 @@ void checks_run(struct status *s)
 {
 	for (size_t i = 0; i < ARRAY_LEN(table); i++)
 		table[i](s);
+	for (size_t i = 0; i < s->findings_n; i++) {
+		struct checks_finding *f = &s->findings[i];
+		char *first = f->text;
+
+		if (f->alike == 0)
+			continue;
+		f->text = mem_fmt("%s (likewise %zu more of its host)", first, f->alike);
+		free(first);
+	}
 }
 
 static void free_finding(struct checks_finding *f)
 {
 	free(f->kind);
+	free(f->topic);
 	free(f->text);
 	free(f->command);
 	free(f->hosts);
@@ -73,12 +84,31 @@ static bool says_the_same(const struct checks_finding *x, const struct checks_fi
 	       strcmp(x->command != NULL ? x->command : "", y->command != NULL ? y->command : "") == 0;
 }
 
+static bool joins_finding(struct status *s, const struct status_process *p, const char *topic)
+{
+	for (size_t i = 0; p != NULL && p->host != NULL && s->cluster.hosts_n > 0 && i < s->findings_n; i++) {
+		struct checks_finding *f = &s->findings[i];
+
+		if (f->process != NULL && status_hosts_are_siblings(p, f->process) && strcmp(f->topic, topic) == 0) {
+			f->alike++;
+			return true;
+		}
+	}
+	return false;
+}
+
 void checks_add(struct status *s, struct checks_about about, const char *fmt, ...)
 {
 	struct checks_finding f = { .point = about.point, .level = about.level, .command = about.command };
 	size_t i = about.host != NULL ? 0 : s->findings_n;
 	va_list ap;
 
+	f.process = about.process;
+	f.topic = mem_str(about.topic != NULL ? about.topic : fmt);
+	if (joins_finding(s, f.process, f.topic)) {
+		free_finding(&f);
+		return;
+	}
 	va_start(ap, fmt);
 	f.text = mem_vfmt(fmt, ap);
 	va_end(ap);

@@ -21,6 +21,7 @@ enum checks_point {
 	CHECKS_VERSION,
 	CHECKS_CLOCKS,
 	CHECKS_FILES,
+	CHECKS_CORES,
 	CHECKS_MEMORY,
 	CHECKS_SYNC,
 	CHECKS_SPACE,
@@ -57,6 +58,10 @@ struct checks_finding { /* owns its strings, but not the names of hosts */
 	/* Of which the text speaks, and on which to run the command.  None: the cluster, and any host. */
 	const char **hosts;
 	size_t hosts_n;
+	/* private: as in checks_about, and how many further processes the finding stands for */
+	const struct status_process *process;
+	char *topic;
+	size_t alike;
 };
 
 void checks_run(struct status *s);  /* sets s->findings; causes come before their effects */

@@ -14,6 +14,7 @@
 #define SPREAD_US_MAX 500000          /* NTP does far better, and a node gives up its leads at ten times that */
 #define FILES_MIN 16384               /* two ports with the default of 4096 clients each, and the stores */
 #define MEMORY_BYTES_MIN (900u << 20) /* what the kernel leaves of 1 GB */
+#define AUTO_RATIO_MAX 2              /* of the processes that a host could run to those that it does */
 #define USER_KEY "~/ddb-host.key"
 #define SERVICE_KEY "/etc/ddb/host.key"
 
@@ -188,6 +189,43 @@ void checks_files(struct status *s)
 	checks_add(s, ABOUT(FILES, CHECKS_OK), "each process may open %" PRIu64 " files", least);
 }
 
+static char *use_all_cores(const struct status *s, const struct status_host *h)
+{
+	char *routers, *nodes, *both;
+
+	if (s->cluster.hosts_n > 0 && s->cluster.level < FORMAT_LEVEL_SIBLINGS)
+		return checks_command(s, h, "ddb upgrade finish");
+	if (is_pod(h))
+		return mem_str(HELM "settings.routers=auto,settings.nodes=auto");
+	routers = checks_command(s, h, "ddb config set routers auto");
+	nodes = checks_command(s, h, "ddb config set nodes auto");
+	both = mem_fmt("%s && %s", routers, nodes);
+	free(routers);
+	free(nodes);
+	return both;
+}
+
+/* A cluster file that was written by hand has the lines that its author wants. */
+void checks_cores(struct status *s)
+{
+	for (const struct status_host *h = s->hosts; h < s->hosts + s->hosts_n; h++) {
+		bool by_units = h->told.manager == PROCESS_BY_UNITS;
+
+		if (!has_told(s, CHECKS_CORES, h) || (h->addr != NULL && s->cluster.hosts_n == 0))
+			continue;
+		if (h->told.auto_nodes > AUTO_RATIO_MAX * h->nodes ||
+		    (h->routers > 0 && h->told.auto_routers > AUTO_RATIO_MAX * h->routers))
+			checks_add(s, ABOUT(CORES, CHECKS_UNFIT, h, by_units ? NULL : use_all_cores(s, h)),
+			           "%zu router%s and %zu node%s cannot use %" PRIu32
+			           " cores, which are enough for %" PRIu32 " and %" PRIu32
+			           "; %s, or lower the setting cores",
+			           h->routers, h->routers == 1 ? "" : "s", h->nodes, h->nodes == 1 ? "" : "s",
+			           h->told.cores, h->told.auto_routers, h->told.auto_nodes,
+			           by_units ? "use ddb.service in place of the units by process" : "run more");
+	}
+	checks_add(s, ABOUT(CORES, CHECKS_OK), "no host lacks routers or nodes for its cores");
+}
+
 static char *raise_memory(const struct status_host *h)
 {
 	if (is_pod(h))
@@ -214,6 +252,11 @@ void checks_memory(struct status *s)
 			           "ddb uses %s of its %s of memory; add memory, raise the limit, or lower the setting "
 			           "memory",
 			           figure_bytes(h->resident_bytes).text, figure_bytes(h->told.memory_bytes).text);
+		else if (h->told.budget_bytes > h->told.memory_bytes)
+			checks_add(s, ABOUT(MEMORY, CHECKS_UNFIT, h, checks_command(s, h, "ddb config")),
+			           "the caches and buffers of all processes may grow to %s, but ddb has %s of memory; "
+			           "unset or lower the settings that end in memory, or run fewer routers",
+			           figure_bytes(h->told.budget_bytes).text, figure_bytes(h->told.memory_bytes).text);
 	}
 	checks_add(s, ABOUT(MEMORY, CHECKS_OK), "each host has at least %s", figure_bytes(least).text);
 }
@@ -246,7 +289,9 @@ void checks_space(struct status *s)
 
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
 		if (p->told.disk_low.n > 0 && p->told.disk_full == MSG_ROOM_FOR_ALL)
-			checks_add(s, ABOUT(SPACE, CHECKS_WARNING, .command = checks_command(s, NULL, "ddb du")),
+			checks_add(s,
+			           ABOUT(SPACE, CHECKS_WARNING, .command = checks_command(s, NULL, "ddb du"),
+			                 .process = p),
 			           "%s is low on disk space: %" PRIu64
 			           " MB are left for %.*s; add space or delete data, before writes stop",
 			           p->name, p->told.disk_free_bytes >> 20, BYTES_ARG(p->told.disk_low));

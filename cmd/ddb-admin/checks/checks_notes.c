@@ -6,17 +6,18 @@
 #include "data/ledger.h"
 
 #define NOTE ABOUT(HEALTH, CHECKS_NOTE)
+#define NOTE_OF(p) ABOUT(HEALTH, CHECKS_NOTE, .process = (p))
 
 static void note_crashes(struct status *s)
 {
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
 		if (p->told.audit_after_crash)
-			checks_add(s, NOTE,
+			checks_add(s, NOTE_OF(p),
 			           "the audit log may lack the last lines before the start of %s, because a router had "
 			           "ended abruptly; see LIMITS in ddb-audit(5)",
 			           p->name);
 		if (p->told.torn_tail)
-			checks_add(s, NOTE,
+			checks_add(s, NOTE_OF(p),
 			           "%s has cut a torn tail off its log, which is harmless after a power cut; if its "
 			           "disk has damaged that tail, the last writes may be lost; see ddb-wal(1)",
 			           p->name);
@@ -58,7 +59,7 @@ static void note_leftovers(struct status *s)
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
 		report_amount(&size, p->told.leftover_bytes);
 		if (p->told.leftover_bytes > 0)
-			checks_add(s, NOTE,
+			checks_add(s, NOTE_OF(p),
 			           "%s has set %.*s of old files aside, as lost-* or *rescue* in its directory or in "
 			           "its mounts; delete them when the cluster is healthy and you miss no data; see "
 			           "FILES in ddb-node(8)",
@@ -82,7 +83,7 @@ void checks_notes(struct status *s)
 		checks_add(s, NOTE, "policies are not enforced, only logged; `ddb policy mode enforce` enforces them");
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
 		if (p->told.audit_lost > 0)
-			checks_add(s, NOTE,
+			checks_add(s, NOTE_OF(p),
 			           "%s has lost %" PRIu64
 			           " of its lines for audit logs since it started; see LIMITS in ddb-audit(5)",
 			           p->name, p->told.audit_lost);
@@ -96,13 +97,13 @@ void checks_notes(struct status *s)
 		checks_add(s, NOTE, "%s", s->state.redundancy);
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
 		if (p->told.unused_definitions > 0)
-			checks_add(s, NOTE,
+			checks_add(s, NOTE_OF(p),
 			           "requests had unused attribute definitions, which DynamoDB would refuse; the "
 			           "warnings are in %s/log/%s.log, or on the terminal of `ddb local`",
 			           s->home, p->name);
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
 		if (p->told.index_gaps > 0)
-			checks_add(s, NOTE,
+			checks_add(s, NOTE_OF(p),
 			           "a global index has missed changes since %s started, whose log names the partition; "
 			           "if its table refuses writes, delete the index and create it again",
 			           p->name);
@@ -113,8 +114,10 @@ void checks_notes(struct status *s)
 		checks_add(s, NOTE, "the latest loss in `ddb events`, at %.19sZ: %s", s->state.loss_time,
 		           s->state.loss);
 	for (size_t i = 0; i < s->state.stalled_n; i++)
-		checks_add(s, NOTE, "the drain of node %s waits: %s", s->state.stalled[i].node,
-		           s->state.stalled[i].why);
+		checks_add(s,
+		           ABOUT(HEALTH, CHECKS_NOTE, .process = checks_process_of(s, s->state.stalled[i].node),
+		                 .topic = s->state.stalled[i].why),
+		           "the drain of node %s waits: %s", s->state.stalled[i].node, s->state.stalled[i].why);
 	for (size_t i = 0; i < s->gone_n; i++)
 		checks_add(s, NOTE, "%s was removed from the cluster; its line in %s/cluster can be deleted",
 		           s->gone[i], s->home);

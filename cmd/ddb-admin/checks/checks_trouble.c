@@ -15,29 +15,37 @@ void checks_processes(struct status *s)
 	if (s->local.loss != NULL)
 		checks_add(s, ABOUT(HEALTH, CHECKS_PROBLEM), "%s %s", s->home, s->local.loss);
 	for (size_t i = 0; i < s->processes_n; i++) {
-		char *text = status_verdict_of_process(s, &s->processes[i]);
+		const struct status_process *p = &s->processes[i];
+		char *text = status_verdict_of_process(s, p);
 
-		if (text != NULL && (s->local.loss == NULL || s->processes[i].host != NULL))
-			checks_add(s, ABOUT(HEALTH, CHECKS_PROBLEM), "%s", text);
+		/* Each one that hangs here has its own command. */
+		if (text != NULL && (s->local.loss == NULL || p->host != NULL))
+			checks_add(s,
+			           ABOUT(HEALTH, CHECKS_PROBLEM, .process = p->hangs == 0 ? p : NULL,
+			                 .topic = p->absence == STATUS_HANGS ? "hangs" : "absent"),
+			           "%s", text);
 		free(text);
 	}
 	checks_add(s, ABOUT(HEALTH, CHECKS_OK), "all %zu processes answer", s->processes_n);
 }
 
-static bool is_process_down(const struct status *s, const char *node)
+const struct status_process *checks_process_of(const struct status *s, const char *node)
 {
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
 		if (p->node != NULL && strcmp(p->node->name, node) == 0)
-			return !p->up;
-	return false;
+			return p;
+	return NULL;
 }
 
 void checks_unheard(struct status *s)
 {
-	for (size_t i = 0; i < s->state.nodes_n; i++)
-		if (!s->state.nodes[i].up && !is_process_down(s, s->state.nodes[i].name))
-			checks_add(s, ABOUT(HEALTH, CHECKS_PROBLEM),
+	for (size_t i = 0; i < s->state.nodes_n; i++) {
+		const struct status_process *p = checks_process_of(s, s->state.nodes[i].name);
+
+		if (!s->state.nodes[i].up && (p == NULL || p->up))
+			checks_add(s, ABOUT(HEALTH, CHECKS_PROBLEM, .process = p),
 			           "autoadmin does not hear from node %s; see `ddb events`", s->state.nodes[i].name);
+	}
 	if (s->state.json.n == 0)
 		checks_add(s, ABOUT(HEALTH, CHECKS_PROBLEM), "%.*s; see the log of ddb-autoadmin", BYTES_ARG(s->why));
 	if (!status_verdict_all_answer(s) && s->local.disk_is_full)
@@ -56,8 +64,13 @@ void checks_reported(struct status *s)
 		 * This home's scrub findings are read from its files: autoadmin lags behind a run that has just ended.
 		 * Links are known from the processes themselves.
 		 */
-		if (strcmp(t->kind, "link") != 0 &&
-		    (strcmp(t->kind, "scrub") != 0 || strcmp(t->source, s->local.source) != 0))
+		if (strcmp(t->kind, "disk") == 0)
+			checks_add(s,
+			           ABOUT(HEALTH, CHECKS_PROBLEM, .kind = "disk",
+			                 .process = checks_process_of(s, t->source), .topic = "hung disk"),
+			           "%s", t->text);
+		else if (strcmp(t->kind, "link") != 0 &&
+		         (strcmp(t->kind, "scrub") != 0 || strcmp(t->source, s->local.source) != 0))
 			checks_add_trouble(s, t->kind, "%s", t->text);
 	}
 	if (s->local.scrub_trouble != NULL)
@@ -68,24 +81,22 @@ void checks_far_clocks(struct status *s)
 {
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
 		if (p->told.clock_far)
-			checks_add_trouble(
-				s, "clock",
-				"the clock of %s agrees with no majority of the nodes: it is %+.1f s from the "
-				"cluster's time, "
-				"and the clocks are %.1f s apart; have NTP set the clocks of all hosts",
-				p->name, (double)(int64_t)p->told.clock_ahead_us / 1e6,
-				(double)p->told.clock_spread_us / 1e6);
+			checks_add(s, TROUBLE_OF(p, CLOCKS, "clock"),
+			           "the clock of %s agrees with no majority of the nodes: it is %+.1f s from the "
+			           "cluster's time, "
+			           "and the clocks are %.1f s apart; have NTP set the clocks of all hosts",
+			           p->name, (double)(int64_t)p->told.clock_ahead_us / 1e6,
+			           (double)p->told.clock_spread_us / 1e6);
 }
 
 void checks_stale_keys(struct status *s)
 {
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
 		if (p->told.keys_stale)
-			checks_add_trouble(
-				s, "keys",
-				"%s cannot use its changed credentials file, so root keys that were deleted there "
-				"still work; its log says what to correct",
-				p->name);
+			checks_add(s, TROUBLE_OF(p, HEALTH, "keys"),
+			           "%s cannot use its changed credentials file, so root keys that were deleted there "
+			           "still work; its log says what to correct",
+			           p->name);
 }
 
 void checks_access(struct status *s)
@@ -94,17 +105,15 @@ void checks_access(struct status *s)
 
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
 		if (p->told.access_records > 0 && p->told.access_age_s > age_s_max)
-			checks_add_trouble(
-				s, "keys",
-				"%s has heard from no autoadmin for %.0f s, so it does not learn of revoked keys "
-				"and new policies; check ddb-autoadmin, and the network between them",
-				p->name, (double)p->told.access_age_s);
+			checks_add(s, TROUBLE_OF(p, HEALTH, "keys"),
+			           "%s has heard from no autoadmin for %.0f s, so it does not learn of revoked keys "
+			           "and new policies; check ddb-autoadmin, and the network between them",
+			           p->name, (double)p->told.access_age_s);
 		if (p->told.audit_failing)
-			checks_add_trouble(
-				s, "audit",
-				"%s cannot write the audit log, and loses its lines; check the directory log of "
-				"its home, and that disk",
-				p->name);
+			checks_add(s, TROUBLE_OF(p, HEALTH, "audit"),
+			           "%s cannot write the audit log, and loses its lines; check the directory log of "
+			           "its home, and that disk",
+			           p->name);
 	}
 }
 
@@ -119,11 +128,10 @@ static void find_overrides(struct status *s, const struct status_process *p, con
 		const struct bytes *wanted = settings_list_find(&doc->list, name);
 
 		if (m.from_flag && wanted != NULL && !bytes_eq(*wanted, m.value))
-			checks_add_trouble(
-				s, "settings",
-				"a flag gives %s the setting %s = %.*s, but the cluster's is %.*s; start it without "
-				"that flag, or run `ddb config set %s %.*s`",
-				p->name, name, BYTES_ARG(m.value), BYTES_ARG(*wanted), name, BYTES_ARG(m.value));
+			checks_add(s, ABOUT(HEALTH, CHECKS_PROBLEM, .kind = "settings", .process = p, .topic = name),
+			           "a flag gives %s the setting %s = %.*s, but the cluster's is %.*s; start it without "
+			           "that flag, or run `ddb config set %s %.*s`",
+			           p->name, name, BYTES_ARG(m.value), BYTES_ARG(*wanted), name, BYTES_ARG(m.value));
 		free(name);
 	}
 }
@@ -241,13 +249,14 @@ static void add_holder(struct buf *text, uint64_t bytes, const char *what)
 		buf_fmt(text, "; %" PRIu64 " MB %s", bytes >> 20, what);
 }
 
-static void find_full_disk(struct status *s, const char *name, const struct msg_process_state *m)
+static void find_full_disk(struct status *s, const struct status_process *p)
 {
+	const struct msg_process_state *m = &p->told;
 	struct buf text = { 0 };
 
 	if (m->disk_full == MSG_ROOM_FOR_ALL && m->paused == 0)
 		return;
-	buf_fmt(&text, "%.0f MB are left on the disk of %s: ", (double)m->disk_free_bytes / (1 << 20), name);
+	buf_fmt(&text, "%.0f MB are left on the disk of %s: ", (double)m->disk_free_bytes / (1 << 20), p->name);
 	if (m->disk_full != MSG_ROOM_FOR_ALL)
 		buf_fmt(&text,
 		        "writes are refused unless two other replicas have room; reads and deletes of tables go on; ");
@@ -263,7 +272,9 @@ static void find_full_disk(struct status *s, const char *name, const struct msg_
 	add_holder(&text, m->unarchived_bytes,
 	           "of log are kept for the archive: repair it (`ddb-archive status`), "
 	           "or accept a gap in recovery and lower the setting keep-unarchived");
-	checks_add(s, ABOUT(SPACE, CHECKS_PROBLEM, .kind = "disk", .command = checks_command(s, NULL, "ddb du")),
+	checks_add(s,
+	           ABOUT(SPACE, CHECKS_PROBLEM, .kind = "disk", .command = checks_command(s, NULL, "ddb du"),
+	                 .process = p, .topic = "full disk"),
 	           "%.*s", BYTES_ARG(buf_view(&text)));
 	buf_fini(&text);
 }
@@ -271,5 +282,5 @@ static void find_full_disk(struct status *s, const char *name, const struct msg_
 void checks_full_disks(struct status *s)
 {
 	for (size_t i = 0; i < s->processes_n; i++)
-		find_full_disk(s, s->processes[i].name, &s->processes[i].told);
+		find_full_disk(s, &s->processes[i]);
 }

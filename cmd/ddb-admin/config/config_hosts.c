@@ -91,7 +91,8 @@ static size_t count_silent(const struct reports *all, const struct cluster *c, b
 
 	for (size_t i = 0; i < c->nodes_n; i++) {
 		char *host = host_watch_name(c, c->nodes[i].addr);
-		bool heard = strncmp(c->nodes[i].addr, "tls:", 4) != 0;
+		bool heard = strncmp(c->nodes[i].addr, "tls:", 4) != 0 ||
+		             (c->hosts_n > 0 && cluster_host(c, c->nodes[i].name) == NULL); /* the first node counts */
 
 		for (size_t k = 0; k < all->n && !heard; k++)
 			heard = bytes_is(all->v[k].host, host);

@@ -88,6 +88,8 @@ void config_running_ask(const char *home, const struct cluster *c, struct config
 	struct buf earlier = { 0 };
 
 	*out = (struct config_running){ 0 };
+	for (size_t i = 0; i < n; i++)
+		msg_put_metrics(&asks[i].body, &(struct msg_metrics){ .host = 1 }, MSG_VERSION);
 	rpc_fanout_all(home, c, asks, n, WAIT_MS);
 	for (const struct rpc_fanout *a = asks; a < asks + n; a++) {
 		struct config_process p = { .program = program_of(a->kind) };

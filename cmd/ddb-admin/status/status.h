@@ -159,6 +159,7 @@ const char *status_sum_state(const struct status_host *h); /* "up", "partial", "
 uint64_t status_sum_latency_us(const struct status_traffic *t, double quantile); /* 0: there were no requests */
 
 bool status_hosts_is_same(const char *addr, const char *other); /* are both tls: addresses of one host? */
+bool status_hosts_are_siblings(const struct status_process *p, const struct status_process *other); /* at one port */
 /* By the active autoadmin's report: is addr on another host, whose nodes are all down or were removed as lost? */
 bool status_hosts_is_dead(const struct status *s, const char *addr);
 /* Move the processes that were removed with a node or its host from s->processes to s->gone. */

@@ -143,6 +143,9 @@ static bool ask_all(struct status *s, bool hasty)
 	struct rpc_fanout_pool *pool;
 	struct asking asking;
 
+	/* Each node is asked about its host, because any may be down, and units may give them different limits. */
+	for (size_t i = 0; i < n; i++)
+		msg_put_metrics(&asks[i].body, &(struct msg_metrics){ .host = 1 }, MSG_VERSION);
 	asks = add_supervisor(s, asks, &n);
 	/*
 	 * Ask all processes for their metrics and all autoadmins for their status at once, so that processes that hang

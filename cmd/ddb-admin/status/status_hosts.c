@@ -17,6 +17,16 @@ bool status_hosts_is_same(const char *addr, const char *other)
 	return strncmp(addr, TLS, strlen(TLS)) == 0 && strncmp(addr, other, (size_t)(port + 1 - addr)) == 0;
 }
 
+bool status_hosts_are_siblings(const struct status_process *p, const struct status_process *other)
+{
+	size_t n;
+
+	if (p == other || p->host == NULL || other->host == NULL)
+		return false;
+	n = strcspn(p->host, "/");
+	return strcspn(other->host, "/") == n && strncmp(p->host, other->host, n) == 0;
+}
+
 /* Of the nodes that the cluster file has on one host. */
 struct host_nodes {
 	size_t up, down, removed;

@@ -344,6 +344,9 @@ static void write_host(struct json_write *w, const struct status_host *h)
 	json_put_str(w, "host", h->name);
 	json_put_optional(w, "zone", h->addr != NULL ? h->zone : NULL);
 	json_put_str(w, "state", status_sum_state(h));
+	json_put_u64(w, "nodes", h->nodes);
+	json_put_u64(w, "routers", h->routers);
+	write_known(w, "cores", h->known, h->told.cores, 0);
 	write_known(w, "free_bytes", h->nodes_up > 0, (double)h->free_bytes, 0);
 	write_known(w, "disk_bytes", h->disk_bytes > 0, (double)h->disk_bytes, 0);
 	write_known(w, "sync_ms", h->sync_us > 0, (double)h->sync_us / 1000, 3);

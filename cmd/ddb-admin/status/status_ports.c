@@ -51,18 +51,41 @@ static int begin(struct status_process *p, const char *text)
 	return fd;
 }
 
-static void finish(struct status_process **v, struct pollfd *fds, size_t n)
+static bool has_sibling_up(const struct status *s, const struct status_process *p)
+{
+	for (const struct status_process *x = s->processes; x < s->processes + s->processes_n; x++)
+		if (x->up && status_hosts_are_siblings(p, x))
+			return true;
+	return false;
+}
+
+/* Siblings keep the port open, and reset a connection that is for one that does not run.  False: p is judged. */
+static bool take_event(const struct status *s, struct status_process *p, struct pollfd *fd)
+{
+	struct endpoint at;
+	int error = EIO;
+
+	getsockopt(fd->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){ sizeof error });
+	if (fd->events == POLLIN) {
+		p->absence = error == ECONNRESET ? STATUS_DOWN : STATUS_HANGS;
+		return false;
+	}
+	p->absence = absence_of(error);
+	if (error != 0 || !has_sibling_up(s, p) || !net_addr_select(fd->fd, endpoint_parse_tls(p->host, &at)))
+		return false;
+	shutdown(fd->fd, SHUT_WR);
+	fd->events = POLLIN;
+	return true;
+}
+
+static void finish(const struct status *s, struct status_process **v, struct pollfd *fds, size_t n)
 {
 	uint64_t end_ms = clock_ms() + CONNECT_MS, now;
 
 	for (size_t left = n; left > 0 && (now = clock_ms()) < end_ms && poll(fds, n, (int)(end_ms - now)) > 0;)
 		for (size_t i = 0; i < n; i++) {
-			int error = EIO;
-
-			if (fds[i].revents == 0)
+			if (fds[i].revents == 0 || take_event(s, v[i], &fds[i]))
 				continue;
-			getsockopt(fds[i].fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){ sizeof error });
-			v[i]->absence = absence_of(error);
 			close(fds[i].fd);
 			fds[i].fd = -1;
 			left--;
@@ -72,13 +95,14 @@ static void finish(struct status_process **v, struct pollfd *fds, size_t n)
 			close(fds[i].fd);
 }
 
-/* A port does not tell who listens.  The supervisor has one child of each kind, apart from nodes. */
+/* A port does not tell who listens. */
 static void find_pids(struct status *s)
 {
 	struct children all = { 0 };
 
 	for (struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
 		const struct children_entry *c;
+		char *name;
 
 		if (p->up || p->host == NULL || p->absence == STATUS_UNREACHABLE)
 			continue;
@@ -87,7 +111,9 @@ static void find_pids(struct status *s)
 			continue;
 		if (all.n == 0)
 			children_list(s->supervisor, &all);
-		c = children_find(&all, p->node != NULL ? p->name : p->kind);
+		name = p->node != NULL ? mem_str(p->name) : children_name(p->kind, p->host);
+		c = children_find(&all, name);
+		free(name);
 		p->hangs = c != NULL ? c->pid : 0;
 	}
 	children_fini(&all);
@@ -99,7 +125,7 @@ static bool is_foreign(struct tls_ctx *tls, const char *addr)
 	struct join_link l;
 	bool is;
 
-	if (strncmp(addr, "tls:", 4) != 0 || !endpoint_parse(addr + 4, &at))
+	if (endpoint_parse_tls(addr, &at) == 0)
 		return false;
 	is = !join_link_dial_within(&l, tls, &at, CONNECT_MS) && l.foreign;
 	join_link_close(&l);
@@ -150,7 +176,7 @@ void status_ports_try(struct status *s, const struct rpc_fanout *asks)
 			fds[n++] = (struct pollfd){ .fd = fd, .events = POLLOUT };
 		}
 		if (n == AT_ONCE || i + 1 == s->processes_n) {
-			finish(v, fds, n);
+			finish(s, v, fds, n);
 			n = 0;
 		}
 	}

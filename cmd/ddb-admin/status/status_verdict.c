@@ -44,6 +44,30 @@ static const struct status_process *first_of_failed_host(const struct status *s,
 	return n > 1 ? first : NULL;
 }
 
+/* Siblings are only counted. */
+static void put_others(const struct status *s, const struct status_process *first, struct buf *out)
+{
+	const struct status_process *end = s->processes + s->processes_n;
+
+	for (const struct status_process *x = s->processes; x < end; x++) {
+		bool is_told = x == first || !is_on_host_of(x, first);
+		size_t n = 1;
+
+		for (const struct status_process *y = s->processes; !is_told && y < end; y++)
+			if (y != first && status_hosts_are_siblings(x, y)) {
+				is_told = y < x;
+				n++;
+			}
+		if (is_told)
+			continue;
+		buf_str(out, out->n > 0 ? ", " : "");
+		if (n == 1)
+			buf_str(out, x->name);
+		else
+			buf_fmt(out, "%zu %s%s", n, x->kind, strcmp(x->kind, "memds") == 0 ? "" : "s");
+	}
+}
+
 static char *text_of_host(const struct status *s, const struct status_process *first)
 {
 	static const char *const says[][2] = {
@@ -63,9 +87,7 @@ static char *text_of_host(const struct status *s, const struct status_process *f
 	char *host = host_watch_name(&s->cluster, first->host), *text;
 	struct buf others = { 0 };
 
-	for (const struct status_process *x = s->processes; x < s->processes + s->processes_n; x++)
-		if (x != first && is_on_host_of(x, first))
-			buf_fmt(&others, "%s%s", others.n > 0 ? ", " : "", x->name);
+	put_others(s, first, &others);
 	text = mem_fmt("host %s %s: %s does not answer at %s, nor do its other processes (%.*s); %s", host,
 	               says[first->absence][0], first->name, first->host, BYTES_ARG(others), advice);
 	buf_fini(&others);

@@ -5,8 +5,9 @@
 #include "check.h"
 #include "cli/layout.h"
 #include "cmd/ddb-admin/status/status.h"
+#include "os/endpoint.h"
 
-#define HOSTS_MAX 30
+#define HOSTS_MAX 39
 #define GB ((uint64_t)1 << 30)
 #define DAY_S 86400
 
@@ -115,6 +116,15 @@ static void replace(char **text, const char *with)
 	*text = with != NULL ? mem_str(with) : NULL;
 }
 
+static void join(void)
+{
+	static const char *const names[] = { "h0", "h1", "h2" };
+
+	s.cluster.level = FORMAT_LEVEL_SIBLINGS;
+	for (uint8_t i = 0; i < 3; i++)
+		CHECK(cluster_add_host(&s.cluster, names[i], names[i], (uint8_t[CLUSTER_KEY_BYTES]){ i }) == NULL);
+}
+
 TEST(each_fault_of_a_host_fails_one_point)
 {
 	EXPECT("", (void)0);
@@ -124,6 +134,12 @@ TEST(each_fault_of_a_host_fails_one_point)
 	EXPECT("-clocks", b->node->told.clock_ahead_us = (uint64_t)-600000);
 	EXPECT("!clocks", b->node->told.clock_far = 1);
 	EXPECT("-files", b->told.files_max = 4096);
+	EXPECT("", b->told.auto_nodes = 13);
+	EXPECT("", join(), b->told.auto_nodes = b->told.auto_routers = 2);
+	EXPECT("-cores", join(), b->told.auto_nodes = 3);
+	EXPECT("-cores", join(), b->told.auto_routers = 3);
+	EXPECT("", b->told.budget_bytes = 4 * GB);
+	EXPECT("-memory", b->told.budget_bytes = 5 * GB);
 	EXPECT("-memory", b->told.memory_bytes = GB / 2);
 	EXPECT("-memory", b->node->told.resident_bytes = b->router->told.resident_bytes = 2 * GB);
 	EXPECT("", b->node->told.sync_us = CHECKS_SYNC_US_MAX);
@@ -190,8 +206,8 @@ TEST(the_latest_job_of_any_host_counts)
 
 TEST(what_is_not_reported_does_not_pass)
 {
-	EXPECT("!health ?boot ?version ?clocks ?files ?memory ?sync ?space ?tls ?encryption ?metrics ?verify ?drill ?scrub", stop(b));
-	EXPECT("?boot ?clocks ?files ?memory ?sync ?space ?tls ?encryption ?metrics ?verify ?drill ?scrub",
+	EXPECT("!health ?boot ?version ?clocks ?files ?cores ?memory ?sync ?space ?tls ?encryption ?metrics ?verify ?drill ?scrub", stop(b));
+	EXPECT("?boot ?clocks ?files ?cores ?memory ?sync ?space ?tls ?encryption ?metrics ?verify ?drill ?scrub",
 	       b->told.home = BYTES_NONE, b->router->told.serves_tls = 0);
 	EXPECT("?sync", b->node->told.sync_us = 0);
 	EXPECT("?recovery", s.knows_recovery = false);
@@ -222,7 +238,7 @@ static void expect_to_fit(const char *prefix, const char *suffix, bool all)
 	struct buf out = { 0 };
 	char *text;
 
-	begin(HOSTS_MAX, prefix, suffix);
+	begin(30, prefix, suffix);
 	for (size_t i = 20; i < 27; i++)
 		stop(&hosts[i]);
 	hosts[28].node->told.sync_us = 999499;
@@ -250,6 +266,37 @@ TEST(the_overview_of_thirty_hosts_fits_and_has_the_worst)
 	}
 }
 
+TEST(the_thirteen_nodes_of_a_host_share_their_findings)
+{
+	struct buf out = { 0 };
+	char *text;
+
+	begin(39, "h", "");
+	join();
+	for (unsigned i = 0; i < 2 * 39; i++) {
+		char *first = mem_fmt("tls:h%u:700%u", i / 26, 1 + i % 2);
+
+		free(s.processes[i].host);
+		s.processes[i].host = endpoint_sibling(first, 1 + i % 26 / 2);
+		free(first);
+	}
+	for (size_t i = 0; i < 13; i++) {
+		stop(&hosts[i]);
+		hosts[13 + i].node->told.disk_full = MSG_ROOM_FOR_DELETES;
+		hosts[26 + i].node->told.clock_far = hosts[26 + i].router->told.keys_stale = 1;
+	}
+	judge();
+	CHECK(s.hosts_n == 3 && checks_count(&s, CHECKS_PROBLEM) == 4);
+	CHECK(strstr(s.findings[0].text, "(13 routers, 12 nodes)") != NULL);
+	status_overview(&s, true, &(struct layout){ .out = &out, .wraps = true });
+	text = buf_take_str(&out);
+	for (const char *line = text; *line != '\0'; line = strchr(line, '\n') + 1)
+		CHECK(strcspn(line, "\n") <= LAYOUT_COLUMNS);
+	CHECK(strstr(text, "(likewise") != NULL);
+	free(text);
+	status_fini(&s);
+}
+
 int main(int argc, char **argv)
 {
 	X(each_fault_of_a_host_fails_one_point) X(a_host_that_starts_fails_no_point)
@@ -258,5 +305,6 @@ int main(int argc, char **argv)
 	X(what_is_not_reported_does_not_pass)
 	X(hosts_share_a_finding_if_they_share_its_command)
 	X(the_overview_of_thirty_hosts_fits_and_has_the_worst)
+	X(the_thirteen_nodes_of_a_host_share_their_findings)
 	return check_failures > 0;
 }
