@@ -52,6 +52,14 @@ render() { # OPTION...
 	assert_output --partial 'the release names a service'
 }
 
+@test "chart: a pod without a CPU limit is sized by its request" {
+	need_helm
+	run -0 render
+	assert_output --regexp 'DDB_CORES[^-]*resource: requests.cpu'
+	run -0 render --set resources.limits.cpu=8
+	refute_output --partial DDB_CORES
+}
+
 @test "chart: settings become options that ddb takes, and the operator gets all alerts" {
 	local options rules=$DDB_ROOT/contrib/prometheus/ddb.rules.yml
 	need_helm

@@ -106,6 +106,9 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: DOMAIN
               value: ddb-hosts.$(NAMESPACE).svc.cluster.local
+            # Without a limit, the pod would start routers and nodes for all cores of its machine.
+            - name: DDB_CORES
+              valueFrom: {resourceFieldRef: {resource: requests.cpu}}
             - name: DDB_SECRET
               valueFrom: {secretKeyRef: {name: "ddb", key: secret}}
           ports:
@@ -121,7 +124,7 @@ spec:
             httpGet: {path: /, port: http}
             timeoutSeconds: 5
             failureThreshold: 6
-          # Also whether the pod's node runs and has caught up: rolling updates and the budget go by this.
+          # Also whether the pod's nodes run and have caught up: rolling updates and the budget go by this.
           readinessProbe:
             httpGet: {path: /ready, port: http}
             periodSeconds: 2

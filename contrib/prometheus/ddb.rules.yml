@@ -91,18 +91,18 @@ groups:
           action: "Is ddb-autoadmin running, and do most replicas of the catalogue?  `ddb status`"
 
       - alert: DdbDiskLow
-        expr: ddb_node_disk_low > 0 or ddb_archive_disk_low > 0
+        expr: max without (process) (ddb_node_disk_low > 0 or ddb_archive_disk_low > 0)
         for: 1m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.process }} at {{ $labels.instance }} is low on disk space"
+          summary: "host {{ $labels.instance }} is low on disk space"
           action: "`ddb du` shows what fills the disk.  Add space or delete data, before writes stop."
 
       - alert: DdbDiskFull
-        expr: ddb_node_disk_full > 0
+        expr: max without (process) (ddb_node_disk_full) > 0
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.process }} at {{ $labels.instance }} takes no writes: its disk is full"
+          summary: "a disk of host {{ $labels.instance }} is full, so its nodes take no writes"
           action: "`ddb du` shows what fills the disk.  Add space, or delete items or tables: reads and deletes still work."
 
       - alert: DdbDiskHangs
@@ -229,11 +229,11 @@ groups:
           action: "`ddb status` names the hosts.  Check the network between them."
 
       - alert: DdbClockFar
-        expr: ddb_node_clock_far > 0
+        expr: max without (process) (ddb_node_clock_far) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "the clock of {{ $labels.process }} at {{ $labels.instance }} agrees with no majority of the nodes"
+          summary: "the clock of host {{ $labels.instance }} agrees with no majority of the nodes"
           action: "`ddb status` says by how much.  Have NTP set the clocks of all hosts."
 
       - alert: DdbClocksApart
@@ -261,11 +261,11 @@ groups:
           action: "`ddb status` says which node is missing.  If it will not come back, replace it; see ddb-cluster(7)."
 
       - alert: DdbSlowDisk
-        expr: histogram_quantile(0.99, sum by (instance, process, le) (rate(ddb_log_sync_seconds_bucket[5m]))) > 0.05
+        expr: max by (instance) (histogram_quantile(0.99, sum by (instance, process, le) (rate(ddb_log_sync_seconds_bucket[5m])))) > 0.05
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "the disk of {{ $labels.process }} at {{ $labels.instance }} takes more than 50 ms for a sync"
+          summary: "a disk of host {{ $labels.instance }} takes more than 50 ms for a sync"
           action: "Every write waits for that.  `ddb top -n 1` compares the nodes.  What else uses the disk?"
 
       - alert: DdbApplyLag

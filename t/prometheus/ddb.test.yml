@@ -154,7 +154,9 @@ tests:
       - { series: 'ddb_memds_complete{process="memds"}', values: '0x120' }
       - { series: 'ddb_node_index_gaps_total{process="node-a"}', values: '0x108 1x12' }
       - { series: 'ddb_node_disk_full{process="node-a"}', values: '1x120' }
+      - { series: 'ddb_node_disk_full{process="node-a.2"}', values: '1x120' }
       - { series: 'ddb_node_disk_low{process="node-a"}', values: '1x120' }
+      - { series: 'ddb_node_disk_low{process="node-a.2"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="disk"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="quorum"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="replicas"}', values: '1x120' }
@@ -170,6 +172,7 @@ tests:
       - { series: 'ddb_up{process="archive"}', values: '0x120' }
       - { series: 'ddb_node_thin_groups{process="node-a"}', values: '2x120' }
       - { series: 'ddb_node_clock_far{process="node-a"}', values: '1x120' }
+      - { series: 'ddb_node_clock_far{process="node-a.2"}', values: '1x120' }
       - { series: 'ddb_node_clock_spread_seconds{process="node-a"}', values: '3600x120' }
       - { series: 'ddb_node_elections_total{process="node-a"}', values: '0+5x120' }
       - { series: 'ddb_node_groups{process="node-a"}', values: '5x120' }

@@ -4,7 +4,7 @@
 image: ""
 imagePullSecrets: []
 
-# Pods, each with a node, a router and a volume.  Before you lower the number, remove the last ones with `ddb node`.
+# Pods, each with nodes, routers and a volume.  Before you lower the number, remove the last ones with `ddb node`.
 hosts: 3
 
 # The three replicas of an item are in three zones of ddb.  Choose before the first start.
@@ -15,11 +15,13 @@ zones:
   topologyKey: topology.kubernetes.io/zone
 
 # The volume of each host.  Kubernetes lets neither value change later; to grow a volume, edit its claim.
+# Allow 2Gi for each node of the pod, beside the data.
 storage:
   size: 20Gi
   className: ""
 
 # Of the container with the daemons.  Their caches follow its memory limit, or else the machine's memory.
+# The numbers of routers and nodes follow its CPU limit, or else its CPU request.
 resources:
   requests: {cpu: "1", memory: 1Gi}
 

@@ -1,4 +1,5 @@
 {{- include "ddb.check" . }}
+{{- $resources := .Values.resources | default dict }}
 {{- $name := .Release.Name -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -76,6 +77,11 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: DOMAIN
               value: {{ $name }}-hosts.$(NAMESPACE).svc.{{ .Values.clusterDomain }}
+            {{- if and (dig "requests" "cpu" "" $resources) (not (dig "limits" "cpu" "" $resources)) }}
+            # Without a limit, the pod would start routers and nodes for all cores of its machine.
+            - name: DDB_CORES
+              valueFrom: {resourceFieldRef: {resource: requests.cpu}}
+            {{- end }}
             - name: DDB_SECRET
               valueFrom: {secretKeyRef: {name: {{ .Values.keys.join | default $name | quote }}, key: secret}}
           ports:
@@ -94,7 +100,7 @@ spec:
             httpGet: {path: /, port: http}
             timeoutSeconds: 5
             failureThreshold: 6
-          # Also whether the pod's node runs and has caught up: rolling updates and the budget go by this.
+          # Also whether the pod's nodes run and have caught up: rolling updates and the budget go by this.
           readinessProbe:
             httpGet: {path: /ready, port: http}
             periodSeconds: 2
