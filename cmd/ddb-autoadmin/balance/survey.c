@@ -37,6 +37,18 @@ static uint16_t number_zone(struct autoadmin *a, struct planner_cluster *c, size
 	return (uint16_t)c->nzones++;
 }
 
+/* A host is numbered after its first node, which has its name. */
+static void number_host(struct autoadmin *a, struct planner_cluster *c, size_t at)
+{
+	struct bytes host = node_host(a->nodes->v[at]);
+
+	if (bytes_is(host, a->nodes->v[at]->name))
+		return;
+	for (size_t i = 0; i < c->nnodes && c->node[at].host == 0; i++)
+		if (bytes_is(host, a->nodes->v[i]->name))
+			c->node[i].host = c->node[at].host = (uint16_t)(i + 1);
+}
+
 static void describe_nodes(struct autoadmin *a, struct planner_cluster *c, const struct survey_memory *memory)
 {
 	c->nnodes = a->nodes->n;
@@ -56,6 +68,8 @@ static void describe_nodes(struct autoadmin *a, struct planner_cluster *c, const
 			.memory = recall_node(memory, i, n->incarnation),
 		};
 	}
+	for (size_t i = 0; i < c->nnodes; i++)
+		number_host(a, c, i);
 }
 
 /* --- partitions --------------------------------------------------------------------------------------------------- */
@@ -94,6 +108,7 @@ static void anticipate_move(struct autoadmin *a, struct planner_cluster *c, cons
 		c->node[from->load.index].moves++;
 		c->node[to->load.index].moves++;
 		c->moves++;
+		planner_space_reserve(c, to->load.index, x->bytes);
 	}
 }
 

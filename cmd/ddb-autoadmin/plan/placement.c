@@ -8,6 +8,9 @@
 
 #define ON_DEMAND_PARTITIONS 4u
 #define PARTITIONS_MANY 400u                /* a hundred tables on demand */
+#define SMALL_CLUSTER_NODES 6u              /* four partitions give each of them replicas */
+#define WIDE_PARTITIONS_MAX 96u             /* a scan and a stream's reader visit every partition, however empty */
+#define WIDE_TABLES 16u                     /* so many tables get a partition for each node */
 #define COPIED_PARTITIONS_MAX 128u          /* a larger replica is split as it fills */
 #define HASHES ((unsigned __int128)1 << 64) /* the first 8 of the 16 bytes of a key's hash decide */
 #define CUT_MIN (HASHES / 256) /* nodes refuse to split below it, because their system rows begin with a zero byte */
@@ -23,12 +26,21 @@ static uint64_t partitions_for_both(struct warm w, const struct throughput_limit
 	           partitions_for(w.read, throughput_limits_partition(f, false)));
 }
 
-size_t placement_partitions(const struct table *t, const struct throughput_limits *f, size_t all)
+static size_t partitions_on_demand(size_t all, size_t nodes)
+{
+	size_t wide = nodes > SMALL_CLUSTER_NODES ? MIN(nodes, WIDE_PARTITIONS_MAX) : 0;
+
+	if (all < wide * WIDE_TABLES)
+		return wide;
+	return all < wide * WIDE_TABLES + PARTITIONS_MANY ? ON_DEMAND_PARTITIONS : 1;
+}
+
+size_t placement_partitions(const struct table *t, const struct throughput_limits *f, size_t all, size_t nodes)
 {
 	const struct warm provisioned = { t->read_units, t->write_units }, warm = { t->warm_read, t->warm_write };
 	uint64_t n = partitions_for_both(warm_higher(provisioned, warm), f);
 
-	n = MAX(n, t->billing == TABLE_PAY_PER_REQUEST && all < PARTITIONS_MANY ? ON_DEMAND_PARTITIONS : 1);
+	n = MAX(n, t->billing == TABLE_PAY_PER_REQUEST ? partitions_on_demand(all, nodes) : 1);
 	return n < PARTITIONS_PER_TABLE_MAX ? (size_t)n : PARTITIONS_PER_TABLE_MAX;
 }
 
@@ -164,9 +176,10 @@ static bool is_better_leader(const struct placement_node *n, const struct placem
 	       than->leads + (than->shunned & PLANNER_SHUNS_HOT ? NODE_GROUPS_MAX : 0);
 }
 
-size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size_t turn, uint32_t *out)
+/* Adds to the `got` nodes that are chosen already.  Returns how many there are then. */
+static size_t choose_members(struct placement_node *nodes, size_t n, size_t want, size_t turn, size_t *chosen,
+                             size_t got)
 {
-	size_t chosen[PX_MEMBERS_MAX], got = 0, first;
 	uint64_t dice = prng_seed(turn);
 
 	while (got < want && got < PX_MEMBERS_MAX) {
@@ -183,6 +196,13 @@ size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size
 		chosen[got++] = best;
 		nodes[best].load++;
 	}
+	return got;
+}
+
+size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size_t turn, uint32_t *out)
+{
+	size_t chosen[PX_MEMBERS_MAX], got = choose_members(nodes, n, want, turn, chosen, 0), first;
+
 	/* Equal nodes take turns as the first leader. */
 	first = got > 0 ? turn % got : 0;
 	for (size_t i = 1; i < got; i++)
@@ -193,4 +213,31 @@ size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size
 	if (got > 0)
 		nodes[chosen[first]].leads++;
 	return got;
+}
+
+static bool is_fit_to_lead(const struct placement_node *n)
+{
+	return !n->down && n->shunned == 0 && n->leads < PLACEMENT_LEADS_LAST;
+}
+
+/* The busiest node limits a table.  Leaders that are chosen after the members leave some nodes two, and others none. */
+void placement_table(struct placement_node *nodes, size_t n, size_t turn, struct placement_members *out, size_t parts)
+{
+	size_t rounds = n > SMALL_CLUSTER_NODES ? parts / n : 0, placed = 0;
+
+	for (size_t i = 0; rounds > 0 && i < n; i++)
+		nodes[i].load = is_fit_to_lead(&nodes[i]) ? rounds : 0;
+	for (size_t i = 0; i < rounds * n; i++) {
+		size_t chosen[PX_MEMBERS_MAX] = { (turn + i) % n };
+		struct placement_members *m = &out[placed];
+
+		if (!is_fit_to_lead(&nodes[chosen[0]]))
+			continue;
+		nodes[chosen[0]].leads++;
+		m->n = choose_members(nodes, n, PARTITION_REPLICAS, turn + placed++, chosen, 1);
+		for (size_t j = 0; j < m->n; j++)
+			m->v[j] = nodes[chosen[j]].incarnation;
+	}
+	for (; placed < parts; placed++)
+		out[placed].n = placement_group(nodes, n, PARTITION_REPLICAS, turn + placed, out[placed].v);
 }

@@ -7,6 +7,8 @@
 #include "nodes/partition.h"
 #include "proto/throughput_limits.h"
 
+#define PLACEMENT_LEADS_LAST UINT32_MAX /* added to `leads` of a node that should not lead */
+
 struct placement_node {
 	uint32_t incarnation;
 	const char *zone;
@@ -16,10 +18,10 @@ struct placement_node {
 };
 
 /*
- * One partition for each 1000 write and 3000 read units, as in DynamoDB.  On demand 4, but 1 if the cluster has many
- * partitions (`all`) already, because each costs memory and an election.
+ * One partition for each 1000 write and 3000 read units, as in DynamoDB.  On demand 4, or in a cluster of more than six
+ * nodes one for each.  Each costs memory and an election, so a cluster that has many (`all`) gives 4, and then 1.
  */
-size_t placement_partitions(const struct table *t, const struct throughput_limits *f, size_t all);
+size_t placement_partitions(const struct table *t, const struct throughput_limits *f, size_t all, size_t nodes);
 /* For a replica of a table that was split so often, if placement_partitions gives n. */
 size_t placement_like_source(size_t n, size_t splits);
 /* The bounds of partition i of n, which cut the hash space evenly.  The first low and the last high are empty. */
@@ -43,5 +45,16 @@ size_t placement_zones(const struct placement_node *nodes, size_t n); /* how man
  * out[0] is the first leader.  Returns how many.
  */
 size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size_t turn, uint32_t *out);
+
+struct placement_members {
+	uint32_t v[PX_MEMBERS_MAX];
+	size_t n;
+};
+
+/*
+ * As placement_group, for each of the `parts` partitions of a table.  If there are enough for all nodes of a large
+ * cluster, each gets an equal part of this table, whatever else it has.  That overwrites the loads.
+ */
+void placement_table(struct placement_node *nodes, size_t n, size_t turn, struct placement_members *out, size_t parts);
 
 #endif

@@ -318,6 +318,7 @@ void planner_take(struct plan *p, struct planner_step s)
 		c->node[s.from].moves++;
 		c->node[s.to].moves++;
 		c->moves++;
+		planner_space_reserve(c, s.to, x->bytes);
 	} else {
 		p->transfers[s.from]++;
 	}

@@ -46,6 +46,7 @@ struct planner_partition_memory {
 struct planner_node {
 	uint32_t id;                     /* not 0 */
 	uint16_t zone;                   /* below planner_cluster.nzones */
+	uint16_t host;                   /* nodes with the same one share a disk; 0: it has no known sibling */
 	bool usable;                     /* it is up, and may get replicas */
 	bool may_lead;                   /* it would not give up a leadership at once */
 	bool measured;                   /* it reports its pressure */
@@ -123,6 +124,9 @@ struct planner_step {
  * with the moves done; the memory of a partition changes only if it has a step.
  */
 size_t planner_plan(struct planner_cluster *c, uint64_t now, struct planner_step *steps, size_t max);
+
+/* So many bytes are on their way to this node.  Its siblings may get replicas at the same time, but not that room. */
+void planner_space_reserve(struct planner_cluster *c, uint16_t node, uint64_t bytes);
 
 uint32_t planner_transfers_max(uint64_t replicas); /* leaderships that such a node gives up in one pass */
 uint32_t planner_moves_max(size_t nodes);          /* replicas that move at the same time in a cluster of this size */

@@ -1,4 +1,6 @@
 /* planner_space: which disks have room for a replica, and the moves away from one that is nearly full. */
+#include <sys/param.h>
+
 #include "plan/planner_impl.h"
 
 /* Thousandths of a disk. */
@@ -27,6 +29,15 @@ bool planner_space_fits(const struct planner_node *from, const struct planner_no
 {
 	return used_with(to, bytes) <= FILL_UP_TO ||
 	       (used_with(to, 0) <= used_with(from, 0) + ALIKE && bytes < to->free_bytes / 4);
+}
+
+void planner_space_reserve(struct planner_cluster *c, uint16_t node, uint64_t bytes)
+{
+	uint16_t host = c->node[node].host;
+
+	for (struct planner_node *n = c->node; host != 0 && n < c->node + c->nnodes; n++)
+		if (n->host == host)
+			n->free_bytes -= MIN(n->free_bytes, bytes);
 }
 
 /* The node of the same zone with the emptiest disk; NOBODY: none has room. */

@@ -101,7 +101,7 @@ static struct placement_node load_of(struct autoadmin *a, const struct autoadmin
 	/* A node with a wrong clock comes last as a first leader, because it would give up the leadership. */
 	struct placement_node p = { .incarnation = n->incarnation,
 		                    .zone = n->zone,
-		                    .leads = n->clock.verdict == MSG_CLOCK_FAR ? UINT32_MAX : 0,
+		                    .leads = n->clock.verdict == MSG_CLOCK_FAR ? PLACEMENT_LEADS_LAST : 0,
 		                    .shunned = n->load.shunned,
 		                    .down = !node_is_up(n) };
 
@@ -182,13 +182,15 @@ static bool find_candidates(struct autoadmin *a, size_t parts, size_t zones, con
 static void place_partitions_on(struct placement_node *nodes, size_t n, size_t parts, struct autoadmin_counters *c,
                                 struct buf *out)
 {
+	struct placement_members *placed = mem_new(parts * sizeof *placed);
+
+	placement_table(nodes, n, c->group, placed, parts);
 	for (size_t i = 0; i < parts; i++) {
 		struct buf low = { 0 }, high = { 0 }, members = { 0 };
-		uint32_t m[PX_MEMBERS_MAX];
-		size_t got = placement_group(nodes, n, PARTITION_REPLICAS, c->group, m);
+		const uint32_t *m = placed[i].v;
 
 		placement_range(i, parts, &low, &high);
-		for (size_t j = 0; j < got; j++)
+		for (size_t j = 0; j < placed[i].n; j++)
 			MSG_LIST_PUT(&members, member, (&(struct msg_member){ m[j], PX_STORAGE }), MSG_VERSION);
 		MSG_LIST_PUT(out, partition,
 		             (&(struct msg_partition){ .group = ++c->group,
@@ -202,13 +204,18 @@ static void place_partitions_on(struct placement_node *nodes, size_t n, size_t p
 		buf_fini(&high);
 		buf_fini(&members);
 	}
+	free(placed);
 }
 
 static size_t count_new_partitions(const struct autoadmin *a, const struct table *t, size_t splits)
 {
+	size_t nodes = 0;
+
 	if (a->options.one_partition)
 		return 1;
-	return placement_like_source(placement_partitions(t, &a->options.figures, a->state->partitions), splits);
+	for (size_t i = 0; i < a->nodes->n; i++)
+		nodes += is_active_and_up(a->nodes->v[i]);
+	return placement_like_source(placement_partitions(t, &a->options.figures, a->state->partitions, nodes), splits);
 }
 
 /*

@@ -87,6 +87,10 @@ static inline void fleet_set_members(struct fleet_group *g, struct bytes config)
 	CHECK(entry_get(config, &e));
 	g->nmembers = e.nmembers;
 	memcpy(g->member, e.member, e.nmembers * sizeof *e.member);
+	/* All nodes of a joined host are in one zone, so no configuration may have two members there, in any role. */
+	for (uint32_t i = 0; i < e.nmembers; i++)
+		for (uint32_t j = 0; j < i; j++)
+			CHECK(e.member[i].replica % 3 != e.member[j].replica % 3);
 }
 
 /* --- snapshots ---------------------------------------------------------------------------------------------------- */

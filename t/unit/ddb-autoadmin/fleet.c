@@ -168,7 +168,41 @@ TEST(the_ledger_splits_and_keeps_its_settings)
 	fake_stop(&fleet.h);
 }
 
-CHECK_MAIN(X(log_replicas_get_their_rows_sooner_among_more_nodes_and_two_at_a_node)
+/* Three hosts of four nodes.  fleet_set_members checks every configuration. */
+TEST(the_replicas_of_a_dead_host_do_not_go_to_the_two_others)
+{
+	fleet_start(12);
+	fleet_fill(6, MB);
+	for (uint32_t node = 2; node <= 12; node += 3)
+		fleet_kill(node);
+	fleet.h.a->rebalance->off = false;
+	fleet_run(30000);
+	CHECK_INT(fleet.h.a->log_replicas->count, 0);
+	fleet_ask("node-remove-lost", fleet.h.nodes[VICTIM - 1].name, "{}");
+	fleet_run(30000);
+	for (uint64_t id = 1; id < fleet.groups; id++)
+		CHECK_INT(fleet.group[id].nreplicas, 2);
+	fake_stop(&fleet.h);
+}
+
+TEST(every_node_leads_a_part_of_the_ledger)
+{
+	unsigned leaders = 0;
+
+	fleet_start(12);
+	for (int i = 0; i < 2; i++) { /* the first request raises the format level */
+		fleet_ask("ledger", "", "{}");
+		fleet_run(1500);
+	}
+	for (uint64_t id = CATALOGUE_GROUP + 1; id < fleet.groups; id++)
+		leaders |= 1u << (fleet.group[id].leader - 1);
+	CHECK_INT(leaders, 0xfff);
+	fake_stop(&fleet.h);
+}
+
+CHECK_MAIN(X(the_replicas_of_a_dead_host_do_not_go_to_the_two_others)
+X(every_node_leads_a_part_of_the_ledger)
+X(log_replicas_get_their_rows_sooner_among_more_nodes_and_two_at_a_node)
 	   X(the_replicas_of_a_removed_node_are_spread_over_its_zone) X(a_drain_is_faster_among_more_nodes)
 	   X(empty_log_replicas_do_not_wait_for_each_other) X(each_node_grows_two_large_groups_at_a_time)
 	   X(each_node_takes_part_in_four_splits) X(a_table_has_four_splits_however_many_nodes_it_has)

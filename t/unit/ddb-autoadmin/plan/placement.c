@@ -155,7 +155,7 @@ static size_t parts(bool on_demand, uint64_t write, uint64_t read, uint64_t warm
 	struct table t = { .billing = on_demand ? TABLE_PAY_PER_REQUEST : TABLE_PROVISIONED, .write_units = write, .read_units = read,
 			   .warm_write = warm_write, .warm_read = warm_read };
 
-	return placement_partitions(&t, &(struct throughput_limits){ 0 }, 0);
+	return placement_partitions(&t, &(struct throughput_limits){ 0 }, 0, 6);
 }
 
 TEST(partitions_follow_throughput)
@@ -175,10 +175,10 @@ TEST(among_many_tables_a_new_one_is_small)
 {
 	struct table t = { .billing = TABLE_PAY_PER_REQUEST };
 
-	CHECK_INT(placement_partitions(&t, &(struct throughput_limits){ 0 }, 399), 4);
-	CHECK_INT(placement_partitions(&t, &(struct throughput_limits){ 0 }, 400), 1);
+	CHECK_INT(placement_partitions(&t, &(struct throughput_limits){ 0 }, 399, 6), 4);
+	CHECK_INT(placement_partitions(&t, &(struct throughput_limits){ 0 }, 400, 6), 1);
 	t.warm_write = 5000;
-	CHECK_INT(placement_partitions(&t, &(struct throughput_limits){ 0 }, 5000), 5);
+	CHECK_INT(placement_partitions(&t, &(struct throughput_limits){ 0 }, 5000, 6), 5);
 }
 
 static const char *const zone_names[] = { "a", "b", "c", "d", "e" };
@@ -305,7 +305,49 @@ TEST(new_partitions_avoid_hot_and_full_nodes)
 	}
 }
 
-CHECK_MAIN(X(after_warming_no_partition_is_much_wider_than_in_a_new_table) X(enough_partitions_do_not_count_if_one_is_wide)
+TEST(a_large_cluster_gives_its_first_tables_a_partition_for_each_node)
+{
+	const struct throughput_limits none = { 0 };
+	struct table t = { .billing = TABLE_PAY_PER_REQUEST };
+
+	CHECK_INT(placement_partitions(&t, &none, 0, 7), 7);
+	CHECK_INT(placement_partitions(&t, &none, 959, 60), 60);
+	CHECK_INT(placement_partitions(&t, &none, 960, 60), 4);
+	CHECK_INT(placement_partitions(&t, &none, 1360, 60), 1);
+	CHECK_INT(placement_partitions(&t, &none, 0, 1000), 96);
+	t.billing = TABLE_PROVISIONED;
+	CHECK_INT(placement_partitions(&t, &none, 0, 60), 1);
+}
+
+/* The zones have 4, 8 and 12 nodes, with unequal loads. */
+TEST(each_fit_node_gets_an_equal_part_of_a_wide_table)
+{
+	for (unsigned full = 0; full < 2; full++) {
+		struct placement_node nodes[24];
+		struct placement_members placed[24];
+		unsigned leads[24] = { 0 }, replicas[24] = { 0 };
+
+		for (uint32_t i = 0; i < 24; i++)
+			nodes[i] = (struct placement_node){ .incarnation = i, .zone = zone_names[(i >= 4) + (i >= 12)], .load = i * 7 % 5 };
+		nodes[23].shunned = full ? PLANNER_SHUNS_FULL : 0;
+		placement_table(nodes, 24, 5, placed, 24);
+		for (size_t i = 0; i < 24; i++) {
+			CHECK_INT(placed[i].n, 3);
+			leads[placed[i].v[0]]++;
+			for (size_t j = 0; j < 3; j++) {
+				replicas[placed[i].v[j]]++;
+				CHECK(nodes[placed[i].v[j]].zone != nodes[placed[i].v[(j + 1) % 3]].zone);
+			}
+		}
+		for (size_t i = 0; !full && i < 24; i++)
+			CHECK(leads[i] == 1 && replicas[i] == (i < 4 ? 6 : i < 12 ? 3 : 2));
+		CHECK_INT(replicas[23], full ? 0 : 2);
+	}
+}
+
+CHECK_MAIN(X(a_large_cluster_gives_its_first_tables_a_partition_for_each_node)
+X(each_fit_node_gets_an_equal_part_of_a_wide_table)
+X(after_warming_no_partition_is_much_wider_than_in_a_new_table) X(enough_partitions_do_not_count_if_one_is_wide)
 	   X(warming_stays_even_at_the_limit_of_partitions)
 	   X(ranges_cover_everything_once) X(ranges_are_even) X(partitions_follow_throughput) X(among_many_tables_a_new_one_is_small) X(no_two_replicas_in_a_zone)
 	   X(leaders_take_turns_and_loads_are_even) X(three_nodes_lead_a_third_each) X(an_empty_node_is_filled_first)

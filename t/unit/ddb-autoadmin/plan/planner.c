@@ -2,6 +2,7 @@
 #include "cmd/ddb-autoadmin/plan/planner.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "check.h"
@@ -14,7 +15,7 @@ enum { A1, B1, C1, A2, B2, C2 };
 
 struct world {
 	struct planner_cluster c;
-	struct planner_node node[12];
+	struct planner_node node[60];
 	struct planner_partition part[200];
 	struct planner_step step[200];
 	size_t nsteps;
@@ -449,7 +450,81 @@ TEST(nodes_that_share_a_crowded_disk_are_balanced_all_the_same)
 	CHECK_INT(w.node[A2].replicas, 2);
 }
 
-CHECK_MAIN(X(ten_times_the_leaderships_are_spread_in_less_than_twice_the_plans)
+/* Each of the three would have room for one more replica, but their disk has room for only one in all. */
+TEST(the_nodes_of_a_host_do_not_overfill_their_disk_together)
+{
+	for (uint16_t host = 0; host < 2; host++) {
+		struct world w;
+
+		begin(&w, 12);
+		w.c.at_once = true;
+		set_disk(&w.node[A1], 50);
+		for (int i = A2; i < 12; i++) {
+			w.node[i].usable = i % 3 == 0;
+			w.node[i].host = i % 3 == 0 ? host : 0;
+			set_disk(&w.node[i], 65);
+		}
+		for (int i = 0; i < 4; i++)
+			add(&w, A1, B1, C1, 0, 0)->bytes = 10 * GB;
+		plan(&w, 0);
+		CHECK_INT(count(&w, PLANNER_MOVE, PLANNER_COUNT), host != 0 ? 1 : 3);
+	}
+}
+
+/* Each split halves a partition's share of the load, and clients send as much as the busiest node allows. */
+static unsigned seconds_to_spread(uint16_t nodes, double following)
+{
+	double share[200] = { 0.25, 0.25, 0.25, 0.25 };
+	struct world w;
+
+	begin(&w, nodes);
+	for (uint16_t i = 0; i < 4; i++)
+		add(&w, i % 3, (i + 1) % 3, (i + 2) % 3, 0, 0);
+	for (unsigned s = 0; s < 3600 && w.c.npartitions < 190; s += 2) {
+		double load[ARRAY_LEN(w.node)] = { 0 }, most = 0, least = 1;
+
+		for (size_t i = 0; i < w.c.npartitions; i++)
+			for (unsigned j = 0; j < 3; j++)
+				load[w.part[i].member[j]] += share[i] * (j == w.part[i].leader ? 1 : following);
+		for (size_t i = 0; i < nodes; i++) {
+			most = MAX(most, load[i]);
+			least = MIN(least, load[i]);
+		}
+		if (least > 0 && most * nodes * 0.75 <= 1 + 2 * following) {
+			printf("# %u nodes are used after %u s, with %zu partitions\n", nodes, s, w.c.npartitions);
+			return s;
+		}
+		for (size_t i = 0; i < w.c.npartitions; i++) {
+			w.part[i].leader_heat = (uint32_t)(share[i] / most * 98 * PC);
+			w.part[i].follower_heat = (uint32_t)(w.part[i].leader_heat * following);
+		}
+		plan(&w, 2000);
+		for (const struct planner_step *step = w.step; step < w.step + w.nsteps; step++) {
+			struct planner_partition *x = &w.part[step->partition];
+
+			x->to_part &= !step->leads;
+			if (step->action != PLANNER_SPLIT)
+				continue;
+			x->memory = (struct planner_partition_memory){ 0 };
+			share[w.c.npartitions] = share[step->partition] /= 2;
+			w.part[w.c.npartitions] = *x;
+			w.part[w.c.npartitions++].to_part = true;
+		}
+	}
+	return 3600;
+}
+
+TEST(a_busy_table_of_three_nodes_spreads_over_all_new_ones)
+{
+	CHECK(seconds_to_spread(12, 0) <= 120);
+	CHECK(seconds_to_spread(12, 0.6) <= 120);
+	CHECK(seconds_to_spread(60, 0) <= 300);
+	CHECK(seconds_to_spread(60, 0.6) <= 300);
+}
+
+CHECK_MAIN(X(the_nodes_of_a_host_do_not_overfill_their_disk_together)
+X(a_busy_table_of_three_nodes_spreads_over_all_new_ones)
+X(ten_times_the_leaderships_are_spread_in_less_than_twice_the_plans)
 	   X(leaderships_leave_a_node_that_stays_hot)
            X(short_bursts_move_nothing)
 	X(one_of_three_nodes_that_was_away_gets_many_leaderships_back_but_not_a_few) X(a_node_that_is_barely_hot_is_watched_for_longer)
