@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <sys/param.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -14,12 +15,14 @@
 #include "host_facts.h"
 #include "host_impl.h"
 #include "item/item.h"
+#include "os/resources.h"
 #include "paxos/px.h"
 #include "permit.h"
 #include "replica/space/space.h"
 
 #define FULL_FLUSH_EVERY_US 250000u
 #define FULL_FLUSH_BYTES_MIN (256u << 10)
+#define QUOTA_EVERY_US 5000000u
 #define TIDY_EVERY_US 1000000u
 #define REST_EVERY_US 1000000u
 #define STALL_EVERY_US 100000u
@@ -180,15 +183,37 @@ static void check_idle_time(struct host *h, uint64_t now)
 	service_set_busy(h->node, busy);
 }
 
+static void follow_quota(struct host *h, uint64_t now)
+{
+	double quota;
+
+	if (now < h->quota_at)
+		return;
+	h->quota_at = now + QUOTA_EVERY_US;
+	quota = resources_of_cgroups("").quota;
+	h->quota = quota <= 1 ? quota : 0;
+}
+
+static uint64_t process_cpu_us(void)
+{
+	struct timespec t = { 0 };
+
+	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t);
+	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+}
+
 static void measure_pressure(struct host *h, uint64_t now)
 {
 	const struct wal_disk_metrics *w = wal_disk_metrics(h->disk);
 
+	follow_quota(h, now);
 	node_measure(h->node,
 	             &(struct pressure_totals){ .idle_us = idle_time_us(h),
 	                                        .sync_us = w->sync_us.sum,
 	                                        .syncs = w->syncs.v,
 	                                        .sync_bytes = w->bytes.v,
+	                                        .cpu_us = h->quota > 0 ? process_cpu_us() : 0,
+	                                        .quota = h->quota,
 	                                        .disk_bytes = room_tightest(&h->room)->size,
 	                                        .free_bytes = room_tightest(&h->room)->free,
 	                                        .disk_low = h->room.is.low },

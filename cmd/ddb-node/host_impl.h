@@ -28,6 +28,8 @@ struct host {
 	struct wal_disk *disk;
 	struct room room;
 	uint64_t flush_at;         /* when a full disk may cause the next flush */
+	double quota;              /* as in pressure_totals */
+	uint64_t quota_at;         /* when to read it again */
 	uint64_t tidy_at, shrinks; /* when to reclaim space next; log_trim_shrinks as of the last time */
 	struct {
 		/* time of the last check, and the loop's total idle time then */

@@ -36,8 +36,12 @@ static uint64_t read_number(const char *dir, const char *name, bool second)
 
 static void limit_cores(struct resources *r, uint64_t quota_us, uint64_t period_us)
 {
-	if (quota_us > 0 && period_us > 0)
-		r->cores = (unsigned)MIN(r->cores, (quota_us - 1) / period_us + 1);
+	double quota = period_us > 0 ? (double)quota_us / (double)period_us : 0;
+
+	if (quota_us == 0 || period_us == 0)
+		return;
+	r->quota = r->quota > 0 ? MIN(r->quota, quota) : quota;
+	r->cores = (unsigned)MIN(r->cores, (quota_us - 1) / period_us + 1);
 }
 
 static void limit_memory(struct resources *r, uint64_t bytes)
@@ -91,7 +95,7 @@ static void read_hierarchy(struct resources *r, const char *root, const char *co
 /* A line is "NUMBER:CONTROLLER,...:GROUP". */
 struct resources resources_of_cgroups(const char *root)
 {
-	struct resources r = { UINT_MAX, UINT64_MAX };
+	struct resources r = { .cores = UINT_MAX, .memory_bytes = UINT64_MAX };
 	char *text = read_text(root, "proc/self/cgroup"), *rest = text;
 
 	for (char *line; (line = strsep(&rest, "\n")) != NULL;) {

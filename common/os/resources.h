@@ -13,6 +13,7 @@
 struct resources {
 	unsigned cores; /* a quota is rounded up */
 	uint64_t memory_bytes;
+	double quota; /* the lowest CPU quota, in cores; 0: none */
 };
 
 struct resources resources_available(const char *root);

@@ -226,7 +226,7 @@ static double share_of_one_us(const struct heat_meter *m, const struct pressure_
 	}
 	if (charged_us == 0)
 		return 0;
-	return (double)(w->busy_us < caused_us ? w->busy_us : caused_us) / (double)charged_us / (double)w->us;
+	return pressure_share(w, caused_us) / (double)charged_us;
 }
 
 /* One window's heat is enough to begin, so that a new leader need not wait for its average to rise. */

@@ -17,7 +17,9 @@ struct pressure_totals {
 	uint64_t idle_us;           /* the event loop waited for events */
 	uint64_t sync_us;           /* the log was being written and synced, */
 	uint64_t syncs, sync_bytes; /* so many times, with so many bytes in all */
+	uint64_t cpu_us;            /* of all threads; needed only with a quota */
 	/* At present. */
+	double quota;                    /* the CPU time that the process may use, in cores; 0: more than one */
 	uint64_t disk_bytes, free_bytes; /* of the file system; 0: unknown */
 	bool disk_low;
 };
@@ -25,6 +27,8 @@ struct pressure_totals {
 struct pressure_window { /* the time between two updates */
 	uint64_t us;
 	uint64_t busy_us; /* the part of it in which the loop was not idle */
+	uint64_t cpu_us;  /* that the process used; 0 without a quota */
+	double stretch;   /* the time that the quota makes of one microsecond of that */
 };
 
 struct pressure { /* zeroed: nothing is measured yet */
@@ -38,6 +42,8 @@ struct pressure { /* zeroed: nothing is measured yet */
 
 /* True: a window has ended, the averages include it, and *ended describes it. */
 bool pressure_update(struct pressure *p, const struct pressure_totals *t, uint64_t now, struct pressure_window *ended);
+/* The share of the window in which the node was busy, if no more than so much work counts; 0..1. */
+double pressure_share(const struct pressure_window *w, uint64_t work_us_max);
 /* Move an average towards the value that it had in this window. */
 void pressure_smooth(double *average, double value, const struct pressure_window *w);
 double pressure_of(const struct pressure *p); /* that of the loop or of the disk, whichever is higher; 0..1 */

@@ -41,6 +41,7 @@ TEST(the_lowest_quota_of_a_group_and_its_ancestors_counts)
 	CHECK_INT(resources_of_cgroups(root).cores, 16);
 	put("/sys/fs/cgroup/system.slice/cpu.max", "250000 100000\n");
 	CHECK_INT(resources_of_cgroups(root).cores, 3);
+	CHECK_INT((int)(resources_of_cgroups(root).quota * 10), 25);
 	put("/proc/self/cgroup", "0::/\n");
 	put("/sys/fs/cgroup/cpu.max", "50000 100000\n");
 	CHECK_INT(resources_available(root).cores, 1);

@@ -10,7 +10,7 @@
 
 static struct sizing_host automatic(unsigned cores, uint64_t memory)
 {
-	return (struct sizing_host){ .resources = { cores, memory }, .routers = SIZING_AUTO, .nodes = SIZING_AUTO };
+	return (struct sizing_host){ .resources = { cores, memory, 0 }, .routers = SIZING_AUTO, .nodes = SIZING_AUTO };
 }
 
 static void check_counts(struct sizing_host h, unsigned routers, unsigned memds, unsigned nodes)
@@ -88,7 +88,7 @@ TEST(three_hosts_of_64_cores_meet_no_limit)
 
 TEST(a_small_host_with_one_node_has_the_full_budgets)
 {
-	struct sizing s = sizing_derive(&(struct sizing_host){ .resources = { 64, 1536 * MB }, .nodes_now = 1 });
+	struct sizing s = sizing_derive(&(struct sizing_host){ .resources = { 64, 1536 * MB, 0 }, .nodes_now = 1 });
 
 	CHECK(s.routers == 1 && s.keeps_nodes);
 	CHECK_INT(s.bytes[SIZING_BLOCKS], 192 * MB);

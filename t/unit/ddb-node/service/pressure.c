@@ -19,6 +19,7 @@ static unsigned pass(uint64_t ms, unsigned busy, unsigned syncing, uint64_t batc
 	for (uint64_t end = now + ms * 1000; now < end;) {
 		now += TICK_US;
 		totals.idle_us += TICK_US * (100 - busy) / 100;
+		totals.cpu_us += TICK_US * busy / 100;
 		totals.sync_us += TICK_US * syncing / 100;
 		totals.syncs += syncing > 0;
 		totals.sync_bytes += batch_bytes;
@@ -91,6 +92,21 @@ TEST(no_share_is_below_nothing_or_above_everything)
 	CHECK_INT(pressure_millionths(1.5), MSG_PRESSURE_FULL);
 }
 
-CHECK_MAIN(X(pressure_is_the_time_in_which_the_loop_is_not_idle) X(the_time_constant_is_about_four_seconds)
+TEST(a_node_that_uses_up_its_quota_is_saturated)
+{
+	const struct pressure_window stalled = { .us = 1000, .busy_us = 900, .cpu_us = 10, .stretch = 10 };
+
+	begin();
+	totals.quota = 0.1;
+	pass(40000, 4, 0, 0);
+	CHECK_INT(percent(pressure_of(&p)), 40);
+	pass(40000, 10, 0, 0);
+	CHECK_INT(percent(pressure_of(&p)), 100);
+	CHECK_INT(percent(pressure_share(&stalled, 50)), 10); /* the stall is no replica's heat */
+	CHECK_INT(percent(pressure_share(&stalled, 2)), 2);
+}
+
+CHECK_MAIN(X(a_node_that_uses_up_its_quota_is_saturated)
+X(pressure_is_the_time_in_which_the_loop_is_not_idle) X(the_time_constant_is_about_four_seconds)
            X(a_log_that_is_always_syncing_is_saturated_only_by_large_batches)
            X(a_sync_that_hung_for_a_minute_does_not_fill_the_next_one) X(no_share_is_below_nothing_or_above_everything))
