@@ -1,5 +1,6 @@
 /* GetItem and writes.  Conditions see the newest proposed image; reads see what is chosen (DESIGN, D5). */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "data/capacity.h"
@@ -227,14 +228,19 @@ static bool is_blind_put(const struct writing *w, const struct msg_op *op)
 	       repair_state(w->g) == MSG_DAMAGE_NONE; /* a hole may hide a lock */
 }
 
-/* Put the sizes and index units of the first op into the answer. */
+/* Put into the answer what the op has consumed. */
 static void measure(struct writing *w, const struct msg_op *op, const struct image *old, const struct effect *e,
                     bool ok)
 {
-	if (old->found)
-		w->answer.old_bytes = (uint32_t)item_size(old->item);
-	if (ok && e->image.n > 0)
-		w->answer.new_bytes = (uint32_t)item_size(e->image);
+	uint32_t old_bytes = old->found ? (uint32_t)item_size(old->item) : 0;
+	uint32_t new_bytes = ok && e->image.n > 0 ? (uint32_t)item_size(e->image) : 0;
+
+	if (w->nops == 1) {
+		w->answer.old_bytes = old_bytes;
+		w->answer.new_bytes = new_bytes;
+	} else {
+		w->answer.other_halves += (uint32_t)capacity_write_halves(MAX(old_bytes, new_bytes));
+	}
 	if (ok && e->changes && op->measure)
 		mutation_units(w->mutation.set, old->found ? old->item : BYTES_NONE, e->image, &w->units);
 }
@@ -271,8 +277,7 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op, bool 
 	ok = r == RESULT_OK || refuse_op(w, i, r, text);
 	if (r == RESULT_CONDITION_FAILED && op->return_on_fail && old.found)
 		buf_set(&w->attributes, old.item);
-	if (i == 0)
-		measure(w, op, &old, &e, ok);
+	measure(w, op, &old, &e, ok);
 	if (ok)
 		set_return_values(w, op, &old, e.image);
 	if (ok && e.changes)
@@ -395,12 +400,11 @@ static void run_write(struct writing *w, uint64_t conn, uint64_t rid, struct byt
 		reply_refuse(w->n, w->g, conn, rid, MSG_written, r, NULL);
 }
 
-/* Only the first op is charged: a client's write has one op, unless it belongs to a transaction. */
 static uint64_t cost_of(const struct writing *w)
 {
 	const struct msg_written *a = &w->answer;
 
-	return capacity_write_halves(a->old_bytes > a->new_bytes ? a->old_bytes : a->new_bytes) +
+	return capacity_write_halves(MAX(a->old_bytes, a->new_bytes)) + a->other_halves +
 	       caps_local_halves(w->mutation.set, buf_view(&w->units));
 }
 
@@ -419,11 +423,12 @@ void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		return;
 	if (!service_may_write(n, w.g, conn, rid, MSG_written, m.for_deletes ? BYTES_NONE : m.ops))
 		return;
-	service_count(n, &service_of(n)->metrics.writes, 1);
 	for (rest = m.ops; w.nops_max < ENTRY_OPS_MAX && msg_list_next(&rest, &part);)
 		w.nops_max++;
+	service_count(n, &service_of(n)->metrics.writes, 1);
 	w.key = mem_new(w.nops_max * sizeof *w.key);
 	mutation_begin(&w.mutation, n, w.g);
+	w.mutation.expected_bytes = m.ops.n;
 	w.cap = m.cap;
 	run_write(&w, conn, rid, m.ops);
 	if (w.nops > 0 && w.result != RESULT_THROTTLED && !attempt_missed(n))

@@ -190,6 +190,8 @@ void mutation_item(struct mutation *c, const struct mutation_item *i)
 	row.flags |= (i->lock.n > 0 ? ENTRY_ROW_LOCK : 0) | (i->expired ? ENTRY_ROW_EXPIRED : 0);
 	if (c->set->region != 0)
 		set_version(&row, i->version, c->set->region);
+	if (rows_n == 0 && c->expected_bytes > 0)
+		buf_room(&c->part.rows, ENTRY_WRITE_ROOM + ROW_BYTES + c->expected_bytes);
 	put_row(&c->part, &row);
 	c->last_moves = moves_n;
 	if (c->set->n > 0 && i->lock.n == 0)

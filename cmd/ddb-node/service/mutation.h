@@ -29,9 +29,10 @@ struct mutation {
 	struct group *g;
 	const struct index_set *set;
 	bool over;
-	bool apart;      /* set by the caller: items that do not fit into one entry may go into several */
-	bool upkeep;     /* set by the caller: no item changes, so the entry does not take the wall clock */
-	uint64_t commit; /* set by the caller: the entries' commit timestamp, no later than `after`; 0: none */
+	bool apart;            /* set by the caller: items that do not fit into one entry may go into several */
+	bool upkeep;           /* set by the caller: no item changes, so the entry does not take the wall clock */
+	uint64_t commit;       /* set by the caller: the entries' commit timestamp, no later than `after`; 0: none */
+	size_t expected_bytes; /* set by the caller: of all rows, to allocate once; 0: unknown */
 	struct mutation_entry part;  /* under construction */
 	struct mutation_entry *full; /* complete entries, to be proposed before part */
 	size_t nfull;

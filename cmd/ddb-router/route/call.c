@@ -415,12 +415,12 @@ static void encode_last_resort(const struct call *c, const struct route_part *p,
 	buf_fini(&plain);
 }
 
-/* Transactions count their items themselves, because several share a message. */
+/* Whoever puts several items into one write counts them, as transactions do. */
 static void count_hot_key(const struct call *c, const struct route_part *p)
 {
 	if (c->attempts > 1 || c->round.n > 0)
 		return;
-	if (c->q.type == MSG_get || c->q.type == MSG_write)
+	if (c->q.type == MSG_get || (c->q.type == MSG_write && c->q.whole == NULL))
 		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, c->q.key, c->q.type == MSG_write, c->sent_ms);
 	else if (c->q.type == MSG_scan || c->q.type == MSG_search)
 		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, c->q.queried, false, c->sent_ms);

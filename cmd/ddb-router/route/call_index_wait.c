@@ -28,7 +28,7 @@ static bool is_whole(void *arg, const struct route_part *p)
 {
 	struct index_wait *s = arg;
 
-	return s->q.whole == NULL || s->q.whole(s->q.arg, p);
+	return s->q.whole(s->q.arg, p);
 }
 
 static void finish_wait(struct index_wait *s, enum result result, struct route_table *t, struct bytes body)
@@ -87,7 +87,7 @@ struct call_request call_index_wait(struct router *r, const struct route_table *
 	*s = (struct index_wait){ .r = r, .q = *q };
 	s->q.key = bytes_copy(q->key);
 	out.encode = encode_wrapped;
-	out.whole = is_whole;
+	out.whole = q->whole != NULL ? is_whole : NULL;
 	out.done = on_written;
 	out.arg = s;
 	return out;

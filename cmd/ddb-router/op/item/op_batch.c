@@ -1,7 +1,6 @@
 #include "api/api_answer.h"
 #include "api/api_key.h"
 #include "op/item/op_batch.h"
-#include "route/call.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -89,7 +88,7 @@ static void inject_faults(struct op_batch *b)
 }
 
 /* Rows beyond their table's throughput are returned as unprocessed. */
-static bool admit_row(struct op_batch_row *row, enum throttle_kind kind)
+static void admit_row(struct op_batch_row *row, enum throttle_kind kind)
 {
 	const struct route_table *t = row->table->lookup.route;
 	struct api_req *q = row->batch->q;
@@ -98,26 +97,25 @@ static bool admit_row(struct op_batch_row *row, enum throttle_kind kind)
 	                                        : capacity_write_halves(item.n > 0 ? item_size(item) : 0);
 	const struct index *by;
 
-	if (row->result == RESULT_THROTTLED) {
+	if (row->result == RESULT_THROTTLED)
 		op_batch_row_done(row, RESULT_THROTTLED, throttle_injected_message(q, t, NULL, kind));
-		return false;
-	}
-	if (!throttle_applies(q->r, t))
-		return true;
-	if (!throttle_try_pay(q->r, t, NULL, kind, item, halves, &by)) {
+	if (row->result != RESULT_OK || !throttle_applies(q->r, t))
+		return;
+	if (throttle_try_pay(q->r, t, NULL, kind, item, halves, &by))
+		row->table->paid += halves;
+	else
 		op_batch_row_done(row, RESULT_THROTTLED, throttle_message(q, t, by, kind));
-		return false;
-	}
-	row->table->paid += halves;
-	return true;
+}
+
+static enum throttle_kind throttle_kind_of(const struct op_batch *b)
+{
+	return b->q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ;
 }
 
 static void settle_units(const struct op_batch *b)
 {
-	enum throttle_kind kind = b->q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ;
-
 	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++)
-		throttle_settle(b->q, t->lookup.route, NULL, kind, &t->units, t->paid);
+		throttle_settle(b->q, t->lookup.route, NULL, throttle_kind_of(b), &t->units, t->paid);
 }
 
 /* --- concurrent calls --------------------------------------------------------------------------------------------- */
@@ -147,8 +145,7 @@ struct bytes op_batch_text(const struct op_batch_row *row, enum result result, s
 
 	if (result != RESULT_THROTTLED)
 		return text;
-	return throttle_cap_message(q, t, throttle_exhausted_index(t, units),
-	                            q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ);
+	return throttle_cap_message(q, t, throttle_exhausted_index(t, units), throttle_kind_of(row->batch));
 }
 
 void op_batch_row_done(struct op_batch_row *row, enum result result, struct bytes text)
@@ -181,33 +178,28 @@ bool op_batch_succeeded(struct op_batch *b)
 	return false;
 }
 
-void op_batch_call(struct op_batch *b, unsigned type,
-                   void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out),
-                   void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
-                   void (*next)(struct op_batch *b))
+void op_batch_call(struct op_batch *b, void (*send)(struct op_batch *b), void (*next)(struct op_batch *b))
 {
 	if (b->q->inject != NULL)
 		inject_faults(b);
 	begin_phase(b, next);
 	for (size_t i = 0; i < b->nrows; i++) {
-		struct op_batch_row *row = &b->row[i];
-		struct call_request call = { .type = type,
-			                     .key = op_batch_key(row),
-			                     .deadline_ms = b->q->deadline_ms,
-			                     .client = b->q->http,
-			                     .encode = encode,
-			                     .done = done,
-			                     .arg = row };
-
 		b->pending++;
-		if (!admit_row(row, type == MSG_write ? THROTTLE_WRITE : THROTTLE_READ))
-			continue;
-		call.kind = type == MSG_write                                     ? CALL_WRITE
-		            : call_is_consistent(b->q->r, row->table->consistent) ? CALL_READ_LEADER
-		                                                                  : CALL_READ_ANY;
-		call_start(b->q->r, row->table->lookup.route, &call);
+		admit_row(&b->row[i], throttle_kind_of(b));
 	}
+	send(b);
 	count_down(b);
+}
+
+void op_batch_call_row(struct op_batch_row *row, struct call_request call)
+{
+	struct api_req *q = row->batch->q;
+
+	call.key = op_batch_key(row);
+	call.deadline_ms = q->deadline_ms;
+	call.client = q->http;
+	call.arg = row;
+	call_start(q->r, row->table->lookup.route, &call);
 }
 
 /* --- tables and keys ---------------------------------------------------------------------------------------------- */

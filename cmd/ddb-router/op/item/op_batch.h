@@ -1,6 +1,6 @@
 /*
- * op_batch: what BatchGetItem and BatchWriteItem share.  A request has rows of several tables.  The router sends one
- * message for each row to its partition, all at once.
+ * op_batch: what BatchGetItem and BatchWriteItem share.  A request has rows of several tables.  The router sends them
+ * to their partitions, all at once.
  *
  * A row that could not be served in time, or was throttled, is returned to the client (UnprocessedKeys,
  * UnprocessedItems).  If that happens to all rows, the request fails like the first one.
@@ -13,6 +13,7 @@
 #include "api/api_capacity.h"
 #include "api/api_req.h"
 #include "op/item/op_lookup.h"
+#include "route/call.h"
 
 #define OP_BATCH_GET_MAX 100  /* keys */
 #define OP_BATCH_WRITE_MAX 25 /* puts and deletes */
@@ -54,7 +55,9 @@ struct op_batch_row {
 	enum result result;
 	struct bytes got; /* BatchGetItem: owned */
 	bool found;
-	uint64_t group_bytes; /* BatchWriteItem: of the item's partition, if the table has local indexes */
+	/* BatchWriteItem */
+	struct op_batch_row *next; /* in the same message */
+	uint64_t group_bytes;      /* of the item's partition, if the table has local indexes */
 };
 
 struct op_batch {
@@ -90,13 +93,12 @@ bool op_batch_is_duplicate(struct op_batch_row *row, struct bytes (*what)(const 
 void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b));
 
 /*
- * Send one message of this type for each row, all at once.  `done` gets the row as its arg, and must call
- * op_batch_row_done.  `next` is called after the last row.
+ * Throttles the rows, and has `send` start the calls for those whose result is still RESULT_OK.  Each of these rows must
+ * end with op_batch_row_done.  `next` is called after the last.
  */
-void op_batch_call(struct op_batch *b, unsigned type,
-                   void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out),
-                   void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
-                   void (*next)(struct op_batch *b));
+void op_batch_call(struct op_batch *b, void (*send)(struct op_batch *b), void (*next)(struct op_batch *b));
+/* Starts a call with the row's key, and the row as its arg. */
+void op_batch_call_row(struct op_batch_row *row, struct call_request call);
 /*
  * The error text for a row that a node has refused.  text and units are from the node's answer
  * (throttle_exhausted_index).

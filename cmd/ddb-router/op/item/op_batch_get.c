@@ -206,9 +206,20 @@ static void on_row_read(void *arg, enum result result, struct route_table *t, st
 	op_batch_row_done(row, result, op_batch_text(row, result, readable ? m.text : BYTES_NONE, BYTES_NONE));
 }
 
+static void send_gets(struct op_batch *b)
+{
+	struct call_request call = { .type = MSG_get, .encode = encode_row_get, .done = on_row_read };
+
+	for (struct op_batch_row *row = b->row; row < b->row + b->nrows; row++) {
+		call.kind = call_is_consistent(b->q->r, row->table->consistent) ? CALL_READ_LEADER : CALL_READ_ANY;
+		if (row->result == RESULT_OK)
+			op_batch_call_row(row, call);
+	}
+}
+
 static void read_all(struct api_req *q)
 {
-	op_batch_call(q->own, MSG_get, encode_row_get, on_row_read, answer);
+	op_batch_call(q->own, send_gets, answer);
 }
 
 static void on_routed(struct op_batch *b)

@@ -14,6 +14,7 @@
 #include "cmd/ddb-router/route/call.h"
 #include "cmd/ddb-router/auth/gate.h"
 #include "cmd/ddb-router/op/item/op_batch.h"
+#include "cmd/ddb-router/route/hot_keys.h"
 #include "t/unit/common/data/index_fixture.h"
 #include "base/mem.h"
 #include "proto/msg.h"
@@ -35,6 +36,8 @@ static struct {
 	struct json_write w;
 	enum result refused;
 	bool settled;
+	struct route_part *part;                 /* of all keys; NULL: not known, so each row has a message */
+	size_t ops[CALLS_MAX], hot_keys;
 } fake;
 
 /* --- the rest of the router --------------------------------------------------------------------------------------- */
@@ -207,6 +210,24 @@ void route_fetch(struct router *r, struct bytes name, struct bytes key,
 	done(arg, t != NULL ? RESULT_OK : RESULT_NO_TABLE, t);   /* at once, which the caller must bear */
 }
 
+struct route_part *route_part(const struct route_table *t, struct bytes key)
+{
+	(void)t, (void)key;
+	return fake.part;
+}
+
+struct net_peer *route_peer(const struct router *r, uint32_t replica)
+{
+	(void)r, (void)replica;
+	return NULL;
+}
+
+void hot_keys_add(struct hot_keys *h, uint64_t table, uint64_t group, struct bytes key, bool write, uint64_t now_ms)
+{
+	(void)h, (void)table, (void)group, (void)key, (void)now_ms;
+	fake.hot_keys += write;
+}
+
 void call_start(struct router *r, struct route_table *t, const struct call_request *q)
 {
 	(void)r;
@@ -244,7 +265,13 @@ static void serve_one(size_t i)
 			MSG_LIST_PUT(&units, index_units, (&(struct msg_index_units){ 2, 3 }), MSG_VERSION);
 		CHECK_INT(q->kind, CALL_WRITE);
 		CHECK(msg_get_write(buf_view(&request), &m, MSG_VERSION));
+		fake.ops[i] = 0;
+		for (struct bytes op; msg_list_next(&m.ops, &op);)
+			fake.ops[i]++;
+		CHECK(q->whole(q->arg, &part));
+		CHECK_INT(q->whole(q->arg, &(struct route_part){ .high = BYTES_LIT("\0") }), fake.ops[i] == 1);
 		msg_put_written(&answer, &(struct msg_written){
+			.other_halves = (uint32_t)(2 * (fake.ops[i] - 1)),
 			.result = (uint16_t)result, .text = bytes_str("why"), .old_bytes = 3000,
 			.new_bytes = 10, .indexes = buf_view(&units), .group_bytes = 100 }, MSG_VERSION);
 		buf_fini(&units);
@@ -304,7 +331,7 @@ static void request(const char *op, const char *items, bool backwards)
 	CHECK_INT(op_batch_read(q, API_REQUEST_ITEMS, &q->json, &e), DJSON_OK);
 	if (fake.settled) {
 		row.run(q);
-		for (size_t i = 0, n = fake.ncalls; i < n; i++) {
+		for (size_t i = 0, n = fake.ncalls; i < fake.ncalls; i++) {
 			CHECK(!fake.ended);
 			serve_one(backwards ? n - 1 - i : i);
 		}
@@ -400,6 +427,41 @@ TEST(what_failed_for_now_is_handed_back)
 		fake.fails[1] = soft[i];
 		request("BatchWriteItem", "{\"two\":[" PUT("a") "," DELETE("b") "]}", i % 2 == 0);
 		answered("{\"UnprocessedItems\":{\"two\":[" DELETE("b") "]},\"ConsumedCapacity\":[" UNITS("two", "3.0") "]}");
+		tear_down();
+	}
+}
+
+#define FOUR_ROWS "{\"one\":[" PUT("a") "," DELETE("b") "," PUT("c") "],\"two\":[" PUT("a") "]}"
+
+TEST(rows_of_a_partition_share_a_message)
+{
+	set_up();
+	fake.part = &(struct route_part){ .group = 9 };
+	request("BatchWriteItem", FOUR_ROWS, false);
+	CHECK(fake.ncalls == 2 && fake.ops[0] == 3 && fake.ops[1] == 1);
+	CHECK_INT(fake.hot_keys, 4);
+	answered("{\"UnprocessedItems\":{},\"ConsumedCapacity\":[" UNITS("one", "5.0") "," UNITS("two", "3.0") "]}");
+	fake.fails[0] = RESULT_UNKNOWN;
+	request("BatchWriteItem", FOUR_ROWS, true);
+	CHECK_INT(fake.ncalls, 2);
+	answered("{\"UnprocessedItems\":{\"one\":[" PUT("a") "," DELETE("b") "," PUT("c") "]},"
+	         "\"ConsumedCapacity\":[" UNITS("one", "0.0") "," UNITS("two", "3.0") "]}");
+	tear_down();
+}
+
+TEST(a_refused_row_does_not_hold_up_the_others_of_its_message)
+{
+	static const enum result refusal[] = { RESULT_CONFLICT, RESULT_DISK_FULL, RESULT_NO_GROUP };
+
+	for (size_t i = 0; i < ARRAY_LEN(refusal); i++) {
+		set_up();
+		fake.part = &(struct route_part){ .group = 9 };
+		fake.fails[0] = fake.fails[4] = refusal[i];
+		request("BatchWriteItem", FOUR_ROWS, false);
+		CHECK_INT(fake.ncalls, 5);
+		CHECK_INT(fake.hot_keys, 4);
+		answered("{\"UnprocessedItems\":{\"one\":[" PUT("c") "]},"
+		         "\"ConsumedCapacity\":[" UNITS("one", "6.0") "," UNITS("two", "3.0") "]}");
 		tear_down();
 	}
 }
@@ -561,7 +623,9 @@ TEST(lists_beyond_the_limits_are_refused)
 	tear_down();
 }
 
-CHECK_MAIN(X(memds_hears_of_a_table_once) X(what_failed_for_now_is_handed_back) X(indexes_cost_as_much_again)
+CHECK_MAIN(X(memds_hears_of_a_table_once) X(what_failed_for_now_is_handed_back) X(rows_of_a_partition_share_a_message)
+	X(a_refused_row_does_not_hold_up_the_others_of_its_message)
+	X(indexes_cost_as_much_again)
 	   X(puts_that_no_index_can_hold_are_refused) X(all_failed_is_a_failure)
 	   X(one_failed_for_good_is_a_failure) X(unknown_tables_fail_before_anything_is_asked)
 	   X(sixteen_megabytes_are_enough) X(full_memory_hands_back) X(lists_beyond_the_limits_are_refused))
