@@ -56,6 +56,7 @@ void linear_hash_add(struct linear_hash *h, struct linear_hash_entry *e)
 	struct linear_hash_entry **b;
 
 	grow(h);
+	__builtin_prefetch(*bucket(h, h->buckets & h->mask >> 1)); /* the next call splits that bucket */
 	b = bucket(h, bucket_index(h, e->hash));
 	e->next = *b;
 	*b = e;

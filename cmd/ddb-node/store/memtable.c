@@ -7,13 +7,16 @@
 
 #include "base/mem.h"
 #include "store/linear_hash.h"
+#include "store/prefetch.h"
 
 /*
  * Each space has a skip list (Pugh, "Skip Lists: A Probabilistic Alternative to Balanced Trees") for the order of its
  * keys.  Heights come from a counter, so no choice of keys can flatten the list.  Point lookups use a hash table
- * instead, because a search of the list visits a dozen nodes that are seldom in the processor's cache.
+ * instead, because a search of the list visits a dozen nodes that are seldom in the processor's cache.  Most
+ * lookups are for absent keys, and a small Bloom filter spares them the table, too.
  */
 #define HEIGHT_MAX 12
+#define FILTER_WORDS 8192
 
 struct chunk { /* the memory of one batch */
 	struct buf memory;
@@ -58,6 +61,7 @@ struct memtable {
 	struct space *spaces;
 	struct linear_hash nodes; /* of all spaces */
 	uint64_t secret;          /* of the hashes */
+	uint64_t *filter;         /* NULL before the first batch */
 	LIST_HEAD(, chunk) chunks;
 	struct slab *slabs;
 	uint64_t height_counter;
@@ -133,6 +137,7 @@ void memtable_free(struct memtable *r)
 		release_chunk(c);
 	}
 	linear_hash_fini(&r->nodes);
+	free(r->filter);
 	while (r->slabs != NULL) {
 		struct slab *slab = r->slabs;
 
@@ -162,8 +167,21 @@ static bool is_below(const struct link *l, struct bytes key, uint64_t begin)
 	return l->begin != begin ? l->begin < begin : bytes_cmp(l->to->key, key) < 0;
 }
 
+/* The hash table goes by the low bits of a hash, and the filter by the high ones. */
+static uint64_t *filter_word(const struct memtable *r, uint64_t hash)
+{
+	return &r->filter[(hash >> 32) % FILTER_WORDS];
+}
+
+static uint64_t filter_bits(uint64_t hash)
+{
+	return (uint64_t)1 << (hash >> 58) | (uint64_t)1 << (hash >> 52 & 63);
+}
+
 static struct node *find_node(const struct memtable *r, uint32_t space, struct bytes key, uint64_t hash)
 {
+	if ((filter_bits(hash) & ~*filter_word(r, hash)) != 0)
+		return NULL;
 	for (const struct linear_hash_entry *e = linear_hash_first(&r->nodes, hash); e != NULL;
 	     e = linear_hash_next(e)) {
 		struct node *n = (struct node *)e;
@@ -218,6 +236,7 @@ static void put(struct memtable *r, struct space *s, struct chunk *c, const stru
 		.chunk = c,
 		.before = left,
 	};
+	*filter_word(r, hash) |= filter_bits(hash);
 	linear_hash_add(&r->nodes, &n->hashed);
 	for (unsigned i = 0; i < h; i++) {
 		n->next[i] = *before[i];
@@ -239,6 +258,8 @@ void memtable_add(struct memtable *r, uint32_t space, struct store_batch *b)
 		s->number = space;
 		HASH_ADD(hh, r->spaces, number, sizeof s->number, s);
 	}
+	if (r->filter == NULL)
+		r->filter = mem_new(FILTER_WORDS * sizeof *r->filter);
 	c->memory = b->memory;
 	c->rows = 1; /* holds the chunk until all rows are added */
 	LIST_INSERT_HEAD(&r->chunks, c, link);
@@ -302,6 +323,19 @@ bool memtable_next(struct memtable_walk *w, struct bytes *key, struct bytes *row
 	*row = n->row;
 	w->at = w->reverse ? n->before : n->next[0].to;
 	return true;
+}
+
+void memtable_prefetch(const struct memtable_walk *w)
+{
+	const struct node *n = w->at;
+
+	if (n == NULL)
+		return;
+	if (n->next[0].to != NULL)
+		prefetch_bytes(n->next[0].to, sizeof *n);
+	prefetch_bytes(n->key.p, n->key.n);
+	if (n->row.n > 0)
+		prefetch_bytes(n->row.p, n->row.n);
 }
 
 size_t memtable_spaces(const struct memtable *r, uint32_t **out)

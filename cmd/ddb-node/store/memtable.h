@@ -36,6 +36,7 @@ struct memtable_walk {
 };
 struct memtable_walk memtable_seek(const struct memtable *r, uint32_t space, struct bytes from, bool reverse);
 bool memtable_next(struct memtable_walk *w, struct bytes *key, struct bytes *row);
+void memtable_prefetch(const struct memtable_walk *w); /* the next row of a forward walk (prefetch.h) */
 
 /* The spaces that have rows, ascending; free(*out). */
 size_t memtable_spaces(const struct memtable *r, uint32_t **out);

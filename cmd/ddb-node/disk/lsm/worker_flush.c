@@ -110,6 +110,7 @@ int worker_flush_piece(struct worker *w)
 			begin_space(f);
 			continue;
 		}
+		memtable_prefetch(&f->walk);
 		bytes += key.n + row.n;
 		run_key(&f->key, f->spaces[f->at], key);
 		if (worker_output_add(w, &f->to, buf_view(&f->key), row) != 0)

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "data/by_id.h"
@@ -17,7 +18,7 @@
 
 struct row_ref { /* offsets of a row in the batch's memory, which moves while it grows */
 	size_t key, key_n, row, row_n;
-	uint64_t slot;
+	uint64_t head, slot; /* head: bytes_head of the key */
 	struct store_was was;
 };
 
@@ -51,7 +52,9 @@ static void add_row(struct batch *t, uint64_t slot, const struct entry *e, const
 
 	MEM_GROW(t->refs, t->n, t->cap, 64);
 	p = &t->refs[t->n++];
-	*p = (struct row_ref){ .key = t->b->memory.n, .key_n = row->key.n, .slot = slot, .was = was };
+	*p = (struct row_ref){
+		.key = t->b->memory.n, .key_n = row->key.n, .head = bytes_head(row->key), .slot = slot, .was = was
+	};
 	buf_bytes(&t->b->memory, row->key);
 	p->row = t->b->memory.n;
 	if (row->flags & (ENTRY_ROW_PUT | ENTRY_ROW_VERSIONED))
@@ -66,8 +69,11 @@ static int by_key_newest_first(const void *pa, const void *pb, void *arg)
 {
 	const struct row_ref *a = pa, *b = pb;
 	const uint8_t *memory = arg;
-	int c = bytes_cmp((struct bytes){ memory + a->key, a->key_n }, (struct bytes){ memory + b->key, b->key_n });
+	int c;
 
+	if (a->head != b->head)
+		return a->head < b->head ? -1 : 1;
+	c = bytes_cmp((struct bytes){ memory + a->key, a->key_n }, (struct bytes){ memory + b->key, b->key_n });
 	return c != 0 ? c : a->slot > b->slot ? -1 : a->slot < b->slot;
 }
 
@@ -83,7 +89,7 @@ static void finish_rows(struct batch *t)
 		const struct row_ref *p = &t->refs[i];
 		struct bytes key = { m + p->key, p->key_n };
 
-		if (n > 0 && bytes_eq(rows[n - 1].key, key))
+		if (n > 0 && p[-1].head == p->head && bytes_eq(rows[n - 1].key, key))
 			/* an older version in this batch: the store must hear what preceded that one */
 			rows[n - 1].was = p->was;
 		else
@@ -97,6 +103,17 @@ static void finish_rows(struct batch *t)
 static size_t bytes_of(const struct group *g, const struct batch *t)
 {
 	return t->b->memory.n + g->change_log.rows.memory.n;
+}
+
+/* An entry without rows counts as one. */
+static uint64_t rows_of(const struct group *g, const struct batch *t)
+{
+	return MAX(t->n, g->submitted.slot - t->before);
+}
+
+static bool is_full(const struct group *g, const struct batch *t)
+{
+	return t->barrier != 0 || t->ends || rows_of(g, t) >= STORE_BATCH_ROWS || bytes_of(g, t) >= STORE_BATCH_BYTES;
 }
 
 static void add_split(struct node *n, struct group *g, struct batch *t, uint64_t slot, const struct entry *e)
@@ -163,12 +180,15 @@ static void add_entries(struct node *n, struct group *g, struct batch *t, uint64
 {
 	struct buf scratch = { 0 };
 
-	for (uint64_t slot = g->submitted.slot + 1;
-	     slot <= last && bytes_of(g, t) < STORE_BATCH_BYTES && t->barrier == 0 && !t->ends; slot++) {
+	for (uint64_t slot = g->submitted.slot + 1; slot <= last && !is_full(g, t); slot++) {
+		struct entry_hash hash = g->submitted.hash;
 		struct bytes raw;
 		struct entry e;
-		bool ok = wire_entry(n, g, slot, &scratch, &raw) && entry_get(raw, &e);
+		bool ok = wire_entry(n, g, slot, &scratch, &raw);
 
+		assert(ok);
+		entry_hash_next(&hash, slot, raw); /* first, because reading in order hides the misses of the cache */
+		ok = entry_get(raw, &e);
 		assert(ok);
 		t->ends = e.type == ENTRY_SPLIT;
 		if (e.type == ENTRY_SPLIT && slot > t->before + 1)
@@ -181,7 +201,7 @@ static void add_entries(struct node *n, struct group *g, struct batch *t, uint64
 			wire_config_of_entry(raw, slot, &g->submitted.config);
 		if (e.type == ENTRY_BARRIER)
 			t->barrier = slot;
-		entry_hash_next(&g->submitted.hash, slot, raw);
+		g->submitted.hash = hash;
 		g->submitted.slot = slot;
 		g->submitted.clock = e.timestamp;
 		g->submitted.origin = e.origin;
@@ -232,18 +252,12 @@ static struct batch *new_batch(const struct group *g)
 	return t;
 }
 
-static bool is_full(const struct group *g)
-{
-	return g->batch->barrier != 0 || g->batch->ends || g->submitted.slot - g->batch->before >= STORE_BATCH_ROWS ||
-	       bytes_of(g, g->batch) >= STORE_BATCH_BYTES;
-}
-
 static void grow_batch(struct node *n, struct group *g)
 {
 	bool resumes = attempt_is_ready(&g->old_images);
 	uint64_t last = g->chosen;
 
-	if (g->batch != NULL && is_full(g))
+	if (g->batch != NULL && is_full(g, g->batch))
 		return;
 	if (last > g->submitted.slot + SLICE_SLOTS)
 		last = g->submitted.slot + SLICE_SLOTS;
@@ -284,7 +298,7 @@ static bool is_due(const struct node *n, const struct group *g)
 	const struct batch *t = g->batch;
 	uint64_t half = n->opt.apply_delay_us / 2;
 
-	return t->barrier != 0 || t->ends || split_is_near(g) || g->submitted.slot - t->before >= n->opt.apply_rows ||
+	return t->barrier != 0 || t->ends || split_is_near(g) || rows_of(g, t) >= n->opt.apply_rows ||
 	       bytes_of(g, t) >= n->opt.apply_bytes || g->hurried > t->before ||
 	       n->now >= t->since + half + by_id_hash(g->id + t->before + ((uint64_t)n->self << 40)) % (half + 1);
 }

@@ -5,54 +5,41 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "store/prefetch.h"
 
 /*
- * A treap of keys.  Each key has a list of its versions, by slot.  All versions are also in one list by slot, so that
- * applied ones are dropped from its head without a search.
- *
- * Priorities are hashes of a counter: the shape is deterministic, and no choice of keys can degenerate the tree.
- * Invariants: a parent's priority is not below its children's; every key in the tree has a version; both lists ascend.
+ * A B+ tree of two levels leads to the newest version of each key.  It has the first bytes of the keys in place, so a
+ * search seldom misses the processor's cache.  Leaves are not merged: versions are short-lived, so leaves become empty.
+ * The versions of a key are in a list by slot.  So are all versions, and applied ones are dropped from its head.
+ * Invariants: no leaf is empty; both lists ascend.
  */
-
-struct key_node;
+#define LEAF_KEYS 32
 
 struct version {
 	struct version *older, *newer;  /* of the same key */
 	struct version *before, *after; /* in the whole overlay */
-	struct key_node *key;
 	struct overlay_version is;
+	size_t key_n;
+	uint8_t key[];
 };
 
-struct key_node {
-	struct key_node *up, *left, *right;
-	uint64_t head; /* the key's first bytes as a number, to compare without a call */
-	uint64_t priority;
-	struct version *oldest, *newest;
+struct key_ref {
+	uint64_t head; /* bytes_head of the key */
+	struct version *newest;
+};
+
+struct leaf {
+	uint64_t head;       /* of its first key */
+	struct key_ref *key; /* has room for LEAF_KEYS */
 	size_t n;
-	uint8_t bytes[];
 };
 
 struct overlay {
-	struct key_node *root;
+	struct leaf *leaf; /* in key order */
+	size_t leaves, cap;
 	struct version *first, *last;
-	uint64_t count;
 	size_t versions, held;
 };
-
-static int compare(uint64_t head, struct bytes key, const struct key_node *k)
-{
-	if (head != k->head)
-		return head < k->head ? -1 : 1;
-	return bytes_cmp(key, (struct bytes){ k->bytes, k->n });
-}
-
-static uint64_t mix(uint64_t v)
-{
-	v += 0x9e3779b97f4a7c15;
-	v = (v ^ v >> 30) * 0xbf58476d1ce4e5b9;
-	v = (v ^ v >> 27) * 0x94d049bb133111eb;
-	return v ^ v >> 31;
-}
 
 struct overlay *overlay_new(void)
 {
@@ -64,104 +51,121 @@ void overlay_free(struct overlay *o)
 	if (o == NULL)
 		return;
 	overlay_applied(o, UINT64_MAX);
-	assert(o->root == NULL && o->held == 0 && o->versions == 0);
+	assert(o->leaf == NULL && o->held == 0 && o->versions == 0);
 	free(o);
 }
 
-static struct key_node *find(const struct overlay *o, struct bytes key)
+/* --- the tree ----------------------------------------------------------------------------------------------------- */
+
+struct place { /* where a key is, or belongs */
+	size_t leaf, at;
+	struct key_ref *found; /* NULL: it is missing */
+};
+
+static struct bytes version_key(const struct version *v)
+{
+	return (struct bytes){ v->key, v->key_n };
+}
+
+/* Is the key of k not above `key`?  k is read only if the heads are equal. */
+static bool is_at_most(uint64_t k_head, const struct key_ref *k, uint64_t head, struct bytes key)
+{
+	return k_head != head ? k_head < head : bytes_cmp(version_key(k->newest), key) <= 0;
+}
+
+static struct place find_place(const struct overlay *o, struct bytes key)
 {
 	uint64_t head = bytes_head(key);
-	struct key_node *k = o->root;
+	const struct leaf *l;
+	struct key_ref *k;
+	size_t i, at;
 
-	while (k != NULL) {
-		int c = compare(head, key, k);
-
-		if (c == 0)
-			return k;
-		k = c < 0 ? k->left : k->right;
-	}
-	return NULL;
+	ARRAY_BISECT(i, o->leaves, is_at_most(o->leaf[i].head, o->leaf[i].key, head, key));
+	if (i == 0)
+		return (struct place){ 0 };
+	l = &o->leaf[i - 1];
+	prefetch_bytes(l->key, l->n * sizeof *l->key);
+	ARRAY_BISECT(at, l->n, is_at_most(l->key[at].head, &l->key[at], head, key));
+	k = &l->key[at - 1];
+	if (k->head == head && bytes_eq(version_key(k->newest), key))
+		return (struct place){ i - 1, at - 1, k };
+	return (struct place){ i - 1, at, NULL };
 }
 
-/* The pointer that points to k. */
-static struct key_node **link_of(struct overlay *o, struct key_node *k)
+static struct leaf *add_leaf(struct overlay *o, size_t i)
 {
-	if (k->up == NULL)
-		return &o->root;
-	return k->up->left == k ? &k->up->left : &k->up->right;
+	MEM_GROW(o->leaf, o->leaves, o->cap, 4);
+	memmove(o->leaf + i + 1, o->leaf + i, (o->leaves++ - i) * sizeof *o->leaf);
+	o->leaf[i] = (struct leaf){ .key = mem_resize(NULL, LEAF_KEYS * sizeof(struct key_ref)) };
+	return &o->leaf[i];
 }
 
-static void set_child(struct key_node *k, struct key_node **side, struct key_node *child)
+/* Returns the place after the split. */
+static struct place split_leaf(struct overlay *o, struct place p)
 {
-	*side = child;
-	if (child != NULL)
-		child->up = k;
+	struct leaf *right = add_leaf(o, p.leaf + 1), *left = right - 1;
+
+	left->n = right->n = LEAF_KEYS / 2;
+	memcpy(right->key, left->key + left->n, right->n * sizeof *right->key);
+	right->head = right->key->head;
+	return p.at > left->n ? (struct place){ p.leaf + 1, p.at - left->n, NULL } : p;
 }
 
-/* Puts k in its parent's place, and its parent below it. */
-static void rotate_up(struct overlay *o, struct key_node *k)
+static void add_key(struct overlay *o, struct place p, struct version *v)
 {
-	struct key_node *p = k->up, **place = link_of(o, p);
+	struct leaf *l;
 
-	k->up = p->up;
-	if (p->left == k) {
-		set_child(p, &p->left, k->right);
-		set_child(k, &k->right, p);
-	} else {
-		set_child(p, &p->right, k->left);
-		set_child(k, &k->left, p);
-	}
-	*place = k;
+	if (o->leaves == 0)
+		add_leaf(o, 0);
+	else if (o->leaf[p.leaf].n == LEAF_KEYS)
+		p = split_leaf(o, p);
+	l = &o->leaf[p.leaf];
+	memmove(l->key + p.at + 1, l->key + p.at, (l->n++ - p.at) * sizeof *l->key);
+	l->key[p.at] = (struct key_ref){ bytes_head(version_key(v)), v };
+	l->head = l->key->head;
 }
 
-static struct key_node *find_or_add(struct overlay *o, struct bytes key)
+/* Most groups of a node are idle, so an empty overlay keeps no memory. */
+static void remove_leaf(struct overlay *o, size_t i)
 {
-	uint64_t head = bytes_head(key);
-	struct key_node *k, *up = NULL, **place = &o->root;
-
-	while (*place != NULL) {
-		int c = compare(head, key, *place);
-
-		if (c == 0)
-			return *place;
-		up = *place;
-		place = c < 0 ? &up->left : &up->right;
-	}
-	k = mem_resize(NULL, sizeof *k + key.n);
-	*k = (struct key_node){ .up = up, .head = head, .priority = mix(o->count++), .n = key.n };
-	if (key.n > 0)
-		memcpy(k->bytes, key.p, key.n);
-	*place = k;
-	o->held += sizeof *k + key.n;
-	while (k->up != NULL && k->up->priority < k->priority)
-		rotate_up(o, k);
-	return k;
+	free(o->leaf[i].key);
+	memmove(o->leaf + i, o->leaf + i + 1, (--o->leaves - i) * sizeof *o->leaf);
+	if (o->leaves > 0)
+		return;
+	free(o->leaf);
+	o->leaf = NULL;
+	o->cap = 0;
 }
 
-static void remove_key(struct overlay *o, struct key_node *k)
+static void remove_key(struct overlay *o, struct place p)
 {
-	struct key_node *child;
+	struct leaf *l = &o->leaf[p.leaf];
 
-	while (k->left != NULL && k->right != NULL)
-		rotate_up(o, k->left->priority > k->right->priority ? k->left : k->right);
-	child = k->left != NULL ? k->left : k->right;
-	*link_of(o, k) = child;
-	if (child != NULL)
-		child->up = k->up;
-	o->held -= sizeof *k + k->n;
-	free(k);
+	memmove(l->key + p.at, l->key + p.at + 1, (--l->n - p.at) * sizeof *l->key);
+	if (l->n > 0)
+		l->head = l->key->head;
+	else
+		remove_leaf(o, p.leaf);
 }
 
+/* --- versions ----------------------------------------------------------------------------------------------------- */
+
+/* Leaves are about half full. */
 static size_t size_of(const struct version *v)
 {
-	return sizeof *v + v->is.image.n + v->is.lock.n;
+	return sizeof *v + 2 * sizeof(struct key_ref) + v->key_n + v->is.image.n + v->is.lock.n;
 }
 
-/* Takes v out of both lists and frees it; its key stays, even without versions. */
-static void unlink_version(struct overlay *o, struct version *v)
+static void drop(struct overlay *o, struct version *v)
 {
-	*(v->older != NULL ? &v->older->newer : &v->key->oldest) = v->newer;
-	*(v->newer != NULL ? &v->newer->older : &v->key->newest) = v->older;
+	if (v->newer != NULL)
+		v->newer->older = v->older;
+	else if (v->older != NULL)
+		find_place(o, version_key(v)).found->newest = v->older;
+	else
+		remove_key(o, find_place(o, version_key(v)));
+	if (v->older != NULL)
+		v->older->newer = v->newer;
 	*(v->before != NULL ? &v->before->after : &o->first) = v->after;
 	*(v->after != NULL ? &v->after->before : &o->last) = v->before;
 	o->held -= size_of(v);
@@ -170,22 +174,9 @@ static void unlink_version(struct overlay *o, struct version *v)
 	free(v);
 }
 
-static void drop(struct overlay *o, struct version *v)
-{
-	struct key_node *k = v->key;
-
-	unlink_version(o, v);
-	if (k->newest == NULL)
-		remove_key(o, k);
-}
-
-static void link_version(struct overlay *o, struct version *v)
+static void link_by_slot(struct overlay *o, struct version *v)
 {
 	struct version *at = o->last;
-
-	v->older = v->key->newest;
-	*(v->older != NULL ? &v->older->newer : &v->key->oldest) = v;
-	v->key->newest = v;
 
 	while (at != NULL && at->is.slot > v->is.slot) /* seldom: slots mostly come in order */
 		at = at->before;
@@ -197,20 +188,28 @@ static void link_version(struct overlay *o, struct version *v)
 
 void overlay_put(struct overlay *o, struct bytes key, const struct overlay_version *from)
 {
-	struct key_node *k = find_or_add(o, key);
-	struct version *v = mem_resize(NULL, sizeof *v);
+	struct version *v = mem_resize(NULL, sizeof *v + key.n);
+	struct place p = find_place(o, key);
 
-	*v = (struct version){ .key = k, .is = *from };
+	*v = (struct version){ .is = *from, .key_n = key.n };
+	if (key.n > 0)
+		memcpy(v->key, key.p, key.n);
 	refbuf_hold(from->within);
-	assert(k->newest == NULL || k->newest->is.slot <= v->is.slot);
-	if (k->newest != NULL && k->newest->is.slot == v->is.slot)
-		unlink_version(o, k->newest);
 	o->held += size_of(v);
 	o->versions++;
-	link_version(o, v);
+	link_by_slot(o, v);
+	if (p.found == NULL) {
+		add_key(o, p, v);
+		return;
+	}
+	v->older = p.found->newest;
+	v->older->newer = p.found->newest = v;
+	assert(v->older->is.slot <= v->is.slot);
+	if (v->older->is.slot == v->is.slot)
+		drop(o, v->older);
 }
 
-static const struct version *version_at(const struct key_node *k, uint64_t upto)
+static const struct version *version_at(const struct key_ref *k, uint64_t upto)
 {
 	const struct version *v = k->newest;
 
@@ -221,7 +220,7 @@ static const struct version *version_at(const struct key_node *k, uint64_t upto)
 
 bool overlay_get(const struct overlay *o, struct bytes key, uint64_t upto, struct overlay_version *out)
 {
-	const struct key_node *k = find(o, key);
+	const struct key_ref *k = find_place(o, key).found;
 	const struct version *v = k != NULL ? version_at(k, upto) : NULL;
 
 	if (v == NULL)
@@ -232,8 +231,11 @@ bool overlay_get(const struct overlay *o, struct bytes key, uint64_t upto, struc
 
 void overlay_applied(struct overlay *o, uint64_t slot)
 {
-	while (o->first != NULL && o->first->is.slot <= slot)
+	while (o->first != NULL && o->first->is.slot <= slot) {
+		if (o->first->after != NULL)
+			prefetch_bytes(o->first->after, sizeof(struct version));
 		drop(o, o->first);
+	}
 }
 
 void overlay_retract(struct overlay *o, uint64_t slot)
@@ -252,58 +254,39 @@ size_t overlay_versions(const struct overlay *o)
 	return o->versions;
 }
 
-static struct key_node *outermost(struct key_node *k, bool left)
-{
-	while (k != NULL && (left ? k->left : k->right) != NULL)
-		k = left ? k->left : k->right;
-	return k;
-}
-
-static struct key_node *neighbour(struct key_node *k, bool reverse)
-{
-	struct key_node *child = reverse ? k->left : k->right;
-
-	if (child != NULL)
-		return outermost(child, !reverse);
-	while (k->up != NULL && (reverse ? k->up->left : k->up->right) == k)
-		k = k->up;
-	return k->up;
-}
+/* --- cursors ------------------------------------------------------------------------------------------------------ */
 
 void overlay_seek(const struct overlay *o, struct bytes from, bool reverse, uint64_t upto, struct overlay_cursor *c)
 {
-	uint64_t head = bytes_head(from);
-	struct key_node *k = o->root, *best = NULL;
+	struct place p = from.n > 0 ? find_place(o, from) : (struct place){ .leaf = reverse ? o->leaves : 0 };
 
-	*c = (struct overlay_cursor){ .o = o, .upto = upto, .reverse = reverse };
-	if (from.n == 0) {
-		c->at = outermost(k, !reverse);
-		return;
-	}
-	while (k != NULL) {
-		int order = compare(head, from, k);
+	*c = (struct overlay_cursor){ o, p.leaf, p.at + (reverse && p.found != NULL), upto, reverse };
+}
 
-		if (order == 0) {
-			best = k;
-			break;
-		}
-		if (reverse ? order > 0 : order < 0)
-			best = k;
-		k = order < 0 ? k->left : k->right;
+static const struct key_ref *next_key(struct overlay_cursor *c)
+{
+	if (c->leaf < c->o->leaves && c->at == c->o->leaf[c->leaf].n) {
+		c->leaf++;
+		c->at = 0;
 	}
-	c->at = best;
+	return c->leaf < c->o->leaves ? &c->o->leaf[c->leaf].key[c->at++] : NULL;
+}
+
+static const struct key_ref *previous_key(struct overlay_cursor *c)
+{
+	if (c->at == 0 && c->leaf > 0)
+		c->at = c->o->leaf[--c->leaf].n;
+	return c->at > 0 ? &c->o->leaf[c->leaf].key[--c->at] : NULL;
 }
 
 bool overlay_next(struct overlay_cursor *c, struct bytes *key, struct overlay_version *out)
 {
-	while (c->at != NULL) {
-		struct key_node *k = c->at;
+	for (const struct key_ref *k; (k = c->reverse ? previous_key(c) : next_key(c)) != NULL;) {
 		const struct version *v = version_at(k, c->upto);
 
-		c->at = neighbour(k, c->reverse);
 		if (v == NULL)
 			continue;
-		*key = (struct bytes){ k->bytes, k->n };
+		*key = version_key(v);
 		*out = v->is;
 		return true;
 	}

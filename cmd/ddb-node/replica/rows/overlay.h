@@ -45,7 +45,7 @@ size_t overlay_versions(const struct overlay *o);
  */
 struct overlay_cursor {
 	const struct overlay *o;
-	void *at;
+	size_t leaf, at; /* of the next key; in reverse, of the one after it */
 	uint64_t upto;
 	bool reverse;
 };

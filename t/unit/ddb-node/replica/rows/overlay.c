@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "base/prng.h"
 #include "check.h"
 
 static void put(struct overlay *o, const char *key, uint64_t slot, const char *image)
@@ -156,6 +157,60 @@ TEST(keys_that_share_their_first_bytes)
 	overlay_free(o);
 }
 
+enum { MANY_KEYS = 3000 };
+
+/* A hundred keys share their first eight bytes. */
+static struct bytes numbered_key(int i, uint8_t out[9])
+{
+	store_be64(out, (uint64_t)i / 100);
+	out[8] = (uint8_t)(i % 100);
+	return (struct bytes){ out, 9 };
+}
+
+static void check_walk(const struct overlay *o, const uint64_t *slot_of, uint64_t applied, int from, bool reverse)
+{
+	bool from_end = from == (reverse ? MANY_KEYS - 1 : 0);
+	struct overlay_cursor c;
+	struct overlay_version v;
+	struct bytes key;
+	uint8_t k[9];
+
+	overlay_seek(o, from_end ? BYTES_NONE : numbered_key(from, k), reverse, OVERLAY_NEWEST, &c);
+	for (int i = from; i >= 0 && i < MANY_KEYS; i += reverse ? -1 : 1) {
+		CHECK_INT(overlay_get(o, numbered_key(i, k), OVERLAY_NEWEST, &v), slot_of[i] > applied);
+		if (slot_of[i] > applied)
+			CHECK(overlay_next(&c, &key, &v) && bytes_eq(key, numbered_key(i, k)) && v.slot == slot_of[i]);
+	}
+	CHECK(!overlay_next(&c, &key, &v));
+}
+
+TEST(thousands_of_keys_come_and_go_in_order)
+{
+	static uint64_t slot_of[MANY_KEYS];
+	uint64_t dice = prng_seed(1), slot = 0, applied = 0;
+	struct overlay *o = overlay_new();
+	uint8_t k[9];
+
+	for (int round = 0; round < 60; round++) {
+		uint64_t kept = slot + prng_below(&dice, 1500);
+
+		while (slot < kept + 200) {
+			int i = (int)prng_below(&dice, MANY_KEYS);
+
+			overlay_put(o, numbered_key(i, k), &(struct overlay_version){ .slot = ++slot });
+			slot_of[i] = slot <= kept ? slot : slot_of[i];
+		}
+		overlay_retract(o, kept + 1);
+		slot = kept;
+		applied = slot - ((slot - applied) >> prng_below(&dice, 12));
+		overlay_applied(o, applied);
+		check_walk(o, slot_of, applied, 0, false);
+		check_walk(o, slot_of, applied, MANY_KEYS - 1, true);
+		check_walk(o, slot_of, applied, (int)prng_below(&dice, MANY_KEYS), round % 2);
+	}
+	overlay_free(o);
+}
+
 /* Not a claim about time, which a loaded machine would break: it prints what it saw. */
 TEST(speed)
 {
@@ -204,6 +259,6 @@ TEST(a_lock_stays_with_its_version)
 	overlay_free(o);
 }
 
-CHECK_MAIN(X(a_lock_stays_with_its_version)
+CHECK_MAIN(X(thousands_of_keys_come_and_go_in_order) X(a_lock_stays_with_its_version)
 X(newest_version_at_or_below_a_slot) X(same_slot_replaces) X(applied_drops_the_old_and_retract_the_new)
            X(slots_out_of_order_between_keys) X(cursor_walks_both_ways) X(keys_that_share_their_first_bytes) X(speed))
