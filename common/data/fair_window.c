@@ -104,6 +104,12 @@ static void update_busy(struct fair_window *w, struct fair_window_flow *f)
 
 /* --- whose turn it is --------------------------------------------------------------------------------------------- */
 
+/* The time by which delays are judged. */
+static uint64_t burst_time(const struct fair_window *w, uint64_t now_us)
+{
+	return w->bursts ? now_us - now_us % FAIR_WINDOW_BURST_US : now_us;
+}
+
 static bool fits_share(const struct fair_window *w, const struct fair_window_flow *f, size_t bytes)
 {
 	return is_light(f, 0) || f->in_flight_bytes + bytes <= w->bytes / w->busy_n;
@@ -128,7 +134,7 @@ static struct fair_window_flow *next_flow(const struct fair_window *w, uint64_t 
 	TAILQ_FOREACH(f, &w->busy, link) {
 		const struct fair_window_item *first = TAILQ_FIRST(&f->items);
 
-		if (first == NULL || now_us < f->not_before_us || !fits_share(w, f, first->bytes) ||
+		if (first == NULL || burst_time(w, now_us) < f->not_before_us || !fits_share(w, f, first->bytes) ||
 		    (w->is_blocked != NULL && w->is_blocked(w->arg, first)))
 			continue;
 		if (is_light(f, first->bytes))
@@ -143,7 +149,7 @@ bool fair_window_admits(struct fair_window *w, uint64_t table, size_t bytes, uin
 {
 	const struct fair_window_flow *f = get_flow(w, table, now_us);
 
-	if (!TAILQ_EMPTY(&f->items) || now_us < f->not_before_us)
+	if (!TAILQ_EMPTY(&f->items) || burst_time(w, now_us) < f->not_before_us)
 		return false;
 	if (is_light(f, bytes))
 		return true;
@@ -200,6 +206,7 @@ struct fair_window_item *fair_window_pop(struct fair_window *w, uint64_t now_us)
 void fair_window_begin(struct fair_window *w, uint64_t table, size_t bytes, uint64_t delay_us, uint64_t now_us)
 {
 	struct fair_window_flow *f = get_flow(w, table, now_us);
+	uint64_t at_us = burst_time(w, now_us);
 
 	if (f->in_flight_bytes == 0)
 		f->moved_us = now_us;
@@ -207,7 +214,7 @@ void fair_window_begin(struct fair_window *w, uint64_t table, size_t bytes, uint
 	w->in_flight_bytes += bytes;
 	f->virtual_time = MIN(MAX(f->virtual_time, w->virtual_time) + bytes, w->virtual_time + LEAD_BYTES_MAX);
 	if (delay_us > 0)
-		f->not_before_us = MAX(f->not_before_us, now_us - MIN(now_us, FAIR_WINDOW_CREDIT_US)) + delay_us;
+		f->not_before_us = MAX(f->not_before_us, at_us - MIN(at_us, FAIR_WINDOW_CREDIT_US)) + delay_us;
 	update_busy(w, f);
 }
 

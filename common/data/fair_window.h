@@ -19,6 +19,7 @@
 #define FAIR_WINDOW_LIGHT_BYTES ((size_t)64 << 10)
 #define FAIR_WINDOW_WRITE_BYTES ((size_t)1 << 10) /* callers add this to the size of a write, for its fixed costs */
 #define FAIR_WINDOW_CREDIT_US 40000u /* a delayed table makes up for so much lateness of the caller's timer */
+#define FAIR_WINDOW_BURST_US 20000u
 
 struct fair_window_flow;
 
@@ -32,6 +33,7 @@ struct fair_window {
 	/* The caller may change these at any time. */
 	size_t bytes;      /* of the window; 0: only light tables may write */
 	uint64_t stuck_us; /* a table none of whose writes has ended for so long no longer keeps the others waiting */
+	bool bursts;       /* delays end only once in FAIR_WINDOW_BURST_US, so that many writes share a sync */
 	/* NULL, or whether anything else is in the way of a table's first item. */
 	bool (*is_blocked)(void *arg, const struct fair_window_item *item);
 	void *arg;

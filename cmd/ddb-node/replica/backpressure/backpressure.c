@@ -34,6 +34,7 @@ struct fair_window *backpressure_window(struct node *n)
 		b->window.bytes = write_limit_window(&b->limit, unsynced - MIN(unsynced, b->window.in_flight_bytes),
 		                                     n->now);
 	b->window.stuck_us = write_limit_stuck_us(&b->limit, n->now);
+	b->window.bursts = b->window.bytes == WRITE_LIMIT_ALONE_BYTES;
 	return &b->window;
 }
 

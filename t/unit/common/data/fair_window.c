@@ -195,6 +195,28 @@ TEST(a_delayed_table_keeps_its_rate_with_a_late_timer_and_delays_no_other)
 	stop();
 }
 
+TEST(bursts_keep_the_rate)
+{
+	unsigned bursts = 0, first;
+
+	start(1000 * KB);
+	r.w.bursts = true;
+	r.delay_us[1] = 1000;
+	send(1, KB, 2000);
+	first = r.begun[1];
+	for (unsigned ms = 0; ms < 1000; ms++) {
+		unsigned before = r.begun[1];
+
+		r.now += 1000;
+		for (release(); r.first < r.last;)
+			end_oldest();
+		bursts += r.begun[1] > before;
+	}
+	CHECK_INT(r.begun[1] - first, 1000);
+	CHECK_INT(bursts, 1000000 / FAIR_WINDOW_BURST_US);
+	stop();
+}
+
 TEST(a_table_that_is_stuck_or_blocked_lets_the_others_pass)
 {
 	start(256 * KB);
@@ -224,7 +246,8 @@ TEST(idle_tables_are_forgotten_and_others_are_not)
 	stop();
 }
 
-CHECK_MAIN(X(a_table_that_is_alone_gets_the_whole_window) X(a_light_table_passes_a_full_or_closed_window)
+CHECK_MAIN(X(bursts_keep_the_rate)
+	X(a_table_that_is_alone_gets_the_whole_window) X(a_light_table_passes_a_full_or_closed_window)
            X(floods_get_equal_bytes_whatever_their_sizes) X(many_floods_share_one_window)
            X(small_writes_do_not_starve_large_ones) X(the_rare_large_write_of_another_table_is_next)
            X(a_delayed_table_keeps_its_rate_with_a_late_timer_and_delays_no_other)
