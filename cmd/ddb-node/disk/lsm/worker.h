@@ -18,6 +18,7 @@ struct worker {
 	struct manifest *manifest;
 	struct manifest_next next;
 	struct run_pool *pool;
+	bool flooded;                         /* memtables fill so fast that writers wait for this thread */
 	bool outlines;                        /* new runs get one */
 	struct worker_install *installs;      /* uthash by group */
 	struct worker_flush *flush;           /* under way; NULL: none */

@@ -116,6 +116,8 @@ int worker_output_begin(struct worker *w, struct worker_output *r, const struct 
 	r->writer = sst ? run_create_sst(w->dir, w->fd, name, number, key) : run_create(path, number, bytes, row_bytes);
 	if (r->writer != NULL && w->outlines)
 		run_with_outline(r->writer);
+	if (r->writer != NULL && w->flooded)
+		run_compress_lightly(r->writer);
 	free(name);
 	free(path);
 	return r->writer != NULL ? 0 : -1;

@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -27,6 +28,7 @@
 #define IDLE_REQUESTS 4
 /* intervals that predict the next flush; flushes of change logs come between those of items */
 #define FLUSH_INTERVALS 3
+#define FLOOD_INTERVAL_US 5000000u      /* between flushes */
 #define KEEP_MEMORY_US 5000000u         /* after a flush, at least */
 #define FLUSH_INTERVAL_US_MAX 15000000u /* memory is not kept for flushes that are rarer than this */
 
@@ -133,6 +135,11 @@ static uint64_t next_flush(const struct worker_thread *t)
 	for (size_t i = 0; i < FLUSH_INTERVALS; i++)
 		most = t->interval[i] > most ? t->interval[i] : most;
 	return t->flushed + most + most / 4;
+}
+
+static bool is_flooded(const struct worker_thread *t, uint64_t now)
+{
+	return MAX(next_flush(t), now) < t->flushed + FLOOD_INTERVAL_US;
 }
 
 /* When to return free memory.  Faulting it in again costs more than keeping it for a few seconds. */
@@ -303,6 +310,7 @@ static void *thread_main(void *arg)
 			return NULL;
 		if (job != NULL && job->kind == LSM_JOB_FLUSH)
 			record_flush(t);
+		t->work.flooded = is_flooded(t, clock_us());
 		owed = job != NULL ? (uint64_t)((double)job->bytes * stall_ratio) : 0;
 		if (job != NULL)
 			r = worker_run_job(&t->work, job);

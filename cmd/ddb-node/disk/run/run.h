@@ -37,6 +37,7 @@ struct run_writer;
 struct run_writer *run_create_sst(const char *dir, int dir_fd, const char *name, uint64_t number, uint64_t key);
 /* In format 1.  bytes and row_bytes: the expected size of the run and of one row.  They decide the page size. */
 struct run_writer *run_create(const char *path, uint64_t number, uint64_t bytes, size_t row_bytes);
+void run_compress_lightly(struct run_writer *w);                       /* as sst_write_compress_lightly */
 void run_with_outline(struct run_writer *w);                           /* before the first row; format 1 has none */
 int run_add(struct run_writer *w, struct bytes key, struct bytes row); /* keys ascend */
 uint64_t run_written(const struct run_writer *w);                      /* bytes of rows so far */

@@ -44,6 +44,12 @@ struct run_writer *run_create_sst(const char *dir, int dir_fd, const char *name,
 	return NULL;
 }
 
+void run_compress_lightly(struct run_writer *w)
+{
+	if (w->sst != NULL)
+		sst_write_compress_lightly(w->sst);
+}
+
 void run_with_outline(struct run_writer *w)
 {
 	w->outlined = true;

@@ -9,7 +9,6 @@
 enum { SUM_AT = 0, LENGTH_AT = 4, KIND_AT = 8, CODEC_AT = 9 };
 enum codec { CODEC_NONE = 0, CODEC_ZSTD = 1, CODEC_SEALED = 0x80 /* a flag */ };
 
-#define ZSTD_LEVEL (-1)  /* cmd/ddb-node/disk/sst/DESIGN, Compression, says why */
 #define SAVING_DIVISOR 8 /* compression must save this fraction, because every read pays for it */
 
 static uint32_t sum_of(struct bytes stored, struct sst_part_place place)
@@ -55,7 +54,7 @@ void sst_part_put(struct buf *out, ZSTD_CCtx *z, struct sst_part_place place, en
 
 	assert(head != NULL && content.n <= SST_PART_BYTES_MAX - SST_PART_HEAD_BYTES - CIPHER_TAG_BYTES);
 	body = head + SST_PART_HEAD_BYTES;
-	n = z != NULL ? ZSTD_compressCCtx(z, body, room, content.p, content.n, ZSTD_LEVEL) : content.n;
+	n = z != NULL ? ZSTD_compress2(z, body, room, content.p, content.n) : content.n;
 	compressed = !ZSTD_isError(n) && n < content.n - content.n / SAVING_DIVISOR;
 	if (!compressed)
 		n = content.n;

@@ -12,6 +12,8 @@
 #include "disk/sst/sst_part.h"
 #include "store/block.h"
 
+#define LEVEL (-1) /* of zstd; DESIGN, Compression, says why */
+#define LEVEL_LIGHT (-7)
 #define INDEX_PAGE_PARTS 400u
 #define INDEX_PAGE_KEY_BYTES (16u << 10) /* with their common prefix, which is stored only once */
 #define UNBOUNDED (SIZE_MAX / 4)         /* the size of a run bounds these buffers */
@@ -47,6 +49,12 @@ static const char *magic_of(const struct sst_write *w)
 	return w->cipher != NULL ? SST_MAGIC_ENCRYPTED : SST_MAGIC;
 }
 
+static void set_level(struct sst_write *w, int level)
+{
+	if (w->z != NULL)
+		ZSTD_CCtx_setParameter(w->z, ZSTD_c_compressionLevel, level);
+}
+
 struct sst_write *sst_write_new(uint64_t run, uint64_t key)
 {
 	struct sst_write *w = mem_new(sizeof *w);
@@ -54,6 +62,7 @@ struct sst_write *sst_write_new(uint64_t run, uint64_t key)
 
 	w->run = run;
 	w->z = ZSTD_createCCtx(); /* NULL: the blocks stay uncompressed */
+	set_level(w, LEVEL);
 	for (size_t i = 0; i < ARRAY_LEN(large); i++)
 		buf_init(large[i], UNBOUNDED);
 	if (key != KEYRING_NONE) {
@@ -66,6 +75,11 @@ struct sst_write *sst_write_new(uint64_t run, uint64_t key)
 	if (w->cipher != NULL)
 		put_stamp(w);
 	return w;
+}
+
+void sst_write_compress_lightly(struct sst_write *w)
+{
+	set_level(w, LEVEL_LIGHT);
 }
 
 void sst_write_free(struct sst_write *w)

@@ -19,6 +19,7 @@ struct sst_write_row {
 struct sst_write;
 
 struct sst_write *sst_write_new(uint64_t run, uint64_t key); /* key: one of the keyring, or KEYRING_NONE */
+void sst_write_compress_lightly(struct sst_write *w);        /* faster, and to a larger size */
 void sst_write_free(struct sst_write *w);
 
 void sst_write_add(struct sst_write *w, const struct sst_write_row *r); /* keys ascend */
