@@ -9,36 +9,41 @@
 /* The simulation in t/unit/ddb-node/store shows what these numbers cost. */
 #define RUNS_WANTED 8192 /* runs grow when L1 would have more */
 #define RUN_UNITS_MAX 8
-#define JOB_RUNS 12       /* the size of a compaction, in ordinary runs */
-#define DEPTH_MIN 11      /* minor compactions begin above it */
-#define L0_PERCENT 35     /* of the base: major compactions begin above it, */
-#define L0_PERCENT_MAX 45 /* and writes stall */
-#define RIPE_PERCENT 80   /* of the base of one subtree */
-#define MAJOR_UNITS_MIN 6 /* less of L0 is not worth a major compaction */
-#define URGENT 0.6        /* pressure */
-#define FANOUT 8          /* into so many parts a subtree falls when it is pushed down, at most */
-#define PARTS_MAX 16      /* of a minor compaction, unless they would be too large */
-#define BLOCKED_GAIN 1    /* what a path loses if it needs another compaction first */
-#define DEEPER_GAIN 0.3   /* a path is preferred by so much for each run more in its depth */
-#define PATH_RUNS_MAX 64  /* of a minor compaction that reduces the depth */
-#define SMALL_DIVISOR 8   /* a run is small below this fraction of a unit */
-#define SMALL_RUNS_MAX 16 /* so many small neighbours are merged */
+#define JOB_RUNS 12         /* the size of a compaction, in ordinary runs */
+#define DEPTH_MIN 11        /* minor compactions begin above it */
+#define GROWTH_DEPTH 13     /* they may fall behind by so much while L0 has only new items */
+#define L0_PERCENT 35       /* of the base: major compactions begin above it, */
+#define L0_PERCENT_MAX 45   /* and writes stall */
+#define RIPE_PERCENT 80     /* of the base of one subtree */
+#define OUTGROWN_PERCENT 75 /* of the size of a compaction */
+#define MAJOR_UNITS_MIN 6   /* less of L0 is not worth a major compaction */
+#define URGENT 0.6          /* pressure */
+#define FANOUT 8            /* into so many parts a subtree falls when it is pushed down, at most */
+#define PARTS_MAX 16        /* of a minor compaction, unless they would be too large */
+#define BLOCKED_GAIN 1      /* what a path loses if it needs another compaction first */
+#define DEEPER_GAIN 0.3     /* a path is preferred by so much for each run more in its depth */
+#define PATH_RUNS_MAX 64    /* of a minor compaction that reduces the depth */
+#define SMALL_DIVISOR 8     /* a run is small below this fraction of a unit */
+#define SMALL_RUNS_MAX 16   /* so many small neighbours are merged */
 /* a larger run of change logs is not compacted; it goes when all its segments have expired */
 #define CHANGE_LOG_RUN_UNITS_MAX 4
 
 /* --- limits and pace ---------------------------------------------------------------------------------------------- */
 
-struct compaction_limits compaction_plan_limits(const struct overlap_tree *t, uint64_t unit, uint64_t room_bytes)
+struct compaction_limits compaction_plan_limits(const struct overlap_tree *t, uint64_t live_bytes, uint64_t unit,
+                                                uint64_t room_bytes)
 {
 	struct compaction_limits l = { .unit = unit, .room_bytes = room_bytes };
-	uint64_t base = t->base_bytes;
+	uint64_t base = MIN(MAX(live_bytes, t->base_bytes), t->base_bytes + t->l0_bytes);
 
+	l.growth_bytes = base - t->base_bytes;
 	l.run_bytes = MIN(MAX(base / RUNS_WANTED, unit), RUN_UNITS_MAX * unit);
 	/* Three nodes may share the disk. */
 	l.job_bytes = MIN(JOB_RUNS * l.run_bytes, MAX(room_bytes / 4, 3 * l.run_bytes));
 	/* Each time that the store doubles, a row must double its density once more.  Two more runs make that cheap. */
 	l.depth = (uint32_t)MAX(DEPTH_MIN, 2 * log2(1 + (double)base / (double)unit) - 8);
-	l.depth_max = l.depth + MAX(4, l.depth / 3);
+	l.depth_paced = l.depth + (uint32_t)(GROWTH_DEPTH * l.growth_bytes / (t->l0_bytes + 1));
+	l.depth_max = l.depth_paced + MAX(4, l.depth / 3);
 	l.l0_bytes = MAX(base / 100 * L0_PERCENT, MAJOR_UNITS_MIN * unit);
 	l.l0_bytes_max = MAX(base / 100 * L0_PERCENT_MAX + 4 * unit, 2 * MAJOR_UNITS_MIN * unit);
 	return l;
@@ -52,12 +57,12 @@ static double pressure(uint64_t is, uint64_t begin, uint64_t stall)
 
 static double depth_pressure(const struct overlap_tree *t, const struct compaction_limits *l)
 {
-	return pressure(t->depth, l->depth, l->depth_max);
+	return pressure(t->depth, l->depth_paced, l->depth_max);
 }
 
 static double space_pressure(const struct overlap_tree *t, const struct compaction_limits *l)
 {
-	return pressure(t->l0_bytes, l->l0_bytes, l->l0_bytes_max);
+	return pressure(t->l0_bytes - l->growth_bytes, l->l0_bytes, l->l0_bytes_max);
 }
 
 /* The ratio at which a stall begins is two to three times what steady overwrites need. */
@@ -182,7 +187,7 @@ static struct list below(const struct planner *p, const struct list *path)
 /* Wide runs are few, so they keep the size of a unit.  Their jobs are then short, and cut them into many parts. */
 static uint64_t part_bytes(const struct planner *p, uint32_t top)
 {
-	uint64_t times = p->t->base_bytes / (p->node[top].base_bytes + 1) / FANOUT;
+	uint64_t times = p->t->width / (p->node[top].width + 1) / FANOUT;
 
 	return MAX(MIN(times, p->l->run_bytes / p->l->unit), 1) * p->l->unit;
 }
@@ -214,7 +219,7 @@ static struct compaction_plan minor(const struct planner *p, uint32_t top, uint3
 /* A stack is a path of L0 runs of about the same key range. */
 static bool is_stacked(const struct overlap_node *parent, const struct overlap_node *child)
 {
-	return !overlap_is_base(child) && 3 * child->base_bytes >= 2 * parent->base_bytes;
+	return !overlap_is_base(child) && 3 * child->width >= 2 * parent->width;
 }
 
 static uint32_t bottom_of_stack(const struct planner *p, uint32_t at)
@@ -278,10 +283,18 @@ static double major_cost(const struct planner *p, const struct overlap_node *x)
 	return cost;
 }
 
+/* Only a major compaction can cut a subtree on one or two leaves, and this one will soon be too large for that. */
+static bool is_outgrown(const struct planner *p, const struct overlap_node *x)
+{
+	return x->l0_bytes >= p->l->job_bytes / 100 * OUTGROWN_PERCENT && x->width <= 2 * p->l->run_bytes;
+}
+
 /* So much of L0 is merged into L1 even if the whole store is within its budget: waiting would save little. */
 static bool is_ripe(const struct planner *p, const struct overlap_node *x)
 {
-	return x->l0_bytes >= MAJOR_UNITS_MIN * p->l->unit && x->l0_bytes >= x->base_bytes / 100 * RIPE_PERCENT;
+	uint64_t growth = (uint64_t)((double)x->l0_bytes * (double)p->l->growth_bytes / (double)(p->t->l0_bytes + 1));
+
+	return x->l0_bytes >= growth + MAX(MAJOR_UNITS_MIN * p->l->unit, (x->base_bytes + growth) / 100 * RIPE_PERCENT);
 }
 
 /* The cheapest subtree to merge into L1: any if L0 exceeds its budget, else one within a ripe subtree. */
@@ -295,7 +308,7 @@ static uint32_t cheapest(const struct planner *p, bool must_fit)
 		uint32_t i = p->t->l0[k];
 		const struct overlap_node *x = &p->node[i];
 
-		due[i] = all || is_ripe(p, x) || (x->parent != OVERLAP_NONE && due[x->parent]);
+		due[i] = all || is_ripe(p, x) || is_outgrown(p, x) || (x->parent != OVERLAP_NONE && due[x->parent]);
 		if (due[i] && !overlap_is_base(x) && (!must_fit || fits(p, x)) && major_cost(p, x) <= least) {
 			least = major_cost(p, x);
 			best = i;
@@ -351,8 +364,8 @@ static bool can_cut(const struct planner *p, uint32_t top, const struct overlap_
 	uint64_t widest = 0;
 
 	for (uint32_t i = bottom->child; i != OVERLAP_NONE; i = p->node[i].sibling)
-		widest = MAX(widest, p->node[i].base_bytes);
-	return (double)bytes * (double)widest <= 3 * (double)part_bytes(p, top) * (double)p->node[top].base_bytes;
+		widest = MAX(widest, p->node[i].width);
+	return (double)bytes * (double)widest <= 3 * (double)part_bytes(p, top) * (double)p->node[top].width;
 }
 
 /* Deep paths go first.  In a stall wide ones do, too: many narrow ones would have to be merged to lower the depth. */
@@ -360,13 +373,12 @@ static double bonus_of(const struct planner *p, const struct overlap_node *top)
 {
 	double excess = MAX(p->t->depth + 1.0 - p->l->depth_max, 0);
 
-	return DEEPER_GAIN *
-	       (top->above + top->height + excess * (double)top->base_bytes / (double)(p->t->base_bytes + 1));
+	return DEEPER_GAIN * (top->above + top->height + excess * (double)top->width / (double)(p->t->width + 1));
 }
 
 /*
  * On its way to L1 a row must get into ever denser runs.  The gain of a merge is how often it doubles the density of
- * its average byte: the entropy of its input.  A run's width is the weight of the base below it.
+ * its average byte: the entropy of its input.
  */
 static void try_paths(const struct planner *p, uint32_t top, struct path *best)
 {
@@ -377,9 +389,9 @@ static void try_paths(const struct planner *p, uint32_t top, struct path *best)
 
 	for (uint32_t i = top; i != OVERLAP_NONE && !overlap_is_base(&p->node[i]);) {
 		const struct overlap_node *x = &p->node[i];
-		double width = (double)(x->base_bytes + p->l->unit), own = 0;
+		double width = (double)(x->width + p->l->unit), own = 0;
 
-		if (x->base_bytes < p->node[top].base_bytes / 4)
+		if (x->width < p->node[top].width / 4)
 			return; /* the parts of the output would be too unequal */
 		for (ages++; i != OVERLAP_NONE && p->node[i].age == x->age && !overlap_is_base(&p->node[i]); n++) {
 			x = &p->node[i];

@@ -18,16 +18,20 @@
 
 /* They follow from the size of the store. */
 struct compaction_limits {
-	uint64_t unit;       /* the size of a full memtable */
-	uint64_t room_bytes; /* of the disk, for the output */
-	uint64_t run_bytes;  /* of an ordinary run */
-	uint64_t job_bytes;  /* of a compaction's input, unless a single run is larger */
+	uint64_t unit;         /* the size of a full memtable */
+	uint64_t room_bytes;   /* of the disk, for the output */
+	uint64_t run_bytes;    /* of an ordinary run */
+	uint64_t job_bytes;    /* of a compaction's input, unless a single run is larger */
+	uint64_t growth_bytes; /* so much of L0 has replaced nothing; it counts as base */
 	/* Compaction begins above the first of each pair, and writes stall at the second. */
 	uint32_t depth, depth_max;
 	uint64_t l0_bytes, l0_bytes_max;
+	uint32_t depth_paced; /* up to this depth, compaction gets only the time that it always has */
 };
 
-struct compaction_limits compaction_plan_limits(const struct overlap_tree *t, uint64_t unit, uint64_t room_bytes);
+/* live_bytes: at most what the rows of the runs would weigh if all were merged into L1. */
+struct compaction_limits compaction_plan_limits(const struct overlap_tree *t, uint64_t live_bytes, uint64_t unit,
+                                                uint64_t room_bytes);
 
 struct compaction_plan {
 	struct overlap_run **input; /* owned; of two that overlap, the newer comes first */

@@ -128,6 +128,7 @@ static void adopt(struct overlap_tree *t, uint32_t parent, uint32_t child)
 	x->first = MIN(x->first, y->first);
 	x->l0_bytes += y->l0_bytes;
 	x->base_bytes += y->base_bytes;
+	x->width += y->width;
 	x->file_bytes += y->file_bytes;
 }
 
@@ -139,7 +140,7 @@ static void add_node(struct overlap_tree *t, struct cell *cell, uint32_t i)
 	x->parent = x->child = x->sibling = OVERLAP_NONE;
 	x->first = i;
 	x->height = x->above = 0;
-	x->l0_bytes = x->base_bytes = 0;
+	x->l0_bytes = x->base_bytes = x->width = 0;
 	x->file_bytes = x->run->file_bytes;
 	do {
 		if (cell[at].top != OVERLAP_NONE) {
@@ -153,6 +154,8 @@ static void add_node(struct overlap_tree *t, struct cell *cell, uint32_t i)
 	cell[first].last = at - 1;
 	cell[first].top = i;
 	*(overlap_is_base(x) ? &x->base_bytes : &x->l0_bytes) += x->bytes;
+	if (x->child == OVERLAP_NONE)
+		x->width = x->bytes;
 }
 
 static void link_roots(struct overlap_tree *t, const struct cell *cell)
@@ -168,6 +171,7 @@ static void link_roots(struct overlap_tree *t, const struct cell *cell)
 		t->depth = MAX(t->depth, x->height + 1);
 		t->l0_bytes += x->l0_bytes;
 		t->base_bytes += x->base_bytes;
+		t->width += x->width;
 	}
 }
 

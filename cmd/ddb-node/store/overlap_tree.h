@@ -28,6 +28,7 @@ struct overlap_node {
 	uint64_t age, bytes;          /* those of the run */
 	/* Sums of its subtree.  The base is L1, and the leaves that are from a snapshot; the other runs count as L0. */
 	uint64_t l0_bytes, base_bytes, file_bytes;
+	uint64_t width;                  /* the weight of its leaves, which stands for the size of its key range */
 	uint32_t parent, child, sibling; /* the first child and the next sibling, in key order */
 	uint32_t first;                  /* the node of its subtree that has the lowest key */
 	/* 0 for a leaf.  Runs of one height are disjoint, and a run is higher than the older ones that it overlaps. */
@@ -39,9 +40,9 @@ struct overlap_tree {              /* all zero: empty */
 	struct overlap_node *node; /* by lowest key */
 	uint32_t *l0;              /* the nodes that are not of L1, newest first; a parent comes before its children */
 	uint32_t n, l0_n;
-	uint32_t root;                 /* the first, if n > 0; the others are its siblings */
-	uint32_t depth;                /* the number of heights: a key is in the range of at most so many runs */
-	uint64_t l0_bytes, base_bytes; /* of all runs */
+	uint32_t root;                        /* the first, if n > 0; the others are its siblings */
+	uint32_t depth;                       /* the number of heights: a key is in the range of at most so many runs */
+	uint64_t l0_bytes, base_bytes, width; /* of all runs */
 };
 
 struct overlap_change {

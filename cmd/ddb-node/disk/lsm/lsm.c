@@ -75,7 +75,7 @@ void lsm_change_view(struct lsm *s, const struct lsm_change *c)
 	struct lsm_view *before = s->view;
 
 	s->view = lsm_view_new(before, c);
-	s->settled = false;
+	s->settled = s->live_known = false;
 	lsm_blob_count(s, c);
 	lsm_release_view(s, before);
 }

@@ -7,6 +7,7 @@
 #include "disk/lsm/lsm_impl.h"
 #include "store/compaction_plan.h"
 
+#define ROW_OVERHEAD_BYTES_MIN 44 /* what key and header add to an item, at least */
 #define CHANGE_LOG_SLACK_UNITS 16 /* runs of change logs may exceed their limit by a quarter and by so many units */
 /* The compaction of a range begins only while the debt is small.  Each second and each new byte pay a part of it. */
 #define RANGE_DEBT_UNITS 8
@@ -90,9 +91,19 @@ static bool forget_dead(struct lsm *s)
 
 /* --- starting a compaction ---------------------------------------------------------------------------------------- */
 
+/* Rows in blob files are left out: compaction does not copy them, and their garbage needs major compactions. */
+static void count_live_bytes(struct lsm *s)
+{
+	struct lsm_blob_totals blobs = lsm_blob_totals(s);
+	uint64_t all = lsm_item_bytes(s, ROW_OVERHEAD_BYTES_MIN);
+
+	s->live_bytes = all - MIN(all, lsm_unflushed_bytes(s) + blobs.bytes - blobs.garbage);
+	s->live_known = true;
+}
+
 static struct compaction_limits limits_of(const struct lsm *s, uint64_t room_bytes)
 {
-	return compaction_plan_limits(&s->view->items->tree, s->o.flush_bytes, room_bytes);
+	return compaction_plan_limits(&s->view->items->tree, s->live_bytes, s->o.flush_bytes, room_bytes);
 }
 
 uint64_t lsm_run_bytes(const struct lsm *s)
@@ -296,6 +307,8 @@ void lsm_plan(struct lsm *s)
 		return;
 	if (!s->compacting)
 		limit_change_log_runs(s);
+	if (!s->live_known)
+		count_live_bytes(s);
 	l = limits_of(s, UINT64_MAX);
 	items = compaction_plan_pace(&s->view->items->tree, &l);
 	logs = compaction_plan_change_logs_pace(&s->view->change_logs->tree, &l);

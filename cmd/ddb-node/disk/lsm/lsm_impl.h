@@ -115,6 +115,8 @@ struct lsm {
 	struct lsm_ranges ranges;
 
 	struct reclaim_plan reclaim;
+	uint64_t live_bytes;       /* for compaction_plan_limits */
+	bool live_known;           /* for this view */
 	uint64_t frozen_bytes;     /* of all memtables that were frozen, and of the rows that they replaced */
 	uint64_t search;           /* the number of the current search for obsolete rows, from 1 */
 	uint64_t unsearched_bytes; /* of the rows that flushes have replaced, or purges dropped, since it began */
@@ -195,8 +197,9 @@ void lsm_compaction_close(struct lsm *s);
 struct lsm_job *lsm_purge(struct lsm *s);
 struct lsm_job *lsm_purge_old_format(struct lsm *s); /* the same for a run that is to become an SST */
 struct lsm_job *lsm_purge_old_key(struct lsm *s);    /* and for one that has an old key, or uses a blob file that has */
-void lsm_purge_tick(struct lsm *s);                  /* once a second */
-void lsm_purge_measured(struct lsm *s, const struct lsm_job *job); /* a MEASURE job is back */
+uint64_t lsm_item_bytes(const struct lsm *s, uint64_t row_overhead_bytes); /* by the counts of all groups */
+void lsm_purge_tick(struct lsm *s);                                        /* once a second */
+void lsm_purge_measured(struct lsm *s, const struct lsm_job *job);         /* a MEASURE job is back */
 void lsm_purge_ended(struct lsm *s, const struct lsm_job *job); /* a purge of obsolete rows is back, or was aborted */
 /* May a purge write so much?  On a full disk it spends the reserve, if that helps. */
 bool lsm_purge_find_room(const struct lsm *s, uint64_t bytes);

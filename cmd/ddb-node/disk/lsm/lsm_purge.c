@@ -279,16 +279,16 @@ void lsm_purge_ended(struct lsm *s, const struct lsm_job *job)
 
 /* --- totals ------------------------------------------------------------------------------------------------------- */
 
-static uint64_t live_item_bytes(const struct lsm *s)
+uint64_t lsm_item_bytes(const struct lsm *s, uint64_t row_overhead_bytes)
 {
 	uint64_t live = 0;
 
 	for (const struct lsm_group *k = s->groups; k != NULL; k = k->hh.next) {
 		if (k->space == 0 || change_log_id_group(k->group) != 0)
 			continue;
-		live += k->meta.bytes + k->meta.rows * ROW_OVERHEAD_BYTES;
+		live += k->meta.bytes + k->meta.rows * row_overhead_bytes;
 		for (size_t i = 0; i < STORE_LOCALS_MAX; i++)
-			live += k->meta.local[i].bytes + k->meta.local[i].rows * ROW_OVERHEAD_BYTES;
+			live += k->meta.local[i].bytes + k->meta.local[i].rows * row_overhead_bytes;
 	}
 	return live;
 }
@@ -311,7 +311,7 @@ struct lsm_purge_totals lsm_purge_totals(const struct lsm *s, uint64_t change_by
 {
 	const struct overlap_tree *t = &s->view->items->tree;
 	uint64_t weight = t->l0_bytes + t->base_bytes, mixed = mixed_change_bytes(s, change_bytes);
-	uint64_t live = live_item_bytes(s) + mixed, items = 0;
+	uint64_t live = lsm_item_bytes(s, ROW_OVERHEAD_BYTES) + mixed, items = 0;
 	struct lsm_purge_totals sum = { 0 };
 	double on_disk; /* bytes for each byte of weight */
 

@@ -37,17 +37,23 @@ TEST(overwrites_of_10_gb_cost_less_than_8_bytes_for_a_byte)
 	sim_fini(&s);
 }
 
-TEST(a_small_store_waits_for_six_units)
+static unsigned flushes_until_merged(uint32_t keys)
 {
-	const struct load l = { .keys = 100 * GB, .spare = 100 };
+	unsigned n = 0;
 	struct sim s;
 
-	sim_init(&s, l.keys, l.keys, 1);
-	sim_play(&s, &l, 5);
-	CHECK_INT(s.tree.l0_n, 5);
-	sim_play(&s, &l, 1);
+	sim_init(&s, keys, keys, 1);
+	for (; s.tree.l0_n == n; n++)
+		sim_play(&s, &(struct load){ .keys = keys, .in_order = true, .stride = 25313, .spare = 100 }, 1);
 	CHECK_INT(s.tree.l0_n, 0);
 	sim_fini(&s);
+	return n;
+}
+
+TEST(a_small_store_waits_for_six_replaced_units_or_nine_new_ones)
+{
+	CHECK_INT(flushes_until_merged(UNIT_ROWS), 1 + 6);
+	CHECK_INT(flushes_until_merged(10 * GB), 9);
 }
 
 /* A snapshot's runs keep their age until they are rewritten.  The hot tables lie on both sides of the cold one. */
@@ -62,7 +68,7 @@ TEST(a_cold_table_between_hot_ones_is_never_rewritten)
 		sim_play(&s, i % 2 == 0 ? &left : &right, 1);
 	sim_play(&s, &(struct load){ .first = GB / 2, .keys = GB, .skip = { GB, 4 * GB } }, 300);
 	CHECK_INT(bytes_of_age(&s, OVERLAP_AGE_SNAPSHOT, GB, 5 * GB), 4 * GB * ROW_BYTES);
-	sim_check(&s, "4 GB cold, between hot tables", &(struct bounds){ 4, 1.4, 15 });
+	sim_check(&s, "4 GB cold, between hot tables", &(struct bounds){ 4, 1.4, 19 });
 	sim_fini(&s);
 }
 
@@ -200,7 +206,7 @@ TEST(loads_that_change_lose_no_row)
 }
 
 CHECK_MAIN(X(overwrites_of_10_gb_cost_less_than_8_bytes_for_a_byte)
-	X(a_small_store_waits_for_six_units)
+	X(a_small_store_waits_for_six_replaced_units_or_nine_new_ones)
 	X(a_cold_table_between_hot_ones_is_never_rewritten)
 	X(deletes_give_their_space_back)
 	X(the_runs_of_many_small_tables_are_merged)

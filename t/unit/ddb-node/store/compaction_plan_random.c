@@ -81,7 +81,7 @@ TEST(restarts)
 
 TEST(growth)
 {
-	play(&(struct play){ "growth", { .keys = 100 }, true, .small = { 6.5, 1.35, 15 }, .large = { 11, 1.35, 32 } },
+	play(&(struct play){ "growth", { .keys = 100 }, true, .small = { 4.6, 1.35, 27 }, .large = { 11, 1.35, 44 } },
 	     false);
 }
 
@@ -90,9 +90,32 @@ TEST(growth_in_key_order)
 	play(&(struct play){ "growth in key order",
 	                     { .keys = 100, .in_order = true },
 	                     true,
-	                     .small = { 3.1, 1.2, 3 },
-	                     .large = { 3.1, 1.2, 3 } },
+	                     .small = { 2.1, 1.2, 3 },
+	                     .large = { 2.1, 1.2, 3 } },
 	     false);
+}
+
+/* L0 is then most of the store, and overwrites must cope with that. */
+static void overwrite_after_load(bool in_order, double written)
+{
+	const struct load all = { .keys = 10 * GB };
+	uint32_t units = all.keys / UNIT_ROWS;
+	struct sim s;
+
+	sim_init(&s, all.keys, all.keys, 1);
+	sim_play(&s, &(struct load){ .keys = all.keys, .in_order = true, .stride = in_order ? 0 : 25313 }, units);
+	CHECK_INT(s.live, all.keys);
+	sim_check(&s, in_order ? "10 GB, a load in key order" : "10 GB, a load", &(struct bounds){ written, 1.35, 27 });
+	sim_play(&s, &all, 2 * units);
+	sim_check(&s, "and then overwrites", &(struct bounds){ 7, 1.5, 27 });
+	CHECK(s.tree.depth <= 15);
+	sim_fini(&s);
+}
+
+TEST(new_items_are_merged_only_for_the_depth)
+{
+	overwrite_after_load(false, 4);
+	overwrite_after_load(true, 2.1);
 }
 
 TEST(a_hot_range)
@@ -129,6 +152,7 @@ CHECK_MAIN(X(overwrites)
 	X(restarts)
 	X(growth)
 	X(growth_in_key_order)
+	X(new_items_are_merged_only_for_the_depth)
 	X(a_hot_range)
 	X(deletes)
 	X(many_small_tables))

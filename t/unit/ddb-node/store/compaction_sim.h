@@ -20,6 +20,7 @@
 #define ROW_BYTES ((uint64_t)256 << 10)
 #define TOMBSTONE_BYTES (ROW_BYTES / 16)
 #define UNIT (UNIT_ROWS * ROW_BYTES)
+#define LIVE_PERCENT 95 /* a store knows only a lower bound of its live bytes */
 #define GB (32 * UNIT_ROWS) /* in rows */
 
 struct row {
@@ -35,7 +36,8 @@ struct run {
 
 struct load {
 	uint32_t first, keys; /* clients write to these keys at random */
-	bool in_order;        /* or one after the other */
+	bool in_order;        /* or one after the other, */
+	uint64_t stride;      /* in steps of so many keys; 0: of one */
 	struct {
 		uint32_t first, keys;
 	} skip;           /* these lie between them */
@@ -113,7 +115,7 @@ static inline void sim_change(struct sim *s, const struct overlap_change *c)
 
 static inline struct compaction_limits sim_limits(const struct sim *s)
 {
-	return compaction_plan_limits(&s->tree, UNIT, s->room_bytes);
+	return compaction_plan_limits(&s->tree, s->live * ROW_BYTES / 100 * LIVE_PERCENT, UNIT, s->room_bytes);
 }
 
 /* --- a compaction, as worker_compact.c carries it out ------------------------------------------------------------- */
@@ -246,7 +248,8 @@ static inline uint64_t sim_flush(struct sim *s, const struct load *l, size_t n)
 
 	for (size_t i = 0; i < n; i++) {
 		s->writes++;
-		row[i].key = l->first + (l->in_order ? s->writes % l->keys : (uint32_t)prng_below(&s->dice, l->keys));
+		row[i].key = l->first + (uint32_t)(l->in_order ? s->writes * MAX(l->stride, 1) % l->keys
+		                                               : prng_below(&s->dice, l->keys));
 		row[i].key += row[i].key >= l->skip.first ? l->skip.keys : 0;
 		if (prng_below(&s->dice, 1000) < l->stray)
 			row[i].key = (uint32_t)prng_below(&s->dice, s->keys);

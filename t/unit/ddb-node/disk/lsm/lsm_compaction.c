@@ -247,7 +247,7 @@ TEST(with_30000_runs_only_a_change_of_runs_rebuilds_the_tree)
 	MEASURE("the same after a drop", b.s->drops++; lsm_reclaim(b.s, false));
 	CHECK(b.s->settled && !lsm_is_compacting(b.s));
 	MEASURE("1,000 polls", for (int i = 0; i < 1000; i++) lsm_plan(b.s));
-	l = compaction_plan_limits(tree_of(&b), UNIT, UINT64_MAX);
+	l = compaction_plan_limits(tree_of(&b), b.s->live_bytes, UNIT, UINT64_MAX);
 	l.depth = tree_of(&b)->depth - 1;
 	MEASURE("a plan, if all paths are too deep", p = compaction_plan_next(tree_of(&b), &l); CHECK(p.n > 1);
 	        compaction_plan_fini(&p));

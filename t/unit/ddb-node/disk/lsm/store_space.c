@@ -44,7 +44,7 @@ static void keep_to_one_core(void)
 
 TEST(young_runs_stay_within_their_space)
 {
-	uint64_t dice = prng_seed(1), slot = 0, young_most = 0, old_most = 0;
+	uint64_t dice = prng_seed(1), slot = 0, all_most = 0, old_most = 0;
 	struct bench b;
 
 	keep_to_one_core();
@@ -57,14 +57,14 @@ TEST(young_runs_stay_within_their_space)
 		write_rows(&b, ++slot, (unsigned)(prng_roll(&dice) % (KEYS - BATCH_ROWS)));
 		young = b.s->view->items->tree.l0_bytes;
 		old = b.s->view->items->tree.base_bytes;
-		young_most = young > young_most ? young : young_most;
+		all_most = young + old > all_most ? young + old : all_most;
 		old_most = old > old_most ? old : old_most;
 	}
-	printf("# young runs had %llu bytes at most, old ones %llu\n", (unsigned long long)young_most, (unsigned long long)old_most);
+	printf("# the runs had %llu bytes at most, old ones %llu\n", (unsigned long long)all_most, (unsigned long long)old_most);
 	CHECK_INT(b.rows, KEYS);
 	CHECK(old_most > KEYS * ROW_BYTES * 9 / 10);
 	/* The plan hears of a run only when the run is written.  By then the next one may be under way. */
-	CHECK(young_most <= compaction_plan_limits(&(struct overlap_tree){ .base_bytes = old_most }, UNIT, UINT64_MAX).l0_bytes_max + 3 * UNIT);
+	CHECK(all_most <= old_most + compaction_plan_limits(&(struct overlap_tree){ .base_bytes = old_most }, 0, UNIT, UINT64_MAX).l0_bytes_max + 3 * UNIT);
 	stop(&b);
 }
 
@@ -214,7 +214,7 @@ static void check_the_rest(struct bench *b, uint64_t before)
 TEST(an_idle_store_gives_back_the_space_of_a_dropped_group)
 {
 	for (unsigned i = 0; i < 4; i++) {
-		uint64_t unit = i % 2 == 0 ? 1u << 20 : 300u << 10;
+		uint64_t unit = i % 2 == 0 ? 1u << 20 : 200u << 10;
 		struct bench b;
 		uint64_t before = fill(&b, unit);
 
