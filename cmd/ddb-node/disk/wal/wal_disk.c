@@ -504,7 +504,7 @@ static int find_spares(struct wal_disk *d)
 
 		wal_disk_spare_name(name, found[i]);
 		f = wal_disk_examine(d, name, found[i]);
-		if (f.seq != 0 && d->stock.nspares < WAL_DISK_SPARES_MAX)
+		if (f.seq != 0 && d->stock.nspares < WAL_DISK_SPARES)
 			d->stock.spares[d->stock.nspares++] = f;
 		else if (unlinkat(d->dirfd, name, 0) != 0)
 			return wal_disk_fail(d, name, "unlink");

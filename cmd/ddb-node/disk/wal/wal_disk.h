@@ -22,7 +22,8 @@
 #include "log/wal.h"
 
 #define WAL_DISK_SLICE_BYTES (256u << 10)
-#define WAL_DISK_SPARES_MAX 4
+#define WAL_DISK_SPARES 4
+#define WAL_DISK_SPARES_MAX 12 /* under a flood, when the length of the log swings by that much */
 #define WAL_DISK_REST_US_MAX 2000u
 
 struct wal_disk;

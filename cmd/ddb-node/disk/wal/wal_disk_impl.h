@@ -102,8 +102,9 @@ struct wal_disk {
 		int fd;
 		uint64_t filled;
 	} next;
-	uint64_t room_again; /* when to try once more to make the next segment; 0: at once */
-	uint64_t owed;       /* bytes of the next segment to fill now, to keep ahead of the batches */
+	uint64_t segment_began; /* when the present segment got its first batch */
+	uint64_t room_again;    /* when to try once more to make the next segment; 0: at once */
+	uint64_t owed;          /* bytes of the next segment to fill now, to keep ahead of the batches */
 };
 
 void wal_disk_segment_name(char out[WAL_DISK_NAME_BYTES], uint64_t seq);

@@ -16,6 +16,7 @@
 #include "disk/reserve.h"
 
 #define ROOM_AGAIN_US 100000u
+#define FLOOD_SEGMENT_US 4000000u /* a flood fills a segment sooner */
 #define STARTING_BYTES (1u << 20) /* a node that has logged less is in no hurry for another segment */
 
 static int write_all(struct wal_disk *d, int fd, const char *name, const void *p, size_t n, uint64_t off)
@@ -247,6 +248,7 @@ static int do_job(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *to
 			return wal_disk_fail(d, name, "open");
 		metrics_add(&d->metrics.segments, 1);
 		d->owed = 0;
+		d->segment_began = clock_us();
 	}
 	d->owed += 2 * j->n;
 	return wal_disk_put(d, j, took_us);
@@ -276,11 +278,11 @@ static int do_recycle(struct wal_disk *d, struct wal_disk_file f)
 	return rename_synced(d, name, spare);
 }
 
-static int do_shed(struct wal_disk *d)
+static int do_shed(struct wal_disk *d, size_t kept)
 {
 	char spare[WAL_DISK_NAME_BYTES];
 
-	while (d->stock.nspares > 0) {
+	while (d->stock.nspares > kept) {
 		wal_disk_spare_name(spare, d->stock.spares[--d->stock.nspares].seq);
 		if (unlinkat(d->dirfd, spare, 0) != 0)
 			return wal_disk_fail(d, spare, "unlink");
@@ -299,6 +301,11 @@ static void do_probe(struct wal_disk *d)
 	}
 	if (d->probe_fd >= 0 && fault_hit("wal.probe") == 0 && pwrite(d->probe_fd, block, sizeof block, 0) > 0)
 		fdatasync(d->probe_fd);
+}
+
+static bool has_surplus_spares(const struct wal_disk *d)
+{
+	return d->stock.nspares > WAL_DISK_SPARES && (d->stop || clock_us() >= d->segment_began + FLOOD_SEGMENT_US);
 }
 
 static bool may_prepare(const struct wal_disk *d)
@@ -351,10 +358,12 @@ static int work(struct wal_disk *d)
 		d->key = d->prepare_key;
 		pthread_mutex_unlock(&d->lock);
 		r = do_prepare(d, seq, bytes);
-	} else if (d->shed) {
+	} else if (d->shed || has_surplus_spares(d)) {
+		size_t kept = d->shed ? 0 : WAL_DISK_SPARES;
+
 		d->shed = false;
 		pthread_mutex_unlock(&d->lock);
-		r = do_shed(d);
+		r = do_shed(d, kept);
 	} else if (d->save_parity) {
 		d->save_parity = false;
 		pthread_mutex_unlock(&d->lock);
@@ -393,6 +402,8 @@ static void wait_for_order(struct wal_disk *d)
 
 	if (d->prepare_seq != 0 && now < d->room_again)
 		condvar_wait_us(&d->wake, &d->lock, d->room_again - now);
+	else if (d->rest_until == 0 && d->stock.nspares > WAL_DISK_SPARES)
+		condvar_wait_us(&d->wake, &d->lock, FLOOD_SEGMENT_US);
 	else if (d->rest_until == 0)
 		pthread_cond_wait(&d->wake, &d->lock);
 	else if (now < d->rest_until)
@@ -421,7 +432,8 @@ void *wal_disk_run(void *arg)
 
 		if (d->rest_until > 0 && clock_us() >= d->rest_until)
 			signal_ready(d);
-		orders = d->recycles > 0 || d->shed || d->probe || d->save_parity || may_prepare(d) || may_write(d);
+		orders = d->recycles > 0 || d->shed || d->probe || d->save_parity || may_prepare(d) || may_write(d) ||
+		         has_surplus_spares(d);
 		if (!orders && d->stop)
 			break;
 		if (!orders && d->next.seq == 0) {

@@ -25,7 +25,7 @@ TEST(written_comes_back_and_segments_are_recycled)
 	CHECK(metrics_hist_n(&wal_disk_metrics(d)->sync_us) == wal_disk_metrics(d)->syncs.v);
 	end(d, w);
 	CHECK(count(".seg") <= 4);
-	CHECK(count(".spare") >= 1 && count(".spare") <= WAL_DISK_SPARES_MAX);
+	CHECK(count(".spare") >= 1 && count(".spare") <= WAL_DISK_SPARES);
 	w = begin(&d, &v);
 	CHECK(w != NULL && v == WAL_CLEAN);
 	CHECK(seen_last == 20000 && seen > 0 && seen < 9000);
