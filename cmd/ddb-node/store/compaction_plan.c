@@ -440,14 +440,14 @@ static struct compaction_plan reduce_depth(const struct planner *p)
 
 /* --- fewer files -------------------------------------------------------------------------------------------------- */
 
-/* Looks for many small siblings in a row, from `first` on.  Snapshots and flushes of small tables leave them. */
+/* Looks for many small siblings in a row, from `first` on.  Restores, snapshots and small tables leave them. */
 static struct compaction_plan merge_small(const struct planner *p, uint32_t first)
 {
-	uint64_t bytes = 0;
+	uint64_t bytes = 0, small_bytes = p->t->n > 2 * RUNS_WANTED ? p->l->run_bytes / 2 : p->l->unit / SMALL_DIVISOR;
 	size_t n = 0;
 
 	for (uint32_t i = first; i != OVERLAP_NONE; i = p->node[i].sibling) {
-		bool small = total_of(&p->node[i]) < p->l->unit / SMALL_DIVISOR;
+		bool small = total_of(&p->node[i]) < small_bytes;
 
 		if (n >= SMALL_RUNS_MAX && (!small || bytes >= p->l->unit || n == PATH_RUNS_MAX))
 			break;

@@ -55,6 +55,7 @@ struct space {
 	uint32_t number;
 	struct link first[HEIGHT_MAX];
 	struct node *last;
+	size_t appended_bytes;
 };
 
 struct memtable {
@@ -246,6 +247,7 @@ static void put(struct memtable *r, struct space *s, struct chunk *c, const stru
 		n->next[0].to->before = n;
 	else
 		s->last = n;
+	s->appended_bytes += s->last == n ? row->key.n + row->row.n : 0;
 }
 
 void memtable_add(struct memtable *r, uint32_t space, struct store_batch *b)
@@ -286,6 +288,13 @@ size_t memtable_count(const struct memtable *r)
 uint64_t memtable_replaced(const struct memtable *r)
 {
 	return r->replaced;
+}
+
+size_t memtable_appended_bytes(const struct memtable *r, uint32_t space)
+{
+	const struct space *s = find_space(r, space);
+
+	return s != NULL ? s->appended_bytes : 0;
 }
 
 bool memtable_get(const struct memtable *r, uint32_t space, struct bytes key, struct bytes *row)

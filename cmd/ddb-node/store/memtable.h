@@ -25,6 +25,8 @@ size_t memtable_bytes(const struct memtable *r); /* all that was ever added: abo
 size_t memtable_count(const struct memtable *r); /* rows and tombstones */
 /* bytes of the rows in older memtables and runs that these replace */
 uint64_t memtable_replaced(const struct memtable *r);
+/* bytes of the rows that had the highest key of their space when they came */
+size_t memtable_appended_bytes(const struct memtable *r, uint32_t space);
 
 /* False: key is not here.  row->n = 0: a tombstone. */
 bool memtable_get(const struct memtable *r, uint32_t space, struct bytes key, struct bytes *row);

@@ -445,7 +445,7 @@ static int meta(void *ctx, uint64_t group, struct store_meta *out)
 
 /* --- completed jobs ----------------------------------------------------------------------------------------------- */
 
-/* The new run replaces the oldest frozen memtable. */
+/* The new runs replace the oldest frozen memtable. */
 static void finish_flush(struct lsm *s, struct lsm_job *job)
 {
 	struct lsm_memtable *f = job->frozen;

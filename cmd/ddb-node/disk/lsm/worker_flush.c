@@ -1,10 +1,13 @@
-/* Writes a frozen memtable to an L0 run, piece by piece, so that lookups and WAL syncs do not wait for all of it. */
+/* Writes a frozen memtable to L0, piece by piece, so that lookups and WAL syncs do not wait for all of it. */
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "disk/lsm/worker.h"
 #include "disk/sqlite/sql_vfs.h"
+
+#define APPENDED_BYTES_MIN (STORE_BATCH_BYTES * 3 / 2) /* the first batch of a space is always in order */
 
 struct worker_flush {
 	struct lsm_job *job;
@@ -26,13 +29,16 @@ static void begin_space(struct worker_flush *f)
 		f->walk = memtable_seek(rows_of(f), f->spaces[f->at], BYTES_NONE, false);
 }
 
-/* The checkpoint: one transaction adds the run to the manifest and advances the applied slots of its groups. */
+/* The checkpoint: one transaction adds the runs to the manifest and advances the applied slots of their groups. */
 static int commit_checkpoint(struct worker *w, const struct lsm_job *job)
 {
 	const struct lsm_memtable *f = job->frozen;
 
-	if (manifest_begin(w->manifest) != 0 || (job->nmade > 0 && manifest_put_run(w->manifest, job->made) != 0))
+	if (manifest_begin(w->manifest) != 0)
 		return -1;
+	for (size_t i = 0; i < job->nmade; i++)
+		if (manifest_put_run(w->manifest, &job->made[i]) != 0)
+			return -1;
 	for (size_t i = 0; i < f->ngroups; i++)
 		if (manifest_put_group(w->manifest, &f->groups[i]) != 0)
 			return -1;
@@ -59,7 +65,7 @@ int worker_flush_begin(struct worker *w, struct lsm_job *job)
 	f->job = job;
 	f->n = memtable_spaces(rows, &f->spaces);
 	begin_space(f);
-	return worker_output_begin(w, &f->to, job, memtable_bytes(rows), memtable_bytes(rows) / memtable_count(rows));
+	return 0;
 }
 
 static struct lsm_job *end_flush(struct worker *w)
@@ -81,17 +87,53 @@ void worker_flush_free(struct worker *w)
 		lsm_job_free(end_flush(w));
 }
 
+static int begin_flushed_run(struct worker *w, struct worker_flush *f)
+{
+	size_t bytes = memtable_bytes(rows_of(f));
+
+	return worker_output_begin(w, &f->to, f->job, bytes, bytes / memtable_count(rows_of(f)));
+}
+
+static int end_flushed_run(struct worker *w, struct worker_flush *f)
+{
+	struct lsm_job *job = f->job;
+
+	if (f->to.writer == NULL)
+		return 0;
+	MEM_PUSH(job->made, job->nmade, (struct manifest_run){ 0 });
+	return worker_output_end(w, &f->to, &job->made[job->nmade - 1]);
+}
+
+/*
+ * A space that is filled in key order, as by a restore, gets a run of its own.  Its runs then lie side by side, and
+ * need no compaction.  A memtable that has replaced much stays whole, because its run may get that weight.
+ */
+static bool goes_apart(const struct worker_flush *f, uint32_t space)
+{
+	const struct memtable *rows = rows_of(f);
+
+	return !f->job->frozen->change_log && memtable_replaced(rows) <= memtable_bytes(rows) / 2 &&
+	       memtable_appended_bytes(rows, space) >= APPENDED_BYTES_MIN;
+}
+
+static int end_space(struct worker *w, struct worker_flush *f)
+{
+	f->at++;
+	begin_space(f);
+	if (f->at < f->n && !goes_apart(f, f->spaces[f->at - 1]) && !goes_apart(f, f->spaces[f->at]))
+		return 0;
+	return end_flushed_run(w, f);
+}
+
 static int publish(struct worker *w)
 {
 	struct lsm_job *job = w->flush->job;
-	struct manifest_run *made = job->made = mem_new(sizeof *made);
+	uint64_t age = w->next.run++;
 
-	job->nmade = 1;
-	if (worker_output_end(w, &w->flush->to, made) != 0)
-		return -1;
-	made->age = w->next.run++;
-	if (made->bytes < memtable_replaced(job->frozen->rows))
-		made->bytes = memtable_replaced(job->frozen->rows);
+	for (size_t i = 0; i < job->nmade; i++)
+		job->made[i].age = age;
+	if (job->nmade == 1)
+		job->made->bytes = MAX(job->made->bytes, memtable_replaced(job->frozen->rows));
 	if (commit_checkpoint(w, job) != 0)
 		return -1;
 	w->deliver(w->arg, end_flush(w));
@@ -106,10 +148,12 @@ int worker_flush_piece(struct worker *w)
 
 	while (bytes < WORKER_PIECE_BYTES && f->at < f->n) {
 		if (!memtable_next(&f->walk, &key, &row)) {
-			f->at++;
-			begin_space(f);
+			if (end_space(w, f) != 0)
+				return -1;
 			continue;
 		}
+		if (f->to.writer == NULL && begin_flushed_run(w, f) != 0)
+			return -1;
 		memtable_prefetch(&f->walk);
 		bytes += key.n + row.n;
 		run_key(&f->key, f->spaces[f->at], key);

@@ -255,7 +255,36 @@ TEST(with_30000_runs_only_a_change_of_runs_rebuilds_the_tree)
 	stop(&b);
 }
 
-CHECK_MAIN(X(a_snapshot_is_cut_into_ordinary_runs_that_stay)
+TEST(groups_that_are_filled_in_key_order_get_runs_that_do_not_overlap)
+{
+	enum { FLUSHES = 3, ROWS = 1800 };
+	unsigned batches = 0;
+	struct bench b;
+
+	file_stop_syncing();
+	start_with(&b, &(struct lsm_options){ .flush_bytes = 32u << 20 });
+	lsm_sst_allow(b.s);
+	for (unsigned i = 0; i < FLUSHES; i++) {
+		for (uint64_t group = G; group < G + 2; group++, batches++) {
+			struct store_batch *t = rows(i + 1, i * ROWS, (i + 1) * ROWS, 1900);
+
+			t->group = group;
+			apply(&b, t);
+		}
+		WAIT(&b, (unsigned)b.applied == batches);
+		settle(&b);
+	}
+	CHECK(reopen(&b));
+	CHECK_INT(tree_of(&b)->l0_n, 2 * FLUSHES);
+	CHECK_INT(tree_of(&b)->depth, 1);
+	CHECK_INT(meta_of(&b, G + 1).rows, FLUSHES * ROWS);
+	lsm_plan(b.s);
+	CHECK(b.s->live_bytes > tree_of(&b)->l0_bytes / 10 * 9);
+	stop(&b);
+}
+
+CHECK_MAIN(X(groups_that_are_filled_in_key_order_get_runs_that_do_not_overlap)
+	X(a_snapshot_is_cut_into_ordinary_runs_that_stay)
 	X(a_snapshot_that_is_given_up_leaves_no_file)
 	X(a_minor_compaction_keeps_the_weight_of_tombstones_and_not_of_hidden_rows)
 	X(ranges_are_compacted_by_themselves_and_at_a_limited_rate)
