@@ -374,7 +374,7 @@ TEST(tcp_works_on_loopback_alone)
 	socklen_t n = sizeof in;
 
 	w->server = net_listen(w->there, "tcp:localhost:0", on_request, w);
-	CHECK(w->server != NULL && getsockname(w->server->fd, (struct sockaddr *)&in, &n) == 0);
+	CHECK(w->server != NULL && getsockname(net_port_fd(w->server->port), (struct sockaddr *)&in, &n) == 0);
 	snprintf(w->addr, sizeof w->addr, "tcp:127.0.0.1:%d", ntohs(in.sin_port));
 	w->peer = net_dial(w->here, w->addr, on_up, w);
 	WAIT(w, w->ups == 1);
