@@ -106,6 +106,89 @@ tls_options() {
 	clients_lost_nothing
 }
 
+routers_are() { # NAME...
+	[ "$(ddb metrics 2>/dev/null | sed -n 's/^ddb_up{instance="\(router.*\)"} 1/\1/p' | paste -sd ' ')" = "$*" ] &&
+		[ "$(pgrep -cf -- "ddb-router --home $DDB_HOME .*--number")" = $(($# > 1 ? $# : 0)) ]
+}
+
+@test "routers: the setting changes their number, also from and to one, and no request fails" {
+	tls_options
+	cluster_start --replicas 1 --any-key --drain-wait 10ms "${TLS[@]}"
+	ddb create counters --key id
+	clients "$DDB_PORT" --connections 3
+	clients "$DDB_PORT" --connections 2 --reconnect
+	clients "$TLS_PORT" --connections 2 --cacert "$TEMP/cert.pem"
+	for _ in 1 2; do
+		ddb config set routers 3
+		wait_for routers_are router-{1..3}
+		wait_for has_served 3
+		ddb config set routers 2
+		wait_for routers_are router-{1,2}
+		ddb config set routers 1
+		wait_for routers_are router
+	done
+	for n in 4 1 2 1 3 1; do # each before the last is done
+		ddb config set routers $n
+	done
+	wait_for routers_are router
+	clients_lost_nothing
+	wait_for ddb fault add --op PutItem --throttle 1
+	kill -STOP "$(cat "$DDB_HOME/ddb.pid")"
+	run curl -fsS --max-time "$WAIT_SECONDS" "http://127.0.0.1:$DDB_PORT/"
+	kill -CONT "$(cat "$DDB_HOME/ddb.pid")"
+	assert_success
+}
+
+@test "routers: one without a door, as in earlier versions, is restarted when the number changes" {
+	cluster_start --replicas 1
+	rm "$DDB_HOME/run/router-door.sock"
+	ddb config set routers 2
+	wait_for routers_are router-{1,2}
+	ddb tables
+}
+
+# bats test_tags=long
+@test "routers: their number changes between deployments" {
+	mkdir "$TEMP/new"
+	cp "$DDB_ROOT"/bin/ddb* "$TEMP/new"
+	expect_faults
+	cluster_start
+	ddb config set routers 3
+	wait_for routers_are router-{1..3}
+	ddb deploy --watch 0 "$TEMP/new"
+	ddb config set routers 1
+	wait_for routers_are router
+	ddb deploy --watch 0 "$DDB_ROOT/bin"
+	ddb config set routers 2
+	wait_for routers_are router-{1,2}
+	assert_equal "$(readlink "/proc/$(router 2)/exe")" "$(realpath "$DDB_ROOT/bin/ddb-router")"
+	ddb tables
+}
+
+memds_at_work() { # N
+	[ "$(ddb metrics 2>/dev/null | grep -cE '^ddb_memds_lookups_total.*"found"} [0-9]{3}')" = "$1" ] &&
+		[ "$(pgrep -cf -- "ddb-memds --home $DDB_HOME ")" = "$1" ]
+}
+
+# bats test_tags=long
+@test "routers: many get a second memds, and do without it when it ends" {
+	cluster_start --replicas 1 --any-key
+	ddb create counters --key id
+	clients "$DDB_PORT" --connections 13 --pause 0.05
+	ddb config set routers 13
+	wait_for memds_at_work 2
+	"$DDB_ROOT/t/tools/shared-port" tables "$DDB_PORT"
+	run -0 ddb upgrade check
+	assert_output --partial 'memds unix:run/memds-2.sock'
+	ddb status
+	ddb config set routers 2
+	wait_for memds_at_work 1
+	clients_lost_nothing
+	assert_not_exists "$DDB_HOME/memds"
+	run -2 ddb-memds --number 2 --listen unix:x
+	assert_output --partial 'exclude each other'
+}
+
 @test "routers: an idle connection outlives its router" {
 	local line pid
 	cluster_start --routers 2 --replicas 1

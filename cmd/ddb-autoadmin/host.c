@@ -187,8 +187,10 @@ static void on_metrics(void *arg, struct buf *out, struct process_state *state)
 static void on_file_changed(void *arg)
 {
 	struct host *h = arg;
+	struct cluster now = *daemon_cluster(h->d); /* borrows */
 
-	core_follow(h->core, daemon_cluster(h->d), clock_ms());
+	now.memds = h->d->memds;
+	core_follow(h->core, &now, clock_ms());
 }
 
 static void on_tick(uv_timer_t *t)
@@ -254,6 +256,8 @@ struct host *host_new(struct daemon *d, const char *addr, const struct core_opti
 	h->core = core_new(&env, options, clock_ms());
 	net_on_metrics(d->net, on_metrics, h);
 	daemon_follow(d, on_file_changed, h);
+	if (d->memds.n != d->cluster.memds.n)
+		on_file_changed(h);
 	uv_timer_init(&d->loop, &h->tick);
 	uv_timer_init(&d->loop, &h->scrub);
 	uv_prepare_init(&d->loop, &h->turn);

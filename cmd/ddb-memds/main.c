@@ -6,17 +6,21 @@
 #include "base/log.h"
 #include "bootstrap.h"
 #include "daemon/daemon.h"
+#include "home/siblings.h"
 #include "memds.h"
+#include "settings/sizing.h"
 
 static struct daemon d = DAEMON_INIT;
 static struct memds memds;
 static struct bootstrap *bootstrap;
 static struct anti_entropy *anti_entropy;
 static const char *listen_addr;
+static uint64_t number = 1;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
 	OPT_STR('l', "listen", "ADDR", "listen at this address instead of the cluster file's", &listen_addr),
+	OPT_U64(0, "number", "N", "which of this host's memds this is (1)", &number, 1, SIZING_MEMDS_MAX),
 	OPT_END,
 };
 
@@ -34,6 +38,20 @@ static void drain(void *arg)
 	daemon_end(&d, DDB_EXIT_DONE);
 }
 
+static struct net_server *listen_further(void)
+{
+	char *addr = siblings_addr(d.home, &d.cluster, SIBLINGS_MEMDS, (unsigned)number), *absolute;
+	struct net_server *s;
+
+	if (addr == NULL)
+		opt_fail(&usage, "--number %u: the cluster file has too few memds on this host", (unsigned)number);
+	absolute = daemon_addr(&d, addr);
+	s = net_listen(d.net, absolute, memds_handle, &memds);
+	free(absolute);
+	free(addr);
+	return s;
+}
+
 /* Without --listen, use the first memds address of the cluster file that belongs to this host. */
 static int serve(void)
 {
@@ -44,9 +62,9 @@ static int serve(void)
 	if (addr == NULL)
 		opt_fail(&usage, "the cluster file names no memds, and there is no --listen");
 	absolute = daemon_addr(&d, addr);
-	s = net_listen(d.net, absolute, memds_handle, &memds);
+	s = number == 1 ? net_listen(d.net, absolute, memds_handle, &memds) : listen_further();
 	if (s != NULL) {
-		bootstrap = bootstrap_start(&d, &memds, absolute);
+		bootstrap = number == 1 ? bootstrap_start(&d, &memds, absolute) : NULL;
 		anti_entropy = anti_entropy_start(&d, &memds, absolute);
 	}
 	free(absolute);
@@ -62,6 +80,8 @@ int main(int argc, char **argv)
 
 	log_open("ddb-memds");
 	daemon_parse(&d, SETTING_BY_OTHER, &usage, argc, argv);
+	if (number > 1 && listen_addr != NULL)
+		opt_fail(&usage, "--number and --listen exclude each other");
 	code = daemon_open(&d, "ddb-memds", NET_MEMDS, NULL);
 	if (code == 0) {
 		memds_init(&memds, d.net);

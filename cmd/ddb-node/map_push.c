@@ -83,7 +83,7 @@ void map_push_start(struct map_push *m, struct node *n, uint32_t incarnation)
 
 void map_push_dial(struct map_push *m, const struct daemon *d)
 {
-	daemon_links_set(&m->memds, d, &daemon_cluster(d)->memds, NULL);
+	daemon_links_set(&m->memds, d, &d->memds, NULL);
 }
 
 void map_push_flush(struct map_push *m)

@@ -12,7 +12,7 @@
 #include "base/metrics.h"
 #include "base/text.h"
 #include "home/host_cert.h"
-#include "home/routers.h"
+#include "home/siblings.h"
 #include "route/hot_keys.h"
 #include "tls/tls.h"
 #include "trace/trace.h"
@@ -287,7 +287,7 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 
 void listen_control(struct daemon *d, struct router *r, unsigned number)
 {
-	char *own = routers_addr(d->home, &d->cluster, number), *addr;
+	char *own = siblings_addr(d->home, &d->cluster, SIBLINGS_ROUTERS, number), *addr;
 
 	if (own == NULL)
 		return;

@@ -48,7 +48,7 @@ bool listen_origin_ok(const char *where, const struct origin_check *g, struct bu
 /* daemon_dial; logs the reason and returns NULL on failure. */
 struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs, enum net_role role, const char *what);
 /*
- * Serve metrics and hot keys to tools, at the address of this host's router with that number (home/routers.h), if
+ * Serve metrics and hot keys to tools, at the address of this host's router with that number (home/siblings.h), if
  * there is one.  If another router of this home listens there already, only that one serves them.
  */
 void listen_control(struct daemon *d, struct router *r, unsigned number);

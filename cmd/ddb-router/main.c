@@ -390,8 +390,7 @@ static int serve(void)
 	router.hot_keys = hot_keys_new();
 	router.tails = op_stream_tails_new();
 	listen_control(&d, &router, (unsigned)number);
-	if (share.board != NULL)
-		share_start(&share, &d.loop, &servers);
+	share_start(&share, &router, &servers, number == 1 && d.life_fd != DAEMON_FD_NONE ? d.home : NULL);
 	daemon_on_hup(&d, on_hup, NULL);
 	uv_timer_init(&d.loop, &linger);
 	uv_timer_init(&d.loop, &tick);
@@ -457,6 +456,7 @@ int main(int argc, char **argv)
 	check_address("--listen", where);
 	if (tls_where != NULL)
 		check_address("--tls-listen", tls_where);
+	d.sibling = (unsigned)number - 1;
 	code = daemon_open(&d, "ddb-router", NET_ROUTER, NULL);
 	if (code == 0 && tls_where != NULL && tls_cert == NULL && d.cluster.hosts_n == 0) {
 		log_err(HOST_CERT_NO_ISSUER);

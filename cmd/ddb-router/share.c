@@ -2,10 +2,14 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/mem.h"
+#include "os/unix_socket.h"
+#include "route/router.h"
 
 #define PASS_MS 1000 /* the channel has room for some hundred connections; beyond them the supervisor must read */
 
@@ -23,6 +27,7 @@ bool share_open(struct share *s, int channel, unsigned number)
 	}
 	s->own = &s->board->router[number - 1];
 	s->channel = channel;
+	s->received = 0;
 	return true;
 }
 
@@ -41,7 +46,8 @@ bool share_pass(void *share, int fd)
 	return true;
 }
 
-static void receive_all(struct share *s)
+/* Returns whether the router is alone from now on. */
+static bool receive_all(struct share *s)
 {
 	struct port_share_msg m;
 
@@ -49,6 +55,10 @@ static void receive_all(struct share *s)
 		s->received += m.type == PORT_SHARE_CONNECTION;
 		if (m.type == PORT_SHARE_CONNECTION && m.fd >= 0 && m.value < s->servers->n)
 			http_adopt(s->servers->server[m.value], m.fd);
+		else if (m.type == PORT_SHARE_LISTENER && m.fd >= 0 && m.value < s->servers->n)
+			http_take_listener(s->servers->server[m.value], m.fd);
+		else if (m.type == PORT_SHARE_ALONE)
+			return true;
 		else if (m.type == PORT_SHARE_SHED)
 			listen_shed(s->servers, m.value);
 		else if (m.fd >= 0)
@@ -56,12 +66,34 @@ static void receive_all(struct share *s)
 	}
 	if (errno == EPIPE)
 		uv_poll_stop(&s->poll);
+	return false;
+}
+
+static void on_door(uv_poll_t *p, int status, int events);
+
+static void on_channel_closed(uv_handle_t *h)
+{
+	struct share *s = h->data;
+
+	if (s->door_path != NULL)
+		uv_poll_start(&s->door_poll, UV_READABLE, on_door);
+}
+
+static void cease_sharing(struct share *s)
+{
+	listen_shed(s->servers, 0);
+	uv_prepare_stop(&s->turn);
+	uv_close((uv_handle_t *)&s->poll, on_channel_closed);
+	close(s->channel);
+	share_close(s);
+	s->router->board = NULL;
 }
 
 static void on_readable(uv_poll_t *p, int status, int events)
 {
 	(void)status, (void)events;
-	receive_all(p->data);
+	if (receive_all(p->data))
+		cease_sharing(p->data);
 }
 
 static void on_turn(uv_prepare_t *p)
@@ -75,14 +107,83 @@ static void on_turn(uv_prepare_t *p)
 		s->empty();
 }
 
-void share_start(struct share *s, uv_loop_t *loop, struct listen *servers)
+static void begin_sharing(struct share *s)
 {
-	s->servers = servers;
-	uv_poll_init(loop, &s->poll, s->channel);
-	uv_prepare_init(loop, &s->turn);
-	s->poll.data = s->turn.data = s;
+	s->router->board = s->board;
+	uv_poll_init(s->router->loop, &s->poll, s->channel);
+	s->poll.data = s;
 	uv_poll_start(&s->poll, UV_READABLE, on_readable);
 	uv_prepare_start(&s->turn, on_turn);
+}
+
+static void give_listeners(struct share *s, uint32_t port)
+{
+	int fds[HTTP_LISTENERS_MAX];
+	size_t n = http_give_listeners(s->servers->server[port], share_pass, s, fds);
+
+	for (size_t i = 0; i < n; i++) {
+		if (!port_share_send(s->channel, (struct port_share_msg){ PORT_SHARE_LISTENER, port, fds[i] }))
+			log_err("cannot pass the port to the supervisor: %m; restart this router");
+		close(fds[i]);
+	}
+}
+
+static void on_door(uv_poll_t *p, int status, int events)
+{
+	struct share *s = p->data;
+	struct port_share_msg m;
+
+	(void)status, (void)events;
+	if (!port_share_receive(s->door, &m) || m.fd < 0)
+		return;
+	if (m.type != PORT_SHARE_CHANNEL || !share_open(s, m.fd, 1)) {
+		close(m.fd);
+		return;
+	}
+	uv_poll_stop(p);
+	begin_sharing(s);
+	for (uint32_t port = 0; port < s->servers->n; port++)
+		give_listeners(s, port);
+}
+
+/* Without a door the supervisor restarts this router when their number changes. */
+static void open_door(struct share *s, const char *home)
+{
+	char *path = mem_fmt("%s/" PORT_SHARE_DOOR, home);
+
+	s->door = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (s->door >= 0 && unix_socket_bind(s->door, path) == 0) {
+		s->door_path = path;
+		uv_poll_init(s->router->loop, &s->door_poll, s->door);
+		s->door_poll.data = s;
+		return;
+	}
+	if (s->door >= 0)
+		close(s->door);
+	free(path);
+}
+
+static void close_door(struct share *s)
+{
+	uv_close((uv_handle_t *)&s->door_poll, NULL);
+	unlink(s->door_path);
+	close(s->door);
+	free(s->door_path);
+	s->door_path = NULL;
+}
+
+void share_start(struct share *s, struct router *r, struct listen *servers, const char *home)
+{
+	s->router = r;
+	s->servers = servers;
+	uv_prepare_init(r->loop, &s->turn);
+	s->turn.data = s;
+	if (home != NULL)
+		open_door(s, home);
+	if (s->board != NULL)
+		begin_sharing(s);
+	else if (s->door_path != NULL)
+		uv_poll_start(&s->door_poll, UV_READABLE, on_door);
 }
 
 /* After the shutdown the supervisor's sends fail, so no connection can be left behind in the channel. */
@@ -103,8 +204,12 @@ void share_stop(struct share *s)
 {
 	if (s->servers == NULL)
 		return;
-	take_no_more(s);
-	uv_close((uv_handle_t *)&s->poll, NULL);
+	if (s->board != NULL) {
+		take_no_more(s);
+		uv_close((uv_handle_t *)&s->poll, NULL);
+	}
+	if (s->door_path != NULL)
+		close_door(s);
 	uv_close((uv_handle_t *)&s->turn, NULL);
 	s->servers = NULL;
 }

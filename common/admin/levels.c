@@ -12,7 +12,7 @@
 #include "daemon/host_watch.h"
 #include "home/here.h"
 #include "home/home.h"
-#include "home/routers.h"
+#include "home/siblings.h"
 #include "home/supervisor.h"
 #include "calls/rpc_admin.h"
 #include "item/item_build.h"
@@ -86,14 +86,14 @@ static void add_supervisors(struct rpc *l, const char *home, const struct cluste
 
 int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct levels *out)
 {
-	struct cluster_addrs routers;
+	struct cluster_addrs routers, memds;
 	/* ddb-gac is left out: it stores nothing, and not every cluster runs it. */
 	const struct {
 		const char *kind;
 		const struct cluster_addrs *a;
 	} others[] = {
 		{ "autoadmin", &c->autoadmin },
-		{ "memds", &c->memds },
+		{ "memds", &memds },
 		{ "router", &routers },
 	};
 	struct cluster_state s = { 0 };
@@ -111,12 +111,14 @@ int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct 
 		            known != NULL ? rpc_level(l, known->addr) : (unsigned)s.nodes[i].level);
 	}
 	cluster_state_fini(&s);
-	routers_list(home, c, &routers);
+	routers = siblings_list(home, c, SIBLINGS_ROUTERS);
+	memds = siblings_list(home, c, SIBLINGS_MEMDS);
 	for (size_t k = 0; k < ARRAY_LEN(others); k++)
 		for (size_t i = 0; i < others[k].a->n; i++)
 			add_process(out, mem_fmt("%s %s", others[k].kind, others[k].a->v[i]),
 			            rpc_level(l, others[k].a->v[i]));
-	routers_fini(&routers);
+	cluster_clear_addrs(&routers);
+	cluster_clear_addrs(&memds);
 	/* The relay and archive of another host cannot be asked, and have the version of that host's router. */
 	if (here_has_relay(home, c))
 		add_process(out, mem_str("relay " CLUSTER_RELAY), rpc_level(l, CLUSTER_RELAY));

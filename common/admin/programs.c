@@ -122,7 +122,8 @@ int programs_set(const char *home, const char *process, const char *dir)
 	while (next_line(&rest, &name, &old))
 		if (!bytes_is(name, process))
 			buf_fmt(&new, "%.*s %.*s\n", BYTES_ARG(name), BYTES_ARG(old));
-	buf_fmt(&new, "%s %s\n", process, dir);
+	if (dir != NULL)
+		buf_fmt(&new, "%s %s\n", process, dir);
 	rc = file_replace(path, buf_view(&new), FILE_DURABLE);
 	buf_fini(&text);
 	buf_fini(&new);

@@ -19,6 +19,7 @@ char *programs_latest(const char *home); /* the directory of the last step of a 
  * out->dir.
  */
 bool programs_other(const char *home, const char *dir, const struct children *c, struct children_entry *out);
-int programs_set(const char *home, const char *process, const char *dir); /* 0, or -1 after saying why */
+/* dir NULL: remove the line.  0, or -1 after saying why. */
+int programs_set(const char *home, const char *process, const char *dir);
 
 #endif

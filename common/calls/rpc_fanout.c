@@ -9,9 +9,10 @@
 #include "base/mem.h"
 #include "home/here.h"
 #include "home/home.h"
-#include "home/routers.h"
+#include "home/siblings.h"
 #include "calls/rpc_admin.h"
 #include "calls/rpc_impl.h"
+#include "os/endpoint.h"
 
 #define AT_ONCE 64 /* outstanding connections that are opened at a time */
 #define TICK_MS 20
@@ -62,6 +63,28 @@ static void init_numbered(struct rpc_fanout *a, const char *home, const char *ki
 	a->kind = kind;
 }
 
+/* On several hosts they are "router-2", "router-2.2" and so on, so that a name does not depend on other hosts' sizes. */
+static struct rpc_fanout *for_siblings(const char *home, const struct cluster *c, enum siblings_kind kind,
+                                       unsigned type, size_t *n)
+{
+	const char *word = kind == SIBLINGS_ROUTERS ? "router" : "memds";
+	struct cluster_addrs all = siblings_list(home, c, kind);
+	struct rpc_fanout *asks = mem_new((all.n + 1) * sizeof *asks);
+
+	for (size_t i = 0, firsts = 0; i < all.n; i++) {
+		unsigned place = endpoint_parse_tls(all.v[i], &(struct endpoint){ 0 });
+
+		if (place > 1 && siblings_lines(c, kind)->n > 1)
+			init_request(&asks[i], home, mem_fmt("%s-%zu.%u", word, firsts, place), all.v[i], type);
+		else
+			init_numbered(&asks[i], home, word, firsts++, all.n, all.v[i], type);
+		asks[i].kind = word;
+	}
+	*n = all.n;
+	cluster_clear_addrs(&all);
+	return asks;
+}
+
 static void init_node(struct rpc_fanout *a, const char *home, const struct cluster_node *node, unsigned type)
 {
 	init_request(a, home, mem_fmt("node-%s", node->name), node->addr, type);
@@ -96,13 +119,13 @@ static bool has_gac(const char *home, const char *gac)
 
 struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c, unsigned type, size_t *n)
 {
-	size_t routers, k = 0;
+	size_t routers, k;
 	struct rpc_fanout *last = rpc_fanout_routers(home, c, type, &routers);
-	struct rpc_fanout *asks = mem_new((c->nodes_n + c->memds.n + c->autoadmin.n + 3 + routers + c->gac.n) *
-	                                  sizeof *asks);
+	struct rpc_fanout *first = for_siblings(home, c, SIBLINGS_MEMDS, type, &k);
+	struct rpc_fanout *asks = mem_new((k + c->nodes_n + c->autoadmin.n + 3 + routers + c->gac.n) * sizeof *asks);
 
-	for (size_t i = 0; i < c->memds.n; i++)
-		init_numbered(&asks[k++], home, "memds", i, c->memds.n, c->memds.v[i], type);
+	memcpy(asks, first, k * sizeof *asks);
+	free(first);
 	for (size_t i = 0; i < c->nodes_n; i++)
 		init_node(&asks[k++], home, &c->nodes[i], type);
 	for (size_t i = 0; i < c->autoadmin.n; i++)
@@ -125,15 +148,7 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 
 struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c, unsigned type, size_t *n)
 {
-	struct cluster_addrs all;
-	struct rpc_fanout *asks;
-
-	routers_list(home, c, &all);
-	asks = mem_new((all.n + 1) * sizeof *asks);
-	for (*n = 0; *n < all.n; ++*n)
-		init_numbered(&asks[*n], home, "router", *n, all.n, all.v[*n], type);
-	routers_fini(&all);
-	return asks;
+	return for_siblings(home, c, SIBLINGS_ROUTERS, type, n);
 }
 
 struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, unsigned type, size_t *n)

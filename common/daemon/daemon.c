@@ -23,6 +23,7 @@
 #include "home/home.h"
 #include "home/home_installed.h"
 #include "home/host_cert.h"
+#include "home/siblings.h"
 #include "net/net_addr.h"
 #include "os/notify.h"
 #include "os/privilege.h"
@@ -186,9 +187,15 @@ static void on_hup(uv_signal_t *s, int number)
 	daemon_reload(s->data, true);
 }
 
+static void on_file_changed(void *arg);
+
 static void on_settings_timer(uv_timer_t *t)
 {
-	daemon_reload(t->data, false);
+	struct daemon *d = t->data;
+
+	daemon_reload(d, false);
+	if (siblings_are_noted(&d->cluster, SIBLINGS_MEMDS) && siblings_noted(d->home, SIBLINGS_MEMDS) != d->memds.n)
+		on_file_changed(d);
 }
 
 /* Whoever has changed a setting, and asks whether it is in force, need not wait for the timer. */
@@ -249,10 +256,32 @@ static size_t own_index(const struct daemon *d, const struct cluster_addrs *a)
 	return 0;
 }
 
+static void list_memds(struct daemon *d)
+{
+	cluster_clear_addrs(&d->memds);
+	d->memds = siblings_list(d->home, daemon_cluster(d), SIBLINGS_MEMDS);
+	while (d->memds.n > CLUSTER_ADDRS_MAX)
+		free(d->memds.v[--d->memds.n]);
+}
+
+/* Routers spread over the memds of their host.  On a joined host without any they spread over all. */
+static size_t first_memds(const struct daemon *d)
+{
+	const struct cluster *c = daemon_cluster(d);
+	const struct cluster_host *self = c->hosts_n > 0 ? host_cert_self(d->home, c) : NULL;
+	size_t own = own_index(d, &d->memds), before = d->sibling;
+
+	if (self == NULL || cluster_is_at(d->memds.v[own], self->addr))
+		return own + before % siblings_count(d->home, c, SIBLINGS_MEMDS, d->memds.v[own]);
+	for (const struct cluster_host *h = c->hosts; h < self; h++)
+		before += h->routers;
+	return before;
+}
+
 /* The instances in the order in which they are tried.  Free them with cluster_clear_addrs. */
 static struct cluster_addrs in_order(const struct daemon *d, const struct cluster_addrs *a, enum net_role role)
 {
-	size_t first = role == NET_GAC ? 0 : own_index(d, a);
+	size_t first = role == NET_GAC || a->n < 2 ? 0 : a == &d->memds ? first_memds(d) : own_index(d, a);
 	struct cluster_addrs all = { 0 };
 
 	for (size_t i = 0; i < a->n; i++)
@@ -273,7 +302,8 @@ static void on_file_changed(void *arg)
 	struct daemon *d = arg;
 	const struct cluster *c = daemon_cluster(d);
 
-	readdress(d, &c->memds, NET_MEMDS);
+	list_memds(d);
+	readdress(d, &d->memds, NET_MEMDS);
 	readdress(d, &c->autoadmin, NET_AUTOADMIN);
 	readdress(d, &c->gac, NET_GAC);
 	if (d->follow != NULL && !d->draining && !d->ended)
@@ -296,6 +326,7 @@ static void follow_hosts(struct daemon *d)
 		uv_timer_start(&d->renewal, on_renewal, RENEWAL_MS, 0);
 	}
 	admission_open(&d->admission, &d->loop, d->net, d->home, &d->cluster, on_file_changed, d);
+	list_memds(d);
 }
 
 /* --- start and end */
@@ -429,6 +460,7 @@ void daemon_close(struct daemon *d)
 	}
 	d->net = NULL;
 	d->open = false;
+	cluster_clear_addrs(&d->memds);
 	cluster_fini(&d->cluster);
 	settings_state_fini(&d->settings);
 	free(d->home);
@@ -467,7 +499,7 @@ static struct net_peer *dial_all(const struct daemon *d, const struct cluster_ad
 struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role)
 {
 	const struct cluster *c = daemon_cluster(d);
-	const struct cluster_addrs *now = a == &d->cluster.memds       ? &c->memds
+	const struct cluster_addrs *now = a == &d->cluster.memds       ? &d->memds
 	                                  : a == &d->cluster.autoadmin ? &c->autoadmin
 	                                                               : NULL;
 

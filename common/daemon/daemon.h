@@ -43,10 +43,12 @@ struct daemon {
 	/* options */
 	const char *home_wanted;
 	uint64_t ready_fd, life_fd;
+	unsigned sibling; /* of a router: how many of its host come before it.  They spread over the memds */
 	struct settings_state settings; /* the stored ones from daemon_open on */
 	/* from daemon_open on */
-	char *home;             /* absolute */
-	struct cluster cluster; /* as it was at the start; see daemon_cluster */
+	char *home;                 /* absolute */
+	struct cluster cluster;     /* as it was at the start; see daemon_cluster */
+	struct cluster_addrs memds; /* all of them (home/siblings.h), as of now */
 	uv_loop_t loop;
 	struct net *net;
 	struct sizing_home_budgets budgets; /* of a node or router; they change while it runs */
@@ -114,7 +116,7 @@ void daemon_close(struct daemon *d);
 
 /* The cluster file as it is now if it lists hosts, else d->cluster.  Keep no pointer into it. */
 const struct cluster *daemon_cluster(const struct daemon *d);
-/* Call follow from the loop when that has changed, until the shutdown begins.  It replaces the last one; NULL: none. */
+/* Call follow from the loop when that or d->memds changes, until the shutdown.  It replaces the last one; NULL: none. */
 void daemon_follow(struct daemon *d, void (*follow)(void *arg), void *arg);
 
 /* An address of the cluster file, made absolute; to be freed. */

@@ -5,6 +5,8 @@
 
 #include "base/mem.h"
 #include "home/host_cert.h"
+#include "home/siblings.h"
+#include "os/endpoint.h"
 
 #define NOT_LISTED                                                                                                \
 	"the host's key is not in the cluster file; that passes if the host has just joined, but a removed host " \
@@ -56,10 +58,22 @@ static void add_remote(struct cluster_addrs *to, char *addr, const char *own)
 		MEM_PUSH(to->v, to->n, addr);
 }
 
+/* Carriers are asked in turn.  If one does not reach the target, the next shall be on another host. */
+static int order_carriers(const void *a, const void *b)
+{
+	const char *x = *(char *const *)a, *y = *(char *const *)b;
+	struct endpoint e;
+	int order = (int)endpoint_parse_tls(x, &e) - (int)endpoint_parse_tls(y, &e);
+
+	return order != 0 ? order : strcmp(x, y);
+}
+
 /* Only a host that has joined knows its own name.  Others may try a detour through their own node, in vain. */
 static void allow_detours(struct net *net, const char *home, const struct cluster *c)
 {
-	const struct cluster_addrs *kinds[] = { &c->memds, &c->autoadmin, &c->gac, &c->router };
+	struct cluster_addrs memds = siblings_list(home, c, SIBLINGS_MEMDS);
+	struct cluster_addrs routers = siblings_list(home, c, SIBLINGS_ROUTERS);
+	const struct cluster_addrs *kinds[] = { &memds, &c->autoadmin, &c->gac, &routers };
 	char *own = c->hosts_n > 0 ? host_cert_addr(home) : NULL;
 	struct cluster_addrs remote = { 0 };
 	size_t nodes;
@@ -67,11 +81,15 @@ static void allow_detours(struct net *net, const char *home, const struct cluste
 	for (size_t i = 0; i < c->nodes_n; i++)
 		add_remote(&remote, c->nodes[i].addr, own);
 	nodes = remote.n;
+	if (nodes > 0 && c->hosts_n > 0)
+		qsort(remote.v, nodes, sizeof *remote.v, order_carriers);
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		for (size_t k = 0; k < kinds[i]->n; k++)
 			add_remote(&remote, kinds[i]->v[k], own);
 	net_set_detours(net, remote.v, remote.n, nodes);
 	free(remote.v);
+	cluster_clear_addrs(&routers);
+	cluster_clear_addrs(&memds);
 	free(own);
 }
 

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -264,6 +265,48 @@ static void on_handle_closed(uv_handle_t *h)
 	http_closed(s);
 }
 
+static void close_listeners(struct http_server *s)
+{
+	if (!uv_is_closing(&s->listener.handle))
+		uv_close(&s->listener.handle, on_handle_closed);
+	if (!uv_is_closing((uv_handle_t *)&s->twin))
+		uv_close((uv_handle_t *)&s->twin, on_handle_closed);
+}
+
+size_t http_give_listeners(struct http_server *s, bool (*pass)(void *arg, int fd), void *arg,
+                           int fds[HTTP_LISTENERS_MAX])
+{
+	const uv_handle_t *all[] = { &s->listener.handle, (uv_handle_t *)&s->twin };
+	size_t n = 0;
+	uv_os_fd_t fd;
+
+	for (size_t i = 0; i < ARRAY_LEN(all); i++)
+		if (uv_is_active(all[i]) && uv_fileno(all[i], &fd) == 0 &&
+		    (fds[n] = fcntl(fd, F_DUPFD_CLOEXEC, 0)) >= 0)
+			n++;
+	close_listeners(s);
+	s->pass = pass;
+	s->pass_arg = arg;
+	return n;
+}
+
+void http_take_listener(struct http_server *s, int fd)
+{
+	uv_tcp_t *h = uv_is_active(&s->listener.handle) ? &s->twin : &s->listener.tcp;
+	int rc;
+
+	if (uv_is_closing((uv_handle_t *)h)) {
+		uv_tcp_init(s->loop, h);
+		h->data = s;
+		s->handles++;
+	}
+	rc = uv_tcp_open(h, fd);
+	if (rc != 0)
+		close(fd);
+	if (rc != 0 || (rc = uv_listen((uv_stream_t *)h, BACKLOG, on_connection)) != 0)
+		log_err("http: cannot take a listening socket over: %s", uv_strerror(rc));
+}
+
 static void remove_path(struct http_server *s)
 {
 	if (s->owns_path)
@@ -432,8 +475,7 @@ void http_drain(struct http_server *s, void (*done)(void *arg), void *arg)
 	s->done = done;
 	s->done_arg = arg;
 	remove_path(s);
-	uv_close(&s->listener.handle, on_handle_closed);
-	uv_close((uv_handle_t *)&s->twin, on_handle_closed);
+	close_listeners(s);
 	for (int w = 0; w < HTTP_CONN_WAITS; w++) {
 		struct http_conn *c;
 

@@ -82,6 +82,12 @@ void http_adopt(struct http_server *s, int fd); /* serve a connection that was a
  */
 void http_shed(struct http_server *s, unsigned n);
 #define HTTP_SHED_ALL (~0u)
+#define HTTP_LISTENERS_MAX 2 /* localhost has two addresses */
+/* Go on as with the option `pass`.  The caller gets the listening TCP sockets; returns their number. */
+size_t http_give_listeners(struct http_server *s, bool (*pass)(void *arg, int fd), void *arg,
+                           int fds[HTTP_LISTENERS_MAX]);
+/* Accept at this socket; takes ownership.  Not in the turn of the loop in which the listeners were given. */
+void http_take_listener(struct http_server *s, int fd);
 
 struct tls_ctx *http_tls(const struct http_server *s); /* to renew its certificate; NULL: it speaks plain HTTP */
 

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #define PORT_SHARE_ROUTERS_MAX 64
+#define PORT_SHARE_DOOR "run/router-door.sock" /* in the home: the first router takes datagrams there */
 #define PORT_SHARE_TABLE_SLOTS 16384
 
 struct port_share_router {                   /* written by that router; the supervisor clears it before each start */
@@ -32,7 +33,9 @@ enum port_share_type {
 	PORT_SHARE_CONNECTION, /* fd is a connection; value is its port: 0 for --listen, 1 for --tls-listen */
 	PORT_SHARE_SHED,       /* to a router: give up `value` connections, so that others get them */
 	PORT_SHARE_ASK,        /* between siblings (net_port.h): the one with the number `value` lacks the listener */
-	PORT_SHARE_LISTENER,   /* the answer: fd is the listening socket */
+	PORT_SHARE_LISTENER,   /* fd is a listening socket; on a channel, value is its port */
+	PORT_SHARE_CHANNEL,    /* at the door: fd is a channel.  The router sends its listening sockets on it */
+	PORT_SHARE_ALONE,      /* the last message on a channel, after the listening sockets: no other router is left */
 };
 
 struct port_share_msg {

@@ -24,7 +24,7 @@ static void count_processes(const struct sizing_host *h, unsigned cores, struct 
 	unsigned nodes = h->nodes == SIZING_AUTO ? (cores - for_routers) / NODE_CORES / h->zones : h->nodes;
 
 	s->routers = clamp_count(h->routers == SIZING_AUTO ? for_routers : h->routers, SIZING_ROUTERS_MAX);
-	s->memds = howmany(s->routers, SIZING_ROUTERS_PER_MEMDS);
+	s->memds = MIN(howmany(s->routers + h->guests, SIZING_ROUTERS_PER_MEMDS), SIZING_MEMDS_MAX);
 	s->nodes = clamp_count(nodes, SIZING_NODES_MAX);
 	s->keeps_nodes = s->nodes <= now && !h->may_shrink;
 	if (s->keeps_nodes)

@@ -31,6 +31,7 @@ struct sizing_host {
 	unsigned regions;   /* that share the host, each with the same processes; 0 counts as 1 */
 	unsigned zones;     /* in which the host has nodes; 0 counts as 1 */
 	unsigned nodes_now; /* in all these zones together; 0: the host is new */
+	unsigned guests;    /* routers of other hosts that use the memds of this one */
 	bool in_memory;     /* the files take memory, too */
 	/* The user's choices. */
 	unsigned routers, nodes; /* a number, SIZING_AUTO, or 0: one router, and the nodes that there are */

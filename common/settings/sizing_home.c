@@ -74,6 +74,24 @@ static void count_nodes(const char *home, const struct cluster *c, struct sizing
 	free(own_addr);
 }
 
+/* The routers of joined hosts without a memds spread over the hosts that have one. */
+static unsigned count_guests(const char *home, const struct cluster *c)
+{
+	const struct cluster_host *self = c->hosts_n > c->memds.n ? host_cert_self(home, c) : NULL;
+	unsigned guests = 0;
+	bool serves = false;
+
+	for (size_t i = 0; self != NULL && i < c->hosts_n; i++) {
+		bool has_memds = false;
+
+		for (size_t k = 0; k < c->memds.n; k++)
+			has_memds |= cluster_is_at(c->memds.v[k], c->hosts[i].addr);
+		guests += has_memds ? 0 : c->hosts[i].routers;
+		serves |= has_memds && &c->hosts[i] == self;
+	}
+	return serves ? guests / (unsigned)c->memds.n : 0;
+}
+
 struct sizing_host sizing_home_facts(const char *home, const struct cluster *c, const struct settings_state *s)
 {
 	enum setting_source source = settings_state_source(s, SETTING_NODES);
@@ -98,6 +116,7 @@ struct sizing_host sizing_home_facts(const char *home, const struct cluster *c, 
 	if (c == NULL || c->nodes_n == 0)
 		return h;
 	count_nodes(home, c, &h);
+	h.guests = count_guests(home, c);
 	/* On a single host the flag is for the first start, and must not undo `ddb node add` or `remove`. */
 	if (source == SETTING_FROM_FLAG && c->hosts_n == 0)
 		h.nodes = 0;

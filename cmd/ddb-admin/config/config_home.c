@@ -14,7 +14,7 @@
 #include "base/text.h"
 #include "home/home_region.h"
 #include "home/host_cert.h"
-#include "home/routers.h"
+#include "home/siblings.h"
 #include "settings/settings_file.h"
 #include "settings/sizing_home.h"
 #include "tls/tls.h"
@@ -75,15 +75,13 @@ static bool check_home(const struct endpoint *at, uint64_t routers, const char *
                        struct buf *why)
 {
 	char *first = home_region_first(home);
-	char *last = c != NULL && routers > 1 ? routers_addr(home, c, (unsigned)routers) : NULL;
+	char *last = c != NULL && routers > 1 ? siblings_addr(home, c, SIBLINGS_ROUTERS, (unsigned)routers) : NULL;
 
 	if (home_has_regions(first) && !endpoint_is_loopback(endpoint_local(at->host)))
 		buf_fmt(why,
 		        "listen: the regions of a home reach each other over loopback, so give 0.0.0.0 instead of %s",
 		        at->host);
-	else if (c != NULL && routers > 1 && c->hosts_n > 0)
-		buf_str(why, "routers: a host of `ddb init` or `ddb join` has one router");
-	else if (c != NULL && routers > 1 && last == NULL)
+	else if (c != NULL && routers > 1 && c->hosts_n == 0 && last == NULL)
 		buf_str(why, "routers: the cluster file has too few routers on this host; see ddb-cluster(5)");
 	free(last);
 	free(first);

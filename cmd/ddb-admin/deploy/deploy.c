@@ -33,7 +33,8 @@
 #include "home/here.h"
 #include "home/home_installed.h"
 #include "home/home_region.h"
-#include "home/routers.h"
+#include "home/siblings.h"
+#include "settings/sizing.h"
 #include "status/events.h"
 
 #define PACKAGES "/usr/lib/ddb" /* where Debian's packages have a directory for each version */
@@ -113,12 +114,22 @@ static bool accepts(const struct job *j, const char *const *args)
 /* The routers of earlier versions listen by themselves, so only one of them can have the port. */
 static bool can_share_port(const struct job *j)
 {
-	if (routers_noted(j->home) <= 1 ||
+	if (siblings_noted(j->home, SIBLINGS_ROUTERS) <= 1 ||
 	    accepts(j, (const char *const[]){ "ddb-router", "--number", "1", "--version", NULL }))
 		return true;
-	log_err("%s/ddb-router cannot share a port with other routers, so nothing was changed; first start `ddb up` "
-	        "again without --routers",
+	log_err("%s/ddb-router cannot share a port with other routers, so nothing was changed; first run "
+	        "`ddb config set routers 1`, or start `ddb up` again without --routers",
 	        j->dir);
+	return false;
+}
+
+static bool can_number_memds(const struct job *j)
+{
+	if (siblings_noted(j->home, SIBLINGS_MEMDS) <= 1 ||
+	    accepts(j, (const char *const[]){ "ddb-memds", "--number", "1", "--version", NULL }))
+		return true;
+	log_err("a host runs only one %s/ddb-memds, so nothing was changed; first run `ddb config set routers %d`",
+	        j->dir, SIZING_ROUTERS_PER_MEMDS);
 	return false;
 }
 
@@ -220,7 +231,9 @@ static char *address_of(const struct job *j, const char *name)
 	unsigned number = 1;
 
 	if (strcmp(name, "router") == 0 || sscanf(name, "router-%u", &number) == 1)
-		return routers_addr(j->home, &j->cluster, number);
+		return siblings_addr(j->home, &j->cluster, SIBLINGS_ROUTERS, number);
+	if (sscanf(name, "memds-%u", &number) == 1)
+		return siblings_addr(j->home, &j->cluster, SIBLINGS_MEMDS, number);
 	return mem_str_or_null(addr);
 }
 
@@ -491,7 +504,7 @@ static int run(struct job *j)
 		        j->dir);
 		return DDB_EXIT_USAGE;
 	}
-	if (!can_decrypt(j) || !can_run(j) || !can_share_port(j) || !can_export(j) ||
+	if (!can_decrypt(j) || !can_run(j) || !can_share_port(j) || !can_number_memds(j) || !can_export(j) ||
 	    (!j->force && !deploy_supervisor_check(j->home, j->dir)))
 		return DDB_EXIT_USAGE;
 	if (!may_stop_nodes(j))

@@ -29,10 +29,13 @@
 #include "home/home_installed.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
+#include "home/host_cert.h"
+#include "home/siblings.h"
 #include "calls/rpc_admin.h"
 #include "grammar/command.h"
 #include "os/compat.h"
 #include "os/notify.h"
+#include "settings/sizing_home.h"
 #include "up/options/up_sizing.h"
 #include "up/up_regions.h"
 
@@ -242,6 +245,7 @@ struct up_child *up_add_node(struct up *u, const char *node)
 	struct up_child *c = up_child_add(u, UP_NODE, name, "ddb-node");
 
 	c->node = mem_str(node);
+	c->newcomer = u->cluster.hosts_n > 0 && cluster_host(&u->cluster, node) == NULL;
 	up_child_arg(c, "--node");
 	up_child_arg(c, node);
 	free(name);
@@ -275,10 +279,10 @@ static bool throttles(const struct up *u)
 	return u->cluster.gac.n > 0 && !u->no_throttle && !u->guard.any_key;
 }
 
-static void add_router(struct up *u, unsigned number)
+struct up_child *up_add_router(struct up *u, const char *name)
 {
 	char *listen = endpoint_text(u->at.host, u->at.port);
-	struct up_child *c = up_routers_add(u, number);
+	struct up_child *c = up_child_add(u, UP_ROUTER, name, "ddb-router");
 
 	up_child_arg(c, "--listen");
 	up_child_arg(c, listen);
@@ -302,6 +306,7 @@ static void add_router(struct up *u, unsigned number)
 		up_child_text(c, "--credentials", link);
 		free(link);
 	}
+	return c;
 }
 
 bool up_wants_relay(const struct up *u)
@@ -341,18 +346,47 @@ struct up_child *up_add_control(struct up *u, enum up_control control)
 	return c;
 }
 
+/* A joined host follows the cluster file, because autoadmin and the nodes feed only the memds that are listed there. */
+unsigned up_settle_memds(const struct up *u, unsigned wanted)
+{
+	const struct cluster *c = &u->cluster;
+	const struct cluster_host *self = c->hosts_n > 0 ? host_cert_self(u->home, c) : NULL;
+	unsigned noted = siblings_noted(u->home, SIBLINGS_MEMDS);
+
+	if (self != NULL)
+		return self->memds > 1 && up_wants_control(u, UP_CONTROL_MEMDS) ? MIN(self->memds, SIZING_MEMDS_MAX)
+		                                                                : 1;
+	if (!siblings_are_noted(c, SIBLINGS_MEMDS))
+		wanted = 1;
+	return wanted == noted || siblings_note(u->home, SIBLINGS_MEMDS, wanted) == 0 ? wanted
+	                                                                              : MIN(noted, SIZING_MEMDS_MAX);
+}
+
+struct up_child *up_add_memds(struct up *u, unsigned number)
+{
+	char *name = mem_fmt("memds-%u", number);
+	struct up_child *c = up_child_add(u, UP_MEMDS, name, "ddb-memds");
+
+	up_child_bytes(c, "--number", number);
+	free(name);
+	return c;
+}
+
 static void add_children(struct up *u)
 {
+	const struct sizing size = sizing_home(u->home, &u->cluster, &u->settings);
+
 	u->children = mem_new(UP_CHILDREN_MAX * sizeof *u->children); /* nodes may come later */
 	for (enum up_control k = UP_CONTROL_MEMDS; k < UP_CONTROLS; k++)
 		if (up_wants_control(u, k))
 			up_add_control(u, k);
+	for (unsigned number = 2, n = up_settle_memds(u, size.memds); number <= n; number++)
+		up_add_memds(u, number);
 	if (u->cluster.hosts_n > 0)
 		up_child_add(u, UP_AUTOADMIN, "hostd", "ddb-hostd");
 	if (up_wants_archive(u))
 		up_add_archive(u);
-	for (unsigned number = 1; u->router && number <= u->routers; number++)
-		add_router(u, number);
+	up_routers_add(u, size.routers);
 	if (up_wants_relay(u))
 		up_add_relay(u);
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
@@ -374,6 +408,7 @@ static int run_children(struct up *u)
 	if (u->taken == NULL)
 		u->run_lock = up_leftovers_lock(u->home);
 	code = up_run_loop(u);
+	up_settle_memds(u, 1);
 	up_leftovers_unlock(u->run_lock);
 	home_set_port(u->home, 0);
 	for (size_t i = 0; i < u->children_n; i++)

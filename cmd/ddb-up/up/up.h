@@ -13,8 +13,9 @@
 #include "home/cluster.h"
 #include "home/home_seed.h"
 #include "net/port_share.h"
+#include "settings/sizing.h"
 
-#define UP_CHILDREN_MAX (8 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
+#define UP_CHILDREN_MAX (8 + SIZING_MEMDS_MAX + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
 #define UP_WAIT_MS 60000 /* the limit of a start without --wait */
 #define UP_RESTART_MS 20 /* the first delay before a dead child is restarted; it doubles each time */
 #define UP_RESTART_MS_MAX 5000
@@ -28,6 +29,7 @@ struct net;
 struct up;
 struct up_accept;
 struct up_handover;
+struct up_routers;
 struct up_status;
 
 /*
@@ -67,6 +69,7 @@ struct up_child {
 	bool ready;      /* has reported that it is ready since its last start */
 	bool removed;    /* it is no longer in the cluster file, and is not restarted */
 	bool late;       /* it was added after the start */
+	bool newcomer;   /* a further node of a joined host: only the catalogue gives it an identity */
 	int refusal;     /* the exit code of an error during the start that a restart does not cure; else 0 */
 	uint64_t started_ms, restart_ms, restart_at;
 	char *dir;      /* owned: its directory in HOME/programs at the last start, or NULL */
@@ -137,7 +140,8 @@ struct up {
 	struct cluster cluster;
 	bool hosts;               /* some processes of the cluster run on other hosts */
 	bool router;              /* a router runs on this host */
-	struct up_accept *accept; /* NULL unless there are several */
+	struct up_accept *accept; /* NULL until there are several */
+	struct up_routers *router_set;
 	uv_loop_t loop;
 	uv_signal_t signals[4];
 	uv_timer_t patience, settings_timer;
@@ -240,13 +244,23 @@ void up_exporter_add(struct up *u); /* if the settings ask for one */
 
 /* --- up_routers.c */
 
-int up_routers_begin(struct up *u); /* before the children start; 0, or an exit code after saying why */
-void up_routers_end(struct up *u);  /* in either case, when they have ended */
-struct up_child *up_routers_add(struct up *u, unsigned number); /* the caller adds the options that all have */
+/* wanted: by the settings.  u->routers becomes as many as the cluster allows. */
+void up_routers_add(struct up *u, unsigned wanted);    /* the children of the start */
+int up_routers_begin(struct up *u);                    /* before they start; 0, or an exit code after saying why */
+void up_routers_follow(struct up *u, unsigned wanted); /* while the host serves */
+bool up_routers_are_settled(const struct up *u);       /* false while their number changes */
+void up_routers_end(struct up *u);                     /* also after a failure, when the loop runs no more */
 
 /* --- up_accept.c */
 
-int up_accept_open(struct up *u); /* listens, and sets u->accept; 0, or an exit code after saying why */
+int up_accept_open(struct up *u);   /* sets u->accept; 0, or an exit code after saying why */
+int up_accept_listen(struct up *u); /* at the ports that it does not have yet; the same */
+bool up_accept_listens(const struct up_accept *a);
+bool up_accept_holds_connections(const struct up_accept *a); /* which no router has taken yet */
+/* Give a channel to a router that listens by itself.  It sends its ports soon.  False: it cannot. */
+bool up_accept_invite(struct up_accept *a, const struct up_child *router);
+/* The reverse; up_accept_end must follow.  False: the router has lost its channel, but has not got the ports. */
+bool up_accept_release(struct up_accept *a, const struct up_child *router);
 /* The router is about to start.  Returns its end of a new channel, which stays ours; or -1 with errno. */
 int up_accept_attach(struct up_accept *a, const struct up_child *router);
 void up_accept_detach(struct up_accept *a, const struct up_child *router); /* it has ended, or did not start */
@@ -256,16 +270,16 @@ void up_accept_describe_channel(const struct up_accept *a, const struct up_child
 void up_accept_adopt_channel(struct up_accept *a, const struct up_child *router, const struct handover_child *its);
 /* NULL is harmless for these three. */
 void up_accept_stopping(struct up_accept *a); /* all routers are about to be stopped */
-void up_accept_end(struct up_accept *a);      /* they have ended: close the ports */
+void up_accept_end(struct up_accept *a);      /* no router has a channel any more: close the ports */
 void up_accept_free(struct up_accept *a);     /* when the loop runs no more */
 
 /* --- up_child.c */
 
 struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *name, const char *program);
+struct up_child *up_child_find(const struct up *u, const char *name); /* also a removed one; or NULL */
 /* Insert a subcommand before all other arguments. */
 void up_child_command(struct up_child *c, const char *command);
-void up_child_arg(struct up_child *c, const char *arg);   /* copied */
-void up_child_share(struct up_child *c, unsigned number); /* this router shares the port with others */
+void up_child_arg(struct up_child *c, const char *arg); /* copied */
 void up_child_guard(struct up_child *c, const struct origin_check *g);
 void up_child_text(struct up_child *c, const char *option, const char *text); /* does nothing if text is NULL */
 void up_child_time(struct up_child *c, const char *option, uint64_t ms);
@@ -279,6 +293,7 @@ pid_t up_child_fork(void);
 void up_child_start(struct up_child *c);
 void up_child_adopt(struct up_child *c, const struct handover_child *its); /* in place of a start */
 void up_child_ended(struct up_child *c, int status);                       /* status: from waitpid */
+void up_child_retire(struct up_child *c);                                  /* stop it, and do not start it again */
 void up_child_signal(struct up_child *c, int number);                      /* does nothing if it does not run */
 void up_child_log(const struct up *u, const char *name); /* from now on stdout and stderr go to that log */
 void up_child_show_log(const struct up_child *c);        /* prints the end of its log file, if it has one */
@@ -299,6 +314,7 @@ void up_missing_tell(const struct up *u); /* logs that the cluster serves withou
 /* Start all processes.  Returns an exit code when all have ended. */
 int up_run_loop(struct up *u);
 void up_run_continue_start(struct up *u);                      /* a child is ready, or is no longer waited for */
+void up_run_follow_size(struct up *u);                         /* run the routers and memds that the settings want */
 void up_run_list_awaited(const struct up *u, struct buf *who); /* appends what the start waits for */
 /* A child has ended and must not be started again: stop all others, and exit with code. */
 void up_run_give_up(struct up *u, int code);
@@ -406,6 +422,10 @@ void up_init(struct up *u); /* as if no option was given */
 int up_start(struct up *u, const char *home, const char *region);
 int up_serve(struct up *u); /* the part of it that locks, prepares and supervises the one cluster of u->home */
 struct up_child *up_add_node(struct up *u, const char *node);
+struct up_child *up_add_router(struct up *u, const char *name);
+/* How many ddb-memds this host runs, if the settings want so many.  On a single host, tells the daemons. */
+unsigned up_settle_memds(const struct up *u, unsigned wanted);
+struct up_child *up_add_memds(struct up *u, unsigned number); /* from 2 on; the first is a control */
 struct up_child *up_add_relay(struct up *u);
 const char *up_control_name(enum up_control control); /* of its child */
 bool up_wants_control(const struct up *u, enum up_control control);

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "os/descriptors.h"
+#include "os/unix_socket.h"
 #include "up/up.h"
 #include "up/up_spread.h"
 
@@ -47,7 +48,8 @@ struct up_accept {
 	struct listener listener[LISTENERS_MAX];
 	size_t listeners;
 	struct channel channel[PORT_SHARE_ROUTERS_MAX];
-	size_t routers, next;
+	size_t routers; /* the highest number that a router has had */
+	size_t next;
 	int board_fd;
 	struct port_share_board *board;
 	STAILQ_HEAD(, waiting) waiting; /* nothing is accepted while it is not empty, but routers pass theirs back */
@@ -167,12 +169,16 @@ static void on_acceptable(uv_poll_t *p, int status, int events)
 
 /* --- taking them back */
 
-static bool next_connection(int fd, struct port_share_msg *m)
+static void watch_listener(struct up_accept *a, int fd, unsigned port);
+
+static bool next_connection(struct up_accept *a, int fd, struct port_share_msg *m)
 {
 	while (port_share_receive(fd, m)) {
 		if (m->type == PORT_SHARE_CONNECTION && m->fd >= 0)
 			return true;
-		if (m->fd >= 0)
+		if (m->type == PORT_SHARE_LISTENER && m->fd >= 0 && a->listeners < LISTENERS_MAX)
+			watch_listener(a, m->fd, m->value);
+		else if (m->fd >= 0)
 			close(m->fd);
 	}
 	return false;
@@ -184,7 +190,7 @@ static void on_returned(uv_poll_t *p, int status, int events)
 	struct port_share_msg m;
 
 	(void)status, (void)events;
-	while (next_connection(c->ours, &m))
+	while (next_connection(c->a, c->ours, &m))
 		pass_or_keep(c->a, m);
 }
 
@@ -193,7 +199,7 @@ static void take_back_unread(struct channel *c, uint32_t most)
 {
 	struct port_share_msg m;
 
-	for (; most > 0 && next_connection(c->theirs, &m); most--) {
+	for (; most > 0 && next_connection(c->a, c->theirs, &m); most--) {
 		c->sent--;
 		pass_or_keep(c->a, m);
 	}
@@ -233,6 +239,10 @@ static void open_channel(struct up_accept *a, const struct up_child *router, int
 	uv_poll_init(a->loop, &c->poll, c->ours);
 	c->poll.data = c;
 	uv_poll_start(&c->poll, UV_READABLE, on_returned);
+	if (router->number > a->routers)
+		a->routers = router->number;
+	if (!uv_is_active((uv_handle_t *)&a->balance))
+		uv_timer_start(&a->balance, on_balance, BALANCE_MS, BALANCE_MS);
 }
 
 int up_accept_attach(struct up_accept *a, const struct up_child *router)
@@ -253,6 +263,15 @@ int up_accept_attach(struct up_accept *a, const struct up_child *router)
 	return fds[1];
 }
 
+/* libuv needs the handle until the next turn of the loop; this router is not started again before that. */
+static void end_channel(struct channel *c)
+{
+	c->router = NULL;
+	uv_close((uv_handle_t *)&c->poll, NULL);
+	close(c->ours);
+	close(c->theirs);
+}
+
 void up_accept_detach(struct up_accept *a, const struct up_child *router)
 {
 	struct channel *c = &a->channel[router->number - 1];
@@ -262,10 +281,59 @@ void up_accept_detach(struct up_accept *a, const struct up_child *router)
 	c->router = NULL;
 	on_returned(&c->poll, 0, 0);
 	take_back_unread(c, UINT32_MAX);
-	/* libuv needs the handle until the next turn of the loop; this router is not started again before that. */
-	uv_close((uv_handle_t *)&c->poll, NULL);
-	close(c->ours);
-	close(c->theirs);
+	end_channel(c);
+}
+
+/* --- a router that listens by itself */
+
+/* -1 if it has none, as in earlier versions. */
+static int reach_door(const struct up_child *router)
+{
+	char *path = mem_fmt("%s/" PORT_SHARE_DOOR, router->up->home);
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	if (fd >= 0 && unix_socket_connect(fd, path) != 0) {
+		close(fd);
+		fd = -1;
+	}
+	free(path);
+	return fd;
+}
+
+bool up_accept_invite(struct up_accept *a, const struct up_child *router)
+{
+	int door = reach_door(router), theirs = door >= 0 ? up_accept_attach(a, router) : -1;
+	bool sent = theirs >= 0 && port_share_send(door, (struct port_share_msg){ PORT_SHARE_CHANNEL, 0, theirs });
+
+	if (door >= 0)
+		close(door);
+	return sent;
+}
+
+/* After the shutdown the router keeps the connections that it wants to pass back. */
+bool up_accept_release(struct up_accept *a, const struct up_child *router)
+{
+	struct channel *c = &a->channel[router->number - 1];
+	int door = reach_door(router);
+	bool sent = door >= 0 && close(door) == 0;
+
+	shutdown(c->ours, SHUT_RD);
+	on_returned(&c->poll, 0, 0);
+	for (const struct listener *l = a->listener; sent && l < a->listener + a->listeners; l++)
+		sent = port_share_send(c->ours, (struct port_share_msg){ PORT_SHARE_LISTENER, l->port, l->fd });
+	sent = sent && port_share_send(c->ours, (struct port_share_msg){ PORT_SHARE_ALONE, 0, -1 });
+	end_channel(c);
+	return sent;
+}
+
+bool up_accept_listens(const struct up_accept *a)
+{
+	return a->listeners > 0;
+}
+
+bool up_accept_holds_connections(const struct up_accept *a)
+{
+	return !STAILQ_EMPTY(&a->waiting);
 }
 
 /* --- the ports */
@@ -300,12 +368,25 @@ static bool add_listener(struct up_accept *a, struct endpoint at, unsigned port)
 /* localhost is [::1] as well, as for a router that listens by itself (http/http.h). */
 static int open_port(struct up_accept *a, const struct endpoint *at, unsigned port)
 {
+	for (size_t i = 0; i < a->listeners; i++)
+		if (a->listener[i].port == port)
+			return 0;
 	if (!add_listener(a, *at, port))
 		return startup_refuse(at);
 	if (strcmp(at->host, "localhost") == 0 && !add_listener(a, (struct endpoint){ "::1", at->port }, port) &&
 	    errno == EADDRINUSE)
 		log_warn("another program serves at [::1]:%d, so clients of localhost may reach it instead", at->port);
 	return 0;
+}
+
+int up_accept_listen(struct up *u)
+{
+	int code = open_port(u->accept, &u->at, 0);
+	struct endpoint tls;
+
+	if (code == 0 && u->tls.listen != NULL && endpoint_parse(u->tls.listen, &tls))
+		code = open_port(u->accept, &tls, 1);
+	return code;
 }
 
 /* --- a hand-over */
@@ -355,34 +436,30 @@ static void adopt_sockets(struct up_accept *a, const struct handover *h)
 
 int up_accept_open(struct up *u)
 {
-	struct up_accept *a = mem_new(sizeof *a);
-	struct endpoint tls;
-	int code;
+	int fd = u->taken != NULL ? u->taken->fd[HANDOVER_BOARD] : port_share_board_new();
+	struct port_share_board *board = fd >= 0 ? port_share_board_open(fd) : NULL;
+	struct up_accept *a;
 
-	u->accept = a;
+	if (board == NULL) {
+		log_err("shared memory for the routers: %m");
+		if (fd >= 0)
+			close(fd);
+		return DDB_EXIT_IO;
+	}
+	a = u->accept = mem_new(sizeof *a);
 	a->loop = &u->loop;
-	a->routers = u->routers;
+	a->routers = 1;
+	a->board_fd = fd;
+	a->board = board;
 	STAILQ_INIT(&a->waiting);
 	uv_timer_init(a->loop, &a->retry);
 	uv_timer_init(a->loop, &a->balance);
 	a->retry.data = a->balance.data = a;
-	a->board_fd = u->taken != NULL ? u->taken->fd[HANDOVER_BOARD] : port_share_board_new();
-	a->board = a->board_fd >= 0 ? port_share_board_open(a->board_fd) : NULL;
-	if (a->board == NULL) {
-		log_err("shared memory for the routers: %m");
-		return DDB_EXIT_IO;
-	}
 	descriptors_raise_limit(); /* while all routers restart, their connections wait here */
 	a->waiting_max = descriptors_available().clients;
-	uv_timer_start(&a->balance, on_balance, BALANCE_MS, BALANCE_MS);
-	if (u->taken != NULL) {
+	if (u->taken != NULL)
 		adopt_sockets(a, u->taken);
-		return 0;
-	}
-	code = open_port(a, &u->at, 0);
-	if (code == 0 && u->tls.listen != NULL && endpoint_parse(u->tls.listen, &tls))
-		code = open_port(a, &tls, 1);
-	return code;
+	return 0;
 }
 
 void up_accept_stopping(struct up_accept *a)
@@ -400,7 +477,7 @@ void up_accept_end(struct up_accept *a)
 	uv_timer_stop(&a->retry);
 	uv_timer_stop(&a->balance);
 	for (; a->listeners > 0; a->listeners--) {
-		uv_poll_stop(&a->listener[a->listeners - 1].poll);
+		uv_close((uv_handle_t *)&a->listener[a->listeners - 1].poll, NULL);
 		close(a->listener[a->listeners - 1].fd);
 	}
 	while ((w = STAILQ_FIRST(&a->waiting)) != NULL) {
@@ -416,7 +493,6 @@ void up_accept_free(struct up_accept *a)
 		return;
 	up_accept_end(a);
 	port_share_board_close(a->board);
-	if (a->board_fd >= 0)
-		close(a->board_fd);
+	close(a->board_fd);
 	free(a);
 }

@@ -74,13 +74,6 @@ void up_child_command(struct up_child *c, const char *command)
 	}
 }
 
-void up_child_share(struct up_child *c, unsigned number)
-{
-	c->number = number;
-	up_child_bytes(c, "--number", number);
-	up_child_text(c, "--share-fd", TEXT(SHARE_FD));
-}
-
 static void add_list(struct up_child *c, const char *option, const struct opt_list *list)
 {
 	for (size_t i = 0; i < list->n; i++)
@@ -201,7 +194,9 @@ static void exec_child(struct up_child *c, int ready_fd, int share_fd)
 		dup2(STDERR_FILENO, STDOUT_FILENO);
 	inherit(fds + READY_FD, RUN_LOCK_FD + 1 - READY_FD);
 	up_settings_pass(c);
-	if (c->phase == UP_NODE && c->up->first_life)
+	if (share_fd >= 0)
+		up_child_text(c, "--share-fd", TEXT(SHARE_FD));
+	if (c->phase == UP_NODE && c->up->first_life && !c->newcomer)
 		up_child_arg(c, "--first-life");
 	program = c->dir != NULL ? mem_fmt("%s%s", c->dir, strrchr(c->program, '/')) : c->program;
 	execv(program, c->args);
@@ -435,6 +430,27 @@ void up_child_ended(struct up_child *c, int status)
 		schedule_restart(c);
 	}
 	free(how);
+}
+
+struct up_child *up_child_find(const struct up *u, const char *name)
+{
+	for (struct up_child *c = u->children; c < u->children + u->children_n; c++)
+		if (strcmp(c->name, name) == 0)
+			return c;
+	return NULL;
+}
+
+/* Its line in HOME/programs would make the next deployment wait for it. */
+void up_child_retire(struct up_child *c)
+{
+	char *dir = programs_dir(c->up->home, c->name);
+
+	if (dir != NULL)
+		programs_set(c->up->home, c->name, NULL);
+	free(dir);
+	c->removed = c->late = true;
+	uv_timer_stop(&c->restart);
+	up_child_signal(c, SIGTERM);
 }
 
 void up_child_signal(struct up_child *c, int number)

@@ -95,13 +95,13 @@ static void describe_all(const struct up *u, struct handover *h)
 			up_accept_describe_channel(u->accept, c, &its);
 		MEM_PUSH(h->children, h->children_n, its);
 	}
-	if (u->accept != NULL)
+	if (u->routers > 1)
 		up_accept_describe(u->accept, h);
 }
 
 static bool is_settled(const struct up *u, struct buf *why)
 {
-	bool settled = u->ready && !u->stopping && u->probe <= 0 && u->disks.teller <= 0;
+	bool settled = u->ready && !u->stopping && u->probe <= 0 && u->disks.teller <= 0 && up_routers_are_settled(u);
 
 	if (!settled)
 		buf_str(why, u->stopping ? "it is stopping"

@@ -82,16 +82,14 @@ bool up_hosts_say_removed(const struct up *u)
 
 int up_hosts_check_listed(const struct up *u)
 {
-	const char *option = u->new_cluster ? "--new-cluster" : u->routers > 1 ? "--routers" : NULL;
-
 	/* Before any process starts, because two hosts that a rescue has shut out are a quorum of the old cluster. */
 	if (home_has(u->home, "started") && !home_has(u->home, JOIN_FILE_REMOVED))
 		join_watch_once(u->home, &u->cluster, host_cert_self(u->home, &u->cluster), OTHERS_MS);
 	if (join_file_say_removed(u->home))
 		return DDB_EXIT_FENCED;
-	if (option == NULL)
+	if (!u->new_cluster)
 		return 0;
-	log_err("%s does not apply to a host of `ddb init` or `ddb join`; start %s without it", option, u->home);
+	log_err("--new-cluster does not apply to a host of `ddb init` or `ddb join`; start %s without it", u->home);
 	return DDB_EXIT_USAGE;
 }
 

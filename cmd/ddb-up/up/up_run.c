@@ -21,6 +21,7 @@
 #include "calls/rpc_admin.h"
 #include "join/join_file.h"
 #include "os/notify.h"
+#include "settings/sizing_home.h"
 #include "up/up.h"
 
 #define PROBE_ANSWER_MS 2000
@@ -299,15 +300,39 @@ void up_run_give_up(struct up *u, int code)
 /* Run the child of this name again, if it was removed.  False: there has never been one. */
 static bool revive(struct up *u, const char *name)
 {
-	for (struct up_child *c = u->children; c < u->children + u->children_n; c++) {
-		if (strcmp(c->name, name) != 0)
-			continue;
-		if (c->removed && c->pid == 0)
-			up_child_start(c);
-		c->removed = false;
-		return true;
+	struct up_child *c = up_child_find(u, name);
+
+	if (c == NULL)
+		return false;
+	if (c->removed && c->pid == 0)
+		up_child_start(c);
+	c->removed = false;
+	return true;
+}
+
+static void follow_memds(struct up *u, unsigned n)
+{
+	for (unsigned number = 2; number <= SIZING_MEMDS_MAX; number++) {
+		char *name = mem_fmt("memds-%u", number);
+		struct up_child *c = up_child_find(u, name);
+
+		if (number <= n && !revive(u, name))
+			up_child_start(up_add_memds(u, number));
+		else if (number > n && c != NULL && !c->removed)
+			up_child_retire(c);
+		free(name);
 	}
-	return false;
+}
+
+void up_run_follow_size(struct up *u)
+{
+	struct sizing size;
+
+	if (!u->ready || u->stopping)
+		return;
+	size = sizing_home(u->home, &u->cluster, &u->settings);
+	up_routers_follow(u, size.routers);
+	follow_memds(u, up_settle_memds(u, size.memds));
 }
 
 static void follow_node(struct up *u, const char *node)
@@ -371,10 +396,9 @@ static void follow_cluster(struct up *u)
 			log_info("the cluster has no peer any more, so the relay stops");
 		else
 			log_info("%s is no longer in the cluster file", c->name);
-		c->removed = true;
-		uv_timer_stop(&c->restart);
-		up_child_signal(c, SIGTERM);
+		up_child_retire(c);
 	}
+	up_run_follow_size(u);
 }
 
 static void stop_if_removed(struct up *u)

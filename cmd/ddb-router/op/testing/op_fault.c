@@ -199,7 +199,7 @@ void op_fault_add(struct api_req *q)
 	if (q->r->board != NULL || q->r->peers->router.n > 1) {
 		api_refuse(q, RESULT_INVALID,
 		           "This cluster has several routers, and a fault would hit only the requests of one. Start a "
-		           "cluster on one host, without --routers");
+		           "cluster on one host, without --routers, or run `ddb config set routers 1` there");
 		return;
 	}
 	buf_clear(&q->failed);

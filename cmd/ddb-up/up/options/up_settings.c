@@ -38,7 +38,6 @@ static bool take_settings(struct up *u, struct buf *why)
 {
 	const struct settings_state *s = &u->settings;
 
-	u->routers = sizing_home(NULL, NULL, s).routers;
 	u->no_throttle = settings_state_number(s, SETTING_NO_THROTTLE) != 0 && !u->throttle;
 	up_settings_take_live(u);
 	return startup_choose(s, &u->guard, &u->at, &u->tls, why) && startup_check_lease(s, why);
@@ -251,6 +250,7 @@ static void refresh(struct up *u, bool in_any_case)
 		up_settings_take_live(u);
 	if (u->scrub_ms != scrub_ms)
 		up_scrub_schedule(u);
+	up_run_follow_size(u);
 }
 
 bool up_settings_has_hung_up(const struct up *u)
