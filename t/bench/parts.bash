@@ -32,6 +32,7 @@ generate() { # SYSTEM OP SIZE SECONDS [OPTION...]
 	set -- --items "$items" --size "$size" "${mix[@]}" "$@"
 	case $system in
 	etcd) build/rel/t/bench/etcdload "$@" 127.0.0.1 "${ports[etcd]}" ;;
+	mongodb) mongoload "$@" ;;
 	ddb*) bin/ddb bench --home "$(home_of "$system")" --table "bench$size" "$@" ;;
 	*) bin/ddb bench --endpoint "http://127.0.0.1:${ports[$system]}" --table "bench$size" "$@" ;;
 	esac
@@ -66,7 +67,7 @@ measure() { # [--settle] SYSTEM OP SIZE SECONDS [OPTION...]
 		return
 	}
 	ended=$(now_us) settled=$ended steal+=" $(stolen)"
-	[ -z "$settles" ] || [[ $1 != ddb* ]] || settled=$(settle "$1")
+	[ -z "$settles" ] || [[ $1 != ddb* && $1 != mongodb ]] || settled=$(settle "$1")
 	jq -c --arg system "$1" --arg op "$2" --argjson size "$3" --argjson round "$round" --argjson settle_us "$((settled - ended))" \
 		--argjson steal "[${steal// /,}]" --argjson before "$before" --argjson after "$(cpu_of "$1")" '
 		def tenths: . * 10 | round / 10;
@@ -237,7 +238,7 @@ part_failover() {
 part_faults() {
 	: >"$dir/faults.jsonl"
 	t/matrix/run --pace 250 --hold "${seconds:-15}" --figures "$dir/faults.jsonl" >&2
-	[ -s "$dir/faults.jsonl" ] || note '{left_out: "the cluster of three hosts"}'
+	[ -s "$dir/faults.jsonl" ] || note '{left_out: "the cluster of three hosts", why: "it does not start"}'
 	jq -c '{system: "ddb", op: "fault"} + .' "$dir/faults.jsonl" >>"$dir/raw.jsonl"
 }
 

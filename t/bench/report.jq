@@ -166,7 +166,7 @@ def bucket:
 		| [.tables | tostring] + if .wanted then at_most(.what; .wanted; .value) else [.what, "", (.value | tostring), ""] end);
 
 def errors: [to_entries[] | .key as $part | .value[]
-	| (select(.left_out) | "- \($part): \(.left_out) did not start, and is left out"),
+	| (select(.left_out) | "- \($part): \(.left_out) is left out: \(.why)"),
 	  (select(.errors) | "- \($part), \(.system), \(.op | op_name), round \(.round): \(.errors | to_entries | map("\(.value) \(.key)") | join(", "))")]
 	| if length == 0 then "None." else unique[] end;
 
@@ -187,6 +187,11 @@ reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], 
   "- The model is the physical limit of three synced replicas (t/bench/model.c).",
   "- Dynoxide is one process around SQLite. On a file (dynoxide-disk) it calls fsync on SQLite's WAL before it answers a write, as strace shows of version 1.2.1.",
   "- dynalite is one process of Node.js. etcd is three nodes behind their JSON gateway, asked at the leader.",
+  (select(any(.[][]; .system == "mongodb"))
+	| "- mongodb is a replica set of three, asked at the primary in its own protocol, without authentication or sessions (t/bench/mongoload.c).",
+	  "  A put replaces a document by its `_id`, with `w: majority` and `j: true`. A strong get is `linearizable`, which asks a quorum.",
+	  "  An eventual get is `majority`, which is stale only around a failover. The benchmark refuses a debug build, and one without tcmalloc."),
+  ([.[][] | select(.peer) | "\(.peer | split("-")[0]) \(.version)"] | unique | select(. != []) | "- The peers' versions are \(join(", "))."),
   "", "## Targets", table(["", "wanted", "is", ""]; main_targets),
   "", "## Further targets", table(["", "wanted", "is", ""]; other_targets),
   (.lone | section("One client"; lone)),

@@ -3,7 +3,7 @@
 #   ddb, ddb-million   three replicas          dynalite-memory, dynalite-disk   one process of Node.js
 #   ddb-one            one replica             dynoxide-memory, dynoxide-disk   one process around SQLite
 #   ddb-memory         --in-memory             etcd                             three nodes
-#   model              t/bench/model.c
+#   model              t/bench/model.c         mongodb                          a replica set of three
 #
 # A system keeps its data in $data/NAME, and its log in $dir/NAME.log.
 # shellcheck shell=bash disable=SC2016,SC2154  # what stands in single quotes is jq
@@ -30,18 +30,25 @@ install_peers() {
 	cp t/bench/package-lock.json "$dir/npm/installed"
 }
 
-# Finds the programs of a system, and a port for it.
+# conda-forge's 8.0.23 and 8.3.7 are debug builds, which mongoload refuses.
+find_mongod() {
+	mongod=$(command -v mongod) && return 0
+	mongod=$(t/tools/packages mongodb mongodb=7.0) || { echo "no mongod is on PATH; ${mongod% (*}" && return 1; }
+	mongod+=/bin/mongod
+}
+
+# Finds the programs of a system, and a port for it.  If this or the start fails, the last line of the log says why.
 prepare() { # SYSTEM
 	case $1 in
 	ddb | ddb-one | ddb-memory | ddb-million | model) ;;
-	dynalite-memory | dynalite-disk) install_peers ;;
-	dynoxide-memory | dynoxide-disk) install_peers && [ -x "$modules/@dynoxide/linux-x64/dynoxide" ] ;;
-	etcd) command -v etcd >/dev/null ;;
-	*) false ;;
-	esac || return 1
+	dynalite-memory | dynalite-disk) install_peers || ! echo 'npm cannot install it' ;;
+	dynoxide-memory | dynoxide-disk) install_peers && [ -x "$modules/@dynoxide/linux-x64/dynoxide" ] || ! echo 'npm cannot install it' ;;
+	etcd) command -v etcd >/dev/null || ! echo 'no etcd is on PATH' ;;
+	mongodb) find_mongod ;;
+	*) ! echo 'there is no such system' ;;
+	esac >"$dir/$1.log" || return 1
 	mkdir -p "$data"
 	[[ $1 == ddb* ]] || mkdir -p "$data/$1"
-	: >"$dir/$1.log" # nobody shall read that the one before was ready
 	ports[$1]=$(held_port)
 }
 
@@ -96,10 +103,42 @@ start_etcd() {
 	done
 }
 
+mongoload() { # OPTION...
+	build/rel/t/bench/mongoload "$@" 127.0.0.1 "${ports[mongodb]}"
+}
+
+# The options spare it the log of slow requests, compression on loopback, and diagnostics.
+start_mongodb() {
+	local i port=("${ports[mongodb]}" "$(held_port)" "$(held_port)")
+	for i in 0 1 2; do
+		mkdir "$data/mongodb/$i"
+		: >"$dir/mongodb-$i.log"
+		"$mongod" --replSet bench --bind_ip 127.0.0.1 --port "${port[i]}" --nounixsocket \
+			--dbpath "$data/mongodb/$i" --quiet --slowms 60000 --networkMessageCompressors disabled \
+			--setParameter diagnosticDataCollectionEnabled=false >>"$dir/mongodb-$i.log" 2>&1 &
+		pids[mongodb]+=" $!"
+	done
+	for i in 0 1 2; do
+		wait_for 60 grep -q 'Waiting for connections' "$dir/mongodb-$i.log" && continue
+		echo "mongod does not start; see mongodb-$i.log" >>"$dir/mongodb.log"
+		return 1
+	done
+	mongoload --settle --secondary "127.0.0.1:${port[1]}" --secondary "127.0.0.1:${port[2]}" 2>>"$dir/mongodb.log"
+}
+
+peer_version() { # SYSTEM
+	case $1 in
+	dynalite-*) jq -r .version "$modules/dynalite/package.json" ;;
+	dynoxide-*) jq -r .version "$modules/@dynoxide/linux-x64/package.json" ;;
+	etcd) etcd --version | sed -n 's/^etcd Version: //p' ;;
+	mongodb) "$mongod" --version | sed -n 's/^db version v//p' ;;
+	esac
+}
+
 start() { # SYSTEM
 	prepare "$1" || return 1
-	if [ "$1" = etcd ]; then
-		start_etcd
+	if [[ $1 == etcd || $1 == mongodb ]]; then
+		"start_$1"
 	else
 		launch "$1"
 		wait_for 60 grep -qE 'ready in|listening on|listening at' "$dir/$1.log"
@@ -108,9 +147,13 @@ start() { # SYSTEM
 
 # A part goes on without a peer, but not without ddb.
 leave_out() { # SYSTEM
-	say "$1: does not start here; see build/bench"
+	local why
+	why=$(sed -n '$ { s/.* err: //; p }' "$dir/$1.log")
+	: "${why:=it does not start}"
+	say "$1 is left out: $why"
 	[[ $1 != ddb* ]]
-	note --arg system "$1" '{left_out: $system}'
+	stop "$1"
+	note --arg left_out "$1" --arg why "$why" '$ARGS.named'
 }
 
 start_all() { # SYSTEM...
@@ -118,6 +161,7 @@ start_all() { # SYSTEM...
 	for system; do
 		if start "$system"; then
 			running+=("$system")
+			note --arg peer "$system" --arg version "$(peer_version "$system")" '$ARGS.named | select(.version != "")'
 		else
 			leave_out "$system"
 		fi
@@ -126,13 +170,16 @@ start_all() { # SYSTEM...
 
 # Keeps the data.
 stop() { # SYSTEM
-	local pid
-	for pid in ${pids[$1]}; do
-		kill "$pid" 2>/dev/null || :
-	done
-	for pid in ${pids[$1]}; do
-		wait "$pid" 2>/dev/null || :
-	done
+	local pid signal=TERM
+	[ "$1" != mongodb ] || signal=KILL # it would wait for a successor, and for its clients
+	{
+		for pid in ${pids[$1]:-}; do
+			kill -s "$signal" "$pid" || :
+		done
+		for pid in ${pids[$1]:-}; do
+			wait "$pid" || :
+		done
+	} 2>/dev/null
 	unset "pids[$1]"
 }
 
@@ -183,9 +230,10 @@ owes_nothing() { # SYSTEM
 }
 
 # Waits until ddb owes nothing, and prints the time at which that began.  A node decides once a second whether a compaction
-# is due, so the state must outlast a second.  Other systems owe nothing, or hide it.
+# is due, so the state must outlast a second.  MongoDB owes what a secondary lacks.  Other systems owe nothing, or hide it.
 settle() { # SYSTEM
 	local since
+	[ "$1" != mongodb ] || mongoload --settle || return 1
 	since=$(now_us)
 	while [[ $1 == ddb* ]]; do
 		wait_for 900 owes_nothing "$1" || return 1
