@@ -28,20 +28,17 @@ def added: def at($le): (map(select(.le <= $le) | .n) | max) // 0;
 
 . as $lines
 | ($lines | map(select(.machine)) | .[0].machine) as $m
-| ($lines | map(select(.against) | .against) | .[0]) as $against
 | ($lines | map(select(.lag) | .lag) | .[0]) as $lag
 | ($lines | map(select(.readers) | .readers)) as $readers
 | ([$readers[] | select(.n > 0) | . as $x | .put.p99_us / ($readers[] | select(.n == 0 and .round == $x.round) | .put.p99_us)]) as $read
 | ($lag | if . == null then null else added | quantile(0.99) | if . == null then null else . * 1000 end end) as $p99
 
-| def cells($k; $b): $lines | map(select(.kind == $k and .build == $b));
+| def cells($k): $lines | map(select(.kind == $k));
   def cpu: .server_cpu_us | add;
-  def ratios($k; $b): [cells($k; $b)[] as $x | $lines[] | select(.kind == "put" and .build == $b and .round == $x.round)
+  def ratios($k): [cells($k)[] as $x | $lines[] | select(.kind == "put" and .round == $x.round)
 	| ($x | cpu) / cpu];
-  def rates: [cells("stream-put"; "ours")[] as $x | $lines[] | select(.kind == "put" and .build == "ours" and .round == $x.round)
+  def rates: [cells("stream-put")[] as $x | $lines[] | select(.kind == "put" and .round == $x.round)
 	| $x.throughput / .throughput];
-  def other($k): [cells($k; "ours")[] as $x | $lines[] | select(.kind == $k and .build == "theirs" and .round == $x.round)
-	| ($x | cpu) / cpu];
   def spread: if length == 0 then "-" else "\(min | fixed(2)) to \(max | fixed(2))" end;
   def target($what; $most; $values): ($values | median) as $is
 	| [$what, "<= \($most | fixed(2))", if $is == null then "not measured" else ($is | fixed(3)) end, ($values | spread),
@@ -54,23 +51,19 @@ def added: def at($le): (map(select(.le <= $le) | .n) | max) // 0;
   "CPU of all processes of the cluster, until everything acknowledged is applied and in its indexes.",
   "", "## Targets", "",
   (["CPU a request", "wanted", "is", "over the rounds", ""] | row), "|---|---|---|---|---|",
-  target("conditional update / plain put"; 1.3; ratios("update-if"; "ours")),
-  target("put with one global index / plain put"; 2.5; ratios("index-put"; "ours")),
+  target("conditional update / plain put"; 1.3; ratios("update-if")),
+  target("put with one global index / plain put"; 2.5; ratios("index-put")),
   (rates | . as $rates | ["puts a second with a stream / without", ">= 0.80", if $rates == [] then "not measured" else ($rates | median | fixed(3)) end,
 	($rates | spread), if $rates == [] then "-" elif ($rates | median) >= 0.8 then "PASS" else "FAIL" end] | row),
   target("p99 of puts at \($readers[0].put.rate // 0) a second with ten readers of their stream / without"; 1.2; $read),
-  (if $against then
-	target("plain put / that of \($against)"; 1.1; other("put")),
-	target("strong get / that of \($against)"; 1.1; other("get")),
-	target("transaction / that of \($against)"; 1.1; other("transaction")) else empty end),
   ([ "lag of the index, p99" + if $lag then " at \($lag.put.rate) puts a second" else "" end, "<= 100 ms",
 	if $p99 == null then "not measured" else "\($p99 | fixed(1)) ms" end, "-",
 	if $p99 == null then "-" elif $p99 <= 100 then "PASS" else "FAIL" end] | row),
   "", "## Microseconds of CPU a request", "",
   (["", "all", "by process", "requests a second", "p50 / p99 ms"] | row), "|---|--:|---|--:|--:|",
-  (("ours", "theirs") as $b | ("put", "get", "transaction", "update-if", "index-put", "stream-put") as $k | cells($k; $b) | select(length > 0)
+  (("put", "get", "transaction", "update-if", "index-put", "stream-put") as $k | cells($k) | select(length > 0)
 	| . as $c
-	| [($k | kind_name) + if $b == "theirs" then ", \($against)" else "" end,
+	| [($k | kind_name),
 	   (map(cpu) | median | fixed(1)),
 	   ($c[0].server_cpu_us | keys | map(. as $p | {p: $p, v: ($c | map(.server_cpu_us[$p]) | median)} | select(.v >= 0.05))
 		| sort_by(-.v) | map("\(.p) \(.v | fixed(1))") | join(", ")),
@@ -87,5 +80,5 @@ def added: def at($le): (map(select(.le <= $le) | .n) | max) // 0;
 	"p99 in ms: \([$readers[] | select(.n == 0) | .put.p99_us] | median / 1000 | fixed(2)) without readers, \([$readers[] | select(.n > 0) | .put.p99_us] | median / 1000 | fixed(2)) with ten." end),
   "", "## Errors", "",
   ([$lines[] | select(.kind and (.errors_total > 0 or .wrong > 0 or .missing > 0))
-	| "- \(.kind), \(.build), round \(.round): \(.errors | to_entries | map("\(.value) \(.key)") | join(", ")) \(if .missing > 0 then "\(.missing) missing" else "" end)"]
+	| "- \(.kind), round \(.round): \(.errors | to_entries | map("\(.value) \(.key)") | join(", ")) \(if .missing > 0 then "\(.missing) missing" else "" end)"]
 	| if length == 0 then "None." else .[] end)

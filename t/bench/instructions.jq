@@ -10,11 +10,12 @@ def totals: map(.by | add);
   "## Thousands of instructions a request", "",
   "Version \($version), counted by callgrind in user mode, less idle work: the median of \($how) connection(s).",
   "Items have 1 KB.  A transaction has a token and puts two items.", "",
-  (["", "all", "over the rounds", "by process", "ratio, wanted <= \($most)"] | row), "|---|--:|---|---|---|",
+  (["", "all", "over the rounds", "by process", (select($against != "") | "ratio, wanted <= \($most)")]
+	| row, "|---|--:|" + "---|" * (length - 2)),
   (("put", "get", "transaction") as $kind | ("ours", "theirs") as $build | cells($kind; $build) | select(length > 0) | . as $cells
 	| [$kind + if $build == "theirs" then ", \($against)" else "" end, (totals | median | thousands),
 	   "\(totals | min | thousands) to \(totals | max | thousands)",
 	   (.[0].by | keys | map(. as $name | {$name, n: ($cells | map(.by[$name]) | median)} | select(.n >= 500)) | sort_by(-.n)
 		| map("\(.name) \(.n | thousands)") | join(", ")),
-	   (if $build == "theirs" or $against == "" then "" else (totals | median) / (cells($kind; "theirs") | totals | median)
+	   (if $against == "" then empty elif $build == "theirs" then "" else (totals | median) / (cells($kind; "theirs") | totals | median)
 		| "\(. * 1000 | round / 1000) \(if . <= $most then "PASS" else "FAIL" end)" end)] | row)

@@ -10,7 +10,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from large_disk import cache
 from large_system import ROOT, Failure, Json, cpu_seconds, descendants, proc_field, repeating, run, wait_for, words
 
 ITEM_BYTES = 1024
@@ -36,10 +35,10 @@ def failures(report: Json) -> int:
 
 
 class Cluster:
-    """It runs within a `with` block.  The load always comes from bin/ddb, whatever the servers' programs are."""
+    """It runs within a `with` block."""
 
-    def __init__(self, home: Path, replicas: int, *options: object, programs: Path = ROOT / "bin") -> None:
-        self.home, self.replicas, self.options, self.programs = home, replicas, options, programs
+    def __init__(self, home: Path, replicas: int, *options: object) -> None:
+        self.home, self.replicas, self.options = home, replicas, options
         self.log = home.with_name(f"{home.name}.log")
         self.supervisor: subprocess.Popen[bytes] | None = None
 
@@ -59,7 +58,7 @@ class Cluster:
 
     def start(self) -> None:
         """Without -d, for the reason that t/bench/systems.bash gives."""
-        command = (self.programs / "ddb", "up", "--home", self.home, "--replicas", self.replicas, "--port", 0, "--any-key", "--scrub", 0,
+        command = (ROOT / "bin/ddb", "up", "--home", self.home, "--replicas", self.replicas, "--port", 0, "--any-key", "--scrub", 0,
                    "--split-hot", 0, *self.options)
         with self.log.open("w") as log:
             supervisor = self.supervisor = subprocess.Popen(words(command), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
@@ -85,11 +84,11 @@ class Cluster:
         return int((self.home / "port").read_text())
 
     def ddb(self, *arguments: object) -> str:
-        return run(self.programs / "ddb", "--home", self.home, *arguments)
+        return run(ROOT / "bin/ddb", "--home", self.home, *arguments)
 
     def status(self) -> Json:
         """Also of a cluster that is not healthy; empty while autoadmin does not answer."""
-        done = subprocess.run([self.programs / "ddb", "status", "--home", self.home, "--json"], capture_output=True)
+        done = subprocess.run([ROOT / "bin/ddb", "status", "--home", self.home, "--json"], capture_output=True)
         return json.loads(done.stdout or "{}").get("cluster") or {}
 
     def metric(self, name: str) -> float:
@@ -131,13 +130,6 @@ class Cluster:
         report: Json = json.loads(run(*self.bench_command(table, "--duration", f"{round(seconds * 1000)}ms", *options)))
         return report
 
-    def warm(self, table: Table) -> None:
-        """Brings a table that fits into the nodes' caches there.  Few blocks escape two gets for each item."""
-        cache(self.home)
-        gets = 0
-        while gets < 2 * table.items:
-            gets += self.bench(table, 0.5, *GETS, "--connections", 64)["requests"]
-
     @contextlib.contextmanager
     def flooding(self, table: Table, *options: object) -> Iterator[Json]:
         """Yields an object that has the flood's report after the block."""
@@ -154,7 +146,7 @@ class Cluster:
     def scanning(self, table: Table, segments: int) -> contextlib.AbstractContextManager[None]:
         """Scans that only count, so that the nodes and not the client set the pace."""
         def scan(over: threading.Event) -> None:
-            command = (self.programs / "ddb", "scan", "--home", self.home, table.name, "--count", "--segments", segments)
+            command = (ROOT / "bin/ddb", "scan", "--home", self.home, table.name, "--count", "--segments", segments)
             with subprocess.Popen(words(command), stdout=subprocess.DEVNULL) as scanner:
                 while scanner.poll() is None:
                     if over.wait(0.02):

@@ -1,24 +1,19 @@
 """The steps of t/bench/large that make their own data."""
-import contextlib
 import json
 import os
 import re
-from collections.abc import Callable
-from functools import partial
-from pathlib import Path
 
-from large_cluster import GETS, ITEM_BYTES, PUTS, Cluster, Table, failures
+from large_cluster import ITEM_BYTES, Cluster
 from large_disk import cache, data_bytes, device_reads, evicting
 from large_items import Queue, orders
 from large_report import QUEUE_DELETES
-from large_steps import FIO_DEPTH, Bench, median_ratio
+from large_steps import FIO_DEPTH, Bench
 from large_system import ROOT, TOOLS, Failure, Unavailable, need, proc_field, run, wait_for
 
 FULL_ITEMS = 10_000_000  # with fewer, all numbers of items shrink alike
 ORDERS = 200_000
 KEY_BYTES = 16
 SIMULATION = TOOLS / "unit/ddb-node/store/compaction_plan_random"
-KINDS = ("get", "query", "scan", "batch-get", "put", "update", "transaction", "batch-write")
 
 
 def scaled(b: Bench, count: int) -> int:
@@ -107,61 +102,3 @@ def simulation(b: Bench) -> None:
     for gb, written in found.items():
         b.report.figure(f"{gb} GB: bytes written for a byte", float(written))
     b.report.judge("simulated", float(found["1024"]))
-
-
-def earlier_programs(against: str) -> Path:
-    if Path(against, "ddb").is_file():
-        return Path(against).resolve()
-    try:
-        return Path(run(ROOT / "t/tools/earlier", "--to-measure", against).strip())
-    except Failure as failure:
-        raise Unavailable(f"--against {against} is neither a directory with ddb's programs nor a commit that builds: {failure}") from None
-
-
-def earlier(b: Bench) -> None:
-    """The rates of RESULTS.md, of this version and an earlier one in turns.  Both have three replicas and the default memory."""
-    ratios: list[float] = []
-
-    def compare(name: str, rate: Callable[[Cluster], float], writes: bool) -> None:
-        rates: list[list[float]] = [[], []]
-        for _ in range(b.rounds):
-            for cluster, its_rates in zip(clusters, rates):
-                its_rates.append(rate(cluster))
-                if writes:
-                    cluster.settle()
-        ratios.append(median_ratio(*rates))
-        b.report.figure(f"{name} / {Path(b.against).name}", ratios[-1])
-
-    def kinds(kind: str, cluster: Cluster, *options: object) -> str:
-        return run(TOOLS / "bench/kinds", "--kind", kind, "--json", "--connections", 32, "--warmup", 0, *options, "127.0.0.1", cluster.port)
-
-    def kind_rate(kind: str, cluster: Cluster) -> float:
-        result = json.loads(kinds(kind, cluster, "--duration", f"{round(b.seconds * 1000)}ms"))
-        b.report.count_failures(failures(result))
-        return float(result["throughput"])
-
-    def compare_table(name: str, table: Table, *connections: int) -> None:
-        for cluster in clusters:
-            cluster.load(table)
-            cluster.settle()
-        for cluster in clusters:
-            cluster.warm(table)
-        for kind, options in (("gets", GETS), ("puts", PUTS)):
-            for count in connections:
-                compare(f"{kind}, {name}, {count} at once", lambda c: b.rate(c, table, *options, "--connections", count), kind == "puts")
-
-    programs = earlier_programs(b.against)
-    with b.scratch("earlier") as folder, contextlib.ExitStack() as stack:
-        folder.mkdir()
-        clusters = [stack.enter_context(Cluster(folder / "this", 3)), stack.enter_context(Cluster(folder / "that", 3, programs=programs))]
-        compare_table("1 KB", Table("small", 10_000, compressible=False), 1, b.connections)
-        for cluster in clusters:
-            cluster.ddb("create", "kinds", "--key", "p:S", "--sort", "s:N")
-            kinds("batch-write", cluster, "--load", "--duration", 0)
-            cluster.settle()
-        for place, kind in enumerate(KINDS):
-            compare(f"kinds: {kind}", partial(kind_rate, kind), place >= KINDS.index("put"))
-        compare_table("100 KB", Table("wide", scaled(b, 1000), 102_400, compressible=False), b.connections)
-        many = Table("many", scaled(b, 1_000_000), compressible=False)
-        compare_table(f"{many.items:,} items", many, b.connections)
-    b.report.judge("earlier", min(ratios))

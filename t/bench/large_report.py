@@ -36,7 +36,6 @@ TARGETS = {
     "overwrites": Target("overwrites", "sustained overwrites / a small table's", ">=", 0.6),
     "written": Target("overwrites", "bytes written for a byte of these", "<=", 8),
     "simulated": Target("simulation", "the same, simulated at 1 TB", "<=", 15),
-    "earlier": Target("earlier", "the least rate of data that fits memory / an earlier version's", ">=", 0.95),
     **{f"{operation} {measure}": Target(step, f"{operation}: {measure} with {SIZES_APART} times the items / before", "<=", GROWTH_MAX)
        for operation, step in OPERATIONS.items() for measure in ("time", "peak memory")},
     "failed": Target("", "requests that failed, those of floods of large writers apart", "<=", 0),

@@ -11,7 +11,7 @@ from statistics import median
 from large_cluster import GETS, ITEM_BYTES, PATIENCE, PUTS, Cluster, Table, failures
 from large_disk import cache, data_bytes, device_reads, evict, evicting, fio_rate, fio_reading, slow_disk
 from large_report import NEIGHBOURS, Report
-from large_system import MB, Effort, Failure, Json, Unavailable, repeating, run, wait_for
+from large_system import MB, ROOT, Effort, Failure, Json, Unavailable, repeating, run, wait_for
 
 SMALL = Table("small", 10_000)
 QUIET = Table("quiet", 200)
@@ -33,7 +33,6 @@ class Bench:
     seconds: float
     sustained: float
     connections: int
-    against: str
     report: Report
     rates: dict[str, float] = field(default_factory=dict)  # for later steps
     efforts: dict[str, Effort] = field(default_factory=dict)  # with the smaller table
@@ -327,7 +326,7 @@ def scrub(b: Bench, cluster: Cluster, table: Table) -> None:
         wait_for("the cluster is healthy", lambda: is_complete(cluster))
         cluster.settle()
         with operation(b, "scrub", cluster, table):
-            run(cluster.programs / "ddb-scrub", "run", "--home", cluster.home, "--level", "disk", "--limit-rate", "100G")
+            run(ROOT / "bin/ddb-scrub", "run", "--home", cluster.home, "--level", "disk", "--limit-rate", "100G")
 
 
 def is_complete(cluster: Cluster, lost: int = 0) -> bool:

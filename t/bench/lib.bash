@@ -26,6 +26,13 @@ programs_of() { # DIR|COMMIT
 	fi
 }
 
+# `make check` and `make run` leave the quick build in bin/.
+need_full_build() {
+	grep -qs '^quick ' build/rel/linked || return 0
+	say "${0##*/}: bin/ has the quick build, whose figures mislead; run \"make all tools\" first, or give --quick"
+	exit 2
+}
+
 version_of() { # DIR
 	"$1/ddb" --version | cut -d ' ' -f 2
 }

@@ -33,22 +33,23 @@ overwrite() {
 		'map(select(.system == "ddb-million" and .op == "put"))[0] | $bytes / 3 / (.per_s * .seconds * .size)' "$dir/raw.jsonl")"
 }
 
-compacting() {
-	[ "$(metric_sum ddb-million ddb_store_merging)" -gt 0 ]
+compacting() { # SYSTEM
+	[ "$(metric_sum "$1" ddb_store_merging)" -gt 0 ]
 }
 
 # A measurement counts only if a compaction is under way before and after it.  More overwrites bring on the next compaction.
-gets_beside_compaction() {
+gets_beside_compaction() { # SYSTEM
 	local try
 	for ((try = 0; try < 15 * turn_s; try++)); do
-		if compacting; then
-			measure ddb-million 'get beside compaction' 1024 "$turn_s"
-			! compacting || return 0
+		if compacting "$1"; then
+			measure "$1" 'get beside compaction' 1024 "$turn_s"
+			! compacting "$1" || return 0
 			sed -i '$d' "$dir/raw.jsonl"
 		fi
-		generate ddb-million put 1024 "$turn_s" >/dev/null
+		generate "$1" put 1024 "$turn_s" >/dev/null
 	done
-	progress 'no compaction has lasted for a whole measurement'
+	note --arg system "$1" --arg round "$round" \
+		'{left_out: "round \($round) of the gets beside compaction of \($system)", why: "no compaction has lasted for a whole turn"}'
 }
 
 # From `ddb up` to the first strong get, after a clean stop.
@@ -61,33 +62,60 @@ restart() {
 	figure ddb-million 'restart us' $(($(now_us) - began))
 }
 
-part_million() {
-	local began
-	start_all ddb ddb-million
-	load 1024 ddb
-	for ((round = 1; round <= rounds; round++)); do
-		measure ddb put 1024 "$turn_s"
-	done
-	settle ddb >/dev/null
-
-	round=1 began=$SECONDS
+fill_and_overwrite() {
+	local began=$SECONDS round=1
 	say "million: loading $million items"
 	generate ddb-million put 1024 0 --load >/dev/null
 	figure ddb-million items "$million"
 	figure ddb-million 'load s' $((SECONDS - began))
 	overwrite
 	for ((round = 1; round <= rounds; round++)); do
-		gets_beside_compaction
+		gets_beside_compaction ddb-million
 	done
-
 	say 'million: waiting for the end of compaction'
 	settle ddb-million >/dev/null
-	sync -f "$dir"
-	cat "$data"/ddb-million/node-?/store/*.run >/dev/null # some systems reclaim idle pages of the page cache
-	generate ddb-million get 1024 "$((15 * turn_s))" >/dev/null # fills the nodes' caches
+}
+
+# One long overwrite is one sample, which is too few to compare versions.
+fill_and_overwrite_in_turns() { # SYSTEM...
+	local system
+	load 1024 "$@"
 	for ((round = 1; round <= rounds; round++)); do
-		measure ddb get 1024 "$turn_s"
-		measure ddb-million get 1024 "$turn_s"
+		for system in $(in_turn "$@"); do
+			measure "$system" put 1024 "$overwrite_s"
+			gets_beside_compaction "$system"
+			settle "$system" >/dev/null
+		done
+	done
+}
+
+part_million() {
+	local system few many
+	mapfile -t few < <(contenders ddb)
+	mapfile -t many < <(contenders ddb-million)
+	start_all ddb ddb-million
+	load 1024 "${few[@]}"
+	for ((round = 1; round <= rounds; round++)); do
+		for system in $(in_turn "${few[@]}"); do
+			measure "$system" put 1024 "$turn_s"
+			settle "$system" >/dev/null
+		done
+	done
+	if [ -n "$against" ]; then
+		fill_and_overwrite_in_turns "${many[@]}"
+	else
+		fill_and_overwrite
+	fi
+
+	sync -f "$dir"
+	for system in "${many[@]}"; do
+		find "$data/$system" -name '*.run' -exec cat {} + >/dev/null # some systems reclaim idle pages of the page cache
+		generate "$system" get 1024 "$((15 * turn_s))" >/dev/null    # fills the nodes' caches
+	done
+	for ((round = 1; round <= rounds; round++)); do
+		for system in $(in_turn "${running[@]}"); do
+			measure "$system" get 1024 "$turn_s"
+		done
 	done
 	figure ddb-million 'anonymous kb' "$(proc_sum ddb-million status RssAnon)"
 	for ((round = 1; round <= rounds; round++)); do

@@ -3,10 +3,17 @@
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154  # what stands in single quotes is jq; the files share variables
 
 turn_s=${seconds:-2} sustained_s=${seconds:-60}
+[ -z "$against" ] || sustained_s=${seconds:-10}
 round=1
 
 progress() {
 	say "$part, round $round of $rounds: $*"
+}
+
+# Prints the systems in the order of this round.  Each round begins with another one.
+in_turn() { # SYSTEM...
+	local first=$((1 + (round - 1) % ($# > 0 ? $# : 1)))
+	echo "${@:first}" "${@:1:first-1}"
 }
 
 figure() { # SYSTEM OP VALUE
@@ -18,7 +25,7 @@ generate() { # SYSTEM OP SIZE SECONDS [OPTION...]
 	local system=$1 op=$2 size=$3 time=$4 items=10000 mix
 	shift 4
 	[ "$size" -le 16384 ] || items=1000
-	[ "$system" != ddb-million ] || items=$million
+	[ "${system%@*}" != ddb-million ] || items=$million
 	case $op in
 	put*) mix=(--workload w) ;;
 	get*) mix=(--workload c --consistent) ;;
@@ -71,7 +78,7 @@ measure() { # [--settle] SYSTEM OP SIZE SECONDS [OPTION...]
 	jq -c --arg system "$1" --arg op "$2" --argjson size "$3" --argjson round "$round" --argjson settle_us "$((settled - ended))" \
 		--argjson steal "[${steal// /,}]" --argjson before "$before" --argjson after "$(cpu_of "$1")" '
 		def tenths: . * 10 | round / 10;
-		([.throughput * .seconds, 1] | max) as $answered
+		([.requests, 1] | max) as $answered # also after the end, which is many for a slow peer
 		| {$system, $op, $size, $round, seconds, rate, per_s: (.throughput * .seconds / (.seconds + $settle_us / 1e6) | tenths),
 		   settle_s: ($settle_us / 1e6 | tenths), p50_us, p99_us, max_us, client_cpu_us: .cpu_us,
 		   cpu_us: ($after | with_entries(.value = ((.value - ($before[.key] // 0)) / $answered | tenths) | select(.value > 0))),
@@ -84,6 +91,7 @@ measure() { # [--settle] SYSTEM OP SIZE SECONDS [OPTION...]
 # Puts of 1 KB at 70 % of the system's median rate.
 measure_open_loop() { # SYSTEM
 	local rate
+	[ -z "$against" ] || return 0
 	rate=$(jq -s --arg system "$1" 'map(select(.system == $system and .op == "put" and .size == 1024).per_s) | sort
 		| (.[length / 2 | floor] // 0) * 0.7 | floor' "$dir/raw.jsonl")
 	[ "$rate" -eq 0 ] || measure "$1" 'put at 70 %' 1024 "$turn_s" --rate "$rate"
@@ -115,6 +123,7 @@ part_lone() {
 		say "lone: beside $loops busy loops"
 		t/bench/lone --json --rounds "$rounds" --turns $((4 * turn_s)) --busy "$loops" "${servers[@]}" >>"$dir/raw.jsonl"
 	done
+	[ -z "$against" ] || return 0
 	load 1024 "${running[@]}"
 	for ((round = 1; round <= rounds; round++)); do
 		for system in "${running[@]}"; do
@@ -189,8 +198,9 @@ part_kinds() {
 	load 250 "${running[@]}"
 	for kind in get query scan batch-get put update transaction batch-write; do
 		for ((round = 1; round <= rounds; round++)); do
-			for system in "${running[@]}"; do
+			for system in $(in_turn "${running[@]}"); do
 				measure "$system" "$kind" 250 "$turn_s"
+				[[ $kind =~ get|query|scan ]] || settle "$system" >/dev/null # or its compaction would slow the next system
 			done
 		done
 	done
@@ -204,7 +214,7 @@ part_reads() {
 		load "$size" "${running[@]}"
 		for ((round = 1; round <= rounds; round++)); do
 			for op in get eventual; do
-				for system in "${running[@]}"; do
+				for system in $(in_turn "${running[@]}"); do
 					measure "$system" "$op" "$size" "${seconds:-1}"
 				done
 			done
@@ -213,6 +223,15 @@ part_reads() {
 }
 
 # Only ddb has long turns.  The model and the peers in memory have no compaction to fall behind with.
+# MongoDB's time includes the wait for its secondaries, which would weigh too much in the shortest turn.
+writing_seconds() { # SYSTEM
+	case $1 in
+	ddb*) echo "$sustained_s" ;;
+	mongodb) echo "${seconds:-5}" ;;
+	*) echo "$turn_s" ;;
+	esac
+}
+
 part_writes() {
 	local size system
 	# shellcheck disable=SC2086  # a list of words
@@ -220,8 +239,8 @@ part_writes() {
 	for size in $sizes; do
 		load "$size" "${running[@]}"
 		for ((round = 1; round <= rounds; round++)); do
-			for system in "${running[@]}"; do
-				measure --settle "$system" put "$size" "$([[ $system == ddb* ]] && echo "$sustained_s" || echo "$turn_s")"
+			for system in $(in_turn "${running[@]}"); do
+				measure --settle "$system" put "$size" "$(writing_seconds "$system")"
 			done
 		done
 		for ((round = 1; size == 1024 && round <= rounds; round++)); do

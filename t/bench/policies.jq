@@ -19,4 +19,5 @@ def ratio: . * 1000 | round / 1000 | tostring;
     ["20 statements, among 10,000 users and keys", "policy and keys", "20 statements", "policy", 1.01]) as [$title, $caller, $name, $base, $wanted]
 	| ((router($caller) + $others) / (router($base) + $others)) as $all
 	| [$title, (router($caller) | thousands), $name, (router($caller) / router($base) | ratio), ($all | ratio),
-	   "<= \($wanted) \(if $all <= $wanted then "PASS" else "FAIL" end)"] | row)
+	   "<= \($wanted) \(if $all <= $wanted then "PASS" else "FAIL" end)"] | row),
+  "", "The statements name `arn:aws:dynamodb:*:*:table/NAME`.  One with `*` for only the region, or with a variable or an inner wildcard, costs more when it matches."

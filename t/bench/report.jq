@@ -1,35 +1,5 @@
-# report.jq: RESULTS.md from the files PART.jsonl that t/bench/run keeps (jq -nr).
-# Ratios are of neighbours in one round, then the median over the rounds.  What was not measured is null, and prints as "-".
-
-# --- figures; the input is a list of lines ---
-
-def median: map(values) | sort | if length == 0 then null else (.[(length - 1) / 2 | floor] + .[length / 2 | floor]) / 2 end;
-def where($wanted): map(select(. as $line | all($wanted | to_entries[]; $line[.key] == .value)));
-def of($system; $op): where({$system, $op});
-def middle($system; $op; f): of($system; $op) | map(f) | median;
-def over($n): if . == null or $n == null then null else . / $n end;
-def figure($system; $op; $unit): middle($system; $op; .value) | over($unit);
-def ratio(above; below; f): [above[] as $a | below[] | select(.round == $a.round and f > 0) | f as $b | $a | f | over($b)] | median;
-def rates($a; $b; $op): ratio(of($a; $op); of($b; $op); .per_s);
-def times($a; $b; $op): ratio(of($a; $op); of($b; $op); .ms);
-def in_order(f): reduce (.[] | f | values) as $x ([]; if index([$x]) then . else . + [$x] end);
-
-# --- text ---
-
-def fixed($n): if . == null then "-" else
-	(. * pow(10; $n) | round / pow(10; $n) | tostring | split(".")) as [$whole, $rest]
-	| if $n == 0 then $whole else "\($whole).\("\($rest // "")000"[0:$n])" end end;
-def short: fixed(if . < 10 then 2 elif . < 100 then 1 else 0 end);
-def count: fixed(0) | until(test("[0-9]{4}") | not; sub("(?<head>[0-9])(?<group>[0-9]{3})(?<tail>,|$)"; "\(.head),\(.group)\(.tail)"));
-def ms: over(1000) | short;
-def size_name: if . >= 1024 then "\(. / 1024 | round) KB" else "\(.) B" end;
-def op_name: {put: "put", get: "strong get", eventual: "eventual get", "put+index": "put with an index", transaction: "transaction of two",
-	create: "CreateTable", "create+wait": "the same, until ACTIVE", delete: "DeleteTable", update: "conditional update",
-	query: "Query of 100 items", scan: "Scan of 2,000 items, filtered", "batch-get": "BatchGetItem of 100",
-	"batch-write": "BatchWriteItem of 25"}[.] // .;
-def row: "| " + join(" | ") + " |";
-def table($head; rows): "", ($head | row), "|---|" + ($head[1:] | map("--:|") | add), (rows | row);
-def section($title; body): if length == 0 then empty else "", "## \($title)", "", body end;
+# report.jq: RESULTS.md from the files PART.jsonl that t/bench/run keeps (jq -nr -L t/bench).
+include "figures";
 
 def target($what; $wanted; $is; $met): [$what, $wanted] + if $is == null then ["not measured", "-"] else
 	[($is | short), if $met then "PASS" else "FAIL" end] end;
@@ -134,7 +104,7 @@ def writes:
 	"`ddb_node_unapplied_entries`, `ddb_store_queued_bytes` and `ddb_store_merging` are 0 on all nodes, and still a second later.",
 	"That took \([in_order(.size)[] as $size | where({$size}) | "\(middle("ddb"; "put"; .settle_s) | fixed(1)) s with items of \($size | size_name)"] | join(", and ")).",
 	"All rounds use one store, so runs that are too few for a compaction are left to the next round.",
-	"The others have turns of \(map(select(.system != "ddb").seconds | values) | max | fixed(0)) s, which flatters those that compact. At 70 %, requests are sent on a schedule, and latency counts from when they were due.",
+	"The others have turns of at most \(map(select(.system != "ddb").seconds | values) | max | fixed(0)) s, which flatters those that compact. At 70 %, requests are sent on a schedule, and latency counts from when they were due.",
 	rates_table;
 
 def million:
@@ -165,20 +135,7 @@ def bucket:
 	table(["tables", "", "wanted", "is", ""]; .[] | select(.tables)
 		| [.tables | tostring] + if .wanted then at_most(.what; .wanted; .value) else [.what, "", (.value | tostring), ""] end);
 
-def errors: [to_entries[] | .key as $part | .value[]
-	| (select(.left_out) | "- \($part): \(.left_out) is left out: \(.why)"),
-	  (select(.errors) | "- \($part), \(.system), \(.op | op_name), round \(.round): \(.errors | to_entries | map("\(.value) \(.key)") | join(", "))")]
-	| if length == 0 then "None." else unique[] end;
-
-def runs: table(["part", "began (UTC)", "version", "rounds", "minutes", "other work before, after", "cores kept by the host", "machine"];
-	to_entries[] | select(.value != []) | .value[0].machine as $m | .value[-1] as $last
-	| [.key, "\($m.date) \($m.time)", $m.version, (if .key == "faults" or .key == "bucket" then 1 else $m.rounds end | tostring), ($last.took_s / 60 | fixed(1)),
-	   "\($m.busy) %, \($last.busy_after) %" + if [$m.busy, $last.busy_after] | max > 10 then ": **not quiet**" else "" end,
-	   (.value | map(.stolen) | median | if . then "\(.) %" else "" end),
-	   "\($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs)"]);
-
-reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: [], faults: [], large: [], bucket: [], backup: []};
-	.[input_filename | sub(".*/"; "") | rtrimstr(".jsonl")] += [$line])
+{lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: [], faults: [], large: [], bucket: [], backup: []} | parts
 | "# How fast ddb is, beside others", "",
   "Written by `make bench`, from the latest run of each part (see [Runs](#runs)). The load generator shares the cores with the servers.",
   "The systems take turns. A figure is the median over the rounds, and a ratio the median of the ratios within each round.",

@@ -5,6 +5,7 @@
 #   ddb-memory         --in-memory             etcd                             three nodes
 #   model              t/bench/model.c         mongodb                          a replica set of three
 #
+# ddb@VERSION, ddb-one@VERSION and so on run the programs of another version.
 # A system keeps its data in $data/NAME, and its log in $dir/NAME.log.
 # shellcheck shell=bash disable=SC2016,SC2154  # what stands in single quotes is jq
 
@@ -13,7 +14,8 @@ export AWS_ACCESS_KEY_ID=BENCH AWS_SECRET_ACCESS_KEY=bench AWS_REGION=us-east-1
 unset AWS_SESSION_TOKEN AWS_PROFILE AWS_ENDPOINT_URL AWS_ENDPOINT_URL_DYNAMODB DDB_HOME
 
 data=$dir/data modules=$dir/npm/node_modules
-declare -A pids=() ports=()
+declare -A pids=() ports=() ddb_of=()
+declare -A programs=() # the directory of each other version
 running=()     # the systems that have started, in order
 ddb_options=() # more options of `ddb up`
 
@@ -39,7 +41,7 @@ find_mongod() {
 
 # Finds the programs of a system, and a port for it.  If this or the start fails, the last line of the log says why.
 prepare() { # SYSTEM
-	case $1 in
+	case ${1%@*} in
 	ddb | ddb-one | ddb-memory | ddb-million | model) ;;
 	dynalite-memory | dynalite-disk) install_peers || ! echo 'npm cannot install it' ;;
 	dynoxide-memory | dynoxide-disk) install_peers && [ -x "$modules/@dynoxide/linux-x64/dynoxide" ] || ! echo 'npm cannot install it' ;;
@@ -49,7 +51,8 @@ prepare() { # SYSTEM
 	esac >"$dir/$1.log" || return 1
 	mkdir -p "$data"
 	[[ $1 == ddb* ]] || mkdir -p "$data/$1"
-	ports[$1]=$(held_port)
+	ports[$1]=$(held_port) ddb_of[$1]=bin/ddb
+	[[ $1 != *@* ]] || ddb_of[$1]=${programs[${1#*@}]}/ddb
 }
 
 # Does not wait until the system is ready.
@@ -57,9 +60,9 @@ prepare() { # SYSTEM
 # of its own would be woken before the load generator at every request.
 launch() { # SYSTEM
 	local home=$data/$1 command
-	case $1 in
-	ddb-memory) command=(bin/ddb up --in-memory "${ddb_options[@]}") ;;
-	ddb*) command=(bin/ddb up --home "$home" "${ddb_options[@]}") ;;&
+	case ${1%@*} in
+	ddb-memory) command=("${ddb_of[$1]}" up --in-memory "${ddb_options[@]}") ;;
+	ddb*) command=("${ddb_of[$1]}" up --home "$home" "${ddb_options[@]}") ;;&
 	ddb-one) command+=(--replicas 1) ;;
 	model) command=(build/rel/t/bench/model --dir "$home") ;;
 	dynalite-*) command=(node "$modules/dynalite/cli.js" --host 127.0.0.1 --createTableMs 0) ;;&
@@ -72,7 +75,7 @@ launch() { # SYSTEM
 }
 
 home_of() { # SYSTEM
-	if [ "$1" = ddb-memory ]; then
+	if [ "${1%@*}" = ddb-memory ]; then
 		sed -n 's/^  home  *\(.*\) (removed at the end)$/\1/p' "$dir/$1.log"
 	else
 		echo "$data/$1"
@@ -156,9 +159,21 @@ leave_out() { # SYSTEM
 	note --arg left_out "$1" --arg why "$why" '$ARGS.named'
 }
 
+# Prints the systems.  If there are other versions, they take the place of the peers.
+contenders() { # SYSTEM...
+	local system version
+	for system; do
+		[[ $system == ddb* || ${#programs[@]} -eq 0 ]] || continue
+		echo "$system"
+		for version in "${!programs[@]}"; do
+			echo "$system@$version"
+		done
+	done
+}
+
 start_all() { # SYSTEM...
 	local system
-	for system; do
+	for system in $(contenders "$@"); do
 		if start "$system"; then
 			running+=("$system")
 			note --arg peer "$system" --arg version "$(peer_version "$system")" '$ARGS.named | select(.version != "")'
@@ -221,7 +236,7 @@ proc_sum() { # SYSTEM FILE FIELD [NAME]
 
 # The sum of these metrics over all nodes.  Fails if there are none.
 metric_sum() { # SYSTEM REGEX
-	bin/ddb metrics --home "$(home_of "$1")" | awk -v name="^($2)[{ ]" '$0 ~ name { n++; sum += $NF } END { print sum; exit n == 0 }'
+	"${ddb_of[$1]}" metrics --home "$(home_of "$1")" | awk -v name="^($2)[{ ]" '$0 ~ name { n++; sum += $NF } END { print sum; exit n == 0 }'
 }
 
 # Everything that was acknowledged is in the stores, and no compaction is under way.

@@ -1,0 +1,70 @@
+# t/bench/run: its options, its peers, and what it makes of results.
+load bash/helpers
+
+setup() {
+	export BENCH_DIR=$BATS_TEST_TMPDIR/bench
+}
+
+bench() {
+	"$DDB_ROOT/t/bench/run" "$@"
+}
+
+# render PROGRAM [BUSY]: from strong gets of 1 KB.  Standard input is an object with each system's rates, by round.
+render() {
+	jq -c --argjson busy "${2:-0}" '{machine: {version: "1", $busy, memory: 0}},
+		(to_entries[] | .key as $system | .value | to_entries[] | {$system, round: .key, per_s: .value, op: "get", size: 1024}),
+		{took_s: 1}' >"$BATS_TEST_TMPDIR/reads.jsonl"
+	jq -nr -L "$DDB_ROOT/t/bench" -f "$DDB_ROOT/t/bench/$1.jq" "$BATS_TEST_TMPDIR/reads.jsonl"
+}
+
+@test "make bench: a target is judged by the median of the ratios within rounds, and never passes unmeasured" {
+	run -0 render report <<<'{"ddb": [10, 60, 35], "model": [100, 100, 50]}'
+	assert_line '| strong gets of 1 KB / model | >= 0.55 | 0.60 | PASS |'
+	assert_line '| its empty home, MB | <= 10 | not measured | - |'
+}
+
+@test "make bench --against: the version with the best median counts, and not the best of each round" {
+	run -0 render against <<<'{"ddb": [98, 98, 98], "ddb@a": [200, 50, 50], "ddb@b": [100, 100, 140]}'
+	assert_line '| reads, ddb, strong get, 1 KB | 98 | 50 | 100 | 0.980 | 0.70 to 0.98 | PASS |'
+	run -0 render against <<<'{"ddb": [96], "ddb@a": [100], "ddb@b": [50], "ddb-one": [9], "ddb-one@a": [1]}'
+	assert_line --partial '| 0.960 | 0.96 to 0.96 | FAIL |'
+	assert_line '| reads, ddb-one, strong get, 1 KB | 9 | 1 | - | not measured |  | - |'
+}
+
+@test "make bench: wrong options are refused before anything starts" {
+	run -2 bench --against bin faults
+	assert_output --partial 'compares only the parts'
+	run -2 bench --against bin --page
+	assert_output --partial 'writes no page'
+	run -2 bench --quick --against no-such-commit
+	assert_output --partial 'neither a directory'
+	run -2 bench --quick --against bin --against bin
+	assert_output --partial 'twice'
+	run -2 bench --rounds 0
+	assert_output --partial 'a whole number above 0'
+	assert_dir_not_exists "$BENCH_DIR"
+}
+
+# bats test_tags=long
+@test "make bench --against: the other version takes the place of the peers, and nothing is stored" {
+	run -0 bench --quick --against bin reads
+	assert_line --regexp '^\| reads, ddb, eventual get, 1 KB \| [0-9,]+ \| [0-9,]+ \| [0-9.]+ \|'
+	refute_output --partial model
+	assert_equal "$(find "$DDB_ROOT/t/bench" -newer "$BENCH_DIR/ddb.log")" ''
+}
+
+# bats test_tags=long
+@test "make bench: the page says why a peer is left out" {
+	run -0 --separate-stderr bench --quick --systems nobody reads
+	assert_line '- reads: nobody is left out: there is no such system'
+}
+
+# bats test_tags=long
+@test "make bench: a replica set of MongoDB returns what was written" {
+	command -v mongod || [ -e "$DDB_ROOT/build/conda/mongodb/complete" ] || skip 'needs mongod; make bench installs it'
+	run -0 --separate-stderr bench --quick --systems mongodb reads
+	[[ $stderr != *'this mongod'* ]] || skip 'needs a release build of mongod'
+	assert_line --regexp '^\| strong get, 1 KB \| mongodb \| [1-9]'
+	assert_line --regexp '^\| eventual get, 1 KB \| mongodb \| [1-9]'
+	assert_line 'None.'
+}
