@@ -133,9 +133,14 @@ routers_are() { # NAME...
 	wait_for routers_are router
 	clients_lost_nothing
 	wait_for ddb fault add --op PutItem --throttle 1
-	kill -STOP "$(cat "$DDB_HOME/ddb.pid")"
-	run curl -fsS --max-time "$WAIT_SECONDS" "http://127.0.0.1:$DDB_PORT/"
-	kill -CONT "$(cat "$DDB_HOME/ddb.pid")"
+}
+
+@test "routers: they accept by themselves while the supervisor hangs" {
+	tls_options
+	cluster_start --routers 2 --replicas 1 "${TLS[@]}"
+	kill -STOP "$(<"$DDB_HOME/ddb.pid")"
+	run curl -fsS --fail-early --max-time "$WAIT_SECONDS" --cacert "$TEMP/cert.pem" "http://127.0.0.1:$DDB_PORT/" "https://127.0.0.1:$TLS_PORT/"
+	kill -CONT "$(<"$DDB_HOME/ddb.pid")"
 	assert_success
 }
 

@@ -12,6 +12,9 @@
 #include "route/router.h"
 
 #define PASS_MS 1000 /* the channel has room for some hundred connections; beyond them the supervisor must read */
+#define SILENCE_MS (2 * PORT_SHARE_BALANCE_MS)
+#define STANDBY_MS 10 /* after that, between two looks for connections */
+#define STANDBY_ACCEPTS_MAX 16
 
 bool share_open(struct share *s, int channel, unsigned number)
 {
@@ -46,17 +49,51 @@ bool share_pass(void *share, int fd)
 	return true;
 }
 
+/* The supervisor hangs.  A connection that is passed back would wait for it. */
+static void on_silence(uv_timer_t *t)
+{
+	struct share *s = t->data;
+	int fd;
+
+	listen_shed(s->servers, 0);
+	for (size_t i = 0; i < ARRAY_LEN(s->standby); i++)
+		for (int k = 0; k < STANDBY_ACCEPTS_MAX && s->standby[i].fd >= 0; k++) {
+			if ((fd = accept4(s->standby[i].fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) < 0)
+				break;
+			http_adopt(s->servers->server[s->standby[i].port], fd);
+		}
+}
+
+static void set_standby(struct share *s, size_t i, int fd, unsigned port)
+{
+	if (s->standby[i].fd >= 0)
+		close(s->standby[i].fd);
+	s->standby[i].fd = fd;
+	s->standby[i].port = port;
+}
+
+static void end_standby(struct share *s)
+{
+	uv_timer_stop(&s->silence);
+	for (size_t i = 0; i < ARRAY_LEN(s->standby); i++)
+		set_standby(s, i, -1, 0);
+}
+
 /* Returns whether the router is alone from now on. */
 static bool receive_all(struct share *s)
 {
 	struct port_share_msg m;
 
 	while (port_share_receive(s->channel, &m)) {
+		uv_timer_start(&s->silence, on_silence, SILENCE_MS, STANDBY_MS);
 		s->received += m.type == PORT_SHARE_CONNECTION;
 		if (m.type == PORT_SHARE_CONNECTION && m.fd >= 0 && m.value < s->servers->n)
 			http_adopt(s->servers->server[m.value], m.fd);
 		else if (m.type == PORT_SHARE_LISTENER && m.fd >= 0 && m.value < s->servers->n)
 			http_take_listener(s->servers->server[m.value], m.fd);
+		else if (m.type == PORT_SHARE_STANDBY && m.value / 2 < ARRAY_LEN(s->standby) &&
+		         m.value % 2 < s->servers->n)
+			set_standby(s, m.value / 2, m.fd, m.value % 2);
 		else if (m.type == PORT_SHARE_ALONE)
 			return true;
 		else if (m.type == PORT_SHARE_SHED)
@@ -82,6 +119,7 @@ static void on_channel_closed(uv_handle_t *h)
 static void cease_sharing(struct share *s)
 {
 	listen_shed(s->servers, 0);
+	end_standby(s);
 	uv_prepare_stop(&s->turn);
 	uv_close((uv_handle_t *)&s->poll, on_channel_closed);
 	close(s->channel);
@@ -177,7 +215,10 @@ void share_start(struct share *s, struct router *r, struct listen *servers, cons
 	s->router = r;
 	s->servers = servers;
 	uv_prepare_init(r->loop, &s->turn);
-	s->turn.data = s;
+	uv_timer_init(r->loop, &s->silence);
+	s->turn.data = s->silence.data = s;
+	for (size_t i = 0; i < ARRAY_LEN(s->standby); i++)
+		s->standby[i].fd = -1;
 	if (home != NULL)
 		open_door(s, home);
 	if (s->board != NULL)
@@ -191,6 +232,7 @@ static void take_no_more(struct share *s)
 {
 	shutdown(s->channel, SHUT_RD);
 	receive_all(s);
+	end_standby(s);
 }
 
 void share_leave(struct share *s, void (*empty)(void))
@@ -210,6 +252,7 @@ void share_stop(struct share *s)
 	}
 	if (s->door_path != NULL)
 		close_door(s);
+	uv_close((uv_handle_t *)&s->silence, NULL);
 	uv_close((uv_handle_t *)&s->turn, NULL);
 	s->servers = NULL;
 }

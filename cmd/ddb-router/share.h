@@ -21,6 +21,11 @@ struct share {
 	uint32_t received; /* connections */
 	bool jammed;       /* the supervisor has not taken a connection in time */
 	uv_poll_t poll, door_poll;
+	struct {
+		int fd; /* -1: none */
+		unsigned port;
+	} standby[PORT_SHARE_LISTENERS_MAX];
+	uv_timer_t silence; /* of the supervisor */
 	uv_prepare_t turn;
 	void (*empty)(void);
 };

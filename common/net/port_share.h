@@ -14,6 +14,8 @@
 
 #define PORT_SHARE_ROUTERS_MAX 64
 #define PORT_SHARE_DOOR "run/router-door.sock" /* in the home: the first router takes datagrams there */
+#define PORT_SHARE_LISTENERS_MAX 4             /* two ports, each at 127.0.0.1 and [::1] */
+#define PORT_SHARE_BALANCE_MS 1000             /* each router gets a PORT_SHARE_SHED so often */
 #define PORT_SHARE_TABLE_SLOTS 16384
 
 struct port_share_router {                   /* written by that router; the supervisor clears it before each start */
@@ -36,6 +38,7 @@ enum port_share_type {
 	PORT_SHARE_LISTENER,   /* fd is a listening socket; on a channel, value is its port */
 	PORT_SHARE_CHANNEL,    /* at the door: fd is a channel.  The router sends its listening sockets on it */
 	PORT_SHARE_ALONE,      /* the last message on a channel, after the listening sockets: no other router is left */
+	PORT_SHARE_STANDBY,    /* fd is listening socket value / 2, of port value % 2: for a hang of the supervisor */
 };
 
 struct port_share_msg {

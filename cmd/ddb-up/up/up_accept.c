@@ -15,11 +15,9 @@
 #include "up/up.h"
 #include "up/up_spread.h"
 
-#define LISTENERS_MAX 4 /* two ports, each at 127.0.0.1 and [::1] */
 #define BACKLOG 4096
 #define ACCEPTS_MAX 64 /* in one turn of the loop */
 #define RETRY_MS 10    /* while no router takes a connection */
-#define BALANCE_MS 1000
 
 struct listener {
 	struct up_accept *a;
@@ -33,8 +31,9 @@ struct channel {
 	const struct up_child *router; /* NULL: it does not run */
 	int ours, theirs;              /* we keep its end, too, to get back the connections that it never takes */
 	uv_poll_t poll;
-	uint32_t sent;  /* connections */
-	uint32_t turns; /* of its loop, at the last balancing */
+	uint32_t sent;     /* connections */
+	uint32_t turns;    /* of its loop, at the last balancing */
+	uint32_t standbys; /* listeners that it was sent */
 	bool leaves, hangs;
 };
 
@@ -45,7 +44,7 @@ struct waiting {
 
 struct up_accept {
 	uv_loop_t *loop;
-	struct listener listener[LISTENERS_MAX];
+	struct listener listener[PORT_SHARE_LISTENERS_MAX];
 	size_t listeners;
 	struct channel channel[PORT_SHARE_ROUTERS_MAX];
 	size_t routers; /* the highest number that a router has had */
@@ -176,7 +175,7 @@ static bool next_connection(struct up_accept *a, int fd, struct port_share_msg *
 	while (port_share_receive(fd, m)) {
 		if (m->type == PORT_SHARE_CONNECTION && m->fd >= 0)
 			return true;
-		if (m->type == PORT_SHARE_LISTENER && m->fd >= 0 && a->listeners < LISTENERS_MAX)
+		if (m->type == PORT_SHARE_LISTENER && m->fd >= 0 && a->listeners < PORT_SHARE_LISTENERS_MAX)
 			watch_listener(a, m->fd, m->value);
 		else if (m->fd >= 0)
 			close(m->fd);
@@ -199,9 +198,21 @@ static void take_back_unread(struct channel *c, uint32_t most)
 {
 	struct port_share_msg m;
 
+	c->standbys = 0; /* they may be among the unread messages */
 	for (; most > 0 && next_connection(c->a, c->theirs, &m); most--) {
 		c->sent--;
 		pass_or_keep(c->a, m);
+	}
+}
+
+static void send_standbys(struct channel *c)
+{
+	for (; c->standbys < c->a->listeners; c->standbys++) {
+		const struct listener *l = &c->a->listener[c->standbys];
+
+		if (!port_share_send(c->ours,
+		                     (struct port_share_msg){ PORT_SHARE_STANDBY, 2 * c->standbys + l->port, l->fd }))
+			return;
 	}
 }
 
@@ -224,6 +235,8 @@ static void on_balance(uv_timer_t *t)
 
 		if (v[i].state == UP_SPREAD_HANGS)
 			take_back_unread(&a->channel[i], v[i].connections);
+		if (v[i].state == UP_SPREAD_SERVES)
+			send_standbys(&a->channel[i]);
 		if (v[i].state != UP_SPREAD_AWAY)
 			port_share_send(a->channel[i].ours, shed);
 	}
@@ -242,7 +255,7 @@ static void open_channel(struct up_accept *a, const struct up_child *router, int
 	if (router->number > a->routers)
 		a->routers = router->number;
 	if (!uv_is_active((uv_handle_t *)&a->balance))
-		uv_timer_start(&a->balance, on_balance, BALANCE_MS, BALANCE_MS);
+		uv_timer_start(&a->balance, on_balance, PORT_SHARE_BALANCE_MS, PORT_SHARE_BALANCE_MS);
 }
 
 int up_accept_attach(struct up_accept *a, const struct up_child *router)
@@ -260,6 +273,7 @@ int up_accept_attach(struct up_accept *a, const struct up_child *router)
 	atomic_store(&counts->turns, 0);
 	atomic_store(&counts->closed, 0);
 	open_channel(a, router, fds[0], fds[1]);
+	send_standbys(&a->channel[router->number - 1]);
 	return fds[1];
 }
 
@@ -427,7 +441,7 @@ static void adopt_sockets(struct up_accept *a, const struct handover *h)
 
 		if (!s->listens)
 			pass_or_keep(a, (struct port_share_msg){ PORT_SHARE_CONNECTION, (uint32_t)s->port, s->fd });
-		else if (a->listeners < LISTENERS_MAX)
+		else if (a->listeners < PORT_SHARE_LISTENERS_MAX)
 			watch_listener(a, s->fd, (unsigned)s->port);
 	}
 }
