@@ -31,6 +31,16 @@ render() {
 	assert_line '| reads, ddb-one, strong get, 1 KB | 9 | 1 | - | not measured |  | - |'
 }
 
+@test "make bench: the chart has the replicated peers and the fastest other one, to scale, and marks a busy machine" {
+	run -0 render chart <<<'{"ddb": [12345], "mongodb": [24690], "model": [99999], "dynalite-memory": [5], "dynoxide-memory": [6]}'
+	assert_equal "$(sed -n 's/.*"plain">\(.*\)<.*/\1/p' <<<"$output" | xargs)" 'MongoDB 24,700 ddb 12,300 Dynoxide 6'
+	assert_line --regexp 'width="230" .*"replicated"'
+	assert_line --regexp 'width="115" .*"ours"'
+	refute_output --partial 'not quiet'
+	run -0 render chart 50 <<<'{"ddb": [1]}'
+	assert_output --partial 'not quiet'
+}
+
 @test "make bench: wrong options are refused before anything starts" {
 	run -2 bench --against bin faults
 	assert_output --partial 'compares only the parts'
