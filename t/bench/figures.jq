@@ -46,7 +46,7 @@ def errors: [to_entries[] | .key as $part | .value[]
 
 def runs: table(["part", "began (UTC)", "version", "rounds", "minutes", "other work before, after", "cores kept by the host", "machine"];
 	to_entries[] | select(.value != []) | .value[0].machine as $m | .value[-1] as $last
-	| [.key, "\($m.date) \($m.time)", $m.version, (if .key == "faults" or .key == "bucket" then 1 else $m.rounds end | tostring), ($last.took_s / 60 | fixed(1)),
+	| [.key, "\($m.date) \($m.time)", $m.version, (if .key | IN("faults", "bucket", "load") then 1 else $m.rounds end | tostring), ($last.took_s / 60 | fixed(1)),
 	   "\($m.busy) %, \($last.busy_after) %" + if .value | is_quiet then "" else ": **not quiet**" end,
 	   (.value | map(.stolen) | median | if . then "\(.) %" else "" end),
 	   "\($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs)"]);

@@ -273,3 +273,7 @@ part_large() {
 part_backup() {
 	t/bench/backup --rounds "$rounds" ${quick:+--items 100000} "${part_options[@]}" | jq -Rc '{line: .}' >>"$dir/raw.jsonl"
 }
+
+part_load() {
+	t/bench/load ${quick:+--items 100000} "${part_options[@]}" | jq -Rc '{line: .}' >>"$dir/raw.jsonl"
+}

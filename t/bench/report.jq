@@ -135,7 +135,7 @@ def bucket:
 	table(["tables", "", "wanted", "is", ""]; .[] | select(.tables)
 		| [.tables | tostring] + if .wanted then at_most(.what; .wanted; .value) else [.what, "", (.value | tostring), ""] end);
 
-{lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: [], faults: [], large: [], bucket: [], backup: []} | parts
+{lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: [], faults: [], large: [], bucket: [], backup: [], load: []} | parts
 | "# How fast ddb is, beside others", "",
   "Written by `make bench`, from the latest run of each part (see [Runs](#runs)). The load generator shares the cores with the servers.",
   "The systems take turns. A figure is the median over the rounds, and a ratio the median of the ratios within each round.",
@@ -158,6 +158,7 @@ def bucket:
   (.writes | section("Sustained writes, \(.[0].machine.connections) connections"; writes)),
   (.million | section("A million items, \(.[0].machine.connections) connections"; million)),
   (.large | section("More data than memory"; large)),
+  (.load | section("A load and its restore"; "`t/bench/load --help` has the method.", "", "```", (.[].line | values), "```")),
   (.backup | section("A backup"; "`t/bench/backup --help` has the method.",
 	"A p99 that is high without the backup hides what the backup adds, and the last verdict then means nothing; use `--items 1000000`.",
 	"", "```", (.[].line | values), "```")),
