@@ -17,6 +17,7 @@
 #include "events/events.h"
 #include "events/troubles.h"
 #include "hosts/addresses.h"
+#include "hosts/host_size.h"
 #include "hosts/hosts.h"
 #include "hosts/tokens.h"
 #include "regions/edits.h"

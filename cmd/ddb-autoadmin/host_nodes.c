@@ -42,23 +42,11 @@ static bool remove_old(struct cluster *c, struct bytes list)
 
 static bool add_new(struct cluster *c, struct bytes list)
 {
-	bool added = false;
-	struct msg_node m;
+	size_t before = c->nodes_n;
+	bool added = cluster_add_nodes(c, list);
 
-	while (next_listed(&list, &m)) {
-		char *name = mem_copy(m.name.p, m.name.n), *zone = mem_copy(m.zone.p, m.zone.n),
-		     *addr = mem_copy(m.addr.p, m.addr.n);
-
-		if (cluster_node(c, name) == NULL && c->nodes_n < CLUSTER_NODES_MAX && cluster_is_name(name) &&
-		    cluster_is_name(zone) && cluster_is_addr(addr) && m.number > 0 && m.incarnation > 0) {
-			cluster_add_node(c, m.number, name, zone, addr, m.incarnation);
-			log_info("node %s is new, at %s", name, addr);
-			added = true;
-		}
-		free(name);
-		free(zone);
-		free(addr);
-	}
+	for (size_t i = before; i < c->nodes_n; i++)
+		log_info("node %s is new, at %s", c->nodes[i].name, c->nodes[i].addr);
 	return added;
 }
 

@@ -104,6 +104,26 @@ void cluster_add_node(struct cluster *c, uint32_t number, const char *name, cons
 	         (struct cluster_node){ number, incarnation, mem_str(name), mem_str(zone), mem_str(addr) });
 }
 
+bool cluster_add_nodes(struct cluster *c, struct bytes list)
+{
+	size_t before = c->nodes_n;
+	struct bytes part;
+	struct msg_node m;
+
+	while (msg_list_next(&list, &part) && msg_get_node(part, &m, MSG_VERSION)) {
+		char *name = mem_copy(m.name.p, m.name.n), *zone = mem_copy(m.zone.p, m.zone.n),
+		     *addr = mem_copy(m.addr.p, m.addr.n);
+
+		if (cluster_node(c, name) == NULL && c->nodes_n < CLUSTER_NODES_MAX && cluster_is_name(name) &&
+		    cluster_is_name(zone) && cluster_is_addr(addr) && m.number > 0 && m.incarnation > 0)
+			cluster_add_node(c, m.number, name, zone, addr, m.incarnation);
+		free(name);
+		free(zone);
+		free(addr);
+	}
+	return c->nodes_n > before;
+}
+
 void cluster_remove_node(struct cluster *c, const char *name)
 {
 	size_t i = 0;

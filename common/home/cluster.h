@@ -101,6 +101,8 @@ void cluster_fini(struct cluster *c);
 void cluster_set_region(struct cluster *c, const char *region);
 void cluster_add_node(struct cluster *c, uint32_t number, const char *name, const char *zone, const char *addr,
                       uint32_t incarnation);
+/* Append the well-formed nodes of a list of msg_node that c lacks, as far as they fit.  False: there were none. */
+bool cluster_add_nodes(struct cluster *c, struct bytes list);
 bool cluster_is_name(const char *name); /* of a node, a zone, a region */
 bool cluster_is_addr(const char *addr);
 bool cluster_is_account(const char *id);

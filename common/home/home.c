@@ -402,6 +402,16 @@ bool home_has(const char *home, const char *name)
 	return has;
 }
 
+bool home_mark_new(const char *home, const char *node)
+{
+	char *dir = mem_fmt("node-%s", node), *mark = mem_fmt("%s/%s/" HOME_NEW, home, dir);
+	bool ok = file_make_dir(home, dir) && file_replace(mark, BYTES_LIT(""), FILE_DURABLE | FILE_SECRET) == 0;
+
+	free(mark);
+	free(dir);
+	return ok;
+}
+
 static bool has_lost(const char *home, const struct cluster_node *n)
 {
 	char *identity = mem_fmt("node-%s/identity", n->name), *mark = mem_fmt("node-%s/" HOME_NEW, n->name);

@@ -66,6 +66,9 @@ bool home_has_regions(const char *home); /* it is the home of the first of sever
 /* is there such a file or directory?  true if that cannot be found out */
 bool home_has(const char *home, const char *name);
 
+/* Write HOME_NEW, without which an empty directory means a wiped disk.  False after logging why. */
+bool home_mark_new(const char *home, const char *node);
+
 /* Load the host key that this file of the home needs, if any.  0, or an exit code after logging why. */
 int home_need_secret(const char *home, const char *name);
 

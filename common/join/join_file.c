@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -47,15 +48,26 @@ static bool is_well_formed(struct bytes list, struct msg_host_list *out)
 	return good;
 }
 
+bool join_file_mark_new(const char *home, const struct cluster *c, const struct cluster_host *self, uint32_t above)
+{
+	for (const struct cluster_node *n = c->nodes; n < c->nodes + c->nodes_n; n++)
+		if (n->number > above && cluster_host_of(c, n) == self && !home_mark_new(home, n->name))
+			return false;
+	return true;
+}
+
 static bool follow(const char *home, const uint8_t own[CLUSTER_KEY_BYTES], struct bytes hosts, struct cluster *c)
 {
 	struct buf before = { 0 }, after = { 0 }, moved = { 0 };
+	uint32_t highest = 0;
 	bool ok;
 
 	if (!join_address_apply(home, hosts, own, &moved)) {
 		buf_fini(&moved);
 		return false;
 	}
+	for (size_t i = 0; i < c->nodes_n; i++)
+		highest = MAX(highest, c->nodes[i].number);
 	cluster_print(c, &before);
 	ok = join_list_apply(buf_view(&moved), c);
 	cluster_print(c, &after);
@@ -65,6 +77,7 @@ static bool follow(const char *home, const uint8_t own[CLUSTER_KEY_BYTES], struc
 		ok = join_file_mark_removed(home);
 	} else if (!bytes_eq(buf_view(&before), buf_view(&after))) {
 		log_info("updating the cluster file; it lists %zu host%s", c->hosts_n, c->hosts_n == 1 ? "" : "s");
+		join_file_mark_new(home, c, cluster_host_with(c, own), highest);
 		ok = cluster_save(home, c) == 0;
 	}
 	buf_fini(&before);

@@ -25,6 +25,8 @@ bool join_file_write(const char *home, struct bytes list); /* false after loggin
  */
 bool join_file_update(const char *home, const uint8_t own[CLUSTER_KEY_BYTES], struct bytes list);
 
+/* home_mark_new for the nodes of self whose number is above this one. */
+bool join_file_mark_new(const char *home, const struct cluster *c, const struct cluster_host *self, uint32_t above);
 bool join_file_mark_removed(const char *home);  /* false after logging why */
 bool join_file_mark_shut_out(const char *home); /* the same, if a rescue is known to be the cause */
 bool join_file_is_shut_out(const char *home);

@@ -27,3 +27,16 @@ homes_down() {
 		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
 	done
 }
+
+# Three hosts a, b and c, each with these options, such as --nodes 2.  The token that admits more is in $TOKEN.
+enrol_three() { # ARG...
+	TOKEN=$(enrol a init "$@")
+	enrol b join "$TOKEN" "$@"
+	enrol c join "$TOKEN" "$@"
+}
+
+# The cluster has exactly these nodes, all up and active, and HOST has finished changing its own.
+has_nodes() { # HOST NAMES
+	[ "$(at "$1" node list --json | jq -rs 'map(if .up and .wanted == "active" then .name else "?" end) | sort | join(" ")')" = "$2" ] &&
+		[ ! -e "$TEMP/$1/resizing" ]
+}

@@ -102,6 +102,8 @@ static void set_wanted(const struct node_change *w, struct autoadmin_node *n)
 {
 	bool drains = w->verb == ADMIN_node_drain || w->verb == ADMIN_node_drain_force;
 
+	if (n->surplus && w->verb == ADMIN_node_activate)
+		return;
 	n->forced = drains && (n->forced || w->verb == ADMIN_node_drain_force);
 	if (w->verb != ADMIN_node_remove)
 		n->wanted = drains ? NODE_DRAINING : w->verb == ADMIN_node_remove_lost ? NODE_LOST : w->like.wanted;
@@ -130,7 +132,7 @@ static size_t count_siblings(const struct autoadmin *a, const struct autoadmin_n
 	size_t count = 0;
 
 	for (size_t i = 0; i < a->nodes->n; i++)
-		count += bytes_eq(node_host(a->nodes->v[i]), node_host(n));
+		count += node_shares_host(a->nodes->v[i], n);
 	return count;
 }
 
@@ -259,6 +261,8 @@ static bool build_node_change(struct autoadmin *a, void *arg, struct catalogue_w
 		return refuse_change(a, w, RESULT_NO_GROUP, "there is no node of this name");
 	if (is_removal(w))
 		return build_remove(a, w, write);
+	if (w->verb == ADMIN_node_activate && w->n == 1 && w->node[0]->surplus)
+		return refuse_change(a, w, RESULT_IN_USE, "the setting nodes drains it; raise that on its host");
 	if (w->verb == MARK && w->node[0]->wanted == NODE_DRAINING)
 		return refuse_change(a, w, RESULT_OK, NULL); /* the operator has asked for that meanwhile */
 	if ((w->verb == ADMIN_node_drain || w->verb == ADMIN_node_drain_force) &&

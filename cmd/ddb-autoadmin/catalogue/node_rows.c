@@ -17,6 +17,8 @@ void node_rows_put(struct autoadmin *a, struct catalogue_write *w, const struct 
 		attr_put_str(b, "wanted", nodes_wanted_name(n->wanted));
 	if (n->forced)
 		attr_put_bool(b, "forced", true);
+	if (n->surplus)
+		attr_put_bool(b, "surplus", true);
 	catalogue_put(a, w, NULL);
 }
 
@@ -40,6 +42,7 @@ static void add_incarnation(struct autoadmin *a, const struct autoadmin_node *li
 		if (n != NULL && n->incarnation == like->incarnation) {
 			n->wanted = like->wanted;
 			n->forced = like->forced;
+			n->surplus = like->surplus;
 			n->attempt = like->attempt; /* discovery.c does not know it */
 			if (a->options.cluster->hosts_n > 0)
 				nodes_set_row_addr(n, like->addr);
@@ -60,7 +63,7 @@ bool node_rows_load(struct autoadmin *a, struct bytes row)
 	struct bytes name, zone, addr, wanted = BYTES_NONE;
 	struct autoadmin_node like = { 0 };
 	uint64_t number, incarnation;
-	struct value retired, forced;
+	struct value retired, forced, surplus;
 
 	if (!catalogue_u64(row, "number", &number) || !catalogue_bytes(row, "name", ITEM_S, &name) ||
 	    !catalogue_bytes(row, "zone", ITEM_S, &zone) || !catalogue_bytes(row, "addr", ITEM_S, &addr) ||
@@ -76,6 +79,7 @@ bool node_rows_load(struct autoadmin *a, struct bytes row)
 		if (bytes_is(wanted, nodes_wanted_name(w)))
 			like.wanted = w;
 	like.forced = item_get(row, BYTES_LIT("forced"), &forced) && forced.tag == ITEM_TRUE;
+	like.surplus = item_get(row, BYTES_LIT("surplus"), &surplus) && surplus.tag == ITEM_TRUE;
 	add_incarnation(a, &like, item_get(row, BYTES_LIT("retired"), &retired) && retired.tag == ITEM_TRUE);
 	nodes_free_names(&like);
 	return true;

@@ -47,6 +47,7 @@ static bool build_join(struct autoadmin *a, void *arg, struct catalogue_write *w
 	}
 	j->first = old == NULL || old->attempt == NODE_NEVER_JOINED;
 	j->like.wanted = old != NULL && old->wanted == NODE_DRAINING ? NODE_DRAINING : NODE_ACTIVE;
+	j->like.surplus = old != NULL && old->surplus;
 	j->like.incarnation = (uint32_t)++a->changes->next.incarnation;
 	a->changes->next.version++;
 	if (old != NULL)

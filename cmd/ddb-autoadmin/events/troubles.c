@@ -40,6 +40,7 @@ static const struct {
 	[TROUBLES_SETTINGS] = { "settings", "kind=\"settings\"", "the settings are in order again for " },
 	[TROUBLES_BACKUP] = { "backup", "kind=\"backup\"", "nothing is left to do about " },
 	[TROUBLES_DAMAGE] = { "damage", "kind=\"damage\"", "no damaged items are left in " },
+	[TROUBLES_SIZE] = { "size", "kind=\"size\"", "the setting nodes is no longer refused for " },
 };
 
 static void forget_trouble(struct autoadmin_trouble **at)

@@ -12,6 +12,7 @@
 #include "catalogue/lease.h"
 #include "catalogue/node_rows.h"
 #include "control/push.h"
+#include "data/attr.h"
 #include "data/catalogue_rows.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -23,25 +24,36 @@
 
 /* --- rows */
 
-static void put_row(struct autoadmin *a, struct catalogue_write *w, uint32_t number,
-                    const uint8_t key[CLUSTER_KEY_BYTES])
+void hosts_put_row(struct autoadmin *a, struct catalogue_write *w, const struct hosts_row *row)
 {
-	catalogue_rows_host(&a->build, number, (struct bytes){ key, CLUSTER_KEY_BYTES });
+	catalogue_rows_host(&a->build, row->number, (struct bytes){ row->key, sizeof row->key });
+	if (row->routers > 1)
+		attr_put_u64(&a->build, "routers", row->routers);
+	if (row->memds > 1)
+		attr_put_u64(&a->build, "memds", row->memds);
 	catalogue_put(a, w, NULL);
 }
 
-static void set_key(struct hosts *h, uint32_t number, const uint8_t key[CLUSTER_KEY_BYTES])
+void hosts_set_row(struct autoadmin *a, const struct hosts_row *row)
 {
+	struct hosts *h = a->hosts;
 	size_t i = h->n;
 
-	while (i > 0 && h->v[i - 1].number >= number)
+	while (i > 0 && h->v[i - 1].number >= row->number)
 		i--;
-	if (i == h->n || h->v[i].number != number) {
+	if (i == h->n || h->v[i].number != row->number) {
 		h->v = mem_resize(h->v, (h->n + 1) * sizeof *h->v);
 		memmove(&h->v[i + 1], &h->v[i], (h->n++ - i) * sizeof *h->v);
 	}
-	h->v[i].number = number;
-	memcpy(h->v[i].key, key, CLUSTER_KEY_BYTES);
+	h->v[i] = *row;
+}
+
+static struct hosts_row new_row(uint32_t number, const uint8_t key[CLUSTER_KEY_BYTES])
+{
+	struct hosts_row row = { .number = number, .routers = 1, .memds = 1 };
+
+	memcpy(row.key, key, sizeof row.key);
+	return row;
 }
 
 void hosts_first(struct autoadmin *a, struct catalogue_write *w)
@@ -52,20 +64,33 @@ void hosts_first(struct autoadmin *a, struct catalogue_write *w)
 		const struct cluster_node *n = cluster_node(c, c->hosts[i].name);
 
 		if (n != NULL) {
-			put_row(a, w, n->number, c->hosts[i].key);
-			set_key(a->hosts, n->number, c->hosts[i].key);
+			const struct hosts_row row = new_row(n->number, c->hosts[i].key);
+
+			hosts_put_row(a, w, &row);
+			hosts_set_row(a, &row);
 		}
 	}
+}
+
+static uint8_t load_count(struct bytes row, const char *name)
+{
+	uint64_t n;
+
+	return catalogue_u64(row, name, &n) && n >= 1 && n <= ENDPOINT_SIBLINGS_MAX ? (uint8_t)n : 1;
 }
 
 bool hosts_load(struct autoadmin *a, struct bytes row)
 {
 	struct bytes key = attr_body(row, "key", ITEM_B);
+	struct hosts_row host;
 	uint64_t number;
 
 	if (!catalogue_sort_number(row, &number) || number > UINT32_MAX || key.n != CLUSTER_KEY_BYTES)
 		return false;
-	set_key(a->hosts, (uint32_t)number, key.p);
+	host = new_row((uint32_t)number, key.p);
+	host.routers = load_count(row, "routers");
+	host.memds = load_count(row, "memds");
+	hosts_set_row(a, &host);
 	return true;
 }
 
@@ -86,18 +111,73 @@ uint32_t hosts_count_removed(const struct autoadmin *a)
 	return n;
 }
 
-static void put_hosts(const struct autoadmin *a, bool only_down, struct buf *out)
+unsigned hosts_place(const struct autoadmin_node *n)
 {
-	for (const struct hosts_key *k = a->hosts->v; k < a->hosts->v + a->hosts->n; k++) {
-		const struct autoadmin_node *n = nodes_by_number(a, k->number);
+	struct endpoint at;
 
-		if (n != NULL && (!only_down || !node_is_up(n)))
-			MSG_LIST_PUT(out, host,
-			             (&(struct msg_host){ n->number, n->incarnation, bytes_str(n->name),
-			                                  bytes_str(n->zone), bytes_str(node_row_addr(n)),
-			                                  (struct bytes){ k->key, sizeof k->key }, BYTES_NONE }),
-			             MSG_VERSION);
+	return endpoint_parse_tls(n->addr, &at);
+}
+
+bool hosts_is_up(const struct autoadmin *a, const struct autoadmin_node *first)
+{
+	bool up = node_is_up(first);
+
+	for (size_t i = 0; !up && i < a->nodes->n; i++)
+		up = node_is_up(a->nodes->v[i]) && node_shares_host(a->nodes->v[i], first);
+	return up;
+}
+
+static void put_host(struct buf *out, const struct hosts_row *row, const struct autoadmin_node *first,
+                     struct bytes further)
+{
+	join_list_append(out,
+	                 (struct msg_host){ .number = first->number,
+	                                    .incarnation = first->incarnation,
+	                                    .name = bytes_str(first->name),
+	                                    .zone = bytes_str(first->zone),
+	                                    .addr = bytes_str(node_row_addr(first)),
+	                                    .key = { row->key, sizeof row->key } },
+	                 &(struct msg_host_siblings){ row->routers, row->memds, further });
+}
+
+struct further_node {
+	struct bytes host;
+	struct msg_host_node node;
+};
+
+static int by_place(const void *x, const void *y)
+{
+	return ((const struct further_node *)x)->node.place - ((const struct further_node *)y)->node.place;
+}
+
+/* Each host asks for each version of the list, so the nodes' addresses are parsed once, not once for each host. */
+static void put_hosts(const struct autoadmin *a, struct buf *out)
+{
+	struct further_node further[CLUSTER_NODES_MAX];
+	struct buf nodes = { 0 };
+	size_t count = 0;
+
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		const struct autoadmin_node *n = a->nodes->v[i];
+
+		if (!bytes_is(node_host(n), n->name))
+			further[count++] = (struct further_node){
+				node_host(n), { (uint8_t)hosts_place(n), n->number, n->incarnation }
+			};
 	}
+	qsort(further, count, sizeof *further, by_place);
+	for (const struct hosts_row *row = a->hosts->v; row < a->hosts->v + a->hosts->n; row++) {
+		const struct autoadmin_node *first = nodes_by_number(a, row->number);
+
+		if (first == NULL)
+			continue;
+		buf_clear(&nodes);
+		for (size_t i = 0; i < count; i++)
+			if (bytes_is(further[i].host, first->name))
+				MSG_LIST_PUT(&nodes, host_node, &further[i].node, MSG_VERSION);
+		put_host(out, row, first, buf_view(&nodes));
+	}
+	buf_fini(&nodes);
 }
 
 void hosts_down_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
@@ -105,7 +185,12 @@ void hosts_down_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const 
 	struct buf hosts = { 0 };
 
 	(void)m;
-	put_hosts(a, true, &hosts);
+	for (const struct hosts_row *row = a->hosts->v; row < a->hosts->v + a->hosts->n; row++) {
+		const struct autoadmin_node *first = nodes_by_number(a, row->number);
+
+		if (first != NULL && !node_is_up(first))
+			put_host(&hosts, row, first, BYTES_NONE);
+	}
 	reply_ok(a, conn, rid, buf_view(&hosts));
 	buf_fini(&hosts);
 }
@@ -114,7 +199,7 @@ void hosts_reply_list(struct autoadmin *a, uint64_t conn, uint64_t rid)
 {
 	struct buf hosts = { 0 }, list = { 0 };
 
-	put_hosts(a, false, &hosts);
+	put_hosts(a, &hosts);
 	msg_put_host_list(&list, &(struct msg_host_list){ a->changes->counters.version, buf_view(&hosts) },
 	                  MSG_VERSION);
 	reply_ok(a, conn, rid, buf_view(&list));
@@ -138,7 +223,7 @@ void hosts_list_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const 
 struct admission {
 	uint64_t conn, rid;
 	char token[JOIN_TOKEN_ID_DIGITS + 1];
-	uint8_t key[CLUSTER_KEY_BYTES];
+	struct hosts_row row;
 	struct endpoint host;
 	struct autoadmin_node like; /* strings owned; the name is NULL until it is chosen */
 	bool again;                 /* the host is listed, and has lost its disk */
@@ -166,20 +251,25 @@ __attribute__((format(printf, 4, 5))) static bool refuse(struct autoadmin *a, st
 	return false;
 }
 
-struct autoadmin_node *hosts_node_with_key(const struct autoadmin *a, const uint8_t key[CLUSTER_KEY_BYTES])
+const struct hosts_row *hosts_with_key(const struct autoadmin *a, const uint8_t key[CLUSTER_KEY_BYTES])
 {
-	struct autoadmin_node *n = NULL;
-
-	for (size_t i = 0; n == NULL && i < a->hosts->n; i++)
-		if (memcmp(a->hosts->v[i].key, key, CLUSTER_KEY_BYTES) == 0)
-			n = nodes_by_number(a, a->hosts->v[i].number);
-	return n;
+	for (const struct hosts_row *row = a->hosts->v; row < a->hosts->v + a->hosts->n; row++)
+		if (memcmp(row->key, key, sizeof row->key) == 0 && nodes_by_number(a, row->number) != NULL)
+			return row;
+	return NULL;
 }
 
-static const struct autoadmin_node *node_at(const struct autoadmin *a, const char *host)
+struct autoadmin_node *hosts_node_with_key(const struct autoadmin *a, const uint8_t key[CLUSTER_KEY_BYTES])
+{
+	const struct hosts_row *row = hosts_with_key(a, key);
+
+	return row != NULL ? nodes_by_number(a, row->number) : NULL;
+}
+
+static const struct autoadmin_node *first_node_at(const struct autoadmin *a, const char *host)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
-		if (cluster_is_at(a->nodes->v[i]->addr, host))
+		if (cluster_is_at(a->nodes->v[i]->addr, host) && hosts_place(a->nodes->v[i]) == 1)
 			return a->nodes->v[i];
 	return NULL;
 }
@@ -202,7 +292,7 @@ static char *choose_name(const struct autoadmin *a, const char *zone)
 	return name;
 }
 
-/* The node keeps its number.  It has no identity on its empty disk, so it asks for a new incarnation (node_join.h). */
+/* The nodes keep their numbers.  They have no identities on the empty disk, so they get new incarnations. */
 static bool plan_return(struct autoadmin *a, struct admission *d, const struct autoadmin_node *old)
 {
 	if (!is_same_host(d, old))
@@ -210,7 +300,7 @@ static bool plan_return(struct autoadmin *a, struct admission *d, const struct a
 		              "%s is the address of host %s in zone %s (%s); give another with --addr, or if that host "
 		              "has lost its disk, the same name, zone and port",
 		              d->host.host, old->name, old->zone, old->addr);
-	if (node_is_up(old) || a->now < a->lease->loaded_at + SETTLE_MS)
+	if (hosts_is_up(a, old) || a->now < a->lease->loaded_at + SETTLE_MS)
 		return refuse(a, d, RESULT_NOT_READY, "host %s may still be up at this address", old->name);
 	free(d->like.name);
 	d->like.name = mem_str(old->name);
@@ -258,7 +348,7 @@ static bool build_admission(struct autoadmin *a, void *arg, struct catalogue_wri
 {
 	struct admission *d = arg;
 	const struct token *t = tokens_find(a, bytes_str(d->token));
-	const struct autoadmin_node *listed = hosts_node_with_key(a, d->key), *old = node_at(a, d->host.host);
+	const struct autoadmin_node *listed = hosts_node_with_key(a, d->row.key), *old = first_node_at(a, d->host.host);
 	enum join_token_state state = t != NULL ? tokens_state(a, t) : JOIN_TOKEN_EXPIRED;
 	struct token after;
 
@@ -274,7 +364,8 @@ static bool build_admission(struct autoadmin *a, void *arg, struct catalogue_wri
 	after = *t;
 	after.used++;
 	tokens_put(a, w, &after);
-	put_row(a, w, d->like.number, d->key);
+	d->row.number = d->like.number;
+	hosts_put_row(a, w, &d->row);
 	a->changes->next.version++;
 	return true;
 }
@@ -289,7 +380,7 @@ static void on_admitted(struct autoadmin *a, void *arg, enum result r)
 		return;
 	}
 	tokens_find(a, bytes_str(d->token))->used++;
-	set_key(a->hosts, d->like.number, d->key);
+	hosts_set_row(a, &d->row);
 	if (!d->again)
 		nodes_add(a, &d->like);
 	push_nodes(a);
@@ -310,7 +401,7 @@ void hosts_add_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const s
 		return;
 	}
 	memcpy(d->token, m->name.p, m->name.n);
-	memcpy(d->key, h->key.p, h->key.n);
+	d->row = new_row(0, h->key.p);
 	d->like.name = h->name.n > 0 ? mem_copy(h->name.p, h->name.n) : NULL;
 	d->like.zone = mem_copy(h->zone.p, h->zone.n);
 	d->like.addr = mem_copy(h->addr.p, h->addr.n);

@@ -26,7 +26,8 @@ struct autoadmin_node {
 	uint32_t number, incarnation;
 	uint64_t attempt; /* the number with which it joined */
 	enum node_wanted wanted;
-	bool forced; /* its drain does not wait for the archive */
+	bool forced;  /* its drain does not wait for the archive */
+	bool surplus; /* it is draining because its host is to have fewer nodes (host_size.h) */
 	char *name, *zone, *addr;
 	char *row_addr; /* if not NULL, the catalogue has this, and addr is where the node is dialled (addresses.h) */
 
@@ -119,6 +120,11 @@ static inline const char *node_row_addr(const struct autoadmin_node *n)
 static inline struct bytes node_host(const struct autoadmin_node *n)
 {
 	return cluster_host_name(n->name, n->addr);
+}
+
+static inline bool node_shares_host(const struct autoadmin_node *n, const struct autoadmin_node *with)
+{
+	return bytes_eq(node_host(n), node_host(with));
 }
 
 static inline bool node_has_joined(const struct autoadmin_node *n)

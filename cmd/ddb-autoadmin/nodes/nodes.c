@@ -125,6 +125,7 @@ struct autoadmin_node *nodes_add(struct autoadmin *a, const struct autoadmin_nod
 		                      .commands = n->commands,
 		                      .wanted = like->wanted,
 		                      .forced = like->forced,
+		                      .surplus = like->surplus,
 		                      .up_at = a->now,
 		                      .name = mem_str(like->name),
 		                      .zone = mem_str(like->zone),

@@ -51,7 +51,7 @@ static bool add_operand(struct job *j, const char *operand)
 	bool ok = false;
 
 	j->named |= equals != NULL;
-	if (node == NULL) {
+	if (node == NULL || cluster_host(&j->cluster, name) == NULL) {
 		log_err("%s: %s/cluster has no host of that name", operand, j->home);
 	} else if (join_moves_find(&j->wanted, bytes_str(name)) != NULL) {
 		log_err("%s: host %s is given twice", operand, name);

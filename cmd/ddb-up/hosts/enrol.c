@@ -19,6 +19,7 @@
 #include "join/join_list.h"
 #include "net/net.h"
 #include "os/privilege.h"
+#include "settings/sizing_home.h"
 
 #define TOKEN_VARIABLE "DDB_TOKEN"
 #define SECRET_VARIABLE "DDB_SECRET"
@@ -47,6 +48,19 @@ static void put_listeners(const struct up *u, struct buf *out)
 	}
 }
 
+/* The supervisor may not have read the file since the host has grown. */
+static void put_size(const char *home, struct buf *out)
+{
+	struct cluster c = { 0 };
+	const struct cluster_host *self = cluster_load(home, &c) == 0 ? host_cert_self(home, &c) : NULL;
+	size_t nodes = self != NULL ? cluster_count_nodes(&c, self) : 0;
+
+	if (self != NULL && (nodes > 1 || self->routers > 1))
+		buf_fmt(out, "It runs %zu node%s and %u router%s; the settings nodes and routers change that.\n", nodes,
+		        nodes == 1 ? "" : "s", self->routers, self->routers == 1 ? "" : "s");
+	cluster_fini(&c);
+}
+
 static void greet(const struct up *u, const void *arg, struct buf *out)
 {
 	const struct enrol *e = arg;
@@ -56,8 +70,10 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 
 	if (self != NULL)
 		buf_fmt(out, "This is host %s in zone %s, at %s.\n", self->name, e->zone, self->addr);
-	if (!u->router)
-		buf_fmt(out, "It stores data, but has no router: a cluster has at most %d, on its oldest hosts.\n",
+	if (u->router)
+		put_size(u->home, out);
+	else
+		buf_fmt(out, "It stores data, but has no router: only the %d oldest hosts have routers.\n",
 		        CLUSTER_ADDRS_MAX);
 	if (missing > 0)
 		buf_fmt(out, "The data has one replica until hosts of %zu more zone%s have joined.\n", missing,
@@ -117,7 +133,7 @@ static int make_home(struct enrol *e)
 		code = up_encryption_begin(&e->up, e->home);
 	if (code != 0)
 		return code;
-	if (!host_cert_make_key(e->home, e->key))
+	if (!host_cert_make_key(e->home, e->key) || sizing_home_save(e->home, &e->up.settings) != 0)
 		return DDB_EXIT_IO;
 	code = e->token.addrs.n > 0 ? enrol_ask(e) : ENROL_ASK_NOBODY;
 	return code == ENROL_ASK_NOBODY ? enrol_home_found(e) : code;
@@ -216,7 +232,7 @@ struct given {
 /* clang-format off */
 #define COMMON_OPTS(e, g) \
 	OPT_STR('z', "zone", "ZONE", "what this host fails together with; three zones give three replicas", &(e).zone), \
-	OPT_STR(0, "name", "NAME", "name of this host and of its node (that of the zone)", &(e).name), \
+	OPT_STR(0, "name", "NAME", "name of this host and of its first node (that of the zone)", &(e).name), \
 	OPT_STR(0, "secret-file", "FILE", "a shared secret, in place of a token (DDB_SECRET)", &(g).secret_file), \
 	OPT_FLAG(0, "service", "as root: run the host as ddb.service, and store the options as its settings", \
 	         &(e).up.for_service), \

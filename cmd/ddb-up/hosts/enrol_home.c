@@ -2,12 +2,10 @@
 #include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "access/access_seal.h"
 #include "base/exit.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/home.h"
@@ -16,6 +14,7 @@
 #include "hosts/enrol.h"
 #include "join/join_file.h"
 #include "join/join_link.h"
+#include "settings/sizing_home.h"
 
 #define NAME_MS 3000 /* for a name to become known */
 
@@ -118,6 +117,15 @@ static bool make_keys(const struct enrol *e, const struct cluster *c)
 	return host_cert_make_authority(e->home, c->id) && host_cert_issue(e->home, c->id, e->addr.host);
 }
 
+static unsigned first_level(const struct enrol *e)
+{
+	struct sizing z = sizing_home(NULL, NULL, &e->up.settings);
+
+	if (z.nodes > 1 || z.routers > 1)
+		return FORMAT_LEVEL_SIBLINGS;
+	return e->up.encryption.source.keys.n > 0 ? FORMAT_LEVEL_ENCRYPTION : FORMAT_LEVEL_HOSTS;
+}
+
 int enrol_home_found(struct enrol *e)
 {
 	struct cluster *c = &e->up.cluster;
@@ -135,7 +143,7 @@ int enrol_home_found(struct enrol *e)
 		log_warn(
 			"--addr %s: here that name is a loopback address, so no other machine can join; see /etc/hosts",
 			e->addr.host);
-	c->level = e->up.encryption.source.keys.n > 0 ? FORMAT_LEVEL_ENCRYPTION : FORMAT_LEVEL_HOSTS;
+	c->level = first_level(e);
 	MSG_LIST_PUT(&hosts, host, &first, MSG_VERSION);
 	if (code == 0 && !(join_list_apply(buf_view(&hosts), c) && make_keys(e, c) && cluster_save(e->home, c) == 0))
 		code = DDB_EXIT_IO;
@@ -145,27 +153,13 @@ int enrol_home_found(struct enrol *e)
 	return code;
 }
 
-/* Without the mark an empty directory means a wiped disk (home.h). */
-static bool mark_new(const struct enrol *e, const char *node)
-{
-	char *dir = mem_fmt("%s/node-%s", e->home, node), *mark = mem_fmt("%s/" HOME_NEW, dir);
-	bool ok = mkdir(dir, 0700) == 0 || errno == EEXIST;
-
-	if (!ok)
-		log_err("%s: %m", dir);
-	ok = ok && file_replace(mark, BYTES_LIT(""), FILE_DURABLE | FILE_SECRET) == 0;
-	free(mark);
-	free(dir);
-	return ok;
-}
-
 static bool store_admission(const struct enrol *e, const struct msg_admitted *m, const struct cluster *c,
                             const struct cluster_host *self)
 {
 	return host_cert_put_authority(e->home, m->authority, m->authority_key) &&
 	       host_cert_issue(e->home, c->id, self->addr) &&
 	       home_secrets_put(e->home, "credentials", m->credentials) &&
-	       home_secrets_put(e->home, ACCESS_SEAL_FILE, m->access_key) && mark_new(e, self->name) &&
+	       home_secrets_put(e->home, ACCESS_SEAL_FILE, m->access_key) && join_file_mark_new(e->home, c, self, 0) &&
 	       join_file_write(e->home, m->list) && cluster_save(e->home, c) == 0;
 }
 

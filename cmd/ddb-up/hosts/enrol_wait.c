@@ -11,7 +11,7 @@
 #include "json/json_fields.h"
 #include "json/json_member.h"
 
-#define REACHED_MS 15000 /* for autoadmin to connect to this host's node */
+#define REACHED_MS 15000 /* for autoadmin to connect to this host's nodes */
 #define DOWN_MS 3000     /* a host that joins at the same time is up by then */
 
 struct redundancy {
@@ -38,8 +38,36 @@ static const char *find_down(const struct cluster_state *s)
 	return NULL;
 }
 
-/* True if the wait is over: the data has three replicas, or a host has been down since *all_up_ms. */
-static bool report_replicas(const struct cluster_state *s, uint64_t *all_up_ms)
+/* The nodes of a host that are down, and the first of them.  One that was removed meanwhile does not count. */
+static size_t count_down(const struct cluster_state *s, const struct cluster *c, const struct cluster_host *host,
+                         const struct cluster_node **first)
+{
+	size_t count = 0;
+
+	for (const struct cluster_node *n = c->nodes; n < c->nodes + c->nodes_n; n++) {
+		const struct cluster_state_node *state = cluster_state_node(s, n->name);
+
+		if (state != NULL && !state->up && cluster_host_of(c, n) == host && count++ == 0)
+			*first = n;
+	}
+	return count;
+}
+
+static void say_down(const struct cluster_state *s, const struct cluster *c, const char *name)
+{
+	const struct cluster_node *n = cluster_node(c, name);
+	const struct cluster_host *host = n != NULL ? cluster_host_of(c, n) : NULL;
+
+	if (host != NULL && count_down(s, c, host, &n) == cluster_count_nodes(c, host))
+		log_warn("host %s is down, so not all data has three replicas; if it will not come back, run `ddb node "
+		         "remove --lost %s`",
+		         host->name, host->name);
+	else
+		log_warn("node %s is down, so not all data has three replicas; `ddb status` says what to do", name);
+}
+
+/* True if the wait is over: the data has three replicas, or a node has been down since *all_up_ms. */
+static bool report_replicas(const struct cluster_state *s, const struct cluster *c, uint64_t *all_up_ms)
 {
 	struct redundancy x = read_redundancy(s);
 	const char *down = find_down(s);
@@ -51,9 +79,7 @@ static bool report_replicas(const struct cluster_state *s, uint64_t *all_up_ms)
 	if (down == NULL) {
 		*all_up_ms = clock_ms();
 	} else if (clock_ms() >= *all_up_ms + DOWN_MS) {
-		log_warn("host %s is down, so not all data has three replicas; if it will not come back, run `ddb node "
-		         "remove --lost %s`",
-		         down, down);
+		say_down(s, c, down);
 		return true;
 	}
 	log_progress("copying: %" PRIu64 " of %" PRIu64 " partitions lack a replica (^C ends only this wait)",
@@ -68,7 +94,7 @@ static int await_replicas(struct rpc *l, const struct cluster *c, uint64_t limit
 	struct cluster_state s = { 0 };
 	int code;
 
-	while ((code = cluster_state_fetch(&s, l, c)) == 0 && !report_replicas(&s, &all_up_ms))
+	while ((code = cluster_state_fetch(&s, l, c)) == 0 && !report_replicas(&s, c, &all_up_ms))
 		if (!wait_more(&w)) {
 			log_err("this host has joined, but replicas are still being copied; `ddb status` shows when "
 			        "that ends");
@@ -79,26 +105,30 @@ static int await_replicas(struct rpc *l, const struct cluster *c, uint64_t limit
 	return code;
 }
 
-static bool is_up(const struct cluster_state *s, const char *name)
+/* So far this host has made all connections.  A firewall or a wrong address shows only in the other direction. */
+static void say_unreached(const char *home, const struct cluster_node *n, bool whole_host)
 {
-	const struct cluster_state_node *n = cluster_state_node(s, name);
-
-	return n != NULL && n->up;
+	if (whole_host)
+		log_err("this host has joined and runs, but the cluster cannot reach it at %s; open its %d "
+		        "ports to the other hosts, or run `ddb node remove --lost %s` and join with "
+		        "another --addr and a new token",
+		        n->addr, JOIN_LIST_PORTS, n->name);
+	else
+		log_err("this host serves, but its node %s has not come up; see %s/log/node-%s.log", n->name, home,
+		        n->name);
 }
 
-/* So far this host has made all connections.  A firewall or a wrong address shows only in the other direction. */
-static int await_reached(struct rpc *l, const struct cluster *c, const struct cluster_node *own, uint64_t limit_ms)
+static int await_reached(struct rpc *l, const struct cluster *c, const struct cluster_host *self, uint64_t limit_ms)
 {
 	struct wait w = wait_begin(limit_ms, WAIT_CLUSTER);
 	struct cluster_state s = { 0 };
+	const struct cluster_node *down;
+	size_t count;
 	int code;
 
-	while ((code = cluster_state_fetch(&s, l, c)) == 0 && !is_up(&s, own->name))
+	while ((code = cluster_state_fetch(&s, l, c)) == 0 && (count = count_down(&s, c, self, &down)) > 0)
 		if (!wait_more(&w)) {
-			log_err("this host has joined and runs, but the cluster cannot reach it at %s; open its %d "
-			        "ports to the other hosts, or run `ddb node remove --lost %s` and join with "
-			        "another --addr and a new token",
-			        own->addr, JOIN_LIST_PORTS, own->name);
+			say_unreached(rpc_home(l), down, count == cluster_count_nodes(c, self));
 			code = DDB_EXIT_UNAVAILABLE;
 			break;
 		}
@@ -110,9 +140,8 @@ int enrol_wait(const char *home, uint64_t limit_ms)
 {
 	struct cluster c = { 0 };
 	const struct cluster_host *self = cluster_load(home, &c) == 0 ? host_cert_self(home, &c) : NULL;
-	const struct cluster_node *own = self != NULL ? cluster_node(&c, self->name) : NULL;
-	struct rpc *l = own != NULL && c.hosts_n > 1 ? rpc_open(home, &c) : NULL;
-	int code = l != NULL ? await_reached(l, &c, own, limit_ms != 0 ? limit_ms : REACHED_MS) : 0;
+	struct rpc *l = self != NULL && c.nodes_n > 1 ? rpc_open(home, &c) : NULL;
+	int code = l != NULL ? await_reached(l, &c, self, limit_ms != 0 ? limit_ms : REACHED_MS) : 0;
 
 	if (code == 0 && l != NULL && cluster_replicas(&c) == ENROL_ZONES)
 		code = await_replicas(l, &c, limit_ms != 0 ? limit_ms : WAIT_FOREVER);

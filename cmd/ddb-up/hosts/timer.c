@@ -45,7 +45,8 @@ int timer_run(int argc, char **argv)
 	if (code == 0 && c.nodes_n > 1 && home_has(home, ENROL_SHARED_TIMERS))
 		chosen = choose_node(home, &c);
 	if (chosen != NULL && !here_has_addr(home, chosen->addr)) {
-		char *line = mem_fmt("Host %s does this job for the cluster.\n", chosen->name);
+		char *line = mem_fmt("Host %.*s does this job for the cluster.\n",
+		                     BYTES_ARG(cluster_host_name(chosen->name, chosen->addr)));
 
 		out_write(bytes_str(line));
 		free(line);

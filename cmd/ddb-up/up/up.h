@@ -14,6 +14,7 @@
 #include "home/home_seed.h"
 #include "net/port_share.h"
 #include "settings/sizing.h"
+#include "up/size/resize.h"
 
 #define UP_CHILDREN_MAX (8 + SIZING_MEMDS_MAX + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
 #define UP_WAIT_MS 60000 /* the limit of a start without --wait */
@@ -162,6 +163,11 @@ struct up {
 		uint64_t tell_at;
 	} disks;
 	struct {
+		uv_timer_t timer;
+		pid_t pid; /* of the process that works on wish; not above 0: none runs */
+		struct resize_wish wish;
+	} size;
+	struct {
 		bool listens;
 		int listener;
 		uv_poll_t poll;
@@ -235,8 +241,9 @@ int up_hosts_first_life(struct up *u, bool new_cluster);
 void up_leftovers_await(const char *home);
 /* For `ddb down`: the same wait, for at most limit_ms.  False also if a node runs that no supervisor has started. */
 bool up_leftovers_have_ended(const char *home, uint64_t limit_ms);
-int up_leftovers_lock(const char *home); /* the descriptor that daemons inherit, or -1 */
-void up_leftovers_unlock(int fd);        /* when all of them have ended */
+bool up_leftovers_node_has_ended(const char *home, const char *node); /* waits only for a moment */
+int up_leftovers_lock(const char *home);                              /* the descriptor that daemons inherit, or -1 */
+void up_leftovers_unlock(int fd);                                     /* when all of them have ended */
 
 /* --- up_exporter.c */
 
@@ -347,6 +354,12 @@ int up_flush_report(const char *home); /* logs if the last shutdown could not ar
 void up_disks_begin(struct up *u);
 void up_disks_reap(struct up *u); /* call it when any child has ended */
 void up_disks_end(struct up *u);
+
+/* --- up_size.c */
+
+void up_size_begin(struct up *u);
+void up_size_new_host(const struct up *u); /* in the probe: a host of `ddb init` or `ddb join` gets its nodes */
+void up_size_interrupt(struct up *u);      /* ends the process; the next one goes on with its work */
 
 /* --- up_scrub.c */
 

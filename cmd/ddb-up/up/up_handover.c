@@ -126,6 +126,7 @@ static void on_tick(uv_timer_t *t)
 	if (is_settled(u, &why)) {
 		log_info("the supervisor goes on with the program in %s", s->request.dir);
 		up_scrub_interrupt(u);
+		up_size_interrupt(u);
 		up_seeder_interrupt(u);
 		up_status_interrupt(u);
 		describe_all(u, &h);

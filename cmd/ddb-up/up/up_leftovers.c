@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
@@ -48,6 +49,15 @@ void up_leftovers_await(const char *home)
 		log_warn("%s: a process of the last run has not ended within %d s", home, WAIT_MS / 1000);
 }
 
+bool up_leftovers_node_has_ended(const char *home, const char *node)
+{
+	char *path = mem_fmt("%s/node-%s/lock", home, node);
+	bool ended = becomes_free(open(path, O_RDONLY | O_CLOEXEC), LOCK_SH, CLOSING_MS);
+
+	free(path);
+	return ended;
+}
+
 /* A node that was started by hand has only the lock in its own directory. */
 bool up_leftovers_have_ended(const char *home, uint64_t limit_ms)
 {
@@ -56,13 +66,9 @@ bool up_leftovers_have_ended(const char *home, uint64_t limit_ms)
 
 	if (d == NULL)
 		return ended;
-	for (const struct dirent *e; ended && (e = readdir(d)) != NULL;) {
-		char *path = mem_fmt("%s/%s/lock", home, e->d_name);
-
+	for (const struct dirent *e; ended && (e = readdir(d)) != NULL;)
 		if (bytes_starts(bytes_str(e->d_name), BYTES_LIT("node-")))
-			ended = becomes_free(open(path, O_RDONLY | O_CLOEXEC), LOCK_SH, CLOSING_MS);
-		free(path);
-	}
+			ended = up_leftovers_node_has_ended(home, e->d_name + strlen("node-"));
 	closedir(d);
 	return ended;
 }

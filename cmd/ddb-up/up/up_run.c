@@ -129,6 +129,7 @@ static int probe(struct up *u)
 		await_nodes(u);
 	if (u->seed_router != NULL)
 		up_seed_exec(u, url, up_seed_is_for_each_key(u) ? "home-key" : "all");
+	up_size_new_host(u);
 	if (u->finish != NULL)
 		return u->finish(u, u->greet_arg);
 	return u->role != UP_ALONE ? allow_peers(u) : 0;
@@ -282,6 +283,7 @@ static void begin_stopping(struct up *u)
 	up_seeder_end(u);
 	up_scrub_end(u);
 	up_disks_end(u);
+	up_size_interrupt(u);
 	up_accept_stopping(u->accept);
 	begin_phase(u, UP_ROUTER);
 	continue_stopping(u);
@@ -582,6 +584,7 @@ static int supervise(struct up *u)
 	start_watchers(u);
 	up_scrub_begin(u);
 	up_disks_begin(u);
+	up_size_begin(u);
 	up_status_begin(u);
 	up_handover_begin(u);
 	for (size_t i = 0; i < u->children_n && !u->stopping; i++)

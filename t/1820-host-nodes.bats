@@ -1,0 +1,182 @@
+# Hosts with several nodes, and the setting `nodes`.  The hosts are loopback addresses of this machine.
+load bash/helpers
+load bash/homes
+
+declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4 [old]=3)
+
+setup() {
+	temp_dir
+	choose_net
+}
+
+teardown() {
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/*/log/{ddb,hostd,autoadmin}.log || true
+	homes_down
+	temp_remove
+}
+
+fill() { # HOST
+	at "$1" create music --key id
+	seq 200 | sed 's/.*/{"id":"&"}/' | at "$1" put music
+}
+
+has_items() { # HOST
+	[ "$(at "$1" scan music --consistent | wc -l)" = 200 ]
+}
+
+is_whole() { # HOST
+	at "$1" status --json | jq -e '.cluster.redundancy | .replicas == 3 and .short == 0' && at "$1" status
+}
+
+all_have_replicas() { # HOST
+	at "$1" node list --json | jq -es 'all(.replicas > 0)'
+}
+
+is_draining() { # HOST NODE
+	at "$1" node list --json | jq -es --arg n "$2" 'any(.name == $n and .wanted == "draining")'
+}
+
+folders() { # HOST
+	(cd "$TEMP/$1" && echo node-*)
+}
+
+node_pid() { # HOST NODE
+	pgrep -P "$(<"$TEMP/$1/ddb.pid")" -f -- "--node $2( |\$)"
+}
+
+crash() { # HOST
+	local pid
+	pid=$(<"$TEMP/$1/ddb.pid")
+	kill -KILL "$pid"
+	wait_for is_dead "$pid"
+}
+
+@test "init: a host of one node has the files of level 7, and a large one is sized by default" {
+	run -0 enrol b init --cores 2
+	refute_output --partial 'It runs'
+	assert_equal "$(head -n 1 "$TEMP/b/cluster") $(folders b)" 'format 7 node-b'
+
+	run -0 enrol a init --cores 6 --host-memory 8G
+	assert_output --partial 'It runs 2 nodes and 2 routers'
+	refute_output --regexp 'wiped|waits'
+	assert_equal "$(head -n 1 "$TEMP/a/cluster")" 'format 10'
+	has_nodes a 'a a.2'
+	fill a
+	at a down
+	at a up -d --port 0
+	wait_for has_nodes a 'a a.2'
+	has_items a
+}
+
+# bats test_tags=long
+@test "nodes: a single host grows and shrinks with its only replicas, and reuses the names" {
+	enrol a init --cores 2
+	at a upgrade finish
+	fill a
+	at a config set nodes 3
+	wait_for has_nodes a 'a a.2 a.3'
+	wait_for -t 60 all_have_replicas a
+	mkdir "$TEMP/a/node-a.3/lost-9-store"
+	at a config set nodes 1
+	wait_for -t 60 has_nodes a a
+	has_items a
+	assert_equal "$(folders a) $(ls "$TEMP/a/node-a.3")" 'node-a node-a.3 lost-9-store'
+	run -0 at a events
+	assert_output --regexp 'a.3: added, by the setting nodes.*a.3: draining, by.*a.3: removed, by'
+	at a config set nodes 3
+	wait_for has_nodes a 'a a.2 a.3'
+	refute grep wiped "$TEMP"/a/log/*.log
+}
+
+# bats test_tags=long
+@test "nodes: a plain home changes each zone; a change survives a kill, and is turned back" {
+	at a up -d --port 0
+	at a upgrade finish
+	fill a
+	at a config set nodes 2
+	wait_for has_nodes a 'a a2 b b2 c c2'
+	wait_for -t 60 all_have_replicas a
+
+	# A node that is stopped cannot finish its drain.
+	kill -STOP "$(node_pid a c2)"
+	at a config set nodes 1
+	wait_for is_draining a c2
+	crash a
+	at a config set nodes 2
+	at a up -d --port 0
+	wait_for has_nodes a 'a a2 b b2 c c2'
+	run -0 at a events
+	assert_output --partial 'node c2: active, by the setting nodes'
+
+	at a config set nodes 1
+	wait_for -t 60 has_nodes a 'a b c'
+	assert_equal "$(folders a)" 'node-a node-b node-c'
+	has_items a
+	wait_for is_whole a
+}
+
+# bats test_tags=long
+@test "nodes: three hosts get three replicas, and serve without any one of them during a change" {
+	TOKEN=$(enrol a init --nodes 2)
+	fill a
+	enrol b join "$TOKEN" --cores 2
+	at b config set nodes 3
+	wait_for has_nodes b 'a a.2 b b.2 b.3'
+	run -0 enrol c join "$TOKEN" --nodes 2
+	assert_output --partial 'It runs 2 nodes and 1 router;'
+	assert_output --partial 'all data has three replicas'
+	has_nodes c 'a a.2 b b.2 b.3 c c.2'
+	wait_for -t 60 all_have_replicas a
+	run -1 enrol d join "$(at a token)" --name b.2
+	assert_output --partial 'the name b.2 belongs to the host at'
+
+	at b config set nodes 1
+	wait_for is_draining a b.2
+	for pair in b:c c:a a:b; do
+		crash "${pair%:*}"
+		wait_for has_items "${pair#*:}"
+		at "${pair%:*}" up -d --port 0
+	done
+	wait_for -t 90 has_nodes b 'a a.2 b c c.2'
+	assert_equal "$(folders b)" node-b
+	wait_for is_whole b
+}
+
+# bats test_tags=long
+@test "nodes: a host outlives the folder of its first node, a new address, and its disk" {
+	enrol_three --nodes 2
+	fill a
+	at c down
+	rm -r "$TEMP/c/node-c"
+	at c up -d --port 0
+	wait_for has_nodes c 'a a.2 b b.2 c c.2'
+	wait_for is_whole a
+
+	# A copy of the home cannot take the host over while any of its nodes is up.
+	mkdir "$TEMP/old"
+	cp -a "$TEMP"/c/{cluster,hosts,started,tls,credentials} "$TEMP/old"
+	run -1 at old address "$NET.9" --wait 1s
+	assert_output --partial 'host c is still up'
+	rm -r "$TEMP/old"
+
+	at c down
+	run -2 at c address "c.2=$NET.9"
+	assert_output --partial 'has no host of that name'
+	at c address "$NET.9"
+	at c up -d --port 0
+	wait_for has_nodes a 'a a.2 b b.2 c c.2'
+	grep -q " c.2 zone c addr tls:$NET.9:7001/2 " "$TEMP/a/cluster"
+
+	for nodes in '3:c c.2 c.3' 1:c; do
+		at c down
+		rm -rf "$TEMP/old"
+		mv "$TEMP/c" "$TEMP/old"
+		enrol c join "$(at a token)" --addr "$NET.9" --nodes "${nodes%:*}"
+		wait_for -t 60 has_nodes c "a a.2 b b.2 ${nodes#*:}"
+		wait_for is_whole c
+	done
+	at c down
+	run ! at old up -d --port 0
+	assert_output --partial 'another has joined in its place'
+	has_items a
+}
