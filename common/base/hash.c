@@ -1,10 +1,14 @@
 #define OPENSSL_API_COMPAT 10101 /* OpenSSL 3 has these functions, but would like everybody to use EVP */
 #include "base/hash.h"
 
+#include <openssl/aes.h>
+#include <openssl/modes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define INNER_PAD 0x36
 #define OUTER_PAD 0x5c
+#define GMAC_NONCE_BYTES 12
 
 void hash_sha256_init(struct hash_sha256 *h)
 {
@@ -80,4 +84,27 @@ void hash_md5_add(struct hash_md5 *h, struct bytes v)
 void hash_md5_end(struct hash_md5 *h, uint8_t out[HASH_MD5_BYTES])
 {
 	MD5_Final(out, &h->ctx);
+}
+
+static void encrypt_block(const uint8_t in[AES_BLOCK_SIZE], uint8_t out[AES_BLOCK_SIZE], const void *key)
+{
+	AES_encrypt(in, out, key);
+}
+
+/* The context has the powers of the hash key, which take longer to compute than a checksum.  A thread keeps it. */
+void hash_gmac(struct bytes v, uint8_t out[HASH_GMAC_BYTES])
+{
+	static const uint8_t zeros[AES_BLOCK_SIZE];
+	static _Thread_local GCM128_CONTEXT *gcm;
+	static _Thread_local AES_KEY key;
+
+	if (gcm == NULL) {
+		AES_set_encrypt_key(zeros, 8 * sizeof zeros, &key);
+		gcm = CRYPTO_gcm128_new(&key, encrypt_block);
+		if (gcm == NULL)
+			abort(); /* out of memory */
+	}
+	CRYPTO_gcm128_setiv(gcm, zeros, GMAC_NONCE_BYTES);
+	CRYPTO_gcm128_aad(gcm, v.p, v.n);
+	CRYPTO_gcm128_tag(gcm, out, HASH_GMAC_BYTES);
 }

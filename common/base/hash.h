@@ -1,5 +1,5 @@
 /*
- * hash: SHA-256, HMAC-SHA-256 and MD5 for the paths of requests.  A state is a plain value: it allocates nothing, needs
+ * hash: SHA-256, HMAC-SHA-256, MD5 and GMAC for the paths of requests.  A state is a plain value: it allocates nothing, needs
  * no cleanup, and may be copied.
  * The code is OpenSSL's, but not by way of EVP.  The first use of EVP loads a configuration and all algorithms, which
  * costs a process 2 ms and 1 MB, and each later use allocates.
@@ -14,6 +14,7 @@
 
 #define HASH_SHA256_BYTES 32
 #define HASH_MD5_BYTES 16
+#define HASH_GMAC_BYTES 16
 
 struct hash_sha256 {
 	SHA256_CTX ctx;
@@ -39,5 +40,11 @@ struct hash_md5 {
 void hash_md5_init(struct hash_md5 *h);
 void hash_md5_add(struct hash_md5 *h, struct bytes v);
 void hash_md5_end(struct hash_md5 *h, uint8_t out[HASH_MD5_BYTES]);
+
+/*
+ * A checksum of 128 bits: AES-128-GMAC with a key and a 12-byte nonce of zeros (NIST SP 800-38D).  It is several times
+ * as fast as SHA-256.  It detects accidents, but anybody can make collisions.
+ */
+void hash_gmac(struct bytes v, uint8_t out[HASH_GMAC_BYTES]);
 
 #endif

@@ -10,6 +10,8 @@
 
 enum { HEAD_TIMESTAMP = 2, HEAD_ORIGIN = 10, HEAD_END = 18 }; /* offsets */
 
+#define GMAC_BYTES_MIN 512 /* a shorter entry gains little */
+
 static bool flags_are_valid(unsigned flags)
 {
 	unsigned either = ENTRY_ROW_OLD | ENTRY_ROW_VERSIONED;
@@ -94,14 +96,16 @@ bool entry_get(struct bytes raw, struct entry *out)
 	uint8_t version = cur_u8(&c);
 
 	memset(out, 0, sizeof *out);
-	if (raw.n > ENTRY_BYTES_MAX || (version != ENTRY_VERSION && version != ENTRY_VERSION_COMMIT))
+	if (raw.n > ENTRY_BYTES_MAX || version < ENTRY_VERSION || version > ENTRY_VERSION_GMAC)
 		return false;
 	out->type = cur_u8(&c);
 	out->timestamp = cur_u64(&c);
 	out->origin = out->before = cur_u64(&c);
+	if (version != ENTRY_VERSION && out->type != ENTRY_WRITE)
+		return false;
 	if (version == ENTRY_VERSION_COMMIT) {
 		out->commit = cur_u64(&c);
-		if (out->type != ENTRY_WRITE || out->commit == 0 || out->commit >= out->timestamp)
+		if (out->commit == 0 || out->commit >= out->timestamp)
 			return false;
 	}
 	switch (out->type) {
@@ -231,6 +235,12 @@ void entry_put_row(struct buf *b, const struct entry_row *row)
 	}
 }
 
+void entry_prefer_gmac(struct buf *b, struct bytes entry)
+{
+	if (entry.n >= GMAC_BYTES_MIN && entry.p[0] == ENTRY_VERSION)
+		b->p[entry.p - b->p] = ENTRY_VERSION_GMAC;
+}
+
 void entry_stamp(struct buf *b, uint64_t origin, uint64_t before)
 {
 	assert(b->n >= HEAD_END);
@@ -314,9 +324,13 @@ void entry_json(struct bytes raw, struct buf *out)
 
 void entry_hash_next(struct entry_hash *h, uint64_t slot, struct bytes raw)
 {
-	uint8_t head[sizeof h->b + 8], out[HASH_SHA256_BYTES];
+	uint8_t head[sizeof h->b + 8], gmac[HASH_GMAC_BYTES], out[HASH_SHA256_BYTES];
 	struct hash_sha256 sha;
 
+	if (raw.n > 0 && raw.p[0] == ENTRY_VERSION_GMAC) {
+		hash_gmac(raw, gmac);
+		raw = (struct bytes){ gmac, sizeof gmac };
+	}
 	memcpy(head, h->b, sizeof h->b);
 	store_u64(head + sizeof h->b, slot);
 	hash_sha256_init(&sha);

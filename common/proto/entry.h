@@ -3,7 +3,7 @@
  * On disk it is the body of a WAL record, which adds the ballot and checksums (wal_segment.h).
  *
  * An entry begins with:
- *   u8   format version, 1 or 2
+ *   u8   format version, 1 to 3.  Version 3 is a WRITE as in version 1 that counts differently for the state hash
  *   u8   type
  *   u64  timestamp: hybrid clock, microseconds since 1970, monotonic in a group's log
  *   u64  origin: the ballot of the leader that proposed it first
@@ -33,6 +33,7 @@
 
 #define ENTRY_VERSION 1
 #define ENTRY_VERSION_COMMIT 2  /* needs FORMAT_LEVEL_COMMIT_TIMES */
+#define ENTRY_VERSION_GMAC 3    /* needs FORMAT_LEVEL_ENTRY_GMAC */
 #define ENTRY_OPS_MAX 100       /* changes of items that one entry makes */
 #define ENTRY_INDEX_ROWS_MAX 10 /* for each item: an old row and a new one in each local index */
 #define ENTRY_ROWS_MAX (ENTRY_OPS_MAX * (1 + ENTRY_INDEX_ROWS_MAX) + 2) /* and two system rows */
@@ -127,11 +128,16 @@ void entry_put_row(struct buf *b, const struct entry_row *row);
  * the entry, which is a part of b.  commit: as in struct entry.
  */
 struct bytes entry_write_around(struct buf *b, uint64_t timestamp, uint64_t commit, uint32_t nrows);
+/* Gives that entry version 3, if it has version 1 and is long enough to gain by it. */
+void entry_prefer_gmac(struct buf *b, struct bytes entry);
 void entry_stamp(struct buf *b, uint64_t origin, uint64_t before); /* the one entry in b; before: of a NOOP */
 /* One JSON object without a newline, for people; keys and images in hexadecimal. */
 void entry_json(struct bytes raw, struct buf *out);
 
-/* The chained state hash: after slot s, hash = first 16 bytes of SHA-256 over (hash before, slot, entry). */
+/*
+ * The chained state hash: after slot s, hash = first 16 bytes of SHA-256 over (hash before, slot, entry).  For an entry
+ * of version 3, its hash_gmac stands in place of the entry.
+ */
 struct entry_hash {
 	uint8_t b[16];
 };

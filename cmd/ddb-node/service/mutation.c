@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "proto/format_level.h"
 #include "service/index/indexes.h"
 #include "store/system_row.h"
 
@@ -235,15 +236,19 @@ size_t mutation_bytes_max(const struct index_set *set, size_t image_bytes)
 
 /* --- proposing ---------------------------------------------------------------------------------------------------- */
 
-static struct bytes entry_of(struct mutation_entry *p, uint64_t timestamp, uint64_t commit)
+static struct bytes entry_of(const struct mutation *c, struct mutation_entry *p)
 {
-	struct system_key key = system_row_outbox(timestamp);
+	struct system_key key = system_row_outbox(c->timestamp);
+	struct bytes entry;
 
 	if (p->moves.n > 0)
 		put_row(p, &(struct entry_row){ .flags = ENTRY_ROW_PUT,
 		                                .key = system_row_view(&key),
 		                                .image = buf_view(&p->moves) });
-	return entry_write_around(&p->rows, timestamp, commit, p->nrows);
+	entry = entry_write_around(&p->rows, c->timestamp, c->commit, p->nrows);
+	if (service_of(c->n)->opt.level >= FORMAT_LEVEL_ENTRY_GMAC)
+		entry_prefer_gmac(&p->rows, entry);
+	return entry;
 }
 
 /*
@@ -259,8 +264,7 @@ enum result mutation_propose(struct mutation *c, uint64_t after, uint64_t *slot)
 		timestamp = after + 1;
 	for (size_t i = 0; i <= c->nfull && v == RESULT_OK; i++) {
 		c->timestamp = timestamp++;
-		v = group_propose(c->n, c->g, entry_of(i < c->nfull ? &c->full[i] : &c->part, c->timestamp, c->commit),
-		                  slot);
+		v = group_propose(c->n, c->g, entry_of(c, i < c->nfull ? &c->full[i] : &c->part), slot);
 	}
 	return v;
 }

@@ -225,6 +225,49 @@ TEST(hash_depends_on_slot_and_history)
 	CHECK(memcmp(&a, &b, sizeof a) != 0 && memcmp(&a, &c, sizeof a) != 0 && memcmp(&b, &c, sizeof a) != 0);
 }
 
+static struct bytes put_of_size(struct buf *b, size_t n, uint64_t commit)
+{
+	uint8_t image[600];
+	struct bytes raw;
+
+	for (size_t i = 0; i < n; i++)
+		image[i] = (uint8_t)i;
+	buf_room(b, ENTRY_WRITE_ROOM);
+	b->n = ENTRY_WRITE_ROOM;
+	entry_put_row(b, &(struct entry_row){ .flags = ENTRY_ROW_PUT, .key = TEXT("k"), .image = { image, n } });
+	raw = entry_write_around(b, STAMP, commit, 1);
+	entry_prefer_gmac(b, raw);
+	return raw;
+}
+
+TEST(every_bit_of_version_3_counts_for_the_hash)
+{
+	struct buf b = { 0 }, text = { 0 };
+	struct entry_hash h = { { 0 } };
+	struct bytes raw;
+	struct entry e;
+
+	CHECK_INT(put_of_size(&b, 100, 0).p[0], ENTRY_VERSION);
+	CHECK_INT(put_of_size(&b, 600, 1).p[0], ENTRY_VERSION_COMMIT);
+	raw = put_of_size(&b, 600, 0);
+	CHECK(entry_get(raw, &e) && e.type == ENTRY_WRITE && e.nrows == 1 && e.commit == 0);
+	entry_hash_next(&h, 7, raw);
+	golden_line(&text, "write", raw);
+	golden_line(&text, "hash-7", (struct bytes){ h.b, sizeof h.b });
+	CHECK(golden_same("t/golden/entry-v3.txt", &text));
+	for (size_t bit = 8 * (b.n - raw.n); bit < 8 * b.n; bit++) {
+		struct entry_hash other = { { 0 } };
+
+		b.p[bit / 8] ^= 1u << bit % 8;
+		entry_hash_next(&other, 7, raw);
+		CHECK(memcmp(&h, &other, sizeof h) != 0);
+		b.p[bit / 8] ^= 1u << bit % 8;
+	}
+	CHECK(refused(BYTES_LIT("\3\5"), BYTES_NONE)); /* only a WRITE */
+	buf_fini(&b);
+	buf_fini(&text);
+}
+
 TEST(a_commit_timestamp_makes_version_2)
 {
 	struct buf b = { 0 }, text = { 0 }, json = { 0 };
@@ -297,5 +340,6 @@ TEST(only_some_rows_are_of_items)
 	CHECK(!entry_row_is_item(&(struct entry_row){ .flags = ENTRY_ROW_DELETE, .key = TEXT("a hash, 16 bytes\1k\0\1\x81") }));
 }
 
-CHECK_MAIN(X(a_commit_timestamp_makes_version_2) X(bytes_are_golden) X(what_was_put_is_got) X(rows_may_be_counted_when_they_are_there) X(shortened_or_lengthened_is_refused) X(malformed_is_refused)
+CHECK_MAIN(X(every_bit_of_version_3_counts_for_the_hash)
+	X(a_commit_timestamp_makes_version_2) X(bytes_are_golden) X(what_was_put_is_got) X(rows_may_be_counted_when_they_are_there) X(shortened_or_lengthened_is_refused) X(malformed_is_refused)
            X(hash_depends_on_slot_and_history) X(rows_of_global_tables_have_versions) X(only_some_rows_are_of_items))
