@@ -1,6 +1,7 @@
 # Hosts with several nodes, and the setting `nodes`.  The hosts are loopback addresses of this machine.
 load bash/helpers
 load bash/homes
+load bash/versions
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4 [old]=3)
 
@@ -101,6 +102,12 @@ crash() { # HOST
 	kill -STOP "$(node_pid a c2)"
 	at a config set nodes 1
 	wait_for is_draining a c2
+	run -1 at a node drain --cancel c2
+	assert_output --partial 'the setting nodes drains it'
+	run -1 at a node add x --zone zone-a
+	assert_output --partial 'the setting nodes is 1, and decides'
+	run -1 at a node remove c2
+	assert_output --partial 'config unset nodes'
 	crash a
 	at a config set nodes 2
 	at a up -d --port 0
@@ -179,4 +186,74 @@ crash() { # HOST
 	run ! at old up -d --port 0
 	assert_output --partial 'another has joined in its place'
 	has_items a
+}
+
+# bats test_tags=long
+@test "nodes: a large host raises the level of a new cluster, does not grow while it drains, and is removed" {
+	TOKEN=$(enrol a init --cores 2)
+	fill a
+	run -0 enrol b join "$TOKEN" --zone a --name b --cores 6 --host-memory 8G
+	assert_output --partial 'It runs 2 nodes and 2 routers'
+	refute_output --partial 'upgrade finish'
+	wait_for grep -q '^host b .* routers 2$' "$TEMP/a/cluster"
+	at a node drain b
+	at b config set nodes 3
+	wait_for grep -q 'waits to change its number of nodes or routers: node b is draining' "$TEMP/b/log/ddb.log"
+	at a node remove b
+	wait_for test ! -s "$TEMP/b/ddb.pid"
+	has_nodes a a
+	has_items a
+}
+
+# bats test_tags=long
+@test "init, join: a first start that is killed while the host grows is repeated" {
+	local step host
+	export DDB_SECRET=0123456789abcdef0123456789abcdef
+	for step in 'a init' "b join --via $NET.1"; do
+		host=${step%% *}
+		# shellcheck disable=SC2086
+		enrol $step --nodes 3 --foreground >/dev/null 2>&1 3>&- &
+		wait_for grep -q " $host.2 " "$TEMP/$host/cluster"
+		crash "$host"
+		# shellcheck disable=SC2086
+		enrol $step --nodes 3
+	done
+	wait_for has_nodes b 'a a.2 a.3 b b.2 b.3'
+	fill b
+	has_items a
+}
+
+# bats test_tags=long
+@test "nodes: the files of a removed node are deleted after a crash, also behind a link, and no others" {
+	at a up -d --port 0 --replicas 1 --nodes 2
+	fill a
+	at a down
+	mkdir -p "$TEMP/a/node-a3/store" "$TEMP/a/node-a4/store" "$TEMP/disk"
+	ln -s "$TEMP/disk" "$TEMP/a/node-a3/wal"
+	touch "$TEMP"/a/node-a3/{identity,wal/1.seg,store/manifest}
+	for name in a2 ../.. a3; do
+		echo "$name" >"$TEMP/a/resizing"
+		at a up -d --port 0
+		wait_for has_nodes a 'a a2'
+		has_items a
+		at a down
+	done
+	assert_equal "$(folders a) $(ls "$TEMP/a/node-a3")$(ls "$TEMP/disk")" 'node-a node-a2 node-a3 node-a4 wal'
+}
+
+# bats test_tags=long
+@test "join: a host says that it waits for the upgrade of an earlier cluster, and grows after it" {
+	need_release
+	TOKEN=$(with "$OLD" enrol a init)
+	run -0 enrol b join "$TOKEN" --nodes 2 --routers 2
+	assert_output --regexp 'this host waits to change .* `ddb upgrade finish`'
+	assert_equal "$(folders b)" node-b
+	fill b
+	at a down
+	at a up -d --port 0
+	wait_for grep -q 'need format level 10, and the cluster is at level' "$TEMP/b/log/ddb.log"
+	wait_for at a upgrade finish
+	wait_for has_nodes b 'a b b.2'
+	wait_for grep -q '^host b .* routers 2$' "$TEMP/a/cluster"
+	has_items b
 }

@@ -2,12 +2,9 @@
  * ddb node: lists, adds, drains, removes and balances storage nodes.  autoadmin decides.  This command then edits the
  * cluster file, and `ddb up` starts or stops the node.
  */
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -27,6 +24,7 @@
 #include "ops/balance.h"
 #include "proto/msg.h"
 #include "proto/result.h"
+#include "settings/settings_file.h"
 
 #define ASK_MS_MAX 10000   /* for an active autoadmin */
 #define START_MS_MAX 30000 /* of a new process */
@@ -112,19 +110,23 @@ static const struct cluster_state_node *next_named(const struct job *j, const st
 
 /* --- the cluster file */
 
-/* Mark the node's directory as new.  Without the mark, an empty directory means a wiped disk (home.h). */
-static int mark_new(const struct job *j)
+/* The supervisor would undo the change.  The value auto only adds nodes. */
+static int check_setting(const struct job *j, bool adds)
 {
-	char *dir = mem_fmt("%s/node-%s", j->home, j->name), *mark = mem_fmt("%s/" HOME_NEW, dir);
-	int fd = mkdir(dir, 0700) == 0 || errno == EEXIST ? open(mark, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
+	struct settings_list stored = { 0 };
+	const char *value;
+	bool decides;
 
-	if (fd < 0)
-		log_err("%s: %m", mark);
-	else
-		close(fd);
-	free(mark);
-	free(dir);
-	return fd < 0 ? DDB_EXIT_IO : 0;
+	if (j->cluster.hosts_n > 0 || settings_file_load(j->home, SETTINGS_FILE_HOST, &stored) != 0)
+		return 0;
+	value = settings_list_get(&stored, settings_info(SETTING_NODES)->name);
+	decides = value != NULL && !(adds && settings_is_auto(value));
+	if (decides)
+		log_err("%s: the setting nodes is %s, and decides which nodes this home has; change it, or first run "
+		        "`ddb config unset nodes`",
+		        j->name, value);
+	settings_list_fini(&stored);
+	return decides ? DDB_EXIT_NEGATIVE : 0;
 }
 
 /* The file may have lines of nodes that autoadmin does not count. */
@@ -145,8 +147,8 @@ static int add_to_cluster_file(struct job *j, const struct msg_node *m)
 		return DDB_EXIT_IO;
 	if (cluster_node(&j->cluster, j->name) == NULL) {
 		code = check_room(j);
-		if (code == 0)
-			code = mark_new(j);
+		if (code == 0 && !home_mark_new(j->home, j->name))
+			code = DDB_EXIT_IO;
 		if (code == 0) {
 			cluster_add_node(&j->cluster, m->number, j->name, j->zone, j->addr, m->incarnation);
 			code = cluster_save(j->home, &j->cluster) == 0 ? 0 : DDB_EXIT_IO;
@@ -261,8 +263,10 @@ static int add_node(void *job)
 	bool up = false;
 	struct msg_admin_done done;
 	struct msg_node m;
-	int code = check_room(j);
+	int code = check_setting(j, true);
 
+	if (code == 0)
+		code = check_room(j);
 	if (code != 0) {
 		free(addr);
 		return code;
@@ -463,8 +467,10 @@ static int remove_checked(struct job *j)
 static int remove_node(void *job)
 {
 	struct job *j = job;
-	int code = j->lost ? 0 : check_removal(j);
+	int code = j->lost ? 0 : check_setting(j, false);
 
+	if (code == 0 && !j->lost)
+		code = check_removal(j);
 	return code != 0 ? code : remove_checked(j);
 }
 
