@@ -257,3 +257,40 @@ crash() { # HOST
 	wait_for grep -q '^host b .* routers 2$' "$TEMP/a/cluster"
 	has_items b
 }
+
+# The voting replicas of each partition are on different hosts.
+votes_are_apart() { # HOST
+	at "$1" status --json | jq -e '[.. | objects | .replicas? | arrays | map(select(.voting != false) | .node[:1])] |
+		length > 0 and all(length == (unique | length))'
+}
+
+# bats test_tags=soak
+@test "nodes: no acknowledged write is lost while hosts change their numbers and are killed" {
+	local hosts=(a b c) host victim other round seed=${SEED:-$RANDOM}
+	echo "SEED=$seed"
+	enrol_three --cores 2
+	at a upgrade finish
+	fill a
+	RANDOM=$seed
+	for round in {1..10}; do
+		host=${hosts[RANDOM % 3]} victim=$((RANDOM % 3))
+		other=${hosts[(victim + 1) % 3]}
+		wait_for at "$host" config set nodes $((RANDOM % 4 + 1))
+		sleep "$((RANDOM % 4)).$((RANDOM % 10))" # chooses the moment of the kill
+		crash "${hosts[victim]}"
+		for id in "$round"-{1..10}; do
+			wait_for at "$other" put music "{\"id\":\"$id\"}"
+		done
+		wait_for votes_are_apart "$other"
+		at "${hosts[victim]}" up -d --port 0
+	done
+	for host in a b c; do
+		at "$host" config set nodes 1
+	done
+	for host in a b c; do
+		wait_for has_nodes "$host" 'a b c'
+		assert_equal "$(folders "$host")" "node-$host"
+	done
+	wait_for is_whole a
+	assert_equal "$(at a scan music --consistent | wc -l)" 300
+}

@@ -171,10 +171,7 @@ static unsigned allowed_routers(struct up *u, unsigned wanted)
 		return wanted;
 	if (u->cluster.hosts_n == 0)
 		return is_new ? count_addresses(u, wanted) : now; /* it may look up names */
-	if (is_new && lacks_level(u))
-		log_warn("%u routers need format level %d; they start after `ddb upgrade finish`", wanted,
-		         FORMAT_LEVEL_SIBLINGS);
-	return lacks_level(u) ? now : wanted;
+	return lacks_level(u) ? now : wanted; /* resize.c has the level raised, or says why it waits */
 }
 
 static bool note_routers(const struct up *u, unsigned n)

@@ -342,7 +342,8 @@ static void follow_node(struct up *u, const char *node)
 	char *name = mem_fmt("node-%s", node);
 
 	if (!revive(u, name)) {
-		log_info("node %s is new", node);
+		if (u->ready)
+			log_info("node %s is new", node);
 		up_child_start(up_add_node(u, node));
 	}
 	free(name);
