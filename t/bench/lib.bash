@@ -74,6 +74,11 @@ ddb_drained() { # HOME
 	bin/ddb metrics --home "$1" | awk '/^ddb_(node_unapplied_entries|store_queued_bytes)/ { n++; s += $2 } END { exit n == 0 || s > 0 }'
 }
 
+# Reads the stores into the page cache, whose idle pages some systems reclaim.  Compaction may delete a file meanwhile.
+cache_stores() { # HOME
+	cat /dev/null "$1"/node-?/store/*.{run,blob} >/dev/null 2>&1 || :
+}
+
 # A line about something else than a cell.
 note() { # JQ-OPTION... FILTER
 	jq -nc "$@" >>"$dir/raw.jsonl"

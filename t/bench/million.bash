@@ -109,8 +109,8 @@ part_million() {
 
 	sync -f "$dir"
 	for system in "${many[@]}"; do
-		find "$data/$system" -name '*.run' -exec cat {} + >/dev/null # some systems reclaim idle pages of the page cache
-		generate "$system" get 1024 "$((15 * turn_s))" >/dev/null    # fills the nodes' caches
+		cache_stores "$data/$system"
+		generate "$system" get 1024 "$((15 * turn_s))" >/dev/null # fills the nodes' caches
 	done
 	for ((round = 1; round <= rounds; round++)); do
 		for system in $(in_turn "${running[@]}"); do
