@@ -42,7 +42,7 @@ function stop(pid, withFamily) {
 }
 
 function daemon(at, program, named, { which = "", unsound } = {}) {
-  const begin = async () => stop(await until(`ddb-${program} runs`, () => at.pidOf(program)), true);
+  const begin = async () => stop(await until(`ddb-${program} runs`, () => at.pidOf(program === "node" ? `node-${at.name}` : program)), true);
   return { what: `${which}ddb-${program} of ${at.name} is stopped`, at, unsound, named, begin };
 }
 
@@ -91,7 +91,7 @@ function loss(at) {
   return { what: `10 % of the packets to and from ${at.name} are lost`, at, named: `the links between host ${at.name} and hosts .* lose`, begin };
 }
 
-const bypassed = (how) => ({ at: c, named: `the link between hosts b and c ${how}; node a carries the traffic`, settles: true });
+const bypassed = (how) => ({ at: c, named: `the link between hosts b and c ${how}; (node a[.0-9]* carries|nodes a.* carry) the traffic`, settles: true });
 
 function flap() {
   let flaps = true;

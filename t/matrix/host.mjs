@@ -70,16 +70,21 @@ export function withActiveAutoadmin() {
   });
 }
 
+// The second node of host b is b.2.
+const hostOf = (/** @type {string} */ node) => hosts.find((host) => host.name === node.split(".")[0]);
+const addressOf = (/** @type {string} */ node) => [`tls:${hostOf(node).address}:7001`, ...node.split(".").slice(1)].join("/");
+
 // Each fault takes leaderships from a node, and the next one would find it idle.  So the hosts take turns at leading the partitions of
 // the table, and `first` gets the catalogue.
 export async function spreadLeaders(table, first) {
   await until(`each node leads a partition of ${table}`, async () => {
     const { cluster } = await healthy([first]), { partitions } = cluster.tables.find((t) => t.name === table);
     const moves = [[cluster.catalogue, first], ...partitions.map((p, i) => [p, hosts[i % hosts.length]])]
-      .map(([{ group, replicas }, to]) => ({ group, to, from: hosts.find((h) => replicas.some((r) => r.node === h.name && r.role === "leader")) }))
-      .filter(({ from, to }) => from !== to);
-    await Promise.all(moves.map(({ group, from, to }) => from?.attempt(SAY, [from.home, "autoadmin", `tls:${from.address}:7001`,
-      `group_lead{epoch=${cluster.epoch} group=${group} target=${cluster.nodes.find((n) => n.name === to.name).incarnation}}`])));
+      .map(([{ group, replicas }, host]) => ({
+        group, to: replicas.find((r) => hostOf(r.node) === host)?.node, from: replicas.find((r) => r.role === "leader")?.node }))
+      .filter(({ from, to }) => !to || from !== to);
+    await Promise.all(moves.map(({ group, from, to }) => from && to && hostOf(from).attempt(SAY, [hostOf(from).home, "autoadmin", addressOf(from),
+      `group_lead{epoch=${cluster.epoch} group=${group} target=${cluster.nodes.find((n) => n.name === to).incarnation}}`])));
     return moves.length === 0;
   });
 }
