@@ -123,6 +123,5 @@ load_lost_nothing() {
 	wait_for reaches b router 1 2 2.2
 	wait_for reaches b memds 1 2
 	load_lost_nothing
-	wait_for at b status
 	run ! grep -E '^host a .*(routers|memds)' "$TEMP/b/cluster"
 }

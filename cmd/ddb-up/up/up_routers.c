@@ -155,10 +155,9 @@ static unsigned count_addresses(const struct up *u, unsigned most)
 	return n;
 }
 
-/* A new cluster gets the highest level as soon as it serves. */
 static bool lacks_level(const struct up *u)
 {
-	return u->cluster.hosts_n > 0 && u->cluster.level < FORMAT_LEVEL_SIBLINGS && !u->first_life;
+	return u->cluster.hosts_n > 0 && u->cluster.level < FORMAT_LEVEL_SIBLINGS;
 }
 
 static unsigned allowed_routers(struct up *u, unsigned wanted)

@@ -18,6 +18,7 @@
 #define SEARCH_MS_MAX 30
 #define JUDGE_MS 250
 #define AWAIT_MS 1000
+#define AWAIT_SHARED_MS 30000 /* once it is ready, a router takes connections from others that have the set */
 
 struct principals_feed {
 	struct principals_feed_options o;
@@ -245,7 +246,7 @@ void principals_feed_free(struct principals_feed *f)
 void principals_feed_await(struct principals_feed *f, void (*then)(void))
 {
 	f->awaited = then;
-	f->await_until = clock_ms() + AWAIT_MS;
+	f->await_until = clock_ms() + (f->o.router->board != NULL ? AWAIT_SHARED_MS : AWAIT_MS);
 	if (!f->loaded) {
 		f->searches = 0;
 		search_in(f, 0);

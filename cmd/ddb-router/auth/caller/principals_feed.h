@@ -23,7 +23,7 @@ struct principals_feed *principals_feed_open(const struct principals_feed_option
 void principals_feed_close(struct principals_feed *f); /* before daemon_close */
 void principals_feed_free(struct principals_feed *f);  /* after it.  For both NULL is harmless */
 
-/* Call then once: when the set is loaded or need not be, at the latest after a second; perhaps at once. */
+/* Call then once: when the set is loaded or need not be, or after a time limit; perhaps at once. */
 void principals_feed_await(struct principals_feed *f, void (*then)(void));
 void principals_feed_tick(struct principals_feed *f); /* every few seconds */
 void principals_feed_metrics(const struct principals_feed *f, struct buf *out, struct process_state *state);

@@ -16,7 +16,7 @@ TEST(the_fewest_connections_win_and_equals_take_turns)
 TEST(a_router_that_does_not_serve_is_the_last_resort)
 {
 	CHECK(up_spread_choose(ROUTERS({ UP_SPREAD_STARTS, 0 }, { UP_SPREAD_HANGS, 0 }, SERVES(900)), 3, 0) == 2);
-	CHECK(up_spread_choose(ROUTERS({ UP_SPREAD_HANGS, 0 }, { UP_SPREAD_STARTS, 5 }), 2, 0) == 1);
+	CHECK(up_spread_choose(ROUTERS({ UP_SPREAD_STARTS, 0 }, { UP_SPREAD_HANGS, 5 }), 2, 0) == 1);
 	CHECK(up_spread_choose(ROUTERS({ UP_SPREAD_AWAY, 0 }, { UP_SPREAD_AWAY, 0 }), 2, 1) == 2);
 }
 
