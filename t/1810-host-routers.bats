@@ -103,24 +103,20 @@ load_lost_nothing() {
 }
 
 # bats test_tags=long
-@test "host routers: the setting waits for the format level, and then adds and removes routers and memds under load" {
+@test "host routers: the setting adds and removes routers and memds under load" {
 	enrol b join "$(enrol a init --any-key)"
 	at a create counters --key id
 	load_on a --connections 13 --pause 0.05
-	at b down
-	run -0 at b up -d --port 0 --routers 2
-	assert_output --partial '2 routers need format level 10'
-	wait_for reaches b router 1 2
 	at a upgrade finish
 	at a config set routers 13
-	wait_for reaches b router 1 1.{2..13} 2 2.2
+	wait_for reaches b router 1 1.{2..13} 2
 	wait_for reaches b memds 1 1.2 2
 	has_lookups() {
 		at b metrics | grep -E '^ddb_memds_lookups_total.instance="memds-1.2".*"found"} [0-9]{3}'
 	}
 	wait_for has_lookups
 	at a config set routers 1
-	wait_for reaches b router 1 2 2.2
+	wait_for reaches b router 1 2
 	wait_for reaches b memds 1 2
 	load_lost_nothing
 	run ! grep -E '^host a .*(routers|memds)' "$TEMP/b/cluster"

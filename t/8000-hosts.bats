@@ -64,8 +64,8 @@ all_are_up() {
 	run -0 on c ddb status
 	assert_output --partial 'router-3'
 	assert_equal "$(on b ddb metrics | grep -c '^ddb_net_certificate_end_seconds')" 10
-	# Nothing went around the encrypted links.
-	assert_equal "$(find "$TEMP"/? -type s)" ''
+	# Nothing went around the encrypted links.  The sockets port-* pass only descriptors.
+	assert_equal "$(find "$TEMP"/? -type s ! -name 'port-*')" ''
 }
 
 # bats test_tags=long

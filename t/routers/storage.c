@@ -187,6 +187,11 @@ uint64_t lsm_stalled_us(struct lsm *l, uint64_t now_us)
 	return l->stalled_at != 0 ? now_us - l->stalled_at : 0;
 }
 
+void lsm_resize(struct lsm *l, uint64_t memory_bytes)
+{
+	l->o.memory_bytes = memory_bytes;
+}
+
 void lsm_close(struct lsm *l)
 {
 	while (store_mem_step(l->storage->store))
