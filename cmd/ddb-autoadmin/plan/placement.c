@@ -215,23 +215,27 @@ size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size
 	return got;
 }
 
-static bool is_fit_to_lead(const struct placement_node *n)
+/* usual: the reasons for which all nodes are shunned. */
+static bool is_fit_to_lead(const struct placement_node *n, unsigned usual)
 {
-	return !n->down && n->shunned == 0 && n->leads < PLACEMENT_LEADS_LAST;
+	return !n->down && n->shunned == usual && n->leads < PLACEMENT_LEADS_LAST;
 }
 
 /* The busiest node limits a table.  Leaders that are chosen after the members leave some nodes two, and others none. */
 void placement_table(struct placement_node *nodes, size_t n, size_t turn, struct placement_members *out, size_t parts)
 {
 	size_t rounds = n > SMALL_CLUSTER_NODES ? parts / n : 0, placed = 0;
+	unsigned usual = ~0u;
 
+	for (size_t i = 0; i < n; i++)
+		usual &= nodes[i].shunned;
 	for (size_t i = 0; rounds > 0 && i < n; i++)
-		nodes[i].load = is_fit_to_lead(&nodes[i]) ? rounds : 0;
+		nodes[i].load = is_fit_to_lead(&nodes[i], usual) ? rounds : 0;
 	for (size_t i = 0; i < rounds * n; i++) {
 		size_t chosen[PX_MEMBERS_MAX] = { (turn + i) % n };
 		struct placement_members *m = &out[placed];
 
-		if (!is_fit_to_lead(&nodes[chosen[0]]))
+		if (!is_fit_to_lead(&nodes[chosen[0]], usual))
 			continue;
 		nodes[chosen[0]].leads++;
 		m->n = choose_members(nodes, n, PARTITION_REPLICAS, turn + placed++, chosen, 1);

@@ -322,14 +322,16 @@ TEST(a_large_cluster_gives_its_first_tables_a_partition_for_each_node)
 /* The zones have 4, 8 and 12 nodes, with unequal loads. */
 TEST(each_fit_node_gets_an_equal_part_of_a_wide_table)
 {
-	for (unsigned full = 0; full < 2; full++) {
+	for (unsigned round = 0; round < 3; round++) {
+		bool full = round == 1, all_full = round == 2;
 		struct placement_node nodes[24];
 		struct placement_members placed[24];
 		unsigned leads[24] = { 0 }, replicas[24] = { 0 };
 
 		for (uint32_t i = 0; i < 24; i++)
 			nodes[i] = (struct placement_node){ .incarnation = i, .zone = zone_names[(i >= 4) + (i >= 12)], .load = i * 7 % 5 };
-		nodes[23].shunned = full ? PLANNER_SHUNS_FULL : 0;
+		for (size_t i = 0; i < 24; i++)
+			nodes[i].shunned = all_full || (full && i == 23) ? PLANNER_SHUNS_FULL : 0;
 		placement_table(nodes, 24, 5, placed, 24);
 		for (size_t i = 0; i < 24; i++) {
 			CHECK_INT(placed[i].n, 3);
