@@ -51,6 +51,11 @@ enum setting_source settings_state_source(const struct settings_state *s, enum s
 	return s->v[id].source;
 }
 
+const struct settings_list *settings_state_of_host(const struct settings_state *s)
+{
+	return &s->stored[SETTING_OF_HOST].list;
+}
+
 struct throughput_limits settings_state_limits(const struct settings_state *s)
 {
 	return (struct throughput_limits){

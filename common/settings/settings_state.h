@@ -67,6 +67,7 @@ bool settings_state_refresh(struct settings_state *s, bool in_any_case);
 const char *settings_state_text(const struct settings_state *s, enum setting id); /* NULL: it has no value */
 uint64_t settings_state_number(const struct settings_state *s, enum setting id);  /* as settings_number */
 enum setting_source settings_state_source(const struct settings_state *s, enum setting id);
+const struct settings_list *settings_state_of_host(const struct settings_state *s); /* what HOME/settings has */
 struct throughput_limits settings_state_limits(const struct settings_state *s);
 /* What a process would get that started now; NULL: the default.  Valid until the next refresh. */
 const char *settings_state_wanted(const struct settings_state *s, enum setting id, enum setting_source *source);

@@ -214,6 +214,15 @@ int enrol_service_check_running(struct enrol *e)
 
 /* --- after the start */
 
+/* The size of a new host is among its defaults.  Storing it, too, would need a higher format level. */
+static bool is_default(const struct settings_state *s, const struct settings_pair *flag)
+{
+	const char *value = settings_list_get(&s->defaults, flag->name);
+
+	return value != NULL && strcmp(value, flag->value) == 0 &&
+	       settings_list_get(settings_state_of_host(s), flag->name) == NULL;
+}
+
 static int store_settings(const struct enrol *e)
 {
 	const struct settings_list *flags = &e->up.settings.flags;
@@ -222,10 +231,12 @@ static int store_settings(const struct enrol *e)
 	int code;
 
 	for (size_t i = 0; i < flags->n; i++) {
+		if (is_default(&e->up.settings, &flags->v[i]))
+			continue;
 		*next++ = flags->v[i].name;
 		*next++ = flags->v[i].value;
 	}
-	code = flags->n > 0 ? run_program(args) : 0;
+	code = next > args + 6 ? run_program(args) : 0;
 	free(ddb);
 	return code;
 }

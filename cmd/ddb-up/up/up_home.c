@@ -82,7 +82,7 @@ int up_home_identify(struct up *u)
 		u->cluster.level = FORMAT_LEVEL_NAMESPACES;
 	if (u->encryption.source.keys.n > 0)
 		u->cluster.level = FORMAT_LEVEL_ENCRYPTION;
-	if (sizing_home_needs_level(&u->settings.stored[SETTING_OF_HOST].list, false) != NULL)
+	if (sizing_home_needs_level(settings_state_of_host(&u->settings), false) != NULL)
 		u->cluster.level = FORMAT_LEVEL_SIBLINGS;
 	return 0;
 }
