@@ -83,7 +83,7 @@ TEST(three_hosts_of_64_cores_meet_no_limit)
 	CHECK(s.routers < SIZING_ROUTERS_MAX && SIZING_ROUTERS_MAX <= PORT_SHARE_ROUTERS_MAX);
 	CHECK(s.nodes < SIZING_NODES_MAX && 3 * s.nodes < CLUSTER_NODES_MAX);
 	CHECK_INT(s.routers + 2 * s.nodes, 64);
-	CHECK(s.routers * 36000 <= s.memds * 900000 / 2);
+	CHECK(s.routers * 41000 <= s.memds * 1000000 / 2);
 }
 
 TEST(a_small_host_with_one_node_has_the_full_budgets)
