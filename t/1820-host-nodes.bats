@@ -266,7 +266,7 @@ votes_are_apart() { # HOST
 
 # bats test_tags=soak
 @test "nodes: no acknowledged write is lost while hosts change their numbers and are killed" {
-	local hosts=(a b c) host victim other round seed=${SEED:-$RANDOM}
+	local hosts=(a b c) host victim other round moment id seed=${SEED:-$RANDOM}
 	echo "SEED=$seed"
 	enrol_three --cores 2
 	at a upgrade finish
@@ -276,9 +276,9 @@ votes_are_apart() { # HOST
 		host=${hosts[RANDOM % 3]} victim=$((RANDOM % 3))
 		other=${hosts[(victim + 1) % 3]}
 		wait_for at "$host" config set nodes $((RANDOM % 4 + 1))
-		sleep "$((RANDOM % 4)).$((RANDOM % 10))" # chooses the moment of the kill
-		crash "${hosts[victim]}"
-		for id in "$round"-{1..10}; do
+		moment=$((RANDOM % 80 + 1))
+		for id in "$round"-{1..100}; do
+			[ "$id" != "$round-$moment" ] || crash "${hosts[victim]}"
 			wait_for at "$other" put music "{\"id\":\"$id\"}"
 		done
 		wait_for votes_are_apart "$other"
@@ -292,5 +292,5 @@ votes_are_apart() { # HOST
 		assert_equal "$(folders "$host")" "node-$host"
 	done
 	wait_for is_whole a
-	assert_equal "$(at a scan music --consistent | wc -l)" 300
+	assert_equal "$(at a scan music --consistent | wc -l)" 1200
 }

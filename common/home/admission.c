@@ -12,7 +12,9 @@
 	"the host's key is not in the cluster file; that passes if the host has just joined, but a removed host " \
 	"needs an empty home and `ddb join`"
 #define NOT_THERE "the host that answers has another address in the cluster file; check the addresses and DNS names"
-#define NOT_ITS_NODE "the cluster file does not have this node on this host; stop the node if it was removed"
+#define NOT_ITS_NODE                                                                                                 \
+	"the cluster file does not have this node on this host; that passes if the node has just been added, but a " \
+	"removed node must be stopped"
 
 /* Hosts may share an address for a while: one that has lost its disk, and its successor. */
 static bool owns(const struct cluster *c, const struct cluster_host *host, const struct cluster_node *node)

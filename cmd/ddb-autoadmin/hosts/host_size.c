@@ -22,6 +22,7 @@
 #include "os/endpoint.h"
 
 #define NEW_NODE_BYTES ((uint64_t)128 << 20)               /* for its log and its reserve */
+#define STEP_ROWS_MAX CLUSTER_HOST_NODES_MAX               /* a step has a write of its own */
 #define NODE_NAME_MAX (CLUSTER_NAME_MAX - strlen("node-")) /* a node greets with that prefix */
 
 enum size_step { SIZE_NOTHING, SIZE_COUNTS, SIZE_ADD, SIZE_DRAIN, SIZE_KEEP, SIZE_REMOVE };
@@ -38,7 +39,8 @@ struct resizing {
 	size_t n;
 	/* The decision. */
 	enum size_step step;
-	struct autoadmin_node like; /* the node after the step; its strings are owned */
+	struct autoadmin_node *like; /* the nodes that it changes, as they are afterwards; their strings are owned */
+	size_t like_n;
 	enum result result;
 	struct buf why;
 };
@@ -154,7 +156,7 @@ static bool has_room(struct resizing *z, uint64_t bytes)
 
 static bool may_add_nodes(struct autoadmin *a, struct resizing *z)
 {
-	const char *limit = nodes_limit(a, NULL, a->changes->next.incarnation);
+	const char *limit = nodes_limit(a, NULL, a->changes->next.incarnation + STEP_ROWS_MAX);
 	size_t more = 0;
 
 	for (size_t i = 0; i < z->n; i++)
@@ -189,15 +191,17 @@ static bool may_drain_nodes(struct resizing *z)
 
 static void plan_change(struct resizing *z, enum size_step step, const struct autoadmin_node *n)
 {
+	const struct autoadmin_node like = { .number = n->number,
+		                             .incarnation = n->incarnation,
+		                             .attempt = n->attempt,
+		                             .wanted = step == SIZE_KEEP ? NODE_ACTIVE : NODE_DRAINING,
+		                             .surplus = step != SIZE_KEEP,
+		                             .name = mem_str(n->name),
+		                             .zone = mem_str(n->zone),
+		                             .addr = mem_str(node_row_addr(n)) };
+
 	z->step = step;
-	z->like = (struct autoadmin_node){ .number = n->number,
-		                           .incarnation = n->incarnation,
-		                           .attempt = n->attempt,
-		                           .wanted = step == SIZE_KEEP ? NODE_ACTIVE : NODE_DRAINING,
-		                           .surplus = step != SIZE_KEEP,
-		                           .name = mem_str(n->name),
-		                           .zone = mem_str(n->zone),
-		                           .addr = mem_str(node_row_addr(n)) };
+	MEM_PUSH(z->like, z->like_n, like);
 }
 
 /* As with `ddb up --nodes`, the nodes of zone-a are a, a2, a3 and so on. */
@@ -210,45 +214,54 @@ static char *name_in_zone(const char *zone, unsigned place)
 }
 
 /* A place is left out if another host has its name. */
-static void plan_addition(struct autoadmin *a, struct resizing *z, const char *zone)
+static void plan_additions(const struct autoadmin *a, struct resizing *z, const char *zone, size_t count)
 {
-	for (unsigned place = 2; place <= CLUSTER_HOST_NODES_MAX; place++) {
-		char *name = z->joined ? cluster_node_name(z->node[0]->name, place) : name_in_zone(zone, place);
+	for (unsigned place = 2; place <= CLUSTER_HOST_NODES_MAX && z->like_n < count; place++) {
+		struct autoadmin_node like = { .number = (uint32_t)(a->nodes->highest_number + 1 + z->like_n),
+			                       .incarnation = (uint32_t)(a->changes->next.incarnation + 1 + z->like_n),
+			                       .attempt = NODE_NEVER_JOINED };
 
-		if (strlen(name) <= NODE_NAME_MAX && nodes_by_name(a, bytes_str(name)) == NULL) {
-			z->step = SIZE_ADD;
-			z->like = (struct autoadmin_node){ .number = a->nodes->highest_number + 1,
-				                           .incarnation = (uint32_t)++a->changes->next.incarnation,
-				                           .attempt = NODE_NEVER_JOINED,
-				                           .name = name,
-				                           .zone = mem_str(zone) };
-			z->like.addr = z->joined ? endpoint_sibling(node_row_addr(z->node[0]), place)
-			                         : mem_fmt("unix:run/node-%s.sock", name);
-			return;
-		}
-		free(name);
+		like.name = z->joined ? cluster_node_name(z->node[0]->name, place) : name_in_zone(zone, place);
+		like.zone = mem_str(zone);
+		like.addr = z->joined ? endpoint_sibling(node_row_addr(z->node[0]), place)
+		                      : mem_fmt("unix:run/node-%s.sock", like.name);
+		if (strlen(like.name) <= NODE_NAME_MAX && nodes_by_name(a, bytes_str(like.name)) == NULL)
+			MEM_PUSH(z->like, z->like_n, like);
+		else
+			nodes_free_names(&like);
 	}
-	hinder(z, RESULT_LIMIT, "the names for another node in zone %s are taken or too long; lower the setting", zone);
+	if (z->like_n == count)
+		z->step = SIZE_ADD;
+	else
+		hinder(z, RESULT_LIMIT, "the names for more nodes in zone %s are taken or too long; lower the setting",
+		       zone);
+}
+
+/* All at once, so that no replica moves to a node that is about to drain.  False: no node needs this step. */
+static bool plan_marks(struct resizing *z, enum size_step step)
+{
+	const bool drains = step == SIZE_DRAIN;
+
+	for (size_t i = 0; i < z->n && z->like_n < STEP_ROWS_MAX; i++) {
+		if (is_unwanted(z, i) != drains || z->node[i]->surplus == drains)
+			continue;
+		if (z->like_n == 0 && (!may_change_nodes(z) || (drains && !may_drain_nodes(z))))
+			return true;
+		plan_change(z, step, z->node[i]);
+	}
+	return z->like_n > 0;
 }
 
 static void plan_nodes(struct autoadmin *a, struct resizing *z)
 {
-	for (size_t i = z->n; i-- > 0;) {
-		const struct autoadmin_node *n = z->node[i];
+	size_t i = 0;
 
-		if (n->surplus == is_unwanted(z, i))
-			continue;
-		if (may_change_nodes(z) && (n->surplus || may_drain_nodes(z)))
-			plan_change(z, n->surplus ? SIZE_KEEP : SIZE_DRAIN, n);
+	if (plan_marks(z, SIZE_KEEP) || plan_marks(z, SIZE_DRAIN))
 		return;
-	}
-	for (size_t i = 0; i < z->n; i++) {
-		if (lacking_after(z, i) == 0)
-			continue;
-		if (may_change_nodes(z) && may_add_nodes(a, z))
-			plan_addition(a, z, z->node[i]->zone);
-		return;
-	}
+	while (i < z->n && lacking_after(z, i) == 0)
+		i++;
+	if (i < z->n && may_change_nodes(z) && may_add_nodes(a, z))
+		plan_additions(a, z, z->node[i]->zone, lacking_after(z, i));
 }
 
 static void plan_step(struct autoadmin *a, struct resizing *z)
@@ -312,7 +325,9 @@ static void end_resizing(struct autoadmin *a, struct resizing *z)
 		reply_nodes(a, z);
 	else
 		reply_refusal(a, z->conn, z->rid, z->result, &z->why);
-	nodes_free_names(&z->like);
+	for (size_t i = 0; i < z->like_n; i++)
+		nodes_free_names(&z->like[i]);
+	free(z->like);
 	buf_fini(&z->why);
 	free(z->removable);
 	free(z);
@@ -332,28 +347,27 @@ static bool build_step(struct autoadmin *a, void *arg, struct catalogue_write *w
 	}
 	if (z->step == SIZE_COUNTS)
 		hosts_put_row(a, w, &z->row);
-	else
-		node_rows_put(a, w, &z->like, z->step == SIZE_REMOVE);
+	for (size_t i = 0; i < z->like_n; i++)
+		node_rows_put(a, w, &z->like[i], z->step == SIZE_REMOVE);
+	a->changes->next.incarnation += z->step == SIZE_ADD ? z->like_n : 0;
 	a->changes->next.version++;
 	return true;
 }
 
-static void apply_to_node(struct autoadmin *a, const struct resizing *z)
+static void apply_to_node(struct autoadmin *a, enum size_step step, const struct autoadmin_node *like)
 {
 	static const char *const news[] = {
 		[SIZE_ADD] = "added", [SIZE_DRAIN] = "draining", [SIZE_KEEP] = "active", [SIZE_REMOVE] = "removed"
 	};
-	struct autoadmin_node *n = nodes_add(a, &z->like); /* or finds it */
+	struct autoadmin_node *n = nodes_add(a, like); /* or finds it */
 
-	n->wanted = z->like.wanted;
-	n->surplus = z->like.surplus;
+	n->wanted = like->wanted;
+	n->surplus = like->surplus;
 	n->forced = false;
-	log_info("node %s: %s, by the setting nodes", n->name, news[z->step]);
-	events_say(a, "node", n->name, "node %s: %s, by the setting nodes", n->name, news[z->step]);
-	if (z->step == SIZE_REMOVE)
+	log_info("node %s: %s, by the setting nodes", n->name, news[step]);
+	events_say(a, "node", n->name, "node %s: %s, by the setting nodes", n->name, news[step]);
+	if (step == SIZE_REMOVE)
 		nodes_remove(a, n);
-	push_nodes(a);
-	a->rebalance->next_at = 0;
 }
 
 static void on_step_written(struct autoadmin *a, void *arg, enum result r)
@@ -367,7 +381,10 @@ static void on_step_written(struct autoadmin *a, void *arg, enum result r)
 		events_say(a, "node", z->node[0]->name, "host %s runs %u router%s", z->node[0]->name, z->row.routers,
 		           z->row.routers == 1 ? "" : "s");
 	} else {
-		apply_to_node(a, z);
+		for (size_t i = 0; i < z->like_n; i++)
+			apply_to_node(a, z->step, &z->like[i]);
+		push_nodes(a);
+		a->rebalance->next_at = 0;
 		find_nodes(a, z);
 	}
 	end_resizing(a, z);

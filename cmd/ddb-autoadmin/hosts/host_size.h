@@ -1,6 +1,6 @@
 /*
  * host_size: brings a host's nodes, and its listed numbers of routers and memds, to what the host wants.
- * A request makes at most one step, which is one row of the catalogue, and the host repeats it.  So autoadmin keeps
+ * A request makes at most one step, which is one write of the catalogue, and the host repeats it.  So autoadmin keeps
  * no plan, and a host may change its mind between any two steps.  cmd/ddb-up/up/size/DESIGN describes both sides.
  * In a cluster that lists no hosts, all nodes count as those of one host.
  */

@@ -11,7 +11,7 @@
 #include "json/json_fields.h"
 #include "json/json_member.h"
 
-#define REACHED_MS 15000 /* for autoadmin to connect to this host's nodes */
+#define REACHED_MS 15000 /* for autoadmin to connect to the next node of this host */
 #define DOWN_MS 3000     /* a host that joins at the same time is up by then */
 
 struct redundancy {
@@ -122,12 +122,15 @@ static int await_reached(struct rpc *l, const struct cluster *c, const struct cl
 {
 	struct wait w = wait_begin(limit_ms, WAIT_CLUSTER);
 	struct cluster_state s = { 0 };
-	const struct cluster_node *down;
-	size_t count;
+	const struct cluster_node *down = NULL;
+	size_t count, least = SIZE_MAX;
 	int code;
 
 	while ((code = cluster_state_fetch(&s, l, c)) == 0 && (count = count_down(&s, c, self, &down)) > 0)
-		if (!wait_more(&w)) {
+		if (count < least) {
+			least = count;
+			w = wait_begin(limit_ms, WAIT_CLUSTER);
+		} else if (!wait_more(&w)) {
 			say_unreached(rpc_home(l), down, count == cluster_count_nodes(c, self));
 			code = DDB_EXIT_UNAVAILABLE;
 			break;

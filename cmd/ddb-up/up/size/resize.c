@@ -199,8 +199,11 @@ static enum resize_state ask_for_step(struct resize *z)
 	struct buf answer = { 0 };
 	struct msg_host_sized m;
 	enum resize_state state;
-	enum result r = rpc_admin_call(z->rpc, &z->cluster, &q, &answer, &done);
+	enum result r;
 
+	log_mute(true); /* the daemons report the same connections */
+	r = rpc_admin_call(z->rpc, &z->cluster, &q, &answer, &done);
+	log_mute(false);
 	if (r == RESULT_OK && admin_host_size_answer(done.body, &m)) {
 		z->answered_ms = clock_ms();
 		z->said = RESULT_OK;
@@ -222,6 +225,16 @@ static enum resize_state step(struct resize *z)
 	return ask_for_step(z);
 }
 
+static bool pause_quietly(struct resize *z, struct wait *w)
+{
+	bool in_time;
+
+	log_mute(true);
+	in_time = rpc_retry(z->rpc, w);
+	log_mute(false);
+	return in_time;
+}
+
 static void make_steps(const char *home, struct resize_wish wish, bool patient)
 {
 	struct resize z = { .home = home, .wish = wish, .answered_ms = clock_ms() };
@@ -233,9 +246,11 @@ static void make_steps(const char *home, struct resize_wish wish, bool patient)
 			w.pace = PACE;
 		else if (state == RESIZE_FAILED)
 			wait_sleep_ms(RETRY_MS);
-		else if (!rpc_retry(z.rpc, &w))
+		else if (!pause_quietly(&z, &w))
 			break;
 	}
+	if (state == RESIZE_WAITS || state == RESIZE_DRAINS)
+		log_warn("this host is still changing its number of nodes or routers; `ddb status` shows them");
 	rpc_close(z.rpc);
 	cluster_fini(&z.cluster);
 }

@@ -138,7 +138,8 @@ TEST(growth_beyond_1000_nodes_does_not_begin)
 	}
 	CHECK(resize(4) == RESULT_LIMIT && a->nodes->n == 998);
 	CHECK(strstr(host.why, "would have 1001 nodes") != NULL);
-	CHECK(resize(3) == RESULT_OK && a->nodes->n == 1000);
+	CHECK(step(3, "") == RESULT_OK && a->nodes->n == 1000);
+	CHECK(node("b.3")->number == 1000 && node("b.3")->incarnation == 1000 && a->changes->counters.incarnation == 1000);
 	fake_stop(&host);
 }
 
