@@ -1,5 +1,6 @@
 /* Is the cluster healthy?  The first line of `ddb status`, and its exit code, follow from the same rules. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mem.h"
 #include "daemon/host_watch.h"
