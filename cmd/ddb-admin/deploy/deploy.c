@@ -39,6 +39,7 @@
 
 #define PACKAGES "/usr/lib/ddb" /* where Debian's packages have a directory for each version */
 #define FORCED_WAIT_MS 10000
+#define SIBLING_WATCH_DIVISOR 10
 
 struct job {
 	char *home, *dir;
@@ -307,7 +308,7 @@ static void announce_restart(const struct job *j, const char *name)
 }
 
 /* c->pid is 0 if the process is down because its program cannot start.  Then nothing needs to be waited for. */
-static int replace(struct job *j, const struct children_entry *c)
+static int replace(struct job *j, const struct children_entry *c, uint64_t watch_ms)
 {
 	bool node = strncmp(c->name, "node-", 5) == 0;
 	int code = node && c->pid != 0 && !j->force ? wait_safe(j, c->name + 5) : 0;
@@ -317,7 +318,7 @@ static int replace(struct job *j, const struct children_entry *c)
 		code = save_progress(j, c->name);
 	if (code != 0)
 		return code;
-	deploy_watch_step(j->watch);
+	deploy_watch_step(j->watch, watch_ms);
 	announce_restart(j, c->name);
 	if (programs_set(j->home, c->name, j->dir) != 0)
 		return DDB_EXIT_IO;
@@ -333,6 +334,48 @@ static int replace(struct job *j, const struct children_entry *c)
 
 /* --- all processes */
 
+static bool is_same_kind(const char *name, const char *other)
+{
+	size_t n = strcspn(name, "-");
+
+	return strcspn(other, "-") == n && strncmp(name, other, n) == 0;
+}
+
+/* The first of a kind shows whether the program works, and the last what it does to all requests of the host. */
+static uint64_t watch_ms_of(const struct job *j, const struct children *all, const struct children_entry *c)
+{
+	bool is_between = c > all->v && c + 1 < all->v + all->n && is_same_kind(c[-1].name, c[1].name);
+
+	return is_between && j->cluster.hosts_n > 0 ? j->watch_ms / SIBLING_WATCH_DIVISOR : j->watch_ms;
+}
+
+static bool is_listed_sibling(const struct job *j, enum siblings_kind kind, const char *addr)
+{
+	struct cluster_addrs all = siblings_list(j->home, &j->cluster, kind);
+	bool is = false;
+
+	for (size_t i = 0; addr != NULL && i < all.n; i++)
+		is |= strcmp(all.v[i], addr) == 0;
+	cluster_clear_addrs(&all);
+	return is;
+}
+
+/* The host may have fewer processes than at its last deployment. */
+static bool must_run(const struct job *j, const char *name)
+{
+	char *addr = address_of(j, name);
+	bool must = addr != NULL || strcmp(name, "hostd") == 0;
+
+	if (strcmp(name, "relay") == 0)
+		must = j->cluster.peers_n > 0;
+	else if (is_same_kind(name, "router"))
+		must = strcmp(name, "router") == 0 || is_listed_sibling(j, SIBLINGS_ROUTERS, addr);
+	else if (is_same_kind(name, "memds"))
+		must = is_listed_sibling(j, SIBLINGS_MEMDS, addr);
+	free(addr);
+	return must;
+}
+
 static int replace_all(struct job *j)
 {
 	struct children_entry broken = { 0, NULL, NULL };
@@ -341,12 +384,10 @@ static int replace_all(struct job *j)
 
 	children_list(j->supervisor, &all);
 	while (code == 0 && programs_other(j->home, j->dir, &all, &broken)) {
-		/* These two may no longer be wanted.  They get the programs for their next start. */
-		if ((strcmp(broken.name, "relay") == 0 && j->cluster.peers_n == 0) ||
-		    strcmp(broken.name, "exporter") == 0)
+		if (!must_run(j, broken.name)) /* it gets the programs for its next start */
 			code = programs_set(j->home, broken.name, j->dir) == 0 ? 0 : DDB_EXIT_IO;
 		else
-			code = replace(j, &broken);
+			code = replace(j, &broken, j->watch_ms);
 		free(broken.name);
 		free(broken.dir);
 	}
@@ -354,7 +395,7 @@ static int replace_all(struct job *j)
 		const struct children_entry *c = &all.v[j->back ? all.n - 1 - i : i];
 
 		if (strcmp(c->dir, j->dir) != 0)
-			code = replace(j, c);
+			code = replace(j, c, watch_ms_of(j, &all, c));
 	}
 	children_fini(&all);
 	return code;
@@ -429,14 +470,14 @@ static void say_duration(const struct job *j)
 {
 	struct buf line = { 0 };
 	struct children all;
-	size_t n = 0;
+	uint64_t ms = j->watch_ms / 2;
 
 	children_list(j->supervisor, &all);
 	for (size_t i = 0; i < all.n; i++)
-		n += strcmp(all.v[i].dir, j->dir) != 0;
+		ms += strcmp(all.v[i].dir, j->dir) != 0 ? watch_ms_of(j, &all, &all.v[i]) : 0;
 	children_fini(&all);
 	buf_fmt(&line, "this takes about %s: a baseline, and then %s of --watch for each process\n",
-	        figure_seconds((n * j->watch_ms + j->watch_ms / 2) / 1000).text,
+	        figure_seconds(ms / 1000).text,
 	        figure_seconds(j->watch_ms / 1000).text);
 	out_to(STDERR_FILENO, "standard error", buf_view(&line));
 	buf_fini(&line);

@@ -96,8 +96,9 @@ void deploy_watch_before(const struct deploy_watch *w, struct latency *out)
 	latency_snapshot_free(then);
 }
 
-void deploy_watch_step(struct deploy_watch *w)
+void deploy_watch_step(struct deploy_watch *w, uint64_t ms)
 {
+	w->ms = ms;
 	canaries_fini(&w->step);
 	read_canaries(w, &w->step);
 }

@@ -20,7 +20,8 @@ void deploy_watch_close(struct deploy_watch *w); /* NULL is harmless */
 /* Measure the baseline, for half the time of a watch.  Free *out with latency_fini. */
 void deploy_watch_before(const struct deploy_watch *w, struct latency *out);
 
-void deploy_watch_step(struct deploy_watch *w); /* a process is about to end: wrong answers count from now on */
+/* A process is about to end, and is then watched for so long.  Wrong answers count from now on. */
+void deploy_watch_step(struct deploy_watch *w, uint64_t ms);
 /*
  * Returns true when the time is over, or false after logging what is wrong.  before is the baseline.  lives tells
  * whether the process still runs, and logs if it does not.
