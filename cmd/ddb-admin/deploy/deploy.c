@@ -360,7 +360,17 @@ static bool is_listed_sibling(const struct job *j, enum siblings_kind kind, cons
 	return is;
 }
 
-/* The host may have fewer processes than at its last deployment. */
+/* Then they are router-1, router-2 and so on.  A lone one has no number. */
+static bool has_several_routers(const struct job *j)
+{
+	char *second = siblings_addr(j->home, &j->cluster, SIBLINGS_ROUTERS, 2);
+	bool has = is_listed_sibling(j, SIBLINGS_ROUTERS, second);
+
+	free(second);
+	return has;
+}
+
+/* The host may have other processes than at its last deployment. */
 static bool must_run(const struct job *j, const char *name)
 {
 	char *addr = address_of(j, name);
@@ -368,8 +378,10 @@ static bool must_run(const struct job *j, const char *name)
 
 	if (strcmp(name, "relay") == 0)
 		must = j->cluster.peers_n > 0;
+	else if (strcmp(name, "router") == 0)
+		must = !has_several_routers(j);
 	else if (is_same_kind(name, "router"))
-		must = strcmp(name, "router") == 0 || is_listed_sibling(j, SIBLINGS_ROUTERS, addr);
+		must = has_several_routers(j) && is_listed_sibling(j, SIBLINGS_ROUTERS, addr);
 	else if (is_same_kind(name, "memds"))
 		must = is_listed_sibling(j, SIBLINGS_MEMDS, addr);
 	free(addr);
@@ -477,8 +489,7 @@ static void say_duration(const struct job *j)
 		ms += strcmp(all.v[i].dir, j->dir) != 0 ? watch_ms_of(j, &all, &all.v[i]) : 0;
 	children_fini(&all);
 	buf_fmt(&line, "this takes about %s: a baseline, and then %s of --watch for each process\n",
-	        figure_seconds(ms / 1000).text,
-	        figure_seconds(j->watch_ms / 1000).text);
+	        figure_seconds(ms / 1000).text, figure_seconds(j->watch_ms / 1000).text);
 	out_to(STDERR_FILENO, "standard error", buf_view(&line));
 	buf_fini(&line);
 }
