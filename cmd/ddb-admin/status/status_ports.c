@@ -113,6 +113,8 @@ static void find_pids(struct status *s)
 			children_list(s->supervisor, &all);
 		name = p->node != NULL ? mem_str(p->name) : children_name(p->kind, p->host);
 		c = children_find(&all, name);
+		if (c == NULL && strcmp(name, "router") == 0) /* the first of several */
+			c = children_find(&all, "router-1");
 		free(name);
 		p->hangs = c != NULL ? c->pid : 0;
 	}
