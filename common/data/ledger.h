@@ -5,8 +5,9 @@
  *   id      B   the attempt's id, never reused: 16 random bytes, or a session and the attempt's number there
  *   state   S   P pending, D deferred, C committed, X cancelled.  Only P and D ever change, under a condition on id
  *   hash    B   the hash of the request
- *   time    N   when the transaction began, in microseconds
- *   commit  N   with C: the commit timestamp, later than all its locks.  Missing or 0 if an earlier version took part
+ *   time    N   with P or D: when the attempt began, in microseconds
+ *   commit  N   with C: the commit timestamp, later than all its locks.  Missing or 0 without locks, or if an
+ *               earlier version took part
  *   reads   B   with C and a client's token: what a repetition of the request consumes, in half read units; 4 bytes for
  *               each table, in the order of the request.  Rows of earlier versions lack it
  *   until   N   when the row expires, in seconds since 1970.  A row with C gets it only when every group has finished
@@ -17,7 +18,7 @@
  * deleted at any time.  Deleting or replacing a row with P cancels its transaction.
  *
  * An attempt may lock items before its row is there.  So a node that cancels it also writes a fence: a row with X that
- * belongs to this attempt alone, under ledger_fence_key.  A row with P is written only if there is no fence.
+ * belongs to this attempt alone, under ledger_fence_key.  Such an attempt writes its row only if there is no fence.
  */
 #ifndef COMMON_DATA_LEDGER_H
 #define COMMON_DATA_LEDGER_H

@@ -306,6 +306,7 @@ static void begin(struct sim *s, uint32_t teller)
 		enter(s, teller, COMMIT);
 	} else {
 		x->beside = world_chance(s, 500);
+		x->direct = x->beside && t->tx % 4 != 0;        /* the others are those of earlier routers */
 		choose_transfer(s, x);
 		x->timestamp = 1700000000ull * SEC + s->now + world_below(s, 2 * SEC) - SEC;
 		s->count.tx_begun++;
@@ -364,7 +365,7 @@ static void advance(struct sim *s, uint32_t teller)
 		t->commit &= !t->failed;
 		if (!x->beside)
 			enter(s, teller, PREPARE);
-		else if (t->failed)
+		else if (t->failed || x->direct)
 			enter(s, teller, FINISH);
 		else
 			enter_slowly(s, teller, DECIDE);
@@ -378,6 +379,10 @@ static void advance(struct sim *s, uint32_t teller)
 		if (t->failed && t->time > 0 && ++t->rounds < ROUNDS_MAX) {
 			x->timestamp = t->time + 1;
 			enter(s, teller, PREPARE);
+		} else if (t->failed && x->direct) {
+			t->commit = false;
+			x->state = 'X';
+			enter(s, teller, FINISH);
 		} else {
 			t->commit = !t->failed;
 			enter_slowly(s, teller, x->beside ? BEGIN : DECIDE);

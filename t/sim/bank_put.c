@@ -216,7 +216,7 @@ unsigned bank_put_begin(struct sim *s, uint32_t id, struct buf *out)
 	item_build_name(b, BYTES_LIT(LEDGER_ID));
 	item_build_b(b, txid_of(id, txid));
 	item_build_name(b, BYTES_LIT(LEDGER_STATE));
-	item_build_s(b, BYTES_LIT(LEDGER_PENDING));
+	item_build_s(b, bytes_str(x->direct ? LEDGER_COMMITTED : LEDGER_PENDING));
 	op.item = end_item(b);
 	op.condition = program_fill(&s->programs->absent, 0, &test);
 	MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);

@@ -185,7 +185,7 @@ static void ledger_row(struct sim *s, const struct model_group *g, uint64_t slot
 	t = tx_of(s, g, slot, id, false);
 	to = (char)v.body.p[0];
 	world_say(s, "transaction %u: %c", id, to);
-	if (t->ledger != g->index || !(t->state == 0 ? to == 'P' : t->state == 'P' && (to == 'C' || to == 'X')))
+	if (t->ledger != g->index || !(t->state == 0 ? to == (t->direct ? 'C' : 'P') : t->state == 'P' && (to == 'C' || to == 'X')))
 		wrong(s, g, slot, id, "its state in the ledger changes another way than it may");
 	if (to == 'C' && !holds_all(s, t, id))
 		wrong(s, g, slot, id, "is committed and does not hold all its keys");

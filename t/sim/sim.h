@@ -360,6 +360,7 @@ struct bank_op {
 
 struct bank_tx {                         /* or a plain write: then op[0] alone */
 	bool plain, refused;             /* refused: said to be certainly not done */
+	bool direct;                     /* with beside: its first row says C, and it writes none to cancel */
 	bool beside;                     /* its prepares do not wait for its row in the ledger */
 	uint8_t nops, ledger;            /* ledger: group; in one phase, that of all keys */
 	char state;                      /* in the ledger, or in its session, as chosen; 0 = not there */

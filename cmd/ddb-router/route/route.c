@@ -473,4 +473,5 @@ void route_fini(struct router *r)
 	call_window_free_all(r);
 	key_hasher_free(r->hasher);
 	buf_fini(&r->tx_sessions);
+	buf_fini(&r->tx_absent);
 }

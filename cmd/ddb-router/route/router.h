@@ -93,7 +93,10 @@ struct router {
 	size_t held_bytes;                 /* of items that wait for the rest of their answer (budget/budget.h) */
 	unsigned tx_behind;                /* answered transactions whose row in the ledger is not marked as done yet */
 	void (*tx_idle)(struct router *r); /* called when tx_behind becomes 0; may be NULL */
-	struct buf tx_sessions;            /* the last attempts' ids of the idle sessions (op_tx_one_phase.c) */
+	struct op_tx **tx_gathered;        /* those of them whose marks wait for the next write (op_tx_done.c) */
+	size_t tx_gathered_n;
+	struct buf tx_absent;   /* the compiled condition that the ledger lacks a row (op_tx_ledger.c) */
+	struct buf tx_sessions; /* the last attempts' ids of the idle sessions (op_tx_one_phase.c) */
 	struct ledger_clock ledger_clock;
 	struct router_metrics metrics;
 	struct audit *audit;             /* NULL: there is no audit log */

@@ -10,8 +10,7 @@
 #include "item/item_edit.h"
 #include "service/tx/tx_impl.h"
 
-#define ASKS_MAX 64u   /* transactions that a group asks about in one tick */
-#define FENCE_S 86400u /* how long a fence stays; a coordinator waits for its begin for seconds */
+#define ASKS_MAX 64u /* transactions that a group asks about in one tick */
 
 static void query_ledger(struct node *n, const struct tx_lock *l)
 {
@@ -104,6 +103,7 @@ static void add_cancelled(struct mutation *c, struct bytes key, struct bytes ite
 	buf_fini(&row);
 }
 
+/* A fence never expires, so atomicity depends on no clock.  Only a coordinator that dies or hangs leaves one. */
 static void add_fence(struct mutation *c, struct bytes key)
 {
 	struct item_build b;
@@ -111,7 +111,6 @@ static void add_fence(struct mutation *c, struct bytes key)
 	item_build_init(&b);
 	item_build_item(&b);
 	attr_put_str(&b, LEDGER_STATE, LEDGER_CANCELLED);
-	attr_put_u64(&b, LEDGER_UNTIL, group_timestamp(c->n, c->g) / 1000000 + FENCE_S);
 	item_build_close(&b);
 	mutation_item(c, &(struct mutation_item){ .key = key, .new = item_build_view(&b) });
 	item_build_fini(&b);
@@ -119,7 +118,7 @@ static void add_fence(struct mutation *c, struct bytes key)
 
 /*
  * An attempt that is not committed counts as cancelled once it can never be: its row is not pending, and its fence
- * keeps a late begin from writing one.  Proposes what that lacks.  True: it is so, and chosen.
+ * keeps a late coordinator from writing one.  Proposes what that lacks.  True: it is so, and chosen.
  */
 static bool cancel(struct node *n, struct group *g, const struct msg_tx_ask *m, const struct image *row)
 {

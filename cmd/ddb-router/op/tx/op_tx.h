@@ -2,7 +2,7 @@
  * op_tx: TransactWriteItems and TransactGetItems.  This router is the coordinator; the messages tx_* in messages.def
  * say what nodes do.  The steps are in cmd/ddb-router/op/DESIGN, Transactions.
  *
- * Whoever first changes the ledger row's state P decides the outcome: this router, or a node that has waited too long.
+ * Whoever first writes an outcome to the ledger decides: this router, or a node that has waited too long.
  * The router repeats a step whose outcome is unknown; after a commit in one phase it asks for the outcome instead.
  * Source: Idziorek et al., "Distributed Transactions at Scale in Amazon DynamoDB", USENIX ATC 2023.
  * Does not: finish the transactions of a router that died; the nodes do that.
@@ -129,11 +129,9 @@ struct op_tx {
 	uint64_t timestamp, later; /* microseconds; later: the timestamp that conflicts demand for a retry, or 0 */
 	uint64_t commit;           /* the commit timestamp, once all items are locked; 0: there is none */
 	bool needs_two_phases;     /* an attempt in one phase has come to nothing */
-	bool needs_row_first;      /* a begin beside the prepares has come to nothing */
+	bool is_pending;           /* the attempt writes a row with P before its prepares */
 	bool met_own_token;        /* the last prepares have met locks of another attempt with this token */
 	struct buf low;            /* of an attempt in one phase: the first key of its group */
-	unsigned beside;           /* how many of the two are under way: the begin, and the prepares beside it */
-	unsigned begun;            /* enum op_tx_fate of that begin */
 	struct {
 		struct route_table *route; /* held */
 		struct buf pk, key;
@@ -212,11 +210,12 @@ uint64_t op_tx_ledger_safe_time(const struct router *r);
 bool op_tx_ledger_allows_short(const struct op_tx *tx);
 
 enum op_tx_step {
-	OP_TX_BEGIN,  /* the row is written, with P, unless the attempt has a fence */
+	OP_TX_DECIDE, /* the row is written, with C, unless there is a row or the attempt has a fence */
+	OP_TX_CHECK,  /* nothing is written; OP_TX_WRITTEN means that there is no row */
+	OP_TX_BEGIN,  /* the row is written, with P */
 	OP_TX_COMMIT, /* from P to C */
-	OP_TX_DONE,   /* the row with C may go, or expire */
 	OP_TX_DEFER,  /* the row is written, with D */
-	OP_TX_SETTLE, /* from D to C, and done */
+	OP_TX_DONE,   /* from C or D to a C that expires; a row without a token is deleted */
 	OP_TX_CANCEL, /* the row is deleted, unless it has C */
 };
 enum op_tx_fate {
@@ -225,7 +224,7 @@ enum op_tx_fate {
 	OP_TX_DEFERRED, /* a group knows whether it is: tx->other */
 	OP_TX_RUNNING,
 	OP_TX_MISMATCH, /* another request has the token */
-	OP_TX_LOST,     /* nodes have cancelled the attempt */
+	OP_TX_LOST,     /* nodes have cancelled the attempt, or the row is another attempt's */
 	OP_TX_FAILED,   /* certainly not written; the error is in tx->ledger.failed */
 	OP_TX_DOUBT,    /* may have been written, or may still be */
 };
@@ -241,10 +240,19 @@ void op_tx_ledger_find(struct op_tx *tx, void (*next)(struct op_tx *tx));
  */
 void op_tx_ledger_write(struct op_tx *tx, enum op_tx_step step, uint64_t deadline_ms,
                         void (*then)(struct op_tx *tx, unsigned fate));
-/* Compute tx->ledger.reads from the sizes of the items, before OP_TX_COMMIT or OP_TX_SETTLE. */
+/* The parts of a step's call, for op_tx_done.c.  op_tx_ledger_attempt begins an attempt, and returns its deadline. */
+uint64_t op_tx_ledger_attempt(struct op_tx *tx);
+void op_tx_ledger_encode(struct op_tx *const *tx, size_t n, const struct route_table *t, const struct route_part *p,
+                         struct buf *out);
+void op_tx_ledger_answered(void *arg, enum result result, struct route_table *t, struct bytes body);
+/* Compute tx->ledger.reads from the sizes of the items, before a step that writes C. */
 void op_tx_ledger_note_reads(struct op_tx *tx);
 /* For a repeated request: put the capacity that it consumes into table->units.  False if the row does not have it. */
 bool op_tx_ledger_reads(struct op_tx *tx);
+
+/* --- op_tx_done.c ------------------------------------------------------------------------------------------------- */
+
+void op_tx_done_add(struct op_tx *tx); /* makes the first attempt of OP_TX_DONE soon, together with others */
 
 /* --- op_tx_get.c, op_tx_answer.c ---------------------------------------------------------------------------------- */
 

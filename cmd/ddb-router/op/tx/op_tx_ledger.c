@@ -4,6 +4,7 @@
  */
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "api/api_admin.h"
 #include "api/api_answer.h"
@@ -16,6 +17,7 @@
 #include "route/pause.h"
 
 #define ATTEMPT_MS 2000
+#define DECIDE_MS 1000 /* how long locked items wait for a ledger that takes no writes */
 #define ATTEMPTS_MAX 16
 #define FIND_MS 20      /* interval for asking whether the ledger exists yet */
 #define SLACK_S 10      /* added to a row's expiry, for the error in the estimate of the ledger's time */
@@ -39,7 +41,7 @@ static void compute_row_key(struct op_tx *tx)
 
 static void use_ledger(struct op_tx *tx, struct route_table *t)
 {
-	void (*next)(struct op_tx *tx) = tx->next;
+	void (*next)(struct op_tx * tx) = tx->next;
 
 	route_replace(&tx->ledger.route, t);
 	compute_row_key(tx);
@@ -130,12 +132,12 @@ static bool sets_window(const struct op_tx *tx)
 {
 	unsigned step = tx->ledger.step;
 
-	return tx->ledger.has_token && (step == OP_TX_DEFER || step == OP_TX_SETTLE || step == OP_TX_DONE);
+	return tx->ledger.has_token && (step == OP_TX_DEFER || step == OP_TX_DONE);
 }
 
 /* --- one step ----------------------------------------------------------------------------------------------------- */
 
-struct bindings { /* names and values of a condition or an update */
+struct bindings { /* names and values of a condition */
 	struct expr_subst s;
 	struct buf values;
 };
@@ -145,11 +147,13 @@ static void bind_name(struct bindings *w, const char *alias, const char *name)
 	expr_subst_name(&w->s, bytes_str(alias), bytes_str(name));
 }
 
-/* Views into `values` stay valid, because encode_step reserves room for all values first. */
+/* Views into `values` stay valid, because the first one reserves room for all. */
 static void bind_raw(struct bindings *w, const char *alias, struct bytes raw)
 {
 	size_t at = w->values.n;
 
+	if (at == 0)
+		buf_room(&w->values, VALUES_MAX);
 	buf_bytes(&w->values, raw);
 	expr_subst_value(&w->s, bytes_str(alias), (struct bytes){ w->values.p + at, raw.n });
 }
@@ -175,11 +179,10 @@ static void bind_number(struct bindings *w, const char *alias, uint64_t v)
 }
 
 /* The expressions are constants, and tests show that they compile. */
-static void compile(struct bindings *w, const char *condition, const char *update, struct buf *c, struct buf *u)
+static void compile(struct bindings *w, const char *condition, struct buf *c)
 {
 	struct buf err = { 0 };
 	bool ok = expr_subst_seal(&w->s, &err) && expr_compile_condition(bytes_str(condition), &w->s, c, &err) &&
-	          (update == NULL || expr_compile_update(bytes_str(update), &w->s, NULL, u, &err)) &&
 	          expr_unused(&w->s, &err);
 
 	assert(ok);
@@ -191,23 +194,35 @@ static struct bytes id_of(const struct op_tx *tx)
 	return (struct bytes){ tx->id, sizeof tx->id };
 }
 
-static void whole_row(const struct op_tx *tx, const char *state, struct item_build *b)
+/* The names stand in the order of an item, so the builder need not sort them. */
+static struct bytes whole_row(const struct op_tx *tx, struct item_build *b)
 {
+	unsigned step = tx->ledger.step;
+	bool committed = step != OP_TX_BEGIN && step != OP_TX_DEFER;
+
 	item_build_reset(b);
 	item_build_item(b);
-	attr_put_s(b, LEDGER_PK, buf_view(&tx->ledger.pk));
-	item_build_name(b, BYTES_LIT(LEDGER_ID)), item_build_b(b, id_of(tx));
-	attr_put_str(b, LEDGER_STATE, state);
+	if (committed)
+		attr_put_u64(b, LEDGER_COMMIT, tx->commit);
 	item_build_name(b, BYTES_LIT(LEDGER_HASH)), item_build_b(b, (struct bytes){ tx->hash, sizeof tx->hash });
-	attr_put_u64(b, LEDGER_UNTIL, tx->ledger.until_s);
-	attr_put_u64(b, LEDGER_TIME, clock_wall_us());
-	if (tx->ledger.step == OP_TX_DEFER) {
-		attr_put_u64(b, LEDGER_TABLE_ID, tx->table->lookup.route->table.id);
+	item_build_name(b, BYTES_LIT(LEDGER_ID)), item_build_b(b, id_of(tx));
+	if (step == OP_TX_DEFER)
 		item_build_name(b, BYTES_LIT(LEDGER_LOW)), item_build_b(b, buf_view(&tx->low));
-	} else if (tx->ledger.step == OP_TX_SETTLE) {
+	attr_put_s(b, LEDGER_PK, buf_view(&tx->ledger.pk));
+	if (committed && tx->ledger.has_token)
 		item_build_name(b, BYTES_LIT(LEDGER_READS)), item_build_b(b, buf_view(&tx->ledger.reads));
-	}
+	attr_put_str(b, LEDGER_STATE,
+	             committed             ? LEDGER_COMMITTED
+	             : step == OP_TX_DEFER ? LEDGER_DEFERRED
+	                                   : LEDGER_PENDING);
+	if (step == OP_TX_DEFER)
+		attr_put_u64(b, LEDGER_TABLE_ID, tx->table->lookup.route->table.id);
+	if (!committed)
+		attr_put_u64(b, LEDGER_TIME, clock_wall_us());
+	if (!committed || step == OP_TX_DONE)
+		attr_put_u64(b, LEDGER_UNTIL, tx->ledger.until_s);
 	item_build_close(b);
+	return item_build_view(b);
 }
 
 #define ROW_IS_FREE                                                                                            \
@@ -232,8 +247,7 @@ static void begin_condition(const struct op_tx *tx, struct bindings *w, struct b
 		bind_value(w, ":other", ITEM_B, (struct bytes){ tx->other.id, sizeof tx->other.id });
 		bind_value(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
 	}
-	compile(w, tx->ledger.replaces ? ROW_IS_FREE " OR (#id = :other AND #state <> :c)" : ROW_IS_FREE, NULL, c,
-	        NULL);
+	compile(w, tx->ledger.replaces ? ROW_IS_FREE " OR (#id = :other AND #state <> :c)" : ROW_IS_FREE, c);
 }
 
 /* A repeated request is charged for reading the larger image of each item, before or after the transaction. */
@@ -252,26 +266,6 @@ void op_tx_ledger_note_reads(struct op_tx *tx)
 	}
 }
 
-static void commit_programs(const struct op_tx *tx, struct bindings *w, struct buf *c, struct buf *u)
-{
-	bind_name(w, "#id", LEDGER_ID);
-	bind_name(w, "#state", LEDGER_STATE);
-	bind_name(w, "#until", LEDGER_UNTIL);
-	bind_value(w, ":id", ITEM_B, id_of(tx));
-	bind_value(w, ":p", ITEM_S, BYTES_LIT(LEDGER_PENDING));
-	bind_value(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
-	bind_name(w, "#commit", LEDGER_COMMIT);
-	bind_number(w, ":commit", tx->commit);
-	if (tx->ledger.has_token) {
-		bind_name(w, "#reads", LEDGER_READS);
-		bind_value(w, ":reads", ITEM_B, buf_view(&tx->ledger.reads));
-	}
-	compile(w, "#id = :id AND #state = :p",
-	        tx->ledger.has_token ? "SET #state = :c, #commit = :commit, #reads = :reads REMOVE #until"
-	                             : "SET #state = :c, #commit = :commit REMOVE #until",
-	        c, u);
-}
-
 bool op_tx_ledger_reads(struct op_tx *tx)
 {
 	const struct buf *reads = &tx->ledger.reads;
@@ -283,72 +277,58 @@ bool op_tx_ledger_reads(struct op_tx *tx)
 	return true;
 }
 
-static void put_op(const struct op_tx *tx, struct bindings *w, struct item_build *row, struct buf *c, struct buf *u,
-                   struct msg_op *op)
+/* The condition of the step on its row; c may hold it. */
+static struct bytes step_condition(const struct op_tx *tx, struct bindings *w, struct buf *c)
 {
-	switch (tx->ledger.step) {
-	case OP_TX_BEGIN:
-	case OP_TX_DEFER:
-		begin_condition(tx, w, c);
-		whole_row(tx, tx->ledger.step == OP_TX_DEFER ? LEDGER_DEFERRED : LEDGER_PENDING, row);
-		op->kind = MSG_OP_PUT;
-		op->item = item_build_view(row);
-		break;
-	case OP_TX_SETTLE:
-		bind_name(w, "#id", LEDGER_ID);
-		bind_value(w, ":id", ITEM_B, id_of(tx));
-		compile(w, "#id = :id", NULL, c, NULL);
-		whole_row(tx, LEDGER_COMMITTED, row);
-		op->kind = MSG_OP_PUT;
-		op->item = item_build_view(row);
-		break;
-	case OP_TX_COMMIT:
-		commit_programs(tx, w, c, u);
-		op->kind = MSG_OP_UPDATE;
-		break;
-	case OP_TX_DONE: /* a row with a token stays for a while, because the client may send the token again */
-		bind_name(w, "#id", LEDGER_ID);
-		bind_value(w, ":id", ITEM_B, id_of(tx));
-		if (tx->ledger.has_token) {
-			bind_name(w, "#until", LEDGER_UNTIL);
-			bind_number(w, ":until", tx->ledger.until_s);
+	unsigned step = tx->ledger.step;
+
+	if (step == OP_TX_DECIDE || step == OP_TX_CHECK) {
+		c = &tx->r->tx_absent;
+		if (c->n == 0) {
+			bind_name(w, "#state", LEDGER_STATE);
+			compile(w, "attribute_not_exists(#state)", c);
 		}
-		compile(w, "#id = :id", tx->ledger.has_token ? "SET #until = :until" : NULL, c, u);
-		op->kind = tx->ledger.has_token ? MSG_OP_UPDATE : MSG_OP_DELETE;
-		break;
-	case OP_TX_CANCEL:
-		bind_name(w, "#id", LEDGER_ID);
+	} else if (step == OP_TX_BEGIN || step == OP_TX_DEFER) {
+		begin_condition(tx, w, c);
+	} else if (step == OP_TX_DONE) {
+		bind_value(w, ":id", ITEM_B, id_of(tx));
+		compile(w, LEDGER_ID " = :id", c);
+	} else {
+		bool commits = step == OP_TX_COMMIT;
+
 		bind_name(w, "#state", LEDGER_STATE);
 		bind_value(w, ":id", ITEM_B, id_of(tx));
-		bind_value(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
-		compile(w, "#id = :id AND #state <> :c", NULL, c, u);
-		op->kind = MSG_OP_DELETE;
-		break;
+		bind_value(w, ":s", ITEM_S, bytes_str(commits ? LEDGER_PENDING : LEDGER_COMMITTED));
+		compile(w, commits ? LEDGER_ID " = :id AND #state = :s" : LEDGER_ID " = :id AND #state <> :s", c);
 	}
+	return buf_view(c);
 }
 
-static void key_item(const struct op_tx *tx, struct item_build *b)
-{
-	item_build_reset(b);
-	item_build_item(b);
-	attr_put_s(b, LEDGER_PK, buf_view(&tx->ledger.pk));
-	item_build_close(b);
-}
-
-static void put_fence_check(const struct op_tx *tx, struct buf *ops)
+/* The check of a fence comes first, so a refusal shows the fence whatever the row says. */
+static void put_step(const struct op_tx *tx, struct item_build *row, struct buf *ops)
 {
 	struct bindings w = { .s = { 0 } };
-	struct buf key = { 0 }, c = { 0 };
+	struct buf c = { 0 }, fence = { 0 };
+	struct msg_op op = { .kind = MSG_OP_CHECK, .return_on_fail = 1, .condition = step_condition(tx, &w, &c) };
+	unsigned step = tx->ledger.step;
 
-	ledger_fence_key(&key, buf_view(&tx->ledger.key), id_of(tx));
-	bind_name(&w, "#state", LEDGER_STATE);
-	compile(&w, "attribute_not_exists(#state)", NULL, &c, NULL);
-	MSG_LIST_PUT(ops, op,
-	             (&(struct msg_op){ .kind = MSG_OP_CHECK, .key = buf_view(&key), .condition = buf_view(&c) }),
-	             MSG_VERSION);
+	if (step == OP_TX_DECIDE) {
+		ledger_fence_key(&fence, buf_view(&tx->ledger.key), id_of(tx));
+		op.key = buf_view(&fence);
+		MSG_LIST_PUT(ops, op, &op, MSG_VERSION);
+	}
+	op.key = buf_view(&tx->ledger.key);
+	if (step == OP_TX_CANCEL || (step == OP_TX_DONE && !tx->ledger.has_token)) {
+		op.kind = MSG_OP_DELETE;
+	} else if (step != OP_TX_CHECK) {
+		op.kind = MSG_OP_PUT;
+		op.item = whole_row(tx, row);
+	}
+	MSG_LIST_PUT(ops, op, &op, MSG_VERSION);
 	expr_subst_fini(&w.s);
-	buf_fini(&key);
+	buf_fini(&w.values);
 	buf_fini(&c);
+	buf_fini(&fence);
 }
 
 static bool only_deletes(const struct op_tx *tx)
@@ -359,39 +339,31 @@ static bool only_deletes(const struct op_tx *tx)
 	return true;
 }
 
+void op_tx_ledger_encode(struct op_tx *const *tx, size_t n, const struct route_table *t, const struct route_part *p,
+                         struct buf *out)
+{
+	struct buf ops = { 0 };
+	struct item_build row;
+
+	item_build_init(&row);
+	for (size_t i = 0; i < n; i++)
+		put_step(tx[i], &row, &ops);
+	msg_put_write(out,
+	              &(struct msg_write){ .group = p->group,
+	                                   .table = t->table.id,
+	                                   .schema = t->table.schema,
+	                                   .ops = buf_view(&ops),
+	                                   .for_deletes = only_deletes(tx[0]) },
+	              MSG_VERSION);
+	item_build_fini(&row);
+	buf_fini(&ops);
+}
+
 static void encode_step(void *arg, const struct route_table *t, const struct route_part *p, struct buf *out)
 {
 	struct op_tx *tx = arg;
-	struct buf c = { 0 }, u = { 0 }, ops = { 0 };
-	struct bindings w = { .s = { 0 } };
-	struct item_build row;
-	struct msg_op op = { .return_on_fail = 1, .key = buf_view(&tx->ledger.key) };
 
-	item_build_init(&row);
-	buf_room(&w.values, VALUES_MAX);
-	put_op(tx, &w, &row, &c, &u, &op);
-	if (op.kind == MSG_OP_UPDATE) {
-		key_item(tx, &row);
-		op.item = item_build_view(&row);
-	}
-	op.condition = buf_view(&c);
-	op.update = buf_view(&u);
-	MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
-	if (tx->ledger.step == OP_TX_BEGIN)
-		put_fence_check(tx, &ops);
-	msg_put_write(out,
-	              &(struct msg_write){ .group = p->group,
-	                                   .table = tx->ledger.route->table.id,
-	                                   .schema = t->table.schema,
-	                                   .ops = buf_view(&ops),
-	                                   .for_deletes = only_deletes(tx) },
-	              MSG_VERSION);
-	item_build_fini(&row);
-	expr_subst_fini(&w.s);
-	buf_fini(&w.values);
-	buf_fini(&c);
-	buf_fini(&u);
-	buf_fini(&ops);
+	op_tx_ledger_encode(&tx, 1, t, p, out);
 }
 
 /* --- the outcome -------------------------------------------------------------------------------------------------- */
@@ -429,16 +401,20 @@ static enum op_tx_fate fate_of_refusal(struct op_tx *tx, const struct msg_writte
 	bool ours = attr_equals(row, LEDGER_ID, ITEM_B, id_of(tx));
 
 	switch (tx->ledger.step) {
+	case OP_TX_DECIDE:
+		if (ours)
+			return OP_TX_WRITTEN;
+		/* Another attempt's row may go, and an earlier copy of this write arrive then.  Only a fence stays. */
+		return tx->ledger.doubt && m->failed > 0 ? OP_TX_DOUBT : OP_TX_LOST;
+	case OP_TX_CHECK:
+		return OP_TX_LOST;
 	case OP_TX_COMMIT:
 		return ours && attr_equals(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED)) ? OP_TX_WRITTEN
 		                                                                                   : OP_TX_LOST;
 	case OP_TX_CANCEL:
 	case OP_TX_DONE:
-	case OP_TX_SETTLE:
 		return OP_TX_WRITTEN; /* the row is gone */
 	}
-	if (m->failed > 0)
-		return OP_TX_LOST; /* there is a fence */
 	if (ours)
 		return OP_TX_WRITTEN;
 	return attr_equals(row, LEDGER_HASH, ITEM_B, (struct bytes){ tx->hash, sizeof tx->hash }) ? note_other(tx, row)
@@ -449,6 +425,8 @@ static void send_step(struct op_tx *tx);
 
 static bool has_tried_enough(const struct op_tx *tx)
 {
+	if (tx->ledger.step == OP_TX_DECIDE && !tx->ledger.doubt)
+		return true; /* the caller can still free the items, and wait without locks */
 	return tx->ledger.attempts == ATTEMPTS_MAX || clock_ms() >= tx->deadline_ms;
 }
 
@@ -486,7 +464,7 @@ static void take_refusal(struct op_tx *tx, const struct msg_written *m)
 		tx->ledger.then(tx, fate);
 }
 
-static void on_written(void *arg, enum result result, struct route_table *t, struct bytes body)
+void op_tx_ledger_answered(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_tx *tx = arg;
 	struct msg_written m = { .result = RESULT_OK };
@@ -499,7 +477,9 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 	p = route_part(tx->ledger.route, buf_view(&tx->ledger.key));
 	tx->ledger.group = p != NULL ? p->group : tx->ledger.group;
 	tx->ledger.doubt |= result_info(result)->applied == RESULT_MAYBE && result != RESULT_OK;
-	if (result == RESULT_OK) {
+	if (result == RESULT_OK && tx->ledger.step == OP_TX_CHECK) { /* its answer has no timestamp */
+		tx->ledger.then(tx, OP_TX_WRITTEN);
+	} else if (result == RESULT_OK) {
 		take_success(tx, &m);
 	} else if (result == RESULT_CONDITION_FAILED) {
 		take_refusal(tx, &m);
@@ -512,21 +492,26 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 }
 
 /* call.c never repeats a write that was sent.  These writes may be repeated, so each attempt is short. */
-static void send_step(struct op_tx *tx)
+uint64_t op_tx_ledger_attempt(struct op_tx *tx)
 {
-	uint64_t by = clock_ms() + ATTEMPT_MS;
+	uint64_t by = clock_ms() + (tx->ledger.step == OP_TX_DECIDE && !tx->ledger.doubt ? DECIDE_MS : ATTEMPT_MS);
 	uint64_t from_us = ledger_clock_expiry_base(&tx->r->ledger_clock, clock_us(), clock_wall_us());
 
 	keep_row_until(tx, window_end_s(from_us) + SLACK_S);
 	tx->ledger.attempts++;
 	tx->ledger.asked_us = clock_us();
+	return MIN(by, tx->deadline_ms);
+}
+
+static void send_step(struct op_tx *tx)
+{
 	call_start(tx->r, tx->ledger.route,
 	           &(struct call_request){ .kind = CALL_WRITE,
 	                                   .type = MSG_write,
 	                                   .key = buf_view(&tx->ledger.key),
 	                                   .encode = encode_step,
-	                                   .deadline_ms = by < tx->deadline_ms ? by : tx->deadline_ms,
-	                                   .done = on_written,
+	                                   .deadline_ms = op_tx_ledger_attempt(tx),
+	                                   .done = op_tx_ledger_answered,
 	                                   .arg = tx });
 }
 
@@ -539,5 +524,8 @@ void op_tx_ledger_write(struct op_tx *tx, enum op_tx_step step, uint64_t deadlin
 	tx->ledger.failed = RESULT_OK;
 	tx->ledger.then = then;
 	tx->deadline_ms = deadline_ms;
-	send_step(tx);
+	if (step == OP_TX_DONE)
+		op_tx_done_add(tx);
+	else
+		send_step(tx);
 }

@@ -112,7 +112,7 @@ static void on_told_of_other(void *arg, enum result result, struct route_table *
 
 	(void)t;
 	if (result == RESULT_OK && take_sizes(tx, body))
-		op_tx_write_repeated(tx, OP_TX_SETTLE, NULL);
+		op_tx_write_repeated(tx, NULL);
 	else if (result == RESULT_FENCED)
 		replace_other(tx);
 	else if (result == RESULT_IN_USE)
@@ -153,7 +153,7 @@ static void answer_one_phase(struct op_tx *tx)
 		op_tx_ledger_note_reads(tx);
 	else
 		release_session(tx);
-	op_tx_write_committed(tx, OP_TX_SETTLE, tx->ledger.has_token ? on_settled : NULL);
+	op_tx_write_committed(tx, tx->ledger.has_token ? on_settled : NULL);
 }
 
 static void on_ledger_row_deleted(struct op_tx *tx, unsigned fate)

@@ -11,7 +11,6 @@
 #include "route/pause.h"
 
 #define FINISH_PAUSE_MS 20
-#define BESIDE_MS 1000 /* how long locked items wait for a begin */
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
 
@@ -23,12 +22,12 @@ static void on_marked_done(struct op_tx *tx, unsigned fate)
 
 static void answer_committed(struct op_tx *tx)
 {
-	op_tx_write_committed(tx, OP_TX_DONE, on_marked_done);
+	op_tx_write_committed(tx, on_marked_done);
 }
 
 static void answer_repeated(struct op_tx *tx)
 {
-	op_tx_write_repeated(tx, OP_TX_DONE, tx->other.finished ? NULL : on_marked_done);
+	op_tx_write_repeated(tx, tx->other.finished ? NULL : on_marked_done);
 }
 
 /* --- finish ------------------------------------------------------------------------------------------------------- */
@@ -147,10 +146,46 @@ static void on_row_deleted(struct op_tx *tx, unsigned fate)
 	release_locks(tx, op_tx_write_cancelled);
 }
 
+static void begin_pending(struct op_tx *tx);
+
+/*
+ * The token has a row, or the ledger is slow or away.  So what the prepares have found does not count, and the next
+ * attempt asks the ledger before it locks anything.
+ */
+static void retry_pending(struct op_tx *tx)
+{
+	for (struct op_tx_item *i = tx->item; i < tx->item + tx->nitems; i++) {
+		i->result = RESULT_OK;
+		i->old_bytes = i->new_bytes = 0;
+		op_tx_keep(tx, i, BYTES_NONE);
+	}
+	if (clock_ms() < tx->q->deadline_ms)
+		begin_pending(tx);
+	else
+		api_refuse(tx->q, RESULT_UNAVAILABLE, NULL);
+}
+
+static void on_token_checked(struct op_tx *tx, unsigned fate)
+{
+	if (fate == OP_TX_WRITTEN)
+		op_tx_write_cancelled(tx);
+	else
+		retry_pending(tx);
+}
+
+/* A condition may have failed only because an earlier request with this token has changed the item. */
+static void check_token(struct op_tx *tx)
+{
+	op_tx_ledger_write(tx, OP_TX_CHECK, clock_ms() + OP_TX_FINISH_MS, on_token_checked);
+}
+
 static void cancel(struct op_tx *tx, enum result failed)
 {
 	tx->failed = failed;
-	op_tx_ledger_write(tx, OP_TX_CANCEL, clock_ms() + OP_TX_FINISH_MS, on_row_deleted);
+	if (tx->is_pending)
+		op_tx_ledger_write(tx, OP_TX_CANCEL, clock_ms() + OP_TX_FINISH_MS, on_row_deleted);
+	else
+		release_locks(tx, tx->ledger.has_token ? check_token : op_tx_write_cancelled);
 }
 
 /* --- commit ------------------------------------------------------------------------------------------------------- */
@@ -161,10 +196,24 @@ static void on_decided(struct op_tx *tx, unsigned fate)
 		op_tx_write_unknown(tx); /* the ledger knows, and nodes will ask it */
 	} else if (fate != OP_TX_WRITTEN) {
 		op_tx_due(tx);
-		cancel(tx, tx->ledger.failed);
+		if (tx->is_pending)
+			cancel(tx, tx->ledger.failed);
+		else
+			release_locks(tx, retry_pending);
 	} else if (!op_tx_write_is_stopped(tx, "tx.committed")) {
 		finish(tx, answer_committed);
 	}
+}
+
+/* Nodes of earlier versions keep a fence for a day only, so a router that has hung must not rely on it. */
+static void decide(struct op_tx *tx)
+{
+	op_tx_ledger_note_reads(tx);
+	if (tx->is_pending || clock_ms() < tx->q->deadline_ms)
+		op_tx_ledger_write(tx, tx->is_pending ? OP_TX_COMMIT : OP_TX_DECIDE, clock_ms() + OP_TX_STEP_MS,
+		                   on_decided);
+	else
+		on_decided(tx, OP_TX_FAILED);
 }
 
 /* --- prepare ------------------------------------------------------------------------------------------------------ */
@@ -260,7 +309,7 @@ static void mark_lockers_due(struct op_tx *tx)
 		s->due = s->result == RESULT_OK || result_info(s->result)->applied == RESULT_MAYBE;
 }
 
-static void prepare(struct op_tx *tx, void (*next)(struct op_tx *tx));
+static void prepare(struct op_tx *tx);
 
 static void on_prepare_round(struct op_tx *tx)
 {
@@ -275,10 +324,9 @@ static void on_prepare_round(struct op_tx *tx)
 		cancel(tx, RESULT_OK);
 	} else if (ok) {
 		tx->commit = commit_time(tx);
-		op_tx_ledger_note_reads(tx);
-		op_tx_ledger_write(tx, OP_TX_COMMIT, clock_ms() + OP_TX_STEP_MS, on_decided);
+		decide(tx);
 	} else if (may_retry_prepare(tx)) {
-		prepare(tx, on_prepare_round);
+		prepare(tx);
 	} else {
 		mark_lockers_due(tx);
 		cancel(tx, op_tx_failure(tx));
@@ -289,7 +337,7 @@ static void on_prepare_round(struct op_tx *tx)
  * The timestamp is taken as late as possible, because an item that was written after it refuses the prepare.  But it
  * advances the groups' clocks, which never go back.  So it must not depend on the router's clock alone.
  */
-static void prepare(struct op_tx *tx, void (*next)(struct op_tx *tx))
+static void prepare(struct op_tx *tx)
 {
 	uint64_t by = clock_ms() + OP_TX_STEP_MS, now_us = op_tx_ledger_safe_time(tx->r);
 
@@ -301,7 +349,7 @@ static void prepare(struct op_tx *tx, void (*next)(struct op_tx *tx))
 	tx->later = 0;
 	tx->met_own_token = false;
 	op_tx_send(tx, MSG_tx_prepare, by < tx->q->deadline_ms ? by : tx->q->deadline_ms, encode_prepare, on_prepared,
-	           next);
+	           on_prepare_round);
 }
 
 /* --- begin -------------------------------------------------------------------------------------------------------- */
@@ -311,60 +359,34 @@ static void on_begun(struct op_tx *tx, unsigned fate)
 	if (fate != OP_TX_WRITTEN)
 		op_tx_write_not_begun(tx, fate);
 	else if (!op_tx_write_is_stopped(tx, "tx.begun"))
-		prepare(tx, on_prepare_round);
+		prepare(tx);
 }
 
-/* What the prepares have found does not count, because the ledger has not admitted the attempt. */
-static void on_released_unbegun(struct op_tx *tx)
+static void reset_attempt(struct op_tx *tx, bool pending)
 {
-	for (struct op_tx_item *i = tx->item; i < tx->item + tx->nitems; i++) {
-		i->result = RESULT_OK;
-		i->old_bytes = i->new_bytes = 0;
-		op_tx_keep(tx, i, BYTES_NONE);
-	}
-	if (tx->begun != OP_TX_LOST && tx->begun != OP_TX_FAILED && tx->begun != OP_TX_DOUBT) {
-		op_tx_write_not_begun(tx, tx->begun);
-		return;
-	}
-	/* The ledger is slow or away.  The next attempt waits for it without any locks. */
-	memcpy(tx->other.id, tx->id, sizeof tx->id);
-	tx->ledger.replaces = tx->needs_row_first = true;
-	op_tx_two_phases_begin(tx);
+	entropy_fill(tx->id, sizeof tx->id);
+	tx->timestamp = tx->later = tx->commit = 0;
+	tx->rounds = 0;
+	tx->is_pending = pending;
+	op_tx_due(tx);
 }
 
-static void on_one_of_both(struct op_tx *tx)
+static void begin_pending(struct op_tx *tx)
 {
-	if (--tx->beside > 0)
-		return;
-	if (tx->begun != OP_TX_WRITTEN) {
-		mark_lockers_due(tx);
-		release_locks(tx, on_released_unbegun);
-	} else if (!op_tx_write_is_stopped(tx, "tx.begun")) {
-		on_prepare_round(tx);
-	}
+	reset_attempt(tx, true);
+	op_tx_ledger_write(tx, OP_TX_BEGIN, tx->q->deadline_ms, on_begun);
 }
 
-static void on_begun_beside(struct op_tx *tx, unsigned fate)
-{
-	tx->begun = fate;
-	on_one_of_both(tx);
-}
-
-/* A prepare needs the ledger's group and a timestamp.  A router that knows both need not wait for the begin. */
+/* A prepare needs the ledger's group and a timestamp.  A router that knows both needs no row before the decision. */
 void op_tx_two_phases_begin(struct op_tx *tx)
 {
 	const struct route_part *p = route_part(tx->ledger.route, buf_view(&tx->ledger.key));
 
-	entropy_fill(tx->id, sizeof tx->id);
-	tx->timestamp = tx->later = tx->commit = 0;
-	tx->rounds = 0;
-	op_tx_due(tx);
-	if (p == NULL || tx->needs_row_first || op_tx_ledger_safe_time(tx->r) == 0 || !op_tx_ledger_allows_short(tx)) {
-		op_tx_ledger_write(tx, OP_TX_BEGIN, tx->q->deadline_ms, on_begun);
+	if (p == NULL || tx->ledger.replaces || op_tx_ledger_safe_time(tx->r) == 0 || !op_tx_ledger_allows_short(tx)) {
+		begin_pending(tx);
 		return;
 	}
+	reset_attempt(tx, false);
 	tx->ledger.group = p->group;
-	tx->beside = 2;
-	op_tx_ledger_write(tx, OP_TX_BEGIN, clock_ms() + BESIDE_MS, on_begun_beside);
-	prepare(tx, on_one_of_both);
+	on_begun(tx, OP_TX_WRITTEN);
 }

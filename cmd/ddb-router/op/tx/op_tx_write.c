@@ -111,7 +111,7 @@ enum result op_tx_write_results(struct op_tx_participant *s, enum result result,
 /* --- answers ------------------------------------------------------------------------------------------------------ */
 
 /* The answer does not wait for the last write to the ledger. */
-static void answer(struct op_tx *tx, bool repeated, enum op_tx_step step, void (*then)(struct op_tx *tx, unsigned fate))
+static void answer(struct op_tx *tx, bool repeated, void (*then)(struct op_tx *tx, unsigned fate))
 {
 	bool behind = then != NULL && tx->r->tx_behind < OP_TX_BEHIND_MAX;
 	struct api_req *q = tx->q;
@@ -127,10 +127,10 @@ static void answer(struct op_tx *tx, bool repeated, enum op_tx_step step, void (
 	tx->behind = behind;
 	api_end(q);
 	if (behind)
-		op_tx_ledger_write(tx, step, clock_ms() + OP_TX_BEHIND_MS, then);
+		op_tx_ledger_write(tx, OP_TX_DONE, clock_ms() + OP_TX_BEHIND_MS, then);
 }
 
-void op_tx_write_committed(struct op_tx *tx, enum op_tx_step step, void (*then)(struct op_tx *tx, unsigned fate))
+void op_tx_write_committed(struct op_tx *tx, void (*then)(struct op_tx *tx, unsigned fate))
 {
 	if (op_tx_write_is_stopped(tx, "tx.finished"))
 		return;
@@ -142,15 +142,15 @@ void op_tx_write_committed(struct op_tx *tx, enum op_tx_step step, void (*then)(
 	}
 	op_tx_settle_units(tx, THROTTLE_WRITE);
 	metrics_add(&tx->r->metrics.tx_committed, 1);
-	answer(tx, false, step, then);
+	answer(tx, false, then);
 }
 
-void op_tx_write_repeated(struct op_tx *tx, enum op_tx_step step, void (*then)(struct op_tx *tx, unsigned fate))
+void op_tx_write_repeated(struct op_tx *tx, void (*then)(struct op_tx *tx, unsigned fate))
 {
 	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++)
 		api_count_cost(tx->q, t->lookup.route, &(struct traffic_cost){ .half_units = t->units.table });
 	metrics_add(&tx->r->metrics.tx_repeated, 1);
-	answer(tx, true, step, then);
+	answer(tx, true, then);
 }
 
 /* The client never hears that the outcome of a cancelled transaction is unknown, whatever the nodes answered. */

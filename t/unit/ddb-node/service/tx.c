@@ -344,7 +344,7 @@ TEST(only_what_is_chosen_is_told)
 	stop(&b);
 }
 
-static unsigned begin_beside(struct bench *b, struct bytes txid)
+static unsigned check_fence(struct bench *b, struct bytes txid)
 {
 	struct buf ops = { 0 }, key = { 0 }, check = { 0 };
 	struct bytes rest, part;
@@ -371,7 +371,7 @@ TEST(an_attempt_is_cancelled_only_behind_a_fence)
 			start(&b);
 			if (states[i] != NULL)
 				put_ledger(&b, own ? TX1 : TX2, states[i]);
-			CHECK_INT(begin_beside(&b, TX1), RESULT_OK);
+			CHECK_INT(check_fence(&b, TX1), RESULT_OK);
 			CHECK_INT(asked_for(&b, TX1), 0);
 			CHECK_INT(asked_for(&b, TX1), 0);
 			run(&b, 50000);
@@ -379,34 +379,30 @@ TEST(an_attempt_is_cancelled_only_behind_a_fence)
 			if (!own && states[i] != NULL)
 				CHECK_STR(ledger_state(&b), states[i]);
 			CHECK_INT(write_one(&b, MSG_OP_DELETE, "ledger-row", NULL, NULL), RESULT_OK);
-			CHECK_INT(begin_beside(&b, TX1), RESULT_CONDITION_FAILED);
-			CHECK_INT(begin_beside(&b, TX2), RESULT_OK);
+			CHECK_INT(check_fence(&b, TX1), RESULT_CONDITION_FAILED);
+			CHECK_INT(check_fence(&b, TX2), RESULT_OK);
 			stop(&b);
 		}
 }
 
-TEST(a_fence_outlives_a_restart_and_expires_after_a_day)
+TEST(a_fence_outlives_a_restart_and_never_expires)
 {
 	struct buf key = { 0 }, out = { 0 };
 	struct msg_got a;
 	struct value until;
-	struct num n;
 	struct bench b;
-	uint64_t began_s, until_s = 0;
 
 	start(&b);
-	began_s = (WALL + b.now) / 1000000;
 	CHECK_INT(asked_for(&b, TX1), 0);
 	run(&b, 50000);
 	CHECK_INT(asked_for(&b, TX1), MSG_TX_CANCELLED);
 	restart(&b);
-	CHECK_INT(begin_beside(&b, TX1), RESULT_CONDITION_FAILED);
+	CHECK_INT(check_fence(&b, TX1), RESULT_CONDITION_FAILED);
 	ledger_fence_key(&key, LEDGER, TX1);
 	msg_put_get(&out, &(struct msg_get){ 1, 1, 1, 1, buf_view(&key), BYTES_NONE, 0 }, MSG_VERSION);
 	ask(&b, MSG_get, &out);
 	CHECK(msg_get_got(buf_view(&b.body), &a, MSG_VERSION) && a.found);
-	CHECK(item_get(a.item, BYTES_LIT(LEDGER_UNTIL), &until) && item_value_num(until, &n) && num_to_u64(&n, &until_s));
-	CHECK(until_s >= began_s + 86400 && until_s <= began_s + 86401);
+	CHECK(!item_get(a.item, BYTES_LIT(LEDGER_UNTIL), &until));
 	buf_fini(&key);
 	stop(&b);
 }
@@ -532,6 +528,6 @@ CHECK_MAIN(X(what_is_prepared_stays_as_it_was_and_belongs_to_its_transaction) X(
 	   X(what_is_no_request_is_refused) X(a_reader_sees_what_is_locked_and_what_has_changed)
 	   X(the_ledger_is_asked_what_became_of_it) X(what_is_undecided_is_cancelled) X(many_left_alone_are_free_as_soon)
 	   X(an_attempt_is_cancelled_only_behind_a_fence)
-	   X(a_fence_outlives_a_restart_and_expires_after_a_day)
+	   X(a_fence_outlives_a_restart_and_never_expires)
 	   X(only_what_is_chosen_is_told) X(nobody_is_believed_about_what_was_not_asked) X(only_a_leader_answers)
 	   X(locks_outlive_the_process) X(large_items_fill_several_entries))

@@ -56,6 +56,7 @@ static void tear_down(void)
 	key_hasher_free(fake.router.hasher);
 	item_build_fini(&fake.build);
 	buf_fini(&fake.router.tx_sessions);
+	buf_fini(&fake.router.tx_absent);
 	buf_fini(&fake.record_results);
 	free((void *)fake.ledger.table.definition.p);
 	buf_fini(&fake.out);
@@ -65,7 +66,7 @@ static void tear_down(void)
 /* Everything until nothing is under way, behind the client's back too; backwards: the newest call first. */
 static void pump(bool backwards)
 {
-	while (fake.served < fake.ncalls || !fake.ended) {
+	while (fake.served < fake.ncalls || !fake.ended || (fake.router.tx_gathered_n > 0 && !fake.hurries)) {
 		if (fake.served == fake.ncalls) {
 			uv_run(fake.router.loop, UV_RUN_ONCE);
 			fake.pauses++;
@@ -83,7 +84,8 @@ static void pump(bool backwards)
 		}
 		serve_one(fake.served++);
 	}
-	uv_run(fake.router.loop, UV_RUN_NOWAIT);
+	if (!fake.hurries)
+		uv_run(fake.router.loop, UV_RUN_NOWAIT);
 }
 
 static void request(const char *op, const char *body, bool backwards)

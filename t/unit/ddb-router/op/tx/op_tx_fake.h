@@ -57,7 +57,8 @@ static struct {
 	bool commit_drops;                       /* or not */
 	enum result inquiry_fails;
 	bool same_token;                         /* conflicts are with locks of this token */
-	bool fenced;                             /* nodes have cancelled the attempt before its begin arrives */
+	bool fenced;                             /* nodes have cancelled the attempt before its decision arrives */
+	bool hurries;                            /* the next request comes before rows are marked as done */
 	uint64_t session;                        /* of the last tx_commit, or of a cancelled attempt; and its row */
 	struct msg_tx_attempt record;
 	struct buf record_results;
@@ -235,7 +236,8 @@ void route_fetch_by(struct router *r, struct bytes name, struct bytes key, uint6
 }
 
 static const uint8_t half[] = { 0x80 };
-static struct route_part parts[] = { { .group = 0 }, { .group = 1 }, { .group = 50, .high = { half, 1 } }, { .group = 51, .low = { half, 1 } },
+static struct route_part parts[] = { { .group = 0, .high = { half, 1 } }, { .group = 1, .low = { half, 1 } },
+                                     { .group = 50, .high = { half, 1 } }, { .group = 51, .low = { half, 1 } },
                                      { .group = 60, .high = { half, 1 } }, { .group = 61, .low = { half, 1 } } };
 
 struct route_part *route_part(const struct route_table *t, struct bytes key)
@@ -284,22 +286,28 @@ static void set_row(struct row *r, struct bytes item)
 	free((void *)old.p);
 }
 
-static enum result apply(const struct msg_op *op, struct row *r)
+/* All ops or none. */
+static void apply(struct bytes ops, struct msg_written *a)
 {
-	const char *message;
-	struct buf made = { 0 };
+	struct bytes rest, part;
+	struct msg_op op;
 
-	CHECK(expr_check(op->condition, EXPR_KIND_CONDITION));
-	if (expr_eval_condition(op->condition, r->item) != EXPR_TRUE)
-		return RESULT_CONDITION_FAILED;
-	if (op->kind == MSG_OP_UPDATE) {
-		CHECK_INT(expr_apply_update(op->update, r->item, op->item, &made, &message), EXPR_TRUE);
-		set_row(r, buf_view(&made));
-	} else {
-		set_row(r, op->kind == MSG_OP_PUT ? op->item : BYTES_NONE);
+	for (rest = ops; msg_list_next(&rest, &part); a->failed++) {
+		bool is_fence;
+
+		CHECK(msg_get_op(part, &op, MSG_VERSION) && op.return_on_fail && expr_check(op.condition, EXPR_KIND_CONDITION));
+		is_fence = op.kind == MSG_OP_CHECK && rest.n > 0;
+		if (is_fence ? fake.fenced : expr_eval_condition(op.condition, row_of(op.key)->item) != EXPR_TRUE) {
+			a->result = RESULT_CONDITION_FAILED;
+			a->attributes = is_fence ? BYTES_NONE : row_of(op.key)->item;
+			return;
+		}
 	}
-	buf_fini(&made);
-	return RESULT_OK;
+	for (rest = ops; msg_list_next(&rest, &part) && msg_get_op(part, &op, MSG_VERSION);)
+		if (op.kind != MSG_OP_CHECK) {
+			set_row(row_of(op.key), op.item);
+			a->timestamp = clock_wall_us() + (uint64_t)fake.ledger_ahead_us;
+		}
 }
 
 static struct value attribute(struct bytes item, const char *name)
@@ -331,35 +339,27 @@ static void change(struct row *r, const char *state, uint64_t time, uint64_t unt
 
 static enum result serve_ledger(struct bytes request, struct buf *answer)
 {
-	enum result fails = fake.n_ledger < 8 ? fake.ledger_fails[fake.n_ledger] : RESULT_OK, result = RESULT_OK;
+	enum result fails = fake.n_ledger < 8 ? fake.ledger_fails[fake.n_ledger] : RESULT_OK;
 	bool drop = fake.n_ledger < 8 && fake.ledger_drops[fake.n_ledger];
-	struct bytes old = BYTES_NONE, rest, part;
-	bool fenced;
+	struct msg_written a = { .result = RESULT_OK };
+	struct bytes rest, part;
 	struct msg_write m;
 	struct msg_op op;
 
 	CHECK(msg_get_write(request, &m, MSG_VERSION));
-	rest = m.ops;
-	CHECK(msg_list_next(&rest, &part) && msg_get_op(part, &op, MSG_VERSION));
-	fenced = fake.fenced && rest.n > 0;
-	CHECK(op.return_on_fail);
-	if (fake.ledger_cancels && op.kind == MSG_OP_UPDATE)
-		change(row_of(op.key), LEDGER_CANCELLED, 1, 1);
+	for (rest = m.ops; msg_list_next(&rest, &part);) {
+		CHECK(msg_get_op(part, &op, MSG_VERSION) && op.key.p[0] >> 7 == m.group);
+		if (fake.ledger_cancels && op.kind == MSG_OP_PUT && bytes_is(attribute(op.item, LEDGER_STATE).body, LEDGER_COMMITTED))
+			change(row_of(op.key), LEDGER_CANCELLED, 1, 1);
+	}
 	fake.n_ledger++;
-	fake.begun_us = 0;
-	old = row_of(op.key)->item.p != NULL ? bytes_copy(row_of(op.key)->item) : BYTES_NONE;
-	if (fenced)
-		result = RESULT_CONDITION_FAILED;
-	else if (fails == RESULT_OK || (fails == RESULT_UNKNOWN && !drop))
-		result = apply(&op, row_of(op.key));
+	if (fails == RESULT_OK || (fails == RESULT_UNKNOWN && !drop))
+		apply(m.ops, &a);
 	if (fails != RESULT_OK)
-		result = fails;
-	if (result == RESULT_OK)
-		fake.begun_us = clock_wall_us() + (uint64_t)fake.ledger_ahead_us;
-	msg_put_written(answer, &(struct msg_written){ .result = (uint16_t)result, .timestamp = fake.begun_us, .failed = fenced,
-	                .attributes = result == RESULT_CONDITION_FAILED ? old : BYTES_NONE }, MSG_VERSION);
-	free((void *)old.p);
-	return result;
+		a = (struct msg_written){ .result = (uint16_t)fails };
+	fake.begun_us = a.timestamp;
+	msg_put_written(answer, &a, MSG_VERSION);
+	return a.result;
 }
 
 /* --- the nodes ---------------------------------------------------------------------------------------------------- */

@@ -1,4 +1,4 @@
-/* Transactions in fewer rounds, over a fake of the nodes: in one phase, and with the prepares beside the begin. */
+/* Transactions in fewer rounds, over a fake of the nodes: in one phase, and without a pending row. */
 #include "op_tx_client.h"
 
 #include "base/fault.h"
@@ -279,7 +279,7 @@ TEST(what_one_entry_cannot_do_takes_two_phases)
 	tear_down();
 }
 
-TEST(prepares_go_beside_the_begin_once_the_ledgers_time_is_known)
+TEST(no_row_is_pending_once_the_ledgers_time_is_known)
 {
 	set_up_short();
 	write_items(ALL, "");
@@ -287,7 +287,8 @@ TEST(prepares_go_beside_the_begin_once_the_ledgers_time_is_known)
 	for (int backwards = 0; backwards < 2; backwards++) {
 		request("TransactWriteItems", "{\"TransactItems\":[" ALL "]}", backwards);
 		answered("{}");
-		CHECK_INT(fake.sent_before_begun, 1 + fake.n_prepare);
+		CHECK_INT(fake.sent_before_begun, fake.n_prepare);
+		CHECK(fake.n_ledger == 2 && rows() == 0);
 		CHECK_INT(fake.n_commit, fake.n_prepare);
 	}
 	tear_down();
@@ -302,32 +303,110 @@ TEST(locks_are_removed_if_the_ledger_does_not_admit_the_attempt)
 	answered("{}");
 	CHECK(fake.n_prepare > 1 && fake.n_finish == fake.n_prepare - 1 && fake.n_commit == 0);
 	fake.refuse[3] = RESULT_OK;
-	fake.fenced = true;
-	write_items(ALL, "");
-	refused(RESULT_UNAVAILABLE, "");
+	write_items(ALL, TOKEN);
+	answered("{}");
 	CHECK(fake.n_finish == fake.n_prepare && fake.n_commit == 0);
-	fake.router.ledger_clock.timestamp = 0;          /* a begin that goes first heeds the fence, too */
+	tear_down();
+}
+
+static void set_up_with_ledgers_time(void)
+{
+	set_up_short();
 	write_items(ALL, "");
-	refused(RESULT_UNAVAILABLE, "");
-	CHECK_INT(fake.n_prepare, 0);
+	clear_rows();
+}
+
+static bool second_attempt_committed(void)
+{
+	return fake.n_commit > 0 && fake.n_finish == 2 * fake.n_commit && fake.n_prepare == fake.n_finish;
+}
+
+TEST(a_fenced_attempt_is_followed_by_another)
+{
+	for (int doubt = 0; doubt < 2; doubt++) {
+		set_up_with_ledgers_time();
+		fake.fenced = true;
+		fake.ledger_fails[0] = doubt ? RESULT_UNKNOWN : RESULT_OK;
+		write_items(ALL, TOKEN);
+		answered("{}");
+		CHECK(second_attempt_committed());
+		tear_down();
+	}
+}
+
+TEST(a_decision_whose_answer_is_lost_is_repeated)
+{
+	for (int drops = 0; drops < 2; drops++) {
+		set_up_with_ledgers_time();
+		fake.ledger_fails[0] = RESULT_UNKNOWN;
+		fake.ledger_drops[0] = drops;
+		write_items(ALL, TOKEN);
+		answered("{}");
+		CHECK(fake.n_ledger == 3 && fake.n_commit == fake.n_prepare);
+		tear_down();
+	}
+}
+
+TEST(locks_stay_while_a_decision_may_still_arrive)
+{
+	set_up_with_ledgers_time();
+	die_at("tx.begun:EIO");
+	fake.ledger_fails[0] = RESULT_UNKNOWN;
+	write_items(ALL, TOKEN);
+	refused(RESULT_UNKNOWN, "");
+	CHECK(fake.n_prepare > 0 && fake.n_finish == 0);
+	tear_down();
+}
+
+TEST(a_failed_condition_writes_nothing_to_the_ledger)
+{
+	set_up_with_ledgers_time();
+	fake.refuse[3] = RESULT_CONDITION_FAILED;
+	for (unsigned token = 0; token < 2; token++) {
+		write_items(ALL, token ? TOKEN : "");
+		CHECK(says("ConditionalCheckFailed") && fake.n_ledger == token && rows() == 0);
+		CHECK(op_tx_ledger_safe_time(&fake.router) > 0);
+	}
 	tear_down();
 }
 
 TEST(a_ledger_that_is_away_is_waited_for_without_locks)
 {
-	set_up_short();
-	write_items(ALL, "");
-	fake.ledger_fails[0] = RESULT_UNKNOWN;           /* the row is written */
-	fake.ledger_fails[1] = RESULT_OVERLOADED;
+	set_up_with_ledgers_time();
+	fake.ledger_fails[0] = RESULT_UNAVAILABLE;
 	write_items(ALL, TOKEN);
 	answered("{}");
-	CHECK(fake.call[0].deadline_ms <= clock_ms() + 1000);
-	CHECK(fake.n_commit > 0 && fake.n_finish == 2 * fake.n_commit && fake.n_prepare == fake.n_finish);
-	fake.ledger_fails[0] = RESULT_OVERLOADED;
+	CHECK(second_attempt_committed() && fake.call[fake.n_commit].deadline_ms <= clock_ms() + 1000);
+	fake.ledger_fails[0] = fake.ledger_fails[1] = RESULT_OVERLOADED;
 	write_items(ALL, "");
 	refused(RESULT_OVERLOADED, "");
 	CHECK(fake.n_finish == fake.n_prepare && fake.n_commit == 0);
 	tear_down();
+}
+
+TEST(marks_share_a_write_and_none_depends_on_another)
+{
+	for (unsigned gone = 0; gone < 2; gone++) {
+		char token[64];
+
+		set_up_with_ledgers_time();
+		fake.hurries = true;
+		for (unsigned i = 0; i < ROWS_MAX; i++) {
+			snprintf(token, sizeof token, ",\"ClientRequestToken\":\"%u\"", i);
+			write_items(i % 2 ? ONE : ALL, token);
+		}
+		CHECK(idle_sessions() == 0 && attr_number(fake.row[0].item, LEDGER_UNTIL) == 0);
+		if (gone)
+			set_row(&fake.row[0], BYTES_NONE);
+		fake.hurries = false;
+		fake.n_ledger = 0;
+		pump(false);
+		CHECK(gone || fake.n_ledger == 2);
+		CHECK(rows() == ROWS_MAX - gone && idle_sessions() == ROWS_MAX / 2);
+		for (const struct row *r = fake.row + gone; r < fake.row + ROWS_MAX; r++)
+			CHECK(bytes_is(attribute(r->item, LEDGER_STATE).body, LEDGER_COMMITTED) && attr_number(r->item, LEDGER_UNTIL) > 0);
+		tear_down();
+	}
 }
 
 TEST(locks_of_a_dead_attempt_with_the_same_token_mean_in_progress)
@@ -347,6 +426,9 @@ CHECK_MAIN(X(an_earlier_level_has_four_rounds) X(one_partition_without_a_token_t
 	   X(an_attempt_that_died_before_its_commit_is_in_progress_and_then_replaced)
 	   X(a_row_of_a_deleted_table_is_replaced_and_a_newer_table_is_not_guessed_at)
 	   X(a_session_goes_on_only_when_the_ledger_has_the_outcome) X(a_lost_answer_is_asked_for_and_the_transaction_happens_once)
-	   X(what_one_entry_cannot_do_takes_two_phases) X(prepares_go_beside_the_begin_once_the_ledgers_time_is_known)
+	   X(what_one_entry_cannot_do_takes_two_phases) X(no_row_is_pending_once_the_ledgers_time_is_known)
 	   X(a_ledger_that_is_away_is_waited_for_without_locks) X(locks_of_a_dead_attempt_with_the_same_token_mean_in_progress)
+	   X(a_fenced_attempt_is_followed_by_another) X(a_decision_whose_answer_is_lost_is_repeated)
+	   X(locks_stay_while_a_decision_may_still_arrive) X(a_failed_condition_writes_nothing_to_the_ledger)
+	   X(marks_share_a_write_and_none_depends_on_another)
 	   X(locks_are_removed_if_the_ledger_does_not_admit_the_attempt))
