@@ -258,9 +258,19 @@ static bool stale(const struct px *px, const struct px_msg *m)
 	return m->ballot < px->promised;
 }
 
+/*
+ * Does m only announce chosen slots, to a member that has the leader's whole log?  An answer would wake the leader for
+ * nothing.  The next one tells it as much, and an idle leader repeats the notice, which is then no news.
+ */
+static bool is_notice(const struct px *px, const struct px_msg *m)
+{
+	return m->ballot == px->promised && m->accept.restart_id == px->restart_id && m->last < m->first &&
+	       m->last == px->match && m->accept.log_end == px->match && m->committed > px->committed;
+}
+
 void px_on_accept(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out)
 {
-	bool raised = m->ballot > px->promised, gap;
+	bool raised = m->ballot > px->promised, notice = is_notice(px, m), gap;
 
 	if (PX_BALLOT_REPLICA(m->ballot) != m->from || m->from == px->self || m->first == 0 || m->last < m->first - 1)
 		return;
@@ -291,7 +301,8 @@ void px_on_accept(struct px *px, const struct px_msg *m, uint64_t now, struct px
 		return;
 	}
 	px_commit(px, px_min(m->committed, px->match), out);
-	px_acknowledge(px, m->from, gap, out);
+	if (!notice)
+		px_acknowledge(px, m->from, gap, out);
 	catch_up(px, m);
 }
 

@@ -126,6 +126,22 @@ TEST(a_gap_is_answered_with_the_place_to_go_on)
 	CHECK(sent(PX_ACCEPTED, 1)->accepted.gap && sent(PX_ACCEPTED, 1)->accepted.match == 3);
 }
 
+TEST(a_notice_of_chosen_slots_is_answered_only_when_it_is_repeated)
+{
+	struct px_msg m = { .type = PX_ACCEPT, .ballot = B(1, 1), .first = 4, .last = 3, .committed = 2 };
+
+	begin_at(B(1, 1), 0);
+	hear_accept(B(1, 1), 1, 3, 0, 1000000);
+	m.accept = (struct px_accept){ .restart_id = px.restart_id, .log_end = 3 };
+	hear(m, 1000000);
+	CHECK(px.committed == 2 && sent(PX_ACCEPTED, 1) == NULL);
+	hear(m, 1000000);
+	CHECK_INT(sent(PX_ACCEPTED, 1)->committed, 2);
+	m.committed = m.accept.log_end = 4; /* a probe after a lost entry */
+	hear(m, 1000000);
+	CHECK_INT(sent(PX_ACCEPTED, 1)->committed, 3);
+}
+
 TEST(a_higher_ballot_starts_again_behind_committed)
 {
 	begin_at(B(1, 1), 0);
@@ -523,7 +539,7 @@ TEST(a_proposal_costs_about_a_microsecond)
 
 CHECK_MAIN(
 	X(accept_is_answered_after_its_record) X(a_copy_is_forgetful_until_it_has_what_the_leader_has_inherited)
-	X(accept_of_a_lower_ballot_is_refused)
+	X(accept_of_a_lower_ballot_is_refused) X(a_notice_of_chosen_slots_is_answered_only_when_it_is_repeated)
 	X(accepted_slots_are_not_written_twice) X(a_gap_is_answered_with_the_place_to_go_on)
 	X(a_higher_ballot_starts_again_behind_committed) X(committed_is_not_taken_beyond_what_is_here)
 	X(a_promise_leaves_after_its_record) X(a_lease_forbids_promises_to_others)

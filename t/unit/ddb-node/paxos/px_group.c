@@ -14,6 +14,7 @@ TEST(a_new_group_serves_without_an_election)
 	for (int i = 0; i < 3; i++)
 		CHECK_INT(cl.r[i]->px.committed, 2);
 	CHECK_INT(cl.chosen[2], 5);
+	run(cl.r[0]->options.retry_us * 2); /* the members answer the repeated notice */
 	CHECK(!px_wants_tick(&cl.r[0]->px, clock_of(&cl, cl.r[0])) && !px_wants_tick(&cl.r[1]->px, clock_of(&cl, cl.r[1])));
 	CHECK_INT(propose(&cl, cl.r[1], 6), PX_NOT_LEADER);
 	cluster_fini(&cl);
