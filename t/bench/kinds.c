@@ -107,12 +107,15 @@ static void batch_write(struct kinds *k, const struct bench_work *w)
 	buf_str(&k->body, "]}");
 }
 
-/* Transactions take their items in a fixed order, so that those under way do not conflict. */
+/*
+ * SDKs give every transaction a UUID as its token.  Transactions take their items in a fixed order, so that those under
+ * way do not conflict.
+ */
 static void transaction(struct kinds *k, const struct bench_work *w)
 {
 	uint64_t n = k->transactions++;
 
-	buf_fmt(&k->body, "\"ClientRequestToken\":\"%llx-%llx\",\"TransactItems\":[", (unsigned long long)k->began_us,
+	buf_fmt(&k->body, "\"ClientRequestToken\":\"%08x-0000-4000-8000-%012llx\",\"TransactItems\":[", (unsigned)k->began_us,
 	        (unsigned long long)n);
 	for (unsigned i = 0; i < 2; i++) {
 		buf_fmt(&k->body, "%s{\"Put\":{" TABLE ",", i > 0 ? "," : "");

@@ -188,16 +188,24 @@ part_start() {
 	done
 }
 
-part_kinds() {
-	local system kind connections=32
-	ddb_options=(--any-key)
+start_kinds() {
+	local system
+	stop_all
 	start_all ddb dynoxide-memory
 	for system in "${running[@]}"; do
 		bin/ddb create --endpoint "http://127.0.0.1:${ports[$system]}" kinds --key p:S --sort s:N >/dev/null
 	done
 	load 250 "${running[@]}"
-	for kind in get query scan batch-get put update transaction batch-write; do
+}
+
+# Dynoxide slows down with every token that it keeps, so each round of transactions has new servers.
+part_kinds() {
+	local system kind connections=32
+	ddb_options=(--any-key)
+	start_kinds
+	for kind in get query scan batch-get put update batch-write transaction; do
 		for ((round = 1; round <= rounds; round++)); do
+			[[ $kind != transaction || $round == 1 ]] || start_kinds
 			for system in $(in_turn "${running[@]}"); do
 				measure "$system" "$kind" 250 "$turn_s"
 				[[ $kind =~ get|query|scan ]] || settle "$system" >/dev/null # or its compaction would slow the next system

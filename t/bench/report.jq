@@ -20,7 +20,7 @@ def main_targets:
 		  at_most("the same: transaction of two"; 1.6; times("ddb-one"; "dynoxide-disk"; "transaction")),
 		  at_most("lone client, three replicas: put, time / Dynoxide on a file"; 1.4; times("ddb"; "dynoxide-disk"; "put"))),
 	(.lone | where({busy_loops: 2}) | at_most("the same beside two busy loops"; 2.5; times("ddb"; "dynoxide-disk"; "put"))),
-	(.kinds | at_least("32 connections: transactions a second / Dynoxide in memory"; 2; rates("ddb"; "dynoxide-memory"; "transaction"))),
+	(.kinds | at_least("32 connections: transactions a second / Dynoxide in memory"; 3; rates("ddb"; "dynoxide-memory"; "transaction"))),
 	(.writes | where({size: 1024}) | at_least("sustained puts of 1 KB / model"; 0.55; rates("ddb"; "model"; "put"))),
 	(.reads | where({size: 1024}) | at_least("strong gets of 1 KB / model"; 0.55; rates("ddb"; "model"; "get"))),
 	(.writes | where({size: 102400})
@@ -93,6 +93,7 @@ def turns($system): where({$system}) | map(.seconds | values) | max | fixed(0);
 
 def kinds:
 	"100,000 small items under 1,000 partition keys, 32 connections, turns of \(turns("ddb")) s (t/bench/kinds.c). Signatures are not checked.",
+	"A transaction has a token, as SDKs send one. Dynoxide slows down as its tokens add up, so each round of transactions begins without any.",
 	rates_table;
 
 def reads:
