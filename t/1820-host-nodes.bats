@@ -3,6 +3,7 @@ load bash/helpers
 load bash/homes
 load bash/versions
 
+# shellcheck disable=SC2034
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4 [old]=3)
 
 setup() {
