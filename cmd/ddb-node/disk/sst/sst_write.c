@@ -12,7 +12,7 @@
 #include "disk/sst/sst_part.h"
 #include "store/block.h"
 
-#define LEVEL (-1) /* of zstd; DESIGN, Compression, says why */
+#define LEVEL (-1) /* of zstd; cmd/ddb-node/disk/sst/DESIGN, Compression, says why */
 #define LEVEL_LIGHT (-7)
 #define INDEX_PAGE_PARTS 400u
 #define INDEX_PAGE_KEY_BYTES (16u << 10) /* with their common prefix, which is stored only once */
