@@ -1,6 +1,6 @@
 /*
- * hash: SHA-256, HMAC-SHA-256, MD5 and GMAC for the paths of requests.  A state is a plain value: it allocates nothing, needs
- * no cleanup, and may be copied.
+ * hash: SHA-256, HMAC-SHA-256, MD5 and GMAC for the paths of requests.  A state is a plain value: it allocates
+ * nothing, needs no cleanup, and may be copied.
  * The code is OpenSSL's, but not by way of EVP.  The first use of EVP loads a configuration and all algorithms, which
  * costs a process 2 ms and 1 MB, and each later use allocates.
  */

@@ -63,7 +63,9 @@ static void init_numbered(struct rpc_fanout *a, const char *home, const char *ki
 	a->kind = kind;
 }
 
-/* On several hosts they are "router-2", "router-2.2" and so on, so that a name does not depend on other hosts' sizes. */
+/*
+ * On several hosts they are "router-2", "router-2.2" and so on, so that a name does not depend on other hosts' sizes.
+ */
 static struct rpc_fanout *for_siblings(const char *home, const struct cluster *c, enum siblings_kind kind,
                                        unsigned type, size_t *n)
 {

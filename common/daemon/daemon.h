@@ -69,10 +69,7 @@ struct daemon {
 	void *settings_arg, *hup_arg;
 };
 
-#define DAEMON_INIT                                                   \
-	{                                                             \
-		.ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE \
-	}
+#define DAEMON_INIT { .ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE }
 
 /* clang-format off */
 #define DAEMON_OPTS(d) \
@@ -116,7 +113,9 @@ void daemon_close(struct daemon *d);
 
 /* The cluster file as it is now if it lists hosts, else d->cluster.  Keep no pointer into it. */
 const struct cluster *daemon_cluster(const struct daemon *d);
-/* Call follow from the loop when that or d->memds changes, until the shutdown.  It replaces the last one; NULL: none. */
+/*
+ * Call follow from the loop when that or d->memds changes, until the shutdown.  It replaces the last one; NULL: none.
+ */
 void daemon_follow(struct daemon *d, void (*follow)(void *arg), void *arg);
 
 /* An address of the cluster file, made absolute; to be freed. */
@@ -144,7 +143,7 @@ struct daemon_links {
 		struct daemon_links *all;
 		char *addr;
 		struct net_peer *peer;
-	} * v[CLUSTER_ADDRS_MAX];
+	} *v[CLUSTER_ADDRS_MAX];
 	size_t n;
 };
 

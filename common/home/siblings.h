@@ -1,7 +1,7 @@
 /*
- * siblings: the addresses of all routers and of all memds.  A line of the cluster file stands for all of its kind on its
- * host, and endpoint_sibling gives their addresses.  Their number is in the line `host`.  A cluster on one host has it
- * in HOME/routers and HOME/memds while it runs, so that its cluster file stays one that earlier versions read.
+ * siblings: the addresses of all routers and of all memds.  A line of the cluster file stands for all of its kind on
+ * its host, and endpoint_sibling gives their addresses.  Their number is in the line `host`.  A cluster on one host has
+ * it in HOME/routers and HOME/memds while it runs, so that its cluster file stays one that earlier versions read.
  * In other cluster files each line is one process.
  */
 #ifndef COMMON_HOME_SIBLINGS_H

@@ -43,7 +43,7 @@
 #define NET_SAID_MS 3600000 /* and again after this time */
 #define NET_FROM_MAX 64     /* "[IPv6]:PORT" */
 
-#define NET_OF(p, type, member) ((type *)((char *)(p)-offsetof(type, member)))
+#define NET_OF(p, type, member) ((type *)((char *)(p) - offsetof(type, member)))
 
 enum net_state { NET_GREETING, NET_OPEN, NET_REFUSED, NET_LEFT };
 

@@ -1,7 +1,7 @@
 /*
  * net_port: the listening socket of an address.  The processes of a home at tls:HOST:PORT, tls:HOST:PORT/2 and so on
  * are siblings, and share one.  Whichever accepts a connection passes it to the sibling that its first byte names.
- * For that each has a door: a Unix socket in the home.  See DESIGN, Siblings.
+ * For that each has a door: a Unix socket in the home.  See common/net/DESIGN, Siblings.
  * Does not: block, keep time, know TLS.
  */
 #ifndef COMMON_NET_NET_PORT_H

@@ -94,7 +94,7 @@ struct settings_list { /* owns everything; zeroed, it is empty */
 	struct settings_pair {
 		char *name, *value;
 		struct bytes whole; /* a view of value, which in the cluster's document may contain a 0 */
-	} * v;                      /* sorted by name */
+	} *v;                       /* sorted by name */
 	size_t n;
 	uint64_t version; /* 0: it has none */
 };

@@ -1,7 +1,8 @@
 /*
  * settings_state: the values that are in force in one process.
- * The first source that has a value wins: a flag, the file of the setting's scope, the home's default, that of the table.  A file that gets a
- * mistake changes nothing until it is mended.  Settings that are no option of any program are not kept here.
+ * The first source that has a value wins: a flag, the file of the setting's scope, the home's default, that of the
+ * table.  A file that gets a mistake changes nothing until it is mended.  Settings that are no option of any program
+ * are not kept here.
  * A zeroed struct has all defaults.
  */
 #ifndef COMMON_SETTINGS_SETTINGS_STATE_H

@@ -10,7 +10,7 @@ struct config_running { /* zeroed: nothing runs */
 		char *name;
 		enum setting_program program;
 		struct settings_list flags, stored;
-	} * v;
+	} *v;
 	size_t n;
 	char *restart; /* the command that restarts this host; NULL: unknown, or it would lose the data */
 };

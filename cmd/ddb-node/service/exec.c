@@ -423,9 +423,9 @@ void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		return;
 	if (!service_may_write(n, w.g, conn, rid, MSG_written, m.for_deletes ? BYTES_NONE : m.ops))
 		return;
+	service_count(n, &service_of(n)->metrics.writes, 1);
 	for (rest = m.ops; w.nops_max < ENTRY_OPS_MAX && msg_list_next(&rest, &part);)
 		w.nops_max++;
-	service_count(n, &service_of(n)->metrics.writes, 1);
 	w.key = mem_new(w.nops_max * sizeof *w.key);
 	mutation_begin(&w.mutation, n, w.g);
 	w.mutation.expected_bytes = m.ops.n;

@@ -1,6 +1,7 @@
 /*
  * The routers of this host: a lone one that listens by itself, or several to which up_accept passes connections.  Their
- * number changes in steps, each of which follows from the state of the children.  See DESIGN, Several routers.
+ * number changes in steps, each of which follows from the state of the children.
+ * See cmd/ddb-up/up/DESIGN, Several routers.
  */
 #include <signal.h>
 #include <stdlib.h>

@@ -8,7 +8,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The best first.  A router that starts may refuse requests.  One that hangs only delays them, and may just lack CPU. */
+/*
+ * The best first.  A router that starts may refuse requests.  One that hangs only delays them, and may just lack CPU.
+ */
 enum up_spread_state { UP_SPREAD_SERVES, UP_SPREAD_HANGS, UP_SPREAD_STARTS, UP_SPREAD_AWAY };
 
 struct up_spread_router {

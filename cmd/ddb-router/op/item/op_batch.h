@@ -93,8 +93,8 @@ bool op_batch_is_duplicate(struct op_batch_row *row, struct bytes (*what)(const 
 void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b));
 
 /*
- * Throttles the rows, and has `send` start the calls for those whose result is still RESULT_OK.  Each of these rows must
- * end with op_batch_row_done.  `next` is called after the last.
+ * Throttles the rows, and has `send` start the calls for those whose result is still RESULT_OK.  Each of these rows
+ * must end with op_batch_row_done.  `next` is called after the last.
  */
 void op_batch_call(struct op_batch *b, void (*send)(struct op_batch *b), void (*next)(struct op_batch *b));
 /* Starts a call with the row's key, and the row as its arg. */

@@ -41,7 +41,7 @@ static void compute_row_key(struct op_tx *tx)
 
 static void use_ledger(struct op_tx *tx, struct route_table *t)
 {
-	void (*next)(struct op_tx * tx) = tx->next;
+	void (*next)(struct op_tx *tx) = tx->next;
 
 	route_replace(&tx->ledger.route, t);
 	compute_row_key(tx);

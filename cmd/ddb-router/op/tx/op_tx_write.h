@@ -20,8 +20,8 @@ enum result op_tx_write_results(struct op_tx_participant *s, enum result result,
 void op_tx_write_not_begun(struct op_tx *tx, unsigned fate);
 
 /*
- * The answers.  OP_TX_DONE is then written to the ledger, unless too many such writes are under way, and `then` gets its
- * fate; it must call op_tx_free.  then = NULL: there is no such step.
+ * The answers.  OP_TX_DONE is then written to the ledger, unless too many such writes are under way, and `then` gets
+ * its fate; it must call op_tx_free.  then = NULL: there is no such step.
  */
 void op_tx_write_committed(struct op_tx *tx, void (*then)(struct op_tx *tx, unsigned fate));
 /* An earlier request has executed the transaction, and this one is charged as a read. */
