@@ -103,7 +103,7 @@ static void add_cancelled(struct mutation *c, struct bytes key, struct bytes ite
 	buf_fini(&row);
 }
 
-/* A fence never expires, so atomicity depends on no clock.  Only a coordinator that dies or hangs leaves one. */
+/* A fence never expires, so atomicity depends on no clock.  Only an attempt that stalls leaves one. */
 static void add_fence(struct mutation *c, struct bytes key)
 {
 	struct item_build b;

@@ -212,7 +212,7 @@ bool op_tx_ledger_allows_short(const struct op_tx *tx);
 enum op_tx_step {
 	OP_TX_DECIDE, /* the row is written, with C, unless there is a row or the attempt has a fence */
 	OP_TX_CHECK,  /* nothing is written; OP_TX_WRITTEN means that there is no row */
-	OP_TX_BEGIN,  /* the row is written, with P */
+	OP_TX_BEGIN,  /* the row is written, with P, unless the attempt has a fence */
 	OP_TX_COMMIT, /* from P to C */
 	OP_TX_DEFER,  /* the row is written, with D */
 	OP_TX_DONE,   /* from C or D to a C that expires; a row without a token is deleted */

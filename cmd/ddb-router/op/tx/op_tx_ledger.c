@@ -277,18 +277,26 @@ bool op_tx_ledger_reads(struct op_tx *tx)
 	return true;
 }
 
+static struct bytes absence_condition(struct router *r)
+{
+	struct bindings w = { .s = { 0 } };
+
+	if (r->tx_absent.n == 0) {
+		bind_name(&w, "#state", LEDGER_STATE);
+		compile(&w, "attribute_not_exists(#state)", &r->tx_absent);
+		expr_subst_fini(&w.s);
+	}
+	return buf_view(&r->tx_absent);
+}
+
 /* The condition of the step on its row; c may hold it. */
 static struct bytes step_condition(const struct op_tx *tx, struct bindings *w, struct buf *c)
 {
 	unsigned step = tx->ledger.step;
 
-	if (step == OP_TX_DECIDE || step == OP_TX_CHECK) {
-		c = &tx->r->tx_absent;
-		if (c->n == 0) {
-			bind_name(w, "#state", LEDGER_STATE);
-			compile(w, "attribute_not_exists(#state)", c);
-		}
-	} else if (step == OP_TX_BEGIN || step == OP_TX_DEFER) {
+	if (step == OP_TX_DECIDE || step == OP_TX_CHECK)
+		return absence_condition(tx->r);
+	if (step == OP_TX_BEGIN || step == OP_TX_DEFER) {
 		begin_condition(tx, w, c);
 	} else if (step == OP_TX_DONE) {
 		bind_value(w, ":id", ITEM_B, id_of(tx));
@@ -304,20 +312,24 @@ static struct bytes step_condition(const struct op_tx *tx, struct bindings *w, s
 	return buf_view(c);
 }
 
-/* The check of a fence comes first, so a refusal shows the fence whatever the row says. */
+/*
+ * The check of a fence comes first, so a refusal shows the fence whatever the row says.  Without that check, a late
+ * copy of a begin would turn its own X into P again.
+ */
 static void put_step(const struct op_tx *tx, struct item_build *row, struct buf *ops)
 {
 	struct bindings w = { .s = { 0 } };
 	struct buf c = { 0 }, fence = { 0 };
-	struct msg_op op = { .kind = MSG_OP_CHECK, .return_on_fail = 1, .condition = step_condition(tx, &w, &c) };
+	struct msg_op op = { .kind = MSG_OP_CHECK, .return_on_fail = 1, .condition = absence_condition(tx->r) };
 	unsigned step = tx->ledger.step;
 
-	if (step == OP_TX_DECIDE) {
+	if (step == OP_TX_DECIDE || step == OP_TX_BEGIN) {
 		ledger_fence_key(&fence, buf_view(&tx->ledger.key), id_of(tx));
 		op.key = buf_view(&fence);
 		MSG_LIST_PUT(ops, op, &op, MSG_VERSION);
 	}
 	op.key = buf_view(&tx->ledger.key);
+	op.condition = step_condition(tx, &w, &c);
 	if (step == OP_TX_CANCEL || (step == OP_TX_DONE && !tx->ledger.has_token)) {
 		op.kind = MSG_OP_DELETE;
 	} else if (step != OP_TX_CHECK) {
@@ -415,6 +427,8 @@ static enum op_tx_fate fate_of_refusal(struct op_tx *tx, const struct msg_writte
 	case OP_TX_DONE:
 		return OP_TX_WRITTEN; /* the row is gone */
 	}
+	if (tx->ledger.step == OP_TX_BEGIN && m->failed == 0)
+		return OP_TX_LOST;
 	if (ours)
 		return OP_TX_WRITTEN;
 	return attr_equals(row, LEDGER_HASH, ITEM_B, (struct bytes){ tx->hash, sizeof tx->hash }) ? note_other(tx, row)

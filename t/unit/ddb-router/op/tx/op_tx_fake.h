@@ -58,6 +58,8 @@ static struct {
 	enum result inquiry_fails;
 	bool same_token;                         /* conflicts are with locks of this token */
 	bool fenced;                             /* nodes have cancelled the attempt before its decision arrives */
+	uint64_t fence;                          /* a hash of its fence's key */
+	bool late_begin;                         /* the first write to the ledger arrives just before the third */
 	bool hurries;                            /* the next request comes before rows are marked as done */
 	uint64_t session;                        /* of the last tx_commit, or of a cancelled attempt; and its row */
 	struct msg_tx_attempt record;
@@ -297,7 +299,9 @@ static void apply(struct bytes ops, struct msg_written *a)
 
 		CHECK(msg_get_op(part, &op, MSG_VERSION) && op.return_on_fail && expr_check(op.condition, EXPR_KIND_CONDITION));
 		is_fence = op.kind == MSG_OP_CHECK && rest.n > 0;
-		if (is_fence ? fake.fenced : expr_eval_condition(op.condition, row_of(op.key)->item) != EXPR_TRUE) {
+		if (is_fence && fake.fenced && fake.fence == 0)
+			fake.fence = bytes_fnv(BYTES_FNV, op.key);
+		if (is_fence ? fake.fence == bytes_fnv(BYTES_FNV, op.key) : expr_eval_condition(op.condition, row_of(op.key)->item) != EXPR_TRUE) {
 			a->result = RESULT_CONDITION_FAILED;
 			a->attributes = is_fence ? BYTES_NONE : row_of(op.key)->item;
 			return;
@@ -351,6 +355,18 @@ static enum result serve_ledger(struct bytes request, struct buf *answer)
 		CHECK(msg_get_op(part, &op, MSG_VERSION) && op.key.p[0] >> 7 == m.group);
 		if (fake.ledger_cancels && op.kind == MSG_OP_PUT && bytes_is(attribute(op.item, LEDGER_STATE).body, LEDGER_COMMITTED))
 			change(row_of(op.key), LEDGER_CANCELLED, 1, 1);
+	}
+	if (fake.late_begin) {
+		static struct bytes first;
+		struct msg_written late = { 0 };
+
+		if (fake.n_ledger == 0)
+			first = bytes_copy(m.ops);
+		if (fake.n_ledger == 2) { /* nodes have cancelled it; then the first begin arrives */
+			fake.fenced = true;
+			apply(first, &late);
+			free((void *)first.p);
+		}
 	}
 	fake.n_ledger++;
 	if (fails == RESULT_OK || (fails == RESULT_UNKNOWN && !drop))

@@ -419,7 +419,19 @@ TEST(locks_of_a_dead_attempt_with_the_same_token_mean_in_progress)
 	tear_down();
 }
 
-CHECK_MAIN(X(an_earlier_level_has_four_rounds) X(one_partition_without_a_token_takes_one_message_and_one_session)
+TEST(a_late_begin_revives_nothing)
+{
+	set_up_short();
+	fake.late_begin = fake.ledger_cancels = fake.ledger_drops[0] = true;
+	fake.ledger_fails[0] = RESULT_UNKNOWN;
+	write_items(ALL, TOKEN);
+	CHECK_INT(fake.n_commit, 0);
+	CHECK_INT(fake.refused, RESULT_UNAVAILABLE);
+	tear_down();
+}
+
+CHECK_MAIN(X(a_late_begin_revives_nothing)
+	   X(an_earlier_level_has_four_rounds) X(one_partition_without_a_token_takes_one_message_and_one_session)
 	   X(a_token_keeps_its_meaning) X(a_refusal_frees_the_token) X(the_ledger_defers_to_the_group_after_a_death_behind_the_commit)
 	   X(a_new_router_that_finishes_a_transaction_keeps_its_token)
 	   X(the_first_token_of_a_router_holds_however_far_its_clock_is_behind) X(nothing_is_committed_under_a_row_that_expires_too_early)
