@@ -91,13 +91,17 @@ static bool forget_dead(struct lsm *s)
 
 /* --- starting a compaction ---------------------------------------------------------------------------------------- */
 
-/* Rows in blob files are left out: compaction does not copy them, and their garbage needs major compactions. */
+/* Rows in blob files are never growth: compaction does not copy them, and their garbage needs major compactions. */
 static void count_live_bytes(struct lsm *s)
 {
+	const struct overlap_tree *t = &s->view->items->tree;
 	struct lsm_blob_totals blobs = lsm_blob_totals(s);
 	uint64_t all = lsm_item_bytes(s, ROW_OVERHEAD_BYTES_MIN);
 
 	s->live_bytes = all - MIN(all, lsm_unflushed_bytes(s) + blobs.bytes - blobs.garbage);
+	for (uint32_t i = 0; blobs.files > 0 && i < t->n; i++)
+		if (overlap_is_base(&t->node[i]))
+			s->live_bytes += manifest_run_blob_weight(&lsm_run_of(t->node[i].run)->info);
 	s->live_known = true;
 }
 
