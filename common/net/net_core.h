@@ -37,6 +37,7 @@
 #define NET_DETOUR_STEP_MS 2000   /* a detour that makes no progress for so long may be dialled again */
 #define NET_TICK_MS 180           /* of net_silence */
 #define NET_LATE_MS 100           /* a timer that is so late shows that this process was not scheduled */
+#define NET_REFUSED_KNOCKS 15     /* between two handshakes with a process whose siblings refuse for it */
 #define NET_WITNESSES_MAX 3
 
 #define NET_SAID_MAX 64     /* refusals that are remembered, so that each is logged once */
@@ -82,6 +83,8 @@ struct net_instance {
 	bool hangs;         /* it has been silent, or late with a welcome, and has not spoken or refused since */
 	uint64_t left_ms;   /* of the last net_elsewhere */
 	uint64_t doubted_until_ms;
+	unsigned knocks_left;    /* of NET_REFUSED_KNOCKS */
+	struct net_knock *knock; /* the last of those, or NULL */
 	/* of net_report: */
 	bool refuses;                /* that is how the direct way has last failed */
 	enum net_report_state state; /* at the last sample */

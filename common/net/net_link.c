@@ -566,8 +566,10 @@ static void on_broken(struct net_stream *s, int error, const char *why)
 	if (error == 0 && why == NULL && !s->has_spoken && s->shake_bytes == NET_KNOCK_LARGE_BYTES)
 		net_knock_send_large(s->fd);
 	/* That is how the siblings of a dead process refuse.  It has cost them no handshake. */
-	if (c->peer != NULL && s->shake_bytes == 0 && (error == ECONNRESET || error == EPIPE))
+	if (c->peer != NULL && s->shaking && s->shake_bytes == 0 && (error == ECONNRESET || error == EPIPE)) {
 		c->instance->has_shaken = false;
+		c->instance->knocks_left = NET_REFUSED_KNOCKS;
+	}
 	/* A handshake that failed will fail again.  That is logged once, and not at each attempt. */
 	if (why != NULL && c->peer != NULL && c->state == NET_GREETING && s->tls != NULL) {
 		c->peer->retry_ms = NET_RETRY_MS_MAX;

@@ -57,6 +57,7 @@ static struct net_instance *instance_new(struct net *n, const char *addr)
 
 static void instance_free(struct net_instance *i)
 {
+	net_knock_free(i->knock);
 	net_host_remove(i);
 	net_addr_fini(&i->addr);
 	free(i);
@@ -263,6 +264,28 @@ static bool may_handshake(const struct net_instance *to)
 	return may;
 }
 
+static struct net_conn *dial_anew(struct net_peer *p, struct net_instance *to, const char **why);
+
+static void on_back(void *arg)
+{
+	struct net_instance *to = arg;
+	const char *why;
+
+	if (!to->peer->dead && direct_to(to) == NULL)
+		dial_anew(to->peer, to, &why);
+}
+
+/* The siblings of a dead process refuse only when the dialler has made its key.  So knocks replace most attempts. */
+static bool knock_instead(struct net_instance *to)
+{
+	bool is_refused = to->knocks_left > 0 && net_knock_state(to->knock) == NET_KNOCK_FAILED;
+
+	net_knock_free(to->knock);
+	to->knock = is_refused ? net_knock_new(to->peer->net, &to->addr, false, on_back, to) : NULL;
+	to->knocks_left = is_refused ? to->knocks_left - 1 : 0;
+	return is_refused;
+}
+
 /* A new direct trial.  Or NULL, and *why is the reason, or NULL while the name is being looked up. */
 static struct net_conn *dial_anew(struct net_peer *p, struct net_instance *to, const char **why)
 {
@@ -275,6 +298,10 @@ static struct net_conn *dial_anew(struct net_peer *p, struct net_instance *to, c
 	}
 	if (to->addr.is_name && net_name_find(&p->net->names, &to->addr, clock_ms(), why) != NET_NAME_KNOWN)
 		return NULL;
+	if (knock_instead(to)) {
+		*why = strerror(ECONNREFUSED);
+		return NULL;
+	}
 	fd = net_addr_connect(&to->addr);
 	if (fd < 0) {
 		*why = strerror(errno);

@@ -121,13 +121,17 @@ TEST(a_dead_sibling_refuses_and_costs_no_budget)
 {
 	begin_siblings();
 	for (int i = 0; i < SERVERS; i++) {
-		uint64_t before = t.client.net->handshakes_dialled;
+		uint64_t handshakes, knocks;
 
 		end_process(&t.server[i]);
 		expect_served_by((i + 1) % SERVERS);
 		expect_knock(knock_at(i, false), NET_KNOCK_FAILED);
+		handshakes = t.client.net->handshakes_dialled;
+		knocks = t.client.net->knocks;
 		dial_only(i);
-		UNTIL(net_is_dead(t.peer) && t.client.net->handshakes_dialled >= before + 6);
+		UNTIL(net_is_dead(t.peer) && t.client.net->knocks >= knocks + 5);
+		/* Each of the first pauses may be over before its knock is. */
+		CHECK(t.client.net->handshakes_dialled <= handshakes + 5);
 		CHECK(memcmp(&path()->handshakes, &(struct wait_budget){ 0 }, sizeof(struct wait_budget)) == 0);
 		start_server(i);
 		UNTIL(current() == i);
