@@ -8,7 +8,6 @@ load bash/bank
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4 [e]=5)
 
 setup() {
-	expect_faults
 	temp_dir
 	cd "$TEMP" || return
 	choose_net
@@ -29,6 +28,7 @@ processes_of() { # HOST [OPTION OF pgrep...]
 
 die() { # HOST...
 	local host pid pids
+	expect_faults
 	mapfile -t pids < <(for host; do cat "$TEMP/$host/ddb.pid" 2>/dev/null || :; processes_of "$host" || :; done)
 	kill -KILL "${pids[@]}" 2>/dev/null || :
 	for pid in "${pids[@]}"; do
@@ -210,6 +210,7 @@ all_run() { # HOST VERSION NUMBER
 # bats test_tags=long
 @test "deploy: each process of a host is replaced, or all go back; those that have left since are not missed" {
 	local n version
+	expect_faults
 	for version in two bad; do
 		mkdir $version
 		cp "$DDB_ROOT"/bin/ddb* $version
