@@ -79,10 +79,10 @@ static void discard(struct disk_queue *q, struct disk_request *w)
 		TAILQ_REMOVE(&t->prepares, w, in_prepares);
 	q->n--;
 	q->bytes -= w->request.body.n;
-	q->places -= w->has_place;
+	q->places -= w->places;
 	t->n--;
 	t->bytes -= w->request.body.n;
-	t->places -= w->has_place;
+	t->places -= w->places;
 	free(w);
 }
 
@@ -157,15 +157,26 @@ static void schedule(struct node *n, void *arg)
 	              &(struct scheduler_request){ .body = { w->body, 0 }, .waited = w });
 }
 
+static unsigned places_for(const struct scheduler_request *r)
+{
+	struct msg_write m;
+	unsigned n = 0;
+
+	if (r->type == MSG_write && msg_get_write(r->body, &m, MSG_VERSION))
+		for (struct bytes op; msg_list_next(&m.ops, &op);)
+			n++;
+	return n > 0 ? n : 1;
+}
+
 static bool take_place(struct disk_queue *q, struct disk_request *w)
 {
 	struct disk_table *t = w->table;
 
 	if (t->places >= DISK_QUEUE_OWN && (t->places >= DISK_QUEUE_TABLE_PLACES || q->places >= DISK_QUEUE_PLACES))
 		return false;
-	w->has_place = true;
-	t->places++;
-	q->places++;
+	w->places = places_for(&w->request);
+	t->places += w->places;
+	q->places += w->places;
 	return true;
 }
 
@@ -204,7 +215,7 @@ void disk_queue_add(struct node *n, const struct scheduler_request *r, struct at
 	if (r->waited == NULL)
 		w->attempt = *a;
 	begin_wait(n, w);
-	if (w->has_place || (TAILQ_EMPTY(&w->table->line) && take_place(queue_of(n), w))) {
+	if (w->places > 0 || (TAILQ_EMPTY(&w->table->line) && take_place(queue_of(n), w))) {
 		attempt_await(&w->attempt, schedule, w);
 	} else {
 		attempt_fini(&w->attempt);

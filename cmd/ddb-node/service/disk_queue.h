@@ -31,8 +31,8 @@ struct disk_request {
 	struct scheduler_request request; /* its `waited` points here */
 	struct attempt attempt;
 	struct disk_table *table;
-	uint64_t since; /* its last attempt */
-	bool has_place;
+	uint64_t since;              /* its last attempt */
+	unsigned places;             /* that it has: none, or one for each item that it writes */
 	bool scheduled;              /* the scheduler has it */
 	struct bytes txid;           /* of a prepare; else empty */
 	struct disk_requests behind; /* the finishes of that transaction */

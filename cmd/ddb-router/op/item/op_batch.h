@@ -57,6 +57,7 @@ struct op_batch_row {
 	bool found;
 	/* BatchWriteItem */
 	struct op_batch_row *next; /* in the same message */
+	unsigned attempts;         /* of that message, in its first row */
 	uint64_t group_bytes;      /* of the item's partition, if the table has local indexes */
 };
 

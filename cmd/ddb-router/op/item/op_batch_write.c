@@ -12,6 +12,7 @@
 #include "throttle/throttle.h"
 
 #define SHARED_BYTES_MAX (32u << 10) /* of the items in one message; more would save little, and make turns long */
+#define SHARED_ATTEMPTS_MAX 12       /* about half a second; then one row may be the cause, such as one under repair */
 #define SUMS_VERSION 10              /* an earlier node tells only what the first row of a message has consumed */
 
 const uint16_t op_batch_write_members[] = {
@@ -136,12 +137,12 @@ static bool sums_units(const struct router *r, const struct route_part *p)
 
 static bool may_stay_together(void *arg, const struct route_part *p)
 {
-	const struct op_batch_row *first = arg;
+	struct op_batch_row *first = arg;
 
 	for (const struct op_batch_row *row = first->next; row != NULL; row = row->next)
 		if (!bytes_within(op_batch_key(row), p->low, p->high))
 			return false;
-	return first->next == NULL || sums_units(first->batch->q->r, p);
+	return first->next == NULL || (++first->attempts <= SHARED_ATTEMPTS_MAX && sums_units(first->batch->q->r, p));
 }
 
 /* After each of these results, no row was written. */

@@ -155,6 +155,27 @@ TEST(a_table_has_places_of_its_own_when_others_have_taken_all)
 	stop();
 }
 
+TEST(a_write_takes_a_place_for_each_of_its_items)
+{
+	enum { WRITES = 20, ITEMS = 16 };
+	struct peer *p = start_cold(1);
+
+	for (unsigned i = 0; i < WRITES; i++) {
+		struct buf ops = { 0 };
+
+		for (unsigned k = 0; k < ITEMS; k++) {
+			const struct msg_op op = { .kind = MSG_OP_DELETE, .key = key_of(name_of(i * ITEMS + k)) };
+
+			MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
+		}
+		send_ops(&ops);
+	}
+	CHECK_INT(store_mem_reads(p->store)->waits, DISK_QUEUE_TABLE_PLACES / ITEMS);
+	check_never_blocked();
+	CHECK_INT(w.answers, WRITES);
+	stop();
+}
+
 TEST(a_request_is_refused_if_the_disk_does_not_answer)
 {
 	struct peer *p = start_cold(1);
@@ -186,7 +207,8 @@ TEST(a_node_that_stops_answers_all_that_wait)
 	stop();
 }
 
-CHECK_MAIN(X(a_get_that_misses_is_answered_and_counted_once) X(a_get_that_misses_takes_no_tokens) X(
+CHECK_MAIN(X(a_write_takes_a_place_for_each_of_its_items)
+X(a_get_that_misses_is_answered_and_counted_once) X(a_get_that_misses_takes_no_tokens) X(
 	requests_go_on_while_another_one_waits) X(a_get_is_not_answered_if_the_lease_has_ended_during_its_wait)
                    X(a_write_meets_the_lock_that_came_during_its_wait)
                            X(a_get_is_sent_on_if_its_key_has_moved_during_its_wait) X(a_finish_stays_behind_its_prepare)

@@ -270,6 +270,9 @@ static void serve_one(size_t i)
 			fake.ops[i]++;
 		CHECK(q->whole(q->arg, &part));
 		CHECK_INT(q->whole(q->arg, &(struct route_part){ .high = BYTES_LIT("\0") }), fake.ops[i] == 1);
+		for (int retries = 0; retries < 20; retries++)
+			q->whole(q->arg, &part);
+		CHECK_INT(q->whole(q->arg, &part), fake.ops[i] == 1);
 		msg_put_written(&answer, &(struct msg_written){
 			.other_halves = (uint32_t)(2 * (fake.ops[i] - 1)),
 			.result = (uint16_t)result, .text = bytes_str("why"), .old_bytes = 3000,
