@@ -29,7 +29,7 @@ caches_less_than() { # KB
 
 @test "sizing: a plain start stays light on a large host, and suggests what auto would give" {
 	run -0 up --cores 64 --host-memory 128G
-	assert_line '  faster   to use more of the 64 cores, give --routers 24, and for a new home --nodes 6'
+	assert_line --regexp '^  faster   to use more of the 64 cores, give --routers 24(, and for a new home --nodes [2-6])?$' # by the disk
 	assert_equal "$(running router) $(running node)" '1 3'
 	assert_equal "$(in_force memory vector-memory answer-memory request-memory)" '16G 16128M 256M 512M'
 	run -0 ddb config list

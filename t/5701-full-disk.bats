@@ -10,7 +10,7 @@ on_disk() {
 	temp_dir
 	mkdir "$TEMP/small" "$TEMP/log"
 	export DDB_HOME=$TEMP/small/home TEMP WAIT_SECONDS
-	export -f "${2?}" inside start leave items delete_items is_full has_event has_note has_trouble has_short_logs shrink_disk_of_c wait_for refute
+	export -f "${2?}" inside start start_host leave items delete_items is_full has_event has_note has_trouble has_short_logs shrink_disk_of_c wait_for refute
 	run unshare -m bash -ec 'inside "$@"' - "$@" 3>&-
 	assert_success
 	run -1 grep -h 'ended with code\|killed by signal' "$TEMP/log/ddb.log"
@@ -20,13 +20,18 @@ inside() {
 	mount -t tmpfs -o "size=$1" none "$TEMP/small"
 	mkdir "$DDB_HOME"
 	ln -s "$TEMP/log" "$DDB_HOME/log"
-	trap 'echo "last: $BASH_COMMAND"; df -m "$DDB_HOME"; du -sm "$DDB_HOME"/node-?/*; ddb down' EXIT
+	trap 'echo "last: $BASH_COMMAND"; df -m "$DDB_HOME"; du -sm "$DDB_HOME"/node-*/*; ddb down' EXIT
 	"${@:2}"
 }
 
 start() { # REPLICAS [encrypted]
 	[ $# = 1 ] || ddb encrypt new-key "$TEMP/keys"
 	ddb up -d --port 0 --no-throttle --replicas "$1" ${2:+--encryption-key "$TEMP/keys"}
+}
+
+start_host() { # NODES OPTION...
+	ddb init --addr "127.$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1)).1" --zone a --port 0 "${@:2}"
+	wait_for eval "ddb node list --json | jq -es 'length == $1 and all(.up)'"
 }
 
 leave() { # MB [DIR]: another file takes the rest of the disk
@@ -200,6 +205,46 @@ fill_and_delete() { # REPLICAS BYTES [encrypted]
 # bats test_tags=long
 @test "full disk: deletes of large items make room for puts, with encryption" {
 	on_disk 600m fill_and_delete 3 100000 encrypted
+}
+
+size_by_the_disk() {
+	start_host 4 --cores 64 --host-memory 128G --routers 1 --keep-unarchived 2G
+	wait_for ddb status -q
+	refute has_note '.*disk space'
+	ddb config get -j stream-bytes | jq -e '.in_force == "300M"'
+	ddb config get -j keep-unarchived | jq -e '.in_force == "2G"'
+}
+
+@test "full disk: a new host with many cores runs the nodes that its disk has room for" {
+	on_disk 4800m size_by_the_disk
+}
+
+fill_many_nodes() { # NODES BYTES
+	is_on_all() { ddb status --json | jq -e "[.cluster.tables[].partitions[].replicas[].node] | unique | length == $1"; }
+	ids() { ddb scan notes --consistent --select id | jq -r .id | sort; }
+	start_host "$1" --nodes "$1" --no-throttle
+	ddb create notes --key id
+	wait_for is_on_all "$1"
+	items 50 "$2" | sed 's/"id":"/&first-/' | ddb load notes
+	ids >"$TEMP/acknowledged"
+	leave 1400
+	items 1400 "$2" | refute ddb load notes --patience 8s
+	wait_for eval 'leave 300 && is_full' # the floor is an eighth of the disk
+	ddb du | grep FULL
+	ddb down
+	rm -f "$DDB_HOME"/node-*/wal/new.tmp
+	refute cp /dev/zero "$TEMP/small/rest"
+	ddb up -d --port 0 --no-throttle 2>>"$TEMP/log/ddb.log"
+	wait_for is_full
+	ids | grep -v first- | delete_items
+	wait_for -t 120 ddb put notes '{"id":"probe"}'
+	ddb del notes probe
+	ids | cmp - "$TEMP/acknowledged"
+}
+
+# bats test_tags=long
+@test "full disk: a joined host with 20 nodes refuses puts, starts at the last byte, and recovers by deletes" {
+	on_disk 3g fill_many_nodes 20 100000
 }
 
 shrink_disk_of_c() { # [encrypted]

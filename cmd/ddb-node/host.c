@@ -66,12 +66,14 @@ static void check_disk_space(struct host *h, uint64_t now)
 	const struct wal *w = replica_wal(h->node);
 	uint64_t unflushed = lsm_unflushed_bytes(h->stores);
 
+	diskfree_set_nodes(h->d->budgets.disk.nodes);
 	room_check(&h->room,
 	           &(struct room_needs){ .unflushed_bytes = space_unapplied_bytes(h->node) + unflushed,
 	                                 .lacks_segment = wal_disk_lacks_segment(h->disk),
 	                                 .segment_used = wal_end(w) - wal_segment_begins(w) },
 	           now);
 	space_set_spare(h->node, h->room.is.spare_bytes);
+	space_set_disk_nodes(h->node, diskfree_nodes(&h->room.store));
 	space_set_only_full(h->node, h->room.is.only_store, h->room.is.only_wal);
 	if (h->room.is.takes == MSG_ROOM_FOR_ALL || now < h->flush_at)
 		return;

@@ -163,9 +163,9 @@ static unsigned store_files_max(void)
  */
 static uint64_t flush_bytes(uint32_t incarnation, const struct diskfree *disk)
 {
-	uint64_t bytes = (uint64_t)(29 + incarnation * 3 % 7) << 20;
+	uint64_t bytes = (uint64_t)(29 + incarnation * 3 % 7) << 20, floor = diskfree_share(disk, disk->floor);
 
-	return disk->floor > 0 ? MAX(bytes * disk->floor / DISKFREE_FLOOR_BYTES_MAX, FLUSH_BYTES_MIN) : bytes;
+	return floor > 0 ? MAX(bytes * floor / DISKFREE_FLOOR_BYTES_MAX, FLUSH_BYTES_MIN) : bytes;
 }
 
 static bool open_storage(struct host *h, const struct identity *id, const struct host_options *o)

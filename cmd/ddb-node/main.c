@@ -17,6 +17,7 @@
 #include "notices.h"
 #include "os/privilege.h"
 #include "rescue/rescue.h"
+#include "os/diskfree.h"
 #include "settings/copy/settings_follow.h"
 #include "settings/settings_file.h"
 #include "show.h"
@@ -67,13 +68,14 @@ static uint64_t setting(enum setting id)
 
 static void read_settings(struct host_options *o)
 {
+	diskfree_set_nodes(d.budgets.disk.nodes);
 	o->node.service.vector_bytes = d.budgets.bytes[SIZING_VECTORS];
 	o->node.replica.lease_us = setting(SETTING_LEASE) * 1000;
 	o->node.replica.heartbeat_us = setting(SETTING_HEARTBEAT) * 1000;
 	o->node.replica.election_us = setting(SETTING_ELECTION) * 1000;
 	o->node.replica.watermark_bytes = setting(SETTING_WATERMARK);
-	o->node.replica.archive_bytes = setting(SETTING_KEEP_UNARCHIVED);
-	o->node.replica.stream_bytes = setting(SETTING_STREAM_BYTES);
+	o->node.replica.archive_bytes = sizing_home_disk_limit(&d.budgets, &d.settings, SETTING_KEEP_UNARCHIVED);
+	o->node.replica.stream_bytes = sizing_home_disk_limit(&d.budgets, &d.settings, SETTING_STREAM_BYTES);
 	o->node.service.ttl_pass_us = setting(SETTING_SWEEP) * 1000;
 	o->node.service.lock_us = setting(SETTING_LOCK) * 1000;
 	o->node.service.ahead_us_max = setting(SETTING_AHEAD) * 1000;

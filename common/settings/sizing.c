@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "http/http_budget.h"
+#include "os/diskfree.h"
 
 #define NODE_CORES 2 /* its loop, and its threads for the log and for compaction */
 #define CACHE_EIGHTHS_MAX 3
@@ -12,16 +13,27 @@
 #define ROUTER_FIXED_BYTES ((uint64_t)64 << 20)
 #define MEMDS_FIXED_BYTES ((uint64_t)32 << 20)
 
+/* A busy node takes up to half of this beside its rows: its log, spare segments, its reserve, its part of the floor. */
+#define NODE_DISK_BYTES ((uint64_t)1 << 30)
+#define DISK_LIMIT_PART 4
+
 static unsigned clamp_count(unsigned n, unsigned most)
 {
 	return MAX(1, MIN(n, most));
+}
+
+static unsigned auto_nodes(const struct sizing_host *h, unsigned cores)
+{
+	uint64_t by_disk = h->disk_bytes > 0 ? h->disk_free_bytes / NODE_DISK_BYTES / h->regions : UINT64_MAX;
+
+	return (unsigned)MIN(cores / NODE_CORES, by_disk) / h->zones;
 }
 
 /* Routers get three eighths of the cores, and nodes the rest. */
 static void count_processes(const struct sizing_host *h, unsigned cores, struct sizing *s)
 {
 	unsigned for_routers = (cores * 3 + 4) / 8, now = h->nodes_now / h->zones;
-	unsigned nodes = h->nodes == SIZING_AUTO ? (cores - for_routers) / NODE_CORES / h->zones : h->nodes;
+	unsigned nodes = h->nodes == SIZING_AUTO ? auto_nodes(h, cores - for_routers) : h->nodes;
 
 	s->routers = clamp_count(h->routers == SIZING_AUTO ? for_routers : h->routers, SIZING_ROUTERS_MAX);
 	s->memds = MIN(howmany(s->routers + h->guests, SIZING_ROUTERS_PER_MEMDS), SIZING_MEMDS_MAX);
@@ -63,6 +75,16 @@ static void divide_memory(const struct sizing_host *h, uint64_t nodes, struct si
 	}
 }
 
+/* A host without the setting `nodes` keeps its limits: lower ones would drop what it has stored. */
+static struct sizing_disk divide_disk(const struct sizing_host *h, const struct sizing *s)
+{
+	struct sizing_disk d = { MAX(h->nodes_now, s->nodes * h->zones) * h->regions, UINT64_MAX };
+
+	if (h->nodes != 0 && h->disk_bytes > 0 && d.nodes > DISKFREE_NODES)
+		d.limit_bytes = MAX(h->disk_bytes / DISK_LIMIT_PART / d.nodes >> 20, 1) << 20;
+	return d;
+}
+
 /* The fixed costs must fit into the quarter that the budgets leave. */
 static bool processes_fit(const struct sizing_host *h, struct sizing s)
 {
@@ -86,5 +108,6 @@ struct sizing sizing_derive(const struct sizing_host *given)
 		count_processes(&h, cores, &s);
 	while (--cores > 0 && !processes_fit(&h, s));
 	divide_memory(&h, h.nodes_now > 0 ? h.nodes_now : s.nodes * h.zones, &s);
+	s.disk = divide_disk(&h, &s);
 	return s;
 }

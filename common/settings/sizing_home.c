@@ -9,6 +9,7 @@
 #include "home/home_memory.h"
 #include "home/home_region.h"
 #include "home/host_cert.h"
+#include "os/diskfree.h"
 #include "settings/settings_file.h"
 
 static const enum setting size_settings[] = { SETTING_ROUTERS, SETTING_NODES, SETTING_CORES, SETTING_HOST_MEMORY };
@@ -100,6 +101,7 @@ struct sizing_host sizing_home_facts(const char *home, const struct cluster *c, 
 		                 .nodes = chosen_count(s, SETTING_NODES) };
 	const char *vectors = getenv(SIZING_HOME_ENV_VECTORS);
 	struct home_regions regions;
+	struct diskfree disk;
 
 	for (enum sizing_budget b = 0; b < SIZING_BUDGETS; b++) {
 		h.budget[b].given = settings_state_source(s, budget_settings[b]) != SETTING_FROM_DEFAULT;
@@ -113,6 +115,10 @@ struct sizing_host sizing_home_facts(const char *home, const struct cluster *c, 
 	h.regions = (unsigned)regions.n;
 	home_region_fini(&regions);
 	h.in_memory = home_memory_is(home);
+	if (diskfree_of(home, &disk)) {
+		h.disk_bytes = disk.size;
+		h.disk_free_bytes = disk.free;
+	}
 	if (c == NULL || c->nodes_n == 0)
 		return h;
 	count_nodes(home, c, &h);
@@ -170,6 +176,7 @@ void sizing_home_follow(struct sizing_home_budgets *b, const char *home, const s
 	bool is_first = b->bytes[SIZING_BLOCKS] == 0, is_read;
 	struct cluster now = { 0 };
 	struct sizing_host h;
+	struct sizing z;
 
 	if (!has_home_changed(b, home) && b->loads == s->loads && !is_first)
 		return;
@@ -180,8 +187,20 @@ void sizing_home_follow(struct sizing_home_budgets *b, const char *home, const s
 	if (!is_read)
 		return;
 	h = sizing_home_facts(home, is_first ? c : &now, s);
-	memcpy(b->bytes, sizing_home_note(&h, s).bytes, sizeof b->bytes);
+	z = sizing_home_note(&h, s);
+	memcpy(b->bytes, z.bytes, sizeof b->bytes);
+	b->disk = z.disk;
 	cluster_fini(&now);
+}
+
+uint64_t sizing_home_disk_limit(const struct sizing_home_budgets *b, struct settings_state *s, enum setting id)
+{
+	uint64_t bytes = settings_state_number(s, id);
+
+	if (settings_state_source(s, id) != SETTING_FROM_DEFAULT || bytes <= b->disk.limit_bytes)
+		return bytes;
+	note_derived(s, id, b->disk.limit_bytes);
+	return b->disk.limit_bytes;
 }
 
 const char *sizing_home_needs_level(const struct settings_list *stored, bool is_joined)

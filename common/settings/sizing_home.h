@@ -24,6 +24,7 @@ const char *sizing_home_needs_level(const struct settings_list *stored, bool is_
 
 struct sizing_home_budgets { /* zeroed at first */
 	uint64_t bytes[SIZING_BUDGETS];
+	struct sizing_disk disk;
 	/* private */
 	struct file_watch home, cluster;
 	uint64_t loads;
@@ -32,6 +33,8 @@ struct sizing_home_budgets { /* zeroed at first */
 /* Brings b and s->derived up to date.  Cheap if neither s nor the home has changed.  Only the first call uses c. */
 void sizing_home_follow(struct sizing_home_budgets *b, const char *home, const struct cluster *c,
                         struct settings_state *s);
+/* The value of stream-bytes or keep-unarchived for a node that starts now.  Notes it in s->derived. */
+uint64_t sizing_home_disk_limit(const struct sizing_home_budgets *b, struct settings_state *s, enum setting id);
 
 /* For a new host of `ddb init` or `ddb join`: its flags become its defaults, and without flags these are "auto". */
 void sizing_home_adopt(struct settings_state *s);

@@ -18,6 +18,8 @@
 #include "du/du_show.h"
 #include "grammar/command.h"
 #include "home/home_region.h"
+#include "os/diskfree.h"
+#include "settings/sizing_home.h"
 
 #define THIS_HOST "localhost" /* if no address names it */
 #define ANSWER_MS 2000
@@ -148,6 +150,7 @@ static bool add_other_homes(struct du_job *j)
 
 static void add_homes(struct du_job *j)
 {
+	diskfree_set_nodes(sizing_home(j->home, &j->cluster, &(struct settings_state){ 0 }).disk.nodes);
 	home_usage_measure(j->home, j->cluster.archive.url, &j->own_home);
 	add_home(j, j->host, buf_view(&j->own_home));
 	while (add_other_homes(j))

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,9 +20,17 @@ void reserve_open(const char *dir)
 	wanted = path[0] != '\0' && file_is_syncing();
 }
 
+/* It grows with the headroom, so that one reserve is enough for deletes. */
+uint64_t reserve_size(const struct diskfree *room)
+{
+	uint64_t size = diskfree_share(room, room->floor) / 4;
+
+	return size + MIN(diskfree_headroom(room) - DISKFREE_HEADROOM_BYTES, size / 2);
+}
+
 void reserve_renew(const struct diskfree *room)
 {
-	uint64_t size = room->floor / 4;
+	uint64_t size = reserve_size(room);
 	bool there;
 	int fd;
 

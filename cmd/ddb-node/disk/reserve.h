@@ -11,8 +11,9 @@
 #include "os/diskfree.h"
 
 void reserve_open(const char *dir);
-void reserve_renew(const struct diskfree *room); /* allocates the file, if it is missing and its disk has room */
-uint64_t reserve_held(void);                     /* the size of the file; 0: there is none */
+uint64_t reserve_size(const struct diskfree *room); /* of a new file */
+void reserve_renew(const struct diskfree *room);    /* allocates the file, if it is missing and its disk has room */
+uint64_t reserve_held(void);                        /* the size of the file; 0: there is none */
 /*
  * Call it when a write has found no room.  True: the file was deleted, so try again.  Safe in any thread and in signal
  * handlers; errno is preserved.

@@ -8,11 +8,16 @@
 #include "base/mem.h"
 #include "disk/reserve.h"
 
-#define OWED 3                        /* pending writes count thrice: all three replicas may share one disk */
 #define LAST_SEGMENT_BYTES (6u << 20) /* clients may use so much of a segment that has no successor */
 #define CHECK_US_MIN 1000u
 #define CHECK_US_MAX 250000u
 #define BYTES_PER_US_MAX 2000u /* no disk fills faster */
+
+/* Each other node on the disk may have accepted as much. */
+static uint64_t owed_bytes(const struct room *r, const struct room_needs *n)
+{
+	return diskfree_nodes(&r->store) * n->unflushed_bytes;
+}
 
 static bool is_below_floor(const struct room *r, const struct diskfree *d, uint64_t owed)
 {
@@ -21,7 +26,7 @@ static bool is_below_floor(const struct room *r, const struct diskfree *d, uint6
 
 struct room_state room_judge(const struct room *r, const struct room_needs *n, uint64_t reserved)
 {
-	uint64_t owed = OWED * n->unflushed_bytes;
+	uint64_t owed = owed_bytes(r, n);
 	uint64_t has = r->store.free + reserved, least = diskfree_least(&r->store) + owed;
 	struct room_state s = { .takes = MSG_ROOM_FOR_ALL, .spare_bytes = has - MIN(has, least) };
 	bool store = is_below_floor(r, &r->store, owed), wal = is_below_floor(r, &r->wal, 0) || n->lacks_segment;
@@ -63,7 +68,7 @@ void room_check(struct room *r, const struct room_needs *n, uint64_t now_us)
 	reserve_renew(&r->store);
 	r->is = room_judge(r, n, reserve_held());
 	log_change(r, &was);
-	spare = r->store.free - MIN(r->store.free, r->store.floor + OWED * n->unflushed_bytes);
+	spare = r->store.free - MIN(r->store.free, r->store.floor + owed_bytes(r, n));
 	r->check_at = now_us + MIN(MAX(spare / BYTES_PER_US_MAX, CHECK_US_MIN), CHECK_US_MAX);
 }
 

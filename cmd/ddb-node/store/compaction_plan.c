@@ -38,7 +38,7 @@ struct compaction_limits compaction_plan_limits(const struct overlap_tree *t, ui
 
 	l.growth_bytes = base - t->base_bytes;
 	l.run_bytes = MIN(MAX(base / RUNS_WANTED, unit), RUN_UNITS_MAX * unit);
-	/* Three nodes may share the disk. */
+	/* Three nodes may count on the same room. */
 	l.job_bytes = MIN(JOB_RUNS * l.run_bytes, MAX(room_bytes / 4, 3 * l.run_bytes));
 	/* Each time that the store doubles, a row must double its density once more.  Two more runs make that cheap. */
 	l.depth = (uint32_t)MAX(DEPTH_MIN, 2 * log2(1 + (double)base / (double)unit) - 8);

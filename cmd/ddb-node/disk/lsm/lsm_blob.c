@@ -15,7 +15,7 @@
 #define GARBAGE_DIVISOR 5     /* victims are chosen until the other files have this fraction of the rows as garbage */
 #define GARBAGE_SLACK_UNITS 8 /* purges begin at twice that garbage, plus so many units */
 #define SMALL_DIVISOR 32      /* files below this fraction of a unit are merged by every compaction */
-#define ROOM_DIVISOR 4        /* victims may need this fraction of the free space: three nodes may share the disk */
+#define ROOM_DIVISOR 4        /* victims may need this fraction of three nodes' share of the free space */
 #define CHOICE_FILES 256      /* a choice sorts all files, so it lasts for one major compaction for each so many */
 
 struct lsm_blob {
@@ -181,11 +181,13 @@ static bool choose(struct lsm *s, uint64_t excess)
 	if (n > 0)
 		lsm_purge_find_room(s, v[0]->used);
 	if (n == 0 || !diskfree_of(s->dir, &room))
-		room.free = UINT64_MAX;
+		room = (struct diskfree){ .free = UINT64_MAX };
 	for (size_t i = 0; i < n; i++) {
-		uint64_t needed = copied == 0 ? v[i]->used : (copied + v[i]->used) * ROOM_DIVISOR;
+		uint64_t needed = copied == 0 ? v[i]->used
+		                              : (copied + v[i]->used) * ROOM_DIVISOR * diskfree_nodes(&room) /
+		                                        DISKFREE_NODES;
 
-		v[i]->victim = (freed < excess || is_awaited(s, v[i])) && needed + DISKFREE_HEADROOM_BYTES < room.free;
+		v[i]->victim = (freed < excess || is_awaited(s, v[i])) && needed + diskfree_headroom(&room) < room.free;
 		freed += v[i]->victim ? garbage_of(v[i]) : 0;
 		copied += v[i]->victim ? v[i]->used : 0;
 	}

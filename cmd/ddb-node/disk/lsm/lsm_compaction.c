@@ -125,8 +125,8 @@ static uint64_t room_of(const struct lsm *s)
 
 	if (!diskfree_of(s->dir, &room))
 		return UINT64_MAX;
-	return MAX(room.free - MIN(room.free, room.floor / 2),
-	           (room.free - MIN(room.free, DISKFREE_HEADROOM_BYTES)) / 8);
+	return MAX(diskfree_share(&room, room.free - MIN(room.free, room.floor / 2)),
+	           (room.free - MIN(room.free, diskfree_headroom(&room))) / 8);
 }
 
 static uint64_t keep_bytes_of(const struct lsm *s)

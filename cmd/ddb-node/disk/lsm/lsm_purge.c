@@ -84,7 +84,7 @@ static bool has_room(const struct lsm *s, uint64_t bytes, uint64_t reserved)
 {
 	struct diskfree room;
 
-	return !diskfree_of(s->dir, &room) || room.free + reserved > DISKFREE_HEADROOM_BYTES + bytes;
+	return !diskfree_of(s->dir, &room) || room.free + reserved > diskfree_headroom(&room) + bytes;
 }
 
 bool lsm_purge_find_room(const struct lsm *s, uint64_t bytes)
@@ -107,9 +107,10 @@ static struct lsm_job *purge_new(const struct lsm *s, size_t i)
 {
 	struct lsm_job *job = job_new(s, LSM_JOB_COMPACT);
 	struct lsm_run *f = lsm_view_run(s->view, i);
+	struct diskfree room;
 
 	job->purge = true;
-	job->keep_bytes = DISKFREE_HEADROOM_BYTES;
+	job->keep_bytes = diskfree_of(s->dir, &room) ? diskfree_headroom(&room) : 0;
 	job->level = f->info.level;
 	job->age = f->info.age;
 	MEM_PUSH(job->input, job->ninput, f);
@@ -377,7 +378,7 @@ static uint64_t spare_bytes(const struct lsm *s)
 
 	if (!diskfree_of(s->dir, &room))
 		return UINT64_MAX;
-	return s->disk_full || diskfree_is_full(&room) ? 0 : room.free - room.floor;
+	return s->disk_full || diskfree_is_full(&room) ? 0 : diskfree_share(&room, room.free - room.floor);
 }
 
 /* Each of thousands of runs may use thousands of blob files.  So a search goes on where the last one has ended. */

@@ -69,7 +69,7 @@ static int wipe_manifest(struct worker *w)
 	struct diskfree room;
 
 	if (diskfree_of(w->dir, &room) &&
-	    room.free < DISKFREE_HEADROOM_BYTES + WIPE_COPIES * manifest_bytes(w->manifest))
+	    room.free < diskfree_headroom(&room) + WIPE_COPIES * manifest_bytes(w->manifest))
 		return 0; /* the next count tries again */
 	return manifest_wipe(w->manifest);
 }

@@ -75,12 +75,12 @@ static bool is_needed(struct wal_disk *d, uint64_t seq)
 	return yes;
 }
 
-/* Two other nodes may be starting on this disk, and have just freed the space for their first segments. */
+/* The other nodes on this disk may be starting, and have just freed the space for their first segments. */
 static uint64_t room_to_leave(const struct wal_disk *d, const struct diskfree *room, uint64_t segment_bytes)
 {
-	uint64_t least = diskfree_least(room);
+	uint64_t least = diskfree_least(room), others = (diskfree_nodes(room) - 1) * segment_bytes;
 
-	return d->metrics.bytes.v < STARTING_BYTES ? MAX(least, MIN(least + 2 * segment_bytes, room->floor)) : least;
+	return d->metrics.bytes.v < STARTING_BYTES ? MAX(least, MIN(least + others, room->floor)) : least;
 }
 
 /* A segment that no batch waits for must not take the last space from the store. */

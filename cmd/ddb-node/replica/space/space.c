@@ -11,7 +11,7 @@
 #define ASK_LEASES 2
 #define FULL_PEER_LEASES 10 /* a peer that was silent for so long is away */
 #define SMALL_LAG_BYTES 4096u
-#define CATCH_UP_SHARE 4 /* unapplied old images may take this part of the spare room */
+#define CATCH_UP_SHARE 4 /* unapplied old images may take this part of the spare room, at most */
 
 /* --- the node ----------------------------------------------------------------------------------------------------- */
 
@@ -28,6 +28,11 @@ static uint64_t spare_of(const struct node *n)
 void space_set_spare(struct node *n, uint64_t bytes)
 {
 	n->space.spare_bytes = bytes;
+}
+
+void space_set_disk_nodes(struct node *n, unsigned nodes)
+{
+	n->space.disk_nodes = nodes;
 }
 
 void space_set_only_full(struct node *n, bool store, bool wal)
@@ -293,11 +298,12 @@ static void decline_from(struct px_msg *m, uint64_t slot)
 static void pace_catch_up(const struct node *n, const struct group *g, struct inbound *in)
 {
 	uint64_t slot = MAX(in->m.first, g->px.top + 1), last = MIN(in->m.last, in->m.committed), bytes;
+	uint64_t most = spare_of(n) / MAX(CATCH_UP_SHARE, n->space.disk_nodes + 1);
 	struct entry e;
 
 	if (slot > last)
 		return;
-	for (bytes = unapplied_image_bytes(n); slot <= last && bytes <= spare_of(n) / CATCH_UP_SHARE; slot++)
+	for (bytes = unapplied_image_bytes(n); slot <= last && bytes <= most; slot++)
 		if (entry_get(in->entry[slot - in->m.first], &e))
 			bytes += old_image_bytes(g, e.nrows);
 	if (slot <= last)

@@ -16,6 +16,7 @@ struct inbound;
 
 struct space_node {
 	uint64_t spare_bytes;      /* space_set_spare */
+	unsigned disk_nodes;       /* space_set_disk_nodes */
 	bool only_store, only_wal; /* space_set_only_full */
 	uint64_t exhausted_since;  /* 0: the disk is not exhausted */
 	uint64_t transfer_at;      /* when leaderships are next transferred */
@@ -36,6 +37,7 @@ struct space_group {
 
 /* The bytes that the store may write before the disk is exhausted.  Until the first call there is no limit. */
 void space_set_spare(struct node *n, uint64_t bytes);
+void space_set_disk_nodes(struct node *n, unsigned nodes); /* so many count on those bytes */
 /* Only the store or only the log is full, so it is of no use to shrink the other. */
 void space_set_only_full(struct node *n, bool store, bool wal);
 uint64_t space_unapplied_bytes(const struct node *n); /* what accepted entries will add to the store; an estimate */

@@ -33,7 +33,12 @@ void up_sizing_warn(const struct up *u)
 		         " MB; give it more memory, fewer routers, or smaller sizes (see `ddb config`)",
 		         now.total_bytes >> 20, h.resources.memory_bytes >> 20);
 	h.nodes_now = 0;
+	h.disk_bytes = 0; /* a disk that has filled up is no reason to move data */
 	anew = sizing_derive(&h);
+	if (h.nodes == SIZING_AUTO && anew.nodes > now.nodes)
+		log_info("this host has cores for %u nodes in a zone, but runs %u, because a node should find 1 GB "
+		         "free on the disk",
+		         anew.nodes, now.nodes);
 	if (h.nodes == SIZING_AUTO && anew.nodes < now.nodes)
 		log_warn("this host keeps its %u nodes in a zone, although its cores and memory call for %u; `ddb "
 		         "config set nodes %u` drains the others",

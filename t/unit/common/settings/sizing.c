@@ -124,7 +124,43 @@ TEST(a_given_budget_stays_and_limits_the_processes)
 	check_counts(h, 1, 1, 1);
 }
 
-CHECK_MAIN(X(budgets_leave_a_quarter_of_the_memory)
+TEST(auto_adds_no_more_nodes_than_the_disk_has_room_for)
+{
+	struct sizing_host h = automatic(64, 128 * GB);
+
+	h.disk_bytes = 1000 * GB;
+	check_counts(h, 24, 2, 1);
+	h.disk_free_bytes = 20 * GB;
+	check_counts(h, 24, 2, 20);
+	h.disk_free_bytes = 6 * GB;
+	check_counts(h, 24, 2, 6);
+	h.zones = 3;
+	check_counts(h, 24, 2, 2);
+	h.nodes_now = 12;
+	check_counts(h, 24, 2, 4);
+	h.nodes = 5;
+	check_counts(h, 24, 2, 5);
+}
+
+TEST(more_than_three_nodes_divide_a_quarter_of_the_disk)
+{
+	struct sizing_host h = automatic(64, 128 * GB);
+
+	h.disk_bytes = h.disk_free_bytes = 80 * GB;
+	h.nodes_now = 1;
+	CHECK_INT(sizing_derive(&h).disk.nodes, 20);
+	CHECK_INT(sizing_derive(&h).disk.limit_bytes, GB);
+	h.nodes = 3;
+	CHECK(sizing_derive(&h).disk.limit_bytes == UINT64_MAX);
+	h.nodes = 0;
+	h.nodes_now = 6;
+	CHECK_INT(sizing_derive(&h).disk.nodes, 6);
+	CHECK(sizing_derive(&h).disk.limit_bytes == UINT64_MAX);
+}
+
+CHECK_MAIN(X(auto_adds_no_more_nodes_than_the_disk_has_room_for)
+X(more_than_three_nodes_divide_a_quarter_of_the_disk)
+X(budgets_leave_a_quarter_of_the_memory)
 X(counts_follow_the_cores_as_far_as_the_memory_allows)
 X(zones_and_regions_share_the_cores)
 X(three_hosts_of_64_cores_meet_no_limit)
