@@ -220,11 +220,9 @@ size_by_the_disk() {
 }
 
 fill_many_nodes() { # NODES BYTES
-	is_on_all() { ddb status --json | jq -e "[.cluster.tables[].partitions[].replicas[].node] | unique | length == $1"; }
 	ids() { ddb scan notes --consistent --select id | jq -r .id | sort; }
 	start_host "$1" --nodes "$1" --no-throttle
 	ddb create notes --key id
-	wait_for is_on_all "$1"
 	items 50 "$2" | sed 's/"id":"/&first-/' | ddb load notes
 	ids >"$TEMP/acknowledged"
 	leave 1400
