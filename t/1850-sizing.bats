@@ -91,13 +91,16 @@ caches_less_than() { # KB
 	assert_line --partial 'may take 9472 MB, but it has 4096 MB'
 }
 
-@test "sizing: a home below the last level stores nothing that an earlier version would refuse" {
-	up --replicas 1 --cores 8
+@test "sizing: a value that an earlier version would refuse raises the level of a new home that runs" {
+	up --replicas 1
+	run -2 ddb config set cores 2 port 1 listen 127.0.0.1:2
+	ddb down
 	for pair in nodes=1 routers=auto cores=8 host-memory=8G; do
-		run ! ddb config set "$pair"
-		assert_output --partial 'needs format level 10; run `ddb upgrade finish` first'
+		run -5 ddb config set "$pair"
+		assert_output --partial 'needs format level 10; repeat the command while the cluster runs'
 	done
 	assert [ ! -e home/settings ]
-	ddb upgrade finish
-	ddb config set cores 4
+	up
+	ddb config set routers auto cores 2
+	assert_equal "$(head -n 1 home/cluster)" 'format 10'
 }

@@ -49,6 +49,10 @@ runs() { # HOST PROGRAM COUNT
 	PATH=$OLD:$PATH enrol a init
 	at a down
 	at a up -d --port 0 --cores 64 --host-memory 128G
+	run -5 at a config set routers auto
+	assert_output --partial 'run `ddb upgrade finish` first'
+	run -1 at a doctor
+	assert_line --regexp 'ddb upgrade finish.* && ddb config set routers auto nodes auto'
 	at a upgrade finish
 	assert_equal "$(in_force a routers) $(in_force a nodes) $(in_force a memory)" '1 1 16G'
 }

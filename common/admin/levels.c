@@ -181,7 +181,7 @@ static bool are_nodes_up(const struct cluster_state *s)
 	return true;
 }
 
-int levels_allow_peers(struct rpc *l, const char *home, struct cluster *c)
+int levels_allow(struct rpc *l, const char *home, struct cluster *c, unsigned level)
 {
 	struct wait w = wait_begin(NODES_MS, WAIT_CLUSTER);
 	struct cluster_state s = { 0 };
@@ -189,9 +189,17 @@ int levels_allow_peers(struct rpc *l, const char *home, struct cluster *c)
 
 	do
 		code = cluster_state_fetch(&s, l, c);
-	while (code == 0 && s.level < FORMAT_LEVEL_GLOBAL_TABLES && !are_nodes_up(&s) && rpc_retry(l, &w));
-	if (code == 0 && s.level < FORMAT_LEVEL_GLOBAL_TABLES)
-		code = raise_level(l, c, FORMAT_LEVEL_GLOBAL_TABLES, true);
+	while (code == 0 && s.level < level && !are_nodes_up(&s) && rpc_retry(l, &w));
+	if (code == 0 && s.level < level)
+		code = raise_level(l, c, level, true);
+	cluster_state_fini(&s);
+	return code != 0 ? code : levels_note(home, c, level);
+}
+
+int levels_allow_peers(struct rpc *l, const char *home, struct cluster *c)
+{
+	int code = levels_allow(l, home, c, FORMAT_LEVEL_GLOBAL_TABLES);
+
 	if (code == DDB_EXIT_NEGATIVE) {
 		char *option = home_option(home);
 
@@ -199,6 +207,5 @@ int levels_allow_peers(struct rpc *l, const char *home, struct cluster *c)
 		        FORMAT_LEVEL_GLOBAL_TABLES, option);
 		free(option);
 	}
-	cluster_state_fini(&s);
-	return code != 0 ? code : levels_note(home, c, FORMAT_LEVEL_GLOBAL_TABLES);
+	return code;
 }

@@ -35,9 +35,10 @@ int levels_note(const char *home, struct cluster *c, unsigned level);
  */
 int levels_finish(struct rpc *l, const char *home, struct cluster *c);
 /*
- * The same for the level that peers need.  A cluster that an earlier version has made is not raised, because that would
- * end its way back: the code is DDB_EXIT_NEGATIVE.
+ * The same for the level that a feature needs.  The code is DDB_EXIT_NEGATIVE if a node is down, or if an earlier
+ * version has made the cluster, which would lose its way back.
  */
-int levels_allow_peers(struct rpc *l, const char *home, struct cluster *c);
+int levels_allow(struct rpc *l, const char *home, struct cluster *c, unsigned level);
+int levels_allow_peers(struct rpc *l, const char *home, struct cluster *c); /* also logs what to do */
 
 #endif

@@ -191,17 +191,16 @@ void checks_files(struct status *s)
 
 static char *use_all_cores(const struct status *s, const struct status_host *h)
 {
-	char *routers, *nodes, *both;
+	char *set = is_pod(h) ? mem_str(HELM "settings.routers=auto,settings.nodes=auto")
+	                      : checks_command(s, h, "ddb config set routers auto nodes auto");
+	char *finish, *both;
 
-	if (s->cluster.hosts_n > 0 && s->cluster.level < FORMAT_LEVEL_SIBLINGS)
-		return checks_command(s, h, "ddb upgrade finish");
-	if (is_pod(h))
-		return mem_str(HELM "settings.routers=auto,settings.nodes=auto");
-	routers = checks_command(s, h, "ddb config set routers auto");
-	nodes = checks_command(s, h, "ddb config set nodes auto");
-	both = mem_fmt("%s && %s", routers, nodes);
-	free(routers);
-	free(nodes);
+	if (MAX(s->cluster.level, s->state.creator_level) >= FORMAT_LEVEL_SIBLINGS)
+		return set;
+	finish = checks_command(s, h, "ddb upgrade finish");
+	both = mem_fmt("%s && %s", finish, set);
+	free(finish);
+	free(set);
 	return both;
 }
 

@@ -359,6 +359,8 @@ static int change(struct job *j, bool sets)
 		        of_cluster->v[0].name, j->home);
 		code = DDB_EXIT_USAGE;
 	}
+	if (code == 0 && j->cluster != NULL)
+		code = config_home_raise_level(j->home, &j->loaded, &host->set);
 	for (size_t i = 0; code == 0 && i < of_cluster->n; i++) {
 		code = config_cluster_change(j->home, j->cluster, of_cluster->v[i].name,
 		                             sets ? of_cluster->v[i].value : NULL, j->force);

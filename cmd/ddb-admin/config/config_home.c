@@ -7,11 +7,13 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "admin/levels.h"
 #include "admin/startup.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "calls/rpc_admin.h"
 #include "home/home_region.h"
 #include "home/host_cert.h"
 #include "home/siblings.h"
@@ -210,22 +212,33 @@ static int make_text(const char *home, const struct cluster *c, const struct con
 }
 
 /* An earlier version would refuse the file, and so could not start the host after a rollback. */
-static bool level_allows(const struct cluster *c, const struct settings_list *set)
+int config_home_raise_level(const char *home, struct cluster *c, const struct settings_list *set)
 {
-	const char *name = c != NULL && c->level < FORMAT_LEVEL_SIBLINGS ? sizing_home_needs_level(set, c->hosts_n > 0)
-	                                                                 : NULL;
+	const struct rpc_admin probe = { .request = admin_report(), .only_if_running = true, .once = true };
+	const char *name = sizing_home_needs_level(set, c->hosts_n > 0);
+	int code = DDB_EXIT_UNAVAILABLE;
+	struct rpc *l;
+	pid_t pid;
 
-	if (name != NULL)
-		log_err("nothing was changed: earlier versions cannot start with %s = %s, so it needs format level %u; "
-		        "run `ddb upgrade finish` first",
-		        name, settings_list_get(set, name), FORMAT_LEVEL_SIBLINGS);
-	return name == NULL;
+	if (name == NULL || c->level >= FORMAT_LEVEL_SIBLINGS)
+		return 0;
+	l = rpc_open(home, c);
+	if (home_running(home, &pid) || rpc_admin_tell(l, c, &probe) == RESULT_OK)
+		code = levels_allow(l, home, c, FORMAT_LEVEL_SIBLINGS);
+	rpc_close(l);
+	if (code != DDB_EXIT_NEGATIVE && code != DDB_EXIT_UNAVAILABLE)
+		return code;
+	log_err("nothing was changed: earlier versions cannot start with %s = %s, so it needs format level %u; %s",
+	        name, settings_list_get(set, name), FORMAT_LEVEL_SIBLINGS,
+	        code == DDB_EXIT_NEGATIVE ? "with all nodes up, run `ddb upgrade finish` first"
+	                                  : "repeat the command while the cluster runs");
+	return DDB_EXIT_REFUSED;
 }
 
 int config_home_check(const char *home, const struct cluster *c, const struct config_home_changes *changes)
 {
 	struct buf text = { 0 };
-	int code = level_allows(c, &changes->set) ? make_text(home, c, changes, &text) : DDB_EXIT_REFUSED;
+	int code = make_text(home, c, changes, &text);
 
 	buf_fini(&text);
 	return code;

@@ -17,6 +17,8 @@ struct config_home_changes {
  */
 int config_home_check(const char *home, const struct cluster *c, const struct config_home_changes *changes);
 int config_home_change(const char *home, const struct cluster *c, const struct config_home_changes *changes);
+/* Between those two: raises the format level if these values need that, and then reads c again.  Returns the same. */
+int config_home_raise_level(const char *home, struct cluster *c, const struct settings_list *set);
 
 bool config_home_has_line(const char *home, const char *name); /* right or wrong */
 
