@@ -57,6 +57,20 @@ runs() { # HOST PROGRAM COUNT
 	assert_equal "$(in_force a routers) $(in_force a nodes) $(in_force a memory)" '1 1 16G'
 }
 
+@test "sizing: a setting replaces an option of init at once, also after a deploy" {
+	enrol a init --segment 8M --cores 2 --host-memory 4G --routers 1 --nodes 1
+	run -0 at a config set cores 3 routers 2
+	refute_output --partial restart
+	wait_for runs a router 2
+	cp -r "$DDB_ROOT/bin" "$TEMP/new"
+	at a deploy --force "$TEMP/new"
+	assert_equal "$(readlink "/proc/$(<"$TEMP/a/ddb.pid")/exe")" "$TEMP/new/ddb-up"
+	assert_equal "$(in_force a cores) $(in_force a routers) $(in_force a memory)" '3 2 512M'
+	run -0 at a config set host-memory 8G nodes 2
+	refute_output --partial restart
+	wait_for has_nodes a 'a a.2'
+}
+
 # bats test_tags=long
 @test "sizing: a table spreads over hosts of different sizes, with one replica on each" {
 	token=$(enrol a init --segment 8M --nodes 4 --host-memory 8G)

@@ -106,7 +106,10 @@ static bool take(struct settings_state *s, enum setting id)
 
 void settings_state_flag(struct settings_state *s, enum setting id, const char *canonical)
 {
-	settings_list_set(&s->flags, settings_info(id)->name, canonical);
+	if (canonical != NULL)
+		settings_list_set(&s->flags, settings_info(id)->name, canonical);
+	else
+		settings_list_unset(&s->flags, settings_info(id)->name);
 	take(s, id);
 }
 

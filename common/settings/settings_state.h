@@ -50,7 +50,8 @@ struct settings_state {
 };
 
 void settings_state_fini(struct settings_state *s);
-void settings_state_flag(struct settings_state *s, enum setting id, const char *canonical); /* in force at once */
+/* In force at once.  NULL removes the flag. */
+void settings_state_flag(struct settings_state *s, enum setting id, const char *canonical);
 void settings_state_inherit(struct settings_state *s); /* in a daemon, after the flags: read that environment */
 
 /*

@@ -224,6 +224,8 @@ void sizing_home_adopt(struct settings_state *s)
 
 		if (flag != NULL || info->automatic)
 			settings_list_set(&s->defaults, info->name, flag != NULL ? flag : SETTINGS_AUTO);
+		if (settings_list_get(settings_state_of_host(s), info->name) == NULL) /* else the flag must win */
+			settings_state_flag(s, info->id, NULL);
 	}
 }
 

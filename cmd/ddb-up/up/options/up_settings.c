@@ -68,6 +68,18 @@ static uint64_t number_in(const struct settings_list *l, const char *name)
 	return text != NULL && opt_u64(text, &v) ? v : 0;
 }
 
+/* The command line still has the flags that the first start has turned into defaults. */
+static void drop_adopted_flags(struct up *u, const struct settings_list *started)
+{
+	for (enum setting id = 0; id < SETTINGS_N; id++) {
+		char *name = mem_fmt("adopted.%s", settings_info(id)->name);
+
+		if (number_in(started, name) != 0)
+			settings_state_flag(&u->settings, id, NULL);
+		free(name);
+	}
+}
+
 static bool resume(struct up *u)
 {
 	const char *text = getenv(ENV_STARTED);
@@ -77,6 +89,7 @@ static bool resume(struct up *u)
 	            number_in(&started, "pid") == (uint64_t)getpid();
 
 	if (ours) {
+		drop_adopted_flags(u, &started);
 		settings_state_assume(&u->settings, &started);
 		u->hangup = (enum up_hangup)number_in(&started, "hangup");
 	}
@@ -99,6 +112,8 @@ void up_settings_bequeath(const struct up *u)
 
 		if (source == SETTING_FROM_HOST || source == SETTING_FROM_CLUSTER)
 			buf_fmt(&text, "%s = %s\n", info->name, value);
+		if (source != SETTING_FROM_FLAG && settings_list_get(&u->settings.defaults, info->name) != NULL)
+			buf_fmt(&text, "adopted.%s = 1\n", info->name);
 	}
 	buf_u8(&text, 0);
 	setenv(ENV_STARTED, (const char *)text.p, 1);
