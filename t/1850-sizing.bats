@@ -33,7 +33,10 @@ caches_less_than() { # KB
 	assert_equal "$(running router) $(running node)" '1 3'
 	assert_equal "$(in_force memory vector-memory answer-memory request-memory)" '16G 16128M 256M 512M'
 	run -0 ddb config list
-	assert_line --regexp '^memory.*16G on this host'
+	assert_line --regexp '^memory.*16G for each node'
+	run -1 ddb config get memory
+	assert_output 'ddb: memory is not set, so it is derived: 16G for each node'
+	assert_equal "$(ddb config get memory 2>/dev/null)" ''
 	ddb down
 	run -0 up --cores 64 --host-memory 1G
 	refute_output --partial faster
@@ -46,6 +49,8 @@ caches_less_than() { # KB
 	ddb node add a2 --zone zone-a
 	assert_equal "$(in_force memory vector-memory)" '1152M 1M'
 	ddb config set host-memory 768M
+	run -0 ddb config list
+	assert_line --regexp '^answer-memory.*64M for each router'
 	assert_equal "$(in_force memory answer-memory request-memory)" '72M 64M 128M'
 	ddb down
 	assert_equal "$(in_force memory answer-memory request-memory)" '72M 64M 128M'
@@ -103,4 +108,18 @@ caches_less_than() { # KB
 	up
 	ddb config set routers auto cores 2
 	assert_equal "$(head -n 1 home/cluster)" 'format 10'
+}
+
+@test "sizing: a change says what follows from it, and doctor counts host-memory" {
+	up --replicas 1 --cores 8
+	run -0 ddb config set routers auto host-memory 8G
+	assert_line --regexp 'sized for 3 routers and 1 node, whose .* may take 4.[23]G of its 8(.0)?G$'
+	refute_output --partial 'limits auto'
+	run -0 ddb config set memory 4G
+	assert_line --partial 'sized for 1 router and 1 node'
+	assert_line --partial 'memory limits auto: the cores are enough for routers = 3'
+	run -0 ddb config set host-memory 8M
+	assert_line --partial 'that is more than the host has'
+	run -1 ddb doctor
+	assert_line --regexp 'ddb may use 8(.0)?M of memory.*host-memory'
 }

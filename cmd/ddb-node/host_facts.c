@@ -128,6 +128,8 @@ static void read_sizing(const struct daemon *d, struct msg_process_host *m)
 	struct sizing automatic;
 
 	m->cores = h.resources.cores;
+	if (h.resources.memory_bytes < m->memory_bytes)
+		m->memory_bytes = h.resources.memory_bytes;
 	m->budget_bytes = sizing_derive(&h).total_bytes;
 	h.routers = h.nodes = SIZING_AUTO;
 	automatic = sizing_derive(&h);

@@ -244,7 +244,8 @@ void checks_memory(struct status *s)
 			continue;
 		if (h->told.memory_bytes < MEMORY_BYTES_MIN)
 			checks_add(s, ABOUT(MEMORY, CHECKS_UNFIT, h, raise_memory(h)),
-			           "ddb may use %s of memory, and needs 1G; add memory, or raise the limit",
+			           "ddb may use %s of memory, and needs 1G; add memory, or raise the limit or the "
+			           "setting host-memory",
 			           figure_bytes(h->told.memory_bytes).text);
 		else if (h->resident_bytes > h->told.memory_bytes / 10 * 9)
 			checks_add(s, ABOUT(MEMORY, CHECKS_UNFIT, h, raise_memory(h)),

@@ -13,6 +13,7 @@
 #include "config/config_event.h"
 #include "config/config_home.h"
 #include "config/config_running.h"
+#include "config/config_sizing.h"
 #include "grammar/verb.h"
 #include "home/home_installed.h"
 #include "home/home_region.h"
@@ -116,6 +117,13 @@ static struct row row_of(const struct job *j, const char *name, const struct set
 	return r;
 }
 
+static const char *applies_to(const struct setting_info *s)
+{
+	if (s->programs == SETTING_BY_UP)
+		return s->id == SETTING_NODES ? "in each zone of this host" : "on this host";
+	return s->programs == SETTING_BY_NODE ? "for each node" : "for each router";
+}
+
 /* What is special about the value; to be freed.  NULL: nothing. */
 static char *note_of(const struct row *r)
 {
@@ -124,7 +132,7 @@ static char *note_of(const struct row *r)
 		               r->behind->name, r->running != NULL ? r->running : "the default");
 	if (r->flag != NULL && r->stored != NULL && strcmp(r->flag, r->stored) != 0)
 		return mem_fmt("the flag --%s wins over the stored %s until a restart without it", r->name, r->stored);
-	return r->derived != NULL ? mem_fmt("%s on this host", r->derived) : NULL;
+	return r->derived != NULL ? mem_fmt("%s %s", r->derived, applies_to(r->info)) : NULL;
 }
 
 static const char *bound_text(struct report *out, const struct setting_info *s, uint64_t bound)
@@ -241,6 +249,10 @@ static int get(struct job *j)
 		return code;
 	ask_processes(j);
 	r = row_of(j, name, s);
+	if (!j->json && r.value == NULL && r.derived != NULL && r.behind == NULL) {
+		log_info("%s is not set, so it is derived: %s %s", name, r.derived, applies_to(s));
+		return DDB_EXIT_NEGATIVE;
+	}
 	if (!j->json) {
 		tell_note(&r);
 		return print_value(&r);
@@ -315,6 +327,7 @@ static int read_names(struct job *j)
 static int show_changed(struct job *j, const struct settings_list *const names[2])
 {
 	bool waits[2] = { false, false }; /* by scope */
+	bool sizes = false;
 	struct report out;
 	int code = 0;
 
@@ -334,7 +347,10 @@ static int show_changed(struct job *j, const struct settings_list *const names[2
 			else if (s != NULL)
 				tell_note(&r);
 			waits[scope] |= s != NULL && s->restart && r.behind != NULL;
+			sizes |= s != NULL && sizing_home_reads(s->id);
 		}
+	if (!j->json && sizes && j->cluster != NULL)
+		config_sizing_tell(j->home, j->cluster, &j->running, &j->next_start);
 	if (!j->json && j->running.restart != NULL && (waits[SETTING_OF_HOST] || waits[SETTING_OF_CLUSTER]))
 		log_info("%s: %s",
 		         waits[SETTING_OF_CLUSTER] && j->cluster->hosts_n > 1
