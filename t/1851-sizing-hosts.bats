@@ -27,6 +27,10 @@ is_on_three_hosts() {
 	partitions 'all(.replicas | map(.node[:1]) | sort == ["a", "b", "c"])'
 }
 
+status_says() { # TEXT
+	[[ $(at a status 2>&1) == *"$1"* ]]
+}
+
 runs() { # HOST PROGRAM COUNT
 	[ "$(pgrep -c -P "$(<"$TEMP/$1/ddb.pid")" "ddb-$2")" = "$3" ]
 }
@@ -69,6 +73,27 @@ runs() { # HOST PROGRAM COUNT
 	run -0 at a config set host-memory 8G nodes 2
 	refute_output --partial restart
 	wait_for has_nodes a 'a a.2'
+}
+
+@test "sizing: status says that a change of the nodes waits for a drain" {
+	enrol a init --segment 8M --nodes 3
+	at a node drain a.2
+	run -0 at a config set nodes 2
+	assert_line --partial '`ddb status` shows them, or why the change waits'
+	wait_for status_says 'the setting nodes of host a cannot become 2: node a.2 is draining'
+	at a node drain --cancel a.2
+	wait_for has_nodes a 'a a.2'
+	wait_for at a status
+}
+
+@test "sizing: init and join name their options, and a host that is named like a node gets a warning" {
+	for command in init join; do
+		run -0 ddb $command --help
+		assert_output --regexp ' --routers .* --nodes .* --cores .* --host-memory '
+	done
+	token=$(enrol a init)
+	run -0 enrol b join "$token" --name a.2
+	assert_line --partial 'the name a.2 looks like that of a node of host a'
 }
 
 # bats test_tags=long

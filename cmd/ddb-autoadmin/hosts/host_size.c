@@ -284,13 +284,13 @@ static void plan_step(struct autoadmin *a, struct resizing *z)
 
 /* --- the request */
 
-/* Waits for an upgrade or a drain are no troubles: they are part of an operator's plan. */
+/* The wait for an upgrade is no trouble.  That for an operator's drain is one, because it never ends by itself. */
 static void note_trouble(struct autoadmin *a, const struct resizing *z)
 {
 	char *source = z->joined ? mem_fmt("host %s", z->node[0]->name) : mem_str("this home");
 	struct buf text = { 0 };
 
-	if (z->result == RESULT_LIMIT || z->result == RESULT_DISK_FULL)
+	if (z->result == RESULT_LIMIT || z->result == RESULT_DISK_FULL || z->result == RESULT_IN_USE)
 		buf_fmt(&text, "the setting nodes of %s cannot become %u: %.*s", source, z->wanted, BYTES_ARG(z->why));
 	troubles_set(a, TROUBLES_SIZE, bytes_str(source), buf_view(&text));
 	buf_fini(&text);

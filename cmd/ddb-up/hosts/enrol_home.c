@@ -163,6 +163,23 @@ static bool store_admission(const struct enrol *e, const struct msg_admitted *m,
 	       join_file_write(e->home, m->list) && cluster_save(e->home, c) == 0;
 }
 
+/* Such a name is not refused, because earlier versions have admitted it. */
+static void warn_of_node_name(const struct cluster *c, const char *name)
+{
+	const char *dot = strrchr(name, '.');
+	uint64_t place;
+	char *stem;
+
+	if (dot == NULL || !opt_u64(dot + 1, &place) || place == 0 || place > CLUSTER_HOST_NODES_MAX)
+		return;
+	stem = mem_copy(name, (size_t)(dot - name));
+	if (cluster_host(c, stem) != NULL)
+		log_warn("the name %s looks like that of a node of host %s; to change it, remove this host, and join "
+		         "with another --name",
+		         name, stem);
+	free(stem);
+}
+
 int enrol_home_enter(struct enrol *e, const struct msg_admitted *m)
 {
 	const struct cluster_host *self = NULL;
@@ -181,6 +198,8 @@ int enrol_home_enter(struct enrol *e, const struct msg_admitted *m)
 	} else if (!store_admission(e, m, &c, self)) {
 		log_err("this host is admitted, but its home is incomplete; mend that, and repeat the command");
 		code = DDB_EXIT_IO;
+	} else {
+		warn_of_node_name(&c, self->name);
 	}
 	cluster_fini(&c);
 	buf_fini(&why);

@@ -246,8 +246,8 @@ static int check_nodes(const struct up *u)
 	}
 	if (nodes == fewest)
 		return 0;
-	log_err("--nodes %zu: %s has %zu in a zone; start it without --nodes, and use `ddb node %s`", nodes, u->home,
-	        fewest, nodes > fewest ? "add" : "remove");
+	log_err("--nodes %zu: %s has %zu in a zone; start it without --nodes, and run `ddb config set nodes %zu`",
+	        nodes, u->home, fewest, nodes);
 	return DDB_EXIT_USAGE;
 }
 

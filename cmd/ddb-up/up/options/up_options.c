@@ -46,7 +46,19 @@ static void check_options(const struct opt_usage *usage, const struct up *u, con
 		opt_fail(usage, "--throttle cannot be combined with --no-throttle or --any-key");
 }
 
-/* Append the rows of `all` that suit one host of several, hidden from --help. */
+/* The defaults are not those of `ddb up`.  NULL hides the option. */
+static const char *help_for_host(const char *option)
+{
+	const struct setting_info *s = settings_find(bytes_str(option));
+
+	if (s == NULL || s->group != SETTING_IN_SIZING || s->programs != SETTING_BY_UP)
+		return NULL;
+	if (s->id == SETTING_ROUTERS)
+		return "routers of this host; auto fits them to its cores and memory (auto)";
+	return s->id == SETTING_NODES ? "nodes of this host (auto)" : s->help;
+}
+
+/* Append the rows of `all` that suit one host of several.  --help shows only those that size the host. */
 static void keep_for_host(const struct opt *all, struct opt **kept, size_t *n)
 {
 	static const char *const others[] = { "ephemeral",    "in-memory",   "replicas", "regions",
@@ -62,7 +74,7 @@ static void keep_for_host(const struct opt *all, struct opt **kept, size_t *n)
 			suits = strcmp(all->name, others[i]) != 0;
 		if (suits) {
 			MEM_PUSH(*kept, *n, *all);
-			(*kept)[*n - 1].help = NULL;
+			(*kept)[*n - 1].help = help_for_host(all->name);
 		}
 	}
 }
