@@ -252,6 +252,14 @@ groups:
           summary: "partitions have waited an hour for their third replica"
           action: "`ddb status` says whether it is being copied, or a node has to be added."
 
+      - alert: DdbResizeBlocked
+        expr: ddb_autoadmin_troubles{kind="size"} > 0
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "a host cannot change to the number of nodes that its settings ask for"
+          action: "`ddb status` names the host, and says why."
+
       - alert: DdbThinGroups
         expr: ddb_node_thin_groups > 0
         for: 15m

@@ -26,6 +26,7 @@ tests:
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="disk"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="quorum"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="replicas"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="size"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="archive"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="backup"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="stream"}', values: '0x120' }
@@ -160,6 +161,7 @@ tests:
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="disk"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="quorum"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="replicas"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="size"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="archive"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="backup"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{process="autoadmin-1",kind="stream"}', values: '1x120' }
@@ -228,6 +230,7 @@ tests:
           - { labels: '{alertname="DdbClockFar"}', value: 1 }
           - { labels: '{alertname="DdbClocksApart"}', value: 1 }
           - { labels: '{alertname="DdbFewReplicas"}', value: 1 }
+          - { labels: '{alertname="DdbResizeBlocked"}', value: 1 }
           - { labels: '{alertname="DdbThinGroups"}', value: 1 }
           - { labels: '{alertname="DdbSlowDisk"}', value: 1 }
           - { labels: '{alertname="DdbApplyLag"}', value: 1 }
