@@ -121,3 +121,11 @@ load_lost_nothing() {
 	load_lost_nothing
 	run ! grep -E '^host a .*(routers|memds)' "$TEMP/b/cluster"
 }
+
+@test "init: a host whose routers do not throttle runs the gac that the cluster lists" {
+	enrol a init --any-key
+	wait_for at a status
+	at a down
+	at a up -d --port 0 --no-throttle
+	wait_for at a status
+}

@@ -330,8 +330,8 @@ const char *up_control_name(enum up_control control)
 
 bool up_wants_control(const struct up *u, enum up_control control)
 {
-	if (control == UP_CONTROL_GAC)
-		return throttles(u) && up_hosts_here(u, &u->cluster.gac);
+	if (control == UP_CONTROL_GAC) /* other hosts expect it, and may throttle */
+		return (throttles(u) || u->cluster.hosts_n > 0) && up_hosts_here(u, &u->cluster.gac);
 	return up_hosts_here(u, control == UP_CONTROL_MEMDS ? &u->cluster.memds : &u->cluster.autoadmin);
 }
 
