@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "net/port_share.h"
+#include "data/attr.h"
 #include "data/global.h"
 #include "data/table_policy.h"
 #include "iam/iam_policy.h"
@@ -34,6 +35,7 @@ struct route_table *route_table_new(struct bytes definition)
 		return NULL;
 	}
 	t->closed = !global_serves(&members);
+	t->streams = attr_has(definition, "StreamSpecification");
 	if (t->indexes.n == 0)
 		index_set_fini(&t->indexes); /* saves memory, because most tables have no indexes */
 	return t;

@@ -24,6 +24,7 @@ struct route_table {
 	uint32_t changes; /* the table's count on the board before memds was last asked */
 	struct table table;
 	bool closed;                 /* it is a replica of a global table that is being filled or deleted */
+	bool streams;                /* its stream is enabled */
 	struct index_set indexes;    /* of the table; if it has none, only n = 0 is set */
 	struct route_list parts;     /* may have gaps, which must be fetched */
 	struct route_policy *policy; /* the resource policies, once `compiled` is set */

@@ -207,7 +207,15 @@ static bool has_room(const struct row_list *l, const struct route_part *p, const
 	return p != NULL && l->part == p && l->first->table == row->table && l->bytes + row->item_n <= SHARED_BYTES_MAX;
 }
 
-/* A leader throttles whole messages, so the rows of a partition with a limit go one by one. */
+/*
+ * A leader admits whole messages.  It must decide row by row if the partition has a limit.  So it must on a full disk
+ * if the table has a stream, where a small delete may write 400 KB.
+ */
+static bool may_share(const struct op_batch_row *row, const struct route_table *t)
+{
+	return cap_of(row, t) == 0 && (row->put || !t->streams);
+}
+
 static void send_writes(struct op_batch *b)
 {
 	struct row_list list[OP_BATCH_ROWS_MAX], *end = list, *l;
@@ -221,10 +229,12 @@ static void send_writes(struct op_batch *b)
 			continue;
 		if (p != NULL)
 			hot_keys_add(b->q->r->hot_keys, t->table.id, p->group, op_batch_key(row), true, now_ms);
+		if (!may_share(row, t))
+			p = NULL;
 		for (l = list; l < end && !has_room(l, p, row);)
 			l++;
 		if (l == end)
-			*end++ = (struct row_list){ .first = row, .part = cap_of(row, t) == 0 ? p : NULL };
+			*end++ = (struct row_list){ .first = row, .part = p };
 		else
 			l->last->next = row;
 		l->last = row;

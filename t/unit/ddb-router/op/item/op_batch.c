@@ -452,6 +452,17 @@ TEST(rows_of_a_partition_share_a_message)
 	tear_down();
 }
 
+TEST(a_delete_into_a_stream_has_its_own_message)
+{
+	set_up();
+	fake.part = &(struct route_part){ .group = 9 };
+	fake.table[0].streams = true;
+	request("BatchWriteItem", FOUR_ROWS, false);
+	CHECK(fake.ncalls == 3 && fake.ops[0] == 2 && fake.ops[1] == 1 && fake.ops[2] == 1);
+	fake.table[0].streams = false;
+	tear_down();
+}
+
 TEST(a_refused_row_does_not_hold_up_the_others_of_its_message)
 {
 	static const enum result refusal[] = { RESULT_CONFLICT, RESULT_DISK_FULL, RESULT_NO_GROUP };
@@ -627,7 +638,7 @@ TEST(lists_beyond_the_limits_are_refused)
 }
 
 CHECK_MAIN(X(memds_hears_of_a_table_once) X(what_failed_for_now_is_handed_back) X(rows_of_a_partition_share_a_message)
-	X(a_refused_row_does_not_hold_up_the_others_of_its_message)
+	X(a_delete_into_a_stream_has_its_own_message) X(a_refused_row_does_not_hold_up_the_others_of_its_message)
 	X(indexes_cost_as_much_again)
 	   X(puts_that_no_index_can_hold_are_refused) X(all_failed_is_a_failure)
 	   X(one_failed_for_good_is_a_failure) X(unknown_tables_fail_before_anything_is_asked)
