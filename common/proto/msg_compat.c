@@ -384,6 +384,7 @@ enum catalogue_trouble msg_compat_event_trouble(struct bytes event)
 		{ "settings", "the settings are in order again for ", "changed: " },
 		{ "backup", "nothing is left to do about ", "table " },
 		{ "damage", "no damaged items are left in ", NULL },
+		{ "size", "the setting nodes is no longer refused for ", NULL },
 	};
 	struct bytes kind = json_member_find(event, BYTES_LIT("kind")), unused;
 
