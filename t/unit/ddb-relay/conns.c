@@ -72,6 +72,7 @@ static void begin(void)
 	cluster_add_addr(&t.d.cluster.autoadmin, "unix:standby");
 	cluster_add_addr(&t.d.cluster.autoadmin, "unix:active");
 	cluster_add_addr(&t.d.cluster.memds, "unix:memds");
+	cluster_add_addr(&t.d.memds, "unix:memds");
 	fake_open(&t.standby, NET_AUTOADMIN, 0, "unix:standby", RESULT_NOT_READY);
 	fake_open(&t.active, NET_AUTOADMIN, 0, "unix:active", RESULT_OK);
 	fake_open(&t.node, NET_NODE, 5, "unix:node", RESULT_OK);
@@ -88,6 +89,7 @@ static void end(void)
 	conns_free(t.conns);
 	CHECK_INT(uv_loop_close(&t.d.loop), 0);
 	CHECK_INT(rmdir(t.d.home), 0);
+	cluster_clear_addrs(&t.d.memds);
 	cluster_fini(&t.d.cluster);
 	free(t.d.home);
 }

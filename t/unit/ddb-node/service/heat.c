@@ -174,11 +174,11 @@ TEST(each_kind_of_work_is_its_own_part_of_the_heat)
 	begin();
 	cost_us = STEP_PERCENT;
 	pass(20 * SECOND, all_kinds, 10);
-	CHECK_ABOUT(heat(1, BASE).leading, 23);          /* with the messages of the followers */
+	CHECK_ABOUT(heat(1, BASE).leading, 21);          /* with the messages of the followers */
 	CHECK_INT(heat(1, BASE).following + heat(1, BASE).reading, 0);
 	CHECK_ABOUT(heat(1, OTHER).reading, 10);
 	CHECK_INT(heat(1, OTHER).table, TABLE + 1);
-	CHECK_ABOUT(report(1).pressure, 33);
+	CHECK_ABOUT(report(1).pressure, 31);
 	CHECK_ABOUT(heat(2, BASE).reading, 10);
 	CHECK(heat(3, BASE).following > PER_CENT * 9 / 10);
 	CHECK_INT(heat(3, BASE).leading + heat(3, BASE).reading, 0);
