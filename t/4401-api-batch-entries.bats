@@ -25,7 +25,7 @@ index_has() { # TABLE COUNT
 	for bytes in 100 1; do
 		run -0 units_of_batch single $bytes
 		assert_equal "$(units_of_batch together $bytes)" "$output"
-		ddb split together
+		ddb split together --at $bytes
 	done
 	assert_equal "$(ddb scan together --consistent | sort)" "$(ddb scan single --consistent | sort)"
 	wait_for index_has together 25
