@@ -3,11 +3,8 @@
 
 #include "check.h"
 
-#define REPLICA(node, up, committed) \
-	"{\"node\":\"" node "\",\"up\":" up ",\"role\":\"follower\",\"committed\":" committed "}"
-#define REPORT(replicas)                                                                                       \
-	"{\"nodes\":[{\"name\":\"a\"}],\"tables\":[{\"name\":\"a\",\"partitions\":[{\"group\":2,\"replicas\":" \
-	"[" replicas "]}]}]}"
+#define REPLICA(node, up, committed) "{\"node\":\"" node "\",\"up\":" up ",\"role\":\"follower\",\"committed\":" committed "}"
+#define REPORT(replicas) "{\"nodes\":[{\"name\":\"a\"}],\"tables\":[{\"name\":\"a\",\"partitions\":[{\"group\":2,\"replicas\":[" replicas "]}]}]}"
 
 static const char *ask_with(const char *report, struct node_safe_seen seen, const char *node)
 {
@@ -31,21 +28,16 @@ static const char *ask(const char *report, const char *node)
 
 TEST(a_node_may_stop_while_the_others_are_a_quorum)
 {
-	const char *whole = REPORT(
-		REPLICA("a", "true", "20000") "," REPLICA("b", "true", "20000") "," REPLICA("c", "true", "19990"));
-	const char *down = REPORT(
-		REPLICA("a", "true", "20000") "," REPLICA("b", "false", "20000") "," REPLICA("c", "true", "20000"));
-	const char *behind = REPORT(
-		REPLICA("a", "true", "20000") "," REPLICA("b", "true", "20000") "," REPLICA("c", "true", "5"));
+	const char *whole = REPORT(REPLICA("a", "true", "20000") "," REPLICA("b", "true", "20000") "," REPLICA("c", "true", "19990"));
+	const char *down = REPORT(REPLICA("a", "true", "20000") "," REPLICA("b", "false", "20000") "," REPLICA("c", "true", "20000"));
+	const char *behind = REPORT(REPLICA("a", "true", "20000") "," REPLICA("b", "true", "20000") "," REPLICA("c", "true", "5"));
 
 	CHECK_STR(ask(whole, "a"), "0 ");
 	CHECK_STR(ask(down, "a"), "1 b is down or behind");
 	CHECK_STR(ask(down, "b"), "0 ");
 	CHECK_STR(ask(down, "d"), "0 ");
 	CHECK_STR(ask(behind, "a"), "1 c is down or behind");
-	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1") "," REPLICA("b", "false", "1") "," REPLICA("c", "false", "1")),
-	              "a"),
-	          "1 several nodes are down or behind");
+	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1") "," REPLICA("b", "false", "1") "," REPLICA("c", "false", "1")), "a"), "1 several nodes are down or behind");
 	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1")), "a"), "1 there are too few other replicas");
 }
 
@@ -53,8 +45,7 @@ TEST(a_node_may_stop_while_the_others_are_a_quorum)
 
 TEST(a_replica_that_is_no_member_yet_does_not_count)
 {
-	const char *growing = "{\"catalogue\":{\"members\":1,\"replicas\":[" REPLICA("a", "true", "1") "," JOINER(
-		"b") "," JOINER("c") "]}}";
+	const char *growing = "{\"catalogue\":{\"members\":1,\"replicas\":[" REPLICA("a", "true", "1") "," JOINER("b") "," JOINER("c") "]}}";
 
 	CHECK_STR(ask(growing, "a"), "1 there are too few other replicas");
 	CHECK_STR(ask(growing, "b"), "0 ");
@@ -75,12 +66,8 @@ TEST(the_only_complete_replica_may_not_stop)
 #define LEADER(node) "{\"node\":\"" node "\",\"up\":true,\"role\":\"leader\",\"committed\":1}"
 #define CATALOGUE(replicas, rest) "{\"catalogue\":{\"replicas\":[" replicas "]}" rest "}"
 #define LED_BY_A CATALOGUE(LEADER("a") "," UP("b") "," UP("c"), "")
-#define LINKS(...)                                                                                          \
-	(struct node_safe_seen)                                                                             \
-	{                                                                                                   \
-		.links = (struct node_safe_link[]){ __VA_ARGS__ },                                          \
-		.links_n = sizeof((struct node_safe_link[]){ __VA_ARGS__ }) / sizeof(struct node_safe_link) \
-	}
+#define LINKS(...) (struct node_safe_seen){ .links = (struct node_safe_link[]){ __VA_ARGS__ }, \
+	.links_n = sizeof((struct node_safe_link[]){ __VA_ARGS__ }) / sizeof(struct node_safe_link) }
 
 TEST(the_nodes_of_a_host_are_judged_together)
 {
@@ -100,8 +87,7 @@ TEST(the_nodes_of_a_host_are_judged_together)
 
 TEST(a_member_that_hangs_or_whose_disk_hangs_does_not_count)
 {
-	const char *disk = CATALOGUE(LEADER("a") "," UP("b") "," UP("c"),
-	                             ",\"troubles\":[{\"kind\":\"disk\",\"source\":\"c\"}]");
+	const char *disk = CATALOGUE(LEADER("a") "," UP("b") "," UP("c"), ",\"troubles\":[{\"kind\":\"disk\",\"source\":\"c\"}]");
 	struct node_safe_seen mute = { .mute = (const char *[]){ "b" }, .mute_n = 1 };
 
 	CHECK_STR(ask_with(LED_BY_A, mute, "a"), "1 b is down or behind");
@@ -137,10 +123,7 @@ TEST(a_node_without_replicas_may_be_needed_as_a_carrier)
 	CHECK_STR(ask_with(LED_BY_A, LINKS({ "a", "b", "d" }), "d"), "0 ");
 }
 
-CHECK_MAIN(X(the_nodes_of_a_host_are_judged_together) X(a_member_that_hangs_or_whose_disk_hangs_does_not_count)
-                   X(the_members_that_stay_must_reach_each_other_without_the_node)
-                           X(a_member_that_is_cut_off_from_its_leader_does_not_count)
-                                   X(a_node_without_replicas_may_be_needed_as_a_carrier)
-                                           X(the_only_complete_replica_may_not_stop)
-                                                   X(a_node_may_stop_while_the_others_are_a_quorum)
-                                                           X(a_replica_that_is_no_member_yet_does_not_count))
+CHECK_MAIN(X(a_member_that_hangs_or_whose_disk_hangs_does_not_count) X(the_members_that_stay_must_reach_each_other_without_the_node)
+           X(a_member_that_is_cut_off_from_its_leader_does_not_count) X(a_node_without_replicas_may_be_needed_as_a_carrier)
+           X(the_only_complete_replica_may_not_stop) X(the_nodes_of_a_host_are_judged_together)
+           X(a_node_may_stop_while_the_others_are_a_quorum) X(a_replica_that_is_no_member_yet_does_not_count))
