@@ -165,18 +165,33 @@ bool change_log_is_full(const struct node *n, const struct change_log_segment *c
 
 /* --- segments ----------------------------------------------------------------------------------------------------- */
 
-static void drop_first(struct node *n, struct group *g, size_t count)
+void change_log_drop_detached(struct node *n, struct group *g)
+{
+	struct change_log *h = &g->change_log;
+
+	for (size_t i = 0; i < h->detached_n; i++)
+		n->store.ops->drop(n->store.ctx, change_log_id(g->id, h->detached[i]));
+	h->detached_n = 0;
+}
+
+static void detach_first(struct node *n, struct group *g, size_t count)
 {
 	struct change_log *h = &g->change_log;
 
 	change_log_copy_stop(n, g); /* the copy would no longer adjoin our first segment */
 	for (size_t i = 0; i < count; i++) {
 		n->change_log_bytes -= h->v[i].bytes;
-		n->store.ops->drop(n->store.ctx, change_log_id(g->id, h->v[i].number));
+		MEM_PUSH(h->detached, h->detached_n, h->v[i].number);
 	}
 	h->n -= count;
 	if (h->n > 0)
 		memmove(h->v, h->v + count, h->n * sizeof *h->v);
+}
+
+static void drop_first(struct node *n, struct group *g, size_t count)
+{
+	detach_first(n, g, count);
+	change_log_drop_detached(n, g);
 }
 
 /* Add a segment with the stream, begin, end and flags of `like`. */
@@ -246,6 +261,7 @@ static void mark_short(struct node *n, struct group *g)
 /*
  * Drop a damaged segment and all before it: their readers would skip its changes without noticing.  The same goes for a
  * segment whose copy was interrupted.  They are then copied from other replicas.
+ * The store keeps them until the next segment is durably marked as short.  Else a crash would make the rest look whole.
  */
 static void drop_broken(struct node *n, struct group *g)
 {
@@ -257,8 +273,10 @@ static void drop_broken(struct node *n, struct group *g)
 				log_warn("group %llu: a segment of its change log is damaged; copying it from another "
 				         "replica",
 				         (unsigned long long)g->id);
-			drop_first(n, g, i);
+			detach_first(n, g, i);
 			mark_short(n, g);
+			if (h->n == 0)
+				change_log_drop_detached(n, g);
 			return;
 		}
 }
@@ -428,6 +446,7 @@ void change_log_fini(struct node *n, struct group *g)
 	buf_fini(&h->rows.memory);
 	buf_fini(&h->row);
 	free(h->rows.v);
+	free(h->detached);
 	free(h->v);
 }
 

@@ -212,9 +212,12 @@ void change_log_copy_tick(struct node *n)
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
 		if (g->change_log.n == 0 || !change_log_is_ready(n, g))
 			continue;
-		if (!change_log_sync(n, g))
+		if (change_log_sync(n, g))
+			change_log_drop_detached(n, g);
+		else
 			n->change_log_short = true;
-		if (change_log_history(n, g) == MSG_HISTORY_COPYING) {
+		/* A copy takes the numbers of detached segments. */
+		if (g->change_log.detached_n == 0 && change_log_history(n, g) == MSG_HISTORY_COPYING) {
 			n->change_log_short = true;
 			continue_copy(n, g);
 		}

@@ -67,8 +67,10 @@ struct change_log_entry { /* an entry on its way to the store */
 struct change_log {
 	struct change_log_segment *v; /* by number; only the last one is written */
 	size_t n;
-	uint32_t next;     /* number of the next segment */
-	bool half_dropped; /* a crash may have interrupted change_log_drop; change_log_load clears this */
+	uint32_t next;      /* number of the next segment */
+	bool half_dropped;  /* a crash may have interrupted change_log_drop; change_log_load clears this */
+	uint32_t *detached; /* numbers of the segments that have left v, and are still in the store */
+	size_t detached_n;
 
 	/* as of the newest entry that is on its way to the store (submitted.slot) */
 	bool known;       /* the next three are loaded (change_log_load) */
@@ -133,6 +135,7 @@ void change_log_save(struct node *n, const struct group *g, struct change_log_se
 /* The same, and the change log is not complete until change_log_sync has made the segment durable. */
 void change_log_commit(struct node *n, const struct group *g, struct change_log_segment *c);
 bool change_log_sync(struct node *n, struct group *g); /* true: all that was committed is durable; else call it again */
+void change_log_drop_detached(struct node *n, struct group *g);
 void change_log_checkpointed(struct group *g, uint32_t segment, uint64_t batch);
 enum msg_history change_log_history(struct node *n, const struct group *g); /* durable or not; it must be loaded */
 void change_log_report(struct node *n, struct group *g, struct msg_group_state *out); /* sets its fields */

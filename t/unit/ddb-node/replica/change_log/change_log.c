@@ -707,6 +707,34 @@ TEST(a_crash_in_a_discard_leaves_no_half_of_a_change_log)
 	stop();
 }
 
+TEST(a_crash_after_a_damaged_segment_is_dropped_hides_no_records)
+{
+	for (unsigned steps = 0; steps < 12; steps++) {
+		start_with_changes(3);
+		set_stream(2, LABEL, true);
+		set_stream(3, LABEL + 5, false);
+		put_numbers(20, 25);
+		run(1000000);
+		log_trim_checkpoint(up(3)->n, replica_find(up(3)->n, BASE));
+		run(10 * STEP_US);
+		damage_change_log(3, BASE);
+		w.peer[2].store_hangs = true;
+		boot(&w.peer[2]);
+		CHECK_INT(state_of(3, BASE).history, MSG_HISTORY_COPYING);
+		for (unsigned i = 0; i < steps; i++) {
+			run(STEP_US);
+			store_mem_step(w.peer[2].store);
+		}
+		node_down(3);
+		store_mem_crash(w.peer[2].store, none, NULL);
+		w.peer[2].store_hangs = false;
+		boot(&w.peer[2]);
+		run(10000000);
+		check_numbers(all(3, LABEL), 0, 20);
+		stop();
+	}
+}
+
 TEST(a_replica_catches_up_on_no_more_deletes_at_once_than_its_disk_has_room_for)
 {
 	uint64_t slot;
@@ -752,5 +780,6 @@ X(holes_in_different_records_of_all_replicas_lose_none)
 	X(copies_become_whole_although_their_source_dies_at_once)
 X(replicas_know_the_last_change_that_was_trimmed_and_whether_that_was_early)
 X(a_crash_in_a_discard_leaves_no_half_of_a_change_log)
+X(a_crash_after_a_damaged_segment_is_dropped_hides_no_records)
 X(changes_go_after_a_day)
 X(histories_take_no_more_than_they_may))
