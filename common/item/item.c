@@ -111,7 +111,7 @@ bool item_next_element(struct item_iter *it, struct bytes *element)
 	return !it->c.bad;
 }
 
-bool item_get(struct bytes item, struct bytes name, struct value *out)
+__attribute__((flatten)) bool item_get(struct bytes item, struct bytes name, struct value *out)
 {
 	struct item_iter it = item_iter(item);
 	struct bytes have;
@@ -291,7 +291,8 @@ static size_t size_num(struct bytes v)
 	return v.n < 2 ? 1 : v.n - 1 + (v.p[0] < 0x80);
 }
 
-static size_t size_map(struct bytes body, size_t overhead)
+/* Flattened, the iterator and the values stay in registers.  Otherwise a scan spends a third of its time here. */
+__attribute__((flatten)) static size_t size_map(struct bytes body, size_t overhead)
 {
 	struct item_iter it = item_iter(body);
 	struct bytes name;
