@@ -5,6 +5,7 @@
 million=1000000 tables=1700 idle_s=${seconds:-10} overwrite_s=$sustained_s
 [ -z "$quick" ] || million=20000 tables=20
 [ -z "$large" ] || overwrite_s=$((10 * sustained_s))
+quiet_s=33 # a store purges its obsolete rows once it has had no writes for 30 s
 million=${LARGE_ITEMS:-$million}
 
 # Bytes that the nodes have written to files; they sync all of them.  write_bytes would count a whole large folio of the page cache for each
@@ -107,8 +108,10 @@ part_million() {
 		fill_and_overwrite
 	fi
 
-	sync -f "$dir"
+	[ -n "$quick" ] || sleep "$quiet_s"
 	for system in "${many[@]}"; do
+		settle "$system" >/dev/null
+		sync -f "$dir"
 		cache_stores "$data/$system"
 		generate "$system" get 1024 "$((15 * turn_s))" >/dev/null # fills the nodes' caches
 	done

@@ -110,7 +110,7 @@ def writes:
 
 def million:
 	"ddb-million has \(figure("ddb-million"; "items"; 1) | count) items, and ddb 10,000. The million are loaded once, and overwritten once for \(turns("ddb-million")) s without a pause.",
-	"Gets beside compaction follow at once; a turn counts if a node compacts before and after it. Then compaction ends, and the two clusters take turns with gets.",
+	"Gets beside compaction follow at once; a turn counts if a node compacts before and after it. Then compaction and the purge of obsolete rows end, and the two clusters take turns with gets.",
 	"Both kinds of gets are compared with these turns of ddb.",
 	rates_table;
 
