@@ -73,7 +73,8 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 	if (u->router)
 		put_size(u->home, out);
 	else
-		buf_fmt(out, "It stores data, but has no router: only the %d oldest hosts have routers.\n",
+		buf_fmt(out,
+		        "It stores data, but has no router: a cluster has at most %d hosts with routers, its oldest.\n",
 		        CLUSTER_ADDRS_MAX);
 	if (missing > 0)
 		buf_fmt(out, "The data has one replica until hosts of %zu more zone%s have joined.\n", missing,
