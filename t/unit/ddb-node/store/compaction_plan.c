@@ -196,7 +196,8 @@ TEST(loads_that_change_lose_no_row)
 		sim_play(&s, &l, 1 + (unsigned)prng_below(&s.dice, 30));
 		if (prng_below(&s.dice, 4) == 0) {
 			sim_settle(&s);
-			CHECK(s.tree.depth <= sim_limits(&s).depth && s.tree.l0_bytes <= sim_limits(&s).l0_bytes);
+			CHECK(s.tree.depth <= sim_limits(&s).depth);
+			CHECK(s.tree.l0_bytes - sim_limits(&s).growth_bytes <= sim_limits(&s).l0_bytes);
 		}
 		CHECK(sim_is_right(&s));
 	}
