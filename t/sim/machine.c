@@ -217,10 +217,19 @@ static bool env_understands(void *ctx, uint32_t replica, unsigned type)
 	return s->phase != PHASE_REPAIRABLE || world_lot(s, 7702) % 5 != 0 || world_chance(s, 300);
 }
 
+/* As on joined hosts, a wiped machine's clock does not count a second time. */
+static uint32_t env_clock_source(void *ctx, uint32_t replica)
+{
+	const struct machine *m = machine_of(((struct machine *)ctx)->s, replica);
+
+	return m != NULL ? m->index + 1 : 0;
+}
+
 static struct node *boot_node(struct machine *m, bool *lost)
 {
 	const struct sim *s = m->s;
-	struct node_env env = { m, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room, env_understands, NULL };
+	struct node_env env = { m, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_room, env_understands,
+	                        env_clock_source };
 	struct wal_options wal = { .first_bytes = s->first_bytes, .segment_bytes = s->segment_bytes,
 				   .cluster = "simulated", .node = m->number, .incarnation = m->incarnation,
 				   .key = m->key, .random = env_random, .random_arg = m };
