@@ -252,13 +252,34 @@ static void spoil_everywhere(struct sim *s, unsigned one, bool all)
 	}
 }
 
+/* All other replicas need a snapshot from this one, so none of them could fill its holes. */
+static bool is_only_copy(const struct sim *s, const struct group *g)
+{
+	for (uint32_t i = 0; i < s->nmachines; i++) {
+		const struct group *other = s->machine[i].up ? replica_find(s->machine[i].node, g->id) : NULL;
+
+		if (other != NULL && other != g && other->chosen + 1 >= g->log.base)
+			return false;
+	}
+	return true;
+}
+
+static bool has_only_copies(const struct sim *s)
+{
+	for (uint32_t i = 0; i < s->nmachines; i++)
+		for (const struct group *g = s->machine[i].up ? s->machine[i].node->groups : NULL; g != NULL; g = g->hh.next)
+			if (g->px.state == PX_LEADER && is_only_copy(s, g))
+				return true;
+	return false;
+}
+
 /* Blocks are damaged, or some groups have given up their rows when the machine comes back, as in earlier versions. */
 static void spoil(struct sim *s, struct machine *m)
 {
 	unsigned one = up_to(s, s->ngroups);     /* or the catalogue's */
 	bool all = world_chance(s, 300), blocks = world_chance(s, 700);
 
-	if (!may_damage(s, m))
+	if (!may_damage(s, m) || (s->phase == PHASE_REPAIRABLE && has_only_copies(s)))
 		return;
 	if (blocks && world_chance(s, 600)) {
 		spoil_everywhere(s, one, all || world_chance(s, 500));
