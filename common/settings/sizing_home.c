@@ -127,7 +127,8 @@ struct sizing_host sizing_home_facts(const char *home, const struct cluster *c, 
 	if (source == SETTING_FROM_FLAG && c->hosts_n == 0)
 		h.nodes = 0;
 	else
-		h.may_shrink = source != SETTING_FROM_DEFAULT && h.nodes != SIZING_AUTO;
+		h.may_shrink = h.nodes != 0 && h.nodes != SIZING_AUTO &&
+		               (source != SETTING_FROM_DEFAULT || c->hosts_n > 0);
 	return h;
 }
 
