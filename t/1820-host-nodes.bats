@@ -113,8 +113,7 @@ crash() { # HOST
 	at a config set nodes 2
 	at a up -d --port 0
 	wait_for has_nodes a 'a a2 b b2 c c2'
-	run -0 at a events
-	assert_output --partial 'node c2: active, by the setting nodes'
+	wait_for eval "at a events | grep 'node c2: active, by the setting nodes'"
 
 	at a config set nodes 1
 	wait_for -t 60 has_nodes a 'a b c'

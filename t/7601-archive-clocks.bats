@@ -323,7 +323,9 @@ recovered() {
 	wait_for ddb status
 }
 
+# A token gets its expiry shortly after the answer, so a single step of the clocks may come too early.
 has_expired() {
+	clock_set all "+$((SECONDS + 1))h"
 	ddb metrics | grep '^ddb_node_expired_items_total.* [1-9]'
 }
 
@@ -331,7 +333,6 @@ has_expired() {
 @test "clocks: status tells of tokens that have expired while all clocks were ahead" {
 	begin --replicas 1 --sweep 1s
 	assert_equal "$(add token)" '{}'
-	clock_set all +1h
 	wait_for has_expired
 	clock_set all 0
 	wait_for status_says 'tokens of transactions may have expired early'
