@@ -174,7 +174,9 @@ fill_and_delete() { # REPLICAS BYTES [encrypted]
 	wait_for ddb put notes '{"id":"probe"}'
 	ddb del notes probe
 	ddb scan notes --consistent --select id | jq -r .id | sort | cmp - <(sed '1~3d' "$TEMP/ids")
-	items 8 "$2" | sed 's/"id":"/&new-/' | ddb load notes
+	# The first purge is enough for a put.  The others wait until the disk is full again, or the store is quiet.
+	items 8 "$2" | sed 's/"id":"/&new-/' >"$TEMP/new"
+	wait_for ddb load notes "$TEMP/new"
 }
 
 # bats test_tags=long
