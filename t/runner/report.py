@@ -21,7 +21,7 @@ def failures(job: Job) -> list[str]:
             before = []
         elif not PLAN.match(line):
             (shown if failed else before).append(line)
-    return shown[:FAILURE_LINES_MAX]
+    return shown[:FAILURE_LINES_MAX] + [line for line in shown[FAILURE_LINES_MAX:] if VERDICT.match(line)]
 
 
 def count(jobs: list[Job]) -> tuple[int, int, int]:
