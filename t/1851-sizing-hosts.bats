@@ -111,7 +111,7 @@ runs() { # HOST PROGRAM COUNT
 	wait_for is_on_three_hosts
 }
 
-# bats test_tags=soak
+# bats test_tags=long
 @test "sizing: three hosts of 64 cores run all their routers and memds" {
 	enrol_three --cores 64 --host-memory 128G --nodes 1
 	for host in a b c; do
