@@ -158,6 +158,14 @@ void balance_look(struct sim *s, const struct autoadmin *core, struct bytes requ
 }
 
 /* To see that nothing moves takes time, so only some runs wait for it. */
+bool balance_was_left(const struct sim *s, uint32_t incarnation)
+{
+	for (uint64_t group = 0; group < SIM_IDS_MAX; group++)
+		if (s->balance->group[group] != NULL && s->balance->group[group]->left_ms[incarnation] != 0)
+			return true;
+	return false;
+}
+
 bool balance_settled(const struct sim *s, const char **why)
 {
 	const struct balance *b = s->balance;

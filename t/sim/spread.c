@@ -150,7 +150,7 @@ static bool takes_replicas(const struct machine *m)
 	return m->number != 0 && !m->gone && !audit_draining(m->s, m);
 }
 
-/* Even numbers give way to heat. */
+/* Even numbers give way to heat, and to the rule that a group does not return to a node that it has just left. */
 static bool is_overloaded(const struct machine *m)
 {
 	const struct sim *s = m->s;
@@ -158,7 +158,8 @@ static bool is_overloaded(const struct machine *m)
 	if (costs_are_hot(s))
 		return false;
 	for (uint32_t i = m->index % s->nzones; i < s->nmachines; i += s->nzones)
-		if (takes_replicas(&s->machine[i]) && spread_load(s, m->index) > spread_load(s, i) + 1)
+		if (takes_replicas(&s->machine[i]) &&
+		    spread_load(s, m->index) > spread_load(s, i) + 1 + balance_was_left(s, s->machine[i].incarnation))
 			return true;
 	return false;
 }
