@@ -42,6 +42,7 @@ fill() { # MEGABYTES
 	plant 3 $'core\e\xff'
 	plant 2 node-a/store/dump.tar
 	plant 1 node-a.tar
+	plant 2 node-a/wal/new.tmp
 	plant 2 node-a/lost-1-store/0000000000000001.run
 	ln node-a/lost-1-store/0000000000000001.run node-a/store/0000000000000001.run.damaged
 	plant 1 node-gone/store/0000000000000001.run

@@ -47,6 +47,7 @@ static const struct usage_rule {
 	{ ~0u,                         HOME_RESCUE,           HOME_USAGE_SET_ASIDE,    AS_A_WHOLE },
 	{ ~0u,                         HOME_RESCUE_SAVED "*", HOME_USAGE_SET_ASIDE,    AS_A_WHOLE },
 	{ AT_WAL,                      "0*.spare",            HOME_USAGE_PREALLOCATED, AS_A_WHOLE },
+	{ AT_WAL,                      "new.tmp",             HOME_USAGE_PREALLOCATED, AS_A_WHOLE },
 	{ AT_WAL,                      "0*.seg",              HOME_USAGE_LOG,          AS_A_WHOLE },
 	{ AT_WAL,                      "0*",                  HOME_USAGE_STATE,        AS_A_WHOLE },
 	{ AT_STORE,                    "left-*",              HOME_USAGE_SET_ASIDE,    AS_A_WHOLE },
