@@ -157,7 +157,6 @@ void balance_look(struct sim *s, const struct autoadmin *core, struct bytes requ
 		world_fail(s, "autoadmin: moves %u replicas at once for balance", replicas);
 }
 
-/* To see that nothing moves takes time, so only some runs wait for it. */
 bool balance_was_left(const struct sim *s, uint32_t incarnation)
 {
 	for (uint64_t group = 0; group < SIM_IDS_MAX; group++)
@@ -166,6 +165,7 @@ bool balance_was_left(const struct sim *s, uint32_t incarnation)
 	return false;
 }
 
+/* To see that nothing moves takes time, so only some runs wait for it. */
 bool balance_settled(const struct sim *s, const char **why)
 {
 	const struct balance *b = s->balance;
