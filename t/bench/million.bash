@@ -121,6 +121,7 @@ part_million() {
 		done
 	done
 	figure ddb-million 'anonymous kb' "$(proc_sum ddb-million status RssAnon)"
+	figure ddb-million 'cached bytes' "$(metric_sum ddb-million ddb_store_cache_bytes)"
 	for ((round = 1; round <= rounds; round++)); do
 		measure_open_loop ddb-million
 	done

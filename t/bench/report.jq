@@ -112,6 +112,7 @@ def million:
 	"ddb-million has \(figure("ddb-million"; "items"; 1) | count) items, and ddb 10,000. The million are loaded once, and overwritten once for \(turns("ddb-million")) s without a pause.",
 	"Gets beside compaction follow at once; a turn counts if a node compacts before and after it. Then compaction and the purge of obsolete rows end, and the two clusters take turns with gets.",
 	"Both kinds of gets are compared with these turns of ddb.",
+	"After the gets, \(figure("ddb-million"; "cached bytes"; 1048576) | count) MB of the anonymous memory are the nodes' caches, which `--memory` limits.",
 	rates_table;
 
 def failover: of("ddb"; "failover")
