@@ -220,15 +220,30 @@ static void put_certificates(const char *dir, bool there_now)
 	buf_fini(&key);
 }
 
-static void connect_to(const char *addr)
+static void redial(const char *addr)
 {
 	net_hangup(peer);
 	up = false;
-	if (net_listen(there, addr, handle, &memds) == NULL)
-		exit(9);
 	peer = net_dial(here, addr, on_up, NULL);
 	while (!up)
 		uv_run(&loop, UV_RUN_ONCE);
+}
+
+static void connect_to(const char *addr)
+{
+	if (net_listen(there, addr, handle, &memds) == NULL)
+		exit(9);
+	redial(addr);
+}
+
+static void measure_handshakes(const char *addr)
+{
+	enum { HANDSHAKES = 50 };
+	struct stop from = now();
+
+	for (int i = 0; i < HANDSHAKES; i++)
+		redial(addr);
+	report("a new connection, tls", from, HANDSHAKES);
 }
 
 static void measure_kilobytes(const char *how, long n)
@@ -244,6 +259,7 @@ int main(int argc, char **argv)
 {
 	static uint8_t kilobyte[1024];
 	long n = argc > 1 ? atol(argv[1]) : 200000;
+	const char *tls_addr = "tls:127.0.0.1:7009";
 	char addr[64], dir[] = "/tmp/ddb-bench-XXXXXX";
 
 	assert(mkdtemp(dir) != NULL);
@@ -265,8 +281,9 @@ int main(int argc, char **argv)
 		measure("lookup", put_lookup, MSG_lookup, at_once, n);
 	connect_to("tcp:127.0.0.1:7008");
 	measure_kilobytes(", tcp", n);
-	connect_to("tls:127.0.0.1:7009");
+	connect_to(tls_addr);
 	measure_kilobytes(", tls", n);
+	measure_handshakes(tls_addr);
 	put_certificates(dir, false);
 	net_free(here);
 	net_free(there);
