@@ -83,6 +83,7 @@ crash() { # HOST
 	wait_for -t 60 has_nodes a a
 	has_items a
 	assert_equal "$(folders a) $(ls "$TEMP/a/node-a.3")" 'node-a node-a.3 lost-9-store'
+	wait_for eval "at a events | grep 'node a.3: removed'"
 	run -0 at a events
 	assert_output --regexp 'a.3: added, by the setting nodes.*a.3: draining, by.*a.3: removed, by'
 	at a config set nodes 3
