@@ -188,3 +188,35 @@ items_at() { # TIME
 	ddb-archive verify
 	assert_equal "$(items_at "$(window .LatestRestorableDateTime)")" 20002
 }
+
+@test "gap: a short retention period makes none while the agent is behind a snapshot" {
+	expect_faults
+	own_clocks
+	begin
+	ddb recovery tab on
+	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	FOLLOWER=$(follower)
+	kill -STOP "$FOLLOWER"
+	ddb update tab first --set a=1
+	ddb-archive push tab
+	ddb update tab first --set b=2
+	ddb-archive snapshot tab
+	ddb-archive prune --keep-within 1ms
+	ddb update tab first --set c=3
+	kill -CONT "$FOLLOWER"
+	wait_for -t 60 window ".LatestRestorableDateTime > $EPOCHREALTIME"
+	ddb-archive prune --keep-within 1ms
+	ddb-archive verify
+	assert_equal "$(ddb-archive restore tab --print --offline | jq -c keys)" '["a","b","c","pk"]'
+
+	ddb-archive snapshot tab
+	ddb down
+	ddb-archive prune --keep-within 1ms
+	ddb-archive prune --keep-within 1ms # finds the table idle
+	ddb-archive cat tab | grep '"c":3'
+	clock_set all +2h
+	ddb-archive prune --keep-within 1ms --trust-clock
+	run -0 ddb-archive cat tab
+	assert_output ''
+	ddb-archive verify
+}

@@ -129,12 +129,13 @@ sent() {
 
 # bats test_tags=long
 @test "prune: says that nothing is freed where the bucket keeps versions" {
-	ddb-archive push things
-	ddb put things '{"id":"1","v":2}'
-	ddb-archive snapshot things
+	ddb create pruned --key id # without recovery, so the agent stores nothing again that prune deletes
+	ddb-archive push pruned
+	ddb put pruned '{"id":"1"}'
+	ddb-archive snapshot pruned
 	fake_does 'versions locked'
-	run -0 ddb-archive prune --keep-within 1ms things
-	assert_line --regexp '^things: [1-9][0-9]* objects deleted, 0 freed$'
+	run -0 ddb-archive prune --keep-within 1ms pruned
+	assert_line --regexp '^pruned: [1-9][0-9]* objects deleted, 0 freed$'
 	assert_line --regexp 'the bucket keeps the versions of deleted objects .*AccessDenied.*s3:DeleteObjectVersion'
 }
 

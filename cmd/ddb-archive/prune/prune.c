@@ -57,16 +57,18 @@ struct prune {
 
 /* --- a table ------------------------------------------------------------------------------------------------------ */
 
-/* The table's retention period in microseconds.  Sets *created to its creation time. */
-static uint64_t retention_us(const struct prune *p, const struct inventory *i, uint64_t *created)
+/* The table's retention period in microseconds.  Sets its creation time, and whether its recovery is on. */
+static uint64_t retention_us(const struct prune *p, const struct inventory *i, uint64_t *created, bool *recovery)
 {
 	uint64_t days = RETENTION_DAYS;
 	struct value v;
 	struct table t;
 
 	*created = UINT64_MAX;
+	*recovery = false;
 	if (table_init(&t, i->definition)) {
 		*created = t.created_ms * 1000;
+		*recovery = t.recovery;
 		if (item_get(i->definition, BYTES_LIT("Recovery"), &v) && v.tag == ITEM_M &&
 		    attr_number(v.body, "Days") > 0)
 			days = attr_number(v.body, "Days");
@@ -143,7 +145,9 @@ static int carry_out(struct prune *p, struct prune_plan *plan)
 static int prune_table(struct archive *a, void *arg, struct inventory *i)
 {
 	struct prune *p = arg;
-	uint64_t created, within = retention_us(p, i, &created), limit = p->present > within ? p->present - within : 0;
+	bool recovery;
+	uint64_t created, within = retention_us(p, i, &created, &recovery);
+	uint64_t limit = p->present > within ? p->present - within : 0;
 	uint64_t end = i->restorable_time > 0 ? i->restorable_time : created;
 	struct prune_plan plan = {
 		.a = a,
@@ -152,6 +156,7 @@ static int prune_table(struct archive *a, void *arg, struct inventory *i)
 		.present = p->present,
 		.limit = limit,
 		.expired = end < limit && is_gone(p, a, i),
+		.followed = recovery,
 		.check = !p->dry,
 	};
 	int code = retention_backups(&p->backups, i->table, &plan.backup, &plan.backups);

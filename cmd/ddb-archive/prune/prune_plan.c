@@ -11,6 +11,8 @@
 #include "data/lineage.h"
 #include "format/object.h"
 
+#define WRITER_LAG_US 3600000000u /* far longer than a round of push --follow */
+
 static void list_object(struct prune_plan *p, char *name, uint64_t bytes)
 {
 	MEM_PUSH(p->name, p->names, name);
@@ -132,6 +134,16 @@ static bool is_abandoned(const struct prune_plan *p, const struct inventory_grou
 	return false;
 }
 
+/* For how long the last segment must still show the end of the chain to writers that are behind (DESIGN). */
+static uint64_t last_segment_lasts(const struct prune_plan *p, const struct inventory_group *g)
+{
+	const struct inventory_snapshot *s = inventory_snapshot_at(g, p->limit);
+
+	if (s == NULL || p->expired || !p->followed)
+		return 0;
+	return MAX(s->time + WRITER_LAG_US, p->present) - p->present;
+}
+
 static void list_group(struct prune_plan *p, const struct inventory_group *g)
 {
 	struct segment_log log = inventory_log(p->a, p->i, g);
@@ -140,7 +152,8 @@ static void list_group(struct prune_plan *p, const struct inventory_group *g)
 		if (retention_of(&p->keep, g->group, g->snapshot[s].slot) == NULL || is_abandoned(p, g, s))
 			list_snapshot(p, g, &g->snapshot[s]);
 	for (size_t k = 0; k < g->segments + g->superseded; k++)
-		if (retention_of_segment(&p->keep, g->group, &g->segment[k]) == NULL)
+		if (retention_of_segment(&p->keep, g->group, &g->segment[k]) == NULL &&
+		    (k + 1 != g->segments || last_segment_lasts(p, g) == 0))
 			list_object(p, segment_name(&log, &g->segment[k]), g->segment[k].bytes);
 }
 
@@ -216,6 +229,8 @@ uint64_t prune_plan_lasts(const struct prune_plan *p)
 		const struct inventory_group *g = &p->i->group[k];
 		bool unfinished = false;
 
+		if (last_segment_lasts(p, g) > 0)
+			lasts = MIN(lasts, last_segment_lasts(p, g));
 		for (size_t s = 0; s < g->snapshots; s++) {
 			uint64_t time = g->snapshot[s].time;
 

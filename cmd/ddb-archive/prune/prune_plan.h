@@ -25,6 +25,7 @@ struct prune_plan {
 	uint64_t present; /* the time from which retention counts back */
 	uint64_t limit;   /* the table must stay restorable from this time on */
 	bool expired;     /* the table was dropped before the limit, so only its backups need anything */
+	bool followed;    /* push --follow archives the table */
 	bool check;       /* read the snapshots that become the oldest ones, and fail if one is damaged */
 
 	/* The result. */
