@@ -318,3 +318,36 @@ assert_background_ends() { # STATUS
 	refute grep -q verifying background.log
 	assert_same_items
 }
+
+# bats test_tags=long
+@test "sync: a key that loses the right to read the owner's tag writes no more" {
+	source_table
+	allow_all_but ListTables
+	as "mover-$FROM" begin --enable --once
+	sh -c ". ./mover-$FROM && exec ddb sync --state state" 2>background.log 3>&- &
+	BACKGROUND=$!
+	wait_for grep -q "in the phase follow" background.log
+	allow_all_but ListTagsOfResource
+	assert_background_ends 5
+	grep -q dynamodb:ListTagsOfResource background.log
+	run -0 as "mover-$FROM" again --once
+	assert_output --partial "tags cannot show whether it is in use"
+}
+
+# bats test_tags=long
+@test "sync --cut-over: after the target's settings it reads each shard, however slow, and checks the owner again" {
+	local pages
+	source_table
+	aws_start slow --idle-shards 20
+	aws_start aws --cluster-shards
+	ddb sync --from-profile slow --to-profile aws "$FROM=$TO" --state state --enable --once --readers 1
+	aws_do aws 'hang?UpdateTable=-2'
+	in_background --cut-over --settle 0 --disable-stream
+	wait_for aws_counts aws '.hanging == 1' # until the client tries again
+	aws_do slow 'set?away-seconds=0.25'
+	pages=$(aws_counts slow .calls.GetRecords)
+	wait_for aws_counts slow ".calls.GetRecords >= $pages + 14"
+	ddb tag "$TO" "ddb-sync:owner=${EPOCHSECONDS}999 ${EPOCHSECONDS}999 2000"
+	assert_background_ends 7
+	described "$FROM" .StreamSpecification.StreamEnabled
+}

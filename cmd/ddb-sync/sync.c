@@ -13,11 +13,11 @@
 #include "sync_check.h"
 #include "sync_cut_over.h"
 #include "sync_options.h"
+#include "sync_owner.h"
 #include "sync_show.h"
 #include "sync_tables.h"
-#include "sync_turns.h"
-#include "sync_tags.h"
 #include "sync_target.h"
+#include "sync_turns.h"
 
 static int connect_and_check(struct sync *s, bool known)
 {
@@ -124,7 +124,7 @@ static int start(struct sync *s, bool known)
 		code = sync_check_begin(s);
 	if (code != 0 || s->state.phase >= SYNC_ENDED)
 		return code;
-	code = sync_tags_claim(s);
+	code = sync_owner_claim(s);
 	if (code == 0)
 		code = known ? sync_turns_resume(s) : sync_files_clear_keys(&s->files, &s->state);
 	return code;

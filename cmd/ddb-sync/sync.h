@@ -7,14 +7,14 @@
 
 #include "base/clock.h"
 #include "base/signals.h"
-#include "remote/data.h"
-#include "sync_files.h"
-#include "core/sync_item.h"
-#include "core/sync_pace.h"
-#include "sync_workers.h"
-#include "core/sync_writes.h"
 #include "cli/meter.h"
 #include "core/sync_forecast.h"
+#include "core/sync_item.h"
+#include "core/sync_pace.h"
+#include "core/sync_writes.h"
+#include "remote/data.h"
+#include "sync_files.h"
+#include "sync_workers.h"
 
 struct sync_opts {
 	struct client_opts server[SYNC_SIDES];
@@ -77,7 +77,7 @@ struct sync {
 		uint64_t wanted;             /* `compared` has to reach it */
 	} watch;
 
-	struct {                       /* sync_tags.h */
+	struct {                       /* sync_owner.h */
 		pthread_mutex_t mutex; /* guards the tables' leases */
 		uint64_t claim;        /* of this process */
 		uint64_t previous;     /* the latest claim that it has found */

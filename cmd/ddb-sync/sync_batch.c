@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "core/sync_answer.h"
-#include "sync_tags.h"
+#include "sync_owner.h"
 
 #define LOOKUP_KEYS_MAX 100 /* of BatchGetItem */
 #define COPY_KEYS_MAX 10    /* these items have just changed, so they may be larger than any before */
@@ -44,7 +44,7 @@ static bool send_batch(struct sync_worker *w, struct sync *s, struct sync_item *
 		size_t written = 0;
 		bool again;
 
-		if (!sync_tags_hold_lease(w, s, v[0]->table))
+		if (!sync_owner_hold_lease(w, s, v[0]->table))
 			return false;
 		sync_worker_begin(w);
 		batch_write(&w->batch, &w->w, v[0]->table->name[SYNC_TARGET]);

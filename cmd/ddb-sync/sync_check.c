@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "json/json_member.h"
+#include "sync_owner.h"
 #include "sync_shards.h"
 #include "sync_tables.h"
 #include "sync_tags.h"
@@ -155,7 +156,7 @@ static int check_target(struct sync *s, struct sync_table *t)
 	if (code == 0)
 		code = check_circle(s, t);
 	if (code == 0)
-		code = sync_tags_check(s, t);
+		code = sync_owner_check(s, t);
 	if (code == 0)
 		code = check_ttl(t);
 	if (code == 0)
@@ -226,8 +227,8 @@ static void tell_plan(const struct sync *s, const struct sync_table *t)
 {
 	const struct schema *source = &t->schema[SYNC_SOURCE];
 	const struct schema *target = exists(t, SYNC_TARGET) ? &t->schema[SYNC_TARGET] : source;
-	uint64_t reads = sync_tables_units(buf_view(&source->text), "ReadCapacityUnits");
-	uint64_t writes = sync_tables_units(buf_view(&target->text), "WriteCapacityUnits");
+	uint64_t reads = schema_units(buf_view(&source->text), "ReadCapacityUnits");
+	uint64_t writes = schema_units(buf_view(&target->text), "WriteCapacityUnits");
 	const char *name = t->name[SYNC_SOURCE];
 	char *view = sync_tables_stream_view(source);
 	char *items = t->items > 1 ? mem_fmt("about %" PRIu64, t->items) : mem_str("its"); /* ItemCount may be old */
@@ -369,7 +370,7 @@ int sync_check_known(struct sync *s)
 		if (code == 0)
 			code = check_pair(t);
 		if (code == 0 && writes)
-			code = sync_tags_check(s, t);
+			code = sync_owner_check(s, t);
 		if (code == 0 && writes)
 			code = check_ttl(t);
 		if (code == 0 && writes)

@@ -6,14 +6,14 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "sync_owner.h"
 #include "sync_stream.h"
 #include "sync_tables.h"
-#include "sync_tags.h"
 #include "sync_target.h"
 #include "sync_turns.h"
 #include "sync_watch.h"
 
-#define LAST_LOOK_MS 2000   /* at most */
+#define LAST_LOOK_MS 2000   /* it may take so long, and --timeout besides */
 #define WARN_WRITER_MS 2000 /* an earlier record may be the end of the backlog */
 
 int sync_cut_over_check_refused(const struct sync *s)
@@ -134,28 +134,49 @@ static int disable_streams(struct sync *s)
 	return DDB_EXIT_UNAVAILABLE;
 }
 
+static bool has_unread_shards(const struct sync *s)
+{
+	return !s->streams_lost && sync_state_applied_ms(&s->state) < s->wanted_ms;
+}
+
 static bool looks_once_more(struct sync *s)
 {
-	return sync_state_applied_ms(&s->state) < s->wanted_ms && clock_ms() < s->cut_over.step_ms + LAST_LOOK_MS;
+	return has_unread_shards(s) && clock_ms() < s->cut_over.step_ms + LAST_LOOK_MS + s->o.timeout_ms;
 }
 
-/* The settings of the targets have taken time, in which a writer may have shown itself. */
 static int look_once_more(struct sync *s)
 {
+	int code;
+
 	s->wanted_ms = sync_wall_ms();
 	s->cut_over.step_ms = clock_ms();
-	return sync_turns_while(s, looks_once_more);
+	code = sync_turns_while(s, looks_once_more);
+	if (code != 0 || !has_unread_shards(s))
+		return code;
+	log_err("--timeout is over before each shard of the source was read a last time; raise it, or --readers");
+	return DDB_EXIT_UNAVAILABLE;
 }
 
-/* The steps that cannot be undone follow this. */
-static int complete_targets(struct sync *s)
+static int check_owners(struct sync *s)
 {
 	int code = 0;
 
 	SYNC_FOREACH_TABLE(s, t)
 		if (code == 0)
-			code = sync_tags_check(s, t);
-	return code == 0 ? sync_target_complete(s) : code;
+			code = sync_owner_check(s, t);
+	return code;
+}
+
+/* The settings take time, in which a writer or another sync may begin.  The steps that cannot be undone follow this. */
+static int complete_targets(struct sync *s)
+{
+	int code = check_owners(s);
+
+	if (code == 0)
+		code = sync_target_complete(s);
+	if (code == 0)
+		code = look_once_more(s);
+	return code == 0 ? check_owners(s) : code;
 }
 
 /*
@@ -177,8 +198,6 @@ static int drain(struct sync *s, bool *full, bool *quiet)
 	if (code != 0 || s->change.count != changes)
 		return code;
 	code = complete_targets(s);
-	if (code == 0)
-		code = look_once_more(s);
 	if (code == 0 && s->change.count == changes && s->o.disable_stream)
 		code = disable_streams(s);
 	*quiet = s->change.count == changes;
@@ -251,7 +270,7 @@ int sync_cut_over(struct sync *s)
 	else if ((code = prepare(s)) == 0)
 		code = end_direction(s);
 	if (code == 0)
-		code = sync_tags_mark_in_use(s);
+		code = sync_owner_mark_in_use(s);
 	if (code != 0)
 		return code;
 	s->state.phase = SYNC_CUT_OVER;

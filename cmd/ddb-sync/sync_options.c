@@ -8,8 +8,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "grammar/command.h"
 #include "cli/quote.h"
+#include "grammar/command.h"
 
 #define DAY_MS 86400000
 #define NOT_GIVEN UINT64_MAX

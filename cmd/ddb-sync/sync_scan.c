@@ -5,8 +5,8 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "core/sync_answer.h"
-#include "sync_batch.h"
 #include "core/sync_suspects.h"
+#include "sync_batch.h"
 #include "sync_verify.h"
 
 struct page {

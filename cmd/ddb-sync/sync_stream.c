@@ -2,11 +2,11 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/wait.h"
+#include "core/sync_suspects.h"
 #include "sync_batch.h"
 #include "sync_shards.h"
 #include "sync_show.h"
-#include "core/sync_suspects.h"
-#include "base/wait.h"
 
 #define UNSEEN_WRITES (SYNC_WRITES_MAX / 4) /* with more, the sources wait for the targets' streams */
 

@@ -105,13 +105,6 @@ char *sync_tables_id(struct bytes description)
 	return id;
 }
 
-uint64_t sync_tables_units(struct bytes description, const char *name)
-{
-	struct bytes units;
-
-	return json_member(description, "ProvisionedThroughput", &units) ? schema_number(units, name) : 0;
-}
-
 char *sync_tables_stream_view(const struct schema *table)
 {
 	struct bytes text = buf_view(&table->text), stream = json_member_find(text, BYTES_LIT("StreamSpecification"));
@@ -260,8 +253,20 @@ int sync_tables_set_stream(struct sync *s, const struct sync_table *t, enum sync
 	return 0;
 }
 
-/* A stream that is ENABLING may not have every change yet.  *arn is to be freed. */
-static int await_stream(struct sync *s, struct sync_table *t, enum sync_side side, char **arn)
+/* Begin a request about the table's stream.  False: the description has none yet. */
+static bool begin_stream_request(struct data *d, const struct schema *table)
+{
+	char *arn = json_member_text(buf_view(&table->text), "LatestStreamArn");
+	bool has = arn != NULL && shards_is_word(bytes_str(arn)) && sync_tables_has_stream(table);
+
+	data_begin_bare(d);
+	json_put_optional(&d->w, "StreamArn", arn);
+	free(arn);
+	return has;
+}
+
+/* A stream that is ENABLING may not have every change yet. */
+int sync_tables_await_stream(struct sync *s, struct sync_table *t, enum sync_side side)
 {
 	struct wait w = wait_begin(s->o.timeout_ms, WAIT_API);
 	struct data *d = &s->control[side];
@@ -272,12 +277,8 @@ static int await_stream(struct sync *s, struct sync_table *t, enum sync_side sid
 
 		if (code != 0)
 			return code;
-		free(*arn);
-		*arn = json_member_text(buf_view(&t->schema[side].text), "LatestStreamArn");
-		if (*arn == NULL || !shards_is_word(bytes_str(*arn)) || !sync_tables_has_stream(&t->schema[side]))
+		if (!begin_stream_request(d, &t->schema[side]))
 			continue;
-		data_begin_bare(d);
-		json_put_str(&d->w, "StreamArn", *arn);
 		if (data_try(d, CLIENT_STREAM_OP("DescribeStream")) != 200 &&
 		    client_exit(&d->answer) != DDB_EXIT_NEGATIVE)
 			return blame(s, side, data_fail(d));
@@ -292,15 +293,6 @@ static int await_stream(struct sync *s, struct sync_table *t, enum sync_side sid
 int sync_tables_enable_stream(struct sync *s, const struct sync_table *t, enum sync_side side, const char *view)
 {
 	return sync_tables_has_stream(&t->schema[side]) ? 0 : sync_tables_set_stream(s, t, side, view);
-}
-
-int sync_tables_await_stream(struct sync *s, struct sync_table *t, enum sync_side side)
-{
-	char *arn = NULL;
-	int code = await_stream(s, t, side, &arn);
-
-	free(arn);
-	return code;
 }
 
 /* --- identity */

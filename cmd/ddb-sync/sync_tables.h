@@ -13,9 +13,8 @@ int sync_tables_try(const struct sync *s, struct data *d, const char *op);
 int sync_tables_change(struct sync *s, enum sync_side side, const char *op);
 /* Fill t->schema[side], with time to live.  A table that is optional may be missing; its key is empty then. */
 int sync_tables_describe(struct sync *s, struct sync_table *t, enum sync_side side, bool optional);
-char *sync_tables_id(struct bytes description);                         /* to be freed */
-uint64_t sync_tables_units(struct bytes description, const char *name); /* of a table or an index; 0: on demand */
-char *sync_tables_stream_view(const struct schema *table);              /* to be freed; NULL: it has no stream */
+char *sync_tables_id(struct bytes description);            /* to be freed */
+char *sync_tables_stream_view(const struct schema *table); /* to be freed; NULL: it has no stream */
 bool sync_tables_has_stream(const struct schema *table);
 bool sync_tables_keeps_stream(const struct sync_table *t,
                               enum sync_side side); /* it still has the one that is followed */

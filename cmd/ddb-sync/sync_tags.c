@@ -1,6 +1,5 @@
 #include "sync_tags.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,33 +7,12 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "json/json_list.h"
 #include "json/json_member.h"
 #include "remote/table_settings.h"
 #include "sync_tables.h"
-#include "base/wait.h"
 
 #define COPY_TAG SCHEMA_SYNC_TAGS "copy-of"    /* the source's TableId */
-#define TAG SCHEMA_SYNC_TAGS "took-over"       /* the time of the cut-over in ms, a space, and the source's TableId */
-#define OWNER_TAG SCHEMA_SYNC_TAGS "owner"     /* the three numbers of struct claim */
 #define INTERIM_TAG SCHEMA_SYNC_TAGS "interim" /* see interim_value */
-#define LEASE_MS 2000                          /* at least */
-#define LEASE_MS_A_TABLE 200
-#define LEASE_MS_MAX 30000
-#define RENEWALS_MAX 3    /* in a row; then the server is slower than the lease, and the last answer has to do */
-#define CHECKED_TABLES 10 /* at a time; DynamoDB allows so many requests for tags a second */
-#define FENCED                                                                                                      \
-	"the target has taken over from this source in a cut-over, so it may be in use, and a sync would undo its " \
-	"changes; if that was only a rehearsal, remove its tag " TAG
-#define CLAIMED                                                                                                      \
-	"another ddb sync has claimed the target, so it may be in use soon; go on with the state file of that one, " \
-	"or give --overwrite to take the target back"
-
-struct claim {            /* zeroed: there is none */
-	uint64_t state;   /* the number of the first claim of this state */
-	uint64_t process; /* the wall time in ms, but greater than the number of the claim before */
-	uint64_t lease_ms;
-};
 
 static int do_without(const struct data *d, const char *consequence)
 {
@@ -49,8 +27,8 @@ static int do_without(const struct data *d, const char *consequence)
 
 /* --- setting */
 
-static int tag_target(struct sync *s, const struct sync_table *t, const char *key, const char *value,
-                      const char *consequence)
+int sync_tags_set(struct sync *s, const struct sync_table *t, const char *key, const char *value,
+                  const char *consequence)
 {
 	struct data *d = sync_tables_control(s, t, SYNC_TARGET);
 	char *arn = schema_text(buf_view(&t->schema[SYNC_TARGET].text), "TableArn");
@@ -68,14 +46,13 @@ static int tag_target(struct sync *s, const struct sync_table *t, const char *ke
 
 int sync_tags_mark_copy(struct sync *s, const struct sync_table *t)
 {
-	return tag_target(s, t, COPY_TAG, t->id[SYNC_SOURCE],
-	                  "the target is not tagged as a copy, so a new sync with swapped sides may be accepted");
+	return sync_tags_set(s, t, COPY_TAG, t->id[SYNC_SOURCE],
+	                     "the target is not tagged as a copy, so a new sync with swapped sides may be accepted");
 }
 
 /* --- reading */
 
-/* To be freed; "" if there is no such tag. */
-static char *value_of(struct json_list tags, const char *key)
+char *sync_tags_value(struct json_list tags, const char *key)
 {
 	struct bytes tag;
 
@@ -85,10 +62,9 @@ static char *value_of(struct json_list tags, const char *key)
 	return mem_str("");
 }
 
-/* When the table with these tags has taken over from `other`; 0: it has not. */
-static uint64_t took_over_ms(struct json_list tags, const struct schema *other)
+uint64_t sync_tags_took_over_ms(struct json_list tags, const struct schema *other)
 {
-	char *value = value_of(tags, TAG), *id = sync_tables_id(buf_view(&other->text));
+	char *value = sync_tags_value(tags, SYNC_TAGS_TOOK_OVER), *id = sync_tables_id(buf_view(&other->text));
 	struct bytes rest = bytes_str(value);
 	uint64_t ms;
 	bool has = bytes_u64(text_take_until(&rest, ' '), UINT64_MAX, &ms) && bytes_is(rest, id);
@@ -100,7 +76,7 @@ static uint64_t took_over_ms(struct json_list tags, const struct schema *other)
 
 static bool is_copy_of(struct json_list tags, const struct schema *other)
 {
-	char *value = value_of(tags, COPY_TAG), *id = sync_tables_id(buf_view(&other->text));
+	char *value = sync_tags_value(tags, COPY_TAG), *id = sync_tables_id(buf_view(&other->text));
 	bool is = value[0] != '\0' && strcmp(value, id) == 0;
 
 	free(value);
@@ -108,34 +84,8 @@ static bool is_copy_of(struct json_list tags, const struct schema *other)
 	return is;
 }
 
-static struct claim claim_in(struct json_list tags)
-{
-	char *value = value_of(tags, OWNER_TAG);
-	struct bytes rest = bytes_str(value);
-	struct claim c;
-	bool ok = bytes_u64(text_take_until(&rest, ' '), INT64_MAX, &c.state) &&
-	          bytes_u64(text_take_until(&rest, ' '), INT64_MAX, &c.process) &&
-	          bytes_u64(rest, LEASE_MS_MAX, &c.lease_ms);
-
-	free(value);
-	return ok ? c : (struct claim){ 0 };
-}
-
-/* Why this process must not write to the target with these tags, or NULL.  The previous claim is a stale answer. */
-static const char *fence_in(const struct sync *s, const struct sync_table *t, struct json_list tags)
-{
-	struct claim c = claim_in(tags);
-
-	if (took_over_ms(tags, &t->schema[SYNC_SOURCE]) > s->state.ended_ms)
-		return FENCED;
-	if (s->owner.claim != 0)
-		return c.process > s->owner.previous && c.process != s->owner.claim ? CLAIMED : NULL;
-	return s->state.owner != 0 && c.state > s->state.owner && !s->o.overwrite ? CLAIMED : NULL;
-}
-
-/* tags stays empty if the server or the key does not allow this. */
-static int read_tags(struct sync *s, const struct sync_table *t, enum sync_side side, const char *consequence,
-                     struct buf *tags)
+int sync_tags_read(struct sync *s, const struct sync_table *t, enum sync_side side, const char *consequence,
+                   struct buf *tags)
 {
 	struct data *d = sync_tables_control(s, t, side);
 	char *arn = schema_text(buf_view(&t->schema[side].text), "TableArn");
@@ -152,10 +102,10 @@ int sync_tags_check_sides(struct sync *s, const struct sync_table *t)
 {
 	const struct schema *target = &t->schema[SYNC_TARGET];
 	struct buf text = { 0 };
-	int code = read_tags(s, t, SYNC_SOURCE, "the source's tags cannot show whether it is only a copy", &text);
+	int code = sync_tags_read(s, t, SYNC_SOURCE, "the source's tags cannot show whether it is only a copy", &text);
 	struct json_list tags = json_list_of(buf_view(&text));
 
-	if (is_copy_of(tags, target) && took_over_ms(tags, target) == 0) {
+	if (is_copy_of(tags, target) && sync_tags_took_over_ms(tags, target) == 0) {
 		log_err("%s: the two may be swapped: the source is a copy of the target %s, and there has been no "
 		        "cut-over; swap them, or else remove the source's tag " COPY_TAG,
 		        t->name[SYNC_SOURCE], t->name[SYNC_TARGET]);
@@ -180,7 +130,7 @@ static char *interim_value(const struct sync_table *t, bool on_demand)
 int sync_tags_mark_interim(struct sync *s, const struct sync_table *t)
 {
 	char *value = interim_value(t, t->on_demand);
-	int code = tag_target(s, t, INTERIM_TAG, value, NULL);
+	int code = sync_tags_set(s, t, INTERIM_TAG, value, NULL);
 
 	free(value);
 	return code;
@@ -189,8 +139,8 @@ int sync_tags_mark_interim(struct sync *s, const struct sync_table *t)
 int sync_tags_read_interim(struct sync *s, struct sync_table *t)
 {
 	struct buf tags = { 0 };
-	int code = read_tags(s, t, SYNC_TARGET, NULL, &tags);
-	char *value = value_of(json_list_of(buf_view(&tags)), INTERIM_TAG);
+	int code = sync_tags_read(s, t, SYNC_TARGET, NULL, &tags);
+	char *value = sync_tags_value(json_list_of(buf_view(&tags)), INTERIM_TAG);
 	char *both = interim_value(t, true), *stream = interim_value(t, false);
 
 	t->on_demand = strcmp(value, both) == 0;
@@ -200,167 +150,4 @@ int sync_tags_read_interim(struct sync *s, struct sync_table *t)
 	free(stream);
 	buf_fini(&tags);
 	return code;
-}
-
-/* --- the owner */
-
-int sync_tags_check(struct sync *s, const struct sync_table *t)
-{
-	struct buf tags = { 0 };
-	int code = read_tags(s, t, SYNC_TARGET, "the target's tags cannot show whether it is in use", &tags);
-	const char *why = fence_in(s, t, json_list_of(buf_view(&tags)));
-
-	if (why != NULL) {
-		log_err("%s: %s", t->name[SYNC_TARGET], why);
-		code = DDB_EXIT_FENCED;
-	}
-	buf_fini(&tags);
-	return code;
-}
-
-static int read_claim(struct sync *s, const struct sync_table *t, struct claim *c)
-{
-	struct buf tags = { 0 };
-	int code = read_tags(s, t, SYNC_TARGET, NULL, &tags);
-
-	*c = claim_in(json_list_of(buf_view(&tags)));
-	buf_fini(&tags);
-	return code;
-}
-
-static uint64_t own_lease_ms(const struct sync *s)
-{
-	return MIN(MAX(LEASE_MS, s->state.tables_n * LEASE_MS_A_TABLE), LEASE_MS_MAX);
-}
-
-/* *latest: the greatest numbers of all targets, and the longest lease that a process may still hold. */
-static int read_claims(struct sync *s, struct claim *latest)
-{
-	SYNC_FOREACH_TABLE(s, t) {
-		struct claim c;
-		int code = read_claim(s, t, &c);
-
-		if (code != 0)
-			return code;
-		if (c.state > s->state.owner && s->state.cut_overs == 0)
-			log_warn("%s: this sync takes the target from one with another state file, which ends if it "
-			         "still runs",
-			         t->name[SYNC_TARGET]);
-		latest->state = MAX(latest->state, c.state);
-		latest->process = MAX(latest->process, c.process);
-		if (c.process != s->state.released)
-			latest->lease_ms = MAX(latest->lease_ms, c.lease_ms);
-	}
-	return 0;
-}
-
-int sync_tags_claim(struct sync *s)
-{
-	struct claim latest = { 0 };
-	int code = read_claims(s, &latest);
-	bool takes_over = latest.state > s->state.owner;
-	uint64_t now = sync_wall_ms();
-	char *value;
-
-	s->owner.previous = latest.process;
-	s->owner.claim = MAX(now, latest.process + 1);
-	if (takes_over || s->state.owner == 0)
-		s->state.owner = s->owner.claim;
-	value = mem_fmt("%" PRIu64 " %" PRIu64 " %" PRIu64, s->state.owner, s->owner.claim, own_lease_ms(s));
-	SYNC_FOREACH_TABLE(s, t) {
-		if (code == 0)
-			code = tag_target(s, t, OWNER_TAG, value,
-			                  "the target is not tagged with its owner, so make sure that no other sync "
-			                  "writes to it");
-		if (code == 0 && takes_over && s->control[SYNC_TARGET].answer.status != 200) {
-			log_err("%s: the other sync would go on; allow TagResource, or stop it and remove the "
-			        "tag " OWNER_TAG,
-			        t->name[SYNC_TARGET]);
-			code = DDB_EXIT_FENCED;
-		}
-	}
-	s->state.released = 0;
-	s->owner.alone_ms = clock_ms() + latest.lease_ms;
-	free(value);
-	return code;
-}
-
-/* sync_tags_check has warned if the request is refused. */
-static bool check_in_worker(struct sync_worker *w, const struct sync *s, const struct sync_table *t)
-{
-	char *arn = schema_text(buf_view(&t->schema[SYNC_TARGET].text), "TableArn"), *next = NULL;
-	const char *why = NULL;
-	bool ok;
-
-	do {
-		sync_worker_begin(w);
-		json_put_str(&w->w, "ResourceArn", arn);
-		json_put_optional(&w->w, "NextToken", next);
-		free(next);
-		ok = sync_worker_call(w, SYNC_TARGET, t, "ListTagsOfResource");
-		if (ok)
-			why = fence_in(s, t, json_list_in(buf_view(&w->answer.body), "Tags"));
-		next = ok && why == NULL ? json_member_text(buf_view(&w->answer.body), "NextToken") : NULL;
-	} while (next != NULL);
-	free(arn);
-	return why != NULL ? sync_worker_fail(w, DDB_EXIT_FENCED, "%s: %s", t->name[SYNC_TARGET], why) : ok;
-}
-
-/* The lease counts from before the request, because the process may be stopped while it waits for the answer. */
-bool sync_tags_hold_lease(struct sync_worker *w, struct sync *s, struct sync_table *t)
-{
-	bool ok = true;
-
-	pthread_mutex_lock(&s->owner.mutex);
-	for (int n = 0; ok && n < RENEWALS_MAX && clock_ms() >= t->lease_end_ms; n++) {
-		uint64_t asked_ms = clock_ms();
-
-		ok = check_in_worker(w, s, t);
-		if (ok)
-			t->lease_end_ms = asked_ms + own_lease_ms(s);
-	}
-	pthread_mutex_unlock(&s->owner.mutex);
-	return ok;
-}
-
-static bool check_job(struct sync_worker *w, size_t i, void *arg)
-{
-	const struct sync *s = arg;
-
-	return check_in_worker(w, s, &s->state.tables[(s->owner.next + i) % s->state.tables_n]);
-}
-
-int sync_tags_check_some(struct sync *s)
-{
-	size_t n = MIN(s->state.tables_n, CHECKED_TABLES);
-	int code = sync_workers_run(s->workers, n, check_job, s);
-
-	s->owner.next += n;
-	return code;
-}
-
-/* A sync that has claimed a target since the last check has one lease, and then finds the tag. */
-int sync_tags_mark_in_use(struct sync *s)
-{
-	uint64_t lease_ms = 0;
-
-	SYNC_FOREACH_TABLE(s, t) {
-		char *value = mem_fmt("%" PRIu64 " %s", s->state.ended_ms, t->id[SYNC_SOURCE]);
-		int code = tag_target(
-			s, t, TAG, value,
-			"the target is not tagged as being in use, so make sure that no copy of the state resumes");
-		struct claim c;
-
-		free(value);
-		if (code != 0 || (code = read_claim(s, t, &c)) != 0)
-			return code;
-		if (c.process > s->state.released) {
-			log_warn("%s: another sync has claimed the target just now; run --verify before the writers "
-			         "start",
-			         t->name[SYNC_TARGET]);
-			lease_ms = MAX(lease_ms, c.lease_ms);
-		}
-	}
-	wait_sleep_ms(lease_ms);
-	return 0;
 }

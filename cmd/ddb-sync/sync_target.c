@@ -10,10 +10,10 @@
 #include "base/wait.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
+#include "remote/table_settings.h"
 #include "sync_shards.h"
 #include "sync_tables.h"
 #include "sync_tags.h"
-#include "remote/table_settings.h"
 
 #define WATCH_VIEW "NEW_AND_OLD_IMAGES" /* the target may get replicas, which need this one at DynamoDB */
 #define REVIEW_MS 60000
@@ -171,8 +171,8 @@ static int give_ttl(struct sync *s, struct sync_table *t)
 static void put_units(struct json_write *w, struct bytes description)
 {
 	json_put_object(w, "ProvisionedThroughput");
-	json_put_u64(w, "ReadCapacityUnits", sync_tables_units(description, "ReadCapacityUnits"));
-	json_put_u64(w, "WriteCapacityUnits", sync_tables_units(description, "WriteCapacityUnits"));
+	json_put_u64(w, "ReadCapacityUnits", schema_units(description, "ReadCapacityUnits"));
+	json_put_u64(w, "WriteCapacityUnits", schema_units(description, "WriteCapacityUnits"));
 	json_write_object_end(w);
 }
 
@@ -215,8 +215,8 @@ static void give_capacity(struct sync *s, struct sync_table *t)
 	if (sync_tables_try(s, d, "UpdateTable") == 200)
 		log_info("%s: the target has the source's %" PRIu64 " read and %" PRIu64
 		         " write units; auto scaling is not copied",
-		         d->table, sync_tables_units(source, "ReadCapacityUnits"),
-		         sync_tables_units(source, "WriteCapacityUnits"));
+		         d->table, schema_units(source, "ReadCapacityUnits"),
+		         schema_units(source, "WriteCapacityUnits"));
 	else
 		log_warn("%s: the target may still be on demand, unlike the source: %s: %s; set its capacity with "
 		         "UpdateTable",

@@ -9,16 +9,16 @@
 #include "base/log.h"
 #include "base/wait.h"
 #include "sync_check.h"
+#include "sync_options.h"
+#include "sync_owner.h"
 #include "sync_scan.h"
+#include "sync_shards.h"
 #include "sync_show.h"
 #include "sync_stream.h"
 #include "sync_tables.h"
-#include "sync_tags.h"
-#include "sync_verify.h"
-#include "sync_shards.h"
 #include "sync_target.h"
+#include "sync_verify.h"
 #include "sync_watch.h"
-#include "sync_options.h"
 
 #define SAVE_MS 1000
 #define IDENTITY_MS 10000 /* between two checks of the TableIds and the tags */
@@ -220,7 +220,7 @@ static int follow(struct sync *s, bool scan_waits)
 		s->identity_ms = began_ms + IDENTITY_MS;
 		code = sync_tables_check_ids(s);
 		if (code == 0)
-			code = sync_tags_check_some(s);
+			code = sync_owner_check_some(s);
 	}
 	if (code == 0 && s->state.phase == SYNC_FOLLOW && began_ms >= s->review_ms)
 		code = sync_target_review(s);

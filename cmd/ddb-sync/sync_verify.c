@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "base/mem.h"
+#include "core/sync_suspects.h"
 #include "sync_batch.h"
 #include "sync_show.h"
-#include "core/sync_suspects.h"
-#include "base/log.h"
 
 static int keep_replaced(struct sync *s, struct sync_table *t, struct buf *lines)
 {

@@ -3,8 +3,8 @@
 #include <sys/param.h>
 
 #include "base/log.h"
-#include "sync_show.h"
 #include "core/sync_suspects.h"
+#include "sync_show.h"
 #include "sync_verify.h"
 
 #define LATE_MS 3000    /* the lag rests on few empty pages, so a change may be later than it says */

@@ -14,8 +14,8 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "home/home.h"
-#include "remote/data.h"
 #include "os/descriptors.h"
+#include "remote/data.h"
 
 #define KEPT_BYTES_MAX ((size_t)2 << 20)    /* of an answer's memory, for the next job */
 #define READER_BYTES_MAX ((size_t)64 << 10) /* the same for the many workers that only read shards */

@@ -8,10 +8,10 @@
 
 #include <pthread.h>
 
+#include "core/sync_state.h"
 #include "follow/source.h"
 #include "item/item_build.h"
 #include "remote/batch.h"
-#include "core/sync_state.h"
 
 struct sync_workers_opts {
 	const struct client *first[SYNC_SIDES]; /* as in client_open_beside */

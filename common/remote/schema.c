@@ -267,9 +267,9 @@ static bool is_warmer(struct bytes from, bool provisioned)
 	               (provisioned ? schema_number(units, "WriteCapacityUnits") : WARM_WRITE_DEFAULT);
 }
 
-static bool has_capacity_units(struct bytes from)
+uint64_t schema_units(struct bytes description, const char *name)
 {
-	return schema_number(json_member_find(from, BYTES_LIT("ProvisionedThroughput")), "ReadCapacityUnits") > 0;
+	return schema_number(json_member_find(description, BYTES_LIT("ProvisionedThroughput")), name);
 }
 
 /* Of a table or of a global index. */
@@ -296,7 +296,7 @@ static void copy_indexes(struct json_write *w, const struct schema *s, const cha
 		json_write_object(w);
 		for (size_t i = 0; i < ARRAY_LEN(members); i++)
 			copy_member(w, index, members[i]);
-		if (global && provisioned && !has_capacity_units(index))
+		if (global && provisioned && schema_units(index, "ReadCapacityUnits") == 0)
 			copy_throughput(w, buf_view(&s->text), true, false);
 		else if (global)
 			copy_throughput(w, index, provisioned, s->warm);
@@ -368,7 +368,7 @@ bool schema_is_provisioned(const struct schema *s)
 
 	if (json_member(table, "BillingModeSummary", &part) && json_member_is(part, "BillingMode", "PAY_PER_REQUEST"))
 		return false;
-	return has_capacity_units(table);
+	return schema_units(table, "ReadCapacityUnits") > 0;
 }
 
 void schema_line(const struct schema *s, bool typed, struct buf *out)

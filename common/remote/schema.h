@@ -40,6 +40,7 @@ void schema_fini(struct schema *s);
 bool schema_is(const struct schema *s, const char *status); /* TableStatus */
 bool schema_has_stream(struct bytes table);                 /* does this description have an enabled one? */
 bool schema_is_provisioned(const struct schema *s);
+uint64_t schema_units(struct bytes description, const char *name); /* of a table or an index; 0: on demand */
 /* A parallel scan of Dynoxide ends its segment early if the item of ExclusiveStartKey was deleted. */
 bool schema_may_segment(const struct schema *s);
 /* The text of a member, without the quotes of a string; "" if there is no such member.  To be freed. */

@@ -5,8 +5,8 @@
 
 #include "base/mem.h"
 #include "cli/figure.h"
-#include "follow/source.h"
 #include "core/sync_answer.h"
+#include "follow/source.h"
 
 #define OFF_MS_MAX 60000 /* of a sync that is ready */
 #define LAG_MS_MAX 5000  /* while it runs, besides the pause of an idle shard */
@@ -15,7 +15,7 @@
 #define BURST_SAMPLES 200000
 #define LISTING_SHARDS 100 /* in a page of DescribeStream */
 #define SOURCE_CALLS 3     /* about a table, one after the other */
-#define TARGET_CALLS 15
+#define TARGET_CALLS 16
 #define KEYS_A_CALL 10   /* of a repair */
 #define KEY_CALL_US 5000 /* by so much such a request is slower than an empty page */
 

@@ -6,9 +6,9 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "json/djson.h"
+#include "json/json_member.h"
 #include "json/pjson.h"
 #include "remote/data.h"
-#include "json/json_member.h"
 
 #define REPLICATION "aws:rep:" /* global tables of version 2017.11.29 add such attributes to each item */
 #define EXPIRY_AGE_S_MAX ((uint64_t)5 * 365 * 86400) /* time to live ignores older times */

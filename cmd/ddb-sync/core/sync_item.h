@@ -6,8 +6,8 @@
 #ifndef SYNC_CORE_SYNC_ITEM_H
 #define SYNC_CORE_SYNC_ITEM_H
 
-#include "item/item_build.h"
 #include "core/sync_state.h"
+#include "item/item_build.h"
 
 #define SYNC_DIGEST_BYTES 16
 

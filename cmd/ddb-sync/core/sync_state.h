@@ -57,7 +57,8 @@ struct sync_table {
 	bool global[SYNC_SIDES];          /* it is a global table */
 	bool warned;                      /* of the writes of others */
 	bool has_replaced;                /* this process has put items of the target into a file */
-	uint64_t lease_end_ms;            /* as clock_ms; until then items may be written to the target (sync_tags.h) */
+	uint64_t lease_end_ms;            /* as clock_ms; until then items may be written to the target */
+	bool shows_owner;                 /* this process could read the target's tags (sync_owner.h) */
 };
 
 struct sync_limits {
@@ -92,7 +93,7 @@ struct sync_state {
 	struct sync_timing timing;
 	uint64_t cut_overs; /* that have ended a direction */
 	uint64_t ended_ms;  /* when the last of them did */
-	uint64_t owner;     /* the first claim of this state on the targets (sync_tags.h); 0: none yet */
+	uint64_t owner;     /* the first claim of this state on the targets (sync_owner.h); 0: none yet */
 	uint64_t released;  /* the claim of the last process, if that has ended between two turns; else 0 */
 	bool gap;           /* the last run has ended because changes are lost; only for --status */
 	bool disabling;     /* a cut-over may have disabled the source's streams */
