@@ -97,7 +97,7 @@ left() { # IDS
 	assert_equal "${#lines[@]} ${#stderr_lines[@]}" '2 11'
 	assert_equal "${stderr_lines[0]}" "ddb: $T: line 3: {\"id\":\"3\"}: no such item"
 	assert_equal "${stderr_lines[10]}" "ddb: $T: 30 keys: 2 read, 28 without an item"
-	for text in '' '\n' 'id,n\n' '[]' '9\n'; do
+	for text in '' '\n' 'id,n\n' 'id,n\nidle,idea\nid,n\n' '[]' '9\n'; do
 		run -0 piped "$text" del
 		assert_output ''
 	done
@@ -140,6 +140,8 @@ left() { # IDS
 		null\n1\n|what jq prints
 		name,n\n1\n|several columns
 		1\t2\n|2 values, but the key is
+		id,n\n9,9\nn,id\n1,9\n|line 3: this row names the key
+		id,n\n9,9\nother,"ID:S"\n1,9\n|the header of another file
 		title\nid\n1\n|looks like a header
 		warning\n{"id":"1"}\n|looks like JSON
 		abcd\xff\n1\n|is not UTF-8

@@ -13,11 +13,12 @@ void key_reader_init(struct key_reader *k, struct reader *in, const struct key_r
 		[READER_CONSOLE] = KEY_ROWS_CSV,
 	};
 
-	*k = (struct key_reader){ .in = in, .schema = &schema->key, .wary = o->wary };
+	*k = (struct key_reader){ .in = in, .schema = &schema->key };
 	item_build_init(&k->item);
 	item_build_init(&k->built);
 	key_rows_init(&k->rows, schema, o->raw ? KEY_ROWS_RAW : forms[o->form.format],
 	              o->form.separator != NULL ? reader_separator(o->form.separator) : 0);
+	k->rows.wary = o->wary;
 	k->window = reader_begin_keys(in, schema, table, o->raw);
 }
 
@@ -88,7 +89,7 @@ static enum reader_result next_key_of_rows(struct key_reader *k)
 		return reader_end(k->in);
 	if (r != KEY_ROWS_KEY)
 		return r == KEY_ROWS_SKIPPED ? READER_ITEM : READER_REFUSED;
-	if (!k->wary || !may_be_cut_off(k))
+	if (!k->rows.wary || !may_be_cut_off(k))
 		return extract_key(k);
 	buf_str(&k->why, "the last line has no newline, so its key may be cut off; if it is whole, add the newline");
 	return READER_REFUSED;

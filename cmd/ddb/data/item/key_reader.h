@@ -12,7 +12,7 @@
 struct key_reader_opts {
 	struct reader_opts form;
 	bool raw;  /* KEY_ROWS_RAW */
-	bool wary; /* refuse a last key that may be cut off */
+	bool wary; /* refuse a last key that may be cut off, and a row that may be a further header */
 };
 
 struct key_reader {
@@ -26,7 +26,6 @@ struct key_reader {
 	struct input_window *window; /* NULL: the input is JSON */
 	struct key_rows rows;
 	struct item_build item, built;
-	bool wary;
 };
 
 /* in was opened with o->form.  in, schema and table are borrowed.  This waits for the beginning of the input. */

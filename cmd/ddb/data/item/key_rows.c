@@ -99,6 +99,26 @@ static const char *doubt_line(const struct key_rows *r, struct bytes text, bool 
 	return NULL;
 }
 
+/* Where files are joined, the key may move to another column. */
+static bool may_be_header(const struct key_rows *r)
+{
+	struct bytes name = r->schema->key.part[0].name;
+	struct columns other;
+	bool found = false;
+
+	for (size_t i = 0; i < r->row.n; i++) {
+		struct bytes cell = input_csv_trim(input_csv_cell(&r->row, i));
+
+		found |= cell.n >= name.n && text_eq_any_case((struct bytes){ cell.p, name.n }, name);
+	}
+	if (!found)
+		return false;
+	columns_init(&other);
+	found = columns_header(&other, &r->row, r->schema) != COLUMNS_NONE;
+	columns_fini(&other);
+	return found;
+}
+
 /* Cell i as it is written, in a row without quoted cells. */
 static struct bytes verbatim_cell(const struct input_csv_row *row, struct bytes text, size_t i)
 {
@@ -138,6 +158,9 @@ static bool check_row(const struct key_rows *r, struct bytes text, bool first, s
 
 	if (doubt != NULL) {
 		buf_str(why, doubt);
+	} else if (r->header.n > 0 && r->wary && may_be_header(r)) {
+		buf_str(why, "this row names the key, so it may be the header of another file; give one file at a "
+		             "time, or the items as JSON");
 	} else if (r->header.n > 0) {
 		if (r->row.n == r->columns.n)
 			return true;

@@ -20,6 +20,7 @@ enum key_rows_form {
 struct key_rows {
 	enum key_rows_form form; /* these two as the options have them; the header may settle them */
 	uint8_t separator;       /* 0: not known */
+	bool wary;               /* the caller sets it: refuse a row that may be a further header */
 	uint64_t line;           /* of the last row */
 	bool open_ended;         /* its key touches the end of the input, and so may be cut off */
 
