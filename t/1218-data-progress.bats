@@ -53,3 +53,8 @@ on_terminal() { # COMMAND
 	on_terminal 'ddb index big add by-g=g'
 	assert_output --regexp 'looking for g: [0-9]+ of 600 items'
 }
+
+@test "progress: a dump of all tables counts them, too" {
+	on_terminal 'ddb dump --all saved'
+	assert_output --regexp 'big, 1 of [0-9]: [0-9]+ of 600 items'
+}

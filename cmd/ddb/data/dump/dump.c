@@ -27,8 +27,8 @@ struct dump {
 	struct output out;
 };
 
-/* Dump the table of o->d to o->file. */
-static int dump_table(struct dump *o)
+/* Dump the table of o->d to o->file.  label: of the progress line. */
+static int dump_table(struct dump *o, const char *label)
 {
 	struct data *d = &o->d;
 	struct buf fixed = { 0 };
@@ -43,7 +43,7 @@ static int dump_table(struct dump *o)
 	if (code == 0) {
 		job.segments = schema_may_segment(&d->schema) ? (unsigned)o->segments : 1;
 		if (!isatty(o->file.fd))
-			job.progress = progress_start(d->table, 0);
+			job.progress = progress_start(label, 0);
 		buf_fmt(&fixed, "\"ConsistentRead\":%s", d->eventual ? "false" : "true");
 		job.fixed = buf_view(&fixed);
 		if (!o->no_schema)
@@ -80,7 +80,7 @@ static int work_one(void *arg)
 	int code = data_open(&o->d, o->table);
 
 	if (code == 0)
-		code = advise(o, dump_table(o));
+		code = advise(o, dump_table(o, o->table));
 	if (code == 0 && o->file.path != NULL && isatty(STDERR_FILENO))
 		log_info("%s: %" PRIu64 " items written to %s", o->table, o->out.shown, o->file.name);
 	return data_close(&o->d, output_end(&o->out, code));
@@ -125,7 +125,7 @@ static int dump_next(struct dump *o, const char *table, size_t i, size_t n)
 	if (code == 0)
 		code = outfile_name(&o->file, path, o->gzip);
 	if (code == 0)
-		code = dump_table(o);
+		code = dump_table(o, what);
 	outfile_fini(&o->file);
 	free(what);
 	free(path);
