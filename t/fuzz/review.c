@@ -1,5 +1,5 @@
 /* fuzz: any text as an expression of a command.  A malformed one gets a remark, and no remark has a generated alias. */
-#include "cmd/ddb/data/core/review.h"
+#include "cmd/ddb/data/expr/review.h"
 
 #include <assert.h>
 #include <string.h>

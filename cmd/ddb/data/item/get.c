@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/wait.h"
 #include "data/core/output.h"
-#include "data/core/words.h"
+#include "data/expr/words.h"
 #include "data/item/keyed.h"
 #include "grammar/command.h"
 #include "remote/data.h"

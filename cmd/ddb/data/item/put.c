@@ -8,7 +8,7 @@
 #include "data/core/mistyped.h"
 #include "data/core/progress.h"
 #include "data/core/reader.h"
-#include "data/core/words.h"
+#include "data/expr/words.h"
 #include "grammar/command.h"
 #include "json/djson.h"
 #include "remote/data.h"

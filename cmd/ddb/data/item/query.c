@@ -3,8 +3,8 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "data/core/range.h"
-#include "data/core/reading.h"
+#include "data/expr/range.h"
+#include "data/item/reading.h"
 #include "grammar/command.h"
 
 static int put_value(struct reading *r, struct data *d, const struct key_part *part, const char *text, struct buf *out)

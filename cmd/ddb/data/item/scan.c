@@ -1,6 +1,6 @@
 /* scan: ddb scan. */
 #include "data/core/pool.h"
-#include "data/core/reading.h"
+#include "data/item/reading.h"
 #include "grammar/command.h"
 
 int scan_run(int argc, char **argv)

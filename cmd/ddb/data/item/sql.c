@@ -13,7 +13,7 @@
 #include "base/text.h"
 #include "client/client_error.h"
 #include "data/core/output.h"
-#include "data/core/rewrite.h"
+#include "data/expr/rewrite.h"
 #include "data/item/bare_words.h"
 #include "data/item/sql_advice.h"
 #include "expr/partiql_lex.h"

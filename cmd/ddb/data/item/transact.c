@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "data/core/output.h"
 #include "data/core/reader.h"
-#include "data/core/words.h"
+#include "data/expr/words.h"
 #include "grammar/command.h"
 #include "json/djson.h"
 #include "json/json_list.h"

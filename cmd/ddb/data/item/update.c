@@ -2,8 +2,8 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "data/core/output.h"
-#include "data/core/review.h"
-#include "data/core/words.h"
+#include "data/expr/review.h"
+#include "data/expr/words.h"
 #include "grammar/command.h"
 #include "remote/data.h"
 

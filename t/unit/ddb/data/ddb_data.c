@@ -3,8 +3,8 @@
 
 #include "check.h"
 #include "remote/batch.h"
-#include "cmd/ddb/data/core/rewrite.h"
-#include "cmd/ddb/data/core/range.h"
+#include "cmd/ddb/data/expr/rewrite.h"
+#include "cmd/ddb/data/expr/range.h"
 
 #define ROWS(a) (sizeof(a) / sizeof *(a))
 

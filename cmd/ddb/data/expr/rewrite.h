@@ -10,8 +10,8 @@
  * == and != are = and <>.
  * Does not: parse.  Whether a word is a keyword or a name depends only on whether an operand must come next.
  */
-#ifndef DDB_DATA_CORE_REWRITE_H
-#define DDB_DATA_CORE_REWRITE_H
+#ifndef DDB_DATA_EXPR_REWRITE_H
+#define DDB_DATA_EXPR_REWRITE_H
 
 #include "data/core/losses.h"
 #include "item/item_build.h"

@@ -1,4 +1,4 @@
-#include "data/core/reading.h"
+#include "data/item/reading.h"
 
 #include "base/exit.h"
 #include "base/log.h"

@@ -1,8 +1,8 @@
-#include "data/core/words.h"
+#include "data/expr/words.h"
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "data/core/review.h"
+#include "data/expr/review.h"
 
 static void restore_text(const void *rewrite, struct bytes message, struct buf *out)
 {

@@ -1,4 +1,4 @@
-#include "data/core/range.h"
+#include "data/expr/range.h"
 
 #include <stdlib.h>
 #include <string.h>

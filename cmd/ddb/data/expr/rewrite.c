@@ -1,4 +1,4 @@
-#include "data/core/rewrite.h"
+#include "data/expr/rewrite.h"
 
 #include <stdio.h>
 #include <stdlib.h>

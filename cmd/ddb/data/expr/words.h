@@ -11,11 +11,11 @@
  *
  * Functions that return int return 0, or an exit code after logging why.
  */
-#ifndef DDB_DATA_CORE_WORDS_H
-#define DDB_DATA_CORE_WORDS_H
+#ifndef DDB_DATA_EXPR_WORDS_H
+#define DDB_DATA_EXPR_WORDS_H
 
 #include "base/opt.h"
-#include "data/core/rewrite.h"
+#include "data/expr/rewrite.h"
 #include "remote/data.h"
 
 struct words {

@@ -7,10 +7,10 @@
  * It parses the output of rewrite with the server's grammar; rewrite's tokens lead back to the text.
  * Does not: log, or refuse anything.  Another server may have a wider grammar.
  */
-#ifndef DDB_DATA_CORE_REVIEW_H
-#define DDB_DATA_CORE_REVIEW_H
+#ifndef DDB_DATA_EXPR_REVIEW_H
+#define DDB_DATA_EXPR_REVIEW_H
 
-#include "data/core/rewrite.h"
+#include "data/expr/rewrite.h"
 
 enum review_verdict {
 	REVIEW_MALFORMED, /* or too long; a remark says so */

@@ -1,11 +1,11 @@
 /*
  * reading: the options that query and scan share, and the members of a request that they stand for.
  */
-#ifndef DDB_DATA_CORE_READING_H
-#define DDB_DATA_CORE_READING_H
+#ifndef DDB_DATA_ITEM_READING_H
+#define DDB_DATA_ITEM_READING_H
 
 #include "data/core/page.h"
-#include "data/core/words.h"
+#include "data/expr/words.h"
 #include "remote/data.h"
 
 struct reading {

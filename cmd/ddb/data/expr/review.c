@@ -1,4 +1,4 @@
-#include "data/core/review.h"
+#include "data/expr/review.h"
 
 #include <string.h>
 

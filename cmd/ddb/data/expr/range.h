@@ -9,8 +9,8 @@
  * A value that itself looks like one of these is written after an operator: '= <b>'.
  * Does not: know types.
  */
-#ifndef DDB_DATA_CORE_RANGE_H
-#define DDB_DATA_CORE_RANGE_H
+#ifndef DDB_DATA_EXPR_RANGE_H
+#define DDB_DATA_EXPR_RANGE_H
 
 #include <stdbool.h>
 #include <stddef.h>
