@@ -279,6 +279,11 @@ static enum httpmsg_coding preferred(struct bytes list)
 	return weights[HTTPMSG_GZIP] > 0 ? HTTPMSG_GZIP : HTTPMSG_PLAIN;
 }
 
+static bool may_repeat(int k, struct bytes first, struct bytes again)
+{
+	return k >= TYPE && bytes_eq(first, again);
+}
+
 static bool parse_known(struct head *h, const struct httpmsg_header *f)
 {
 	for (int k = 0; k < KNOWN_N; k++) {
@@ -292,7 +297,7 @@ static bool parse_known(struct head *h, const struct httpmsg_header *f)
 			h->accepted = true;
 			return true;
 		}
-		if (h->once[k] != NULL && (k < TYPE || !bytes_eq(*h->once[k], f->value)))
+		if (h->once[k] != NULL && !may_repeat(k, *h->once[k], f->value))
 			return refuse_head(h->m, 400, "a header is there twice");
 		h->once[k] = &f->value;
 		return true;

@@ -31,7 +31,10 @@ static bool is_canonical(struct bytes cell)
 	char text[NUM_PRINT_MAX];
 	struct num n;
 
-	return num_parse(&n, cell) == NUM_OK && bytes_eq(cell, (struct bytes){ (uint8_t *)text, num_print(text, &n) });
+	if (num_parse(&n, cell) != NUM_OK)
+		return false;
+	num_print(text, &n);
+	return bytes_is(cell, text);
 }
 
 static bool looks_like_number(const struct input_guess *g, struct bytes cell)

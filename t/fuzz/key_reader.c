@@ -23,7 +23,8 @@ static void read_keys(struct bytes text, const char *table, struct key_reader_op
 	key_reader_init(&k, &in, &o, &schema, "tab");
 	while ((r = key_reader_next(&k)) == READER_ITEM) {
 		assert(k.key.n == 0 || item_check(k.key));
-		assert(++calls <= in.window.source.plain_bytes);
+		calls++;
+		assert(calls <= in.window.source.plain_bytes);
 	}
 	assert((r == READER_REFUSED) == (k.why.n > 0));
 	key_reader_fini(&k);
