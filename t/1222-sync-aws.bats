@@ -10,7 +10,7 @@ sides_like_aws() {
 	daemon_options ddb-autoadmin --table-wait 8s --one-partition
 	for side in old new; do
 		side_start $side --replicas 1
-		proxy_start $side --documented --shard-seconds 10 --listing-page 16 "${FAULTS_OF_AWS[@]}"
+		proxy_start $side --documented --shard-seconds 20 --listing-page 8 "${FAULTS_OF_AWS[@]}"
 	done
 }
 

@@ -62,6 +62,7 @@ async function kill() {
   if (running.args.includes("--cut-over")) name = reversed ? "cut-over back" : name === "ended" ? name : "cut-over";
   kills[name] = (kills[name] ?? 0) + 1;
   note(`kill ${kills[name]} in the phase ${name}`);
+  if (kills[name] === 1) say(`the phase ${name}`); // the runner ends a test that is silent for long
   assert(kills[name] < 100, "the phase does not end");
 }
 
