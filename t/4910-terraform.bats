@@ -178,7 +178,7 @@ no_difference() { # ARGUMENT...
 	run -0 tf apply -auto-approve
 	assert_output --partial '4 added, 0 changed, 0 destroyed'
 	assert_output --partial 'seen = "song 1730 true"'
-	run -0 ddb get made-music Bach Air
+	run -0 --separate-stderr ddb get made-music Bach Air
 	assert_output '{"artist":"Bach","keys":["C","D"],"song":"Air","year":1730}'
 	no_difference
 }
