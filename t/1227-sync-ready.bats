@@ -332,6 +332,8 @@ assert_background_ends() { # STATUS
 	grep -q dynamodb:ListTagsOfResource background.log
 	run -0 as "mover-$FROM" again --once
 	assert_output --partial "tags cannot show whether it is in use"
+	run -0 as "mover-$FROM" again --cut-over
+	assert_equal "$(grep -c "tags cannot show whether it is in use" <<<"$output")" 1
 }
 
 # bats test_tags=long

@@ -17,6 +17,7 @@
 #define LEASE_MS_MAX 30000
 #define RENEWALS_MAX 3    /* in a row; then the server is slower than the lease, and the last answer has to do */
 #define CHECKED_TABLES 10 /* at a time; DynamoDB allows so many requests for tags a second */
+#define UNKNOWN_USE "the target's tags cannot show whether it is in use"
 #define FENCED                                                                                                      \
 	"the target has taken over from this source in a cut-over, so it may be in use, and a sync would undo its " \
 	"changes; if that was only a rehearsal, remove its tag " SYNC_TAGS_TOOK_OVER
@@ -58,7 +59,7 @@ static const char *fence_in(const struct sync *s, const struct sync_table *t, st
 int sync_owner_check(struct sync *s, struct sync_table *t)
 {
 	struct buf tags = { 0 };
-	int code = sync_tags_read(s, t, SYNC_TARGET, "the target's tags cannot show whether it is in use", &tags);
+	int code = sync_tags_read(s, t, SYNC_TARGET, s->owner.claim == 0 ? UNKNOWN_USE : NULL, &tags);
 	const char *why = fence_in(s, t, json_list_of(buf_view(&tags)));
 
 	if (s->control[SYNC_TARGET].answer.status == 200)

@@ -10,7 +10,7 @@
 
 #define SYNC_TAGS_TOOK_OVER SCHEMA_SYNC_TAGS "took-over" /* a time in ms, a space, and the source's TableId */
 
-/* If tags are not allowed, these two warn of the consequence, unless it is NULL.  Then `tags` stays empty. */
+/* If tags are not allowed, `tags` stays empty, and both functions warn of `consequence` (NULL: no warning). */
 int sync_tags_set(struct sync *s, const struct sync_table *t, const char *key, const char *value,
                   const char *consequence);
 int sync_tags_read(struct sync *s, const struct sync_table *t, enum sync_side side, const char *consequence,
