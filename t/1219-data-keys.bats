@@ -144,6 +144,8 @@ left() { # IDS
 		id,n\n9,9\nother,"ID:S"\n1,9\n|the header of another file
 		id,n\n9,9\nN,ID\n1,9\n|the header of another file
 		ID,n\n9,9\nother,ID\n1,9\n|the header of another file
+		id,n\n9,9\nn:N,ID\n1,9\n|the header of another file
+		id,n\n9,9\nother,ID\n1,9\n|the header of another file
 		title\nid\n1\n|looks like a header
 		warning\n{"id":"1"}\n|looks like JSON
 		abcd\xff\n1\n|is not UTF-8
@@ -158,12 +160,6 @@ left() { # IDS
 	run -2 piped "1\n$(printf %03000d 0)\n2\n" del
 	assert_output --partial 'line 2: the key id (S) is empty or too long'
 	left 2
-}
-
-@test "keys: a value that differs from the key's name only in case is no header" {
-	numbered 3
-	piped 'id,state\n1,ID\n2,Idaho\n' del
-	left 3
 }
 
 @test "keys: a slow producer's keys are done at once, and a signal gets a summary" {

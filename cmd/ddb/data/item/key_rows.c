@@ -99,37 +99,18 @@ static const char *doubt_line(const struct key_rows *r, struct bytes text, bool 
 	return NULL;
 }
 
-static bool names_other_column(const struct key_rows *r)
-{
-	for (size_t i = 0; i < r->row.n; i++) {
-		struct bytes cell = input_csv_trim(input_csv_cell(&r->row, i));
-
-		for (size_t j = 0; cell.n > 0 && j < r->columns.n; j++)
-			if (j != r->cell[0] && text_eq_any_case(cell, r->columns.column[j].name))
-				return true;
-	}
-	return false;
-}
-
-/* With the key id, a lone "ID" is a value: Idaho, or Indonesia.  A longer cell may have a type. */
-static bool may_name_key(const struct key_rows *r, struct bytes cell)
-{
-	struct bytes name = r->schema->key.part[0].name;
-
-	if (cell.n < name.n || !text_eq_any_case((struct bytes){ cell.p, name.n }, name))
-		return false;
-	return cell.n > name.n || bytes_eq(cell, name) || bytes_contains(buf_view(&r->header), cell) ||
-	       names_other_column(r);
-}
-
 /* Where files are joined, the key may move to another column. */
 static bool may_be_header(const struct key_rows *r)
 {
+	struct bytes name = r->schema->key.part[0].name;
 	struct columns other;
 	bool found = false;
 
-	for (size_t i = 0; !found && i < r->row.n; i++)
-		found = may_name_key(r, input_csv_trim(input_csv_cell(&r->row, i)));
+	for (size_t i = 0; i < r->row.n; i++) {
+		struct bytes cell = input_csv_trim(input_csv_cell(&r->row, i));
+
+		found |= cell.n >= name.n && text_eq_any_case((struct bytes){ cell.p, name.n }, name);
+	}
 	if (!found)
 		return false;
 	columns_init(&other);
