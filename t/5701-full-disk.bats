@@ -20,7 +20,8 @@ inside() {
 	mount -t tmpfs -o "size=$1" none "$TEMP/small"
 	mkdir "$DDB_HOME"
 	ln -s "$TEMP/log" "$DDB_HOME/log"
-	trap 'echo "last: $BASH_COMMAND"; df -m "$DDB_HOME"; du -sm "$DDB_HOME"/node-*/*; ddb down' EXIT
+	# du fails if compaction deletes a file meanwhile.
+	trap 'echo "last: $BASH_COMMAND"; df -m "$DDB_HOME"; du -sm "$DDB_HOME"/node-*/* || :; ddb down' EXIT
 	"${@:2}"
 }
 
@@ -229,8 +230,7 @@ fill_many_nodes() { # NODES BYTES
 	ids >"$TEMP/acknowledged"
 	leave 1400
 	items 1400 "$2" | refute ddb load notes --patience 8s
-	wait_for eval 'leave 300 && is_full' # the floor is an eighth of the disk
-	ddb du | grep FULL
+	wait_for eval 'leave 300 && is_full && ddb du | grep FULL' # the floor is an eighth of the disk
 	ddb down
 	rm -f "$DDB_HOME"/node-*/wal/new.tmp
 	refute cp /dev/zero "$TEMP/small/rest"
