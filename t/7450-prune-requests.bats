@@ -63,12 +63,8 @@ new_snapshot() { # TABLE
 	run -2 ddb-archive mend --changed --backups
 }
 
-has_pruned() { # PERIOD
-	ddb-archive prune --keep-within "$1" | grep 'objects deleted'
-}
-
-has_one_snapshot() { # PERIOD
-	ddb-archive prune --keep-within "$1" && [ "$(snapshots things)" = 1 ]
+prune_leaves() { # SNAPSHOTS
+	ddb-archive prune --keep-within 3s && [ "$(snapshots things)" = "$1" ]
 }
 
 # bats test_tags=long
@@ -78,13 +74,13 @@ has_one_snapshot() { # PERIOD
 	arn=$(ddb backup things)
 	new_snapshot things
 	new_snapshot things
-	wait_for has_pruned 3s
+	wait_for prune_leaves 2 # the backup's, and the newest
 	wait_for reads_no_table prune --keep-within 3s
 	assert [ "$(snapshots things)" -gt 1 ]
 	ddb backup --delete "$arn"
-	has_one_snapshot 3s
+	prune_leaves 1
 	new_snapshot things
-	wait_for has_one_snapshot 3s
+	wait_for prune_leaves 1
 }
 
 # bats test_tags=long
