@@ -10,11 +10,10 @@
 #include "follow/positions.h"
 #include "sync_tables.h"
 
-#define LISTING_PAGES 3       /* in one turn */
-#define IDLE_PAGES 2          /* for the lag, a shard has no further changes after so many empty pages */
-#define SKIP_PAGES 5          /* the same for a new position */
-#define SMALL_PAGE_RECORDS 10 /* such a page takes as long as an empty one */
-#define PAGE_US_MAX 2000000   /* a longer time was an outage, which says nothing about the next page */
+#define LISTING_PAGES 3     /* in one turn */
+#define IDLE_PAGES 2        /* for the lag, a shard has no further changes after so many empty pages */
+#define SKIP_PAGES 5        /* the same for a new position */
+#define PAGE_US_MAX 2000000 /* a longer time was an outage, which says nothing about the next page */
 
 struct shard_job {
 	struct sync_table *table;
@@ -313,8 +312,9 @@ static bool pass_page(struct shard_jobs *all, const struct shard_job *job, const
 	pthread_mutex_lock(&all->mutex);
 	shards_read(shards, job->shard, p, now);
 	due = shards_read_due(shards, job->shard) <= now;
-	if (!p->sought && (p->n <= SMALL_PAGE_RECORDS || all->s->state.timing.page_us[job->side] == 0))
-		all->s->state.timing.page_us[job->side] = sync_forecast_page(&all->s->latency[job->side], us, due);
+	if (!p->sought)
+		all->s->state.timing.page_us[job->side] = sync_forecast_page(&all->s->latency[job->side], us, p->n, due,
+		                                                             now);
 	pthread_mutex_unlock(&all->mutex);
 	if (p->n > 0)
 		*applied_ms = last_record_ms(p);

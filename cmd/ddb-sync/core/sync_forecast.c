@@ -8,9 +8,11 @@
 #include "core/sync_answer.h"
 #include "follow/source.h"
 
-#define OFF_MS_MAX 60000 /* of a sync that is ready */
-#define LAG_MS_MAX 5000  /* while it runs, besides the pause of an idle shard */
-#define KEYS_MS_MAX 5000 /* for the keys of its journal */
+#define OFF_MS_MAX 60000      /* of a sync that is ready */
+#define LAG_MS_MAX 5000       /* while it runs, besides the pause of an idle shard */
+#define KEYS_MS_MAX 5000      /* for the keys of its journal */
+#define SMALL_PAGE_RECORDS 10 /* such a page takes as long as an empty one */
+#define LOADED_MS 3000        /* after a larger one */
 #define POLL_SAMPLES 200
 #define BURST_SAMPLES 200000
 #define LISTING_SHARDS 100 /* in a page of DescribeStream */
@@ -19,15 +21,30 @@
 #define KEYS_A_CALL 10   /* of a repair */
 #define KEY_CALL_US 5000 /* by so much such a request is slower than an empty page */
 
-uint64_t sync_forecast_page(struct sync_latency *l, uint64_t us, bool in_burst)
+static void add_sample(struct sync_pages *p, uint64_t us, uint64_t samples_max)
 {
-	struct sync_pages *p = in_burst ? &l->bursts : &l->polls;
-
-	if (p->n == (in_burst ? BURST_SAMPLES : POLL_SAMPLES))
+	if (p->n == samples_max)
 		*p = (struct sync_pages){ p->n / 2, p->us / 2 };
 	p->n++;
 	p->us += us;
-	return MAX(l->polls.us / MAX(l->polls.n, 1), l->bursts.us / MAX(l->bursts.n, 1));
+}
+
+static uint64_t mean_us(struct sync_pages p)
+{
+	return p.us / MAX(p.n, 1);
+}
+
+uint64_t sync_forecast_page(struct sync_latency *l, uint64_t us, size_t records, bool in_burst, uint64_t now_ms)
+{
+	if (records > SMALL_PAGE_RECORDS)
+		l->loaded_until_ms = now_ms + LOADED_MS;
+	if (records <= SMALL_PAGE_RECORDS || l->all.n == 0)
+		add_sample(&l->all, us, POLL_SAMPLES);
+	if (now_ms >= l->loaded_until_ms)
+		add_sample(in_burst ? &l->bursts : &l->polls, us, in_burst ? BURST_SAMPLES : POLL_SAMPLES);
+	if (l->polls.n + l->bursts.n < POLL_SAMPLES / 2)
+		return mean_us(l->all);
+	return MAX(mean_us(l->polls), mean_us(l->bursts));
 }
 
 /* --- the pause */

@@ -7,15 +7,19 @@
 
 #include "core/sync_state.h"
 
-/* The times of one side's small pages.  Many readers at once may slow a server, so polls are counted apart. */
+/*
+ * The times of one side's small pages.  Many readers at once may slow a server, so polls are counted apart from bursts.
+ * Many writes slow it, too, but a cut-over meets none.  So polls and bursts leave out the pages that follow a large one.
+ */
 struct sync_latency { /* zeroed at first */
 	struct sync_pages {
 		uint64_t n, us;
-	} polls, bursts;
+	} all, polls, bursts;
+	uint64_t loaded_until_ms;
 };
 
 /* Add a page, and return the time to expect of one in a cut-over. */
-uint64_t sync_forecast_page(struct sync_latency *l, uint64_t us, bool in_burst);
+uint64_t sync_forecast_page(struct sync_latency *l, uint64_t us, size_t records, bool in_burst, uint64_t now_ms);
 
 struct sync_forecast {
 	char *hindrance;   /* why the sync is not ready, and what to do; to be freed.  NULL: it is ready */

@@ -110,14 +110,29 @@ static void test_pause_grows_only_with_more_shards_than_readers(void)
 static void test_quick_polls_do_not_hide_slow_bursts(void)
 {
 	struct sync_latency l = { .polls.n = 0 };
-	uint64_t us = sync_forecast_page(&l, 50000, true);
+	uint64_t us = sync_forecast_page(&l, 50000, 0, true, 0);
 
 	for (int i = 0; i < 5000; i++)
-		us = sync_forecast_page(&l, 30000, false);
+		us = sync_forecast_page(&l, 30000, 0, false, 0);
 	CHECK_INT(us, 50000);
 	for (int i = 0; i < 1000; i++)
-		us = sync_forecast_page(&l, 90000, false);
+		us = sync_forecast_page(&l, 90000, 0, false, 0);
 	CHECK(us > 89000);
+}
+
+static void test_pages_beside_many_writes_count_only_without_others(void)
+{
+	struct sync_latency busy = { .polls.n = 0 }, once_idle = busy;
+
+	for (int i = 0; i < 500; i++)
+		sync_forecast_page(&once_idle, 30000, 0, false, 0);
+	for (uint64_t ms = 1000; ms < 60000; ms += 100) {
+		size_t records = ms % 1000 == 0 ? 1000 : 0;
+
+		CHECK_INT(sync_forecast_page(&once_idle, 250000, records, ms % 300 == 0, ms), 30000);
+		CHECK_INT(sync_forecast_page(&busy, 250000, records, ms % 300 == 0, ms), 250000);
+	}
+	CHECK(sync_forecast_page(&once_idle, 250000, 0, false, 70000) > 30000);
 }
 
 static void test_readers_are_many_only_while_pages_are_small(void)
@@ -134,4 +149,5 @@ static void test_readers_are_many_only_while_pages_are_small(void)
 
 CHECK_MAIN(X(state_is_read_and_written) X(state_that_has_not_watched_needs_a_verify) X(each_hindrance_is_named)
            X(pause_grows_only_with_more_shards_than_readers) X(quick_polls_do_not_hide_slow_bursts)
+           X(pages_beside_many_writes_count_only_without_others)
            X(readers_are_many_only_while_pages_are_small))
