@@ -16,7 +16,7 @@ struct call {
 	struct api *api;
 	struct http_req *http;
 	const struct auth *auth;
-	struct sts_form form;
+	struct form form;
 	struct buf why; /* the message of a refusal */
 };
 
@@ -240,12 +240,12 @@ static void assume_role(struct call *c)
 
 static bool run_action(struct call *c)
 {
-	struct bytes action = sts_form_take(&c->form, "Action");
+	struct bytes action = form_take(&c->form, "Action");
 	bool is_identity = bytes_is(action, "GetCallerIdentity");
 
 	if (c->auth->peer != NULL && !(is_identity && c->auth->has_root_key))
 		return false;
-	sts_form_take(&c->form, "Version"); /* there has been only one */
+	form_take(&c->form, "Version"); /* there has been only one */
 	if (action.n == 0)
 		refuse(c->http, 400, "MissingAction", BYTES_LIT("The request has no parameter Action"));
 	else if (is_identity)
@@ -268,12 +268,12 @@ bool sts_answer(struct api *a, struct http_req *http, const struct auth *auth, c
 		refuse(http, refusal->error.sts_status, refusal->error.sts_code, bytes_str(refusal->message));
 		return true;
 	}
-	wrong = sts_form_init(&c.form, http_msg(http)->query, http_msg(http)->body);
+	wrong = form_init(&c.form, http_msg(http)->query, http_msg(http)->body);
 	if (wrong != NULL)
 		refuse(http, 400, "MalformedQueryString", bytes_str(wrong));
 	else
 		answered = run_action(&c);
-	sts_form_fini(&c.form);
+	form_fini(&c.form);
 	buf_fini(&c.why);
 	return answered;
 }

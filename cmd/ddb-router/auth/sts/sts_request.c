@@ -97,16 +97,16 @@ static uint64_t checked_duration(struct failures *f, struct bytes v)
 
 /* --- tags --------------------------------------------------------------------------------------------------------- */
 
-static struct bytes take_tag_part(struct sts_form *form, size_t number, const char *part)
+static struct bytes take_tag_part(struct form *form, size_t number, const char *part)
 {
 	char name[64];
 
 	snprintf(name, sizeof name, "Tags.member.%zu.%s", number, part);
-	return sts_form_take(form, name);
+	return form_take(form, name);
 }
 
 /* Tags after a gap in the numbers are left in the form, and so refused. */
-static void read_tags(struct sts_form *form, struct failures *f, struct session_token *t)
+static void read_tags(struct form *form, struct failures *f, struct session_token *t)
 {
 	for (size_t number = 1;; number++) {
 		struct iam_tag tag = { take_tag_part(form, number, "Key"), take_tag_part(form, number, "Value") };
@@ -139,16 +139,16 @@ static bool has_tag_twice(const struct session_token *t)
 /* --- the request -------------------------------------------------------------------------------------------------- */
 
 /* SDKs send an empty list as its bare name. */
-static bool check_nothing_left(struct sts_form *form, struct buf *why)
+static bool check_nothing_left(struct form *form, struct buf *why)
 {
 	static const char *const lists[] = { "PolicyArns", "ProvidedContexts", "Tags", "TransitiveTagKeys" };
-	const struct sts_form_parameter *left;
+	const struct form_parameter *left;
 	struct bytes name = BYTES_NONE;
 
 	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
-		if (sts_form_take(form, lists[i]).n > 0)
+		if (form_take(form, lists[i]).n > 0)
 			name = bytes_str(lists[i]);
-	left = sts_form_left(form);
+	left = form_left(form);
 	if (left == NULL && name.n == 0)
 		return true;
 	buf_fmt(why,
@@ -187,17 +187,17 @@ static const char *check_session(const struct session_token *t, struct buf *why)
 	return "PackedPolicyTooLarge";
 }
 
-const char *sts_request_read(struct sts_form *form, struct sts_request *out, struct buf *why)
+const char *sts_request_read(struct form *form, struct sts_request *out, struct buf *why)
 {
 	struct failures f = { .n = 0 };
 
 	*out = (struct sts_request){ .duration_s = 0 };
-	out->role_arn = checked(&f, "roleArn", sts_form_take(form, "RoleArn"), &role_arn);
-	out->session.name = checked(&f, "roleSessionName", sts_form_take(form, "RoleSessionName"), &session_name);
-	out->session.policy = checked(&f, "policy", sts_form_take(form, "Policy"), &policy);
-	out->duration_s = checked_duration(&f, sts_form_take(form, "DurationSeconds"));
+	out->role_arn = checked(&f, "roleArn", form_take(form, "RoleArn"), &role_arn);
+	out->session.name = checked(&f, "roleSessionName", form_take(form, "RoleSessionName"), &session_name);
+	out->session.policy = checked(&f, "policy", form_take(form, "Policy"), &policy);
+	out->duration_s = checked_duration(&f, form_take(form, "DurationSeconds"));
 	read_tags(form, &f, &out->session);
-	out->external_id = checked(&f, "externalId", sts_form_take(form, "ExternalId"), &external_id);
+	out->external_id = checked(&f, "externalId", form_take(form, "ExternalId"), &external_id);
 	if (f.n > 0) {
 		buf_fmt(why, "%u validation error%s detected: ", f.n, f.n > 1 ? "s" : "");
 		buf_bytes(why, buf_view(&f.text));

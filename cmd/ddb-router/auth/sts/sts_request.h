@@ -7,7 +7,7 @@
 #define ROUTER_AUTH_STS_STS_REQUEST_H
 
 #include "auth/caller/session_token.h"
-#include "auth/sts/sts_form.h"
+#include "http/form.h"
 
 #define STS_REQUEST_DURATION_S_MIN 900
 #define STS_REQUEST_DURATION_S_DEFAULT 3600
@@ -19,6 +19,6 @@ struct sts_request { /* views of the form */
 };
 
 /* Returns NULL; or the Code of an error with status 400, whose message is appended to why. */
-const char *sts_request_read(struct sts_form *f, struct sts_request *out, struct buf *why);
+const char *sts_request_read(struct form *f, struct sts_request *out, struct buf *why);
 
 #endif

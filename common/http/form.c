@@ -1,4 +1,4 @@
-#include "auth/sts/sts_form.h"
+#include "http/form.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -24,7 +24,7 @@ static bool decode(struct bytes v, uint8_t **end, struct bytes *out)
 	return bytes_utf8(*out);
 }
 
-static struct sts_form_parameter *find(struct sts_form *f, struct bytes name)
+static struct form_parameter *find(struct form *f, struct bytes name)
 {
 	for (size_t i = 0; i < f->n; i++)
 		if (bytes_eq(f->v[i].name, name))
@@ -32,11 +32,11 @@ static struct sts_form_parameter *find(struct sts_form *f, struct bytes name)
 	return NULL;
 }
 
-static const char *read_parameters(struct sts_form *f, struct bytes rest, uint8_t **end)
+static const char *read_parameters(struct form *f, struct bytes rest, uint8_t **end)
 {
 	while (rest.n > 0) {
 		struct bytes pair = text_take_until(&rest, '&'), name;
-		struct sts_form_parameter p = { .taken = false };
+		struct form_parameter p = { .taken = false };
 
 		if (pair.n == 0)
 			continue;
@@ -45,35 +45,35 @@ static const char *read_parameters(struct sts_form *f, struct bytes rest, uint8_
 			return "A parameter is not percent-encoded UTF-8";
 		if (find(f, p.name) != NULL)
 			return "A parameter is given twice";
-		if (f->n == STS_FORM_PARAMETERS_MAX)
+		if (f->n == FORM_PARAMETERS_MAX)
 			return "The request has more than 256 parameters";
 		f->v[f->n++] = p;
 	}
 	return NULL;
 }
 
-const char *sts_form_init(struct sts_form *f, struct bytes query, struct bytes body)
+const char *form_init(struct form *f, struct bytes query, struct bytes body)
 {
 	const char *wrong;
 	uint8_t *end;
 
 	f->n = 0;
 	f->text = NULL;
-	if (query.n + body.n > STS_FORM_BYTES_MAX)
+	if (query.n + body.n > FORM_BYTES_MAX)
 		return "The request's parameters are longer than 64 KB";
 	end = f->text = mem_new(query.n + body.n);
 	wrong = read_parameters(f, query, &end);
 	return wrong != NULL ? wrong : read_parameters(f, body, &end);
 }
 
-void sts_form_fini(struct sts_form *f)
+void form_fini(struct form *f)
 {
 	free(f->text);
 }
 
-struct bytes sts_form_take(struct sts_form *f, const char *name)
+struct bytes form_take(struct form *f, const char *name)
 {
-	struct sts_form_parameter *p = find(f, bytes_str(name));
+	struct form_parameter *p = find(f, bytes_str(name));
 
 	if (p == NULL)
 		return BYTES_NONE;
@@ -81,7 +81,7 @@ struct bytes sts_form_take(struct sts_form *f, const char *name)
 	return p->value;
 }
 
-const struct sts_form_parameter *sts_form_left(const struct sts_form *f)
+const struct form_parameter *form_left(const struct form *f)
 {
 	for (size_t i = 0; i < f->n; i++)
 		if (!f->v[i].taken)
