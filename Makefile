@@ -320,8 +320,15 @@ endef
 $(foreach p,$(programs),$(eval $(call program,$(p))))
 $(addprefix $(bin)/,$(filter $(whole),$(programs))): $(build)/whole
 
+# ddb-web has the files of its page in it.
+page := $(sort $(wildcard $(foreach e,html css js svg,$(addprefix cmd/ddb-web/page/,*.$(e) */*.$(e) */*/*.$(e)))))
+$(if $(compiling),$(call stamp,$(obj)/page.list,$(page)))
+$(obj)/page.o: cmd/ddb-web/embed $(page) $(obj)/page.list $(obj)/flags
+	$(call quiet,cc)sh $< cmd/ddb-web/page $(page) >$(@:.o=.c) || exit; $(call compile,$(@:.o=.c))
+$(bin)/ddb-web: $(obj)/page.o
+
 # These programs and folders spend their time in the rest of common/ and in libraries, so the quick build does not optimize them.
-waiting := ddb ddb-up ddb-admin ddb-sync ddb-bench ddb-archive ddb-canary ddb-exporter ddb-hostd ddb-scrub ddb-trigger
+waiting := ddb ddb-up ddb-admin ddb-sync ddb-bench ddb-archive ddb-canary ddb-exporter ddb-hostd ddb-scrub ddb-trigger ddb-web
 $(foreach p,$(waiting),build/quick/cmd/$(p)/%.o): CFLAGS += -O0
 $(foreach d,admin aws cli client encrypt grammar join provider remote settings,build/quick/common/$(d)/%.o): CFLAGS += -O0
 

@@ -73,17 +73,6 @@ static void close_if_open(int *fd)
 	*fd = -1;
 }
 
-/*
- * Nothing is written to the pipe `life`, so it becomes readable only when this process dies.  The kernel then signals
- * the owner of the reading end: it sends SIGKILL to the child's process group.  PR_SET_PDEATHSIG would reach only the
- * child, and a watchdog process could be killed with us.
- */
-static bool tie(const struct run *r)
-{
-	return fcntl(r->life[0], F_SETOWN, -r->child.pid) == 0 && fcntl(r->life[0], F_SETSIG, SIGKILL) == 0 &&
-	       fcntl(r->life[0], F_SETFL, O_ASYNC) == 0;
-}
-
 /* False with errno. */
 static bool start(struct run *r, const struct function *f, struct bytes event, int lock_fd)
 {
@@ -101,7 +90,8 @@ static bool start(struct run *r, const struct function *f, struct bytes event, i
 	o.err_fd = r->err[1];
 	o.keep[0] = r->keep[0] = fcntl(r->life[0], F_DUPFD_CLOEXEC, FREE_FDS);
 	o.keep[1] = r->keep[1] = fcntl(lock_fd, F_DUPFD_CLOEXEC, FREE_FDS);
-	if (r->keep[0] < 0 || r->keep[1] < 0 || spawn_start(&r->child, &o) != 0 || !tie(r))
+	if (r->keep[0] < 0 || r->keep[1] < 0 || spawn_start(&r->child, &o) != 0 ||
+	    spawn_tie(&r->child, r->life[0]) != 0)
 		return false;
 	close_if_open(&r->err[1]);
 	return compat_process_open(&r->process, r->child.pid) == 0;

@@ -46,9 +46,33 @@ static void redirect(posix_spawn_file_actions_t *files, int to, int from, enum s
 		posix_spawn_file_actions_addopen(files, to, "/dev/null", to == STDIN_FILENO ? O_RDONLY : O_WRONLY, 0);
 }
 
+static bool is_overridden(const char *variable, const char *const *overrides)
+{
+	for (; *overrides != NULL; overrides++)
+		if (strncmp(variable, *overrides, strcspn(*overrides, "=") + 1) == 0)
+			return true;
+	return false;
+}
+
+/* Only the array is to be freed. */
+static const char **environment_with(const char *const *overrides)
+{
+	const char **all = NULL;
+	size_t n = 0;
+
+	for (char **v = environ; *v != NULL; v++)
+		if (!is_overridden(*v, overrides))
+			MEM_PUSH(all, n, *v);
+	for (; *overrides != NULL; overrides++)
+		MEM_PUSH(all, n, *overrides);
+	MEM_PUSH(all, n, NULL);
+	return all;
+}
+
 /* Returns 0 or an errno. */
 static int execute(pid_t *pid, const struct spawn_opts *o, int in, int out)
 {
+	const char **env = o->env != NULL ? environment_with(o->env) : NULL;
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attributes;
 	int error;
@@ -62,7 +86,8 @@ static int execute(pid_t *pid, const struct spawn_opts *o, int in, int out)
 		if (o->keep[i] != 0)
 			redirect(&files, o->keep[i], o->keep[i], SPAWN_INHERIT);
 	error = posix_spawn(pid, o->program != NULL ? o->program : o->args[0], &files, &attributes,
-	                    (char *const *)o->args, environ);
+	                    (char *const *)o->args, env != NULL ? (char *const *)env : environ);
+	free(env);
 	posix_spawn_file_actions_destroy(&files);
 	posix_spawnattr_destroy(&attributes);
 	return error;
@@ -102,6 +127,18 @@ int spawn_start(struct spawn *p, const struct spawn_opts *o)
 	*p = (struct spawn){ .pid = pid, .out = out[0], .status = -1, .own_group = o->own_group };
 	errno = error;
 	return error == 0 ? 0 : -1;
+}
+
+/*
+ * The pipe becomes readable only when this process dies.  The kernel then signals the owner of the reading end.
+ * PR_SET_PDEATHSIG would reach only the child, and a watchdog process could be killed with us.
+ */
+int spawn_tie(const struct spawn *p, int life)
+{
+	assert(p->own_group);
+	if (fcntl(life, F_SETOWN, -p->pid) != 0 || fcntl(life, F_SETSIG, SIGKILL) != 0)
+		return -1;
+	return fcntl(life, F_SETFL, O_ASYNC);
 }
 
 static void reap(struct spawn *p, int flags)

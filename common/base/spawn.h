@@ -2,7 +2,7 @@
  * spawn: the one way to start a program outside of a libuv loop, and to wait for it or read its output.
  * The program inherits the environment.  It starts with no signal blocked and with SIGPIPE at its default.
  * Any thread may call these functions.  Those that return an int return 0, or -1 with errno.
- * Does not: log, search PATH, or end the program when this process dies.
+ * Does not: log, search PATH.
  */
 #ifndef COMMON_BASE_SPAWN_H
 #define COMMON_BASE_SPAWN_H
@@ -24,6 +24,7 @@ enum spawn_stream {
 struct spawn_opts {
 	const char *const *args; /* argv, ended by NULL */
 	const char *program;     /* its path; NULL: args[0] */
+	const char *const *env;  /* NULL, or "NAME=VALUE" that override the environment, ended by NULL */
 	enum spawn_stream in, out, err;
 	struct bytes input; /* if not empty, this is its standard input; it need not read it */
 	/* A process group of its own, with every signal at its default.  spawn_kill then reaches its children too. */
@@ -43,6 +44,11 @@ int spawn_start(struct spawn *p, const struct spawn_opts *o); /* fails, too, if 
 bool spawn_has_ended(struct spawn *p);                        /* does not wait, and leaves the pipe open */
 void spawn_kill(const struct spawn *p, int signal);           /* harmless once it has ended */
 void spawn_wait(struct spawn *p);                             /* close the pipe, and wait until it has ended */
+/*
+ * Have the program's own group killed when this process dies, in whichever way.  life: the reading end of a pipe, which
+ * the program has inherited.  This process keeps the other end open, and writes nothing to it.
+ */
+int spawn_tie(const struct spawn *p, int life);
 
 /*
  * Start a program and wait for it; *status is as in struct spawn.  With SPAWN_PIPE its output is appended to *output,

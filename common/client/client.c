@@ -42,6 +42,7 @@ struct client {
 	int64_t ahead_s; /* the server's clock, of ours */
 	bool once;       /* no second attempt */
 	bool eventual;
+	struct bytes owner_id, owner_region;
 	bool is_first; /* it was not opened beside another, so it gives the warnings */
 	struct sigv4 *sigv4;
 	struct client_http_answer raw;
@@ -132,6 +133,11 @@ bool client_is_aws(const struct client *c)
 	return service_host_is_aws(c->place.at[SERVICE_DYNAMODB].host);
 }
 
+const struct client_place *client_place(const struct client *c)
+{
+	return &c->place;
+}
+
 void client_once(struct client *c)
 {
 	c->once = true;
@@ -145,6 +151,12 @@ void client_set_timeout(struct client *c, uint64_t ms)
 void client_set_eventual(struct client *c, bool on)
 {
 	c->eventual = on;
+}
+
+void client_set_owner(struct client *c, struct bytes key_id, struct bytes region)
+{
+	c->owner_id = key_id;
+	c->owner_region = region;
 }
 
 void client_answer_fini(struct client_answer *a)
@@ -163,7 +175,7 @@ static uint64_t server_us(const struct client *c)
 static enum client_http_end attempt(struct client *c, const char *target, struct bytes body, uint64_t deadline_ms,
                                     bool *tls)
 {
-	const struct cred_key *key = cred_first(c->place.cred);
+	struct cred_key key = *cred_first(c->place.cred);
 	const struct service_url *at = &c->place.at[c->service];
 	const struct connection *to = &c->to[c->service];
 	int64_t now_s = (int64_t)(server_us(c) / 1000000);
@@ -180,14 +192,18 @@ static enum client_http_end attempt(struct client *c, const char *target, struct
 	struct client_http_request r = { "POST", at->path, headers, 0, body, deadline_ms };
 	struct sigv4_req sign = { BYTES_LIT("POST"), bytes_str(at->path), BYTES_NONE, headers, 0, BYTES_NONE };
 
+	if (c->owner_id.n > 0) {
+		key = (struct cred_key){ .id = c->owner_id, .secret = key.secret };
+		scope.region = c->owner_region;
+	}
 	sigv4_date(now_s, date);
 	sigv4_hash(body, hash);
-	if (key->token.n > 0)
-		headers[n++] = (struct httpmsg_header){ BYTES_LIT("X-Amz-Security-Token"), key->token };
+	if (key.token.n > 0)
+		headers[n++] = (struct httpmsg_header){ BYTES_LIT("X-Amz-Security-Token"), key.token };
 	sign.headers_n = n;
 	sign.body_hash = bytes_str(hash);
 	buf_clear(&c->auth);
-	sigv4_sign(c->sigv4, &sign, key, scope, now_s, &c->auth);
+	sigv4_sign(c->sigv4, &sign, &key, scope, now_s, &c->auth);
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Authorization"), buf_view(&c->auth) };
 	if (c->eventual) /* not signed, so a proxy may drop it */
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("X-Ddb-Describe"), BYTES_LIT("eventual") };

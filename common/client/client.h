@@ -71,10 +71,11 @@ void client_close(struct client *c); /* NULL is harmless */
 
 const char *client_endpoint(const struct client *c); /* "http://127.0.0.1:8000" */
 const char *client_region(const struct client *c);
-const char *client_home(const struct client *c);           /* in which the router was found, or NULL */
-const struct cred_key *client_key(const struct client *c); /* valid until the next call */
-bool client_is_by_default(const struct client *c);         /* has the user named no server? */
-bool client_is_aws(const struct client *c);                /* is the server DynamoDB itself? */
+const char *client_home(const struct client *c);                 /* in which the router was found, or NULL */
+const struct cred_key *client_key(const struct client *c);       /* valid until the next call */
+bool client_is_by_default(const struct client *c);               /* has the user named no server? */
+bool client_is_aws(const struct client *c);                      /* is the server DynamoDB itself? */
+const struct client_place *client_place(const struct client *c); /* all that client_find.h has found */
 
 int64_t client_server_ahead_s(const struct client *c); /* its clock, of ours, just after a call; 0 if it has not said */
 
@@ -85,6 +86,8 @@ void client_set_timeout(struct client *c, uint64_t ms); /* of the next calls */
  * request says so in a header, which other servers ignore.
  */
 void client_set_eventual(struct client *c, bool on);
+/* For a server that checks no signatures: the next calls name this key and region.  Not copied; empty: c's own. */
+void client_set_owner(struct client *c, struct bytes key_id, struct bytes region);
 
 /* Start with a zeroed answer.  It may be reused for many calls, which reuses its memory. */
 struct client_answer {

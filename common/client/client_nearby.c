@@ -13,7 +13,7 @@
 #include "home/home_nearby.h"
 
 #define OWNERS_MAX 5
-#define LIST_PAGES_MAX 100
+#define LIST_PAGES_MAX 1000
 #define LIST_MS 1000
 
 char *client_nearby_home(const char *url)
@@ -82,34 +82,44 @@ static bool add_page(struct msg_admin_done m, struct buf *after, struct buf *nam
 	return m.more || within > 0;
 }
 
-/* Append the qualified names, sorted, each with its length.  A failure leaves the list short. */
-static void list_all_tables(const char *home, const struct cluster *c, struct buf *names)
+static bool list_all_tables(const char *home, const struct cluster *c, struct buf *names)
 {
 	struct rpc_admin q = { .answer_ms = LIST_MS, .only_if_running = true };
 	struct buf answer = { 0 }, after = { 0 };
 	struct rpc *link = rpc_open(home, c);
 	struct msg_admin_done m;
+	bool more = true;
 
-	for (unsigned page = 0; page < LIST_PAGES_MAX; page++) {
+	for (unsigned page = 0; more && page < LIST_PAGES_MAX; page++) {
 		q.request = admin_list(buf_view(&after));
-		if (rpc_admin_call(link, c, &q, &answer, &m) != RESULT_OK || !add_page(m, &after, names))
+		if (rpc_admin_call(link, c, &q, &answer, &m) != RESULT_OK)
 			break;
+		more = add_page(m, &after, names);
 	}
 	rpc_close(link);
 	buf_fini(&after);
 	buf_fini(&answer);
+	return !more;
+}
+
+bool client_nearby_tables(const char *home, struct buf *names)
+{
+	struct cluster c = { 0 };
+	bool whole = cluster_load(home, &c) == 0 && list_all_tables(home, &c, names);
+
+	cluster_fini(&c);
+	return whole;
 }
 
 void client_nearby_name_owners(const char *home, const char *table, struct bytes except)
 {
 	struct bytes name, last = BYTES_NONE;
 	char *url = home_endpoint(home);
-	struct cluster c = { 0 };
 	struct buf names = { 0 };
 	size_t owners = 0;
 
-	if (url != NULL && cluster_load(home, &c) == 0)
-		list_all_tables(home, &c, &names);
+	if (url != NULL)
+		client_nearby_tables(home, &names);
 	for (struct bytes rest = buf_view(&names); msg_list_next(&rest, &name);) {
 		struct bytes ns = namespace_of(name);
 
@@ -123,7 +133,6 @@ void client_nearby_name_owners(const char *home, const char *table, struct bytes
 	if (owners > OWNERS_MAX)
 		log_info("note: further keys and regions with such tables: %zu", owners - OWNERS_MAX);
 	buf_fini(&names);
-	cluster_fini(&c);
 	free(url);
 }
 

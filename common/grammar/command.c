@@ -27,6 +27,7 @@
 #define PROGRAM_ADMIN "ddb-admin"
 #define PROGRAM_SYNC "ddb-sync"
 #define PROGRAM_BENCH "ddb-bench"
+#define PROGRAM_WEB "ddb-web"
 
 const struct command command_table[] = {
 #define GROUP(title) { .name = title },

@@ -12,6 +12,7 @@
 #define DISPATCH_ADMIN(run) NULL
 #define DISPATCH_SYNC(run) NULL
 #define DISPATCH_BENCH(run) NULL
+#define DISPATCH_WEB(run) NULL
 
 #define GROUP(title) { title, NULL, NULL },
 #define COMMAND(name, program, target, run, summary) { name, summary, DISPATCH_##program(run) },

@@ -53,8 +53,7 @@ static bool reaches(const char *url, const char *listen)
 	return does;
 }
 
-/* A home that is down has the addresses of its last start. */
-static bool is_own_router(const char *home, const char *url)
+bool target_is_router(const char *home, const char *url)
 {
 	char *running = home_endpoint(home), *port = start_setting(home, "port");
 	char *listen = start_setting(home, "listen"), *https = start_setting(home, "tls-listen");
@@ -84,7 +83,7 @@ static bool is_of_home(const struct target *t, const char *url)
 	first = home_region_first(home);
 	its = region != NULL ? home_region_of(home, region) : NULL;
 	is = (!starts_home || home_supervisor(first, true, &(pid_t){ 0 }) != PIDFILE_FREE) &&
-	     (client_find_is_router(its != NULL ? its : home, url) || is_own_router(first, url));
+	     (client_find_is_router(its != NULL ? its : home, url) || target_is_router(first, url));
 	is = is || (cluster_load(home, &c) == 0 && service_url_is_same(c.archive.endpoint, url));
 	cluster_fini(&c);
 	free(its);
@@ -125,8 +124,7 @@ static void check_profile(const struct opt_usage *usage, const struct target *t,
 	free(url);
 }
 
-/* The value of a global option, or NULL. */
-static const char *global(const struct opt_usage *usage, const char *option, const char *variable)
+const char *target_global(const struct opt_usage *usage, const char *option, const char *variable)
 {
 	const char *given = profile_env(CLIENT_FIND_OPTIONS);
 
@@ -147,9 +145,9 @@ static void check_options(const struct opt_usage *usage, const struct target *t,
 
 void target_check(const struct opt_usage *usage, const struct target *t)
 {
-	const char *url = global(usage, "--endpoint", "AWS_ENDPOINT_URL_DYNAMODB");
+	const char *url = target_global(usage, "--endpoint", "AWS_ENDPOINT_URL_DYNAMODB");
 
-	check_options(usage, t, url, global(usage, "--profile", "AWS_PROFILE"));
+	check_options(usage, t, url, target_global(usage, "--profile", "AWS_PROFILE"));
 }
 
 /* What follows the last such option of another program.  NULL: it is not given. */

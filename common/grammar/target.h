@@ -15,4 +15,9 @@ struct target {                          /* each text may be NULL */
 void target_check(const struct opt_usage *usage, const struct target *t);
 void target_check_program(char **argv); /* the same, if argv[0] is among COMMAND_HOME_PROGRAMS */
 
+/* Is url an address of this home's router?  A home that is down has the addresses of its last start. */
+bool target_is_router(const char *home, const char *url);
+/* The value of a global option, which is passed on in this variable; NULL if it is not given. */
+const char *target_global(const struct opt_usage *usage, const char *option, const char *variable);
+
 #endif

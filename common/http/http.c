@@ -337,6 +337,7 @@ static struct http_server *server_new(uv_loop_t *loop, const struct http_options
 		http_budget_init(s->budget);
 	LIST_INSERT_HEAD(&s->budget->servers, s, link);
 	s->guard = o->guard;
+	s->headers = o->headers;
 	s->pass = o->pass;
 	s->pass_arg = o->pass_arg;
 	s->limit_ms[HTTP_CONN_HEAD] = o->head_ms > 0 ? o->head_ms : 10000;

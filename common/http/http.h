@@ -45,6 +45,8 @@ struct http_options {
 	const struct origin_check *guard; /* not copied; says which origins may read answers; NULL: all */
 	unsigned head_ms, body_ms;        /* 0 is 10 s, 30 s */
 	unsigned idle_ms;                 /* 0 is HTTP_IDLE_MS_DEFAULT */
+	/* Not copied.  If set, every answer has these headers in place of those of CORS.  CRLF stands between them. */
+	const char *headers;
 	/*
 	 * If set, the server does not listen, and gets its TCP connections by http_adopt.  It calls this function to
 	 * give one up (http_shed), and closes fd afterwards.  False: the server keeps the connection.
@@ -112,6 +114,8 @@ void http_last(struct http_req *req); /* only in the handler: the connection clo
  *   type  Content-Type, or NULL for none
  */
 void http_answer(struct http_req *req, int status, const char *type, struct bytes body);
+
+void http_answer_redirect(struct http_req *req, struct bytes location); /* location must be printable */
 
 /* Instead of answering, close the connection.  Its other answers that are not sent yet are lost, too. */
 void http_answer_never(struct http_req *req);

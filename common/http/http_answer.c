@@ -93,6 +93,8 @@ static const char *phrase(int status)
 		return "OK";
 	case 204:
 		return "No Content";
+	case 302:
+		return "Found";
 	case 400:
 		return "Bad Request";
 	case 403:
@@ -119,6 +121,8 @@ static const char *phrase(int status)
 		return "Internal Server Error";
 	case 501:
 		return "Not Implemented";
+	case 502:
+		return "Bad Gateway";
 	case 503:
 		return "Service Unavailable";
 	case 505:
@@ -186,7 +190,8 @@ static void put_header(struct buf *b, const char *start, struct bytes value)
 static void put_head(struct buf *b, struct http_req *req, int status, struct bytes type, struct bytes id)
 {
 	struct httpmsg_header cors[CORS_HEADERS_MAX];
-	size_t n = cors_headers(&req->msg, req->server->guard, cors);
+	const char *fixed = req->server->headers;
+	size_t n = fixed == NULL ? cors_headers(&req->msg, req->server->guard, cors) : 0;
 
 	buf_str(b, "HTTP/1.1 ");
 	put_number(b, (unsigned)status);
@@ -197,6 +202,8 @@ static void put_head(struct buf *b, struct http_req *req, int status, struct byt
 	buf_str(b, "\r\nx-amzn-RequestId: ");
 	buf_bytes(b, id.n > 0 ? id : (struct bytes){ (const uint8_t *)req->id, HTTP_CONN_ID_BYTES - 1 });
 	put_header(b, "\r\nContent-Type: ", type);
+	if (fixed != NULL)
+		put_header(b, "\r\n", bytes_str(fixed));
 	for (size_t i = 0; i < n; i++) {
 		buf_str(b, "\r\n");
 		buf_bytes(b, cors[i].name);
@@ -260,6 +267,18 @@ void http_answer(struct http_req *req, int status, const char *type, struct byte
 	if (b == NULL)
 		return;
 	put_answer(b, req, status, type, body);
+	http_conn_answered(req);
+}
+
+void http_answer_redirect(struct http_req *req, struct bytes location)
+{
+	struct buf *b = begin_answer(req, 302, BYTES_NONE);
+
+	if (b == NULL)
+		return;
+	put_head(b, req, 302, BYTES_NONE, BYTES_NONE);
+	put_header(b, "\r\nLocation: ", location);
+	put_body(b, req, BYTES_NONE);
 	http_conn_answered(req);
 }
 

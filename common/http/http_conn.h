@@ -133,6 +133,7 @@ struct http_server {
 	void *done_arg;
 	struct tls_ctx *tls;
 	const struct origin_check *guard;
+	const char *headers;
 	struct http_conn_list waits[HTTP_CONN_WAITS];
 	struct http_conn_list unused; /* the oldest first */
 	STAILQ_HEAD(, http_conn) dirty;

@@ -8,6 +8,12 @@
 #define COMMON_OS_NOTIFY_H
 
 #include "base/bytes.h"
+#include "base/opt.h"
+
+/* The option of a command.  Its target starts as NOTIFY_NO_FD, which is -1 as an int. */
+#define NOTIFY_NO_FD UINT64_MAX
+#define NOTIFY_OPT(when, target) \
+	OPT_U64(0, "ready-fd", "FD", "write a newline to this descriptor " when, target, 3, 1 << 20)
 
 void notify_open(void);  /* before threads start; a second call is harmless */
 void notify_close(void); /* puts the variable back, for a program or a child that takes the place of this process */

@@ -36,6 +36,7 @@ struct status_process {
 	char *version;                 /* of ddb; NULL: not known */
 	struct msg_process_state told; /* points into answer; zeroed if it is not up */
 	struct buf answer;
+	const struct status_host *runs_on; /* from status_sum; NULL: not known */
 };
 
 struct status_traffic {                              /* of the last minute */

@@ -94,6 +94,8 @@ void status_show_json(const struct status *s, struct buf *out)
 		} else {
 			json_put_str(&w, "state", absences[p->absence]);
 		}
+		if (p->runs_on != NULL)
+			json_put_str(&w, "host", p->runs_on->name);
 		json_write_object_end(&w);
 	}
 	json_write_array_end(&w);

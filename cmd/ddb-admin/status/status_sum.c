@@ -151,9 +151,10 @@ void status_sum(struct status *s)
 	for (size_t i = 0; i < s->processes_n; i++) /* the hosts get the order of their nodes */
 		if (s->processes[i].node != NULL)
 			host_of_process(s, &s->processes[i]);
-	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
+	for (struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
 		struct status_host *h = host_of_process(s, p);
 
+		p->runs_on = h;
 		if (h != NULL)
 			add_to_host(s, h, p);
 		add_traffic(&s->traffic, &p->told);

@@ -16,6 +16,7 @@
 #include "grammar/command.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
+#include "os/notify.h"
 #include "testing/trace_line.h"
 
 #define POLL_MS 50
@@ -33,7 +34,7 @@ struct trace {
 	struct opt_list tables, operations, keys; /* filters; empty: all */
 	bool errors, json;
 	bool operations_checked, home_runs;
-	uint64_t slow_ms;
+	uint64_t slow_ms, ready_fd;
 	uint64_t count; /* lines to print; 0: no limit */
 	uint64_t printed;
 	bool incomplete; /* requests are missing, or may be */
@@ -182,6 +183,7 @@ static int follow(struct trace *t, const char *home, struct signals *stop)
 	if (!ask_routers(t))
 		return home_say_away(home);
 	log_info("tracing; ^C ends it");
+	notify_ready((int)t->ready_fd);
 	while (code == 0 && !has_enough(t) && (stop_us == 0 || (t->more && clock_us() - stop_us < AWAY_MS * 1000))) {
 		if (!t->more)
 			poll(&(struct pollfd){ .fd = stop->fd, .events = POLLIN }, 1, POLL_MS);
@@ -222,7 +224,7 @@ static int trace_home(struct trace *t, const char *home, const struct cluster *c
 
 int trace_run(int argc, char **argv)
 {
-	struct trace t = { .count = 0 };
+	struct trace t = { .ready_fd = NOTIFY_NO_FD };
 	struct home_opts where = { 0 };
 	const char *slow = "0";
 	const struct opt opts[] = {
@@ -233,6 +235,7 @@ int trace_run(int argc, char **argv)
 		OPT_STR(0, "slow", "TIME", "only requests that took at least so long, such as 50ms", &slow),
 		OPT_U64('n', "count", "N", "end after N requests", &t.count, 1, UINT64_MAX),
 		OPT_FLAG('j', "json", "one JSON object a line", &t.json),
+		NOTIFY_OPT("once new requests will be seen", &t.ready_fd),
 		HOME_OPTS(where),
 		OPT_END,
 	};

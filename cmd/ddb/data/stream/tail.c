@@ -17,6 +17,7 @@
 #include "grammar/command.h"
 #include "json/json_member.h"
 #include "json/pjson.h"
+#include "os/notify.h"
 #include "os/privilege.h"
 #include "remote/creation.h"
 
@@ -34,7 +35,7 @@ struct tail {
 	bool plain, once, quiet, enable;
 	bool to_file;    /* standard output is a regular file */
 	struct buf held; /* the state of some seconds ago; our reader has had time to consume the lines before it */
-	uint64_t saved_ms;
+	uint64_t saved_ms, ready_fd;
 	struct losses losses; /* of --plain */
 };
 
@@ -249,6 +250,8 @@ static int follow(struct tail *t)
 {
 	int code = save_state(t, false); /* from now on the file says where to begin */
 
+	if (code == 0)
+		notify_ready((int)t->ready_fd);
 	shards_set_goal(&t->stream.shards, t->once ? clock_wall_us() / 1000 : 0);
 	while (code == 0 && !signals_asked(&t->stop)) {
 		bool some = false;
@@ -274,7 +277,7 @@ static int follow(struct tail *t)
 
 int tail_run(int argc, char **argv)
 {
-	struct tail t = { .d = DATA_INIT, .stop.fd = -1 };
+	struct tail t = { .d = DATA_INIT, .stop.fd = -1, .ready_fd = NOTIFY_NO_FD };
 	const struct opt opts[] = {
 		OPT_STR(0, "from", "WHERE", "now (the default), start, or after this SequenceNumber", &t.from),
 		OPT_LAST(0, "state", "FILE", "save the position in this file, and resume from it", &t.state),
@@ -282,6 +285,7 @@ int tail_run(int argc, char **argv)
 		OPT_FLAG(0, "plain", "items as plain JSON: sets and binary lose their types", &t.plain),
 		OPT_FLAG(0, "enable", "give the table a stream if it has none", &t.enable),
 		OPT_FLAG('q', "quiet", "log only errors", &t.quiet),
+		NOTIFY_OPT("once new changes will be seen", &t.ready_fd),
 		DATA_OPTS(t.d),
 		OPT_END,
 	};

@@ -1,0 +1,11 @@
+/* owners: who has tables in a cluster where each access key and region has its own.  Does not: do I/O. */
+#ifndef WEB_OWNERS_H
+#define WEB_OWNERS_H
+
+#include "site.h"
+
+bool owners_parse(struct bytes text, struct site_owner *out); /* ACCESS_KEY/REGION; *out points into text */
+/* Append the answer to api/owners.  tables: from client_nearby_tables.  user: the program's own key and region. */
+void owners_write(struct bytes tables, struct site_owner user, struct buf *json);
+
+#endif

@@ -1,0 +1,35 @@
+/*
+ * recipe: the commands that the page may run, and the words that its parameters become.
+ * Invariant: a value from the page is joined to its option by "=", or follows "--".  So it is never an option itself.
+ * Does not: do I/O, check what the command checks.
+ */
+#ifndef WEB_RECIPE_H
+#define WEB_RECIPE_H
+
+#include "http/form.h"
+
+#define RECIPE_WORDS_MAX 4
+#define RECIPE_PARAMETERS_MAX 5
+#define RECIPE_VALUE_BYTES_MAX 1024
+
+struct recipe {
+	const char *path;                    /* below api/ */
+	const char *words[RECIPE_WORDS_MAX]; /* the command, and its fixed options */
+	struct recipe_parameter {
+		const char *name; /* also of the option */
+		enum { RECIPE_OPTION, RECIPE_FLAG, RECIPE_OPERAND /* the last */ } kind;
+	} parameters[RECIPE_PARAMETERS_MAX];
+	bool is_report;   /* it ends by itself, and is answered then */
+	bool is_signed;   /* it calls the API with the user's key; the others read the home, and bypass policies */
+	bool tells_ready; /* it has --ready-fd */
+};
+
+const struct recipe *recipe_find(struct bytes path); /* NULL: there is none */
+
+/*
+ * Take r's parameters from the query, and append the words that follow "ddb", each with its NUL.  An empty parameter
+ * counts as missing.  Returns NULL, or the name of a parameter whose value is malformed.
+ */
+const char *recipe_words(const struct recipe *r, struct form *query, const char *home, struct buf *words);
+
+#endif

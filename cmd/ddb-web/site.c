@@ -1,0 +1,233 @@
+#include "site.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/mem.h"
+#include "calls/rpc_fanout.h"
+#include "client/client_nearby.h"
+#include "grammar/target.h"
+#include "home/home_installed.h"
+#include "home/home_nearby.h"
+#include "home/home_region.h"
+#include "os/privilege.h"
+#include "provider/service_config.h"
+
+#define ROUTER_MS 500
+#define HIDDEN "Requests, hot keys and the cluster are not shown, because "
+
+const char *site_endpoint(const struct site *s)
+{
+	return s->place.at[SERVICE_DYNAMODB].url;
+}
+
+const struct cred_key *site_key(const struct site *s)
+{
+	return cred_first(s->place.cred);
+}
+
+/* --- the home */
+
+static bool names_server(const struct client_opts *o)
+{
+	const struct service_config config = { .profile = NULL };
+	char *usual = home_path(NULL), *url = service_config_of_profile(&config, SERVICE_DYNAMODB);
+	bool names = o->endpoint != NULL || o->profile != NULL || home_named(o->home) != NULL ||
+	             profile_named() != NULL || service_config_variable_set(&config, SERVICE_DYNAMODB) != NULL ||
+	             url != NULL || (usual != NULL && home_exists(usual));
+
+	free(url);
+	free(usual);
+	return names;
+}
+
+char *site_unnamed_home(const struct client_opts *given)
+{
+	struct home_nearby all;
+	char *home = NULL;
+
+	if (names_server(given))
+		return NULL;
+	home_nearby_init(&all);
+	if (all.n == 1 || (all.n > 1 && file_is_same(all.v[0].home, HOME_NEARBY_LOCAL)))
+		home = mem_str(all.v[0].home);
+	home_nearby_fini(&all);
+	return home;
+}
+
+static bool is_serving(const char *home)
+{
+	return file_exists(home, "port");
+}
+
+/* Does this home, or one of its regions, serve at url?  home may be NULL. */
+static bool serves_at(const char *home, const char *url)
+{
+	struct home_regions regions;
+	bool serves;
+
+	if (home == NULL)
+		return false;
+	serves = is_serving(home) && target_is_router(home, url);
+	home_region_list(home, &regions);
+	for (size_t i = 0; !serves && i < regions.n; i++)
+		serves = client_find_is_router(regions.v[i].home, url);
+	home_region_fini(&regions);
+	return serves;
+}
+
+/* A cluster that has stopped keeps its place, so that the page can say so.  To be freed; may be NULL. */
+static char *find_home(const struct site *s, const char *named, const char *last)
+{
+	char *usual = home_path(named), *home = client_nearby_home(site_endpoint(s));
+	const char *const others[] = { s->place.home, usual, HOME_INSTALLED };
+
+	for (size_t i = 0; home == NULL && i < ARRAY_LEN(others); i++)
+		if (serves_at(others[i], site_endpoint(s)))
+			home = mem_str(others[i]);
+	if (home == NULL && last != NULL && home_exists(last) && !is_serving(last))
+		home = mem_str(last);
+	free(usual);
+	return home;
+}
+
+/* A router passes the requests for another region on to that one. */
+static void turn_to_region(struct site *s)
+{
+	char *its = home_region_of(s->home, s->place.region);
+
+	if (its != NULL) {
+		free(s->home);
+		s->home = its;
+	}
+}
+
+/* --- the key */
+
+/* No file says whether the routers take any key.  A request of the API would appear in the trace. */
+static enum site_keys ask_router(const char *home, const struct cluster *c)
+{
+	enum site_keys keys = SITE_UNKNOWN;
+	enum site_keys if_any = c->isolated && !home_has(home, HOME_SHARED_DB) ? SITE_SEPARATE : SITE_SHARED;
+	struct privilege turn = privilege_as_owner(home);
+	struct msg_process_state state;
+	size_t n;
+	struct rpc_fanout *routers = rpc_fanout_routers(home, c, MSG_metrics, &n);
+
+	rpc_fanout_all(home, c, routers, n, ROUTER_MS);
+	for (size_t i = 0; i < n && keys != SITE_CHECKED; i++)
+		if (rpc_fanout_state(&routers[i], &state))
+			keys = state.any_key ? if_any : SITE_CHECKED;
+	rpc_fanout_free(routers, n);
+	privilege_end(&turn);
+	return keys;
+}
+
+static bool has_root_key(const struct site *s)
+{
+	char unused[CRED_ERROR_MAX], *path = mem_fmt("%s/credentials", s->home);
+	struct cred *roots = cred_open(path, true, unused);
+	const struct cred_key *root = roots != NULL ? cred_find(roots, site_key(s)->id) : NULL;
+	bool has = root != NULL && bytes_eq_const(root->secret, site_key(s)->secret);
+
+	cred_free(roots);
+	free(path);
+	return has;
+}
+
+/* The source of a revoked key may have its successor. */
+static bool finds_new_root_key(struct site *s)
+{
+	char unused[CRED_ERROR_MAX];
+	bool changed;
+
+	provider_update(s->place.provider, clock_wall_us(), &s->place.cred, true, &changed, unused);
+	return changed && has_root_key(s);
+}
+
+static const char *judge_site(struct site *s, const struct cluster *c, const struct site *before)
+{
+	bool is_same_home = before->home != NULL && file_is_same(before->home, s->home);
+
+	if (cluster_peer(c, s->place.region) != NULL)
+		return HIDDEN "this region runs elsewhere. Run `ddb web` on one of its hosts.";
+	home_running(s->home, &s->supervisor);
+	if (is_same_home && (s->supervisor == before->supervisor || !is_serving(s->home))) {
+		s->supervisor = before->supervisor;
+		s->keys = before->keys;
+	}
+	if (s->keys == SITE_UNKNOWN && is_serving(s->home))
+		s->keys = ask_router(s->home, c);
+	if (s->keys == SITE_SHARED || s->keys == SITE_SEPARATE || has_root_key(s) ||
+	    (is_same_home && before->why_not == NULL && finds_new_root_key(s)))
+		return NULL;
+	return HIDDEN "they bypass policies, and this access key is not a root key of the cluster.";
+}
+
+/* --- the site */
+
+/* A home may get another port at each start. */
+static void find_place(struct site *s, const struct client_place *first, const char *last_url)
+{
+	char *url = first->home != NULL ? home_endpoint(first->home) : NULL;
+	int code = client_find_beside(first, url != NULL ? url : last_url, &s->place);
+
+	if (code != 0) { /* the home's files are damaged */
+		client_find_fini(&s->place);
+		code = client_find_beside(first, NULL, &s->place);
+	}
+	assert(code == 0); /* a provider keeps its last key */
+	free(url);
+}
+
+void site_init(struct site *s, const struct client *first, const char *home, const struct site *before)
+{
+	struct cluster c = { 0 };
+
+	*s = (struct site){ .why_not = HIDDEN
+		            "no cluster that you run on this machine serves at this endpoint. "
+		            "Run `ddb web` on a host of the cluster, and name its home with --home." };
+	find_place(s, client_place(first), site_endpoint(before));
+	s->home = find_home(s, home, before->home);
+	if (s->home == NULL)
+		return;
+	turn_to_region(s);
+	if (cluster_load(s->home, &c) == 0)
+		s->why_not = judge_site(s, &c, before);
+	cluster_fini(&c);
+}
+
+void site_fini(struct site *s)
+{
+	client_find_fini(&s->place);
+	free(s->home);
+}
+
+static void put_variable(struct buf *env, const char *name, struct bytes value)
+{
+	buf_fmt(env, "%s=", name);
+	buf_bytes(env, value);
+	buf_u8(env, 0);
+}
+
+void site_put_env(const struct site *s, struct site_owner as, struct buf *env)
+{
+	static const char *const emptied[] = { "AWS_DEFAULT_PROFILE", "AWS_ENDPOINT_URL", "AWS_PROFILE",
+		                               "DDB_AWS_ROLE",        "DDB_HOME",         SERVICE_CONFIG_IGNORE };
+	const char *streams = s->place.at[SERVICE_STREAMS].url;
+	bool is_own = as.key_id.n == 0;
+
+	for (size_t i = 0; i < ARRAY_LEN(emptied); i++)
+		put_variable(env, emptied[i], BYTES_NONE);
+	put_variable(env, "AWS_CONFIG_FILE", BYTES_LIT("/dev/null"));
+	put_variable(env, "AWS_SHARED_CREDENTIALS_FILE", BYTES_LIT("/dev/null"));
+	put_variable(env, "AWS_CA_BUNDLE", bytes_str(s->place.cacert != NULL ? s->place.cacert : ""));
+	put_variable(env, service_config_variable(SERVICE_DYNAMODB), bytes_str(site_endpoint(s)));
+	put_variable(env, service_config_variable(SERVICE_STREAMS), bytes_str(streams != NULL ? streams : ""));
+	put_variable(env, "AWS_REGION", is_own ? bytes_str(s->place.region) : as.region);
+	put_variable(env, "AWS_ACCESS_KEY_ID", is_own ? site_key(s)->id : as.key_id);
+	put_variable(env, "AWS_SECRET_ACCESS_KEY", site_key(s)->secret);
+	put_variable(env, "AWS_SESSION_TOKEN", is_own ? site_key(s)->token : BYTES_NONE);
+}
