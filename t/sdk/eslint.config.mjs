@@ -1,5 +1,12 @@
-// What t/lint asks of tests in JavaScript: ESLint's recommended rules.
+// What t/lint asks of JavaScript: ESLint's recommended rules.  The page of ddb-web runs in a browser, but its core must not need one.
 import js from "@eslint/js";
 import globals from "globals";
 
-export default [js.configs.recommended, { languageOptions: { globals: globals.node } }];
+const page = "cmd/ddb-web/page";
+
+export default [
+  js.configs.recommended,
+  { ignores: [`${page}/**`], languageOptions: { globals: globals.node } },
+  { files: [`${page}/**/*.js`, "t/web/**/*js"], ignores: [`${page}/core/**`], languageOptions: { globals: globals.browser } },
+  { files: [`${page}/core/*.js`], languageOptions: { globals: { atob: "readonly", btoa: "readonly" } } },
+];

@@ -1,0 +1,85 @@
+// The keys and indexes of a table: reading them from a description, and writing them into requests and commands.
+import { messageOf } from "./format.js";
+import { attribute, scalar, textOf } from "./value.js";
+
+/** @param {Table} table */
+export const indexesOf = (table) => [...(table.GlobalSecondaryIndexes ?? []), ...(table.LocalSecondaryIndexes ?? [])];
+
+/** @param {Table} table @param {string} name */
+export const isGlobalIndex = (table, name) => (table.GlobalSecondaryIndexes ?? []).some((index) => index.IndexName === name);
+
+/** Undefined for a table that is on demand.
+ * @param {Table} table @returns {Throughput | undefined} */
+export function throughputOf(table) {
+  const { ReadCapacityUnits = 0, WriteCapacityUnits = 0 } = table.ProvisionedThroughput ?? {};
+  const isOnDemand = table.BillingModeSummary?.BillingMode === "PAY_PER_REQUEST" || ReadCapacityUnits === 0;
+  return isOnDemand ? undefined : { ReadCapacityUnits, WriteCapacityUnits };
+}
+
+/** The key attributes of the table or of an index, those of the partition key first.
+ * @param {Table} table @returns {KeyAttribute[]} */
+export function keysOf(table, indexName = "") {
+  const source = indexName ? indexesOf(table).find((index) => index.IndexName === indexName) : table;
+  if (!source) throw new Error(`The table ${table.TableName} has no index ${indexName}.`);
+  return (source.KeySchema ?? []).map(({ AttributeName: name, KeyType }) => ({
+    name,
+    type: table.AttributeDefinitions.find((definition) => definition.AttributeName === name)?.AttributeType ?? "S",
+    sort: KeyType === "RANGE",
+  }));
+}
+
+/** @param {KeyAttribute} key @param {string | undefined} text */
+export function keyValue(key, text) {
+  if (!text) throw new Error(`The key attribute ${key.name} needs a value.`);
+  try {
+    return scalar(key.type, text);
+  } catch (error) {
+    throw new Error(`${key.name}: ${messageOf(error)}`);
+  }
+}
+
+/** @param {Table} table @param {string[]} texts @returns {Item} */
+export const keyFromTexts = (table, texts) => Object.fromEntries(keysOf(table).map((key, i) => [key.name, keyValue(key, texts[i])]));
+
+/** A text is empty if the item lacks that key attribute.
+ * @param {Table} table @param {Item} item */
+export const keyTexts = (table, item) => keysOf(table).map((key) => textOf(attribute(item, key.name) ?? {}));
+
+/** @param {Table} table @param {Item} item */
+export const keyOf = (table, item) => keyFromTexts(table, keyTexts(table, item));
+
+// --- new tables and indexes
+
+/** @typedef {{name: string, local: boolean, keys: KeyAttribute[], projection: string, included: string[]}} NewIndex */
+
+/** @param {KeyAttribute[]} keys @returns {KeySchema} */
+export const keySchema = (keys) => keys.map((key) => ({ AttributeName: key.name, KeyType: key.sort ? "RANGE" : "HASH" }));
+
+/** @param {KeyAttribute[]} keys */
+export function definitions(keys) {
+  const types = new Map(keys.map((key) => [key.name, key.type]));
+  const odd = keys.find((key) => types.get(key.name) !== key.type);
+  if (odd) throw new Error(`The attribute ${odd.name} has two types. Give it the same type in all keys.`);
+  return [...types].map(([AttributeName, AttributeType]) => ({ AttributeName, AttributeType }));
+}
+
+/** @param {NewIndex} index @param {Throughput | undefined} throughput */
+export function indexRequest(index, throughput) {
+  return {
+    IndexName: index.name,
+    KeySchema: keySchema(index.keys),
+    Projection: { ProjectionType: index.projection, NonKeyAttributes: index.projection === "INCLUDE" ? index.included : undefined },
+    ProvisionedThroughput: index.local ? undefined : throughput,
+  };
+}
+
+/** @param {KeyAttribute} key */
+export const keyOperand = (key) => `${key.name || "KEY"}:${key.type}`;
+
+/** As `ddb create` and `ddb index` take it.
+ * @param {NewIndex} index */
+export function indexOperand(index) {
+  const keys = index.keys.filter((key) => key.sort || !index.local).map(keyOperand).join("/");
+  const projection = { KEYS_ONLY: "=keys", INCLUDE: `=${index.included.join(",")}` }[index.projection] ?? "";
+  return `${index.name || "INDEX"}=${keys}${projection}`;
+}

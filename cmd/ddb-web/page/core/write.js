@@ -1,0 +1,34 @@
+// The editor's requests.  Each is conditional on what was read; see cmd/ddb-web/page/DESIGN, Saving.
+import { keyOf, keysOf } from "./schema.js";
+import { attribute, equal, namesOf } from "./value.js";
+
+const EXPECTED_MAX = 2048; // attributes in one condition; the limit of ddb-router
+
+/** @param {Item} read @param {string[]} needed  these are in the condition even if not all attributes fit */
+function expected(read, needed) {
+  const names = [...new Set([...needed, ...Object.keys(read)])].slice(0, Math.max(EXPECTED_MAX, needed.length));
+  return Object.fromEntries(names.map((name) => [name, attribute(read, name) ? { Value: read[name] } : { Exists: false }]));
+}
+
+/** @param {Table} table @param {Item} item */
+export function putRequest(table, item) {
+  return { TableName: table.TableName, Item: item, Expected: expected({}, [keysOf(table)[0].name]) };
+}
+
+/** @param {Table} table @param {Item} read @param {Item} edited  has the same key */
+export function updateRequest(table, read, edited) {
+  const changed = namesOf(read, edited).filter((name) => !equal(attribute(read, name), attribute(edited, name)));
+  const updates = changed.map((name) => [name, attribute(edited, name) ? { Action: "PUT", Value: edited[name] } : { Action: "DELETE" }]);
+  return {
+    TableName: table.TableName,
+    Key: keyOf(table, read),
+    AttributeUpdates: Object.fromEntries(updates),
+    Expected: expected(read, [keysOf(table)[0].name, ...changed]),
+    ReturnValues: "ALL_NEW",
+  };
+}
+
+/** @param {Table} table @param {Item} read */
+export function deleteRequest(table, read) {
+  return { TableName: table.TableName, Key: keyOf(table, read), Expected: expected(read, []) };
+}

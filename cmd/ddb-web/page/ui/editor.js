@@ -1,0 +1,65 @@
+// The item editor: one draft, shown as a form or as DynamoDB JSON.
+import { DraftError, fromItem, fromText, toItem, toText } from "../core/draft.js";
+import { segments } from "./controls.js";
+import { div, fill, h } from "./dom.js";
+import { showError } from "./messages.js";
+import { Tree } from "./tree.js";
+
+export class Editor {
+  #draft = fromItem({});
+  #errors = div();
+  #text = h("textarea", { class: "code", rows: 20, spellcheck: "false", "aria-label": "Item as DynamoDB JSON" });
+  /** @type {Tree | undefined} */
+  #tree;
+  #isJson = false;
+  element = div("stack");
+  switcher = segments("Editor", ["Form", "JSON"], "Form", (label) => this.#switchTo(label === "JSON"));
+
+  /** @param {KeyAttribute[]} keys @param {boolean} readOnly */
+  constructor(keys, readOnly) {
+    this.keys = keys;
+    this.#text.readOnly = readOnly;
+  }
+
+  /** @param {Item} item */
+  load(item) {
+    this.#draft = fromItem(item, this.keys.map((key) => key.name));
+    this.#render();
+  }
+
+  /** Throws what is wrong with the draft. */
+  read() {
+    return toItem(this.#current());
+  }
+
+  /** Move the focus to the value that an error of read is about.
+   * @param {unknown} error */
+  pointAt(error) {
+    if (error instanceof DraftError && error.draft) this.#tree?.focus(error.draft);
+  }
+
+  #current() {
+    const invalid = /** @type {HTMLInputElement | null} */ (this.element.querySelector(":invalid"));
+    if (invalid) throw new Error(invalid.validationMessage);
+    return this.#isJson ? fromText(this.#text.value) : this.#draft;
+  }
+
+  /** @param {boolean} isJson */
+  #switchTo(isJson) {
+    try {
+      this.#draft = this.#current();
+    } catch (error) {
+      showError(this.#errors, error);
+      return false;
+    }
+    this.#isJson = isJson;
+    this.#render();
+    return true;
+  }
+
+  #render() {
+    this.#tree = this.#isJson ? undefined : new Tree(this.#draft, this.keys, this.#text.readOnly);
+    this.#text.value = this.#isJson ? toText(this.#draft) : "";
+    fill(this.element, fill(this.#errors), this.#tree?.element ?? this.#text);
+  }
+}

@@ -1,0 +1,70 @@
+// A list that follows a feed, newest first.  It keeps a bounded number of rows, and says what it has left out.
+import { follow } from "../api.js";
+import { count, figure } from "../core/format.js";
+import { button } from "./controls.js";
+import { div, fill, prependRows, span, update } from "./dom.js";
+import { badge, notice, showError } from "./messages.js";
+
+const POLL_MS = 400;
+const HELD_LENGTH_MAX = 8 << 20; // of the lines that wait during a pause
+
+/**
+ * @param {View} view
+ * @param {object} list
+ * @param {"trace" | "tail"} list.feed
+ * @param {Query} list.query
+ * @param {string} list.noun
+ * @param {number} list.rowsMax
+ * @param {HTMLElement} list.rows  gets the rows
+ * @param {HTMLElement} list.frame  contains `rows`
+ * @param {HTMLElement} list.empty  stands in for `frame` while there are none
+ * @param {(line: string) => HTMLElement} list.row
+ */
+export function liveList(view, { feed, query, noun, rowsMax, rows, frame, empty, row }) {
+  const [state, tally, errors, gap] = [span(), span("muted"), div(), div()];
+  let held = /** @type {string[]} */ ([]);
+  let total = 0;
+  let isPaused = false;
+  let isConnected = false;
+
+  function render() {
+    if (!isPaused) prependRows(rows, held.splice(0).map(row), rowsMax);
+    const shown = rows.childElementCount;
+    frame.hidden = shown === 0;
+    empty.hidden = shown > 0 || errors.hasChildNodes();
+    update(pause, isPaused ? "Resume" : "Pause");
+    update(state, isPaused ? badge("Paused", "warn") : isConnected ? badge("Live", "good") : badge("Connecting"));
+    update(tally, count(total, noun) + (total > shown ? `, ${figure(shown)} shown` : ""));
+  }
+  /** @param {boolean} on */
+  function setPaused(on) {
+    isPaused = on;
+    render();
+  }
+  function clear() {
+    held = [];
+    total = 0;
+    fill(rows);
+    fill(gap);
+    render();
+  }
+  /** @param {unknown} error */
+  function onError(error) {
+    if (error) isConnected = false;
+    showError(errors, error);
+    render();
+  }
+  const pause = button("", () => setPaused(!isPaused));
+  // A row must not move away from under the keyboard.
+  rows.addEventListener("keyup", () => setPaused(true));
+  render();
+  follow(feed, query, { ms: POLL_MS, signal: view.signal, onError }, ({ lines, missed, restarted }) => {
+    if (restarted && query.from) clear();
+    else if (restarted) fill(gap, notice("warn", `This list was interrupted, so it may lack ${noun}s.`));
+    isConnected = true;
+    total += missed + lines.length;
+    held = [...held, ...lines].slice(-rowsMax);
+    while (held.reduce((sum, line) => sum + line.length, 0) > HELD_LENGTH_MAX) held.shift();
+  });
+  return { status: [state, tally], buttons: [pause, button("Clear", clear)], content: [errors, gap, frame, empty] };
+}

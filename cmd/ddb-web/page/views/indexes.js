@@ -1,0 +1,81 @@
+// The indexes of a table.
+import { call, describe, poll } from "../api.js";
+import { bytes, figure, words } from "../core/format.js";
+import { definitions, indexOperand, indexRequest, indexesOf, isGlobalIndex, keysOf, throughputOf } from "../core/schema.js";
+import { reload, tableHref } from "../route.js";
+import { button } from "../ui/controls.js";
+import { ask } from "../ui/dialog.js";
+import { div, h, span, update } from "../ui/dom.js";
+import { card, grid, keyLabels } from "../ui/layout.js";
+import { emptyState, showError, statusBadge } from "../ui/messages.js";
+import { indexFields } from "../ui/schema_fields.js";
+
+/** @param {View} view @param {Table} table */
+function askToAdd(view, table) {
+  const fields = indexFields();
+  ask(view, {
+    title: "Add a global index",
+    text: "The server fills the index in the background. The table stays available.",
+    fields: fields.element,
+    verb: "Add index",
+    command: () => ({ name: "index", operands: [table.TableName, "add", indexOperand(fields.read())] }),
+    async run() {
+      const index = fields.read();
+      const known = table.AttributeDefinitions.map(({ AttributeName, AttributeType }) => ({ name: AttributeName, type: AttributeType, sort: false }));
+      await call("UpdateTable", {
+        TableName: table.TableName,
+        AttributeDefinitions: definitions([...known, ...index.keys]),
+        GlobalSecondaryIndexUpdates: [{ Create: indexRequest(index, throughputOf(table)) }],
+      });
+      reload();
+    },
+  });
+}
+
+/** @param {View} view @param {Table} table @param {string} name */
+function askToDrop(view, table, name) {
+  const member = isGlobalIndex(table, name) ? "GlobalSecondaryIndexUpdates" : "VectorIndexUpdates";
+  ask(view, {
+    title: `Drop the index ${name}?`,
+    text: "Requests that read this index will fail. The table keeps its items.",
+    verb: "Drop index",
+    danger: true,
+    command: () => ({ name: "index", operands: [table.TableName, "drop", name] }),
+    run: () => call("UpdateTable", { TableName: table.TableName, [member]: [{ Delete: { IndexName: name } }] }).then(reload),
+  });
+}
+
+/** @param {Table} table */
+const allIndexes = (table) => [...indexesOf(table), ...(table.VectorIndexes ?? [])];
+
+/** @param {View} view @param {Table} table */
+function indexGrid(view, table) {
+  const rows = allIndexes(table).map((index) => {
+    const { IndexName: name, Projection: projection } = index;
+    const isVector = "VectorAttribute" in index;
+    const kind = isVector ? "Vector" : isGlobalIndex(table, name) ? "Global" : "Local";
+    return [
+      isVector ? name : h("a", { class: "open", href: tableHref(table.TableName, "items", { index: name }) }, name),
+      kind, statusBadge(index.IndexStatus ?? "ACTIVE"),
+      isVector ? span("key", index.VectorAttribute.AttributeName) : keyLabels(keysOf(table, name)),
+      projection.NonKeyAttributes ? `Keys, ${projection.NonKeyAttributes.join(", ")}` : words(projection.ProjectionType),
+      figure(index.ItemCount), bytes(index.IndexSizeBytes),
+      kind !== "Local" && !view.session.read_only && button("Drop", () => askToDrop(view, table, name), "quiet danger"),
+    ];
+  });
+  if (rows.length === 0) return emptyState("search", "No indexes", "A global index lets you query the items by other attributes than the table's key.");
+  return grid([["Name"], ["Kind"], ["Status"], ["Key"], ["Projection"], ["Items", "number"], ["Size", "number"], ["", "actions"]], rows);
+}
+
+/** @param {View} view @param {Table} table */
+export function indexesView(view, table) {
+  const [list, errors] = [div("", indexGrid(view, table)), div()];
+  const isChanging = () => allIndexes(table).some(({ IndexStatus = "ACTIVE" }) => IndexStatus !== "ACTIVE");
+  view.showCommand({ name: "index", operands: [table.TableName] });
+  void poll({ ms: 1000, signal: view.signal, onError: (error) => showError(errors, error) }, async () => {
+    if (!isChanging()) return false;
+    table = await describe(table.TableName, view.signal);
+    update(list, indexGrid(view, table));
+  });
+  return [errors, card("Indexes", !view.session.read_only && button("Add index", () => askToAdd(view, table)), list)];
+}
