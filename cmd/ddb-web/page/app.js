@@ -7,6 +7,7 @@ import { commandBox } from "./ui/command.js";
 import { button, linkButton } from "./ui/controls.js";
 import { div, fill, focusIn, h } from "./ui/dom.js";
 import { emptyState, errorNotice } from "./ui/messages.js";
+import { allBackupsView } from "./views/backups.js";
 import { clusterView } from "./views/cluster.js";
 import { createView } from "./views/create.js";
 import { eventsView } from "./views/events.js";
@@ -38,8 +39,9 @@ function dispatch(view, [first = "tables", table, tab = "items"]) {
   document.title = `${table ?? section?.title ?? "Tables"} · ddb`;
   if (first === "tables" && table) return tableView(view, decodeURIComponent(table), tab);
   if (first === "create") return createView(view);
+  if (first === "backups") return allBackupsView(view);
   if (!section) return view.show(emptyState("search", "There is no such view", "Check the URL.", backLink()));
-  if (section.onHome && !view.session.cluster) return view.show(emptyState("lock", "This view is not available", view.session.cluster_why, backLink()));
+  if (section.onHome && !view.session.cluster) return view.show(emptyState("lock", "This view is not available", view.session.cluster_why, button("Check again", () => location.reload()), backLink()));
   return section.open(view);
 }
 

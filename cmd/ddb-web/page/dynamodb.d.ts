@@ -55,6 +55,7 @@ interface Page {
 }
 
 interface Backup {
+  TableName: string;
   BackupArn: string;
   BackupName: string;
   BackupStatus: string;

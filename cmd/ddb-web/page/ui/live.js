@@ -19,11 +19,13 @@ const HELD_LENGTH_MAX = 8 << 20; // of the lines that wait during a pause
  * @param {HTMLElement} list.frame  contains `rows`
  * @param {HTMLElement} list.empty  stands in for `frame` while there are none
  * @param {(line: string) => HTMLElement} list.row
+ * @param {(line: string) => boolean} [list.isWanted]
  */
-export function liveList(view, { feed, query, noun, rowsMax, rows, frame, empty, row }) {
+export function liveList(view, { feed, query, noun, rowsMax, rows, frame, empty, row, isWanted = () => true }) {
   const [state, tally, errors, gap] = [span(), span("muted"), div(), div()];
   let held = /** @type {string[]} */ ([]);
   let total = 0;
+  let told = "";
   let isPaused = false;
   let isConnected = false;
 
@@ -58,7 +60,11 @@ export function liveList(view, { feed, query, noun, rowsMax, rows, frame, empty,
   // A row must not move away from under the keyboard.
   rows.addEventListener("keyup", () => setPaused(true));
   render();
-  follow(feed, query, { ms: POLL_MS, signal: view.signal, onError }, ({ lines, missed, restarted }) => {
+  follow(feed, query, { ms: POLL_MS, signal: view.signal, onError }, ({ lines: all, missed, restarted, messages }) => {
+    const lines = all.filter(isWanted);
+    // What a command says after its start is a warning, such as of lines that it has missed.
+    if (isConnected && !restarted && messages !== told) update(gap, notice("warn", messages.trim().split("\n").at(-1) ?? ""));
+    told = messages;
     if (restarted && query.from) clear();
     else if (restarted) fill(gap, notice("warn", `This list was interrupted, so it may lack ${noun}s.`));
     isConnected = true;

@@ -66,6 +66,7 @@ export class Tree {
       this.rowCount += next.length;
       list.append(...next.map((child) => this.#entry(child, parent, depth)));
       more.textContent = `Show more (${figure(waiting.length)} left)`;
+      added.style.counterIncrement = `position ${waiting.length}`;
       more.hidden = waiting.length === 0;
     };
     const more = button("", showMore, "quiet");

@@ -75,7 +75,7 @@ export function diffList(older, newer) {
   const all = differences(older, newer);
   const lines = all.slice(0, DIFFERENCES_MAX).map(({ path, before, after }) => [
     h("dt", {}, clip(pathText(path), DIFFERENCE_LENGTH)),
-    h("dd", {}, before && h("del", {}, excerpt(before, after)), after && h("ins", {}, excerpt(after, before))),
+    h("dd", {}, before && h("del", {}, excerpt(before, after)), before && after && span("muted", "→"), after && h("ins", {}, excerpt(after, before))),
   ]);
   const omitted = all.length - lines.length;
   return h("dl", { class: "diff" }, lines, omitted > 0 && [h("dt", {}, "…"), h("dd", { class: "muted" }, count(omitted, "more difference"))]);

@@ -1,4 +1,4 @@
-// The backups of a table, and its point-in-time recovery.
+// The backups of one table or of all, and point-in-time recovery.
 import { call, poll } from "../api.js";
 import { bytes, dateTime } from "../core/format.js";
 import { go, reload, tableHref } from "../route.js";
@@ -6,8 +6,10 @@ import { refreshTableNames } from "../table_names.js";
 import { button, field, nameInput } from "../ui/controls.js";
 import { ask } from "../ui/dialog.js";
 import { div, h, update } from "../ui/dom.js";
-import { card, grid, setting } from "../ui/layout.js";
+import { card, grid, heading, setting } from "../ui/layout.js";
 import { emptyState, later, showError, statusBadge } from "../ui/messages.js";
+
+const ROWS_MAX = 300;
 
 /** @param {View} view @param {string} table */
 function askToCreate(view, table) {
@@ -21,12 +23,12 @@ function askToCreate(view, table) {
   });
 }
 
-/** @param {View} view @param {string} table @param {Backup} backup */
-function askToRestore(view, table, { BackupArn, BackupName }) {
+/** @param {View} view @param {Backup} backup */
+function askToRestore(view, { TableName: table, BackupArn, BackupName }) {
   const name = nameInput(`${table.slice(0, 240)}-restored`);
   ask(view, {
     title: `Restore ${BackupName}`,
-    text: `A restore creates a new table. The table ${table} stays as it is.`,
+    text: "A restore creates a new table, and changes no other.",
     fields: field("New table", name),
     verb: "Restore",
     command: () => ({ name: "restore", operands: [BackupArn], options: ["--as", name.value] }),
@@ -50,7 +52,7 @@ function askToDelete(view, { BackupArn, BackupName }) {
   });
 }
 
-/** @param {string} table @param {AbortSignal} signal */
+/** @param {string | undefined} table @param {AbortSignal} signal */
 async function listBackups(table, signal) {
   const all = [];
   let after;
@@ -63,25 +65,29 @@ async function listBackups(table, signal) {
   return all.sort((a, b) => b.BackupCreationDateTime - a.BackupCreationDateTime);
 }
 
-/** @param {View} view @param {string} table @param {Backup[]} backups */
-function backupGrid(view, table, backups) {
-  if (backups.length === 0) return emptyState("clock", "No backups", "A backup keeps the table as it is now, until you delete the backup.");
-  return grid([["Name"], ["Status"], ["Created"], ["Size", "number"], ["", "actions"]], backups.map((backup) => [
-    h("span", { title: backup.BackupArn }, backup.BackupName), statusBadge(backup.BackupStatus), dateTime(backup.BackupCreationDateTime), bytes(backup.BackupSizeBytes),
+/** @param {View} view @param {Backup[]} backups */
+function backupGrid(view, backups) {
+  if (backups.length === 0) return emptyState("clock", "No backups", "A backup keeps a table as it is now, until you delete the backup.");
+  const rows = backups.slice(0, ROWS_MAX).map((backup) => [
+    h("span", { title: backup.BackupArn }, backup.BackupName), backup.TableName, statusBadge(backup.BackupStatus), dateTime(backup.BackupCreationDateTime), bytes(backup.BackupSizeBytes),
     !view.session.read_only && backup.BackupStatus === "AVAILABLE" && [
-      button("Restore", () => askToRestore(view, table, backup), "quiet"), button("Delete", () => askToDelete(view, backup), "quiet danger"),
+      button("Restore", () => askToRestore(view, backup), "quiet"), button("Delete", () => askToDelete(view, backup), "quiet danger"),
     ],
-  ]));
+  ]);
+  return [
+    grid([["Name"], ["Table"], ["Status"], ["Created"], ["Size", "number"], ["", "actions"]], rows),
+    backups.length > ROWS_MAX && div("pad muted", `These are the newest ${ROWS_MAX} of ${backups.length}. The command below lists all.`),
+  ];
 }
 
-/** @param {View} view @param {string} table */
+/** @param {View} view @param {string} [table] */
 async function backupList(view, table) {
   let backups = await listBackups(table, view.signal);
-  const [list, errors] = [div("", backupGrid(view, table, backups)), div()];
+  const [list, errors] = [div("", backupGrid(view, backups)), div()];
   void poll({ ms: 1000, signal: view.signal, onError: (error) => showError(errors, error) }, async () => {
     if (!backups.some((backup) => backup.BackupStatus === "CREATING")) return false;
     backups = await listBackups(table, view.signal);
-    update(list, backupGrid(view, table, backups));
+    update(list, backupGrid(view, backups));
   });
   return [errors, list];
 }
@@ -113,4 +119,10 @@ export function backupsView(view, { TableName: table }) {
     card("On-demand backups", !view.session.read_only && button("Create backup", () => askToCreate(view, table)), later(backupList(view, table))),
     card("Point-in-time recovery", null, later(recovery(view, table))),
   ];
+}
+
+/** @param {View} view */
+export function allBackupsView(view) {
+  view.showCommand({ name: "backup", options: ["--list"] });
+  view.show(heading("Backups", "Of all tables, also of dropped ones"), later(backupList(view)));
 }

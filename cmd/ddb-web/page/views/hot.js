@@ -34,7 +34,8 @@ export function hotView(view) {
     form(() => go(href(["hot"], { table: filter.value.trim() })), () => [filter, submitButton("Filter", "")], "row")), errors, lists);
   void poll({ ms: 2000, signal: view.signal, onError: (error) => showError(errors, error) }, async () => {
     /** @type {HotRow[]} */
-    const rows = (await report("hot", { table }, view.signal)).map((line) => ({ table, ...JSON.parse(line), key: keyOfLine(line) }));
+    const rows = (await report("hot", { table }, view.signal)).map((line) => ({ table, ...JSON.parse(line), key: keyOfLine(line) }))
+      .filter((row) => rateOf(row) > 0);
     update(lists,
       rows.length === 0 && emptyState("flame", "Nothing is hot", "The keys and partitions with the most requests appear here while the cluster has traffic."),
       ranking("Keys", rows.filter((row) => row.key.length > 0), "Key", (row) => span("mono", keyPairs(row.key))),

@@ -12,8 +12,9 @@ import { ask } from "../ui/dialog.js";
 import { div, fill, h, span, update } from "../ui/dom.js";
 import { Editor } from "../ui/editor.js";
 import { card } from "../ui/layout.js";
-import { emptyState, notice, toast } from "../ui/messages.js";
+import { badge, emptyState, notice, toast } from "../ui/messages.js";
 import { diffList, keyPairs } from "../ui/values.js";
+import { lastSearchHref } from "./items.js";
 
 const REVIEW_MS = 150; // after the last keystroke
 const CONDITION_FAILED = "ConditionalCheckFailedException";
@@ -27,6 +28,7 @@ class ItemForm {
   #stored;
   #isTouched = false;
   #title = h("h2", { class: "grow" });
+  #state = span();
   #actions = div("row");
   #conflict = div();
   #changes = div("stack");
@@ -40,7 +42,7 @@ class ItemForm {
     this.table = table;
     this.editor = new Editor(keysOf(table), readOnly);
     this.element = form(() => readOnly || this.#save(), (errors) => [
-      div("stack toolbar", div("row", this.#title, this.editor.switcher, !readOnly && [this.#actions, this.#saveButton]), errors),
+      div("stack toolbar", div("row", this.#title, this.#state, this.editor.switcher, !readOnly && [this.#actions, this.#saveButton]), errors),
       this.#conflict, this.editor.element, this.#changes,
     ]);
     this.element.addEventListener("input", () => {
@@ -94,6 +96,7 @@ class ItemForm {
     const isCopy = Boolean(this.#stored && !old);
     const isChanged = old && item && !equalItems(old, item);
     update(this.#saveButton, isCopy ? "Save as a new item" : "Save");
+    update(this.#state, view.isDirty?.() && badge("Not saved", "warn"));
     update(this.#changes,
       isCopy && notice("warn", "A changed key makes another item", h("p", {}, "The item with the old key stays as it is.")),
       isChanged && card("Unsaved changes", button("Discard", () => this.#stored && this.#load(this.#stored, this.#stored), "quiet"), div("pad", diffList(old, item))));
@@ -160,7 +163,7 @@ class ItemForm {
         await call("DeleteItem", deleteRequest(table, old));
         toast("The item is deleted.");
         this.#isTouched = false;
-        if (!view.signal.aborted) go(tableHref(table.TableName));
+        if (!view.signal.aborted) go(lastSearchHref(table.TableName));
       }),
     });
   }

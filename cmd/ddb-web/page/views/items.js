@@ -11,6 +11,11 @@ import { itemGrid, pageSummary } from "../ui/values.js";
 import { searchForm } from "./search_form.js";
 
 const SUGGESTIONS_MAX = 200;
+let lastSearch = { table: "", query: {} };
+
+/** The way back from an item to the results in which it was found.
+ * @param {string} table */
+export const lastSearchHref = (table) => tableHref(table, "items", table === lastSearch.table ? lastSearch.query : {});
 
 /** @param {import("../core/search.js").Search} search @param {Page} page */
 function noItems(search, page) {
@@ -30,6 +35,7 @@ export function itemsView(view, table) {
     view.showCommand(toCommand(table, search));
     const began = performance.now();
     const page = await call(operationOf(search), toRequest(table, search), view.signal);
+    lastSearch = { table: table.TableName, query: toUrl(search) };
     const items = page.Items ?? [];
     const next = page.LastEvaluatedKey && JSON.stringify(page.LastEvaluatedKey);
     const summary = pageSummary(page, performance.now() - began,

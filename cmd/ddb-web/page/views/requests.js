@@ -14,6 +14,11 @@ import { keyPairs } from "../ui/values.js";
 const COLUMNS = [["Time", "muted w2"], ["Operation", "w3"], ["Table", "w3"], ["ms", "number w1"], ["Units", "number w1"], ["Items", "number w1"], ["Key and outcome"]];
 /** The URL, the feed and the command have the same names for these. */
 const FILTERS = ["table", "op", "access-key", "slow", "errors"];
+const STREAM_READS = ["GetRecords", "GetShardIterator", "DescribeStream"];
+
+/** Readers of streams poll all the time, and would crowd out the other requests.
+ * @param {Trace} trace */
+const isStreamPoll = ({ operation, outcome }) => outcome === "ok" && STREAM_READS.includes(operation);
 
 /** @param {Trace} trace */
 const tablesText = ({ tables, index }) => tables.join(", ") + (index ? `/${index}` : "");
@@ -60,7 +65,7 @@ function requestRow(line) {
 
 /** @param {Record<string, string>} query */
 function filterForm(query) {
-  const text = (/** @type {string} */ name, /** @type {string} */ label) => input({ name, value: query[name], placeholder: label, "aria-label": label });
+  const text = (/** @type {string} */ name, /** @type {string} */ label) => input({ name, size: 16, value: query[name], placeholder: label, "aria-label": label });
   const limits = [...new Set(["", "10ms", "50ms", "250ms", "1s", query.slow])].map((time) => [time, time ? `At least ${time}` : "Any latency"]);
   function apply() {
     go(href(["requests"], Object.fromEntries([...new FormData(element)].map(([name, value]) => [name, String(value).trim()]))));
@@ -69,6 +74,7 @@ function filterForm(query) {
     text("table", "Table"), text("op", "Operation"), text("access-key", "Access key"),
     select(limits, query.slow, { name: "slow", "aria-label": "Latency", onchange: apply }),
     checkField("Errors only", input({ type: "checkbox", name: "errors", value: "1", checked: Boolean(query.errors), onchange: apply })),
+    checkField("Stream reads", input({ type: "checkbox", name: "streams", value: "1", checked: Boolean(query.streams), onchange: apply })),
     submitButton("Filter", ""),
   ], "row");
   return element;
@@ -78,12 +84,14 @@ function filterForm(query) {
 export function requestsView(view) {
   const query = Object.fromEntries(FILTERS.map((name) => [name, view.params.get(name) ?? ""]));
   const options = FILTERS.filter((name) => query[name]).flatMap((name) => (name === "errors" ? ["--errors"] : [`--${name}`, query[name]]));
+  const streams = view.params.get("streams") ?? "";
   const rows = h("tbody");
   const live = liveList(view, {
     feed: "trace", query, noun: "request", rowsMax: 200, rows, frame: grid(COLUMNS, rows, "even requests"), row: requestRow,
+    isWanted: (line) => Boolean(streams || query.op) || !isStreamPoll(JSON.parse(line)),
     empty: emptyState("pulse", "Waiting for requests",
       options.length > 0 ? "Those that match the filter appear here." : `Each request to ${view.session.endpoint} appears here, with its cost and its error.`),
   });
   view.showCommand({ name: "trace", options, onHome: true });
-  view.show(heading("Requests", live.status, live.buttons), filterForm(query), live.content);
+  view.show(heading("Requests", live.status, live.buttons), filterForm({ ...query, streams }), live.content);
 }

@@ -12,7 +12,7 @@ import { backupsView } from "./backups.js";
 import { changesView } from "./changes.js";
 import { indexesView } from "./indexes.js";
 import { itemView, newItemView } from "./item.js";
-import { itemsView } from "./items.js";
+import { itemsView, lastSearchHref } from "./items.js";
 import { settingsView } from "./settings.js";
 
 /** @type {Record<string, (view: View, table: Table) => Child | Promise<Child>>} */
@@ -47,6 +47,6 @@ export async function tableView(view, name, tab) {
     heading(name, [table.TableStatus !== "ACTIVE" && statusBadge(table.TableStatus), span("", keyLabels(keysOf(table))), Boolean(table.ItemCount) && size],
       !view.session.read_only && tab !== "new" && linkButton("New item", tableHref(name, "new"), { "data-new": true })),
     h("nav", { class: "tabs", "aria-label": "Views of the table" }, Object.entries(TABS).map(([path, title]) => (
-      h("a", { href: tableHref(name, path), name: `tab-${path}`, "aria-current": path === (tab in TABS ? tab : "items") && "page" }, title)))),
+      h("a", { href: path === "items" && tab !== "items" ? lastSearchHref(name) : tableHref(name, path), name: `tab-${path}`, "aria-current": path === (tab in TABS ? tab : "items") && "page" }, title)))),
     content);
 }

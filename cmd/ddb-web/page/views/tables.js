@@ -103,6 +103,6 @@ export async function tablesView(view) {
       emptyState("lock", "This key may not list the tables", ["To open a table, press ", h("kbd", {}, "/"), " and type its name."]));
   }
   const subtitle = count(names.length, "table") + (session.local === "shared" ? ", shared by all keys and regions" : "");
-  view.show(heading("Tables", subtitle, names.length > 0 && [filter, create()]), session.local === "separate" && later(ownerCard(session)), list);
+  view.show(heading("Tables", subtitle, names.length > 0 && filter, linkButton("All backups", href(["backups"])), names.length > 0 && create()), session.local === "separate" && later(ownerCard(session)), list);
   showPage(parseInt(params.get("page") ?? "") || 1);
 }
