@@ -9,7 +9,7 @@
 
 /*
  * The times of one side's small pages.  Many readers at once may slow a server, so polls are counted apart from bursts.
- * Many writes slow it, too, but a cut-over meets none.  So polls and bursts leave out the pages that follow a large one.
+ * Many writes slow it, too, but a cut-over meets none.  So polls and bursts leave out pages after a large one.
  */
 struct sync_latency { /* zeroed at first */
 	struct sync_pages {
