@@ -42,7 +42,7 @@ small_tree() {
 @test "every program prints its help and its version" {
 	for p in $(programs); do
 		name=$p
-		[[ ! $p =~ ^ddb-(up|sync|bench)$ ]] || name=${p/-/ } # it is that command of ddb
+		[[ ! $p =~ ^ddb-(up|sync|bench|web)$ ]] || name=${p/-/ } # it is that command of ddb
 		run -0 --separate-stderr "$p" --help
 		assert_line --index 0 --partial "usage: $name"
 		run -0 --separate-stderr "$p" --version
@@ -200,6 +200,36 @@ small_tree() {
 }
 
 # bats test_tags=long
+@test "ddb-web has the bytes of its page, after a file has come, changed or gone" {
+	local page=cmd/ddb-web/page
+	small_tree
+	mkdir -p $page/views
+	cp "$DDB_ROOT"/cmd/ddb-web/embed{,ded.h} cmd/ddb-web
+	cat >cmd/ddb-web/main.c <<-'C'
+		#include <stdio.h>
+		#include "embedded.h"
+
+		int main(void)
+		{
+			for (const struct embedded_file *f = embedded_files; f->path != NULL; f++)
+				fwrite(f->text.p, 1, f->text.n, stdout);
+			return 0;
+		}
+	C
+	has_page() {
+		make -s OPT=quick CFLAGS=-O0 bin/ddb-web && cmp <(bin/ddb-web) <(cat "$@")
+	}
+	: >$page/index.html
+	has_page $page/index.html
+	printf '"\\n??/\0\377%64s' 1 >$page/views/a.js
+	touch -d 2020-01-01 $page/views/a.js
+	has_page $page/views/a.js
+	echo changed >$page/index.html
+	has_page $page/{index.html,views/a.js}
+	rm $page/views/a.js
+	has_page $page/index.html
+}
+
 @test "a built program logs one line an event" {
 	small_tree
 	make -s

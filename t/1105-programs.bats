@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# ddb executes ddb-up, ddb-admin, ddb-sync and ddb-bench for their commands.
+# ddb executes ddb-up, ddb-admin, ddb-sync, ddb-bench and ddb-web for their commands.
 load bash/helpers
 
 setup() {
@@ -13,7 +13,7 @@ teardown() {
 
 @test "programs: one that is missing beside ddb is named, although PATH has it" {
 	cp "$DDB_ROOT/bin/ddb" .
-	for pair in down:up status:admin sync:sync bench:bench; do
+	for pair in down:up status:admin sync:sync bench:bench web:web; do
 		run -2 ./ddb "${pair%:*}" --help
 		assert_output --regexp "^ddb: $TEMP/ddb-${pair#*:}: No such file.*install all programs"
 	done
@@ -42,8 +42,8 @@ teardown() {
 	assert_equal "$(xargs -0 <"/proc/$pid/cmdline")" './ddb --home home up -d --port 0 --replicas 1'
 }
 
-@test "programs: called by their own names, three are their command, and ddb-admin lists its commands" {
-	for c in up sync bench; do
+@test "programs: called by their own names, four are their command, and ddb-admin lists its commands" {
+	for c in up sync bench web; do
 		assert_equal "$("ddb-$c" --help)" "$(ddb $c --help)"
 	done
 	run -2 ddb-sync --status

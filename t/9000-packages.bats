@@ -6,6 +6,7 @@ load bash/helpers
 load bash/hosts
 load bash/kubelet
 load bash/tour
+load bash/web_api
 
 setup_file() {
 	"$DDB_ROOT/contrib/install-deps" package
@@ -66,6 +67,7 @@ main_job() { # DIR
 		ddb status
 		ddb sync --help
 		ddb bench --help
+		serves_page
 		ddb create music --key artist:S
 		ddb put music '{"artist":"Bach","song":"Air"}'
 		assert_equal "$(ddb get music Bach | jq -r .song)" Air
@@ -358,6 +360,17 @@ on_a_as() { # NAME COMMAND...
 	assert_equal "$(container exec ddb --version)" "$(ddb --version)"
 	run -2 container exec ddb -inMemory -dbPath /data/new
 	assert [ ! -e "$project/dynamodb-local/rootfs/data/new" ]
+}
+
+@test "compose: ddb web in the container shows its cluster through a published port" {
+	local url
+	compose_file <<<'command: -inMemory'
+	compose_up
+	container exec ddb web --open-to-network >"$project/url" 3>&- &
+	wait_for test -s "$project/url"
+	url=$(<"$project/url")
+	on b curl -fsS --noproxy '*' --connect-to ::10.77.0.1: "${url}api/report/status" | jq -e '.lines[0] | fromjson.in_memory'
+	compose_down
 }
 
 @test "compose: orphans are reaped, and ddb down ends the container" {

@@ -7,6 +7,7 @@ load bash/helpers
 load bash/dist
 load bash/s3
 load bash/tour
+load bash/web_api
 
 setup_file() {
 	command -v micromamba >/dev/null || skip 'needs micromamba on PATH; see INSTALL'
@@ -82,6 +83,7 @@ whole_tour() {
 	ddb up -d --port 0
 	[[ $(readlink "/proc/$(<"$DDB_HOME/ddb.pid")/exe") == "$PROJECT"/* ]]
 	[ "$(stat -c %u "$DDB_HOME/cluster")" -ne 0 ]
+	serves_page
 	QUICK=1 tour
 }
 

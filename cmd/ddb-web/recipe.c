@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "data/namespace.h"
 
 /* clang-format off */
 static const struct recipe recipes[] = {
@@ -39,7 +40,8 @@ static bool put_parameter(struct buf *words, const struct recipe_parameter *p, s
 	return true;
 }
 
-const char *recipe_words(const struct recipe *r, struct form *query, const char *home, struct buf *words)
+const char *recipe_words(const struct recipe *r, struct form *query, const char *home, struct bytes ns,
+                         struct buf *words)
 {
 	for (size_t i = 0; i < RECIPE_WORDS_MAX && r->words[i] != NULL; i++)
 		buf_fmt(words, "%s%c", r->words[i], 0);
@@ -48,7 +50,10 @@ const char *recipe_words(const struct recipe *r, struct form *query, const char 
 	for (size_t i = 0; i < RECIPE_PARAMETERS_MAX && r->parameters[i].name != NULL; i++) {
 		const struct recipe_parameter *p = &r->parameters[i];
 		struct bytes value = form_take(query, p->name);
+		struct namespace_name room;
 
+		if (value.n > 0 && p->kind == RECIPE_OPERAND && !r->is_signed && namespace_of(value).n == 0)
+			value = namespace_qualify(&room, ns, value);
 		if (value.n > 0 && !put_parameter(words, p, value))
 			return p->name;
 	}

@@ -17,7 +17,7 @@ struct recipe {
 	const char *words[RECIPE_WORDS_MAX]; /* the command, and its fixed options */
 	struct recipe_parameter {
 		const char *name; /* also of the option */
-		enum { RECIPE_OPTION, RECIPE_FLAG, RECIPE_OPERAND /* the last */ } kind;
+		enum { RECIPE_OPTION, RECIPE_FLAG, RECIPE_OPERAND /* a table; it comes last */ } kind;
 	} parameters[RECIPE_PARAMETERS_MAX];
 	bool is_report;   /* it ends by itself, and is answered then */
 	bool is_signed;   /* it calls the API with the user's key; the others read the home, and bypass policies */
@@ -29,7 +29,9 @@ const struct recipe *recipe_find(struct bytes path); /* NULL: there is none */
 /*
  * Take r's parameters from the query, and append the words that follow "ddb", each with its NUL.  An empty parameter
  * counts as missing.  Returns NULL, or the name of a parameter whose value is malformed.
+ *   home, ns  for a command that reads the home; it knows a table only with its namespace
  */
-const char *recipe_words(const struct recipe *r, struct form *query, const char *home, struct buf *words);
+const char *recipe_words(const struct recipe *r, struct form *query, const char *home, struct bytes ns,
+                         struct buf *words);
 
 #endif

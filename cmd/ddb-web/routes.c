@@ -148,9 +148,10 @@ static void serve_call(const struct routes *r, const struct visit *v, struct byt
 
 static void serve_command(const struct routes *r, struct visit *v, const struct recipe *recipe)
 {
-	struct bytes after = form_take(&v->query, "after");
+	struct namespace_text room;
+	struct bytes after = form_take(&v->query, "after"), ns = site_namespace(&r->site, v->as, &room);
 	struct buf words = { 0 }, env = { 0 };
-	const char *malformed = recipe_words(recipe, &v->query, r->site.home, &words);
+	const char *malformed = recipe_words(recipe, &v->query, r->site.home, ns, &words);
 
 	buf_fmt(&env, HOME_REGION_OPTION "=%c", 0); /* the site has chosen the region */
 	if (recipe->is_signed)

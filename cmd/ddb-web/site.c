@@ -28,6 +28,15 @@ const struct cred_key *site_key(const struct site *s)
 	return cred_first(s->place.cred);
 }
 
+struct bytes site_namespace(const struct site *s, struct site_owner as, struct namespace_text *room)
+{
+	if (s->keys != SITE_SEPARATE)
+		return s->has_namespaces ? namespace_shared(room) : BYTES_NONE;
+	if (as.key_id.n == 0)
+		as = (struct site_owner){ site_key(s)->id, bytes_str(s->place.region) };
+	return namespace_make(room, as.key_id, as.region);
+}
+
 /* --- the home */
 
 static bool names_server(const struct client_opts *o)
@@ -125,6 +134,20 @@ static enum site_keys ask_router(const char *home, const struct cluster *c)
 	return keys;
 }
 
+/* Only a start of the cluster changes the answer.  Without a supervisor's pid, only the strict answer is kept. */
+static void learn_keys(struct site *s, const struct cluster *c, const struct site *before)
+{
+	s->has_namespaces = c->isolated;
+	s->supervisor = before->supervisor;
+	s->keys = before->keys;
+	if (!is_serving(s->home))
+		return;
+	home_running(s->home, &s->supervisor);
+	if (s->keys == SITE_UNKNOWN || s->supervisor != before->supervisor ||
+	    (s->supervisor == 0 && s->keys != SITE_CHECKED))
+		s->keys = ask_router(s->home, c);
+}
+
 static bool has_root_key(const struct site *s)
 {
 	char unused[CRED_ERROR_MAX], *path = mem_fmt("%s/credentials", s->home);
@@ -153,13 +176,7 @@ static const char *judge_site(struct site *s, const struct cluster *c, const str
 
 	if (cluster_peer(c, s->place.region) != NULL)
 		return HIDDEN "this region runs elsewhere. Run `ddb web` on one of its hosts.";
-	home_running(s->home, &s->supervisor);
-	if (is_same_home && (s->supervisor == before->supervisor || !is_serving(s->home))) {
-		s->supervisor = before->supervisor;
-		s->keys = before->keys;
-	}
-	if (s->keys == SITE_UNKNOWN && is_serving(s->home))
-		s->keys = ask_router(s->home, c);
+	learn_keys(s, c, is_same_home ? before : &(struct site){ 0 });
 	if (s->keys == SITE_SHARED || s->keys == SITE_SEPARATE || has_root_key(s) ||
 	    (is_same_home && before->why_not == NULL && finds_new_root_key(s)))
 		return NULL;

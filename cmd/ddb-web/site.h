@@ -8,6 +8,7 @@
 #include <sys/types.h>
 
 #include "client/client_find.h"
+#include "data/namespace.h"
 
 enum site_keys {
 	SITE_UNKNOWN,  /* it has no home, or its router has not answered */
@@ -21,6 +22,7 @@ struct site {
 	char *home;       /* of the server, for the region of place; NULL: it has none here */
 	pid_t supervisor; /* of that home, or 0 */
 	enum site_keys keys;
+	bool has_namespaces;
 	const char *why_not; /* the page may not see the cluster: a sentence.  NULL: it may */
 };
 
@@ -40,6 +42,7 @@ void site_fini(struct site *s);
 
 const char *site_endpoint(const struct site *s);
 const struct cred_key *site_key(const struct site *s);
+struct bytes site_namespace(const struct site *s, struct site_owner as, struct namespace_text *room); /* or empty */
 
 /* Append the variables with which a command calls this very server with this very key, each with its NUL. */
 void site_put_env(const struct site *s, struct site_owner as, struct buf *env);

@@ -1,5 +1,5 @@
 /*
- * spawn: the one way to start a program outside of a libuv loop, and to wait for it or read its output.
+ * spawn: starts a program, and waits for it or reads its output.  Outside of a libuv loop it is the only way.
  * The program inherits the environment.  It starts with no signal blocked and with SIGPIPE at its default.
  * Any thread may call these functions.  Those that return an int return 0, or -1 with errno.
  * Does not: log, search PATH.

@@ -50,6 +50,12 @@ struct bytes namespace_make(struct namespace_text *room, struct bytes key, struc
 	return (struct bytes){ room->v, (size_t)(p - room->v) };
 }
 
+/* No request has an empty region. */
+struct bytes namespace_shared(struct namespace_text *room)
+{
+	return namespace_make(room, BYTES_LIT("sharedDb"), BYTES_NONE);
+}
+
 struct bytes namespace_qualify(struct namespace_name *room, struct bytes ns, struct bytes name)
 {
 	if (ns.n == 0)

@@ -28,6 +28,7 @@ struct namespace_name { /* room for a qualified name */
 
 /* key and region may be any bytes, or none.  Returns a view of *room. */
 struct bytes namespace_make(struct namespace_text *room, struct bytes key, struct bytes region);
+struct bytes namespace_shared(struct namespace_text *room); /* of all keys, under `ddb local -sharedDb` */
 /* Returns a view of *room, or name itself if ns is empty.  A name that is too long for a table yields ns alone. */
 struct bytes namespace_qualify(struct namespace_name *room, struct bytes ns, struct bytes name);
 

@@ -1,7 +1,7 @@
 /*
  * home_nearby: the clusters that this user runs in homes where commands do not look: those in memory, and those of
  * `ddb local`.  A home of `ddb local` on a disk is found by a symbolic link beside the homes in memory (home_memory.h).
- * They are only named in messages, so a failure here is not reported.  Does not: connect to anything.
+ * They are only a convenience, so a failure here is not reported.  Does not: connect to anything.
  */
 #ifndef COMMON_HOME_HOME_NEARBY_H
 #define COMMON_HOME_HOME_NEARBY_H

@@ -6,8 +6,8 @@ void api_namespace_set(struct api_req *q, struct bytes key, struct bytes region)
 {
 	if (q->r->sharing == ROUTER_SHARED)
 		q->ns = BYTES_NONE;
-	else if (q->r->sharing == ROUTER_ONE_NAMESPACE) /* no request has an empty region otherwise */
-		q->ns = namespace_make(&q->ns_text, BYTES_LIT("sharedDb"), BYTES_NONE);
+	else if (q->r->sharing == ROUTER_ONE_NAMESPACE)
+		q->ns = namespace_shared(&q->ns_text);
 	else
 		q->ns = namespace_make(&q->ns_text, key, region.n > 0 ? region : bytes_str(q->r->region));
 }
