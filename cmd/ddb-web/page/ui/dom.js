@@ -46,10 +46,3 @@ export function focusIn(parent, selector) {
   const element = parent?.querySelector(selector);
   if (element instanceof HTMLElement) element.focus();
 }
-
-/** Put rows at the top, the last one first, and drop the oldest beyond `max`.
- * @param {Element} list @param {Element[]} rows @param {number} max */
-export function prependRows(list, rows, max) {
-  list.prepend(...[...rows].reverse());
-  while (list.childElementCount > max) list.lastElementChild?.remove();
-}

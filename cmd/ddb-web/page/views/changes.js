@@ -50,6 +50,7 @@ export function changesView(view, table) {
   const live = liveList(view, {
     feed: "tail", query: { table: name, from }, noun: "change", rowsMax: 100, rows, frame: rows,
     empty: emptyState("pulse", "Waiting for changes", "Write to the table, and the difference appears here."),
+    timeOf: (/** @type {StreamRecord} */ record) => record.dynamodb.ApproximateCreationDateTime,
     row: (line) => changeRow(table, JSON.parse(line)),
   });
   const starts = ["From now", "Last 24 hours"];

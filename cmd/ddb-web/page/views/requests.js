@@ -11,7 +11,7 @@ import { badge, emptyState } from "../ui/messages.js";
 import { keyPairs } from "../ui/values.js";
 
 /** @type {import("../ui/layout.js").Column[]} */
-const COLUMNS = [["Time", "muted w2"], ["Operation", "w3"], ["Table", "w3"], ["ms", "number w1"], ["Units", "number w1"], ["Items", "number w1"], ["Key and outcome"]];
+const COLUMNS = [["Time", "muted"], ["Operation"], ["Table"], ["Key", "mono"], ["ms", "number"], ["Units", "number"], ["Items", "number"], ["Error", "reason"]];
 /** The URL, the feed and the command have the same names for these. */
 const FILTERS = ["table", "op", "access-key", "slow", "errors"];
 const STREAM_READS = ["GetRecords", "GetShardIterator", "DescribeStream"];
@@ -57,9 +57,9 @@ function requestRow(line) {
   return gridRow(COLUMNS, [
     timeOfDay(trace.time, true),
     h("button", { class: "open", onclick: () => showDetails(trace, key) }, trace.operation || "Unknown"),
-    tablesText(trace), trace.ms.toFixed(2), trace.units?.toFixed(1),
+    tablesText(trace), [keyPairs(key), trace.statement], trace.ms.toFixed(2), trace.units?.toFixed(1),
     trace.read === undefined ? trace.written?.toString() : `${trace.returned ?? 0}/${trace.read}`,
-    [outcomes(trace), span("mono", keyPairs(key), trace.statement), trace.message && h("p", { class: "reason" }, trace.message)],
+    [outcomes(trace), trace.message],
   ]);
 }
 
@@ -88,7 +88,8 @@ export function requestsView(view) {
   const rows = h("tbody");
   const live = liveList(view, {
     feed: "trace", query, noun: "request", rowsMax: 200, rows, frame: grid(COLUMNS, rows, "even requests"), row: requestRow,
-    isWanted: (line) => Boolean(streams || query.op) || !isStreamPoll(JSON.parse(line)),
+    timeOf: (/** @type {Trace} */ trace) => Date.parse(trace.time),
+    isWanted: (/** @type {Trace} */ trace) => Boolean(streams || query.op) || !isStreamPoll(trace),
     empty: emptyState("pulse", "Waiting for requests",
       options.length > 0 ? "Those that match the filter appear here." : `Each request to ${view.session.endpoint} appears here, with its cost and its error.`),
   });
