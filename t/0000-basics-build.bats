@@ -73,7 +73,7 @@ small_tree() {
 		page=$DDB_ROOT/man/$p.8
 		[ -f "$page" ] || page=$DDB_ROOT/man/$p.1
 		[ -f "$page" ] || continue
-		[[ ! $p =~ ^ddb-(up|admin|sync|bench)$ ]] || continue # t/1101-env.bats checks the pages of their commands
+		[[ ! $p =~ ^ddb-(up|admin|sync|bench|web)$ ]] || continue # t/1101-env.bats checks the pages of their commands
 		{
 			"$p" --help
 			# Commands have options of their own.

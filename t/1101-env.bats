@@ -179,7 +179,7 @@ in_shell() { # SHELL TEXT
 	done
 	for page in "$DDB_ROOT"/man/ddb-*.1; do
 		name=${page##*/ddb-}
-		[[ ! -x $DDB_ROOT/bin/ddb-${name%.1} || $name =~ ^(up|sync|bench).1$ ]] || continue
+		[[ ! -x $DDB_ROOT/bin/ddb-${name%.1} || $name =~ ^(up|sync|bench|web).1$ ]] || continue
 		if [ "$name" = local.1 ]; then                   # DynamoDB Local's options have one dash, and capitals
 			diff <(ddb local --help | grep -oP -- '^ +(-., )?--\K[\w-]+' | sort) <(grep '^\.It Fl' "$page" | grep -oP 'Fl -?\K\w[\w-]+' | sort)
 			continue

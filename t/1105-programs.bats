@@ -99,7 +99,7 @@ teardown() {
 
 @test "programs: scripts may stand in their place, although they lose the name ddb" {
 	cp "$DDB_ROOT/bin/ddb" .
-	for pair in up:up down:up sync:sync bench:bench; do
+	for pair in up:up down:up sync:sync bench:bench web:web; do
 		printf '#!/bin/sh\nexec "%s" "$@"\n' "$DDB_ROOT/bin/ddb-${pair#*:}" >"ddb-${pair#*:}"
 		chmod +x "ddb-${pair#*:}"
 		run -0 ./ddb --home none "${pair%:*}" --help

@@ -48,7 +48,7 @@ commands() { # TARGET
 	local p c subcommands
 	for p in "$DDB_ROOT"/bin/ddb-*; do
 		p=${p##*/ddb-}
-		[[ ! $p =~ ^(up|admin|sync|bench|trigger)$ ]] || continue
+		[[ ! $p =~ ^(up|admin|sync|bench|web|trigger)$ ]] || continue
 		refused --endpoint "$OTHER" "$p"
 		run -0 ddb --profile staging "$p" --help
 		subcommands=$(awk '/^Commands/ { on = 1; next } on { print $1 }' <<<"$output")
