@@ -38,13 +38,23 @@ export function differences(before, after, path = []) {
   return namesOf(before, after).sort().flatMap((name) => ofValues(attribute(before, name), attribute(after, name), [...path, name]));
 }
 
-/** Their version with our changes.  Maps are merged by name.  Where both have changed another value, ours counts.
+/** Undefined if no member is left.
+ * @param {Value} base @param {Value} ours @param {Value} theirs */
+function mergeSets(base, ours, theirs) {
+  const kept = without(theirs, without(base, ours) ?? {}) ?? {};
+  const added = without(without(ours, base) ?? {}, theirs) ?? {};
+  const members = [kept, added].flatMap((set) => membersOf(set) ?? []);
+  return members.length > 0 ? { [typeOf(base)]: members.map(textOf) } : undefined;
+}
+
+/** Their version with our changes.  Maps are merged by name, and sets by member.  Where both have changed another value, ours counts.
  * @param {Item} base @param {Item} ours @param {Item} theirs @returns {Item} */
 export function merge(base, ours, theirs) {
   return Object.fromEntries(namesOf(ours, theirs).flatMap((name) => {
     const [was, our, their] = [base, ours, theirs].map((item) => attribute(item, name));
     if (was?.M && our?.M && their?.M) return [[name, { M: merge(was.M, our.M, their.M) }]];
-    const value = equal(was, our) ? their : our;
+    const areSets = was && our && their && membersOf(was) && typeOf(was) in our && typeOf(was) in their;
+    const value = areSets ? mergeSets(was, our, their) : equal(was, our) ? their : our;
     return value ? [[name, value]] : [];
   }));
 }

@@ -72,6 +72,7 @@ export function toItem(draft, path = []) {
   const attributes = new Map();
   for (const child of draft.children) {
     if (child.name === "" && path.length === 0) throw new DraftError(path, "An attribute has no name. Name it, or remove it.", child);
+    toScalar({ ...child, text: child.name }, "S", path); // a name must be a valid string, too
     if (attributes.has(child.name)) throw new DraftError([...path, child.name], "Two attributes have this name.", child);
     attributes.set(child.name, toValue(child, [...path, child.name]));
   }

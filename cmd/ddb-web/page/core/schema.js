@@ -1,4 +1,4 @@
-// The keys and indexes of a table: reading them from a description, and writing them into requests and commands.
+// The keys and indexes of a table, as its description has them.
 import { messageOf } from "./format.js";
 import { attribute, scalar, textOf } from "./value.js";
 
@@ -47,39 +47,3 @@ export const keyTexts = (table, item) => keysOf(table).map((key) => textOf(attri
 
 /** @param {Table} table @param {Item} item */
 export const keyOf = (table, item) => keyFromTexts(table, keyTexts(table, item));
-
-// --- new tables and indexes
-
-/** @typedef {{name: string, local: boolean, keys: KeyAttribute[], projection: string, included: string[]}} NewIndex */
-
-/** @param {KeyAttribute[]} keys @returns {KeySchema} */
-export const keySchema = (keys) => keys.map((key) => ({ AttributeName: key.name, KeyType: key.sort ? "RANGE" : "HASH" }));
-
-/** @param {KeyAttribute[]} keys */
-export function definitions(keys) {
-  const types = new Map(keys.map((key) => [key.name, key.type]));
-  const odd = keys.find((key) => types.get(key.name) !== key.type);
-  if (odd) throw new Error(`The attribute ${odd.name} has two types. Give it the same type in all keys.`);
-  return [...types].map(([AttributeName, AttributeType]) => ({ AttributeName, AttributeType }));
-}
-
-/** @param {NewIndex} index @param {Throughput | undefined} throughput */
-export function indexRequest(index, throughput) {
-  return {
-    IndexName: index.name,
-    KeySchema: keySchema(index.keys),
-    Projection: { ProjectionType: index.projection, NonKeyAttributes: index.projection === "INCLUDE" ? index.included : undefined },
-    ProvisionedThroughput: index.local ? undefined : throughput,
-  };
-}
-
-/** @param {KeyAttribute} key */
-export const keyOperand = (key) => `${key.name || "KEY"}:${key.type}`;
-
-/** As `ddb create` and `ddb index` take it.
- * @param {NewIndex} index */
-export function indexOperand(index) {
-  const keys = index.keys.filter((key) => key.sort || !index.local).map(keyOperand).join("/");
-  const projection = { KEYS_ONLY: "=keys", INCLUDE: `=${index.included.join(",")}` }[index.projection] ?? "";
-  return `${index.name || "INDEX"}=${keys}${projection}`;
-}

@@ -1,7 +1,7 @@
 // A query or a scan in its three forms: the URL, the request, and the command.
 import { parsePath, pathText } from "./path.js";
 import { isGlobalIndex, keyValue, keysOf } from "./schema.js";
-import { rawCommand } from "./shell.js";
+import { commandOrRaw, rawCommand } from "./shell.js";
 import { scalar, textOf } from "./value.js";
 
 /** @typedef {{path: string, op: string, type: Type, text: string}} Filter */
@@ -88,7 +88,7 @@ function keyConditions(table, search) {
   return keysOf(table, search.index).filter((key, i) => !key.sort || i < search.keys.length).map((key, i) => {
     const isRange = key.sort && i === search.keys.length - 1;
     const texts = isRange && search.op === "between" ? [search.keys[i], search.to] : [search.keys[i]];
-    return { name: key.name, op: isRange ? search.op : undefined, values: texts.map((text) => keyValue(key, text)) };
+    return { name: key.name, op: isRange ? search.op : key.sort ? "=" : undefined, values: texts.map((text) => keyValue(key, text)) };
   });
 }
 
@@ -124,7 +124,9 @@ export function toRequest(table, search) {
 /** `ddb query` and `ddb scan` cannot begin at a later page, so that takes `ddb call`.
  * @param {Table} table @param {Search} search @returns {Command} */
 export function toCommand(table, search) {
-  if (search.start) return rawCommand(operationOf(search), toRequest(table, search));
+  const operation = operationOf(search);
+  const request = toRequest(table, search);
+  if (search.start) return rawCommand(operation, request);
   const options = search.index ? ["--index", search.index] : [];
   const typed = /** @type {Value[]} */ ([]);
 
@@ -141,5 +143,5 @@ export function toCommand(table, search) {
   if (search.eventual) options.push("--eventual");
   options.push("--limit", String(search.limit));
   const keys = keyConditions(table, search).flatMap((key) => [...(key.op ? [key.op] : []), ...key.values.map(textOf)]);
-  return { name: operationOf(search).toLowerCase(), operands: [table.TableName, ...keys], options };
+  return commandOrRaw({ name: operation.toLowerCase(), operands: [table.TableName, ...keys], options }, operation, request);
 }

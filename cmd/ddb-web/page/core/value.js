@@ -34,7 +34,7 @@ export function membersOf(value) {
 
 /** @param {string} text */
 function decimal(text) {
-  const match = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i.exec(text);
+  const match = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,6}))?$/i.exec(text);
   if (!match) throw new Error(`"${clip(text, 50)}" is not a number. Write it like 42, -1.5 or 6e23.`);
   const [, sign, whole, fraction = "", power = "0"] = match;
   const significant = /[1-9](?:\d*[1-9])?/.exec(whole + fraction);

@@ -1,5 +1,7 @@
-// The editor's requests.  Each is conditional on what was read; see cmd/ddb-web/page/DESIGN, Saving.
-import { keyOf, keysOf } from "./schema.js";
+// The editor's requests and commands.  Each write is conditional on what was read; see cmd/ddb-web/page/DESIGN, Saving.
+import { pathText } from "./path.js";
+import { keyFromTexts, keyOf, keyTexts, keysOf } from "./schema.js";
+import { commandOrRaw } from "./shell.js";
 import { attribute, equal, namesOf } from "./value.js";
 
 const EXPECTED_MAX = 2048; // attributes in one condition; the limit of ddb-router
@@ -31,4 +33,23 @@ export function updateRequest(table, read, edited) {
 /** @param {Table} table @param {Item} read */
 export function deleteRequest(table, read) {
   return { TableName: table.TableName, Key: keyOf(table, read), Expected: expected(read, []) };
+}
+
+/** @param {Table} table @param {Item} key */
+export const getRequest = (table, key) => ({ TableName: table.TableName, Key: key, ConsistentRead: true });
+
+/** @param {Table} table @param {string[]} texts  of the key */
+export function getCommand(table, texts) {
+  return commandOrRaw({ name: "get", operands: [table.TableName, ...texts], options: ["--typed"] }, "GetItem", getRequest(table, keyFromTexts(table, texts)));
+}
+
+/** @param {Table} table @param {Item | undefined} item  undefined while the draft is invalid */
+export function putCommand(table, item) {
+  const options = ["--typed", "--if", `attribute_not_exists(${pathText([keysOf(table)[0].name])})`];
+  return commandOrRaw({ name: "put", operands: [table.TableName, item ? JSON.stringify(item) : "ITEM"], options }, "PutItem", putRequest(table, item ?? {}));
+}
+
+/** @param {Table} table @param {Item} read */
+export function deleteCommand(table, read) {
+  return commandOrRaw({ name: "del", operands: [table.TableName, ...keyTexts(table, read)] }, "DeleteItem", deleteRequest(table, read));
 }

@@ -26,7 +26,7 @@ export function indexFields(tableKey) {
   });
   return {
     element: div("fields", field("Index name", name), field("Projection", projection, included), !tableKey && partition.element, sort.element),
-    /** @returns {import("../core/schema.js").NewIndex} */
+    /** @returns {import("../core/create.js").NewIndex} */
     read: () => ({
       name: name.value,
       local: Boolean(tableKey),

@@ -1,6 +1,6 @@
 // The form for a new table.
 import { call } from "../api.js";
-import { definitions, indexOperand, indexRequest, keyOperand, keySchema } from "../core/schema.js";
+import { checked, createCommand, createRequest } from "../core/create.js";
 import { go, href, tableHref } from "../route.js";
 import { refreshTableNames } from "../table_names.js";
 import { button, field, form, iconButton, input, linkButton, nameInput, select, submitButton } from "../ui/controls.js";
@@ -9,32 +9,6 @@ import { icon } from "../ui/icons.js";
 import { card, heading } from "../ui/layout.js";
 import { emptyState, toast } from "../ui/messages.js";
 import { indexFields, keyField } from "../ui/schema_fields.js";
-
-/** @typedef {{name: string, keys: KeyAttribute[], indexes: import("../core/schema.js").NewIndex[], throughput?: Throughput}} NewTable */
-
-/** @param {NewTable} table */
-function toRequest({ name, keys, indexes, throughput }) {
-  const [local, global] = [true, false].map((isLocal) => indexes.filter((index) => index.local === isLocal).map((index) => indexRequest(index, throughput)));
-  return {
-    TableName: name,
-    KeySchema: keySchema(keys),
-    AttributeDefinitions: definitions([...keys, ...indexes.flatMap((index) => index.keys)]),
-    BillingMode: throughput ? "PROVISIONED" : "PAY_PER_REQUEST",
-    ProvisionedThroughput: throughput,
-    LocalSecondaryIndexes: local.length > 0 ? local : undefined,
-    GlobalSecondaryIndexes: global.length > 0 ? global : undefined,
-  };
-}
-
-/** @param {NewTable} table @returns {Command} */
-function toCommand({ name, keys, indexes, throughput }) {
-  const options = [
-    ...keys.flatMap((key) => [key.sort ? "--sort" : "--key", keyOperand(key)]),
-    ...indexes.flatMap((index) => [index.local ? "--local" : "--global", indexOperand(index)]),
-    ...(throughput ? ["--provisioned", `${throughput.ReadCapacityUnits}:${throughput.WriteCapacityUnits}`] : []),
-  ];
-  return { name: "create", operands: [name || "TABLE"], options };
-}
 
 /** @param {View} view */
 export function createView(view) {
@@ -47,7 +21,7 @@ export function createView(view) {
   const indexes = /** @type {Set<ReturnType<typeof indexFields>>} */ (new Set());
   const cards = div("stack");
 
-  /** @returns {NewTable} */
+  /** @returns {import("../core/create.js").NewTable} */
   const read = () => ({
     name: name.value,
     keys: [...partition.read(), ...sort.read()],
@@ -57,7 +31,7 @@ export function createView(view) {
   function refresh() {
     for (const element of units) element.hidden = !mode.value;
     reads.disabled = writes.disabled = !mode.value;
-    view.showCommand(toCommand(read()));
+    view.showCommand(createCommand(read()));
   }
   /** @param {boolean} isLocal */
   function addIndex(isLocal) {
@@ -74,7 +48,7 @@ export function createView(view) {
   }
   async function create() {
     const table = read();
-    await call("CreateTable", toRequest(table));
+    await call("CreateTable", checked(createRequest(table)));
     toast(`The table ${table.name} is created.`);
     refreshTableNames();
     if (!view.signal.aborted) go(tableHref(table.name));

@@ -1,7 +1,8 @@
 // The indexes of a table.
 import { call, describe, poll } from "../api.js";
+import { addIndexCommand, addIndexRequest, checked } from "../core/create.js";
 import { bytes, figure, words } from "../core/format.js";
-import { definitions, indexOperand, indexRequest, indexesOf, isGlobalIndex, keysOf, throughputOf } from "../core/schema.js";
+import { indexesOf, isGlobalIndex, keysOf } from "../core/schema.js";
 import { reload, tableHref } from "../route.js";
 import { button } from "../ui/controls.js";
 import { ask } from "../ui/dialog.js";
@@ -18,17 +19,8 @@ function askToAdd(view, table) {
     text: "The server fills the index in the background. The table stays available.",
     fields: fields.element,
     verb: "Add index",
-    command: () => ({ name: "index", operands: [table.TableName, "add", indexOperand(fields.read())] }),
-    async run() {
-      const index = fields.read();
-      const known = table.AttributeDefinitions.map(({ AttributeName, AttributeType }) => ({ name: AttributeName, type: AttributeType, sort: false }));
-      await call("UpdateTable", {
-        TableName: table.TableName,
-        AttributeDefinitions: definitions([...known, ...index.keys]),
-        GlobalSecondaryIndexUpdates: [{ Create: indexRequest(index, throughputOf(table)) }],
-      });
-      reload();
-    },
+    command: () => addIndexCommand(table, fields.read()),
+    run: () => call("UpdateTable", checked(addIndexRequest(table, fields.read()))).then(reload),
   });
 }
 

@@ -1,11 +1,10 @@
 // One item in the editor: saving, deleting, and what others have changed meanwhile.
 import { call, isError } from "../api.js";
 import { merge } from "../core/diff.js";
-import { pathText } from "../core/path.js";
 import { keyFromTexts, keyOf, keyTexts, keysOf } from "../core/schema.js";
 import { rawCommand } from "../core/shell.js";
 import { equalItems } from "../core/value.js";
-import { deleteRequest, putRequest, updateRequest } from "../core/write.js";
+import { deleteCommand, deleteRequest, getCommand, getRequest, putCommand, putRequest, updateRequest } from "../core/write.js";
 import { go, itemHref, remember, tableHref } from "../route.js";
 import { button, form, linkButton, submitButton } from "../ui/controls.js";
 import { ask } from "../ui/dialog.js";
@@ -20,7 +19,7 @@ const REVIEW_MS = 150; // after the last keystroke
 const CONDITION_FAILED = "ConditionalCheckFailedException";
 
 /** @param {Table} table @param {Item} key @param {AbortSignal} [signal] */
-const getItem = async (table, key, signal) => (await call("GetItem", { TableName: table.TableName, Key: key, ConsistentRead: true }, signal)).Item;
+const getItem = async (table, key, signal) => (await call("GetItem", getRequest(table, key), signal)).Item;
 
 class ItemForm {
   /** The item as it was read; undefined if it is new.
@@ -100,14 +99,8 @@ class ItemForm {
     update(this.#changes,
       isCopy && notice("warn", "A changed key makes another item", h("p", {}, "The item with the old key stays as it is.")),
       isChanged && card("Unsaved changes", button("Discard", () => this.#stored && this.#load(this.#stored, this.#stored), "quiet"), div("pad", diffList(old, item))));
-    if (isChanged) {
-      view.showCommand(rawCommand("UpdateItem", updateRequest(table, old, item)));
-    } else if (old) {
-      view.showCommand({ name: "get", operands: [table.TableName, ...keyTexts(table, old)], options: ["--typed"] });
-    } else {
-      const options = ["--typed", "--if", `attribute_not_exists(${pathText([keysOf(table)[0].name])})`];
-      view.showCommand({ name: "put", operands: [table.TableName, item ? JSON.stringify(item) : "ITEM"], options });
-    }
+    if (isChanged) view.showCommand(rawCommand("UpdateItem", updateRequest(table, old, item)));
+    else view.showCommand(old ? getCommand(table, keyTexts(table, old)) : putCommand(table, item));
   }
 
   async #save() {
@@ -158,7 +151,7 @@ class ItemForm {
       text: "This cannot be undone.",
       verb: "Delete item",
       danger: true,
-      command: () => ({ name: "del", operands: [table.TableName, ...keyTexts(table, old)] }),
+      command: () => deleteCommand(table, old),
       run: () => this.#ifUnchanged(old, async () => {
         await call("DeleteItem", deleteRequest(table, old));
         toast("The item is deleted.");
@@ -203,7 +196,7 @@ class ItemForm {
 /** @param {View} view @param {Table} table */
 export async function itemView(view, table) {
   const texts = view.params.getAll("key");
-  view.showCommand({ name: "get", operands: [table.TableName, ...texts], options: ["--typed"] });
+  view.showCommand(getCommand(table, texts));
   const item = await getItem(table, keyFromTexts(table, texts), view.signal);
   if (item) return new ItemForm(view, table, item, item).element;
   return emptyState("search", "There is no such item", "It may have been deleted, or have expired.", linkButton("Show the items", tableHref(table.TableName)));
