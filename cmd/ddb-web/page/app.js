@@ -6,7 +6,7 @@ import { applyTheme, sidebar } from "./sidebar.js";
 import { commandBox } from "./ui/command.js";
 import { button, linkButton } from "./ui/controls.js";
 import { div, fill, focusIn, h } from "./ui/dom.js";
-import { emptyState, errorNotice } from "./ui/messages.js";
+import { emptyState, errorNotice, withCode } from "./ui/messages.js";
 import { allBackupsView } from "./views/backups.js";
 import { clusterView } from "./views/cluster.js";
 import { createView } from "./views/create.js";
@@ -41,7 +41,7 @@ function dispatch(view, [first = "tables", table, tab = "items"]) {
   if (first === "create") return createView(view);
   if (first === "backups") return allBackupsView(view);
   if (!section) return view.show(emptyState("search", "There is no such view", "Check the URL.", backLink()));
-  if (section.onHome && !view.session.cluster) return view.show(emptyState("lock", "This view is not available", view.session.cluster_why, button("Check again", () => location.reload()), backLink()));
+  if (section.onHome && !view.session.cluster) return view.show(emptyState("lock", "This view is not available", withCode(view.session.cluster_why), button("Check again", () => location.reload()), backLink()));
   return section.open(view);
 }
 

@@ -16,6 +16,7 @@ export function showShortcuts(sections) {
     ["r", "Read this view again"],
     ["y", "Copy the command"],
     ["Ctrl Enter", "Run, or save"],
+    ["Shift Enter", "New line in a string"],
     ["Esc", "Leave a field, or close a dialog"],
   ];
   dialog("Keyboard shortcuts", h("dl", { class: "facts" },

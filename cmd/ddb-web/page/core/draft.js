@@ -100,7 +100,7 @@ function contentText(draft, type, indent) {
 export const toText = (draft) => contentText(draft, "M", "");
 
 /** @param {Json} json @param {Type} type @param {Path} path @returns {Draft} */
-function fromContent(json, type, path) {
+export function fromContent(json, type, path) {
   const draft = blank(type);
   const memberType = MEMBER_TYPES[type];
   if (type === "M" && json instanceof Map) {
@@ -113,6 +113,8 @@ function fromContent(json, type, path) {
     draft.text = json.digits;
   } else if (type === "BOOL" ? typeof json === "boolean" : ["S", "N", "B"].includes(type) && typeof json === "string") {
     draft.text = String(json);
+  } else if (path.length === 0) {
+    throw new DraftError(path, "An item is one JSON object. ddb load writes a list of items.");
   } else if (type !== "NULL" || json !== true) {
     throw new DraftError(path, `The value does not fit the type ${type} (${TYPE_NAMES[type].toLowerCase()}).`);
   }

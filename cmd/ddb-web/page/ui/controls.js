@@ -7,15 +7,19 @@ import { showError, toast } from "./messages.js";
 
 /** @import { Attributes } from "./dom.js" */
 
+/** The second click of a double click must not write again, or hit the row that has moved under the pointer.
+ * @param {() => unknown} action @returns {(event: MouseEvent) => unknown} */
+const once = (action = () => {}) => (event) => (event.detail > 1 ? event.preventDefault() : action());
+
 /** @param {Child} label @param {() => unknown} onclick */
-export const button = (label, onclick, kind = "") => h("button", { type: "button", class: `button ${kind}`, onclick: () => onclick() }, label);
+export const button = (label, onclick, kind = "") => h("button", { type: "button", class: `button ${kind}`, onclick: once(onclick) }, label);
 
 /** @param {string} label */
-export const submitButton = (label, kind = "primary") => h("button", { class: `button ${kind}`, name: "send" }, label);
+export const submitButton = (label, kind = "primary") => h("button", { class: `button ${kind}`, name: "send", onclick: once() }, label);
 
 /** @param {import("./icons.js").Icon} name @param {string} label @param {() => unknown} onclick */
 export function iconButton(name, label, onclick) {
-  return h("button", { type: "button", class: "button quiet square", title: label, "aria-label": label, onclick }, icon(name));
+  return h("button", { type: "button", class: "button quiet square", title: label, "aria-label": label, onclick: once(onclick) }, icon(name));
 }
 
 /** A link that looks like a button.  Without a target it is disabled.
@@ -69,9 +73,9 @@ export function form(action, content, classes = "stack") {
   const errors = div();
   const element = h("form", { class: classes }, content(errors));
   element.addEventListener("keydown", (event) => {
-    if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
+    if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey || event.repeat)) return;
     event.preventDefault();
-    element.requestSubmit();
+    if (!event.repeat) element.requestSubmit();
   });
   element.addEventListener("submit", async (event) => {
     event.preventDefault();

@@ -15,13 +15,26 @@ export function dialog(title, ...content) {
 
 /** Ask before a change.  The dialog stays open if the change fails.
  * @param {View} view
- * @param {{title: string, text?: Child, fields?: Child, verb: string, danger?: boolean, command: () => Command, run: () => Promise<void>}} change */
-export function ask(view, { title, text, fields, verb, danger, command, run }) {
+ * @param {object} change
+ * @param {string} change.title
+ * @param {Child} [change.text]
+ * @param {Child} [change.fields]
+ * @param {ReturnType<typeof import("./caution.js").caution>} [change.caution]
+ * @param {string} change.verb
+ * @param {boolean} [change.danger]
+ * @param {() => Command} change.command
+ * @param {() => Promise<void>} change.run */
+export function ask(view, { title, text, fields, caution, verb, danger, command, run }) {
   const place = div();
   const showCommand = () => fill(place, commandBox(view.session, command()));
   const close = () => element.close();
-  const element = dialog(title, form(() => run().then(close), (errors) => [
-    text && h("p", {}, text), fields, place, errors,
+  async function submit() {
+    if (caution && !((await caution.isAccepted()) && element.open)) return;
+    await run();
+    close();
+  }
+  const element = dialog(title, form(submit, (errors) => [
+    text && h("p", {}, text), fields, caution?.element, place, errors,
     div("row end", button("Cancel", close), submitButton(verb, danger ? "primary danger" : "primary")),
   ]));
   element.addEventListener("input", showCommand);

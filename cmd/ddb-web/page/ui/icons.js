@@ -16,6 +16,7 @@ const PATHS = {
   plus: "M8 3.5v9M3.5 8h9",
   close: "M4.5 4.5l7 7M11.5 4.5l-7 7",
   chevron: "M6.5 4.5L10 8l-3.5 3.5",
+  back: "M13 8H3M7 4L3 8l4 4",
   check: "M3 8.5l3.5 3.5L13 4.5",
   alert: "M8 2l6.5 11.5h-13zM8 6.5v3M8 11.5v.1",
 };

@@ -21,7 +21,11 @@ const EXPLANATIONS = new Map([
   ["Stopped", ["ddb web has stopped"]],
 ]);
 
-/** @param {Tone} tone @param {string} title @param {Child[]} content */
+/** The messages of ddb have commands in backquotes.
+ * @param {string} text */
+export const withCode = (text = "") => text.split(/`([^`]+)`/).map((part, i) => (i % 2 === 1 ? h("code", {}, part) : part));
+
+/** @param {Tone} tone @param {Child} title @param {Child[]} content */
 export function notice(tone, title, ...content) {
   return h("div", { class: `notice ${tone}`, role: tone === "bad" ? "alert" : "status" },
     icon(tone === "good" ? "check" : "alert"), div("", h("strong", {}, title), content));

@@ -1,14 +1,23 @@
 // The fields with which tables and indexes are defined.
+import { typesOf } from "../core/sample.js";
 import { field, input, nameInput, select, typeSelect } from "./controls.js";
 import { div } from "./dom.js";
+
+/** @type {Type[]} */
+const KEY_TYPES = ["S", "N", "B"];
 
 /** @param {boolean} sort @param {boolean} required */
 export function keyField(sort, required) {
   const label = sort ? "Sort key" : "Partition key";
   const name = input({ required, placeholder: required ? "attribute" : "none", "aria-label": label });
-  const type = typeSelect(["S", "N", "B"], "S", { "aria-label": `Type of the ${label.toLowerCase()}` });
+  const type = typeSelect(KEY_TYPES, "S", { "aria-label": `Type of the ${label.toLowerCase()}` });
   return {
     element: field(label, name, type),
+    /** From now on, typing a name chooses the type that it has in these items.
+     * @param {Item[]} items */
+    suggest(items) {
+      name.oninput = () => (type.value = typesOf(items, name.value.trim()).find((other) => KEY_TYPES.includes(other)) ?? type.value);
+    },
     /** @returns {KeyAttribute[]} */
     read: () => (required || name.value.trim() ? [{ name: name.value.trim(), type: type.value, sort }] : []),
   };
@@ -26,6 +35,8 @@ export function indexFields(tableKey) {
   });
   return {
     element: div("fields", field("Index name", name), field("Projection", projection, included), !tableKey && partition.element, sort.element),
+    /** @param {Item[]} items */
+    suggest: (items) => [partition, sort].forEach((key) => key.suggest(items)),
     /** @returns {import("../core/create.js").NewIndex} */
     read: () => ({
       name: name.value,

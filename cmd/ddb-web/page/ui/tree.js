@@ -32,6 +32,12 @@ function bind(field, text, store) {
       field.setCustomValidity('This text has control characters, so write it as a JSON string, such as "a\\r\\nb".');
     }
   });
+  // Nobody sees a line end behind a single line.
+  field.onkeydown = (event) => {
+    if (event.key !== "Enter" || event.shiftKey || event.isComposing || field.value.includes("\n")) return;
+    event.preventDefault();
+    field.form?.requestSubmit();
+  };
   return [field, isEscaped && span("hint", "JSON string")];
 }
 

@@ -7,7 +7,7 @@ import { chart } from "../ui/chart.js";
 import { input } from "../ui/controls.js";
 import { div, h, span, update } from "../ui/dom.js";
 import { card, heading } from "../ui/layout.js";
-import { notice, showError } from "../ui/messages.js";
+import { notice, showError, withCode } from "../ui/messages.js";
 import { clusterMap } from "./cluster_map.js";
 import { eventList } from "./events.js";
 
@@ -16,12 +16,13 @@ const EVENTS_SHOWN = 5;
 
 /** @param {Status} status */
 function verdictOf({ verdict, processes, troubles, warnings = [], notes = [] }) {
-  const line = (/** @type {string} */ text) => h("p", {}, text);
+  if (!processes.some((process) => process.up)) return notice("bad", "The cluster is stopped: no process answers");
+  const line = (/** @type {string} */ text) => h("p", {}, withCode(text));
   const silent = processes.filter((process) => !process.up).map(({ name, state }) => `${name} (${state})`);
   const first = verdict?.replace(/^problem: | \(and \d+ more.*\)$/g, "");
   return [
     first === undefined ? notice("good", `Healthy: all ${processes.length} processes answer, no problems`)
-      : notice("bad", `Problem: ${first}`, troubles.map(({ text }) => text !== first && line(text)), silent.length > 1 && line(`No answer from ${silent.join(", ")}.`)),
+      : notice("bad", withCode(`Problem: ${first}`), troubles.map(({ text }) => text !== first && line(text)), silent.length > 1 && line(`No answer from ${silent.join(", ")}.`)),
     warnings.length > 0 && notice("warn", count(warnings.length, "warning"), warnings.map(line)),
     notes.length > 0 && notice("plain", count(notes.length, "note"), notes.map(line)),
   ];
@@ -77,10 +78,10 @@ export function clusterView(view) {
   let rates = new Map();
   const draw = () => status && map.show(status, rates, filter.value.trim());
 
-  /** An old verdict must not stand for the present.
+  /** Old facts must not stand for the present.
    * @param {unknown} error */
   function onError(error) {
-    map.element.inert = Boolean(error);
+    details.hidden = Boolean(error) || !status?.processes.some((process) => process.up);
     if (error) showError(verdict, error);
   }
   void poll({ ms: 2000, signal: view.signal, onError }, async () => {
@@ -98,6 +99,7 @@ export function clusterView(view) {
     draw();
   });
   view.showCommand({ name: "status", onHome: true });
-  view.show(heading("Cluster", summary), verdict, charts, card("Partitions", filter, map.element),
+  const details = div("stack", charts, card("Partitions", filter, map.element),
     card("Last events", h("a", { href: href(["events"]) }, "All events"), eventList(view, (events) => events.slice(0, EVENTS_SHOWN)).content));
+  view.show(heading("Cluster", summary), verdict, details);
 }

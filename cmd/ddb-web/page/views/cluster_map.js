@@ -33,7 +33,7 @@ function nodeBox({ name, up, wanted, pressure, replicas }, rates, room) {
 /** @param {Zone} zone @param {Rates} rates @param {number} room */
 function zoneBox({ name, hosts }, rates, room) {
   return div("zone", h("h3", {}, /^zone/.test(name) ? name : `Zone ${name}`), hosts.map(({ host, state, free_bytes: free, nodes }) => div("host",
-    div("row muted", span("grow", `Host ${host}`), state !== "up" && badge(words(state), "warn"), free !== null && `${bytes(free)} free`),
+    div("row muted", span("grow", `Host ${host}`), !["up", "partial"].includes(state) && badge(words(state), "warn"), free !== null && `${bytes(free)} free`),
     nodes.map((node) => nodeBox(node, rates, room)))));
 }
 

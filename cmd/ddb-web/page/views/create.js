@@ -49,6 +49,7 @@ export function createView(view) {
   async function create() {
     const table = read();
     await call("CreateTable", checked(createRequest(table)));
+    view.isDirty = undefined;
     toast(`The table ${table.name} is created.`);
     refreshTableNames();
     if (!view.signal.aborted) go(tableHref(table.name));
@@ -59,6 +60,7 @@ export function createView(view) {
       button([icon("plus"), "Add global index"], () => addIndex(false), "quiet"), button([icon("plus"), "Add local index"], () => addIndex(true), "quiet")),
     linkButton("Cancel", href(["tables"])), submitButton("Create table")),
   ], "stack narrow");
+  view.isDirty = () => name.value !== "";
   element.addEventListener("input", refresh);
   refresh();
   view.show(heading("Create a table", "Its keys and local indexes cannot be changed later."), element);

@@ -10,11 +10,13 @@ import { card, grid, heading } from "../ui/layout.js";
 import { emptyState, showError } from "../ui/messages.js";
 import { keyPairs } from "../ui/values.js";
 
+const FULL_BAR_RATE_MIN = 50; // requests a second
+
 /** @typedef {Load & {key: [string, string][]}} HotRow */
 
 /** @param {string} title @param {HotRow[]} rows @param {string} column @param {(row: HotRow) => Child} subject */
 function ranking(title, rows, column, subject) {
-  const top = Math.max(...rows.map(rateOf)) || 1;
+  const top = Math.max(FULL_BAR_RATE_MIN, ...rows.map(rateOf));
   const cells = rows.map((row) => {
     const bar = h("div", { class: "bar", "data-heat": heatOf(rateOf(row)) });
     bar.style.width = `${(100 * rateOf(row)) / top}%`;

@@ -2,8 +2,11 @@
 import { call, describe, poll } from "../api.js";
 import { addIndexCommand, addIndexRequest, checked } from "../core/create.js";
 import { bytes, figure, words } from "../core/format.js";
+import { typesOf } from "../core/sample.js";
 import { indexesOf, isGlobalIndex, keysOf } from "../core/schema.js";
+import { TYPE_NAMES } from "../core/value.js";
 import { reload, tableHref } from "../route.js";
+import { caution } from "../ui/caution.js";
 import { button } from "../ui/controls.js";
 import { ask } from "../ui/dialog.js";
 import { div, h, span, update } from "../ui/dom.js";
@@ -14,10 +17,16 @@ import { indexFields } from "../ui/schema_fields.js";
 /** @param {View} view @param {Table} table */
 function askToAdd(view, table) {
   const fields = indexFields();
+  const check = caution(table.TableName, (items) => {
+    const odd = fields.read().keys.find(({ name, type }) => typesOf(items, name).some((other) => other !== type));
+    return odd && `In some items ${odd.name} is not a ${TYPE_NAMES[odd.type].toLowerCase()}. The index would lack them, and writes of such items would fail.`;
+  });
+  void check.sample.then((items = []) => fields.suggest(items));
   ask(view, {
     title: "Add a global index",
     text: "The server fills the index in the background. The table stays available.",
     fields: fields.element,
+    caution: check,
     verb: "Add index",
     command: () => addIndexCommand(table, fields.read()),
     run: () => call("UpdateTable", checked(addIndexRequest(table, fields.read()))).then(reload),

@@ -10,6 +10,7 @@ import { button, form, linkButton, submitButton } from "../ui/controls.js";
 import { ask } from "../ui/dialog.js";
 import { div, fill, h, span, update } from "../ui/dom.js";
 import { Editor } from "../ui/editor.js";
+import { icon } from "../ui/icons.js";
 import { card } from "../ui/layout.js";
 import { badge, emptyState, notice, toast } from "../ui/messages.js";
 import { diffList, keyPairs } from "../ui/values.js";
@@ -36,12 +37,13 @@ class ItemForm {
   /** @param {View} view @param {Table} table @param {Item | undefined} stored @param {Item} shown */
   constructor(view, table, stored, shown) {
     const readOnly = view.session.read_only;
+    const back = linkButton(icon("back"), lastSearchHref(table.TableName), { class: "button square", title: "Back to the results" });
     let timer = 0;
     this.view = view;
     this.table = table;
     this.editor = new Editor(keysOf(table), readOnly);
     this.element = form(() => readOnly || this.#save(), (errors) => [
-      div("stack toolbar", div("row", this.#title, this.#state, this.editor.switcher, !readOnly && [this.#actions, this.#saveButton]), errors),
+      div("stack toolbar", div("row", back, this.#title, this.#state, this.editor.switcher, !readOnly && [this.#actions, this.#saveButton]), errors),
       this.#conflict, this.editor.element, this.#changes,
     ]);
     this.element.addEventListener("input", () => {
@@ -185,10 +187,12 @@ class ItemForm {
       this.#load(current, current ? merge(old, ours, current) : ours, true);
       this.#saveButton.focus();
     };
-    fill(this.#conflict, notice("bad", title, current && diffList(old, current), div("row",
+    const choices = current && !this.view.isDirty?.() ? button("Show their version", () => this.#load(current, current)) : [
       button(current ? "Apply my changes to their version" : "Keep it as a new item", keep),
       current && button("Discard my changes", () => this.#load(current, current)),
-      span("muted", "You can review the result before you save."))));
+      span("muted", "You can review the result before you save."),
+    ];
+    fill(this.#conflict, notice("bad", title, current && diffList(old, current), div("row", choices)));
     this.#conflict.scrollIntoView({ block: "center" });
   }
 }

@@ -1,8 +1,7 @@
 // One page of a query or a scan.  Nothing is read until the user asks for the next.
 import { call } from "../api.js";
-import { pathText } from "../core/path.js";
+import { filterTypes } from "../core/sample.js";
 import { fromUrl, operationOf, toCommand, toRequest, toUrl } from "../core/search.js";
-import { MEMBER_TYPES, typeOf } from "../core/value.js";
 import { tableHref } from "../route.js";
 import { h } from "../ui/dom.js";
 import { emptyState, later } from "../ui/messages.js";
@@ -10,7 +9,6 @@ import { pager } from "../ui/pager.js";
 import { itemGrid, pageSummary } from "../ui/values.js";
 import { searchForm } from "./search_form.js";
 
-const SUGGESTIONS_MAX = 200;
 let lastSearch = { table: "", query: {} };
 
 /** The way back from an item to the results in which it was found.
@@ -40,9 +38,7 @@ export function itemsView(view, table) {
     const next = page.LastEvaluatedKey && JSON.stringify(page.LastEvaluatedKey);
     const summary = pageSummary(page, performance.now() - began,
       pager(search.start, next, (start) => tableHref(table.TableName, "items", toUrl({ ...search, start }))));
-    for (const [name, value] of items.flatMap(Object.entries)) {
-      if (known.size < SUGGESTIONS_MAX && !value.NULL) known.set(pathText([name]), MEMBER_TYPES[typeOf(value)] ?? typeOf(value));
-    }
+    filterTypes(items).forEach((type, path) => known.set(path, type));
     return [
       items.length > 0 ? itemGrid(items, table, search.index) : noItems(search, page), summary,
       h("datalist", { id: "attributes" }, [...known.keys()].sort().map((value) => h("option", { value }))),

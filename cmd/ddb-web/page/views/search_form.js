@@ -24,7 +24,7 @@ function filterRow(filter, known, remove) {
     type.hidden = !takesValue(op.value);
     text.hidden = type.hidden || type.value === "NULL";
   }
-  path.addEventListener("input", () => (type.value = FILTER_TYPES.find((other) => other === known.get(path.value)) ?? type.value));
+  path.addEventListener("input", () => (type.value = FILTER_TYPES.find((other) => other === known.get(path.value.replace(/\[\d+\]/g, "[0]"))) ?? type.value));
   element.addEventListener("input", refresh);
   refresh();
   return { element, read: () => ({ path: path.value, op: op.value, type: type.value, text: text.value }) };

@@ -12,8 +12,9 @@ import { emptyState, later, notice } from "../ui/messages.js";
 import { pager } from "../ui/pager.js";
 import { itemGrid, pageSummary } from "../ui/values.js";
 
-/** @param {string} statement */
-const isSelect = (statement) => /^select\b/i.test(statement.replace(/\s+|--[^\r\n]*|\/\*.*?\*\//gsy, ""));
+/** Only comments that all servers read alike are skipped.
+ * @param {string} statement */
+const isSelect = (statement) => /^select\b/i.test(statement.replace(/\s+|--[^\r\n]*\r?\n|\/\*[^/]*\*\//gy, ""));
 
 /** Rows with nested paths get no link to the editor, because such a value may have the name of a key.
  * @param {View} view @param {string} statement @param {string} start */
@@ -57,7 +58,8 @@ export function sqlView(view) {
   const text = h("textarea", {
     class: "code", rows: 4, required: true, spellcheck: "false", name: "statement", "aria-label": "Statement", "data-focus": !given,
     placeholder: "SELECT * FROM \"orders\" WHERE id = '7'", oninput: showCommand,
-  }, given);
+  }, history.state?.draft ?? given);
+  text.addEventListener("input", () => history.replaceState({ draft: text.value }, ""));
   const results = div("stack shrink");
   const open = (/** @type {string} */ statement) => go(href(["sql"], { statement }));
 
@@ -66,6 +68,7 @@ export function sqlView(view) {
   }
   async function run() {
     const statement = text.value.trim();
+    history.replaceState(null, "");
     if (isSelect(statement)) return open(statement);
     remember(href(["sql"], { statement }));
     fill(results);

@@ -12,7 +12,7 @@ import { badge, emptyState, errorNotice, later, statusBadge } from "../ui/messag
 const PAGE_TABLES = 30;
 const CALLS_AT_ONCE = 4;
 /** @type {import("../ui/layout.js").Column[]} */
-const COLUMNS = [["Name"], ["Status", "w2"], ["Key"], ["Indexes", "number w1"], ["Items", "number w2"], ["Size", "number w2"], ["Capacity", "w3"]];
+const COLUMNS = [["Name", "w5"], ["Status", "w2"], ["Key"], ["Indexes", "number w1"], ["Items", "number w2"], ["Size", "number w2"], ["Capacity", "w3"]];
 
 /** @param {Table} table */
 export function capacityText(table) {
@@ -48,9 +48,14 @@ function tableGrid(names, signal) {
 }
 
 /** Another owner is another page, so nothing of this one's tables stays behind.
- * @param {Session} session */
-async function ownerCard(session) {
+ * If only one owner has tables, those are opened.
+ * @param {View} view */
+async function ownerCard({ session, signal }) {
   const owners = await getOwners();
+  const [first] = owners;
+  if (!owner() && owners.length === 1 && first.exact && !first.own && !signal.aborted) {
+    location.replace(`./${queryString({ as: `${first.access_key}/${first.region}` })}`);
+  }
   const { key, region } = caller(session);
   const links = owners.map((other) => {
     const name = `${other.access_key}/${other.region}`;
@@ -103,6 +108,6 @@ export async function tablesView(view) {
       emptyState("lock", "This key may not list the tables", ["To open a table, press ", h("kbd", {}, "/"), " and type its name."]));
   }
   const subtitle = count(names.length, "table") + (session.local === "shared" ? ", shared by all keys and regions" : "");
-  view.show(heading("Tables", subtitle, names.length > 0 && filter, linkButton("All backups", href(["backups"])), names.length > 0 && create()), session.local === "separate" && later(ownerCard(session)), list);
+  view.show(heading("Tables", subtitle, names.length > 0 && filter, linkButton("All backups", href(["backups"])), names.length > 0 && create()), session.local === "separate" && later(ownerCard(view)), list);
   showPage(parseInt(params.get("page") ?? "") || 1);
 }
