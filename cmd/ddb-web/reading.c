@@ -34,7 +34,10 @@ static bool has_doubtful_comment(struct bytes blanks)
 	return false;
 }
 
-/* A malformed SELECT passes, so that the user gets the server's explanation. */
+/*
+ * A malformed SELECT passes, so that the user gets the server's explanation.  But after the fault another server may
+ * see other quotes, so no semicolon may follow it.
+ */
 static bool is_one_select(struct bytes statement)
 {
 	struct partiql_lex l;
@@ -42,8 +45,10 @@ static bool is_one_select(struct bytes statement)
 	partiql_lex_init(&l, statement);
 	if (!partiql_lex_is(&l, "select") || has_doubtful_comment((struct bytes){ statement.p, l.start }))
 		return false;
-	while (l.token != PARTIQL_T_END && l.token != PARTIQL_T_SEMICOLON)
+	while (l.token != PARTIQL_T_END && l.token != PARTIQL_T_SEMICOLON && l.token != PARTIQL_T_BAD)
 		partiql_lex_next(&l);
+	if (l.token == PARTIQL_T_BAD)
+		return !bytes_contains(bytes_from(statement, l.start), BYTES_LIT(";"));
 	partiql_lex_next(&l);
 	return l.token == PARTIQL_T_END;
 }

@@ -100,6 +100,7 @@ TEST(only_listed_operations_read)
 
 TEST(selects_read)
 {
+	CHECK(reads("ExecuteStatement", "{`Statement`:`SELECT * FROM t WHERE a = 'open`}"));
 	CHECK(reads("ExecuteStatement", "{`Statement`:` /* a */ /* b */ -- c\\r\\n sElEcT*FROM t; -- end`}"));
 	CHECK(reads("ExecuteStatement", "{`Statement`:`SELECT * FROM t WHERE a = '; DELETE'`}"));
 	CHECK(reads("ExecuteStatement", "{`Statement`:`SELECT ?`,`Parameters`:[{`M`:{`Statement`:{`S`:`DELETE`}}}]}"));
@@ -120,6 +121,10 @@ TEST(no_write_hides_behind_a_select)
 		"{`Statement`:`/* /* */ SELECT */ DELETE`}",
 		"{`Statement`:`/*/ DELETE -- */ SELECT`}",
 		"{`Statement`:`SELECT 1; DELETE`}",
+		"{`Statement`:`SELECT # ; DELETE`}",
+		"{`Statement`:`SELECT ' ; DELETE`}",
+		"{`Statement`:`SELECT /* ; DELETE`}",
+		"{`Statement`:`SELECT #' ; DELETE --'`}",
 		"{`Statement`:`SELECT 1`,`Statement`:`DELETE`}",
 		"{`Statement`:`SELECT 1`,`St\\u0061tement`:`DELETE`}",
 		"{`Statement`:`SELECT 1`,`statement`:`DELETE`}",
