@@ -18,7 +18,7 @@
 
 struct feed {
 	LIST_ENTRY(feed) link;
-	const struct recipe *recipe;
+	const struct allowed_command *command;
 	struct buf words, env;
 	struct runner *runner;
 	uint64_t id;      /* random, so that the cursors of an earlier process do not fit */
@@ -67,7 +67,7 @@ static void answer_with_lines(const struct feed *f, struct http_req *req, struct
 	else
 		json_put_null(&w, "code");
 	json_put_u64(&w, "missed", missed);
-	if (!f->recipe->is_report) {
+	if (!f->command->is_report) {
 		json_put_str(&w, "cursor", cursor);
 		json_put_bool(&w, "restarted", after.n > 0 && !goes_on);
 		json_put_bool(&w, "ready", r->is_ready);
@@ -88,7 +88,7 @@ static void drop_feed(struct feed *f)
 		if (f->runner->has_ended)
 			answer_with_lines(f, req, BYTES_NONE);
 		else
-			respond_error(req, 502, "Unreachable", "`ddb %s` has not ended in time.", f->recipe->words[0]);
+			respond_error(req, 502, "Unreachable", "`ddb %s` has not ended in time.", f->command->words[0]);
 	}
 	f->is_dropped = true;
 	runner_kill(f->runner);
@@ -103,7 +103,7 @@ static void drop_feed(struct feed *f)
 
 static bool is_needed(const struct feed *f, uint64_t now_ms)
 {
-	if (f->recipe->is_report)
+	if (f->command->is_report)
 		return !f->runner->has_ended && now_ms - f->used_ms < FEEDS_REPORT_MS;
 	return now_ms - f->used_ms < FEEDS_IDLE_MS;
 }
@@ -156,7 +156,7 @@ static bool make_room(struct feeds *all, bool for_report)
 
 	LIST_FOREACH(f, &all->list, link) {
 		children++;
-		if (f->is_dropped || f->recipe->is_report != for_report)
+		if (f->is_dropped || f->command->is_report != for_report)
 			continue;
 		alike++;
 		if (idlest == NULL || f->used_ms < idlest->used_ms)
@@ -175,13 +175,13 @@ static struct feed *start_feed(struct feeds *all, struct http_req *req, const st
 	const struct runner_opts how = {
 		.words = q->words,
 		.env = q->env,
-		.output_bytes_max = q->recipe->is_report ? REPORT_BYTES_MAX : FEED_BYTES_MAX,
-		.tells_ready = q->recipe->tells_ready,
+		.output_bytes_max = q->command->is_report ? REPORT_BYTES_MAX : FEED_BYTES_MAX,
+		.tells_ready = q->command->tells_ready,
 	};
 	struct runner *runner;
 	struct feed *f;
 
-	if (all->is_stopping || !make_room(all, q->recipe->is_report)) {
+	if (all->is_stopping || !make_room(all, q->command->is_report)) {
 		respond_error(req, 503, "Busy",
 		              all->is_stopping ? "ddb web is ending." : "Too many live views are open; close some.");
 		return NULL;
@@ -193,7 +193,7 @@ static struct feed *start_feed(struct feeds *all, struct http_req *req, const st
 	}
 	f = mem_new(sizeof *f);
 	*f = (struct feed){
-		.recipe = q->recipe, .runner = runner, .id = entropy_u64(NULL), .used_ms = uv_now(all->loop)
+		.command = q->command, .runner = runner, .id = entropy_u64(NULL), .used_ms = uv_now(all->loop)
 	};
 	buf_bytes(&f->words, q->words);
 	buf_bytes(&f->env, q->env);
@@ -213,13 +213,14 @@ void feeds_answer(struct feeds *all, struct http_req *req, const struct feeds_re
 	}
 	if (f == NULL && (f = start_feed(all, req, q)) == NULL)
 		return;
-	if (!q->recipe->is_report) {
+	if (!q->command->is_report) {
 		f->used_ms = uv_now(all->loop);
 		answer_with_lines(f, req, q->after);
 	} else if (f->waiting_n < WAITING_MAX) {
 		f->waiting[f->waiting_n++] = req;
 	} else {
-		respond_error(req, 503, "Busy", "Too many requests wait for `ddb %s`; try again.", q->recipe->words[0]);
+		respond_error(req, 503, "Busy", "Too many requests wait for `ddb %s`; try again.",
+		              q->command->words[0]);
 	}
 }
 

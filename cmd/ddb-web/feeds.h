@@ -6,7 +6,7 @@
 #define WEB_FEEDS_H
 
 #include "http/http.h"
-#include "recipe.h"
+#include "allowed.h"
 
 #define FEEDS_MAX 16        /* and as many reports */
 #define FEEDS_IDLE_MS 10000 /* a feed that nobody has polled for so long is ended */
@@ -15,7 +15,7 @@
 struct feeds;
 
 struct feeds_request {
-	const struct recipe *recipe;
+	const struct allowed_command *command;
 	struct bytes words, env; /* as in runner_opts */
 	struct bytes after;      /* the cursor of an earlier answer, or empty */
 };

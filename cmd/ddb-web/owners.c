@@ -6,7 +6,7 @@
 #include "json/json.h"
 #include "proto/msg.h"
 
-bool owners_parse(struct bytes text, struct site_owner *out)
+bool owners_parse(struct bytes text, struct upstream_owner *out)
 {
 	out->key_id = text_take_until(&text, '/');
 	out->region = text;
@@ -14,10 +14,10 @@ bool owners_parse(struct bytes text, struct site_owner *out)
 	       text_is_word(out->region, "-_.", SIGV4_SCOPE_BYTES_MAX);
 }
 
-static void write_owner(struct json_write *w, struct bytes ns, uint64_t tables, struct site_owner user)
+static void write_owner(struct json_write *w, struct bytes ns, uint64_t tables, struct upstream_owner user)
 {
 	struct namespace_text room;
-	struct site_owner o;
+	struct upstream_owner o;
 	bool is_own = bytes_eq(ns, namespace_make(&room, user.key_id, user.region));
 	bool is_exact = namespace_split(ns, &o.key_id, &o.region);
 
@@ -34,7 +34,7 @@ static void write_owner(struct json_write *w, struct bytes ns, uint64_t tables, 
 	json_write_object_end(w);
 }
 
-void owners_write(struct bytes tables, struct site_owner user, struct buf *json)
+void owners_write(struct bytes tables, struct upstream_owner user, struct buf *json)
 {
 	struct json_write w = { .b = json };
 	struct bytes name;

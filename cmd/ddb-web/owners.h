@@ -2,10 +2,10 @@
 #ifndef WEB_OWNERS_H
 #define WEB_OWNERS_H
 
-#include "site.h"
+#include "upstream.h"
 
-bool owners_parse(struct bytes text, struct site_owner *out); /* ACCESS_KEY/REGION; *out points into text */
+bool owners_parse(struct bytes text, struct upstream_owner *out); /* ACCESS_KEY/REGION; *out points into text */
 /* Append the answer to api/owners.  tables: from client_nearby_tables.  user: the program's own key and region. */
-void owners_write(struct bytes tables, struct site_owner user, struct buf *json);
+void owners_write(struct bytes tables, struct upstream_owner user, struct buf *json);
 
 #endif

@@ -6,7 +6,7 @@
 #define WEB_PROXY_H
 
 #include "http/http.h"
-#include "site.h"
+#include "upstream.h"
 
 #define PROXY_THREADS 8
 #define PROXY_QUEUE_MAX 64 /* requests that wait for a thread */
@@ -17,7 +17,8 @@ struct proxy *proxy_new(uv_loop_t *loop, const struct client *first, uint64_t ti
 void proxy_free(struct proxy *p);                                                          /* when all is answered */
 
 /* These copy what they need. */
-void proxy_call(struct proxy *p, struct http_req *req, const struct site *s, struct site_owner as, struct bytes op);
-void proxy_list_owners(struct proxy *p, struct http_req *req, const struct site *s);
+void proxy_call(struct proxy *p, struct http_req *req, const struct upstream *u, struct upstream_owner as,
+                struct bytes op);
+void proxy_list_owners(struct proxy *p, struct http_req *req, const struct upstream *u);
 
 #endif

@@ -6,10 +6,10 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/version.h"
-#include "door.h"
+#include "guard.h"
 #include "home/home_region.h"
 #include "owners.h"
-#include "reading.h"
+#include "read_only.h"
 #include "respond.h"
 
 #define PLAIN_TEXT "text/plain; charset=utf-8"
@@ -17,10 +17,10 @@
 #define PARKED_MAX 256
 #define NO_OWNERS "Only a running `ddb local` without -sharedDb has tables for each access key and region."
 
-struct visit { /* a request under api/ */
+struct api_request { /* a request under api/ */
 	struct http_req *req;
 	struct form query;
-	struct site_owner as;
+	struct upstream_owner as;
 };
 
 /* --- files */
@@ -67,12 +67,12 @@ static void add_slash(const struct routes *r, struct http_req *req)
 /* --- api/ */
 
 /* False after refusing the request: a filter that is ignored would show the wrong things. */
-static bool check_query_is_used(const struct visit *v)
+static bool check_query_is_used(const struct api_request *q)
 {
-	const struct form_parameter *left = form_left(&v->query);
+	const struct form_parameter *left = form_left(&q->query);
 
 	if (left != NULL)
-		respond_error(v->req, 400, "BadRequest", "This path has no parameter \"%.*s\".", BYTES_ARG(left->name));
+		respond_error(q->req, 400, "BadRequest", "This path has no parameter \"%.*s\".", BYTES_ARG(left->name));
 	return left == NULL;
 }
 
@@ -90,7 +90,8 @@ static void put_options(const struct routes *r, struct json_write *w)
 	char *home = r->given.home != NULL ? home_path(r->given.home) : NULL;
 
 	json_put_array(w, "options");
-	put_option(w, "--home", home != NULL && !home_exists(home) && r->site.home != NULL ? r->site.home : home);
+	put_option(w, "--home",
+	           home != NULL && !home_exists(home) && r->upstream.home != NULL ? r->upstream.home : home);
 	put_option(w, "--endpoint", r->given.endpoint);
 	put_option(w, "--region", r->given.region);
 	put_option(w, "--profile", r->given.profile);
@@ -98,129 +99,129 @@ static void put_options(const struct routes *r, struct json_write *w)
 	free(home);
 }
 
-static void serve_session(const struct routes *r, const struct visit *v)
+static void serve_session(const struct routes *r, const struct api_request *q)
 {
-	const struct site *s = &r->site;
+	const struct upstream *u = &r->upstream;
 	struct buf json = { 0 };
 	struct json_write w = { .b = &json };
 
-	if (!check_query_is_used(v))
+	if (!check_query_is_used(q))
 		return;
 	json_write_object(&w);
 	json_put_str(&w, "version", version_text);
-	json_put_str(&w, "endpoint", site_endpoint(s));
-	json_put_str(&w, "region", s->place.region);
-	json_put_string(&w, "access_key", site_key(s)->id);
+	json_put_str(&w, "endpoint", upstream_endpoint(u));
+	json_put_str(&w, "region", u->place.region);
+	json_put_string(&w, "access_key", upstream_key(u)->id);
 	json_put_bool(&w, "read_only", r->read_only);
 	put_options(r, &w);
-	json_put_bool(&w, "cluster", s->why_not == NULL);
-	json_put_optional(&w, "cluster_why", s->why_not);
-	json_put_optional(&w, "home", s->why_not == NULL ? s->home : NULL);
-	if (s->keys == SITE_SHARED || s->keys == SITE_SEPARATE)
-		json_put_str(&w, "local", s->keys == SITE_SHARED ? "shared" : "separate");
+	json_put_bool(&w, "cluster", u->why_not == NULL);
+	json_put_optional(&w, "cluster_why", u->why_not);
+	json_put_optional(&w, "home", u->why_not == NULL ? u->home : NULL);
+	if (u->keys == UPSTREAM_SHARED || u->keys == UPSTREAM_SEPARATE)
+		json_put_str(&w, "local", u->keys == UPSTREAM_SHARED ? "shared" : "separate");
 	else
 		json_put_null(&w, "local");
 	json_write_object_end(&w);
-	respond_json(v->req, 200, &json);
+	respond_json(q->req, 200, &json);
 }
 
-static void serve_owners(const struct routes *r, const struct visit *v)
+static void serve_owners(const struct routes *r, const struct api_request *q)
 {
-	if (r->site.keys != SITE_SEPARATE)
-		respond_error(v->req, 400, "BadRequest", NO_OWNERS);
-	else if (check_query_is_used(v))
-		proxy_list_owners(r->proxy, v->req, &r->site);
+	if (r->upstream.keys != UPSTREAM_SEPARATE)
+		respond_error(q->req, 400, "BadRequest", NO_OWNERS);
+	else if (check_query_is_used(q))
+		proxy_list_owners(r->proxy, q->req, &r->upstream);
 }
 
-static void serve_call(const struct routes *r, const struct visit *v, struct bytes op)
+static void serve_call(const struct routes *r, const struct api_request *q, struct bytes op)
 {
-	const struct httpmsg *m = http_msg(v->req);
+	const struct httpmsg *m = http_msg(q->req);
 
 	if (!text_is_word(op, "_.", OP_BYTES_MAX))
-		respond_error(v->req, 400, "BadRequest",
+		respond_error(q->req, 400, "BadRequest",
 		              "The name of an operation has only letters, digits, _ and dots.");
-	else if (r->read_only && !reading_only(op, m->body))
-		respond_error(v->req, 403, "ReadOnly",
+	else if (r->read_only && !read_only_allows(op, m->body))
+		respond_error(q->req, 403, "ReadOnly",
 		              "ddb web runs with --read-only, and this %.*s could change something.", BYTES_ARG(op));
-	else if (check_query_is_used(v))
-		proxy_call(r->proxy, v->req, &r->site, v->as, op);
+	else if (check_query_is_used(q))
+		proxy_call(r->proxy, q->req, &r->upstream, q->as, op);
 }
 
-static void serve_command(const struct routes *r, struct visit *v, const struct recipe *recipe)
+static void serve_command(const struct routes *r, struct api_request *q, const struct allowed_command *command)
 {
 	struct namespace_text room;
-	struct bytes after = form_take(&v->query, "after"), ns = site_namespace(&r->site, v->as, &room);
+	struct bytes after = form_take(&q->query, "after"), ns = upstream_namespace(&r->upstream, q->as, &room);
 	struct buf words = { 0 }, env = { 0 };
-	const char *malformed = recipe_words(recipe, &v->query, r->site.home, ns, &words);
+	const char *malformed = allowed_words(command, &q->query, r->upstream.home, ns, &words);
 
-	buf_fmt(&env, HOME_REGION_OPTION "=%c", 0); /* the site has chosen the region */
-	if (recipe->is_signed)
-		site_put_env(&r->site, v->as, &env);
+	buf_fmt(&env, HOME_REGION_OPTION "=%c", 0); /* the upstream has chosen the region */
+	if (command->is_signed)
+		upstream_put_env(&r->upstream, q->as, &env);
 	if (malformed != NULL)
-		respond_error(v->req, 400, "BadRequest",
+		respond_error(q->req, 400, "BadRequest",
 		              "The value of \"%s\" is too long, or has a blank or another wrong character.", malformed);
-	else if (check_query_is_used(v))
-		feeds_answer(r->feeds, v->req,
-		             &(struct feeds_request){ recipe, buf_view(&words), buf_view(&env), after });
+	else if (check_query_is_used(q))
+		feeds_answer(r->feeds, q->req,
+		             &(struct feeds_request){ command, buf_view(&words), buf_view(&env), after });
 	text_forget(&env);
 	buf_fini(&words);
 }
 
-static void serve_path(const struct routes *r, struct visit *v, struct bytes path)
+static void serve_path(const struct routes *r, struct api_request *q, struct bytes path)
 {
-	const struct recipe *recipe = recipe_find(path);
+	const struct allowed_command *command = allowed_find(path);
 	bool is_call = bytes_skip(&path, BYTES_LIT("call/"));
 
-	if (is_call ? !bytes_is(http_msg(v->req)->method, "POST") : !is_get(v->req))
-		respond_error(v->req, 405, "BadRequest", "This path needs the method %s.", is_call ? "POST" : "GET");
+	if (is_call ? !bytes_is(http_msg(q->req)->method, "POST") : !is_get(q->req))
+		respond_error(q->req, 405, "BadRequest", "This path needs the method %s.", is_call ? "POST" : "GET");
 	else if (is_call)
-		serve_call(r, v, path);
+		serve_call(r, q, path);
 	else if (bytes_is(path, "session"))
-		serve_session(r, v);
+		serve_session(r, q);
 	else if (bytes_is(path, "owners"))
-		serve_owners(r, v);
-	else if (recipe == NULL)
-		respond_error(v->req, 404, "NotFound", "ddb web has no such path.");
-	else if (!recipe->is_signed && r->site.why_not != NULL)
-		respond_error(v->req, 403, "NotOperator", "%s", r->site.why_not);
+		serve_owners(r, q);
+	else if (command == NULL)
+		respond_error(q->req, 404, "NotFound", "ddb web has no such path.");
+	else if (!command->is_signed && r->upstream.why_not != NULL)
+		respond_error(q->req, 403, "NotOperator", "%s", r->upstream.why_not);
 	else
-		serve_command(r, v, recipe);
+		serve_command(r, q, command);
 }
 
 static void serve_api(const struct routes *r, struct http_req *req, struct bytes path)
 {
-	struct visit v = { .req = req };
-	const char *wrong = form_init(&v.query, http_msg(req)->query, BYTES_NONE);
-	struct bytes as = form_take(&v.query, "as");
+	struct api_request q = { .req = req };
+	const char *wrong = form_init(&q.query, http_msg(req)->query, BYTES_NONE);
+	struct bytes as = form_take(&q.query, "as");
 
 	if (wrong != NULL)
 		respond_error(req, 400, "BadRequest", "%s.", wrong);
-	else if (as.n > 0 && r->site.keys != SITE_SEPARATE)
+	else if (as.n > 0 && r->upstream.keys != UPSTREAM_SEPARATE)
 		respond_error(req, 400, "BadRequest", NO_OWNERS);
-	else if (as.n > 0 && !owners_parse(as, &v.as))
+	else if (as.n > 0 && !owners_parse(as, &q.as))
 		respond_error(req, 400, "BadRequest", "The owner must have the form ACCESS_KEY/REGION.");
 	else
-		serve_path(r, &v, path);
-	form_fini(&v.query);
+		serve_path(r, &q, path);
+	form_fini(&q.query);
 }
 
-/* --- a fresh site */
+/* --- a fresh upstream */
 
-static void run_survey(uv_work_t *work)
+static void run_refresh(uv_work_t *work)
 {
 	struct routes *r = work->data;
 
-	site_init(&r->next_site, r->client, r->given.home, &r->site);
+	upstream_init(&r->next_upstream, r->client, r->given.home, &r->upstream);
 }
 
-static void on_surveyed(uv_work_t *work, int status)
+static void on_refreshed(uv_work_t *work, int status)
 {
 	struct routes *r = work->data;
 
 	(void)status;
-	site_fini(&r->site);
-	r->site = r->next_site;
-	r->site_ms = clock_ms();
+	upstream_fini(&r->upstream);
+	r->upstream = r->next_upstream;
+	r->upstream_ms = clock_ms();
 	for (size_t i = 0; i < r->parked_n; i++)
 		serve_api(r, r->parked[i].req, r->parked[i].path);
 	r->parked_n = 0;
@@ -235,23 +236,23 @@ static void park_request(struct routes *r, struct http_req *req, struct bytes pa
 	}
 	MEM_PUSH(r->parked, r->parked_n, (struct routes_parked){ req, path });
 	if (r->parked_n == 1)
-		uv_queue_work(r->loop, &r->survey, run_survey, on_surveyed);
+		uv_queue_work(r->loop, &r->refresh, run_refresh, on_refreshed);
 }
 
 void routes_handle(struct http_req *req, void *routes)
 {
 	struct routes *r = routes;
 	struct bytes path;
-	const char *refusal = door_check(http_msg(req), r->token, &path);
+	const char *refusal = guard_check(http_msg(req), r->token, &path);
 
 	http_msg(req)->accept = HTTPMSG_PLAIN; /* on loopback, compression only costs time */
 	if (refusal != NULL)
 		http_answer(req, 403, PLAIN_TEXT, bytes_str(refusal));
 	else if (path.n == 0)
 		add_slash(r, req);
-	else if (!bytes_skip(&path, BYTES_LIT(DOOR_API)))
+	else if (!bytes_skip(&path, BYTES_LIT(GUARD_API)))
 		serve_file(r, req, bytes_from(path, 1));
-	else if (clock_ms() - r->site_ms >= ROUTES_SITE_MS)
+	else if (clock_ms() - r->upstream_ms >= ROUTES_UPSTREAM_MS)
 		park_request(r, req, path);
 	else
 		serve_api(r, req, path);
@@ -259,21 +260,21 @@ void routes_handle(struct http_req *req, void *routes)
 
 void routes_init(struct routes *r, uv_loop_t *loop)
 {
-	char *threads = mem_fmt("%d", PROXY_THREADS + 1); /* calls that hang leave a thread for the survey */
+	char *threads = mem_fmt("%d", PROXY_THREADS + 1); /* calls that hang leave a thread for the refresh */
 
 	setenv("UV_THREADPOOL_SIZE", threads, 1);
 	free(threads);
 	r->loop = loop;
-	r->survey.data = r;
+	r->refresh.data = r;
 	r->proxy = proxy_new(loop, r->client, r->given.timeout_ms);
 	r->feeds = feeds_new(loop);
-	site_init(&r->site, r->client, r->given.home, &(struct site){ 0 });
-	r->site_ms = clock_ms();
+	upstream_init(&r->upstream, r->client, r->given.home, &(struct upstream){ 0 });
+	r->upstream_ms = clock_ms();
 }
 
 void routes_fini(struct routes *r)
 {
-	site_fini(&r->site);
+	upstream_fini(&r->upstream);
 	feeds_free(r->feeds);
 	proxy_free(r->proxy);
 	free(r->parked);

@@ -7,7 +7,7 @@
 #include "proxy.h"
 #include "token.h"
 
-#define ROUTES_SITE_MS 1000 /* a request that finds the site older waits for a new one */
+#define ROUTES_UPSTREAM_MS 1000 /* a request that finds the upstream older waits for a new one */
 
 struct routes {
 	/* Set before routes_init. */
@@ -17,15 +17,15 @@ struct routes {
 	struct client_opts given; /* by the user, before or after the word "web" */
 	struct client *client;    /* it sends nothing; the others are opened beside it */
 
-	struct site site;
+	struct upstream upstream;
 	struct feeds *feeds;
 
 	/* private */
 	uv_loop_t *loop;
 	struct proxy *proxy;
-	uint64_t site_ms;
-	uv_work_t survey; /* makes next_site, while requests are parked */
-	struct site next_site;
+	uint64_t upstream_ms;
+	uv_work_t refresh; /* makes next_upstream, while requests are parked */
+	struct upstream next_upstream;
 	struct routes_parked {
 		struct http_req *req;
 		struct bytes path;

@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "door.h"
+#include "guard.h"
 #include "grammar/command.h"
 #include "grammar/target.h"
 #include "home/home_region.h"
@@ -78,7 +78,7 @@ static int listen_at_port(struct web *w)
 		.host = w->open_to_network ? "0.0.0.0" : "127.0.0.1",
 		.connections_max = CONNECTIONS_MAX,
 		.budget = &w->budget,
-		.headers = DOOR_HEADERS,
+		.headers = GUARD_HEADERS,
 	};
 	struct endpoint at = { .port = w->port != NO_PORT ? (int)w->port : USUAL_PORT };
 	int held;
@@ -104,14 +104,14 @@ static int listen_at_port(struct web *w)
 
 static int announce(const struct web *w)
 {
-	const struct site *s = &w->routes.site;
+	const struct upstream *u = &w->routes.upstream;
 	struct buf url = { 0 };
 
 	log_info("the page %s the tables of %s in %s, with the access key %.*s",
-	         w->routes.read_only ? "shows" : "shows and changes", site_endpoint(s), s->place.region,
-	         BYTES_ARG(site_key(s)->id));
-	if (s->why_not != NULL)
-		log_info("%s", s->why_not);
+	         w->routes.read_only ? "shows" : "shows and changes", upstream_endpoint(u), u->place.region,
+	         BYTES_ARG(upstream_key(u)->id));
+	if (u->why_not != NULL)
+		log_info("%s", u->why_not);
 	if (w->open_to_network)
 		log_info("other machines can connect, and nothing is encrypted; see SECURITY in ddb-web(1)");
 	log_info("open this address in a browser, and keep it secret; ^C ends the program");
@@ -189,7 +189,7 @@ int web_serve(const struct embedded_file *page, int argc, char **argv)
 	command_parse(&usage, argc, argv);
 	notify_open();
 	r->given = with_globals(&usage, w.where);
-	nearby = site_unnamed_home(&r->given);
+	nearby = upstream_unnamed_home(&r->given);
 	if (nearby != NULL)
 		r->given.home = w.where.home = nearby;
 	code = client_open(&w.where, &r->client);

@@ -3,10 +3,10 @@
 
 #include "base/text.h"
 #include "cmd/ddb-web/backlog.h"
-#include "cmd/ddb-web/door.h"
+#include "cmd/ddb-web/guard.h"
 #include "cmd/ddb-web/owners.h"
-#include "cmd/ddb-web/reading.h"
-#include "cmd/ddb-web/recipe.h"
+#include "cmd/ddb-web/read_only.h"
+#include "cmd/ddb-web/allowed.h"
 
 #define KEPT_BYTES 64
 
@@ -14,11 +14,11 @@
 static void check_query(struct bytes query)
 {
 	struct buf words = { 0 };
-	struct site_owner owner;
+	struct upstream_owner owner;
 	struct form f;
 
 	if (form_init(&f, query, BYTES_NONE) == NULL &&
-	    recipe_words(recipe_find(BYTES_LIT("feed/tail")), &f, NULL, BYTES_NONE, &words) == NULL) {
+	    allowed_words(allowed_find(BYTES_LIT("feed/tail")), &f, NULL, BYTES_NONE, &words) == NULL) {
 		struct bytes rest = bytes_from(buf_view(&words), sizeof "tail");
 
 		if (bytes_skip(&rest, BYTES_LIT("--from=")))
@@ -68,9 +68,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	check_query(text_take_until(&rest, '\n'));
 	m.headers[0].value = text_take_until(&rest, '\n');
 	m.headers[1].value = text_take_until(&rest, '\n');
-	if (door_check(&m, "t", &path) == NULL)
+	if (guard_check(&m, "t", &path) == NULL)
 		assert(bytes_is(m.path, "/t") || (bytes_starts(m.path, BYTES_LIT("/t/")) && path.n == m.path.n - 2));
-	if (reading_only(BYTES_LIT("ExecuteStatement"), rest))
+	if (read_only_allows(BYTES_LIT("ExecuteStatement"), rest))
 		assert(!bytes_contains(rest, BYTES_LIT("{\"Statement\":\"DELETE")));
 	return 0;
 }

@@ -4,10 +4,10 @@
 #include "base/mem.h"
 #include "check.h"
 #include "cmd/ddb-web/backlog.h"
-#include "cmd/ddb-web/door.h"
+#include "cmd/ddb-web/guard.h"
 #include "cmd/ddb-web/owners.h"
-#include "cmd/ddb-web/reading.h"
-#include "cmd/ddb-web/recipe.h"
+#include "cmd/ddb-web/read_only.h"
+#include "cmd/ddb-web/allowed.h"
 
 /* Frees b. */
 static void check_text(struct buf *b, const char *wanted)
@@ -27,7 +27,7 @@ static bool admits(const char *target, const char *host, const char *name, const
 	};
 	struct bytes path;
 
-	return door_check(&m, "token", &path) == NULL;
+	return guard_check(&m, "token", &path) == NULL;
 }
 
 TEST(the_token_is_the_whole_first_segment)
@@ -77,7 +77,7 @@ static bool reads(const char *op, const char *body)
 
 	for (char *p = json; (p = strchr(p, '`')) != NULL;)
 		*p = '"';
-	does = reading_only(bytes_str(op), bytes_str(json));
+	does = read_only_allows(bytes_str(op), bytes_str(json));
 	free(json);
 	return does;
 }
@@ -146,7 +146,7 @@ static void check_words(const char *path, const char *query, const char *wanted)
 	struct form f;
 
 	CHECK(form_init(&f, bytes_str(query), BYTES_NONE) == NULL);
-	malformed = recipe_words(recipe_find(bytes_str(path)), &f, "/h", BYTES_LIT("k@r:"), &words);
+	malformed = allowed_words(allowed_find(bytes_str(path)), &f, "/h", BYTES_LIT("k@r:"), &words);
 	if (malformed != NULL)
 		buf_set(&words, bytes_str(malformed));
 	for (size_t i = 0; i < words.n; i++)
@@ -197,7 +197,7 @@ TEST(owners_are_counted_without_the_shared_tables)
 {
 	static const char *const names[] = { "a@r:one", "a@r:two", "b_@r+0123456789abcdef:one", "sharedDb@:one" };
 	struct buf tables = { 0 }, json = { 0 };
-	struct site_owner user;
+	struct upstream_owner user;
 
 	CHECK(!owners_parse(BYTES_LIT("a"), &user) && !owners_parse(BYTES_LIT("a/r/s"), &user));
 	CHECK(owners_parse(BYTES_LIT("a/r"), &user));

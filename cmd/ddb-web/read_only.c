@@ -1,4 +1,4 @@
-#include "reading.h"
+#include "read_only.h"
 
 #include "base/mem.h"
 #include "base/text.h"
@@ -76,7 +76,7 @@ static bool has_only_selects(struct bytes body)
 	return is_whole && selects > 0 && selects == statements;
 }
 
-bool reading_only(struct bytes op, struct bytes body)
+bool read_only_allows(struct bytes op, struct bytes body)
 {
 	if (bytes_skip(&op, BYTES_LIT("DynamoDBStreams_20120810.")))
 		return bytes_among(op, stream_reads, ARRAY_LEN(stream_reads));

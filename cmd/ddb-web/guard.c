@@ -1,4 +1,4 @@
-#include "door.h"
+#include "guard.h"
 
 #include "base/mem.h"
 #include "base/text.h"
@@ -38,7 +38,7 @@ static bool is_from_own_site(const struct httpmsg *m)
 	return n == 0 || (n == 1 && (bytes_is(site, "same-origin") || bytes_is(site, "none")));
 }
 
-const char *door_check(const struct httpmsg *m, const char *token, struct bytes *path)
+const char *guard_check(const struct httpmsg *m, const char *token, struct bytes *path)
 {
 	static const char other_page[] = "ddb web refuses requests from other pages.\n";
 	struct bytes rest = m->path, wanted = bytes_str(token);
@@ -52,5 +52,5 @@ const char *door_check(const struct httpmsg *m, const char *token, struct bytes 
 		return "This address lacks the right token.  Open the address that `ddb web` has printed.\n"
 		       "Each start makes a new token, unless it has --token-file.\n";
 	*path = bytes_from(m->path, 1 + wanted.n);
-	return bytes_starts(*path, BYTES_LIT(DOOR_API)) && !is_from_own_site(m) ? other_page : NULL;
+	return bytes_starts(*path, BYTES_LIT(GUARD_API)) && !is_from_own_site(m) ? other_page : NULL;
 }

@@ -1,16 +1,16 @@
 /*
- * door: decides whether a request comes from the user's own page.  Source: cmd/ddb-web/DESIGN, Threats.
+ * guard: decides whether a request comes from the user's own page.  Source: cmd/ddb-web/DESIGN, Threats.
  * Does not: do I/O.
  */
-#ifndef WEB_DOOR_H
-#define WEB_DOOR_H
+#ifndef WEB_GUARD_H
+#define WEB_GUARD_H
 
 #include "http/httpmsg.h"
 
-#define DOOR_API "/api/"
+#define GUARD_API "/api/"
 
 /* Of every answer. */
-#define DOOR_HEADERS                                                                                         \
+#define GUARD_HEADERS                                                                                        \
 	"Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; " \
 	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "                  \
 	"require-trusted-types-for 'script'\r\n"                                                             \
@@ -19,6 +19,6 @@
 	"Cache-Control: no-store"
 
 /* Returns why m is refused, as a text for the user.  Or NULL, and *path is what follows the token: "", or "/...". */
-const char *door_check(const struct httpmsg *m, const char *token, struct bytes *path);
+const char *guard_check(const struct httpmsg *m, const char *token, struct bytes *path);
 
 #endif
