@@ -6,13 +6,18 @@ import { promisify } from "node:util";
 
 export const WAIT_MS = 1000 * (process.env.WAIT_SECONDS ?? 120);
 
+// Answers a window, whose blank tab keeps it open: a new window costs far more than a new tab.
 // The browser can resolve no name, and no address but that of loopback.
-export async function launchBrowser() {
+export async function openWindow() {
   const { chromium } = await import("playwright-core"); // which the tests without a browser do not install
-  return chromium.launch({
+  const browser = await chromium.launch({
     executablePath: process.env.CHROMIUM,
     args: ["--disable-gpu", "--disable-quic", "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
   });
+  const context = await browser.newContext({ permissions: ["clipboard-read", "clipboard-write"] });
+  context.setDefaultTimeout(WAIT_MS);
+  await context.newPage();
+  return context;
 }
 
 // The standard output of a program, which must succeed.

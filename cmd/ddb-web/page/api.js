@@ -3,6 +3,9 @@ import { owner, queryString } from "./route.js";
 
 const HIDDEN_MS_MAX = 5 * 60 * 1000; // so long a hidden page goes on polling
 const RETRY_MS = 2000;
+const EAGER_MS = 50; // between the first polls of a feed, until it has lines
+const EAGER_POLLS_MAX = 15;
+const DOUBT = " The write may have been carried out; look before you repeat it.";
 
 export class ApiError extends Error {
   /** @param {string} type @param {string} message */
@@ -23,12 +26,13 @@ async function request(path, query = {}, init = {}) {
     text = await response.text();
   } catch {
     init.signal?.throwIfAborted();
-    throw new ApiError("Stopped", "The program does not answer. Start ddb web again, and open the URL that it prints.");
+    const isWrite = !init.signal && /^call\/(?!Get|List)/.test(path);
+    throw new ApiError("Stopped", `The program does not answer. Start ddb web again, and open the URL that it prints.${isWrite ? DOUBT : ""}`);
   }
   init.signal?.throwIfAborted();
   if (response.ok) return JSON.parse(text);
   const error = text.startsWith("{") ? JSON.parse(text) : { message: text };
-  const doubt = error.unknown ? " The write may have been carried out; look before you repeat it." : "";
+  const doubt = error.unknown ? DOUBT : "";
   throw new ApiError(error.__type?.split("#").pop() || `HTTP ${response.status}`, (error.message ?? error.Message ?? "") + doubt);
 }
 
@@ -64,7 +68,7 @@ const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Run a step again and again, until it returns false or the signal aborts.  A slow step gets a longer pause.
  * @param {{ms: number, signal: AbortSignal, onError: (error?: unknown) => void}} how  onError gets nothing after a success
- * @param {() => Promise<boolean | void>} step */
+ * @param {() => Promise<boolean | "soon" | void>} step */
 export async function poll({ ms, signal, onError }, step) {
   let seen = Date.now();
   while (!signal.aborted) {
@@ -76,6 +80,10 @@ export async function poll({ ms, signal, onError }, step) {
         const again = await step();
         onError();
         if (again === false) return;
+        if (again === "soon") {
+          await sleep(EAGER_MS);
+          continue;
+        }
       }
     } catch (error) {
       if (!signal.aborted) onError(error);
@@ -92,6 +100,7 @@ export function follow(name, query, how, take) {
   let after = "";
   let ended = /** @type {ApiError | undefined} */ (undefined);
   let hasGap = false;
+  let eagerPolls = EAGER_POLLS_MAX;
   void poll({ ...how, onError: (error) => how.onError(error ?? ended) }, async () => {
     const feed = /** @type {Feed} */ (await request(`feed/${name}`, { ...query, after }, { signal: how.signal }));
     const isRunning = feed.code === null;
@@ -102,7 +111,8 @@ export function follow(name, query, how, take) {
       if (after) ended = undefined;
     }
     after = isRunning ? feed.cursor : "";
-    if (isRunning) return;
+    if (feed.lines.length > 0) eagerPolls = 0;
+    if (isRunning) return eagerPolls-- > 0 ? "soon" : true;
     hasGap = true;
     ended = failure(name, feed);
     throw ended;

@@ -1,6 +1,6 @@
 // The keys and indexes of a table, as its description has them.
 import { messageOf } from "./format.js";
-import { attribute, scalar, textOf } from "./value.js";
+import { TYPE_NAMES, attribute, scalar, textOf } from "./value.js";
 
 /** @param {Table} table */
 export const indexesOf = (table) => [...(table.GlobalSecondaryIndexes ?? []), ...(table.LocalSecondaryIndexes ?? [])];
@@ -46,4 +46,8 @@ export const keyFromTexts = (table, texts) => Object.fromEntries(keysOf(table).m
 export const keyTexts = (table, item) => keysOf(table).map((key) => textOf(attribute(item, key.name) ?? {}));
 
 /** @param {Table} table @param {Item} item */
-export const keyOf = (table, item) => keyFromTexts(table, keyTexts(table, item));
+export function keyOf(table, item) {
+  const odd = keysOf(table).find(({ name, type }) => attribute(item, name) && !(type in item[name]));
+  if (odd) throw new Error(`The key attribute ${odd.name} must be a ${TYPE_NAMES[odd.type].toLowerCase()}.`);
+  return keyFromTexts(table, keyTexts(table, item));
+}

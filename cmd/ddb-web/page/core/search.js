@@ -26,14 +26,26 @@ export const FILTER_OPS = {
   ...COMPARISONS, "<>": "≠", begins_with: "begins with", contains: "contains", "NOT contains": "does not contain",
   attribute_exists: "exists", attribute_not_exists: "does not exist",
 };
+/** @type {Type[]} */
+export const FILTER_TYPES = ["S", "N", "B", "BOOL", "NULL"];
 
 /** @param {string} op */
 export const takesValue = (op) => !op.startsWith("attribute_");
 
-/** @param {object} ops @param {string} op */
-function known(ops, op) {
-  if (!Object.hasOwn(ops, op)) throw new Error(`The URL has the unknown operator "${op}".`);
-  return op;
+/** @template {string} Word @param {Word[]} words @param {string} noun @param {string} text */
+function known(words, noun, text) {
+  const word = words.find((each) => each === text);
+  if (!word) throw new Error(`The URL has the unknown ${noun} "${text}".`);
+  return word;
+}
+
+/** @param {string} text */
+function startKey(text) {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new Error("The URL has a damaged start of the page. Press Run for the first page.");
+  }
 }
 
 /** @param {URLSearchParams} params @returns {Search} */
@@ -42,10 +54,10 @@ export function fromUrl(params) {
   return {
     index: params.get("index") ?? "",
     keys: params.getAll("key"),
-    op: known(SORT_OPS, params.get("op") ?? "="),
+    op: known(Object.keys(SORT_OPS), "operator", params.get("op") ?? "="),
     to: params.get("to") ?? "",
     filters: params.getAll("filter").map((path, i) => (
-      { path, op: known(FILTER_OPS, ops[i] ?? "="), type: /** @type {Type} */ (types[i] ?? "S"), text: texts[i] ?? "" })),
+      { path, op: known(Object.keys(FILTER_OPS), "operator", ops[i] ?? "="), type: known(FILTER_TYPES, "type", types[i] ?? "S"), text: texts[i] ?? "" })),
     reverse: params.has("reverse"),
     eventual: params.has("eventual"),
     limit: PAGE_SIZES.find((size) => String(size) === params.get("limit")) ?? PAGE_ITEMS,
@@ -84,8 +96,9 @@ function filterCondition({ path, op, type, text }, showValue, showName) {
 
 /** @param {Table} table @param {Search} search */
 function keyConditions(table, search) {
+  const keys = keysOf(table, search.index); // throws if there is no such index
   if (search.keys.length === 0) return [];
-  return keysOf(table, search.index).filter((key, i) => !key.sort || i < search.keys.length).map((key, i) => {
+  return keys.filter((key, i) => !key.sort || i < search.keys.length).map((key, i) => {
     const isRange = key.sort && i === search.keys.length - 1;
     const texts = isRange && search.op === "between" ? [search.keys[i], search.to] : [search.keys[i]];
     return { name: key.name, op: isRange ? search.op : key.sort ? "=" : undefined, values: texts.map((text) => keyValue(key, text)) };
@@ -116,7 +129,7 @@ export function toRequest(table, search) {
     ScanIndexForward: keys.length > 0 && search.reverse ? false : undefined,
     ConsistentRead: !search.eventual && !isGlobalIndex(table, search.index),
     Limit: search.limit,
-    ExclusiveStartKey: search.start ? JSON.parse(search.start) : undefined,
+    ExclusiveStartKey: search.start ? startKey(search.start) : undefined,
     ReturnConsumedCapacity: "TOTAL",
   };
 }

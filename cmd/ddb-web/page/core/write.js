@@ -1,4 +1,5 @@
 // The editor's requests and commands.  Each write is conditional on what was read; see cmd/ddb-web/page/DESIGN, Saving.
+import { figure } from "./format.js";
 import { pathText } from "./path.js";
 import { keyFromTexts, keyOf, keyTexts, keysOf } from "./schema.js";
 import { commandOrRaw } from "./shell.js";
@@ -28,6 +29,13 @@ export function updateRequest(table, read, edited) {
     Expected: expected(read, [keysOf(table)[0].name, ...changed]),
     ReturnValues: "ALL_NEW",
   };
+}
+
+/** Each changed attribute must be in the condition, and so must the key.
+ * @param {ReturnType<typeof updateRequest>} request */
+export function checkedUpdate(request) {
+  if (Object.keys(request.Expected).length <= EXPECTED_MAX) return request;
+  throw new Error(`One save can change at most ${figure(EXPECTED_MAX - 1)} attributes. Save in several steps, or use ddb put.`);
 }
 
 /** @param {Table} table @param {Item} read */

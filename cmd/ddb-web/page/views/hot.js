@@ -3,7 +3,7 @@ import { poll, report } from "../api.js";
 import { figure } from "../core/format.js";
 import { keyOfLine } from "../core/json.js";
 import { heatOf, rateOf } from "../core/topology.js";
-import { go, href } from "../route.js";
+import { caller, go, href } from "../route.js";
 import { form, input, submitButton } from "../ui/controls.js";
 import { div, h, span, update } from "../ui/dom.js";
 import { card, grid, heading } from "../ui/layout.js";
@@ -31,7 +31,9 @@ export function hotView(view) {
   const table = view.params.get("table") ?? "";
   const filter = input({ name: "table", value: table, placeholder: "Table, or table/index", "aria-label": "Table" });
   const [errors, lists] = [div(), div("stack")];
-  view.showCommand({ name: "hot", operands: table ? [table] : [], options: ["--keys", "25"], onHome: true });
+  const { key, region } = caller(view.session);
+  const namespace = view.session.local === "separate" && !table.includes(":") ? `${key}@${region}:` : "";
+  view.showCommand({ name: "hot", operands: table ? [namespace + table] : [], options: ["--keys", "25"], onHome: true });
   view.show(heading("Hot keys", "Over the last ten seconds",
     form(() => go(href(["hot"], { table: filter.value.trim() })), () => [filter, submitButton("Filter", "")], "row")), errors, lists);
   void poll({ ms: 2000, signal: view.signal, onError: (error) => showError(errors, error) }, async () => {

@@ -4,7 +4,7 @@ import { merge } from "../core/diff.js";
 import { keyFromTexts, keyOf, keyTexts, keysOf } from "../core/schema.js";
 import { rawCommand } from "../core/shell.js";
 import { equalItems } from "../core/value.js";
-import { deleteCommand, deleteRequest, getCommand, getRequest, putCommand, putRequest, updateRequest } from "../core/write.js";
+import { checkedUpdate, deleteCommand, deleteRequest, getCommand, getRequest, putCommand, putRequest, updateRequest } from "../core/write.js";
 import { go, itemHref, remember, tableHref } from "../route.js";
 import { button, form, linkButton, submitButton } from "../ui/controls.js";
 import { ask } from "../ui/dialog.js";
@@ -139,7 +139,7 @@ class ItemForm {
   #update(old, item) {
     return this.#ifUnchanged(old, async () => {
       if (equalItems(old, item)) return toast("The item is unchanged, so nothing was written.");
-      const { Attributes: saved } = await call("UpdateItem", updateRequest(this.table, old, item));
+      const { Attributes: saved } = await call("UpdateItem", checkedUpdate(updateRequest(this.table, old, item)));
       toast(equalItems(saved, item) ? "The item is saved." : "The item is saved. It also has what somebody else has just added.");
       this.#load(saved, saved);
     });

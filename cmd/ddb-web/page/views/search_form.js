@@ -1,6 +1,6 @@
 // The form of a query or a scan.  Running it only changes the URL.
 import { indexesOf, isGlobalIndex, keysOf } from "../core/schema.js";
-import { FILTER_OPS, PAGE_SIZES, SORT_OPS, takesValue, toRequest, toUrl } from "../core/search.js";
+import { FILTER_OPS, FILTER_TYPES, PAGE_SIZES, SORT_OPS, takesValue, toRequest, toUrl } from "../core/search.js";
 import { TYPE_NAMES } from "../core/value.js";
 import { go, tableHref } from "../route.js";
 import { button, checkField, form, iconButton, input, segments, select, submitButton, typeSelect } from "../ui/controls.js";
@@ -9,9 +9,6 @@ import { icon } from "../ui/icons.js";
 import { keyLabels } from "../ui/layout.js";
 
 /** @import { Filter, Search } from "../core/search.js" */
-
-/** @type {Type[]} */
-const FILTER_TYPES = ["S", "N", "B", "BOOL", "NULL"];
 
 /** @param {Filter} filter @param {Map<string, Type>} known @param {() => void} remove */
 function filterRow(filter, known, remove) {

@@ -3,6 +3,7 @@ import { call, describe } from "../api.js";
 import { count } from "../core/format.js";
 import { isGlobalIndex } from "../core/schema.js";
 import { PAGE_ITEMS } from "../core/search.js";
+import { rawCommand } from "../core/shell.js";
 import { go, href, remember } from "../route.js";
 import { tableNames } from "../table_names.js";
 import { button, form, submitButton } from "../ui/controls.js";
@@ -21,14 +22,16 @@ const isSelect = (statement) => /^select\b/i.test(statement.replace(/\s+|--[^\r\
 async function select(view, statement, start) {
   const [, projection = "", quoted, bare, index = ""] = /select(.*?)\bfrom\s*(?:"([^"]+)"|(\w+))(?:\s*\.\s*"?([\w.-]+))?/is.exec(statement) ?? [];
   const table = projection ? await describe(quoted ?? bare, view.signal).catch(() => undefined) : undefined;
-  const began = performance.now();
-  const page = await call("ExecuteStatement", {
+  const request = {
     Statement: statement,
     Limit: PAGE_ITEMS,
     NextToken: start || undefined,
     ConsistentRead: table && !isGlobalIndex(table, index),
     ReturnConsumedCapacity: "TOTAL",
-  }, view.signal);
+  };
+  if (start) view.showCommand(rawCommand("ExecuteStatement", request)); // `ddb sql` cannot begin at a later page
+  const began = performance.now();
+  const page = await call("ExecuteStatement", request, view.signal);
   const summary = pageSummary(page, performance.now() - began, pager(start, page.NextToken, (token) => href(["sql"], { statement, start: token })));
   if (page.Items?.length) return [itemGrid(page.Items, projection.includes(".") ? undefined : table), summary];
   return [page.NextToken ? emptyState("search", "No item on this page matches", "Later pages may have matches.")

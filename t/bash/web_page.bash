@@ -1,0 +1,8 @@
+# web_page.bash: runs the tests of t/web that need a browser.
+
+in_browser() { # NAME
+	local -x CHROMIUM=${CHROMIUM:-}
+	need node nodejs
+	CHROMIUM=$("$DDB_ROOT/t/web/prepare") || skip "$CHROMIUM"
+	node ${NAMED:+--test-name-pattern="$NAMED"} "$DDB_ROOT/t/web/$1.test.mjs" 3>&-
+}
