@@ -34,3 +34,8 @@ load bash/web_page
 	cluster_start --replicas 1
 	in_browser keyboard
 }
+
+@test "page: slips of the hand damage nothing" {
+	cluster_start --replicas 1
+	in_browser slips
+}
