@@ -54,10 +54,12 @@ test("put, get and del reach the item with their key, and no other", async () =>
 test("an update makes the edited item, and fails on any other than the one that was read", async () => {
   const dice = newDice();
   const table = await describe(await newTable());
-  for (let i = 0; i < 30; i++) {
+  for (let width = 60; width < 100; width++) {
+    const added = Object.fromEntries(times(width, (i) => [`x${i}`, { NULL: true }])); // until no expression has room for them
     const [read, edited] = times(2, () => ({ ...randomItem(dice), ...plain({ id: "a", same: 1 }) }));
-    const request = updateRequest(table, read, edited);
     const name = dice.pick(Object.keys({ ...read, ...edited }).filter((each) => each !== "id"));
+    Object.assign(edited, added);
+    const request = updateRequest(table, read, edited);
     await put(table.TableName, { ...read, [name]: { S: "theirs" } });
     await assert.rejects(call("UpdateItem", request), /ConditionalCheckFailed/);
     await put(table.TableName, read);

@@ -1,5 +1,6 @@
 // A query or a scan in its three forms: the URL, the request, and the command.
 import { parsePath, pathText } from "./path.js";
+import { Placeholders } from "./placeholders.js";
 import { isGlobalIndex, keyValue, keysOf } from "./schema.js";
 import { commandOrRaw, rawCommand } from "./shell.js";
 import { scalar, textOf } from "./value.js";
@@ -108,24 +109,17 @@ function keyConditions(table, search) {
 /** @param {Search} search */
 export const operationOf = (search) => (search.keys.length > 0 ? "Query" : "Scan");
 
-/** @template T @param {string} prefix @param {T[]} list */
-const numbered = (prefix, list) => (list.length > 0 ? Object.fromEntries(list.map((x, i) => [prefix + (i + 1), x])) : undefined);
-
 /** @param {Table} table @param {Search} search */
 export function toRequest(table, search) {
-  const names = /** @type {string[]} */ ([]);
-  const values = /** @type {Value[]} */ ([]);
-  const showName = (/** @type {string} */ name) => `#n${names.push(name)}`;
-  const showValue = (/** @type {Value} */ value) => `:v${values.push(value)}`;
-  const keys = keyConditions(table, search).map((key) => condition(showName(key.name), key.op ?? "=", key.values.map(showValue)));
-  const filters = search.filters.map((filter) => filterCondition(filter, showValue, showName));
+  const slots = new Placeholders();
+  const keys = keyConditions(table, search).map((key) => condition(slots.name(key.name), key.op ?? "=", key.values.map(slots.value)));
+  const filters = search.filters.map((filter) => filterCondition(filter, slots.value, slots.name));
   return {
     TableName: table.TableName,
     IndexName: search.index || undefined,
     KeyConditionExpression: keys.join(" AND ") || undefined,
     FilterExpression: filters.join(" AND ") || undefined,
-    ExpressionAttributeNames: numbered("#n", names),
-    ExpressionAttributeValues: numbered(":v", values),
+    ...slots.members(),
     ScanIndexForward: keys.length > 0 && search.reverse ? false : undefined,
     ConsistentRead: !search.eventual && !isGlobalIndex(table, search.index),
     Limit: search.limit,

@@ -1,32 +1,57 @@
 // The editor's requests and commands.  Each write is conditional on what was read; see cmd/ddb-web/page/DESIGN, Saving.
 import { figure } from "./format.js";
 import { pathText } from "./path.js";
+import { Placeholders } from "./placeholders.js";
 import { keyFromTexts, keyOf, keyTexts, keysOf } from "./schema.js";
 import { commandOrRaw } from "./shell.js";
 import { attribute, equal, namesOf } from "./value.js";
 
 const EXPECTED_MAX = 2048; // attributes in one condition; the limit of ddb-router
+const EXPRESSION_NAMES_MAX = 100; // so many fit into the 4 KB and the 300 operators of an expression
 
-/** @param {Item} read @param {string[]} needed  these are in the condition even if not all attributes fit */
-function expected(read, needed) {
+/** @typedef {[name: string, value: Value | undefined][]} Attributes  one without a value is absent */
+
+/** @param {Attributes} expected @param {Attributes} updates */
+function asExpressions(expected, updates) {
+  const slots = new Placeholders();
+  const condition = expected.map(([name, value]) => (value ? `${slots.name(name)} = ${slots.value(value)}` : `attribute_not_exists(${slots.name(name)})`));
+  const set = updates.flatMap(([name, value]) => (value ? `${slots.name(name)} = ${slots.value(value)}` : [])).join(", ");
+  const remove = updates.flatMap(([name, value]) => (value ? [] : slots.name(name))).join(", ");
+  return {
+    UpdateExpression: `${set && `SET ${set}`} ${remove && `REMOVE ${remove}`}`.trim() || undefined,
+    ConditionExpression: condition.join(" AND "),
+    ...slots.members(),
+  };
+}
+
+/** @param {Attributes} expected @param {Attributes} updates */
+function asLegacyParameters(expected, updates) {
+  const actions = updates.map(([name, Value]) => [name, { Action: Value ? "PUT" : "DELETE", Value }]);
+  return {
+    AttributeUpdates: actions.length > 0 ? Object.fromEntries(actions) : undefined,
+    Expected: Object.fromEntries(expected.map(([name, Value]) => [name, Value ? { Value } : { Exists: false }])),
+  };
+}
+
+/** The key and the updated attributes are in the condition even if not all attributes fit.
+ * @param {Table} table @param {Item} read @param {Attributes} updates */
+function conditional(table, read, updates = []) {
+  const needed = [keysOf(table)[0].name, ...updates.map(([name]) => name)];
   const names = [...new Set([...needed, ...Object.keys(read)])].slice(0, Math.max(EXPECTED_MAX, needed.length));
-  return Object.fromEntries(names.map((name) => [name, attribute(read, name) ? { Value: read[name] } : { Exists: false }]));
+  const form = names.length <= EXPRESSION_NAMES_MAX ? asExpressions : asLegacyParameters;
+  return form(names.map((name) => [name, attribute(read, name)]), updates);
 }
 
 /** @param {Table} table @param {Item} item */
-export function putRequest(table, item) {
-  return { TableName: table.TableName, Item: item, Expected: expected({}, [keysOf(table)[0].name]) };
-}
+export const putRequest = (table, item) => ({ TableName: table.TableName, Item: item, ...conditional(table, {}) });
 
 /** @param {Table} table @param {Item} read @param {Item} edited  has the same key */
 export function updateRequest(table, read, edited) {
   const changed = namesOf(read, edited).filter((name) => !equal(attribute(read, name), attribute(edited, name)));
-  const updates = changed.map((name) => [name, attribute(edited, name) ? { Action: "PUT", Value: edited[name] } : { Action: "DELETE" }]);
   return {
     TableName: table.TableName,
     Key: keyOf(table, read),
-    AttributeUpdates: Object.fromEntries(updates),
-    Expected: expected(read, [keysOf(table)[0].name, ...changed]),
+    ...conditional(table, read, changed.map((name) => [name, attribute(edited, name)])),
     ReturnValues: "ALL_NEW",
   };
 }
@@ -34,13 +59,13 @@ export function updateRequest(table, read, edited) {
 /** Each changed attribute must be in the condition, and so must the key.
  * @param {ReturnType<typeof updateRequest>} request */
 export function checkedUpdate(request) {
-  if (Object.keys(request.Expected).length <= EXPECTED_MAX) return request;
+  if (!("Expected" in request) || Object.keys(request.Expected).length <= EXPECTED_MAX) return request;
   throw new Error(`One save can change at most ${figure(EXPECTED_MAX - 1)} attributes. Save in several steps, or use ddb put.`);
 }
 
 /** @param {Table} table @param {Item} read */
 export function deleteRequest(table, read) {
-  return { TableName: table.TableName, Key: keyOf(table, read), Expected: expected(read, []) };
+  return { TableName: table.TableName, Key: keyOf(table, read), ...conditional(table, read) };
 }
 
 /** @param {Table} table @param {Item} key */
