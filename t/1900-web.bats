@@ -162,3 +162,14 @@ item() { # ID
 	run -2 ddb web --port 0 --token-file token
 	assert_output --partial 'a token has 22 to 128'
 }
+
+@test "web: it finds the programs beside it after an upgrade has replaced its file" {
+	local bin
+	bin=$(dirname "$(command -v ddb-web)")
+	cd "$BATS_TEST_TMPDIR"
+	mkdir bin
+	cp "$bin"/ddb{,-web,-admin} bin
+	serve bin/ddb web
+	cp --remove-destination "$bin/ddb-web" bin
+	api_has report/status '.lines[0] | fromjson | .processes[0].up'
+}

@@ -245,16 +245,18 @@ int spawn_key_command(const char *command, uint64_t limit_ms, struct buf *output
 	return error == 0 && status == 0 ? 0 : -1;
 }
 
+/* realpath would fail after an upgrade, because the link then ends in " (deleted)". */
 char *spawn_own_dir(void)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX] = "";
 
-	return realpath(SPAWN_SELF, path) != NULL ? mem_str(dirname(path)) : NULL;
+	return readlink(SPAWN_SELF, path, sizeof path - 1) > 0 ? mem_str(dirname(path)) : NULL;
 }
 
+/* Without /proc the path leads nowhere.  The current directory may have anybody's program of that name. */
 char *spawn_sibling(const char *name)
 {
-	char *dir = spawn_own_dir(), *path = mem_fmt("%s/%s", dir != NULL ? dir : ".", name);
+	char *dir = spawn_own_dir(), *path = mem_fmt("%s/%s", dir != NULL ? dir : SPAWN_SELF, name);
 
 	free(dir);
 	return path;
