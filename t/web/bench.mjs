@@ -127,8 +127,8 @@ const PARTS = {
       await page.evaluate(timeOfContent, { text, limitMs: WAIT_MS });
     }
     const before = await consumedUnits();
-    await sleep(250 * seconds);
-    row(`all views open for ${seconds / 4} s: consumed capacity`, (await consumedUnits()) - before, "units", 0);
+    await sleep(500 * seconds);
+    row(`all views open for ${seconds / 2} s: consumed capacity`, (await consumedUnits()) - before, "units", 0);
     await web.stop();
   },
 };

@@ -11,9 +11,13 @@ pageTest("the list has all tables in pages, and its filter is in the URL", async
   const prefix = newName();
   const names = times(105, (i) => `${prefix}-${100 + i}`);
   await Promise.all(names.map((name) => ddb("create", name, "--key", "number:N", "--no-wait")));
+  // The first rows do not wait for the second hundred names.
+  const held = [];
+  await tab.page.route("**/ListTables", (route) => (route.request().postData() === "{}" || held.push(route) > 1) && route.continue());
   await tab.open("tables");
   await tab.fill({ "Filter by name": prefix.toUpperCase() });
   await tab.showsColumn(0, names.slice(0, 30));
+  await eventually(() => held[0].continue());
   await tab.click("Next");
   await tab.showsColumn(0, names.slice(30, 60));
   await tab.page.reload();

@@ -3,25 +3,30 @@ import { call } from "./api.js";
 
 /** @type {Promise<string[]> | undefined} */
 let names;
+/** @type {Promise<Answers["ListTables"]> | undefined} */
+let first;
 /** @type {(() => void) | undefined} */
 let listener;
 
+const firstPage = () => (first ??= call("ListTables", {}));
+
 async function list() {
-  const all = [];
-  let after;
-  do {
-    /** @type {Answers["ListTables"]} */
-    const page = await call("ListTables", { ExclusiveStartTableName: after });
+  let page = await firstPage();
+  const all = [...page.TableNames];
+  while (page.LastEvaluatedTableName) {
+    page = await call("ListTables", { ExclusiveStartTableName: page.LastEvaluatedTableName });
     all.push(...page.TableNames);
-    after = page.LastEvaluatedTableName;
-  } while (after);
+  }
   return all;
 }
+
+/** The first hundred.  Each further hundred takes another request. */
+export const firstTableNames = async () => (await firstPage()).TableNames;
 
 export const tableNames = () => (names ??= list());
 
 export function refreshTableNames() {
-  names = undefined;
+  names = first = undefined;
   listener?.();
 }
 

@@ -3,7 +3,7 @@ import { describe, getOwners, isError } from "../api.js";
 import { bytes, count, figure, messageOf } from "../core/format.js";
 import { indexesOf, keysOf, throughputOf } from "../core/schema.js";
 import { caller, href, owner, queryString, remember, tableHref } from "../route.js";
-import { matching, refreshTableNames, tableNames } from "../table_names.js";
+import { firstTableNames, matching, refreshTableNames, tableNames } from "../table_names.js";
 import { input, linkButton } from "../ui/controls.js";
 import { div, fill, h, span } from "../ui/dom.js";
 import { card, grid, gridRow, heading, keyLabels } from "../ui/layout.js";
@@ -76,38 +76,50 @@ export async function tablesView(view) {
   const create = () => !session.read_only && linkButton("Create table", href(["create"]), { class: "button primary", "data-new": true });
   const filter = input({ type: "search", placeholder: "Filter by name", "aria-label": "Filter by name", value: params.get("filter") ?? "" });
   const list = div("stack shrink");
+  const [subtitle, links] = [span(), div("row")];
   let names = /** @type {string[]} */ ([]);
+  let isComplete = false;
+  let wanted = parseInt(params.get("page") ?? "") || 1;
+  let shown = ""; // the names in the grid, which stays when further names arrive
 
-  /** @param {number} wanted */
-  function showPage(wanted) {
+  function showPage() {
     const found = matching(names, filter.value);
     const pages = Math.ceil(found.length / PAGE_TABLES);
     const page = Math.max(1, Math.min(wanted, pages));
     const link = (/** @type {number} */ n) => n >= 1 && n <= pages && href(["tables"], { filter: filter.value, page: String(n) });
-    if (names.length === 0) {
+    const rows = found.slice((page - 1) * PAGE_TABLES, page * PAGE_TABLES);
+    if (!isComplete && found.length < wanted * PAGE_TABLES) {
+      fill(list, div("loading", "Loading…"));
+    } else if (names.length === 0) {
       fill(list, emptyState("table", "No tables yet", "The tables that you or your application create appear here.", create()));
     } else if (found.length === 0) {
       fill(list, emptyState("search", "No table matches", `No name contains "${filter.value}".`));
     } else {
-      fill(list, tableGrid(found.slice((page - 1) * PAGE_TABLES, page * PAGE_TABLES), view.signal), pages > 1 && div("row",
-        span("muted grow", `Page ${page} of ${pages}`),
-        linkButton("Previous", link(page - 1), { rel: "prev", name: "prev" }), linkButton("Next", link(page + 1), { rel: "next", name: "next" })));
+      if (!list.contains(links) || shown !== rows.join()) fill(list, tableGrid(rows, view.signal), links);
+      shown = rows.join();
+      links.hidden = !isComplete || pages === 1;
+      fill(links, span("muted grow", `Page ${page} of ${pages}`),
+        linkButton("Previous", link(page - 1), { rel: "prev", name: "prev" }), linkButton("Next", link(page + 1), { rel: "next", name: "next" }));
     }
   }
   filter.addEventListener("input", () => {
     remember(href(["tables"], { filter: filter.value }));
-    showPage(1);
+    wanted = 1;
+    showPage();
   });
   view.showCommand({ name: "tables", options: ["--long"] });
   if (!params.has("page")) refreshTableNames();
   try {
-    names = await tableNames();
+    names = await firstTableNames();
   } catch (error) {
     if (!isError(error, "AccessDeniedException")) throw error;
     return view.show(heading("Tables", null), errorNotice(error),
       emptyState("lock", "This key may not list the tables", ["To open a table, press ", h("kbd", {}, "/"), " and type its name."]));
   }
-  const subtitle = count(names.length, "table") + (session.local === "shared" ? ", shared by all keys and regions" : "");
   view.show(heading("Tables", subtitle, names.length > 0 && filter, linkButton("All backups", href(["backups"])), names.length > 0 && create()), session.local === "separate" && later(ownerCard(view)), list);
-  showPage(parseInt(params.get("page") ?? "") || 1);
+  showPage();
+  names = await tableNames();
+  isComplete = true;
+  fill(subtitle, count(names.length, "table"), session.local === "shared" && ", shared by all keys and regions");
+  showPage();
 }
