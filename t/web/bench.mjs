@@ -15,7 +15,7 @@ const VIEWS = [
   ["Scan", "tables/bench/items", /50 read/],
   ["Scan, 300 a page", "tables/bench/items?limit=300", /300 read/],
   ["Query", `tables/bench/items?key=${key}`, /1 read/],
-  ["Item", `tables/bench/item?key=${key}`, /partition key/],
+  ["Item", `tables/bench/item?key=${key}`, /Add attribute/],
   ["PartiQL", "sql?statement=SELECT * FROM bench", /50 items/],
   ["Indexes", "tables/bench/indexes", /No indexes/],
   ["Backups", "tables/bench/backups", /No backups.*Disabled/],
@@ -38,6 +38,7 @@ const median = (list) => Math.round(list.sort((a, b) => a - b)[list.length >> 1]
 async function timeOfContent({ hash, text, limitMs }) {
   const began = hash ? performance.now() : 0;
   const frame = () => new Promise(requestAnimationFrame);
+  if (hash && text.test(document.querySelector("main").textContent)) throw new Error(`the previous view has ${text}, too`);
   if (hash) location.hash = hash;
   while (!text.test(document.querySelector("main")?.textContent)) {
     if (performance.now() - began > limitMs) throw new Error(`no ${text} in ${document.body.innerText}`);
