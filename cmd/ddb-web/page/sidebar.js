@@ -28,10 +28,6 @@ function switchTheme() {
   applyTheme();
 }
 
-/** Generated names share their beginning, so the middle is left out.
- * @param {string} name */
-const shortened = (name) => (name.length > 27 ? `${name.slice(0, 8)}…${name.slice(-17)}` : name);
-
 /** A key that may not list the tables can still open one by its name. */
 function tableFinder() {
   const filter = input({ placeholder: "Find a table", "aria-label": "Find a table", onfocus: refreshTableNames, oninput: render });
@@ -42,7 +38,7 @@ function tableFinder() {
     const names = await found();
     const [, table] = current().path;
     update(list,
-      names.slice(0, TABLES_MAX).map((name) => h("a", { href: tableHref(name), title: name, tabindex: -1, "aria-current": name === table && "page" }, shortened(name))),
+      names.slice(0, TABLES_MAX).map((name) => h("a", { href: tableHref(name), title: name, tabindex: -1, "aria-current": name === table && "page" }, name)),
       names.length > TABLES_MAX && h("p", {}, `${figure(names.length - TABLES_MAX)} more; type to find them`),
       names.length === 0 && filter.value && h("p", {}, "No match. Enter opens the table of this name."));
   }

@@ -40,7 +40,7 @@ function zoneBox({ name, hosts }, rates, room) {
 function legend() {
   const sample = (/** @type {string} */ role, /** @type {number} */ heat, /** @type {string} */ text) => (
     span("row tight", h("i", { class: "replica", "data-role": role, "data-heat": heat }), text));
-  return [sample("leader", 0, "leader"), sample("follower", 0, "follower"), sample("down", 0, "down"),
+  return [sample("leader", 0, "leader"), sample("follower", 0, "follower"), sample("log", 0, "log replica"), sample("down", 0, "down"),
     HEAT_STEPS.map((step, i) => sample("leader", i + 1, `${figure(step)}+`)), "requests/s"];
 }
 

@@ -91,7 +91,7 @@ export async function tablesView(view) {
     if (!isComplete && found.length < wanted * PAGE_TABLES) {
       fill(list, div("loading", "Loading…"));
     } else if (names.length === 0) {
-      fill(list, emptyState("table", "No tables yet", "The tables that you or your application create appear here.", create()));
+      fill(list, emptyState("table", "No tables yet", session.local === "separate" ? "Other keys and regions that have tables are listed above." : "The tables that you or your application create appear here.", create()));
     } else if (found.length === 0) {
       fill(list, emptyState("search", "No table matches", `No name contains "${filter.value}".`));
     } else {
