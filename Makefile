@@ -219,6 +219,8 @@ lint:
 
 format:
 	find common cmd -name '*.[ch]' -exec clang-format-19 -i {} +
+	[ -x t/sdk/node_modules/.bin/prettier ] || npm ci --prefix t/sdk --no-audit --no-fund --silent
+	t/sdk/node_modules/.bin/prettier --log-level warn --write 'cmd/ddb-web/page/**/*.[jt]s'
 
 # For clangd and other tools: how each source is compiled.
 compile_command = { "directory": "$(CURDIR)", "file": "$(1)", "command": "$(subst ",\",$(strip $(CC) $(cflags) $(call see,$(1)) -c $(1)))" }

@@ -27,13 +27,19 @@ async function request(path, query = {}, init = {}) {
   } catch {
     init.signal?.throwIfAborted();
     const isWrite = !init.signal && /^call\/(?!Get|List)/.test(path);
-    throw new ApiError("Stopped", `The program does not answer. Start ddb web again, and open the URL that it prints.${isWrite ? DOUBT : ""}`);
+    throw new ApiError(
+      "Stopped",
+      `The program does not answer. Start ddb web again, and open the URL that it prints.${isWrite ? DOUBT : ""}`,
+    );
   }
   init.signal?.throwIfAborted();
   if (response.ok) return JSON.parse(text);
   const error = text.startsWith("{") ? JSON.parse(text) : { message: text };
   const doubt = error.unknown ? DOUBT : "";
-  throw new ApiError(error.__type?.split("#").pop() || `HTTP ${response.status}`, (error.message ?? error.Message ?? "") + doubt);
+  throw new ApiError(
+    error.__type?.split("#").pop() || `HTTP ${response.status}`,
+    (error.message ?? error.Message ?? "") + doubt,
+  );
 }
 
 /** @returns {Promise<Session>} */
@@ -44,16 +50,24 @@ export const getOwners = () => request("owners");
 
 /** A write gets no signal, because its outcome must be told even if its view has gone.
  * @template {keyof Answers} Operation
- * @param {Operation} operation @param {object} body @param {AbortSignal} [signal] @returns {Promise<Answers[Operation]>} */
+ * @param {Operation} operation
+ * @param {object} body
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Answers[Operation]>} */
 export function call(operation, body, signal) {
-  return request(`call/${operation}`, {}, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body), signal });
+  return request(
+    `call/${operation}`,
+    {},
+    { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body), signal },
+  );
 }
 
 /** @param {string} name @param {AbortSignal} signal */
 export const describe = async (name, signal) => (await call("DescribeTable", { TableName: name }, signal)).Table;
 
 /** @param {string} name @param {Output} output */
-const failure = (name, output) => new ApiError(`ddb ${name} has ended`, output.messages.trim() || `Its exit status is ${output.code}.`);
+const failure = (name, output) =>
+  new ApiError(`ddb ${name} has ended`, output.messages.trim() || `Its exit status is ${output.code}.`);
 
 /** The lines of a command.  `ddb status` fails for an unhealthy cluster, so a failure counts only without output.
  * @param {"status" | "hot"} name @param {Query} query @param {AbortSignal} signal */
@@ -67,7 +81,8 @@ export async function report(name, query, signal) {
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Run a step again and again, until it returns false or the signal aborts.  A slow step gets a longer pause.
- * @param {{ms: number, signal: AbortSignal, onError: (error?: unknown) => void}} how  onError gets nothing after a success
+ * @param {{ms: number, signal: AbortSignal, onError: (error?: unknown) => void}} how  onError gets nothing after a
+ * success
  * @param {() => Promise<boolean | "soon" | void>} step */
 export async function poll({ ms, signal, onError }, step) {
   let seen = Date.now();

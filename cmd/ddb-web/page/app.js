@@ -41,7 +41,16 @@ function dispatch(view, [first = "tables", table, tab = "items"]) {
   if (first === "create") return createView(view);
   if (first === "backups") return allBackupsView(view);
   if (!section) return view.show(emptyState("search", "There is no such view", "Check the URL.", backLink()));
-  if (section.onHome && !view.session.cluster) return view.show(emptyState("lock", "This view is not available", withCode(view.session.cluster_why), button("Check again", () => location.reload()), backLink()));
+  if (section.onHome && !view.session.cluster)
+    return view.show(
+      emptyState(
+        "lock",
+        "This view is not available",
+        withCode(view.session.cluster_why),
+        button("Check again", () => location.reload()),
+        backLink(),
+      ),
+    );
   return section.open(view);
 }
 

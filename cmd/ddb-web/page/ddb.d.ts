@@ -13,9 +13,24 @@ interface Session {
   local: null | "shared" | "separate";
 }
 
-interface Owner { access_key: string; region: string; tables: number; exact: boolean; own: boolean }
-interface Output { lines: string[]; messages: string; code: number | null }
-interface Feed extends Output { cursor: string; missed: number; restarted?: boolean; ready: boolean }
+interface Owner {
+  access_key: string;
+  region: string;
+  tables: number;
+  exact: boolean;
+  own: boolean;
+}
+interface Output {
+  lines: string[];
+  messages: string;
+  code: number | null;
+}
+interface Feed extends Output {
+  cursor: string;
+  missed: number;
+  restarted?: boolean;
+  ready: boolean;
+}
 
 interface Partition {
   group: number;
@@ -23,8 +38,18 @@ interface Partition {
   bytes?: number;
   replicas: { node: string; up: boolean; role?: string }[];
 }
-interface StorageNode { name: string; zone: string; up: boolean; wanted: string; pressure?: number }
-interface Host { host: string; state: string; free_bytes: number | null }
+interface StorageNode {
+  name: string;
+  zone: string;
+  up: boolean;
+  wanted: string;
+  pressure?: number;
+}
+interface Host {
+  host: string;
+  state: string;
+  free_bytes: number | null;
+}
 
 interface Status {
   verdict?: string;
@@ -36,13 +61,34 @@ interface Status {
   cluster?: null | {
     nodes?: StorageNode[];
     catalogue?: Partition;
-    tables?: { name: string; partitions?: Partition[]; global_indexes?: { name: string; partitions?: Partition[] }[] }[];
+    tables?: {
+      name: string;
+      partitions?: Partition[];
+      global_indexes?: { name: string; partitions?: Partition[] }[];
+    }[];
   };
 }
 
-interface Load { table?: string; partition: number; reads: number; writes: number | null; no_split?: string }
-interface Traffic { time: string; requests: number; p99_ms: number; throttled: number; failed: number; refused: number }
-interface ClusterEvent { time: string; kind: string; text: string }
+interface Load {
+  table?: string;
+  partition: number;
+  reads: number;
+  writes: number | null;
+  no_split?: string;
+}
+interface Traffic {
+  time: string;
+  requests: number;
+  p99_ms: number;
+  throttled: number;
+  failed: number;
+  refused: number;
+}
+interface ClusterEvent {
+  time: string;
+  kind: string;
+  text: string;
+}
 
 interface Trace {
   time: string;
@@ -67,10 +113,19 @@ interface Trace {
 type Json = null | boolean | string | { digits: string } | Json[] | Map<string, Json>;
 type Child = Node | string | false | null | undefined | Child[];
 type Query = Record<string, string | string[] | false | null | undefined>;
-interface KeyAttribute { name: string; type: Type; sort: boolean }
+interface KeyAttribute {
+  name: string;
+  type: Type;
+  sort: boolean;
+}
 
 /** A command line of ddb.  `onHome`: the command reads the home, and takes no endpoint. */
-interface Command { name: string; operands?: string[]; options?: string[]; onHome?: boolean }
+interface Command {
+  name: string;
+  operands?: string[];
+  options?: string[];
+  onHome?: boolean;
+}
 
 /** What a view gets.  It lasts until the URL changes, which aborts `signal`. */
 interface View {

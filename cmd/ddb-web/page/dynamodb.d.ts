@@ -15,7 +15,10 @@ interface Value {
 type Type = keyof Value;
 type Item = Record<string, Value>;
 
-interface Throughput { ReadCapacityUnits: number; WriteCapacityUnits: number }
+interface Throughput {
+  ReadCapacityUnits: number;
+  WriteCapacityUnits: number;
+}
 type KeySchema = { AttributeName: string; KeyType: "HASH" | "RANGE" }[];
 
 interface Index {

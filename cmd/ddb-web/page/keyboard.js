@@ -19,8 +19,21 @@ export function showShortcuts(sections) {
     ["Shift Enter", "New line in a string"],
     ["Esc", "Leave a field, or close a dialog"],
   ];
-  dialog("Keyboard shortcuts", h("dl", { class: "facts" },
-    rows.map(([keys, text]) => [h("dt", {}, keys.split(" ").map((key) => h("kbd", {}, key))), h("dd", {}, text)])));
+  dialog(
+    "Keyboard shortcuts",
+    h(
+      "dl",
+      { class: "facts" },
+      rows.map(([keys, text]) => [
+        h(
+          "dt",
+          {},
+          keys.split(" ").map((key) => h("kbd", {}, key)),
+        ),
+        h("dd", {}, text),
+      ]),
+    ),
+  );
 }
 
 /** @param {string} selector @param {number} step */

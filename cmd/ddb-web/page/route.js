@@ -3,7 +3,9 @@ import { keyTexts } from "./core/schema.js";
 
 /** @param {Query} query  a member that is not a list is left out if it is empty */
 export function queryString(query) {
-  const pairs = Object.entries(query).flatMap(([name, value]) => (value ? [value].flat().map((text) => [name, text]) : []));
+  const pairs = Object.entries(query).flatMap(([name, value]) =>
+    value ? [value].flat().map((text) => [name, text]) : [],
+  );
   return pairs.length > 0 ? `?${pairs.map((pair) => pair.map(encodeURIComponent).join("=")).join("&")}` : "";
 }
 

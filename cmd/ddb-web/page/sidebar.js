@@ -9,7 +9,8 @@ import { icon } from "./ui/icons.js";
 import { facts } from "./ui/layout.js";
 import { badge } from "./ui/messages.js";
 
-/** @typedef {{path: string, title: string, icon: import("./ui/icons.js").Icon, key: string, open: (view: View) => unknown, onHome?: boolean}} Section */
+/** @typedef {{path: string, title: string, icon: import("./ui/icons.js").Icon, key: string, open: (view: View) =>
+ * unknown, onHome?: boolean}} Section */
 
 const TABLES_MAX = 100;
 const systemIsDark = matchMedia("(prefers-color-scheme: dark)");
@@ -30,17 +31,28 @@ function switchTheme() {
 
 /** A key that may not list the tables can still open one by its name. */
 function tableFinder() {
-  const filter = input({ placeholder: "Find a table", "aria-label": "Find a table", onfocus: refreshTableNames, oninput: render });
+  const filter = input({
+    placeholder: "Find a table",
+    "aria-label": "Find a table",
+    onfocus: refreshTableNames,
+    oninput: render,
+  });
   const list = h("nav", { class: "names", "aria-label": "Tables" });
   const found = async () => matching(await tableNames().catch(() => []), filter.value);
 
   async function render() {
     const names = await found();
     const [, table] = current().path;
-    update(list,
-      names.slice(0, TABLES_MAX).map((name) => h("a", { href: tableHref(name), title: name, tabindex: -1, "aria-current": name === table && "page" }, name)),
+    update(
+      list,
+      names
+        .slice(0, TABLES_MAX)
+        .map((name) =>
+          h("a", { href: tableHref(name), title: name, tabindex: -1, "aria-current": name === table && "page" }, name),
+        ),
       names.length > TABLES_MAX && h("p", {}, `${figure(names.length - TABLES_MAX)} more; type to find them`),
-      names.length === 0 && filter.value && h("p", {}, "No match. Enter opens the table of this name."));
+      names.length === 0 && filter.value && h("p", {}, "No match. Enter opens the table of this name."),
+    );
   }
   /** @param {KeyboardEvent} event */
   async function onkeydown(event) {
@@ -52,7 +64,7 @@ function tableFinder() {
       const names = await found();
       filter.value = "";
       filter.blur();
-      go(tableHref(names.includes(typed) ? typed : names[0] ?? typed));
+      go(tableHref(names.includes(typed) ? typed : (names[0] ?? typed)));
     }
   }
   onRefresh(render);
@@ -68,17 +80,35 @@ export function sidebar(session, sections) {
 
   function markCurrent() {
     const [first = "tables", table] = current().path;
-    update(links, sections.map((section) => (
-      h("a", { href: href([section.path]), "aria-current": section.path === first && !table && "page" }, icon(section.icon), section.title))));
+    update(
+      links,
+      sections.map((section) =>
+        h(
+          "a",
+          { href: href([section.path]), "aria-current": section.path === first && !table && "page" },
+          icon(section.icon),
+          section.title,
+        ),
+      ),
+    );
     void finder.render();
   }
   markCurrent();
-  const element = h("aside", {},
-    div("row tight brand", h("img", { src: "icon.svg", alt: "", width: 20, height: 20 }), h("strong", { title: session.version }, "ddb"),
+  const element = h(
+    "aside",
+    {},
+    div(
+      "row tight brand",
+      h("img", { src: "icon.svg", alt: "", width: 20, height: 20 }),
+      h("strong", { title: session.version }, "ddb"),
       span("grow", session.read_only && badge("Read-only")),
-      iconButton("keyboard", "Keyboard shortcuts", () => showShortcuts(sections)), iconButton("theme", "Switch between light and dark", switchTheme)),
-    links, finder.element,
+      iconButton("keyboard", "Keyboard shortcuts", () => showShortcuts(sections)),
+      iconButton("theme", "Switch between light and dark", switchTheme),
+    ),
+    links,
+    finder.element,
     !session.cluster && h("a", { class: "why", href: href(["cluster"]) }, "Why is the cluster not shown?"),
-    facts({ Server: whole(session.endpoint.replace(/^https?:\/\//, "")), Region: whole(region), Key: whole(key) }));
+    facts({ Server: whole(session.endpoint.replace(/^https?:\/\//, "")), Region: whole(region), Key: whole(key) }),
+  );
   return { element, markCurrent };
 }

@@ -9,7 +9,9 @@ const keySchema = (keys) => keys.map((key) => ({ AttributeName: key.name, KeyTyp
 
 /** @param {KeyAttribute[]} keys */
 function definitions(keys) {
-  return [...new Map(keys.map(({ name, type }) => [type + name, { AttributeName: name, AttributeType: type }])).values()];
+  return [
+    ...new Map(keys.map(({ name, type }) => [type + name, { AttributeName: name, AttributeType: type }])).values(),
+  ];
 }
 
 /** @param {NewIndex} index @param {Throughput | undefined} throughput */
@@ -17,7 +19,10 @@ function indexRequest(index, throughput) {
   return {
     IndexName: index.name,
     KeySchema: keySchema(index.keys),
-    Projection: { ProjectionType: index.projection, NonKeyAttributes: index.projection === "INCLUDE" ? index.included : undefined },
+    Projection: {
+      ProjectionType: index.projection,
+      NonKeyAttributes: index.projection === "INCLUDE" ? index.included : undefined,
+    },
     ProvisionedThroughput: index.local ? undefined : throughput,
   };
 }
@@ -28,7 +33,10 @@ const keyOperand = (key) => `${key.name || "KEY"}:${key.type}`;
 /** As `ddb create` and `ddb index` take it.
  * @param {NewIndex} index */
 function indexOperand(index) {
-  const keys = index.keys.filter((key) => key.sort || !index.local).map(keyOperand).join("/");
+  const keys = index.keys
+    .filter((key) => key.sort || !index.local)
+    .map(keyOperand)
+    .join("/");
   const projection = { KEYS_ONLY: "=keys", INCLUDE: `=${index.included.join(",")}` }[index.projection] ?? "";
   return `${index.name || "INDEX"}=${keys}${projection}`;
 }
@@ -38,14 +46,19 @@ function indexOperand(index) {
 function fitOperands(keys, indexes) {
   const included = indexes.flatMap((index) => index.included);
   const names = [...keys, ...indexes.flatMap((index) => index.keys)].map((key) => key.name);
-  return !/[,/:=\p{Cc}]/u.test([...names, ...included].join("")) && !included.some((name) => /^(all|keys(_only)?)$/i.test(name));
+  return (
+    !/[,/:=\p{Cc}]/u.test([...names, ...included].join("")) &&
+    !included.some((name) => /^(all|keys(_only)?)$/i.test(name))
+  );
 }
 
 /** @typedef {{name: string, keys: KeyAttribute[], indexes: NewIndex[], throughput?: Throughput}} NewTable */
 
 /** @param {NewTable} table */
 export function createRequest({ name, keys, indexes, throughput }) {
-  const [local, global] = [true, false].map((isLocal) => indexes.filter((index) => index.local === isLocal).map((index) => indexRequest(index, throughput)));
+  const [local, global] = [true, false].map((isLocal) =>
+    indexes.filter((index) => index.local === isLocal).map((index) => indexRequest(index, throughput)),
+  );
   return {
     TableName: name,
     KeySchema: keySchema(keys),
@@ -71,7 +84,11 @@ export function createCommand(table) {
 
 /** @param {Table} table @param {NewIndex} index */
 export function addIndexRequest(table, index) {
-  const known = table.AttributeDefinitions.map(({ AttributeName, AttributeType }) => ({ name: AttributeName, type: AttributeType, sort: false }));
+  const known = table.AttributeDefinitions.map(({ AttributeName, AttributeType }) => ({
+    name: AttributeName,
+    type: AttributeType,
+    sort: false,
+  }));
   return {
     TableName: table.TableName,
     AttributeDefinitions: definitions([...known, ...index.keys]),
@@ -88,7 +105,9 @@ export function addIndexCommand(table, index) {
 /** A command is shown for any draft, so a request is checked only before it is sent.
  * @param {{AttributeDefinitions: Table["AttributeDefinitions"]}} request */
 export function checked(request) {
-  const odd = request.AttributeDefinitions.map(({ AttributeName }) => AttributeName).find((name, i, all) => all.indexOf(name) < i);
+  const odd = request.AttributeDefinitions.map(({ AttributeName }) => AttributeName).find(
+    (name, i, all) => all.indexOf(name) < i,
+  );
   if (odd) throw new Error(`The attribute ${odd} has two types. Give it the same type in all keys.`);
   return request;
 }

@@ -35,7 +35,9 @@ function ofValues(before, after, path) {
 /** Of a set, a difference has only the members that have gone and come.
  * @param {Item} before @param {Item} after @param {Path} path */
 export function differences(before, after, path = []) {
-  return namesOf(before, after).sort().flatMap((name) => ofValues(attribute(before, name), attribute(after, name), [...path, name]));
+  return namesOf(before, after)
+    .sort()
+    .flatMap((name) => ofValues(attribute(before, name), attribute(after, name), [...path, name]));
 }
 
 /** Undefined if no member is left.
@@ -47,14 +49,17 @@ function mergeSets(base, ours, theirs) {
   return members.length > 0 ? { [typeOf(base)]: members.map(textOf) } : undefined;
 }
 
-/** Their version with our changes.  Maps are merged by name, and sets by member.  Where both have changed another value, ours counts.
+/** Their version with our changes.  Maps are merged by name, and sets by member.  Where both have changed another
+ * value, ours counts.
  * @param {Item} base @param {Item} ours @param {Item} theirs @returns {Item} */
 export function merge(base, ours, theirs) {
-  return Object.fromEntries(namesOf(ours, theirs).flatMap((name) => {
-    const [was, our, their] = [base, ours, theirs].map((item) => attribute(item, name));
-    if (was?.M && our?.M && their?.M) return [[name, { M: merge(was.M, our.M, their.M) }]];
-    const areSets = was && our && their && membersOf(was) && typeOf(was) in our && typeOf(was) in their;
-    const value = areSets ? mergeSets(was, our, their) : equal(was, our) ? their : our;
-    return value ? [[name, value]] : [];
-  }));
+  return Object.fromEntries(
+    namesOf(ours, theirs).flatMap((name) => {
+      const [was, our, their] = [base, ours, theirs].map((item) => attribute(item, name));
+      if (was?.M && our?.M && their?.M) return [[name, { M: merge(was.M, our.M, their.M) }]];
+      const areSets = was && our && their && membersOf(was) && typeOf(was) in our && typeOf(was) in their;
+      const value = areSets ? mergeSets(was, our, their) : equal(was, our) ? their : our;
+      return value ? [[name, value]] : [];
+    }),
+  );
 }

@@ -48,7 +48,8 @@ function toScalar(draft, type, path) {
 /** @param {Draft} draft @param {Type} type  of the members @param {Path} path */
 function toMembers(draft, type, path) {
   const seen = new Set();
-  if (draft.children.length === 0) throw new DraftError(path, "A set cannot be empty. Add a member, or remove the set.", draft);
+  if (draft.children.length === 0)
+    throw new DraftError(path, "A set cannot be empty. Add a member, or remove the set.", draft);
   return draft.children.map((child, i) => {
     const member = toScalar(child, type, [...path, i]);
     if (seen.has(identity(member))) throw new DraftError([...path, i], "The set has this member twice.", child);
@@ -71,9 +72,11 @@ function toValue(draft, path) {
 export function toItem(draft, path = []) {
   const attributes = new Map();
   for (const child of draft.children) {
-    if (child.name === "" && path.length === 0) throw new DraftError(path, "An attribute has no name. Name it, or remove it.", child);
+    if (child.name === "" && path.length === 0)
+      throw new DraftError(path, "An attribute has no name. Name it, or remove it.", child);
     toScalar({ ...child, text: child.name }, "S", path); // a name must be a valid string, too
-    if (attributes.has(child.name)) throw new DraftError([...path, child.name], "Two attributes have this name.", child);
+    if (attributes.has(child.name))
+      throw new DraftError([...path, child.name], "Two attributes have this name.", child);
     attributes.set(child.name, toValue(child, [...path, child.name]));
   }
   return Object.fromEntries(attributes);
@@ -124,7 +127,8 @@ export function fromContent(json, type, path) {
 /** @param {Json} json @param {Path} path */
 function fromTyped(json, path) {
   const [type, content] = json instanceof Map && json.size === 1 ? [...json][0] : ["", null];
-  if (!Object.hasOwn(TYPE_NAMES, type)) throw new DraftError(path, 'A value needs its type, as in {"S": "text"} or {"N": "42"}.');
+  if (!Object.hasOwn(TYPE_NAMES, type))
+    throw new DraftError(path, 'A value needs its type, as in {"S": "text"} or {"N": "42"}.');
   return fromContent(content, /** @type {Type} */ (type), path);
 }
 

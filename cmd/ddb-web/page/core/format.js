@@ -4,7 +4,8 @@ const UNKNOWN = "–";
 const WHOLE = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 
 /** @param {string} text @param {number} length */
-export const clip = (text, length) => (text.length > length ? `${text.slice(0, length).replace(/\p{Surrogate}$/u, "")}…` : text);
+export const clip = (text, length) =>
+  text.length > length ? `${text.slice(0, length).replace(/\p{Surrogate}$/u, "")}…` : text;
 
 /** @param {number | null | undefined} n */
 export function figure(n) {
@@ -36,7 +37,8 @@ export const timeOfDay = (time, withMs = false) => local(time).slice(11, withMs 
 
 /** "KEYS_ONLY" becomes "Keys only".
  * @param {string} constant */
-export const words = (constant) => constant.charAt(0).toUpperCase() + constant.slice(1).toLowerCase().replaceAll("_", " ");
+export const words = (constant) =>
+  constant.charAt(0).toUpperCase() + constant.slice(1).toLowerCase().replaceAll("_", " ");
 
 /** @param {unknown} error */
 export const messageOf = (error) => (error instanceof Error ? error.message : String(error));

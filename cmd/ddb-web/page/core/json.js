@@ -39,5 +39,8 @@ export function keyOfLine(line) {
   const row = parse(line);
   const key = row instanceof Map && row.get("key");
   if (!(key instanceof Map)) return [];
-  return [...key].map(([name, json]) => [name, json instanceof Object && "digits" in json ? json.digits : String(json)]);
+  return [...key].map(([name, json]) => [
+    name,
+    json instanceof Object && "digits" in json ? json.digits : String(json),
+  ]);
 }

@@ -4,7 +4,8 @@
 
 /** @param {string} name */
 function quoted(name) {
-  const isBare = /^[a-z]\w*$/i.test(name) && !/^(and|or|not|in|between|true|false|null|set|add|remove|delete)$/i.test(name);
+  const isBare =
+    /^[a-z]\w*$/i.test(name) && !/^(and|or|not|in|between|true|false|null|set|add|remove|delete)$/i.test(name);
   return isBare ? name : `\`${name.replaceAll("`", "``")}\``;
 }
 

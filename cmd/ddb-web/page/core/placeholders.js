@@ -1,7 +1,8 @@
 // The placeholders of a request's expressions: #n1 for a name, and :v1 for a value.
 
 /** @template T @param {string} prefix @param {T[]} list */
-const numbered = (prefix, list) => (list.length > 0 ? Object.fromEntries(list.map((x, i) => [prefix + (i + 1), x])) : undefined);
+const numbered = (prefix, list) =>
+  list.length > 0 ? Object.fromEntries(list.map((x, i) => [prefix + (i + 1), x])) : undefined;
 
 export class Placeholders {
   #names = /** @type {string[]} */ ([]);
@@ -11,6 +12,9 @@ export class Placeholders {
   value = (/** @type {Value} */ value) => `:v${this.#values.push(value)}`;
 
   members() {
-    return { ExpressionAttributeNames: numbered("#n", this.#names), ExpressionAttributeValues: numbered(":v", this.#values) };
+    return {
+      ExpressionAttributeNames: numbered("#n", this.#names),
+      ExpressionAttributeValues: numbered(":v", this.#values),
+    };
   }
 }

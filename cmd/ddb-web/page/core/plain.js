@@ -8,7 +8,8 @@ const looksTyped = (json) => json instanceof Map && json.size === 1 && Object.ha
 
 /** @param {Json} json @returns {import("./draft.js").Draft} */
 function fromPlain(json, name = "") {
-  if (json instanceof Map) return { ...blank("M", name), children: [...json].map(([member, inner]) => fromPlain(inner, member)) };
+  if (json instanceof Map)
+    return { ...blank("M", name), children: [...json].map(([member, inner]) => fromPlain(inner, member)) };
   if (Array.isArray(json)) return { ...blank("L", name), children: json.map((inner) => fromPlain(inner)) };
   if (json === null) return blank("NULL", name);
   if (typeof json === "object") return { ...blank("N", name), text: json.digits };

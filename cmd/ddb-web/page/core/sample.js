@@ -9,7 +9,10 @@ const EXPIRED_S_MAX = 5 * 366 * 86400; // time to live ignores older times
  * @param {Item[]} items */
 export function filterTypes(items) {
   const types = /** @type {Map<string, Type>} */ (new Map());
-  const queue = items.map((M) => ({ path: /** @type {import("./path.js").Path} */ ([]), value: /** @type {Value} */ ({ M }) }));
+  const queue = items.map((M) => ({
+    path: /** @type {import("./path.js").Path} */ ([]),
+    value: /** @type {Value} */ ({ M }),
+  }));
   for (const { path, value } of queue) {
     if (types.size === PATHS_MAX) break;
     if (path.length > 0 && !value.NULL) types.set(pathText(path), MEMBER_TYPES[typeOf(value)] ?? typeOf(value));
@@ -26,5 +29,6 @@ export const typesOf = (items, name) => items.flatMap((item) => attribute(item, 
 /** How many items time to live would delete at once.
  * @param {Item[]} items @param {string} name @param {number} now  in seconds */
 export function countExpired(items, name, now) {
-  return items.map((item) => now - Number(attribute(item, name)?.N)).filter((age) => age >= 0 && age < EXPIRED_S_MAX).length;
+  return items.map((item) => now - Number(attribute(item, name)?.N)).filter((age) => age >= 0 && age < EXPIRED_S_MAX)
+    .length;
 }

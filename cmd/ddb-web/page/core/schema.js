@@ -6,7 +6,8 @@ import { TYPE_NAMES, attribute, scalar, textOf } from "./value.js";
 export const indexesOf = (table) => [...(table.GlobalSecondaryIndexes ?? []), ...(table.LocalSecondaryIndexes ?? [])];
 
 /** @param {Table} table @param {string} name */
-export const isGlobalIndex = (table, name) => (table.GlobalSecondaryIndexes ?? []).some((index) => index.IndexName === name);
+export const isGlobalIndex = (table, name) =>
+  (table.GlobalSecondaryIndexes ?? []).some((index) => index.IndexName === name);
 
 /** Undefined for a table that is on demand.
  * @param {Table} table @returns {Throughput | undefined} */
@@ -39,7 +40,8 @@ export function keyValue(key, text) {
 }
 
 /** @param {Table} table @param {string[]} texts @returns {Item} */
-export const keyFromTexts = (table, texts) => Object.fromEntries(keysOf(table).map((key, i) => [key.name, keyValue(key, texts[i])]));
+export const keyFromTexts = (table, texts) =>
+  Object.fromEntries(keysOf(table).map((key, i) => [key.name, keyValue(key, texts[i])]));
 
 /** A text is empty if the item lacks that key attribute.
  * @param {Table} table @param {Item} item */

@@ -24,8 +24,13 @@ export const PAGE_SIZES = [10, PAGE_ITEMS, 100, 300];
 const COMPARISONS = { "=": "=", "<": "<", "<=": "≤", ">": ">", ">=": "≥" };
 export const SORT_OPS = { ...COMPARISONS, begins_with: "begins with", between: "between" };
 export const FILTER_OPS = {
-  ...COMPARISONS, "<>": "≠", begins_with: "begins with", contains: "contains", "NOT contains": "does not contain",
-  attribute_exists: "exists", attribute_not_exists: "does not exist",
+  ...COMPARISONS,
+  "<>": "≠",
+  begins_with: "begins with",
+  contains: "contains",
+  "NOT contains": "does not contain",
+  attribute_exists: "exists",
+  attribute_not_exists: "does not exist",
 };
 /** @type {Type[]} */
 export const FILTER_TYPES = ["S", "N", "B", "BOOL", "NULL"];
@@ -57,8 +62,14 @@ export function fromUrl(params) {
     keys: params.getAll("key"),
     op: known(Object.keys(SORT_OPS), "operator", params.get("op") ?? "="),
     to: params.get("to") ?? "",
-    filters: params.getAll("filter").map((path, i) => (
-      { path, op: known(Object.keys(FILTER_OPS), "operator", ops[i] ?? "="), type: known(FILTER_TYPES, "type", types[i] ?? "S"), text: texts[i] ?? "" })),
+    filters: params
+      .getAll("filter")
+      .map((path, i) => ({
+        path,
+        op: known(Object.keys(FILTER_OPS), "operator", ops[i] ?? "="),
+        type: known(FILTER_TYPES, "type", types[i] ?? "S"),
+        text: texts[i] ?? "",
+      })),
     reverse: params.has("reverse"),
     eventual: params.has("eventual"),
     limit: PAGE_SIZES.find((size) => String(size) === params.get("limit")) ?? PAGE_ITEMS,
@@ -99,11 +110,17 @@ function filterCondition({ path, op, type, text }, showValue, showName) {
 function keyConditions(table, search) {
   const keys = keysOf(table, search.index); // throws if there is no such index
   if (search.keys.length === 0) return [];
-  return keys.filter((key, i) => !key.sort || i < search.keys.length).map((key, i) => {
-    const isRange = key.sort && i === search.keys.length - 1;
-    const texts = isRange && search.op === "between" ? [search.keys[i], search.to] : [search.keys[i]];
-    return { name: key.name, op: isRange ? search.op : key.sort ? "=" : undefined, values: texts.map((text) => keyValue(key, text)) };
-  });
+  return keys
+    .filter((key, i) => !key.sort || i < search.keys.length)
+    .map((key, i) => {
+      const isRange = key.sort && i === search.keys.length - 1;
+      const texts = isRange && search.op === "between" ? [search.keys[i], search.to] : [search.keys[i]];
+      return {
+        name: key.name,
+        op: isRange ? search.op : key.sort ? "=" : undefined,
+        values: texts.map((text) => keyValue(key, text)),
+      };
+    });
 }
 
 /** @param {Search} search */
@@ -112,7 +129,9 @@ export const operationOf = (search) => (search.keys.length > 0 ? "Query" : "Scan
 /** @param {Table} table @param {Search} search */
 export function toRequest(table, search) {
   const slots = new Placeholders();
-  const keys = keyConditions(table, search).map((key) => condition(slots.name(key.name), key.op ?? "=", key.values.map(slots.value)));
+  const keys = keyConditions(table, search).map((key) =>
+    condition(slots.name(key.name), key.op ?? "=", key.values.map(slots.value)),
+  );
   const filters = search.filters.map((filter) => filterCondition(filter, slots.value, slots.name));
   return {
     TableName: table.TableName,
@@ -150,5 +169,9 @@ export function toCommand(table, search) {
   if (search.eventual) options.push("--eventual");
   options.push("--limit", String(search.limit));
   const keys = keyConditions(table, search).flatMap((key) => [...(key.op ? [key.op] : []), ...key.values.map(textOf)]);
-  return commandOrRaw({ name: operation.toLowerCase(), operands: [table.TableName, ...keys], options }, operation, request);
+  return commandOrRaw(
+    { name: operation.toLowerCase(), operands: [table.TableName, ...keys], options },
+    operation,
+    request,
+  );
 }

@@ -7,11 +7,15 @@ export function quote(word) {
   if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word)) return word;
   if (!/[\p{Cc}\p{Bidi_Control}]/u.test(word)) return `'${word.replaceAll("'", "'\\''")}'`;
   // A terminal would act on control characters.
-  const escaped = word.replace(/[\p{Cc}\p{Bidi_Control}\\']/gu, (c) => (c === "'" ? "\\x27" : encodeURIComponent(c).replaceAll("%", "\\x")));
+  const escaped = word.replace(/[\p{Cc}\p{Bidi_Control}\\']/gu, (c) =>
+    c === "'" ? "\\x27" : encodeURIComponent(c).replaceAll("%", "\\x"),
+  );
   return `$'${escaped}'`;
 }
 
-/** @param {Command} command @param {Session} session @param {string | null} owner  ACCESS_KEY/REGION under `ddb local` */
+/** @param {Command} command
+ * @param {Session} session
+ * @param {string | null} owner  ACCESS_KEY/REGION under `ddb local` */
 export function commandLine({ name, operands = [], options = [], onHome }, session, owner) {
   let input = "";
   let environment = "";

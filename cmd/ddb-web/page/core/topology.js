@@ -24,18 +24,22 @@ export function zonesOf(status, filter) {
     // The command notices a dead process before the control plane does.
     const process = status.processes.find(({ name }) => name === `node-${node.name}`);
     const placed = { ...node, up: node.up && process?.up !== false, replicas: [] };
-    const facts = status.hosts?.find(({ host }) => host === process?.host) ?? { host: "unknown host", state: "unknown", free_bytes: null };
+    const facts = status.hosts?.find(({ host }) => host === process?.host) ?? {
+      host: "unknown host",
+      state: "unknown",
+      free_bytes: null,
+    };
     let zone = zones.find(({ name }) => name === node.zone);
-    if (!zone) zones.push(zone = { name: node.zone, hosts: [] });
+    if (!zone) zones.push((zone = { name: node.zone, hosts: [] }));
     let host = zone.hosts.find((other) => other.host === facts.host);
-    if (!host) zone.hosts.push(host = { ...facts, nodes: [] });
+    if (!host) zone.hosts.push((host = { ...facts, nodes: [] }));
     host.nodes.push(placed);
     nodes.set(node.name, placed);
   }
   for (const { table, partition } of partitionsOf(status).filter((entry) => entry.table.includes(filter))) {
     for (const replica of partition.replicas ?? []) {
       const node = nodes.get(replica.node);
-      node?.replicas.push({ table, partition, role: node.up && replica.up ? replica.role ?? "follower" : "down" });
+      node?.replicas.push({ table, partition, role: node.up && replica.up ? (replica.role ?? "follower") : "down" });
     }
   }
   return zones.sort((a, b) => a.name.localeCompare(b.name));

@@ -3,8 +3,16 @@ import { clip } from "./format.js";
 
 /** @type {Record<Type, string>} */
 export const TYPE_NAMES = {
-  S: "String", N: "Number", B: "Binary", BOOL: "Boolean", NULL: "Null",
-  M: "Map", L: "List", SS: "String set", NS: "Number set", BS: "Binary set",
+  S: "String",
+  N: "Number",
+  B: "Binary",
+  BOOL: "Boolean",
+  NULL: "Null",
+  M: "Map",
+  L: "List",
+  SS: "String set",
+  NS: "Number set",
+  BS: "Binary set",
 };
 /** @type {Partial<Record<Type, Type>>} */
 export const MEMBER_TYPES = { SS: "S", NS: "N", BS: "B" };
@@ -39,7 +47,11 @@ function decimal(text) {
   const [, sign, whole, fraction = "", power = "0"] = match;
   const significant = /[1-9](?:\d*[1-9])?/.exec(whole + fraction);
   if (!significant) return { negative: false, digits: "0", exponent: 0 };
-  return { negative: sign === "-", digits: significant[0], exponent: whole.length - significant.index - 1 + Number(power) };
+  return {
+    negative: sign === "-",
+    digits: significant[0],
+    exponent: whole.length - significant.index - 1 + Number(power),
+  };
 }
 
 /** Two scalars of one type are equal if these texts are.
@@ -56,8 +68,10 @@ export function scalar(type, text) {
   switch (type) {
     case "N": {
       const { digits, exponent } = decimal(text.trim());
-      if (digits.length > DIGITS_MAX) throw new Error(`The number has ${digits.length} digits, and ${DIGITS_MAX} are allowed.`);
-      if (exponent < EXPONENT_MIN || exponent > EXPONENT_MAX) throw new Error("The number is outside of 1e-130 to 9.99e125.");
+      if (digits.length > DIGITS_MAX)
+        throw new Error(`The number has ${digits.length} digits, and ${DIGITS_MAX} are allowed.`);
+      if (exponent < EXPONENT_MIN || exponent > EXPONENT_MAX)
+        throw new Error("The number is outside of 1e-130 to 9.99e125.");
       return { N: text.trim() };
     }
     case "B":
@@ -72,7 +86,8 @@ export function scalar(type, text) {
     case "NULL":
       return { NULL: true };
     default:
-      if (/\p{Surrogate}/u.test(text)) throw new Error("The string has half of a surrogate pair, which UTF-8 cannot encode.");
+      if (/\p{Surrogate}/u.test(text))
+        throw new Error("The string has half of a surrogate pair, which UTF-8 cannot encode.");
       return { S: text };
   }
 }
@@ -106,7 +121,8 @@ export function preview(value, room) {
   const members = membersOf(value);
   if (members) return `<<${joined(members, preview)}>>`;
   if (value.L) return `[${joined(value.L, preview)}]`;
-  if (value.M) return `{${joined(Object.entries(value.M), ([name, inner], left) => `${clip(name, 40)}: ${preview(inner, left)}`)}}`;
+  if (value.M)
+    return `{${joined(Object.entries(value.M), ([name, inner], left) => `${clip(name, 40)}: ${preview(inner, left)}`)}}`;
   if (value.S !== undefined) return JSON.stringify(clip(value.S, room));
   if (value.B !== undefined) return `b"${clip(value.B, room)}"`;
   return value.NULL ? "null" : textOf(value);

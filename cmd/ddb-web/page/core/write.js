@@ -14,8 +14,12 @@ const EXPRESSION_NAMES_MAX = 100; // so many fit into the 4 KB and the 300 opera
 /** @param {Attributes} expected @param {Attributes} updates */
 function asExpressions(expected, updates) {
   const slots = new Placeholders();
-  const condition = expected.map(([name, value]) => (value ? `${slots.name(name)} = ${slots.value(value)}` : `attribute_not_exists(${slots.name(name)})`));
-  const set = updates.flatMap(([name, value]) => (value ? `${slots.name(name)} = ${slots.value(value)}` : [])).join(", ");
+  const condition = expected.map(([name, value]) =>
+    value ? `${slots.name(name)} = ${slots.value(value)}` : `attribute_not_exists(${slots.name(name)})`,
+  );
+  const set = updates
+    .flatMap(([name, value]) => (value ? `${slots.name(name)} = ${slots.value(value)}` : []))
+    .join(", ");
   const remove = updates.flatMap(([name, value]) => (value ? [] : slots.name(name))).join(", ");
   return {
     UpdateExpression: `${set && `SET ${set}`} ${remove && `REMOVE ${remove}`}`.trim() || undefined,
@@ -39,7 +43,10 @@ function conditional(table, read, updates = []) {
   const needed = [keysOf(table)[0].name, ...updates.map(([name]) => name)];
   const names = [...new Set([...needed, ...Object.keys(read)])].slice(0, Math.max(EXPECTED_MAX, needed.length));
   const form = names.length <= EXPRESSION_NAMES_MAX ? asExpressions : asLegacyParameters;
-  return form(names.map((name) => [name, attribute(read, name)]), updates);
+  return form(
+    names.map((name) => [name, attribute(read, name)]),
+    updates,
+  );
 }
 
 /** @param {Table} table @param {Item} item */
@@ -51,7 +58,11 @@ export function updateRequest(table, read, edited) {
   return {
     TableName: table.TableName,
     Key: keyOf(table, read),
-    ...conditional(table, read, changed.map((name) => [name, attribute(edited, name)])),
+    ...conditional(
+      table,
+      read,
+      changed.map((name) => [name, attribute(edited, name)]),
+    ),
     ReturnValues: "ALL_NEW",
   };
 }
@@ -60,7 +71,9 @@ export function updateRequest(table, read, edited) {
  * @param {ReturnType<typeof updateRequest>} request */
 export function checkedUpdate(request) {
   if (!("Expected" in request) || Object.keys(request.Expected).length <= EXPECTED_MAX) return request;
-  throw new Error(`One save can change at most ${figure(EXPECTED_MAX - 1)} attributes. Save in several steps, or use ddb put.`);
+  throw new Error(
+    `One save can change at most ${figure(EXPECTED_MAX - 1)} attributes. Save in several steps, or use ddb put.`,
+  );
 }
 
 /** @param {Table} table @param {Item} read */
@@ -73,16 +86,28 @@ export const getRequest = (table, key) => ({ TableName: table.TableName, Key: ke
 
 /** @param {Table} table @param {string[]} texts  of the key */
 export function getCommand(table, texts) {
-  return commandOrRaw({ name: "get", operands: [table.TableName, ...texts], options: ["--typed"] }, "GetItem", getRequest(table, keyFromTexts(table, texts)));
+  return commandOrRaw(
+    { name: "get", operands: [table.TableName, ...texts], options: ["--typed"] },
+    "GetItem",
+    getRequest(table, keyFromTexts(table, texts)),
+  );
 }
 
 /** @param {Table} table @param {Item | undefined} item  undefined while the draft is invalid */
 export function putCommand(table, item) {
   const options = ["--typed", "--if", `attribute_not_exists(${pathText([keysOf(table)[0].name])})`];
-  return commandOrRaw({ name: "put", operands: [table.TableName, item ? JSON.stringify(item) : "ITEM"], options }, "PutItem", putRequest(table, item ?? {}));
+  return commandOrRaw(
+    { name: "put", operands: [table.TableName, item ? JSON.stringify(item) : "ITEM"], options },
+    "PutItem",
+    putRequest(table, item ?? {}),
+  );
 }
 
 /** @param {Table} table @param {Item} read */
 export function deleteCommand(table, read) {
-  return commandOrRaw({ name: "del", operands: [table.TableName, ...keyTexts(table, read)] }, "DeleteItem", deleteRequest(table, read));
+  return commandOrRaw(
+    { name: "del", operands: [table.TableName, ...keyTexts(table, read)] },
+    "DeleteItem",
+    deleteRequest(table, read),
+  );
 }

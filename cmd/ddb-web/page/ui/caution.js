@@ -9,7 +9,10 @@ const SAMPLE_ITEMS = 100;
 /** @param {string} table @param {(items: Item[]) => string | false | undefined} harm */
 export function caution(table, harm) {
   const element = div();
-  const sample = call("Scan", { TableName: table, Limit: SAMPLE_ITEMS }).then((page) => page.Items ?? [], () => undefined);
+  const sample = call("Scan", { TableName: table, Limit: SAMPLE_ITEMS }).then(
+    (page) => page.Items ?? [],
+    () => undefined,
+  );
   return {
     element,
     sample,

@@ -16,7 +16,12 @@ function roundUp(n) {
 /** @param {string} title @param {Series[]} series */
 export function chart(title, series) {
   const [figures, scale, axis, moment] = [div("figures"), span("scale"), div("axis"), span("muted")];
-  const plot = svg("svg", { class: "plot", viewBox: "0 0 100 100", preserveAspectRatio: "none", "aria-hidden": "true" });
+  const plot = svg("svg", {
+    class: "plot",
+    viewBox: "0 0 100 100",
+    preserveAspectRatio: "none",
+    "aria-hidden": "true",
+  });
   let samples = /** @type {Traffic[]} */ ([]);
   let pointerX = /** @type {number | undefined} */ (undefined);
 
@@ -30,13 +35,34 @@ export function chart(title, series) {
     const isPointed = pointerX !== undefined && chosen >= 0;
     const lines = series.map(({ member, tone }) => {
       const line = `M${samples.map((sample, i) => `${xs[i]} ${100 - (100 * sample[member]) / top}`).join("L")}`;
-      return samples.length > 0 && svg("g", { class: tone }, svg("path", { class: "area", d: `${line}V100H${xs[0]}z` }), svg("path", { class: "line", d: line }));
+      return (
+        samples.length > 0 &&
+        svg(
+          "g",
+          { class: tone },
+          svg("path", { class: "area", d: `${line}V100H${xs[0]}z` }),
+          svg("path", { class: "line", d: line }),
+        )
+      );
     });
-    fill(plot, svg("path", { class: "rule", d: `M0 0H100M0 50H100M0 100H100${isPointed ? `M${xs[chosen]} 0V100` : ""}` }), lines);
-    fill(figures, series.map(({ member, unit, tone }) => span(tone, h("strong", {}, figure(samples[chosen]?.[member])), ` ${unit}`)));
+    fill(
+      plot,
+      svg("path", { class: "rule", d: `M0 0H100M0 50H100M0 100H100${isPointed ? `M${xs[chosen]} 0V100` : ""}` }),
+      lines,
+    );
+    fill(
+      figures,
+      series.map(({ member, unit, tone }) =>
+        span(tone, h("strong", {}, figure(samples[chosen]?.[member])), ` ${unit}`),
+      ),
+    );
     fill(moment, isPointed && timeOfDay(samples[chosen].time));
     fill(scale, figure(top));
-    fill(axis, span("", spanMs < 120000 ? `${Math.round(spanMs / 1000)} s ago` : `${Math.round(spanMs / 60000)} min ago`), span("", "now"));
+    fill(
+      axis,
+      span("", spanMs < 120000 ? `${Math.round(spanMs / 1000)} s ago` : `${Math.round(spanMs / 60000)} min ago`),
+      span("", "now"),
+    );
   }
   plot.onpointermove = plot.onpointerleave = (event) => {
     const box = plot.getBoundingClientRect();
@@ -45,7 +71,15 @@ export function chart(title, series) {
   };
   draw();
   return {
-    element: h("section", { class: "card chart", "aria-label": title }, div("row", h("h2", { class: "grow" }, title), moment), figures, scale, plot, axis),
+    element: h(
+      "section",
+      { class: "card chart", "aria-label": title },
+      div("row", h("h2", { class: "grow" }, title), moment),
+      figures,
+      scale,
+      plot,
+      axis,
+    ),
     /** @param {Traffic[]} all */
     show(all) {
       samples = all;

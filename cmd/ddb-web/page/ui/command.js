@@ -11,8 +11,10 @@ const SHOWN_MAX = 8000; // characters; the button copies all
 /** @param {Session} session @param {Command} command */
 export function commandBox(session, command) {
   const line = commandLine(command, session, owner());
-  const copy = () => navigator.clipboard.writeText(line).then(
-    () => toast("The command is copied."),
-    () => toast("The browser does not allow copying. Select the command instead.", "bad"));
+  const copy = () =>
+    navigator.clipboard.writeText(line).then(
+      () => toast("The command is copied."),
+      () => toast("The browser does not allow copying. Select the command instead.", "bad"),
+    );
   return div("command", h("code", {}, clip(line, SHOWN_MAX)), iconButton("copy", "Copy the command", copy));
 }

@@ -6,7 +6,16 @@ import { div, fill, focusIn, h } from "./dom.js";
 /** @param {string} title @param {Child[]} content */
 export function dialog(title, ...content) {
   const element = h("dialog", { "aria-label": title });
-  fill(element, h("header", { class: "row" }, h("h2", { class: "grow" }, title), iconButton("close", "Close", () => element.close())), content);
+  fill(
+    element,
+    h(
+      "header",
+      { class: "row" },
+      h("h2", { class: "grow" }, title),
+      iconButton("close", "Close", () => element.close()),
+    ),
+    content,
+  );
   element.addEventListener("close", () => element.remove());
   document.body.append(element);
   element.showModal();
@@ -33,10 +42,17 @@ export function ask(view, { title, text, fields, caution, verb, danger, command,
     await run();
     close();
   }
-  const element = dialog(title, form(submit, (errors) => [
-    text && h("p", {}, text), fields, caution?.element, place, errors,
-    div("row end", button("Cancel", close), submitButton(verb, danger ? "primary danger" : "primary")),
-  ]));
+  const element = dialog(
+    title,
+    form(submit, (errors) => [
+      text && h("p", {}, text),
+      fields,
+      caution?.element,
+      place,
+      errors,
+      div("row end", button("Cancel", close), submitButton(verb, danger ? "primary danger" : "primary")),
+    ]),
+  );
   element.addEventListener("input", showCommand);
   showCommand();
   focusIn(element, "input, .end button");

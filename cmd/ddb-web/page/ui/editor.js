@@ -26,7 +26,10 @@ export class Editor {
 
   /** @param {Item} item */
   load(item) {
-    this.#draft = fromItem(item, this.keys.map((key) => key.name));
+    this.#draft = fromItem(
+      item,
+      this.keys.map((key) => key.name),
+    );
     this.#render();
   }
 
@@ -51,7 +54,9 @@ export class Editor {
       this.#text.focus();
       this.#text.dispatchEvent(new Event("input", { bubbles: true }));
     };
-    const title = pasted.isPlain ? "This is plain JSON. It has no sets or binaries, only lists and strings." : "This is an answer of GetItem.";
+    const title = pasted.isPlain
+      ? "This is plain JSON. It has no sets or binaries, only lists and strings."
+      : "This is an answer of GetItem.";
     fill(this.#offer, notice("plain", title, div("row", button("Convert to DynamoDB JSON", convert))));
   }
 

@@ -4,11 +4,17 @@ import { div, h, span } from "./dom.js";
 import { statusBadge } from "./messages.js";
 
 /** @param {string} title @param {Child} subtitle @param {Child[]} actions */
-export const heading = (title, subtitle, ...actions) => h("header", { class: "row heading" }, h("h1", {}, title), div("row muted grow", subtitle), actions);
+export const heading = (title, subtitle, ...actions) =>
+  h("header", { class: "row heading" }, h("h1", {}, title), div("row muted grow", subtitle), actions);
 
 /** @param {string} title @param {Child} actions @param {Child[]} content */
 export function card(title, actions, ...content) {
-  return h("section", { class: "card", "aria-label": title }, h("header", { class: "row" }, h("h2", { class: "grow" }, title), actions), content);
+  return h(
+    "section",
+    { class: "card", "aria-label": title },
+    h("header", { class: "row" }, h("h2", { class: "grow" }, title), actions),
+    content,
+  );
 }
 
 /** @param {string} status @param {Child} text @param {Child} action */
@@ -16,7 +22,11 @@ export const setting = (status, text, action) => div("row pad", statusBadge(stat
 
 /** @param {Record<string, Child>} pairs  those without a value are left out */
 export function facts(pairs) {
-  return h("dl", { class: "facts" }, Object.entries(pairs).map(([name, value]) => value && [h("dt", {}, name), h("dd", {}, value)]));
+  return h(
+    "dl",
+    { class: "facts" },
+    Object.entries(pairs).map(([name, value]) => value && [h("dt", {}, name), h("dd", {}, value)]),
+  );
 }
 
 /** @param {KeyAttribute[]} keys */
@@ -27,7 +37,12 @@ export function keyLabels(keys) {
 /** @typedef {[title: Child, classes?: string]} Column */
 
 /** @param {Column[]} columns @param {Child[]} cells */
-export const gridRow = (columns, cells) => h("tr", {}, columns.map(([, classes], i) => h("td", { class: classes }, cells[i])));
+export const gridRow = (columns, cells) =>
+  h(
+    "tr",
+    {},
+    columns.map(([, classes], i) => h("td", { class: classes }, cells[i])),
+  );
 
 /** A click on a row follows its link of the class "open".
  * @param {MouseEvent} event */
@@ -39,7 +54,21 @@ function openRow({ target }) {
 
 /** @param {Column[]} columns @param {Child[][] | HTMLTableSectionElement} rows */
 export function grid(columns, rows, classes = "") {
-  const head = h("thead", {}, h("tr", {}, columns.map(([title, kind]) => h("th", { class: kind, scope: "col" }, title))));
-  const body = Array.isArray(rows) ? h("tbody", {}, rows.map((cells) => gridRow(columns, cells))) : rows;
+  const head = h(
+    "thead",
+    {},
+    h(
+      "tr",
+      {},
+      columns.map(([title, kind]) => h("th", { class: kind, scope: "col" }, title)),
+    ),
+  );
+  const body = Array.isArray(rows)
+    ? h(
+        "tbody",
+        {},
+        rows.map((cells) => gridRow(columns, cells)),
+      )
+    : rows;
   return div(`grid ${classes}`, h("table", { onclick: openRow }, head, body));
 }

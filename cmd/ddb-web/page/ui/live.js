@@ -78,7 +78,8 @@ export function liveList(view, { feed, query, noun, rowsMax, rows, frame, empty,
       return isWanted(record) ? [{ line, time: timeOf(record) }] : [];
     });
     // What a command says after its start is a warning, such as of lines that it has missed.
-    if (isConnected && !restarted && messages !== told) update(gap, notice("warn", messages.trim().split("\n").at(-1) ?? ""));
+    if (isConnected && !restarted && messages !== told)
+      update(gap, notice("warn", messages.trim().split("\n").at(-1) ?? ""));
     told = messages;
     if (restarted && query.from) clear();
     else if (restarted) fill(gap, notice("warn", `This list was interrupted, so it may lack ${noun}s.`));

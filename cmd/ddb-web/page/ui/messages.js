@@ -10,10 +10,16 @@ const TOAST_MS = 4000;
 
 /** For some types of errors: a title, and what to do. */
 const EXPLANATIONS = new Map([
-  ["AccessDeniedException", ["A policy does not allow this", "Start ddb web with another key, or ask for the permission."]],
+  [
+    "AccessDeniedException",
+    ["A policy does not allow this", "Start ddb web with another key, or ask for the permission."],
+  ],
   ["UnrecognizedClientException", ["The server does not know this key", "Start ddb web with another key."]],
   ["ResourceNotFoundException", ["Not found", "The table may have been dropped, or belong to another key or region."]],
-  ["ProvisionedThroughputExceededException", ["The request was throttled", "Try again, or raise the table's capacity."]],
+  [
+    "ProvisionedThroughputExceededException",
+    ["The request was throttled", "Try again, or raise the table's capacity."],
+  ],
   ["UnknownOperationException", ["This server lacks the feature"]],
   ["ValidationException", ["The server has refused the request"]],
   ["Unreachable", ["The endpoint does not answer"]],
@@ -23,12 +29,17 @@ const EXPLANATIONS = new Map([
 
 /** The messages of ddb have commands in backquotes.
  * @param {string} text */
-export const withCode = (text = "") => text.split(/`([^`]+)`/).map((part, i) => (i % 2 === 1 ? h("code", {}, part) : part));
+export const withCode = (text = "") =>
+  text.split(/`([^`]+)`/).map((part, i) => (i % 2 === 1 ? h("code", {}, part) : part));
 
 /** @param {Tone} tone @param {Child} title @param {Child[]} content */
 export function notice(tone, title, ...content) {
-  return h("div", { class: `notice ${tone}`, role: tone === "bad" ? "alert" : "status" },
-    icon(tone === "good" ? "check" : "alert"), div("", h("strong", {}, title), content));
+  return h(
+    "div",
+    { class: `notice ${tone}`, role: tone === "bad" ? "alert" : "status" },
+    icon(tone === "good" ? "check" : "alert"),
+    div("", h("strong", {}, title), content),
+  );
 }
 
 /** @param {unknown} error */
@@ -45,12 +56,16 @@ export const showError = (place, error) => update(place, error !== undefined && 
  * @param {Promise<Child>} content */
 export function later(content, classes = "") {
   const place = div(`stack ${classes}`, div("loading", "Loading…"));
-  content.then((children) => update(place, children), (error) => showError(place, error));
+  content.then(
+    (children) => update(place, children),
+    (error) => showError(place, error),
+  );
   return place;
 }
 
 /** @param {import("./icons.js").Icon} name @param {string} title @param {Child} text @param {Child[]} actions */
-export const emptyState = (name, title, text, ...actions) => div("empty", icon(name), h("h2", {}, title), h("p", {}, text), div("row", actions));
+export const emptyState = (name, title, text, ...actions) =>
+  div("empty", icon(name), h("h2", {}, title), h("p", {}, text), div("row", actions));
 
 /** @param {string} text @param {Tone} tone */
 export const badge = (text, tone = "plain") => span(`badge ${tone}`, text);

@@ -16,7 +16,8 @@ export function keyField(sort, required) {
     /** From now on, typing a name chooses the type that it has in these items.
      * @param {Item[]} items */
     suggest(items) {
-      name.oninput = () => (type.value = typesOf(items, name.value.trim()).find((other) => KEY_TYPES.includes(other)) ?? type.value);
+      name.oninput = () =>
+        (type.value = typesOf(items, name.value.trim()).find((other) => KEY_TYPES.includes(other)) ?? type.value);
     },
     /** @returns {KeyAttribute[]} */
     read: () => (required || name.value.trim() ? [{ name: name.value.trim(), type: type.value, sort }] : []),
@@ -34,7 +35,13 @@ export function indexFields(tableKey) {
     included.hidden = !included.required;
   });
   return {
-    element: div("fields", field("Index name", name), field("Projection", projection, included), !tableKey && partition.element, sort.element),
+    element: div(
+      "fields",
+      field("Index name", name),
+      field("Projection", projection, included),
+      !tableKey && partition.element,
+      sort.element,
+    ),
     /** @param {Item[]} items */
     suggest: (items) => [partition, sort].forEach((key) => key.suggest(items)),
     /** @returns {import("../core/create.js").NewIndex} */
@@ -43,7 +50,10 @@ export function indexFields(tableKey) {
       local: Boolean(tableKey),
       keys: [...(tableKey ?? partition.read)(), ...sort.read()],
       projection: projection.value,
-      included: included.value.split(",").map((part) => part.trim()).filter(Boolean),
+      included: included.value
+        .split(",")
+        .map((part) => part.trim())
+        .filter(Boolean),
     }),
   };
 }

@@ -49,12 +49,18 @@ export class Tree {
   /** @param {Draft} root @param {KeyAttribute[]} keys @param {boolean} readOnly */
   constructor(root, keys, readOnly) {
     this.readOnly = readOnly;
-    this.keys = new Map(keys.map((key) => [root.children.find(({ name, type }) => name === key.name && type === key.type), key]));
+    this.keys = new Map(
+      keys.map((key) => [root.children.find(({ name, type }) => name === key.name && type === key.type), key]),
+    );
     /** @type {WeakMap<Draft, HTMLElement>} */
     this.rows = new WeakMap();
     this.rowCount = 0;
     this.element = div("tree");
-    fill(this.element, div("entry head", span("", "Attribute"), span("", "Type"), span("", "Value")), this.#children(root, 0));
+    fill(
+      this.element,
+      div("entry head", span("", "Attribute"), span("", "Type"), span("", "Value")),
+      this.#children(root, 0),
+    );
   }
 
   /** @param {Draft} draft */
@@ -96,7 +102,11 @@ export class Tree {
     const key = this.keys.get(draft);
     if (key) return [span("fixed", draft.name), span("hint", key.sort ? "sort key" : "partition key")];
     if (parent.type !== "M") return span(parent.type === "L" ? "fixed position" : "fixed bullet");
-    return bind(input({ "aria-label": "Name", placeholder: "name", readonly: this.readOnly }), draft.name, (text) => (draft.name = text));
+    return bind(
+      input({ "aria-label": "Name", placeholder: "name", readonly: this.readOnly }),
+      draft.name,
+      (text) => (draft.name = text),
+    );
   }
 
   /** @param {Draft} draft @param {Type} type @returns {Child} */
@@ -108,13 +118,23 @@ export class Tree {
       choice.addEventListener("input", () => (draft.text = choice.value));
       return choice;
     }
-    const placeholder = type === "B" ? "base64" : type === "N" ? "number" : this.keys.has(draft) ? "required" : "empty string";
+    const placeholder =
+      type === "B" ? "base64" : type === "N" ? "number" : this.keys.has(draft) ? "required" : "empty string";
     const options = { ...attributes, placeholder, readonly: this.readOnly, spellcheck: "false" };
     const rows = Math.min(8, Math.max(draft.text.split("\n", 8).length, Math.ceil(draft.text.length / 80)));
-    const edit = () => bind(type === "N" || this.keys.has(draft) ? input(options) : h("textarea", { ...options, rows }), draft.text, (text) => (draft.text = text));
+    const edit = () =>
+      bind(
+        type === "N" || this.keys.has(draft) ? input(options) : h("textarea", { ...options, rows }),
+        draft.text,
+        (text) => (draft.text = text),
+      );
     if (draft.text.length <= LENGTH_AT_ONCE) return edit();
     const place = span("row tight grow");
-    const reveal = button(`Show all ${count(draft.text.length, "character")}`, () => focusIn(fill(place, edit()), "textarea"), "quiet");
+    const reveal = button(
+      `Show all ${count(draft.text.length, "character")}`,
+      () => focusIn(fill(place, edit()), "textarea"),
+      "quiet",
+    );
     return fill(place, span("fixed", clip(draft.text, 40)), reveal);
   }
 
@@ -149,8 +169,13 @@ export class Tree {
       focusIn(list, ":scope > .more button");
       announce(list);
     };
-    const row = div("entry", div("name", toggle, this.#name(draft, parent)), type ?? span(), value,
-      !isKey && !this.readOnly && iconButton("close", `Remove ${clip(draft.name, 100)}`.trim(), remove));
+    const row = div(
+      "entry",
+      div("name", toggle, this.#name(draft, parent)),
+      type ?? span(),
+      value,
+      !isKey && !this.readOnly && iconButton("close", `Remove ${clip(draft.name, 100)}`.trim(), remove),
+    );
     nested.addEventListener("input", showSize);
     this.rows.set(draft, row);
     showValue(this.rowCount < ROWS_OPEN_MAX);

@@ -28,8 +28,13 @@ function cell(value) {
 /** An item with its whole key opens in the editor.  Another one, which PartiQL has projected, opens as JSON.
  * @param {Table | undefined} table @param {Item} item @param {Child} label */
 function opener(table, item, label) {
-  if (table && keyTexts(table, item).every(Boolean)) return h("a", { class: "open", href: itemHref(table, item) }, label);
-  return h("button", { class: "open", onclick: () => dialog("Result", h("pre", {}, toText(fromItem(item)))) }, label || "…");
+  if (table && keyTexts(table, item).every(Boolean))
+    return h("a", { class: "open", href: itemHref(table, item) }, label);
+  return h(
+    "button",
+    { class: "open", onclick: () => dialog("Result", h("pre", {}, toText(fromItem(item)))) },
+    label || "…",
+  );
 }
 
 /** @param {Item[]} items @param {Table | undefined} table */
@@ -40,25 +45,38 @@ export function itemGrid(items, table, index = "") {
   const columns = names.map((name, i) => {
     const key = keys.find((other) => other.name === name);
     const isNumeric = i > 0 && items.every((item) => typeOf(attribute(item, name) ?? { N: "" }) === "N");
-    return /** @type {import("./layout.js").Column} */ ([key ? keyLabels([key]) : clip(name, CELL_LENGTH), isNumeric ? "number" : ""]);
+    return /** @type {import("./layout.js").Column} */ ([
+      key ? keyLabels([key]) : clip(name, CELL_LENGTH),
+      isNumeric ? "number" : "",
+    ]);
   });
   const rows = items.map((item) => {
     const [first, ...rest] = names.map((name) => cell(attribute(item, name)));
     return [opener(table, item, first), ...rest];
   });
   const omitted = present.length - names.length;
-  return [grid(columns, rows, "items"), omitted > 0 && h("p", { class: "muted" }, `Open an item to see ${count(omitted, "more attribute")}.`)];
+  return [
+    grid(columns, rows, "items"),
+    omitted > 0 && h("p", { class: "muted" }, `Open an item to see ${count(omitted, "more attribute")}.`),
+  ];
 }
 
 /** What a page has cost.
  * @param {Page} page @param {number} ms @param {Child[]} actions */
 export function pageSummary({ Items = [], ScannedCount, ConsumedCapacity }, ms, ...actions) {
   const units = ConsumedCapacity?.CapacityUnits;
-  return div("row", h("div", { class: "summary grow", role: "status" },
-    h("strong", {}, count(Items.length, "item")),
-    ScannedCount !== undefined && span("", `${figure(ScannedCount)} read`),
-    units !== undefined && span("", count(units, "capacity unit")),
-    span("", `${Math.round(ms)} ms`)), actions);
+  return div(
+    "row",
+    h(
+      "div",
+      { class: "summary grow", role: "status" },
+      h("strong", {}, count(Items.length, "item")),
+      ScannedCount !== undefined && span("", `${figure(ScannedCount)} read`),
+      units !== undefined && span("", count(units, "capacity unit")),
+      span("", `${Math.round(ms)} ms`),
+    ),
+    actions,
+  );
 }
 
 /** Two long strings are shown from shortly before the place where they differ.
@@ -67,18 +85,34 @@ function excerpt(value, other) {
   if (!value?.S || !other?.S) return value && preview(value, DIFFERENCE_LENGTH);
   let same = 0;
   while (same < value.S.length && value.S[same] === other.S[same]) same++;
-  return preview(same > 3 * CONTEXT_LENGTH ? { S: `…${value.S.slice(same - CONTEXT_LENGTH)}` } : value, DIFFERENCE_LENGTH);
+  return preview(
+    same > 3 * CONTEXT_LENGTH ? { S: `…${value.S.slice(same - CONTEXT_LENGTH)}` } : value,
+    DIFFERENCE_LENGTH,
+  );
 }
 
 /** @param {Item} older @param {Item} newer */
 export function diffList(older, newer) {
   const all = differences(older, newer);
-  const lines = all.slice(0, DIFFERENCES_MAX).map(({ path, before, after }) => [
-    h("dt", {}, clip(pathText(path), DIFFERENCE_LENGTH)),
-    h("dd", {}, before && h("del", {}, excerpt(before, after)), before && after && span("muted", "→"), after && h("ins", {}, excerpt(after, before))),
-  ]);
+  const lines = all
+    .slice(0, DIFFERENCES_MAX)
+    .map(({ path, before, after }) => [
+      h("dt", {}, clip(pathText(path), DIFFERENCE_LENGTH)),
+      h(
+        "dd",
+        {},
+        before && h("del", {}, excerpt(before, after)),
+        before && after && span("muted", "→"),
+        after && h("ins", {}, excerpt(after, before)),
+      ),
+    ]);
   const omitted = all.length - lines.length;
-  return h("dl", { class: "diff" }, lines, omitted > 0 && [h("dt", {}, "…"), h("dd", { class: "muted" }, count(omitted, "more difference"))]);
+  return h(
+    "dl",
+    { class: "diff" },
+    lines,
+    omitted > 0 && [h("dt", {}, "…"), h("dd", { class: "muted" }, count(omitted, "more difference"))],
+  );
 }
 
 /** @param {[string, string][]} key  names and values */

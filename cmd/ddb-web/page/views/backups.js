@@ -67,16 +67,26 @@ async function listBackups(table, signal) {
 
 /** @param {View} view @param {Backup[]} backups */
 function backupGrid(view, backups) {
-  if (backups.length === 0) return emptyState("clock", "No backups", "A backup keeps a table as it is now, until you delete the backup.");
-  const rows = backups.slice(0, ROWS_MAX).map((backup) => [
-    h("span", { title: backup.BackupArn }, backup.BackupName), backup.TableName, statusBadge(backup.BackupStatus), dateTime(backup.BackupCreationDateTime), bytes(backup.BackupSizeBytes),
-    !view.session.read_only && backup.BackupStatus === "AVAILABLE" && [
-      button("Restore", () => askToRestore(view, backup), "quiet"), button("Delete", () => askToDelete(view, backup), "quiet danger"),
-    ],
-  ]);
+  if (backups.length === 0)
+    return emptyState("clock", "No backups", "A backup keeps a table as it is now, until you delete the backup.");
+  const rows = backups
+    .slice(0, ROWS_MAX)
+    .map((backup) => [
+      h("span", { title: backup.BackupArn }, backup.BackupName),
+      backup.TableName,
+      statusBadge(backup.BackupStatus),
+      dateTime(backup.BackupCreationDateTime),
+      bytes(backup.BackupSizeBytes),
+      !view.session.read_only &&
+        backup.BackupStatus === "AVAILABLE" && [
+          button("Restore", () => askToRestore(view, backup), "quiet"),
+          button("Delete", () => askToDelete(view, backup), "quiet danger"),
+        ],
+    ]);
   return [
     grid([["Name"], ["Table"], ["Status"], ["Created"], ["Size", "number"], ["", "actions"]], rows),
-    backups.length > ROWS_MAX && div("pad muted", `These are the newest ${ROWS_MAX} of ${backups.length}. The command below lists all.`),
+    backups.length > ROWS_MAX &&
+      div("pad muted", `These are the newest ${ROWS_MAX} of ${backups.length}. The command below lists all.`),
   ];
 }
 
@@ -98,16 +108,26 @@ async function recovery(view, table) {
   const state = answer.ContinuousBackupsDescription.PointInTimeRecoveryDescription;
   const isOn = state?.PointInTimeRecoveryStatus === "ENABLED";
   const word = isOn ? "off" : "on";
-  const change = () => ask(view, {
-    title: `Turn point-in-time recovery ${word}?`,
-    text: isOn ? "The table can then no longer be restored to an earlier time." : "The server keeps every change of the table for 35 days.",
-    verb: `Turn ${word}`,
-    danger: isOn,
-    command: () => ({ name: "recovery", operands: [table, word] }),
-    run: () => call("UpdateContinuousBackups", { TableName: table, PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: !isOn } }).then(reload),
-  });
+  const change = () =>
+    ask(view, {
+      title: `Turn point-in-time recovery ${word}?`,
+      text: isOn
+        ? "The table can then no longer be restored to an earlier time."
+        : "The server keeps every change of the table for 35 days.",
+      verb: `Turn ${word}`,
+      danger: isOn,
+      command: () => ({ name: "recovery", operands: [table, word] }),
+      run: () =>
+        call("UpdateContinuousBackups", {
+          TableName: table,
+          PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: !isOn },
+        }).then(reload),
+    });
   const text = isOn
-    ? [h("code", {}, "ddb restore"), ` reaches any time from ${dateTime(state.EarliestRestorableDateTime)} to ${dateTime(state.LatestRestorableDateTime)}.`]
+    ? [
+        h("code", {}, "ddb restore"),
+        ` reaches any time from ${dateTime(state.EarliestRestorableDateTime)} to ${dateTime(state.LatestRestorableDateTime)}.`,
+      ]
     : "With recovery, the table can be restored to any second of the last days.";
   return setting(isOn ? "ENABLED" : "DISABLED", text, !view.session.read_only && button(`Turn ${word}`, change));
 }
@@ -116,7 +136,11 @@ async function recovery(view, table) {
 export function backupsView(view, { TableName: table }) {
   view.showCommand({ name: "backup", operands: [table], options: ["--list"] });
   return [
-    card("On-demand backups", !view.session.read_only && button("Create backup", () => askToCreate(view, table)), later(backupList(view, table))),
+    card(
+      "On-demand backups",
+      !view.session.read_only && button("Create backup", () => askToCreate(view, table)),
+      later(backupList(view, table)),
+    ),
     card("Point-in-time recovery", null, later(recovery(view, table))),
   ];
 }

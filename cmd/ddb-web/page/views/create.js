@@ -12,7 +12,10 @@ import { indexFields, keyField } from "../ui/schema_fields.js";
 
 /** @param {View} view */
 export function createView(view) {
-  if (view.session.read_only) return view.show(emptyState("lock", "This page is read-only", "Start ddb web without --read-only to create tables."));
+  if (view.session.read_only)
+    return view.show(
+      emptyState("lock", "This page is read-only", "Start ddb web without --read-only to create tables."),
+    );
   const name = nameInput();
   const [partition, sort] = [keyField(false, true), keyField(true, false)];
   const mode = select({ "": "On demand", provisioned: "Provisioned" }, "");
@@ -26,7 +29,9 @@ export function createView(view) {
     name: name.value,
     keys: [...partition.read(), ...sort.read()],
     indexes: [...indexes].map((index) => index.read()),
-    throughput: mode.value ? { ReadCapacityUnits: Number(reads.value), WriteCapacityUnits: Number(writes.value) } : undefined,
+    throughput: mode.value
+      ? { ReadCapacityUnits: Number(reads.value), WriteCapacityUnits: Number(writes.value) }
+      : undefined,
   });
   function refresh() {
     for (const element of units) element.hidden = !mode.value;
@@ -36,11 +41,15 @@ export function createView(view) {
   /** @param {boolean} isLocal */
   function addIndex(isLocal) {
     const fields = indexFields(isLocal ? partition.read : undefined);
-    const element = card(isLocal ? "Local index" : "Global index", iconButton("close", "Remove the index", () => {
-      indexes.delete(fields);
-      element.remove();
-      refresh();
-    }), div("pad", fields.element));
+    const element = card(
+      isLocal ? "Local index" : "Global index",
+      iconButton("close", "Remove the index", () => {
+        indexes.delete(fields);
+        element.remove();
+        refresh();
+      }),
+      div("pad", fields.element),
+    );
     indexes.add(fields);
     cards.append(element);
     focusIn(element, "input");
@@ -54,12 +63,32 @@ export function createView(view) {
     refreshTableNames();
     if (!view.signal.aborted) go(tableHref(table.name));
   }
-  const element = form(create, (errors) => [
-    div("card pad fields", field("Table name", name), field("Capacity", mode), partition.element, sort.element, units), cards, errors,
-    div("row", div("row grow",
-      button([icon("plus"), "Add global index"], () => addIndex(false), "quiet"), button([icon("plus"), "Add local index"], () => addIndex(true), "quiet")),
-    linkButton("Cancel", href(["tables"])), submitButton("Create table")),
-  ], "stack narrow");
+  const element = form(
+    create,
+    (errors) => [
+      div(
+        "card pad fields",
+        field("Table name", name),
+        field("Capacity", mode),
+        partition.element,
+        sort.element,
+        units,
+      ),
+      cards,
+      errors,
+      div(
+        "row",
+        div(
+          "row grow",
+          button([icon("plus"), "Add global index"], () => addIndex(false), "quiet"),
+          button([icon("plus"), "Add local index"], () => addIndex(true), "quiet"),
+        ),
+        linkButton("Cancel", href(["tables"])),
+        submitButton("Create table"),
+      ),
+    ],
+    "stack narrow",
+  );
   view.isDirty = () => name.value !== "";
   element.addEventListener("input", refresh);
   refresh();

@@ -22,8 +22,25 @@ function ranking(title, rows, column, subject) {
     bar.style.width = `${(100 * rateOf(row)) / top}%`;
     return [row.table, String(row.partition), subject(row), figure(row.reads), figure(row.writes), bar];
   });
-  return rows.length > 0 && card(title, null,
-    grid([["Table", "w4"], ["Partition", "w2 muted"], [column], ["Reads/s", "number w2"], ["Writes/s", "number w2"], ["Load", "w4"]], cells, "even"));
+  return (
+    rows.length > 0 &&
+    card(
+      title,
+      null,
+      grid(
+        [
+          ["Table", "w4"],
+          ["Partition", "w2 muted"],
+          [column],
+          ["Reads/s", "number w2"],
+          ["Writes/s", "number w2"],
+          ["Load", "w4"],
+        ],
+        cells,
+        "even",
+      ),
+    )
+  );
 }
 
 /** @param {View} view */
@@ -33,16 +50,50 @@ export function hotView(view) {
   const [errors, lists] = [div(), div("stack")];
   const { key, region } = caller(view.session);
   const namespace = view.session.local === "separate" && !table.includes(":") ? `${key}@${region}:` : "";
-  view.showCommand({ name: "hot", operands: table ? [namespace + table] : [], options: ["--keys", "25"], onHome: true });
-  view.show(heading("Hot keys", "Over the last ten seconds",
-    form(() => go(href(["hot"], { table: filter.value.trim() })), () => [filter, submitButton("Filter", "")], "row")), errors, lists);
+  view.showCommand({
+    name: "hot",
+    operands: table ? [namespace + table] : [],
+    options: ["--keys", "25"],
+    onHome: true,
+  });
+  view.show(
+    heading(
+      "Hot keys",
+      "Over the last ten seconds",
+      form(
+        () => go(href(["hot"], { table: filter.value.trim() })),
+        () => [filter, submitButton("Filter", "")],
+        "row",
+      ),
+    ),
+    errors,
+    lists,
+  );
   void poll({ ms: 2000, signal: view.signal, onError: (error) => showError(errors, error) }, async () => {
     /** @type {HotRow[]} */
-    const rows = (await report("hot", { table }, view.signal)).map((line) => ({ table, ...JSON.parse(line), key: keyOfLine(line) }))
+    const rows = (await report("hot", { table }, view.signal))
+      .map((line) => ({ table, ...JSON.parse(line), key: keyOfLine(line) }))
       .filter((row) => rateOf(row) > 0);
-    update(lists,
-      rows.length === 0 && emptyState("flame", "Nothing is hot", "The keys and partitions with the most requests appear here while the cluster has traffic."),
-      ranking("Keys", rows.filter((row) => row.key.length > 0), "Key", (row) => span("mono", keyPairs(row.key))),
-      ranking("Partitions", rows.filter((row) => row.key.length === 0), "", (row) => row.no_split && `A split would not help: ${row.no_split}`));
+    update(
+      lists,
+      rows.length === 0 &&
+        emptyState(
+          "flame",
+          "Nothing is hot",
+          "The keys and partitions with the most requests appear here while the cluster has traffic.",
+        ),
+      ranking(
+        "Keys",
+        rows.filter((row) => row.key.length > 0),
+        "Key",
+        (row) => span("mono", keyPairs(row.key)),
+      ),
+      ranking(
+        "Partitions",
+        rows.filter((row) => row.key.length === 0),
+        "",
+        (row) => row.no_split && `A split would not help: ${row.no_split}`,
+      ),
+    );
   });
 }

@@ -19,7 +19,10 @@ function askToAdd(view, table) {
   const fields = indexFields();
   const check = caution(table.TableName, (items) => {
     const odd = fields.read().keys.find(({ name, type }) => typesOf(items, name).some((other) => other !== type));
-    return odd && `In some items ${odd.name} is not a ${TYPE_NAMES[odd.type].toLowerCase()}. The index would lack them, and writes of such items would fail.`;
+    return (
+      odd &&
+      `In some items ${odd.name} is not a ${TYPE_NAMES[odd.type].toLowerCase()}. The index would lack them, and writes of such items would fail.`
+    );
   });
   void check.sample.then((items = []) => fields.suggest(items));
   ask(view, {
@@ -42,7 +45,8 @@ function askToDrop(view, table, name) {
     verb: "Drop index",
     danger: true,
     command: () => ({ name: "index", operands: [table.TableName, "drop", name] }),
-    run: () => call("UpdateTable", { TableName: table.TableName, [member]: [{ Delete: { IndexName: name } }] }).then(reload),
+    run: () =>
+      call("UpdateTable", { TableName: table.TableName, [member]: [{ Delete: { IndexName: name } }] }).then(reload),
   });
 }
 
@@ -57,15 +61,27 @@ function indexGrid(view, table) {
     const kind = isVector ? "Vector" : isGlobalIndex(table, name) ? "Global" : "Local";
     return [
       isVector ? name : h("a", { class: "open", href: tableHref(table.TableName, "items", { index: name }) }, name),
-      kind, statusBadge(index.IndexStatus ?? "ACTIVE"),
+      kind,
+      statusBadge(index.IndexStatus ?? "ACTIVE"),
       isVector ? span("key", index.VectorAttribute.AttributeName) : keyLabels(keysOf(table, name)),
-      projection.NonKeyAttributes ? `Keys, ${projection.NonKeyAttributes.join(", ")}` : words(projection.ProjectionType),
-      figure(index.ItemCount), bytes(index.IndexSizeBytes),
+      projection.NonKeyAttributes
+        ? `Keys, ${projection.NonKeyAttributes.join(", ")}`
+        : words(projection.ProjectionType),
+      figure(index.ItemCount),
+      bytes(index.IndexSizeBytes),
       kind !== "Local" && !view.session.read_only && button("Drop", () => askToDrop(view, table, name), "quiet danger"),
     ];
   });
-  if (rows.length === 0) return emptyState("search", "No indexes", "A global index lets you query the items by other attributes than the table's key.");
-  return grid([["Name"], ["Kind"], ["Status"], ["Key"], ["Projection"], ["Items", "number"], ["Size", "number"], ["", "actions"]], rows);
+  if (rows.length === 0)
+    return emptyState(
+      "search",
+      "No indexes",
+      "A global index lets you query the items by other attributes than the table's key.",
+    );
+  return grid(
+    [["Name"], ["Kind"], ["Status"], ["Key"], ["Projection"], ["Items", "number"], ["Size", "number"], ["", "actions"]],
+    rows,
+  );
 }
 
 /** @param {View} view @param {Table} table */

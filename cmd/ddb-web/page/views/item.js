@@ -4,7 +4,16 @@ import { merge } from "../core/diff.js";
 import { keyFromTexts, keyOf, keyTexts, keysOf } from "../core/schema.js";
 import { rawCommand } from "../core/shell.js";
 import { equalItems } from "../core/value.js";
-import { checkedUpdate, deleteCommand, deleteRequest, getCommand, getRequest, putCommand, putRequest, updateRequest } from "../core/write.js";
+import {
+  checkedUpdate,
+  deleteCommand,
+  deleteRequest,
+  getCommand,
+  getRequest,
+  putCommand,
+  putRequest,
+  updateRequest,
+} from "../core/write.js";
 import { go, itemHref, remember, tableHref } from "../route.js";
 import { button, form, linkButton, submitButton } from "../ui/controls.js";
 import { ask } from "../ui/dialog.js";
@@ -37,15 +46,34 @@ class ItemForm {
   /** @param {View} view @param {Table} table @param {Item | undefined} stored @param {Item} shown */
   constructor(view, table, stored, shown) {
     const readOnly = view.session.read_only;
-    const back = linkButton(icon("back"), lastSearchHref(table.TableName), { class: "button square", title: "Back to the results" });
+    const back = linkButton(icon("back"), lastSearchHref(table.TableName), {
+      class: "button square",
+      title: "Back to the results",
+    });
     let timer = 0;
     this.view = view;
     this.table = table;
     this.editor = new Editor(keysOf(table), readOnly);
-    this.element = form(() => readOnly || this.#save(), (errors) => [
-      div("stack toolbar", div("row", back, this.#title, this.#state, this.editor.switcher, !readOnly && [this.#actions, this.#saveButton]), errors),
-      this.#conflict, this.editor.element, this.#changes,
-    ]);
+    this.element = form(
+      () => readOnly || this.#save(),
+      (errors) => [
+        div(
+          "stack toolbar",
+          div(
+            "row",
+            back,
+            this.#title,
+            this.#state,
+            this.editor.switcher,
+            !readOnly && [this.#actions, this.#saveButton],
+          ),
+          errors,
+        ),
+        this.#conflict,
+        this.editor.element,
+        this.#changes,
+      ],
+    );
     this.element.addEventListener("input", () => {
       this.#isTouched = true;
       clearTimeout(timer);
@@ -67,9 +95,13 @@ class ItemForm {
     this.editor.load(shown);
     fill(this.#conflict);
     fill(this.#title, stored ? span("mono", keyPairs(keysOf(table).map(({ name }, i) => [name, key[i]]))) : "New item");
-    fill(this.#actions, stored && [
-      linkButton("Duplicate", tableHref(table.TableName, "new", { key })), button("Delete", () => this.#askToDelete(stored), "danger"),
-    ]);
+    fill(
+      this.#actions,
+      stored && [
+        linkButton("Duplicate", tableHref(table.TableName, "new", { key })),
+        button("Delete", () => this.#askToDelete(stored), "danger"),
+      ],
+    );
     this.#review();
   }
 
@@ -86,7 +118,9 @@ class ItemForm {
   /** The stored item that a save of this one would change.  Undefined: the save would create an item.
    * @param {Item} item */
   #replaced(item) {
-    return this.#stored && equalItems(keyOf(this.table, item), keyOf(this.table, this.#stored)) ? this.#stored : undefined;
+    return this.#stored && equalItems(keyOf(this.table, item), keyOf(this.table, this.#stored))
+      ? this.#stored
+      : undefined;
   }
 
   /** Show what a save would do. */
@@ -98,9 +132,17 @@ class ItemForm {
     const isChanged = old && item && !equalItems(old, item);
     update(this.#saveButton, isCopy ? "Save as a new item" : "Save");
     update(this.#state, view.isDirty?.() && badge("Not saved", "warn"));
-    update(this.#changes,
-      isCopy && notice("warn", "A changed key makes another item", h("p", {}, "The item with the old key stays as it is.")),
-      isChanged && card("Unsaved changes", button("Discard", () => this.#stored && this.#load(this.#stored, this.#stored), "quiet"), div("pad", diffList(old, item))));
+    update(
+      this.#changes,
+      isCopy &&
+        notice("warn", "A changed key makes another item", h("p", {}, "The item with the old key stays as it is.")),
+      isChanged &&
+        card(
+          "Unsaved changes",
+          button("Discard", () => this.#stored && this.#load(this.#stored, this.#stored), "quiet"),
+          div("pad", diffList(old, item)),
+        ),
+    );
     if (isChanged) view.showCommand(rawCommand("UpdateItem", updateRequest(table, old, item)));
     else view.showCommand(old ? getCommand(table, keyTexts(table, old)) : putCommand(table, item));
   }
@@ -128,7 +170,9 @@ class ItemForm {
   async #create(item) {
     keyOf(this.table, item); // throws if a key attribute is missing
     await call("PutItem", putRequest(this.table, item)).catch((error) => {
-      throw isError(error, CONDITION_FAILED) ? new Error("An item with this key exists, so nothing was saved. Choose another key.") : error;
+      throw isError(error, CONDITION_FAILED)
+        ? new Error("An item with this key exists, so nothing was saved. Choose another key.")
+        : error;
     });
     toast(this.#stored ? "The item is created. The item with the old key still exists." : "The item is created.");
     this.#load(item, item);
@@ -140,7 +184,11 @@ class ItemForm {
     return this.#ifUnchanged(old, async () => {
       if (equalItems(old, item)) return toast("The item is unchanged, so nothing was written.");
       const { Attributes: saved } = await call("UpdateItem", checkedUpdate(updateRequest(this.table, old, item)));
-      toast(equalItems(saved, item) ? "The item is saved." : "The item is saved. It also has what somebody else has just added.");
+      toast(
+        equalItems(saved, item)
+          ? "The item is saved."
+          : "The item is saved. It also has what somebody else has just added.",
+      );
       this.#load(saved, saved);
     });
   }
@@ -154,12 +202,13 @@ class ItemForm {
       verb: "Delete item",
       danger: true,
       command: () => deleteCommand(table, old),
-      run: () => this.#ifUnchanged(old, async () => {
-        await call("DeleteItem", deleteRequest(table, old));
-        toast("The item is deleted.");
-        this.#isTouched = false;
-        if (!view.signal.aborted) go(lastSearchHref(table.TableName));
-      }),
+      run: () =>
+        this.#ifUnchanged(old, async () => {
+          await call("DeleteItem", deleteRequest(table, old));
+          toast("The item is deleted.");
+          this.#isTouched = false;
+          if (!view.signal.aborted) go(lastSearchHref(table.TableName));
+        }),
     });
   }
 
@@ -187,11 +236,14 @@ class ItemForm {
       this.#load(current, current ? merge(old, ours, current) : ours, true);
       this.#saveButton.focus();
     };
-    const choices = current && !this.view.isDirty?.() ? button("Show their version", () => this.#load(current, current)) : [
-      button(current ? "Apply my changes to their version" : "Keep it as a new item", keep),
-      current && button("Discard my changes", () => this.#load(current, current)),
-      span("muted", "You can review the result before you save."),
-    ];
+    const choices =
+      current && !this.view.isDirty?.()
+        ? button("Show their version", () => this.#load(current, current))
+        : [
+            button(current ? "Apply my changes to their version" : "Keep it as a new item", keep),
+            current && button("Discard my changes", () => this.#load(current, current)),
+            span("muted", "You can review the result before you save."),
+          ];
     fill(this.#conflict, notice("bad", title, current && diffList(old, current), div("row", choices)));
     this.#conflict.scrollIntoView({ block: "center" });
   }
@@ -203,16 +255,24 @@ export async function itemView(view, table) {
   view.showCommand(getCommand(table, texts));
   const item = await getItem(table, keyFromTexts(table, texts), view.signal);
   if (item) return new ItemForm(view, table, item, item).element;
-  return emptyState("search", "There is no such item", "It may have been deleted, or have expired.", linkButton("Show the items", tableHref(table.TableName)));
+  return emptyState(
+    "search",
+    "There is no such item",
+    "It may have been deleted, or have expired.",
+    linkButton("Show the items", tableHref(table.TableName)),
+  );
 }
 
 /** With a key in the URL, the new item begins as a copy of that one.
  * @param {View} view @param {Table} table */
 export async function newItemView(view, table) {
-  if (view.session.read_only) return emptyState("lock", "This page is read-only", "Start ddb web without --read-only to write items.");
+  if (view.session.read_only)
+    return emptyState("lock", "This page is read-only", "Start ddb web without --read-only to write items.");
   const texts = view.params.getAll("key");
-  const model = texts.length > 0 ? await getItem(table, keyFromTexts(table, texts), view.signal)
-    : Object.fromEntries(keysOf(table).map(({ name, type }) => [name, { [type]: "" }]));
+  const model =
+    texts.length > 0
+      ? await getItem(table, keyFromTexts(table, texts), view.signal)
+      : Object.fromEntries(keysOf(table).map(({ name, type }) => [name, { [type]: "" }]));
   if (!model) throw new Error("The item to duplicate does not exist.");
   const { element } = new ItemForm(view, table, undefined, model);
   element.querySelector(".value input")?.setAttribute("data-focus", "");

@@ -17,11 +17,22 @@ export const lastSearchHref = (table) => tableHref(table, "items", table === las
 
 /** @param {import("../core/search.js").Search} search @param {Page} page */
 function noItems(search, page) {
-  if (page.LastEvaluatedKey) return emptyState("search", "No item on this page matches", "A filter applies after a page is read, so later pages may have matches.");
+  if (page.LastEvaluatedKey)
+    return emptyState(
+      "search",
+      "No item on this page matches",
+      "A filter applies after a page is read, so later pages may have matches.",
+    );
   if (search.start) return emptyState("check", "No more items", "This is the last page.");
-  if (search.keys.length + search.filters.length > 0) return emptyState("search", "No item matches", "Check the values and their types. Upper and lower case differ.");
-  if (search.index) return emptyState("table", "The index is empty", "It has only the items that have all of its key attributes.");
-  return emptyState("table", "The table is empty", ["Items that are written appear here. ", h("code", {}, "ddb load"), " reads them from JSON or CSV."]);
+  if (search.keys.length + search.filters.length > 0)
+    return emptyState("search", "No item matches", "Check the values and their types. Upper and lower case differ.");
+  if (search.index)
+    return emptyState("table", "The index is empty", "It has only the items that have all of its key attributes.");
+  return emptyState("table", "The table is empty", [
+    "Items that are written appear here. ",
+    h("code", {}, "ddb load"),
+    " reads them from JSON or CSV.",
+  ]);
 }
 
 /** @param {View} view @param {Table} table */
@@ -36,12 +47,20 @@ export function itemsView(view, table) {
     lastSearch = { table: table.TableName, query: toUrl(search) };
     const items = page.Items ?? [];
     const next = page.LastEvaluatedKey && JSON.stringify(page.LastEvaluatedKey);
-    const summary = pageSummary(page, performance.now() - began,
-      pager(search.start, next, (start) => tableHref(table.TableName, "items", toUrl({ ...search, start }))));
+    const summary = pageSummary(
+      page,
+      performance.now() - began,
+      pager(search.start, next, (start) => tableHref(table.TableName, "items", toUrl({ ...search, start }))),
+    );
     filterTypes(items).forEach((type, path) => known.set(path, type));
     return [
-      items.length > 0 ? itemGrid(items, table, search.index) : noItems(search, page), summary,
-      h("datalist", { id: "attributes" }, [...known.keys()].sort().map((value) => h("option", { value }))),
+      items.length > 0 ? itemGrid(items, table, search.index) : noItems(search, page),
+      summary,
+      h(
+        "datalist",
+        { id: "attributes" },
+        [...known.keys()].sort().map((value) => h("option", { value })),
+      ),
     ];
   }
   return [searchForm(table, search, known), later(results(), "shrink")];

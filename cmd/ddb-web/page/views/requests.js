@@ -11,7 +11,16 @@ import { badge, emptyState } from "../ui/messages.js";
 import { keyPairs } from "../ui/values.js";
 
 /** @type {import("../ui/layout.js").Column[]} */
-const COLUMNS = [["Time", "muted"], ["Operation"], ["Table"], ["Key", "mono"], ["ms", "number"], ["Units", "number"], ["Items", "number"], ["Error", "reason"]];
+const COLUMNS = [
+  ["Time", "muted"],
+  ["Operation"],
+  ["Table"],
+  ["Key", "mono"],
+  ["ms", "number"],
+  ["Units", "number"],
+  ["Items", "number"],
+  ["Error", "reason"],
+];
 /** The URL, the feed and the command have the same names for these. */
 const FILTERS = ["table", "op", "access-key", "slow", "errors"];
 const STREAM_READS = ["GetRecords", "GetShardIterator", "DescribeStream"];
@@ -34,20 +43,25 @@ function outcomes({ outcome, unprocessed, fault }) {
 
 /** @param {Trace} trace @param {[string, string][]} key */
 function showDetails(trace, key) {
-  dialog(trace.operation || "Request", facts({
-    Time: timeOfDay(trace.time, true),
-    Outcome: div("row", outcomes(trace), `HTTP ${trace.status}`),
-    Reason: trace.message,
-    Table: tablesText(trace),
-    Key: key.length > 0 && span("mono", keyPairs(key)),
-    Statement: trace.statement && span("mono", trace.statement),
-    "Access key": trace.access_key && h("a", { class: "mono", href: href(["requests"], { "access-key": trace.access_key }) }, trace.access_key),
-    Latency: `${figure(trace.ms)} ms`,
-    "Capacity units": trace.units?.toString(),
-    "Items read": trace.read?.toString(),
-    "Items returned": trace.returned?.toString(),
-    "Items written": trace.written?.toString(),
-  }));
+  dialog(
+    trace.operation || "Request",
+    facts({
+      Time: timeOfDay(trace.time, true),
+      Outcome: div("row", outcomes(trace), `HTTP ${trace.status}`),
+      Reason: trace.message,
+      Table: tablesText(trace),
+      Key: key.length > 0 && span("mono", keyPairs(key)),
+      Statement: trace.statement && span("mono", trace.statement),
+      "Access key":
+        trace.access_key &&
+        h("a", { class: "mono", href: href(["requests"], { "access-key": trace.access_key }) }, trace.access_key),
+      Latency: `${figure(trace.ms)} ms`,
+      "Capacity units": trace.units?.toString(),
+      "Items read": trace.read?.toString(),
+      "Items returned": trace.returned?.toString(),
+      "Items written": trace.written?.toString(),
+    }),
+  );
 }
 
 /** @param {string} line */
@@ -57,7 +71,10 @@ function requestRow(line) {
   return gridRow(COLUMNS, [
     timeOfDay(trace.time, true),
     h("button", { class: "open", onclick: () => showDetails(trace, key) }, trace.operation || "Unknown"),
-    tablesText(trace), [keyPairs(key), trace.statement], trace.ms.toFixed(2), trace.units?.toFixed(1),
+    tablesText(trace),
+    [keyPairs(key), trace.statement],
+    trace.ms.toFixed(2),
+    trace.units?.toFixed(1),
     trace.read === undefined ? trace.written?.toString() : `${trace.returned ?? 0}/${trace.read}`,
     [outcomes(trace), trace.message],
   ]);
@@ -65,33 +82,67 @@ function requestRow(line) {
 
 /** @param {Record<string, string>} query */
 function filterForm(query) {
-  const text = (/** @type {string} */ name, /** @type {string} */ label) => input({ name, size: 16, value: query[name], placeholder: label, "aria-label": label });
-  const limits = [...new Set(["", "10ms", "50ms", "250ms", "1s", query.slow])].map((time) => [time, time ? `At least ${time}` : "Any latency"]);
+  const text = (/** @type {string} */ name, /** @type {string} */ label) =>
+    input({ name, size: 16, value: query[name], placeholder: label, "aria-label": label });
+  const limits = [...new Set(["", "10ms", "50ms", "250ms", "1s", query.slow])].map((time) => [
+    time,
+    time ? `At least ${time}` : "Any latency",
+  ]);
   function apply() {
-    go(href(["requests"], Object.fromEntries([...new FormData(element)].map(([name, value]) => [name, String(value).trim()]))));
+    go(
+      href(
+        ["requests"],
+        Object.fromEntries([...new FormData(element)].map(([name, value]) => [name, String(value).trim()])),
+      ),
+    );
   }
-  const element = form(apply, () => [
-    text("table", "Table"), text("op", "Operation"), text("access-key", "Access key"),
-    select(limits, query.slow, { name: "slow", "aria-label": "Latency", onchange: apply }),
-    checkField("Errors only", input({ type: "checkbox", name: "errors", value: "1", checked: Boolean(query.errors), onchange: apply })),
-    checkField("Stream reads", input({ type: "checkbox", name: "streams", value: "1", checked: Boolean(query.streams), onchange: apply })),
-    submitButton("Filter", ""),
-  ], "row");
+  const element = form(
+    apply,
+    () => [
+      text("table", "Table"),
+      text("op", "Operation"),
+      text("access-key", "Access key"),
+      select(limits, query.slow, { name: "slow", "aria-label": "Latency", onchange: apply }),
+      checkField(
+        "Errors only",
+        input({ type: "checkbox", name: "errors", value: "1", checked: Boolean(query.errors), onchange: apply }),
+      ),
+      checkField(
+        "Stream reads",
+        input({ type: "checkbox", name: "streams", value: "1", checked: Boolean(query.streams), onchange: apply }),
+      ),
+      submitButton("Filter", ""),
+    ],
+    "row",
+  );
   return element;
 }
 
 /** @param {View} view */
 export function requestsView(view) {
   const query = Object.fromEntries(FILTERS.map((name) => [name, view.params.get(name) ?? ""]));
-  const options = FILTERS.filter((name) => query[name]).flatMap((name) => (name === "errors" ? ["--errors"] : [`--${name}`, query[name]]));
+  const options = FILTERS.filter((name) => query[name]).flatMap((name) =>
+    name === "errors" ? ["--errors"] : [`--${name}`, query[name]],
+  );
   const streams = view.params.get("streams") ?? "";
   const rows = h("tbody");
   const live = liveList(view, {
-    feed: "trace", query, noun: "request", rowsMax: 200, rows, frame: grid(COLUMNS, rows, "even requests"), row: requestRow,
+    feed: "trace",
+    query,
+    noun: "request",
+    rowsMax: 200,
+    rows,
+    frame: grid(COLUMNS, rows, "even requests"),
+    row: requestRow,
     timeOf: (/** @type {Trace} */ trace) => Date.parse(trace.time),
     isWanted: (/** @type {Trace} */ trace) => Boolean(streams || query.op) || !isStreamPoll(trace),
-    empty: emptyState("pulse", "Waiting for requests",
-      options.length > 0 ? "Those that match the filter appear here." : `Each request to ${view.session.endpoint} appears here, with its cost and its error.`),
+    empty: emptyState(
+      "pulse",
+      "Waiting for requests",
+      options.length > 0
+        ? "Those that match the filter appear here."
+        : `Each request to ${view.session.endpoint} appears here, with its cost and its error.`,
+    ),
   });
   view.showCommand({ name: "trace", options, onHome: true });
   view.show(heading("Requests", live.status, live.buttons), filterForm({ ...query, streams }), live.content);

@@ -16,7 +16,15 @@ import { itemsView, lastSearchHref } from "./items.js";
 import { settingsView } from "./settings.js";
 
 /** @type {Record<string, (view: View, table: Table) => Child | Promise<Child>>} */
-const VIEWS = { items: itemsView, item: itemView, new: newItemView, changes: changesView, indexes: indexesView, backups: backupsView, settings: settingsView };
+const VIEWS = {
+  items: itemsView,
+  item: itemView,
+  new: newItemView,
+  changes: changesView,
+  indexes: indexesView,
+  backups: backupsView,
+  settings: settingsView,
+};
 const TABS = { items: "Items", changes: "Changes", indexes: "Indexes", backups: "Backups", settings: "Settings" };
 
 /** @param {View} view @param {Table} table */
@@ -42,11 +50,36 @@ export async function tableView(view, name, tab) {
   } catch (error) {
     content = errorNotice(error);
   }
-  const size = h("span", { title: "The server updates these figures from time to time." }, `about ${count(table.ItemCount ?? 0, "item")}, ${bytes(table.TableSizeBytes)}`);
+  const size = h(
+    "span",
+    { title: "The server updates these figures from time to time." },
+    `about ${count(table.ItemCount ?? 0, "item")}, ${bytes(table.TableSizeBytes)}`,
+  );
   view.show(
-    heading(name, [table.TableStatus !== "ACTIVE" && statusBadge(table.TableStatus), span("", keyLabels(keysOf(table))), Boolean(table.ItemCount) && size],
-      !view.session.read_only && tab !== "new" && linkButton("New item", tableHref(name, "new"), { "data-new": true })),
-    h("nav", { class: "tabs", "aria-label": "Views of the table" }, Object.entries(TABS).map(([path, title]) => (
-      h("a", { href: path === "items" && tab !== "items" ? lastSearchHref(name) : tableHref(name, path), name: `tab-${path}`, "aria-current": path === (tab in TABS ? tab : "items") && "page" }, title)))),
-    content);
+    heading(
+      name,
+      [
+        table.TableStatus !== "ACTIVE" && statusBadge(table.TableStatus),
+        span("", keyLabels(keysOf(table))),
+        Boolean(table.ItemCount) && size,
+      ],
+      !view.session.read_only && tab !== "new" && linkButton("New item", tableHref(name, "new"), { "data-new": true }),
+    ),
+    h(
+      "nav",
+      { class: "tabs", "aria-label": "Views of the table" },
+      Object.entries(TABS).map(([path, title]) =>
+        h(
+          "a",
+          {
+            href: path === "items" && tab !== "items" ? lastSearchHref(name) : tableHref(name, path),
+            name: `tab-${path}`,
+            "aria-current": path === (tab in TABS ? tab : "items") && "page",
+          },
+          title,
+        ),
+      ),
+    ),
+    content,
+  );
 }

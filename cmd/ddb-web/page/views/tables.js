@@ -12,7 +12,15 @@ import { badge, emptyState, errorNotice, later, statusBadge } from "../ui/messag
 const PAGE_TABLES = 30;
 const CALLS_AT_ONCE = 4;
 /** @type {import("../ui/layout.js").Column[]} */
-const COLUMNS = [["Name", "w5"], ["Status", "w2"], ["Key"], ["Indexes", "number w1"], ["Items", "number w2"], ["Size", "number w2"], ["Capacity", "w3"]];
+const COLUMNS = [
+  ["Name", "w5"],
+  ["Status", "w2"],
+  ["Key"],
+  ["Indexes", "number w1"],
+  ["Items", "number w2"],
+  ["Size", "number w2"],
+  ["Capacity", "w3"],
+];
 
 /** @param {Table} table */
 export function capacityText(table) {
@@ -25,17 +33,27 @@ async function details(name, signal) {
   try {
     const table = await describe(name, signal);
     const indexes = indexesOf(table).length + (table.VectorIndexes?.length ?? 0);
-    return [statusBadge(table.TableStatus), keyLabels(keysOf(table)), figure(indexes || null), figure(table.ItemCount),
-      bytes(table.TableSizeBytes), span("muted", capacityText(table))];
+    return [
+      statusBadge(table.TableStatus),
+      keyLabels(keysOf(table)),
+      figure(indexes || null),
+      figure(table.ItemCount),
+      bytes(table.TableSizeBytes),
+      span("muted", capacityText(table)),
+    ];
   } catch (error) {
     if (isError(error, "ResourceNotFoundException")) return [badge("Dropped")];
-    return isError(error, "AccessDeniedException") ? [badge("No access")] : [badge("Unknown", "warn"), span("muted", messageOf(error))];
+    return isError(error, "AccessDeniedException")
+      ? [badge("No access")]
+      : [badge("Unknown", "warn"), span("muted", messageOf(error))];
   }
 }
 
 /** @param {string[]} names @param {AbortSignal} signal */
 function tableGrid(names, signal) {
-  const rows = names.map((name) => gridRow(COLUMNS, [h("a", { class: "open", href: tableHref(name), title: name }, name)]));
+  const rows = names.map((name) =>
+    gridRow(COLUMNS, [h("a", { class: "open", href: tableHref(name), title: name }, name)]),
+  );
   const waiting = names.entries();
   async function work() {
     for (const [i, name] of waiting) {
@@ -59,22 +77,43 @@ async function ownerCard({ session, signal }) {
   const { key, region } = caller(session);
   const links = owners.map((other) => {
     const name = `${other.access_key}/${other.region}`;
-    return linkButton([span("mono", other.access_key), span("muted", `${other.region} · ${count(other.tables, "table")}`)],
-      (other.exact || other.own) && `./${queryString({ as: !other.own && name })}`, {
+    return linkButton(
+      [span("mono", other.access_key), span("muted", `${other.region} · ${count(other.tables, "table")}`)],
+      (other.exact || other.own) && `./${queryString({ as: !other.own && name })}`,
+      {
         "aria-current": (owner() ? owner() === name : other.own) && "true",
         title: !other.exact && "Only the beginning of this key is known. Start ddb web with the whole key.",
-      });
+      },
+    );
   });
-  return card("Whose tables", null, div("stack pad",
-    h("p", {}, "Under ddb local, each access key and region has its own tables. These are the tables of ", h("code", {}, key), ` in ${region}.`),
-    div("row", links)));
+  return card(
+    "Whose tables",
+    null,
+    div(
+      "stack pad",
+      h(
+        "p",
+        {},
+        "Under ddb local, each access key and region has its own tables. These are the tables of ",
+        h("code", {}, key),
+        ` in ${region}.`,
+      ),
+      div("row", links),
+    ),
+  );
 }
 
 /** @param {View} view */
 export async function tablesView(view) {
   const { session, params } = view;
-  const create = () => !session.read_only && linkButton("Create table", href(["create"]), { class: "button primary", "data-new": true });
-  const filter = input({ type: "search", placeholder: "Filter by name", "aria-label": "Filter by name", value: params.get("filter") ?? "" });
+  const create = () =>
+    !session.read_only && linkButton("Create table", href(["create"]), { class: "button primary", "data-new": true });
+  const filter = input({
+    type: "search",
+    placeholder: "Filter by name",
+    "aria-label": "Filter by name",
+    value: params.get("filter") ?? "",
+  });
   const list = div("stack shrink");
   const [subtitle, links] = [span(), div("row")];
   let names = /** @type {string[]} */ ([]);
@@ -86,20 +125,35 @@ export async function tablesView(view) {
     const found = matching(names, filter.value);
     const pages = Math.ceil(found.length / PAGE_TABLES);
     const page = Math.max(1, Math.min(wanted, pages));
-    const link = (/** @type {number} */ n) => n >= 1 && n <= pages && href(["tables"], { filter: filter.value, page: String(n) });
+    const link = (/** @type {number} */ n) =>
+      n >= 1 && n <= pages && href(["tables"], { filter: filter.value, page: String(n) });
     const rows = found.slice((page - 1) * PAGE_TABLES, page * PAGE_TABLES);
     if (!isComplete && found.length < wanted * PAGE_TABLES) {
       fill(list, div("loading", "Loading…"));
     } else if (names.length === 0) {
-      fill(list, emptyState("table", "No tables yet", session.local === "separate" ? "Other keys and regions that have tables are listed above." : "The tables that you or your application create appear here.", create()));
+      fill(
+        list,
+        emptyState(
+          "table",
+          "No tables yet",
+          session.local === "separate"
+            ? "Other keys and regions that have tables are listed above."
+            : "The tables that you or your application create appear here.",
+          create(),
+        ),
+      );
     } else if (found.length === 0) {
       fill(list, emptyState("search", "No table matches", `No name contains "${filter.value}".`));
     } else {
       if (!list.contains(links) || shown !== rows.join()) fill(list, tableGrid(rows, view.signal), links);
       shown = rows.join();
       links.hidden = !isComplete || pages === 1;
-      fill(links, span("muted grow", `Page ${page} of ${pages}`),
-        linkButton("Previous", link(page - 1), { rel: "prev", name: "prev" }), linkButton("Next", link(page + 1), { rel: "next", name: "next" }));
+      fill(
+        links,
+        span("muted grow", `Page ${page} of ${pages}`),
+        linkButton("Previous", link(page - 1), { rel: "prev", name: "prev" }),
+        linkButton("Next", link(page + 1), { rel: "next", name: "next" }),
+      );
     }
   }
   filter.addEventListener("input", () => {
@@ -113,10 +167,27 @@ export async function tablesView(view) {
     names = await firstTableNames();
   } catch (error) {
     if (!isError(error, "AccessDeniedException")) throw error;
-    return view.show(heading("Tables", null), errorNotice(error),
-      emptyState("lock", "This key may not list the tables", ["To open a table, press ", h("kbd", {}, "/"), " and type its name."]));
+    return view.show(
+      heading("Tables", null),
+      errorNotice(error),
+      emptyState("lock", "This key may not list the tables", [
+        "To open a table, press ",
+        h("kbd", {}, "/"),
+        " and type its name.",
+      ]),
+    );
   }
-  view.show(heading("Tables", subtitle, names.length > 0 && filter, linkButton("All backups", href(["backups"])), names.length > 0 && create()), session.local === "separate" && later(ownerCard(view)), list);
+  view.show(
+    heading(
+      "Tables",
+      subtitle,
+      names.length > 0 && filter,
+      linkButton("All backups", href(["backups"])),
+      names.length > 0 && create(),
+    ),
+    session.local === "separate" && later(ownerCard(view)),
+    list,
+  );
   showPage();
   names = await tableNames();
   isComplete = true;
