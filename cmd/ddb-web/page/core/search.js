@@ -62,14 +62,12 @@ export function fromUrl(params) {
     keys: params.getAll("key"),
     op: known(Object.keys(SORT_OPS), "operator", params.get("op") ?? "="),
     to: params.get("to") ?? "",
-    filters: params
-      .getAll("filter")
-      .map((path, i) => ({
-        path,
-        op: known(Object.keys(FILTER_OPS), "operator", ops[i] ?? "="),
-        type: known(FILTER_TYPES, "type", types[i] ?? "S"),
-        text: texts[i] ?? "",
-      })),
+    filters: params.getAll("filter").map((path, i) => ({
+      path,
+      op: known(Object.keys(FILTER_OPS), "operator", ops[i] ?? "="),
+      type: known(FILTER_TYPES, "type", types[i] ?? "S"),
+      text: texts[i] ?? "",
+    })),
     reverse: params.has("reverse"),
     eventual: params.has("eventual"),
     limit: PAGE_SIZES.find((size) => String(size) === params.get("limit")) ?? PAGE_ITEMS,
