@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -249,8 +250,11 @@ int spawn_key_command(const char *command, uint64_t limit_ms, struct buf *output
 char *spawn_own_dir(void)
 {
 	char path[PATH_MAX] = "";
+	struct stat st;
 
-	return readlink(SPAWN_SELF, path, sizeof path - 1) > 0 ? mem_str(dirname(path)) : NULL;
+	if (readlink(SPAWN_SELF, path, sizeof path - 1) < 0 || (stat(path, &st) != 0 && errno != ENOENT))
+		return NULL;
+	return mem_str(dirname(path));
 }
 
 /* Without /proc the path leads nowhere.  The current directory may have anybody's program of that name. */

@@ -62,7 +62,10 @@ int spawn_run(const struct spawn_opts *o, uint64_t limit_ms, struct buf *output,
  */
 int spawn_key_command(const char *command, uint64_t limit_ms, struct buf *output, struct buf *why);
 
-/* The absolute directory of this program, where the others of its version are.  To be freed; NULL with errno. */
+/*
+ * The absolute directory of this program, where the others of its version are.  To be freed.
+ * NULL with errno, also if this user cannot reach the directory.
+ */
 char *spawn_own_dir(void);
 char *spawn_sibling(const char *name); /* the path of such a program; to be freed, never NULL */
 
