@@ -307,14 +307,15 @@ static bool pass_page(struct shard_jobs *all, const struct shard_job *job, const
 {
 	const struct shards *shards = &stream_of(job)->shards;
 	uint64_t *applied_ms = job->shard->queue, now = clock_ms();
+	uint64_t *page_us = &all->s->state.timing.page_us[job->side];
 	bool due;
 
 	pthread_mutex_lock(&all->mutex);
 	shards_read(shards, job->shard, p, now);
 	due = shards_read_due(shards, job->shard) <= now;
 	if (!p->sought)
-		all->s->state.timing.page_us[job->side] = sync_forecast_page(&all->s->latency[job->side], us, p->n, due,
-		                                                             now);
+		*page_us = sync_forecast_page(&all->s->latency[job->side], *page_us,
+		                              (struct sync_timed_page){ us, p->n, due, now });
 	pthread_mutex_unlock(&all->mutex);
 	if (p->n > 0)
 		*applied_ms = last_record_ms(p);

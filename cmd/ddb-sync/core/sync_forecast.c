@@ -34,14 +34,15 @@ static uint64_t mean_us(struct sync_pages p)
 	return p.us / MAX(p.n, 1);
 }
 
-uint64_t sync_forecast_page(struct sync_latency *l, uint64_t us, size_t records, bool in_burst, uint64_t now_ms)
+uint64_t sync_forecast_page(struct sync_latency *l, uint64_t expected_us, struct sync_timed_page p)
 {
-	if (records > SMALL_PAGE_RECORDS)
-		l->loaded_until_ms = now_ms + LOADED_MS;
-	if (records <= SMALL_PAGE_RECORDS || l->all.n == 0)
-		add_sample(&l->all, us, POLL_SAMPLES);
-	if (now_ms >= l->loaded_until_ms)
-		add_sample(in_burst ? &l->bursts : &l->polls, us, in_burst ? BURST_SAMPLES : POLL_SAMPLES);
+	if (p.records > SMALL_PAGE_RECORDS) {
+		l->loaded_until_ms = p.end_ms + LOADED_MS;
+		return expected_us > 0 ? expected_us : p.us;
+	}
+	add_sample(&l->all, p.us, POLL_SAMPLES);
+	if (p.end_ms >= l->loaded_until_ms)
+		add_sample(p.in_burst ? &l->bursts : &l->polls, p.us, p.in_burst ? BURST_SAMPLES : POLL_SAMPLES);
 	if (l->polls.n + l->bursts.n < POLL_SAMPLES / 2)
 		return mean_us(l->all);
 	return MAX(mean_us(l->polls), mean_us(l->bursts));

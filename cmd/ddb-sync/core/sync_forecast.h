@@ -18,8 +18,15 @@ struct sync_latency { /* zeroed at first */
 	uint64_t loaded_until_ms;
 };
 
-/* Add a page, and return the time to expect of one in a cut-over. */
-uint64_t sync_forecast_page(struct sync_latency *l, uint64_t us, size_t records, bool in_burst, uint64_t now_ms);
+struct sync_timed_page {
+	uint64_t us;
+	size_t records;
+	bool in_burst;
+	uint64_t end_ms;
+};
+
+/* Add a page, and return the time to expect of one in a cut-over.  expected_us: that time so far; 0: unknown. */
+uint64_t sync_forecast_page(struct sync_latency *l, uint64_t expected_us, struct sync_timed_page p);
 
 struct sync_forecast {
 	char *hindrance;   /* why the sync is not ready, and what to do; to be freed.  NULL: it is ready */

@@ -36,7 +36,8 @@ static void test_state_is_read_and_written(void)
 	sync_state_write(&s, &text);
 	CHECK(golden_same(GOLDEN, &text) && sync_state_is_watching(&s));
 	sync_state_reverse(&s);
-	CHECK(s.limits.read_units[SYNC_SOURCE] == 0 && s.limits.read_units[SYNC_TARGET] == 200 && !s.tables[0].own_stream);
+	CHECK(s.limits.read_units[SYNC_SOURCE] == 0 && s.limits.read_units[SYNC_TARGET] == 200 &&
+	      !s.tables[0].own_stream);
 	buf_fini(&text);
 	sync_state_fini(&s);
 }
@@ -107,16 +108,26 @@ static void test_pause_grows_only_with_more_shards_than_readers(void)
 	CHECK_INT(pause_s(1000, 128), 36);
 }
 
+#define PAGE(...) ((struct sync_timed_page){ __VA_ARGS__ })
+
+static void test_large_page_keeps_the_time_of_an_earlier_run(void)
+{
+	struct sync_latency l = { .polls.n = 0 };
+
+	CHECK_INT(sync_forecast_page(&l, 30000, PAGE(900000, 1000, true, 0)), 30000);
+	CHECK_INT(sync_forecast_page(&l, 30000, PAGE(40000, 0, true, 0)), 40000);
+}
+
 static void test_quick_polls_do_not_hide_slow_bursts(void)
 {
 	struct sync_latency l = { .polls.n = 0 };
-	uint64_t us = sync_forecast_page(&l, 50000, 0, true, 0);
+	uint64_t us = sync_forecast_page(&l, 0, PAGE(50000, 0, true, 0));
 
 	for (int i = 0; i < 5000; i++)
-		us = sync_forecast_page(&l, 30000, 0, false, 0);
+		us = sync_forecast_page(&l, 0, PAGE(30000, 0, false, 0));
 	CHECK_INT(us, 50000);
 	for (int i = 0; i < 1000; i++)
-		us = sync_forecast_page(&l, 90000, 0, false, 0);
+		us = sync_forecast_page(&l, 0, PAGE(90000, 0, false, 0));
 	CHECK(us > 89000);
 }
 
@@ -125,14 +136,14 @@ static void test_pages_beside_many_writes_count_only_without_others(void)
 	struct sync_latency busy = { .polls.n = 0 }, once_idle = busy;
 
 	for (int i = 0; i < 500; i++)
-		sync_forecast_page(&once_idle, 30000, 0, false, 0);
+		sync_forecast_page(&once_idle, 30000, PAGE(30000, 0, false, 0));
 	for (uint64_t ms = 1000; ms < 60000; ms += 100) {
 		size_t records = ms % 1000 == 0 ? 1000 : 0;
 
-		CHECK_INT(sync_forecast_page(&once_idle, 250000, records, ms % 300 == 0, ms), 30000);
-		CHECK_INT(sync_forecast_page(&busy, 250000, records, ms % 300 == 0, ms), 250000);
+		CHECK_INT(sync_forecast_page(&once_idle, 30000, PAGE(250000, records, ms % 300 == 0, ms)), 30000);
+		CHECK_INT(sync_forecast_page(&busy, 0, PAGE(250000, records, ms % 300 == 0, ms)), 250000);
 	}
-	CHECK(sync_forecast_page(&once_idle, 250000, 0, false, 70000) > 30000);
+	CHECK(sync_forecast_page(&once_idle, 30000, PAGE(250000, 0, false, 70000)) > 30000);
 }
 
 static void test_readers_are_many_only_while_pages_are_small(void)
@@ -150,4 +161,5 @@ static void test_readers_are_many_only_while_pages_are_small(void)
 CHECK_MAIN(X(state_is_read_and_written) X(state_that_has_not_watched_needs_a_verify) X(each_hindrance_is_named)
            X(pause_grows_only_with_more_shards_than_readers) X(quick_polls_do_not_hide_slow_bursts)
            X(pages_beside_many_writes_count_only_without_others)
+           X(large_page_keeps_the_time_of_an_earlier_run)
            X(readers_are_many_only_while_pages_are_small))
