@@ -135,6 +135,12 @@ twinTest("a statement writes once, and not again at a reload", async (tab, submi
   assertSameItem(await get(name, "a"), plain({ id: "a", n: 2 }));
 });
 
+pageTest("a SELECT after a comment is not taken for a write", async (tab) => {
+  await tab.open("sql", { statement: `/* 1/2: select all\nfrom here */ SELECT * FROM "${table}"` });
+  await tab.sees(/50 items|refused/, tab.main); // not every server knows comments
+  await tab.command(/--limit 50/);
+});
+
 pageTest("a URL never writes", async (tab) => {
   const name = await newTable();
   const insert = `INSERT INTO "${name}" VALUE {'id': 'a'}`;

@@ -15,13 +15,16 @@ import { itemGrid, pageSummary } from "../ui/values.js";
 
 /** Only comments that all servers read alike are skipped.
  * @param {string} statement */
-const isSelect = (statement) => /^select\b/i.test(statement.replace(/\s+|--[^\r\n]*\r?\n|\/\*[^/]*\*\//gy, ""));
+const fromFirstWord = (statement) => statement.replace(/\s+|--[^\r\n]*\r?\n|\/\*(?!\/)((?!\/\*).)*?\*\//gsy, "");
+
+/** @param {string} statement */
+const isSelect = (statement) => /^select\b/i.test(fromFirstWord(statement));
 
 /** Rows with nested paths get no link to the editor, because such a value may have the name of a key.
  * @param {View} view @param {string} statement @param {string} start */
 async function select(view, statement, start) {
   const [, projection = "", quoted, bare, index = ""] =
-    /select(.*?)\bfrom\s*(?:"([^"]+)"|(\w+))(?:\s*\.\s*"?([\w.-]+))?/is.exec(statement) ?? [];
+    /select(.*?)\bfrom\s*(?:"([^"]+)"|(\w+))(?:\s*\.\s*"?([\w.-]+))?/is.exec(fromFirstWord(statement)) ?? [];
   const table = projection ? await describe(quoted ?? bare, view.signal).catch(() => undefined) : undefined;
   const request = {
     Statement: statement,
