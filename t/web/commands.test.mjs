@@ -35,7 +35,7 @@ async function assertSameSearch(table, members) {
   return tags;
 }
 
-test("put, get and del reach the item with their key, and no other", async () => {
+test("a put, a get and a delete reach the item with their key, and no other", async () => {
   const dice = newDice();
   const table = await describe(await newTable());
   await put(table.TableName, plain({ id: "a" }));
@@ -45,6 +45,7 @@ test("put, get and del reach the item with their key, and no other", async () =>
     await assert.rejects(run(putCommand(table, plain({ id }))), { code: 1 });
     const printed = JSON.parse(await run(getCommand(table, keyTexts(table, item))));
     assertSameItem(printed.Item ?? printed, item);
+    await assert.rejects(run(deleteCommand(table, plain({ id, outdated: 1 }))), { code: 1 });
     await run(deleteCommand(table, item));
     assert.equal(await get(table.TableName, id), undefined);
   }

@@ -2,8 +2,8 @@
 import { figure } from "./format.js";
 import { pathText } from "./path.js";
 import { Placeholders } from "./placeholders.js";
-import { keyFromTexts, keyOf, keyTexts, keysOf } from "./schema.js";
-import { commandOrRaw } from "./shell.js";
+import { keyFromTexts, keyOf, keysOf } from "./schema.js";
+import { commandOrRaw, rawCommand } from "./shell.js";
 import { attribute, equal, namesOf } from "./value.js";
 
 const EXPECTED_MAX = 2048; // attributes in one condition; the limit of ddb-router
@@ -104,10 +104,4 @@ export function putCommand(table, item) {
 }
 
 /** @param {Table} table @param {Item} read */
-export function deleteCommand(table, read) {
-  return commandOrRaw(
-    { name: "del", operands: [table.TableName, ...keyTexts(table, read)] },
-    "DeleteItem",
-    deleteRequest(table, read),
-  );
-}
+export const deleteCommand = (table, read) => rawCommand("DeleteItem", deleteRequest(table, read));
