@@ -71,6 +71,15 @@ pageTest("a list can be paused, keeps only its newest rows, and counts all", asy
   await becomes(() => texts(changes(tab), "insertion"), times(100, (i) => `${300 - i}`));
 });
 
+pageTest("a list of the last 24 hours says that it has skipped changes", async (tab) => {
+  const table = await watchedTable(tab);
+  await tab.click("Last 24 hours");
+  await put(table, ...times(1010, (i) => plain({ id: `${i}` })));
+  await tab.sees("1,010 changes");
+  await tab.page.reload(); // the feed goes on, and has only its last lines
+  await tab.sees(/1,010 changes.*has skipped some changes/);
+});
+
 pageTest("requests appear with their keys, and with the reason of a policy's refusal", async (tab) => {
   const [table, other] = [await newTable("--sort", "n:N"), await newTable()];
   const reader = await newUser("--read", table);

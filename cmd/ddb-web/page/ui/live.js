@@ -83,6 +83,12 @@ export function liveList(view, { feed, query, noun, rowsMax, rows, frame, empty,
     told = messages;
     if (restarted && query.from) clear();
     else if (restarted) fill(gap, notice("warn", `This list was interrupted, so it may lack ${noun}s.`));
+    // Old lines come shard by shard, so the missed ones need not be the oldest.
+    if (missed > 0 && query.from)
+      update(
+        gap,
+        notice("warn", `This list has skipped some ${noun}s, perhaps recent ones. The command below prints all.`),
+      );
     isConnected = true;
     total += missed + lines.length;
     held = [...held, ...lines].sort((a, b) => a.time - b.time).slice(-rowsMax);
