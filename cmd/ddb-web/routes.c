@@ -102,6 +102,7 @@ static void put_options(const struct routes *r, struct json_write *w)
 static void serve_session(const struct routes *r, const struct api_request *q)
 {
 	const struct upstream *u = &r->upstream;
+	struct namespace_text room;
 	struct buf json = { 0 };
 	struct json_write w = { .b = &json };
 
@@ -121,6 +122,7 @@ static void serve_session(const struct routes *r, const struct api_request *q)
 		json_put_str(&w, "local", u->keys == UPSTREAM_SHARED ? "shared" : "separate");
 	else
 		json_put_null(&w, "local");
+	json_put_string(&w, "namespace", upstream_namespace(u, q->as, &room));
 	json_write_object_end(&w);
 	respond_json(q->req, 200, &json);
 }

@@ -80,3 +80,15 @@ pageTest("the page says that ddb web has stopped, and afterwards that its list h
   await get(table, "afterwards");
   await tab.sees("afterwards");
 });
+
+pageTest("the sidebar follows the cluster to another port", async (tab) => {
+  await tab.serve(["--home", DDB_HOME]);
+  await tab.open("sql");
+  await tab.sees(`127.0.0.1:${DDB_PORT}`);
+  await ddb("down");
+  await ddb("up", "-d", "--port", PAGE_PORT);
+  await eventually(async () => {
+    for (const section of ["Tables", "PartiQL"]) await tab.click(section, tab.page);
+    assert.ok((await tab.page.getByRole("complementary").innerText()).includes(`:${PAGE_PORT}`));
+  });
+});

@@ -36,3 +36,11 @@ pageTest("the page shows whose tables there are, and acts as the chosen owner", 
   await tab.click("music");
   await tab.showsColumn(1, ["blog"]);
 });
+
+pageTest("the command for hot keys finds the table of an owner whose long key is hashed", async (tab) => {
+  const key = "long".repeat(10);
+  await as(key, "ddb create music --key id");
+  await tab.serve([], { AWS_ACCESS_KEY_ID: key, AWS_REGION: "eu-west-1" });
+  await tab.open("hot", { table: "music" });
+  await tab.runCommand(/\+[0-9a-f]{16}:music/);
+});

@@ -36,10 +36,7 @@ async function request(path, query = {}, init = {}) {
   if (response.ok) return JSON.parse(text);
   const error = text.startsWith("{") ? JSON.parse(text) : { message: text };
   const doubt = error.unknown ? DOUBT : "";
-  throw new ApiError(
-    error.__type?.split("#").pop() || `HTTP ${response.status}`,
-    (error.message ?? error.Message ?? "") + doubt,
-  );
+  throw new ApiError(error.__type || `HTTP ${response.status}`, error.message + doubt);
 }
 
 /** @returns {Promise<Session>} */

@@ -30,7 +30,7 @@ const SECTIONS = [
 const main = h("main", { tabindex: -1 });
 const footer = h("footer", { "aria-label": "The same as a command" });
 const backLink = () => linkButton("Show the tables", href(["tables"]));
-/** @type {{view: View, controller: AbortController} | undefined} */
+/** @type {{view: View, controller: AbortController, command?: Command} | undefined} */
 let shown;
 
 /** @param {View} view @param {string[]} path */
@@ -74,7 +74,9 @@ async function open(session) {
       focusIn(main, focused ? `[name="${CSS.escape(focused)}"]` : "[data-focus]");
     },
     showCommand(command) {
-      if (!view.signal.aborted) fill(footer, commandBox(session, command));
+      if (shown?.view !== view) return;
+      shown.command = command;
+      fill(footer, commandBox(session, command));
     },
   };
   shown?.controller.abort();
@@ -89,6 +91,14 @@ async function open(session) {
   }
 }
 
+/** A cluster may have restarted with another port or key.  If the program does not answer, the view says so.
+ * @param {Session} session */
+async function refreshSession(session) {
+  const before = JSON.stringify(session);
+  Object.assign(session, await getSession().catch(() => ({})));
+  if (shown?.command && JSON.stringify(session) !== before) shown.view.showCommand(shown.command);
+}
+
 /** @param {Session} session */
 function start(session) {
   const sections = SECTIONS.filter((section) => session.cluster || !section.onHome);
@@ -101,6 +111,7 @@ function start(session) {
     if (shown?.view.isDirty?.() && !confirm("Your changes are not saved. Discard them?")) return remember(event.oldURL);
     void open(session);
     side.markCurrent();
+    void refreshSession(session).then(side.showServer);
   });
 }
 

@@ -11,6 +11,7 @@ interface Session {
   cluster: boolean;
   cluster_why?: string;
   local: null | "shared" | "separate";
+  namespace: string;
 }
 
 interface Owner {

@@ -75,7 +75,7 @@ function tableFinder() {
 export function sidebar(session, sections) {
   const finder = tableFinder();
   const links = h("nav", { "aria-label": "Sections" });
-  const { key, region } = caller(session);
+  const server = div();
   const whole = (/** @type {string} */ text) => h("span", { title: text }, text);
 
   function markCurrent() {
@@ -93,7 +93,15 @@ export function sidebar(session, sections) {
     );
     void finder.render();
   }
+  function showServer() {
+    const { key, region } = caller(session);
+    update(
+      server,
+      facts({ Server: whole(session.endpoint.replace(/^https?:\/\//, "")), Region: whole(region), Key: whole(key) }),
+    );
+  }
   markCurrent();
+  showServer();
   const element = h(
     "aside",
     {},
@@ -108,7 +116,7 @@ export function sidebar(session, sections) {
     links,
     finder.element,
     !session.cluster && h("a", { class: "why", href: href(["cluster"]) }, "Why is the cluster not shown?"),
-    facts({ Server: whole(session.endpoint.replace(/^https?:\/\//, "")), Region: whole(region), Key: whole(key) }),
+    server,
   );
-  return { element, markCurrent };
+  return { element, markCurrent, showServer };
 }

@@ -3,7 +3,7 @@ import { poll, report } from "../api.js";
 import { figure } from "../core/format.js";
 import { keyOfLine } from "../core/json.js";
 import { heatOf, rateOf } from "../core/topology.js";
-import { caller, go, href } from "../route.js";
+import { go, href } from "../route.js";
 import { form, input, submitButton } from "../ui/controls.js";
 import { div, h, span, update } from "../ui/dom.js";
 import { card, grid, heading } from "../ui/layout.js";
@@ -48,8 +48,7 @@ export function hotView(view) {
   const table = view.params.get("table") ?? "";
   const filter = input({ name: "table", value: table, placeholder: "Table, or table/index", "aria-label": "Table" });
   const [errors, lists] = [div(), div("stack")];
-  const { key, region } = caller(view.session);
-  const namespace = view.session.local === "separate" && !table.includes(":") ? `${key}@${region}:` : "";
+  const namespace = table.includes(":") ? "" : view.session.namespace;
   view.showCommand({
     name: "hot",
     operands: table ? [namespace + table] : [],
