@@ -54,9 +54,10 @@ function assertRoundTrips(item) {
 
 randomTest("a random item passes the form and the JSON unchanged", 300, (dice) => assertRoundTrips(randomItem(dice)));
 
-test("an extreme item passes them unchanged, and has a short preview", () => {
+test("an extreme item passes them unchanged, has few lines, and has a short preview", () => {
   for (const item of Object.values(EXTREMES)) {
     assertRoundTrips(item);
+    assert.ok(toText(fromItem(item)).split("\n").length < 5010);
     assert.ok(preview({ M: item }, 100).length < 400);
   }
 });

@@ -84,6 +84,8 @@ export function toItem(draft, path = []) {
 
 // --- DynamoDB JSON
 
+const LINES_MAX = 5000; // of one list or map; a browser takes seconds to lay out 100,000 lines
+
 /** @param {Draft} draft @param {Type} type @param {string} indent @returns {string} */
 function contentText(draft, type, indent) {
   const inner = `${indent}  `;
@@ -91,11 +93,13 @@ function contentText(draft, type, indent) {
   if (type === "BOOL") return String(draft.text === "true");
   if (!hasChildren(type)) return JSON.stringify(draft.text);
   if (type in MEMBER_TYPES) return `[${draft.children.map((child) => JSON.stringify(child.text)).join(", ")}]`;
-  const lines = draft.children.map((child) => {
+  const perLine = Math.ceil(draft.children.length / LINES_MAX);
+  const parts = draft.children.map((child, i) => {
+    const gap = i % perLine === 0 ? `\n${inner}` : " ";
     const name = type === "M" ? `${JSON.stringify(child.name)}: ` : "";
-    return `\n${inner}${name}{"${child.type}": ${contentText(child, child.type, inner)}}`;
+    return `${gap}${name}{"${child.type}": ${contentText(child, child.type, inner)}}`;
   });
-  const text = lines.length > 0 ? `${lines.join(",")}\n${indent}` : "";
+  const text = parts.length > 0 ? `${parts.join(",")}\n${indent}` : "";
   return type === "M" ? `{${text}}` : `[${text}]`;
 }
 
