@@ -201,6 +201,7 @@ rescue_with_lagging_replica() { # OPTION OF THE TABLE...
 	mv older "$DDB_HOME/node-b"
 	hurt_definitions
 	hurt a 300
+	sed -i -E 's/(R[0-4])N301-/\1X301-/g' "$DDB_HOME"/node-a/store/*.run # so only node b has a version of this item
 	run -3 ddb rescue --yes
 	assert_line --partial 'only writes after'
 	ddb rescue --yes --accept-loss --json >report
@@ -219,7 +220,7 @@ rescue_with_lagging_replica() { # OPTION OF THE TABLE...
 # bats test_tags=long
 @test "rescue: rows from a replica that lags are a loss, and replace no newer ones" {
 	rescue_with_lagging_replica
-	grep -q R0N after
+	grep -q R0N301- after
 	grep -q R5N300- after
 }
 
