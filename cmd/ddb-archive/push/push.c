@@ -344,6 +344,7 @@ static int push_parts(struct archive *a, struct push *p, uint64_t *restorable_ti
 	free(all.waits);
 	*restorable_time = all.restorable_time;
 	pass.newest = push_newest(p);
+	pass.definition = p->location.table.definition;
 	recorded = push_ahead_record(a, &p->ahead, &pass);
 	if (code == 0 && leap_is_wrong(&p->leap, pass.newest))
 		code = ahead_range_put(a, pass.table, p->leap.wrong, false);

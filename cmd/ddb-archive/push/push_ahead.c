@@ -8,6 +8,7 @@
 #include "base/timestamp.h"
 #include "calls/rpc_admin.h"
 #include "data/attr.h"
+#include "data/lineage.h"
 #include "format/gap.h"
 #include "format/inventory.h"
 
@@ -38,6 +39,16 @@ static uint64_t later_past(const struct push_ahead *k, uint64_t from, uint64_t t
 	return time > from && time <= k->behind ? time : from;
 }
 
+/* The partition whose log has the leap.  A child that was split off after the leap has no entry from before it. */
+static uint64_t group_at_leap(const struct push_ahead *k, struct bytes definition, uint64_t group)
+{
+	struct lineage l;
+
+	while (lineage_of(definition, group, &l) && timestamp_is_ahead(l.time, k->behind))
+		group = l.parent;
+	return group;
+}
+
 /*
  * The latest time that is known to be from before the timestamps went ahead.  A log never goes back, so in one that is
  * ahead all entries that the clocks have reached are from before.  What cannot be read only makes the range longer.
@@ -52,7 +63,7 @@ static uint64_t find_beginning(struct archive *a, const struct push_ahead *k, co
 		return k->behind;
 	code = inventory_read(a, pass->table, &i);
 	for (size_t n = 0; n < k->founds && code == 0; n++) {
-		const struct inventory_group *g = inventory_group(&i, k->found[n]);
+		const struct inventory_group *g = inventory_group(&i, group_at_leap(k, pass->definition, k->found[n]));
 		struct inventory_times t;
 		size_t after;
 

@@ -27,6 +27,7 @@ struct push_ahead_pass {
 	uint64_t table, floor;
 	uint64_t announced; /* the table's restorable time before the pass */
 	uint64_t newest;    /* the time of its latest entry */
+	struct bytes definition;
 };
 
 /*
