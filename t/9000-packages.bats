@@ -42,6 +42,7 @@ containers_start() { # [HOST...]
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || [ ! -f "$project/log" ] || cat "$project/log"
+	[ ! -f "$project/log" ] || deaths_in_log <"$project/log"
 	cluster_stop
 	hosts_stop
 	wait_for is_removed "*"

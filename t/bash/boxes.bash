@@ -58,6 +58,10 @@ boxes_logs() {
 }
 
 boxes_stop() {
+	local file
+	for file in "${BOXES:-}"/?.pid; do
+		[ ! -f "$file" ] || at "$(basename "$file" .pid)" journalctl -o cat | deaths_in_log
+	done
 	[ ! -d "${BOXES:-}" ] || box end
 	temp_remove
 }

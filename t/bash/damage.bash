@@ -3,8 +3,8 @@
 # worn_disks: the processes that the test starts from now on meet the sectors that bad_sector names.
 worn_disks() {
 	temp_dir && mkdir -p "$TEMP/sectors" || return 1
-	export TEST_BAD_SECTORS=$TEMP/sectors LD_PRELOAD=$DDB_ROOT/build/rel/t/tools/bad_sector.so
-	[ -f "$LD_PRELOAD" ] || fail "there is no $LD_PRELOAD; \`make tools\` builds it"
+	export TEST_BAD_SECTORS=$TEMP/sectors
+	preload bad_sector
 }
 
 # bad_sector FILE OFFSET [BYTES]: reads of the sector with that offset, or of BYTES from its start on, fail with EIO.

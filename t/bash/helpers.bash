@@ -10,6 +10,7 @@
 #
 # and each of them uses tables of its own.  A test there that stops or signals a process of the cluster calls own_cluster first.  A test that
 # makes requests fail, in whatever file, calls expect_faults before it starts its cluster.  t/isolation checks both rules.
+# A process of ddb that dies unplanned fails the test; see t/deaths/README.
 
 bats_require_minimum_version 1.5.0
 # The libraries' own loaders start 17 processes, which is much of the time of a short test.
@@ -24,8 +25,10 @@ unset library part
 
 DDB_ROOT=$(cd "${BATS_TEST_DIRNAME:?}/.." && pwd)
 export DDB_ROOT
+# The programs under test.  The sanitizer pass of `make check-all` names others, and sets SANITIZED.
+export DDB_TEST_BIN=${DDB_TEST_BIN:-$DDB_ROOT/bin}
 # The tests are written for Debian's python3 and aws, not for those of a version manager.
-[ -n "${DDB_TESTS:-}" ] || export PATH="$DDB_ROOT/bin:/usr/bin:$PATH"
+[ -n "${DDB_TESTS:-}" ] || export PATH="$DDB_TEST_BIN:/usr/bin:$PATH"
 export LC_ALL=C.UTF-8 NO_COLOR=1 AWS_PAGER=
 # What the caller's shell says about clusters and accounts is none of the tests' business.
 # MAKEFLAGS names descriptors of a jobserver that bats has taken for itself.
@@ -37,6 +40,9 @@ export DDB_TESTS=yes
 export DDB_CORES=${DDB_CORES:-2} # new hosts have one router and one node on any machine
 # With this, ddb does not see the caller's clusters in /dev/shm.  A test that starts one in memory gives it a TMPDIR of its own.
 export TMPDIR=${TMPDIR:-/tmp}
+
+# shellcheck source=t/deaths/hooks.bash
+. "${BASH_SOURCE[0]%/*}/../deaths/hooks.bash"
 
 # Only against hanging: the machine may be slow, and its disk may stall.
 WAIT_SECONDS=${WAIT_SECONDS:-120}
@@ -163,13 +169,20 @@ break_archive() {
 	rm -rf "$DDB_HOME/archive" && touch "$DDB_HOME/archive" && [ -f "$DDB_HOME/archive" ]
 }
 
+# preload NAME: the programs that the test starts from now on load the library t/tools/preload/NAME.c, too.
+preload() {
+	local library=$DDB_ROOT/build/rel/t/tools/$1.so
+	[ -f "$library" ] || fail "there is no $library; \`make tools\` builds it" || return 1
+	[[ $LD_PRELOAD == *"$library"* ]] || LD_PRELOAD+=:$library
+}
+
 # own_clocks: each daemon that the test starts from now on has a wall clock of its own, also after a restart.  The clocks are called
 # node-a, node-b, ..., router, autoadmin and archive (the agent and its jobs).  `TEST_CLOCK=NAME COMMAND` runs a command by the clock NAME,
 # which may be a new one.  A router refuses signatures from a clock that is 15 minutes off: `TEST_CLOCK=router post ...` signs by its own.
 own_clocks() {
 	temp_dir && mkdir -p "$TEMP/clocks" || return 1
-	export TEST_CLOCKS=$TEMP/clocks LD_PRELOAD=$DDB_ROOT/build/rel/t/tools/clock.so
-	[ -f "$LD_PRELOAD" ] || fail "there is no $LD_PRELOAD; \`make tools\` builds it"
+	export TEST_CLOCKS=$TEMP/clocks
+	preload clock
 }
 
 # clock_set NAME OFFSET: this clock is at once so far from the machine's, as 0, +50ms, +2s, +5m or -1h.  The offset of the clock `all` is

@@ -10,7 +10,7 @@ trace_new_functions() {
 	# shellcheck disable=SC2086
 	declare -ft $all && declare -f +t $UNTRACED
 	# A function is traced only if its caller is.  These lead to the test, to setup and to teardown, or end the tracing.
-	declare -ft bats_{perform_test,test_begin,teardown_trap,error_trap,check_status_from_trap} setup teardown 2>/dev/null || :
+	declare -ft bats_{perform_test,test_begin,teardown_trap,error_trap,check_status_from_trap} setup teardown own_teardown 2>/dev/null || :
 	set +T
 	trap - RETURN
 }

@@ -3,8 +3,8 @@
 # From now on the programs of ddb record their encryptions.  KEYS names a key file with one key.
 witness_begin() {
 	temp_dir || return 1
-	export KEYS=$TEMP/keys TEST_NONCES=$TEMP/nonces LD_PRELOAD=$DDB_ROOT/build/rel/t/tools/witness.so
-	[ -f "$LD_PRELOAD" ] || fail "there is no $LD_PRELOAD; \`make tools\` builds it" || return 1
+	export KEYS=$TEMP/keys TEST_NONCES=$TEMP/nonces
+	preload witness || return 1
 	ddb encrypt new-key "$KEYS" >/dev/null
 }
 

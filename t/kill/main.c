@@ -154,10 +154,13 @@ static bool create_table(struct run *r, const char *table)
 static bool watch_nonces(const struct run *r)
 {
 	char *library = realpath(WITNESS, NULL), *file = mem_fmt("%s.nonces", r->home);
-	bool ok = library != NULL && setenv("LD_PRELOAD", library, 1) == 0 && setenv("TEST_NONCES", file, 1) == 0;
+	const char *others = getenv("LD_PRELOAD");
+	char *all = mem_fmt("%s:%s", others != NULL ? others : "", library != NULL ? library : "");
+	bool ok = library != NULL && setenv("LD_PRELOAD", all, 1) == 0 && setenv("TEST_NONCES", file, 1) == 0;
 
 	if (!ok)
 		log_err(WITNESS ": %m; `make tools` builds it");
+	free(all);
 	free(library);
 	free(file);
 	return ok;

@@ -102,10 +102,28 @@ static bool is_same(const char *home, const struct proc *p)
 	return all.n > 0 && all.v[0].pid == p->pid;
 }
 
+/* Tell t/deaths that this death is planned. */
+static void declare_kill(pid_t pid)
+{
+	const char *dir = getenv("TEST_DEATHS");
+	char path[4096];
+	FILE *journal;
+
+	if (dir == NULL)
+		return;
+	snprintf(path, sizeof path, "%s/journal", dir);
+	journal = fopen(path, "ae");
+	if (journal == NULL)
+		return;
+	fprintf(journal, "sent %d KILL\n", (int)pid);
+	fclose(journal);
+}
+
 struct compat_process procs_kill(const char *home, const struct proc *p)
 {
 	struct compat_process process = procs_watch(p);
 
+	declare_kill(p->pid);
 	if (!is_same(home, p) || compat_process_signal(&process, SIGKILL) != 0)
 		compat_process_close(&process);
 	return process;

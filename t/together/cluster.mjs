@@ -6,6 +6,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Client, Unavailable } from "../diff/client.mjs";
+import { kill } from "../deaths/kill.mjs";
 import { slim } from "./large.mjs";
 
 const LIBRARY = new URL("../../build/rel/t/tools/clock.so", import.meta.url).pathname;
@@ -38,7 +39,7 @@ const isDead = (pid) => proc(pid, "cmdline") === "";
 
 export function signal(pid, name) {
   try {
-    process.kill(pid, name);
+    kill(pid, name);
   } catch (e) {
     if (e.code !== "ESRCH") throw e;
   }
@@ -55,7 +56,8 @@ export class Cluster {
     Object.assign(this, { bin, home, clocks, region, clock, options: ["--region", region, "--replicas", replicas, ...options] });
     this.nodes = ["a", "b", "c"].slice(0, replicas);                       // the oldest first
     const own = Object.entries(process.env).filter(([name]) => !/^(AWS_|DDB_|TEST_CLOCK)/.test(name));
-    this.env = { ...Object.fromEntries(own), DDB_HOME: home, LD_PRELOAD: LIBRARY, TEST_CLOCKS: clocks.dir, TEST_CLOCK: clock };
+    const LD_PRELOAD = [process.env.LD_PRELOAD, LIBRARY].filter(Boolean).join(":");
+    this.env = { ...Object.fromEntries(own), DDB_HOME: home, LD_PRELOAD, TEST_CLOCKS: clocks.dir, TEST_CLOCK: clock };
     if (!encrypted) return;
     execFileSync(`${bin}/ddb`, ["encrypt", "new-key", `${home}.keys`], { env: this.env });
     this.options.push("--encryption-key", `${home}.keys`);

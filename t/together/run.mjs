@@ -38,7 +38,7 @@ const APART_MS = 2000;
 
 const text = (value) => ({ type: "string", default: String(value) });
 const { values: options } = parseArgs({ options: {
-  bin: text(new URL("../../bin", import.meta.url).pathname), seed: text(1), rounds: text(1), phase: text(400), seconds: text(4), steps: text("yes"),
+  bin: text(process.env.DDB_TEST_BIN ?? new URL("../../bin", import.meta.url).pathname), seed: text(1), rounds: text(1), phase: text(400), seconds: text(4), steps: text("yes"),
   minutes: text(0), drains: text(1), pause: text(20), regions: { type: "boolean" }, encryption: { type: "boolean" }, keep: { type: "boolean" },
 } });
 const [seed, rounds, phaseMs, seconds, minutes, drains, pauseMs] = ["seed", "rounds", "phase", "seconds", "minutes", "drains", "pause"].map((name) => Number(options[name]));

@@ -1,6 +1,7 @@
 // The views of a cluster of three nodes, while its processes and ddb web fail.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { kill } from "../deaths/kill.mjs";
 import { ddb, run } from "./programs.mjs";
 import { eventually, get, newTable, plain, put } from "./server.mjs";
 import { pageTest } from "./tab.mjs";
@@ -30,16 +31,16 @@ pageTest("a killed node appears, and goes when it heals", async (tab) => {
   assert.ok(supervisor > 1 && node > 1);
   await tab.open("cluster");
   await tab.sees("Healthy");
-  process.kill(supervisor, "SIGSTOP"); // or it would start the node again at once
+  kill(supervisor, "SIGSTOP"); // or it would start the node again at once
   try {
-    process.kill(node, "SIGKILL");
+    kill(node, "SIGKILL");
     await tab.sees(/Problem.*node.b/, tab.alert);
     await tab.sees(/Down .*\D0 leaders/, nodeBox(tab, "b"));
     await tab.sees("Up", nodeBox(tab, "a"));
     await tab.sees("node b does not answer", tab.region("Last events"));
     await assert.rejects(tab.runCommand(), { stdout: /node.b/ });
   } finally {
-    process.kill(supervisor, "SIGCONT");
+    kill(supervisor, "SIGCONT");
   }
   await tab.sees("Healthy");
   await tab.sees("Up", nodeBox(tab, "b"));

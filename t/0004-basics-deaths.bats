@@ -1,0 +1,75 @@
+#!/usr/bin/env bats
+# A process that dies behind a test's back fails that test (t/deaths/README).  Each test here writes a file of tests, and runs it.
+load bash/helpers
+
+# Runs the lines on standard input as a bats file, without the | at their beginnings.  `builtin kill` declares nothing there.
+run_tests() { # STATUS
+	temp_dir
+	{
+		echo "BATS_TEST_DIRNAME=$DDB_ROOT/t"
+		echo "load $DDB_ROOT/t/bash/helpers"
+		cat <<-'END'
+			is_back() { [ "$(pid_of "${@:2}")" != "$1" ] && ddb status -q; }
+			secretly() { local pid; pid=$(pid_of "${@:2}"); builtin kill "-$1" "$pid"; wait_for is_dead "$pid"; wait_for is_back "$pid" "${@:2}"; }
+			openly() { local pid; pid=$(pid_of "${@:2}"); kill "-$1" "$pid"; wait_for is_dead "$pid"; wait_for is_back "$pid" "${@:2}"; }
+		END
+		sed 's/^|//'
+	} >"$TEMP/inner.bats"
+	run "-$1" env -u TEMP -u LD_PRELOAD bats --tap "$TEMP/inner.bats"
+}
+
+# The verdicts and the deaths in what run_tests has printed, a line each.
+verdicts() {
+	sed -nE 's/^((not )?ok) [0-9]+/\1/p; s/^# unplanned death: ([^(]*) \(.*/\1/p' <<<"$output"
+}
+
+@test "a node, a router or the archive's agent that dies behind a test's back fails that test, and no other" {
+	run_tests 1 <<-'END'
+		|shared_cluster
+		|setup_file() { cluster_start --replicas 1; }
+		|@test crash { secretly ILL ddb-node a; }
+		|@test quiet { ddb status -q; }
+		|@test kill { secretly KILL ddb-router; }
+		|@test stop { secretly TERM 'ddb-archive agent'; }
+		|@test declared { openly KILL ddb-node a; openly TERM ddb-router; }
+		|@test abort { openly ABRT ddb-router; }
+		|@test expected { expect_death 'router SIG(ABRT|BUS)'; openly ABRT ddb-router; }
+		|@test afterwards { openly ABRT ddb-router; }
+	END
+	assert_equal "$(verdicts)" "$(printf '%s\n' 'not ok crash' 'node-a SIGILL' 'ok quiet' 'not ok kill' 'router SIGKILL' 'not ok stop' \
+		'archive exit 0' 'ok declared' 'not ok abort' 'router SIGABRT' 'ok expected' 'not ok afterwards' 'router SIGABRT')"
+}
+
+@test "a file with a teardown of its own is watched, too, and so are supervisors, commands and exit codes" {
+	run_tests 1 <<-'END'
+		|setup() { temp_dir; }
+		|teardown() { cluster_teardown; }
+		|ends() { wait_for is_dead "$1"; wait_for nobody; }
+		|@test supervisor { cluster_start --replicas 1; pid=$(<"$DDB_HOME/ddb.pid"); builtin kill -9 "$pid"; ends "$pid"; }
+		|@test declared { cluster_start --replicas 1; pid=$(<"$DDB_HOME/ddb.pid"); kill -9 "$pid"; ends "$pid"; }
+		|@test command {
+		|	mkfifo "$TEMP/pipe"
+		|	ddb-wal cat "$TEMP/pipe" &
+		|	wait_for grep -q "^begin $!@" "$TEST_DEATHS/journal"
+		|	builtin kill -ABRT $!
+		|	wait $! || true
+		|}
+		|@test code { run -2 ddb-memds --ready-fd 1 --no-such-option; }
+	END
+	assert_equal "$(verdicts)" "$(printf '%s\n' 'not ok supervisor' 'supervisor vanished' 'ok declared' 'not ok command' 'wal SIGABRT' \
+		'not ok code' 'memds exit 2')"
+}
+
+@test "a failed assertion is reported with its text" {
+	temp_dir
+	gcc -x c -o "$TEMP/ddb-wrong" - <<<$'#include <assert.h>\nint main(int argc, char **argv) { assert(argc == 7); }'
+	run_tests 1 <<<"@test assertion { $TEMP/ddb-wrong || true; }"
+	assert_equal "$(verdicts)" $'not ok assertion\nwrong SIGABRT'
+	assert_output --partial "main: Assertion \`argc == 7' failed"
+}
+
+@test "a harness prints its verdict about deaths" {
+	run -1 bash -c '. "$DDB_ROOT/t/deaths/watch.bash"; deaths_begin; ddb-memds --ready-fd 1 --no-such-option 2>/dev/null; deaths_verdict some'
+	assert_line --index 0 --partial '# unplanned death: memds exit 2'
+	assert_line --index 1 'not ok some: no process died unplanned'
+}

@@ -1,0 +1,218 @@
+/*
+ * deaths.so: a library for LD_PRELOAD that records how the programs of ddb begin and end.  It leaves other programs
+ * alone.  t/deaths/README says why, and t/deaths/judge.awk describes the records.
+ *
+ * TEST_DEATHS names the directory of the journal.  Each record is one write to the end of that file, so the records of
+ * different processes do not mix.  The file is opened for each record, because daemons close descriptors that they do
+ * not know.
+ *
+ * A process reports its own exit and its own crash.  It cannot report SIGKILL, so a parent also reports how each child
+ * has ended.  Signals that a program sends are recorded before they are sent, which tells a planned end from others.
+ */
+#include <dlfcn.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define RECORD_BYTES_MAX 1024
+#define SYSCALL_ARGS 6
+#define REAL(name) ((__typeof__(name) *)dlsym(RTLD_NEXT, #name))
+
+static char journal[PATH_MAX]; /* empty in programs that are not watched */
+static unsigned long pid_namespace;
+static pid_t self; /* differs from getpid() in the child of a vfork, which must not be taken for its parent */
+
+/* The following functions are called in signal handlers, where dlsym is not safe. */
+static __typeof__(kill) *real_kill;
+static __typeof__(waitpid) *real_waitpid;
+static __typeof__(syscall) *real_syscall;
+
+static void find_real_functions(void)
+{
+	if (real_syscall != NULL)
+		return;
+	real_kill = REAL(kill);
+	real_waitpid = REAL(waitpid);
+	real_syscall = REAL(syscall);
+}
+
+/* A test that limits the size of files would have the process killed for writing to the journal. */
+static bool may_write(void)
+{
+	struct rlimit limit;
+
+	return journal[0] != '\0' && getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
+}
+
+__attribute__((format(printf, 3, 4))) static void record(const char *kind, pid_t pid, const char *format, ...)
+{
+	char line[RECORD_BYTES_MAX];
+	int before = errno, fd = may_write() ? open(journal, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
+	size_t n;
+	va_list ap;
+
+	if (fd >= 0) {
+		n = (size_t)snprintf(line, sizeof line, "%s %d@%lu ", kind, (int)pid, pid_namespace);
+		va_start(ap, format);
+		vsnprintf(line + n, sizeof line - n, format, ap);
+		va_end(ap);
+		for (n = 0; line[n] != '\0'; n++)
+			if (line[n] == '\n')
+				line[n] = ' ';
+		line[n++] = '\n';
+		real_syscall(SYS_write, fd, line, n); /* past other libraries that watch writes */
+		close(fd);
+	}
+	errno = before;
+}
+
+static void on_fork(void)
+{
+	record("fork", getpid(), "%d@%lu", (int)self, pid_namespace);
+	self = getpid();
+}
+
+static void on_normal_exit(int code, void *unused)
+{
+	(void)unused;
+	record("end", getpid(), "exit %d", code & 0xff);
+}
+
+/* SA_RESETHAND has restored the default action, so the process dies as it would have without this library. */
+static void on_crash(int number)
+{
+	record("end", getpid(), "signal %d", number);
+	raise(number);
+}
+
+/* A sanitizer has installed handlers of its own, which write a report. */
+static void catch_crashes(void)
+{
+	static const int crashes[] = { SIGSEGV, SIGBUS, SIGABRT, SIGFPE, SIGILL, SIGTRAP, SIGSYS };
+	static char stack[1 << 16]; /* for a stack overflow */
+	struct sigaction ours = { .sa_handler = on_crash, .sa_flags = SA_RESETHAND | SA_ONSTACK }, old;
+	stack_t old_stack;
+
+	if (sigaltstack(NULL, &old_stack) == 0 && (old_stack.ss_flags & SS_DISABLE) != 0)
+		sigaltstack(&(stack_t){ .ss_sp = stack, .ss_size = sizeof stack }, NULL);
+	for (size_t i = 0; i < sizeof crashes / sizeof *crashes; i++)
+		if (sigaction(crashes[i], NULL, &old) == 0 && old.sa_handler == SIG_DFL)
+			sigaction(crashes[i], &ours, NULL);
+}
+
+/* ddb, ddb-node, or a copy that a test has renamed, such as really-ddb-node.  NULL for other programs. */
+static const char *ddb_program(const char *path)
+{
+	const char *name = basename(path);
+
+	return strcmp(name, "ddb") == 0 ? name : strstr(name, "ddb-");
+}
+
+/* glibc passes the arguments of main to constructors. */
+__attribute__((constructor)) static void begin(int argc, char **argv)
+{
+	const char *dir = getenv("TEST_DEATHS"), *program = argc > 0 ? ddb_program(argv[0]) : NULL;
+	char args[RECORD_BYTES_MAX] = "";
+	struct stat st;
+
+	find_real_functions();
+	if (dir == NULL || program == NULL)
+		return;
+	snprintf(journal, sizeof journal, "%s/journal", dir);
+	pid_namespace = stat("/proc/self/ns/pid", &st) == 0 ? st.st_ino : 0;
+	self = getpid();
+	for (size_t i = 1, n = 0; i < (size_t)argc && n < sizeof args; i++)
+		n += (size_t)snprintf(args + n, sizeof args - n, " %.100s", argv[i]);
+	record("begin", self, "%d@%lu %s%s", (int)getppid(), pid_namespace, program, args);
+	pthread_atfork(NULL, NULL, on_fork);
+	on_exit(on_normal_exit, NULL);
+	catch_crashes();
+}
+
+void _exit(int code)
+{
+	find_real_functions();
+	on_normal_exit(code, NULL);
+	for (;;)
+		real_syscall(SYS_exit_group, code);
+}
+
+void __assert_fail(const char *condition, const char *file, unsigned line, const char *function);
+void __assert_fail(const char *condition, const char *file, unsigned line, const char *function)
+{
+	record("note", getpid(), "%s:%u: %s: Assertion `%s' failed", file, line, function, condition);
+	REAL(__assert_fail)(condition, file, line, function);
+	abort();
+}
+
+pid_t waitpid(pid_t pid, int *status, int options)
+{
+	int own = 0, *how = status != NULL ? status : &own;
+	pid_t ended;
+
+	find_real_functions();
+	ended = real_waitpid(pid, how, options);
+	if (ended > 0 && WIFEXITED(*how))
+		record("end", ended, "exit %d", WEXITSTATUS(*how));
+	if (ended > 0 && WIFSIGNALED(*how))
+		record("end", ended, "signal %d", WTERMSIG(*how));
+	return ended;
+}
+
+static void record_signal(pid_t pid, int number)
+{
+	if (number != 0)
+		record("sent", pid, "%d %d@%lu", number, (int)getpid(), pid_namespace);
+}
+
+int kill(pid_t pid, int number)
+{
+	find_real_functions();
+	record_signal(pid, number);
+	return real_kill(pid, number);
+}
+
+/* 0 if the process has ended. */
+static pid_t pid_of_descriptor(int pidfd)
+{
+	char path[64], line[128];
+	int pid = 0, before = errno;
+	FILE *f;
+
+	snprintf(path, sizeof path, "/proc/self/fdinfo/%d", pidfd);
+	f = fopen(path, "re");
+	while (f != NULL && pid == 0 && fgets(line, sizeof line, f) != NULL)
+		sscanf(line, "Pid: %d", &pid);
+	if (f != NULL)
+		fclose(f);
+	errno = before;
+	return pid > 0 ? pid : 0;
+}
+
+/* common/os/compat.c sends signals this way. */
+long syscall(long number, ...)
+{
+	long a[SYSCALL_ARGS];
+	va_list ap;
+
+	find_real_functions();
+	va_start(ap, number);
+	for (int i = 0; i < SYSCALL_ARGS; i++)
+		a[i] = va_arg(ap, long);
+	va_end(ap);
+	if (number == SYS_pidfd_send_signal && journal[0] != '\0')
+		record_signal(pid_of_descriptor((int)a[0]), (int)a[1]);
+	return real_syscall(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+}
