@@ -12,7 +12,7 @@ empty_tree() {
 	mkdir -p "$TEMP/t"
 	cp -r "$DDB_ROOT"/t/{run-checks,runner} "$TEMP/t"
 	printf '.DEFAULT:\n\t@true\n' >"$TEMP/Makefile"
-	unset CHECK_ALL SOAK QUICK JOBS AFRESH
+	unset CHECK_ALL SOAK QUICK JOBS RESUME
 	cd "$TEMP" || return 1
 }
 
@@ -114,37 +114,41 @@ plant() { # FAMILY, script on stdin
 	assert_equal "${lines[-1]}" "1 passed, 1 failed, 0 skipped"
 }
 
-@test "jobs that compute run beside each other, and have ended when those that start daemons begin" {
+@test "simulators run at idle priority beside the jobs that start daemons, but not in a soak" {
 	empty_tree
 	mkfifo met
 	plant sim <<-'S'
 		#!/bin/sh
-		read -r word <met; echo "not ok sim # heard $word"; touch computed
-	S
-	plant crash <<-'S'
-		#!/bin/sh
-		echo crash >met; echo ok crash
+		[ -n "$SOAK" ] || read -r word <met
+		touch computed; chrt -p $$ | grep -o 'SCHED_.*' >policy; echo ok sim
 	S
 	plant kill <<-'S'
 		#!/bin/sh
-		[ -e computed ] && echo ok kill
+		if [ -n "$SOAK" ]; then [ -e computed ]; else echo kill >met; fi && echo ok kill
 	S
-	run -1 timeout 60 t/run-checks kill sim crash
-	assert_equal "${lines[-1]}" "2 passed, 1 failed, 0 skipped"
-	assert_output --partial "heard crash"
+	run -0 timeout 60 t/run-checks kill sim
+	assert_equal "$(<policy)" SCHED_IDLE
+	rm computed
+	SOAK=1 run -0 timeout 60 t/run-checks kill sim
+	assert_equal "$(<policy)" SCHED_OTHER
 }
 
-@test "the longest job begins first, and the time of each test is noted" {
+@test "the longest job begins first and an unknown one last, and the times of tests and jobs are noted" {
 	empty_tree
 	for family in model sim crash; do
 		printf '#!/bin/sh\necho %s >>order; seq 4 | sed "s/.*/ok number &/"\n' $family | plant $family
 	done
-	printf '%s\n' 'model 5' 'sim 40' >t/runner/times
-	JOBS=1 run -0 t/run-checks model sim crash
-	assert_equal "$(xargs <order)" 'crash sim model'
+	# A detached process computes for a second, and the job waits until it is gone.
+	cat >>t/crash/run-check <<-'S'
+		pid=$(setsid -f sh -c 'echo $$; ulimit -t 1; while :; do :; done')
+		while [ -e "/proc/$pid" ]; do sleep 0.05; done
+	S
+	printf '%s\n' 'model 5 5' 'sim 40 40' >t/runner/times
+	CHECK_ALL=1 JOBS=1 run -0 t/run-checks model sim crash
+	assert_equal "$(xargs <order)" 'sim model crash'
 	assert_equal "$(grep -cE '^ +[0-9.]+ s  [a-z]+: number [1-4]$' <<<"$output")" 10
 	assert_equal "$(wc -l <build/check/tests)" 12
-	assert_equal "$(cut -d ' ' -f 1 build/check/times | xargs)" 'crash model sim'
+	grep -xE 'crash [0-9.]+ (0\.9|1\.[0-9])' build/check/times
 }
 
 @test "tests that are tagged long run with CHECK_ALL=1 only" {
@@ -163,7 +167,7 @@ plant() { # FAMILY, script on stdin
 # With the signal 0 the third only fails.
 interrupted_run() { # SIGNAL
 	rm -f build/again
-	printf '%s\n' 'model 3' 'sim 2' 'crash 1' >t/runner/times
+	printf '%s\n' 'model 3 3' 'sim 2 2' 'crash 1 1' >t/runner/times
 	printf '#!/bin/sh\necho model >>build/order; echo ok one; echo ok two\n' | plant model
 	printf '#!/bin/sh\necho sim >>build/order; [ -e build/again ] && echo ok sim\n' | plant sim
 	printf '#!/bin/sh\necho crash >>build/order; [ -e build/again ] && echo ok crash || kill -%s $PPID\n' "$1" | plant crash
@@ -172,47 +176,50 @@ interrupted_run() { # SIGNAL
 	touch build/again
 }
 
-runs_again() { # FAMILIES
+runs_all() {
 	rm build/order
 	run -0 t/run-checks model sim crash
 	assert_equal "${lines[-1]}" "4 passed, 0 failed, 0 skipped"
-	assert_equal "$(xargs <build/order)" "$1"
+	assert_equal "$(xargs <build/order)" 'model sim crash'
 }
 
-@test "an interrupted check-all continues with the jobs that have not passed, and a finished one starts anew" {
+resumes() {
+	rm build/order
+	RESUME=1 run -3 t/run-checks model sim crash
+	assert_equal "${lines[-1]}" "4 passed, 0 failed, 0 skipped; not a pass, because 1 of 3 jobs are from an earlier run"
+	assert_equal "$(xargs <build/order)" 'sim crash'
+}
+
+@test "an interrupted check-all can be resumed, which does not count as a pass" {
 	empty_tree
 	interrupted_run KILL
-	printf '\n["sim", 1.0, ["ok' >>"$(echo build/check/*.journal)"
-	runs_again 'sim crash'
-	assert_output --partial 'An earlier run with the same sources has passed 1 of 3 jobs'
-	runs_again 'model sim crash'
+	printf '\n["sim", 1.0, 1.0, ["ok' >>"$(echo build/check/*.journal)"
+	resumes
+	RESUME=1 runs_all
 	interrupted_run TERM
-	assert_output --partial 'The same command continues this run'
-	runs_again 'sim crash'
+	assert_line 'Interrupted.'
+	resumes
 }
 
-@test "after a failure check-all repeats only the jobs that failed, until they pass" {
+@test "after a failure a resumed check-all repeats only the jobs that failed, until they pass" {
 	empty_tree
 	interrupted_run 0
 	assert_equal "${lines[-1]}" "2 passed, 2 failed, 0 skipped"
-	assert_line 'The same command repeats only the jobs that have not passed, unless a source changes.'
 	rm build/again build/order
-	run -1 t/run-checks model sim crash
+	RESUME=1 run -1 t/run-checks model sim crash
 	assert_equal "$(xargs <build/order)" 'sim crash'
 	touch build/again
-	runs_again 'sim crash'
-	assert_output --partial 'has passed 1 of 3 jobs, and their results count.  Only those that failed, skipped a test or did not run are repeated'
-	runs_again 'model sim crash'
+	resumes
 }
 
-@test "an interrupted check-all starts anew with other settings, other sources, or AFRESH" {
+@test "check-all runs all jobs without RESUME, and with other settings or other sources" {
 	empty_tree
 	interrupted_run KILL
-	SIM_FIRST=777 runs_again 'model sim crash'
+	RESUME=1 SIM_FIRST=777 runs_all
 	touch new.c
-	runs_again 'model sim crash'
+	RESUME=1 runs_all
 	rm new.c
-	AFRESH=1 runs_again 'model sim crash'
+	runs_all
 }
 
 @test "a failed test shows the output of its command, and so does a wait that ends in vain" {
@@ -422,35 +429,30 @@ house() {
 		|@test run { run -0 false; }
 		|@test helper { wait_for -t 0 false; }
 		|@test setup { true; }
-		|@test teardown { true; }
+		|@test "teardown" { true; }
 	END
 	run -1 bats --tap "$TEMP/lines.bats"
 	assert_equal "$(grep -oP 'lines.bats, line \K\d+' <<<"$output" | xargs)" '3 8 9 10 11 6 7'
 }
 
-@test "further jobs begin while a core is idle, and not while all are busy" {
+@test "jobs begin while their loads leave room, and a job without a record counts as a whole core" {
 	temp_dir
-	run -0 /usr/bin/python3 -B - <<-'END'
-		import os, sys, threading, time
-		sys.path.insert(0, os.environ["DDB_ROOT"] + "/t/runner")
-		import jobs
-		os.chdir(os.environ["TEMP"])
-		def run(*scripts):
-		    all = [jobs.Job("f", "j", ["sh", "-c", f"{script} && echo ok 1 j"], True, silence_seconds=120) for script in scripts]
-		    jobs.run_all(all, 1, 2, threading.Event(), lambda job: print(job.tests[0].verdict, end=" "))
-		jobs.idle_seconds = time.monotonic
+	cd "$TEMP" || return 1
+	PYTHONPATH=$DDB_ROOT/t/runner run -0 /usr/bin/python3 -B - <<-'END'
+		import os
+		from jobs import Job, Kind
+		from schedule import Cost, Schedule
+		def run(costs, *scripts):
+		    all = [Job("f", str(n), ["sh", "-c", f"{script} && echo ok 1 j"], Kind.DAEMONS, silence_seconds=120) for n, script in enumerate(scripts)]
+		    Schedule(costs, 1, lambda job: print(job.tests[0].verdict)).run(all)
 		os.mkfifo("meet")
-		run("cat meet", ": >meet")
-		looks = []
-		def busy():
-		    looks.append(0)
-		    if len(looks) == 4:
-		        open("meet", "w").close()
-		    return 0
-		jobs.idle_seconds = busy
-		run("cat meet && touch first", "test -e first")
+		light = {f"f/{n}": Cost(9 - n, 0.3) for n in range(4)}
+		run(light, "cat meet", ": >meet", "true", "true")
+		one_by_one = "mkdir busy && sleep 0.2 && rmdir busy"
+		run({}, one_by_one, one_by_one)
+		run({"f/0": Cost(9, 0.9), "f/1": Cost(8, 0.1)}, one_by_one, one_by_one)
 	END
-	assert_output 'ok ok ok ok '
+	assert_equal "$(grep -cx ok <<<"$output")" 8
 }
 
 @test "the runner finds the CPU quota of a container, in both versions of cgroups" {
@@ -459,9 +461,10 @@ house() {
 	mkdir -p none {free,limited}{1/cpu,2}
 	echo -1 >free1/cpu/cpu.cfs_quota_us
 	echo 50000 >limited1/cpu/cpu.cfs_quota_us
+	echo 100000 | tee {free,limited}1/cpu/cpu.cfs_period_us
 	echo max 100000 >free2/cpu.max
 	echo 200000 100000 >limited2/cpu.max
-	PYTHONPATH=$DDB_ROOT/t/runner run -0 /usr/bin/python3 -B -c 'import jobs, pathlib
-print(*sorted(filter(jobs.has_cpu_quota, pathlib.Path().iterdir())))'
-	assert_output 'limited1 limited2'
+	PYTHONPATH=$DDB_ROOT/t/runner run -0 /usr/bin/python3 -B -c 'import schedule, pathlib
+print(*(schedule.cpu_quota(pathlib.Path(name)) for name in "none free1 free2 limited1 limited2".split()))'
+	assert_output 'inf inf inf 0.5 2.0'
 }

@@ -8,7 +8,7 @@ from enum import IntEnum
 from functools import cache, partial
 from pathlib import Path
 
-from jobs import Job
+from jobs import Job, Kind
 
 
 class Depth(IntEnum):
@@ -33,6 +33,7 @@ class Family:
     more: str = ""  # what `make check-all` adds
     soak: str = ""  # its long form; without one `make soak` leaves it out
     strict: bool = False  # a linter, or with sanitizers: `make check-strict` has it in place of `make check`
+    sanitizer_pass: bool = False  # is built and runs after all the others, and is timed separately
 
 
 PROGRAMS = ["all", "tools"]
@@ -57,20 +58,20 @@ def fixed_addresses() -> list[str]:
 
 def lint(depth: Depth) -> Plan:
     command = ["t/lint", "--quick"] if depth == Depth.QUICK else ["t/lint"]
-    return Plan([Job("lint", "lint", command, computes=True)], PROGRAMS, needs_npm=True)
+    return Plan([Job("lint", "lint", command, Kind.BACKGROUND)], PROGRAMS, needs_npm=True)
 
 
 def clang(_: Depth) -> Plan:
     programs = [f"build/clang/bin/{path.parent.name}" for path in files("cmd/*/main.c")]
     run = 'for p; do "$p" --version >/dev/null || exit; done; echo 1..1; echo ok 1 the programs build with clang, and start'
-    return Plan([Job("clang", "clang", ["sh", "-c", run, "sh", *programs], computes=True)], programs)
+    return Plan([Job("clang", "clang", ["sh", "-c", run, "sh", *programs], Kind.COMPUTES)], programs)
 
 
 def units(family: str, variant: str, names: list[str], depth: Depth) -> Plan:
     # A check rolls the same dice each time; without SEED a test takes new ones (t/unit/seed.h).
     env = {} if depth == Depth.SOAK else {"SEED": os.environ.get("SEED", "1")}
     programs = {name: f"build/{variant}/t/unit/{name}" for name in names}
-    jobs = [Job(family, name, [*fixed_addresses(), path], computes=True, env=env) for name, path in programs.items()]
+    jobs = [Job(family, name, [*fixed_addresses(), path], Kind.COMPUTES, env=env) for name, path in programs.items()]
     return Plan(jobs, list(programs.values()))
 
 
@@ -87,7 +88,7 @@ def tsan(depth: Depth) -> Plan:
 def mutants(_: Depth) -> Plan:
     patches = [str(path) for path in files("t/unit/mutants/*.patch")]
     finders = {re.findall(r"^Found by: (.*)", Path(patch).read_text(), re.MULTILINE)[0] for patch in patches}
-    return Plan([Job("mutants", "mutants", ["t/mutants/run", *patches], computes=True, env={"MUTANT_SEEDS": "1"})],
+    return Plan([Job("mutants", "mutants", ["t/mutants/run", *patches], Kind.COMPUTES, env={"MUTANT_SEEDS": "1"})],
                 [f"build/rel/{finder}" for finder in sorted(finders)])
 
 
@@ -102,19 +103,19 @@ def fuzz(family: str, variant: str, depth: Depth) -> Plan:
         length = f"-seconds={seconds}" if seconds else f"-runs={fewer[1] if fewer else FUZZ_RUNS}"
         command = [*fixed_addresses(), program, f"-seed={os.environ.get('FUZZ_SEED', '1')}", length]
         plan.targets.append(program)
-        plan.jobs.append(Job(family, source.stem, command, computes=True, silence_seconds=600 + float(seconds or 0)))
+        plan.jobs.append(Job(family, source.stem, command, Kind.COMPUTES, silence_seconds=600 + float(seconds or 0)))
         if depth == Depth.SOAK:
-            plan.jobs.append(Job(family, f"libfuzzer/{source.stem}", ["t/fuzz/libfuzzer", source.stem], computes=True))
+            plan.jobs.append(Job(family, f"libfuzzer/{source.stem}", ["t/fuzz/libfuzzer", source.stem], Kind.COMPUTES))
     return plan
 
 
-def script(name: str, computes: bool, targets: list[str], _: Depth) -> Plan:
+def script(name: str, kind: Kind, targets: list[str], _: Depth) -> Plan:
     """t/NAME/run-check, which learns the depth from CHECK_ALL and SOAK."""
-    return Plan([Job(name, name, [f"t/{name}/run-check"], computes, silence_seconds=1800)], targets)
+    return Plan([Job(name, name, [f"t/{name}/run-check"], kind, silence_seconds=1800)], targets)
 
 
 def regions_asan(_: Depth) -> Plan:
-    return Plan([Job("regions-asan", "regions-asan", ["t/regions/run-check", "--sanitized"], computes=True)],
+    return Plan([Job("regions-asan", "regions-asan", ["t/regions/run-check", "--sanitized"], Kind.BACKGROUND)],
                 ["build/rel/t/regions/regions", "build/asan/t/regions/regions"])
 
 
@@ -133,15 +134,34 @@ def bats(family: str, paths: list[Path], tags: str = "", env: dict[str, str] | N
         if tags == "!long" and ("long" in file_tags or has_only_long_tests(text)):
             continue
         command = ["bats", "--tap", "--print-output-on-failure", *(["--filter-tags", tags] if tags else []), str(path)]
-        plan.jobs.append(Job(family, prefix + path.stem, command, computes=False, env=env, alone=tags == "figure" or "alone" in file_tags))
+        kind = Kind.ALONE if tags == "figure" or "alone" in file_tags else Kind.DAEMONS
+        plan.jobs.append(Job(family, prefix + path.stem, command, kind, env=env))
         for line in re.findall(r"^# prepare: (.*)", text, re.MULTILINE) if tags != "!long" else []:
-            plan.jobs.append(Job(family, f"prepare/{path.stem}", ["sh", "-c", f"{line}; echo 1..0"], computes=True))
+            plan.jobs.append(Job(family, f"prepare/{path.stem}", ["sh", "-c", f"{line}; echo 1..0"], Kind.COMPUTES))
     return plan
 
 
 def numbered(digit: int, depth: Depth) -> Plan:
     family, paths = f"bats-{digit}", files(f"t/{digit}[0-9][0-9][0-9]-*.bats")
     return bats(family, paths, "!long", {"QUICK": "1"}) if depth == Depth.QUICK else bats(family, paths)
+
+
+def with_sanitizers(plan: Plan) -> Plan:
+    """The same jobs for the programs in build/asan/bin.  t/deaths fails them if a sanitizer reports anything."""
+    plan.targets = plan.targets + [f"build/asan/bin/{path.parent.name}" for path in files("cmd/*/main.c")]
+    for job in plan.jobs:
+        job.command = [*fixed_addresses(), *job.command]
+        job.env = job.env | {"DDB_TEST_BIN": str(Path("build/asan/bin").resolve()), "SANITIZED": "1"}
+    return plan
+
+
+def bats_asan(_: Depth) -> Plan:
+    paths = files("t/[0-8][0-9][0-9][0-9]-*.bats") + files("t/deaths/planted.bats")
+    return with_sanitizers(bats("bats-asan", paths, "!long", {"QUICK": "1"}))
+
+
+def kill_asan(_: Depth) -> Plan:
+    return with_sanitizers(Plan([Job("kill-asan", "kill-asan", ["t/kill/run-check"], Kind.DAEMONS, silence_seconds=1800)], PROGRAMS))
 
 
 def figures(_: Depth) -> Plan:
@@ -174,7 +194,7 @@ def kubernetes(_: Depth) -> Plan:
 
 
 def matrix(depth: Depth) -> Plan:
-    return Plan(script("matrix", False, PROGRAMS, depth).jobs, PROGRAMS, needs_npm=depth == Depth.SOAK)
+    return Plan(script("matrix", Kind.DAEMONS, PROGRAMS, depth).jobs, PROGRAMS, needs_npm=depth == Depth.SOAK)
 
 
 FAMILIES = [
@@ -197,31 +217,33 @@ FAMILIES = [
     Family("kubernetes", Depth.SOAK, kubernetes, "the Helm chart on a real Kubernetes", soak="an upgrade, a lost volume and a fourth host"),
     Family("together", Depth.SOAK, together, "all features at once in three regions (t/together)", soak="TOGETHER_MINUTES (30)"),
     Family("sync", Depth.SOAK, sync, "ddb sync --verify finds three planted differences under writers", soak="in a million items"),
-    Family("model", Depth.ALL, partial(script, "model", True, []), "formal models (t/model/run-check): all their states, and planted bugs",
+    Family("model", Depth.ALL, partial(script, "model", Kind.BACKGROUND, []), "formal models (t/model/run-check): all their states, and planted bugs",
            soak="larger ones, up to an hour each"),
-    Family("sim", Depth.QUICK, partial(script, "sim", True, ["build/rel/t/sim/sim"]),
+    Family("sim", Depth.QUICK, partial(script, "sim", Kind.BACKGROUND, ["build/rel/t/sim/sim"]),
            "a simulated cluster (t/sim/run-check): 50 seeds from SIM_FIRST (1)", "2,000 seeds, and planted bugs",
            "1,000,000 seeds, or SIM_SECONDS"),
-    Family("regions", Depth.QUICK, partial(script, "regions", True, ["build/rel/t/regions/regions"]),
+    Family("regions", Depth.QUICK, partial(script, "regions", Kind.BACKGROUND, ["build/rel/t/regions/regions"]),
            "three simulated regions (t/regions/run-check): 50 seeds from SIM_FIRST (1)",
            "2,000 seeds, and planted bugs", "200,000 seeds, or SIM_SECONDS"),
     Family("regions-asan", Depth.QUICK, regions_asan, "5 more seeds with sanitizers", "20 seeds", "20 new seeds", strict=True),
-    Family("routers", Depth.QUICK, partial(script, "routers", True, ["build/rel/t/routers/routers"]),
+    Family("routers", Depth.QUICK, partial(script, "routers", Kind.BACKGROUND, ["build/rel/t/routers/routers"]),
            "whole programs on simulated hosts (t/routers/run-check): 30 seeds from SIM_FIRST (1)",
            "2,000 seeds, 20 with sanitizers, and planted bugs", "100,000 seeds, or SIM_SECONDS"),
-    Family("crash", Depth.QUICK, partial(script, "crash", True, ["build/rel/t/crash/crash"]),
+    Family("crash", Depth.QUICK, partial(script, "crash", Kind.BACKGROUND, ["build/rel/t/crash/crash"]),
            "power cuts (t/crash/run-check): CRASH_STATES (150)", "1,000 states, disks that lie, and planted bugs",
            "CRASH_STATES (100,000), and 1,000 flipped bits"),
-    Family("kill", Depth.QUICK, partial(script, "kill", False, PROGRAMS), "kill -9 under load (t/kill/run-check): 8 kills",
+    Family("kill", Depth.QUICK, partial(script, "kill", Kind.DAEMONS, PROGRAMS), "kill -9 under load (t/kill/run-check): 8 kills",
            "20 kills, 8 under transactions, 8 with indexes, 20 during rotations of the host key, and a planted bug", "KILLS (1,000)"),
-    Family("gameday", Depth.ALL, partial(script, "gameday", False, PROGRAMS),
+    Family("gameday", Depth.ALL, partial(script, "gameday", Kind.DAEMONS, PROGRAMS),
            "hosts, links and disks fail while clients use a cluster (t/gameday/run-check): a minute", soak="GAMEDAY_SECONDS (1,800)"),
     Family("matrix", Depth.QUICK, matrix, "three joined hosts (t/matrix/run-check): a link breaks",
            "each process, host and link, lost packets, and a disk", "a fault a minute for MATRIX_MINUTES (30), with an SDK and ddb-canary"),
-    Family("diff", Depth.QUICK, partial(script, "diff", False, PROGRAMS),
+    Family("diff", Depth.QUICK, partial(script, "diff", Kind.DAEMONS, PROGRAMS),
            "random requests to a cluster and to an oracle (t/diff/run-check): OPS (5,000)", "OPS (20,000), and planted bugs",
            "OPS (1,000,000)"),
     *(Family(f"bats-{digit}", Depth.QUICK, partial(numbered, digit), f"t/{digit}xxx-*.bats: {what}", "those that are tagged long")
       for digit, what in enumerate(BATS)),
     Family("bats-9", Depth.ALL, partial(numbered, 9), "t/9xxx-*.bats: packages and the container image"),
+    Family("bats-asan", Depth.ALL, bats_asan, "the bats tests of make check, for programs with sanitizers", sanitizer_pass=True),
+    Family("kill-asan", Depth.ALL, kill_asan, "t/kill, for programs with sanitizers", sanitizer_pass=True),
 ]

@@ -1,4 +1,5 @@
-"""jobs: run commands from one queue, some at a time, and note what they print and how long each of their tests takes."""
+"""jobs: run one command, and note what it prints, how long each of its tests takes, and how much CPU time it uses."""
+import ctypes
 import os
 import re
 import select
@@ -6,17 +7,25 @@ import signal
 import subprocess
 import threading
 import time
-from collections import deque
-from collections.abc import Callable, Iterator
-from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from collections.abc import Iterator
 from dataclasses import dataclass, field
+from enum import Enum, auto
 from pathlib import Path
 
 VERDICT = re.compile(r"(ok|not ok|skip) (.*)")
 SKIPPED = re.compile(r"# *skip\b", re.IGNORECASE)
 PLAN = re.compile(r"1\.\.(\d+)$")
 GRACE_SECONDS = 20  # for the teardown of a job that is interrupted
-LOOK_SECONDS = 0.1  # between two looks at the idle time of the cores
+PR_SET_CHILD_SUBREAPER = 36
+prctl = ctypes.CDLL(None).prctl
+
+
+class Kind(Enum):
+    """See schedule.py."""
+    BACKGROUND = auto()  # only computes, and gives the same result however slowly it runs
+    COMPUTES = auto()  # keeps a core busy, but has timers, or other jobs need its result
+    ALONE = auto()  # starts so many daemons that it needs all cores
+    DAEMONS = auto()  # starts daemons, and waits for them much of the time
 
 
 @dataclass
@@ -32,25 +41,37 @@ class Job:
     family: str
     name: str
     command: list[str]
-    computes: bool  # keeps a core busy; the other jobs start daemons, and wait for them much of the time
+    kind: Kind
     env: dict[str, str] = field(default_factory=dict)
     silence_seconds: float | None = 600  # a job that prints nothing for so long hangs
-    alone: bool = False  # no other job runs beside it
     # What it did.
     output: list[str] = field(default_factory=list)
     tests: list[Test] = field(default_factory=list)
     seconds: float = 0
+    cpu_seconds: float = 0
 
     @property
     def title(self) -> str:
         return self.family if self.name == self.family else f"{self.family}/{self.name}"
 
 
+def lower_session(pid: int) -> None:
+    """Linux may divide the cores between sessions first, whatever the priorities of their processes; see "autogroup" in sched(7)."""
+    while True:
+        try:
+            Path(f"/proc/{pid}/autogroup").write_text("19")
+            return
+        except BlockingIOError:  # ordinary users may do this ten times per second
+            time.sleep(0.1)
+        except OSError:  # this kernel has no such groups
+            return
+
+
 class Run:
     """One job's process, in a session of its own: a signal then reaches all that the job has started, but for detached daemons."""
 
-    def __init__(self, job: Job, interrupted: threading.Event) -> None:
-        self.job, self.interrupted = job, interrupted
+    def __init__(self, job: Job, interrupted: threading.Event, foreground_busy: threading.Event) -> None:
+        self.job, self.interrupted, self.foreground_busy = job, interrupted, foreground_busy
         self.began = self.heard = self.judged = time.monotonic()
         self.stopped_at: float | None = None
 
@@ -65,6 +86,8 @@ class Run:
     def watch(self, pid: int) -> None:
         """End the job if it hangs, or if the user has said so.  After SIGINT bats runs the teardown, which stops the cluster."""
         now, limit = time.monotonic(), self.job.silence_seconds
+        if self.job.kind == Kind.BACKGROUND and self.foreground_busy.is_set():
+            self.heard = now  # it may be waiting for a core
         if self.stopped_at is None and (self.interrupted.is_set() or limit is not None and now > self.heard + limit):
             self.stopped_at = now
             os.killpg(pid, signal.SIGINT)
@@ -103,51 +126,26 @@ class Run:
             return f"{sum(planned)} tests planned, {len(job.tests)} ran"
         return None if job.tests or planned else "no test ran"
 
+    def prepare_process(self) -> None:
+        """Runs in the new process.  Detached daemons become its children, so that their CPU time counts as the job's."""
+        prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+        if self.job.kind == Kind.BACKGROUND:
+            os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+
     def run(self) -> None:
         job = self.job
         try:
             with subprocess.Popen(job.command, env=os.environ | job.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                  stderr=subprocess.STDOUT, start_new_session=True) as process:
+                                  stderr=subprocess.STDOUT, start_new_session=True, preexec_fn=self.prepare_process) as process:
+                if job.kind == Kind.BACKGROUND:
+                    lower_session(process.pid)
                 for line in self.lines(process):
                     self.note(line.decode(errors="replace"))
+                _, status, used = os.wait4(process.pid, 0)
+                process.returncode, job.cpu_seconds = os.waitstatus_to_exitcode(status), used.ru_utime + used.ru_stime
             fault = self.fault(process.returncode)
         except OSError as e:
             fault = f"cannot start {job.command[0]}: {e.strerror}"
         if fault is not None:
             self.note(f"not ok {job.name} # {fault}")
         job.seconds = time.monotonic() - self.began
-
-
-def idle_seconds() -> float:
-    """How long the cores that this process may use have had nothing to do."""
-    cores = {f"cpu{number}" for number in os.sched_getaffinity(0)}
-    rows = [line.split() for line in Path("/proc/stat").read_text().splitlines()]
-    return sum(int(row[4]) for row in rows if row[0] in cores) / os.sysconf("SC_CLK_TCK")
-
-
-def has_cpu_quota(cgroup: Path = Path("/sys/fs/cgroup")) -> bool:
-    """A container with a quota sees idle cores that it cannot use."""
-    limits = (cgroup / "cpu.max", cgroup / "cpu/cpu.cfs_quota_us")
-    return any(limit.exists() and limit.read_text().split()[0].isdigit() for limit in limits)
-
-
-def run_all(jobs: list[Job], at_once: int, at_most: int, interrupted: threading.Event, ended: Callable[[Job], None]) -> None:
-    """Begin the jobs in their order, and none once `interrupted` is set.  `ended` is called for one job at a time.
-
-    More than `at_once` run, up to `at_most`, while those leave half a core idle.
-    """
-    queue = deque(jobs)
-    running: dict[Future[None], Job] = {}
-    wanted, looked, idle = at_once, time.monotonic(), idle_seconds()
-    with ThreadPoolExecutor(at_most) as pool:
-        while running or queue and not interrupted.is_set():
-            while queue and len(running) < wanted and not interrupted.is_set():
-                job = queue.popleft()
-                running[pool.submit(Run(job, interrupted).run)] = job
-            for future in wait(running, LOOK_SECONDS, FIRST_COMPLETED).done:
-                future.result()
-                ended(running.pop(future))
-            if (elapsed := time.monotonic() - looked) >= LOOK_SECONDS:
-                before, idle, looked = idle, idle_seconds(), looked + elapsed
-                wanted = max(wanted, len(running)) + 1 if idle - before >= elapsed / 2 else wanted - 1
-                wanted = min(max(wanted, at_once), at_most)

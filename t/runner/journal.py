@@ -1,4 +1,4 @@
-"""journal: the jobs that a run has passed so far, so that the run after a failure or an interruption repeats only the others."""
+"""journal: the jobs that a run has passed so far, so that RESUME=1 repeats only the others."""
 import hashlib
 import json
 import os
@@ -42,18 +42,18 @@ class Journal:
         passed: dict[str, Job] = {}
         for line in self.path.read_text(errors="replace").splitlines() if self.path.exists() else []:
             try:
-                title, seconds, output, tests = json.loads(line)
+                title, seconds, cpu_seconds, output, tests = json.loads(line)
             except ValueError:  # the run was killed in the middle of this line
                 continue
             job = passed[title] = self.jobs[title]
-            job.seconds, job.output, job.tests = seconds, output, [Test(*test) for test in tests]
+            job.seconds, job.cpu_seconds, job.output, job.tests = seconds, cpu_seconds, output, [Test(*test) for test in tests]
         return list(passed.values())
 
     def add(self, job: Job) -> None:
         """A job that has skipped a test is left out: what it lacked may be there next time."""
         if job.tests and all(test.verdict == "ok" for test in job.tests):
             with open(self.path, "a") as to:
-                to.write("\n" + json.dumps([job.title, job.seconds, job.output, [astuple(test) for test in job.tests]]))
+                to.write("\n" + json.dumps([job.title, job.seconds, job.cpu_seconds, job.output, [astuple(test) for test in job.tests]]))
 
     def remove(self) -> None:
         self.path.unlink(missing_ok=True)

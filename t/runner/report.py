@@ -5,6 +5,7 @@ from pathlib import Path
 from jobs import PLAN, VERDICT, Job
 
 SLOWEST = 10
+RECORDED_SECONDS = 1  # shorter jobs are not worth a line in the file of times
 FAILURE_LINES_MAX = 200  # of one job, on the terminal
 
 
@@ -45,7 +46,8 @@ class Report:
     def family_line(self, family: str) -> str:
         jobs = self.families[family]
         passed, failed, skipped = count(jobs)
-        return f"{family:12} {passed:5} passed {failed:3} failed {skipped:3} skipped {sum(job.seconds for job in jobs):7.1f} s"
+        seconds, cpu_seconds = sum(job.seconds for job in jobs), sum(job.cpu_seconds for job in jobs)
+        return f"{family:12} {passed:5} passed {failed:3} failed {skipped:3} skipped {seconds:7.1f} s {cpu_seconds:7.1f} s of CPU"
 
     def job_ended(self, job: Job) -> None:
         """Failures and skips are printed at once, and a family's line when its last job has ended."""
@@ -59,14 +61,16 @@ class Report:
         if self.left[job.family] == 0:
             print(self.family_line(job.family))
 
-    def finish(self, seconds: float) -> bool:
+    def finish(self, seconds: float, resumed_jobs: int) -> bool:
         """Print the slowest tests, the families and the sum.  True if something ran and nothing failed."""
         tests = sorted(((test.seconds, job.title, test.text.split(" # ")[0]) for job in self.ended for test in job.tests), reverse=True)
         lines = [f"{took:7.1f} s  {title}: {name}" for took, title, name in tests]
         (self.out / "tests").write_text("".join(f"{line}\n" for line in lines))
-        (self.out / "times").write_text("".join(sorted(f"{job.title} {job.seconds:.0f}\n" for job in self.ended)))
+        (self.out / "times").write_text("".join(sorted(f"{job.title} {job.seconds:.1f} {job.cpu_seconds:.1f}\n" for job in self.ended
+                                                       if job.seconds >= RECORDED_SECONDS)))
         print(f"\nThe slowest tests; all are in {self.out}/tests:", *lines[:SLOWEST], sep="\n")
         print(f"\nAll families, in {seconds:.0f} s; logs are in {self.out}:", *map(self.family_line, self.families), sep="\n")
         passed, failed, skipped = count(self.ended)
-        print(f"{passed} passed, {failed} failed, {skipped} skipped")
+        resumed = f"; not a pass, because {resumed_jobs} of {len(self.ended)} jobs are from an earlier run" if resumed_jobs else ""
+        print(f"{passed} passed, {failed} failed, {skipped} skipped{resumed}")
         return passed > 0 and failed == 0
