@@ -196,7 +196,7 @@ small_tree() {
 	ar t build/rel/libcommon.a | grep -q gone.o
 	rm common/gone.c
 	make -s
-	run ! grep -q gone.o <(ar t build/rel/libcommon.a)
+	refute has_output -F gone.o ar t build/rel/libcommon.a
 }
 
 # bats test_tags=long

@@ -302,11 +302,11 @@ broken_target() {
 
 @test "the fuzz driver finds a planted bug and keeps the input" {
 	broken_target
-	run ! "$TEMP/target" -seed=1 -runs=200000 -corpus="$TEMP/corpus"
+	run -1 "$TEMP/target" -seed=1 -runs=200000 -corpus="$TEMP/corpus"
 	assert_output --partial "kept in $TEMP/target.crash"
 	assert_equal "$(head -c 2 "$TEMP/target.crash")" ab
 	cp "$TEMP/target.crash" "$TEMP/found"
-	run ! "$TEMP/target" "$TEMP/found"
+	run -1 "$TEMP/target" "$TEMP/found"
 	run -0 "$TEMP/target" "$TEMP/corpus/one"
 	assert_file_not_exists "$TEMP/target.crash"
 }

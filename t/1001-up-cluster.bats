@@ -202,7 +202,7 @@ led_without() { # NODE
 	assert_equal "$stderr" ''
 	assert_line --index 0 "$verdict; http://127.0.0.1:$DDB_PORT, home $DDB_HOME"
 	assert_line --index 1 --regexp '^PROCESS +STATE +CPU +MEMORY +AGE +VERSION'
-	assert_equal "$(ddb status -q 2>&1 && ddb status --json 2>&1 >/dev/null)" ''
+	assert_no_output eval 'ddb status -q 2>&1; ddb status --json 2>&1 >/dev/null'
 }
 
 # bats test_tags=long
@@ -211,7 +211,7 @@ led_without() { # NODE
 	run -0 --separate-stderr ddb metrics
 	assert_equal "$(grep -c '^process_resident_memory_bytes{instance="' <<<"$output")" 7
 	assert_line --regexp '^process_start_time_seconds\{instance="node-b"\} [0-9.]+$'
-	assert_equal "$(grep '^# TYPE' <<<"$output" | awk '{ print $3 }' | sort | uniq -d)" ""
+	assert_no_output eval 'grep "^# TYPE" <<<"$output" | cut -d " " -f 3 | sort | uniq -d'
 	assert_line 'ddb_up{instance="node-b"} 1'
 	# Every sample belongs to the family above it.
 	run -0 awk '/^# TYPE/ { family = $3; next } /^#/ { next } index($0, family) != 1 { print; bad = 1 } END { exit bad }' <<<"$output"
@@ -267,16 +267,16 @@ fill_and_make_room() {
 	ddb create kept --key pk
 	ddb create doomed --key pk
 	ddb put kept '{"pk":"before"}'
-	! cat /dev/zero >"$DDB_HOME/filler" || return 1
+	refute cat /dev/zero >"$DDB_HOME/filler"
 	wait_for refuses_writes
 	grep -F 'The disks are full, so writes are refused until there is room' "$TEMP/why"
 	ddb status 2>&1 | grep -E ' [0-9]+ MB are left on the disk of .*: writes are refused'
-	! ddb status -q 2>"$TEMP/why" || return 1
+	refute ddb status -q 2>"$TEMP/why"
 	grep -E 'on the disk of node-.: writes are refused' "$TEMP/why"
 	wait_for sh -c 'ddb events | grep "the disk of node . is full"'
 	[ "$(ddb get kept before)" = '{"pk":"before"}' ]
 	ddb drop doomed --yes
-	! ddb get doomed before || return 1
+	refute ddb get doomed before
 	rm "$DDB_HOME/filler"
 	wait_for ddb put kept '{"pk":"after"}' --timeout 2s
 	[ "$(ddb scan kept | wc -l)" = 2 ]
@@ -298,7 +298,7 @@ refuses_writes() {
 	truncate -s 300M "$TEMP/disk"
 	mkfs.ext4 -q -b 1024 -m 0 "$TEMP/disk"
 	export DDB_HOME=$TEMP/small/home TEMP WAIT_SECONDS
-	export -f fill_and_make_room refuses_writes wait_for
+	export -f fill_and_make_room refuses_writes wait_for refute
 	run -0 unshare -m bash -ec fill_and_make_room
 	run -1 grep -h 'ended with code\|killed by signal' "$TEMP/log/ddb.log"
 	run -0 grep -h 'the disk is full, writes are refused' "$TEMP"/log/node-?.log

@@ -54,7 +54,7 @@ restarted() {
 	ddb replica things add eu-west-1
 	wait_for ddb --region eu-west-1 get things 1
 	ddb down
-	assert_equal "$(find "$DDB_HOME" -type s)" ''
+	assert_no_output search_with find "$DDB_HOME" -type s
 }
 
 @test "paths: a router serves HTTP at a socket in a long path, and replaces no other kind of file" {

@@ -77,7 +77,7 @@ setup_file() {
 		-cors /|-cors /: not of the form
 		-cors $(seq -s , -f 'host%g' 33)|more than 64 origins
 	END
-	assert_equal "$(ls)" ''
+	assert_no_output ls
 }
 
 @test "local: -help and -version are answered behind java's arguments" {

@@ -79,7 +79,7 @@ all_peers_answer() { # REGION COUNT
 	assert_output --partial "Region $B is ready"
 	assert_equal "$(port_of $A) $(port_of $B)" "$ports"
 	assert_equal "$(AWS_ACCESS_KEY_ID=any AWS_REGION=$B ddb tables)" there
-	assert_equal "$(AWS_ACCESS_KEY_ID=any AWS_REGION=elsewhere ddb tables)" ''
+	AWS_ACCESS_KEY_ID=any AWS_REGION=elsewhere assert_no_output ddb tables
 	run -6 ddb up --port 0
 	run -0 sh -c "$(ddb env --region $B)"'
 		echo "$AWS_REGION $AWS_ENDPOINT_URL" && ddb tables && ddb status --json --region us-east-1 | jq -r .home'

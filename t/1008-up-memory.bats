@@ -30,7 +30,7 @@ is_ready() {
 }
 
 nothing_is_left() {
-	[ -z "$(ls -A "$TMPDIR")" ] && ! pgrep -f -- "--home $TMPDIR/"
+	assert_no_output ls -A "$TMPDIR" && refute pgrep -f -- "--home $TMPDIR/"
 }
 
 is_throttled() { # TABLE
@@ -80,7 +80,7 @@ kill_all() {
 	ddb-scrub run --quiet --target-interval 1s
 	ddb down
 	wait "$tracer"
-	assert_equal "$(<"$TEMP/syncs")" ''
+	assert_no_output cat "$TEMP/syncs"
 }
 
 @test "memory: nothing is left after a signal, also if it kills the supervisor's process group" {

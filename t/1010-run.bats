@@ -16,7 +16,7 @@ teardown() {
 }
 
 no_homes() {
-	[[ -z $(ls -A "$TMPDIR") ]]
+	assert_no_output ls -A "$TMPDIR"
 }
 
 # The command creates the file `started`, and waits for a signal.  It answers SIGTERM with a request.

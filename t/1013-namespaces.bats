@@ -123,7 +123,7 @@ beside_stranger() { # COMMAND...
 	run -6 ddb up --port 0
 	assert_output --partial 'perhaps in another container'
 	one=$(pgrep -P "$(pgrep -P "$one" -x unshare)")
-	run inside ddb down                              # the end of the container may kill it
+	run -0 -137 inside ddb down                         # the end of the container may kill it
 	ends_with 0
 }
 

@@ -63,7 +63,7 @@ advice_lists() { # TABLES
 	ddb down
 	run -2 elsewhere ddb status
 	refute_output --partial 'ddb local'
-	assert_equal "$(find "$TEMP" -name 'ddb-local-at-*')" ''
+	assert_no_output search_with find "$TEMP" -name 'ddb-local-at-*'
 }
 
 @test "nearby: a table that -sharedDb hides is named with that reason, and a stale link goes" {

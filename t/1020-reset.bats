@@ -87,7 +87,7 @@ definition() { # [TABLE]
 	for i in $(seq 101); do definition "table$i"; done >tables.json
 	ddb create --all tables.json
 	assert_equal "$(ddb reset --drop --json | jq '.TableNames | length')" 101
-	assert_equal "$(ddb tables)" ''
+	assert_no_output ddb tables
 	for type in S N S N; do
 		ddb create table1 --key "id:$type"
 		ddb scan table1
@@ -152,7 +152,7 @@ definition() { # [TABLE]
 	run -0 reset_post ''
 	assert_output --partial 'this cluster checks signatures'
 	run -5 ddb reset --seed orders.json orders
-	assert_equal "$(ddb tables)" ''
+	assert_no_output ddb tables
 }
 
 # bats test_tags=long
@@ -314,7 +314,7 @@ definition() { # [TABLE]
 	definition orders >orders.json
 	regions_start us-east-1,eu-west-1 --any-key --routers 2 --seed orders.json
 	assert_equal "$(ddb tables)" orders
-	assert_equal "$(ddb --region eu-west-1 tables)" ''
+	assert_no_output ddb --region eu-west-1 tables
 }
 
 # bats test_tags=long

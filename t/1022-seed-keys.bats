@@ -102,7 +102,7 @@ catch_seeder() { # KEY
 	by ann ddb reset --drop --seed seed/template.yaml -p Name=other
 	assert_equal "$(tables_of ann), $(count ann)" 'orders other, 0'
 	by bob ddb reset --drop --no-seed
-	assert_equal "$(tables_of bob)" ''
+	assert_no_output tables_of bob
 	run -2 ddb reset --no-seed --seed seed
 	assert_output --partial 'cannot be combined'
 	run -0 curl -sS "http://127.0.0.1:$DDB_PORT/_ddb/reset?key=bob&region=$AWS_REGION" -d '{"Seed":"no"}'

@@ -134,7 +134,7 @@ tables_for_sdks() {
 	curl -sSf -X POST "http://127.0.0.1:$DDB_PORT/_ddb/reset"
 	curl -sSf "http://127.0.0.1:$DDB_PORT/_ddb/reset" -d '{"Drop":true}'
 	assert_equal "$(door clear '' | jq '[.Faults[].Matched] | add')" 0
-	assert_equal "$(ddb tables)" ''
+	assert_no_output ddb tables
 }
 
 # bats test_tags=long

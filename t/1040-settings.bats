@@ -18,7 +18,7 @@ member() { # SETTING MEMBER...
 }
 
 in_force() { # PROCESS SETTING VALUE SOURCE
-	ddb metrics 2>/dev/null | grep '^ddb_setting_info' | grep -F "instance=\"$1\"" | grep -qF "name=\"$2\",value=\"$3\",source=\"$4\""
+	has_output -P "^ddb_setting_info(?=.*\\Qinstance=\"$1\"\\E).*\\Qname=\"$2\",value=\"$3\",source=\"$4\"" ddb metrics
 }
 
 certificate() { # NAME

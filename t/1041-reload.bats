@@ -73,7 +73,7 @@ on_terminal() { # COMMAND...
 @test "reload: in the foreground SIGHUP reloads, but a terminal that hangs up stops the cluster in order" {
 	run -0 on_terminal ddb up --port 0 --replicas 1
 	assert_output 0
-	assert_equal "$(daemons)" ''
+	refute pgrep -f -- "--home $DDB_HOME(/regions/[^ ]*)? --ready-fd"
 	assert [ ! -e "$DDB_HOME/port" ]
 }
 
@@ -81,5 +81,5 @@ on_terminal() { # COMMAND...
 @test "reload: so it does with several regions" {
 	run -0 on_terminal ddb up --port 0 --replicas 1 --regions us-east-1,eu-west-1
 	assert_output 0
-	assert_equal "$(daemons)" ''
+	refute pgrep -f -- "--home $DDB_HOME(/regions/[^ ]*)? --ready-fd"
 }

@@ -64,7 +64,7 @@ answering() { # ANSWER COMMAND...
 	ddb index "$T" create by-x=x:S
 	assert_equal "$(ddb index "$T" list -j | jq -r .IndexName)" by-x
 	ddb index "$T" remove by-x
-	assert_equal "$(ddb index "$T" list -j)" ''
+	assert_no_output ddb index "$T" list -j
 	ddb user add ann
 	assert_equal "$(ddb user describe ann)" "$(ddb user show ann)"
 	ddb user drop ann

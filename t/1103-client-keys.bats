@@ -191,7 +191,7 @@ assumed() {
 		deep0 more than 8 roles
 	END
 	assert_file_not_exists roles/seen
-	assert_equal "$(keys)" ''
+	refute grep Credential= seen
 }
 
 # bats test_tags=long

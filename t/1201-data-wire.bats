@@ -481,7 +481,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	assert_dir_not_exists other
 	mkdir other
 	run -2 ddb dump --all other
-	assert_equal "$(ls -A other)" ""
+	assert_no_output ls -A other
 }
 
 @test "wire: a dump goes without the settings that its user may not read" {

@@ -142,7 +142,7 @@ is_seen() { # N
 	} >&7
 	wait_for is_seen 3
 	kill -TERM "$pid"
-	run wait "$pid"
+	refute -143 wait "$pid"
 	exec 7>&-
 	wait_for grep -q from err
 	run -0 cat err

@@ -41,7 +41,7 @@ ended_by() { # SIGNAL
 	assert_equal "$(changed out | sort)" $'INSERT b 2\nMODIFY a 1'
 	ddb del "$T" a
 	ddb tail "$T" --state state --once >later 2>err
-	assert_equal "$(<err)" ''
+	assert_no_output cat err
 	run -0 changed later
 	assert_output 'REMOVE a -'
 	run -0 ddb tail "$T" --state state --once
@@ -82,9 +82,8 @@ ended_by() { # SIGNAL
 	one() { ddb put "$T" "{\"id\":\"$RANDOM\"}" && [ -s line ]; }
 	wait_for one
 	wait "$HEAD"
-	run wait "$TAIL"
-	assert_equal "$status" $((128 + 13))
-	assert_equal "$(cat err)" ''
+	refute -$((128 + 13)) wait "$TAIL"
+	assert_no_output cat err
 }
 
 @test "tail: load --changes applies its lines" {

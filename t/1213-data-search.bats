@@ -134,7 +134,7 @@ fill() {
 	assert_line --regexp '^near +vector +v \(3, COSINE\)'
 	assert_equal "$(ddb search "$T" 1,0,0 --hash 1 | jq -r .id | xargs)" 'a b'
 	ddb index "$T" drop near
-	assert_equal "$(ddb index "$T" --json)" ''
+	assert_no_output ddb index "$T" --json
 }
 
 # bats test_tags=long

@@ -93,7 +93,7 @@ service() { # DIRECTORY
 	assert_equal "$(ids things)" '1 2 3'
 	service app
 	ddb load --all app/serverless.yml -p opt:seed=false
-	assert_equal "$(ids things-dev)" ''
+	assert_no_output ids things-dev
 }
 
 # bats test_tags=long
@@ -117,7 +117,8 @@ service() { # DIRECTORY
 	assert_line --partial 'names several seeds'
 	run -0 ddb load --all app/serverless.yml --stage live
 	assert_line --partial '`stages` does not have live'
-	assert_equal "$(ids things-dev)$(ids things-live)" ''
+	assert_no_output ids things-dev
+	assert_no_output ids things-live
 	echo '{"di": "b"}' >app/b.json
 	run -10 ddb load copy app/serverless.yml --like Things
 	assert_line --partial 'app/b.json: line 1: no key attribute'

@@ -199,8 +199,7 @@ left() { # IDS
 @test "keys: del says how far it has come if its output fails" {
 	ddb create "$T" --key id
 	jq -nc 'range(100) | {id: tostring, s: ("x" * 50000)}' | ddb load "$T"
-	run bash -o pipefail -c "seq 0 99 | ddb del $T --stdin --return --parallel 4 | true"
-	assert_failure
+	run -141 bash -o pipefail -c "seq 0 99 | ddb del $T --stdin --return --parallel 4 | true"
 	assert_line --index 1 --partial 'may not have been deleted'
 	assert_line --index 2 --partial ": $((100 - $(ddb scan "$T" -c))) deleted"
 	run -9 sh -c "seq 60 99 | ddb get $T --stdin >/dev/full"

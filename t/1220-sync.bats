@@ -11,7 +11,7 @@ load bash/sync_within
 	run -0 begin --enable --once
 	assert_output --partial "not copied: resource policies"
 	described "$TO" '.GlobalSecondaryIndexes[0].IndexName == "by-n"'
-	run ddb ttl "$TO"
+	run -1 ddb ttl "$TO"
 	refute_output --partial expires
 	ddb del "$FROM" 1
 	ddb put "$FROM" '{"id":"2","changed":true}'
@@ -21,7 +21,7 @@ load bash/sync_within
 	assert_same_items
 	status_is '.phase == "cut-over" and .copied == 60 and .changes == 2 and .repaired == 0 and .read_units > 60 and .lag_s == null'
 	described "$TO" '.StreamSpecification.StreamViewType == "NEW_IMAGE"'
-	assert_equal "$(ddb tail "$TO" --from start --once)" "" # so no trigger sees the writes of sync
+	assert_no_output ddb tail "$TO" --from start --once # so no trigger sees the writes of sync
 	run -0 ddb ttl "$TO"
 	assert_output --partial expires
 	run -7 begin --repair --overwrite
@@ -57,7 +57,7 @@ load bash/sync_within
 		--check one=tab two=tab|named twice
 		--check tab --from-endpoint ftp://x --to-home $DDB_HOME|the source cannot be used
 	END
-	assert_equal "$(ls)" ""
+	assert_no_output ls
 }
 
 @test "sync: the checks refuse, and change nothing" {

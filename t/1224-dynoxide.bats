@@ -36,7 +36,7 @@ changes() {
 	ddb index music add by-song=song
 	assert_equal "$(ddb desc music --json | jq -r '[.GlobalSecondaryIndexes[].IndexName] | sort | join(",")')" by-song,by-year
 	ddb drop music --yes
-	assert_equal "$(ddb tables)" ''
+	assert_no_output ddb tables
 }
 
 @test "Dynoxide: ddb tail and ddb-trigger read its stream, and resume" {
@@ -47,7 +47,7 @@ changes() {
 		ddb put tab "{\"id\":\"$id\"}"
 	done
 	assert_equal "$(ddb tail tab --from start --once --state start | grep -c INSERT)" 9
-	assert_equal "$(ddb tail tab --once --state now)" ''
+	assert_no_output ddb tail tab --once --state now
 	ddb-trigger tab --once --starting-position TRIM_HORIZON --checkpoint checkpoint -- true
 	ddb put tab '{"id":"10"}'
 	ddb del tab 1
@@ -97,7 +97,7 @@ changes() {
 	for id in $(jq -er '.Segments[].After.id.S // empty' state); do
 		ddb del tab "$id"
 	done
-	refute [ "$(ddb scan tab --count)" = 3000 ]
+	[ "$(ddb scan tab --count)" -lt 3000 ]
 	aws_do old 'set?scan-seconds=0&short-scans=0'
 	ddb sync --state state --once >repaired
 	assert_equal "$(wc -l <repaired)" 0

@@ -43,7 +43,7 @@ has_item() {
 }
 
 has_plain() {
-	grep -rqaF -e marked-value -e aws_secret_access_key "$DDB_HOME"
+	any_file_has -F -e marked-value -e aws_secret_access_key "$DDB_HOME"
 }
 
 @test "new-key: makes a private file, and puts a later key first, also through a link" {
@@ -80,7 +80,7 @@ has_plain() {
 	(umask 077 && printf '%064d\n' {1..100} >full)
 	run -2 ddb encrypt new-key full
 	assert_output --partial 'has 100 keys'
-	assert_equal "$(find . -name '*.new')" ''
+	assert_no_output search_with find . -name '*.new'
 
 	for i in 1 2 3 4 5 6; do
 		ddb encrypt new-key key >/dev/null 3>&- &

@@ -299,7 +299,7 @@ says() {
 	run -2 "$DDB_ROOT/t/bench/large" --dir "$BATS_TEST_TMPDIR/large" --items 1000000000000
 	assert_line --index 0 --regexp 'need about [0-9.]+ GB .* GB are free$'
 	assert_line --index 1 --partial 'that is too little'
-	assert_equal "$(ls -A "$BATS_TEST_TMPDIR/large")" ''
+	assert_no_output ls -A "$BATS_TEST_TMPDIR/large"
 }
 
 # bats test_tags=long

@@ -60,7 +60,7 @@ render() {
 	run -0 bench --quick --against bin reads
 	assert_line --regexp '^\| reads, ddb, eventual get, 1 KB \| [0-9,]+ \| [0-9,]+ \| [0-9.]+ \|'
 	refute_output --partial model
-	assert_equal "$(find "$DDB_ROOT/t/bench" -newer "$BENCH_DIR/ddb.log")" ''
+	assert_no_output search_with find "$DDB_ROOT/t/bench" -newer "$BENCH_DIR/ddb.log"
 }
 
 # bats test_tags=long

@@ -26,10 +26,10 @@ processes() { # FILE
 	run -0 openssl verify -x509_strict -CAfile "$TEMP/b/tls/ca.pem" "$TEMP/b/tls/host.pem"
 	cmp "$DDB_HOME/cluster" "$TEMP/b/cluster"
 	cmp "$DDB_HOME/credentials" "$TEMP/b/credentials"
-	assert_equal "$(find "$TEMP/b" "$DDB_HOME/tls" -type f ! -perm 0600)" ''
-	assert_equal "$(find "$TEMP/b" "$DDB_HOME/tls" -type d ! -perm 0700)" ''
+	assert_no_output search_with find "$TEMP/b" "$DDB_HOME/tls" -type f ! -perm 0600
+	assert_no_output search_with find "$TEMP/b" "$DDB_HOME/tls" -type d ! -perm 0700
 	run -1 grep -rl 'PRIVATE KEY' "$DDB_HOME/tls/issued"
-	assert_equal "$(find "$TEMP/b" -name 'ca-key*')" ''
+	assert_no_output search_with find "$TEMP/b" -name 'ca-key*'
 }
 
 @test "cert: tls/ is synced after tls/issued is made" {

@@ -88,5 +88,5 @@ everything_start() {
 	assert_file_contains "$TEMP/metrics" 'table="music",status="2xx"} 3$'
 	assert_file_contains "$TEMP/metrics" 'table="music",status="4xx"} 1$'
 	assert_file_contains "$TEMP/metrics" 'table="books",status="2xx"} 2$'
-	run ! grep 'table="nosuch"' "$TEMP/metrics"
+	refute grep 'table="nosuch"' "$TEMP/metrics"
 }

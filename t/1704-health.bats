@@ -103,7 +103,7 @@ ready_is() { # STATUS TEXT
 	wait_for ddb status -q
 	wait_for noted archive '^the archive works again'
 	troubles_are archive 0
-	assert_equal "$(find "$DDB_HOME/archive" -path '*probe*' -type f)" ''
+	assert_no_output search_with find "$DDB_HOME/archive" -path '*probe*' -type f
 }
 
 # bats test_tags=long

@@ -30,7 +30,7 @@ start() {
 }
 
 foreign_files() {
-	find "$DDB_HOME" ! \( -uid $OWNER -gid $OWNER \) -print 2>/dev/null
+	search_with find "$DDB_HOME" ! \( -uid $OWNER -gid $OWNER \)
 }
 
 has_dropped_root() { # STATUS-FILE
@@ -45,10 +45,10 @@ has_dropped_root() { # STATUS-FILE
 	while read -r _ codes line; do
 		eval "run ddb $line" </dev/null 3>&-
 		[[ ,$codes, == *,$status,* && $output != *'Permission denied'* ]] || fail "$line: exit code $status: $output"
-		assert_equal "$line: $(foreign_files)" "$line: "
+		assert_no_output foreign_files || fail "after: ddb $line"
 	done < <(grep -E '^(reads|changes|works)' "$COMMANDS")
 	run -0 ddb-node --rows "$DDB_HOME/node-a"
-	assert_equal "$(foreign_files)" ''
+	assert_no_output foreign_files
 	assert_equal "$(stat -c %u keys.out music.dump archive.prom scrub.prom verify.state other.home/tls/host.pem | uniq)" 0
 }
 
@@ -69,7 +69,7 @@ has_dropped_root() { # STATUS-FILE
 	kill $pid
 	wait $pid
 	has_dropped_root ids
-	assert_equal "$(foreign_files)" ''
+	assert_no_output foreign_files
 }
 
 @test "a home's key command runs as its owner, and root's own commands as root" {
@@ -144,7 +144,7 @@ has_dropped_root() { # STATUS-FILE
 	run -0 ddb archive recover --repo dir:archive --key-file archive.key --access-key access.key
 	run -0 ddb get music Help
 	run -0 ddb user show app
-	assert_equal "$(foreign_files)" ''
+	assert_no_output foreign_files
 }
 
 # bats test_tags=long
@@ -201,7 +201,7 @@ has_dropped_root() { # STATUS-FILE
 		run -0 ddb node list
 		ddb down
 		wait $!
-		assert_equal "$(find "$DDB_HOME" -mindepth 1 ! -uid 0)" ''
+		assert_no_output search_with find "$DDB_HOME" -mindepth 1 ! -uid 0
 	done
 }
 
@@ -216,7 +216,7 @@ has_dropped_root() { # STATUS-FILE
 	assert_exist called
 	cd "$DDB_HOME"
 	ddb sync music=synced --from-home . --to-home . --once --state sync.state
-	assert_equal "$(foreign_files)" ''
+	assert_no_output foreign_files
 	chown 0 mark*
 	run -0 ddb trigger music --once --checkpoint mark -- true
 }
@@ -229,7 +229,7 @@ has_dropped_root() { # STATUS-FILE
 	run -0 ddb node list --region eu-west-1
 	ddb down --region eu-west-1
 	run -0 ddb replica music remove eu-west-1 --lost
-	assert_equal "$(foreign_files)" ''
+	assert_no_output foreign_files
 }
 
 @test "another user is told what to do, by every command and daemon" {

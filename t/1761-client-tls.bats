@@ -43,7 +43,7 @@ is_trusted() { # HOST NAME [AUTHORITY]
 	own_clocks
 	enrol a init --tls-listen "$NET.1:8443" >token
 	clock_set router +72h
-	wait_for refute is_trusted a "$NET.1"
+	wait_for refute -60 is_trusted a "$NET.1"
 	clock_set router 0
 	wait_for is_trusted a "$NET.1"
 }

@@ -72,7 +72,7 @@ fill() { # HOST
 	assert_output --partial '`ddb kit load`'
 	at b kit load first.kit
 	at b kit load first.kit
-	refute grep -rqaF -e "$(sed -n 's/^a.*-key \(.*\) .*/\1/p' first.kit)" -e '= hidden' b
+	refute any_file_has -F -e "$(sed -n 's/^a.*-key \(.*\) .*/\1/p' first.kit)" -e '= hidden' b
 	at b create ddb-canary --key id
 	run -0 at b archive recover
 	assert_line --regexp '^ddb-canary .* not needed'

@@ -37,7 +37,7 @@ canary_start() {
 	wait_for processes_are 1 archive autoadmin canary-paris gac memds node-{a,b,c} router-{1,2} supervisor
 	scrape >"$TEMP/all"
 	refute grep -E '[{,](instance|job)=' "$TEMP/all"
-	assert_equal "$(sed '/^#/!s/ [^ ]*$//' "$TEMP/all" | sort | uniq -d)" ''
+	assert_no_output eval 'sed "/^#/!s/ [^ ]*\$//" "$TEMP/all" | sort | uniq -d'
 	kill "$OWN"
 	wait_for processes_are 1 archive autoadmin gac memds node-{a,b,c} router-{1,2} supervisor
 	wait_for processes_are 0

@@ -46,7 +46,7 @@ mend() { # POINT HOST...
 	wait_for is boot ok
 	mend tls a b c
 	mend metrics a b c
-	refute at b systemctl is-active ddb
+	refute -3 -4 at b systemctl is-active ddb
 	at a curl -fsS -o /dev/null http://b:9470/metrics
 	mend encryption a b c
 	at a touch -d '9 days ago' /var/lib/ddb/started

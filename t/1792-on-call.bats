@@ -10,7 +10,7 @@ teardown() {
 
 # Runs the one command whose summary has these words.
 finds() { # WORDS REGEXP [OPTION...]
-	ddb "$(ddb --help | awk -v words="$1" 'index($0, words) { print $1 }')" "${@:3}" >"$TEMP/found"
+	ddb "$(ddb --help | awk -v words="$1" 'index($0, words) { print $1 }')" "${@:3}" >"$TEMP/found" || return 2
 	cat "$TEMP/found"
 	grep -qE "$2" "$TEMP/found"
 }

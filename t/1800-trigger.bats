@@ -139,7 +139,7 @@ setup_file() {
 	assert_equal "$(calls --empty-answer failure)" 2
 	grep 'its answer is empty' err
 	assert_equal "$(calls --empty-answer success)" 1
-	assert_equal "$(<err)" ''
+	assert_no_output cat err
 }
 
 # bats test_tags=long

@@ -68,7 +68,7 @@ export OWN_CLUSTER=yes
 
 # bats test_tags=long
 @test "trigger: it says that changes were trimmed, and goes on with the oldest" {
-	is_trimmed() { ! ddb tail "$T" --from start --once | grep -q '"S":"lost"'; }
+	is_trimmed() { refute has_output -F '"S":"lost"' ddb tail "$T" --from start --once; }
 	daemon_options ddb-node --lease 10s --stream-bytes 1M
 	daemon_options ddb-autoadmin --table-wait 8s --one-partition
 	cluster_start

@@ -119,7 +119,7 @@ load_lost_nothing() {
 	wait_for reaches b router 1 2
 	wait_for reaches b memds 1 2
 	load_lost_nothing
-	run ! grep -E '^host a .*(routers|memds)' "$TEMP/b/cluster"
+	refute grep -E '^host a .*(routers|memds)' "$TEMP/b/cluster"
 }
 
 @test "init: a host whose routers do not throttle runs the gac that the cluster lists" {

@@ -374,7 +374,7 @@ exports() { # HOST PROCESSES
 	ddb encrypt new-key "$TEMP/b.key"
 	at b encrypt rotate
 	still_works
-	wait_for refute grep -rl by-town b/node-b{,.2}
+	wait_for refute any_file_has by-town b/node-b{,.2}
 	wait_for ddb-archive push
 	ddb kit save kit
 	die a b c

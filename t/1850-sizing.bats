@@ -24,7 +24,7 @@ running() { # PROGRAM
 }
 
 caches_less_than() { # KB
-	ddb metrics | awk -v kb="$1" '/^ddb_store_cache_bytes/ { n += $NF } END { exit n >= kb * 1024 }'
+	ddb metrics | awk -v kb="$1" '/^ddb_store_cache_bytes/ { n += $NF } END { exit n == "" ? 2 : n >= kb * 1024 }'
 }
 
 @test "sizing: a plain start stays light on a large host, and suggests what auto would give" {
@@ -36,7 +36,8 @@ caches_less_than() { # KB
 	assert_line --regexp '^memory.*16G for each node'
 	run -1 ddb config get memory
 	assert_output 'ddb: memory is not set, so it is derived: 16G for each node'
-	assert_equal "$(ddb config get memory 2>/dev/null)" ''
+	run -1 --separate-stderr ddb config get memory
+	assert_output ''
 	ddb down
 	run -0 up --cores 64 --host-memory 1G
 	refute_output --partial faster

@@ -138,7 +138,7 @@ item() { # ID
 	done >"$BATS_TEST_TMPDIR/seen"
 	ps -ww -o args --ppid "$PAGE_PID" >>"$BATS_TEST_TMPDIR/seen"
 	grep -q '^ddb tail' "$BATS_TEST_TMPDIR/seen"
-	refute grep -rF -e "$AWS_SECRET_ACCESS_KEY" "$BATS_TEST_TMPDIR"
+	refute any_file_has -F -e "$AWS_SECRET_ACCESS_KEY" "$BATS_TEST_TMPDIR"
 }
 
 @test "web: --token-file keeps the address; a weak or open file and a taken port are refused" {

@@ -50,7 +50,7 @@ status_says() { # TEXT
 }
 
 has_event() { # PATTERN
-	ddb events --json | jq -e --arg text "$1" -s 'any(.kind == "router" and (.text | test($text)))'
+	ddb events --json | jq -se --arg text "$1" 'any(.kind == "router" and (.text | test($text)))'
 }
 
 peak_mb() {

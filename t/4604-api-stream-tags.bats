@@ -31,7 +31,7 @@ new_stream() {
 	ddb tag "$T" --stream --remove b c=4
 	assert_equal "$(ddb tag "$T" --stream | xargs), $(ddb tag "$T" | xargs)" 'a=1 c=4, a=table b=table'
 	new_stream
-	assert_equal "$(ddb tag "$T" --stream)" ''
+	assert_no_output ddb tag "$T" --stream
 	ddb tag "$T" --stream d=5
 	ddb call UntagResource "{\"ResourceArn\":\"$first\",\"TagKeys\":[\"a\",\"d\"]}"
 	assert_equal "$(post ListTagsOfResource "{\"ResourceArn\":\"$first\"}") $(ddb tag "$T" --stream)" '{"Tags":[{"Key":"c","Value":"4"}]} d=5'

@@ -351,8 +351,7 @@ lock_id() {
 	assert_output --partial "$(lock_id)"
 	timeout 60 sh -c 'echo >go'
 	wait "$first"
-	run lock_id
-	assert_output ""
+	assert_no_output eval "ddb scan locks | jq '.Info // empty'"
 	run -0 tf plan -detailed-exitcode -var 'wait=timeout 100 cat go'
 }
 

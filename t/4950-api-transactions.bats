@@ -143,7 +143,7 @@ cancelled() { # CODES BODY: a TransactWriteItems
 		pids[i]=$!
 	done
 	wait "${pids[@]}"
-	run ! grep -hEv '^(\{\}|.*TransactionInProgressException.*)$' "$BATS_TEST_TMPDIR"/many-*
+	refute grep -hEv '^(\{\}|.*TransactionInProgressException.*)$' "$BATS_TEST_TMPDIR"/many-*
 	assert_equal "$(value even t4)" 1
 }
 
@@ -240,7 +240,7 @@ works() { # OPERATION
 	wait $auditor
 	# Nothing but success and contention.
 	run -1 grep -hvxF '{}' <(grep -hv TransactionCanceledException "$BATS_TEST_TMPDIR"/client-*)
-	run ! grep -hE 'ValidationError|ConditionalCheckFailed' "$BATS_TEST_TMPDIR"/client-*
+	refute grep -hE 'ValidationError|ConditionalCheckFailed' "$BATS_TEST_TMPDIR"/client-*
 	assert_equal "$(cat "$BATS_TEST_TMPDIR"/client-* | grep -cxF '{}')" 200
 	assert_equal "$(bank_read)" "$((ACCOUNTS * START)) 200"
 }

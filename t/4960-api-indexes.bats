@@ -43,11 +43,11 @@ unexpired() { # TABLE: items with a time that is over
 	indexes write "$T" --only put --count 600 --expire
 	run -0 equal "$T"
 	assert_line --regexp '^global-all [0-9]+ of 800$'
-	run ! unexpired "$T" 0
+	refute unexpired "$T" 0
 	post UpdateTimeToLive "{\"TableName\":\"$T\",\"TimeToLiveSpecification\":{\"AttributeName\":\"e\",\"Enabled\":true}}" >/dev/null
 	wait_for unexpired "$T" 0
 	run -0 equal "$T" --least 100
-	run ! grep -q 'of 800$' <<<"$output"
+	refute grep -q 'of 800$' <<<"$output"
 }
 
 # bats test_tags=long
@@ -60,7 +60,7 @@ unexpired() { # TABLE: items with a time that is over
 	wait $!
 	cat "$BATS_TEST_TMPDIR/states"
 	seen '["UPDATING","CREATING",true]'
-	run ! seen '["ACTIVE","CREATING",true]'
+	refute seen '["ACTIVE","CREATING",true]'
 	indexes drop "$T" global-all
 	follow "$T" global-all '["ACTIVE"]'
 	cat "$BATS_TEST_TMPDIR/states"
@@ -103,11 +103,11 @@ unexpired() { # TABLE: items with a time that is over
 @test "indexes: nobody can name, list or find the tables of their rows" {
 	indexes create "$T"
 	run -0 post ListTables '{}'
-	run ! grep -q '#' <<<"$output"
+	refute grep -q '#' <<<"$output"
 	run -0 ddb tables
-	run ! grep -q '#' <<<"$output"
+	refute grep -q '#' <<<"$output"
 	run -0 post DescribeTable "{\"TableName\":\"$T\"}"
-	run ! grep -q '#\|"Id"\|NextIndex\|IndexVersion\|Partitions' <<<"$output"
+	refute grep -q '#\|"Id"\|NextIndex\|IndexVersion\|Partitions' <<<"$output"
 	run -0 post DescribeTable "{\"TableName\":\"$T\"}"
 	arn=$(jq -r .Table.TableArn <<<"$output")
 	assert_equal "$(jq -r '.Table | (.LocalSecondaryIndexes, .GlobalSecondaryIndexes)[] | .IndexArn' <<<"$output" | sort)" \

@@ -156,7 +156,7 @@ only_catalogue() { # GROUPS: nothing but these is left
 	die
 	wait_for only_catalogue "$before"
 	run -0 ddb status --json
-	run ! grep -q '"#' <<<"$output"
+	refute grep -q '"#' <<<"$output"
 }
 
 admin_active() { # SOCKET

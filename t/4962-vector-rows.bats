@@ -47,7 +47,8 @@ index_groups() {
 }
 
 are_gone() { # GROUPS
-	groups_on_nodes >"$TEMP/groups" && ! cut -d' ' -f1 "$TEMP/groups" | grep -qxF "$1"
+	groups_on_nodes >"$TEMP/groups" || return 2
+	refute has_output -Fx "$1" cut -d' ' -f1 "$TEMP/groups"
 }
 
 # bats test_tags=long
@@ -74,7 +75,7 @@ are_gone() { # GROUPS
 	run -0 ddb-scrub findings
 	refute_output
 	groups=$(index_groups)
-	run ! are_gone "$groups"
+	refute are_gone "$groups"
 	ddb drop tab --yes
 	wait_for are_gone "$groups"
 }

@@ -80,7 +80,7 @@ replicas_are() { # COUNT: on each node
 	wait "$OTHER"
 	assert_equal "$(wc -l <lines)" 40
 	assert_equal "$(ddb tail songs --from start -q | wc -l)" 40
-	assert_equal "$(ddb tables)" ''
+	assert_no_output ddb tables
 	ddb status --json | jq -e '.cluster.tables == []'
 	ddb status -q
 	wait_for replicas_are 6                          # the catalogue and five partitions: the index is gone
@@ -127,7 +127,7 @@ replicas_are() { # COUNT: on each node
 	ddb down
 	cluster_start --stream-retention 1ms
 	wait_for replicas_are 5
-	assert_equal "$(arns songs)" ''
+	assert_no_output arns songs
 	run ! streams DescribeStream "{\"StreamArn\":\"$old\"}"
 	assert_output --partial ResourceNotFoundException
 }
@@ -188,7 +188,7 @@ stores_are_below() { # MB
 	cluster_start
 	with_stream songs
 	ddb drop songs --yes
-	assert_equal "$(arns songs)" ''
+	assert_no_output arns songs
 	ddb status --json | jq -e '.cluster.level == 1'
 	told() { ddb events | grep -F 'table songs: its stream was deleted with it'; }
 	wait_for told
@@ -218,7 +218,8 @@ shards() { # ARN
 	ddb split older --at k
 	ddb split newer --at k
 	assert_equal "$(shards "$(arns older)" | head -n -2)" "$before"
-	assert_equal "$(shards "$(arns older)" | grep -Ev '^shardId-0{4}[1-9][0-9]{15}-')" ''
+	run -0 shards "$(arns older)"
+	refute grep -Ev '^shardId-0{4}[1-9][0-9]{15}-' <<<"$output"
 	assert_equal "$(shards "$(arns newer)" | grep -Ec '^shardId-0{7}[1-9][0-9]{12}-[0-9a-f]{8}$')" "$(shards "$(arns older)" | wc -l)"
 }
 

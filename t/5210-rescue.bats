@@ -185,7 +185,7 @@ ids() { # TABLE
 		run -2 ddb rescue --dry-run
 		run ! ddb status
 		assert_output --partial 'a rescue was interrupted'
-		DDB_FAULT=rescue.step:kill:2 run ddb rescue </dev/null # one rename each time
+		DDB_FAULT=rescue.step:kill:2 run -0 -137 ddb rescue </dev/null # one rename each time
 		[ $((++step)) -lt 30 ]
 	done
 	[ $step -gt 8 ]

@@ -72,7 +72,7 @@ works_with_what_is_left() {
 	wait_for ddb put items '{"id":-1,"n":0}'
 	ddb del items -- -1 0
 	items --consistent >after
-	assert_equal "$(comm -13 before after)" ''
+	assert_no_output comm -13 before after
 	assert_equal "$(wc -l <after)" "$(jq '.tables[0].items' report)"
 	has_items after --index by-year --consistent
 	wait_for has_items after --index by-town

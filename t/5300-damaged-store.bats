@@ -41,7 +41,8 @@ good() { # OPTION...
 mended() { # [NODE]
 	local node=${1:-a}
 	! compgen -G "$DDB_HOME/node-$node/store/*.damaged" >/dev/null && ! compgen -G "$DDB_HOME/node-$node/store/left-*" >/dev/null &&
-		! "$DDB_ROOT/build/rel/t/tools/say" "$DDB_HOME" tool "unix:run/node-$node.sock" 'node_status{}' | grep -qE '^group_state\{.* (role=2 |damage=[12])'
+		refute has_output -E '^group_state\{.* (role=2 |damage=[12])' \
+			"$DDB_ROOT/build/rel/t/tools/say" "$DDB_HOME" tool "unix:run/node-$node.sock" 'node_status{}'
 }
 
 # The numbers of all items, in the order in which stores have them.

@@ -28,7 +28,7 @@ is_rebuilt() { # NODE
 }
 
 no_blob_files() {
-	[ -z "$(find "$DDB_HOME" -name '*.blob')" ]
+	assert_no_output search_with find "$DDB_HOME" -name '*.blob'
 }
 
 # bats test_tags=long
@@ -48,7 +48,8 @@ no_blob_files() {
 	assert_output --partial '.blob","bytes":'
 	assert_equal "$(ddb-node --rows "$store" | grep -c '"mark')" 400
 	file=$(find "$store" -name '*.run' | sort | tail -1)
-	assert_equal "$(ddb-node --rows "$file" | grep -c '"row":')" 0
+	ddb-node --rows "$file" >"$TEMP/rows"
+	refute grep -q '"row":' "$TEMP/rows"
 	again
 	wait_for blob_bytes_are_counted
 	has_all_items 400

@@ -19,7 +19,7 @@ has_redundancy() {
 }
 
 redundant_files() {
-	find "$DDB_HOME"/node-* -name '*.parity' -o -name '*-backup'
+	search_with find "$DDB_HOME"/node-* -name '*.parity' -o -name '*-backup'
 }
 
 fill() { # OPTION...
@@ -40,7 +40,7 @@ starts_with_all_items() {
 	sed -i 's/^format 1$/format 9/' "$DDB_HOME/cluster" # the node goes by this, and the catalogue stays at 1
 	starts_with_all_items
 	cluster_stop
-	assert_equal "$(redundant_files)" ''
+	assert_no_output redundant_files
 	cluster_start
 	wait_for ddb upgrade finish
 	wait_for has_redundancy
@@ -82,7 +82,7 @@ last_segment() { # with records
 	done
 	cluster_stop
 	assert_equal "$(ddb-node --rows "$A" | jq -s 'map(select(.item.id.N)) | length')" "$ITEMS"
-	assert_equal "$(redundant_files)" ''
+	assert_no_output redundant_files
 }
 
 @test "log: a bad sector and a flipped bit cost nothing" {
@@ -105,7 +105,7 @@ last_segment() { # with records
 	bad_sector "$A/wal/000000000002.seg" 0
 	starts_with_all_items
 	wait_for test ! -e "$A/wal/000000000001.seg"
-	assert_equal "$(find "$A/wal" -perm -1000)" ''
+	assert_no_output search_with find "$A/wal" -perm -1000
 	cluster_stop
 	ddb-wal verify "$A/wal"
 	starts_with_all_items

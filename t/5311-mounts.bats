@@ -44,7 +44,7 @@ items_in() { # PATH
 }
 
 notes_nothing() {
-	! ddb status 2>&1 | grep 'old files'
+	refute has_output -F 'old files' ddb status
 }
 
 @test "links stay, and status names the old files until they are deleted" {
@@ -54,7 +54,7 @@ notes_nothing() {
 	cluster_start
 	wait_for has_rejoined
 	assert_equal "$(items_in "$A/store/lost-1-store")" 100
-	refute notes_nothing
+	has_output -F 'old files' ddb status
 	rm -r "$TEMP"/wal-disk/lost-1-wal "$TEMP"/store-disk/lost-1-store
 	wait_for notes_nothing
 	cluster_stop
@@ -96,7 +96,13 @@ notes_nothing() {
 	make_link wal
 	make_mount store
 	rm -r "$DDB_HOME"/node-{b,c}
-	DDB_FAULT=rescue.step:kill:2 wait_for ddb rescue --yes
+	local kills=0
+	while :; do
+		DDB_FAULT=rescue.step:kill:2 run -0 -137 ddb rescue --yes # one rename each time
+		[ "$status" -ne 0 ] || break
+		[ $((++kills)) -lt 30 ]
+	done
+	[ "$kills" -gt 4 ]
 	assert_link_exists "$A/wal"
 	ls "$A"/store/before-rescue-*/*.db "$A"/wal/before-rescue-*/*.seg
 	refute compgen -G "$A/*/rescue.new"

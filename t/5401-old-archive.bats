@@ -49,7 +49,7 @@ printed() { # [OPTION...]
 	cluster_start
 	wait_for eval "ddb status 2>&1 | grep 'note: below format level 3.*a part of a transaction'"
 	wait_for ddb upgrade finish                      # refused until all nodes have answered
-	run ddb status
+	run -0 -1 ddb status
 	refute_output --partial 'below format level'
 	wait_for has "$AT_END" bank --consistent
 	run -0 post TransactWriteItems "$(jq -nc '{ ClientRequestToken: "later", TransactItems: [(["b", "-5"], ["c", "5"]) | { Update: { TableName: "bank",

@@ -114,7 +114,7 @@ keys_hold() {
 is_whole() {
 	count_once
 	has_with_indexes at-end music
-	picture | diff picture - | cut -c -300 | refute grep .
+	assert_no_output eval 'picture | diff picture - | cut -c -300'
 	keys_hold
 }
 

@@ -104,7 +104,7 @@ dies() { # NODE
 		supervisor_sleeps
 		dies "${NODES[round % 6]}"
 		took+=("$MS")
-		run ! no_log_replicas
+		refute no_log_replicas
 		ddb status 9>&- | grep -q 'LOG REPLICAS'
 		# It is back: its replicas take their places again, and the others leave.
 		supervisor_wakes

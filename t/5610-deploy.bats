@@ -86,7 +86,7 @@ all_up() {
 	wait_for grep -q '^node-b ' "$DDB_HOME/programs"
 	kill -9 "$(pgrep -f "^$TEMP/two/ddb deploy ")"
 	wait $! || true
-	run ! all_run two
+	refute all_run two
 	run -0 deploy two
 	refute_output --partial 'memds goes on'
 	all_run two
@@ -114,7 +114,7 @@ all_up() {
 
 	run -1 deploy two --wait 3s --stay
 	refute_output --partial 'going back'
-	run ! all_run one
+	refute all_run one
 	assert_equal "$(ddb get music Bach --consistent | jq -r .artist)" Bach
 	bash -c "$(sed -n 's/.*to go back: //p' "$TEMP/deploy") --watch 0s" 3>&-
 	wait_for all_run one

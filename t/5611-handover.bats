@@ -89,7 +89,7 @@ status_says() { # TEXT
 	assert_regex "$stderr" "all processes of this host run the programs in $TEMP/two already"
 	ddb down
 	wait_for is_dead "$pid"
-	assert_equal "$(find "$DDB_HOME/run" -name '*.sock')" ''
+	assert_no_output search_with find "$DDB_HOME/run" -name '*.sock'
 }
 
 @test "handover: a program that fails its trial changes nothing, and a scrub that cannot start fails status" {

@@ -34,7 +34,7 @@ contents() {
 
 	wait_for ddb upgrade finish
 	ddb encrypt on --key-file "$TEMP/key"
-	refute grep -rlaF -e marked-value -e aws_secret_access_key "$DDB_HOME"
+	refute any_file_has -F -e marked-value -e aws_secret_access_key "$DDB_HOME"
 	run -2 ddb deploy --watch 0 "$OLD"
 	assert_output --partial 'cannot read encrypted files'
 	ddb encrypt new-key "$TEMP/key"

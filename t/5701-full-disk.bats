@@ -10,7 +10,7 @@ on_disk() {
 	temp_dir
 	mkdir "$TEMP/small" "$TEMP/log"
 	export DDB_HOME=$TEMP/small/home TEMP WAIT_SECONDS
-	export -f "${2?}" inside start start_host leave items delete_items is_full has_event has_note has_trouble has_short_logs shrink_disk_of_c wait_for refute
+	export -f "${2?}" inside start start_host leave items delete_items is_full has_event has_note has_trouble has_short_logs shrink_disk_of_c wait_for refute has_output
 	run unshare -m bash -ec 'inside "$@"' - "$@" 3>&-
 	assert_success
 	run -1 grep -h 'ended with code\|killed by signal' "$TEMP/log/ddb.log"
@@ -61,7 +61,7 @@ has_event() {
 }
 
 has_note() {
-	ddb status 2>&1 | grep "note: $1"
+	has_output -G "note: $1" ddb status
 }
 
 # Just above the floor the nodes of one disk may disagree, and only those that find it full delete their spare segments.
@@ -167,7 +167,7 @@ delete_in_every_way() {
 fill_and_delete() { # REPLICAS BYTES [encrypted]
 	start "$1" "${@:3}"
 	ddb create notes --key id
-	items 400 "$2" | refute ddb load notes --patience 8s
+	items 400 "$2" | refute -4 ddb load notes --patience 8s
 	wait_for is_full
 	wait_for has_short_logs
 	ddb scan notes --consistent --select id | jq -r .id | sort >"$TEMP/ids"
@@ -229,7 +229,7 @@ fill_many_nodes() { # NODES BYTES
 	items 50 "$2" | sed 's/"id":"/&first-/' | ddb load notes
 	ids >"$TEMP/acknowledged"
 	leave 1400
-	items 1400 "$2" | refute ddb load notes --patience 8s
+	items 1400 "$2" | refute -4 ddb load notes --patience 8s
 	wait_for eval 'leave 300 && is_full && ddb du | grep FULL' # the floor is an eighth of the disk
 	ddb down
 	rm -f "$DDB_HOME"/node-*/wal/new.tmp

@@ -25,15 +25,17 @@ teardown() {
 }
 
 has() { # REGION VALUE
-	[ "$("$1" get notes 1 | jq -r .v)" = "$2" ]
+	has_output -F "\"v\":\"$2\"" "$1" get notes 1
 }
 
 reports() { # REGION TEXT
-	[[ $("$1" status 2>&1) == *"$2"* ]]
+	has_output -F "$2" "$1" status
 }
 
 is_archived_ahead() {
-	[[ $(b recovery notes | cut -d ' ' -f 3) > $(date -u -d '+5 minutes' +%FT%T) ]]
+	local window
+	window=$(b recovery notes) || return 2
+	[[ $(cut -d ' ' -f 3 <<<"$window") > $(date -u -d '+5 minutes' +%FT%T) ]]
 }
 
 # bats test_tags=long

@@ -19,7 +19,9 @@ call_from() { # REGION PEER
 }
 
 reaches() { # REGION PEER
-	[[ $(call_from "$@") == 'region_answer{result=0 '* ]]
+	local response
+	response=$(call_from "$@") || return 2
+	[[ $response == 'region_answer{result=0 '* ]]
 }
 
 # is_refused PATTERN: that is why the table cannot get a replica in B.
@@ -36,7 +38,7 @@ start() { # [OPTION...]
 }
 
 has() { # REGION ID
-	AWS_REGION=$1 post_once GetItem "{\"TableName\":\"notes\",\"Key\":{\"id\":{\"S\":\"$2\"}}}" | grep -q '"Item"'
+	AWS_REGION=$1 has_output -F '"Item"' post_once GetItem "{\"TableName\":\"notes\",\"Key\":{\"id\":{\"S\":\"$2\"}}}" --fail
 }
 
 put() { # REGION ID
@@ -194,7 +196,7 @@ call_ms() { # REGION PEER
 }
 
 is_active() { # HOME
-	[ "$(home_metric "$1" relay ddb_relay_active)" = 1 ]
+	[ "$(home_metric "$1" relay ddb_relay_active)" -eq 1 ]
 }
 
 # bats test_tags=long

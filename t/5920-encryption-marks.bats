@@ -220,7 +220,7 @@ all_work() { # [OPTION...]
 	ddb encrypt on
 	mark_secrets
 	run -0 found_in "$DDB_HOME"
-	assert_equal "$(grep -v ' archive-' <<<"$output")" ''
+	refute grep -v ' archive-' <<<"$output"
 
 	# The archive keeps its old objects, but gets no more of that kind.
 	mv "$TEST_WRITES" "$TEMP/earlier-writes"

@@ -214,5 +214,5 @@ is_read_again() {
 	done
 	timeout 60 ddb down
 	wait "${asked[@]}" || true
-	run ! grep -hE 'Sanitizer|runtime error|Assert|assert' "$DDB_HOME"/log/*
+	refute grep -hE 'Sanitizer|runtime error|Assert|assert' "$DDB_HOME"/log/*
 }

@@ -18,7 +18,7 @@ say() { # autoadmin|second MESSAGE
 }
 
 active() { # autoadmin|second
-	say "$1" 'admin{verb="list"}' | grep -q 'admin_done{result=0 '
+	has_output -F 'admin_done{result=0 ' say "$1" 'admin{verb="list"}'
 }
 
 # bats test_tags=long
@@ -32,7 +32,7 @@ active() { # autoadmin|second
 	wait_for eval 'post DescribeTable "{\"TableName\":\"kept\"}" | grep -q ACTIVE'
 	wait_for say second 'admin{verb="status"}'
 	active autoadmin
-	run ! active second
+	refute active second
 	kill -STOP "$FIRST"
 	wait_for active second
 	# What waits in the stopped one's socket is from when it was active.
@@ -40,8 +40,8 @@ active() { # autoadmin|second
 	late=$!
 	kill -CONT "$FIRST"
 	wait "$late" || true
-	run ! grep 'result=0 ' "$TEMP/late"
-	run ! active autoadmin
+	refute grep 'result=0 ' "$TEMP/late"
+	refute active autoadmin
 	wait_for grep -q 'no longer active' "$DDB_HOME/log/autoadmin.log"
 	active second
 	run -0 say second 'admin{verb="list"}'

@@ -85,7 +85,7 @@ groups_are() { # N: on each node, the catalogue's included
 	run -0 post ListTables '{}'
 	assert_output '{"TableNames":["tab"]}'
 	cluster_json >"$TEMP/status"
-	run ! grep -q '#' "$TEMP/status"
+	refute grep -q '#' "$TEMP/status"
 	assert_equal "$(jq -c '.tables[] | .name, .indexes, (.global_indexes | map(.name, .status, (.partitions | length)))' "$TEMP/status" | tr '\n' ' ')" \
 		'"tab" 3 ["one","ACTIVE",4,"two","ACTIVE",4] '
 	# One replica on each of the three, and as many leaders.

@@ -38,7 +38,7 @@ ended() { # NODE
 	ddb node drain a 9>&-
 	nodes 'any(.name == "a" and .wanted == "draining" and .replicas == 0 and .leads == 0)'
 	ddb node remove a 9>&-
-	run ! grep '^node 1 a ' "$DDB_HOME/cluster"
+	refute grep '^node 1 a ' "$DDB_HOME/cluster"
 	wait_for ended a
 	wait_for whole
 	load_end

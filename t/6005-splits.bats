@@ -99,7 +99,7 @@ has_split_into() { # TABLE PARTITIONS
 }
 
 is_empty() { # TABLE
-	[ -z "$(ddb scan "$1")" ]
+	assert_no_output ddb scan "$1"
 }
 
 # bats test_tags=long

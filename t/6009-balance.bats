@@ -256,7 +256,7 @@ stream_has_all() {
 	assert_equal "$(bank_read)" "$((ACCOUNTS * START)) $(wc -l <"$TEMP/transfers")"
 	counters >"$TEMP/counters"
 	assert [ "$(wc -l <"$TEMP/acknowledged")" -gt 100 ]
-	assert_equal "$(awk 'NR == FNR { n[$1] = $2; next } --n[$1] < 0 { print "lost:", $1 }' "$TEMP/counters" "$TEMP/acknowledged")" ''
+	assert_no_output awk 'NR == FNR { n[$1] = $2; next } --n[$1] < 0 { print "lost:", $1 }' "$TEMP/counters" "$TEMP/acknowledged"
 	wait_for index_has_all
 	wait_for stream_has_all
 }

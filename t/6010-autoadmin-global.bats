@@ -113,7 +113,7 @@ archived_replica() {
 	ddb --region $B region remove $A
 	run -3 recover_b
 	assert_output --partial "run \`ddb region add $A URL\`"
-	assert_equal "$(ddb --region $B tables)" ''
+	assert_no_output ddb --region $B tables
 	run -0 recover_b --plain
 	assert_equal "$(ids $B notes) $(shown $B notes .Replicas)" 'gone kept null'
 }
@@ -127,7 +127,7 @@ archived_replica() {
 	ddb replica notes remove $B --lost
 	run -3 recover_b
 	assert_output --partial "the other regions have removed this replica"
-	assert_equal "$(ddb --region $B tables)" ''
+	assert_no_output ddb --region $B tables
 	ddb replica notes add $B
 	assert_equal "$(ids $B notes)" 'kept late'
 }
@@ -164,7 +164,7 @@ archived_replica() {
 		jq -r '"\(.Keys.id.S):\(has("OldImage")):\(has("NewImage"))"' | sort | xargs)" 'kept:true:false last:false:true'
 
 	ddb replica notes remove $B
-	assert_equal "$(ddb --region $B tables)" ''
+	assert_no_output ddb --region $B tables
 	ddb-archive restore --home "$home" notes --as copy
 	assert_equal "$(ids $B copy) $(shown $B copy .Replicas)" 'last late null'
 }

@@ -63,7 +63,7 @@ waits_for_archive() { # NODE
 }
 
 has_event() { # PATTERN
-	ddb events | grep "$1"
+	has_output -G "$1" ddb events
 }
 
 has_note() { # PATTERN
@@ -249,7 +249,7 @@ lose_records() { # [COMMAND...], which runs before
 	ddb tail notes --enable --once
 	run -1 ddb node drain a --no-wait
 	assert_output --partial 'a table has a stream'
-	ddb node list --json | jq -se 'all(.wanted == "active")'
+	ddb node list --json | jq -se 'length == 4 and all(.wanted == "active")'
 	ddb node drain a --force
 	ddb node remove a
 }

@@ -35,7 +35,7 @@ have() { # IDS REGION...
 }
 
 says() { # REGION COMMAND TEXT
-	ddb --region "$1" "$2" 2>&1 | grep -F -- "$3"
+	has_output -F "$3" ddb --region "$1" "$2"
 }
 
 copy_b() {

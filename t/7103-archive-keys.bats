@@ -47,11 +47,11 @@ objects() { # [FIND-ARGUMENT...]
 }
 
 plain_objects() {
-	grep -rLa '^ddb sealed 1$' "$DDB_HOME/archive" || :
+	search_with grep -rLa '^ddb sealed 1$' "$DDB_HOME/archive"
 }
 
 has_metric() { # PATTERN
-	ddb metrics | grep -E "^$1"
+	has_output -E "^$1" ddb metrics
 }
 
 is_sound() { # SONGS OPTION...
@@ -114,7 +114,7 @@ scratch_of() { # COMMAND...
 	run -2 ddb-archive key --rewrite --count
 
 	ddb-archive key --rewrite --quiet
-	assert_equal "$(plain_objects)" ''
+	assert_no_output plain_objects
 	assert_equal "$(states)" 'current recent'
 	has_metric "ddb_archive_key_bytes\{.*key=\"$OLD\".* 0$"
 	run -1 ddb-archive key --remove "$OLD"
@@ -186,7 +186,7 @@ scratch_of() { # COMMAND...
 	assert_output --partial 'plain objects need a running cluster at format level 9'
 	ddb up -d --port "$DDB_PORT" 3>&-
 	ddb-archive key --rewrite
-	assert_equal "$(plain_objects)" ''
+	assert_no_output plain_objects
 	is_sound 123
 }
 
@@ -232,7 +232,7 @@ scratch_of() { # COMMAND...
 		refute_output --regexp 'damaged|lost'
 		[ "$command" = 'drill --seed 1' ] || [ "$command" = 'mend --backups' ] || assert_failure 5
 	done
-	assert_equal "$(comm -23 <(echo "$before") <(objects -exec sha256sum {} + | sort))" ''
+	assert_no_output comm -23 - <(objects -exec sha256sum {} + | sort) <<<"${before:?}"
 	run -5 ddb-archive key --rewrite
 	assert_output --partial "the key $OLD, which $DDB_HOME/archive.key lacks"
 
@@ -244,7 +244,7 @@ scratch_of() { # COMMAND...
 		assert_output --partial 'which the key file does not have'
 		refute_output --regexp 'damaged|lost'
 	done
-	assert_equal "$(comm -23 <(echo "$before") <(objects -exec sha256sum {} + | sort))" ''
+	assert_no_output comm -23 - <(objects -exec sha256sum {} + | sort) <<<"${before:?}"
 
 	ddb-archive key --add "$TEMP/both"
 	is_sound 123
@@ -263,7 +263,7 @@ encrypting_cluster() { # NAME: with the host key $TEMP/NAME.key
 }
 
 encryption_is() { # STATE [HOST]
-	[ "$(DDB_HOME=$TEMP/${2:-home} ddb encrypt status --json | jq -r .state)" = "$1" ]
+	DDB_HOME=$TEMP/${2:-home} ddb encrypt status --json | jq -e --arg state "$1" '.state == $state'
 }
 
 has_archived() { # SONGS
@@ -290,14 +290,14 @@ status_says() { # TEXT
 	run -5 ddb-archive backup music
 	run -5 ddb-archive probe
 	wait_for status_says 'cannot be written from'
-	assert_equal "$(find "$DDB_HOME" -path '*/archive/*' -type f)" ''
+	assert_no_output search_with find "$DDB_HOME" -path '*/archive/*' -type f
 
 	ddb-archive key
 	assert_equal "$(head -n 1 "$DDB_HOME/archive.key")" 'ddb encrypted 1'
 	wait_for has_archived MARKED
-	assert_equal "$(plain_objects)" ''
-	refute grep -rl MARKED "$DDB_HOME"
-	assert_equal "$(find "$DDB_HOME" -name '*MARKED*')" ''
+	assert_no_output plain_objects
+	refute any_file_has MARKED "$DDB_HOME"
+	assert_no_output search_with find "$DDB_HOME" -name '*MARKED*'
 	wait_for ddb status
 
 	mv "$TEMP/host.key" "$TEMP/away.key"
@@ -325,7 +325,7 @@ status_says() { # TEXT
 	ddb-archive key --rewrite
 	encryption_is complete
 	wait_for has_archived 12
-	assert_equal "$(plain_objects)" ''
+	assert_no_output plain_objects
 	is_sound 12
 }
 
@@ -360,7 +360,7 @@ status_says() { # TEXT
 	assert_output --partial 'set DDB_ENCRYPTION_KEY'
 	run -3 ddb-archive "${lost[@]}" --key-file "$TEMP/plain.key" --dry-run
 	assert_line --regexp '^music .* planned'
-	assert_equal "$(ddb tables)" ''
+	assert_no_output ddb tables
 
 	DDB_ENCRYPTION_KEY=$TEMP/lost.key ddb-archive "${lost[@]}" --key-file "$TEMP/safe/archive.key" \
 		--access-key "$TEMP/safe/access.key"
@@ -409,7 +409,7 @@ status_says() { # TEXT
 	assert_equal "$(DDB_HOME=$TEMP/c states)" 'current recent'
 	at c restore "$backup" --as copy
 	assert_equal "$(at a scan copy)" '{"song":"1"}'
-	assert_equal "$(grep -rLa '^ddb sealed 1$' "$TEMP/repo")" ''
+	assert_no_output search_with grep -rLa '^ddb sealed 1$' "$TEMP/repo"
 	wait_for encryption_is complete c
 }
 

@@ -182,7 +182,7 @@ count() { # TABLE
 
 # Every node has deleted the beginning of its log.
 collected() {
-	! ddb metrics | grep '^ddb_node_log_collected_bytes_total' | grep -q ' 0$'
+	ddb metrics | awk '/^ddb_node_log_collected_bytes_total/ { nodes++; idle += $NF == 0 } END { exit nodes == 0 || idle > 0 }'
 }
 
 # Node b or c with an empty disk has its rows from another node, and a log that begins after them.
@@ -261,7 +261,7 @@ restore_on_full_disk() {
 	ddb restore tab --as copy --no-wait
 	refute cat /dev/zero >"$DDB_HOME/filler"
 	wait_for is_refused 'the disks are full' ddb desc copy
-	refute ddb restore tab --as other 2>"$TEMP/why"
+	refute -1 -4 ddb restore tab --as other 2>"$TEMP/why"
 	grep -i 'disks are full' "$TEMP/why"
 	[ "$(ddb tables)" = tab ]
 }

@@ -147,7 +147,7 @@ unreadable() { # FILE
 		from=$(gaps | jq -r .from)
 		run -0 ddb-archive restore "$TABLE" --print --to-time "$from"
 		assert_output --partial '"v":{"N":"2"}'
-		refute ddb-archive restore "$TABLE" --print --to-time "$lost"
+		refute -1 -8 ddb-archive restore "$TABLE" --print --to-time "$lost"
 		assert_equal "$(ddb-archive list --json "$TABLE" | jq .from)" "$(gaps | jq .to)"
 		drills
 	done
@@ -213,7 +213,7 @@ unreadable() { # FILE
 	done
 	assert_equal "$(window_begins)" "$begins"
 	assert_equal "$(find "$DIR"/def "$DIR"/g/*/snap -type f -printf '%p %T@\n')" "$objects"
-	refute has_gap
+	assert_no_output gaps
 	restores "$ARN" 0
 }
 
@@ -233,7 +233,7 @@ unreadable() { # FILE
 	ddb-archive mend --backups stuck
 	restores "$ARN" 0
 	assert_equal "$(window_begins)" "$begins"
-	refute has_gap
+	assert_no_output gaps
 	unreadable "$(find "$DIR/def" -type f | sort | tail -n 1)"
 	run -1 ddb backup stuck
 	assert_output --partial 'the object is too large'

@@ -22,7 +22,7 @@ follower() {
 }
 
 collected() {
-	! ddb metrics | grep '^ddb_node_log_collected_bytes_total' | grep -q ' 0$'
+	ddb metrics | awk '/^ddb_node_log_collected_bytes_total/ { nodes++; idle += $NF == 0 } END { exit nodes == 0 || idle > 0 }'
 }
 
 overrun_log() {

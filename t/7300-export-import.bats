@@ -378,8 +378,7 @@ for v in range(3):
     for i in range(1000):
         print("{\"Item\":{\"id\":{\"S\":\"%d\"},\"n\":{\"N\":\"0\"},\"v\":{\"N\":\"%d\"},\"x\":{\"S\":\"%s\"}}}" % (i, v, "x" * 6000))' | store big.json
 	for fault in import.item:kill:1 import.item:kill:1900 import.item:kill:300 repo.link:kill:1; do
-		DDB_FAULT=$fault run archive import --bucket "$BUCKET" --prefix "$PREFIX" --table "$(describe killed)" --record killed
-		[ "$status" -eq 137 ] || [ "$status" -eq 6 ] || [ "$status" -eq 0 ]
+		DDB_FAULT=$fault run -0 -6 -137 archive import --bucket "$BUCKET" --prefix "$PREFIX" --table "$(describe killed)" --record killed
 	done
 	run -0 awscli dynamodb describe-import --import-arn arn:aws:dynamodb:us-east-1:000000000000:table/killed/import/killed
 	jq -e '.ImportTableDescription | .ProcessedItemCount >= 1000 and .ErrorCount == 0' <<<"$output"

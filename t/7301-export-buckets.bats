@@ -84,7 +84,7 @@ sent() {
 	assert_equal "$(sent PUT aes "${encryption[@]}")" '["AES256",null]'
 	run -0 exported '"S3Bucket":"lines","S3SseAlgorithm":"KMS","S3SseKmsKeyId":"a\r\nx-amz-acl: public-read"'
 	assert_output --partial 'must be printable ASCII'
-	assert_equal "$(sent PUT lines key)" ''
+	assert_no_output sent PUT lines key
 	store owned/file a
 	arn=$(post ImportTable "{\"S3BucketSource\":{\"S3Bucket\":\"owned\",\"S3BucketOwner\":\"210987654321\"},\"InputFormat\":\"DYNAMODB_JSON\",
 		\"TableCreationParameters\":$(definition owned)}" | jq -r .ImportTableDescription.ImportArn)

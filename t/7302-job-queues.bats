@@ -78,7 +78,7 @@ has_time() { # KIND ARN
 }
 
 is_available() { # ARN
-	ddb call DescribeBackup "{\"BackupArn\":\"$1\"}" | grep AVAILABLE
+	has_output -F AVAILABLE ddb call DescribeBackup "{\"BackupArn\":\"$1\"}"
 }
 
 @test "jobs: a backup that waits for its turn or for its table is as of its request, also after a restart" {

@@ -154,7 +154,7 @@ refuses() { # JQ-FILTER TYPE PART-OF-MESSAGE
 	refuses '.OutputS3Configuration += {S3SseAlgorithm: "AES256", S3SseKmsKeyId: "k"}' ValidationException S3SseKmsKeyId
 	refuses '.MaxWriteRequestUnits = 1023' ValidationException 'greater than or equal to 1024'
 	refuses '.PerformanceTier = "FAST"' ValidationException '[STANDARD, ACCELERATED]'
-	assert_equal "$(ddb bulk --list --json)" ''
+	assert_no_output ddb bulk --list --json
 	arn=$(post StartBulkPutItems "$(request '.ClientToken = "t" | .MaxWriteRequestUnits = 1024')" | jq -r '.[].BulkOperationArn')
 	ddb bulk "$arn"
 	post StartBulkPutItems "$(request '.ClientToken = "t" | .MaxWriteRequestUnits = 1024')" | jq -e ".[].BulkOperationArn == \"$arn\""
@@ -347,7 +347,7 @@ fails_with() { # CODE URL [OPTION...]
 	TEST_CLOCK=later ddb-archive prune
 	described "$arn" .EndTime
 	TEST_CLOCK=later ddb-archive prune --trust-clock
-	assert_equal "$(find "$folder" -type f 2>/dev/null)" ''
+	assert_no_output search_with find "$DDB_HOME/archive" -path "$folder/*" -type f
 }
 
 # bats test_tags=long
@@ -387,6 +387,6 @@ fails_with() { # CODE URL [OPTION...]
 	assert_equal "$(ddb-archive cat things | wc -l)" 6000
 	run -0 ddb events
 	refute_output --partial 'was interrupted'
-	run ddb status
+	run -0 -1 ddb status
 	refute_output --partial 'latest loss'
 }

@@ -61,7 +61,7 @@ is_archived() { # TABLE TIME
 	begin "$TEMP/new"
 	run -0 ddb-archive recover --repo "dir:$TEMP/archive" --dry-run
 	assert_line --regexp '^people +followed .* common time +planned'
-	assert_equal "$(ddb tables)" ""
+	assert_no_output ddb tables
 	run -8 ddb-archive recover --repo "dir:$TEMP/archive" --to-time now
 	ddb-archive recover --repo "dir:$TEMP/archive" --json >"$TEMP/list"
 	assert_equal "$(jq -r 'select(.state == "followed").time' "$TEMP/list" | uniq -c | awk '{ print $1 }')" 2

@@ -102,7 +102,7 @@ follower() {
 
 # The keys that have a delete marker.
 marked() {
-	admin s3 GET "test?prefix=$PREFIX&versions=" | grep -oP '(?<=<DeleteMarker><Key>)[^<]*' | sort -u
+	admin s3 GET "test?prefix=$PREFIX&versions=" | search_with grep -oP '(?<=<DeleteMarker><Key>)[^<]*' | sort -u
 }
 
 stored() { # PATTERN: how many versions have such a key
@@ -125,7 +125,7 @@ stored() { # PATTERN: how many versions have such a key
 	run -0 ddb-archive prune --keep-within 1ms pruned
 	refute_output --partial ' 0 freed'
 	run -1 stored "^$first"
-	assert_equal "$(marked | grep -v '/reach/\|/_tmp/')" ''
+	assert_no_output eval "marked | sed '\\,/reach/,d; \\,/_tmp/,d'"
 	# What an earlier version leaves behind, and somebody's mistake.
 	for name in "$first" "$cluster"/reach/000000000000000{1,2} "$cluster/intent/$(printf %016x- 2 3 3 4)0000000000000005" \
 		"$table/def/00000000000000ff"; do

@@ -67,7 +67,7 @@ first_life() {
 	lose_cluster
 	new_cluster b "$TEMP/repo"
 	ddb-archive recover --dry-run
-	assert_equal "$(backups)" ''
+	assert_no_output backups
 	run -0 --separate-stderr ddb-archive recover
 	assert_equal "$stderr" ''
 	ddb restore notes --to-time "$EARLIER" --as earlier # as a rule before this cluster has archived the table
@@ -82,7 +82,7 @@ first_life() {
 	assert_output --partial 'Restore the table to that time'
 	run -2 ddb restore notes --to-time 1000 --as never
 	ddb call DeleteBackup "{\"BackupArn\":\"$ARN\"}"
-	assert_equal "$(backups)" ''
+	assert_no_output backups
 	run -1 ddb restore "$ARN" --as again
 }
 
@@ -166,7 +166,7 @@ first_life() {
 
 	# An earlier version stores no links.
 	rm -r "$DDB_HOME/archive/$(cluster_id)"/{predecessor,origin}
-	assert_equal "$(backups)" ''
+	assert_no_output backups
 	run -0 ddb-archive adopt
 	assert_output --partial 'the earlier times of 1 table'
 	assert_equal "$(backups)" first

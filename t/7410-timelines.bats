@@ -62,7 +62,7 @@ restored() { # HOME SOURCE
 }
 
 says() { # HOME COMMAND TEXT
-	{ on "$1" ddb "$2" 2>&1 || :; } | grep -F -- "$3"
+	has_output -F "$3" on "$1" ddb "$2"
 }
 
 has_forked() { # HOME
@@ -104,7 +104,7 @@ cold_copy() {
 	on real ddb down # its silence proves nothing
 	before=$(objects)
 	on drill ddb backup --delete "$ARN"
-	assert_equal "$(on drill ddb backup --list --json)" ''
+	assert_no_output on drill ddb backup --list --json
 	on drill ddb-archive prune --keep-within 1ms
 	assert_equal "$(objects)" "$before"
 
@@ -228,7 +228,7 @@ cold_copy() {
 	on real ddb down
 	start real
 	on real ddb backup --delete "$ARN"
-	assert_equal "$(on real ddb backup --list --json)" ''
+	assert_no_output on real ddb backup --list --json
 	run -3 on real timeout --preserve-status 5 ddb-archive prune
 	is_stored "$ARN"
 	on real ddb-archive prune
@@ -267,7 +267,7 @@ cold_copy() {
 	on drill ddb-archive recover
 	on drill ddb down
 	new_cluster third
-	wait_for refute on third ddb-archive recover --dry-run
+	wait_for refute -2 on third ddb-archive recover --dry-run
 	run -2 on third ddb-archive recover
 	assert_output --partial 'name one with --cluster'
 }

@@ -121,7 +121,7 @@ rehearse() {
 	assert_line '{"id":"first"}'
 	wait_for test ! -e t/.ddb/predecessor # the agent has had its chance to fence
 	type_on t "$(commands 4 t | sed -n '/^ddb down/,$p')"
-	assert_equal "$(commands 5 .)" ''
+	assert_no_output commands 5 .
 	stop_load
 }
 

@@ -24,7 +24,7 @@ ask_autoadmin() { # VERB
 }
 
 is_held() {
-	ask_autoadmin describe | grep -q more=1
+	has_output -F more=1 ask_autoadmin describe
 }
 
 backup_is_whole() {

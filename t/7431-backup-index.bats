@@ -78,7 +78,7 @@ lists() { # NAMES
 	wait_for grep -q telltale "$DDB_HOME/archive-state/index-backup"
 	ddb encrypt new-key "$TEMP/key"
 	ddb encrypt on --key-file "$TEMP/key"
-	refute grep -r telltale "$DDB_HOME/archive-state"
+	refute any_file_has telltale "$DDB_HOME/archive-state"
 	assert_equal "$(names)" telltale
 }
 
@@ -122,7 +122,7 @@ newest_is() { # NAME
 	backup_at archive +8760h ahead
 	backup_at archive 0 right
 	newest_is right
-	ddb backup --list --json | jq -se 'all(.BackupCreationDateTime <= now)'
+	ddb backup --list --json | jq -se 'length == 2 and all(.BackupCreationDateTime <= now)'
 	backup_at archive -8760h behind
 	newest_is behind
 	assert_equal "$(names)" 'ahead right behind'

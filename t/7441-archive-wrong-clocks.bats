@@ -48,7 +48,8 @@ is_flushed_after() { # TABLE TIME
 	ddb drop dropped --yes
 	clock_set cron +8760h
 	TEST_CLOCK=cron ddb-archive flush
-	refute [ "$(restorable_until dropped)" \< "$time" ]
+	run -0 restorable_until dropped
+	refute [ "$output" \< "${time:?}" ]
 	ddb down
 	name=$(bucket_repo list | sed -En 's|.*[0-9a-f]{32}/reach/([0-9a-f]{16}).*|\1|p')
 	[ $((0x$name / 1000000)) -lt $((EPOCHSECONDS + 60)) ]

@@ -51,7 +51,7 @@ objects() {
 }
 
 has_merged() {
-	objects | grep /merged/
+	has_output -F /merged/ objects
 }
 
 is_continued() { # COMMIT ARCHIVE...

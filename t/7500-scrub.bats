@@ -252,7 +252,7 @@ began() {
 	wait_for eval '[ "$(ddb-scrub status --json | jq .verified_parts)" -ge 3 ]'
 	run -6 ddb-scrub run
 	kill -9 "$pid"
-	run ! wait "$pid"
+	refute -137 wait "$pid"
 	first=$(began)
 	run -0 ddb-scrub status --json
 	assert_equal "$(jq '.verified_parts >= 3 and .ended_ms < .began_ms' <<<"$output")" true

@@ -75,7 +75,7 @@ rows() { # REGION
 	assert_equal "$(findings)" "7 older $A,8 undeleted $B,new missing $B"
 
 	run -0 scrub --repair
-	assert_equal "$(findings)" ''
+	assert_no_output findings
 	assert_equal "$(rows $A)" "$(rows $B)"
 	assert_equal "$(ddb get notes 7 | jq -r .v)" planted
 	run -1 ddb --region $B get notes 8
@@ -105,7 +105,7 @@ rows() { # REGION
 	run -0 scrub --repair --trust $A
 	assert_line --partial "1 of these repairs deleted an item, because region $A lacks it"
 	run -1 ddb --region $B get notes 1
-	assert_equal "$(findings)" ''
+	assert_no_output findings
 }
 
 # bats test_tags=long
@@ -120,7 +120,7 @@ rows() { # REGION
 	assert_equal "$(findings)" "x conflict $B"
 	ddb put notes '{"id": "x", "v": "right"}'
 	run -0 scrub
-	assert_equal "$(findings)" ''
+	assert_no_output findings
 }
 
 # bats test_tags=long
@@ -135,7 +135,7 @@ rows() { # REGION
 	assert_equal "$(ddb-scrub findings | wc -l)" "$(ddb-scrub status --level regions --json | jq '64 * .parts')"
 	run -0 scrub --repair
 	assert_line --partial 'differences are repaired'
-	assert_equal "$(findings)" ''
+	assert_no_output findings
 	assert_equal "$(rows $A)" "$(rows $B)"
 }
 
@@ -160,7 +160,7 @@ rows() { # REGION
 	ddb --region $B put notes '{"id": "late"}'
 	run -4 scrub
 	assert_line --regexp "the link from ($B to $C|$C to $B) is cut"
-	assert_equal "$(findings)" ''
+	assert_no_output findings
 	ddb --region $B region mend $C
 	run -0 scrub
 }
@@ -208,7 +208,7 @@ writes() { # REGION
 		run -0 scrub --verbose --region "$region"
 		[[ $output != *'waiting for the writes under way'* ]] || waits=$((waits + 1))
 		wait "$round"
-		assert_equal "$(ddb-scrub findings --all --region "$region")" ''
+		assert_no_output ddb-scrub findings --all --region "$region"
 	done
 	rm "$TEMP/busy"
 	wait "${writers[@]}"

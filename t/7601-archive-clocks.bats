@@ -83,7 +83,7 @@ step_ahead_and_back() {
 	soon=$(date -u -d '+1 minute' +%FT%T)
 	run -0 ddb-archive cat music
 	[ "${#lines[@]}" -ge 5 ]
-	assert_equal "$(awk -v soon="$soon" '$1 > soon' <<<"$output")" ''
+	assert_no_output awk -v soon="$soon" '$1 > soon' <<<"$output"
 	run -0 ddb-archive restore music --print --offline
 	assert_line '{"id":{"S":"2"},"n":{"N":"2"}}'
 	[[ $(ddb-archive list music --json | jq -r .to) < $soon ]]
@@ -161,7 +161,9 @@ values_of() { # TABLE
 }
 
 is_restorable_until() { # TIME, as date takes it
-	[[ $(ddb recovery music | cut -d ' ' -f 3) > $(date -u -d "$1" +%FT%TZ) ]]
+	local window
+	window=$(ddb recovery music) || return 2
+	[[ $(cut -d ' ' -f 3 <<<"$window") > $(date -u -d "$1" +%FT%TZ) ]]
 }
 
 # bats test_tags=long
@@ -237,7 +239,7 @@ system_backups() {
 }
 
 status_says() { # TEXT
-	[[ $(ddb status 2>&1) == *"$1"* ]]
+	has_output -F "$1" ddb status
 }
 
 # bats test_tags=long
@@ -305,7 +307,7 @@ recovered() {
 	ddb down
 	refute compgen -G "$DDB_HOME/archive/*/intent/*"
 	DDB_HOME_WANTED=$TEMP/second cluster_start --replicas 1
-	assert_equal "$(recovered half)" ''
+	assert_no_output recovered half
 	assert_equal "$(recovered whole)" 'music other'
 }
 

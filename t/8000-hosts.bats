@@ -65,7 +65,7 @@ all_are_up() {
 	assert_output --partial 'router-3'
 	assert_equal "$(on b ddb metrics | grep -c '^ddb_net_certificate_end_seconds')" 10
 	# Nothing went around the encrypted links.  The sockets port-* pass only descriptors.
-	assert_equal "$(find "$TEMP"/? -type s ! -name 'port-*')" ''
+	assert_no_output search_with find "$TEMP"/? -type s ! -name 'port-*'
 }
 
 # bats test_tags=long

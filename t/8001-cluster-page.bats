@@ -131,7 +131,8 @@ more_is_written() {
 
 	# Without b, every quorum needs d.
 	typed b 'ddb down'
-	assert_equal "$(comm -23 <(sort "$TEMP/acked") <(typed d 'ddb scan notes --consistent' | jq -r .id | sort))" ''
+	typed d 'ddb scan notes --consistent' | jq -r .id | sort >"$TEMP/found"
+	assert_no_output eval 'sort "$TEMP/acked" | comm -23 - "$TEMP/found"'
 	typed d 'ddb get meanwhile 1 --consistent'
 	typed b 'ddb up -d'
 
@@ -175,7 +176,8 @@ is_refused() { # HOST
 	cp "$TEMP/c/.ddb/cluster" "$TEMP/before"
 	run -0 follow 'A disk is lost'
 	assert_output --partial 'all data has three replicas'
-	refute [ "$(grep '^host c ' "$TEMP/before")" = "$(grep '^host c ' "$TEMP/b/.ddb/cluster")" ]
+	run -0 grep '^host c ' "$TEMP/b/.ddb/cluster"
+	refute grep -xF "$output" "$TEMP/before"
 	wait_for is_whole c
 
 	typed a 'ddb key create app --read notes --sh' | grep -E 'ACCESS_KEY' >"$TEMP/key"

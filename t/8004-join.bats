@@ -71,7 +71,7 @@ is_whole() { # HOST
 	assert_output --partial 'cut off or mistyped'
 	run -2 enrol b join --token-file "$TEMP/none"
 	assert_output --partial 'No such file'
-	assert_equal "$(find "$TEMP" -name cluster)" ''
+	assert_no_output search_with find "$TEMP" -name cluster
 }
 
 # bats test_tags=long
@@ -119,7 +119,7 @@ is_whole() { # HOST
 		assert_equal "$(stat -c %a "$TEMP/b/$file")" 600
 	done
 	assert_equal "$(lines b account) $(lines b host) $(lines b autoadmin)" '123456789012 a b 1:7003 2:7003'
-	refute grep -rqF "${token:37:32}" "$TEMP"/{a,b} /proc/"$(<"$TEMP/b/ddb.pid")"/cmdline
+	refute any_file_has -F "${token:37:32}" "$TEMP"/{a,b} /proc/"$(<"$TEMP/b/ddb.pid")"/cmdline
 	run -2 at b node add x --zone x
 	assert_output --partial 'add a host with `ddb join`'
 
@@ -153,7 +153,7 @@ as_stranger() { # FORMAT
 	at a status
 	# A message of a later version; one that is too long; the question for the list of hosts.
 	assert_regex "$(as_stranger '\0\0\0\0\377\12' | tr -cd '[:print:]')" 'does not understand the request; use its version of ddb$'
-	assert_equal "$(as_stranger '\377\377\377\177\5\12' | wc -c)" 0
+	assert_no_output eval "as_stranger '\377\377\377\177\5\12' | od -An"
 	assert_equal "$(as_stranger '\0\0\0\0\7\12' | wc -c)" $((6 + 8 + 1))
 	# Connections that send nothing give way, also to one from their own address.
 	for _ in {1..12}; do
@@ -253,7 +253,7 @@ as_stranger() { # FORMAT
 	wait_for is_whole a
 	assert_equal "$(lines a cluster) $(tokens a)" "$cluster valid 3"
 	at a get notes 1 --consistent
-	refute grep -rqF "$DDB_SECRET" "$TEMP" /proc/"$(<"$TEMP/a/ddb.pid")"/environ
+	refute any_file_has -F "$DDB_SECRET" "$TEMP" /proc/"$(<"$TEMP/a/ddb.pid")"/environ
 }
 
 # bats test_tags=long

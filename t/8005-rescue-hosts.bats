@@ -205,7 +205,7 @@ objects() { # FOLDER
 		rm -r "$TEMP/$host/removed" "$TEMP/$host"/log/*
 		run -7 at $host up -d --port 0
 		assert_output --partial 'a rescue has shut it out, so it serves no more'
-		run ! ls "$TEMP/$host/log/node-$host.log"
+		assert_not_exists "$TEMP/$host/log/node-$host.log"
 		run ! at $host status
 		assert_output --partial 'no longer belongs to its cluster'
 	done
@@ -320,7 +320,7 @@ has_new_times() { # FILE with the names of the old ones
 	on c ddb rescue --dry-run
 	run -1 on c ddb rescue --yes
 	assert_output --partial 'still write to its archive'
-	assert_equal "$(find "$TEMP/repo" "$TEMP/c" -name fenced -o -name 'before-rescue-*' -o -name rescue.new)" ''
+	assert_no_output search_with find "$TEMP/repo" "$TEMP/c" -name fenced -o -name 'before-rescue-*' -o -name rescue.new
 	wait_for on a ddb put notes '{"id":"1"}'
 	on c ddb rescue --yes --stop-old-hosts
 	wait_for is_shut_out a
@@ -362,7 +362,7 @@ dead_cluster_with_archive() {
 has_gone_on_with_a_warning() {
 	assert_line --partial 'it is NOT KNOWN whether other hosts still write to the archive, and the rescue goes on'
 	assert_line --partial 'rescued; the report and the old files are in'
-	assert_equal "$(find "$TEMP/repo" "$TEMP/c" -name 'fence*')" ''
+	assert_no_output search_with find "$TEMP/repo" "$TEMP/c" -name 'fence*'
 }
 
 # bats test_tags=long

@@ -148,7 +148,7 @@ archives_while_a_hangs() {
 	# shellcheck disable=SC2086
 	kill -CONT $PIDS
 	DDB_HOME=$TEMP/b ddb-archive verify
-	assert_equal "$(DDB_HOME=$TEMP/b ddb-archive list --gaps --json)" ''
+	DDB_HOME=$TEMP/b assert_no_output ddb-archive list --gaps --json
 	signal STOP c
 	at b restore notes --as again
 	assert_equal "$(at b scan again | wc -l)" "$i"

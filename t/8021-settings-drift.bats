@@ -102,7 +102,7 @@ fails_with() { # HOST PATTERN
 	at c put notes '{"id":"1"}'
 	at d restore "$(at c backup notes)" --as copy
 	assert_equal "$(at a scan copy | jq -r .id)" 1
-	assert_equal "$(grep -rLa '^ddb sealed 1$' repo)" ''
+	assert_no_output search_with grep -rLa '^ddb sealed 1$' repo
 
 	rm c/archive.key
 	wait_for fails_with a 'differ in their archive.key.*ddb key adopt --archive'

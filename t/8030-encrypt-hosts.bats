@@ -26,7 +26,7 @@ fails_with() { # HOST PATTERN
 }
 
 has_plain() { # DIR...
-	grep -rqaF -e marked-value -e aws_secret_access_key -e 'PRIVATE KEY' "$@"
+	any_file_has -F -e marked-value -e aws_secret_access_key -e 'PRIVATE KEY' "$@"
 }
 
 three_hosts() {

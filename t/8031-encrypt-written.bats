@@ -56,7 +56,7 @@ start() { # HOST-WITH-KEY...
 }
 
 has_plain() { # DIR...
-	grep -rqaF -e marked-value -e aws_secret_access_key -e 'PRIVATE KEY' "$@"
+	any_file_has -F -e marked-value -e aws_secret_access_key -e 'PRIVATE KEY' "$@"
 }
 
 # bats test_tags=long

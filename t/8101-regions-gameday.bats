@@ -75,8 +75,10 @@ sorted() { # JQ-FILTER FILE
 
 	on d node "$DDB_ROOT/t/sites/equal.mjs" day >"$TEMP/items"
 	jq -e 'all(.present, .absent; length > 100)' "$TEMP/ledger"
-	assert_equal "$(comm -23 <(sorted '.present[]' ledger) <(sorted '.[]' items) | head)" ''
-	assert_equal "$(comm -12 <(sorted '.absent[]' ledger) <(sorted '.[].id.S' items) | head)" ''
+	assert_no_output eval "sorted '.present[]' ledger | comm -23 - <(sorted '.[]' items) | head"
+	sorted '.[].id.S' items >"$TEMP/ids"
+	[ -s "$TEMP/ids" ]
+	assert_no_output eval 'sorted ".absent[]" ledger | comm -12 - "$TEMP/ids" | head'
 	for host in a b c; do
 		on d ddb-canary check --home "$TEMP/d" --region "${REGION[$host]}" --endpoint "http://10.77.0.${HOST_NUMBER[$host]}:8000"
 	done

@@ -271,7 +271,7 @@ on_a_as() { # NAME COMMAND...
 	END
 	install -d -m 700 -o 1234 -g 1234 "$project/volume"
 	keeps_items_as 1234
-	assert_equal "$(find "$project/volume" ! -uid 1234)" ''
+	assert_no_output search_with find "$project/volume" ! -uid 1234
 }
 
 @test "compose: with java as the entry point and without -dbPath, the data is in the volume at DynamoDB Local's directory" {
@@ -309,7 +309,7 @@ on_a_as() { # NAME COMMAND...
 	touch "$project/volume/.notes"
 	compose_up
 	assert grep -q 'runs as root, because' "$project/log"
-	assert_equal "$(find "$project/volume" ! -uid 0)" ''
+	assert_no_output search_with find "$project/volume" ! -uid 0
 }
 
 @test "compose: a volume that only root may enter is not opened to others" {
@@ -347,7 +347,7 @@ on_a_as() { # NAME COMMAND...
 	done
 	compose_file </dev/null
 	kill -STOP "$(processes -x ddb-node)"
-	wait_for refute container health
+	wait_for run ! container health
 }
 
 @test "compose: other commands run as they do outside, and read the encodings of iconv" {
@@ -381,7 +381,7 @@ on_a_as() { # NAME COMMAND...
 	orphan=$(container exec sh -c 'sleep infinity <&- >&- 2>&- & echo $!')
 	container exec sh -c "kill $orphan"
 	wait_for container exec sh -c "[ ! -e /proc/$orphan ]"
-	run container exec ddb down                      # the end of the container may kill it
+	run -0 -137 container exec ddb down               # the end of the container may kill it
 	wait_for is_dead "$service"
 	wait "$service"
 	rm "$TEMP/pids/a.service"
@@ -524,7 +524,7 @@ lives() { # FIRST SECOND THIRD
 	: >"$project/log"
 	service_start "$1" b
 	wait_for grep -q "^$1: .*wait" "$project/log"
-	refute in_service "$1" health
+	run ! in_service "$1" health
 	service_start "$2" c
 	service_start "$3" a
 	all_serve "$@"

@@ -126,7 +126,7 @@ drop_in() { # UNIT
 @test "service: it makes no cluster beneath a mount that has failed" {
 	at a sh -ec 'echo "/srv/disk /var/lib/ddb ext4 nofail" >/etc/fstab; systemctl daemon-reload'
 	run -1 at a systemctl start ddb
-	assert_equal "$(at a ls /var/lib/ddb)" ''
+	assert_no_output at a ls /var/lib/ddb
 }
 
 @test "sandbox: a key command, a trigger, an archive on another mount, and a deployment work in it" {
@@ -207,7 +207,7 @@ drop_in() { # UNIT
 	refuses 'useradd' "${init[@]}"
 	at a sh -c 'rm /usr/lib/systemd/system/ddb.service; systemctl daemon-reload'
 	refuses "needs ddb's units" "${init[@]}"
-	assert_equal "$(at a ls /var/lib/ddb)" ''
+	assert_no_output at a ls /var/lib/ddb
 }
 
 @test "--service: if it is forgotten, init and doctor say so, and the manual's commands move the host" {

@@ -47,7 +47,7 @@ setup() {
 	wait_for unit_has c ddb StatusText 'mount its disk.*ddb join TOKEN --service'
 	run -2 at c ddb status
 	assert_output --partial 'mount its disk'
-	assert_equal "$(at c ls /var/lib/ddb)" ''
+	assert_no_output at c ls /var/lib/ddb
 	at c mount --bind /srv/disk /var/lib/ddb
 	wait_for unit_has c ddb StatusText '^serving .*one of 3 hosts'
 

@@ -150,7 +150,7 @@ prometheus_finds() { # QUERY
 	follow <steps
 	for host in a b c; do
 		passes_doctor $host
-		assert_equal "$(at $host find /var/lib/ddb ! -user ddb)" ''
+		assert_no_output search_with at $host find /var/lib/ddb ! -user ddb
 	done
 }
 
@@ -178,7 +178,9 @@ prometheus_finds() { # QUERY
 		at $host systemctl stop ddb
 		at $host systemctl start ddb &
 		while kill -0 $! 2>/dev/null; do
-			at $host ddb doctor -q --skip health,sync,space >>findings 2>&1 || :
+			# 3 means that a point is unknown, and 4 that no process responds yet.
+			run -0 -3 -4 at $host ddb doctor -q --skip health,sync,space
+			echo "$output" >>findings
 		done
 		wait $!
 		wait_for at $host ddb status
@@ -186,7 +188,7 @@ prometheus_finds() { # QUERY
 		echo "# canary of $host: ${lines[*]}" >&3
 		refute_output --partial 'Connection refused'
 	done
-	assert_equal "$(grep -B 8 ^fail findings)" ''
+	refute grep -B 8 ^fail findings
 	prometheus_finds 'absent(ALERTS{alertname=~"DdbUnavailable.*"})'
 }
 
@@ -262,7 +264,7 @@ jobs_have_passed() {
 			at $host systemctl restart "$timer"
 			wait_for has_ended $host "${timer%.timer}.service"
 		done
-		assert_equal "$(at $host systemctl list-units --failed --no-legend 'ddb*')" ''
+		assert_no_output at $host systemctl list-units --failed --no-legend 'ddb*'
 	done
 	wait_for passes_doctor c
 	wait_for jobs_have_passed

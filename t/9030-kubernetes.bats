@@ -56,7 +56,7 @@ nothing_is_lost() { # AFTER-WHAT
 	wait_for has_acked $(($(wc -l <"$SHARED/acked") + 10))
 	sort "$SHARED/acked" >promised
 	in_pod 0 ddb scan notes --consistent | jq -r .id | sort >found
-	assert_equal "$(comm -23 promised found)" ''
+	assert_no_output comm -23 promised found
 	echo "# $1, at $SECONDS s: $(wc -l <promised) puts acknowledged and found, $(wc -l <"$SHARED/failed") failed" >&3
 }
 
@@ -141,7 +141,7 @@ lose_volume() { # POD
 	nothing_is_lost 'a fourth host'
 
 	touch "$SHARED/stop"
-	wait_for refute at a systemctl is-active writer
+	wait_for refute -3 -4 at a systemctl is-active writer
 	wait_for holds "sum(ddb_table_items{table=\"notes\"}) == $(in_pod 0 ddb scan notes --consistent | wc -l)"
 	wait_for holds 'sum(up{job="ddb"}) == 4 and min(ddb_up) == 1 and count(time() - ddb_canary_last_success_time_seconds < 30) == 4'
 	holds 'sum(ddb_table_consumed_units_total{table="notes",kind="write"}) > 0'

@@ -47,22 +47,6 @@ export TMPDIR=${TMPDIR:-/tmp}
 # Only against hanging: the machine may be slow, and its disk may stall.
 WAIT_SECONDS=${WAIT_SECONDS:-120}
 
-# gojq starts in a tenth of the time of jq 1.6.  With -e it fails, as jq 1.7 does, if it is given nothing at all, such as what a command
-# printed that failed.  But it always sorts the keys of objects.  So jq itself gets the calls with -c and without -S, -e or -n: they
-# show an answer as it is.  Other filters that depend on the order of keys say `command jq`.
-jq() {
-	local flags=
-	while [[ ${1:-} == -[a-zA-Z]* ]]; do
-		flags+=${1#-}
-		shift
-	done
-	if [[ $flags == *c* && $flags != *[Sen]* ]]; then
-		command jq "-$flags" "$@"
-	else
-		gojq "-M${flags//S/}" "$@"
-	fi
-}
-
 # jq 1.6 prints the number 2.0 as 2, and jq 1.7 as it was given.  This filter makes the second like the first.
 short_numbers() {
 	sed -E 's/([0-9])\.0\>/\1/g'
@@ -425,5 +409,7 @@ need_npm() { # PACKAGE
 	[ -d "$DDB_ROOT/t/sdk/node_modules/$1" ] || skip "needs $1 of npm: npm ci --prefix t/sdk"
 }
 
+# shellcheck source=t/bash/assertions.bash
+. "${BASH_SOURCE[0]%/*}/assertions.bash"
 # shellcheck source=t/bash/tracing.bash
 . "${BASH_SOURCE[0]%/*}/tracing.bash"

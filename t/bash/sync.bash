@@ -83,7 +83,7 @@ status_is() { # FILTER
 are_equal() { # TABLE
 	local side
 	for side in old new; do
-		on "$side" dump "$1" --no-schema >"$side.dump" || return
+		on "$side" dump "$1" --no-schema >"$side.dump" || return 2
 		jq -cS 'walk(if type == "object" then with_entries(if .key | test("^[SNB]S$") then .value |= sort else . end) else . end)' "$side.dump" |
 			sort >"$side.sorted"
 	done
