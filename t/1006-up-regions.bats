@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb up --regions: several regions in one home, and the option --region of the other commands.
-# prepare: t/tools/earlier 8781f6b
+# prepare: t/tools/earlier --all 8781f6b
 load bash/helpers
 
 A=us-east-1 B=eu-west-1 C=ap-south-1
@@ -189,10 +189,9 @@ s = socket.create_server(('127.0.0.1', $port)); print(flush=True); sys.stdin.rea
 # bats test_tags=long
 @test "regions: a home of an earlier version is told to finish its upgrade, and is unchanged until then" {
 	local old rc=0
-	old=$("$DDB_ROOT/t/tools/earlier" 8781f6b) || rc=$?
+	old=$("$DDB_ROOT/t/tools/earlier" --all 8781f6b) || rc=$?
 	[ $rc -ne 3 ] || skip 'the history of the repository is not here'
 	cp -r "$old" "$TEMP/old"
-	cp "$DDB_ROOT"/bin/ddb-{archive,gac} "$TEMP/old" # t/tools/earlier builds neither
 	"$TEMP/old/ddb" up -d --port 0 --replicas 1 3>&-
 	ddb down
 	run -1 up --regions $A,$B

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # From one version to the next and back, one process after the other, while clients go on.  The load and its judge are t/kill's.
-# prepare: t/tools/earlier 6ad2515 && t/tools/earlier 8781f6b
+# prepare: t/tools/earlier 6ad2515 && t/tools/earlier --all 8781f6b
 load bash/helpers
 load bash/load
 load bash/versions
@@ -72,7 +72,7 @@ administer() { # OLD-NODE NEW-NODE ZONE
 @test "upgrade: the autoadmin of 0.1.1027 and today's each administer the other's nodes, under load" {
 	local new=$DDB_ROOT/bin EARLIER=$RELEASED EARLIER_BIN
 	expect_faults
-	EARLIER_BIN=$("$DDB_ROOT/t/tools/earlier" $RELEASED) || [ $? -eq 3 ]
+	EARLIER_BIN=$("$DDB_ROOT/t/tools/earlier" --all $RELEASED) || [ $? -eq 3 ]
 	two_versions
 	cp "$new/ddb-gac" "$OLD"
 	install_from "$OLD" ddb ddb-{node,router,memds,autoadmin,archive,gac}

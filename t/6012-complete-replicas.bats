@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Nodes are replaced and restarted, and neither streams nor the archive lose anything.
-# prepare: t/tools/earlier 97854d98
+# prepare: t/tools/earlier --all 97854d98
 load bash/helpers
 
 teardown() {
@@ -73,7 +73,7 @@ has_note() { # PATTERN
 # From its next start on the program is the released one, of level 8, if its arguments match the pattern.
 use_released() { # PROGRAM PATTERN
 	local old
-	old=$("$DDB_ROOT/t/tools/earlier" 97854d98) || { [ $? -eq 3 ] && skip "this checkout does not have the commit 97854d98"; }
+	old=$("$DDB_ROOT/t/tools/earlier" --all 97854d98) || { [ $? -eq 3 ] && skip "this checkout does not have the commit 97854d98"; }
 	daemon_options "$1"
 	sed -i "1a case \"\$* \" in $2) exec '$old/$1' \"\$@\" ;; esac" "$TEMP/with-options/$1"
 }
