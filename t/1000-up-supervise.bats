@@ -218,7 +218,7 @@ arguments_of() { # NAME
 
 @test "down: a relay, which starts with the first peer, stops between the router and autoadmin" {
 	up
-	sed "s/^format 1/format 5/; \$a peer eu-west-1 http://127.0.0.1:$(held_port)" "$DDB_HOME/cluster" >"$TEMP/cluster"
+	sed "\$a peer eu-west-1 http://127.0.0.1:$(held_port)" "$DDB_HOME/cluster" >"$TEMP/cluster"
 	mv "$TEMP/cluster" "$DDB_HOME/cluster"
 	wait_for has_started relay 1
 	ddb down
@@ -398,7 +398,7 @@ arguments_of() { # NAME
 @test "up: a home of a newer version is refused" {
 	up
 	ddb down
-	sed -i 's/^format 1$/format 99/' "$DDB_HOME/cluster"
+	sed -i 's/^format .*/format 99/' "$DDB_HOME/cluster"
 	: >"$DDB_HOME/starts"
 	run -2 ddb up
 	assert_output --partial "made by a newer version of ddb"

@@ -2,6 +2,7 @@
 # ddb up --regions: several regions in one home, and the option --region of the other commands.
 # prepare: t/tools/earlier --all 8781f6b
 load bash/helpers
+load bash/versions
 
 A=us-east-1 B=eu-west-1 C=ap-south-1
 
@@ -31,7 +32,7 @@ all_peers_answer() { # REGION COUNT
 	ddb --region "$1" region list --json | jq -se --argjson n "$2" 'length == $n and all(.[]; .reachable)'
 }
 
-@test "regions: each is a cluster with its own tables, at level 5, and all are behind the first one's port" {
+@test "regions: each is a cluster with its own tables, and all are behind the first one's port" {
 	run -0 up --regions $A,$B
 	assert_line --index 0 --regexp "^DynamoDB at http://127.0.0.1:$(port_of $A), regions $A, $B, 1 replica, ready"
 	ddb create here --key id
@@ -40,7 +41,7 @@ all_peers_answer() { # REGION COUNT
 	assert_equal "$(ddb --endpoint "http://127.0.0.1:$(port_of $A)" --region $B tables)" there
 	for region in $A $B; do
 		ddb --region "$region" status --json |
-			jq -e --arg r "$region" '.cluster.region == $r and .cluster.level == 5 and any(.processes[]; .name == "relay" and .up)'
+			jq -e --arg r "$region" '.cluster.region == $r and .cluster.level == 10 and any(.processes[]; .name == "relay" and .up)'
 		all_peers_answer "$region" 1
 	done
 	run -0 ddb status
@@ -139,7 +140,8 @@ s = socket.create_server(('127.0.0.1', $port)); print(flush=True); sys.stdin.rea
 	assert_not_exists "$home"
 }
 
-@test "regions: a home that has served alone gets a second one, and keeps its tables" {
+@test "regions: a home that has served alone at level 1 gets a second one, and keeps its tables" {
+	old_cluster_file a
 	up
 	ddb create here --key id
 	ddb --region $B tables # ignored without peers, as before
@@ -147,7 +149,7 @@ s = socket.create_server(('127.0.0.1', $port)); print(flush=True); sys.stdin.rea
 	up --regions $A,$B
 	assert_equal "$(ddb tables)" here
 	all_peers_answer $A 1
-	assert_equal "$(ddb status --json | jq .cluster.level)" 5
+	assert_equal "$(ddb status --json | jq .cluster.level) $(ddb status --json --region $B | jq .cluster.level)" '5 5'
 }
 
 @test "regions: all take the keys of --credentials, and only the first has the port for HTTPS" {

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # ddb region, and what the operator's commands show of links.
 load bash/helpers
+load bash/versions
 
 A=us-east-1 B=eu-west-1
 
@@ -63,6 +64,7 @@ link_is() { # STATE
 # bats test_tags=long
 @test "region: a wrong peer changes nothing, and one that fails the test is entered with a reason" {
 	local nobody
+	old_cluster_file a # an accepted peer would raise its level
 	cluster_start --replicas 1
 	nobody=127.0.0.1:$(held_port)
 	run -2 ddb region add $A "https://$nobody"

@@ -64,7 +64,7 @@ as() { # KEY REGION COMMAND...
 @test "isolate: a home stays isolated, refuses to check signatures or have peers, and names its tables for operators" {
 	cluster_start --isolate --replicas 1 --routers 2
 	as ann eu-west-1 ddb create orders --key id
-	assert_equal "$(head -n 1 < <(grep -v '^#' "$DDB_HOME/cluster"))" 'format 8'
+	grep -x isolate "$DDB_HOME/cluster"
 	wait_for sh -c 'ddb events | grep -q "created: .*ann@eu-west-1:orders"'
 	run -1 ddb hot orders
 	assert_output --partial 'use the name KEY@REGION:TABLE'

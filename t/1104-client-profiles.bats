@@ -87,7 +87,7 @@ user() { # [VARIABLE=VALUE...] COMMAND...
 @test "profiles: a trigger goes on with the default checkpoint of a version that signed with the root key" {
 	local id=0 profile
 	need_release
-	cluster_start --replicas 1 --any-key
+	cluster_start --replicas 1 --any-key --format-level 8
 	as_usual_home
 	printf '[profile near]\nregion = eu-west-1\nendpoint_url = http://localhost:%s\n' "$DDB_PORT" >>"$CONFIG"
 	printf '[near]\naws_access_key_id = NEAR\naws_secret_access_key = s\n' >"$TEMP/user/.aws/credentials"

@@ -229,7 +229,7 @@ service() { # DIRECTORY
 @test "a template that worked in 97854d98 still does, whatever its nested stacks and Amplify's tables lack" {
 	local command
 	need_release
-	local_start -inMemory -sharedDb
+	local_start -inMemory -sharedDb --format-level 8
 	{
 		echo 'Resources:'
 		stack A broken.yaml
@@ -267,7 +267,7 @@ service() { # DIRECTORY
 # bats test_tags=long
 @test "a seed that worked in 97854d98 still makes its tables and loads its items" {
 	need_release
-	local_start -inMemory -sharedDb
+	local_start -inMemory -sharedDb --format-level 8
 	mkdir seed data
 	{
 		echo 'Resources:'

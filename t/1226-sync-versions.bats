@@ -7,6 +7,10 @@ load bash/versions
 shared_cluster
 load bash/sync_within
 
+setup_file() {
+	cluster_start --format-level 9 # the release reads the cluster file
+}
+
 @test "sync: a state of 72cd8ac3 has not watched its target, so the cut-over verifies" {
 	need_release 72cd8ac3
 	source_table

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # ddb encrypt, and the host key of ddb up, on one host.  8030-encrypt-hosts.bats has several.
 load bash/helpers
+load bash/versions
 
 setup() {
 	temp_dir
@@ -138,7 +139,6 @@ has_plain() {
 	grep "encrypted with the key $(id_of key)" up.log
 	grep 'same file system' up.log
 	assert_equal "$(ddb config get encryption)" on
-	wait_for grep -qx 'format 10' home/cluster
 	fill
 	refute has_plain
 	assert_equal "$(head -c 13 home/archive.key)" 'ddb encrypted'
@@ -282,7 +282,8 @@ has_plain() {
 }
 
 # bats test_tags=long
-@test "up: the option encrypts a home that has served, and a start adopts a new first key" {
+@test "up: the option encrypts a home that has served at level 1, and a start adopts a new first key" {
+	old_cluster_file a b c
 	cluster_start
 	fill
 	cluster_stop

@@ -107,7 +107,6 @@ load_lost_nothing() {
 	enrol b join "$(enrol a init --any-key)"
 	at a create counters --key id
 	load_on a --connections 13 --pause 0.05
-	at a upgrade finish
 	at a config set routers 13
 	wait_for reaches b router 1 1.{2..13} 2
 	wait_for reaches b memds 1 1.2 2

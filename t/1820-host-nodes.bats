@@ -53,10 +53,10 @@ crash() { # HOST
 	wait_for is_dead "$pid"
 }
 
-@test "init: a host of one node has the files of level 7, and a large one is sized by default" {
+@test "init: a small host has one node, and a large one is sized by default" {
 	run -0 enrol b init --cores 2
 	refute_output --partial 'It runs'
-	assert_equal "$(head -n 1 "$TEMP/b/cluster") $(folders b)" 'format 7 node-b'
+	assert_equal "$(head -n 1 "$TEMP/b/cluster") $(folders b)" 'format 10 node-b'
 
 	run -0 enrol a init --cores 6 --host-memory 8G
 	assert_output --partial 'It runs 2 nodes and 2 routers'
@@ -73,7 +73,6 @@ crash() { # HOST
 # bats test_tags=long
 @test "nodes: a single host grows and shrinks with its only replicas, and reuses the names" {
 	enrol a init --cores 2
-	at a upgrade finish
 	fill a
 	at a config set nodes 3
 	wait_for has_nodes a 'a a.2 a.3'
@@ -94,7 +93,6 @@ crash() { # HOST
 # bats test_tags=long
 @test "nodes: a plain home changes each zone; a change survives a kill, and is turned back" {
 	at a up -d --port 0
-	at a upgrade finish
 	fill a
 	at a config set nodes 2
 	wait_for has_nodes a 'a a2 b b2 c c2'
@@ -190,8 +188,8 @@ crash() { # HOST
 }
 
 # bats test_tags=long
-@test "nodes: a large host raises the level of a new cluster, does not grow while it drains, and is removed" {
-	TOKEN=$(enrol a init --cores 2)
+@test "nodes: a large host raises a cluster from level 7, does not grow while it drains, and is removed" {
+	TOKEN=$(old_init a --cores 2)
 	fill a
 	run -0 enrol b join "$TOKEN" --zone a --name b --cores 6 --host-memory 8G
 	assert_output --partial 'It runs 2 nodes and 2 routers'
@@ -270,7 +268,6 @@ votes_are_apart() { # HOST
 	local hosts=(a b c) host victim other round moment id seed=${SEED:-20676}
 	echo "SEED=$seed"
 	enrol_three --cores 2
-	at a upgrade finish
 	fill a
 	RANDOM=$seed
 	for round in {1..10}; do

@@ -256,7 +256,7 @@ all_run() { # HOST VERSION NUMBER
 	wait_for grep '^host b .* routers 2' b/cluster
 	run -0 at b deploy --watch 0 "$TEMP/two"
 	refute_output --partial 'router restarts'
-	ddb upgrade finish
+	ddb upgrade check
 	still_works
 }
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Sizing: the processes and memory budgets that a host derives.  --cores and --host-memory play other machines.
 load bash/helpers
+load bash/versions
 
 setup() {
 	temp_dir
@@ -97,7 +98,8 @@ caches_less_than() { # KB
 	assert_line --partial 'may take 9472 MB, but it has 4096 MB'
 }
 
-@test "sizing: a value that an earlier version would refuse raises the level of a new home that runs" {
+@test "sizing: a value that an earlier version would refuse raises a home from level 1 while it runs" {
+	old_cluster_file a
 	up --replicas 1
 	run -2 ddb config set cores 2 port 1 listen 127.0.0.1:2
 	ddb down

@@ -35,9 +35,9 @@ runs() { # HOST PROGRAM COUNT
 	[ "$(pgrep -c -P "$(<"$TEMP/$1/ddb.pid")" "ddb-$2")" = "$3" ]
 }
 
-@test "sizing: a small new host opens in 72cd8ac3, and keeps the size that it was given" {
+@test "sizing: a small new host at level 9 opens in 72cd8ac3, and keeps the size that it was given" {
 	need_release 72cd8ac3
-	enrol a init --cores 1 --host-memory 2G
+	enrol a init --cores 1 --host-memory 2G --format-level 9
 	at a create music --key id
 	at a down
 	PATH=$OLD:$PATH at a up -d --port 0

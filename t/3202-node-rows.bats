@@ -136,9 +136,7 @@ past_damage() {
 	past_damage
 }
 
-@test "rows: the same with runs in format 2" {
-	cluster_start --replicas 1
-	ddb upgrade finish
-	wait_for grep -qx 'format 10' "$DDB_HOME/cluster"
+@test "rows: the same with runs in format 1" {
+	cluster_start --replicas 1 --format-level 1
 	past_damage
 }

@@ -20,7 +20,6 @@ lacks_plain_log() { # NODE...
 	expect_faults
 	daemon_options ddb-autoadmin --one-partition
 	cluster_start
-	ddb upgrade finish
 	ddb node balance off
 	ddb create music --key id
 	leader=$(ddb status --json |

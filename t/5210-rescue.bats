@@ -266,7 +266,6 @@ ids() { # TABLE
 	daemon_options ddb-node --lease 20s
 	daemon_options ddb-autoadmin --one-partition
 	cluster_start
-	ddb upgrade finish
 	ddb create notes --key id
 	printf '{"id":"large","pad":"%s"}\n' "$(head -c 100000 /dev/urandom | base64 -w0)" | ddb put notes -
 	ddb get notes large --consistent >large
@@ -595,7 +594,6 @@ put_large() { # TABLE FIRST LAST
 	local file backup damaged
 	daemon_options ddb-autoadmin --one-partition
 	cluster_start
-	ddb upgrade finish
 	ddb create music --key id --sort n:N --local by-year=year --global by-town=town
 	ddb tail music --enable --once
 	put_many music 1 40
@@ -656,7 +654,6 @@ put_large() { # TABLE FIRST LAST
 	daemon_options ddb-node --lock 10m --collect 1M
 	daemon_options ddb-autoadmin --one-partition
 	cluster_start
-	ddb upgrade finish
 	ddb create one --key id
 	ddb create two --key id
 	ddb create large --key id

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Large items in blob files: the level that they need, the tools that read them, and their repair.
 load bash/helpers
+load bash/versions
 
 items() { # COUNT: of 100 KB each
 	seq "$1" | awk -v text="$(printf '%01000d' 0)" '{ printf "{\"id\":%d,\"text\":\"mark%d-", $1, $1
@@ -32,9 +33,10 @@ no_blob_files() {
 }
 
 # bats test_tags=long
-@test "large items: they raise the level, go to blob files, are repaired, and give their space back" {
+@test "large items: they raise a cluster from level 1, go to blob files, are repaired, and give their space back" {
 	local store file
 	expect_faults
+	old_cluster_file a b c
 	cluster_start
 	store=$DDB_HOME/node-a/store
 	ddb create large --key id:N
@@ -82,7 +84,6 @@ restart_cluster() { # a node that stops flushes its memtable, so all large items
 	ddb create large --key id:N
 	ddb tail large --enable --once
 	items 400 | ddb load large
-	wait_for level_is_noted
 	ddb-archive push large
 	items 400 | jq -c '.kind = "k\(.id % 3)"' | ddb load large
 	wait_for applied

@@ -42,7 +42,6 @@ all_succeeded() { # REQUESTS, of the report in $output
 serves_while_held_up() { # SECONDS
 	local before key
 	cluster_start --memory 64M --scrub 0
-	ddb upgrade finish
 	ddb node balance off
 	hot --load --duration 0
 	cold --load --batch --duration 0

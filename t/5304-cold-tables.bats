@@ -33,7 +33,6 @@ create() { # TABLE OPTION...
 setup_file() {
 	local table
 	cluster_start "${TINY[@]}"
-	ddb upgrade finish
 	create indexed --local by-n=n:N --global by-g=g/s:N
 	create expiring
 	items ".ends = if .s % 3 == 0 then $EPOCHSECONDS - 100 else $EPOCHSECONDS + 86400 end" | ddb load expiring
@@ -198,7 +197,6 @@ snapshots_got() {
 # bats test_tags=long
 @test "cold tables: a wiped node gets snapshots with every item" {
 	own_cluster "${TINY[@]}"
-	ddb upgrade finish
 	create copied --local by-n=n:N
 	items | ddb load copied
 	little_log

@@ -2,6 +2,7 @@
 # The files of a node are damaged or deleted.  A cluster with one replica shows that the node needs no other to heal.
 load bash/helpers
 load bash/damage
+load bash/versions
 
 ITEMS=300
 
@@ -24,7 +25,6 @@ redundant_files() {
 
 fill() { # OPTION...
 	fill_new_cluster "$@"
-	wait_for ddb upgrade finish
 	wait_for has_redundancy
 }
 
@@ -35,9 +35,8 @@ starts_with_all_items() {
 }
 
 @test "level: parity and backups begin at level 10, also for older segments" {
-	fill_new_cluster --replicas 1
+	fill_new_cluster --replicas 1 --format-level 9
 	cluster_stop
-	sed -i 's/^format 1$/format 9/' "$DDB_HOME/cluster" # the node goes by this, and the catalogue stays at 1
 	starts_with_all_items
 	cluster_stop
 	assert_no_output redundant_files
@@ -47,7 +46,8 @@ starts_with_all_items() {
 }
 
 # bats test_tags=long
-@test "level: a new cluster rises to 10 with 16 MB of items" {
+@test "level: a cluster that began at level 1 rises to 10 with 16 MB of items" {
+	old_cluster_file a
 	cluster_start --replicas 1
 	A=$DDB_HOME/node-a
 	ddb bench -t more -n 20000 -s 1000 --load --batch -d 0
@@ -66,7 +66,7 @@ last_segment() { # with records
 # bats test_tags=long
 @test "level: below 10 a damaged log or manifest heals by a copy" {
 	local harm file
-	fill_new_cluster
+	fill_new_cluster --format-level 1
 	for harm in bad_sector flip_bit; do
 		for file in manifest last_segment; do
 			wait_for applied
@@ -251,7 +251,7 @@ replace_segment() {
 }
 
 @test "identity: below level 10 the log mends it" {
-	fill_new_cluster --replicas 1
+	fill_new_cluster --replicas 1 --format-level 1
 	cp "$A/identity" "$TEMP/identity"
 	for harm in flip_bit:7 flip_bit:20 flip_bit:55 flip_bit:69 bad_sector:0; do # format, cluster, node, incarnation
 		cluster_stop

@@ -19,7 +19,7 @@ nodes_start() { # "NAME ZONE"... [-- OPTION...]
 	NODES=()
 	temp_dir
 	mkdir -p "$TEMP/home"
-	printf 'format 1\ncluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604\nregion us-east-1\n' >"$TEMP/home/cluster"
+	printf 'format %d\ncluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604\nregion us-east-1\n' "${LEVEL:-10}" >"$TEMP/home/cluster"
 	while [ $# -gt 0 ] && [ "$1" != -- ]; do
 		NODES+=("${1% *}")
 		echo "node ${#NODES[@]} ${1% *} zone zone-${1#* } addr unix:run/node-${1% *}.sock incarnation ${#NODES[@]}" >>"$TEMP/home/cluster"
@@ -94,7 +94,7 @@ dies() { # NODE
 @test "log replicas: after kill -9 of a node under load, three disks have each new write again" {
 	local took=() round rounds=${ROUNDS:-3}
 	expect_faults
-	nodes_start "a a" "b b" "c c" "d a" "e b" "f c"
+	LEVEL=1 nodes_start "a a" "b b" "c c" "d a" "e b" "f c"
 	[ "$ITEMS" -eq 0 ] || ddb bench --load --items "$ITEMS" --duration 0 >/dev/null
 	load_begin
 	# Versions that cannot read such a log refuse the home, and do not get as far as that.

@@ -93,12 +93,12 @@ administer() { # OLD-NODE NEW-NODE ZONE
 @test "upgrade: once it is finished the version before refuses the home" {
 	expect_faults
 	two_versions
-	PATH=$DDB_ROOT/bin:$PATH cluster_start
+	PATH=$DDB_ROOT/bin:$PATH cluster_start --format-level 1
 	ddb create music --key artist:S
 	ddb put music '{"artist":"Bach"}'
 	ddb down
 
-	# A new home has nothing that the version before cannot read.
+	# At level 1 a home has nothing that the version before cannot read.
 	"$OLD/ddb" up -d --port 0 3>&-
 	eval "$(ddb env)"
 	assert_equal "$(ddb get music Bach | jq -r .artist)" Bach
@@ -162,8 +162,9 @@ commit_timestamps() {
 	wait_for takes_one_phase
 }
 
-@test "upgrade: a new cluster goes to level 6 with its first transaction, although the cluster file is locked" {
+@test "upgrade: a cluster that began at level 1 goes to 6 with its first transaction, although the cluster file is locked" {
 	local lock
+	old_cluster_file a b c
 	cluster_start
 	ddb create music --key id:S
 	level '.level == 1'
@@ -183,7 +184,7 @@ commit_timestamps() {
 # bats test_tags=long
 @test "upgrade: it is not finished while a process does not answer" {
 	expect_faults
-	cluster_start
+	cluster_start --format-level 1
 	PAUSED=$(pgrep -f -- "ddb-node --home $DDB_HOME .*--node b")
 	kill -STOP "$PAUSED"
 	run -1 ddb upgrade check

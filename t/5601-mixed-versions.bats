@@ -272,9 +272,8 @@ replicas_come_and_go() {
 }
 
 # bats test_tags=long
-@test "peers: a region of level 9 and one of 97854d98 add and remove each other's replicas" {
+@test "peers: a new region and one of 97854d98 add and remove each other's replicas" {
 	cluster_start
-	wait_for ddb upgrade finish
 	peer_start "$OLD"
 	replicas_come_and_go
 }

@@ -95,6 +95,8 @@ refuses_slow_router() { # FROM TO
 	local pid
 	mkdir slow
 	cp "$2"/ddb* slow
+	with "$OLD" cluster_start # both versions can run a home of the release
+	cluster_stop
 	with "$TEMP/slow" cluster_start
 	pid=$(pid_of ddb-router)
 	echo "router $1" >"$DDB_HOME/programs"

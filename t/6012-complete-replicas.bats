@@ -228,7 +228,7 @@ lose_records() { # [COMMAND...], which runs before
 @test "complete replicas: with a released autoadmin, a drain of streams or archived tables needs --force" {
 	use_released ddb-autoadmin '*'
 	expect_faults
-	cluster_start
+	cluster_start --format-level 8
 	ddb node balance off
 	ddb create notes --key id
 	ddb node add d --zone zone-a
@@ -258,7 +258,7 @@ lose_records() { # [COMMAND...], which runs before
 @test "complete replicas: no drain leaves a stream on released nodes alone" {
 	local node
 	use_released ddb-node '*node?old-*'
-	start_with_stream
+	start_with_stream --format-level 8
 	ddb node balance off
 	write 10
 	for node in a b c; do

@@ -65,7 +65,6 @@ has_looked_up() { # SINCE
 	key=$(new_key app --read music)
 	other_router --access-stale 3s
 	wait_for gets OK "$key" "$OTHER"
-	wait_for grep -qx 'format 7' "$DDB_HOME/cluster"
 	STOPPED=$(pid_of ddb-autoadmin)
 	kill -STOP "$STOPPED"
 	wait_for gets ServiceUnavailable "$key" "$OTHER"

@@ -12,7 +12,7 @@ teardown() {
 describe_cluster() {
 	mkdir -p "$TEMP/a/log"
 	cat >"$TEMP/a/cluster" <<-'END'
-		format 1
+		format 10
 		cluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604
 		region eu-central-1
 		node 1 a zone a addr tls:10.77.0.1:7001 incarnation 1

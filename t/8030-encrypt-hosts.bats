@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Encryption on several hosts, and the cluster's switch.  The hosts are loopback addresses of this machine.
 load bash/helpers
+load bash/versions
 load bash/homes
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4)
@@ -133,8 +134,8 @@ three_hosts() {
 }
 
 # bats test_tags=long
-@test "join: a host with a key raises the format level of a cluster that does not encrypt" {
-	enrol a init >token
+@test "join: a host with a key raises a cluster that does not encrypt from level 7" {
+	old_init a >token
 	run -0 enrol b join --token-file token --encryption-key b.key
 	assert_output --partial 'on these hosts, too: a'
 	wait_for grep -qx 'format 10' b/cluster

@@ -1,7 +1,10 @@
 /* ddb-autoadmin: the control plane.  See ddb-autoadmin(8). */
+#include <stdlib.h>
+
 #include "base/exit.h"
 #include "base/log.h"
 #include "core.h"
+#include "home/home_region.h"
 #include "host.h"
 
 static struct daemon d = DAEMON_INIT;
@@ -45,6 +48,16 @@ static void on_settings(void *host)
 	host_set_options(host, &options);
 }
 
+/* The option --format-level of `ddb up` applies to all regions of a home. */
+static bool keeps_level(void)
+{
+	char *first = home_region_first(d.home);
+	bool keeps = home_has(first, HOME_KEEP_LEVEL);
+
+	free(first);
+	return keeps;
+}
+
 static struct host *start_host(void)
 {
 	const char *addr = listen_addr != NULL ? listen_addr : daemon_own(&d, &d.cluster.autoadmin);
@@ -55,6 +68,7 @@ static struct host *start_host(void)
 	options.cluster = &d.cluster;
 	options.home = d.home;
 	options.owner = owner_of(addr);
+	options.keeps_level = keeps_level();
 	return host_new(&d, addr, &options);
 }
 

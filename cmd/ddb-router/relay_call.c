@@ -93,7 +93,7 @@ void relay_call_begin(struct router *r, struct http_req *http, struct bytes body
 	if (r->peers->peers_n == 0)
 		refuse(c, RESULT_NOT_PEER,
 		       "has no peers; run `ddb region add REGION URL` there, for each other region, and before that "
-		       "`ddb upgrade finish` if an earlier version has made the cluster");
+		       "`ddb upgrade finish` if the cluster is below format level 5");
 	else
 		send_call(c);
 }

@@ -35,8 +35,8 @@ int levels_note(const char *home, struct cluster *c, unsigned level);
  */
 int levels_finish(struct rpc *l, const char *home, struct cluster *c);
 /*
- * The same for the level that a feature needs.  The code is DDB_EXIT_NEGATIVE if a node is down, or if an earlier
- * version has made the cluster, which would lose its way back.
+ * The same for the level that a feature needs.  The code is DDB_EXIT_NEGATIVE if a node is down, or if the cluster
+ * could then no longer be rolled back to the version that created it, or to the level of --format-level.
  */
 int levels_allow(struct rpc *l, const char *home, struct cluster *c, unsigned level);
 int levels_allow_peers(struct rpc *l, const char *home, struct cluster *c); /* also logs what to do */

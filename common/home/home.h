@@ -9,6 +9,8 @@
  *   programs    which programs to start for some processes (common/admin/programs.h)
  *   deploying   exists while `ddb deploy` runs (cmd/ddb-admin/deploy/deploy_note.h)
  *   throttle    empty; exists if provisioned throughput is enforced (cluster.h)
+ *   keep-level  empty; exists if --format-level was given.  The catalogue is then created with a level that does not
+ *               rise automatically
  *   regions/    the homes of further regions (home_region.h).  If it exists, ddb.pid belongs to the process that runs
  *               all regions, and regions/first.pid to the supervisor of this one
  * Does not: write the cluster file, talk to daemons.
@@ -23,6 +25,7 @@
 #include "os/pidfile.h"
 
 #define HOME_REGIONS "regions"
+#define HOME_KEEP_LEVEL "keep-level"
 #define HOME_SHARED_DB "shared-db" /* a file in a home that isolates, if its last start had -sharedDb */
 #define HOME_NEW "new"       /* a file in node-NAME until the node has joined: the node is new, and has lost nothing */
 #define HOME_NOTICE "notice" /* a file in node-NAME while that node knows of an older copy that is in use: one line */

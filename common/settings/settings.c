@@ -84,7 +84,8 @@ static const char *why_not_stored(const char *name)
 		    "seed" },
 		  "is never stored, so that no later start serves without signatures by accident; give it as an option "
 		  "of each `ddb up`" },
-		{ { "replicas", "region", "account" }, "is an option of the first `ddb up`, and the home keeps it" },
+		{ { "replicas", "region", "account", "format-level" },
+		  "is an option of the first `ddb up`, and the home keeps it" },
 		{ { "credentials", "throttle", "regions", "region-delay" },
 		  "is an option of `ddb up` that the home keeps for later starts" },
 	};

@@ -9,6 +9,29 @@ need_release() { # [another COMMIT]
 	return $rc
 }
 
+# Earlier versions started their clusters at a low level, which rises when a feature needs that.  These two functions make such clusters
+# with today's programs.  This one writes the cluster file that such a version left in $TEMP/home when its first start did not finish.
+old_cluster_file() { # NODE...
+	local node n=0
+	temp_dir
+	mkdir -p "$TEMP/home"
+	{
+		printf '%s\n' 'format 1' 'cluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604' 'region us-east-1'
+		for node; do
+			n=$((n + 1))
+			echo "node $n $node zone zone-$node addr unix:run/node-$node.sock incarnation $n"
+		done
+		printf '%s unix:run/%s.sock\n' {memds,autoadmin,router}{,}
+	} >"$TEMP/home/cluster"
+}
+
+# As `enrol HOST init` of bash/homes, at level 7.  A first start that fails leaves such a home, apart from the file keep-level.
+old_init() { # HOST ARG...
+	run -2 enrol "$1" init --format-level 7 --credentials "$TEMP/missing" "${@:2}"
+	rm "$TEMP/$1/keep-level" || return
+	enrol "$1" init "${@:2}"
+}
+
 with() { # DIR COMMAND...
 	PATH=$1:$PATH "${@:2}"
 }

@@ -47,7 +47,7 @@ class Cluster:
         try:
             self.start()
             if is_new:
-                self.ddb("upgrade", "finish")  # a new cluster would write the oldest formats
+                self.ddb("upgrade", "finish")  # earlier versions start a cluster at level 1
         except BaseException:
             self.stop()
             raise

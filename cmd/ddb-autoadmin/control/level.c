@@ -24,10 +24,8 @@ static void put_level_row(struct autoadmin *a, struct catalogue_write *w, unsign
 
 void level_first(struct autoadmin *a, struct catalogue_write *w)
 {
-	/* A cluster file that was made with a higher level has lines that need it. */
-	if (a->options.cluster->level > a->level->current)
-		a->level->current = a->options.cluster->level;
-	a->level->born = FORMAT_LEVEL_LAST;
+	a->level->current = MAX(a->options.cluster->level, FORMAT_LEVEL_FIRST);
+	a->level->born = a->options.keeps_level ? a->level->current : FORMAT_LEVEL_LAST;
 	put_level_row(a, w, a->level->current, a->level->born);
 }
 
@@ -71,9 +69,10 @@ static bool build_raise(struct autoadmin *a, void *arg, struct catalogue_write *
 		return answer_raise(a, r, RESULT_IN_USE,
 		                    mem_fmt("autoadmin supports only format level %u", FORMAT_LEVEL_LAST));
 	if (r->automatic && r->level > a->level->current && r->level > a->level->born)
-		return answer_raise(a, r, RESULT_IN_USE,
-		                    mem_fmt("an earlier version has made this cluster, and it is at format level %u",
-		                            a->level->current));
+		return answer_raise(
+			a, r, RESULT_IN_USE,
+			mem_fmt("this cluster stays at format level %u, so that an earlier version can run it",
+		                a->level->current));
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		const struct autoadmin_node *n = a->nodes->v[i];
 

@@ -1,8 +1,9 @@
 /*
  * level: the cluster's format level, which says what formats may be written.  `ddb upgrade finish` raises it once every
  * node can read the new ones.  Each node stores it in its host's cluster file, so that older versions refuse to start.
- * A new cluster begins at level 1, too.  It has no upgrade to finish, so autoadmin raises the level by itself
- * when a feature needs that.
+ * A new catalogue gets the level of the cluster file, as a rule the newest.  But earlier versions started their
+ * clusters at level 1, and a hand-written file may do so.  Such a cluster has no upgrade to finish, so autoadmin raises
+ * its level, up to `born`, when a feature needs that.
  */
 #ifndef AUTOADMIN_LEVEL_H
 #define AUTOADMIN_LEVEL_H
@@ -12,7 +13,7 @@
 
 struct level {
 	unsigned current;
-	unsigned born; /* the highest level of the version that created the cluster */
+	unsigned born; /* the highest level of the version that created the cluster, or that of --format-level */
 	bool rising;   /* an automatic raise is on its way to the catalogue */
 };
 

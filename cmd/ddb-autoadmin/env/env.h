@@ -54,6 +54,7 @@ struct core_options {
 	uint64_t stream_ms;    /* the stream of a deleted table can be read for this long */
 	uint32_t page;         /* groups in one status of a node, and partitions of the map on their way to a memds */
 	bool one_partition;    /* new tables and indexes have one partition, whatever their throughput */
+	bool keeps_level;      /* in a catalogue that this core creates, the format level never rises automatically */
 	struct throughput_limits figures;
 };
 

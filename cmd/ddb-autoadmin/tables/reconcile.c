@@ -198,7 +198,7 @@ static void advance_table(struct autoadmin *a, struct autoadmin_table *t, unsign
 	if (!t->checked)
 		check_table(a, t);
 	if (a->level->current < FORMAT_LEVEL_SHARD_MS && tables_stream_level(t->t.definition) > a->level->current)
-		level_may(a, FORMAT_LEVEL_SHARD_MS); /* in a new cluster the level follows its first stream */
+		level_may(a, FORMAT_LEVEL_SHARD_MS); /* a level that may rise follows the first stream */
 	for (size_t i = 0; i < t->nparts; i++) {
 		if (*sent < GROUPS_COMMANDS_MAX) {
 			*sent += groups_reconcile(a, &t->part[i], t);

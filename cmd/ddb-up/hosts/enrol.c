@@ -129,7 +129,9 @@ static int make_home(struct enrol *e)
 		log_err("a token is missing; `ddb token` on a host of the cluster makes one");
 		return DDB_EXIT_USAGE;
 	}
-	code = e->addr.port != 0 ? enrol_home_await_addr(e, &e->addr, true) : 0;
+	code = up_level_check_features(&e->up, true);
+	if (code == 0 && e->addr.port != 0)
+		code = enrol_home_await_addr(e, &e->addr, true);
 	if (code == 0)
 		code = up_encryption_begin(&e->up, e->home);
 	if (code != 0)
@@ -337,6 +339,7 @@ int enrol_init_run(int argc, char **argv)
 		         &g.addr),
 		COMMON_OPTS(e, g),
 		TOKEN_LIMITS_OPTS(e.limits),
+		UP_LEVEL_OPT(e.up),
 		OPT_STR(0, "via", "HOST,...", "with a shared secret: join these hosts instead, if one answers", &g.via),
 		OPT_END,
 	};

@@ -14,7 +14,6 @@
 #include "hosts/enrol.h"
 #include "join/join_file.h"
 #include "join/join_link.h"
-#include "settings/sizing_home.h"
 
 #define NAME_MS 3000 /* for a name to become known */
 
@@ -117,15 +116,6 @@ static bool make_keys(const struct enrol *e, const struct cluster *c)
 	return host_cert_make_authority(e->home, c->id) && host_cert_issue(e->home, c->id, e->addr.host);
 }
 
-static unsigned first_level(const struct enrol *e)
-{
-	struct sizing z = sizing_home(NULL, NULL, &e->up.settings);
-
-	if (z.nodes > 1 || z.routers > 1)
-		return FORMAT_LEVEL_SIBLINGS;
-	return e->up.encryption.source.keys.n > 0 ? FORMAT_LEVEL_ENCRYPTION : FORMAT_LEVEL_HOSTS;
-}
-
 int enrol_home_found(struct enrol *e)
 {
 	struct cluster *c = &e->up.cluster;
@@ -137,13 +127,12 @@ int enrol_home_found(struct enrol *e)
 		                        .addr = bytes_str(addr),
 		                        .key = { e->key, sizeof e->key } };
 	struct buf hosts = { 0 };
-	int code = up_home_identify(&e->up);
+	int code = up_home_identify(&e->up, e->home);
 
 	if (!endpoint_is_loopback(e->addr.host) && enrol_home_is_loopback(&e->addr))
 		log_warn(
 			"--addr %s: here that name is a loopback address, so no other machine can join; see /etc/hosts",
 			e->addr.host);
-	c->level = first_level(e);
 	MSG_LIST_PUT(&hosts, host, &first, MSG_VERSION);
 	if (code == 0 && !(join_list_apply(buf_view(&hosts), c) && make_keys(e, c) && cluster_save(e->home, c) == 0))
 		code = DDB_EXIT_IO;
@@ -238,5 +227,7 @@ int enrol_home_check(struct enrol *e, const struct cluster *c)
 		        e->home, n->name, n->zone, at.host, at.port);
 		return DDB_EXIT_USAGE;
 	}
+	if (up_level_check_home(&e->up, e->home, c) != 0)
+		return DDB_EXIT_USAGE;
 	return up_hosts_check_address(e->home, c) ? enrol_home_await_addr(e, &at, false) : DDB_EXIT_USAGE;
 }

@@ -24,7 +24,7 @@
 #define EXIT_SIGNALLED 128
 
 struct run_opts {
-	const char *port, *region, *regions, *seed;
+	const char *port, *region, *regions, *seed, *level;
 	struct home_seed_opts seed_opts;
 	bool isolate, replicated;
 };
@@ -59,13 +59,9 @@ static void tell_home(const struct up *u, const void *arg, struct buf *out)
 static void be_supervisor(const struct run_opts *w, int ready)
 {
 	const char *const valued[][2] = {
-		{ "--port", w->port },
-		{ "--region", w->region },
-		{ "--regions", w->regions },
-		{ "--seed", w->seed },
-		{ "--table-wait", "8s" },
-		{ "--ttl-change", "0" },
-		{ "--stage", w->seed_opts.stage },
+		{ "--port", w->port },   { "--region", w->region },         { "--regions", w->regions },
+		{ "--seed", w->seed },   { "--format-level", w->level },    { "--table-wait", "8s" },
+		{ "--ttl-change", "0" }, { "--stage", w->seed_opts.stage },
 	};
 	const struct opt_list *parameters = &w->seed_opts.parameters;
 	const char **words = mem_new((4 + 2 * (ARRAY_LEN(valued) + parameters->n) + 1) * sizeof *words), *home, *region;
@@ -197,6 +193,7 @@ int run_run(int argc, char **argv)
 		OPT_LAST('p', "port", "PORT", "listen at this port of 127.0.0.1 (any free one)", &w.port),
 		OPT_LAST(0, "region", "NAME", "the cluster's region (AWS_REGION, us-east-1)", &w.region),
 		OPT_STR(0, "regions", "A,B,...", "run several regions, for global tables", &w.regions),
+		OPT_LAST(0, "format-level", "N", "start the cluster at this format level (the newest)", &w.level),
 		OPT_END,
 	};
 	const struct opt_usage usage = {

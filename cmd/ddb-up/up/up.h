@@ -106,6 +106,10 @@ struct up {
 	bool new_cluster;         /* see up_hosts_first_life */
 	const char *seed;         /* of --seed, or NULL */
 	struct home_seed_opts seed_opts;
+	struct {
+		uint64_t given;     /* by --format-level; 0: not given, or already applied to the home */
+		unsigned inherited; /* while a further region is created: the level of the first; else 0 */
+	} level;
 	bool one_partition; /* new tables get only one partition */
 	/* what is printed first when the cluster is ready; may be NULL */
 	void (*greet)(const struct up *u, const void *arg, struct buf *out);
@@ -194,8 +198,10 @@ struct up {
  */
 int up_home_prepare(struct up *u);
 int up_home_check_tls(const struct up *u); /* refuses a port for HTTPS that could get no certificate */
-int up_home_identify(struct up *u);        /* gives u->cluster, which is new, its identity, region and account */
-bool up_home_is_region(const char *name);  /* may a new cluster have this region? */
+/* Gives u->cluster, which is new, its identity, region, account and format level. */
+int up_home_identify(struct up *u, const char *home);
+bool up_home_has_account(const struct up *u); /* was one given that is not the default? */
+bool up_home_is_region(const char *name);     /* may a new cluster have this region? */
 int up_home_started(struct up *u); /* records that the cluster has served: from now on a node without files was wiped */
 int up_home_ephemeral(struct up *u);      /* makes a temporary directory, and sets home */
 void up_home_make_room(const char *home); /* deletes the reserves of its nodes if the disk has no room for a start */
@@ -413,6 +419,19 @@ void up_settings_on_hup(uv_signal_t *s, int number);
 bool up_settings_has_hung_up(const struct up *u); /* must the SIGHUP at hup_ms stop the cluster? */
 /* The start is ready: name the flags that only the last one had, and record those of this one. */
 void up_settings_record_flags(const struct up *u);
+
+/* --- up_level.c: those that return a code return 0, or an exit code after saying why. */
+
+#define UP_LEVEL_OPT(u)                                                                                                \
+	OPT_U64(0, "format-level", "N", "start a new cluster at this format level, for earlier versions (the newest)", \
+	        &(u).level.given, FORMAT_LEVEL_FIRST, FORMAT_LEVEL_LAST)
+
+/* Before anything is written for a new cluster: does --format-level allow the other options? */
+int up_level_check_features(const struct up *u, bool is_init);
+int up_level_choose(struct up *u, const char *home); /* sets the level of u->cluster, which is new and not yet saved */
+/* Compare --format-level with the cluster file c of this home, and then forget the option. */
+int up_level_check_home(struct up *u, const char *home, const struct cluster *c);
+void up_level_warn_if_low(const struct up *u); /* at the first start with a cluster file that was already there */
 
 /* --- up_options.c */
 

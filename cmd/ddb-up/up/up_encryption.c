@@ -16,7 +16,7 @@ int up_encryption_check(struct up *u, const char *home)
 	return checked ? 0 : encrypt_home_check(home, &u->encryption.given, &u->encryption.source);
 }
 
-/* Hosts that have never served have no earlier version to return to. */
+/* A hand-written cluster file may have a lower level.  Hosts that have never served have no version to return to. */
 static int raise_new_cluster(const char *home)
 {
 	struct cluster c = { 0 };

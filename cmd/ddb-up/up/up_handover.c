@@ -24,11 +24,21 @@ struct up_handover {
 	struct handover_request request;
 };
 
+/*
+ * --format-level is left out.  It exists for rollbacks, and an earlier version would reject an option that it does not
+ * know.  `ddb local` also accepts it with one dash.
+ */
 void up_handover_remember(struct up *u, int argc, char **argv)
 {
 	u->words = mem_new(((size_t)argc + 1) * sizeof *u->words);
-	for (int i = 0; i < argc; i++)
-		u->words[i] = argv[i];
+	for (int i = 0, n = 0; i < argc; i++) {
+		const char *option = argv[i] + (strncmp(argv[i], "--", 2) == 0);
+
+		if (strcmp(option, "-format-level") == 0)
+			i++;
+		else if (!bytes_starts(bytes_str(option), BYTES_LIT("-format-level=")))
+			u->words[n++] = argv[i];
+	}
 	u->cwd = getcwd(NULL, 0);
 }
 

@@ -56,7 +56,12 @@ static void add_node(struct cluster *c, const char *letter, unsigned place)
 	free(name);
 }
 
-int up_home_identify(struct up *u)
+bool up_home_has_account(const struct up *u)
+{
+	return u->account != NULL && strcmp(u->account, CLUSTER_ACCOUNT) != 0;
+}
+
+int up_home_identify(struct up *u, const char *home)
 {
 	const char *region = u->region;
 
@@ -73,24 +78,16 @@ int up_home_identify(struct up *u)
 		return DDB_EXIT_IO;
 	}
 	cluster_set_region(&u->cluster, region);
-	if (u->account != NULL && strcmp(u->account, CLUSTER_ACCOUNT) != 0) {
+	if (up_home_has_account(u))
 		u->cluster.account = mem_str(u->account);
-		u->cluster.level = FORMAT_LEVEL_ACCESS;
-	}
 	u->cluster.isolated = u->isolate;
-	if (u->isolate)
-		u->cluster.level = FORMAT_LEVEL_NAMESPACES;
-	if (u->encryption.source.keys.n > 0)
-		u->cluster.level = FORMAT_LEVEL_ENCRYPTION;
-	if (sizing_home_needs_level(settings_state_of_host(&u->settings), false) != NULL)
-		u->cluster.level = FORMAT_LEVEL_SIBLINGS;
-	return 0;
+	return up_level_choose(u, home);
 }
 
 static int make_cluster(struct up *u, size_t zones)
 {
 	struct sizing_host host = sizing_home_facts(u->home, NULL, &u->settings);
-	int code = up_home_identify(u);
+	int code = up_home_identify(u, u->home);
 
 	if (code != 0)
 		return code;
@@ -360,6 +357,7 @@ int up_home_prepare(struct up *u)
 		return DDB_EXIT_IO;
 	switch (cluster_load(u->home, &u->cluster)) {
 	case 0:
+		code = up_level_check_home(u, u->home, &u->cluster);
 		break;
 	case 1:
 		if (home_has(u->home, "started")) {
@@ -370,7 +368,9 @@ int up_home_prepare(struct up *u)
 		}
 		/* A key that is refused must leave no cluster file, which would fix the options of this start. */
 		is_new = true;
-		code = up_encryption_begin(u, u->home);
+		code = up_level_check_features(u, false);
+		if (code == 0)
+			code = up_encryption_begin(u, u->home);
 		if (code == 0)
 			code = check_credentials(u, u->credentials);
 		if (code == 0)
@@ -427,6 +427,8 @@ int up_home_prepare(struct up *u)
 	if (code == 0)
 		code = encrypt_home_make_archive_key(u->home);
 	if (code == 0) {
+		if (!is_new)
+			up_level_warn_if_low(u);
 		warn_of_conversion(u);
 		warn_of_region(u);
 		up_sizing_warn(u);

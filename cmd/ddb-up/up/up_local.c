@@ -180,6 +180,7 @@ int up_local_run(int argc, char **argv)
 		OPT_FLAG(0, "open-to-network", "listen at every address, and serve other machines, too", &u.guard.open),
 		OPT_LIST(0, "host-name", "NAME", "answer to this host name, in addition to private names",
 		         &u.guard.names),
+		UP_LEVEL_OPT(u),
 		OPT_END,
 	};
 	const struct opt opts[] = { OPT_TABLE(theirs), OPT_TABLE(ours), OPT_END };

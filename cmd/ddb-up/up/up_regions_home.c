@@ -146,7 +146,7 @@ static int share_access_key(const char *first_home, const char *home)
 	return DDB_EXIT_IO;
 }
 
-/* Create a further region with as many replicas as the first has, unless it is there. */
+/* Create a further region with the replicas and the format level of the first, unless it is there. */
 static int make_region(const struct up *first, const char *name)
 {
 	struct up u = *first;
@@ -156,6 +156,7 @@ static int make_region(const struct up *first, const char *name)
 	u.region = name;
 	u.account = first->cluster.account;
 	u.replicas = cluster_replicas(&first->cluster);
+	u.level.inherited = first->cluster.level; /* the whole home can be rolled back, or none of it */
 	u.credentials = NULL;
 	u.new_cluster = false;
 	u.cluster = (struct cluster){ 0 };

@@ -63,7 +63,7 @@ static void keep_for_host(const struct opt *all, struct opt **kept, size_t *n)
 {
 	static const char *const others[] = { "ephemeral",    "in-memory",   "replicas", "regions",
 		                              "region-delay", "new-cluster", "throttle", "isolate",
-		                              "seed",         "parameter",   "stage" };
+		                              "seed",         "parameter",   "stage",    "format-level" };
 
 	for (; all->type != OPT_TYPE_END; all++) {
 		bool suits = all->name != NULL;
@@ -133,6 +133,7 @@ static int read_options(struct up *u, struct given *g, const struct opt_usage *o
 		OPT_TABLE(any_key + 1),
 		OPT_HEADING("The first start"),
 		OPT_LAST(0, "account", "ID", "account id in ARNs, 12 digits (" CLUSTER_ACCOUNT ")", &u->account),
+		UP_LEVEL_OPT(*u),
 		OPT_FLAG(0, "new-cluster", "on several hosts: none of them has ever served", &u->new_cluster),
 		OPT_HEADING("Clients"),
 		SETTINGS(CLIENTS),
