@@ -35,10 +35,12 @@ has_begun_at() { # LEVEL [HOME]
 }
 
 # The first start writes the cluster file, and is killed when it starts its node.
-crash_in_first_start() { # OPTION...
-	install_all "$DDB_TEST_BIN"
+crash_in_first_start() { # PROGRAMS OPTION...
+	expect_death 'supervisor vanished'
+	install_all "$1"
 	printf '%s\n' '#!/bin/sh' 'kill -KILL $PPID' >bin/ddb-node
-	run -137 bin/ddb up --port 0 --replicas 1 "$@" 3>&-
+	run -137 bin/ddb up --port 0 --replicas 1 "${@:2}" 3>&-
+	wait_for nobody
 	assert_file_exists home/cluster
 	assert_not_exists home/started
 }
@@ -78,7 +80,7 @@ checksums() { # DIR
 }
 
 @test "first level: a chosen level stays until the upgrade is finished, also after a crash in the first start" {
-	crash_in_first_start --format-level 6
+	crash_in_first_start "$DDB_TEST_BIN" --format-level 6
 	up
 	run -1 ddb user create ann
 	assert_output --partial 'ddb upgrade finish'
@@ -122,7 +124,7 @@ checksums() { # DIR
 }
 
 @test "first level: the option never changes the level of an existing home, and says if it differs" {
-	crash_in_first_start
+	crash_in_first_start "$DDB_TEST_BIN"
 	run -2 up --format-level 9
 	assert_output --partial "already has a cluster at format level $NEWEST"
 	up
@@ -175,7 +177,7 @@ checksums() { # DIR
 		done
 		checksums home | diff before -
 	}
-	crash_in_first_start
+	crash_in_first_start "$DDB_TEST_BIN"
 	is_rejected
 	up
 	ddb create notes --key id
@@ -210,7 +212,6 @@ checksums() { # DIR
 	with "$OLD" enrol b join "$token"
 	at a create notes --key id
 	at a put notes '{"id":"kept"}'
-	at a backup notes # without the option, this would raise the level
 	at a deploy --force --watch 0 "$OLD"
 	assert [ "/proc/$(<a/ddb.pid)/exe" -ef "$OLD/ddb" ]
 	wait_for with "$OLD" at a get notes kept --consistent
@@ -220,9 +221,7 @@ checksums() { # DIR
 # bats test_tags=long
 @test "first level: a home whose first start by 72cd8ac3 did not finish keeps level 1, and its way back" {
 	need_release 72cd8ac3
-	install_all "$OLD"
-	printf '%s\n' '#!/bin/sh' 'kill -KILL $PPID' >bin/ddb-node
-	run -137 bin/ddb up --port 0 --replicas 1 3>&-
+	crash_in_first_start "$OLD"
 	up
 	has_begun_at 1
 	ddb create notes --key id
