@@ -16,6 +16,7 @@ function teardown {
 	local status=0
 	BATS_DEBUG_EXCLUDE_PATHS+=("${BASH_SOURCE[0]%/*}") # bats then reports a failure at its line in own_teardown
 	no_deaths || status=1
+	# shellcheck disable=SC2034  # own_teardown reads it
 	[ $status -eq 0 ] || local BATS_TEST_COMPLETED=
 	own_teardown || status=1
 	no_deaths || status=1
