@@ -5,7 +5,7 @@ load bash/helpers
 setup() {
 	temp_dir
 	mkdir "$TEMP/bin"
-	cp "$DDB_ROOT"/bin/ddb{,-up,-admin} "$TEMP/bin"
+	cp "$DDB_TEST_BIN"/ddb{,-up,-admin} "$TEMP/bin"
 	for p in node memds autoadmin router archive gac relay; do
 		cp "$DDB_ROOT/t/fakes/daemon" "$TEMP/bin/ddb-$p"
 	done

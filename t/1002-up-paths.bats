@@ -78,7 +78,7 @@ restarted() {
 
 @test "paths: advice quotes the program, and backups go on when the programs have been moved" {
 	temp_dir
-	cp -r "$DDB_ROOT/bin" "$TEMP/my bin"
+	cp -r "$DDB_TEST_BIN" "$TEMP/my bin"
 	export DDB_HOME=$TEMP/home
 	run -0 "$TEMP/my bin/ddb" up -d --replicas 1 --port 0
 	assert_line "  stop it  '$TEMP/my bin/ddb' down --home $DDB_HOME"

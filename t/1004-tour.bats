@@ -6,7 +6,7 @@ load bash/tour
 setup() {
 	THROTTLE=yes cluster_start
 	cd "$BATS_TEST_TMPDIR" || return
-	ln -s "$DDB_ROOT/bin" bin
+	ln -s "$DDB_TEST_BIN" bin
 }
 
 @test "tour: every line of README.md works" {

@@ -118,12 +118,12 @@ link_is() { # STATE
 	expect_faults
 	regions_start $A,$B --replicas 1
 	mkdir "$TEMP/new"
-	cp -l "$DDB_ROOT"/bin/* "$TEMP/new" 2>/dev/null || cp "$DDB_ROOT"/bin/* "$TEMP/new"
+	cp -l "$DDB_TEST_BIN"/* "$TEMP/new" 2>/dev/null || cp "$DDB_TEST_BIN"/* "$TEMP/new"
 	run -0 ddb deploy --force "$TEMP/new"
 	assert_line "relay restarts with the programs in $TEMP/new"
 	assert_equal "$(readlink "/proc/$(pid_of ddb-relay)/exe")" "$TEMP/new/ddb-relay"
 	ddb region remove $B
 	wait_for no_relay
-	run -0 ddb deploy --force "$DDB_ROOT/bin"
+	run -0 ddb deploy --force "$DDB_TEST_BIN"
 	refute_output --partial relay
 }

@@ -155,7 +155,7 @@ routers_are() { # NAME...
 # bats test_tags=long
 @test "routers: their number changes between deployments" {
 	mkdir "$TEMP/new"
-	cp "$DDB_ROOT"/bin/ddb* "$TEMP/new"
+	cp "$DDB_TEST_BIN"/ddb* "$TEMP/new"
 	expect_faults
 	cluster_start
 	ddb config set routers 3
@@ -163,10 +163,10 @@ routers_are() { # NAME...
 	ddb deploy --watch 0 "$TEMP/new"
 	ddb config set routers 1
 	wait_for routers_are router
-	ddb deploy --watch 0 "$DDB_ROOT/bin"
+	ddb deploy --watch 0 "$DDB_TEST_BIN"
 	ddb config set routers 2
 	wait_for routers_are router-{1,2}
-	assert_equal "$(readlink "/proc/$(router 2)/exe")" "$(realpath "$DDB_ROOT/bin/ddb-router")"
+	assert_equal "$(readlink "/proc/$(router 2)/exe")" "$(realpath "$DDB_TEST_BIN/ddb-router")"
 	ddb tables
 }
 
@@ -281,8 +281,8 @@ memds_at_work() { # N
 # bats test_tags=long
 @test "routers: ddb deploy replaces each, and refuses programs that cannot share a port" {
 	mkdir "$TEMP/new" "$TEMP/old"
-	cp "$DDB_ROOT"/bin/ddb* "$TEMP/new"
-	ln -s "$DDB_ROOT"/bin/ddb* "$TEMP/old"
+	cp "$DDB_TEST_BIN"/ddb* "$TEMP/new"
+	ln -s "$DDB_TEST_BIN"/ddb* "$TEMP/old"
 	rm "$TEMP/old/ddb-router"
 	printf '#!/bin/sh\nexit 2\n' >"$TEMP/old/ddb-router"
 	chmod +x "$TEMP/old/ddb-router"

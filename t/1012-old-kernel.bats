@@ -43,7 +43,7 @@ main_job() { # ENOSYS|EPERM
 # bats test_tags=long
 @test "old kernel: deploy replaces the daemons" {
 	old_cluster ENOSYS
-	cp -R "$DDB_ROOT/bin" "$TEMP/next"
+	cp -R "$DDB_TEST_BIN" "$TEMP/next"
 	old ddb deploy --watch 0 "$TEMP/next"
 	assert_equal "$(readlink "/proc/$(pid_of ddb-node a)/exe")" "$TEMP/next/ddb-node"
 }

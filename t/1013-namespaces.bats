@@ -101,7 +101,7 @@ reaps_and_ends_with() { # STATUS
 refuses_foreign() { # [PREFIX...]
 	run -2 "$@" ddb down
 	assert_output --partial 'runs in another PID namespace'
-	run -2 "$@" ddb deploy "$DDB_ROOT/bin"
+	run -2 "$@" ddb deploy "$DDB_TEST_BIN"
 	assert_output --partial 'are in another PID namespace'
 	run -0 --separate-stderr "$@" ddb status --json
 	assert_equal "$(jq .supervisor <<<"$output")" null

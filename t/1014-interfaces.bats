@@ -9,7 +9,7 @@ setup() {
 	cd "$TEMP" || return 1
 	cp -r "$DDB_ROOT/t/dist/seed" .
 	unset "${!AWS_@}"
-	export TMPDIR=$TEMP DDB_BIN=$DDB_ROOT/bin NPM=$DDB_ROOT/contrib/npm PYTHONPATH=$DDB_ROOT/contrib/python PYTHONDONTWRITEBYTECODE=1
+	export TMPDIR=$TEMP DDB_BIN=$DDB_TEST_BIN NPM=$DDB_ROOT/contrib/npm PYTHONPATH=$DDB_ROOT/contrib/python PYTHONDONTWRITEBYTECODE=1
 	echo 'require(process.env.NPM + "/lib/launch.js").launch("ddb", process.argv.slice(2))' >launch.js
 	echo 'import sys, ddb_programs; sys.exit(ddb_programs.commands.ddb())' >launch.py
 }

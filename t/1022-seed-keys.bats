@@ -138,7 +138,7 @@ catch_seeder() { # KEY
 	by ann ddb drop notes --yes
 	by ann ddb del orders 1
 	mkdir next
-	cp "$DDB_ROOT"/bin/ddb* next
+	cp "$DDB_TEST_BIN"/ddb* next
 	ddb deploy --force "$TEMP/next"
 	router=$(pid_of ddb-router)
 	kill -KILL "$router"

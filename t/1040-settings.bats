@@ -208,7 +208,7 @@ for r in map(json.loads, sys.stdin):
 @test "settings: a deployment keeps the ports of the start" {
 	certificate one
 	mkdir two
-	cp "$DDB_ROOT"/bin/ddb* two
+	cp "$DDB_TEST_BIN"/ddb* two
 	tls=127.0.0.1:$(held_port)
 	ddb config set port 0 tls-listen "$tls" tls-cert one.pem tls-key one.key
 	up

@@ -6,13 +6,13 @@ setup() {
 	temp_dir
 	export DDB_HOME=$TEMP/home
 	mkdir "$TEMP/bin"
-	cp "$DDB_ROOT"/bin/ddb{,-up} "$TEMP/bin"
-	ln -s "$DDB_ROOT"/bin/ddb-{admin,memds,autoadmin,router,archive,gac,relay} "$TEMP/bin"
+	cp "$DDB_TEST_BIN"/ddb{,-up} "$TEMP/bin"
+	ln -s "$DDB_TEST_BIN"/ddb-{admin,memds,autoadmin,router,archive,gac,relay} "$TEMP/bin"
 	# A node first runs the shell commands in HOME/before-NODE.
 	cat >"$TEMP/bin/ddb-node" <<-END
 		#!/bin/sh
 		[ ! -e "\$2/before-\$8" ] || . "\$2/before-\$8"
-		exec "$DDB_ROOT/bin/ddb-node" "\$@"
+		exec "$DDB_TEST_BIN/ddb-node" "\$@"
 	END
 	chmod +x "$TEMP/bin/ddb-node"
 	PATH=$TEMP/bin:$PATH
@@ -153,6 +153,6 @@ start_on_a_full_disk() {
 	rm "$DDB_HOME"/node-a/wal/*01.*
 	run -4 ddb up -d --port 0
 	assert_output --partial 'ddb has deleted nothing'
-	run "$DDB_ROOT/bin/ddb-node" --rows "$DDB_HOME/node-a/lost-1-store"
+	run "$DDB_TEST_BIN/ddb-node" --rows "$DDB_HOME/node-a/lost-1-store"
 	assert_output --partial precious
 }

@@ -126,7 +126,7 @@ in_shell() { # SHELL TEXT
 	run -0 ddb zzz --home x y
 	assert_output "path $TEMP/bin/ddb-zzz --home x y"
 	mkdir "$TEMP/other"
-	cp "$DDB_ROOT/bin/ddb" "$TEMP/other"
+	cp "$DDB_TEST_BIN/ddb" "$TEMP/other"
 	printf '#!/bin/sh\necho "beside $DDB_HOME $AWS_REGION"\n' >"$TEMP/other/ddb-zzz"
 	chmod +x "$TEMP/other/ddb-zzz"
 	run -0 "$TEMP/other/ddb" --home /h --region r zzz
@@ -179,7 +179,7 @@ in_shell() { # SHELL TEXT
 	done
 	for page in "$DDB_ROOT"/man/ddb-*.1; do
 		name=${page##*/ddb-}
-		[[ ! -x $DDB_ROOT/bin/ddb-${name%.1} || $name =~ ^(up|sync|bench|web).1$ ]] || continue
+		[[ ! -x $DDB_TEST_BIN/ddb-${name%.1} || $name =~ ^(up|sync|bench|web).1$ ]] || continue
 		if [ "$name" = local.1 ]; then                   # DynamoDB Local's options have one dash, and capitals
 			diff <(ddb local --help | grep -oP -- '^ +(-., )?--\K[\w-]+' | sort) <(grep '^\.It Fl' "$page" | grep -oP 'Fl -?\K\w[\w-]+' | sort)
 			continue

@@ -12,7 +12,7 @@ teardown() {
 }
 
 @test "programs: one that is missing beside ddb is named, although PATH has it" {
-	cp "$DDB_ROOT/bin/ddb" .
+	cp "$DDB_TEST_BIN/ddb" .
 	for pair in down:up status:admin sync:sync bench:bench web:web; do
 		run -2 ./ddb "${pair%:*}" --help
 		assert_output --regexp "^ddb: $TEMP/ddb-${pair#*:}: No such file.*install all programs"
@@ -21,7 +21,7 @@ teardown() {
 }
 
 @test "programs: ddb under the name of another one does not execute itself for ever" {
-	cp "$DDB_ROOT/bin/ddb" .
+	cp "$DDB_TEST_BIN/ddb" .
 	cp ddb ddb-admin
 	ln -s ddb ddb-up
 	for command in status down; do
@@ -32,12 +32,12 @@ teardown() {
 
 @test "programs: through a symbolic link the supervisor has the name and the arguments that were typed" {
 	local pid
-	ln -s "$DDB_ROOT/bin/ddb" .
+	ln -s "$DDB_TEST_BIN/ddb" .
 	export DDB_HOME=$TEMP/home
 	./ddb --home home up -d --port 0 --replicas 1 >greeting 3>&-
 	assert_file_contains greeting ' \./ddb down'
 	pid=$(<home/ddb.pid)
-	assert [ "/proc/$pid/exe" -ef "$DDB_ROOT/bin/ddb-up" ]
+	assert [ "/proc/$pid/exe" -ef "$DDB_TEST_BIN/ddb-up" ]
 	assert_equal "$(<"/proc/$pid/comm")" ddb
 	assert_equal "$(xargs -0 <"/proc/$pid/cmdline")" './ddb --home home up -d --port 0 --replicas 1'
 }
@@ -57,7 +57,7 @@ teardown() {
 }
 
 @test "programs: pid, descriptors, and blocked and pending signals reach ddb-up" {
-	cp "$DDB_ROOT/bin/ddb" .
+	cp "$DDB_TEST_BIN/ddb" .
 	cat >ddb-up <<-'END'
 		#!/usr/bin/python3 -SE
 		import os, signal
@@ -76,18 +76,18 @@ teardown() {
 
 @test "programs: a supervisor whose file was replaced still finds ddb to seed a key" {
 	mkdir bin
-	cp "$DDB_ROOT"/bin/ddb* bin
+	cp "$DDB_TEST_BIN"/ddb* bin
 	echo '{"TableName": "music", "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
 		"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}]}' >table.json
 	PATH=$TEMP/bin:$PATH cluster_start --replicas 1 --isolate --seed table.json
-	cp --remove-destination "$DDB_ROOT/bin/ddb-up" bin
+	cp --remove-destination "$DDB_TEST_BIN/ddb-up" bin
 	AWS_ACCESS_KEY_ID=ann run -0 --separate-stderr ddb tables
 	assert_output music
 }
 
 @test "programs: only ddb links the code of templates and dumps" {
-	run -0 nm -A "$DDB_ROOT"/bin/ddb{,-up,-admin,-sync,-bench}
-	assert_equal "$(grep -E ' T (template|loader|dump|seed)_' <<<"$output" | cut -d: -f1 | uniq)" "$DDB_ROOT/bin/ddb"
+	run -0 nm -A "$DDB_TEST_BIN"/ddb{,-up,-admin,-sync,-bench}
+	assert_equal "$(grep -E ' T (template|loader|dump|seed)_' <<<"$output" | cut -d: -f1 | uniq)" "$DDB_TEST_BIN/ddb"
 }
 
 @test "programs: the supervisor's seeder is not offered, and refuses to guess" {
@@ -98,9 +98,9 @@ teardown() {
 }
 
 @test "programs: scripts may stand in their place, although they lose the name ddb" {
-	cp "$DDB_ROOT/bin/ddb" .
+	cp "$DDB_TEST_BIN/ddb" .
 	for pair in up:up down:up sync:sync bench:bench web:web; do
-		printf '#!/bin/sh\nexec "%s" "$@"\n' "$DDB_ROOT/bin/ddb-${pair#*:}" >"ddb-${pair#*:}"
+		printf '#!/bin/sh\nexec "%s" "$@"\n' "$DDB_TEST_BIN/ddb-${pair#*:}" >"ddb-${pair#*:}"
 		chmod +x "ddb-${pair#*:}"
 		run -0 ./ddb --home none "${pair%:*}" --help
 		assert_line --index 0 --partial "usage: ddb ${pair%:*} "

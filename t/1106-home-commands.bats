@@ -46,7 +46,7 @@ commands() { # TARGET
 
 @test "every other program refuses another server for each of its commands, or is its client" {
 	local p c subcommands
-	for p in "$DDB_ROOT"/bin/ddb-*; do
+	for p in "$DDB_TEST_BIN"/ddb-*; do
 		p=${p##*/ddb-}
 		[[ ! $p =~ ^(up|admin|sync|bench|web|trigger)$ ]] || continue
 		refused --endpoint "$OTHER" "$p"
@@ -78,7 +78,7 @@ commands() { # TARGET
 @test "a profile may name the server of the archive's bucket" {
 	cluster_start --replicas 1
 	ddb down
-	cp "$DDB_ROOT/bin/ddb" .
+	cp "$DDB_TEST_BIN/ddb" .
 	ln -s /bin/echo ddb-archive
 	./ddb --profile staging archive list --repo s3://bucket
 	./ddb --profile staging archive list --repo s3://bucket --endpoint="$OTHER"

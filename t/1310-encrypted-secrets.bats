@@ -206,7 +206,7 @@ dumps_no_core() { # PID
 	ddb create notes --key id
 	ddb replica notes add eu-west-1
 	jq -nc --arg time "$(date -u +%FT%T.%6NZ)" '{table: "notes", key: {id: {S: "MARKED"}}, version: {$time, region: "us-east-1"}, item: {id: {S: "MARKED"}}}' |
-		"$DDB_ROOT/bin/ddb-relay" push --json | jq -e '.applied == 1'
+		"$DDB_TEST_BIN/ddb-relay" push --json | jq -e '.applied == 1'
 	run -1 ddb-scrub run --level regions --limit-rate 1G
 	assert_line --partial 'table notes: region eu-west-1 lacks the item'
 	refute_output --partial MARKED

@@ -498,7 +498,7 @@ alter_log() { # SEGMENT
 	mv key moved
 	ddb encrypt on --key-file moved
 	mkdir next
-	cp "$DDB_ROOT"/bin/ddb* next
+	cp "$DDB_TEST_BIN"/ddb* next
 	ddb deploy --watch 0 "$TEMP/next"
 	assert_equal "$(readlink "/proc/$(<home/ddb.pid)/exe")" "$TEMP/next/ddb-up"
 	has_item

@@ -35,7 +35,7 @@ lists_tables() {
 	need systemd-analyze systemd
 	temp_dir
 	for unit in "$DDB_ROOT"/contrib/systemd/*; do
-		sed "s#/usr/local/bin#$DDB_ROOT/bin#" "$unit" >"$TEMP/$(basename "${unit/@./@a.}")"
+		sed "s#/usr/local/bin#$DDB_TEST_BIN#" "$unit" >"$TEMP/$(basename "${unit/@./@a.}")"
 	done
 	run -0 systemd-analyze verify --man=no "$TEMP"/*.{service,timer}
 	assert_output ''

@@ -15,7 +15,7 @@ setup() {
 	temp_dir
 	chmod 755 "$TEMP"
 	as $OWNER test -x "$TEMP" || skip "needs a second user who can reach $TEMP"
-	cp -rL "$DDB_ROOT/bin" "$TEMP/bin"
+	cp -rL "$DDB_TEST_BIN" "$TEMP/bin"
 	chmod -R a+rX "$TEMP/bin"
 	export PATH=$TEMP/bin:$PATH HOME=$TEMP/root DDB_HOME=$TEMP/lib/ddb
 	unset AWS_CONFIG_FILE AWS_SHARED_CREDENTIALS_FILE

@@ -195,7 +195,7 @@ fill() { # HOST
 	need_root
 	chmod 755 "$TEMP"
 	setpriv --reuid 54321 test -x "$TEMP" || skip "needs a second user who can reach $TEMP"
-	install -Dt bin "$DDB_ROOT"/bin/*
+	install -Dt bin "$DDB_TEST_BIN"/*
 	PATH=$TEMP/bin:$PATH
 	install -d -o 54321 -g 54321 a b
 	start a

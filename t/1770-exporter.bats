@@ -115,7 +115,7 @@ canary_start() {
 @test "exporter: ddb deploy replaces it, and refuses programs without one" {
 	expect_faults
 	cluster_start --replicas 1 --metrics-listen "$AT"
-	cp -RL "$DDB_ROOT/bin" "$TEMP/next"
+	cp -RL "$DDB_TEST_BIN" "$TEMP/next"
 	mv "$TEMP/next/ddb-exporter" "$TEMP"
 	run -2 ddb deploy --force "$TEMP/next"
 	assert_output --partial 'has no ddb-exporter, so nothing was changed'

@@ -337,7 +337,7 @@ setup_file() {
 # bats test_tags=long
 @test "trigger: its unit for systemd is right" {
 	need systemd-analyze systemd
-	sed "s#/usr/local/bin#$DDB_ROOT/bin#" "$DDB_ROOT/contrib/systemd/ddb-trigger@.service" >ddb-trigger@orders.service
+	sed "s#/usr/local/bin#$DDB_TEST_BIN#" "$DDB_ROOT/contrib/systemd/ddb-trigger@.service" >ddb-trigger@orders.service
 	run -0 systemd-analyze verify --man=no ./ddb-trigger@orders.service
 	assert_output ''
 }

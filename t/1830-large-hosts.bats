@@ -214,7 +214,7 @@ all_run() { # HOST VERSION NUMBER
 	expect_faults
 	for version in two bad; do
 		mkdir $version
-		cp "$DDB_ROOT"/bin/ddb* $version
+		cp "$DDB_TEST_BIN"/ddb* $version
 	done
 	mv bad/ddb-node bad/really
 	printf '%s\n' '#!/bin/bash' '[[ $* != *b.3* ]] || exit 1' "exec -a ddb-node '$TEMP/bad/really' \"\$@\"" >bad/ddb-node

@@ -66,7 +66,7 @@ runs() { # HOST PROGRAM COUNT
 	run -0 at a config set cores 3 routers 2
 	refute_output --partial restart
 	wait_for runs a router 2
-	cp -r "$DDB_ROOT/bin" "$TEMP/new"
+	cp -r "$DDB_TEST_BIN" "$TEMP/new"
 	at a deploy --force "$TEMP/new"
 	assert_equal "$(readlink "/proc/$(<"$TEMP/a/ddb.pid")/exe")" "$TEMP/new/ddb-up"
 	assert_equal "$(in_force a cores) $(in_force a routers) $(in_force a memory)" '3 2 512M'

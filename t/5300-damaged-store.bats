@@ -287,7 +287,7 @@ start_among_released_nodes() {
 	mv "$TEMP/bin/ddb-node" "$TEMP/released-node"
 	cat >"$TEMP/bin/ddb-node" <<-END
 		#!/bin/bash
-		[[ " \$* " != *" a "* ]] || exec "$DDB_ROOT/bin/ddb-node" "\$@"
+		[[ " \$* " != *" a "* ]] || exec "$DDB_TEST_BIN/ddb-node" "\$@"
 		exec "$TEMP/released-node" "\$@"
 	END
 	chmod +x "$TEMP/bin/ddb-node"

@@ -34,7 +34,7 @@ restarted() { # NODE PID
 	expect_faults
 	temp_dir
 	mkdir "$TEMP/bin"
-	cp "$DDB_ROOT"/bin/ddb* "$TEMP/bin"
+	cp "$DDB_TEST_BIN"/ddb* "$TEMP/bin"
 	mv "$TEMP/bin/ddb-node" "$TEMP/bin/really-ddb-node"
 	cat >"$TEMP/bin/ddb-node" <<-END
 		#!/bin/bash

@@ -22,12 +22,12 @@ two_versions() {
 	temp_dir
 	OLD=$TEMP/old
 	mkdir "$OLD" "$TEMP/bin"
-	cp "$EARLIER_BIN"/ddb* "$DDB_ROOT/bin/ddb-archive" "$OLD"
+	cp "$EARLIER_BIN"/ddb* "$DDB_TEST_BIN/ddb-archive" "$OLD"
 }
 
 # bats test_tags=long
 @test "upgrade: nodes of two versions are mixed in every way under load, and nothing is lost" {
-	local new=$DDB_ROOT/bin
+	local new=$DDB_TEST_BIN
 	expect_faults
 	two_versions
 	install_from "$OLD" ddb ddb-{node,router,memds,autoadmin,archive}
@@ -57,7 +57,7 @@ two_versions() {
 
 # A table comes, splits and goes, and all replicas of a node move to a new one.
 administer() { # OLD-NODE NEW-NODE ZONE
-	local ddb=$DDB_ROOT/bin/ddb
+	local ddb=$DDB_TEST_BIN/ddb
 	"$ddb" create "on-$2" --key id:S
 	"$ddb" put "on-$2" '{"id":"kept"}'
 	"$ddb" split "on-$2" --at kept
@@ -70,7 +70,7 @@ administer() { # OLD-NODE NEW-NODE ZONE
 
 # bats test_tags=long
 @test "upgrade: the autoadmin of 0.1.1027 and today's each administer the other's nodes, under load" {
-	local new=$DDB_ROOT/bin EARLIER=$RELEASED EARLIER_BIN
+	local new=$DDB_TEST_BIN EARLIER=$RELEASED EARLIER_BIN
 	expect_faults
 	EARLIER_BIN=$("$DDB_ROOT/t/tools/earlier" --all $RELEASED) || [ $? -eq 3 ]
 	two_versions
@@ -93,7 +93,7 @@ administer() { # OLD-NODE NEW-NODE ZONE
 @test "upgrade: once it is finished the version before refuses the home" {
 	expect_faults
 	two_versions
-	PATH=$DDB_ROOT/bin:$PATH cluster_start --format-level 1
+	PATH=$DDB_TEST_BIN:$PATH cluster_start --format-level 1
 	ddb create music --key artist:S
 	ddb put music '{"artist":"Bach"}'
 	ddb down
@@ -125,21 +125,21 @@ add_to_all() {
 # One transaction adds 1 to eight items, which the archive then has.
 transact_and_restore() { # N
 	add_to_all
-	assert_equal "$("$DDB_ROOT/bin/ddb-archive" restore music --print | jq -r .n.N | uniq -c | xargs)" "8 $1"
+	assert_equal "$("$DDB_TEST_BIN/ddb-archive" restore music --print | jq -r .n.N | uniq -c | xargs)" "8 $1"
 }
 
 takes_one_phase() {
 	post TransactWriteItems '{"TransactItems":[{"Put":{"TableName":"music","Item":{"id":{"S":"alone"}}}}]}'
-	"$DDB_ROOT/bin/ddb" metrics | grep -q '^ddb_node_transactions_one_phase_total.* [1-9]'
+	"$DDB_TEST_BIN/ddb" metrics | grep -q '^ddb_node_transactions_one_phase_total.* [1-9]'
 }
 
 commit_timestamps() {
-	"$DDB_ROOT/bin/ddb-archive" cat music --json | jq -s 'map(.entry.commit // empty) | unique | length'
+	"$DDB_TEST_BIN/ddb-archive" cat music --json | jq -s 'map(.entry.commit // empty) | unique | length'
 }
 
 # bats test_tags=long
 @test "upgrade: mixed versions commit and archive transactions, which have commit timestamps once it is finished" {
-	local new=$DDB_ROOT/bin
+	local new=$DDB_TEST_BIN
 	expect_faults
 	two_versions
 	install_from "$OLD" ddb ddb-{node,router,memds,autoadmin,archive}

@@ -24,7 +24,7 @@ teardown() {
 # The same programs in a directory of their own.
 version() { # NAME
 	mkdir "$TEMP/$1"
-	cp "$DDB_ROOT"/bin/ddb* "$TEMP/$1"
+	cp "$DDB_TEST_BIN"/ddb* "$TEMP/$1"
 }
 
 # A program of a version begins with these lines.
@@ -213,7 +213,7 @@ all_up() {
 	run -2 ddb deploy "$TEMP/two"
 	assert_output --partial 'nothing was changed'
 	rm "$DDB_HOME/programs"
-	run -2 ddb deploy "$DDB_ROOT/bin"
+	run -2 ddb deploy "$DDB_TEST_BIN"
 	assert_output --partial 'is of an earlier version'
 	ddb down
 	run -4 ddb deploy

@@ -9,7 +9,7 @@ setup() {
 	temp_dir
 	for v in one two; do
 		mkdir "$TEMP/$v"
-		ln "$DDB_ROOT"/bin/ddb* "$TEMP/$v" 2>/dev/null || cp "$DDB_ROOT"/bin/ddb* "$TEMP/$v"
+		ln "$DDB_TEST_BIN"/ddb* "$TEMP/$v" 2>/dev/null || cp "$DDB_TEST_BIN"/ddb* "$TEMP/$v"
 	done
 	expect_faults
 }

@@ -68,7 +68,7 @@ renewed() { # TIMES, since RENEWALS was set
 	cluster_start --autoadmin-lease 3s
 	FIRST=$(pid_of ddb-autoadmin)
 	clock_set second +1h
-	TEST_CLOCK=second "${DDB_BIN:-$DDB_ROOT/bin}/ddb-autoadmin" --home "$DDB_HOME" --listen unix:run/second.sock --lease 1s \
+	TEST_CLOCK=second "$DDB_TEST_BIN/ddb-autoadmin" --home "$DDB_HOME" --listen unix:run/second.sock --lease 1s \
 		2>"$TEMP/second.log" 3>&- &
 	SECOND=$!
 	wait_for say second 'admin{verb="status"}'

@@ -52,7 +52,7 @@ put_b_back() {
 }
 
 is_swept() { # REGION
-	"$DDB_ROOT/bin/ddb-relay" pull notes --all --from "$1" | jq -se 'any(.end) and all(.deleted | not)'
+	"$DDB_TEST_BIN/ddb-relay" pull notes --all --from "$1" | jq -se 'any(.end) and all(.deleted | not)'
 }
 
 heals() { # IDS REGION...
@@ -128,7 +128,7 @@ cut_b() { # REGION
 	ddb --region $B del notes marker
 	wait_for is_swept $B
 	echo '{"table":"notes","item":{"id":{"S":"only"}},"version":{"time":"2020-01-01T00:00:00Z","region":1}}' |
-		"$DDB_ROOT/bin/ddb-relay" push --repair --home "$(region_home $B)"
+		"$DDB_TEST_BIN/ddb-relay" push --repair --home "$(region_home $B)"
 	copy_b
 	put $B lost marker
 	wait_for have 'lost marker' $A
@@ -199,7 +199,7 @@ begin_in_doubt() {
 	ddb del notes gone
 	wait_for is_swept $A
 	echo '{"table":"notes","item":{"id":{"S":"odd"}},"version":{"time":"2020-01-01T00:00:00Z","region":1}}' |
-		"$DDB_ROOT/bin/ddb-relay" push --repair
+		"$DDB_TEST_BIN/ddb-relay" push --repair
 	put $B kept gone
 	ddb --region $B del notes gone
 	wait_for is_swept $B

@@ -18,7 +18,7 @@ has_archived() { # ID
 	local i backup
 	make -s -C "$DDB_ROOT" TSAN=1 build/tsan/bin/ddb-archive
 	bucket_start
-	install_all "$DDB_ROOT/bin"
+	install_all "$DDB_TEST_BIN"
 	install_from "$DDB_ROOT/build/tsan/bin" ddb-archive
 	mkdir "$TEMP/races"
 	export PATH=$TEMP/bin:$PATH TSAN_OPTIONS="log_path=$TEMP/races/report exitcode=0 atexit_sleep_ms=0"

@@ -123,7 +123,7 @@ has_archived() { # ID
 	old=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip 'this checkout lacks 72cd8ac3'
 	bucket_start
 	install_all "$old"
-	install_from "$DDB_ROOT/bin" ddb-archive
+	install_from "$DDB_TEST_BIN" ddb-archive
 	PATH=$TEMP/bin:$PATH
 	cluster_start --replicas 1
 	bucket_use

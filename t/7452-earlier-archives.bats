@@ -70,7 +70,7 @@ is_continued() { # COMMIT ARCHIVE...
 	ddb recovery things on
 	write
 
-	switch_to "$DDB_ROOT/bin"
+	switch_to "$DDB_TEST_BIN"
 	check
 	write
 	ddb-archive snapshot things
@@ -83,13 +83,13 @@ is_continued() { # COMMIT ARCHIVE...
 	ddb-archive prune
 	check
 
-	switch_to "$DDB_ROOT/bin"
+	switch_to "$DDB_TEST_BIN"
 	check
 	wait_for ddb upgrade finish
 	write
 	wait_for eval 'ddb-archive prune && has_merged'
 	ddb-archive snapshot things
-	switch_to "$DDB_ROOT/bin"
+	switch_to "$DDB_TEST_BIN"
 	check
 }
 

@@ -12,7 +12,7 @@ setup() {
 }
 
 ddb-relay() { # without those options
-	"$DDB_ROOT/bin/ddb-relay" "$@"
+	"$DDB_TEST_BIN/ddb-relay" "$@"
 }
 
 global_notes() { # ITEMS REGION...
@@ -86,7 +86,7 @@ rows() { # REGION
 
 # bats test_tags=long
 @test "scrub regions: an item that may have been deleted is repaired only by the word of a trusted region" {
-	local relay=$DDB_ROOT/bin/ddb-relay
+	local relay=$DDB_TEST_BIN/ddb-relay
 	temp_dir
 	daemon_options ddb-relay --horizon 200ms
 	regions_start $A,$B --replicas 1

@@ -393,11 +393,11 @@ has_gone_on_with_a_warning() {
 @test "rescue: if the watch of the archive hangs, it says so after a minute and goes on" {
 	dead_cluster_with_archive
 	mkdir "$TEMP/bin"
-	cp "$DDB_ROOT"/bin/{ddb,ddb-admin,ddb-node} "$TEMP/bin"
+	cp "$DDB_TEST_BIN"/{ddb,ddb-admin,ddb-node} "$TEMP/bin"
 	cat >"$TEMP/bin/ddb-archive" <<-END
 		#!/bin/sh
 		[ "\$1" != probe ] || exec tail -f /dev/null
-		exec "$DDB_ROOT/bin/ddb-archive" "\$@"
+		exec "$DDB_TEST_BIN/ddb-archive" "\$@"
 	END
 	chmod +x "$TEMP/bin/ddb-archive"
 	run -0 on c "$TEMP/bin/ddb" rescue --yes

@@ -97,7 +97,7 @@ main_job() { # DIR
 	need_root
 	installer -i "$TEMP"/deb/ddb{,-"$VERSION"}_*.deb
 	cd "$BATS_TEST_TMPDIR"
-	PATH=$root/usr/lib/ddb/$VERSION:${PATH//"$DDB_ROOT/bin:"/}
+	PATH=$root/usr/lib/ddb/$VERSION:${PATH//"$DDB_TEST_BIN:"/}
 	ddb up -d --port 0 3>&-
 	assert [ "/proc/$(<"$DDB_HOME/ddb.pid")/exe" -ef "$root/usr/lib/ddb/$VERSION/ddb-up" ]
 	QUICK=1 tour

@@ -30,7 +30,7 @@ setup() {
 	hand_over
 	unset "${!AWS_@}" "${!XDG_@}" DDB_BIN
 	CALLERS_HOME=$HOME
-	export HOME=$TEMP TMPDIR=$TEMP DDB_HOME=$TEMP/home PATH=$TEMP/bin:${PATH//"$DDB_ROOT/bin:"/}
+	export HOME=$TEMP TMPDIR=$TEMP DDB_HOME=$TEMP/home PATH=$TEMP/bin:${PATH//"$DDB_TEST_BIN:"/}
 }
 
 teardown() {

@@ -5,7 +5,7 @@ need_release() { # [another COMMIT]
 	local rc=0 commit=${1:-97854d98}
 	OLD=$("$DDB_ROOT/t/tools/earlier" --all "$commit") || rc=$?
 	[ $rc -ne 3 ] || skip "this checkout does not have the commit $commit: git fetch --unshallow"
-	export OLD NEW=$DDB_ROOT/bin
+	export OLD NEW=$DDB_TEST_BIN
 	return $rc
 }
 
@@ -66,10 +66,10 @@ restart() { # PROGRAM [NODE]
 # replace DIR PROGRAM [NODE]: a node only when the others can do without it.
 replace() {
 	install_from "$1" "$2"
-	[ -z "${3:-}" ] || wait_for "$DDB_ROOT/bin/ddb" node safe "$3"
+	[ -z "${3:-}" ] || wait_for "$DDB_TEST_BIN/ddb" node safe "$3"
 	restart "$2" ${3:+"$3"}
 }
 
 level() { # JQ-FILTER
-	"$DDB_ROOT/bin/ddb" upgrade check --json | jq -e "$1" >/dev/null
+	"$DDB_TEST_BIN/ddb" upgrade check --json | jq -e "$1" >/dev/null
 }
