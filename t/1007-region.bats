@@ -40,7 +40,6 @@ link_is() { # STATE
 	run -0 ddb region add $B "http://127.0.0.1:$(<"$TEMP/other/port")"
 	assert_output --partial "does not know this one yet; run \`ddb region add $A URL\` there"
 	pid_of ddb-relay
-	wait_for has_event 'raised to 5 automatically'
 	run -0 other region add $A "http://127.0.0.1:$DDB_PORT"
 	assert_output ''
 	run -0 ddb region
@@ -76,6 +75,7 @@ link_is() { # STATE
 	assert_equal "$(ddb status --json | jq .cluster.level)" 1
 	run -3 ddb region add $B "http://$nobody"
 	assert_output --partial "region $B is unreachable"
+	wait_for has_event 'raised to 5 automatically'
 	assert_output --partial 'it stays in the cluster file'
 	other up -d --port 0 --replicas 1 --region $B
 	run -3 ddb region add $B "http://127.0.0.1:$(<"$TEMP/other/port")"
