@@ -35,6 +35,7 @@ runs() { # HOST PROGRAM COUNT
 	[ "$(pgrep -c -P "$(<"$TEMP/$1/ddb.pid")" "ddb-$2")" = "$3" ]
 }
 
+# bats test_tags=long
 @test "sizing: a small new host at level 9 opens in 72cd8ac3, and keeps the size that it was given" {
 	need_release 72cd8ac3
 	enrol a init --cores 1 --host-memory 2G --format-level 9
@@ -48,6 +49,7 @@ runs() { # HOST PROGRAM COUNT
 	assert_equal "$(at a config get nodes 2>/dev/null) $(in_force a nodes) $(in_force a memory)" 'auto 1 256M'
 }
 
+# bats test_tags=long
 @test "sizing: a host that 72cd8ac3 has made keeps one router and one node on a large machine" {
 	need_release 72cd8ac3
 	PATH=$OLD:$PATH enrol a init
