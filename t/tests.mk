@@ -66,8 +66,10 @@ $(foreach p,ddb-autoadmin ddb-node ddb-relay,$(obj)/cmd/$(p)/%.o): CFLAGS += -Og
 $(filter-out $(obj)/t/fuzz/% $(obj)/t/unit/common/http/%,$(test_objects)): CFLAGS += -fno-sanitize=undefined $(by_calls)
 # But hours of a fleet's traffic go through these.
 $(obj)/t/unit/ddb-gac/shares.o $(obj)/cmd/ddb-router/throttle/unity.o: CFLAGS += -O1
-# With gcc's shared libraries, UBSan ignores log_path, and t/deaths would miss its reports.
-$(addprefix $(bin)/,$(programs)): LDFLAGS += $(if $(findstring gcc,$(CC)),-static-libasan -static-libubsan)
+# With gcc's shared libraries, UBSan ignores log_path, and t/deaths would miss its reports.  t/tools/preload/deaths.c looks for leaks.
+# A program at a fixed address starts faster, because the data of UBSan needs no relocation.
+$(addprefix $(bin)/,$(programs)): LDFLAGS += $(if $(findstring gcc,$(CC)),-static-libasan -static-libubsan) \
+	-no-pie -Wl,--export-dynamic-symbol=__lsan_do_recoverable_leak_check
 endif
 
 # Only tests print compiled expressions.

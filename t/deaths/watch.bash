@@ -11,7 +11,7 @@ deaths_begin() {
 	stat -L -c 'namespace %i' /proc/self/ns/pid >"$TEST_DEATHS/journal" || return 1
 	chmod 1777 "$TEST_DEATHS" && chmod 755 "$TEST_DEATHS/deaths.so" && chmod 666 "$TEST_DEATHS/journal" || return 1
 	reports=log_exe_name=1:log_path=$TEST_DEATHS/report
-	export TEST_DEATHS LD_PRELOAD=$TEST_DEATHS/deaths.so ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}$reports:verify_asan_link_order=0 \
+	export TEST_DEATHS LD_PRELOAD=$TEST_DEATHS/deaths.so ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}$reports:verify_asan_link_order=0:leak_check_at_exit=0 \
 		UBSAN_OPTIONS=$reports:print_stacktrace=1 TSAN_OPTIONS=$reports
 }
 

@@ -20,6 +20,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -90,6 +91,36 @@ static void on_normal_exit(int code, void *unused)
 	record("end", getpid(), "exit %d", code & 0xff);
 }
 
+/* A number from a file in /proc with lines such as "Pid: 17"; 0 if there is none. */
+static int proc_number(const char *path, const char *name)
+{
+	char line[128];
+	int number = 0, before = errno;
+	FILE *f = fopen(path, "re");
+
+	while (f != NULL && fgets(line, sizeof line, f) != NULL)
+		if (strncmp(line, name, strlen(name)) == 0)
+			number = atoi(line + strlen(name));
+	if (f != NULL)
+		fclose(f);
+	errno = before;
+	return number;
+}
+
+/*
+ * Only daemons are searched for leaks, since a command may leave its memory to the system.  LeakSanitizer attaches to
+ * the process like a debugger, which is impossible under strace, and after the process has changed its user.
+ */
+static void look_for_leaks(int code, void *unused)
+{
+	int (*check)(void) = (int (*)(void))dlsym(RTLD_DEFAULT, "__lsan_do_recoverable_leak_check");
+
+	(void)unused;
+	if (check != NULL && code == 0 && prctl(PR_GET_DUMPABLE) == 1 &&
+	    proc_number("/proc/self/status", "TracerPid:") == 0)
+		check();
+}
+
 /* SA_RESETHAND has restored the default action, so the process dies as it would have without this library. */
 static void on_crash(int number)
 {
@@ -138,6 +169,8 @@ __attribute__((constructor)) static void begin(int argc, char **argv)
 	record("begin", self, "%d@%lu %s%s", (int)getppid(), pid_namespace, program, args);
 	pthread_atfork(NULL, NULL, on_fork);
 	on_exit(on_normal_exit, NULL);
+	if (strstr(args, " --life-fd ") != NULL && strcmp(program, "ddb") != 0)
+		on_exit(look_for_leaks, NULL);
 	catch_crashes();
 }
 
@@ -187,17 +220,11 @@ int kill(pid_t pid, int number)
 /* 0 if the process has ended. */
 static pid_t pid_of_descriptor(int pidfd)
 {
-	char path[64], line[128];
-	int pid = 0, before = errno;
-	FILE *f;
+	char path[64];
+	int pid;
 
 	snprintf(path, sizeof path, "/proc/self/fdinfo/%d", pidfd);
-	f = fopen(path, "re");
-	while (f != NULL && pid == 0 && fgets(line, sizeof line, f) != NULL)
-		sscanf(line, "Pid: %d", &pid);
-	if (f != NULL)
-		fclose(f);
-	errno = before;
+	pid = proc_number(path, "Pid:");
 	return pid > 0 ? pid : 0;
 }
 
