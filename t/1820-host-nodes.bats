@@ -287,8 +287,7 @@ votes_are_apart() { # HOST
 	done
 	for host in a b c; do
 		wait_for has_nodes "$host" 'a b c'
-		# A node that was killed in its first start may have put files aside, and those stay.
-		assert_no_output search_with find "$TEMP/$host" -path "*/node-$host.*/*" -type f ! -path '*/lost*'
+		assert_equal "$(folders "$host")" "node-$host"
 	done
 	wait_for is_whole a
 	assert_equal "$(at a scan music --consistent | wc -l)" 1200

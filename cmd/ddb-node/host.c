@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/exit.h"
+#include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "daemon/host_watch.h"
@@ -413,9 +414,13 @@ static int first_group(struct host *h, const struct cluster_node *self)
  * Wait until the log is on the disk.  The identity may say "used yes" only when the first group is durable.  After a
  * power cut between the two, the node would be a member that has forgotten its group, and nobody would create the group
  * again.
+ * A node without a group waits, too, and writes a record for that purpose.  Its first segment is still being created by
+ * the log's thread, and the next start would take a used identity without a segment for a wiped disk.
  */
-static void await_disk(struct host *h)
+static void create_log(struct host *h)
 {
+	if (wal_idle(replica_wal(h->node)))
+		node_record_start(h->node, clock_us());
 	for (node_flush(h->node, clock_us()); !wal_idle(replica_wal(h->node)); node_flush(h->node, clock_us()))
 		if (wal_disk_is_left(h->disk))
 			write_log(h);
@@ -473,9 +478,11 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	if (first && is_founder(&h->d->cluster, self, id) && first_group(h, self) < 0)
 		return DDB_EXIT_USAGE;
 	if (first)
-		await_disk(h);
+		create_log(h);
+	(void)fault_hit("node.opened"); /* this and the next are for kills */
 	if (identity_use(id) != 0)
 		return DDB_EXIT_IO;
+	(void)fault_hit("node.used");
 	h->encryption = encryption_new(
 		&(struct encryption_options){ h->d->home, id, replica_wal(h->node), h->disk, h->stores, o->key });
 	net_set_incarnation(h->d->net, id->incarnation);

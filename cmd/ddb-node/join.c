@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/exit.h"
+#include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "os/entropy.h"
@@ -45,8 +46,9 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	}
 	j->id->incarnation = m.incarnation;
 	j->done = true;
+	(void)fault_hit("node.admitted"); /* this and the next are for kills */
 	daemon_end(j->d, identity_save(j->id));
-	identity_not_new(j->id);
+	(void)fault_hit("node.joined");
 }
 
 static void on_again(uv_timer_t *t)

@@ -191,8 +191,10 @@ int main(int argc, char **argv)
 		id.number = self->number;
 		code = first_life ? join_first(&id, self) : join_run(&d, self, &id);
 	}
-	if (code == 0 && id.incarnation != 0)
+	if (code == 0 && id.incarnation != 0) {
+		identity_not_new(&id);
 		code = serve(self, &id);
+	}
 	identity_close(&id);
 	daemon_close(&d);
 	settings_follow_free(config);

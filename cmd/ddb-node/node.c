@@ -177,3 +177,9 @@ int node_bootstrap(struct node *n, const struct msg_group_create *m, uint64_t no
 	log_err("cannot create the catalogue's group: %s", why);
 	return -1;
 }
+
+void node_record_start(struct node *n, uint64_t now)
+{
+	turn_begin(n, now);
+	replica_record(n, false);
+}

@@ -64,5 +64,6 @@ bool node_stopped(const struct node *n);
 
 /* Make a group without being asked by autoadmin: the catalogue, at the first start of a cluster. */
 int node_bootstrap(struct node *n, const struct msg_group_create *m, uint64_t now);
+void node_record_start(struct node *n, uint64_t now); /* append a record to the log, also if the node has no group */
 
 #endif

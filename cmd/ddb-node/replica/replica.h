@@ -138,7 +138,8 @@ void replica_flush(struct node *n);                        /* at the end of a tu
 void replica_stop(struct node *n); /* transfer leaderships, release leases, write the clean mark */
 bool replica_is_stopping(const struct node *n);
 bool replica_stopped(const struct node *n);
-void replica_check(const struct node *n); /* asserts the invariants */
+void replica_record(struct node *n, bool clean); /* append a NODE record; clean: it is the mark of a clean stop */
+void replica_check(const struct node *n);        /* asserts the invariants */
 
 /* --- the node as a whole ------------------------------------------------------------------------------------------ */
 

@@ -462,9 +462,6 @@ struct node {
 	struct replica_metrics metrics;
 };
 
-/* --- replica.c */
-void replica_record(struct node *n, bool clean); /* append a NODE record; clean: it is the mark of a clean stop */
-
 /* --- turn.c */
 void turn_init(struct node *n);
 void turn_fini(struct node *n);
