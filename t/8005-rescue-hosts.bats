@@ -408,6 +408,7 @@ has_gone_on_with_a_warning() {
 # bats test_tags=long
 @test "rescue: the fence in a bucket stops the old hosts while the survivor is down" {
 	local token host
+	expect_death 'hostd exit 7' # if it sees the mark before the supervisor's signal
 	s3_start
 	token=$(enrol a init)
 	enrol b join "$token"
@@ -425,7 +426,8 @@ has_gone_on_with_a_warning() {
 	run -0 at c rescue --yes
 	refute_output --partial 'not fenced yet'
 	for host in a b; do
-		run -7 at $host up -d --port 0
+		# The reason is in the log before the host stops, even if the log is slow.
+		DDB_FAULT=log.write:delay=500ms run -7 at $host up -d --port 0
 		assert_output --partial 'a rescue has shut it out'
 		grep 'has fenced its archive' "$TEMP/$host/log/archive.log"
 	done

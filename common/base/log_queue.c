@@ -12,6 +12,7 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/condvar.h"
+#include "base/fault.h"
 #include "base/log.h"
 #include "base/log_file.h"
 #include "base/signals.h"
@@ -103,6 +104,7 @@ static bool write_batch(void)
 
 	queue.writing_us = clock_us();
 	pthread_mutex_unlock(&queue.lock);
+	(void)fault_hit("log.write"); /* for delays */
 	if (path != NULL)
 		log_file_follow(path);
 	lost = write_lines(batch);

@@ -11,6 +11,7 @@
 #include "base/condvar.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "crypto/host_keys.h"
@@ -91,6 +92,7 @@ bool archive_obey_fence(const struct archive *a)
 		log_err("`ddb rescue` has replaced this cluster by a new one, which has fenced its archive "
 		        "(%s/fenced); this host must serve no more",
 		        a->id);
+	log_queue_flush(); /* the mark stops the host, and SIGTERM would end this job with the reason still in its queue */
 	return join_file_mark_shut_out(a->home);
 }
 
