@@ -54,4 +54,6 @@ shared_cluster
 	peak_kb=$(awk '/^VmHWM/ { print $2 }' "/proc/$(pid_of ddb-router)/status")
 	echo "# $output, $peak_kb KB" >&3
 	[ "$peak_kb" -lt 256000 ]
+	# The router counts a disconnection here only if its memory for responses was at least half full.
+	assert_equal "$(ddb metrics | awk '/^ddb_http_evicted_total.*for="answers"/ { print $2 }')" "$(jq '.stalled // 0' <<<"$output")"
 }

@@ -1,6 +1,8 @@
 #include "http/http_budget.h"
 
+#include <poll.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "http/http_conn.h"
@@ -19,11 +21,28 @@ void http_budget_init(struct http_budget *b)
 
 /* --- memory ------------------------------------------------------------------------------------------------------- */
 
+static uint64_t awake_ms_at(const struct http_budget *b, uint64_t now_ms)
+{
+	return b->awake_ms + MIN(now_ms - b->ticked_ms, HTTP_CONN_TICK_MS_MAX);
+}
+
+uint64_t http_budget_now(const struct http_server *s)
+{
+	return awake_ms_at(s->budget, uv_now(s->loop));
+}
+
+/* Timers run before the loop polls, so after a long turn only the kernel knows that a client has read meanwhile. */
+static bool has_just_read(const struct http_conn *c)
+{
+	struct pollfd p = { .events = POLLOUT };
+
+	return c->wait == HTTP_CONN_WRITE && uv_fileno(&c->h.handle, &p.fd) == 0 && poll(&p, 1, 0) > 0 &&
+	       p.revents == POLLOUT;
+}
+
 static bool has_stalled(const struct http_conn *c)
 {
-	const struct http_budget *b = c->server->budget;
-
-	return b->awake_ms - c->moved_ms >= b->stall_ms;
+	return http_budget_now(c->server) - c->moved_ms >= c->server->budget->stall_ms && !has_just_read(c);
 }
 
 /* Would its client lose the answer to a request that it cannot simply repeat? */
@@ -94,7 +113,7 @@ void http_budget_overdrawn(struct http_budget *b)
 
 void http_budget_tick(struct http_budget *b, uint64_t now_ms)
 {
-	b->awake_ms += now_ms - b->ticked_ms < HTTP_CONN_TICK_MS_MAX ? now_ms - b->ticked_ms : HTTP_CONN_TICK_MS_MAX;
+	b->awake_ms = awake_ms_at(b, now_ms);
 	b->ticked_ms = now_ms;
 	drop_readers(b, HTTP_BUDGET_STALLED, false);
 }

@@ -48,7 +48,7 @@ struct http_budget {
 
 	/* private */
 	LIST_HEAD(, http_server) servers;
-	uint64_t awake_ms, ticked_ms; /* the first is a clock that stands still while the process does */
+	uint64_t awake_ms, ticked_ms; /* http_budget_now and the loop's clock, at the last tick */
 };
 
 void http_budget_init(struct http_budget *b); /* with the default limits.  b must outlive its servers */

@@ -199,7 +199,7 @@ static void wait_update(struct http_conn *c)
 	c->wait = now;
 	c->again = false;
 	c->since_ms = uv_now(c->server->loop);
-	c->moved_ms = c->server->budget->awake_ms;
+	c->moved_ms = http_budget_now(c->server);
 	c->mark = progress(c);
 	TAILQ_INSERT_TAIL(&c->server->waits[now], c, link);
 }
@@ -283,7 +283,7 @@ static bool body_grew(struct http_conn *c, size_t by)
 	size_t got = httpmsg_body_got(&c->reading->msg);
 
 	if (got % HTTP_CONN_SLICE_BYTES < by)
-		c->moved_ms = c->server->budget->awake_ms;
+		c->moved_ms = http_budget_now(c->server);
 	count_body(c->reading);
 	return got <= HTTP_BUDGET_SMALL_BYTES || http_budget_room_for_body(c);
 }
@@ -443,7 +443,8 @@ static void write_slice(struct http_conn *c)
 
 	c->sent += v.len;
 	c->sliced += v.len;
-	c->moved_ms = c->server->budget->awake_ms;
+	uv_update_time(c->server->loop); /* the client is not to blame for the earlier part of a long turn */
+	c->moved_ms = http_budget_now(c->server);
 	c->writing = true;
 	if (uv_write(&c->write, &c->h.stream, &v, 1, on_written) != 0)
 		http_conn_close(c);

@@ -94,7 +94,7 @@ struct http_conn {
 	bool again;       /* a request was completed: its time limits start anew */
 	enum http_conn_wait wait;
 	uint64_t accepted_ms, since_ms;
-	uint64_t moved_ms; /* by the budget's awake_ms: when the wait began, or the client last moved a slice */
+	uint64_t moved_ms; /* by http_budget_now: when the wait began, or the client last moved a slice */
 	size_t dropped;    /* bytes read while lingering */
 	size_t mark;       /* the progress when the wait began or was last checked */
 	TAILQ_ENTRY(http_conn) link, unused_link;
@@ -162,6 +162,8 @@ void http_conn_answered(struct http_req *req); /* its answer is in conn->out (it
 void http_conn_req_free(struct http_req *req);
 
 /* http_budget.c */
+uint64_t http_budget_now(
+	const struct http_server *s); /* milliseconds, without the times that the process stood still */
 void http_budget_tick(struct http_budget *b, uint64_t now_ms); /* drops stalled readers, if memory is short */
 void http_budget_overdrawn(struct http_budget *b);             /* drops readers, stalled or not */
 /* Both make others give way if need be.  The body and the new connection are counted already. */

@@ -6,7 +6,8 @@
 //	stream_readers.mjs crowd TABLE [--readers N] [--stall MS]
 //		--readers (500) ask at once for three pages each of records of 700 KB, and leave each answer unread for --stall (0).
 //		Prints how they were answered, and exits 1 if one got anything but records or LimitExceededException.  Needs --any-key.
-//		The router may also disconnect a reader after two seconds: on a busy machine this process can stall for so long.
+//		On a busy machine this process can stall.  A disconnection counts as "stalled" if the reader has read less than 64 KB of
+//		its response in two seconds, which is the rule of ddb-router(8).  Any other disconnection is an error.
 import { execFileSync } from "node:child_process";
 import { request } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
@@ -82,19 +83,34 @@ async function prompt(first) {
 
 // --- crowd
 
-const ROUTER_STALL_MS = 2000;
+const STALL_MS = 2000, STALL_BYTES = 65536;
+
+// The sockets were polled between any two runs of a timer.  So what is read now has arrived after the last run but one.
+const ticks = [performance.now(), performance.now()];
+setInterval(() => { ticks.shift(); ticks.push(performance.now()); }, 5);
+
+// Call the result whenever the socket may have been read.  It returns whether the reader has stalled since its response arrived.
+function watchStalls(socket) {
+  let movedAt = ticks[0], bytes = socket.bytesRead, stalled = false;
+  return () => {
+    const now = performance.now();
+    stalled ||= now - movedAt >= STALL_MS;
+    if (socket.bytesRead - bytes >= STALL_BYTES)
+      [movedAt, bytes] = [now, socket.bytesRead];
+    return stalled;
+  };
+}
 
 // Resolves to "records", "stalled", or the type of the error.  The records are dropped as they come.
 function read(ShardIterator) {
   const headers = { "Content-Type": "application/x-amz-json-1.0", "X-Amz-Target": "DynamoDBStreams_20120810.GetRecords" };
   return new Promise((resolve, reject) => {
-    const asked = performance.now();
-    const cut = (error) => performance.now() - asked >= ROUTER_STALL_MS ? resolve("stalled") : reject(error);
     request(endpoint, { method: "POST", headers, agent: false }, async (answer) => {
       let head = "";
-      answer.on("error", cut);
+      const hasStalled = watchStalls(answer.socket);
+      answer.on("error", (error) => hasStalled() ? resolve("stalled") : reject(error));
       await pause(Number(values.stall));
-      answer.on("data", (chunk) => { head ||= chunk.toString("latin1", 0, 200); });
+      answer.on("data", (chunk) => { head ||= chunk.toString("latin1", 0, 200); hasStalled(); });
       answer.on("end", () => resolve(head.startsWith('{"Records":[{') ? "records" : /#(\w+)/.exec(head)?.[1] ?? head));
     }).on("error", reject).end(JSON.stringify({ ShardIterator }));
   });

@@ -6,6 +6,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -251,6 +252,39 @@ TEST(a_reader_that_moves_stays)
 	end();
 }
 
+/* The clock of stalls advances at ticks, but a reader that begins to wait between two of them gets the whole time. */
+TEST(a_reader_is_not_dropped_before_its_time)
+{
+	uint64_t asked_ms;
+
+	begin(12 * MB, 100);
+	t.budget.stall_ms = HTTP_BUDGET_STALL_MS;
+	dial(0);
+	UNTIL(t.budget.ticked_ms != 0);
+	UNTIL(uv_now(&t.loop) >= t.budget.ticked_ms + HTTP_CONN_TICK_MS_MAX / 2);
+	asked_ms = uv_now(&t.loop);
+	reader(0, "GET", 8 * MB);
+	UNTIL(t.budget.dropped == 1);
+	CHECK(uv_now(&t.loop) - asked_ms >= HTTP_BUDGET_STALL_MS);
+	end();
+}
+
+TEST(a_reader_that_has_read_since_the_last_poll_stays)
+{
+	static uint8_t part[MB];
+	ssize_t n, got = 0;
+	int fd;
+
+	begin(12 * MB, 100);
+	fd = reader(0, "GET", 8 * MB);
+	while (poll(&(struct pollfd){ fd, POLLIN, 0 }, 1, 200) > 0 && (n = recv(fd, part, sizeof part, 0)) > 0)
+		got += n;
+	CHECK(got > (ssize_t)HTTP_CONN_SLICE_BYTES && !http_budget_below(&t.budget, HTTP_BUDGET_STALLED));
+	age(STALL_MS);
+	CHECK_INT(t.budget.dropped, 0);
+	end();
+}
+
 TEST(time_in_which_the_server_stood_still_does_not_count)
 {
 	int fd;
@@ -467,6 +501,7 @@ TEST(a_full_server_displaces_only_its_own_connections)
 }
 
 CHECK_MAIN(X(stalled_readers_of_both_servers_go_longest_first_and_only_as_many_as_must) X(a_reader_that_moves_stays)
+           X(a_reader_is_not_dropped_before_its_time) X(a_reader_that_has_read_since_the_last_poll_stays)
            X(time_in_which_the_server_stood_still_does_not_count) X(the_answer_to_a_write_outlasts_those_to_reads)
            X(stalled_writers_cannot_keep_the_whole_budget) X(beyond_the_budget_readers_go_at_once)
            X(pipelined_answers_count_and_are_freed_one_by_one) X(a_stalled_upload_gives_way_and_one_that_moves_does_not)
