@@ -102,7 +102,11 @@ doers_of() { # UNIT HOST...
 	ddb_at b backup notes
 	wait_for ddb_at b status -q
 	run -0 at b journalctl -u 'ddb*'
-	refute_output --regexp 'notification message|not permitted|timed out|ordering cycle'
+	refute_output --regexp 'notification message|not permitted|ordering cycle'
+	# The daemons say "timed out", too, when they reconnect.
+	run -0 at b journalctl -u 'ddb*' -t systemd
+	assert_output --partial 'Started'
+	refute_output --partial 'timed out'
 	pid=$(unit_property b ddb-archive MainPID)
 	ddb_at a config set archive dir:/shared/other --force
 	has_new_agent() { ! unit_has b ddb-archive MainPID "^(0|$pid)$"; }
