@@ -75,7 +75,7 @@ link_is() { # STATE
 	assert_equal "$(ddb status --json | jq .cluster.level)" 1
 	run -3 ddb region add $B "http://$nobody"
 	assert_output --partial "region $B is unreachable"
-	wait_for has_event 'raised to 5 automatically'
+	has_event 'raised to 5 automatically'
 	assert_output --partial 'it stays in the cluster file'
 	other up -d --port 0 --replicas 1 --region $B
 	run -3 ddb region add $B "http://127.0.0.1:$(<"$TEMP/other/port")"

@@ -65,7 +65,7 @@ as() { # KEY REGION COMMAND...
 	cluster_start --isolate --replicas 1 --routers 2
 	as ann eu-west-1 ddb create orders --key id
 	grep -x isolate "$DDB_HOME/cluster"
-	wait_for sh -c 'ddb events | grep -q "created: .*ann@eu-west-1:orders"'
+	ddb events | grep 'created: .*ann@eu-west-1:orders'
 	run -1 ddb hot orders
 	assert_output --partial 'use the name KEY@REGION:TABLE'
 	ddb-archive backup ann@eu-west-1:orders

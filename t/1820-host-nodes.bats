@@ -82,7 +82,6 @@ crash() { # HOST
 	wait_for -t 60 has_nodes a a
 	has_items a
 	assert_equal "$(folders a) $(ls "$TEMP/a/node-a.3")" 'node-a node-a.3 lost-9-store'
-	wait_for eval "at a events | grep 'node a.3: removed'"
 	run -0 at a events
 	assert_output --regexp 'a.3: added, by the setting nodes.*a.3: draining, by.*a.3: removed, by'
 	at a config set nodes 3
@@ -112,7 +111,8 @@ crash() { # HOST
 	at a config set nodes 2
 	at a up -d --port 0
 	wait_for has_nodes a 'a a2 b b2 c c2'
-	wait_for eval "at a events | grep 'node c2: active, by the setting nodes'"
+	run -0 at a events
+	assert_output --partial 'node c2: active, by the setting nodes'
 
 	at a config set nodes 1
 	wait_for -t 60 has_nodes a 'a b c'

@@ -138,11 +138,10 @@ says() { # REGEX COMMAND...
 	write_round
 	ddb node drain b
 	nodes_are b replicas '0 0'
-	ddb node remove b
-	wait_for eval "ddb events | grep 'node b.*: removed'"
 	ddb events -n 1000 | sed -n '/node b.*: draining/,$p' >moves
 	grep 'node d[.0-9]* has .* in place of node b' moves
 	refute grep 'node b[.0-9]* has .* in place of node b' moves
+	ddb node remove b
 	wait_for test -e b/removed
 	wait_for is_whole 7
 	wait_for ddb node safe c

@@ -22,8 +22,7 @@ logged() { # FILTER: of jq, for one line
 	wait_for jq -se 'map(select(.caller == null) | .count // 1) | add == 400 and length < 400' "$DDB_HOME/log/audit.jsonl"
 	jq -se 'map(.operation) == ["CreateTable", "put", "put", "DeleteTable"]' "$DDB_HOME/log/audit-changes.jsonl"
 	refute grep -F -e PutItem -e "$AWS_SECRET_ACCESS_KEY" "$DDB_HOME/log/audit.jsonl"
-	told() { ddb events | grep -F "deleted: table music, by $AWS_ACCESS_KEY_ID (root)"; }
-	wait_for told
+	ddb events | grep -F "deleted: table music, by $AWS_ACCESS_KEY_ID (root)"
 	ddb events --json | jq -se "any(.text == \"deleted: table music\" and .by == \"$AWS_ACCESS_KEY_ID (root)\")"
 	ddb policy put app more --read orders
 	ddb policy remove app default

@@ -190,8 +190,7 @@ stores_are_below() { # MB
 	ddb drop songs --yes
 	assert_no_output arns songs
 	ddb status --json | jq -e '.cluster.level == 1'
-	told() { ddb events | grep -F 'table songs: its stream was deleted with it'; }
-	wait_for told
+	ddb events | grep -F 'table songs: its stream was deleted with it'
 
 	ddb upgrade finish
 	with_stream songs

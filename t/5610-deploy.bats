@@ -91,7 +91,7 @@ all_up() {
 	refute_output --partial 'memds goes on'
 	all_run two
 	load_end
-	wait_for sh -c "ddb events | grep 'node-c on .* restarts with the programs in $TEMP/two'"
+	ddb events | grep "node-c on .* restarts with the programs in $TEMP/two"
 	run -0 ddb events --since 1h
 	assert_line --regexp "deploy +node-c on .* restarts with the programs in $TEMP/two\$"
 	run -0 deploy two

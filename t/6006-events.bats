@@ -16,10 +16,10 @@ noted() { # KIND TEXT
 	expect_faults
 	THROTTLE=1 cluster_start
 	ddb create music --key k:S --provisioned 1:1
-	wait_for noted table '^created: table music$'
+	noted table '^created: table music$'
 	wait_for noted version '^node a runs ddb '
 	leader=$(ddb status --json | jq -r '.cluster.nodes | max_by(.leading).name')
-	wait_for events 'any(.[]; .kind == "control")'
+	events 'any(.[]; .kind == "control")'
 	kill -STOP "$(pid_of ddb-node "$leader")"
 	wait_for noted away "^node $leader does not answer$"
 	wait_for noted leader "^node [abc] leads .*partitions? .*in place of node $leader$"
@@ -30,11 +30,11 @@ noted() { # KIND TEXT
 	timeout 10 ddb load music "$TEMP/items" 2>/dev/null || :
 	wait_for noted limit '^table music: writes beyond 1 capacity unit a second are throttled$'
 	ddb split music
-	wait_for noted split '^table music: partition [0-9]+ was split; the new one is [0-9]+$'
+	noted split '^table music: partition [0-9]+ was split; the new one is [0-9]+$'
 
 	cluster_stop
 	cluster_start
-	wait_for noted control 'in epoch 2$'
+	noted control 'in epoch 2$'
 	events 'map(.number) == [range(1; length + 1)] and (map(.time) | . == sort) and any(.[]; .kind == "split")'
 	run -0 ddb events -n 1
 	assert_output --regexp '^20[0-9T:-]+Z  [a-z]+ +[^ ].*$'
@@ -84,7 +84,7 @@ noted() { # KIND TEXT
 	ddb policy put user/app more --write music
 	ddb key rotate app >/dev/null
 	ddb tag units {a..j}=1
-	wait_for noted change 'and 2 more$'
+	noted change 'and 2 more$'
 	run -0 jq -r 'select(.kind == "change").text | sub("AKIA[0-9A-Z]+"; "KEY") | sub("[-0-9T:]+Z$"; "TIME")' \
 		<(ddb events --since 1d --json)
 	assert_output - <<-END
@@ -113,10 +113,23 @@ noted() { # KIND TEXT
 
 	ddb config set memory 1Gi sweep 1min
 	ddb config unset sweep
-	ddb down # before the next batch of events is due
+	ddb down
 	cluster_start
-	wait_for noted change '^settings of a host: sweep was unset, by [^ ]+@'
+	noted change '^settings of a host: sweep was unset, by [^ ]+@'
 	noted change '^settings of a host: memory = 1G; sweep = 1m, by '
+}
+
+@test "events: those of a command are stored when it returns, and survive a kill of autoadmin" {
+	local pid
+	expect_faults
+	cluster_start --replicas 1
+	ddb create music --key k:S
+	noted table '^created: table music$'
+	pid=$(pid_of ddb-autoadmin)
+	ddb drop music --yes
+	kill -KILL "$pid"
+	wait_for noted control 'in epoch 2$'
+	noted table '^deleted: table music$'
 }
 
 @test "events: times that cannot be, and a cluster that is not there" {

@@ -44,7 +44,7 @@ has_event() { # TEXT
 	assert_equal "$(partitions tab)" 12
 	run -0 ddb warm tab
 	assert_output --partial '12000 12000 ACTIVE'
-	wait_for has_event 'table tab: index by-g has 8 partitions for its warm throughput'
+	has_event 'table tab: index by-g has 8 partitions for its warm throughput'
 	run -0 ddb warm tab --index by-g
 	assert_output --partial '24000  4000 ACTIVE'
 	assert_equal "$(ddb scan tab | wc -l)" 400

@@ -34,7 +34,7 @@ teardown() {
 	wait_for ddb get notes b
 	run -0 ddb replica notes remove $B
 	assert_output --partial "region $B has programs from before format level 9"
-	wait_for sh -c "ddb events | grep 'was removed: .* may be lost'"
+	ddb events | grep 'was removed: .* may be lost'
 	assert_equal "$(ddb events --json | jq -r '.lost // empty')" items
 	wait_for sh -c "ddb status 2>&1 | grep 'note: the latest loss .* $B was removed: .* may be lost'"
 	wait_for ddb status -q

@@ -53,7 +53,7 @@ has_looked_up() { # SINCE
 	wait_for gets UnrecognizedClientException "$key" "$OTHER"
 	wait_for gets UnrecognizedClientException "$key"
 	figure 'from `ddb key revoke` to a refusal by both routers' 2000 $(($(now_ms) - begun))
-	wait_for eval "ddb events | grep -E ' access .*$(id -un)@.* revoked key ${key%%:*} of user app'"
+	ddb events | grep -E " access .*$(id -un)@.* revoked key ${key%%:*} of user app"
 	run -1 grep -rqF "${key#*:}" "$DDB_HOME"
 }
 

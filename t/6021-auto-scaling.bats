@@ -263,7 +263,7 @@ shows() { # FILTER [OPTION...]
 	wait_for shows '.kind == "write" and .provisioned == 40'
 	kill "$LOAD"
 	wait_for shows '.kind == "write" and .provisioned == 1'
-	wait_for eval 'ddb events | grep "write capacity goes from .* to 1: utilization was 20 points"'
+	ddb events | grep 'write capacity goes from .* to 1: utilization was 20 points'
 }
 
 # bats test_tags=long

@@ -92,7 +92,7 @@ unreadable() { # FILE
 	assert_output --regexp 'restore of table never has failed.*/00000000 is damaged'
 	run -1 ddb call DescribeTable '{"TableName":"never"}'
 	assert_output --partial '/00000000 is damaged'
-	wait_for has_event 'table never: the restore has failed'
+	has_event 'table never: the restore has failed'
 	assert_equal "$(state "$ARN")" DELETED
 	run -1 ddb restore "$ARN" --as never
 	assert_output --regexp 'The backup cannot be restored: .*/00000000 is damaged'
@@ -237,7 +237,7 @@ unreadable() { # FILE
 	unreadable "$(find "$DIR/def" -type f | sort | tail -n 1)"
 	run -1 ddb backup stuck
 	assert_output --partial 'the object is too large'
-	wait_for sh -c 'ddb events | grep "table stuck: backup/.* has failed: .*the object is too large"'
+	has_event 'table stuck: backup/' | grep 'has failed: .*the object is too large'
 	assert_equal "$(state "$ARN")" AVAILABLE
 }
 

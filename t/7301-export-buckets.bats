@@ -91,8 +91,7 @@ sent() {
 	wait_for is_over Import "$arn"
 	assert_equal "$(sent GET owned x-amz-expected-bucket-owner)" '["210987654321"]'
 	assert_equal "$(post DescribeImport "{\"ImportArn\":\"$arn\"}" | jq -r .ImportTableDescription.S3BucketSource.S3BucketOwner)" 210987654321
-	names_key() { ddb events | grep -F "created: table owned, by $AWS_ACCESS_KEY_ID (root)"; }
-	wait_for names_key
+	ddb events | grep -F "created: table owned, by $AWS_ACCESS_KEY_ID (root)"
 }
 
 # bats test_tags=long

@@ -105,7 +105,7 @@ has_count() { # COUNT TABLE [OPTION...]
 	ddb restore "$(ddb backup things)" --as copy
 	has_count 2 copy
 	has_event() { ddb events | grep -E "$1"; }
-	wait_for has_event 'has completed: 10 records, 6 refused, 1 failed conditions'
+	has_event 'has completed: 10 records, 6 refused, 1 failed conditions'
 	has_event 'table things: bulk put [-0-9a-f]+ has begun, by [A-Z0-9]+'
 	jq -se 'any(tostring | test("StartBulkPutItems") and test("table/things"))' "$DDB_HOME"/log/audit*
 }
@@ -252,7 +252,7 @@ fails_with() { # CODE URL [OPTION...]
 	assert_equal "$(report condition-check-failures | jq .line | xargs)" '1 4999'
 	assert_equal "$(manifest "$arn" | grep -c output-)" "$(find "$IN" -name 'output-*' | wc -l)"
 	has_count 4950 things --consistent
-	wait_for sh -c "ddb events | grep 'was interrupted, and may repeat'"
+	ddb events | grep 'was interrupted, and may repeat'
 	ddb status 2>&1 | grep 'note: the latest loss .*was interrupted'
 }
 

@@ -138,7 +138,7 @@ state() { # HOST
 	up c
 	wait_for knows c d "$NEW.4:7201"
 	wait_for at c status
-	wait_for sh -c "ddb events --home '$TEMP/c' | grep -F 'host b has moved from tls:$OLD.2:7001 to tls:$NEW.2:7001'"
+	at c events | grep -F "host b has moved from tls:$OLD.2:7001 to tls:$NEW.2:7001"
 
 	# Another autoadmin takes over.
 	at a down

@@ -32,6 +32,7 @@
 #include "control/push.h"
 #include "control/timeline_row.h"
 #include "dispatch.h"
+#include "env/reply.h"
 #include "events/events.h"
 #include "events/events_limits.h"
 #include "events/events_watch.h"
@@ -59,6 +60,7 @@
 struct core {
 	struct autoadmin a; /* first, so that core_of is a cast */
 	uint64_t tick_at;
+	struct replies replies;
 	struct nodes nodes;
 	struct replicas replicas;
 	struct catalogue catalogue;
@@ -211,6 +213,7 @@ struct autoadmin *core_new(const struct core_env *env, const struct core_options
 		.env = *env,
 		.options = *options,
 		.now = now,
+		.replies = &c->replies,
 		.nodes = &c->nodes,
 		.replicas = &c->replicas,
 		.catalogue = &c->catalogue,
@@ -256,6 +259,7 @@ struct autoadmin *core_new(const struct core_env *env, const struct core_options
 	c->push.pushed = readers_note_table;
 	item_build_init(&a->build);
 	peer_open(a);
+	reply_init(a);
 	catalogue_init(a);
 	changes_init(a);
 	state_init(a);
@@ -281,6 +285,7 @@ void core_stop(struct autoadmin *a, uint64_t now)
 {
 	a->now = now;
 	changes_abandon(a);
+	reply_release(a);
 }
 
 void core_free(struct autoadmin *a)
@@ -293,6 +298,7 @@ void core_free(struct autoadmin *a)
 	catalogue_stop(a);
 	peer_end_calls(a);
 	on_lease_lost(a);
+	reply_release(a);
 	troubles_clear(a);
 	events_free(a);
 	failures_free(a);
@@ -395,6 +401,8 @@ void core_flush(struct autoadmin *a, uint64_t now)
 	reconcile_flush(a);
 	await_flush(a);
 	readers_flush(a);
+	if (reply_flush(a))
+		events_flush(a, a->level->current);
 }
 
 uint64_t core_epoch(const struct autoadmin *a, uint64_t now)

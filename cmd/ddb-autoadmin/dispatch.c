@@ -81,6 +81,8 @@ void dispatch_admin(struct autoadmin *a, uint64_t conn, uint64_t rid, struct byt
 		return;
 	}
 	verb = admin_find(m.verb);
+	if (!admin_info(verb)->reads)
+		reply_expect(a, conn, rid);
 	/* A standby does not refuse an unknown verb: the active autoadmin may be of a later version. */
 	if (!lease_active(a) && !admin_info(verb)->standby)
 		reply_result(a, conn, rid, RESULT_NOT_READY, NULL);

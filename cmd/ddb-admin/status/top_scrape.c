@@ -24,6 +24,7 @@ struct top_scraper {
 	struct times *now, *before; /* of the processes, in the order of rpc_fanout_everyone */
 	size_t processes;
 	uint64_t last_us;
+	struct buf events; /* of the last response, because autoadmin responds late while the catalogue has no leader */
 };
 
 struct scrape {
@@ -55,6 +56,7 @@ void top_scraper_close(struct top_scraper *l)
 	metrics_parse_free(l->samples);
 	free(l->now);
 	free(l->before);
+	buf_fini(&l->events);
 	free(l);
 }
 
@@ -277,7 +279,8 @@ static void ask_processes(struct scrape *k, unsigned wait_ms)
 		}
 	}
 	if (rpc_fanout_active(asks + n, admins, ADMIN_events, &events) == RESULT_OK)
-		buf_bytes(&t->events, events.body);
+		buf_set(&l->events, events.body);
+	buf_bytes(&t->events, buf_view(&l->events));
 	rpc_fanout_free(asks, n + admins);
 }
 

@@ -436,18 +436,18 @@ static int end_job(struct bulk_put *m, int code)
 	char *counts;
 
 	code = cancelled != 0 ? cancelled : code;
+	counts = mem_fmt("%s%s%" PRIu64 " records, %" PRIu64 " refused, %" PRIu64 " failed conditions", m->r->code,
+	                 m->r->code[0] != '\0' ? ", " : "", m->read, m->errors, m->conditions_failed);
+	/* The event comes first, because a client that waits for the job returns as soon as its state is written. */
+	if (code != DDB_EXIT_UNAVAILABLE)
+		tell_event(m, false, code == 0 ? "has completed: " : "has stopped: ", bytes_str(counts));
+	free(counts);
 	item_build_init(&end);
 	item_build_item(&end);
 	put_counters(m, &end);
 	result = job_state_done(m->r, code, &end);
 	item_build_fini(&end);
-	if (result != code || code == DDB_EXIT_UNAVAILABLE)
-		return result;
-	counts = mem_fmt("%s%s%" PRIu64 " records, %" PRIu64 " refused, %" PRIu64 " failed conditions", m->r->code,
-	                 m->r->code[0] != '\0' ? ", " : "", m->read, m->errors, m->conditions_failed);
-	tell_event(m, false, code == 0 ? "has completed: " : "has stopped: ", bytes_str(counts));
-	free(counts);
-	return code;
+	return result;
 }
 
 static uint64_t worker_of(const struct archive *a)

@@ -19,6 +19,7 @@ struct autoadmin {
 	struct item_build build; /* scratch space for one item at a time */
 
 	struct peers *peers;
+	struct replies *replies;
 	struct nodes *nodes;
 	struct replicas *replicas;
 	struct catalogue *catalogue;

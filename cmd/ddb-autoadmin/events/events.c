@@ -17,7 +17,8 @@
 #include "proto/format_level.h"
 #include "proto/msg_compat.h"
 
-#define WRITE_MS 500
+#define MERGE_MS 500         /* events for which no client waits are collected for this long */
+#define RETRY_MS 100         /* after a write has failed */
 #define WRITE_EVENTS 50      /* of one write */
 #define WAITING_MAX 1000     /* further events are dropped while this many wait for the catalogue */
 #define NAMED_MAX 100        /* partitions or tables of one event, in JSON */
@@ -30,6 +31,7 @@
 struct waiting {
 	struct waiting *next;
 	uint64_t us;
+	uint64_t before_it; /* so many events were recorded earlier */
 	const char *kind, *lost;
 	char *node, *before, *behind, *by, *version; /* node, by and version may be NULL */
 	char *table, *region;                        /* of a replica, or NULL */
@@ -50,7 +52,7 @@ struct events {
 	size_t writing; /* how many of the first ones are on their way to the catalogue */
 	uint64_t epoch; /* in which they were recorded */
 	uint64_t writing_epoch;
-	uint64_t write_at;
+	uint64_t write_at, retry_at;
 };
 
 void events_open(struct autoadmin *a)
@@ -59,14 +61,16 @@ void events_open(struct autoadmin *a)
 	a->events->end = &a->events->first;
 }
 
-static void drop_first(struct events *v)
+static void drop_first(struct autoadmin *a)
 {
+	struct events *v = a->events;
 	struct waiting *w = v->first;
 
 	v->first = w->next;
 	if (v->first == NULL)
 		v->end = &v->first;
 	v->waiting--;
+	a->replies->written = v->first != NULL ? v->first->before_it : a->replies->recorded;
 	for (size_t i = 0; i < w->n && i < NAMED_MAX; i++)
 		free(w->named[i]);
 	free(w->node);
@@ -96,7 +100,7 @@ void events_free(struct autoadmin *a)
 {
 	events_clear(a);
 	while (a->events->first != NULL)
-		drop_first(a->events);
+		drop_first(a);
 	free(a->events);
 	a->events = NULL;
 }
@@ -150,6 +154,7 @@ void events_add(struct autoadmin *a, const struct event *e)
 	if (w == NULL && v->waiting < WAITING_MAX) {
 		w = mem_new(sizeof *w);
 		*w = (struct waiting){ .us = a->env.wall_us(a->env.ctx),
+			               .before_it = a->replies->recorded,
 			               .kind = e->kind,
 			               .lost = e->lost,
 			               .node = mem_str_or_null(e->node),
@@ -162,13 +167,15 @@ void events_add(struct autoadmin *a, const struct event *e)
 			               .before = mem_str(e->before),
 			               .behind = mem_str(e->behind != NULL ? e->behind : "") };
 		if (v->first == NULL)
-			v->write_at = a->now + WRITE_MS;
+			v->write_at = a->now + MERGE_MS;
 		*v->end = w;
 		v->end = &w->next;
 		v->waiting++;
 	}
 	if (w != NULL && e->of != EVENTS_OF_NOTHING)
 		add_name(w, e);
+	a->replies->recorded++;
+	a->replies->recorded_at = a->now;
 }
 
 static char *copy_by(struct bytes by)
@@ -331,7 +338,7 @@ void events_loaded(struct autoadmin *a, void (*recall)(struct autoadmin *a, cons
 
 	/* If another autoadmin was active meanwhile, it has recorded the same events. */
 	while (v->first != NULL && v->writing == 0 && a->lease->epoch != v->epoch + 1)
-		drop_first(v);
+		drop_first(a);
 	v->epoch = a->lease->epoch;
 	for (uint64_t n = v->last > EVENTS_MAX ? v->last - EVENTS_MAX + 1 : 1; n <= v->last; n++)
 		if (v->line[n % EVENTS_MAX] != NULL)
@@ -349,7 +356,8 @@ static void on_events_written(void *arg, enum result r)
 	struct buf line = { 0 };
 
 	v->writing = 0;
-	v->write_at = a->now + WRITE_MS;
+	v->write_at = a->now + MERGE_MS;
+	v->retry_at = r == RESULT_OK ? 0 : a->now + RETRY_MS;
 	for (; r == RESULT_OK && n > 0; n--) {
 		/* else they are read with the catalogue */
 		if (a->lease->loaded && lease_is_held(a, v->writing_epoch)) {
@@ -357,7 +365,7 @@ static void on_events_written(void *arg, enum result r)
 			put_line(v->first, v->last + 1, &line);
 			keep_line(v, v->last + 1, buf_view(&line));
 		}
-		drop_first(v);
+		drop_first(a);
 	}
 	buf_fini(&line);
 }
@@ -368,7 +376,7 @@ void events_tick(struct autoadmin *a, unsigned format_level)
 	struct buf line = { 0 };
 	struct catalogue_write w;
 
-	if (!lease_active(a) || v->first == NULL || v->writing > 0 || a->now < v->write_at)
+	if (!lease_active(a) || v->first == NULL || v->writing > 0 || a->now < v->write_at || a->now < v->retry_at)
 		return;
 	v->writing_epoch = a->lease->epoch;
 	lease_begin_write(a, &w);
@@ -436,20 +444,33 @@ size_t events_losses(const struct autoadmin *a, const char **newest)
 	return count;
 }
 
+static void send_events(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes ask)
+{
+	struct buf lines = { 0 };
+	struct msg_events_ask q;
+	bool more;
+
+	if (!lease_active(a)) {
+		reply_result(a, conn, rid, RESULT_NOT_READY, NULL);
+		return;
+	}
+	msg_get_events_ask(ask, &q, MSG_VERSION);
+	more = events_print(a, q.after, q.newest, &lines);
+	reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&lines), more);
+	buf_fini(&lines);
+}
+
+/*
+ * A command may have polled for a state that autoadmin has reached by itself, such as the end of a drain.  The events
+ * of that state must be visible, too.  They have no numbers until they are written, so the reader waits for that.
+ */
 void events_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
                     const struct msg_events_ask *q)
 {
-	struct buf lines = { 0 };
-	bool more;
-
-	(void)m;
-	if (q->after == UINT64_MAX) {
+	if (q->after == UINT64_MAX)
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
-		return;
-	}
-	more = events_print(a, q->after, q->newest, &lines);
-	reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&lines), more);
-	buf_fini(&lines);
+	else
+		reply_after_events(a, conn, rid, m->body, send_events);
 }
 
 void events_record_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)

@@ -1,6 +1,10 @@
 /*
  * events: the cluster's history for ddb-events(1), as rows of the catalogue.  They form a ring: event number n is in
- * row n modulo EVENTS_MAX.  The active autoadmin writes new ones in batches, at most twice a second.
+ * row n modulo EVENTS_MAX.
+ *
+ * New events are written at the end of the turn if a client waits for them: the one whose command has caused them, or
+ * one that reads the events (env/reply.h).  Otherwise they are collected for half a second.  That merges the events of
+ * a node's many partitions, which would else push all older events out of the ring.
  */
 #ifndef AUTOADMIN_EVENTS_H
 #define AUTOADMIN_EVENTS_H

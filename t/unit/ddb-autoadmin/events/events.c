@@ -1,4 +1,5 @@
 /* cmd/ddb-autoadmin/events/events.c over a catalogue in this file: what becomes one event, what stays, and what another autoadmin reads. */
+#include "cmd/ddb-autoadmin/env/reply.h"
 #include "cmd/ddb-autoadmin/events/events.h"
 #include "cmd/ddb-autoadmin/events/events_watch.h"
 #include "cmd/ddb-autoadmin/events/troubles.h"
@@ -220,6 +221,76 @@ TEST(only_the_newest_stay)
 	forget_all();
 }
 
+static void request(struct admin_request r)
+{
+	struct buf b = { 0 };
+
+	admin_put(&b, &r);
+	host.result = RESULT_COUNT;
+	CHECK(core_request(host.a, &(struct core_client){ .conn = 1 }, 1, MSG_admin, buf_view(&b), host.now) == NULL);
+	core_flush(host.a, host.now);
+	buf_fini(&b);
+}
+
+static void end_write(void)
+{
+	carry_out(true);
+	core_flush(host.a, host.now);
+}
+
+TEST(a_command_gets_its_response_when_its_event_is_written)
+{
+	write_all(begin(1));
+	request(admin_deploy_event(BYTES_LIT("first")));
+	CHECK_INT(host.result, RESULT_COUNT);
+	request(admin_deploy_event(BYTES_LIT("second"))); /* too late for the write that is under way */
+	end_write();
+	CHECK_INT(host.result, RESULT_OK);
+	host.result = RESULT_COUNT;
+	core_flush(host.a, host.now);
+	CHECK_INT(host.result, RESULT_COUNT);
+	end_write();
+	CHECK_INT(host.result, RESULT_OK);
+	check_last(host.a, "second");
+	fake_stop(&host);
+	forget_all();
+}
+
+TEST(only_a_reader_waits_for_the_events_of_others)
+{
+	write_all(begin(1));
+	leads(host.a, 5);
+	request(admin_deploy_event(BYTES_NONE));
+	CHECK_INT(host.result, RESULT_INVALID);
+	CHECK(fake_call_of(&host, MSG_write) == NULL);
+	request(admin_events(&(struct msg_events_ask){ .newest = 1 }));
+	CHECK_INT(host.result, RESULT_COUNT);
+	end_write();
+	CHECK_INT(host.result, RESULT_OK);
+	CHECK(memmem(host.body.p, host.body.n, "partition 5", strlen("partition 5")) != NULL);
+	fake_stop(&host);
+	forget_all();
+}
+
+TEST(a_catalogue_that_hangs_delays_a_response_only_for_a_while)
+{
+	write_all(begin(1));
+	request(admin_deploy_event(BYTES_LIT("first")));
+	core_flush(host.a, host.now += REPLY_EVENTS_MS - 1);
+	CHECK_INT(host.result, RESULT_COUNT);
+	core_flush(host.a, ++host.now);
+	CHECK_INT(host.result, RESULT_OK);
+	request(admin_events(&(struct msg_events_ask){ .newest = 1 })); /* that event is too old to wait for */
+	CHECK_INT(host.result, RESULT_OK);
+
+	request(admin_deploy_event(BYTES_LIT("second")));
+	CHECK_INT(host.result, RESULT_COUNT);
+	core_stop(host.a, host.now);
+	CHECK_INT(host.result, RESULT_OK);
+	fake_stop(&host);
+	forget_all();
+}
+
 static void pass(struct autoadmin *a, uint64_t ms)
 {
 	fake_pass(&host, ms);
@@ -322,4 +393,6 @@ TEST(the_words_of_an_event_with_fields_decide_nothing)
 CHECK_MAIN(X(every_kind_of_trouble_is_recalled_in_both_formats) X(the_words_of_an_event_with_fields_decide_nothing)
 X(a_trouble_has_one_beginning_and_one_end_whoever_is_active)
 X(a_row_matches_the_golden_file) X(events_of_many_partitions_are_one) X(a_write_without_an_answer_is_repeated_in_place)
+X(a_command_gets_its_response_when_its_event_is_written) X(only_a_reader_waits_for_the_events_of_others)
+X(a_catalogue_that_hangs_delays_a_response_only_for_a_while)
 X(the_next_autoadmin_goes_on_where_this_one_ended) X(only_the_newest_stay))
