@@ -313,7 +313,7 @@ void node_host_add(struct world *w, struct region *r)
 	h->disk.host = (struct disk_host){ .ctx = h, .dice = &w->dice, .submitted = on_submitted };
 	h->store = store_mem_new();
 	dice_init(&h->fetch_dice, w->seed * 8 + r->nodes);
-	h->level = FORMAT_LEVEL_FIRST;
+	h->level = r->cluster.level;
 	cluster_add_node(&r->cluster, r->nodes, name, name, addr, r->nodes);
 	free(addr);
 }

@@ -166,12 +166,8 @@ static void init_keys(struct world *w)
 
 static void init_region(struct world *w, struct region *r)
 {
-	const char *why;
-
+	r->cluster.level = w->seed % 5 == 0 ? FORMAT_LEVEL_LAST : FORMAT_LEVEL_FIRST;
 	cluster_set_region(&r->cluster, r->name);
-	for (const struct region *peer = w->region; peer < w->region + REGIONS; peer++)
-		if (peer != r)
-			cluster_add_peer(&r->cluster, peer->name, "https://peer", &why);
 	for (unsigned n = world_chance(w, 150) ? NODES_MAX : 1; n > 0; n--)
 		node_host_add(w, r);
 	admin_add_host(w, r);

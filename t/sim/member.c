@@ -34,6 +34,8 @@ void member_cluster(const struct sim *s, struct cluster *c)
 {
 	uint32_t last = 0;
 
+	/* A new cluster, or one of an earlier version, in which autoadmin raises the level when it needs to. */
+	c->level = s->seed % 6 == 0 ? FORMAT_LEVEL_LAST : FORMAT_LEVEL_FIRST;
 	cluster_set_region(c, "simulated");
 	cluster_add_addr(&c->memds, "tls:memds:1");
 	for (uint32_t i = 1; i < SIM_INCARNATIONS_MAX; i++) {
