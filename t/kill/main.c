@@ -33,7 +33,7 @@
 
 struct run {
 	const char *dir, *bin, *say, *converged, *compare, *check, *attach, *history;
-	uint64_t seed, kills, connections, rate, floor, patience_ms, slack_ms, fill;
+	uint64_t seed, kills, connections, rate, floor, patience_ms, slack_ms, fill, level;
 	bool keep, verbose, transactions, indexes, encryption;
 	char *home;
 	int port;
@@ -168,7 +168,7 @@ static bool watch_nonces(const struct run *r)
 
 static bool start(struct run *r)
 {
-	char error[CRED_ERROR_MAX], *path, *port;
+	char error[CRED_ERROR_MAX], *path, *port, up[64];
 
 	if (r->attach != NULL) {
 		r->home = mem_str(r->attach);
@@ -180,7 +180,8 @@ static bool start(struct run *r)
 		}
 		r->home = mem_fmt("%s/home", path);
 		free(path);
-		if ((r->encryption && !watch_nonces(r)) || !command("up -d --port 0", r->bin, r->home))
+		snprintf(up, sizeof up, r->level > 0 ? "up -d --port 0 --format-level %u" : "up -d --port 0", (unsigned)r->level);
+		if ((r->encryption && !watch_nonces(r)) || !command(up, r->bin, r->home))
 			return false;
 	}
 	if ((r->attach == NULL && !fill(r)) || !create_table(r, TABLE) || (r->transactions && !create_table(r, TABLE_TWO)))
@@ -535,6 +536,7 @@ int main(int argc, char **argv)
 		OPT_MS(0, "patience", "TIME", "how long the cluster may take to work again, or the run ends (2m)", &r.patience_ms, 1, 600000),
 		/* Even on a machine of its own: two cores run everything, so the first good write has its own latency, and timers fire late. */
 		OPT_MS(0, "slack", "TIME", "added to the times within which it must work again (500ms)", &r.slack_ms, 0, 600000),
+		OPT_U64(0, "format-level", "N", "of the cluster (the newest)", &r.level, 1, 1000),
 		OPT_STR(0, "dir", "DIR", "where the home is made: on a real file system", &r.dir),
 		OPT_STR(0, "bin", "DIR", "ddb and its daemons (bin)", &r.bin),
 		OPT_STR(0, "history", "FILE", "where a history is kept that is wrong", &r.history),
