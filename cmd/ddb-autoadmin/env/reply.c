@@ -42,7 +42,8 @@ static void add_request(struct autoadmin *a, const struct reply_request *like)
 
 void reply_expect(struct autoadmin *a, uint64_t conn, uint64_t rid)
 {
-	add_request(a, &(struct reply_request){ .conn = conn, .rid = rid, .before = a->replies->recorded });
+	if (conn != 0) /* handlers may leave out the response if there is no client */
+		add_request(a, &(struct reply_request){ .conn = conn, .rid = rid, .before = a->replies->recorded });
 }
 
 void reply_after_events(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes saved,
