@@ -217,6 +217,13 @@ int kill(pid_t pid, int number)
 	return real_kill(pid, number);
 }
 
+/* A daemon that wants to be started again, such as the agent after a change of its archive, stops itself this way. */
+int raise(int number)
+{
+	record_signal(getpid(), number);
+	return pthread_kill(pthread_self(), number) == 0 ? 0 : -1;
+}
+
 /* 0 if the process has ended. */
 static pid_t pid_of_descriptor(int pidfd)
 {
