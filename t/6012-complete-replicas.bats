@@ -208,7 +208,7 @@ lose_records() { # [COMMAND...], which runs before
 @test "complete replicas: a released router reads a stream, and refuses to pass over lost records" {
 	use_released ddb-router '*'
 	little_log
-	start_with_stream --replicas 1
+	start_with_stream --replicas 1 --format-level 8
 	lose_records
 	wait_for has_event 'the stream of table notes has lost records'
 	run ! ddb tail notes --from start --once
