@@ -236,6 +236,7 @@ led_without() { # NODE
 	has one a
 }
 
+# bats test_tags=memory
 @test "cluster: all processes together idle in little memory" {
 	cluster_start
 	sum=$(ps -o rss= -p "$(children | paste -sd,),$(<"$DDB_HOME/ddb.pid")" | awk '{ s += $1 } END { print s }')
@@ -244,6 +245,7 @@ led_without() { # NODE
 }
 
 @test "cluster: a full disk is said, and nothing is left running" {
+	expect_death '.* exit 9'
 	need_root
 	unshare -m true 2>/dev/null || skip "needs to mount"
 	temp_dir

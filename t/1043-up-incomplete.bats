@@ -145,6 +145,7 @@ start_on_a_full_disk() {
 }
 
 @test "incomplete start: a lone node whose written segment was deleted keeps its store" {
+	expect_death 'node-a exit 9'
 	ddb up -d --port 0 --replicas 1 3>&-
 	ddb create things --key id
 	ddb put things '{"id":"precious"}'

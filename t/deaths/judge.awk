@@ -136,7 +136,7 @@ function take_signal(    p, signal) {
 		note[p] = "it did not stop in time, so its supervisor killed it"
 		return
 	}
-	was_sent[p, signal] = 1
+	was_sent[p, signal]++
 }
 
 # This process or one of its ancestors was killed on purpose.  Children of ddb's programs die with their parents.
@@ -155,6 +155,8 @@ function is_planned(p, how) {
 		return !(p in is_program || p in is_supervisor) || was_killed(p)
 	if (!(p in is_daemon))
 		return 1
+	if (how == "exit 3")            # a second SIGTERM tells a daemon to leave without finishing its requests
+		return (p, "SIGTERM") in was_sent && was_sent[p, "SIGTERM"] > 1
 	return how == "exit 0" ? was_stopped(p) : (p, how) in was_sent
 }
 

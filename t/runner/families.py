@@ -127,16 +127,16 @@ def has_only_long_tests(text: str) -> bool:
 def bats(family: str, paths: list[Path], tags: str = "", env: dict[str, str] | None = None, prefix: str = "") -> Plan:
     """A job for each file: its tests run one after the other.  What a line "# prepare: COMMAND" names runs before, among jobs that compute."""
     plan = Plan([], PROGRAMS, needs_npm=True)
-    env = env or {}
+    env, is_quick = env or {}, "!long" in tags
     for path in paths:
         text = path.read_text()
         file_tags = re.findall(r"\w+", " ".join(re.findall(r"^# bats file_tags=(.*)", text, re.MULTILINE)))
-        if tags == "!long" and ("long" in file_tags or has_only_long_tests(text)):
+        if is_quick and ("long" in file_tags or has_only_long_tests(text)):
             continue
         command = ["bats", "--tap", "--print-output-on-failure", *(["--filter-tags", tags] if tags else []), str(path)]
         kind = Kind.ALONE if tags == "figure" or "alone" in file_tags else Kind.DAEMONS
         plan.jobs.append(Job(family, prefix + path.stem, command, kind, env=env))
-        for line in re.findall(r"^# prepare: (.*)", text, re.MULTILINE) if tags != "!long" else []:
+        for line in re.findall(r"^# prepare: (.*)", text, re.MULTILINE) if not is_quick else []:
             plan.jobs.append(Job(family, f"prepare/{path.stem}", ["sh", "-c", f"{line}; echo 1..0"], Kind.COMPUTES))
     return plan
 
@@ -156,8 +156,9 @@ def with_sanitizers(plan: Plan) -> Plan:
 
 
 def bats_asan(_: Depth) -> Plan:
+    """The tests that are tagged memory measure or limit the memory of a program, of which a sanitizer needs much more."""
     paths = files("t/[0-8][0-9][0-9][0-9]-*.bats") + files("t/deaths/planted.bats")
-    return with_sanitizers(bats("bats-asan", paths, "!long", {"QUICK": "1"}))
+    return with_sanitizers(bats("bats-asan", paths, "!long,!memory", {"QUICK": "1"}))
 
 
 def kill_asan(_: Depth) -> Plan:
