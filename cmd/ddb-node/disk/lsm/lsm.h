@@ -61,7 +61,8 @@ void lsm_flush(struct lsm *s);                           /* begin to flush the m
 /*
  * Begins to purge the runs in which dropped groups have left many rows, and to collect garbage in blob files, as far as
  * the disk has room for that.  If the disk is full or the store is quiet, the same goes for deleted and overwritten
- * rows.  Call it once a second; it is cheap if there are none.
+ * rows.  What a full disk has begun goes on when it has room again.  Call it once a second; it is cheap if there is
+ * nothing to purge.
  */
 void lsm_reclaim(struct lsm *s, bool disk_full);
 /* Changes lsm_options.memory_bytes.  The caches shrink by one step at each call, so call it once a second. */

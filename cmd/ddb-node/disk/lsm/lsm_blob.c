@@ -155,7 +155,7 @@ static int emptiest_first(const void *pa, const void *pb)
 /* Does somebody wait for the file's garbage?  The limits are those for purging a run. */
 static bool is_awaited(const struct lsm *s, const struct lsm_blob *b)
 {
-	if (s->disk_full)
+	if (s->sweep.active)
 		return garbage_of(b) > b->bytes / LSM_DEAD_DIVISOR_FULL;
 	return (b->dropped > 0 && b->dropped >= b->bytes / LSM_DEAD_DIVISOR) ||
 	       (s->reclaim.quiet && garbage_of(b) > b->bytes / LSM_OBSOLETE_DIVISOR);

@@ -24,7 +24,7 @@
 
 #define LSM_DEAD_DIVISOR 16       /* a file is purged if this fraction of it is dead */
 #define LSM_OBSOLETE_DIVISOR 8    /* or obsolete, in a quiet store */
-#define LSM_DEAD_DIVISOR_FULL 256 /* either of them, on a full disk */
+#define LSM_DEAD_DIVISOR_FULL 256 /* either of them, in the sweep that a full disk begins */
 
 /* What the loop knows of a group. */
 struct lsm_group {
@@ -115,6 +115,8 @@ struct lsm {
 	struct lsm_ranges ranges;
 
 	struct reclaim_plan reclaim;
+	struct reclaim_sweep sweep;
+	bool nothing_to_purge;     /* the last call of lsm_purge has found no job */
 	uint64_t live_bytes;       /* for compaction_plan_limits */
 	bool live_known;           /* for this view */
 	uint64_t frozen_bytes;     /* of all memtables that were frozen, and of the rows that they replaced */

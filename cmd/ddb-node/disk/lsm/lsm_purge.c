@@ -2,7 +2,8 @@
  * A run may have rows of many groups, so it stays when some of them are dropped.  Compaction drops such dead rows, but
  * an idle store does not compact.  So after a drop, each run that may have dead rows is measured.  If it has enough of
  * them, it is purged: rewritten by itself, without them.  That needs room only for the live rows of this one run.
- * In a quiet store, and on a full disk, the same is done for obsolete rows, which are measured by a sample.
+ * In a quiet store, and in the sweep that a full disk begins (store/reclaim_plan.h), the same is done for obsolete
+ * rows, which are measured by a sample.
  * Purges also empty the blob files that lsm_blob.c has chosen as victims, if major compactions are too slow at that.
  * And they rewrite the runs of earlier formats, which the loop cannot read without waiting for the disk, and the
  * files that have an old key.
@@ -76,8 +77,9 @@ static bool is_worth_it(const struct lsm *s, const struct lsm_run *f)
 {
 	uint64_t all = own_bytes(f) + f->info.blobs.bytes;
 
-	return f->dead.bytes > 0 && (f->dead.bytes >= s->o.flush_bytes ||
-	                             f->dead.bytes >= all / (s->disk_full ? LSM_DEAD_DIVISOR_FULL : LSM_DEAD_DIVISOR));
+	return f->dead.bytes > 0 &&
+	       (f->dead.bytes >= s->o.flush_bytes ||
+	        f->dead.bytes >= all / (s->sweep.active ? LSM_DEAD_DIVISOR_FULL : LSM_DEAD_DIVISOR));
 }
 
 static bool has_room(const struct lsm *s, uint64_t bytes, uint64_t reserved)
@@ -162,22 +164,36 @@ static struct lsm_job *next_collection(struct lsm *s)
 
 static bool seeks_obsolete(const struct lsm *s)
 {
-	return s->disk_full || s->reclaim.quiet;
+	return s->sweep.active || s->reclaim.quiet;
 }
 
 static uint64_t search_bytes(const struct lsm *s)
 {
 	const struct overlap_tree *t = &s->view->items->tree;
 
-	return reclaim_plan_search_bytes(t->l0_bytes + t->base_bytes, s->o.flush_bytes, s->disk_full);
+	return reclaim_plan_search_bytes(t->l0_bytes + t->base_bytes, s->o.flush_bytes, s->sweep.active);
+}
+
+static void update_sweep(struct lsm *s, uint64_t changed)
+{
+	const struct overlap_tree *t = &s->view->items->tree;
+
+	reclaim_plan_sweep(&s->sweep, &(struct reclaim_facts){ .disk_full = s->disk_full,
+	                                                       .idle = s->nothing_to_purge && s->view->nfrozen == 0,
+	                                                       .live = lsm_item_bytes(s, ROW_OVERHEAD_BYTES),
+	                                                       .weight = t->l0_bytes + t->base_bytes,
+	                                                       .changed = changed });
 }
 
 /* A row is obsolete only when the row that replaces it is in a run.  A full disk also hurries log trimming. */
 void lsm_purge_tick(struct lsm *s)
 {
 	uint64_t replaced = memtable_replaced(s->active->rows);
+	uint64_t changed = s->frozen_bytes + memtable_bytes(s->active->rows) + replaced;
 
-	reclaim_plan_tick(&s->reclaim, s->frozen_bytes + memtable_bytes(s->active->rows) + replaced, s->o.flush_bytes);
+	reclaim_plan_tick(&s->reclaim, changed, s->o.flush_bytes);
+	if (s->disk_full || s->sweep.active) /* else save the pass over all groups */
+		update_sweep(s, changed);
 	if (s->view->nfrozen == 0 &&
 	    ((seeks_obsolete(s) && replaced >= search_bytes(s)) || (s->disk_full && s->checkpoint_wanted)))
 		lsm_freeze(s);
@@ -186,7 +202,7 @@ void lsm_purge_tick(struct lsm *s)
 static struct lsm_job *for_obsolete(const struct lsm *s, struct lsm_job *job)
 {
 	job->for_obsolete = true;
-	job->awaited = s->disk_full;
+	job->awaited = s->sweep.active;
 	job->obsolete.search = s->search;
 	return job;
 }
@@ -345,14 +361,17 @@ struct lsm_job *lsm_purge(struct lsm *s)
 		job = next_measure(s);
 	if (job == NULL && seeks_obsolete(s))
 		job = continue_search(s);
-	if (job == NULL && !s->disk_full && is_search_due(s))
+	if (job == NULL && !s->sweep.active && is_search_due(s))
 		job = begin_search(s);
 	if (job == NULL)
 		job = next_collection(s);
-	if (job == NULL && s->disk_full)
+	if (job == NULL && s->sweep.active)
 		job = next_obsolete(s, LSM_DEAD_DIVISOR_FULL);
-	/* On a full disk deletes may never pause, so there a new search comes last. */
-	return job == NULL && is_search_due(s) ? begin_search(s) : job;
+	/* During a sweep deletes may never pause, so there a new search comes last. */
+	if (job == NULL && is_search_due(s))
+		job = begin_search(s);
+	s->nothing_to_purge = job == NULL;
+	return job;
 }
 
 /* The newest runs go first, because every get probes them.  Nobody waits for the space, so the job has no hurry. */

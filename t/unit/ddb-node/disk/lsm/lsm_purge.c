@@ -121,6 +121,26 @@ TEST(a_few_deleted_rows_are_purged_only_on_a_full_disk)
 	}
 }
 
+/* The disk is full at one tick only, at which the flush of the first deletes has just begun. */
+TEST(the_purges_of_a_full_disk_go_on_when_it_has_room_again)
+{
+	for (unsigned blobs = 0; blobs < 2; blobs++) {
+		struct bench b;
+		uint64_t before = fill(&b, blobs), after;
+
+		change(&b, 30, 0);
+		lsm_reclaim(b.s, true);
+		lsm_reclaim(b.s, false);
+		CHECK(rest(&b, 2, false) < before * 98 / 100);
+		change(&b, 15, 0); /* the user has not finished */
+		CHECK((after = rest(&b, 2, false)) < before * 95 / 100);
+		rest(&b, RECLAIM_PLAN_DELETE_TICKS, false);
+		change(&b, 31, 0); /* the sweep has ended, and these are too few for a quiet store */
+		CHECK(rest(&b, 60, false) >= after);
+		stop(&b);
+	}
+}
+
 /* The run in the middle is purged, and the oldest one is not. */
 TEST(a_tombstone_stays_while_it_hides_a_row)
 {
@@ -140,4 +160,5 @@ TEST(a_tombstone_stays_while_it_hides_a_row)
 }
 
 CHECK_MAIN(X(a_quiet_store_gives_back_the_space_of_deleted_rows_and_then_rests) X(so_it_does_for_overwritten_rows)
-X(a_few_deleted_rows_are_purged_only_on_a_full_disk) X(a_tombstone_stays_while_it_hides_a_row))
+X(a_few_deleted_rows_are_purged_only_on_a_full_disk) X(a_tombstone_stays_while_it_hides_a_row)
+X(the_purges_of_a_full_disk_go_on_when_it_has_room_again))
