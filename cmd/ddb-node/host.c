@@ -468,7 +468,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	if (!wakeup_open(&h->wal_done, &h->d->loop, on_wal, h) ||
 	    !wakeup_open(&h->store_done, &h->d->loop, on_store, h))
 		return DDB_EXIT_IO;
-	room_open(&h->room, id->dir);
+	room_open(&h->room, h->d->home, id->dir);
 	h->overdue_us = o->node.replica.lease_us / 2;
 	h->stalled_us = MAX(STALLED_LEASES * o->node.replica.lease_us, STALLED_US_MIN);
 	if (!host_core_open(h, id, o))

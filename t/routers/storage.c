@@ -272,7 +272,7 @@ struct lsm_blob_totals lsm_blob_totals(const struct lsm *l) { return (struct lsm
 struct lsm_purge_totals lsm_purge_totals(const struct lsm *l, uint64_t change_bytes) { abort(); }
 uint64_t wal_disk_sync_us(const struct wal_disk *d) { return 0; }
 bool wal_disk_lacks_segment(const struct wal_disk *d) { return false; }
-void room_open(struct room *r, const char *dir) { r->store = (struct diskfree){ .free = DISK_BYTES, .size = DISK_BYTES }; }
+void room_open(struct room *r, const char *home, const char *dir) { r->store = (struct diskfree){ .free = DISK_BYTES, .size = DISK_BYTES }; }
 void room_check(struct room *r, const struct room_needs *n, uint64_t now_us) { r->check_at = UINT64_MAX; }
 void room_close(struct room *r) {}
 int show_rows(const char *path) { abort(); }

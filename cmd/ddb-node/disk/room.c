@@ -19,18 +19,26 @@ static uint64_t owed_bytes(const struct room *r, const struct room_needs *n)
 	return diskfree_nodes(&r->store) * n->unflushed_bytes;
 }
 
-static bool is_below_floor(const struct room *r, const struct diskfree *d, uint64_t owed)
+/* Once the disk is full, a quarter of the floor more must be free before it takes puts again. */
+static uint64_t limit_of(const struct room *r, const struct diskfree *d, uint64_t owed)
 {
-	return d->free < d->floor + owed + (r->is.takes != MSG_ROOM_FOR_ALL ? d->floor / 4 : 0);
+	return d->floor + owed + (r->is.takes != MSG_ROOM_FOR_ALL ? d->floor / 4 : 0);
 }
 
 struct room_state room_judge(const struct room *r, const struct room_needs *n, uint64_t reserved)
 {
 	uint64_t owed = owed_bytes(r, n);
 	uint64_t has = r->store.free + reserved, least = diskfree_least(&r->store) + owed;
-	struct room_state s = { .takes = MSG_ROOM_FOR_ALL, .spare_bytes = has - MIN(has, least) };
-	bool store = is_below_floor(r, &r->store, owed), wal = is_below_floor(r, &r->wal, 0) || n->lacks_segment;
+	struct room_state s = { .takes = MSG_ROOM_FOR_ALL,
+		                .spare_bytes = has - MIN(has, least),
+		                .store_limit = limit_of(r, &r->store, owed),
+		                .wal_limit = limit_of(r, &r->wal, 0) };
+	bool store, wal;
 
+	if (n->lacks_segment) /* whatever is free, it was not enough */
+		s.wal_limit = MAX(s.wal_limit, r->wal.free + r->wal.floor / 4 + 1);
+	store = r->store.free < s.store_limit || r->store_short;
+	wal = r->wal.free < s.wal_limit || r->wal_short;
 	if (store || wal) {
 		bool log_ends = n->lacks_segment && n->segment_used > LAST_SEGMENT_BYTES;
 
@@ -66,7 +74,11 @@ void room_check(struct room *r, const struct room_needs *n, uint64_t now_us)
 	else
 		r->wal = r->store;
 	reserve_renew(&r->store);
+	r->store_short = claim_of_others_exceeds(&r->store_claim, r->store.free);
+	r->wal_short = r->apart && claim_of_others_exceeds(&r->wal_claim, r->wal.free);
 	r->is = room_judge(r, n, reserve_held());
+	claim_set(&r->store_claim, r->apart ? r->is.store_limit : MAX(r->is.store_limit, r->is.wal_limit));
+	claim_set(&r->wal_claim, r->apart ? r->is.wal_limit : 0);
 	log_change(r, &was);
 	spare = r->store.free - MIN(r->store.free, r->store.floor + owed_bytes(r, n));
 	r->check_at = now_us + MIN(MAX(spare / BYTES_PER_US_MAX, CHECK_US_MIN), CHECK_US_MAX);
@@ -81,13 +93,18 @@ static dev_t device_of(const char *dir, const char *parent)
 }
 
 /* The reserve is on the store's disk: the WAL can wait for room, and a flush cannot. */
-void room_open(struct room *r, const char *dir)
+void room_open(struct room *r, const char *home, const char *dir)
 {
 	const char *beside_store;
+	dev_t store, wal;
 
 	*r = (struct room){ .store_dir = mem_fmt("%s/store", dir), .wal_dir = mem_fmt("%s/wal", dir) };
-	r->apart = device_of(r->store_dir, dir) != device_of(r->wal_dir, dir);
-	beside_store = device_of(r->store_dir, dir) == device_of(dir, dir) ? dir : r->store_dir;
+	store = device_of(r->store_dir, dir);
+	wal = device_of(r->wal_dir, dir);
+	r->apart = store != wal;
+	claim_open(&r->store_claim, home, store);
+	claim_open(&r->wal_claim, home, wal);
+	beside_store = store == device_of(dir, dir) ? dir : r->store_dir;
 	diskfree_of(beside_store, &r->store);
 	reserve_open(beside_store);
 	room_check(r, &(struct room_needs){ 0 }, 0);
@@ -95,6 +112,10 @@ void room_open(struct room *r, const char *dir)
 
 void room_close(struct room *r)
 {
+	if (r->store_dir == NULL) /* it was never opened */
+		return;
+	claim_close(&r->store_claim);
+	claim_close(&r->wal_claim);
 	free(r->store_dir);
 	free(r->wal_dir);
 }

@@ -5,6 +5,7 @@
 #ifndef NODE_DISK_ROOM_H
 #define NODE_DISK_ROOM_H
 
+#include "disk/claim.h"
 #include "os/diskfree.h"
 #include "proto/msg.h"
 
@@ -16,21 +17,24 @@ struct room_needs {
 
 struct room_state {
 	enum msg_room takes;
-	bool low;                  /* it is time to warn */
-	uint64_t spare_bytes;      /* what the store's disk has left before it is exhausted */
-	bool only_store, only_wal; /* that one is full, and the other is on a file system with room */
+	bool low;                        /* it is time to warn */
+	uint64_t spare_bytes;            /* what the store's disk has left before it is exhausted */
+	bool only_store, only_wal;       /* that one is full, and the other is on a file system with room */
+	uint64_t store_limit, wal_limit; /* the free bytes that this node needs on each disk in order to take puts */
 };
 
 struct room {
 	char *store_dir, *wal_dir;
-	bool apart;                 /* they are on different file systems */
-	struct diskfree store, wal; /* as of the last check */
+	bool apart;                  /* they are on different file systems */
+	struct diskfree store, wal;  /* as of the last check */
+	bool store_short, wal_short; /* at that check, another node needed more than was free there */
+	struct claim store_claim, wal_claim;
 	struct room_state is;
 	uint64_t check_at;
 };
 
 /* Opens the reserve, too, so call it before anything else needs the disk.  dir: the node's. */
-void room_open(struct room *r, const char *dir);
+void room_open(struct room *r, const char *home, const char *dir);
 void room_close(struct room *r);
 /* Sets r->is, and logs its changes.  Call it again at r->check_at; it costs some microseconds. */
 void room_check(struct room *r, const struct room_needs *n, uint64_t now_us);
