@@ -10,7 +10,8 @@ on_disk() {
 	temp_dir
 	mkdir "$TEMP/small" "$TEMP/log"
 	export DDB_HOME=$TEMP/small/home TEMP WAIT_SECONDS
-	export -f "${2?}" inside start start_host leave items delete_items is_full has_event has_note has_trouble has_short_logs shrink_disk_of_c wait_for refute has_output
+	export -f "${2?}" inside start start_host leave items delete_items is_rejected is_full overload fill has_event has_note has_trouble \
+		all_find_it_full has_short_logs shrink_disk_of_c pid_of post_once wait_for refute has_output
 	run unshare -m bash -ec 'inside "$@"' - "$@" 3>&-
 	assert_success
 	run -1 grep -h 'ended with code\|killed by signal' "$TEMP/log/ddb.log"
@@ -25,9 +26,9 @@ inside() {
 	"${@:2}"
 }
 
-start() { # REPLICAS [encrypted]
+start() { # REPLICAS [encrypted]; at the format level $LEVEL, if that is set
 	[ $# = 1 ] || ddb encrypt new-key "$TEMP/keys"
-	ddb up -d --port 0 --no-throttle --replicas "$1" ${2:+--encryption-key "$TEMP/keys"}
+	ddb up -d --port 0 --no-throttle --replicas "$1" ${2:+--encryption-key "$TEMP/keys"} ${LEVEL:+--format-level "$LEVEL"}
 }
 
 start_host() { # NODES OPTION...
@@ -48,12 +49,28 @@ items() { # MB BYTES: items of that size, which hardly compress
 }
 
 delete_items() { # those whose ids are on standard input
-	sed 's/.*/{"DeleteRequest":{"Key":{"id":{"S":"&"}}}}/' | xargs -d '\n' -n 25 | sed 's/ /,/g; s/.*/{"RequestItems":{"notes":[&]}}/' |
-		xargs -d '\n' -n 1 -P 4 ddb call BatchWriteItem >/dev/null
+	ddb del notes --stdin=raw
+}
+
+# The request is sent once, because ddb would retry it until a timeout.
+is_rejected() { # OPERATION BODY
+	(eval "$(ddb env)" && DDB_PORT=$(<"$DDB_HOME/port") post_once "$@") | tee /dev/stderr |
+		grep -q 'The disks are full.*Delete items or tables, or add disk space'
 }
 
 is_full() {
-	ddb put notes '{"id":"probe","n":0}' --timeout 500ms 2>&1 | grep 'The disks are full.*Delete items or tables, or add disk space'
+	is_rejected PutItem '{"TableName":"notes","Item":{"id":{"S":"probe"},"n":{"N":"0"}}}'
+}
+
+overload() { # BYTES: loads new items of that size until they are rejected
+	items 1400 "$1" | sed "s/\"id\":\"/&$EPOCHSECONDS-/" | refute -4 ddb load notes --timeout 3s
+}
+
+# A full disk gets space back from logs and compactions.  This fills that, too, until no more is to come.
+fill() { # BYTES
+	is_idle() { ddb metrics | awk '/^ddb_store_merging/ { n++; busy += $2 } END { exit busy || !n }'; }
+	overload "$1"
+	wait_for -t 300 eval "all_find_it_full || overload $1; is_idle && has_short_logs"
 }
 
 has_event() {
@@ -64,10 +81,14 @@ has_note() {
 	has_output -G "note: $1" ddb status
 }
 
-# Just above the floor the nodes of one disk may disagree, and only those that find it full delete their spare segments.
+all_find_it_full() {
+	local nodes=("$DDB_HOME"/node-*/)
+	[ "$(ddb metrics | grep -c '^ddb_node_disk_full{.*} [1-9]')" = ${#nodes[@]} ]
+}
+
 has_short_logs() {
-	ddb metrics | sed -n "s|^ddb_node_disk_full{instance=\"\(.*\)\"} [1-9].*|$DDB_HOME/\1/wal|p" |
-		xargs -r du -sm | awk '$1 > 40 { long = 1 } END { exit long || NR == 0 }'
+	local sizes
+	all_find_it_full && sizes=$(du -sm "$DDB_HOME"/node-*/wal) && awk '{ print } $1 > 40 { exit 1 }' <<<"$sizes"
 }
 
 has_trouble() {
@@ -127,11 +148,32 @@ fill_one_directory() { # wal | store
 	on_disk 1g fill_one_directory store
 }
 
+# The floor is 128 MB, and a disk that was full needs 160 MB.  Node c is stopped while less than the floor is free.
+miss_the_low_point() {
+	local pid
+	is_full_for() { grep 'the disk is full' "$TEMP/log/node-$1.log"; }
+	start 3
+	ddb create notes --key id
+	pid=$(pid_of ddb-node c)
+	kill -STOP "$pid"
+	leave 100
+	wait_for is_full_for a
+	wait_for is_full_for b
+	leave 150
+	kill -CONT "$pid"
+	wait_for all_find_it_full
+	leave 300
+	wait_for eval "ddb metrics | grep -c '^ddb_node_disk_full.* 0$' | grep -x 3"
+}
+
+@test "full disk: nodes that share a disk agree that it is full, also one that has not seen it below the floor" {
+	on_disk 1g miss_the_low_point
+}
+
 delete_in_every_way() {
 	local table
 	key() { echo "\"Key\":{\"id\":{\"S\":\"$1\"},\"n\":{\"N\":\"0\"}}"; }
 	op() { echo "{\"$1\":{\"TableName\":\"$2\",$(key "$3"),\"ConditionExpression\":\"attribute_exists(id)\"${4:-}}}"; }
-	is_refused() { ddb call TransactWriteItems "$1" --timeout 500ms 2>&1 | grep 'The disks are full'; }
 	has_left() { [ "$(ddb scan notes "${@:2}" | jq -r .id)" = "$1" ]; }
 	start 3
 	for table in notes other; do
@@ -152,12 +194,12 @@ delete_in_every_way() {
 	ddb call TransactWriteItems "{\"TransactItems\":[$(op Delete notes 5),$(op ConditionCheck other 1),$(op Delete other 2)]}"
 	ddb call TransactWriteItems "{\"TransactItems\":[$(op Delete notes 6)]}"
 	ddb call TransactWriteItems "{\"TransactItems\":[$(op Delete notes 7)],\"ClientRequestToken\":\"once\"}"
-	wait_for is_refused "{\"TransactItems\":[$(op Delete notes 9),$(op Update other 9 ',"UpdateExpression":"SET w = v"')]}"
+	is_rejected TransactWriteItems "{\"TransactItems\":[$(op Delete notes 9),$(op Update other 9 ',"UpdateExpression":"SET w = v"')]}"
 	ddb ttl notes until
 	wait_for has_left 9
 	wait_for has_left 9 --index near
 	wait_for has_left 9 --index far
-	wait_for is_full
+	is_full
 }
 
 @test "full disk: deletes of every kind succeed, with indexes, a stream and recovery" {
@@ -165,19 +207,22 @@ delete_in_every_way() {
 }
 
 fill_and_delete() { # REPLICAS BYTES [encrypted]
+	local before
+	stores_mb() { du -sm "$DDB_HOME"/node-*/store | awk '{ sum += $1 } END { print sum }'; }
+	has_shrunk() { [ "$(stores_mb)" -le $((before * 7 / 10 + 8 * $1)) ]; } # two thirds of the items stay, and 8 MB are new
 	start "$1" "${@:3}"
 	ddb create notes --key id
-	items 400 "$2" | refute -4 ddb load notes --patience 8s
-	wait_for is_full
-	wait_for has_short_logs
+	fill "$2"
+	is_full
+	has_short_logs
+	before=$(stores_mb)
 	ddb scan notes --consistent --select id | jq -r .id | sort >"$TEMP/ids"
 	sed -n '1~3p' "$TEMP/ids" | delete_items
 	wait_for ddb put notes '{"id":"probe"}'
 	ddb del notes probe
 	ddb scan notes --consistent --select id | jq -r .id | sort | cmp - <(sed '1~3d' "$TEMP/ids")
-	# The first purge is enough for a put.  The others wait until the disk is full again, or the store is quiet.
-	items 8 "$2" | sed 's/"id":"/&new-/' >"$TEMP/new"
-	wait_for ddb load notes "$TEMP/new"
+	items 8 "$2" | sed 's/"id":"/&new-/' | ddb load notes
+	wait_for has_shrunk "$1"
 }
 
 # bats test_tags=long
@@ -210,6 +255,11 @@ fill_and_delete() { # REPLICAS BYTES [encrypted]
 	on_disk 600m fill_and_delete 3 100000 encrypted
 }
 
+# bats test_tags=long
+@test "full disk: deletes of small items make room for puts, at format level 1" {
+	LEVEL=1 on_disk 600m fill_and_delete 3 2000
+}
+
 size_by_the_disk() {
 	start_host 4 --cores 64 --host-memory 128G --routers 1 --keep-unarchived 2G
 	wait_for ddb status -q
@@ -229,8 +279,10 @@ fill_many_nodes() { # NODES BYTES
 	items 50 "$2" | sed 's/"id":"/&first-/' | ddb load notes
 	ids >"$TEMP/acknowledged"
 	leave 1400
-	items 1400 "$2" | refute -4 ddb load notes --patience 8s
-	wait_for eval 'leave 300 && is_full && ddb du | grep FULL' # the floor is an eighth of the disk
+	fill "$2"
+	leave 300 # the floor is an eighth of the disk
+	is_full
+	ddb du | grep FULL
 	ddb down
 	rm -f "$DDB_HOME"/node-*/wal/new.tmp
 	refute cp /dev/zero "$TEMP/small/rest"
