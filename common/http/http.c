@@ -363,11 +363,6 @@ static struct http_server *server_new(uv_loop_t *loop, const struct http_options
 	return s;
 }
 
-static void free_done(void *arg)
-{
-	http_free(arg);
-}
-
 struct http_server *http_listen(uv_loop_t *loop, const struct http_options *o,
                                 void (*handler)(struct http_req *req, void *arg), void *arg)
 {
@@ -392,10 +387,7 @@ struct http_server *http_listen(uv_loop_t *loop, const struct http_options *o,
 		ok = (s->path != NULL ? bind_path(s) : bind_tcp(s, o, name)) == 0;
 	free(name);
 	if (!ok) {
-		s->done = free_done;
-		s->done_arg = s;
-		s->draining = true;
-		handles_close(s);
+		http_free(s);
 		return NULL;
 	}
 	uv_prepare_start(&s->prepare, on_prepare);
@@ -490,12 +482,11 @@ void http_drain(struct http_server *s, void (*done)(void *arg), void *arg)
 	http_closed(s);
 }
 
-void http_free(struct http_server *s)
+static void free_drained(void *arg)
 {
+	struct http_server *s = arg;
 	struct http_req *req;
 
-	if (s == NULL)
-		return;
 	while ((req = TAILQ_FIRST(&s->spare)) != NULL) {
 		TAILQ_REMOVE(&s->spare, req, link);
 		httpmsg_fini(&req->msg);
@@ -509,4 +500,19 @@ void http_free(struct http_server *s)
 	free(s->plain);
 	free(s->path);
 	free(s);
+}
+
+/* libuv uses the handles inside the server until they are closed, which takes a turn of the loop. */
+void http_free(struct http_server *s)
+{
+	if (s == NULL)
+		return;
+	if (!s->draining) {
+		http_drain(s, free_drained, s);
+	} else if (s->handles > 0) {
+		s->done = free_drained;
+		s->done_arg = s;
+	} else {
+		free_drained(s);
+	}
 }

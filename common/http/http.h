@@ -98,6 +98,7 @@ struct tls_ctx *http_tls(const struct http_server *s); /* to renew its certifica
  * done(arg) is called when every connection is closed and every request answered; it may call http_free.
  */
 void http_drain(struct http_server *s, void (*done)(void *arg), void *arg);
+/* A server that has not finished draining is drained first, and freed by a later turn of its loop. */
 void http_free(struct http_server *s);
 
 /* The request, valid until it is answered.  Not const: httpmsg_unpack, and the member `repeatable`. */

@@ -412,6 +412,20 @@ TEST(what_cannot_listen_says_so)
 	CHECK_INT(uv_loop_close(&loop), 0);
 }
 
+/* With AddressSanitizer this fails if the loop's handles are freed while they are open. */
+TEST(a_server_can_be_freed_while_it_listens)
+{
+	uv_loop_t loop;
+	struct http_server *s;
+
+	uv_loop_init(&loop);
+	s = http_listen(&loop, &(struct http_options){ 0 }, handle, NULL);
+	CHECK(s != NULL);
+	http_free(s);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CHECK_INT(uv_loop_close(&loop), 0);
+}
+
 /* Serve until killed, for measuring: "serve". */
 static int serve(void)
 {
@@ -437,6 +451,6 @@ int main(int argc, char **argv)
 	X(at_most_16_requests_wait_on_a_connection) X(bodies_come_chunked_bytewise_or_after_an_invitation)
 	X(gzip_both_ways) X(a_bad_request_is_answered_in_its_turn_and_ends_the_connection)
 	X(too_large_requests_see_their_refusal) X(draining_answers_what_is_in_hand) X(unix_sockets)
-	X(what_cannot_listen_says_so)
+	X(what_cannot_listen_says_so) X(a_server_can_be_freed_while_it_listens)
 	return check_failures > 0;
 }
