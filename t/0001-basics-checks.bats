@@ -12,7 +12,7 @@ empty_tree() {
 	mkdir -p "$TEMP/t"
 	cp -r "$DDB_ROOT"/t/{run-checks,runner} "$TEMP/t"
 	printf '.DEFAULT:\n\t@true\n' >"$TEMP/Makefile"
-	unset CHECK_ALL SOAK QUICK JOBS RESUME
+	unset CHECK_ALL SOAK QUICK JOBS RESUME MAKE
 	cd "$TEMP" || return 1
 }
 
@@ -172,7 +172,7 @@ interrupted_run() { # SIGNAL
 	printf '#!/bin/sh\necho sim >>build/order; [ -e build/again ] && echo ok sim\n' | plant sim
 	printf '#!/bin/sh\necho crash >>build/order; [ -e build/again ] && echo ok crash || kill -%s $PPID\n' "$1" | plant crash
 	export CHECK_ALL=1 JOBS=1
-	run ! t/run-checks model sim crash
+	run -1 -137 t/run-checks model sim crash
 	touch build/again
 }
 
@@ -395,6 +395,7 @@ house() {
 	run -0 env -u DDB_TESTS DDB_HOME=/callers BATS_TEST_DIRNAME="$BATS_TEST_DIRNAME" bash -c '
 		bats_require_minimum_version() { :; }
 		bats_load_library() { :; }
+		run() { :; }
 		. "$DDB_ROOT/t/bash/helpers.bash"
 		echo "${DDB_HOME-none}"
 		export DDB_HOME=/ours

@@ -97,6 +97,7 @@ kill_all() {
 }
 
 @test "memory: nothing is left after a start that fails" {
+	expect_death 'node-. exit 9'
 	run -2 ddb up --in-memory --port 0 --credentials "$TEMP/missing"
 	nothing_is_left
 	DDB_FAULT=wal.write:EIO run -9 ddb up -d --in-memory --port 0 3>&-

@@ -86,6 +86,7 @@ canary_start() {
 }
 
 @test "exporter: without a supervisor it takes the setting, and answers while all others are down" {
+	expect_death 'exporter exit 6'
 	cluster_start --replicas 1
 	run -2 ddb-exporter
 	assert_output --partial 'ddb config set metrics-listen'

@@ -191,6 +191,7 @@ add_item() {
 }
 
 @test "deleted: no write is acknowledged before the log is back" {
+	expect_death 'node-a exit 9'
 	fill --replicas 1
 	rm "$A"/wal/*.seg
 	add_item
@@ -214,6 +215,7 @@ replace_segment() {
 # bats test_tags=long
 @test "deleted: an idle node restores any file or directory" {
 	local times=0 harm
+	expect_death 'node-a exit 9'
 	fill --replicas 1
 	cluster_stop
 	cluster_start
@@ -308,6 +310,7 @@ refuses_identity() { # EDIT MESSAGE
 
 # bats test_tags=long
 @test "deleted: a node that cannot restore all of its log gives up its incarnation" {
+	expect_death 'node-a exit 9'
 	fill
 	mkdir "$A/wal/000000000001.seg.new"
 	rm "$A/wal/000000000001.seg"

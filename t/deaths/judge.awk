@@ -107,6 +107,8 @@ function take_start(    p) {
 		return
 	is_program[p] = 1
 	command[p] = after(3)
+	if (p in is_daemon)
+		return          # a daemon that executes itself keeps its name
 	name[p] = $4 == "ddb" ? $4 : substr($4, 5)
 	if (name[p] == "node" && match($0, / --node [^ ]+/))
 		name[p] = "node-" substr($0, RSTART + 8, RLENGTH - 8)
