@@ -32,6 +32,10 @@ ledger() { # JQ-FILTER on its partitions
 	ddb status --json | jq -e '.cluster.tables[] | select(.name == "#ledger").partitions | '"$1"
 }
 
+all_are_marked_done() {
+	ddb metrics | grep '^ddb_router_transactions_behind.* 0$'
+}
+
 # The tokens PREFIX0, PREFIX1 and so on whose hashes (ddb-item(5)) begin with a byte from LOW to HIGH, in the order of their hashes.
 tokens_within() { # PREFIX LOW HIGH COUNT
 	python3 -c 'import hashlib, itertools, sys
@@ -91,6 +95,8 @@ ledger_survives_splits() {
 	assert_equal "$(paid prepared), $(paid committed)" '2 2, 1 1'
 
 	# Each new partition expires its tokens.  The fence of the cancelled attempt stays for a day.
+	# A token gets its expiry after the response, and would outlast the step of the clocks if that came first.
+	wait_for all_are_marked_done
 	clock_set all +1h
 	wait_for ledger 'map(.items) | add == 1 and .[-1] == 1'
 	pays many "${tokens[23]}"
