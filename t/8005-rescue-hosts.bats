@@ -12,6 +12,7 @@ setup() {
 	temp_dir
 	choose_net
 	unset DDB_TOKEN DDB_SECRET
+	expect_death 'hostd exit 7' # on a host that is shut out, unless the supervisor's signal comes first
 }
 
 teardown() {
@@ -408,7 +409,6 @@ has_gone_on_with_a_warning() {
 # bats test_tags=long
 @test "rescue: the fence in a bucket stops the old hosts while the survivor is down" {
 	local token host
-	expect_death 'hostd exit 7' # if it sees the mark before the supervisor's signal
 	s3_start
 	token=$(enrol a init)
 	enrol b join "$token"
