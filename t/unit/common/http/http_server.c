@@ -407,7 +407,7 @@ TEST(what_cannot_listen_says_so)
 	dup2(saved, 2);
 	close(saved);
 	close(devnull);
-	http_drain(s, free_done, s);
+	http_free(s);
 	uv_run(&loop, UV_RUN_DEFAULT);
 	CHECK_INT(uv_loop_close(&loop), 0);
 }
