@@ -326,7 +326,7 @@ last_segment_has_parity() {
 	local id released
 	expect_faults
 	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
-	fill_and_stop --replicas 1 --format-level 9
+	fill_and_stop --replicas 1 --format-level 1
 	mapfile -t id < <(in_order)
 	hurt a "${id[150]}"
 	ddb up -d --port "$DDB_PORT" 3>&-
