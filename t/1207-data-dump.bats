@@ -109,7 +109,7 @@ described() { # TABLE
 	seq -f '{"id":"%g","x":"0123456789012345678901234567890123456789"}' 1000 | ddb load "$T"
 	run -9 bash -c "trap '' XFSZ; ulimit -f 8; ddb dump $T file"
 	assert_output "ddb: file: File too large"
-	run ! bash -c "ulimit -f 8; ddb dump $T file"
+	run -153 bash -c "ulimit -f 8; ddb dump $T file"
 	assert_equal "$(echo *)" '*'
 }
 

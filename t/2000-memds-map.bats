@@ -113,6 +113,7 @@ PARTITIONS='[partition{group=10 high="m"} partition{group=11 low="m"}]'
 }
 
 @test "memds: it leaves when its parent's pipe closes" {
+	expect_death 'memds exit 0'
 	mkfifo "$TEMP/life"
 	sleep_forever() { exec tail -f /dev/null >"$TEMP/life" 3>&-; }
 	sleep_forever &
@@ -195,6 +196,7 @@ except (BrokenPipeError, ConnectionResetError): pass' "$HOME_DIR/run/memds.sock"
 	grep -Eq '^net ddb-memds > say#[0-9]+ rid=[0-9]+ route\{result=7 ' "$TEMP/log"
 }
 
+# bats test_tags=memory
 @test "memds: one thread, little memory" {
 	memds_start
 	assert_equal "$(ls "/proc/$MEMDS/task" | wc -l)" 1

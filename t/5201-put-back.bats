@@ -53,6 +53,7 @@ copy() { # NODE-DIRECTORY WHAT TO
 }
 
 put_back() { # DIRECTORY COPY
+	expect_death 'node-. exit 9' # the node gives up its incarnation, and starts again
 	rm -r "$1"
 	mv "$2" "$1"
 }

@@ -32,6 +32,7 @@ make_mount() { # PART
 
 # The newest segments seem to be missing.
 lose_log() {
+	expect_death 'node-a exit 9'
 	touch "$A/wal/000000000009.seg"
 }
 

@@ -26,6 +26,7 @@ node_is() { # NODE UP
 node_down() { # NODE
 	local pid
 	pid=$(pid_of ddb-node "$1")
+	expect_death "node-$1 exit 6"
 	kill -STOP "$(<"$DDB_HOME/ddb.pid")"
 	kill -9 "$pid"
 	exec {HELD}>"$DDB_HOME/node-$1/lock"
