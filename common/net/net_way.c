@@ -159,7 +159,7 @@ static void say_connected(struct net_conn *c, bool returned)
 	else if (c->detour == NULL && (p->said || returned) && !p->auxiliary)
 		log_info("%s: connected", addr);
 	c->said = true;
-	p->said = false;
+	p->said = p->said_refusal = false;
 }
 
 static void make_current(struct net_conn *c)
@@ -628,9 +628,10 @@ void net_way_broken(struct net_conn *c, const char *why)
 		c->instance->hangs = false;
 	if (p->dead || p->conn != NULL)
 		return;
-	/* A refusal is worth a line even if the peer was logged as unreachable before. */
-	if (c->state == NET_REFUSED && net_is_news(p->net, bytes_str(addr), why) && !p->auxiliary) {
-		p->said = true;
+	/* Each outage logs its refusal, even if it began with a timeout.  Otherwise the log would hide the cause. */
+	if (c->state == NET_REFUSED && (net_is_news(p->net, bytes_str(addr), why) || !p->said_refusal) &&
+	    !p->auxiliary) {
+		p->said = p->said_refusal = true;
 		say(p, "%s: cannot connect: %s; retrying", addr, why);
 	}
 	if (was_current || was_awaited)

@@ -98,6 +98,8 @@ TEST(another_cluster_is_refused)
 	w->peer = net_dial(w->here, w->addr, on_up, w);
 	WAIT(w, w->there->refused == 1 && w->peer->said);
 	CHECK(w->ups == 0 && !net_is_up(w->peer));
+	w->peer->said_refusal = false; /* as if it had been connected, and then logged as timed out */
+	WAIT(w, w->peer->said_refusal);
 	world_free(w);
 }
 
