@@ -65,6 +65,7 @@ make_newer() { # SEGMENT
 }
 
 @test "node: with few descriptors more tables than fit are served all the same, and too few are refused" {
+	expect_death '.* exit 2'
 	temp_dir
 	run -2 bash -c "ulimit -n 100 && ddb up --home '$TEMP/none' --port 0"
 	assert_output --partial '100 files may be open at once, 128 are needed'

@@ -66,6 +66,7 @@ last_segment() { # with records
 # bats test_tags=long
 @test "level: below 10 a damaged log or manifest heals by a copy" {
 	local harm file
+	expect_death 'node-a exit 9'
 	fill_new_cluster --format-level 1
 	for harm in bad_sector flip_bit; do
 		for file in manifest last_segment; do
