@@ -435,6 +435,7 @@ has_changes() { # COUNT
 
 # bats test_tags=long
 @test "a shard whose damaged records wait for a node that is down does not pass for empty" {
+	expect_death 'node-c exit 2'
 	expect_faults
 	temp_dir
 	daemon_options ddb-autoadmin --one-partition
