@@ -83,14 +83,22 @@ static void pool_release(struct pool *p, uint32_t i, uint32_t units)
 	p->vacant[units] = i;
 }
 
+/*
+ * A small tree must use only the pages that it touches.  So the first block has ordinary pages, and no block is zeroed:
+ * calloc would write to all of a block that it takes from freed memory.
+ */
+static void *new_block(uint32_t number)
+{
+	return number == 0 ? mem_resize(NULL, MEM_HUGE) : mem_huge(MEM_HUGE);
+}
+
 static void add_block(struct pool *p)
 {
 	if (p->blocks > 0 && p->used < BLOCK_UNITS)
 		pool_release(p, (p->blocks - 1) << BLOCK_BITS | p->used, BLOCK_UNITS - p->used);
 	assert(p->blocks < LEAF >> BLOCK_BITS);
 	p->block = mem_resize(p->block, (p->blocks + 1) * sizeof *p->block);
-	/* The first block has ordinary pages, so that a small tree uses only those that it touches. */
-	p->block[p->blocks] = p->blocks == 0 ? mem_new(BLOCK_UNITS * 4) : mem_huge(BLOCK_UNITS * 4);
+	p->block[p->blocks] = new_block(p->blocks);
 	p->blocks++;
 	p->used = p->blocks == 1; /* no piece has the number 0 */
 }
@@ -141,8 +149,8 @@ static uint32_t next_inner(struct nodes *s)
 	if (ref >> 3 >> LINES_BITS == s->blocks) {
 		s->block = mem_resize(s->block, (s->blocks + 1) * sizeof *s->block);
 		s->hash = mem_resize(s->hash, (s->blocks + 1) * sizeof *s->hash);
-		s->block[s->blocks] = s->blocks == 0 ? mem_new(MEM_HUGE) : mem_huge(MEM_HUGE);
-		s->hash[s->blocks++] = mem_new(LINES * LINE_NODES * sizeof(uint64_t));
+		s->block[s->blocks] = new_block(s->blocks);
+		s->hash[s->blocks++] = mem_resize(NULL, LINES * LINE_NODES * sizeof(uint64_t));
 	}
 	s->next = (ref & 7) == LINE_NODES - 1 ? (ref | 7) + 1 : ref + 1;
 	return ref;
