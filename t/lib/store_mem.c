@@ -63,7 +63,7 @@ struct group *store_mem_find(const struct store_mem *m, uint64_t group)
 {
 	struct group *g;
 
-	HASH_FIND(hh, m->groups, &group, sizeof group, g);
+	BY_ID_FIND(m->groups, group, g);
 	return g;
 }
 
@@ -75,7 +75,7 @@ static struct group *find_or_add(struct store_mem *m, uint64_t group)
 	if (g == NULL) {
 		g = mem_new(sizeof *g);
 		g->group = group;
-		HASH_ADD(hh, m->groups, group, sizeof g->group, g);
+		BY_ID_ADD(m->groups, group, g);
 	}
 	return g;
 }

@@ -5,8 +5,8 @@
 #include "store_mem.h"
 
 #include <sys/queue.h>
-#include <uthash.h>
 
+#include "data/by_id.h"
 #include "dice.h"
 #include "rowtree.h"
 

@@ -27,7 +27,7 @@ static struct pin *find_pin(const struct store_mem *m, uint64_t block)
 {
 	struct pin *p;
 
-	HASH_FIND(hh, m->pins, &block, sizeof block, p);
+	BY_ID_FIND(m->pins, block, p);
 	return p;
 }
 
@@ -38,7 +38,7 @@ static void pin(struct store_mem *m, uint64_t block)
 	if (p == NULL) {
 		p = mem_new(sizeof *p);
 		p->block = block;
-		HASH_ADD(hh, m->pins, block, sizeof p->block, p);
+		BY_ID_ADD(m->pins, block, p);
 	}
 	p->waits++;
 }

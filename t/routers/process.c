@@ -1,4 +1,5 @@
 /* A process is a coroutine.  It runs until it waits, and no time passes meanwhile. */
+#undef _FORTIFY_SOURCE /* which forbids a longjmp to another stack */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -23,7 +24,25 @@
 #define TURN_US_MIN 10
 #define OVERLOAD_US (250 * MS) /* a process waits so long at most for a turn */
 
-static ucontext_t scheduler;
+static struct coroutine scheduler;
+
+/*
+ * swapcontext saves the signal mask with a system call, which would take a fifth of the simulator's time.  So a context
+ * only starts a coroutine, and _longjmp resumes it.  AddressSanitizer can follow only swapcontext to another stack.
+ */
+static void switch_to(struct coroutine *from, struct coroutine *to)
+{
+#ifdef __SANITIZE_ADDRESS__
+	swapcontext(&from->context, &to->context);
+#else
+	from->started = true;
+	if (_setjmp(from->resume) != 0)
+		return;
+	if (to->started)
+		_longjmp(to->resume, 1);
+	setcontext(&to->context);
+#endif
+}
 
 struct process *process_new(struct host *h, enum program program, const char *name)
 {
@@ -68,6 +87,7 @@ static void run_main(void)
 	if (p->program != CLIENT)
 		check_exit(p, code);
 	process_kill(p, CRASH_KILL);
+	switch_to(&p->coroutine, &scheduler);
 }
 
 /* The product has no mutable state outside main.c (t/lint), so this makes a new process. */
@@ -92,10 +112,10 @@ void process_start(struct process *p)
 	p->idle_us = 0;
 	p->wake_at = p->stalled_at = world.now;
 	ASAN_UNPOISON_MEMORY_REGION(p->stack, STACK_BYTES);
-	getcontext(&p->context);
-	p->context.uc_stack = (stack_t){ .ss_sp = p->stack, .ss_size = STACK_BYTES };
-	p->context.uc_link = &scheduler;
-	makecontext(&p->context, run_main, 0);
+	p->coroutine.started = false;
+	getcontext(&p->coroutine.context);
+	p->coroutine.context.uc_stack = (stack_t){ .ss_sp = p->stack, .ss_size = STACK_BYTES };
+	makecontext(&p->coroutine.context, run_main, 0);
 	liveness_changed();
 }
 
@@ -132,7 +152,7 @@ void process_resume(struct process *p)
 	world.running = p;
 	p->wake_at = NEVER;
 	heap_count(&p->heap_bytes);
-	swapcontext(&scheduler, &p->context);
+	switch_to(&scheduler, &p->coroutine);
 	heap_count(NULL);
 	world.running = NULL;
 	if (p->program == NODE)
@@ -162,7 +182,7 @@ void process_wait(uint64_t until)
 
 	p->woken = false;
 	run_at(p, until > world.now ? until : world.now);
-	swapcontext(&p->context, &scheduler);
+	switch_to(&p->coroutine, &scheduler);
 }
 
 void process_sleep(uint64_t until)

@@ -13,6 +13,7 @@
 #ifndef ROUTERS_H
 #define ROUTERS_H
 
+#include <setjmp.h>
 #include <sys/queue.h>
 #include <ucontext.h>
 #include <uv.h>
@@ -63,6 +64,12 @@ struct loop {
 	bool stop;
 };
 
+struct coroutine {
+	ucontext_t context; /* where it starts */
+	jmp_buf resume;     /* where it continues once it has started */
+	bool started;
+};
+
 struct process {
 	char name[16];
 	struct host *host;
@@ -83,7 +90,7 @@ struct process {
 	const struct socket *heard;        /* whose bytes it has received last */
 	struct loop loop[2]; /* its own, and that of a blocking call, during which the first stands still */
 	unsigned loops;      /* that are open */
-	ucontext_t context;
+	struct coroutine coroutine;
 	void *stack;
 };
 
