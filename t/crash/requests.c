@@ -19,6 +19,7 @@
 #define NEVER SIZE_MAX
 #define FLIGHT_MAX 24
 #define TURNS_MAX 20000                          /* until the node must have answered */
+#define SETTLE_TURNS_MAX 200
 #define CREATION (-1)                            /* in the place of a key */
 #define STREAM (-2)
 
@@ -378,8 +379,11 @@ void requests_run(struct requests *l, struct rig *h, int n, size_t (*moment)(voi
 
 		for (; burst > 0 && n > 0 && l->in_flight < FLIGHT_MAX; burst--, n--)
 			write_one(l, h, (int)dice(l, REQUESTS_GROUPS), (int)dice(l, REQUESTS_KEYS));
-		/* Sometimes let everything settle: apply, checkpoint, collect. */
-		for (uint64_t more = dice(l, 30) == 0 ? dice(l, 60) : 1; more > 0; more--)
+		/*
+		 * Sometimes let everything settle.  The node asks for a checkpoint, and deletes the log before it half a second,
+		 * or 45 turns, later.  A pause must often span both, or the next restart checkpoints first.
+		 */
+		for (uint64_t more = dice(l, 15) == 0 ? dice(l, SETTLE_TURNS_MAX) : 1; more > 0; more--)
 			rig_turn(h, l->in_flight > 0);
 		if (l->in_flight == FLIGHT_MAX)
 			rig_turn(h, true);
