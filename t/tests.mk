@@ -137,3 +137,15 @@ $(filter $(addprefix $(build)/t/unit/,sim/% ddb-node/replica/% ddb-node/rescue/%
 $(build)/t/crash/crash: LDFLAGS += $(foreach f,openat pwrite posix_fallocate renameat unlinkat mkdir fsync fdatasync,-Wl,--wrap=$(f))
 $(build)/t/crash/crash: $(call objects,t/crash/*.c) $(obj)/libnode.a $(common)
 	$(link)
+
+# Prints the product's sources for t/lint.  cppcheck spends most of its time on headers, so it gets each folder as one source, as in a unity
+# build.  The users of tables (*.def) stay apart: cppcheck cannot parse some of them, and would give up their whole folder.
+.PHONY: cppcheck-sources
+singly = $(sort $(filter $(apart),$(product)) $(call naming,^.include.*\.def",$(product)))
+ifneq ($(filter cppcheck-sources,$(MAKECMDGOALS)),)
+jointly := $(filter-out $(singly),$(product))
+cppcheck-sources: $(patsubst %,build/cppcheck/%unity.c,$(sort $(dir $(jointly))))
+	@printf '%s\n' $^ $(singly)
+build/cppcheck/%/unity.c: FORCE
+	@$(folder) $(unite) $(filter $(jointly),$(sort $(wildcard $*/*.c))) >$@
+endif
