@@ -15,7 +15,7 @@ load bash/helpers
 	cp "$DDB_TEST_BIN"/ddb* "$TEMP/bin"
 	cp "$TEMP/tree/build/asan/bin/ddb-router" "$TEMP/bin"
 	printf '%s\n' "BATS_TEST_DIRNAME=$DDB_ROOT/t" 'load bash/helpers' \
-		'@test careless { cluster_start --replicas 1; post DescribeLimits {} || true; wait_for ddb status -q; }' >"$TEMP/inner.bats"
+		'@test careless { cluster_start --replicas 1; post DescribeLimits "{}" || true; wait_for ddb status -q; }' >"$TEMP/inner.bats"
 	run -1 env -u TEMP -u LD_PRELOAD PATH="$TEMP/bin:$PATH" bats --tap "$TEMP/inner.bats"
 	assert_line 'not ok 1 careless'
 	assert_line --regexp 'SUMMARY: AddressSanitizer: heap-use-after-free .*op_info.c:[0-9]+ in op_info_limits'

@@ -10,14 +10,16 @@ deaths_begin() {
 	TEST_DEATHS=$(mktemp -d "${DDB_TEST_TMP:-/var/tmp}/ddb-deaths.XXXXXX") && cp "$library" "$TEST_DEATHS" || return 1
 	stat -L -c 'namespace %i' /proc/self/ns/pid >"$TEST_DEATHS/journal" || return 1
 	chmod 1777 "$TEST_DEATHS" && chmod 755 "$TEST_DEATHS/deaths.so" && chmod 666 "$TEST_DEATHS/journal" || return 1
+	DEATHS_OWNED=$TEST_DEATHS # not exported, so that no other shell ends this watch
 	reports=log_exe_name=1:log_path=$TEST_DEATHS/report
 	export TEST_DEATHS LD_PRELOAD=$TEST_DEATHS/deaths.so ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}$reports:verify_asan_link_order=0:leak_check_at_exit=0 \
 		UBSAN_OPTIONS=$reports:print_stacktrace=1 TSAN_OPTIONS=$reports
 }
 
 deaths_end() {
-	[ -z "${TEST_DEATHS:-}" ] || LD_PRELOAD='' rm -rf "$TEST_DEATHS"
+	[ -n "${DEATHS_OWNED:-}" ] || return 0
 	unset LD_PRELOAD TEST_DEATHS
+	rm -rf "$DEATHS_OWNED"
 }
 
 # Prints the unplanned deaths and the reports of sanitizers since the last call, and fails if there are any.
