@@ -135,20 +135,20 @@ plant() { # FAMILY, script on stdin
 
 @test "the longest job begins first and an unknown one last, and the times of tests and jobs are noted" {
 	empty_tree
-	for family in model sim crash; do
+	for family in model sim regions; do
 		printf '#!/bin/sh\necho %s >>order; seq 4 | sed "s/.*/ok number &/"\n' $family | plant $family
 	done
 	# A detached process computes for a second, and the job waits until it is gone.
-	cat >>t/crash/run-check <<-'S'
+	cat >>t/regions/run-check <<-'S'
 		pid=$(setsid -f sh -c 'echo $$; ulimit -t 1; while :; do :; done')
 		while [ -e "/proc/$pid" ]; do sleep 0.05; done
 	S
 	printf '%s\n' 'model 5 5' 'sim 40 40' >t/runner/times
-	CHECK_ALL=1 JOBS=1 run -0 t/run-checks model sim crash
-	assert_equal "$(xargs <order)" 'sim model crash'
+	CHECK_ALL=1 JOBS=1 run -0 t/run-checks model sim regions
+	assert_equal "$(xargs <order)" 'sim model regions'
 	assert_equal "$(grep -cE '^ +[0-9.]+ s  [a-z]+: number [1-4]$' <<<"$output")" 10
 	assert_equal "$(wc -l <build/check/tests)" 12
-	grep -xE 'crash [0-9.]+ (0\.9|1\.[0-9])' build/check/times
+	grep -xE 'regions [0-9.]+ (0\.9|1\.[0-9])' build/check/times
 }
 
 @test "tests that are tagged long run with CHECK_ALL=1 only" {
@@ -167,27 +167,27 @@ plant() { # FAMILY, script on stdin
 # With the signal 0 the third only fails.
 interrupted_run() { # SIGNAL
 	rm -f build/again
-	printf '%s\n' 'model 3 3' 'sim 2 2' 'crash 1 1' >t/runner/times
+	printf '%s\n' 'model 3 3' 'sim 2 2' 'regions 1 1' >t/runner/times
 	printf '#!/bin/sh\necho model >>build/order; echo ok one; echo ok two\n' | plant model
 	printf '#!/bin/sh\necho sim >>build/order; [ -e build/again ] && echo ok sim\n' | plant sim
-	printf '#!/bin/sh\necho crash >>build/order; [ -e build/again ] && echo ok crash || kill -%s $PPID\n' "$1" | plant crash
+	printf '#!/bin/sh\necho regions >>build/order; [ -e build/again ] && echo ok regions || kill -%s $PPID\n' "$1" | plant regions
 	export CHECK_ALL=1 JOBS=1
-	run -1 -137 t/run-checks model sim crash
+	run -1 -137 t/run-checks model sim regions
 	touch build/again
 }
 
 runs_all() {
 	rm build/order
-	run -0 t/run-checks model sim crash
+	run -0 t/run-checks model sim regions
 	assert_equal "${lines[-1]}" "4 passed, 0 failed, 0 skipped"
-	assert_equal "$(xargs <build/order)" 'model sim crash'
+	assert_equal "$(xargs <build/order)" 'model sim regions'
 }
 
 resumes() {
 	rm build/order
-	RESUME=1 run -3 t/run-checks model sim crash
+	RESUME=1 run -3 t/run-checks model sim regions
 	assert_equal "${lines[-1]}" "4 passed, 0 failed, 0 skipped; not a pass, because 1 of 3 jobs are from an earlier run"
-	assert_equal "$(xargs <build/order)" 'sim crash'
+	assert_equal "$(xargs <build/order)" 'sim regions'
 }
 
 @test "an interrupted check-all can be resumed, which does not count as a pass" {
@@ -206,8 +206,8 @@ resumes() {
 	interrupted_run 0
 	assert_equal "${lines[-1]}" "2 passed, 2 failed, 0 skipped"
 	rm build/again build/order
-	RESUME=1 run -1 t/run-checks model sim crash
-	assert_equal "$(xargs <build/order)" 'sim crash'
+	RESUME=1 run -1 t/run-checks model sim regions
+	assert_equal "$(xargs <build/order)" 'sim regions'
 	touch build/again
 	resumes
 }

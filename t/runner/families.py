@@ -230,7 +230,7 @@ FAMILIES = [
     Family("routers", Depth.QUICK, partial(script, "routers", Kind.BACKGROUND, ["build/rel/t/routers/routers"]),
            "whole programs on simulated hosts (t/routers/run-check): 30 seeds from SIM_FIRST (1)",
            "2,000 seeds, 20 with sanitizers, and planted bugs", "100,000 seeds, or SIM_SECONDS"),
-    Family("crash", Depth.QUICK, partial(script, "crash", Kind.BACKGROUND, ["build/rel/t/crash/crash"]),
+    Family("crash", Depth.QUICK, partial(script, "crash", Kind.COMPUTES, ["build/rel/t/crash/crash"]),
            "power cuts (t/crash/run-check): CRASH_STATES (150)", "1,000 states, disks that lie, and planted bugs",
            "CRASH_STATES (100,000), and 1,000 flipped bits"),
     Family("kill", Depth.QUICK, partial(script, "kill", Kind.DAEMONS, PROGRAMS), "kill -9 under load (t/kill/run-check): 8 kills",
