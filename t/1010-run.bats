@@ -90,6 +90,7 @@ start_waiting() { # OPTION...
 
 # bats test_tags=long
 @test "run: after kill -9 neither the command nor the cluster stays, and a cluster that dies fails the run" {
+	expect_death 'supervisor SIGKILL'
 	start_waiting --replicated
 	kill -KILL "$runner"
 	wait_for no_homes

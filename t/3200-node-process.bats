@@ -117,7 +117,7 @@ flip() { # FILE BYTE
 @test "node: --check finds damaged files of a node that runs, and their keys" {
 	local store run at
 	temp_dir
-	cluster_start
+	cluster_start --format-level 8 # its runs are not compressed, so the test can find a row in one
 	ddb create items --key id:N
 	seq 3000 | sed "s/.*/{\"id\":&,\"v\":\"GOODVALUE $(printf '%0100d' 0)\"}/" | ddb load items
 	ddb down
@@ -173,7 +173,7 @@ restart_for_status() { # COMMAND..., which runs while the cluster is down
 @test "node: status tells of a damaged last batch in the only replica's log" {
 	local offset
 	expect_faults
-	cluster_start --replicas 1
+	cluster_start --replicas 1 --format-level 9 # from level 10 on, parity repairs the bit
 	for offset in 0 72; do # the first header, and what follows it
 		restart_for_status damage_last_batch "$offset"
 		assert_output --partial 'note: node-a has cut a torn tail off its log'
@@ -185,7 +185,7 @@ restart_for_status() { # COMMAND..., which runs while the cluster is down
 # bats test_tags=long
 @test "node: with three replicas status names the node whose tail was torn" {
 	expect_faults
-	cluster_start
+	cluster_start --format-level 9
 	restart_for_status damage_last_batch 0
 	assert_equal "$(grep -o 'node-. has cut a torn tail' <<<"$output")" 'node-a has cut a torn tail'
 	ddb metrics | grep '^ddb_node_log_torn_tail.*node-a.* 1$'

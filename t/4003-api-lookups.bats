@@ -28,6 +28,7 @@ load bash/helpers
 # Lookups leave in batches, so the last few of a phase may not have arrived when they are counted.
 # bats test_tags=long
 @test "lookups: once a request also through a restart of all routers, and through the death of another memds" {
+	expect_death '(router|memds) (SIGKILL|vanished)'
 	run "$DDB_ROOT/t/bench/memds" --tables 8 --rate 500 --seconds 2
 	assert_line --regexp '^warm caches +1000 +(4[89]|5[0-4])[0-9] +(4[89]|5[0-4])[0-9] '
 	assert_line --regexp '^routers restart +1000 +(4[5-9]|5[0-4])[0-9] +(4[5-9]|5[0-4])[0-9] '

@@ -167,8 +167,10 @@ function take_end(p, how) {
 	if (p == 0 || p in ended && ended[p] == how)
 		return
 	ended[p] = how
-	if (!is_planned(p, how))
+	if (!is_planned(p, how)) {
+		has_died[p] = 1
 		add_death(lines, name[p] " " how, describe(p))
+	}
 	if (how == "exit 0")
 		explained_by[lines] = parent[p]
 }
@@ -200,14 +202,14 @@ function find_vanished(    p, gone) {
 	read_journal()
 	for (p in gone)
 		if (!(p in ended) && !was_killed(p + 0)) {
-			vanished[p] = 1
+			has_died[p] = 1
 			add_death(p, name[p] " vanished", describe(p))
 		}
 }
 
-# A daemon leaves by itself when its supervisor has vanished, which is not a second death.
+# A daemon leaves by itself when its supervisor has died, which is not a second death.
 function judge(i) {
-	if (death_line[i] in judged || explained_by[death_line[i]] in vanished)
+	if (death_line[i] in judged || explained_by[death_line[i]] in has_died)
 		return
 	print "judged", death_line[i] >>journal
 	if (patterns != "" && death[i] ~ "^(" substr(patterns, 2) ")$")
