@@ -141,7 +141,7 @@ plant() { # FAMILY, script on stdin
 	# A detached process computes for a second, and the job waits until it is gone.
 	cat >>t/regions/run-check <<-'S'
 		pid=$(setsid -f sh -c 'echo $$; ulimit -t 1; while :; do :; done')
-		while [ -e "/proc/$pid" ]; do sleep 0.05; done
+		tail -s 0.05 --pid "$pid" -f /dev/null
 	S
 	printf '%s\n' 'model 5 5' 'sim 40 40' >t/runner/times
 	CHECK_ALL=1 JOBS=1 run -0 t/run-checks model sim regions
@@ -449,9 +449,9 @@ house() {
 		os.mkfifo("meet")
 		light = {f"f/{n}": Cost(9 - n, 0.3) for n in range(4)}
 		run(light, "cat meet", ": >meet", "true", "true")
-		one_by_one = "mkdir busy && sleep 0.2 && rmdir busy"
-		run({}, one_by_one, one_by_one)
-		run({"f/0": Cost(9, 0.9), "f/1": Cost(8, 0.1)}, one_by_one, one_by_one)
+		first, second = "seq 300000 >new && mv new ended", "rm ended"
+		run({}, first, second)
+		run({"f/0": Cost(9, 0.9), "f/1": Cost(8, 0.1)}, first, second)
 	END
 	assert_equal "$(grep -cx ok <<<"$output")" 8
 }

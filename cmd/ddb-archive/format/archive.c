@@ -92,7 +92,8 @@ bool archive_obey_fence(const struct archive *a)
 		log_err("`ddb rescue` has replaced this cluster by a new one, which has fenced its archive "
 		        "(%s/fenced); this host must serve no more",
 		        a->id);
-	log_queue_flush(); /* the mark stops the host, and SIGTERM would end this job with the reason still in its queue */
+	/* The mark stops the host, and SIGTERM would end this job with the reason still in its queue. */
+	log_queue_flush();
 	return join_file_mark_shut_out(a->home);
 }
 
