@@ -276,6 +276,7 @@ store_alone_is_rescued() { # NAME
 
 # bats test_tags=long
 @test "rescue: so it does from a store within a mount, if its written segment was deleted" {
+	expect_death 'node-a exit 9'
 	fill --replicas 1
 	items --consistent >before
 	wait_for has_applied
