@@ -206,23 +206,29 @@ delete_in_every_way() {
 	on_disk 300m delete_in_every_way
 }
 
+# In the end an item may take a 32nd more space than it did on the full disk.  The manifest is measured apart from the
+# rows, because each purge adds to its SQLite log, up to about 4 MB.
 fill_and_delete() { # REPLICAS BYTES [encrypted]
-	local before
-	stores_mb() { du -sm "$DDB_HOME"/node-*/store | awk '{ sum += $1 } END { print sum }'; }
-	has_shrunk() { [ "$(stores_mb)" -le $((before * 7 / 10 + 8 * $1)) ]; } # two thirds of the items stay, and 8 MB are new
+	local before live limit
+	total_kb() { du -sck "$@" | tail -n 1 | cut -f 1; }
+	rows_kb() { total_kb --exclude='*.db*' "$DDB_HOME"/node-*/store; }
+	has_shrunk() { rows_kb | awk -v limit="$limit" '{ print $1 " KB, limit " limit; exit $1 > limit }'; }
 	start "$1" "${@:3}"
 	ddb create notes --key id
 	fill "$2"
 	is_full
 	has_short_logs
-	before=$(stores_mb)
+	before=$(rows_kb)
 	ddb scan notes --consistent --select id | jq -r .id | sort >"$TEMP/ids"
 	sed -n '1~3p' "$TEMP/ids" | delete_items
 	wait_for ddb put notes '{"id":"probe"}'
 	ddb del notes probe
 	ddb scan notes --consistent --select id | jq -r .id | sort | cmp - <(sed '1~3d' "$TEMP/ids")
 	items 8 "$2" | sed 's/"id":"/&new-/' | ddb load notes
-	wait_for has_shrunk "$1"
+	live=$(ddb scan notes --consistent --select id | wc -l)
+	limit=$((before * live * 33 / 32 / $(wc -l <"$TEMP/ids")))
+	wait_for has_shrunk
+	[ "$(total_kb "$DDB_HOME"/node-*/store/*.db*)" -le $((5 * 1024 * $1)) ]
 }
 
 # bats test_tags=long
