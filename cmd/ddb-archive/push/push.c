@@ -372,6 +372,11 @@ static uint64_t earliest_time(const struct push *p)
 	return time;
 }
 
+bool push_awaits_snapshots(const struct push *p)
+{
+	return earliest_time(p) == UINT64_MAX;
+}
+
 /* While timestamps are ahead, the writes of seconds lie within microseconds. */
 static bool lags(const struct push *p, uint64_t restorable_time)
 {

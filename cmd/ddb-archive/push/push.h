@@ -59,6 +59,8 @@ int push_retire(struct archive *a, uint64_t table, uint64_t time);
 
 uint64_t push_newest(const struct push *p); /* no archived entry or snapshot is later */
 uint64_t push_slots(const struct push *p);  /* as in struct restorable_time */
+/* Does a partition have a gap, and no snapshot after it? */
+bool push_awaits_snapshots(const struct push *p);
 
 /*
  * Serialize the processes of one home that take snapshots of a table.  Otherwise a second initial snapshot could move a

@@ -326,6 +326,15 @@ static int find_published(struct round *r, bool alone, struct latest_names *old)
 }
 
 /*
+ * Was the table's recovery turned on again after that time, with a gap in between?  That this process has not confirmed
+ * the table yet is no proof: a split or an old lock also causes that.  Nor is the date alone, which is a router's.
+ */
+static bool begins_again(const struct round *r, const struct round_table *t, uint64_t time)
+{
+	return t->begun && !r->a->archives_all && t->since > time && push_awaits_snapshots(&t->p);
+}
+
+/*
  * A table that was dropped, has lost its recovery, or awaits the snapshots with which that begins again, must not hold
  * the common time of the others back.  An old time moves to its table's own object, because the clock may be wrong.
  */
@@ -338,7 +347,7 @@ static void release_times(struct round *r)
 		struct restorable_time w = r->time[i];
 		const struct round_table *t = round_find(r, w.table);
 
-		w.followed &= t != NULL && t->listed && (t->restorable_time > 0 || !t->begun);
+		w.followed &= t != NULL && t->listed && !begins_again(r, t, w.time);
 		if (t != NULL || w.time + KEPT_US > now || push_retire(r->a, w.table, w.time) != 0)
 			r->time[n++] = w;
 	}
