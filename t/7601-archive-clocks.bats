@@ -312,6 +312,26 @@ recovered() {
 }
 
 # bats test_tags=long
+@test "recover: has all or nothing of a transaction with a table that the last round has left out" {
+	local follower
+	begin --replicas 1
+	ddb create other --key id
+	ddb recovery music on
+	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	follower=$(pgrep -f "ddb-archive push --home $DDB_HOME .*--follow")
+	kill -STOP "$follower"
+	ddb recovery other on
+	ddb-archive push other
+	post TransactWriteItems "$(jq -nc '{ TransactItems: [("music", "other") | { Put: { TableName: ., Item: { id: { S: . } } } }] }')"
+	ddb-archive push music
+	cp -r "$DDB_HOME/archive" "$TEMP/half"
+	kill -CONT "$follower"
+	ddb down
+	DDB_HOME_WANTED=$TEMP/second cluster_start --replicas 1
+	assert_no_output recovered half
+}
+
+# bats test_tags=long
 @test "clocks: status tells of the correction of clocks that were behind from the start" {
 	own_clocks
 	clock_set all -5m

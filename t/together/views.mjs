@@ -101,6 +101,7 @@ export function exportedSince(cluster, tables, from, time) {
 
 // What `ddb-archive recover` makes of the archive in a directory, in an empty cluster.
 export async function recovered(cluster, dir, ...options) {
-  await cluster.archive("recover", "--repo", `dir:${dir}`, "--plain", ...options, ...TABLES);
+  const plan = await cluster.archive("recover", "--repo", `dir:${dir}`, "--plain", ...options, ...TABLES);
+  if (plan.match(/ common time /g)?.length !== TABLES.length) throw new Error(`the tables are not recovered to their common time:\n${plan}`);
   return eachTable((table) => withIndexes(cluster, table));
 }

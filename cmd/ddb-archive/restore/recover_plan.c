@@ -9,6 +9,12 @@
 
 #define SUFFIX_MAX 21 /* a hyphen and an id */
 
+void recover_plan_follow(struct recover_plan *v, size_t n, uint64_t round_time)
+{
+	for (struct recover_plan *s = v; s < v + n; s++)
+		s->followed |= s->recovery && !s->dropped && s->restorable_time >= round_time;
+}
+
 uint64_t recover_plan_common_time(const struct recover_plan *v, size_t n)
 {
 	uint64_t time = UINT64_MAX, common = UINT64_MAX;

@@ -57,6 +57,12 @@ struct recover_plan_options {
 	bool plain;    /* restore global tables like all others */
 };
 
+/*
+ * A round publishes only the tables that it has confirmed, so the last one may have left out a table that has recovery.
+ * Count such a table as followed if another push has archived it up to round_time, the common time of that round
+ * (UINT64_MAX: there was none).  One that ends earlier may have lost its recovery, and must not hold the others back.
+ */
+void recover_plan_follow(struct recover_plan *v, size_t n, uint64_t round_time);
 /* The latest time to which all followed tables are restorable; UINT64_MAX if there are none. */
 uint64_t recover_plan_common_time(const struct recover_plan *v, size_t n);
 /* v must ascend by id.  Unless wish->apart is set, wish->time must not be after recover_plan_common_time. */

@@ -150,6 +150,7 @@ static int read_followed(struct reading *r)
 	char *prefix = mem_fmt("%s/reach/", r->old.id), *there = NULL;
 	enum repo_result listed;
 	struct restorable_time *restorable_time;
+	uint64_t round_time = UINT64_MAX;
 	size_t n;
 	int code = restorable_time_get(&r->old, &restorable_time, &n);
 
@@ -161,6 +162,8 @@ static int read_followed(struct reading *r)
 			/* The restorable times are not rewritten when recovery is turned off for the last table. */
 			s->followed = restorable_time[i].followed && !s->dropped &&
 			              (s->recovery || r->old.archives_all);
+			if (s->followed && restorable_time[i].time < round_time)
+				round_time = restorable_time[i].time;
 		} else if (restorable_time[i].followed && r->o->names_n == 0 &&
 		           is_needed(r, restorable_time[i].table)) {
 			log_err("table %" PRIu64 " was archived continuously, but all its objects are missing",
@@ -168,6 +171,7 @@ static int read_followed(struct reading *r)
 			r->incomplete = true;
 		}
 	}
+	recover_plan_follow(r->table, r->tables, round_time);
 	if (code == 0 && n == 0 && (listed = repo_first(r->old.repo, prefix, NULL, &there)) != REPO_OK)
 		code = archive_failed(&r->old, prefix, listed);
 	if (there != NULL) {

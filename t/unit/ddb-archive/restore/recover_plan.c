@@ -115,7 +115,29 @@ TEST(tables_that_no_round_has_listed_share_a_time_too)
 	}
 }
 
+TEST(a_table_that_the_last_round_has_left_out_holds_the_others_back_if_it_was_pushed_since)
+{
+	for (int listed = 0; listed < 2; listed++) {
+		struct recover_plan *v = mem_new(5 * sizeof *v);
+
+		v[0] = (struct recover_plan){ 1, mem_str("east"), 5, 10, 100, .recovery = true, .followed = true, .listed = true };
+		v[1] = (struct recover_plan){ 2, mem_str("west"), 5, 10, 90, .recovery = true, .listed = listed, .common = 85 };
+		v[2] = (struct recover_plan){ 3, mem_str("turned-off"), 5, 10, 79, .recovery = true, .listed = listed };
+		v[3] = (struct recover_plan){ 4, mem_str("plain"), 5, 10, 81, .listed = listed };
+		v[4] = (struct recover_plan){ 5, mem_str("dropped"), 5, 10, 82, .recovery = true, .dropped = true };
+		recover_plan_follow(v, 5, 80);
+		recover_plan_make(v, 5, &(struct recover_plan_options){ .time = 0 });
+		IS(v[0], RECOVER_PLAN_COMMON_TIME, 85);
+		IS(v[1], RECOVER_PLAN_COMMON_TIME, 85);
+		IS(v[2], RECOVER_PLAN_OWN_TIME, 79);
+		IS(v[3], RECOVER_PLAN_OWN_TIME, 81);
+		IS(v[4], RECOVER_PLAN_OWN_TIME, 82);
+		recover_plan_free(v, 5);
+	}
+}
+
 CHECK_MAIN(X(tables_that_no_round_has_listed_share_a_time_too)
+	   X(a_table_that_the_last_round_has_left_out_holds_the_others_back_if_it_was_pushed_since)
 	   X(a_promise_that_no_round_has_confirmed_for_all_tables_is_no_common_time)
 	   X(followed_tables_share_a_time_and_the_others_have_their_latest) X(no_table_is_later_than_the_time_that_is_asked_for)
            X(earlier_backups_are_tried_in_turn) X(a_global_table_comes_from_its_peers_unless_it_was_dropped_or_is_to_be_plain))
