@@ -1,5 +1,6 @@
 #include "control/level.h"
 
+#include <sys/param.h>
 #include <limits.h>
 #include <stdlib.h>
 
