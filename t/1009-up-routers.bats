@@ -106,6 +106,26 @@ tls_options() {
 	clients_lost_nothing
 }
 
+@test "routers: while all routers start, requests wait until one has read the users and keys" {
+	expect_faults
+	cluster_start --routers 2 --any-key
+	ddb create counters --key id
+	clients "$DDB_PORT" --connections 4
+	wait_for connections_are 2 2
+	local first second
+	first=$(router 1)
+	second=$(router 2)
+	kill -STOP "$(pid_of ddb-autoadmin)"
+	kill "$first" "$second"
+	wait_for is_dead "$first"
+	wait_for is_dead "$second"
+	wait_for test -S "$DDB_HOME/run/router-1.sock" -a -S "$DDB_HOME/run/router-2.sock"
+	kill -CONT "$(pid_of ddb-autoadmin)"
+	wait_for connections_are 2 2
+	wait_for has_served 1
+	clients_lost_nothing
+}
+
 routers_are() { # NAME...
 	[ "$(ddb metrics 2>/dev/null | sed -n 's/^ddb_up{instance="\(router.*\)"} 1/\1/p' | paste -sd ' ')" = "$*" ] &&
 		[ "$(pgrep -cf -- "ddb-router --home $DDB_HOME .*--number")" = $(($# > 1 ? $# : 0)) ]

@@ -18,6 +18,7 @@
 #define BACKLOG 4096
 #define ACCEPTS_MAX 64 /* in one turn of the loop */
 #define RETRY_MS 10    /* while no router takes a connection */
+#define START_MS 5000  /* connections wait so long for a router to become ready, if no other can take them */
 
 struct listener {
 	struct up_accept *a;
@@ -31,6 +32,7 @@ struct channel {
 	const struct up_child *router; /* NULL: it does not run */
 	int ours, theirs;              /* we keep its end, too, to get back the connections that it never takes */
 	uv_poll_t poll;
+	uint64_t opened_ms;
 	uint32_t sent;     /* connections */
 	uint32_t turns;    /* of its loop, at the last balancing */
 	uint32_t standbys; /* listeners that it was sent */
@@ -58,16 +60,20 @@ struct up_accept {
 
 /* --- passing connections to routers */
 
+static enum up_spread_state state_of(const struct channel *c)
+{
+	if (c->router == NULL || c->leaves)
+		return UP_SPREAD_AWAY;
+	if (c->router->ready)
+		return c->hangs ? UP_SPREAD_HANGS : UP_SPREAD_SERVES;
+	return uv_now(c->a->loop) - c->opened_ms < START_MS ? UP_SPREAD_STARTS : UP_SPREAD_STUCK;
+}
+
 static void read_loads(const struct up_accept *a, struct up_spread_router *v)
 {
 	for (size_t i = 0; i < a->routers; i++) {
-		const struct channel *c = &a->channel[i];
-
-		v[i].connections = c->sent - atomic_load(&a->board->router[i].closed);
-		v[i].state = c->router == NULL || c->leaves ? UP_SPREAD_AWAY
-		             : c->hangs                     ? UP_SPREAD_HANGS
-		             : c->router->ready             ? UP_SPREAD_SERVES
-		                                            : UP_SPREAD_STARTS;
+		v[i].connections = a->channel[i].sent - atomic_load(&a->board->router[i].closed);
+		v[i].state = state_of(&a->channel[i]);
 	}
 }
 
@@ -248,7 +254,7 @@ static void open_channel(struct up_accept *a, const struct up_child *router, int
 {
 	struct channel *c = &a->channel[router->number - 1];
 
-	*c = (struct channel){ .a = a, .router = router, .ours = ours, .theirs = theirs };
+	*c = (struct channel){ .a = a, .router = router, .ours = ours, .theirs = theirs, .opened_ms = uv_now(a->loop) };
 	uv_poll_init(a->loop, &c->poll, c->ours);
 	c->poll.data = c;
 	uv_poll_start(&c->poll, UV_READABLE, on_returned);

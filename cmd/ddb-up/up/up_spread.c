@@ -16,7 +16,7 @@ size_t up_spread_choose(const struct up_spread_router *v, size_t n, size_t from)
 	for (size_t k = 1; k < n; k++)
 		if (is_better(&v[(from + k) % n], &v[best]))
 			best = (from + k) % n;
-	return v[best].state != UP_SPREAD_AWAY ? best : n;
+	return v[best].state < UP_SPREAD_STARTS ? best : n;
 }
 
 uint32_t up_spread_excess(const struct up_spread_router *v, size_t n, size_t i)

@@ -8,10 +8,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/*
- * The best first.  A router that starts may refuse requests.  One that hangs only delays them, and may just lack CPU.
- */
-enum up_spread_state { UP_SPREAD_SERVES, UP_SPREAD_HANGS, UP_SPREAD_STARTS, UP_SPREAD_AWAY };
+/* The best state comes first. */
+enum up_spread_state {
+	UP_SPREAD_SERVES,
+	UP_SPREAD_HANGS,  /* it only delays requests, and may just lack CPU */
+	UP_SPREAD_STUCK,  /* its start does not end.  It serves what it can, and tells the other clients why not */
+	UP_SPREAD_STARTS, /* it would reject requests that it can serve in a moment, so connections wait for it */
+	UP_SPREAD_AWAY,
+};
 
 struct up_spread_router {
 	enum up_spread_state state;
@@ -19,8 +23,8 @@ struct up_spread_router {
 };
 
 /*
- * Of the routers in the best state, the one with the fewest connections; n if all are away.  Among equals the first
- * from `from` on, so that short connections, too, go to each in turn.
+ * Of the routers in the best state, the one with the fewest connections; n if all are starting or away.  Among equals
+ * the first from `from` on, so that short connections, too, go to each in turn.
  */
 size_t up_spread_choose(const struct up_spread_router *v, size_t n, size_t from);
 /* How many connections router i should give up.  Small differences stay, because clients come and go. */

@@ -15,9 +15,15 @@ TEST(the_fewest_connections_win_and_equals_take_turns)
 
 TEST(a_router_that_does_not_serve_is_the_last_resort)
 {
-	CHECK(up_spread_choose(ROUTERS({ UP_SPREAD_STARTS, 0 }, { UP_SPREAD_HANGS, 0 }, SERVES(900)), 3, 0) == 2);
-	CHECK(up_spread_choose(ROUTERS({ UP_SPREAD_STARTS, 0 }, { UP_SPREAD_HANGS, 5 }), 2, 0) == 1);
+	CHECK(up_spread_choose(ROUTERS({ UP_SPREAD_STUCK, 0 }, { UP_SPREAD_HANGS, 0 }, SERVES(900)), 3, 0) == 2);
+	CHECK(up_spread_choose(ROUTERS({ UP_SPREAD_STUCK, 0 }, { UP_SPREAD_HANGS, 5 }), 2, 0) == 1);
 	CHECK(up_spread_choose(ROUTERS({ UP_SPREAD_AWAY, 0 }, { UP_SPREAD_AWAY, 0 }), 2, 1) == 2);
+}
+
+TEST(a_connection_waits_for_a_router_that_has_just_started)
+{
+	CHECK(up_spread_choose(ROUTERS({ UP_SPREAD_STARTS, 0 }, { UP_SPREAD_AWAY, 0 }), 2, 0) == 2);
+	CHECK(up_spread_choose(ROUTERS({ UP_SPREAD_STARTS, 0 }, { UP_SPREAD_STUCK, 5 }), 2, 0) == 1);
 }
 
 TEST(only_large_differences_between_serving_routers_are_evened_out)
@@ -32,4 +38,5 @@ TEST(only_large_differences_between_serving_routers_are_evened_out)
 }
 
 CHECK_MAIN(X(the_fewest_connections_win_and_equals_take_turns) X(a_router_that_does_not_serve_is_the_last_resort)
-                   X(only_large_differences_between_serving_routers_are_evened_out))
+                   X(a_connection_waits_for_a_router_that_has_just_started)
+                           X(only_large_differences_between_serving_routers_are_evened_out))
