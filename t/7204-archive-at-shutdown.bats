@@ -93,6 +93,20 @@ is_archived() { # TABLE
 	is_archived tab
 }
 
+# bats test_tags=long
+@test "down: leaves no job behind, even one that hangs" {
+	local follower
+	expect_faults
+	cluster_start --replicas 1
+	followed tab
+	ddb put tab '{"id":"last"}'
+	wait_for is_archived tab
+	follower=$(pgrep -f "ddb-archive push --home $DDB_HOME .*--follow")
+	kill -STOP "$follower"
+	ddb down
+	is_dead "$follower"
+}
+
 has_definitions() { # COUNT
 	[ "$(find "$DDB_HOME/archive" -path '*/def/*' | wc -l)" -eq "$1" ]
 }

@@ -28,6 +28,7 @@
 #define REPO_RETRY_MS 2000 /* short, because a client is waiting */
 #define REQUEST_THREADS 16
 #define END_POLL_MS 5
+#define KILL_MS (JOB_GRACE_S * 1000 + 1000)
 #define END_MS 500 /* then the agent ends without the threads that still wait for the repository */
 
 /* --- timers ------------------------------------------------------------------------------------------------------- */
@@ -155,10 +156,13 @@ static bool is_idle(const struct agent *g)
 	return g->requests == 0;
 }
 
+/* A job may wait for a partition that has no leader or for a bucket that hangs.  It must not outlive the cluster. */
 static void on_end(uv_timer_t *t)
 {
 	struct agent *g = t->data;
 
+	if (clock_ms() >= g->stopped_ms + KILL_MS)
+		job_kill_all(g->jobs);
 	if (job_all_ended(g->jobs) && (is_idle(g) || clock_ms() >= g->stopped_ms + END_MS)) {
 		uv_timer_stop(t);
 		daemon_end(&g->d, DDB_EXIT_DONE);

@@ -331,6 +331,15 @@ void job_stop_all(struct jobs *j)
 	}
 }
 
+void job_kill_all(struct jobs *j)
+{
+	struct job *job;
+
+	TAILQ_FOREACH(job, &j->list, next)
+		if (job->state == RUNNING && !uv_is_closing((uv_handle_t *)&job->process))
+			uv_process_kill(&job->process, SIGKILL);
+}
+
 void job_clear(struct jobs *j, enum job_queue queue)
 {
 	struct job *job, *next;

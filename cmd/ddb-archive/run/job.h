@@ -45,6 +45,7 @@ struct job_options {
 
 struct jobs *job_list_new(uv_loop_t *loop, const struct job_options *o);
 void job_stop_all(struct jobs *j); /* sends SIGTERM to all, and starts no more */
+void job_kill_all(struct jobs *j); /* after that, for those that do not stop.  Every job can resume after a crash */
 bool job_all_ended(const struct jobs *j);
 void job_list_free(struct jobs *j); /* after the loop has closed its handles */
 
