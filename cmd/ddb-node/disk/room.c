@@ -74,11 +74,11 @@ void room_check(struct room *r, const struct room_needs *n, uint64_t now_us)
 	else
 		r->wal = r->store;
 	reserve_renew(&r->store);
-	r->store_short = claim_of_others_exceeds(&r->store_claim, r->store.free);
-	r->wal_short = r->apart && claim_of_others_exceeds(&r->wal_claim, r->wal.free);
+	r->store_short = headroom_of_others_exceeds(&r->store_headroom, r->store.free);
+	r->wal_short = r->apart && headroom_of_others_exceeds(&r->wal_headroom, r->wal.free);
 	r->is = room_judge(r, n, reserve_held());
-	claim_set(&r->store_claim, r->apart ? r->is.store_limit : MAX(r->is.store_limit, r->is.wal_limit));
-	claim_set(&r->wal_claim, r->apart ? r->is.wal_limit : 0);
+	headroom_set(&r->store_headroom, r->apart ? r->is.store_limit : MAX(r->is.store_limit, r->is.wal_limit));
+	headroom_set(&r->wal_headroom, r->apart ? r->is.wal_limit : 0);
 	log_change(r, &was);
 	spare = r->store.free - MIN(r->store.free, r->store.floor + owed_bytes(r, n));
 	r->check_at = now_us + MIN(MAX(spare / BYTES_PER_US_MAX, CHECK_US_MIN), CHECK_US_MAX);
@@ -102,8 +102,8 @@ void room_open(struct room *r, const char *home, const char *dir)
 	store = device_of(r->store_dir, dir);
 	wal = device_of(r->wal_dir, dir);
 	r->apart = store != wal;
-	claim_open(&r->store_claim, home, store);
-	claim_open(&r->wal_claim, home, wal);
+	headroom_open(&r->store_headroom, home, store);
+	headroom_open(&r->wal_headroom, home, wal);
 	beside_store = store == device_of(dir, dir) ? dir : r->store_dir;
 	diskfree_of(beside_store, &r->store);
 	reserve_open(beside_store);
@@ -114,8 +114,8 @@ void room_close(struct room *r)
 {
 	if (r->store_dir == NULL) /* it was never opened */
 		return;
-	claim_close(&r->store_claim);
-	claim_close(&r->wal_claim);
+	headroom_close(&r->store_headroom);
+	headroom_close(&r->wal_headroom);
 	free(r->store_dir);
 	free(r->wal_dir);
 }

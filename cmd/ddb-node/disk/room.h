@@ -5,7 +5,7 @@
 #ifndef NODE_DISK_ROOM_H
 #define NODE_DISK_ROOM_H
 
-#include "disk/claim.h"
+#include "disk/headroom.h"
 #include "os/diskfree.h"
 #include "proto/msg.h"
 
@@ -28,7 +28,7 @@ struct room {
 	bool apart;                  /* they are on different file systems */
 	struct diskfree store, wal;  /* as of the last check */
 	bool store_short, wal_short; /* at that check, another node needed more than was free there */
-	struct claim store_claim, wal_claim;
+	struct headroom store_headroom, wal_headroom;
 	struct room_state is;
 	uint64_t check_at;
 };

@@ -1,5 +1,5 @@
 /* Nodes that share a disk agree on whether it is full.  They use real locks, and a disk whose figures the test sets. */
-#include "cmd/ddb-node/disk/claim.h"
+#include "cmd/ddb-node/disk/headroom.h"
 
 #include <stdlib.h>
 #include <sys/statvfs.h>
@@ -34,7 +34,7 @@ static void open_node(unsigned i)
 static void begin(void)
 {
 	file_stop_syncing(); /* so there is no reserve */
-	strcpy(home, "/tmp/ddb-claim-XXXXXX");
+	strcpy(home, "/tmp/ddb-headroom-XXXXXX");
 	CHECK(mkdtemp(home) != NULL);
 	free_mb = 5000;
 	for (unsigned i = 0; i < NODES; i++)
@@ -122,32 +122,32 @@ TEST(a_node_that_hangs_does_not_keep_a_disk_full_that_has_room)
 	end();
 }
 
-TEST(a_claim_concerns_only_the_others_on_its_device_and_ends_with_its_owner)
+TEST(headroom_concerns_only_the_others_on_its_device_and_ends_with_its_owner)
 {
-	struct claim mine, beside, before, after;
+	struct headroom mine, beside, before, after;
 
 	begin();
-	claim_open(&mine, home, UINT32_MAX - 1);
-	claim_open(&beside, home, UINT32_MAX - 1);
-	claim_open(&before, home, UINT32_MAX - 2);
-	claim_open(&after, home, UINT32_MAX);
-	claim_set(&mine, UINT64_MAX);
-	CHECK(claim_of_others_exceeds(&beside, MB << 20));
-	CHECK(!claim_of_others_exceeds(&mine, 0));
-	CHECK(!claim_of_others_exceeds(&before, UINT64_MAX));
-	CHECK(!claim_of_others_exceeds(&after, 0));
-	claim_set(&mine, MB);
-	CHECK(claim_of_others_exceeds(&beside, MB - 1));
-	CHECK(!claim_of_others_exceeds(&beside, MB));
-	claim_close(&mine);
-	CHECK(!claim_of_others_exceeds(&beside, 0));
-	claim_close(&beside);
-	claim_close(&before);
-	claim_close(&after);
+	headroom_open(&mine, home, UINT32_MAX - 1);
+	headroom_open(&beside, home, UINT32_MAX - 1);
+	headroom_open(&before, home, UINT32_MAX - 2);
+	headroom_open(&after, home, UINT32_MAX);
+	headroom_set(&mine, UINT64_MAX);
+	CHECK(headroom_of_others_exceeds(&beside, MB << 20));
+	CHECK(!headroom_of_others_exceeds(&mine, 0));
+	CHECK(!headroom_of_others_exceeds(&before, UINT64_MAX));
+	CHECK(!headroom_of_others_exceeds(&after, 0));
+	headroom_set(&mine, MB);
+	CHECK(headroom_of_others_exceeds(&beside, MB - 1));
+	CHECK(!headroom_of_others_exceeds(&beside, MB));
+	headroom_close(&mine);
+	CHECK(!headroom_of_others_exceeds(&beside, 0));
+	headroom_close(&beside);
+	headroom_close(&before);
+	headroom_close(&after);
 	end();
 }
 
 CHECK_MAIN(X(a_dip_that_one_node_has_seen_counts_for_all) X(so_do_the_unflushed_writes_of_one_node)
-X(and_a_segment_for_which_one_node_has_no_room) X(a_node_that_restarts_learns_that_the_disk_is_full)
-X(a_node_that_hangs_does_not_keep_a_disk_full_that_has_room)
-X(a_claim_concerns_only_the_others_on_its_device_and_ends_with_its_owner))
+                   X(and_a_segment_for_which_one_node_has_no_room) X(a_node_that_restarts_learns_that_the_disk_is_full)
+                           X(a_node_that_hangs_does_not_keep_a_disk_full_that_has_room)
+                                   X(headroom_concerns_only_the_others_on_its_device_and_ends_with_its_owner))
