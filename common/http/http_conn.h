@@ -162,8 +162,8 @@ void http_conn_answered(struct http_req *req); /* its answer is in conn->out (it
 void http_conn_req_free(struct http_req *req);
 
 /* http_budget.c */
-uint64_t http_budget_now(
-	const struct http_server *s); /* milliseconds, without the times that the process stood still */
+/* In milliseconds, without the times that the process stood still. */
+uint64_t http_budget_now(const struct http_server *s);
 void http_budget_tick(struct http_budget *b, uint64_t now_ms); /* drops stalled readers, if memory is short */
 void http_budget_overdrawn(struct http_budget *b);             /* drops readers, stalled or not */
 /* Both make others give way if need be.  The body and the new connection are counted already. */

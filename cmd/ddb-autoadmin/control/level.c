@@ -1,8 +1,8 @@
 #include "control/level.h"
 
-#include <sys/param.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "catalogue/changes.h"

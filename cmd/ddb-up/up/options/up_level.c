@@ -24,7 +24,7 @@ struct level_need {
 	const char *feature;
 };
 
-/* The feature of this start that needs the highest level. */
+/* The feature of this start that needs the highest level.  The table descends by level. */
 static struct level_need highest_need(const struct up *u, bool is_init)
 {
 	const struct sizing z = sizing_home(NULL, NULL, &u->settings);
@@ -109,8 +109,7 @@ void up_level_warn_if_low(const struct up *u)
 {
 	if (u->first_life && u->role == UP_ALONE && u->cluster.level < FORMAT_LEVEL_LAST &&
 	    !home_has(u->home, HOME_KEEP_LEVEL))
-		log_warn("the cluster starts at format level %u, because %s/cluster says so; `ddb upgrade finish` "
-		         "raises "
-		         "it to level %u",
+		log_warn("the cluster starts at format level %u, because %s/cluster says so; "
+		         "`ddb upgrade finish` raises it to level %u",
 		         u->cluster.level, u->home, FORMAT_LEVEL_LAST);
 }
