@@ -10,7 +10,7 @@ programs() {
 	local p
 	for p in "$DDB_ROOT"/cmd/*/main.c; do
 		p=${p%/main.c}
-		[ ! -x "$DDB_ROOT/bin/${p##*/}" ] || echo "${p##*/}"
+		[ ! -x "$PLAIN_BIN/${p##*/}" ] || echo "${p##*/}"
 	done
 }
 
@@ -53,7 +53,7 @@ small_tree() {
 @test "every program refuses an unknown option with exit code 2 and one line" {
 	for p in $(programs); do
 		run -2 --separate-stderr "$p" --no-such-option
-		assert_equal "$output" ""
+		assert_empty "$output"
 		assert_equal "${#stderr_lines[@]}" 1
 		[[ ${stderr_lines[0]} == *--no-such-option* ]]
 	done

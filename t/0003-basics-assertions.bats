@@ -102,6 +102,15 @@ is_rejected() { # TEXT CHECK...
 	refute shopt -qo pipefail
 }
 
+@test "assert_equal: two empty values are not accepted, but assert_empty accepts one" {
+	assert_equal '*' '*'
+	is_rejected 'values do not equal' assert_equal word '*'
+	is_rejected 'values do not equal' assert_equal '' word
+	is_rejected 'both values are empty' assert_equal "$(false)" "$(false)"
+	assert_empty ''
+	is_rejected word assert_empty word
+}
+
 @test "search_with: no match and a file that vanishes are no errors, but a missing argument is" {
 	assert_no_output search_with grep -r other .
 	assert_no_output search_with find . -name other
@@ -162,6 +171,9 @@ isolation_of() {
 		assert_no_output%[ -~z "$(ddb tables)" ]
 		assert_no_output%[[ -~z $(ddb tables) ]]
 		assert_no_output%[ "$(ddb tables)" =~ '' ]
+		assert_no_output%assert_~empty "$(ddb tables)"
+		assert_equal%di~ff <(ddb scan a) <(ddb scan b | sort)
+		DDB_TEST_BIN%"$DDB_ROOT/~bin/ddb" tables
 		the count%assert_~equal "$(ddb tables | wc -l)" 0
 		the count%assert_~equal "$(ddb tables | grep -c x)" 0
 		run -0%run ddb tables\nassert_output ''
@@ -188,7 +200,7 @@ isolation_of() {
 @test "isolation: the strict forms are accepted" {
 	assert_no_output isolation_of <<-'END'
 		assert_no_output ddb tables
-		assert_equal "$stderr" ''
+		assert_empty "$stderr"
 		assert_equal "$(ddb tables)" "\"a\""
 		assert_equal "$(grep -c x file)" 0
 		run -0 --separate-stderr ddb tables

@@ -199,7 +199,7 @@ led_without() { # NODE
 	assert_line --index 0 "$verdict"$'\r'
 	run -0 --separate-stderr ddb status
 	# shellcheck disable=SC2154
-	assert_equal "$stderr" ''
+	assert_empty "$stderr"
 	assert_line --index 0 "$verdict; http://127.0.0.1:$DDB_PORT, home $DDB_HOME"
 	assert_line --index 1 --regexp '^PROCESS +STATE +CPU +MEMORY +AGE +VERSION'
 	assert_no_output eval 'ddb status -q 2>&1; ddb status --json 2>&1 >/dev/null'

@@ -132,7 +132,7 @@ beside_stranger() { # COMMAND...
 	cluster_start --replicas 1
 	refuses_foreign beside_stranger
 	run -2 unshare --pid --fork ddb down             # with the host's /proc
-	unshare --mount sh -ec 'mount -t tmpfs none /proc; "$0" down' "$DDB_ROOT/bin/ddb" # a program with sanitizers needs /proc
+	unshare --mount sh -ec 'mount -t tmpfs none /proc; "$0" down' "$PLAIN_BIN/ddb" # a program with sanitizers needs /proc
 	nobody
 }
 

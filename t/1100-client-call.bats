@@ -56,7 +56,7 @@ seen() { # JQ-FILTER: over the requests
 	local namespace=com.amazonaws.dynamodb.v20120810
 	answers "400 {\"__type\":\"$namespace#ConditionalCheckFailedException\",\"message\":\"The conditional request failed\"}"
 	run -1 --separate-stderr ddb call PutItem
-	assert_equal "$output" ""
+	assert_empty "$output"
 	assert_equal "${#stderr_lines[@]}" 1
 	assert_regex "$stderr" 'ConditionalCheckFailedException: The conditional request failed$'
 	answers "400 {\"__type\":\"$namespace#ResourceNotFoundException\",\"message\":\"no\"}"

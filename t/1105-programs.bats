@@ -86,8 +86,8 @@ teardown() {
 }
 
 @test "programs: only ddb links the code of templates and dumps" {
-	run -0 nm -A "$DDB_ROOT"/bin/ddb{,-up,-admin,-sync,-bench}
-	assert_equal "$(grep -E ' T (template|loader|dump|seed)_' <<<"$output" | cut -d: -f1 | uniq)" "$DDB_ROOT/bin/ddb"
+	run -0 nm -A "$PLAIN_BIN"/ddb{,-up,-admin,-sync,-bench}
+	assert_equal "$(grep -E ' T (template|loader|dump|seed)_' <<<"$output" | cut -d: -f1 | uniq)" "$PLAIN_BIN/ddb"
 }
 
 @test "programs: the supervisor's seeder is not offered, and refuses to guess" {

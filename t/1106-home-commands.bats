@@ -107,7 +107,7 @@ commands() { # TARGET
 
 	printf '[profile own]\nendpoint_url = http://localhost:%s/\n' "$DDB_PORT" >>config
 	run -0 --separate-stderr ddb --profile own user show app
-	assert_equal "$stderr" ''
+	assert_empty "$stderr"
 	run -0 --separate-stderr ddb --profile bare user show app
 	assert_regex "$stderr" 'the profile bare has no endpoint'
 	AWS_PROFILE=staging AWS_ENDPOINT_URL_DYNAMODB=$OTHER ddb user show app

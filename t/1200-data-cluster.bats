@@ -43,7 +43,7 @@ fill() {
 	fi
 	# Typed, and into another table: not a byte is different.
 	ddb dump "$T" | ddb load "$T-2"
-	run -0 diff <(ddb dump "$T" --no-schema | sort) <(ddb dump "$T-2" --segments 4 --no-schema | sort)
+	assert_equal "$(ddb dump "$T" --no-schema | sort)" "$(ddb dump "$T-2" --segments 4 --no-schema | sort)"
 	# Only people are told how far it is.
 	run -0 ddb load "$T-2" "$DIR/in"
 	assert_output ""
@@ -255,11 +255,11 @@ fill() {
 	for i in $(seq 1000); do printf '{"pk":"%d","x":"%01000d"}\n' "$i" 0; done | ddb load "$T"
 	run -0 --separate-stderr bash -c "ddb scan $T --segments 2 | head -1 | wc -l"
 	assert_output 1
-	assert_equal "$stderr" ""
+	assert_empty "$stderr"
 	# Where SIGPIPE is ignored too.
 	run -0 --separate-stderr bash -c "trap '' PIPE; ddb scan $T | head -1 | wc -l"
 	assert_output 1
-	assert_equal "$stderr" ""
+	assert_empty "$stderr"
 }
 
 @test "data: a full disk is told, and a standard output that is closed" {
@@ -282,7 +282,7 @@ fill() {
 	run -0 ddb desc "$T" --json
 	assert_equal "$(jq -r .TableName <<<"$output")" "$T"
 	ddb desc "$T" --schema | ddb create "$T-2" -
-	run -0 diff <(ddb desc "$T" | sed "s/$T//g; /^created/d") <(ddb desc "$T-2" | sed "s/$T-2//g; /^created/d")
+	assert_equal "$(ddb desc "$T" | sed "s/$T//g; /^created/d")" "$(ddb desc "$T-2" | sed "s/$T-2//g; /^created/d")"
 	run -0 ddb desc "$T-2" --json
 	assert_equal "$(jq -r .ProvisionedThroughput.WriteCapacityUnits <<<"$output")" 7
 	run -1 ddb create "$T" --key pk:S

@@ -83,7 +83,7 @@ for i in range(8):
 	assert_output $'n\tv\n0\t=1+1'
 	ddb create "$T-2" --key pk:S --sort n:N
 	ddb scan "$T" --csv | ddb load "$T-2"
-	run -0 diff <(ddb query "$T" x) <(ddb query "$T-2" x)
+	assert_equal "$(ddb query "$T" x)" "$(ddb query "$T-2" x)"
 	run -2 ddb scan "$T" --csv=other
 	assert_output --partial 'takes no value'
 }

@@ -111,7 +111,7 @@ shows() { # LINES COMMAND...
 	fill
 	ddb dump "$T" >"$BATS_TEST_TMPDIR/dump"
 	ddb load "$T-2" "$BATS_TEST_TMPDIR/dump"
-	run -0 diff <(ddb desc "$T" --schema | jq -cS 'del(.TableName)') <(ddb desc "$T-2" --schema | jq -cS 'del(.TableName)')
+	assert_equal "$(ddb desc "$T" --schema | jq -cS 'del(.TableName)')" "$(ddb desc "$T-2" --schema | jq -cS 'del(.TableName)')"
 	run -0 ddb desc "$T-2"
 	assert_line --regexp '^index +by-year: artist \(S\), year \(N\); local, all$'
 	assert_line --regexp '^index +label: label \(S\); global, year,size; ACTIVE$'

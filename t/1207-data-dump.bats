@@ -28,9 +28,12 @@ described() { # TABLE
 	for t in "$T" "$T-b"; do
 		ddb dump "$t" | ddb load "$t-copy"
 		assert_equal "$(described "$t-copy")" "$(described "$t")"
-		run -0 diff <(ddb tag "$t" | sort) <(ddb tag "$t-copy" | sort)
-		assert_equal "$(ddb ttl "$t-copy")" "$(ddb ttl "$t")"
 	done
+	assert_equal "$(ddb tag "$T-copy" | sort)" "$(ddb tag "$T" | sort)"
+	assert_equal "$(ddb ttl "$T-copy")" "$(ddb ttl "$T")"
+	assert_no_output ddb tag "$T-b-copy"
+	run -1 ddb ttl "$T-b-copy"
+	refute_output --partial 'not found'
 	run -0 ddb ttl "$T-copy"
 	assert_output expires
 	# create reads the same line.

@@ -99,7 +99,7 @@ ended_by() { # SIGNAL
 	done
 	ddb tail "$T" --state state --once >lines
 	ddb load "$T-copy" lines --changes
-	cmp <(items "$T") <(items "$T-copy")
+	assert_equal "$(items "$T")" "$(items "$T-copy")"
 	assert_equal "$(items "$T-copy" | wc -l)" 72
 }
 

@@ -18,7 +18,7 @@ warns() { # PATTERN ARGUMENT...: ddb succeeds, with one line on standard error
 
 silent() { # ARGUMENT...
 	run -0 --separate-stderr ddb "$@"
-	assert_equal "$stderr" ''
+	assert_empty "$stderr"
 }
 
 stored() { # KEY ATTRIBUTES: the item without its key, typed

@@ -35,7 +35,7 @@ says() {
 	says '.requests == .operations.get.requests + .operations.put.requests'
 	says '.p50_us > 0 and .p50_us <= .p99_us and .p99_us <= .p999_us and .p999_us <= .max_us'
 	says '.operations.get.requests / .requests | . > 0.25 and . < 0.75'
-	assert_equal "$stderr" ""
+	assert_empty "$stderr"
 	run -0 ddb bench --table mixed --items 500 --workload b --keys zipf --duration 200ms --warmup 0
 	assert_output --partial 'requests/s'
 }

@@ -22,7 +22,7 @@ f = open(sys.argv[1], "r+b"); f.seek(int(sys.argv[2])); b = f.read(1)[0]; f.seek
 	assert_equal "${#lines[@]}" 1000
 	assert_equal "$(jq -s 'map(.slot) == [range(1; 1001)]' <<<"$output")" true
 	assert_equal "$(jq -s 'map(.position) | . == sort' <<<"$output")" true
-	assert_equal "$stderr" ""
+	assert_empty "$stderr"
 	jq -se 'all(.kind == "entry" and .ballot == "3.2" and .entry.rows[0].op == "put")' <<<"$output"
 }
 

@@ -48,7 +48,7 @@ is_stored() {
 	wanted=$(seq -f '%g old' 2 30; seq -f '%g new' 31 59; printf '%s\n' '61 MAR' '62 new')
 	before=$(find "$node"/{wal,store} -name '*.seg' -o -name '*.run' | sort | xargs cksum)
 	run -0 --separate-stderr ddb-node --rows "$node"
-	assert_equal "$stderr" ''
+	assert_empty "$stderr"
 	assert_equal "$(items "$node")" "$wanted"
 	assert_equal "$(ddb-node --rows "$node/wal" | jq -s 'map(select(.tombstone and .group > 1)) | length')" 2
 	mv "$node/store" "$node/lost-1-store"

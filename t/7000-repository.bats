@@ -141,7 +141,7 @@ repo() {
 	for kind in $KINDS; do
 		on $kind
 		run -0 --separate-stderr repo probe
-		assert_equal "$output$stderr" ""
+		assert_empty "$output$stderr"
 		run -0 repo list
 		assert_output ""
 	done

@@ -36,7 +36,7 @@ requests() { # METHOD
 @test "repository: a server that is busy is asked again, each time over a new connection" {
 	fake_does '503 SlowDown' '503 SlowDown' ok
 	run -0 --separate-stderr repo put x <<<one
-	assert_equal "$stderr" ""
+	assert_empty "$stderr"
 	assert_equal "$(requests PUT)" 3
 	assert_equal "$(cut -d' ' -f3 "$FAKE/seen" | sort -u | wc -l)" 3
 	fake_does '500 InternalError' '429 TooManyRequests' '409 OperationAborted' ok

@@ -92,7 +92,7 @@ partition() {
 	assert_line --regexp '^music +off '
 	assert_line --regexp '^plain +on '
 	run -1 --separate-stderr on_cluster ddb-archive status --quiet --max-lag 1ms
-	assert_equal "$output" ''
+	assert_empty "$output"
 	[[ $stderr =~ ^"ddb-archive: table plain: the archive lags by "[0-9]+" s, and 0 s are allowed"$ ]]
 	run -0 on_cluster ddb-archive status --quiet --max-lag 1h
 	assert_output ''
@@ -239,7 +239,7 @@ songs() { # RESTORE-OPTION...
 	assert_equal "$(objects | wc -l)" "$before"
 	run -0 --separate-stderr ddb-archive prune --keep-within 1ms
 	assert_line --regexp '^music: [0-9]+ objects deleted, [0-9.]+K? freed$'
-	assert_equal "$stderr" ''
+	assert_empty "$stderr"
 	[ "$(objects | wc -l)" -lt "$before" ]
 	verify 0 'after prune'
 	assert_equal "$(songs)" 123456
@@ -306,7 +306,7 @@ names_key() { # TABLE
 	on_cluster ddb put gone '{"k":"a"}'
 	on_cluster ddb-archive push gone
 	table=$(on_cluster ddb-archive prune --dry-run --keep-within 1ms gone)
-	assert_equal "$table" ''
+	assert_empty "$table"
 	on_cluster ddb drop gone --yes
 	run -0 on_cluster ddb-archive prune --keep-within 1ms gone
 	assert_output --partial 'objects deleted'

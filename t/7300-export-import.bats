@@ -83,7 +83,7 @@ make_table() { # NAME
 	for kind in $KINDS; do
 		on $kind
 		run -0 --separate-stderr archive export full --bucket "$BUCKET" --prefix "$PREFIX"
-		assert_equal "$stderr" ''
+		assert_empty "$stderr"
 		assert_regex "$output" "^$PREFIX/AWSDynamoDB/[0-9]{14}-[0-9a-f]{8}/manifest-summary.json\$"
 		manifest=$output
 		run -0 read_export "$manifest"
@@ -225,7 +225,7 @@ import() { # TABLE [OPTION...]
 		for format in DYNAMODB_JSON ION; do
 			run -0 archive export source --bucket "$BUCKET" --prefix "$PREFIX/$format" --format $format
 			run -0 --separate-stderr archive import --bucket "$BUCKET" --prefix "$PREFIX/$format/" --format $format --table "$(describe "$kind-$format")"
-			assert_equal "$output$stderr" ''
+			assert_empty "$output$stderr"
 			assert_equal "$(ddb scan "$kind-$format" --typed | jq -cS . | sort)" "$(items | jq -cS . | sort)"
 		done
 	done

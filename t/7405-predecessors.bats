@@ -69,7 +69,7 @@ first_life() {
 	ddb-archive recover --dry-run
 	assert_no_output backups
 	run -0 --separate-stderr ddb-archive recover
-	assert_equal "$stderr" ''
+	assert_empty "$stderr"
 	ddb restore notes --to-time "$EARLIER" --as earlier # as a rule before this cluster has archived the table
 	assert_equal "$(backups)" first
 	ddb restore "$ARN" --as from-backup

@@ -33,7 +33,7 @@ shows_progress() { # REQUEST COMMAND [PATTERN]
 	shows_progress "^GET .*$part" 'ddb restore tab --backup --as first'
 	shows_progress "^GET .*$part" 'ddb-archive restore tab --as second'
 	run -0 --separate-stderr ddb backup tab
-	assert_equal "$stderr" ''
+	assert_empty "$stderr"
 }
 
 @test "progress: ddb backup waits for over a minute while the work before it goes on" {

@@ -65,7 +65,7 @@ has_children() { # HOST
 }
 
 index_is_table() { # HOST TABLE
-	diff <(at "$1" scan "$2" --consistent | jq -Sc . | sort) <(at "$1" scan "$2" --index by-v | jq -Sc . | sort)
+	assert_equal "$(at "$1" scan "$2" --consistent | jq -Sc . | sort)" "$(at "$1" scan "$2" --index by-v | jq -Sc . | sort)"
 }
 
 # bats test_tags=long

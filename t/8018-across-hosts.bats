@@ -100,7 +100,7 @@ is_from_map() {
 	DDB_HOME=$TEMP/a wait_for applied
 	wait_for sh -c "[ \$(ddb query --home '$TEMP/a' notes --index by-town t -c) = 50 ]"
 	run -0 --separate-stderr at a dump notes --eventual
-	assert_equal "$stderr" ''
+	assert_empty "$stderr"
 	DDB_HOME=$TEMP/a wait_for applied
 	dies b
 	dies c

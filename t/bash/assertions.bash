@@ -8,6 +8,7 @@
 #	run -2 ddb scan                     a command ends with this status
 #	run ! ddb scan missing              a command reports an error of any kind, and ends by itself
 #	assert_no_output ddb tables         a command succeeds and prints nothing
+#	assert_empty "$stderr"              a variable is empty
 #
 # pipefail is off in tests.  With it, `COMMAND | grep -q WORD` fails whenever grep leaves before COMMAND has written everything.  It would
 # also make `refute` accept `ddb status | grep WORD` although WORD is there, since status exits with 1 when it reports a problem.
@@ -88,6 +89,17 @@ assert_no_output() {
 	elif [[ ${no_output_result% *} == *[^$'\n']* ]]; then
 		fail "assert_no_output: $* printed:"$'\n'"${no_output_result% *}"
 	fi
+}
+
+# assert_equal ACTUAL EXPECTED: this replaces the function of bats-assert, which accepts two empty values.  They are what two commands
+# print that have both failed.
+assert_equal() {
+	[ -n "$1$2" ] || fail 'assert_equal: both values are empty; if that is expected, write assert_no_output or assert_empty' || return 1
+	[ "$1" = "$2" ] || batslib_print_kv_single_or_multi 8 expected "$2" actual "$1" | batslib_decorate 'values do not equal' | fail
+}
+
+assert_empty() { # VALUE
+	[ -z "$1" ] || fail "assert_empty: the value is: $1"
 }
 
 # search_with grep|find ARG...: runs the command, and fails only if the search could not be done.  It is no error that nothing matches, or

@@ -25,8 +25,9 @@ unset library part
 
 DDB_ROOT=$(cd "${BATS_TEST_DIRNAME:?}/.." && pwd)
 export DDB_ROOT
-# The programs under test.  The sanitizer pass of `make check-all` names others, and sets SANITIZED.
-export DDB_TEST_BIN=${DDB_TEST_BIN:-$DDB_ROOT/bin}
+# The programs under test.  The sanitizer pass of `make check-all` names others, and sets SANITIZED.  Those in PLAIN_BIN never have sanitizers.
+PLAIN_BIN=$DDB_ROOT/bin
+export DDB_TEST_BIN=${DDB_TEST_BIN:-$PLAIN_BIN}
 # The tests are written for Debian's python3 and aws, not for those of a version manager.
 [ -n "${DDB_TESTS:-}" ] || export PATH="$DDB_TEST_BIN:/usr/bin:$PATH"
 export LC_ALL=C.UTF-8 NO_COLOR=1 AWS_PAGER=
