@@ -285,7 +285,7 @@ void core_stop(struct autoadmin *a, uint64_t now)
 {
 	a->now = now;
 	changes_abandon(a);
-	reply_release(a);
+	reply_stop_waiting(a);
 }
 
 void core_free(struct autoadmin *a)
@@ -298,7 +298,7 @@ void core_free(struct autoadmin *a)
 	catalogue_stop(a);
 	peer_end_calls(a);
 	on_lease_lost(a);
-	reply_release(a);
+	reply_stop_waiting(a);
 	troubles_clear(a);
 	events_free(a);
 	failures_free(a);

@@ -88,7 +88,7 @@ bool reply_flush(struct autoadmin *a)
 	return awaited;
 }
 
-void reply_release(struct autoadmin *a)
+void reply_stop_waiting(struct autoadmin *a)
 {
 	a->replies->written = a->replies->recorded;
 	reply_flush(a);

@@ -35,7 +35,8 @@ void reply_after_events(struct autoadmin *a, uint64_t conn, uint64_t rid, struct
                         void (*resume)(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes saved));
 /* End of a turn: send the responses that may leave.  True: a client waits for events, so they should be written now. */
 bool reply_flush(struct autoadmin *a);
-void reply_release(struct autoadmin *a); /* no more events will be written: send all responses that wait for them */
+/* No more events will be written: send all responses that wait for them. */
+void reply_stop_waiting(struct autoadmin *a);
 
 /* Answer MSG_admin.  text: for people, or NULL.  more: the client should ask again for the rest. */
 void reply_admin(struct autoadmin *a, uint64_t conn, uint64_t rid, enum result r, const char *text, struct bytes body,

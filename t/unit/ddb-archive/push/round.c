@@ -14,6 +14,17 @@ int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, cons
 	return has_recovery ? each(arg, "t", TABLE) : 0;
 }
 
+int control_plane_follow(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
+{
+	return control_plane_followed_tables(a, each, arg);
+}
+
+bool control_plane_is_up(struct archive *a)
+{
+	(void)a;
+	return true;
+}
+
 void sentinel_advance(struct archive *a)
 {
 	(void)a;
