@@ -2,12 +2,14 @@
  * check.h: forty lines of unit testing.
  * A test file defines static functions with TEST(name) { ... } and ends with CHECK_MAIN(TESTS), where TESTS lists them
  * as X(name).  Prints "ok name" or "not ok name" a test, and exits 0 if none failed.  Arguments name the tests to run.
+ * With FAIL_FAST in the environment, no test runs after one has failed.
  */
 #ifndef T_CHECK_H
 #define T_CHECK_H
 
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static int check_failures;
@@ -52,7 +54,7 @@ static int check_failures;
 		bool check_wanted = argc < 2;                                                                          \
 		for (int check_i = 1; check_i < argc; check_i++)                                                       \
 			check_wanted |= strcmp(argv[check_i], #name) == 0;                                             \
-		if (check_wanted) {                                                                                    \
+		if (check_wanted && (check_failures == 0 || getenv("FAIL_FAST") == NULL)) {                            \
 			int check_before = check_failures;                                                             \
 			test_##name();                                                                                 \
 			printf("%s %s\n", check_failures == check_before ? "ok" : "not ok", #name);                    \
