@@ -3,8 +3,9 @@
 #	load bash/helpers
 #	load bash/boxes
 
+# A box does not have the library of t/deaths, so its loader would warn of it.
 box() { # COMMAND...
-	"$DDB_ROOT/t/boxes/box" "$@" 3>&- 4>&-
+	env -u LD_PRELOAD "$DDB_ROOT/t/boxes/box" "$@" 3>&- 4>&-
 }
 
 # Runs a command there, as root.
