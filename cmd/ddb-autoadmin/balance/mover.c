@@ -161,7 +161,10 @@ static void continue_transfer(struct autoadmin *a, struct mover_pass *pass, stru
 
 /* --- replicas that are no members --------------------------------------------------------------------------------- */
 
-/* A log replica that is no member stays while a member is away, because it may be about to replace that one. */
+/*
+ * A log replica that is no member stays while a member is away, because it may be about to replace that one.
+ * A storage replica that cannot load its damaged rows reports that role, too.  But it still has its change log.
+ */
 static bool may_leave(const struct autoadmin *a, const struct group_view *g, const struct replica_report *s)
 {
 	if (g->leader == NULL)
@@ -169,9 +172,10 @@ static bool may_leave(const struct autoadmin *a, const struct group_view *g, con
 	for (uint32_t i = 0; s->role == PX_LOG && i < g->n; i++)
 		if (g->node[i] == NULL || !node_is_up(g->node[i]) || g->node[i]->sick)
 			return false;
-	if (s->role == PX_LOG)
+	if (s->role == PX_LOG && s->damage == MSG_DAMAGE_NONE)
 		return completeness_of_members(a, g, NULL) != LACKS_ROWS;
-	return s->applied == 0 || completeness_suffices(a, g, completeness_of_members(a, g, NULL));
+	return (s->role != PX_LOG && s->applied == 0) ||
+	       completeness_suffices(a, g, completeness_of_members(a, g, NULL));
 }
 
 /*

@@ -19,6 +19,7 @@ static struct {
 	bool has_table, d_refuses, is_hot;
 	uint32_t third_member;
 	bool d_is_stale; /* its replicas have an old configuration, which names d */
+	bool d_is_damaged, c_copies; /* d has rows that it cannot load; c has no complete change log yet */
 	bool on_d[2]; /* d has joined the catalogue's group; the table's.  No snapshot ever arrives */
 	unsigned leaves, splits;
 } world;
@@ -39,6 +40,10 @@ static void put_group(struct buf *out, uint32_t node, uint64_t group, uint32_t l
 	if (node == D && world.d_is_stale)
 		MSG_LIST_PUT(&members, member, (&(struct msg_member){ D, PX_STORAGE }), MSG_VERSION);
 	s.members = buf_view(&members);
+	if (node == D && world.d_is_damaged)
+		s.role = PX_LOG, s.applied = 5, s.damage = MSG_DAMAGE_REPAIRING;
+	if (node == 3 && world.c_copies)
+		s.history = MSG_HISTORY_COPYING;
 	if (node < D || (node == D && world.on_d[group == TABLE_GROUP]))
 		MSG_LIST_PUT(out, group_state, &s, MSG_VERSION);
 	buf_fini(&members);
@@ -243,7 +248,20 @@ TEST(an_empty_replica_that_takes_itself_for_a_member_has_to_leave)
 	fake_stop(&host);
 }
 
+TEST(a_damaged_replica_stays_until_all_members_have_the_change_log)
+{
+	start(false);
+	world.d_is_damaged = world.c_copies = true;
+	run_for(5000);
+	CHECK_INT(world.leaves, 0);
+	world.c_copies = false;
+	run_for(5000);
+	CHECK(world.leaves > 0);
+	fake_stop(&host);
+}
+
 CHECK_MAIN(X(an_empty_replica_that_takes_itself_for_a_member_has_to_leave)
+           X(a_damaged_replica_stays_until_all_members_have_the_change_log)
            X(a_move_outlasts_a_time_without_passes) X(a_long_snapshot_outlasts_the_healing_of_its_group)
            X(a_snapshot_that_never_arrives_is_given_up) X(a_node_that_does_not_join_is_asked_once_for_each_group)
            X(a_waiting_move_to_a_node_that_has_gone_down_does_not_begin) X(a_split_that_was_refused_is_tried_once_a_minute)
