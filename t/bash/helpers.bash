@@ -69,21 +69,24 @@ temp_remove() {
 }
 
 # wait_for [-t SECONDS] COMMAND...: run COMMAND again and again until it succeeds; fails after WAIT_SECONDS.
-# The pauses grow from 50 to 500 ms: who asks all the time keeps others, and those who are waited for, from their work.
+# Polling takes CPU from the processes that the test waits for.  So the pauses grow from 50 to 500 ms, and after a slow COMMAND the pause is
+# as long as COMMAND took, up to 2 s.  For example, `ddb status` makes a TLS handshake with each process of a cluster on several hosts.
 wait_for() {
-	local seconds=$WAIT_SECONDS end pause=50 nap
+	local seconds=$WAIT_SECONDS end pause=50 nap wait_for_began
 	if [ "$1" = -t ]; then
 		seconds=$2
 		shift 2
 	fi
 	end=$((SECONDS + seconds))
-	until "$@" >/dev/null 2>&1; do
+	until wait_for_began=${EPOCHREALTIME/./} && "$@" >/dev/null 2>&1; do
 		if [ "$SECONDS" -ge "$end" ]; then
 			"$@" >&2 && return 0                # the last try shows its output
 			echo "not within $seconds s: $*" >&2
 			return 1
 		fi
-		printf -v nap '0.%03d' "$pause"
+		nap=$(((${EPOCHREALTIME/./} - wait_for_began) / 1000))
+		nap=$((nap > 2000 ? 2000 : nap > pause ? nap : pause))
+		printf -v nap '%d.%03d' $((nap / 1000)) $((nap % 1000))
 		sleep "$nap"
 		pause=$((pause < 490 ? pause + 10 : 500))
 	done
