@@ -85,6 +85,7 @@ drop_in() { # UNIT
 }
 
 @test "service: it waits for a key, for the address of a setting and for a disk, however late they come" {
+	expect_death 'node-a exit 9' # until its disk is mounted
 	at a ip address add 10.77.0.99/32 dev eth0
 	at a ddb init --service --addr 10.77.0.1 --zone a --listen 10.77.0.99:8000 --encryption-key /etc/ddb/host.key
 	ddb_at a create notes --key id

@@ -37,8 +37,9 @@ no_deaths() {
 }
 
 # For clusters in containers, which the library does not reach: takes in the deaths that a supervisor's log on standard input reports.
+# It leaves out exit code 0, because the log does not say who has asked a daemon to stop.
 deaths_in_log() {
-	sed -nE 's/(.* )?([a-z][^ ]*) \(pid [0-9]+\) (was killed by (signal)|ended with code) ([0-9]+).*/logged \2 \4 \5/p' |
+	sed -nE 's/(.* )?([a-z][^ ]*) \(pid [0-9]+\) (was killed by (signal)|ended with code) ([1-9][0-9]*).*/logged \2 \4 \5/p' |
 		sed 's/  / exit /' >>"$TEST_DEATHS/journal"
 }
 
