@@ -166,7 +166,7 @@ says() { # REGEX COMMAND...
 	run -1 ddb node remove c
 	assert_output --partial 'use --lost'
 	ddb node remove --lost c
-	nodes_are c name ''
+	assert_no_output nodes_of c name
 	enrol d join "$(ddb token)" --zone c --name d --nodes 3
 	wait_for is_whole 7
 	wait_for ddb node safe a

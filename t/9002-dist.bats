@@ -130,6 +130,7 @@ whole_tour() {
 }
 
 @test "tarball: the tour with glibc 2.28" {
+	unset LD_PRELOAD # the library of t/deaths needs this machine's glibc
 	unpack x86_64
 	cp -L "$(sysroot x86_64)"/lib64/*.so.[0-9] x86_64/lib/ddb
 	"$INPUTS/tools/bin/patchelf" --set-interpreter "$PWD/x86_64/lib/ddb/ld-linux-x86-64.so.2" x86_64/bin/*
@@ -148,7 +149,7 @@ whole_tour() {
 
 @test "tarball: without libcurl, HTTPS and S3 say what to install" {
 	unpack x86_64
-	local bare=("$(sysroot x86_64)/lib64/ld-linux-x86-64.so.2" --inhibit-cache --library-path "$(sysroot x86_64)/lib64")
+	local bare=(env -u LD_PRELOAD "$(sysroot x86_64)/lib64/ld-linux-x86-64.so.2" --inhibit-cache --library-path "$(sysroot x86_64)/lib64")
 	s3_env
 	x86_64/bin/ddb up -d --port 0 3>&-
 	run ! "${bare[@]}" x86_64/bin/ddb tables --endpoint "https://127.0.0.1:$(held_port)"

@@ -151,10 +151,20 @@ static const char *ddb_program(const char *path)
 	return strcmp(name, "ddb") == 0 ? name : strstr(name, "ddb-");
 }
 
+/* A program that was started through a symbolic link may have any name. */
+static const char *own_program(const char *started_as)
+{
+	static char file[PATH_MAX];
+
+	if (ddb_program(started_as) != NULL)
+		return ddb_program(started_as);
+	return readlink("/proc/self/exe", file, sizeof file - 1) > 0 ? ddb_program(file) : NULL;
+}
+
 /* glibc passes the arguments of main to constructors. */
 __attribute__((constructor)) static void begin(int argc, char **argv)
 {
-	const char *dir = getenv("TEST_DEATHS"), *program = argc > 0 ? ddb_program(argv[0]) : NULL;
+	const char *dir = getenv("TEST_DEATHS"), *program = argc > 0 ? own_program(argv[0]) : NULL;
 	char args[RECORD_BYTES_MAX] = "";
 	struct stat st;
 
