@@ -94,6 +94,18 @@ static uint64_t first_unarchived(const struct node *n, const struct group *g)
 	return wal_bytes(n->wal) < n->opt.archive_bytes ? log_trim_unarchived(n, g) : UINT64_MAX;
 }
 
+/*
+ * The first slot that is kept for a repair; UINT64_MAX: none is.  A replica with holes can use the rows of a lagging
+ * member only together with the entries that this member lacks.  A snapshot is no way out, because a replica with holes
+ * sends none.  So the limit is the higher one of the archive, whose entries cannot be replaced either.
+ */
+static uint64_t first_for_repair(const struct node *n, const struct group *g)
+{
+	bool has_room = wal_bytes(n->wal) < n->opt.archive_bytes && !space_log_is_exhausted_for(n, MEMBER_LEASES);
+
+	return repair_state(g) == MSG_DAMAGE_REPAIRING && has_room ? g->log.base : UINT64_MAX;
+}
+
 /* Slots up to this one are safe without our log: in our checkpoint or, for a log replica, in those of the others. */
 static uint64_t safe_upto(const struct group *g)
 {
@@ -128,6 +140,7 @@ static uint64_t first_needed(const struct node *n, const struct group *g, bool p
 		first = lagging;
 	if (peers && g->config.n == 1 && n->now < g->joiner_until && g->joiner_from < first)
 		first = g->joiner_from;
+	first = MIN(first, first_for_repair(n, g));
 	return lowest_position(g, MIN(first, first_unarchived(n, g)));
 }
 

@@ -325,7 +325,30 @@ TEST(a_segment_that_ends_soon_after_a_drop_goes_too)
 	stop();
 }
 
-CHECK_MAIN(X(a_segment_that_ends_soon_after_a_drop_goes_too)
+/* Node 3 is behind, and can get no snapshot from a replica with holes.  Only its rows and the log of node 1 fill them. */
+TEST(a_replica_with_holes_keeps_its_log_beyond_the_watermark)
+{
+	start(3);
+	up(1)->n->opt.trim_bytes = 1;
+	write_items(100, "a");
+	CHECK(on(1)->log.base > 1); /* else the log alone would fill them */
+	node_down(3);
+	write_items(100, "b");
+	node_down(2);
+	CHECK(store_mem_hole(up(1)->store, BASE, (struct hole){ 0 }, 1));
+	run(SECONDS);
+	up(1)->n->opt.watermark_bytes = 1;
+	run(10 * SECONDS);
+	boot(&w.peer[2]);
+	run(20 * SECONDS);
+	CHECK_INT(repair_count(up(1)->n), 0);
+	CHECK_INT(on(3)->meta.rows, 100);
+	CHECK(on(1)->log.base > 150);
+	stop();
+}
+
+CHECK_MAIN(X(a_replica_with_holes_keeps_its_log_beyond_the_watermark)
+X(a_segment_that_ends_soon_after_a_drop_goes_too)
 X(a_full_store_takes_no_log_from_a_member_on_another_file_system)
 X(a_full_log_takes_no_rows_from_another_file_system)
 X(outdated_rows_stay_while_the_archive_needs_entries_that_a_member_lacks)
