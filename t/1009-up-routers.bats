@@ -119,7 +119,7 @@ tls_options() {
 	kill "$first" "$second"
 	wait_for is_dead "$first"
 	wait_for is_dead "$second"
-	wait_for test -S "$DDB_HOME/run/router-1.sock" -a -S "$DDB_HOME/run/router-2.sock"
+	wait_for test -S "$DDB_HOME/run/router.sock" -a -S "$DDB_HOME/run/router-2.sock"
 	kill -CONT "$(pid_of ddb-autoadmin)"
 	wait_for connections_are 2 2
 	wait_for has_served 1

@@ -174,6 +174,7 @@ ids() { # TABLE
 	make_music
 	crash
 	lose c
+	rm "$DDB_HOME"/node-b/wal/*1.parity # it would repair the following damage
 	dd if=/dev/zero of="$(echo "$DDB_HOME"/node-b/wal/*1.seg)" bs=4096 seek=4 count=4 conv=notrunc status=none
 	DDB_FAULT=rescue.step:kill:1 run -137 ddb rescue --yes
 	assert_line --partial 'node b is left out: its log is missing, or has lost records'

@@ -226,7 +226,8 @@ begin_in_doubt() {
 	put_b_back
 	wait_for says $B events 'it is a plain table from now on'
 	have old $B
-	have '' $A $C
+	assert_no_output ddb --region $A scan notes --consistent
+	assert_no_output ddb --region $C scan notes --consistent
 }
 
 # bats test_tags=long

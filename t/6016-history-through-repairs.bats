@@ -166,7 +166,7 @@ drain_while_splitting() { # NODE...
 @test "history: replicas with damaged change logs wait for the one that is down, and do not count meanwhile" {
 	local node run
 	daemon_options ddb-autoadmin --one-partition # else rows are lost, too, and a replay of the log makes the records again
-	start
+	start --format-level 8 # its runs are not compressed, so the records can be found below
 	wait_for stream_is_whole
 	ddb down
 	ddb up -d --port "$DDB_PORT" 3>&- >/dev/null

@@ -93,7 +93,7 @@ stop_load() {
 commands() { # N HOST
 	sed -n '/^\.Ss Rehearsing/,/^\.Ss A setting/p' "$DDB_ROOT/man/ddb-operate.7" | awk -v n="$1" '/^\.Bd/ { i++ } i == n' |
 		sed -n "s|/mnt/safe|$TEMP/safe|; s|s3://backups/ddb|$BUCKET_URL|; s/^$2\\$ //p" |
-		if [ -e safe/archive.key ]; then cat; else grep -v '# if encrypted'; fi
+		if [ -e safe/archive.key ]; then cat; else sed '/# if encrypted/d'; fi
 }
 
 type_on() { # HOST COMMANDS
