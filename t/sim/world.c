@@ -10,7 +10,8 @@
 #define STEPS_REPAIRABLE 13500u
 #define STEPS_UNLIMITED 6000u
 #define STEPS_MIN 20000u
-#define STEPS_MAX 150000u                /* of either: a run that gets no further is not worth more */
+#define STEPS_MAX 150000u                /* of the faults without limits: a run that gets no further is not worth more */
+#define STEPS_REPAIRABLE_MAX 300000u     /* a run with few writes goes on until it has enough */
 #define PROPOSALS_MIN 520u
 #define HOT_US (8 * SEC)                 /* of repairable faults in a hot seed: heat takes time to show */
 #define UNLIMITED_US (6 * SEC)
@@ -243,7 +244,7 @@ static void look(struct sim *s)
 		if (steps >= STEPS_REPAIRABLE && s->count.leaders <= s->ngroups)
 			chaos_depose(s);
 		if ((steps >= STEPS_REPAIRABLE && s->count.proposals >= PROPOSALS_MIN &&
-		     s->count.leaders > s->ngroups && (us > HOT_US || !costs_are_hot(s))) || steps >= STEPS_MAX) {
+		     s->count.leaders > s->ngroups && (us > HOT_US || !costs_are_hot(s))) || steps >= STEPS_REPAIRABLE_MAX) {
 			enter(s, PHASE_HEAL);
 			s->bank.served_at = s->now;
 			chaos_heal(s);
