@@ -9,7 +9,7 @@ setup() {
 }
 
 has() { # KEY N ITEM
-	assert_equal "$(ddb get "$T" "$1" "$2" || :)" "$3"
+	assert_equal "$(ddb get "$T" "$1" "$2")" "$3"
 }
 
 @test "transact: writes of every kind, in two tables, then reads" {
@@ -27,7 +27,7 @@ has() { # KEY N ITEM
 	assert_output ''
 	has b 1.5 '{"list":[1,{"x":null}],"n":1.5,"pk":"b"}'
 	has a 1 '{"n":1,"odd name":"it'"'"'s","pk":"a","size":2}'
-	has a 2 ''
+	refute ddb get "$T" a 2
 	run -0 --separate-stderr ddb transact <<-J
 		{"get":"$T","key":{"n":1,"pk":"b"}}
 		{"get":"$T","key":{"pk":"a","n":1},"select":"size,\`odd name\`"}
@@ -64,7 +64,7 @@ has() { # KEY N ITEM
 	assert_line --index 1 "ddb: $BATS_TEST_TMPDIR/actions: line 3: ConditionalCheckFailed: The conditional request failed"
 	assert_line --index 2 "ddb: $BATS_TEST_TMPDIR/actions: line 6: ConditionalCheckFailed: The conditional request failed"
 	assert_equal "${#lines[@]}" 3
-	has new 1 ''
+	refute ddb get "$T" new 1
 	has a 1 '{"n":1,"pk":"a","v":1}'
 }
 
@@ -119,7 +119,7 @@ has() { # KEY N ITEM
 	assert_output 'ddb: --token applies only to transactions that write'
 	run -2 ddb transact "$BATS_TEST_TMPDIR/none"
 	assert_output --partial 'No such file'
-	has good 1 ''
+	refute ddb get "$T" good 1
 }
 
 @test "transact: what the server refuses" {

@@ -39,7 +39,7 @@ left() { # IDS
 	ddb query "$T" AA== | ddb del "$T" --stdin
 	assert_equal "$(ddb call Scan "{\"TableName\":\"$T\"}" | ddb get "$T" --stdin --typed)" "$(grep stay items)"
 	ddb dump "$T" | gzip | ddb del "$T" --stdin
-	left ''
+	assert_no_output ddb scan "$T"
 }
 
 @test "keys: awkward strings come back as they are" {
@@ -76,7 +76,7 @@ left() { # IDS
 	assert_output --partial 'may have been rounded'
 	printf 'id,n\r\na b,1' | iconv -t UTF-16 >saved
 	ddb del "$T" --stdin <saved
-	left ''
+	assert_no_output ddb scan "$T"
 }
 
 @test "keys: get keeps the order and the repetitions, also if keys stay unprocessed" {
@@ -88,7 +88,7 @@ left() { # IDS
 	ddb fault add --table "$T" --unprocessed 0.3 --count 40
 	run -0 ddb del "$T" --stdin <keys
 	assert_output ''
-	left ''
+	assert_no_output ddb scan "$T"
 }
 
 @test "keys: missing items are named and counted, and an empty input is no error" {

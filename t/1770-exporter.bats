@@ -25,6 +25,10 @@ processes_are() { # 0|1 NAME...
 	assert_equal "$(scrape | sed -n "s/^ddb_up{process=\"\(.*\)\"} $1\$/\1/p" | sort | xargs)" "${*:2}"
 }
 
+all_are_up() {
+	assert_equal "$(scrape | awk '/^ddb_up\{/ { print $2 }' | sort -u)" 1
+}
+
 canary_start() {
 	ddb-canary --zone paris --listen '' 2>"$TEMP/canary.log" 3>&- &
 	OWN=$!
@@ -40,7 +44,7 @@ canary_start() {
 	assert_no_output eval 'sed "/^#/!s/ [^ ]*\$//" "$TEMP/all" | sort | uniq -d'
 	kill "$OWN"
 	wait_for processes_are 1 archive autoadmin gac memds node-{a,b,c} router-{1,2} supervisor
-	wait_for processes_are 0
+	wait_for all_are_up
 }
 
 @test "exporter: the size of a table counts one replica, and goes with the table" {
@@ -82,7 +86,7 @@ canary_start() {
 	kill -CONT "${hung[@]}"
 	assert_success
 	canary_start
-	wait_for processes_are 0
+	wait_for all_are_up
 }
 
 @test "exporter: without a supervisor it takes the setting, and answers while all others are down" {

@@ -82,7 +82,7 @@ invalid() { # OPERATION REQUEST MESSAGE
 		run -0 ddb call Query "{\"TableName\":\"bytes\",\"ConsistentRead\":true,
 			\"KeyConditionExpression\":\"pk = :p AND begins_with(sk, :s)\",
 			\"ExpressionAttributeValues\":{\":p\":{\"S\":\"p\"},\":s\":{\"B\":\"$prefix\"}}}"
-		assert_equal "$(jq -r '[.Items[].sk.B] | join(",")' <<<"$output")" "$want"
+		assert_equal "$(jq -r '[.Items[].sk.B] | "[\(join(","))]"' <<<"$output")" "[$want]"
 	done <<-'E'
 		YQ== YQ==,YQA=,YQAA,YQAB,YQD/,Yf8=,Yf//,Yf//AQ==
 		YQA= YQA=,YQAA,YQAB,YQD/

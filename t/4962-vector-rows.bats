@@ -22,7 +22,7 @@ create() { # TABLE [INDEX...]
 agrees() {
 	run rows check "$1" --within "$WAIT_SECONDS"
 	assert_success
-	assert_equal "$(cut -d' ' -f1 <<<"$output" | xargs)" "${*:2}"
+	assert_equal "[$(cut -d' ' -f1 <<<"$output" | xargs)]" "[${*:2}]"
 }
 
 begin_writes() { # TABLE
