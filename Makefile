@@ -95,7 +95,7 @@ $(error OPT is "$(OPT)"; it must be full or quick)
 endif
 
 # A unity build compiles each folder as one translation unit, which halves the time.  So static names must be unique within a folder.
-UNITY ?= $(if $(filter quick,$(OPT))$(san)$(CLANG),1)
+UNITY ?= $(if $(filter quick,$(OPT))$(san),1)
 # The tests that simulate whole programs leave out or wrap these sources, which the linker can only do between objects.
 apart := %/main.c %/host.c cmd/ddb-autoadmin/core.c cmd/ddb-node/node.c cmd/ddb-router/audit/audit_writer.c \
          $(patsubst %,common/%.c,base/clock base/log base/version calls/metrics_page net/net net/net_frame net/net_way)
