@@ -33,7 +33,7 @@ described() { # TABLE
 	assert_equal "$(ddb ttl "$T-copy")" "$(ddb ttl "$T")"
 	assert_no_output ddb tag "$T-b-copy"
 	run -1 ddb ttl "$T-b-copy"
-	refute_output --partial 'not found'
+	assert_equal "[$(ddb ttl "$T-b-copy")]" "[$(ddb ttl "$T-b")]"
 	run -0 ddb ttl "$T-copy"
 	assert_output expires
 	# create reads the same line.
