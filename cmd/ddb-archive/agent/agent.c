@@ -28,6 +28,7 @@
 #define REPO_RETRY_MS 2000 /* short, because a client is waiting */
 #define REQUEST_THREADS 16
 #define END_POLL_MS 5
+/* Jobs are killed this long after SIGTERM.  One that defers that signal ends by itself a second earlier. */
 #define KILL_MS (JOB_GRACE_S * 1000 + 1000)
 #define END_MS 500 /* then the agent ends without the threads that still wait for the repository */
 
