@@ -96,8 +96,8 @@ static uint64_t first_unarchived(const struct node *n, const struct group *g)
 
 /*
  * The first slot that is kept for a repair; UINT64_MAX: none is.  A replica with holes can use the rows of a lagging
- * member only together with the entries that this member lacks.  It cannot send that member a snapshot instead.  So these
- * entries are kept beyond the watermark, up to the same limit as those that the archive has not stored.
+ * member only together with the entries that this member lacks.  It cannot send that member a snapshot instead.  So
+ * they are kept beyond the watermark, up to the same limit as those that the archive has not stored.
  */
 static uint64_t first_for_repair(const struct node *n, const struct group *g)
 {
