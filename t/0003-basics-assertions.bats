@@ -187,6 +187,7 @@ isolation_of() {
 		empty input%ddb node --json | j~q -e --arg a b -s 'all(.up)'
 		the kill%DDB_~FAULT=rescue.step:kill:2 wait_for ddb rescue
 		the kill%DDB_~FAULT=rescue.step:kill:2 ddb rescue || :
+		need_release%old=$(t/tools/ear~lier --all 72cd8ac3) || skip 'no history'
 	END
 }
 

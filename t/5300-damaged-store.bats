@@ -4,6 +4,7 @@
 # prepare: t/tools/earlier --all 72cd8ac3
 load bash/helpers
 load bash/damage
+load bash/versions
 
 ITEMS=1500
 
@@ -296,11 +297,11 @@ start_among_released_nodes() {
 
 # bats test_tags=long
 @test "among nodes of 72cd8ac3 a damaged block costs a snapshot of one partition" {
-	local id released
+	local id
 	expect_faults
 	temp_dir
-	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
-	cp -r "$released" "$TEMP/bin"
+	need_release 72cd8ac3
+	cp -r "$OLD" "$TEMP/bin"
 	PATH=$TEMP/bin:$PATH
 	fill_and_stop
 	mapfile -t id < <(in_order)
@@ -323,16 +324,16 @@ last_segment_has_parity() {
 
 # bats test_tags=long
 @test "after a rollback to 72cd8ac3 a hole is not taken for absent rows, and today's version opens what that leaves" {
-	local id released
+	local id
 	expect_faults
-	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
+	need_release 72cd8ac3
 	fill_and_stop --replicas 1 --format-level 1
 	mapfile -t id < <(in_order)
 	hurt a "${id[150]}"
 	ddb up -d --port "$DDB_PORT" 3>&-
 	only_its_block_fails "${id[150]}" "${id[50]}"
 	ddb down
-	PATH=$released:$PATH ddb up -d --port "$DDB_PORT" 3>&-
+	PATH=$OLD:$PATH ddb up -d --port "$DDB_PORT" 3>&-
 	assert_equal "$(grep -c 'its store was damaged or is missing' "$DDB_HOME/log/node-a.log")" 1
 	ddb down
 	echo nonsense >"$DDB_HOME/node-a/store/left-1/gaps"
@@ -381,12 +382,12 @@ all_give_up_rows() { # RELEASE
 }
 
 repair_of_release_is_finished() { # [OPTION...]
-	local released node
+	local node
 	expect_faults
-	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
-	PATH=$released:$PATH fill_and_stop "$@"
-	PATH=$released:$PATH add_large_item_and_split
-	all_give_up_rows "$released"
+	need_release 72cd8ac3
+	PATH=$OLD:$PATH fill_and_stop "$@"
+	PATH=$OLD:$PATH add_large_item_and_split
+	all_give_up_rows "$OLD"
 	ddb up -d --port "$DDB_PORT" 3>&-
 	for node in a b c; do
 		grep -q 'left-1: taking over' "$DDB_HOME/log/node-$node.log"
@@ -459,11 +460,10 @@ has_changes() { # COUNT
 
 # bats test_tags=long
 @test "the stream that 72cd8ac3 has given up with the rows comes back with them" {
-	local released
 	expect_faults
-	released=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip "this checkout does not have the commit 72cd8ac3"
-	PATH=$released:$PATH fill_with_stream
-	all_give_up_rows "$released"
+	need_release 72cd8ac3
+	PATH=$OLD:$PATH fill_with_stream
+	all_give_up_rows "$OLD"
 	ddb up -d --port "$DDB_PORT" 3>&-
 	wait_for has_changes "$ITEMS"
 	good

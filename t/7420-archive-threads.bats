@@ -3,6 +3,7 @@
 # prepare: t/tools/earlier --all 72cd8ac3
 load bash/helpers
 load bash/bucket
+load bash/versions
 
 load_megabytes() { # NUMBER, into one partition
 	ddb create bench --key pk --provisioned 1:1
@@ -43,7 +44,7 @@ overlaps() { # COUNT REGEX COMMAND...
 }
 
 start_earlier() {
-	OLD=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip 'this checkout lacks 72cd8ac3'
+	need_release 72cd8ac3
 	PATH=$OLD:$PATH cluster_start --replicas 1 --no-throttle
 }
 

@@ -119,10 +119,10 @@ has_archived() { # ID
 
 # bats test_tags=long
 @test "rounds: they need no lease from an autoadmin of 72cd8ac3" {
-	local old id
-	old=$("$DDB_ROOT/t/tools/earlier" --all 72cd8ac3) || skip 'this checkout lacks 72cd8ac3'
+	local id
+	need_release 72cd8ac3
 	bucket_start
-	install_all "$old"
+	install_all "$OLD"
 	install_from "$DDB_TEST_BIN" ddb-archive
 	PATH=$TEMP/bin:$PATH
 	cluster_start --replicas 1
