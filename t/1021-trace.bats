@@ -4,6 +4,7 @@ load bash/helpers
 
 teardown() {
 	[ -z "${TRACER:-}" ] || kill -KILL "$TRACER" 2>/dev/null || :
+	[ -z "${OTHER_TRACER:-}" ] || kill -KILL "$OTHER_TRACER"
 	cluster_teardown
 }
 
@@ -131,13 +132,16 @@ requests() {
 	run -2 ddb trace --slow 0.1ms
 	assert_output --partial 'from 1ms to 1h'
 	ddb fault add --op Scan --delay 500ms --count 1
+	# A router stops tracing 5 s after the last poll.  This second tracer keeps polling, however long the requests take.
+	ddb trace --slow 400ms >/dev/null 2>"$TEMP/other.log" 3>&- &
+	OTHER_TRACER=$!
+	wait_for grep -q tracing "$TEMP/other.log"
 	begin --slow 400ms --json
 	kill -STOP "$TRACER"
 	post Scan '{"TableName":"orders"}'
 	post GetItem "{\"TableName\":\"orders\",\"Key\":{\"id\":{\"S\":\"$(printf %02048d 0)\"}}}" -f "http://127.0.0.1:$DDB_PORT/?[1-4100]" >/dev/null
 	kill -CONT "$TRACER"
 	wait_for grep -q 'Scan\|missing' "$TEMP/trace" "$TEMP/trace.log"
-	if grep -q paused "$TEMP/trace.log"; then skip "the requests took so long that the router gave the tracer up"; fi
 	end
 	jq -es 'all(.[]; .ms >= 400) and any(.[]; .operation == "Scan" and .units > 0)' "$TEMP/trace"
 }
