@@ -293,13 +293,19 @@ void job_hurry(struct jobs *j, const char *const *args)
 	spawn_job(job);
 }
 
+static void signal_job(struct job *job, int number)
+{
+	if (job->state == RUNNING && !uv_is_closing((uv_handle_t *)&job->process))
+		uv_process_kill(&job->process, number);
+}
+
 static void stop_job(struct job *job)
 {
 	job->wanted = false;
 	if (job->state != RUNNING)
 		remove_job(job);
-	else if (!uv_is_closing((uv_handle_t *)&job->process))
-		uv_process_kill(&job->process, SIGTERM);
+	else
+		signal_job(job, SIGTERM);
 }
 
 void job_end(struct jobs *j, const char *const *args)
@@ -336,8 +342,7 @@ void job_kill_all(struct jobs *j)
 	struct job *job;
 
 	TAILQ_FOREACH(job, &j->list, next)
-		if (job->state == RUNNING && !uv_is_closing((uv_handle_t *)&job->process))
-			uv_process_kill(&job->process, SIGKILL);
+		signal_job(job, SIGKILL);
 }
 
 void job_clear(struct jobs *j, enum job_queue queue)
