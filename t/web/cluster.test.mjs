@@ -58,7 +58,8 @@ pageTest("a cluster that is down is not called healthy, and the views go on when
     await tab.open(path);
     await tab.sees(working);
     await ddb("down");
-    await tab.sees(/is stopped|not running|not answer|no cluster|cannot (connect|reach)|Connection refused|interrupted/i, tab.main);
+    // The list of events may still say "node b does not answer", from the previous test.
+    await tab.sees(/is stopped|not running|(?<!away node . does )not answer|no cluster|cannot (connect|reach)|Connection refused|interrupted/i, tab.main);
     assert.doesNotMatch(await tab.main.innerText(), /Healthy/);
     await ddb("up", "-d", "--port", DDB_PORT);
     await eventually(async () => {

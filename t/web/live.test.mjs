@@ -95,6 +95,7 @@ pageTest("requests appear with their keys, and with the reason of a policy's ref
   await tab.click("PutItem");
   await tab.sees(/AccessDeniedException.* because no identity-based policy allows/, tab.dialog);
   await tab.click(reader.AWS_ACCESS_KEY_ID, tab.dialog);
+  await tab.dialog.waitFor({ state: "detached" });
   await tab.command(/--access-key/);
   await tab.fill({ "Errors only": true });
   const trace = tab.start(await tab.command(/--errors/));
