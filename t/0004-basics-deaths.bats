@@ -68,6 +68,19 @@ verdicts() {
 	assert_output --partial "main: Assertion \`argc == 7' failed"
 }
 
+@test "a process that reuses the id of a killed daemon is not taken for that daemon" {
+	judge() { # RECORD...
+		printf '%s\n' 'namespace 1' 'begin 7@2 6@2 100 ddb-router --ready-fd 3' 'sent 7@2 9' "$@" >"$BATS_TEST_TMPDIR/journal"
+		awk -f "$DDB_ROOT/t/deaths/judge.awk" "$BATS_TEST_TMPDIR/journal"
+	}
+	assert_no_output judge 'begin 7@2 6@2 200 ddb status' 'end 7@2 exit 1'
+	run -1 judge 'begin 7@2 6@2 200 ddb-memds --ready-fd 3' 'end 7@2 signal 9'
+	assert_output --partial 'unplanned death: memds SIGKILL'
+
+	run -0 sh -c 'echo $$; cut -d " " -f 22 /proc/$$/stat; exec ddb --version'
+	grep -E "^begin ${lines[0]}@[0-9]+ [0-9@]+ ${lines[1]} ddb --version$" "$TEST_DEATHS/journal"
+}
+
 @test "a harness prints its verdict about deaths" {
 	run -1 bash -c '. "$DDB_ROOT/t/deaths/watch.bash"; deaths_begin; ddb-memds --ready-fd 1 --no-such-option 2>/dev/null; deaths_verdict some'
 	assert_line --index 0 --partial '# unplanned death: memds exit 2'

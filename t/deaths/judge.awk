@@ -2,8 +2,8 @@
 # README has the rules.  The journal has these records, from t/tools/preload/deaths.c and from the test:
 #
 #	namespace INODE               the test's namespace of process ids; the first record
-#	begin ID PARENT PROGRAM ARGS  a program of ddb has started
-#	fork ID PARENT                one of them has forked
+#	begin ID PARENT TIME COMMAND  a program of ddb has started, in a process that exists since TIME
+#	fork ID PARENT TIME           one of them has forked
 #	sent ID SIGNAL [SENDER]       a signal is about to be sent; without SENDER, by the test.  -ID is a process group
 #	note ID TEXT                  the process says why it is going to die
 #	end ID exit CODE, or end ID signal SIGNAL
@@ -92,13 +92,15 @@ function living_process(id) {
 	return current[id]
 }
 
-# A process that executes another program of ddb stays the same process.
+# A process that executes another program of ddb stays the same process.  Another start time means that the id was reused:
+# nobody records the end of a daemon that is killed together with its supervisor.
 function take_start(    p) {
-	if ($1 == "fork" && process($2))
+	if (process($2) && ($1 == "fork" || start_time[process($2)] != $4))
 		delete current[$2]
 	p = living_process($2)
 	if (!(p in id_of)) {
 		id_of[p] = $2
+		start_time[p] = $4
 		parent[p] = process($3)
 		name[p] = "child-of-" name[parent[p]]
 		command[p] = command[parent[p]]
@@ -106,13 +108,13 @@ function take_start(    p) {
 	if ($1 == "fork")
 		return
 	is_program[p] = 1
-	command[p] = after(3)
+	command[p] = after(4)
 	if (p in is_daemon)
 		return          # a daemon that executes itself keeps its name
-	name[p] = $4 == "ddb" ? $4 : substr($4, 5)
+	name[p] = $5 == "ddb" ? $5 : substr($5, 5)
 	if (name[p] == "node" && match($0, / --node [^ ]+/))
 		name[p] = "node-" substr($0, RSTART + 8, RLENGTH - 8)
-	if ($4 ~ /^ddb(-up|-admin)?$/) {
+	if ($5 ~ /^ddb(-up|-admin)?$/) {
 		if (p in is_supervisor)
 			name[p] = "supervisor"
 		return

@@ -29,6 +29,7 @@
 
 #define RECORD_BYTES_MAX 1024
 #define SYSCALL_ARGS 6
+#define STAT_START_TIME 22 /* the number of that field in /proc/PID/stat */
 #define REAL(name) ((__typeof__(name) *)dlsym(RTLD_NEXT, #name))
 
 static char journal[PATH_MAX]; /* empty in programs that are not watched */
@@ -79,9 +80,27 @@ __attribute__((format(printf, 3, 4))) static void record(const char *kind, pid_t
 	errno = before;
 }
 
+/* In clock ticks since the boot; 0 without /proc.  It tells this process from an earlier one with the same id. */
+static unsigned long long start_time(void)
+{
+	char line[RECORD_BYTES_MAX] = "";
+	int before = errno, fd = open("/proc/self/stat", O_RDONLY | O_CLOEXEC);
+	const char *field;
+
+	if (fd >= 0) {
+		real_syscall(SYS_read, fd, line, sizeof line - 1);
+		close(fd);
+	}
+	errno = before;
+	field = strrchr(line, ')'); /* the end of field 2, which may contain spaces */
+	for (int n = 2; n < STAT_START_TIME && field != NULL; n++)
+		field = strchr(field + 1, ' ');
+	return field != NULL ? strtoull(field, NULL, 10) : 0;
+}
+
 static void on_fork(void)
 {
-	record("fork", getpid(), "%d@%lu", (int)self, pid_namespace);
+	record("fork", getpid(), "%d@%lu %llu", (int)self, pid_namespace, start_time());
 	self = getpid();
 }
 
@@ -176,7 +195,7 @@ __attribute__((constructor)) static void begin(int argc, char **argv)
 	self = getpid();
 	for (size_t i = 1, n = 0; i < (size_t)argc && n < sizeof args; i++)
 		n += (size_t)snprintf(args + n, sizeof args - n, " %.100s", argv[i]);
-	record("begin", self, "%d@%lu %s%s", (int)getppid(), pid_namespace, program, args);
+	record("begin", self, "%d@%lu %llu %s%s", (int)getppid(), pid_namespace, start_time(), program, args);
 	pthread_atfork(NULL, NULL, on_fork);
 	on_exit(on_normal_exit, NULL);
 	if (strstr(args, " --life-fd ") != NULL && strcmp(program, "ddb") != 0)
