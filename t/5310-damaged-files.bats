@@ -149,6 +149,7 @@ has_repair_event() {
 
 # bats test_tags=long
 @test "log: a node whose last segment cannot be opened joins anew" {
+	expect_death 'node-a exit 9'
 	fill
 	cluster_stop
 	bad_call "$A/wal/000000000001.seg" open

@@ -283,5 +283,6 @@ is_repaired_after_damage() { # FIRST-OFFSET PATTERN MESSAGE
 
 # bats test_tags=long
 @test "damage: so is the log" {
+	expect_death 'node-a exit 9' # it gives up its incarnation, and starts again
 	is_repaired_after_damage 10000 'wal/*.seg' 'the log has lost records'
 }

@@ -218,6 +218,7 @@ as_stranger() { # FORMAT
 
 	enrol d join "$token" --zone a --no-wait
 	at b node drain a
+	expect_death 'hostd exit 7'
 	at b node remove a
 	wait_for test ! -s "$TEMP/a/ddb.pid"
 	run -7 enrol a init
@@ -300,6 +301,7 @@ named() { # ARG...
 	named down
 
 	: >"$TEMP/names"
+	expect_death '.* exit 2'
 	run -2 named up -d --port 0
 	assert_output --regexp 'tls:late:700.: cannot listen: .*; see DNS or /etc/hosts'
 }
