@@ -221,6 +221,7 @@ entry_at() { # NODE N
 flip() { # NODE POSITION OFFSET
 	local file offset
 	read -r file offset < <(place_of "$1" "$2")
+	rm -f "${file%.seg}.parity" # if it already covers this record, it would repair the damage
 	python3 - "$file" "$offset" "$3" <<-'END'
 		import sys
 		record, offset = int(sys.argv[2]), int(sys.argv[3])
@@ -263,6 +264,7 @@ slow_apply() {
 
 # bats test_tags=long
 @test "damaged: a record of which nobody knows what it was costs the node its identity, and nothing else" {
+	expect_death 'node-[ab] exit 9'
 	expect_faults
 	slow_apply
 	cluster_start

@@ -751,6 +751,7 @@ put_large() { # TABLE FIRST LAST
 	lose b c
 	log=$(grep -l to-be-damaged "$DDB_HOME"/node-a/wal/*.seg)
 	at=$(grep -abo to-be-damaged "$log" | tail -n 1)
+	rm "${log%.seg}.parity" # it would repair the damage
 	flip "$log" "${at%%:*}"
 	run -3 ddb rescue --yes
 	assert_line --partial 'or that begin at a damaged one'
