@@ -1,5 +1,5 @@
 # sites.bash: three regions on the hosts a, b and c of hosts.bash, each a whole cluster.  They talk to each other over HTTPS.
-# Host d is for clients, which use plain HTTP.  It has a copy of the cluster file and the keys of a.
+# Host d is for clients, which use plain HTTP.  It has a copy of a's cluster file, keys, and certificates of peers.
 #
 #	load bash/helpers
 #	load bash/hosts
@@ -42,7 +42,7 @@ sites_start() {
 		done
 	done
 	mkdir -p "$TEMP/d/log" "$TEMP/d/run"
-	cp -P "$TEMP/a/cluster" "$TEMP/a/credentials" "$TEMP/d"
+	cp -RP "$TEMP"/a/{cluster,credentials,settings.d} "$TEMP/d"
 }
 
 global_table() { # TABLE OPTION-OF-CREATE...
