@@ -21,9 +21,9 @@ start() { # OPTION... of the nodes
 # Both followers go on from their files.  They must exit with this status, and, if it is 0, deliver these items.
 both() { # STATUS [IDS]
 	run "-$1" --separate-stderr ddb tail "$T" --state position --once
-	[ "$1" != 0 ] || assert_equal "$(jq -r .dynamodb.Keys.id.S <<<"$output" | xargs)" "${2:-}"
+	[ "$1" != 0 ] || assert_equal "[$(jq -r .dynamodb.Keys.id.S <<<"$output" | xargs)]" "[${2:-}]"
 	run "-$1" --separate-stderr ddb-trigger "$T" --checkpoint checkpoint --once -- cat
-	[ "$1" != 0 ] || assert_equal "$(ids <<<"$output" | tr , ' ')" "${2:-}"
+	[ "$1" != 0 ] || assert_equal "[$(ids <<<"$output" | tr , ' ')]" "[${2:-}]"
 }
 
 has_record() { # ID

@@ -22,7 +22,8 @@ two_versions() {
 	temp_dir
 	OLD=$TEMP/old
 	mkdir "$OLD" "$TEMP/bin"
-	cp "$EARLIER_BIN"/ddb* "$DDB_TEST_BIN/ddb-archive" "$OLD"
+	cp "$EARLIER_BIN"/ddb* "$OLD"
+	cp "$DDB_TEST_BIN/ddb-archive" "$OLD"
 }
 
 # bats test_tags=long
