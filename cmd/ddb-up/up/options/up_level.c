@@ -54,7 +54,7 @@ int up_level_check_features(const struct up *u, bool is_init)
 
 	if (u->level.given == 0 || u->level.given >= need.level)
 		return 0;
-	log_err("--format-level %u is too low: %s needs format level %u; give a higher level, or leave the option out",
+	log_err("--format-level %u is too low: %s needs format level %u; give a higher level, or omit --format-level",
 	        (unsigned)u->level.given, need.feature, need.level);
 	return DDB_EXIT_USAGE;
 }
