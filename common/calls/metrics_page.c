@@ -1,5 +1,6 @@
 #include "calls/metrics_page.h"
 
+#include <openssl/crypto.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -22,6 +23,8 @@ static void collect_text(uv_work_t *w)
 
 	buf_clear(&p->text);
 	p->collect(p->arg, &p->text);
+	/* libuv ends its threads only after OpenSSL has cleaned up at exit, too late to free their state. */
+	OPENSSL_thread_stop();
 }
 
 /* An answer may let the next request of its connection in, which then joins the list. */
