@@ -74,6 +74,7 @@ verdicts() {
 		awk -f "$DDB_ROOT/t/deaths/judge.awk" "$BATS_TEST_TMPDIR/journal"
 	}
 	assert_no_output judge 'begin 7@2 6@2 200 ddb status' 'end 7@2 exit 1'
+	assert_no_output judge 'begin 6@2 5@2 200 ddb-trigger' 'end 7@2 exit 1 6@2'
 	run -1 judge 'begin 7@2 6@2 200 ddb-memds --ready-fd 3' 'end 7@2 signal 9'
 	assert_output --partial 'unplanned death: memds SIGKILL'
 

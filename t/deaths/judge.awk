@@ -6,7 +6,8 @@
 #	fork ID PARENT TIME           one of them has forked
 #	sent ID SIGNAL [SENDER]       a signal is about to be sent; without SENDER, by the test.  -ID is a process group
 #	note ID TEXT                  the process says why it is going to die
-#	end ID exit CODE, or end ID signal SIGNAL
+#	end ID exit CODE [REAPER]     reported by the process itself, or by the one that has waited for it
+#	end ID signal SIGNAL [REAPER]
 #	logged NAME HOW               a death that was found in a log
 #	expect PATTERN                the test permits the deaths that match
 #	next                          the next test begins, and the patterns end
@@ -45,7 +46,7 @@ function take_record() {
 		take_signal()
 	else if ($1 == "note")
 		note[process($2)] = after(2)
-	else if ($1 == "end")
+	else if ($1 == "end" && (NF == 4 || descends(process($2), process($5))))
 		take_end(process($2), $3 == "exit" ? "exit " $4 : signal_name($4))
 	else if ($1 == "logged")
 		add_death(lines, $2 " " ($3 == "exit" ? "exit " $4 : signal_name($4)), "found in a log")
@@ -90,6 +91,12 @@ function living_process(id) {
 	if (!current[id] || current[id] in ended)
 		current[id] = lines
 	return current[id]
+}
+
+# ddb also waits for other programs, such as the command of a trigger.  They write no record, and may reuse the id of
+# an earlier process.  So a reaper's report counts only for its own descendants.
+function descends(p, ancestor) {
+	return p && parent[p] && (parent[p] == ancestor || descends(parent[p], ancestor))
 }
 
 # A process that executes another program of ddb stays the same process.  Another start time means that the id was reused:

@@ -227,9 +227,9 @@ pid_t waitpid(pid_t pid, int *status, int options)
 	find_real_functions();
 	ended = real_waitpid(pid, how, options);
 	if (ended > 0 && WIFEXITED(*how))
-		record("end", ended, "exit %d", WEXITSTATUS(*how));
+		record("end", ended, "exit %d %d@%lu", WEXITSTATUS(*how), (int)getpid(), pid_namespace);
 	if (ended > 0 && WIFSIGNALED(*how))
-		record("end", ended, "signal %d", WTERMSIG(*how));
+		record("end", ended, "signal %d %d@%lu", WTERMSIG(*how), (int)getpid(), pid_namespace);
 	return ended;
 }
 
