@@ -66,6 +66,7 @@ is_whole() {
 	wait_for says c /ready ready
 
 	at c down
+	expect_death 'node-c exit 9'
 	DDB_FAULT=wal.read:EIO DDB_HOME=$TEMP/c ddb up --port 0 >"$TEMP/c.out" 2>&1 3>&- &
 	PID=$!
 	wait_for says c '/ready?router' ready
