@@ -45,8 +45,9 @@ crash_in_first_start() { # PROGRAMS OPTION...
 	assert_not_exists home/started
 }
 
+# ddb.pid and port only describe a running supervisor, and any start replaces those that a crash has left.
 checksums() { # DIR
-	find "$1" -type f ! -name ddb.pid -exec cksum {} + | sort
+	find "$1" -type f ! -name ddb.pid ! -name port -exec cksum {} + | sort
 }
 
 @test "first level: a new cluster has the newest level, and parity for the first segment of its log" {
