@@ -456,6 +456,20 @@ house() {
 	assert_equal "$(grep -cx ok <<<"$output")" 8
 }
 
+@test "the loads of jobs follow the speed of the machine, and a job that did not do its work says nothing about that" {
+	PYTHONPATH=$DDB_ROOT/t/runner run -0 /usr/bin/python3 -B - <<-'END'
+		from jobs import Job, Kind
+		from schedule import Cost, Schedule
+		for cpu_seconds in 20, 80, 10, 1:
+		    schedule = Schedule({"waits": Cost(100, 0.2), "builds": Cost(100, 2)}, 2, lambda job: None)
+		    waits, builds = (Job(name, name, [], Kind.DAEMONS, cpu_seconds=cpu_seconds) for name in ("waits", "builds"))
+		    for _ in range(3):
+		        schedule.job_ended(waits)
+		    print(f"{schedule.load(waits):.2f}/{schedule.load(builds):.2f}", end=" ")
+	END
+	assert_output '0.20/2.00 0.50/2.00 0.11/2.00 0.20/2.00 '
+}
+
 @test "the runner finds the CPU quota of a container, in both versions of cgroups" {
 	temp_dir
 	cd "$TEMP" || return 1

@@ -8,9 +8,13 @@ the jobs that must run alone, and the jobs that start daemons.
 Each job has a load: the CPU time that it used in an earlier run, divided by its duration.  A queue starts its next job while the loads of
 its running jobs add up to less than its share of the cores.  For example, a share of 1.5 cores starts two compilers, or ten tests that
 wait for timers most of the time.  A job that has no record yet counts as a whole core, and starts last.
+
+The records may come from a machine that is several times faster or slower.  Taken as they are, they would overload a slow machine, and
+leave a fast one idle.  So each job that ends shows how much more CPU time this machine needs, and the median of that corrects all loads.
 """
 import math
 import os
+import statistics
 import threading
 import time
 from collections import deque
@@ -24,12 +28,19 @@ from jobs import Job, Kind, Run
 CORES_MAX = 8  # unless JOBS says more; beyond that the disk is the limit
 LOAD_MIN = 0.1  # a job that mostly waits still computes in bursts
 DAEMONS_SHARE = 0.8  # of the cores; the rest is room for those bursts
+SAMPLE_CPU_SECONDS_MIN = 3  # a job that computes less, or that fuzzes for two seconds, says little about the machine
+SPEEDUP_MAX = 5  # a job that is faster than this has skipped its tests, or found its programs built
 
 
 @dataclass
 class Cost:
     seconds: float
     load: float  # in cores
+
+    def load_at(self, slowness: float) -> float:
+        """On a machine that needs so many times as long to compute.  The time that the job waits stays the same."""
+        computing = min(self.load, 1)
+        return max(self.load * slowness / (computing * slowness + 1 - computing), LOAD_MIN)
 
 
 UNKNOWN = Cost(0, 1)
@@ -38,7 +49,7 @@ UNKNOWN = Cost(0, 1)
 def read_costs(path: Path) -> dict[str, Cost]:
     """Each line has a job's title, its duration and its CPU time, in seconds.  Report.finish writes such a file."""
     rows = [line.split() for line in path.read_text().splitlines()]
-    return {title: Cost(float(seconds), max(float(cpu) / float(seconds), LOAD_MIN)) for title, seconds, cpu in rows}
+    return {title: Cost(float(seconds), float(cpu) / float(seconds)) for title, seconds, cpu in rows}
 
 
 def cpu_quota(cgroup: Path = Path("/sys/fs/cgroup")) -> float:
@@ -61,9 +72,20 @@ class Schedule:
         self.interrupted = threading.Event()
         self.foreground_busy = threading.Event()
         self.reporting = threading.Lock()
+        self.slowness_samples = [1.0, 1.0]  # so that a single job does not decide
 
     def cost(self, job: Job) -> Cost:
         return self.costs.get(job.title, UNKNOWN)
+
+    def load(self, job: Job) -> float:
+        return self.cost(job).load_at(statistics.median(self.slowness_samples))
+
+    def job_ended(self, job: Job) -> None:
+        recorded = self.cost(job).seconds * self.cost(job).load
+        if recorded >= SAMPLE_CPU_SECONDS_MIN and job.cpu_seconds >= recorded / SPEEDUP_MAX:
+            self.slowness_samples.append(job.cpu_seconds / recorded)
+        with self.reporting:
+            self.ended(job)
 
     def run_queue(self, what: str, jobs: list[Job], share: float, load: Callable[[Job], float]) -> None:
         """The longest job starts first, so that the queue does not end with one long job on an idle machine."""
@@ -79,8 +101,7 @@ class Schedule:
                     running[pool.submit(Run(job, self.interrupted, self.foreground_busy).run)] = job
                 for future in wait(running, return_when=FIRST_COMPLETED).done:
                     future.result()
-                    with self.reporting:
-                        self.ended(running.pop(future))
+                    self.job_ended(running.pop(future))
         with self.reporting:
             print(f"Jobs that {what}: {len(jobs)}, in {time.monotonic() - began:.0f} s")
 
@@ -89,8 +110,8 @@ class Schedule:
         self.foreground_busy.set()
         with ThreadPoolExecutor(1) as lane:
             background = lane.submit(self.run_queue, "run in the background", of_kind[Kind.BACKGROUND], self.cores, lambda _: 1)
-            self.run_queue("compute", of_kind[Kind.COMPUTES], self.cores, lambda job: self.cost(job).load)
+            self.run_queue("compute", of_kind[Kind.COMPUTES], self.cores, self.load)
             self.run_queue("run alone", of_kind[Kind.ALONE], 1, lambda _: 1)
-            self.run_queue("start daemons", of_kind[Kind.DAEMONS], self.cores * DAEMONS_SHARE, lambda job: self.cost(job).load)
+            self.run_queue("start daemons", of_kind[Kind.DAEMONS], self.cores * DAEMONS_SHARE, self.load)
             self.foreground_busy.clear()
             background.result()
