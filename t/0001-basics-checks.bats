@@ -138,9 +138,10 @@ plant() { # FAMILY, script on stdin
 	for family in model sim regions; do
 		printf '#!/bin/sh\necho %s >>order; seq 4 | sed "s/.*/ok number &/"\n' $family | plant $family
 	done
-	# A detached process computes for a second, and the job waits until it is gone.
+	# A detached process computes for a second, and the job waits until it is gone.  `ulimit -t` would not be exact: it counts ticks.
 	cat >>t/regions/run-check <<-'S'
-		pid=$(setsid -f sh -c 'echo $$; ulimit -t 1; while :; do :; done')
+		pid=$(setsid -f python3 -SEc 'import os, time; print(os.getpid())
+		while time.process_time() < 1: pass')
 		tail -s 0.05 --pid "$pid" -f /dev/null
 	S
 	printf '%s\n' 'model 5 5' 'sim 40 40' >t/runner/times
@@ -148,7 +149,7 @@ plant() { # FAMILY, script on stdin
 	assert_equal "$(xargs <order)" 'sim model regions'
 	assert_equal "$(grep -cE '^ +[0-9.]+ s  [a-z]+: number [1-4]$' <<<"$output")" 10
 	assert_equal "$(wc -l <build/check/tests)" 12
-	grep -xE 'regions [0-9.]+ (0\.9|1\.[0-9])' build/check/times
+	grep -xE 'regions [0-9.]+ 1\.[0-9]' build/check/times
 }
 
 @test "tests that are tagged long run with CHECK_ALL=1 only" {
