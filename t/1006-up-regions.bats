@@ -190,10 +190,8 @@ s = socket.create_server(('127.0.0.1', $port)); print(flush=True); sys.stdin.rea
 
 # bats test_tags=long
 @test "regions: a home of an earlier version is told to finish its upgrade, and is unchanged until then" {
-	local old rc=0
-	old=$("$DDB_ROOT/t/tools/earlier" --all 8781f6b) || rc=$?
-	[ $rc -ne 3 ] || skip 'the history of the repository is not here'
-	cp -r "$old" "$TEMP/old"
+	need_release 8781f6b
+	cp -r "$OLD" "$TEMP/old"
 	"$TEMP/old/ddb" up -d --port 0 --replicas 1 3>&-
 	ddb down
 	run -1 up --regions $A,$B

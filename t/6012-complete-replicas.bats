@@ -2,6 +2,7 @@
 # Nodes are replaced and restarted, and neither streams nor the archive lose anything.
 # prepare: t/tools/earlier --all 97854d98
 load bash/helpers
+load bash/versions
 
 teardown() {
 	[ -z "${FOLLOWER:-}" ] || kill -CONT "$FOLLOWER" 2>/dev/null || :
@@ -72,10 +73,9 @@ has_note() { # PATTERN
 
 # From its next start on the program is the released one, of level 8, if its arguments match the pattern.
 use_released() { # PROGRAM PATTERN
-	local old
-	old=$("$DDB_ROOT/t/tools/earlier" --all 97854d98) || { [ $? -eq 3 ] && skip "this checkout does not have the commit 97854d98"; }
+	need_release
 	daemon_options "$1"
-	sed -i "1a case \"\$* \" in $2) exec '$old/$1' \"\$@\" ;; esac" "$TEMP/with-options/$1"
+	sed -i "1a case \"\$* \" in $2) exec '$OLD/$1' \"\$@\" ;; esac" "$TEMP/with-options/$1"
 }
 
 # The only replica loses its change log, and no item.  Its log is trimmed, or the records would be made again from that.

@@ -2,6 +2,7 @@
 # A peer whose programs are from before format level 9.
 # prepare: t/tools/earlier --all 97854d98
 load bash/helpers
+load bash/versions
 
 A=us-east-1 B=eu-west-1
 
@@ -16,10 +17,8 @@ teardown() {
 
 # bats test_tags=long
 @test "earlier region: writes pass both ways, and its removal comes with a warning, an event and a note" {
-	local rc=0
 	temp_dir
-	OLD=$("$DDB_ROOT/t/tools/earlier" --all 97854d98) || rc=$?
-	[ "$rc" -ne 3 ] || skip 'the history of the repository is not here'
+	need_release
 	unset "${!AWS_@}"
 	export HOME=$TEMP DDB_HOME=$TEMP/home
 	ddb up -d --port 0 --replicas 1 --region $A 3>&-

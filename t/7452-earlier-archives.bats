@@ -4,6 +4,7 @@
 # bats file_tags=long
 load bash/helpers
 load bash/bucket
+load bash/versions
 
 # All commands and daemons are those of this directory from now on.
 switch_to() { # DIR
@@ -55,17 +56,14 @@ has_merged() {
 }
 
 is_continued() { # COMMIT ARCHIVE...
-	local old rc=0
-	old=$("$DDB_ROOT/t/tools/earlier" --all "$1") || rc=$?
-	[ $rc -ne 3 ] || skip "this checkout does not have the commit $1: git fetch --unshallow"
-	assert_equal $rc 0
+	need_release "$1"
 	export DDB_HOME=$TEMP/home
 	unset "${!AWS_@}"
 	ITEMS=0 COPIES=0 TIMES=() BACKUPS=()
-	switch_to "$old"
+	switch_to "$OLD"
 	cluster_stop
 	echo "archive ${*:2}" >>"$DDB_HOME/cluster"
-	switch_to "$old"
+	switch_to "$OLD"
 	ddb create things --key id:N --provisioned 500:500
 	ddb recovery things on
 	write
@@ -78,7 +76,7 @@ is_continued() { # COMMIT ARCHIVE...
 	check
 	refute has_merged
 
-	switch_to "$old"
+	switch_to "$OLD"
 	write
 	ddb-archive prune
 	check
