@@ -60,6 +60,44 @@ verdicts() {
 		'not ok code' 'memds exit 2')"
 }
 
+@test "a daemon that hangs when the teardown stops it fails the test, and so does a supervisor that leaves unasked" {
+	run_tests 1 <<-'END'
+		|@test hang { cluster_start --replicas 1; builtin kill -STOP "$(pid_of ddb-memds)"; }
+		|@test leave { cluster_start --replicas 1; pid=$(<"$DDB_HOME/ddb.pid"); builtin kill "$pid"; wait_for is_dead "$pid"; }
+		|@test empty { run -2 env -i "${DEATHS_ENV[@]}" "$DDB_TEST_BIN/ddb-memds" --ready-fd 1 --no-such-option; }
+	END
+	assert_equal "$(verdicts)" "$(printf '%s\n' 'not ok hang' 'memds SIGKILL' 'not ok leave' 'supervisor exit 0' 'not ok empty' 'memds exit 2')"
+	assert_output --partial 'it did not stop in time'
+}
+
+judge() { # RECORD...
+	printf '%s\n' 'namespace 1' "$@" >"$BATS_TEST_TMPDIR/journal"
+	awk -f "$DDB_ROOT/t/deaths/judge.awk" "$BATS_TEST_TMPDIR/journal"
+}
+
+@test "a supervisor may kill a daemon that the test has suspended, or at the third request to stop" {
+	kills_after() { # RECORD...
+		judge 'begin 6@2 5@2 100 ddb-up' 'begin 7@2 6@2 100 ddb-router --ready-fd 3 --life-fd 4' "$@" 'sent 7@2 9 6@2' 'end 7@2 signal 9 6@2'
+	}
+	assert_no_output kills_after 'sent 7@2 STOP' 'sent 6@2 TERM'
+	assert_no_output kills_after 'sent 6@2 TERM' 'sent 6@2 INT' 'sent 6@2 15 8@2'
+	run -1 kills_after 'sent 7@2 STOP' 'sent 7@2 CONT' 'sent 7@2 HUP' 'sent 6@2 TERM' 'sent 6@2 TERM'
+	assert_output --partial 'unplanned death: router SIGKILL'
+}
+
+@test "deaths are found in the logs of a supervisor and of systemd" {
+	TEST_DEATHS=$BATS_TEST_TMPDIR deaths_in_log <<-'END'
+		node-a (pid 7) was killed by signal 11
+		router (pid 8) ended with code 9
+		memds (pid 9) ended with code 0
+		ddb.service: Main process exited, code=dumped, status=6/ABRT
+		ddb-node@b.service: Main process exited, code=exited, status=9/n/a
+		cron.service: Main process exited, code=killed, status=9/KILL
+	END
+	run -1 awk -f "$DDB_ROOT/t/deaths/judge.awk" "$BATS_TEST_TMPDIR/journal"
+	assert_output "$(printf 'unplanned death: %s (found in a log)\n' 'node-a SIGSEGV' 'router exit 9' 'ddb.service SIGABRT' 'ddb-node@b.service exit 9')"
+}
+
 @test "a failed assertion is reported with its text" {
 	temp_dir
 	gcc -x c -o "$TEMP/ddb-wrong" - <<<$'#include <assert.h>\nint main(int argc, char **argv) { assert(argc == 7); }'
@@ -69,13 +107,10 @@ verdicts() {
 }
 
 @test "a process that reuses the id of a killed daemon is not taken for that daemon" {
-	judge() { # RECORD...
-		printf '%s\n' 'namespace 1' 'begin 7@2 6@2 100 ddb-router --ready-fd 3' 'sent 7@2 9' "$@" >"$BATS_TEST_TMPDIR/journal"
-		awk -f "$DDB_ROOT/t/deaths/judge.awk" "$BATS_TEST_TMPDIR/journal"
-	}
-	assert_no_output judge 'begin 7@2 6@2 200 ddb status' 'end 7@2 exit 1'
-	assert_no_output judge 'begin 6@2 5@2 200 ddb-trigger' 'end 7@2 exit 1 6@2'
-	run -1 judge 'begin 7@2 6@2 200 ddb-memds --ready-fd 3' 'end 7@2 signal 9'
+	local killed=('begin 7@2 6@2 100 ddb-router --ready-fd 3' 'sent 7@2 9')
+	assert_no_output judge "${killed[@]}" 'begin 7@2 6@2 200 ddb status' 'end 7@2 exit 1'
+	assert_no_output judge "${killed[@]}" 'begin 6@2 5@2 200 ddb-trigger' 'end 7@2 exit 1 6@2'
+	run -1 judge "${killed[@]}" 'begin 7@2 6@2 200 ddb-memds --ready-fd 3' 'end 7@2 signal 9'
 	assert_output --partial 'unplanned death: memds SIGKILL'
 
 	run -0 sh -c 'echo $$; cut -d " " -f 22 /proc/$$/stat; exec ddb --version'

@@ -12,7 +12,7 @@ setup() {
 
 # A shell in another directory that has no settings, and no key with which to ask any other server.
 elsewhere() { # COMMAND...
-	env -i -C "$TEMP/user" PATH="$PATH" HOME="$TEMP/user" TMPDIR="$TEMP" AWS_EC2_METADATA_DISABLED=true "$@"
+	env -i -C "$TEMP/user" "${DEATHS_ENV[@]}" PATH="$PATH" HOME="$TEMP/user" TMPDIR="$TEMP" AWS_EC2_METADATA_DISABLED=true "$@"
 }
 
 create_as() { # KEY TABLE

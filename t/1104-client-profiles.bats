@@ -18,7 +18,7 @@ as_usual_home() {
 }
 
 user() { # [VARIABLE=VALUE...] COMMAND...
-	env -i PATH="$PATH" HOME="$TEMP/user" https_proxy="$CLOSED" "$@"
+	env -i "${DEATHS_ENV[@]}" PATH="$PATH" HOME="$TEMP/user" https_proxy="$CLOSED" "$@"
 }
 
 @test "profiles: a cluster that takes any key is never used silently in place of a profile's server" {

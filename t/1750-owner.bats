@@ -254,7 +254,7 @@ has_dropped_root() { # STATUS-FILE
 	for line in status tables down; do
 		# shellcheck disable=SC2016
 		run ! unshare -m sh -c 'mount --bind "$0" /var/lib && exec "$@"' "$TEMP/lib" \
-			setpriv --reuid 54322 --regid 54322 --clear-groups env -i HOME="$TEMP" "$TEMP/bin/ddb" $line
+			setpriv --reuid 54322 --regid 54322 --clear-groups env -i "${DEATHS_ENV[@]}" HOME="$TEMP" "$TEMP/bin/ddb" $line
 		assert_output --partial '/var/lib/ddb: Permission denied; for the installed cluster, run this command with sudo'
 	done
 }

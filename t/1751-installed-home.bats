@@ -32,7 +32,7 @@ installed() {
 	[ "$EUID" -ne 0 ] || map=
 	# shellcheck disable=SC2016
 	unshare -m $map sh -c 'mount --bind "$0" /var/lib && exec "$@"' "$TEMP/lib" \
-		env -i PATH="$PATH" HOME="$PWD" TMPDIR="$PWD" AWS_EC2_METADATA_DISABLED=true "$@" </dev/null 3>&-
+		env -i "${DEATHS_ENV[@]}" PATH="$PATH" HOME="$PWD" TMPDIR="$PWD" AWS_EC2_METADATA_DISABLED=true "$@" </dev/null 3>&-
 }
 
 @test "every command has a line in effects.def, and every command and verb is in the table of these tests" {

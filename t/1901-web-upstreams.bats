@@ -34,7 +34,7 @@ has_children() { # NUMBER
 	ddb create music --key id
 	ddb tail music --enable --once
 	ddb put music '{"id": "a"}'
-	serve env -i PATH="$PATH" HOME="$HOME" TMPDIR="$TMPDIR" ddb web
+	serve env -i "${DEATHS_ENV[@]}" PATH="$PATH" HOME="$HOME" TMPDIR="$TMPDIR" ddb web
 	api_has session '.local == "separate" and .cluster and .options == ["--home", env.DDB_HOME]'
 	api_has owners '. == [{access_key: "app", region: "eu-west-1", tables: 1, exact: true, own: false}]'
 	api_has "call/ListTables?$as" '.TableNames == ["music"]' -d '{}'

@@ -29,6 +29,7 @@ drop_in() { # UNIT
 	run -0 at a journalctl -u ddb
 	assert_output --partial 'makes a new, empty one'
 	refute_output --regexp '\^C|notification message|not permitted'
+	expect_death 'ddb.service SIGKILL'
 	at a systemctl kill -s KILL ddb
 	wait_for unit_has a ddb NRestarts 1
 	for end in crash halt; do

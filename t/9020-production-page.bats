@@ -39,6 +39,7 @@ setup() {
 }
 
 teardown() {
+	boxes_deaths || return 1
 	[ -z "${BATS_TEST_COMPLETED:-}" ] || return 0
 	touch "$TEMP/failed"
 	at a ddb status || :

@@ -3,14 +3,32 @@
 #	load bash/helpers
 #	load bash/boxes
 
-# A box does not have the library of t/deaths, so its loader would warn of it.
+# A box does not have the library of t/deaths, so its loader would warn of it.  Deaths are found in its journal, which can be read only
+# while the host runs.
 box() { # COMMAND...
+	[[ ! $1 =~ ^(halt|crash|wipe)$ ]] || box_deaths "$2" || return 1
 	env -u LD_PRELOAD "$DDB_ROOT/t/boxes/box" "$@" 3>&- 4>&-
 }
 
 # Runs a command there, as root.
 at() { # HOST COMMAND...
 	box run "$@"
+}
+
+# Gives t/deaths what the host has logged since the last call, if it is running.
+box_deaths() { # HOST
+	local log
+	[ -s "$BOXES/$1.pid" ] && ! is_dead "$(<"$BOXES/$1.pid")" || return 0
+	log=$(at "$1" sh -c 'journalctl --sync && journalctl -q -o cat --cursor-file=/var/log/deaths.cursor' </dev/null) || return 1
+	deaths_in_log <<<"$log"
+}
+
+boxes_deaths() {
+	local file status=0
+	for file in "${BOXES:-}"/?.pid; do
+		[ ! -f "$file" ] || box_deaths "$(basename "$file" .pid)" || status=1
+	done
+	return $status
 }
 
 # Boots empty hosts, or skips the test.  Sets and exports TEMP and BOXES.
@@ -59,12 +77,11 @@ boxes_logs() {
 }
 
 boxes_stop() {
-	local file
-	for file in "${BOXES:-}"/?.pid; do
-		[ ! -f "$file" ] || at "$(basename "$file" .pid)" journalctl -o cat | deaths_in_log
-	done
+	local status=0
+	boxes_deaths || status=1
 	[ ! -d "${BOXES:-}" ] || box end
 	temp_remove
+	return $status
 }
 
 teardown() {

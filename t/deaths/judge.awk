@@ -112,8 +112,10 @@ function take_start(    p) {
 		name[p] = "child-of-" name[parent[p]]
 		command[p] = command[parent[p]]
 	}
-	if ($1 == "fork")
+	if ($1 == "fork") {
+		is_forked[p] = 1
 		return
+	}
 	is_program[p] = 1
 	command[p] = after(4)
 	if (p in is_daemon)
@@ -136,14 +138,19 @@ function take_start(    p) {
 	}
 }
 
-# A supervisor kills a daemon only if it does not stop in time.  That is a hang, unless the test has interfered.
+function stop_requests(p) {
+	return ((p, "SIGTERM") in was_sent ? was_sent[p, "SIGTERM"] : 0) + ((p, "SIGINT") in was_sent ? was_sent[p, "SIGINT"] : 0)
+}
+
+# A supervisor kills its daemons at the third request to stop.  Otherwise it kills only a daemon that does not stop in
+# time.  That is a hang, unless the test has suspended the daemon.
 function take_signal(    p, signal) {
 	p = living_process($2)
 	signal = signal_name($3)
-	if (NF == 3)
-		signalled_by_test[p] = 1
-	else if (signal == "SIGKILL" && p in is_supervised && process($4) != p && !(p in signalled_by_test) &&
-	         !(parent[p] in signalled_by_test)) {
+	if (signal == "SIGSTOP" || signal == "SIGCONT" && !stop_requests(p))
+		is_suspended[p] = signal == "SIGSTOP"
+	if (signal == "SIGKILL" && NF == 4 && p in is_supervised && process($4) != p && !is_suspended[p] &&
+	    stop_requests(parent[p]) < 3) {
 		note[p] = "it did not stop in time, so its supervisor killed it"
 		return
 	}
@@ -156,7 +163,12 @@ function was_killed(p) {
 }
 
 function was_stopped(p) {
-	return (p, "SIGTERM") in was_sent || (p, "SIGINT") in was_sent || was_killed(p) || parent[p] in ended && p in is_supervised
+	return stop_requests(p) || was_killed(p) || parent[p] in ended && p in is_supervised
+}
+
+# The supervisor of `ddb up -d`, once that command has reported success.  No test can see its exit code.
+function is_detached(p) {
+	return p in is_supervisor && p in is_forked && parent[p] in ended && ended[parent[p]] == "exit 0"
 }
 
 function is_planned(p, how) {
@@ -164,10 +176,10 @@ function is_planned(p, how) {
 		return 0
 	if (how == "SIGKILL")
 		return !(p in is_program || p in is_supervisor) || was_killed(p)
-	if (!(p in is_daemon))
+	if (!(p in is_daemon) && !is_detached(p))
 		return 1
 	if (how == "exit 3")            # a second SIGTERM tells a daemon to leave without finishing its requests
-		return (p, "SIGTERM") in was_sent && was_sent[p, "SIGTERM"] > 1
+		return stop_requests(p) > 1
 	return how == "exit 0" ? was_stopped(p) : (p, how) in was_sent
 }
 

@@ -14,6 +14,16 @@ deaths_begin() {
 	reports=log_exe_name=1:log_path=$TEST_DEATHS/report
 	export TEST_DEATHS LD_PRELOAD=$TEST_DEATHS/deaths.so ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}$reports:verify_asan_link_order=0:leak_check_at_exit=0 \
 		UBSAN_OPTIONS=$reports:print_stacktrace=1 TSAN_OPTIONS=$reports
+	deaths_set_env
+}
+
+# Sets the array DEATHS_ENV to the variables of the watch.  `env -i "${DEATHS_ENV[@]}" COMMAND` keeps COMMAND watched.
+deaths_set_env() {
+	local name
+	DEATHS_ENV=()
+	for name in TEST_DEATHS LD_PRELOAD {A,UB,T}SAN_OPTIONS; do
+		DEATHS_ENV+=("$name=${!name:-}")
+	done
 }
 
 deaths_end() {
@@ -36,11 +46,13 @@ no_deaths() {
 	return $status
 }
 
-# For clusters in containers, which the library does not reach: takes in the deaths that a supervisor's log on standard input reports.
-# It leaves out exit code 0, because the log does not say who has asked a daemon to stop.
+# For clusters in containers, which the library does not reach: takes in the deaths that a supervisor or systemd has logged on standard
+# input.  It leaves out exit code 0, because the log does not say who has asked a daemon to stop.
 deaths_in_log() {
-	sed -nE 's/(.* )?([a-z][^ ]*) \(pid [0-9]+\) (was killed by (signal)|ended with code) ([1-9][0-9]*).*/logged \2 \4 \5/p' |
-		sed 's/  / exit /' >>"$TEST_DEATHS/journal"
+	sed -nE -e 's/(.* )?([a-z][^ ]*) \(pid [0-9]+\) was killed by signal ([0-9]+).*/logged \2 signal \3/p' \
+		-e 's/(.* )?([a-z][^ ]*) \(pid [0-9]+\) ended with code ([1-9][0-9]*).*/logged \2 exit \3/p' \
+		-e 's/^(ddb[^ ]*): Main process exited, code=(killed|dumped), status=([0-9]+).*/logged \1 signal \3/p' \
+		-e 's/^(ddb[^ ]*): Main process exited, code=exited, status=([1-9][0-9]*).*/logged \1 exit \2/p' >>"$TEST_DEATHS/journal"
 }
 
 # For a harness that prints "ok" and "not ok" itself.  Calls deaths_end.
@@ -78,9 +90,11 @@ kill() {
 
 pkill() { # -SIGNAL PGREP-ARGUMENT...
 	local pids
+	[[ $1 =~ ^-([0-9]+|[A-Z]{3}.*)$ ]] || { echo "pkill: the first argument must be a signal, such as -TERM" >&2 && return 2; }
 	pids=$(pgrep "${@:2}") || return
 	# shellcheck disable=SC2086
 	kill "$1" $pids 2>/dev/null || :         # some may have ended meanwhile
 }
 
+deaths_set_env                                   # a bats test inherits the watch of its file
 export -f kill expect_death                      # for tests that run a function under `unshare bash`
