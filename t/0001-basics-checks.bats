@@ -152,6 +152,17 @@ plant() { # FAMILY, script on stdin
 	grep -xE 'regions [0-9.]+ 1\.[0-9]' build/check/times
 }
 
+@test "a check fails if npm cannot install the SDKs" {
+	empty_tree
+	echo '@test "short" { true; }' >t/1000-some.bats
+	mkdir -p t/sdk
+	echo 'not a lock file' >t/sdk/package-lock.json
+	need npm
+	run -1 t/run-checks bats-1
+	assert_line --partial 'not ok install # npm cannot install'
+	assert_equal "${lines[-1]}" '0 passed, 1 failed, 0 skipped'
+}
+
 @test "tests that are tagged long run with CHECK_ALL=1 only" {
 	empty_tree
 	printf '%s\n' '@test "short" { true; }' '# bats test_tags=figure,long' '@test "long" { true; }' >t/1000-some.bats

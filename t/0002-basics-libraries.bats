@@ -12,7 +12,7 @@ hide_libcurl() {
 }
 
 need_oldest() {
-	OLDEST=$("$DDB_ROOT/t/tools/oldest-libraries") || skip "$OLDEST"
+	need_installed OLDEST tools/oldest-libraries
 }
 
 # The programs of ddb load the oldest libraries.  The system's curl could not run with them.

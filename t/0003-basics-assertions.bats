@@ -151,6 +151,20 @@ is_rejected() { # TEXT CHECK...
 	assert_equal "$(jq -s length /dev/null)" 0
 }
 
+@test "need_installed: only an installer that cannot work on this machine skips the test" {
+	local path DDB_ROOT=$PWD
+	skip() { echo "skipped: $1" && exit 0; }
+	mkdir t
+	printf '#!/bin/sh\necho "some text"; exit "$1"\n' >t/installer
+	chmod +x t/installer
+	need_installed path installer 0
+	assert_equal "$path" 'some text'
+	run -0 need_installed path installer 3
+	assert_output 'skipped: some text'
+	is_rejected 'exit status 1: some text' need_installed path installer 1
+	is_rejected 'exit status 127' need_installed path missing
+}
+
 # The lines on stdin become a test.  They contain ~, which is removed, so that t/isolation does not find them in this file.
 isolation_of() {
 	mkdir -p tests
@@ -187,7 +201,9 @@ isolation_of() {
 		empty input%ddb node --json | j~q -e --arg a b -s 'all(.up)'
 		the kill%DDB_~FAULT=rescue.step:kill:2 wait_for ddb rescue
 		the kill%DDB_~FAULT=rescue.step:kill:2 ddb rescue || :
-		need_release%old=$(t/tools/ear~lier --all 72cd8ac3) || skip 'no history'
+		need_release%old=$(t/too~ls/earlier --all 72cd8ac3) || skip 'no history'
+		need_installed%cli=$("$DDB_ROOT/t/too~ls/packages" awscli awscli=2) || skip "$cli"
+		DEATHS_ENV%env -~i PATH="$PATH" ddb tables
 	END
 }
 

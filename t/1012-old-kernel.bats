@@ -8,7 +8,8 @@ old() { # COMMAND...
 
 old_cluster() { # ENOSYS|EPERM OPTION...
 	refusal=$1
-	old true || skip 'needs seccomp'
+	run -0 -1 old true
+	[ "$status" -eq 0 ] || skip 'needs seccomp'
 	temp_dir
 	export DDB_HOME=$TEMP/home
 	old ddb up -d --port 0 "${@:2}" 3>&- 9>"$TEMP/inherited"

@@ -10,7 +10,7 @@ setup() {
 
 need_promtool() {
 	local debian
-	debian=$(t/tools/debian prometheus) || skip "$debian"
+	need_installed debian tools/debian prometheus
 	PATH+=:$debian/usr/bin
 }
 

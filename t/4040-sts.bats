@@ -99,7 +99,7 @@ get() { # [CURL-OPTION...]
 # Debian's AWS CLI knows no AWS_ENDPOINT_URL, so it would ask AWS for the role.  The proxy, where nobody listens, makes sure that this one does not.
 # bats test_tags=long
 @test "sts: the AWS CLI assumes the role of a profile" {
-	cli=$("$DDB_ROOT/t/tools/packages" awscli awscli=2 3>&-) || skip "$cli"
+	need_installed cli tools/packages awscli awscli=2
 	cluster_start --replicas 1
 	team
 	ddb put music '{"id":"1"}'

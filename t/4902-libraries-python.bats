@@ -11,6 +11,7 @@ setup_file() {
 	if PYTHON=$("$DDB_ROOT/t/tools/packages" python boto3 aioboto3=15 pynamodb=6 celery=5 cachelib=0.13 pytest 3>&-); then
 		cluster_start --any-key
 	else
+		[ $? -eq 3 ] || fail "$PYTHON"
 		WHY_NOT=$PYTHON
 	fi
 }

@@ -7,8 +7,8 @@
 load bash/helpers
 
 setup_file() {
-	get_programs || return 0
-	cluster_start
+	get_programs
+	[ -n "$WHY_NOT" ] || cluster_start
 }
 
 teardown_file() {
@@ -19,8 +19,8 @@ teardown_file() {
 get_programs() {
 	export PROGRAMS WHY_NOT=
 	PROGRAMS=$("$DDB_ROOT/t/tools/packages" terraform terraform=1.15 terraform-provider-aws=6.46 3>&-) || {
+		[ $? -eq 3 ] || fail "$PROGRAMS"
 		WHY_NOT=$PROGRAMS
-		return 1
 	}
 }
 
@@ -63,7 +63,7 @@ tf() { # COMMAND [ARGUMENT...]
 }
 
 use_opentofu() {
-	PROGRAM=$("$DDB_ROOT/t/tools/packages" opentofu opentofu=1.11 3>&-) || skip "$PROGRAM"
+	need_installed PROGRAM tools/packages opentofu opentofu=1.11
 	PROGRAM+=/bin/tofu
 }
 

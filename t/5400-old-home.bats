@@ -98,10 +98,8 @@ opens() { # HOW IT WAS STOPPED
 
 # bats test_tags=long
 @test "an old home: ddb up says that there is no way back, and the old nodes refuse the new stores without harm" {
-	local old rc=0
-	old=$("$DDB_ROOT/t/tools/earlier" 843bfbd) || rc=$?
-	[ $rc -ne 3 ] || skip 'this checkout does not have the commit 843bfbd: git fetch --unshallow'
-	[ $rc -eq 0 ]
+	local old
+	need_installed old tools/earlier 843bfbd
 	expect_faults
 	temp_dir
 	tar -C "$TEMP" -xJf "$DDB_ROOT/t/golden/home-v1-clean.tar.xz"

@@ -8,17 +8,9 @@ load bash/versions
 EARLIER=6ad2515                                  # the last version of level 1
 RELEASED=8781f6b                                 # 0.1.1027, of level 2
 
-setup_file() {
-	local rc=0
-	[ -z "${QUICK:-}" ] || return 0                  # the tests that need it are long ones
-	EARLIER_BIN=$("$DDB_ROOT/t/tools/earlier" $EARLIER) || rc=$?
-	[ $rc -eq 0 ] || [ $rc -eq 3 ]
-	export EARLIER_BIN
-}
-
 # OLD has the programs of the earlier version.  A cluster can run from $TEMP/bin, where programs are replaced.
-two_versions() {
-	[ -n "$EARLIER_BIN" ] || skip "this checkout does not have the commit $EARLIER: git fetch --unshallow"
+two_versions() { # [--all COMMIT]
+	need_installed EARLIER_BIN tools/earlier "${@:-$EARLIER}"
 	temp_dir
 	OLD=$TEMP/old
 	mkdir "$OLD" "$TEMP/bin"
@@ -71,10 +63,9 @@ administer() { # OLD-NODE NEW-NODE ZONE
 
 # bats test_tags=long
 @test "upgrade: the autoadmin of 0.1.1027 and today's each administer the other's nodes, under load" {
-	local new=$DDB_TEST_BIN EARLIER=$RELEASED EARLIER_BIN
+	local new=$DDB_TEST_BIN
 	expect_faults
-	EARLIER_BIN=$("$DDB_ROOT/t/tools/earlier" --all $RELEASED) || [ $? -eq 3 ]
-	two_versions
+	two_versions --all $RELEASED
 	cp "$new/ddb-gac" "$OLD"
 	install_from "$OLD" ddb ddb-{node,router,memds,autoadmin,archive,gac}
 	PATH=$TEMP/bin:$PATH THROTTLE=1 cluster_start

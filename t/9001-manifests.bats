@@ -8,7 +8,7 @@ load bash/kubernetes
 
 @test "docker-compose reads compose.yaml, and asks for the secret" {
 	local compose file=$DDB_ROOT/contrib/container/compose.yaml
-	compose=$("$DDB_ROOT/t/tools/conda" docker-compose docker-compose) || skip "$compose"
+	need_installed compose tools/conda docker-compose docker-compose
 	export DDB_IMAGE=ddb:1
 	run -0 env DDB_SECRET=s "$compose" -f "$file" config --format json
 	assert_equal "$(jq -c '[.services[] | [.command[0], .environment.DDB_SECRET, .volumes[0].type]]' <<<"$output")" \

@@ -182,12 +182,12 @@ https_and_s3() { # [FOLDER-OF-LIBCURL]
 }
 
 @test "tarball: HTTPS and S3 with libcurl 7.76 and OpenSSL 1.1" {
-	folder=$(HOME=$CALLERS_HOME "$DDB_ROOT/t/tools/packages" libcurl-old libcurl=7.76 openssl=1.1.1) || skip "$folder"
+	HOME=$CALLERS_HOME need_installed folder tools/packages libcurl-old libcurl=7.76 openssl=1.1.1
 	https_and_s3 "$folder/lib"
 }
 
 @test "tarball: HTTPS and S3 with the newest libcurl" {
-	folder=$(HOME=$CALLERS_HOME "$DDB_ROOT/t/tools/packages" libcurl-new libcurl) || skip "$folder"
+	HOME=$CALLERS_HOME need_installed folder tools/packages libcurl-new libcurl
 	https_and_s3 "$folder/lib"
 }
 

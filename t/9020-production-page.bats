@@ -12,7 +12,6 @@ declare -gA ADDRESS=([a]=10.77.0.1 [b]=10.77.0.2 [c]=10.77.0.3)
 what_is_missing() {
 	BOXES=$TEMP/boxes box probe 2>&1 || return 0
 	hash radosgw script 2>/dev/null || echo 'needs radosgw and script'
-	"$DDB_ROOT/t/tools/apt-source" prometheus &>/dev/null || echo "needs to download Debian's package prometheus"
 }
 
 # bats 1.8 cannot skip here.
@@ -23,7 +22,8 @@ setup_file() {
 	[ -z "$MISSING" ] || return 0
 	boxes_start a b c
 	boxes_install
-	cp -r "$("$DDB_ROOT/t/tools/apt-source" prometheus)" "$BOXES/shared/apt"
+	prometheus=$("$DDB_ROOT/t/tools/apt-source" prometheus)
+	cp -r "$prometheus" "$BOXES/shared/apt"
 	s3_env
 	export S3=$TEMP/s3
 	mkdir "$S3"
@@ -258,7 +258,8 @@ jobs_have_passed() {
 		for timer in ddb-archive-{drill,verify}.timer; do
 			at $host systemctl is-active $timer
 		done
-		for timer in $(at $host systemctl list-unit-files --no-legend 'ddb*.timer' | cut -d ' ' -f 1); do
+		timers=$(at $host systemctl list-unit-files --no-legend 'ddb*.timer' | grep -o '^[^ ]*')
+		for timer in $timers; do
 			printf '%s\n' '[Timer]' OnActiveSec=0 RandomizedDelaySec=0 AccuracySec=1ms |
 				at $host sh -ec "mkdir /run/systemd/system/$timer.d; cat >/run/systemd/system/$timer.d/now.conf"
 			at $host systemctl daemon-reload

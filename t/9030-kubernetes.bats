@@ -63,7 +63,7 @@ nothing_is_lost() { # AFTER-WHAT
 # With the configuration of the manual.
 prometheus_start() {
 	local debian
-	debian=$("$DDB_ROOT/t/tools/debian" prometheus) || skip "$debian"
+	need_installed debian tools/debian prometheus
 	cp "$debian/usr/bin/prometheus" "$DDB_ROOT/contrib/prometheus/ddb.rules.yml" "$SHARED"
 	{
 		echo 'global: {scrape_interval: 5s, evaluation_interval: 5s}'

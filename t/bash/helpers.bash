@@ -113,7 +113,7 @@ is_dead() { # PID
 	[ "${fields[0]}" = Z ] && [ "${fields[17]}" -le 1 ]
 }
 
-# The process of this test's cluster, as `pid_of ddb-memds` or `pid_of ddb-node a`.  Fails if there is none.
+# The process of this test's cluster, as `pid_of ddb-memds`, `pid_of ddb-node a` or `pid_of 'ddb-archive agent'`.  Fails if there is none.
 pid_of() { # PROGRAM [NODE]
 	pgrep -o -f -- "^([^ ]*/)?(really-)?$1 --home $DDB_HOME( |\$)${2:+.*--node $2( |\$)}"
 }
@@ -407,6 +407,16 @@ need_root() {
 # need COMMAND [PACKAGE]: the Debian package has the command's name if none is given.
 need() {
 	command -v "$1" >/dev/null || skip "needs $1: apt-get install ${2:-$1}"
+}
+
+# need_installed VARIABLE INSTALLER ARG...: sets VARIABLE to the path that INSTALLER prints.  INSTALLER is a script in t, such as
+# tools/packages.  It exits with 3 if this machine lacks what it needs, and the test is then skipped.  An installation that fails is a failure.
+need_installed() {
+	local installer_output installer_status=0
+	installer_output=$("$DDB_ROOT/t/$2" "${@:3}" 3>&-) || installer_status=$?
+	[ $installer_status -ne 3 ] || skip "$installer_output"
+	[ $installer_status -eq 0 ] || fail "t/${*:2}: exit status $installer_status: $installer_output" || return 1
+	printf -v "$1" %s "$installer_output"
 }
 
 need_npm() { # PACKAGE

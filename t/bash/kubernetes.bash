@@ -13,7 +13,7 @@ export CHART=$DDB_ROOT/contrib/helm/ddb
 # Sets HELM_BIN, or skips the test.
 need_helm() {
 	temp_dir
-	HELM_BIN=$("$DDB_ROOT/t/tools/packages" helm kubernetes-helm) || skip "$HELM_BIN"
+	need_installed HELM_BIN tools/packages helm kubernetes-helm
 	HELM_BIN+=/bin
 	unset "${!HELM_KUBE@}" HELM_NAMESPACE
 	export KUBECONFIG=$TEMP/kubeconfig
@@ -40,7 +40,7 @@ serve_at() { # HOST PROGRAM OPTION...
 kubernetes_start() {
 	local token bin
 	need_helm
-	KUBERNETES=$("$DDB_ROOT/t/tools/packages" kubernetes 'kubernetes-server=1.34' 'kubernetes-client=1.34' etcd coredns) || skip "$KUBERNETES"
+	need_installed KUBERNETES tools/packages kubernetes 'kubernetes-server=1.34' 'kubernetes-client=1.34' etcd coredns
 	# shellcheck disable=SC2119
 	boxes_start
 	bin=$KUBERNETES/bin token=$(openssl rand -hex 16)
@@ -83,7 +83,7 @@ make_sandbox_image() ( # FILE
 kubernetes_prepare_machines() {
 	local debian shared=$BOXES/shared
 	need runc
-	debian=$("$DDB_ROOT/t/tools/debian" containerd containernetworking-plugins) || skip "$debian"
+	need_installed debian tools/debian containerd containernetworking-plugins
 	mkdir "$shared"/{bin,images}
 	cp "$KUBERNETES"/bin/{kubelet,kube-proxy} "$debian"/usr/bin/{containerd,containerd-shim-runc-v2,ctr} \
 		"$debian"/usr/lib/cni/{host-local,loopback,ptp} "$shared/bin"

@@ -36,7 +36,7 @@ side_start() {
 # dynoxide_start SIDE: the same with Dynoxide, in memory.
 dynoxide_start() {
 	local program port
-	program=$("$DDB_ROOT/t/tools/dynoxide") || skip "$program"
+	need_installed program tools/dynoxide
 	port=$(held_port)
 	"$program" --host 127.0.0.1 --port "$port" >dynoxide.err 2>&1 3>&- &
 	PIDS+=($!)

@@ -2,11 +2,8 @@
 
 # OLD is then the directory with all programs of commit 97854d98, whose format level is 8, and NEW that with today's.
 need_release() { # [another COMMIT]
-	local rc=0 commit=${1:-97854d98}
-	OLD=$("$DDB_ROOT/t/tools/earlier" --all "$commit") || rc=$?
-	[ $rc -ne 3 ] || skip "this checkout does not have the commit $commit: git fetch --unshallow"
 	export OLD NEW=$DDB_TEST_BIN
-	return $rc
+	need_installed OLD tools/earlier --all "${1:-97854d98}"
 }
 
 # Earlier versions started their clusters at a low level, which rises when a feature needs that.  These two functions make such clusters

@@ -3,6 +3,6 @@
 in_browser() { # NAME
 	local -x CHROMIUM=${CHROMIUM:-}
 	need node nodejs
-	CHROMIUM=$("$DDB_ROOT/t/web/prepare") || skip "$CHROMIUM"
+	need_installed CHROMIUM web/prepare
 	node ${NAMED:+--test-name-pattern="$NAMED"} "$DDB_ROOT/t/web/$1.test.mjs" 3>&-
 }
