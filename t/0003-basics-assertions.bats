@@ -140,6 +140,13 @@ is_rejected() { # TEXT CHECK...
 	done
 }
 
+@test "differs: a command that fails or prints nothing has no other value" {
+	differs other cat file
+	run -1 differs word cat file
+	run -2 differs word true
+	run -2 differs word sh -c 'echo other; exit 1'
+}
+
 @test "jq: with -e, empty input is neither true nor false" {
 	jq -se 'all(. > 0)' <<<'1 2'
 	jq -es --arg a 1 --argjson b 2 'def sum: add; sum == ($a | tonumber) + $b' <<<'1 2'
@@ -192,6 +199,12 @@ isolation_of() {
 		the count%assert_~equal "$(ddb tables | grep -c x)" 0
 		run -0%run ddb tables\nassert_output ''
 		run -0%run --separate-stderr ddb tables\nrefute_output
+		the count%[ "$(ddb tables | wc -l)" -e~q 0 ]
+		run -0%run ddb tables\nrefute_output --partial x
+		assert_equal%[ "$(ddb scan a)" =~ "$(ddb scan b)" ]
+		differs%[[ $(ddb tables) !~= *x* ]]
+		differs%[ "$(pid_of ddb-router)" !~= 7 ]
+		empty input%ddb node --json | j~q --slurp -e 'all(.up)'
 		has_output%ddb tables | re~fute grep x
 		has_output%re~fute grep x <(ddb tables)
 		has_output%!~ ddb tables | grep -q x || return 1

@@ -9,7 +9,7 @@ run_tests() { # STATUS
 		echo "BATS_TEST_DIRNAME=$DDB_ROOT/t"
 		echo "load $DDB_ROOT/t/bash/helpers"
 		cat <<-'END'
-			is_back() { [ "$(pid_of "${@:2}")" != "$1" ] && ddb status -q; }
+			is_back() { differs "$1" pid_of "${@:2}" && ddb status -q; }
 			secretly() { local pid; pid=$(pid_of "${@:2}"); builtin kill "-$1" "$pid"; wait_for is_dead "$pid"; wait_for is_back "$pid" "${@:2}"; }
 			openly() { local pid; pid=$(pid_of "${@:2}"); kill "-$1" "$pid"; wait_for is_dead "$pid"; wait_for is_back "$pid" "${@:2}"; }
 		END

@@ -150,7 +150,8 @@ in_shell() { # SHELL TEXT
 	help=$output
 	assert_line --regexp '^  up +run a cluster'
 	assert_equal "$(ddb --help)" "$help"
-	for c in $(awk '/^Commands/ { on = 1; next } on && /^ / { print $1 }' <<<"$help"); do
+	commands=$(awk '/^Commands/ { on = 1; next } on && /^ / { print $1 }' <<<"$help" | grep .)
+	for c in $commands; do
 		run -0 ddb help "$c"
 		assert_line --index 0 --partial "usage: ddb $c"
 		assert_equal "$(ddb "$c" --help)" "$output"

@@ -76,7 +76,7 @@ installed() {
 
 @test "a command that has a home or a server keeps it" {
 	elsewhere() {
-		run installed "$@"
+		run ! installed "$@"
 		refute_output --partial /var/lib/ddb
 	}
 	elsewhere ddb status --home other
@@ -84,7 +84,8 @@ installed() {
 	elsewhere DDB_HOME=other ddb tables
 	elsewhere ddb tables --profile other
 	elsewhere ddb tables --endpoint "http://127.0.0.1:$(held_port)"
-	elsewhere ddb env --unset
+	run -0 installed ddb env --unset
+	refute_output --partial /var/lib/ddb
 	mkdir .aws
 	for setting in 'credential_process = false' 'sso_session = work'; do
 		printf '[default]\n%s\n' "$setting" >.aws/config

@@ -55,7 +55,8 @@ all_but() { # POINT
 	run -2 at a doctor --skip tls,disk
 	assert_output --partial '"disk" is no point; there are health, zones'
 	run -2 at a doctor --json -q
-	for point in $(at a doctor --json | jq -r .point); do
+	points=$(at a doctor --json | jq -er .point)
+	for point in $points; do
 		grep -qE "^\.It Li .*\<$point\>" "$DDB_ROOT/man/ddb-doctor.1"
 		grep -A2 -e '--skip)' "$DDB_ROOT"/contrib/*completion*/ddb | grep -qw "$point"
 	done

@@ -126,7 +126,7 @@ succeeds_alone() {
 		table_make even
 		succeeds_alone first
 		succeeds_alone second
-		run alone token
+		run ! alone token
 		refute_output '{}'
 		wait_for writable even k                     # by the next router; nothing is locked
 		assert_equal "$(value even k)" "$([ $step = begun ] && echo 2 || echo 3)"

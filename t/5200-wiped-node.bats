@@ -37,10 +37,10 @@ incarnation() { # NODE
 replaced() { # NODE OLD NEW
 	local groups
 	[ "$(incarnation "$1")" = "$3" ] || return 1
-	groups=$(groups a | wc -l)
-	[ "$(groups a | grep -c "member{replica=$3 ")" -eq "$groups" ] || return 1
-	[ "$(groups a | grep -c "member{replica=$2 ")" -eq 0 ] || return 1
-	[ "$(groups "$1" | wc -l)" -eq "$groups" ]
+	groups=$(groups a) || return 1
+	refute grep -v "member{replica=$3 " <<<"$groups" || return 1
+	refute grep "member{replica=$2 " <<<"$groups" || return 1
+	[ "$(groups "$1" | wc -l)" -eq "$(wc -l <<<"$groups")" ]
 }
 
 equal() {
@@ -145,12 +145,13 @@ equal_under_load() { # INCARNATION
 has_applied() {
 	local n
 	for n in a b c; do
-		[ "$(incarnation $n)" != "$1" ] || ! groups $n | grep -vq 'applied=[1-9]' || return 1
+		differs "$1" incarnation $n || refute has_output -v 'applied=[1-9]' groups $n || return 1
 	done
 }
 
 replaced_in_b() { # OLD NEW
-	[ "$(groups b | grep -c "member{replica=$2 ")" -eq 5 ] && [ "$(groups b | grep -c "member{replica=$1 ")" -eq 0 ]
+	local groups
+	groups=$(groups b) && [ "$(grep -c "member{replica=$2 " <<<"$groups")" -eq 5 ] && refute grep "member{replica=$1 " <<<"$groups"
 }
 
 @test "wiped: a node gets what is no longer in anybody's log as snapshots, under load" {

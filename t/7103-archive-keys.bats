@@ -228,9 +228,8 @@ scratch_of() { # COMMAND...
 	before=$(objects -exec sha256sum {} + | grep -E '/(log|snap|def|backup)/' | sort)
 	for command in verify 'mend --backups' 'drill --seed 1' 'cat music'; do
 		# shellcheck disable=SC2086
-		run ddb-archive $command
+		run -5 ddb-archive $command
 		refute_output --regexp 'damaged|lost'
-		[ "$command" = 'drill --seed 1' ] || [ "$command" = 'mend --backups' ] || assert_failure 5
 	done
 	assert_no_output comm -23 - <(objects -exec sha256sum {} + | sort) <<<"${before:?}"
 	run -5 ddb-archive key --rewrite

@@ -141,10 +141,6 @@ trimmed_bytes() {
 	ddb metrics | awk '/^ddb_node_log_collected_bytes_total/ { print $NF }'
 }
 
-is_trimmed_beyond() { # BYTES
-	[ "$(trimmed_bytes)" != "$1" ]
-}
-
 items_at() { # TIME
 	ddb-archive restore tab --offline --print --to-time "$1" | wc -l
 }
@@ -165,7 +161,7 @@ items_at() { # TIME
 	ddb-archive push tab
 	trimmed=$(trimmed_bytes)
 	overrun_log
-	wait_for is_trimmed_beyond "$trimmed"
+	wait_for differs "$trimmed" trimmed_bytes
 	ddb split tab --at first
 	ddb-archive push tab 3>&- &
 	push=$!

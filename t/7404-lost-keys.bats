@@ -8,7 +8,7 @@ keyring() {
 }
 
 is_not() { # KEYRING
-	[ -f "$(keyring)" ] && [ "$(keyring)" != "$1" ]
+	[ -f "$(keyring)" ] && differs "$1" keyring
 }
 
 lose_cluster() {

@@ -186,7 +186,7 @@ is_restorable_until() { # TIME, as date takes it
 }
 
 archive_has_leapt() {
-	is_followed && [[ $(ddb-archive prune --dry-run 2>&1) != *'the archive ends'* ]]
+	is_followed && refute has_output -F 'the archive ends' ddb-archive prune --dry-run
 }
 
 system_backups() {

@@ -175,10 +175,6 @@ is_never_before_and_after() { # SECONDS SECONDS
 	archives_while_a_hangs
 }
 
-differs() { # TEXT COMMAND...
-	[ "$("${@:2}")" != "$1" ]
-}
-
 time_stays_after_a_stall() { # DURATION
 	local before published
 	expect_faults

@@ -70,7 +70,8 @@ run() {
 
 # assert_no_output COMMAND...: COMMAND succeeds, and prints nothing but newlines on stdout.  If it is a function, then every command in it
 # must succeed, also inside a pipeline.  A pipeline by itself is written as `assert_no_output eval 'A | B'`.  Bash discards the status of
-# <(COMMAND), so write such input to a file first.
+# <(COMMAND), so write such input to a file first.  Under wait_for, `if` or `||`, bash ignores `set -e`, so only the last pipeline of a
+# function counts.
 assert_no_output() {
 	local no_output_result
 	# The status is passed as text, because bash ignores `set -e` in a command whose status is tested with || or if.
@@ -133,6 +134,13 @@ has_output() {
 	[ $? -eq 1 ] && [ "$has_output_status" -le 1 ] && return 1
 	echo "has_output: exit status $has_output_status: ${*:3}: $has_output_text" >&2
 	return 2
+}
+
+# differs VALUE COMMAND...: COMMAND succeeds, and prints something, but not VALUE.  The status is 2 if it fails or prints nothing.
+differs() {
+	local differs_output
+	differs_output=$("${@:2}") && [ -n "$differs_output" ] || return 2
+	[ "$differs_output" != "$1" ]
 }
 
 # gojq starts in a tenth of the time of jq 1.6.  But it always sorts the keys of objects.  So jq itself gets the calls with -c and without

@@ -48,8 +48,7 @@ install_from() { # DIR PROGRAM...
 }
 
 is_another() { # PID PROGRAM [NODE]
-	local now
-	now=$(pid_of "${@:2}") && [ "$now" != "$1" ]
+	differs "$1" pid_of "${@:2}"
 }
 
 # The supervisor starts it again, as the program that is there now.
