@@ -198,7 +198,7 @@ crash() { # HOST
 	at a node drain b
 	at b config set nodes 3
 	wait_for grep -q 'waits to change its number of nodes or routers: node b is draining' "$TEMP/b/log/ddb.log"
-	expect_death 'hostd exit 7'
+	expect_death '(hostd|supervisor) exit 7'
 	at a node remove b
 	wait_for test ! -s "$TEMP/b/ddb.pid"
 	has_nodes a a

@@ -141,7 +141,7 @@ says() { # REGEX COMMAND...
 	ddb events -n 1000 | sed -n '/node b.*: draining/,$p' >moves
 	grep 'node d[.0-9]* has .* in place of node b' moves
 	refute grep 'node b[.0-9]* has .* in place of node b' moves
-	expect_death 'hostd exit 7'
+	expect_death '(hostd|supervisor) exit 7'
 	ddb node remove b
 	wait_for test -e b/removed
 	wait_for is_whole 7

@@ -103,7 +103,7 @@ more_is_written() {
 # bats test_tags=long
 @test "ddb-cluster(7): three commands make a cluster, and two make it whole when its first host has died under load" {
 	local writer host
-	expect_death 'hostd exit 7' # on the hosts that are removed
+	expect_death '(hostd|supervisor) exit 7' # on the hosts that are removed
 	run -0 follow Start
 	assert_output --partial 'The data has one replica until hosts of 1 more zone have joined'
 	assert_output --partial 'all data has three replicas'
@@ -158,7 +158,7 @@ more_is_written() {
 	on b ip addr add 10.99.0.2/32 dev lo
 	run -4 typed b "ddb join $token --zone b --addr 10.99.0.2 --wait 5s"
 	assert_output --partial 'the cluster cannot reach it at tls:10.99.0.2:7001'
-	expect_death 'hostd exit 7'
+	expect_death '(hostd|supervisor) exit 7'
 	typed b 'ddb node remove --lost b'
 	wait_for test ! -s "$TEMP/b/.ddb/ddb.pid"
 	token=$(typed a 'ddb token')

@@ -218,7 +218,7 @@ as_stranger() { # FORMAT
 
 	enrol d join "$token" --zone a --no-wait
 	at b node drain a
-	expect_death 'hostd exit 7'
+	expect_death '(hostd|supervisor) exit 7'
 	at b node remove a
 	wait_for test ! -s "$TEMP/a/ddb.pid"
 	run -7 enrol a init

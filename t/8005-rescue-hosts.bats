@@ -12,7 +12,7 @@ setup() {
 	temp_dir
 	choose_net
 	unset DDB_TOKEN DDB_SECRET
-	expect_death 'hostd exit 7' # on a host that is shut out, unless the supervisor's signal comes first
+	expect_death '(hostd|supervisor) exit 7' # on a host that is shut out, unless the supervisor's signal comes first
 }
 
 teardown() {

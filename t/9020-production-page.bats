@@ -194,6 +194,7 @@ prometheus_finds() { # QUERY
 }
 
 @test "a host whose address comes late raises an alert, and then returns by itself" {
+	expect_death 'ddb(-canary)?.service exit 4' # until the address is there
 	box halt b
 	box boot b --no-address
 	wait_for order a without-b
