@@ -42,6 +42,8 @@ drop_in() { # UNIT
 }
 
 @test "service: a canary and a trigger that start before the cluster exists wait for it" {
+	expect_death 'ddb-(canary|trigger@notes).service exit 2' # there is no cluster
+	expect_death 'ddb-trigger@notes.service exit 1'          # there is no stream
 	at a sh -ec 'mkdir -p /etc/ddb/trigger; echo "ARGS=notes -- true" >/etc/ddb/trigger/notes'
 	run -1 at a systemctl start ddb-canary ddb-trigger@notes
 	unit_has a ddb-canary SubState ^auto-restart
@@ -79,6 +81,7 @@ drop_in() { # UNIT
 }
 
 @test "service: a wrong setting fails it at once, and stays in its status" {
+	expect_death 'ddb.service exit 2'
 	at a runuser -u ddb -- sh -c 'echo "memory = much" >/var/lib/ddb/settings'
 	run -1 at a systemctl start ddb
 	unit_has a ddb ActiveState ^failed
@@ -86,7 +89,8 @@ drop_in() { # UNIT
 }
 
 @test "service: it waits for a key, for the address of a setting and for a disk, however late they come" {
-	expect_death 'node-a exit 9' # until its disk is mounted
+	expect_death 'ddb(-canary)?.service exit 4' # until the key and the address are there
+	expect_death 'node-a exit 9'                # until its disk is mounted
 	at a ip address add 10.77.0.99/32 dev eth0
 	at a ddb init --service --addr 10.77.0.1 --zone a --listen 10.77.0.99:8000 --encryption-key /etc/ddb/host.key
 	ddb_at a create notes --key id
@@ -107,6 +111,7 @@ drop_in() { # UNIT
 }
 
 @test "service: it serves without the archive's mount, names the agent meanwhile, and follows a new address" {
+	expect_death 'ddb(-canary)?.service exit 4' # until the cluster has the new address
 	at a ddb init --service --addr 10.77.0.1 --zone a
 	at a install -d -o ddb /srv/disk
 	at a mount --bind /srv/disk /mnt

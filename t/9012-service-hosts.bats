@@ -19,6 +19,7 @@ setup() {
 }
 
 @test "hosts: the status line follows the quorum, and all return after a crash, one with a late address" {
+	expect_death 'ddb(-canary)?.service exit 4' # until the address is there
 	wait_for unit_has a ddb StatusText '^serving .*one of 3 hosts'
 	box crash b
 	box crash c
