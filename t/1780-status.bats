@@ -93,6 +93,20 @@ assert_fits() {
 	assert_line --regexp '^unknown +files +host c: a node does not answer$'
 }
 
+@test "overview: a host belongs to another cluster even if only one of its processes says so in time" {
+	local slow
+	expect_faults
+	enrol_three
+	at c down
+	rm -r c
+	enrol c init
+	mapfile -t slow < <(pgrep -f -- "ddb-(memds|autoadmin|gac|router) --home $TEMP/c ")
+	assert_equal ${#slow[@]} 4
+	kill -STOP "${slow[@]}"
+	wait_for has_output -F 'host c belongs to another cluster' at a status
+	kill -CONT "${slow[@]}"
+}
+
 @test "archive: a cluster without an agent is not healthy" {
 	enrol a init >token
 	mkdir repo

@@ -130,7 +130,9 @@ index_is_table() { # HOST TABLE
 }
 
 status_says() { # TEXT COMMAND...
-	{ "${@:2}" status 2>&1 || :; } | grep -- "$1"
+	local said
+	said=$("${@:2}" status 2>&1) || :
+	grep -- "$1" <<<"$said" || { echo "$said" >&2 && return 1; }
 }
 
 objects() { # FOLDER

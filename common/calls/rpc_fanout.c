@@ -293,6 +293,7 @@ static void give_up(struct rpc_fanout_pool *a)
 		if (s->peer == NULL || s->state == ENDED)
 			continue;
 		s->peer->missed = true;
+		s->ask->foreign = s->peer->net != NULL && net_is_foreign(s->peer->net);
 		if (s->state == SENT)
 			rpc_redial(s->peer);
 	}

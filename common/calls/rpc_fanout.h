@@ -20,6 +20,7 @@ struct rpc_fanout {
 	struct buf body; /* of the request; empty until the caller fills it */
 	/* set by rpc_fanout_all and rpc_fanout_again: */
 	bool answered;
+	bool foreign; /* it has not answered, because its certificate is of another cluster */
 	unsigned answer_type;
 	struct buf answer;
 };

@@ -72,7 +72,6 @@ static bool fill(struct join_link *l, size_t bytes, uint64_t end_ms)
 	while (!tls_is_open(l->tls) || l->in.n < bytes) {
 		int n = tls_read(l->tls, buf_room(&l->in, CHUNK_BYTES), CHUNK_BYTES);
 
-		l->foreign = n == TLS_BROKEN && tls_is_foreign(l->tls);
 		if (n < 0)
 			return fail(l, n == TLS_BROKEN ? tls_why(l->tls) : "it has closed the connection");
 		l->in.n += (size_t)n;

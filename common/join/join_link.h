@@ -19,7 +19,6 @@
 struct join_link {
 	uint8_t peer[CLUSTER_KEY_BYTES]; /* the hash of the other end's key */
 	char why[200];
-	bool foreign; /* the handshake has failed because the other end is of another cluster */
 	/* private */
 	int fd;
 	struct tls *tls;

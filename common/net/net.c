@@ -592,6 +592,11 @@ bool net_is_dead(const struct net_peer *p)
 	return p->conn == NULL;
 }
 
+bool net_is_foreign(const struct net_peer *p)
+{
+	return p->conn == NULL && p->foreign;
+}
+
 bool net_hangs(const struct net_peer *p)
 {
 	return p->conn == NULL && !LIST_EMPTY(&p->conns);

@@ -197,6 +197,7 @@ void net_hangup(struct net_peer *p);                     /* outstanding requests
 bool net_is_up(const struct net_peer *p);                /* connected, welcomed, and not silent */
 bool net_is_dead(const struct net_peer *p);              /* down, and each instance has refused its last connection */
 bool net_hangs(const struct net_peer *p);                /* down, but it has a connection: silent, or not welcomed */
+bool net_is_foreign(const struct net_peer *p);           /* down, and its certificate was of another cluster */
 uint32_t net_peer_incarnation(const struct net_peer *p); /* from its welcome; 0 while down */
 unsigned net_peer_version(const struct net_peer *p);     /* the version agreed on; while down the lowest */
 

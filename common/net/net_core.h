@@ -178,6 +178,7 @@ struct net_peer {
 	bool spare_answers;          /* the answer that is being delivered came on a spare connection */
 	bool said;                   /* it was logged as unreachable */
 	bool said_refusal;           /* and a refusal was logged since it was last connected */
+	bool foreign;                /* see net_is_foreign */
 	bool dead;                   /* in net.dead */
 	uint64_t up_ms;              /* when the current connection became that */
 	uint64_t returned_ms;        /* when a better instance last replaced one that worked */

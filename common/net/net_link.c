@@ -573,6 +573,7 @@ static void on_broken(struct net_stream *s, int error, const char *why)
 	/* A handshake that failed will fail again.  That is logged once, and not at each attempt. */
 	if (why != NULL && c->peer != NULL && c->state == NET_GREETING && s->tls != NULL) {
 		c->peer->retry_ms = NET_RETRY_MS_MAX;
+		c->peer->foreign = tls_is_foreign(s->tls);
 		c->state = NET_REFUSED;
 		c->net->bad++;
 	}

@@ -175,6 +175,7 @@ static void make_current(struct net_conn *c)
 			return;
 	}
 	p->conn = c;
+	p->foreign = false;
 	c->spare_ticks = 0;
 	c->has_only_pings = false;
 	p->awaited = NULL;

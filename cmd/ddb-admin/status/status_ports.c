@@ -1,6 +1,7 @@
 /*
  * Why does a process not answer?  The kernel accepts connections for one that hangs, and refuses them if none listens.
- * A host that is down or cut off does neither.  One of another cluster accepts them, and shows its certificate.
+ * A host that is down or cut off does neither.  One of another cluster accepts them, and has shown its certificate
+ * when it was asked for its state.
  */
 #include <errno.h>
 #include <poll.h>
@@ -12,8 +13,6 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "home/here.h"
-#include "home/host_cert.h"
-#include "join/join_link.h"
 #include "net/net_addr.h"
 #include "status/status.h"
 
@@ -121,47 +120,27 @@ static void find_pids(struct status *s)
 	children_fini(&all);
 }
 
-static bool is_foreign(struct tls_ctx *tls, const char *addr)
+/*
+ * The processes of a host share its certificate.  So one that has shown a foreign certificate speaks for the others,
+ * which a busy or distant host may have kept from doing so in time.
+ */
+static bool is_foreign(const struct status *s, const struct rpc_fanout *asks, size_t i)
 {
-	struct endpoint at;
-	struct join_link l;
-	bool is;
+	const struct status_process *p = &s->processes[i];
+	bool has_foreign = false;
 
-	if (endpoint_parse_tls(addr, &at) == 0)
-		return false;
-	is = !join_link_dial_within(&l, tls, &at, CONNECT_MS) && l.foreign;
-	join_link_close(&l);
-	return is;
-}
-
-/* A host that really hangs costs one wait: only its first process is tried. */
-static bool is_worth_a_handshake(const struct status *s, const struct status_process *p)
-{
 	if (p->up || p->host == NULL || p->here || p->absence != STATUS_HANGS)
 		return false;
-	for (const struct status_process *x = s->processes; x < p; x++)
-		if (x->host != NULL && status_hosts_is_same(x->host, p->host) && (x->up || x->absence == STATUS_HANGS))
-			return false;
-	return true;
-}
+	for (size_t k = 0; k < s->processes_n; k++) {
+		const struct status_process *other = &s->processes[k];
 
-static void find_foreign(struct status *s)
-{
-	char *authority = mem_fmt("%s/" HOST_CERT_AUTHORITY, s->home), *own = mem_fmt("%s/" HOST_CERT_OWN, s->home);
-	struct tls_ctx *tls = NULL;
-
-	for (struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
-		if (!is_worth_a_handshake(s, p))
+		if (other->host == NULL || !status_hosts_is_same(other->host, p->host))
 			continue;
-		if (tls == NULL && (tls = tls_ctx_mutual(authority, own)) == NULL)
-			break;
-		if (is_foreign(tls, p->host))
-			p->absence = STATUS_FOREIGN;
+		if (other->up)
+			return asks[i].foreign;
+		has_foreign |= asks[k].foreign;
 	}
-	if (tls != NULL)
-		tls_ctx_free(tls);
-	free(authority);
-	free(own);
+	return has_foreign;
 }
 
 void status_ports_try(struct status *s, const struct rpc_fanout *asks)
@@ -183,7 +162,9 @@ void status_ports_try(struct status *s, const struct rpc_fanout *asks)
 		}
 	}
 	find_pids(s);
-	find_foreign(s);
+	for (size_t i = 0; i < s->processes_n; i++)
+		if (is_foreign(s, asks, i))
+			s->processes[i].absence = STATUS_FOREIGN;
 }
 
 bool status_ports_accepts(const char *unix_addr)
