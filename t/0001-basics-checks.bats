@@ -87,6 +87,17 @@ plant() { # FAMILY, script on stdin
 	refute_output --partial "ok one"
 }
 
+@test "a long failure is cut, but its deaths are shown" {
+	empty_tree
+	plant sim <<-'S'
+		#!/bin/sh
+		echo "not ok one"; seq -f '# line %g' 300; echo "# unplanned death: router SIGSEGV (pid 7)"
+	S
+	run -1 t/run-checks sim
+	refute_output --partial 'line 300'
+	assert_output --partial 'unplanned death: router SIGSEGV'
+}
+
 @test "a family that dies without a word has failed" {
 	empty_tree
 	plant crash <<-'S'

@@ -1,4 +1,5 @@
 """report: what the jobs have found, for the terminal and for the files in build/check."""
+import re
 from collections import Counter
 from pathlib import Path
 
@@ -7,6 +8,7 @@ from jobs import PLAN, VERDICT, Job
 SLOWEST = 10
 RECORDED_SECONDS = 1  # shorter jobs are not worth a line in the file of times
 FAILURE_LINES_MAX = 200  # of one job, on the terminal
+DEATH = re.compile(r"# (unplanned death|report of a sanitizer): ")  # shown beyond that limit, because t/deaths prints them last
 
 
 def failures(job: Job) -> list[str]:
@@ -22,7 +24,7 @@ def failures(job: Job) -> list[str]:
             before = []
         elif not PLAN.match(line):
             (shown if failed else before).append(line)
-    return shown[:FAILURE_LINES_MAX] + [line for line in shown[FAILURE_LINES_MAX:] if VERDICT.match(line)]
+    return shown[:FAILURE_LINES_MAX] + [line for line in shown[FAILURE_LINES_MAX:] if VERDICT.match(line) or DEATH.match(line)]
 
 
 def count(jobs: list[Job]) -> tuple[int, int, int]:
