@@ -42,6 +42,7 @@ setup() {
 }
 
 @test "hosts: one with an empty home makes no cluster, but waits for its disk, or joins again" {
+	expect_death 'ddb.service exit 4' 'ddb-canary.service exit 2' # while the home is empty
 	at c sh -ec 'systemctl stop ddb ddb-canary; mv /var/lib/ddb /srv/disk; mkdir /var/lib/ddb'
 	box halt c
 	box boot c
@@ -85,6 +86,7 @@ doers_of() { # UNIT HOST...
 
 @test "units by process: they obey the settings, archive, and wait for a late address" {
 	local units=(ddb-{node@b,router,hostd,memds,autoadmin,gac,archive,exporter})
+	expect_death 'ddb-exporter.service exit 6' # it cannot listen until the address is there, and its unit tries again
 	at b runuser -u ddb -- openssl req -x509 -newkey ed25519 -nodes -subj /CN=b -keyout /shared/key -out /shared/cert
 	ddb_at b config set listen 10.77.0.2:8100 metrics-listen 10.77.0.2:9470 tls-listen 0.0.0.0:8443 tls-cert /shared/cert tls-key /shared/key
 	at b systemctl disable --now ddb
