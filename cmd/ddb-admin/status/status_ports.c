@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "home/here.h"
 #include "net/net_addr.h"
+#include "os/endpoint.h"
 #include "status/status.h"
 
 #define AT_ONCE 64
