@@ -128,6 +128,7 @@ beside_stranger() { # COMMAND...
 }
 
 @test "down: the host's cluster is not stopped from a container, and stopping it needs no /proc" {
+	expect_death 'supervisor exit 0' # without /proc, t/deaths cannot tell to which process `ddb down` sends its signal
 	need_namespaces
 	cluster_start --replicas 1
 	refuses_foreign beside_stranger
