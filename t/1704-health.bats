@@ -208,7 +208,9 @@ ready_is() { # STATUS TEXT
 	}
 	wait_for hangs
 	wait_for troubles_are disk 1
-	kill -KILL "$(pid_of ddb-node c)"                # it would take its time to stop
+	# With this disk the node would not stop in time, so the teardown gets one without the fault.
+	sed -i 2d "$TEMP/with-options/ddb-node"
+	kill -KILL "$(pid_of ddb-node c)"
 }
 
 # bats test_tags=long
