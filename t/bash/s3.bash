@@ -18,11 +18,17 @@ s3_start() {
 	mkdir "$S3"
 	"$DDB_ROOT/t/tools/s3-server" "$S3" "${S3_SERVER:-ceph}" >"$S3/log" 2>&1 3>&- &
 	export S3_PID=$!
-	wait_for s3_says port why || {
-		tail -n 20 "$S3"/log "$S3"/*.log >&2
+	if wait_for s3_started_or_ended && s3_says port why; then
+		[ -s "$S3/port" ] || skip "$(<"$S3/why")"
+	else
+		echo "the S3 server did not start" >&2
+		tail -n 20 "$S3"/*log >&2
 		return 1
-	}
-	[ -s "$S3/port" ] || skip "$(<"$S3/why")"
+	fi
+}
+
+s3_started_or_ended() {
+	s3_says port || is_dead "$S3_PID"
 }
 
 # For tests that do the same over a directory and a bucket: sets and exports KINDS.  `make check` sets QUICK, and leaves the bucket out.
