@@ -175,7 +175,7 @@ for r in map(json.loads, sys.stdin):
 	in_force node-a log-level debug host
 	old=$(pid_of ddb-router)
 	kill -9 "$old"
-	wait_for is_another "$old" ddb-router
+	wait_for differs "$old" pid_of ddb-router
 	wait_for in_force router inflight 100 host
 	ddb config unset lease log-level
 	refute in_force router log-level debug host

@@ -47,16 +47,12 @@ install_from() { # DIR PROGRAM...
 	done
 }
 
-is_another() { # PID PROGRAM [NODE]
-	differs "$1" pid_of "${@:2}"
-}
-
 # The supervisor starts it again, as the program that is there now.
 restart() { # PROGRAM [NODE]
 	local before
 	before=$(pid_of "$@")
 	kill -TERM "$before"
-	wait_for is_another "$before" "$@"
+	wait_for differs "$before" pid_of "$@"
 }
 
 # replace DIR PROGRAM [NODE]: a node only when the others can do without it.
