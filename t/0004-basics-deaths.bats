@@ -122,3 +122,31 @@ judge() { # RECORD...
 	assert_line --index 0 --partial '# unplanned death: memds exit 2'
 	assert_line --index 1 'not ok some: no process died unplanned'
 }
+
+@test "the search for leaks does not crash on the thread-local storage of a loaded library" {
+	temp_dir
+	gcc -x c -shared -fPIC -o "$TEMP/library.so" - <<<'_Thread_local char state[8]; char *locate(void) { return state; }'
+	gcc -x c -fsanitize=address -o "$TEMP/loader" - <<-'END'
+		#include <dlfcn.h>
+		#include <sanitizer/lsan_interface.h>
+		#include <stdint.h>
+		#include <stdio.h>
+		#include <stdlib.h>
+		int main(int argc, char **argv)
+		{
+			char *(*locate)(void) = (char *(*)(void))dlsym(dlopen(argv[1], RTLD_NOW), "locate");
+
+			/* Use up a page, so that the storage becomes the first block of the next one. */
+			for (int last = 0; !last;) {
+				void *block = malloc(8);
+
+				last = (uintptr_t)block % 4096 == 4096 - 16;
+				free(block);
+			}
+			printf("offset %d\n", (int)((uintptr_t)locate() % 4096));
+			return __lsan_do_recoverable_leak_check();
+		}
+	END
+	run -0 "$TEMP/loader" "$TEMP/library.so"
+	assert_output 'offset 16'
+}

@@ -12,8 +12,10 @@ deaths_begin() {
 	chmod 1777 "$TEST_DEATHS" && chmod 755 "$TEST_DEATHS/deaths.so" && chmod 666 "$TEST_DEATHS/journal" || return 1
 	DEATHS_OWNED=$TEST_DEATHS # not exported, so that no other shell ends this watch
 	reports=log_exe_name=1:log_path=$TEST_DEATHS/report
-	export TEST_DEATHS LD_PRELOAD=$TEST_DEATHS/deaths.so ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}$reports:verify_asan_link_order=0:leak_check_at_exit=0 \
-		UBSAN_OPTIONS=$reports:print_stacktrace=1 TSAN_OPTIONS=$reports
+	# Up to gcc 13, ASan guesses the size of a loaded library's thread-local storage from its address.  At 16 bytes into a page
+	# the guess is wrong, and the search for leaks crashes.  That search finds the storage without the guess, too.
+	ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}$reports:verify_asan_link_order=0:leak_check_at_exit=0:intercept_tls_get_addr=0
+	export TEST_DEATHS ASAN_OPTIONS LD_PRELOAD=$TEST_DEATHS/deaths.so UBSAN_OPTIONS=$reports:print_stacktrace=1 TSAN_OPTIONS=$reports
 	deaths_set_env
 }
 
