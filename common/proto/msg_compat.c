@@ -23,8 +23,6 @@
 #define OLD_RESET "A reset has only the members TableNames and Drop"
 #define OLD_HINT_BASE 127 /* plus a msg_link_hint, in place of a percentage */
 
-_Static_assert(MSG_VERSION == 10, "the rules must leave the messages of version 10 alone");
-
 /* Of one message.  A rule edits its struct between decoding and encoding. */
 struct translation {
 	bool up;
@@ -121,6 +119,12 @@ static void rule_relay_report(const struct translation *t, struct msg_relay_repo
 		m->hint = m->percent - OLD_HINT_BASE;
 	if (m->hint != MSG_LINK_NO_HINT)
 		m->percent = t->up ? 0 : OLD_HINT_BASE + m->hint;
+}
+
+static void rule_node_status(struct translation *t, struct msg_node_status *m)
+{
+	m->needs_untold |= t->encoded < MSG_VERSION_HISTORY;
+	translate_list(t, MSG_log_need, &m->needs);
 }
 
 static void rule_admin(struct translation *t, struct msg_admin *m)
@@ -264,10 +268,16 @@ static void rule_metrics_text(struct translation *t, struct msg_metrics_text *m)
 
 /* --- the messages that have changed since version 1 --------------------------------------------------------------- */
 
-/* Earlier versions encode some messages before they know the peer, in version 1. */
-#define CHANGED(name, ...)                                                              \
+/*
+ * since is the version in which the message, or a part of it, last changed; it is left alone for peers from that
+ * version on.  When you raise it, the rule also runs for the peers in between, so it may have to check t->peer.
+ * Versions before 10 encode some messages before they know the peer, in version 1.
+ */
+#define CHANGED(since, name, ...)                                                       \
 	case MSG_##name: {                                                              \
 		struct msg_##name m;                                                    \
+		if (t->peer >= since)                                                   \
+			return false;                                                   \
 		if (!msg_get_##name(body, &m, t->encoded) &&                            \
 		    !(t->up && msg_get_##name(body, &m, t->encoded = MSG_VERSION_MIN))) \
 			return false;                                                   \
@@ -281,41 +291,42 @@ static bool recode(struct translation *t, unsigned type, struct bytes body, stru
 {
 	/* clang-format off */
 	switch (type) {
-	CHANGED(admin,         rule_admin(t, &m))
-	CHANGED(admin_done,    rule_admin_done(t, &m))
-	CHANGED(changes_page,  rule_changes_page(t, &m))
-	CHANGED(get,           NO_RULE)
-	CHANGED(global_told,   rule_global_told(t, &m))
-	CHANGED(got,           rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
-	CHANGED(group_state,   NO_RULE)
-	CHANGED(heat,          NO_RULE)
-	CHANGED(log_part,      rule_numbers(t, m.result, &m.text, (uint64_t *[]){ &m.wall_us }, 1))
-	CHANGED(log_told,      NO_RULE)
-	CHANGED(log_want,      NO_RULE)
-	CHANGED(metrics,       NO_RULE)
-	CHANGED(metrics_text,  rule_metrics_text(t, &m))
-	CHANGED(node_state,    translate_list(t, MSG_group_state, &m.groups))
-	CHANGED(node_status,   m.needs_untold = t->encoded < MSG_VERSION_HISTORY)
-	CHANGED(page,          rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
-	CHANGED(pressure_told, NO_RULE)
-	CHANGED(region_answer, rule_region_answer(t, &m))
-	CHANGED(relay_report,  rule_relay_report(t, &m))
-	CHANGED(relay_sync,    translate_list(t, MSG_relay_report, &m.reports))
-	CHANGED(scan,          m.no_pause = t->encoded == MSG_VERSION_MIN)
-	CHANGED(search_found,  rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
-	CHANGED(trace_ask,     NO_RULE)
-	CHANGED(trace_told,    NO_RULE)
-	CHANGED(trouble,       NO_RULE)
-	CHANGED(tx_attempt,    translate_list(t, MSG_tx_result, &m.results))
-	CHANGED(tx_finish,     NO_RULE)
-	CHANGED(tx_finished,   rule_indexed(t, &m.text, &m.indexed))
-	CHANGED(tx_get,        NO_RULE)
-	CHANGED(tx_prepare,    NO_RULE)
-	CHANGED(tx_prepared,   rule_indexed(t, &m.text, &m.indexed), translate_list(t, MSG_tx_result, &m.results))
-	CHANGED(tx_result,     rule_reason(m.text, &m.reason))
-	CHANGED(tx_told,       NO_RULE)
-	CHANGED(write,         NO_RULE)
-	CHANGED(written,       rule_indexed(t, &m.text, &m.indexed), rule_reason(m.text, &m.reason))
+	CHANGED(10, admin,         rule_admin(t, &m))
+	CHANGED(10, admin_done,    rule_admin_done(t, &m))
+	CHANGED(10, changes_page,  rule_changes_page(t, &m))
+	CHANGED(10, get,           NO_RULE)
+	CHANGED(10, global_told,   rule_global_told(t, &m))
+	CHANGED(10, got,           rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
+	CHANGED(11, group_state,   NO_RULE)
+	CHANGED(10, heat,          NO_RULE)
+	CHANGED(11, log_need,      NO_RULE)
+	CHANGED(10, log_part,      rule_numbers(t, m.result, &m.text, (uint64_t *[]){ &m.wall_us }, 1))
+	CHANGED(10, log_told,      NO_RULE)
+	CHANGED(10, log_want,      NO_RULE)
+	CHANGED(10, metrics,       NO_RULE)
+	CHANGED(10, metrics_text,  rule_metrics_text(t, &m))
+	CHANGED(11, node_state,    translate_list(t, MSG_group_state, &m.groups))
+	CHANGED(11, node_status,   rule_node_status(t, &m))
+	CHANGED(10, page,          rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
+	CHANGED(10, pressure_told, NO_RULE)
+	CHANGED(10, region_answer, rule_region_answer(t, &m))
+	CHANGED(10, relay_report,  rule_relay_report(t, &m))
+	CHANGED(10, relay_sync,    translate_list(t, MSG_relay_report, &m.reports))
+	CHANGED(10, scan,          m.no_pause = t->encoded == MSG_VERSION_MIN)
+	CHANGED(10, search_found,  rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
+	CHANGED(10, trace_ask,     NO_RULE)
+	CHANGED(10, trace_told,    NO_RULE)
+	CHANGED(10, trouble,       NO_RULE)
+	CHANGED(10, tx_attempt,    translate_list(t, MSG_tx_result, &m.results))
+	CHANGED(10, tx_finish,     NO_RULE)
+	CHANGED(10, tx_finished,   rule_indexed(t, &m.text, &m.indexed))
+	CHANGED(10, tx_get,        NO_RULE)
+	CHANGED(10, tx_prepare,    NO_RULE)
+	CHANGED(10, tx_prepared,   rule_indexed(t, &m.text, &m.indexed), translate_list(t, MSG_tx_result, &m.results))
+	CHANGED(10, tx_result,     rule_reason(m.text, &m.reason))
+	CHANGED(10, tx_told,       NO_RULE)
+	CHANGED(10, write,         NO_RULE)
+	CHANGED(10, written,       rule_indexed(t, &m.text, &m.indexed), rule_reason(m.text, &m.reason))
 	}
 	/* clang-format on */
 	return false;

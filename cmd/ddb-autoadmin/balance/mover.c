@@ -420,13 +420,16 @@ static void spread_catalogue(struct autoadmin *a, const struct group_view *g)
 static void set_log_need(struct autoadmin *a, const struct group_view *g, const struct autoadmin_node *joiner)
 {
 	const struct replica_report *s = joiner != NULL && g->n == 1 ? replicas_on(joiner, g->p->group) : NULL;
-	const struct msg_log_need need = {
-		.group = g->p->group,
+	struct replica_need need = {
 		.keeps = completeness_is_archived(a, g->t) ? MSG_KEEPS_UNARCHIVED : MSG_KEEPS_NOTHING,
 		.joiner_from = s != NULL && s->applied > 0 ? s->committed + 1 : 0,
 	};
+	size_t n = 0;
 
-	replicas_set_need(a, &need);
+	for (s = replicas_of(a, g->p->group); s != NULL && n < MSG_NON_MEMBERS_MAX; s = s->next)
+		if (!is_member(g, s->node) && s->applied > 0)
+			need.non_members.incarnation[n++] = s->node->incarnation;
+	replicas_set_need(a, g->p->group, &need);
 }
 
 /* After a start no group has a leader.  So the groups take turns, in rounds of several passes. */

@@ -116,6 +116,7 @@ static void store_report(struct autoadmin_node *n, const struct msg_group_state 
 {
 	struct replica_report *s = reset_report(n, m->group);
 	struct bytes rest = m->members, part;
+	struct cur non_members = cur_of(m->non_members);
 
 	s->status = n->statuses;
 	s->asked_at = n->poll.asked_at;
@@ -143,6 +144,8 @@ static void store_report(struct autoadmin_node *n, const struct msg_group_state 
 	s->damage = m->damage;
 	s->log_begins = m->log_begins;
 	s->archived = m->archived;
+	for (size_t i = 0; i < MSG_NON_MEMBERS_MAX; i++)
+		s->non_members.incarnation[i] = cur_u32(&non_members); /* 0 behind the end */
 	while (s->nmembers < PX_MEMBERS_MAX && msg_list_next(&rest, &part)) {
 		struct msg_member one;
 
@@ -180,12 +183,24 @@ void replicas_reported(struct autoadmin_node *n, struct bytes groups)
 
 /* --- for whom the log is kept ------------------------------------------------------------------------------------- */
 
-void replicas_set_need(const struct autoadmin *a, const struct msg_log_need *need)
+void replicas_set_need(const struct autoadmin *a, uint64_t group, const struct replica_need *need)
 {
-	const struct group_reports *r = find_group(a, need->group);
+	const struct group_reports *r = find_group(a, group);
 
 	for (struct replica_report *s = r != NULL ? r->first : NULL; s != NULL; s = s->next)
 		s->need = *need;
+}
+
+static void put_need(const struct replica_report *s, struct buf *list)
+{
+	struct msg_log_need m = { .group = s->group, .keeps = s->need.keeps, .joiner_from = s->need.joiner_from };
+	struct buf non_members = { 0 };
+
+	for (size_t i = 0; i < MSG_NON_MEMBERS_MAX && s->need.non_members.incarnation[i] != 0; i++)
+		buf_u32(&non_members, s->need.non_members.incarnation[i]);
+	m.non_members = buf_view(&non_members);
+	MSG_LIST_PUT(list, log_need, &m, MSG_VERSION);
+	buf_fini(&non_members);
 }
 
 void replicas_put_needs(const struct autoadmin_node *n, struct buf *list)
@@ -193,8 +208,10 @@ void replicas_put_needs(const struct autoadmin_node *n, struct buf *list)
 	const struct replica_report *s;
 
 	LIST_FOREACH(s, &n->reports, of_node)
-		if (s->need.group != 0 && (s->need.keeps != s->keeps || s->need.joiner_from > 0))
-			MSG_LIST_PUT(list, log_need, &s->need, MSG_VERSION);
+		if (s->need.keeps != MSG_KEEPS_UNTOLD &&
+		    (s->need.keeps != s->keeps || s->need.joiner_from > 0 ||
+		     memcmp(&s->need.non_members, &s->non_members, sizeof s->non_members) != 0))
+			put_need(s, list);
 }
 
 /* --- heat --------------------------------------------------------------------------------------------------------- */

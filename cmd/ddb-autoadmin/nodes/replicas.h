@@ -19,6 +19,17 @@ struct replica_heat {
 	uint8_t key[KEY_HASH_N];
 };
 
+struct replica_non_members {
+	uint32_t incarnation[MSG_NON_MEMBERS_MAX]; /* the unused ones at the end are 0 */
+};
+
+/* As in msg_log_need. */
+struct replica_need {
+	enum msg_keeps keeps; /* MSG_KEEPS_UNTOLD: nothing is decided yet */
+	uint64_t joiner_from;
+	struct replica_non_members non_members;
+};
+
 struct replica_report {
 	struct autoadmin_node *node;
 	struct replica_report *next; /* of the same group, by another node */
@@ -43,7 +54,8 @@ struct replica_report {
 	bool stream_lost, trimmed_early, expired_early;
 	uint8_t damage; /* enum msg_damage */
 	uint64_t first_stream, log_begins, archived;
-	struct msg_log_need need; /* what the node is to be told; group 0: not decided yet */
+	struct replica_non_members non_members; /* as the node was told */
+	struct replica_need need;               /* what the node is to be told */
 };
 
 struct replicas {
@@ -75,8 +87,9 @@ void replicas_reported_part(struct autoadmin_node *n, struct bytes groups); /* a
 void replicas_heat_reported(struct autoadmin_node *n, struct bytes groups); /* list of group_heat */
 void replicas_forget(struct autoadmin_node *n);                             /* all that n has reported */
 
-void replicas_set_need(const struct autoadmin *a, const struct msg_log_need *need); /* for all replicas of its group */
-void replicas_put_needs(const struct autoadmin_node *n, struct buf *list);          /* those that n has to be told */
+/* For all replicas of the group. */
+void replicas_set_need(const struct autoadmin *a, uint64_t group, const struct replica_need *need);
+void replicas_put_needs(const struct autoadmin_node *n, struct buf *list); /* those that n has to be told */
 
 /* What the answer to a command implies.  It stands until a status arrives that was requested later. */
 void replicas_told_ttl(struct autoadmin_node *n, uint64_t group, struct bytes ttl);

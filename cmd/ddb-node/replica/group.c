@@ -68,6 +68,7 @@ void group_free(struct node *n, struct group *g)
 	snap_forget_rows(g);
 	log_replica_free(n, g);
 	free(g->start);
+	free((void *)g->non_members.p);
 	drop_staged(g);
 	apply_forget(g);
 	change_log_fini(n, g);

@@ -209,6 +209,7 @@ void group_state(struct node *n, struct group *g, struct msg_group_state *out, s
 		.log_begins = g->log.base,
 		.archived = g->archived,
 		.keeps = (uint8_t)g->keeps,
+		.non_members = g->non_members,
 		.damage = (uint8_t)(n->repairs.unexamined ? MSG_DAMAGE_REPAIRING : repair_state(g)),
 	};
 	change_log_report(n, g, out);

@@ -7,6 +7,7 @@
  * A log below the limit is also trimmed after a change of the host key, as soon as all segments of old keys can go.
  * Damaged segments go in the same way.  So do all older segments on a full disk, so that deletes reuse their files.
  */
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/log.h"
@@ -46,6 +47,17 @@ void log_trim_keep(struct node *n, struct group *g, uint64_t slot, bool stored)
 	g->archive_until = n->now + n->opt.archive_us;
 }
 
+/* A replica that lacks something may have given up the search, so a new source wakes it. */
+static void set_non_members(struct node *n, struct group *g, struct bytes list)
+{
+	if (list.n % sizeof(uint32_t) != 0 || list.n > MSG_NON_MEMBERS_MAX * sizeof(uint32_t) ||
+	    bytes_eq(list, g->non_members))
+		return;
+	free((void *)g->non_members.p);
+	g->non_members = bytes_copy(list);
+	awake_add(n, g);
+}
+
 void log_trim_set_needs(struct node *n, struct bytes needs)
 {
 	struct msg_log_need m;
@@ -58,6 +70,7 @@ void log_trim_set_needs(struct node *n, struct bytes needs)
 		if (g == NULL || m.keeps > MSG_KEEPS_UNARCHIVED)
 			continue;
 		g->keeps = m.keeps;
+		set_non_members(n, g, m.non_members);
 		if (m.joiner_from > 0)
 			snap_keep_log(n, g, m.joiner_from);
 	}

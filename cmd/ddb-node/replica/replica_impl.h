@@ -234,6 +234,7 @@ struct group {
 	uint64_t joiner_from, joiner_until;   /* so do future members (snap.c) */
 	uint64_t archived;                    /* as in msg_group_state */
 	enum msg_keeps keeps;
+	struct bytes non_members; /* owned; as in msg_log_need */
 	struct install install;
 	struct repair *repair; /* owned; NULL: no repair is under way */
 	struct split split;

@@ -26,10 +26,10 @@ TEST(every_message_comes_back_as_it_was)
 
 static bool ends_with_rest(unsigned type)
 {
-	return type == MSG_streams_ask || type == MSG_listed_stream || type == MSG_listed_table || type == MSG_journal ||
-	       type == MSG_reports || type == MSG_host ||
-	       type == MSG_access_note || type == MSG_access_change || type == MSG_access_edit ||
-	       type == MSG_settings_doc || type == MSG_settings_change;
+	return type == MSG_streams_ask || type == MSG_listed_stream || type == MSG_listed_table ||
+	       type == MSG_journal || type == MSG_reports || type == MSG_host || type == MSG_access_note ||
+	       type == MSG_access_change || type == MSG_access_edit || type == MSG_settings_doc ||
+	       type == MSG_settings_change;
 }
 
 TEST(short_and_long_messages_are_refused)
@@ -119,6 +119,11 @@ TEST(what_version_10_adds_matches_the_golden_file)
 	check_added(10, "t/golden/msg-v10.txt");
 }
 
+TEST(what_version_11_adds_matches_the_golden_file)
+{
+	check_added(11, "t/golden/msg-v11.txt");
+}
+
 TEST(types_are_distinct_and_have_names)
 {
 	for (size_t i = 0; i < FILL_COUNT; i++)
@@ -200,15 +205,9 @@ TEST(printing_shortens_and_survives_nonsense)
 	buf_fini(&raw);
 }
 
-CHECK_MAIN(X(every_message_comes_back_as_it_was)
-X(short_and_long_messages_are_refused)
-X(matches_the_golden_files)
-X(what_version_2_adds_matches_the_golden_file)
-X(what_version_3_adds_matches_the_golden_file)
-X(what_version_7_adds_matches_the_golden_file)
-X(what_version_9_adds_matches_the_golden_file)
-X(what_version_10_adds_matches_the_golden_file)
-X(types_are_distinct_and_have_names)
-X(lists_hold_parts_of_any_length)
-X(a_buffer_that_is_too_small_takes_nothing)
-X(printing_shortens_and_survives_nonsense))
+CHECK_MAIN(X(every_message_comes_back_as_it_was) X(short_and_long_messages_are_refused) X(matches_the_golden_files)
+                   X(what_version_2_adds_matches_the_golden_file) X(what_version_3_adds_matches_the_golden_file)
+                           X(what_version_7_adds_matches_the_golden_file) X(what_version_9_adds_matches_the_golden_file)
+                                   X(what_version_10_adds_matches_the_golden_file) X(types_are_distinct_and_have_names)
+                                           X(lists_hold_parts_of_any_length) X(a_buffer_that_is_too_small_takes_nothing)
+                                                   X(printing_shortens_and_survives_nonsense))
