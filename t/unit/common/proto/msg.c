@@ -209,5 +209,6 @@ CHECK_MAIN(X(every_message_comes_back_as_it_was) X(short_and_long_messages_are_r
                    X(what_version_2_adds_matches_the_golden_file) X(what_version_3_adds_matches_the_golden_file)
                            X(what_version_7_adds_matches_the_golden_file) X(what_version_9_adds_matches_the_golden_file)
                                    X(what_version_10_adds_matches_the_golden_file) X(types_are_distinct_and_have_names)
+                                   X(what_version_11_adds_matches_the_golden_file)
                                            X(lists_hold_parts_of_any_length) X(a_buffer_that_is_too_small_takes_nothing)
                                                    X(printing_shortens_and_survives_nonsense))
