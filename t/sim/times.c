@@ -1,6 +1,6 @@
 /*
  * Wall clocks.  With half of the seeds any machine's clock may jump.  With the others only one machine's does, and stays wrong when the machine
- * starts again.  Then no entry may get a time that is far ahead, and no item may expire early (cmd/ddb-node/replica/DESIGN, Clocks).
+ * starts again.  Then no entry may get a time that is far ahead, and no item may expire early (cmd/ddb-node/replica/leadership/DESIGN, Clocks).
  */
 #include "sim.h"
 

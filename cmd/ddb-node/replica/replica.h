@@ -19,7 +19,7 @@
 #include "replica/barrier.h"
 #include "replica/change_log/change_log.h"
 #include "replica/change_log/change_log_witness.h"
-#include "replica/clocks.h"
+#include "replica/leadership/clocks.h"
 #include "replica/fresh.h"
 #include "replica/copies/marks.h"
 #include "replica/repair/repair.h"

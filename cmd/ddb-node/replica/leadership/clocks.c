@@ -1,4 +1,4 @@
-#include "replica/clocks.h"
+#include "replica/leadership/clocks.h"
 
 #include <stddef.h>
 

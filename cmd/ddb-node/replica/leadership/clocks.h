@@ -1,13 +1,13 @@
 /*
  * clocks: tracks the wall clocks of the other nodes, and computes the majority's time.
- * Source: cmd/ddb-node/replica/DESIGN, Clocks; Cristian, "Probabilistic clock synchronization".
+ * Source: cmd/ddb-node/replica/leadership/DESIGN, Clocks; Cristian, "Probabilistic clock synchronization".
  *
  * Each wall clock is kept as an offset from this node's monotonic clock.  So a step of this node's wall clock does not
  * disturb what is known of the others, and is noticed at the very next reading.
  * Does not: send, read a clock, set one.  All times are microseconds; now is monotonic, wall is this node's wall clock.
  */
-#ifndef NODE_REPLICA_CLOCKS_H
-#define NODE_REPLICA_CLOCKS_H
+#ifndef NODE_REPLICA_LEADERSHIP_CLOCKS_H
+#define NODE_REPLICA_LEADERSHIP_CLOCKS_H
 
 #include "proto/msg.h"
 

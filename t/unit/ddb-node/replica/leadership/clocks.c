@@ -1,5 +1,5 @@
 /* clocks: what a node makes of the other nodes' answers. */
-#include "cmd/ddb-node/replica/clocks.h"
+#include "cmd/ddb-node/replica/leadership/clocks.h"
 
 #include "check.h"
 

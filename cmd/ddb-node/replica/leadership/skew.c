@@ -1,7 +1,7 @@
 /*
  * Clock skew: nodes compare their wall clocks, and a node whose clock is far from the majority's transfers its
  * leaderships.  clocks.h decides; this file exchanges the messages and acts.
- * Source: cmd/ddb-node/replica/DESIGN, Clocks.
+ * Source: cmd/ddb-node/replica/leadership/DESIGN, Clocks.
  */
 #include "base/log.h"
 #include "replica/replica_impl.h"
