@@ -391,7 +391,7 @@ void books_held(const struct machine *m, const struct group *g)
 	const struct sim *s = m->s;
 	unsigned group = model_of(s, g->id)->index;
 
-	if (group >= s->nbases || g->chosen != s->group[group].n || g->install.complete || g->rowless)
+	if (group >= s->nbases || g->chosen != s->group[group].n || g->state.phase == PHASE_INSTALLING || group_is_rowless(g))
 		return;
 	for (unsigned i = 0; i < BANK_KEYS; i++) {
 		struct sim_key key;
@@ -399,7 +399,7 @@ void books_held(const struct machine *m, const struct group *g)
 		if (s->bank.key[group][i].holder == 0)
 			continue;
 		key = bank_put_key(s, group, i);
-		if (!lock_table_has(&g->locks, sim_key_view(&key)) && !g->unloaded &&
+		if (!lock_table_has(&g->locks, sim_key_view(&key)) && g->state.rows != ROWS_UNLOADED &&
 		    !holes_have(m->node->store.ops->holes(m->store, g->id), sim_key_view(&key)))
 			world_fail(s, "machine %u, group %llu: does not know that transaction %u holds key %u", m->index, U(g->id),
 				   s->bank.key[group][i].holder, i);

@@ -118,7 +118,7 @@ static bool may_damage(struct sim *s, const struct machine *victim)
 		if (m->damaged || (m != victim && !m->up && m->number != 0))
 			return false;
 		for (struct group *g = m->up ? m->node->groups : NULL; g != NULL; g = g->hh.next)
-			if (!g->ready || g->px.nconfig == 2)
+			if (!group_is_started(g) || g->px.nconfig == 2)
 				return false;
 	}
 	return true;
@@ -144,7 +144,7 @@ static bool repaired(const struct machine *m)
 		if (!model_lives(model) || !px_is_member(model_config(model), m->incarnation))
 			continue;
 		/* A store may have the entries of damaged records, and lose them again in a power cut. */
-		if (g == NULL || !g->ready || g->rowless || g->chosen < m->damaged_chosen[i] || g->checkpointed + 1 < g->log.base ||
+		if (g == NULL || !group_is_started(g) || group_is_rowless(g) || g->chosen < m->damaged_chosen[i] || g->checkpointed + 1 < g->log.base ||
 		    g->px.unknown_first <= g->px.unknown_last)
 			return false;
 	}
@@ -164,7 +164,7 @@ void chaos_recovered(struct machine *m, bool lost)
 
 	if (!lost) {
 		for (const struct group *g = m->up ? m->node->groups : NULL; g != NULL; g = g->hh.next) {
-			if (!g->ready || g->px.unknown_first > g->px.unknown_last)
+			if (!group_is_started(g) || g->px.unknown_first > g->px.unknown_last)
 				continue;
 			s->count.damaged_logs++;
 			if (!m->flipped)

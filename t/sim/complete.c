@@ -35,10 +35,10 @@ static void store_entries(struct sim *s, struct model_group *model)
 	for (uint32_t i = 0; i < c->n; i++) {
 		const struct machine *m = machine_of(s, c->m[i].replica);
 		const struct group *g = m != NULL && m->up ? replica_find(m->node, model->id) : NULL;
-		uint64_t before = g != NULL && g->ready ? g->log.base - 1 : 0;
+		uint64_t before = g != NULL && group_is_started(g) ? g->log.base - 1 : 0;
 
 		gap_end = before < gap_end ? before : gap_end;
-		if (g != NULL && g->ready && before <= model->archived && g->chosen > model->archived) {
+		if (g != NULL && group_is_started(g) && before <= model->archived && g->chosen > model->archived) {
 			s->count.archived += g->chosen - model->archived;
 			model->archived = g->chosen;
 		}
@@ -102,8 +102,8 @@ void complete_reported(struct machine *m, const struct model_group *model)
 	struct replica_word *word = &m->s->identity[m->incarnation].word[model->index];
 	const struct group *g = replica_find(m->node, model->id);
 
-	word->kept_rows = g != NULL && !g->rowless && g->meta.applied > 0;
-	if (g == NULL || g->rowless || (g->meta.applied == 0 && g->config.slot > 0) || !complete_has_change_log(m, g))
+	word->kept_rows = g != NULL && !group_is_rowless(g) && g->meta.applied > 0;
+	if (g == NULL || group_is_rowless(g) || (g->meta.applied == 0 && g->config.slot > 0) || !complete_has_change_log(m, g))
 		return;
 	if (word->complete_from == 0 || g->log.base < word->complete_from)
 		word->complete_from = g->log.base;

@@ -43,7 +43,7 @@ uint64_t copies_want(const struct machine *m)
 	if (m->copy != NULL || m->damaged || m->flipped || s->phase != PHASE_REPAIRABLE || world_lot(s, 360) % 2 != 0)
 		return 0;
 	for (const struct group *g = m->node->groups; g != NULL; g = g->hh.next)
-		if (g->config.n < 3 || g->rowless || g->install.complete || g->split.parent != 0 || g->split.last != 0)
+		if (g->config.n < 3 || group_is_rowless(g) || g->state.phase == PHASE_INSTALLING || g->split.parent != 0 || g->split.last != 0)
 			return 0;
 	return wal_end(m->node->wal) + 2 * WAL_SEGMENT_BLOCK;
 }

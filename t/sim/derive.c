@@ -575,7 +575,7 @@ bool derive_settled(struct sim *s, const char **why)
 			const struct model_group *model = &s->group[s->nbases + k];
 			const struct group *g = s->machine[i].up ? replica_find(s->machine[i].node, model->id) : NULL;
 
-			if (g != NULL && g->ready && g->meta.applied == model->n)
+			if (g != NULL && group_is_started(g) && g->meta.applied == model->n)
 				check_stored(s, &s->machine[i], k);
 		}
 	return true;

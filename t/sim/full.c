@@ -57,7 +57,7 @@ static bool has_rows(const struct machine *m, const struct group *old, const str
 {
 	struct store_meta meta;
 
-	if (g->rowless || !store_mem_meta(m->store, g->id, true, &meta) || meta.applied <= old->chosen ||
+	if (group_is_rowless(g) || !store_mem_meta(m->store, g->id, true, &meta) || meta.applied <= old->chosen ||
 	    store_mem_is_holed(m->store, g->id))
 		return false;
 	if (bytes_cmp(g->high, old->high) == 0)
@@ -78,7 +78,7 @@ static bool has_changes(const struct machine *m, const struct group *old, const 
 		if (store_mem_is_holed(m->store, change_log_id(g->id, theirs->v[i].number)))
 			return false;
 	if (theirs->n == 0)
-		return !g->install.complete && theirs->on == 0; /* the records of a closed stream expire */
+		return g->state.phase != PHASE_INSTALLING && theirs->on == 0; /* the records of a closed stream expire */
 	return complete_has_change_log(m, g) && (!theirs->v[0].lost || theirs->v[0].begin <= ours->v[0].begin);
 }
 
@@ -99,7 +99,7 @@ void full_told(const struct machine *from, struct bytes body)
 	const struct group *g = old != NULL ? replica_find(from->node, told.group) : NULL;
 	const struct model_group *model = g != NULL ? model_of(s, told.group) : NULL;
 
-	if (model == NULL || old->rowless)
+	if (model == NULL || group_is_rowless(old))
 		return;
 	if (has_rows(from, old, g) && has_changes(from, old, g) && has_unarchived(s, model, old, g))
 		s->identity[told.to].word[model->index].covered_at[from->index] = s->now;
@@ -113,7 +113,7 @@ void full_judge(struct machine *m, const struct group *g, struct replica_word *w
 	bool was_discarding = w->discarding;
 	unsigned copies = 0;
 
-	w->discarding = g->log_only != NULL && g->log_only->has_store;
+	w->discarding = g->state.rows == ROWS_DISCARDING;
 	if (!w->discarding || was_discarding)
 		return;
 	s->count.discards++;

@@ -143,7 +143,7 @@ void judge_started(struct machine *m)
 
 		if (s->group[i].dropped)
 			continue;
-		if (g != NULL && g->ready) {
+		if (g != NULL && group_is_started(g)) {
 			check_word(m, g, &s->group[i], w);
 			check_log(m, g, &s->group[i]);
 		} else if (g == NULL && w->promised != 0 && !w->left)
@@ -166,7 +166,7 @@ static bool holds_durably(struct sim *s, uint32_t incarnation, const struct mode
 	/* Of a machine that is down only its word is known; what it accepted in an earlier ballot is still on its disk. */
 	if (m != NULL && !m->up && s->identity[incarnation].word[model->index].acked_before >= slot)
 		return true;
-	if (g == NULL || !g->ready)
+	if (g == NULL || !group_is_started(g))
 		return false;
 	at = glog_at(&g->log, slot);
 	if (at != NULL && !at->damaged && at->position < wal_durable(m->node->wal))
@@ -261,7 +261,7 @@ static void check_leader(struct machine *m, const struct group *g, unsigned i)
 		const struct machine *o = &s->machine[k];
 		const struct group *og = o != m && o->up ? replica_find(o->node, g->id) : NULL;
 
-		if (og != NULL && og->ready && px_may_serve(&og->px, machine_clock(o)))
+		if (og != NULL && group_is_started(og) && px_may_serve(&og->px, machine_clock(o)))
 			world_fail(s, "machines %u and %u, group %llu: both may serve, in ballots %llx and %llx",
 				   m->index, o->index,
 				   U(g->id), U(g->px.ballot), U(og->px.ballot));
@@ -312,7 +312,7 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 
 	for (; m->seen_chosen[i] < g->chosen; m->seen_chosen[i]++)
 		chosen(m, g, model, m->seen_chosen[i] + 1);
-	if (m->seen_submitted[i] != g->submitted.slot && !g->rowless) {
+	if (m->seen_submitted[i] != g->submitted.slot && !group_is_rowless(g)) {
 		check_state(m, g, model);
 		m->seen_submitted[i] = g->submitted.slot;
 	}
@@ -322,14 +322,14 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 		check_leader(m, g, i);
 	if (m->base[i] == 0 || m->flipped)               /* what cannot be read any more is given up before */
 		m->base[i] = g->log.base;
-	if (g->log_only != NULL && g->log.base > m->base[i]) {
-		if (g->log.base != g->log_only->begin + 1 && !g->log_only->has_store)
+	if (group_is_log_only(g) && g->log.base > m->base[i]) {
+		if (g->log.base != g->log_only->begin + 1 && g->state.rows != ROWS_DISCARDING)
 			check_forgotten(m, g, model);
 		m->base[i] = g->log.base;
 	}
-	if (g->log.base > m->base[i] && !g->rowless)
+	if (g->log.base > m->base[i] && !group_is_rowless(g))
 		complete_trimmed(m, g, model);
-	if (g->log.base > m->base[i] && !g->rowless &&
+	if (g->log.base > m->base[i] && !group_is_rowless(g) &&
 	    (!store_mem_meta(m->store, g->id, true, &meta) || meta.applied + 1 < g->log.base))
 		WRONG(m, g, "the log begins at slot %llu, and a power cut would leave less in the store",
 		      U(g->log.base));
@@ -375,7 +375,7 @@ void judge_step(struct machine *m)
 		if (!model_lives(&s->group[i]))
 			continue;
 		g = replica_find(m->node, s->group[i].id);
-		if (g != NULL && g->ready) {
+		if (g != NULL && group_is_started(g)) {
 			check_group(m, g, i);
 			if (g->barrier.rows != NULL && m->seen_held[i] != g->barrier.meta.applied)
 				check_held(m, g, i);
@@ -402,7 +402,7 @@ bool judge_served(const struct sim *s)
 			const struct machine *m = &s->machine[k];
 			const struct group *g = m->up ? replica_find(m->node, s->group[i].id) : NULL;
 
-			served |= g != NULL && g->ready && px_may_serve(&g->px, machine_clock(m));
+			served |= g != NULL && group_is_started(g) && px_may_serve(&g->px, machine_clock(m));
 		}
 		if (!served)
 			return false;
@@ -437,7 +437,7 @@ static bool group_converged(struct sim *s, unsigned i, const char **why)
 		const struct machine *m = machine_of(s, c->m[k].replica);
 		const struct group *g = m != NULL && m->up ? replica_find(m->node, model->id) : NULL;
 
-		if (g == NULL || !g->ready)
+		if (g == NULL || !group_is_started(g))
 			return false;
 		serving |= px_may_serve(&g->px, machine_clock(m));
 		*why = "a replica does not know everything that is chosen";

@@ -166,7 +166,7 @@ bool past_settled(struct sim *s, const char **why)
 				struct machine *m = &s->machine[i];
 				struct group *g = m->up ? replica_find(m->node, s->group[k].id) : NULL;
 
-				if (g == NULL || !g->ready || g->rowless || s->past->group[k].stream == 0 || g->meta.applied != s->group[k].n)
+				if (g == NULL || !group_is_started(g) || group_is_rowless(g) || s->past->group[k].stream == 0 || g->meta.applied != s->group[k].n)
 					continue;
 				*why = "a replica has not copied its history yet";
 				if (g->change_log.n > 0 && g->change_log.v[0].is_short && !check)

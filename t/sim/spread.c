@@ -82,7 +82,7 @@ static bool has_rows(const struct machine *m, const struct model_group *model)
 
 	if (!m->up)
 		return true;
-	return g != NULL && g->ready && !g->rowless && g->log_only == NULL && g->chosen > 0 &&
+	return g != NULL && group_is_started(g) && !group_is_rowless(g) && !group_is_log_only(g) && g->chosen > 0 &&
 	       g->chosen >= model_config(model)->slot;
 }
 

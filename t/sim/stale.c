@@ -112,7 +112,7 @@ void stale_step(struct machine *m)
 	}
 	for (uint32_t i = 0; i < m->s->ngroups; i++) {
 		const struct group *g = replica_find(m->node, m->s->group[i].id);
-		bool has_rows = g != NULL && g->ready && !g->rowless;
+		bool has_rows = g != NULL && group_is_started(g) && !group_is_rowless(g);
 
 		if (has_rows && due)
 			t->sample[0].chosen[i] = g->chosen;
@@ -142,7 +142,7 @@ void stale_started(struct machine *m, bool flipped)
 	for (uint32_t i = 0; i < s->ngroups && m->stale.incarnation == m->incarnation && !flipped; i++) {
 		const struct group *g = replica_find(m->node, m->s->group[i].id);
 
-		if (g == NULL || !g->ready || g->rowless || g->px.unknown_first <= g->px.unknown_last || m->stale.knew[i] == 0 ||
+		if (g == NULL || !group_is_started(g) || group_is_rowless(g) || g->px.unknown_first <= g->px.unknown_last || m->stale.knew[i] == 0 ||
 		    s->group[i].dropped)
 			continue;
 		if (g->chosen < m->stale.knew[i])

@@ -34,7 +34,7 @@ static bool is_to_be_split(const struct node *n, const struct msg_group_create *
 	const struct group *g;
 
 	LIST_FOREACH(g, &n->by_table[m->table % REPLICA_TABLE_BUCKETS], table_next)
-		if (g->table == m->table && g->log_only == NULL && group_in_range(g, m->low))
+		if (g->table == m->table && !group_is_log_only(g) && group_in_range(g, m->low))
 			return true;
 	return false;
 }
@@ -57,22 +57,17 @@ static struct group *create(struct node *n, const struct msg_group_create *m, co
 	struct buf b = { 0 };
 
 	*start = (struct px_start){ .self = n->self,
-		                    .role = PX_STORAGE,
 		                    .promised = promised,
 		                    .base = 1,
 		                    .unknown_first = 1,
 		                    .nconfig = 1,
 		                    .lead = is_first_leader(n, m) };
-	for (uint32_t i = 0; i < c->n; i++)
-		if (c->m[i].replica == n->self)
-			start->role = c->m[i].role;
-	if (log_only || start->role == PX_LOG) {
-		start->role = PX_LOG;
-		log_replica_new(n, g, false);
-	}
 	start->config[0] = *c;
 	g->start = start;
 	g->config = *c;
+	replica_state_refresh(n, g);
+	if (log_only || g->px.role == PX_LOG)
+		log_replica_new(n, g, ROWS_LOG_ONLY, false);
 	g->submitted.config = *c;
 	g->px.promised = promised;
 	group_describe(g, &b);
@@ -115,18 +110,16 @@ struct group *create_log_replica(struct node *n, const struct msg_group_create *
 void create_durable(struct node *n)
 {
 	for (struct group *g = n->creating > 0 ? awake_next(n, NULL) : NULL; g != NULL; g = awake_next(n, g)) {
-		if (g->ready || wal_durable(n->wal) < g->last_end)
+		if (group_is_started(g) || wal_durable(n->wal) < g->last_end)
 			continue;
-		if (g->split.unborn) { /* its parent may apply the split now */
+		if (g->state.rows == ROWS_UNBORN) { /* its parent may apply the split now */
 			if (replica_find(n, g->split.parent) != NULL)
 				turn_changed(n, replica_find(n, g->split.parent));
 			continue;
 		}
-		g->ready = true;
 		n->creating--;
 		heartbeat_members(n, &g->config);
-		g->start->held = true;
-		px_init(&g->px, &n->px_options, &n->leases, g->start, n->now, &n->actions);
+		group_start(n, g, g->start);
 		standing_group_started(n, g);
 		group_act(n, g, NULL);
 		free(g->start);

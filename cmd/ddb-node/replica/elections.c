@@ -57,7 +57,7 @@ void elections_forget(struct node *n, struct group *g)
 static bool wants_to_campaign(const struct node *n, struct group *g)
 {
 	g->px.defer_us = hung_disk_defer_us(n);
-	return group_is_ready(g) && px_is_due(&g->px, n->now);
+	return group_may_lead(g) && px_is_due(&g->px, n->now);
 }
 
 static bool is_in_use(const struct node *n, const struct group *g)

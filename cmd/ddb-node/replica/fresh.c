@@ -30,7 +30,8 @@ bool fresh_is(const struct node *n, const struct group *g)
 bool fresh_is_last_resort(const struct node *n, const struct group *g)
 {
 	bool lags = g->chosen < g->fresh.told && n->now < g->fresh.told_at + FRESH_US;
-	bool installs = g->install.complete || (g->install.transfer != 0 && n->now < g->install.heard + FRESH_US);
+	bool installs = g->state.phase == PHASE_INSTALLING ||
+	                (g->install.transfer != 0 && n->now < g->install.heard + FRESH_US);
 
 	return n->now >= n->started + FRESH_US && !lags && !installs && g->chosen > 0 && g->chosen >= g->config.slot;
 }
@@ -72,7 +73,7 @@ void fresh_on_ask(struct node *n, struct bytes body)
 		return;
 	}
 	g = replica_find(n, m.group);
-	if (g == NULL || !g->ready || !px_may_serve(&g->px, n->now))
+	if (g == NULL || !group_is_started(g) || !px_may_serve(&g->px, n->now))
 		return;
 	msg_put_chosen_told(&b,
 	                    &(struct msg_chosen_told){
@@ -127,7 +128,7 @@ void fresh_log_chosen(struct node *n)
 	while ((g = LIST_FIRST(&n->unnoted)) != NULL) {
 		fresh_forget(g);
 		/* Not by group_append: no message has to wait for this record. */
-		if (!g->rowless)
+		if (!group_is_rowless(g))
 			wal_append(n->wal, WAL_SEGMENT_CHOSEN, g->id, 0, g->chosen, BYTES_NONE);
 	}
 }

@@ -28,6 +28,7 @@ struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t sc
 	g->schema = schema;
 	g->low = bytes_copy(low);
 	g->high = bytes_copy(high);
+	replica_state_refresh(n, g);
 	g->overlay = overlay_new();
 	lock_table_init(&g->locks);
 	glog_init(&g->log, 1);
@@ -37,6 +38,15 @@ struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t sc
 	awake_add(n, g);
 	n->events.opened(n, g);
 	return g;
+}
+
+void group_start(struct node *n, struct group *g, struct px_start *start)
+{
+	replica_state_set_phase(n, g, PHASE_RUNNING);
+	start->role = g->px.role;
+	start->lead &= group_may_lead(g);
+	start->held = true;
+	px_init(&g->px, &n->px_options, &n->leases, start, n->now, &n->actions);
 }
 
 static void drop_staged(struct group *g)
@@ -108,11 +118,11 @@ void group_describe(const struct group *g, struct buf *out)
 				   .committed = g->px.committed,
 				   .config_slot = g->config.slot,
 				   .config = buf_view(&config),
-				   .log_only = g->log_only == NULL        ? 0
+				   .log_only = !group_is_log_only(g)      ? 0
 	                                       : g->install.transfer != 0 ? 2
 	                                                                  : 1,
 			   },
-	                   g->log_only != NULL ? 2 : 1);
+	                   group_is_log_only(g) ? 2 : 1);
 	buf_fini(&config);
 }
 
@@ -299,7 +309,7 @@ static void persist_learned(struct node *n, struct group *g, const struct px_act
 static void on_chosen(struct node *n, struct group *g, uint64_t last)
 {
 	if (last > g->overlay_top) {
-		if (!g->rowless)
+		if (!group_is_rowless(g))
 			rows_load(n, g, g->overlay_top + 1, last);
 		g->overlay_top = last;
 	}
@@ -332,7 +342,7 @@ static void on_follow(struct node *n, struct group *g, const struct px_action *a
 static void on_config(struct node *n, struct group *g, const struct px_config *c)
 {
 	g->config = *c;
-	g->px.role = recover_role(g, n->self);
+	replica_state_refresh(n, g);
 	awake_add(n, g); /* a log replica may have become a storage replica, which needs rows */
 	heartbeat_members(n, c);
 	n->env.changed(n->env.ctx, g->id);

@@ -63,12 +63,12 @@ bool group_has_log_replica(const struct group *g)
 
 bool group_is_ready(const struct group *g)
 {
-	return g->ready && !g->suspended;
+	return (g->state.traits & STATE_READY) != 0;
 }
 
-bool group_has_rows(const struct group *g)
+bool group_answers(const struct group *g)
 {
-	return !g->rowless && !g->unloaded;
+	return (g->state.traits & STATE_ANSWERS) != 0;
 }
 
 /* A member keeps up if it has accepted everything, or if what it lacks was sent only a moment ago. */
@@ -95,7 +95,7 @@ bool group_is_leader(const struct group *g)
 
 bool group_leads(const struct group *g)
 {
-	return g->ready && g->px.state == PX_LEADER && g->px.ready;
+	return g->px.state == PX_LEADER && g->px.ready;
 }
 
 bool group_may_serve(const struct node *n, const struct group *g)
@@ -154,7 +154,7 @@ static void put_members(const struct px_config *c, struct buf *list)
 
 uint64_t group_proposed(const struct group *g, struct buf *members)
 {
-	if (!g->ready || g->px.nconfig == 1)
+	if (!group_is_started(g) || g->px.nconfig == 1)
 		return 0;
 	put_members(&g->px.config[1], members);
 	return g->px.config[1].slot;

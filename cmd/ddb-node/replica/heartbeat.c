@@ -399,7 +399,7 @@ static bool cover(struct node *n, const struct heartbeat_peer *p, uint64_t group
 {
 	struct group *g = replica_find(n, group);
 
-	if (g == NULL || !g->ready || !px_consents(&g->px, ballot))
+	if (g == NULL || !group_is_started(g) || !px_consents(&g->px, ballot))
 		return false;
 	px_covered(&g->px, ballot, n->now);
 	g->covered_by = p->replica;

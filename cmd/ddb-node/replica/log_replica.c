@@ -2,7 +2,7 @@
  * Log replicas: members that have only the recent log.  One stands in for a storage replica that is away, so that each
  * new write is on three disks without a copy of the rows.  Source: ATC'22 paper, section 5.1.
  *
- * A log replica has no rows (group.rowless) and the role PX_LOG: it votes, but neither leads nor answers reads.  Its
+ * A log replica has no rows (ROWS_LOG_ONLY) and the role PX_LOG: it votes, but neither leads nor answers reads.  Its
  * log begins after a slot that the leader names, and that all storage replicas know to be chosen.  It keeps each later
  * entry until all storage replicas have a checkpoint of it, because it may hold the only surviving copy.
  * If a configuration makes it a storage replica, it fetches a snapshot, and goes on voting meanwhile.
@@ -21,9 +21,9 @@ static const struct px_member *member(const struct px_config *c, uint32_t replic
 	return NULL;
 }
 
-void log_replica_new(struct node *n, struct group *g, bool begun)
+void log_replica_new(struct node *n, struct group *g, enum replica_rows rows, bool begun)
 {
-	g->rowless = true;
+	replica_state_set_rows(n, g, rows);
 	g->log_only = mem_new(sizeof *g->log_only);
 	g->log_only->begun = begun;
 	n->log_only++;
@@ -44,12 +44,12 @@ bool log_replica_is(const struct node *n, const struct group *g)
 {
 	const struct px_member *m = member(&g->config, n->self);
 
-	return g->log_only != NULL && (m == NULL || m->role == PX_LOG);
+	return group_is_log_only(g) && (m == NULL || m->role == PX_LOG);
 }
 
 bool log_replica_waits(const struct group *g)
 {
-	return g->log_only != NULL && (!g->log_only->begun || g->log_only->end > 0);
+	return group_is_log_only(g) && (!g->log_only->begun || g->log_only->end > 0);
 }
 
 bool log_replica_named(const struct group *g, uint32_t replica)
@@ -101,7 +101,7 @@ static void send_log_state(struct node *n, struct group *g, uint32_t replica, co
 	struct msg_log_told m = { .group = g->id,
 		                  .from = n->self,
 		                  .to = replica,
-		                  .stored = g->rowless ? 0 : g->checkpointed,
+		                  .stored = group_is_rowless(g) ? 0 : g->checkpointed,
 		                  .begin = want == NULL,
 		                  .config_slot = g->px.config[0].slot };
 
@@ -155,7 +155,7 @@ void log_replica_on_want(struct node *n, struct bytes body)
 		return;
 	}
 	g = m.to == n->self ? replica_find(n, m.group) : NULL;
-	if (g == NULL || !g->ready)
+	if (g == NULL || !group_is_started(g))
 		return;
 	/*
 	 * Answer any member: it may have become a storage replica before its log began, and learns that from the log.
@@ -180,7 +180,7 @@ void log_replica_send_want(struct node *n, const struct group *g, uint32_t to, s
 	m.group = g->id;
 	m.from = n->self;
 	m.to = to;
-	m.begun = g->log_only == NULL || g->log_only->begun;
+	m.begun = !group_is_log_only(g) || g->log_only->begun;
 	msg_put_log_want(&b, &m, MSG_VERSION);
 	turn_send(n, to, MSG_log_want, buf_view(&b), 0);
 	buf_fini(&b);
@@ -278,18 +278,18 @@ void log_replica_on_told(struct node *n, struct bytes body)
 		return;
 	}
 	g = m.to == n->self ? replica_find(n, m.group) : NULL;
-	if (g == NULL || !g->ready)
+	if (g == NULL || !group_is_started(g))
 		return;
 	if (!log_replica_is(n, g)) {
 		/* While it waits for room it must not hold the node's log.  But its log must continue a snapshot. */
-		if (g->log_only != NULL && g->install.transfer == 0 && space_is_paused(n, g))
+		if (group_is_log_only(g) && g->install.transfer == 0 && space_is_paused(n, g))
 			set_stored(n, g, m.from, m.stored);
 		space_on_told(n, g, &m);
 		return;
 	}
 	set_stored(n, g, m.from, m.stored);
 	/* A log that began now would not continue the snapshot that the store is taking. */
-	if (!m.begin || g->log_only->end > 0 || g->install.complete)
+	if (!m.begin || g->log_only->end > 0 || g->state.phase == PHASE_INSTALLING)
 		return;
 	if (m.slot > g->chosen)
 		log_begin_slot(n, g, m.slot, &c);
@@ -299,15 +299,13 @@ void log_replica_on_told(struct node *n, struct bytes body)
 /* The record comes first: without it, recovery would take the missing store for a sign of forgotten votes. */
 void log_replica_discard_rows(struct node *n, struct group *g)
 {
-	log_replica_new(n, g, true);
-	g->log_only->has_store = true;
-	g->px.role = PX_LOG;
+	log_replica_new(n, g, ROWS_DISCARDING, true);
 	log_begin_slot(n, g, g->chosen, &g->config);
 }
 
 static void drop_store(struct node *n, struct group *g)
 {
-	g->log_only->has_store = false;
+	replica_state_set_rows(n, g, ROWS_DISCARDED);
 	snap_fini(n, g);
 	repair_free(n, g);
 	barrier_release(n, g);
@@ -334,7 +332,7 @@ static void on_begin_durable(struct node *n, struct group *g)
 		glog_reset(&g->log, o->begin + 1);
 	else
 		glog_trim(&g->log, o->begin + 1);
-	if (o->has_store) {
+	if (g->state.rows == ROWS_DISCARDING) {
 		drop_store(n, g);
 		return;
 	}
@@ -353,14 +351,14 @@ static void on_begin_durable(struct node *n, struct group *g)
 void log_replica_durable(struct node *n)
 {
 	for (struct group *g = n->beginning > 0 ? n->groups : NULL; g != NULL; g = g->hh.next)
-		if (g->log_only != NULL && g->log_only->end > 0 && g->log_only->end <= wal_durable(n->wal))
+		if (group_is_log_only(g) && g->log_only->end > 0 && g->log_only->end <= wal_durable(n->wal))
 			on_begin_durable(n, g);
 }
 
 void log_replica_tick(struct node *n)
 {
 	for (struct group *g = n->log_only > 0 ? awake_next(n, NULL) : NULL; g != NULL; g = awake_next(n, g))
-		if (g->ready && g->log_only != NULL && !g->log_only->begun)
+		if (group_is_started(g) && group_is_log_only(g) && !g->log_only->begun)
 			log_replica_ask(n, g);
 }
 

@@ -27,7 +27,7 @@
  */
 bool log_trim_is_ahead(const struct group *g)
 {
-	return g->log_only == NULL && g->checkpointed + 1 < g->log.base;
+	return !group_is_log_only(g) && g->checkpointed + 1 < g->log.base;
 }
 
 void log_trim_checkpoint(struct node *n, struct group *g)
@@ -122,7 +122,7 @@ static uint64_t first_for_repair(const struct node *n, const struct group *g)
 /* Slots up to this one are safe without our log: in our checkpoint or, for a log replica, in those of the others. */
 static uint64_t safe_upto(const struct group *g)
 {
-	return g->log_only == NULL ? g->checkpointed : g->log_only->released;
+	return !group_is_log_only(g) ? g->checkpointed : g->log_only->released;
 }
 
 /* The lowest position of the group's entries from slot `first` on. */
@@ -186,7 +186,7 @@ static uint64_t keep_position(struct node *n, uint64_t goal)
 		if (goal != UINT64_MAX && lowest_position(g, safe_upto(g) + 1) >= goal)
 			continue;
 		log_trim_checkpoint(n, g);
-		if (g->ready && g->log_only != NULL && g->log_only->begun)
+		if (group_is_started(g) && group_is_log_only(g) && g->log_only->begun)
 			log_replica_ask(n, g);
 	}
 	return keep;
@@ -244,14 +244,14 @@ uint64_t log_trim_shrinks(const struct node *n)
 static void checkpoint_ahead(struct node *n)
 {
 	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;)
-		if (g->ready && log_trim_is_ahead(g))
+		if (group_is_started(g) && log_trim_is_ahead(g))
 			log_trim_checkpoint(n, g);
 }
 
 /* A new description would be incomplete, or would hide an INSTALLED record from recovery. */
 static bool is_in_transition(const struct group *g)
 {
-	return !g->ready || g->install.complete || (g->log_only != NULL && g->log_only->end > 0);
+	return g->state.phase != PHASE_RUNNING || (group_is_log_only(g) && g->log_only->end > 0);
 }
 
 /*
@@ -286,7 +286,7 @@ void log_trim_advance_redo(struct node *n)
 	uint64_t from = replica_disk_full(n) ? 0 : wal_end(n->wal);
 
 	for (const struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		uint64_t unapplied = lowest_position(g, (g->rowless ? safe_upto(g) : g->meta.applied) + 1);
+		uint64_t unapplied = lowest_position(g, (group_is_rowless(g) ? safe_upto(g) : g->meta.applied) + 1);
 
 		from = MIN(from, unapplied);
 	}
@@ -334,7 +334,7 @@ void log_trim_durable(struct node *n)
 	n->trim_keep = 0;
 	metrics_add(&n->metrics.trimmed_bytes, before - wal_bytes(n->wal));
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		uint64_t base = g->log.base, upto = g->log_only != NULL ? safe_upto(g) : g->meta.applied;
+		uint64_t base = g->log.base, upto = group_is_log_only(g) ? safe_upto(g) : g->meta.applied;
 
 		while (base <= glog_top(&g->log) && base <= upto) {
 			const struct glog_slot *s = glog_at(&g->log, base);

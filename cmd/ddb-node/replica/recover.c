@@ -402,16 +402,6 @@ static void find_configs(struct node *n, struct found *f, struct px_start *start
 	buf_fini(&scratch);
 }
 
-uint8_t recover_role(const struct group *g, uint32_t self)
-{
-	if (!group_has_rows(g))
-		return PX_LOG;
-	for (uint32_t i = 0; i < g->config.n; i++)
-		if (g->config.m[i].replica == self)
-			return g->config.m[i].role;
-	return PX_STORAGE;
-}
-
 /* An entry that was accepted again has a later record than its successors, so it may outlast them.  0: none lacks. */
 static uint64_t last_missing_chosen(const struct found *f)
 {
@@ -439,8 +429,9 @@ static void start_without_rows(struct node *n, struct found *f, bool log_only)
 	if (g->log.base == 1 && !log_only)
 		return;
 	if (log_only)
-		log_replica_new(n, g, g->log.n > 0 || g->log.base > 1);
-	g->rowless = true;
+		log_replica_new(n, g, ROWS_LOG_ONLY, g->log.n > 0 || g->log.base > 1);
+	else
+		replica_state_set_rows(n, g, ROWS_MISSING);
 	g->submitted.slot = g->log.base - 1;
 	if (f->committed < g->submitted.slot)
 		f->committed = g->submitted.slot;
@@ -485,12 +476,12 @@ static bool lacks_rows(const struct recovery *r, const struct found *f, const st
 	return f->log_only || (f->g->low.n > 0 && r->applied != NULL && birth_of(r, f) == NULL);
 }
 
-static void await_rows(struct found *f, const struct birth *b)
+static void await_rows(const struct node *n, struct found *f, const struct birth *b)
 {
 	struct group *g = f->g;
 
 	g->split.parent = b->parent;
-	g->split.unborn = true;
+	replica_state_set_rows(n, g, ROWS_UNBORN);
 	g->submitted.slot = b->slot;
 	if (g->log.n == 0)
 		glog_reset(&g->log, b->slot + 1);
@@ -514,7 +505,7 @@ static void start_group(struct recovery *r, struct found *f)
 	else if (a != NULL)
 		adopt_store(f, &a->meta);
 	else if (birth != NULL)
-		await_rows(f, birth);
+		await_rows(n, f, birth);
 	skip_damaged_applied(g);
 	find_unknown(f);
 	limit_committed(f);
@@ -532,13 +523,12 @@ static void start_group(struct recovery *r, struct found *f)
 		         (unsigned long long)g->id, (unsigned long long)f->unknown_first,
 		         (unsigned long long)f->unknown_last);
 	}
-	g->unloaded = !g->rowless && !rows_load_stored(n, g);
-	start.role = recover_role(g, n->self);
-	start.held = true;
+	if (g->state.rows == ROWS_LOADED && !rows_load_stored(n, g))
+		replica_state_set_rows(n, g, ROWS_UNLOADED);
 	heartbeat_members(n, &start.config[0]);
 	g->chosen = f->committed;
 	g->overlay_top = f->committed;
-	if (!g->rowless) {
+	if (!group_is_rowless(g)) {
 		rows_load(n, g, g->submitted.slot + 1, f->committed);
 		g->apply_since = f->committed > g->submitted.slot ? n->now : 0;
 	}
@@ -552,10 +542,9 @@ static void start_group(struct recovery *r, struct found *f)
 		n->creating++;
 		return;
 	}
-	g->ready = true;
 	if (g->chosen > noted)
 		fresh_chosen(n, g); /* only the store knows this, and a power cut may undo the store's last batches */
-	px_init(&g->px, &n->px_options, &n->leases, &start, n->now, &n->actions);
+	group_start(n, g, &start);
 	group_act(n, g, NULL);
 	elections_watch(n, g);
 	split_chosen(n, g);

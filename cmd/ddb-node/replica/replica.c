@@ -199,18 +199,14 @@ static void on_px(struct node *n, struct bytes body)
 			fresh_heard(n, g, in->m.committed);
 		if (g != NULL)
 			backpressure_heard(n, g, &in->m, in->note);
-		if (must_drop(n, g, &in->m) || (g != NULL && g->ready && !space_admits(n, g, in)))
+		if (must_drop(n, g, &in->m) || (g != NULL && group_is_started(g) && !space_admits(n, g, in)))
 			return;
 		if (in->m.type == PX_RELEASE && (n->stopping > 0 || hung_disk_is_ours(n)))
 			in->m.release.target = 0; /* let another member lead */
 		if (g != NULL && in->m.type == PX_ACCEPT && log_replica_waits(g))
 			g->log_only->leader = in->m.from;
-		/*
-		 * A replica does not vote while it installs a snapshot.  A log replica accepts nothing before it knows
-		 * where its log begins.
-		 */
-		if (g != NULL && g->ready && !g->install.complete &&
-		    !(in->m.type == PX_ACCEPT && log_replica_waits(g))) {
+		/* A log replica accepts nothing before it knows where its log begins. */
+		if (g != NULL && group_votes(g) && !(in->m.type == PX_ACCEPT && log_replica_waits(g))) {
 			px_message(&g->px, &in->m, n->now, n->env.random(n->env.ctx), &n->actions);
 			group_act(n, g, in);
 			if (in->m.type == PX_ACCEPTED)
@@ -314,7 +310,7 @@ void replica_tick_group(struct node *n, struct group *g)
 		glog_forget(&g->log,
 		            g->meta.applied); /* only members that are away lag, and sum_memory will not see g */
 	reply_expire(n, g);
-	if ((g->chosen > g->submitted.slot && (!g->rowless || g->log_only != NULL)) || g->batch != NULL ||
+	if ((g->chosen > g->submitted.slot && (!group_is_rowless(g) || group_is_log_only(g))) || g->batch != NULL ||
 	    g->repair != NULL || px_wants_flush(&g->px))
 		turn_changed(n, g);
 }
@@ -327,7 +323,7 @@ static bool consensus_rests(const struct node *n, const struct group *g)
 
 bool replica_rests(const struct node *n, const struct group *g)
 {
-	return g->ready && !g->changed && g->repair == NULL && !snap_is_due(n, g) && !log_replica_waits(g) &&
+	return group_is_started(g) && !g->changed && g->repair == NULL && !snap_is_due(n, g) && !log_replica_waits(g) &&
 	       STAILQ_EMPTY(&g->writes) && STAILQ_EMPTY(&g->checks) && consensus_rests(n, g) &&
 	       !px_wants_flush(&g->px) && apply_rests(g) && !log_trim_is_ahead(g);
 }
@@ -362,7 +358,7 @@ static void stop_tick(struct node *n);
 static void wake_for_leases(struct node *n)
 {
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (g->ready && !consensus_rests(n, g)) {
+		if (group_is_started(g) && !consensus_rests(n, g)) {
 			awake_add(n, g);
 			elections_watch(n, g);
 		}
@@ -622,7 +618,8 @@ uint64_t replica_unapplied(const struct node *n)
 void replica_check(const struct node *n)
 {
 	for (const struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		if (!g->ready)
+		replica_state_check(n, g);
+		if (!group_is_started(g))
 			continue;
 		px_check(&g->px);
 		assert(g->chosen == g->px.committed);

@@ -212,7 +212,8 @@ bool group_is_member(const struct group *g, uint32_t replica);
 uint64_t group_proposed(const struct group *g, struct buf *members);
 bool group_has_log_replica(const struct group *g); /* in place of a member that is away */
 bool group_is_ready(const struct group *g); /* it takes part: its creation is durable, and the node not suspended */
-/* False for a log replica, and while a replica that has lost its rows waits for a snapshot. */
+bool group_answers(const struct group *g);  /* it is ready, and has its rows */
+/* False for a log replica, and while a replica waits for a snapshot or for the repair of its resident rows. */
 bool group_has_rows(const struct group *g);
 /* True if we lead and some member does not acknowledge writes, so that they are on fewer disks than they should be. */
 bool group_is_thin(const struct node *n, const struct group *g);

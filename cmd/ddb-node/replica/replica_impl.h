@@ -14,6 +14,7 @@
 #include "replica/rows/overlay.h"
 #include "replica/rows/resident.h"
 #include "replica/space/space.h"
+#include "replica/replica_state.h"
 
 #define REPLICA_PEERS_MAX 2000 /* incarnations that a node knows: two for each node of the largest cluster */
 #define REPLICA_TABLE_BUCKETS 1021
@@ -53,8 +54,7 @@ struct install {
 	struct buf last;                /* the last key received: rows must come in order */
 	/* the newest row's time; after the repair of an earlier version it may be later than meta.clock */
 	uint64_t newest;
-	bool complete; /* received, but not durable in the store yet; the replica does not vote meanwhile */
-	uint64_t end;  /* of the INSTALLED record: the store switches over when it is durable; 0: it was told to */
+	uint64_t end; /* of the INSTALLED record: the store switches over when it is durable; 0: it was told to */
 	struct store_meta meta;
 	/* of the rows received, so that none has to be read back from the disk */
 	struct resident resident;
@@ -86,7 +86,6 @@ struct split {
 	uint64_t from, end; /* slots from `from` on may be applied once the log is durable up to `end` */
 	/* Only for the child of a split that was carried out since the node started: */
 	uint64_t parent; /* 0: it is none */
-	bool unborn;     /* its rows are still the parent's */
 	uint64_t born;   /* when the rows became its own */
 };
 
@@ -97,7 +96,6 @@ struct log_only {
 	uint32_t leader; /* who last sent it entries before it had begun; 0: nobody */
 	/* its log will begin after slot `begin` when the WAL is durable up to `end`; end 0: nothing is pending */
 	uint64_t begin, end;
-	bool has_store;          /* which it drops then (log_replica_discard_rows) */
 	struct px_config config; /* as of slot `begin` */
 	uint64_t released;       /* all storage replicas have checkpoints up to this slot */
 	struct {
@@ -164,12 +162,11 @@ struct group {
 	uint32_t schema;
 	struct bytes low, high; /* owned; high.n = 0: to the end */
 	void *owner;            /* group_owner */
+	struct replica_state state;
 
 	/* consensus and log */
 	struct px px;
 	struct px_start *start;  /* owned; what px starts with once the group's creation is durable */
-	bool ready;              /* px is started; until then the group ignores messages */
-	bool suspended;          /* the node is (standing.h) */
 	struct px_config config; /* as chosen; for descriptions in the log */
 	struct glog log;
 	struct staged *staged;          /* PX_WINDOW of them, by slot % PX_WINDOW; NULL until needed */
@@ -199,15 +196,7 @@ struct group {
 	uint64_t deleted_clock; /* timestamp of the newest delete that the store has */
 
 	/* the store */
-	/*
-	 * The replica has no rows, and its log reaches back only to log.base: its store is gone, or it is a log
-	 * replica.  It votes, but does not lead.  Nothing goes into the overlay or is applied until a snapshot is
-	 * installed.
-	 */
-	bool rowless;
-	/* Damage has hidden its resident rows or locks at the start.  It applies, but neither leads nor answers. */
-	bool unloaded;
-	/* owned; not NULL: it is a log replica, or was one and awaits its rows */
+	/* owned; NULL unless group_is_log_only */
 	struct log_only *log_only;
 	uint64_t log_wanted;    /* when a log replica first asked us where its log begins */
 	uint64_t asked;         /* when a snapshot was last asked for */
@@ -246,6 +235,14 @@ struct group {
 	bool changed; /* in node->changed */
 	STAILQ_ENTRY(group) changed_next;
 };
+
+/* What a replica may do, and what it has (replica_state.h).  replica.h has the predicates that service/ needs. */
+#define group_votes(g) (((g)->state.traits & STATE_VOTES) != 0)
+#define group_applies(g) (((g)->state.traits & STATE_APPLIES) != 0)
+#define group_may_lead(g) (((g)->state.traits & STATE_LEADS) != 0)
+#define group_is_rowless(g) (((g)->state.traits & STATE_ROWLESS) != 0)
+#define group_is_log_only(g) (((g)->state.traits & STATE_LOG_ONLY) != 0)
+#define group_is_started(g) ((g)->state.phase != PHASE_CREATING)
 
 /* --- the node ----------------------------------------------------------------------------------------------------- */
 
@@ -484,6 +481,8 @@ uint64_t wire_origin(struct bytes raw); /* of an entry */
 struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t schema, struct bytes low,
                         struct bytes high);
 void group_set_table(struct node *n, struct group *g, uint64_t table);
+/* Start px with the role that the replica's state gives it.  group_act must follow. */
+void group_start(struct node *n, struct group *g, struct px_start *start);
 void group_free(struct node *n, struct group *g);
 void group_act(struct node *n, struct group *g, const struct inbound *in); /* carries out n->actions */
 /* Append a group_desc message: the body of a GROUP, STATE or INSTALLED record. */
@@ -499,7 +498,6 @@ uint32_t group_successor(const struct node *n, const struct group *g,
                          bool (*suits)(const struct node *n, const struct group *g, uint32_t replica));
 
 /* --- recover.c */
-uint8_t recover_role(const struct group *g, uint32_t self); /* of this replica, by the group's configuration */
 bool recover_run(struct node *n, const struct wal_io *io, const struct wal_options *options, bool *lost);
 
 /* --- create.c and drop.c */
@@ -538,11 +536,12 @@ void reply_fail_all(struct node *n, struct group *g); /* the leadership has ende
 void reply_expire(struct node *n, struct group *g);
 
 /* --- log_replica.c */
-void log_replica_new(struct node *n, struct group *g, bool begun); /* make g a log replica */
-void log_replica_free(struct node *n, struct group *g);            /* g has rows now, or is being freed */
-bool log_replica_is(const struct node *n, const struct group *g);  /* by the newest chosen configuration */
-bool log_replica_waits(const struct group *g);                     /* it does not know yet where its log begins */
-bool log_replica_named(const struct group *g, uint32_t replica);   /* is that member a log replica? */
+/* Make g a log replica.  rows: ROWS_LOG_ONLY or ROWS_DISCARDING. */
+void log_replica_new(struct node *n, struct group *g, enum replica_rows rows, bool begun);
+void log_replica_free(struct node *n, struct group *g);           /* g has rows now, or is being freed */
+bool log_replica_is(const struct node *n, const struct group *g); /* by the newest chosen configuration */
+bool log_replica_waits(const struct group *g);                    /* it does not know yet where its log begins */
+bool log_replica_named(const struct group *g, uint32_t replica);  /* is that member a log replica? */
 /* Whom to ask for a snapshot: replica, or a storage replica if that one is a log replica. */
 uint32_t log_replica_instead(const struct node *n, struct group *g, uint32_t replica);
 /* For a leader: tell that log replica where its log begins. */

@@ -50,7 +50,8 @@ void reply_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t
 {
 	struct buf partition = { 0 };
 
-	if (g != NULL && g->ready && (r == RESULT_NOT_LEADER || r == RESULT_NO_GROUP || r == RESULT_NOT_READY))
+	if (g != NULL && group_is_started(g) &&
+	    (r == RESULT_NOT_LEADER || r == RESULT_NO_GROUP || r == RESULT_NOT_READY))
 		group_partition(g, &partition);
 	if (g != NULL && r == RESULT_NOT_LEADER)
 		elections_want(n, g->id);

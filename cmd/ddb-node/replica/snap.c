@@ -233,8 +233,8 @@ void snap_on_got(struct node *n, struct bytes body)
 /* A replica without rows takes any snapshot that its log continues. */
 static bool is_of_use(const struct node *n, const struct group *g, uint64_t slot)
 {
-	if (g->rowless)
-		return slot + 1 >= g->log.base && (g->log_only == NULL || slot >= g->log_only->released);
+	if (group_is_rowless(g))
+		return slot + 1 >= g->log.base && (!group_is_log_only(g) || slot >= g->log_only->released);
 	return repair_awaits_snapshot(n, g) ? slot >= g->submitted.slot : slot > g->chosen;
 }
 
@@ -258,7 +258,7 @@ void snap_on_want(struct node *n, struct bytes body)
 	if (!msg_get_snap_want(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
 	g = replica_find(n, m.group);
-	if (g != NULL && g->ready && g->meta.applied > m.applied)
+	if (g != NULL && group_is_started(g) && g->meta.applied > m.applied)
 		start_out(n, g, m.from);
 }
 
@@ -328,7 +328,7 @@ static void stop_install(struct node *n, struct group *g)
 /* Does this chunk belong to the transfer under way, or may it begin a new one? */
 static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_rows *m)
 {
-	if (g->install.complete || g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
+	if (g->state.phase == PHASE_INSTALLING || g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
 		return false;
 	if (m->seq > 0)
 		return g->install.transfer == m->transfer && g->install.from == m->from && g->install.seq == m->seq;
@@ -420,7 +420,7 @@ static void log_install(struct node *n, struct group *g, const struct store_meta
 	group_describe(g, &b);
 	group_append(n, g, WAL_SEGMENT_INSTALLED, g->px.promised, meta->applied, buf_view(&b));
 	buf_fini(&b);
-	g->install.complete = true;
+	replica_state_set_phase(n, g, PHASE_INSTALLING);
 	g->install.meta = *meta;
 	g->install.end = g->last_end;
 	n->installs++;
@@ -430,7 +430,7 @@ void snap_durable(struct node *n)
 {
 	for (struct group *g = n->installs > 0 ? n->groups : NULL; g != NULL; g = g->hh.next) {
 		if (g->install.end == 0 || wal_durable(n->wal) < g->install.end ||
-		    (g->chosen > 0 && !g->rowless && !standing_may_discard(n)))
+		    (g->chosen > 0 && !group_is_rowless(g) && !standing_may_discard(n)))
 			continue;
 		g->install.end = 0;
 		n->installs--;
@@ -449,7 +449,7 @@ static bool finish_transfer(struct node *n, struct group *g, const struct msg_sn
 		                   .config_bytes = (uint32_t)m->config.n };
 	struct px_config c;
 
-	if (g->log_only != NULL && g->log_only->end > 0)
+	if (group_is_log_only(g) && g->log_only->end > 0)
 		return false; /* its log is about to begin later, maybe behind this snapshot */
 	if (m->hash.n != sizeof meta.hash.b || m->config.n > sizeof meta.config || !is_of_use(n, g, m->slot) ||
 	    !wire_config_of_entry(m->config, m->config_slot, &c))
@@ -468,7 +468,7 @@ void snap_on_rows(struct node *n, struct bytes body)
 	if (!msg_get_snap_rows(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
 	g = replica_find(n, m.group);
-	if (g == NULL || !g->ready || !admit_chunk(n, g, &m)) {
+	if (g == NULL || !group_is_started(g) || !admit_chunk(n, g, &m)) {
 		refuse_chunk(n, &m);
 		return;
 	}
@@ -489,10 +489,9 @@ void snap_on_rows(struct node *n, struct bytes body)
 /* A replica without rows has got them.  Its log still has what was chosen since the snapshot. */
 static void regain_rows(struct node *n, struct group *g)
 {
-	g->rowless = false;
+	replica_state_set_rows(n, g, ROWS_LOADED);
 	log_replica_free(n, g);
 	px_trimmed(&g->px, g->log.base);
-	g->px.role = recover_role(g, n->self);
 	rows_load(n, g, g->meta.applied + 1, g->chosen);
 	split_chosen(n, g);
 	g->apply_since = g->chosen > g->meta.applied ? n->now : 0;
@@ -516,7 +515,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	struct px_config c = { 0 };
 	struct buf b = { 0 };
 
-	g->install.complete = false;
+	replica_state_set_phase(n, g, PHASE_RUNNING);
 	g->install.transfer = 0;
 	if (!wire_config_of_entry((struct bytes){ meta->config, meta->config_bytes }, meta->config_slot, &c))
 		return; /* checked by finish_transfer */
@@ -525,6 +524,8 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	         (unsigned long long)meta->applied);
 	g->meta = *meta;
 	g->space = (struct space_group){ 0 };
+	if (g->state.rows == ROWS_DISCARDED) /* the acknowledgement below must not say that the replica is paused */
+		replica_state_set_rows(n, g, ROWS_LOG_ONLY);
 	g->checkpointed = meta->applied;
 	apply_forget(g);
 	g->submitted.slot = meta->applied;
@@ -552,7 +553,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	px_installed(&g->px, meta->applied, &c, n->now, &n->actions);
 	group_act(n, g, NULL);
 	g->config = g->px.config[0];
-	if (g->rowless)
+	if (group_is_rowless(g))
 		regain_rows(n, g);
 	repair_installed(n, g);
 	if (n->past != NULL) /* it lacks the entries that the snapshot has skipped */
@@ -568,20 +569,22 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 /* A future member fetches a snapshot before it joins.  No leader knows of it yet, so it asks the members one by one. */
 static bool is_joining(const struct node *n, const struct group *g)
 {
-	return g->ready && g->meta.applied == 0 && g->px.nconfig == 1 && !px_is_member(&g->px.config[0], n->self);
+	return group_is_started(g) && g->meta.applied == 0 && g->px.nconfig == 1 &&
+	       !px_is_member(&g->px.config[0], n->self);
 }
 
 bool snap_is_due(const struct node *n, const struct group *g)
 {
-	return !log_replica_is(n, g) && (g->rowless || is_joining(n, g));
+	return !log_replica_is(n, g) && (group_is_rowless(g) || is_joining(n, g));
 }
 
 static void ask_for_rows(struct node *n, struct group *g)
 {
 	const struct px_config *c = &g->px.config[0];
-	uint32_t from = g->rowless ? g->px.leader : c->m[g->asks % c->n].replica;
+	uint32_t from = group_is_rowless(g) ? g->px.leader : c->m[g->asks % c->n].replica;
 
-	if (g->install.transfer != 0 || g->install.complete || from == 0 || n->now < g->asked + n->opt.retry_us)
+	if (g->install.transfer != 0 || g->state.phase == PHASE_INSTALLING || from == 0 ||
+	    n->now < g->asked + n->opt.retry_us)
 		return;
 	g->asked = n->now;
 	g->asks++;
@@ -621,9 +624,9 @@ void snap_tick(struct node *n)
 		}
 	}
 	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;) {
-		if (g->install.transfer != 0 && !g->install.complete)
+		if (g->install.transfer != 0 && g->state.phase != PHASE_INSTALLING)
 			tick_install(n, g);
-		if (g->ready && snap_is_due(n, g))
+		if (group_is_started(g) && snap_is_due(n, g))
 			ask_for_rows(n, g);
 	}
 }

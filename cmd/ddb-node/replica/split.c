@@ -96,7 +96,7 @@ void split_partition(struct node *n, struct group *g, struct bytes key, struct b
 
 	if (h == NULL)
 		group_partition(g, out);
-	else if (child != NULL && child->ready)
+	else if (child != NULL && group_is_started(child))
 		split_partition(n, child, key, out); /* it may have been split, too */
 	else
 		buf_bytes(out, h->partition);
@@ -218,7 +218,6 @@ static struct group *make_child(struct node *n, struct group *g, uint64_t slot, 
 	struct buf b = { 0 };
 
 	*start = (struct px_start){ .self = n->self,
-		                    .role = PX_STORAGE,
 		                    .promised = e->origin,
 		                    .committed = slot,
 		                    .base = slot + 1,
@@ -227,11 +226,8 @@ static struct group *make_child(struct node *n, struct group *g, uint64_t slot, 
 		                    .nconfig = 1,
 		                    .lead = PX_BALLOT_REPLICA(e->origin) == n->self };
 	c->config = (struct px_config){ .slot = slot, .n = e->nmembers };
-	for (uint32_t i = 0; i < e->nmembers; i++) {
+	for (uint32_t i = 0; i < e->nmembers; i++)
 		c->config.m[i] = (struct px_member){ e->member[i].replica, e->member[i].role };
-		if (e->member[i].replica == n->self)
-			start->role = e->member[i].role;
-	}
 	start->config[0] = c->config;
 	c->start = start;
 	c->px.promised = e->origin;
@@ -241,7 +237,7 @@ static struct group *make_child(struct node *n, struct group *g, uint64_t slot, 
 	c->clock = e->timestamp;
 	glog_reset(&c->log, slot + 1);
 	c->split.parent = g->id;
-	c->split.unborn = true;
+	replica_state_set_rows(n, c, ROWS_UNBORN);
 	group_describe(c, &b);
 	c->state_position = group_append(n, c, WAL_SEGMENT_GROUP, e->origin, 0, buf_view(&b));
 	buf_fini(&b);
@@ -363,7 +359,7 @@ static struct group *unborn_child(struct node *n, const struct group *parent, ui
 {
 	struct group *c = replica_find(n, id);
 
-	return c != NULL && c->split.unborn && c->split.parent == parent->id ? c : NULL;
+	return c != NULL && c->state.rows == ROWS_UNBORN && c->split.parent == parent->id ? c : NULL;
 }
 
 void split_apply(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct store_batch *b)
@@ -436,15 +432,10 @@ static void start_child(struct node *n, struct group *g, struct group *c)
 	inherit_locks(n, c, &g->locks.fresh);
 	inherit_locks(n, c, &g->locks.asked);
 	inherit_locks(n, c, &g->locks.released);
-	c->split.unborn = false;
+	replica_state_set_rows(n, c, g->state.rows); /* it inherits the resident rows, or their lack */
 	c->split.born = n->now;
 	split_mark_recent(n);
 	resident_inherit(&c->resident, &g->resident);
-	c->unloaded = g->unloaded;
-	if (c->unloaded) {
-		c->start->role = PX_LOG;
-		c->start->lead = false;
-	}
 	repair_begin(n, c);
 	change_log_forget(c);
 	change_log_load(n, c);
@@ -471,20 +462,17 @@ void split_applied(struct node *n, struct group *g, uint64_t child)
  * The parent has installed a snapshot, so its unborn child can no longer get rows from it.  The child votes, and
  * fetches a snapshot of its own.
  */
-static void orphan(struct group *c)
+static void orphan(const struct node *n, struct group *c)
 {
-	c->split.unborn = false;
-	c->rowless = true;
-	c->start->role = PX_LOG;
-	c->start->lead = false;
+	replica_state_set_rows(n, c, ROWS_MISSING);
 	log_info("group %llu: fetching the rows from another replica", (unsigned long long)c->id);
 }
 
 void split_orphan_children(struct node *n, const struct group *g)
 {
 	for (struct group *c = n->creating > 0 ? n->groups : NULL; c != NULL; c = c->hh.next)
-		if (c->split.unborn && c->split.parent == g->id)
-			orphan(c);
+		if (c->state.rows == ROWS_UNBORN && c->split.parent == g->id)
+			orphan(n, c);
 }
 
 void split_installed(struct node *n, struct group *g)
@@ -497,7 +485,7 @@ void split_installed(struct node *n, struct group *g)
 		if (!is_narrow(g, g->split.children[i].low))
 			narrow(g, g->split.children[i].low);
 		if (c != NULL)
-			orphan(c);
+			orphan(n, c);
 	}
 	/*
 	 * A replica without rows may have seen a split that is later than the snapshot.  Carry it out again, as after a
@@ -509,7 +497,7 @@ void split_installed(struct node *n, struct group *g)
 
 bool split_needs_checkpoint(struct node *n, struct group *g)
 {
-	if (g->split.last <= g->checkpointed || g->rowless)
+	if (g->split.last <= g->checkpointed || group_is_rowless(g))
 		return false;
 	if (!g->checkpointing && g->meta.applied > g->checkpointed) {
 		g->checkpointing = true;
@@ -522,7 +510,8 @@ bool split_is_waited_for(const struct node *n, const struct group *g, bool write
 {
 	if (write && split_is_proposed(g))
 		return true;
-	return g->split.parent != 0 && (!g->ready || (g->px.state == PX_LEADER && !px_may_serve(&g->px, n->now)));
+	return g->split.parent != 0 &&
+	       (!group_is_started(g) || (g->px.state == PX_LEADER && !px_may_serve(&g->px, n->now)));
 }
 
 uint64_t split_parent(const struct group *g)

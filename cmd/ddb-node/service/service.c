@@ -180,7 +180,7 @@ struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigne
 		reply_refuse(n, NULL, conn, rid, type, RESULT_NO_GROUP, NULL);
 		return NULL;
 	}
-	if (!group_has_rows(g)) {
+	if (!group_answers(g)) {
 		reply_refuse(n, g, conn, rid, type, repair_is_hopeless(g) ? RESULT_DAMAGED : RESULT_NOT_LEADER, NULL);
 		return NULL;
 	}

@@ -90,7 +90,7 @@ void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	g = replica_find(n, m.group);
 	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table)
 		reply_refuse(n, NULL, conn, rid, MSG_changes_page, RESULT_NO_GROUP, NULL);
-	else if (!group_has_rows(g))
+	else if (!group_answers(g))
 		reply_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_LEADER, NULL);
 	else if (m.after_time == UINT64_MAX)
 		send_newest(n, g, conn, rid);

@@ -232,7 +232,7 @@ static struct peer *leader(uint64_t group)
 		for (uint32_t id = 1; id <= w.nodes; id++) {
 			const struct group *g = up(id) != NULL ? replica_find(up(id)->n, group) : NULL;
 
-			if (g != NULL && g->ready && px_may_serve(&g->px, w.now))
+			if (g != NULL && group_is_started(g) && px_may_serve(&g->px, w.now))
 				return up(id);
 		}
 		run(STEP_US);

@@ -305,10 +305,10 @@ static void set_stream(struct change_log *h, const struct stream_state *state)
 
 bool change_log_is_ready(struct node *n, struct group *g)
 {
-	if (!g->ready || g->rowless || g->install.complete)
+	if (!group_applies(g))
 		return false;
 	change_log_load(n, g);
-	return !g->unloaded || g->change_log.n > 0;
+	return g->state.rows != ROWS_UNLOADED || g->change_log.n > 0;
 }
 
 /* Begins an empty change log after h->reached. */
@@ -352,7 +352,7 @@ void change_log_load(struct node *n, struct group *g)
 	if (h->half_dropped)
 		mark_short(n, g);
 	h->half_dropped = false;
-	if (g->unloaded && h->n == 0) { /* nothing is recorded until the definition can be read */
+	if (g->state.rows == ROWS_UNLOADED && h->n == 0) { /* nothing is recorded until the definition can be read */
 		set_stream(h, &state);
 		h->reached = UINT64_MAX;
 		return;
@@ -360,7 +360,7 @@ void change_log_load(struct node *n, struct group *g)
 	if (image_get(n, g, system_row_view(&key), g->submitted.slot, &im) && im.found)
 		state = parse_definition(im.item);
 	buf_fini(&im.row);
-	if (h->n > 0 && (g->unloaded || covered_until(last(h)) > g->submitted.clock)) {
+	if (h->n > 0 && (g->state.rows == ROWS_UNLOADED || covered_until(last(h)) > g->submitted.clock)) {
 		/* The change log knows more than the rows.  If it is ahead, its last entries will be applied again. */
 		state.on = last(h)->ended == 0;
 		state.stream = last(h)->stream;

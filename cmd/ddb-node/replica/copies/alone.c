@@ -13,7 +13,7 @@ struct tail { /* the last entry that was written */
 
 bool alone_has_rows(const struct group *g)
 {
-	return !g->rowless && glog_top(&g->log) > 0 && glog_top(&g->log) >= g->config.slot;
+	return !group_is_rowless(g) && glog_top(&g->log) > 0 && glog_top(&g->log) >= g->config.slot;
 }
 
 uint64_t alone_count_entries(const struct group *g)
@@ -107,7 +107,7 @@ static void make_split_ours(struct buf *raw, const struct entry *e, uint32_t sel
 static struct tail first_tail(struct node *n, struct group *g)
 {
 	struct tail t = { g->log.base - 1, g->submitted.clock, g->submitted.origin, g->px.promised };
-	struct group *parent = g->split.unborn ? replica_find(n, g->split.parent) : NULL;
+	struct group *parent = g->state.rows == ROWS_UNBORN ? replica_find(n, g->split.parent) : NULL;
 	struct buf partition = { 0 };
 	uint64_t slot;
 

@@ -59,8 +59,8 @@ static void become(struct node *n, enum msg_standing is)
 	n->standing.resuming = is == MSG_STANDING_RESUMED;
 	n->marks.tell_at = 0;
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		g->suspended = standing_is_suspended(n);
-		if (!g->suspended || !g->ready)
+		replica_state_refresh(n, g);
+		if (!standing_is_suspended(n) || !group_is_started(g))
 			continue;
 		px_abstain(&g->px, n->now, &n->actions);
 		group_act(n, g, NULL);
@@ -175,7 +175,6 @@ void standing_overrule(struct node *n)
 
 void standing_group_started(const struct node *n, struct group *g)
 {
-	g->suspended = standing_is_suspended(n);
 	px_set_forgetful(&g->px, n->standing.is == MSG_STANDING_RESUMED && g->px.state != PX_LEADER);
 }
 
@@ -272,7 +271,7 @@ static bool contradicts(const struct node *n, const struct group *g, const struc
 		return false;
 	ours = standing_fingerprint(g, m);
 	if (ours == 0 || m->fingerprint == 0)
-		return !g->rowless && doubted(n) != 0;
+		return !group_is_rowless(g) && doubted(n) != 0;
 	return ours != m->fingerprint;
 }
 

@@ -23,7 +23,7 @@ struct repair *repair_of(struct node *n, struct group *g)
 void repair_begin(struct node *n, struct group *g)
 {
 	bool holed = n->store.ops->holes(n->store.ctx, g->id) != NULL || repair_changes_holed(n, g) != NULL;
-	struct repair *r = holed || g->unloaded ? repair_of(n, g) : g->repair;
+	struct repair *r = holed || g->state.rows == ROWS_UNLOADED ? repair_of(n, g) : g->repair;
 
 	if (r == NULL)
 		return;
@@ -75,19 +75,13 @@ static void finish_repair(struct node *n, struct group *g)
 	repair_free(n, g);
 }
 
-static void set_loaded(const struct node *n, struct group *g)
-{
-	g->unloaded = false;
-	g->px.role = recover_role(g, n->self);
-}
-
 void repair_installed(struct node *n, struct group *g)
 {
 	if (g->repair == NULL)
 		return;
 	count_received(n, g->repair, g->meta.bytes);
 	finish_repair(n, g);
-	set_loaded(n, g);
+	replica_state_set_rows(n, g, ROWS_LOADED);
 	px_trimmed(&g->px, g->log.base);
 	split_chosen(n, g);
 }
@@ -103,7 +97,7 @@ static void load_again(struct node *n, struct group *g)
 	rows_load_stored(n, g);
 	if (!attempt_end_slice(n, &g->repair->loading, g))
 		return;
-	set_loaded(n, g);
+	replica_state_set_rows(n, g, ROWS_LOADED);
 	split_installed(n, g);
 	split_chosen(n, g);
 	if (g->change_log.n == 0)
@@ -151,13 +145,13 @@ void repair_run(struct node *n, struct group *g)
 {
 	bool busy;
 
-	if (!group_is_ready(g) || g->install.complete || replica_is_stopping(n) || n->hung_disk.stalled)
+	if (!group_votes(g) || replica_is_stopping(n) || n->hung_disk.stalled)
 		return;
 	busy = repair_rows_run(n, g);
-	if (g->unloaded)
+	if (g->state.rows == ROWS_UNLOADED)
 		load_again(n, g);
 	busy |= repair_changes_run(n, g);
-	if (busy || g->unloaded || (!g->repair->holed && g->repair->refusing_since != 0))
+	if (busy || g->state.rows == ROWS_UNLOADED || (!g->repair->holed && g->repair->refusing_since != 0))
 		relieve_requests(n, g);
 	else
 		finish_repair(n, g);
@@ -171,7 +165,7 @@ void repair_on_answer(struct node *n, struct bytes body)
 	if (!msg_get_repair_told(body, &m, MSG_VERSION) || m.to != n->self || m.id == 0)
 		return;
 	g = replica_find(n, m.group);
-	if (g == NULL || g->repair == NULL || g->install.complete)
+	if (g == NULL || g->repair == NULL || g->state.phase == PHASE_INSTALLING)
 		return;
 	count_received(n, g->repair, m.rows.n);
 	if (m.id == g->repair->rows.canvass.id)
@@ -192,7 +186,7 @@ enum msg_damage repair_state(const struct group *g)
 
 bool repair_is_hopeless(const struct group *g)
 {
-	return g->unloaded && g->px.leader == 0 && repair_state(g) == MSG_DAMAGE_LOST;
+	return g->state.rows == ROWS_UNLOADED && g->px.leader == 0 && repair_state(g) == MSG_DAMAGE_LOST;
 }
 
 size_t repair_count(const struct node *n)
@@ -209,5 +203,5 @@ bool repair_can_resume(void *node, uint64_t group, uint64_t applied)
 {
 	const struct group *g = replica_find(node, group);
 
-	return g != NULL && g->rowless && g->log_only == NULL && applied + 1 >= g->log.base;
+	return g != NULL && g->state.rows == ROWS_MISSING && applied + 1 >= g->log.base;
 }

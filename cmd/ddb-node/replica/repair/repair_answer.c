@@ -119,9 +119,9 @@ static enum msg_repair_has compare(struct node *n, struct group *g, struct compa
 {
 	struct hole range = { c->ask->key, c->ask->until };
 
-	if (g == NULL || !g->ready || g->install.complete)
+	if (g == NULL || g->state.phase != PHASE_RUNNING)
 		return MSG_REPAIR_LATER;
-	if (g->rowless)
+	if (group_is_rowless(g))
 		return MSG_REPAIR_LACKS;
 	attempt_reads(n, g);
 	if (c->ask->changes)
@@ -143,7 +143,7 @@ void repair_on_ask(struct node *n, struct bytes body)
 	g = replica_find(n, m.group);
 	c.have = m.have;
 	has = compare(n, g, &c);
-	if (has == MSG_REPAIR_LATER && g != NULL && g->ready)
+	if (has == MSG_REPAIR_LATER && g != NULL && group_is_started(g))
 		group_hurry(n, g);
 	msg_put_repair_told(&b,
 	                    &(struct msg_repair_told){ m.group, n->self, m.from, m.id, (uint8_t)has, c.slot,

@@ -154,7 +154,7 @@ bool repair_holds_entries(const struct node *n, const struct group *g)
 {
 	return repair_awaits_snapshot(n, g) ||
 	       (g->config.n == 1 && g->log.base == 1 && !g->repair->rows.lost && !n->repairs.unexamined &&
-	        (g->unloaded || n->store.ops->holes(n->store.ctx, g->id) != NULL));
+	        (g->state.rows == ROWS_UNLOADED || n->store.ops->holes(n->store.ctx, g->id) != NULL));
 }
 
 bool repair_rows_run(struct node *n, struct group *g)

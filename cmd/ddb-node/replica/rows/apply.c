@@ -285,8 +285,7 @@ static void grow_batch(struct node *n, struct group *g)
 
 bool apply_rests(const struct group *g)
 {
-	return g->submitted.slot == g->chosen && !g->applying && !g->install.complete && g->install.transfer == 0 &&
-	       g->batch == NULL;
+	return g->submitted.slot == g->chosen && !g->applying && g->install.transfer == 0 && g->batch == NULL;
 }
 
 /*
@@ -321,9 +320,9 @@ void apply_run(struct node *n, struct group *g)
 {
 	struct batch *t;
 
-	if (g->log_only != NULL)
+	if (group_is_log_only(g))
 		log_replica_run(n, g);
-	if (g->install.complete || g->rowless || !g->ready)
+	if (!group_applies(g))
 		return;
 	if (g->repair == NULL || !repair_holds_entries(n, g))
 		grow_batch(n, g);

@@ -21,7 +21,7 @@ uint64_t discard_size(const struct group *g)
 /* Would a power cut leave undamaged rows of that slot, or of a later one? */
 static bool has_durable_rows(struct node *n, struct group *g, uint64_t slot)
 {
-	if (!g->ready || !px_is_member(&g->config, n->self) || !group_has_rows(g) || g->repair != NULL)
+	if (!group_is_started(g) || !px_is_member(&g->config, n->self) || !group_has_rows(g) || g->repair != NULL)
 		return false;
 	if (g->checkpointed >= slot && g->checkpointed > g->space.repaired)
 		return true;

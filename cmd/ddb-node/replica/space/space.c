@@ -255,7 +255,7 @@ void space_on_told(struct node *n, struct group *g, const struct msg_log_told *m
 	    !discard_is_safe(n, g))
 		return;
 	log_info("group %llu: discarding its outdated rows, to make room for a snapshot", (unsigned long long)g->id);
-	*s = (struct space_group){ .discarded = true };
+	*s = (struct space_group){ 0 };
 	log_replica_discard_rows(n, g);
 }
 
@@ -264,7 +264,9 @@ void space_on_told(struct node *n, struct group *g, const struct msg_log_told *m
 /* Without rows, entries would pile up in the log, in the room that the snapshot needs. */
 bool space_is_paused(const struct node *n, const struct group *g)
 {
-	return (g->space.discarded && !log_replica_is(n, g)) || lacks_room(n, g);
+	bool discarded = g->state.rows == ROWS_DISCARDING || g->state.rows == ROWS_DISCARDED;
+
+	return (discarded && !log_replica_is(n, g)) || lacks_room(n, g);
 }
 
 static bool has_new_rows(const struct group *g, const struct inbound *in)
@@ -340,7 +342,7 @@ bool space_may_fetch(struct node *n, struct group *g)
 		ask_members(n, g);
 		return false;
 	}
-	return (other == NULL || other->install.transfer == 0) && (g->log_only == NULL || !g->log_only->has_store);
+	return (other == NULL || other->install.transfer == 0) && g->state.rows != ROWS_DISCARDING;
 }
 
 bool space_takes_chunk(struct node *n, struct group *g, const struct msg_snap_rows *m)

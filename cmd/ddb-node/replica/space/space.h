@@ -30,7 +30,6 @@ struct space_group {
 	uint64_t paused_since, ask_at;
 	struct discard_round round;
 	uint64_t repaired; /* the slot at which a repair last ended; only a later checkpoint surely has its rows */
-	bool discarded;    /* it has discarded its rows, and awaits a snapshot */
 };
 
 /* --- the node */

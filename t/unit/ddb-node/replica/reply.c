@@ -147,7 +147,7 @@ TEST(who_leads_says_so_once_the_group_takes_requests)
 
 	boot();
 	g = ask(1);
-	CHECK(g->ready && g->px.state == PX_LEADER);
+	CHECK(group_is_started(g) && g->px.state == PX_LEADER);
 	CHECK_INT(w.answers, 0);
 	ask(1);
 	CHECK_INT(w.answers, 0);

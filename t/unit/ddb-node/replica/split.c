@@ -128,7 +128,7 @@ static void check_equal(uint64_t group)
 	run(200 * STEP_US);
 	for (uint32_t id = 1; id <= w.nodes; id++) {
 		g = replica_find(up(id)->n, group);
-		CHECK(g != NULL && g->ready && !g->rowless);
+		CHECK(g != NULL && group_is_started(g) && !group_is_rowless(g));
 		if (g == NULL)
 			return;
 		if (first == NULL)
@@ -286,7 +286,7 @@ TEST(two_generations_of_splits_survive_a_power_cut)
 	ask(leader(CHILD), MSG_group_split, &b);
 	check_equal(CHILD + 1);
 	all_down();
-	CHECK(replica_find(up(1)->n, CHILD)->split.unborn);
+	CHECK(replica_find(up(1)->n, CHILD)->state.rows == ROWS_UNBORN);
 	leader(CHILD + 1);
 	check_equal(BASE);
 	check_equal(CHILD);
@@ -331,7 +331,7 @@ TEST(a_new_group_without_a_store_fetches_its_rows_after_a_restart)
 	turn(up(3));
 	node_down(3);
 	boot(&w.peer[2]);
-	CHECK(replica_find(up(3)->n, CHILD)->rowless);
+	CHECK(group_is_rowless(replica_find(up(3)->n, CHILD)));
 	check_items(first);
 	check_equal(CHILD);
 	stop();
@@ -359,7 +359,7 @@ TEST(a_replica_without_rows_sees_a_split_and_then_gets_an_older_snapshot)
 	msg_put_group_split(&b, &(struct msg_group_split){ 1, CHILD, CHILD + 1, BYTES_NONE }, MSG_VERSION);
 	ask(leader(CHILD), MSG_group_split, &b);
 	run(20 * STEP_US);
-	CHECK(replica_find(up(3)->n, CHILD)->rowless && replica_find(up(3)->n, CHILD + 1) != NULL);
+	CHECK(group_is_rowless(replica_find(up(3)->n, CHILD)) && replica_find(up(3)->n, CHILD + 1) != NULL);
 	w.fate = NULL;
 	STAILQ_CONCAT(&w.way, &w.kept);
 	check_equal(CHILD);
@@ -399,7 +399,7 @@ TEST(a_parent_without_rows_may_leave_and_its_child_fetches_rows_elsewhere)
 	msg_put_group_split(&b, &(struct msg_group_split){ 1, CHILD, CHILD + 1, BYTES_NONE }, MSG_VERSION);
 	ask(leader(CHILD), MSG_group_split, &b);
 	run(20 * STEP_US);
-	CHECK(replica_find(up(3)->n, CHILD)->rowless && replica_find(up(3)->n, CHILD + 1)->split.unborn);
+	CHECK(group_is_rowless(replica_find(up(3)->n, CHILD)) && replica_find(up(3)->n, CHILD + 1)->state.rows == ROWS_UNBORN);
 	buf_clear(&b);
 	msg_put_group_drop(&b, &(struct msg_group_drop){ .epoch = 1, .group = CHILD, .incarnation = 3 }, MSG_VERSION);
 	ask(up(3), MSG_group_leave, &b);
@@ -620,14 +620,14 @@ TEST(a_paused_replica_that_missed_the_split_discards_only_what_both_groups_have)
 	fill();
 	CHECK_INT(split(CHILD, HALF).result, RESULT_OK);
 	run(20000000);
-	CHECK(!replica_find(up(3)->n, BASE)->rowless); /* nothing was deleted */
+	CHECK(!group_is_rowless(replica_find(up(3)->n, BASE))); /* nothing was deleted */
 	for (uint32_t id = 1; id <= 2; id++)
 		CHECK(store_mem_hole(up(id)->store, CHILD, (struct hole){ .from = HALF }, 1));
 	run(3000000);
 	for (unsigned i = 0; i < ITEMS; i++)
 		try_put(BASE, i, NULL, NULL);
 	run(20000000);
-	CHECK(!replica_find(up(3)->n, BASE)->rowless);
+	CHECK(!group_is_rowless(replica_find(up(3)->n, BASE)));
 	stop();
 }
 

@@ -672,10 +672,10 @@ TEST(a_paused_replica_keeps_changes_that_a_member_has_lost)
 	w.peer[2].room = MSG_ROOM_FOR_NOTHING;
 	write_large_items(NULL);
 	run(20000000);
-	CHECK(!replica_find(up(3)->n, BASE)->rowless);
+	CHECK(!group_is_rowless(replica_find(up(3)->n, BASE)));
 	replica_find(up(2)->n, BASE)->change_log.v[0].begin--;
 	run(5000000);
-	CHECK(replica_find(up(3)->n, BASE)->rowless);
+	CHECK(group_is_rowless(replica_find(up(3)->n, BASE)));
 	stop();
 }
 

@@ -620,7 +620,7 @@ TEST(after_a_start_a_snapshot_waits_for_the_marks_of_the_peers)
 	w.fate = all_marks_are_late;
 	node_up(1);
 	run(SECOND);
-	CHECK(replica_find(node(1), BASE)->install.complete);
+	CHECK(replica_find(node(1), BASE)->state.phase == PHASE_INSTALLING);
 	w.fate = NULL;
 	check_diverged(slot);
 }
