@@ -1,0 +1,74 @@
+#include "replica/repair/sources.h"
+
+#include "data/catalogue.h"
+#include "replica/replica_impl.h"
+
+#define NAMED_MAX (2 * PX_MEMBERS_MAX + MSG_NON_MEMBERS_MAX)
+
+struct named { /* the sources that a configuration or autoadmin names */
+	struct source v[NAMED_MAX];
+	uint32_t n;
+};
+
+static bool is_new_source(const struct node *n, const struct named *named, uint32_t replica)
+{
+	for (uint32_t i = 0; i < named->n; i++)
+		if (named->v[i].replica == replica)
+			return false;
+	return replica != n->self && replica != 0;
+}
+
+static void add_source(const struct node *n, struct named *named, struct source s)
+{
+	if (is_new_source(n, named, s.replica))
+		named->v[named->n++] = s;
+}
+
+static void add_members(const struct node *n, struct named *named, const struct px_config *c)
+{
+	for (uint32_t i = 0; i < c->n; i++)
+		add_source(n, named, (struct source){ c->m[i].replica, SOURCE_MEMBER, c->m[i].role });
+}
+
+/*
+ * Returns the number of sources, and puts the one at `index` into *out if there is one.
+ * No autoadmin is active while the catalogue has no leader, so nobody could name its former members.  They are among
+ * the nodes that have greeted this process.
+ */
+static uint32_t list_sources(const struct node *n, const struct group *g, uint32_t index, struct source *out)
+{
+	struct cur non_members = cur_of(g->non_members);
+	struct named named = { .n = 0 };
+	uint32_t count;
+
+	add_members(n, &named, &g->config);
+	if (g->px.nconfig == 2)
+		add_members(n, &named, &g->px.config[1]);
+	for (size_t i = 0; i < g->non_members.n / sizeof(uint32_t); i++)
+		add_source(n, &named, (struct source){ cur_u32(&non_members), SOURCE_NON_MEMBER, PX_STORAGE });
+	if (index < named.n)
+		*out = named.v[index];
+	count = named.n;
+	for (size_t i = 0; g->id == CATALOGUE_GROUP && i < n->marks.npeers; i++) {
+		const struct marks_peer *p = &n->marks.peer[i];
+
+		if (p->heard != 0 && is_new_source(n, &named, p->replica) && count++ == index)
+			*out = (struct source){ p->replica, SOURCE_GUESS, PX_STORAGE };
+	}
+	return count;
+}
+
+uint32_t sources_count(const struct node *n, const struct group *g)
+{
+	return list_sources(n, g, UINT32_MAX, &(struct source){ 0 });
+}
+
+struct source sources_at(const struct node *n, const struct group *g, uint32_t counter)
+{
+	uint32_t count = sources_count(n, g);
+	struct source s = { 0 };
+
+	if (count > 0)
+		list_sources(n, g, counter % count, &s);
+	return s;
+}
