@@ -187,6 +187,13 @@ void group_recount(struct node *n, struct group *g)
 		store_counted(&g->meta, &m);
 }
 
+/* An empty page is progress, too. */
+void group_copied(struct group *g, uint32_t source, size_t bytes)
+{
+	g->copied += bytes + 1;
+	g->source = source;
+}
+
 void group_state(struct node *n, struct group *g, struct msg_group_state *out, struct buf *members)
 {
 	put_members(&g->config, members);
@@ -210,6 +217,9 @@ void group_state(struct node *n, struct group *g, struct msg_group_state *out, s
 		.archived = g->archived,
 		.keeps = (uint8_t)g->keeps,
 		.non_members = g->non_members,
+		.room = (uint8_t)(space_is_paused(n, g) ? MSG_ROOM_FOR_NOTHING : n->env.disk_room(n->env.ctx)),
+		.copied = g->copied,
+		.source = g->source,
 		.damage = (uint8_t)(n->repairs.unexamined ? MSG_DAMAGE_REPAIRING : repair_state(g)),
 	};
 	change_log_report(n, g, out);

@@ -224,6 +224,8 @@ struct group {
 	uint64_t archived;                    /* as in msg_group_state */
 	enum msg_keeps keeps;
 	struct bytes non_members; /* owned; as in msg_log_need */
+	uint64_t copied; /* this and source: as in msg_group_state; see group_copied */
+	uint32_t source;
 	struct install install;
 	struct repair *repair; /* owned; NULL: no repair is under way */
 	struct split split;
@@ -476,6 +478,10 @@ bool wire_entry(struct node *n, struct group *g, uint64_t slot, struct buf *scra
 void wire_config_to_entry(struct buf *b, const struct px_config *c, uint64_t timestamp);
 bool wire_config_of_entry(struct bytes raw, uint64_t slot, struct px_config *out);
 uint64_t wire_origin(struct bytes raw); /* of an entry */
+
+/* --- group_state.c */
+/* A snapshot, a repair or the copy of the change log has advanced.  Bytes that may yet be discarded do not count. */
+void group_copied(struct group *g, uint32_t source, size_t bytes);
 
 /* --- group.c */
 struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t schema, struct bytes low,
