@@ -55,6 +55,16 @@ enum msg_keeps { MSG_KEEPS_UNTOLD, MSG_KEEPS_NOTHING, MSG_KEEPS_UNARCHIVED };
 #define MSG_NON_MEMBERS_MAX 4u /* in one log_need */
 /* The writes of clients for which a disk has room.  Versions before 10 take the third for the second. */
 enum msg_room { MSG_ROOM_FOR_ALL, MSG_ROOM_FOR_NOTHING, MSG_ROOM_FOR_DELETES };
+/* Why a replica should not lead, from the least to the most serious (cmd/ddb-node/replica/leadership/DESIGN). */
+enum msg_unfitness {
+	MSG_FIT,
+	MSG_UNFIT_SLOW_DISK,
+	MSG_UNFIT_WRONG_CLOCK,
+	MSG_UNFIT_DAMAGED,
+	MSG_UNFIT_NO_ROOM,
+	MSG_UNFIT_HUNG_DISK,
+	MSG_UNFIT_UNABLE,
+};
 
 #define MSG_VERSION_REPAIR 10u /* from which nodes answer `repair_ask` and `file_suspect` */
 /* Whether damage has left holes in a replica.  LOST: no member has the rows. */

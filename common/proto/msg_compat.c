@@ -298,6 +298,7 @@ static bool recode(struct translation *t, unsigned type, struct bytes body, stru
 	CHANGED(10, global_told,   rule_global_told(t, &m))
 	CHANGED(10, got,           rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
 	CHANGED(11, group_state,   NO_RULE)
+	CHANGED(11, heartbeat_ack, NO_RULE)
 	CHANGED(10, heat,          NO_RULE)
 	CHANGED(11, log_need,      NO_RULE)
 	CHANGED(10, log_part,      rule_numbers(t, m.result, &m.text, (uint64_t *[]){ &m.wall_us }, 1))

@@ -424,24 +424,6 @@ uint64_t group_lagging(const struct group *g)
 	return slot;
 }
 
-static bool could_lead(const struct node *n, const struct group *g, const struct px_progress *p)
-{
-	return p->replica != n->self && !log_replica_named(g, p->replica) && !p->snapshot && !p->probing && p->covers &&
-	       p->match >= g->px.committed && !hung_disk_of_peer(n, p->replica);
-}
-
-uint32_t group_successor(const struct node *n, const struct group *g,
-                         bool (*suits)(const struct node *n, const struct group *g, uint32_t replica))
-{
-	for (uint32_t i = 0; i < g->px.npeers; i++) {
-		const struct px_progress *p = &g->px.peer[(i + by_id_hash(g->id)) % g->px.npeers];
-
-		if (could_lead(n, g, p) && (suits == NULL || suits(n, g, p->replica)))
-			return p->replica;
-	}
-	return 0;
-}
-
 /* --- proposing ---------------------------------------------------------------------------------------------------- */
 
 /* What a refused proposal means to a client. */
@@ -516,8 +498,6 @@ enum result group_configure(struct node *n, struct group *g, struct bytes config
 
 void group_hand_over(struct node *n, struct group *g, uint32_t target)
 {
-	if (target == 0 && n->now < n->hung_disk.peers_until)
-		target = group_successor(n, g, NULL); /* px knows nothing of disks */
 	px_handoff(&g->px, target, n->now, &n->actions);
 	group_act(n, g, NULL);
 }

@@ -80,6 +80,7 @@ static void free_peer(struct heartbeat_peer *p)
 	while (p->listings != NULL)
 		unlist(p, p->listings);
 	free(p->uncovered);
+	buf_fini(&p->unfit);
 }
 
 /*
@@ -354,6 +355,7 @@ void heartbeat_on_ack(struct node *n, struct bytes body)
 	asked = MIN(stamp / STAMPS_PER_US, n->now);
 	p->closed = stamp;
 	p->room = m.full <= MSG_ROOM_FOR_DELETES ? m.full : MSG_ROOM_FOR_NOTHING;
+	buf_set(&p->unfit, m.unfit);
 	p->answered_at = n->now;
 	lease_of(n, p)->round_trip_us = MIN(n->now - asked, ROUND_TRIP_LEASES_MAX * n->opt.lease_us);
 	heartbeat_heard(n, m.from);
@@ -502,7 +504,8 @@ void heartbeat_on_beat(struct node *n, struct bytes body)
 	                                                   .nonce = m.nonce,
 	                                                   .upto = upto,
 	                                                   .full = (uint8_t)n->env.disk_room(n->env.ctx),
-	                                                   .uncovered = buf_view(&uncovered) },
+	                                                   .uncovered = buf_view(&uncovered),
+	                                                   .unfit = buf_view(&n->leadership.report) },
 	                      MSG_VERSION);
 	turn_send(n, m.from, MSG_heartbeat_ack, buf_view(&b), n->alive_end);
 	buf_fini(&b);

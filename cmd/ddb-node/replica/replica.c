@@ -89,6 +89,7 @@ void replica_free(struct node *n)
 	backpressure_fini(n);
 	drop_fini(n);
 	heartbeat_fini(n);
+	buf_fini(&n->leadership.report);
 	marks_fini(n);
 	past_rows_fini(n);
 	wal_free(n->wal);
@@ -373,6 +374,7 @@ static void tick_replicas(struct node *n, bool round)
 	hung_disk_tick(n);
 	space_tick(n);
 	skew_tick(n);
+	leadership_tick(n);
 	if (round) {
 		sum_memory(n);
 		backpressure_tick(n);
@@ -424,18 +426,18 @@ void replica_flush(struct node *n)
 /* --- stopping ----------------------------------------------------------------------------------------------------- */
 
 /*
- * Transfer our leaderships.  One that is not ready has served nobody, and may just end.  True: we still lead some
- * group.
+ * Transfer our leaderships.  If no member is known to be able to lead, px names one, because the leases must end.  A
+ * leadership that is not ready has served nobody, and may just end.  True: we still lead some group.
  */
 static bool hand_over(struct node *n)
 {
 	bool leading = false;
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		if (g->px.state != PX_LEADER || !g->px.ready)
+		if (!group_leads(g))
 			continue;
 		leading = true;
-		if (!g->px.draining)
+		if (!leadership_yield(n, g, MSG_UNFIT_UNABLE) && !g->px.draining)
 			group_hand_over(n, g, 0);
 	}
 	return leading;

@@ -117,8 +117,14 @@ struct slow_disk {
 struct hung_disk {
 	uint64_t overdue_since;    /* when a tick first found the present sync overdue; 0: none is */
 	bool stalled;              /* hung_disk_set_stalled */
-	uint64_t rounds, round_at; /* of transfers and messages during this hang; when the next is due */
-	uint64_t peers_until;      /* the latest heartbeat_peer.hangs_until */
+	uint64_t rounds, round_at; /* of messages during this hang; when the next is due */
+};
+
+/* Whether our replicas should lead (leadership.c). */
+struct leadership {
+	enum msg_unfitness of_node; /* as of the last round */
+	uint64_t round_at;          /* when the next round is due */
+	struct buf report;          /* for heartbeat_ack.unfit */
 };
 
 /* Until when a replica may answer eventually consistent reads (fresh.c). */
@@ -224,7 +230,7 @@ struct group {
 	uint64_t archived;                    /* as in msg_group_state */
 	enum msg_keeps keeps;
 	struct bytes non_members; /* owned; as in msg_log_need */
-	uint64_t copied; /* this and source: as in msg_group_state; see group_copied */
+	uint64_t copied;          /* this and source: as in msg_group_state; see group_copied */
 	uint32_t source;
 	struct install install;
 	struct repair *repair; /* owned; NULL: no repair is under way */
@@ -292,6 +298,7 @@ struct heartbeat_peer {
 	size_t nuncovered;
 	enum msg_room room;   /* of its disk, at its last answer */
 	uint64_t had_room_at; /* its last answer with room for deletes */
+	struct buf unfit;     /* heartbeat_ack.unfit of its last answer */
 	uint64_t hangs_until; /* its disk counts as hung until then */
 	/* its list */
 	uint64_t restart_id, upto; /* we have it up to change upto of that start of the peer; 0: not at all */
@@ -449,10 +456,8 @@ struct node {
 	struct marks marks;
 	struct standing standing;
 	struct clocks clocks;
-	struct {
-		enum msg_clock_verdict logged;
-		uint64_t hand_over_at; /* earliest time for the next leadership transfers */
-	} skew;
+	enum msg_clock_verdict logged_verdict; /* of the clocks */
+	struct leadership leadership;
 	uint64_t stopping;  /* when replica_stop was called; 0 = it was not */
 	uint64_t clean_end; /* end of the clean mark; 0 = not written */
 	uint64_t alive_end; /* end of the record that voids the last clean mark; no grant leaves before it is durable */
@@ -496,12 +501,6 @@ void group_describe(const struct group *g, struct buf *out);
 uint64_t group_append(struct node *n, struct group *g, uint8_t kind, uint64_t ballot, uint64_t slot, struct bytes body);
 /* The lowest slot that some member, as far as this leader knows, lacks; UINT64_MAX if we do not lead. */
 uint64_t group_lagging(const struct group *g);
-/*
- * For a leader: a member that could take over at once, and that suits (NULL: any does); 0: there is none.  It is a
- * storage replica that has all chosen entries.  Different groups prefer different members.
- */
-uint32_t group_successor(const struct node *n, const struct group *g,
-                         bool (*suits)(const struct node *n, const struct group *g, uint32_t replica));
 
 /* --- recover.c */
 bool recover_run(struct node *n, const struct wal_io *io, const struct wal_options *options, bool *lost);
@@ -562,12 +561,22 @@ void log_replica_tick(struct node *n);
 void log_replica_ask(struct node *n, struct group *g); /* ask the storage replicas for their checkpoints */
 void log_replica_run(struct node *n, struct group *g); /* drop chosen entries from memory */
 
+/* --- leadership.c */
+enum msg_unfitness leadership_unfitness(const struct node *n, const struct group *g,
+                                        uint32_t replica); /* for a leader */
+/*
+ * Our replica is unfit for that reason: transfer the leadership to the fittest member, if that one is fitter.
+ * False: there is no such member, we do not lead, or a transfer is under way.
+ */
+bool leadership_yield(struct node *n, struct group *g, enum msg_unfitness why);
+void leadership_tick(struct node *n);
+
 /* --- hung_disk.c */
 void hung_disk_tick(struct node *n);
 void hung_disk_on_message(struct node *n, struct bytes body);
-bool hung_disk_is_log(const struct node *n);       /* does our log hang? */
-uint64_t hung_disk_defer_us(const struct node *n); /* for px.defer_us */
-bool hung_disk_of_peer(const struct node *n, uint32_t replica);
+bool hung_disk_is_log(const struct node *n);                  /* does our log hang? */
+uint64_t hung_disk_defer_us(const struct node *n);            /* for px.defer_us */
+bool hung_disk_hangs(const struct node *n, uint32_t replica); /* of a peer, or our own */
 
 /* --- slow_disk.c */
 void slow_disk_proposed(struct node *n, const struct group *g, uint64_t slot);
@@ -576,6 +585,7 @@ void slow_disk_written(struct node *n);
 
 /* --- skew.c */
 void skew_tick(struct node *n);
+bool skew_is_far(const struct node *n, uint32_t replica); /* is its clock, or our own, far from the majority's? */
 /* Ask for that replica's clock, if it is unknown.  It answers this before a later message sent with the same `end`. */
 void skew_ask_first(struct node *n, uint32_t replica, uint64_t end);
 void skew_on_ask(struct node *n, struct bytes body);

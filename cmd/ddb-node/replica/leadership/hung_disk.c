@@ -1,5 +1,5 @@
 /*
- * A node whose disk hangs transfers its leaderships, and tells the others not to give it any.
+ * Notices that the disk hangs, and tells the other nodes, so that they transfer no leadership to this one.
  * Source: cmd/ddb-node/DESIGN, A disk that hangs.
  *
  * The log hangs when a sync is overdue (node_env.disk_healthy) and stays so for another half lease.  The leases of the
@@ -54,13 +54,15 @@ void hung_disk_on_message(struct node *n, struct bytes body)
 	}
 	for (uint32_t i = 0; i < n->leases.n; i++)
 		if (n->peer[i].replica == m.from)
-			n->peer[i].hangs_until = n->hung_disk.peers_until = n->now + n->opt.lease_us;
+			n->peer[i].hangs_until = n->now + n->opt.lease_us;
 }
 
-bool hung_disk_of_peer(const struct node *n, uint32_t replica)
+bool hung_disk_hangs(const struct node *n, uint32_t replica)
 {
-	const struct heartbeat_peer *p = n->now < n->hung_disk.peers_until ? heartbeat_peer(n, replica) : NULL;
+	const struct heartbeat_peer *p = replica != n->self ? heartbeat_peer(n, replica) : NULL;
 
+	if (replica == n->self)
+		return n->hung_disk.stalled || hung_disk_is_log(n);
 	return p != NULL && n->now < p->hangs_until;
 }
 
@@ -76,13 +78,6 @@ static void tell_peers(struct node *n)
 	buf_fini(&b);
 }
 
-static void hand_over_for_hung_disk(struct node *n)
-{
-	for (struct group *g = n->list_n > 0 ? n->groups : NULL; g != NULL; g = g->hh.next)
-		if (group_leads(g) && !g->px.draining && group_successor(n, g, NULL) != 0)
-			group_hand_over(n, g, group_successor(n, g, NULL));
-}
-
 /* The file for diagnostics may be on the same disk, and block the loop.  So the line waits for the second round. */
 void hung_disk_tick(struct node *n)
 {
@@ -92,7 +87,7 @@ void hung_disk_tick(struct node *n)
 		h->overdue_since = 0;
 	else if (h->overdue_since == 0)
 		h->overdue_since = n->now;
-	if (!h->stalled && !hung_disk_is_log(n)) {
+	if (!hung_disk_hangs(n, n->self)) {
 		if (h->rounds > 1)
 			log_info("the disk works again");
 		h->rounds = 0;
@@ -104,5 +99,4 @@ void hung_disk_tick(struct node *n)
 	if (++h->rounds == 2)
 		log_warn("the disk hangs; transferring leadership; see the log of this host's kernel");
 	tell_peers(n);
-	hand_over_for_hung_disk(n);
 }

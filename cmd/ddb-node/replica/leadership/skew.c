@@ -1,12 +1,10 @@
 /*
- * Clock skew: nodes compare their wall clocks, and a node whose clock is far from the majority's transfers its
- * leaderships.  clocks.h decides; this file exchanges the messages and acts.
+ * Clock skew: nodes compare their wall clocks.  clocks.h decides which are far from the majority's; this file exchanges
+ * the messages.
  * Source: cmd/ddb-node/replica/leadership/DESIGN, Clocks.
  */
 #include "base/log.h"
 #include "replica/replica_impl.h"
-
-#define HAND_OVER_EVERY_US 1000000u
 
 static uint64_t own_wall_us(const struct node *n)
 {
@@ -71,19 +69,14 @@ void skew_on_answer(struct node *n, struct bytes body)
 		clocks_told(&n->clocks, clock_source_of(n, m.from), m.from, m.asked, m.wall, n->now, own_wall_us(n));
 }
 
-static bool has_good_clock(const struct node *n, const struct group *g, uint32_t replica)
+/* Without a majority no clock is far.  An unknown clock counts as no better and no worse than our own. */
+bool skew_is_far(const struct node *n, uint32_t replica)
 {
-	(void)g;
-	return clocks_trusts(&n->clocks, clock_source_of(n, replica));
-}
+	const struct clocks *c = &n->clocks;
 
-/* A group without a successor keeps its leader, which uses the majority's time. */
-static void hand_over_for_skew(struct node *n)
-{
-	n->skew.hand_over_at = n->now + HAND_OVER_EVERY_US;
-	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (px_may_serve(&g->px, n->now) && !g->px.draining && group_successor(n, g, has_good_clock) != 0)
-			group_hand_over(n, g, group_successor(n, g, has_good_clock));
+	if (replica == n->self || clocks_wants(c, clock_source_of(n, replica)))
+		return c->state == MSG_CLOCK_FAR && c->latest == MSG_CLOCK_FAR;
+	return c->latest != MSG_CLOCK_NO_MAJORITY && !clocks_trusts(c, clock_source_of(n, replica));
 }
 
 static void log_state(const struct clocks *c)
@@ -122,9 +115,7 @@ void skew_tick(struct node *n)
 			for (unsigned i = 0; i < c->n; i++)
 				send_clock_ask(n, c->peer[i].replica, false, 0);
 	}
-	if (c->state != n->skew.logged)
+	if (c->state != n->logged_verdict)
 		log_state(c);
-	n->skew.logged = c->state;
-	if (c->state == MSG_CLOCK_FAR && c->latest == MSG_CLOCK_FAR && n->now >= n->skew.hand_over_at)
-		hand_over_for_skew(n);
+	n->logged_verdict = c->state;
 }

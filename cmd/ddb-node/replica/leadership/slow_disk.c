@@ -1,6 +1,6 @@
 /*
- * A leader whose disk has become slow transfers its leaderships.  While the other two members of a group are fast, they
- * are a quorum, and writes do not wait.  But as soon as one of them is away, every write would.
+ * Notices that a leader's disk has become slow.  While the other two members of a group are fast, they are a quorum,
+ * and writes do not wait.  But as soon as one of them is away, every write would, so another member should lead.
  * Source: ATC'22 paper, section 3 (gray failures).
  *
  * There is no absolute limit, because all nodes may share one slow disk.  The disk counts as slow if several entries in
@@ -29,15 +29,6 @@ void slow_disk_chosen(struct node *n, const struct group *g)
 		n->slow_disk.chosen_at = n->now;
 }
 
-static void hand_over_for_slow_disk(struct node *n)
-{
-	log_warn("the disk is slow compared with those of the other replicas; transferring leadership");
-	n->slow_disk.until = n->now + REST_US;
-	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (px_may_serve(&g->px, n->now) && !g->px.draining && group_successor(n, g, NULL) != 0)
-			group_hand_over(n, g, 0);
-}
-
 /* Call this before px hears of the sync, so that chosen_at is set only if the others chose the entry without us. */
 void slow_disk_written(struct node *n)
 {
@@ -51,5 +42,7 @@ void slow_disk_written(struct node *n)
 	if (s->times < IN_A_ROW)
 		return;
 	s->times = 0;
-	hand_over_for_slow_disk(n);
+	if (!replica_disk_slow(n))
+		log_warn("the disk is slow compared with those of the other replicas; transferring leadership");
+	s->until = n->now + REST_US;
 }

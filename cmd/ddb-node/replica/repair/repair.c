@@ -120,15 +120,6 @@ bool repair_met(struct node *n, uint64_t store)
 	return false;
 }
 
-bool repair_hand_over(struct node *n, struct group *g)
-{
-	uint32_t successor = group_leads(g) && !g->px.draining ? group_successor(n, g, NULL) : 0;
-
-	if (successor != 0)
-		group_hand_over(n, g, successor);
-	return successor != 0;
-}
-
 /* Most repairs end before a transfer of leadership would pay. */
 static void relieve_requests(struct node *n, struct group *g)
 {
@@ -137,7 +128,7 @@ static void relieve_requests(struct node *n, struct group *g)
 	if (r->refusing_since == 0)
 		return;
 	if (n->now > r->refused_at + n->opt.lease_us ||
-	    (r->refused_at >= r->refusing_since + n->opt.lease_us / 2 && repair_hand_over(n, g)))
+	    (r->refused_at >= r->refusing_since + n->opt.lease_us / 2 && leadership_yield(n, g, MSG_UNFIT_DAMAGED)))
 		r->refusing_since = 0;
 }
 

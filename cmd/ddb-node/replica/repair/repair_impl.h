@@ -76,7 +76,6 @@ struct repair {
 
 /* --- repair.c */
 struct repair *repair_of(struct node *n, struct group *g); /* creates it if needed */
-bool repair_hand_over(struct node *n, struct group *g);    /* false: we do not lead, or no member could */
 
 /* --- canvass.c */
 /*

@@ -82,7 +82,7 @@ static void want_snapshot(struct node *n, struct group *g, struct repair_rows *r
 {
 	if (replica_disk_full(n) || repair_awaits_snapshot(n, replica_find(n, n->repairs.by_snapshot)))
 		return;
-	if (group_is_leader(g) && !repair_hand_over(n, g))
+	if (group_is_leader(g) && !leadership_yield(n, g, MSG_UNFIT_DAMAGED))
 		return;
 	n->repairs.by_snapshot = g->id;
 	r->snapshot_from = r->canvass.earlier;

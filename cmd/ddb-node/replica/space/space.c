@@ -183,17 +183,15 @@ bool space_withholds(const struct node *n, const struct group *g, const struct p
 	       glog_bytes(&g->log, m->first, m->committed, SMALL_LAG_BYTES) >= SMALL_LAG_BYTES;
 }
 
-static bool member_has_room(const struct node *n, const struct group *g, uint32_t replica)
+bool space_is_exhausted(const struct node *n, const struct group *g, uint32_t replica)
 {
-	return room_of_member(n, g, replica) != MSG_ROOM_FOR_NOTHING;
+	return g->id != CATALOGUE_GROUP && room_of_member(n, g, replica) == MSG_ROOM_FOR_NOTHING;
 }
 
-static void transfer_to_room(struct node *n, struct group *g)
+/* While the group takes no writes at all, another leader could do no better. */
+bool space_needs_other_leader(const struct node *n, const struct group *g)
 {
-	uint32_t successor = group_successor(n, g, member_has_room);
-
-	if (successor != 0)
-		group_hand_over(n, g, successor);
+	return space_is_exhausted(n, g, n->self) && space_of_group(n, g) != MSG_ROOM_FOR_NOTHING;
 }
 
 void space_tick(struct node *n)
@@ -204,13 +202,6 @@ void space_tick(struct node *n)
 		s->exhausted_since = 0;
 	else if (s->exhausted_since == 0)
 		s->exhausted_since = n->now;
-	if (s->exhausted_since == 0 || n->now < s->transfer_at)
-		return;
-	s->transfer_at = n->now + n->opt.heartbeat_us;
-	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (g->id != CATALOGUE_GROUP && group_leads(g) && !g->px.draining &&
-		    space_of_group(n, g) != MSG_ROOM_FOR_NOTHING)
-			transfer_to_room(n, g);
 }
 
 /* --- a follower's outdated rows ----------------------------------------------------------------------------------- */

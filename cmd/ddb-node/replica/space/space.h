@@ -19,7 +19,6 @@ struct space_node {
 	unsigned disk_nodes;       /* space_set_disk_nodes */
 	bool only_store, only_wal; /* space_set_only_full */
 	uint64_t exhausted_since;  /* 0: the disk is not exhausted */
-	uint64_t transfer_at;      /* when leaderships are next transferred */
 	uint64_t peer_full_until;  /* from then on no peer that is up is full or paused */
 	uint64_t retrying;         /* the last group that has begun a snapshot after a misfit */
 };
@@ -48,6 +47,8 @@ void space_report(const struct node *n, struct msg_process_state *out); /* what 
 
 void space_note_full_peer(struct node *n); /* a peer has said that it is full, or paused */
 enum msg_room space_of_group(const struct node *n, const struct group *g); /* the writes for which a quorum has room */
+bool space_is_exhausted(const struct node *n, const struct group *g, uint32_t replica); /* or that member is paused */
+bool space_needs_other_leader(const struct node *n, const struct group *g);
 /* A quorum has room, but a write could now overrun a disk: ours, or that of a member on which we depend. */
 bool space_must_wait(const struct node *n, const struct group *g);
 bool space_takes_rows(const struct node *n, const struct group *g); /* at least deletes, and without waiting */

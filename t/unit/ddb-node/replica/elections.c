@@ -11,7 +11,7 @@
 #define AT_ONCE 4u
 
 static struct traffic {
-	uint64_t of_type[PX_RELEASE + 1], px, px_to[NODES + 1];
+	uint64_t of_type[PX_RELEASE + 1], px, px_to[NODES + 1], prepares_from[NODES + 1];
 	uint64_t listed; /* groups in heartbeats */
 	unsigned most_running;
 } sent;
@@ -27,6 +27,7 @@ static enum fate watch(const struct packet *p)
 	if (p->type == MSG_px && msg_get_px(body, &m, MSG_VERSION)) {
 		sent.of_type[m.type]++;
 		sent.px++;
+		sent.prepares_from[p->from] += m.type == PX_PREPARE;
 		sent.px_to[p->to]++;
 		sent.most_running = MAX(sent.most_running, up(p->from)->n->elections.running);
 	}
@@ -157,14 +158,15 @@ static void ask(uint32_t id, uint64_t group)
 TEST(a_group_that_a_request_waits_for_goes_first)
 {
 	const uint64_t last = FIRST + MANY - 3;
+	uint32_t successor;
 
 	begin(MANY);
 	node_stop(up(1)->n, w.now);
 	run(3 * STEP_US);
 	ask(2, last);
 	ask(3, last);
-	leader(last);
-	CHECK(campaigns() <= 5 * AT_ONCE);
+	successor = leader(last)->id; /* the other one works through its own share of the groups meanwhile */
+	CHECK(sent.prepares_from[successor] / 2 <= 5 * AT_ONCE);
 	stop();
 }
 
