@@ -6,52 +6,27 @@
  * such a node must also run a memds, and for operations on tables an autoadmin.
  * Once the faults have not changed for recovery_us, each new request must succeed, and none may wait for ANSWER_US more.
  * Load and splits are no faults, nor is the transfer of a leadership over a sound link to a sound node.
- * A node that has missed a split may get the child only from autoadmin.  If the quorum needs that node, items have the bound of tables.
  * There is no bound while a host is overloaded, or while a link loses some packets.
  */
 #include "routers.h"
 
 #define ANSWER_US (2 * SEC)
-#define CHILDREN_MAX 32
 
 /* A lock is left when its coordinator is lost.  Nodes ask about it after 2 s. */
 static const uint64_t recovery_us[NEEDS] = { [NEED_ITEMS] = 3 * SEC, [NEED_LOCKS] = 6 * SEC, [NEED_TABLES] = 10 * SEC };
 
 static bool begun;
 static uint64_t changed_at; /* 0: there has been no fault */
-static uint64_t children[CHILDREN_MAX]; /* of splits */
-static bool missed_split[NODES];        /* as of changed_at */
 
 void liveness_begin(void)
 {
 	begun = true;
 }
 
-void liveness_split(uint64_t child)
-{
-	size_t i = 0;
-
-	while (i + 1 < CHILDREN_MAX && children[i] != 0 && children[i] != child)
-		i++;
-	children[i] = child;
-}
-
-static bool lacks_child(const struct host *h)
-{
-	for (size_t i = 0; i < CHILDREN_MAX && children[i] != 0; i++)
-		for (const struct host *other = world.host; other < world.host + NODES; other++)
-			if (storage_has_group(other, children[i]) && !storage_has_group(h, children[i]))
-				return true;
-	return false;
-}
-
 void liveness_changed(void)
 {
-	if (!begun)
-		return;
-	changed_at = world.now;
-	for (unsigned i = 0; i < NODES; i++)
-		missed_split[i] = lacks_child(&world.host[i]);
+	if (begun)
+		changed_at = world.now;
 }
 
 static bool serves(const struct host *h, enum program program)
@@ -83,17 +58,6 @@ static bool is_in_quorum(const struct host *h)
 	return false;
 }
 
-static bool needs_autoadmin(void)
-{
-	for (unsigned i = 0; i < NODES; i++) {
-		const struct host *a = &world.host[i], *b = &world.host[(i + 1) % NODES];
-
-		if (is_sound_node(a) && is_sound_node(b) && is_linked(a, b) && !missed_split[a->index] && !missed_split[b->index])
-			return false;
-	}
-	return true;
-}
-
 static bool is_unbounded(void)
 {
 	for (const struct host *h = world.host; h < world.host + ROUTERS; h++)
@@ -109,14 +73,14 @@ static bool must_serve(const struct host *router, enum need need)
 		return false;
 	for (const struct host *h = world.host; h < world.host + NODES; h++)
 		if (is_linked(router, h) && is_in_quorum(h) && serves(h, MEMDS) &&
-		    ((need != NEED_TABLES && !needs_autoadmin()) || serves(h, AUTOADMIN)))
+		    (need != NEED_TABLES || serves(h, AUTOADMIN)))
 			return true;
 	return false;
 }
 
 static uint64_t recovered_at(enum need need)
 {
-	return changed_at > 0 ? changed_at + recovery_us[needs_autoadmin() ? NEED_TABLES : need] : 0;
+	return changed_at > 0 ? changed_at + recovery_us[need] : 0;
 }
 
 uint64_t liveness_due(const struct host *router, enum need need, uint64_t from)

@@ -260,7 +260,6 @@ __typeof__(net_frame_take) __real_net_frame_take;
 WRAP(enum net_frame_result, net_frame_take, struct bytes in, size_t max, struct net_frame *f, size_t *bytes)
 {
 	enum net_frame_result result = __real_net_frame_take(in, max, f, bytes);
-	struct msg_group_split split;
 
 	if (result != NET_FRAME_WHOLE)
 		return result;
@@ -272,8 +271,6 @@ WRAP(enum net_frame_result, net_frame_take, struct bytes in, size_t max, struct 
 	world.count.ledger_asked += f->type == MSG_tx_ask;
 	world.count.splits += f->type == MSG_group_split;
 	world.count.detour_frames += f->type == MSG_detour_bytes;
-	if (f->type == MSG_group_split && msg_get_group_split(f->body, &split, MSG_VERSION))
-		liveness_split(split.child);
 	chaos_frame(f->type);
 	return result;
 }

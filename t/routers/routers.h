@@ -218,7 +218,6 @@ void sockets_close_all(struct process *p);
 /* --- storage.c */
 
 void storage_init(struct host *h);
-bool storage_has_group(const struct host *h, uint64_t group);
 void storage_turn_ends(struct host *h); /* of its node, which may have given the store jobs */
 void storage_crash(struct host *h, enum crash how);
 
@@ -242,7 +241,6 @@ enum need { NEED_ITEMS, NEED_LOCKS, NEED_TABLES, NEEDS };
 
 void liveness_begin(void);
 void liveness_changed(void);                                            /* a fault has begun or ended */
-void liveness_split(uint64_t child); /* autoadmin asks for one */
 void liveness_transfer(const struct host *from, const struct host *to); /* of a leadership */
 /* By when a request that began at `from` must be answered, as things are now.  NEVER: the router cannot serve. */
 uint64_t liveness_due(const struct host *router, enum need need, uint64_t from);

@@ -134,13 +134,6 @@ static bool has_work(const struct storage *s)
 	return store_mem_waiting(s->store) > 0 || store_mem_reads(s->store)->awaited > 0;
 }
 
-bool storage_has_group(const struct host *h, uint64_t group)
-{
-	struct store_meta meta;
-
-	return store_mem_meta(h->storage->store, group, false, &meta);
-}
-
 void storage_turn_ends(struct host *h)
 {
 	struct storage *s = h->storage;

@@ -475,15 +475,39 @@ void split_orphan_children(struct node *n, const struct group *g)
 			orphan(n, c);
 }
 
+/*
+ * The snapshot has skipped the entry of this split, so carry it out from the system row that describes the child.
+ * The parent still has the child's keys, which proves that this node has never created the child (see the top of the
+ * file).  A parent that joined after the split never had these keys, and its node is no member of the child.
+ */
+static void execute_missed(struct node *n, struct group *g, const struct split_child *h)
+{
+	struct entry e = { .timestamp = h->time, .child = h->group, .low = h->low, .high = h->high };
+	struct msg_partition p;
+	struct msg_member m;
+	struct bytes part;
+
+	if (msg_get_partition(h->partition, &p, MSG_VERSION)) {
+		e.origin = p.ballot;
+		while (e.nmembers < PX_MEMBERS_MAX && msg_list_next(&p.members, &part) &&
+		       msg_get_member(part, &m, MSG_VERSION))
+			e.member[e.nmembers++] = (struct entry_member){ m.replica, m.role };
+	}
+	if (is_ours(n, &e))
+		make_child(n, g, h->slot, &e);
+	narrow(g, h->low);
+}
+
 void split_installed(struct node *n, struct group *g)
 {
 	forget_children(g);
 	load_children(g);
 	for (size_t i = 0; i < g->split.n; i++) {
-		struct group *c = unborn_child(n, g, g->split.children[i].group);
+		struct group *c;
 
 		if (!is_narrow(g, g->split.children[i].low))
-			narrow(g, g->split.children[i].low);
+			execute_missed(n, g, &g->split.children[i]);
+		c = unborn_child(n, g, g->split.children[i].group);
 		if (c != NULL)
 			orphan(n, c);
 	}

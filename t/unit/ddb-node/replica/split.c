@@ -446,6 +446,67 @@ TEST(a_replica_that_was_away_makes_the_new_group_itself)
 	stop();
 }
 
+/* Node 3 returns when the others no longer have the entry of the split, so it gets a snapshot of the parent. */
+static void miss_split(void)
+{
+	start(3);
+	fill();
+	node_down(3);
+	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
+	run(200 * STEP_US);
+	for (uint32_t id = 1; id <= 2; id++) {
+		struct group *g = replica_find(up(id)->n, BASE);
+
+		glog_trim(&g->log, g->meta.applied + 1);
+		px_trimmed(&g->px, g->log.base);
+	}
+	boot(&w.peer[2]);
+	for (unsigned i = 0; i < 2000 && replica_metrics(up(3)->n)->snapshots_got.v == 0; i++)
+		run(STEP_US);
+	CHECK_INT(replica_metrics(up(3)->n)->snapshots_got.v, 1);
+}
+
+TEST(a_node_that_missed_the_split_creates_the_child_and_completes_its_quorum)
+{
+	uint32_t first = version + 1;
+
+	miss_split();
+	node_down(1);
+	check_items(first);
+	boot(&w.peer[0]);
+	run(2000000);
+	check_equal(CHILD);
+	stop();
+}
+
+TEST(a_crash_after_the_snapshot_does_not_lose_the_missed_child)
+{
+	for (unsigned steps = 0; steps < 4; steps++) {
+		miss_split();
+		run(steps * STEP_US);
+		node_down(3);
+		boot(&w.peer[2]);
+		run(3000000);
+		check_equal(CHILD);
+		stop();
+	}
+}
+
+TEST(another_snapshot_does_not_bring_back_a_missed_child_that_was_dropped)
+{
+	miss_split();
+	run(2000000);
+	drop_group(up(3)->n, replica_find(up(3)->n, CHILD));
+	run(10 * STEP_US);
+	node_down(3);
+	CHECK(store_mem_damage(w.peer[2].store, BASE));
+	boot(&w.peer[2]);
+	run(3000000);
+	CHECK_INT(replica_metrics(up(3)->n)->snapshots_got.v, 1);
+	CHECK(replica_find(up(3)->n, CHILD) == NULL);
+	stop();
+}
+
 /* The split is replayed, because the store has forgotten it, but the replica has left the node since. */
 TEST(a_replica_that_has_left_does_not_come_back)
 {
@@ -640,4 +701,7 @@ X(global_indexes_follow_both_groups) X(global_indexes_hear_first_what_came_first
 	X(a_replica_without_rows_sees_a_split_and_then_gets_an_older_snapshot)
 	X(two_generations_of_splits_survive_a_power_cut) X(the_only_replica_of_a_parent_gets_its_rows_from_a_log_with_a_split)
 	X(a_parent_without_rows_may_leave_and_its_child_fetches_rows_elsewhere)
-	X(a_replica_that_has_left_does_not_come_back) X(a_scan_that_goes_too_far_is_refused))
+	X(a_replica_that_has_left_does_not_come_back)
+X(a_node_that_missed_the_split_creates_the_child_and_completes_its_quorum)
+X(a_crash_after_the_snapshot_does_not_lose_the_missed_child)
+X(another_snapshot_does_not_bring_back_a_missed_child_that_was_dropped) X(a_scan_that_goes_too_far_is_refused))
