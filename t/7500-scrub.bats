@@ -292,3 +292,20 @@ began() {
 	assert_equal "$(findings .node)" a
 	assert [ -f "$DDB_HOME/scrub/resolved/0000000f.json" ]
 }
+
+catalogue_is_on() { # NODES
+	ddb status --json | jq -e --arg nodes "$1" '.cluster.catalogue.replicas | map(.node) | sort | join(" ") == $nodes'
+}
+
+@test "scrub: the catalogue is found on the last three of twelve nodes" {
+	local node
+	cluster_start
+	ddb node balance off
+	for node in d e f g h i; do ddb node add $node --zone zone-a; done
+	for node in d e f g h i; do ddb node drain $node; done
+	for node in a b c; do ddb node add "last-$node" --zone zone-$node; done
+	for node in a b c; do ddb node drain $node; done
+	wait_for catalogue_is_on 'last-a last-b last-c'
+	assert_equal "$(grep '^node ' "$DDB_HOME/cluster" | sed -n '10,$p' | cut -d ' ' -f 3 | xargs)" 'last-a last-b last-c'
+	quiet ddb-scrub run --level sums --limit-rate 1G
+}

@@ -9,24 +9,68 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "calls/rpc_fanout.h"
 #include "data/catalogue.h"
 #include "proto/msg.h"
 
 #define BARRIER_WAIT_MS 20000 /* how long a replica may take to reach the barrier */
 #define BARRIER_POLL_MS 20    /* short, because a run may wait once for every key range that it checks */
+#define SEARCH_MS 2000        /* how long the search for the catalogue waits for the remaining nodes */
 
-/* The catalogue is not in the routing map, so the nodes of the cluster file are tried. */
+struct candidate {
+	const char *addr;
+	uint64_t rank; /* 0: it has not responded; UINT64_MAX: it leads; else 1 + the slot of its configuration */
+};
+
+/* Returns false if the node has responded that it has no replica of the catalogue. */
+static bool rank_node(const struct rpc_fanout *ask, struct candidate *out)
+{
+	struct msg_partition p;
+	struct msg_got m;
+
+	*out = (struct candidate){ .addr = ask->node->addr };
+	if (!ask->answered || !msg_get_got(buf_view(&ask->answer), &m, MSG_VERSION))
+		return true;
+	if (m.result == RESULT_OK)
+		out->rank = UINT64_MAX;
+	else
+		out->rank = 1 + (msg_get_partition(m.partition, &p, MSG_VERSION) ? p.config_slot : 0);
+	return m.result != RESULT_NO_GROUP;
+}
+
+static int by_descending_rank(const void *a, const void *b)
+{
+	return mem_order_u64(&((const struct candidate *)b)->rank, &((const struct candidate *)a)->rank);
+}
+
+/*
+ * The catalogue is not in the routing map, so every node of the cluster file gets a read of it.  Members come before
+ * former members, which know an older configuration.  Nodes that have not responded take the remaining places, because
+ * they may be members that are just restarting.
+ */
 static void locate_catalogue(struct replicas *c)
 {
-	const struct cluster *l = &c->s->cluster;
+	const struct msg_get get = { CATALOGUE_GROUP, CATALOGUE_TABLE, CATALOGUE_SCHEMA,
+		                     .consistent = MSG_READ_STRONG };
 	struct location_part *p = mem_new(sizeof *p);
+	size_t n, found = 0;
+	struct rpc_fanout *asks = rpc_fanout_nodes(c->s->home, &c->s->cluster, MSG_get, &n);
+	struct candidate *v = mem_new((n + 1) * sizeof *v);
 
 	c->location = (struct location){ .table = { .id = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA },
 		                         .part = p,
 		                         .parts = 1 };
 	p->group = CATALOGUE_GROUP;
-	for (size_t i = 0; i < l->nodes_n && p->replicas < PX_MEMBERS_MAX; i++)
-		p->replica[p->replicas++] = mem_str(l->nodes[i].addr);
+	for (size_t i = 0; i < n; i++)
+		msg_put_get(&asks[i].body, &get, MSG_VERSION);
+	rpc_fanout_all(c->s->home, &c->s->cluster, asks, n, SEARCH_MS);
+	for (size_t i = 0; i < n; i++)
+		found += rank_node(&asks[i], &v[found]);
+	qsort(v, found, sizeof *v, by_descending_rank);
+	for (size_t i = 0; i < found && i < PX_MEMBERS_MAX; i++)
+		p->replica[p->replicas++] = mem_str(v[i].addr);
+	rpc_fanout_free(asks, n);
+	free(v);
 }
 
 int replicas_open(struct replicas *c, struct scrub *s, const char *table, struct bytes low)
