@@ -67,12 +67,87 @@ is_stored() {
 	mv "$node/lost-1-wal" "$node/wal"
 	assert_equal "$(find "$node"/{wal,store} -name '*.seg' -o -name '*.run' | sort | xargs cksum)" "$before"
 
+	rm -f "$node"/wal/*.parity
 	segment=$(grep -l MARKED "$node"/wal/*.seg)
 	flip "$segment" "$(grep -abo MARKED "$segment" | sed -n '1s/:.*//p')"
 	run -9 ddb-node --rows "$node/store"
-	assert_output --partial 'wal is damaged at position'
+	assert_output --regexp 'log record at position [0-9]+ .*the body is damaged.*wal is damaged'
 	assert_equal "$(items "$node")" "$(grep -v MAR <<<"$wanted")"
 	run -9 ddb-node --rows "$node/wal"
+}
+
+logged() { # LOG: the ids of the items in its entries, also if the command fails
+	{ ddb-node --rows "$1" || true; } | jq -r 'select(.item.v) | .item.id.N' | sort -nu | xargs
+}
+
+# Each start begins a segment.  SEGMENTS gets those with the items 1, 2 and 3.
+three_segments() {
+	local id
+	for id in 1 2 3; do
+		cluster_start --replicas 1
+		[ $id != 1 ] || ddb create items --key id:N
+		ddb put items "{\"id\":$id,\"v\":\"MARKED$id\"}"
+		ddb down
+		SEGMENTS[id]=$(grep -l MARKED$id "$DDB_HOME"/node-a/wal/*.seg)
+	done
+}
+
+@test "rows: parity repairs the log in memory, and no file changes" {
+	local log before
+	three_segments
+	log=$DDB_HOME/node-a/wal
+	flip "${SEGMENTS[2]}" "$(grep -abo MARKED "${SEGMENTS[2]}" | sed -n '1s/:.*//p')"
+	flip "${SEGMENTS[1]}" 20
+	truncate -s 100 "${SEGMENTS[3]%.seg}.parity" # a node would replace this file
+	touch "$log/new.tmp"                         # and delete this one
+	before=$(cksum "$log"/*)
+	run -0 --separate-stderr ddb-node --rows "$log"
+	assert_regex "$stderr" 'is damaged: a checksum is wrong; no record is lost'
+	assert_equal "$(logged "$log")" '1 2 3'
+	run -0 ddb-node --rows "$DDB_HOME/node-a"
+	assert_equal "$(cksum "$log"/*)" "$before"
+}
+
+@test "rows: the segments before and after a lost one are read" {
+	local log
+	three_segments
+	log=$DDB_HOME/node-a/wal
+	rm "${SEGMENTS[2]%.seg}.parity"
+	flip "${SEGMENTS[2]}" 20
+	run -9 --separate-stderr ddb-node --rows "$log"
+	assert_regex "$stderr" "the segment's header is bad"
+	assert_equal "$(logged "$log")" '1 3'
+	rm "${SEGMENTS[2]}"
+	run -9 --separate-stderr ddb-node --rows "$log"
+	assert_regex "$stderr" 'the segment is missing'
+	assert_equal "$(logged "$log")" '1 3'
+}
+
+# The node prepares its next segment by renaming a trimmed one, which keeps the old header and records.
+next_segment_is_recycled() {
+	local files=("$DDB_HOME"/node-a/wal/*.seg) sequence
+	sequence=$(od -An -tu8 -j 40 -N 8 "${files[-1]}")
+	((sequence != 0 && sequence != 10#$(basename "${files[-1]}" .seg)))
+}
+
+overwrite_until_recycled() {
+	next_segment_is_recycled && return
+	load_items 1 20 "old$(printf '%0100000d' 0)"
+	false
+}
+
+@test "rows: a recycled segment that the node has not used yet is no part of the log" {
+	cluster_start --replicas 1 --segment 8M --collect 1M
+	ddb create items --key id:N
+	wait_for overwrite_until_recycled
+	load_items 1 20 new
+	ddb down
+	assert next_segment_is_recycled
+	run -0 --separate-stderr ddb-node --rows "$DDB_HOME/node-a"
+	assert_empty "$stderr"
+	assert_equal "$(items "$DDB_HOME/node-a")" "$(seq -f '%g new' 20)"
+	run -0 --separate-stderr ddb-node --rows "$DDB_HOME/node-a/wal"
+	assert_equal "$(jq -rs 'map(select(.item.v)) | last.item.v.S[:3]' <<<"$output")" new
 }
 
 # bats test_tags=long

@@ -286,14 +286,14 @@ static int show_run(const char *path, uint64_t *losses)
 
 /* --- a log -------------------------------------------------------------------------------------------------------- */
 
-static int print_entry(void *arg, const struct wal_segment_record *r, struct bytes body)
+static int print_entry(void *arg, const struct wal_record *r)
 {
 	struct entry_row row;
 	struct entry e;
 	int code = 0;
 
 	(void)arg;
-	if (r->kind != WAL_SEGMENT_ENTRY || !entry_get(body, &e) || e.type != ENTRY_WRITE)
+	if (r->kind != WAL_SEGMENT_ENTRY || !entry_get(r->body, &e) || e.type != ENTRY_WRITE)
 		return 0;
 	for (struct bytes rest = e.rows; code == 0 && entry_row_next(&rest, &row);) {
 		struct item_head h = { .flags = row.flags & ENTRY_ROW_DELETE ? ITEM_HEAD_TOMBSTONE : 0,

@@ -7,10 +7,11 @@
 #include <uthash.h>
 
 #include "base/exit.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "crypto/host_keys.h"
+#include "disk/wal/wal_disk.h"
+#include "log/wal_recover.h"
 #include "proto/msg.h"
 #include "store/system_row.h"
 
@@ -18,94 +19,28 @@
 
 struct reading {
 	const char *dir;
-	int (*each)(void *arg, const struct wal_segment_record *r, struct bytes body);
+	int (*each)(void *arg, const struct wal_record *r);
 	void *arg;
-	uint64_t *losses;
-	uint64_t end;    /* the position after the last segment's records; 0: there was none yet */
-	uint64_t broken; /* of a bad record that may be the torn end of the log; 0: none */
-	/* of the segment that is read */
-	const char *path;
-	struct buf image;
-	struct cipher *cipher; /* NULL: it is plain */
+	int code;
 };
 
-static void report_damage(struct reading *l, uint64_t position)
+static bool load_log_key(void *arg, uint64_t key)
 {
-	log_err("%s is damaged at position %" PRIu64 "; the records there are left out", l->dir, position);
-	++*l->losses;
-	l->broken = 0;
+	struct reading *l = arg;
+	struct buf why = { 0 };
+	bool ok = host_keys_need(l->dir, key, &why);
+
+	if (!ok)
+		l->code = DDB_EXIT_USAGE;
+	return log_unless(ok, &why);
 }
 
-/* body lies in l->image, and is decrypted there. */
-static int give_record(struct reading *l, const struct wal_segment_record *r, struct bytes body)
+static void give_record(void *arg, const struct wal_record *r)
 {
-	if (l->cipher == NULL || r->kind == WAL_SEGMENT_PAD)
-		return l->each(l->arg, r, body);
-	if (wal_segment_unseal(l->cipher, r, l->image.p + (body.p - l->image.p)))
-		return l->each(l->arg, r, (struct bytes){ body.p, body.n - CIPHER_TAG_BYTES });
-	log_err("%s: position %" PRIu64 ": " WAL_SEGMENT_ALTERED, l->path, r->position);
-	return DDB_EXIT_IO;
-}
+	struct reading *l = arg;
 
-/* A bad record is damage if a later one proves that it was synced. */
-static int read_records(struct reading *l, const struct wal_segment_header *h)
-{
-	uint64_t sound_until = l->broken != 0 ? l->broken : l->end;
-	struct wal_segment_record r;
-	struct wal_segment_walk w;
-	struct bytes body;
-	int code = 0;
-
-	if (l->end != 0 && h->first_position > sound_until)
-		report_damage(l, sound_until);
-	l->broken = 0; /* a restart has cut off what follows */
-	wal_segment_walk_init(&w, buf_view(&l->image), h);
-	while (code == 0) {
-		enum wal_segment_verdict v;
-
-		l->end = wal_segment_walk_position(&w);
-		v = wal_segment_walk_next(&w, &r, &body);
-		if (v == WAL_SEGMENT_SHORT || (v == WAL_SEGMENT_BAD_HEADER && !wal_segment_walk_skip(&w)))
-			break;
-		if (v != WAL_SEGMENT_OK && l->broken == 0)
-			l->broken = l->end;
-		if (v == WAL_SEGMENT_OK && l->broken != 0 && r.durable > l->broken)
-			report_damage(l, l->broken);
-		if (v == WAL_SEGMENT_OK)
-			code = give_record(l, &r, body);
-	}
-	return code;
-}
-
-static int read_encrypted(struct reading *l, const struct wal_segment_header *h)
-{
-	int code;
-
-	l->cipher = host_keys_cipher(l->path, &h->stamp, WAL_SEGMENT_PURPOSE);
-	code = l->cipher != NULL ? read_records(l, h) : DDB_EXIT_USAGE;
-	cipher_free(l->cipher);
-	l->cipher = NULL;
-	return code;
-}
-
-/* A segment without a header and without records was never used. */
-static int read_segment(struct reading *l, const char *path)
-{
-	struct wal_segment_header h;
-	int code = 0;
-
-	l->path = path;
-	if (file_read(path, &l->image) != 0) {
-		log_err("%s: %m; its records are left out", path);
-		++*l->losses;
-	} else if (wal_segment_header_get(buf_view(&l->image), &h) == WAL_SEGMENT_OK) {
-		code = h.stamp.key != KEYRING_NONE ? read_encrypted(l, &h) : read_records(l, &h);
-	} else if (wal_segment_any(buf_view(&l->image), l->end != 0 ? &l->end : NULL)) {
-		log_err("%s: its header is damaged, or of a later version; its records are left out", path);
-		++*l->losses;
-	}
-	buf_fini(&l->image);
-	return code;
+	if (l->code == 0 && r->kind != WAL_GAP && !r->damaged)
+		l->code = l->each(l->arg, r);
 }
 
 static int is_segment(const struct dirent *e)
@@ -128,29 +63,30 @@ bool show_log_is(const char *dir)
 	return is;
 }
 
-int show_log_each(const char *dir, int (*each)(void *arg, const struct wal_segment_record *r, struct bytes body),
-                  void *arg, uint64_t *losses)
+int show_log_each(const char *dir, int (*each)(void *arg, const struct wal_record *r), void *arg, uint64_t *losses)
 {
-	struct reading l = { .dir = dir, .each = each, .arg = arg, .losses = losses };
-	struct dirent **names = NULL;
-	int n = scandir(dir, &names, is_segment, alphasort), code = 0;
+	struct reading l = { .dir = dir, .each = each, .arg = arg };
+	struct wal_disk *disk = wal_disk_open_read_only(dir);
+	struct wal_found found = { .verdict = WAL_FAILED };
 
-	if (n <= 0) {
-		log_err("%s: the log is missing or unreadable, so the newest writes are left out", dir);
-		++*losses;
-	}
-	for (int i = 0; i < n; i++) {
-		char *path = mem_fmt("%s/%s", dir, names[i]->d_name);
+	if (disk != NULL) {
+		const struct wal_io io = wal_disk_io(disk);
 
-		if (code == 0)
-			code = read_segment(&l, path);
-		free(path);
-		free(names[i]);
+		wal_recover_salvage(&io, load_log_key, give_record, &l, &found);
+		wal_disk_close(disk);
 	}
-	if (code == 0 && l.broken != 0)
+	if (l.code != 0)
+		return l.code;
+	if (found.verdict == WAL_CLEAN && found.n == 0 && !found.next_there)
+		found.verdict = WAL_FAILED; /* no file is named like a segment */
+	if (found.verdict == WAL_FAILED)
+		log_err("%s cannot be read to its end, so the newest writes are left out", dir);
+	else if (found.verdict != WAL_CLEAN)
+		log_err("%s is damaged at the positions above; the records there are left out", dir);
+	else if (found.torn)
 		log_warn("%s ends in an incomplete record, as after a power cut; it is left out", dir);
-	free(names);
-	return code;
+	*losses += found.verdict != WAL_CLEAN;
+	return 0;
 }
 
 /* --- the entries that the store lacks ----------------------------------------------------------------------------- */
@@ -199,7 +135,7 @@ static void forget(struct groups *s, struct group *g)
 	free(g);
 }
 
-static int collect(void *arg, const struct wal_segment_record *r, struct bytes body)
+static int collect(void *arg, const struct wal_record *r)
 {
 	struct group *g = r->group != 0 ? find_or_add(arg, r->group) : NULL;
 	uint64_t chosen = r->kind == WAL_SEGMENT_CHOSEN ? r->slot : 0;
@@ -209,7 +145,7 @@ static int collect(void *arg, const struct wal_segment_record *r, struct bytes b
 		return 0;
 	if (r->kind == WAL_SEGMENT_GROUP || r->kind == WAL_SEGMENT_STATE || r->kind == WAL_SEGMENT_INSTALLED) {
 		g->described = true;
-		if (msg_get_group_desc(body, &d, 1) || msg_get_group_desc(body, &d, 2)) {
+		if (msg_get_group_desc(r->body, &d, 1) || msg_get_group_desc(r->body, &d, 2)) {
 			chosen = d.committed;
 			g->log_only = d.log_only != 0;
 		}
@@ -217,7 +153,7 @@ static int collect(void *arg, const struct wal_segment_record *r, struct bytes b
 	if (chosen > g->chosen)
 		g->chosen = chosen;
 	if (r->kind == WAL_SEGMENT_ENTRY && r->slot > g->applied) {
-		struct record copy = { r->slot, g->records, bytes_copy(body) };
+		struct record copy = { r->slot, g->records, bytes_copy(r->body) };
 
 		MEM_PUSH(g->record, g->records, copy);
 	}

@@ -1,21 +1,20 @@
 /*
- * show_log: reads the log of a stopped node for --rows, and finds the rows that its store lacks.  It goes on past
- * damage, which recovery (log/wal_recover.h) must not.
+ * show_log: reads the log of a stopped node for --rows, and finds the rows that its store lacks.  The records come from
+ * the code of a node's recovery (log/wal_recover.h), which here goes on past damage.
  * Does not: write, or print rows.
  */
 #ifndef NODE_SHOW_LOG_H
 #define NODE_SHOW_LOG_H
 
-#include "proto/wal_segment.h"
+#include "log/wal.h"
 #include "store/store.h"
 
 bool show_log_is(const char *dir); /* does the directory have segments? */
 /*
- * Call each for the sound records, oldest first, until it returns an exit code.  Returns that code, or 0.  Each damaged
- * place is logged, and counted in *losses.  A missing key or an altered record is logged, and is an exit code, too.
+ * Call each for the intact records, oldest first, until it returns an exit code.  Returns that code, or 0.  Damage that
+ * the log's parity cannot repair is logged, and counted in *losses.  A missing key is logged, and is an exit code, too.
  */
-int show_log_each(const char *dir, int (*each)(void *arg, const struct wal_segment_record *r, struct bytes body),
-                  void *arg, uint64_t *losses);
+int show_log_each(const char *dir, int (*each)(void *arg, const struct wal_record *r), void *arg, uint64_t *losses);
 
 struct show_log_row {
 	uint64_t holder;       /* the group whose store has the key; it may not have applied its splits yet */

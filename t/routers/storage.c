@@ -231,6 +231,7 @@ void wal_disk_offer(struct wal_disk *d, enum wal_disk_offer offer) {}
 bool wal_disk_is_left(const struct wal_disk *d) { return false; }
 uint64_t wal_disk_write(struct wal_disk *d, struct wal *w) { abort(); }
 void wal_disk_tally_keys(struct wal_disk *d, const struct wal *w, struct key_tally *out) { wal_tally_keys(w, out); }
+struct wal_disk *wal_disk_open_read_only(const char *dir) { abort(); }
 void wal_disk_parity_allow(struct wal_disk *d) {}
 void wal_disk_tick(struct wal_disk *d, uint64_t now_us) {}
 void undelete_arm(const char *home, const char *node, const struct identity *id) {}

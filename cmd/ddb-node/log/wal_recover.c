@@ -14,7 +14,8 @@
 
 struct recovery {
 	const struct wal_io *io;
-	const struct wal_options *options;
+	const struct wal_options *options;         /* NULL in a salvage */
+	bool (*load_key)(void *arg, uint64_t key); /* only in a salvage */
 	void (*visit)(void *arg, const struct wal_record *r);
 	void *arg;
 	struct wal_found *out;
@@ -22,7 +23,7 @@ struct recovery {
 	struct wal_segment_header *headers; /* of seqs */
 	struct wal_mending *mendings;       /* likewise */
 	size_t n, born; /* number of files; of those with a valid header: all, or all but the last */
-	size_t first;   /* the files before this one end in a missing file or a bad header, and are not read */
+	size_t first;   /* the files before this one end in a missing file or a bad header; a recovery skips them */
 	struct gap {    /* the last one */
 		const char *what; /* NULL: there is none */
 		uint64_t seq, position, end;
@@ -36,11 +37,25 @@ static void give_up(struct recovery *r, enum wal_verdict verdict)
 	r->out->verdict = verdict;
 }
 
+static bool is_salvage(const struct recovery *r)
+{
+	return r->options == NULL;
+}
+
+/* Returns whether the reading goes on. */
 static bool lost(struct recovery *r, uint64_t seq, uint64_t position, const char *what)
 {
 	log_err("log segment %" PRIu64 ": position %" PRIu64 ": %s; records are lost", seq, position, what);
 	give_up(r, WAL_LOST);
-	return false;
+	return is_salvage(r);
+}
+
+/* A recovery judges only the last gap, because it uses nothing before that.  A salvage reports each one. */
+static void begin_gap(struct recovery *r, const char *what, uint64_t seq, uint64_t position)
+{
+	r->gap = (struct gap){ what, seq, position, ENDLESS };
+	if (is_salvage(r))
+		lost(r, seq, position, what);
 }
 
 /* Is the log whole from its redo point on? */
@@ -67,8 +82,8 @@ static bool foreign(struct recovery *r, uint64_t seq, const struct wal_segment_h
 {
 	const struct wal_options *o = r->options;
 
-	if (memcmp(h->cluster, o->cluster, sizeof o->cluster) == 0 && h->node == o->node &&
-	    h->incarnation == o->incarnation)
+	if (is_salvage(r) || (memcmp(h->cluster, o->cluster, sizeof o->cluster) == 0 && h->node == o->node &&
+	                      h->incarnation == o->incarnation))
 		return false;
 	log_err("log segment %" PRIu64 ": belongs to another replica: node %" PRIu32 " incarnation %" PRIu32
 	        ", not node %" PRIu32 " incarnation %" PRIu32 " of this cluster",
@@ -79,11 +94,12 @@ static bool foreign(struct recovery *r, uint64_t seq, const struct wal_segment_h
 
 static bool lacks_key(struct recovery *r, const struct wal_segment_header *h)
 {
-	if (keyring_has(h->stamp.key))
+	if (keyring_has(h->stamp.key) || (is_salvage(r) && r->load_key(r->arg, h->stamp.key)))
 		return false;
-	log_err("log segment %" PRIu64 ": is encrypted with the host key " KEYRING_ID
-	        ", which is not loaded; see ddb-encryption(7)",
-	        h->sequence, h->stamp.key);
+	if (!is_salvage(r))
+		log_err("log segment %" PRIu64 ": is encrypted with the host key " KEYRING_ID
+		        ", which is not loaded; see ddb-encryption(7)",
+		        h->sequence, h->stamp.key);
 	give_up(r, WAL_FAILED);
 	return true;
 }
@@ -100,7 +116,7 @@ static bool find_segments(struct recovery *r)
 	}
 	r->n = (size_t)n;
 	/* Only the newest file with records can have a torn end.  A younger file is empty. */
-	for (size_t i = r->n > 2 ? r->n - 2 : 0; i < r->n; i++) {
+	for (size_t i = r->n > 2 ? r->n - 2 : 0; i < r->n && !is_salvage(r); i++) {
 		if (r->io->sync(r->io->ctx, r->seqs[i]) != 0) {
 			give_up(r, WAL_FAILED);
 			return false;
@@ -144,7 +160,7 @@ static bool read_headers(struct recovery *r)
 			return false;
 		}
 		if (i > 0 && r->seqs[i] != r->seqs[i - 1] + 1) {
-			r->gap = (struct gap){ "the segment is missing", r->seqs[i] - 1, 0, ENDLESS };
+			begin_gap(r, "the segment is missing", r->seqs[i] - 1, 0);
 			r->first = i;
 		}
 		if (v == WAL_SEGMENT_OK && r->headers[i].sequence == r->seqs[i]) {
@@ -152,7 +168,7 @@ static bool read_headers(struct recovery *r)
 				return false;
 		} else if (i + 1 < r->n) {
 			r->headers[i] = (struct wal_segment_header){ .stamp.key = KEYRING_NONE };
-			r->gap = (struct gap){ "the segment's header is bad", r->seqs[i], 0, ENDLESS };
+			begin_gap(r, "the segment's header is bad", r->seqs[i], 0);
 			r->first = i + 1;
 		} else {
 			r->born = i;
@@ -241,17 +257,25 @@ static bool find_torn_tail(const struct wal_segment_walk *at, uint64_t seq)
 	return torn;
 }
 
+/* Are the headers of file i and of the file before it intact, and is no file missing between them? */
+static bool has_predecessor(const struct recovery *r, size_t i)
+{
+	return i > 0 && r->headers[i - 1].sequence != 0 && r->headers[i].sequence == r->headers[i - 1].sequence + 1;
+}
+
 static bool read_segment(struct recovery *r, size_t i)
 {
-	bool last = i + 1 == r->born;
+	bool last = i + 1 == r->born || !has_predecessor(r, i + 1); /* no later header says where it ends */
 	uint64_t seq = r->seqs[i], bound = last ? UINT64_MAX : r->headers[i + 1].first_position, proven;
 	struct bytes image;
 	struct wal_segment_walk w;
 
 	if (r->gap.end == ENDLESS)
 		end_gap(r, r->headers[i].first_position);
-	else if (i > 0 && (r->headers[i].chain != r->out->chain || r->headers[i].first_position != r->out->end))
-		return lost(r, seq, r->headers[i].first_position, "the segment does not follow the one before");
+	else if (has_predecessor(r, i) &&
+	         (r->headers[i].chain != r->out->chain || r->headers[i].first_position != r->out->end) &&
+	         !lost(r, seq, r->headers[i].first_position, "the segment does not follow the one before"))
+		return false;
 	/* Every start begins a new segment, so an older one may end long before its file does. */
 	if (!load_segment(r, seq, last ? UINT64_MAX : WAL_SEGMENT_HEADER_BYTES + bound - r->headers[i].first_position,
 	                  &image))
@@ -281,9 +305,12 @@ static bool read_segment(struct recovery *r, size_t i)
 			r->out->torn = find_torn_tail(&at, seq);
 			break;
 		}
-		if (v == WAL_SEGMENT_BAD_CHAIN)
-			return lost(r, seq, position, "the record does not follow the one before");
-		r->gap = (struct gap){ "a record that was synced is gone", seq, position, ENDLESS };
+		if (v == WAL_SEGMENT_BAD_CHAIN) {
+			if (!lost(r, seq, position, "the record does not follow the one before"))
+				return false;
+			continue;
+		}
+		begin_gap(r, "a record that was synced is gone", seq, position);
 		r->out->segments[i].damaged = true;
 		if (!wal_segment_walk_skip(&w))
 			break;
@@ -319,32 +346,47 @@ static bool add_segment(struct recovery *r, size_t i)
 		                   .damaged = r->mendings[i].damaged || i < r->first };
 	if (h->stamp.key != KEYRING_NONE)
 		s->cipher = keyring_cipher(&h->stamp, WAL_SEGMENT_PURPOSE);
-	return i < r->first || read_segment(r, i);
+	return (is_salvage(r) ? h->sequence == 0 : i < r->first) || read_segment(r, i);
+}
+
+static void read_log(struct recovery *r)
+{
+	struct wal_found *out = r->out;
+	bool good;
+
+	*out = (struct wal_found){ .verdict = WAL_CLEAN, .next_seq = 1 };
+	good = find_segments(r) && mend_segments(r) && read_headers(r);
+	if (good) {
+		out->segments = mem_new((r->n + 1) * sizeof *out->segments);
+		for (size_t i = 0; good && i < r->born; i++)
+			good = add_segment(r, i);
+		if (good && r->gap.what != NULL && !is_salvage(r))
+			good = is_gap_harmless(r);
+		if (good && r->born < r->n)
+			good = check_unborn(r);
+		if (good && r->n > 0) {
+			out->next_there = r->born < r->n;
+			out->next_seq = out->next_there ? r->seqs[r->born] : r->seqs[r->n - 1] + 1;
+		}
+	}
+	free(r->seqs);
+	free(r->headers);
+	free(r->mendings);
+	free(r->image);
 }
 
 void wal_recover(const struct wal_io *io, const struct wal_options *options,
                  void (*visit)(void *arg, const struct wal_record *r), void *arg, struct wal_found *out)
 {
-	struct recovery r = { .io = io, .options = options, .visit = visit, .arg = arg, .out = out };
-	bool good;
+	read_log(&(struct recovery){ .io = io, .options = options, .visit = visit, .arg = arg, .out = out });
+}
 
-	*out = (struct wal_found){ .verdict = WAL_CLEAN, .next_seq = 1 };
-	good = find_segments(&r) && mend_segments(&r) && read_headers(&r);
-	if (good) {
-		out->segments = mem_new((r.n + 1) * sizeof *out->segments);
-		for (size_t i = 0; good && i < r.born; i++)
-			good = add_segment(&r, i);
-		if (good && r.gap.what != NULL)
-			good = is_gap_harmless(&r);
-		if (good && r.born < r.n)
-			good = check_unborn(&r);
-		if (good && r.n > 0) {
-			out->next_there = r.born < r.n;
-			out->next_seq = out->next_there ? r.seqs[r.born] : r.seqs[r.n - 1] + 1;
-		}
-	}
-	free(r.seqs);
-	free(r.headers);
-	free(r.mendings);
-	free(r.image);
+void wal_recover_salvage(const struct wal_io *io, bool (*load_key)(void *arg, uint64_t key),
+                         void (*visit)(void *arg, const struct wal_record *r), void *arg, struct wal_found *out)
+{
+	read_log(&(struct recovery){ .io = io, .load_key = load_key, .visit = visit, .arg = arg, .out = out });
+	for (size_t i = 0; i < out->n; i++)
+		cipher_free(out->segments[i].cipher);
+	free(out->segments);
+	out->segments = NULL;
 }

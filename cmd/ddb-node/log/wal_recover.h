@@ -28,6 +28,14 @@ struct wal_found {
 
 void wal_recover(const struct wal_io *io, const struct wal_options *options,
                  void (*visit)(void *arg, const struct wal_record *r), void *arg, struct wal_found *out);
+/*
+ * Reads a log by the same rules, for a tool that wants all records that are left.  It takes the log of any node, syncs
+ * nothing, and goes on past every loss, each of which it logs.  So it also visits the files before a missing one.
+ * The verdict is WAL_CLEAN only if no synced record is missing or damaged.  out->segments is NULL.
+ *   load_key  is called for a key that the keyring does not have; it returns false after logging why it has failed
+ */
+void wal_recover_salvage(const struct wal_io *io, bool (*load_key)(void *arg, uint64_t key),
+                         void (*visit)(void *arg, const struct wal_record *r), void *arg, struct wal_found *out);
 /* wal_segment_unseal for a sound record of s, in place.  It logs a failure. */
 bool wal_recover_unseal(const struct wal_segment *s, const struct wal_segment_record *record, uint8_t *body);
 

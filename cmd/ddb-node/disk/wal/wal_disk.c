@@ -226,13 +226,14 @@ static int disk_sync(void *ctx, uint64_t seq)
 
 static int disk_mend(void *ctx, uint64_t seq, struct wal_mending *out)
 {
+	struct wal_disk *d = ctx;
 	char name[WAL_DISK_NAME_BYTES];
-	int fd = reader(ctx, seq);
+	int fd = reader(d, seq);
 
 	wal_disk_segment_name(name, seq);
-	if (fd < 0 && !has_bad_inode(ctx, name))
-		return wal_disk_fail(ctx, name, "open");
-	return wal_disk_mend(ctx, seq, fd, out);
+	if (fd < 0 && !d->read_only && !has_bad_inode(d, name))
+		return wal_disk_fail(d, name, "open");
+	return wal_disk_mend(d, seq, fd, out);
 }
 
 /* The thread may remove this file. */
@@ -563,31 +564,46 @@ static int open_dir(struct wal_disk *d)
 	return wal_disk_sync_dir(d);
 }
 
-struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void (*failed)(void *arg), void *arg)
+static struct wal_disk *new_disk(const char *dir)
 {
 	struct wal_disk *d = mem_new(sizeof *d);
 
 	d->dir = mem_str(dir);
+	d->read_only = true; /* until it has a thread */
+	d->dirfd = d->read_fd = d->fd = d->next.fd = d->probe_fd = -1;
+	pthread_mutex_init(&d->lock, NULL);
+	condvar_init(&d->wake);
+	return d;
+}
+
+struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void (*failed)(void *arg), void *arg)
+{
+	struct wal_disk *d = new_disk(dir);
+
 	d->notify = notify;
 	d->failed = failed;
 	d->arg = arg;
 	d->never_sync = !file_is_syncing();
-	d->dirfd = d->read_fd = d->fd = d->next.fd = d->probe_fd = -1;
-	pthread_mutex_init(&d->lock, NULL);
-	condvar_init(&d->wake);
-	if (open_dir(d) != 0)
-		goto bad;
-	/* The loop handles all signals. */
-	if (signals_start_thread(&d->thread, NULL, 0, wal_disk_run, d))
-		return d;
-	wal_disk_fail(d, "", "thread");
-bad:
+	if (open_dir(d) == 0) {
+		/* The loop handles all signals. */
+		d->read_only = !signals_start_thread(&d->thread, NULL, 0, wal_disk_run, d);
+		if (!d->read_only)
+			return d;
+		wal_disk_fail(d, "", "thread");
+	}
+	wal_disk_close(d);
+	return NULL;
+}
+
+struct wal_disk *wal_disk_open_read_only(const char *dir)
+{
+	struct wal_disk *d = new_disk(dir);
+
+	d->dirfd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (d->dirfd >= 0)
-		close(d->dirfd);
-	pthread_mutex_destroy(&d->lock);
-	pthread_cond_destroy(&d->wake);
-	free(d->dir);
-	free(d);
+		return d;
+	wal_disk_fail(d, "", "open");
+	wal_disk_close(d);
 	return NULL;
 }
 
@@ -599,7 +615,8 @@ void wal_disk_close(struct wal_disk *d)
 	d->stop = true;
 	pthread_cond_broadcast(&d->wake);
 	pthread_mutex_unlock(&d->lock);
-	pthread_join(d->thread, NULL);
+	if (!d->read_only)
+		pthread_join(d->thread, NULL);
 	for (int *fd = (int[]){ d->dirfd, d->read_fd, d->fd, d->next.fd, d->probe_fd, -2 }; *fd != -2; fd++)
 		if (*fd >= 0)
 			close(*fd);

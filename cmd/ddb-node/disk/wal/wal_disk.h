@@ -44,6 +44,11 @@ struct wal_disk_metrics {
  * NULL if it cannot be opened, after saying why.
  */
 struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void (*failed)(void *arg), void *arg);
+/*
+ * Open the directory without changing anything in it.  Only list, read and mend of its wal_io may be called.  A segment
+ * that cannot be opened counts as damaged.  NULL after logging why.
+ */
+struct wal_disk *wal_disk_open_read_only(const char *dir);
 void wal_disk_close(struct wal_disk *d); /* waits for what was submitted to the thread */
 struct wal_io wal_disk_io(struct wal_disk *d);
 

@@ -54,6 +54,7 @@ struct wal_disk {
 	void (*failed)(void *arg);
 	void *arg;
 	bool never_sync;
+	bool read_only; /* there is no thread, and no file changes.  Only the loop uses this field */
 	struct wal_disk_metrics metrics;
 	_Atomic uint64_t since_us; /* when the pending batch was submitted; 0: there is none */
 	atomic_bool lacks_segment;

@@ -238,7 +238,7 @@ static struct wal_mending mend_image(struct wal_disk *d, struct examination *x)
 
 	if (wal_segment_header_get(buf_view(&x->image), &h) == WAL_SEGMENT_NEWER)
 		return (struct wal_mending){ 0 };
-	if (sound > x->parity.covered)
+	if (sound > x->parity.covered && !d->read_only)
 		extend_parity(d, x, sound);
 	if (!m.damaged)
 		return m;
