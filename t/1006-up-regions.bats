@@ -41,13 +41,14 @@ all_peers_answer() { # REGION COUNT
 	assert_equal "$(ddb --endpoint "http://127.0.0.1:$(port_of $A)" --region $B tables)" there
 	for region in $A $B; do
 		ddb --region "$region" status --json |
-			jq -e --arg r "$region" '.cluster.region == $r and .cluster.level == 10 and any(.processes[]; .name == "relay" and .up)'
+			jq -e --arg r "$region" --argjson level "$NEWEST_LEVEL" \
+				'.cluster.region == $r and .cluster.level == $level and any(.processes[]; .name == "relay" and .up)'
 		all_peers_answer "$region" 1
 	done
 	run -0 ddb status
 	assert_line --regexp "^$B +up +http://127.0.0.1:$(port_of $B) +$DDB_HOME/regions/$B\$"
 	run -0 ddb upgrade check
-	assert_line --regexp '^relay .* 10$'
+	assert_line --regexp "^relay .* $NEWEST_LEVEL\$"
 	run -0 ddb metrics
 	assert_line 'ddb_up{instance="relay"} 1'
 	ddb --region $B backup there

@@ -331,7 +331,7 @@ memds_at_work() { # N
 @test "routers: on several hosts each needs a line, and other hosts see it" {
 	hosts_start a b
 	mkdir -m 700 "$TEMP/a"
-	printf '%s\n' 'format 10' 'cluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604' 'region eu-central-1' \
+	printf '%s\n' "format $NEWEST_LEVEL" 'cluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604' 'region eu-central-1' \
 		'node 1 a zone a addr tls:10.77.0.1:7001 incarnation 1' 'memds tls:10.77.0.1:7002' 'autoadmin tls:10.77.0.1:7003' \
 		'router tls:10.77.0.1:7004' 'router tls:10.77.0.1:7005' >"$TEMP/a/cluster"
 	ddb cert host 10.77.0.1 --home "$TEMP/a"

@@ -56,12 +56,12 @@ crash() { # HOST
 @test "init: a small host has one node, and a large one is sized by default" {
 	run -0 enrol b init --cores 2
 	refute_output --partial 'It runs'
-	assert_equal "$(head -n 1 "$TEMP/b/cluster") $(folders b)" 'format 10 node-b'
+	assert_equal "$(head -n 1 "$TEMP/b/cluster") $(folders b)" "format $NEWEST_LEVEL node-b"
 
 	run -0 enrol a init --cores 6 --host-memory 8G
 	assert_output --partial 'It runs 2 nodes and 2 routers'
 	refute_output --regexp 'wiped|waits'
-	assert_equal "$(head -n 1 "$TEMP/a/cluster")" 'format 10'
+	assert_equal "$(head -n 1 "$TEMP/a/cluster")" "format $NEWEST_LEVEL"
 	has_nodes a 'a a.2'
 	fill a
 	at a down

@@ -19,7 +19,7 @@ nodes_start() { # "NAME ZONE"... [-- OPTION...]
 	NODES=()
 	temp_dir
 	mkdir -p "$TEMP/home"
-	printf 'format %d\ncluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604\nregion us-east-1\n' "${LEVEL:-10}" >"$TEMP/home/cluster"
+	printf 'format %d\ncluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604\nregion us-east-1\n' "${LEVEL:-$NEWEST_LEVEL}" >"$TEMP/home/cluster"
 	while [ $# -gt 0 ] && [ "$1" != -- ]; do
 		NODES+=("${1% *}")
 		echo "node ${#NODES[@]} ${1% *} zone zone-${1#* } addr unix:run/node-${1% *}.sock incarnation ${#NODES[@]}" >>"$TEMP/home/cluster"

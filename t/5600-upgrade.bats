@@ -98,9 +98,9 @@ administer() { # OLD-NODE NEW-NODE ZONE
 
 	cluster_start
 	ddb upgrade finish
-	assert_equal "$(head -1 "$DDB_HOME/cluster")" 'format 10'
+	assert_equal "$(head -1 "$DDB_HOME/cluster")" "format $NEWEST_LEVEL"
 	run -0 ddb upgrade check
-	assert_output --partial 'The cluster is at format level 10'
+	assert_output --partial "The cluster is at format level $NEWEST_LEVEL"
 	refute_output --partial 0.1.0
 	ddb down
 	run -2 "$OLD/ddb" up -d --port 0

@@ -2,11 +2,10 @@
 # The format level at which a cluster starts, and the option --format-level.
 # prepare: t/tools/earlier --all 97854d98
 # prepare: t/tools/earlier --all 72cd8ac3
+# prepare: t/tools/earlier --all 8a0c43c8
 load bash/helpers
 load bash/homes
 load bash/versions
-
-NEWEST=10
 
 setup() {
 	temp_dir
@@ -55,27 +54,27 @@ checksums() { # DIR
 	refute_output --partial 'format level'
 	assert_file_exists home/node-a/wal/000000000001.parity
 	assert_file_exists home/node-a/wal/identity-backup
-	has_begun_at $NEWEST
+	has_begun_at $NEWEST_LEVEL
 	run -0 ddb upgrade check
-	assert_output --partial "at format level $NEWEST, the highest that this version supports"
+	assert_output --partial "at format level $NEWEST_LEVEL, the highest that this version supports"
 }
 
 @test "first level: ddb run, ddb local and ddb init start at the newest level, or at that of the option" {
 	local report='ddb status --json | jq .cluster.level'
 	run -0 --separate-stderr ddb run -- sh -c "$report" 3>&-
-	assert_output $NEWEST
+	assert_output $NEWEST_LEVEL
 	run -0 --separate-stderr ddb run --format-level 3 -- sh -c "$report" 3>&-
 	assert_output 3
 	mkdir new old
 	DDB_HOME=$TEMP/new/ddb-local
 	ddb local -d -port 0 -dbPath new 3>&-
-	has_begun_at $NEWEST
+	has_begun_at $NEWEST_LEVEL
 	ddb down
 	DDB_HOME=$TEMP/old/ddb-local
 	ddb local -d -port 0 -dbPath old -sharedDb -format-level 1 3>&-
 	has_begun_at 1
 	enrol a init
-	has_begun_at $NEWEST a
+	has_begun_at $NEWEST_LEVEL a
 	enrol b init --format-level 7
 	has_begun_at 7 b
 }
@@ -102,7 +101,7 @@ checksums() { # DIR
 
 @test "first level: a bad value, or one that is too low for another option, creates no cluster" {
 	local value
-	for value in 0 $((NEWEST + 1)) newest ''; do
+	for value in 0 $((NEWEST_LEVEL + 1)) newest ''; do
 		run -2 up --format-level "$value"
 		assert_output --partial '--format-level'
 	done
@@ -127,9 +126,9 @@ checksums() { # DIR
 @test "first level: the option never changes the level of an existing home, and says if it differs" {
 	crash_in_first_start "$DDB_TEST_BIN"
 	run -2 up --format-level 9
-	assert_output --partial "already has a cluster at format level $NEWEST"
+	assert_output --partial "already has a cluster at format level $NEWEST_LEVEL"
 	up
-	has_begun_at $NEWEST
+	has_begun_at $NEWEST_LEVEL
 	ddb down
 	rm -r home
 
@@ -143,7 +142,7 @@ checksums() { # DIR
 	ddb upgrade finish
 	ddb down
 	run -0 up --format-level 8
-	assert_output --partial "--format-level 8 is ignored: $DDB_HOME is at format level $NEWEST"
+	assert_output --partial "--format-level 8 is ignored: $DDB_HOME is at format level $NEWEST_LEVEL"
 }
 
 @test "first level: a cluster file of level 1 starts there with a warning, and rises unless the option is given" {
@@ -168,7 +167,7 @@ checksums() { # DIR
 	local release program
 	is_rejected() {
 		checksums home >before
-		for release in 97854d98 72cd8ac3; do
+		for release in 97854d98 72cd8ac3 8a0c43c8; do
 			need_release $release
 			for program in 'ddb up -d --port 0' 'ddb-node --node a' ddb-router ddb-autoadmin ddb-memds 'ddb-archive push'; do
 				# shellcheck disable=SC2086
@@ -193,15 +192,15 @@ checksums() { # DIR
 @test "first level: an earlier version cannot join a new cluster, and does not use up the token" {
 	local token release
 	token=$(enrol a init --uses 1)
-	for release in 97854d98 72cd8ac3; do
+	for release in 97854d98 72cd8ac3 8a0c43c8; do
 		need_release $release
 		run -2 with "$OLD" enrol b join "$token"
-		assert_output --partial "the cluster is at format level $NEWEST, and this version of ddb supports only"
+		assert_output --partial "the cluster is at format level $NEWEST_LEVEL, and this version of ddb supports only"
 		assert_not_exists b/cluster
 		has_nodes a a
 	done
 	enrol b join "$token"
-	assert_equal "$(head -n 1 b/cluster)" "format $NEWEST"
+	assert_equal "$(head -n 1 b/cluster)" "format $NEWEST_LEVEL"
 	wait_for has_nodes a 'a b'
 }
 

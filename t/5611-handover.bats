@@ -204,7 +204,7 @@ status_says() { # TEXT
 	assert_output --partial 'note: the supervisor of host a is of an earlier version'
 	run -0 ddb upgrade check
 	assert_output --partial 'The supervisor of host a is of an earlier version'
-	level '[.supervisors[].level] | sort == [8, 10]'
+	level "[.supervisors[].level] | sort == [8, $NEWEST_LEVEL]"
 	run -0 ddb upgrade finish
 	assert_output --partial 'the supervisor of host a is of an earlier version'
 	wait_for status_says 'the supervisor of host a is of an earlier version and cannot read the cluster file'

@@ -11,8 +11,8 @@ teardown() {
 # One file describes the cluster.  Hosts a and b have a memds and an autoadmin each, and every host has a router.
 describe_cluster() {
 	mkdir -p "$TEMP/a/log"
-	cat >"$TEMP/a/cluster" <<-'END'
-		format 10
+	cat >"$TEMP/a/cluster" <<-END
+		format $NEWEST_LEVEL
 		cluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604
 		region eu-central-1
 		node 1 a zone a addr tls:10.77.0.1:7001 incarnation 1

@@ -29,7 +29,7 @@ cluster_on_nine() {
 	local host
 	mkdir -p "$TEMP/a/log"
 	{
-		printf '%s\n' 'format 10' 'cluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604' 'region eu-central-1'
+		printf '%s\n' "format $NEWEST_LEVEL" 'cluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604' 'region eu-central-1'
 		for host in "${HOSTS[@]:0:9}"; do
 			echo "node ${HOST_NUMBER[$host]} $host zone $(zone_of "$host") addr $(addr_of "$host"):7001 incarnation ${HOST_NUMBER[$host]}"
 		done

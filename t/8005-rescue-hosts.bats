@@ -220,8 +220,8 @@ by_hand() { # [LINE OF THE CLUSTER FILE]
 	local host pids=()
 	hosts_start a b c
 	mkdir -p "$TEMP/a/log"
-	cat >"$TEMP/a/cluster" <<-'END'
-		format 10
+	cat >"$TEMP/a/cluster" <<-END
+		format $NEWEST_LEVEL
 		cluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604
 		region eu-central-1
 		node 1 a zone a addr tls:10.77.0.1:7001 incarnation 1

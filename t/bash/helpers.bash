@@ -47,6 +47,7 @@ export TMPDIR=${TMPDIR:-/tmp}
 
 # Only against hanging: the machine may be slow, and its disk may stall.
 WAIT_SECONDS=${WAIT_SECONDS:-120}
+export NEWEST_LEVEL=11 # the format level of a new cluster
 
 # jq 1.6 prints the number 2.0 as 2, and jq 1.7 as it was given.  This filter makes the second like the first.
 short_numbers() {
