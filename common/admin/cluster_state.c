@@ -82,9 +82,13 @@ static void add_replica(struct json_read *r, void *arg)
 	struct cluster_state_partition *p = &s->partitions[s->partitions_n - 1];
 	struct cluster_state_replica x = { .voting = true };
 	char *role = NULL;
-	const struct json_field m[] = { { "node", .text = &x.node },     { "role", .text = &role },
-		                        { "lacks", .text = &x.lacks },   { "up", .flag = &x.up },
-		                        { "voting", .flag = &x.voting }, { "committed", .number = &x.committed } };
+	const struct json_field m[] = {
+		{ "node", .text = &x.node },         { "role", .text = &role },
+		{ "lacks", .text = &x.lacks },       { "up", .flag = &x.up },
+		{ "voting", .flag = &x.voting },     { "committed", .number = &x.committed },
+		{ "damage", .text = &x.damage },     { "room", .text = &x.room },
+		{ "applied", .number = &x.applied }, { "log_begins", .number = &x.log_begins }
+	};
 
 	json_fields_object(r, m, ARRAY_LEN(m));
 	x.leads = role != NULL && strcmp(role, "leader") == 0;
@@ -286,6 +290,8 @@ void cluster_state_fini(struct cluster_state *s)
 		for (size_t k = 0; k < s->partitions[i].replicas_n; k++) {
 			free(s->partitions[i].replicas[k].node);
 			free(s->partitions[i].replicas[k].lacks);
+			free(s->partitions[i].replicas[k].damage);
+			free(s->partitions[i].replicas[k].room);
 		}
 		free(s->partitions[i].replicas);
 	}

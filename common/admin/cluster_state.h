@@ -21,10 +21,13 @@ struct cluster_state_node {
 
 struct cluster_state_replica {
 	char *node;
-	char *lacks; /* to be complete; "-": nothing */
+	char *lacks;  /* to be complete; "-": nothing */
+	char *damage; /* "repairing" or "lost"; "-": it has no holes */
+	char *room;   /* "deletes" or "none"; "-": it has room for all writes */
 	bool up, leads;
 	bool voting;        /* false: it is joining, or about to leave */
 	uint64_t committed; /* the last slot that it knows to be chosen */
+	uint64_t applied, log_begins;
 };
 
 /* A partition of a table, of a global index, or the catalogue. */

@@ -88,11 +88,21 @@ static bool has_current_rows(const struct safety_partition *p, unsigned among)
 	return false;
 }
 
+static unsigned reached_by(const struct safety_partition *p, unsigned replica)
+{
+	unsigned set = ~p->replica[replica].cut_off;
+
+	for (unsigned i = 0; i < p->n; i++)
+		if (is_in(p->replica[i].cut_off, replica))
+			set &= ~(1u << i);
+	return set;
+}
+
 /* One of the voters must reach enough of the others to lead them. */
 static bool has_quorum(const struct safety_partition *p, unsigned voters)
 {
 	for (unsigned i = 0; i < p->n; i++)
-		if (is_in(voters, i) && count_of(voters & ~p->replica[i].cut_off) > count_of(members_of(p)) / 2)
+		if (is_in(voters, i) && count_of(voters & reached_by(p, i)) > count_of(members_of(p)) / 2)
 			return true;
 	return false;
 }

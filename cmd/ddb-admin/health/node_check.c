@@ -67,10 +67,13 @@ static void ask_nodes(const char *home, const struct cluster *c, const struct cl
 	for (const struct rpc_fanout *ask = a.asks; ask < a.asks + a.n; ask++) {
 		struct msg_process_state m;
 
-		if (rpc_fanout_state(ask, &m))
-			add_links(&a, ask->node->name, m.links, seen);
-		else
+		if (!rpc_fanout_state(ask, &m)) {
 			MEM_PUSH(seen->mute, seen->mute_n, ask->node->name);
+			continue;
+		}
+		add_links(&a, ask->node->name, m.links, seen);
+		if (m.disk_full)
+			MEM_PUSH(seen->full, seen->full_n, ask->node->name);
 	}
 	rpc_fanout_free(a.asks, a.n);
 }
@@ -90,6 +93,7 @@ unsigned node_check(struct rpc *l, const struct cluster *c, const struct cluster
 		again = unsafe > 0 && seen.links_n > 0 && rpc_retry(l, &w);
 		free(seen.links);
 		free(seen.mute);
+		free(seen.full);
 	}
 	return unsafe;
 }

@@ -1,8 +1,9 @@
 #include "health/node_safe.h"
 
 #include <string.h>
+#include <sys/param.h>
 
-#define LAG_MAX 10000u /* log entries; a replica that lacks more would keep writes waiting */
+#include "data/safety.h"
 
 struct question {
 	const struct cluster_state *s;
@@ -11,30 +12,23 @@ struct question {
 };
 
 struct reasons { /* of all unsafe partitions */
-	const char *awaited, *disk;
+	const char *awaited, *disk, *full;
 	bool several; /* are awaited */
 	const struct node_safe_link *link;
 	const struct cluster_state_replica *dependent;
 };
 
-static bool stops(const struct question *q, const char *node)
+static bool is_listed(const char *const *names, size_t n, const char *node)
 {
-	for (size_t i = 0; i < q->nodes.n; i++)
-		if (strcmp(q->nodes.v[i], node) == 0)
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(names[i], node) == 0)
 			return true;
 	return false;
 }
 
-static bool keeps_up(const struct question *q, const struct cluster_state_partition *p,
-                     const struct cluster_state_replica *x)
+static bool stops(const struct question *q, const char *node)
 {
-	for (size_t i = 0; i < p->replicas_n; i++)
-		if (x->committed + LAG_MAX < p->replicas[i].committed)
-			return false;
-	for (size_t i = 0; i < q->seen->mute_n; i++)
-		if (strcmp(q->seen->mute[i], x->node) == 0)
-			return false;
-	return x->up;
+	return is_listed(q->nodes.v, q->nodes.n, node);
 }
 
 static bool has_hung_disk(const struct question *q, const char *node)
@@ -59,74 +53,98 @@ static const struct node_safe_link *break_between(const struct question *q, cons
 	return NULL;
 }
 
-static bool counts(const struct question *q, const struct cluster_state_partition *p,
-                   const struct cluster_state_replica *x)
+/* --- describing a partition --------------------------------------------------------------------------------------- */
+
+/* A node's own word on its disk is newer than autoadmin's, and earlier versions of autoadmin have none. */
+static enum safety_service accepted_by(const struct question *q, const struct cluster_state_replica *x)
 {
-	for (size_t i = 0; i < p->replicas_n; i++)
-		if (p->replicas[i].leads && break_between(q, p->replicas[i].node, x->node) != NULL)
-			return false;
-	return x->voting && !stops(q, x->node) && keeps_up(q, p, x) && !has_hung_disk(q, x->node);
+	if (!x->up || is_listed(q->seen->mute, q->seen->mute_n, x->node) || has_hung_disk(q, x->node))
+		return SAFETY_NOTHING;
+	if (strcmp(x->room, "none") == 0)
+		return SAFETY_READS;
+	if (strcmp(x->room, "deletes") == 0 || is_listed(q->seen->full, q->seen->full_n, x->node))
+		return SAFETY_DELETES;
+	return SAFETY_ALL;
 }
 
-/* One member must reach enough of the others to lead them. */
-static bool has_quorum(const struct question *q, const struct cluster_state_partition *p)
+static unsigned lacks_of(const struct cluster_state_replica *x)
 {
-	const struct cluster_state_replica *end = p->replicas + p->replicas_n;
+	if (strcmp(x->damage, "-") != 0)
+		return strcmp(x->damage, "lost") == 0 ? SAFETY_LACKS_LOST_ROWS : SAFETY_LACKS_SOME_ROWS;
+	if (strcmp(x->lacks, "rows") == 0)
+		return x->applied > 0 ? SAFETY_LACKS_ENTRIES : SAFETY_LACKS_ROWS;
+	if (strcmp(x->lacks, "unarchived log") == 0)
+		return SAFETY_LACKS_LOG;
+	return strcmp(x->lacks, "-") != 0 ? SAFETY_LACKS_CHANGE_LOG : 0;
+}
 
-	for (const struct cluster_state_replica *x = p->replicas; x < end; x++) {
-		size_t reached = 0;
+/* A member that does not reach its leader gets no entries, so it counts as cut off from all others. */
+static unsigned cut_off_from(const struct question *q, const struct cluster_state_partition *p,
+                             const struct cluster_state_replica *x)
+{
+	unsigned set = 0;
 
-		for (const struct cluster_state_replica *y = p->replicas; y < end; y++)
-			reached += counts(q, p, y) && break_between(q, x->node, y->node) == NULL;
-		if (counts(q, p, x) && reached > (p->members > 0 ? p->members : p->replicas_n) / 2)
-			return true;
+	for (size_t i = 0; i < MIN(p->replicas_n, SAFETY_REPLICAS_MAX); i++)
+		if (break_between(q, x->node, p->replicas[i].node) != NULL)
+			set |= p->replicas[i].leads ? ~0u : 1u << i;
+	return set;
+}
+
+/* The replicas keep their indexes.  Members that have reported no replica follow.  Returns those that stop. */
+static unsigned describe_partition(const struct question *q, const struct cluster_state_partition *p,
+                                   struct safety_partition *out)
+{
+	unsigned stopping = 0, members = 0;
+
+	for (out->n = 0; out->n < MIN(p->replicas_n, SAFETY_REPLICAS_MAX); out->n++) {
+		const struct cluster_state_replica *x = &p->replicas[out->n];
+
+		out->replica[out->n] = (struct safety_replica){
+			.role = x->voting ? SAFETY_STORAGE_MEMBER : SAFETY_NON_MEMBER,
+			.accepts = accepted_by(q, x),
+			.lacks = lacks_of(x),
+			.log_begins = x->log_begins,
+			.chosen = x->committed,
+			.cut_off = cut_off_from(q, p, x),
+		};
+		stopping |= stops(q, x->node) ? 1u << out->n : 0;
+		members += x->voting;
 	}
-	return false;
+	for (; members < p->members && out->n < SAFETY_REPLICAS_MAX; members++)
+		out->replica[out->n++] = (struct safety_replica){ .lacks = SAFETY_LACKS_ROWS };
+	return stopping;
 }
 
-/* A node that is no member may still carry the traffic between members. */
-static bool needs_node(const struct question *q, const struct cluster_state_partition *p)
-{
-	bool member = false;
+/* --- the verdict -------------------------------------------------------------------------------------------------- */
 
-	for (size_t i = 0; i < p->replicas_n; i++)
-		member |= p->replicas[i].voting && stops(q, p->replicas[i].node);
-	return !has_quorum(q, p) && (member || has_quorum(&(struct question){ .s = q->s, .seen = q->seen }, p));
+/* The nodes may also carry the traffic between members, so the links that they would break are compared, too. */
+static bool has_fewer_links(const struct question *q, const struct cluster_state_partition *p,
+                            enum safety_service after)
+{
+	struct safety_partition now;
+
+	describe_partition(&(struct question){ .s = q->s, .seen = q->seen }, p, &now);
+	return after < safety_without(&now, (struct safety_question){ 0 }).before;
 }
 
-/* If the node has the only complete member that is up: another member, which is not complete yet.  Else NULL. */
-static const struct cluster_state_replica *dependent_of(const struct question *q,
-                                                        const struct cluster_state_partition *p)
+static void add_reasons(const struct question *q, const struct cluster_state_partition *p,
+                        const struct safety_partition *described, unsigned stopping, struct reasons *r)
 {
-	const struct cluster_state_replica *dependent = NULL;
-	bool complete = false;
+	for (unsigned i = 0; i < MIN(p->replicas_n, described->n); i++) {
+		const struct cluster_state_replica *x = &p->replicas[i];
 
-	for (const struct cluster_state_replica *x = p->replicas; x < p->replicas + p->replicas_n; x++) {
-		if (!x->voting || !x->up)
+		if (stops(q, x->node) || !x->voting)
 			continue;
-		if (strcmp(x->lacks, "-") != 0)
-			dependent = x;
-		else if (stops(q, x->node))
-			complete = true;
-		else
-			return NULL;
-	}
-	return complete ? dependent : NULL;
-}
-
-static void add_reasons(const struct question *q, const struct cluster_state_partition *p, struct reasons *r)
-{
-	for (const struct cluster_state_replica *x = p->replicas; x < p->replicas + p->replicas_n; x++) {
-		if (stops(q, x->node))
-			continue;
-		if (!keeps_up(q, p, x)) {
+		if (!safety_keeps_up(described, stopping, i)) {
 			r->several |= r->awaited != NULL && strcmp(r->awaited, x->node) != 0;
 			r->awaited = x->node;
 		}
 		if (has_hung_disk(q, x->node))
 			r->disk = x->node;
-		for (size_t i = 0; i < p->replicas_n && r->link == NULL; i++)
-			r->link = break_between(q, x->node, p->replicas[i].node);
+		if (described->replica[i].accepts == SAFETY_READS || described->replica[i].accepts == SAFETY_DELETES)
+			r->full = x->node;
+		for (size_t k = 0; k < p->replicas_n && r->link == NULL; k++)
+			r->link = break_between(q, x->node, p->replicas[k].node);
 	}
 }
 
@@ -140,8 +158,10 @@ static void put_reason(const struct reasons *r, struct buf *why)
 		buf_fmt(why, "%s does not reach %s", r->link->from, r->link->to);
 	else if (r->several)
 		buf_str(why, "several nodes are down or behind");
-	else if (r->awaited != NULL)
+	else if (r->awaited != NULL && (r->full == NULL || strcmp(r->awaited, r->full) != 0))
 		buf_fmt(why, "%s is down or behind", r->awaited);
+	else if (r->full != NULL)
+		buf_fmt(why, "the disk of %s is full", r->full);
 	else if (r->dependent != NULL)
 		buf_fmt(why, "no other replica is complete yet; %s lacks the %s", r->dependent->node,
 		        r->dependent->lacks);
@@ -157,12 +177,17 @@ unsigned node_safe(const struct cluster_state *s, const struct node_safe_seen *s
 	unsigned unsafe = 0;
 
 	for (const struct cluster_state_partition *p = s->partitions; p < s->partitions + s->partitions_n; p++) {
-		if (dependent_of(&q, p) != NULL)
-			r.dependent = dependent_of(&q, p);
-		else if (!needs_node(&q, p))
+		struct safety_partition described;
+		unsigned stopping = describe_partition(&q, p, &described);
+		struct safety_verdict v = safety_without(&described,
+		                                         (struct safety_question){ SAFETY_STOPS, stopping, 0 });
+
+		if (v.safe && (seen->links_n == 0 || !has_fewer_links(&q, p, v.after)))
 			continue;
 		unsafe++;
-		add_reasons(&q, p, &r);
+		if (v.lacks != 0)
+			r.dependent = &p->replicas[v.lacking];
+		add_reasons(&q, p, &described, stopping, &r);
 	}
 	if (unsafe > 0)
 		put_reason(&r, why);

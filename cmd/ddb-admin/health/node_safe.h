@@ -1,7 +1,7 @@
 /*
- * node_safe: decides whether a node may stop.  It may not while a partition would be left without a quorum, or
- * without a complete replica.  A member counts for the quorum only if it accepts entries now: it answers, its disk
- * works, it keeps up, and it reaches its leader.  The quorum must not need the node to carry a detour.
+ * node_safe: describes each partition to data/safety.h, and explains why some nodes may not stop.  A member counts for
+ * the quorum only if it accepts writes now: it responds, its disk works and has room, it keeps up, and it reaches its
+ * leader.  The quorum must not need the nodes to carry a detour.
  * Does not: do I/O.
  */
 #ifndef ADMIN_HEALTH_NODE_SAFE_H
@@ -17,7 +17,8 @@ struct node_safe_link {        /* one that is broken, or stalls; by the names of
 struct node_safe_seen { /* what the nodes themselves have said; zeroed, all is well */
 	struct node_safe_link *links;
 	const char **mute; /* the nodes that have not answered */
-	size_t links_n, mute_n;
+	const char **full; /* those whose disks are full */
+	size_t links_n, mute_n, full_n;
 };
 
 struct node_safe_set { /* the names of nodes that stop together */
@@ -25,7 +26,7 @@ struct node_safe_set { /* the names of nodes that stop together */
 	size_t n;
 };
 
-/* The number of partitions that would lose either without the nodes.  If there are any, why says what is missing. */
+/* The number of partitions that need the nodes.  If there are any, why says what is missing. */
 unsigned node_safe(const struct cluster_state *s, const struct node_safe_seen *seen, struct node_safe_set nodes,
                    struct buf *why);
 

@@ -123,7 +123,42 @@ TEST(a_node_without_replicas_may_be_needed_as_a_carrier)
 	CHECK_STR(ask_with(LED_BY_A, LINKS({ "a", "b", "d" }), "d"), "0 ");
 }
 
-CHECK_MAIN(X(a_member_that_hangs_or_whose_disk_hangs_does_not_count) X(the_members_that_stay_must_reach_each_other_without_the_node)
+#define WITH(node, fields) "{\"node\":\"" node "\",\"up\":true,\"committed\":700," fields "}"
+#define PLAIN(node) WITH(node, "\"applied\":700")
+
+TEST(a_member_whose_disk_is_full_does_not_count)
+{
+	const char *paused = REPORT(PLAIN("a") "," PLAIN("b") "," WITH("c", "\"room\":\"none\""));
+	const char *unaware = REPORT(PLAIN("a") "," PLAIN("b") "," PLAIN("c"));
+	struct node_safe_seen one = { .full = (const char *[]){ "c" }, .full_n = 1 };
+	struct node_safe_seen all = { .full = (const char *[]){ "a", "b", "c" }, .full_n = 3 };
+
+	CHECK_STR(ask(paused, "b"), "1 the disk of c is full");
+	CHECK_STR(ask(paused, "c"), "0 ");
+	CHECK_STR(ask_with(unaware, one, "b"), "1 the disk of c is full");
+	CHECK_STR(ask_with(unaware, all, "b"), "0 ");
+}
+
+TEST(a_member_that_needs_a_snapshot_does_not_count)
+{
+	const char *trimmed = REPORT(WITH("a", "\"log_begins\":695") "," WITH("b", "\"log_begins\":695") "," REPLICA("c", "true", "690"));
+
+	CHECK_STR(ask(trimmed, "b"), "1 c is down or behind");
+	CHECK_STR(ask(trimmed, "c"), "0 ");
+}
+
+#define NEW_MEMBER(node) WITH(node, "\"lacks\":\"change log\"")
+
+TEST(a_former_member_may_not_stop_while_no_member_is_complete)
+{
+	const char *report = REPORT(NEW_MEMBER("a") "," NEW_MEMBER("b") "," NEW_MEMBER("c") "," WITH("d", "\"voting\":false"));
+
+	CHECK_STR(ask(report, "d"), "1 no other replica is complete yet; c lacks the change log");
+}
+
+CHECK_MAIN(X(a_member_whose_disk_is_full_does_not_count) X(a_member_that_needs_a_snapshot_does_not_count)
+           X(a_former_member_may_not_stop_while_no_member_is_complete)
+           X(a_member_that_hangs_or_whose_disk_hangs_does_not_count) X(the_members_that_stay_must_reach_each_other_without_the_node)
            X(a_member_that_is_cut_off_from_its_leader_does_not_count) X(a_node_without_replicas_may_be_needed_as_a_carrier)
            X(the_only_complete_replica_may_not_stop) X(the_nodes_of_a_host_are_judged_together)
            X(a_node_may_stop_while_the_others_are_a_quorum) X(a_replica_that_is_no_member_yet_does_not_count))
