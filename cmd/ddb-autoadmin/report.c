@@ -61,21 +61,45 @@ static void put_node(struct autoadmin *a, struct json_write *w, const struct aut
 	json_write_object_end(w);
 }
 
-/* The role of a replica that does not lead.  A member that only waits for its rows is no log replica. */
-static const char *role_name(const struct replica_report *newest, uint32_t incarnation, const struct replica_report *s)
+/* A member that only waits for its rows is no log replica. */
+static const char *role_name(const struct group_view *g, const struct replica_report *s, enum safety_role role)
 {
-	for (uint32_t i = 0; i < newest->nmembers; i++)
-		if (newest->member[i] == incarnation)
-			return newest->roles[i] == PX_LOG ? "log" : "follower";
-	return s->role == PX_LOG ? "log" : "follower";
+	if (s->node == g->leader)
+		return s->leading == 2 ? "leader" : "elected";
+	return role == SAFETY_LOG_MEMBER || (role == SAFETY_NON_MEMBER && s->role == PX_LOG) ? "log" : "follower";
+}
+
+/* `ddb node safe` describes the replica to data/safety.h from these fields. */
+static void put_replica(struct autoadmin *a, struct json_write *w, const struct group_view *g,
+                        const struct replica_report *s)
+{
+	struct safety_replica r = completeness_of(a, g, s->node);
+
+	json_write_object(w);
+	json_put_str(w, "node", s->node->name);
+	json_put_u64(w, "incarnation", s->node->incarnation);
+	json_put_bool(w, "up", node_is_up(s->node));
+	json_put_str(w, "role", role_name(g, s, r.role));
+	json_put_u64(w, "committed", s->committed);
+	json_put_u64(w, "applied", s->applied);
+	json_put_u64(w, "config_slot", s->config_slot);
+	if (s->log_begins > 1)
+		json_put_u64(w, "log_begins", s->log_begins);
+	if (r.role == SAFETY_NON_MEMBER)
+		json_put_bool(w, "voting", false);
+	json_put_optional(w, "lacks", safety_lack_name(r.lacks));
+	if (r.lacks & (SAFETY_LACKS_SOME_ROWS | SAFETY_LACKS_LOST_ROWS))
+		json_put_str(w, "damage", r.lacks & SAFETY_LACKS_LOST_ROWS ? "lost" : "repairing");
+	if (r.accepts == SAFETY_READS || r.accepts == SAFETY_DELETES)
+		json_put_str(w, "room", r.accepts == SAFETY_READS ? "none" : "deletes");
+	json_write_object_end(w);
 }
 
 static void put_partition(struct autoadmin *a, struct json_write *w, const struct autoadmin_table *t,
-                          const struct autoadmin_partition *p)
+                          struct autoadmin_partition *p)
 {
-	const struct replica_report *newest = replicas_newest(a, p->group);
-	const struct autoadmin_node *leader = replicas_leader(a, p->group);
 	const struct replica_report *fresh = replicas_freshest(a, p->group);
+	struct group_view g;
 
 	json_write_object(w);
 	json_put_u64(w, "group", p->group);
@@ -83,28 +107,11 @@ static void put_partition(struct autoadmin *a, struct json_write *w, const struc
 		json_put_u64(w, "parent", p->parent);
 	json_put_u64(w, "items", fresh != NULL ? fresh->rows : 0);
 	json_put_u64(w, "bytes", fresh != NULL ? fresh->bytes : 0);
-	if (newest != NULL)
-		json_put_u64(w, "members", newest->nmembers);
+	if (group_view_of(a, p, t, &g))
+		json_put_u64(w, "members", g.n);
 	json_put_array(w, "replicas");
-	for (const struct replica_report *s = replicas_of(a, p->group); s != NULL; s = s->next) {
-		const char *lack = completeness_lack(completeness_of(a, t, p, s));
-
-		json_write_object(w);
-		json_put_str(w, "node", s->node->name);
-		json_put_u64(w, "incarnation", s->node->incarnation);
-		json_put_bool(w, "up", node_is_up(s->node));
-		json_put_str(w, "role",
-		             s->node != leader ? role_name(newest, s->node->incarnation, s)
-		             : s->leading == 2 ? "leader"
-		                               : "elected");
-		json_put_u64(w, "committed", s->committed);
-		json_put_u64(w, "applied", s->applied);
-		json_put_u64(w, "config_slot", s->config_slot);
-		if (!replicas_has_member(newest, s->node->incarnation))
-			json_put_bool(w, "voting", false);
-		json_put_optional(w, "lacks", lack);
-		json_write_object_end(w);
-	}
+	for (const struct replica_report *s = replicas_of(a, p->group); s != NULL; s = s->next)
+		put_replica(a, w, &g, s);
 	json_write_array_end(w);
 	json_write_object_end(w);
 }

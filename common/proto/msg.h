@@ -52,7 +52,8 @@ enum msg_history { MSG_HISTORY_WHOLE, MSG_HISTORY_LOST, MSG_HISTORY_COPYING, MSG
 enum msg_missed { MSG_MISSED_NOTHING, MSG_MISSED_TRIMMED, MSG_MISSED_LOST, MSG_MISSED_COPYING };
 /* Whether a replica keeps its log for a continuous archive. */
 enum msg_keeps { MSG_KEEPS_UNTOLD, MSG_KEEPS_NOTHING, MSG_KEEPS_UNARCHIVED };
-#define MSG_NON_MEMBERS_MAX 4u /* in one log_need */
+#define MSG_VERSION_NON_MEMBERS 11u /* from which a replica copies from them, and reports its progress */
+#define MSG_NON_MEMBERS_MAX 4u      /* in one log_need */
 /* The writes of clients for which a disk has room.  Versions before 10 take the third for the second. */
 enum msg_room { MSG_ROOM_FOR_ALL, MSG_ROOM_FOR_NOTHING, MSG_ROOM_FOR_DELETES };
 /* Why a replica should not lead, from the least to the most serious (cmd/ddb-node/replica/leadership/DESIGN). */

@@ -250,7 +250,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "partitions have waited an hour for their third replica"
-          action: "`ddb status` says whether it is being copied, or a node has to be added."
+          action: "`ddb status` says whether it is being copied, what the copy is waiting for, or that a node has to be added."
 
       - alert: DdbResizeBlocked
         expr: ddb_autoadmin_troubles{kind="size"} > 0

@@ -1,5 +1,6 @@
 #include "balance/completeness.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #include "catalogue/lease.h"
@@ -15,63 +16,164 @@ bool completeness_is_archived(const struct autoadmin *a, const struct autoadmin_
 	       !state_is_filling(t);
 }
 
+/* --- one replica -------------------------------------------------------------------------------------------------- */
+
 /*
  * The archive tells the members how far it is.  Nodes of earlier versions report neither that nor where their logs
  * begin; with them the archive gets the time for one round after each change of members.
  */
-static bool has_unarchived_log(const struct autoadmin *a, const struct autoadmin_partition *p,
-                               const struct replica_report *s)
+static bool has_unarchived_log(const struct autoadmin *a, const struct group_view *g, const struct replica_report *s)
 {
-	const struct replica_report *newest = replicas_newest(a, p->group);
 	uint64_t archived = 1;
 	bool reported = false;
 
-	for (const struct replica_report *o = replicas_of(a, p->group); o != NULL; o = o->next) {
+	for (const struct replica_report *o = replicas_of(a, g->p->group); o != NULL; o = o->next) {
 		archived = MAX(archived, o->archived);
-		reported |= o->log_begins > 0 && replicas_has_member(newest, o->node->incarnation);
+		reported |= o->log_begins > 0 && replicas_has_member(g->s, o->node->incarnation);
 	}
 	if (s->log_begins == 0 || !reported)
-		return newest->config_slot == 0 ||
-		       a->now >= MAX(p->reconfigure_at, a->lease->loaded_at) + COMPLETENESS_ROUND_MS;
+		return g->s->config_slot == 0 ||
+		       a->now >= MAX(g->p->reconfigure_at, a->lease->loaded_at) + COMPLETENESS_ROUND_MS;
 	return s->log_begins <= archived;
 }
 
-/* A member that has not applied its configuration may yet get a snapshot, which replaces its change log and its log. */
-static bool has_rows(const struct autoadmin *a, const struct replica_report *s)
+/* An empty first member of a new group needs only the log from the first slot on.  Any other needs a snapshot. */
+static bool begins_empty(const struct autoadmin *a, const struct group_view *g, const struct replica_report *s)
 {
-	const struct replica_report *newest = replicas_newest(a, s->group);
-
-	return s->role != PX_LOG && s->damage == MSG_DAMAGE_NONE &&
-	       s->applied >= (replicas_has_member(newest, s->node->incarnation) ? newest->config_slot : 1);
+	if (s->role == PX_LOG || g->s->config_slot > 0 || !replicas_has_member(g->s, s->node->incarnation))
+		return false;
+	for (const struct replica_report *o = replicas_of(a, g->p->group); o != NULL; o = o->next)
+		if (o->log_begins > s->committed + 1)
+			return false;
+	return true;
 }
 
-enum completeness completeness_of(const struct autoadmin *a, const struct autoadmin_table *t,
-                                  const struct autoadmin_partition *p, const struct replica_report *s)
+/* A replica whose damage hides its resident rows reports the role PX_LOG, too.  But it has applied entries. */
+static unsigned lacks_of_rows(const struct autoadmin *a, const struct group_view *g, const struct replica_report *s)
 {
-	if (s == NULL || !has_rows(a, s))
-		return LACKS_ROWS;
-	if (s->history >= MSG_HISTORY_COPYING)
-		return LACKS_CHANGE_LOG;
-	if (completeness_is_archived(a, t) && !has_unarchived_log(a, p, s))
-		return LACKS_LOG;
-	return COMPLETE;
+	unsigned holes = s->damage == MSG_DAMAGE_LOST   ? SAFETY_LACKS_LOST_ROWS
+	                 : s->damage != MSG_DAMAGE_NONE ? SAFETY_LACKS_SOME_ROWS
+	                                                : 0;
+
+	if (s->applied == 0)
+		return begins_empty(a, g, s) ? holes | SAFETY_LACKS_FIRST_ENTRY : SAFETY_LACKS_ROWS;
+	if (s->role == PX_LOG && holes == 0)
+		return SAFETY_LACKS_ROWS;
+	if (s->applied < g->s->config_slot && replicas_has_member(g->s, s->node->incarnation))
+		return holes | SAFETY_LACKS_ENTRIES;
+	return holes;
 }
 
-enum completeness completeness_of_members(const struct autoadmin *a, const struct group_view *g,
-                                          const struct autoadmin_node *but)
+/* A loss is final only when the replica has asked all non-members, so it must know of them.  Earlier versions cannot. */
+static unsigned lacks_of_change_log(const struct autoadmin *a, const struct group_view *g,
+                                    const struct replica_report *s)
 {
-	enum completeness least = COMPLETE;
+	if (s->history == MSG_HISTORY_COPYING && g->t != NULL && tables_stream_has(a, g->t, s->first_stream))
+		return SAFETY_LACKS_CHANGE_LOG;
+	if (s->history == MSG_HISTORY_LOST && peer_version(s->node->peer) >= MSG_VERSION_NON_MEMBERS &&
+	    memcmp(&s->non_members, &s->need.non_members, sizeof s->non_members) != 0)
+		return SAFETY_LACKS_SYNC;
+	return s->history >= MSG_HISTORY_COPYING ? SAFETY_LACKS_SYNC : 0;
+}
 
-	for (uint32_t i = 0; i < g->n; i++) {
-		const struct autoadmin_node *n = g->node[i];
-		const struct replica_report *s = n != NULL ? replicas_on(n, g->p->group) : NULL;
-		/* An empty first member is as a rule only new.  But it may have come late, and need a snapshot. */
-		enum completeness c = s != NULL && s->applied > 0 ? completeness_of(a, g->t, g->p, s) : LACKS_ROWS;
+static unsigned lacks_of(const struct autoadmin *a, const struct group_view *g, const struct replica_report *s)
+{
+	unsigned lacks = s != NULL ? lacks_of_rows(a, g, s) : SAFETY_LACKS_ROWS;
 
-		if (n == NULL || (n != but && n->wanted != NODE_LOST))
-			least = MAX(least, c);
-	}
-	return least;
+	if (lacks == SAFETY_LACKS_ROWS)
+		return lacks;
+	if (completeness_is_archived(a, g->t) && !has_unarchived_log(a, g, s))
+		lacks |= SAFETY_LACKS_LOG;
+	return lacks | lacks_of_change_log(a, g, s);
+}
+
+/* The catalogue takes writes on a full disk, too.  Nodes of earlier versions say only whether their disk is full. */
+static enum safety_service accepted_by(const struct group_view *g, const struct autoadmin_node *n,
+                                       const struct replica_report *s)
+{
+	if (n == NULL || !node_is_up(n) || n->sick)
+		return SAFETY_NOTHING;
+	if (g->t == NULL)
+		return SAFETY_ALL;
+	if (s != NULL && s->room == MSG_ROOM_FOR_NOTHING)
+		return SAFETY_READS;
+	return n->full || (s != NULL && s->room == MSG_ROOM_FOR_DELETES) ? SAFETY_DELETES : SAFETY_ALL;
+}
+
+static struct safety_replica describe_replica(const struct autoadmin *a, const struct group_view *g, uint32_t member,
+                                              const struct autoadmin_node *n, const struct replica_report *s)
+{
+	return (struct safety_replica){
+		.role = member == g->n                  ? SAFETY_NON_MEMBER
+		        : g->s->roles[member] == PX_LOG ? SAFETY_LOG_MEMBER
+		                                        : SAFETY_STORAGE_MEMBER,
+		.accepts = accepted_by(g, n, s),
+		.lacks = lacks_of(a, g, s),
+		.log_begins = s != NULL ? s->log_begins : 0,
+		.chosen = s != NULL ? s->committed : 0,
+		.age_ms = s != NULL ? a->now - MAX(s->asked_at, s->told_at) : 0,
+		.given_up = n != NULL && n->wanted == NODE_LOST,
+	};
+}
+
+struct safety_replica completeness_of(const struct autoadmin *a, const struct group_view *g,
+                                      const struct autoadmin_node *n)
+{
+	return describe_replica(a, g, group_view_member(g, n), n, replicas_on(n, g->p->group));
+}
+
+/* --- the group ---------------------------------------------------------------------------------------------------- */
+
+/* Returns the bit of the new replica, or 0 if there is no room for it. */
+static unsigned add_replica(const struct autoadmin *a, const struct group_view *g, const struct autoadmin_node *n,
+                            struct completeness *c)
+{
+	unsigned i = c->p.n;
+
+	if (i == SAFETY_REPLICAS_MAX)
+		return 0;
+	c->node[i] = n;
+	c->report[i] = n != NULL ? replicas_on(n, g->p->group) : NULL;
+	c->p.replica[i] = describe_replica(a, g, MIN(i, g->n), n, c->report[i]);
+	return 1u << c->p.n++;
+}
+
+/* The bit of the replica on n, which is added if necessary. */
+static unsigned find_replica(const struct autoadmin *a, const struct group_view *g, const struct autoadmin_node *n,
+                             struct completeness *c)
+{
+	for (unsigned i = 0; i < c->p.n; i++)
+		if (c->node[i] == n)
+			return 1u << i;
+	return add_replica(a, g, n, c);
+}
+
+static void add_members(const struct autoadmin *a, const struct group_view *g, struct completeness *c)
+{
+	c->p.n = 0;
+	for (uint32_t i = 0; i < g->n; i++)
+		add_replica(a, g, g->node[i], c);
+}
+
+static void add_non_members(const struct autoadmin *a, const struct group_view *g, struct completeness *c)
+{
+	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
+		find_replica(a, g, s->node, c);
+}
+
+void completeness_describe(const struct autoadmin *a, const struct group_view *g, struct completeness *out)
+{
+	add_members(a, g, out);
+	add_non_members(a, g, out);
+}
+
+unsigned completeness_of_members(const struct autoadmin *a, const struct group_view *g)
+{
+	unsigned lacks = 0;
+
+	for (uint32_t i = 0; i < g->n; i++)
+		lacks |= lacks_of(a, g, g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL);
+	return lacks;
 }
 
 bool completeness_rests_on_joiner(const struct autoadmin *a, const struct group_view *g,
@@ -83,26 +185,34 @@ bool completeness_rests_on_joiner(const struct autoadmin *a, const struct group_
 	return from->wanted != NODE_LOST && g->t != NULL && tables_stream_until(a, g->t) > autoadmin_wall_ms(a);
 }
 
-/* Redundancy comes before the archive, so the replacement of a lost node counts as forced. */
-static bool is_forced(const struct autoadmin *a, const struct group_view *g)
+static bool is_forced(const struct group_view *g, const struct completeness *c)
 {
-	for (uint32_t i = 0; i < g->n; i++)
-		if (g->node[i] != NULL && g->node[i]->wanted == NODE_LOST)
-			return true;
-	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
-		if (s->node->forced)
+	for (unsigned i = 0; i < c->p.n; i++)
+		if ((c->report[i] != NULL && c->node[i]->forced) || (i < g->n && c->p.replica[i].given_up))
 			return true;
 	return false;
 }
 
-bool completeness_suffices(const struct autoadmin *a, const struct group_view *g, enum completeness c)
+/*
+ * The two replicas in question are described before the other non-members, so there is always room for them.
+ * Members of earlier versions do not report their change logs.  If only such members stay, each counts as having what
+ * the successor has.
+ */
+struct safety_verdict completeness_without(const struct autoadmin *a, const struct group_view *g,
+                                           enum safety_absence absence, const struct autoadmin_node *n,
+                                           const struct autoadmin_node *successor)
 {
-	return c == COMPLETE || (c == LACKS_LOG && is_forced(a, g));
-}
+	const struct replica_report *joiner = successor != NULL ? replicas_on(successor, g->p->group) : NULL;
+	struct safety_question q = { .absence = absence };
+	struct completeness c;
 
-const char *completeness_lack(enum completeness c)
-{
-	static const char *const names[] = { NULL, "unarchived log", "change log", "rows" };
-
-	return names[c];
+	add_members(a, g, &c);
+	q.without = find_replica(a, g, n, &c);
+	q.successor = successor != NULL ? find_replica(a, g, successor, &c) : 0;
+	add_non_members(a, g, &c);
+	if (absence == SAFETY_GOES && is_forced(g, &c))
+		q.absence = SAFETY_GOES_FORCED;
+	for (uint32_t i = 0; joiner != NULL && i < g->n && completeness_rests_on_joiner(a, g, n); i++)
+		c.p.replica[i].lacks |= lacks_of_change_log(a, g, joiner);
+	return safety_without(&c.p, q);
 }

@@ -4,8 +4,8 @@
 
 #include "nodes/nodes.h"
 
-static bool view_group(struct autoadmin *a, struct autoadmin_partition *p, const struct autoadmin_table *t,
-                       struct group_view *g)
+bool group_view_of(struct autoadmin *a, struct autoadmin_partition *p, const struct autoadmin_table *t,
+                   struct group_view *g)
 {
 	*g = (struct group_view){ .p = p, .t = t, .s = replicas_newest(a, p->group) };
 	if (g->s == NULL)
@@ -25,11 +25,11 @@ void group_view_each(struct autoadmin *a, void (*visit)(struct autoadmin *a, voi
 {
 	struct group_view g;
 
-	if (view_group(a, &a->state->catalogue, NULL, &g))
+	if (group_view_of(a, &a->state->catalogue, NULL, &g))
 		visit(a, arg, &g);
 	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
-			if (view_group(a, &t->part[i], t, &g))
+			if (group_view_of(a, &t->part[i], t, &g))
 				visit(a, arg, &g);
 }
 
@@ -76,4 +76,11 @@ bool group_view_is_current(const struct group_view *g, const struct autoadmin_no
 	const struct replica_report *s = replicas_on(n, g->p->group);
 
 	return s != NULL && s->applied > 0 && s->config_slot == g->s->config_slot;
+}
+
+bool group_view_shuns_leading(const struct group_view *g, const struct autoadmin_node *n)
+{
+	const struct replica_report *s = replicas_on(n, g->p->group);
+
+	return n->sick || node_shuns_leading(n) || (s != NULL && s->damage == MSG_DAMAGE_REPAIRING);
 }

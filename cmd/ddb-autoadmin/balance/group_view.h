@@ -15,6 +15,9 @@ struct group_view {
 	bool whole; /* no member is retired, or a log replica */
 };
 
+/* False: there is no report of the group. */
+bool group_view_of(struct autoadmin *a, struct autoadmin_partition *p, const struct autoadmin_table *t,
+                   struct group_view *g);
 /* Call visit for each group of which there is a report. */
 void group_view_each(struct autoadmin *a, void (*visit)(struct autoadmin *a, void *arg, struct group_view *g),
                      void *arg);
@@ -26,6 +29,8 @@ uint32_t group_view_in_zone(const struct group_view *g, const char *zone);
 
 /* Has the member n got its rows and the newest configuration, so that it could lead? */
 bool group_view_is_current(const struct group_view *g, const struct autoadmin_node *n);
+/* Would the member n pass the leadership on at once (cmd/ddb-node/replica/leadership/DESIGN)? */
+bool group_view_shuns_leading(const struct group_view *g, const struct autoadmin_node *n);
 bool group_view_has_lost_rows(const struct group_view *g); /* on every member, so none can send a snapshot */
 
 #endif

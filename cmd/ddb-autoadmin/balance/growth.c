@@ -140,7 +140,8 @@ static void spread_leadership(struct autoadmin *a, struct group_view *g)
 {
 	struct autoadmin_node *to = g->node[g->p->group % g->n];
 
-	if (to != NULL && node_can_take_replica(to) && !node_shuns_leading(to) && g->t != NULL && !a->rebalance->off) {
+	if (to != NULL && node_can_take_replica(to) && !group_view_shuns_leading(g, to) && g->t != NULL &&
+	    !a->rebalance->off) {
 		if (g->leader == NULL || !group_view_is_current(g, to))
 			return;
 		if (g->leader != to)

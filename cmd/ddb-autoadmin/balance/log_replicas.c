@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "balance/completeness.h"
 #include "base/mem.h"
 #include "catalogue/lease.h"
 #include "catalogue/state.h"
@@ -116,46 +117,71 @@ static void add_log_replica(struct autoadmin *a, struct pass *pass, struct autoa
 	groups_join_log(a, n, p, t);
 }
 
-/* The member that is away, if the others are a quorum without it and two of them have rows; else s->nmembers. */
-static uint32_t away_member(struct autoadmin *a, const struct replica_report *s)
+/* The member that is away, if a log replica may stand in for it; else g->n. */
+static uint32_t away_member(const struct autoadmin *a, const struct group_view *g)
 {
-	uint32_t at = s->nmembers, there = 0;
-
-	for (uint32_t i = 0; i < s->nmembers; i++) {
-		const struct autoadmin_node *n = nodes_find(a, s->member[i]);
-
-		if (n == NULL)
-			return s->nmembers; /* groups.c replaces a retired member permanently */
-		if (is_away(n))
-			at = i;
-		else
-			there++;
-	}
-	return there > s->nmembers / 2 && there > 1 ? at : s->nmembers;
+	for (uint32_t i = 0; g->whole && i < g->n; i++) /* groups.c replaces a retired member permanently */
+		if (is_away(g->node[i]))
+			return completeness_without(a, g, SAFETY_STOOD_IN, g->node[i], NULL).safe ? i : g->n;
+	return g->n;
 }
 
 /*
- * The node of a storage replica that is no member.  It was away and its configuration still names it, or it is joining
- * and has its rows.
+ * Should the group wait for the replica for which log replica `at` stands in?  The configuration does not say which
+ * node has it, so any absent node counts that could take that place.  An active node that is down is expected back.
+ * One that is draining, or whose disk hangs, is not.  The group waits for it only if its replica is `needed`.
  */
-static struct autoadmin_node *returned_node(struct autoadmin *a, const struct replica_report *s, uint32_t at)
+static bool is_awaited(struct autoadmin *a, const struct replica_report *s, uint32_t at, bool needed)
 {
-	for (const struct replica_report *has = replicas_of(a, s->group); has != NULL; has = has->next)
-		if (node_can_take_replica(has->node) && has->role != PX_LOG &&
-		    (has->applied > 0 || replicas_has_member(has, has->node->incarnation)) &&
-		    may_replace(a, s, at, has->node))
-			return has->node;
-	return NULL;
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		const struct autoadmin_node *n = a->nodes->v[i];
+		bool down = !node_is_up(n) || !n->known;
+
+		if (n->wanted == NODE_LOST || !node_has_joined(n) || !may_replace(a, s, at, n))
+			continue;
+		if (down ? n->wanted == NODE_ACTIVE || needed : n->sick && needed)
+			return true;
+	}
+	return false;
 }
 
-/* Is a node away that may have the replica for which member `at` stands in? */
-static bool is_awaited(struct autoadmin *a, const struct replica_report *s, uint32_t at)
+/* The log replica holds the place of the absent member.  Giving that place to another node is the last step of a move. */
+static bool may_give_place_to(const struct autoadmin *a, const struct group_view *g, uint32_t at,
+                              const struct autoadmin_node *n)
 {
-	for (size_t i = 0; i < a->nodes->n; i++)
-		if (a->nodes->v[i]->wanted == NODE_ACTIVE && a->nodes->v[i]->attempt != NODE_NEVER_JOINED &&
-		    (!node_is_up(a->nodes->v[i]) || !a->nodes->v[i]->known) && may_replace(a, s, at, a->nodes->v[i]))
-			return true;
-	return false;
+	return g->node[at] != NULL &&
+	       completeness_without(a, g, SAFETY_GOES, g->node[at], n != g->node[at] ? n : NULL).safe;
+}
+
+static bool is_better_returner(const struct autoadmin *a, const struct group_view *g, const struct autoadmin_node *n,
+                               const struct autoadmin_node *than)
+{
+	unsigned lacks = completeness_of(a, g, n).lacks, other = completeness_of(a, g, than).lacks;
+
+	return lacks != other ? lacks < other : n->wanted == NODE_ACTIVE && than->wanted != NODE_ACTIVE;
+}
+
+/*
+ * The node whose storage replica is to replace log replica `at`, or NULL.  As a rule it is the member that was away,
+ * whose own configuration still names it.  That one returns even if it is draining: it may be the only complete one,
+ * and its drain goes on afterwards.  Or it is a joiner that has its rows; while the member is away, that is a move.
+ */
+static struct autoadmin_node *returned_node(struct autoadmin *a, const struct group_view *g, uint32_t at)
+{
+	struct autoadmin_node *best = NULL;
+
+	for (const struct replica_report *has = replicas_of(a, g->p->group); has != NULL; has = has->next) {
+		struct autoadmin_node *n = has->node;
+
+		if (!node_is_up(n) || !n->known || n->sick || has->role == PX_LOG || !may_replace(a, g->s, at, n))
+			continue;
+		if (!replicas_has_member(has, n->incarnation) &&
+		    (has->applied == 0 || (is_awaited(a, g->s, at, true) && !may_give_place_to(a, g, at, n))))
+			continue;
+		if (best == NULL || is_better_returner(a, g, n, best))
+			best = n;
+	}
+	return best;
 }
 
 /* The leader sends the rows. */
@@ -194,60 +220,54 @@ static void promote_waiting(struct autoadmin *a, struct pass *pass)
 }
 
 /* True: the log replica is to become a storage replica, and can. */
-static bool reconcile_log_member(struct autoadmin *a, struct pass *pass, struct autoadmin_partition *p,
-                                 const struct autoadmin_table *t, const struct replica_report *s, uint32_t at)
+static bool reconcile_log_member(struct autoadmin *a, struct pass *pass, const struct group_view *g, uint32_t at)
 {
-	struct autoadmin_node *log = nodes_find(a, s->member[at]), *n = returned_node(a, s, at);
+	struct autoadmin_node *log = g->node[at], *n = returned_node(a, g, at);
 
 	pass->logs++;
 	if (n != NULL) {
 		pass->changing++;
-		groups_replace(a, p, s, at, n, PX_STORAGE);
+		groups_replace(a, g->p, g->s, at, n, PX_STORAGE);
 	} else if (log == NULL || is_away(log) || log->wanted != NODE_ACTIVE) {
-		add_log_replica(a, pass, p, t, s, at);
-	} else if (replicas_on(log, s->group) == NULL) {
+		add_log_replica(a, pass, g->p, g->t, g->s, at);
+	} else if (replicas_on(log, g->p->group) == NULL) {
 		pass->changing++; /* it is being created */
 	} else {
-		return node_can_take_replica(log) && replicas_leader(a, s->group) != NULL && !is_awaited(a, s, at);
+		return node_can_take_replica(log) && g->leader != NULL &&
+		       !is_awaited(a, g->s, at, !may_give_place_to(a, g, at, log));
 	}
 	return false;
 }
 
-static void reconcile_storage_members(struct autoadmin *a, struct pass *pass, struct autoadmin_partition *p,
-                                      const struct autoadmin_table *t, const struct replica_report *s)
+static void reconcile_storage_members(struct autoadmin *a, struct pass *pass, const struct group_view *g)
 {
-	uint32_t at = away_member(a, s);
+	uint32_t at = away_member(a, g);
 
-	for (uint32_t i = 0; i < s->nmembers; i++) {
-		struct autoadmin_node *n = nodes_find(a, s->member[i]);
-		const struct replica_report *has = n != NULL ? replicas_on(n, s->group) : NULL;
+	for (uint32_t i = 0; i < g->n; i++) {
+		const struct replica_report *has = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
 
-		if (has != NULL && has->role == PX_LOG && node_is_up(n))
-			count_filling(a, pass, s->group, n);
+		if (has != NULL && has->role == PX_LOG && node_is_up(g->node[i]))
+			count_filling(a, pass, g->p->group, g->node[i]);
 	}
-	if (at < s->nmembers)
-		add_log_replica(a, pass, p, t, s, at);
+	if (at < g->n)
+		add_log_replica(a, pass, g->p, g->t, g->s, at);
 }
 
-static void check_group(struct autoadmin *a, struct pass *pass, struct autoadmin_partition *p,
-                        const struct autoadmin_table *t)
+static void check_group(struct autoadmin *a, void *arg, struct group_view *g)
 {
-	const struct replica_report *s = replicas_newest(a, p->group);
-	bool had_turn = p->promoted;
-	uint32_t at;
+	uint32_t at = replicas_log_member(g->s);
+	bool had_turn = g->p->promoted;
+	struct pass *pass = arg;
 
-	p->promoted = false;
-	if (s == NULL)
-		return;
-	at = replicas_log_member(s);
-	if (at == s->nmembers)
-		reconcile_storage_members(a, pass, p, t, s);
-	else if (!reconcile_log_member(a, pass, p, t, s, at))
+	g->p->promoted = false;
+	if (at == g->n)
+		reconcile_storage_members(a, pass, g);
+	else if (!reconcile_log_member(a, pass, g, at))
 		return;
 	else if (had_turn)
-		promote(a, pass, p, s);
+		promote(a, pass, g->p, g->s);
 	else
-		MEM_PUSH(pass->waiting, pass->nwaiting, p);
+		MEM_PUSH(pass->waiting, pass->nwaiting, g->p);
 }
 
 /* Passes go on while all nodes are up: a log replica may be chosen long after it was proposed. */
@@ -266,10 +286,7 @@ void log_replicas_tick(struct autoadmin *a)
 		return;
 	for (size_t i = 0; i < a->nodes->n; i++)
 		a->nodes->v[i]->filling = 0;
-	check_group(a, &pass, &a->state->catalogue, NULL);
-	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
-		for (size_t i = 0; i < t->nparts; i++)
-			check_group(a, &pass, &t->part[i], t);
+	group_view_each(a, check_group, &pass);
 	promote_waiting(a, &pass);
 	free(pass.waiting);
 	a->log_replicas->count = pass.logs;

@@ -100,16 +100,16 @@ static bool is_within_drain_budget(const struct autoadmin_node *n)
 
 /* --- leaderships -------------------------------------------------------------------------------------------------- */
 
-/* 0: n should not lead; 1: only if no other node can; 2: it is hot; 3: it can. */
+/* 0: n is draining; 1: it is hot; 2: it is neither. */
 static int leader_fitness(const struct autoadmin_node *n)
 {
 	if (!node_can_take_replica(n))
 		return 0;
-	return node_shuns_leading(n) ? 1 : n->load.shunned & PLANNER_SHUNS_HOT ? 2 : 3;
+	return n->load.shunned & PLANNER_SHUNS_HOT ? 1 : 2;
 }
 
 /*
- * The member with rows that leads the fewest groups, other than member `but`.
+ * The member with rows that leads the fewest groups, other than member `but`; NULL: none would keep the leadership.
  *   any  as a last resort it may be on a draining node, for all members may be
  */
 static struct autoadmin_node *next_leader(const struct group_view *g, uint32_t but, bool any)
@@ -120,7 +120,7 @@ static struct autoadmin_node *next_leader(const struct group_view *g, uint32_t b
 		struct autoadmin_node *n = g->node[i];
 
 		if (i != but && n != NULL && (node_can_take_replica(n) || (any && node_is_up(n))) &&
-		    group_view_is_current(g, n) &&
+		    group_view_is_current(g, n) && !group_view_shuns_leading(g, n) &&
 		    (best == NULL || leader_fitness(n) > leader_fitness(best) ||
 		     (leader_fitness(n) == leader_fitness(best) && n->load.leads < best->load.leads)))
 			best = n;
@@ -150,7 +150,7 @@ static void continue_transfer(struct autoadmin *a, struct mover_pass *pass, stru
 {
 	struct autoadmin_node *to = nodes_find(a, m->move.to);
 
-	if (!is_member(g, to) || g->leader == to || to->wanted != NODE_ACTIVE || node_shuns_leading(to)) {
+	if (!is_member(g, to) || g->leader == to || to->wanted != NODE_ACTIVE || group_view_shuns_leading(g, to)) {
 		moves_end(a, m);
 		return;
 	}
@@ -162,20 +162,14 @@ static void continue_transfer(struct autoadmin *a, struct mover_pass *pass, stru
 /* --- replicas that are no members --------------------------------------------------------------------------------- */
 
 /*
- * A log replica that is no member stays while a member is away, because it may be about to replace that one.
- * A storage replica that cannot load its damaged rows reports that role, too.  But it still has its change log.
+ * An empty storage replica has nothing to lose.  A log replica also stays while a member is away, because it may be
+ * about to stand in for that one; safety takes such a member to lack its rows.
  */
 static bool may_leave(const struct autoadmin *a, const struct group_view *g, const struct replica_report *s)
 {
 	if (g->leader == NULL)
 		return false; /* the election may need this replica's vote (proposed.c) */
-	for (uint32_t i = 0; s->role == PX_LOG && i < g->n; i++)
-		if (g->node[i] == NULL || !node_is_up(g->node[i]) || g->node[i]->sick)
-			return false;
-	if (s->role == PX_LOG && s->damage == MSG_DAMAGE_NONE)
-		return completeness_of_members(a, g, NULL) != LACKS_ROWS;
-	return (s->role != PX_LOG && s->applied == 0) ||
-	       completeness_suffices(a, g, completeness_of_members(a, g, NULL));
+	return (s->role != PX_LOG && s->applied == 0) || completeness_without(a, g, SAFETY_GOES, s->node, NULL).safe;
 }
 
 /*
@@ -243,7 +237,7 @@ static bool is_still_wanted(struct autoadmin *a, const struct group_view *g, con
 	return from->wanted != NODE_ACTIVE || group_view_leaving(g) == g->n;
 }
 
-/* The reports do not show how far a snapshot is.  One that never arrives must not hold the budget for ever. */
+/* A snapshot that never arrives must not hold the budget for ever. */
 static bool is_overdue(const struct autoadmin *a, const struct moving *m)
 {
 	return m->move.reason != PLANNER_DRAIN &&
@@ -251,23 +245,8 @@ static bool is_overdue(const struct autoadmin *a, const struct moving *m)
 }
 
 /*
- * A new member gets its change log from the others, and the archive reads from any member.  So the members that stay
- * must be complete.  If there are none, or none that says so, the joiner must be.
- */
-static enum completeness without_member(const struct autoadmin *a, const struct group_view *g,
-                                        const struct autoadmin_node *from, const struct replica_report *joiner)
-{
-	if (from->wanted == NODE_LOST)
-		return COMPLETE; /* waiting would save nothing */
-	if (g->n == 1)
-		return completeness_of(a, g->t, g->p, joiner);
-	if (joiner != NULL && joiner->history >= MSG_HISTORY_COPYING && completeness_rests_on_joiner(a, g, from))
-		return LACKS_CHANGE_LOG;
-	return completeness_of_members(a, g, from);
-}
-
-/*
  * Steps 1 to 3.  The leadership stays until the snapshot has arrived, for it is only passing through the other member.
+ * If no other member is fit to lead, the leader removes itself, and then releases its leases.
  * Returns the node that joins, or NULL.
  */
 static struct autoadmin_node *continue_move(struct autoadmin *a, struct mover_pass *pass, struct group_view *g,
@@ -276,10 +255,10 @@ static struct autoadmin_node *continue_move(struct autoadmin *a, struct mover_pa
 	struct autoadmin_node *from = nodes_find(a, m->move.from), *to = nodes_find(a, m->move.to);
 	const struct replica_report *s = replicas_on(to, g->p->group);
 	uint32_t at = group_view_member(g, from);
-	enum completeness rest = without_member(a, g, from, s);
+	struct safety_verdict v = completeness_without(a, g, SAFETY_GOES, from, to);
 
 	/* A drain that only waits for the archive loads no disk, and lets the next one begin. */
-	count_move(pass, g, from, to, m->move.reason == PLANNER_DRAIN && (g->n > 1 || rest != LACKS_LOG));
+	count_move(pass, g, from, to, m->move.reason == PLANNER_DRAIN && (g->n > 1 || v.lacks != SAFETY_LACKS_LOG));
 	if (!g->whole || !may_move_to(g, to, at))
 		return NULL;
 	if (s == NULL && may_ask(a, g))
@@ -288,9 +267,9 @@ static struct autoadmin_node *continue_move(struct autoadmin *a, struct mover_pa
 		return to;
 	if (!is_overdue(a, m))
 		m->alive_at = a->now;
-	if (g->leader == from && g->n > 1 && (s->applied > 0 || from->wanted != NODE_ACTIVE))
+	if (g->leader == from && (s->applied > 0 || from->wanted != NODE_ACTIVE) && next_leader(g, at, true) != NULL)
 		hand_over(a, g, next_leader(g, at, true));
-	else if (g->leader != NULL && s->applied > 0 && completeness_suffices(a, g, rest))
+	else if (g->leader != NULL && s->applied > 0 && v.safe)
 		groups_replace(a, g->p, g->s, at, to, PX_STORAGE);
 	return to;
 }
@@ -379,13 +358,12 @@ static void drain_group(struct autoadmin *a, void *arg, struct group_view *g)
 	if (from == g->n || !g->whole || !is_within_drain_budget(g->node[from]) ||
 	    moves_is_active(moves_of(a, g->p->group)) || group_view_has_lost_rows(g))
 		return;
-	if (g->n > 1 && !completeness_suffices(a, g, without_member(a, g, g->node[from], NULL)))
-		return;
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
 		if (!is_member(g, s->node))
 			return;
 	to = choose_target(a, g, from);
-	if (to != NULL && is_within_drain_budget(to))
+	if (to != NULL && is_within_drain_budget(to) &&
+	    (g->n == 1 || completeness_without(a, g, SAFETY_GOES, g->node[from], to).safe))
 		begin_move(a, arg, g, want_drain(a, g, from, to));
 }
 
@@ -427,7 +405,7 @@ static void set_log_need(struct autoadmin *a, const struct group_view *g, const 
 	size_t n = 0;
 
 	for (s = replicas_of(a, g->p->group); s != NULL && n < MSG_NON_MEMBERS_MAX; s = s->next)
-		if (!is_member(g, s->node) && s->applied > 0)
+		if (!is_member(g, s->node) && s->applied > 0 && node_is_up(s->node) && !s->node->sick)
 			need.non_members.incarnation[n++] = s->node->incarnation;
 	replicas_set_need(a, g->p->group, &need);
 }
@@ -541,45 +519,47 @@ void mover_begin(struct autoadmin *a, struct mover_pass *pass)
 
 struct drain_check {
 	const struct autoadmin_node *of;
-	size_t stuck;                   /* its replicas that no other node can take */
-	size_t outdated;                /* nodes that could take those if they were upgraded */
-	size_t unarchived;              /* its replicas that have waited for the archive for more than a round */
-	size_t unled;                   /* its replicas of groups without a leader */
-	size_t damaged;                 /* the same of groups that have lost rows */
-	size_t unhealed;                /* the same of groups that lack a member, or wait for one that is down */
-	size_t lacking[LACKS_ROWS + 1]; /* the same of groups whose other replicas are not complete, by their state */
+	size_t stuck;      /* its replicas that no other node can take */
+	size_t outdated;   /* nodes that could take those if they were upgraded */
+	size_t unarchived; /* its replicas that have waited for the archive for more than a round */
+	size_t unled;      /* its replicas of groups without a leader */
+	size_t damaged;    /* the same of groups that have lost rows */
+	size_t unhealed;   /* the same of groups that lack a member, or wait for one that is down */
+	size_t roomless;   /* the same of groups that would take fewer writes with the new member */
+	unsigned lacks;    /* what the other replicas of its groups lack */
 };
 
-static void count_lacking(const struct autoadmin *a, struct drain_check *check, const struct group_view *g)
+static void count_lacking(const struct autoadmin *a, struct drain_check *check, const struct group_view *g,
+                          const struct autoadmin_node *target)
 {
 	const struct moving *m = moves_of(a, g->p->group);
-	const struct autoadmin_node *to = moves_is_of_replica(m) ? nodes_find(a, m->move.to) : NULL;
-	enum completeness c = completeness_of_members(a, g, NULL);
+	bool moves = is_member(g, check->of) && moves_is_of_replica(m);
+	struct safety_verdict v = completeness_without(a, g, SAFETY_GOES, check->of,
+	                                               moves ? nodes_find(a, m->move.to) : target);
 	uint64_t changed_at = MAX(g->p->reconfigure_at, m != NULL ? m->begun_at : 0);
 
-	if (is_member(g, check->of) && to != NULL)
-		c = without_member(a, g, check->of, replicas_on(to, g->p->group));
-	if (completeness_suffices(a, g, c))
-		return;
-	check->lacking[c]++;
-	check->unarchived += c == LACKS_LOG && a->now >= MAX(changed_at, a->lease->loaded_at) + COMPLETENESS_ROUND_MS;
+	check->lacks |= v.lacks;
+	check->roomless += v.after > SAFETY_NOTHING && v.after < v.before;
+	check->unarchived += v.lacks == SAFETY_LACKS_LOG &&
+	                     a->now >= MAX(changed_at, a->lease->loaded_at) + COMPLETENESS_ROUND_MS;
 }
 
 static void count_stuck(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	struct drain_check *check = arg;
 	uint32_t from = group_view_member(g, check->of);
+	const struct autoadmin_node *target = from < g->n ? choose_target(a, g, from) : NULL;
 
 	if (from == g->n && replicas_on(check->of, g->p->group) == NULL)
 		return;
-	if (from < g->n && choose_target(a, g, from) == NULL) {
+	if (from < g->n && target == NULL) {
 		check->stuck++;
 		for (size_t i = 0; i < a->nodes->n; i++)
 			check->outdated += has_place(g, a->nodes->v[i], from);
 	}
 	check->damaged += group_view_has_lost_rows(g);
 	check->unled += g->leader == NULL;
-	count_lacking(a, check, g);
+	count_lacking(a, check, g, target);
 	for (uint32_t i = 0; i < g->n; i++)
 		check->unhealed += g->node[i] == NULL || !node_is_up(g->node[i]);
 }
@@ -607,12 +587,15 @@ const char *mover_drain_obstacle(struct autoadmin *a, const struct autoadmin_nod
 	if (check.unhealed > 0)
 		return "some of its partitions have a replica on a node that is down or was removed; start that node, "
 		       "or replace it";
+	if (check.roomless > 0)
+		return "the node that is to take its replicas has a full disk, and so has another replica, so writes "
+		       "would be rejected after the move; add disk space, or stop the drain with --cancel";
 	if (check.unarchived > 0)
 		return "the archive has yet to store writes that the new replicas have no log of, and is late; if "
 		       "`ddb status` shows that it is stalled, repair it, or drain with --force and risk a gap in it";
-	if (check.lacking[LACKS_CHANGE_LOG] > 0)
+	if (check.lacks & (SAFETY_LACKS_CHANGE_LOG | SAFETY_LACKS_SYNC))
 		return "other nodes are still copying the change logs of streams; nothing needs to be done";
-	if (check.lacking[LACKS_LOG] > 0)
+	if (check.lacks & SAFETY_LACKS_LOG)
 		return "the archive stores the last writes in its next round, within 10 s; nothing needs to be done";
 	return NULL;
 }

@@ -7,19 +7,17 @@
 #include "env/reply.h"
 #include "nodes/nodes.h"
 
-#define LAG_ENTRIES_MAX 10000
-#define ENTRIES_PER_MS_MAX 100 /* by which a leader's report may be ahead because it is newer */
-
 struct count {
 	const struct autoadmin_node *n;
 	size_t member, behind; /* groups */
 };
 
-static bool lags(const struct replica_report *s, const struct replica_report *leader)
+static bool has_caught_up(const struct autoadmin *a, const struct group_view *g, uint32_t member)
 {
-	uint64_t newer_ms = leader->asked_at > s->asked_at ? leader->asked_at - s->asked_at : 0;
+	struct completeness c;
 
-	return leader->committed > s->committed + LAG_ENTRIES_MAX + newer_ms * ENTRIES_PER_MS_MAX;
+	completeness_describe(a, g, &c);
+	return !(c.p.replica[member].lacks & SAFETY_LACKS_ANY_ROWS) && safety_keeps_up(&c.p, 0, member);
 }
 
 /* Is n about to become a member again: in place of a lost disk, or of the log replica that stands in for it? */
@@ -40,7 +38,6 @@ static bool is_returning(const struct group_view *g, const struct autoadmin_node
 static void count_group(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	struct count *c = arg;
-	const struct replica_report *s = replicas_on(c->n, g->p->group);
 	uint32_t at = group_view_member(g, c->n);
 
 	c->member += at < g->n;
@@ -49,8 +46,7 @@ static void count_group(struct autoadmin *a, void *arg, struct group_view *g)
 	if (at == g->n)
 		c->behind += is_returning(g, c->n);
 	else if (g->s->roles[at] == PX_STORAGE)
-		c->behind += completeness_of(a, g->t, g->p, s) == LACKS_ROWS ||
-		             lags(s, replicas_on(g->leader, g->p->group));
+		c->behind += !has_caught_up(a, g, at);
 }
 
 /* To be freed; NULL: it is ready. */

@@ -2,14 +2,13 @@
 
 #include <sys/param.h>
 
-#include "balance/group_view.h"
 #include "balance/losses.h"
 #include "balance/rebalance.h"
+#include "balance/stalls.h"
 #include "catalogue/lease.h"
 #include "events/troubles.h"
 #include "json/json.h"
 #include "nodes/nodes.h"
-#include "tables/tables_stream.h"
 
 #define COUNT_MS 1000
 #define COUNT_REST 100 /* the pause after a count, in multiples of its CPU time */
@@ -21,12 +20,13 @@ struct census {
 	size_t lacking;      /* those of them that lack a member, or a member its rows or change log */
 	size_t lost;         /* those of the lacking that have lost a member */
 	size_t away;         /* those of the others that have a replica on a node that is down */
-	size_t stuck;        /* those of the lacking whose only complete replicas are on nodes that are down */
-	const char *awaited; /* one of these nodes */
-	uint32_t fewest;     /* replicas that are up and have both, of any partition */
-	size_t zones;        /* that have a node which is meant to take replicas */
-	size_t zones_up;     /* that have one which can */
-	bool all_up;         /* nodes */
+	size_t stuck;        /* those of the lacking whose repair cannot advance */
+	struct buf obstacle; /* what the first of these waits for */
+	struct stalls stalls;
+	uint32_t fewest; /* replicas that are up and have both, of any partition */
+	size_t zones;    /* that have a node which is meant to take replicas */
+	size_t zones_up; /* that have one which can */
+	bool all_up;     /* nodes */
 };
 
 /*
@@ -40,41 +40,36 @@ static bool is_too_early(const struct group_view *g, const struct autoadmin_node
 	return g->s->config_slot == 0 && (g->p->running_at == 0 || n->poll.status_at < g->p->running_at + START_MS);
 }
 
-static bool has_data(const struct group_view *g, const struct autoadmin_node *n)
+/* Rows that are lost everywhere are not being copied; losses.c reports them. */
+static bool has_data(const struct group_view *g, const struct completeness *c, uint32_t member)
 {
-	const struct replica_report *s = replicas_on(n, g->p->group);
+	unsigned lacks = c->p.replica[member].lacks;
 
-	if (s != NULL && s->history == MSG_HISTORY_COPYING && g->t != NULL &&
-	    tables_stream_has(n->a, g->t, s->first_stream))
+	if (lacks & (SAFETY_LACKS_CHANGE_LOG | SAFETY_LACKS_SOME_ROWS))
 		return false;
-	if (s != NULL && s->damage != MSG_DAMAGE_NONE)
-		return s->damage == MSG_DAMAGE_LOST; /* nothing is being copied; losses.c reports it */
-	return !n->known || is_too_early(g, n) || (s != NULL && s->role != PX_LOG && s->applied > 0);
+	return !(lacks & (SAFETY_LACKS_ROWS | SAFETY_LACKS_FIRST_ENTRY)) || !c->node[member]->known ||
+	       is_too_early(g, c->node[member]);
 }
 
-/* For a group without a complete replica that is up: the node that its repair waits for, if any. */
-static const struct autoadmin_node *awaited_node(const struct group_view *g)
+static void count_obstacle(const struct autoadmin *a, const struct group_view *g, const struct completeness *described,
+                           struct census *c)
 {
-	const struct autoadmin_node *down = NULL;
-	bool waits = false;
+	struct buf obstacle = { 0 };
 
-	for (uint32_t i = 0; i < g->n; i++) {
-		if (g->node[i] == NULL || g->s->roles[i] == PX_LOG)
-			continue;
-		if (node_is_up(g->node[i]))
-			waits = true;
-		else
-			down = g->node[i];
-	}
-	return waits ? down : NULL;
+	if (stalls_put_obstacle(a, g, described, &obstacle) && c->stuck++ == 0)
+		buf_bytes(&c->obstacle, buf_view(&obstacle));
+	buf_fini(&obstacle);
 }
 
 /* A log replica stands in for a node that is down, if there is one. */
 static void count_redundancy(struct autoadmin *a, void *arg, struct group_view *g)
 {
 	struct census *c = arg;
-	uint32_t sound = 0, away = 0, retired = 0;
+	uint32_t sound = 0, copying = 0, away = 0, retired = 0;
+	struct completeness described;
 
+	completeness_describe(a, g, &described);
+	stalls_watch(a, g, &described, &c->stalls);
 	if (g->p->running_at == 0 && replicas_freshest(a, g->p->group)->applied > NEW_SLOTS)
 		g->p->running_at = a->now;
 	for (uint32_t i = 0; i < g->n; i++)
@@ -84,10 +79,12 @@ static void count_redundancy(struct autoadmin *a, void *arg, struct group_view *
 			away += !c->all_up;
 		else if (!node_is_up(g->node[i]))
 			away++;
+		else if (has_data(g, &described, i))
+			sound++;
 		else
-			sound += has_data(g, g->node[i]);
-	if (sound == 0 && awaited_node(g) != NULL && c->stuck++ == 0)
-		c->awaited = awaited_node(g)->name;
+			copying++;
+	if (copying + retired > 0)
+		count_obstacle(a, g, &described, c);
 	c->partitions++;
 	c->lacking += sound + away < PARTITION_REPLICAS;
 	c->lost += retired > 0;
@@ -126,11 +123,10 @@ static bool is_trouble(const struct census *c)
 static void explain_trouble(const struct census *c, struct buf *out)
 {
 	buf_fmt(out, "%zu of %zu partitions have fewer than three replicas", c->lacking, c->partitions);
-	if (c->stuck > 0)
-		buf_fmt(out,
-		        "; the repair of %zu waits for node %s, which is down: no replica that is up is complete, so "
-		        "bring that node back, and do not remove it",
-		        c->stuck, c->awaited);
+	if (c->stalls.partitions > 0)
+		buf_str(out, "; ");
+	else if (c->stuck > 0)
+		buf_fmt(out, "; the repair of %zu waits for %.*s", c->stuck, BYTES_ARG(c->obstacle));
 	else if (c->zones < PARTITION_REPLICAS)
 		buf_str(out, ", because a node was removed: add a node in a zone that has none");
 	else if (c->zones_up < PARTITION_REPLICAS)
@@ -162,7 +158,12 @@ static struct census update_trouble(struct autoadmin *a)
 
 	if (is_trouble(&c))
 		explain_trouble(&c, &text);
-	troubles_set(a, TROUBLES_REPLICAS, BYTES_LIT(""), buf_view(&text));
+	buf_bytes(&text, buf_view(&c.stalls.first));
+	if (c.stalls.partitions > 1)
+		buf_fmt(&text, "; %zu partitions have stalled in all", c.stalls.partitions);
+	troubles_set_cause(a, TROUBLES_REPLICAS, BYTES_LIT(""), buf_view(&text), c.stalls.partitions > 0);
+	buf_fini(&c.stalls.first);
+	buf_fini(&c.obstacle);
 	buf_fini(&text);
 	return c;
 }

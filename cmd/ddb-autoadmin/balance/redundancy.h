@@ -1,6 +1,7 @@
 /*
  * redundancy: counts the partitions that have fewer than three replicas, and says why.  That is a trouble, except in a
- * cluster that has never had three zones.  A member whose node is down is only counted: that node is the trouble.
+ * cluster that has never had three zones.  So is a copy that has stalled (stalls.h).
+ * A member whose node is down is only counted: that node is the trouble.
  */
 #ifndef AUTOADMIN_REDUNDANCY_H
 #define AUTOADMIN_REDUNDANCY_H

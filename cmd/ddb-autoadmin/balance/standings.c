@@ -22,39 +22,40 @@ static bool is_settled(const struct autoadmin_node *n, const struct replica_repo
 }
 
 /* n still votes, so a leader proves nothing.  All other members must be able to go on without it. */
-static bool others_are_whole(const struct autoadmin *a, const struct autoadmin_node *n, const struct autoadmin_table *t,
-                             const struct autoadmin_partition *p, const struct replica_report *leader)
+static bool others_are_whole(const struct autoadmin *a, const struct autoadmin_node *n, const struct group_view *g,
+                             uint64_t ballot)
 {
-	for (uint32_t i = 0; i < leader->nmembers; i++) {
-		const struct autoadmin_node *m = nodes_find(a, leader->member[i]);
-		const struct replica_report *s = m != NULL ? replicas_on(m, p->group) : NULL;
+	for (uint32_t i = 0; i < g->n; i++) {
+		const struct autoadmin_node *m = g->node[i];
+		const struct replica_report *s = m != NULL ? replicas_on(m, g->p->group) : NULL;
 
-		if (m != n && (!is_settled(n, s) || !node_is_up(m) || m->sick || s->ballot != leader->ballot ||
-		               completeness_of(a, t, p, s) > LACKS_LOG))
+		if (m != n && (!is_settled(n, s) || !node_is_up(m) || s->ballot != ballot))
 			return false;
 		/* Of two such nodes the older incarnation goes first. */
 		if (m != n && m->standing.is == MSG_STANDING_LATE && m->incarnation < n->incarnation)
 			return false;
 	}
-	return leader->nmembers >= PARTITION_REPLICAS;
+	return completeness_without(a, g, SAFETY_GOES_FORCED, n, NULL).safe;
 }
 
 /* A group of which nothing is known may have its last copy on n. */
-static bool needs(const struct autoadmin *a, const struct autoadmin_node *n, const struct autoadmin_table *t,
-                  const struct autoadmin_partition *p)
+static bool needs(struct autoadmin *a, const struct autoadmin_node *n, const struct autoadmin_table *t,
+                  struct autoadmin_partition *p)
 {
-	const struct replica_report *newest = replicas_newest(a, p->group), *s;
-	const struct autoadmin_node *leader = replicas_leader(a, p->group);
+	const struct replica_report *s;
+	struct group_view g;
 
-	if (newest != NULL && !replicas_has_member(newest, n->incarnation))
+	if (!group_view_of(a, p, t, &g))
+		return true;
+	if (group_view_member(&g, n) == g.n)
 		return false;
-	s = leader != NULL ? replicas_on(leader, p->group) : NULL;
+	s = g.leader != NULL ? replicas_on(g.leader, p->group) : NULL;
 	if (!is_settled(n, s) || s->leading != 2)
 		return true;
-	return !node_is_suspended(n) && !others_are_whole(a, n, t, p, s);
+	return !node_is_suspended(n) && !others_are_whole(a, n, &g, s->ballot);
 }
 
-static bool is_needed(const struct autoadmin *a, const struct autoadmin_node *n)
+static bool is_needed(struct autoadmin *a, const struct autoadmin_node *n)
 {
 	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
@@ -82,23 +83,20 @@ static void retire_if_possible(struct autoadmin *a, struct autoadmin_node *n)
 /* --- may an old store go? ----------------------------------------------------------------------------------------- */
 
 /* Does the group serve, and have most of its members all rows? */
-static bool has_complete_quorum(const struct autoadmin *a, const struct autoadmin_table *t,
-                                const struct autoadmin_partition *p)
+static bool has_complete_quorum(struct autoadmin *a, const struct autoadmin_table *t, struct autoadmin_partition *p)
 {
-	const struct autoadmin_node *leader = replicas_leader(a, p->group);
-	const struct replica_report *led = leader != NULL ? replicas_on(leader, p->group) : NULL;
 	uint32_t complete = 0;
+	struct group_view g;
 
-	if (led == NULL || led->leading != 2)
+	if (!group_view_of(a, p, t, &g) || g.leader == NULL || replicas_on(g.leader, p->group)->leading != 2)
 		return false;
-	for (uint32_t i = 0; i < led->nmembers; i++) {
-		const struct autoadmin_node *n = nodes_find(a, led->member[i]);
+	for (uint32_t i = 0; i < g.n; i++) {
+		const struct autoadmin_node *n = g.node[i];
 
 		complete += n != NULL && node_is_up(n) && n->known && !n->sick &&
-		            n->standing.is == MSG_STANDING_SOUND &&
-		            completeness_of(a, t, p, replicas_on(n, p->group)) <= LACKS_LOG;
+		            n->standing.is == MSG_STANDING_SOUND && completeness_of(a, &g, n).lacks < SAFETY_LACKS_SYNC;
 	}
-	return 2 * complete > led->nmembers;
+	return 2 * complete > g.n;
 }
 
 void standings_complete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)

@@ -390,10 +390,18 @@ static uint64_t groups_of(const struct autoadmin_node *n)
 	return MAX(n->nreports, n->load.replicas);
 }
 
+/* A node that has the rows, as a former member does, makes the group whole sooner. */
+static bool is_better_successor(const struct autoadmin_node *n, const struct autoadmin_node *than, uint64_t group)
+{
+	const struct replica_report *s = replicas_on(n, group), *other = replicas_on(than, group);
+	uint64_t applied = s != NULL ? s->applied : 0, other_applied = other != NULL ? other->applied : 0;
+
+	return applied != other_applied ? applied > other_applied : groups_of(n) < groups_of(than);
+}
+
 /*
  * The node that replaces a retired incarnation, usually the new incarnation of the same node.  Old incarnations are not
- * kept in memory, but a zone has at most one replica of a group.  So the successor is in a zone without a member; of
- * several nodes it is the one with the fewest groups.
+ * kept in memory, but a zone has at most one replica of a group.  So the successor is in a zone without a member.
  */
 static struct autoadmin_node *choose_successor(struct autoadmin *a, const struct replica_report *s)
 {
@@ -408,7 +416,7 @@ static struct autoadmin_node *choose_successor(struct autoadmin *a, const struct
 
 			used |= s->member[j] == n->incarnation || (m != NULL && strcmp(m->zone, n->zone) == 0);
 		}
-		if (!used && node_can_take_replica(n) && (best == NULL || groups_of(n) < groups_of(best)))
+		if (!used && node_can_take_replica(n) && (best == NULL || is_better_successor(n, best, s->group)))
 			best = n;
 	}
 	return best;

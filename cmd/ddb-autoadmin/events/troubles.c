@@ -103,8 +103,8 @@ void troubles_end_others(struct autoadmin *a, enum troubles_kind kind)
 			at = &(*at)->next;
 }
 
-static void set_with_cause(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text,
-                           unsigned cause)
+void troubles_set_cause(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text,
+                        unsigned cause)
 {
 	struct autoadmin_trouble **at = &a->troubles->list, *t;
 	size_t before = 0;
@@ -137,7 +137,7 @@ static void set_with_cause(struct autoadmin *a, enum troubles_kind kind, struct 
 
 void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text)
 {
-	set_with_cause(a, kind, source, text, 0);
+	troubles_set_cause(a, kind, source, text, 0);
 }
 
 static bool is_trouble_text(struct bytes v)
@@ -156,7 +156,7 @@ void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const st
 		kind++;
 	good = kind < TROUBLES_KINDS && q->cause < CAUSES && is_trouble_text(q->source) && is_trouble_text(q->text);
 	if (good)
-		set_with_cause(a, kind, q->source, q->text, q->cause);
+		troubles_set_cause(a, kind, q->source, q->text, q->cause);
 	reply_result(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "malformed");
 }
 

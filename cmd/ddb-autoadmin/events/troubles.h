@@ -39,6 +39,9 @@ struct troubles {
 
 /* Kind and source name a trouble.  It begins, or lasts for another TROUBLE_KEPT_MS; with an empty text it is over. */
 void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text);
+/* The same, but each cause from 0 to 31 gets an event of its own while the trouble lasts. */
+void troubles_set_cause(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text,
+                        unsigned cause);
 void troubles_end_others(struct autoadmin *a, enum troubles_kind kind); /* those that were not set at this very time */
 void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
                       const struct msg_trouble *q);

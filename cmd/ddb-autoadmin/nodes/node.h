@@ -105,6 +105,7 @@ struct autoadmin_node {
 	} load;                           /* as of the last pass of balancing */
 	uint64_t healthy_at;              /* when it was last up with a working disk (log_replicas.c) */
 	size_t filling;                   /* as load.growing, of log replicas that get their rows (log_replicas.c) */
+	uint64_t copied_at;               /* when a copy to it or from it last advanced (stalls.c); 0: never */
 	uint64_t up_at;                   /* when it was last up, as far as this epoch knows (node_admin.c) */
 	uint64_t left_at;                 /* when its connection broke; 0: it is connected, or never was */
 	bool kept;                        /* the host was given it for the cluster file (discovery.c) */

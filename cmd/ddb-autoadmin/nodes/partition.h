@@ -47,6 +47,15 @@ struct autoadmin_partition {
 		bool spreads;                           /* afterwards it may get another leader */
 	} growth;                                       /* by growth.c */
 
+	struct partition_progress {     /* of the replica that is furthest from complete (stalls.c) */
+		uint32_t node;          /* its incarnation; 0: it lacks only entries */
+		unsigned lacks;         /* enum safety_lack */
+		uint64_t last, highest; /* of its positions */
+		unsigned setbacks;
+		bool has_begun; /* it no longer waits for its turn */
+		uint64_t advanced_at;
+	} progress;
+
 	bool promoted;        /* its log replica has got its turn to become a storage replica (log_replicas.c) */
 	uint64_t running_at;  /* when redundancy.c first saw that the group takes writes; 0: not yet */
 	uint64_t split_at;    /* when this autoadmin learned of the split from parent */

@@ -142,6 +142,9 @@ static void store_report(struct autoadmin_node *n, const struct msg_group_state 
 	s->expired_early = m->expired_early;
 	s->stream_lost = m->stream_lost;
 	s->damage = m->damage;
+	s->room = m->room;
+	s->copied = m->copied;
+	s->source = m->source;
 	s->log_begins = m->log_begins;
 	s->archived = m->archived;
 	for (size_t i = 0; i < MSG_NON_MEMBERS_MAX; i++)

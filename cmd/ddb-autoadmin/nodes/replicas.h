@@ -53,6 +53,9 @@ struct replica_report {
 	uint8_t history, keeps;
 	bool stream_lost, trimmed_early, expired_early;
 	uint8_t damage; /* enum msg_damage */
+	uint8_t room;   /* enum msg_room */
+	uint32_t source;
+	uint64_t copied;
 	uint64_t first_stream, log_begins, archived;
 	struct replica_non_members non_members; /* as the node was told */
 	struct replica_need need;               /* what the node is to be told */

@@ -9,8 +9,8 @@
 
 /* clang-format off */
 static const struct {
-	unsigned traits; /* unless its phase withholds them, as it always does from an unborn replica */
-	unsigned next;   /* the rows that it can have next */
+	unsigned traits; /* while the replica is running */
+	unsigned next;
 } rows_table[ROWS_STATES] = {
 	[ROWS_LOADED]     = { STATE_APPLIES | SERVES,         TO(ROWS_DISCARDING) },
 	[ROWS_UNLOADED]   = { STATE_APPLIES,                  TO(ROWS_LOADED) },
@@ -27,7 +27,7 @@ static const struct {
 } phase_table[PHASES] = {
 	[PHASE_CREATING]   = { STATE_READY | STATE_VOTES | STATE_APPLIES | SERVES, PHASE_RUNNING },
 	[PHASE_RUNNING]    = { 0,                                                  PHASE_INSTALLING },
-	[PHASE_INSTALLING] = { STATE_VOTES | STATE_APPLIES | STATE_LEADS,          PHASE_RUNNING },
+	[PHASE_INSTALLING] = { STATE_VOTES | STATE_APPLIES,                        PHASE_RUNNING },
 };
 /* clang-format on */
 

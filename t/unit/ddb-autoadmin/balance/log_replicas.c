@@ -1,0 +1,107 @@
+/* log_replicas: who gets the place of member c while it is away.  Node d is empty, and in the zone of c. */
+#include "cmd/ddb-autoadmin/balance/log_replicas.h"
+
+#include "ddb-autoadmin/balance/fake_group.h"
+
+enum { A = 1, B, C, D };
+#define NO_MEMBER UINT8_MAX
+
+static void start(void)
+{
+	world_start("ABCC");
+}
+
+static void stop_c(void)
+{
+	core_peer_down(host.a, C, host.now);
+	world_run(10000);
+}
+
+static void drain_c_while_b_copies_its_stream(void)
+{
+	world.replica[B].state.history = MSG_HISTORY_COPYING;
+	world_run(2000);
+	nodes_find(host.a, C)->wanted = NODE_DRAINING;
+}
+
+TEST(no_log_replica_stands_in_beside_a_member_without_rows)
+{
+	start();
+	world.replica[B].state.applied = 0;
+	world_run(2000);
+	stop_c();
+	CHECK_INT(world_role(C), PX_STORAGE);
+	world.replica[B].state.applied = world.slot;
+	world_run(3000);
+	CHECK_INT(world_role(D), PX_LOG);
+	fake_stop(&host);
+}
+
+TEST(the_only_complete_member_keeps_its_place_while_it_is_away)
+{
+	start();
+	world.replica[A].state.history = world.replica[B].state.history = MSG_HISTORY_COPYING;
+	world_run(2000);
+	stop_c();
+	CHECK_INT(world_role(C), PX_STORAGE);
+	fake_stop(&host);
+}
+
+TEST(a_draining_node_loses_its_place_only_when_the_others_are_complete)
+{
+	start();
+	drain_c_while_b_copies_its_stream();
+	stop_c();
+	CHECK_INT(world_role(D), PX_LOG);
+	world.replica[B].state.history = MSG_HISTORY_WHOLE;
+	world_run(3000);
+	CHECK_INT(world_role(D), PX_STORAGE);
+	fake_stop(&host);
+}
+
+TEST(a_draining_node_returns_to_its_place)
+{
+	start();
+	drain_c_while_b_copies_its_stream();
+	stop_c();
+	CHECK_INT(world_role(C), NO_MEMBER);
+	core_peer_up(host.a, C, C, MSG_VERSION, host.now);
+	world_run(3000);
+	CHECK_INT(world_role(C), PX_STORAGE);
+	CHECK_INT(world_role(D), NO_MEMBER);
+	fake_stop(&host);
+}
+
+TEST(a_node_whose_disk_hangs_loses_its_place_only_when_the_others_are_complete)
+{
+	start();
+	world.replica[B].state.history = MSG_HISTORY_COPYING;
+	world.replica[C].hangs = true;
+	world_run(10000);
+	CHECK_INT(world_role(D), PX_LOG);
+	world.replica[B].state.history = MSG_HISTORY_WHOLE;
+	world_run(3000);
+	CHECK_INT(world_role(D), PX_STORAGE);
+	fake_stop(&host);
+}
+
+TEST(a_former_member_stays_until_a_member_that_has_lost_records_has_asked_it)
+{
+	static const uint8_t only_c[4] = { C };
+
+	start();
+	nodes_find(host.a, C)->wanted = NODE_DRAINING;
+	world_run(3000);
+	world.replica[D].state = (struct msg_group_state){ .role = PX_STORAGE, .applied = world.slot, .history = MSG_HISTORY_LOST };
+	world_run(10000);
+	CHECK(world_role(D) == PX_STORAGE && world.replica[C].exists);
+	world.replica[D].state.non_members = (struct bytes){ only_c, sizeof only_c };
+	world_run(5000);
+	CHECK(!world.replica[C].exists);
+	fake_stop(&host);
+}
+
+CHECK_MAIN(X(no_log_replica_stands_in_beside_a_member_without_rows) X(the_only_complete_member_keeps_its_place_while_it_is_away)
+           X(a_draining_node_loses_its_place_only_when_the_others_are_complete) X(a_draining_node_returns_to_its_place)
+           X(a_node_whose_disk_hangs_loses_its_place_only_when_the_others_are_complete)
+           X(a_former_member_stays_until_a_member_that_has_lost_records_has_asked_it))
