@@ -68,10 +68,14 @@ enum msg_unfitness {
 };
 
 #define MSG_VERSION_REPAIR 10u /* from which nodes answer `repair_ask` and `file_suspect` */
-/* Whether damage has left holes in a replica.  LOST: no member has the rows. */
+/* Whether damage has left holes in a replica.  LOST: no source has the rows. */
 enum msg_damage { MSG_DAMAGE_NONE, MSG_DAMAGE_REPAIRING, MSG_DAMAGE_LOST };
-/* What a member has of a range of keys.  LATER: it is behind, and cannot tell yet. */
-enum msg_repair_has { MSG_REPAIR_ROWS, MSG_REPAIR_LACKS, MSG_REPAIR_LATER };
+#define MSG_VERSION_SOURCES 11u /* from which nodes answer `entries_want`, and take snapshots with holes */
+/*
+ * What a replica has of a range of keys.  LATER: it cannot tell yet.  BEHIND: it has the range, but as of an earlier
+ * slot than was asked for; versions before 11 say LATER instead, and take BEHIND for that.
+ */
+enum msg_repair_has { MSG_REPAIR_ROWS, MSG_REPAIR_LACKS, MSG_REPAIR_LATER, MSG_REPAIR_BEHIND };
 
 enum msg_change_kind { MSG_CHANGE_INSERT = 1, MSG_CHANGE_MODIFY = 2, MSG_CHANGE_REMOVE = 3 };
 /* For a hot partition. */

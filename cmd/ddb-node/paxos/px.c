@@ -217,6 +217,11 @@ void px_trimmed(struct px *px, uint64_t base)
 	px->base = px_max(px->base, base);
 }
 
+void px_extended(struct px *px, uint64_t base)
+{
+	px->base = px_min(px->base, base);
+}
+
 void px_installed(struct px *px, uint64_t slot, const struct px_config *config, uint64_t now, struct px_actions *out)
 {
 	out->n = 0;

@@ -370,9 +370,11 @@ bool px_consents(const struct px *px, uint64_t ballot);
 void px_covered(struct px *px, uint64_t ballot, uint64_t now);
 /* leader: do that member's grants cover this group? */
 void px_member_covers(struct px *px, uint32_t replica, bool covers);
+bool px_lease_stands(const struct px *px, uint64_t now); /* this acceptor's grant to its leader has not run out */
 
 /* What happens to the log. */
-void px_trimmed(struct px *px, uint64_t base); /* entries below base are gone */
+void px_trimmed(struct px *px, uint64_t base);  /* entries below base are gone */
+void px_extended(struct px *px, uint64_t base); /* the log has the chosen entries from base on again */
 
 /* A snapshot of everything up to slot is durable; its log entries are gone. */
 void px_installed(struct px *px, uint64_t slot, const struct px_config *config, uint64_t now, struct px_actions *out);

@@ -28,8 +28,7 @@ void px_step_down(struct px *px, uint32_t leader, uint64_t now, struct px_action
 bool px_must_resign(const struct px *px, uint64_t now); /* a follower that may have led until its restart */
 
 /* --- px_accept.c */
-bool px_lease_stands(const struct px *px, uint64_t now); /* this acceptor's grant to its leader has not run out */
-bool px_healthy(const struct px *px, uint64_t now);      /* as far as we know, there is a live leader or candidate */
+bool px_healthy(const struct px *px, uint64_t now); /* as far as we know, there is a live leader or candidate */
 bool px_can_campaign(const struct px *px, uint64_t now);
 bool px_alone(const struct px *px);            /* no other replica has a vote */
 void px_raise(struct px *px, uint64_t ballot); /* promised becomes ballot (to be persisted by the caller) */

@@ -393,7 +393,7 @@ static void run_action(struct node *n, struct group *g, const struct px_action *
 		if (g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
 			snap_offer(n, g, a->replica);
 		else
-			snap_ask(n, g, log_replica_instead(n, g, a->replica));
+			snap_ask_next(n, g, a->replica);
 		break;
 	case PX_DO_CONFIG:
 		on_config(n, g, a->config);

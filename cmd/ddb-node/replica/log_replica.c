@@ -59,19 +59,6 @@ bool log_replica_named(const struct group *g, uint32_t replica)
 	return m != NULL && m->role == PX_LOG;
 }
 
-uint32_t log_replica_instead(const struct node *n, struct group *g, uint32_t replica)
-{
-	const struct px_config *c = &g->px.config[g->px.nconfig - 1];
-
-	for (uint32_t i = 0; log_replica_named(g, replica) && i < c->n; i++) {
-		const struct px_member *m = &c->m[g->asks++ % c->n];
-
-		if (m->role == PX_STORAGE && m->replica != n->self)
-			return m->replica;
-	}
-	return replica;
-}
-
 /* --- the storage replicas' side ----------------------------------------------------------------------------------- */
 
 /*

@@ -56,6 +56,8 @@ static void set_non_members(struct node *n, struct group *g, struct bytes list)
 	free((void *)g->non_members.p);
 	g->non_members = bytes_copy(list);
 	awake_add(n, g);
+	if (repair_state(g) != MSG_DAMAGE_NONE)
+		repair_begin(n, g);
 }
 
 void log_trim_set_needs(struct node *n, struct bytes needs)
@@ -107,16 +109,25 @@ static uint64_t first_unarchived(const struct node *n, const struct group *g)
 	return wal_bytes(n->wal) < n->opt.archive_bytes ? log_trim_unarchived(n, g) : UINT64_MAX;
 }
 
+bool log_trim_has_room(const struct node *n)
+{
+	return wal_bytes(n->wal) < n->opt.archive_bytes && !space_log_is_exhausted_for(n, MEMBER_LEASES);
+}
+
 /*
- * The first slot that is kept for a repair; UINT64_MAX: none is.  A replica with holes can use the rows of a lagging
- * member only together with the entries that this member lacks.  It cannot send that member a snapshot instead.  So
- * they are kept beyond the watermark, up to the same limit as those that the archive has not stored.
+ * The first slot that is kept for a repair, ours or that of a replica that has asked for our log; UINT64_MAX: none is.
+ * An older copy of the missing rows is of use only together with all entries since.  So they are kept beyond the
+ * watermark, up to the same limit as those that the archive has not stored.  They are also kept for rows that
+ * count as lost, because a former member may return.
  */
 static uint64_t first_for_repair(const struct node *n, const struct group *g)
 {
-	bool has_room = wal_bytes(n->wal) < n->opt.archive_bytes && !space_log_is_exhausted_for(n, MEMBER_LEASES);
+	const struct log_fetch *f = &g->log_fetch;
+	bool may_repair = repair_state(g) == MSG_DAMAGE_REPAIRING ||
+	                  (repair_state(g) == MSG_DAMAGE_LOST && g->config.n > 1);
+	bool is_needed = may_repair || f->step == LOG_FETCH_COPY || n->now < f->lent_until;
 
-	return repair_state(g) == MSG_DAMAGE_REPAIRING && has_room ? g->log.base : UINT64_MAX;
+	return is_needed && log_trim_has_room(n) ? g->log.base : UINT64_MAX;
 }
 
 /* Slots up to this one are safe without our log: in our checkpoint or, for a log replica, in those of the others. */
@@ -321,6 +332,23 @@ void log_trim_tick(struct node *n)
 	n->trim_after = wal_end(n->wal);
 }
 
+/*
+ * The slot after the last one whose record is gone.  Earlier slots may still have theirs, if they were fetched from
+ * another replica or accepted again.
+ */
+static uint64_t first_kept(const struct group *g, uint64_t position)
+{
+	uint64_t slot = MIN(glog_top(&g->log), group_is_log_only(g) ? safe_upto(g) : g->meta.applied);
+
+	for (; slot >= g->log.base; slot--) {
+		const struct glog_slot *s = glog_at(&g->log, slot);
+
+		if (s == NULL || s->position < position)
+			return slot + 1;
+	}
+	return g->log.base;
+}
+
 void log_trim_durable(struct node *n)
 {
 	uint64_t kept, before = wal_bytes(n->wal);
@@ -334,15 +362,8 @@ void log_trim_durable(struct node *n)
 	n->trim_keep = 0;
 	metrics_add(&n->metrics.trimmed_bytes, before - wal_bytes(n->wal));
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		uint64_t base = g->log.base, upto = group_is_log_only(g) ? safe_upto(g) : g->meta.applied;
+		uint64_t base = first_kept(g, kept);
 
-		while (base <= glog_top(&g->log) && base <= upto) {
-			const struct glog_slot *s = glog_at(&g->log, base);
-
-			if (s != NULL && s->position >= kept)
-				break;
-			base++;
-		}
 		if (base == g->log.base)
 			continue;
 		glog_trim(&g->log, base);

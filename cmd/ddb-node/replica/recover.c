@@ -424,7 +424,7 @@ static void start_without_rows(struct node *n, struct found *f, bool log_only)
 
 	if (last_missing_chosen(f) > 0)
 		glog_trim(&g->log, last_missing_chosen(f) + 1);
-	if (g->log.n == 0 && f->committed >= g->log.base)
+	if (f->committed > glog_top(&g->log)) /* entries that log_fetch has brought may outlast their successors */
 		glog_reset(&g->log, f->committed + 1);
 	if (g->log.base == 1 && !log_only)
 		return;
@@ -565,7 +565,7 @@ static bool has_gap(struct recovery *r, const struct found *f)
 		return false;
 	BY_ID_FIND(r->applied, f->id, a);
 	if (lacks_rows(r, f, a))
-		return l->n > 0 && f->committed > glog_top(l);
+		return false;
 	applied = a != NULL ? a->meta.applied : 0;
 	if (f->committed > applied && f->committed > glog_top(l))
 		return true;

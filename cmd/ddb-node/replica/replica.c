@@ -265,6 +265,12 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 	case MSG_repair_told:
 		repair_on_answer(n, body);
 		return true;
+	case MSG_entries_want:
+		log_fetch_on_want(n, body);
+		return true;
+	case MSG_entries_part:
+		log_fetch_on_part(n, body);
+		return true;
 	case MSG_rows_want: /* its sender gets a snapshot when we lead */
 		return true;
 	case MSG_history_part:

@@ -10,6 +10,7 @@
 #include "replica/backpressure/backpressure_impl.h"
 #include "replica/change_log/change_log_impl.h"
 #include "replica/glog.h"
+#include "replica/repair/log_fetch.h"
 #include "replica/replica.h"
 #include "replica/rows/overlay.h"
 #include "replica/rows/resident.h"
@@ -206,7 +207,7 @@ struct group {
 	struct log_only *log_only;
 	uint64_t log_wanted;    /* when a log replica first asked us where its log begins */
 	uint64_t asked;         /* when a snapshot was last asked for */
-	uint32_t asks;          /* how often; selects the member to ask next */
+	uint32_t asks;          /* how often; selects the source to ask next */
 	struct store_meta meta; /* as last reported by the store */
 	struct batch *batch;    /* the next batch for the store (rows/apply.c); NULL: none */
 	size_t batch_bytes;     /* size of the previous batch, as a hint for allocation */
@@ -233,6 +234,7 @@ struct group {
 	uint64_t copied;          /* this and source: as in msg_group_state; see group_copied */
 	uint32_t source;
 	struct install install;
+	struct log_fetch log_fetch;
 	struct repair *repair; /* owned; NULL: no repair is under way */
 	struct split split;
 
@@ -480,6 +482,8 @@ bool wire_get(struct bytes body, uint64_t *group, struct inbound *in);
 void wire_send(struct node *n, struct group *g, const struct px_msg *m, uint64_t end);
 /* Get an accepted entry, from the cache or from the WAL into scratch.  False: it is missing or damaged. */
 bool wire_entry(struct node *n, struct group *g, uint64_t slot, struct buf *scratch, struct bytes *out);
+/* That entry cannot be read from the disk.  The log now begins after it, and a replica that lacks it gets a snapshot. */
+void wire_trim_unreadable(struct node *n, struct group *g, uint64_t slot);
 void wire_config_to_entry(struct buf *b, const struct px_config *c, uint64_t timestamp);
 bool wire_config_of_entry(struct bytes raw, uint64_t slot, struct px_config *out);
 uint64_t wire_origin(struct bytes raw); /* of an entry */
@@ -547,8 +551,6 @@ void log_replica_free(struct node *n, struct group *g);           /* g has rows 
 bool log_replica_is(const struct node *n, const struct group *g); /* by the newest chosen configuration */
 bool log_replica_waits(const struct group *g);                    /* it does not know yet where its log begins */
 bool log_replica_named(const struct group *g, uint32_t replica);  /* is that member a log replica? */
-/* Whom to ask for a snapshot: replica, or a storage replica if that one is a log replica. */
-uint32_t log_replica_instead(const struct node *n, struct group *g, uint32_t replica);
 /* For a leader: tell that log replica where its log begins. */
 void log_replica_begin(struct node *n, struct group *g, uint32_t replica);
 /* A storage replica drops its store, and awaits a snapshot.  A checkpoint must have all that it knows to be chosen. */
@@ -608,6 +610,7 @@ void barrier_tick(struct node *n);
 
 /* --- log_trim.c */
 uint64_t log_trim_unarchived(const struct node *n, const struct group *g); /* its first such slot; UINT64_MAX: none */
+bool log_trim_has_room(const struct node *n); /* may the log keep more entries for a repair? */
 void log_trim_tick(struct node *n);
 void log_trim_advance_redo(struct node *n);    /* past the applied entries.  A NODE record must follow */
 bool log_trim_is_ahead(const struct group *g); /* it needs a checkpoint soon, and stays awake until then */
@@ -678,6 +681,8 @@ bool standing_admits(struct node *n, struct group *g, const struct px_msg *m);
 void snap_offer(struct node *n, struct group *g, uint32_t replica); /* to a member that has not asked */
 void snap_keep_log(struct node *n, struct group *g, uint64_t slot); /* for a future member, from that slot on */
 void snap_ask(struct node *n, struct group *g, uint32_t replica);
+/* Asks the next source for a snapshot.  Every other call asks `preferred` instead, unless that is 0 or has no rows. */
+void snap_ask_next(struct node *n, struct group *g, uint32_t preferred);
 bool snap_is_due(const struct node *n, const struct group *g); /* the replica has to ask for a snapshot */
 void snap_on_want(struct node *n, struct bytes body);
 void snap_on_rows(struct node *n, struct bytes body);

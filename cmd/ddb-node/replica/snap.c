@@ -1,9 +1,11 @@
 /* Snapshots: copies a group's rows from one replica to another, in chunks, with a small window. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "replica/repair/sources.h"
 #include "replica/replica_impl.h"
 #include "replica/rows/apply.h"
 #include "replica/rows/rows.h"
@@ -162,12 +164,13 @@ static void keep_log_for(struct node *n, const struct snap_out *s)
 		snap_keep_log(n, g, s->meta.applied + 1);
 }
 
-static void start_out(struct node *n, struct group *g, uint32_t replica)
+/* is_member: the receiver says that it is a storage member.  A former member's configuration may not show that. */
+static void start_out(struct node *n, struct group *g, uint32_t replica, bool is_member)
 {
 	struct snap_out *s;
 	unsigned busy = 0;
 
-	if (log_replica_named(g, replica)) {
+	if (!is_member && log_replica_named(g, replica)) {
 		log_replica_begin(n, g, replica);
 		return;
 	}
@@ -190,7 +193,7 @@ static void start_out(struct node *n, struct group *g, uint32_t replica)
 	}
 	s->group = g->id;
 	s->replica = replica;
-	s->gentle = !px_is_member(&g->px.config[g->px.nconfig - 1], replica);
+	s->gentle = !is_member && !px_is_member(&g->px.config[g->px.nconfig - 1], replica);
 	s->transfer = n->env.random(n->env.ctx) | 1;
 	s->heard = n->now;
 	LIST_INSERT_HEAD(&n->snaps, s, next);
@@ -206,7 +209,7 @@ void snap_offer(struct node *n, struct group *g, uint32_t replica)
 	if (backpressure_is_paused(n, g, replica))
 		px_snapshot_deferred(&g->px, replica);
 	else
-		start_out(n, g, replica);
+		start_out(n, g, replica, false);
 }
 
 void snap_on_got(struct node *n, struct bytes body)
@@ -230,24 +233,37 @@ void snap_on_got(struct node *n, struct bytes body)
 
 /* --- the receiving end -------------------------------------------------------------------------------------------- */
 
-/* A replica without rows takes any snapshot that its log continues. */
-static bool is_of_use(const struct node *n, const struct group *g, uint64_t slot)
+/* The slot of the oldest snapshot that is of use.  A replica without rows takes any that its log continues. */
+static uint64_t oldest_of_use(const struct node *n, const struct group *g)
 {
 	if (group_is_rowless(g))
-		return slot + 1 >= g->log.base && (!group_is_log_only(g) || slot >= g->log_only->released);
-	return repair_awaits_snapshot(n, g) ? slot >= g->submitted.slot : slot > g->chosen;
+		return MAX(g->log.base - 1, group_is_log_only(g) ? g->log_only->released : 0);
+	return repair_awaits_snapshot(n, g) ? g->submitted.slot : g->chosen + 1;
 }
 
 void snap_ask(struct node *n, struct group *g, uint32_t replica)
 {
+	struct msg_snap_want m = { g->id, n->self, replica, MAX(oldest_of_use(n, g), 1) - 1,
+		                   px_is_member(&g->config, n->self) };
 	struct buf b = { 0 };
-	uint64_t applied = repair_awaits_snapshot(n, g) ? g->submitted.slot - 1 : g->meta.applied;
 
 	if (!space_may_fetch(n, g))
 		return;
-	msg_put_snap_want(&b, &(struct msg_snap_want){ g->id, n->self, replica, applied }, MSG_VERSION);
+	msg_put_snap_want(&b, &m, MSG_VERSION);
 	turn_send(n, replica, MSG_snap_want, buf_view(&b), 0);
 	buf_fini(&b);
+}
+
+/* A future member gains nothing from the outdated rows of a former one, because it has no log to continue them. */
+void snap_ask_next(struct node *n, struct group *g, uint32_t preferred)
+{
+	uint32_t turn = g->asks++;
+	struct source s = sources_at(n, g, preferred != 0 ? turn / 2 : turn);
+
+	if (turn % 2 == 0 && preferred != 0 && !log_replica_named(g, preferred))
+		snap_ask(n, g, preferred);
+	else if (s.replica != 0 && s.role == PX_STORAGE && (s.kind == SOURCE_MEMBER || g->chosen > 0))
+		snap_ask(n, g, s.replica);
 }
 
 void snap_on_want(struct node *n, struct bytes body)
@@ -259,7 +275,7 @@ void snap_on_want(struct node *n, struct bytes body)
 		return;
 	g = replica_find(n, m.group);
 	if (g != NULL && group_is_started(g) && g->meta.applied > m.applied)
-		start_out(n, g, m.from);
+		start_out(n, g, m.from, m.member);
 }
 
 static void send_got(struct node *n, const struct msg_snap_got *m)
@@ -343,7 +359,7 @@ static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_r
 	awake_add(n, g);
 	g->install.from = m->from;
 	g->install.seq = g->install.acked = 0;
-	g->install.newest = 0;
+	g->install.newest = g->copied = 0;
 	snap_forget_rows(g);
 	g->install.locks.max = SIZE_MAX; /* no lock may be lost; the sender's leader has bounded their number */
 	n->store.ops->install_begin(n->store.ctx, g->id);
@@ -451,7 +467,7 @@ static bool finish_transfer(struct node *n, struct group *g, const struct msg_sn
 
 	if (group_is_log_only(g) && g->log_only->end > 0)
 		return false; /* its log is about to begin later, maybe behind this snapshot */
-	if (m->hash.n != sizeof meta.hash.b || m->config.n > sizeof meta.config || !is_of_use(n, g, m->slot) ||
+	if (m->hash.n != sizeof meta.hash.b || m->config.n > sizeof meta.config || m->slot < oldest_of_use(n, g) ||
 	    !wire_config_of_entry(m->config, m->config_slot, &c))
 		return false;
 	memcpy(meta.hash.b, m->hash.p, m->hash.n);
@@ -479,6 +495,7 @@ void snap_on_rows(struct node *n, struct bytes body)
 		refuse_chunk(n, &m);
 		return;
 	}
+	group_copied(g, m.from, m.rows.n);
 	/* The first acknowledgement is the one that tick_install repeats. */
 	if (m.seq == 0 || m.done || !snap_store_is_behind(n))
 		ack_chunks(n, g);
@@ -527,6 +544,8 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	if (g->state.rows == ROWS_DISCARDED) /* the acknowledgement below must not say that the replica is paused */
 		replica_state_set_rows(n, g, ROWS_LOG_ONLY);
 	g->checkpointed = meta->applied;
+	g->asks = 0;
+	log_fetch_stop(g);
 	apply_forget(g);
 	g->submitted.slot = meta->applied;
 	g->submitted.clock = meta->clock;
@@ -578,17 +597,24 @@ bool snap_is_due(const struct node *n, const struct group *g)
 	return !log_replica_is(n, g) && (group_is_rowless(g) || is_joining(n, g));
 }
 
+/*
+ * A leader has rows that the log continues.  Without one, the newest rows anywhere may be older than the log, and the
+ * replica looks for the entries in between while it keeps asking.
+ */
 static void ask_for_rows(struct node *n, struct group *g)
 {
-	const struct px_config *c = &g->px.config[0];
-	uint32_t from = group_is_rowless(g) ? g->px.leader : c->m[g->asks % c->n].replica;
+	bool is_asking = n->now >= g->asked + n->opt.retry_us;
 
-	if (g->install.transfer != 0 || g->state.phase == PHASE_INSTALLING || from == 0 ||
-	    n->now < g->asked + n->opt.retry_us)
+	if (g->install.transfer != 0)
+		return;
+	if (!group_is_rowless(g) || px_lease_stands(&g->px, n->now) || !space_may_fetch(n, g))
+		log_fetch_stop(g);
+	else if (is_asking || g->log_fetch.step != LOG_FETCH_IDLE)
+		log_fetch_run(n, g, g->log_fetch.newest_rows);
+	if (!is_asking)
 		return;
 	g->asked = n->now;
-	g->asks++;
-	snap_ask(n, g, from);
+	snap_ask_next(n, g, group_is_rowless(g) ? g->px.leader : 0);
 }
 
 /* While the store is behind, the last acknowledgement is repeated, so that the sender does not give up. */

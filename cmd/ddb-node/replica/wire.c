@@ -209,13 +209,10 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
 	buf_fini(&b);
 }
 
-/*
- * The entry of a slot cannot be read from the disk.  It must be applied already, because other entries are in memory or
- * known to be damaged.  The group's log now begins after it, and a replica that lacks it gets a snapshot.
- */
-static void trim_unreadable(struct node *n, struct group *g, uint64_t slot)
+/* The entry must be applied already, because other entries are in memory or known to be damaged. */
+void wire_trim_unreadable(struct node *n, struct group *g, uint64_t slot)
 {
-	if (slot > g->meta.applied)
+	if (slot > g->meta.applied || slot < g->log.base)
 		return;
 	log_err("group %llu: the log record of slot %llu is unreadable; a replica that lacks it gets a snapshot",
 	        (unsigned long long)g->id, (unsigned long long)slot);
@@ -287,7 +284,7 @@ void wire_send(struct node *n, struct group *g, const struct px_msg *m, uint64_t
 		part.last = put_page(n, g, m, part.first, last, &list);
 		/* Send nothing.  The other replica asks again, and then gets the new beginning of the log. */
 		if (part.last < part.first && part.first <= last) {
-			trim_unreadable(n, g, part.first);
+			wire_trim_unreadable(n, g, part.first);
 			break;
 		}
 		send_one(n, g, &part, buf_view(&list), end);

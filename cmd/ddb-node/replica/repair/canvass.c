@@ -1,4 +1,4 @@
-/* Asks the other members for a range of keys, one after the other.  The one that gave the last range is asked first. */
+/* Asks the sources for a range of keys, one after the other.  The one that gave the last range is asked first. */
 #include <sys/param.h>
 
 #include "replica/repair/repair_impl.h"
@@ -12,7 +12,8 @@ void canvass_open(struct node *n, struct canvass *c, struct hole range)
 	buf_set(&c->from, range.from);
 	buf_set(&c->until, range.until);
 	buf_clear(&c->lacked);
-	c->asked = c->to = c->earlier = 0;
+	c->asked = c->to.replica = c->earlier = 0;
+	c->behind = 0;
 	c->unsure = c->silent = false;
 }
 
@@ -68,63 +69,77 @@ bool canvass_compare(struct node *n, struct group *g, struct canvass *c, uint64_
 	return attempt_end_slice(n, &c->reading, g);
 }
 
-static void ask_member(struct node *n, const struct group *g, struct canvass *c, uint32_t replica)
+static void ask_for_range(struct node *n, const struct group *g, struct canvass *c, struct source to)
 {
 	struct buf b = { 0 };
 
-	c->to = replica;
+	c->to = to;
 	c->due = n->now + (2 * n->opt.retry_us << MIN(c->silences, DOUBLINGS_MAX));
 	msg_put_repair_ask(&b,
-	                   &(struct msg_repair_ask){ g->id, n->self, replica, c->id, c->changes, c->slot,
+	                   &(struct msg_repair_ask){ g->id, n->self, to.replica, c->id, c->changes, c->slot,
 	                                             buf_view(&c->from), buf_view(&c->until), buf_view(&c->have) },
 	                   MSG_VERSION);
-	turn_send(n, replica, MSG_repair_ask, buf_view(&b), 0);
+	turn_send(n, to.replica, MSG_repair_ask, buf_view(&b), 0);
 	buf_fini(&b);
 }
 
-static void pass_member(struct canvass *c)
+static void end_turn(struct canvass *c)
 {
-	c->to = 0;
-	c->member++;
+	c->to.replica = 0;
+	c->source++;
 	c->asked++;
 }
 
 bool canvass_fails(struct node *n, struct group *g, struct canvass *c)
 {
-	if (c->to != 0 && n->now < c->due)
+	if (c->to.replica != 0 && n->now < c->due)
 		return false;
-	if (c->to != 0) {
-		c->unsure = c->silent = true;
-		pass_member(c);
+	if (c->to.replica != 0) {
+		c->silent |= c->to.kind != SOURCE_GUESS;
+		c->unsure |= c->silent;
+		end_turn(c);
 	}
-	for (; c->asked < g->config.n; pass_member(c)) {
-		const struct px_member *m = &g->config.m[c->member % g->config.n];
+	for (; c->asked < sources_count(n, g); end_turn(c)) {
+		struct source s = sources_at(n, g, c->source);
 
-		c->unsure |= m->role != PX_STORAGE; /* it stands in for one that is away */
-		if (m->replica == n->self || m->role != PX_STORAGE)
-			continue;
-		if (n->env.understands == NULL || n->env.understands(n->env.ctx, m->replica, MSG_repair_ask)) {
-			ask_member(n, g, c, m->replica);
+		if (s.role == PX_STORAGE && sources_understands(n, s.replica, MSG_repair_ask)) {
+			ask_for_range(n, g, c, s);
 			return false;
 		}
-		c->earlier = m->replica;
-		c->unsure = true;
+		c->unsure |= s.kind != SOURCE_GUESS; /* a log replica stands in for a member that is away */
+		if (s.role == PX_STORAGE && s.kind == SOURCE_MEMBER)
+			c->earlier = s.replica;
 	}
 	canvass_close(n, c);
-	c->member++;
+	c->source++;
 	c->silences += c->silent;
 	c->due = c->unsure ? n->now + n->opt.retry_us / REPAIR_PAUSE_DIVISOR : 0;
 	return true;
 }
 
-/* Rows count from a member whose turn is over, too: it may only be slow. */
+/*
+ * May the source that has sent m still give the range, if we only wait?  A node outside the configuration gets no more
+ * entries, and will not create the replica if it has none.  Rows that are behind are a matter for log_fetch.
+ */
+static bool may_give_later(const struct canvass *c, const struct msg_repair_told *m)
+{
+	bool is_member = c->to.kind == SOURCE_MEMBER;
+
+	if (m->has == MSG_REPAIR_BEHIND)
+		return is_member && c->changes;
+	return m->has != MSG_REPAIR_LACKS && (is_member || m->slot > 0);
+}
+
+/* Rows count from a source whose turn is over, too: it may only be slow. */
 bool canvass_take(struct node *n, struct canvass *c, const struct msg_repair_told *m, struct row_patch *out)
 {
 	struct hole range = { buf_view(&c->from), buf_view(&c->until) };
 	bool valid = holes_intersect(&range, (struct hole){ .until = m->until });
 
 	if (valid && m->has == MSG_REPAIR_ROWS) {
-		row_patch_open(out, range);
+		if (out->rows == NULL)
+			row_patch_open(out, range);
+		buf_set(&out->until, range.until);
 		if (row_patch_add_list(out, m->rows)) {
 			c->silences = 0;
 			canvass_close(n, c);
@@ -132,12 +147,14 @@ bool canvass_take(struct node *n, struct canvass *c, const struct msg_repair_tol
 		}
 		row_patch_close(out);
 	}
-	if (m->from != c->to)
+	if (m->from != c->to.replica)
 		return false;
-	if (!valid || m->has != MSG_REPAIR_LACKS)
+	if (!valid || may_give_later(c, m))
 		c->unsure = true;
 	else if (m->until.n > 0 && bytes_within(m->until, BYTES_NONE, buf_view(&c->lacked)))
 		buf_set(&c->lacked, m->until);
-	pass_member(c);
+	if (m->has == MSG_REPAIR_BEHIND && m->slot < c->slot)
+		c->behind = MAX(c->behind, m->slot);
+	end_turn(c);
 	return false;
 }

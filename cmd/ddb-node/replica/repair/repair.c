@@ -29,11 +29,8 @@ void repair_begin(struct node *n, struct group *g)
 		return;
 	n->repairs.n += holed && !r->holed;
 	r->holed |= holed;
-	canvass_close(n, &r->rows.canvass);
+	repair_rows_forget(n, g);
 	repair_changes_forget(n, &r->changes);
-	row_patch_close(&r->rows.patch);
-	buf_clear(&r->rows.at);
-	r->rows.lost = r->rows.unsure = false;
 	turn_changed(n, g);
 }
 
@@ -44,6 +41,7 @@ void repair_free(struct node *n, struct group *g)
 	if (r == NULL)
 		return;
 	n->repairs.n -= r->holed;
+	log_fetch_stop(g);
 	canvass_fini(n, &r->rows.canvass);
 	canvass_fini(n, &r->changes.canvass);
 	canvass_fini(n, &r->changes.borrowing);

@@ -8,7 +8,8 @@ struct comparison {
 	const struct msg_repair_ask *ask;
 	struct bytes have;     /* the rest of ask->have, */
 	struct msg_row theirs; /* after this row; key.n = 0: there is none left */
-	uint64_t slot;         /* these three as in msg_repair_told */
+	bool whole_entries;
+	uint64_t slot; /* these three as in msg_repair_told */
 	struct buf until, rows;
 };
 
@@ -41,14 +42,17 @@ static void compare_row(struct comparison *c, struct bytes key, struct bytes row
 		MSG_LIST_PUT(&c->rows, row, (&(struct msg_row){ key, row }), MSG_VERSION);
 }
 
-/* The change records of one entry stay together, because an entry is applied as a whole. */
+/*
+ * A version before 11 cannot put the change records of one entry together from several responses, so for it they stay
+ * together.  They may then exceed the size of a frame.
+ */
 static bool ends_part(struct comparison *c, struct bytes key, uint64_t *last_time, bool full)
 {
 	uint64_t before = *last_time;
 	struct system_key first;
 	uint16_t ordinal;
 
-	if (c->ask->changes) {
+	if (c->whole_entries) {
 		change_log_position(key, last_time, &ordinal);
 		first = change_log_key(*last_time, 0);
 		key = system_row_view(&first);
@@ -74,10 +78,12 @@ static enum msg_repair_has compare_range(struct node *n, struct comparison *c, u
 	}
 	holes_intersect(&range, (struct hole){ .until = ours != NULL ? ours->from : BYTES_NONE });
 	rows = n->store.ops->remains(n->store.ctx, store, range, &meta);
-	if (rows == NULL)
-		return MSG_REPAIR_LATER;
 	c->slot = meta.applied;
 	buf_set(&c->until, range.until);
+	if (rows == NULL || meta.applied < c->ask->slot) {
+		n->store.ops->close(rows);
+		return MSG_REPAIR_BEHIND;
+	}
 	next_of_theirs(c);
 	while (n->store.ops->step(rows, &key, &row) && bytes_within(key, range.from, range.until) &&
 	       !ends_part(c, key, &time, bytes >= 2 * (size_t)n->opt.snapshot_bytes)) {
@@ -105,7 +111,7 @@ static enum msg_repair_has compare_changes(struct node *n, struct group *g, stru
 	size_t i = 0;
 
 	if (!is_before_end_of(range.from, g->meta.clock))
-		return MSG_REPAIR_LATER;
+		return g->meta.applied < g->chosen ? MSG_REPAIR_LATER : MSG_REPAIR_BEHIND;
 	if (!change_log_is_ready(n, g) || h->n == 0 || is_before_end_of(range.from, h->v[0].begin))
 		return MSG_REPAIR_LACKS;
 	while (i + 1 < h->n && !is_before_end_of(range.from, h->v[i].newest))
@@ -119,6 +125,7 @@ static enum msg_repair_has compare(struct node *n, struct group *g, struct compa
 {
 	struct hole range = { c->ask->key, c->ask->until };
 
+	c->slot = g != NULL ? g->meta.applied : 0;
 	if (g == NULL || g->state.phase != PHASE_RUNNING)
 		return MSG_REPAIR_LATER;
 	if (group_is_rowless(g))
@@ -126,7 +133,9 @@ static enum msg_repair_has compare(struct node *n, struct group *g, struct compa
 	attempt_reads(n, g);
 	if (c->ask->changes)
 		return compare_changes(n, g, c, range);
-	return g->meta.applied >= c->ask->slot ? compare_range(n, c, g->id, range) : MSG_REPAIR_LATER;
+	if (g->meta.applied < c->ask->slot && g->chosen >= c->ask->slot && g->repair == NULL)
+		return MSG_REPAIR_LATER; /* it only has to apply what it has */
+	return compare_range(n, c, g->id, range);
 }
 
 void repair_on_ask(struct node *n, struct bytes body)
@@ -142,8 +151,9 @@ void repair_on_ask(struct node *n, struct bytes body)
 		return;
 	g = replica_find(n, m.group);
 	c.have = m.have;
+	c.whole_entries = m.changes && !sources_understands(n, m.from, MSG_entries_want);
 	has = compare(n, g, &c);
-	if (has == MSG_REPAIR_LATER && g != NULL && group_is_started(g))
+	if ((has == MSG_REPAIR_LATER || has == MSG_REPAIR_BEHIND) && g != NULL && group_is_started(g))
 		group_hurry(n, g);
 	msg_put_repair_told(&b,
 	                    &(struct msg_repair_told){ m.group, n->self, m.from, m.id, (uint8_t)has, c.slot,

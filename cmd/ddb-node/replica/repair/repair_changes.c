@@ -181,6 +181,17 @@ static void skip_stalled(struct node *n, struct group *g)
 	attempt_fini(&g->old_images);
 }
 
+/*
+ * The records of one entry may need several pages.  If those that we have begin at `next`, they were not enough for the
+ * stalled entry, and the following page is added to them.
+ */
+static struct hole range_to_borrow(struct row_patch *borrowed, struct bytes next)
+{
+	if (!bytes_eq(buf_view(&borrowed->from), next))
+		row_patch_close(borrowed);
+	return (struct hole){ .from = borrowed->rows != NULL ? buf_view(&borrowed->until) : next };
+}
+
 static bool borrow_records(struct node *n, struct group *g, struct repair_changes *r)
 {
 	const struct repair_rows *rows = &g->repair->rows;
@@ -191,7 +202,7 @@ static bool borrow_records(struct node *n, struct group *g, struct repair_change
 	if (!attempt_waits(&g->old_images) || !g->old_images.store.damaged)
 		return true;
 	if (r->borrowing.id == 0 && n->now >= r->borrowing.due)
-		canvass_open(n, &r->borrowing, (struct hole){ .from = system_row_view(&next) });
+		canvass_open(n, &r->borrowing, range_to_borrow(&r->borrowed, system_row_view(&next)));
 	if (r->borrowing.id == 0 || !canvass_fails(n, g, &r->borrowing))
 		return true;
 	r->borrowing.due = n->now + n->opt.retry_us / REPAIR_PAUSE_DIVISOR;
@@ -217,8 +228,6 @@ void repair_changes_take(struct node *n, struct group *g, const struct msg_repai
 	if (m->id == r->canvass.id && canvass_take(n, &r->canvass, m, &p))
 		mend_segment(n, g, r->segment, &p,
 		             r->to_the_end && bytes_eq(buf_view(&p.until), buf_view(&r->canvass.until)));
-	if (m->id == r->borrowing.id && canvass_take(n, &r->borrowing, m, &r->borrowed)) {
-		r->borrowing.member++; /* this one may have a hole within the entry */
+	if (m->id == r->borrowing.id && canvass_take(n, &r->borrowing, m, &r->borrowed))
 		attempt_fini(&g->old_images);
-	}
 }

@@ -3,14 +3,15 @@
 #define NODE_REPLICA_REPAIR_REPAIR_IMPL_H
 
 #include "replica/repair/row_patch.h"
+#include "replica/repair/sources.h"
 #include "replica/replica_impl.h"
 
-#define REPAIR_PAUSE_DIVISOR 4u /* of retry_us, before members that were behind are asked again */
+#define REPAIR_PAUSE_DIVISOR 4u /* of retry_us, before sources that were behind are asked again */
 /* A step reads more of the log than a batch has, so it catches up with the store. */
 #define REPAIR_STEP_SLOTS (2 * STORE_BATCH_ROWS)
 #define REPAIR_STEP_BYTES (2 * STORE_BATCH_BYTES)
 
-/* Asks the other members for a range of keys, one after the other, until one gives it. */
+/* Asks the sources for a range of keys, one after the other, until one gives it. */
 struct canvass {
 	uint64_t id; /* 0: none is open */
 	bool changes;
@@ -18,23 +19,26 @@ struct canvass {
 	struct buf from, until, have; /* these five as in msg_repair_ask */
 	struct attempt reading;
 	bool has_place;         /* among CANVASSES_MAX */
-	uint32_t member, asked; /* a counter over the members; how many of them have had their turn */
-	uint32_t to;            /* whose answer is awaited; 0: nobody's */
+	uint32_t source, asked; /* a counter for sources_at; how many sources have had their turn */
+	struct source to;       /* whose response is awaited; replica 0: nobody's */
 	uint64_t due;           /* when that wait ends; if none is open, when the next may begin */
-	unsigned silences;      /* canvasses in a row that have failed with a silent member */
+	unsigned silences;      /* canvasses in a row that have failed with a silent source */
 	/* If it has failed: */
-	bool unsure;       /* a member may yet have the rows */
-	bool silent;       /* one has not answered */
-	uint32_t earlier;  /* one whose version cannot be asked; 0: none */
-	struct buf lacked; /* the members that lack the rows do so at least up to this key; empty: to the end */
+	bool unsure;       /* a source may yet have the rows */
+	bool silent;       /* one has not responded */
+	uint32_t earlier;  /* a member whose version cannot be asked; 0: none */
+	uint64_t behind;   /* the newest slot before `slot` as of which a source has the rows; 0: none */
+	struct buf lacked; /* the sources that lack the rows do so at least up to this key; empty: to the end */
 };
 
 struct repair_rows {
 	struct canvass canvass;
 	struct buf at;          /* this pass over the holes goes on here */
-	bool unsure;            /* of a range that it has skipped */
-	bool lost;              /* the last pass has found that no member has what is left */
-	uint64_t floor;         /* our log cannot bring rows forward from before this slot */
+	bool unsure;            /* of a range that it has skipped, */
+	uint64_t behind;        /* and the highest canvass.behind of these */
+	bool fetching;          /* the pass is at its end, and tries to extend the log back to `behind` */
+	bool lost;              /* the last pass has found that no source can supply what is left */
+	uint64_t progress_at;   /* when the holes last changed, or the log was extended */
 	struct row_patch patch; /* if it is open: as of `slot` */
 	uint64_t slot, patch_at;
 	uint32_t snapshot_from; /* who is asked for a snapshot, until snapshot_until */
@@ -86,13 +90,17 @@ bool canvass_compare(struct node *n, struct group *g, struct canvass *c, uint64_
 void canvass_open(struct node *n, struct canvass *c, struct hole range);
 bool canvass_fails(struct node *n, struct group *g,
                    struct canvass *c); /* asks on.  True: all were asked; c is closed */
-/* m has c's id.  True: it has the rows, which are now in out, and c is closed. */
+/*
+ * m has c's id.  True: it has the rows, which are now in out, and c is closed.  If out was open, it must end where the
+ * range of c begins, and is extended.
+ */
 bool canvass_take(struct node *n, struct canvass *c, const struct msg_repair_told *m, struct row_patch *out);
 void canvass_close(struct node *n, struct canvass *c);
 void canvass_fini(struct node *n, struct canvass *c);
 
 /* --- repair_rows.c */
-bool repair_rows_run(struct node *n, struct group *g); /* false: the rows have no hole */
+void repair_rows_forget(struct node *n, struct group *g); /* the work so far; a new pass begins */
+bool repair_rows_run(struct node *n, struct group *g);    /* false: the rows have no hole */
 void repair_rows_take(struct node *n, struct group *g, const struct msg_repair_told *m);
 
 /* --- repair_changes.c */

@@ -1,4 +1,4 @@
-/* Fills the holes in a group's rows: with those of another member, which our log brings forward to our own slot. */
+/* Fills the holes in a group's rows: with those of another replica, which the log brings forward to our own slot. */
 #include <sys/param.h>
 
 #include "base/log.h"
@@ -6,8 +6,8 @@
 #include "replica/rows/rows.h"
 
 /* in units of retry_us */
-#define LOST_RETRIES 25    /* between passes over rows that nobody has: a member may be put back from a copy */
-#define PATIENCE_RETRIES 5 /* for a snapshot to begin, and for the entries that a member has applied before us */
+#define LOST_RETRIES 25    /* between passes over rows that nobody has: a new source may have appeared */
+#define PATIENCE_RETRIES 5 /* for a snapshot to begin, and for the entries that a source has applied before us */
 
 /* --- from a patch to the store ------------------------------------------------------------------------------------ */
 
@@ -38,20 +38,22 @@ static void mend_rows(struct node *n, struct group *g, struct repair_rows *r)
 
 	for (size_t i = 0; i < b->n; i++)
 		rows_note_lock(n, g, b->rows[i].key, b->rows[i].row);
+	group_copied(g, r->canvass.to.replica, b->memory.n);
 	n->store.ops->mend(n->store.ctx, b, row_patch_range(&r->patch));
 	row_patch_close(&r->patch);
 	r->lost = false;
+	r->progress_at = n->now;
 }
 
 static void advance_patch(struct node *n, struct group *g, struct repair_rows *r)
 {
 	if (!bring_forward(n, g, r)) {
-		r->floor = r->slot;
+		wire_trim_unreadable(n, g, r->slot);
 		row_patch_close(&r->patch);
 	} else if (r->slot == g->meta.applied && !g->applying) {
 		mend_rows(n, g, r);
 	} else if (r->slot > g->chosen && n->now > r->patch_at + PATIENCE_RETRIES * n->opt.retry_us) {
-		r->canvass.member++; /* without a leader we may never learn of these entries */
+		r->canvass.source++; /* without a leader we may never learn of these entries */
 		row_patch_close(&r->patch);
 	} else {
 		g->hurried = MAX(g->hurried, MIN(r->slot, g->chosen));
@@ -99,22 +101,66 @@ static void ask_for_snapshot(struct node *n, struct group *g, const struct repai
 
 /* --- a pass over the holes ---------------------------------------------------------------------------------------- */
 
-static void end_pass(struct node *n, const struct group *g, struct repair_rows *r)
+static void begin_pass(struct repair_rows *r)
+{
+	r->unsure = r->fetching = false;
+	r->behind = 0;
+	buf_clear(&r->at);
+}
+
+void repair_rows_forget(struct node *n, struct group *g)
+{
+	struct repair_rows *r = &g->repair->rows;
+
+	canvass_close(n, &r->canvass);
+	row_patch_close(&r->patch);
+	log_fetch_stop(g);
+	begin_pass(r);
+	r->lost = false;
+	r->progress_at = n->now;
+}
+
+static void judge_pass(struct node *n, const struct group *g, struct repair_rows *r)
 {
 	if (!r->unsure && !r->lost)
 		log_err("group %llu of table %llu: some rows are damaged on %s, and the log cannot rebuild them; see "
 		        "DAMAGE in ddb-node(8)",
 		        (unsigned long long)g->id, (unsigned long long)g->table,
-		        g->config.n > 1 ? "every replica" : "this replica");
+		        g->config.n > 1 ? "every replica that is up to date" : "this replica");
 	r->lost |= !r->unsure;
 	if (r->lost)
 		r->canvass.due = n->now + LOST_RETRIES * n->opt.retry_us;
-	r->unsure = false;
-	buf_clear(&r->at);
+	begin_pass(r);
 }
 
-/* No member has given the beginning of the range. */
-static void do_without_members(struct node *n, struct group *g, struct repair_rows *r, struct hole range)
+/*
+ * The newest of the older copies needs the fewest entries.  If no source has such a copy, `behind` is 0, and the logs
+ * of all replicas together may still reach back to the first slot.
+ */
+static void fetch_entries(struct node *n, struct group *g, struct repair_rows *r)
+{
+	enum log_fetch_result result = log_fetch_run(n, g, r->behind);
+
+	if (g->log_fetch.step == LOG_FETCH_COPY)
+		r->progress_at = n->now;
+	r->unsure |= result == LOG_FETCH_UNSURE;
+	if (result == LOG_FETCH_DONE)
+		begin_pass(r);
+	else if (result != LOG_FETCH_BUSY)
+		judge_pass(n, g, r);
+}
+
+static void end_pass(struct node *n, struct group *g, struct repair_rows *r)
+{
+	r->fetching = r->behind > 0 || !r->unsure;
+	if (r->fetching)
+		fetch_entries(n, g, r);
+	else
+		judge_pass(n, g, r);
+}
+
+/* No source has given the beginning of the range. */
+static void do_without_sources(struct node *n, struct group *g, struct repair_rows *r, struct hole range)
 {
 	if (r->canvass.slot == 0) { /* the log has every key that was ever written */
 		row_patch_open(&r->patch, (struct hole){ 0 });
@@ -124,6 +170,7 @@ static void do_without_members(struct node *n, struct group *g, struct repair_ro
 	if (r->canvass.earlier != 0)
 		want_snapshot(n, g, r);
 	r->unsure |= r->canvass.unsure;
+	r->behind = MAX(r->behind, r->canvass.behind);
 	holes_intersect(&range, (struct hole){ .until = buf_view(&r->canvass.lacked) });
 	buf_set(&r->at, range.until);
 	if (r->at.n == 0)
@@ -140,10 +187,10 @@ static void canvass_rows(struct node *n, struct group *g, struct repair_rows *r,
 		return;
 	}
 	holes_intersect(&range, *next);
-	r->canvass.slot = MAX(r->floor, g->log.base - 1);
+	r->canvass.slot = g->log.base - 1;
 	if ((r->canvass.id != 0 || canvass_compare(n, g, &r->canvass, g->id, range)) &&
 	    canvass_fails(n, g, &r->canvass))
-		do_without_members(n, g, r, range);
+		do_without_sources(n, g, r, range);
 }
 
 /*
@@ -167,6 +214,8 @@ bool repair_rows_run(struct node *n, struct group *g)
 	holes = n->store.ops->holes(n->store.ctx, g->id);
 	if (repair_awaits_snapshot(n, g))
 		ask_for_snapshot(n, g, r);
+	else if (r->fetching)
+		fetch_entries(n, g, r);
 	else if (holes != NULL && r->patch.rows == NULL)
 		canvass_rows(n, g, r, holes);
 	return holes != NULL;

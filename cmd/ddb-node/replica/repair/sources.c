@@ -72,3 +72,8 @@ struct source sources_at(const struct node *n, const struct group *g, uint32_t c
 		list_sources(n, g, counter % count, &s);
 	return s;
 }
+
+bool sources_understands(const struct node *n, uint32_t replica, unsigned type)
+{
+	return replica == n->self || n->env.understands == NULL || n->env.understands(n->env.ctx, replica, type);
+}

@@ -9,6 +9,7 @@
 #ifndef NODE_REPLICA_REPAIR_SOURCES_H
 #define NODE_REPLICA_REPAIR_SOURCES_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct node;
@@ -29,5 +30,7 @@ struct source {
 uint32_t sources_count(const struct node *n, const struct group *g);
 /* The list wraps around, so sources_count consecutive values of any counter name each source once. */
 struct source sources_at(const struct node *n, const struct group *g, uint32_t counter);
+bool sources_understands(const struct node *n, uint32_t replica,
+                         unsigned type); /* does its version know this message? */
 
 #endif

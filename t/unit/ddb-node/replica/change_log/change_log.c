@@ -526,6 +526,42 @@ TEST(a_replica_borrows_the_records_whose_old_images_it_has_lost)
 	stop();
 }
 
+static size_t largest_response;
+
+static enum fate measure_responses(const struct packet *p)
+{
+	if (p->type == MSG_repair_told && p->n > largest_response)
+		largest_response = p->n;
+	return DELIVER;
+}
+
+TEST(the_records_of_one_entry_are_borrowed_in_pages)
+{
+	struct buf ops = { 0 };
+	char key[16];
+
+	start_with_changes(3);
+	for (unsigned i = 0; i < 25; i++) {
+		snprintf(key, sizeof key, "large%u", i);
+		send_put(key, "old", NULL, 300000);
+		CHECK_INT(answered(), RESULT_OK);
+		add_item(&ops, key, "new", NULL, 0);
+	}
+	run(1000000);
+	node_down(3);
+	CHECK(store_mem_hole(w.peer[2].store, BASE, (struct hole){ BYTES_LIT("\1"), BYTES_NONE }, 1));
+	send_ops(&ops);
+	CHECK_INT(answered(), RESULT_OK);
+	w.fate = measure_responses;
+	boot(&w.peer[2]);
+	run(3000000);
+	CHECK(largest_response > 300000 && largest_response < 1000000);
+	CHECK_INT(replica_change_log_bytes(up(3)->n), replica_change_log_bytes(up(1)->n));
+	CHECK_INT(repair_count(up(3)->n) + store_mem_reads(up(3)->store)->wrong_mends, 0);
+	CHECK_INT(store_mem_digest(up(3)->store, BASE), store_mem_digest(up(1)->store, BASE));
+	stop();
+}
+
 TEST(copies_become_whole_although_their_source_dies_at_once)
 {
 	start_with_changes(3);
@@ -777,6 +813,7 @@ X(holes_in_different_records_of_all_replicas_lose_none)
 	X(a_hole_in_the_same_records_of_all_replicas_is_told_to_readers)
 	X(the_only_replica_keeps_a_segment_whose_hole_has_taken_no_record)
 	X(a_replica_borrows_the_records_whose_old_images_it_has_lost)
+           X(the_records_of_one_entry_are_borrowed_in_pages)
 	X(copies_become_whole_although_their_source_dies_at_once)
 X(replicas_know_the_last_change_that_was_trimmed_and_whether_that_was_early)
 X(a_crash_in_a_discard_leaves_no_half_of_a_change_log)

@@ -1,0 +1,290 @@
+/* log_fetch: an older copy of the rows is used if any logs together reach back to it, and never otherwise. */
+#include "repair_world.h"
+
+#include "data/catalogue.h"
+
+static uint32_t cut_off;   /* nothing reaches this node, or leaves it */
+static uint32_t unaware;   /* this node gets entries, but does not learn that they are chosen */
+static uint64_t unaware_of;
+static bool no_snapshots;
+static unsigned pages;
+
+static enum fate network(const struct packet *p)
+{
+	struct bytes body = { p->body, p->n };
+	struct msg_entries_part part;
+	struct msg_px px;
+
+	if (p->type == MSG_entries_part && msg_get_entries_part(body, &part, MSG_VERSION))
+		pages += part.entries.n > 0;
+	if (p->type == MSG_px && p->to == unaware && msg_get_px(body, &px, MSG_VERSION) && px.committed >= unaware_of)
+		return LOSE;
+	if (p->type == MSG_snap_rows && no_snapshots)
+		return LOSE;
+	return p->from == cut_off || p->to == cut_off ? LOSE : DELIVER;
+}
+
+static void begin(unsigned nodes)
+{
+	cut_off = unaware = pages = 0;
+	group_under_test = BASE;
+	start_with(nodes, 3);
+	w.fate = network;
+	put_items(0, 40, "old");
+}
+
+static void change_items(void)
+{
+	put_items(0, 10, "new");
+	put_items(10, 20, NULL);
+	put_items(40, 50, "new");
+}
+
+static uint64_t digest_on(uint32_t id)
+{
+	return store_mem_digest(up(id)->store, group_under_test);
+}
+
+/* Node 1 has the only current rows, and a hole.  Node 3 is far behind, and only the log replica 4 has what it lacks. */
+static void damage_the_only_current_rows(void)
+{
+	begin(4);
+	node_down(2);
+	configure("14l3");
+	node_down(3);
+	change_items();
+	trim_log(1);
+	make_hole(1, LOW_KEYS);
+}
+
+TEST(a_log_replica_brings_the_rows_of_a_lagging_member_up_to_date)
+{
+	damage_the_only_current_rows();
+	boot(&w.peer[2]);
+	run(SECONDS(5));
+	check_repaired(1);
+	CHECK_INT(digest_on(3), digest_on(1));
+	CHECK_INT(up(3)->n->metrics.snapshots_got.v, 0);
+	stop();
+}
+
+TEST(the_entries_come_in_pages)
+{
+	begin(4);
+	node_down(2);
+	configure("14l3");
+	node_down(3);
+	for (unsigned i = 0; i < 12; i++) {
+		send_put("large", "v", NULL, 300000);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	run(20 * STEP_US);
+	trim_log(1);
+	make_hole(1, LOW_KEYS);
+	boot(&w.peer[2]);
+	run(SECONDS(5));
+	check_repaired(1);
+	CHECK(pages >= 3);
+	stop();
+}
+
+/* Node 3 leaves the group, and keeps its rows.  Then the items change. */
+static void leave_a_former_member(void)
+{
+	begin(4);
+	configure("124");
+	change_items();
+}
+
+static void damage_all_members(void)
+{
+	make_hole(1, LOW_KEYS);
+	make_hole(2, LOW_KEYS);
+	make_hole(4, LOW_KEYS);
+	run(SECONDS(2));
+}
+
+TEST(rows_that_count_as_lost_are_repaired_when_a_former_member_is_named)
+{
+	leave_a_former_member();
+	configure("12");
+	trim_log(3);
+	for (uint32_t id = 1; id <= 2; id++) {
+		glog_trim(&on(id)->log, 2);
+		px_trimmed(&on(id)->px, 2);
+		make_hole(id, LOW_KEYS);
+	}
+	run(SECONDS(2));
+	CHECK_INT(repair_state(on(1)), MSG_DAMAGE_LOST);
+	name_non_members(1, "3");
+	CHECK_INT(repair_state(on(1)), MSG_DAMAGE_REPAIRING);
+	run(SECONDS(7));
+	check_repaired(1);
+	check_repaired(2);
+	stop();
+}
+
+TEST(an_older_copy_is_not_used_if_no_log_reaches_it)
+{
+	leave_a_former_member();
+	trim_log(1);
+	trim_log(2);
+	put_items(0, 5, "newer");
+	trim_log(1);
+	trim_log(4);
+	name_non_members(1, "3");
+	damage_all_members();
+	run(SECONDS(20));
+	CHECK_INT(repair_state(on(1)), MSG_DAMAGE_LOST);
+	CHECK_INT(store_mem_reads(up(1)->store)->mends, 0);
+	CHECK_INT(pages, 0); /* although node 2 has a part of the gap */
+	stop();
+}
+
+TEST(rows_are_not_reported_as_lost_while_a_source_is_silent)
+{
+	leave_a_former_member();
+	trim_log(1);
+	trim_log(2);
+	trim_log(4);
+	name_non_members(1, "3");
+	cut_off = 3;
+	damage_all_members();
+	run(SECONDS(20));
+	CHECK_INT(repair_state(on(1)), MSG_DAMAGE_REPAIRING);
+	stop();
+}
+
+/* The only other storage members go for good.  The log replicas 4 and 5 have become storage members, but have no rows yet. */
+static void strand_members_without_rows(void)
+{
+	no_snapshots = true;
+	configure("145");
+	node_down(1);
+	node_down(2);
+	run(SECONDS(3));
+	no_snapshots = false;
+}
+
+static void check_recovery(uint64_t digest)
+{
+	run(SECONDS(10));
+	CHECK(leader(group_under_test)->id >= 4);
+	CHECK_INT(digest_on(4), digest);
+	CHECK_INT(digest_on(5), digest);
+}
+
+TEST(members_without_rows_and_leader_fetch_them_from_a_former_member)
+{
+	uint64_t digest;
+
+	begin(5);
+	configure("124l");
+	configure("15l4l");
+	change_items();
+	digest = digest_on(1);
+	strand_members_without_rows();
+	CHECK(group_is_rowless(on(4)) && group_is_rowless(on(5)));
+	name_non_members(4, "3");
+	check_recovery(digest);
+	stop();
+}
+
+/* Only the log replica 6, which has left the group as well, has the entries between the rows of node 3 and the members' logs. */
+static uint64_t leave_a_gap(void)
+{
+	uint64_t digest;
+
+	configure("126l");
+	if (group_under_test == BASE)
+		change_items();
+	configure("14l6l");
+	configure("14l5l");
+	digest = digest_on(1);
+	strand_members_without_rows();
+	CHECK(on(3)->meta.applied + 1 < on(4)->log.base && on(3)->meta.applied + 1 < on(5)->log.base);
+	return digest;
+}
+
+TEST(a_third_log_closes_the_gap_between_those_rows_and_their_logs)
+{
+	uint64_t digest;
+
+	begin(6);
+	digest = leave_a_gap();
+	name_non_members(4, "36");
+	check_recovery(digest);
+	node_down(4);
+	boot(&w.peer[3]);
+	check_recovery(digest);
+	stop();
+}
+
+TEST(the_catalogue_finds_them_without_autoadmin)
+{
+	uint64_t digest;
+
+	begin(6);
+	group_under_test = CATALOGUE_GROUP;
+	create(CATALOGUE_GROUP, TABLE + 1, BYTES_NONE, BYTES_NONE, 1, 3);
+	digest = leave_a_gap();
+	for (uint32_t from = 3; from <= 6; from++)
+		greet(from, 4);
+	check_recovery(digest);
+	stop();
+}
+
+/* Node 3 has accepted the last write before its removal, and has never learned that it was chosen. */
+TEST(a_former_member_supplies_entries_that_it_does_not_know_to_be_chosen)
+{
+	begin(3);
+	unaware = 3;
+	unaware_of = on(1)->chosen + 1;
+	put_items(0, 1, "new");
+	CHECK(glog_top(&on(3)->log) == on(1)->chosen && on(3)->chosen < on(1)->chosen);
+	trim_log(1);
+	trim_log(2);
+	cut_off = 3;
+	configure("12");
+	make_hole(1, (struct hole){ 0 });
+	make_hole(2, (struct hole){ 0 });
+	cut_off = 0;
+	name_non_members(1, "3");
+	run(SECONDS(10));
+	check_repaired(1);
+	stop();
+}
+
+/* Node 1 was the leader, and nobody else has got its last proposal.  Another entry was chosen in that slot. */
+TEST(an_entry_that_was_never_chosen_is_not_supplied)
+{
+	uint64_t slot;
+
+	begin(3);
+	cut_off = 1;
+	send_put("k0", "never", NULL, 0);
+	slot = glog_top(&on(1)->log);
+	run(SECONDS(4));
+	CHECK_INT(on(2)->chosen, slot);
+	trim_log(2);
+	trim_log(3);
+	configure("23");
+	make_hole(2, (struct hole){ 0 });
+	make_hole(3, (struct hole){ 0 });
+	unaware = 1;
+	unaware_of = cut_off = 0;
+	name_non_members(2, "1");
+	run(SECONDS(10));
+	CHECK(on(1)->chosen < slot);
+	CHECK_INT(repair_state(on(2)), MSG_DAMAGE_LOST);
+	CHECK_INT(pages, 0);
+	stop();
+}
+
+CHECK_MAIN(X(a_log_replica_brings_the_rows_of_a_lagging_member_up_to_date) X(the_entries_come_in_pages)
+           X(rows_that_count_as_lost_are_repaired_when_a_former_member_is_named)
+           X(an_older_copy_is_not_used_if_no_log_reaches_it) X(rows_are_not_reported_as_lost_while_a_source_is_silent)
+           X(members_without_rows_and_leader_fetch_them_from_a_former_member)
+           X(a_third_log_closes_the_gap_between_those_rows_and_their_logs) X(the_catalogue_finds_them_without_autoadmin)
+           X(a_former_member_supplies_entries_that_it_does_not_know_to_be_chosen)
+           X(an_entry_that_was_never_chosen_is_not_supplied))
