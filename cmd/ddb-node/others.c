@@ -110,7 +110,7 @@ static bool understands(const struct net_peer *p, unsigned type)
 		return net_peer_version(p) >= 9;
 	if (type == MSG_repair_ask)
 		return net_peer_version(p) >= MSG_VERSION_REPAIR;
-	if (type == MSG_entries_want)
+	if (type == MSG_entries_want || type == MSG_snap_holes)
 		return net_peer_version(p) >= MSG_VERSION_SOURCES;
 	if (type == MSG_marks)
 		return net_peer_version(p) >= MSG_VERSION_MARKS;

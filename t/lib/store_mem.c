@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cmd/ddb-node/store/change_log_id.h"
+#include "cmd/ddb-node/store/retained_id.h"
 #include "base/mem.h"
 
 enum job_kind { APPLY, CHECKPOINT, INSTALL_BEGIN, INSTALL_ROWS, INSTALL_END, INSTALL_ABORT, DROP, FAILED };
@@ -16,6 +17,7 @@ struct job {
 	uint32_t life;
 	struct store_batch *batch;               /* APPLY, INSTALL_ROWS */
 	struct store_meta meta;                  /* INSTALL_END; out: what is reported */
+	struct holes *holes;                     /* INSTALL_END */
 	uint64_t slot;                           /* out, CHECKPOINT */
 	struct group *child;                     /* out, APPLY: it got rows by a split, */
 	struct store_meta child_meta;            /* and this is what its store says */
@@ -56,6 +58,7 @@ static void batch_free(struct store_batch *b)
 static void job_free(struct job *job)
 {
 	batch_free(job->batch);
+	holes_drop(job->holes);
 	free(job);
 }
 
@@ -87,6 +90,7 @@ static void state_clear(struct state *s)
 	rowtree_release(s->root);
 	rowtree_release(s->remains);
 	holes_drop(s->holes);
+	holes_drop(s->inherited);
 	*s = (struct state){ 0 };
 }
 
@@ -123,6 +127,7 @@ struct state store_mem_hold(const struct state *s)
 	rowtree_hold(s->root);
 	rowtree_hold(s->remains);
 	holes_hold(s->holes);
+	holes_hold(s->inherited);
 	return *s;
 }
 
@@ -243,9 +248,18 @@ static uint64_t install_backlog(void *ctx)
 	return ((struct store_mem *)ctx)->install_bytes;
 }
 
+static void install_holes(void *ctx, uint64_t group, const struct holes *holes)
+{
+	find_or_add(ctx, group)->install_holes = holes_hold(holes);
+}
+
 static void install_end(void *ctx, uint64_t group, const struct store_meta *to)
 {
-	submit(ctx, INSTALL_END, group)->meta = *to;
+	struct job *job = submit(ctx, INSTALL_END, group);
+
+	job->meta = *to;
+	job->holes = job->g->install_holes;
+	job->g->install_holes = NULL;
 }
 
 static void install_abort(void *ctx, uint64_t group)
@@ -371,6 +385,28 @@ static void report_checkpoint(struct store_mem *m, struct group *g, uint64_t slo
 	push(&m->done, job);
 }
 
+static void retain(struct store_mem *m, struct group *g)
+{
+	struct store store = store_mem_store(m);
+	struct group *old = find_or_add(m, retained_id(g->group, store_retained(&store, g->group)));
+
+	add_state(old, store_mem_hold(store_mem_last(g)));
+	old->there = true;
+	old->reported = store_mem_last(old)->meta;
+}
+
+static void drop_needless_retained(struct store_mem *m, const struct group *g)
+{
+	struct group *old;
+
+	if (g->damaged || (g->n > 0 && g->states[0].holes != NULL) || change_log_id_group(g->group) > 0)
+		return;
+	for (uint32_t i = 0; (old = store_mem_find(m, retained_id(g->group, i))) != NULL; i++) {
+		keep_states(old, 0, 0);
+		old->there = false;
+	}
+}
+
 static void do_checkpoint(struct store_mem *m, struct group *g)
 {
 	uint64_t slot = 0;
@@ -384,6 +420,7 @@ static void do_checkpoint(struct store_mem *m, struct group *g)
 		slot = store_mem_last(g)->meta.applied;
 		make_durable(g);
 	}
+	drop_needless_retained(m, g);
 	report_checkpoint(m, g, slot);
 }
 
@@ -413,6 +450,13 @@ static void do_install_end(struct store_mem *m, struct job *job)
 	store_counted(&job->meta, &s.meta);
 	job->report = true;
 	s.meta = job->meta;
+	if (job->holes != NULL) {
+		s.holes = holes_hold(job->holes);
+		s.inherited = holes_hold(job->holes);
+		s.remains = rowtree_hold(s.root);
+	}
+	if (g->n > 0 && holes_exceed(job->holes, store_mem_last(g)->holes))
+		retain(m, g);
 	g->damaged = false;
 	g->parent = NULL;
 	leave_children(m, g);
@@ -422,6 +466,7 @@ static void do_install_end(struct store_mem *m, struct job *job)
 	}
 	keep_states(g, 0, 0);
 	add_state(g, s);
+	drop_needless_retained(m, g);
 }
 
 static void do_drop(struct store_mem *m, struct group *g)
@@ -432,6 +477,7 @@ static void do_drop(struct store_mem *m, struct group *g)
 	g->parent = NULL;
 	leave_children(m, g);
 	keep_states(g, 0, 0);
+	drop_needless_retained(m, g);
 }
 
 static void carry_out(struct store_mem *m, struct job *job)
@@ -548,7 +594,7 @@ void store_mem_poll(struct store_mem *m)
 	while ((job = pop(&m->done)) != NULL) {
 		any = true;
 		report(m, job);
-		free(job);
+		job_free(job);
 	}
 	if (any)
 		store_mem_miss_unblock(m);
@@ -737,6 +783,7 @@ struct store store_mem_store(struct store_mem *m)
 	ops.install_begin = install_begin;
 	ops.install_rows = install_rows;
 	ops.install_backlog = install_backlog;
+	ops.install_holes = install_holes;
 	ops.install_end = install_end;
 	ops.install_abort = install_abort;
 	ops.drop = drop;

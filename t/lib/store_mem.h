@@ -65,6 +65,8 @@ bool store_mem_damage(struct store_mem *m, uint64_t group);
  * is told.  False: the group has no store, or a job under way.
  */
 bool store_mem_hole(struct store_mem *m, uint64_t group, struct hole range, uint64_t seed);
+/* Both have the group.  Leaves out the holes that came with a snapshot, because that store never had those rows. */
+bool store_mem_has_same_rows(const struct store_mem *a, const struct store_mem *b, uint64_t group);
 bool store_mem_has_holes(const struct store_mem *m);     /* now, or after a power cut */
 bool store_mem_is_holed(const struct store_mem *m, uint64_t group); /* the same for one store */
 void store_mem_fail_next(struct store_mem *m);           /* the next job carried out fails; poll then calls failed */

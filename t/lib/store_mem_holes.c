@@ -68,6 +68,7 @@ void store_mem_holes_split(struct state *parent, struct state *child, struct byt
 		child->remains = rowtree_cut(all, at, BYTES_NONE, true);
 		child->holes = holes_hold(parent->holes);
 		holes_remove(&child->holes, (struct hole){ BYTES_LIT("\1"), at });
+		child->inherited = holes_hold(parent->inherited);
 	}
 	parent->remains = rowtree_cut(all, BYTES_NONE, at, false);
 	rowtree_release(all);
@@ -90,6 +91,48 @@ static bool includes(const struct rowtree *a, const struct rowtree *b, const str
 	return true;
 }
 
+bool store_mem_has_same_rows(const struct store_mem *a, const struct store_mem *b, uint64_t group)
+{
+	const struct state *x = store_mem_last(store_mem_find(a, group)), *y = store_mem_last(store_mem_find(b, group));
+	struct holes *unknown = holes_hold(x->inherited);
+	bool same;
+
+	for (size_t i = 0; y->inherited != NULL && i < y->inherited->n; i++)
+		holes_add(&unknown, y->inherited->v[i]);
+	same = includes(x->root, y->root, unknown) && includes(y->root, x->root, unknown);
+	holes_drop(unknown);
+	return same;
+}
+
+/* Makes the rows of `to` in the range equal to those of `from`. */
+static void copy_range(struct rowtree **to, const struct rowtree *from, struct hole range)
+{
+	struct rowtree *before = rowtree_hold(*to);
+	const struct rowtree *both[] = { before, from };
+	struct rowtree_walk walk;
+	struct bytes key, row;
+
+	for (size_t i = 0; i < 2; i++) {
+		rowtree_seek(both[i], range.from, false, &walk);
+		while (rowtree_next(&walk, &key, &row) && bytes_within(key, range.from, range.until))
+			*to = rowtree_put(*to, key, i == 0 ? BYTES_NONE : row, &(struct rowtree_change){ 0 });
+	}
+	rowtree_release(before);
+}
+
+/* This store never had the right rows of an inherited hole, so it takes the mend on trust.  The simulator's oracle judges it. */
+static void trust_mend(struct state *s, struct hole range)
+{
+	for (size_t i = 0; i < s->inherited->n; i++) {
+		struct hole part = range;
+
+		if (holes_intersect(&part, s->inherited->v[i]))
+			copy_range(&s->root, s->remains, part);
+	}
+	holes_remove(&s->inherited, range);
+	rowtree_count(s->root, &s->meta);
+}
+
 /* The mend of a change log may bring the records of a batch that is under way. */
 void store_mem_holes_mend(void *ctx, struct store_batch *b, struct hole range)
 {
@@ -102,6 +145,10 @@ void store_mem_holes_mend(void *ctx, struct store_batch *b, struct hole range)
 	for (size_t i = 0; i < b->n; i++)
 		put_remains(s, b->rows[i].key, b->rows[i].row);
 	holes_remove(&s->holes, range);
+	if (s->inherited != NULL) {
+		trust_mend(s, range);
+		store_counted(&g->reported, &s->meta);
+	}
 	m->reads.mends++;
 	m->reads.wrong_mends += !includes(s->root, s->remains, s->holes) ||
 	                        (change_log_id_group(b->group) == 0 && !includes(s->remains, s->root, s->holes));

@@ -22,6 +22,7 @@ struct state {
 	struct store_meta meta;
 	uint64_t number;                         /* of the transaction that made it, among those of all groups */
 	struct holes *holes;
+	struct holes *inherited;                 /* those that came with a snapshot: there `root` has only the remains, too */
 	struct rowtree *remains;                 /* with holes: what damage has left.  `root` stays whole, to judge the mends */
 };
 
@@ -32,6 +33,7 @@ struct group {
 	unsigned n, cap;
 	struct rowtree *deleted;                 /* the keys deleted since the last checkpoint: tombstones, unless they have a row again */
 	struct state install;
+	struct holes *install_holes;             /* for the next INSTALL_END that is submitted */
 	bool installing;
 	bool wanted;                             /* a checkpoint waits for snapshots to close */
 	unsigned since;                          /* transactions since the last one */

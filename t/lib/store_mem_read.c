@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "cmd/ddb-node/store/retained_id.h"
 
 struct store_cursor {
 	struct store_mem *m;
@@ -45,7 +46,7 @@ static int scan_all(void *ctx, void (*each)(void *arg, uint64_t group, const str
 	struct group **all = store_mem_sorted(ctx, &n);
 
 	for (size_t i = 0; i < n; i++)
-		if (all[i]->there || all[i]->damaged)
+		if ((all[i]->there || all[i]->damaged) && retained_id_group(all[i]->group) == 0)
 			each(arg, all[i]->group, all[i]->there ? &all[i]->reported : &(struct store_meta){ .damaged = true });
 	free(all);
 	return 0;
@@ -233,6 +234,9 @@ static struct store_cursor *remains(void *ctx, uint64_t group, struct hole range
 	*out = visible(g).meta;
 	c = with_tombstones(cursor_new(ctx, remains_of(g), range.from, false), g->deleted, range.from);
 	c->group = group;
+	c->g = g;
+	g->snapshots++;
+	c->m->snapshots++;
 	return c;
 }
 

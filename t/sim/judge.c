@@ -482,8 +482,7 @@ void judge_equal(struct sim *s)
 				    !store_mem_meta(s->machine[b].store, id, false, &y) ||
 				    x.applied != y.applied)
 					continue;
-				if (store_mem_digest(s->machine[a].store, id) !=
-				    store_mem_digest(s->machine[b].store, id))
+				if (!store_mem_has_same_rows(s->machine[a].store, s->machine[b].store, id))
 					world_fail(s, "machines %u and %u, group %llu: other rows at slot %llu", a, b,
 						   U(id),
 						   U(x.applied));

@@ -117,15 +117,12 @@ bool log_trim_has_room(const struct node *n)
 /*
  * The first slot that is kept for a repair, ours or that of a replica that has asked for our log; UINT64_MAX: none is.
  * An older copy of the missing rows is of use only together with all entries since.  So they are kept beyond the
- * watermark, up to the same limit as those that the archive has not stored.  They are also kept for rows that
- * count as lost, because a former member may return.
+ * watermark, up to the same limit as those that the archive has not stored.
  */
 static uint64_t first_for_repair(const struct node *n, const struct group *g)
 {
 	const struct log_fetch *f = &g->log_fetch;
-	bool may_repair = repair_state(g) == MSG_DAMAGE_REPAIRING ||
-	                  (repair_state(g) == MSG_DAMAGE_LOST && g->config.n > 1);
-	bool is_needed = may_repair || f->step == LOG_FETCH_COPY || n->now < f->lent_until;
+	bool is_needed = repair_is_open(g) || f->step == LOG_FETCH_COPY || n->now < f->lent_until;
 
 	return is_needed && log_trim_has_room(n) ? g->log.base : UINT64_MAX;
 }

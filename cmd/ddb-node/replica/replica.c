@@ -259,6 +259,10 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 		if (!n->hung_disk.stalled) /* the rows would pile up before the store; the sender asks again */
 			snap_on_rows(n, body);
 		return true;
+	case MSG_snap_holes:
+		if (!n->hung_disk.stalled)
+			snap_on_holes(n, body);
+		return true;
 	case MSG_snap_got:
 		snap_on_got(n, body);
 		return true;

@@ -57,6 +57,7 @@ struct install {
 	uint64_t newest;
 	uint64_t end; /* of the INSTALLED record: the store switches over when it is durable; 0: it was told to */
 	struct store_meta meta;
+	struct holes *holes; /* that the replica inherits */
 	/* of the rows received, so that none has to be read back from the disk */
 	struct resident resident;
 	struct buf locks; /* a list: a key, the id of its transaction, the next key */
@@ -686,6 +687,7 @@ void snap_ask_next(struct node *n, struct group *g, uint32_t preferred);
 bool snap_is_due(const struct node *n, const struct group *g); /* the replica has to ask for a snapshot */
 void snap_on_want(struct node *n, struct bytes body);
 void snap_on_rows(struct node *n, struct bytes body);
+void snap_on_holes(struct node *n, struct bytes body);
 void snap_on_got(struct node *n, struct bytes body);
 void snap_tick(struct node *n);
 void snap_flush(struct node *n);

@@ -12,7 +12,7 @@ static const struct {
 	unsigned traits; /* while the replica is running */
 	unsigned next;
 } rows_table[ROWS_STATES] = {
-	[ROWS_LOADED]     = { STATE_APPLIES | SERVES,         TO(ROWS_DISCARDING) },
+	[ROWS_LOADED]     = { STATE_APPLIES | SERVES,         TO(ROWS_UNLOADED) | TO(ROWS_DISCARDING) },
 	[ROWS_UNLOADED]   = { STATE_APPLIES,                  TO(ROWS_LOADED) },
 	[ROWS_UNBORN]     = { STATE_APPLIES | SERVES,         TO(ROWS_LOADED) | TO(ROWS_UNLOADED) | TO(ROWS_MISSING) },
 	[ROWS_MISSING]    = { STATE_ROWLESS,                  TO(ROWS_LOADED) },

@@ -11,7 +11,7 @@ struct group;
 /* What the replica has of its group's rows. */
 enum replica_rows {
 	ROWS_LOADED,     /* they are in its store, which may have holes */
-	ROWS_UNLOADED,   /* the same, but damage has hidden its resident rows or its locks since the start */
+	ROWS_UNLOADED,   /* the same, but damage hides its resident rows or its locks, and it has not read them */
 	ROWS_UNBORN,     /* it is the child of a split, and its rows are still the parent's */
 	ROWS_MISSING,    /* it has lost them, or never got them from its parent, and waits for a snapshot */
 	ROWS_LOG_ONLY,   /* it is a log replica, or was one and waits for a snapshot */

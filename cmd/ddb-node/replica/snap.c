@@ -26,6 +26,8 @@ struct snap_out {
 	uint64_t group, transfer;
 	uint32_t replica;
 	struct store_cursor *cursor;
+	struct holes *holes; /* in the rows of the cursor; they are sent first */
+	size_t holes_sent;
 	struct attempt attempt;
 	struct buf rows; /* of the next chunk, as far as it is read */
 	size_t passed;   /* what the tombstones among them have cost, in bytes */
@@ -41,6 +43,7 @@ static void end_out(struct node *n, struct snap_out *s)
 {
 	attempt_fini(&s->attempt);
 	n->store.ops->close(s->cursor);
+	holes_drop(s->holes);
 	buf_fini(&s->rows);
 	LIST_REMOVE(s, next);
 	free(s);
@@ -65,11 +68,18 @@ static void read_rows(struct node *n, struct snap_out *s)
 	}
 }
 
+static bool owes_holes(const struct snap_out *s)
+{
+	return s->holes != NULL && s->holes_sent < s->holes->n;
+}
+
 /* False: the chunk waits for the disk.  The cursor keeps its place, so each attempt releases what the last one held. */
 static bool fill_chunk(struct node *n, struct snap_out *s)
 {
 	struct store_wait *fetched = s->attempt.store.wait;
 
+	if (owes_holes(s))
+		return true;
 	if (!attempt_begin(n, &s->attempt, ATTEMPT_BACKGROUND))
 		return false;
 	s->attempt.store.wait = NULL;
@@ -81,7 +91,24 @@ static bool fill_chunk(struct node *n, struct snap_out *s)
 	return !attempt_waits(&s->attempt);
 }
 
-static void send_chunk(struct node *n, struct snap_out *s)
+static void send_holes(struct node *n, struct snap_out *s)
+{
+	struct buf b = { 0 }, list = { 0 };
+
+	while (owes_holes(s) && list.n < n->opt.snapshot_bytes) {
+		const struct hole *h = &s->holes->v[s->holes_sent++];
+
+		MSG_LIST_PUT(&list, row, (&(struct msg_row){ h->from, h->until }), MSG_VERSION);
+	}
+	msg_put_snap_holes(
+		&b, &(struct msg_snap_holes){ s->group, n->self, s->replica, s->transfer, s->sent++, buf_view(&list) },
+		MSG_VERSION);
+	turn_send(n, s->replica, MSG_snap_holes, buf_view(&b), 0);
+	buf_fini(&list);
+	buf_fini(&b);
+}
+
+static void send_rows(struct node *n, struct snap_out *s)
 {
 	struct buf b = { 0 };
 	struct msg_snap_rows m = {
@@ -107,6 +134,14 @@ static void send_chunk(struct node *n, struct snap_out *s)
 	buf_clear(&s->rows);
 	s->passed = 0;
 	buf_fini(&b);
+}
+
+static void send_chunk(struct node *n, struct snap_out *s)
+{
+	if (owes_holes(s))
+		send_holes(n, s);
+	else
+		send_rows(n, s);
 }
 
 static void send_window(struct node *n, struct snap_out *s)
@@ -164,6 +199,16 @@ static void keep_log_for(struct node *n, const struct snap_out *s)
 		snap_keep_log(n, g, s->meta.applied + 1);
 }
 
+/*
+ * A replica with holes first gives its repair a chance, which finds any source that has the rows.  So a snapshot has
+ * holes only if no better one is at hand.  An earlier version would take the remains in a hole for current rows.
+ */
+static bool may_send_to(const struct node *n, const struct group *g, uint32_t replica)
+{
+	return n->store.ops->holes(n->store.ctx, g->id) == NULL ||
+	       (repair_is_stuck(n, g) && sources_understands(n, replica, MSG_snap_holes));
+}
+
 /* is_member: the receiver says that it is a storage member.  A former member's configuration may not show that. */
 static void start_out(struct node *n, struct group *g, uint32_t replica, bool is_member)
 {
@@ -178,19 +223,20 @@ static void start_out(struct node *n, struct group *g, uint32_t replica, bool is
 		busy++;
 	if (find_out(n, g->id, replica) != NULL)
 		return;
-	if (busy >= SNAP_OUT_MAX || n->store.ops->holes(n->store.ctx, g->id) != NULL) {
+	if (busy >= SNAP_OUT_MAX || !may_send_to(n, g, replica)) {
 		px_snapshot_deferred(&g->px, replica);
 		return;
 	}
 	turn_changed(n, g);
 	s = mem_new(sizeof *s);
-	s->cursor = n->store.ops->snapshot(n->store.ctx, g->id, &s->meta);
+	s->cursor = n->store.ops->remains(n->store.ctx, g->id, (struct hole){ 0 }, &s->meta);
 	if (s->cursor == NULL || s->meta.applied + 1 < g->log.base) {
 		if (s->cursor != NULL)
 			n->store.ops->close(s->cursor);
 		free(s);
 		return;
 	}
+	s->holes = holes_hold(n->store.ops->holes(n->store.ctx, g->id));
 	s->group = g->id;
 	s->replica = replica;
 	s->gentle = !is_member && !px_is_member(&g->px.config[g->px.nconfig - 1], replica);
@@ -199,8 +245,8 @@ static void start_out(struct node *n, struct group *g, uint32_t replica, bool is
 	LIST_INSERT_HEAD(&n->snaps, s, next);
 	keep_log_for(n, s);
 	metrics_add(&n->metrics.snapshots_sent, 1);
-	log_info("group %llu: sending replica %u a snapshot of slot %llu", (unsigned long long)g->id, replica,
-	         (unsigned long long)s->meta.applied);
+	log_info("group %llu: sending replica %u a snapshot of slot %llu%s", (unsigned long long)g->id, replica,
+	         (unsigned long long)s->meta.applied, s->holes != NULL ? ", without the rows that are damaged" : "");
 	send_window(n, s);
 }
 
@@ -332,6 +378,8 @@ void snap_forget_rows(struct group *g)
 	buf_fini(&g->install.last);
 	buf_fini(&g->install.locks);
 	resident_fini(&g->install.resident);
+	holes_drop(g->install.holes);
+	g->install.holes = NULL;
 }
 
 static void stop_install(struct node *n, struct group *g)
@@ -383,7 +431,8 @@ static void note_row(struct group *g, const struct msg_row *r)
 	struct item_head h;
 	struct tx_lock lock;
 
-	resident_put(&g->install.resident, r->key, r->value);
+	if (!holes_have(g->install.holes, r->key))
+		resident_put(&g->install.resident, r->key, r->value);
 	if (!item_head_get(&c, &h))
 		return;
 	if (h.time_us > g->install.newest)
@@ -392,6 +441,20 @@ static void note_row(struct group *g, const struct msg_row *r)
 		buf_lenbytes(&g->install.locks, r->key);
 		buf_lenbytes(&g->install.locks, lock.txid);
 	}
+}
+
+/* note_row relies on having the holes before the rows. */
+static bool note_holes(struct group *g, struct bytes list)
+{
+	struct bytes part;
+	struct msg_row r;
+
+	while (msg_list_next(&list, &part)) {
+		if (g->install.last.n > 0 || !msg_get_row(part, &r, MSG_VERSION))
+			return false;
+		holes_add(&g->install.holes, (struct hole){ r.key, r.value });
+	}
+	return list.n == 0;
 }
 
 static bool install_rows(struct node *n, struct group *g, struct bytes list)
@@ -446,12 +509,14 @@ void snap_durable(struct node *n)
 {
 	for (struct group *g = n->installs > 0 ? n->groups : NULL; g != NULL; g = g->hh.next) {
 		if (g->install.end == 0 || wal_durable(n->wal) < g->install.end ||
+		    (g->install.holes != NULL && g->applying) ||
 		    (g->chosen > 0 && !group_is_rowless(g) && !standing_may_discard(n)))
 			continue;
 		g->install.end = 0;
 		n->installs--;
 		/* first: the change log would otherwise hide the gap up to the snapshot */
 		change_log_drop(n, g);
+		n->store.ops->install_holes(n->store.ctx, g->id, g->install.holes);
 		n->store.ops->install_end(n->store.ctx, g->id, &g->install.meta);
 	}
 }
@@ -476,31 +541,47 @@ static bool finish_transfer(struct node *n, struct group *g, const struct msg_sn
 	return true;
 }
 
-void snap_on_rows(struct node *n, struct bytes body)
+static void take_chunk(struct node *n, const struct msg_snap_rows *m, struct bytes holes)
 {
-	struct msg_snap_rows m;
-	struct group *g;
+	struct group *g = replica_find(n, m->group);
 
-	if (!msg_get_snap_rows(body, &m, MSG_VERSION) || m.to != n->self)
-		return;
-	g = replica_find(n, m.group);
-	if (g == NULL || !group_is_started(g) || !admit_chunk(n, g, &m)) {
-		refuse_chunk(n, &m);
+	if (g == NULL || !group_is_started(g) || !admit_chunk(n, g, m)) {
+		refuse_chunk(n, m);
 		return;
 	}
 	g->install.heard = n->now;
-	g->install.seq = m.seq + 1;
-	if (!space_takes_chunk(n, g, &m) || !install_rows(n, g, m.rows) || (m.done && !finish_transfer(n, g, &m))) {
+	g->install.seq = m->seq + 1;
+	if (!space_takes_chunk(n, g, m) || !note_holes(g, holes) || !install_rows(n, g, m->rows) ||
+	    (m->done && !finish_transfer(n, g, m))) {
 		stop_install(n, g);
-		refuse_chunk(n, &m);
+		refuse_chunk(n, m);
 		return;
 	}
-	group_copied(g, m.from, m.rows.n);
+	group_copied(g, m->from, m->rows.n);
 	/* The first acknowledgement is the one that tick_install repeats. */
-	if (m.seq == 0 || m.done || !snap_store_is_behind(n))
+	if (m->seq == 0 || m->done || !snap_store_is_behind(n))
 		ack_chunks(n, g);
 	else
 		n->holds_chunk_acks = true;
+}
+
+void snap_on_rows(struct node *n, struct bytes body)
+{
+	struct msg_snap_rows m;
+
+	if (msg_get_snap_rows(body, &m, MSG_VERSION) && m.to == n->self)
+		take_chunk(n, &m, BYTES_NONE);
+}
+
+void snap_on_holes(struct node *n, struct bytes body)
+{
+	struct msg_snap_holes m;
+
+	if (msg_get_snap_holes(body, &m, MSG_VERSION) && m.to == n->self)
+		take_chunk(n,
+		           &(struct msg_snap_rows){
+				   .group = m.group, .from = m.from, .transfer = m.transfer, .seq = m.seq },
+		           m.holes);
 }
 
 /* A replica without rows has got them.  Its log still has what was chosen since the snapshot. */
@@ -638,6 +719,7 @@ void snap_tick(struct node *n)
 	snap_durable(n); /* an installation may have waited for standing_may_discard */
 	for (s = LIST_FIRST(&n->snaps); s != NULL; s = next) {
 		next = LIST_NEXT(s, next);
+		/* The store makes a hole of new damage, and the next transfer has that. */
 		if (n->now - s->heard > SNAP_PATIENCE_US || n->store.ops->damaged(s->cursor)) {
 			end_out(n, s);
 		} else if (s->rows.n + s->passed > 0 && s->sent == s->acked &&

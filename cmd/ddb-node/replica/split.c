@@ -173,7 +173,7 @@ enum result split_propose(struct node *n, struct group *g, uint64_t child, struc
 	 */
 	if (g->px.nconfig != 1 || !px_is_member(&g->px.config[0], n->self) || g->split.next != 0 ||
 	    split_needs_checkpoint(n, g) || replica_find(n, child) != NULL || group_has_log_replica(g) ||
-	    repair_state(g) == MSG_DAMAGE_REPAIRING)
+	    repair_is_open(g))
 		return RESULT_NOT_READY;
 	entry_put_split(&entry, group_timestamp(n, g), child, key, g->high, m, members_of(&g->px.config[0], m));
 	r = group_propose(n, g, buf_view(&entry), slot);

@@ -6,6 +6,7 @@
 #include "base/wait.h"
 #include "replica/repair/row_patch.h"
 #include "rescue/rescue_impl.h"
+#include "store/retained_id.h"
 
 #define UNFLUSHED_BYTES_MAX (128u << 20)
 
@@ -18,21 +19,19 @@ struct transfer {
 static struct holes *copy_of_holes(const struct rescue_group *g)
 {
 	const struct store store = lsm_store(g->on->store);
-	const struct holes *of = store.ops->holes(store.ctx, g->id);
-	struct holes *copy = NULL;
 
-	for (size_t i = 0; of != NULL && i < of->n; i++)
-		holes_add(&copy, of->v[i]);
-	return copy;
+	return holes_hold(store.ops->holes(store.ctx, g->id));
 }
 
 /* By the counts, because the definition may be in a hole. */
 static bool has_local_rows(const struct rescue_group *g)
 {
-	const struct store_meta *meta = group_stored(replica_find(g->on->node, g->id));
+	const struct store store = lsm_store(g->on->store);
+	struct store_meta meta;
 
+	store.ops->meta(store.ctx, g->id, &meta);
 	for (size_t i = 0; i < STORE_LOCALS_MAX; i++)
-		if (meta->local[i].index != 0)
+		if (meta.local[i].index != 0)
 			return true;
 	return false;
 }
@@ -114,12 +113,6 @@ static void transfer(struct transfer t, struct holes *ranges)
 	row_patch_close(&patch);
 }
 
-static void subtract_holes(struct holes **from, const struct holes *these)
-{
-	for (size_t i = 0; these != NULL && i < these->n; i++)
-		holes_remove(from, these->v[i]);
-}
-
 static void fill_from_spare(struct rescue_group *g, const struct rescue_group *spare)
 {
 	const bool lags = spare->slot != g->slot, has_locals = has_local_rows(g) || has_local_rows(spare);
@@ -131,10 +124,10 @@ static void fill_from_spare(struct rescue_group *g, const struct rescue_group *s
 		widen_to_collections(&lacked);
 	}
 	given = holes_hold(g->lost);
-	subtract_holes(&given, lacked);
+	holes_subtract(&given, lacked);
 	transfer((struct transfer){ .to = g, .items_until = has_locals ? UINT64_MAX : until, .system_until = until },
 	         given);
-	subtract_holes(&g->lost, given);
+	holes_subtract(&g->lost, given);
 	if (group_high(g->g).n > 0) /* the spare may not have seen a split */
 		holes_remove(&given, (struct hole){ .from = group_high(g->g) });
 	transfer((struct transfer){ .to = g, .from = spare }, given);
@@ -153,17 +146,33 @@ static int most_advanced_first(const void *a, const void *b)
 	return mem_order_u64(&y->slot, &x->slot);
 }
 
+/* The rows that a snapshot with holes has replaced are one more replica that lags, with the id of their store. */
+static void add_retained(struct rescue *r, struct rescue_group of)
+{
+	const struct store store = lsm_store(of.on->store);
+	struct store_meta meta;
+
+	for (uint32_t i = 0; store.ops->meta(store.ctx, retained_id(of.id, i), &meta) == 1; i++)
+		MEM_PUSH(r->spare, r->nspares,
+		         (struct rescue_group){
+				 .id = retained_id(of.id, i), .on = of.on, .slot = meta.applied, .time = meta.clock });
+}
+
 bool rescue_holes_close(struct rescue *r)
 {
 	bool any = false;
 
+	for (size_t i = 0, replicas = r->nspares; i < replicas; i++)
+		add_retained(r, r->spare[i]);
+	for (size_t i = 0; i < r->ngroups; i++)
+		add_retained(r, r->group[i]);
 	if (r->nspares > 0)
 		qsort(r->spare, r->nspares, sizeof *r->spare, most_advanced_first);
 	for (struct rescue_group *g = r->group; g < r->group + r->ngroups; g++) {
 		g->lost = copy_of_holes(g);
 		any |= g->lost != NULL;
 		for (size_t i = 0; i < r->nspares && g->lost != NULL; i++)
-			if (r->spare[i].id == g->id)
+			if (r->spare[i].id == g->id || retained_id_group(r->spare[i].id) == g->id)
 				fill_from_spare(g, &r->spare[i]);
 		if (has_local_rows(g))
 			widen_to_collections(&g->lost);

@@ -32,8 +32,10 @@ static void free_holes(const struct hole *v, size_t first, size_t end)
 	}
 }
 
-struct holes *holes_hold(struct holes *h)
+struct holes *holes_hold(const struct holes *set)
 {
+	struct holes *h = (struct holes *)set; /* a reference does not change what the set has */
+
 	if (h != NULL)
 		h->refs++;
 	return h;
@@ -128,6 +130,23 @@ void holes_remove(struct holes **set, struct hole range)
 	if (first < end && range.until.n > 0 && ends_after(h->v[end - 1], range.until))
 		rest[n++] = copy_hole((struct hole){ range.until, h->v[end - 1].until });
 	*set = replace_holes(h, first, end, rest, n);
+}
+
+void holes_subtract(struct holes **set, const struct holes *these)
+{
+	for (size_t i = 0; these != NULL && i < these->n; i++)
+		holes_remove(set, these->v[i]);
+}
+
+bool holes_exceed(const struct holes *h, const struct holes *these)
+{
+	struct holes *rest = holes_hold(h);
+	bool exceeds;
+
+	holes_subtract(&rest, these);
+	exceeds = rest != NULL;
+	holes_drop(rest);
+	return exceeds;
 }
 
 const struct hole *holes_next(const struct holes *h, struct bytes key)

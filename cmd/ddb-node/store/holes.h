@@ -20,10 +20,12 @@ struct holes {
 
 bool holes_intersect(struct hole *a, struct hole b); /* narrows a to what b has, too.  False: that is nothing */
 
-struct holes *holes_hold(struct holes *h); /* returns h */
+struct holes *holes_hold(const struct holes *h); /* returns h */
 void holes_drop(struct holes *h);
 void holes_add(struct holes **h, struct hole range); /* both copy the keys, which may be those of *h */
 void holes_remove(struct holes **h, struct hole range);
+void holes_subtract(struct holes **h, const struct holes *these);
+bool holes_exceed(const struct holes *h, const struct holes *these); /* does h have a key that is in none of these? */
 
 const struct hole *holes_next(const struct holes *h, struct bytes key); /* the first that ends after key, or NULL */
 bool holes_have(const struct holes *h, struct bytes key);

@@ -4,7 +4,18 @@
 
 #include "data/tx_lock.h"
 #include "item/item.h"
+#include "store/retained_id.h"
 #include "store/system_row.h"
+
+uint32_t store_retained(const struct store *s, uint64_t group)
+{
+	struct store_meta meta;
+	uint32_t count = 0;
+
+	while (s->ops->meta(s->ctx, retained_id(group, count), &meta) == 1)
+		count++;
+	return count;
+}
 
 void store_batch_point(struct store_batch *b)
 {

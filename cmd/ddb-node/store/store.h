@@ -188,6 +188,13 @@ struct store_ops {
 	/* takes ownership; keys ascend over all batches; meta is ignored */
 	void (*install_rows)(void *ctx, struct store_batch *b);
 	uint64_t (*install_backlog)(void *ctx); /* the bytes of such batches, and of mends, that wait to be written */
+	/*
+	 * Before install_end: the new rows have these holes, from the moment at which they replace the old ones.  If the old
+	 * rows are intact in a part of them, the store retains all old rows under the group's next retained_id, with their
+	 * meta and their own holes.  No batch of the group may then be under way at install_end.  meta, holes and remains
+	 * accept such an id, and scan_all leaves it out.  The store drops it once the group is durably without holes.
+	 */
+	void (*install_holes)(void *ctx, uint64_t group, const struct holes *holes);
 	void (*install_end)(void *ctx, uint64_t group, const struct store_meta *meta);
 	void (*install_abort)(void *ctx, uint64_t group);
 	/* Remove the store, its files and its installation.  Readers see none from now on. */
@@ -214,6 +221,8 @@ struct store {
 	const struct store_ops *ops;
 	void *ctx;
 };
+
+uint32_t store_retained(const struct store *s, uint64_t group); /* how many of its retained_ids are in use */
 
 /* b->memory has each key and its row, one after the other, and no longer grows.  Points the rows into it. */
 void store_batch_point(struct store_batch *b);

@@ -11,6 +11,7 @@
 #include "disk/sqlite/sql_sigbus.h"
 #include "disk/sqlite/sql_vfs.h"
 #include "store/change_log_id.h"
+#include "store/retained_id.h"
 #include "store/system_row.h"
 
 #define SHRINK_STEP_BYTES (128u << 20) /* the loop evicts so much in a few milliseconds */
@@ -332,6 +333,7 @@ static void install_begin(void *ctx, uint64_t group)
 	struct lsm_group *k = lsm_group_get(s, group);
 	struct lsm_job *job = lsm_job_new(LSM_JOB_INSTALL_BEGIN);
 
+	lsm_damage_install_holes(s, group, NULL);
 	job->space = k->install_space = s->next_space++;
 	submit_for(s, k, job);
 }
@@ -359,6 +361,8 @@ static void install_end(void *ctx, uint64_t group, const struct store_meta *to)
 	struct lsm_group *k = lsm_group_get(ctx, group);
 	struct lsm_job *job = lsm_job_new(LSM_JOB_INSTALL_END);
 
+	if (k->install_holes != NULL)
+		lsm_damage_before_install(ctx, k, job);
 	if (k->share != NULL)
 		lsm_freeze(ctx); /* the groups that share the space must not depend on this group's log any more */
 	job->meta = *to;
@@ -371,6 +375,7 @@ static void install_abort(void *ctx, uint64_t group)
 {
 	struct lsm_group *k = lsm_group_get(ctx, group);
 
+	lsm_damage_install_holes(ctx, group, NULL);
 	k->install_space = 0;
 	submit_for(ctx, k, lsm_job_new(LSM_JOB_INSTALL_ABORT));
 }
@@ -400,6 +405,7 @@ static void drop(void *ctx, uint64_t group)
 	struct lsm_group *k = lsm_group_get(s, group);
 
 	lsm_abandon_space(s, k);
+	lsm_damage_install_holes(s, group, NULL);
 	k->space = k->install_space = 0;
 	k->installing = false;
 	k->meta = (struct store_meta){ 0 };
@@ -410,8 +416,13 @@ static void drop(void *ctx, uint64_t group)
 
 static void finish_install(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 {
-	lsm_abandon_space(s, k);
+	if (job->retained.group != 0)
+		lsm_damage_retain(s, k, job->retained.group);
+	else
+		lsm_abandon_space(s, k);
 	k->space = job->space;
+	k->holes = k->install_holes;
+	k->install_holes = NULL;
 	k->install_space = 0;
 	k->installing = false;
 	k->meta = job->meta;
@@ -426,7 +437,7 @@ static int scan_all(void *ctx, void (*each)(void *arg, uint64_t group, const str
 	struct lsm_group *k, *next;
 
 	HASH_ITER(hh, ((struct lsm *)ctx)->groups, k, next)
-		if (k->space != 0 || k->meta.damaged)
+		if ((k->space != 0 || k->meta.damaged) && retained_id_group(k->group) == 0)
 			each(arg, k->group, &k->meta);
 	return 0;
 }
@@ -501,6 +512,8 @@ static void finish_group_job(struct lsm *s, struct lsm_job *job)
 		lsm_note_dropped(s, job->space); /* the group was dropped, so the new runs are dead */
 	else if (current && job->kind == LSM_JOB_ECHO)
 		s->events.checkpointed(s->events.arg, k->group, k->durable);
+	if (!current && job->retained.group != 0)
+		drop(s, job->retained.group); /* the manifest has it, but its rows are dead, too */
 	release_job(s, job);
 }
 
@@ -695,6 +708,7 @@ void lsm_close(struct lsm *s)
 		HASH_DEL(s->groups, k);
 		share_drop(k->share);
 		holes_drop(k->holes);
+		holes_drop(k->install_holes);
 		free(k->baseline);
 		free(k);
 	}
@@ -787,6 +801,7 @@ struct store lsm_store(struct lsm *s)
 		.install_begin = install_begin,
 		.install_rows = install_rows,
 		.install_backlog = install_backlog,
+		.install_holes = lsm_damage_install_holes,
 		.install_end = install_end,
 		.install_abort = install_abort,
 		.drop = drop,

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
 #include "store/change_log_id.h"
+#include "store/retained_id.h"
 
 /* --- the holes of groups ------------------------------------------------------------------------------------------ */
 
@@ -87,9 +88,12 @@ void lsm_damage_list(struct lsm *s, struct lsm_memtable *f)
 {
 	struct extent e[2];
 
-	for (const struct lsm_group *k = s->groups; k != NULL; k = k->hh.next)
+	for (const struct lsm_group *k = s->groups; k != NULL; k = k->hh.next) {
 		for (size_t i = 0, n = k->holes != NULL ? extents_of(k, e) : 0; i < n; i++)
 			list_extent(k->holes, e[i], &f->holes);
+		if (k->install_holes != NULL)
+			list_extent(k->install_holes, (struct extent){ .space = k->install_space }, &f->holes);
+	}
 	f->holes_before = s->damage.listed;
 	s->damage.listed = f->holes != NULL ? f->holes->n : 0;
 	s->damage.changed = false;
@@ -130,6 +134,49 @@ void lsm_damage_mend(void *ctx, struct store_batch *b, struct hole range)
 	free(b->rows);
 	buf_fini(&b->memory);
 	free(b);
+}
+
+/* --- snapshots with holes ----------------------------------------------------------------------------------------- */
+
+void lsm_damage_install_holes(void *ctx, uint64_t group, const struct holes *holes)
+{
+	struct lsm *s = ctx;
+	struct lsm_group *k = lsm_group_get(s, group);
+
+	s->damage.changed |= holes != k->install_holes;
+	holes_drop(k->install_holes);
+	k->install_holes = holes_hold(holes);
+}
+
+/*
+ * The flush precedes the job that installs the snapshot.  So the manifest lists the holes of the new space before any
+ * group owns it, and the runs have all rows of the old one.  After a crash in between, the holes belong to nobody.
+ */
+void lsm_damage_before_install(struct lsm *s, const struct lsm_group *k, struct lsm_job *job)
+{
+	struct store store = lsm_store(s);
+
+	lsm_freeze(s);
+	if (k->space != 0 && holes_exceed(k->install_holes, k->holes))
+		job->retained = (struct manifest_group){ retained_id(k->group, store_retained(&store, k->group)),
+			                                 k->space, share_hold(k->share), k->meta };
+}
+
+void lsm_damage_retain(struct lsm *s, struct lsm_group *k, uint64_t id)
+{
+	struct lsm_group *old = lsm_group_get(s, id);
+
+	old->space = k->space;
+	old->share = k->share;
+	old->holes = k->holes;
+	old->meta = k->meta;
+	old->durable = k->meta.applied;
+	k->share = NULL;
+	k->holes = NULL;
+	free(k->baseline);
+	k->baseline = NULL;
+	lsm_set_dirty(s, k, false);
+	s->damage.has_remains = true;
 }
 
 /* --- salvage ------------------------------------------------------------------------------------------------------ */
@@ -299,12 +346,30 @@ uint64_t lsm_damaged_files(const struct lsm *s)
 
 /* --- what is kept of damaged files -------------------------------------------------------------------------------- */
 
+static bool lacks_rows(const struct lsm_group *k)
+{
+	return k != NULL && (k->holes != NULL || k->meta.damaged);
+}
+
 static bool lacks_any_rows(const struct lsm *s)
 {
 	for (const struct lsm_group *k = s->groups; k != NULL; k = k->hh.next)
-		if (k->holes != NULL || k->meta.damaged)
+		if (lacks_rows(k))
 			return true;
 	return false;
+}
+
+/* The flush comes first, because the mends that have closed the group's holes may have come from these rows. */
+static void drop_needless_retained(struct lsm *s)
+{
+	for (const struct lsm_group *k = s->groups; k != NULL; k = k->hh.next) {
+		uint64_t of = retained_id_group(k->group);
+
+		if (of == 0 || k->space == 0 || lacks_rows(lsm_group_find(s, of)))
+			continue;
+		lsm_freeze(s);
+		lsm_store(s).ops->drop(s, k->group);
+	}
 }
 
 void lsm_damage_tick(struct lsm *s)
@@ -313,6 +378,8 @@ void lsm_damage_tick(struct lsm *s)
 
 	d->due = d->suspects.n > 0; /* the disk may have room now */
 	fetch_unblock(s->pools.fetcher);
+	if (d->has_remains)
+		drop_needless_retained(s);
 	if (d->has_remains && !lacks_any_rows(s)) {
 		d->has_remains = false;
 		lsm_freeze(s);

@@ -33,6 +33,7 @@ struct lsm_group {
 	uint32_t space;      /* where its rows are; 0: no store */
 	struct share *share; /* its key range in the space; NULL: all of it */
 	struct holes *holes;
+	struct holes *install_holes; /* those of install_space */
 	/* while its rows must be counted: meta as of the last freeze */
 	struct store_meta *baseline;
 	uint32_t install_space; /* of the snapshot that is being installed; 0: none */
@@ -241,6 +242,10 @@ bool lsm_damage_assign(struct lsm *s, struct lsm_group *k, const struct holes *l
 void lsm_damage_close_holes(struct lsm *s, struct lsm_group *k, struct hole range);
 void lsm_damage_list(struct lsm *s, struct lsm_memtable *f); /* the flush of f is to record all holes */
 const struct holes *lsm_damage_holes(void *ctx, uint64_t group);
+void lsm_damage_install_holes(void *ctx, uint64_t group, const struct holes *holes);
+/* Before the INSTALL_END of a snapshot with holes is submitted.  Decides whether the old rows are retained. */
+void lsm_damage_before_install(struct lsm *s, const struct lsm_group *k, struct lsm_job *job);
+void lsm_damage_retain(struct lsm *s, struct lsm_group *k, uint64_t id); /* k's rows go to that id */
 void lsm_damage_mend(void *ctx, struct store_batch *b, struct hole range);
 
 /* --- lsm_load.c */

@@ -31,6 +31,7 @@ void lsm_job_free(struct lsm_job *job)
 	lsm_view_drop(job->view, NULL, NULL);
 	blob_uses_fini(&job->victims);
 	holes_drop(job->holes);
+	share_drop(job->retained.share);
 	key_tally_fini(&job->tally);
 	free(job->live);
 	for (size_t i = 0; i < job->nshares; i++)

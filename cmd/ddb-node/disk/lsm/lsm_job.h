@@ -44,15 +44,16 @@ struct lsm_job {
 	struct lsm_job *next;
 	enum lsm_job_kind kind;
 	uint64_t group;
-	uint32_t space, generation;  /* generation: of the group, when the job was submitted */
-	bool on_loop;                /* it completes without the worker */
-	size_t bytes;                /* set by submit */
-	struct lsm_view *view;       /* LOOKUP, and jobs with input: the loop holds the reference */
-	struct store_batch *batch;   /* LOOKUP: the worker sets `was` of each row.  INSTALL_ROWS */
-	bool late;                   /* LOOKUP: other jobs of the group were under way when it was submitted */
-	struct lsm_memtable *frozen; /* FLUSH */
-	struct store_meta meta;      /* INSTALL_END: in, and out with its counts.  COUNT: out, the counts only */
-	struct store_meta baseline;  /* COUNT: not used by the worker */
+	uint32_t space, generation;     /* generation: of the group, when the job was submitted */
+	bool on_loop;                   /* it completes without the worker */
+	size_t bytes;                   /* set by submit */
+	struct lsm_view *view;          /* LOOKUP, and jobs with input: the loop holds the reference */
+	struct store_batch *batch;      /* LOOKUP: the worker sets `was` of each row.  INSTALL_ROWS */
+	bool late;                      /* LOOKUP: other jobs of the group were under way when it was submitted */
+	struct lsm_memtable *frozen;    /* FLUSH */
+	struct store_meta meta;         /* INSTALL_END: in, and out with its counts.  COUNT: out, the counts only */
+	struct manifest_group retained; /* INSTALL_END: the old rows under their new id; group 0: they are dropped */
+	struct store_meta baseline;     /* COUNT: not used by the worker */
 	/* COMPACT, COUNT, MEASURE, FORGET: runs of the view.  Of two that overlap, the newer one comes first. */
 	struct lsm_run **input;
 	size_t ninput;

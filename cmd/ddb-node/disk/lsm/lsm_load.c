@@ -17,6 +17,7 @@
 #include "disk/run/blob.h"
 #include "disk/sqlite/old_store.h"
 #include "store/change_log_id.h"
+#include "store/retained_id.h"
 
 struct load {
 	struct lsm *s;
@@ -35,6 +36,7 @@ static void add_group(struct lsm *s, const struct manifest_group *g)
 	k->meta = g->meta;
 	k->meta.damaged = g->space == 0;
 	k->durable = g->meta.applied;
+	s->damage.has_remains |= retained_id_group(g->group) != 0;
 	if (k->share != NULL && !k->share->counted) {
 		k->meta.estimated = true;
 		k->baseline = mem_copy(&k->meta, sizeof k->meta);

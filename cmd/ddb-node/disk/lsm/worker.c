@@ -175,6 +175,8 @@ static int do_install_end(struct worker *w, struct lsm_job *job)
 		r = manifest_begin(w->manifest);
 	for (size_t k = 0; k < job->nmade && r == 0; k++)
 		r = manifest_put_run(w->manifest, &job->made[k]);
+	if (r == 0 && job->retained.group != 0)
+		r = manifest_put_group(w->manifest, &job->retained);
 	if (r != 0 || manifest_put_group(w->manifest, &g) != 0 || manifest_put_next(w->manifest, &w->next) != 0)
 		return -1;
 	return manifest_commit(w->manifest);

@@ -90,8 +90,11 @@ static void end_turn(struct canvass *c)
 	c->asked++;
 }
 
+/* The rows that our own store has retained are one more source, which we ask like any other. */
 bool canvass_fails(struct node *n, struct group *g, struct canvass *c)
 {
+	uint32_t others = sources_count(n, g), count = others + (!c->changes && store_retained(&n->store, g->id) > 0);
+
 	if (c->to.replica != 0 && n->now < c->due)
 		return false;
 	if (c->to.replica != 0) {
@@ -99,8 +102,9 @@ bool canvass_fails(struct node *n, struct group *g, struct canvass *c)
 		c->unsure |= c->silent;
 		end_turn(c);
 	}
-	for (; c->asked < sources_count(n, g); end_turn(c)) {
-		struct source s = sources_at(n, g, c->source);
+	for (; c->asked < count; end_turn(c)) {
+		struct source s = c->source % count < others ? sources_at(n, g, c->source % count)
+		                                             : (struct source){ n->self, SOURCE_MEMBER, PX_STORAGE };
 
 		if (s.role == PX_STORAGE && sources_understands(n, s.replica, MSG_repair_ask)) {
 			ask_for_range(n, g, c, s);

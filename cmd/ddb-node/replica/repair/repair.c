@@ -75,13 +75,20 @@ static void finish_repair(struct node *n, struct group *g)
 
 void repair_installed(struct node *n, struct group *g)
 {
-	if (g->repair == NULL)
+	const struct holes *holes = n->store.ops->holes(n->store.ctx, g->id);
+
+	if (g->repair == NULL && holes == NULL)
 		return;
-	count_received(n, g->repair, g->meta.bytes);
-	finish_repair(n, g);
-	replica_state_set_rows(n, g, ROWS_LOADED);
+	if (holes == NULL) {
+		count_received(n, g->repair, g->meta.bytes);
+		finish_repair(n, g);
+	} else {
+		repair_free(n, g);
+	}
+	replica_state_set_rows(n, g, resident_is_hidden(holes) ? ROWS_UNLOADED : ROWS_LOADED);
 	px_trimmed(&g->px, g->log.base);
 	split_chosen(n, g);
+	repair_begin(n, g);
 }
 
 /* --- meanwhile ---------------------------------------------------------------------------------------------------- */
@@ -171,6 +178,11 @@ enum msg_damage repair_state(const struct group *g)
 	if (g->repair == NULL || !g->repair->holed)
 		return MSG_DAMAGE_NONE;
 	return g->repair->rows.lost ? MSG_DAMAGE_LOST : MSG_DAMAGE_REPAIRING;
+}
+
+bool repair_is_open(const struct group *g)
+{
+	return repair_state(g) == MSG_DAMAGE_REPAIRING || (repair_state(g) == MSG_DAMAGE_LOST && g->config.n > 1);
 }
 
 bool repair_is_hopeless(const struct group *g)

@@ -3,6 +3,7 @@
 
 #include "replica/repair/repair_impl.h"
 #include "store/change_log_id.h"
+#include "store/retained_id.h"
 
 struct comparison {
 	const struct msg_repair_ask *ask;
@@ -121,6 +122,25 @@ static enum msg_repair_has compare_changes(struct node *n, struct group *g, stru
 	return compare_range(n, c, change_log_id(g->id, h->v[i].number), range);
 }
 
+/* The newest rows that are intact at the beginning of the range respond: the replica's own, or retained ones. */
+static enum msg_repair_has compare_rows(struct node *n, const struct group *g, struct comparison *c, struct hole range)
+{
+	struct hole lacked = { .from = range.from };
+	uint64_t store = g->id;
+
+	for (uint32_t left = store_retained(&n->store, g->id);; store = retained_id(g->id, --left)) {
+		const struct holes *holes = n->store.ops->holes(n->store.ctx, store);
+
+		if (!holes_have(holes, range.from))
+			return compare_range(n, c, store, range);
+		holes_intersect(&lacked, *holes_next(holes, range.from));
+		if (left == 0)
+			break;
+	}
+	buf_set(&c->until, lacked.until);
+	return MSG_REPAIR_LACKS;
+}
+
 static enum msg_repair_has compare(struct node *n, struct group *g, struct comparison *c)
 {
 	struct hole range = { c->ask->key, c->ask->until };
@@ -135,7 +155,7 @@ static enum msg_repair_has compare(struct node *n, struct group *g, struct compa
 		return compare_changes(n, g, c, range);
 	if (g->meta.applied < c->ask->slot && g->chosen >= c->ask->slot && g->repair == NULL)
 		return MSG_REPAIR_LATER; /* it only has to apply what it has */
-	return compare_range(n, c, g->id, range);
+	return compare_rows(n, g, c, range);
 }
 
 void repair_on_ask(struct node *n, struct bytes body)

@@ -7,6 +7,7 @@
 
 /* in units of retry_us */
 #define LOST_RETRIES 25    /* between passes over rows that nobody has: a new source may have appeared */
+#define STUCK_RETRIES 10   /* without progress; every source that is up has had its turn by then */
 #define PATIENCE_RETRIES 5 /* for a snapshot to begin, and for the entries that a source has applied before us */
 
 /* --- from a patch to the store ------------------------------------------------------------------------------------ */
@@ -47,6 +48,8 @@ static void mend_rows(struct node *n, struct group *g, struct repair_rows *r)
 
 static void advance_patch(struct node *n, struct group *g, struct repair_rows *r)
 {
+	if (r->slot < g->meta.applied)
+		r->progress_at = n->now;
 	if (!bring_forward(n, g, r)) {
 		wire_trim_unreadable(n, g, r->slot);
 		row_patch_close(&r->patch);
@@ -202,6 +205,12 @@ bool repair_holds_entries(const struct node *n, const struct group *g)
 	return repair_awaits_snapshot(n, g) ||
 	       (g->config.n == 1 && g->log.base == 1 && !g->repair->rows.lost && !n->repairs.unexamined &&
 	        (g->state.rows == ROWS_UNLOADED || n->store.ops->holes(n->store.ctx, g->id) != NULL));
+}
+
+bool repair_is_stuck(const struct node *n, const struct group *g)
+{
+	return g->repair != NULL &&
+	       (g->repair->rows.lost || n->now >= g->repair->rows.progress_at + STUCK_RETRIES * n->opt.retry_us);
 }
 
 bool repair_rows_run(struct node *n, struct group *g)

@@ -94,6 +94,17 @@ bool resident_load(struct resident *r, const struct store *store, uint64_t group
 	return whole;
 }
 
+bool resident_is_hidden(const struct holes *holes)
+{
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+		const uint8_t end[] = { 0, (uint8_t)kinds[i], 1 };
+
+		if (holes_ahead(holes, (struct bytes){ end, 2 }, (struct bytes){ end, sizeof end }, false) != NULL)
+			return true;
+	}
+	return false;
+}
+
 void resident_inherit(struct resident *child, const struct resident *parent)
 {
 	for (const struct resident_row *p = parent->v; p < parent->v + parent->n; p++)

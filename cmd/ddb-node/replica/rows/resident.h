@@ -30,6 +30,7 @@ struct bytes resident_get(const struct resident *r, struct bytes key);
 void resident_put(struct resident *r, struct bytes key, struct bytes row);
 /* Read them from the store.  False: damage hides some. */
 bool resident_load(struct resident *r, const struct store *store, uint64_t group);
+bool resident_is_hidden(const struct holes *holes); /* would resident_load meet one of them? */
 /* Give an empty child the rows that the store copies in a split (store_batch.split). */
 void resident_inherit(struct resident *child, const struct resident *parent);
 

@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "cmd/ddb-node/disk/lsm/lsm_impl.h"
 #include "cmd/ddb-node/store/change_log_id.h"
+#include "cmd/ddb-node/store/retained_id.h"
 #include "crypto/keyring.h"
 #include "golden.h"
 #include "store_bench.h"
@@ -392,6 +393,145 @@ TEST(a_crash_at_any_step_brings_no_old_row_back)
 	CHECK(commits >= 3 && files >= 2);
 }
 
+/* --- snapshots with holes ---------------------------------------------------------------------------------------- */
+
+#define SNAPSHOT_SLOT 9
+
+/* The snapshot has one row, and lacks the keys from that of item `from` up to that of item 2000. */
+static void submit_snapshot(struct bench *b, unsigned from)
+{
+	struct store_batch *t = batch(G, 0);
+	struct holes *holes = NULL;
+
+	holes_add(&holes, (struct hole){ bytes_str(key_of(from)), BYTES_LIT("the-key-of-an-item-02000") });
+	b->store.ops->install_begin(b->s, G);
+	put_row(t, "z", "new");
+	b->store.ops->install_rows(b->s, ready(t));
+	b->store.ops->install_holes(b->s, G, holes);
+	b->store.ops->install_end(b->s, G, &(struct store_meta){ .applied = SNAPSHOT_SLOT });
+	holes_drop(holes);
+}
+
+static void install_with_hole(struct bench *b, unsigned from)
+{
+	unsigned before = b->installed;
+
+	submit_snapshot(b, from);
+	WAIT(b, b->installed > before);
+}
+
+static void check_inherited(struct bench *b)
+{
+	CHECK_STR(get(b, G, "z"), "new");
+	CHECK_STR(get(b, G, key_of(998)), "-");
+	CHECK_INT(refused(b, G, 1000, 2000), 1000);
+	CHECK_INT(store_retained(&b->store, G), 1);
+	CHECK_INT(meta_of(b, retained_id(G, 0)).applied, 2);
+	CHECK_INT(refused(b, retained_id(G, 0), 0, ROWS), 0);
+}
+
+static void count_store(void *count, uint64_t group, const struct store_meta *meta)
+{
+	(void)group, (void)meta;
+	++*(unsigned *)count;
+}
+
+TEST(a_snapshot_with_a_hole_retains_the_old_rows_until_the_hole_is_mended)
+{
+	unsigned stores = 0;
+	struct bench b;
+
+	start(&b);
+	restart(&b);
+	write_all(&b, true);
+	write_all(&b, false); /* these are only in the memtable */
+	install_with_hole(&b, 1000);
+	check_inherited(&b);
+	lsm_reclaim(b.s, true);
+	await_salvage(&b);
+	restart(&b);
+	lsm_reclaim(b.s, true);
+	await_salvage(&b);
+	check_inherited(&b);
+	b.store.ops->scan_all(b.s, count_store, &stores);
+	CHECK_INT(stores, 1);
+	mend(&b, G);
+	lsm_reclaim(b.s, false);
+	CHECK_INT(store_retained(&b.store, G), 0);
+	restart(&b);
+	CHECK_INT(store_retained(&b.store, G), 0);
+	CHECK_INT(refused(&b, G, 1000, 2000), 0);
+	stop(&b);
+}
+
+TEST(a_second_snapshot_retains_rows_only_if_they_are_intact_in_its_holes)
+{
+	struct bench b;
+
+	begin(&b);
+	install_with_hole(&b, 1000);
+	install_with_hole(&b, 1000);
+	check_inherited(&b);
+	install_with_hole(&b, 500);
+	restart(&b);
+	CHECK_INT(store_retained(&b.store, G), 2);
+	CHECK_INT(refused(&b, retained_id(G, 1), 1000, 2000), 1000);
+	install(&b, "z", "whole", SNAPSHOT_SLOT);
+	WAIT(&b, b.installed == 1);
+	lsm_reclaim(b.s, false);
+	restart(&b);
+	CHECK(b.store.ops->holes(b.s, G) == NULL);
+	CHECK_INT(store_retained(&b.store, G), 0);
+	stop(&b);
+}
+
+TEST(a_group_that_is_dropped_during_the_installation_leaves_no_retained_rows)
+{
+	struct bench b;
+
+	begin(&b);
+	submit_snapshot(&b, 1000);
+	b.store.ops->drop(b.s, G);
+	apply_one(&b, H, 1, "key", "value");
+	b.store.ops->checkpoint(b.s, H);
+	WAIT(&b, lsm_group_find(b.s, G) == NULL);
+	restart(&b);
+	CHECK_INT(store_retained(&b.store, G), 0);
+	stop(&b);
+}
+
+TEST(a_crash_leaves_the_old_rows_or_the_snapshot_with_its_hole)
+{
+	unsigned commits = 0;
+
+	for (bool killed = true; killed; commits++) {
+		struct bench b;
+		int status;
+		pid_t pid;
+
+		begin(&b);
+		lsm_close(b.s);
+		b.s = NULL;
+		fflush(NULL);
+		pid = fork();
+		if (pid == 0) {
+			CHECK_INT(fault_arm(mem_fmt("store.commit:kill:%u", commits + 1)), 0);
+			restart(&b);
+			install_with_hole(&b, 1000);
+			_exit(0);
+		}
+		CHECK_INT(waitpid(pid, &status, 0), pid);
+		killed = WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
+		restart(&b);
+		if (killed && meta_of(&b, G).applied != SNAPSHOT_SLOT)
+			CHECK_INT(refused(&b, G, 0, ROWS) + store_retained(&b.store, G), 0);
+		else
+			check_inherited(&b);
+		stop(&b);
+	}
+	CHECK(commits >= 3);
+}
+
 TEST(an_error_that_passes_loses_nothing)
 {
 	struct bench b;
@@ -520,6 +660,10 @@ CHECK_MAIN(X(a_flipped_bit_costs_one_block_until_it_is_mended)
 	X(a_split_divides_a_hole)
 	X(a_hole_is_listed_as_a_missing_run)
 	X(a_crash_at_any_step_brings_no_old_row_back)
+	X(a_snapshot_with_a_hole_retains_the_old_rows_until_the_hole_is_mended)
+	X(a_second_snapshot_retains_rows_only_if_they_are_intact_in_its_holes)
+	X(a_group_that_is_dropped_during_the_installation_leaves_no_retained_rows)
+	X(a_crash_leaves_the_old_rows_or_the_snapshot_with_its_hole)
 	X(an_error_that_passes_loses_nothing)
 	X(saved_rows_stay_until_the_disk_has_room_for_them)
 	X(saved_rows_outlast_a_crash_while_they_are_taken_over)

@@ -1,0 +1,198 @@
+/* A snapshot carries the holes that no source can fill, and its receiver retains the older rows that it had there. */
+#include "repair_world.h"
+
+static unsigned hole_pages;
+static uint32_t cut_off;
+
+static enum fate network(const struct packet *p)
+{
+	hole_pages += p->type == MSG_snap_holes;
+	return p->from == cut_off || p->to == cut_off ? LOSE : DELIVER;
+}
+
+static void begin(unsigned nodes)
+{
+	start_with(nodes, 3);
+	hole_pages = cut_off = 0;
+	w.fate = network;
+	put_items(0, 40, "old");
+}
+
+static void change_items(void)
+{
+	put_items(0, 10, "new");
+	put_items(10, 20, NULL);
+	put_items(40, 50, "new");
+}
+
+/* Only node 1 is up to date.  Node 3 lags behind its log, and node 2 is gone. */
+static void leave_one_current_replica(void)
+{
+	begin(3);
+	node_down(3);
+	change_items();
+	trim_log(1);
+	node_down(2);
+}
+
+static uint32_t retained_on(uint32_t id)
+{
+	return store_retained(&up(id)->n->store, BASE);
+}
+
+/* Puts each of 40 items whose key is outside the holes of node 1.  Returns their number. */
+static unsigned put_outside_holes(void)
+{
+	unsigned count = 0;
+	char key[16];
+
+	for (unsigned i = 0; i < 40; i++) {
+		struct buf k = { 0 };
+
+		snprintf(key, sizeof key, "k%u", i);
+		key_begin(&k, w.hasher, (struct value){ .tag = ITEM_S, .body = bytes_str(key) });
+		if (!holes_have(holes_on(1), buf_view(&k))) {
+			put(key, "later", NULL);
+			count++;
+		}
+		buf_fini(&k);
+	}
+	return count;
+}
+
+TEST(the_other_keys_stay_writable_and_the_hole_outlasts_a_restart)
+{
+	leave_one_current_replica();
+	make_hole(1, LOW_KEYS);
+	boot(&w.peer[2]);
+	run(SECONDS(10));
+	CHECK(put_outside_holes() > 10);
+	node_down(3);
+	boot(&w.peer[2]);
+	CHECK(holes_on(3) != NULL && !holes_exceed(holes_on(1), holes_on(3)) && !holes_exceed(holes_on(3), holes_on(1)));
+	CHECK_INT(retained_on(3), 1);
+	run(SECONDS(10));
+	CHECK_INT(store_mem_reads(up(1)->store)->mends + store_mem_reads(up(3)->store)->mends, 0);
+	stop();
+}
+
+TEST(a_current_copy_fills_the_inherited_hole_later)
+{
+	leave_one_current_replica();
+	make_hole(1, LOW_KEYS);
+	boot(&w.peer[2]);
+	run(SECONDS(10));
+	put_outside_holes();
+	boot(&w.peer[1]);
+	run(SECONDS(15));
+	for (uint32_t id = 1; id <= 3; id++) {
+		check_repaired(id);
+		CHECK_INT(store_mem_digest(up(id)->store, BASE), store_mem_digest(up(2)->store, BASE));
+	}
+	CHECK_INT(retained_on(3), 0);
+	stop();
+}
+
+/* The log replica 4 has the entries that node 3 has missed, but it is away while node 3 installs the snapshot. */
+TEST(retained_rows_fill_the_hole_when_a_log_appears)
+{
+	begin(4);
+	node_down(2);
+	configure("14l3");
+	node_down(3);
+	change_items();
+	trim_log(1);
+	cut_off = 4;
+	make_hole(1, LOW_KEYS);
+	boot(&w.peer[2]);
+	run(SECONDS(15));
+	CHECK_INT(up(3)->n->metrics.snapshots_got.v, 1);
+	put_outside_holes();
+	cut_off = 0;
+	run(SECONDS(20));
+	check_repaired(1);
+	check_repaired(3);
+	CHECK_INT(store_mem_digest(up(3)->store, BASE), store_mem_digest(up(1)->store, BASE));
+	stop();
+}
+
+TEST(a_snapshot_has_no_hole_if_another_replica_has_the_rows)
+{
+	begin(3);
+	node_down(3);
+	change_items();
+	trim_log(1);
+	trim_log(2);
+	boot(&w.peer[2]);
+	make_hole(1, LOW_KEYS);
+	run(SECONDS(10));
+	CHECK_INT(up(3)->n->metrics.snapshots_got.v, 1);
+	CHECK_INT(hole_pages, 0);
+	stop();
+}
+
+TEST(many_holes_are_sent_in_pages)
+{
+	leave_one_current_replica();
+	up(1)->n->opt.snapshot_bytes = 64;
+	for (uint8_t from = 0x10; from < 0x80; from += 2)
+		make_hole(1, (struct hole){ { &from, 1 }, { &(uint8_t){ from + 1 }, 1 } });
+	boot(&w.peer[2]);
+	run(SECONDS(10));
+	CHECK(hole_pages > 3);
+	CHECK(holes_on(3) != NULL && holes_on(3)->n == holes_on(1)->n);
+	stop();
+}
+
+TEST(a_hole_that_hides_resident_rows_keeps_the_receiver_from_leading)
+{
+	leave_one_current_replica();
+	make_hole(1, (struct hole){ .until = BYTES_LIT("\1") });
+	boot(&w.peer[2]);
+	run(SECONDS(10));
+	CHECK_INT(on(3)->state.rows, ROWS_UNLOADED);
+	CHECK_INT(on(3)->chosen, on(1)->chosen);
+	boot(&w.peer[1]);
+	run(SECONDS(15));
+	CHECK_INT(on(3)->state.rows, ROWS_LOADED);
+	stop();
+}
+
+static bool is_of_version_10(void *ctx, uint32_t replica, unsigned type)
+{
+	(void)ctx, (void)replica;
+	return type != MSG_snap_holes && type != MSG_entries_want;
+}
+
+TEST(an_earlier_version_gets_no_snapshot_with_holes)
+{
+	leave_one_current_replica();
+	up(1)->n->env.understands = is_of_version_10;
+	make_hole(1, LOW_KEYS);
+	boot(&w.peer[2]);
+	run(SECONDS(20));
+	CHECK_INT(up(1)->n->metrics.snapshots_sent.v, 0);
+	stop();
+}
+
+static enum fate lose_holes(const struct packet *p)
+{
+	return p->type == MSG_snap_holes ? LOSE : DELIVER;
+}
+
+TEST(rows_are_rejected_if_their_holes_have_not_arrived)
+{
+	leave_one_current_replica();
+	w.fate = lose_holes;
+	make_hole(1, LOW_KEYS);
+	boot(&w.peer[2]);
+	run(SECONDS(20));
+	CHECK(up(1)->n->metrics.snapshots_sent.v > 0);
+	CHECK_INT(up(3)->n->metrics.snapshots_got.v, 0);
+	stop();
+}
+
+CHECK_MAIN(X(the_other_keys_stay_writable_and_the_hole_outlasts_a_restart) X(a_current_copy_fills_the_inherited_hole_later)
+           X(retained_rows_fill_the_hole_when_a_log_appears) X(a_snapshot_has_no_hole_if_another_replica_has_the_rows)
+           X(many_holes_are_sent_in_pages) X(a_hole_that_hides_resident_rows_keeps_the_receiver_from_leading)
+           X(an_earlier_version_gets_no_snapshot_with_holes) X(rows_are_rejected_if_their_holes_have_not_arrived))
