@@ -260,7 +260,7 @@ enum result group_propose(struct node *n, struct group *g, struct bytes entry, u
 enum result group_advance(struct node *n, struct group *g, uint64_t time, uint64_t *slot);
 /* Propose the configuration in the entry `config`, if the current configuration is that of expect_slot. */
 enum result group_configure(struct node *n, struct group *g, struct bytes config, uint64_t expect_slot);
-/* Transfer the leadership to target, however fit it is; 0: to the member that is most up to date. */
-void group_hand_over(struct node *n, struct group *g, uint32_t target);
+/* Transfer the leadership as autoadmin asks.  False: the target is less fit to lead, and would transfer it back. */
+bool leadership_transfer(struct node *n, struct group *g, uint32_t target);
 
 #endif

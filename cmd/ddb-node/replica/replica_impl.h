@@ -504,6 +504,8 @@ void group_act(struct node *n, struct group *g, const struct inbound *in); /* ca
 /* Append a group_desc message: the body of a GROUP, STATE or INSTALLED record. */
 void group_describe(const struct group *g, struct buf *out);
 uint64_t group_append(struct node *n, struct group *g, uint8_t kind, uint64_t ballot, uint64_t slot, struct bytes body);
+/* Transfer the leadership to target, however fit it is; 0: to the member that is most up to date. */
+void group_hand_over(struct node *n, struct group *g, uint32_t target);
 /* The lowest slot that some member, as far as this leader knows, lacks; UINT64_MAX if we do not lead. */
 uint64_t group_lagging(const struct group *g);
 

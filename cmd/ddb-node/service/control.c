@@ -139,8 +139,10 @@ static void hand_over(struct node *n, uint64_t conn, uint64_t rid, struct bytes 
 	g = group_if_leader(n, conn, rid, m.group);
 	if (g == NULL)
 		return;
-	group_hand_over(n, g, m.target);
-	answer_done(n, conn, rid, g, RESULT_OK, NULL, 0);
+	if (leadership_transfer(n, g, m.target))
+		answer_done(n, conn, rid, g, RESULT_OK, NULL, 0);
+	else
+		answer_done(n, conn, rid, g, RESULT_NOT_READY, "the target is less fit to lead than this replica", 0);
 }
 
 /*

@@ -40,7 +40,7 @@ static enum msg_unfitness of_peer(const struct node *n, const struct group *g, u
 	enum msg_unfitness worst = skew_is_far(n, replica) ? MSG_UNFIT_WRONG_CLOCK : MSG_FIT;
 	struct msg_unfit m;
 
-	if (p == NULL || p->unanswered > UNANSWERED_MAX || log_replica_named(g, replica))
+	if (p == NULL || log_replica_named(g, replica))
 		return MSG_UNFIT_UNABLE;
 	for (struct bytes rest = buf_view(&p->unfit), part; msg_list_next(&rest, &part);)
 		if (msg_get_unfit(part, &m, MSG_VERSION) && (m.group == 0 || m.group == g->id))
@@ -64,10 +64,11 @@ enum msg_unfitness leadership_unfitness(const struct node *n, const struct group
  */
 static unsigned rank_of(const struct node *n, const struct group *g, const struct px_progress *p)
 {
+	const struct heartbeat_peer *peer = heartbeat_peer(n, p->replica); /* NULL: it is our own replica */
 	enum msg_unfitness u = leadership_unfitness(n, g, p->replica);
 	bool lags = p->match < g->px.committed;
 
-	if (p->replica == n->self || p->snapshot || p->probing || !p->covers ||
+	if (peer == NULL || peer->unanswered > UNANSWERED_MAX || p->snapshot || p->probing || !p->covers ||
 	    (lags && (u != MSG_FIT || p->match + PX_WINDOW < g->px.committed)))
 		return 2 * MSG_UNFIT_UNABLE;
 	return 2 * u + lags;
@@ -93,6 +94,15 @@ bool leadership_yield(struct node *n, struct group *g, enum msg_unfitness why)
 	if (successor != 0)
 		group_hand_over(n, g, successor);
 	return successor != 0;
+}
+
+/* A silent target is accepted: autoadmin reaches it, so only our own link to it may be broken. */
+bool leadership_transfer(struct node *n, struct group *g, uint32_t target)
+{
+	if (target != 0 && leadership_unfitness(n, g, target) > leadership_unfitness(n, g, n->self))
+		return false;
+	group_hand_over(n, g, target);
+	return true;
 }
 
 /* --- ticks -------------------------------------------------------------------------------------------------------- */

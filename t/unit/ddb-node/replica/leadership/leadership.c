@@ -169,6 +169,37 @@ TEST(a_leader_that_stops_names_the_fittest_member)
 		}
 }
 
+static enum result ask_for_transfer(uint32_t target)
+{
+	struct buf b = { 0 };
+	struct msg_done m = { 0 };
+
+	msg_put_group_lead(&b, &(struct msg_group_lead){ 1, BASE, target }, MSG_VERSION);
+	node_request(leader(BASE)->n, 1, 1, MSG_group_lead, buf_view(&b), w.now);
+	buf_fini(&b);
+	run(SECOND);
+	CHECK(w.type == MSG_done && msg_get_done(buf_view(&w.answer), &m, MSG_VERSION));
+	return (enum result)m.result;
+}
+
+TEST(autoadmin_may_transfer_a_group_only_to_a_member_that_is_at_least_as_fit)
+{
+	uint64_t before;
+
+	start_members();
+	afflict(2, MSG_UNFIT_SLOW_DISK);
+	afflict(3, MSG_UNFIT_DAMAGED);
+	run(SECOND);
+	before = elections();
+	CHECK_INT(ask_for_transfer(2), RESULT_NOT_READY);
+	afflict(1, MSG_UNFIT_SLOW_DISK);
+	CHECK_INT(ask_for_transfer(3), RESULT_NOT_READY);
+	CHECK_INT(elections(), before);
+	CHECK_INT(ask_for_transfer(2), RESULT_OK);
+	CHECK_INT(leader(BASE)->id, 2);
+	stop();
+}
+
 /* The log of such a member is up to date, but it would not campaign, and the group would wait for an election. */
 TEST(a_member_without_rows_is_no_successor)
 {
@@ -249,6 +280,7 @@ TEST(a_node_with_more_damaged_replicas_than_fit_into_a_report_counts_as_damaged_
 
 CHECK_MAIN(X(in_every_combination_of_faults_the_fittest_member_leads_after_one_transfer_at_most)
 	X(a_wrong_clock_and_a_full_disk_do_not_pass_the_group_back_and_forth) X(a_hole_that_no_request_meets_moves_nothing)
+	X(autoadmin_may_transfer_a_group_only_to_a_member_that_is_at_least_as_fit)
 	X(a_leader_that_stops_names_the_fittest_member) X(a_member_without_rows_is_no_successor)
 	X(a_member_that_is_down_is_no_successor) X(a_fit_member_that_lacks_the_last_entry_is_preferred_to_an_unfit_one)
 	X(after_a_crash_of_the_leader_the_fittest_member_leads_within_a_second)
