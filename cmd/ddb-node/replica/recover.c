@@ -27,9 +27,8 @@ struct found {
 	uint64_t promised, committed;
 	uint64_t unknown_first, unknown_last;
 	bool described;
-	bool damaged;   /* the record of its description or promise is damaged */
-	bool installed; /* its last description precedes a snapshot, which may contain splits */
-	bool log_only;  /* its last description is that of a log replica, which has no store */
+	bool damaged;  /* the record of its description or promise is damaged */
+	bool log_only; /* its last description is that of a log replica, which has no store */
 };
 
 struct birth { /* a split entry in the log */
@@ -148,7 +147,6 @@ static void read_description(struct recovery *r, const struct wal_record *rec)
 		f->g->config = c;
 	f->g->state_position = rec->position;
 	f->damaged = false;
-	f->installed = rec->kind == WAL_SEGMENT_INSTALLED;
 	f->log_only = d.log_only != 0;
 	if (rec->kind == WAL_SEGMENT_INSTALLED)
 		skip_snapshot_slots(r, f, rec->slot, d.log_only == 1);
@@ -532,8 +530,7 @@ static void start_group(struct recovery *r, struct found *f)
 		rows_load(n, g, g->submitted.slot + 1, f->committed);
 		g->apply_since = f->committed > g->submitted.slot ? n->now : 0;
 	}
-	if (f->installed)
-		split_installed(n, g);
+	split_installed(n, g); /* a snapshot or a repair may have brought splits that its last description lacks */
 	split_find_next(n, g, g->submitted.slot + 1);
 	if (birth != NULL) {
 		g->start = mem_copy(&start, sizeof start);

@@ -131,6 +131,32 @@ TEST(a_snapshot_has_no_hole_if_another_replica_has_the_rows)
 	stop();
 }
 
+/* The replica learns of the split only when its repair ends, which is after its last description in the log. */
+TEST(a_split_that_an_inherited_hole_has_hidden_outlasts_a_restart)
+{
+	uint64_t slot;
+
+	begin(3);
+	node_down(3);
+	CHECK_INT(split_propose(up(1)->n, on(1), BASE + 1, HALF, &slot), RESULT_OK);
+	run(SECONDS(1));
+	trim_log(1);
+	cut_off = 2;
+	make_hole(1, (struct hole){ .until = BYTES_LIT("\x01") });
+	boot(&w.peer[2]);
+	run(SECONDS(10));
+	CHECK(on(3)->state.rows == ROWS_UNLOADED && on(3)->high.n == 0);
+	cut_off = 0;
+	run(SECONDS(15));
+	check_repaired(3);
+	CHECK(bytes_eq(on(3)->high, HALF));
+	trim_log(3);
+	node_down(3);
+	boot(&w.peer[2]);
+	CHECK(on(3)->state.rows == ROWS_LOADED && bytes_eq(on(3)->high, HALF));
+	stop();
+}
+
 TEST(many_holes_are_sent_in_pages)
 {
 	leave_one_current_replica();
@@ -194,5 +220,6 @@ TEST(rows_are_rejected_if_their_holes_have_not_arrived)
 
 CHECK_MAIN(X(the_other_keys_stay_writable_and_the_hole_outlasts_a_restart) X(a_current_copy_fills_the_inherited_hole_later)
            X(retained_rows_fill_the_hole_when_a_log_appears) X(a_snapshot_has_no_hole_if_another_replica_has_the_rows)
-           X(many_holes_are_sent_in_pages) X(a_hole_that_hides_resident_rows_keeps_the_receiver_from_leading)
+           X(many_holes_are_sent_in_pages)
+	X(a_split_that_an_inherited_hole_has_hidden_outlasts_a_restart) X(a_hole_that_hides_resident_rows_keeps_the_receiver_from_leading)
            X(an_earlier_version_gets_no_snapshot_with_holes) X(rows_are_rejected_if_their_holes_have_not_arrived))
