@@ -118,11 +118,14 @@ bool log_trim_has_room(const struct node *n)
  * The first slot that is kept for a repair, ours or that of a replica that has asked for our log; UINT64_MAX: none is.
  * An older copy of the missing rows is of use only together with all entries since.  So they are kept beyond the
  * watermark, up to the same limit as those that the archive has not stored.
+ * Rows that count as lost may stay so for good.  Their log is not kept if the trimming is urgent: if segments have an
+ * old key or damage, or if the disk is full.
  */
-static uint64_t first_for_repair(const struct node *n, const struct group *g)
+static uint64_t first_for_repair(const struct node *n, const struct group *g, bool urgent)
 {
 	const struct log_fetch *f = &g->log_fetch;
-	bool is_needed = repair_is_open(g) || f->step == LOG_FETCH_COPY || n->now < f->lent_until;
+	bool is_repairing = urgent ? repair_state(g) == MSG_DAMAGE_REPAIRING : repair_is_open(g);
+	bool is_needed = is_repairing || f->step == LOG_FETCH_COPY || n->now < f->lent_until;
 
 	return is_needed && log_trim_has_room(n) ? g->log.base : UINT64_MAX;
 }
@@ -153,7 +156,7 @@ static uint64_t lowest_position(const struct group *g, uint64_t first)
  * The lowest position of an entry that the group still needs.  peers: lagging members count.  The group's description
  * holds nothing back, because it can be appended again.
  */
-static uint64_t first_needed(const struct node *n, const struct group *g, bool peers)
+static uint64_t first_needed(const struct node *n, const struct group *g, bool peers, bool urgent)
 {
 	uint64_t first = safe_upto(g) + 1, lagging = group_lagging(g);
 
@@ -161,7 +164,7 @@ static uint64_t first_needed(const struct node *n, const struct group *g, bool p
 		first = lagging;
 	if (peers && g->config.n == 1 && n->now < g->joiner_until && g->joiner_from < first)
 		first = g->joiner_from;
-	first = MIN(first, first_for_repair(n, g));
+	first = MIN(first, first_for_repair(n, g, urgent));
 	return lowest_position(g, MIN(first, first_unarchived(n, g)));
 }
 
@@ -187,7 +190,7 @@ static uint64_t keep_position(struct node *n, uint64_t goal)
 	uint64_t keep = wal_end(n->wal);
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		uint64_t k = first_needed(n, g, peers);
+		uint64_t k = first_needed(n, g, peers, goal != UINT64_MAX);
 
 		if (k < keep)
 			keep = k;

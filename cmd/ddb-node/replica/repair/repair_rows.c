@@ -147,6 +147,7 @@ static void fetch_entries(struct node *n, struct group *g, struct repair_rows *r
 	if (g->log_fetch.step == LOG_FETCH_COPY)
 		r->progress_at = n->now;
 	r->unsure |= result == LOG_FETCH_UNSURE;
+	r->lost &= result != LOG_FETCH_DONE;
 	if (result == LOG_FETCH_DONE)
 		begin_pass(r);
 	else if (result != LOG_FETCH_BUSY)
