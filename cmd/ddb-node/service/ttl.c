@@ -207,13 +207,12 @@ static void scan_slice(struct node *n, struct group *g, struct ttl_span span, ui
 {
 	const struct service_options *o = &service_of(n)->opt;
 	bool last = span.high.n == 0 || !group_in_range(g, span.high), end = false;
-	struct bytes low = bytes_cmp(span.low, group_low(g)) > 0 ? span.low : group_low(g);
 	struct bytes high = last ? group_high(g) : span.high;
 	uint64_t upto = OVERLAY_NEWEST;
 	size_t bytes = 0;
 	struct row_iter m;
 
-	row_iter_open(&m, n, g, low, high, false, upto);
+	row_iter_open(&m, n, g, span.low, high, false, upto);
 	while (s->expired < ENTRY_KEYS_MAX && s->rows < o->ttl_rows && bytes < o->ttl_bytes) {
 		end = !row_iter_next_or_tombstone(&m) || (high.n > 0 && bytes_cmp(m.key, high) >= 0);
 		if (end)
@@ -228,6 +227,24 @@ static void scan_slice(struct node *n, struct group *g, struct ttl_span span, ui
 		buf_set(&s->next, last ? BYTES_NONE : high);
 	else
 		buf_u8(&s->next, 0); /* the smallest key after it */
+}
+
+/* A hole is a slice of its own, which stays due.  So the items behind it expire, even if it is never repaired. */
+static void read_slice(struct node *n, struct group *g, struct ttl_span span, uint64_t now_s, struct slice *s)
+{
+	const struct hole *hole;
+
+	if (bytes_cmp(span.low, group_low(g)) < 0)
+		span.low = group_low(g);
+	hole = row_iter_next_hole(n, g, span.low);
+	if (hole != NULL && holes_reached(hole, span.low, false)) {
+		s->kept.earliest_s = now_s;
+		buf_set(&s->next, hole->until);
+		return;
+	}
+	if (hole != NULL && bytes_within(hole->from, span.low, span.high))
+		span.high = hole->from;
+	scan_slice(n, g, span, now_s, s);
 }
 
 static bool expire(struct node *n, struct slice *s)
@@ -270,7 +287,7 @@ static bool delete_slice(struct node *n, struct group *g, struct ttl_span span, 
 		return false;
 	mutation_begin(&s.deletes, n, g);
 	s.deletes.apart = true;
-	scan_slice(n, g, span, now_s, &s);
+	read_slice(n, g, span, now_s, &s);
 	done = attempt_end_slice(n, &t->attempt, g) && expire(n, &s);
 	if (done) {
 		metrics_add(&service_of(n)->metrics.expiry_rows, s.rows);

@@ -15,6 +15,11 @@ void row_iter_open(struct row_iter *m, struct node *n, struct group *g, struct b
 	m->have_recent = true;
 }
 
+const struct hole *row_iter_next_hole(const struct node *n, const struct group *g, struct bytes key)
+{
+	return holes_next(n->store.ops->holes(n->store.ctx, g->id), key);
+}
+
 void row_iter_close(struct row_iter *m)
 {
 	if (m->stored != NULL)

@@ -42,6 +42,8 @@ struct row_iter {
  */
 void row_iter_open(struct row_iter *m, struct node *n, struct group *g, struct bytes from, struct bytes until,
                    bool reverse, uint64_t upto);
+/* The first hole that ends after key, or NULL; an iterator would miss there.  It is valid until the store changes. */
+const struct hole *row_iter_next_hole(const struct node *n, const struct group *g, struct bytes key);
 bool row_iter_next(struct row_iter *m); /* skips the rows without an item */
 /*
  * The same, but it stops at the tombstones of global tables, too.  It also stops at one of STORE_STEP_TOMBSTONES keys

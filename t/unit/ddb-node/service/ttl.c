@@ -447,6 +447,24 @@ TEST(passes_begin_at_intervals)
 	stop();
 }
 
+TEST(items_on_both_sides_of_a_hole_expire)
+{
+	struct node_options o = eager();
+	struct group *g;
+
+	start(&o);
+	put_many(30, WALL_S - 1);
+	g = replica_find(w.n, G);
+	glog_trim(&g->log, 2); /* or the log would fill the hole */
+	px_trimmed(&g->px, 2);
+	CHECK(store_mem_hole(w.store, G, (struct hole){ BYTES_LIT("k00010"), BYTES_LIT("k00020") }, 1));
+	CHECK_INT(ttl("end", 1, G, 1), RESULT_OK);
+	tick(20);
+	CHECK_INT(gone(), 20);
+	CHECK(!has("k00009") && !has("k00020") && !has("k00029"));
+	stop();
+}
+
 TEST(what_is_full_is_left_alone)
 {
 	struct node_options o = eager();
@@ -709,6 +727,7 @@ X(passes_begin_at_intervals)
 X(an_idle_table_is_read_once_and_then_rests) X(an_expiry_costs_the_rows_of_one_range) X(another_attribute_or_leadership_reads_all_again)
 X(items_expire_after_a_clock_was_far_ahead) X(a_pass_that_deletes_little_delays_the_next_one_in_a_large_table)
 X(a_slice_that_has_missed_goes_on_when_the_disk_answers)
+X(items_on_both_sides_of_a_hole_expire)
 X(what_is_full_is_left_alone)
 
 X(a_node_that_leaves_deletes_nothing)
