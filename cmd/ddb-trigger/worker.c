@@ -43,8 +43,8 @@ static void read_failed(struct worker *w, struct shard *x)
 
 	metrics_add(&t->counts.read_errors, 1);
 	if (trimmed)
-		trigger_report_gap(
-			t, "the stream no longer has those that were next; going on with the oldest that it has");
+		trigger_report_gap(t, "the stream no longer has those that were next; going on with the first that it "
+		                      "has after them");
 	else
 		trigger_endure(t, &x->failing_ms, w->source.code, x->id, w->source.why);
 	pthread_mutex_lock(&t->mutex);

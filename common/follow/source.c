@@ -62,6 +62,17 @@ static bool call(struct source *s, struct json_write *w, const char *op)
 	return false;
 }
 
+bool source_has_lost(const struct source *s, struct shards_position *next)
+{
+	char *number = s->code == DDB_EXIT_WINDOW
+	                       ? json_member_text(buf_view(&s->answer.body), "ResumeAfterSequenceNumber")
+	                       : NULL;
+	bool lost = number != NULL && positions_set_number(next, SHARDS_AFTER, number);
+
+	free(number);
+	return lost;
+}
+
 static bool malformed(struct source *s, const char *op)
 {
 	s->code = DDB_EXIT_UNAVAILABLE;
@@ -301,10 +312,11 @@ static bool seek_or_rewind(struct source *s, const char *arn, struct shard *x)
 static bool seek_in_ddb(struct source *s, const char *arn, struct shard *x, uint64_t first_us, uint64_t since_us)
 {
 	bool enabling = x->parent_id == NULL && since_us < first_us + ENABLING_US;
+	struct shards_position next;
 
 	if (ask_iterator(s, arn, x, sequence_before(since_us > first_us ? since_us : first_us)))
 		return true;
-	if (s->code == DDB_EXIT_WINDOW && enabling)
+	if (s->code == DDB_EXIT_WINDOW && enabling && !source_has_lost(s, &next))
 		return may_be_kept(s, arn, x, sequence_before(first_us + ENABLING_US)) && seek_or_rewind(s, arn, x);
 	return s->code == DDB_EXIT_USAGE && seek_or_rewind(s, arn, x);
 }
@@ -390,12 +402,17 @@ bool source_begin(struct source *s, const char *arn, struct shard *x, uint64_t w
 	return r != PROBE_FAILED;
 }
 
-/* TRIM_HORIZON passes over trimmed records.  But ddb refuses it for a day if it has lost some. */
+/*
+ * TRIM_HORIZON passes over trimmed records, but not over those that ddb has lost.  A router says where these end.  That
+ * of an earlier version does not, so the end is searched for.
+ */
 struct shards_position source_after_gap(struct source *s, const char *arn, const struct shard *x)
 {
 	uint64_t first_us = sequence_first_us(x), latest_us = clock_wall_us() + CLOCK_MS_MAX * UINT64_C(1000);
 	struct shard trial = { .id = x->id, .unread.place = SHARDS_OLDEST };
 
+	if (source_has_lost(s, &trial.unread))
+		return trial.unread;
 	if (x->unread.place == SHARDS_OLDEST && first_us != 0 && !begin_in_ddb(s, arn, &trial, first_us, latest_us))
 		return x->unread;
 	return trial.unread;

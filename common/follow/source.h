@@ -57,6 +57,8 @@ bool source_list(struct source *s, const char *arn, struct client_stream_listing
 bool source_begin(struct source *s, const char *arn, struct shard *x, uint64_t wall_ms);
 /* Where to go on after source_read has failed with DDB_EXIT_WINDOW.  It may send requests. */
 struct shards_position source_after_gap(struct source *s, const char *arn, const struct shard *x);
+/* Has the last request failed at records that ddb has lost?  Then *next is the position after them. */
+bool source_has_lost(const struct source *s, struct shards_position *next);
 bool source_is_denied(const struct source *s); /* the last request has failed because of a policy */
 /* Get x->iterator, which is NULL, for this place and the number of x->unread. */
 bool source_seek(struct source *s, const char *arn, struct shard *x, enum shards_place place);

@@ -106,6 +106,8 @@ static void rule_global_told(struct translation *t, struct msg_global_told *m)
 /* A router without `missed` would let TRIM_HORIZON pass over missing changes.  It is refused, or sent elsewhere. */
 static void rule_changes_page(struct translation *t, struct msg_changes_page *m)
 {
+	if (t->up)
+		m->oldest_n = UINT16_MAX;
 	if (t->peer < MSG_VERSION_HISTORY && m->missed == MSG_MISSED_LOST)
 		*m = (struct msg_changes_page){ .result = RESULT_TRIMMED };
 	else if (t->peer < MSG_VERSION_HISTORY && m->missed == MSG_MISSED_COPYING)
@@ -293,13 +295,15 @@ static bool recode(struct translation *t, unsigned type, struct bytes body, stru
 	switch (type) {
 	CHANGED(10, admin,         rule_admin(t, &m))
 	CHANGED(10, admin_done,    rule_admin_done(t, &m))
-	CHANGED(10, changes_page,  rule_changes_page(t, &m))
+	CHANGED(11, changes_page,  rule_changes_page(t, &m))
 	CHANGED(10, get,           NO_RULE)
 	CHANGED(10, global_told,   rule_global_told(t, &m))
 	CHANGED(10, got,           rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
 	CHANGED(11, group_state,   NO_RULE)
 	CHANGED(11, heartbeat_ack, NO_RULE)
 	CHANGED(10, heat,          NO_RULE)
+	CHANGED(11, history_part,  NO_RULE)
+	CHANGED(11, history_want,  NO_RULE)
 	CHANGED(11, log_need,      NO_RULE)
 	CHANGED(10, log_part,      rule_numbers(t, m.result, &m.text, (uint64_t *[]){ &m.wall_us }, 1))
 	CHANGED(10, log_told,      NO_RULE)

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "cmd/ddb-node/store/change_log_id.h"
+#include "item/item.h"
 #include "store_mem_impl.h"
 
 static void put_remains(struct state *s, struct bytes key, struct bytes row)
@@ -75,8 +76,18 @@ void store_mem_holes_split(struct state *parent, struct state *child, struct byt
 	holes_remove(&parent->holes, (struct hole){ .from = at });
 }
 
+/* Change records are equal although their headers differ: a replica may not know which record came before one. */
+static bool is_same_row(struct bytes a, struct bytes b, bool changes)
+{
+	struct cur x = cur_of(a), y = cur_of(b);
+	struct item_head head;
+
+	return bytes_eq(a, b) || (changes && item_head_get(&x, &head) && item_head_get(&y, &head) &&
+	                          bytes_eq(cur_rest(&x), cur_rest(&y)));
+}
+
 /* Has b all rows that a has outside the holes? */
-static bool includes(const struct rowtree *a, const struct rowtree *b, const struct holes *holes)
+static bool includes(const struct rowtree *a, const struct rowtree *b, const struct holes *holes, bool changes)
 {
 	struct rowtree_walk walk;
 	struct bytes key, row;
@@ -85,7 +96,7 @@ static bool includes(const struct rowtree *a, const struct rowtree *b, const str
 	while (rowtree_next(&walk, &key, &row)) {
 		const struct rowtree *other = rowtree_find(b, key);
 
-		if (!holes_have(holes, key) && (other == NULL || !bytes_eq(rowtree_row(other), row)))
+		if (!holes_have(holes, key) && (other == NULL || !is_same_row(rowtree_row(other), row, changes)))
 			return false;
 	}
 	return true;
@@ -99,7 +110,7 @@ bool store_mem_has_same_rows(const struct store_mem *a, const struct store_mem *
 
 	for (size_t i = 0; y->inherited != NULL && i < y->inherited->n; i++)
 		holes_add(&unknown, y->inherited->v[i]);
-	same = includes(x->root, y->root, unknown) && includes(y->root, x->root, unknown);
+	same = includes(x->root, y->root, unknown, false) && includes(y->root, x->root, unknown, false);
 	holes_drop(unknown);
 	return same;
 }
@@ -150,8 +161,8 @@ void store_mem_holes_mend(void *ctx, struct store_batch *b, struct hole range)
 		store_counted(&g->reported, &s->meta);
 	}
 	m->reads.mends++;
-	m->reads.wrong_mends += !includes(s->root, s->remains, s->holes) ||
-	                        (change_log_id_group(b->group) == 0 && !includes(s->remains, s->root, s->holes));
+	m->reads.wrong_mends += !includes(s->root, s->remains, s->holes, change_log_id_group(b->group) > 0) ||
+	                        (change_log_id_group(b->group) == 0 && !includes(s->remains, s->root, s->holes, false));
 	store_mem_miss_unblock(m);
 	if (s->holes == NULL)
 		store_mem_store(m).ops->checkpoint(m, b->group);

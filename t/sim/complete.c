@@ -12,7 +12,8 @@
 
 #define ROUND_US (200 * MS)
 #define STALL_US (4 * SEC)
-#define UNFINISHED 3u /* the flags of a segment that is short, or being copied (ddb-store(5)) */
+#define FLAG_SHORT 1u /* of a segment (ddb-store(5)) */
+#define FLAG_BOUNDED 8u
 
 bool complete_has_archive(const struct sim *s)
 {
@@ -84,6 +85,18 @@ void complete_trimmed(const struct machine *m, const struct group *g, const stru
 
 /* --- moves -------------------------------------------------------------------------------------------------------- */
 
+/* Would a restart find a gap next to segment i that has not been given up?  meta: its description on the disk. */
+static bool has_open_gap(const struct group *g, size_t i, const struct store_meta *meta)
+{
+	const struct change_log_segment *next = i + 1 < g->change_log.n ? &g->change_log.v[i + 1] : NULL;
+
+	if (i == 0 && (meta->config[1] & FLAG_SHORT) != 0)
+		return true;
+	if ((meta->config[1] & FLAG_BOUNDED) == 0 || meta->clock >= g->install.meta.clock)
+		return false;
+	return next == NULL || (meta->clock < next->begin && !next->lost);
+}
+
 /* A replay of the log makes all changes again but those from before a snapshot. */
 bool complete_has_change_log(const struct machine *m, const struct group *g)
 {
@@ -92,9 +105,9 @@ bool complete_has_change_log(const struct machine *m, const struct group *g)
 
 	for (size_t i = 0; i < h->n && h->v[i].begin < g->install.meta.clock; i++)
 		if (!store_mem_meta(m->store, change_log_id(g->id, h->v[i].number), true, &meta) || meta.applied == 0 ||
-		    (meta.config[1] & UNFINISHED) != 0)
+		    has_open_gap(g, i, &meta))
 			return false;
-	return h->n == 0 || !h->v[0].is_short;
+	return change_log_history(m->node, g) != MSG_HISTORY_COPYING;
 }
 
 void complete_reported(struct machine *m, const struct model_group *model)

@@ -71,6 +71,7 @@ static bool has_rows(const struct machine *m, const struct group *old, const str
 static bool has_changes(const struct machine *m, const struct group *old, const struct group *g)
 {
 	const struct change_log *ours = &old->change_log, *theirs = &g->change_log;
+	struct change_log_gap gap;
 
 	if (ours->n == 0)
 		return true;
@@ -79,7 +80,7 @@ static bool has_changes(const struct machine *m, const struct group *old, const 
 			return false;
 	if (theirs->n == 0)
 		return g->state.phase != PHASE_INSTALLING && theirs->on == 0; /* the records of a closed stream expire */
-	return complete_has_change_log(m, g) && (!theirs->v[0].lost || theirs->v[0].begin <= ours->v[0].begin);
+	return complete_has_change_log(m, g) && !change_log_gap_after(m->node, g, change_log_after(ours->v[0].begin), &gap);
 }
 
 static bool has_unarchived(const struct sim *s, const struct model_group *model, const struct group *old,

@@ -121,12 +121,18 @@ static void wrong(const struct sim *s, const struct machine *m, const struct gro
 	world_fail(s, "machine %u, group %llu: its history %s, at %llu", m->index, (unsigned long long)g->id, what, (unsigned long long)time);
 }
 
+/* Does the page begin after this change, which the reader does not have yet? */
+static bool is_skipped(const struct change *c, const struct change_log_page *page)
+{
+	return change_log_at(c->time, c->place) <= change_log_at(page->oldest, page->oldest_n);
+}
+
 static void compare(struct sim *s, struct machine *m, struct group *g)
 {
 	const struct past_group *want = &s->past->group[model_of(s, g->id)->index];
 	struct change_log_query q = { .stream = want->stream, .limit = 7 };
 	struct change_log_page page = { .more = true };
-	size_t at = 0;
+	size_t at = 0, skipped = 0;
 
 	while (page.more) {
 		struct bytes rest, part;
@@ -134,8 +140,9 @@ static void compare(struct sim *s, struct machine *m, struct group *g)
 
 		if (!change_log_read(m->node, g, &q, &page))
 			wrong(s, m, g, want->begun, "has not begun");
-		while (q.after_time == 0 && at < want->n && want->v[at].time <= page.oldest)
-			at++;
+		for (; at < want->n && is_skipped(&want->v[at], &page); at++, skipped++)
+			if (page.missed != MSG_MISSED_LOST)
+				wrong(s, m, g, want->v[at].time, "has lost a change, and does not say so");
 		for (rest = buf_view(&page.changes); msg_list_next(&rest, &part); at++) {
 			if (!msg_get_change(part, &c, MSG_VERSION) || at == want->n)
 				wrong(s, m, g, page.next_time, "has a change that no entry made");
@@ -151,10 +158,8 @@ static void compare(struct sim *s, struct machine *m, struct group *g)
 	}
 	if (at < want->n)
 		wrong(s, m, g, want->v[at].time, "ends too early");
-	if (want->n > 0 && page.oldest >= want->v[0].time && !page.lost)
-		wrong(s, m, g, page.oldest, "has lost its beginning, and does not say so");
 	s->count.changes += want->n;
-	s->count.whole_histories += page.oldest <= want->begun;
+	s->count.whole_histories += skipped == 0;
 	s->count.histories++;
 }
 
@@ -169,7 +174,7 @@ bool past_settled(struct sim *s, const char **why)
 				if (g == NULL || !group_is_started(g) || group_is_rowless(g) || s->past->group[k].stream == 0 || g->meta.applied != s->group[k].n)
 					continue;
 				*why = "a replica has not copied its history yet";
-				if (g->change_log.n > 0 && g->change_log.v[0].is_short && !check)
+				if (change_log_history(m->node, g) == MSG_HISTORY_COPYING && !check)
 					return false;
 				if (check)
 					compare(s, m, g);

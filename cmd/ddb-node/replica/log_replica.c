@@ -296,7 +296,6 @@ static void drop_store(struct node *n, struct group *g)
 	snap_fini(n, g);
 	repair_free(n, g);
 	barrier_release(n, g);
-	change_log_copy_stop(n, g);
 	change_log_drop(n, g);
 	n->store.ops->drop(n->store.ctx, g->id);
 	g->meta = (struct store_meta){ 0 };

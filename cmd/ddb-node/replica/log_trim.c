@@ -55,6 +55,7 @@ static void set_non_members(struct node *n, struct group *g, struct bytes list)
 		return;
 	free((void *)g->non_members.p);
 	g->non_members = bytes_copy(list);
+	n->change_log_short |= g->change_log.n > 0;
 	awake_add(n, g);
 	if (repair_state(g) != MSG_DAMAGE_NONE)
 		repair_begin(n, g);

@@ -120,7 +120,7 @@ static void on_applied(void *arg, uint64_t group, const struct store_meta *meta)
 	struct group *g = replica_find(n, of > 0 ? of : group);
 
 	if (g != NULL && of > 0)
-		change_log_copy_applied(g, change_log_id_segment(group));
+		change_log_applied(g, change_log_id_segment(group), meta);
 	else if (g != NULL)
 		apply_done(n, g, meta);
 }
@@ -154,7 +154,7 @@ static void on_holed(void *arg, uint64_t group)
 	struct group *g = replica_find(arg, of > 0 ? of : group);
 
 	if (g != NULL && of > 0)
-		change_log_copy_stop(arg, g); /* the hole may be in the unfinished copy */
+		change_log_holed(g, change_log_id_segment(group));
 	if (g != NULL)
 		repair_begin(arg, g);
 }

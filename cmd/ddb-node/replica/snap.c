@@ -512,10 +512,10 @@ void snap_durable(struct node *n)
 		    (g->install.holes != NULL && g->applying) ||
 		    (g->chosen > 0 && !group_is_rowless(g) && !standing_may_discard(n)))
 			continue;
+		if (!change_log_seal(n, g)) /* it would otherwise hide the gap up to the snapshot */
+			continue;
 		g->install.end = 0;
 		n->installs--;
-		/* first: the change log would otherwise hide the gap up to the snapshot */
-		change_log_drop(n, g);
 		n->store.ops->install_holes(n->store.ctx, g->id, g->install.holes);
 		n->store.ops->install_end(n->store.ctx, g->id, &g->install.meta);
 	}

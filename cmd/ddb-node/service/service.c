@@ -371,7 +371,7 @@ static void handle_message(struct node *n, unsigned type, struct bytes body)
 	else if (type == MSG_repair_ask)
 		repair_on_ask(n, body);
 	else
-		change_log_copy_on_want(n, body);
+		change_log_source_on_want(n, body);
 }
 
 void service_count(struct node *n, struct metrics_count *counter, uint64_t by)

@@ -31,7 +31,7 @@ enum system_row_kind {
 };
 
 struct system_key {
-	uint8_t p[12];
+	uint8_t p[13]; /* the longest key, and room for a 0 that makes it the next possible one */
 	uint8_t n;
 };
 

@@ -274,6 +274,12 @@ void api_fail_item(struct api_req *q, enum result result, struct bytes item)
 	send_and_end(q, result_info(result)->http);
 }
 
+struct json_write *api_begin_refusal(struct api_req *q, enum result result, const char *message)
+{
+	write_result(q, result, message);
+	return &q->api->w;
+}
+
 struct json_write *api_begin_error(struct api_req *q, const char *type, struct bytes message)
 {
 	struct buf *b = &q->api->scratch;

@@ -21,6 +21,8 @@ void api_fail(struct api_req *q, enum result result, struct bytes text);
 void api_fail_item(struct api_req *q, enum result result, struct bytes item);
 /* Begin an error of any type, with status 400 and "Message".  The caller may add members before api_end_error. */
 struct json_write *api_begin_error(struct api_req *q, const char *type, struct bytes message);
+/* The same for a result that has status 400. */
+struct json_write *api_begin_refusal(struct api_req *q, enum result result, const char *message);
 void api_end_error(struct api_req *q);
 /* End the request with an error of the namespace "com.amazon.coral.service#", such as "SerializationException". */
 void api_error(struct api_req *q, int status, const char *type, const char *message);

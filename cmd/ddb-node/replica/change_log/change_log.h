@@ -1,6 +1,6 @@
 /*
  * change_log: the changes of a group's items, kept for the readers of the table's stream, and for its peers.
- * Source: cmd/ddb-node/service/DESIGN, Streams.
+ * Source: cmd/ddb-node/service/DESIGN, Streams; the DESIGN of this folder.
  *
  * All storage replicas make the same change records when they apply the same entries.  They keep them in the store, in
  * segments.  A segment holds the changes of a period of time, and is dropped as a whole when it expires.
@@ -37,19 +37,22 @@ struct change_log_page {
 	struct buf changes; /* a list; the caller frees it */
 	uint64_t next_time;
 	uint16_t next_n;
-	uint64_t oldest;        /* this replica has all changes after this time */
-	bool copying;           /* and may yet get older ones from other replicas */
-	bool lost;              /* or older ones are lost, although they have not expired */
-	enum msg_missed missed; /* by a reader of the stream */
+	/* With oldest_n: this replica has all changes from that position to the end of the page. */
+	uint64_t oldest;
+	uint16_t oldest_n;
+	enum msg_missed missed; /* why it lacks changes between the reader's position and `oldest` */
 	bool more, ended;       /* with more, the page may be empty, but its position has moved */
 	size_t skipped;         /* what the records that are not for this reader have cost, in bytes */
 };
 
 /* The label of the stream that is on, as of the entries that are being applied; 0: none is. */
 uint64_t change_log_stream(struct node *n, struct group *g);
-/* Read a page of changes.  False: the stream has not begun on this replica.  It may miss (attempt_missed). */
+/*
+ * Read a page of changes.  A page ends before a gap.  The next one has `missed` set, and the changes after the gap.
+ * False: the stream has not begun on this replica.  It may miss (attempt_missed).
+ */
 bool change_log_read(struct node *n, struct group *g, const struct change_log_query *q, struct change_log_page *out);
 /* MSG_history_want: send a page to a replica that copies the change log, unless a read misses. */
-void change_log_copy_on_want(struct node *n, struct bytes body);
+void change_log_source_on_want(struct node *n, struct bytes body);
 
 #endif

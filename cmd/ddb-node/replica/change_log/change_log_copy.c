@@ -1,358 +1,373 @@
 /*
- * A replica that got its rows from a snapshot has no older changes.  It copies them from other members, a page at a
- * time.  The copied segments become readable when the copy is complete.  Then it asks all members again.
- * The change log is complete after a round in which none had more, and a checkpoint.
+ * Fills the gaps of a change log from the group's sources.  Source: DESIGN, Copying.
+ *
+ * A pass goes through the gaps from the oldest to the newest.  For each gap a round asks one source after the other.
+ * A source that has some of the changes sends a page, which is stored at once; that makes the gap smaller or divides
+ * it, and a new round begins with the same source.  A round in which no source had anything decides the gap's fate.
+ * Only the segments record the progress, so a restart or another source goes on where the last page ended.
  */
 #include <stdlib.h>
-#include <string.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "replica/repair/sources.h"
 #include "replica/replica_impl.h"
-#include "store/change_log_id.h"
 
-#define SEGMENTS_MAX 256u    /* in one copy; a change log has about 30 */
-#define PATIENCE_US 3000000u /* then another member is asked */
+#define PATIENCE_US 3000000u /* then another source is asked */
+#define NAMING_US 3000000u   /* autoadmin names a former member within this time */
 
-/* Consecutive members that have given nothing. */
-struct round {
-	uint64_t config_slot; /* of the configuration that names them */
-	uint32_t members;
-	bool silent;      /* one has not answered */
-	bool whole, lost; /* one has said that of its own change log */
+struct round { /* about consecutive sources that have given nothing */
+	uint32_t sources;
+	bool unsure;            /* one may yet have the changes */
+	bool silent_non_member; /* and it is one that the other members may not have asked either */
+	bool whole, lost;       /* one has trimmed the changes; one has given them up */
 };
 
 struct change_log_copy {
-	struct change_log_segment *v; /* the segments received so far, the oldest first */
-	size_t n;
+	uint64_t non_members, config_slot; /* the sources of this pass */
+	uint64_t done;                     /* the pass has dealt with the gaps up to this position */
+	bool unsure;                       /* it has left a gap undecided */
+	uint64_t after, until;             /* the gap of this round */
 	struct round round;
-	uint32_t member, from; /* whom we ask: a counter over the members, and that replica */
-	uint64_t before;       /* where our own change log begins */
-	uint64_t segment;      /* the next change is in a segment that begins then or later, */
-	uint64_t time;         /* and after this position */
-	uint16_t ordinal;
-	bool whole;       /* the last segment of v is complete */
-	bool ended;       /* the member has nothing more */
-	unsigned writing; /* batches that the store has not applied yet */
-	uint64_t asked;   /* when we asked; 0: the next request is due */
-	uint64_t sent;    /* when we last sent that request */
+	uint32_t turn;        /* a counter over the sources */
+	struct source source; /* whom we ask */
+	uint64_t asked;       /* when we asked; 0: the next request is due */
+	uint64_t sent;        /* when we last sent that request */
+	/* An earlier version is asked for its segments, one after the other. */
+	uint64_t chapter; /* as in history_want */
+	bool whole;       /* we have seen the end of the segment before that one */
 };
 
-static void discard_copy(struct node *n, const struct group *g, struct change_log_copy *c)
+void change_log_copy_stop(struct group *g)
 {
-	for (size_t i = 0; i < c->n; i++) {
-		n->change_log_bytes -= c->v[i].bytes;
-		n->store.ops->drop(n->store.ctx, change_log_id(g->id, c->v[i].number));
-	}
-	c->n = 0;
-	c->writing = 0;
-}
-
-static void restart(const struct group *g, struct change_log_copy *c)
-{
-	c->before = g->change_log.v[0].begin;
-	c->segment = c->time = c->asked = 0;
-	c->ordinal = 0;
-	c->whole = c->ended = false;
-}
-
-void change_log_copy_stop(struct node *n, struct group *g)
-{
-	if (g->change_log.copy != NULL)
-		discard_copy(n, g, g->change_log.copy);
-	change_log_copy_fini(n, g);
-}
-
-uint64_t change_log_copy_bytes(const struct group *g)
-{
-	const struct change_log_copy *c = g->change_log.copy;
-	uint64_t bytes = 0;
-
-	for (size_t i = 0; c != NULL && i < c->n; i++)
-		bytes += c->v[i].bytes;
-	return bytes;
-}
-
-void change_log_copy_fini(struct node *n, struct group *g)
-{
-	struct change_log_copy *c = g->change_log.copy;
-
-	n->change_log_bytes -= change_log_copy_bytes(g);
-	if (c != NULL)
-		free(c->v);
-	free(c);
+	free(g->change_log.copy);
 	g->change_log.copy = NULL;
 }
 
-void change_log_copy_applied(struct group *g, uint32_t segment)
-{
-	struct change_log_copy *c = g->change_log.copy;
+/* --- deciding ----------------------------------------------------------------------------------------------------- */
 
-	for (size_t i = 0; c != NULL && i < c->n; i++)
-		c->writing -= c->v[i].number == segment;
+/*
+ * Could there be a former member that autoadmin has not named yet?  It polls the node about once per second, and
+ * keeps_until tells when it last did.  Without autoadmin the wait ends as that for `keeps` does.
+ */
+static bool may_lack_sources(const struct node *n, const struct group *g)
+{
+	uint64_t limit = g->change_log.config_since + n->opt.archive_us;
+
+	return g->config.slot > 0 && n->now < limit &&
+	       (g->keeps == MSG_KEEPS_UNTOLD || n->keeps_until < limit + NAMING_US);
+}
+
+static bool is_last_hole(struct node *n, const struct group *g, const struct change_log_gap *gap)
+{
+	struct change_log_gap next;
+
+	return !change_log_gap_after(n, g, gap->until, &next) || next.segment != gap->segment;
+}
+
+static void give_up_gap(struct node *n, struct group *g, const struct change_log_gap *gap)
+{
+	struct change_log_segment *c = &g->change_log.v[gap->segment];
+
+	if (!gap->is_hole) {
+		c->is_short = false;
+		c->lost = true;
+		change_log_commit(n, g, c);
+	} else if (!g->change_log.copy->unsure && is_last_hole(n, g, gap)) {
+		c->holes = HOLES_NOT_FOUND;
+	}
+}
+
+/* No source has given anything. */
+static void end_round(struct node *n, struct group *g, const struct change_log_gap *gap)
+{
+	struct change_log *h = &g->change_log;
+	struct change_log_copy *c = h->copy;
+	const struct round *r = &c->round;
+
+	c->done = gap->until;
+	if (gap->lost) {
+		c->unsure |= r->silent_non_member;
+	} else if (r->whole && !gap->is_hole && gap->segment > 0) {
+		change_log_trim(n, g, gap->segment); /* our changes before the gap are even older */
+	} else if (r->whole && !gap->is_hole) {
+		h->v[0].is_short = h->v[0].lost = false;
+		change_log_commit(n, g, &h->v[0]);
+	} else if (r->silent_non_member || (r->unsure && !r->lost) || may_lack_sources(n, g)) {
+		c->unsure = true;
+	} else {
+		give_up_gap(n, g, gap);
+	}
+}
+
+/*
+ * Where no gap is left, store the segments in the form that earlier versions keep.  It goes from the newest to the
+ * oldest, as change_log_sync does, so that a crash in between hides no gap.
+ */
+static void join_segments(struct node *n, struct group *g)
+{
+	struct change_log *h = &g->change_log;
+	bool ordered = true;
+
+	for (size_t i = h->n; i-- > 0;) {
+		struct change_log_segment *c = &h->v[i];
+		bool closed = i > 0 && (c->is_short || c->lost) && !change_log_gap_is_before(h, i);
+
+		ordered = ordered &&
+		          (i + 1 == h->n || (!change_log_gap_is_before(h, i + 1) && c->number < c[1].number));
+		if (closed)
+			c->is_short = c->lost = false;
+		if (!closed && (!ordered || c->reach == 0))
+			continue;
+		if (ordered)
+			c->reach = 0;
+		change_log_commit(n, g, c);
+	}
+}
+
+static void end_pass(struct node *n, struct group *g)
+{
+	struct change_log *h = &g->change_log;
+
+	if (!h->copy->unsure)
+		h->asked_non_members = h->copy->non_members;
+	h->copy_due = h->copy->unsure ? n->now + n->opt.retry_us : 0;
+	h->retries = false;
+	change_log_copy_stop(g);
+	join_segments(n, g);
 }
 
 /* --- asking ------------------------------------------------------------------------------------------------------- */
 
-static void begin_round(const struct group *g, struct change_log_copy *c)
+static void forget_request(struct change_log_copy *c)
 {
-	c->round = (struct round){ .config_slot = g->config.slot };
+	c->asked = c->chapter = 0;
+	c->whole = false;
 }
 
-/* Turn to the next member.  One that had changes to give does not count for the round. */
-static void next_member(const struct group *g, struct change_log_copy *c, bool had_changes)
+/* later: the source may yet have the changes. */
+static void next_source(struct change_log_copy *c, bool later)
 {
-	c->member++;
-	c->round.members++;
-	if (had_changes || c->round.config_slot != g->config.slot)
-		begin_round(g, c);
-	restart(g, c);
+	/* A log replica stands in for a member that is away. */
+	c->round.unsure |= c->source.kind == SOURCE_MEMBER && (later || c->source.role != PX_STORAGE);
+	c->round.sources++;
+	c->turn++;
+	forget_request(c);
 }
 
-static void give_up_member(struct node *n, const struct group *g, struct change_log_copy *c)
+static void request_page(struct node *n, const struct group *g, struct change_log_copy *c)
 {
-	c->round.silent = true;
-	next_member(g, c, c->n > 0);
-	discard_copy(n, g, c);
-}
-
-/* A copy stays with one replica, even if that is no member any more: segment boundaries differ. */
-static void request_page(struct node *n, struct group *g, struct change_log_copy *c)
-{
-	const struct px_config *members = &g->config;
 	struct buf b = { 0 };
 
-	if (members->n == 0 || (c->asked > 0 && n->now < c->sent + n->opt.retry_us))
+	if (c->asked > 0 ? n->now < c->sent + n->opt.retry_us : replica_disk_full(n) || snap_store_is_behind(n))
 		return;
-	if (c->asked == 0 && c->n == 0) {
-		c->member += members->m[c->member % members->n].replica == n->self;
-		c->from = members->m[c->member % members->n].replica;
-	}
-	if (c->asked == 0)
+	if (c->asked == 0) {
+		c->source = sources_at(n, g, c->turn);
 		c->asked = n->now;
+	}
 	c->sent = n->now;
-	msg_put_history_want(
-		&b, &(struct msg_history_want){ g->id, n->self, c->from, c->before, c->segment, c->time, c->ordinal },
-		MSG_VERSION);
-	turn_send(n, c->from, MSG_history_want, buf_view(&b), 0);
+	msg_put_history_want(&b,
+	                     &(struct msg_history_want){ .group = g->id,
+	                                                 .from = n->self,
+	                                                 .to = c->source.replica,
+	                                                 .before = change_log_time(c->until),
+	                                                 .chapter = c->chapter,
+	                                                 .after_time = change_log_time(c->after),
+	                                                 .after_n = change_log_ordinal(c->after),
+	                                                 .by_position = true },
+	                     MSG_VERSION);
+	turn_send(n, c->source.replica, MSG_history_want, buf_view(&b), 0);
 	buf_fini(&b);
 }
 
-static void mark_complete(struct node *n, struct group *g, bool lost)
+/* Continue the round for this gap, or begin one.  False: it is over. */
+static bool seek_gap(struct node *n, struct group *g, const struct change_log_gap *gap)
 {
-	struct change_log *h = &g->change_log;
+	struct change_log_copy *c = g->change_log.copy;
+	const struct change_log_segment *to = &g->change_log.v[gap->segment];
 
-	for (size_t i = h->n; i > 0; i--) {
-		struct change_log_segment *c = &h->v[i - 1];
-
-		c->is_short = false;
-		c->lost = lost && i == 1;
-		change_log_commit(n, g, c);
+	if (!gap->is_hole && gap->segment > 0 && to[-1].readable < to[-1].reach)
+		return true; /* the store has not applied the last page yet */
+	if (gap->after != c->after || gap->until != c->until) {
+		c->after = gap->after;
+		c->until = gap->until;
+		c->round = (struct round){ 0 };
+		forget_request(c);
 	}
-	change_log_copy_stop(n, g);
+	if (c->asked > 0 && n->now >= c->asked + PATIENCE_US) {
+		c->round.silent_non_member |= c->source.kind == SOURCE_NON_MEMBER;
+		next_source(c, true);
+	}
+	if (c->round.sources >= sources_count(n, g))
+		return false;
+	request_page(n, g, c);
+	return true;
 }
 
-/*
- * Put the copied segments before our own.  They are marked complete from the newest to the oldest, so that a crash in
- * between leaves no gap.
- */
-static void adopt_copy(struct node *n, struct group *g, struct change_log_copy *c)
+/* Other sources begin a new pass. */
+static struct change_log_copy *current_pass(const struct node *n, struct group *g)
 {
 	struct change_log *h = &g->change_log;
+	struct change_log_copy now = { .non_members = change_log_gap_non_members(g), .config_slot = g->config.slot };
 
-	if (c->n == 0) {
-		next_member(g, c, false);
-		return;
+	if (h->config_slot != g->config.slot) {
+		h->config_slot = g->config.slot;
+		h->config_since = n->now;
 	}
-	c->v[0].is_short = true; /* a third member may have even more */
-	for (size_t i = c->n; i > 0; i--) {
-		c->v[i - 1].coming = false;
-		change_log_commit(n, g, &c->v[i - 1]);
-	}
-	h->v = mem_resize(h->v, (h->n + c->n) * sizeof *h->v);
-	memmove(h->v + c->n, h->v, h->n * sizeof *h->v);
-	memcpy(h->v, c->v, c->n * sizeof *h->v);
-	h->n += c->n;
-	log_info("group %llu: copied its change log from replica %u", (unsigned long long)g->id, c->from);
-	c->n = 0;
-	begin_round(g, c); /* with the same member, which may be the only one that can say that this is all */
-	restart(g, c);
+	if (h->copy == NULL)
+		h->copy = mem_copy(&now, sizeof now);
+	else if (h->copy->non_members != now.non_members || h->copy->config_slot != now.config_slot)
+		*h->copy = now;
+	return h->copy;
 }
 
-static void continue_copy(struct node *n, struct group *g)
+static void continue_pass(struct node *n, struct group *g)
 {
-	uint32_t others = g->config.n - px_is_member(&g->config, n->self); /* a future member copies, too */
-	struct change_log *h = &g->change_log;
-	struct change_log_copy *c = h->copy;
+	struct change_log_copy *c = current_pass(n, g);
+	struct change_log_gap gap;
 
-	if (c == NULL) {
-		c = h->copy = mem_new(sizeof *c);
-		begin_round(g, c);
-		restart(g, c);
+	while (change_log_gap_after(n, g, c->done, &gap)) {
+		enum change_log_holes holes = g->change_log.v[gap.segment].holes;
+		bool in_repair = gap.is_hole && (holes == HOLES_UNEXAMINED || holes == HOLES_NOT_FOUND);
+
+		c->unsure |= in_repair;
+		if (in_repair || gap.missed == MSG_MISSED_TRIMMED)
+			c->done = gap.until;
+		else if (seek_gap(n, g, &gap))
+			return;
+		else
+			end_round(n, g, &gap);
 	}
-	if (c->writing > 0)
-		return;
-	if (c->ended)
-		adopt_copy(n, g, c);
-	else if (c->asked > 0 && n->now >= c->asked + PATIENCE_US)
-		give_up_member(n, g, c);
-	if (c->round.members >= others && c->round.silent && !c->round.whole && !c->round.lost)
-		begin_round(g, c); /* the silent member may have the only copy */
-	if (c->round.members >= others || h->v[0].number <= SEGMENTS_MAX)
-		mark_complete(n, g, !c->round.whole);
-	else if (c->asked > 0 || !replica_disk_full(n))
-		request_page(n, g, c);
+	end_pass(n, g);
 }
 
+/* The segments are synced between passes.  A checkpoint for each page would fill the store with small runs. */
 void change_log_copy_tick(struct node *n)
 {
 	if (!n->change_log_short)
 		return;
 	n->change_log_short = false;
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		if (g->change_log.n == 0 || !change_log_is_ready(n, g))
+		struct change_log *h = &g->change_log;
+
+		if (h->n == 0 || !change_log_is_ready(n, g))
 			continue;
-		if (change_log_sync(n, g))
-			change_log_drop_detached(n, g);
-		else
+		if (h->copy == NULL && !change_log_sync(n, g)) {
 			n->change_log_short = true;
-		/* A copy takes the numbers of detached segments. */
-		if (g->change_log.detached_n == 0 && change_log_history(n, g) == MSG_HISTORY_COPYING) {
-			n->change_log_short = true;
-			continue_copy(n, g);
+			continue;
 		}
+		change_log_drop_broken(n, g);
+		if (h->copy == NULL && !h->retries && change_log_history(n, g) != MSG_HISTORY_COPYING)
+			continue;
+		n->change_log_short = true;
+		if (n->now >= h->copy_due)
+			continue_pass(n, g);
 	}
-}
-
-/* --- answering ---------------------------------------------------------------------------------------------------- */
-
-static void send_page(struct node *n, const struct msg_history_want *m, struct msg_history_part *part)
-{
-	struct buf b = { 0 };
-
-	part->group = m->group;
-	part->from = n->self;
-	part->to = m->from;
-	part->before = m->before;
-	part->chapter = m->chapter;
-	part->after_time = m->after_time;
-	part->after_n = m->after_n;
-	msg_put_history_part(&b, part, MSG_VERSION);
-	turn_send(n, m->from, MSG_history_part, buf_view(&b), 0);
-	buf_fini(&b);
-}
-
-static void send_nothing(struct node *n, const struct group *g, const struct msg_history_want *m)
-{
-	struct msg_history_part part = { .nothing = (uint8_t)(1 + change_log_history(n, g)) };
-
-	if (g->change_log.n > 0) {
-		part.begin = g->change_log.v[0].begin;
-		part.whole = g->change_log.v[0].trimmed_n;
-	}
-	send_page(n, m, &part);
-}
-
-/*
- * The other replica has all of one segment and asks for the next, which is `next`.  A snapshot may have replaced our
- * change log meanwhile.  Then it would skip changes.  Earlier versions do not say up to which time they have them.
- */
-static bool would_leave_gap(const struct change_log *h, const struct change_log_segment *next,
-                            const struct msg_history_want *m)
-{
-	if (m->chapter == 0 || (next < h->v + h->n && next->begin == m->chapter))
-		return false;
-	return next == h->v || next[-1].begin + 1 != m->chapter ||
-	       (m->after_time > 0 && next[-1].newest > m->after_time);
-}
-
-void change_log_copy_on_want(struct node *n, struct bytes body)
-{
-	struct change_log_query query = { .bytes_max = n->opt.snapshot_bytes, .reader = CHANGE_LOG_FOR_COPY };
-	struct change_log_page page = { 0 };
-	struct msg_history_want m;
-	const struct change_log_segment *c;
-	struct group *g;
-	uint32_t count = 0;
-
-	if (!msg_get_history_want(body, &m, MSG_VERSION) || m.to != n->self)
-		return;
-	g = replica_find(n, m.group);
-	if (g == NULL || !change_log_is_ready(n, g) || g->meta.clock < m.before)
-		return; /* the other replica will ask again */
-	for (c = g->change_log.v; c < g->change_log.v + g->change_log.n && c->begin < m.chapter;)
-		c++;
-	if (would_leave_gap(&g->change_log, c, &m))
-		return; /* it will begin anew, with another member */
-	if (c == g->change_log.v + g->change_log.n || c->begin >= m.before) {
-		send_nothing(n, g, &m);
-		return;
-	}
-	page.next_time = m.after_time;
-	page.next_n = m.after_n;
-	page.more = !change_log_read_segment(n, g, c, &query, &count, &page);
-	if (!attempt_missed(n))
-		send_page(n, &m,
-		          &(struct msg_history_part){ .begin = c->begin,
-		                                      .stream = c->stream,
-		                                      .ended = c->ended,
-		                                      .changes = buf_view(&page.changes),
-		                                      .whole = !page.more });
-	buf_fini(&page.changes);
 }
 
 /* --- receiving ---------------------------------------------------------------------------------------------------- */
 
-/*
- * The member has moved on to its next segment.  If the previous one is incomplete, the member has dropped it meanwhile,
- * and the copy so far would leave a gap.
- */
-static void next_segment(struct node *n, const struct group *g, struct change_log_copy *c,
-                         const struct msg_history_part *m)
+/* Collect the changes of the page that lie between its two positions. */
+static void collect_changes(const struct msg_history_part *m, struct change_log_rows *rows)
 {
-	if (c->n > 0 && !c->whole)
-		discard_copy(n, g, c);
-	c->v = mem_resize(c->v, (c->n + 1) * sizeof *c->v);
-	c->v[c->n] = (struct change_log_segment){ .number = g->change_log.v[0].number - SEGMENTS_MAX + (uint32_t)c->n,
-		                                  .stream = m->stream,
-		                                  .begin = m->begin,
-		                                  .newest = m->begin,
-		                                  .coming = true };
-	c->n++;
-	c->segment = m->begin;
-	c->whole = false;
-}
-
-/* False: the page has reached the beginning of our own change log. */
-static bool store_page(struct node *n, struct group *g, struct change_log_copy *c, const struct msg_history_part *m)
-{
-	struct change_log_segment *to = &c->v[c->n - 1];
-	struct change_log_rows rows = { 0 };
 	struct bytes rest = m->changes, part;
 	struct change_log_change change;
-	bool older = true;
+	uint64_t previous = m->since;
 
-	while (older && msg_list_next(&rest, &part) && change_log_change_get(part, &change)) {
-		older = change.m.time <= c->before;
-		if (!older)
-			break;
-		change_log_rows_add(&rows, &change);
-		c->time = change.m.time;
-		c->ordinal = change.m.n;
+	while (msg_list_next(&rest, &part) && change_log_change_get(part, &change)) {
+		uint64_t position = change_log_at(change.m.time, change.m.n);
+
+		if (position > previous && position <= m->upto) {
+			change_log_rows_add(rows, &change);
+			previous = position;
+		}
 	}
-	if (m->ended > 0 && m->ended <= c->before)
-		to->ended = m->ended;
-	if (rows.n > 0)
-		change_log_write(n, g, to, &rows);
-	else
-		change_log_save(n, g, to);
-	c->writing++;
+}
+
+/*
+ * The segment that takes a page for the gap before segment i.  A page continues the segment before the gap, unless the
+ * source begins a new segment there, or lacks the first changes of the gap.
+ */
+static struct change_log_segment *segment_for(struct node *n, struct group *g, size_t i,
+                                              const struct msg_history_part *m)
+{
+	struct change_log_segment *before = i > 0 ? &g->change_log.v[i - 1] : NULL;
+	uint64_t begin = MAX(m->begin, change_log_time(m->since));
+
+	g->change_log.v[i].is_short = true; /* if the gap was lost, what is left of it is sought again */
+	if (before != NULL && before->reach == m->since) {
+		bool is_boundary = change_log_after(m->begin) >= m->since && m->begin > before->begin;
+
+		if (m->nothing || (m->stream == before->stream && !is_boundary))
+			return before;
+		before->reach = change_log_after(begin);
+		change_log_commit(n, g, before);
+	}
+	log_info("group %llu: copying changes from replica %u", (unsigned long long)g->id, m->from);
+	return change_log_insert(n, g, i,
+	                         (struct change_log_segment){ .stream = m->stream, .begin = begin, .is_short = true });
+}
+
+static void store_page(struct node *n, struct group *g, const struct change_log_gap *gap,
+                       const struct msg_history_part *m)
+{
+	struct change_log_segment *c = &g->change_log.v[gap->segment];
+	struct change_log_rows rows = { 0 };
+
+	collect_changes(m, &rows);
+	if (gap->is_hole) {
+		change_log_mend(n, g, c, &rows, m->since, m->upto);
+		repair_changes_received(n, g, c, m->changes.n);
+	} else {
+		c = segment_for(n, g, gap->segment, m);
+		c->reach = m->upto;
+		if (m->ended > 0 && change_log_after(m->ended) <= m->upto)
+			c->ended = m->ended;
+		if (rows.n > 0)
+			change_log_write(n, g, c, &rows);
+		change_log_commit(n, g, c);
+	}
+	group_copied(g, m->from, m->changes.n);
 	free(rows.v);
-	return older;
+}
+
+/*
+ * An earlier version does not say which positions its response covers, so derive them.  It has no gaps: if we have
+ * seen the end of one of its segments, nothing is missing up to the next one, or up to `before` if there is none.
+ */
+static void derive_positions(struct change_log_copy *c, struct msg_history_part *m)
+{
+	struct bytes rest = m->changes, part;
+	struct change_log_change change;
+
+	if (m->nothing) {
+		m->since = c->whole ? c->after : UINT64_MAX;
+		m->upto = UINT64_MAX;
+		return;
+	}
+	m->since = c->whole ? c->after : MAX(c->after, change_log_after(m->begin));
+	m->upto = change_log_after(m->whole ? MAX(m->begin, m->ended) : m->begin);
+	while (msg_list_next(&rest, &part) && change_log_change_get(part, &change))
+		m->upto = MAX(m->upto, change_log_at(change.m.time, change.m.n));
+	c->whole = m->whole;
+	c->chapter = m->begin + m->whole;
+}
+
+static void take_nothing(struct group *g, const struct change_log_gap *gap, const struct msg_history_part *m)
+{
+	struct change_log_copy *c = g->change_log.copy;
+
+	c->round.whole |= m->nothing == 1 + MSG_HISTORY_WHOLE;
+	c->round.lost |= m->nothing == 1 + MSG_HISTORY_LOST;
+	if (!gap->is_hole && m->whole > 0 && m->begin == m->before)
+		g->change_log.v[gap->segment].trimmed_n = m->whole;
+	next_source(c, m->upto < gap->until);
 }
 
 void change_log_copy_on_part(struct node *n, struct bytes body)
 {
+	struct change_log_gap gap;
 	struct msg_history_part m;
 	struct change_log_copy *c;
 	struct group *g;
@@ -361,26 +376,27 @@ void change_log_copy_on_part(struct node *n, struct bytes body)
 		return;
 	g = replica_find(n, m.group);
 	c = g != NULL ? g->change_log.copy : NULL;
-	if (c == NULL || c->asked == 0 || c->from != m.from || c->before != m.before || c->segment != m.chapter ||
-	    c->time != m.after_time || c->ordinal != m.after_n || !change_log_is_ready(n, g))
-		return; /* a duplicate, or a late answer */
+	if (c == NULL || c->asked == 0 || c->source.replica != m.from || change_log_time(c->until) != m.before ||
+	    c->chapter != m.chapter || c->after != change_log_at(m.after_time, m.after_n) || !change_log_is_ready(n, g))
+		return; /* a duplicate, or a late response */
 	c->asked = 0;
-	c->round.whole |= m.nothing == 1 + MSG_HISTORY_WHOLE;
-	c->round.lost |= m.nothing == 1 + MSG_HISTORY_LOST;
-	if (m.nothing && m.whole > 0 && m.begin == c->before)
-		g->change_log.v[0].trimmed_n = m.whole;
-	if (m.nothing && !c->whole)
-		discard_copy(n, g, c); /* the member has dropped the segment that we were copying */
-	if (!m.nothing && (c->n == 0 || c->whole || m.begin != c->segment))
-		next_segment(n, g, c, &m);
-	if (m.nothing || c->n == SEGMENTS_MAX || !store_page(n, g, c, &m)) {
-		c->ended = true;
-	} else if (m.whole) {
-		c->whole = true;
-		c->segment++;
-		if (c->time < m.begin) { /* the segment was empty */
-			c->time = m.begin;
-			c->ordinal = 0;
-		}
+	if (!change_log_gap_after(n, g, c->after, &gap) || gap.after != c->after || gap.until != c->until)
+		return; /* trimming or new damage has changed the gap */
+	if (!m.by_position)
+		derive_positions(c, &m);
+	else if (m.nothing)
+		m.since = UINT64_MAX;
+	if (m.since < gap.after || m.since >= gap.until || (!m.nothing && m.begin >= m.before)) {
+		take_nothing(g, &gap, &m);
+		return;
 	}
+	m.upto = MIN(m.upto, gap.until);
+	if (m.upto <= gap.after || m.upto < m.since)
+		return; /* an earlier version has not come to the gap yet */
+	store_page(n, g, &gap, &m);
+	c->round = (struct round){ 0 };
+	if (m.since == gap.after)
+		c->after = m.upto;
+	else
+		continue_pass(n, g); /* ask about the changes before the page at once, while this source is there */
 }

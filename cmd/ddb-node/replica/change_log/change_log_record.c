@@ -5,6 +5,7 @@
 #include "store/system_row.h"
 
 #define KEY_KIND 'h'
+#define HEAD_SLOT_AT 10 /* the offset of the slot in the header of an item (ddb-item(5)) */
 
 struct system_key change_log_key(uint64_t time, uint16_t ordinal)
 {
@@ -16,10 +17,38 @@ struct system_key change_log_key(uint64_t time, uint16_t ordinal)
 	return k;
 }
 
-void change_log_position(struct bytes key, uint64_t *time, uint16_t *ordinal)
+uint64_t change_log_position(struct bytes key)
 {
-	*time = load_be64(key.p + 2);
-	*ordinal = (uint16_t)(key.p[10] << 8 | key.p[11]);
+	return change_log_at(load_be64(key.p + 2), (unsigned)key.p[10] << 8 | key.p[11]);
+}
+
+struct system_key change_log_key_at(uint64_t position)
+{
+	return change_log_key(change_log_time(position), (uint8_t)position);
+}
+
+/* The bounds of a hole may be any bytes, so the position is found bit by bit. */
+uint64_t change_log_before_key(struct bytes key)
+{
+	uint64_t position = 0;
+
+	for (uint64_t bit = (uint64_t)1 << 63; bit != 0; bit >>= 1) {
+		struct system_key k = change_log_key_at(position | bit);
+
+		if (bytes_cmp(system_row_view(&k), key) < 0)
+			position |= bit;
+	}
+	return position;
+}
+
+/* A key with one more byte, which is 0, is the smallest that follows it. */
+struct hole change_log_range(uint64_t after, uint64_t until, struct system_key keys[2])
+{
+	keys[0] = change_log_key_at(after);
+	keys[0].n++;
+	keys[1] = change_log_key_at(until + 1);
+	return (struct hole){ after > 0 ? system_row_view(&keys[0]) : BYTES_NONE,
+		              until < UINT64_MAX ? system_row_view(&keys[1]) : BYTES_NONE };
 }
 
 /* The version follows the message only in some records, so msg_get_change cannot read them all. */
@@ -83,6 +112,17 @@ void change_log_rows_add(struct change_log_rows *r, const struct change_log_chan
 	if (m->kind != 0 || m->time != r->newest)
 		r->newest_n = m->kind != 0 ? (uint8_t)m->n : 0;
 	r->newest = m->time;
+}
+
+uint64_t change_log_rows_link(struct change_log_rows *r, uint64_t previous)
+{
+	for (const struct change_log_record *at = r->v; at < r->v + r->n; at++) {
+		uint8_t *key = r->memory.p + at->at;
+
+		store_u64(key + at->key_n + HEAD_SLOT_AT, previous);
+		previous = change_log_position((struct bytes){ key, at->key_n });
+	}
+	return previous;
 }
 
 void change_log_rows_clear(struct change_log_rows *r)

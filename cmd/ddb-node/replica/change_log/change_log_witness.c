@@ -1,5 +1,7 @@
 #include "replica/change_log/change_log_witness.h"
 
+#include <sys/param.h>
+
 #include "item/item.h"
 #include "replica/replica_impl.h"
 #include "store/change_log_id.h"
@@ -17,14 +19,16 @@ static struct global_witness witness_of(const struct change_log_change *c)
 	return (struct global_witness){ c->m.time, bytes_fnv(hash, item) };
 }
 
-static struct global_witness last_of_segment(struct node *n, uint64_t id, struct bytes position)
+/* Of the records after the position `after`, up to `until`. */
+static struct global_witness last_of_segment(struct node *n, uint64_t id, uint64_t after, uint64_t until)
 {
-	struct system_key first = change_log_key(0, 0);
-	struct store_cursor *rows = n->store.ops->seek(n->store.ctx, id, position, system_row_view(&first), true);
+	struct system_key from = change_log_key_at(until), first = change_log_key_at(after + 1);
+	struct store_cursor *rows = n->store.ops->seek(n->store.ctx, id, system_row_view(&from),
+	                                               system_row_view(&first), true);
 	struct global_witness found = { 0 };
 	struct bytes key, row;
 
-	if (n->store.ops->next(rows, &key, &row) && bytes_cmp(key, system_row_view(&first)) > 0) {
+	if (n->store.ops->next(rows, &key, &row) && change_log_position(key) > after) {
 		struct cur in = cur_of(row);
 		struct change_log_change c;
 		struct item_head head;
@@ -38,13 +42,20 @@ static struct global_witness last_of_segment(struct node *n, uint64_t id, struct
 
 struct global_witness change_log_witness_at(struct node *n, const struct group *g, uint64_t time, uint16_t ordinal)
 {
-	struct system_key position = change_log_key(time, ordinal);
+	uint64_t position = change_log_at(time, ordinal), floor = 0;
 	const struct change_log *h = &g->change_log;
 	struct global_witness found = { 0 };
+	struct change_log_gap gap;
 
+	/* A record from before a gap may not be the last one. */
+	while (change_log_gap_after(n, g, floor, &gap) && gap.after < position)
+		floor = gap.until;
 	attempt_reads(n, g);
-	for (size_t i = h->n; i-- > 0 && found.time == 0 && !attempt_missed(n);)
-		if (h->v[i].stream == h->on && h->v[i].begin <= time)
-			found = last_of_segment(n, change_log_id(g->id, h->v[i].number), system_row_view(&position));
+	for (size_t i = h->n; i-- > 0 && found.time == 0 && !attempt_missed(n);) {
+		uint64_t after = MAX(floor, change_log_after(h->v[i].begin)), until = MIN(position, h->v[i].last);
+
+		if (h->v[i].stream == h->on && after < until)
+			found = last_of_segment(n, change_log_id(g->id, h->v[i].number), after, until);
+	}
 	return found;
 }

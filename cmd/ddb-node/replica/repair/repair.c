@@ -14,7 +14,7 @@ struct repair *repair_of(struct node *n, struct group *g)
 {
 	if (g->repair == NULL) {
 		g->repair = mem_new(sizeof *g->repair);
-		g->repair->changes.canvass.changes = g->repair->changes.borrowing.changes = true;
+		g->repair->changes.borrowing.changes = true;
 		awake_add(n, g);
 	}
 	return g->repair;
@@ -22,7 +22,7 @@ struct repair *repair_of(struct node *n, struct group *g)
 
 void repair_begin(struct node *n, struct group *g)
 {
-	bool holed = n->store.ops->holes(n->store.ctx, g->id) != NULL || repair_changes_holed(n, g) != NULL;
+	bool holed = n->store.ops->holes(n->store.ctx, g->id) != NULL || repair_changes_holed(n, g);
 	struct repair *r = holed || g->state.rows == ROWS_UNLOADED ? repair_of(n, g) : g->repair;
 
 	if (r == NULL)
@@ -30,7 +30,7 @@ void repair_begin(struct node *n, struct group *g)
 	n->repairs.n += holed && !r->holed;
 	r->holed |= holed;
 	repair_rows_forget(n, g);
-	repair_changes_forget(n, &r->changes);
+	repair_changes_forget(&r->changes);
 	turn_changed(n, g);
 }
 
@@ -43,14 +43,11 @@ void repair_free(struct node *n, struct group *g)
 	n->repairs.n -= r->holed;
 	log_fetch_stop(g);
 	canvass_fini(n, &r->rows.canvass);
-	canvass_fini(n, &r->changes.canvass);
+	repair_changes_forget(&r->changes);
 	canvass_fini(n, &r->changes.borrowing);
 	row_patch_close(&r->rows.patch);
 	row_patch_close(&r->changes.borrowed);
-	row_patch_close(&r->changes.replay.items);
 	buf_fini(&r->rows.at);
-	buf_fini(&r->changes.tally.at);
-	attempt_fini(&r->changes.tally.reading);
 	attempt_fini(&r->loading);
 	free(r);
 	g->repair = NULL;
@@ -105,8 +102,6 @@ static void load_again(struct node *n, struct group *g)
 	replica_state_set_rows(n, g, ROWS_LOADED);
 	split_installed(n, g);
 	split_chosen(n, g);
-	if (g->change_log.n == 0)
-		change_log_forget(g);
 	change_log_load(n, g);
 	n->events.store_changed(n, g);
 }

@@ -9,6 +9,7 @@
 
 struct node;
 struct group;
+struct change_log_segment;
 
 /* --- for service/ */
 enum msg_damage repair_state(const struct group *g);
@@ -37,6 +38,8 @@ void repair_free(struct node *n, struct group *g);
 bool repair_awaits_snapshot(const struct node *n, const struct group *g);
 bool repair_holds_entries(const struct node *n, const struct group *g); /* if g->repair: g applies nothing for now */
 
+/* A source has sent so many bytes of records for a hole in that segment. */
+void repair_changes_received(struct node *n, struct group *g, struct change_log_segment *c, size_t bytes);
 /* The entry after `submitted` needs an old image for its change record, and has met damage. */
 void repair_changes_stalled(struct node *n, struct group *g);
 /* True: another replica has said which record has this key.  row->n = 0: none has. */

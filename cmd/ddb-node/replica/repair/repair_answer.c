@@ -51,10 +51,9 @@ static bool ends_part(struct comparison *c, struct bytes key, uint64_t *last_tim
 {
 	uint64_t before = *last_time;
 	struct system_key first;
-	uint16_t ordinal;
 
 	if (c->whole_entries) {
-		change_log_position(key, last_time, &ordinal);
+		*last_time = change_log_time(change_log_position(key));
 		first = change_log_key(*last_time, 0);
 		key = system_row_view(&first);
 		full &= *last_time != before;
@@ -108,17 +107,25 @@ static bool is_before_end_of(struct bytes key, uint64_t time)
 static enum msg_repair_has compare_changes(struct node *n, struct group *g, struct comparison *c, struct hole range)
 {
 	const struct change_log *h = &g->change_log;
-	struct system_key end;
+	uint64_t after = change_log_before_key(range.from);
+	struct change_log_gap gap;
+	struct system_key end, last;
 	size_t i = 0;
 
 	if (!is_before_end_of(range.from, g->meta.clock))
 		return g->meta.applied < g->chosen ? MSG_REPAIR_LATER : MSG_REPAIR_BEHIND;
 	if (!change_log_is_ready(n, g) || h->n == 0 || is_before_end_of(range.from, h->v[0].begin))
 		return MSG_REPAIR_LACKS;
+	if (change_log_gap_after(n, g, after, &gap) && !gap.is_hole) {
+		if (gap.after <= after)
+			return MSG_REPAIR_LACKS;
+		end = change_log_key_at(gap.after + 1);
+		holes_intersect(&range, (struct hole){ .until = system_row_view(&end) });
+	}
 	while (i + 1 < h->n && !is_before_end_of(range.from, h->v[i].newest))
 		i++;
-	end = change_log_key(MIN(i + 1 < h->n ? h->v[i].newest : UINT64_MAX, g->meta.clock) + 1, 0);
-	holes_intersect(&range, (struct hole){ .until = system_row_view(&end) });
+	last = change_log_key(MIN(i + 1 < h->n ? h->v[i].newest : UINT64_MAX, g->meta.clock) + 1, 0);
+	holes_intersect(&range, (struct hole){ .until = system_row_view(&last) });
 	return compare_range(n, c, change_log_id(g->id, h->v[i].number), range);
 }
 

@@ -1,107 +1,117 @@
-/* Fills the holes in a change log, and gets the change records whose old images lie in a hole of the rows. */
+/*
+ * Repairs the holes in a change log as far as the replica can by itself, and gets the change records whose old images
+ * lie in a hole of the rows.  change_log_copy.c asks the other replicas for what is missing in a hole.
+ */
+#include "base/log.h"
 #include "base/mem.h"
+#include "item/item.h"
 #include "replica/repair/repair_impl.h"
 #include "store/change_log_id.h"
 
 /* --- holes in segments -------------------------------------------------------------------------------------------- */
 
-static const struct holes *holes_of_segment(const struct node *n, const struct group *g, uint32_t segment)
+static const struct holes *holes_of_segment(const struct node *n, const struct group *g,
+                                            const struct change_log_segment *c)
 {
-	return n->store.ops->holes(n->store.ctx, change_log_id(g->id, segment));
+	return n->store.ops->holes(n->store.ctx, change_log_id(g->id, c->number));
 }
 
-struct change_log_segment *repair_changes_holed(const struct node *n, const struct group *g)
+bool repair_changes_holed(const struct node *n, const struct group *g)
 {
-	for (size_t i = g->change_log.n; i > 0; i--)
-		if (holes_of_segment(n, g, g->change_log.v[i - 1].number) != NULL)
-			return &g->change_log.v[i - 1];
-	return NULL;
+	for (size_t i = 0; i < g->change_log.n; i++)
+		if (g->change_log.v[i].holes != HOLES_LOST && holes_of_segment(n, g, &g->change_log.v[i]) != NULL)
+			return true;
+	return false;
 }
 
-/* Closes the segment's holes up to the end of the patch, or all of the first. */
-static void mend_segment(struct node *n, const struct group *g, uint32_t segment, struct row_patch *p, bool all)
+void repair_changes_received(struct node *n, struct group *g, struct change_log_segment *c, size_t bytes)
 {
-	const struct holes *holes = holes_of_segment(n, g, segment);
-
-	if (holes != NULL)
-		n->store.ops->mend(n->store.ctx, row_patch_batch(p, change_log_id(g->id, segment), holes),
-		                   (struct hole){ .until = all ? holes->v[0].until : buf_view(&p->until) });
-	row_patch_close(p);
-}
-
-/* A hole may reach beyond the times of its segment.  No record is missing there. */
-static bool compare_segment(struct node *n, struct group *g, struct repair_changes *r,
-                            const struct change_log_segment *c)
-{
-	struct system_key first = change_log_key(c->begin + 1, 0), end = change_log_key(c->newest + 1, 0);
-	struct hole range = { system_row_view(&first), system_row_view(&end) };
-	struct row_patch none = { .rows = NULL };
-
-	if (!holes_intersect(&range, holes_of_segment(n, g, c->number)->v[0])) {
-		row_patch_open(&none, range);
-		mend_segment(n, g, c->number, &none, true);
-		return false;
+	if (c->holes == HOLES_LOST) { /* a new source has some of the records after all */
+		c->holes = HOLES_SOUGHT;
+		repair_begin(n, g);
 	}
-	if (!canvass_compare(n, g, &r->canvass, change_log_id(g->id, c->number), range))
-		return false;
-	r->to_the_end = bytes_eq(buf_view(&r->canvass.until), range.until);
-	return true;
+	if (g->repair != NULL)
+		g->repair->bytes += bytes;
+	metrics_add(&n->metrics.repair_bytes, bytes);
 }
 
-/* Reads a slice.  True: the tally is complete. */
-static bool tally_slice(struct node *n, struct group *g, struct repair_tally *t, uint64_t store)
+static void close_holes(struct node *n, const struct group *g, const struct change_log_segment *c, struct hole range)
 {
-	struct system_key end = change_log_key(t->newest + 1, 0);
+	struct store_batch none = { .group = change_log_id(g->id, c->number) };
+
+	if (holes_of_segment(n, g, c) != NULL)
+		n->store.ops->mend(n->store.ctx, mem_copy(&none, sizeof none), range);
+}
+
+static void note_intact(struct repair_survey *s, uint64_t after, uint64_t until)
+{
+	struct system_key keys[2];
+
+	if (after < until)
+		holes_add(&s->intact, change_log_range(after, until, keys));
+}
+
+/* A record names the position of the one before it, unless an earlier version has written it. */
+static void survey_record(struct repair_survey *s, struct bytes key, struct bytes row)
+{
+	struct cur in = cur_of(row);
+	struct item_head head;
+	uint64_t previous = item_head_get(&in, &head) && head.slot != 0 ? head.slot : change_log_position(key);
+
+	if (previous > s->upto) {
+		note_intact(s, s->after, s->upto);
+		s->after = previous;
+	}
+	s->upto = change_log_position(key);
+	s->bytes -= key.n + row.n;
+}
+
+/* Reads a slice.  True: the survey has seen all records. */
+static bool survey_slice(struct node *n, struct group *g, struct repair_survey *s, uint64_t store)
+{
+	struct system_key from = change_log_key_at(s->upto + 1);
 	struct store_cursor *rows;
 	struct store_meta meta;
 	struct bytes key, row;
 	bool more = true;
 
-	if (!attempt_begin(n, &t->reading, ATTEMPT_BACKGROUND))
+	if (!attempt_begin(n, &s->reading, ATTEMPT_BACKGROUND))
 		return false;
 	attempt_reads(n, g);
-	rows = n->store.ops->remains(n->store.ctx, store, (struct hole){ .from = buf_view(&t->at) }, &meta);
-	for (size_t bytes = 0; meta.applied >= t->batch && bytes < STORE_BATCH_BYTES; bytes += key.n + row.n) {
-		more = n->store.ops->next(rows, &key, &row) && bytes_cmp(key, system_row_view(&end)) < 0;
+	rows = n->store.ops->remains(n->store.ctx, store, (struct hole){ .from = system_row_view(&from) }, &meta);
+	for (size_t bytes = 0; meta.applied >= s->batch && bytes < STORE_BATCH_BYTES; bytes += key.n + row.n) {
+		more = n->store.ops->next(rows, &key, &row) && change_log_position(key) <= s->last;
 		if (!more)
 			break;
-		t->bytes -= key.n + row.n;
-		buf_set(&t->at, key);
-		buf_u8(&t->at, 0);
+		survey_record(s, key, row);
 	}
 	n->store.ops->close(rows);
-	return attempt_end_slice(n, &t->reading, g) && !more;
+	return attempt_end_slice(n, &s->reading, g) && !more;
 }
 
-static void close_segment(struct node *n, const struct group *g, const struct change_log_segment *c)
+/*
+ * A hole can be far wider than the loss.  A damaged block at the edge of a run makes a hole that reaches over the
+ * segment's records in all other runs, and one between two partitions makes holes of whole segments that had no record
+ * in it.  So close the holes wherever the links or the sizes of the remaining records prove that none is missing.
+ */
+static void narrow_holes(struct node *n, struct group *g, struct repair_survey *s, struct change_log_segment *c)
 {
-	struct store_batch none = { .group = change_log_id(g->id, c->number) };
-
-	n->store.ops->mend(n->store.ctx, mem_copy(&none, sizeof none), (struct hole){ 0 });
-}
-
-/* A block between two partitions makes holes of the segments between them, which seldom had a record in it. */
-static void replay_unless_whole(struct node *n, struct group *g, struct repair_changes *r,
-                                const struct change_log_segment *c)
-{
-	struct repair_tally *t = &r->tally;
-
-	if (t->batch == 0) {
-		t->batch = c->batch;
-		t->newest = c->newest;
-		t->bytes = c->bytes;
-		buf_clear(&t->at);
-	}
-	if (!tally_slice(n, g, t, change_log_id(g->id, c->number)))
+	if (s->batch == 0)
+		*s = (struct repair_survey){
+			.batch = c->batch, .last = c->last, .bytes = c->bytes, .upto = change_log_after(c->begin)
+		};
+	if (!survey_slice(n, g, s, change_log_id(g->id, c->number)))
 		return;
-	t->batch = 0;
-	r->replay = (struct repair_replay){ .newest = t->newest };
-	if (t->bytes == 0)
-		close_segment(n, g, c);
-	else
-		row_patch_open(&r->replay.items, (struct hole){ 0 });
+	note_intact(s, s->after, s->upto);
+	note_intact(s, s->bytes == 0 ? 0 : s->last, UINT64_MAX);
+	for (size_t i = 0; i < s->intact->n; i++)
+		close_holes(n, g, c, s->intact->v[i]);
+	c->holes = HOLES_SOUGHT;
+	change_log_commit(n, g, c);
+	repair_changes_forget(&g->repair->changes);
 }
 
+/* The holes stay open if the log does not have the records either.  They are gaps then, and no longer a repair. */
 static void replay_or_give_up(struct node *n, struct group *g, struct repair_replay *r, struct change_log_segment *c)
 {
 	struct row_patch records = { .rows = NULL };
@@ -109,45 +119,54 @@ static void replay_or_give_up(struct node *n, struct group *g, struct repair_rep
 
 	if (snap_store_is_behind(n))
 		return;
+	if (r->items.rows == NULL) {
+		*r = (struct repair_replay){ .newest = c->newest, .previous = change_log_after(c->begin) };
+		row_patch_open(&r->items, (struct hole){ 0 });
+	}
 	ok = repair_replay_step(n, g, r, c, &records);
-	mend_segment(n, g, c->number, &records, false);
+	n->store.ops->mend(n->store.ctx,
+	                   row_patch_batch(&records, change_log_id(g->id, c->number), holes_of_segment(n, g, c)),
+	                   row_patch_range(&records));
+	row_patch_close(&records);
 	if (ok && r->time < r->newest)
 		return;
 	row_patch_close(&r->items);
-	if (ok)
-		close_segment(n, g, c);
-	else if (holes_of_segment(n, g, c->number) != NULL)
-		change_log_give_up(n, g, c, g->submitted.clock);
+	c->holes = HOLES_LOST;
+	change_log_commit(n, g, c);
+	if (holes_of_segment(n, g, c) != NULL)
+		log_warn("group %llu: some records of its stream are damaged, and no other replica has them; readers "
+		         "will be told of the gap",
+		         (unsigned long long)g->id);
 }
 
-static bool no_member_gives(struct node *n, struct group *g, struct repair_changes *r,
-                            const struct change_log_segment *c)
+void repair_changes_forget(struct repair_changes *r)
 {
-	return (r->canvass.id != 0 || compare_segment(n, g, r, c)) && canvass_fails(n, g, &r->canvass) &&
-	       (!r->canvass.unsure || r->canvass.earlier != 0);
-}
-
-void repair_changes_forget(struct node *n, struct repair_changes *r)
-{
-	canvass_close(n, &r->canvass);
-	r->tally.batch = 0;
+	attempt_fini(&r->survey.reading);
+	holes_drop(r->survey.intact);
+	r->survey = (struct repair_survey){ 0 };
 	row_patch_close(&r->replay.items);
 }
 
-static bool fill_segments(struct node *n, struct group *g, struct repair_changes *r)
+static void repair_segments(struct node *n, struct group *g, struct repair_changes *r)
 {
-	struct change_log_segment *c = change_log_is_ready(n, g) ? repair_changes_holed(n, g) : NULL;
+	struct change_log_segment *c = NULL;
 
+	for (size_t i = change_log_is_ready(n, g) ? g->change_log.n : 0; i > 0 && c == NULL; i--) {
+		struct change_log_segment *at = &g->change_log.v[i - 1];
+
+		if ((at->holes == HOLES_UNEXAMINED || at->holes == HOLES_NOT_FOUND) &&
+		    holes_of_segment(n, g, at) != NULL)
+			c = at;
+	}
 	if (c == NULL || c->number != r->segment)
-		repair_changes_forget(n, r);
+		repair_changes_forget(r);
 	if (c == NULL)
-		return false;
+		return;
 	r->segment = c->number;
-	if (r->replay.items.rows != NULL)
+	if (c->holes == HOLES_UNEXAMINED)
+		narrow_holes(n, g, &r->survey, c);
+	else
 		replay_or_give_up(n, g, &r->replay, c);
-	else if (r->tally.batch != 0 || no_member_gives(n, g, r, c))
-		replay_unless_whole(n, g, r, c);
-	return true;
 }
 
 /* --- records that we cannot make ---------------------------------------------------------------------------------- */
@@ -168,7 +187,7 @@ bool repair_changes_borrowed(const struct group *g, struct bytes key, struct byt
 	return g->repair != NULL && row_patch_get(&g->repair->changes.borrowed, key, row);
 }
 
-/* The group must go on, so its change log begins anew after the entry.  Readers are told what is missing. */
+/* The group must go on, so its change log gets a gap for the entry. */
 static void skip_stalled(struct node *n, struct group *g)
 {
 	struct buf scratch = { 0 };
@@ -176,7 +195,7 @@ static void skip_stalled(struct node *n, struct group *g)
 	struct entry e;
 
 	if (g->change_log.n > 0 && wire_entry(n, g, g->submitted.slot + 1, &scratch, &raw) && entry_get(raw, &e))
-		change_log_give_up(n, g, &g->change_log.v[g->change_log.n - 1], e.timestamp);
+		change_log_skip(n, g, e.timestamp);
 	buf_fini(&scratch);
 	attempt_fini(&g->old_images);
 }
@@ -215,19 +234,14 @@ static bool borrow_records(struct node *n, struct group *g, struct repair_change
 
 bool repair_changes_run(struct node *n, struct group *g)
 {
-	bool holed = fill_segments(n, g, &g->repair->changes);
-
-	return borrow_records(n, g, &g->repair->changes) || holed;
+	repair_segments(n, g, &g->repair->changes);
+	return borrow_records(n, g, &g->repair->changes) || repair_changes_holed(n, g);
 }
 
 void repair_changes_take(struct node *n, struct group *g, const struct msg_repair_told *m)
 {
 	struct repair_changes *r = &g->repair->changes;
-	struct row_patch p = { .rows = NULL };
 
-	if (m->id == r->canvass.id && canvass_take(n, &r->canvass, m, &p))
-		mend_segment(n, g, r->segment, &p,
-		             r->to_the_end && bytes_eq(buf_view(&p.until), buf_view(&r->canvass.until)));
 	if (m->id == r->borrowing.id && canvass_take(n, &r->borrowing, m, &r->borrowed))
 		attempt_fini(&g->old_images);
 }

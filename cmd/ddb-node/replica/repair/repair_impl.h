@@ -45,10 +45,11 @@ struct repair_rows {
 	uint64_t snapshot_until;
 };
 
-struct repair_tally {           /* adds up what remains of a segment */
-	uint64_t batch;         /* the segment's last one when the tally began; 0: none is under way */
-	uint64_t newest, bytes; /* of the segment then; bytes: less the records before `at` */
-	struct buf at;
+struct repair_survey {        /* finds out which records of a segment are really missing */
+	uint64_t batch;       /* the segment's last one when the survey began; 0: none is under way */
+	uint64_t last, bytes; /* of the segment then; bytes: less the records up to `upto` */
+	uint64_t after, upto; /* no record is missing between these positions; the survey has come to `upto` */
+	struct holes *intact; /* the earlier ranges in which none is missing */
 	struct attempt reading;
 };
 
@@ -56,13 +57,12 @@ struct repair_replay {          /* makes the records of a segment again, from a 
 	struct row_patch items; /* as of `slot`; not open: no replay is under way */
 	uint64_t slot, time;    /* time: of the last write up to there */
 	uint64_t newest;        /* of the segment when the replay began */
+	uint64_t previous;      /* the position of the last record that it has made */
 };
 
 struct repair_changes {
-	struct canvass canvass;
-	uint32_t segment; /* which that is about, */
-	bool to_the_end;  /* and it has all records that the segment's first hole may lack */
-	struct repair_tally tally;
+	uint32_t segment; /* that the next two are about */
+	struct repair_survey survey;
 	struct repair_replay replay;
 	struct canvass borrowing; /* for the records of entries that we cannot apply */
 	uint64_t stalled;         /* the slot of the first such entry */
@@ -104,9 +104,9 @@ bool repair_rows_run(struct node *n, struct group *g);    /* false: the rows hav
 void repair_rows_take(struct node *n, struct group *g, const struct msg_repair_told *m);
 
 /* --- repair_changes.c */
-struct change_log_segment *repair_changes_holed(const struct node *n, const struct group *g); /* the newest, or NULL */
-void repair_changes_forget(struct node *n, struct repair_changes *r); /* the work on a segment */
-bool repair_changes_run(struct node *n, struct group *g);             /* false: there is nothing to do */
+bool repair_changes_holed(const struct node *n, const struct group *g); /* holes that are given up do not count */
+void repair_changes_forget(struct repair_changes *r);                   /* the work on a segment */
+bool repair_changes_run(struct node *n, struct group *g);               /* false: there is nothing to do */
 void repair_changes_take(struct node *n, struct group *g, const struct msg_repair_told *m);
 
 /* --- repair_replay.c */

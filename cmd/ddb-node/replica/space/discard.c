@@ -50,21 +50,11 @@ static bool covers_keys(struct node *n, struct group *g, uint64_t slot, uint64_t
 	return true;
 }
 
-static bool covers_changes(struct node *n, struct group *g, uint64_t after)
-{
-	enum msg_history history;
-
-	if (!change_log_is_ready(n, g) || !change_log_sync(n, g))
-		return false;
-	history = change_log_history(n, g);
-	return history == MSG_HISTORY_WHOLE || (history == MSG_HISTORY_LOST && g->change_log.v[0].begin <= after);
-}
-
 void discard_answer(struct node *n, struct group *g, const struct msg_log_want *want, struct msg_log_told *out)
 {
 	out->size = group_has_rows(g) ? discard_size(g) : 0;
 	if (g->px.nconfig == 1 && px_is_member(&g->config, want->from) && !n->repairs.unexamined &&
-	    covers_keys(n, g, want->enough, &out->children_size) && covers_changes(n, g, want->changes_after) &&
+	    covers_keys(n, g, want->enough, &out->children_size) && change_log_covers(n, g, want->changes_after) &&
 	    g->log.base <= want->unarchived)
 		out->covers = want->id;
 }

@@ -103,7 +103,7 @@ static void read_changes(const struct global_request *q, const struct msg_global
 		global_ask_refuse(q, RESULT_NOT_READY, "the stream has not begun here");
 	else if (!is_before(&query, page.oldest))
 		send_witnessed(*q, &query, &page);
-	else if (page.copying && !attempt_missed(q->n))
+	else if (page.missed == MSG_MISSED_COPYING && !attempt_missed(q->n))
 		global_ask_refuse(q, RESULT_NOT_READY, "this replica is still copying the change log");
 	else if (!attempt_missed(q->n))
 		global_ask_refuse(q, RESULT_TRIMMED, NULL);

@@ -1,4 +1,5 @@
 #include "op/stream/op_stream_ask.h"
+#include "api/api_answer.h"
 #include "route/call.h"
 #include "route/slow_nodes.h"
 
@@ -65,6 +66,20 @@ static bool get_page(const struct op_stream_ask *a, struct bytes body, struct ms
 	return true;
 }
 
+/* A page that misses nothing is the best.  Of the others it is the one that skips the least. */
+static void note_page(struct op_stream_ask *a, const struct msg_changes_page *m, struct bytes body)
+{
+	struct op_stream_at oldest = { m->oldest_time, m->oldest_n };
+
+	if (a->best.n == 0 || m->missed < a->missed)
+		a->missed = m->missed;
+	a->sought |= m->missed == MSG_MISSED_COPYING;
+	if (a->best.n == 0 || m->missed == MSG_MISSED_NOTHING || op_stream_is_before(oldest, a->oldest)) {
+		buf_set(&a->best, body);
+		a->oldest = oldest;
+	}
+}
+
 static void on_changes(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_stream_ask *a = arg;
@@ -73,17 +88,13 @@ static void on_changes(void *arg, enum result result, struct route_table *t, str
 	(void)t;
 	if (result == RESULT_OK && !get_page(a, body, &m))
 		result = RESULT_INTERNAL;
-	if (result == RESULT_OK && (a->best.n == 0 || m.missed < a->missed))
-		a->missed = m.missed;
-	if (result == RESULT_OK && (a->best.n == 0 || m.oldest_time < a->oldest)) {
-		buf_set(&a->best, body);
-		a->oldest = m.oldest_time;
-	}
+	if (result == RESULT_OK)
+		note_page(a, &m, body);
 	if (a->best.n == 0) {
 		a->done(a->q, result, NULL);
 	} else if (a->missed != MSG_MISSED_NOTHING && next_replica(a) != 0) {
 		ask_next_replica(a);
-	} else if (a->missed == MSG_MISSED_COPYING) {
+	} else if (a->sought && a->missed >= MSG_MISSED_LOST) {
 		a->done(a->q, RESULT_UNAVAILABLE, NULL);
 	} else {
 		get_page(a, buf_view(&a->best), &m);
@@ -121,6 +132,7 @@ void op_stream_ask_changes(struct op_stream_ask *a, struct op_stream_at at, uint
 	a->m.bytes_max = bytes_max;
 	a->done = done;
 	a->nasked = 0;
+	a->sought = false;
 	buf_clear(&a->best);
 	ask_next_replica(a);
 }
@@ -128,4 +140,24 @@ void op_stream_ask_changes(struct op_stream_ask *a, struct op_stream_at at, uint
 void op_stream_ask_newest(struct op_stream_ask *a, op_stream_ask_done *done)
 {
 	op_stream_ask_changes(a, (struct op_stream_at){ NEWEST, 0 }, 0, 0, done);
+}
+
+void op_stream_ask_refuse_lost(const struct op_stream_ask *a, uint64_t split)
+{
+	struct op_stream_at resume = a->oldest;
+	struct buf sequence = { 0 }, text = { 0 };
+
+	if (split > 0 && resume.time > split)
+		resume = (struct op_stream_at){ split, OP_STREAM_LAST };
+	op_stream_sequence(&sequence, resume);
+	buf_fmt(&text,
+	        "Some records of this shard are lost. To read the records after them, use AFTER_SEQUENCE_NUMBER with "
+	        "%.*s. To get the items that they changed, read the table again",
+	        BYTES_ARG(buf_view(&sequence)));
+	buf_u8(&text, 0);
+	json_put_string(api_begin_refusal(a->q, RESULT_TRIMMED, (const char *)text.p), "ResumeAfterSequenceNumber",
+	                buf_view(&sequence));
+	buf_fini(&sequence);
+	buf_fini(&text);
+	api_end_error(a->q);
 }

@@ -1,9 +1,8 @@
 /*
  * op_stream_ask: fetches changes from the replicas of a shard's partition.
  *
- * Every replica has the partition's change log, but a replica that got a snapshot lacks the older changes for a while.
- * If a replica reports that it may lack requested changes, the others are asked, too.  The answer that reaches back
- * furthest is used.
+ * Every replica has the partition's change log, but it may have gaps, for example after a snapshot.  If a replica
+ * reports that it may lack requested changes, the others are asked, too.  The response that skips the least is used.
  * Does not: know where a shard ends, answer the client.
  */
 #ifndef ROUTER_OP_STREAM_OP_STREAM_ASK_H
@@ -23,9 +22,10 @@ struct op_stream_ask {
 	op_stream_ask_done *done;
 	uint32_t asked[PX_MEMBERS_MAX]; /* replicas */
 	size_t nasked;
-	struct buf best; /* the best answer so far, a changes_page */
-	uint64_t oldest; /* the oldest_time of `best` */
-	uint8_t missed;  /* the lowest of all answers */
+	struct buf best;            /* the best response so far, a changes_page */
+	struct op_stream_at oldest; /* of `best` */
+	uint8_t missed;             /* the lowest of all responses */
+	bool sought;                /* a replica is still searching for the changes */
 };
 
 void op_stream_ask_init(struct op_stream_ask *a, struct api_req *q, uint64_t group, uint64_t label_ms);
@@ -40,5 +40,10 @@ void op_stream_ask_changes(struct op_stream_ask *a, struct op_stream_at at, uint
                            op_stream_ask_done *done);
 /* Ask the leader for a position after all acknowledged writes.  It arrives as m->next_time and m->next_n. */
 void op_stream_ask_newest(struct op_stream_ask *a, op_stream_ask_done *done);
+/*
+ * After MSG_MISSED_LOST: end the request with an error that says where the intact records continue.  TRIM_HORIZON gets
+ * it, too.  split: the time of the split that has closed the shard; 0: none has.
+ */
+void op_stream_ask_refuse_lost(const struct op_stream_ask *a, uint64_t split);
 
 #endif

@@ -19,6 +19,7 @@
 struct seek {
 	struct op_stream_iterator i;
 	struct op_stream_at sequence; /* that the client has named */
+	uint64_t split;               /* the time of the split that has closed the shard; 0: none has */
 	struct op_stream_ask ask;
 	struct op_stream_queue_permit permit;
 };
@@ -102,10 +103,10 @@ static bool seek_sequence(const struct api_req *q, const struct op_stream_shard 
                           struct seek *x)
 {
 	struct op_stream_at at, first = op_stream_first(s->after, stream);
-	bool split = s->upto > 0 && s->upto != stream->ended_ms * 1000;
 
+	x->split = s->upto != stream->ended_ms * 1000 ? s->upto : 0;
 	if (!op_stream_sequence_read(q->m[API_SEQUENCE_NUMBER].s, &at) || op_stream_is_before(at, x->i.at) ||
-	    (split && at.time > s->upto))
+	    (x->split > 0 && at.time > x->split))
 		return false;
 	if (at.time == first.time && at.n == first.n)
 		return true;
@@ -160,7 +161,9 @@ static void on_oldest(struct api_req *q, enum result result, const struct msg_ch
 {
 	struct seek *x = q->own;
 
-	if (result == RESULT_OK && m->missed != MSG_MISSED_NOTHING)
+	if (result == RESULT_OK && m->missed == MSG_MISSED_LOST)
+		op_stream_ask_refuse_lost(&x->ask, x->split);
+	else if (result == RESULT_OK && m->missed != MSG_MISSED_NOTHING)
 		api_refuse(q, RESULT_TRIMMED, NULL);
 	else if (result == RESULT_NOT_READY && seeks_beginning(q))
 		api_refuse(q, RESULT_UNAVAILABLE, "The stream has not begun in this shard yet");

@@ -213,15 +213,6 @@ static void end_early(struct api_req *q, enum result result)
 		api_refuse(q, result, NULL);
 }
 
-/* TRIM_HORIZON passes over expired records, but not over lost ones. */
-static void refuse_lost(struct api_req *q, uint64_t until_us)
-{
-	api_refuse(q, RESULT_TRIMMED,
-	           "The oldest records of this shard are lost. Read the table again, and continue with LATEST, or with "
-	           "AT_TIMESTAMP from %llu on",
-	           (unsigned long long)(until_us / 1000000 + 1));
-}
-
 static void on_records(struct api_req *q, enum result result, const struct msg_changes_page *m)
 {
 	struct reading *x = q->own;
@@ -239,7 +230,7 @@ static void on_records(struct api_req *q, enum result result, const struct msg_c
 	else if (has_unknown_split(x, m->partition))
 		answer_records(q, true);
 	else if (m->missed == MSG_MISSED_LOST && x->nrecords == 0)
-		refuse_lost(q, m->oldest_time);
+		op_stream_ask_refuse_lost(&x->ask, x->ended ? 0 : x->closed);
 	else if (m->missed != MSG_MISSED_NOTHING && !x->i.oldest)
 		end_early(q, RESULT_TRIMMED);
 	else

@@ -61,6 +61,7 @@ static bool is_trimmed(const struct source *s)
 static int fail(struct change_feed *s, const struct shard *x)
 {
 	bool gone = x != NULL && !x->listed && s->source.code == DDB_EXIT_NEGATIVE;
+	struct shards_position next;
 
 	if (s->source.answer.status == 200) {
 		log_err("%s", s->source.why);
@@ -68,7 +69,11 @@ static int fail(struct change_feed *s, const struct shard *x)
 	}
 	if (!gone && !is_trimmed(&s->source))
 		return data_fail_with(s->d, &s->source.answer);
-	if (x != NULL && x->listed && x->unread.place == SHARDS_OLDEST)
+	if (source_has_lost(&s->source, &next))
+		log_err("%s: the cluster has lost some changes of the stream; --skip-lost prints those after them, and "
+		        "`ddb scan` the present items",
+		        s->d->table);
+	else if (x != NULL && x->listed && x->unread.place == SHARDS_OLDEST)
 		log_err("%s: the stream no longer has the changes at the start of a shard; `ddb scan` prints the "
 		        "present items, and --from now, with a new --state if any, the changes to come",
 		        s->d->table);
@@ -274,13 +279,30 @@ void change_feed_fini(struct change_feed *s)
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
+/* False: the read has failed for another reason. */
+static bool skip_lost(struct change_feed *s, struct shard *x)
+{
+	struct shards_position next;
+
+	if (!source_has_lost(&s->source, &next) ||
+	    (x->unread.place == SHARDS_AFTER && !is_before_number(x->unread.number, next.number)))
+		return false;
+	log_err("%s: the cluster has lost some changes of the stream; going on after SequenceNumber %s", s->d->table,
+	        next.number);
+	x->unread = next;
+	s->skipped = true;
+	return true;
+}
+
 /* The answer may be large, so the shard takes it over, and the source gets the memory of the one before. */
 static int read_page(struct change_feed *s, struct shard *x)
 {
 	struct held *h = x->queue, old = *h;
 
-	if (!source_read(&s->source, s->shards.arn, x))
-		return fail(s, x);
+	while (!source_read(&s->source, s->shards.arn, x)) {
+		if (!s->skips_lost || !skip_lost(s, x))
+			return fail(s, x);
+	}
 	*h = (struct held){ .text = s->source.answer.body, .page = s->source.page, .passed = x->unread };
 	s->source.answer.body = old.text;
 	s->source.page = old.page;

@@ -26,6 +26,8 @@ struct change_feed {
 	struct shards shards;
 	struct shard **heap; /* the shards whose last page had records, the oldest next record first */
 	size_t heap_n;
+	bool skips_lost; /* the caller may set it: changes that ddb has lost are logged, and reading goes on */
+	bool skipped;    /* that has happened */
 };
 
 enum change_feed_start { CHANGE_FEED_NOW, CHANGE_FEED_OLDEST, CHANGE_FEED_BEHIND };

@@ -32,7 +32,7 @@ struct tail {
 	const char *arn; /* of the stream, if that is the operand */
 	struct client_stream_arn parts;
 	const char *from, *state;
-	bool plain, once, quiet, enable;
+	bool plain, once, quiet, enable, skip_lost;
 	bool to_file;    /* standard output is a regular file */
 	struct buf held; /* the state of some seconds ago; our reader has had time to consume the lines before it */
 	uint64_t saved_ms, ready_fd;
@@ -106,6 +106,8 @@ static int open_stream(struct tail *t)
 		                        : oldest ? CHANGE_FEED_OLDEST
 		                                 : CHANGE_FEED_BEHIND,
 		                        t->from);
+	/* The exit code reports the loss.  Without --once it would come too late, and a state would forget the loss. */
+	t->stream.skips_lost = t->skip_lost || (t->once && t->state == NULL);
 	if (code == 0 && !t->quiet && !t->once && isatty(STDERR_FILENO))
 		log_info("%s: waiting for changes", t->d.table);
 	return code;
@@ -272,7 +274,9 @@ static int follow(struct tail *t)
 			break;
 		wait_for_changes(t);
 	}
-	return code == 0 ? save_state(t, true) : code;
+	if (code == 0)
+		code = save_state(t, true);
+	return code == 0 && t->stream.skipped ? DDB_EXIT_WINDOW : code;
 }
 
 int tail_run(int argc, char **argv)
@@ -284,6 +288,8 @@ int tail_run(int argc, char **argv)
 		OPT_FLAG(0, "once", "exit after printing the changes so far", &t.once),
 		OPT_FLAG(0, "plain", "items as plain JSON: sets and binary lose their types", &t.plain),
 		OPT_FLAG(0, "enable", "give the table a stream if it has none", &t.enable),
+		OPT_FLAG(0, "skip-lost", "report changes that the cluster has lost, and go on after them",
+		         &t.skip_lost),
 		OPT_FLAG('q', "quiet", "log only errors", &t.quiet),
 		NOTIFY_OPT("once new changes will be seen", &t.ready_fd),
 		DATA_OPTS(t.d),

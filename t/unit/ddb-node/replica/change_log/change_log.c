@@ -1,40 +1,7 @@
 /* history: what readers of a stream get, after everything that may happen to a node. */
-#include "t/unit/ddb-node/node_world.h"
+#include "t/unit/ddb-node/replica/change_log/stream_world.h"
 
-#include "cmd/ddb-node/store/change_log_id.h"
 #include "proto/msg_compat.h"
-
-#define LABEL 1700000000123u
-#define DAY_US 86400000000u
-
-struct read {
-	struct msg_changes_page page;
-	struct msg_change v[512];
-	size_t n;
-};
-
-static struct read *ask(uint32_t id, const struct msg_changes *q)
-{
-	static struct read r;
-	struct peer *p = up(id);
-	struct bytes rest, part;
-	struct buf b = { 0 };
-
-	msg_put_changes(&b, q, MSG_VERSION);
-	w.type = 0;
-	node_request(p->n, 1, 1, MSG_changes, buf_view(&b), w.now);
-	turn(p);
-	CHECK(w.type == MSG_changes_page && msg_get_changes_page(buf_view(&w.answer), &r.page, MSG_VERSION));
-	for (rest = r.page.changes, r.n = 0; r.n < 512 && msg_list_next(&rest, &part); r.n++)
-		CHECK(msg_get_change(part, &r.v[r.n], MSG_VERSION));
-	buf_fini(&b);
-	return &r;
-}
-
-static struct read *all(uint32_t id, uint64_t label)
-{
-	return ask(id, &(struct msg_changes){ .group = BASE, .table = TABLE, .stream = label });
-}
 
 /* Of the last answer. */
 static unsigned result_for_earlier_router(void)
@@ -48,71 +15,11 @@ static unsigned result_for_earlier_router(void)
 	return m.result;
 }
 
-static struct msg_group_state state_of(uint32_t id, uint64_t group)
-{
-	struct msg_group_state m = { 0 };
-
-	change_log_report(up(id)->n, replica_find(up(id)->n, group), &m);
-	return m;
-}
-
-/* From now on the group has a stream with this label; ended: it has none any more. */
-static void set_stream(uint64_t version, uint64_t label, bool ended)
-{
-	struct system_key key = system_row_indexes();
-	struct item_build *b = &w.build;
-	struct peer *p = leader(BASE);
-	struct mutation c;
-	uint64_t slot;
-
-	item_build_reset(b);
-	item_build_item(b);
-	put_key_part(b, "pk");
-	item_build_name(b, BYTES_LIT("AttributeDefinitions")), item_build_open(b, ITEM_L);
-	put_type(b, "pk"), item_build_close(b);
-	item_build_name(b, BYTES_LIT("IndexVersion")), item_build_u64(b, version);
-	item_build_name(b, BYTES_LIT("Stream")), item_build_u64(b, label);
-	if (ended)
-		item_build_name(b, BYTES_LIT("StreamEnded")), item_build_bool(b, true);
-	item_build_close(b);
-	assert(item_build_ok(b));
-	mutation_begin(&c, p->n, replica_find(p->n, BASE));
-	mutation_row(&c, system_row_view(&key), item_build_view(b));
-	assert(mutation_propose(&c, 0, &slot) == RESULT_OK);
-	mutation_fini(&c);
-	turn(p);
-	run(10 * STEP_US);
-}
-
-static const char *text_of(struct bytes item)
-{
-	static char text[2][64];
-	static unsigned at;
-	struct value v;
-
-	at ^= 1;
-	snprintf(text[at], sizeof text[at], "-");
-	if (item.n > 0 && item_get(item, BYTES_LIT("a"), &v))
-		snprintf(text[at], sizeof text[at], "%.*s", (int)v.body.n, (const char *)v.body.p);
-	return text[at];
-}
-
 static void check_change(const struct msg_change *c, enum msg_change_kind kind, const char *old, const char *new)
 {
 	CHECK_INT(c->kind, kind);
 	CHECK_STR(text_of(c->old), old);
 	CHECK_STR(text_of(c->new), new);
-}
-
-static void put_numbers(unsigned from, unsigned to)
-{
-	char key[16], value[16];
-
-	for (unsigned i = from; i < to; i++) {
-		snprintf(key, sizeof key, "k%u", i % 5);
-		snprintf(value, sizeof value, "%u", i);
-		put(key, value, NULL);
-	}
 }
 
 /* The changes of put_numbers(0, to), from `from` on, each once and in order. */
@@ -278,12 +185,6 @@ TEST(changes_before_a_split_have_the_item_before)
 	stop();
 }
 
-static unsigned some(void *arg, uint64_t group, unsigned n)
-{
-	(void)group;
-	return (unsigned)(fake_random(arg) % (n + 1));
-}
-
 /* The store loses what was applied last, and the same entries are applied again. */
 TEST(a_power_cut_neither_loses_nor_doubles_changes)
 {
@@ -354,22 +255,6 @@ static unsigned none(void *arg, uint64_t group, unsigned n)
 {
 	(void)arg, (void)group, (void)n;
 	return 0;
-}
-
-static void damage_change_log(uint32_t id, uint64_t group)
-{
-	uint64_t segment = change_log_id(group, replica_find(up(id)->n, group)->change_log.v[0].number);
-
-	node_down(id);
-	CHECK(store_mem_damage(w.peer[id - 1].store, segment));
-}
-
-static void start_with_changes(unsigned nodes)
-{
-	start(nodes);
-	set_stream(1, LABEL, false);
-	put_numbers(0, 20);
-	run(1000000);
 }
 
 TEST(a_copy_that_is_reported_as_whole_survives_a_power_cut)
@@ -464,29 +349,6 @@ TEST(a_complete_log_makes_the_records_again_that_no_replica_has)
 	put_numbers(20, 25);
 	run(1000000);
 	check_repaired(25);
-	stop();
-}
-
-static void trim_first_entry(uint32_t id)
-{
-	struct group *g = replica_find(up(id)->n, BASE);
-
-	glog_trim(&g->log, 2);
-	px_trimmed(&g->px, 2);
-}
-
-TEST(a_hole_in_the_same_records_of_all_replicas_is_told_to_readers)
-{
-	start_with_changes(3);
-	for (uint32_t id = 1; id <= 3; id++) {
-		trim_first_entry(id);
-		hole_records(id, 5, 10);
-	}
-	run(5000000);
-	put_numbers(20, 25);
-	run(1000000);
-	CHECK(state_of(1, BASE).stream_lost && all(1, LABEL)->page.missed == MSG_MISSED_LOST);
-	check_numbers(all(1, LABEL), 20, 25);
 	stop();
 }
 
@@ -703,6 +565,7 @@ TEST(a_paused_replica_keeps_changes_that_a_member_has_lost)
 	start_with_changes(3);
 	write_large_items("a");
 	first = replica_find(up(2)->n, BASE)->change_log.v;
+	w.fate = no_copies;
 	first->lost = true;
 	first->begin++;
 	w.peer[2].room = MSG_ROOM_FOR_NOTHING;
@@ -794,29 +657,28 @@ TEST(a_replica_catches_up_on_no_more_deletes_at_once_than_its_disk_has_room_for)
 	stop();
 }
 
-CHECK_MAIN(X(a_paused_replica_keeps_changes_that_a_member_has_lost)
-X(a_replica_catches_up_on_no_more_deletes_at_once_than_its_disk_has_room_for)
-X(a_change_has_the_item_before_and_after)
-X(what_changes_nothing_leaves_no_record)
-X(changes_of_one_item_follow_each_other)
-X(pages_continue_where_the_last_one_ended)
-X(all_replicas_have_the_same_changes)
-X(changes_before_a_split_have_the_item_before)
-X(a_power_cut_neither_loses_nor_doubles_changes)
-X(a_replica_that_was_healed_gets_the_whole_history)
-X(a_copy_that_is_reported_as_whole_survives_a_power_cut)
-X(replicas_wait_for_the_only_member_that_has_the_changes)
-X(changes_that_no_member_has_are_lost_until_they_expire)
-X(a_stream_ends_and_another_one_begins)
-X(holes_in_different_records_of_all_replicas_lose_none)
-	X(a_complete_log_makes_the_records_again_that_no_replica_has)
-	X(a_hole_in_the_same_records_of_all_replicas_is_told_to_readers)
-	X(the_only_replica_keeps_a_segment_whose_hole_has_taken_no_record)
-	X(a_replica_borrows_the_records_whose_old_images_it_has_lost)
+CHECK_MAIN(X(a_change_has_the_item_before_and_after)
+           X(what_changes_nothing_leaves_no_record)
+           X(changes_of_one_item_follow_each_other)
+           X(pages_continue_where_the_last_one_ended)
+           X(all_replicas_have_the_same_changes)
+           X(changes_before_a_split_have_the_item_before)
+           X(a_power_cut_neither_loses_nor_doubles_changes)
+           X(a_replica_that_was_healed_gets_the_whole_history)
+           X(a_copy_that_is_reported_as_whole_survives_a_power_cut)
+           X(replicas_wait_for_the_only_member_that_has_the_changes)
+           X(changes_that_no_member_has_are_lost_until_they_expire)
+           X(holes_in_different_records_of_all_replicas_lose_none)
+           X(a_complete_log_makes_the_records_again_that_no_replica_has)
+           X(the_only_replica_keeps_a_segment_whose_hole_has_taken_no_record)
+           X(a_replica_borrows_the_records_whose_old_images_it_has_lost)
            X(the_records_of_one_entry_are_borrowed_in_pages)
-	X(copies_become_whole_although_their_source_dies_at_once)
-X(replicas_know_the_last_change_that_was_trimmed_and_whether_that_was_early)
-X(a_crash_in_a_discard_leaves_no_half_of_a_change_log)
-X(a_crash_after_a_damaged_segment_is_dropped_hides_no_records)
-X(changes_go_after_a_day)
-X(histories_take_no_more_than_they_may))
+           X(copies_become_whole_although_their_source_dies_at_once)
+           X(replicas_know_the_last_change_that_was_trimmed_and_whether_that_was_early)
+           X(a_stream_ends_and_another_one_begins)
+           X(changes_go_after_a_day)
+           X(histories_take_no_more_than_they_may)
+           X(a_paused_replica_keeps_changes_that_a_member_has_lost)
+           X(a_crash_in_a_discard_leaves_no_half_of_a_change_log)
+           X(a_crash_after_a_damaged_segment_is_dropped_hides_no_records)
+           X(a_replica_catches_up_on_no_more_deletes_at_once_than_its_disk_has_room_for))

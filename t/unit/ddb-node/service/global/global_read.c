@@ -184,6 +184,7 @@ static enum fate lose_change_log(const struct packet *p)
 TEST(a_healed_replica_gets_tombstones_and_all_records)
 {
 	struct msg_global_changes from;
+	uint64_t segment;
 
 	start_plain(3);
 	w.opt.replica.trim_bytes = 0;
@@ -194,8 +195,9 @@ TEST(a_healed_replica_gets_tombstones_and_all_records)
 	from = newest();
 	write_some();
 	run(5 * SECOND_US);
+	segment = change_log_id(BASE, replica_find(up(3)->n, BASE)->change_log.v[0].number);
 	node_down(3);
-	CHECK(store_mem_damage(w.peer[2].store, BASE));
+	CHECK(store_mem_damage(w.peer[2].store, BASE) && store_mem_damage(w.peer[2].store, segment));
 	w.fate = lose_change_log;
 	boot(&w.peer[2]);
 	run(3 * SECOND_US);
@@ -314,7 +316,8 @@ TEST(clients_see_no_tombstones_and_their_scan_pauses_among_many)
 
 /* --- formats ------------------------------------------------------------------------------------------------------ */
 
-static void put_stored(struct buf *text, const char *name, uint64_t space, bool system)
+/* unlinked: without the slot in the header, where a change record now names the one before it. */
+static void put_stored(struct buf *text, const char *name, uint64_t space, bool system, bool unlinked)
 {
 	const struct store *s = &up(1)->n->store;
 	struct store_cursor *c = s->ops->seek(s->ctx, space, BYTES_NONE, BYTES_NONE, false);
@@ -323,9 +326,15 @@ static void put_stored(struct buf *text, const char *name, uint64_t space, bool 
 
 	while (s->ops->next(c, &key, &row))
 		if (system_row_is(key) == system && system_row_kind(key, &of) != SYSTEM_ROW_INDEXES) {
+			struct buf copy = { 0 };
+
+			buf_set(&copy, row);
+			if (unlinked)
+				store_u64(copy.p + 10, 0);
 			buf_fmt(text, "%s ", name);
 			buf_hex(text, key);
-			golden_line(text, "", row);
+			golden_line(text, "", buf_view(&copy));
+			buf_fini(&copy);
 		}
 	s->ops->close(c);
 }
@@ -342,10 +351,13 @@ TEST(stored_rows_and_records_are_golden)
 	advance(0, 1000);
 	prepare("missing", "locked");
 	run(4 * STEP_US);
-	put_stored(&text, "row", BASE, false);
-	put_stored(&text, "horizon", BASE, true);
-	put_stored(&text, "record", change_log_id(BASE, led(BASE)->change_log.v[0].number), true);
+	put_stored(&text, "row", BASE, false, false);
+	put_stored(&text, "horizon", BASE, true, false);
+	put_stored(&text, "record", change_log_id(BASE, led(BASE)->change_log.v[0].number), true, true);
 	CHECK(golden_same("t/golden/global_rows-v1.txt", &text));
+	buf_clear(&text);
+	put_stored(&text, "record", change_log_id(BASE, led(BASE)->change_log.v[0].number), true, false);
+	CHECK(golden_same("t/golden/change_links-v1.txt", &text));
 	buf_fini(&text);
 	stop();
 }

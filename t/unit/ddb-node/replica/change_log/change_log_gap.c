@@ -1,0 +1,525 @@
+/* Gaps in a change log: what readers are told, and how replicas fill them. */
+#include "t/unit/ddb-node/replica/change_log/stream_world.h"
+
+/*
+ * What a reader of put_numbers gets who goes on after each gap: "0-4 lost 10-24" are the numbers of the records, and
+ * what the reader was told between them.
+ */
+static const char *story(uint32_t id)
+{
+	static const char *const told[] = { "", " trimmed", " lost", " copying" };
+	static char text[400];
+	struct msg_changes q = { .group = BASE, .table = TABLE, .stream = LABEL, .limit = 4 };
+	const struct read *r;
+	struct buf b = { 0 };
+	int previous = -2;
+
+	do {
+		r = ask(id, &q);
+		if (r->page.missed > (q.after_time == 0 ? MSG_MISSED_TRIMMED : MSG_MISSED_NOTHING)) {
+			if (previous >= 0)
+				buf_fmt(&b, "-%d", previous);
+			buf_str(&b, told[r->page.missed]);
+			previous = -2;
+		}
+		for (size_t i = 0; i < r->n; i++) {
+			int number = atoi(text_of(r->v[i].new));
+
+			CHECK(previous < 0 || number == previous + 1); /* no record is skipped silently */
+			if (previous < 0)
+				buf_fmt(&b, " %d", number);
+			previous = number;
+		}
+		q.after_time = r->page.next_time;
+		q.after_n = r->page.next_n;
+	} while (r->page.result == RESULT_OK && r->page.more);
+	if (previous >= 0)
+		buf_fmt(&b, "-%d", previous);
+	snprintf(text, sizeof text, "%.*s", b.n > 0 ? (int)b.n - 1 : 0, b.n > 0 ? (const char *)b.p + 1 : "");
+	buf_fini(&b);
+	return text;
+}
+
+static struct change_log *log_of(uint32_t id)
+{
+	return &replica_find(up(id)->n, BASE)->change_log;
+}
+
+static size_t count_remains(uint32_t id, uint64_t segment)
+{
+	struct store s = store_mem_store(up(id)->store);
+	struct store_meta meta;
+	struct store_cursor *c = s.ops->remains(s.ctx, segment, (struct hole){ 0 }, &meta);
+	struct bytes key, row;
+	size_t count = 0;
+
+	while (s.ops->next(c, &key, &row))
+		count++;
+	s.ops->close(c);
+	return count;
+}
+
+/* The node loses exactly these records of its first segment, and its log cannot make them again. */
+static void lose_records(uint32_t id, size_t first, size_t end)
+{
+	const struct read *r = all(id, LABEL);
+	struct system_key from = change_log_key(r->v[first].time, 0), until = change_log_key(r->v[end].time, 0);
+	uint64_t segment = change_log_id(BASE, log_of(id)->v[0].number);
+	size_t left = count_remains(id, segment) - (end - first);
+
+	trim_first_entry(id);
+	for (unsigned seed = 1; count_remains(id, segment) > left; seed++)
+		store_mem_hole(up(id)->store, segment, (struct hole){ system_row_view(&from), system_row_view(&until) },
+		               seed);
+}
+
+static void check_stories(uint32_t nodes, const char *want, enum msg_history history)
+{
+	for (uint32_t id = 1; id <= nodes; id++) {
+		CHECK_STR(story(id), want);
+		CHECK_INT(state_of(id, BASE).history, history);
+		CHECK_INT(state_of(id, BASE).stream_lost, history == MSG_HISTORY_LOST);
+		CHECK_INT(repair_count(up(id)->n) + store_mem_reads(up(id)->store)->wrong_mends, 0);
+	}
+}
+
+static void restart_all(void)
+{
+	for (uint32_t id = 1; id <= w.nodes; id++)
+		node_down(id);
+	for (uint32_t id = 1; id <= w.nodes; id++)
+		boot(&w.peer[id - 1]);
+}
+
+TEST(records_that_no_replica_has_are_a_gap_between_intact_ones)
+{
+	start_with_changes(3);
+	lose_records(1, 3, 10);
+	lose_records(2, 5, 12);
+	lose_records(3, 4, 11);
+	run(5000000);
+	put_numbers(20, 25);
+	run(1000000);
+	check_stories(3, "0-4 lost 10-24", MSG_HISTORY_LOST);
+	stop();
+}
+
+TEST(a_stream_begins_after_a_gap_that_has_expired)
+{
+	start_with_changes(1);
+	w.wall_off += DAY_US / 24;
+	put_numbers(20, 25);
+	run(1000000);
+	lose_records(1, 5, 10);
+	run(1000000);
+	check_stories(1, "0-4 lost 10-24", MSG_HISTORY_LOST);
+	w.wall_off += DAY_US - DAY_US / 48;
+	run(11000000);
+	check_stories(1, "10-24", MSG_HISTORY_WHOLE);
+	stop();
+}
+
+/* In the store, the hole of a lost block may reach over many intact records. */
+TEST(a_hole_costs_only_the_records_that_are_really_missing)
+{
+	uint64_t segment;
+	size_t left, got = 0;
+	struct msg_changes q = { .group = BASE, .table = TABLE, .stream = LABEL };
+
+	start_with_changes(1);
+	trim_first_entry(1);
+	segment = change_log_id(BASE, log_of(1)->v[0].number);
+	CHECK(store_mem_hole(up(1)->store, segment, (struct hole){ 0 }, 1));
+	left = count_remains(1, segment);
+	CHECK(left > 3 && left < 17);
+	put_numbers(20, 25);
+	run(1000000);
+	CHECK(strstr(story(1), "lost") != NULL);
+	for (const struct read *r = NULL; r == NULL || r->page.more; got += r->n) {
+		r = ask(1, &q);
+		q.after_time = r->page.next_time;
+		q.after_n = r->page.next_n;
+	}
+	CHECK_INT(got, left + 5);
+	stop();
+}
+
+/* Rewrites the records of the first segment as an earlier version has written them. */
+static void unlink_records(uint32_t id)
+{
+	struct store s = store_mem_store(up(id)->store);
+	struct store_batch *b = mem_new(sizeof *b);
+	struct store_cursor *c;
+	struct bytes key, row;
+
+	b->group = change_log_id(BASE, log_of(id)->v[0].number);
+	b->rows = mem_new(100 * sizeof *b->rows);
+	s.ops->meta(s.ctx, b->group, &b->meta);
+	b->meta.applied++;
+	b->meta.config_slot &= 0xffff;
+	for (c = s.ops->seek(s.ctx, b->group, BYTES_NONE, BYTES_NONE, false); s.ops->next(c, &key, &row);) {
+		buf_bytes(&b->memory, key);
+		buf_bytes(&b->memory, row);
+		store_u64(b->memory.p + b->memory.n - row.n + 10, 0);
+		b->rows[b->n++] = (struct store_row){ .key.n = key.n, .row.n = row.n };
+	}
+	s.ops->close(c);
+	store_batch_point(b);
+	s.ops->apply(s.ctx, b);
+	turn(up(id));
+	node_down(id);
+	boot(&w.peer[id - 1]);
+	leader(BASE);
+}
+
+TEST(records_of_an_earlier_version_stay_readable_around_a_gap)
+{
+	start_with_changes(1);
+	unlink_records(1);
+	CHECK_STR(story(1), "0-19");
+	lose_records(1, 5, 10);
+	put_numbers(20, 25);
+	run(1000000);
+	check_stories(1, "0-4 lost 10-24", MSG_HISTORY_LOST);
+	stop();
+}
+
+/* Nodes 1 and 2 forget their logs, so that a node which was away needs a snapshot. */
+static void trim_logs(void)
+{
+	for (uint32_t id = 1; id <= 2; id++) {
+		struct group *g = replica_find(up(id)->n, BASE);
+
+		log_trim_checkpoint(up(id)->n, g);
+		turn(up(id));
+		glog_trim(&g->log, g->meta.applied + 1);
+		px_trimmed(&g->px, g->log.base);
+	}
+}
+
+static void put_in_new_segment(unsigned number)
+{
+	for (uint32_t id = 1; id <= 2; id++) {
+		up(id)->n->opt.stream_bytes = 0;
+		up(id)->n->change_log_trim_at = w.now + 1000000;
+	}
+	put_numbers(number, number + 1);
+	run(500000);
+	for (uint32_t id = 1; id <= 2; id++)
+		up(id)->n->opt.stream_bytes = w.opt.replica.stream_bytes;
+}
+
+/* Node 3 is down, and has the records 0-19.  The others have 0-39, and a new segment begins with 20 and with 30. */
+static void start_with_absence(void)
+{
+	start_with_changes(3);
+	node_down(3);
+	for (unsigned i = 20; i < 40; i += 10) {
+		w.wall_off += DAY_US / 96;
+		put_in_new_segment(i);
+		put_numbers(i + 1, i + 10);
+		run(1000000);
+	}
+	CHECK_INT(log_of(1)->n, 3);
+}
+
+static void damage_segment(size_t index)
+{
+	for (uint32_t id = 1; id <= 2; id++) {
+		uint64_t segment = change_log_id(BASE, log_of(id)->v[index].number);
+
+		log_trim_checkpoint(up(id)->n, replica_find(up(id)->n, BASE));
+		run(10 * STEP_US);
+		node_down(id);
+		CHECK(store_mem_damage(w.peer[id - 1].store, segment));
+	}
+	boot(&w.peer[0]);
+	boot(&w.peer[1]);
+	leader(BASE);
+	run(1000000);
+}
+
+TEST(a_snapshot_keeps_the_records_that_only_its_receiver_has)
+{
+	start_with_absence();
+	damage_segment(0);
+	CHECK_STR(story(1), "copying 20-39");
+	trim_logs();
+	boot(&w.peer[2]);
+	run(10000000);
+	CHECK_INT(replica_metrics(up(3)->n)->snapshots_got.v, 1);
+	check_stories(3, "0-39", MSG_HISTORY_WHOLE);
+	stop();
+}
+
+static void put_descriptions(struct buf *text, uint32_t id)
+{
+	for (size_t i = 0; i < log_of(id)->n; i++) {
+		const struct change_log_segment *c = &log_of(id)->v[i];
+		struct store_meta m;
+
+		CHECK(store_mem_meta(up(id)->store, change_log_id(BASE, c->number), true, &m));
+		buf_fmt(text, "segment %u flags %u ordinals %llx;", c->number, m.config[1],
+		        (unsigned long long)m.config_slot);
+		CHECK(c->reach == 0 || m.clock == change_log_time(c->reach));
+	}
+}
+
+/* Earlier versions drop a segment with the flag 2, and all with lower numbers.  So they never see a gap. */
+static void check_descriptions(uint32_t id, const char *want)
+{
+	struct buf text = { 0 };
+
+	put_descriptions(&text, id);
+	buf_u8(&text, 0);
+	CHECK_STR((const char *)text.p, want);
+	buf_fini(&text);
+}
+
+TEST(a_lost_segment_takes_no_other_with_it)
+{
+	start_with_absence();
+	damage_segment(1);
+	trim_logs();
+	boot(&w.peer[2]);
+	run(10000000);
+	check_stories(3, "0-19 lost 30-39", MSG_HISTORY_LOST);
+	check_descriptions(1, "segment 4096 flags 10 ordinals ff010001;segment 4098 flags 4 ordinals 10001;");
+	restart_all();
+	run(3000000);
+	check_stories(3, "0-19 lost 30-39", MSG_HISTORY_LOST);
+	w.wall_off += DAY_US - DAY_US / 48 + DAY_US / 192; /* the first segment expires, but not the gap */
+	run(11000000);
+	check_stories(3, "lost 30-39", MSG_HISTORY_LOST);
+	stop();
+}
+
+TEST(a_gap_that_is_filled_leaves_segments_that_earlier_versions_keep)
+{
+	start_with_absence();
+	trim_logs();
+	boot(&w.peer[2]);
+	run(10000000);
+	check_descriptions(3, "segment 4096 flags 0 ordinals 10001;segment 4097 flags 0 ordinals 10001;"
+	                      "segment 4098 flags 0 ordinals 10001;segment 4225 flags 0 ordinals ff0000;");
+	stop();
+}
+
+static void use_small_pages(void)
+{
+	w.opt.replica.snapshot_bytes = 300;
+	for (uint32_t id = 1; id <= 2; id++)
+		up(id)->n->opt.snapshot_bytes = 300;
+}
+
+TEST(a_power_cut_at_any_time_of_a_snapshot_and_its_copy_hides_no_record)
+{
+	for (unsigned steps = 0; steps < 120; steps += 3) {
+		start_with_absence();
+		trim_logs();
+		use_small_pages();
+		boot(&w.peer[2]);
+		for (unsigned i = 0; i < 1000 && log_of(3)->v[0].reach == 0; i++)
+			run(STEP_US);
+		for (unsigned i = 0; i < steps; i++) {
+			run(STEP_US);
+			story(3);
+		}
+		node_free(up(3)->n);
+		fake_crash(&w.peer[2].disk, 0);
+		store_mem_crash(w.peer[2].store, some, &w.peer[2].disk);
+		boot(&w.peer[2]);
+		story(3);
+		run(10000000);
+		check_stories(3, "0-39", MSG_HISTORY_WHOLE);
+		stop();
+	}
+}
+
+/* The source takes the request for that of an earlier version, and its response is that of an earlier version. */
+static enum fate by_segment(const struct packet *p)
+{
+	if (p->type == MSG_history_want)
+		((struct packet *)p)->body[p->n - 1] = 0;
+	return DELIVER;
+}
+
+TEST(gaps_and_holes_are_filled_in_the_protocol_of_earlier_versions)
+{
+	start_with_absence();
+	trim_logs();
+	use_small_pages();
+	w.fate = by_segment;
+	boot(&w.peer[2]);
+	run(10000000);
+	check_stories(3, "0-39", MSG_HISTORY_WHOLE);
+	lose_records(3, 5, 15);
+	run(3000000);
+	check_stories(3, "0-39", MSG_HISTORY_WHOLE);
+	damage_change_log(3, BASE);
+	boot(&w.peer[2]);
+	run(10000000);
+	check_stories(3, "0-39", MSG_HISTORY_WHOLE);
+	stop();
+}
+
+TEST(trimming_for_space_does_not_give_up_the_newer_records_of_a_gap)
+{
+	start_with_absence();
+	trim_logs();
+	w.fate = no_copies;
+	boot(&w.peer[2]);
+	run(3000000);
+	CHECK_STR(story(3), "0-19 copying");
+	up(3)->n->opt.stream_bytes = 1000;
+	run(11000000);
+	CHECK_STR(story(3), "copying");
+	up(3)->n->opt.stream_bytes = UINT64_MAX / 2;
+	w.fate = NULL;
+	run(10000000);
+	CHECK_STR(story(3), "20-39");
+	CHECK_INT(state_of(3, BASE).history, MSG_HISTORY_WHOLE);
+	stop();
+}
+
+/* As autoadmin does with each poll.  0: there is no such node. */
+static void name_non_member(uint32_t non_member)
+{
+	struct buf list = { 0 }, needs = { 0 };
+
+	if (non_member != 0)
+		buf_u32(&list, non_member);
+	MSG_LIST_PUT(&needs, log_need,
+	             (&(struct msg_log_need){
+			     .group = BASE, .keeps = MSG_KEEPS_NOTHING, .non_members = buf_view(&list) }),
+	             MSG_VERSION);
+	for (uint32_t id = 1; id <= 2; id++)
+		log_trim_set_needs(up(id)->n, buf_view(&needs));
+	buf_fini(&list);
+	buf_fini(&needs);
+}
+
+static void poll_for(unsigned seconds, uint32_t non_member)
+{
+	while (seconds-- > 0) {
+		name_non_member(non_member);
+		run(1000000);
+	}
+}
+
+/* Node 3 is down and no member any more.  Only it has the records 0-19, and it has no later ones. */
+static void start_with_former_member(void)
+{
+	struct buf config = { 0 };
+	struct peer *p;
+
+	start_with_absence();
+	p = leader(BASE);
+	entry_put_config(&config, 0, (struct entry_member[]){ { 1, PX_STORAGE }, { 2, PX_STORAGE } }, 2);
+	CHECK_INT(group_configure(p->n, replica_find(p->n, BASE), buf_view(&config), 0), RESULT_OK);
+	buf_fini(&config);
+	run(1000000);
+	damage_segment(0);
+}
+
+TEST(no_record_is_lost_before_autoadmin_has_named_the_former_members_and_they_have_responded)
+{
+	start_with_former_member();
+	run(20000000);
+	check_stories(2, "copying 20-39", MSG_HISTORY_COPYING);
+	poll_for(20, 3);
+	check_stories(2, "copying 20-39", MSG_HISTORY_COPYING);
+	boot(&w.peer[2]);
+	poll_for(8, 3);
+	check_stories(2, "0-39", MSG_HISTORY_WHOLE);
+	stop();
+}
+
+TEST(lost_records_are_sought_again_on_a_new_source)
+{
+	start_with_former_member();
+	poll_for(6, 0);
+	check_stories(2, "lost 20-39", MSG_HISTORY_LOST);
+	boot(&w.peer[2]);
+	name_non_member(3);
+	CHECK_INT(state_of(1, BASE).history, MSG_HISTORY_COPYING);
+	run(1000000);
+	check_stories(2, "0-39", MSG_HISTORY_WHOLE);
+	stop();
+}
+
+TEST(a_former_member_that_is_behind_does_not_delay_the_report_of_a_loss)
+{
+	start_with_former_member();
+	damage_segment(0);
+	boot(&w.peer[2]);
+	poll_for(8, 3);
+	check_stories(2, "0-19 lost 30-39", MSG_HISTORY_LOST);
+	stop();
+}
+
+TEST(a_replica_without_rows_gives_its_records)
+{
+	start_with_former_member();
+	boot(&w.peer[2]);
+	replica_find(up(3)->n, BASE)->state = (struct replica_state){ .rows = ROWS_MISSING, .phase = PHASE_RUNNING };
+	replica_state_refresh(up(3)->n, replica_find(up(3)->n, BASE));
+	poll_for(8, 3);
+	check_stories(2, "0-39", MSG_HISTORY_WHOLE);
+	stop();
+}
+
+/* Clients cannot write to a hole, so these entries stand for some that were chosen just before the damage. */
+TEST(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own)
+{
+	struct buf key = { 0 }, end = { 0 };
+
+	start_with_changes(1);
+	trim_first_entry(1);
+	for (unsigned i = 1; i <= 2; i++) {
+		buf_clear(&key);
+		key_begin(&key, w.hasher, (struct value){ .tag = ITEM_S, .body = bytes_str(i == 1 ? "k1" : "k2") });
+		buf_set(&end, buf_view(&key));
+		buf_u8(&end, 0);
+		CHECK(store_mem_hole(up(1)->store, BASE, (struct hole){ buf_view(&key), buf_view(&end) }, 1));
+	}
+	for (unsigned i = 20; i < 25; i++) {
+		struct peer *p = leader(BASE);
+		struct buf ops = { 0 };
+		struct bytes rest, part;
+		struct mutation c;
+		struct msg_op op;
+		char name[16], value[16];
+		uint64_t slot;
+
+		snprintf(name, sizeof name, "k%u", i % 5);
+		snprintf(value, sizeof value, "%u", i);
+		add_item(&ops, name, value, NULL, 0);
+		rest = buf_view(&ops);
+		CHECK(msg_list_next(&rest, &part) && msg_get_op(part, &op, MSG_VERSION));
+		mutation_begin(&c, p->n, replica_find(p->n, BASE));
+		mutation_row(&c, op.key, op.item);
+		CHECK_INT(mutation_propose(&c, 0, &slot), RESULT_OK);
+		mutation_fini(&c);
+		buf_fini(&ops);
+	}
+	run(10000000);
+	CHECK_STR(story(1), "0-20 lost 23-24");
+	CHECK_INT(log_of(1)->n, 2);
+	buf_fini(&key);
+	buf_fini(&end);
+	stop();
+}
+
+CHECK_MAIN(X(records_that_no_replica_has_are_a_gap_between_intact_ones) X(a_stream_begins_after_a_gap_that_has_expired) X(
+	a_hole_costs_only_the_records_that_are_really_missing) X(records_of_an_earlier_version_stay_readable_around_a_gap)
+                   X(a_snapshot_keeps_the_records_that_only_its_receiver_has) X(a_lost_segment_takes_no_other_with_it) X(
+			   a_gap_that_is_filled_leaves_segments_that_earlier_versions_keep)
+                           X(a_power_cut_at_any_time_of_a_snapshot_and_its_copy_hides_no_record) X(
+				   gaps_and_holes_are_filled_in_the_protocol_of_earlier_versions)
+                                   X(trimming_for_space_does_not_give_up_the_newer_records_of_a_gap) X(
+					   no_record_is_lost_before_autoadmin_has_named_the_former_members_and_they_have_responded)
+                                           X(lost_records_are_sought_again_on_a_new_source) X(
+						   a_former_member_that_is_behind_does_not_delay_the_report_of_a_loss)
+                                                   X(a_replica_without_rows_gives_its_records)
+                                                           X(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own))
