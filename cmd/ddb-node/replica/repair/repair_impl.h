@@ -38,7 +38,7 @@ struct repair_rows {
 	uint64_t behind;        /* and the highest canvass.behind of these */
 	bool fetching;          /* the pass is at its end, and tries to extend the log back to `behind` */
 	bool lost;              /* the last pass has found that no source can supply what is left */
-	uint64_t progress_at;   /* when the holes last changed, or the log was extended */
+	uint64_t failed_at;     /* of the first canvass that has failed since the last progress; 0: none has */
 	struct row_patch patch; /* if it is open: as of `slot` */
 	uint64_t slot, patch_at;
 	uint32_t snapshot_from; /* who is asked for a snapshot, until snapshot_until */

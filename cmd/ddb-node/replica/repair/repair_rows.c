@@ -7,7 +7,7 @@
 
 /* in units of retry_us */
 #define LOST_RETRIES 25    /* between passes over rows that nobody has: a new source may have appeared */
-#define STUCK_RETRIES 10   /* without progress; every source that is up has had its turn by then */
+#define STUCK_RETRIES 10   /* without progress; a source that was only slow has had more turns by then */
 #define PATIENCE_RETRIES 5 /* for a snapshot to begin, and for the entries that a source has applied before us */
 
 /* --- from a patch to the store ------------------------------------------------------------------------------------ */
@@ -43,13 +43,13 @@ static void mend_rows(struct node *n, struct group *g, struct repair_rows *r)
 	n->store.ops->mend(n->store.ctx, b, row_patch_range(&r->patch));
 	row_patch_close(&r->patch);
 	r->lost = false;
-	r->progress_at = n->now;
+	r->failed_at = 0;
 }
 
 static void advance_patch(struct node *n, struct group *g, struct repair_rows *r)
 {
 	if (r->slot < g->meta.applied)
-		r->progress_at = n->now;
+		r->failed_at = 0;
 	if (!bring_forward(n, g, r)) {
 		wire_trim_unreadable(n, g, r->slot);
 		row_patch_close(&r->patch);
@@ -120,7 +120,7 @@ void repair_rows_forget(struct node *n, struct group *g)
 	log_fetch_stop(g);
 	begin_pass(r);
 	r->lost = false;
-	r->progress_at = n->now;
+	r->failed_at = 0;
 }
 
 static void judge_pass(struct node *n, const struct group *g, struct repair_rows *r)
@@ -145,7 +145,7 @@ static void fetch_entries(struct node *n, struct group *g, struct repair_rows *r
 	enum log_fetch_result result = log_fetch_run(n, g, r->behind);
 
 	if (g->log_fetch.step == LOG_FETCH_COPY)
-		r->progress_at = n->now;
+		r->failed_at = 0;
 	r->unsure |= result == LOG_FETCH_UNSURE;
 	r->lost &= result != LOG_FETCH_DONE;
 	if (result == LOG_FETCH_DONE)
@@ -173,6 +173,8 @@ static void do_without_sources(struct node *n, struct group *g, struct repair_ro
 	}
 	if (r->canvass.earlier != 0)
 		want_snapshot(n, g, r);
+	if (r->failed_at == 0)
+		r->failed_at = n->now;
 	r->unsure |= r->canvass.unsure;
 	r->behind = MAX(r->behind, r->canvass.behind);
 	holes_intersect(&range, (struct hole){ .until = buf_view(&r->canvass.lacked) });
@@ -210,8 +212,10 @@ bool repair_holds_entries(const struct node *n, const struct group *g)
 
 bool repair_is_stuck(const struct node *n, const struct group *g)
 {
-	return g->repair != NULL &&
-	       (g->repair->rows.lost || n->now >= g->repair->rows.progress_at + STUCK_RETRIES * n->opt.retry_us);
+	const struct repair_rows *r = g->repair != NULL ? &g->repair->rows : NULL;
+
+	return r != NULL &&
+	       (r->lost || (r->failed_at != 0 && n->now >= r->failed_at + STUCK_RETRIES * n->opt.retry_us));
 }
 
 bool repair_rows_run(struct node *n, struct group *g)
