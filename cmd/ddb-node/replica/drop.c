@@ -22,7 +22,7 @@ uint64_t drop_group(struct node *n, struct group *g)
 	struct dropped *d = mem_new(sizeof *d);
 
 	d->group = g->id;
-	split_orphan_children(n, g);
+	split_orphan_children(n, g, UINT64_MAX);
 	log_trim_dropped(n, g);
 	change_log_drop(n, g);
 	group_append(n, g, WAL_SEGMENT_DROPPED, 0, 0, BYTES_NONE);

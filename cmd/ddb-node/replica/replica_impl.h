@@ -535,9 +535,10 @@ void split_apply(struct node *n, struct group *g, uint64_t slot, const struct en
 struct entry split_as_write(const struct group *g, uint64_t slot, const struct entry *e, struct buf *rows);
 /* The store has applied the split.  child: the group that got rows; 0: it is not on this node. */
 void split_applied(struct node *n, struct group *g, uint64_t child);
-void split_orphan_children(struct node *n, const struct group *g); /* g goes before it has given them their rows */
-void split_installed(struct node *n, struct group *g);             /* a snapshot has replaced all rows */
-void split_heard(struct node *n, struct group *g, uint32_t from);  /* a member has accepted something */
+/* g will never give their rows to the children of its splits up to that slot. */
+void split_orphan_children(struct node *n, const struct group *g, uint64_t slot);
+void split_installed(struct node *n, struct group *g);            /* a snapshot has replaced all rows */
+void split_heard(struct node *n, struct group *g, uint32_t from); /* a member has accepted something */
 void split_fini(struct group *g);
 bool split_was_born_at(const struct group *g, uint64_t time); /* by its store */
 

@@ -468,10 +468,10 @@ static void orphan(const struct node *n, struct group *c)
 	log_info("group %llu: fetching the rows from another replica", (unsigned long long)c->id);
 }
 
-void split_orphan_children(struct node *n, const struct group *g)
+void split_orphan_children(struct node *n, const struct group *g, uint64_t slot)
 {
 	for (struct group *c = n->creating > 0 ? n->groups : NULL; c != NULL; c = c->hh.next)
-		if (c->state.rows == ROWS_UNBORN && c->split.parent == g->id)
+		if (c->state.rows == ROWS_UNBORN && c->split.parent == g->id && c->config.slot <= slot)
 			orphan(n, c);
 }
 
@@ -502,15 +502,10 @@ void split_installed(struct node *n, struct group *g)
 {
 	forget_children(g);
 	load_children(g);
-	for (size_t i = 0; i < g->split.n; i++) {
-		struct group *c;
-
+	for (size_t i = 0; i < g->split.n; i++)
 		if (!is_narrow(g, g->split.children[i].low))
 			execute_missed(n, g, &g->split.children[i]);
-		c = unborn_child(n, g, g->split.children[i].group);
-		if (c != NULL)
-			orphan(n, c);
-	}
+	split_orphan_children(n, g, g->meta.applied); /* not by the rows of the splits: a hole may hide these */
 	/*
 	 * A replica without rows may have seen a split that is later than the snapshot.  Carry it out again, as after a
 	 * restart.
