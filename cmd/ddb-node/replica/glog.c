@@ -111,6 +111,18 @@ void glog_fingerprint(struct glog *l, uint64_t slot, const struct entry *e)
 	slot_at(l, slot)->fingerprint = (mixed >> 33 | 1) & 0x7fffffff;
 }
 
+void glog_cache(struct glog *l, uint64_t slot, struct bytes entry)
+{
+	struct glog_slot *s = slot_at(l, slot);
+
+	if (s->entry != NULL)
+		return;
+	s->entry = refbuf_new(entry);
+	l->cached += s->bytes;
+	if (slot < l->cached_from)
+		l->cached_from = slot;
+}
+
 void glog_forget(struct glog *l, uint64_t upto)
 {
 	uint64_t top = glog_top(l);

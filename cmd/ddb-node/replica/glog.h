@@ -36,9 +36,10 @@ size_t glog_bytes(const struct glog *l, uint64_t first, uint64_t last, size_t en
 void glog_set(struct glog *l, uint64_t slot, uint64_t ballot, uint64_t position, struct refbuf *entry, uint32_t bytes);
 /* Notes what tells the entry e at this slot from that of another history: its origin and its timestamp. */
 void glog_fingerprint(struct glog *l, uint64_t slot, const struct entry *e);
-void glog_forget(struct glog *l, uint64_t upto); /* drop cached bytes of slots <= upto */
-void glog_trim(struct glog *l, uint64_t base);   /* remove the slots below base */
-void glog_lower(struct glog *l, uint64_t base);  /* extend downwards, so that slots from base on may be set */
-void glog_reset(struct glog *l, uint64_t base);  /* remove all slots; the next one is base */
+void glog_cache(struct glog *l, uint64_t slot, struct bytes entry); /* keeps a copy, unless it has one */
+void glog_forget(struct glog *l, uint64_t upto);                    /* drop cached bytes of slots <= upto */
+void glog_trim(struct glog *l, uint64_t base);                      /* remove the slots below base */
+void glog_lower(struct glog *l, uint64_t base); /* extend downwards, so that slots from base on may be set */
+void glog_reset(struct glog *l, uint64_t base); /* remove all slots; the next one is base */
 
 #endif

@@ -521,6 +521,24 @@ void snap_durable(struct node *n)
 	}
 }
 
+/*
+ * A replica without rows applies the chosen entries after the snapshot's slot, which may have been in its log for long.
+ * So it reads them into memory before it takes the snapshot.  False: one is unreadable, and a later snapshot is needed.
+ */
+static bool load_entries_after(struct node *n, struct group *g, uint64_t slot)
+{
+	struct buf scratch = { 0 };
+	uint64_t at = g->chosen;
+	struct bytes raw;
+
+	for (; at > slot && wire_entry(n, g, at, &scratch, &raw); at--)
+		glog_cache(&g->log, at, raw);
+	buf_fini(&scratch);
+	if (at > slot)
+		wire_trim_unreadable(n, g, at);
+	return at <= slot;
+}
+
 static bool finish_transfer(struct node *n, struct group *g, const struct msg_snap_rows *m)
 {
 	struct store_meta meta = { .applied = m->slot,
@@ -534,6 +552,8 @@ static bool finish_transfer(struct node *n, struct group *g, const struct msg_sn
 		return false; /* its log is about to begin later, maybe behind this snapshot */
 	if (m->hash.n != sizeof meta.hash.b || m->config.n > sizeof meta.config || m->slot < oldest_of_use(n, g) ||
 	    !wire_config_of_entry(m->config, m->config_slot, &c))
+		return false;
+	if (group_is_rowless(g) && !load_entries_after(n, g, m->slot))
 		return false;
 	memcpy(meta.hash.b, m->hash.p, m->hash.n);
 	memcpy(meta.config, m->config.p, m->config.n);

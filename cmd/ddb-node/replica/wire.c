@@ -209,11 +209,13 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
 	buf_fini(&b);
 }
 
-/* The entry must be applied already, because other entries are in memory or known to be damaged. */
+/* The entries that a replica with rows has yet to apply are in memory, or known to be damaged. */
 void wire_trim_unreadable(struct node *n, struct group *g, uint64_t slot)
 {
-	if (slot > g->meta.applied || slot < g->log.base)
+	if (slot > (group_is_rowless(g) ? g->chosen : g->meta.applied) || slot < g->log.base)
 		return;
+	if (g->submitted.slot < slot)
+		g->submitted.slot = slot;
 	log_err("group %llu: the log record of slot %llu is unreadable; a replica that lacks it gets a snapshot",
 	        (unsigned long long)g->id, (unsigned long long)slot);
 	glog_trim(&g->log, slot + 1);

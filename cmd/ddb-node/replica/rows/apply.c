@@ -320,7 +320,7 @@ void apply_run(struct node *n, struct group *g)
 {
 	struct batch *t;
 
-	if (group_is_log_only(g))
+	if (group_is_log_only(g) && g->state.phase != PHASE_INSTALLING)
 		log_replica_run(n, g);
 	if (!group_applies(g))
 		return;

@@ -220,6 +220,24 @@ TEST(a_third_log_closes_the_gap_between_those_rows_and_their_logs)
 	stop();
 }
 
+/* Node 4 gets the rows of node 3, but cannot read an entry that it would apply to them.  Node 5 has that entry. */
+TEST(an_unreadable_entry_is_fetched_again_before_an_older_snapshot_is_taken)
+{
+	uint64_t digest;
+
+	begin(5);
+	configure("124l");
+	configure("15l4l");
+	change_items();
+	digest = digest_on(1);
+	strand_members_without_rows();
+	glog_at(&on(4)->log, on(4)->chosen - 5)->position++;
+	name_non_members(4, "3");
+	check_recovery(digest);
+	CHECK(pages > 0);
+	stop();
+}
+
 TEST(the_catalogue_finds_them_without_autoadmin)
 {
 	uint64_t digest;
@@ -286,5 +304,6 @@ CHECK_MAIN(X(a_log_replica_brings_the_rows_of_a_lagging_member_up_to_date) X(the
            X(an_older_copy_is_not_used_if_no_log_reaches_it) X(rows_are_not_reported_as_lost_while_a_source_is_silent)
            X(members_without_rows_and_leader_fetch_them_from_a_former_member)
            X(a_third_log_closes_the_gap_between_those_rows_and_their_logs) X(the_catalogue_finds_them_without_autoadmin)
+           X(an_unreadable_entry_is_fetched_again_before_an_older_snapshot_is_taken)
            X(a_former_member_supplies_entries_that_it_does_not_know_to_be_chosen)
            X(an_entry_that_was_never_chosen_is_not_supplied))
