@@ -74,6 +74,18 @@ static const char *remedy_for(const struct autoadmin *a, const struct autoadmin_
 	return "restore a backup, or give them up with `ddb rescue`";
 }
 
+/* A rescue uses only the nodes of one host, so it matters which one. */
+static void name_older_copies(const struct group_view *g, struct buf *text)
+{
+	for (uint32_t i = 0; i < g->n; i++) {
+		const struct replica_report *s = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
+
+		if (s != NULL && s->retains)
+			buf_fmt(text, "; node %s has an older copy of them, which a rescue of its host keeps",
+			        g->node[i]->name);
+	}
+}
+
 static void report_damage(struct autoadmin *a, const struct group_view *g)
 {
 	struct bytes name = g->t != NULL ? g->t->t.name : BYTES_LIT("the catalogue");
@@ -88,8 +100,10 @@ static void report_damage(struct autoadmin *a, const struct group_view *g)
 		buf_bytes(&text, name);
 	buf_fmt(&text,
 	        " are damaged on every replica, so scans and requests for their keys fail, and their partition cannot "
-	        "move; %s; see DAMAGE in ddb-node(8)",
+	        "move; %s",
 	        remedy_for(a, g->t));
+	name_older_copies(g, &text);
+	buf_str(&text, "; see DAMAGE in ddb-node(8)");
 	troubles_set(a, TROUBLES_DAMAGE, name, buf_view(&text));
 	buf_fini(&text);
 }

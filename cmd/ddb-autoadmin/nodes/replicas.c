@@ -142,6 +142,7 @@ static void store_report(struct autoadmin_node *n, const struct msg_group_state 
 	s->expired_early = m->expired_early;
 	s->stream_lost = m->stream_lost;
 	s->damage = m->damage;
+	s->retains = m->retains;
 	s->room = m->room;
 	s->copied = m->copied;
 	s->source = m->source;

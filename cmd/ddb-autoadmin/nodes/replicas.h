@@ -51,7 +51,7 @@ struct replica_report {
 	struct replica_heat heat;      /* through replicas_heat */
 	/* As in msg_group_state.  log_begins 0: the node does not report these. */
 	uint8_t history, keeps;
-	bool stream_lost, trimmed_early, expired_early;
+	bool stream_lost, trimmed_early, expired_early, retains;
 	uint8_t damage; /* enum msg_damage */
 	uint8_t room;   /* enum msg_room */
 	uint32_t source;

@@ -220,6 +220,7 @@ void group_state(struct node *n, struct group *g, struct msg_group_state *out, s
 		.room = (uint8_t)(space_is_paused(n, g) ? MSG_ROOM_FOR_NOTHING : n->env.disk_room(n->env.ctx)),
 		.copied = g->copied,
 		.source = g->source,
+		.retains = g->repair != NULL && store_retained(&n->store, g->id) > 0,
 		.damage = (uint8_t)(n->repairs.unexamined ? MSG_DAMAGE_REPAIRING : repair_state(g)),
 	};
 	change_log_report(n, g, out);

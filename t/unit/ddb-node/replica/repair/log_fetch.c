@@ -226,7 +226,7 @@ TEST(an_unreadable_entry_is_fetched_again_before_an_older_snapshot_is_taken)
 	uint64_t digest;
 
 	begin(5);
-	configure("124l");
+	configure("15l3");
 	configure("15l4l");
 	change_items();
 	digest = digest_on(1);

@@ -1,0 +1,138 @@
+#!/usr/bin/env bats
+# A block is damaged on the only replica that is up to date, or on one that must apply a very large entry.
+# bats file_tags=long
+load bash/helpers
+load bash/damage
+
+MARK=q7Zk2xW9vB4nM6tY
+STOPPED=()
+
+teardown() {
+	resume_all || true
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+	cluster_teardown
+}
+
+# One item has a mark by which to find it in a run.
+start_with_items() {
+	expect_faults
+	little_log
+	daemon_options ddb-autoadmin --one-partition
+	cluster_start
+	ddb node balance off
+	ddb create notes --key id
+	random_items old 1000 600 | ddb load notes
+	ddb put notes "{\"id\":\"marked\",\"value\":\"$MARK\"}"
+	wait_for applied
+}
+
+random_items() { # PREFIX COUNT BYTES
+	head -c $(($2 * $3 * 3 / 4)) /dev/urandom | base64 -w "$3" | awk -v prefix="$1" '{ printf "{\"id\":\"%s%d\",\"value\":\"%s\"}\n", prefix, NR, $0 }'
+}
+
+# The node hangs, and so misses what is written.  The supervisor would restart a node that is killed.
+hang() { # NODE
+	STOPPED+=("$(pid_of ddb-node "$1")")
+	kill -STOP "${STOPPED[-1]}"
+}
+
+resume_all() {
+	[ ${#STOPPED[@]} -eq 0 ] || kill -CONT "${STOPPED[@]}"
+	STOPPED=()
+}
+
+writes_have_removed() { # SEGMENT
+	random_items new 40 100000 | ddb load notes && [ ! -e "$1" ]
+}
+
+write_until_trimmed() { # NODE
+	local segments=("$DDB_HOME/node-$1"/wal/*.seg)
+	wait_for writes_have_removed "${segments[-1]}"
+}
+
+flip_marked_item() { # NODE
+	local run
+	run=$(grep -l "$MARK" "$DDB_HOME/node-$1"/store/*.run)
+	flip_bit "$run" "$(grep -abo "$MARK" "$run" | cut -d : -f 1)"
+}
+
+replicas() { # FILTER
+	ddb status --json | jq -e "[.cluster.tables[].partitions[].replicas] | all($1)" >/dev/null
+}
+
+# The damaged block has a few of 1,000 items, so one of these keys may be in its range.
+takes_writes() {
+	local i written=0
+	for i in {1..5}; do
+		if ddb put notes "{\"id\":\"probe$i\"}" --timeout 3s; then written=$((written + 1)); fi
+	done
+	[ "$written" -ge 4 ]
+}
+
+has_marked_item() {
+	ddb get notes marked --consistent --timeout 3s | grep -q "$MARK"
+}
+
+status_says() { # PATTERN
+	! ddb status >"$TEMP/status" 2>&1 && grep "$1" "$TEMP/status"
+}
+
+@test "the entries of a log replica and the rows of a replica that lags repair the only one that is up to date" {
+	start_with_items
+	ddb node add b2 --zone "$(ddb node list --json | jq -r 'select(.name == "b").zone')"
+	hang b
+	wait_for replicas 'any(.role == "log" and .voting != false)'
+	hang c
+	write_until_trimmed a
+	flip_marked_item a
+	resume_all
+	wait_for has_marked_item
+	wait_for replicas 'map(.node) | sort == ["a", "b", "c"]'
+	wait_for ddb status -q
+	grep -q 'repaired, with' "$DDB_HOME/log/node-a.log"
+	ddb-scrub run --level sums --limit-rate 1G
+	assert_equal "$(ddb scan notes --count --consistent)" 1041
+}
+
+@test "without such a log the replica that lags inherits the hole, and a rescue keeps its older copy of the items" {
+	start_with_items
+	hang c
+	write_until_trimmed a
+	write_until_trimmed b
+	flip_marked_item a
+	flip_marked_item b
+	resume_all
+	wait_for status_says 'node c has an older copy of them'
+	run ! ddb get notes marked --consistent
+	assert_output --partial 'damaged on the disks of all replicas'
+	hang b
+	wait_for takes_writes
+	resume_all
+	ddb down
+	ddb rescue --yes --accept-loss
+	ddb up -d --port "$DDB_PORT" 3>&-
+	wait_for has_marked_item
+	assert_equal "$(ddb scan notes --consistent --select id | grep -c '"old')" 1000
+}
+
+# A list of zeros takes twice as many bytes in a store as DynamoDB counts, so the old images of the batch exceed a frame.
+@test "a replica borrows 20 MB of change records for one entry whose old image it has lost" {
+	local blob n
+	expect_faults
+	cluster_start
+	ddb create grids --key id --sort n:N
+	ddb tail grids --enable --once
+	for n in {1..25}; do
+		jq -cn --argjson n "$n" '{ id: "x", n: $n, cells: [range(200000) | 0] }' | ddb put grids -
+	done
+	wait_for stores_have_all
+	ddb down
+	blob=$(find "$DDB_HOME/node-c/store" -name '*.blob' -size +100k | head -n 1)
+	flip_bit "$blob" $(($(stat -c %s "$blob") / 2))
+	ddb up -d --port "$DDB_PORT" 3>&-
+	ddb call BatchWriteItem "$(jq -cn '{ RequestItems: { grids: [range(1; 26) | { PutRequest: { Item: { id: { S: "x" }, n: { N: tostring } } } }] } }')"
+	wait_for grep -q 'repaired, with' "$DDB_HOME/log/node-c.log"
+	wait_for applied
+	wait_for ddb status -q
+	ddb-scrub run --level sums --limit-rate 1G
+}
