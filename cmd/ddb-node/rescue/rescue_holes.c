@@ -146,34 +146,54 @@ static int most_advanced_first(const void *a, const void *b)
 	return mem_order_u64(&y->slot, &x->slot);
 }
 
+struct copies {
+	struct rescue_group *v;
+	size_t n;
+};
+
 /* The rows that a snapshot with holes has replaced are one more replica that lags, with the id of their store. */
-static void add_retained(struct rescue *r, struct rescue_group of)
+static void add_retained(struct copies *to, const struct rescue_group *of)
 {
-	const struct store store = lsm_store(of.on->store);
+	const struct store store = lsm_store(of->on->store);
 	struct store_meta meta;
 
-	for (uint32_t i = 0; store.ops->meta(store.ctx, retained_id(of.id, i), &meta) == 1; i++)
-		MEM_PUSH(r->spare, r->nspares,
-		         (struct rescue_group){
-				 .id = retained_id(of.id, i), .on = of.on, .slot = meta.applied, .time = meta.clock });
+	for (uint32_t i = 0; store.ops->meta(store.ctx, retained_id(of->id, i), &meta) == 1; i++)
+		MEM_PUSH(to->v, to->n,
+		         (struct rescue_group){ .id = retained_id(of->id, i),
+		                                .on = of->on,
+		                                .slot = meta.applied,
+		                                .time = meta.clock });
+}
+
+static void fill_from_copies(const struct rescue *r, struct rescue_group *g)
+{
+	struct copies copies = { .n = 0 };
+
+	add_retained(&copies, g);
+	for (size_t i = 0; i < r->nspares; i++) {
+		const struct rescue_group *spare = &r->spare[i];
+
+		if (spare->id != g->id)
+			continue;
+		MEM_PUSH(copies.v, copies.n, *spare);
+		add_retained(&copies, spare);
+	}
+	if (copies.n > 0)
+		qsort(copies.v, copies.n, sizeof *copies.v, most_advanced_first);
+	for (size_t i = 0; i < copies.n && g->lost != NULL; i++)
+		fill_from_spare(g, &copies.v[i]);
+	free(copies.v);
 }
 
 bool rescue_holes_close(struct rescue *r)
 {
 	bool any = false;
 
-	for (size_t i = 0, replicas = r->nspares; i < replicas; i++)
-		add_retained(r, r->spare[i]);
-	for (size_t i = 0; i < r->ngroups; i++)
-		add_retained(r, r->group[i]);
-	if (r->nspares > 0)
-		qsort(r->spare, r->nspares, sizeof *r->spare, most_advanced_first);
 	for (struct rescue_group *g = r->group; g < r->group + r->ngroups; g++) {
 		g->lost = copy_of_holes(g);
 		any |= g->lost != NULL;
-		for (size_t i = 0; i < r->nspares && g->lost != NULL; i++)
-			if (r->spare[i].id == g->id || retained_id_group(r->spare[i].id) == g->id)
-				fill_from_spare(g, &r->spare[i]);
+		if (g->lost != NULL)
+			fill_from_copies(r, g);
 		if (has_local_rows(g))
 			widen_to_collections(&g->lost);
 		transfer((struct transfer){ .to = g, .items_until = UINT64_MAX }, g->lost);
