@@ -149,6 +149,35 @@ lose_records() { # [COMMAND...], which runs before
 	has_records 3
 }
 
+# Those of the partition that was written.
+replicas_of_notes() { # FILTER
+	ddb status --json | jq -e ".cluster.tables[] | select(.name == \"notes\").partitions[] | select(.items > 0).replicas | $1"
+}
+
+# bats test_tags=long
+@test "complete replicas: the archive reads from a former member what no member has any more" {
+	local node
+	little_log
+	start_with_stream
+	write 60 # so that a new member gets a snapshot, and not the whole log
+	wait_for replicas_of_notes 'all(.log_begins > 1)'
+	stall_archive
+	write 3
+	ddb node add d --zone zone-a
+	ddb node drain a --no-wait
+	wait_for replicas_of_notes 'any(.node == "a" and .voting == false)'
+	for node in b c; do
+		wipe_node "$node"
+		wait_for replicas_of_notes "any(.node == \"$node\" and .voting != false and .lacks == \"unarchived log\")"
+		wait_for ddb status -q
+	done
+	run -1 ddb node safe a
+	assert_output --partial 'lacks the unarchived log'
+	kill -CONT "$FOLLOWER"
+	has_no_gap
+	ddb node drain a
+}
+
 # bats test_tags=long
 @test "complete replicas: nodes that restart while the archive stalls keep their logs" {
 	temp_dir

@@ -119,6 +119,15 @@ pid_of() { # PROGRAM [NODE]
 	pgrep -o -f -- "^([^ ]*/)?(really-)?$1 --home $DDB_HOME( |\$)${2:+.*--node $2( |\$)}"
 }
 
+# The node loses its disk, and starts again.  It is stopped first, or it would restore its files.
+wipe_node() { # NODE
+	local pid
+	pid=$(pid_of ddb-node "$1")
+	kill -STOP "$pid"
+	mv "$DDB_HOME/node-$1" "$(mktemp -d -p "$TEMP")"
+	kill -KILL "$pid"
+}
+
 # No process of this test's cluster is left.
 nobody() {
 	! pgrep -f -- "--home $DDB_HOME --ready-fd"

@@ -123,22 +123,54 @@ static enum result read_log(const struct push_part *o, uint64_t from, uint32_t b
 	return r;
 }
 
+static bool ask_for_entries(const struct push_part *o, const struct location_part *of, size_t replica,
+                            struct bytes question, struct buf *answer, struct msg_log_part *m)
+{
+	buf_clear(answer);
+	return locate_ask_replica(o->a->link, of, replica, MSG_log_read, question, answer) &&
+	       msg_get_log_part(buf_view(answer), m, MSG_VERSION) && m->result == RESULT_OK;
+}
+
+static bool has_slot(const struct msg_log_part *m, uint64_t slot)
+{
+	return m->first == slot && m->entries.n > 0;
+}
+
 /* Ask each other replica once.  *lost: all of them have answered, and none has the slot. */
 static bool ask_followers(const struct push_part *o, uint64_t from, struct bytes question, struct buf *answer,
                           struct msg_log_part *m, bool *lost)
 {
 	*lost = true;
 	for (size_t i = 1; i < o->at->replicas; i++) {
-		bool told;
+		bool told = ask_for_entries(o, o->at, i, question, answer, m);
 
-		buf_clear(answer);
-		told = locate_ask_replica(o->a->link, o->at, i, MSG_log_read, question, answer) &&
-		       msg_get_log_part(buf_view(answer), m, MSG_VERSION) && m->result == RESULT_OK;
-		if (told && m->first == from && m->entries.n > 0)
+		if (told && has_slot(m, from))
 			return true;
 		*lost &= told && m->chosen >= from;
 	}
 	return false;
+}
+
+/*
+ * A former member keeps its log until the members are complete without it.  The routing map does not name it, so all
+ * nodes are asked.  Most have nothing to do with the partition, so nobody waits for one that is down.
+ */
+static bool ask_former_members(const struct push_part *o, uint64_t from, struct bytes question, struct buf *answer,
+                               struct msg_log_part *m)
+{
+	struct cluster now = { 0 };
+	bool found = false;
+
+	if (o->a->cluster.nodes_n > 0 && cluster_load(o->a->home, &now) == 0)
+		for (size_t i = 0; i < now.nodes_n && !found; i++) {
+			/* locate would wait for the only replica of a partition to start. */
+			const struct location_part node = { .replica = { now.nodes[i].addr, o->at->replica[0] },
+				                            .replicas = 2 };
+
+			found = ask_for_entries(o, &node, 0, question, answer, m) && has_slot(m, from);
+		}
+	cluster_fini(&now);
+	return found;
 }
 
 /*
@@ -160,6 +192,7 @@ static bool read_from_followers(const struct push_part *o, uint64_t from, struct
 	                 MSG_VERSION);
 	while (!(found = ask_followers(o, from, buf_view(&q), answer, m, lost)) && !*lost && rpc_retry(o->a->link, &w))
 		;
+	found = found || ask_former_members(o, from, buf_view(&q), answer, m);
 	buf_fini(&q);
 	return found;
 }
