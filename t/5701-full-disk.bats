@@ -324,9 +324,14 @@ outgrow_one_disk() { # MB delete|grow [encrypted]
 	start 3
 	ddb put notes '{"id":"probe"}'
 	wait_for has_trouble 'node-c: .*has paused . of its replicas'
+	refute ddb node safe b
+	ddb node safe b 2>&1 | grep 'the disk of c is full'
+	ddb node safe c
 	if [ "$2" = delete ]; then
 		seq 500 $(($1 * 21)) | delete_items
 	else
+		has_stall() { ddb status 2>&1 | grep 'node c has made no progress for a minute .* waiting for free disk space on node c'; }
+		wait_for -t 180 has_stall
 		mount -o remount,size=1g "$DDB_HOME/node-c"
 	fi
 	wait_for -t 120 ddb status -q
