@@ -83,8 +83,6 @@ static void put_replica(struct autoadmin *a, struct json_write *w, const struct 
 	json_put_u64(w, "committed", s->committed);
 	json_put_u64(w, "applied", s->applied);
 	json_put_u64(w, "config_slot", s->config_slot);
-	if (s->log_begins > 1)
-		json_put_u64(w, "log_begins", s->log_begins);
 	if (r.role == SAFETY_NON_MEMBER)
 		json_put_bool(w, "voting", false);
 	json_put_optional(w, "lacks", safety_lack_name(r.lacks));
@@ -92,6 +90,8 @@ static void put_replica(struct autoadmin *a, struct json_write *w, const struct 
 		json_put_str(w, "damage", r.lacks & SAFETY_LACKS_LOST_ROWS ? "lost" : "repairing");
 	if (r.accepts == SAFETY_READS || r.accepts == SAFETY_DELETES)
 		json_put_str(w, "room", r.accepts == SAFETY_READS ? "none" : "deletes");
+	if (s->log_begins > 1)
+		json_put_u64(w, "log_begins", s->log_begins);
 	json_write_object_end(w);
 }
 
