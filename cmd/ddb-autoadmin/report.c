@@ -4,7 +4,7 @@
 
 #include "access/records.h"
 #include "balance/completeness.h"
-#include "balance/mover.h"
+#include "balance/drain_check.h"
 #include "balance/rebalance.h"
 #include "balance/redundancy.h"
 #include "catalogue/lease.h"
@@ -172,7 +172,7 @@ static void put_drains(struct autoadmin *a, struct json_write *w)
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		const struct autoadmin_node *n = a->nodes->v[i];
-		const char *why = n->wanted == NODE_DRAINING ? mover_drain_obstacle(a, n) : NULL;
+		const char *why = n->wanted == NODE_DRAINING ? drain_check_obstacle(a, n) : NULL;
 
 		if (why == NULL)
 			continue;

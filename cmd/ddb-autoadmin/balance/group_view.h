@@ -27,6 +27,11 @@ uint32_t group_view_member(const struct group_view *g, const struct autoadmin_no
 uint32_t group_view_leaving(const struct group_view *g); /* its node is draining or lost */
 uint32_t group_view_in_zone(const struct group_view *g, const char *zone);
 
+static inline bool group_view_has_member(const struct group_view *g, const struct autoadmin_node *n)
+{
+	return group_view_member(g, n) < g->n;
+}
+
 /* Has the member n got its rows and the newest configuration, so that it could lead? */
 bool group_view_is_current(const struct group_view *g, const struct autoadmin_node *n);
 /* Would the member n pass the leadership on at once (cmd/ddb-node/replica/leadership/DESIGN)? */

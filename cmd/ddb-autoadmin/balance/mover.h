@@ -12,10 +12,6 @@
 
 #include "balance/growth.h"
 
-#define MOVER_OUTDATED                                                                                       \
-	"a stream would be left only on nodes of an earlier version, which can lose its records in a move; " \
-	"upgrade the nodes first"
-
 /* What one pass has found. */
 struct mover_pass {
 	size_t moves;     /* of replicas, begun */
@@ -32,10 +28,7 @@ void mover_continue(struct autoadmin *a, struct mover_pass *pass);
 /* After that: begin the moves that wait, as far as the budget allows. */
 void mover_begin(struct autoadmin *a, struct mover_pass *pass);
 
-/* Why the drain of n does not get on, and what to do, for people.  NULL: it gets on, or is done. */
-const char *mover_drain_obstacle(struct autoadmin *a, const struct autoadmin_node *n);
-/* Has each replica of n a node to go to?  If not, *outdated says whether MOVER_OUTDATED is the reason. */
-bool mover_can_drain(struct autoadmin *a, const struct autoadmin_node *n, bool *outdated);
+void mover_recount_load(struct autoadmin *a); /* of each node, without the moves that are under way */
 size_t mover_count_replicas(struct autoadmin *a,
                             const struct autoadmin_node *n); /* groups that n has or is a member of */
 

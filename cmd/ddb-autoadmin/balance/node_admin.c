@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "balance/drain_check.h"
 #include "balance/mover.h"
 #include "balance/rebalance.h"
 #include "base/log.h"
@@ -204,7 +205,7 @@ static bool refuse_drain(struct autoadmin *a, struct node_change *w, const struc
 			"it is down, and no other node can take its replicas; if it will not come back, add "
 			"a node and run `ddb node remove --lost` for this one");
 	if (outdated)
-		return refuse_change(a, w, RESULT_UNAVAILABLE, MOVER_OUTDATED);
+		return refuse_change(a, w, RESULT_UNAVAILABLE, DRAIN_CHECK_OUTDATED);
 	if (w->n > 1)
 		return refuse_change(a, w, RESULT_UNAVAILABLE,
 		                     "no other host of its zone can take its replicas, and another zone would have two "
@@ -226,7 +227,7 @@ static const struct autoadmin_node *find_stuck(struct autoadmin *a, const struct
 		w->node[i]->wanted = NODE_DRAINING;
 	}
 	for (size_t i = 0; stuck == NULL && i < w->n; i++)
-		if (was[i] != NODE_DRAINING && !mover_can_drain(a, w->node[i], outdated))
+		if (was[i] != NODE_DRAINING && !drain_check_is_possible(a, w->node[i], outdated))
 			stuck = w->node[i];
 	for (size_t i = 0; i < w->n; i++)
 		w->node[i]->wanted = was[i];

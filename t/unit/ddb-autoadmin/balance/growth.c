@@ -1,7 +1,7 @@
 /* growth, redundancy: the catalogue has node a as its only member, and the other nodes are empty. */
 #include "cmd/ddb-autoadmin/balance/growth.h"
 
-#include "cmd/ddb-autoadmin/balance/mover.h"
+#include "cmd/ddb-autoadmin/balance/drain_check.h"
 #include "cmd/ddb-autoadmin/nodes/nodes.h"
 #include "data/catalogue.h"
 #include "ddb-autoadmin/fake_host.h"
@@ -229,7 +229,7 @@ TEST(a_drain_says_what_it_waits_for)
 	run_for(1000);
 	c = nodes_find(host.a, 3);
 	c->wanted = NODE_DRAINING;
-	CHECK(mover_drain_obstacle(host.a, c) == NULL && !status_has("stalled_drains"));
+	CHECK(drain_check_obstacle(host.a, c) == NULL && !status_has("stalled_drains"));
 	core_peer_down(host.a, 2, host.now);
 	CHECK(status_has("a replica on a node that is down or was removed"));
 	core_peer_down(host.a, 4, host.now);

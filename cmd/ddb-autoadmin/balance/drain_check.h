@@ -1,0 +1,16 @@
+/* drain_check: tells an operator whether a node can be drained, and what its drain is waiting for. */
+#ifndef AUTOADMIN_DRAIN_CHECK_H
+#define AUTOADMIN_DRAIN_CHECK_H
+
+#include "nodes/node.h"
+
+#define DRAIN_CHECK_OUTDATED                                                                                 \
+	"a stream would be left only on nodes of an earlier version, which can lose its records in a move; " \
+	"upgrade the nodes first"
+
+/* Why the drain of n does not get on, and what to do, for people.  NULL: it gets on, or is done. */
+const char *drain_check_obstacle(struct autoadmin *a, const struct autoadmin_node *n);
+/* Has each replica of n a node to go to?  If not, *outdated says whether DRAIN_CHECK_OUTDATED is the reason. */
+bool drain_check_is_possible(struct autoadmin *a, const struct autoadmin_node *n, bool *outdated);
+
+#endif
