@@ -69,18 +69,41 @@ size_t non_members_dismiss(struct autoadmin *a, struct group_view *g, const stru
 	return waiting;
 }
 
+/*
+ * 2: the replica has rows, and runs.  1: it has rows, and may come back, so nobody is to declare them lost; or it runs,
+ * and has a log that may bring older rows up to date.  0: it is no source.
+ */
+static int worth_as_source(const struct replica_report *s)
+{
+	bool runs = node_is_up(s->node) && !s->node->sick;
+
+	if (s->node->wanted == NODE_LOST || node_is_suspended(s->node))
+		return 0;
+	return s->applied > 0 ? 1 + runs : runs && s->committed > 0;
+}
+
+static struct replica_non_members list_sources(const struct autoadmin *a, const struct group_view *g)
+{
+	struct replica_non_members list = { { 0 } };
+	size_t n = 0;
+
+	for (int worth = 2; worth > 0; worth--)
+		for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
+			if (!group_view_has_member(g, s->node) && worth_as_source(s) == worth &&
+			    n < MSG_NON_MEMBERS_MAX)
+				list.incarnation[n++] = s->node->incarnation;
+	return list;
+}
+
 /* The only member keeps the log behind the snapshot of its successor, however long that takes to become complete. */
 void non_members_set_need(struct autoadmin *a, const struct group_view *g, const struct autoadmin_node *joiner)
 {
 	const struct replica_report *s = joiner != NULL && g->n == 1 ? replicas_on(joiner, g->p->group) : NULL;
-	struct replica_need need = {
+	const struct replica_need need = {
+		.non_members = list_sources(a, g),
 		.keeps = completeness_is_archived(a, g->t) ? MSG_KEEPS_UNARCHIVED : MSG_KEEPS_NOTHING,
 		.joiner_from = s != NULL && s->applied > 0 ? s->committed + 1 : 0,
 	};
-	size_t n = 0;
 
-	for (s = replicas_of(a, g->p->group); s != NULL && n < MSG_NON_MEMBERS_MAX; s = s->next)
-		if (!group_view_has_member(g, s->node) && s->applied > 0 && node_is_up(s->node) && !s->node->sick)
-			need.non_members.incarnation[n++] = s->node->incarnation;
 	replicas_set_need(a, g->p->group, &need);
 }

@@ -101,7 +101,26 @@ TEST(a_former_member_stays_until_a_member_that_has_lost_records_has_asked_it)
 	fake_stop(&host);
 }
 
-CHECK_MAIN(X(no_log_replica_stands_in_beside_a_member_without_rows) X(the_only_complete_member_keeps_its_place_while_it_is_away)
+TEST(a_former_member_that_is_down_stays_a_source_until_it_is_given_up)
+{
+	const struct replica_need *need;
+
+	start();
+	nodes_find(host.a, C)->wanted = NODE_DRAINING;
+	world_run(3000);
+	world.replica[D].state = (struct msg_group_state){ .role = PX_STORAGE, .applied = world.slot, .history = MSG_HISTORY_COPYING };
+	world_run(5000);
+	stop_c();
+	need = &replicas_on(nodes_find(host.a, D), CATALOGUE_GROUP)->need;
+	CHECK_INT(need->non_members.incarnation[0], C);
+	nodes_find(host.a, C)->wanted = NODE_LOST;
+	world_run(3000);
+	CHECK_INT(need->non_members.incarnation[0], 0);
+	fake_stop(&host);
+}
+
+CHECK_MAIN(X(a_former_member_that_is_down_stays_a_source_until_it_is_given_up)
+           X(no_log_replica_stands_in_beside_a_member_without_rows) X(the_only_complete_member_keeps_its_place_while_it_is_away)
            X(a_draining_node_loses_its_place_only_when_the_others_are_complete) X(a_draining_node_returns_to_its_place)
            X(a_node_whose_disk_hangs_loses_its_place_only_when_the_others_are_complete)
            X(a_former_member_stays_until_a_member_that_has_lost_records_has_asked_it))
