@@ -3,6 +3,8 @@
 # bats file_tags=long
 load bash/helpers
 
+PAUSE_SECONDS=3 # after autoadmin has noticed: long enough to give the node's place to a log replica, and to promote that
+
 teardown() {
 	[ -z "${PAUSED:-}" ] || kill -CONT "$PAUSED" 2>/dev/null || :
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
@@ -45,12 +47,11 @@ has_nodes_down() { # NUMBER
 	ddb node list --json | jq -se "map(select(.up | not)) | length == $1"
 }
 
-# For longer than autoadmin needs to notice, and to put a log replica in its place if it wants to.
 pause() { # NODE
 	PAUSED=$(pid_of ddb-node "$1")
 	kill -STOP "$PAUSED"
 	wait_for has_nodes_down 1
-	sleep 3
+	sleep "$PAUSE_SECONDS"
 	kill -CONT "$PAUSED"
 	wait_for has_nodes_down 0
 }

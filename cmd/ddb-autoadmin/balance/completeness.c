@@ -64,7 +64,7 @@ static unsigned lacks_of_rows(const struct autoadmin *a, const struct group_view
 	return holes;
 }
 
-/* A loss is final only when the replica has asked all non-members, so it must know of them.  Earlier versions cannot. */
+/* A loss is final only when the replica knows all non-members, and has asked them.  Earlier versions cannot ask. */
 static unsigned lacks_of_change_log(const struct autoadmin *a, const struct group_view *g,
                                     const struct replica_report *s)
 {

@@ -145,7 +145,7 @@ static bool is_awaited(struct autoadmin *a, const struct replica_report *s, uint
 	return false;
 }
 
-/* The log replica holds the place of the absent member.  Giving that place to another node is the last step of a move. */
+/* The log replica holds the place of the absent member.  To give it to another node is to finish a move. */
 static bool may_give_place_to(const struct autoadmin *a, const struct group_view *g, uint32_t at,
                               const struct autoadmin_node *n)
 {

@@ -70,8 +70,8 @@ size_t non_members_dismiss(struct autoadmin *a, struct group_view *g, const stru
 }
 
 /*
- * 2: the replica has rows, and runs.  1: it has rows, and may come back, so nobody is to declare them lost; or it runs,
- * and has a log that may bring older rows up to date.  0: it is no source.
+ * 2: the replica has rows or change records, and runs.  1: it has them and may come back, so nobody is to declare them
+ * lost; or it runs, and has a log that may bring older rows up to date.  0: it is no source.
  */
 static int worth_as_source(const struct replica_report *s)
 {
@@ -79,7 +79,7 @@ static int worth_as_source(const struct replica_report *s)
 
 	if (s->node->wanted == NODE_LOST || node_is_suspended(s->node))
 		return 0;
-	return s->applied > 0 ? 1 + runs : runs && s->committed > 0;
+	return s->applied > 0 || s->first_stream > 0 ? 1 + runs : runs && s->committed > 0;
 }
 
 static struct replica_non_members list_sources(const struct autoadmin *a, const struct group_view *g)

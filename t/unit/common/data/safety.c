@@ -179,13 +179,12 @@ TEST(the_successor_of_the_only_member_must_be_complete_and_have_room)
 	CHECK_INT(ask(SAFETY_GOES, SET(A), SET(D)).lacking, D);
 }
 
-TEST(a_former_log_replica_is_needed_only_for_rows)
+TEST(a_former_log_replica_may_have_the_only_unarchived_log)
 {
 	start();
 	part.replica[D].lacks = SAFETY_LACKS_ROWS;
-	part.replica[C].lacks = SAFETY_LACKS_CHANGE_LOG;
 	CHECK(ask(SAFETY_GOES, SET(D), 0).safe);
-	part.replica[C].lacks = SAFETY_LACKS_ENTRIES;
+	part.replica[C].lacks = SAFETY_LACKS_LOG;
 	CHECK(!ask(SAFETY_GOES, SET(D), 0).safe);
 }
 
@@ -198,4 +197,4 @@ CHECK_MAIN(X(one_member_of_three_may_stop) X(a_member_without_room_is_no_substit
            X(a_replica_goes_only_if_all_members_that_stay_are_complete)
            X(the_last_report_of_a_member_that_is_down_proves_nothing) X(a_node_that_was_given_up_is_replaced_at_once)
            X(the_successor_of_the_only_member_must_be_complete_and_have_room)
-           X(a_former_log_replica_is_needed_only_for_rows))
+           X(a_former_log_replica_may_have_the_only_unarchived_log))
