@@ -48,24 +48,18 @@ void fresh_heard(struct node *n, struct group *g, uint64_t chosen)
 
 void fresh_renew(struct node *n, struct group *g)
 {
-	struct buf b = { 0 };
-
 	if (g->px.leader == 0 || g->px.leader == n->self || n->now < g->fresh.ask_at)
 		return;
 	g->fresh.ask_at = n->now + RENEW_US;
-	msg_put_chosen_ask(&b,
-	                   &(struct msg_chosen_ask){
-				   .group = g->id, .from = n->self, .restart_id = n->restart_id, .asked = n->now },
-	                   MSG_VERSION);
-	turn_send(n, g->px.leader, MSG_chosen_ask, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, g->px.leader, 0, chosen_ask,
+	          &(struct msg_chosen_ask){
+			  .group = g->id, .from = n->self, .restart_id = n->restart_id, .asked = n->now });
 }
 
 /* A leader without a lease may have been replaced, so it does not answer. */
 void fresh_on_ask(struct node *n, struct bytes body)
 {
 	struct msg_chosen_ask m;
-	struct buf b = { 0 };
 	struct group *g;
 
 	if (!msg_get_chosen_ask(body, &m, MSG_VERSION) || m.from == 0) {
@@ -75,12 +69,9 @@ void fresh_on_ask(struct node *n, struct bytes body)
 	g = replica_find(n, m.group);
 	if (g == NULL || !group_is_started(g) || !px_may_serve(&g->px, n->now))
 		return;
-	msg_put_chosen_told(&b,
-	                    &(struct msg_chosen_told){
-				    .group = g->id, .restart_id = m.restart_id, .asked = m.asked, .chosen = g->chosen },
-	                    MSG_VERSION);
-	turn_send(n, m.from, MSG_chosen_told, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, m.from, 0, chosen_told,
+	          &(struct msg_chosen_told){
+			  .group = g->id, .restart_id = m.restart_id, .asked = m.asked, .chosen = g->chosen });
 }
 
 void fresh_on_answer(struct node *n, struct bytes body)

@@ -221,7 +221,7 @@ void heartbeat_list_again(struct node *n, struct group *g)
 
 static void send_heartbeat(struct node *n, struct heartbeat_peer *p)
 {
-	struct buf b = { 0 }, changes = { 0 };
+	struct buf changes = { 0 };
 	uint64_t after = p->sent;
 
 	for (const struct listing *l = last_listing(p); l != NULL && l->at > after; l = l->hh.prev)
@@ -230,18 +230,15 @@ static void send_heartbeat(struct node *n, struct heartbeat_peer *p)
 	p->beat = MAX(p->beat + 1, n->now * STAMPS_PER_US);
 	p->sent = p->changed;
 	p->sent_whole = after == 0;
-	msg_put_heartbeat(&b,
-	                  &(struct msg_heartbeat){ .from = n->self,
-	                                           .to = p->replica,
-	                                           .nonce = p->beat + n->restart_id,
-	                                           .lease_us = n->opt.lease_us,
-	                                           .restart_id = n->restart_id,
-	                                           .after = after,
-	                                           .upto = n->list_upto,
-	                                           .list = buf_view(&changes) },
-	                  MSG_VERSION);
-	turn_send(n, p->replica, MSG_heartbeat, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, p->replica, 0, heartbeat,
+	          &(struct msg_heartbeat){ .from = n->self,
+	                                   .to = p->replica,
+	                                   .nonce = p->beat + n->restart_id,
+	                                   .lease_us = n->opt.lease_us,
+	                                   .restart_id = n->restart_id,
+	                                   .after = after,
+	                                   .upto = n->list_upto,
+	                                   .list = buf_view(&changes) });
 	buf_fini(&changes);
 }
 
@@ -481,7 +478,7 @@ static void put_uncovered(struct node *n, struct heartbeat_peer *p, struct buf *
 
 void heartbeat_on_beat(struct node *n, struct bytes body)
 {
-	struct buf b = { 0 }, uncovered = { 0 };
+	struct buf uncovered = { 0 };
 	struct msg_heartbeat m;
 	struct heartbeat_peer *p;
 	uint64_t upto = 0;
@@ -498,17 +495,14 @@ void heartbeat_on_beat(struct node *n, struct bytes body)
 		if (until > lease_of(n, p)->granted_until)
 			lease_of(n, p)->granted_until = until;
 	}
-	msg_put_heartbeat_ack(&b,
-	                      &(struct msg_heartbeat_ack){ .from = n->self,
-	                                                   .to = m.from,
-	                                                   .nonce = m.nonce,
-	                                                   .upto = upto,
-	                                                   .full = (uint8_t)n->env.disk_room(n->env.ctx),
-	                                                   .uncovered = buf_view(&uncovered),
-	                                                   .unfit = buf_view(&n->leadership.report) },
-	                      MSG_VERSION);
-	turn_send(n, m.from, MSG_heartbeat_ack, buf_view(&b), n->alive_end);
-	buf_fini(&b);
+	TURN_SEND(n, m.from, n->alive_end, heartbeat_ack,
+	          &(struct msg_heartbeat_ack){ .from = n->self,
+	                                       .to = m.from,
+	                                       .nonce = m.nonce,
+	                                       .upto = upto,
+	                                       .full = (uint8_t)n->env.disk_room(n->env.ctx),
+	                                       .uncovered = buf_view(&uncovered),
+	                                       .unfit = buf_view(&n->leadership.report) });
 	buf_fini(&uncovered);
 }
 

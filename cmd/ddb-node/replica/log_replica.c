@@ -84,7 +84,7 @@ static uint64_t begin_slot(const struct group *g, uint32_t replica)
 /* want: the question about our checkpoint; NULL: the replica's log is to begin. */
 static void send_log_state(struct node *n, struct group *g, uint32_t replica, const struct msg_log_want *want)
 {
-	struct buf b = { 0 }, config = { 0 };
+	struct buf config = { 0 };
 	struct msg_log_told m = { .group = g->id,
 		                  .from = n->self,
 		                  .to = replica,
@@ -99,10 +99,8 @@ static void send_log_state(struct node *n, struct group *g, uint32_t replica, co
 	} else if (want->id != 0) {
 		discard_answer(n, g, want, &m);
 	}
-	msg_put_log_told(&b, &m, MSG_VERSION);
-	turn_send(n, replica, MSG_log_told, buf_view(&b), 0);
+	TURN_SEND(n, replica, 0, log_told, &m);
 	buf_fini(&config);
-	buf_fini(&b);
 }
 
 /*
@@ -162,15 +160,11 @@ void log_replica_on_want(struct node *n, struct bytes body)
 
 void log_replica_send_want(struct node *n, const struct group *g, uint32_t to, struct msg_log_want m)
 {
-	struct buf b = { 0 };
-
 	m.group = g->id;
 	m.from = n->self;
 	m.to = to;
 	m.begun = !group_is_log_only(g) || g->log_only->begun;
-	msg_put_log_want(&b, &m, MSG_VERSION);
-	turn_send(n, to, MSG_log_want, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, to, 0, log_want, &m);
 }
 
 void log_replica_ask(struct node *n, struct group *g)

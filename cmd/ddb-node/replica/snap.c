@@ -93,24 +93,20 @@ static bool fill_chunk(struct node *n, struct snap_out *s)
 
 static void send_holes(struct node *n, struct snap_out *s)
 {
-	struct buf b = { 0 }, list = { 0 };
+	struct buf list = { 0 };
 
 	while (owes_holes(s) && list.n < n->opt.snapshot_bytes) {
 		const struct hole *h = &s->holes->v[s->holes_sent++];
 
 		MSG_LIST_PUT(&list, row, (&(struct msg_row){ h->from, h->until }), MSG_VERSION);
 	}
-	msg_put_snap_holes(
-		&b, &(struct msg_snap_holes){ s->group, n->self, s->replica, s->transfer, s->sent++, buf_view(&list) },
-		MSG_VERSION);
-	turn_send(n, s->replica, MSG_snap_holes, buf_view(&b), 0);
+	TURN_SEND(n, s->replica, 0, snap_holes,
+	          &(struct msg_snap_holes){ s->group, n->self, s->replica, s->transfer, s->sent++, buf_view(&list) });
 	buf_fini(&list);
-	buf_fini(&b);
 }
 
 static void send_rows(struct node *n, struct snap_out *s)
 {
-	struct buf b = { 0 };
 	struct msg_snap_rows m = {
 		.group = s->group,
 		.from = n->self,
@@ -129,11 +125,9 @@ static void send_rows(struct node *n, struct snap_out *s)
 		m.config_slot = s->meta.config_slot;
 		m.config = (struct bytes){ s->meta.config, s->meta.config_bytes };
 	}
-	msg_put_snap_rows(&b, &m, MSG_VERSION);
-	turn_send(n, s->replica, MSG_snap_rows, buf_view(&b), 0);
+	TURN_SEND(n, s->replica, 0, snap_rows, &m);
 	buf_clear(&s->rows);
 	s->passed = 0;
-	buf_fini(&b);
 }
 
 static void send_chunk(struct node *n, struct snap_out *s)
@@ -291,13 +285,10 @@ void snap_ask(struct node *n, struct group *g, uint32_t replica)
 {
 	struct msg_snap_want m = { g->id, n->self, replica, MAX(oldest_of_use(n, g), 1) - 1,
 		                   px_is_member(&g->config, n->self) };
-	struct buf b = { 0 };
 
 	if (!space_may_fetch(n, g))
 		return;
-	msg_put_snap_want(&b, &m, MSG_VERSION);
-	turn_send(n, replica, MSG_snap_want, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, replica, 0, snap_want, &m);
 }
 
 /* A future member gains nothing from the outdated rows of a former one, because it has no log to continue them. */
@@ -326,11 +317,7 @@ void snap_on_want(struct node *n, struct bytes body)
 
 static void send_got(struct node *n, const struct msg_snap_got *m)
 {
-	struct buf b = { 0 };
-
-	msg_put_snap_got(&b, m, MSG_VERSION);
-	turn_send(n, m->to, MSG_snap_got, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, m->to, 0, snap_got, m);
 }
 
 static void refuse_chunk(struct node *n, const struct msg_snap_rows *m)

@@ -6,7 +6,7 @@
 #ifndef NODE_REPLICA_TURN_H
 #define NODE_REPLICA_TURN_H
 
-#include "base/bytes.h"
+#include "proto/msg.h"
 
 struct node;
 struct group;
@@ -21,6 +21,22 @@ void turn_send(struct node *n, uint32_t replica, unsigned type, struct bytes bod
 void turn_send_all(struct node *n, unsigned type, struct bytes body); /* to all nodes, this one included */
 /* Answer a request once the log is durable up to end. */
 void turn_answer(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t end);
+
+/* The same for a message that is not encoded yet.  The last argument points to a struct msg_NAME. */
+#define TURN_SEND(n, replica, end, name, ...)                                 \
+	do {                                                                  \
+		struct buf turn_body = { 0 };                                 \
+		msg_put_##name(&turn_body, __VA_ARGS__, MSG_VERSION);         \
+		turn_send(n, replica, MSG_##name, buf_view(&turn_body), end); \
+		buf_fini(&turn_body);                                         \
+	} while (0)
+#define TURN_ANSWER(n, conn, rid, end, name, ...)                                 \
+	do {                                                                      \
+		struct buf turn_body = { 0 };                                     \
+		msg_put_##name(&turn_body, __VA_ARGS__, MSG_VERSION);             \
+		turn_answer(n, conn, rid, MSG_##name, buf_view(&turn_body), end); \
+		buf_fini(&turn_body);                                             \
+	} while (0)
 
 /* For node.c, which runs the turn. */
 void turn_begin(struct node *n, uint64_t now);

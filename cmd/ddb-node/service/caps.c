@@ -173,7 +173,7 @@ static void put_hot(const struct group *g, const struct load_summary *summary, s
 
 void caps_list_hot(struct node *n, uint64_t conn, uint64_t rid)
 {
-	struct buf list = { 0 }, b = { 0 };
+	struct buf list = { 0 };
 	struct load_summary summary;
 
 	for (struct caps *c = LIST_FIRST(&service_of(n)->loaded), *next; c != NULL; c = next) {
@@ -183,8 +183,6 @@ void caps_list_hot(struct node *n, uint64_t conn, uint64_t rid)
 		else if (load_is_idle(c->load))
 			forget_load(c);
 	}
-	msg_put_hot_told(&b, &(struct msg_hot_told){ buf_view(&list) }, MSG_VERSION);
-	turn_answer(n, conn, rid, MSG_hot_told, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_ANSWER(n, conn, rid, 0, hot_told, &(struct msg_hot_told){ buf_view(&list) });
 	buf_fini(&list);
 }

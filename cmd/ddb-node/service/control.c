@@ -258,7 +258,7 @@ static struct group *first_of_page(const struct node *n, const struct msg_node_s
 /* A status request fences as a command does.  So a former autoadmin cannot change what the new one has been told. */
 static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
-	struct buf b = { 0 }, groups = { 0 };
+	struct buf groups = { 0 };
 	struct msg_node_status m;
 	struct group *g;
 	enum result r = hung_disk_is_ours(n) || standing_is_suspended(n) ? RESULT_UNAVAILABLE
@@ -274,23 +274,20 @@ static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct by
 	for (uint32_t i = 0; g != NULL && (m.limit == 0 || i < m.limit); i++, g = replica_next(n, g))
 		if (group_is_ready(g))
 			put_state(n, g, &groups);
-	msg_put_node_state(&b,
-	                   &(struct msg_node_state){ .result = (uint16_t)r,
-	                                             .incarnation = replica_self(n),
-	                                             .log_bytes = replica_log_bytes(n),
-	                                             .groups = buf_view(&groups),
-	                                             .stream_cut = replica_metrics(n)->change_log_cut.v,
-	                                             .standing = (uint8_t)standing_of(n),
-	                                             .witness = standing_witness(n),
-	                                             .diverged = standing_diverged(n),
-	                                             .next_group = g != NULL ? group_id(g) : 0,
-	                                             .next_serial = g != NULL ? group_serial(g) : 0,
-	                                             .damaged_files = replica_metrics(n)->damaged_files.v,
-	                                             .repairing = (uint32_t)repair_count(n),
-	                                             .repair_bytes = replica_metrics(n)->repair_bytes.v },
-	                   MSG_VERSION);
-	turn_answer(n, conn, rid, MSG_node_state, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_ANSWER(n, conn, rid, 0, node_state,
+	            &(struct msg_node_state){ .result = (uint16_t)r,
+	                                      .incarnation = replica_self(n),
+	                                      .log_bytes = replica_log_bytes(n),
+	                                      .groups = buf_view(&groups),
+	                                      .stream_cut = replica_metrics(n)->change_log_cut.v,
+	                                      .standing = (uint8_t)standing_of(n),
+	                                      .witness = standing_witness(n),
+	                                      .diverged = standing_diverged(n),
+	                                      .next_group = g != NULL ? group_id(g) : 0,
+	                                      .next_serial = g != NULL ? group_serial(g) : 0,
+	                                      .damaged_files = replica_metrics(n)->damaged_files.v,
+	                                      .repairing = (uint32_t)repair_count(n),
+	                                      .repair_bytes = replica_metrics(n)->repair_bytes.v });
 	buf_fini(&groups);
 }
 
@@ -308,17 +305,14 @@ static void clock_status(struct node *n, uint64_t conn, uint64_t rid)
 {
 	const struct clocks *c = replica_clocks(n);
 	uint8_t state = c->latest == c->state ? (uint8_t)c->state : MSG_CLOCK_UNSETTLED;
-	struct buf b = { 0 };
 
-	msg_put_clock_state(&b, &(struct msg_clock_state){ state, (uint64_t)clocks_ahead_us(c), clocks_spread_us(c) },
-	                    MSG_VERSION);
-	turn_answer(n, conn, rid, MSG_clock_state, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_ANSWER(n, conn, rid, 0, clock_state,
+	            &(struct msg_clock_state){ state, (uint64_t)clocks_ahead_us(c), clocks_spread_us(c) });
 }
 
 static void answer_proposal(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
-	struct buf b = { 0 }, members = { 0 };
+	struct buf members = { 0 };
 	struct msg_group_proposal m;
 	const struct group *g;
 	uint64_t slot;
@@ -329,9 +323,7 @@ static void answer_proposal(struct node *n, uint64_t conn, uint64_t rid, struct 
 	}
 	g = replica_find(n, m.group);
 	slot = g != NULL ? group_proposed(g, &members) : 0;
-	msg_put_group_proposed(&b, &(struct msg_group_proposed){ m.group, slot, buf_view(&members) }, MSG_VERSION);
-	turn_answer(n, conn, rid, MSG_group_proposed, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_ANSWER(n, conn, rid, 0, group_proposed, &(struct msg_group_proposed){ m.group, slot, buf_view(&members) });
 	buf_fini(&members);
 }
 

@@ -324,23 +324,20 @@ void heat_tell(struct node *n, uint64_t conn, uint64_t rid)
 	const struct heat_meter *m = meter_of(n);
 	const struct pressure *p = &m->pressure;
 	double excess = excess_by_log_rate(m);
-	struct buf list = { 0 }, b = { 0 };
+	struct buf list = { 0 };
 	const struct heat *h;
 
 	LIST_FOREACH(h, &m->warm, warm)
 		put_heat(h, excess, &list);
-	msg_put_pressure_told(&b,
-	                      &(struct msg_pressure_told){
-				      .pressure = pressure_millionths(pressure_of(p)),
-				      .loop = pressure_millionths(p->loop),
-				      .sync = pressure_millionths(p->sync),
-				      .disk_bytes = p->totals.disk_bytes,
-				      .free_bytes = p->totals.free_bytes,
-				      .disk_low = p->totals.disk_low,
-				      .groups = buf_view(&list),
-			      },
-	                      MSG_VERSION);
-	turn_answer(n, conn, rid, MSG_pressure_told, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_ANSWER(n, conn, rid, 0, pressure_told,
+	            &(struct msg_pressure_told){
+			    .pressure = pressure_millionths(pressure_of(p)),
+			    .loop = pressure_millionths(p->loop),
+			    .sync = pressure_millionths(p->sync),
+			    .disk_bytes = p->totals.disk_bytes,
+			    .free_bytes = p->totals.free_bytes,
+			    .disk_low = p->totals.disk_low,
+			    .groups = buf_view(&list),
+		    });
 	buf_fini(&list);
 }

@@ -114,7 +114,6 @@ static void send_digests(struct node *n, struct group *g, uint64_t conn, uint64_
 		                      .hash = { meta->hash.b, sizeof meta->hash.b },
 		                      .items = meta->estimated ? DIGEST_UNCOUNTED : meta->rows,
 		                      .bytes = meta->estimated ? DIGEST_UNCOUNTED : meta->bytes };
-	struct buf out = { 0 };
 
 	if (service->sums == NULL)
 		service->sums = digest_hasher_new();
@@ -123,12 +122,10 @@ static void send_digests(struct node *n, struct group *g, uint64_t conn, uint64_
 		part.next = buf_view(&s.next);
 		part.buckets = buf_view(&s.buckets);
 		part.rows = buf_view(&s.rows);
-		msg_put_sums_part(&out, &part, MSG_VERSION);
-		turn_answer(n, conn, rid, MSG_sums_part, buf_view(&out), 0);
+		TURN_ANSWER(n, conn, rid, 0, sums_part, &part);
 	} else if (!attempt_missed(n)) {
 		reply_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_INTERNAL, "damaged");
 	}
-	buf_fini(&out);
 	buf_fini(&s.buckets);
 	buf_fini(&s.rows);
 	buf_fini(&s.next);

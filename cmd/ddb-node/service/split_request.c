@@ -252,12 +252,8 @@ static const char *choose_point(struct node *n, struct group *g, struct bytes wa
 
 static void refuse_split(struct node *n, uint64_t conn, uint64_t rid, enum result r, const char *text)
 {
-	struct buf b = { 0 };
-
-	msg_put_group_parted(&b, &(struct msg_group_parted){ .result = (uint16_t)r, .text = bytes_str(text) },
-	                     MSG_VERSION);
-	turn_answer(n, conn, rid, MSG_group_parted, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_ANSWER(n, conn, rid, 0, group_parted,
+	            &(struct msg_group_parted){ .result = (uint16_t)r, .text = bytes_str(text) });
 }
 
 static bool is_backfilling(const struct index_set *set)
@@ -271,13 +267,11 @@ static bool is_backfilling(const struct index_set *set)
 static void answer_split(struct node *n, struct group *g, const struct msg_group_split *m, uint64_t conn, uint64_t rid)
 {
 	struct msg_group_parted a = { .result = RESULT_OK };
-	struct buf b = { 0 }, partition = { 0 };
+	struct buf partition = { 0 };
 
 	split_find(n, g, m->child, &a.time, &a.slot, &partition);
 	a.partition = buf_view(&partition);
-	msg_put_group_parted(&b, &a, MSG_VERSION);
-	turn_answer(n, conn, rid, MSG_group_parted, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_ANSWER(n, conn, rid, 0, group_parted, &a);
 	buf_fini(&partition);
 }
 

@@ -7,26 +7,23 @@
 static void send_stream_page(struct node *n, const struct group *g, uint64_t conn, uint64_t rid,
                              const struct change_log_page *p)
 {
-	struct buf out = { 0 }, partition = { 0 };
+	struct buf partition = { 0 };
 
 	group_partition(g, &partition);
-	msg_put_changes_page(&out,
-	                     &(struct msg_changes_page){
-				     .result = RESULT_OK,
-				     .partition = buf_view(&partition),
-				     .changes = buf_view(&p->changes),
-				     .next_time = p->next_time,
-				     .next_n = p->next_n,
-				     .oldest_time = p->oldest,
-				     .oldest_n = p->oldest_n,
-				     .more = p->more,
-				     .ended = p->ended,
-				     .missed = (uint8_t)p->missed,
-			     },
-	                     MSG_VERSION);
-	turn_answer(n, conn, rid, MSG_changes_page, buf_view(&out), 0);
+	TURN_ANSWER(n, conn, rid, 0, changes_page,
+	            &(struct msg_changes_page){
+			    .result = RESULT_OK,
+			    .partition = buf_view(&partition),
+			    .changes = buf_view(&p->changes),
+			    .next_time = p->next_time,
+			    .next_n = p->next_n,
+			    .oldest_time = p->oldest,
+			    .oldest_n = p->oldest_n,
+			    .more = p->more,
+			    .ended = p->ended,
+			    .missed = (uint8_t)p->missed,
+		    });
 	buf_fini(&partition);
-	buf_fini(&out);
 }
 
 /*

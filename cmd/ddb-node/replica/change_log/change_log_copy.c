@@ -158,8 +158,6 @@ static void next_source(struct change_log_copy *c, bool later)
 
 static void request_page(struct node *n, const struct group *g, struct change_log_copy *c)
 {
-	struct buf b = { 0 };
-
 	if (c->asked > 0 ? n->now < c->sent + n->opt.retry_us : replica_disk_full(n) || snap_store_is_behind(n))
 		return;
 	if (c->asked == 0) {
@@ -167,18 +165,15 @@ static void request_page(struct node *n, const struct group *g, struct change_lo
 		c->asked = n->now;
 	}
 	c->sent = n->now;
-	msg_put_history_want(&b,
-	                     &(struct msg_history_want){ .group = g->id,
-	                                                 .from = n->self,
-	                                                 .to = c->source.replica,
-	                                                 .before = change_log_time(c->until),
-	                                                 .chapter = c->chapter,
-	                                                 .after_time = change_log_time(c->after),
-	                                                 .after_n = change_log_ordinal(c->after),
-	                                                 .by_position = true },
-	                     MSG_VERSION);
-	turn_send(n, c->source.replica, MSG_history_want, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, c->source.replica, 0, history_want,
+	          &(struct msg_history_want){ .group = g->id,
+	                                      .from = n->self,
+	                                      .to = c->source.replica,
+	                                      .before = change_log_time(c->until),
+	                                      .chapter = c->chapter,
+	                                      .after_time = change_log_time(c->after),
+	                                      .after_n = change_log_ordinal(c->after),
+	                                      .by_position = true });
 }
 
 /* Continue the round for this gap, or begin one.  False: it is over. */

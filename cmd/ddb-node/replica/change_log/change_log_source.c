@@ -5,8 +5,6 @@
 
 static void send_part(struct node *n, const struct msg_history_want *m, struct msg_history_part *part)
 {
-	struct buf b = { 0 };
-
 	part->group = m->group;
 	part->from = n->self;
 	part->to = m->from;
@@ -15,9 +13,7 @@ static void send_part(struct node *n, const struct msg_history_want *m, struct m
 	part->after_time = m->after_time;
 	part->after_n = m->after_n;
 	part->by_position = m->by_position;
-	msg_put_history_part(&b, part, MSG_VERSION);
-	turn_send(n, m->from, MSG_history_part, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, m->from, 0, history_part, part);
 }
 
 /* g may be NULL. */

@@ -14,16 +14,9 @@ static uint64_t own_wall_us(const struct node *n)
 /* replica 0: all other nodes. */
 static void send_clock_ask(struct node *n, uint32_t replica, bool in_return, uint64_t end)
 {
-	struct buf b = { 0 };
-
-	msg_put_clock_ask(&b,
-	                  &(struct msg_clock_ask){ .from = n->self,
-	                                           .restart_id = n->restart_id,
-	                                           .asked = n->now,
-	                                           .in_return = in_return },
-	                  MSG_VERSION);
-	turn_send(n, replica, MSG_clock_ask, buf_view(&b), end);
-	buf_fini(&b);
+	TURN_SEND(n, replica, end, clock_ask,
+	          &(struct msg_clock_ask){
+			  .from = n->self, .restart_id = n->restart_id, .asked = n->now, .in_return = in_return });
 }
 
 static uint32_t clock_source_of(const struct node *n, uint32_t replica)
@@ -40,21 +33,15 @@ void skew_ask_first(struct node *n, uint32_t replica, uint64_t end)
 void skew_on_ask(struct node *n, struct bytes body)
 {
 	struct msg_clock_ask m;
-	struct buf b = { 0 };
 
 	if (!msg_get_clock_ask(body, &m, MSG_VERSION) || m.from == 0 || m.from == n->self) {
 		replica_bad_message(n);
 		return;
 	}
 	heartbeat_heard(n, m.from); /* before protocol version 10, a node answers only heartbeats of known members */
-	msg_put_clock_told(&b,
-	                   &(struct msg_clock_told){ .from = n->self,
-	                                             .restart_id = m.restart_id,
-	                                             .asked = m.asked,
-	                                             .wall = own_wall_us(n) },
-	                   MSG_VERSION);
-	turn_send(n, m.from, MSG_clock_told, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, m.from, 0, clock_told,
+	          &(struct msg_clock_told){
+			  .from = n->self, .restart_id = m.restart_id, .asked = m.asked, .wall = own_wall_us(n) });
 	if (!m.in_return && clocks_wants(&n->clocks, clock_source_of(n, m.from)))
 		send_clock_ask(n, m.from, true, 0);
 }

@@ -71,16 +71,11 @@ bool canvass_compare(struct node *n, struct group *g, struct canvass *c, uint64_
 
 static void ask_for_range(struct node *n, const struct group *g, struct canvass *c, struct source to)
 {
-	struct buf b = { 0 };
-
 	c->to = to;
 	c->due = n->now + (2 * n->opt.retry_us << MIN(c->silences, DOUBLINGS_MAX));
-	msg_put_repair_ask(&b,
-	                   &(struct msg_repair_ask){ g->id, n->self, to.replica, c->id, c->changes, c->slot,
-	                                             buf_view(&c->from), buf_view(&c->until), buf_view(&c->have) },
-	                   MSG_VERSION);
-	turn_send(n, to.replica, MSG_repair_ask, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, to.replica, 0, repair_ask,
+	          &(struct msg_repair_ask){ g->id, n->self, to.replica, c->id, c->changes, c->slot, buf_view(&c->from),
+	                                    buf_view(&c->until), buf_view(&c->have) });
 }
 
 static void end_turn(struct canvass *c)

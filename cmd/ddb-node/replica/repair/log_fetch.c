@@ -55,7 +55,7 @@ static bool list_entries(struct node *n, struct group *g, const struct msg_entri
 
 void log_fetch_on_want(struct node *n, struct bytes body)
 {
-	struct buf b = { 0 }, list = { 0 };
+	struct buf list = { 0 };
 	struct msg_entries_want m;
 	struct msg_entries_part part;
 	struct group *g;
@@ -72,10 +72,8 @@ void log_fetch_on_want(struct node *n, struct bytes body)
 			g->log_fetch.lent_until = n->now + LENT_US;
 	}
 	part.entries = buf_view(&list);
-	msg_put_entries_part(&b, &part, MSG_VERSION);
-	turn_send(n, m.from, MSG_entries_part, buf_view(&b), 0);
+	TURN_SEND(n, m.from, 0, entries_part, &part);
 	buf_fini(&list);
-	buf_fini(&b);
 }
 
 /* --- the replica that fetches ------------------------------------------------------------------------------------- */
@@ -119,7 +117,6 @@ static void ask_source(struct node *n, struct group *g, uint64_t slot)
 	struct log_fetch *f = &g->log_fetch;
 	struct source s = sources_at(n, g, f->counter);
 	struct msg_entries_want m = { .group = g->id, .from = n->self, .to = s.replica, .before = frontier_of(g) };
-	struct buf b = { 0 };
 
 	f->awaited = s.replica;
 	f->matters = s.kind != SOURCE_GUESS;
@@ -131,9 +128,7 @@ static void ask_source(struct node *n, struct group *g, uint64_t slot)
 	m.first = f->step == LOG_FETCH_COPY ? slot + 1 : m.before;
 	m.origin = m.before == g->log.base ? origin_before_log(n, g) : 0;
 	m.keep = f->step == LOG_FETCH_COPY || repair_state(g) != MSG_DAMAGE_LOST;
-	msg_put_entries_want(&b, &m, MSG_VERSION);
-	turn_send(n, m.to, MSG_entries_want, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, m.to, 0, entries_want, &m);
 }
 
 /* A trimming that is under way has decided without the new entries, and may delete those that follow them. */

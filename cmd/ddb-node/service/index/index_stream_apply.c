@@ -32,12 +32,8 @@ void index_stream_apply_forget(struct index_stream *f)
 
 static void send_ack(struct node *n, const struct group *g, uint32_t replica, uint64_t source, uint64_t upto)
 {
-	struct buf out = { 0 };
-
-	msg_put_index_batch_ack(&out, &(struct msg_index_batch_ack){ group_id(g), source, replica_self(n), upto },
-	                        MSG_VERSION);
-	turn_send(n, replica, MSG_index_batch_ack, buf_view(&out), 0);
-	buf_fini(&out);
+	TURN_SEND(n, replica, 0, index_batch_ack,
+	          &(struct msg_index_batch_ack){ group_id(g), source, replica_self(n), upto });
 }
 
 /* Acknowledge only when slot is chosen: the source then deletes its outbox rows. */
@@ -141,7 +137,7 @@ static enum result propose_rows(struct node *n, struct group *g, const struct ms
 static bool redirect(struct node *n, struct group *g, const struct msg_index_batch *m)
 {
 	struct bytes rest = m->rows, raw;
-	struct buf partition = { 0 }, out = { 0 };
+	struct buf partition = { 0 };
 	struct msg_index_row r;
 	bool moved = false;
 
@@ -150,11 +146,9 @@ static bool redirect(struct node *n, struct group *g, const struct msg_index_bat
 	if (!moved)
 		return false;
 	split_partition(n, g, r.key, &partition);
-	msg_put_index_moved(&out, &(struct msg_index_moved){ group_id(g), m->source, buf_view(&partition) },
-	                    MSG_VERSION);
-	turn_send(n, m->from, MSG_index_moved, buf_view(&out), 0);
+	TURN_SEND(n, m->from, 0, index_moved,
+	          &(struct msg_index_moved){ group_id(g), m->source, buf_view(&partition) });
 	buf_fini(&partition);
-	buf_fini(&out);
 	return true;
 }
 

@@ -133,7 +133,6 @@ void index_stream_on_spent(struct node *n, struct bytes body)
 void index_stream_on_cost(struct node *n, struct bytes body)
 {
 	struct msg_index_cost m;
-	struct buf out = { 0 };
 	struct group *g;
 	uint64_t wait_ms;
 
@@ -148,7 +147,5 @@ void index_stream_on_cost(struct node *n, struct bytes body)
 	wait_ms = caps_wait_ms(n, g, CAPS_WRITE, m.cap);
 	if (wait_ms == 0)
 		return;
-	msg_put_index_spent(&out, &(struct msg_index_spent){ m.group, m.source, (uint32_t)wait_ms }, MSG_VERSION);
-	turn_send(n, m.from, MSG_index_spent, buf_view(&out), 0);
-	buf_fini(&out);
+	TURN_SEND(n, m.from, 0, index_spent, &(struct msg_index_spent){ m.group, m.source, (uint32_t)wait_ms });
 }

@@ -149,14 +149,11 @@ static bool cancel(struct node *n, struct group *g, const struct msg_tx_ask *m, 
 static void send_outcome(struct node *n, const struct msg_tx_ask *m, uint8_t state, struct bytes row)
 {
 	struct msg_tx_told told = { .txid = m->txid, .ledger_key = m->ledger_key, .state = state };
-	struct buf b = { 0 };
 
 	if (state != MSG_TX_COMMITTED || service_of(n)->opt.level < FORMAT_LEVEL_COMMIT_TIMES ||
 	    !attr_u64(row, LEDGER_COMMIT, SERVICE_TIME_US_MAX, &told.time))
 		told.time = 0;
-	msg_put_tx_told(&b, &told, MSG_VERSION);
-	turn_send(n, m->from, MSG_tx_told, buf_view(&b), 0);
-	buf_fini(&b);
+	TURN_SEND(n, m->from, 0, tx_told, &told);
 }
 
 /* Answers only what is decided and chosen.  The other node asks again. */
