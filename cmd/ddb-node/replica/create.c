@@ -54,7 +54,6 @@ static struct group *create(struct node *n, const struct msg_group_create *m, co
 	struct group *g = group_new(n, m->group, m->table, m->schema, m->low, m->high);
 	struct px_start *start = mem_new(sizeof *start);
 	uint64_t left = drop_left(n, m->group), promised = left > m->ballot ? left : m->ballot;
-	struct buf b = { 0 };
 
 	*start = (struct px_start){ .self = n->self,
 		                    .promised = promised,
@@ -70,9 +69,7 @@ static struct group *create(struct node *n, const struct msg_group_create *m, co
 		log_replica_new(n, g, ROWS_LOG_ONLY, false);
 	g->submitted.config = *c;
 	g->px.promised = promised;
-	group_describe(g, &b);
-	g->state_position = group_append(n, g, WAL_SEGMENT_GROUP, promised, 0, buf_view(&b));
-	buf_fini(&b);
+	group_describe(n, g, WAL_SEGMENT_GROUP, 0);
 	drop_returned(n, m->group);
 	n->creating++;
 	return g;

@@ -102,13 +102,14 @@ uint64_t group_append(struct node *n, struct group *g, uint8_t kind, uint64_t ba
 	return position;
 }
 
-void group_describe(const struct group *g, struct buf *out)
+void group_describe(struct node *n, struct group *g, uint8_t kind, uint64_t slot)
 {
-	struct buf config = { 0 };
+	struct buf b = { 0 }, config = { 0 };
+	uint64_t position;
 
 	wire_config_to_entry(&config, &g->config, 0);
 	/* Version 2 only for a log replica, so that programs which know no log replicas refuse this log. */
-	msg_put_group_desc(out,
+	msg_put_group_desc(&b,
 	                   &(struct msg_group_desc){
 				   .table = g->table,
 				   .schema = g->schema,
@@ -123,6 +124,10 @@ void group_describe(const struct group *g, struct buf *out)
 	                                                                  : 1,
 			   },
 	                   group_is_log_only(g) ? 2 : 1);
+	position = group_append(n, g, kind, g->px.promised, slot, buf_view(&b));
+	if (kind != WAL_SEGMENT_INSTALLED)
+		g->state_position = position;
+	buf_fini(&b);
 	buf_fini(&config);
 }
 

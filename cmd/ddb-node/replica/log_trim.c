@@ -272,19 +272,12 @@ static bool is_in_transition(const struct group *g)
  */
 static uint64_t restate(struct node *n, uint64_t from)
 {
-	struct buf b = { 0 };
-
 	for (const struct group *g = n->groups; g != NULL; g = g->hh.next)
 		if (is_in_transition(g))
 			from = MIN(from, g->state_position);
-	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		if (g->state_position >= from)
-			continue;
-		buf_clear(&b);
-		group_describe(g, &b);
-		g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
-	}
-	buf_fini(&b);
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
+		if (g->state_position < from)
+			group_describe(n, g, WAL_SEGMENT_STATE, g->chosen);
 	fresh_log_chosen(n);
 	marks_log(n, from);
 	standing_log_again(n, from);

@@ -501,8 +501,8 @@ void group_set_table(struct node *n, struct group *g, uint64_t table);
 void group_start(struct node *n, struct group *g, struct px_start *start);
 void group_free(struct node *n, struct group *g);
 void group_act(struct node *n, struct group *g, const struct inbound *in); /* carries out n->actions */
-/* Append a group_desc message: the body of a GROUP, STATE or INSTALLED record. */
-void group_describe(const struct group *g, struct buf *out);
+/* Append the group's description to the WAL, as a record of the kind GROUP, STATE or INSTALLED. */
+void group_describe(struct node *n, struct group *g, uint8_t kind, uint64_t slot);
 uint64_t group_append(struct node *n, struct group *g, uint8_t kind, uint64_t ballot, uint64_t slot, struct bytes body);
 /* Transfer the leadership to target, however fit it is; 0: to the member that is most up to date. */
 void group_hand_over(struct node *n, struct group *g, uint32_t target);

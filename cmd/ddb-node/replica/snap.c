@@ -481,11 +481,7 @@ static bool install_rows(struct node *n, struct group *g, struct bytes list)
  */
 static void log_install(struct node *n, struct group *g, const struct store_meta *meta)
 {
-	struct buf b = { 0 };
-
-	group_describe(g, &b);
-	group_append(n, g, WAL_SEGMENT_INSTALLED, g->px.promised, meta->applied, buf_view(&b));
-	buf_fini(&b);
+	group_describe(n, g, WAL_SEGMENT_INSTALLED, meta->applied);
 	replica_state_set_phase(n, g, PHASE_INSTALLING);
 	g->install.meta = *meta;
 	g->install.end = g->last_end;
@@ -618,7 +614,6 @@ static void adopt_noted_rows(struct node *n, struct group *g)
 void snap_installed(struct node *n, struct group *g, const struct store_meta *meta)
 {
 	struct px_config c = { 0 };
-	struct buf b = { 0 };
 
 	replica_state_set_phase(n, g, PHASE_RUNNING);
 	g->install.transfer = 0;
@@ -667,9 +662,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 		past_rows_forget(n, g, 0);
 	change_log_is_ready(n, g); /* starts copying the change log, even if no item is ever written again */
 	heartbeat_members(n, &g->config);
-	group_describe(g, &b);
-	g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
-	buf_fini(&b);
+	group_describe(n, g, WAL_SEGMENT_STATE, g->chosen);
 	turn_changed(n, g);
 }
 

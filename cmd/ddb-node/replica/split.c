@@ -215,7 +215,6 @@ static struct group *make_child(struct node *n, struct group *g, uint64_t slot, 
 {
 	struct group *c = group_new(n, e->child, g->table, g->schema, e->low, e->high);
 	struct px_start *start = mem_new(sizeof *start);
-	struct buf b = { 0 };
 
 	*start = (struct px_start){ .self = n->self,
 		                    .promised = e->origin,
@@ -238,9 +237,7 @@ static struct group *make_child(struct node *n, struct group *g, uint64_t slot, 
 	glog_reset(&c->log, slot + 1);
 	c->split.parent = g->id;
 	replica_state_set_rows(n, c, ROWS_UNBORN);
-	group_describe(c, &b);
-	c->state_position = group_append(n, c, WAL_SEGMENT_GROUP, e->origin, 0, buf_view(&b));
-	buf_fini(&b);
+	group_describe(n, c, WAL_SEGMENT_GROUP, 0);
 	n->creating++;
 	log_info("group %llu: made by the split of group %llu at slot %llu", (unsigned long long)c->id,
 	         (unsigned long long)g->id, (unsigned long long)slot);
@@ -308,8 +305,6 @@ static void remember_child(struct group *g, uint64_t slot, const struct entry *e
 
 static void execute_split(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
 {
-	struct buf b = { 0 };
-
 	remember_child(g, slot, e);
 	g->split.last = slot;
 	if (g->split.end <= wal_durable(n->wal))
@@ -319,9 +314,7 @@ static void execute_split(struct node *n, struct group *g, uint64_t slot, const 
 
 		narrow(g, e->low);
 		n->events.split(n, g, child);
-		group_describe(g, &b);
-		g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
-		buf_fini(&b);
+		group_describe(n, g, WAL_SEGMENT_STATE, g->chosen);
 	}
 	g->split.end = wal_end(n->wal);
 	split_mark_recent(n);
