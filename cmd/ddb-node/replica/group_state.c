@@ -66,6 +66,11 @@ bool group_is_ready(const struct group *g)
 	return (g->state.traits & STATE_READY) != 0;
 }
 
+bool group_has_rows(const struct group *g)
+{
+	return (g->state.traits & STATE_HAS_ROWS) != 0;
+}
+
 bool group_answers(const struct group *g)
 {
 	return (g->state.traits & STATE_ANSWERS) != 0;

@@ -5,6 +5,7 @@
 #include "replica/replica_impl.h"
 
 #define SERVES (STATE_LEADS | STATE_ANSWERS)
+#define HAS_AND_SERVES (STATE_HAS_ROWS | SERVES)
 #define TO(state) (1u << (state))
 
 /* clang-format off */
@@ -12,9 +13,9 @@ static const struct {
 	unsigned traits; /* while the replica is running */
 	unsigned next;
 } rows_table[ROWS_STATES] = {
-	[ROWS_LOADED]     = { STATE_APPLIES | SERVES,         TO(ROWS_UNLOADED) | TO(ROWS_DISCARDING) },
+	[ROWS_LOADED]     = { STATE_APPLIES | HAS_AND_SERVES, TO(ROWS_UNLOADED) | TO(ROWS_DISCARDING) },
 	[ROWS_UNLOADED]   = { STATE_APPLIES,                  TO(ROWS_LOADED) },
-	[ROWS_UNBORN]     = { STATE_APPLIES | SERVES,         TO(ROWS_LOADED) | TO(ROWS_UNLOADED) | TO(ROWS_MISSING) },
+	[ROWS_UNBORN]     = { STATE_HAS_ROWS,                 TO(ROWS_LOADED) | TO(ROWS_UNLOADED) | TO(ROWS_MISSING) },
 	[ROWS_MISSING]    = { STATE_ROWLESS,                  TO(ROWS_LOADED) },
 	[ROWS_LOG_ONLY]   = { STATE_ROWLESS | STATE_LOG_ONLY, TO(ROWS_LOADED) },
 	[ROWS_DISCARDING] = { STATE_ROWLESS | STATE_LOG_ONLY, TO(ROWS_DISCARDED) },
@@ -37,11 +38,6 @@ static unsigned traits_of(const struct node *n, const struct replica_state *s)
 	unsigned traits = (STATE_READY | STATE_VOTES | rows_table[s->rows].traits) & ~phase_table[s->phase].withholds;
 
 	return standing_is_suspended(n) ? traits & ~(unsigned)(STATE_READY | STATE_VOTES | SERVES) : traits;
-}
-
-bool group_has_rows(const struct group *g)
-{
-	return (rows_table[g->state.rows].traits & STATE_ANSWERS) != 0;
 }
 
 /* Whatever the configuration says, px must treat a replica that cannot read its rows as a log replica. */

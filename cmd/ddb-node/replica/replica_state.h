@@ -33,8 +33,9 @@ enum replica_trait {
 	STATE_LEADS = 1 << 2,    /* it may campaign */
 	STATE_ANSWERS = 1 << 3,  /* it may read its rows for a request */
 	STATE_READY = 1 << 4,    /* group_is_ready */
-	STATE_ROWLESS = 1 << 5,  /* nothing goes into its overlay or its store until a snapshot is installed */
-	STATE_LOG_ONLY = 1 << 6, /* it is rowless, has a struct log_only, and is a log replica in the WAL */
+	STATE_HAS_ROWS = 1 << 5, /* group_has_rows */
+	STATE_ROWLESS = 1 << 6,  /* nothing goes into its overlay or its store until a snapshot is installed */
+	STATE_LOG_ONLY = 1 << 7, /* it is rowless, has a struct log_only, and is a log replica in the WAL */
 };
 
 struct replica_state {
