@@ -105,7 +105,7 @@ $(build)/t/regions/regions: $(call objects,t/regions/*.c t/lib/heap.c) $(simulat
 
 # It runs whole programs.  Each process gets a copy of its main.o, with the variables in a section of their own.
 OBJCOPY ?= objcopy
-copies := $(foreach p,router node memds autoadmin,$(foreach h,0 1 2,$(p)_$(h))) router_3
+copies := $(foreach p,router node memds autoadmin,$(foreach h,0 1 2,$(p)_$(h))) router_3 node_3
 writable := ,alloc,load,data,contents
 # ddb-node has a module `host`, too.
 unclash = $(if $(findstring autoadmin,$@),$(foreach f,host_new host_stop host_free,--redefine-sym $(f)=autoadmin_$(f)))

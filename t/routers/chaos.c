@@ -1,6 +1,7 @@
 /*
  * Faults come in rounds.  A round has one to three of them, and most rounds last long enough for the check of liveness.
- * A fault may outlast its round, or stay until the end.  Beside them operators split the table and move leaderships.
+ * A fault may outlast its round, or stay until the end.  Beside them operators split the table, move leaderships,
+ * and, if there are four nodes, drain one after the other.
  * In a calm seed the only faults are load and overload.
  */
 #include "base/mem.h"
@@ -278,7 +279,7 @@ static void add_fault(uint64_t until)
 	f->kind = choose_kind();
 	if (f->kind->subject == OF_NODE)
 		program = NODE;
-	f->host = &world.host[world_below(program == ROUTER ? ROUTERS : NODES)];
+	f->host = &world.host[world_below(program == ROUTER ? ROUTERS : program == NODE ? world.nodes : NODES)];
 	f->other = &world.host[(f->host->index + 1 + world_below(ROUTERS - 1)) % ROUTERS];
 	f->process = f->host->process[program];
 	f->until = until < end_at ? until : end_at;
@@ -321,9 +322,20 @@ static void on_operator(void *arg)
 		splits++;
 		programs_split();
 	} else {
-		programs_transfer(world.host[world_below(NODES)].process[NODE]);
+		programs_transfer(world.host[world_below(world.nodes)].process[NODE]);
 	}
 	world_at(world.now + world_below(2 * SEC), on_operator, arg);
+}
+
+/* arg: the host whose node is draining, or NULL.  The drain may be finished by now, or it is cancelled. */
+static void on_drain(void *arg)
+{
+	struct host *h = arg != NULL ? arg : &world.host[world_below(world.nodes)];
+
+	if (world.now >= end_at)
+		return;
+	programs_drain(h, arg == NULL);
+	world_at(world.now + world_below(arg == NULL ? 10 * SEC : 2 * SEC), on_drain, arg == NULL ? h : NULL);
 }
 
 void chaos_begin(uint64_t until)
@@ -333,6 +345,8 @@ void chaos_begin(uint64_t until)
 	world.count.calm_seeds += calm;
 	world_at(world.now + world_between(300 * MS, SEC), on_round, NULL);
 	world_at(world.now + world_below(2 * SEC), on_operator, NULL);
+	if (world.nodes > NODES)
+		world_at(world.now + world_below(4 * SEC), on_drain, NULL);
 }
 
 bool chaos_is_over(void)

@@ -2,11 +2,11 @@
  * Where a router reaches a connected quorum, its requests succeed within a bound.
  *
  * A node is sound if it runs and its disk works.  A link is sound if it is cut in neither direction.
- * A router reaches a connected quorum if it has a sound link to a sound node that has one to another.  The host of
- * such a node must also run a memds, and for operations on tables an autoadmin.
+ * A router reaches a connected quorum if it has a sound link to a sound node that has one to another.  A memds,
+ * and for operations on tables an autoadmin, must run on a host that has sound links to the router and that node.
  * Once the faults have not changed for recovery_us, each new request must succeed, and none may wait for ANSWER_US more.
- * Load and splits are no faults, nor is the transfer of a leadership over a sound link to a sound node.
- * There is no bound while a host is overloaded, or while a link loses some packets.
+ * Load, splits and drains are no faults, nor is the transfer of a leadership over a sound link to a sound node.
+ * There is no bound while a host that matters is overloaded, or while a link between such hosts loses some packets.
  */
 #include "routers.h"
 
@@ -50,30 +50,53 @@ void liveness_transfer(const struct host *from, const struct host *to)
 		liveness_changed();
 }
 
+static bool reaches(const struct host *h, const struct host *other)
+{
+	return other != h && is_sound_node(h) && is_sound_node(other) && is_linked(h, other);
+}
+
+/* With four nodes any three may be a group's members, so two of these must be among three that reach each other. */
 static bool is_in_quorum(const struct host *h)
 {
-	for (const struct host *other = world.host; other < world.host + NODES; other++)
-		if (other != h && is_sound_node(h) && is_sound_node(other) && is_linked(h, other))
-			return true;
+	for (const struct host *a = world.host; a < world.host + world.nodes; a++)
+		for (const struct host *b = world.host; b < world.host + world.nodes; b++)
+			if (reaches(h, a) && (world.nodes == NODES || (reaches(h, b) && reaches(a, b))))
+				return true;
 	return false;
 }
 
-static bool is_unbounded(void)
+/* A host without a node concerns only its own router, and the locks that this router holds. */
+static bool matters(const struct host *h, const struct host *router, enum need need)
 {
-	for (const struct host *h = world.host; h < world.host + ROUTERS; h++)
-		for (const struct link *l = h->to; l < h->to + ROUTERS; l++)
-			if (l->losses > 0 || h->overloads > 0)
+	return h->index < world.nodes || h == router || need == NEED_LOCKS;
+}
+
+static bool is_unbounded(const struct host *router, enum need need)
+{
+	for (const struct host *a = world.host; a < world.host + ROUTERS; a++)
+		for (const struct host *b = world.host; b < world.host + ROUTERS; b++)
+			if (matters(a, router, need) && matters(b, router, need) &&
+			    (a->to[b->index].losses > 0 || a->overloads > 0))
 				return true;
+	return false;
+}
+
+/* Does the program run on a host that has sound links to both of these? */
+static bool runs_between(enum program program, const struct host *router, const struct host *node)
+{
+	for (const struct host *h = world.host; h < world.host + NODES; h++)
+		if (serves(h, program) && is_linked(router, h) && is_linked(h, node))
+			return true;
 	return false;
 }
 
 static bool must_serve(const struct host *router, enum need need)
 {
-	if (!begun || !serves(router, ROUTER) || is_unbounded())
+	if (!begun || !serves(router, ROUTER) || is_unbounded(router, need))
 		return false;
-	for (const struct host *h = world.host; h < world.host + NODES; h++)
-		if (is_linked(router, h) && is_in_quorum(h) && serves(h, MEMDS) &&
-		    (need != NEED_TABLES || serves(h, AUTOADMIN)))
+	for (const struct host *h = world.host; h < world.host + world.nodes; h++)
+		if (is_linked(router, h) && is_in_quorum(h) && runs_between(MEMDS, router, h) &&
+		    (need != NEED_TABLES || runs_between(AUTOADMIN, router, h)))
 			return true;
 	return false;
 }
@@ -103,6 +126,7 @@ static void count(const struct host *router, enum need need)
 	world.count.must_succeed++;
 	world.count.must_despite_hang += hang;
 	world.count.must_despite_cut += cut;
+	world.count.must_with_four_nodes += world.nodes > NODES;
 	world.count.must_by_detour += detour;
 	world.count.locks_due += need == NEED_LOCKS;
 	world.count.table_calls_due += need == NEED_TABLES;

@@ -26,7 +26,8 @@
 
 #define COPIES(X)                                                                                                   \
 	X(ROUTER, router, 0) X(ROUTER, router, 1) X(ROUTER, router, 2) X(ROUTER, router, 3)                         \
-	X(NODE, node, 0) X(NODE, node, 1) X(NODE, node, 2) X(MEMDS, memds, 0) X(MEMDS, memds, 1) X(MEMDS, memds, 2) \
+	X(NODE, node, 0) X(NODE, node, 1) X(NODE, node, 2) X(NODE, node, 3)                                     \
+	X(MEMDS, memds, 0) X(MEMDS, memds, 1) X(MEMDS, memds, 2)                                                    \
 	X(AUTOADMIN, autoadmin, 0) X(AUTOADMIN, autoadmin, 1) X(AUTOADMIN, autoadmin, 2)
 
 #define X(program, name, host)                          \
@@ -52,6 +53,11 @@ static char *addrs[PROGRAMS][ROUTERS];
 
 /* --- the homes and the command lines */
 
+static bool takes_part(const struct copy *k)
+{
+	return k->program != NODE || k->host < world.nodes;
+}
+
 static void describe_cluster(struct cluster *c)
 {
 	struct cluster_addrs *lines[] = { [ROUTER] = &c->router, [MEMDS] = &c->memds, [AUTOADMIN] = &c->autoadmin };
@@ -60,9 +66,12 @@ static void describe_cluster(struct cluster *c)
 	*c = (struct cluster){ .level = world_chance(200) ? FORMAT_LEVEL_FIRST : FORMAT_LEVEL_LAST, .id = "simulated" };
 	cluster_set_region(c, REGION);
 	for (const struct copy *k = copies; k < copies + ARRAY_LEN(copies); k++) {
-		char *addr = addrs[k->program][k->host] = mem_fmt("tcp:127.0.0.%u:%u", k->host + 1, PORT_FIRST + k->program);
+		char *addr = mem_fmt("tcp:127.0.0.%u:%u", k->host + 1, PORT_FIRST + k->program);
 		char name[] = { (char)('a' + k->host), '\0' };
 
+		if (!takes_part(k))
+			continue;
+		addrs[k->program][k->host] = addr;
 		if (k->program == NODE)
 			cluster_add_node(c, k->host + 1, name, name, addr, k->host + 1);
 		else
@@ -105,14 +114,18 @@ void programs_init(void)
 {
 	struct cluster c;
 
+	world.nodes = NODES + (world.seed % 3 == 2);
 	describe_cluster(&c);
 	for (unsigned i = 0; i < ROUTERS; i++)
 		make_home(&world.host[i], &c);
-	for (unsigned i = 0; i < NODES; i++)
+	for (unsigned i = 0; i < world.nodes; i++)
 		storage_init(&world.host[i]);
 	for (const struct copy *k = copies; k < copies + ARRAY_LEN(copies); k++) {
-		struct process *p = process_new(&world.host[k->host], k->program, mem_fmt("%s-%c", k->name, 'a' + k->host));
+		struct process *p;
 
+		if (!takes_part(k))
+			continue;
+		p = process_new(&world.host[k->host], k->program, mem_fmt("%s-%c", k->name, 'a' + k->host));
 		p->main = k->main;
 		p->argv = command_line(k);
 		p->statics = (struct bytes){ k->statics, (size_t)(k->statics_end - k->statics) };
@@ -189,7 +202,7 @@ WRAP(struct autoadmin *, core_new, const struct core_env *env, const struct core
 static void transfer(struct process *p)
 {
 	struct node *n = p->core;
-	struct msg_group_lead m = { .epoch = n->epoch, .target = (p->host->index + 1 + world_below(2)) % NODES + 1 };
+	struct msg_group_lead m = { .epoch = n->epoch, .target = (p->host->index + 1 + world_below(world.nodes - 1)) % world.nodes + 1 };
 	struct buf body = { 0 };
 	unsigned led = 0;
 
@@ -233,13 +246,39 @@ static void split(struct process *p)
 }
 
 /* The standbys refuse. */
+static void ask_autoadmins(void (*errand)(struct process *p))
+{
+	for (struct host *h = world.host; h < world.host + NODES; h++) {
+		h->process[AUTOADMIN]->errand = errand;
+		process_wake(h->process[AUTOADMIN]);
+	}
+}
+
 void programs_split(void)
 {
 	world_say("the table is to be split");
-	for (struct host *h = world.host; h < world.host + NODES; h++) {
-		h->process[AUTOADMIN]->errand = split;
-		process_wake(h->process[AUTOADMIN]);
-	}
+	ask_autoadmins(split);
+}
+
+static const char *node_verb;
+static char node_name[2];
+
+static void change_node(struct process *p)
+{
+	struct buf body = { 0 };
+
+	msg_put_admin(&body, &(struct msg_admin){ .verb = bytes_str(node_verb), .name = bytes_str(node_name) }, MSG_VERSION);
+	core_request(p->core, &(struct core_client){ 0 }, 1, MSG_admin, buf_view(&body), clock_ms());
+	buf_fini(&body);
+}
+
+void programs_drain(const struct host *h, bool drains)
+{
+	node_verb = drains ? "node-drain" : "node-activate";
+	node_name[0] = (char)('a' + h->index);
+	world_say("%s %s", node_verb, node_name);
+	world.count.drains += drains;
+	ask_autoadmins(change_node);
 }
 
 /* --- watching the net */
@@ -270,6 +309,8 @@ WRAP(enum net_frame_result, net_frame_take, struct bytes in, size_t max, struct 
 	world.count.inquiries += f->type == MSG_tx_inquire;
 	world.count.ledger_asked += f->type == MSG_tx_ask;
 	world.count.splits += f->type == MSG_group_split;
+	world.count.moves += f->type == MSG_group_leave;
+	world.count.log_replicas += f->type == MSG_group_log;
 	world.count.detour_frames += f->type == MSG_detour_bytes;
 	chaos_frame(f->type);
 	return result;

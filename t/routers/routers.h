@@ -28,7 +28,7 @@
 #define NEVER UINT64_MAX
 
 #define NODES 3u        /* these hosts have all four programs */
-#define ROUTERS 4u      /* the fourth host has only a router */
+#define ROUTERS 4u      /* the fourth host has a router, and in some seeds a spare node */
 #define OUTSIDE ROUTERS /* the host of the clients; its links never fail */
 #define HOSTS (ROUTERS + 1)
 #define PROCESSES_MAX 32u
@@ -44,7 +44,8 @@
 	X(table_calls_due) X(locks_due) X(fresh_due) X(unknown) X(unavailable) X(conflicts) X(tokens_repeated) X(tokens_raced) \
 	X(prepares) X(one_phase) X(inquiries) X(ledger_asked) X(silences) X(detour_frames) X(tcp_timeouts) X(full_sockets) \
 	X(pauses) X(host_pauses) X(kills) X(restarts) X(power_cuts) X(one_way_cuts) X(two_way_cuts) X(bad_links) \
-	X(hung_disks) X(loads) X(overloads) X(ambushes) X(transfers) X(splits) X(calm_seeds)
+	X(hung_disks) X(loads) X(overloads) X(ambushes) X(transfers) X(splits) X(calm_seeds) \
+	X(drains) X(moves) X(log_replicas) X(must_with_four_nodes)
 /* clang-format on */
 
 /* Defines a function that the linker puts in place of `name`.  t/tests.mk finds these lines. */
@@ -119,6 +120,7 @@ struct world {
 	struct host host[HOSTS];
 	struct process process[PROCESSES_MAX];
 	unsigned processes;
+	unsigned nodes;          /* NODES, or one more */
 	struct process *running; /* NULL: the simulator itself */
 	bool harmed;             /* there has been a fault other than load and overload */
 	bool healed;             /* all faults are over */
@@ -226,6 +228,7 @@ void storage_crash(struct host *h, enum crash how);
 void programs_init(void);
 void programs_transfer(struct process *node); /* one of its leaderships */
 void programs_split(void);
+void programs_drain(const struct host *h, bool drains); /* false: its node is to take replicas again */
 
 /* --- chaos.c */
 
