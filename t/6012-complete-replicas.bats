@@ -200,8 +200,8 @@ replicas_of_notes() { # FILTER
 	wait_for has_event 'the stream of table notes has lost records'
 	run ! ddb status
 	assert_output --partial 'the stream of table notes has lost records'
-	run ! ddb tail notes --from start --once
-	assert_output --regexp 'no longer has the changes at the start of a shard.*--from now'
+	run -8 ddb tail notes --from start --once
+	assert_output --partial 'has lost some changes of the stream'
 	ddb tail notes --once
 	ddb put notes '{"id":"after-the-loss"}'
 	run -8 timeout "$WAIT_SECONDS" ddb-trigger notes --checkpoint "$TEMP/checkpoint" --starting-position TRIM_HORIZON --once -- cat

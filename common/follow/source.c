@@ -62,15 +62,19 @@ static bool call(struct source *s, struct json_write *w, const char *op)
 	return false;
 }
 
-bool source_has_lost(const struct source *s, struct shards_position *next)
+/* False: the last response does not have this field, which only ddb sends. */
+static bool position_after(const struct source *s, const char *field, struct shards_position *out)
 {
-	char *number = s->code == DDB_EXIT_WINDOW
-	                       ? json_member_text(buf_view(&s->answer.body), "ResumeAfterSequenceNumber")
-	                       : NULL;
-	bool lost = number != NULL && positions_set_number(next, SHARDS_AFTER, number);
+	char *number = json_member_text(buf_view(&s->answer.body), field);
+	bool found = number != NULL && positions_set_number(out, SHARDS_AFTER, number);
 
 	free(number);
-	return lost;
+	return found;
+}
+
+bool source_has_lost(const struct source *s, struct shards_position *next)
+{
+	return s->code == DDB_EXIT_WINDOW && position_after(s, "ResumeAfterSequenceNumber", next);
 }
 
 static bool malformed(struct source *s, const char *op)
@@ -350,6 +354,8 @@ static bool search_in_ddb(struct source *s, const char *arn, struct shard *x, ui
 
 		if (r == PROBE_FAILED)
 			return false;
+		if (r == PROBE_KEPT && position_after(s, "LastLostSequenceNumber", &x->unread))
+			return true;
 		if (r == PROBE_KEPT)
 			x->unread = sequence_before(us);
 		if (r == PROBE_TRIMMED)

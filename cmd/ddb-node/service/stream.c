@@ -19,6 +19,7 @@ static void send_stream_page(struct node *n, const struct group *g, uint64_t con
 			    .next_n = p->next_n,
 			    .oldest_time = p->oldest,
 			    .oldest_n = p->oldest_n,
+			    .lost_time = p->lost_time,
 			    .more = p->more,
 			    .ended = p->ended,
 			    .missed = (uint8_t)p->missed,

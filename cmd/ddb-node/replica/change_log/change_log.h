@@ -41,6 +41,7 @@ struct change_log_page {
 	uint64_t oldest;
 	uint16_t oldest_n;
 	enum msg_missed missed; /* why it lacks changes between the reader's position and `oldest` */
+	uint64_t lost_time;     /* when the last gap of lost changes after the page ends; 0: there is none */
 	bool more, ended;       /* with more, the page may be empty, but its position has moved */
 	size_t skipped;         /* what the records that are not for this reader have cost, in bytes */
 };

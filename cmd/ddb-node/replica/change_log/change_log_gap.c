@@ -111,12 +111,13 @@ void change_log_report(struct node *n, struct group *g, struct msg_group_state *
 {
 	const struct change_log *h = &g->change_log;
 
+	if (h->n > 0) /* a replica that has lost its rows is still a source */
+		out->first_stream = h->v[0].stream;
 	if (g->meta.applied == 0)
 		return;
 	out->history = change_log_is_ready(n, g) ? (uint8_t)change_log_history(n, g) : MSG_HISTORY_COPYING;
 	if (h->n == 0)
 		return;
-	out->first_stream = h->v[0].stream;
 	out->trimmed_early = h->v[0].trimmed_n > 0 && h->v[0].begin > change_log_retention_begins(n) + EARLY_US;
 	for (struct change_log_gap gap = { 0 }; h->on != 0 && change_log_gap_after(n, g, gap.until, &gap);)
 		if (gap.lost && gap.missed != MSG_MISSED_TRIMMED && change_log_gap_concerns(h, &gap, h->on))

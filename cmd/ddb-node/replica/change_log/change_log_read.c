@@ -87,8 +87,9 @@ static uint64_t find_stretch(struct node *n, const struct group *g, const struct
 		if (!change_log_gap_concerns(&g->change_log, &gap, q->stream))
 			continue;
 		if (gap.after > MAX(reader, resume) && gap.missed != MSG_MISSED_TRIMMED) {
-			end = gap.after;
-			break;
+			end = MIN(end, gap.after);
+			out->lost_time = gap.lost ? change_log_time(gap.until) : out->lost_time;
+			continue;
 		}
 		oldest = resume = gap.until;
 		if (reader < gap.until)

@@ -20,6 +20,7 @@ struct seek {
 	struct op_stream_iterator i;
 	struct op_stream_at sequence; /* that the client has named */
 	uint64_t split;               /* the time of the split that has closed the shard; 0: none has */
+	uint64_t lost_time;           /* as in changes_page */
 	struct op_stream_ask ask;
 	struct op_stream_queue_permit permit;
 };
@@ -68,12 +69,18 @@ static const char *find_conflict(const struct api_req *q)
 static void answer(struct api_req *q, struct op_stream_iterator *i)
 {
 	struct json_write *w = api_begin(q);
+	const struct seek *x = q->own;
 	struct buf text = { 0 };
 
 	i->arn = q->m[API_STREAM_ARN].s;
 	i->issued_ms = clock_wall_us() / 1000;
 	op_stream_iterator_put(&text, i);
 	json_put_string(w, "ShardIterator", buf_view(&text));
+	if (x != NULL && x->lost_time > 0) { /* for a reader that has yet to begin (common/follow/DESIGN, Gaps) */
+		buf_clear(&text);
+		op_stream_sequence(&text, (struct op_stream_at){ x->lost_time, OP_STREAM_LAST });
+		json_put_string(w, "LastLostSequenceNumber", buf_view(&text));
+	}
 	buf_fini(&text);
 	api_end(q);
 }
@@ -161,6 +168,8 @@ static void on_oldest(struct api_req *q, enum result result, const struct msg_ch
 {
 	struct seek *x = q->own;
 
+	if (result == RESULT_OK)
+		x->lost_time = x->split > 0 && x->split < m->lost_time ? x->split : m->lost_time;
 	if (result == RESULT_OK && m->missed == MSG_MISSED_LOST)
 		op_stream_ask_refuse_lost(&x->ask, x->split);
 	else if (result == RESULT_OK && m->missed != MSG_MISSED_NOTHING)

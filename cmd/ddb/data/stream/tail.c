@@ -274,7 +274,9 @@ static int follow(struct tail *t)
 			break;
 		wait_for_changes(t);
 	}
-	if (code == 0)
+	if (code == DDB_EXIT_WINDOW)
+		save_state(t, true); /* so that --skip-lost repeats no line */
+	else if (code == 0)
 		code = save_state(t, true);
 	return code == 0 && t->stream.skipped ? DDB_EXIT_WINDOW : code;
 }
