@@ -202,7 +202,8 @@ WRAP(struct autoadmin *, core_new, const struct core_env *env, const struct core
 static void transfer(struct process *p)
 {
 	struct node *n = p->core;
-	struct msg_group_lead m = { .epoch = n->epoch, .target = (p->host->index + 1 + world_below(world.nodes - 1)) % world.nodes + 1 };
+	struct msg_group_lead m = { .epoch = n->epoch,
+		                    .target = (p->host->index + 1 + world_below(world.nodes - 1)) % world.nodes + 1 };
 	struct buf body = { 0 };
 	unsigned led = 0;
 
@@ -267,7 +268,8 @@ static void change_node(struct process *p)
 {
 	struct buf body = { 0 };
 
-	msg_put_admin(&body, &(struct msg_admin){ .verb = bytes_str(node_verb), .name = bytes_str(node_name) }, MSG_VERSION);
+	msg_put_admin(&body, &(struct msg_admin){ .verb = bytes_str(node_verb), .name = bytes_str(node_name) },
+	              MSG_VERSION);
 	core_request(p->core, &(struct core_client){ 0 }, 1, MSG_admin, buf_view(&body), clock_ms());
 	buf_fini(&body);
 }

@@ -58,6 +58,7 @@ static void put_segment(const struct change_log_segment *c, struct store_meta *m
 	memcpy(m->config, b.p, b.n);
 	m->config_bytes = (uint32_t)b.n;
 	m->config_slot = (c->reach & 0xff) << 24 | (c->last & 0xff) << 16 | (uint64_t)c->trimmed_n << 8 | c->newest_n;
+	m->config_slot |= (~c->start & 0xff) << 32;
 	m->clock = c->reach != 0 ? change_log_time(c->reach) : covered_until(c);
 	buf_fini(&b);
 }
@@ -81,6 +82,7 @@ static bool get_segment(const struct store_meta *m, struct change_log_segment *c
 	c->newest = cur_u64(&in);
 	c->ended = cur_u64(&in);
 	c->bytes = cur_u64(&in);
+	c->start = change_log_at(c->begin, (uint8_t) ~(m->config_slot >> 32));
 	c->last = change_log_at(c->newest, last_n > 0 ? last_n : CHANGE_LOG_ENTRY_END);
 	c->reach = flags & BOUNDED ? change_log_at(m->clock, (uint8_t)(m->config_slot >> 24)) : 0;
 	c->readable = c->reach != 0 ? c->reach : change_log_after(covered_until(c));
@@ -244,7 +246,7 @@ static struct change_log_segment *place_segment(struct change_log *h, size_t at,
 	return &h->v[at];
 }
 
-/* Earlier versions order the segments by their numbers, so a new one gets a number between its neighbours' if it can. */
+/* Earlier versions order the segments by number, so prefer a number between those of the neighbours. */
 static uint32_t choose_number(struct change_log *h, size_t at)
 {
 	if (at < h->n && h->broken_n == 0) {
@@ -265,8 +267,8 @@ struct change_log_segment *change_log_insert(struct node *n, struct group *g, si
 	struct change_log_segment *c;
 
 	like.number = choose_number(h, at);
-	like.newest = like.begin;
-	like.last = like.readable = change_log_after(like.begin);
+	like.newest = like.begin = change_log_time(like.start);
+	like.last = like.readable = like.start;
 	like.reach = at < h->n ? like.last : 0;
 	c = place_segment(h, at, like);
 	save_segment(n, g, c);
@@ -277,7 +279,7 @@ struct change_log_segment *change_log_insert(struct node *n, struct group *g, si
 static struct change_log_segment *open_segment(struct node *n, struct group *g, uint64_t stream, uint64_t begin)
 {
 	return change_log_insert(n, g, g->change_log.n,
-	                         (struct change_log_segment){ .stream = stream, .begin = begin });
+	                         (struct change_log_segment){ .stream = stream, .start = change_log_after(begin) });
 }
 
 static void end_stream(struct node *n, struct group *g, uint64_t time)
@@ -310,7 +312,7 @@ void change_log_found(struct node *n, struct group *g, uint64_t id, const struct
 		return;
 	}
 	while (at > 0 &&
-	       (h->v[at - 1].begin != c.begin ? h->v[at - 1].begin > c.begin : h->v[at - 1].number > c.number))
+	       (h->v[at - 1].start != c.start ? h->v[at - 1].start > c.start : h->v[at - 1].number > c.number))
 		at--;
 	place_segment(h, at, c);
 	n->change_log_bytes += c.bytes;
@@ -376,7 +378,7 @@ bool change_log_seal(struct node *n, struct group *g)
 
 	change_log_tidy(n, g);
 	if (h->n > 0 && last(h)->reach == 0)
-		bound_segment(n, g, last(h), h->known ? g->meta.clock : 0);
+		bound_segment(n, g, last(h), h->loading == CHANGE_LOG_LOADED ? g->meta.clock : 0);
 	change_log_copy_stop(g);
 	change_log_forget(g);
 	return change_log_sync(n, g);
@@ -393,13 +395,14 @@ void change_log_skip(struct node *n, struct group *g, uint64_t time)
 	if (c->bytes == 0 && c->begin == g->submitted.clock && change_log_gap_is_before(h, h->n - 1)) {
 		/* The entry before was skipped, too.  One gap serves both. */
 		c->begin = c->newest = time;
-		c->last = change_log_after(time);
+		c->start = c->last = change_log_after(time);
 		c->is_short = true;
 		save_segment(n, g, c);
 	} else {
 		bound_segment(n, g, c, g->submitted.clock);
 		change_log_insert(n, g, h->n,
-		                  (struct change_log_segment){ .stream = c->stream, .begin = time, .is_short = true });
+		                  (struct change_log_segment){
+					  .stream = c->stream, .start = change_log_after(time), .is_short = true });
 	}
 	n->change_log_short = true;
 }
@@ -431,7 +434,7 @@ bool change_log_is_ready(struct node *n, struct group *g)
 	if (!group_applies(g))
 		return false;
 	change_log_load(n, g);
-	return g->change_log.reached != UINT64_MAX;
+	return g->change_log.loading == CHANGE_LOG_LOADED;
 }
 
 /* The change log has none of the changes up to `time`, or lacks the last of them.  Go on after a gap. */
@@ -444,7 +447,7 @@ static void begin_after_gap(struct node *n, struct group *g, uint64_t time)
 	h->reached = time;
 	change_log_insert(n, g, h->n,
 	                  (struct change_log_segment){ .stream = h->latest,
-	                                               .begin = time,
+	                                               .start = change_log_after(time),
 	                                               .ended = h->on == 0 ? time : 0,
 	                                               .is_short = !split_was_born_at(g, time) });
 }
@@ -490,9 +493,9 @@ void change_log_load(struct node *n, struct group *g)
 	uint64_t rows_time;
 	bool adjoins;
 
-	if (h->known && (h->reached != UINT64_MAX || g->state.rows == ROWS_UNLOADED))
+	if (h->loading == CHANGE_LOG_LOADED || (h->loading == CHANGE_LOG_HIDDEN && g->state.rows == ROWS_UNLOADED))
 		return;
-	h->known = true;
+	h->loading = CHANGE_LOG_LOADED;
 	change_log_tidy(n, g);
 	/*
 	 * After the repair of an earlier version, some rows and deletes are newer than the snapshot's slot.  Replaying
@@ -501,7 +504,8 @@ void change_log_load(struct node *n, struct group *g)
 	rows_time = MAX(g->submitted.clock, MAX(g->install.newest, g->deleted_clock));
 	c = last(h);
 	adjoins = c != NULL && (c->reach == 0 || c->reach >= change_log_after(rows_time));
-	if (!adjoins && g->state.rows == ROWS_UNLOADED) { /* nothing is recorded until the definition can be read */
+	if (!adjoins && g->state.rows == ROWS_UNLOADED) {
+		h->loading = CHANGE_LOG_HIDDEN;
 		h->on = h->latest = 0;
 		h->reached = UINT64_MAX;
 		return;
@@ -559,7 +563,7 @@ void change_log_forget(struct group *g)
 
 	change_log_rows_clear(&h->rows);
 	h->switched = 0;
-	h->known = false;
+	h->loading = CHANGE_LOG_UNLOADED;
 }
 
 void change_log_drop(struct node *n, struct group *g)
@@ -617,9 +621,8 @@ static void trim_first(struct node *n, struct group *g)
 		open_segment(n, g, c->stream, c->newest);
 	else if (h->n > 1 && c->bytes > 0 && change_log_gap_is_before(h, 1))
 		change_log_insert(n, g, 1,
-		                  (struct change_log_segment){ .stream = c->stream,
-		                                               .begin = change_log_time(c->reach + 1) - 1,
-		                                               .ended = c->ended });
+		                  (struct change_log_segment){
+					  .stream = c->stream, .start = c->reach, .ended = c->ended });
 	change_log_trim(n, g, 1);
 }
 

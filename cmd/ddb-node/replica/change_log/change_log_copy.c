@@ -22,6 +22,7 @@ struct round { /* about consecutive sources that have given nothing */
 	bool unsure;            /* one may yet have the changes */
 	bool silent_non_member; /* and it is one that the other members may not have asked either */
 	bool whole, lost;       /* one has trimmed the changes; one has given them up */
+	bool has_older;         /* one lacks them, but has changes from before the gap */
 };
 
 struct change_log_copy {
@@ -79,6 +80,18 @@ static void give_up_gap(struct node *n, struct group *g, const struct change_log
 	}
 }
 
+/*
+ * Then our changes before the gap are trimmed, too: a reader that began with them could never get past it.  But one
+ * node that is short of space does not decide that.
+ */
+static bool is_trimmed_everywhere(struct node *n, const struct group *g, const struct change_log_gap *gap)
+{
+	const struct round *r = &g->change_log.copy->round;
+
+	return r->whole && (change_log_time(gap->until) < change_log_retention_begins(n) ||
+	                    !(r->unsure || r->silent_non_member || r->has_older || may_lack_sources(n, g)));
+}
+
 /* No source has given anything. */
 static void end_round(struct node *n, struct group *g, const struct change_log_gap *gap)
 {
@@ -89,9 +102,9 @@ static void end_round(struct node *n, struct group *g, const struct change_log_g
 	c->done = gap->until;
 	if (gap->lost) {
 		c->unsure |= r->silent_non_member;
-	} else if (r->whole && !gap->is_hole && gap->segment > 0) {
-		change_log_trim(n, g, gap->segment); /* our changes before the gap are even older */
-	} else if (r->whole && !gap->is_hole) {
+	} else if (!gap->is_hole && gap->segment > 0 && is_trimmed_everywhere(n, g, gap)) {
+		change_log_trim(n, g, gap->segment);
+	} else if (r->whole && !gap->is_hole && gap->segment == 0) {
 		h->v[0].is_short = h->v[0].lost = false;
 		change_log_commit(n, g, &h->v[0]);
 	} else if (r->silent_non_member || (r->unsure && !r->lost) || may_lack_sources(n, g)) {
@@ -99,6 +112,13 @@ static void end_round(struct node *n, struct group *g, const struct change_log_g
 	} else {
 		give_up_gap(n, g, gap);
 	}
+}
+
+/* Could an earlier version take segment i for the one before the next? */
+static bool adjoins_next(const struct change_log *h, size_t i)
+{
+	return !change_log_gap_is_before(h, i + 1) && h->v[i].number < h->v[i + 1].number &&
+	       change_log_ordinal(h->v[i + 1].start) == UINT16_MAX;
 }
 
 /*
@@ -114,8 +134,7 @@ static void join_segments(struct node *n, struct group *g)
 		struct change_log_segment *c = &h->v[i];
 		bool closed = i > 0 && (c->is_short || c->lost) && !change_log_gap_is_before(h, i);
 
-		ordered = ordered &&
-		          (i + 1 == h->n || (!change_log_gap_is_before(h, i + 1) && c->number < c[1].number));
+		ordered = ordered && (i + 1 == h->n || adjoins_next(h, i));
 		if (closed)
 			c->is_short = c->lost = false;
 		if (!closed && (!ordered || c->reach == 0))
@@ -288,7 +307,7 @@ static struct change_log_segment *segment_for(struct node *n, struct group *g, s
                                               const struct msg_history_part *m)
 {
 	struct change_log_segment *before = i > 0 ? &g->change_log.v[i - 1] : NULL;
-	uint64_t begin = MAX(m->begin, change_log_time(m->since));
+	uint64_t start = m->by_position ? m->since : MAX(m->since, change_log_after(m->begin));
 
 	g->change_log.v[i].is_short = true; /* if the gap was lost, what is left of it is sought again */
 	if (before != NULL && before->reach == m->since) {
@@ -296,12 +315,12 @@ static struct change_log_segment *segment_for(struct node *n, struct group *g, s
 
 		if (m->nothing || (m->stream == before->stream && !is_boundary))
 			return before;
-		before->reach = change_log_after(begin);
+		before->reach = start;
 		change_log_commit(n, g, before);
 	}
 	log_info("group %llu: copying changes from replica %u", (unsigned long long)g->id, m->from);
 	return change_log_insert(n, g, i,
-	                         (struct change_log_segment){ .stream = m->stream, .begin = begin, .is_short = true });
+	                         (struct change_log_segment){ .stream = m->stream, .start = start, .is_short = true });
 }
 
 static void store_page(struct node *n, struct group *g, const struct change_log_gap *gap,
@@ -355,7 +374,8 @@ static void take_nothing(struct group *g, const struct change_log_gap *gap, cons
 
 	c->round.whole |= m->nothing == 1 + MSG_HISTORY_WHOLE;
 	c->round.lost |= m->nothing == 1 + MSG_HISTORY_LOST;
-	if (!gap->is_hole && m->whole > 0 && m->begin == m->before)
+	c->round.has_older |= m->begin > 0 && change_log_after(m->begin) < gap->after;
+	if (m->nothing && !gap->is_hole && m->whole > 0 && m->begin == m->before)
 		g->change_log.v[gap->segment].trimmed_n = m->whole;
 	next_source(c, m->upto < gap->until);
 }
@@ -381,7 +401,7 @@ void change_log_copy_on_part(struct node *n, struct bytes body)
 		derive_positions(c, &m);
 	else if (m.nothing)
 		m.since = UINT64_MAX;
-	if (m.since < gap.after || m.since >= gap.until || (!m.nothing && m.begin >= m.before)) {
+	if (m.since < gap.after || m.since >= gap.until || (!m.by_position && !m.nothing && m.begin >= m.before)) {
 		take_nothing(g, &gap, &m);
 		return;
 	}

@@ -18,13 +18,13 @@ bool change_log_gap_is_before(const struct change_log *h, size_t segment)
 
 	if (segment == 0)
 		return c->is_short || c->lost;
-	return c[-1].reach != 0 && c[-1].readable < change_log_after(c->begin);
+	return c[-1].reach != 0 && c[-1].readable < c->start;
 }
 
 static bool find_between(const struct change_log *h, size_t i, uint64_t position, struct change_log_gap *out)
 {
 	*out = (struct change_log_gap){ .after = i > 0 ? h->v[i - 1].readable : 0,
-		                        .until = change_log_after(h->v[i].begin),
+		                        .until = h->v[i].start,
 		                        .segment = i,
 		                        .lost = h->v[i].lost && !h->v[i].is_short };
 	return out->until > position && change_log_gap_is_before(h, i);
@@ -41,7 +41,7 @@ static bool find_hole(const struct node *n, const struct group *g, size_t i, uin
 		const struct hole *hole = &holes->v[k];
 
 		*out = (struct change_log_gap){
-			.after = MAX(change_log_before_key(hole->from), change_log_after(c->begin)),
+			.after = MAX(change_log_before_key(hole->from), c->start),
 			.until = hole->until.n > 0 ? MIN(change_log_before_key(hole->until), c->last) : c->last,
 			.segment = i,
 			.is_hole = true,

@@ -44,7 +44,8 @@ enum change_log_holes {
 struct change_log_segment {
 	uint32_t number;
 	uint64_t stream; /* the stream's label */
-	uint64_t begin;  /* it has the changes after this time */
+	uint64_t start;  /* it has the changes after this position, which lies within an entry only after a gap */
+	uint64_t begin;  /* the time of that position */
 	uint64_t newest; /* time of the last change here, or begin */
 	uint64_t last;   /* position of that change, or of the end of its entry if the ordinal is unknown */
 	uint64_t ended;  /* when the stream ended; 0: it has not */
@@ -110,8 +111,14 @@ struct change_log_entry { /* an entry on its way to the store */
 	} before; /* the change log without this entry */
 };
 
+enum change_log_loading {
+	CHANGE_LOG_UNLOADED,
+	CHANGE_LOG_HIDDEN, /* damage hides which stream the group has, so no records are made */
+	CHANGE_LOG_LOADED,
+};
+
 struct change_log {
-	struct change_log_segment *v; /* by begin; new changes go to the last one */
+	struct change_log_segment *v; /* by start; new changes go to the last one */
 	size_t n;
 	uint32_t next;     /* number of the next segment */
 	bool half_dropped; /* a crash may have interrupted change_log_drop; change_log_tidy clears this */
@@ -121,10 +128,10 @@ struct change_log {
 	bool unmarked; /* the gaps that these leave are not marked yet */
 
 	/* as of the newest entry that is on its way to the store (submitted.slot) */
-	bool known;       /* the next three are loaded (change_log_load) */
-	uint64_t on;      /* label of the enabled stream; 0: none */
-	uint64_t latest;  /* label of the newest stream, enabled or not */
-	uint64_t reached; /* no records are made up to this time.  UINT64_MAX: damage hides the stream's definition */
+	enum change_log_loading loading; /* of the next three */
+	uint64_t on;                     /* label of the enabled stream; 0: none */
+	uint64_t latest;                 /* label of the newest stream, enabled or not */
+	uint64_t reached;                /* no records are made up to this time */
 
 	bool emptied; /* the table is deleted, and the store was told to remove the items */
 
@@ -193,7 +200,7 @@ void change_log_fini(struct node *n, struct group *g);
 void change_log_tick(struct node *n);
 uint64_t change_log_retention_begins(struct node *n);                /* changes before this time have expired */
 void change_log_trim(struct node *n, struct group *g, size_t count); /* the oldest segments and the gap after them */
-/* Insert an empty segment at index `at`, with the stream, begin, end and flags of `like`.  Its reach is its begin. */
+/* Insert an empty segment at index `at`, with the stream, start, end and flags of `like`. */
 struct change_log_segment *change_log_insert(struct node *n, struct group *g, size_t at,
                                              struct change_log_segment like);
 /* Store the segment's description.  The change log is not complete until change_log_sync has made it durable. */

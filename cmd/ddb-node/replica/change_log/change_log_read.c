@@ -29,7 +29,7 @@ bool change_log_read_segment(struct node *n, const struct group *g, const struct
                              const struct change_log_query *q, uint64_t end, uint32_t *count,
                              struct change_log_page *out)
 {
-	uint64_t after = MAX(change_log_at(out->next_time, out->next_n), change_log_after(c->begin));
+	uint64_t after = MAX(change_log_at(out->next_time, out->next_n), c->start);
 	struct system_key from = change_log_key_at(after + 1), until = change_log_key_at(MIN(end, c->last));
 	struct store_cursor *rows;
 	struct bytes key, row;
@@ -78,11 +78,11 @@ static uint64_t find_stretch(struct node *n, const struct group *g, const struct
                              const struct change_log_segment *first, struct change_log_page *out)
 {
 	uint64_t reader = change_log_at(q->after_time, q->after_n), end = UINT64_MAX;
-	/* A reader may have stopped among the changes of the last entry that was trimmed. */
-	uint64_t oldest = first != NULL ? change_log_at(first->begin, first->trimmed_n)
-	                                : change_log_at(g->meta.clock, 0);
-	uint64_t resume = oldest | CHANGE_LOG_ENTRY_END;
+	uint64_t resume = first != NULL ? first->start : change_log_after(g->meta.clock), oldest = resume;
 
+	/* A reader may have stopped among the changes of the last entry that was trimmed. */
+	if (change_log_ordinal(resume) == UINT16_MAX)
+		oldest = change_log_at(change_log_time(resume), first != NULL ? first->trimmed_n : 0);
 	for (struct change_log_gap gap = { 0 }; change_log_gap_after(n, g, gap.until, &gap);) {
 		if (!change_log_gap_concerns(&g->change_log, &gap, q->stream))
 			continue;

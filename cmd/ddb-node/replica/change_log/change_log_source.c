@@ -74,7 +74,7 @@ static void respond_by_position(struct node *n, struct group *g, const struct ms
 	if (h->n > 0) {
 		top = MAX(top, h->v[h->n - 1].readable);
 		if (!change_log_gap_is_before(h, 0))
-			since = MAX(since, change_log_after(h->v[0].begin));
+			since = MAX(since, h->v[0].start);
 	}
 	while (since < end && change_log_gap_after(n, g, since, &gap)) {
 		if (gap.after > since) {
@@ -84,12 +84,12 @@ static void respond_by_position(struct node *n, struct group *g, const struct ms
 		if (records && gap.is_hole && h->v[gap.segment].holes == HOLES_UNEXAMINED)
 			return; /* we may have more than it seems; the request is repeated */
 		history = MAX(history, history_of_gap(&gap));
-		since = gap.until | CHANGE_LOG_ENTRY_END; /* a segment cannot begin within an entry */
+		since = gap.until;
 	}
-	while (i > 0 && change_log_after(h->v[i - 1].begin) > since)
+	while (i > 0 && h->v[i - 1].start > since)
 		i--;
 	if (i > 0 && since < MIN(end, top))
-		send_changes(n, g, m, &h->v[i - 1], since, MIN(end, i < h->n ? change_log_after(h->v[i].begin) : top));
+		send_changes(n, g, m, &h->v[i - 1], since, MIN(end, i < h->n ? h->v[i].start : top));
 	else
 		send_nothing(n, g, m, top < end ? MSG_HISTORY_COPYING : history, records ? top : UINT64_MAX);
 }

@@ -52,7 +52,7 @@ struct global_witness change_log_witness_at(struct node *n, const struct group *
 		floor = gap.until;
 	attempt_reads(n, g);
 	for (size_t i = h->n; i-- > 0 && found.time == 0 && !attempt_missed(n);) {
-		uint64_t after = MAX(floor, change_log_after(h->v[i].begin)), until = MIN(position, h->v[i].last);
+		uint64_t after = MAX(floor, h->v[i].start), until = MIN(position, h->v[i].last);
 
 		if (h->v[i].stream == h->on && after < until)
 			found = last_of_segment(n, change_log_id(g->id, h->v[i].number), after, until);

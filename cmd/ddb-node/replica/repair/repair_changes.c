@@ -97,9 +97,7 @@ static bool survey_slice(struct node *n, struct group *g, struct repair_survey *
 static void narrow_holes(struct node *n, struct group *g, struct repair_survey *s, struct change_log_segment *c)
 {
 	if (s->batch == 0)
-		*s = (struct repair_survey){
-			.batch = c->batch, .last = c->last, .bytes = c->bytes, .upto = change_log_after(c->begin)
-		};
+		*s = (struct repair_survey){ .batch = c->batch, .last = c->last, .bytes = c->bytes, .upto = c->start };
 	if (!survey_slice(n, g, s, change_log_id(g->id, c->number)))
 		return;
 	note_intact(s, s->after, s->upto);
@@ -120,7 +118,7 @@ static void replay_or_give_up(struct node *n, struct group *g, struct repair_rep
 	if (snap_store_is_behind(n))
 		return;
 	if (r->items.rows == NULL) {
-		*r = (struct repair_replay){ .newest = c->newest, .previous = change_log_after(c->begin) };
+		*r = (struct repair_replay){ .newest = c->newest, .previous = c->start };
 		row_patch_open(&r->items, (struct hole){ 0 });
 	}
 	ok = repair_replay_step(n, g, r, c, &records);

@@ -49,7 +49,7 @@ bool repair_replay_step(struct node *n, struct group *g, struct repair_replay *r
 		ok = wire_entry(n, g, ++r->slot, &scratch, &raw) && entry_get(raw, &e);
 		if (!ok || e.type != ENTRY_WRITE)
 			continue;
-		if (e.timestamp > c->begin && e.timestamp <= r->newest)
+		if (change_log_after(e.timestamp) > c->start && e.timestamp <= r->newest)
 			record_entry(&r->items, &e, &made);
 		row_patch_add_entry(&r->items, r->slot, &e);
 		r->time = e.timestamp;

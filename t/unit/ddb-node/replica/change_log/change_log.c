@@ -567,12 +567,13 @@ TEST(a_paused_replica_keeps_changes_that_a_member_has_lost)
 	first = replica_find(up(2)->n, BASE)->change_log.v;
 	w.fate = no_copies;
 	first->lost = true;
-	first->begin++;
+	first->start = change_log_after(++first->begin);
 	w.peer[2].room = MSG_ROOM_FOR_NOTHING;
 	write_large_items(NULL);
 	run(20000000);
 	CHECK(!group_is_rowless(replica_find(up(3)->n, BASE)));
-	replica_find(up(2)->n, BASE)->change_log.v[0].begin--;
+	first = replica_find(up(2)->n, BASE)->change_log.v;
+	first->start = change_log_after(--first->begin);
 	run(5000000);
 	CHECK(group_is_rowless(replica_find(up(3)->n, BASE)));
 	stop();

@@ -63,7 +63,8 @@ static size_t count_remains(uint32_t id, uint64_t segment)
 static void lose_records(uint32_t id, size_t first, size_t end)
 {
 	const struct read *r = all(id, LABEL);
-	struct system_key from = change_log_key(r->v[first].time, 0), until = change_log_key(r->v[end].time, 0);
+	struct system_key from = change_log_key(r->v[first].time, r->v[first].n),
+			  until = change_log_key(r->v[end].time, r->v[end].n);
 	uint64_t segment = change_log_id(BASE, log_of(id)->v[0].number);
 	size_t left = count_remains(id, segment) - (end - first);
 
@@ -382,6 +383,70 @@ TEST(trimming_for_space_does_not_give_up_the_newer_records_of_a_gap)
 	stop();
 }
 
+/* Node 2 lacks the records of the gap as well, but has those before it. */
+TEST(one_node_that_has_trimmed_early_does_not_make_the_others_drop_older_records)
+{
+	start_with_absence();
+	damage_segment(1);
+	change_log_trim(up(1)->n, replica_find(up(1)->n, BASE), 1);
+	trim_logs();
+	boot(&w.peer[2]);
+	run(15000000);
+	for (uint32_t id = 2; id <= 3; id++)
+		CHECK_STR(story(id), "0-19 lost 30-39");
+	stop();
+}
+
+TEST(a_replica_that_returns_trims_its_records_before_those_that_all_others_have_trimmed)
+{
+	start_with_absence();
+	for (uint32_t id = 1; id <= 2; id++)
+		change_log_trim(up(id)->n, replica_find(up(id)->n, BASE), 2);
+	trim_logs();
+	boot(&w.peer[2]);
+	run(15000000);
+	check_stories(3, "30-39", MSG_HISTORY_WHOLE);
+	stop();
+}
+
+static void put_in_one_entry(unsigned from, unsigned to)
+{
+	struct buf ops = { 0 };
+
+	for (unsigned i = from; i < to; i++) {
+		char key[16], value[16];
+
+		snprintf(key, sizeof key, "k%u", i % 5);
+		snprintf(value, sizeof value, "%u", i);
+		add_item(&ops, key, value, NULL, 0);
+	}
+	send_ops(&ops);
+	CHECK_INT(answered(), RESULT_OK);
+}
+
+TEST(the_intact_records_of_an_entry_are_copied_without_its_lost_ones)
+{
+	start_with_changes(3);
+	put_in_one_entry(20, 25);
+	put_numbers(25, 30);
+	run(1000000);
+	for (uint32_t id = 2; id <= 3; id++) {
+		log_trim_checkpoint(up(id)->n, replica_find(up(id)->n, BASE));
+		run(10 * STEP_US);
+		damage_change_log(id, BASE);
+	}
+	lose_records(1, 21, 23);
+	boot(&w.peer[1]);
+	boot(&w.peer[2]);
+	run(10000000);
+	check_stories(3, "0-20 lost 23-29", MSG_HISTORY_LOST);
+	node_down(2);
+	boot(&w.peer[1]);
+	run(1000000);
+	CHECK_STR(story(2), "0-20 lost 23-29");
+	stop();
+}
+
 /* As autoadmin does with each poll.  0: there is no such node. */
 static void name_non_member(uint32_t non_member)
 {
@@ -511,15 +576,22 @@ TEST(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own)
 	stop();
 }
 
-CHECK_MAIN(X(records_that_no_replica_has_are_a_gap_between_intact_ones) X(a_stream_begins_after_a_gap_that_has_expired) X(
-	a_hole_costs_only_the_records_that_are_really_missing) X(records_of_an_earlier_version_stay_readable_around_a_gap)
-                   X(a_snapshot_keeps_the_records_that_only_its_receiver_has) X(a_lost_segment_takes_no_other_with_it) X(
-			   a_gap_that_is_filled_leaves_segments_that_earlier_versions_keep)
-                           X(a_power_cut_at_any_time_of_a_snapshot_and_its_copy_hides_no_record) X(
-				   gaps_and_holes_are_filled_in_the_protocol_of_earlier_versions)
-                                   X(trimming_for_space_does_not_give_up_the_newer_records_of_a_gap) X(
-					   no_record_is_lost_before_autoadmin_has_named_the_former_members_and_they_have_responded)
-                                           X(lost_records_are_sought_again_on_a_new_source) X(
-						   a_former_member_that_is_behind_does_not_delay_the_report_of_a_loss)
-                                                   X(a_replica_without_rows_gives_its_records)
-                                                           X(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own))
+/* clang-format off */
+CHECK_MAIN(X(records_that_no_replica_has_are_a_gap_between_intact_ones)
+           X(a_stream_begins_after_a_gap_that_has_expired)
+           X(a_hole_costs_only_the_records_that_are_really_missing)
+           X(records_of_an_earlier_version_stay_readable_around_a_gap)
+           X(a_snapshot_keeps_the_records_that_only_its_receiver_has)
+           X(a_lost_segment_takes_no_other_with_it)
+           X(a_gap_that_is_filled_leaves_segments_that_earlier_versions_keep)
+           X(a_power_cut_at_any_time_of_a_snapshot_and_its_copy_hides_no_record)
+           X(gaps_and_holes_are_filled_in_the_protocol_of_earlier_versions)
+           X(trimming_for_space_does_not_give_up_the_newer_records_of_a_gap)
+           X(one_node_that_has_trimmed_early_does_not_make_the_others_drop_older_records)
+           X(a_replica_that_returns_trims_its_records_before_those_that_all_others_have_trimmed)
+           X(the_intact_records_of_an_entry_are_copied_without_its_lost_ones)
+           X(no_record_is_lost_before_autoadmin_has_named_the_former_members_and_they_have_responded)
+           X(lost_records_are_sought_again_on_a_new_source)
+           X(a_former_member_that_is_behind_does_not_delay_the_report_of_a_loss)
+           X(a_replica_without_rows_gives_its_records)
+           X(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own))
