@@ -10,8 +10,8 @@
 
 /* clang-format off */
 static const struct {
-	unsigned traits; /* while the replica is running */
-	unsigned next;
+	unsigned traits; /* unless its phase withholds them */
+	unsigned next;   /* the rows that it can have next */
 } rows_table[ROWS_STATES] = {
 	[ROWS_LOADED]     = { STATE_APPLIES | HAS_AND_SERVES, TO(ROWS_UNLOADED) | TO(ROWS_DISCARDING) },
 	[ROWS_UNLOADED]   = { STATE_APPLIES,                  TO(ROWS_LOADED) },
@@ -28,7 +28,7 @@ static const struct {
 } phase_table[PHASES] = {
 	[PHASE_CREATING]   = { STATE_READY | STATE_VOTES | STATE_APPLIES | SERVES, PHASE_RUNNING },
 	[PHASE_RUNNING]    = { 0,                                                  PHASE_INSTALLING },
-	[PHASE_INSTALLING] = { STATE_VOTES | STATE_APPLIES,                        PHASE_RUNNING },
+	[PHASE_INSTALLING] = { STATE_VOTES | STATE_APPLIES | STATE_LEADS,          PHASE_RUNNING },
 };
 /* clang-format on */
 
