@@ -125,7 +125,9 @@ static bool is_too_early(const struct node *n, struct group *g, uint32_t replica
 
 void log_replica_begin(struct node *n, struct group *g, uint32_t replica)
 {
-	if (!is_too_early(n, g, replica))
+	if (is_too_early(n, g, replica))
+		px_snapshot_deferred(&g->px, replica); /* px would ask again too late, and the wait would start over */
+	else
 		send_log_state(n, g, replica, NULL);
 }
 

@@ -139,6 +139,26 @@ TEST(it_gets_only_what_is_new)
 	stop();
 }
 
+/* The new leader has never heard of node 2, and needs the vote of the log replica, which its log no longer reaches. */
+TEST(one_that_lags_begins_again_although_a_storage_replica_is_silent)
+{
+	start_without_one(1, 3);
+	cut_off = HELPER;
+	for (unsigned i = 3; i < 20; i++)
+		put_number(i);
+	run(200 * STEP_US);
+	node_down(2);
+	node_down(1);
+	boot(&w.peer[0]);
+	glog_trim(&group_at(1)->log, group_at(1)->meta.applied + 1);
+	px_trimmed(&group_at(1)->px, group_at(1)->log.base);
+	CHECK(group_at(1)->log.base > glog_top(&group_at(HELPER)->log) + 1);
+	cut_off = 0;
+	run(800 * STEP_US);
+	CHECK(group_may_serve(up(1)->n, group_at(1)));
+	stop();
+}
+
 TEST(it_keeps_its_log_when_it_restarts)
 {
 	start_without_one(1, 3);
@@ -295,6 +315,7 @@ TEST(a_member_that_restarts_remembers_that_it_was_proposed)
 }
 
 CHECK_MAIN(X(the_only_one_that_has_the_newest_entries_gives_them_to_the_next_leader) X(it_gets_only_what_is_new)
+	X(one_that_lags_begins_again_although_a_storage_replica_is_silent)
 	X(it_keeps_its_log_when_it_restarts) X(it_never_leads) X(a_member_that_restarts_remembers_that_it_was_proposed)
 	X(the_one_that_was_away_takes_its_place_again) X(it_becomes_a_storage_replica_when_nobody_comes_back)
 	X(an_empty_one_finds_a_leader_that_its_configuration_lacks)
