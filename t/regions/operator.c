@@ -48,8 +48,8 @@ static void send_to(struct process *p, const struct region *r, const char *verb,
 	buf_fini(&out);
 }
 
-static void edit(struct process *p, const struct region *r, enum msg_global_action action, const struct region *of,
-                 uint64_t joined)
+void operator_edit(struct process *p, const struct region *r, enum msg_global_action action, const struct region *of,
+                   uint64_t joined)
 {
 	struct buf out = { 0 };
 
@@ -112,7 +112,7 @@ static bool add(struct host *o)
 		if (r->copy != NULL && !global_is(&r->copy->global) && world_chance(w, 900))
 			send_to(&o->p, r, "delete", BYTES_NONE);
 		else if (r->copy == NULL || world_chance(w, 200))
-			edit(&o->p, some_member(w, r), MSG_GLOBAL_ADD, r, 0);
+			operator_edit(&o->p, some_member(w, r), MSG_GLOBAL_ADD, r, 0);
 		return true;
 	}
 	return false;
@@ -132,7 +132,7 @@ static void on_lost(struct world *w, const struct event *e)
 				chaos_cut(w, c->region, peer, world_below(w, 10 * SEC));
 			}
 	w->count.lost++;
-	edit(e->to, r, MSG_GLOBAL_LOST, c->region, c->joined);
+	operator_edit(e->to, r, MSG_GLOBAL_LOST, c->region, c->joined);
 }
 
 /* For a while its writes reach only one peer. */
@@ -151,7 +151,7 @@ static void on_detach(struct world *w, const struct event *e)
 	const struct copy *c = w->copy[e->number];
 
 	if (c == c->region->copy)
-		edit(e->to, c->region, MSG_GLOBAL_DETACH, c->region, 0);
+		operator_edit(e->to, c->region, MSG_GLOBAL_DETACH, c->region, 0);
 }
 
 static void remove_one(struct host *o)
@@ -168,7 +168,7 @@ static void remove_one(struct host *o)
 	if (how == LOSE || how == LOSE_TOO) {
 		lose(o, c);
 	} else if (how == DELETE_THERE) {
-		edit(&o->p, some_member(w, r), MSG_GLOBAL_DELETE, r, 0);
+		operator_edit(&o->p, some_member(w, r), MSG_GLOBAL_DELETE, r, 0);
 	} else if (how == DELETE_HERE) {
 		send_to(&o->p, r, "delete", BYTES_NONE);
 	} else {
@@ -180,7 +180,15 @@ static void remove_one(struct host *o)
 
 static void on_remove(struct world *w, const struct event *e)
 {
-	edit(e->to, &w->region[e->number / REGIONS], MSG_GLOBAL_DELETE, &w->region[e->number % REGIONS], 0);
+	operator_edit(e->to, &w->region[e->number / REGIONS], MSG_GLOBAL_DELETE, &w->region[e->number % REGIONS], 0);
+}
+
+void operator_replace(struct world *w, const struct region *r)
+{
+	unsigned pair = w->anchor->region->index * REGIONS + r->index;
+
+	r->copy->leaving = true;
+	world_at(w, w->now + SEC, (struct event){ .happen = on_remove, .to = w->operator, .number = pair });
 }
 
 /* Each member removes the next, at about the same time. */
@@ -343,5 +351,5 @@ void operator_add(struct world *w)
 {
 	static const struct process_kind kind = { .name = "operator", .tick = tick, .flush = flush };
 
-	process_new(w, some_region(w), &kind, 0, sizeof(struct host));
+	w->operator = process_new(w, some_region(w), &kind, 0, sizeof(struct host));
 }

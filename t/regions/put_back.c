@@ -36,9 +36,6 @@ static void on_put_back(struct world *w, const struct event *e)
 	struct region *r = &w->region[e->number];
 	uint64_t wall = world_wall_us(w, r), us = MARGIN_US + (w->latest_time > wall ? w->latest_time - wall : 0);
 
-	/* A rival addition has replaced the copied replica.  Only `ddb replica remove --lost` would mend such a copy. */
-	if (r->copy == NULL || r->copy->joined != r->copied_joined)
-		return;
 	if (!stop_region(w, r, us)) {
 		try_again(w, e);
 		return;
@@ -47,6 +44,14 @@ static void on_put_back(struct world *w, const struct event *e)
 	w->count.put_back++;
 	for (unsigned i = 0; i < r->nodes; i++)
 		node_host_put_back(r->node[i]);
+	if (r->copy != r->copied) {
+		/* The peers have given up the copied replica, and the one that has replaced it is gone now. */
+		r->copied->lost = true;
+		if (r->copy != NULL)
+			r->copy->lost = true;
+		r->replaced = r->copy;
+		r->copy = r->copied;
+	}
 	history_put_back(w, r->copy);
 	for (struct region *peer = w->region; peer < w->region + REGIONS; peer++) {
 		if (peer != r && world_chance(w, 600))
@@ -68,7 +73,9 @@ static void on_copy(struct world *w, const struct event *e)
 	for (unsigned i = 0; i < r->nodes; i++)
 		node_host_copy(r->node[i]);
 	history_copy(w, r->copy);
-	r->copied_joined = r->copy->joined;
+	r->copied = r->copy;
+	if (world_chance(w, 250))
+		operator_replace(w, r);
 	world_at(w, LAST_US - world_below(w, world_chance(w, 300) ? LAST_US - w->now : 5 * SEC),
 	         (struct event){ .happen = on_put_back, .number = r->index });
 }
@@ -118,6 +125,17 @@ void put_back_trust_peers(struct process *relay)
 		for (unsigned i = 0; i < r->nodes; i++)
 			send_tombstone(relay, r->node[i], buf_view(&w->key[key]), x->version);
 	}
+}
+
+void put_back_remove_lost(struct process *relay)
+{
+	struct world *w = relay->w;
+
+	for (const struct region *r = w->region; r < w->region + REGIONS; r++)
+		if (r->replaced != NULL && r != relay->region) {
+			world_say(w, "%s: the operator removes the replica of %s as lost", relay->region->name, r->name);
+			operator_edit(relay, relay->region, MSG_GLOBAL_LOST, r, r->replaced->joined);
+		}
 }
 
 void put_back_init(struct world *w)

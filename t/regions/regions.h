@@ -148,7 +148,8 @@ struct region {
 	uint64_t far_us, far_until, wall_max_us; /* they are further ahead for a while; the most that they have shown */
 	uint64_t cut_until[REGIONS];             /* its calls to that region fail */
 	uint64_t overloaded_until, full_until;
-	uint64_t copied_joined; /* of the replica in the copy of its disks */
+	struct copy *copied;   /* the replica in the copy of its disks */
+	struct copy *replaced; /* a later one, which was lost when that copy was put back */
 	uint64_t called_at; /* when it last called a peer */
 };
 
@@ -160,7 +161,7 @@ struct knobs {                 /* rolled for each seed */
 	uint64_t horizon_ms, poll_ms;
 	uint32_t page_bytes, pad_bytes;
 	bool keys_only;
-	bool puts_back; /* then no replica is removed, and no clock is far ahead */
+	bool puts_back; /* then only the copied replica may be removed, and no clock is far ahead */
 	struct node_options node;
 };
 
@@ -175,6 +176,7 @@ struct world {
 	struct region region[REGIONS];
 	struct process *process[PROCESSES_MAX];
 	unsigned processes;
+	struct process *operator;
 	struct net *net;
 
 	struct item_build build;
@@ -242,6 +244,7 @@ void chaos_pause_relay(struct region *r, uint64_t us); /* the active one */
 /* --- put_back.c */
 void put_back_init(struct world *w);
 void put_back_trust_peers(struct process *relay); /* plays `ddb-scrub --trust`, for which the relay has asked */
+void put_back_remove_lost(struct process *relay); /* the same for `ddb replica remove --lost` */
 
 /* --- node.c */
 void node_host_copy(struct process *p); /* its disk and store, while it is down */
@@ -266,6 +269,10 @@ void relay_host_stop(struct process *p); /* as by SIGTERM */
 /* --- client.c and operator.c */
 void client_add(struct world *w, struct region *r, unsigned index);
 void operator_add(struct world *w);
+/* p asks the autoadmin of r to change the member `of`.  joined 0: whichever replica that region has. */
+void operator_edit(struct process *p, const struct region *r, enum msg_global_action action, const struct region *of,
+                   uint64_t joined);
+void operator_replace(struct world *w, const struct region *r); /* deletes its replica; it is soon added again */
 
 /* --- history.c */
 void history_init(struct world *w);

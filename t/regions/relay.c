@@ -32,6 +32,11 @@ bool relay_host_is_active(const struct process *p)
 
 /* --- watching ----------------------------------------------------------------------------------------------------- */
 
+static bool advises(struct bytes reports, const char *option)
+{
+	return reports.n > 0 && memmem(reports.p, reports.n, option, strlen(option)) != NULL;
+}
+
 static void watch_sync(struct process *p, struct bytes body)
 {
 	struct msg_relay_progress progress;
@@ -44,8 +49,10 @@ static void watch_sync(struct process *p, struct bytes body)
 		return;
 	while (msg_list_next(&sync.saves, &raw) && msg_get_relay_progress(raw, &progress, MSG_VERSION))
 		history_saved(p->w, p->region, &progress);
-	if (sync.reports.n > 0 && memmem(sync.reports.p, sync.reports.n, "--trust", strlen("--trust")) != NULL)
+	if (advises(sync.reports, "--trust"))
 		put_back_trust_peers(p);
+	if (advises(sync.reports, "--lost"))
+		put_back_remove_lost(p);
 }
 
 static bool is_zombie(const struct process *p)
