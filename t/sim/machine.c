@@ -275,7 +275,7 @@ void machine_start(struct machine *m)
 		m->node = NULL;
 		disk_crash(&m->disk, CRASH_KILL);
 		store_mem_crash(m->store, NULL, NULL);
-		chaos_recovered(m, lost);
+		damage_recovered(m, lost);
 		later(m, 10 * MS + world_below(s, 300 * MS), SIM_START);
 		return;
 	}
@@ -287,7 +287,7 @@ void machine_start(struct machine *m)
 	m->up = m->disk.recovered = true;
 	costs_started(m);
 	stale_started(m, m->flipped || copies_in_use(m));
-	chaos_recovered(m, false);
+	damage_recovered(m, false);
 	if (!copies_in_use(m))
 		judge_started(m);
 	member_started(m);

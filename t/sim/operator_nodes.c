@@ -88,7 +88,7 @@ static void begin(struct actor *o)
 		return; /* with two zones no group could become whole */
 	} else if (world_chance(s, 800)) {
 		go_to(o, DRAIN);
-	} else if (chaos_destroy(m)) {
+	} else if (damage_destroy(m)) {
 		s->count.nodes_lost++;
 		m->gone = true;
 		go_to(o, ABANDONED);

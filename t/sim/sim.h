@@ -10,7 +10,7 @@
  *   bank_put.c messages of the transactions                 derive.c   oracle for the indexes
  *   program.c  expressions                                  stale.c    bounds for eventually consistent reads
  *   control.h  the files around autoadmin                   past.c     oracle for the stream
- *   copies.c   disks that are put back from a copy
+ *   copies.c   disks that are put back from a copy          damage.c   faults that destroy data
  * The disk, the store, the queue of events and the running of many seeds are in t/lib.
  *
  * Everything that happens follows from the seed: there is one queue of events and one stream of random numbers (misses
@@ -197,7 +197,7 @@ struct machine {
 	int64_t wall_skew;
 	uint64_t random;
 
-	bool damaged;                /* holds the damage token: see chaos.c */
+	bool damaged;                /* holds the damage token: see damage.c */
 	uint64_t damaged_chosen[SIM_MODELS_MAX];
 	struct copy *copy;           /* of its disk (copies.c); NULL: there is none */
 	bool flipped;                /* not yet seen by a recovery */
@@ -575,9 +575,15 @@ void chaos_depose(struct sim *s);                                /* kill some le
 void chaos_calm(struct sim *s, unsigned degree);
 void chaos_cut(struct sim *s, uint64_t until);                   /* one link, one way or both, between a leader and another machine */
 void chaos_unleash(struct sim *s);                               /* begin the part without limits */
-void chaos_recovered(struct machine *m, bool lost);              /* m has started; lost: it has given up its incarnation */
-bool chaos_destroy(struct machine *m);                           /* its disk is gone, if the others can repair that */
-void chaos_look(struct sim *s);                                  /* is the damage repaired? */
+void chaos_down(struct machine *m, enum crash how, uint64_t us); /* it crashes now, if it is up, and starts after that time */
+
+/* --- damage.c */
+void damage_flip(struct machine *m);                             /* bits flip in its log */
+void damage_spoil(struct machine *m);                            /* its store loses blocks, or the rows of whole groups */
+void damage_put_back(struct machine *m);                         /* its disk is restored from a copy, if it has one */
+bool damage_destroy(struct machine *m);                          /* its disk is gone, if the others can repair that */
+void damage_recovered(struct machine *m, bool lost);             /* m has started; lost: it has given up its incarnation */
+void damage_look(struct sim *s);                                 /* is the damage repaired? */
 
 /* --- copies.c */
 uint64_t copies_want(const struct machine *m);                   /* its process ends; not 0: pass that to copies_take */

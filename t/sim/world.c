@@ -235,7 +235,7 @@ static void look(struct sim *s)
 	const char *why = "";
 
 	world_at(s, s->now + 50 * MS, (struct sim_event){ .kind = SIM_PHASE });
-	chaos_look(s);
+	damage_look(s);
 	if (!s->serving)
 		routing_look_up(s);
 	switch (s->phase) {
