@@ -121,6 +121,11 @@ static enum safety_service service_without(const struct safety_partition *p, uns
 	return service;
 }
 
+bool safety_recovers(const struct safety_partition *p)
+{
+	return has_current_rows(p, running(p)) && has_quorum(p, running(p) & members_of(p));
+}
+
 /* --- what the remaining members lack ------------------------------------------------------------------------------ */
 
 struct lacking {

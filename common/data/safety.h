@@ -74,6 +74,9 @@ struct safety_verdict {
 /* With an empty set this only tells what the partition serves at present. */
 struct safety_verdict safety_without(const struct safety_partition *p, struct safety_question q);
 
+/* Will the partition serve again by itself, once the members that run have caught up or received a snapshot? */
+bool safety_recovers(const struct safety_partition *p);
+
 /* Does the replica run, and could it accept a new entry at once, given the logs of those that are not in `without`? */
 bool safety_keeps_up(const struct safety_partition *p, unsigned without, unsigned replica);
 

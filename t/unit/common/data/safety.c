@@ -104,6 +104,21 @@ TEST(the_rows_of_a_former_member_count_if_logs_continue_them)
 	CHECK(!ask(SAFETY_GOES, SET(D), 0).safe);
 }
 
+TEST(a_partition_recovers_with_a_member_that_needs_a_snapshot_but_not_without_rows)
+{
+	start();
+	part.replica[C].accepts = part.replica[D].accepts = SAFETY_NOTHING;
+	part.replica[A].log_begins = 600;
+	part.replica[B].chosen = 500;
+	CHECK(serves() == SAFETY_NOTHING && safety_recovers(&part));
+	part.replica[A].lacks = SAFETY_LACKS_ROWS;
+	CHECK(!safety_recovers(&part));
+	part.replica[D].accepts = SAFETY_ALL;
+	CHECK(safety_recovers(&part));
+	part.replica[B].accepts = SAFETY_NOTHING; /* a former member has no vote */
+	CHECK(!safety_recovers(&part));
+}
+
 TEST(the_most_complete_replica_may_not_stop)
 {
 	start();
@@ -192,7 +207,8 @@ CHECK_MAIN(X(one_member_of_three_may_stop) X(a_member_without_room_is_no_substit
            X(a_node_may_stop_if_all_disks_are_full_anyway)
            X(a_member_that_needs_a_snapshot_is_no_substitute_however_little_it_lags) X(an_older_description_is_no_lag)
            X(members_without_rows_serve_nothing) X(the_rows_of_a_former_member_count_if_logs_continue_them)
-           X(the_most_complete_replica_may_not_stop) X(holes_keep_nodes_from_stopping_only_while_they_are_repaired)
+           X(a_partition_recovers_with_a_member_that_needs_a_snapshot_but_not_without_rows) \
+	X(the_most_complete_replica_may_not_stop) X(holes_keep_nodes_from_stopping_only_while_they_are_repaired)
            X(a_log_replica_stands_in_only_beside_two_with_rows_of_which_one_is_complete)
            X(a_replica_goes_only_if_all_members_that_stay_are_complete)
            X(the_last_report_of_a_member_that_is_down_proves_nothing) X(a_node_that_was_given_up_is_replaced_at_once)
