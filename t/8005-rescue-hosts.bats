@@ -437,3 +437,25 @@ has_gone_on_with_a_warning() {
 	at c put notes '{"id":"1"}'
 	wait_for test ! -e "$TEMP/c/predecessor"
 }
+
+@test "rescue: before anything is given up, it names the hosts that may still have it" {
+	local token
+	token=$(enrol a init)
+	enrol b join "$token"
+	enrol c join "$token"
+	at a create notes --key id
+	at a put notes '{"id":"kept"}'
+	wait_for is_whole a
+	at a down
+	rm -r "$TEMP/a/node-a/wal"
+	run -1 at a rescue --yes --accept-loss
+	assert_output --partial 'node b answers'
+	at b down
+	at c down
+	run -3 --separate-stderr at a rescue --yes
+	assert_line --partial 'MAY HAVE WHAT IS LISTED AS LOST.  Their nodes: b c.'
+	assert_regex "$stderr" 'may be intact on the nodes of other hosts: b c'
+	assert_equal "$(at a rescue --dry-run --accept-loss --json | jq -c .other_nodes)" '["b","c"]'
+	run -0 at b rescue --dry-run
+	refute_output --partial 'MAY HAVE'
+}

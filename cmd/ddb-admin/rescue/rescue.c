@@ -232,8 +232,9 @@ static int print_report(const struct rescue *r, const char *dir)
 static int confirm(const struct rescue *r, bool has_losses)
 {
 	if (has_losses && !r->accept_loss) {
-		log_err("this host lacks parts of tables, which the report names; if another host has them, rescue "
-		        "that; else go on without them by --accept-loss");
+		log_err("this host lacks parts of tables, which the report names; if other hosts still have their "
+		        "disks, start all hosts, or rescue one that has these parts; otherwise go on without them by "
+		        "--accept-loss");
 		return DDB_EXIT_INCOMPLETE;
 	}
 	if (r->yes || r->dry_run)

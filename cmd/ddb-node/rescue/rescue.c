@@ -121,15 +121,13 @@ static int open_survivor(struct rescue *r, const struct cluster_node *line, bool
 	return code;
 }
 
-static bool has_quorum(uint64_t group, struct alone_nodes nodes)
+/* Would the group serve again if the survivors were simply started? */
+static bool recovers(uint64_t group, struct alone_nodes nodes)
 {
-	for (size_t i = 0; i < nodes.n; i++) {
-		const struct group *g = replica_find(nodes.v[i], group);
+	struct safety_partition p;
 
-		if (g != NULL && alone_has_quorum(g, nodes))
-			return true;
-	}
-	return false;
+	alone_describe(group, nodes, &p);
+	return safety_recovers(&p);
 }
 
 /* An entry has whole items, so it can do without earlier ones.  But it has only the changes of their local indexes. */
@@ -171,12 +169,10 @@ static void note_if_orphan(struct rescue *r, const struct group *g)
 	         (struct rescue_orphan){ group_table(g), alone_count_entries(g), bytes_copy(group_low(g)) });
 }
 
-/* *quorum: the survivors are a quorum of each group of which they have rows. */
-static bool write_alone_logs(struct rescue *r, bool *quorum)
+static bool write_alone_logs(struct rescue *r)
 {
 	bool ok = true;
 
-	*quorum = true;
 	for (struct survivor *s = r->survivor; ok && s < r->survivor + r->nsurvivors; s++) {
 		const struct alone_log *out = survivor_begin_log(s, LOG_ALONE, r->new.id);
 		struct alone_nodes nodes = sources_of(r, s);
@@ -184,7 +180,7 @@ static bool write_alone_logs(struct rescue *r, bool *quorum)
 		ok = out != NULL;
 		for (struct group *g = NULL; ok && (g = replica_next(s->node, g)) != NULL;)
 			if (alone_has_rows(g)) {
-				*quorum &= has_quorum(group_id(g), nodes);
+				r->has_stuck_group |= !recovers(group_id(g), nodes);
 				ok = write_alone(r, s, out, g, nodes);
 			} else {
 				note_if_orphan(r, g);
@@ -198,7 +194,7 @@ static bool write_alone_logs(struct rescue *r, bool *quorum)
 
 /* --- 2. each replica alone */
 
-static struct rescue_group *find_group(const struct rescue *r, uint64_t id)
+struct rescue_group *rescue_find_group(const struct rescue *r, uint64_t id)
 {
 	for (size_t i = 0; i < r->ngroups; i++)
 		if (r->group[i].id == id)
@@ -215,7 +211,7 @@ static void note_groups(struct rescue *r, struct survivor *s, bool better)
 		const struct rescue_group ours = {
 			.id = group_id(g), .on = s, .slot = group_chosen(g) - made_up, .time = group_clock(g)
 		};
-		struct rescue_group *known = find_group(r, ours.id);
+		struct rescue_group *known = rescue_find_group(r, ours.id);
 
 		if (known == NULL)
 			MEM_PUSH(r->group, r->ngroups, ours);
@@ -257,7 +253,7 @@ static bool run_alone(struct rescue *r)
 		r->time = g->time > r->time ? g->time : r->time;
 	}
 	for (const struct rescue_gap *p = r->gap; p < r->gap + r->ngaps; p++) {
-		struct rescue_group *g = find_group(r, p->group);
+		struct rescue_group *g = rescue_find_group(r, p->group);
 
 		if (g == NULL || g->on != p->on)
 			continue;
@@ -265,7 +261,7 @@ static bool run_alone(struct rescue *r)
 			g->time = p->is.time;
 		g->left_out = p->is.unread + (p->is.may_skip ? 0 : p->is.entries);
 	}
-	r->catalogue = find_group(r, CATALOGUE_GROUP);
+	r->catalogue = rescue_find_group(r, CATALOGUE_GROUP);
 	return true;
 }
 
@@ -352,10 +348,10 @@ static const struct survivor *survivor_named(const struct rescue *r, const char 
 	return NULL;
 }
 
-/* Another zone has replicas of the same partitions.  The other nodes of its own zone do not. */
+/* As a rule another zone has replicas of the same partitions.  The other nodes of its own zone do not. */
 static bool is_store_needed(const struct rescue *r, const struct cluster_node *line)
 {
-	for (const struct survivor *s = r->survivor; s < r->survivor + r->nsurvivors; s++)
+	for (const struct survivor *s = r->survivor; s < r->survivor + r->nsurvivors && !r->uses_all_stores; s++)
 		if (s->lone_store == NULL && strcmp(cluster_node(&r->old, s->name)->zone, line->zone) != 0)
 			return false;
 	return survivor_named(r, line->name) == NULL;
@@ -392,6 +388,7 @@ static int open_survivors(struct rescue *r)
 			r->new.nodes[kept++].incarnation = s->id.incarnation;
 		} else if (cluster_node(&r->new, name) != NULL) {
 			log_warn("node %s is left out: its log is missing, or has lost records", name);
+			r->has_unused_store |= !r->uses_all_stores && !is_store_needed(r, &r->old.nodes[i]);
 			if (cluster_host(&r->new, name) != NULL)
 				kept++;
 			else
@@ -401,45 +398,46 @@ static int open_survivors(struct rescue *r)
 	return code;
 }
 
+#define AGAIN_WITH_ALL_STORES (-1) /* in place of an exit code */
+
 static int run(struct rescue *r, const char *home, const char *stage)
 {
 	int code = open_survivors(r);
-	bool quorum;
+	bool has_catalogue;
 
 	if (code != 0)
 		return code;
-	if (!write_alone_logs(r, &quorum) || !run_alone(r) || !close_holes(r))
+	if (!write_alone_logs(r) || !run_alone(r) || !close_holes(r))
 		return DDB_EXIT_IO;
-	if (r->catalogue == NULL || r->catalogue->lost != NULL) {
+	has_catalogue = r->catalogue != NULL && r->catalogue->lost == NULL;
+	if (has_catalogue && (code = rescue_plan_make(r)) != 0)
+		return code;
+	if (r->has_unused_store && (!has_catalogue || r->report.lost.n > 0))
+		return AGAIN_WITH_ALL_STORES;
+	if (!has_catalogue) {
 		log_err("no node of %s has an intact replica of the catalogue, which defines the tables; rescue "
 		        "another host, or restore the archive with `ddb-archive recover`; `ddb-node --rows "
 		        "%s/node-NAME` prints the items that can still be read",
 		        home, home);
 		return DDB_EXIT_UNAVAILABLE;
 	}
-	code = rescue_plan_make(r);
-	if (code != 0)
-		return code;
-	if (quorum && r->report.lost.n + r->report.lost_logs.n == 0 && !r->has_lost_rows) {
-		log_err("the nodes of %s are a quorum of every partition, so nothing needs a rescue; start them with "
-		        "`ddb up`",
+	if (!r->has_stuck_group && r->report.lost.n + r->report.lost_logs.n == 0 && !r->has_lost_rows) {
+		log_err("the nodes of %s are a quorum of every partition, and have its rows, so nothing needs a "
+		        "rescue; start them with `ddb up`",
 		        home);
 		return DDB_EXIT_NEGATIVE;
 	}
 	if (!write_files(r, stage))
 		return DDB_EXIT_IO;
-	return r->report.lost.n + r->report.unlisted.n + r->report.left_out.n + r->report.lost_logs.n > 0
-	               ? DDB_EXIT_INCOMPLETE
-	               : DDB_EXIT_DONE;
+	return rescue_report_has_losses(&r->report) ? DDB_EXIT_INCOMPLETE : DDB_EXIT_DONE;
 }
 
-int rescue_run(const char *home)
+static int attempt(const char *home, bool uses_all_stores)
 {
 	char *stage = mem_fmt("%s/" HOME_RESCUE, home);
-	struct rescue r = { .home = home };
+	struct rescue r = { .home = home, .uses_all_stores = uses_all_stores };
 	int code = DDB_EXIT_USAGE;
 
-	log_limit(LOG_LEVEL_WARN);
 	if (cluster_load(home, &r.old) == 0 && cluster_load(stage, &r.new) == 0)
 		code = run(&r, home, stage);
 	else
@@ -468,4 +466,18 @@ int rescue_run(const char *home)
 	cluster_fini(&r.new);
 	free(stage);
 	return code;
+}
+
+int rescue_run(const char *home)
+{
+	int code;
+
+	log_limit(LOG_LEVEL_WARN);
+	code = attempt(home, false);
+	if (code != AGAIN_WITH_ALL_STORES)
+		return code;
+	log_warn("the other nodes lack key ranges, so the rescue starts again, with the stores of the nodes that were "
+	         "left out; to do without such a store, move its node's directory out of %s",
+	         home);
+	return attempt(home, true);
 }

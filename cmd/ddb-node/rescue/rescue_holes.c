@@ -16,6 +16,12 @@ struct transfer {
 	uint64_t items_until, system_until; /* if they were written up to these times */
 };
 
+/* The system rows of such a replica are not those of g. */
+static bool is_of_other_group(const struct rescue_group *spare, const struct rescue_group *g)
+{
+	return spare->id != g->id && retained_id_group(spare->id) != g->id;
+}
+
 static struct holes *copy_of_holes(const struct rescue_group *g)
 {
 	const struct store store = lsm_store(g->on->store);
@@ -88,7 +94,8 @@ static void read_slice(const struct transfer *t, struct hole range, struct row_p
 			break;
 		}
 		bytes += key.n + row.n;
-		if (t->from != NULL && !has_row(t->to, key))
+		if (t->from != NULL && !(is_of_other_group(t->from, t->to) && key_is_system(key)) &&
+		    !has_row(t->to, key))
 			row_patch_put(out, key, row);
 		if (t->from == NULL && !is_written_after(row, key_is_system(key) ? t->system_until : t->items_until))
 			row_patch_put(out, key, BYTES_NONE);
@@ -115,7 +122,8 @@ static void transfer(struct transfer t, struct holes *ranges)
 
 static void fill_from_spare(struct rescue_group *g, const struct rescue_group *spare)
 {
-	const bool lags = spare->slot != g->slot, has_locals = has_local_rows(g) || has_local_rows(spare);
+	const bool is_ancestor = is_of_other_group(spare, g), lags = is_ancestor || spare->slot != g->slot;
+	const bool has_locals = has_local_rows(g) || has_local_rows(spare);
 	const uint64_t until = lags ? spare->time : UINT64_MAX;
 	struct holes *lacked = copy_of_holes(spare), *given;
 
@@ -125,11 +133,15 @@ static void fill_from_spare(struct rescue_group *g, const struct rescue_group *s
 	}
 	given = holes_hold(g->lost);
 	holes_subtract(&given, lacked);
-	transfer((struct transfer){ .to = g, .items_until = has_locals ? UINT64_MAX : until, .system_until = until },
+	transfer((struct transfer){ .to = g,
+	                            .items_until = has_locals ? UINT64_MAX : until,
+	                            .system_until = is_ancestor ? 0 : until },
 	         given);
 	holes_subtract(&g->lost, given);
 	if (group_high(g->g).n > 0) /* the spare may not have seen a split */
 		holes_remove(&given, (struct hole){ .from = group_high(g->g) });
+	if (is_ancestor)
+		holes_remove(&given, (struct hole){ .until = group_low(g->g) });
 	transfer((struct transfer){ .to = g, .from = spare }, given);
 	for (size_t i = 0; lags && given != NULL && i < given->n; i++)
 		holes_add(&g->outdated, given->v[i]);
@@ -165,6 +177,18 @@ static void add_retained(struct copies *to, const struct rescue_group *of)
 		                                .time = meta.clock });
 }
 
+/* A node that has missed the split which made g still has the keys of g in the replica of an ancestor. */
+static void add_ancestors(struct copies *to, const struct rescue_group *g, const struct rescue_group *v, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		const struct group *replica = replica_find(v[i].on->node, v[i].id);
+
+		if (v[i].id != g->id && group_table(replica) == group_table(g->g) &&
+		    group_in_range(replica, group_low(g->g)))
+			MEM_PUSH(to->v, to->n, v[i]);
+	}
+}
+
 static void fill_from_copies(const struct rescue *r, struct rescue_group *g)
 {
 	struct copies copies = { .n = 0 };
@@ -178,6 +202,8 @@ static void fill_from_copies(const struct rescue *r, struct rescue_group *g)
 		MEM_PUSH(copies.v, copies.n, *spare);
 		add_retained(&copies, spare);
 	}
+	add_ancestors(&copies, g, r->group, r->ngroups);
+	add_ancestors(&copies, g, r->spare, r->nspares);
 	if (copies.n > 0)
 		qsort(copies.v, copies.n, sizeof *copies.v, most_advanced_first);
 	for (size_t i = 0; i < copies.n && g->lost != NULL; i++)

@@ -67,6 +67,9 @@ struct rescue {
 	struct cluster old, new;
 	struct survivor *survivor;
 	size_t nsurvivors;
+	bool uses_all_stores;       /* also those without a log, although a node of another zone has its log */
+	bool has_unused_store;      /* such a node was left out */
+	bool has_stuck_group;       /* one that would not serve again if the survivors were started as they are */
 	struct rescue_group *group; /* ascending by id */
 	size_t ngroups;
 	struct rescue_group *spare; /* the other replicas of these groups */
@@ -86,6 +89,9 @@ struct rescue {
 	uint64_t time; /* of the newest entry of all groups */
 	struct rescue_report report;
 };
+
+/* --- rescue.c */
+struct rescue_group *rescue_find_group(const struct rescue *r, uint64_t id); /* NULL: no survivor has its rows */
 
 /* --- rescue_store.c: writes a log without entries for the groups of s.  The stores of all survivors are open */
 void rescue_store_describe(const struct rescue *r, struct survivor *s, const struct alone_log *out);
@@ -119,6 +125,7 @@ void rescue_report_access(struct rescue *r, struct bytes record); /* lists it if
 void rescue_report_unlisted(struct rescue *r, const struct rescue_group *g);
 void rescue_report_tx(struct rescue_list *l, const char *state, struct bytes ledger_key, uint64_t time,
                       const struct rescue_item *items, size_t n);
+bool rescue_report_has_losses(const struct rescue_report *p); /* any that the operator must accept */
 bool rescue_report_save(const struct rescue *r);
 void rescue_report_fini(struct rescue_report *p);
 

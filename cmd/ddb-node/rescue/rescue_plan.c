@@ -98,8 +98,10 @@ static void plan_index(struct rescue *r, struct rescue_table *t)
 	struct bytes rest = t->partitions, part;
 	struct msg_partition p;
 
-	while (msg_list_next(&rest, &part) && msg_get_partition(part, &p, MSG_VERSION))
+	while (msg_list_next(&rest, &part) && msg_get_partition(part, &p, MSG_VERSION)) {
+		r->has_stuck_group |= rescue_find_group(r, p.group) == NULL;
 		add_empty(r, t, p.low, p.high);
+	}
 }
 
 /* The group of t that begins first, of those that are not kept yet. */

@@ -350,6 +350,34 @@ static void put_old_hosts(const struct rescue *r, struct json_write *w, struct b
 	json_write_array_end(w);
 }
 
+bool rescue_report_has_losses(const struct rescue_report *p)
+{
+	return p->lost.n + p->unlisted.n + p->left_out.n + p->lost_logs.n > 0;
+}
+
+/* Any node may have been a member of a partition, and a stopped host cannot be asked what it has. */
+static void put_other_nodes(const struct rescue *r, struct json_write *w, struct buf *text)
+{
+	struct buf names = { 0 };
+
+	json_put_array(w, "other_nodes");
+	for (const struct cluster_node *n = r->old.nodes; n < r->old.nodes + r->old.nodes_n; n++)
+		if (!here_has_addr(r->home, n->addr)) {
+			json_write_str(w, n->name);
+			buf_fmt(&names, " %s", n->name);
+		}
+	json_write_array_end(w);
+	if (names.n > 0 && rescue_report_has_losses(&r->report)) {
+		buf_fmt(text,
+		        "\nOTHER HOSTS were not examined, and MAY HAVE WHAT IS LISTED AS LOST.  Their nodes:%.*s.\n"
+		        "  If they can be started, do not go on: start all hosts, so that the replicas repair each "
+		        "other.\n",
+		        BYTES_ARG(names));
+		log_warn("what is lost on this host may be intact on the nodes of other hosts:%.*s", BYTES_ARG(names));
+	}
+	buf_fini(&names);
+}
+
 bool rescue_report_save(const struct rescue *r)
 {
 	const struct rescue_report *p = &r->report;
@@ -390,6 +418,7 @@ bool rescue_report_save(const struct rescue *r)
 	if (r->has_lost_rows || p->lost_logs.n > 0)
 		buf_str(&text,
 		        "`ddb-node --rows` prints the items that the old files still have; see ddb-rescue(1).\n");
+	put_other_nodes(r, &w, &text);
 	put_old_hosts(r, &w, &text);
 	json_write_object_end(&w);
 	buf_u8(&json, '\n');

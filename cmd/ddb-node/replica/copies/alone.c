@@ -21,13 +21,50 @@ uint64_t alone_count_entries(const struct group *g)
 	return g->log.n;
 }
 
-bool alone_has_quorum(const struct group *g, struct alone_nodes nodes)
+static struct safety_replica describe_replica(const struct group *g, enum safety_role role)
 {
-	uint32_t members = 0;
+	/* An election chooses what the members have accepted.  The last entries of another replica may be obsolete. */
+	return (struct safety_replica){ .role = role,
+		                        .accepts = SAFETY_ALL,
+		                        .lacks = alone_has_rows(g) ? 0 : SAFETY_LACKS_ROWS,
+		                        .log_begins = g->log.base,
+		                        .chosen = role == SAFETY_NON_MEMBER ? g->chosen : glog_top(&g->log) };
+}
 
-	for (size_t i = 0; i < nodes.n; i++)
-		members += px_is_member(&g->config, nodes.v[i]->self);
-	return members > g->config.n / 2;
+/* A former member may not know that it has been replaced, so only the newest configuration counts. */
+static const struct px_config *newest_config(uint64_t group, struct alone_nodes nodes)
+{
+	const struct px_config *newest = NULL;
+
+	for (size_t i = 0; i < nodes.n; i++) {
+		const struct group *g = replica_find(nodes.v[i], group);
+
+		if (g != NULL && (newest == NULL || g->config.slot > newest->slot))
+			newest = &g->config;
+	}
+	return newest;
+}
+
+void alone_describe(uint64_t group, struct alone_nodes nodes, struct safety_partition *out)
+{
+	const struct px_config *c = newest_config(group, nodes);
+
+	for (out->n = 0; out->n < c->n; out->n++)
+		out->replica[out->n] = (struct safety_replica){ .lacks = SAFETY_LACKS_ROWS };
+	for (size_t i = 0; i < nodes.n; i++) {
+		const struct group *g = replica_find(nodes.v[i], group);
+		unsigned at = 0;
+
+		while (at < c->n && c->m[at].replica != nodes.v[i]->self)
+			at++;
+		if (g != NULL && at < c->n)
+			out->replica[at] = describe_replica(g, c->m[at].role == PX_STORAGE ? SAFETY_STORAGE_MEMBER
+			                                                                   : SAFETY_LOG_MEMBER);
+		else if (at < c->n) /* autoadmin creates the replica that this member is missing */
+			out->replica[at].accepts = SAFETY_ALL;
+		else if (g != NULL && out->n < SAFETY_REPLICAS_MAX)
+			out->replica[out->n++] = describe_replica(g, SAFETY_NON_MEMBER);
+	}
 }
 
 static void append(const struct alone_log *out, uint8_t kind, uint64_t group, uint64_t ballot, uint64_t slot,

@@ -5,6 +5,7 @@
 #ifndef NODE_REPLICA_COPIES_ALONE_H
 #define NODE_REPLICA_COPIES_ALONE_H
 
+#include "data/safety.h"
 #include "replica/replica.h"
 
 #define ALONE_END_ENTRIES 2 /* that follow those of the replica: a no-op and a configuration */
@@ -23,8 +24,9 @@ struct alone_nodes { /* the nodes whose files are at hand */
 
 /* False for a log replica, and for one whose store was damaged or whose first snapshot has not come. */
 bool alone_has_rows(const struct group *g);
-uint64_t alone_count_entries(const struct group *g);                    /* in its log */
-bool alone_has_quorum(const struct group *g, struct alone_nodes nodes); /* are these a quorum of its members? */
+uint64_t alone_count_entries(const struct group *g); /* in its log */
+/* Describes a group as it would be if only these nodes ran.  One of them must have a replica of it. */
+void alone_describe(uint64_t group, struct alone_nodes nodes, struct safety_partition *out);
 
 struct alone_gap {        /* between the end of a replica and the entries of a later one that has no rows */
 	bool may_skip;    /* in: write those entries, although the ones before them are missing */
