@@ -114,7 +114,7 @@ static const struct row_kind row_kinds[] = {
 	{ "journal",  journal_load,       journal_clear,      NULL },
 	{ "level",    level_load,         level_clear,        level_first },
 	{ "meta",     changes_load,       changes_clear,      NULL },
-	{ "node",     node_rows_load,     NULL,               node_rows_first },
+	{ "node",     node_rows_load,     node_rows_clear,    node_rows_first },
 	{ "progress", progress_load,      progress_clear,     NULL },
 	{ "relay",    relays_load,        relays_clear,       NULL },
 	{ "scaling",  targets_load,       targets_clear,      NULL },

@@ -30,6 +30,7 @@ struct catalogue_call {
 	bool write;
 	uint64_t deadline_ms;
 	uint32_t tried;
+	size_t misses;     /* nodes without a replica that were asked since the last pause */
 	uint64_t retry_at; /* 0: an attempt is under way */
 	void (*done)(struct catalogue_call *c, enum result r, struct bytes body);
 	/* the caller's */
@@ -53,6 +54,7 @@ static void retry_later(struct catalogue_call *c, enum result r, struct bytes bo
 	uint64_t age_ms = c->a->now + CALL_MS - c->deadline_ms;
 	uint64_t pause_ms = age_ms / 8 < PAUSE_MS_MAX ? age_ms / 8 + 1 : PAUSE_MS_MAX;
 
+	c->misses = 0;
 	if (c->a->stopping || c->a->now + pause_ms >= c->deadline_ms)
 		finish_call(c, r, body);
 	else
@@ -91,6 +93,12 @@ static void on_attempt_ended(void *arg, enum core_outcome outcome, unsigned type
 	partition = cur_lenbytes(&cur);
 	if (cur.bad)
 		r = RESULT_INTERNAL;
+	/* Most nodes of a large cluster have no replica, and a pause after each would outlast the lease. */
+	if (r == RESULT_NO_GROUP && ++c->misses < c->a->nodes->n && !c->a->stopping && c->a->now < c->deadline_ms) {
+		c->a->catalogue->leader = 0;
+		c->retry_at = c->a->now;
+		return;
+	}
 	if (r != RESULT_OK && result_info(r)->retry == RESULT_ROUTER) {
 		note_leader_hint(c->a, partition);
 		if (c->a->catalogue->leader == c->tried)

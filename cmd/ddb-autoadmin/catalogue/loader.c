@@ -58,10 +58,15 @@ static bool build_first_rows(struct autoadmin *a, void *arg, struct catalogue_wr
 	return true;
 }
 
+static void on_scanned(void *arg, enum result r);
+
+/* The first rows of a large cluster take several writes.  Until the last one, the catalogue counts as empty. */
 static void on_first_rows_written(struct autoadmin *a, void *arg, enum result r)
 {
-	(void)a;
-	finish_loading(arg, r);
+	if (r == RESULT_OK && a->changes->counters.incarnation == 0)
+		catalogue_scan(a, on_row, on_scanned, arg);
+	else
+		finish_loading(arg, r);
 }
 
 static void on_scanned(void *arg, enum result r)

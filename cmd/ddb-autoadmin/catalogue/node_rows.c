@@ -7,6 +7,8 @@
 #include "data/catalogue_rows.h"
 #include "nodes/nodes.h"
 
+#define FIRST_ROWS_MAX (CATALOGUE_OPS_MAX - 10) /* in one write, which also has the other first rows */
+
 void node_rows_put(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_node *n, bool retired)
 {
 	struct item_build *b = &a->build;
@@ -24,11 +26,18 @@ void node_rows_put(struct autoadmin *a, struct catalogue_write *w, const struct 
 
 void node_rows_first(struct autoadmin *a, struct catalogue_write *w)
 {
-	for (size_t i = 0; i < a->nodes->n; i++) {
-		if (a->nodes->v[i]->incarnation > a->changes->next.incarnation)
-			a->changes->next.incarnation = a->nodes->v[i]->incarnation;
-		node_rows_put(a, w, a->nodes->v[i], false);
-	}
+	struct nodes *all = a->nodes;
+
+	for (size_t n = 0; n < FIRST_ROWS_MAX && all->first_rows < all->n; n++)
+		node_rows_put(a, w, all->v[all->first_rows++], false);
+	for (size_t i = 0; all->first_rows == all->n && i < all->n; i++)
+		if (all->v[i]->incarnation > a->changes->next.incarnation)
+			a->changes->next.incarnation = all->v[i]->incarnation;
+}
+
+void node_rows_clear(struct autoadmin *a)
+{
+	a->nodes->first_rows = 0;
 }
 
 /* Rows come in order of incarnation: the newest stays, unless it was retired because the node was removed. */

@@ -6,8 +6,12 @@
 #include "nodes/node.h"
 
 void node_rows_put(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_node *n, bool retired);
-void node_rows_first(struct autoadmin *a,
-                     struct catalogue_write *w); /* of a new cluster: the nodes of the cluster file */
+/*
+ * For a new cluster: adds the next nodes of the cluster file to w.  Only the call that adds the last one sets the
+ * counter of incarnations, which marks the catalogue as complete.
+ */
+void node_rows_first(struct autoadmin *a, struct catalogue_write *w);
+void node_rows_clear(struct autoadmin *a);
 bool node_rows_load(struct autoadmin *a, struct bytes row);
 
 #endif

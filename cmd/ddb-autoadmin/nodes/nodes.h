@@ -15,6 +15,7 @@ struct nodes {
 	size_t nremoved;
 	char **lost; /* the addresses of nodes that were removed as lost, oldest first */
 	size_t nlost;
+	size_t first_rows;              /* in a new cluster: so many of v have been put into the catalogue */
 	uint32_t highest_number;        /* that a node has or had */
 	uint64_t list_version;          /* grows with every change of v */
 	bool reported;                  /* a status has arrived since the last reconciliation of all tables */
