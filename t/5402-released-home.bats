@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
-# The programs of commit 97854d98 make a home with all that they can store.  Today's open it, and its archive.
+# The programs of commit 97854d98 or 8a0c43c8 make a home with all that they can store.  Today's open it, and its archive.
 # prepare: t/tools/earlier --all 97854d98
+# prepare: t/tools/earlier --all 8a0c43c8
 load bash/helpers
 load bash/keys
 load bash/versions
@@ -8,7 +9,9 @@ load bash/versions
 B=eu-west-1
 
 setup() {
-	need_release
+	RELEASE=97854d98 LEVEL=8
+	[[ $BATS_TEST_DESCRIPTION != *8a0c43c8* ]] || RELEASE=8a0c43c8 LEVEL=10
+	need_release $RELEASE
 	expect_faults
 	temp_dir
 	cd "$TEMP" || return
@@ -76,12 +79,15 @@ make_tables() {
 	wait_for ddb --region $B get notes deleted
 }
 
-# The table's policy has an action that is no longer accepted there.
+# With 97854d98 the table's policy has an action that is no longer accepted there.
 make_keys() {
+	local more='[]'
+	[ $RELEASE != 97854d98 ] || more='["dynamodb:GetRecords"]'
 	ddb key create app --write music >app
 	ddb role create reader --trust app --read music
 	assume app reader >session
-	policy Deny DeleteItem '"*"' | jq '.Statement[0] |= (.Principal = "*" | .Action = [.Action, "dynamodb:GetRecords"])' | ddb policy put table/music --policy -
+	policy Deny DeleteItem '"*"' | jq --argjson more "$more" '.Statement[0] |= (.Principal = "*" | .Action = [.Action] + $more)' |
+		ddb policy put table/music --policy -
 }
 
 # What must not depend on the version.
@@ -143,8 +149,7 @@ kill_cluster() {
 	done
 }
 
-# bats test_tags=long
-@test "a home of 97854d98: it opens whole after a crash, and its trigger, archive and replication go on" {
+opens_after_crash() {
 	with "$OLD" make_home
 	with "$OLD" ddb region cut $B
 	ddb put notes '{"id":"here"}'
@@ -159,11 +164,10 @@ kill_cluster() {
 	assert_equal "$(deliver)" undelivered
 	restores 1
 	ddb-scrub run --quiet --target-interval 1s
-	level '.level == 8'
+	level ".level == $LEVEL"
 }
 
-# bats test_tags=long
-@test "a home of 97854d98: that version opens it again until the upgrade is finished, and refuses it afterwards" {
+rolls_back_until_finished() {
 	with "$OLD" make_home
 	with "$OLD" ddb down
 	up
@@ -208,6 +212,26 @@ kill_cluster() {
 	restores 2
 	ddb put notes '{"id":"nine"}'
 	wait_for notes_are 'new nine'
+}
+
+# bats test_tags=long
+@test "a home of 97854d98: it opens whole after a crash, and its trigger, archive and replication go on" {
+	opens_after_crash
+}
+
+# bats test_tags=long
+@test "a home of 97854d98: that version opens it again until the upgrade is finished, and refuses it afterwards" {
+	rolls_back_until_finished
+}
+
+# bats test_tags=long
+@test "a home of 8a0c43c8: it opens whole after a crash, and its trigger, archive and replication go on" {
+	opens_after_crash
+}
+
+# bats test_tags=long
+@test "a home of 8a0c43c8: that version opens it again until the upgrade is finished, and refuses it afterwards" {
+	rolls_back_until_finished
 }
 
 runs_in_format() { # 1|2: prints their number
@@ -265,8 +289,7 @@ sums_of_tables() {
 	run -0 ddb-scrub run --level disk --limit-rate 10G
 }
 
-# bats test_tags=long
-@test "an archive of 97854d98: a new cluster recovers its tables, keys and policies" {
+recovers_from_archive() {
 	with "$OLD" make_home
 	with "$OLD" ddb down
 	mv "$DDB_HOME" lost
@@ -275,4 +298,14 @@ sums_of_tables() {
 	has_with_indexes at-end music
 	assume app reader >session
 	keys_hold
+}
+
+# bats test_tags=long
+@test "an archive of 97854d98: a new cluster recovers its tables, keys and policies" {
+	recovers_from_archive
+}
+
+# bats test_tags=long
+@test "an archive of 8a0c43c8: a new cluster recovers its tables, keys and policies" {
+	recovers_from_archive
 }

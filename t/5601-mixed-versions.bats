@@ -1,7 +1,8 @@
 #!/usr/bin/env bats
-# The programs of commit 97854d98 or 72cd8ac3 and today's, in one cluster and as peers.  The load and its judge are t/kill's.
+# The programs of commit 97854d98, 72cd8ac3 or 8a0c43c8 and today's, in one cluster and as peers.  The load and its judge are t/kill's.
 # prepare: t/tools/earlier --all 97854d98
 # prepare: t/tools/earlier --all 72cd8ac3
+# prepare: t/tools/earlier --all 8a0c43c8
 load bash/helpers
 load bash/bank
 load bash/keys
@@ -14,6 +15,7 @@ A=us-east-1 B=eu-west-1
 setup() {
 	RELEASE=97854d98 LEVEL=8
 	[[ $BATS_TEST_DESCRIPTION != *72cd8ac3* ]] || RELEASE=72cd8ac3 LEVEL=9
+	[[ $BATS_TEST_DESCRIPTION != *8a0c43c8* ]] || RELEASE=8a0c43c8 LEVEL=10
 	need_release $RELEASE
 	load_setup
 	temp_dir
@@ -156,8 +158,7 @@ drains() { # [OPTION]
 	ledger_survives_splits
 }
 
-# bats test_tags=long
-@test "mixed with 97854d98: replicas move between nodes of both versions, and keep their stream" {
+moves_between_versions() {
 	expect_faults
 	start "$NEW" "$OLD" ddb-node
 	begin_work
@@ -174,7 +175,11 @@ drains() { # [OPTION]
 }
 
 # bats test_tags=long
-@test "mixed with 97854d98: ddb deploy goes there and back under load, but not after the upgrade is finished" {
+@test "mixed with 97854d98: replicas move between nodes of both versions, and keep their stream" {
+	moves_between_versions
+}
+
+deploys_there_and_back() {
 	expect_faults
 	start "$OLD" "$OLD"
 	begin_work
@@ -187,6 +192,11 @@ drains() { # [OPTION]
 	wait_for ddb upgrade finish
 	run -2 ddb deploy --watch 0 "$OLD"
 	assert_output --partial 'cannot read'
+}
+
+# bats test_tags=long
+@test "mixed with 97854d98: ddb deploy goes there and back under load, but not after the upgrade is finished" {
+	deploys_there_and_back
 }
 
 # What protocol 9 has in texts and metrics: why a write is invalid, and the state of each process.
@@ -219,6 +229,32 @@ facts_arrive() {
 	start "$OLD" "$NEW" ddb-node
 	facts_arrive
 	drains
+}
+
+# bats test_tags=long
+@test "mixed with 8a0c43c8: its nodes, today's router, autoadmin and archive" {
+	expect_faults
+	start "$NEW" "$OLD" ddb-node
+	facts_arrive
+	drains
+}
+
+# bats test_tags=long
+@test "mixed with 8a0c43c8: its router, autoadmin and archive, today's nodes" {
+	expect_faults
+	start "$OLD" "$NEW" ddb-node
+	facts_arrive
+	drains
+}
+
+# bats test_tags=long
+@test "mixed with 8a0c43c8: replicas move between nodes of both versions, and keep their stream" {
+	moves_between_versions
+}
+
+# bats test_tags=long
+@test "mixed with 8a0c43c8: ddb deploy goes there and back under load, but not after the upgrade is finished" {
+	deploys_there_and_back
 }
 
 # --- regions
@@ -273,6 +309,13 @@ replicas_come_and_go() {
 
 # bats test_tags=long
 @test "peers: a new region and one of 97854d98 add and remove each other's replicas" {
+	cluster_start
+	peer_start "$OLD"
+	replicas_come_and_go
+}
+
+# bats test_tags=long
+@test "peers: a new region and one of 8a0c43c8 add and remove each other's replicas" {
 	cluster_start
 	peer_start "$OLD"
 	replicas_come_and_go
