@@ -385,8 +385,20 @@ void mover_begin(struct autoadmin *a, struct mover_pass *pass)
 		group_view_each(a, begin_group, pass);
 }
 
+/* A partition of a new table has its first members before any of them has reported a replica. */
+static size_t count_unreported(const struct autoadmin *a, const struct autoadmin_node *n)
+{
+	size_t count = 0;
+
+	for (const struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
+		for (const struct autoadmin_partition *p = t->part; p < t->part + t->nparts; p++)
+			for (uint32_t i = 0; i < p->nmembers; i++)
+				count += p->member[i] == n->incarnation && !replicas_exist(a, p->group);
+	return count;
+}
+
 size_t mover_count_replicas(struct autoadmin *a, const struct autoadmin_node *n)
 {
 	mover_recount_load(a);
-	return n->load.replicas > n->nreports ? n->load.replicas : n->nreports;
+	return count_unreported(a, n) + (n->load.replicas > n->nreports ? n->load.replicas : n->nreports);
 }

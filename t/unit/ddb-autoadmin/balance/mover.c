@@ -260,7 +260,18 @@ TEST(a_damaged_replica_stays_until_all_members_have_the_change_log)
 	fake_stop(&host);
 }
 
-CHECK_MAIN(X(an_empty_replica_that_takes_itself_for_a_member_has_to_leave)
+TEST(a_partition_that_nobody_has_reported_yet_counts_for_its_first_members)
+{
+	start_with("ABCA", false);
+	world.has_table = false;
+	run_for(3000);
+	CHECK(!replicas_exist(host.a, TABLE_GROUP));
+	CHECK_INT(mover_count_replicas(host.a, nodes_find(host.a, 2)), 2);
+	fake_stop(&host);
+}
+
+CHECK_MAIN(X(a_partition_that_nobody_has_reported_yet_counts_for_its_first_members)
+           X(an_empty_replica_that_takes_itself_for_a_member_has_to_leave)
            X(a_damaged_replica_stays_until_all_members_have_the_change_log)
            X(a_move_outlasts_a_time_without_passes) X(a_long_snapshot_outlasts_the_healing_of_its_group)
            X(a_snapshot_that_never_arrives_is_given_up) X(a_node_that_does_not_join_is_asked_once_for_each_group)
