@@ -239,20 +239,19 @@ status_says() { # PATTERN
 }
 
 # bats test_tags=long
-@test "rescue: a drain moves the sound partitions, says why it waits, and can end after a rescue" {
+@test "rescue: a drain also moves a partition that has lost items, and the new node can be rescued" {
 	fill --replicas 1
 	ddb create sound --key id
 	trim_and_stop
 	hurt a 300
 	up
 	ddb node add b --zone zone-a 3>&-
-	ddb node drain a --no-wait
-	wait_for is_only_on b sound
+	timeout "$WAIT_SECONDS" ddb node drain a
+	is_only_on b sound
+	ddb node remove a
 	wait_for status_says 'index by-town of table items are damaged.*delete the index'
-	wait_for status_says 'partitions are damaged on every replica, and cannot move'
 	ddb down
 	only_a_range_is_lost
-	ddb node drain a
 }
 
 store_alone_is_rescued() { # NAME

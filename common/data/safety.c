@@ -194,15 +194,22 @@ static struct lacking blocks_stand_in(const struct safety_partition *p, unsigned
  * A new member gets its change log from the others, and the archive reads from any member.  So a replica may go for
  * good only if all members that stay are complete, or its successor is if none stays.  That also holds for a replica
  * without rows, which may have change records or the only log of some entries.  Waiting for a node that was given up
- * would save nothing.
+ * would save nothing.  Rows that are lost everywhere keep only a non-member with an outdated copy of them, because a
+ * rescue can use that.
  */
 static struct lacking blocks_going(const struct safety_partition *p, struct safety_question q, unsigned staying)
 {
 	unsigned matter = 0;
 
-	for (unsigned i = 0; i < p->n; i++)
-		if (is_in(q.without, i) && !p->replica[i].given_up)
-			matter = q.absence == SAFETY_GOES_FORCED ? ~(unsigned)SAFETY_LACKS_LOG : ~0u;
+	for (unsigned i = 0; i < p->n; i++) {
+		const struct safety_replica *r = &p->replica[i];
+
+		if (is_in(q.without, i) && !r->given_up)
+			matter |= r->role == SAFETY_NON_MEMBER && r->has_older_rows ? ~0u
+			                                                            : ~(unsigned)SAFETY_LACKS_LOST_ROWS;
+	}
+	if (q.absence == SAFETY_GOES_FORCED)
+		matter &= ~(unsigned)SAFETY_LACKS_LOG;
 	return least_complete(p, staying != 0 ? staying : q.successor, matter);
 }
 

@@ -24,7 +24,7 @@ enum safety_service { SAFETY_NOTHING, SAFETY_READS, SAFETY_DELETES, SAFETY_ALL }
 enum safety_lack {
 	SAFETY_LACKS_FIRST_ENTRY = 1 << 0, /* its group is new, and it has applied nothing yet */
 	SAFETY_LACKS_LOG = 1 << 1,         /* entries that the archive has yet to store */
-	SAFETY_LACKS_SYNC = 1 << 2,        /* its change log is not yet known to be durable and final */
+	SAFETY_LACKS_SYNC = 1 << 2,        /* its change log is not durable yet, or a loss is not confirmed */
 	SAFETY_LACKS_CHANGE_LOG = 1 << 3,  /* it is copying the records of a stream */
 	SAFETY_LACKS_ENTRIES = 1 << 4,     /* it has not applied the newest configuration, and may need a snapshot */
 	SAFETY_LACKS_LOST_ROWS = 1 << 5,   /* it has holes that no other replica can fill */
@@ -41,6 +41,7 @@ struct safety_replica {
 	uint64_t log_begins, chosen; /* its log has the chosen entries in this range; log_begins 0: unknown */
 	uint64_t age_ms;             /* by how much this description is older than that of the other replicas */
 	unsigned cut_off;            /* a bit for each replica, by index, that it cannot exchange messages with */
+	bool has_older_rows;         /* it may have an outdated copy of rows that the others have lost */
 	bool given_up;               /* its node will not come back */
 };
 

@@ -64,16 +64,20 @@ static unsigned lacks_of_rows(const struct autoadmin *a, const struct group_view
 	return holes;
 }
 
-/* A loss is final only when the replica knows all non-members, and has asked them.  Earlier versions cannot ask. */
 static unsigned lacks_of_change_log(const struct autoadmin *a, const struct group_view *g,
                                     const struct replica_report *s)
 {
 	if (s->history == MSG_HISTORY_COPYING && g->t != NULL && tables_stream_has(a, g->t, s->first_stream))
 		return SAFETY_LACKS_CHANGE_LOG;
-	if (s->history == MSG_HISTORY_LOST && peer_version(s->node->peer) >= MSG_VERSION_NON_MEMBERS &&
-	    memcmp(&s->non_members, &s->need.non_members, sizeof s->non_members) != 0)
-		return SAFETY_LACKS_SYNC;
 	return s->history >= MSG_HISTORY_COPYING ? SAFETY_LACKS_SYNC : 0;
+}
+
+/* A loss is final only when the replica knows all non-members, and has asked them.  Earlier versions cannot ask. */
+static bool has_unconfirmed_loss(const struct replica_report *s)
+{
+	return (s->history == MSG_HISTORY_LOST || s->damage == MSG_DAMAGE_LOST) &&
+	       peer_version(s->node->peer) >= MSG_VERSION_NON_MEMBERS &&
+	       memcmp(&s->non_members, &s->need.non_members, sizeof s->non_members) != 0;
 }
 
 static unsigned lacks_of(const struct autoadmin *a, const struct group_view *g, const struct replica_report *s)
@@ -84,6 +88,8 @@ static unsigned lacks_of(const struct autoadmin *a, const struct group_view *g, 
 		return lacks;
 	if (completeness_is_archived(a, g->t) && !has_unarchived_log(a, g, s))
 		lacks |= SAFETY_LACKS_LOG;
+	if (has_unconfirmed_loss(s))
+		lacks |= SAFETY_LACKS_SYNC;
 	return lacks | lacks_of_change_log(a, g, s);
 }
 
@@ -112,6 +118,7 @@ static struct safety_replica describe_replica(const struct autoadmin *a, const s
 		.log_begins = s != NULL ? s->log_begins : 0,
 		.chosen = s != NULL ? s->committed : 0,
 		.age_ms = s != NULL ? a->now - MAX(s->asked_at, s->told_at) : 0,
+		.has_older_rows = s != NULL && s->applied > 0 && (s->damage != MSG_DAMAGE_LOST || s->retains),
 		.given_up = n != NULL && n->wanted == NODE_LOST,
 	};
 }

@@ -15,7 +15,7 @@ struct drain_check {
 	size_t outdated;   /* nodes that could take those if they were upgraded */
 	size_t unarchived; /* its replicas that have waited for the archive for more than a round */
 	size_t unled;      /* its replicas of groups without a leader */
-	size_t damaged;    /* the same of groups that have lost rows */
+	size_t damaged;    /* the same of groups that have lost rows, and need these replicas */
 	size_t unhealed;   /* the same of groups that lack a member, or wait for one that is down */
 	size_t roomless;   /* the same of groups that would take fewer writes with the new member */
 	unsigned lacks;    /* what the other replicas of its groups lack */
@@ -25,12 +25,16 @@ static void count_lacking(const struct autoadmin *a, struct drain_check *check, 
                           const struct autoadmin_node *target)
 {
 	const struct moving *m = moves_of(a, g->p->group);
-	bool moves = group_view_has_member(g, check->of) && moves_is_of_replica(m);
-	struct safety_verdict v = completeness_without(a, g, SAFETY_GOES, check->of,
-	                                               moves ? nodes_find(a, m->move.to) : target);
+	const struct autoadmin_node *to = group_view_has_member(g, check->of) && moves_is_of_replica(m)
+	                                          ? nodes_find(a, m->move.to)
+	                                          : target;
+	const struct replica_report *joiner = to != NULL ? replicas_on(to, g->p->group) : NULL;
+	struct safety_verdict v = completeness_without(a, g, SAFETY_GOES, check->of, to);
 	uint64_t changed_at = MAX(g->p->reconfigure_at, m != NULL ? m->begun_at : 0);
 
 	check->lacks |= v.lacks;
+	check->damaged += (v.lacks & SAFETY_LACKS_LOST_ROWS) ||
+	                  (joiner != NULL && joiner->role == PX_LOG && joiner->damage == MSG_DAMAGE_LOST);
 	check->roomless += v.after > SAFETY_NOTHING && v.after < v.before;
 	check->unarchived += v.lacks == SAFETY_LACKS_LOG &&
 	                     a->now >= MAX(changed_at, a->lease->loaded_at) + COMPLETENESS_ROUND_MS;
@@ -49,7 +53,6 @@ static void count_stuck(struct autoadmin *a, void *arg, struct group_view *g)
 		for (size_t i = 0; i < a->nodes->n; i++)
 			check->outdated += move_target_has_place(g, a->nodes->v[i], from);
 	}
-	check->damaged += group_view_has_lost_rows(g);
 	check->unled += g->leader == NULL;
 	count_lacking(a, check, g, target);
 	for (uint32_t i = 0; i < g->n; i++)
@@ -72,8 +75,8 @@ const char *drain_check_obstacle(struct autoadmin *a, const struct autoadmin_nod
 		return "no node that is up can take its replicas; start or add one in its zone, or stop the drain with "
 		       "--cancel";
 	if (check.damaged > 0)
-		return "some of its partitions are damaged on every replica, and cannot move; `ddb status` says what "
-		       "to do";
+		return "some of its partitions have lost items, and need its replica until these are rescued; `ddb "
+		       "status` says what to do";
 	if (check.unled > 0)
 		return "some of its partitions have no leader; see `ddb status`";
 	if (check.unhealed > 0)

@@ -4,9 +4,9 @@
 
 #include "nodes/node.h"
 
-#define DRAIN_CHECK_OUTDATED                                                                                 \
-	"a stream would be left only on nodes of an earlier version, which can lose its records in a move; " \
-	"upgrade the nodes first"
+#define DRAIN_CHECK_OUTDATED                                                                                          \
+	"nodes of an earlier version could lose the records of a stream in a move, and cannot copy a partition that " \
+	"has lost items; upgrade the nodes first"
 
 /* Why the drain of n does not get on, and what to do, for people.  NULL: it gets on, or is done. */
 const char *drain_check_obstacle(struct autoadmin *a, const struct autoadmin_node *n);

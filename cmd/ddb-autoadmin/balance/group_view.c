@@ -71,6 +71,16 @@ bool group_view_has_lost_rows(const struct group_view *g)
 	return false;
 }
 
+bool group_view_can_copy_to(const struct group_view *g, const struct autoadmin_node *n)
+{
+	bool all_take_holes = peer_version(n->peer) >= MSG_VERSION_SOURCES;
+
+	for (uint32_t i = 0; i < g->n; i++)
+		all_take_holes &= g->node[i] == NULL || !node_is_up(g->node[i]) ||
+		                  peer_version(g->node[i]->peer) >= MSG_VERSION_SOURCES;
+	return all_take_holes || !group_view_has_lost_rows(g);
+}
+
 bool group_view_is_current(const struct group_view *g, const struct autoadmin_node *n)
 {
 	const struct replica_report *s = replicas_on(n, g->p->group);

@@ -31,8 +31,7 @@ bool growth_has_joiner(const struct group_view *g, const struct autoadmin_node *
 static bool may_grow(const struct autoadmin *a, const struct group_view *g)
 {
 	return g->n < PARTITION_REPLICAS && g->whole && group_view_leaving(g) == g->n &&
-	       (g->t == NULL || g->t->serving) && !moves_is_active(moves_of(a, g->p->group)) &&
-	       !group_view_has_lost_rows(g);
+	       (g->t == NULL || g->t->serving) && !moves_is_active(moves_of(a, g->p->group));
 }
 
 /* After a restart the members of the catalogue can find each other only through the cluster file. */
@@ -42,7 +41,7 @@ static bool may_join(const struct group_view *g, const struct autoadmin_node *n,
 	for (uint32_t i = 0; i < got; i++)
 		if (strcmp(chosen[i]->zone, n->zone) == 0)
 			return false;
-	return node_can_take_replica(n) && peer_version(n->peer) >= JOINER_VERSION &&
+	return node_can_take_replica(n) && peer_version(n->peer) >= JOINER_VERSION && group_view_can_copy_to(g, n) &&
 	       group_view_in_zone(g, n->zone) == g->n &&
 	       (growth_has_joiner(g, n) || n->load.replicas < NODE_GROUPS_MAX) &&
 	       (g->t != NULL || discovery_has_kept(n));

@@ -98,9 +98,7 @@ static void report_damage(struct autoadmin *a, const struct group_view *g)
 		state_describe(a, g->t, &text);
 	else
 		buf_bytes(&text, name);
-	buf_fmt(&text,
-	        " are damaged on every replica, so scans and requests for their keys fail, and their partition cannot "
-	        "move; %s",
+	buf_fmt(&text, " are damaged on every replica, so scans and requests for their keys fail; %s",
 	        remedy_for(a, g->t));
 	name_older_copies(g, &text);
 	buf_str(&text, "; see DAMAGE in ddb-node(8)");

@@ -146,8 +146,6 @@ static bool is_still_wanted(struct autoadmin *a, const struct group_view *g, con
 
 	if (!group_view_has_member(g, from) || to == NULL || to->wanted != NODE_ACTIVE)
 		return false;
-	if (move->action != PLANNER_LEAD && group_view_has_lost_rows(g))
-		return false; /* it would hold the budget for ever */
 	if (move->reason == PLANNER_DRAIN)
 		return from->wanted != NODE_ACTIVE;
 	return from->wanted != NODE_ACTIVE || group_view_leaving(g) == g->n;
@@ -185,7 +183,7 @@ static struct autoadmin_node *continue_move(struct autoadmin *a, struct mover_pa
 		m->alive_at = a->now;
 	if (g->leader == from && (s->applied > 0 || from->wanted != NODE_ACTIVE) && next_leader(g, at, true) != NULL)
 		hand_over(a, g, next_leader(g, at, true));
-	else if (g->leader != NULL && s->applied > 0 && v.safe)
+	else if (g->leader != NULL && s->applied > 0 && s->role != PX_LOG && v.safe)
 		groups_replace(a, g->p, g->s, at, to, PX_STORAGE);
 	return to;
 }
@@ -242,7 +240,7 @@ static void drain_group(struct autoadmin *a, void *arg, struct group_view *g)
 	struct autoadmin_node *to;
 
 	if (from == g->n || !g->whole || !is_within_drain_budget(g->node[from]) ||
-	    moves_is_active(moves_of(a, g->p->group)) || group_view_has_lost_rows(g))
+	    moves_is_active(moves_of(a, g->p->group)))
 		return;
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
 		if (!group_view_has_member(g, s->node))
@@ -304,7 +302,7 @@ static void continue_group(struct autoadmin *a, void *arg, struct group_view *g)
 		m->seen_at = a->now;
 		update_stage(a, g, m);
 	}
-	if (!moves_is_active(m) && g->whole && leaving < g->n && !group_view_has_lost_rows(g))
+	if (!moves_is_active(m) && g->whole && leaving < g->n)
 		m = resume_drain(a, g, leaving);
 	switch (m != NULL ? m->stage : MOVE_NONE) {
 	case MOVE_WAITING:

@@ -45,7 +45,8 @@ bool non_members_can_join(const struct group_view *g, const struct replica_repor
 		return false;
 	for (uint32_t i = 0; i < g->n; i++)
 		knows_a_member |= replicas_has_member(s, g->s->member[i]);
-	return s->role != PX_LOG &&
+	/* A joiner whose holes hide its resident rows reports PX_LOG.  Another snapshot would have the same holes. */
+	return (s->role != PX_LOG || s->damage == MSG_DAMAGE_LOST) &&
 	       (s->applied > 0 || (knows_a_member && !replicas_has_member(s, s->node->incarnation)));
 }
 

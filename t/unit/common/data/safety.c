@@ -157,6 +157,8 @@ TEST(a_log_replica_stands_in_only_beside_two_with_rows_of_which_one_is_complete)
 TEST(a_replica_goes_only_if_all_members_that_stay_are_complete)
 {
 	for (unsigned lack = 1; lack <= SAFETY_LACKS_ROWS; lack *= 2) {
+		if (lack == SAFETY_LACKS_LOST_ROWS)
+			continue; /* see the next test */
 		start();
 		CHECK(ask(SAFETY_GOES, SET(A), SET(D)).safe);
 		part.replica[C].lacks = lack;
@@ -165,6 +167,17 @@ TEST(a_replica_goes_only_if_all_members_that_stay_are_complete)
 		CHECK(ask(SAFETY_GOES_FORCED, SET(A), SET(D)).safe == (lack == SAFETY_LACKS_LOG));
 		CHECK(ask(SAFETY_GOES, SET(C), SET(D)).safe);
 	}
+}
+
+TEST(lost_rows_keep_only_a_former_member_with_an_older_copy)
+{
+	start();
+	for (unsigned i = A; i <= D; i++)
+		part.replica[i].lacks = SAFETY_LACKS_LOST_ROWS;
+	CHECK(ask(SAFETY_GOES, SET(D), 0).safe);
+	part.replica[A].has_older_rows = part.replica[D].has_older_rows = true;
+	CHECK(ask(SAFETY_GOES, SET(A), SET(D)).safe);
+	CHECK(!ask(SAFETY_GOES, SET(D), 0).safe && !ask(SAFETY_GOES_FORCED, SET(D), 0).safe);
 }
 
 TEST(the_last_report_of_a_member_that_is_down_proves_nothing)
@@ -203,7 +216,8 @@ TEST(a_former_log_replica_may_have_the_only_unarchived_log)
 	CHECK(!ask(SAFETY_GOES, SET(D), 0).safe);
 }
 
-CHECK_MAIN(X(one_member_of_three_may_stop) X(a_member_without_room_is_no_substitute)
+CHECK_MAIN(X(lost_rows_keep_only_a_former_member_with_an_older_copy)
+           X(one_member_of_three_may_stop) X(a_member_without_room_is_no_substitute)
            X(a_node_may_stop_if_all_disks_are_full_anyway)
            X(a_member_that_needs_a_snapshot_is_no_substitute_however_little_it_lags) X(an_older_description_is_no_lag)
            X(members_without_rows_serve_nothing) X(the_rows_of_a_former_member_count_if_logs_continue_them)
