@@ -232,7 +232,9 @@ struct group {
 	uint64_t archived;                    /* as in msg_group_state */
 	enum msg_keeps keeps;
 	struct bytes non_members; /* owned; as in msg_log_need */
-	uint64_t copied;          /* this and source: as in msg_group_state; see group_copied */
+	uint64_t sought_config,
+		sought_since; /* the slot of the configuration that sources_may_grow last saw; since when */
+	uint64_t copied;      /* this and source: as in msg_group_state; see group_copied */
 	uint32_t source;
 	struct install install;
 	struct log_fetch log_fetch;

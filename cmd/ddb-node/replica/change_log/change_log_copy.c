@@ -15,7 +15,6 @@
 #include "replica/replica_impl.h"
 
 #define PATIENCE_US 3000000u /* then another source is asked */
-#define NAMING_US 3000000u   /* autoadmin names a former member within this time */
 
 struct round { /* about consecutive sources that have given nothing */
 	uint32_t sources;
@@ -48,18 +47,6 @@ void change_log_copy_stop(struct group *g)
 
 /* --- deciding ----------------------------------------------------------------------------------------------------- */
 
-/*
- * Could there be a former member that autoadmin has not named yet?  It polls the node about once per second, and
- * keeps_until tells when it last did.  Without autoadmin the wait ends as that for `keeps` does.
- */
-static bool may_lack_sources(const struct node *n, const struct group *g)
-{
-	uint64_t limit = g->change_log.config_since + n->opt.archive_us;
-
-	return g->config.slot > 0 && n->now < limit &&
-	       (g->keeps == MSG_KEEPS_UNTOLD || n->keeps_until < limit + NAMING_US);
-}
-
 static bool is_last_hole(struct node *n, const struct group *g, const struct change_log_gap *gap)
 {
 	struct change_log_gap next;
@@ -84,12 +71,12 @@ static void give_up_gap(struct node *n, struct group *g, const struct change_log
  * Then our changes before the gap are trimmed, too: a reader that began with them could never get past it.  But one
  * node that is short of space does not decide that.
  */
-static bool is_trimmed_everywhere(struct node *n, const struct group *g, const struct change_log_gap *gap)
+static bool is_trimmed_everywhere(struct node *n, struct group *g, const struct change_log_gap *gap)
 {
 	const struct round *r = &g->change_log.copy->round;
 
 	return r->whole && (change_log_time(gap->until) < change_log_retention_begins(n) ||
-	                    !(r->unsure || r->silent_non_member || r->has_older || may_lack_sources(n, g)));
+	                    !(r->unsure || r->silent_non_member || r->has_older || sources_may_grow(n, g)));
 }
 
 /* No source has given anything. */
@@ -107,7 +94,7 @@ static void end_round(struct node *n, struct group *g, const struct change_log_g
 	} else if (r->whole && !gap->is_hole && gap->segment == 0) {
 		h->v[0].is_short = h->v[0].lost = false;
 		change_log_commit(n, g, &h->v[0]);
-	} else if (r->silent_non_member || (r->unsure && !r->lost) || may_lack_sources(n, g)) {
+	} else if (r->silent_non_member || (r->unsure && !r->lost) || sources_may_grow(n, g)) {
 		c->unsure = true;
 	} else {
 		give_up_gap(n, g, gap);
@@ -220,15 +207,11 @@ static bool seek_gap(struct node *n, struct group *g, const struct change_log_ga
 }
 
 /* Other sources begin a new pass. */
-static struct change_log_copy *current_pass(const struct node *n, struct group *g)
+static struct change_log_copy *current_pass(struct group *g)
 {
 	struct change_log *h = &g->change_log;
 	struct change_log_copy now = { .non_members = change_log_gap_non_members(g), .config_slot = g->config.slot };
 
-	if (h->config_slot != g->config.slot) {
-		h->config_slot = g->config.slot;
-		h->config_since = n->now;
-	}
 	if (h->copy == NULL)
 		h->copy = mem_copy(&now, sizeof now);
 	else if (h->copy->non_members != now.non_members || h->copy->config_slot != now.config_slot)
@@ -238,7 +221,7 @@ static struct change_log_copy *current_pass(const struct node *n, struct group *
 
 static void continue_pass(struct node *n, struct group *g)
 {
-	struct change_log_copy *c = current_pass(n, g);
+	struct change_log_copy *c = current_pass(g);
 	struct change_log_gap gap;
 
 	while (change_log_gap_after(n, g, c->done, &gap)) {

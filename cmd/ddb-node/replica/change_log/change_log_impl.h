@@ -141,11 +141,10 @@ struct change_log {
 	struct buf row;    /* scratch memory */
 
 	/* the search for missing changes (change_log_copy.c) */
-	struct change_log_copy *copy;       /* owned; NULL: no pass is under way */
-	uint64_t copy_due;                  /* the earliest time for the next pass */
-	bool retries;                       /* it is time to seek lost changes again */
-	uint64_t asked_non_members;         /* change_log_gap_non_members, as of the last pass in which all responded */
-	uint64_t config_slot, config_since; /* the configuration that the search last saw, and since when */
+	struct change_log_copy *copy; /* owned; NULL: no pass is under way */
+	uint64_t copy_due;            /* the earliest time for the next pass */
+	bool retries;                 /* it is time to seek lost changes again */
+	uint64_t asked_non_members;   /* change_log_gap_non_members, as of the last pass in which all responded */
 };
 
 /* --- change_log_record.c */

@@ -3,6 +3,7 @@
 #include "data/catalogue.h"
 #include "replica/replica_impl.h"
 
+#define NAMING_US 3000000u /* autoadmin names a former member within this time */
 #define NAMED_MAX (2 * PX_MEMBERS_MAX + MSG_NON_MEMBERS_MAX)
 
 struct named { /* the sources that a configuration or autoadmin names */
@@ -76,4 +77,21 @@ struct source sources_at(const struct node *n, const struct group *g, uint32_t c
 bool sources_understands(const struct node *n, uint32_t replica, unsigned type)
 {
 	return replica == n->self || n->env.understands == NULL || n->env.understands(n->env.ctx, replica, type);
+}
+
+/*
+ * autoadmin polls the node about once per second, and keeps_until tells when it last did.  Without autoadmin the wait
+ * ends as that for `keeps` does.
+ */
+bool sources_may_grow(const struct node *n, struct group *g)
+{
+	uint64_t limit;
+
+	if (g->sought_config != g->config.slot) {
+		g->sought_config = g->config.slot;
+		g->sought_since = n->now;
+	}
+	limit = g->sought_since + n->opt.archive_us;
+	return g->config.slot > 0 && n->now < limit &&
+	       (g->keeps == MSG_KEEPS_UNTOLD || n->keeps_until < limit + NAMING_US);
 }

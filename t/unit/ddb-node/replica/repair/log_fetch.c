@@ -114,7 +114,9 @@ TEST(rows_that_count_as_lost_are_repaired_when_a_former_member_is_named)
 		px_trimmed(&on(id)->px, 2);
 		make_hole(id, LOW_KEYS);
 	}
-	run(SECONDS(2));
+	run(SECONDS(10));
+	CHECK_INT(repair_state(on(1)), MSG_DAMAGE_REPAIRING); /* autoadmin has not spoken since the members changed */
+	run_polled(2, 1, "");
 	CHECK_INT(repair_state(on(1)), MSG_DAMAGE_LOST);
 	name_non_members(1, "3");
 	CHECK_INT(repair_state(on(1)), MSG_DAMAGE_REPAIRING);
@@ -134,7 +136,7 @@ TEST(an_older_copy_is_not_used_if_no_log_reaches_it)
 	trim_log(4);
 	name_non_members(1, "3");
 	damage_all_members();
-	run(SECONDS(20));
+	run_polled(20, 1, "3");
 	CHECK_INT(repair_state(on(1)), MSG_DAMAGE_LOST);
 	CHECK_INT(store_mem_reads(up(1)->store)->mends, 0);
 	CHECK_INT(pages, 0); /* although node 2 has a part of the gap */
@@ -150,7 +152,7 @@ TEST(rows_are_not_reported_as_lost_while_a_source_is_silent)
 	name_non_members(1, "3");
 	cut_off = 3;
 	damage_all_members();
-	run(SECONDS(20));
+	run_polled(20, 1, "3");
 	CHECK_INT(repair_state(on(1)), MSG_DAMAGE_REPAIRING);
 	stop();
 }
@@ -291,8 +293,7 @@ TEST(an_entry_that_was_never_chosen_is_not_supplied)
 	make_hole(3, (struct hole){ 0 });
 	unaware = 1;
 	unaware_of = cut_off = 0;
-	name_non_members(2, "1");
-	run(SECONDS(10));
+	run_polled(10, 2, "1");
 	CHECK(on(1)->chosen < slot);
 	CHECK_INT(repair_state(on(2)), MSG_DAMAGE_LOST);
 	CHECK_INT(pages, 0);

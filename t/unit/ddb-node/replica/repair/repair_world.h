@@ -83,10 +83,20 @@ static inline void name_non_members(uint32_t to, const char *replicas)
 
 	for (const char *c = replicas; *c != '\0'; c++)
 		buf_u32(&list, (uint32_t)(*c - '0'));
-	MSG_LIST_PUT(&needs, log_need, (&(struct msg_log_need){ .group = group_under_test, .non_members = buf_view(&list) }), MSG_VERSION);
+	MSG_LIST_PUT(&needs, log_need, (&(struct msg_log_need){ .group = group_under_test, .keeps = MSG_KEEPS_NOTHING,
+	                                                       .non_members = buf_view(&list) }), MSG_VERSION);
 	log_trim_set_needs(up(to)->n, buf_view(&needs));
 	buf_fini(&list);
 	buf_fini(&needs);
+}
+
+/* Lets the time pass, while autoadmin tells the node the same once per second. */
+static inline void run_polled(unsigned seconds, uint32_t id, const char *non_members)
+{
+	for (unsigned i = 0; i < seconds; i++) {
+		name_non_members(id, non_members);
+		run(SECONDS(1));
+	}
 }
 
 /* As at the beginning of a connection. */
