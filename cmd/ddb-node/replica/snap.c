@@ -610,7 +610,10 @@ static void adopt_noted_rows(struct node *n, struct group *g)
 	snap_forget_rows(g);
 }
 
-/* The store has the snapshot.  Log entries up to its slot do not count. */
+/*
+ * The store has the snapshot.  Log entries up to its slot do not count, unless we knew all of them to be chosen.  Then
+ * they stay, because they may be the last copy of entries that the archive or a repair needs.
+ */
 void snap_installed(struct node *n, struct group *g, const struct store_meta *meta)
 {
 	struct px_config c = { 0 };
@@ -645,13 +648,11 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	n->events.store_changed(n, g);
 	if (g->overlay_top < meta->applied)
 		g->overlay_top = meta->applied;
-	if (g->chosen < meta->applied)
+	if (g->chosen < meta->applied) {
 		g->chosen = meta->applied;
-	lock_table_chosen(&g->locks, g->chosen);
-	if (glog_top(&g->log) <= meta->applied)
-		glog_reset(&g->log, meta->applied + 1);
-	else
 		glog_trim(&g->log, meta->applied + 1);
+	}
+	lock_table_chosen(&g->locks, g->chosen);
 	px_installed(&g->px, meta->applied, &c, n->now, &n->actions);
 	group_act(n, g, NULL);
 	g->config = g->px.config[0];

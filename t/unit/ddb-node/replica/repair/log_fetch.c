@@ -192,6 +192,23 @@ TEST(members_without_rows_and_leader_fetch_them_from_a_former_member)
 	stop();
 }
 
+TEST(a_snapshot_leaves_the_entries_that_are_known_to_be_chosen)
+{
+	uint64_t base;
+
+	begin(4);
+	configure("124l");
+	change_items();
+	base = on(4)->log.base;
+	configure("124");
+	CHECK(on(4)->meta.applied > base + 20);
+	CHECK_INT(on(4)->log.base, base);
+	node_down(4);
+	boot(&w.peer[3]);
+	CHECK_INT(on(4)->log.base, base);
+	stop();
+}
+
 /* Only the log replica 6, which has left the group as well, has the entries between the rows of node 3 and the members' logs. */
 static uint64_t leave_a_gap(void)
 {
@@ -306,5 +323,6 @@ CHECK_MAIN(X(a_log_replica_brings_the_rows_of_a_lagging_member_up_to_date) X(the
            X(members_without_rows_and_leader_fetch_them_from_a_former_member)
            X(a_third_log_closes_the_gap_between_those_rows_and_their_logs) X(the_catalogue_finds_them_without_autoadmin)
            X(an_unreadable_entry_is_fetched_again_before_an_older_snapshot_is_taken)
+           X(a_snapshot_leaves_the_entries_that_are_known_to_be_chosen)
            X(a_former_member_supplies_entries_that_it_does_not_know_to_be_chosen)
            X(an_entry_that_was_never_chosen_is_not_supplied))
