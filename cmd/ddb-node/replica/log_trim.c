@@ -188,10 +188,11 @@ void log_trim_held(const struct node *n, uint64_t *lagging, uint64_t *unarchived
 static uint64_t keep_position(struct node *n, uint64_t goal)
 {
 	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes && !space_log_is_exhausted_for(n, MEMBER_LEASES);
+	bool urgent = replica_disk_full(n) || wal_has_unfit_segments(n->wal, &(uint64_t){ 0 });
 	uint64_t keep = wal_end(n->wal);
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		uint64_t k = first_needed(n, g, peers, goal != UINT64_MAX);
+		uint64_t k = first_needed(n, g, peers, urgent);
 
 		if (k < keep)
 			keep = k;
