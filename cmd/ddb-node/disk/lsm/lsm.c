@@ -349,13 +349,6 @@ static void install_rows(void *ctx, struct store_batch *b)
 	submit_for(s, lsm_group_get(s, b->group), job);
 }
 
-static uint64_t install_backlog(void *ctx)
-{
-	const struct lsm *s = ctx;
-
-	return s->install_bytes + (s->damage.listed > 0 && s->view->nfrozen > 2 ? lsm_unflushed_bytes(s) : 0);
-}
-
 static void install_end(void *ctx, uint64_t group, const struct store_meta *to)
 {
 	struct lsm_group *k = lsm_group_get(ctx, group);
@@ -742,16 +735,6 @@ void lsm_sst_allow(struct lsm *s)
 	s->ssts_allowed = true;
 }
 
-void lsm_backup_allow(struct lsm *s)
-{
-	lsm_submit(s, lsm_job_new(LSM_JOB_BACKUP));
-}
-
-void lsm_examine_manifest(struct lsm *s)
-{
-	lsm_submit(s, lsm_job_new(LSM_JOB_EXAMINE));
-}
-
 void lsm_flush(struct lsm *s)
 {
 	if (memtable_count(s->active->rows) + memtable_count(s->change_log->rows) > 0)
@@ -800,7 +783,7 @@ struct store lsm_store(struct lsm *s)
 		.mend = lsm_damage_mend,
 		.install_begin = install_begin,
 		.install_rows = install_rows,
-		.install_backlog = install_backlog,
+		.install_backlog = lsm_damage_install_backlog,
 		.install_holes = lsm_damage_install_holes,
 		.install_end = install_end,
 		.install_abort = install_abort,

@@ -136,6 +136,14 @@ void lsm_damage_mend(void *ctx, struct store_batch *b, struct hole range)
 	free(b);
 }
 
+/* While holes are listed, mends fill the memtables, and count like the rows of a snapshot. */
+uint64_t lsm_damage_install_backlog(void *ctx)
+{
+	const struct lsm *s = ctx;
+
+	return s->install_bytes + (s->damage.listed > 0 && s->view->nfrozen > 2 ? lsm_unflushed_bytes(s) : 0);
+}
+
 /* --- snapshots with holes ----------------------------------------------------------------------------------------- */
 
 void lsm_damage_install_holes(void *ctx, uint64_t group, const struct holes *holes)
@@ -342,6 +350,18 @@ bool lsm_salvage_lacks_room(const struct lsm *s)
 uint64_t lsm_damaged_files(const struct lsm *s)
 {
 	return s->damage.files;
+}
+
+/* --- the manifest's backup ---------------------------------------------------------------------------------------- */
+
+void lsm_backup_allow(struct lsm *s)
+{
+	lsm_submit(s, lsm_job_new(LSM_JOB_BACKUP));
+}
+
+void lsm_examine_manifest(struct lsm *s)
+{
+	lsm_submit(s, lsm_job_new(LSM_JOB_EXAMINE));
 }
 
 /* --- what is kept of damaged files -------------------------------------------------------------------------------- */

@@ -242,6 +242,7 @@ bool lsm_damage_assign(struct lsm *s, struct lsm_group *k, const struct holes *l
 void lsm_damage_close_holes(struct lsm *s, struct lsm_group *k, struct hole range);
 void lsm_damage_list(struct lsm *s, struct lsm_memtable *f); /* the flush of f is to record all holes */
 const struct holes *lsm_damage_holes(void *ctx, uint64_t group);
+uint64_t lsm_damage_install_backlog(void *ctx);
 void lsm_damage_install_holes(void *ctx, uint64_t group, const struct holes *holes);
 /* Before the INSTALL_END of a snapshot with holes is submitted.  Decides whether the old rows are retained. */
 void lsm_damage_before_install(struct lsm *s, const struct lsm_group *k, struct lsm_job *job);
