@@ -104,9 +104,9 @@ static void forget(struct recovery *r, struct found *f)
 
 /*
  * An INSTALLED record: a snapshot up to `slot` was about to be installed.  If the store has it, the entries up to there
- * do not count, unless they were known to be chosen.  A damaged store may have had it; these slots are chosen in any case.  A log replica has no store, so
- * for it the record alone decides.  A discard, or a snapshot in an earlier version, drops the change log before the
- * old rows, so with these it may lack segments.
+ * do not count, unless they were all known to be chosen.  A damaged store may have had it; these slots are chosen in
+ * any case.  A log replica has no store, so for it the record alone decides.  It drops its change log before its old
+ * rows, so with these it may lack segments.
  */
 static void skip_snapshot_slots(struct recovery *r, struct found *f, uint64_t slot, const struct msg_group_desc *d)
 {

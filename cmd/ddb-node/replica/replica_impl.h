@@ -485,7 +485,7 @@ bool wire_get(struct bytes body, uint64_t *group, struct inbound *in);
 void wire_send(struct node *n, struct group *g, const struct px_msg *m, uint64_t end);
 /* Get an accepted entry, from the cache or from the WAL into scratch.  False: it is missing or damaged. */
 bool wire_entry(struct node *n, struct group *g, uint64_t slot, struct buf *scratch, struct bytes *out);
-/* That entry cannot be read from the disk.  The log now begins after it, and a replica that lacks it gets a snapshot. */
+/* That entry is unreadable.  The log now begins after it, and a replica that lacks it gets a snapshot. */
 void wire_trim_unreadable(struct node *n, struct group *g, uint64_t slot);
 void wire_config_to_entry(struct buf *b, const struct px_config *c, uint64_t timestamp);
 bool wire_config_of_entry(struct bytes raw, uint64_t slot, struct px_config *out);

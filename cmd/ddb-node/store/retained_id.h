@@ -1,6 +1,7 @@
 /*
- * retained_id: the ids under which a store keeps rows that a snapshot with holes has replaced (ddb-store(5)).  Each such
- * set of rows is a group of its own that never changes.  Those of one group are numbered from 0, the oldest first.
+ * retained_id: the ids under which a store keeps rows that a snapshot with holes has replaced (ddb-store(5)).
+ * Each such set of rows is a group of its own that never changes.  Those of one group are numbered from 0, the oldest
+ * first.
  */
 #ifndef NODE_STORE_RETAINED_ID_H
 #define NODE_STORE_RETAINED_ID_H

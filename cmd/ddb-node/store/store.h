@@ -189,10 +189,11 @@ struct store_ops {
 	void (*install_rows)(void *ctx, struct store_batch *b);
 	uint64_t (*install_backlog)(void *ctx); /* the bytes of such batches, and of mends, that wait to be written */
 	/*
-	 * Before install_end: the new rows have these holes, from the moment at which they replace the old ones.  If the old
-	 * rows are intact in a part of them, the store retains all old rows under the group's next retained_id, with their
-	 * meta and their own holes.  No batch of the group may then be under way at install_end.  meta, holes and remains
-	 * accept such an id, and scan_all leaves it out.  The store drops it once the group is durably without holes.
+	 * Before install_end: the new rows have these holes, from the moment at which they replace the old ones.  If
+	 * the old rows are intact in a part of them, the store retains all old rows under the group's next retained_id,
+	 * with their meta and their own holes.  No batch of the group may then be under way at install_end.  meta,
+	 * holes and remains accept such an id, and scan_all leaves it out.  The store drops it once the group is
+	 * durably without holes.
 	 */
 	void (*install_holes)(void *ctx, uint64_t group, const struct holes *holes);
 	void (*install_end)(void *ctx, uint64_t group, const struct store_meta *meta);

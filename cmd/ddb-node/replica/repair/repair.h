@@ -29,8 +29,8 @@ void repair_on_answer(struct node *n, struct bytes body);
 void repair_installed(struct node *n, struct group *g); /* a snapshot has replaced all rows, and may have holes */
 bool repair_is_stuck(const struct node *n, const struct group *g); /* no source supplies the rows of its holes now */
 /*
- * May its holes still be filled?  Rows that count as lost may be, if a former member returns; the only replica has none.
- * The group then keeps its log, and does not split: a child could use none of the older copies of its parent.
+ * May its holes still be filled?  Rows that count as lost may be, if a former member returns; the only replica has
+ * none.  The group then keeps its log, and does not split: a child could use none of the older copies of its parent.
  */
 bool repair_is_open(const struct group *g);
 void repair_free(struct node *n, struct group *g);
