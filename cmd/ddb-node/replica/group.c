@@ -61,7 +61,7 @@ void group_free(struct node *n, struct group *g)
 {
 	reply_fail_all(n, g);
 	backpressure_forget(n, g);
-	snap_fini(n, g);
+	snap_send_stop(n, g);
 	repair_free(n, g);
 	barrier_release(n, g);
 	heartbeat_forget(n, g);
@@ -396,7 +396,7 @@ static void run_action(struct node *n, struct group *g, const struct px_action *
 		break;
 	case PX_DO_SNAPSHOT:
 		if (g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
-			snap_offer(n, g, a->replica);
+			snap_send_offer(n, g, a->replica);
 		else
 			snap_ask_next(n, g, a->replica);
 		break;

@@ -286,7 +286,7 @@ void log_replica_discard_rows(struct node *n, struct group *g)
 static void drop_store(struct node *n, struct group *g)
 {
 	replica_state_set_rows(n, g, ROWS_DISCARDED);
-	snap_fini(n, g);
+	snap_send_stop(n, g);
 	repair_free(n, g);
 	barrier_release(n, g);
 	change_log_drop(n, g);

@@ -75,7 +75,7 @@ void log_trim_set_needs(struct node *n, struct bytes needs)
 		g->keeps = m.keeps;
 		set_non_members(n, g, m.non_members);
 		if (m.joiner_from > 0)
-			snap_keep_log(n, g, m.joiner_from);
+			snap_send_keep_log(n, g, m.joiner_from);
 	}
 }
 

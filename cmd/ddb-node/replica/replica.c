@@ -82,7 +82,7 @@ void replica_free(struct node *n)
 {
 	if (n == NULL)
 		return;
-	snap_fini(n, NULL);
+	snap_send_stop(n, NULL);
 	while (n->groups != NULL)
 		group_free(n, n->groups);
 	turn_fini(n);
@@ -253,7 +253,7 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 		log_replica_on_told(n, body);
 		return true;
 	case MSG_snap_want:
-		snap_on_want(n, body);
+		snap_send_on_want(n, body);
 		return true;
 	case MSG_snap_rows:
 		if (!n->hung_disk.stalled) /* the rows would pile up before the store; the sender asks again */
@@ -264,7 +264,7 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 			snap_on_holes(n, body);
 		return true;
 	case MSG_snap_got:
-		snap_on_got(n, body);
+		snap_send_on_got(n, body);
 		return true;
 	case MSG_repair_told:
 		repair_on_answer(n, body);

@@ -22,6 +22,7 @@
 #define REPLICA_LEFT_MAX 4096         /* groups that the node has left whose promises are kept one by one */
 #define REPLICA_PAGE_SLOTS 1024       /* entries in one replication message */
 #define REPLICA_PAGE_BYTES (1u << 20) /* of entries in one replication message; the first entry may exceed it */
+#define SNAP_PATIENCE_US 3000000u     /* either end gives a transfer up if the other is silent for this long */
 #define MARKS_STARTS_MAX 128          /* of its own that a node remembers */
 #define MARKS_STARTS_TOLD 4           /* of these, in its mark */
 
@@ -228,7 +229,7 @@ struct group {
 	bool checkpointing;
 	struct change_log change_log;
 	uint64_t archive_from, archive_until; /* the archive needs the log from that slot on, until that time */
-	uint64_t joiner_from, joiner_until;   /* so do future members (snap.c) */
+	uint64_t joiner_from, joiner_until;   /* so do future members (snap_send.c) */
 	uint64_t archived;                    /* as in msg_group_state */
 	enum msg_keeps keeps;
 	struct bytes non_members; /* owned; as in msg_log_need */
@@ -683,23 +684,26 @@ uint32_t standing_fingerprint(const struct group *g, const struct px_msg *m); /*
 /* False: m is of another history, and must be dropped.  The node may be suspended then. */
 bool standing_admits(struct node *n, struct group *g, const struct px_msg *m);
 
+/* --- snap_send.c */
+void snap_send_offer(struct node *n, struct group *g, uint32_t replica); /* to a member that has not asked */
+void snap_send_keep_log(struct node *n, struct group *g, uint64_t slot); /* for a future member, from that slot on */
+void snap_send_on_want(struct node *n, struct bytes body);
+void snap_send_on_got(struct node *n, struct bytes body);
+void snap_send_stop(struct node *n, const struct group *only); /* end the transfers of one group; NULL: of all */
+void snap_send_tick(struct node *n);
+
 /* --- snap.c */
-void snap_offer(struct node *n, struct group *g, uint32_t replica); /* to a member that has not asked */
-void snap_keep_log(struct node *n, struct group *g, uint64_t slot); /* for a future member, from that slot on */
 void snap_ask(struct node *n, struct group *g, uint32_t replica);
 /* Asks the next source for a snapshot.  Every other call asks `preferred` instead, unless that is 0 or has no rows. */
 void snap_ask_next(struct node *n, struct group *g, uint32_t preferred);
 bool snap_is_due(const struct node *n, const struct group *g); /* the replica has to ask for a snapshot */
-void snap_on_want(struct node *n, struct bytes body);
 void snap_on_rows(struct node *n, struct bytes body);
 void snap_on_holes(struct node *n, struct bytes body);
-void snap_on_got(struct node *n, struct bytes body);
 void snap_tick(struct node *n);
 void snap_flush(struct node *n);
 bool snap_store_is_behind(const struct node *n); /* too many rows of snapshots wait for the store */
 void snap_durable(struct node *n);               /* more of the log is durable */
 void snap_installed(struct node *n, struct group *g, const struct store_meta *meta);
-void snap_forget_rows(struct group *g);                   /* free what was noted of the rows received */
-void snap_fini(struct node *n, const struct group *only); /* end the transfers of one group; NULL: of all */
+void snap_forget_rows(struct group *g); /* free what was noted of the rows received */
 
 #endif

@@ -46,7 +46,7 @@ static unsigned chunks_in_a_tick(size_t item_bytes)
 	from = leader(BASE);
 	from->n->opt.snapshot_bytes = 16;
 	w.fate = keep_snapshots;
-	snap_offer(from->n, replica_find(from->n, BASE), JOINER);
+	snap_send_offer(from->n, replica_find(from->n, BASE), JOINER);
 	for (unsigned i = 0; i < 100 && STAILQ_EMPTY(&w.kept); i++)
 		run(STEP_US);
 	chunks = take_chunks(from);
@@ -77,7 +77,7 @@ TEST(the_only_replica_keeps_the_log_behind_a_snapshot_for_a_while)
 	leader(BASE)->n->opt.trim_bytes = 1;
 	g = replica_find(leader(BASE)->n, BASE);
 	slot = g->meta.applied;
-	snap_offer(leader(BASE)->n, g, JOINER);
+	snap_send_offer(leader(BASE)->n, g, JOINER);
 	for (unsigned i = 0; i < 4 * ITEMS; i++) {
 		send_put("k", "a", NULL, 20000);
 		CHECK_INT(answered(), RESULT_OK);

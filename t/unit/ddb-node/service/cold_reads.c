@@ -380,7 +380,7 @@ TEST(a_snapshot_from_a_slow_disk_sends_what_it_has_and_holds_one_wait)
 	go_cold();
 	p = leader(BASE);
 	w.fate = keep_snapshots;
-	snap_offer(p->n, led(BASE), 4);
+	snap_send_offer(p->n, led(BASE), 4);
 	for (unsigned i = 0; i < 100 && missed(p) < 3; i++)
 		run(STEP_US);
 	CHECK(STAILQ_EMPTY(&w.kept) && store_mem_reads(p->store)->waits == 1);

@@ -160,7 +160,7 @@ TEST(a_chunk_of_a_snapshot_may_have_no_rows)
 	start_emptied(4, 3, 0);
 	from = leader(BASE);
 	w.fate = keep_snapshots;
-	snap_offer(from->n, lead(), 4);
+	snap_send_offer(from->n, lead(), 4);
 	for (unsigned i = 0; i < 100 && STAILQ_EMPTY(&w.kept); i++)
 		run(STEP_US);
 	CHECK(!STAILQ_EMPTY(&w.kept) &&

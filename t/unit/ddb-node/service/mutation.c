@@ -503,7 +503,7 @@ TEST(a_snapshot_carries_them)
 	CHECK_INT(set_indexes(1, 1, LOCALS), RESULT_OK);
 	put("{'pk':'p','sk':'a','a':'x','n':1}");
 	run(100000);
-	snap_offer(up(1)->n, lead(), 3);         /* what it would do for one that lags far behind: the log is too short here */
+	snap_send_offer(up(1)->n, lead(), 3);         /* what it would do for one that lags far behind: the log is too short here */
 	w.alone = 0;
 	run(100000);
 	for (unsigned i = 0; i < 100 && replica_find(late->n, G)->meta.rows == 0; i++)
