@@ -82,8 +82,8 @@ lacks_two_blocks() {
 	cmp "$TEMP/resumed" "$TEMP/left"
 	assert_no_output ddb tail notes --once --state "$TEMP/state"
 
-	run -8 timeout "$WAIT_SECONDS" ddb-trigger notes --checkpoint "$TEMP/checkpoint" --starting-position TRIM_HORIZON \
-		--once -- sh -c "jq -r '.Records[].dynamodb.SequenceNumber' >>'$TEMP/delivered'"
+	run -8 timeout "$WAIT_SECONDS" ddb-trigger notes --checkpoint "$TEMP/checkpoint" --once \
+		--starting-position TRIM_HORIZON -- sh -c "jq -r '.Records[].dynamodb.SequenceNumber' >>'$TEMP/delivered'"
 	assert_output --partial 'may be LOST'
 	jq -r .dynamodb.SequenceNumber "$TEMP/left" | cmp - "$TEMP/delivered"
 }

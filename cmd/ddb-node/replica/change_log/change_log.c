@@ -20,7 +20,7 @@
 #define FIRST 4096         /* number of a group's first segment; older ones that it copies get lower numbers */
 #define ROOM 128u          /* numbers that are left free for the segments of a gap; a change log has about 30 */
 #define FORMAT 1
-/* A segment's flags, as stored.  BOUNDED is always set together with COMING (DESIGN, Earlier versions). */
+/* A segment's flags, as stored.  COMING goes with BOUNDED, so that earlier versions drop such a segment. */
 enum { SHORT = 1, COMING = 2, LOST = 4, BOUNDED = 8 };
 
 static struct change_log_segment *last(const struct change_log *h)

@@ -1,6 +1,6 @@
 /*
  * change_log: the changes of a group's items, kept for the readers of the table's stream, and for its peers.
- * Source: cmd/ddb-node/service/DESIGN, Streams; the DESIGN of this folder.
+ * Source: cmd/ddb-node/service/DESIGN, Streams; cmd/ddb-node/replica/change_log/DESIGN.
  *
  * All storage replicas make the same change records when they apply the same entries.  They keep them in the store, in
  * segments.  A segment holds the changes of a period of time, and is dropped as a whole when it expires.

@@ -1,5 +1,5 @@
 /*
- * Fills the gaps of a change log from the group's sources.  Source: DESIGN, Copying.
+ * Fills the gaps of a change log from the group's sources.  Source: cmd/ddb-node/replica/change_log/DESIGN, Copying.
  *
  * A pass goes through the gaps from the oldest to the newest.  For each gap a round asks one source after the other.
  * A source that has some of the changes sends a page, which is stored at once; that makes the gap smaller or divides

@@ -33,7 +33,7 @@ static inline uint16_t change_log_ordinal(uint64_t position) /* as messages have
 	return (uint8_t)position == CHANGE_LOG_ENTRY_END ? UINT16_MAX : (uint8_t)position;
 }
 
-/* How far the repair of a segment's holes has come (DESIGN, Holes).  New damage begins it again. */
+/* How far the repair of a segment's holes has come.  New damage begins it again. */
 enum change_log_holes {
 	HOLES_UNEXAMINED, /* they may be wider than the loss */
 	HOLES_SOUGHT,     /* the sources are being asked */

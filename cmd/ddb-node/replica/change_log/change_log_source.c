@@ -1,4 +1,4 @@
-/* Responds to a replica that seeks the changes of a gap (change_log_copy.c).  Source: DESIGN, Copying. */
+/* Responds to a replica that seeks the changes of a gap (change_log_copy.c). */
 #include <sys/param.h>
 
 #include "replica/replica_impl.h"

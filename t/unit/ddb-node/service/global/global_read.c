@@ -1,6 +1,7 @@
 /* global_read: what a global group hands out to peers, and what its clients and the readers of its stream see of that. */
 #include "t/unit/ddb-node/service/global/global_world.h"
 
+#include "cmd/ddb-node/replica/change_log/change_log_witness.h"
 #include "cmd/ddb-node/store/change_log_id.h"
 #include "golden.h"
 
@@ -173,6 +174,38 @@ TEST(only_a_reader_that_has_missed_changes_is_trimmed)
 	CHECK_INT(changes(before)->result, RESULT_TRIMMED);
 	write_some();
 	check_some(changes(after));
+	stop();
+}
+
+/* TRIMMED makes the peer's relay compare the table.  A witness from before the gap would look like another history. */
+TEST(a_peer_gets_the_changes_around_a_gap_and_is_told_of_it)
+{
+	struct msg_global_changes from;
+	struct system_key key, end;
+	const struct page *p;
+	uint64_t lost, segment;
+
+	start_global(1);
+	from = newest();
+	put("a", "before", NULL);
+	put("b", "lost", NULL);
+	put("c", "after", NULL);
+	run(4 * STEP_US);
+	lost = seen("b").time;
+	key = change_log_key(lost, 0);
+	end = change_log_key(lost + 1, 0);
+	segment = change_log_id(BASE, led(BASE)->change_log.v[0].number);
+	glog_trim(&led(BASE)->log, 2);
+	px_trimmed(&led(BASE)->px, 2);
+	for (unsigned seed = 1; seed <= 20; seed++) /* each takes the record with a probability of one half */
+		store_mem_hole(up(1)->store, segment, (struct hole){ system_row_view(&key), system_row_view(&end) }, seed);
+	run(SECOND_US);
+	p = changes(from);
+	CHECK(p->n == 1 && p->m.more && has_row(p, "a", "before", HERE));
+	CHECK_INT(changes(position_after(p))->result, RESULT_TRIMMED);
+	CHECK_INT(change_log_witness_at(up(1)->n, led(BASE), lost, UINT16_MAX).time, 0);
+	p = changes((struct msg_global_changes){ .after_time = lost, .after_n = UINT16_MAX });
+	CHECK(p->n == 1 && has_row(p, "c", "after", HERE));
 	stop();
 }
 
@@ -366,6 +399,7 @@ CHECK_MAIN(X(peers_get_all_writes_of_this_region_and_streams_all_changes)
            X(the_limit_of_a_stream_counts_only_what_it_shows) X(a_page_may_end_within_an_entry)
            X(many_records_for_others_end_a_page_with_progress) X(the_newest_position_is_good_at_once_on_all_replicas)
            X(a_stale_replica_never_says_that_there_is_no_more) X(only_a_reader_that_has_missed_changes_is_trimmed)
+           X(a_peer_gets_the_changes_around_a_gap_and_is_told_of_it)
            X(a_healed_replica_gets_tombstones_and_all_records)
            X(the_parent_has_the_changes_before_a_split_and_the_child_those_after)
            X(a_scan_has_committed_items_and_tombstones_with_their_versions)
