@@ -96,6 +96,16 @@ static struct replica_non_members list_sources(const struct autoadmin *a, const 
 	return list;
 }
 
+bool non_members_are_needed(struct autoadmin *a, uint64_t group)
+{
+	const struct autoadmin_table *t;
+	struct autoadmin_partition *p = state_partition_of(a, group, &t);
+	struct group_view g;
+
+	return p != NULL && group_view_of(a, p, t, &g) && list_sources(a, &g).incarnation[0] != 0 &&
+	       (completeness_of_members(a, &g) & (SAFETY_LACKS_ROWS | SAFETY_LACKS_CHANGE_LOG)) != 0;
+}
+
 /* The only member keeps the log behind the snapshot of its successor, however long that takes to become complete. */
 void non_members_set_need(struct autoadmin *a, const struct group_view *g, const struct autoadmin_node *joiner)
 {

@@ -14,6 +14,8 @@ bool non_members_can_join(const struct group_view *g, const struct replica_repor
  * confirm that they are no proposed members.
  */
 size_t non_members_dismiss(struct autoadmin *a, struct group_view *g, const struct autoadmin_node *joiner);
+/* Is a member copying data that a non-member may have to supply?  The child of a split could not get it from there. */
+bool non_members_are_needed(struct autoadmin *a, uint64_t group);
 /* Decide for whom the group's replicas keep their logs, and which non-members they are told of. */
 void non_members_set_need(struct autoadmin *a, const struct group_view *g, const struct autoadmin_node *joiner);
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "balance/moves.h"
+#include "balance/non_members.h"
 #include "balance/split_turns.h"
 #include "base/fault.h"
 #include "base/log.h"
@@ -349,6 +350,10 @@ static void ask_leader(struct autoadmin *a, struct autoadmin_split *s)
 	s->ask_at = a->now + ASK_MS;
 	if (leader == NULL) {
 		set_result(s, RESULT_NOT_READY, BYTES_LIT("it has no leader"));
+		return;
+	}
+	if (!replicas_exist(a, s->child) && non_members_are_needed(a, s->group)) {
+		set_result(s, RESULT_NOT_READY, BYTES_LIT("a new member is still copying its data"));
 		return;
 	}
 	q = mem_new(sizeof *q);

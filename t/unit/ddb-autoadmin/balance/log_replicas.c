@@ -1,6 +1,7 @@
 /* log_replicas: who gets the place of member c while it is away.  Node d is empty, and in the zone of c. */
 #include "cmd/ddb-autoadmin/balance/log_replicas.h"
 
+#include "cmd/ddb-autoadmin/balance/non_members.h"
 #include "ddb-autoadmin/balance/fake_group.h"
 
 enum { A = 1, B, C, D };
@@ -119,7 +120,21 @@ TEST(a_former_member_that_is_down_stays_a_source_until_it_is_given_up)
 	fake_stop(&host);
 }
 
-CHECK_MAIN(X(a_former_member_that_is_down_stays_a_source_until_it_is_given_up)
+TEST(a_split_waits_while_a_promoted_log_replica_has_no_rows)
+{
+	start();
+	nodes_find(host.a, C)->wanted = NODE_DRAINING;
+	CHECK(!non_members_are_needed(host.a, CATALOGUE_GROUP));
+	stop_c();
+	CHECK(world_role(D) == PX_STORAGE && non_members_are_needed(host.a, CATALOGUE_GROUP));
+	world.replica[D].state.role = PX_STORAGE, world.replica[D].state.applied = world.slot;
+	world_run(3000);
+	CHECK(!non_members_are_needed(host.a, CATALOGUE_GROUP));
+	fake_stop(&host);
+}
+
+CHECK_MAIN(X(a_split_waits_while_a_promoted_log_replica_has_no_rows)
+           X(a_former_member_that_is_down_stays_a_source_until_it_is_given_up)
            X(no_log_replica_stands_in_beside_a_member_without_rows) X(the_only_complete_member_keeps_its_place_while_it_is_away)
            X(a_draining_node_loses_its_place_only_when_the_others_are_complete) X(a_draining_node_returns_to_its_place)
            X(a_node_whose_disk_hangs_loses_its_place_only_when_the_others_are_complete)
