@@ -123,9 +123,11 @@ TEST(a_former_member_that_is_down_stays_a_source_until_it_is_given_up)
 TEST(a_split_waits_while_a_promoted_log_replica_has_no_rows)
 {
 	start();
-	nodes_find(host.a, C)->wanted = NODE_DRAINING;
+	drain_c_while_b_copies_its_stream();
 	CHECK(!non_members_are_needed(host.a, CATALOGUE_GROUP));
 	stop_c();
+	world.replica[B].state.history = MSG_HISTORY_WHOLE;
+	world_run(3000);
 	CHECK(world_role(D) == PX_STORAGE && non_members_are_needed(host.a, CATALOGUE_GROUP));
 	world.replica[D].state.role = PX_STORAGE, world.replica[D].state.applied = world.slot;
 	world_run(3000);
