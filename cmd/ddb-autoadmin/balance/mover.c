@@ -243,8 +243,8 @@ static void drain_group(struct autoadmin *a, void *arg, struct group_view *g)
 	    moves_is_active(moves_of(a, g->p->group)))
 		return;
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
-		if (!group_view_has_member(g, s->node))
-			return;
+		if (move_target_has_place(g, s->node, from))
+			return; /* it has a replica that cannot join, and that is about to leave */
 	to = move_target_choose(a, g, from);
 	if (to != NULL && is_within_drain_budget(to) &&
 	    (g->n == 1 || completeness_without(a, g, SAFETY_GOES, g->node[from], to).safe))

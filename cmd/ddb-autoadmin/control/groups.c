@@ -21,14 +21,15 @@
 bool groups_are_up(struct autoadmin *a, const struct autoadmin_partition *p)
 {
 	const struct autoadmin_node *leader = replicas_leader(a, p->group);
+	const struct replica_report *led = leader != NULL ? replicas_on(leader, p->group) : NULL;
 	uint32_t up = 0;
 
-	for (uint32_t i = 0; i < p->nmembers; i++) {
-		struct autoadmin_node *n = nodes_find(a, p->member[i]);
-
-		up += n != NULL && replicas_on(n, p->group) != NULL;
-	}
-	return up > p->nmembers / 2 && leader != NULL && replicas_on(leader, p->group)->leading == 2;
+	if (led == NULL || led->leading != 2)
+		return false;
+	/* Not the first members: they may have been replaced before the table came to serve. */
+	for (const struct replica_report *s = replicas_of(a, p->group); s != NULL; s = s->next)
+		up += replicas_has_member(led, s->node->incarnation);
+	return up > led->nmembers / 2;
 }
 
 struct autoadmin_node *groups_first_leader(struct autoadmin *a, const struct autoadmin_partition *p)

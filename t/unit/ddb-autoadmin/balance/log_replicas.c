@@ -1,7 +1,8 @@
-/* log_replicas: who gets the place of member c while it is away.  Node d is empty, and in the zone of c. */
+/* log_replicas, non_members: who gets the place of member c, and how long its replica stays.  Node d is empty, and in the zone of c. */
 #include "cmd/ddb-autoadmin/balance/log_replicas.h"
 
 #include "cmd/ddb-autoadmin/balance/non_members.h"
+#include "cmd/ddb-autoadmin/control/groups.h"
 #include "ddb-autoadmin/balance/fake_group.h"
 
 enum { A = 1, B, C, D };
@@ -135,7 +136,34 @@ TEST(a_split_waits_while_a_promoted_log_replica_has_no_rows)
 	fake_stop(&host);
 }
 
-CHECK_MAIN(X(a_split_waits_while_a_promoted_log_replica_has_no_rows)
+TEST(a_former_member_that_is_down_holds_up_no_other_drain)
+{
+	enum { E = D + 1 };
+
+	world_start("ABCCB");
+	nodes_find(host.a, C)->wanted = NODE_DRAINING;
+	world_run(3000);
+	world.replica[D].state = (struct msg_group_state){ .role = PX_STORAGE, .applied = world.slot, .history = MSG_HISTORY_COPYING };
+	world_run(5000);
+	stop_c();
+	world.replica[D].state.history = MSG_HISTORY_WHOLE;
+	nodes_find(host.a, B)->wanted = NODE_DRAINING;
+	world_run(5000);
+	CHECK(world.replica[C].exists && world.replica[E].exists);
+	fake_stop(&host);
+}
+
+TEST(a_group_is_up_although_its_first_members_have_been_replaced)
+{
+	struct autoadmin_partition p = { .group = CATALOGUE_GROUP, .nmembers = 3, .member = { A, 98, 99 } };
+
+	start();
+	CHECK(groups_are_up(host.a, &p));
+	fake_stop(&host);
+}
+
+CHECK_MAIN(X(a_former_member_that_is_down_holds_up_no_other_drain) X(a_group_is_up_although_its_first_members_have_been_replaced)
+           X(a_split_waits_while_a_promoted_log_replica_has_no_rows)
            X(a_former_member_that_is_down_stays_a_source_until_it_is_given_up)
            X(no_log_replica_stands_in_beside_a_member_without_rows) X(the_only_complete_member_keeps_its_place_while_it_is_away)
            X(a_draining_node_loses_its_place_only_when_the_others_are_complete) X(a_draining_node_returns_to_its_place)
