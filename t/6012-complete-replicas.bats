@@ -2,6 +2,7 @@
 # Nodes are replaced and restarted, and neither streams nor the archive lose anything.
 # prepare: t/tools/earlier --all 97854d98
 load bash/helpers
+load bash/damage
 load bash/versions
 
 teardown() {
@@ -176,6 +177,33 @@ replicas_of_notes() { # FILTER
 	kill -CONT "$FOLLOWER"
 	has_no_gap
 	ddb node drain a
+}
+
+# The stalled archive makes the former member keep its replica.
+# bats test_tags=long
+@test "complete replicas: a former member supplies the records that are damaged on all members" {
+	local node place
+	little_log
+	start_with_stream
+	ddb put notes '{"id":"1","mark":"5f3a9c1e7b"}'
+	write 60
+	wait_for replicas_of_notes 'all(.log_begins > 1)'
+	stall_archive
+	write 3
+	ddb node add d --zone zone-a
+	ddb node drain a --no-wait
+	wait_for replicas_of_notes 'any(.node == "a" and .voting == false)'
+	wait_for replicas_of_notes 'any(.node == "d" and .lacks == "unarchived log")'
+	for node in b c d; do
+		place=$(grep -Habo -m 1 5f3a9c1e7b "$DDB_HOME/node-$node"/store/*.run | head -n 1)
+		flip_bit "${place%%:*}" "$(cut -d : -f 2 <<<"$place")"
+	done
+	kill_nodes b c d
+	for node in b c d; do
+		wait_for eval "has_records 64; grep 'repaired, with [1-9]' '$DDB_HOME/log/node-$node.log'"
+	done
+	wait_for has_records 64
+	refute has_event 'has lost records'
 }
 
 # bats test_tags=long

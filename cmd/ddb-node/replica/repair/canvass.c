@@ -57,7 +57,7 @@ static void list_remains(struct node *n, struct canvass *c, uint64_t store, stru
 	n->store.ops->close(rows);
 }
 
-bool canvass_compare(struct node *n, struct group *g, struct canvass *c, uint64_t store, struct hole range)
+bool canvass_compare(struct node *n, struct group *g, struct canvass *c, struct hole range)
 {
 	if (n->now < c->due || (!c->has_place && n->repairs.canvasses >= CANVASSES_MAX) || snap_store_is_behind(n) ||
 	    !attempt_begin(n, &c->reading, ATTEMPT_CLIENT))
@@ -65,7 +65,7 @@ bool canvass_compare(struct node *n, struct group *g, struct canvass *c, uint64_
 	n->repairs.canvasses += !c->has_place;
 	c->has_place = true;
 	attempt_reads(n, g);
-	list_remains(n, c, store, range);
+	list_remains(n, c, g->id, range);
 	return attempt_end_slice(n, &c->reading, g);
 }
 

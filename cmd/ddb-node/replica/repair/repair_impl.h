@@ -83,10 +83,10 @@ struct repair *repair_of(struct node *n, struct group *g); /* creates it if need
 
 /* --- canvass.c */
 /*
- * Reads what remains of the range in that store, as far as one message takes it, and opens c for that part.
+ * Reads what remains of the range of rows, as far as one message takes it, and opens c for that part.
  * False: it has to wait for its turn, or for the disk.
  */
-bool canvass_compare(struct node *n, struct group *g, struct canvass *c, uint64_t store, struct hole range);
+bool canvass_compare(struct node *n, struct group *g, struct canvass *c, struct hole range);
 void canvass_open(struct node *n, struct canvass *c, struct hole range);
 bool canvass_fails(struct node *n, struct group *g,
                    struct canvass *c); /* asks on.  True: all were asked; c is closed */
