@@ -2,7 +2,6 @@
 #include <sys/param.h>
 
 #include "base/log.h"
-#include "data/catalogue.h"
 #include "replica/repair/repair_impl.h"
 #include "replica/rows/rows.h"
 
@@ -124,10 +123,10 @@ void repair_rows_forget(struct node *n, struct group *g)
 	r->failed_at = 0;
 }
 
-/* The catalogue has asked all nodes, and a rescue, which leaves one member, has no autoadmin to wait for. */
+/* A rescue, which leaves one member, has no autoadmin to wait for. */
 static void judge_pass(struct node *n, struct group *g, struct repair_rows *r)
 {
-	r->unsure |= g->id != CATALOGUE_GROUP && g->config.n > 1 && sources_may_grow(n, g);
+	r->unsure |= g->config.n > 1 && sources_may_grow(n, g);
 	if (!r->unsure && !r->lost)
 		log_err("group %llu of table %llu: some rows are damaged on %s, and the log cannot rebuild them; see "
 		        "DAMAGE in ddb-node(8)",

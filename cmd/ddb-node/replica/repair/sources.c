@@ -3,7 +3,8 @@
 #include "data/catalogue.h"
 #include "replica/replica_impl.h"
 
-#define NAMING_US 3000000u /* autoadmin names a former member within this time */
+#define NAMING_US 3000000u    /* autoadmin names a former member within this time */
+#define GREETING_US 30000000u /* the nodes that are up have greeted a new process by then */
 #define NAMED_MAX (2 * PX_MEMBERS_MAX + MSG_NON_MEMBERS_MAX)
 
 struct named { /* the sources that a configuration or autoadmin names */
@@ -81,17 +82,16 @@ bool sources_understands(const struct node *n, uint32_t replica, unsigned type)
 
 /*
  * autoadmin polls the node about once per second, and keeps_until tells when it last did.  Without autoadmin the wait
- * ends as that for `keeps` does.
+ * ends as that for `keeps` does, or earlier for the catalogue, which asks every node that has greeted us.
  */
 bool sources_may_grow(const struct node *n, struct group *g)
 {
-	uint64_t limit;
+	uint64_t wait_us = g->id == CATALOGUE_GROUP ? GREETING_US : n->opt.archive_us;
 
 	if (g->sought_config != g->config.slot) {
 		g->sought_config = g->config.slot;
 		g->sought_since = n->now;
 	}
-	limit = g->sought_since + n->opt.archive_us;
-	return g->config.slot > 0 && n->now < limit &&
-	       (g->keeps == MSG_KEEPS_UNTOLD || n->keeps_until < limit + NAMING_US);
+	return g->config.slot > 0 && n->now < g->sought_since + wait_us &&
+	       (g->keeps == MSG_KEEPS_UNTOLD || n->keeps_until < g->sought_since + n->opt.archive_us + NAMING_US);
 }
