@@ -1,6 +1,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -303,11 +304,19 @@ static void persist_entries(struct node *n, struct group *g, const struct px_act
 	turn_expect(n, g->id, a->token, g->last_end);
 }
 
+/*
+ * A voter may have a chosen entry with an older ballot than the one in which it was chosen (repair/log_fetch.c).  If we
+ * were in the quorum that chose it, our record must keep that ballot: a crash may make us forget that it is chosen.
+ */
 static void persist_learned(struct node *n, struct group *g, const struct px_action *a, const struct inbound *in)
 {
 	assert(in != NULL && in->m.type == PX_PROMISE);
-	for (uint64_t slot = a->first; slot <= a->last; slot++)
-		log_entry(n, g, slot, in->ballots[slot - in->m.first], refbuf_new(in->entry[slot - in->m.first]));
+	for (uint64_t slot = a->first; slot <= a->last; slot++) {
+		const struct glog_slot *own = glog_at(&g->log, slot);
+		uint64_t ballot = MAX(in->ballots[slot - in->m.first], own != NULL ? own->ballot : 0);
+
+		log_entry(n, g, slot, ballot, refbuf_new(in->entry[slot - in->m.first]));
+	}
 	turn_expect(n, g->id, a->token, g->last_end);
 }
 

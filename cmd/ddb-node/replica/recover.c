@@ -104,19 +104,17 @@ static void forget(struct recovery *r, struct found *f)
 
 /*
  * An INSTALLED record: a snapshot up to `slot` was about to be installed.  If the store has it, the entries up to there
- * do not count, unless they were all known to be chosen.  A damaged store may have had it; these slots are chosen in
- * any case.  A log replica has no store, so for it the record alone decides.  It drops its change log before its old
- * rows, so with these it may lack segments.
+ * do not count.  A damaged store may have had it; these slots are chosen in any case.  A log replica has no store, so
+ * for it the record alone decides.  It drops its change log before its old rows, so with these it may lack segments.
  */
-static void skip_snapshot_slots(struct recovery *r, struct found *f, uint64_t slot, const struct msg_group_desc *d)
+static void skip_snapshot_slots(struct recovery *r, struct found *f, uint64_t slot, bool log_only)
 {
-	bool log_only = d->log_only == 1;
 	struct glog *l = &f->g->log;
 	struct applied *a;
 
 	BY_ID_FIND(r->applied, f->id, a);
 	f->g->change_log.half_dropped = a != NULL && (log_only ? a->meta.applied <= slot : a->meta.applied < slot);
-	if (!log_only && (d->committed >= slot || a == NULL || (!a->meta.damaged && a->meta.applied < slot)))
+	if (!log_only && (a == NULL || (!a->meta.damaged && a->meta.applied < slot)))
 		return;
 	if (slot > f->committed)
 		f->committed = slot;
@@ -151,7 +149,7 @@ static void read_description(struct recovery *r, const struct wal_record *rec)
 	f->damaged = false;
 	f->log_only = d.log_only != 0;
 	if (rec->kind == WAL_SEGMENT_INSTALLED)
-		skip_snapshot_slots(r, f, rec->slot, &d);
+		skip_snapshot_slots(r, f, rec->slot, d.log_only == 1);
 }
 
 static void read_entry(struct recovery *r, struct found *f, const struct wal_record *rec)

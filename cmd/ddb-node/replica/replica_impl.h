@@ -59,6 +59,7 @@ struct install {
 	uint64_t end; /* of the INSTALLED record: the store switches over when it is durable; 0: it was told to */
 	struct store_meta meta;
 	struct holes *holes; /* that the replica inherits */
+	bool keeps_log;      /* its entries up to meta.applied are the chosen ones */
 	/* of the rows received, so that none has to be read back from the disk */
 	struct resident resident;
 	struct buf locks; /* a list: a key, the id of its transaction, the next key */

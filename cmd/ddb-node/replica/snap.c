@@ -206,10 +206,15 @@ static bool install_rows(struct node *n, struct group *g, struct bytes list)
 /*
  * Our log may hold entries up to the snapshot's slot that were never chosen.  So a record says that they do not count,
  * before the store takes the snapshot: after a crash in between, recovery compares the store with that record.
+ * But if all of them prove to be chosen, they stay: they may be the last copy of entries that the archive needs, or
+ * that bring retained rows up to date.  The record then voids only what precedes our log.
  */
 static void log_install(struct node *n, struct group *g, const struct store_meta *meta)
 {
-	group_describe(n, g, WAL_SEGMENT_INSTALLED, meta->applied);
+	uint64_t origin = wire_origin((struct bytes){ meta->config, meta->config_bytes });
+
+	g->install.keeps_log = log_fetch_has_chosen(n, g, meta->applied, origin);
+	group_describe(n, g, WAL_SEGMENT_INSTALLED, g->install.keeps_log ? g->log.base - 1 : meta->applied);
 	replica_state_set_phase(n, g, PHASE_INSTALLING);
 	g->install.meta = *meta;
 	g->install.end = g->last_end;
@@ -338,10 +343,7 @@ static void adopt_noted_rows(struct node *n, struct group *g)
 	snap_forget_rows(g);
 }
 
-/*
- * The store has the snapshot.  Log entries up to its slot do not count, unless we knew all of them to be chosen.  Then
- * they stay, because they may be the last copy of entries that the archive or a repair needs.
- */
+/* The store has the snapshot. */
 void snap_installed(struct node *n, struct group *g, const struct store_meta *meta)
 {
 	struct px_config c = { 0 };
@@ -376,12 +378,13 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	n->events.store_changed(n, g);
 	if (g->overlay_top < meta->applied)
 		g->overlay_top = meta->applied;
-	if (g->chosen < meta->applied) {
+	if (g->chosen < meta->applied)
 		g->chosen = meta->applied;
+	if (!g->install.keeps_log)
 		glog_trim(&g->log, meta->applied + 1);
-	}
 	lock_table_chosen(&g->locks, g->chosen);
 	px_installed(&g->px, meta->applied, &c, n->now, &n->actions);
+	px_extended(&g->px, g->log.base);
 	group_act(n, g, NULL);
 	g->config = g->px.config[0];
 	if (group_is_rowless(g))

@@ -35,6 +35,17 @@ static bool read_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t
 	return true;
 }
 
+bool log_fetch_has_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t origin)
+{
+	struct buf scratch = { 0 };
+	struct bytes raw;
+
+	while (slot > g->chosen && read_chosen(n, g, slot, &origin, &scratch, &raw))
+		slot--;
+	buf_fini(&scratch);
+	return slot <= g->chosen;
+}
+
 /* Adds a page of entries to the list.  Returns whether our log has the entry that precedes the asker's. */
 static bool list_entries(struct node *n, struct group *g, const struct msg_entries_want *m, struct buf *list)
 {
@@ -187,18 +198,12 @@ enum log_fetch_result log_fetch_run(struct node *n, struct group *g, uint64_t sl
 	return result;
 }
 
-/*
- * A candidate may learn this entry from us, so its ballot must not be lower than the one in which it was chosen.  That
- * holds for the source's ballot if the source knew the entry to be chosen, and for that of the next slot in any case.
- */
 static void prepend_entry(struct node *n, struct group *g, const struct msg_slot_entry *s, const struct entry *e)
 {
-	const struct glog_slot *next = g->log.base <= g->chosen ? glog_at(&g->log, g->log.base) : NULL;
-	uint64_t ballot = MAX(s->ballot, next != NULL ? next->ballot : g->px.promised);
-	uint64_t position = group_append(n, g, WAL_SEGMENT_ENTRY, ballot, s->slot, s->entry);
+	uint64_t position = group_append(n, g, WAL_SEGMENT_ENTRY, s->ballot, s->slot, s->entry);
 
 	glog_lower(&g->log, s->slot);
-	glog_set(&g->log, s->slot, ballot, position, NULL, (uint32_t)s->entry.n);
+	glog_set(&g->log, s->slot, s->ballot, position, NULL, (uint32_t)s->entry.n);
 	glog_fingerprint(&g->log, s->slot, e);
 	if (e->type == ENTRY_SPLIT && group_is_rowless(g))
 		g->split.last = MAX(g->split.last,

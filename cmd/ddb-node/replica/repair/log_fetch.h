@@ -41,6 +41,8 @@ enum log_fetch_result {
  * BUSY.  The slot may change during the survey.
  */
 enum log_fetch_result log_fetch_run(struct node *n, struct group *g, uint64_t slot);
+/* The entry that was chosen at this slot has this origin.  Does the log have it, and all chosen entries before it? */
+bool log_fetch_has_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t origin);
 void log_fetch_stop(struct group *g);
 void log_fetch_on_want(struct node *n, struct bytes body);
 void log_fetch_on_part(struct node *n, struct bytes body);

@@ -116,6 +116,42 @@ TEST(retained_rows_fill_the_hole_when_a_log_appears)
 	stop();
 }
 
+static uint64_t unaware_of;
+
+/* Node 3 does not learn that this slot is chosen, and its entries do not reach node 1. */
+static enum fate keep_node_3_unaware(const struct packet *p)
+{
+	struct msg_px px;
+	bool tells = p->type == MSG_px && p->to == 3 && msg_get_px((struct bytes){ p->body, p->n }, &px, MSG_VERSION) &&
+	             px.committed >= unaware_of;
+
+	return tells || p->type == MSG_entries_part ? LOSE : DELIVER;
+}
+
+TEST(a_snapshot_leaves_the_accepted_entries_that_bring_retained_rows_up_to_date)
+{
+	begin(3);
+	node_down(2);
+	unaware_of = on(1)->chosen + 1;
+	w.fate = keep_node_3_unaware;
+	put_items(0, 1, "new");
+	trim_log(1);
+	make_hole(1, LOW_KEYS);
+	run(SECONDS(5));
+	CHECK(on(3)->chosen < unaware_of);
+	snap_send_offer(up(1)->n, on(1), 3);
+	for (unsigned i = 0; i < 1000 && up(3)->n->metrics.snapshots_got.v == 0; i++)
+		run(STEP_US);
+	node_down(3);
+	CHECK(store_mem_is_holed(w.peer[2].store, BASE));
+	w.fate = network;
+	boot(&w.peer[2]);
+	run(SECONDS(15));
+	check_repaired(3);
+	check_repaired(1);
+	stop();
+}
+
 TEST(a_snapshot_has_no_hole_if_another_replica_has_the_rows)
 {
 	begin(3);
@@ -218,7 +254,8 @@ TEST(rows_are_rejected_if_their_holes_have_not_arrived)
 	stop();
 }
 
-CHECK_MAIN(X(the_other_keys_stay_writable_and_the_hole_outlasts_a_restart) X(a_current_copy_fills_the_inherited_hole_later)
+CHECK_MAIN(X(a_snapshot_leaves_the_accepted_entries_that_bring_retained_rows_up_to_date)
+           X(the_other_keys_stay_writable_and_the_hole_outlasts_a_restart) X(a_current_copy_fills_the_inherited_hole_later)
            X(retained_rows_fill_the_hole_when_a_log_appears) X(a_snapshot_has_no_hole_if_another_replica_has_the_rows)
            X(many_holes_are_sent_in_pages)
 	X(a_split_that_an_inherited_hole_has_hidden_outlasts_a_restart) X(a_hole_that_hides_resident_rows_keeps_the_receiver_from_leading)
