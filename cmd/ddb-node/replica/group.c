@@ -120,9 +120,9 @@ void group_describe(struct node *n, struct group *g, uint8_t kind, uint64_t slot
 				   .committed = g->px.committed,
 				   .config_slot = g->config.slot,
 				   .config = buf_view(&config),
-				   .log_only = !group_is_log_only(g)      ? 0
-	                                       : g->install.transfer != 0 ? 2
-	                                                                  : 1,
+				   .log_only = !group_is_log_only(g)                ? 0
+	                                       : g->state.phase == PHASE_INSTALLING ? 2
+	                                                                            : 1,
 			   },
 	                   group_is_log_only(g) ? 2 : 1);
 	position = group_append(n, g, kind, g->px.promised, slot, buf_view(&b));

@@ -214,8 +214,8 @@ static void log_install(struct node *n, struct group *g, const struct store_meta
 	uint64_t origin = wire_origin((struct bytes){ meta->config, meta->config_bytes });
 
 	g->install.keeps_log = log_fetch_has_chosen(n, g, meta->applied, origin);
+	replica_state_set_phase(n, g, PHASE_INSTALLING); /* first: the description says so */
 	group_describe(n, g, WAL_SEGMENT_INSTALLED, g->install.keeps_log ? g->log.base - 1 : meta->applied);
-	replica_state_set_phase(n, g, PHASE_INSTALLING);
 	g->install.meta = *meta;
 	g->install.end = g->last_end;
 	n->installs++;

@@ -159,6 +159,35 @@ TEST(one_that_lags_begins_again_although_a_storage_replica_is_silent)
 	stop();
 }
 
+/* A log replica that is being promoted may get a snapshot before it learns of that. */
+TEST(a_beginning_during_a_snapshot_outlasts_a_restart)
+{
+	struct buf b = { 0 };
+	uint64_t base;
+
+	start_without_one(1, 3);
+	cut_off = HELPER;
+	for (unsigned i = 3; i < 20; i++)
+		put_number(i);
+	run(200 * STEP_US);
+	glog_trim(&group_at(1)->log, group_at(1)->meta.applied + 1);
+	px_trimmed(&group_at(1)->px, group_at(1)->log.base);
+	msg_put_snap_rows(&b, &(struct msg_snap_rows){ .group = BASE, .from = 2, .to = HELPER, .transfer = 1 }, MSG_VERSION);
+	node_message(up(HELPER)->n, MSG_snap_rows, buf_view(&b), w.now);
+	cut_off = 0;
+	log_replica_begin(up(1)->n, group_at(1), HELPER);
+	run(100 * STEP_US);
+	put_number(20);
+	run(10 * STEP_US);
+	base = group_at(HELPER)->log.base;
+	CHECK(base > 20 && group_at(HELPER)->install.transfer != 0);
+	node_down(HELPER);
+	boot(&w.peer[HELPER - 1]);
+	CHECK_INT(group_at(HELPER)->log.base, base);
+	buf_fini(&b);
+	stop();
+}
+
 TEST(it_keeps_its_log_when_it_restarts)
 {
 	start_without_one(1, 3);
@@ -316,6 +345,7 @@ TEST(a_member_that_restarts_remembers_that_it_was_proposed)
 
 CHECK_MAIN(X(the_only_one_that_has_the_newest_entries_gives_them_to_the_next_leader) X(it_gets_only_what_is_new)
 	X(one_that_lags_begins_again_although_a_storage_replica_is_silent)
+	X(a_beginning_during_a_snapshot_outlasts_a_restart)
 	X(it_keeps_its_log_when_it_restarts) X(it_never_leads) X(a_member_that_restarts_remembers_that_it_was_proposed)
 	X(the_one_that_was_away_takes_its_place_again) X(it_becomes_a_storage_replica_when_nobody_comes_back)
 	X(an_empty_one_finds_a_leader_that_its_configuration_lacks)
