@@ -19,7 +19,7 @@ up() { # [OPTION...]
 # The values hardly compress, so each one can be found in the files.
 put_round() { # ROUND
 	head -c 450000 /dev/urandom | base64 -w 1000 | awk -v r="$1" '{ printf "{\"id\":%d,\"v\":\"R%dN%d-%s\"}\n", NR, r, NR, $0 }' |
-		ddb load items
+		ddb load "${TABLE:-items}"
 }
 
 begin() { # [OPTION...]
@@ -201,6 +201,36 @@ has_count() { # N
 	up
 	wait_for active items
 	assert_equal "$(items | jq -r .id | sort -n)" "$(seq 600)"
+}
+
+# bats test_tags=long
+@test "rescue: of two replicas it keeps the one whose stream is whole" {
+	local node
+	begin
+	ddb tail items --enable --once
+	put_round 2
+	ddb tail items --from start --once --quiet >before
+	ddb create filler --key id:N
+	TABLE=filler trim_logs a b
+	ddb create doomed --key id
+	ddb put doomed "{\"id\":\"x\",\"v\":\"R0N9999-$(head -c 9000 /dev/urandom | base64 -w 0)\"}"
+	TABLE=filler trim_logs a b
+	wait_for stores_have_all
+	ddb down
+	rm -r "$DDB_HOME/node-c"
+	mv "$DDB_HOME" all
+	for node in a b; do
+		cp -a all "$DDB_HOME"
+		hurt a 9999 # so that a rescue is needed
+		hurt b 9999
+		hurt $node 300
+		assert_equal "$(ddb rescue --yes --accept-loss --json | jq -r '.tables[] | select(.name == "items").whole')" true
+		up
+		wait_for active items
+		ddb tail items --from start --once --quiet | cmp - before
+		ddb down
+		rm -r "$DDB_HOME"
+	done
 }
 
 # bats test_tags=long

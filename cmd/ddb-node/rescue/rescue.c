@@ -223,6 +223,27 @@ static void note_groups(struct rescue *r, struct survivor *s, bool better)
 	}
 }
 
+static bool has_whole_change_log(const struct rescue_group *g)
+{
+	return alone_has_whole_change_log(g->on->node, replica_find(g->on->node, g->id));
+}
+
+/*
+ * Replicas of the same slot fill each other's holes, but a group keeps the change log of only one.  That of a new
+ * member may be incomplete, while a former member has all records.
+ */
+static void prefer_whole_change_logs(struct rescue *r)
+{
+	for (struct rescue_group *spare = r->spare; spare < r->spare + r->nspares; spare++) {
+		struct rescue_group *chosen = rescue_find_group(r, spare->id), was = *chosen;
+
+		if (spare->slot == chosen->slot && has_whole_change_log(spare) && !has_whole_change_log(chosen)) {
+			*chosen = *spare;
+			*spare = was;
+		}
+	}
+}
+
 static int by_id(const void *a, const void *b)
 {
 	const struct rescue_group *x = a, *y = b;
@@ -246,6 +267,7 @@ static bool run_alone(struct rescue *r)
 			return false;
 		note_groups(r, s, false);
 	}
+	prefer_whole_change_logs(r);
 	if (r->ngroups > 0)
 		qsort(r->group, r->ngroups, sizeof *r->group, by_id);
 	for (struct rescue_group *g = r->group; g < r->group + r->ngroups; g++) {

@@ -16,6 +16,11 @@ bool alone_has_rows(const struct group *g)
 	return !group_is_rowless(g) && glog_top(&g->log) > 0 && glog_top(&g->log) >= g->config.slot;
 }
 
+bool alone_has_whole_change_log(struct node *n, struct group *g)
+{
+	return change_log_is_ready(n, g) && change_log_history(n, g) == MSG_HISTORY_WHOLE;
+}
+
 uint64_t alone_count_entries(const struct group *g)
 {
 	return g->log.n;

@@ -24,6 +24,7 @@ struct alone_nodes { /* the nodes whose files are at hand */
 
 /* False for a log replica, and for one whose store was damaged or whose first snapshot has not come. */
 bool alone_has_rows(const struct group *g);
+bool alone_has_whole_change_log(struct node *n, struct group *g);
 uint64_t alone_count_entries(const struct group *g); /* in its log */
 /* Describes a group as it would be if only these nodes ran.  One of them must have a replica of it. */
 void alone_describe(uint64_t group, struct alone_nodes nodes, struct safety_partition *out);
