@@ -22,8 +22,8 @@ put_round() { # ROUND
 		ddb load "${TABLE:-items}"
 }
 
-begin() { # [OPTION...]
-	cluster_start "$@"
+begin() {
+	cluster_start
 	ddb node balance off
 	ddb create items --key id:N
 	put_round 0
@@ -77,7 +77,7 @@ is_no_member() { # NODE
 }
 
 has_no_log_member() {
-	[ -z "$(nodes_of "$FIRST_PARTITION" '.role == "log" and .voting != false')" ]
+	ddb status --json | jq -e "$FIRST_PARTITION.replicas | all(.role != \"log\" or .voting == false)"
 }
 
 # That release replaces a draining member that pauses by one without rows, and then does the same to a second member.

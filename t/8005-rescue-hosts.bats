@@ -446,7 +446,8 @@ has_gone_on_with_a_warning() {
 	at a create notes --key id
 	at a put notes '{"id":"kept"}'
 	wait_for is_whole a
-	at a down
+	export DDB_HOME=$TEMP/a
+	ddb down
 	rm -r "$TEMP/a/node-a/wal"
 	run -1 at a rescue --yes --accept-loss
 	assert_output --partial 'node b answers'
