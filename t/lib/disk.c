@@ -78,6 +78,7 @@ static long read_at(void *ctx, uint64_t seq, uint64_t off, void *p, size_t n)
 	if (n > f->n - off)
 		n = f->n - off;
 	memcpy(p, f->p + off, n);
+	d->has_read_flip |= off < f->flips_until && f->flips_from < off + n;
 	return (long)n;
 }
 
@@ -355,6 +356,10 @@ enum disk_flip disk_flip(struct disk *d, bool headers)
 			if (at < WAL_SEGMENT_HEADER_BYTES && !headers)
 				return DISK_FLIP_NONE;
 			f->p[at] ^= (uint8_t)(1u << dice_below(d->host.dice, 8));
+			if (f->flips_until == 0 || at < f->flips_from)
+				f->flips_from = at;
+			if (at >= f->flips_until)
+				f->flips_until = at + 1;
 			return at < WAL_SEGMENT_HEADER_BYTES ? DISK_FLIP_HEADER : DISK_FLIP_RECORD;
 		}
 		at -= proven(d, f);

@@ -23,6 +23,7 @@ struct disk_file {
 	uint8_t *undo; /* sectors: what the platter has where the page cache is newer */
 	uint64_t *undo_off;
 	size_t undo_n;
+	size_t flips_from, flips_until; /* all bytes that disk_flip has changed are in this range */
 };
 
 struct disk_host {
@@ -47,6 +48,7 @@ struct disk { /* zeroed but for host, it is empty */
 	} job;
 	uint64_t tail_seq, tail_off; /* the newest batch that is synced: nothing proves that from itself */
 	uint64_t fail_in;            /* operations until one fails; 0: none will */
+	bool has_read_flip;          /* set by a read of such a range; the host clears it */
 	bool recovered;              /* the host sets it when the node has started; reads fail only before */
 	struct {
 		uint64_t errors, recycled, lost_writes, torn_writes, undone_names;

@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 
-#define SEEDS_COUNTS_MAX 128
+#define SEEDS_COUNTS_MAX 160
 
 struct seeds_outcome {
 	uint64_t seed, hash; /* hash: of the trace */

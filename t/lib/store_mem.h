@@ -75,5 +75,9 @@ void store_mem_fail_next(struct store_mem *m);           /* the next job carried
 bool store_mem_meta(const struct store_mem *m, uint64_t group, bool durable, struct store_meta *out);
 /* Of all applied rows: equal for equal contents.  Costs a walk.  0: no such store. */
 uint64_t store_mem_digest(const struct store_mem *m, uint64_t group);
+struct holes *store_mem_holes_of(const struct store_mem *m, uint64_t group, bool durable); /* borrowed */
+/* The key of each record that damage has left in the segments of its change log.  True: these have holes. */
+bool store_mem_each_change(const struct store_mem *m, uint64_t group, bool durable,
+			   void (*visit)(void *arg, struct bytes key), void *arg);
 
 #endif

@@ -157,12 +157,9 @@ void balance_look(struct sim *s, const struct autoadmin *core, struct bytes requ
 		world_fail(s, "autoadmin: moves %u replicas at once for balance", replicas);
 }
 
-bool balance_was_left(const struct sim *s, uint32_t incarnation)
+bool balance_has_left(const struct sim *s, uint64_t group, uint32_t incarnation)
 {
-	for (uint64_t group = 0; group < SIM_IDS_MAX; group++)
-		if (s->balance->group[group] != NULL && s->balance->group[group]->left_ms[incarnation] != 0)
-			return true;
-	return false;
+	return s->balance->group[group] != NULL && s->balance->group[group]->left_ms[incarnation] != 0;
 }
 
 /* To see that nothing moves takes time, so only some runs wait for it. */

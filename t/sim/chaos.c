@@ -1,7 +1,6 @@
 /*
- * Faults.  In the first part of a run they can be repaired: only one machine at a time lacks data that was synced, and the next
- * one may lose some only when the first has everything again.  In the second part there are no limits, and only safety is
- * checked.
+ * Faults.  In the first part of a run they can be repaired, because the data stays on some disks (survival.c).  In the second
+ * part there are no limits, and only safety is checked.
  */
 #include "control.h"
 
@@ -36,6 +35,7 @@ static void roll_faults(struct sim *s)
 	k->weight[HANDOFF] = up_to(s, 3);
 	k->weight[CONTROL] *= 2;
 	k->weight[SPOIL] += world_lot(s, 7701) % 3 == 0 ? 20 : 0;
+	k->copy_us = world_chance(s, s->shrinks ? 800 : 200) ? world_below(s, 2 * SEC) : 0;
 	k->reset_permille = world_chance(s, 600) ? 0 : up_to(s, 10);
 	k->doom_permille = world_chance(s, 300) ? 0 : up_to(s, 500);
 }
@@ -59,6 +59,8 @@ void chaos_roll(struct sim *s)
 	roll_misses(s);
 	if (world_lot(s, 340) % 4 == 0)
 		world_at(s, s->now + 2 * SEC, (struct sim_event){ .kind = SIM_FAULT, .a = CHAOS_LULL });
+	if (s->shrinks)
+		world_at(s, s->now + SEC, (struct sim_event){ .kind = SIM_FAULT, .a = CHAOS_DRAIN });
 	s->k.think_us = 5 * MS + world_below(s, 30 * MS);
 	s->k.burst_us = world_chance(s, 200) ? 200 * MS + world_below(s, 600 * MS) : 0;
 	s->k.pad_max = world_chance(s, 300) ? 1500 : up_to(s, 300);
@@ -375,6 +377,22 @@ static void ambush(struct sim *s, struct machine *m)
 	chaos_down(m, CRASH_KILL, SEC + world_below(s, 4 * SEC));
 }
 
+/* A node that is being drained pauses or is down for long enough to get a stand-in, or the weakest point of a group is hit. */
+static void disturb_drain(struct sim *s)
+{
+	struct machine *m = &s->machine[world_below(s, s->nmachines)];
+	uint64_t us = admin_us(s, 2000) + world_below(s, 2 * SEC);
+
+	if (s->k.calm >= SIM_CALM_ENOUGH && s->phase == PHASE_REPAIRABLE)
+		return;
+	if (world_chance(s, 500))
+		damage_weakest(s);
+	else if (audit_draining(s, m) && world_chance(s, 500))
+		machine_pause(m, us);
+	else if (audit_draining(s, m))
+		chaos_down(m, CRASH_KILL, us);
+}
+
 static void planned(struct sim *s, enum chaos what, struct machine *m)
 {
 	if (what == CHAOS_STRIKE)
@@ -385,6 +403,8 @@ static void planned(struct sim *s, enum chaos what, struct machine *m)
 		plot(s, true);
 	else if (what == CHAOS_AMBUSH)
 		ambush(s, m);
+	else if (what == CHAOS_DRAIN)
+		disturb_drain(s);
 	else if (what == CHAOS_SPOIL)
 		damage_spoil(m);
 	else if (what == CHAOS_STOP && !leads(m))
@@ -398,6 +418,8 @@ void chaos_fault(struct sim *s, enum chaos what, uint32_t machine)
 
 	if (what == CHAOS_ANY)
 		world_at(s, s->now + world_spread(s, s->k.fault_us), (struct sim_event){ .kind = SIM_FAULT });
+	if (what == CHAOS_DRAIN)
+		world_at(s, s->now + world_spread(s, 200 * MS), (struct sim_event){ .kind = SIM_FAULT, .a = CHAOS_DRAIN });
 	if (s->phase != PHASE_REPAIRABLE && s->phase != PHASE_UNLIMITED)
 		return;
 	if (!s->serving && what != CHAOS_AMBUSH && world_lot(s, 344) % 4 != 0)   /* mostly the table is created in peace */
@@ -407,6 +429,8 @@ void chaos_fault(struct sim *s, enum chaos what, uint32_t machine)
 		return;
 	}
 	damage_put_back(&s->machine[world_lot(s, s->now) % s->nmachines]);
+	if (world_lot(s, 7721) % 2 == 0)
+		damage_weakest(s);
 	if (m == NULL)
 		m = &s->machine[world_below(s, s->nmachines)];
 	for (unsigned i = 0; i < FAULTS; i++)
@@ -429,6 +453,7 @@ void chaos_heal(struct sim *s)
 	s->k.sync_us = s->k.store_us = s->k.delay_us = MS;
 	s->k.fetch_us = s->k.fetch_us < 100 ? s->k.fetch_us : 100; /* reads go on missing */
 	s->k.stuck_permille = 0;
+	s->k.copy_us = 0;
 	admin_heal(s);
 	for (uint32_t i = 0; i < s->nmachines; i++) {
 		struct machine *m = &s->machine[i];

@@ -131,15 +131,19 @@ uint32_t client_reads(const struct sim *s)
 }
 
 /* After healing, clients write to each group and then read everything.  False: there is nothing left for this client. */
-static bool choose_proof(struct sim *s, const struct client *c, struct op *op)
+static bool choose_proof(struct sim *s, struct client *c, struct op *op)
 {
+	const struct model_group *g = &s->group[c->index % s->nbases];
+
 	if (c->index >= s->nbases)
 		return false;
 	op->group = (uint8_t)c->index;
 	if (s->phase == PHASE_HEAL) {
 		op->kind = OP_PUT;
-		return !s->written_since[op->group];
+		return !s->written_since[op->group] && !blocks_is_key_lost(s, g, op->key[0]);
 	}
+	while (c->next < client_reads(s) && (c->next < SIM_KEYS ? blocks_is_key_lost(s, g, c->next) : g->has_lost_rows))
+		c->next++;                       /* the scans cover all keys */
 	if (c->next >= client_reads(s))
 		return false;
 	op->kind = c->next < SIM_KEYS ? OP_GET : OP_SCAN;

@@ -1,12 +1,14 @@
 /*
  * The archive, and the oracle for complete replicas.
  *
- * In one seed of three the main table is archived.  The archive takes entries from any member that has them, and tells the
+ * In one seed of three the main table is archived.  The archive takes entries from any node that has them, and tells the
  * members how far it is.  It stalls now and then.  No replica may trim an entry that it has yet to store.
  *
  * A move may give up a replica only if the other members are complete.  Faults can undo that while a command is on its way.
  * So the oracle asks that each of them was complete at one of its reports, judged by what a power cut would leave.
  */
+#include <sys/param.h>
+
 #include "cmd/ddb-node/store/change_log_id.h"
 #include "control.h"
 
@@ -27,25 +29,45 @@ bool complete_is_archived(const struct sim *s, const struct model_group *g)
 
 /* --- the archive -------------------------------------------------------------------------------------------------- */
 
-/* Entries that faults have taken from all members are a gap. */
+static void leave_gap(struct sim *s, struct model_group *model, uint64_t end)
+{
+	for (uint64_t slot = model->archived + 1; s->phase < PHASE_UNLIMITED && slot <= end; slot++)
+		if (slot > model->config[0].slot && !model->slot[slot].destroyed)
+			world_fail(s, "group %llu: the archive gets a gap at slot %llu, which no fault has destroyed",
+			           U(model->id), U(slot));
+	model->archived = end;
+}
+
+static const struct group *running_replica(const struct machine *m, const struct model_group *model)
+{
+	const struct group *g = m != NULL && m->up ? replica_find(m->node, model->id) : NULL;
+
+	return g != NULL && group_is_started(g) ? g : NULL;
+}
+
+/* Like ddb-archive, it leaves a gap when the logs of all members begin later, and no other running node has the entry. */
 static void store_entries(struct sim *s, struct model_group *model)
 {
 	const struct px_config *c = model_config(model);
-	uint64_t gap_end = UINT64_MAX;
+	uint64_t before = model->archived, gap_end = UINT64_MAX;
 
-	for (uint32_t i = 0; i < c->n; i++) {
-		const struct machine *m = machine_of(s, c->m[i].replica);
-		const struct group *g = m != NULL && m->up ? replica_find(m->node, model->id) : NULL;
-		uint64_t before = g != NULL && group_is_started(g) ? g->log.base - 1 : 0;
+	for (const struct machine *m = s->machine; m < s->machine + s->nmachines; m++) {
+		const struct group *g = running_replica(m, model);
 
-		gap_end = before < gap_end ? before : gap_end;
-		if (g != NULL && group_is_started(g) && before <= model->archived && g->chosen > model->archived) {
-			s->count.archived += g->chosen - model->archived;
-			model->archived = g->chosen;
-		}
+		if (g != NULL && g->log.base - 1 > before)
+			gap_end = MIN(gap_end, g->log.base - 1);
+		else if (g != NULL)
+			model->archived = MAX(model->archived, g->chosen);
 	}
-	if (gap_end > model->archived)
-		model->archived = gap_end;
+	s->count.archived += model->archived - before;
+	for (uint32_t i = 0; i < c->n; i++) {
+		const struct group *g = running_replica(machine_of(s, c->m[i].replica), model);
+
+		if (g == NULL || g->log.base - 1 <= before)
+			return;
+	}
+	if (model->archived == before)
+		leave_gap(s, model, gap_end);
 }
 
 static void tell_members(struct sim *s, const struct model_group *g)
@@ -115,8 +137,10 @@ void complete_reported(struct machine *m, const struct model_group *model)
 	struct replica_word *word = &m->s->identity[m->incarnation].word[model->index];
 	const struct group *g = replica_find(m->node, model->id);
 
-	word->kept_rows = g != NULL && !group_is_rowless(g) && g->meta.applied > 0;
-	if (g == NULL || group_is_rowless(g) || (g->meta.applied == 0 && g->config.slot > 0) || !complete_has_change_log(m, g))
+	if (px_is_member(model_config(model), m->incarnation)) /* a later report may cross the command to leave */
+		word->kept_rows = g != NULL && !group_is_rowless(g) && g->meta.applied > 0;
+	if (g == NULL || group_is_rowless(g) || (g->meta.applied == 0 && g->config.slot > 0) ||
+	    !complete_has_change_log(m, g))
 		return;
 	if (word->complete_from == 0 || g->log.base < word->complete_from)
 		word->complete_from = g->log.base;

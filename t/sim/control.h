@@ -166,7 +166,7 @@ void balance_told_off(struct sim *s);           /* autoadmin has told an operato
 bool balance_is_off(const struct sim *s);
 /* After each step of the active autoadmin.  request: the body of MSG_admin, if the step was to take that. */
 void balance_look(struct sim *s, const struct autoadmin *core, struct bytes request);
-bool balance_was_left(const struct sim *s, uint32_t incarnation); /* by a group that must not return yet */
+bool balance_has_left(const struct sim *s, uint64_t group, uint32_t incarnation); /* and must not return yet */
 bool balance_settled(const struct sim *s, const char **why);
 
 /* --- complete.c */

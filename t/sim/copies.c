@@ -35,6 +35,14 @@ bool copies_in_use(const struct machine *m)
 	return m->copy != NULL && m->copy->in_use;
 }
 
+bool copies_needs_witness(const struct machine *m)
+{
+	for (const struct machine *o = m->s->machine; o < m->s->machine + m->s->nmachines; o++)
+		if (copies_in_use(o) && o->copy->witness[m->index] == m->incarnation)
+			return true;
+	return false;
+}
+
 /* The only replica of a group votes without hearing anybody. */
 uint64_t copies_want(const struct machine *m)
 {
@@ -59,7 +67,7 @@ void copies_take(struct machine *m, uint64_t end)
 
 static bool is_witness(const struct machine *o, const struct copy *c)
 {
-	const struct marks *k = o->up && !o->flipped ? &o->node->marks : NULL;
+	const struct marks *k = o->up && !o->flipped && !o->damaged ? &o->node->marks : NULL;
 
 	for (size_t i = 0; k != NULL && i < k->npeers; i++)
 		if (k->peer[i].replica == c->incarnation)
@@ -75,6 +83,8 @@ bool copies_has_witnesses(struct machine *m)
 	if (m->copy == NULL || m->copy->in_use || m->copy->incarnation != m->incarnation)
 		return false;
 	for (const struct machine *o = m->s->machine; o < m->s->machine + m->s->nmachines; o++) {
+		if (copies_in_use(o))
+			return false; /* nodes that were put back together may vote again, by another rule */
 		m->copy->witness[o->index] = o != m && is_witness(o, m->copy) ? o->incarnation : 0;
 		witnesses += m->copy->witness[o->index] != 0;
 	}

@@ -163,7 +163,7 @@ bool costs_in_background(struct machine *m, unsigned type)
 static uint64_t free_bytes(const struct machine *m)
 {
 	const struct sim *s = m->s;
-	bool full = costs_are_hot(s) && has_faults(s) && world_lot(s, 701) % (2 * SIM_MACHINES_MAX) == m->index;
+	bool full = costs_are_hot(s) && has_faults(s) && world_lot(s, 701) % 10 == m->index;
 
 	return full ? DISK_BYTES / 20 : DISK_BYTES / 2;
 }

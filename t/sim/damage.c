@@ -1,49 +1,57 @@
-/* Faults that destroy data which was synced, so that only other replicas can repair them. */
-#include "control.h"
+/*
+ * Faults that destroy data which was synced, so that only other replicas can repair them.  They strike whatever other
+ * faults are under way.  Their only limit is survival_permits.
+ */
+#include "disks.h"
 
-static bool may_damage(struct sim *s, const struct machine *victim)
+/*
+ * What a fault destroys is excused, so frequent damage would hide what the nodes lose by their own changes of members.
+ * So of the seeds that shrink, a third have no such faults until healing, and a third only lose whole disks.
+ */
+enum harm { HARM_NONE, HARM_DISKS, HARM_STORES };
+
+static bool is_dealt(const struct sim *s, enum harm harm)
 {
-	if (victim->incarnation == 0)
-		return false;
-	if (s->phase == PHASE_UNLIMITED)
-		return true;
-	if (s->phase != PHASE_REPAIRABLE || !spread_whole(s))
-		return false;
-	for (uint32_t i = 0; i < s->nmachines; i++) {
-		const struct machine *m = &s->machine[i];
+	return !s->shrinks || s->phase == PHASE_UNLIMITED || world_lot(s, 7722) % 3 >= harm;
+}
 
-		if (m->damaged || (m != victim && !m->up && m->number != 0))
-			return false;
-		for (struct group *g = m->up ? m->node->groups : NULL; g != NULL; g = g->hh.next)
-			if (!group_is_started(g) || g->px.nconfig == 2)
-				return false;
-	}
+/* --- the log, and the whole disk ---------------------------------------------------------------------------------- */
+
+static bool may_lose_disk(struct machine *m)
+{
+	if (m->incarnation == 0 || !is_dealt(m->s, HARM_DISKS) ||
+	    (m->s->phase == PHASE_REPAIRABLE && copies_needs_witness(m)) ||
+	    !survival_permits(m->s, &(struct loss){ .machine = m }))
+		return false;
+	survival_check(m->s);
+	m->s->count.overlapping_faults += m->s->phase == PHASE_REPAIRABLE && !spread_whole(m->s);
 	return true;
 }
 
-static void take_damage(struct machine *m)
+/* A node may give up its store together with a damaged log, so nothing on its disk is certain until it recovers. */
+static void distrust(struct machine *m)
 {
 	m->damaged = true;
 	for (uint32_t i = 0; i < SIM_MODELS_MAX; i++)
 		m->damaged_chosen[i] = m->s->group[i].n;
+	survival_excuse(m->s);
 }
 
-static bool repaired(const struct machine *m)
+static bool has_recovered(const struct machine *m)
 {
 	const struct sim *s = m->s;
 
-	if ((m->number != 0 && (!m->up || m->rots || copies_in_use(m) || store_mem_has_holes(m->store))) ||
-	    !spread_whole(s))
+	if (!m->up || m->rots || copies_in_use(m))
 		return false;
-	for (uint32_t i = 0; m->up && i < s->nmodels; i++) {
-		const struct model_group *model = &s->group[i];
+	for (const struct model_group *model = s->group; model < s->group + s->nmodels; model++) {
 		const struct group *g = replica_find(m->node, model->id);
 
 		if (!model_lives(model) || !px_is_member(model_config(model), m->incarnation))
 			continue;
 		/* A store may have the entries of damaged records, and lose them again in a power cut. */
-		if (g == NULL || !group_is_started(g) || group_is_rowless(g) || g->chosen < m->damaged_chosen[i] ||
-		    g->checkpointed + 1 < g->log.base || g->px.unknown_first <= g->px.unknown_last)
+		if (g == NULL || !group_is_started(g) || group_is_rowless(g) ||
+		    g->chosen < m->damaged_chosen[model->index] || g->checkpointed + 1 < g->log.base ||
+		    g->px.unknown_first <= g->px.unknown_last)
 			return false;
 	}
 	return true;
@@ -51,9 +59,9 @@ static bool repaired(const struct machine *m)
 
 void damage_look(struct sim *s)
 {
-	for (uint32_t i = 0; i < s->nmachines; i++)
-		if (s->machine[i].damaged && repaired(&s->machine[i]))
-			s->machine[i].damaged = false;
+	for (struct machine *m = s->machine; m < s->machine + s->nmachines; m++)
+		if (m->damaged && has_recovered(m))
+			m->damaged = false;
 }
 
 void damage_recovered(struct machine *m, bool lost)
@@ -75,16 +83,21 @@ void damage_recovered(struct machine *m, bool lost)
 		world_fail(s, "machine %u: gives up a log that nothing has damaged", m->index);
 	m->flipped = false;
 	machine_wipe(m);
+	survival_excuse(s);
+}
+
+static void crash(struct machine *m)
+{
+	chaos_down(m, world_chance(m->s, 500) ? CRASH_KILL : CRASH_POWER, world_below(m->s, SEC));
 }
 
 void damage_flip(struct machine *m)
 {
 	struct sim *s = m->s;
 	unsigned flips = 1 + (unsigned)world_below(s, 4);
-
 	enum disk_flip hit;
 
-	if (!m->up || !may_damage(s, m) || (hit = disk_flip(&m->disk, !m->flipped)) == DISK_FLIP_NONE)
+	if (!m->up || m->damaged || !may_lose_disk(m) || (hit = disk_flip(&m->disk, !m->flipped)) == DISK_FLIP_NONE)
 		return;
 	world_say(s, "machine %u: bits flip in its log", m->index);
 	for (s->count.bit_flips++; flips > 0 && hit == DISK_FLIP_RECORD; flips--) {
@@ -92,99 +105,151 @@ void damage_flip(struct machine *m)
 		s->count.bit_flips += hit != DISK_FLIP_NONE;
 	}
 	m->flipped = true;
-	take_damage(m);
+	distrust(m);
 	/* The node may run on with the damage, until it reads the record. */
 	m->rots = world_lot(s, s->now) % 2 == 0;
 	if (!m->rots)
-		chaos_down(m, world_chance(s, 500) ? CRASH_KILL : CRASH_POWER, world_below(s, SEC));
+		crash(m);
 }
 
 bool damage_destroy(struct machine *m)
 {
 	struct sim *s = m->s;
 
-	if (!may_damage(s, m))
+	if (!may_lose_disk(m))
 		return false;
 	s->count.wipes++;
-	take_damage(m);
 	chaos_down(m, CRASH_POWER, world_below(s, 2 * SEC));
 	m->flipped = false;
 	machine_wipe(m);
+	survival_excuse(s);
 	return true;
 }
 
 /* Few machines have a copy, so this is tried before every fault. */
 void damage_put_back(struct machine *m)
 {
-	struct sim *s = m->s;
-
-	if (s->phase != PHASE_REPAIRABLE || !m->up || !copies_has_witnesses(m) || !may_damage(s, m))
+	if (m->s->phase != PHASE_REPAIRABLE || !m->up || !copies_has_witnesses(m) || !may_lose_disk(m))
 		return;
-	take_damage(m);
-	chaos_down(m, CRASH_POWER, world_below(s, 2 * SEC));
+	distrust(m);
+	chaos_down(m, CRASH_POWER, world_below(m->s, 2 * SEC));
 	copies_put_back(m);
 }
 
+/* --- the store ---------------------------------------------------------------------------------------------------- */
+
+/* The groups that a fault hits: all if `only` is NULL. */
+static bool is_hit(const struct model_group *g, const struct model_group *only)
+{
+	return model_lives(g) && (only == NULL || g == only);
+}
+
+static void spoil_blocks(struct machine *m, const struct model_group *only, unsigned part, unsigned parts)
+{
+	for (const struct model_group *g = m->s->group; g < m->s->group + m->s->nmodels; g++)
+		if (is_hit(g, only))
+			blocks_damage(m, g, part, parts);
+}
+
 /* Each machine loses blocks of some groups, in another part of the keys than the others. */
-static void spoil_everywhere(struct sim *s, unsigned one, bool all)
+static void spoil_everywhere(struct sim *s, const struct model_group *only)
 {
 	unsigned turn = (unsigned)world_below(s, s->nmachines);
 
 	s->count.spoilt_everywhere++;
-	for (uint32_t i = 0; i < s->nmachines; i++) {
-		struct machine *m = &s->machine[i];
-
-		take_damage(m);
-		for (unsigned k = 0; k < s->nmodels; k++)
-			if (all || k == one)
-				blocks_damage(m, s->group[k].id, (i + turn) % s->nmachines, s->nmachines);
+	for (struct machine *m = s->machine; m < s->machine + s->nmachines; m++) {
+		spoil_blocks(m, only, (m->index + turn) % s->nmachines, s->nmachines);
 		if (world_chance(s, 300))
-			chaos_down(m, world_chance(s, 500) ? CRASH_KILL : CRASH_POWER, world_below(s, SEC));
+			crash(m);
 	}
 }
 
-/* All other replicas need a snapshot from this one, so none of them could fill its holes. */
-static bool is_only_copy(const struct sim *s, const struct group *g)
+/* Most machines lose the same items. */
+static void spoil_collection(struct sim *s, const struct model_group *g)
 {
-	for (uint32_t i = 0; i < s->nmachines; i++) {
-		const struct group *other = s->machine[i].up ? replica_find(s->machine[i].node, g->id) : NULL;
+	for (struct machine *m = s->machine; m < s->machine + s->nmachines; m++)
+		if (world_chance(s, 800))
+			blocks_damage_collection(m, g);
+}
 
-		if (other != NULL && other != g && other->chosen + 1 >= g->log.base)
-			return false;
+/* Some groups have given up their rows when the machine comes back, as in earlier versions. */
+static void spoil_stores(struct machine *m, const struct model_group *only)
+{
+	struct sim *s = m->s;
+
+	crash(m);
+	for (const struct model_group *g = s->group; g < s->group + s->nmodels; g++) {
+		if (!is_hit(g, only) || !survival_permits(s, &(struct loss){ .machine = m, .group = g }) ||
+		    !store_mem_damage(m->store, g->id))
+			continue;
+		world_say(s, "machine %u, group %llu: its store loses all rows", m->index, U(g->id));
+		s->identity[m->incarnation].word[g->index].lost_rows = true;
+		s->count.spoilt_stores++;
 	}
-	return true;
 }
 
-static bool has_only_copies(const struct sim *s)
-{
-	for (uint32_t i = 0; i < s->nmachines; i++)
-		for (const struct group *g = s->machine[i].up ? s->machine[i].node->groups : NULL; g != NULL;
-		     g = g->hh.next)
-			if (g->px.state == PX_LEADER && is_only_copy(s, g))
-				return true;
-	return false;
-}
-
-/* Blocks are damaged, or some groups have given up their rows when the machine comes back, as in earlier versions. */
 void damage_spoil(struct machine *m)
 {
 	struct sim *s = m->s;
-	unsigned one = (unsigned)world_below(s, s->ngroups + 1); /* or the catalogue's */
-	bool all = world_chance(s, 300), blocks = world_chance(s, 700);
+	const struct model_group *one = &s->group[world_below(s, s->ngroups + 1)]; /* it may be the catalogue's */
+	const struct model_group *only = world_chance(s, 300) ? NULL : one;
 
-	if (!may_damage(s, m) || (s->phase == PHASE_REPAIRABLE && has_only_copies(s)))
+	if (m->incarnation == 0 || !is_dealt(s, HARM_STORES))
 		return;
-	if (blocks && world_chance(s, 600)) {
-		spoil_everywhere(s, one, all || world_chance(s, 500));
-		return;
+	survival_check(s);
+	s->count.overlapping_faults += s->phase == PHASE_REPAIRABLE && !spread_whole(s);
+	if (one->index < s->nbases && model_lives(one) && world_chance(s, 100)) {
+		spoil_collection(s, one);
+	} else if (world_chance(s, 300)) {
+		spoil_stores(m, only);
+	} else if (world_chance(s, 600)) {
+		spoil_everywhere(s, world_chance(s, 500) ? NULL : only);
+	} else {
+		spoil_blocks(m, only, 0, 1);
+		if (world_chance(s, 500))
+			crash(m);
 	}
-	take_damage(m);
-	for (unsigned i = 0; i < s->nmodels && blocks; i++)
-		if (all || i == one)
-			blocks_damage(m, s->group[i].id, 0, 1);
-	if (!blocks || world_chance(s, 500))
-		chaos_down(m, world_chance(s, 500) ? CRASH_KILL : CRASH_POWER, world_below(s, SEC));
-	for (unsigned i = 0; i < s->nmodels && !blocks; i++)
-		if (all || i == one)
-			s->count.spoilt_stores += store_mem_damage(m->store, s->group[i].id);
+	survival_excuse(s);
+}
+
+/* --- aimed faults ------------------------------------------------------------------------------------------------- */
+
+/* The only member whose rows its own log, or that of the leader, can bring up to date.  NULL: there are more. */
+static struct machine *only_current_member(struct sim *s, const struct model_group *g)
+{
+	const struct machine *leader = machine_of(s, PX_BALLOT_REPLICA(s->leaders[g->index]));
+	uint64_t first = leader != NULL ? holding_of(leader, g, VIEW_POSSIBLE).first : 0;
+	struct machine *only = NULL;
+
+	for (uint32_t i = 0; i < model_config(g)->n; i++) {
+		struct machine *m = machine_of(s, model_config(g)->m[i].replica);
+		struct holding h = m != NULL ? holding_of(m, g, VIEW_POSSIBLE) : (struct holding){ 0 };
+
+		if (h.slot == 0 || h.last + 1 < first)
+			continue;
+		if (only != NULL)
+			return NULL;
+		only = m;
+	}
+	return only;
+}
+
+void damage_weakest(struct sim *s)
+{
+	const struct model_group *g = &s->group[world_below(s, s->ngroups + 1)];
+	struct machine *m = model_lives(g) && model_config(g)->n > 1 ? only_current_member(s, g) : NULL;
+
+	if (m == NULL)
+		return;
+	s->count.weakest_hit++;
+	if (!is_dealt(s, HARM_STORES) || world_chance(s, 300))
+		damage_destroy(m);
+	if (!is_dealt(s, HARM_STORES) || m->incarnation == 0)
+		return;
+	survival_check(s);
+	if (g->index < s->nbases && world_chance(s, 500))
+		blocks_damage_collection(m, g);
+	else
+		blocks_damage(m, g, (unsigned)world_below(s, 2), 2);
+	survival_excuse(s);
 }

@@ -108,19 +108,35 @@ void full_told(const struct machine *from, struct bytes body)
 		s->count.unfit_answers += told.stored > old->chosen;
 }
 
+static unsigned count_covers(const struct sim *s, const struct replica_word *w)
+{
+	unsigned copies = 0;
+
+	for (uint32_t i = 0; i < s->nmachines; i++)
+		copies += w->covered_at[i] != 0 &&
+		          s->now < w->covered_at[i] + ANSWER_LEASES * s->options.replica.lease_us;
+	return copies;
+}
+
+bool full_may_discard(const struct machine *m, const struct model_group *g)
+{
+	const struct replica_word *w = &m->s->identity[m->incarnation].word[g->index];
+
+	return w->discarding || count_covers(m->s, w) >= 2;
+}
+
 void full_judge(struct machine *m, const struct group *g, struct replica_word *w)
 {
 	struct sim *s = m->s;
 	bool was_discarding = w->discarding;
-	unsigned copies = 0;
+	unsigned copies;
 
 	w->discarding = g->state.rows == ROWS_DISCARDING;
 	if (!w->discarding || was_discarding)
 		return;
 	s->count.discards++;
 	w->discarded = g->chosen;
-	for (uint32_t i = 0; i < s->nmachines; i++)
-		copies += w->covered_at[i] != 0 && s->now < w->covered_at[i] + ANSWER_LEASES * s->options.replica.lease_us;
+	copies = count_covers(s, w);
 	if (copies < 2)
 		world_fail(s, "machine %u, group %llu: discards rows, changes or unarchived entries that only %u others have",
 		           m->index, U(g->id), copies);

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "data/capacity.h"
-#include "control.h"
+#include "disks.h"
 #include "data/digest.h"
 
 #define WRONG(m, g, fmt, ...)                                                                                          \
@@ -283,7 +283,8 @@ static void check_forgotten(struct machine *m, const struct group *g, const stru
 	for (uint32_t i = 0; i < c->n; i++) {
 		struct machine *o = c->m[i].role == PX_STORAGE ? machine_of(m->s, c->m[i].replica) : NULL;
 
-		if (o == NULL || o == m || o->damaged || o->flipped || !px_is_member(model_config(model), o->incarnation))
+		if (o == NULL || o == m || identity(o)->word[model->index].lost_rows || copies_in_use(o) ||
+		    !px_is_member(model_config(model), o->incarnation))
 			continue;
 		if (!px_is_member(model_governing(model, g->log.base), o->incarnation))
 			continue;        /* it has joined since; the slots may have been released before, and deleted only now */
@@ -308,6 +309,8 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 		chaos_created(m, g);
 	w->left = false;
 	w->there = true;
+	w->had_rows |= !group_is_rowless(g) && (g->meta.applied > 0 || (g->config.slot == 0 && px_is_member(&g->config, m->incarnation)));
+	w->lost_rows &= !store_mem_meta(m->store, g->id, true, &meta) || meta.applied + 1 < g->log.base;
 	identity(m)->founded |= i == m->s->ngroups;
 
 	for (; m->seen_chosen[i] < g->chosen; m->seen_chosen[i]++)
@@ -318,9 +321,11 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 	}
 	books_held(m, g);
 	full_judge(m, g, w);
+	if (g->state.phase == PHASE_INSTALLING && g->chosen < g->install.meta.applied && complete_is_archived(m->s, model))
+		survival_skipping(m, model);
 	if (g->px.state == PX_LEADER)
 		check_leader(m, g, i);
-	if (m->base[i] == 0 || m->flipped)               /* what cannot be read any more is given up before */
+	if (m->base[i] == 0 || m->disk.has_read_flip)    /* an entry that cannot be read is given up at once, with all before it */
 		m->base[i] = g->log.base;
 	if (group_is_log_only(g) && g->log.base > m->base[i]) {
 		if (g->log.base != g->log_only->begin + 1 && g->state.rows != ROWS_DISCARDING)
@@ -391,6 +396,7 @@ void judge_step(struct machine *m)
 			m->seen_chosen[i] = m->seen_submitted[i] = m->base[i] = 0;
 		}
 	}
+	m->disk.has_read_flip = false;
 }
 
 bool judge_served(const struct sim *s)
@@ -420,7 +426,7 @@ static bool all_expired(struct sim *s, const struct model_group *model)
 	for (uint32_t i = 0; i < s->nmachines; i++)
 		if (machine_wall_us(&s->machine[i]) < us)
 			us = machine_wall_us(&s->machine[i]);
-	return !model_leftover(model, us / SEC);
+	return !model_leftover(s, model, us / SEC);
 }
 
 static bool group_converged(struct sim *s, unsigned i, const char **why)
@@ -455,8 +461,23 @@ static bool group_converged(struct sim *s, unsigned i, const char **why)
 	return serving;
 }
 
+static bool has_leader(const struct sim *s, const struct model_group *model)
+{
+	for (const struct machine *m = s->machine; m < s->machine + s->nmachines; m++) {
+		const struct group *g = m->up ? replica_find(m->node, model->id) : NULL;
+
+		if (g != NULL && g->px.state == PX_LEADER)
+			return true;
+	}
+	return false;
+}
+
 bool judge_converged(struct sim *s, const char **why)
 {
+	*why = "a group has no leader";
+	for (const struct model_group *g = s->group; g < s->group + s->nmodels; g++)
+		if (model_lives(g) && !has_leader(s, g))
+			return false;
 	*why = "a machine runs from a copy of its disk";
 	for (uint32_t i = 0; i < s->nmachines; i++)
 		if (copies_in_use(&s->machine[i]))

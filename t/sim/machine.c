@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control.h"
+#include "disks.h"
 #include "base/mem.h"
 
 #define ENCRYPTED_SEEDS 100000u
@@ -259,7 +259,7 @@ void machine_start(struct machine *m)
 		return;
 	}
 	m->dying = CRASH_NONE;
-	m->stopping = m->rots = false;
+	m->stopping = m->rots = m->missed_clock = false;
 	m->sends_left = SIM_NEVER;
 	m->turn_due = m->store_due = m->report_due = false;
 	m->fetches_due = 0;
@@ -322,6 +322,7 @@ void machine_bury(struct machine *m)
 	retires = standing_is_retired(m->node) && node_stopped(m->node);
 	world_say(s, "machine %u: %s", m->index, m->dying == CRASH_POWER ? "loses power" : "its process ends");
 	stale_stopped(m);
+	holding_note_logs(m);
 	disk_crash(&m->disk, m->dying);
 	s->count.snapshots += replica_metrics(m->node)->snapshots_got.v;
 	s->count.tx_recovered += service_metrics(m->node)->tx_recovered.v;
@@ -358,6 +359,8 @@ void machine_wipe(struct machine *m)
 	copies_free(m);
 	disk_wipe(&m->disk);
 	store_mem_wipe(m->store);
+	memset(m->logged, 0, sizeof m->logged);
+	m->damaged = false;
 	m->incarnation = 0;
 	m->attempt = 0;
 }

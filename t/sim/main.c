@@ -40,6 +40,7 @@ int main(int argc, char **argv)
 	/* These depend on autoadmin's thresholds, so a change there could leave them out without any failure. */
 #define X(name) counts[offsetof(struct sim_counts, name) / sizeof(uint64_t)].required = true;
 	X(missed) X(disk_refused) X(discards) X(unfit_answers)
+	X(overlapping_faults) X(weakest_hit) X(destroyed_records) X(destroyed_entries) X(joint_drains)
 	X(put_backs) X(queued) X(held_writes) X(background) X(heat_transfers) X(heat_moves) X(heat_splits) X(steps_run) X(switched_off)
 #undef X
 	programs = client_programs();

@@ -195,10 +195,10 @@ bool model_ends(uint64_t ends, uint64_t now_s)
 	return ends > SIM_WALL_S - 100000000 && ends <= now_s;
 }
 
-bool model_leftover(const struct model_group *g, uint64_t now_s)
+bool model_leftover(const struct sim *s, const struct model_group *g, uint64_t now_s)
 {
 	for (unsigned k = 0; g->ttl && k < SIM_KEYS; k++)
-		if (newest(&g->key[k])->there && model_ends(newest(&g->key[k])->ends, now_s))
+		if (newest(&g->key[k])->there && model_ends(newest(&g->key[k])->ends, now_s) && !blocks_is_key_lost(s, g, k))
 			return true;
 	return false;
 }

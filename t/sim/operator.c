@@ -18,12 +18,15 @@ static void wake_in(struct actor *o, uint64_t us)
 	         (struct sim_event){ .kind = SIM_OPERATOR, .machine = o->index, .a = ++o->serial });
 }
 
-static void add(struct sim *s, const struct actor_role *role, uint64_t pause_us)
+static struct actor *add(struct sim *s, const struct actor_role *role, uint64_t pause_us)
 {
 	struct actor *o = &s->operators->v[s->operators->n];
 
 	*o = (struct actor){ .s = s, .role = role, .index = s->operators->n++, .pause_us = pause_us };
+	if (s->shrinks && role == &operator_nodes)
+		o->until = 3 * SEC; /* the table gets some items first */
 	wake_in(o, 50 * MS + world_below(s, pause_us));
+	return o;
 }
 
 void operator_init(struct sim *s)
@@ -33,7 +36,8 @@ void operator_init(struct sim *s)
 	s->operators = mem_new(sizeof *s->operators);
 	s->operators->groups_left = SIM_MODELS_MAX - s->nmodels;
 	add(s, &operator_owner, 40 * MS);
-	add(s, &operator_nodes, 50 * MS + world_below(s, 100 * MS));
+	for (unsigned zone = 0; zone < (s->shrinks ? s->nzones : 1); zone++)
+		add(s, &operator_nodes, 50 * MS + world_below(s, 100 * MS))->zone = zone;
 	if (world_lot(s, 630) % 2 == 0)
 		add(s, &operator_balance, 300 * MS);
 	while (scratchers-- > 0)

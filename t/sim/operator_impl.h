@@ -5,7 +5,7 @@
 #include "control.h"
 #include "proto/result.h"
 
-#define OPERATORS_MAX 5
+#define OPERATORS_MAX 7
 #define OPERATOR_TABLES 3 /* the main table and two scratch tables */
 
 struct actor;
@@ -32,6 +32,7 @@ struct actor {
 
 	/* operator_nodes.c; step also operator_balance.c */
 	struct machine *machine;
+	unsigned zone; /* if the cluster shrinks, each zone has an operator */
 	unsigned step;
 	uint64_t until;
 };

@@ -5,9 +5,15 @@
  *  - a node is drained, and made active again after a while, empty or not
  *  - a node is drained and removed; its machine is wiped, and added later
  *  - a machine is destroyed; its node is removed as lost, and a new machine is added in its place
+ *
+ * In a cluster that shrinks, each zone has two machines and an operator of its own.  These drain one machine each at
+ * the same moment, as `ddb config set nodes 1` does, and mostly wait until it is empty.
  */
 #include "item/item_build.h"
 #include "operator_impl.h"
+
+#define SHRINK_EVERY_US (3 * SEC)
+#define SHRINK_PATIENCE_US (10 * SEC)
 
 enum step { IDLE, ADD, DRAIN, DRAINING, ACTIVATE, REMOVE, ABANDONED, REMOVE_LOST, REMOVED };
 
@@ -45,6 +51,10 @@ static void go_to(struct actor *o, enum step step)
 {
 	o->step = step;
 	o->until = o->s->now + world_below(o->s, 2 * SEC);
+	if (o->s->shrinks && step == DRAINING)
+		o->until += world_below(o->s, SHRINK_PATIENCE_US);
+	if (o->s->shrinks && step == IDLE)
+		o->until = (o->s->now / SHRINK_EVERY_US + 1) * SHRINK_EVERY_US;
 	admin_doom(o->s);
 }
 
@@ -68,10 +78,18 @@ static struct machine *missing_zone(struct sim *s)
 	return NULL;
 }
 
+/* The first machines of all zones, or the second ones. */
+static struct machine *choose_surplus(struct actor *o)
+{
+	struct sim *s = o->s;
+
+	return &s->machine[o->zone + s->nzones * (world_lot(s, 611 + s->now / SHRINK_EVERY_US) % 2)];
+}
+
 static void begin(struct actor *o)
 {
 	struct sim *s = o->s;
-	struct machine *m = choose_machine(s);
+	struct machine *m = s->shrinks ? choose_surplus(o) : choose_machine(s);
 
 	if (missing_zone(s) != NULL) {
 		o->machine = missing_zone(s);
@@ -79,14 +97,14 @@ static void begin(struct actor *o)
 			go_to(o, ADD);
 		return;
 	}
-	if (!operator_may_begin(s) || !s->serving || s->now < o->until || world_lot(s, 610) % 4 == 0)
+	if (!operator_may_begin(s) || !s->serving || s->now < o->until || (!s->shrinks && world_lot(s, 610) % 4 == 0))
 		return;
 	o->machine = m;
 	if (m->number == 0) {
 		go_to(o, ADD);
 	} else if (!spread_may_spare(m)) {
 		return; /* with two zones no group could become whole */
-	} else if (world_chance(s, 800)) {
+	} else if (world_chance(s, s->shrinks ? 950 : 800)) {
 		go_to(o, DRAIN);
 	} else if (damage_destroy(m)) {
 		s->count.nodes_lost++;
@@ -116,7 +134,7 @@ static void act(struct actor *o)
 		ask(o, "node-drain", BYTES_NONE);
 		break;
 	case DRAINING:
-		if (has_waited(o, true))
+		if (has_waited(o, true) || (o->s->shrinks && spread_load(o->s, o->machine->index) == 0))
 			go_to(o, world_chance(o->s, 500) ? ACTIVATE : REMOVE);
 		break;
 	case ACTIVATE:
@@ -167,6 +185,14 @@ static void removed(struct actor *o)
 	m->number = 0;
 }
 
+static bool is_another_draining(const struct actor *o)
+{
+	for (const struct machine *m = o->s->machine; m < o->s->machine + o->s->nmachines; m++)
+		if (m != o->machine && audit_draining(o->s, m))
+			return true;
+	return false;
+}
+
 static void hear(struct actor *o, const struct msg_admin_done *m)
 {
 	bool removing = o->step == REMOVE || o->step == REMOVE_LOST;
@@ -180,8 +206,18 @@ static void hear(struct actor *o, const struct msg_admin_done *m)
 		if (o->step == ADD)
 			added(o, m->body);
 		o->s->count.nodes_drained += o->step == DRAIN;
+		o->s->count.joint_drains += o->step == DRAIN && is_another_draining(o);
 		go_to(o, o->step == DRAIN ? DRAINING : IDLE);
 	}
+}
+
+/* A former member stays until an operator has rescued the lost rows, so its node cannot be removed. */
+static bool keeps_lost_rows(const struct machine *m)
+{
+	for (const struct model_group *g = m->s->group; m->up && g < m->s->group + m->s->nbases; g++)
+		if (g->has_lost_rows && replica_find(m->node, g->id) != NULL && spread_load(m->s, m->index) == 0)
+			return true;
+	return false;
 }
 
 static bool is_done(const struct actor *o, const char **why)
@@ -199,7 +235,7 @@ static bool is_done(const struct actor *o, const char **why)
 	};
 
 	*why = whys[o->step];
-	return o->step == IDLE;
+	return o->step == IDLE || (o->step == REMOVE && keeps_lost_rows(o->machine));
 }
 
 const struct actor_role operator_nodes = { act, hear, is_done };

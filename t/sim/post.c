@@ -18,16 +18,26 @@ uint64_t post_delay(struct sim *s)
 	return delay(s, &far);
 }
 
+/* The nodes rely on a connection's order for these, so they are neither lost by themselves nor overtaken. */
+static bool is_about_clocks(unsigned type)
+{
+	return type == MSG_clock_ask || type == MSG_clock_told;
+}
+
 /* Messages arrive in order, as on a connection, except for a few. */
 static void carry(struct machine *from, struct machine *to, uint32_t replica, unsigned type, struct bytes body)
 {
 	struct sim *s = from->s;
 	uint64_t *last = &s->arrival[from->index][to->index], at;
-	bool far;
+	bool far = false;
 
-	at = s->now + delay(s, &far);
-	if (!far)
+	at = s->now + (is_about_clocks(type) ? 50 : delay(s, &far));
+	if (s->k.copy_us > 0 && (type == MSG_snap_rows || type == MSG_history_part)) {
+		last = &s->copy_arrival[from->index][to->index];
+		at = *last = at + s->k.copy_us > *last ? at + s->k.copy_us : *last + 1;
+	} else if (!far) {
 		at = *last = at > *last || *last > s->now + 2 * s->k.delay_us ? at : *last + 1;
+	}
 
 	if (at < s->clog_until[from->index][to->index]) {
 		at = s->clog_until[from->index][to->index] + world_below(s, MS);
@@ -49,13 +59,16 @@ void post_send(struct machine *from, uint32_t replica, unsigned type, struct byt
 		snprintf(who, sizeof who, "%u -> %u", from->incarnation, replica);
 		world_show(s, who, type, body);
 	}
+	if (to != NULL && is_about_clocks(type) &&
+	    (!to->up || s->now < s->cut_until[from->index][to->index] || s->now < s->clog_until[from->index][to->index]))
+		(type == MSG_clock_ask ? from : to)->missed_clock = true;
 	if (to == NULL || !(from->peers >> to->index & 1))
 		return;
 	if (s->now < s->cut_until[from->index][to->index]) {
 		s->count.cut_off++;
 		return;
 	}
-	if (world_chance(s, s->k.loss_permille)) {
+	if (!is_about_clocks(type) && world_chance(s, s->k.loss_permille)) {
 		s->count.lost++;
 		return;
 	}

@@ -43,7 +43,7 @@ struct schema_index schema_global(const struct sim *s, unsigned which)
 
 struct schema schema_main(const struct sim *s, bool first)
 {
-	struct schema t = { SCHEMA_MAIN, first_partitions(s), has_ttl(s), s->indexed, s->indexed, { { 0 } }, 0 };
+	struct schema t = { SCHEMA_MAIN, first_partitions(s), has_ttl(s), s->streamed, s->indexed, { { 0 } }, 0 };
 
 	if (s->nshelves > s->nfirst)
 		t.global[t.nglobals++] = schema_global(s, 1);

@@ -10,7 +10,7 @@
  *   bank_put.c messages of the transactions                 derive.c   oracle for the indexes
  *   program.c  expressions                                  stale.c    bounds for eventually consistent reads
  *   control.h  the files around autoadmin                   past.c     oracle for the stream
- *   copies.c   disks that are put back from a copy          damage.c   faults that destroy data
+ *   copies.c   disks that are put back from a copy          disks.h    the files that judge what the disks have
  * The disk, the store, the queue of events and the running of many seeds are in t/lib.
  *
  * Everything that happens follows from the seed: there is one queue of events and one stream of random numbers (misses
@@ -32,7 +32,7 @@
 #include "t/lib/disk.h"
 #include "t/lib/store_mem.h"
 
-#define SIM_MACHINES_MAX 5
+#define SIM_MACHINES_MAX 6
 #define SIM_BASES_MAX 4              /* groups of the table */
 #define SIM_SHELVES_MAX 3            /* then groups of global indexes: one or two of the first index, one of the second */
 #define SIM_GROUPS_MAX (SIM_BASES_MAX + SIM_SHELVES_MAX)
@@ -87,7 +87,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(missed) X(disk_refused) \
 	X(queued) X(held_writes) X(background) X(heat_reports) X(heat_transfers) X(heat_moves) X(heat_splits) X(partings)   \
 	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_ms) X(archived) X(complete_checks) \
-	X(key_changes) X(discards) X(unfit_answers)
+	X(key_changes) X(discards) X(unfit_answers) X(overlapping_faults) X(weakest_hit) X(destroyed_rows) X(destroyed_records) X(destroyed_entries) X(joint_drains)
 
 struct sim_counts {
 #define X(name) uint64_t name;
@@ -167,6 +167,15 @@ struct meter {
 	struct debt { uint64_t since, us; } debt[SIM_BASES_MAX];
 };
 
+/* What a log has of one group (holding.c). */
+struct logged {
+	uint64_t first;              /* 0: the machine has no such replica */
+	uint64_t durable, top;       /* the last slot that is chosen and synced; the last that is accepted */
+	uint64_t known;              /* the last that the replica knows to be chosen */
+	struct px_config proposed;
+	bool is_replaced;            /* its rows are about to be replaced by a snapshot, or discarded */
+};
+
 struct machine {
 	struct sim *s;
 	uint32_t index, incarnation;             /* incarnation 0: it has to ask autoadmin for one */
@@ -195,9 +204,11 @@ struct machine {
 	uint32_t boots;
 	char boot_id[16];
 	int64_t wall_skew;
+	bool missed_clock;           /* a question of this process about clocks, or its answer, has not arrived (times.c) */
 	uint64_t random;
 
-	bool damaged;                /* holds the damage token: see damage.c */
+	struct logged logged[SIM_MODELS_MAX];    /* when its process ended */
+	bool damaged;                /* its log is damaged or put back, and it has not recovered from that (damage.c) */
 	uint64_t damaged_chosen[SIM_MODELS_MAX];
 	struct copy *copy;           /* of its disk (copies.c); NULL: there is none */
 	bool flipped;                /* not yet seen by a recovery */
@@ -221,9 +232,11 @@ struct replica_word {
 	uint32_t led_life;
 	bool there;                              /* it has the group */
 	bool left;                               /* the group is not here any more */
-	bool kept_rows;                          /* at its last report */
+	bool kept_rows;                          /* at its last report as a member */
 	uint64_t complete_from;                  /* its first slot when it reported with rows and change log; 0: it never has */
 	uint64_t covered_at[SIM_MACHINES_MAX];   /* when each machine last answered it while that had all its data (full.c) */
+	bool had_rows;                           /* at any time since it has the group */
+	bool lost_rows;                          /* a fault has taken its store, and it has no new one yet */
 	bool discarding;
 	uint64_t discarded;                      /* the slot of the rows that it has discarded last */
 };
@@ -296,6 +309,7 @@ struct model_slot {
 	uint64_t chosen_at;                      /* and when */
 	uint32_t id;                             /* op, 0 = none */
 	int8_t deleted;                          /* key deleted by an entry that names no op; -1 = none */
+	bool destroyed;                          /* a fault has taken its last copy before the archive had it */
 	bool claimed;                            /* and the one who did it is known */
 	uint64_t held;                           /* a hash of the rows that some replica keeps since this barrier; 0: none does */
 };
@@ -315,6 +329,7 @@ struct model_group {
 	struct px_config *config;                /* as chosen */
 	size_t nconfigs;
 	bool born;                               /* it has members: the catalogue has placed it, or its parent is split */
+	bool has_lost_rows;                      /* a fault has taken the last copy of blocks_doomed */
 	bool ttl;                                /* attribute t is its items' time to live */
 	uint64_t floor;                          /* highest slot that somebody was told of */
 	uint64_t archived;                       /* the archive needs no slot up to this one */
@@ -410,6 +425,7 @@ enum phase { PHASE_REPAIRABLE, PHASE_HEAL, PHASE_VERIFY, PHASE_CUT, PHASE_UNLIMI
 struct knobs {                                   /* rolled for each seed */
 	unsigned loss_permille, duplicate_permille, far_permille, client_loss_permille;
 	uint64_t delay_us, far_us;
+	uint64_t copy_us;                        /* further delay of the pages of snapshots and change logs */
 	uint64_t sync_us, store_us;
 	unsigned miss_permille, stuck_permille;  /* reads of stores that miss; fetches that take seconds */
 	uint64_t fetch_us;
@@ -452,11 +468,13 @@ struct sim {
 
 	uint32_t nmachines, nzones, ngroups, nmodels, nclients;
 	bool grows;                              /* the cluster begins with one node */
+	bool shrinks;                            /* each zone has two machines, and one of each is drained at the same time */
+	bool streamed;                           /* the table has a stream */
 	uint32_t nbases, nshelves, nfirst;       /* ngroups of the two kinds; shelves of the first global index */
 	bool indexed, serving;                   /* serving: clients may begin */
 	uint64_t serving_steps;                  /* since when */
 	struct derive *derive;                   /* NULL: not indexed */
-	struct past *past;                       /* the same */
+	struct past *past;                       /* NULL: not streamed */
 	struct machine machine[SIM_MACHINES_MAX];
 	struct identity identity[SIM_INCARNATIONS_MAX];
 	struct model_group group[SIM_MODELS_MAX];        /* [ngroups] is the catalogue's */
@@ -477,9 +495,13 @@ struct sim {
 	struct item_build *build;
 	struct bank bank;
 
+	const char *why_not_healed;              /* at the last look */
+	uint64_t why_since;
+	uint64_t changed_at;                     /* when a configuration was last chosen */
 	uint64_t lull_until;                     /* clients begin nothing before */
 	uint64_t cut_until[SIM_MACHINES_MAX][SIM_MACHINES_MAX], clog_until[SIM_MACHINES_MAX][SIM_MACHINES_MAX];
 	uint64_t arrival[SIM_MACHINES_MAX][SIM_MACHINES_MAX];    /* of the last message that was sent */
+	uint64_t copy_arrival[SIM_MACHINES_MAX][SIM_MACHINES_MAX];       /* the same for slow copies */
 	uint32_t units;                          /* write.cap of clients' writes; 0: none */
 	struct paid paid[SIM_MODELS_MAX];
 	bool written_since[SIM_GROUPS_MAX];      /* a write succeeded after healing */
@@ -552,7 +574,13 @@ void post_request(struct sim *s, uint32_t machine, uint64_t conn, uint64_t rid, 
 void post_answer(struct machine *from, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 
 /* --- blocks.c */
-void blocks_damage(struct machine *m, uint64_t group, unsigned part, unsigned parts); /* different parts share no key */
+void blocks_damage(struct machine *m, const struct model_group *model, unsigned part, unsigned parts); /* different parts share no key */
+void blocks_damage_collection(struct machine *m, const struct model_group *model);    /* the items of one partition key */
+struct doomed { uint8_t from[2], until[2]; };
+struct hole blocks_doomed(const struct sim *s, const struct model_group *g, struct doomed *memory);   /* those items */
+bool blocks_may_lose(const struct sim *s, const struct model_group *g);               /* faults may take their last copy */
+bool blocks_is_lost(const struct sim *s, const struct model_group *g, struct bytes key);
+bool blocks_is_key_lost(const struct sim *s, const struct model_group *g, unsigned key);
 void blocks_judge(struct machine *m);
 bool blocks_settled(const struct sim *s, const char **why);
 
@@ -560,6 +588,7 @@ bool blocks_settled(const struct sim *s, const char **why);
 enum msg_room full_room(const struct machine *m);
 void full_tick(struct machine *m);
 void full_told(const struct machine *from, struct bytes body); /* it sends a log_told */
+bool full_may_discard(const struct machine *m, const struct model_group *g);   /* it has begun to, or has been told enough */
 void full_judge(struct machine *m, const struct group *g, struct replica_word *w);
 
 /* --- chaos.c */
@@ -567,7 +596,7 @@ void chaos_roll(struct sim *s);
 void chaos_asked(struct sim *s, struct bytes body); /* a log_want is sent */
 void chaos_discarding(struct machine *m);
 /* Kinds of SIM_FAULT.  CHAOS_ANY: any fault; it also plans the next one. */
-enum chaos { CHAOS_ANY, CHAOS_STRIKE, CHAOS_LULL, CHAOS_STOP, CHAOS_PLOT, CHAOS_SPOIL, CHAOS_AMBUSH };
+enum chaos { CHAOS_ANY, CHAOS_STRIKE, CHAOS_LULL, CHAOS_STOP, CHAOS_PLOT, CHAOS_SPOIL, CHAOS_AMBUSH, CHAOS_DRAIN };
 void chaos_fault(struct sim *s, enum chaos what, uint32_t machine);
 void chaos_created(struct machine *m, const struct group *g);    /* m has a new replica, durably */
 void chaos_heal(struct sim *s);
@@ -582,6 +611,7 @@ void damage_flip(struct machine *m);                             /* bits flip in
 void damage_spoil(struct machine *m);                            /* its store loses blocks, or the rows of whole groups */
 void damage_put_back(struct machine *m);                         /* its disk is restored from a copy, if it has one */
 bool damage_destroy(struct machine *m);                          /* its disk is gone, if the others can repair that */
+void damage_weakest(struct sim *s);                              /* hits the only member of some group that is up to date */
 void damage_recovered(struct machine *m, bool lost);             /* m has started; lost: it has given up its incarnation */
 void damage_look(struct sim *s);                                 /* is the damage repaired? */
 
@@ -590,6 +620,7 @@ uint64_t copies_want(const struct machine *m);                   /* its process 
 void copies_take(struct machine *m, uint64_t end);               /* it has ended */
 bool copies_has_witnesses(struct machine *m);                    /* it has a copy, and peers have seen it further on */
 void copies_put_back(struct machine *m);                         /* after that, while it is down */
+bool copies_needs_witness(const struct machine *m);              /* a copy that is in use has yet to hear from it */
 bool copies_in_use(const struct machine *m);                     /* it runs from a copy, under its old incarnation */
 bool copies_admit(struct machine *m, const struct sim_event *e); /* false: the event is lost */
 void copies_sent(const struct machine *m, const struct msg_px *p);
@@ -653,7 +684,7 @@ uint64_t derive_fed(const struct sim *s);                        /* since when s
 bool derive_settled(struct sim *s, const char **why);            /* every index has exactly the rows that follow from the items */
 
 /* --- past.c */
-#define SIM_STREAM 1u                                            /* the label of the table's stream, if it has indexes */
+#define SIM_STREAM 1u                                            /* the label of the table's stream, if it has one */
 void past_init(struct sim *s);
 void past_fini(struct sim *s);
 void past_entry(struct sim *s, const struct model_group *g, const struct entry *e);
@@ -689,7 +720,7 @@ void model_chosen(struct sim *s, struct model_group *g, uint64_t slot, struct by
 const struct px_config *model_governing(const struct model_group *g, uint64_t slot);
 uint64_t model_entry_hash(struct bytes raw);
 bool model_ends(uint64_t ends, uint64_t now_s);                   /* an item with this attribute t has expired */
-bool model_leftover(const struct model_group *g, uint64_t now_s);        /* some item in g has expired */
+bool model_leftover(const struct sim *s, const struct model_group *g, uint64_t now_s);        /* some item in g has expired */
 /* Keys of a group.  Only the first two bytes of the hash are not 0, so the keys have the order of their texts. */
 struct sim_key model_spell(const struct model_group *g, char collection, struct bytes sort);
 bool model_unspell(const struct model_group *g, struct bytes key, char *collection, struct bytes *sort);

@@ -1,5 +1,5 @@
 /* The oracle for the places of replicas: follows the chosen configurations, and looks at the nodes. */
-#include "control.h"
+#include "disks.h"
 
 #define MEMBERS 3u
 
@@ -45,6 +45,8 @@ void spread_changed(struct sim *s, const struct model_group *g)
 
 	spread_placed(s, g);
 	complete_changed(s, g);
+	survival_changed(s, g);
+	s->changed_at = s->now;
 	if (c->n != before->n && c->n != MEMBERS)
 		world_fail(s, "group %llu, slot %llu: goes from %u to %u members", U(g->id), U(c->slot), before->n, c->n);
 	s->count.grown += c->n > before->n;
@@ -139,7 +141,8 @@ static const char *surplus(const struct machine *m)
 
 		if (model == NULL || !model_lives(model))
 			return "a node keeps a group that is dropped";
-		if (!px_is_member(model_config(model), m->incarnation))
+		/* Until an operator has given lost rows up, any older copy may be the best that is left. */
+		if (!px_is_member(model_config(model), m->incarnation) && !model->has_lost_rows)
 			return "a replica that is no member neither joins nor leaves";
 	}
 	return NULL;
@@ -150,6 +153,17 @@ static bool takes_replicas(const struct machine *m)
 	return m->number != 0 && !m->gone && !audit_draining(m->s, m);
 }
 
+static bool has_movable_group(const struct machine *from, const struct machine *to)
+{
+	const struct sim *s = from->s;
+
+	for (const struct model_group *g = s->group; g < s->group + s->nmodels; g++)
+		if (model_lives(g) && px_is_member(model_config(g), from->incarnation) &&
+		    !balance_has_left(s, g->id, to->incarnation))
+			return true;
+	return false;
+}
+
 /* Even numbers give way to heat, and to the rule that a group does not return to a node that it has just left. */
 static bool is_overloaded(const struct machine *m)
 {
@@ -158,8 +172,8 @@ static bool is_overloaded(const struct machine *m)
 	if (costs_are_hot(s))
 		return false;
 	for (uint32_t i = m->index % s->nzones; i < s->nmachines; i += s->nzones)
-		if (takes_replicas(&s->machine[i]) &&
-		    spread_load(s, m->index) > spread_load(s, i) + 1 + balance_was_left(s, s->machine[i].incarnation))
+		if (takes_replicas(&s->machine[i]) && spread_load(s, m->index) > spread_load(s, i) + 1 &&
+		    has_movable_group(m, &s->machine[i]))
 			return true;
 	return false;
 }

@@ -36,10 +36,13 @@ void times_jump(struct machine *m)
 	world_say(s, "machine %u: its wall clock is %lld ms ahead", m->index, (long long)(m->wall_skew / MS));
 }
 
-/* A leader that has heard no other clock goes by its own.  This network, unlike a connection, may lose just the answers about clocks. */
+/*
+ * A leader that has heard no other clock goes by its own.  A candidate asks for the clocks ahead of the votes, on the same
+ * connection, so that is only excused after a cut link or a restart has cost it a message about clocks.
+ */
 void times_read(const struct machine *m)
 {
-	if (m->node == NULL || m->wall_skew < (int64_t)SEC || replica_clocks(m->node)->n > 0)
+	if (m->node == NULL || !m->missed_clock || m->wall_skew < (int64_t)SEC || replica_clocks(m->node)->n > 0)
 		return;
 	for (const struct group *g = NULL; (g = replica_next(m->node, g)) != NULL;)
 		m->s->times_excused |= g->px.state == PX_LEADER || g->px.state == PX_PREPARING;

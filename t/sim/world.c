@@ -1,8 +1,9 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "control.h"
+#include "disks.h"
 #include "item/item_build.h"
 #include "base/mem.h"
 #include "t/lib/seeds.h"
@@ -13,9 +14,11 @@
 #define STEPS_MAX 150000u                /* of the faults without limits: a run that gets no further is not worth more */
 #define STEPS_REPAIRABLE_MAX 300000u     /* a run with few writes goes on until it has enough */
 #define PROPOSALS_MIN 520u
-#define HOT_US (8 * SEC)                 /* of repairable faults in a hot seed: heat takes time to show */
+#define HOT_US (8 * SEC)                 /* of repairable faults in a seed that is hot or shrinks: heat and drains take time */
+#define SURVIVAL_LOOKS 5u                /* survival_check is slow, so it is done at every fifth look */
 #define UNLIMITED_US (6 * SEC)
-#define HEAL_US (45 * SEC)
+#define HEAL_US (45 * SEC)               /* after healing, or after the last change of members: moves follow each other, */
+#define HEAL_US_MAX (150 * SEC)          /* and with small pages each may take 15 s */
 #define VERIFY_US (40 * SEC)             /* clients also ask machines that were removed, and wait for them */
 #define ORPHANED_US (3 * SEC)            /* a lock is gone lock_us and that after all groups are served */
 
@@ -88,7 +91,7 @@ void world_fail(const struct sim *s, const char *fmt, ...)
 {
 	va_list ap;
 
-	(void)s;
+	holding_print(s);
 	va_start(ap, fmt);
 	seeds_fail(fmt, ap);
 }
@@ -127,9 +130,15 @@ static void init(struct sim *s)
 	s->grows = world_lot(s, 900) % 4 == 0;
 	s->nbases = 1 + (uint32_t)world_below(s, SIM_BASES_MAX);
 	if (costs_are_hot(s) && world_chance(s, 600)) {          /* so that heat has somewhere to go */
-		s->nmachines = SIM_MACHINES_MAX;
+		s->nmachines = 5;
 		s->nzones = 3;
 		s->nbases += s->nbases == 1;
+	}
+	s->shrinks = !costs_are_hot(s) && world_lot(s, 230) % 3 == 0;
+	if (s->shrinks) {
+		s->nmachines = SIM_MACHINES_MAX;
+		s->nzones = 3;
+		s->grows = false;
 	}
 	s->indexed = world_lot(s, 200) % 4 == 0;
 	s->nfirst = s->indexed ? 1 + (uint32_t)(world_lot(s, 206) % 2) : 0;
@@ -142,6 +151,7 @@ static void init(struct sim *s)
 		s->nclients = 16 + (uint32_t)world_below(s, SIM_CLIENTS_MAX - 16);
 	if (s->nbases > 1 && !s->indexed && world_lot(s, 210) % 2 == 0)
 		s->late = 1 + (uint32_t)(world_lot(s, 211) % (s->nbases - 1));
+	s->streamed = s->indexed || (s->late == 0 && (s->shrinks || world_lot(s, 231) % 2 == 0));
 	if (s->late == 0 && world_lot(s, 220) % 8 == 0)
 		s->units = 8 + (uint32_t)(world_lot(s, 221) % 16);
 	for (uint32_t i = 0; i <= s->ngroups; i++)
@@ -155,7 +165,7 @@ static void init(struct sim *s)
 		m->disk.host = machine_disk_host(m);
 		m->store = store_mem_new();
 		m->random = world_random(s) | 1;
-		if (s->grows ? i == 0 : i < 3 || world_chance(s, 700))   /* else it is added later */
+		if (s->grows ? i == 0 : i < 3 || s->shrinks || world_chance(s, 700))   /* else it is added later */
 			m->number = m->incarnation = ++founders;
 		machine_boot(m);
 		world_at(s, s->now + world_below(s, 20 * MS), (struct sim_event){ .kind = SIM_START, .machine = i });
@@ -228,6 +238,19 @@ static bool old_keys_are_gone(const struct sim *s, const char **why)
 	return true;
 }
 
+/* A write under way hides the lasting reason for a moment, so the run ends when it has seen the same one several times. */
+static void wait_for_healing(struct sim *s, const char *why)
+{
+	uint64_t deadline = MIN(MAX(s->changed_at, s->phase_at) + HEAL_US, s->phase_at + HEAL_US_MAX);
+
+	if (why != s->why_not_healed)
+		s->why_since = s->now;
+	s->why_not_healed = why;
+	world_say(s, "waiting: %s", why);
+	if (s->now > deadline && (s->now > s->why_since + 200 * MS || s->now > deadline + SEC))
+		world_fail(s, "no convergence after everything was healed: %s", why);
+}
+
 /* From time to time: is this part of the run over? */
 static void look(struct sim *s)
 {
@@ -236,6 +259,8 @@ static void look(struct sim *s)
 
 	world_at(s, s->now + 50 * MS, (struct sim_event){ .kind = SIM_PHASE });
 	damage_look(s);
+	if (s->now / (50 * MS) % SURVIVAL_LOOKS == 0)
+		survival_check(s);
 	if (!s->serving)
 		routing_look_up(s);
 	switch (s->phase) {
@@ -244,7 +269,7 @@ static void look(struct sim *s)
 		if (steps >= STEPS_REPAIRABLE && s->count.leaders <= s->ngroups)
 			chaos_depose(s);
 		if ((steps >= STEPS_REPAIRABLE && s->count.proposals >= PROPOSALS_MIN &&
-		     s->count.leaders > s->ngroups && (us > HOT_US || !costs_are_hot(s))) || steps >= STEPS_REPAIRABLE_MAX) {
+		     s->count.leaders > s->ngroups && (us > HOT_US || !(costs_are_hot(s) || s->shrinks))) || steps >= STEPS_REPAIRABLE_MAX) {
 			enter(s, PHASE_HEAL);
 			s->bank.served_at = s->now;
 			chaos_heal(s);
@@ -258,8 +283,8 @@ static void look(struct sim *s)
 			for (uint32_t i = 0; i < s->nclients; i++)
 				s->client[i].next = 0;
 			s->bank.read = false;
-		} else if (us > HEAL_US)
-			world_fail(s, "no convergence after everything was healed: %s", why);
+		} else
+			wait_for_healing(s, why);
 		if (!judge_served(s))
 			s->bank.served_at = s->now;
 		if (s->now - s->bank.served_at > s->options.service.lock_us + ORPHANED_US && !books_settled(s, &why))
