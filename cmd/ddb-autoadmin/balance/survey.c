@@ -78,7 +78,8 @@ static void describe_nodes(struct autoadmin *a, struct planner_cluster *c, const
 static void describe_members(const struct autoadmin *a, const struct group_view *g, struct planner_partition *x)
 {
 	x->leader = PX_MEMBERS_MAX;
-	x->degraded = !g->whole || growth_is_under_way(g) || completeness_of_members(a, g) != 0;
+	x->degraded = !g->whole || growth_is_under_way(g) ||
+	              (completeness_of_members(a, g) & ~(unsigned)SAFETY_LACKS_LOST_ROWS) != 0;
 	for (uint32_t i = 0; i < g->n; i++) {
 		if (g->node[i] == NULL || g->s->roles[i] == PX_LOG)
 			continue;
