@@ -8,10 +8,13 @@
  * If a configuration makes it a storage replica, it fetches a snapshot, and goes on voting meanwhile.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "base/mem.h"
 #include "replica/replica_impl.h"
+
+#define STRANDED_LEASES 5 /* without a leader; several elections would have ended by then */
 
 static const struct px_member *member(const struct px_config *c, uint32_t replica)
 {
@@ -281,6 +284,23 @@ void log_replica_discard_rows(struct node *n, struct group *g)
 {
 	log_replica_new(n, g, ROWS_DISCARDING, true);
 	log_begin_slot(n, g, g->chosen, &g->config);
+}
+
+/*
+ * A member that was created empty gets everything from its leader.  Without one it cannot even campaign, because it
+ * lacks the slots before its configuration.  These are chosen, so its log may as well begin after them.  It is then
+ * like a log replica that has been promoted, and seeks rows and entries on all sources, former members included.
+ */
+void log_replica_if_stranded(struct node *n, struct group *g)
+{
+	if (g->chosen > 0 || g->config.slot == 0 || g->state.rows != ROWS_LOADED || g->install.transfer != 0 ||
+	    !px_is_member(&g->config, n->self) || px_lease_stands(&g->px, n->now) ||
+	    n->now < MAX(g->px.since, g->px.leader_seen) + STRANDED_LEASES * n->opt.lease_us)
+		return;
+	log_info("group %llu: this replica is empty and has no leader; fetching the rows from any other replica",
+	         (unsigned long long)g->id);
+	log_replica_new(n, g, ROWS_LOG_ONLY, true);
+	log_begin_slot(n, g, g->config.slot, &g->config);
 }
 
 static void drop_store(struct node *n, struct group *g)

@@ -321,6 +321,7 @@ void replica_tick_group(struct node *n, struct group *g)
 		glog_forget(&g->log,
 		            g->meta.applied); /* only members that are away lag, and sum_memory will not see g */
 	reply_expire(n, g);
+	log_replica_if_stranded(n, g);
 	if ((g->chosen > g->submitted.slot && (!group_is_rowless(g) || group_is_log_only(g))) || g->batch != NULL ||
 	    g->repair != NULL || px_wants_flush(&g->px))
 		turn_changed(n, g);

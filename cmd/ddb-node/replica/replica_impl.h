@@ -563,6 +563,7 @@ bool log_replica_named(const struct group *g, uint32_t replica);  /* is that mem
 void log_replica_begin(struct node *n, struct group *g, uint32_t replica);
 /* A storage replica drops its store, and awaits a snapshot.  A checkpoint must have all that it knows to be chosen. */
 void log_replica_discard_rows(struct node *n, struct group *g);
+void log_replica_if_stranded(struct node *n, struct group *g); /* an empty member without a leader seeks its rows */
 void log_replica_send_want(struct node *n, const struct group *g, uint32_t to, struct msg_log_want m); /* addresses m */
 void log_replica_on_want(struct node *n, struct bytes body);
 void log_replica_on_told(struct node *n, struct bytes body);

@@ -13,7 +13,7 @@ static const struct {
 	unsigned traits; /* unless its phase withholds them */
 	unsigned next;   /* the rows that it can have next */
 } rows_table[ROWS_STATES] = {
-	[ROWS_LOADED]     = { STATE_APPLIES | HAS_AND_SERVES, TO(ROWS_UNLOADED) | TO(ROWS_DISCARDING) },
+	[ROWS_LOADED]     = { STATE_APPLIES | HAS_AND_SERVES, TO(ROWS_UNLOADED) | TO(ROWS_LOG_ONLY) | TO(ROWS_DISCARDING) },
 	[ROWS_UNLOADED]   = { STATE_APPLIES,                  TO(ROWS_LOADED) },
 	[ROWS_UNBORN]     = { STATE_HAS_ROWS,                 TO(ROWS_LOADED) | TO(ROWS_UNLOADED) | TO(ROWS_MISSING) },
 	[ROWS_MISSING]    = { STATE_ROWLESS,                  TO(ROWS_LOADED) },

@@ -176,6 +176,38 @@ static void check_recovery(uint64_t digest)
 	CHECK_INT(digest_on(5), digest);
 }
 
+/* Node 5 is a member, but gets its replica only when the leader is gone.  Only the log replica 4 has the newest entries. */
+TEST(an_empty_member_without_a_leader_fetches_rows_from_a_former_member)
+{
+	struct buf config = { 0 };
+	uint64_t digest, slot;
+	const char *why;
+
+	begin(5);
+	configure("124l");
+	node_down(5);
+	configure("154l");
+	change_items();
+	digest = digest_on(1);
+	slot = on(1)->config.slot;
+	wire_config_to_entry(&config, &on(1)->config, 0);
+	node_down(1);
+	node_down(2);
+	boot(&w.peer[4]);
+	CHECK(create_group(up(5)->n, &(struct msg_group_create){ .group = BASE, .table = TABLE, .schema = 1, .incarnation = 5,
+		.config = buf_view(&config), .config_slot = slot }, &why) != NULL);
+	name_non_members(5, "3");
+	run(SECONDS(6));
+	node_down(5);
+	boot(&w.peer[4]);
+	name_non_members(5, "3");
+	CHECK_INT(leader(BASE)->id, 5);
+	run(SECONDS(1));
+	CHECK_INT(digest_on(5), digest);
+	buf_fini(&config);
+	stop();
+}
+
 TEST(members_without_rows_and_leader_fetch_them_from_a_former_member)
 {
 	uint64_t digest;
@@ -320,7 +352,8 @@ TEST(an_entry_that_was_never_chosen_is_not_supplied)
 CHECK_MAIN(X(a_log_replica_brings_the_rows_of_a_lagging_member_up_to_date) X(the_entries_come_in_pages)
            X(rows_that_count_as_lost_are_repaired_when_a_former_member_is_named)
            X(an_older_copy_is_not_used_if_no_log_reaches_it) X(rows_are_not_reported_as_lost_while_a_source_is_silent)
-           X(members_without_rows_and_leader_fetch_them_from_a_former_member)
+           X(an_empty_member_without_a_leader_fetches_rows_from_a_former_member)
+	X(members_without_rows_and_leader_fetch_them_from_a_former_member)
            X(a_third_log_closes_the_gap_between_those_rows_and_their_logs) X(the_catalogue_finds_them_without_autoadmin)
            X(an_unreadable_entry_is_fetched_again_before_an_older_snapshot_is_taken)
            X(a_snapshot_leaves_the_entries_that_are_known_to_be_chosen)
