@@ -53,12 +53,14 @@ bool survival_permits(const struct sim *s, const struct loss *loss);
 /* Ends the run if the last copy of something is gone that no fault has destroyed.  Call it before a fault, too. */
 void survival_check(struct sim *s);
 void survival_changed(struct sim *s, const struct model_group *g); /* a configuration is chosen */
-/* m is installing a snapshot that its log does not reach, so it loses that log (README, Limits). */
-void survival_skipping(const struct machine *m, struct model_group *g);
+/* The replica is installing a snapshot, and so skips entries (README, Limits). */
+void survival_skipping(const struct machine *m, const struct group *replica, struct model_group *g);
 void survival_excuse(struct sim *s); /* after a fault: note the records and entries that it has destroyed */
 
 /* --- past.c */
 void past_check_copies(struct sim *s, const struct model_group *g, uint64_t replayed_from);
-void past_excuse(struct sim *s, const struct model_group *g, const struct holding *certain); /* one for each machine */
+/* The records of these slots count as destroyed unless they are certain.  `certain` has a holding for each machine. */
+void past_excuse(struct sim *s, const struct model_group *g, const struct holding *certain, uint64_t first,
+                 uint64_t last);
 
 #endif

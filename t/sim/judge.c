@@ -321,8 +321,8 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 	}
 	books_held(m, g);
 	full_judge(m, g, w);
-	if (g->state.phase == PHASE_INSTALLING && g->chosen < g->install.meta.applied && complete_is_archived(m->s, model))
-		survival_skipping(m, model);
+	if (g->state.phase == PHASE_INSTALLING && i < m->s->nbases && m->s->phase < PHASE_UNLIMITED)
+		survival_skipping(m, g, model);
 	if (g->px.state == PX_LEADER)
 		check_leader(m, g, i);
 	if (m->base[i] == 0 || m->disk.has_read_flip)    /* an entry that cannot be read is given up at once, with all before it */

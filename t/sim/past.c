@@ -204,15 +204,17 @@ static void find_certain(struct past_group *g, const struct machine *m, const st
 		g->v[i].found |= g->v[i].slot > applied && g->v[i].slot <= h.last;
 }
 
-void past_excuse(struct sim *s, const struct model_group *of, const struct holding *certain)
+void past_excuse(struct sim *s, const struct model_group *of, const struct holding *certain, uint64_t first, uint64_t last)
 {
 	struct past_group *g = begin_search(s, of);
 
 	for (uint32_t i = 0; g != NULL && i < s->nmachines; i++)
 		find_certain(g, &s->machine[i], of, certain[i]);
 	for (size_t i = 0; g != NULL && i < g->n; i++) {
-		s->count.destroyed_records += !g->v[i].found && !g->v[i].destroyed;
-		g->v[i].destroyed |= !g->v[i].found;
+		if (g->v[i].found || g->v[i].destroyed || g->v[i].slot < first || g->v[i].slot > last)
+			continue;
+		g->v[i].destroyed = true;
+		s->count.destroyed_records++;
 	}
 }
 

@@ -222,13 +222,15 @@ static void excuse_entries(struct sim *s, const struct holdings *all, struct mod
 		}
 }
 
-void survival_skipping(const struct machine *m, struct model_group *g)
+void survival_skipping(const struct machine *m, const struct group *replica, struct model_group *g)
 {
 	const struct holding own = holding_of(m, g, VIEW_POSSIBLE);
 	struct holdings all = gather(m->s, g, VIEW_CERTAIN);
 
 	all.v[m->index] = (struct holding){ 0 };
-	excuse_entries(m->s, &all, g, own.first, own.last);
+	past_excuse(m->s, g, all.v, own.slot + 1, MIN(own.last, replica->install.meta.applied));
+	if (replica->chosen < replica->install.meta.applied)
+		excuse_entries(m->s, &all, g, own.first, own.last);
 }
 
 void survival_excuse(struct sim *s)
@@ -245,7 +247,7 @@ void survival_excuse(struct sim *s)
 			s->count.destroyed_rows++;
 		}
 		excuse_entries(s, &all, g, 1, g->n);
-		past_excuse(s, g, all.v);
+		past_excuse(s, g, all.v, 1, g->n);
 	}
 }
 
