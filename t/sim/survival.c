@@ -161,6 +161,12 @@ static bool can_elect(const struct sim *s, const struct holdings *all, const str
 	return has_quorum(s, all, c) && (finished || has_quorum(s, all, c - 1));
 }
 
+/* The only member may be about to hand the group to this joiner, and then needs its vote. */
+static bool is_successor(const struct machine *m, const struct model_group *g)
+{
+	return model_config(g)->n == 1 && holding_of(m, g, VIEW_POSSIBLE).slot > 0;
+}
+
 static bool group_survives(const struct sim *s, const struct model_group *g, const struct loss *loss)
 {
 	struct holdings all = gather(s, g, VIEW_CERTAIN);
@@ -172,7 +178,8 @@ static bool group_survives(const struct sim *s, const struct model_group *g, con
 	victim->holes = holes;
 	if (loss->group == NULL)
 		*victim = (struct holding){ .proposed = victim->proposed };
-	survives = rows_exist(s, &all, g, blocks_may_lose(s, g)) && (loss->group != NULL || can_elect(s, &all, g));
+	survives = rows_exist(s, &all, g, blocks_may_lose(s, g)) &&
+	           (loss->group != NULL || (can_elect(s, &all, g) && !is_successor(loss->machine, g)));
 	holes_drop(holes);
 	return survives;
 }
