@@ -18,6 +18,7 @@ struct drain_check {
 	size_t damaged;    /* the same of groups that have lost rows, and need these replicas */
 	size_t unhealed;   /* the same of groups that lack a member, or wait for one that is down */
 	size_t roomless;   /* the same of groups that would take fewer writes with the new member */
+	size_t stalled;    /* the same of groups in which a copy has stalled */
 	unsigned lacks;    /* what the other replicas of its groups lack */
 };
 
@@ -54,6 +55,7 @@ static void count_stuck(struct autoadmin *a, void *arg, struct group_view *g)
 			check->outdated += move_target_has_place(g, a->nodes->v[i], from);
 	}
 	check->unled += g->leader == NULL;
+	check->stalled += g->p->progress.has_stalled;
 	count_lacking(a, check, g, target);
 	for (uint32_t i = 0; i < g->n; i++)
 		check->unhealed += g->node[i] == NULL || !node_is_up(g->node[i]);
@@ -85,6 +87,8 @@ const char *drain_check_obstacle(struct autoadmin *a, const struct autoadmin_nod
 	if (check.roomless > 0)
 		return "the node that is to take its replicas has a full disk, and so has another replica, so writes "
 		       "would be rejected after the move; add disk space, or stop the drain with --cancel";
+	if (check.stalled > 0)
+		return "the copy of one of its partitions has stalled; `ddb status` says what that is waiting for";
 	if (check.unarchived > 0)
 		return "the archive has yet to store writes that the new replicas have no log of, and is late; if "
 		       "`ddb status` shows that it is stalled, repair it, or drain with --force and risk a gap in it";

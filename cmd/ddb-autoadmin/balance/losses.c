@@ -70,7 +70,8 @@ static const char *remedy_for(const struct autoadmin *a, const struct autoadmin_
 	if (t == NULL)
 		return "dump the tables while the cluster runs, or use `ddb-archive recover`";
 	if (state_owner(a, t, NULL) != NULL)
-		return "delete the index, and add it again";
+		return "delete the index, and add it again; if its table is damaged too, rescue that first, or the new "
+		       "index cannot be filled";
 	return "restore a backup, or give them up with `ddb rescue`";
 }
 

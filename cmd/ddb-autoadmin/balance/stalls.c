@@ -68,6 +68,11 @@ static bool could_supply(const struct completeness *c, unsigned replica, struct 
 	                                  : !(lacks & (SAFETY_LACKS_ROWS | (l.lacks & SAFETY_LACKS_CHANGE_LOG)));
 }
 
+static void put_want_of_space(const struct autoadmin_node *n, struct buf *out)
+{
+	buf_fmt(out, "free disk space on node %s; add space, or delete items or tables", n->name);
+}
+
 static bool put_obstacle(const struct group_view *g, const struct completeness *c, struct laggard l, struct buf *out)
 {
 	const struct autoadmin_node *absent = NULL;
@@ -82,8 +87,7 @@ static bool put_obstacle(const struct group_view *g, const struct completeness *
 			absent = c->node[i];
 	}
 	if (c->p.replica[l.replica].accepts == SAFETY_READS)
-		buf_fmt(out, "free disk space on node %s; add space, or delete items or tables",
-		        c->node[l.replica]->name);
+		put_want_of_space(c->node[l.replica], out);
 	else if (absent != NULL && !has_whole_source)
 		buf_fmt(out,
 		        "node %s, %s: no replica that is up is complete, so bring that node back, and do not remove it",
@@ -129,6 +133,10 @@ static void describe_stall(struct autoadmin *a, const struct group_view *g, cons
 	buf_str(out, "; it is waiting for ");
 	if (put_obstacle(g, c, l, out))
 		return;
+	if (c->node[l.replica]->full) {
+		put_want_of_space(c->node[l.replica], out);
+		return;
+	}
 	if (source == NULL && g->leader != c->node[l.replica])
 		source = g->leader;
 	if (s == NULL)
@@ -201,7 +209,9 @@ void stalls_watch(struct autoadmin *a, const struct group_view *g, const struct 
 
 	if (advances(a, g, c, l) || w->advanced_at == 0 || !can_stall(g, c, l))
 		w->advanced_at = a->now;
-	else if (c->node[l.replica]->poll.status_at >= w->advanced_at + STALLS_MS &&
-	         (w->has_begun || !waits_for_turn(a, c, l)) && out->partitions++ == 0)
+	w->has_stalled = l.replica != SAFETY_NOBODY &&
+	                 c->node[l.replica]->poll.status_at >= w->advanced_at + STALLS_MS &&
+	                 (w->has_begun || !waits_for_turn(a, c, l));
+	if (w->has_stalled && out->partitions++ == 0)
 		describe_stall(a, g, c, l, &out->first);
 }

@@ -96,10 +96,11 @@ static void watch_repairs(struct autoadmin *a, struct autoadmin_node *n)
 	if (n->repairing > 0 ||
 	    (n->damaged_files == n->noted.damaged_files && n->repair_bytes == n->noted.repair_bytes))
 		return;
+	/* Holes may also have come with a snapshot.  Then nothing is wrong with this disk. */
 	events_say(a, "repair", n->name,
-	           "node %s has repaired damage in its files, with %llu bytes from other replicas; if this happens "
-	           "again, replace its disk",
-	           n->name, (unsigned long long)(n->repair_bytes - n->noted.repair_bytes));
+	           "node %s has repaired damage in its files, with %llu bytes from other replicas%s", n->name,
+	           (unsigned long long)(n->repair_bytes - n->noted.repair_bytes),
+	           n->damaged_files > n->noted.damaged_files ? "; if this happens again, replace its disk" : "");
 	n->noted.damaged_files = n->damaged_files;
 	n->noted.repair_bytes = n->repair_bytes;
 }

@@ -53,6 +53,7 @@ struct autoadmin_partition {
 		uint64_t last, highest; /* of its positions */
 		unsigned setbacks;
 		bool has_begun; /* it no longer waits for its turn */
+		bool has_stalled;
 		uint64_t advanced_at;
 	} progress;
 

@@ -14,7 +14,7 @@
 static struct fake_host host;
 static struct {
 	struct fake_replica {
-		bool exists, hangs;
+		bool exists, hangs, is_full;
 		struct msg_group_state state;
 		struct entry config;
 	} replica[FAKE_NODES_MAX + 1]; /* by node */
@@ -56,7 +56,8 @@ static inline void world_answer_status(const struct fake_call *c)
 	s.leading = c->peer == world.leader ? 2 : 0;
 	if (r->exists)
 		MSG_LIST_PUT(&groups, group_state, &s, MSG_VERSION);
-	FAKE_ANSWER(&host, c, node_state, .result = r->hangs ? RESULT_UNAVAILABLE : RESULT_OK, .incarnation = c->peer,
+	FAKE_ANSWER(&host, c, node_state, .result = r->hangs ? RESULT_UNAVAILABLE : r->is_full ? RESULT_DISK_FULL : RESULT_OK,
+	            .incarnation = c->peer,
 	            .groups = buf_view(&groups));
 	buf_fini(&groups);
 	buf_fini(&members);

@@ -123,7 +123,19 @@ TEST(a_known_obstacle_is_named_at_once)
 	fake_stop(&host);
 }
 
-CHECK_MAIN(X(a_slow_snapshot_is_no_stall_until_it_stops) X(a_snapshot_that_always_fails_at_the_same_point_is_a_stall)
+TEST(a_drain_to_a_full_disk_waits_for_space)
+{
+	world_start("ABCC");
+	nodes_find(host.a, C)->wanted = NODE_DRAINING;
+	world_run(2000);
+	world.replica[C + 1].is_full = true;
+	check_stalls_after_a_minute("it is waiting for free disk space on node d");
+	CHECK(world_status_has("the copy of one of its partitions has stalled"));
+	fake_stop(&host);
+}
+
+CHECK_MAIN(X(a_drain_to_a_full_disk_waits_for_space)
+           X(a_slow_snapshot_is_no_stall_until_it_stops) X(a_snapshot_that_always_fails_at_the_same_point_is_a_stall)
            X(applying_entries_is_no_progress_of_a_repair) X(a_replica_that_stops_applying_has_stalled)
            X(an_idle_group_and_a_node_that_is_down_are_no_stall) X(a_copy_that_waits_for_its_turn_is_no_stall)
            X(a_known_obstacle_is_named_at_once))
