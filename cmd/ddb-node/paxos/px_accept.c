@@ -342,10 +342,13 @@ void px_covered(struct px *px, uint64_t ballot, uint64_t now)
 	}
 	if (!px_consents(px, ballot))
 		return;
+	px->tries = 0;
+	/* Otherwise a follower with a long timeout would keep it, and lose every election. */
+	if (px->covered != ballot && px->state == PX_FOLLOWER)
+		px->wait = px_jitter(px);
 	px->covered = ballot;
 	px->leader = PX_BALLOT_REPLICA(ballot);
 	px->leader_seen = now;
-	px->tries = 0;
 	if (px->state == PX_INQUIRING) {
 		px->state = PX_FOLLOWER;
 		px->since = now;

@@ -197,6 +197,19 @@ TEST(a_lease_forbids_promises_to_others)
 	CHECK(!px_consents(&px, B(1, 1)) && px.covered == 0);
 }
 
+TEST(a_follower_draws_its_timeout_once_for_each_leader)
+{
+	uint64_t drawn;
+
+	begin_at(B(1, 1), 0);
+	CHECK(px.wait >= 2 * options.election_us); /* at a start, the previous leader comes first */
+	px_covered(&px, B(1, 1), 1000000);
+	drawn = px.wait;
+	CHECK(drawn >= options.election_us && drawn < 2 * options.election_us);
+	px_covered(&px, B(1, 1), 1200000);
+	CHECK_INT(px.wait, drawn);
+}
+
 TEST(what_was_granted_stands_although_a_list_leaves_the_group_out)
 {
 	begin_at(B(1, 1), 0);
@@ -542,7 +555,7 @@ CHECK_MAIN(
 	X(accept_of_a_lower_ballot_is_refused) X(a_notice_of_chosen_slots_is_answered_only_when_it_is_repeated)
 	X(accepted_slots_are_not_written_twice) X(a_gap_is_answered_with_the_place_to_go_on)
 	X(a_higher_ballot_starts_again_behind_committed) X(committed_is_not_taken_beyond_what_is_here)
-	X(a_promise_leaves_after_its_record) X(a_lease_forbids_promises_to_others)
+	X(a_promise_leaves_after_its_record) X(a_lease_forbids_promises_to_others) X(a_follower_draws_its_timeout_once_for_each_leader)
 	X(what_was_granted_stands_although_a_list_leaves_the_group_out)
 	X(a_lease_does_not_stand_in_the_way_of_its_holder) X(a_restarted_acceptor_is_silent)
 	X(a_restarted_leader_releases_its_ballot_and_names_one_successor) X(a_restarted_leader_still_does_not_vote)
