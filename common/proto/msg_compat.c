@@ -106,8 +106,10 @@ static void rule_global_told(struct translation *t, struct msg_global_told *m)
 /* A router without `missed` would let TRIM_HORIZON pass over missing changes.  It is refused, or sent elsewhere. */
 static void rule_changes_page(struct translation *t, struct msg_changes_page *m)
 {
-	if (t->up)
+	if (t->up && m->result == RESULT_OK)
 		m->oldest_n = UINT16_MAX;
+	if (t->peer >= 10)
+		return;
 	if (t->peer < MSG_VERSION_HISTORY && m->missed == MSG_MISSED_LOST)
 		*m = (struct msg_changes_page){ .result = RESULT_TRIMMED };
 	else if (t->peer < MSG_VERSION_HISTORY && m->missed == MSG_MISSED_COPYING)

@@ -78,6 +78,8 @@ TEST(a_replica_that_is_behind_tells_its_slot)
 	CHECK_INT(msg_behind_slot(MSG_search, now), 77);
 	TWINS(changes_page, (.result = RESULT_BEHIND, .slot = 77), (.result = RESULT_NOT_READY, .text = text));
 	CHECK_INT(msg_behind_slot(MSG_changes, now), 77);
+	old = ENCODE(changes_page, 10, .result = RESULT_BEHIND, .slot = 77);
+	CHECK(bytes_eq(msg_compat_down(MSG_changes_page, now, 10, fresh()), old));
 	TWINS(global_told, (.result = RESULT_BEHIND, .slot = 77), (.result = RESULT_NOT_LEADER, .text = text));
 	TWINS(got, (.result = RESULT_NOT_LEADER), (.result = RESULT_NOT_LEADER));
 }
