@@ -69,7 +69,7 @@ static const char *role_name(const struct group_view *g, const struct replica_re
 	return role == SAFETY_LOG_MEMBER || (role == SAFETY_NON_MEMBER && s->role == PX_LOG) ? "log" : "follower";
 }
 
-/* `ddb node safe` describes the replica to data/safety.h from these fields. */
+/* `ddb node safe` describes the replica to safety/safety.h from these fields. */
 static void put_replica(struct autoadmin *a, struct json_write *w, const struct group_view *g,
                         const struct replica_report *s)
 {

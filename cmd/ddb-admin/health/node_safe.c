@@ -3,7 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "data/safety.h"
+#include "safety/safety.h"
 
 struct question {
 	const struct cluster_state *s;

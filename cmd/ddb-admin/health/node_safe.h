@@ -1,7 +1,7 @@
 /*
- * node_safe: describes each partition to data/safety.h, and explains why some nodes may not stop.  A member counts for
- * the quorum only if it accepts writes now: it responds, its disk works and has room, it keeps up, and it reaches its
- * leader.  The quorum must not need the nodes to carry a detour.
+ * node_safe: describes each partition to safety/safety.h, and explains why some nodes may not stop.  A member counts
+ * for the quorum only if it accepts writes now: it responds, its disk works and has room, it keeps up, and it reaches
+ * its leader.  The quorum must not need the nodes to carry a detour.
  * Does not: do I/O.
  */
 #ifndef ADMIN_HEALTH_NODE_SAFE_H

@@ -1,5 +1,5 @@
 /*
- * completeness: describes the replicas of a group to data/safety.h, from the reports of their nodes.  A replica is
+ * completeness: describes the replicas of a group to safety/safety.h, from the reports of their nodes.  A replica is
  * complete if it has, durably, its rows, its change log, and the entries that the archive has yet to store.
  * Source: cmd/ddb-autoadmin/balance/DESIGN, What is safe.
  */
@@ -7,7 +7,7 @@
 #define AUTOADMIN_COMPLETENESS_H
 
 #include "balance/group_view.h"
-#include "data/safety.h"
+#include "safety/safety.h"
 
 #define COMPLETENESS_ROUND_MS 15000 /* longer than a round of ddb-archive */
 

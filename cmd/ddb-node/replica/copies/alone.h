@@ -5,7 +5,7 @@
 #ifndef NODE_REPLICA_COPIES_ALONE_H
 #define NODE_REPLICA_COPIES_ALONE_H
 
-#include "data/safety.h"
+#include "safety/safety.h"
 #include "replica/replica.h"
 
 #define ALONE_END_ENTRIES 2 /* that follow those of the replica: a no-op and a configuration */

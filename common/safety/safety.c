@@ -1,4 +1,4 @@
-#include "data/safety.h"
+#include "safety/safety.h"
 
 #include <stddef.h>
 #include <sys/param.h>

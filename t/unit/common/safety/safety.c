@@ -1,5 +1,5 @@
 /* safety: what a partition has and serves without some replicas.  The members are A, B and C; D is no member. */
-#include "data/safety.h"
+#include "safety/safety.h"
 
 #include "check.h"
 

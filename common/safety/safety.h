@@ -6,8 +6,8 @@
  * For example, a member may be waiting for its rows while a former member is complete.
  * Source: cmd/ddb-autoadmin/balance/DESIGN, What is safe.  Does not: do I/O, or read a clock.
  */
-#ifndef COMMON_DATA_SAFETY_H
-#define COMMON_DATA_SAFETY_H
+#ifndef COMMON_SAFETY_SAFETY_H
+#define COMMON_SAFETY_SAFETY_H
 
 #include <stdbool.h>
 #include <stdint.h>
