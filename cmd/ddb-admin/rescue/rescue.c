@@ -278,8 +278,8 @@ static int finish(const struct rescue *r, bool reports)
 	option = home_option(r->home);
 	log_info("rescued; the report and the old files are in %s, and in the directory of that name of each node",
 	         saved);
-	log_info("start the cluster with `ddb up%s`.  Its items have one replica, so add nodes in two more zones at "
-	         "once: see AFTERWARDS in ddb-rescue(1)",
+	log_info("start the cluster with `ddb up%s`.  Its items have one replica until three zones have a node, so if "
+	         "zones are missing, add nodes at once: see AFTERWARDS in ddb-rescue(1)",
 	         option);
 	free(option);
 	free(saved);

@@ -413,8 +413,8 @@ bool rescue_report_save(const struct rescue *r)
 	put_section(&text, "Cancelled transactions, which the lost nodes may have committed", &p->cancelled);
 	buf_fmt(&text, "\nOpen transactions that are committed whole: %zu.\n", p->committed);
 	if (p->damaged.n > 0 || r->has_lost_rows)
-		buf_str(&text, "Streams LOSE the damaged records that no log can replace; their readers are told of "
-		               "the gap.\n");
+		buf_str(&text, "If records of a stream are damaged, and no log can replace them, they are LOST; "
+		               "readers are told of the gap.\n");
 	if (r->has_lost_rows || p->lost_logs.n > 0)
 		buf_str(&text,
 		        "`ddb-node --rows` prints the items that the old files still have; see ddb-rescue(1).\n");
