@@ -335,7 +335,7 @@ static void on_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes b
 	if (r == RESULT_OK)
 		host_core_allow_formats(h, m.level);
 	if (r == RESULT_OK || r == RESULT_NOT_READY)
-		service_raise_level(h->node, m.level);
+		replica_raise_level(h->node, m.level);
 	answer_done(h, conn, rid, r);
 }
 

@@ -210,7 +210,7 @@ static bool open_core(struct host *h, struct identity *id, const struct host_opt
 		return false;
 	memcpy(wal.cluster, h->d->cluster.id, 16);
 	options.replica.boot_id = h->boot_id;
-	options.service.level = h->d->cluster.level;
+	options.replica.level = h->d->cluster.level;
 	h->identity = id;
 	h->level = 0; /* a log and a store that are opened again know no level */
 	host_core_allow_formats(h, h->d->cluster.level);

@@ -192,7 +192,7 @@ static void start(struct process *p)
 
 	h->boot_id[0] = (char)('a' + h->boots % 26);
 	options.replica.boot_id = h->boot_id;
-	options.service.level = h->level;
+	options.replica.level = h->level;
 	h->core = node_new(&env, &options, &io, &wal, &store, p->w->now, &lost);
 	if (h->core == NULL || lost)
 		world_fail("%s: node %u does not recover", p->region->name, p->index);
@@ -230,7 +230,7 @@ static void obey(struct host *h, uint64_t call, unsigned type, struct bytes body
 	if (done.result == RESULT_OK && type == MSG_level && msg_get_level(body, &m, MSG_VERSION) &&
 	    m.level > h->level) {
 		h->level = m.level;
-		service_raise_level(h->core, m.level);
+		replica_raise_level(h->core, m.level);
 	}
 	msg_put_done(&out, &done, MSG_VERSION);
 	net_answer(&h->p, call, MSG_done, buf_view(&out));

@@ -15,6 +15,7 @@
 void replica_options_default(struct replica_options *o)
 {
 	*o = (struct replica_options){
+		.level = FORMAT_LEVEL_LAST,
 		.lease_us = 1000000,
 		.drift_permille = 100,
 		.election_us = 300000,
@@ -39,6 +40,17 @@ void replica_options_default(struct replica_options *o)
 		.stream_bytes = (uint64_t)8 << 30,
 		.boot_id = "",
 	};
+}
+
+uint32_t replica_level(const struct node *n)
+{
+	return n->opt.level;
+}
+
+void replica_raise_level(struct node *n, uint32_t level)
+{
+	if (level > n->opt.level)
+		n->opt.level = level;
 }
 
 /* --- lifecycle ---------------------------------------------------------------------------------------------------- */

@@ -12,6 +12,7 @@
 #include "base/metrics.h"
 #include "log/wal.h"
 #include "proto/entry.h"
+#include "proto/format_level.h"
 #include "proto/paxos.h"
 #include "proto/result.h"
 #include "replica/awake.h"
@@ -59,6 +60,7 @@ struct node_env {
 };
 
 struct replica_options {
+	uint32_t level;                   /* the cluster's format level (proto/format_level.h) */
 	uint64_t lease_us;                /* 1 s */
 	uint32_t drift_permille;          /* a lease is held this much shorter and honoured this much longer; 100 */
 	uint64_t election_us;             /* 300 ms */
@@ -155,6 +157,8 @@ enum result replica_room_for(const struct node *n, const struct group *g);
  */
 bool replica_fenced(struct node *n, uint64_t epoch);
 void replica_bad_message(struct node *n); /* count a message that cannot be read */
+uint32_t replica_level(const struct node *n);
+void replica_raise_level(struct node *n, uint32_t level);
 uint64_t replica_retry_us(const struct node *n);
 bool replica_disk_healthy(const struct node *n);
 /* Whether other work than a sync of the log is stuck on the disk: the store's, for instance. */

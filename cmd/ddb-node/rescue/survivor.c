@@ -344,7 +344,7 @@ bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c,
 	if (s->disk == NULL || !survivor_open_store(s))
 		return false;
 	node_options_default(&o);
-	o.service.level = c->level;
+	o.replica.level = c->level;
 	o.service.lock_us = NEVER; /* rescue_tx.c knows more than the ledger */
 	o.replica.trim_bytes = o.replica.watermark_bytes = o.replica.archive_bytes = NEVER;
 	o.replica.stream_bytes = o.replica.stream_us = NEVER; /* the node's own limits apply when it starts */

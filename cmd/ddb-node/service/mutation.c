@@ -246,7 +246,7 @@ static struct bytes entry_of(const struct mutation *c, struct mutation_entry *p)
 		                                .key = system_row_view(&key),
 		                                .image = buf_view(&p->moves) });
 	entry = entry_write_around(&p->rows, c->timestamp, c->commit, p->nrows);
-	if (service_of(c->n)->opt.level >= FORMAT_LEVEL_ENTRY_GMAC)
+	if (replica_level(c->n) >= FORMAT_LEVEL_ENTRY_GMAC)
 		entry_prefer_gmac(&p->rows, entry);
 	return entry;
 }

@@ -16,7 +16,6 @@
 void service_options_default(struct service_options *o)
 {
 	*o = (struct service_options){
-		.level = FORMAT_LEVEL_LAST,
 		.hold_us = 5000000,
 		.lock_us = 2000000,
 		.ttl_pass_us = 10000000,
@@ -80,12 +79,6 @@ uint64_t service_vector_bytes(const struct node *n)
 void service_limit_vectors(struct node *n, uint64_t bytes)
 {
 	service_of(n)->opt.vector_bytes = bytes;
-}
-
-void service_raise_level(struct node *n, uint32_t level)
-{
-	if (level > service_of(n)->opt.level)
-		service_of(n)->opt.level = level;
 }
 
 void service_set_busy(struct node *n, bool busy)

@@ -7,13 +7,11 @@
 #define NODE_SERVICE_SERVICE_H
 
 #include "base/metrics.h"
-#include "proto/format_level.h"
 #include "replica/replica.h"
 #include "service/heat.h"
 #include "service/vector/vector_kernel.h"
 
 struct service_options {
-	uint32_t level;   /* the cluster's format level (proto/format_level.h) */
 	uint64_t hold_us; /* a write that backpressure has held for so long is refused; 5 s */
 	uint64_t lock_us; /* the ledger is queried about locks older than this; 2 s */
 	/* least interval between two passes over a group for expired items, or for tombstones; 10 s */
@@ -61,7 +59,6 @@ extern const struct replica_events service_events;
 struct service_metrics *service_metrics(struct node *n);
 void service_limit_vectors(struct node *n, uint64_t bytes); /* changes service_options.vector_bytes */
 uint64_t service_vector_bytes(const struct node *n);        /* in the cache for vector searches */
-void service_raise_level(struct node *n, uint32_t level);
 /*
  * While the event loop is saturated, partitions get no bursts beyond their caps (caps.h), and background work yields.
  */

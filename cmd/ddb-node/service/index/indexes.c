@@ -82,9 +82,9 @@ enum result indexes_set(struct node *n, struct group *g, struct bytes definition
 
 	if (r != RESULT_OK)
 		return r;
-	if (global && service_of(n)->opt.level < FORMAT_LEVEL_GLOBAL_TABLES)
+	if (global && replica_level(n) < FORMAT_LEVEL_GLOBAL_TABLES)
 		return RESULT_NOT_READY;
-	if (attr_has(definition, "VectorIndexes") && service_of(n)->opt.level < FORMAT_LEVEL_VECTOR_INDEXES)
+	if (attr_has(definition, "VectorIndexes") && replica_level(n) < FORMAT_LEVEL_VECTOR_INDEXES)
 		return RESULT_NOT_READY;
 	mutation_begin(&c, n, g);
 	mutation_row(&c, system_row_view(&key), definition);

@@ -57,7 +57,7 @@ void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, 
 	*f = (struct tx_finishing){ .n = n, .g = g, .txid = txid, .commit = commit, .time = commit ? time : 0 };
 	mutation_begin(&f->mutation, n, g);
 	f->mutation.apart = true;
-	f->mutation.commit = service_of(n)->opt.level >= FORMAT_LEVEL_COMMIT_TIMES ? f->time : 0;
+	f->mutation.commit = replica_level(n) >= FORMAT_LEVEL_COMMIT_TIMES ? f->time : 0;
 }
 
 void tx_finishing_fini(struct tx_finishing *f)

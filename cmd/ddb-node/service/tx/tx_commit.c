@@ -8,7 +8,7 @@
 
 static bool has_level(struct node *n)
 {
-	return service_of(n)->opt.level >= FORMAT_LEVEL_SHORT_TRANSACTIONS;
+	return replica_level(n) >= FORMAT_LEVEL_SHORT_TRANSACTIONS;
 }
 
 /* --- commit ------------------------------------------------------------------------------------------------------- */

@@ -150,7 +150,7 @@ static void send_outcome(struct node *n, const struct msg_tx_ask *m, uint8_t sta
 {
 	struct msg_tx_told told = { .txid = m->txid, .ledger_key = m->ledger_key, .state = state };
 
-	if (state != MSG_TX_COMMITTED || service_of(n)->opt.level < FORMAT_LEVEL_COMMIT_TIMES ||
+	if (state != MSG_TX_COMMITTED || replica_level(n) < FORMAT_LEVEL_COMMIT_TIMES ||
 	    !attr_u64(row, LEDGER_COMMIT, SERVICE_TIME_US_MAX, &told.time))
 		told.time = 0;
 	TURN_SEND(n, m->from, 0, tx_told, &told);

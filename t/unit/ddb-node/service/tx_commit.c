@@ -151,10 +151,10 @@ TEST(an_earlier_level_and_too_many_bytes_need_two_phases)
 	struct bench b;
 
 	start(&b);
-	service_of(b.n)->opt.level = FORMAT_LEVEL_SHORT_TRANSACTIONS - 1;
+	b.n->opt.level = FORMAT_LEVEL_SHORT_TRANSACTIONS - 1;
 	CHECK_INT(put_both(&b, 9, 1, "new"), RESULT_NOT_SUPPORTED);
 	CHECK_INT(inquire(&b, 9, 1, true), RESULT_NOT_READY);
-	service_raise_level(b.n, FORMAT_LEVEL_SHORT_TRANSACTIONS);
+	replica_raise_level(b.n, FORMAT_LEVEL_SHORT_TRANSACTIONS);
 	memset(large, 'x', 400000);
 	for (int i = 0; i < 14; i++) {
 		snprintf(key, sizeof key, "k%d", i);

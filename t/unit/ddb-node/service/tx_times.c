@@ -63,7 +63,7 @@ TEST(below_its_level_a_commit_timestamp_moves_the_clock_but_is_not_written)
 	struct bench b;
 
 	start(&b);
-	service_of(b.n)->opt.level = FORMAT_LEVEL_COMMIT_TIMES - 1;
+	b.n->opt.level = FORMAT_LEVEL_COMMIT_TIMES - 1;
 	CHECK_INT(prepare_one(&b, TX1, 1, MSG_OP_PUT, "k", "new"), RESULT_OK);
 	commit_time = WALL + HOUR;
 	CHECK_INT(FINISH(&b, TX1, true, "k"), RESULT_OK);

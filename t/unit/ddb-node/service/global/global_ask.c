@@ -81,14 +81,14 @@ TEST(nonsense_is_refused)
 TEST(a_group_becomes_global_only_at_the_format_level)
 {
 	start_plain(1);
-	w.opt.service.level = FORMAT_LEVEL_GLOBAL_TABLES - 1;
+	w.opt.replica.level = FORMAT_LEVEL_GLOBAL_TABLES - 1;
 	restart_all();
 	define(0, NULL);
 	send_definition(HERE, NULL);
 	CHECK_INT(await_result(), RESULT_NOT_READY);
 	put("x", "one", NULL);
 	CHECK_INT(seen("x").version.time, ITEM_VERSION_OLDEST);
-	service_raise_level(up(1)->n, FORMAT_LEVEL_GLOBAL_TABLES);
+	replica_raise_level(up(1)->n, FORMAT_LEVEL_GLOBAL_TABLES);
 	define(HERE, NULL);
 	put("x", "one", NULL);
 	CHECK(is_ours("x", "one"));
