@@ -1,8 +1,10 @@
 #!/usr/bin/env bats
 # A block is damaged on the only replica that is up to date, or on one that must apply a very large entry.
+# prepare: t/tools/earlier --all 8a0c43c8
 # bats file_tags=long
 load bash/helpers
 load bash/damage
+load bash/versions
 
 MARK=q7Zk2xW9vB4nM6tY
 STOPPED=()
@@ -14,11 +16,11 @@ teardown() {
 }
 
 # One item has a mark by which to find it in a run.
-start_with_items() {
+start_with_items() { # [OPTION...]
 	expect_faults
 	little_log
 	daemon_options ddb-autoadmin --one-partition
-	cluster_start
+	cluster_start "$@"
 	ddb node balance off
 	ddb create notes --key id
 	random_items old 1000 600 | ddb load notes
@@ -77,8 +79,7 @@ status_says() { # PATTERN
 	! ddb status >"$TEMP/status" 2>&1 && grep "$1" "$TEMP/status"
 }
 
-@test "the entries of a log replica and the rows of a replica that lags repair the only one that is up to date" {
-	start_with_items
+damage_the_only_current_replica() {
 	ddb node add b2 --zone "$(ddb node list --json | jq -r 'select(.name == "b").zone')"
 	hang b
 	wait_for replicas 'any(.role == "log" and .voting != false)'
@@ -86,6 +87,11 @@ status_says() { # PATTERN
 	write_until_trimmed a
 	flip_marked_item a
 	resume_all
+}
+
+@test "the entries of a log replica and the rows of a replica that lags repair the only one that is up to date" {
+	start_with_items
+	damage_the_only_current_replica
 	wait_for has_marked_item
 	wait_for replicas 'map(.node) | sort == ["a", "b", "c"]'
 	wait_for ddb status -q
@@ -94,14 +100,81 @@ status_says() { # PATTERN
 	assert_equal "$(ddb scan notes --count --consistent)" 1041
 }
 
-@test "without such a log the replica that lags inherits the hole, and a rescue keeps its older copy of the items" {
-	start_with_items
+@test "at format level 10 that repair waits, and status advises finishing the upgrade" {
+	start_with_items --format-level 10
+	damage_the_only_current_replica
+	wait_for status_says 'if its repair does not end, run .ddb upgrade finish.'
+	refute grep 'repaired, with' "$DDB_HOME/log/node-a.log"
+	wait_for ddb upgrade finish
+	wait_for has_marked_item
+	wait_for ddb status -q
+}
+
+items_and_records() {
+	ddb scan notes --consistent | sort
+	ddb tail notes --from start --once
+}
+
+is_unchanged() {
+	items_and_records | cmp - "$TEMP/before"
+}
+
+@test "after a snapshot, a stream's copy and a repair at format level 10, 8a0c43c8 has all items and records" {
+	local snapshots
+	need_release 8a0c43c8
+	start_with_items --format-level 10
+	ddb tail notes --enable --once
+	random_items early 100 600 | ddb load notes
+	wait_for applied
+	hang c
+	write_until_trimmed a
+	write_until_trimmed b
+	resume_all
+	wait_for grep -q 'installed a snapshot' "$DDB_HOME/log/node-c.log"
+	wait_for grep -q 'copying changes' "$DDB_HOME/log/node-c.log"
+	flip_marked_item a
+	run ! ddb-scrub run --level disk --limit-rate 1G
+	wait_for grep -q 'repaired, with' "$DDB_HOME/log/node-a.log"
+	random_items late 100 600 | ddb load notes
+	wait_for applied
+	wait_for replicas 'all(has("lacks") | not)'
+	items_and_records >"$TEMP/before"
+	[ "$(wc -l <"$TEMP/before")" -ge $((1241 + 280)) ]
+	ddb down
+	snapshots=$(grep -c 'installed a snapshot' "$DDB_HOME/log/node-c.log")
+
+	export PATH=$OLD:$PATH
+	ddb up -d --port "$DDB_PORT" 3>&-
+	wait_for is_unchanged
+	wait_for ddb status -q
+	ddb-scrub run --level sums --limit-rate 1G
+	# Every node has kept what it had, and has not just fetched it again.
+	refute grep 'copied its change log' "$DDB_HOME"/log/node-?.log
+	assert_equal "$(grep -c 'installed a snapshot' "$DDB_HOME/log/node-c.log")" "$snapshots"
+}
+
+damage_both_current_replicas() {
 	hang c
 	write_until_trimmed a
 	write_until_trimmed b
 	flip_marked_item a
 	flip_marked_item b
 	resume_all
+}
+
+@test "at format level 10 no snapshot has holes, and status advises finishing the upgrade before a rescue" {
+	start_with_items --format-level 10
+	damage_both_current_replicas
+	wait_for status_says 'damaged on every replica.*first run .ddb upgrade finish.'
+	refute grep 'without the rows that are damaged' "$DDB_HOME"/log/node-?.log
+	wait_for ddb upgrade finish
+	wait_for status_says 'node c has an older copy of them'
+	refute grep 'upgrade finish' "$TEMP/status"
+}
+
+@test "without such a log the replica that lags inherits the hole, and a rescue keeps its older copy of the items" {
+	start_with_items
+	damage_both_current_replicas
 	wait_for status_says 'node c has an older copy of them'
 	run ! ddb get notes marked --consistent
 	assert_output --partial 'damaged on the disks of all replicas'

@@ -153,15 +153,24 @@ sequence_at() { # FILE LINE
 	assert_equal "$(ddb scan copy | sort)" "$(ddb scan notes | sort)"
 }
 
+has_only_the_newest_record() {
+	[ "$(ddb tail notes --from start --once 2>/dev/null | jq -r .dynamodb.Keys.id.N)" = 0 ]
+}
+
 # bats test_tags=long
-@test "stream gaps: after a rollback, the earlier version reports the loss, too" {
+@test "stream gaps: at level 10 a gap costs the older records, and a rollback keeps the newer ones" {
 	need_release 8a0c43c8
 	fill_and_stop --replicas 1 --format-level 10
 	hurt a 200
 	ddb up -d --port "$DDB_PORT" 3>&-
-	wait_for has_gaps 2
+	wait_for has_gaps 1
+	ddb put notes '{"id":0}'
+	wait_for has_only_the_newest_record
 	ddb down
 	PATH=$OLD:$PATH ddb up -d --port "$DDB_PORT" 3>&-
 	wait_for has_output -F 'the stream of table notes has lost records' ddb events
 	wait_for eval "ddb tail notes --from start --once 2>&1 | grep 'no longer has the changes'"
+	ddb down
+	ddb up -d --port "$DDB_PORT" 3>&- # the earlier router cannot begin after a gap
+	wait_for has_only_the_newest_record
 }

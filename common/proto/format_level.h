@@ -46,6 +46,12 @@
 #define FORMAT_LEVEL_SIBLINGS 10u
 #define FORMAT_LEVEL_ENTRY_GMAC 10u  /* entries of version 3, whose state hash costs less (entry.h) */
 #define FORMAT_LEVEL_STREAM_TAGS 10u /* an earlier router would ignore a Deny that depends on one */
+/* links in change records, and gaps between segments; an earlier node would drop the segments before a gap */
+#define FORMAT_LEVEL_STREAM_GAPS 11u
+/* snapshots with holes, whose receiver retains its old rows; an earlier node would drop these */
+#define FORMAT_LEVEL_RETAINED_ROWS 11u
+/* logs that are extended backwards, or kept through a snapshot; an earlier node would skip or misjudge such entries */
+#define FORMAT_LEVEL_OLDER_ENTRIES 11u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

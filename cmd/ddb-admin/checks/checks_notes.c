@@ -41,9 +41,24 @@ static void note_faults(struct status *s)
 	buf_fini(&names);
 }
 
+/* Such a partition may need a snapshot with holes, or entries from other logs. */
+static bool has_hard_repair(const struct cluster_state *c)
+{
+	for (const struct cluster_state_partition *p = c->partitions; p < c->partitions + c->partitions_n; p++)
+		for (const struct cluster_state_replica *r = p->replicas; r < p->replicas + p->replicas_n; r++)
+			if (strcmp(r->damage, "-") != 0 || (c->leaderless > 0 && strcmp(r->lacks, "rows") == 0))
+				return true;
+	return false;
+}
+
 /* The first transaction creates the ledger. */
 static void note_level(struct status *s)
 {
+	if (s->state.level < FORMAT_LEVEL_OLDER_ENTRIES && has_hard_repair(&s->state))
+		checks_add(s, NOTE,
+		           "below format level %u, a partition cannot recover from older copies, or from a damaged "
+		           "replica; if its repair does not end, run `ddb upgrade finish`",
+		           FORMAT_LEVEL_OLDER_ENTRIES);
 	for (size_t i = 0; s->state.level < FORMAT_LEVEL_COMMIT_TIMES && i < s->state.tables_n; i++)
 		if (strcmp(s->state.tables[i], LEDGER_TABLE) == 0)
 			checks_add(s, NOTE,

@@ -6,7 +6,7 @@
 
 #define DRAIN_CHECK_OUTDATED                                                                                          \
 	"nodes of an earlier version could lose the records of a stream in a move, and cannot copy a partition that " \
-	"has lost items; upgrade the nodes first"
+	"has lost items; upgrade the nodes first, and run `ddb upgrade finish`"
 
 /* Why the drain of n does not get on, and what to do, for people.  NULL: it gets on, or is done. */
 const char *drain_check_obstacle(struct autoadmin *a, const struct autoadmin_node *n);

@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "control/level.h"
 #include "nodes/nodes.h"
+#include "proto/format_level.h"
 
 bool group_view_of(struct autoadmin *a, struct autoadmin_partition *p, const struct autoadmin_table *t,
                    struct group_view *g)
@@ -73,12 +75,7 @@ bool group_view_has_lost_rows(const struct group_view *g)
 
 bool group_view_can_copy_to(const struct group_view *g, const struct autoadmin_node *n)
 {
-	bool all_take_holes = peer_version(n->peer) >= MSG_VERSION_SOURCES;
-
-	for (uint32_t i = 0; i < g->n; i++)
-		all_take_holes &= g->node[i] == NULL || !node_is_up(g->node[i]) ||
-		                  peer_version(g->node[i]->peer) >= MSG_VERSION_SOURCES;
-	return all_take_holes || !group_view_has_lost_rows(g);
+	return !group_view_has_lost_rows(g) || level_may(n->a, FORMAT_LEVEL_RETAINED_ROWS);
 }
 
 bool group_view_is_current(const struct group_view *g, const struct autoadmin_node *n)

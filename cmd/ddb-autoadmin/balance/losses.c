@@ -1,9 +1,11 @@
 #include "balance/losses.h"
 
 #include "balance/group_view.h"
+#include "control/level.h"
 #include "data/ledger.h"
 #include "events/events.h"
 #include "events/troubles.h"
+#include "proto/format_level.h"
 #include "tables/tables_stream.h"
 
 enum loss { STREAM = 1, ENDED_STREAM = 2, TRIMMED_EARLY = 4, EXPIRED_EARLY = 8 };
@@ -99,8 +101,10 @@ static void report_damage(struct autoadmin *a, const struct group_view *g)
 		state_describe(a, g->t, &text);
 	else
 		buf_bytes(&text, name);
-	buf_fmt(&text, " are damaged on every replica, so scans and requests for their keys fail; %s",
-	        remedy_for(a, g->t));
+	buf_str(&text, " are damaged on every replica, so scans and requests for their keys fail; ");
+	if (!level_may(a, FORMAT_LEVEL_OLDER_ENTRIES))
+		buf_str(&text, "first run `ddb upgrade finish`, which lets nodes repair from older copies; otherwise ");
+	buf_str(&text, remedy_for(a, g->t));
 	name_older_copies(g, &text);
 	buf_str(&text, "; see DAMAGE in ddb-node(8)");
 	troubles_set(a, TROUBLES_DAMAGE, name, buf_view(&text));

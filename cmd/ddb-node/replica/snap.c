@@ -213,7 +213,8 @@ static void log_install(struct node *n, struct group *g, const struct store_meta
 {
 	uint64_t origin = wire_origin((struct bytes){ meta->config, meta->config_bytes });
 
-	g->install.keeps_log = log_fetch_has_chosen(n, g, meta->applied, origin);
+	g->install.keeps_log = n->opt.level >= FORMAT_LEVEL_OLDER_ENTRIES &&
+	                       log_fetch_has_chosen(n, g, meta->applied, origin);
 	replica_state_set_phase(n, g, PHASE_INSTALLING); /* first: the description says so */
 	group_describe(n, g, WAL_SEGMENT_INSTALLED, g->install.keeps_log ? g->log.base - 1 : meta->applied);
 	g->install.meta = *meta;
@@ -309,11 +310,12 @@ void snap_on_rows(struct node *n, struct bytes body)
 		take_chunk(n, &m, BYTES_NONE);
 }
 
+/* If we ignore the holes, the rows that follow them are out of sequence, and are rejected. */
 void snap_on_holes(struct node *n, struct bytes body)
 {
 	struct msg_snap_holes m;
 
-	if (msg_get_snap_holes(body, &m, MSG_VERSION) && m.to == n->self)
+	if (n->opt.level >= FORMAT_LEVEL_RETAINED_ROWS && msg_get_snap_holes(body, &m, MSG_VERSION) && m.to == n->self)
 		take_chunk(n,
 		           &(struct msg_snap_rows){
 				   .group = m.group, .from = m.from, .transfer = m.transfer, .seq = m.seq },

@@ -193,7 +193,8 @@ static void keep_log_for(struct node *n, const struct snap_out *s)
 static bool may_send_to(const struct node *n, const struct group *g, uint32_t replica)
 {
 	return n->store.ops->holes(n->store.ctx, g->id) == NULL ||
-	       (repair_is_stuck(n, g) && sources_understands(n, replica, MSG_snap_holes));
+	       (repair_is_stuck(n, g) && n->opt.level >= FORMAT_LEVEL_RETAINED_ROWS &&
+	        sources_understands(n, replica, MSG_snap_holes));
 }
 
 /* is_member: the receiver says that it is a storage member.  A former member's configuration may not show that. */

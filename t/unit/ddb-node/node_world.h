@@ -357,6 +357,15 @@ static void start_with(unsigned nodes, unsigned members)
 	create(BASE, TABLE, BYTES_NONE, BYTES_NONE, 1, members);
 }
 
+/* For the nodes that run, and for those that start later. */
+static inline void set_level(uint32_t level)
+{
+	w.opt.replica.level = level;
+	for (uint32_t id = 1; id <= w.nodes; id++)
+		if (up(id) != NULL)
+			up(id)->n->opt.level = level;
+}
+
 static inline void start(unsigned nodes)
 {
 	start_with(nodes, nodes);

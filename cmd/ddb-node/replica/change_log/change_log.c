@@ -44,7 +44,12 @@ static struct change_log_segment *find_segment(const struct change_log *h, uint3
 
 /* --- in the store ------------------------------------------------------------------------------------------------- */
 
-static void put_segment(const struct change_log_segment *c, struct store_meta *m)
+bool change_log_keeps_gaps(const struct node *n)
+{
+	return n->opt.level >= FORMAT_LEVEL_STREAM_GAPS;
+}
+
+static void put_segment(const struct node *n, const struct change_log_segment *c, struct store_meta *m)
 {
 	struct buf b = { 0 };
 
@@ -57,8 +62,9 @@ static void put_segment(const struct change_log_segment *c, struct store_meta *m
 	buf_u64(&b, c->bytes);
 	memcpy(m->config, b.p, b.n);
 	m->config_bytes = (uint32_t)b.n;
-	m->config_slot = (c->reach & 0xff) << 24 | (c->last & 0xff) << 16 | (uint64_t)c->trimmed_n << 8 | c->newest_n;
-	m->config_slot |= (~c->start & 0xff) << 32;
+	m->config_slot = (uint64_t)c->trimmed_n << 8 | c->newest_n;
+	if (c->reach != 0 || change_log_keeps_gaps(n))
+		m->config_slot |= (~c->start & 0xff) << 32 | (c->reach & 0xff) << 24 | (c->last & 0xff) << 16;
 	m->clock = c->reach != 0 ? change_log_time(c->reach) : covered_until(c);
 	buf_fini(&b);
 }
@@ -82,7 +88,7 @@ static bool get_segment(const struct store_meta *m, struct change_log_segment *c
 	c->newest = cur_u64(&in);
 	c->ended = cur_u64(&in);
 	c->bytes = cur_u64(&in);
-	c->start = change_log_at(c->begin, (uint8_t) ~(m->config_slot >> 32));
+	c->start = change_log_at(c->begin, (uint8_t)~(m->config_slot >> 32));
 	c->last = change_log_at(c->newest, last_n > 0 ? last_n : CHANGE_LOG_ENTRY_END);
 	c->reach = flags & BOUNDED ? change_log_at(m->clock, (uint8_t)(m->config_slot >> 24)) : 0;
 	c->readable = c->reach != 0 ? c->reach : change_log_after(covered_until(c));
@@ -94,7 +100,7 @@ static void submit_batch(struct node *n, const struct group *g, struct change_lo
 {
 	b->group = change_log_id(g->id, c->number);
 	b->meta.applied = ++c->batch;
-	put_segment(c, &b->meta);
+	put_segment(n, c, &b->meta);
 	n->store.ops->apply(n->store.ctx, b);
 }
 
@@ -183,7 +189,7 @@ void change_log_write(struct node *n, const struct group *g, struct change_log_s
 {
 	struct store_batch *b;
 
-	c->last = change_log_rows_link(rows, c->last);
+	c->last = change_log_rows_link(n, rows, c->last);
 	b = batch_of_rows(rows);
 	if (rows->newest_n > 0 || rows->newest != c->newest)
 		c->newest_n = rows->newest_n;
@@ -199,7 +205,7 @@ void change_log_mend(struct node *n, const struct group *g, struct change_log_se
 	struct system_key keys[2];
 	struct store_batch *b;
 
-	change_log_rows_link(rows, after);
+	change_log_rows_link(n, rows, after);
 	b = batch_of_rows(rows);
 	b->group = change_log_id(g->id, c->number);
 	n->store.ops->mend(n->store.ctx, b, change_log_range(after, until, keys));
@@ -219,22 +225,24 @@ void change_log_drop_broken(struct node *n, struct group *g)
 {
 	struct change_log *h = &g->change_log;
 
-	for (size_t i = 0; i < h->broken_n; i++)
-		n->store.ops->drop(n->store.ctx, change_log_id(g->id, h->broken[i]));
-	h->broken_n = 0;
+	while (h->broken_n > 0)
+		n->store.ops->drop(n->store.ctx, change_log_id(g->id, h->broken[--h->broken_n]));
 }
 
-static void drop_first(struct node *n, struct group *g, size_t count)
+static void remove_first(struct node *n, struct change_log *h, size_t count)
 {
-	struct change_log *h = &g->change_log;
-
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = 0; i < count; i++)
 		n->change_log_bytes -= h->v[i].bytes;
-		n->store.ops->drop(n->store.ctx, change_log_id(g->id, h->v[i].number));
-	}
 	h->n -= count;
 	if (h->n > 0)
 		memmove(h->v, h->v + count, h->n * sizeof *h->v);
+}
+
+void change_log_drop_first(struct node *n, struct group *g, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		n->store.ops->drop(n->store.ctx, change_log_id(g->id, g->change_log.v[i].number));
+	remove_first(n, &g->change_log, count);
 }
 
 static struct change_log_segment *place_segment(struct change_log *h, size_t at, struct change_log_segment c)
@@ -250,7 +258,7 @@ static struct change_log_segment *place_segment(struct change_log *h, size_t at,
 static uint32_t choose_number(struct change_log *h, size_t at)
 {
 	if (at < h->n && h->broken_n == 0) {
-		uint32_t number = at > 0 ? h->v[at - 1].number + 1 : h->v[0].number - ROOM;
+		uint32_t number = at > 0 ? h->v[at - 1].number + 1 : h->v[0].number - 2 * ROOM;
 
 		if (number < h->v[at].number && find_segment(h, number) == NULL)
 			return number;
@@ -331,11 +339,41 @@ static void mark_short(struct node *n, struct group *g, size_t at)
 	change_log_commit(n, g, &h->v[at]);
 }
 
-/* c has all changes up to `time`, but the next segment may not begin where it ends. */
-static void bound_segment(struct node *n, const struct group *g, struct change_log_segment *c, uint64_t time)
+/*
+ * The store keeps these segments, like broken ones, until the mark on the next one is durable.  That list is dropped
+ * from its end, so the oldest goes first, and a crash in between leaves the segment that shows the gap.
+ */
+void change_log_cut(struct node *n, struct group *g, size_t count)
 {
-	c->reach = change_log_after(MAX(time, covered_until(c)));
-	change_log_commit(n, g, c);
+	struct change_log *h = &g->change_log;
+
+	if (count == h->n) {
+		struct change_log_segment old = *last(h);
+
+		open_segment(n, g, old.stream, covered_until(&old))->ended = old.ended;
+	}
+	change_log_copy_stop(g);
+	for (size_t i = count; i > 0; i--)
+		MEM_PUSH(h->broken, h->broken_n, h->v[i - 1].number);
+	remove_first(n, h, count);
+	h->v[0].is_short = !h->v[0].lost;
+	change_log_commit(n, g, &h->v[0]);
+}
+
+/* c has all changes up to `time`, but the next segment may not begin where it ends.  This may drop c. */
+static void bound_segment(struct node *n, struct group *g, struct change_log_segment *c, uint64_t time)
+{
+	struct change_log *h = &g->change_log;
+
+	if (change_log_keeps_gaps(n)) {
+		c->reach = change_log_after(MAX(time, covered_until(c)));
+		change_log_commit(n, g, c);
+	} else if (c == last(h)) {
+		change_log_drop_first(n, g, h->n);
+		change_log_drop_broken(n, g);
+	} else {
+		change_log_cut(n, g, (size_t)(c - h->v) + 1);
+	}
 }
 
 /*
@@ -349,9 +387,9 @@ static void mark_broken(struct node *n, struct group *g, uint32_t number)
 
 	while (at > 0 && (h->v[at - 1].reach != 0 || h->v[at - 1].number > number))
 		at--;
+	mark_short(n, g, at);
 	if (at > 0)
 		bound_segment(n, g, &h->v[at - 1], 0);
-	mark_short(n, g, at);
 }
 
 /* The store keeps broken segments until the marks are durable.  Else a crash would make the rest look complete. */
@@ -399,10 +437,11 @@ void change_log_skip(struct node *n, struct group *g, uint64_t time)
 		c->is_short = true;
 		save_segment(n, g, c);
 	} else {
+		struct change_log_segment next = { .stream = c->stream, .start = change_log_after(time) };
+
+		next.is_short = true;
 		bound_segment(n, g, c, g->submitted.clock);
-		change_log_insert(n, g, h->n,
-		                  (struct change_log_segment){
-					  .stream = c->stream, .start = change_log_after(time), .is_short = true });
+		change_log_insert(n, g, h->n, next);
 	}
 	n->change_log_short = true;
 }
@@ -569,7 +608,7 @@ void change_log_forget(struct group *g)
 void change_log_drop(struct node *n, struct group *g)
 {
 	change_log_copy_stop(g);
-	drop_first(n, g, g->change_log.n);
+	change_log_drop_first(n, g, g->change_log.n);
 	change_log_drop_broken(n, g);
 	change_log_forget(g);
 }
@@ -578,8 +617,7 @@ void change_log_fini(struct node *n, struct group *g)
 {
 	struct change_log *h = &g->change_log;
 
-	for (size_t i = 0; i < h->n; i++)
-		n->change_log_bytes -= h->v[i].bytes;
+	remove_first(n, h, h->n);
 	change_log_copy_stop(g);
 	buf_fini(&h->rows.memory);
 	buf_fini(&h->row);
@@ -599,7 +637,7 @@ void change_log_trim(struct node *n, struct group *g, size_t count)
 		first->trimmed_n = first->begin == first[-1].newest ? first[-1].newest_n : 0;
 		change_log_commit(n, g, first);
 	}
-	drop_first(n, g, count);
+	change_log_drop_first(n, g, count);
 }
 
 /* Does the first segment only mark where a gap begins? */
@@ -634,7 +672,7 @@ static void trim_old(struct node *n, struct group *g, uint64_t time)
 		if (!begins_with_gap(h))
 			trim_first(n, g);
 		else if (h->v[1].begin < time)
-			drop_first(n, g, 1); /* the search goes on, for the last change of a quiet shard */
+			change_log_drop_first(n, g, 1); /* the search goes on, for the last change of a quiet shard */
 		else
 			break;
 	}
@@ -677,7 +715,8 @@ void change_log_tick(struct node *n)
 	for (g = n->groups; g != NULL; g = g->hh.next)
 		if ((g->change_log.n > 0 || g->meta.applied > 0) && change_log_is_ready(n, g)) {
 			trim_old(n, g, time);
-			g->change_log.retries = change_log_history(n, g) != MSG_HISTORY_WHOLE;
+			g->change_log.retries = change_log_keeps_gaps(n) &&
+			                        change_log_history(n, g) != MSG_HISTORY_WHOLE;
 			n->change_log_short |= g->change_log.retries;
 			if (g->change_log.latest != 0 && g->change_log.on == 0)
 				drop_items(n, g);

@@ -132,16 +132,33 @@ static void join_segments(struct node *n, struct group *g)
 	}
 }
 
+/* How many segments an earlier version would drop after a rollback.  0 also if the format level excludes that. */
+static size_t count_unfinished(const struct node *n, const struct change_log *h)
+{
+	size_t count = change_log_keeps_gaps(n) ? 0 : h->n - 1;
+
+	while (count > 0 && h->v[count - 1].reach == 0)
+		count--;
+	return count;
+}
+
 static void end_pass(struct node *n, struct group *g)
 {
 	struct change_log *h = &g->change_log;
+	bool unsure = h->copy->unsure;
+	size_t first;
 
-	if (!h->copy->unsure)
+	if (!unsure)
 		h->asked_non_members = h->copy->non_members;
-	h->copy_due = h->copy->unsure ? n->now + n->opt.retry_us : 0;
+	h->copy_due = unsure ? n->now + n->opt.retry_us : 0;
 	h->retries = false;
 	change_log_copy_stop(g);
 	join_segments(n, g);
+	first = count_unfinished(n, h);
+	if (first > 0 && !unsure) { /* the copy is over, so this gap would last */
+		h->v[first].lost = true;
+		change_log_cut(n, g, first);
+	}
 }
 
 /* --- asking ------------------------------------------------------------------------------------------------------- */
@@ -255,7 +272,8 @@ void change_log_copy_tick(struct node *n)
 			continue;
 		}
 		change_log_drop_broken(n, g);
-		if (h->copy == NULL && !h->retries && change_log_history(n, g) != MSG_HISTORY_COPYING)
+		if (h->copy == NULL && !h->retries && change_log_history(n, g) != MSG_HISTORY_COPYING &&
+		    count_unfinished(n, h) == 0)
 			continue;
 		n->change_log_short = true;
 		if (n->now >= h->copy_due)
@@ -300,6 +318,9 @@ static struct change_log_segment *segment_for(struct node *n, struct group *g, s
 			return before;
 		before->reach = start;
 		change_log_commit(n, g, before);
+	} else if (!change_log_keeps_gaps(n)) { /* no numbers would be free for a gap within the copy */
+		change_log_drop_first(n, g, i);
+		i = 0;
 	}
 	log_info("group %llu: copying changes from replica %u", (unsigned long long)g->id, m->from);
 	return change_log_insert(n, g, i,

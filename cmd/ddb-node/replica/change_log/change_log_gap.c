@@ -1,4 +1,7 @@
-/* Finds the gaps of a change log, and says how complete it is.  Source: cmd/ddb-node/replica/change_log/DESIGN, Gaps. */
+/*
+ * Finds the gaps of a change log, and says how complete it is.
+ * Source: cmd/ddb-node/replica/change_log/DESIGN, Gaps.
+ */
 #include <sys/param.h>
 
 #include "replica/replica_impl.h"

@@ -158,8 +158,11 @@ bool change_log_change_get(struct bytes raw, struct change_log_change *out); /* 
 /* Append to list what a page has of a record for this reader.  False: nothing. */
 bool change_log_change_list(struct bytes raw, enum change_log_reader reader, struct buf *list);
 void change_log_rows_add(struct change_log_rows *r, const struct change_log_change *c);
-/* Store in each row the position of the one before it, and `previous` in the first.  Returns that of the last. */
-uint64_t change_log_rows_link(struct change_log_rows *r, uint64_t previous);
+/*
+ * Store in each row the position of the one before it, and `previous` in the first, if the format level allows links.
+ * Returns the position of the last row.
+ */
+uint64_t change_log_rows_link(const struct node *n, struct change_log_rows *r, uint64_t previous);
 void change_log_rows_clear(struct change_log_rows *r);
 /*
  * Record the changes of the next entry for the store: call the first function once, then the second for each row.  That
@@ -177,6 +180,10 @@ void change_log_record_write(struct change_log_rows *out, const struct change_lo
 size_t change_log_record_prefetch(struct node *n, struct group *g, uint64_t slot, const struct entry *e);
 
 /* --- change_log.c */
+/* Does the format level allow links, and gaps after the first record?  See DESIGN, Below format level 11. */
+bool change_log_keeps_gaps(const struct node *n);
+/* Below that level a gap costs the segments before it.  Give up the first `count`, which may be all. */
+void change_log_cut(struct node *n, struct group *g, size_t count);
 /* Recovery has found this segment in the store. */
 void change_log_found(struct node *n, struct group *g, uint64_t id, const struct store_meta *m);
 void change_log_load(struct node *n, struct group *g); /* find out which stream the group has, unless known */
@@ -205,6 +212,7 @@ struct change_log_segment *change_log_insert(struct node *n, struct group *g, si
 /* Store the segment's description.  The change log is not complete until change_log_sync has made it durable. */
 void change_log_commit(struct node *n, const struct group *g, struct change_log_segment *c);
 bool change_log_sync(struct node *n, struct group *g); /* true: all that was committed is durable; else call it again */
+void change_log_drop_first(struct node *n, struct group *g, size_t count); /* it marks no gap */
 void change_log_drop_broken(struct node *n, struct group *g);
 /* Store its description and more rows.  Takes ownership of rows->memory. */
 void change_log_write(struct node *n, const struct group *g, struct change_log_segment *c,

@@ -114,12 +114,13 @@ void change_log_rows_add(struct change_log_rows *r, const struct change_log_chan
 	r->newest = m->time;
 }
 
-uint64_t change_log_rows_link(struct change_log_rows *r, uint64_t previous)
+uint64_t change_log_rows_link(const struct node *n, struct change_log_rows *r, uint64_t previous)
 {
 	for (const struct change_log_record *at = r->v; at < r->v + r->n; at++) {
 		uint8_t *key = r->memory.p + at->at;
 
-		store_u64(key + at->key_n + HEAD_SLOT_AT, previous);
+		if (change_log_keeps_gaps(n))
+			store_u64(key + at->key_n + HEAD_SLOT_AT, previous);
 		previous = change_log_position((struct bytes){ key, at->key_n });
 	}
 	return previous;

@@ -84,7 +84,7 @@ static void respond_by_position(struct node *n, struct group *g, const struct ms
 		if (records && gap.is_hole && h->v[gap.segment].holes == HOLES_UNEXAMINED)
 			return; /* we may have more than it seems; the request is repeated */
 		history = MAX(history, history_of_gap(&gap));
-		since = gap.until;
+		since = change_log_keeps_gaps(n) ? gap.until : gap.until | CHANGE_LOG_ENTRY_END;
 	}
 	while (i > 0 && h->v[i - 1].start > since)
 		i--;

@@ -185,6 +185,8 @@ enum log_fetch_result log_fetch_run(struct node *n, struct group *g, uint64_t sl
 	struct log_fetch *f = &g->log_fetch;
 	enum log_fetch_result result;
 
+	if (n->opt.level < FORMAT_LEVEL_OLDER_ENTRIES)
+		return LOG_FETCH_MISSING;
 	if (f->awaited != 0 && n->now >= f->due)
 		miss_source(f);
 	if (f->awaited != 0 || !may_extend(n, g))

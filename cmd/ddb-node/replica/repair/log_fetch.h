@@ -32,7 +32,7 @@ struct log_fetch { /* a part of struct group; zeroed at first */
 enum log_fetch_result {
 	LOG_FETCH_BUSY,
 	LOG_FETCH_DONE,
-	LOG_FETCH_MISSING, /* every source has responded, and none has the entries */
+	LOG_FETCH_MISSING, /* every source has responded, and none has the entries; or the format level is too low */
 	LOG_FETCH_UNSURE,  /* a source is silent or cannot be asked, or our log has no room */
 };
 

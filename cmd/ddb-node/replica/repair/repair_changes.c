@@ -131,10 +131,13 @@ static void replay_or_give_up(struct node *n, struct group *g, struct repair_rep
 	row_patch_close(&r->items);
 	c->holes = HOLES_LOST;
 	change_log_commit(n, g, c);
-	if (holes_of_segment(n, g, c) != NULL)
-		log_warn("group %llu: some records of its stream are damaged, and no other replica has them; readers "
-		         "will be told of the gap",
-		         (unsigned long long)g->id);
+	if (holes_of_segment(n, g, c) == NULL)
+		return;
+	log_warn("group %llu: some records of its stream are damaged, and no other replica has them; readers will be "
+	         "told of the gap",
+	         (unsigned long long)g->id);
+	if (!change_log_keeps_gaps(n))
+		change_log_cut(n, g, (size_t)(c - g->change_log.v) + 1);
 }
 
 void repair_changes_forget(struct repair_changes *r)

@@ -55,7 +55,7 @@ bool repair_replay_step(struct node *n, struct group *g, struct repair_replay *r
 		r->time = e.timestamp;
 		bytes += raw.n;
 	}
-	r->previous = change_log_rows_link(&made, r->previous);
+	r->previous = change_log_rows_link(n, &made, r->previous);
 	move_records(&made, r->time, records);
 	buf_fini(&scratch);
 	return ok;

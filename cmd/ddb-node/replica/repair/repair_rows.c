@@ -196,8 +196,7 @@ static void canvass_rows(struct node *n, struct group *g, struct repair_rows *r,
 	}
 	holes_intersect(&range, *next);
 	r->canvass.slot = g->log.base - 1;
-	if ((r->canvass.id != 0 || canvass_compare(n, g, &r->canvass, range)) &&
-	    canvass_fails(n, g, &r->canvass))
+	if ((r->canvass.id != 0 || canvass_compare(n, g, &r->canvass, range)) && canvass_fails(n, g, &r->canvass))
 		do_without_sources(n, g, r, range);
 }
 

@@ -297,6 +297,40 @@ TEST(the_thirteen_nodes_of_a_host_share_their_findings)
 	status_fini(&s);
 }
 
+static bool advises_finishing(unsigned level, const char *replica, unsigned leaderless)
+{
+	char none[] = "-", rows[] = "rows", repairing[] = "repairing";
+	struct cluster_state_replica r = { .damage = none, .lacks = none };
+	struct cluster_state_partition p = { .replicas = &r, .replicas_n = 1 };
+	bool found = false;
+
+	begin(3, "h", "");
+	if (strcmp(replica, "whole") != 0)
+		r.lacks = rows;
+	if (strcmp(replica, "damaged") == 0)
+		r.damage = repairing;
+	s.state.level = level;
+	s.state.leaderless = leaderless;
+	s.state.partitions = &p;
+	s.state.partitions_n = 1;
+	judge();
+	for (size_t i = 0; i < s.findings_n; i++)
+		found |= strstr(s.findings[i].text, "repair does not end, run `ddb upgrade finish`") != NULL;
+	s.state.partitions = NULL;
+	s.state.partitions_n = 0;
+	status_fini(&s);
+	return found;
+}
+
+TEST(a_repair_that_may_need_a_higher_level_gets_advice)
+{
+	CHECK(advises_finishing(10, "damaged", 0));
+	CHECK(advises_finishing(10, "empty", 1));
+	CHECK(!advises_finishing(10, "empty", 0));
+	CHECK(!advises_finishing(10, "whole", 1));
+	CHECK(!advises_finishing(11, "damaged", 1));
+}
+
 int main(int argc, char **argv)
 {
 	X(each_fault_of_a_host_fails_one_point) X(a_host_that_starts_fails_no_point)
@@ -306,5 +340,6 @@ int main(int argc, char **argv)
 	X(hosts_share_a_finding_if_they_share_its_command)
 	X(the_overview_of_thirty_hosts_fits_and_has_the_worst)
 	X(the_thirteen_nodes_of_a_host_share_their_findings)
+	X(a_repair_that_may_need_a_higher_level_gets_advice)
 	return check_failures > 0;
 }

@@ -1,6 +1,8 @@
 /* Gaps in a change log: what readers are told, and how replicas fill them. */
 #include "t/unit/ddb-node/replica/change_log/stream_world.h"
 
+#include "golden.h"
+
 /*
  * What a reader of put_numbers gets who goes on after each gap: "0-4 lost 10-24" are the numbers of the records, and
  * what the reader was told between them.
@@ -38,11 +40,6 @@ static const char *story(uint32_t id)
 	snprintf(text, sizeof text, "%.*s", b.n > 0 ? (int)b.n - 1 : 0, b.n > 0 ? (const char *)b.p + 1 : "");
 	buf_fini(&b);
 	return text;
-}
-
-static struct change_log *log_of(uint32_t id)
-{
-	return &replica_find(up(id)->n, BASE)->change_log;
 }
 
 static size_t count_remains(uint32_t id, uint64_t segment)
@@ -535,7 +532,7 @@ TEST(a_replica_without_rows_gives_its_records)
 }
 
 /* Clients cannot write to a hole, so these entries stand for some that were chosen just before the damage. */
-TEST(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own)
+static void write_over_lost_images(void)
 {
 	struct buf key = { 0 }, end = { 0 };
 
@@ -569,15 +566,218 @@ TEST(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own)
 		buf_fini(&ops);
 	}
 	run(10000000);
-	CHECK_STR(story(1), "0-20 lost 23-24");
-	CHECK_INT(log_of(1)->n, 2);
 	buf_fini(&key);
 	buf_fini(&end);
+}
+
+TEST(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own)
+{
+	write_over_lost_images();
+	CHECK_STR(story(1), "0-20 lost 23-24");
+	CHECK_INT(log_of(1)->n, 2);
+	stop();
+}
+
+/* --- format levels ------------------------------------------------------------------------------------------------ */
+
+#define OLD_LEVEL (FORMAT_LEVEL_STREAM_GAPS - 1)
+
+static size_t count_links(uint32_t id, uint64_t segment)
+{
+	struct store s = store_mem_store(up(id)->store);
+	struct store_meta meta;
+	struct store_cursor *c = s.ops->remains(s.ctx, segment, (struct hole){ 0 }, &meta);
+	struct bytes key, row;
+	size_t count = 0;
+
+	while (s.ops->next(c, &key, &row))
+		count += load_u64(row.p + 10) != 0;
+	s.ops->close(c);
+	return count;
+}
+
+/*
+ * An earlier version drops the segments with the flag 2, and all with lower numbers.  Checks that these lie before the
+ * node's own, which it has numbered from 4096, and that the others are in the old form.  Returns how many have the flag.
+ */
+static unsigned check_old_form(uint32_t id)
+{
+	const struct change_log *h = log_of(id);
+	unsigned unfinished = 0;
+
+	for (size_t i = 0; i < h->n; i++) {
+		uint64_t segment = change_log_id(BASE, h->v[i].number);
+		struct store_meta m;
+
+		CHECK(i == 0 || h->v[i - 1].number < h->v[i].number);
+		if (!store_mem_meta(up(id)->store, segment, false, &m) || m.applied == 0)
+			continue;
+		unfinished += (m.config[1] & 2) != 0;
+		CHECK(m.config[1] & 2 ? h->v[i].number < 4096 : m.config[1] < 8 && m.config_slot <= 0xffff);
+		CHECK_INT(count_links(id, segment), 0);
+	}
+	return unfinished;
+}
+
+static void check_old_stories(uint32_t nodes, const char *want, enum msg_history history)
+{
+	check_stories(nodes, want, history);
+	for (uint32_t id = 1; id <= nodes; id++)
+		CHECK_INT(check_old_form(id), 0);
+}
+
+TEST(below_level_11_only_an_unfinished_copy_has_a_reach_and_a_power_cut_hides_no_record)
+{
+	unsigned unfinished = 0;
+
+	for (unsigned steps = 0; steps < 60; steps += 2) {
+		first_level = OLD_LEVEL;
+		start_with_absence();
+		trim_logs();
+		use_small_pages();
+		boot(&w.peer[2]);
+		for (unsigned i = 0; i < 1000 && replica_metrics(up(3)->n)->snapshots_got.v == 0; i++) {
+			run(STEP_US);
+			check_old_form(3);
+		}
+		for (unsigned i = 0; i < steps; i++) {
+			run(STEP_US);
+			story(3);
+			unfinished += check_old_form(3);
+		}
+		node_free(up(3)->n);
+		fake_crash(&w.peer[2].disk, 0);
+		store_mem_crash(w.peer[2].store, some, &w.peer[2].disk);
+		boot(&w.peer[2]);
+		story(3);
+		run(10000000);
+		check_old_stories(3, "0-39", MSG_HISTORY_WHOLE);
+		stop();
+	}
+	CHECK(unfinished > 0);
+}
+
+TEST(below_level_11_a_lost_segment_costs_those_before_it)
+{
+	first_level = OLD_LEVEL;
+	start_with_absence();
+	damage_segment(1);
+	trim_logs();
+	boot(&w.peer[2]);
+	run(15000000);
+	check_old_stories(3, "lost 30-39", MSG_HISTORY_LOST);
+	restart_all();
+	run(3000000);
+	check_old_stories(3, "lost 30-39", MSG_HISTORY_LOST);
+	stop();
+}
+
+static unsigned copied_pages;
+
+static enum fate count_pages(const struct packet *p)
+{
+	struct msg_history_part m;
+
+	copied_pages += p->type == MSG_history_part &&
+	                msg_get_history_part((struct bytes){ p->body, p->n }, &m, MSG_VERSION) && m.changes.n > 0;
+	return DELIVER;
+}
+
+TEST(below_level_11_a_copy_that_ends_before_a_gap_is_dropped_and_not_repeated)
+{
+	first_level = OLD_LEVEL;
+	start_with_former_member();
+	damage_segment(0);
+	w.fate = count_pages;
+	boot(&w.peer[2]);
+	poll_for(8, 3);
+	check_old_stories(2, "lost 30-39", MSG_HISTORY_LOST);
+	CHECK(copied_pages > 0);
+	copied_pages = 0;
+	poll_for(30, 3);
+	CHECK_INT(copied_pages, 0);
+	stop();
+}
+
+TEST(below_level_11_holes_are_filled_and_one_that_stays_costs_its_segment)
+{
+	first_level = OLD_LEVEL;
+	start_with_changes(3);
+	lose_records(1, 3, 10);
+	run(5000000);
+	check_old_stories(3, "0-19", MSG_HISTORY_WHOLE);
+	for (uint32_t id = 1; id <= 3; id++)
+		lose_records(id, 5, 10);
+	run(15000000);
+	put_numbers(20, 25);
+	run(1000000);
+	check_old_stories(3, "lost 20-24", MSG_HISTORY_LOST);
+	stop();
+}
+
+TEST(below_level_11_an_entry_whose_old_image_is_lost_costs_the_records_before_it)
+{
+	first_level = OLD_LEVEL;
+	write_over_lost_images();
+	CHECK_STR(story(1), "lost 23-24");
+	CHECK_INT(check_old_form(1), 0);
+	stop();
+}
+
+TEST(segments_of_level_10_open_at_level_11_and_can_have_gaps_then)
+{
+	first_level = OLD_LEVEL;
+	start_with_changes(1);
+	set_level(FORMAT_LEVEL_STREAM_GAPS);
+	restart_all();
+	leader(BASE);
+	put_numbers(20, 25);
+	run(1000000);
+	CHECK_INT(count_links(1, change_log_id(BASE, log_of(1)->v[0].number)), 5);
+	lose_records(1, 5, 10);
+	run(1000000);
+	check_stories(1, "0-4 lost 10-24", MSG_HISTORY_LOST);
+	stop();
+}
+
+static void put_stored_segment(struct buf *text, const char *name, size_t index)
+{
+	struct store_meta m;
+
+	run(4 * STEP_US);
+	CHECK(store_mem_meta(up(1)->store, change_log_id(BASE, log_of(1)->v[index].number), false, &m));
+	buf_fmt(text, "%s clock %llx config_slot %llx config", name, (unsigned long long)m.clock,
+	        (unsigned long long)m.config_slot);
+	golden_line(text, "", (struct bytes){ m.config, m.config_bytes });
+}
+
+TEST(the_descriptions_of_segments_are_golden)
+{
+	struct change_log_segment like = { .stream = LABEL, .start = change_log_after(0x3000), .lost = true };
+	struct buf text = { 0 };
+
+	start(1);
+	set_level(OLD_LEVEL);
+	change_log_insert(up(1)->n, replica_find(up(1)->n, BASE), 0, like);
+	put_stored_segment(&text, "level-10", 0);
+	set_level(FORMAT_LEVEL_STREAM_GAPS);
+	like.start = change_log_at(0x2000, 3);
+	change_log_insert(up(1)->n, replica_find(up(1)->n, BASE), 0, like);
+	put_stored_segment(&text, "reach", 0);
+	CHECK(golden_same("t/golden/change_segment-v11.txt", &text));
+	buf_fini(&text);
 	stop();
 }
 
 /* clang-format off */
-CHECK_MAIN(X(records_that_no_replica_has_are_a_gap_between_intact_ones)
+CHECK_MAIN(X(below_level_11_only_an_unfinished_copy_has_a_reach_and_a_power_cut_hides_no_record)
+           X(below_level_11_a_lost_segment_costs_those_before_it)
+           X(below_level_11_a_copy_that_ends_before_a_gap_is_dropped_and_not_repeated)
+           X(below_level_11_holes_are_filled_and_one_that_stays_costs_its_segment)
+           X(below_level_11_an_entry_whose_old_image_is_lost_costs_the_records_before_it)
+           X(segments_of_level_10_open_at_level_11_and_can_have_gaps_then)
+           X(the_descriptions_of_segments_are_golden)
+           X(records_that_no_replica_has_are_a_gap_between_intact_ones)
            X(a_stream_begins_after_a_gap_that_has_expired)
            X(a_hole_costs_only_the_records_that_are_really_missing)
            X(records_of_an_earlier_version_stay_readable_around_a_gap)

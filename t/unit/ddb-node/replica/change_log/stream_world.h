@@ -38,6 +38,11 @@ static struct read *all(uint32_t id, uint64_t label)
 	return ask(id, &(struct msg_changes){ .group = BASE, .table = TABLE, .stream = label });
 }
 
+static inline struct change_log *log_of(uint32_t id)
+{
+	return &replica_find(up(id)->n, BASE)->change_log;
+}
+
 static struct msg_group_state state_of(uint32_t id, uint64_t group)
 {
 	struct msg_group_state m = { 0 };
@@ -112,9 +117,13 @@ static void damage_change_log(uint32_t id, uint64_t group)
 	CHECK(store_mem_damage(w.peer[id - 1].store, segment));
 }
 
+static uint32_t first_level = FORMAT_LEVEL_LAST;
+
 static void start_with_changes(unsigned nodes)
 {
 	start(nodes);
+	set_level(first_level);
+	first_level = FORMAT_LEVEL_LAST;
 	set_stream(1, LABEL, false);
 	put_numbers(0, 20);
 	run(1000000);

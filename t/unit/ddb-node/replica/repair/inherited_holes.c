@@ -1,6 +1,9 @@
 /* A snapshot carries the holes that no source can fill, and its receiver retains the older rows that it had there. */
 #include "repair_world.h"
 
+#include "cmd/ddb-node/store/retained_id.h"
+#include "golden.h"
+
 static unsigned hole_pages;
 static uint32_t cut_off;
 
@@ -254,7 +257,38 @@ TEST(rows_are_rejected_if_their_holes_have_not_arrived)
 	stop();
 }
 
-CHECK_MAIN(X(a_snapshot_leaves_the_accepted_entries_that_bring_retained_rows_up_to_date)
+TEST(a_snapshot_with_holes_waits_until_both_nodes_have_level_11)
+{
+	leave_one_current_replica();
+	set_level(FORMAT_LEVEL_RETAINED_ROWS - 1);
+	make_hole(1, LOW_KEYS);
+	boot(&w.peer[2]);
+	run(SECONDS(20));
+	CHECK_INT(up(1)->n->metrics.snapshots_sent.v, 0);
+	replica_raise_level(up(1)->n, FORMAT_LEVEL_RETAINED_ROWS);
+	run(SECONDS(10));
+	CHECK(hole_pages > 0);
+	CHECK_INT(up(3)->n->metrics.snapshots_got.v + retained_on(3), 0);
+	replica_raise_level(up(3)->n, FORMAT_LEVEL_RETAINED_ROWS);
+	run(SECONDS(10));
+	CHECK_INT(retained_on(3), 1);
+	CHECK(put_outside_holes() > 10);
+	stop();
+}
+
+TEST(the_ids_of_retained_rows_are_golden)
+{
+	struct buf text = { 0 };
+
+	for (uint32_t number = 0; number < 2; number++)
+		buf_fmt(&text, "group 7 number %u id %llx\n", number, (unsigned long long)retained_id(7, number));
+	CHECK(golden_same("t/golden/store-retained-v11.txt", &text));
+	buf_fini(&text);
+}
+
+CHECK_MAIN(X(a_snapshot_with_holes_waits_until_both_nodes_have_level_11)
+           X(the_ids_of_retained_rows_are_golden)
+           X(a_snapshot_leaves_the_accepted_entries_that_bring_retained_rows_up_to_date)
            X(the_other_keys_stay_writable_and_the_hole_outlasts_a_restart) X(a_current_copy_fills_the_inherited_hole_later)
            X(retained_rows_fill_the_hole_when_a_log_appears) X(a_snapshot_has_no_hole_if_another_replica_has_the_rows)
            X(many_holes_are_sent_in_pages)

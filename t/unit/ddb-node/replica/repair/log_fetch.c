@@ -2,6 +2,7 @@
 #include "repair_world.h"
 
 #include "data/catalogue.h"
+#include "golden.h"
 
 static uint32_t cut_off;   /* nothing reaches this node, or leaves it */
 static uint32_t unaware;   /* this node gets entries, but does not learn that they are chosen */
@@ -349,7 +350,89 @@ TEST(an_entry_that_was_never_chosen_is_not_supplied)
 	stop();
 }
 
-CHECK_MAIN(X(a_log_replica_brings_the_rows_of_a_lagging_member_up_to_date) X(the_entries_come_in_pages)
+/* --- format levels ------------------------------------------------------------------------------------------------ */
+
+/* Appends the slot of each record of this kind that the node has for the group, from a position on (ddb-wal(5)). */
+static void put_slots(struct buf *text, uint32_t id, unsigned kind, uint64_t position, uint64_t origin)
+{
+	const struct fake *disk = &w.peer[id - 1].disk;
+
+	for (const struct fake_file *f = disk->file; f < disk->file + FAKE_FILES; f++)
+		for (size_t at = 0; f->seq != 0 && at + 72 <= f->n; at += 8) {
+			const uint8_t *head = f->p + at;
+
+			if (memcmp(head, "wlR1", 4) == 0 && head[4] == kind && load_u64(head + 16) >= position &&
+			    load_u64(head + 24) == BASE)
+				buf_fmt(text, " %lld", (long long)(load_u64(head + 40) - origin));
+		}
+}
+
+/* The log replica 4 becomes a storage replica.  Slots count from the first of its log. */
+static void put_installation(struct buf *text, uint32_t level)
+{
+	uint64_t base, position, applied;
+
+	begin(4);
+	set_level(level);
+	configure("124l");
+	put_items(0, 3, "new");
+	base = on(4)->log.base;
+	position = wal_end(up(4)->n->wal);
+	configure("124");
+	buf_fmt(text, "level %u installed", level);
+	put_slots(text, 4, WAL_SEGMENT_INSTALLED, position, base);
+	applied = on(4)->meta.applied;
+	node_down(4);
+	boot(&w.peer[3]);
+	buf_fmt(text, " log after a restart %lld\n", (long long)(on(4)->log.base - base));
+	run(SECONDS(1));
+	CHECK_INT(on(4)->meta.applied, applied);
+	CHECK_INT(digest_on(4), digest_on(1));
+	stop();
+}
+
+/* Node 1 lacks the three entries after the rows of node 3.  Slots count from those rows. */
+static void put_fetched(struct buf *text)
+{
+	uint64_t position, rows;
+
+	begin(4);
+	set_level(FORMAT_LEVEL_OLDER_ENTRIES - 1);
+	node_down(2);
+	configure("14l3");
+	rows = on(3)->meta.applied;
+	node_down(3);
+	put_items(0, 3, "new");
+	trim_log(1);
+	make_hole(1, LOW_KEYS);
+	position = wal_end(up(1)->n->wal);
+	boot(&w.peer[2]);
+	run_polled(15, 1, "");
+	CHECK(holes_on(1) != NULL);
+	buf_str(text, "level 10 entries");
+	put_slots(text, 1, WAL_SEGMENT_ENTRY, position, rows);
+	set_level(FORMAT_LEVEL_OLDER_ENTRIES);
+	run_polled(10, 1, "");
+	check_repaired(1);
+	buf_str(text, "\nlevel 11 entries");
+	put_slots(text, 1, WAL_SEGMENT_ENTRY, position, rows);
+	buf_str(text, "\n");
+	stop();
+}
+
+TEST(older_entries_wait_for_level_11_and_their_records_are_golden)
+{
+	struct buf text = { 0 };
+
+	put_installation(&text, FORMAT_LEVEL_OLDER_ENTRIES - 1);
+	put_installation(&text, FORMAT_LEVEL_OLDER_ENTRIES);
+	put_fetched(&text);
+	CHECK(golden_same("t/golden/wal-slots-v11.txt", &text));
+	buf_fini(&text);
+}
+
+CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
+           X(a_log_replica_brings_the_rows_of_a_lagging_member_up_to_date) X(the_entries_come_in_pages)
            X(rows_that_count_as_lost_are_repaired_when_a_former_member_is_named)
            X(an_older_copy_is_not_used_if_no_log_reaches_it) X(rows_are_not_reported_as_lost_while_a_source_is_silent)
            X(an_empty_member_without_a_leader_fetches_rows_from_a_former_member)

@@ -390,7 +390,7 @@ TEST(stored_rows_and_records_are_golden)
 	CHECK(golden_same("t/golden/global_rows-v1.txt", &text));
 	buf_clear(&text);
 	put_stored(&text, "record", change_log_id(BASE, led(BASE)->change_log.v[0].number), true, false);
-	CHECK(golden_same("t/golden/change_links-v1.txt", &text));
+	CHECK(golden_same("t/golden/change_links-v11.txt", &text));
 	buf_fini(&text);
 	stop();
 }
