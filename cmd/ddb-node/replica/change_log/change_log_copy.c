@@ -110,7 +110,8 @@ static bool adjoins_next(const struct change_log *h, size_t i)
 
 /*
  * Where no gap is left, store the segments in the form that earlier versions keep.  It goes from the newest to the
- * oldest, as change_log_sync does, so that a crash in between hides no gap.
+ * oldest, as change_log_sync does, so that a crash in between hides no gap.  A later segment keeps its flag SHORT.
+ * That has no effect unless a power cut takes the copied segments before it, which must not look like trimming.
  */
 static void join_segments(struct node *n, struct group *g)
 {
@@ -119,11 +120,13 @@ static void join_segments(struct node *n, struct group *g)
 
 	for (size_t i = h->n; i-- > 0;) {
 		struct change_log_segment *c = &h->v[i];
-		bool closed = i > 0 && (c->is_short || c->lost) && !change_log_gap_is_before(h, i);
+		bool closed = i > 0 && c->lost && !change_log_gap_is_before(h, i);
 
 		ordered = ordered && (i + 1 == h->n || adjoins_next(h, i));
-		if (closed)
-			c->is_short = c->lost = false;
+		if (closed) {
+			c->is_short = true;
+			c->lost = false;
+		}
 		if (!closed && (!ordered || c->reach == 0))
 			continue;
 		if (ordered)

@@ -275,6 +275,25 @@ TEST(a_copy_that_is_reported_as_whole_survives_a_power_cut)
 	stop();
 }
 
+/* Segments are checkpointed one by one, so a power cut may take a copied one and leave the later one, as this drop does. */
+TEST(the_loss_of_a_copied_segment_does_not_look_like_trimming)
+{
+	start_with_changes(3);
+	log_trim_checkpoint(up(3)->n, replica_find(up(3)->n, BASE));
+	run(10 * STEP_US);
+	damage_change_log(3, BASE);
+	boot(&w.peer[2]);
+	run(5000000);
+	CHECK(log_of(3)->n == 2 && state_of(3, BASE).history == MSG_HISTORY_WHOLE);
+	up(3)->n->store.ops->drop(up(3)->n->store.ctx, change_log_id(BASE, log_of(3)->v[0].number));
+	run(STEP_US);
+	node_down(3);
+	boot(&w.peer[2]);
+	run(5000000);
+	check_numbers(all(3, LABEL), 0, 20);
+	stop();
+}
+
 TEST(replicas_wait_for_the_only_member_that_has_the_changes)
 {
 	start_with_changes(3);
@@ -658,7 +677,8 @@ TEST(a_replica_catches_up_on_no_more_deletes_at_once_than_its_disk_has_room_for)
 	stop();
 }
 
-CHECK_MAIN(X(a_change_has_the_item_before_and_after)
+CHECK_MAIN(X(the_loss_of_a_copied_segment_does_not_look_like_trimming)
+	X(a_change_has_the_item_before_and_after)
            X(what_changes_nothing_leaves_no_record)
            X(changes_of_one_item_follow_each_other)
            X(pages_continue_where_the_last_one_ended)

@@ -298,8 +298,8 @@ TEST(a_gap_that_is_filled_leaves_segments_that_earlier_versions_keep)
 	trim_logs();
 	boot(&w.peer[2]);
 	run(10000000);
-	check_descriptions(3, "segment 4096 flags 0 ordinals 10001;segment 4097 flags 0 ordinals 10001;"
-	                      "segment 4098 flags 0 ordinals 10001;segment 4225 flags 0 ordinals ff0000;");
+	check_descriptions(3, "segment 4096 flags 0 ordinals 10001;segment 4097 flags 1 ordinals 10001;"
+	                      "segment 4098 flags 1 ordinals 10001;segment 4225 flags 0 ordinals 0;");
 	stop();
 }
 
