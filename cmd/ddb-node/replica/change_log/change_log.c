@@ -88,7 +88,7 @@ static bool get_segment(const struct store_meta *m, struct change_log_segment *c
 	c->newest = cur_u64(&in);
 	c->ended = cur_u64(&in);
 	c->bytes = cur_u64(&in);
-	c->start = change_log_at(c->begin, (uint8_t) ~(m->config_slot >> 32));
+	c->start = change_log_at(c->begin, UINT8_MAX - (uint8_t)(m->config_slot >> 32));
 	c->last = change_log_at(c->newest, last_n > 0 ? last_n : CHANGE_LOG_ENTRY_END);
 	c->reach = flags & BOUNDED ? change_log_at(m->clock, (uint8_t)(m->config_slot >> 24)) : 0;
 	c->readable = c->reach != 0 ? c->reach : change_log_after(covered_until(c));
