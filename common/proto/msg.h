@@ -52,8 +52,7 @@ enum msg_history { MSG_HISTORY_WHOLE, MSG_HISTORY_LOST, MSG_HISTORY_COPYING, MSG
 enum msg_missed { MSG_MISSED_NOTHING, MSG_MISSED_TRIMMED, MSG_MISSED_LOST, MSG_MISSED_COPYING };
 /* Whether a replica keeps its log for a continuous archive. */
 enum msg_keeps { MSG_KEEPS_UNTOLD, MSG_KEEPS_NOTHING, MSG_KEEPS_UNARCHIVED };
-#define MSG_VERSION_NON_MEMBERS 11u /* from which a replica copies from them, and reports its progress */
-#define MSG_NON_MEMBERS_MAX 4u      /* in one log_need */
+#define MSG_NON_MEMBERS_MAX 4u /* in one log_need */
 /* The writes of clients for which a disk has room.  Versions before 10 take the third for the second. */
 enum msg_room { MSG_ROOM_FOR_ALL, MSG_ROOM_FOR_NOTHING, MSG_ROOM_FOR_DELETES };
 /* Why a replica should not lead, from the least to the most serious (cmd/ddb-node/replica/leadership/DESIGN). */
@@ -70,7 +69,11 @@ enum msg_unfitness {
 #define MSG_VERSION_REPAIR 10u /* from which nodes answer `repair_ask` and `file_suspect` */
 /* Whether damage has left holes in a replica.  LOST: no source has the rows. */
 enum msg_damage { MSG_DAMAGE_NONE, MSG_DAMAGE_REPAIRING, MSG_DAMAGE_LOST };
-#define MSG_VERSION_SOURCES 11u /* from which nodes answer `entries_want`, and take snapshots with holes */
+/*
+ * From this version on, a node copies from non-members and reports its progress.  It also responds to `entries_want`,
+ * and accepts snapshots with holes.
+ */
+#define MSG_VERSION_SOURCES 11u
 /*
  * What a replica has of a range of keys.  LATER: it cannot tell yet.  BEHIND: it has the range, but as of an earlier
  * slot than was asked for; versions before 11 say LATER instead, and take BEHIND for that.

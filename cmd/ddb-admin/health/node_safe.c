@@ -55,7 +55,10 @@ static const struct node_safe_link *break_between(const struct question *q, cons
 
 /* --- describing a partition --------------------------------------------------------------------------------------- */
 
-/* A node's own word on its disk is newer than autoadmin's, and earlier versions of autoadmin have none. */
+/*
+ * What a node itself reports about its disk is more recent than what autoadmin reports.  Earlier versions of autoadmin
+ * do not report it at all.
+ */
 static enum safety_service accepted_by(const struct question *q, const struct cluster_state_replica *x)
 {
 	if (!x->up || is_listed(q->seen->mute, q->seen->mute_n, x->node) || has_hung_disk(q, x->node))
@@ -118,8 +121,8 @@ static unsigned describe_partition(const struct question *q, const struct cluste
 /* --- the verdict -------------------------------------------------------------------------------------------------- */
 
 /* The nodes may also carry the traffic between members, so the links that they would break are compared, too. */
-static bool has_fewer_links(const struct question *q, const struct cluster_state_partition *p,
-                            enum safety_service after)
+static bool serves_less_than_now(const struct question *q, const struct cluster_state_partition *p,
+                                 enum safety_service after)
 {
 	struct safety_partition now;
 
@@ -182,7 +185,7 @@ unsigned node_safe(const struct cluster_state *s, const struct node_safe_seen *s
 		struct safety_verdict v = safety_without(&described,
 		                                         (struct safety_question){ SAFETY_STOPS, stopping, 0 });
 
-		if (v.safe && (seen->links_n == 0 || !has_fewer_links(&q, p, v.after)))
+		if (v.safe && (seen->links_n == 0 || !serves_less_than_now(&q, p, v.after)))
 			continue;
 		unsafe++;
 		if (v.lacks != 0)

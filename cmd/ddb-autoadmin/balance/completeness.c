@@ -76,7 +76,7 @@ static unsigned lacks_of_change_log(const struct autoadmin *a, const struct grou
 static bool has_unconfirmed_loss(const struct replica_report *s)
 {
 	return (s->history == MSG_HISTORY_LOST || s->damage == MSG_DAMAGE_LOST) &&
-	       peer_version(s->node->peer) >= MSG_VERSION_NON_MEMBERS &&
+	       peer_version(s->node->peer) >= MSG_VERSION_SOURCES &&
 	       memcmp(&s->non_members, &s->need.non_members, sizeof s->non_members) != 0;
 }
 
@@ -187,7 +187,7 @@ bool completeness_rests_on_joiner(const struct autoadmin *a, const struct group_
                                   const struct autoadmin_node *from)
 {
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
-		if (s->node != from && s->log_begins > 0 && group_view_member(g, s->node) < g->n)
+		if (s->node != from && s->log_begins > 0 && group_view_has_member(g, s->node))
 			return false;
 	return from->wanted != NODE_LOST && g->t != NULL && tables_stream_until(a, g->t) > autoadmin_wall_ms(a);
 }
@@ -219,7 +219,11 @@ struct safety_verdict completeness_without(const struct autoadmin *a, const stru
 	add_non_members(a, g, &c);
 	if (absence == SAFETY_GOES && is_forced(g, &c))
 		q.absence = SAFETY_GOES_FORCED;
-	for (uint32_t i = 0; joiner != NULL && i < g->n && completeness_rests_on_joiner(a, g, n); i++)
-		c.p.replica[i].lacks |= lacks_of_change_log(a, g, joiner);
+	if (joiner != NULL && completeness_rests_on_joiner(a, g, n)) {
+		unsigned lacks = lacks_of_change_log(a, g, joiner);
+
+		for (uint32_t i = 0; i < g->n; i++)
+			c.p.replica[i].lacks |= lacks;
+	}
 	return safety_without(&c.p, q);
 }

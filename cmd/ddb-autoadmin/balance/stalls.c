@@ -197,7 +197,7 @@ static bool advances(struct autoadmin *a, const struct group_view *g, const stru
 /* Earlier versions do not report how far their copies are.  The groups of a new table are not all created at once. */
 static bool can_stall(const struct group_view *g, const struct completeness *c, struct laggard l)
 {
-	return (l.lacks == 0 || peer_version(c->node[l.replica]->peer) >= MSG_VERSION_NON_MEMBERS) &&
+	return (l.lacks == 0 || peer_version(c->node[l.replica]->peer) >= MSG_VERSION_SOURCES) &&
 	       (g->t == NULL || g->t->serving || g->t->deleted);
 }
 

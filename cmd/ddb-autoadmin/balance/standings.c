@@ -47,7 +47,7 @@ static bool needs(struct autoadmin *a, const struct autoadmin_node *n, const str
 
 	if (!group_view_of(a, p, t, &g))
 		return true;
-	if (group_view_member(&g, n) == g.n)
+	if (!group_view_has_member(&g, n))
 		return false;
 	s = g.leader != NULL ? replicas_on(g.leader, p->group) : NULL;
 	if (!is_settled(n, s) || s->leading != 2)

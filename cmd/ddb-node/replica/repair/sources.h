@@ -32,7 +32,7 @@ uint32_t sources_count(const struct node *n, const struct group *g);
 struct source sources_at(const struct node *n, const struct group *g, uint32_t counter);
 /* Could there be a former member that autoadmin has not named yet?  Then nothing may be declared lost. */
 bool sources_may_grow(const struct node *n, struct group *g);
-bool sources_understands(const struct node *n, uint32_t replica,
-                         unsigned type); /* does its version know this message? */
+/* Does the version of the replica know this message? */
+bool sources_understands(const struct node *n, uint32_t replica, unsigned type);
 
 #endif

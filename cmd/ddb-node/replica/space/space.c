@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "data/catalogue.h"
+#include "replica/repair/sources.h"
 #include "replica/replica_impl.h"
 
 #define AWAIT_LEASES 5                 /* so long deletes on full disks wait for an exhausted member */
@@ -95,7 +96,7 @@ void space_report(const struct node *n, struct msg_process_state *out)
 /* Pauses came with the same version as this message. */
 static bool can_pause(const struct node *n, uint32_t replica)
 {
-	return n->env.understands == NULL || n->env.understands(n->env.ctx, replica, MSG_repair_ask);
+	return sources_understands(n, replica, MSG_repair_ask);
 }
 
 static enum msg_room room_of_member(const struct node *n, const struct group *g, uint32_t replica)
