@@ -1,9 +1,12 @@
 #include "balance/mover.h"
 
+#include <sys/param.h>
+
 #include "balance/completeness.h"
 #include "balance/move_target.h"
 #include "balance/moves.h"
 #include "balance/non_members.h"
+#include "balance/stalls.h"
 #include "control/discovery.h"
 #include "control/groups.h"
 #include "control/proposed.h"
@@ -11,10 +14,6 @@
 
 #define INQUIRIES_MAX 64 /* groups without a leader that one pass asks about */
 #define ASK_MS 300       /* between two requests about one group */
-
-/* A move may take this long, and the time for its rows at a tenth of a snapshot's lowest speed. */
-#define MOVE_MS 3600000
-#define MOVE_BYTES_PER_MS 300
 
 static bool may_ask(const struct autoadmin *a, struct group_view *g)
 {
@@ -151,11 +150,13 @@ static bool is_still_wanted(struct autoadmin *a, const struct group_view *g, con
 	return from->wanted != NODE_ACTIVE || group_view_leaving(g) == g->n;
 }
 
-/* A snapshot that never arrives must not hold the budget for ever. */
-static bool is_overdue(const struct autoadmin *a, const struct moving *m)
+/*
+ * A move that does not advance must not hold the budget for ever.  After its copy it has a minute to end, which is
+ * enough for a round of the archive.  A drain waits for as long as it takes.
+ */
+static bool is_alive(const struct autoadmin *a, const struct group_view *g, const struct moving *m)
 {
-	return m->move.reason != PLANNER_DRAIN &&
-	       a->now > m->begun_at + MOVE_MS + replicas_freshest(a, m->group)->bytes / MOVE_BYTES_PER_MS;
+	return m->move.reason == PLANNER_DRAIN || a->now < MAX(m->begun_at, g->p->progress.copying_at) + STALLS_MS;
 }
 
 /*
@@ -179,7 +180,7 @@ static struct autoadmin_node *continue_move(struct autoadmin *a, struct mover_pa
 		groups_join(a, to, g->p, g->t);
 	if (s == NULL || !non_members_can_join(g, s))
 		return to;
-	if (!is_overdue(a, m))
+	if (is_alive(a, g, m))
 		m->alive_at = a->now;
 	if (g->leader == from && (s->applied > 0 || from->wanted != NODE_ACTIVE) && next_leader(g, at, true) != NULL)
 		hand_over(a, g, next_leader(g, at, true));

@@ -201,7 +201,10 @@ static bool can_stall(const struct group_view *g, const struct completeness *c, 
 	       (g->t == NULL || g->t->serving || g->t->deleted);
 }
 
-/* In a large cluster a node reports seldom, so the minute is measured up to its last report. */
+/*
+ * In a large cluster a node reports seldom, so the minute is measured up to its last report.  Only the laggard is
+ * watched.  If that is a member without rows, the snapshot of a joiner may be advancing unseen.
+ */
 void stalls_watch(struct autoadmin *a, const struct group_view *g, const struct completeness *c, struct stalls *out)
 {
 	struct partition_progress *w = &g->p->progress;
@@ -212,6 +215,8 @@ void stalls_watch(struct autoadmin *a, const struct group_view *g, const struct 
 	w->has_stalled = l.replica != SAFETY_NOBODY &&
 	                 c->node[l.replica]->poll.status_at >= w->advanced_at + STALLS_MS &&
 	                 (w->has_begun || !waits_for_turn(a, c, l));
+	if (l.lacks != 0 && (!w->has_stalled || (l.lacks == SAFETY_LACKS_ROWS && l.replica < g->n)))
+		w->copying_at = a->now;
 	if (w->has_stalled && out->partitions++ == 0)
 		describe_stall(a, g, c, l, &out->first);
 }

@@ -55,6 +55,7 @@ struct autoadmin_partition {
 		bool has_begun; /* it no longer waits for its turn */
 		bool has_stalled;
 		uint64_t advanced_at;
+		uint64_t copying_at; /* when the group last had a copy that was not known to have stalled */
 	} progress;
 
 	bool promoted;        /* its log replica has got its turn to become a storage replica (log_replicas.c) */

@@ -21,6 +21,7 @@ static struct {
 	bool d_is_stale; /* its replicas have an old configuration, which names d */
 	bool d_is_damaged, c_copies; /* d has rows that it cannot load; c has no complete change log yet */
 	bool on_d[2]; /* d has joined the catalogue's group; the table's.  No snapshot ever arrives */
+	bool d_copies, d_has_rows; /* but its snapshot advances; or it has arrived after all */
 	unsigned leaves, splits;
 } world;
 
@@ -42,6 +43,10 @@ static void put_group(struct buf *out, uint32_t node, uint64_t group, uint32_t l
 	s.members = buf_view(&members);
 	if (node == D && world.d_is_damaged)
 		s.role = PX_LOG, s.applied = 5, s.damage = MSG_DAMAGE_REPAIRING;
+	if (node == D && world.d_copies)
+		s.copied = host.now;
+	if (node == D && world.d_has_rows)
+		s.applied = 5;
 	if (node == 3 && world.c_copies)
 		s.history = MSG_HISTORY_COPYING;
 	if (node < D || (node == D && world.on_d[group == TABLE_GROUP]))
@@ -177,10 +182,33 @@ TEST(a_long_snapshot_outlasts_the_healing_of_its_group)
 TEST(a_snapshot_that_never_arrives_is_given_up)
 {
 	start(false);
-	run_for(59 * MINUTE_MS);
+	run_for(3 * MINUTE_MS);
 	check_first_move_goes_on();
-	run_for(7 * MINUTE_MS);
+	run_for(2 * MINUTE_MS);
 	CHECK_INT(world.leaves, 1);
+	fake_stop(&host);
+}
+
+TEST(a_slow_snapshot_goes_on_for_as_long_as_it_advances)
+{
+	start(false);
+	world.d_copies = true;
+	run_for(90 * MINUTE_MS);
+	check_first_move_goes_on();
+	world.d_copies = false;
+	run_for(8 * MINUTE_MS);
+	CHECK_INT(world.leaves, 1);
+	fake_stop(&host);
+}
+
+TEST(a_move_that_does_not_end_after_its_snapshot_is_given_up)
+{
+	start(false);
+	world.d_has_rows = true;
+	run_for(MINUTE_MS);
+	check_first_move_goes_on();
+	run_for(2 * MINUTE_MS);
+	CHECK_INT(moves_of(host.a, CATALOGUE_GROUP)->stalled_to, D);
 	fake_stop(&host);
 }
 
@@ -270,7 +298,9 @@ TEST(a_partition_that_nobody_has_reported_yet_counts_for_its_first_members)
 	fake_stop(&host);
 }
 
-CHECK_MAIN(X(a_partition_that_nobody_has_reported_yet_counts_for_its_first_members)
+CHECK_MAIN(X(a_slow_snapshot_goes_on_for_as_long_as_it_advances)
+           X(a_move_that_does_not_end_after_its_snapshot_is_given_up)
+           X(a_partition_that_nobody_has_reported_yet_counts_for_its_first_members)
            X(an_empty_replica_that_takes_itself_for_a_member_has_to_leave)
            X(a_damaged_replica_stays_until_all_members_have_the_change_log)
            X(a_move_outlasts_a_time_without_passes) X(a_long_snapshot_outlasts_the_healing_of_its_group)
