@@ -21,7 +21,10 @@ static bool is_settled(const struct autoadmin_node *n, const struct replica_repo
 	return s != NULL && s->asked_at >= n->standing.since + SETTLE_MS;
 }
 
-/* n still votes, so a leader proves nothing.  All other members must be able to go on without it. */
+/*
+ * n still votes, so a leader proves nothing.  All other members must be able to go on without it.  They must also be a
+ * quorum of the chosen configuration, which they never are in a group of one or two, even while that is growing.
+ */
 static bool others_are_whole(const struct autoadmin *a, const struct autoadmin_node *n, const struct group_view *g,
                              uint64_t ballot)
 {

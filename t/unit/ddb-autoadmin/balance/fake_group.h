@@ -14,13 +14,16 @@
 static struct fake_host host;
 static struct {
 	struct fake_replica {
-		bool exists, hangs, is_full;
+		bool exists, hangs, is_full, was_told_to_retire;
+		uint8_t standing;
 		struct msg_group_state state;
 		struct entry config;
 	} replica[FAKE_NODES_MAX + 1]; /* by node */
 	struct entry config;
 	uint64_t slot; /* of that */
 	uint32_t leader;
+	bool only_proposes; /* no further configuration is chosen */
+	unsigned proposals;
 	void (*before_status)(uint32_t node);
 } world;
 
@@ -57,7 +60,7 @@ static inline void world_answer_status(const struct fake_call *c)
 	if (r->exists)
 		MSG_LIST_PUT(&groups, group_state, &s, MSG_VERSION);
 	FAKE_ANSWER(&host, c, node_state, .result = r->hangs ? RESULT_UNAVAILABLE : r->is_full ? RESULT_DISK_FULL : RESULT_OK,
-	            .incarnation = c->peer,
+	            .incarnation = c->peer, .standing = r->standing,
 	            .groups = buf_view(&groups));
 	buf_fini(&groups);
 	buf_fini(&members);
@@ -73,11 +76,15 @@ static inline void world_obey(const struct fake_call *c)
 		*r = (struct fake_replica){ .exists = true, .state.role = c->type == MSG_group_log ? PX_LOG : PX_STORAGE };
 		world_learn_config(r);
 	}
+	r->was_told_to_retire |= c->type == MSG_node_retire;
 	if (c->type == MSG_group_leave)
 		r->exists = false;
 	if (c->type == MSG_group_lead && msg_get_group_lead(c->body, &lead, MSG_VERSION))
 		world.leader = lead.target;
 	if (c->type != MSG_group_config || !msg_get_group_config(c->body, &config, MSG_VERSION) || config.expect_slot != world.slot)
+		return;
+	world.proposals++;
+	if (world.only_proposes)
 		return;
 	CHECK(entry_get(config.config, &world.config));
 	world.slot++;
