@@ -4,6 +4,7 @@
 
 #include "replica/replica_impl.h"
 #include "replica/rows/apply.h"
+#include "safety/safety.h"
 
 #define ROW_BYTES 48 /* what key and head add to an item */
 
@@ -95,13 +96,23 @@ void discard_count(struct group *g, const struct msg_log_told *m)
 			r->covering |= 1u << i;
 }
 
+/* A member that covers this replica counts as complete.  Of the others nothing is known, so they count as empty. */
+static bool can_do_without(const struct group *g, uint32_t self)
+{
+	struct safety_partition p = { .n = g->config.n };
+	struct safety_question q = { .absence = SAFETY_GOES };
+
+	for (uint32_t i = 0; i < p.n; i++) {
+		p.replica[i].accepts = g->space.round.covering >> i & 1 ? SAFETY_ALL : SAFETY_NOTHING;
+		q.without |= g->config.m[i].replica == self ? 1u << i : 0;
+	}
+	return q.without != 0 && safety_without(&p, q).safe;
+}
+
 /* Until the drop of the store is durable, a crash brings it back.  The log must continue it then. */
 bool discard_is_safe(struct node *n, const struct group *g)
 {
-	const struct discard_round *r = &g->space.round;
-
-	return (uint32_t)__builtin_popcount(r->covering) > g->config.n / 2 && r->chosen == g->chosen &&
-	       px_is_member(&g->config, n->self) && g->px.state == PX_FOLLOWER && g->px.nconfig == 1 &&
-	       group_has_rows(g) && g->repair == NULL && g->chosen > 0 && apply_rests(g) &&
+	return can_do_without(g, n->self) && g->space.round.chosen == g->chosen && g->px.state == PX_FOLLOWER &&
+	       g->px.nconfig == 1 && group_has_rows(g) && g->repair == NULL && g->chosen > 0 && apply_rests(g) &&
 	       g->checkpointed == g->chosen && standing_may_discard(n);
 }

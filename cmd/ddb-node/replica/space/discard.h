@@ -1,5 +1,5 @@
 /*
- * discard: finds out whether a quorum of other members has all that a paused replica would discard.
+ * discard: finds out whether the other members have all that a paused replica would discard.
  * Source: cmd/ddb-node/replica/space/DESIGN, Discarding outdated rows.  Does not: decide whether a discard pays.
  */
 #ifndef NODE_REPLICA_SPACE_DISCARD_H
