@@ -69,7 +69,7 @@ static const char *role_name(const struct group_view *g, const struct replica_re
 	return role == SAFETY_LOG_MEMBER || (role == SAFETY_NON_MEMBER && s->role == PX_LOG) ? "log" : "follower";
 }
 
-/* `ddb node safe` describes the replica to safety/safety.h from these fields. */
+/* `ddb node safe` passes "lack_bits" and "accepts" to safety/safety.h as they are. */
 static void put_replica(struct autoadmin *a, struct json_write *w, const struct group_view *g,
                         const struct replica_report *s)
 {
@@ -86,10 +86,12 @@ static void put_replica(struct autoadmin *a, struct json_write *w, const struct 
 	if (r.role == SAFETY_NON_MEMBER)
 		json_put_bool(w, "voting", false);
 	json_put_optional(w, "lacks", safety_lack_name(r.lacks));
-	if (r.lacks & (SAFETY_LACKS_SOME_ROWS | SAFETY_LACKS_LOST_ROWS))
+	if (r.lacks & SAFETY_LACKS_HOLES)
 		json_put_str(w, "damage", r.lacks & SAFETY_LACKS_LOST_ROWS ? "lost" : "repairing");
-	if (r.accepts == SAFETY_READS || r.accepts == SAFETY_DELETES)
-		json_put_str(w, "room", r.accepts == SAFETY_READS ? "none" : "deletes");
+	if (r.lacks != 0)
+		json_put_u64(w, "lack_bits", r.lacks);
+	if (r.accepts != SAFETY_ALL)
+		json_put_u64(w, "accepts", r.accepts);
 	if (s->log_begins > 1)
 		json_put_u64(w, "log_begins", s->log_begins);
 	json_write_object_end(w);

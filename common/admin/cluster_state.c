@@ -76,23 +76,37 @@ static void read_loss(struct json_read *r, struct cluster_state *s)
 	json_fields_object(r, m, ARRAY_LEN(m));
 }
 
+/* Earlier versions of autoadmin only name the worst lack.  They say "rows" also of a replica that has applied entries. */
+static unsigned lacks_named(const char *name, uint64_t applied)
+{
+	if (strcmp(name, "rows") == 0)
+		return applied > 0 ? SAFETY_LACKS_ENTRIES : SAFETY_LACKS_ROWS;
+	if (strcmp(name, "unarchived log") == 0)
+		return SAFETY_LACKS_LOG;
+	return strcmp(name, "-") != 0 ? SAFETY_LACKS_CHANGE_LOG : 0;
+}
+
 static void add_replica(struct json_read *r, void *arg)
 {
 	struct cluster_state *s = arg;
 	struct cluster_state_partition *p = &s->partitions[s->partitions_n - 1];
-	struct cluster_state_replica x = { .voting = true };
-	char *role = NULL;
+	struct cluster_state_replica x = { .voting = true, .accepts = SAFETY_ALL };
+	char *role = NULL, *lacks = NULL;
+	uint64_t applied = 0;
 	const struct json_field m[] = {
 		{ "node", .text = &x.node },         { "role", .text = &role },
-		{ "lacks", .text = &x.lacks },       { "up", .flag = &x.up },
+		{ "lacks", .text = &lacks },         { "up", .flag = &x.up },
 		{ "voting", .flag = &x.voting },     { "committed", .number = &x.committed },
-		{ "damage", .text = &x.damage },     { "room", .text = &x.room },
-		{ "applied", .number = &x.applied }, { "log_begins", .number = &x.log_begins }
+		{ "lack_bits", .number = &x.lacks }, { "accepts", .number = &x.accepts },
+		{ "applied", .number = &applied },   { "log_begins", .number = &x.log_begins }
 	};
 
 	json_fields_object(r, m, ARRAY_LEN(m));
 	x.leads = role != NULL && strcmp(role, "leader") == 0;
+	if (x.lacks == 0 && lacks != NULL)
+		x.lacks = lacks_named(lacks, applied);
 	free(role);
+	free(lacks);
 	MEM_PUSH(p->replicas, p->replicas_n, x);
 }
 
@@ -287,12 +301,8 @@ void cluster_state_fini(struct cluster_state *s)
 		free(s->nodes[i].wanted);
 	}
 	for (size_t i = 0; i < s->partitions_n; i++) {
-		for (size_t k = 0; k < s->partitions[i].replicas_n; k++) {
+		for (size_t k = 0; k < s->partitions[i].replicas_n; k++)
 			free(s->partitions[i].replicas[k].node);
-			free(s->partitions[i].replicas[k].lacks);
-			free(s->partitions[i].replicas[k].damage);
-			free(s->partitions[i].replicas[k].room);
-		}
 		free(s->partitions[i].replicas);
 	}
 	for (size_t i = 0; i < s->troubles_n; i++) {

@@ -6,6 +6,7 @@
 #define COMMON_ADMIN_CLUSTER_STATE_H
 
 #include "calls/rpc.h"
+#include "safety/safety.h"
 
 #define CLUSTER_STATE_DEPTH_MAX 64                   /* of the JSON */
 #define CLUSTER_STATE_BYTES_MAX ((size_t)2000 << 20) /* of the JSON: 1 KB for each partition that ddb-memds holds */
@@ -21,13 +22,12 @@ struct cluster_state_node {
 
 struct cluster_state_replica {
 	char *node;
-	char *lacks;  /* to be complete; "-": nothing */
-	char *damage; /* "repairing" or "lost"; "-": it has no holes */
-	char *room;   /* "deletes" or "none"; "-": it has room for all writes */
+	uint64_t lacks;   /* enum safety_lack */
+	uint64_t accepts; /* enum safety_service */
 	bool up, leads;
 	bool voting;        /* false: it is joining, or about to leave */
 	uint64_t committed; /* the last slot that it knows to be chosen */
-	uint64_t applied, log_begins;
+	uint64_t log_begins;
 };
 
 /* A partition of a table, of a global index, or the catalogue. */

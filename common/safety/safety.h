@@ -17,6 +17,8 @@
 
 enum safety_role { SAFETY_STORAGE_MEMBER, SAFETY_LOG_MEMBER, SAFETY_NON_MEMBER };
 
+/* The report of autoadmin has the numbers of the next two enums, so a released value must not change. */
+
 /* The requests that a partition serves, or for which a replica has room.  Each includes those before it. */
 enum safety_service { SAFETY_NOTHING, SAFETY_READS, SAFETY_DELETES, SAFETY_ALL };
 
@@ -31,8 +33,8 @@ enum safety_lack {
 	SAFETY_LACKS_SOME_ROWS = 1 << 6,   /* it has holes, and is repairing them */
 	SAFETY_LACKS_ROWS = 1 << 7,        /* it has none */
 };
-#define SAFETY_LACKS_ANY_ROWS \
-	(SAFETY_LACKS_ENTRIES | SAFETY_LACKS_LOST_ROWS | SAFETY_LACKS_SOME_ROWS | SAFETY_LACKS_ROWS)
+#define SAFETY_LACKS_HOLES (SAFETY_LACKS_LOST_ROWS | SAFETY_LACKS_SOME_ROWS)
+#define SAFETY_LACKS_ANY_ROWS (SAFETY_LACKS_ENTRIES | SAFETY_LACKS_HOLES | SAFETY_LACKS_ROWS)
 
 struct safety_replica {
 	enum safety_role role;

@@ -46,7 +46,7 @@ static bool has_hard_repair(const struct cluster_state *c)
 {
 	for (const struct cluster_state_partition *p = c->partitions; p < c->partitions + c->partitions_n; p++)
 		for (const struct cluster_state_replica *r = p->replicas; r < p->replicas + p->replicas_n; r++)
-			if (strcmp(r->damage, "-") != 0 || (c->leaderless > 0 && strcmp(r->lacks, "rows") == 0))
+			if (r->lacks & (c->leaderless > 0 ? SAFETY_LACKS_ANY_ROWS : SAFETY_LACKS_HOLES))
 				return true;
 	return false;
 }

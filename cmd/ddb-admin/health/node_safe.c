@@ -3,8 +3,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "safety/safety.h"
-
 struct question {
 	const struct cluster_state *s;
 	const struct node_safe_seen *seen;
@@ -15,7 +13,7 @@ struct reasons { /* of all unsafe partitions */
 	const char *awaited, *disk, *full;
 	bool several; /* are awaited */
 	const struct node_safe_link *link;
-	const struct cluster_state_replica *dependent;
+	const char *dependent, *lack; /* a member that stays, and what it lacks */
 };
 
 static bool is_listed(const char *const *names, size_t n, const char *node)
@@ -63,22 +61,7 @@ static enum safety_service accepted_by(const struct question *q, const struct cl
 {
 	if (!x->up || is_listed(q->seen->mute, q->seen->mute_n, x->node) || has_hung_disk(q, x->node))
 		return SAFETY_NOTHING;
-	if (strcmp(x->room, "none") == 0)
-		return SAFETY_READS;
-	if (strcmp(x->room, "deletes") == 0 || is_listed(q->seen->full, q->seen->full_n, x->node))
-		return SAFETY_DELETES;
-	return SAFETY_ALL;
-}
-
-static unsigned lacks_of(const struct cluster_state_replica *x)
-{
-	if (strcmp(x->damage, "-") != 0)
-		return strcmp(x->damage, "lost") == 0 ? SAFETY_LACKS_LOST_ROWS : SAFETY_LACKS_SOME_ROWS;
-	if (strcmp(x->lacks, "rows") == 0)
-		return x->applied > 0 ? SAFETY_LACKS_ENTRIES : SAFETY_LACKS_ROWS;
-	if (strcmp(x->lacks, "unarchived log") == 0)
-		return SAFETY_LACKS_LOG;
-	return strcmp(x->lacks, "-") != 0 ? SAFETY_LACKS_CHANGE_LOG : 0;
+	return MIN(x->accepts, is_listed(q->seen->full, q->seen->full_n, x->node) ? SAFETY_DELETES : SAFETY_ALL);
 }
 
 /* A member that does not reach its leader gets no entries, so it counts as cut off from all others. */
@@ -105,7 +88,7 @@ static unsigned describe_partition(const struct question *q, const struct cluste
 		out->replica[out->n] = (struct safety_replica){
 			.role = x->voting ? SAFETY_STORAGE_MEMBER : SAFETY_NON_MEMBER,
 			.accepts = accepted_by(q, x),
-			.lacks = lacks_of(x),
+			.lacks = (unsigned)x->lacks,
 			.log_begins = x->log_begins,
 			.chosen = x->committed,
 			.cut_off = cut_off_from(q, p, x),
@@ -166,8 +149,7 @@ static void put_reason(const struct reasons *r, struct buf *why)
 	else if (r->full != NULL)
 		buf_fmt(why, "the disk of %s is full", r->full);
 	else if (r->dependent != NULL)
-		buf_fmt(why, "no other replica is complete yet; %s lacks the %s", r->dependent->node,
-		        r->dependent->lacks);
+		buf_fmt(why, "no other replica is complete yet; %s lacks the %s", r->dependent, r->lack);
 	else
 		buf_str(why, "there are too few other replicas");
 }
@@ -188,8 +170,10 @@ unsigned node_safe(const struct cluster_state *s, const struct node_safe_seen *s
 		if (v.safe && (seen->links_n == 0 || !serves_less_than_now(&q, p, v.after)))
 			continue;
 		unsafe++;
-		if (v.lacks != 0)
-			r.dependent = &p->replicas[v.lacking];
+		if (v.lacks != 0) {
+			r.dependent = p->replicas[v.lacking].node;
+			r.lack = safety_lack_name(v.lacks);
+		}
 		add_reasons(&q, p, &described, stopping, &r);
 	}
 	if (unsafe > 0)

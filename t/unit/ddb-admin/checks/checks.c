@@ -299,16 +299,15 @@ TEST(the_thirteen_nodes_of_a_host_share_their_findings)
 
 static bool advises_finishing(unsigned level, const char *replica, unsigned leaderless)
 {
-	char none[] = "-", rows[] = "rows", repairing[] = "repairing";
-	struct cluster_state_replica r = { .damage = none, .lacks = none };
+	struct cluster_state_replica r = { 0 };
 	struct cluster_state_partition p = { .replicas = &r, .replicas_n = 1 };
 	bool found = false;
 
 	begin(3, "h", "");
 	if (strcmp(replica, "whole") != 0)
-		r.lacks = rows;
+		r.lacks = SAFETY_LACKS_ROWS;
 	if (strcmp(replica, "damaged") == 0)
-		r.damage = repairing;
+		r.lacks = SAFETY_LACKS_SOME_ROWS;
 	s.state.level = level;
 	s.state.leaderless = leaderless;
 	s.state.partitions = &p;

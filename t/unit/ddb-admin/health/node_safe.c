@@ -128,7 +128,7 @@ TEST(a_node_without_replicas_may_be_needed_as_a_carrier)
 
 TEST(a_member_whose_disk_is_full_does_not_count)
 {
-	const char *paused = REPORT(PLAIN("a") "," PLAIN("b") "," WITH("c", "\"room\":\"none\""));
+	const char *paused = REPORT(PLAIN("a") "," PLAIN("b") "," WITH("c", "\"accepts\":1"));
 	const char *unaware = REPORT(PLAIN("a") "," PLAIN("b") "," PLAIN("c"));
 	struct node_safe_seen one = { .full = (const char *[]){ "c" }, .full_n = 1 };
 	struct node_safe_seen all = { .full = (const char *[]){ "a", "b", "c" }, .full_n = 3 };
@@ -156,7 +156,32 @@ TEST(a_former_member_may_not_stop_while_no_member_is_complete)
 	CHECK_STR(ask(report, "d"), "1 no other replica is complete yet; c lacks the change log");
 }
 
-CHECK_MAIN(X(a_member_whose_disk_is_full_does_not_count) X(a_member_that_needs_a_snapshot_does_not_count)
+#define LOST(node) WITH(node, "\"applied\":700,\"lacks\":\"rows\",\"lack_bits\":32")
+#define LOST_AND_COPYING(node) WITH(node, "\"applied\":700,\"lacks\":\"rows\",\"lack_bits\":40")
+
+TEST(lost_rows_do_not_hide_that_only_one_replica_has_the_change_log)
+{
+	const char *report = REPORT(LOST("a") "," LOST_AND_COPYING("b") "," LOST_AND_COPYING("c"));
+
+	CHECK_STR(ask(report, "a"), "1 no other replica is complete yet; c lacks the change log");
+	CHECK_STR(ask(report, "b"), "0 ");
+	CHECK_STR(ask(REPORT(LOST("a") "," LOST("b") "," LOST("c")), "a"), "0 ");
+}
+
+#define NAMED(node, applied, lacks) WITH(node, "\"applied\":" applied ",\"lacks\":\"" lacks "\"")
+
+TEST(an_earlier_autoadmin_only_names_what_a_replica_lacks)
+{
+	CHECK_STR(ask(REPORT(PLAIN("a") "," NAMED("b", "0", "rows") "," NAMED("c", "650", "rows")), "a"),
+	          "1 no other replica is complete yet; c lacks the rows");
+	CHECK_STR(ask(REPORT(PLAIN("a") "," NAMED("b", "700", "unarchived log") "," NAMED("c", "700", "change log")), "a"),
+	          "1 no other replica is complete yet; b lacks the unarchived log");
+	CHECK_STR(ask(REPORT(PLAIN("a") "," PLAIN("b") "," NAMED("c", "700", "change log")), "a"), "0 ");
+}
+
+CHECK_MAIN(X(lost_rows_do_not_hide_that_only_one_replica_has_the_change_log)
+           X(an_earlier_autoadmin_only_names_what_a_replica_lacks)
+           X(a_member_whose_disk_is_full_does_not_count) X(a_member_that_needs_a_snapshot_does_not_count)
            X(a_former_member_may_not_stop_while_no_member_is_complete)
            X(a_member_that_hangs_or_whose_disk_hangs_does_not_count) X(the_members_that_stay_must_reach_each_other_without_the_node)
            X(a_member_that_is_cut_off_from_its_leader_does_not_count) X(a_node_without_replicas_may_be_needed_as_a_carrier)
