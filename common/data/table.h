@@ -27,6 +27,7 @@
 #define TABLE_STATUS "TableStatus"
 #define TABLE_BILLING "BillingMode"
 #define TABLE_STREAM_TAGS "StreamTags"
+#define TABLE_STREAM_ENABLING "StreamEnabling" /* true until all partitions have begun the newest stream */
 #define TABLE_INSIGHTS "ContributorInsights"   /* an attribute of a definition, or of a global index in it */
 #define TABLE_DEFAULT_KEY "alias/aws/dynamodb" /* of KMS, if a request names none */
 #define TABLE_NAME_MIN 3                       /* for users' tables; hidden names such as "#ledger" are longer anyway */

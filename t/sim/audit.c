@@ -14,6 +14,7 @@
 #include "data/catalogue.h"
 #include "control.h"
 #include "data/attr.h"
+#include "data/table.h"
 #include "data/index.h"
 #include "base/mem.h"
 
@@ -663,6 +664,8 @@ static const char *unfinished(const struct sim *s, const struct audit_table *t)
 	for (const struct model_group *g = s->group; g < s->group + s->nmodels; g++)
 		if (g->table == t->id && model_lives(g) && g->indexes < set.version)
 			why = "a group is not told of its indexes";
+	if (attr_has(t->definition, TABLE_STREAM_ENABLING))
+		why = "a stream does not become ENABLED";
 	index_set_fini(&set);
 	return why;
 }

@@ -124,6 +124,7 @@ struct schema_index schema_global(const struct sim *s, unsigned which); /* of th
 struct schema schema_main(const struct sim *s, bool first);             /* with the first global index, or without */
 /* These return an item in s->build: the body of a request to create a table, or to change the `described` one. */
 struct bytes schema_table(struct sim *s, const struct schema *t);
+struct bytes schema_add_stream(struct sim *s);
 struct bytes schema_add_index(struct sim *s, struct bytes described, const struct schema_index *x);
 struct bytes schema_delete_index(struct sim *s, struct bytes described, const char *name);
 

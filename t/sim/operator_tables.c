@@ -228,7 +228,7 @@ static void change_scratch(struct actor *o, struct bytes described)
 	struct schema_index x = { "by-g", NULL, 0, 0, 1 };
 	enum index_status status;
 	bool indexed = index_status(s, described, x.name, &status);
-	uint64_t what = world_below(s, 3);
+	uint64_t what = world_below(s, 4);
 
 	if (what == 0)
 		change(o, "delete", BYTES_NONE);
@@ -239,6 +239,8 @@ static void change_scratch(struct actor *o, struct bytes described)
 		change(o, "update", schema_delete_index(s, described, x.name));
 	else if (what == 2 && reserve(o, 1))
 		change(o, "update", schema_add_index(s, described, &x));
+	else if (what == 3)
+		change(o, "update", schema_add_stream(s));
 }
 
 static void scratch_act(struct actor *o)

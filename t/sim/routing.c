@@ -7,6 +7,8 @@
 #include "control.h"
 #include "cmd/ddb-memds/map.h"
 #include "base/mem.h"
+#include "data/attr.h"
+#include "data/table.h"
 
 struct routing {
 	struct map *map;
@@ -65,6 +67,27 @@ static struct told *told_of(struct sim *s, struct bytes name)
 	           (const char *)name.p);
 }
 
+/* The IndexVersion with which the table got the stream that it has in t. */
+static uint64_t stream_since(const struct sim *s, const struct audit_table *t)
+{
+	struct bytes label = attr_string(t->definition, "LatestStreamLabel");
+	const struct audit_table *row = audit_row(s, 0);
+
+	while (row->id != t->id || !bytes_eq(attr_string(row->definition, "LatestStreamLabel"), label))
+		row++;
+	return attr_number(row->definition, "IndexVersion");
+}
+
+/* Routers send writes to a table as soon as memds has it, and report its stream as ENABLED unless it is marked. */
+static void check_stream(struct sim *s, const struct audit_table *t)
+{
+	if (!attr_has(t->definition, "StreamSpecification") || attr_has(t->definition, TABLE_STREAM_ENABLING))
+		return;
+	for (const struct model_group *g = s->group; g < s->group + s->nmodels; g++)
+		if (g->table == t->id && (model_lives(g) || audit_has(t, g->id)) && g->indexes < stream_since(s, t))
+			world_fail(s, "memds: gets table %s before group %llu has begun its stream", t->name, U(g->id));
+}
+
 static void check_table(struct sim *s, const struct msg_map_table *m)
 {
 	const struct audit_table *row = audit_version(s, m->name, m->version), *now = audit_table(s, m->name);
@@ -80,6 +103,8 @@ static void check_table(struct sim *s, const struct msg_map_table *m)
 	    (row == NULL || !bytes_eq(row->definition, m->definition) || !bytes_eq(row->partitions, m->partitions)))
 		world_fail(s, "memds: gets a version %llu of table %s that the catalogue never had", U(m->version),
 		           told->name);
+	if (m->definition.n > 0)
+		check_stream(s, row);
 	s->count.pushes++;
 }
 

@@ -146,6 +146,14 @@ static void put_attributes(struct item_build *b)
 	item_build_close(b);
 }
 
+static void put_stream(struct item_build *b)
+{
+	open_named(b, "StreamSpecification", ITEM_M);
+	put_s(b, "StreamViewType", "NEW_AND_OLD_IMAGES");
+	item_build_close(b);
+	put_s(b, "LatestStreamLabel", "2023-11-14T22:13:20.000"); /* SIM_WALL_S */
+}
+
 struct bytes schema_table(struct sim *s, const struct schema *t)
 {
 	struct schema_index local = { "local", "v", SCHEMA_LOCAL, (unsigned)(world_lot(s, 202) % 3), 0 };
@@ -169,12 +177,8 @@ struct bytes schema_table(struct sim *s, const struct schema *t)
 		item_build_bool(b, true);
 		item_build_close(b);
 	}
-	if (t->stream) {
-		open_named(b, "StreamSpecification", ITEM_M);
-		put_s(b, "StreamViewType", "NEW_AND_OLD_IMAGES");
-		item_build_close(b);
-		put_s(b, "LatestStreamLabel", "2023-11-14T22:13:20.000"); /* SIM_WALL_S */
-	}
+	if (t->stream)
+		put_stream(b);
 	if (t->local) {
 		open_named(b, "LocalSecondaryIndexes", ITEM_L);
 		put_index(b, &local);
@@ -227,6 +231,12 @@ static struct bytes change(struct sim *s, struct bytes described, const struct s
 	if (added != NULL)
 		put_index(b, added);
 	item_build_close(b);
+	return finish(s);
+}
+
+struct bytes schema_add_stream(struct sim *s)
+{
+	put_stream(begin(s));
 	return finish(s);
 }
 

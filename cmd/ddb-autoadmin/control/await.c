@@ -4,6 +4,7 @@
 #include <sys/queue.h>
 
 #include "control/push.h"
+#include "data/attr.h"
 #include "env/reply.h"
 
 struct await {
@@ -65,7 +66,7 @@ static bool may_answer(struct autoadmin *a, const struct await *w)
 	t = state_table(a, w->name);
 	return t == NULL || t->t.id != w->table ||
 	       (t->serving && !state_indexes_changing(t) && (t->told || t->indexes.version == 0) &&
-	        push_heard(a, t->pushed));
+	        !attr_has(t->t.definition, TABLE_STREAM_ENABLING) && push_heard(a, t->pushed));
 }
 
 void await_flush(struct autoadmin *a)

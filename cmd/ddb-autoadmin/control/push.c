@@ -145,7 +145,7 @@ static void continue_round(struct push_link *l)
 		const struct autoadmin_table *t = state_table(a, name);
 
 		if (t == NULL || t->t.status == TABLE_CREATING)
-			continue; /* its groups would take items that its indexes never learn of */
+			continue; /* its groups would take items that its indexes and its stream never learn of */
 		/* Requests to a table that has served before may be routed at once: the nodes tell memds who leads. */
 		send_table(l, t, false);
 		l->round.sent++;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/fault.h"
 #include "base/log.h"
 #include "catalogue/catalogue.h"
 #include "catalogue/changes.h"
@@ -12,6 +13,7 @@
 #include "control/groups.h"
 #include "control/level.h"
 #include "control/push.h"
+#include "data/attr.h"
 #include "events/events.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
@@ -70,7 +72,8 @@ static bool send_indexes(struct autoadmin *a, struct autoadmin_node *leader, str
 	p->indexes_at = a->now;
 	item_build_init(&definition);
 	tables_index_for_groups(a, t, &definition);
-	sent = groups_send_indexes(a, leader, p, t, item_build_view(&definition));
+	sent = fault_hit("autoadmin.indexes") == 0 &&
+	       groups_send_indexes(a, leader, p, t, item_build_view(&definition));
 	item_build_fini(&definition);
 	return sent;
 }
@@ -89,7 +92,20 @@ static bool send_first_indexes(struct autoadmin *a, struct autoadmin_partition *
 	return n != NULL && peer_version(n->peer) >= TELL_EARLY_VERSION && send_indexes(a, n, p, t);
 }
 
-/* True once every group maintains the indexes of t as they are now. */
+/*
+ * Could t have a group that its row does not list yet, and that began without the newest index or stream?  There is
+ * none if the parent was still whole when it had them.  A later child inherits them, and their backfill, because a
+ * group does not split while it backfills.
+ */
+static bool may_have_unlisted_child(const struct autoadmin *a, const struct autoadmin_table *t)
+{
+	for (const struct autoadmin_split *s = a->split_rows->pending; s != NULL; s = s->next)
+		if (s->table == t->t.id && s->indexes < t->indexes.version)
+			return true;
+	return false;
+}
+
+/* True once every listed group maintains the indexes and the stream of t as they are now. */
 static bool reconcile_indexes(struct autoadmin *a, struct autoadmin_table *t, unsigned *sent)
 {
 	bool all = true;
@@ -111,26 +127,12 @@ static bool reconcile_indexes(struct autoadmin *a, struct autoadmin_table *t, un
 			continue;
 		*sent += send_indexes(a, n, p, t);
 	}
-	t->told = all;
+	t->told = all && !may_have_unlisted_child(a, t);
 	return all;
-}
-
-/*
- * Could t have a group that its row does not list yet, and that began without the newest index?  A group does not split
- * while it backfills.  So there is none if the parent was still whole when it had that index.
- */
-static bool may_have_unlisted_child(const struct autoadmin *a, const struct autoadmin_table *t)
-{
-	for (const struct autoadmin_split *s = a->split_rows->pending; s != NULL; s = s->next)
-		if (s->table == t->t.id && s->indexes < t->indexes.version)
-			return true;
-	return false;
 }
 
 static bool is_backfilled(struct autoadmin *a, const struct autoadmin_table *t, uint32_t id)
 {
-	if (may_have_unlisted_child(a, t))
-		return false;
 	for (size_t i = 0; i < t->nparts; i++) {
 		struct autoadmin_node *n = replicas_leader(a, t->part[i].group);
 		const struct replica_report *s = n != NULL ? replicas_on(n, t->part[i].group) : NULL;
@@ -169,17 +171,22 @@ static void advance_indexes(struct autoadmin *a, struct autoadmin_table *t)
 	}
 }
 
-/* An empty change gives the definition a new IndexVersion, so that the groups learn of the stream. */
-static void begin_stream(struct autoadmin *a, struct autoadmin_table *t)
+/*
+ * Ends the enabling of a stream that all groups have begun.  If an earlier version has enabled the stream, the same
+ * change gives the definition a new IndexVersion instead, so that the groups learn of it.
+ */
+static void advance_stream(struct autoadmin *a, struct autoadmin_table *t)
 {
-	struct item_build nothing;
+	struct item_build change;
 
-	item_build_init(&nothing);
-	item_build_item(&nothing);
-	item_build_close(&nothing);
+	item_build_init(&change);
+	item_build_item(&change);
+	attr_copy(&change, t->t.definition, "Version");
+	attr_put_null(&change, TABLE_STREAM_ENABLING);
+	item_build_close(&change);
 	t->stepped_at = a->now;
-	tables_update(a, t->t.name, item_build_view(&nothing));
-	item_build_fini(&nothing);
+	tables_update(a, t->t.name, item_build_view(&change));
+	item_build_fini(&change);
 }
 
 /* The groups of an index are up.  The next step of the table that the index belongs to may have waited for that. */
@@ -211,8 +218,8 @@ static void advance_table(struct autoadmin *a, struct autoadmin_table *t, unsign
 	if (up && t->serving && a->now >= t->stepped_at + STEP_EVERY_MS) {
 		if (t->told)
 			advance_indexes(a, t);
-		if (tables_stream_is_due(t->t.definition))
-			begin_stream(a, t);
+		if (tables_stream_is_due(t->t.definition) || (t->told && tables_stream_is_enabling(t->t.definition)))
+			advance_stream(a, t);
 		ledger_table_follow_level(a, t);
 	}
 	if (up && t->t.status == TABLE_CREATING) {

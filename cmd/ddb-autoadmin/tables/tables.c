@@ -44,7 +44,6 @@ void tables_describe(struct autoadmin *a, const struct autoadmin_table *t, enum 
 	if (t->t.restoring)
 		jobs_describe_fill(a, t, b);
 	tables_index_describe(a, t, b);
-	tables_stream_describe(t, b);
 	if (t->global != NULL)
 		overrides_describe(b, t->t.definition, t->global);
 	item_build_close(b);
@@ -69,6 +68,14 @@ void tables_not_found(struct autoadmin *a, uint64_t conn, uint64_t rid, struct b
 	free(text);
 }
 
+/* Clients wait for ACTIVE before they rely on a new stream.  But the table may be changed or deleted meanwhile. */
+static enum table_status described_status(const struct autoadmin_table *t)
+{
+	enum table_status status = tables_status(t);
+
+	return status == TABLE_ACTIVE && tables_stream_is_enabling(t->t.definition) ? TABLE_UPDATING : status;
+}
+
 void tables_describe_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct autoadmin_table *t = state_table(a, m->name);
@@ -78,7 +85,7 @@ void tables_describe_request(struct autoadmin *a, uint64_t conn, uint64_t rid, c
 		tables_not_found(a, conn, rid, m->name);
 		return;
 	}
-	tables_describe(a, t, tables_status(t), &a->build);
+	tables_describe(a, t, described_status(t), &a->build);
 	hold = jobs_hold_on(a, t);
 	reply_admin(a, conn, rid, RESULT_OK, hold, item_build_view(&a->build), hold != NULL);
 	free(hold);

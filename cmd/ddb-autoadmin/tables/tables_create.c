@@ -175,7 +175,7 @@ void tables_create_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 		refuse_create(a, c, RESULT_OVERLOADED, NULL);
 }
 
-/* --- the last step of a table with indexes ------------------------------------------------------------------------ */
+/* --- the last step of a table with indexes or a stream ------------------------------------------------------------ */
 
 struct activating {
 	struct bytes name; /* owned */

@@ -136,7 +136,8 @@ bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint
 {
 	static const char *const ours[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes",
 		                            "VectorIndexes",         "NextIndex",
-		                            "IndexVersion",          "Streams" };
+		                            "IndexVersion",          "Streams",
+		                            TABLE_STREAM_ENABLING };
 	struct numbering x = { .t = t, .old = old, .changed = members_differ(t->definition, old) };
 	struct index_set set = { 0 };
 	struct item_build b;

@@ -13,6 +13,7 @@
 #include "nodes/replicas.h"
 #include "plan/placement.h"
 #include "tables/tables_index.h"
+#include "tables/tables_stream.h"
 
 void tables_make_fini(struct tables_new *new)
 {
@@ -34,8 +35,8 @@ static void table_uuid(char out[40], const uint8_t cluster[16], uint64_t id)
 /* The router's definition with what only the catalogue knows added. */
 static bool complete_definition(struct autoadmin *a, struct bytes asked, struct bytes name, struct table *out)
 {
-	static const char *const given[] = { "Id",       "Version", "Schema",           TABLE_STATUS,
-		                             "TableArn", "TableId", "CreationDateTime", "Splits" };
+	static const char *const given[] = { "Id",      "Version",          "Schema", TABLE_STATUS,         "TableArn",
+		                             "TableId", "CreationDateTime", "Splits", TABLE_STREAM_ENABLING };
 	struct item_build *b = &a->build;
 	struct buf arn = { 0 };
 	char text[40];
@@ -49,10 +50,10 @@ static bool complete_definition(struct autoadmin *a, struct bytes asked, struct 
 	attr_put_u64(b, "Version", a->changes->next.version);
 	attr_put_u64(b, "Schema", 1);
 	/*
-	 * A table with indexes stays CREATING, and takes no items, until its groups maintain the indexes.  This holds
-	 * for the next autoadmin, too.
+	 * A table with indexes or a stream stays CREATING, and takes no items, until its groups know of them.  The
+	 * status is in the catalogue so that the next autoadmin waits, too.
 	 */
-	table_put_status(b, tables_index_any(asked) ? TABLE_CREATING : TABLE_ACTIVE);
+	table_put_status(b, tables_index_any(asked) || tables_stream_any(asked) ? TABLE_CREATING : TABLE_ACTIVE);
 	attr_put_s(b, "TableArn", buf_view(&arn));
 	table_uuid(text, a->options.cluster->id, a->changes->next.table);
 	attr_put_str(b, "TableId", text);

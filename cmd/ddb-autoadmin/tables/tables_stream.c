@@ -91,6 +91,11 @@ bool tables_stream_is_due(struct bytes definition)
 	return label > 0 && label != newest_stream(definition).label;
 }
 
+bool tables_stream_is_enabling(struct bytes definition)
+{
+	return attr_has(definition, TABLE_STREAM_ENABLING);
+}
+
 unsigned tables_stream_level(struct bytes definition)
 {
 	return newest_stream(definition).ids_in_ms ? FORMAT_LEVEL_SHARD_MS : FORMAT_LEVEL_FIRST;
@@ -144,6 +149,8 @@ bool tables_stream_list(struct item_build *b, struct bytes definition, struct by
 		changed = true;
 	}
 	item_build_close(b);
+	if (now.label > 0 && (found ? tables_stream_is_enabling(definition) : old.n > 0))
+		attr_put_bool(b, TABLE_STREAM_ENABLING, true);
 	return changed;
 }
 
@@ -181,19 +188,6 @@ bool tables_stream_has(const struct autoadmin *a, const struct autoadmin_table *
 		if (s.label == label)
 			return readable_until(a, t, &s) > autoadmin_wall_ms(a);
 	return false;
-}
-
-void tables_stream_describe(const struct autoadmin_table *t, struct item_build *b)
-{
-	struct stream s = newest_stream(t->t.definition);
-
-	if (s.label == 0)
-		return;
-	item_build_name(b, BYTES_LIT("StreamStatus"));
-	if (s.ended == 0)
-		item_build_s(b, bytes_str(t->told ? "ENABLED" : "ENABLING"));
-	else
-		item_build_s(b, bytes_str(t->told ? "DISABLED" : "DISABLING"));
 }
 
 /* --- those of all tables ------------------------------------------------------------------------------------------ */

@@ -228,7 +228,10 @@ static void answer_description(struct api_req *q, enum result result, const stru
 	json_put_string(w, "StreamArn", arn);
 	op_stream_label(&label, s->label_ms);
 	write_text(w, "StreamLabel", &label);
-	json_put_str(w, "StreamStatus", s->ended_ms > 0 ? "DISABLED" : "ENABLED");
+	json_put_str(w, "StreamStatus",
+	             s->ended_ms > 0                                  ? "DISABLED"
+	             : attr_has(t->definition, TABLE_STREAM_ENABLING) ? "ENABLING"
+	                                                              : "ENABLED");
 	json_put_string(w, "StreamViewType", s->view);
 	api_answer_time(w, "CreationRequestDateTime", s->label_ms * 1000);
 	json_put_string(w, "TableName", at.table);

@@ -23,13 +23,13 @@ TEST(a_replica_is_creating_until_its_own_relay_says_ready)
 	regions_start(r, 1, ON_DEMAND);
 	region_start(b, "b");
 	CHECK_INT(groups_region(a), 0);
+	indexes = region_table(a)->t.version + 1;
 	CHECK_INT(region_edit(a, MSG_GLOBAL_ADD, "b", "{}"), RESULT_OK);
 	CHECK_INT(groups_region(a), global_region_id(BYTES_LIT("a")));
 	CHECK_STR(region_shows(a, "StreamSpecification"), "{'StreamEnabled':true,'StreamViewType':'NEW_AND_OLD_IMAGES'}");
 	CHECK_STR(region_shows(a, "TableStatus"), "'UPDATING'");
 	CHECK_STR(region_shows(a, "Replicas"), "[{'RegionName':'b','ReplicaStatus':'CREATING'}]");
-	indexes = region_table(a)->indexes.version;
-	CHECK_INT(indexes, region_table(a)->t.version);
+	CHECK_INT(region_table(a)->indexes.version, indexes);
 
 	CHECK_INT(region_tell(a, b), RESULT_OK);
 	CHECK_STR(region_shows(b, "TableStatus"), "'CREATING'");
