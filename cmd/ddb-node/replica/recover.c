@@ -26,6 +26,7 @@ struct found {
 	struct group *g;
 	uint64_t promised, committed;
 	uint64_t unknown_first, unknown_last;
+	uint64_t begin; /* its log may have begun again after this slot (note_reached); 0: it has not */
 	bool described;
 	bool damaged;  /* the record of its description or promise is damaged */
 	bool log_only; /* its last description is that of a log replica, which has no store */
@@ -102,6 +103,24 @@ static void forget(struct recovery *r, struct found *f)
 	free(f);
 }
 
+static void skip_slots(struct found *f, uint64_t upto)
+{
+	f->committed = MAX(f->committed, upto);
+	glog_trim(&f->g->log, upto + 1);
+}
+
+/*
+ * If a log replica was told to begin its log again while it was receiving a snapshot, versions before protocol 11
+ * marked that INSTALLED record as the snapshot's.  So it looks like the record of a snapshot that never reached the
+ * store.  The later records tell them apart.  After a snapshot that failed, the replica accepts the missing slots one
+ * by one.  After a new beginning it continues behind them, or describes them as chosen.
+ */
+static void note_reached(struct found *f, uint64_t slot)
+{
+	if (f->begin != 0 && slot >= f->begin)
+		skip_slots(f, f->begin);
+}
+
 /*
  * An INSTALLED record: a snapshot up to `slot` was about to be installed.  If the store has it, the entries up to there
  * do not count.  A damaged store may have had it; these slots are chosen in any case.  A log replica has no store, so
@@ -109,19 +128,14 @@ static void forget(struct recovery *r, struct found *f)
  */
 static void skip_snapshot_slots(struct recovery *r, struct found *f, uint64_t slot, bool log_only)
 {
-	struct glog *l = &f->g->log;
 	struct applied *a;
 
 	BY_ID_FIND(r->applied, f->id, a);
 	f->g->change_log.half_dropped = a != NULL && (log_only ? a->meta.applied <= slot : a->meta.applied < slot);
-	if (!log_only && (a == NULL || (!a->meta.damaged && a->meta.applied < slot)))
-		return;
-	if (slot > f->committed)
-		f->committed = slot;
-	if (glog_top(l) <= slot)
-		glog_reset(l, slot + 1);
-	else
-		glog_trim(l, slot + 1);
+	if (log_only || (a != NULL && (a->meta.damaged || a->meta.applied >= slot)))
+		skip_slots(f, slot);
+	else if (a == NULL && f->log_only && slot > f->committed)
+		f->begin = slot;
 }
 
 static void read_description(struct recovery *r, const struct wal_record *rec)
@@ -141,6 +155,7 @@ static void read_description(struct recovery *r, const struct wal_record *rec)
 	set_description(r->n, f, &d);
 	if (d.promised > f->promised)
 		f->promised = d.promised;
+	note_reached(f, d.committed);
 	if (d.committed > f->committed)
 		f->committed = d.committed;
 	if (c.slot >= f->g->config.slot)
@@ -161,6 +176,8 @@ static void read_entry(struct recovery *r, struct found *f, const struct wal_rec
 
 	if (rec->ballot > f->promised)
 		f->promised = rec->ballot;
+	note_reached(f, rec->slot - 1);
+	f->begin = 0;
 	BY_ID_FIND(r->applied, g->id, a);
 	if (rec->slot < g->log.base) {
 		if (rec->slot == 0 || (a != NULL && rec->slot <= a->meta.applied))

@@ -188,6 +188,100 @@ TEST(a_beginning_during_a_snapshot_outlasts_a_restart)
 	stop();
 }
 
+/* As versions before protocol 11 did during a snapshot: the record is marked as if that snapshot were being installed. */
+static void begin_as_released_versions_did(uint64_t slot)
+{
+	struct node *n = up(HELPER)->n;
+	struct group *g = group_at(HELPER);
+
+	g->state.phase = PHASE_INSTALLING;
+	group_describe(n, g, WAL_SEGMENT_INSTALLED, slot);
+	g->state.phase = PHASE_RUNNING;
+	g->log_only->begin = slot;
+	g->log_only->config = g->config;
+	g->log_only->end = g->last_end;
+	n->beginning++;
+	run(2 * STEP_US);
+}
+
+static void restart_helper(void)
+{
+	node_down(HELPER);
+	boot(&w.peer[HELPER - 1]);
+}
+
+/* A configuration in the log proves that all slots before it are chosen, so the start used to meet the gap. */
+TEST(a_beginning_that_a_released_version_has_marked_as_a_snapshot_counts)
+{
+	uint64_t slot;
+
+	start_without_one(1, 3);
+	put_number(3);
+	cut_off = HELPER;
+	for (unsigned i = 4; i < 20; i++)
+		put_number(i);
+	slot = group_at(1)->chosen;
+	begin_as_released_versions_did(slot);
+	cut_off = 0;
+	put_number(20);
+	run(200 * STEP_US);
+	set_third(HELPER, PX_LOG);
+	restart_helper();
+	run(200 * STEP_US);
+	CHECK_INT(group_at(HELPER)->log.base, slot + 1);
+	node_down(2);
+	put_number(21);
+	stop();
+}
+
+/* The log has no gap then, but the entries up to the slot may not be the chosen ones. */
+TEST(such_a_beginning_voids_the_entries_that_were_only_accepted)
+{
+	for (unsigned described = 0; described < 2; described++) {
+		uint64_t slot;
+
+		start_without_one(1, 3);
+		put_number(3);
+		cut_off = HELPER;
+		slot = glog_top(&group_at(HELPER)->log);
+		CHECK(group_at(HELPER)->chosen < slot);
+		begin_as_released_versions_did(slot);
+		if (described) {
+			group_describe(up(HELPER)->n, group_at(HELPER), WAL_SEGMENT_STATE, slot);
+		} else {
+			cut_off = 0;
+			put_number(4);
+		}
+		run(10 * STEP_US);
+		restart_helper();
+		CHECK_INT(group_at(HELPER)->log.base, slot + 1);
+		stop();
+	}
+}
+
+TEST(a_snapshot_that_never_reached_the_store_voids_no_entry)
+{
+	struct group *g;
+	uint64_t base;
+
+	start_without_one(1, 3);
+	put_number(3);
+	g = group_at(HELPER);
+	base = g->log.base;
+	g->state.phase = PHASE_INSTALLING;
+	group_describe(up(HELPER)->n, g, WAL_SEGMENT_INSTALLED, glog_top(&g->log) + 2);
+	g->state.phase = PHASE_RUNNING;
+	turn(up(HELPER));
+	restart_helper();
+	for (unsigned i = 4; i < 10; i++)
+		put_number(i);
+	run(200 * STEP_US);
+	restart_helper();
+	CHECK_INT(group_at(HELPER)->log.base, base);
+	CHECK_INT(glog_top(&group_at(HELPER)->log), group_at(1)->chosen);
+	stop();
+}
+
 TEST(it_keeps_its_log_when_it_restarts)
 {
 	start_without_one(1, 3);
@@ -346,6 +440,8 @@ TEST(a_member_that_restarts_remembers_that_it_was_proposed)
 CHECK_MAIN(X(the_only_one_that_has_the_newest_entries_gives_them_to_the_next_leader) X(it_gets_only_what_is_new)
 	X(one_that_lags_begins_again_although_a_storage_replica_is_silent)
 	X(a_beginning_during_a_snapshot_outlasts_a_restart)
+	X(a_beginning_that_a_released_version_has_marked_as_a_snapshot_counts)
+	X(such_a_beginning_voids_the_entries_that_were_only_accepted) X(a_snapshot_that_never_reached_the_store_voids_no_entry)
 	X(it_keeps_its_log_when_it_restarts) X(it_never_leads) X(a_member_that_restarts_remembers_that_it_was_proposed)
 	X(the_one_that_was_away_takes_its_place_again) X(it_becomes_a_storage_replica_when_nobody_comes_back)
 	X(an_empty_one_finds_a_leader_that_its_configuration_lacks)
