@@ -417,12 +417,16 @@ static void find_configs(struct node *n, struct found *f, struct px_start *start
 	buf_fini(&scratch);
 }
 
-/* An entry that was accepted again has a later record than its successors, so it may outlast them.  0: none lacks. */
+/*
+ * The last slot that is missing between others; 0: none is.  An entry that was fetched or accepted again has a later
+ * record than its successors, so it may outlast them.  Entries are accepted in order, and only chosen ones are trimmed.
+ * So a missing slot is chosen even if no record says so: a replica without rows writes no CHOSEN records.
+ */
 static uint64_t last_missing_chosen(const struct found *f)
 {
 	const struct glog *l = &f->g->log;
 
-	for (uint64_t s = MIN(f->committed, glog_top(l)); s >= l->base; s--)
+	for (uint64_t s = glog_top(l); s >= l->base; s--)
 		if (glog_at(l, s) == NULL)
 			return s;
 	return 0;
@@ -568,6 +572,10 @@ static void start_group(struct recovery *r, struct found *f)
 /*
  * Log and store together must hold every entry that was accepted here.  If a store is missing, or older than the
  * beginning of the log, the replica has forgotten votes, as if its disk had been wiped.
+ *
+ * A replica without rows may lack chosen entries, even if its log ends before its chosen slot.  start_without_rows lets
+ * its log begin after them, and a candidate that does not have them withdraws when it sees that.  Entries that are not
+ * chosen are never trimmed, and lacks_segments notices if their files were deleted.
  */
 static bool has_gap(struct recovery *r, const struct found *f)
 {

@@ -282,6 +282,81 @@ TEST(a_snapshot_that_never_reached_the_store_voids_no_entry)
 	stop();
 }
 
+static void append_again(uint64_t slot)
+{
+	struct buf scratch = { 0 };
+	struct bytes raw;
+
+	CHECK(wire_entry(up(1)->n, group_at(1), slot, &scratch, &raw));
+	group_append(up(HELPER)->n, group_at(HELPER), WAL_SEGMENT_ENTRY, glog_at(&group_at(1)->log, slot)->ballot, slot, raw);
+	buf_fini(&scratch);
+	turn(up(HELPER));
+}
+
+/*
+ * Node 2 misses eleven writes.  The log replica acknowledges them.  Then its WAL is trimmed, and only a later record of the first
+ * one remains, as if log_fetch had brought it.  Returns its slot.  known: how many of the others its description calls chosen.
+ */
+static uint64_t trim_all_but_a_fetched_entry(unsigned known)
+{
+	struct node *n;
+	uint64_t slot, chosen;
+
+	start_without_one(1, 3);
+	n = up(HELPER)->n;
+	cut_off = 2;
+	send_put("large", "v", NULL, 300000);
+	CHECK_INT(answered(), RESULT_OK);
+	slot = group_at(1)->chosen;
+	for (unsigned i = 0; i < 10; i++)
+		put_number(3 + i);
+	run(200 * STEP_US);
+	for (unsigned i = 0; i < 4; i++)
+		append_again(slot);
+	chosen = group_at(HELPER)->px.committed;
+	group_at(HELPER)->px.committed = slot + known;
+	group_describe(n, group_at(HELPER), WAL_SEGMENT_STATE, slot + known);
+	group_at(HELPER)->px.committed = chosen;
+	n->redo = wal_segment_begins(n->wal);
+	replica_record(n, false);
+	turn(up(HELPER));
+	CHECK(wal_trim(n->wal, n->redo) > glog_at(&group_at(HELPER)->log, chosen)->position);
+	return slot;
+}
+
+/* The log replica's vote must not let node 2 lead without these writes.  The node has lost nothing that it needs. */
+static void check_that_no_write_is_lost(unsigned writes)
+{
+	node_down(1);
+	cut_off = 0;
+	run(1000 * STEP_US);
+	CHECK(!group_is_leader(group_at(2)));
+	boot(&w.peer[0]);
+	for (unsigned i = 0; i < writes; i++)
+		CHECK(has_number(i));
+	stop();
+}
+
+TEST(a_log_that_ends_before_its_chosen_slot_begins_after_that_slot)
+{
+	uint64_t slot = trim_all_but_a_fetched_entry(10);
+
+	restart_helper();
+	CHECK_INT(group_at(HELPER)->log.base, slot + 11);
+	check_that_no_write_is_lost(13);
+}
+
+TEST(trimmed_slots_count_as_chosen_although_no_record_says_so)
+{
+	uint64_t slot = trim_all_but_a_fetched_entry(0);
+
+	put_number(13);
+	restart_helper();
+	CHECK_INT(group_at(HELPER)->log.base, slot + 11);
+	CHECK_INT(glog_top(&group_at(HELPER)->log), slot + 11);
+	check_that_no_write_is_lost(14);
+}
+
 TEST(it_keeps_its_log_when_it_restarts)
 {
 	start_without_one(1, 3);
@@ -442,6 +517,7 @@ CHECK_MAIN(X(the_only_one_that_has_the_newest_entries_gives_them_to_the_next_lea
 	X(a_beginning_during_a_snapshot_outlasts_a_restart)
 	X(a_beginning_that_a_released_version_has_marked_as_a_snapshot_counts)
 	X(such_a_beginning_voids_the_entries_that_were_only_accepted) X(a_snapshot_that_never_reached_the_store_voids_no_entry)
+	X(a_log_that_ends_before_its_chosen_slot_begins_after_that_slot) X(trimmed_slots_count_as_chosen_although_no_record_says_so)
 	X(it_keeps_its_log_when_it_restarts) X(it_never_leads) X(a_member_that_restarts_remembers_that_it_was_proposed)
 	X(the_one_that_was_away_takes_its_place_again) X(it_becomes_a_storage_replica_when_nobody_comes_back)
 	X(an_empty_one_finds_a_leader_that_its_configuration_lacks)
