@@ -21,7 +21,8 @@
  * Reads an entry if it is certainly chosen.  A former member has often accepted entries without learning that they
  * were chosen.  But each chosen entry names the ballot in which its predecessor was first proposed, and a ballot has
  * one value for a slot.  So *origin, which the asker takes from its own first entry, identifies ours, and ours
- * identifies the one before it.
+ * identifies the one before it.  This also applies to an entry that we know to be chosen: if all members were restored
+ * from disk snapshots and we were not, our log continues another history.
  */
 static bool read_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t *origin, struct buf *scratch,
                         struct bytes *raw)
@@ -29,7 +30,7 @@ static bool read_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t
 	struct entry e;
 
 	if (!wire_entry(n, g, slot, scratch, raw) || !entry_get(*raw, &e) ||
-	    (slot > g->chosen && (*origin == 0 || e.origin != *origin)))
+	    (*origin != 0 ? e.origin != *origin : slot > g->chosen))
 		return false;
 	*origin = e.before;
 	return true;

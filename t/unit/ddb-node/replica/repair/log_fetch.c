@@ -350,6 +350,28 @@ TEST(an_entry_that_was_never_chosen_is_not_supplied)
 	stop();
 }
 
+/* Returns the number of pages with entries that node 1 sends. */
+static unsigned ask_with_origin(uint64_t origin)
+{
+	struct msg_entries_want m = { .group = BASE, .from = 2, .to = 1, .before = on(1)->chosen, .first = 2, .origin = origin };
+	struct buf b = { 0 };
+
+	pages = 0;
+	msg_put_entries_want(&b, &m, MSG_VERSION);
+	node_message(up(1)->n, MSG_entries_want, buf_view(&b), w.now);
+	run(2 * STEP_US);
+	buf_fini(&b);
+	return pages;
+}
+
+TEST(a_chosen_entry_of_another_history_is_not_supplied)
+{
+	begin(3);
+	CHECK_INT(ask_with_origin(on(1)->px.ballot), 1);
+	CHECK_INT(ask_with_origin(PX_BALLOT(7, 2)), 0);
+	stop();
+}
+
 /* --- format levels ------------------------------------------------------------------------------------------------ */
 
 /* Appends the slot of each record of this kind that the node has for the group, from a position on (ddb-wal(5)). */
@@ -441,4 +463,4 @@ CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
            X(an_unreadable_entry_is_fetched_again_before_an_older_snapshot_is_taken)
            X(a_snapshot_leaves_the_entries_that_are_known_to_be_chosen)
            X(a_former_member_supplies_entries_that_it_does_not_know_to_be_chosen)
-           X(an_entry_that_was_never_chosen_is_not_supplied))
+           X(an_entry_that_was_never_chosen_is_not_supplied) X(a_chosen_entry_of_another_history_is_not_supplied))
