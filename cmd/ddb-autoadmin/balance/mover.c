@@ -122,11 +122,13 @@ static bool hand_over(struct autoadmin *a, struct group_view *g, struct autoadmi
 	return true;
 }
 
+/* A planned transfer ends if a failover has already relieved the former leader. */
 static void continue_transfer(struct autoadmin *a, struct mover_pass *pass, struct group_view *g, struct moving *m)
 {
 	struct autoadmin_node *to = nodes_find(a, m->move.to);
+	bool relieved = m->move.action == PLANNER_LEAD && g->leader != NULL && g->leader->incarnation != m->move.from;
 
-	if (!group_view_has_member(g, to) || g->leader == to || to->wanted != NODE_ACTIVE ||
+	if (!group_view_has_member(g, to) || g->leader == to || relieved || to->wanted != NODE_ACTIVE ||
 	    group_view_shuns_leading(g, to)) {
 		moves_end(a, m);
 		return;
@@ -160,7 +162,8 @@ static bool is_alive(const struct autoadmin *a, const struct group_view *g, cons
 }
 
 /*
- * Steps 1 to 3.  The leadership stays until the snapshot has arrived, for it is only passing through the other member.
+ * Steps 1 to 3.  Except in a drain, the leadership stays until step 3 can follow at once.  A transfer is of no use
+ * before, and the replica may just have taken over from a member that is down.
  * If no other member is fit to lead, the leader removes itself, and then releases its leases.
  * Returns the node that joins, or NULL.
  */
@@ -171,6 +174,7 @@ static struct autoadmin_node *continue_move(struct autoadmin *a, struct mover_pa
 	const struct replica_report *s = replicas_on(to, g->p->group);
 	uint32_t at = group_view_member(g, from);
 	struct safety_verdict v = completeness_without(a, g, SAFETY_GOES, from, to);
+	bool may_replace;
 
 	/* A drain that only waits for the archive loads no disk, and lets the next one begin. */
 	count_move(pass, g, from, to, m->move.reason == PLANNER_DRAIN && (g->n > 1 || v.lacks != SAFETY_LACKS_LOG));
@@ -182,9 +186,10 @@ static struct autoadmin_node *continue_move(struct autoadmin *a, struct mover_pa
 		return to;
 	if (is_alive(a, g, m))
 		m->alive_at = a->now;
-	if (g->leader == from && (s->applied > 0 || from->wanted != NODE_ACTIVE) && next_leader(g, at, true) != NULL)
+	may_replace = s->applied > 0 && s->role != PX_LOG && v.safe && groups_may_reconfigure(a, g->p);
+	if (g->leader == from && (may_replace || from->wanted != NODE_ACTIVE) && next_leader(g, at, true) != NULL)
 		hand_over(a, g, next_leader(g, at, true));
-	else if (g->leader != NULL && s->applied > 0 && s->role != PX_LOG && v.safe)
+	else if (g->leader != NULL && may_replace)
 		groups_replace(a, g->p, g->s, at, to, PX_STORAGE);
 	return to;
 }

@@ -327,7 +327,7 @@ static bool may_get_vote(struct autoadmin_node *n, const struct autoadmin_partit
 	return false;
 }
 
-static bool may_reconfigure(const struct autoadmin *a, const struct autoadmin_partition *p)
+bool groups_may_reconfigure(const struct autoadmin *a, const struct autoadmin_partition *p)
 {
 	return replicas_leader(a, p->group) != NULL && a->now >= p->reconfigure_at + RECONFIGURE_EVERY_MS;
 }
@@ -354,7 +354,7 @@ void groups_extend(struct autoadmin *a, struct autoadmin_partition *p, const str
 {
 	struct replica_report next = *s;
 
-	if (!may_reconfigure(a, p))
+	if (!groups_may_reconfigure(a, p))
 		return;
 	for (uint32_t i = 0; i < n; i++) {
 		if (!may_get_vote(joiner[i], p))
@@ -374,7 +374,7 @@ bool groups_replace(struct autoadmin *a, struct autoadmin_partition *p, const st
 
 	next.member[at] = successor->incarnation;
 	next.roles[at] = role;
-	if (!may_reconfigure(a, p) || !may_get_vote(successor, p) || !send_config(a, p, &next))
+	if (!groups_may_reconfigure(a, p) || !may_get_vote(successor, p) || !send_config(a, p, &next))
 		return false;
 	metrics_add(&a->groups->replaced, 1);
 	events_watch_replaced(a, p, s, at, successor, role);

@@ -38,6 +38,8 @@ bool groups_join_log(struct autoadmin *a, struct autoadmin_node *n, const struct
 void groups_leave(struct autoadmin *a, struct autoadmin_node *n, struct autoadmin_partition *p);
 void groups_hand_over(struct autoadmin *a, struct autoadmin_node *leader, struct autoadmin_partition *p,
                       const struct autoadmin_node *to);
+/* The group has a leader, and no change of its members was requested in the last second. */
+bool groups_may_reconfigure(const struct autoadmin *a, const struct autoadmin_partition *p);
 /*
  * Ask the leader to replace member `at` of the configuration s by `successor` in that role; at most once a second.
  * False: not sent.
