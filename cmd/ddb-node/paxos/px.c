@@ -222,6 +222,17 @@ void px_extended(struct px *px, uint64_t base)
 	px->base = px_min(px->base, base);
 }
 
+void px_proved(struct px *px, uint64_t slot, struct px_actions *out)
+{
+	assert(slot <= px->top && px->state != PX_LEADER && px->state != PX_PREPARING);
+	out->n = 0;
+	px->match = px_max(px->match, slot);
+	px_commit(px, slot, out);
+	px_check_caught_up(px);
+	if (px->leader != 0 && px->leader != px->self)
+		px_acknowledge(px, px->leader, false, out);
+}
+
 void px_installed(struct px *px, uint64_t slot, const struct px_config *config, uint64_t now, struct px_actions *out)
 {
 	out->n = 0;

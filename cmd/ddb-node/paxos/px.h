@@ -376,6 +376,9 @@ bool px_lease_stands(const struct px *px, uint64_t now); /* this acceptor's gran
 void px_trimmed(struct px *px, uint64_t base);  /* entries below base are gone */
 void px_extended(struct px *px, uint64_t base); /* the log has the chosen entries from base on again */
 
+/* The entries that this replica has accepted, up to slot, have proved to be the chosen ones.  It must not lead. */
+void px_proved(struct px *px, uint64_t slot, struct px_actions *out);
+
 /* A snapshot of everything up to slot is durable; its log entries are gone. */
 void px_installed(struct px *px, uint64_t slot, const struct px_config *config, uint64_t now, struct px_actions *out);
 

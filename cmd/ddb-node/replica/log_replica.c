@@ -99,6 +99,8 @@ static void send_log_state(struct node *n, struct group *g, uint32_t replica, co
 		wire_config_to_entry(&config, &g->px.config[0], 0);
 		m.config = buf_view(&config);
 		m.slot = begin_slot(g, replica);
+		m.trimmed = g->log.base - 1;
+		m.trimmed_origin = log_fetch_origin_before(n, g);
 	} else if (want->id != 0) {
 		discard_answer(n, g, want, &m);
 	}
@@ -274,7 +276,9 @@ void log_replica_on_told(struct node *n, struct bytes body)
 	/* A log that began now would not continue the snapshot that the store is taking. */
 	if (!m.begin || g->log_only->end > 0 || g->state.phase == PHASE_INSTALLING)
 		return;
-	if (m.slot > g->chosen)
+	/* If the leader's log continues ours, we keep it: an older copy of the rows may depend on these entries. */
+	log_fetch_learn(n, g, m.trimmed, m.trimmed_origin);
+	if (m.slot > g->chosen && (m.trimmed == 0 || g->chosen < m.trimmed))
 		log_begin_slot(n, g, m.slot, &c);
 	g->log_only->begun = true;
 }

@@ -206,15 +206,12 @@ static bool install_rows(struct node *n, struct group *g, struct bytes list)
 /*
  * Our log may hold entries up to the snapshot's slot that were never chosen.  So a record says that they do not count,
  * before the store takes the snapshot: after a crash in between, recovery compares the store with that record.
- * But if all of them prove to be chosen, they stay: they may be the last copy of entries that the archive needs, or
+ * But if all of them are known to be chosen, they stay: they may be the last copy of entries that the archive needs, or
  * that bring retained rows up to date.  The record then voids only what precedes our log.
  */
 static void log_install(struct node *n, struct group *g, const struct store_meta *meta)
 {
-	uint64_t origin = wire_origin((struct bytes){ meta->config, meta->config_bytes });
-
-	g->install.keeps_log = n->opt.level >= FORMAT_LEVEL_OLDER_ENTRIES &&
-	                       log_fetch_has_chosen(n, g, meta->applied, origin);
+	g->install.keeps_log = n->opt.level >= FORMAT_LEVEL_OLDER_ENTRIES && g->chosen >= meta->applied;
 	replica_state_set_phase(n, g, PHASE_INSTALLING); /* first: the description says so */
 	group_describe(n, g, WAL_SEGMENT_INSTALLED, g->install.keeps_log ? g->log.base - 1 : meta->applied);
 	g->install.meta = *meta;
@@ -278,6 +275,20 @@ static bool finish_transfer(struct node *n, struct group *g, const struct msg_sn
 	return true;
 }
 
+/*
+ * A replica may have accepted the entries that the sender has trimmed, without learning that they were chosen.  If the
+ * chunk proves that, a replica with rows applies them, and needs no snapshot.  So it keeps its log, and makes the
+ * stream records of these entries.  It may be the last replica that is able to.
+ */
+static bool proves_needless(struct node *n, struct group *g, const struct msg_snap_rows *m)
+{
+	bool learned = log_fetch_learn(n, g, m->trimmed, m->trimmed_origin);
+
+	if (m->done)
+		learned |= log_fetch_learn(n, g, m->slot, wire_origin(m->config));
+	return learned && !group_is_rowless(g) && !repair_awaits_snapshot(n, g);
+}
+
 static void take_chunk(struct node *n, const struct msg_snap_rows *m, struct bytes holes)
 {
 	struct group *g = replica_find(n, m->group);
@@ -288,8 +299,8 @@ static void take_chunk(struct node *n, const struct msg_snap_rows *m, struct byt
 	}
 	g->install.heard = n->now;
 	g->install.seq = m->seq + 1;
-	if (!space_takes_chunk(n, g, m) || !note_holes(g, holes) || !install_rows(n, g, m->rows) ||
-	    (m->done && !finish_transfer(n, g, m))) {
+	if (proves_needless(n, g, m) || !space_takes_chunk(n, g, m) || !note_holes(g, holes) ||
+	    !install_rows(n, g, m->rows) || (m->done && !finish_transfer(n, g, m))) {
 		stop_install(n, g);
 		refuse_chunk(n, m);
 		return;

@@ -25,7 +25,8 @@ struct snap_out {
 	struct buf rows; /* of the next chunk, as far as it is read */
 	size_t passed;   /* what the tombstones among them have cost, in bytes */
 	struct store_meta meta;
-	uint32_t sent, acked; /* chunks */
+	uint64_t trimmed, trimmed_origin; /* as in msg_snap_rows */
+	uint32_t sent, acked;             /* chunks */
 	bool done;
 	bool gentle;      /* throttled, for a replica that is no member yet: one small chunk at a time */
 	uint32_t allowed; /* if so: the chunks that it may still send in this tick */
@@ -106,6 +107,8 @@ static void send_rows(struct node *n, struct snap_out *s)
 		.to = s->replica,
 		.transfer = s->transfer,
 		.seq = s->sent++,
+		.trimmed = s->trimmed,
+		.trimmed_origin = s->trimmed_origin,
 	};
 
 	m.rows = buf_view(&s->rows);
@@ -225,6 +228,8 @@ static void start_out(struct node *n, struct group *g, uint32_t replica, bool is
 		return;
 	}
 	s->holes = holes_hold(n->store.ops->holes(n->store.ctx, g->id));
+	s->trimmed = g->log.base - 1;
+	s->trimmed_origin = log_fetch_origin_before(n, g);
 	s->group = g->id;
 	s->replica = replica;
 	s->gentle = !is_member && !px_is_member(&g->px.config[g->px.nconfig - 1], replica);

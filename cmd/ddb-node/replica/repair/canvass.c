@@ -75,7 +75,7 @@ static void ask_for_range(struct node *n, const struct group *g, struct canvass 
 	c->due = n->now + (2 * n->opt.retry_us << MIN(c->silences, DOUBLINGS_MAX));
 	TURN_SEND(n, to.replica, 0, repair_ask,
 	          &(struct msg_repair_ask){ g->id, n->self, to.replica, c->id, c->changes, c->slot, buf_view(&c->from),
-	                                    buf_view(&c->until), buf_view(&c->have) });
+	                                    buf_view(&c->until), buf_view(&c->have), g->config.slot });
 }
 
 static void end_turn(struct canvass *c)

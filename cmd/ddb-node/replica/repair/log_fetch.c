@@ -36,15 +36,22 @@ static bool read_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t
 	return true;
 }
 
-bool log_fetch_has_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t origin)
+bool log_fetch_learn(struct node *n, struct group *g, uint64_t slot, uint64_t origin)
 {
 	struct buf scratch = { 0 };
 	struct bytes raw;
+	uint64_t at = slot;
 
-	while (slot > g->chosen && read_chosen(n, g, slot, &origin, &scratch, &raw))
-		slot--;
+	if (slot <= g->chosen || log_replica_waits(g))
+		return false;
+	while (at > g->chosen && read_chosen(n, g, at, &origin, &scratch, &raw))
+		at--;
 	buf_fini(&scratch);
-	return slot <= g->chosen;
+	if (at > g->chosen)
+		return false;
+	px_proved(&g->px, slot, &n->actions);
+	group_act(n, g, NULL);
+	return true;
 }
 
 /* Adds a page of entries to the list.  Returns whether our log has the entry that precedes the asker's. */
@@ -96,8 +103,7 @@ static uint64_t frontier_of(const struct group *g)
 	return g->log_fetch.step == LOG_FETCH_SURVEY ? g->log_fetch.reach : g->log.base;
 }
 
-/* The origin of the chosen entry that precedes our log; 0: it is unknown. */
-static uint64_t origin_before_log(struct node *n, struct group *g)
+uint64_t log_fetch_origin_before(struct node *n, struct group *g)
 {
 	struct buf scratch = { 0 };
 	struct bytes raw;
@@ -138,7 +144,7 @@ static void ask_source(struct node *n, struct group *g, uint64_t slot)
 		return;
 	}
 	m.first = f->step == LOG_FETCH_COPY ? slot + 1 : m.before;
-	m.origin = m.before == g->log.base ? origin_before_log(n, g) : 0;
+	m.origin = m.before == g->log.base ? log_fetch_origin_before(n, g) : 0;
 	m.keep = f->step == LOG_FETCH_COPY || repair_state(g) != MSG_DAMAGE_LOST;
 	TURN_SEND(n, m.to, 0, entries_want, &m);
 }

@@ -41,8 +41,13 @@ enum log_fetch_result {
  * BUSY.  The slot may change during the survey.
  */
 enum log_fetch_result log_fetch_run(struct node *n, struct group *g, uint64_t slot);
-/* The entry that was chosen at this slot has this origin.  Does the log have it, and all chosen entries before it? */
-bool log_fetch_has_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t origin);
+/* The origin of the chosen entry that precedes the replica's log; 0: it is unknown. */
+uint64_t log_fetch_origin_before(struct node *n, struct group *g);
+/*
+ * Another replica says that the entry which was chosen at this slot has this origin.  If that proves the entries that
+ * we have accepted up to there, they become chosen.  Returns whether any has.  The replica must not lead or campaign.
+ */
+bool log_fetch_learn(struct node *n, struct group *g, uint64_t slot, uint64_t origin);
 void log_fetch_stop(struct group *g);
 void log_fetch_on_want(struct node *n, struct bytes body);
 void log_fetch_on_part(struct node *n, struct bytes body);

@@ -165,6 +165,16 @@ static enum msg_repair_has compare(struct node *n, struct group *g, struct compa
 	return compare_rows(n, g, c, range);
 }
 
+/*
+ * A member that has missed a change of the configuration does not know all its sources, so it must not conclude that
+ * rows are lost.  Its leader will bring it up to date.  A version before 11 does not say which configuration it knows.
+ */
+static bool misses_sources(const struct node *n, const struct group *g, const struct msg_repair_ask *m)
+{
+	return m->config_slot < g->config.slot && px_is_member(&g->config, m->from) &&
+	       sources_understands(n, m->from, MSG_entries_want);
+}
+
 void repair_on_ask(struct node *n, struct bytes body)
 {
 	struct msg_repair_ask m;
@@ -180,6 +190,8 @@ void repair_on_ask(struct node *n, struct bytes body)
 	c.have = m.have;
 	c.whole_entries = m.changes && !sources_understands(n, m.from, MSG_entries_want);
 	has = compare(n, g, &c);
+	if (has == MSG_REPAIR_LACKS && misses_sources(n, g, &m))
+		has = MSG_REPAIR_LATER;
 	if ((has == MSG_REPAIR_LATER || has == MSG_REPAIR_BEHIND) && g != NULL && group_is_started(g))
 		group_hurry(n, g);
 	msg_put_repair_told(&b,

@@ -372,6 +372,90 @@ TEST(a_chosen_entry_of_another_history_is_not_supplied)
 	stop();
 }
 
+/* The node accepts a write without learning that it is chosen.  Then the others trim it, and one of them is elected. */
+static uint64_t trim_what_it_has_only_accepted(uint32_t id)
+{
+	uint64_t base = on(id)->log.base;
+
+	unaware = id;
+	unaware_of = on(1)->chosen + 1;
+	put_items(0, 1, "new");
+	CHECK(glog_top(&on(id)->log) == on(1)->chosen && on(id)->chosen < on(1)->chosen);
+	trim_log(1);
+	trim_log(2);
+	group_hand_over(up(1)->n, on(1), 2);
+	run(SECONDS(1));
+	CHECK_INT(leader(BASE)->id, 2);
+	unaware = 0;
+	run(SECONDS(8));
+	CHECK_INT(on(id)->chosen, on(2)->chosen);
+	return base;
+}
+
+TEST(a_member_that_has_accepted_the_trimmed_entries_needs_no_snapshot)
+{
+	uint64_t base;
+
+	begin(3);
+	base = trim_what_it_has_only_accepted(3);
+	CHECK_INT(on(3)->log.base, base);
+	CHECK_INT(up(3)->n->metrics.snapshots_got.v, 0);
+	CHECK_INT(digest_on(3), digest_on(2));
+	stop();
+}
+
+TEST(a_log_replica_that_has_accepted_the_trimmed_entries_keeps_its_log)
+{
+	uint64_t base;
+
+	begin(4);
+	configure("124l");
+	change_items();
+	base = trim_what_it_has_only_accepted(4);
+	CHECK_INT(on(4)->log.base, base);
+	stop();
+}
+
+TEST(a_member_whose_entry_was_never_chosen_gets_a_snapshot)
+{
+	uint64_t slot;
+
+	begin(3);
+	cut_off = 1;
+	send_put("k0", "never", NULL, 0);
+	slot = glog_top(&on(1)->log);
+	run(SECONDS(4));
+	CHECK_INT(on(2)->chosen, slot);
+	trim_log(2);
+	trim_log(3);
+	cut_off = 0;
+	run(SECONDS(8));
+	CHECK_INT(up(1)->n->metrics.snapshots_got.v, 1);
+	CHECK_INT(digest_on(1), digest_on(2));
+	stop();
+}
+
+/* Node 3 knows only the members 1 and 2.  Node 4 has joined since, and has the only intact rows. */
+TEST(a_member_that_has_missed_a_configuration_does_not_report_rows_as_lost)
+{
+	begin(4);
+	trim_log(3);
+	unaware = 3;
+	unaware_of = 0;
+	configure("134");
+	cut_off = 4;
+	for (uint32_t id = 1; id <= 3; id++) {
+		trim_log(id);
+		make_hole(id, LOW_KEYS);
+	}
+	run_polled(10, 3, "");
+	CHECK_INT(repair_state(on(3)), MSG_DAMAGE_REPAIRING);
+	cut_off = unaware = 0;
+	run(SECONDS(10));
+	check_repaired(3);
+	stop();
+}
+
 /* --- format levels ------------------------------------------------------------------------------------------------ */
 
 /* Appends the slot of each record of this kind that the node has for the group, from a position on (ddb-wal(5)). */
@@ -463,4 +547,8 @@ CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
            X(an_unreadable_entry_is_fetched_again_before_an_older_snapshot_is_taken)
            X(a_snapshot_leaves_the_entries_that_are_known_to_be_chosen)
            X(a_former_member_supplies_entries_that_it_does_not_know_to_be_chosen)
-           X(an_entry_that_was_never_chosen_is_not_supplied) X(a_chosen_entry_of_another_history_is_not_supplied))
+           X(an_entry_that_was_never_chosen_is_not_supplied) X(a_chosen_entry_of_another_history_is_not_supplied)
+           X(a_member_that_has_accepted_the_trimmed_entries_needs_no_snapshot)
+           X(a_log_replica_that_has_accepted_the_trimmed_entries_keeps_its_log)
+           X(a_member_whose_entry_was_never_chosen_gets_a_snapshot)
+           X(a_member_that_has_missed_a_configuration_does_not_report_rows_as_lost))
