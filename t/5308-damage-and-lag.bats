@@ -188,6 +188,47 @@ damage_both_current_replicas() {
 	assert_equal "$(ddb scan notes --consistent --select id | grep -c '"old')" 1000
 }
 
+lose_marked_item() {
+	local node
+	start_with_items
+	for node in a b c; do write_until_trimmed "$node"; done
+	ddb down
+	for node in a b c; do flip_marked_item "$node"; done
+	ddb up -d --port "$DDB_PORT" 3>&-
+	run ! ddb get notes marked --consistent
+	wait_for status_says 'some items of table notes are damaged on every replica'
+}
+
+add_stuck_index() {
+	ddb call UpdateTable '{"TableName":"notes","AttributeDefinitions":[{"AttributeName":"kind","AttributeType":"S"}],
+		"GlobalSecondaryIndexUpdates":[{"Create":{"IndexName":"kinds","Projection":{"ProjectionType":"KEYS_ONLY"},
+		"KeySchema":[{"AttributeName":"kind","KeyType":"HASH"}]}}]}' >/dev/null
+	wait_for status_says 'backfill of an index cannot advance: partition 2 of table notes is waiting for items.*delete the index or'
+}
+
+@test "status reports a backfill over lost items, and both the index and the table can be deleted" {
+	lose_marked_item
+	add_stuck_index
+	ddb index notes drop kinds
+	status_says 'damaged on every replica'
+	refute grep 'cannot advance' "$TEMP/status"
+	add_stuck_index
+	ddb call DeleteTable '{"TableName":"notes"}' >/dev/null
+	wait_for ddb status
+}
+
+@test "status reports a backup over lost items, and the rescue that it advises lets a backfill end" {
+	lose_marked_item
+	ddb call CreateBackup '{"TableName":"notes","BackupName":"stuck"}' >/dev/null
+	wait_for status_says 'a backup or an export cannot advance: partition 2 of table notes is waiting for items'
+	ddb-archive backup --abandon notes
+	add_stuck_index
+	ddb down
+	ddb rescue --yes --accept-loss
+	ddb up -d --port "$DDB_PORT" 3>&-
+	wait_for has_output -F ACTIVE ddb index notes
+}
+
 # A list of zeros takes twice as many bytes in a store as DynamoDB counts, so the old images of the batch exceed a frame.
 @test "a replica borrows 20 MB of change records for one entry whose old image it has lost" {
 	local blob n

@@ -162,7 +162,9 @@ static struct census update_trouble(struct autoadmin *a)
 	if (c.stalls.partitions > 1)
 		buf_fmt(&text, "; %zu partitions have stalled in all", c.stalls.partitions);
 	troubles_set_cause(a, TROUBLES_REPLICAS, BYTES_LIT(""), buf_view(&text), c.stalls.partitions > 0);
+	troubles_set(a, TROUBLES_REPLICAS, BYTES_LIT("work on a table"), buf_view(&c.stalls.work));
 	buf_fini(&c.stalls.first);
+	buf_fini(&c.stalls.work);
 	buf_fini(&c.obstacle);
 	buf_fini(&text);
 	return c;

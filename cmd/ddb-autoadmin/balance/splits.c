@@ -563,13 +563,14 @@ static bool is_too_large(struct autoadmin *a, const struct autoadmin_table *t, c
 	return true;
 }
 
-/* A leader does not split while a member is a log replica, and the split would hold its turns for as long. */
+/* A leader does not split with a log replica or with lost rows, and the split would hold its turns for as long. */
 bool splits_may(const struct autoadmin *a, const struct autoadmin_table *t, uint64_t group, enum split_reason reason)
 {
 	const struct replica_report *s = replicas_newest(a, group);
 
 	return t->serving && !t->deleted && !t->t.restoring && !state_indexes_changing(t) &&
-	       t->nparts < PARTITIONS_PER_TABLE_MAX && (s == NULL || replicas_log_member(s) == s->nmembers) &&
+	       t->nparts < PARTITIONS_PER_TABLE_MAX &&
+	       (s == NULL || (replicas_log_member(s) == s->nmembers && s->damage != MSG_DAMAGE_LOST)) &&
 	       split_turns_may_queue(a, t, group, reason);
 }
 

@@ -2,7 +2,10 @@
 
 #include "balance/growth.h"
 #include "balance/moves.h"
+#include "balance/splits.h"
 #include "nodes/nodes.h"
+#include "tables/jobs.h"
+#include "tables/reconcile.h"
 
 #define SETBACKS_MAX 3 /* so often a copy may begin again, and still count as advancing */
 #define ELECTION "the election of a leader"
@@ -150,6 +153,66 @@ static void describe_stall(struct autoadmin *a, const struct group_view *g, cons
 	buf_fmt(out, "; look for the cause in the nodes' logs, and restart node %s if they show none", name);
 }
 
+/* --- work on a table ---------------------------------------------------------------------------------------------- */
+
+/* What the group is missing, and what to do about it; NULL: nothing that work on its table would have to wait for. */
+static const char *hindrance_of(const struct autoadmin *a, const struct group_view *g)
+{
+	if (g->leader == NULL)
+		return "a leader; bring its nodes back, or see ddb-rescue(1) if they are lost";
+	if (group_view_has_lost_rows(g))
+		return "items that are damaged on every replica; give them up with `ddb rescue`";
+	if (!g->whole && splits_is_pending(a, g->p->group))
+		return "a replica whose node is down; bring that node back, or run `ddb node remove --lost` for it";
+	return NULL;
+}
+
+struct work {
+	const char *name;        /* NULL: nothing needs the group */
+	const char *alternative; /* to the remedy of the hindrance */
+};
+
+/* An index that is being deleted needs only the leaders of its table.  A new one needs its own groups, too. */
+static struct work work_on(const struct autoadmin *a, const struct group_view *g)
+{
+	const struct index *own = NULL;
+	const struct autoadmin_table *owner = state_owner(a, g->t, &own), *t = owner != NULL ? owner : g->t;
+
+	for (const struct index *x = t->indexes.v; x < t->indexes.v + t->indexes.n; x++) {
+		if (x->status == INDEX_CREATING &&
+		    (own != NULL ? x == own : !reconcile_has_backfilled(a, t, g->p, x->id)))
+			return (struct work){ "the backfill of an index", t->told ? ", or delete the index or the table"
+				                                                  : ", or delete the table" };
+		if (x->status == INDEX_DELETING && own == NULL && g->leader == NULL)
+			return (struct work){ "the deletion of an index", ", or delete the table" };
+	}
+	if (t->t.restoring)
+		return (struct work){ "a restore or an import", ", or delete the table" };
+	if (jobs_is_held(a, g->t))
+		return (struct work){ "a backup or an export",
+			              ", or run `ddb-archive backup --abandon` for the table" };
+	return (struct work){ splits_is_pending(a, g->p->group) ? "a split" : NULL, "" };
+}
+
+/* A group may be without a leader for a moment, but lost rows do not come back by themselves. */
+static void watch_work(struct autoadmin *a, const struct group_view *g, struct stalls *out)
+{
+	struct partition_progress *w = &g->p->progress;
+	const char *hindrance = g->t != NULL && g->t->serving ? hindrance_of(a, g) : NULL;
+	struct work work = { 0 };
+
+	if (hindrance == NULL || w->unhindered_at == 0)
+		w->unhindered_at = a->now;
+	if (hindrance != NULL && (a->now >= w->unhindered_at + STALLS_MS || group_view_has_lost_rows(g)))
+		work = work_on(a, g);
+	w->blocks_work = work.name != NULL;
+	if (!w->blocks_work || out->work.n > 0)
+		return;
+	buf_fmt(&out->work, "%s cannot advance: partition %llu of ", work.name, (unsigned long long)g->p->group);
+	state_describe(a, g->t, &out->work);
+	buf_fmt(&out->work, " is waiting for %s%s", hindrance, work.alternative);
+}
+
 /* --- watching ----------------------------------------------------------------------------------------------------- */
 
 static void note_copying(struct autoadmin *a, const struct group_view *g, uint32_t target, uint32_t source)
@@ -219,4 +282,5 @@ void stalls_watch(struct autoadmin *a, const struct group_view *g, const struct 
 		w->copying_at = a->now;
 	if (w->has_stalled && out->partitions++ == 0)
 		describe_stall(a, g, c, l, &out->first);
+	watch_work(a, g, out);
 }

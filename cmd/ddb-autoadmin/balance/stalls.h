@@ -1,5 +1,6 @@
 /*
- * stalls: notices when a copy or a repair has not advanced for a minute, and says what it is waiting for.
+ * stalls: notices when a copy or a repair has not advanced for a minute, and says what it is waiting for.  It also
+ * notices when a backfill, a split, a backup or a restore is waiting for lost rows or for missing replicas.
  * Source: cmd/ddb-autoadmin/balance/DESIGN, Progress.
  */
 #ifndef AUTOADMIN_STALLS_H
@@ -12,6 +13,7 @@
 struct stalls { /* of one pass over all groups; zeroed, there are none */
 	size_t partitions;
 	struct buf first; /* describes that of the first partition; the caller frees it */
+	struct buf work;  /* the same for the first work on a table that cannot advance */
 };
 
 /* Call this for every group, about once per second. */

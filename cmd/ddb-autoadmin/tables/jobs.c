@@ -94,13 +94,25 @@ void jobs_clear(struct autoadmin *a)
 		forget_job(a, a->jobs->by_name);
 }
 
-char *jobs_hold_on(const struct autoadmin *a, const struct autoadmin_table *t)
+static const struct autoadmin_job *find_holder(const struct autoadmin *a, const struct autoadmin_table *t)
 {
 	const struct autoadmin_job *j = a->jobs->by_name;
-	bool is_backup;
 
 	while (j != NULL && j->holds != t->t.id)
 		j = j->hh.next;
+	return j;
+}
+
+bool jobs_is_held(const struct autoadmin *a, const struct autoadmin_table *t)
+{
+	return find_holder(a, t) != NULL;
+}
+
+char *jobs_hold_on(const struct autoadmin *a, const struct autoadmin_table *t)
+{
+	const struct autoadmin_job *j = find_holder(a, t);
+	bool is_backup;
+
 	if (j == NULL)
 		return NULL;
 	is_backup = bytes_starts(j->name, BYTES_LIT("backup/"));

@@ -19,6 +19,7 @@ struct jobs {
 	uint64_t activity, report_at;
 };
 
+bool jobs_is_held(const struct autoadmin *a, const struct autoadmin_table *t); /* by a backup or an export */
 /* Why the table cannot be deleted now, as a text for clients, which the caller frees.  NULL: no job holds it. */
 char *jobs_hold_on(const struct autoadmin *a, const struct autoadmin_table *t);
 /* Is this closed table one for the host to fill?  The question shows that the host lives.  An empty host gets all. */

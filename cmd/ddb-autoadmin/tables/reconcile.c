@@ -131,18 +131,23 @@ static bool reconcile_indexes(struct autoadmin *a, struct autoadmin_table *t, un
 	return all;
 }
 
+bool reconcile_has_backfilled(const struct autoadmin *a, const struct autoadmin_table *t,
+                              const struct autoadmin_partition *p, uint32_t index)
+{
+	const struct autoadmin_node *n = replicas_leader(a, p->group);
+	const struct replica_report *s = n != NULL ? replicas_on(n, p->group) : NULL;
+
+	for (size_t k = 0; s != NULL && s->indexes >= t->indexes.version && k + 4 <= s->filled.n; k += 4)
+		if (load_u32(s->filled.p + k) == index)
+			return true;
+	return false;
+}
+
 static bool is_backfilled(struct autoadmin *a, const struct autoadmin_table *t, uint32_t id)
 {
-	for (size_t i = 0; i < t->nparts; i++) {
-		struct autoadmin_node *n = replicas_leader(a, t->part[i].group);
-		const struct replica_report *s = n != NULL ? replicas_on(n, t->part[i].group) : NULL;
-		bool found = false;
-
-		for (size_t k = 0; s != NULL && s->indexes >= t->indexes.version && k + 4 <= s->filled.n; k += 4)
-			found |= load_u32(s->filled.p + k) == id;
-		if (!found)
+	for (size_t i = 0; i < t->nparts; i++)
+		if (!reconcile_has_backfilled(a, t, &t->part[i], id))
 			return false;
-	}
 	return true;
 }
 

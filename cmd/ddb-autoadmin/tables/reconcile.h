@@ -6,7 +6,7 @@
 #ifndef AUTOADMIN_RECONCILE_H
 #define AUTOADMIN_RECONCILE_H
 
-#include "env/autoadmin.h"
+#include "catalogue/state.h"
 
 struct reconcile {
 	uint64_t all_at;       /* the earliest time for the next pass over all tables */
@@ -16,5 +16,8 @@ struct reconcile {
 /* End of a turn: reconcile the tables that are due, and all of them if nodes have reported. */
 void reconcile_flush(struct autoadmin *a);
 void reconcile_all(struct autoadmin *a);
+/* Does the leader of p report that the global index with this id has all its items? */
+bool reconcile_has_backfilled(const struct autoadmin *a, const struct autoadmin_table *t,
+                              const struct autoadmin_partition *p, uint32_t index);
 
 #endif

@@ -159,6 +159,23 @@ static bool is_failed_restore(const struct autoadmin_table *t, struct bytes body
 	       (!catalogue_u64(body, "Version", &version) || version == t->t.version);
 }
 
+static bool has_blocking_partition(const struct autoadmin_table *t)
+{
+	for (size_t i = 0; t != NULL && i < t->nparts; i++)
+		if (t->part[i].progress.blocks_work)
+			return true;
+	return false;
+}
+
+/* Does work on t wait for lost rows or missing replicas (balance/stalls.c)?  Then t might never become ACTIVE. */
+static bool is_stuck(const struct autoadmin *a, const struct autoadmin_table *t)
+{
+	for (size_t i = 0; i < t->indexes.n; i++)
+		if (!t->indexes.v[i].local && has_blocking_partition(state_table(a, t->indexes.v[i].table)))
+			return true;
+	return has_blocking_partition(t);
+}
+
 /* Deleting a table ends its restore. */
 void tables_delete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
@@ -172,7 +189,8 @@ void tables_delete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 		tables_not_found(a, conn, rid, name);
 		return;
 	}
-	if (t != NULL && tables_status(t) != TABLE_ACTIVE && !(t->serving && (failed || is_restored(t)))) {
+	if (t != NULL && tables_status(t) != TABLE_ACTIVE &&
+	    !(t->serving && (failed || is_restored(t) || is_stuck(a, t)))) {
 		text = mem_fmt("Attempt to change a resource which is still in use: Table is being %s: %.*s",
 		               tables_status(t) == TABLE_CREATING ? "created" : "updated", BYTES_ARG(name));
 		reply_result(a, conn, rid, RESULT_IN_USE, text);

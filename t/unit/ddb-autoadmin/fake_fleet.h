@@ -32,6 +32,8 @@ struct fleet_replica {
 
 struct fleet_group {
 	uint64_t slot, bytes; /* slot: of its configuration */
+	uint64_t indexes;     /* the IndexVersion that it reports; no backfill ever ends */
+	uint8_t damage;       /* of all its replicas */
 	uint32_t leader, nmembers, nreplicas;
 	struct entry_member member[PX_MEMBERS_MAX];
 	struct fleet_replica replica[FLEET_REPLICAS_MAX];
@@ -162,6 +164,7 @@ static inline void fleet_answer_status(const struct fake_call *c)
 		MSG_LIST_PUT(&groups, group_state, (&(struct msg_group_state){ .group = id, .role = r->is_log ? PX_LOG : PX_STORAGE,
 			.leading = g->leader == c->peer ? 2 : 0, .leader = g->leader, .applied = r->has_rows ? g->slot + 1 : 0,
 			.bytes = r->has_rows ? g->bytes : 0, .rows = g->bytes / 1000, .config_slot = g->slot,
+			.damage = g->damage, .indexes = g->indexes,
 			.members = buf_view(&members) }), MSG_VERSION);
 	}
 	FAKE_ANSWER(&fleet.h, c, node_state, .incarnation = c->peer, .groups = buf_view(&groups));
