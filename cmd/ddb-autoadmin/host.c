@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/mem.h"
 #include "calls/trouble.h"
+#include "env/reply.h"
 #include "host_nodes.h"
 
 #define SLOWDOWN_MAX 20 /* work that takes more than so many times its CPU time has met a pause */
@@ -126,6 +127,8 @@ static bool env_call(void *ctx, uint32_t peer, uint64_t id, unsigned type, struc
 	net_requested(p);
 	return true;
 }
+
+_Static_assert(REPLY_CLIENTS_MAX >= NET_CONNS_MAX, "every connected process must be able to report and to follow");
 
 static void env_reply(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {

@@ -26,8 +26,6 @@
 #include "regions/relays.h"
 #include "tables/tables.h"
 
-#define REPORT_BYTES_MAX ((18u << 20) - 1024) /* what a frame holds */
-
 static void put_node(struct autoadmin *a, struct json_write *w, const struct autoadmin_node *n)
 {
 	uint64_t leading = 0;
@@ -270,7 +268,7 @@ static void put_deleted_tables(struct autoadmin *a, struct json_write *w, struct
 static void put_tables(struct autoadmin *a, struct json_write *w, struct table_list l)
 {
 	json_put_array(w, "tables");
-	for (size_t i = 0; i < l.n && w->b->n <= REPORT_BYTES_MAX; i++)
+	for (size_t i = 0; i < l.n && w->b->n <= REPLY_BYTES_MAX; i++)
 		if (!l.v[i]->deleted)
 			put_table(a, w, l.v[i]);
 	json_write_array_end(w);
@@ -358,7 +356,7 @@ void report_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const stru
 	struct buf json = { 0 };
 
 	write_report(a, (struct table_list){ tables.v, more ? 0 : tables.n }, &json);
-	if (json.n <= REPORT_BYTES_MAX)
+	if (json.n <= REPLY_BYTES_MAX)
 		reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&json), more);
 	else
 		reply_result(a, conn, rid, RESULT_INVALID,

@@ -85,7 +85,7 @@ static int add_tables(struct scrub *s, struct units *u)
 
 	if (rpc_admin_ask(s->link, &s->cluster, admin_archived(BYTES_NONE, BYTES_LIT(ADMIN_ALL)), &answer, &m) !=
 	    RESULT_OK) {
-		log_err("ddb-autoadmin does not answer");
+		log_err("cannot get the list of tables from ddb-autoadmin; see `ddb status`");
 		code = DDB_EXIT_UNAVAILABLE;
 	}
 	for (struct msg_listed_table t = { .next = m.body };

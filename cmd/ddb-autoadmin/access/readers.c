@@ -83,7 +83,7 @@ static struct reader *reader_of(struct readers *all, uint64_t conn)
 	for (size_t i = 0; i < all->n; i++)
 		if (all->v[i].conn == conn)
 			return &all->v[i];
-	if (all->n == READERS_MAX)
+	if (all->n == REPLY_CLIENTS_MAX)
 		return NULL;
 	MEM_PUSH(all->v, all->n, (struct reader){ .conn = conn });
 	return &all->v[all->n - 1];

@@ -7,7 +7,6 @@
 
 #include "env/autoadmin.h"
 
-#define READERS_MAX 4096      /* that follow; a further one is refused as overloaded */
 #define READERS_HELD_MAX 1024 /* answers to changes; a further one is sent at once */
 #define READERS_LAG_MS 1000   /* an answer is held for at most this long */
 

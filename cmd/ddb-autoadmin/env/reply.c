@@ -126,7 +126,11 @@ void reply_refusal(struct autoadmin *a, uint64_t conn, uint64_t rid, enum result
 
 void reply_ok(struct autoadmin *a, uint64_t conn, uint64_t rid, struct bytes body)
 {
-	reply_admin(a, conn, rid, RESULT_OK, NULL, body, false);
+	if (body.n > REPLY_BYTES_MAX)
+		reply_result(a, conn, rid, RESULT_LIMIT,
+		             "the response would exceed 18 MiB, the size limit of a message");
+	else
+		reply_admin(a, conn, rid, RESULT_OK, NULL, body, false);
 }
 
 void reply_join(struct autoadmin *a, uint64_t conn, uint64_t rid, enum result r, const char *text, uint32_t incarnation)

@@ -19,6 +19,8 @@
 #include "proto/result.h"
 
 #define REPLY_EVENTS_MS 2000
+#define REPLY_BYTES_MAX ((18u << 20) - 1024) /* of a body: what fits into a frame */
+#define REPLY_CLIENTS_MAX 16384              /* NET_CONNS_MAX: no more processes can be connected */
 
 struct replies {
 	TAILQ_HEAD(, reply_request) requests; /* in the order of their arrival */

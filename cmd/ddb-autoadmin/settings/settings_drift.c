@@ -11,7 +11,6 @@
 #include "settings/settings_compare.h"
 #include "settings/settings_row.h"
 
-#define PROCESSES_MAX (2 * CLUSTER_NODES_MAX)
 #define FORGET_MS (4 * SETTINGS_POLL_MS) /* `ddb status` finds a silent process by itself */
 #define JUDGE_MS 500
 
@@ -46,7 +45,7 @@ static void remember(struct autoadmin *a, const struct msg_settings_report *r, s
 	struct settings_drift_process *p;
 
 	HASH_FIND_STR(a->settings_drift->processes, key, p);
-	if (p == NULL && HASH_COUNT(a->settings_drift->processes) < PROCESSES_MAX) {
+	if (p == NULL && HASH_COUNT(a->settings_drift->processes) < REPLY_CLIENTS_MAX) {
 		p = mem_new(sizeof *p);
 		p->key = mem_str(key);
 		HASH_ADD_KEYPTR(hh, a->settings_drift->processes, p->key, strlen(p->key), p);

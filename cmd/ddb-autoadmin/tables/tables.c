@@ -6,6 +6,7 @@
 #include "data/namespace.h"
 #include "env/reply.h"
 #include "events/failures.h"
+#include "events/troubles.h"
 #include "global/overrides.h"
 #include "global/rules.h"
 #include "tables/jobs.h"
@@ -139,6 +140,11 @@ void tables_archived_request(struct autoadmin *a, uint64_t conn, uint64_t rid, c
 		if (wanted && t->serving && !state_is_filling(t))
 			msg_put_listed_table(&list, &one, MSG_VERSION);
 	}
+	if (list.n > REPLY_BYTES_MAX)
+		troubles_set(
+			a, TROUBLES_ARCHIVE, BYTES_LIT("list of tables"),
+			BYTES_LIT("the names of the tables exceed 18 MiB in all, so ddb-archive and ddb-scrub cannot "
+		                  "list them; delete tables, or use shorter names"));
 	reply_ok(a, conn, rid, buf_view(&list));
 	buf_fini(&list);
 }
