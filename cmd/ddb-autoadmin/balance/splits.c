@@ -326,7 +326,8 @@ static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type
 	if (m.result == RESULT_FENCED)
 		lease_doubt(a);
 	set_result(s, m.result, m.text);
-	if (m.result == RESULT_NOT_READY && indexes > s->indexes)
+	/* DAMAGED: the search for the middle has met lost rows, so the group is not split either. */
+	if ((m.result == RESULT_NOT_READY || m.result == RESULT_DAMAGED) && indexes > s->indexes)
 		s->indexes = indexes;
 	if (m.result == RESULT_OK && !is_upper_part(a, s, m.partition)) {
 		log_err("group %llu: its leader reports a split, but the key range of the new group %llu is wrong",

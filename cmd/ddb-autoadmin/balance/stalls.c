@@ -158,10 +158,10 @@ static void describe_stall(struct autoadmin *a, const struct group_view *g, cons
 /* What the group is missing, and what to do about it; NULL: nothing that work on its table would have to wait for. */
 static const char *hindrance_of(const struct autoadmin *a, const struct group_view *g)
 {
-	if (g->leader == NULL)
-		return "a leader; bring its nodes back, or see ddb-rescue(1) if they are lost";
 	if (group_view_has_lost_rows(g))
 		return "items that are damaged on every replica; give them up with `ddb rescue`";
+	if (g->leader == NULL)
+		return "a leader; bring its nodes back, or see ddb-rescue(1) if they are lost";
 	if (!g->whole && splits_is_pending(a, g->p->group))
 		return "a replica whose node is down; bring that node back, or run `ddb node remove --lost` for it";
 	return NULL;

@@ -210,7 +210,8 @@ static inline void fleet_answer_split(const struct fake_call *c, const struct ms
 	fleet_put_members(g, &members);
 	msg_put_partition(&child, &(struct msg_partition){ .group = m->child, .low = { key, sizeof key }, .high = p->high,
 							   .members = buf_view(&members) }, MSG_VERSION);
-	FAKE_ANSWER(&fleet.h, c, group_parted, .result = fleet.holds_splits ? RESULT_NOT_READY : RESULT_OK, .partition = buf_view(&child));
+	FAKE_ANSWER(&fleet.h, c, group_parted, .result = !fleet.holds_splits ? RESULT_OK : g->damage ? RESULT_DAMAGED : RESULT_NOT_READY,
+		    .partition = buf_view(&child));
 	buf_fini(&members);
 	buf_fini(&child);
 }

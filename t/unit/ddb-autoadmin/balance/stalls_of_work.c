@@ -123,7 +123,21 @@ TEST(a_partition_with_lost_rows_is_split_only_on_request_and_that_is_reported)
 	fake_stop(&fleet.h);
 }
 
-CHECK_MAIN(X(a_backfill_over_lost_rows_is_reported_and_its_table_can_be_deleted)
+/* An index can be deleted only when all groups have it, also those that a pending split may have made. */
+TEST(a_split_that_has_met_lost_rows_does_not_keep_an_index_from_being_deleted)
+{
+	struct fleet_group *g = start(3);
+
+	g->damage = MSG_DAMAGE_LOST;
+	fleet.holds_splits = true;
+	CHECK_INT(fleet_ask("split", "table0", "{'Token':1}"), RESULT_OK);
+	add_index(g);
+	CHECK(status_has("or delete the index or the table"));
+	fake_stop(&fleet.h);
+}
+
+CHECK_MAIN(X(a_split_that_has_met_lost_rows_does_not_keep_an_index_from_being_deleted)
+           X(a_backfill_over_lost_rows_is_reported_and_its_table_can_be_deleted)
            X(a_backfill_into_a_partition_without_a_leader_is_reported_after_a_minute)
            X(a_backup_is_reported_until_its_partition_has_a_leader_again) X(a_restore_without_a_leader_is_reported)
            X(a_split_waits_for_a_member_that_is_down)
