@@ -4,6 +4,8 @@
 #include <sys/param.h>
 
 #include "catalogue/lease.h"
+#include "control/level.h"
+#include "proto/format_level.h"
 #include "settings/settings_row.h"
 #include "tables/tables_stream.h"
 
@@ -155,23 +157,13 @@ static unsigned find_replica(const struct autoadmin *a, const struct group_view 
 	return add_replica(a, g, n, c);
 }
 
-static void add_members(const struct autoadmin *a, const struct group_view *g, struct completeness *c)
-{
-	c->p.n = 0;
-	for (uint32_t i = 0; i < g->n; i++)
-		add_replica(a, g, g->node[i], c);
-}
-
-static void add_non_members(const struct autoadmin *a, const struct group_view *g, struct completeness *c)
-{
-	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
-		find_replica(a, g, s->node, c);
-}
-
 void completeness_describe(const struct autoadmin *a, const struct group_view *g, struct completeness *out)
 {
-	add_members(a, g, out);
-	add_non_members(a, g, out);
+	out->p.n = 0;
+	for (uint32_t i = 0; i < g->n; i++)
+		add_replica(a, g, g->node[i], out);
+	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
+		find_replica(a, g, s->node, out);
 }
 
 unsigned completeness_of_members(const struct autoadmin *a, const struct group_view *g)
@@ -181,6 +173,11 @@ unsigned completeness_of_members(const struct autoadmin *a, const struct group_v
 	for (uint32_t i = 0; i < g->n; i++)
 		lacks |= lacks_of(a, g, g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL);
 	return lacks;
+}
+
+bool completeness_can_be_copied(struct autoadmin *a, const struct group_view *g)
+{
+	return !(completeness_of_members(a, g) & SAFETY_LACKS_LOST_ROWS) || level_may(a, FORMAT_LEVEL_RETAINED_ROWS);
 }
 
 bool completeness_rests_on_joiner(const struct autoadmin *a, const struct group_view *g,
@@ -201,7 +198,6 @@ static bool is_forced(const struct group_view *g, const struct completeness *c)
 }
 
 /*
- * The two replicas in question are described before the other non-members, so there is always room for them.
  * Members of earlier versions do not report their change logs.  If only such members stay, each counts as having what
  * the successor has.
  */
@@ -213,10 +209,11 @@ struct safety_verdict completeness_without(const struct autoadmin *a, const stru
 	struct safety_question q = { .absence = absence };
 	struct completeness c;
 
-	add_members(a, g, &c);
+	completeness_describe(a, g, &c);
 	q.without = find_replica(a, g, n, &c);
 	q.successor = successor != NULL ? find_replica(a, g, successor, &c) : 0;
-	add_non_members(a, g, &c);
+	if (q.without == 0) /* there are too many non-members; others leave first */
+		return (struct safety_verdict){ .lacking = SAFETY_NOBODY };
 	if (absence == SAFETY_GOES && is_forced(g, &c))
 		q.absence = SAFETY_GOES_FORCED;
 	if (joiner != NULL && completeness_rests_on_joiner(a, g, n)) {

@@ -23,6 +23,8 @@ void completeness_describe(const struct autoadmin *a, const struct group_view *g
 struct safety_replica completeness_of(const struct autoadmin *a, const struct group_view *g,
                                       const struct autoadmin_node *n);
 unsigned completeness_of_members(const struct autoadmin *a, const struct group_view *g); /* what any of them lacks */
+/* Could a joiner get a snapshot?  One that has holes needs FORMAT_LEVEL_RETAINED_ROWS. */
+bool completeness_can_be_copied(struct autoadmin *a, const struct group_view *g);
 
 /*
  * Asks safety_without about the replica on n.  SAFETY_GOES counts as forced during a forced drain, and while a member

@@ -2,9 +2,7 @@
 
 #include <string.h>
 
-#include "control/level.h"
 #include "nodes/nodes.h"
-#include "proto/format_level.h"
 
 bool group_view_of(struct autoadmin *a, struct autoadmin_partition *p, const struct autoadmin_table *t,
                    struct group_view *g)
@@ -60,22 +58,6 @@ uint32_t group_view_in_zone(const struct group_view *g, const char *zone)
 	while (i < g->n && (g->node[i] == NULL || strcmp(g->node[i]->zone, zone) != 0))
 		i++;
 	return i;
-}
-
-bool group_view_has_lost_rows(const struct group_view *g)
-{
-	for (uint32_t i = 0; i < g->n; i++) {
-		const struct replica_report *s = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
-
-		if (s != NULL && s->damage == MSG_DAMAGE_LOST)
-			return true;
-	}
-	return false;
-}
-
-bool group_view_can_copy_to(const struct group_view *g, const struct autoadmin_node *n)
-{
-	return !group_view_has_lost_rows(g) || level_may(n->a, FORMAT_LEVEL_RETAINED_ROWS);
 }
 
 bool group_view_is_current(const struct group_view *g, const struct autoadmin_node *n)

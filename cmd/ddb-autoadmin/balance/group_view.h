@@ -36,8 +36,5 @@ static inline bool group_view_has_member(const struct group_view *g, const struc
 bool group_view_is_current(const struct group_view *g, const struct autoadmin_node *n);
 /* Would the member n pass the leadership on at once (cmd/ddb-node/replica/leadership/DESIGN)? */
 bool group_view_shuns_leading(const struct group_view *g, const struct autoadmin_node *n);
-bool group_view_has_lost_rows(const struct group_view *g); /* on every member */
-/* Could n get a snapshot?  One that has holes needs FORMAT_LEVEL_RETAINED_ROWS. */
-bool group_view_can_copy_to(const struct group_view *g, const struct autoadmin_node *n);
 
 #endif

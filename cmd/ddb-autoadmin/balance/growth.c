@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "balance/completeness.h"
 #include "balance/moves.h"
 #include "balance/rebalance.h"
 #include "control/discovery.h"
@@ -41,8 +42,8 @@ static bool may_join(const struct group_view *g, const struct autoadmin_node *n,
 	for (uint32_t i = 0; i < got; i++)
 		if (strcmp(chosen[i]->zone, n->zone) == 0)
 			return false;
-	return node_can_take_replica(n) && peer_version(n->peer) >= JOINER_VERSION && group_view_can_copy_to(g, n) &&
-	       group_view_in_zone(g, n->zone) == g->n &&
+	return node_can_take_replica(n) && peer_version(n->peer) >= JOINER_VERSION &&
+	       completeness_can_be_copied(n->a, g) && group_view_in_zone(g, n->zone) == g->n &&
 	       (growth_has_joiner(g, n) || n->load.replicas < NODE_GROUPS_MAX) &&
 	       (g->t != NULL || discovery_has_kept(n));
 }
@@ -93,13 +94,6 @@ static void ask_to_join(struct autoadmin *a, struct group_view *g, struct autoad
 			g->p->move_at = a->now;
 }
 
-static bool node_has_rows(const struct group_view *g, const struct autoadmin_node *n)
-{
-	const struct replica_report *s = replicas_on(n, g->p->group);
-
-	return s != NULL && s->applied > 0 && s->role != PX_LOG;
-}
-
 static bool are_within_budget(struct autoadmin_node *const *nodes, uint32_t n)
 {
 	for (uint32_t i = 0; i < n; i++)
@@ -126,7 +120,7 @@ static void advance(struct autoadmin *a, struct growth_pass *pass, struct group_
 		g->p->growth.joiner[i] = joiner[i]->incarnation;
 		joiner[i]->load.replicas++;
 		joiner[i]->load.growing += weight;
-		ready += node_has_rows(g, joiner[i]);
+		ready += replicas_has_rows(replicas_on(joiner[i], g->p->group));
 	}
 	if (ready == n)
 		groups_extend(a, g->p, g->s, joiner, n);

@@ -1,7 +1,6 @@
 #include "balance/log_replicas.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "balance/completeness.h"
 #include "base/mem.h"
@@ -49,19 +48,6 @@ static bool update_presence(struct autoadmin *a)
 	return away;
 }
 
-/* May n replace member `at`?  A zone never has two replicas of a group. */
-static bool may_replace(struct autoadmin *a, const struct replica_report *s, uint32_t at,
-                        const struct autoadmin_node *n)
-{
-	for (uint32_t i = 0; i < s->nmembers; i++) {
-		const struct autoadmin_node *m = i != at ? nodes_find(a, s->member[i]) : NULL;
-
-		if (s->member[i] == n->incarnation || (m != NULL && strcmp(m->zone, n->zone) == 0))
-			return false;
-	}
-	return true;
-}
-
 /* The nodes of a host may share the disk that hangs, or be about to stop, too. */
 static bool is_better_log_node(const struct autoadmin_node *n, const struct autoadmin_node *than,
                                const struct autoadmin_node *away)
@@ -81,7 +67,7 @@ static struct autoadmin_node *choose_log_node(struct autoadmin *a, const struct 
 		struct autoadmin_node *n = a->nodes->v[i];
 		const struct replica_report *has = replicas_on(n, s->group);
 
-		if (!node_can_take_replica(n) || !may_replace(a, s, at, n))
+		if (!node_can_take_replica(n) || !groups_has_place(a, s, at, n))
 			continue;
 		if (has != NULL && has->role == PX_LOG)
 			return n;
@@ -137,7 +123,7 @@ static bool is_awaited(struct autoadmin *a, const struct replica_report *s, uint
 		const struct autoadmin_node *n = a->nodes->v[i];
 		bool down = !node_is_up(n) || !n->known;
 
-		if (n->wanted == NODE_LOST || !node_has_joined(n) || !may_replace(a, s, at, n))
+		if (n->wanted == NODE_LOST || !node_has_joined(n) || !groups_has_place(a, s, at, n))
 			continue;
 		if (down ? n->wanted == NODE_ACTIVE || needed : n->sick && needed)
 			return true;
@@ -173,7 +159,7 @@ static struct autoadmin_node *returned_node(struct autoadmin *a, const struct gr
 	for (const struct replica_report *has = replicas_of(a, g->p->group); has != NULL; has = has->next) {
 		struct autoadmin_node *n = has->node;
 
-		if (!node_is_up(n) || !n->known || n->sick || has->role == PX_LOG || !may_replace(a, g->s, at, n))
+		if (!node_is_up(n) || !n->known || n->sick || has->role == PX_LOG || !groups_has_place(a, g->s, at, n))
 			continue;
 		if (!replicas_has_member(has, n->incarnation) &&
 		    (has->applied == 0 || (is_awaited(a, g->s, at, true) && !may_give_place_to(a, g, at, n))))

@@ -1,6 +1,6 @@
 #include "balance/losses.h"
 
-#include "balance/group_view.h"
+#include "balance/completeness.h"
 #include "control/level.h"
 #include "data/ledger.h"
 #include "events/events.h"
@@ -38,7 +38,7 @@ static unsigned losses_of(const struct autoadmin *a, const struct group_view *g)
 	for (uint32_t i = 0; i < g->n; i++) {
 		const struct replica_report *s = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
 
-		if (s == NULL || s->applied == 0 || s->role == PX_LOG)
+		if (!replicas_has_rows(s))
 			continue;
 		if (s->stream_lost)
 			found |= STREAM;
@@ -94,7 +94,7 @@ static void report_damage(struct autoadmin *a, const struct group_view *g)
 	struct bytes name = g->t != NULL ? g->t->t.name : BYTES_LIT("the catalogue");
 	struct buf text = { 0 };
 
-	if (!group_view_has_lost_rows(g) || (g->t != NULL && g->t->deleted))
+	if (!(completeness_of_members(a, g) & SAFETY_LACKS_LOST_ROWS) || (g->t != NULL && g->t->deleted))
 		return;
 	buf_str(&text, "some items of ");
 	if (g->t != NULL)

@@ -17,7 +17,7 @@ bool move_target_has_place(const struct group_view *g, const struct autoadmin_no
 
 bool move_target_suits(const struct group_view *g, const struct autoadmin_node *n, uint32_t from)
 {
-	return move_target_has_place(g, n, from) && group_view_can_copy_to(g, n) &&
+	return move_target_has_place(g, n, from) && completeness_can_be_copied(n->a, g) &&
 	       (peer_version(n->peer) >= MSG_VERSION_HISTORY || !completeness_rests_on_joiner(n->a, g, g->node[from]));
 }
 

@@ -186,7 +186,7 @@ static struct autoadmin_node *continue_move(struct autoadmin *a, struct mover_pa
 		return to;
 	if (is_alive(a, g, m))
 		m->alive_at = a->now;
-	may_replace = s->applied > 0 && s->role != PX_LOG && v.safe && groups_may_reconfigure(a, g->p);
+	may_replace = replicas_has_rows(s) && v.safe && groups_may_reconfigure(a, g->p);
 	if (g->leader == from && (may_replace || from->wanted != NODE_ACTIVE) && next_leader(g, at, true) != NULL)
 		hand_over(a, g, next_leader(g, at, true));
 	else if (g->leader != NULL && may_replace)

@@ -158,7 +158,7 @@ static void describe_stall(struct autoadmin *a, const struct group_view *g, cons
 /* What the group is missing, and what to do about it; NULL: nothing that work on its table would have to wait for. */
 static const char *hindrance_of(const struct autoadmin *a, const struct group_view *g)
 {
-	if (group_view_has_lost_rows(g))
+	if (completeness_of_members(a, g) & SAFETY_LACKS_LOST_ROWS)
 		return "items that are damaged on every replica; give them up with `ddb rescue`";
 	if (g->leader == NULL)
 		return "a leader; bring its nodes back, or see ddb-rescue(1) if they are lost";
@@ -203,7 +203,8 @@ static void watch_work(struct autoadmin *a, const struct group_view *g, struct s
 
 	if (hindrance == NULL || w->unhindered_at == 0)
 		w->unhindered_at = a->now;
-	if (hindrance != NULL && (a->now >= w->unhindered_at + STALLS_MS || group_view_has_lost_rows(g)))
+	if (hindrance != NULL &&
+	    (a->now >= w->unhindered_at + STALLS_MS || (completeness_of_members(a, g) & SAFETY_LACKS_LOST_ROWS)))
 		work = work_on(a, g);
 	w->blocks_work = work.name != NULL;
 	if (!w->blocks_work || out->work.n > 0)

@@ -85,20 +85,22 @@ static void retire_if_possible(struct autoadmin *a, struct autoadmin_node *n)
 
 /* --- may an old store go? ----------------------------------------------------------------------------------------- */
 
-/* Does the group serve, and have most of its members all rows? */
+/*
+ * Does the group serve, and are most of its members complete?  The rule for a replica that goes asks that of all
+ * members.  It cannot apply here, because the node that asks may need the space to become complete itself.
+ */
 static bool has_complete_quorum(struct autoadmin *a, const struct autoadmin_table *t, struct autoadmin_partition *p)
 {
 	uint32_t complete = 0;
+	struct completeness c;
 	struct group_view g;
 
 	if (!group_view_of(a, p, t, &g) || g.leader == NULL || replicas_on(g.leader, p->group)->leading != 2)
 		return false;
-	for (uint32_t i = 0; i < g.n; i++) {
-		const struct autoadmin_node *n = g.node[i];
-
-		complete += n != NULL && node_is_up(n) && n->known && !n->sick &&
-		            n->standing.is == MSG_STANDING_SOUND && completeness_of(a, &g, n).lacks < SAFETY_LACKS_SYNC;
-	}
+	completeness_describe(a, &g, &c);
+	for (uint32_t i = 0; i < g.n; i++)
+		complete += c.p.replica[i].accepts != SAFETY_NOTHING && c.p.replica[i].lacks < SAFETY_LACKS_SYNC &&
+		            c.node[i]->known && c.node[i]->standing.is == MSG_STANDING_SOUND;
 	return 2 * complete > g.n;
 }
 

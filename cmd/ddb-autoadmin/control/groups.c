@@ -391,6 +391,17 @@ static uint64_t groups_of(const struct autoadmin_node *n)
 	return MAX(n->nreports, n->load.replicas);
 }
 
+bool groups_has_place(struct autoadmin *a, const struct replica_report *s, uint32_t at, const struct autoadmin_node *n)
+{
+	for (uint32_t i = 0; i < s->nmembers; i++) {
+		const struct autoadmin_node *m = i != at ? nodes_find(a, s->member[i]) : NULL;
+
+		if (s->member[i] == n->incarnation || (m != NULL && strcmp(m->zone, n->zone) == 0))
+			return false;
+	}
+	return true;
+}
+
 /* A node that has the rows, as a former member does, makes the group whole sooner. */
 static bool is_better_successor(const struct autoadmin_node *n, const struct autoadmin_node *than, uint64_t group)
 {
@@ -410,14 +421,9 @@ static struct autoadmin_node *choose_successor(struct autoadmin *a, const struct
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		struct autoadmin_node *n = a->nodes->v[i];
-		bool used = false;
 
-		for (uint32_t j = 0; j < s->nmembers; j++) {
-			struct autoadmin_node *m = nodes_find(a, s->member[j]);
-
-			used |= s->member[j] == n->incarnation || (m != NULL && strcmp(m->zone, n->zone) == 0);
-		}
-		if (!used && node_can_take_replica(n) && (best == NULL || is_better_successor(n, best, s->group)))
+		if (groups_has_place(a, s, s->nmembers, n) && node_can_take_replica(n) &&
+		    (best == NULL || is_better_successor(n, best, s->group)))
 			best = n;
 	}
 	return best;

@@ -49,5 +49,7 @@ bool groups_replace(struct autoadmin *a, struct autoadmin_partition *p, const st
 /* The same to add n storage replicas to the configuration s. */
 void groups_extend(struct autoadmin *a, struct autoadmin_partition *p, const struct replica_report *s,
                    struct autoadmin_node *const *joiner, uint32_t n);
+/* May n replace member `at` of that configuration, or join it if at is s->nmembers?  A zone never has two members. */
+bool groups_has_place(struct autoadmin *a, const struct replica_report *s, uint32_t at, const struct autoadmin_node *n);
 
 #endif

@@ -80,6 +80,12 @@ const struct replica_heat *replicas_heat(const struct replica_report *s); /* if 
 #define REPLICAS_COPY_BUDGET 32
 size_t replicas_copy_weight(const struct autoadmin *a, uint64_t group);
 
+/* Has the replica rows that it can serve?  They may have holes, or be outdated.  s may be NULL. */
+static inline bool replicas_has_rows(const struct replica_report *s)
+{
+	return s != NULL && s->applied > 0 && s->role != PX_LOG;
+}
+
 bool replicas_exist(const struct autoadmin *a, uint64_t group);
 bool replicas_has_member(const struct replica_report *s, uint32_t incarnation); /* in the configuration of s */
 uint32_t replicas_log_member(const struct replica_report *s); /* the index of a log replica; s->nmembers: none */
