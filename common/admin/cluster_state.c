@@ -76,7 +76,7 @@ static void read_loss(struct json_read *r, struct cluster_state *s)
 	json_fields_object(r, m, ARRAY_LEN(m));
 }
 
-/* Earlier versions of autoadmin only name the worst lack.  They say "rows" also of a replica that has applied entries. */
+/* An earlier autoadmin only names the worst lack.  It says "rows" also of a replica that has applied entries. */
 static unsigned lacks_named(const char *name, uint64_t applied)
 {
 	if (strcmp(name, "rows") == 0)
