@@ -39,10 +39,10 @@ static bool find_hole(const struct node *n, const struct group *g, size_t i, uin
 {
 	const struct change_log_segment *c = &g->change_log.v[i];
 	const struct holes *holes = n->store.ops->holes(n->store.ctx, change_log_id(g->id, c->number));
+	struct system_key next = change_log_key_at(position + 1);
 
-	for (size_t k = 0; holes != NULL && k < holes->n; k++) {
-		const struct hole *hole = &holes->v[k];
-
+	for (const struct hole *hole = holes_next(holes, system_row_view(&next));
+	     hole != NULL && hole < holes->v + holes->n; hole++) {
 		*out = (struct change_log_gap){
 			.after = MAX(change_log_before_key(hole->from), c->start),
 			.until = hole->until.n > 0 ? MIN(change_log_before_key(hole->until), c->last) : c->last,
