@@ -198,6 +198,7 @@ void marks_start(struct node *n)
 	if (k->nstarts == MARKS_STARTS_MAX)
 		memmove(k->start, k->start + 1, --k->nstarts * sizeof *k->start);
 	k->start[k->nstarts++] = (struct msg_start){ n->restart_id, wal_durable(n->wal) };
+	k->accepted = MAX(k->accepted, wal_end(n->wal) - wal_bytes(n->wal)); /* trimmed records may have been entries */
 	/* The others may be retired, or may return in place of a log replica.  Their marks stay, but nobody waits. */
 	for (size_t i = 0; i < k->npeers; i++)
 		k->peer[i].answered = !heartbeat_is_member(n, k->peer[i].replica);
@@ -250,7 +251,7 @@ static bool has_voted_since(const struct node *n, const struct log_mark *m)
 
 		fork = next < k->nstarts ? next : fork;
 	}
-	return MAX(k->accepted, wal_end(n->wal) - wal_bytes(n->wal)) > k->start[fork].position;
+	return k->accepted > k->start[fork].position;
 }
 
 /* --- marks of third nodes ----------------------------------------------------------------------------------------- */

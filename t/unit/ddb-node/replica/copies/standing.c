@@ -149,6 +149,31 @@ TEST(a_copy_is_recognised_again_after_restarts_that_make_its_log_longer_than_the
 	stop();
 }
 
+TEST(a_copy_that_has_trimmed_its_log_before_it_meets_a_witness_does_not_vote)
+{
+	struct copy c;
+	uint64_t started;
+
+	start(3);
+	write_some("old", 1, 0);
+	c = copy_of(3);
+	write_some("new", 3, 0);
+	all_down();
+	put_back(3, c);
+	w.opt.replica.trim_bytes = w.opt.replica.watermark_bytes = 1;
+	w.opt.replica.archive_us = 0;
+	node_up(3);
+	started = wal_end(node(3)->wal);
+	for (unsigned i = 0; i < 10000 && wal_end(node(3)->wal) - wal_bytes(node(3)->wal) <= started; i++) {
+		replica_record(node(3), false);
+		run(STEP_US);
+	}
+	CHECK(wal_end(node(3)->wal) - wal_bytes(node(3)->wal) > started);
+	node_up(2);
+	CHECK_INT(standing_of(node(3)), MSG_STANDING_PUT_BACK);
+	stop();
+}
+
 TEST(the_operator_lets_a_copy_vote_and_peers_then_forget_what_it_lacks)
 {
 	one_is_put_back();
@@ -716,4 +741,5 @@ CHECK_MAIN(
 	X(a_snapshot_replaces_no_diverged_rows_while_the_copy_is_down)
 	X(a_node_that_is_merely_behind_takes_a_snapshot_while_a_peer_that_has_restarted_is_down)
 	X(a_leader_does_not_count_the_vote_of_another_history)
-	X(two_histories_make_no_quorum_together))
+	X(two_histories_make_no_quorum_together)
+           X(a_copy_that_has_trimmed_its_log_before_it_meets_a_witness_does_not_vote))
