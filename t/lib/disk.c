@@ -175,9 +175,12 @@ static void recycle(void *ctx, uint64_t seq, uint64_t key)
 	struct disk *d = ctx;
 	struct disk_file *f = find(d, seq);
 
-	assert(f != NULL && f->key == key);
+	assert(f != NULL);
+	/* The log cannot know the key of a segment whose header is damaged. */
+	assert(f->key == key || (key == KEYRING_NONE && f->flips_until > 0 && f->flips_from < WAL_SEGMENT_HEADER_BYTES));
 	lay_ghost(d);
 	d->ghost = *f;
+	d->ghost.key = key;
 	*f = (struct disk_file){ 0 };
 	d->count.recycled++;
 }
