@@ -20,8 +20,9 @@ struct holdings {
 };
 
 /*
- * An election recovers an entry that a replica has accepted and does not know to be chosen.  But if another replica has
- * trimmed that slot, nothing shows that the accepted entry is the chosen one.  Only the judge knows that.
+ * An election recovers an entry that a replica has accepted and does not know to be chosen.  If another replica has
+ * trimmed that slot, the first entry of its log proves the earlier ones.  But nothing proves entries that end before
+ * that log.  Only the judge knows that they are the chosen ones.
  */
 static void drop_unprovable(struct holdings *all)
 {
@@ -30,7 +31,7 @@ static void drop_unprovable(struct holdings *all)
 	for (const struct holding *h = all->v; h < all->v + all->n; h++)
 		first = MAX(first, h->first);
 	for (struct holding *h = all->v; h < all->v + all->n; h++)
-		if (h->known + 1 < first)
+		if (h->last + 1 < first)
 			h->last = MIN(h->last, h->known);
 }
 
