@@ -184,11 +184,16 @@ void log_trim_held(const struct node *n, uint64_t *lagging, uint64_t *unarchived
 	*unarchived = end - archive;
 }
 
+static bool is_urgent(const struct node *n)
+{
+	return replica_disk_full(n) || wal_has_unfit_segments(n->wal, &(uint64_t){ 0 });
+}
+
 /* The first position that is needed.  Asks for checkpoints of the entries below `goal`; UINT64_MAX: of all groups. */
 static uint64_t keep_position(struct node *n, uint64_t goal)
 {
 	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes && !space_log_is_exhausted_for(n, MEMBER_LEASES);
-	bool urgent = replica_disk_full(n) || wal_has_unfit_segments(n->wal, &(uint64_t){ 0 });
+	bool urgent = is_urgent(n);
 	uint64_t keep = wal_end(n->wal);
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
@@ -344,6 +349,16 @@ static uint64_t first_kept(const struct group *g, uint64_t position)
 	return g->log.base;
 }
 
+/* Damage may have appeared since the trimming was decided, and its repair needs the log. */
+static uint64_t keep_for_repairs(const struct node *n, uint64_t keep)
+{
+	bool urgent = is_urgent(n);
+
+	for (const struct group *g = n->groups; g != NULL; g = g->hh.next)
+		keep = MIN(keep, lowest_position(g, first_for_repair(n, g, urgent)));
+	return keep;
+}
+
 void log_trim_durable(struct node *n)
 {
 	uint64_t kept, before = wal_bytes(n->wal);
@@ -352,7 +367,7 @@ void log_trim_durable(struct node *n)
 	if (n->trim_keep == 0 || wal_durable(n->wal) < n->trim_after)
 		return;
 	shrinking = is_shrinking(n);
-	kept = wal_trim(n->wal, n->trim_keep);
+	kept = wal_trim(n->wal, keep_for_repairs(n, n->trim_keep));
 	n->shrinks += shrinking && wal_bytes(n->wal) < before;
 	n->trim_keep = 0;
 	metrics_add(&n->metrics.trimmed_bytes, before - wal_bytes(n->wal));

@@ -53,8 +53,11 @@ struct recovery {
 static void found_store(void *arg, uint64_t group, const struct store_meta *meta)
 {
 	struct recovery *r = arg;
-	struct applied *a = mem_new(sizeof *a);
+	struct applied *a;
 
+	if (meta->applied == 0 && !meta->damaged) /* an empty replica may have become a log replica since */
+		return;
+	a = mem_new(sizeof *a);
 	a->group = group;
 	a->meta = *meta;
 	BY_ID_ADD(r->applied, group, a);

@@ -41,6 +41,7 @@ struct repair_rows {
 	uint64_t failed_at;     /* of the first canvass that has failed since the last progress; 0: none has */
 	struct row_patch patch; /* if it is open: as of `slot` */
 	uint64_t slot, patch_at;
+	uint32_t patch_from;
 	uint32_t snapshot_from; /* who is asked for a snapshot, until snapshot_until */
 	uint64_t snapshot_until;
 };

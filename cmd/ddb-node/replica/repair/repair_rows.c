@@ -10,6 +10,35 @@
 #define STUCK_RETRIES 10   /* without progress; a source that was only slow has had more turns by then */
 #define PATIENCE_RETRIES 5 /* for a snapshot to begin, and for the entries that a source has applied before us */
 
+/* --- a snapshot in place of a patch ------------------------------------------------------------------------------- */
+
+bool repair_awaits_snapshot(const struct node *n, const struct group *g)
+{
+	uint64_t until = g != NULL && g->repair != NULL ? g->repair->rows.snapshot_until : 0;
+
+	return until > 0 && (n->now < until || g->install.transfer != 0);
+}
+
+/* One replica at a time, because the disk holds its rows twice for a while. */
+static void want_snapshot(struct node *n, struct group *g, struct repair_rows *r, uint32_t from)
+{
+	if (replica_disk_full(n) || repair_awaits_snapshot(n, replica_find(n, n->repairs.by_snapshot)))
+		return;
+	if (group_is_leader(g) && !leadership_yield(n, g, MSG_UNFIT_DAMAGED))
+		return;
+	n->repairs.by_snapshot = g->id;
+	r->snapshot_from = from;
+	r->snapshot_until = n->now + PATIENCE_RETRIES * n->opt.retry_us;
+}
+
+static void ask_for_snapshot(struct node *n, struct group *g, const struct repair_rows *r)
+{
+	if (g->install.transfer != 0 || n->now < g->asked + n->opt.retry_us)
+		return;
+	g->asked = n->now;
+	snap_ask(n, g, r->snapshot_from);
+}
+
 /* --- from a patch to the store ------------------------------------------------------------------------------------ */
 
 /* False: the log lacks an entry. */
@@ -46,6 +75,15 @@ static void mend_rows(struct node *n, struct group *g, struct repair_rows *r)
 	r->failed_at = 0;
 }
 
+/*
+ * A future member gets no entries before it joins, so it cannot use a patch of a later slot.  It takes a new snapshot.
+ * A former member must not do that, because its log may be needed; that of a future member is empty.
+ */
+static bool gets_no_entries(const struct node *n, const struct group *g)
+{
+	return !px_is_member(&g->config, n->self) && g->log.n == 0;
+}
+
 static void advance_patch(struct node *n, struct group *g, struct repair_rows *r)
 {
 	if (r->slot < g->meta.applied)
@@ -56,6 +94,8 @@ static void advance_patch(struct node *n, struct group *g, struct repair_rows *r
 	} else if (r->slot == g->meta.applied && !g->applying) {
 		mend_rows(n, g, r);
 	} else if (r->slot > g->chosen && n->now > r->patch_at + PATIENCE_RETRIES * n->opt.retry_us) {
+		if (gets_no_entries(n, g))
+			want_snapshot(n, g, r, r->patch_from);
 		r->canvass.source++; /* without a leader we may never learn of these entries */
 		row_patch_close(&r->patch);
 	} else {
@@ -70,36 +110,8 @@ void repair_rows_take(struct node *n, struct group *g, const struct msg_repair_t
 	if (!canvass_take(n, &r->canvass, m, &r->patch))
 		return;
 	r->slot = m->slot;
+	r->patch_from = m->from;
 	r->patch_at = n->now;
-}
-
-/* --- members of an earlier version -------------------------------------------------------------------------------- */
-
-bool repair_awaits_snapshot(const struct node *n, const struct group *g)
-{
-	uint64_t until = g != NULL && g->repair != NULL ? g->repair->rows.snapshot_until : 0;
-
-	return until > 0 && (n->now < until || g->install.transfer != 0);
-}
-
-/* One replica at a time, because the disk holds its rows twice for a while. */
-static void want_snapshot(struct node *n, struct group *g, struct repair_rows *r)
-{
-	if (replica_disk_full(n) || repair_awaits_snapshot(n, replica_find(n, n->repairs.by_snapshot)))
-		return;
-	if (group_is_leader(g) && !leadership_yield(n, g, MSG_UNFIT_DAMAGED))
-		return;
-	n->repairs.by_snapshot = g->id;
-	r->snapshot_from = r->canvass.earlier;
-	r->snapshot_until = n->now + PATIENCE_RETRIES * n->opt.retry_us;
-}
-
-static void ask_for_snapshot(struct node *n, struct group *g, const struct repair_rows *r)
-{
-	if (g->install.transfer != 0 || n->now < g->asked + n->opt.retry_us)
-		return;
-	g->asked = n->now;
-	snap_ask(n, g, r->snapshot_from);
 }
 
 /* --- a pass over the holes ---------------------------------------------------------------------------------------- */
@@ -174,7 +186,7 @@ static void do_without_sources(struct node *n, struct group *g, struct repair_ro
 		return;
 	}
 	if (r->canvass.earlier != 0)
-		want_snapshot(n, g, r);
+		want_snapshot(n, g, r, r->canvass.earlier);
 	if (r->failed_at == 0)
 		r->failed_at = n->now;
 	r->unsure |= r->canvass.unsure;

@@ -181,6 +181,7 @@ static void check_recovery(uint64_t digest)
 TEST(an_empty_member_without_a_leader_fetches_rows_from_a_former_member)
 {
 	struct buf config = { 0 };
+	struct store_meta meta;
 	uint64_t digest, slot;
 	const char *why;
 
@@ -197,6 +198,14 @@ TEST(an_empty_member_without_a_leader_fetches_rows_from_a_former_member)
 	boot(&w.peer[4]);
 	CHECK(create_group(up(5)->n, &(struct msg_group_create){ .group = BASE, .table = TABLE, .schema = 1, .incarnation = 5,
 		.config = buf_view(&config), .config_slot = slot }, &why) != NULL);
+	run(SECONDS(6));
+	CHECK(group_is_log_only(on(5)));
+	/* A power cut that undoes a replica's first batch may leave an empty store. */
+	up(5)->n->store.ops->apply(up(5)->store, mem_copy(&(struct store_batch){ .group = BASE }, sizeof(struct store_batch)));
+	CHECK(store_mem_step(up(5)->store));
+	node_down(5);
+	CHECK(store_mem_meta(w.peer[4].store, BASE, true, &meta) && meta.applied == 0);
+	boot(&w.peer[4]);
 	name_non_members(5, "3");
 	run(SECONDS(6));
 	node_down(5);
@@ -504,6 +513,57 @@ TEST(a_member_that_has_missed_a_configuration_does_not_report_rows_as_lost)
 	stop();
 }
 
+TEST(damage_during_a_trimming_keeps_the_log_that_repairs_it)
+{
+	struct node *n;
+
+	start(1);
+	n = up(1)->n;
+	for (unsigned i = 0; i < 40; i++) {
+		send_put("large", "v", NULL, 100000);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	put_items(0, 40, "old");
+	log_trim_checkpoint(n, on(1));
+	run(SECONDS(1));
+	up(1)->sync_us = 4 * STEP_US;
+	n->opt.trim_bytes = 1;
+	n->opt.archive_us = n->keeps_until = 0;
+	for (unsigned i = 0; i < 1000 && n->trim_keep == 0; i++)
+		run(STEP_US);
+	CHECK(n->trim_keep > 0);
+	up(1)->store_hangs = up(1)->fetches_hang = true;
+	store_mem_miss(up(1)->store, 1000, 1);
+	make_hole(1, LOW_KEYS);
+	run(SECONDS(1));
+	CHECK_INT(on(1)->log.base, 1);
+	up(1)->store_hangs = up(1)->fetches_hang = false;
+	run(SECONDS(5));
+	check_repaired(1);
+	CHECK(on(1)->log.base > 1);
+	stop();
+}
+
+TEST(a_future_member_with_a_hole_takes_a_new_snapshot)
+{
+	struct buf config = { 0 };
+	const char *why;
+
+	begin(4);
+	wire_config_to_entry(&config, &on(1)->config, 0);
+	CHECK(create_group(up(4)->n, &(struct msg_group_create){ .group = BASE, .table = TABLE, .schema = 1, .incarnation = 4,
+		.config = buf_view(&config) }, &why) != NULL);
+	run(SECONDS(2));
+	CHECK_INT(digest_on(4), digest_on(1));
+	change_items();
+	make_hole(4, LOW_KEYS);
+	run(SECONDS(5));
+	check_repaired(4);
+	CHECK_INT(digest_on(4), digest_on(1));
+	buf_fini(&config);
+	stop();
+}
+
 /* --- format levels ------------------------------------------------------------------------------------------------ */
 
 /* Appends the slot of each record of this kind that the node has for the group, from a position on (ddb-wal(5)). */
@@ -600,4 +660,6 @@ CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
            X(a_member_that_has_accepted_the_trimmed_entries_needs_no_snapshot)
            X(a_log_replica_that_has_accepted_the_trimmed_entries_keeps_its_log)
            X(a_member_whose_entry_was_never_chosen_gets_a_snapshot)
-           X(a_member_that_has_missed_a_configuration_does_not_report_rows_as_lost))
+           X(a_member_that_has_missed_a_configuration_does_not_report_rows_as_lost)
+           X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
+           X(a_future_member_with_a_hole_takes_a_new_snapshot))
