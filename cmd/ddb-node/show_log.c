@@ -93,7 +93,7 @@ int show_log_each(const char *dir, int (*each)(void *arg, const struct wal_recor
 
 struct record {
 	uint64_t slot;
-	size_t number;     /* in the order of the log */
+	uint64_t number;   /* in the order of the log */
 	struct bytes body; /* owned */
 };
 
@@ -162,16 +162,11 @@ static int collect(void *arg, const struct wal_record *r)
 	return 0;
 }
 
-static int order(uint64_t a, uint64_t b)
-{
-	return (a > b) - (a < b);
-}
-
 static int by_slot(const void *pa, const void *pb)
 {
 	const struct record *a = pa, *b = pb;
 
-	return a->slot != b->slot ? order(a->slot, b->slot) : order(a->number, b->number);
+	return a->slot != b->slot ? mem_order_u64(&a->slot, &b->slot) : mem_order_u64(&a->number, &b->number);
 }
 
 static void add_rows(struct show_log *l, const struct group *g, uint64_t slot, const struct entry *e)
@@ -244,15 +239,15 @@ static bool is_log_replica(const struct group *g)
 
 static int by_split_slot(const void *a, const void *b)
 {
-	return order(((const struct show_log_split *)a)->slot, ((const struct show_log_split *)b)->slot);
+	return mem_order_u64(&((const struct show_log_split *)a)->slot, &((const struct show_log_split *)b)->slot);
 }
 
 static int by_key(const void *pa, const void *pb)
 {
 	const struct show_log_row *a = pa, *b = pb;
-	int c = a->holder != b->holder ? order(a->holder, b->holder) : bytes_cmp(a->key, b->key);
+	int c = a->holder != b->holder ? mem_order_u64(&a->holder, &b->holder) : bytes_cmp(a->key, b->key);
 
-	return c != 0 ? c : order(a->slot, b->slot);
+	return c != 0 ? c : mem_order_u64(&a->slot, &b->slot);
 }
 
 static void free_row(struct show_log_row *r)

@@ -603,11 +603,6 @@ uint64_t replica_change_log_bytes(const struct node *n)
 	return n->change_log_bytes;
 }
 
-uint64_t replica_behind(const struct node *n)
-{
-	return n->behind;
-}
-
 bool replica_log_full(const struct node *n)
 {
 	return wal_full(n->wal);

@@ -182,7 +182,6 @@ struct group *replica_find(const struct node *n, uint64_t id); /* NULL: this nod
 struct group *replica_next(const struct node *n, const struct group *g);
 size_t replica_count(const struct node *n);
 uint64_t replica_change_log_bytes(const struct node *n); /* of all groups */
-uint64_t replica_behind(const struct node *n);           /* bytes in the overlays: not applied yet */
 uint64_t replica_unapplied(const struct node *n);        /* entries that are chosen and not yet in the stores */
 
 /* --- create.c and drop.c ------------------------------------------------------------------------------------------ */

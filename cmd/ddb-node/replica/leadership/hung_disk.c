@@ -68,16 +68,6 @@ bool hung_disk_hangs(const struct node *n, uint32_t replica)
 
 /* --- our own */
 
-static void tell_peers(struct node *n)
-{
-	struct buf b = { 0 };
-
-	msg_put_disk_hangs(&b, &(struct msg_disk_hangs){ n->self }, MSG_VERSION);
-	for (uint32_t i = 0; i < n->leases.n; i++)
-		turn_send(n, n->peer[i].replica, MSG_disk_hangs, buf_view(&b), 0);
-	buf_fini(&b);
-}
-
 /* The file for diagnostics may be on the same disk, and block the loop.  So the line waits for the second round. */
 void hung_disk_tick(struct node *n)
 {
@@ -98,5 +88,6 @@ void hung_disk_tick(struct node *n)
 	h->round_at = n->now + n->opt.heartbeat_us;
 	if (++h->rounds == 2)
 		log_warn("the disk hangs; transferring leadership; see the log of this host's kernel");
-	tell_peers(n);
+	for (uint32_t i = 0; i < n->leases.n; i++)
+		TURN_SEND(n, n->peer[i].replica, 0, disk_hangs, &(struct msg_disk_hangs){ n->self });
 }

@@ -157,7 +157,7 @@ TEST(full_overlays_take_the_entries_of_the_quiet_table_and_the_catalogue)
 		halt_store(id);
 	flood(45, LARGE); /* at once, before any tick has seen a backlog */
 	run(SECOND / 10);
-	CHECK(replica_behind(up(2)->n) > up(2)->n->opt.overlay_bytes_max);
+	CHECK(up(2)->n->behind > up(2)->n->opt.overlay_bytes_max);
 	flood(1, LARGE);
 	CHECK(quiet_write_us(0, 0) <= 3 * STEP_US);
 	send_write(QUIET_CONN, CATALOGUE_GROUP, CATALOGUE_TABLE, LARGE);
