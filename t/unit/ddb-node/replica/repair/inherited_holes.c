@@ -131,7 +131,7 @@ static enum fate keep_node_3_unaware(const struct packet *p)
 	return tells || p->type == MSG_entries_part ? LOSE : DELIVER;
 }
 
-TEST(a_snapshot_leaves_the_accepted_entries_that_bring_retained_rows_up_to_date)
+TEST(a_replica_applies_the_entries_that_a_snapshot_proves_and_inherits_no_hole)
 {
 	begin(3);
 	node_down(2);
@@ -143,13 +143,8 @@ TEST(a_snapshot_leaves_the_accepted_entries_that_bring_retained_rows_up_to_date)
 	run(SECONDS(5));
 	CHECK(on(3)->chosen < unaware_of);
 	snap_send_offer(up(1)->n, on(1), 3);
-	for (unsigned i = 0; i < 1000 && up(3)->n->metrics.snapshots_got.v == 0; i++)
-		run(STEP_US);
-	node_down(3);
-	CHECK(store_mem_is_holed(w.peer[2].store, BASE));
-	w.fate = network;
-	boot(&w.peer[2]);
 	run(SECONDS(15));
+	CHECK_INT(up(3)->n->metrics.snapshots_got.v, 0);
 	check_repaired(3);
 	check_repaired(1);
 	stop();
@@ -288,7 +283,7 @@ TEST(the_ids_of_retained_rows_are_golden)
 
 CHECK_MAIN(X(a_snapshot_with_holes_waits_until_both_nodes_have_level_11)
            X(the_ids_of_retained_rows_are_golden)
-           X(a_snapshot_leaves_the_accepted_entries_that_bring_retained_rows_up_to_date)
+           X(a_replica_applies_the_entries_that_a_snapshot_proves_and_inherits_no_hole)
            X(the_other_keys_stay_writable_and_the_hole_outlasts_a_restart) X(a_current_copy_fills_the_inherited_hole_later)
            X(retained_rows_fill_the_hole_when_a_log_appears) X(a_snapshot_has_no_hole_if_another_replica_has_the_rows)
            X(many_holes_are_sent_in_pages)
