@@ -15,7 +15,7 @@ struct group_view {
 	bool whole; /* no member is retired, or a log replica */
 };
 
-/* False: there is no report of the group. */
+/* False: there is no report of the group, so *g has no members. */
 bool group_view_of(struct autoadmin *a, struct autoadmin_partition *p, const struct autoadmin_table *t,
                    struct group_view *g);
 /* Call visit for each group of which there is a report. */

@@ -112,6 +112,7 @@ static struct census take_census(struct autoadmin *a)
 	for (size_t i = 0; i < a->nodes->n; i++)
 		c.all_up &= node_is_up(a->nodes->v[i]) || !node_has_joined(a->nodes->v[i]);
 	group_view_each(a, count_redundancy, &c);
+	stalls_watch_unreported(a, &c.stalls);
 	return c;
 }
 

@@ -155,9 +155,21 @@ static void describe_stall(struct autoadmin *a, const struct group_view *g, cons
 
 /* --- work on a table ---------------------------------------------------------------------------------------------- */
 
+/* The groups of a new table may wait long for their turn.  They are hindered only if most of their nodes are absent. */
+static bool can_be_created(const struct autoadmin *a, const struct autoadmin_partition *p)
+{
+	uint32_t up = 0;
+
+	for (uint32_t i = 0; i < p->nmembers; i++)
+		up += nodes_find(a, p->member[i]) != NULL && node_is_up(nodes_find(a, p->member[i]));
+	return up > p->nmembers / 2;
+}
+
 /* What the group is missing, and what to do about it; NULL: nothing that work on its table would have to wait for. */
 static const char *hindrance_of(const struct autoadmin *a, const struct group_view *g)
 {
+	if (g->t == NULL || (!g->t->serving && can_be_created(a, g->p)))
+		return NULL;
 	if (completeness_of_members(a, g) & SAFETY_LACKS_LOST_ROWS)
 		return "items that are damaged on every replica; give them up with `ddb rescue`";
 	if (g->leader == NULL)
@@ -186,6 +198,8 @@ static struct work work_on(const struct autoadmin *a, const struct group_view *g
 		if (x->status == INDEX_DELETING && own == NULL && g->leader == NULL)
 			return (struct work){ "the deletion of an index", ", or delete the table" };
 	}
+	if (!t->serving && !state_is_hidden(t->t.name))
+		return (struct work){ "the creation of a table", ", or delete the table" };
 	if (t->t.restoring)
 		return (struct work){ "a restore or an import", ", or delete the table" };
 	if (jobs_is_held(a, g->t))
@@ -198,7 +212,7 @@ static struct work work_on(const struct autoadmin *a, const struct group_view *g
 static void watch_work(struct autoadmin *a, const struct group_view *g, struct stalls *out)
 {
 	struct partition_progress *w = &g->p->progress;
-	const char *hindrance = g->t != NULL && g->t->serving ? hindrance_of(a, g) : NULL;
+	const char *hindrance = hindrance_of(a, g);
 	struct work work = { 0 };
 
 	if (hindrance == NULL || w->unhindered_at == 0)
@@ -212,6 +226,16 @@ static void watch_work(struct autoadmin *a, const struct group_view *g, struct s
 	buf_fmt(&out->work, "%s cannot advance: partition %llu of ", work.name, (unsigned long long)g->p->group);
 	state_describe(a, g->t, &out->work);
 	buf_fmt(&out->work, " is waiting for %s%s", hindrance, work.alternative);
+}
+
+void stalls_watch_unreported(struct autoadmin *a, struct stalls *out)
+{
+	struct group_view g;
+
+	for (struct autoadmin_table *t = a->state->tables; t != NULL; t = t->hh.next)
+		for (size_t i = 0; i < t->nparts; i++)
+			if (!group_view_of(a, &t->part[i], t, &g))
+				watch_work(a, &g, out);
 }
 
 /* --- watching ----------------------------------------------------------------------------------------------------- */

@@ -1,6 +1,6 @@
 /*
  * stalls: notices when a copy or a repair has not advanced for a minute, and says what it is waiting for.  It also
- * notices when a backfill, a split, a backup or a restore is waiting for lost rows or for missing replicas.
+ * notices when work on a table, such as a backfill, is waiting for lost rows or for missing replicas.
  * Source: cmd/ddb-autoadmin/balance/DESIGN, Progress.
  */
 #ifndef AUTOADMIN_STALLS_H
@@ -18,6 +18,7 @@ struct stalls { /* of one pass over all groups; zeroed, there are none */
 
 /* Call this for every group, about once per second. */
 void stalls_watch(struct autoadmin *a, const struct group_view *g, const struct completeness *c, struct stalls *out);
+void stalls_watch_unreported(struct autoadmin *a, struct stalls *out); /* all groups of which no replica is reported */
 
 /*
  * If it is known without waiting that the group's least complete replica cannot advance, append what it waits for, as

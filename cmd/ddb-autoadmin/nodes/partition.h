@@ -57,7 +57,7 @@ struct autoadmin_partition {
 		uint64_t advanced_at;
 		uint64_t copying_at;    /* when the group last had a copy that was not known to have stalled */
 		uint64_t unhindered_at; /* when it last had a leader, all its rows, and what a pending split needs */
-		bool blocks_work;       /* a change of an index, a split, a backup or a restore is waiting for those */
+		bool blocks_work;       /* work on its table, such as a backfill, is waiting for those */
 	} progress;
 
 	bool promoted;        /* its log replica has got its turn to become a storage replica (log_replicas.c) */

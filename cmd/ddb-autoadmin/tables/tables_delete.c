@@ -189,8 +189,8 @@ void tables_delete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 		tables_not_found(a, conn, rid, name);
 		return;
 	}
-	if (t != NULL && tables_status(t) != TABLE_ACTIVE &&
-	    !(t->serving && (failed || is_restored(t) || is_stuck(a, t)))) {
+	if (t != NULL && tables_status(t) != TABLE_ACTIVE && !(t->serving && (failed || is_restored(t))) &&
+	    !is_stuck(a, t)) {
 		text = mem_fmt("Attempt to change a resource which is still in use: Table is being %s: %.*s",
 		               tables_status(t) == TABLE_CREATING ? "created" : "updated", BYTES_ARG(name));
 		reply_result(a, conn, rid, RESULT_IN_USE, text);

@@ -49,6 +49,7 @@ static struct fleet {
 	unsigned sends[FAKE_NODES_MAX + 1], gets[FAKE_NODES_MAX + 1]; /* snapshots at present */
 	unsigned copies_most, node_copies_most;                       /* at one time: in the cluster; to or from one node */
 	bool holds_splits;                                            /* leaders answer that they are not ready */
+	bool rejects_creations;                                       /* nodes reject all new replicas */
 } fleet;
 
 static inline struct fleet_replica *fleet_replica(struct fleet_group *g, uint32_t node)
@@ -251,6 +252,8 @@ static inline void fleet_answer(const struct fake_call *c)
 		fleet_answer_status(c);
 	} else if (c->type == MSG_group_split && msg_get_group_split(c->body, &split, MSG_VERSION)) {
 		fleet_answer_split(c, &split);
+	} else if (c->type == MSG_group_create && fleet.rejects_creations) {
+		FAKE_ANSWER(&fleet.h, c, done, .result = RESULT_NOT_READY);
 	} else {
 		fleet_obey(c);
 		FAKE_ANSWER(&fleet.h, c, done, .result = RESULT_OK);

@@ -136,7 +136,36 @@ TEST(a_split_that_has_met_lost_rows_does_not_keep_an_index_from_being_deleted)
 	fake_stop(&fleet.h);
 }
 
-CHECK_MAIN(X(a_split_that_has_met_lost_rows_does_not_keep_an_index_from_being_deleted)
+static void remove_node(uint32_t node)
+{
+	fleet.down[node] = true;
+	core_peer_down(fleet.h.a, node, fleet.h.now);
+	CHECK_INT(fleet_ask("node-remove-lost", fleet.h.nodes[node - 1].name, "{}"), RESULT_OK);
+}
+
+TEST(a_new_table_whose_nodes_are_gone_is_reported_and_can_be_deleted)
+{
+	const struct autoadmin_partition *p;
+
+	fleet_start(9);
+	fleet.rejects_creations = true;
+	fleet_add_table(0, 1);
+	fleet_run(2 * STALLS_MS);
+	CHECK(!status_has(STUCK));
+	CHECK_INT(delete_table(), RESULT_IN_USE);
+	p = state_table(fleet.h.a, BYTES_LIT("table0"))->part;
+	for (uint32_t i = 0; i < p->nmembers; i++)
+		remove_node(p->member[i]);
+	fleet_run(STALLS_MS + 5000);
+	CHECK(status_has("the creation of a table" OF_TABLE "a leader"));
+	CHECK_INT(delete_table(), RESULT_OK);
+	fleet_run(2000);
+	CHECK(!status_has(STUCK) && !status_has("table0") && fleet.h.a->state->creating == 0);
+	fake_stop(&fleet.h);
+}
+
+CHECK_MAIN(X(a_new_table_whose_nodes_are_gone_is_reported_and_can_be_deleted)
+           X(a_split_that_has_met_lost_rows_does_not_keep_an_index_from_being_deleted)
            X(a_backfill_over_lost_rows_is_reported_and_its_table_can_be_deleted)
            X(a_backfill_into_a_partition_without_a_leader_is_reported_after_a_minute)
            X(a_backup_is_reported_until_its_partition_has_a_leader_again) X(a_restore_without_a_leader_is_reported)
