@@ -78,15 +78,13 @@ static const char *remedy_for(const struct autoadmin *a, const struct autoadmin_
 }
 
 /* A rescue uses only the nodes of one host, so it matters which one. */
-static void name_older_copies(const struct group_view *g, struct buf *text)
+static void name_older_copies(const struct autoadmin *a, const struct group_view *g, struct buf *text)
 {
-	for (uint32_t i = 0; i < g->n; i++) {
-		const struct replica_report *s = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
-
-		if (s != NULL && s->retains)
+	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
+		if (s->retains ||
+		    (!group_view_has_member(g, s->node) && replicas_has_rows(s) && s->damage == MSG_DAMAGE_NONE))
 			buf_fmt(text, "; node %s has an older copy of them, which a rescue of its host keeps",
-			        g->node[i]->name);
-	}
+			        s->node->name);
 }
 
 static void report_damage(struct autoadmin *a, const struct group_view *g)
@@ -105,7 +103,7 @@ static void report_damage(struct autoadmin *a, const struct group_view *g)
 	if (!level_may(a, FORMAT_LEVEL_OLDER_ENTRIES))
 		buf_str(&text, "first run `ddb upgrade finish`, which lets nodes repair from older copies; otherwise ");
 	buf_str(&text, remedy_for(a, g->t));
-	name_older_copies(g, &text);
+	name_older_copies(a, g, &text);
 	buf_str(&text, "; see DAMAGE in ddb-node(8)");
 	troubles_set(a, TROUBLES_DAMAGE, name, buf_view(&text));
 	buf_fini(&text);

@@ -26,6 +26,7 @@
 struct fleet_replica {
 	uint32_t node;
 	bool is_log, has_rows; /* is_log: it was created as a log replica */
+	bool is_intact;        /* the group's damage has spared it */
 	uint32_t source;       /* of its snapshot; 0: none is under way */
 	uint64_t got;
 };
@@ -165,7 +166,7 @@ static inline void fleet_answer_status(const struct fake_call *c)
 		MSG_LIST_PUT(&groups, group_state, (&(struct msg_group_state){ .group = id, .role = r->is_log ? PX_LOG : PX_STORAGE,
 			.leading = g->leader == c->peer ? 2 : 0, .leader = g->leader, .applied = r->has_rows ? g->slot + 1 : 0,
 			.bytes = r->has_rows ? g->bytes : 0, .rows = g->bytes / 1000, .config_slot = g->slot,
-			.damage = g->damage, .indexes = g->indexes,
+			.damage = r->is_intact ? MSG_DAMAGE_NONE : g->damage, .indexes = g->indexes,
 			.members = buf_view(&members) }), MSG_VERSION);
 	}
 	FAKE_ANSWER(&fleet.h, c, node_state, .incarnation = c->peer, .groups = buf_view(&groups));
