@@ -64,7 +64,7 @@ void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to)
 	}
 }
 
-/* A repair may hold entries back, and needs the responses of other replicas, which they do not give while they replay. */
+/* A repair may hold entries back.  It needs responses that other replicas do not give while they replay. */
 static bool may_load_more(const struct node *n, const struct group *g)
 {
 	return overlay_bytes(g->overlay) < n->opt.replay_bytes || g->overlay_top == g->meta.applied ||
