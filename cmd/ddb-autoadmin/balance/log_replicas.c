@@ -69,7 +69,7 @@ static struct autoadmin_node *choose_log_node(struct autoadmin *a, const struct 
 
 		if (!node_can_take_replica(n) || !groups_has_place(a, s, at, n))
 			continue;
-		if (has != NULL && has->role == PX_LOG)
+		if (has != NULL && has->role == PX_LOG && has->applied == 0) /* not one with damaged rows */
 			return n;
 		if (has == NULL && n->load.replicas < NODE_GROUPS_MAX &&
 		    (best == NULL || is_better_log_node(n, best, away)))

@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #include "base/log.h"
+#include "replica/repair/sources.h"
 #include "replica/replica_impl.h"
 
 #define TRIM_EVERY_US 500000u
@@ -119,13 +120,14 @@ bool log_trim_has_room(const struct node *n)
  * The first slot that is kept for a repair, ours or that of a replica that has asked for our log; UINT64_MAX: none is.
  * An older copy of the missing rows is of use only together with all entries since.  So they are kept beyond the
  * watermark, up to the same limit as those that the archive has not stored.
- * Rows that count as lost may stay so for good.  Their log is not kept if the trimming is urgent: if segments have an
- * old key or damage, or if the disk is full.
+ * Rows that count as lost may stay so for good, and so may the holes of a former member, which gets no more entries.
+ * Their log is not kept if the trimming is urgent: if segments have an old key or damage, or if the disk is full.
  */
 static uint64_t first_for_repair(const struct node *n, const struct group *g, bool urgent)
 {
 	const struct log_fetch *f = &g->log_fetch;
-	bool is_repairing = urgent ? repair_state(g) == MSG_DAMAGE_REPAIRING : repair_is_open(g);
+	bool is_repairing = urgent ? repair_state(g) == MSG_DAMAGE_REPAIRING && !sources_is_non_member(n, g)
+	                           : repair_is_open(g);
 	bool is_needed = is_repairing || f->step == LOG_FETCH_COPY || n->now < f->lent_until;
 
 	return is_needed && log_trim_has_room(n) ? g->log.base : UINT64_MAX;

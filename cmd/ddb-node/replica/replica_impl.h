@@ -696,6 +696,7 @@ void snap_send_tick(struct node *n);
 
 /* --- snap.c */
 void snap_ask(struct node *n, struct group *g, uint32_t replica);
+void snap_ask_as(struct node *n, struct group *g, uint32_t replica, bool is_member); /* as in msg_snap_want */
 /* Asks the next source for a snapshot.  Every other call asks `preferred` instead, unless that is 0 or has no rows. */
 void snap_ask_next(struct node *n, struct group *g, uint32_t preferred);
 bool snap_is_due(const struct node *n, const struct group *g); /* the replica has to ask for a snapshot */

@@ -21,14 +21,18 @@ static uint64_t oldest_of_use(const struct node *n, const struct group *g)
 	return repair_awaits_snapshot(n, g) ? g->submitted.slot : g->chosen + 1;
 }
 
-void snap_ask(struct node *n, struct group *g, uint32_t replica)
+void snap_ask_as(struct node *n, struct group *g, uint32_t replica, bool is_member)
 {
-	struct msg_snap_want m = { g->id, n->self, replica, MAX(oldest_of_use(n, g), 1) - 1,
-		                   px_is_member(&g->config, n->self) };
+	struct msg_snap_want m = { g->id, n->self, replica, MAX(oldest_of_use(n, g), 1) - 1, is_member };
 
 	if (!space_may_fetch(n, g))
 		return;
 	TURN_SEND(n, replica, 0, snap_want, &m);
+}
+
+void snap_ask(struct node *n, struct group *g, uint32_t replica)
+{
+	snap_ask_as(n, g, replica, px_is_member(&g->config, n->self));
 }
 
 /* A future member gains nothing from the outdated rows of a former one, because it has no log to continue them. */

@@ -75,6 +75,14 @@ struct source sources_at(const struct node *n, const struct group *g, uint32_t c
 	return s;
 }
 
+bool sources_is_non_member(const struct node *n, const struct group *g)
+{
+	for (size_t at = 0; at < g->non_members.n; at += sizeof(uint32_t))
+		if (load_u32(g->non_members.p + at) == n->self)
+			return true;
+	return false;
+}
+
 bool sources_understands(const struct node *n, uint32_t replica, unsigned type)
 {
 	return replica == n->self || n->env.understands == NULL || n->env.understands(n->env.ctx, replica, type);

@@ -32,6 +32,8 @@ uint32_t sources_count(const struct node *n, const struct group *g);
 struct source sources_at(const struct node *n, const struct group *g, uint32_t counter);
 /* Could there be a former member that autoadmin has not named yet?  Then nothing may be declared lost. */
 bool sources_may_grow(const struct node *n, struct group *g);
+/* Has autoadmin named this node itself as a non-member?  A former member may never learn that from a leader. */
+bool sources_is_non_member(const struct node *n, const struct group *g);
 /* Does the version of the replica know this message? */
 bool sources_understands(const struct node *n, uint32_t replica, unsigned type);
 

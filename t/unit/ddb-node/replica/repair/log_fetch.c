@@ -564,6 +564,42 @@ TEST(a_future_member_with_a_hole_takes_a_new_snapshot)
 	stop();
 }
 
+/* Node 3 has never learned of its removal, and cannot use the newer rows of the members. */
+TEST(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
+{
+	begin(3);
+	for (unsigned i = 0; i < 40; i++) {
+		send_put("large", "v", NULL, 100000);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	run(SECONDS(1));
+	unaware = 3;
+	unaware_of = 0;
+	configure("12");
+	change_items();
+	make_hole(3, LOW_KEYS);
+	up(3)->room = MSG_ROOM_FOR_DELETES;
+	run_polled(5, 3, "");
+	CHECK_INT(on(3)->log.base, 1);
+	run_polled(5, 3, "3");
+	CHECK_INT(repair_state(on(3)), MSG_DAMAGE_REPAIRING);
+	CHECK(on(3)->log.base > 1);
+	stop();
+}
+
+TEST(a_former_member_that_is_named_as_a_log_replica_votes_again)
+{
+	leave_a_former_member();
+	trim_log(1);
+	node_down(4);
+	configure("123l");
+	run(SECONDS(5));
+	node_down(2);
+	put_items(0, 1, "newer");
+	CHECK_INT(on(3)->chosen, on(1)->chosen);
+	stop();
+}
+
 /* --- format levels ------------------------------------------------------------------------------------------------ */
 
 /* Appends the slot of each record of this kind that the node has for the group, from a position on (ddb-wal(5)). */
@@ -662,4 +698,6 @@ CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
            X(a_member_whose_entry_was_never_chosen_gets_a_snapshot)
            X(a_member_that_has_missed_a_configuration_does_not_report_rows_as_lost)
            X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
-           X(a_future_member_with_a_hole_takes_a_new_snapshot))
+           X(a_future_member_with_a_hole_takes_a_new_snapshot)
+           X(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
+           X(a_former_member_that_is_named_as_a_log_replica_votes_again))
