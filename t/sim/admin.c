@@ -93,6 +93,18 @@ static void note_hand_over(struct sim *s, struct bytes body)
 		s->yielded_at[model_of(s, m.group)->index] = s->now;
 }
 
+/* A leader that a move removes from its group gives up the leadership by itself. */
+static void note_removal(struct sim *s, struct bytes body)
+{
+	struct msg_group_config m;
+	const struct model_group *g;
+	struct px_config c;
+
+	if (msg_get_group_config(body, &m, MSG_VERSION) && (g = model_of(s, m.group)) != NULL &&
+	    wire_config_of_entry(m.config, 0, &c) && !px_is_member(&c, PX_BALLOT_REPLICA(s->leaders[g->index])))
+		s->yielded_at[g->index] = s->now;
+}
+
 static bool env_call(void *ctx, uint32_t peer, uint64_t call, unsigned type, struct bytes body, uint64_t deadline_ms)
 {
 	struct admin *a = ctx;
@@ -101,6 +113,8 @@ static bool env_call(void *ctx, uint32_t peer, uint64_t call, unsigned type, str
 		admin_doom(a->s);
 	if (type == MSG_group_lead)
 		note_hand_over(a->s, body);
+	if (type == MSG_group_config)
+		note_removal(a->s, body);
 	return !lives_for_message(a) || calls_send(a->calls, peer, call, type, body, deadline_ms);
 }
 

@@ -243,11 +243,22 @@ static void change_scratch(struct actor *o, struct bytes described)
 		change(o, "update", schema_add_stream(s));
 }
 
+/* Was the only member of a new group lost before autoadmin placed the group on it (README, Limits)? */
+static bool has_stillborn_group(const struct sim *s)
+{
+	for (const struct model_group *g = s->group; g < s->group + s->nmodels; g++)
+		if (model_lives(g) && g->n == 0 && g->config[0].n == 1 && s->identity[g->config[0].m[0].replica].retired)
+			return true;
+	return false;
+}
+
 static void scratch_act(struct actor *o)
 {
 	o->table = 1 + world_chance(o->s, 250);
 	if (operator_may_begin(o->s))
 		describe(o);
+	else if (has_stillborn_group(o->s))
+		change(o, "delete", BYTES_NONE);
 }
 
 static void scratch_hear(struct actor *o, const struct msg_admin_done *m)

@@ -19,20 +19,22 @@ struct holdings {
 	uint32_t n;
 };
 
+static bool can_prove(const struct holding *h)
+{
+	return h->has_rows || h->known >= h->first;
+}
+
 /*
  * An election recovers an entry that a replica has accepted and does not know to be chosen.  If another replica has
- * trimmed that slot, the first entry of its log proves the earlier ones.  But nothing proves entries that end before
- * that log.  Only the judge knows that they are the chosen ones.
+ * trimmed that slot, its rows or its first entry name the proposal before its log, which proves the earlier ones.
+ * Otherwise nothing shows that the accepted entry is the chosen one.  Only the judge knows that.
  */
 static void drop_unprovable(struct holdings *all)
 {
-	uint64_t first = 0;
-
-	for (const struct holding *h = all->v; h < all->v + all->n; h++)
-		first = MAX(first, h->first);
 	for (struct holding *h = all->v; h < all->v + all->n; h++)
-		if (h->last + 1 < first)
-			h->last = MIN(h->last, h->known);
+		for (const struct holding *o = all->v; o < all->v + all->n; o++)
+			if (h->known + 1 < o->first && (h->last + 1 < o->first || !can_prove(o)))
+				h->last = MIN(h->last, h->known);
 }
 
 static struct holdings gather(const struct sim *s, const struct model_group *g, enum view view)
@@ -90,6 +92,8 @@ static struct holes *missing_keys(const struct holdings *all, const struct model
 	struct holes *missing = NULL;
 	struct holding old;
 
+	if (reach == 0 && g->parent == 0)
+		return NULL; /* the group began empty */
 	holes_add(&missing, (struct hole){ 0 });
 	for (const struct holding *h = all->v; missing != NULL && h < all->v + all->n; h++) {
 		fill_from(&missing, h, reach);
@@ -177,8 +181,13 @@ static bool group_survives(const struct sim *s, const struct model_group *g, con
 
 	holes_add(&holes, loss->keys);
 	victim->holes = holes;
+	victim->has_rows &= loss->keys.from.n > 0 || loss->keys.until.n > 0;
 	if (loss->group == NULL)
 		*victim = (struct holding){ .proposed = victim->proposed };
+	/* A crash may make the others forget which of their entries are chosen. */
+	for (struct holding *h = all.v; !can_prove(victim) && h < all.v + all.n; h++)
+		h->known = MIN(h->known, MAX(h->slot + 1, h->first) - 1);
+	drop_unprovable(&all);
 	survives = rows_exist(s, &all, g, blocks_may_lose(s, g)) &&
 	           (loss->group != NULL || (can_elect(s, &all, g) && !is_successor(loss->machine, g)));
 	holes_drop(holes);
