@@ -270,7 +270,7 @@ void log_replica_on_told(struct node *n, struct bytes body)
 		if (group_is_log_only(g) && g->install.transfer == 0 && space_is_paused(n, g))
 			set_stored(n, g, m.from, m.stored);
 		space_on_told(n, g, &m);
-		/* autoadmin has taken a former member that had lost its rows for a log replica.  It needs a snapshot. */
+		/* autoadmin has taken a former member for a log replica, because it had lost its rows. */
 		if (m.begin && !group_is_log_only(g) && m.trimmed > g->chosen)
 			snap_ask_as(n, g, m.from, true);
 		return;
