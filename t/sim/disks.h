@@ -58,7 +58,7 @@ void survival_skipping(const struct machine *m, const struct group *replica, str
 void survival_excuse(struct sim *s); /* after a fault: note the records and entries that it has destroyed */
 
 /* --- past.c */
-void past_check_copies(struct sim *s, const struct model_group *g, uint64_t replayed_from);
+void past_check_copies(struct sim *s, const struct model_group *g, const struct holding *possible, uint64_t replayed_from);
 /* The records of these slots count as destroyed unless they are certain.  `certain` has a holding for each machine. */
 void past_excuse(struct sim *s, const struct model_group *g, const struct holding *certain, uint64_t first,
                  uint64_t last);

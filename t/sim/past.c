@@ -177,12 +177,22 @@ static struct past_group *find_possible(struct sim *s, const struct model_group 
 	return g;
 }
 
-void past_check_copies(struct sim *s, const struct model_group *of, uint64_t replayed_from)
+/* Has some replica yet to apply this entry of its own log? */
+static bool is_unapplied(const struct sim *s, const struct holding *possible, uint64_t slot)
+{
+	for (const struct holding *h = possible; h < possible + s->nmachines; h++)
+		if (h->has_rows && h->slot < slot && slot <= h->last)
+			return true;
+	return false;
+}
+
+void past_check_copies(struct sim *s, const struct model_group *of, const struct holding *possible, uint64_t replayed_from)
 {
 	const struct past_group *g = find_possible(s, of);
 
 	for (size_t i = 0; g != NULL && i < g->n; i++)
-		if (!g->v[i].found && !g->v[i].destroyed && g->v[i].slot <= replayed_from)
+		if (!g->v[i].found && !g->v[i].destroyed && g->v[i].slot <= replayed_from &&
+		    !is_unapplied(s, possible, g->v[i].slot))
 			world_fail(s, "group %llu: the nodes have deleted the last copy of the stream record of slot %llu, at %llu", U(of->id),
 				   U(g->v[i].slot), U(g->v[i].time));
 }

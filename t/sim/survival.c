@@ -307,7 +307,7 @@ static void check_group(struct sim *s, const struct model_group *g)
 			           "group %llu: the nodes have deleted the last copy of slot %llu, which the archive "
 			           "needs",
 			           U(g->id), U(slot));
-	past_check_copies(s, g, replayed_from(&all, g));
+	past_check_copies(s, g, all.v, replayed_from(&all, g));
 }
 
 void survival_check(struct sim *s)
