@@ -112,6 +112,10 @@ static enum msg_repair_has compare_changes(struct node *n, struct group *g, stru
 	struct system_key end, last;
 	size_t i = 0;
 
+	/* Two replicas that lack the old image for the same entry must not wait for each other. */
+	if (!is_before_end_of(range.from, g->submitted.clock) &&
+	    is_before_end_of(range.from, repair_changes_stalled_time(n, g)))
+		return MSG_REPAIR_LACKS;
 	if (!is_before_end_of(range.from, g->meta.clock))
 		return g->meta.applied < g->chosen ? MSG_REPAIR_LATER : MSG_REPAIR_BEHIND;
 	if (!change_log_is_ready(n, g) || h->n == 0 || is_before_end_of(range.from, h->v[0].begin))

@@ -188,16 +188,26 @@ bool repair_changes_borrowed(const struct group *g, struct bytes key, struct byt
 	return g->repair != NULL && row_patch_get(&g->repair->changes.borrowed, key, row);
 }
 
+uint64_t repair_changes_stalled_time(struct node *n, struct group *g)
+{
+	struct entry e = { .timestamp = 0 };
+	struct buf scratch = { 0 };
+	struct bytes raw;
+
+	if (g->repair != NULL && g->repair->changes.stalled == g->submitted.slot + 1 &&
+	    wire_entry(n, g, g->submitted.slot + 1, &scratch, &raw))
+		entry_get(raw, &e);
+	buf_fini(&scratch);
+	return e.timestamp;
+}
+
 /* The group must go on, so its change log gets a gap for the entry. */
 static void skip_stalled(struct node *n, struct group *g)
 {
-	struct buf scratch = { 0 };
-	struct bytes raw;
-	struct entry e;
+	uint64_t time = repair_changes_stalled_time(n, g);
 
-	if (g->change_log.n > 0 && wire_entry(n, g, g->submitted.slot + 1, &scratch, &raw) && entry_get(raw, &e))
-		change_log_skip(n, g, e.timestamp);
-	buf_fini(&scratch);
+	if (g->change_log.n > 0 && time != 0)
+		change_log_skip(n, g, time);
 	attempt_fini(&g->old_images);
 }
 

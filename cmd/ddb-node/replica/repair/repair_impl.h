@@ -108,6 +108,8 @@ void repair_rows_take(struct node *n, struct group *g, const struct msg_repair_t
 bool repair_changes_holed(const struct node *n, const struct group *g); /* holes that are given up do not count */
 void repair_changes_forget(struct repair_changes *r);                   /* the work on a segment */
 bool repair_changes_run(struct node *n, struct group *g);               /* false: there is nothing to do */
+/* The timestamp of the next entry, if the replica cannot apply it for lack of an old image; otherwise 0. */
+uint64_t repair_changes_stalled_time(struct node *n, struct group *g);
 void repair_changes_take(struct node *n, struct group *g, const struct msg_repair_told *m);
 
 /* --- repair_replay.c */

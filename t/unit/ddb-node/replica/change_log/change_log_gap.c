@@ -578,6 +578,28 @@ TEST(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own)
 	stop();
 }
 
+static enum fate no_repairs(const struct packet *p)
+{
+	return p->type == MSG_repair_ask ? LOSE : DELIVER;
+}
+
+TEST(two_replicas_that_lack_the_same_old_image_do_not_wait_for_each_other)
+{
+	start_with_changes(3);
+	w.fate = no_repairs;
+	for (uint32_t id = 2; id <= 3; id++) {
+		trim_first_entry(id);
+		CHECK(store_mem_hole(up(id)->store, BASE, (struct hole){ BYTES_LIT("\1"), BYTES_NONE }, 1));
+	}
+	put_numbers(20, 25);
+	run(1000000);
+	lose_records(1, 20, 22);
+	w.fate = NULL;
+	run(15000000);
+	check_stories(3, "0-19 lost 22-24", MSG_HISTORY_LOST);
+	stop();
+}
+
 /* --- format levels ------------------------------------------------------------------------------------------------ */
 
 #define OLD_LEVEL (FORMAT_LEVEL_STREAM_GAPS - 1)
@@ -794,4 +816,5 @@ CHECK_MAIN(X(below_level_11_only_an_unfinished_copy_has_a_reach_and_a_power_cut_
            X(lost_records_are_sought_again_on_a_new_source)
            X(a_former_member_that_is_behind_does_not_delay_the_report_of_a_loss)
            X(a_replica_without_rows_gives_its_records)
-           X(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own))
+           X(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own)
+           X(two_replicas_that_lack_the_same_old_image_do_not_wait_for_each_other))
