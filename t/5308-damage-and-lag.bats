@@ -199,6 +199,16 @@ lose_marked_item() {
 	wait_for status_says 'some items of table notes are damaged on every replica'
 }
 
+@test "a transaction on a lost item says that it is damaged, and not that it should be repeated" {
+	local others
+	lose_marked_item
+	for others in 0 8; do
+		run ! ddb call TransactWriteItems "$(jq -cn --argjson n "$others" \
+			'{ TransactItems: [("marked", (range($n) | "new\(.)")) | { Put: { TableName: "notes", Item: { id: { S: . } } } }] }')"
+		assert_output --partial 'damaged on the disks of all replicas'
+	done
+}
+
 add_stuck_index() {
 	ddb call UpdateTable '{"TableName":"notes","AttributeDefinitions":[{"AttributeName":"kind","AttributeType":"S"}],
 		"GlobalSecondaryIndexUpdates":[{"Create":{"IndexName":"kinds","Projection":{"ProjectionType":"KEYS_ONLY"},

@@ -156,7 +156,8 @@ void op_tx_write_repeated(struct op_tx *tx, void (*then)(struct op_tx *tx, unsig
 /* The client never hears that the outcome of a cancelled transaction is unknown, whatever the nodes answered. */
 static void refuse_cancelled(struct op_tx *tx, enum result failed)
 {
-	bool tells = failed == RESULT_NO_TABLE || failed == RESULT_OVERLOADED || failed == RESULT_DISK_FULL;
+	bool tells = failed == RESULT_NO_TABLE || failed == RESULT_OVERLOADED || failed == RESULT_DISK_FULL ||
+	             failed == RESULT_DAMAGED;
 
 	api_refuse(tx->q, tells ? failed : RESULT_UNAVAILABLE, NULL);
 }
