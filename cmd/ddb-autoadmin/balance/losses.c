@@ -2,9 +2,11 @@
 
 #include "balance/completeness.h"
 #include "control/level.h"
+#include "data/catalogue.h"
 #include "data/ledger.h"
 #include "events/events.h"
 #include "events/troubles.h"
+#include "nodes/nodes.h"
 #include "proto/format_level.h"
 #include "tables/tables_stream.h"
 
@@ -77,14 +79,31 @@ static const char *remedy_for(const struct autoadmin *a, const struct autoadmin_
 	return "restore a backup, or give them up with `ddb rescue`";
 }
 
-/* A rescue uses only the nodes of one host, so it matters which one. */
+/* A rescue uses only the nodes of one host, and needs the catalogue. */
+static bool can_be_rescued(const struct autoadmin *a, const struct autoadmin_node *n)
+{
+	for (const struct replica_report *s = replicas_of(a, CATALOGUE_GROUP); s != NULL; s = s->next)
+		if (node_shares_host(s->node, n))
+			return true;
+	return false;
+}
+
 static void name_older_copies(const struct autoadmin *a, const struct group_view *g, struct buf *text)
 {
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
 		if (s->retains ||
 		    (!group_view_has_member(g, s->node) && replicas_has_rows(s) && s->damage == MSG_DAMAGE_NONE))
-			buf_fmt(text, "; node %s has an older copy of them, which a rescue of its host keeps",
-			        s->node->name);
+			buf_fmt(text, "; node %s has an older copy of them%s", s->node->name,
+			        can_be_rescued(a, s->node) ? ", which a rescue of its host keeps" : "");
+}
+
+/* Repairs do not wait for such a node, because it may never return. */
+static void name_replaced_nodes(const struct autoadmin *a, struct buf *text)
+{
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (a->nodes->v[i]->wanted == NODE_LOST)
+			buf_fmt(text, "first start node %s if you can, because it may still have them; otherwise ",
+			        a->nodes->v[i]->name);
 }
 
 static void report_damage(struct autoadmin *a, const struct group_view *g)
@@ -100,6 +119,7 @@ static void report_damage(struct autoadmin *a, const struct group_view *g)
 	else
 		buf_bytes(&text, name);
 	buf_str(&text, " are damaged on every replica, so scans and requests for their keys fail; ");
+	name_replaced_nodes(a, &text);
 	if (!level_may(a, FORMAT_LEVEL_OLDER_ENTRIES))
 		buf_str(&text, "first run `ddb upgrade finish`, which lets nodes repair from older copies; otherwise ");
 	buf_str(&text, remedy_for(a, g->t));

@@ -30,4 +30,23 @@ TEST(the_older_copy_of_a_former_member_is_named_and_kept)
 	fake_stop(&fleet.h);
 }
 
-CHECK_MAIN(X(the_older_copy_of_a_former_member_is_named_and_kept))
+TEST(a_node_that_was_replaced_is_to_be_started_before_items_are_given_up)
+{
+	struct fleet_group *g = &fleet.group[2];
+	uint32_t node;
+	char text[64];
+
+	fleet_start(6);
+	fleet_add_table(0, 1);
+	fleet_run(2000);
+	node = g->member[0].replica;
+	fleet_kill(node);
+	g->damage = MSG_DAMAGE_LOST;
+	fleet.h.a->options.replace_ms = 5000;
+	fleet_run(30000);
+	snprintf(text, sizeof text, "first start node %s if you can", nodes_find(fleet.h.a, node)->name);
+	CHECK(status_has(text));
+	fake_stop(&fleet.h);
+}
+
+CHECK_MAIN(X(the_older_copy_of_a_former_member_is_named_and_kept) X(a_node_that_was_replaced_is_to_be_started_before_items_are_given_up))
