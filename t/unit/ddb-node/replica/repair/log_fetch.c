@@ -600,6 +600,29 @@ TEST(a_former_member_that_is_named_as_a_log_replica_votes_again)
 	stop();
 }
 
+TEST(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
+{
+	begin(3);
+	for (unsigned i = 0; i < 40; i++) {
+		send_put("large", "v", NULL, 100000);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	run(SECONDS(1));
+	glog_trim(&on(3)->log, 2);
+	px_trimmed(&on(3)->px, 2);
+	name_non_members(3, "");
+	cut_off = 3;
+	make_hole(3, LOW_KEYS);
+	up(3)->room = MSG_ROOM_FOR_NOTHING;
+	run_polled(20, 3, "");
+	CHECK_INT(on(3)->log.base, 2);
+	cut_off = 0;
+	run_polled(10, 3, "");
+	check_repaired(3);
+	CHECK(on(3)->log.base > 2);
+	stop();
+}
+
 /* --- format levels ------------------------------------------------------------------------------------------------ */
 
 /* Appends the slot of each record of this kind that the node has for the group, from a position on (ddb-wal(5)). */
@@ -700,4 +723,5 @@ CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
            X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
            X(a_future_member_with_a_hole_takes_a_new_snapshot)
            X(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
-           X(a_former_member_that_is_named_as_a_log_replica_votes_again))
+           X(a_former_member_that_is_named_as_a_log_replica_votes_again)
+           X(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows))
