@@ -145,7 +145,7 @@ static void ask_source(struct node *n, struct group *g, uint64_t slot)
 	}
 	m.first = f->step == LOG_FETCH_COPY ? slot + 1 : m.before;
 	m.origin = m.before == g->log.base ? log_fetch_origin_before(n, g) : 0;
-	m.keep = f->step == LOG_FETCH_COPY || repair_state(g) != MSG_DAMAGE_LOST;
+	m.keep = f->step == LOG_FETCH_COPY || (repair_state(g) != MSG_DAMAGE_LOST && !sources_is_non_member(n, g));
 	TURN_SEND(n, m.to, 0, entries_want, &m);
 }
 
