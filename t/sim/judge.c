@@ -53,7 +53,8 @@ void judge_sent(struct machine *m, unsigned type, struct bytes body)
 	if (model->dropped)
 		return;
 	w = &identity(m)->word[model->index];
-	if (p.type == PX_RELEASE && (replica_clocks(m->node)->state == MSG_CLOCK_FAR || replica_disk_slow(m->node)))
+	if (p.type == PX_RELEASE &&
+	    (m->s->phase < PHASE_CUT || replica_clocks(m->node)->state == MSG_CLOCK_FAR || replica_disk_slow(m->node)))
 		m->s->yielded_at[model->index] = m->s->now;
 	if (p.type == PX_RELEASE)
 		check_release(m, model, &p);
