@@ -391,8 +391,7 @@ void books_held(const struct machine *m, const struct group *g)
 	const struct sim *s = m->s;
 	unsigned group = model_of(s, g->id)->index;
 
-	if (group >= s->nbases || g->chosen != s->group[group].n || g->state.phase == PHASE_INSTALLING ||
-	    g->state.phase == PHASE_REPLAYING || group_is_rowless(g))
+	if (group >= s->nbases || g->chosen != s->group[group].n || g->state.phase == PHASE_INSTALLING || group_is_rowless(g))
 		return;
 	for (unsigned i = 0; i < BANK_KEYS; i++) {
 		struct sim_key key;

@@ -92,8 +92,6 @@ void chaos_roll(struct sim *s)
 	o->service.index_lag_max_us = 500 * MS + world_lot(s, 4) % (10 * SEC);
 	o->service.backfill_rows = (uint32_t)(1 + world_lot(s, 5) % 10);
 	o->service.ttl_rows = (uint32_t)(1 + world_lot(s, 2) % SIM_KEYS);
-	if (world_lot(s, 3431) % 4 == 0)
-		o->replica.replay_bytes = world_lot(s, 3432) % 3000;
 	if (world_lot(s, 342) % 4 == 0)
 		o->replica.overlay_bytes_max = (32 + world_lot(s, 343) % 64) << 10;
 	if (world_lot(s, 5261) % 3 == 0) /* items are small, so a write must cost more to fill the window */

@@ -13,7 +13,8 @@ static bool is_chosen_entry(const struct group *g, const struct model_group *mod
 
 	if (at == NULL || at->damaged || slot > model->n)
 		return false;
-	return slot <= g->chosen || model_is_chosen(model, slot, at);
+	return slot <= g->chosen ||
+	       (at->entry != NULL && model_entry_hash(refbuf_view(at->entry)) == model->slot[slot].entry);
 }
 
 static struct logged read_log(const struct machine *m, const struct model_group *model)

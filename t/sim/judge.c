@@ -97,6 +97,12 @@ void judge_reported(struct machine *m, struct bytes body)
 	}
 }
 
+static bool same_as_chosen(const struct model_group *model, uint64_t slot, const struct glog_slot *at)
+{
+	return slot <= model->n && at->entry != NULL &&
+	       model_entry_hash(refbuf_view(at->entry)) == model->slot[slot].entry;
+}
+
 /*
  * A slot that was acknowledged in a ballot was accepted in it, or known to be chosen.  A crash may only lose the knowledge that
  * it is chosen.
@@ -109,7 +115,7 @@ static void check_word(struct machine *m, const struct group *g, const struct mo
 	for (uint64_t slot = g->px.committed + 1; slot <= w->acked; slot++) {
 		const struct glog_slot *at = glog_at(&g->log, slot);
 
-		if (at == NULL || (at->ballot < w->acked_ballot && !at->damaged && !model_is_chosen(model, slot, at)))
+		if (at == NULL || (at->ballot < w->acked_ballot && !at->damaged && !same_as_chosen(model, slot, at)))
 			WRONG(m, g, "acknowledged slot %llu in ballot %llx before it crashed, now has ballot %llx",
 			      U(slot), U(w->acked_ballot),
 				   at != NULL ? U(at->ballot) : 0);

@@ -403,19 +403,6 @@ static void config_entry(struct model_group *g, uint64_t slot, const struct entr
 	g->config[g->nconfigs++] = c;
 }
 
-static uint32_t fingerprint_of(const struct entry *e)
-{
-	struct glog l;
-	uint32_t fingerprint;
-
-	glog_init(&l, 1);
-	glog_set(&l, 1, 1, 0, NULL, 0);
-	glog_fingerprint(&l, 1, e);
-	fingerprint = glog_at(&l, 1)->fingerprint;
-	glog_fini(&l);
-	return fingerprint;
-}
-
 static struct model_slot *add_slot(struct sim *s, struct model_group *g, uint64_t slot, struct bytes raw, const struct entry *e)
 {
 	struct model_slot *at;
@@ -429,8 +416,8 @@ static struct model_slot *add_slot(struct sim *s, struct model_group *g, uint64_
 			   U(slot));
 	times_chosen(s, g->id, slot, e->timestamp);
 	at = &g->slot[slot];
-	*at = (struct model_slot){ .entry = model_entry_hash(raw), .fingerprint = fingerprint_of(e),
-				   .state = g->slot[slot - 1].state, .timestamp = e->timestamp, .chosen_at = s->now, .deleted = -1 };
+	*at = (struct model_slot){ .entry = model_entry_hash(raw), .state = g->slot[slot - 1].state,
+				   .timestamp = e->timestamp, .chosen_at = s->now, .deleted = -1 };
 	entry_hash_next(&at->state, slot, raw);
 	g->n = slot;
 	return at;
@@ -491,16 +478,6 @@ static void split_entry(struct sim *s, struct model_group *g, const struct model
 	config_entry(child, slot, e);
 	s->count.splits++;
 	s->count.heat_splits += child == late && costs_force_split(s);
-}
-
-/* After a start only a part of a long log is in memory.  To read the rest would draw faults of the disk. */
-bool model_is_chosen(const struct model_group *g, uint64_t slot, const struct glog_slot *at)
-{
-	if (slot > g->n)
-		return false;
-	if (at->entry == NULL)
-		return !at->damaged && at->fingerprint == g->slot[slot].fingerprint;
-	return model_entry_hash(refbuf_view(at->entry)) == g->slot[slot].entry;
 }
 
 void model_chosen(struct sim *s, struct model_group *g, uint64_t slot, struct bytes raw)

@@ -303,7 +303,6 @@ struct model_key {
 
 struct model_slot {
 	uint64_t entry;                          /* a hash */
-	uint32_t fingerprint;                    /* as in a glog */
 	struct entry_hash state;
 	uint64_t timestamp;
 	uint64_t ballot;                         /* in which it was seen to be chosen first */
@@ -720,7 +719,6 @@ bool model_row_next(struct bytes *rest, struct entry_row *row);   /* the next ro
 void model_chosen(struct sim *s, struct model_group *g, uint64_t slot, struct bytes raw);
 const struct px_config *model_governing(const struct model_group *g, uint64_t slot);
 uint64_t model_entry_hash(struct bytes raw);
-bool model_is_chosen(const struct model_group *g, uint64_t slot, const struct glog_slot *at); /* is that its entry? */
 bool model_ends(uint64_t ends, uint64_t now_s);                   /* an item with this attribute t has expired */
 bool model_leftover(const struct sim *s, const struct model_group *g, uint64_t now_s);        /* some item in g has expired */
 /* Keys of a group.  Only the first two bytes of the hash are not 0, so the keys have the order of their texts. */

@@ -43,7 +43,7 @@ struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t sc
 
 void group_start(struct node *n, struct group *g, struct px_start *start)
 {
-	replica_state_set_phase(n, g, g->overlay_top < g->chosen ? PHASE_REPLAYING : PHASE_RUNNING);
+	replica_state_set_phase(n, g, PHASE_RUNNING);
 	start->role = g->px.role;
 	start->lead &= group_may_lead(g);
 	start->held = true;
@@ -322,7 +322,7 @@ static void persist_learned(struct node *n, struct group *g, const struct px_act
 
 static void on_chosen(struct node *n, struct group *g, uint64_t last)
 {
-	if (last > g->overlay_top && g->state.phase != PHASE_REPLAYING) {
+	if (last > g->overlay_top) {
 		if (!group_is_rowless(g))
 			rows_load(n, g, g->overlay_top + 1, last);
 		g->overlay_top = last;

@@ -203,7 +203,7 @@ static void read_entry(struct recovery *r, struct found *f, const struct wal_rec
 		glog_at(&g->log, rec->slot)->damaged = true;
 		return;
 	}
-	if ((a == NULL || rec->slot > a->meta.applied) && g->log.cached < r->n->opt.replay_bytes)
+	if (a == NULL || rec->slot > a->meta.applied)
 		copy = refbuf_new(rec->body);
 	glog_set(&g->log, rec->slot, rec->ballot, rec->position, copy, (uint32_t)rec->body.n);
 	glog_fingerprint(&g->log, rec->slot, &e);
@@ -551,8 +551,7 @@ static void start_group(struct recovery *r, struct found *f)
 	g->chosen = f->committed;
 	g->overlay_top = f->committed;
 	if (!group_is_rowless(g)) {
-		g->overlay_top = g->submitted.slot;
-		rows_replay(n, g);
+		rows_load(n, g, g->submitted.slot + 1, f->committed);
 		g->apply_since = f->committed > g->submitted.slot ? n->now : 0;
 	}
 	split_installed(n, g); /* a snapshot or a repair may have brought splits that its last description lacks */

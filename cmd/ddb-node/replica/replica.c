@@ -7,7 +7,6 @@
 #include "data/by_id.h"
 #include "replica/replica_impl.h"
 #include "replica/rows/apply.h"
-#include "replica/rows/rows.h"
 #include "store/change_log_id.h"
 
 #define TICK_US 20000u
@@ -28,7 +27,6 @@ void replica_options_default(struct replica_options *o)
 		.apply_delay_us = 100000,
 		.apply_rows = STORE_BATCH_ROWS,
 		.apply_bytes = STORE_BATCH_BYTES,
-		.replay_bytes = 64u << 20,
 		.overlay_bytes_max = 128u << 20,
 		.write_cost_bytes = FAIR_WINDOW_WRITE_BYTES,
 		.trim_bytes = 48u << 20,
@@ -433,11 +431,8 @@ void replica_flush_group(struct node *n, struct group *g)
 		group_act(n, g, NULL);
 		n->flushing = NULL;
 	}
-	if (g->repair != NULL) {
-		if (g->state.phase == PHASE_REPLAYING)
-			rows_replay(n, g);
+	if (g->repair != NULL)
 		repair_run(n, g);
-	}
 	apply_run(n, g);
 }
 
@@ -650,7 +645,7 @@ void replica_check(const struct node *n)
 		assert(g->chosen == g->px.committed);
 		assert(g->meta.applied <= g->submitted.slot && g->submitted.slot <= g->chosen);
 		assert(g->checkpointed <= g->meta.applied);
-		assert(g->overlay_top >= (g->state.phase == PHASE_REPLAYING ? g->submitted.slot : g->chosen));
+		assert(g->overlay_top >= g->chosen);
 		assert(g->log.base <= g->submitted.slot + 1 && glog_top(&g->log) >= g->chosen);
 	}
 }

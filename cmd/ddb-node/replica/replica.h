@@ -71,7 +71,6 @@ struct replica_options {
 	double discard_margin;            /* the share of its size that the snapshot must then have to spare */
 	uint64_t apply_delay_us;          /* a chosen entry waits at most this long for a fuller batch; 100 ms */
 	uint32_t apply_rows, apply_bytes; /* what makes a batch full */
-	uint64_t replay_bytes;            /* the part of a long replay that a replica loads at once */
 	/* of all groups: above this, only tables with a small part of it may write; the others slow down long before */
 	uint64_t overlay_bytes_max;
 	uint32_t write_cost_bytes; /* what a write takes of the window, beyond its size; FAIR_WINDOW_WRITE_BYTES */

@@ -24,12 +24,11 @@ static const struct {
 
 static const struct {
 	unsigned withholds; /* these traits, whatever the rows are */
-	unsigned next;
+	enum replica_phase next;
 } phase_table[PHASES] = {
-	[PHASE_CREATING]   = { STATE_READY | STATE_VOTES | STATE_APPLIES | SERVES, TO(PHASE_RUNNING) | TO(PHASE_REPLAYING) },
-	[PHASE_RUNNING]    = { 0,                                                  TO(PHASE_INSTALLING) | TO(PHASE_REPLAYING) },
-	[PHASE_INSTALLING] = { STATE_VOTES | STATE_APPLIES | STATE_LEADS,          TO(PHASE_RUNNING) },
-	[PHASE_REPLAYING]  = { HAS_AND_SERVES,                                     TO(PHASE_RUNNING) },
+	[PHASE_CREATING]   = { STATE_READY | STATE_VOTES | STATE_APPLIES | SERVES, PHASE_RUNNING },
+	[PHASE_RUNNING]    = { 0,                                                  PHASE_INSTALLING },
+	[PHASE_INSTALLING] = { STATE_VOTES | STATE_APPLIES | STATE_LEADS,          PHASE_RUNNING },
 };
 /* clang-format on */
 
@@ -69,7 +68,7 @@ void replica_state_set_rows(const struct node *n, struct group *g, enum replica_
 
 void replica_state_set_phase(const struct node *n, struct group *g, enum replica_phase phase)
 {
-	assert(phase == g->state.phase || (phase_table[g->state.phase].next & TO(phase)) != 0);
+	assert(phase == phase_table[g->state.phase].next);
 	g->state.phase = phase;
 	replica_state_refresh(n, g);
 }

@@ -24,7 +24,6 @@ enum replica_phase {
 	PHASE_CREATING,   /* px is not started: the record of its creation is not durable, or it is unborn */
 	PHASE_RUNNING,    /* it may be receiving a snapshot, which is built beside its rows */
 	PHASE_INSTALLING, /* it has received a whole snapshot, and waits for the store to make that durable */
-	PHASE_REPLAYING,  /* its store is far behind its log, and the overlay has only the next entries (rows_replay) */
 	PHASES,
 };
 

@@ -111,7 +111,7 @@ static void stop_install(struct node *n, struct group *g)
 /* Does this chunk belong to the transfer under way, or may it begin a new one? */
 static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_rows *m)
 {
-	if (g->state.phase != PHASE_RUNNING || g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
+	if (g->state.phase == PHASE_INSTALLING || g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
 		return false;
 	if (m->seq > 0)
 		return g->install.transfer == m->transfer && g->install.from == m->from && g->install.seq == m->seq;
@@ -241,8 +241,7 @@ void snap_durable(struct node *n)
 
 /*
  * A replica without rows applies the chosen entries after the snapshot's slot, which may have been in its log for long.
- * So it reads them all before it takes the snapshot, and keeps as many in memory as it may.
- * False: one is unreadable, and a later snapshot is needed.
+ * So it reads them into memory before it takes the snapshot.  False: one is unreadable, and a later snapshot is needed.
  */
 static bool load_entries_after(struct node *n, struct group *g, uint64_t slot)
 {
@@ -251,8 +250,7 @@ static bool load_entries_after(struct node *n, struct group *g, uint64_t slot)
 	struct bytes raw;
 
 	for (; at > slot && wire_entry(n, g, at, &scratch, &raw); at--)
-		if (g->log.cached < n->opt.replay_bytes)
-			glog_cache(&g->log, at, raw);
+		glog_cache(&g->log, at, raw);
 	buf_fini(&scratch);
 	if (at > slot)
 		wire_trim_unreadable(n, g, at);
@@ -345,8 +343,7 @@ static void regain_rows(struct node *n, struct group *g)
 	replica_state_set_rows(n, g, ROWS_LOADED);
 	log_replica_free(n, g);
 	px_trimmed(&g->px, g->log.base);
-	g->overlay_top = g->meta.applied;
-	rows_replay(n, g);
+	rows_load(n, g, g->meta.applied + 1, g->chosen);
 	split_chosen(n, g);
 	g->apply_since = g->chosen > g->meta.applied ? n->now : 0;
 }

@@ -348,8 +348,7 @@ bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c,
 	o.service.lock_us = NEVER; /* rescue_tx.c knows more than the ledger */
 	o.replica.trim_bytes = o.replica.watermark_bytes = o.replica.archive_bytes = NEVER;
 	o.replica.stream_bytes = o.replica.stream_us = NEVER; /* the node's own limits apply when it starts */
-	o.replica.archive_us = 0;       /* or a repair would wait that long for autoadmin to name former members */
-	o.replica.replay_bytes = NEVER; /* the rescue examines the replicas before they have applied anything */
+	o.replica.archive_us = 0; /* or a repair would wait that long for autoadmin to name former members */
 	o.replica.boot_id = "";
 	io = wal_disk_io(s->disk);
 	store = lsm_store(s->store);

@@ -9,7 +9,6 @@
 #include "data/by_id.h"
 #include "item/item.h"
 #include "replica/replica_impl.h"
-#include "replica/rows/rows.h"
 #include "store/system_row.h"
 
 #define SLICE_SLOTS 128                 /* most slots that a turn adds to a batch */
@@ -256,7 +255,7 @@ static struct batch *new_batch(const struct group *g)
 static void grow_batch(struct node *n, struct group *g)
 {
 	bool resumes = attempt_is_ready(&g->old_images);
-	uint64_t last = MIN(g->chosen, g->overlay_top);
+	uint64_t last = g->chosen;
 
 	if (g->batch != NULL && is_full(g, g->batch))
 		return;
@@ -382,7 +381,5 @@ void apply_done(struct node *n, struct group *g, const struct store_meta *meta)
 	g->applying_split = false;
 	if (g->applying_barrier != 0 && g->applying_barrier == meta->applied)
 		barrier_take(n, g, g->applying_barrier);
-	if (g->state.phase == PHASE_REPLAYING)
-		rows_replay(n, g);
 	turn_changed(n, g);
 }

@@ -42,13 +42,16 @@ void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struc
 static struct refbuf *hold_entry(struct node *n, struct group *g, uint64_t slot)
 {
 	struct buf scratch = { 0 };
+	struct refbuf *entry;
 	struct bytes raw;
 	bool ok = wire_entry(n, g, slot, &scratch, &raw);
 
 	assert(ok);
-	glog_cache(&g->log, slot, raw); /* until it is applied */
+	entry = refbuf_hold(glog_at(&g->log, slot)->entry);
+	if (entry == NULL)
+		entry = refbuf_new(raw);
 	buf_fini(&scratch);
-	return refbuf_hold(glog_at(&g->log, slot)->entry);
+	return entry;
 }
 
 void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to)
@@ -62,23 +65,6 @@ void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to)
 		rows_load_entry(n, g, slot, &e, raw);
 		refbuf_drop(raw);
 	}
-}
-
-/* A repair may hold entries back.  It needs responses that other replicas do not give while they replay. */
-static bool may_load_more(const struct node *n, const struct group *g)
-{
-	return overlay_bytes(g->overlay) < n->opt.replay_bytes || g->overlay_top == g->meta.applied ||
-	       g->repair != NULL;
-}
-
-void rows_replay(struct node *n, struct group *g)
-{
-	for (; g->overlay_top < g->chosen && may_load_more(n, g); g->overlay_top++)
-		rows_load(n, g, g->overlay_top + 1, g->overlay_top + 1);
-	lock_table_chosen(&g->locks, g->overlay_top);
-	if (group_is_started(g))
-		replica_state_set_phase(n, g, g->overlay_top < g->chosen ? PHASE_REPLAYING : PHASE_RUNNING);
-	awake_add(n, g);
 }
 
 struct stored {

@@ -12,11 +12,6 @@ struct node;
 struct group;
 
 void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to); /* the entries of slots from .. to */
-/*
- * Load the chosen entries after overlay_top, as far as replay_bytes allows.  If some are left, a replica that has
- * started is REPLAYING; call this again when its store has applied a batch.
- */
-void rows_replay(struct node *n, struct group *g);
 
 /* Load one entry that is already decoded.  e points into raw. */
 void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct refbuf *raw);

@@ -299,54 +299,6 @@ TEST(an_unreadable_entry_is_fetched_again_before_an_older_snapshot_is_taken)
 	stop();
 }
 
-#define REPLAY_BYTES 400000u
-#define LARGE_BYTES 100000u
-
-/* Runs until node 4 has applied this slot.  Returns the most that it has had in memory meanwhile. */
-static size_t replay_up_to(uint64_t slot)
-{
-	size_t most = 0;
-
-	for (unsigned steps = 0; on(4)->meta.applied < slot && steps < 4000; steps++) {
-		CHECK(on(4)->overlay_top >= on(4)->chosen || (!group_may_lead(on(4)) && !group_answers(on(4))));
-		if (overlay_bytes(on(4)->overlay) + on(4)->log.cached > most)
-			most = overlay_bytes(on(4)->overlay) + on(4)->log.cached;
-		run(STEP_US);
-	}
-	CHECK(on(4)->meta.applied >= slot);
-	return most;
-}
-
-TEST(a_long_replay_has_only_a_part_of_the_log_in_memory_also_after_a_restart)
-{
-	uint64_t digest, first, last;
-	char key[16];
-
-	begin(5);
-	configure("124l");
-	configure("15l4l");
-	first = on(1)->chosen;
-	for (unsigned i = 0; i < 100; i++) {
-		snprintf(key, sizeof key, "large%u", i % 30);
-		send_put(key, "v", NULL, LARGE_BYTES + i);
-		CHECK_INT(answered(), RESULT_OK);
-	}
-	change_items();
-	last = on(1)->chosen;
-	digest = digest_on(1);
-	strand_members_without_rows();
-	up(4)->n->opt.replay_bytes = w.opt.replica.replay_bytes = REPLAY_BYTES;
-	name_non_members(4, "3");
-	CHECK(replay_up_to(first + 10) < 4 * REPLAY_BYTES);
-	CHECK_INT(on(4)->state.phase, PHASE_REPLAYING);
-	node_down(4);
-	boot(&w.peer[3]);
-	CHECK_INT(on(4)->state.phase, PHASE_REPLAYING);
-	CHECK(replay_up_to(last) < 4 * REPLAY_BYTES);
-	check_recovery(digest);
-	stop();
-}
-
 TEST(the_catalogue_finds_them_without_autoadmin)
 {
 	uint64_t digest;
@@ -712,7 +664,6 @@ CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
 	X(members_without_rows_and_leader_fetch_them_from_a_former_member)
            X(a_third_log_closes_the_gap_between_those_rows_and_their_logs) X(the_catalogue_finds_them_without_autoadmin)
            X(an_unreadable_entry_is_fetched_again_before_an_older_snapshot_is_taken)
-           X(a_long_replay_has_only_a_part_of_the_log_in_memory_also_after_a_restart)
            X(a_snapshot_leaves_the_entries_that_are_known_to_be_chosen)
            X(a_former_member_supplies_entries_that_it_does_not_know_to_be_chosen)
            X(an_entry_that_was_never_chosen_is_not_supplied) X(a_chosen_entry_of_another_history_is_not_supplied)
