@@ -103,19 +103,36 @@ void copies_put_back(struct machine *m)
 	m->flipped = m->rots = false;
 }
 
+static void greet(struct machine *m, const struct machine *from)
+{
+	struct buf greeting = { 0 };
+
+	marks_put_greeting(from->node, m->incarnation, &greeting);
+	node_message(m->node, MSG_marks, buf_view(&greeting), machine_clock(m));
+	buf_fini(&greeting);
+}
+
+static bool has_heard(const struct machine *m, const struct machine *from)
+{
+	for (size_t i = 0; i < m->node->marks.npeers; i++)
+		if (m->node->marks.peer[i].replica == from->incarnation)
+			return m->node->marks.peer[i].heard != 0;
+	return false;
+}
+
 bool copies_admit(struct machine *m, const struct sim_event *e)
 {
 	const struct machine *from = &m->s->machine[e->kind == SIM_MESSAGE ? e->b : 0];
-	struct buf greeting = { 0 };
 
+	/* Nodes that share no group exchange only clocks.  Their connection has begun with a greeting, too. */
+	if (e->kind == SIM_MESSAGE && e->packet->type == MSG_clock_ask && from->up && !copies_in_use(m) && !has_heard(m, from))
+		greet(m, from);
 	if (!copies_in_use(m) || standing_is_suspended(m->node) ||
 	    (e->kind != SIM_MESSAGE && e->kind != SIM_REQUEST && e->kind != SIM_COMMAND))
 		return true;
 	if (e->kind != SIM_MESSAGE || !from->up || m->copy->witness[from->index] != from->incarnation)
 		return false;
-	marks_put_greeting(from->node, m->incarnation, &greeting);
-	node_message(m->node, MSG_marks, buf_view(&greeting), machine_clock(m));
-	buf_fini(&greeting);
+	greet(m, from);
 	if (standing_of(m->node) != MSG_STANDING_PUT_BACK && !replica_is_over(m->node))
 		world_fail(m->s, "machine %u: runs from a copy, and machine %u has not shown it that", m->index, from->index);
 	return true;

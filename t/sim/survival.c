@@ -279,7 +279,7 @@ static bool is_within_parent(const struct sim *s, const struct model_group *g)
 		if (h.has_rows && h.slot < g->config[0].slot)
 			return true;
 	}
-	return false;
+	return g->parent != 0 && is_within_parent(s, model_of(s, g->parent));
 }
 
 /* Records of later slots can still be made, by applying the logs to the rows of some disk. */
