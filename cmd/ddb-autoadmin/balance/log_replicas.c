@@ -48,6 +48,12 @@ static bool update_presence(struct autoadmin *a)
 	return away;
 }
 
+/* A storage replica reports the role of a log replica, too, while damage hides its resident rows. */
+static bool has_only_log(const struct replica_report *s)
+{
+	return s->role == PX_LOG && s->applied == 0;
+}
+
 /* The nodes of a host may share the disk that hangs, or be about to stop, too. */
 static bool is_better_log_node(const struct autoadmin_node *n, const struct autoadmin_node *than,
                                const struct autoadmin_node *away)
@@ -69,7 +75,7 @@ static struct autoadmin_node *choose_log_node(struct autoadmin *a, const struct 
 
 		if (!node_can_take_replica(n) || !groups_has_place(a, s, at, n))
 			continue;
-		if (has != NULL && has->role == PX_LOG && has->applied == 0) /* not one with damaged rows */
+		if (has != NULL && has_only_log(has))
 			return n;
 		if (has == NULL && n->load.replicas < NODE_GROUPS_MAX &&
 		    (best == NULL || is_better_log_node(n, best, away)))
@@ -159,7 +165,7 @@ static struct autoadmin_node *returned_node(struct autoadmin *a, const struct gr
 	for (const struct replica_report *has = replicas_of(a, g->p->group); has != NULL; has = has->next) {
 		struct autoadmin_node *n = has->node;
 
-		if (!node_is_up(n) || !n->known || n->sick || has->role == PX_LOG || !groups_has_place(a, g->s, at, n))
+		if (!node_is_up(n) || !n->known || n->sick || has_only_log(has) || !groups_has_place(a, g->s, at, n))
 			continue;
 		if (!replicas_has_member(has, n->incarnation) &&
 		    (has->applied == 0 || (is_awaited(a, g->s, at, true) && !may_give_place_to(a, g, at, n))))
