@@ -110,7 +110,9 @@ bool non_members_are_needed(struct autoadmin *a, uint64_t group)
 void non_members_set_need(struct autoadmin *a, const struct group_view *g, const struct autoadmin_node *joiner)
 {
 	const struct replica_report *s = joiner != NULL && g->n == 1 ? replicas_on(joiner, g->p->group) : NULL;
+	const struct replica_report *led = g->leader != NULL ? replicas_on(g->leader, g->p->group) : NULL;
 	const struct replica_need need = {
+		.archived = led != NULL ? led->archived : 0,
 		.non_members = list_sources(a, g),
 		.keeps = completeness_is_archived(a, g->t) ? MSG_KEEPS_UNARCHIVED : MSG_KEEPS_NOTHING,
 		.joiner_from = s != NULL && s->applied > 0 ? s->committed + 1 : 0,

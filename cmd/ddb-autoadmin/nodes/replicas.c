@@ -197,7 +197,10 @@ void replicas_set_need(const struct autoadmin *a, uint64_t group, const struct r
 
 static void put_need(const struct replica_report *s, struct buf *list)
 {
-	struct msg_log_need m = { .group = s->group, .keeps = s->need.keeps, .joiner_from = s->need.joiner_from };
+	struct msg_log_need m = { .group = s->group,
+		                  .keeps = s->need.keeps,
+		                  .joiner_from = s->need.joiner_from,
+		                  .archived = s->need.archived };
 	struct buf non_members = { 0 };
 
 	for (size_t i = 0; i < MSG_NON_MEMBERS_MAX && s->need.non_members.incarnation[i] != 0; i++)
@@ -214,6 +217,7 @@ void replicas_put_needs(const struct autoadmin_node *n, struct buf *list)
 	LIST_FOREACH(s, &n->reports, of_node)
 		if (s->need.keeps != MSG_KEEPS_UNTOLD &&
 		    (s->need.keeps != s->keeps || s->need.joiner_from > 0 ||
+		     (s->archived <= s->committed && s->committed < s->need.archived) ||
 		     memcmp(&s->need.non_members, &s->non_members, sizeof s->non_members) != 0))
 			put_need(s, list);
 }

@@ -26,7 +26,7 @@ struct replica_non_members {
 /* As in msg_log_need. */
 struct replica_need {
 	enum msg_keeps keeps; /* MSG_KEEPS_UNTOLD: nothing is decided yet */
-	uint64_t joiner_from;
+	uint64_t joiner_from, archived;
 	struct replica_non_members non_members;
 };
 

@@ -132,6 +132,17 @@ void group_describe(struct node *n, struct group *g, uint8_t kind, uint64_t slot
 	buf_fini(&config);
 }
 
+/* The entry of c may be among those that are skipped, and a store that has it may be lost.  So the record has it. */
+void group_describe_skip(struct node *n, struct group *g, uint64_t slot, const struct px_config *c)
+{
+	struct px_config current = g->config;
+
+	if (c->slot > current.slot)
+		g->config = *c;
+	group_describe(n, g, WAL_SEGMENT_INSTALLED, slot);
+	g->config = current;
+}
+
 /*
  * The time that new writes must exceed.  A promise outlasts a small step back of the wall clock.  After a large one it
  * lapses, or a clock that was ahead would drag the writes along although nothing was written meanwhile.

@@ -239,12 +239,7 @@ static void set_stored(struct node *n, struct group *g, uint32_t replica, uint64
  */
 static void log_begin_slot(struct node *n, struct group *g, uint64_t slot, const struct px_config *c)
 {
-	struct px_config current = g->config;
-
-	if (c->slot > current.slot)
-		g->config = *c; /* the record must have it, because its entry may be among those that are skipped */
-	group_describe(n, g, WAL_SEGMENT_INSTALLED, slot);
-	g->config = current;
+	group_describe_skip(n, g, slot, c);
 	g->log_only->begin = slot;
 	g->log_only->config = *c;
 	g->log_only->end = g->last_end;

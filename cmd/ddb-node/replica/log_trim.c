@@ -74,6 +74,7 @@ void log_trim_set_needs(struct node *n, struct bytes needs)
 		if (g == NULL || m.keeps > MSG_KEEPS_UNARCHIVED)
 			continue;
 		g->keeps = m.keeps;
+		g->archived = MAX(g->archived, m.archived);
 		set_non_members(n, g, m.non_members);
 		if (m.joiner_from > 0)
 			snap_send_keep_log(n, g, m.joiner_from);

@@ -35,7 +35,10 @@ void snap_ask(struct node *n, struct group *g, uint32_t replica)
 	snap_ask_as(n, g, replica, px_is_member(&g->config, n->self));
 }
 
-/* A future member gains nothing from the outdated rows of a former one, because it has no log to continue them. */
+/*
+ * A future member gains nothing from the outdated rows of a former one, because it has no log to continue them.  Log
+ * replicas are asked, too, because one that was a storage replica before may have rows.
+ */
 void snap_ask_next(struct node *n, struct group *g, uint32_t preferred)
 {
 	uint32_t turn = g->asks++;
@@ -43,7 +46,7 @@ void snap_ask_next(struct node *n, struct group *g, uint32_t preferred)
 
 	if (turn % 2 == 0 && preferred != 0 && !log_replica_named(g, preferred))
 		snap_ask(n, g, preferred);
-	else if (s.replica != 0 && s.role == PX_STORAGE && (s.kind == SOURCE_MEMBER || g->chosen > 0))
+	else if (s.replica != 0 && (s.kind == SOURCE_MEMBER || g->chosen > 0))
 		snap_ask(n, g, s.replica);
 }
 
@@ -213,11 +216,11 @@ static bool install_rows(struct node *n, struct group *g, struct bytes list)
  * But if all of them are known to be chosen, they stay: they may be the last copy of entries that the archive needs, or
  * that bring retained rows up to date.  The record then voids only what precedes our log.
  */
-static void log_install(struct node *n, struct group *g, const struct store_meta *meta)
+static void log_install(struct node *n, struct group *g, const struct store_meta *meta, const struct px_config *c)
 {
 	g->install.keeps_log = n->opt.level >= FORMAT_LEVEL_OLDER_ENTRIES && g->chosen >= meta->applied;
 	replica_state_set_phase(n, g, PHASE_INSTALLING); /* first: the description says so */
-	group_describe(n, g, WAL_SEGMENT_INSTALLED, g->install.keeps_log ? g->log.base - 1 : meta->applied);
+	group_describe_skip(n, g, g->install.keeps_log ? g->log.base - 1 : meta->applied, c);
 	g->install.meta = *meta;
 	g->install.end = g->last_end;
 	n->installs++;
@@ -275,7 +278,7 @@ static bool finish_transfer(struct node *n, struct group *g, const struct msg_sn
 		return false;
 	memcpy(meta.hash.b, m->hash.p, m->hash.n);
 	memcpy(meta.config, m->config.p, m->config.n);
-	log_install(n, g, &meta);
+	log_install(n, g, &meta, &c);
 	return true;
 }
 

@@ -575,6 +575,58 @@ TEST(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
 	stop();
 }
 
+TEST(the_configuration_of_a_snapshot_outlasts_a_crash_and_the_loss_of_the_store)
+{
+	begin(4);
+	node_down(3);
+	configure("143");
+	change_items();
+	trim_log(1);
+	boot(&w.peer[2]);
+	up(3)->sync_us = 10 * STEP_US;
+	for (unsigned i = 0; i < 2000 && up(3)->n->metrics.snapshots_got.v == 0; i++)
+		run(STEP_US);
+	CHECK_INT(up(3)->n->metrics.snapshots_got.v, 1);
+	node_down(3);
+	CHECK(store_mem_damage(w.peer[2].store, BASE));
+	boot(&w.peer[2]);
+	CHECK_INT(on(3)->chosen, on(1)->chosen);
+	CHECK_INT(on(3)->config.slot, on(1)->config.slot);
+	stop();
+}
+
+TEST(a_log_replica_that_has_rows_gives_them_to_a_member_without)
+{
+	uint64_t digest;
+
+	begin(3);
+	configure("123l");
+	digest = digest_on(1);
+	trim_log(2);
+	node_down(1);
+	node_down(2);
+	CHECK(store_mem_damage(w.peer[1].store, BASE));
+	boot(&w.peer[1]);
+	run(SECONDS(10));
+	CHECK_INT(digest_on(2), digest);
+	stop();
+}
+
+TEST(a_former_member_trims_what_autoadmin_says_is_archived)
+{
+	struct msg_log_need need = { .group = BASE, .keeps = MSG_KEEPS_UNARCHIVED };
+	struct buf needs = { 0 };
+
+	leave_a_former_member();
+	CHECK_INT(on(3)->archived, 0);
+	need.archived = on(1)->chosen + 1;
+	MSG_LIST_PUT(&needs, log_need, &need, MSG_VERSION);
+	log_trim_set_needs(up(3)->n, buf_view(&needs));
+	CHECK_INT(log_trim_unarchived(up(3)->n, on(3)), need.archived);
+	buf_fini(&needs);
+	stop();
+}
+
 /* --- format levels ------------------------------------------------------------------------------------------------ */
 
 /* Appends the slot of each record of this kind that the node has for the group, from a position on (ddb-wal(5)). */
@@ -675,4 +727,7 @@ CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
            X(a_future_member_with_a_hole_takes_a_new_snapshot)
            X(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
            X(a_former_member_that_is_named_as_a_log_replica_votes_again)
-           X(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows))
+           X(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
+           X(the_configuration_of_a_snapshot_outlasts_a_crash_and_the_loss_of_the_store)
+           X(a_log_replica_that_has_rows_gives_them_to_a_member_without)
+           X(a_former_member_trims_what_autoadmin_says_is_archived))
