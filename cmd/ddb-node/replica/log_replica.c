@@ -185,8 +185,8 @@ void log_replica_ask(struct node *n, struct group *g)
 	for (uint32_t i = 0; i < c->n; i++)
 		if (c->m[i].replica != n->self && c->m[i].role == PX_STORAGE)
 			log_replica_send_want(n, g, c->m[i].replica, (struct msg_log_want){ 0 });
-	/* Only the leader says where the log begins, and it may be newer than our configuration. */
-	if (!g->log_only->begun && leader != 0 && !px_is_member(c, leader))
+	/* Only the leader says where the log begins, and our configuration may not have it as a storage replica. */
+	if (!g->log_only->begun && leader != 0 && (!px_is_member(c, leader) || log_replica_named(g, leader)))
 		log_replica_send_want(n, g, leader, (struct msg_log_want){ 0 });
 }
 

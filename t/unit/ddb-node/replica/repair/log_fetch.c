@@ -627,6 +627,30 @@ TEST(a_former_member_trims_what_autoadmin_says_is_archived)
 	stop();
 }
 
+TEST(a_log_replica_begins_although_it_knows_its_leader_as_a_log_replica)
+{
+	struct buf config = { 0 };
+	const char *why;
+
+	begin(5);
+	configure("124l");
+	wire_config_to_entry(&config, &on(1)->config, 0);
+	CHECK(create_log_replica(up(5)->n, &(struct msg_group_create){ .group = BASE, .table = TABLE, .schema = 1, .incarnation = 5,
+		.config = buf_view(&config), .config_slot = on(1)->config.slot }, &why) != NULL);
+	run(SECONDS(1));
+	node_down(5);
+	configure("124");
+	group_hand_over(up(1)->n, on(1), 4);
+	run(SECONDS(1));
+	CHECK_INT(leader(BASE)->id, 4);
+	configure("524");
+	boot(&w.peer[4]);
+	run(SECONDS(10));
+	CHECK_INT(digest_on(5), digest_on(4));
+	buf_fini(&config);
+	stop();
+}
+
 /* --- format levels ------------------------------------------------------------------------------------------------ */
 
 /* Appends the slot of each record of this kind that the node has for the group, from a position on (ddb-wal(5)). */
@@ -730,4 +754,5 @@ CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
            X(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
            X(the_configuration_of_a_snapshot_outlasts_a_crash_and_the_loss_of_the_store)
            X(a_log_replica_that_has_rows_gives_them_to_a_member_without)
-           X(a_former_member_trims_what_autoadmin_says_is_archived))
+           X(a_former_member_trims_what_autoadmin_says_is_archived)
+           X(a_log_replica_begins_although_it_knows_its_leader_as_a_log_replica))
