@@ -183,7 +183,7 @@ static void spoil_stores(struct machine *m, const struct model_group *only)
 		    !store_mem_damage(m->store, g->id))
 			continue;
 		world_say(s, "machine %u, group %llu: its store loses all rows", m->index, U(g->id));
-		s->identity[m->incarnation].word[g->index].lost_rows = true;
+		s->identity[m->incarnation].word[g->index].lost_upto = g->n;
 		s->count.spoilt_stores++;
 	}
 }

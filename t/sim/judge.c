@@ -284,7 +284,7 @@ static void check_forgotten(struct machine *m, const struct group *g, const stru
 	for (uint32_t i = 0; i < c->n; i++) {
 		struct machine *o = c->m[i].role == PX_STORAGE ? machine_of(m->s, c->m[i].replica) : NULL;
 
-		if (o == NULL || o == m || identity(o)->word[model->index].lost_rows || copies_in_use(o) ||
+		if (o == NULL || o == m || identity(o)->word[model->index].lost_upto + 1 >= g->log.base || copies_in_use(o) ||
 		    !px_is_member(model_config(model), o->incarnation))
 			continue;
 		if (!px_is_member(model_governing(model, g->log.base), o->incarnation))
@@ -311,7 +311,6 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 	w->left = false;
 	w->there = true;
 	w->had_rows |= !group_is_rowless(g) && (g->meta.applied > 0 || (g->config.slot == 0 && px_is_member(&g->config, m->incarnation)));
-	w->lost_rows &= !store_mem_meta(m->store, g->id, true, &meta) || meta.applied + 1 < g->log.base;
 	identity(m)->founded |= i == m->s->ngroups;
 
 	for (; m->seen_chosen[i] < g->chosen; m->seen_chosen[i]++)

@@ -236,7 +236,7 @@ struct replica_word {
 	uint64_t complete_from;                  /* its first slot when it reported with rows and change log; 0: it never has */
 	uint64_t covered_at[SIM_MACHINES_MAX];   /* when each machine last answered it while that had all its data (full.c) */
 	bool had_rows;                           /* at any time since it has the group */
-	bool lost_rows;                          /* a fault has taken its store, and it has no new one yet */
+	uint64_t lost_upto;                      /* the slot that was chosen when a fault last took its store */
 	bool discarding;
 	uint64_t discarded;                      /* the slot of the rows that it has discarded last */
 };
