@@ -367,22 +367,6 @@ void groups_extend(struct autoadmin *a, struct autoadmin_partition *p, const str
 		         next.nmembers);
 }
 
-bool groups_replace(struct autoadmin *a, struct autoadmin_partition *p, const struct replica_report *s, uint32_t at,
-                    struct autoadmin_node *successor, uint8_t role)
-{
-	struct replica_report next = *s;
-
-	next.member[at] = successor->incarnation;
-	next.roles[at] = role;
-	if (!groups_may_reconfigure(a, p) || !may_get_vote(successor, p) || !send_config(a, p, &next))
-		return false;
-	metrics_add(&a->groups->replaced, 1);
-	events_watch_replaced(a, p, s, at, successor, role);
-	log_info("group %llu: %s replica %u replaces %u", (unsigned long long)p->group,
-	         role == PX_LOG ? "log" : "storage", successor->incarnation, s->member[at]);
-	return true;
-}
-
 /* --- deciding ----------------------------------------------------------------------------------------------------- */
 
 /* A node reports a replica only some time after a configuration has named it. */
@@ -427,6 +411,35 @@ static struct autoadmin_node *choose_successor(struct autoadmin *a, const struct
 			best = n;
 	}
 	return best;
+}
+
+/*
+ * A configuration that still names a retired member needs both others.  If the one that it adds were lost just then,
+ * the change could be neither finished nor undone.  So a retired member is replaced first, if that is possible.
+ */
+static bool must_wait_for_retired(struct autoadmin *a, const struct replica_report *s, uint32_t at)
+{
+	for (uint32_t i = 0; nodes_find(a, s->member[at]) != NULL && i < s->nmembers; i++)
+		if (nodes_find(a, s->member[i]) == NULL)
+			return choose_successor(a, s) != NULL;
+	return false;
+}
+
+bool groups_replace(struct autoadmin *a, struct autoadmin_partition *p, const struct replica_report *s, uint32_t at,
+                    struct autoadmin_node *successor, uint8_t role)
+{
+	struct replica_report next = *s;
+
+	next.member[at] = successor->incarnation;
+	next.roles[at] = role;
+	if (!groups_may_reconfigure(a, p) || must_wait_for_retired(a, s, at) || !may_get_vote(successor, p) ||
+	    !send_config(a, p, &next))
+		return false;
+	metrics_add(&a->groups->replaced, 1);
+	events_watch_replaced(a, p, s, at, successor, role);
+	log_info("group %llu: %s replica %u replaces %u", (unsigned long long)p->group,
+	         role == PX_LOG ? "log" : "storage", successor->incarnation, s->member[at]);
+	return true;
 }
 
 /*

@@ -74,6 +74,22 @@ TEST(a_draining_node_returns_to_its_place)
 	fake_stop(&host);
 }
 
+TEST(a_retired_member_is_replaced_before_another_one_returns)
+{
+	const struct autoadmin_table *t;
+	struct autoadmin_partition *p;
+	struct replica_report s;
+
+	world_start("ABCCB");
+	stop_c();
+	p = state_partition_of(host.a, CATALOGUE_GROUP, &t);
+	s = *replicas_newest(host.a, CATALOGUE_GROUP);
+	s.member[1] = 99;
+	CHECK(!groups_replace(host.a, p, &s, 2, nodes_find(host.a, C), PX_STORAGE));
+	CHECK(groups_replace(host.a, p, &s, 1, nodes_find(host.a, 5), PX_STORAGE));
+	fake_stop(&host);
+}
+
 TEST(a_node_whose_disk_hangs_loses_its_place_only_when_the_others_are_complete)
 {
 	start();
@@ -168,4 +184,5 @@ CHECK_MAIN(X(a_former_member_that_is_down_holds_up_no_other_drain) X(a_group_is_
            X(no_log_replica_stands_in_beside_a_member_without_rows) X(the_only_complete_member_keeps_its_place_while_it_is_away)
            X(a_draining_node_loses_its_place_only_when_the_others_are_complete) X(a_draining_node_returns_to_its_place)
            X(a_node_whose_disk_hangs_loses_its_place_only_when_the_others_are_complete)
-           X(a_former_member_stays_until_a_member_that_has_lost_records_has_asked_it))
+           X(a_former_member_stays_until_a_member_that_has_lost_records_has_asked_it)
+           X(a_retired_member_is_replaced_before_another_one_returns))
