@@ -181,13 +181,17 @@ static struct lacking blocks_stop(const struct safety_partition *p, unsigned wit
 /*
  * While a log replica stands in for a member, nobody keeps the log for that member, and the archive does not wait for
  * it.  So all other members must have rows, or the loss of one more disk could leave none that a log continues.  And
- * one of them must be complete.
+ * one of them must be complete, unless the member was given up: the others may be incomplete only because they are
+ * waiting for it.
  */
-static struct lacking blocks_stand_in(const struct safety_partition *p, unsigned staying)
+static struct lacking blocks_stand_in(const struct safety_partition *p, unsigned without, unsigned staying)
 {
 	struct lacking worst = least_complete(p, staying, SAFETY_LACKS_ROWS);
+	bool is_awaited = false;
 
-	return worst.lacks != 0 ? worst : most_complete(p, staying, MATTER_FOR_A_WHILE);
+	for (unsigned i = 0; i < p->n; i++)
+		is_awaited |= is_in(without, i) && !p->replica[i].given_up;
+	return worst.lacks != 0 || !is_awaited ? worst : most_complete(p, staying, MATTER_FOR_A_WHILE);
 }
 
 /*
@@ -221,7 +225,7 @@ struct safety_verdict safety_without(const struct safety_partition *p, struct sa
 	struct safety_verdict v = { .before = service_without(p, 0, 0),
 		                    .after = service_without(p, q.without, q.successor) };
 	struct lacking blocks = q.absence == SAFETY_STOPS      ? blocks_stop(p, q.without, staying)
-	                        : q.absence == SAFETY_STOOD_IN ? blocks_stand_in(p, staying)
+	                        : q.absence == SAFETY_STOOD_IN ? blocks_stand_in(p, q.without, staying)
 	                                                       : blocks_going(p, q, staying);
 	bool takes_member = staying != members_of(p);
 

@@ -49,6 +49,22 @@ TEST(the_only_complete_member_keeps_its_place_while_it_is_away)
 	fake_stop(&host);
 }
 
+/* The members look for their stream records on c, and d cannot join while it has an old log replica. */
+TEST(a_member_that_was_given_up_is_replaced_although_the_others_wait_for_it)
+{
+	start();
+	world.replica[A].state.history = world.replica[B].state.history = MSG_HISTORY_COPYING;
+	world.replica[D] = (struct fake_replica){ .exists = true, .state.role = PX_LOG };
+	world_learn_config(&world.replica[D]);
+	world_run(2000);
+	stop_c();
+	nodes_find(host.a, C)->wanted = NODE_LOST;
+	world_run(10000);
+	CHECK_INT(world_role(C), NO_MEMBER);
+	CHECK_INT(world_role(D), PX_STORAGE);
+	fake_stop(&host);
+}
+
 TEST(a_draining_node_loses_its_place_only_when_the_others_are_complete)
 {
 	start();
@@ -185,4 +201,5 @@ CHECK_MAIN(X(a_former_member_that_is_down_holds_up_no_other_drain) X(a_group_is_
            X(a_draining_node_loses_its_place_only_when_the_others_are_complete) X(a_draining_node_returns_to_its_place)
            X(a_node_whose_disk_hangs_loses_its_place_only_when_the_others_are_complete)
            X(a_former_member_stays_until_a_member_that_has_lost_records_has_asked_it)
-           X(a_retired_member_is_replaced_before_another_one_returns))
+           X(a_retired_member_is_replaced_before_another_one_returns)
+           X(a_member_that_was_given_up_is_replaced_although_the_others_wait_for_it))
