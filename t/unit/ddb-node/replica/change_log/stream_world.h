@@ -142,4 +142,90 @@ static enum fate no_copies(const struct packet *p)
 	return p->type == MSG_history_want ? LOSE : DELIVER;
 }
 
+/*
+ * What a reader of put_numbers gets who goes on after each gap: "0-4 lost 10-24" are the numbers of the records, and
+ * what the reader was told between them.
+ */
+static inline const char *story(uint32_t id)
+{
+	static const char *const told[] = { "", " trimmed", " lost", " copying" };
+	static char text[400];
+	struct msg_changes q = { .group = BASE, .table = TABLE, .stream = LABEL, .limit = 4 };
+	const struct read *r;
+	struct buf b = { 0 };
+	int previous = -2;
+
+	do {
+		r = ask(id, &q);
+		if (r->page.missed > (q.after_time == 0 ? MSG_MISSED_TRIMMED : MSG_MISSED_NOTHING)) {
+			if (previous >= 0)
+				buf_fmt(&b, "-%d", previous);
+			buf_str(&b, told[r->page.missed]);
+			previous = -2;
+		}
+		for (size_t i = 0; i < r->n; i++) {
+			int number = atoi(text_of(r->v[i].new));
+
+			CHECK(previous < 0 || number == previous + 1); /* no record is skipped silently */
+			if (previous < 0)
+				buf_fmt(&b, " %d", number);
+			previous = number;
+		}
+		q.after_time = r->page.next_time;
+		q.after_n = r->page.next_n;
+	} while (r->page.result == RESULT_OK && r->page.more);
+	if (previous >= 0)
+		buf_fmt(&b, "-%d", previous);
+	snprintf(text, sizeof text, "%.*s", b.n > 0 ? (int)b.n - 1 : 0, b.n > 0 ? (const char *)b.p + 1 : "");
+	buf_fini(&b);
+	return text;
+}
+
+static inline size_t count_remains(uint32_t id, uint64_t segment)
+{
+	struct store s = store_mem_store(up(id)->store);
+	struct store_meta meta;
+	struct store_cursor *c = s.ops->remains(s.ctx, segment, (struct hole){ 0 }, &meta);
+	struct bytes key, row;
+	size_t count = 0;
+
+	while (s.ops->next(c, &key, &row))
+		count++;
+	s.ops->close(c);
+	return count;
+}
+
+/* The node loses exactly these records of its first segment, and its log cannot make them again. */
+static inline void lose_records(uint32_t id, size_t first, size_t end)
+{
+	const struct read *r = all(id, LABEL);
+	struct system_key from = change_log_key(r->v[first].time, r->v[first].n),
+			  until = change_log_key(r->v[end].time, r->v[end].n);
+	uint64_t segment = change_log_id(BASE, log_of(id)->v[0].number);
+	size_t left = count_remains(id, segment) - (end - first);
+
+	trim_first_entry(id);
+	for (unsigned seed = 1; count_remains(id, segment) > left; seed++)
+		store_mem_hole(up(id)->store, segment, (struct hole){ system_row_view(&from), system_row_view(&until) },
+		               seed);
+}
+
+static inline void check_stories(uint32_t nodes, const char *want, enum msg_history history)
+{
+	for (uint32_t id = 1; id <= nodes; id++) {
+		CHECK_STR(story(id), want);
+		CHECK_INT(state_of(id, BASE).history, history);
+		CHECK_INT(state_of(id, BASE).stream_lost, history == MSG_HISTORY_LOST);
+		CHECK_INT(repair_count(up(id)->n) + store_mem_reads(up(id)->store)->wrong_mends, 0);
+	}
+}
+
+static inline void restart_all(void)
+{
+	for (uint32_t id = 1; id <= w.nodes; id++)
+		node_down(id);
+	for (uint32_t id = 1; id <= w.nodes; id++)
+		boot(&w.peer[id - 1]);
+}
+
 #endif

@@ -465,37 +465,6 @@ TEST(a_member_that_has_missed_a_configuration_does_not_report_rows_as_lost)
 	stop();
 }
 
-TEST(damage_during_a_trimming_keeps_the_log_that_repairs_it)
-{
-	struct node *n;
-
-	start(1);
-	n = up(1)->n;
-	for (unsigned i = 0; i < 40; i++) {
-		send_put("large", "v", NULL, 100000);
-		CHECK_INT(answered(), RESULT_OK);
-	}
-	put_items(0, 40, "old");
-	log_trim_checkpoint(n, on(1));
-	run(SECONDS(1));
-	up(1)->sync_us = 4 * STEP_US;
-	n->opt.trim_bytes = 1;
-	n->opt.archive_us = n->keeps_until = 0;
-	for (unsigned i = 0; i < 1000 && n->trim_keep == 0; i++)
-		run(STEP_US);
-	CHECK(n->trim_keep > 0);
-	up(1)->store_hangs = up(1)->fetches_hang = true;
-	store_mem_miss(up(1)->store, 1000, 1);
-	make_hole(1, LOW_KEYS);
-	run(SECONDS(1));
-	CHECK_INT(on(1)->log.base, 1);
-	up(1)->store_hangs = up(1)->fetches_hang = false;
-	run(SECONDS(5));
-	check_repaired(1);
-	CHECK(on(1)->log.base > 1);
-	stop();
-}
-
 TEST(a_future_member_with_a_hole_takes_a_new_snapshot)
 {
 	struct buf config = { 0 };
@@ -516,29 +485,6 @@ TEST(a_future_member_with_a_hole_takes_a_new_snapshot)
 	stop();
 }
 
-/* Node 3 has never learned of its removal, and cannot use the newer rows of the members. */
-TEST(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
-{
-	begin(3);
-	for (unsigned i = 0; i < 40; i++) {
-		send_put("large", "v", NULL, 100000);
-		CHECK_INT(answered(), RESULT_OK);
-	}
-	run(SECONDS(1));
-	unaware = 3;
-	unaware_of = 0;
-	configure("12");
-	change_items();
-	make_hole(3, LOW_KEYS);
-	up(3)->room = MSG_ROOM_FOR_DELETES;
-	run_polled(5, 3, "");
-	CHECK_INT(on(3)->log.base, 1);
-	run_polled(5, 3, "3");
-	CHECK_INT(repair_state(on(3)), MSG_DAMAGE_REPAIRING);
-	CHECK(on(3)->log.base > 1);
-	stop();
-}
-
 TEST(a_former_member_that_is_named_as_a_log_replica_votes_again)
 {
 	leave_a_former_member();
@@ -549,29 +495,6 @@ TEST(a_former_member_that_is_named_as_a_log_replica_votes_again)
 	node_down(2);
 	put_items(0, 1, "newer");
 	CHECK_INT(on(3)->chosen, on(1)->chosen);
-	stop();
-}
-
-TEST(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
-{
-	begin(3);
-	for (unsigned i = 0; i < 40; i++) {
-		send_put("large", "v", NULL, 100000);
-		CHECK_INT(answered(), RESULT_OK);
-	}
-	run(SECONDS(1));
-	glog_trim(&on(3)->log, 2);
-	px_trimmed(&on(3)->px, 2);
-	name_non_members(3, "");
-	cut_off = 3;
-	make_hole(3, LOW_KEYS);
-	up(3)->room = MSG_ROOM_FOR_NOTHING;
-	run_polled(20, 3, "");
-	CHECK_INT(on(3)->log.base, 2);
-	cut_off = 0;
-	run_polled(10, 3, "");
-	check_repaired(3);
-	CHECK(on(3)->log.base > 2);
 	stop();
 }
 
@@ -609,21 +532,6 @@ TEST(a_log_replica_that_has_rows_gives_them_to_a_member_without)
 	boot(&w.peer[1]);
 	run(SECONDS(10));
 	CHECK_INT(digest_on(2), digest);
-	stop();
-}
-
-TEST(a_former_member_trims_what_autoadmin_says_is_archived)
-{
-	struct msg_log_need need = { .group = BASE, .keeps = MSG_KEEPS_UNARCHIVED };
-	struct buf needs = { 0 };
-
-	leave_a_former_member();
-	CHECK_INT(on(3)->archived, 0);
-	need.archived = on(1)->chosen + 1;
-	MSG_LIST_PUT(&needs, log_need, &need, MSG_VERSION);
-	log_trim_set_needs(up(3)->n, buf_view(&needs));
-	CHECK_INT(log_trim_unarchived(up(3)->n, on(3)), need.archived);
-	buf_fini(&needs);
 	stop();
 }
 
@@ -747,12 +655,8 @@ CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
            X(a_log_replica_that_has_accepted_the_trimmed_entries_keeps_its_log)
            X(a_member_whose_entry_was_never_chosen_gets_a_snapshot)
            X(a_member_that_has_missed_a_configuration_does_not_report_rows_as_lost)
-           X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
            X(a_future_member_with_a_hole_takes_a_new_snapshot)
-           X(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
            X(a_former_member_that_is_named_as_a_log_replica_votes_again)
-           X(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
            X(the_configuration_of_a_snapshot_outlasts_a_crash_and_the_loss_of_the_store)
            X(a_log_replica_that_has_rows_gives_them_to_a_member_without)
-           X(a_former_member_trims_what_autoadmin_says_is_archived)
            X(a_log_replica_begins_although_it_knows_its_leader_as_a_log_replica))

@@ -1,0 +1,136 @@
+/* log_trim: which entries a replica keeps for a repair, and which a former member gives up. */
+#include "repair/repair_world.h"
+
+static uint32_t cut_off; /* nothing reaches this node, or leaves it */
+static uint32_t deaf;    /* this node gets no messages of Paxos */
+
+static enum fate network(const struct packet *p)
+{
+	return p->from == cut_off || p->to == cut_off || (p->type == MSG_px && p->to == deaf) ? LOSE : DELIVER;
+}
+
+static void begin(unsigned nodes)
+{
+	cut_off = deaf = 0;
+	start_with(nodes, 3);
+	w.fate = network;
+	put_items(0, 40, "old");
+}
+
+TEST(damage_during_a_trimming_keeps_the_log_that_repairs_it)
+{
+	struct node *n;
+
+	start(1);
+	n = up(1)->n;
+	for (unsigned i = 0; i < 40; i++) {
+		send_put("large", "v", NULL, 100000);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	put_items(0, 40, "old");
+	log_trim_checkpoint(n, on(1));
+	run(SECONDS(1));
+	up(1)->sync_us = 4 * STEP_US;
+	n->opt.trim_bytes = 1;
+	n->opt.archive_us = n->keeps_until = 0;
+	for (unsigned i = 0; i < 1000 && n->trim_keep == 0; i++)
+		run(STEP_US);
+	CHECK(n->trim_keep > 0);
+	up(1)->store_hangs = up(1)->fetches_hang = true;
+	store_mem_miss(up(1)->store, 1000, 1);
+	make_hole(1, LOW_KEYS);
+	run(SECONDS(1));
+	CHECK_INT(on(1)->log.base, 1);
+	up(1)->store_hangs = up(1)->fetches_hang = false;
+	run(SECONDS(5));
+	check_repaired(1);
+	CHECK(on(1)->log.base > 1);
+	stop();
+}
+
+/* Node 3 has never learned of its removal, and cannot use the newer rows of the members. */
+TEST(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
+{
+	begin(3);
+	for (unsigned i = 0; i < 40; i++) {
+		send_put("large", "v", NULL, 100000);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	run(SECONDS(1));
+	deaf = 3;
+	configure("12");
+	put_items(0, 10, "new");
+	make_hole(3, LOW_KEYS);
+	up(3)->room = MSG_ROOM_FOR_DELETES;
+	run_polled(5, 3, "");
+	CHECK_INT(on(3)->log.base, 1);
+	run_polled(5, 3, "3");
+	CHECK_INT(repair_state(on(3)), MSG_DAMAGE_REPAIRING);
+	CHECK(on(3)->log.base > 1);
+	stop();
+}
+
+TEST(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
+{
+	begin(3);
+	for (unsigned i = 0; i < 40; i++) {
+		send_put("large", "v", NULL, 100000);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	run(SECONDS(1));
+	glog_trim(&on(3)->log, 2);
+	px_trimmed(&on(3)->px, 2);
+	name_non_members(3, "");
+	cut_off = 3;
+	make_hole(3, LOW_KEYS);
+	up(3)->room = MSG_ROOM_FOR_NOTHING;
+	run_polled(20, 3, "");
+	CHECK_INT(on(3)->log.base, 2);
+	cut_off = 0;
+	run_polled(10, 3, "");
+	check_repaired(3);
+	CHECK(on(3)->log.base > 2);
+	stop();
+}
+
+TEST(a_former_member_trims_what_autoadmin_says_is_archived)
+{
+	struct msg_log_need need = { .group = BASE, .keeps = MSG_KEEPS_UNARCHIVED };
+	struct buf needs = { 0 };
+
+	begin(4);
+	configure("124");
+	CHECK_INT(on(3)->archived, 0);
+	need.archived = on(1)->chosen + 1;
+	MSG_LIST_PUT(&needs, log_need, &need, MSG_VERSION);
+	log_trim_set_needs(up(3)->n, buf_view(&needs));
+	CHECK_INT(log_trim_unarchived(up(3)->n, on(3)), need.archived);
+	buf_fini(&needs);
+	stop();
+}
+
+TEST(a_repair_keeps_its_log_until_a_checkpoint_has_the_rows)
+{
+	start(1);
+	for (unsigned i = 0; i < 40; i++) {
+		send_put("large", "v", NULL, 100000);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	put_items(0, 40, "old");
+	log_trim_checkpoint(up(1)->n, on(1));
+	run(SECONDS(1));
+	make_hole(1, LOW_KEYS);
+	run(SECONDS(1));
+	check_repaired(1);
+	up(1)->n->opt.trim_bytes = 1;
+	run_polled(3, 1, "");
+	CHECK(on(1)->log.base > 1);
+	CHECK(store_mem_holes_of(up(1)->store, BASE, true) == NULL);
+	stop();
+}
+
+CHECK_MAIN(X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
+           X(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
+           X(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
+           X(a_former_member_trims_what_autoadmin_says_is_archived)
+           X(a_repair_keeps_its_log_until_a_checkpoint_has_the_rows))
