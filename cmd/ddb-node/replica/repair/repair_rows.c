@@ -62,6 +62,10 @@ static bool bring_forward(struct node *n, struct group *g, struct repair_rows *r
 	return ok;
 }
 
+/*
+ * A crash before the next checkpoint brings the hole back, so the log must stay until then.  And the sources may have
+ * repaired the ranges that this pass has skipped, so it can no longer prove that these are lost.
+ */
 static void mend_rows(struct node *n, struct group *g, struct repair_rows *r)
 {
 	struct store_batch *b = row_patch_batch(&r->patch, g->id, n->store.ops->holes(n->store.ctx, g->id));
@@ -71,6 +75,8 @@ static void mend_rows(struct node *n, struct group *g, struct repair_rows *r)
 	group_copied(g, r->canvass.to.replica, b->memory.n);
 	n->store.ops->mend(n->store.ctx, b, row_patch_range(&r->patch));
 	row_patch_close(&r->patch);
+	g->checkpointed = MIN(g->checkpointed, g->log.base - 1);
+	r->unsure |= r->at.n > 0;
 	r->lost = false;
 	r->failed_at = 0;
 }
