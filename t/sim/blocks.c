@@ -1,6 +1,7 @@
 /* Damaged blocks: holes in the rows and in the change log of a replica.  store_mem judges what a repair puts there. */
 #include "disks.h"
 
+#include "cmd/ddb-node/replica/repair/sources.h"
 #include "cmd/ddb-node/store/change_log_id.h"
 
 #define STRIPES 2           /* of the keys, for each part */
@@ -111,8 +112,9 @@ void blocks_judge(struct machine *m)
 	for (const struct group *g = m->node->groups; g != NULL; g = g->hh.next) {
 		const struct model_group *model = model_of(m->s, g->id);
 
-		/* Only what a member reports reaches the operator. */
-		if (repair_state(g) != MSG_DAMAGE_LOST || !model_lives(model) || !px_is_member(model_config(model), m->incarnation))
+		/* Only what a member reports reaches the operator, and only once autoadmin no longer calls it a non-member. */
+		if (repair_state(g) != MSG_DAMAGE_LOST || !model_lives(model) || !px_is_member(model_config(model), m->incarnation) ||
+		    sources_is_non_member(m->node, g))
 			continue;
 		if (!model->has_lost_rows &&
 		    survival_has_rows(m->s, model))

@@ -90,6 +90,8 @@ static unsigned lacks_of(const struct autoadmin *a, const struct group_view *g, 
 		return lacks;
 	if (completeness_is_archived(a, g->t) && !has_unarchived_log(a, g, s))
 		lacks |= SAFETY_LACKS_LOG;
+	if (has_unconfirmed_loss(s) && (lacks & SAFETY_LACKS_LOST_ROWS))
+		lacks = (lacks & ~(unsigned)SAFETY_LACKS_LOST_ROWS) | SAFETY_LACKS_SOME_ROWS;
 	if (has_unconfirmed_loss(s))
 		lacks |= SAFETY_LACKS_SYNC;
 	return lacks | lacks_of_change_log(a, g, s);

@@ -29,6 +29,8 @@ struct fleet_replica {
 	bool is_intact;        /* the group's damage has spared it */
 	uint32_t source;       /* of its snapshot; 0: none is under way */
 	uint64_t got;
+	uint8_t non_members[MSG_NON_MEMBERS_MAX * sizeof(uint32_t)]; /* as it was told */
+	size_t non_members_bytes;
 };
 
 struct fleet_group {
@@ -155,7 +157,20 @@ static inline void fleet_copy_all(void)
 static inline void fleet_answer_status(const struct fake_call *c)
 {
 	struct buf groups = { 0 }, members = { 0 };
+	struct msg_node_status asked;
+	struct msg_log_need need;
+	struct bytes part;
 
+	CHECK(msg_get_node_status(c->body, &asked, MSG_VERSION));
+	while (msg_list_next(&asked.needs, &part) && msg_get_log_need(part, &need, MSG_VERSION)) {
+		struct fleet_replica *r = fleet_replica(&fleet.group[need.group], c->peer);
+
+		if (r == NULL)
+			continue;
+		r->non_members_bytes = need.non_members.n;
+		for (size_t i = 0; i < need.non_members.n; i++)
+			r->non_members[i] = need.non_members.p[i];
+	}
 	for (uint64_t id = 1; id < fleet.groups; id++) {
 		struct fleet_group *g = &fleet.group[id];
 		const struct fleet_replica *r = fleet_replica(g, c->peer);
@@ -167,7 +182,7 @@ static inline void fleet_answer_status(const struct fake_call *c)
 			.leading = g->leader == c->peer ? 2 : 0, .leader = g->leader, .applied = r->has_rows ? g->slot + 1 : 0,
 			.bytes = r->has_rows ? g->bytes : 0, .rows = g->bytes / 1000, .config_slot = g->slot,
 			.damage = r->is_intact ? MSG_DAMAGE_NONE : g->damage, .indexes = g->indexes,
-			.members = buf_view(&members) }), MSG_VERSION);
+			.non_members = { r->non_members, r->non_members_bytes }, .members = buf_view(&members) }), MSG_VERSION);
 	}
 	FAKE_ANSWER(&fleet.h, c, node_state, .incarnation = c->peer, .groups = buf_view(&groups));
 	buf_fini(&groups);
