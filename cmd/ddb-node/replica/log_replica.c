@@ -84,6 +84,14 @@ static uint64_t begin_slot(const struct group *g, uint32_t replica)
 	return slot + 1 < g->log.base ? g->log.base - 1 : slot;
 }
 
+/* Rows with holes are not stored.  Their repair may need the entries of the log replica, as it may need our own. */
+static uint64_t stored_upto(const struct node *n, const struct group *g)
+{
+	bool is_repairing = repair_state(g) == MSG_DAMAGE_REPAIRING && n->store.ops->holes(n->store.ctx, g->id) != NULL;
+
+	return group_is_rowless(g) || (is_repairing && log_trim_has_room(n)) ? 0 : g->checkpointed;
+}
+
 /* want: the question about our checkpoint; NULL: the replica's log is to begin. */
 static void send_log_state(struct node *n, struct group *g, uint32_t replica, const struct msg_log_want *want)
 {
@@ -91,7 +99,7 @@ static void send_log_state(struct node *n, struct group *g, uint32_t replica, co
 	struct msg_log_told m = { .group = g->id,
 		                  .from = n->self,
 		                  .to = replica,
-		                  .stored = group_is_rowless(g) ? 0 : g->checkpointed,
+		                  .stored = stored_upto(n, g),
 		                  .begin = want == NULL,
 		                  .config_slot = g->px.config[0].slot };
 

@@ -174,9 +174,10 @@ static void fetch_entries(struct node *n, struct group *g, struct repair_rows *r
 		judge_pass(n, g, r);
 }
 
+/* A complete log is the most costly source.  If another may yet respond, it waits until the repair is stuck. */
 static void end_pass(struct node *n, struct group *g, struct repair_rows *r)
 {
-	r->fetching = r->behind > 0 || !r->unsure;
+	r->fetching = r->behind > 0 || !r->unsure || repair_is_stuck(n, g);
 	if (r->fetching)
 		fetch_entries(n, g, r);
 	else

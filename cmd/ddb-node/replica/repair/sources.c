@@ -26,10 +26,15 @@ static void add_source(const struct node *n, struct named *named, struct source 
 		named->v[named->n++] = s;
 }
 
+/* A member that runs from an older copy does not respond, and is retired only when its groups work without it. */
 static void add_members(const struct node *n, struct named *named, const struct px_config *c)
 {
-	for (uint32_t i = 0; i < c->n; i++)
-		add_source(n, named, (struct source){ c->m[i].replica, SOURCE_MEMBER, c->m[i].role });
+	for (uint32_t i = 0; i < c->n; i++) {
+		bool is_copy = marks_standing_of(n, c->m[i].replica) == MSG_STANDING_PUT_BACK;
+
+		add_source(n, named,
+		           (struct source){ c->m[i].replica, is_copy ? SOURCE_GUESS : SOURCE_MEMBER, c->m[i].role });
+	}
 }
 
 /*

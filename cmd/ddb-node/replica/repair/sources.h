@@ -18,7 +18,7 @@ struct group;
 enum source_kind {
 	SOURCE_MEMBER,     /* of the chosen configuration, or of a proposed one */
 	SOURCE_NON_MEMBER, /* autoadmin says that it has a replica, as a former member does */
-	SOURCE_GUESS,      /* only for the catalogue: any other node.  Its silence is no reason to wait */
+	SOURCE_GUESS,      /* not worth waiting for: a suspended copy, or for the catalogue any other node */
 };
 
 struct source {

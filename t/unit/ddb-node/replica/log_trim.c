@@ -129,8 +129,29 @@ TEST(a_repair_keeps_its_log_until_a_checkpoint_has_the_rows)
 	stop();
 }
 
+TEST(a_log_replica_keeps_its_entries_while_the_storage_replicas_have_holes)
+{
+	uint64_t released;
+
+	begin(4);
+	configure("124l");
+	put_items(0, 10, "new");
+	released = on(4)->log_only->released;
+	for (uint32_t id = 1; id <= 2; id++)
+		trim_log(id);
+	for (uint32_t id = 1; id <= 2; id++)
+		make_hole(id, LOW_KEYS);
+	run(SECONDS(1));
+	log_replica_ask(up(4)->n, on(4));
+	run(SECONDS(1));
+	CHECK(released < on(1)->checkpointed);
+	CHECK_INT(on(4)->log_only->released, released);
+	stop();
+}
+
 CHECK_MAIN(X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
            X(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
            X(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
            X(a_former_member_trims_what_autoadmin_says_is_archived)
-           X(a_repair_keeps_its_log_until_a_checkpoint_has_the_rows))
+           X(a_repair_keeps_its_log_until_a_checkpoint_has_the_rows)
+           X(a_log_replica_keeps_its_entries_while_the_storage_replicas_have_holes))

@@ -174,6 +174,21 @@ TEST(a_copy_that_has_trimmed_its_log_before_it_meets_a_witness_does_not_vote)
 	stop();
 }
 
+TEST(a_repair_does_not_wait_for_a_copy)
+{
+	one_is_put_back();
+	node_up(1);
+	write_some("newer", 1, 0);
+	for (uint32_t id = 1; id <= 2; id++) {
+		glog_trim(&replica_find(node(id), BASE)->log, 2);
+		px_trimmed(&replica_find(node(id), BASE)->px, 2);
+		CHECK(store_mem_hole(up(id)->store, BASE, (struct hole){ BYTES_LIT("\1"), BYTES_NONE }, id));
+	}
+	run(10 * SECOND);
+	CHECK_INT(repair_state(replica_find(node(2), BASE)), MSG_DAMAGE_LOST);
+	stop();
+}
+
 TEST(the_operator_lets_a_copy_vote_and_peers_then_forget_what_it_lacks)
 {
 	one_is_put_back();
@@ -742,4 +757,5 @@ CHECK_MAIN(
 	X(a_node_that_is_merely_behind_takes_a_snapshot_while_a_peer_that_has_restarted_is_down)
 	X(a_leader_does_not_count_the_vote_of_another_history)
 	X(two_histories_make_no_quorum_together)
-           X(a_copy_that_has_trimmed_its_log_before_it_meets_a_witness_does_not_vote))
+           X(a_copy_that_has_trimmed_its_log_before_it_meets_a_witness_does_not_vote)
+           X(a_repair_does_not_wait_for_a_copy))

@@ -559,6 +559,18 @@ TEST(a_log_replica_begins_although_it_knows_its_leader_as_a_log_replica)
 	stop();
 }
 
+TEST(a_complete_log_is_used_although_a_member_is_silent)
+{
+	begin(3);
+	configure("123l");
+	trim_log(1);
+	node_down(2);
+	make_hole(1, LOW_KEYS);
+	run(SECONDS(15));
+	check_repaired(1);
+	stop();
+}
+
 /* --- format levels ------------------------------------------------------------------------------------------------ */
 
 /* Appends the slot of each record of this kind that the node has for the group, from a position on (ddb-wal(5)). */
@@ -659,4 +671,5 @@ CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
            X(a_former_member_that_is_named_as_a_log_replica_votes_again)
            X(the_configuration_of_a_snapshot_outlasts_a_crash_and_the_loss_of_the_store)
            X(a_log_replica_that_has_rows_gives_them_to_a_member_without)
-           X(a_log_replica_begins_although_it_knows_its_leader_as_a_log_replica))
+           X(a_log_replica_begins_although_it_knows_its_leader_as_a_log_replica)
+           X(a_complete_log_is_used_although_a_member_is_silent))
