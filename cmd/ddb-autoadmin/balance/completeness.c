@@ -123,7 +123,7 @@ static struct safety_replica describe_replica(const struct autoadmin *a, const s
 		.chosen = s != NULL ? s->committed : 0,
 		.age_ms = s != NULL ? a->now - MAX(s->asked_at, s->told_at) : 0,
 		.has_older_rows = s != NULL && s->applied > 0 && (s->damage != MSG_DAMAGE_LOST || s->retains),
-		.given_up = n != NULL && n->wanted == NODE_LOST,
+		.given_up = n != NULL && n->wanted == NODE_LOST && !node_is_up(n), /* or it is active again soon */
 	};
 }
 

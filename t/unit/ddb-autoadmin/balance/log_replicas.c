@@ -1,6 +1,7 @@
 /* log_replicas, non_members: who gets the place of member c, and how long its replica stays.  Node d is empty, and in the zone of c. */
 #include "cmd/ddb-autoadmin/balance/log_replicas.h"
 
+#include "cmd/ddb-autoadmin/balance/completeness.h"
 #include "cmd/ddb-autoadmin/balance/non_members.h"
 #include "cmd/ddb-autoadmin/control/groups.h"
 #include "ddb-autoadmin/balance/fake_group.h"
@@ -106,6 +107,23 @@ TEST(a_retired_member_is_replaced_before_another_one_returns)
 	fake_stop(&host);
 }
 
+TEST(a_node_that_was_given_up_counts_again_as_soon_as_it_is_back)
+{
+	struct autoadmin_node *c;
+	const struct autoadmin_table *t;
+	struct autoadmin_partition *p;
+	struct group_view g;
+
+	start();
+	drain_c_while_b_copies_its_stream();
+	c = nodes_find(host.a, C);
+	c->wanted = NODE_LOST;
+	p = state_partition_of(host.a, CATALOGUE_GROUP, &t);
+	CHECK(group_view_of(host.a, p, t, &g));
+	CHECK(completeness_without(host.a, &g, SAFETY_GOES, c, NULL).lacks != 0);
+	fake_stop(&host);
+}
+
 TEST(a_node_whose_disk_hangs_loses_its_place_only_when_the_others_are_complete)
 {
 	start();
@@ -202,4 +220,5 @@ CHECK_MAIN(X(a_former_member_that_is_down_holds_up_no_other_drain) X(a_group_is_
            X(a_node_whose_disk_hangs_loses_its_place_only_when_the_others_are_complete)
            X(a_former_member_stays_until_a_member_that_has_lost_records_has_asked_it)
            X(a_retired_member_is_replaced_before_another_one_returns)
-           X(a_member_that_was_given_up_is_replaced_although_the_others_wait_for_it))
+           X(a_member_that_was_given_up_is_replaced_although_the_others_wait_for_it)
+           X(a_node_that_was_given_up_counts_again_as_soon_as_it_is_back))
