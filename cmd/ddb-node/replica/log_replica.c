@@ -337,10 +337,7 @@ static void on_begin_durable(struct node *n, struct group *g)
 
 	o->end = 0;
 	n->beginning--;
-	if (glog_top(&g->log) <= o->begin)
-		glog_reset(&g->log, o->begin + 1);
-	else
-		glog_trim(&g->log, o->begin + 1);
+	glog_trim(&g->log, o->begin + 1);
 	if (g->state.rows == ROWS_DISCARDING) {
 		drop_store(n, g);
 		return;

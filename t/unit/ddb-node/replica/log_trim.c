@@ -17,16 +17,22 @@ static void begin(unsigned nodes)
 	put_items(0, 40, "old");
 }
 
+/* The segment that is being written is never trimmed, so the log needs several. */
+static void fill_segments(void)
+{
+	for (unsigned i = 0; i < 40; i++) {
+		send_put("large", "v", NULL, 100000);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+}
+
 TEST(damage_during_a_trimming_keeps_the_log_that_repairs_it)
 {
 	struct node *n;
 
 	start(1);
 	n = up(1)->n;
-	for (unsigned i = 0; i < 40; i++) {
-		send_put("large", "v", NULL, 100000);
-		CHECK_INT(answered(), RESULT_OK);
-	}
+	fill_segments();
 	put_items(0, 40, "old");
 	log_trim_checkpoint(n, on(1));
 	run(SECONDS(1));
@@ -52,10 +58,7 @@ TEST(damage_during_a_trimming_keeps_the_log_that_repairs_it)
 TEST(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
 {
 	begin(3);
-	for (unsigned i = 0; i < 40; i++) {
-		send_put("large", "v", NULL, 100000);
-		CHECK_INT(answered(), RESULT_OK);
-	}
+	fill_segments();
 	run(SECONDS(1));
 	deaf = 3;
 	configure("12");
@@ -73,10 +76,7 @@ TEST(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
 TEST(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
 {
 	begin(3);
-	for (unsigned i = 0; i < 40; i++) {
-		send_put("large", "v", NULL, 100000);
-		CHECK_INT(answered(), RESULT_OK);
-	}
+	fill_segments();
 	run(SECONDS(1));
 	glog_trim(&on(3)->log, 2);
 	px_trimmed(&on(3)->px, 2);
@@ -112,10 +112,7 @@ TEST(a_former_member_trims_what_autoadmin_says_is_archived)
 TEST(a_repair_keeps_its_log_until_a_checkpoint_has_the_rows)
 {
 	start(1);
-	for (unsigned i = 0; i < 40; i++) {
-		send_put("large", "v", NULL, 100000);
-		CHECK_INT(answered(), RESULT_OK);
-	}
+	fill_segments();
 	put_items(0, 40, "old");
 	log_trim_checkpoint(up(1)->n, on(1));
 	run(SECONDS(1));
