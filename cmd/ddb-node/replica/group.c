@@ -132,7 +132,10 @@ void group_describe(struct node *n, struct group *g, uint8_t kind, uint64_t slot
 	buf_fini(&config);
 }
 
-/* The entry of c may be among those that are skipped, and a store that has it may be lost.  So the record has it. */
+/*
+ * The entry that made the configuration c may be among the skipped ones, and the store that also records it may be lost
+ * later.  So the record must contain that configuration.
+ */
 void group_describe_skip(struct node *n, struct group *g, uint64_t slot, const struct px_config *c)
 {
 	struct px_config current = g->config;

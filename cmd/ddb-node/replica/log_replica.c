@@ -84,7 +84,10 @@ static uint64_t begin_slot(const struct group *g, uint32_t replica)
 	return slot + 1 < g->log.base ? g->log.base - 1 : slot;
 }
 
-/* Rows with holes are not stored.  Their repair may need the entries of the log replica, as it may need our own. */
+/*
+ * The slot up to which a log replica may trim, as far as we are concerned.  While we repair holes we report none,
+ * because the repair may need the entries of the log replica to bring an older copy up to date.
+ */
 static uint64_t stored_upto(const struct node *n, const struct group *g)
 {
 	bool is_repairing = repair_state(g) == MSG_DAMAGE_REPAIRING && n->store.ops->holes(n->store.ctx, g->id) != NULL;

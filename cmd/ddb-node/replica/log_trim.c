@@ -120,8 +120,8 @@ bool log_trim_has_room(const struct node *n)
 /*
  * The first slot that is kept for a repair, ours or that of a replica that has asked for our log; UINT64_MAX: none is.
  * An older copy of the missing rows is of use only together with all entries since.  So they are kept beyond the
- * watermark, up to the same limit as those that the archive has not stored.  While our own rows have holes that
- * holds on an exhausted disk, too: it is better to reject deletes than to lose items.
+ * watermark, up to the same limit as those that the archive has not stored.  If our own rows have holes, the entries
+ * are kept even on an exhausted disk, because it is better to reject deletes than to lose items.
  * Rows that count as lost may stay so for good, and so may the holes of a former member, which gets no more entries.
  * Their log is not kept if the trimming is urgent: if segments have an old key or damage, or if the disk is full.
  */

@@ -507,7 +507,7 @@ void group_free(struct node *n, struct group *g);
 void group_act(struct node *n, struct group *g, const struct inbound *in); /* carries out n->actions */
 /* Append the group's description to the WAL, as a record of the kind GROUP, STATE or INSTALLED. */
 void group_describe(struct node *n, struct group *g, uint8_t kind, uint64_t slot);
-/* Appends an INSTALLED record: the entries up to the slot no longer count.  c: a chosen configuration. */
+/* Appends an INSTALLED record, which voids the entries up to the slot.  c is a configuration that is chosen. */
 void group_describe_skip(struct node *n, struct group *g, uint64_t slot, const struct px_config *c);
 uint64_t group_append(struct node *n, struct group *g, uint8_t kind, uint64_t ballot, uint64_t slot, struct bytes body);
 /* Transfer the leadership to target, however fit it is; 0: to the member that is most up to date. */

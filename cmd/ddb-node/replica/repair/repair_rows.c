@@ -63,8 +63,8 @@ static bool bring_forward(struct node *n, struct group *g, struct repair_rows *r
 }
 
 /*
- * A crash before the next checkpoint brings the hole back, so the log must stay until then.  And the sources may have
- * repaired the ranges that this pass has skipped, so it can no longer prove that these are lost.
+ * A crash before the next checkpoint brings the hole back, so the log must stay until then.  If this pass has skipped
+ * earlier ranges, it must not report them as lost, because the sources may have repaired them in the meantime.
  */
 static void mend_rows(struct node *n, struct group *g, struct repair_rows *r)
 {
@@ -174,7 +174,10 @@ static void fetch_entries(struct node *n, struct group *g, struct repair_rows *r
 		judge_pass(n, g, r);
 }
 
-/* A complete log is the most costly source.  If another may yet respond, it waits until the repair is stuck. */
+/*
+ * Fetching the log back to its first slot is the most costly repair.  While a source may still respond, we try that
+ * only once the repair is stuck.
+ */
 static void end_pass(struct node *n, struct group *g, struct repair_rows *r)
 {
 	r->fetching = r->behind > 0 || !r->unsure || repair_is_stuck(n, g);
