@@ -144,12 +144,18 @@ start_on_a_full_disk() {
 	ddb tables --region eu-west-1
 }
 
+# The count is that of the node's store.
+store_has_the_item() {
+	ddb call DescribeTable '{"TableName":"things"}' | jq -e '.Table.ItemCount == 1' >/dev/null
+}
+
 @test "incomplete start: a lone node whose written segment was deleted keeps its store" {
 	expect_death 'node-a exit 9'
 	ddb up -d --port 0 --replicas 1 3>&-
 	ddb create things --key id
 	ddb put things '{"id":"precious"}'
 	wait_for compgen -G "$DDB_HOME/node-a/wal/*02.seg"
+	wait_for store_has_the_item # until then the item is only in the segment that the test deletes
 	ddb down
 	rm "$DDB_HOME"/node-a/wal/*01.*
 	run -4 ddb up -d --port 0
