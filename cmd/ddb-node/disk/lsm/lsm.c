@@ -458,14 +458,17 @@ static void finish_flush(struct lsm *s, struct lsm_job *job)
 	held->refs++; /* keeps f alive until its groups are reported */
 	assert(held->frozen[held->nfrozen - 1] == f);
 	lsm_replace(s, job);
+	s->flushes_ended++;
 	for (size_t i = 0; i < f->ngroups; i++) {
 		const struct manifest_group *g = &f->groups[i];
 		struct lsm_group *k = lsm_group_find(s, g->group);
 
 		if (k == NULL || k->space != g->space)
 			continue;
-		k->durable = g->meta.applied;
-		s->events.checkpointed(s->events.arg, g->group, g->meta.applied);
+		/* A flush that lacks a repair must not release the log, because a crash would bring the hole back. */
+		if (s->flushes_ended > k->mended_after)
+			k->durable = g->meta.applied;
+		s->events.checkpointed(s->events.arg, g->group, k->durable);
 	}
 	lsm_release_view(s, held);
 }

@@ -130,6 +130,7 @@ void lsm_damage_mend(void *ctx, struct store_batch *b, struct hole range)
 	if (change_log_id_group(k->group) == 0) {
 		lsm_count_again(s, k);
 		k->durable = 0; /* the next checkpoint must flush these rows, although their slot is an old one */
+		k->mended_after = s->flushes_ended + s->view->nfrozen;
 		lsm_set_dirty(s, k, true);
 	}
 	if (memtable_bytes((*lsm_active(s, k->group))->rows) >= s->o.flush_bytes)

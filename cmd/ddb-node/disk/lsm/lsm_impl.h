@@ -42,6 +42,7 @@ struct lsm_group {
 	unsigned on_loop;       /* those among them that need no worker */
 	struct store_meta meta;
 	uint64_t durable;            /* the slot up to which the manifest has everything */
+	uint64_t mended_after;       /* the flushes up to this number began before its last mend */
 	bool dirty;                  /* meta is neither in the manifest nor on its way there */
 	bool installing;             /* the end of the installation was submitted */
 	TAILQ_ENTRY(lsm_group) next; /* in lsm.dirty */
@@ -100,6 +101,7 @@ struct lsm {
 	struct lsm_memtable *change_log;
 	struct lsm_view *view;                      /* frozen memtables and runs */
 	bool change_log_wanted;                     /* a change log waits for a checkpoint */
+	uint64_t flushes_ended;                     /* they end in the order in which they began */
 	bool checkpoint_wanted;                     /* a WAKE job is under way */
 	struct lsm_job *loop_jobs, **loop_jobs_end; /* queue of the jobs that need no worker */
 	uint64_t queued_bytes;

@@ -183,6 +183,28 @@ TEST(a_checkpoint_has_the_rows_that_were_repaired_at_its_slot)
 	stop(&b);
 }
 
+TEST(a_flush_that_began_before_a_repair_is_no_checkpoint)
+{
+	struct bench b;
+	unsigned before;
+
+	flip(begin(&b) / 2);
+	CHECK(refused(&b, G, 0, ROWS) > 0);
+	lsm_reclaim(b.s, false);
+	restart(&b);
+	lsm_set_dirty(b.s, lsm_group_find(b.s, G), true);
+	lsm_freeze(b.s);
+	before = b.checkpointed;
+	mend(&b, G);
+	WAIT(&b, b.checkpointed > before);
+	CHECK_INT(b.checkpointed_slot, 0);
+	b.store.ops->checkpoint(b.s, G);
+	WAIT(&b, b.checkpointed_slot > 0);
+	restart(&b);
+	CHECK_INT(refused(&b, G, 0, ROWS), 0);
+	stop(&b);
+}
+
 TEST(a_bad_sector_costs_the_blocks_in_it_and_none_behind_them)
 {
 	for (long at = 0, size = 1; at < size; at += at < size * 2 / 3 ? 8 * 4096 : 4096) {
@@ -686,4 +708,5 @@ CHECK_MAIN(X(a_flipped_bit_costs_one_block_until_it_is_mended)
 	X(saved_rows_stay_until_the_disk_has_room_for_them)
 	X(saved_rows_outlast_a_crash_while_they_are_taken_over)
 	X(what_an_earlier_version_has_saved_stays_while_a_group_lacks_its_rows)
-           X(a_checkpoint_has_the_rows_that_were_repaired_at_its_slot))
+           X(a_checkpoint_has_the_rows_that_were_repaired_at_its_slot)
+           X(a_flush_that_began_before_a_repair_is_no_checkpoint))
