@@ -107,11 +107,17 @@ static bool has_stalled(const struct autoadmin *a, const struct moving *m)
 	return stalled > STUCK_MS && (stalled > spent || stalled > PLANNER_MEMORY_MS);
 }
 
-/* Otherwise the planner or the drain would make the same step again at once, and for ever. */
+/*
+ * Otherwise the planner or the drain would make the same step again at once, and for ever.  Neither of them chooses a
+ * node that is down, so such a node may be tried again as soon as it is back.
+ */
 static void avoid_target(const struct autoadmin *a, struct moving *m)
 {
+	const struct autoadmin_node *to = nodes_find(a, m->move.to);
 	struct planner_partition_memory *memory = &m->memory;
 
+	if (to != NULL && !node_is_up(to))
+		return;
 	if (a->now >= memory->moved_at + PLANNER_MEMORY_MS)
 		*memory = (struct planner_partition_memory){ 0 };
 	m->stalled_to = m->move.to;

@@ -212,6 +212,19 @@ TEST(a_move_that_does_not_end_after_its_snapshot_is_given_up)
 	fake_stop(&host);
 }
 
+TEST(a_node_that_was_down_is_not_avoided_when_it_is_back)
+{
+	start(false);
+	run_for(5000);
+	check_first_move_goes_on();
+	core_peer_down(host.a, D, host.now);
+	run_for(MINUTE_MS);
+	CHECK(!moves_is_active(moves_of(host.a, CATALOGUE_GROUP)));
+	CHECK_INT(moves_of(host.a, CATALOGUE_GROUP)->stalled_to, 0);
+	CHECK_INT(moves_of(host.a, CATALOGUE_GROUP)->memory.nleft, 0);
+	fake_stop(&host);
+}
+
 TEST(a_node_that_does_not_join_is_asked_once_for_each_group)
 {
 	start(true);
@@ -306,4 +319,5 @@ CHECK_MAIN(X(a_slow_snapshot_goes_on_for_as_long_as_it_advances)
            X(a_move_outlasts_a_time_without_passes) X(a_long_snapshot_outlasts_the_healing_of_its_group)
            X(a_snapshot_that_never_arrives_is_given_up) X(a_node_that_does_not_join_is_asked_once_for_each_group)
            X(a_waiting_move_to_a_node_that_has_gone_down_does_not_begin) X(a_split_that_was_refused_is_tried_once_a_minute)
-           X(a_drain_tries_another_node_after_one_that_does_not_join))
+           X(a_drain_tries_another_node_after_one_that_does_not_join)
+           X(a_node_that_was_down_is_not_avoided_when_it_is_back))
