@@ -83,15 +83,25 @@ static int worth_as_source(const struct replica_report *s)
 	return s->applied > 0 || s->first_stream > 0 ? 1 + runs : runs && s->committed > 0;
 }
 
-static struct replica_non_members list_sources(const struct autoadmin *a, const struct group_view *g)
+/*
+ * Is s outside the configuration, as the replica `told` knows it?  A replica that has missed a change of members learns
+ * of it from its leader.  Without a leader, it must be told of the new members, because it may need their entries.
+ */
+static bool is_outside(const struct group_view *g, const struct replica_report *s, const struct replica_report *told)
+{
+	return !group_view_has_member(g, s->node) ||
+	       (g->leader == NULL && s != told && !replicas_has_member(told, s->node->incarnation));
+}
+
+static struct replica_non_members list_sources(const struct autoadmin *a, const struct group_view *g,
+                                               const struct replica_report *told)
 {
 	struct replica_non_members list = { { 0 } };
 	size_t n = 0;
 
 	for (int worth = 2; worth > 0; worth--)
 		for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
-			if (!group_view_has_member(g, s->node) && worth_as_source(s) == worth &&
-			    n < MSG_NON_MEMBERS_MAX)
+			if (is_outside(g, s, told) && worth_as_source(s) == worth && n < MSG_NON_MEMBERS_MAX)
 				list.incarnation[n++] = s->node->incarnation;
 	return list;
 }
@@ -102,7 +112,7 @@ bool non_members_are_needed(struct autoadmin *a, uint64_t group)
 	struct autoadmin_partition *p = state_partition_of(a, group, &t);
 	struct group_view g;
 
-	return p != NULL && group_view_of(a, p, t, &g) && list_sources(a, &g).incarnation[0] != 0 &&
+	return p != NULL && group_view_of(a, p, t, &g) && list_sources(a, &g, g.s).incarnation[0] != 0 &&
 	       (completeness_of_members(a, &g) & (SAFETY_LACKS_ROWS | SAFETY_LACKS_CHANGE_LOG)) != 0;
 }
 
@@ -111,12 +121,14 @@ void non_members_set_need(struct autoadmin *a, const struct group_view *g, const
 {
 	const struct replica_report *s = joiner != NULL && g->n == 1 ? replicas_on(joiner, g->p->group) : NULL;
 	const struct replica_report *led = g->leader != NULL ? replicas_on(g->leader, g->p->group) : NULL;
-	const struct replica_need need = {
+	struct replica_need need = {
 		.archived = led != NULL ? led->archived : 0,
-		.non_members = list_sources(a, g),
 		.keeps = completeness_is_archived(a, g->t) ? MSG_KEEPS_UNARCHIVED : MSG_KEEPS_NOTHING,
 		.joiner_from = s != NULL && s->applied > 0 ? s->committed + 1 : 0,
 	};
 
-	replicas_set_need(a, g->p->group, &need);
+	for (const struct replica_report *told = replicas_of(a, g->p->group); told != NULL; told = told->next) {
+		need.non_members = list_sources(a, g, told);
+		replicas_set_need(told, &need);
+	}
 }

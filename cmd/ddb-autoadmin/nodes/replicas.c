@@ -187,12 +187,9 @@ void replicas_reported(struct autoadmin_node *n, struct bytes groups)
 
 /* --- for whom the log is kept ------------------------------------------------------------------------------------- */
 
-void replicas_set_need(const struct autoadmin *a, uint64_t group, const struct replica_need *need)
+void replicas_set_need(const struct replica_report *s, const struct replica_need *need)
 {
-	const struct group_reports *r = find_group(a, group);
-
-	for (struct replica_report *s = r != NULL ? r->first : NULL; s != NULL; s = s->next)
-		s->need = *need;
+	find_report(s->node, s->group)->need = *need;
 }
 
 static void put_need(const struct replica_report *s, struct buf *list)

@@ -96,8 +96,7 @@ void replicas_reported_part(struct autoadmin_node *n, struct bytes groups); /* a
 void replicas_heat_reported(struct autoadmin_node *n, struct bytes groups); /* list of group_heat */
 void replicas_forget(struct autoadmin_node *n);                             /* all that n has reported */
 
-/* For all replicas of the group. */
-void replicas_set_need(const struct autoadmin *a, uint64_t group, const struct replica_need *need);
+void replicas_set_need(const struct replica_report *s, const struct replica_need *need);
 void replicas_put_needs(const struct autoadmin_node *n, struct buf *list); /* those that n has to be told */
 
 /* What the answer to a command implies.  It stands until a status arrives that was requested later. */

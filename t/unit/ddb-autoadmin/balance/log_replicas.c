@@ -171,6 +171,26 @@ TEST(a_former_member_that_is_down_stays_a_source_until_it_is_given_up)
 	fake_stop(&host);
 }
 
+TEST(a_member_that_has_missed_a_configuration_is_told_of_the_new_member_while_nobody_leads)
+{
+	const struct replica_need *need;
+	struct fake_replica before;
+
+	start();
+	before = world.replica[B];
+	stop_c();
+	CHECK_INT(world_role(D), PX_LOG);
+	world.replica[B] = before;
+	world_run(3000);
+	need = &replicas_on(nodes_find(host.a, B), CATALOGUE_GROUP)->need;
+	CHECK(need->non_members.incarnation[0] == C && need->non_members.incarnation[1] == 0);
+	world.leader = 0;
+	world_run(3000);
+	CHECK(need->non_members.incarnation[0] == C && need->non_members.incarnation[1] == D);
+	CHECK_INT(replicas_on(nodes_find(host.a, A), CATALOGUE_GROUP)->need.non_members.incarnation[1], 0);
+	fake_stop(&host);
+}
+
 TEST(a_split_waits_while_a_promoted_log_replica_has_no_rows)
 {
 	start();
@@ -221,4 +241,5 @@ CHECK_MAIN(X(a_former_member_that_is_down_holds_up_no_other_drain) X(a_group_is_
            X(a_former_member_stays_until_a_member_that_has_lost_records_has_asked_it)
            X(a_retired_member_is_replaced_before_another_one_returns)
            X(a_member_that_was_given_up_is_replaced_although_the_others_wait_for_it)
-           X(a_node_that_was_given_up_counts_again_as_soon_as_it_is_back))
+           X(a_node_that_was_given_up_counts_again_as_soon_as_it_is_back)
+           X(a_member_that_has_missed_a_configuration_is_told_of_the_new_member_while_nobody_leads))
