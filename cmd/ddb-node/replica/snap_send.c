@@ -1,5 +1,6 @@
 /* Sends a snapshot of a group's rows to another replica, in chunks, with a small window.  snap.c is the other end. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -30,7 +31,7 @@ struct snap_out {
 	bool done;
 	bool gentle;      /* throttled, for a replica that is no member yet: one small chunk at a time */
 	uint32_t allowed; /* if so: the chunks that it may still send in this tick */
-	uint64_t heard;
+	uint64_t heard, probed;
 };
 
 static void end_out(struct node *n, struct snap_out *s)
@@ -261,6 +262,8 @@ void snap_send_on_got(struct node *n, struct bytes body)
 	s = find_out(n, m.group, m.from);
 	if (s == NULL || s->transfer != m.transfer || m.seq >= s->sent)
 		return;
+	if (!m.ok && s->probed > s->heard) /* the transfer was interrupted, so px need not wait before the next one */
+		px_snapshot_deferred(&replica_find(n, m.group)->px, m.from);
 	s->heard = n->now;
 	if (m.seq + 1 > s->acked)
 		s->acked = m.seq + 1;
@@ -282,6 +285,10 @@ void snap_send_on_want(struct node *n, struct bytes body)
 		start_out(n, g, m.from, m.member);
 }
 
+/*
+ * A silent transfer gets another chunk, even an empty one.  If our disk is slow, that keeps the receiver from giving up.
+ * If the receiver has restarted or has missed a chunk, it rejects this one, and the next transfer can begin at once.
+ */
 void snap_send_tick(struct node *n)
 {
 	struct snap_out *s, *next;
@@ -291,9 +298,9 @@ void snap_send_tick(struct node *n)
 		/* The store makes a hole of new damage, and the next transfer has that. */
 		if (n->now - s->heard > SNAP_PATIENCE_US || n->store.ops->damaged(s->cursor)) {
 			end_out(n, s);
-		} else if (s->rows.n + s->passed > 0 && s->sent == s->acked &&
-		           n->now - s->heard > SNAP_PATIENCE_US / 4) {
-			send_chunk(n, s); /* the disk is slow, and the receiver must not give up */
+		} else if (n->now - MAX(s->heard, s->probed) > SNAP_PATIENCE_US / 4) {
+			s->probed = n->now;
+			send_chunk(n, s);
 		} else if (s->gentle) {
 			keep_log_for(n, s);
 			s->allowed = chunks_a_tick(n, s);

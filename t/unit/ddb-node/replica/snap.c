@@ -89,6 +89,36 @@ TEST(the_only_replica_keeps_the_log_behind_a_snapshot_for_a_while)
 	stop();
 }
 
+static enum fate lose_snapshots(const struct packet *p)
+{
+	return p->type == MSG_snap_rows ? LOSE : DELIVER;
+}
+
+TEST(a_transfer_whose_chunks_were_lost_begins_again_early)
+{
+	struct group *g;
+	struct peer *from;
+
+	start(3);
+	node_down(3);
+	put("k", "a", NULL);
+	run(5000000);
+	from = leader(BASE);
+	g = replica_find(from->n, BASE);
+	glog_trim(&g->log, g->meta.applied + 1);
+	px_trimmed(&g->px, g->log.base);
+	w.fate = lose_snapshots;
+	boot(&w.peer[2]);
+	for (unsigned i = 0; i < 5000 && from->n->metrics.snapshots_sent.v == 0; i++)
+		run(STEP_US);
+	run(4 * STEP_US);
+	CHECK_INT(from->n->metrics.snapshots_sent.v, 1);
+	w.fate = NULL;
+	run(SNAP_PATIENCE_US * 2 / 3);
+	CHECK_INT(up(3)->n->metrics.snapshots_got.v, 1);
+	stop();
+}
+
 static uint64_t backlog_of(const struct peer *p)
 {
 	return p->n->store.ops->install_backlog(p->n->store.ctx);
@@ -152,4 +182,5 @@ TEST(it_waits_for_a_minute_at_most)
 
 CHECK_MAIN(X(the_sender_waits_for_a_slow_store_and_goes_on) X(it_waits_for_a_minute_at_most)
            X(the_only_replica_keeps_the_log_behind_a_snapshot_for_a_while)
-           X(a_small_snapshot_gets_one_chunk_a_tick) X(a_larger_one_gets_more_up_to_a_limit))
+           X(a_small_snapshot_gets_one_chunk_a_tick) X(a_larger_one_gets_more_up_to_a_limit)
+           X(a_transfer_whose_chunks_were_lost_begins_again_early))
