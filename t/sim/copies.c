@@ -120,6 +120,15 @@ static bool has_heard(const struct machine *m, const struct machine *from)
 	return false;
 }
 
+/* An earlier copy that is long gone would make the machine think that the two were put back together. */
+static bool is_from_former_copy(const struct machine *from, const struct sim_packet *p)
+{
+	struct msg_marks m;
+
+	return p->type == MSG_marks && msg_get_marks((struct bytes){ p->body, p->n }, &m, MSG_VERSION) &&
+	       m.standing != MSG_STANDING_SOUND && m.from != from->incarnation;
+}
+
 bool copies_admit(struct machine *m, const struct sim_event *e)
 {
 	const struct machine *from = &m->s->machine[e->kind == SIM_MESSAGE ? e->b : 0];
@@ -127,6 +136,8 @@ bool copies_admit(struct machine *m, const struct sim_event *e)
 	/* Nodes that share no group exchange only clocks.  Their connection has begun with a greeting, too. */
 	if (e->kind == SIM_MESSAGE && e->packet->type == MSG_clock_ask && from->up && !copies_in_use(m) && !has_heard(m, from))
 		greet(m, from);
+	if (copies_in_use(m) && e->kind == SIM_MESSAGE && is_from_former_copy(from, e->packet))
+		return false;
 	if (!copies_in_use(m) || standing_is_suspended(m->node) ||
 	    (e->kind != SIM_MESSAGE && e->kind != SIM_REQUEST && e->kind != SIM_COMMAND))
 		return true;

@@ -159,13 +159,19 @@ bool costs_in_background(struct machine *m, unsigned type)
 	return climate_of(m->s) != NONE && type == MSG_write && world_chance(m->s, 50);
 }
 
+/* Only hot seeds have small disks.  In the others the numbers of replicas must become even, so every group must fit. */
+static uint64_t disk_bytes(const struct sim *s)
+{
+	return costs_are_hot(s) ? DISK_BYTES : 100 * DISK_BYTES;
+}
+
 /* In some hot seeds the disk of one machine is nearly full while there are faults. */
 static uint64_t free_bytes(const struct machine *m)
 {
 	const struct sim *s = m->s;
 	bool full = costs_are_hot(s) && has_faults(s) && world_lot(s, 701) % 10 == m->index;
 
-	return full ? DISK_BYTES / 20 : DISK_BYTES / 2;
+	return disk_bytes(s) / (full ? 20 : 2);
 }
 
 void costs_measure(struct machine *m)
@@ -181,7 +187,7 @@ void costs_measure(struct machine *m)
 	t->idle_us += passed_us - busy_us;
 	node_measure(m->node,
 	             &(struct pressure_totals){
-			     .idle_us = t->idle_us, .disk_bytes = DISK_BYTES, .free_bytes = free_bytes(m) },
+			     .idle_us = t->idle_us, .disk_bytes = disk_bytes(m->s), .free_bytes = free_bytes(m) },
 	             now);
 }
 

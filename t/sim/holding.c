@@ -22,7 +22,8 @@ static struct logged read_log(const struct machine *m, const struct model_group 
 	const struct group *g = replica_find(m->node, model->id);
 	struct logged l;
 
-	if (g == NULL || !group_is_started(g))
+	/* After a restart, the child of a split has its log before it is started again. */
+	if (g == NULL || (!group_is_started(g) && g->log.n == 0))
 		return (struct logged){ 0 };
 	l = (struct logged){
 		.first = g->log.base, .durable = g->log.base - 1, .top = glog_top(&g->log), .known = g->chosen
