@@ -488,14 +488,14 @@ static const struct birth *birth_of(const struct recovery *r, const struct found
 
 /*
  * Has the replica only its log?  a: its store, or NULL.  The child of a split has no store if its parent installed a
- * snapshot before it applied the split (orphan in split.c).  Such a group is never the first of its table, and the node
- * has other stores.
+ * snapshot before it applied the split (orphan in split.c).  Such a group is never the first of its table.  The node
+ * may have no other store, because the parent may have left.
  */
 static bool lacks_rows(const struct recovery *r, const struct found *f, const struct applied *a)
 {
 	if (a != NULL)
 		return a->meta.damaged;
-	return f->log_only || (f->g->low.n > 0 && r->applied != NULL && birth_of(r, f) == NULL);
+	return f->log_only || (f->g->low.n > 0 && birth_of(r, f) == NULL);
 }
 
 static void await_rows(const struct node *n, struct found *f, const struct birth *b)

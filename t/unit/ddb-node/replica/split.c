@@ -337,6 +337,33 @@ TEST(a_new_group_without_a_store_fetches_its_rows_after_a_restart)
 	stop();
 }
 
+TEST(a_new_group_without_a_store_keeps_the_log_although_the_node_has_no_other_store)
+{
+	struct buf b = { 0 };
+	struct store store;
+
+	start(3);
+	fill();
+	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
+	check_equal(CHILD);
+	store = store_mem_store(up(3)->store);
+	log_trim_checkpoint(up(3)->n, replica_find(up(3)->n, BASE));
+	run(20 * STEP_US);
+	msg_put_group_drop(&b, &(struct msg_group_drop){ .epoch = 1, .group = BASE, .incarnation = 3 }, MSG_VERSION);
+	ask(up(3), MSG_group_drop, &b);
+	run(20 * STEP_US);
+	CHECK(replica_find(up(3)->n, BASE) == NULL);
+	store.ops->drop(store.ctx, CHILD);
+	turn(up(3));
+	node_down(3);
+	boot(&w.peer[2]);
+	CHECK(group_is_rowless(replica_find(up(3)->n, CHILD)));
+	run(1000 * STEP_US);
+	check_equal(CHILD);
+	buf_fini(&b);
+	stop();
+}
+
 static enum fate keep_snapshots(const struct packet *p)
 {
 	return p->type == MSG_snap_rows ? KEEP : DELIVER;
@@ -704,4 +731,5 @@ X(global_indexes_follow_both_groups) X(global_indexes_hear_first_what_came_first
 	X(a_replica_that_has_left_does_not_come_back)
 X(a_node_that_missed_the_split_creates_the_child_and_completes_its_quorum)
 X(a_crash_after_the_snapshot_does_not_lose_the_missed_child)
-X(another_snapshot_does_not_bring_back_a_missed_child_that_was_dropped) X(a_scan_that_goes_too_far_is_refused))
+X(another_snapshot_does_not_bring_back_a_missed_child_that_was_dropped) X(a_scan_that_goes_too_far_is_refused)
+           X(a_new_group_without_a_store_keeps_the_log_although_the_node_has_no_other_store))
