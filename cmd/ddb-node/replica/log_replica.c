@@ -303,12 +303,16 @@ void log_replica_discard_rows(struct node *n, struct group *g)
  * A member that was created empty gets everything from its leader.  Without one it cannot even campaign, because it
  * lacks the slots before its configuration.  These are chosen, so its log may as well begin after them.  It is then
  * like a log replica that has been promoted, and seeks rows and entries on all sources, former members included.
+ *
+ * It must not do that if it has accepted entries, because these may be the last copy that another member can fetch.
+ * It also waits until a peer has greeted it.  A node that was put back from a copy learns that from the greeting, and
+ * the new beginning would make it look as if it had voted since (marks.c).
  */
 void log_replica_if_stranded(struct node *n, struct group *g)
 {
-	if (g->chosen > 0 || g->config.slot == 0 || g->state.rows != ROWS_LOADED || g->install.transfer != 0 ||
+	if (glog_top(&g->log) > 0 || g->config.slot == 0 || g->state.rows != ROWS_LOADED || g->install.transfer != 0 ||
 	    !px_is_member(&g->config, n->self) || px_lease_stands(&g->px, n->now) ||
-	    n->now < MAX(g->px.since, g->px.leader_seen) + STRANDED_LEASES * n->opt.lease_us)
+	    n->now < MAX(g->px.since, g->px.leader_seen) + STRANDED_LEASES * n->opt.lease_us || !marks_are_heard(n))
 		return;
 	log_info("group %llu: this replica is empty and has no leader; fetching the rows from any other replica",
 	         (unsigned long long)g->id);

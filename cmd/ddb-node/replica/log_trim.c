@@ -58,8 +58,7 @@ static void set_non_members(struct node *n, struct group *g, struct bytes list)
 	g->non_members = bytes_copy(list);
 	n->change_log_short |= g->change_log.n > 0;
 	awake_add(n, g);
-	if (repair_state(g) != MSG_DAMAGE_NONE)
-		repair_begin(n, g);
+	repair_sources_changed(n, g);
 }
 
 void log_trim_set_needs(struct node *n, struct bytes needs)
@@ -124,13 +123,16 @@ bool log_trim_has_room(const struct node *n)
  * are kept even on an exhausted disk, because it is better to reject deletes than to lose items.
  * Rows that count as lost may stay so for good, and so may the holes of a former member, which gets no more entries.
  * Their log is not kept if the trimming is urgent: if segments have an old key or damage, or if the disk is full.
+ * The repair of a child needs the log of its parent, too.  A member that has missed the split may have the only intact
+ * rows, and gives them to its own replica of the child only if it applies that log.  A snapshot would delete them.
  */
-static uint64_t first_for_repair(const struct node *n, const struct group *g, bool urgent)
+static uint64_t first_for_repair(const struct node *n, struct group *g, bool urgent)
 {
 	const struct log_fetch *f = &g->log_fetch;
 	bool is_repairing = urgent ? repair_state(g) == MSG_DAMAGE_REPAIRING && !sources_is_non_member(n, g)
 	                           : repair_is_open(g);
-	bool is_needed = is_repairing || f->step == LOG_FETCH_COPY || n->now < f->lent_until;
+	bool is_needed = is_repairing || f->step == LOG_FETCH_COPY || n->now < f->lent_until ||
+	                 (repair_count(n) > 0 && split_has_child_in_repair(n, g));
 
 	if (is_repairing && n->store.ops->holes(n->store.ctx, g->id) != NULL)
 		return wal_bytes(n->wal) < n->opt.archive_bytes ? g->log.base : UINT64_MAX;
@@ -163,7 +165,7 @@ static uint64_t lowest_position(const struct group *g, uint64_t first)
  * The lowest position of an entry that the group still needs.  peers: lagging members count.  The group's description
  * holds nothing back, because it can be appended again.
  */
-static uint64_t first_needed(const struct node *n, const struct group *g, bool peers, bool urgent)
+static uint64_t first_needed(const struct node *n, struct group *g, bool peers, bool urgent)
 {
 	uint64_t first = safe_upto(g) + 1, lagging = group_lagging(g);
 
@@ -360,7 +362,7 @@ static uint64_t keep_for_repairs(const struct node *n, uint64_t keep)
 {
 	bool urgent = is_urgent(n);
 
-	for (const struct group *g = n->groups; g != NULL; g = g->hh.next)
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
 		keep = MIN(keep, lowest_position(g, first_for_repair(n, g, urgent)));
 	return keep;
 }

@@ -183,11 +183,11 @@ static void read_entry(struct recovery *r, struct found *f, const struct wal_rec
 	f->begin = 0;
 	BY_ID_FIND(r->applied, g->id, a);
 	if (rec->slot < g->log.base) {
-		if (rec->slot == 0 || (a != NULL && rec->slot <= a->meta.applied))
+		if (rec->slot == 0)
 			return;
 		/*
-		 * The entry was accepted again in a later ballot, and its first record was trimmed.  So we have met
-		 * later slots first.
+		 * We have met later slots first, because this entry was fetched from another log, or was accepted again
+		 * after its first record had been written.  Even if it is applied, a repair or the archive may need it.
 		 */
 		if (g->log.n > 0)
 			glog_lower(&g->log, rec->slot);

@@ -668,6 +668,7 @@ void marks_flush(struct node *n);
 void marks_log(struct node *n, uint64_t keep); /* append the marks that are new, or whose record lies before keep */
 /* Have all peers of which we have a mark answered since our start, or had the time for it? */
 bool marks_are_settled(const struct node *n);
+bool marks_are_heard(const struct node *n); /* has any peer sent its marks to this process? */
 enum msg_standing marks_standing_of(const struct node *n, uint32_t replica); /* SOUND if nothing recent is known */
 /* A member of which we and one of our leaders have seen different histories, and which has not answered; 0: none. */
 uint32_t marks_disputed(const struct node *n);

@@ -260,6 +260,16 @@ static bool load_entries_after(struct node *n, struct group *g, uint64_t slot)
 	return at <= slot;
 }
 
+/*
+ * A snapshot of a slot that we do not know to be chosen replaces our log.  If it has holes, that log may be the last one
+ * that brings an older copy of their rows up to date.  If the sender's log continues ours, we can catch up first.
+ */
+static bool is_premature(const struct node *n, const struct group *g, const struct msg_snap_rows *m)
+{
+	return g->install.holes != NULL && m->trimmed <= g->chosen && g->chosen < m->slot &&
+	       px_is_member(&g->config, n->self) && px_is_member(&g->config, m->from);
+}
+
 static bool finish_transfer(struct node *n, struct group *g, const struct msg_snap_rows *m)
 {
 	struct store_meta meta = { .applied = m->slot,
@@ -274,7 +284,7 @@ static bool finish_transfer(struct node *n, struct group *g, const struct msg_sn
 	if (m->hash.n != sizeof meta.hash.b || m->config.n > sizeof meta.config || m->slot < oldest_of_use(n, g) ||
 	    !wire_config_of_entry(m->config, m->config_slot, &c))
 		return false;
-	if (group_is_rowless(g) && !load_entries_after(n, g, m->slot))
+	if (is_premature(n, g, m) || (group_is_rowless(g) && !load_entries_after(n, g, m->slot)))
 		return false;
 	memcpy(meta.hash.b, m->hash.p, m->hash.n);
 	memcpy(meta.config, m->config.p, m->config.n);
@@ -430,9 +440,31 @@ bool snap_is_due(const struct node *n, const struct group *g)
 	return !log_replica_is(n, g) && (group_is_rowless(g) || is_joining(n, g));
 }
 
+/* A group begins without rows, so a log that begins at slot 1 continues an empty snapshot.  We make that ourselves. */
+static void install_empty(struct node *n, struct group *g)
+{
+	static const uint8_t no_hash[sizeof g->meta.hash.b];
+	struct msg_snap_rows m = {
+		.from = n->self, .transfer = 1, .hash = { no_hash, sizeof no_hash }, .config_slot = g->config.slot
+	};
+	struct buf config = { 0 };
+
+	wire_config_to_entry(&config, &g->config, 0);
+	m.config = buf_view(&config);
+	if (admit_chunk(n, g, &m) && !finish_transfer(n, g, &m))
+		stop_install(n, g);
+	buf_fini(&config);
+}
+
+static void extend_log(struct node *n, struct group *g)
+{
+	if (log_fetch_run(n, g, g->log_fetch.newest_rows) == LOG_FETCH_DONE && g->log_fetch.newest_rows == 0)
+		install_empty(n, g);
+}
+
 /*
  * A leader has rows that the log continues.  Without one, the newest rows anywhere may be older than the log, and the
- * replica looks for the entries in between while it keeps asking.
+ * replica looks for the entries in between while it keeps asking.  If no source has rows, it looks for all entries.
  */
 static void ask_for_rows(struct node *n, struct group *g)
 {
@@ -443,8 +475,8 @@ static void ask_for_rows(struct node *n, struct group *g)
 	if (!group_is_rowless(g) || px_lease_stands(&g->px, n->now) || !space_may_fetch(n, g))
 		log_fetch_stop(g);
 	else if (is_asking || g->log_fetch.step != LOG_FETCH_IDLE)
-		log_fetch_run(n, g, g->log_fetch.newest_rows);
-	if (!is_asking)
+		extend_log(n, g);
+	if (!is_asking || g->install.transfer != 0)
 		return;
 	g->asked = n->now;
 	snap_ask_next(n, g, group_is_rowless(g) ? g->px.leader : 0);

@@ -84,6 +84,18 @@ const struct split_child *split_children(struct group *g, size_t *count)
 	return g->split.children;
 }
 
+bool split_has_child_in_repair(const struct node *n, struct group *g)
+{
+	load_children(g);
+	for (size_t i = 0; i < g->split.n; i++) {
+		struct group *c = replica_find(n, g->split.children[i].group);
+
+		if (c != NULL && (repair_state(c) == MSG_DAMAGE_REPAIRING || split_has_child_in_repair(n, c)))
+			return true;
+	}
+	return false;
+}
+
 bool split_has_left(struct group *g, struct bytes key)
 {
 	return child_of(g, key) != NULL;
@@ -340,6 +352,8 @@ void split_chosen(struct node *n, struct group *g)
 
 bool split_may_apply(const struct node *n, const struct group *g, uint64_t slot)
 {
+	if (slot == g->split.last && repair_holds_split(n, g))
+		return false;
 	return slot < g->split.from || g->split.end <= wal_durable(n->wal);
 }
 

@@ -25,6 +25,9 @@ void split_partition(struct node *n, struct group *g, struct bytes key, struct b
 /* Is `child` a child of g?  Then append its partition, and return the time and slot of the split. */
 bool split_find(struct node *n, struct group *g, uint64_t child, uint64_t *time, uint64_t *slot, struct buf *partition);
 
+/* Is this node repairing a replica of a group that was split from g, directly or through further splits? */
+bool split_has_child_in_repair(const struct node *n, struct group *g);
+
 /* The group from which g was split; 0: none, or the split was complete before the node started. */
 uint64_t split_parent(const struct group *g);
 

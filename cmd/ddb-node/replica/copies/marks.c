@@ -104,6 +104,14 @@ bool marks_are_settled(const struct node *n)
 	return true;
 }
 
+bool marks_are_heard(const struct node *n)
+{
+	for (size_t i = 0; i < n->marks.npeers; i++)
+		if (n->marks.peer[i].heard != 0)
+			return true;
+	return false;
+}
+
 void marks_forgive(struct node *n)
 {
 	for (size_t i = 0; i < n->marks.npeers; i++)

@@ -45,7 +45,7 @@ enum log_fetch_result log_fetch_run(struct node *n, struct group *g, uint64_t sl
 uint64_t log_fetch_origin_before(struct node *n, struct group *g);
 /*
  * Another replica says that the entry which was chosen at this slot has this origin.  If that proves the entries that
- * we have accepted up to there, they become chosen.  Returns whether any has.  The replica must not lead or campaign.
+ * we have accepted up to there, they become chosen.  Returns whether any has.  A leader or candidate ignores it.
  */
 bool log_fetch_learn(struct node *n, struct group *g, uint64_t slot, uint64_t origin);
 void log_fetch_stop(struct group *g);

@@ -29,9 +29,21 @@ void repair_begin(struct node *n, struct group *g)
 		return;
 	n->repairs.n += holed && !r->holed;
 	r->holed |= holed;
+	r->was_lost = false;
 	repair_rows_forget(n, g);
 	repair_changes_forget(&r->changes);
 	turn_changed(n, g);
+}
+
+void repair_sources_changed(struct node *n, struct group *g)
+{
+	bool was_lost;
+
+	if (repair_state(g) == MSG_DAMAGE_NONE)
+		return;
+	was_lost = g->repair->was_lost || g->repair->rows.lost;
+	repair_begin(n, g);
+	g->repair->was_lost = was_lost;
 }
 
 void repair_free(struct node *n, struct group *g)
@@ -120,14 +132,14 @@ bool repair_met(struct node *n, uint64_t store)
 	return false;
 }
 
-/* Most repairs end before a transfer of leadership would pay. */
+/* Most repairs end before a transfer of leadership would pay.  Rows that were lost are missing on every member. */
 static void relieve_requests(struct node *n, struct group *g)
 {
 	struct repair *r = g->repair;
 
 	if (r->refusing_since == 0)
 		return;
-	if (n->now > r->refused_at + n->opt.lease_us ||
+	if (r->was_lost || n->now > r->refused_at + n->opt.lease_us ||
 	    (r->refused_at >= r->refusing_since + n->opt.lease_us / 2 && leadership_yield(n, g, MSG_UNFIT_DAMAGED)))
 		r->refusing_since = 0;
 }

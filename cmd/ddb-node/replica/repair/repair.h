@@ -24,6 +24,7 @@ void repair_on_ask(struct node *n, struct bytes body); /* within an attempt */
 /* --- for replica/ */
 /* g may have new holes, or other keys.  Answers to earlier questions no longer count. */
 void repair_begin(struct node *n, struct group *g);
+void repair_sources_changed(struct node *n, struct group *g); /* rows that count as lost are sought again */
 void repair_run(struct node *n, struct group *g); /* if g->repair: before its next batch, and with each tick */
 void repair_on_answer(struct node *n, struct bytes body);
 void repair_installed(struct node *n, struct group *g); /* a snapshot has replaced all rows, and may have holes */
@@ -37,6 +38,7 @@ void repair_free(struct node *n, struct group *g);
 /* True: g applies nothing, because a snapshot of any slot from submitted.slot on is to replace its rows. */
 bool repair_awaits_snapshot(const struct node *n, const struct group *g);
 bool repair_holds_entries(const struct node *n, const struct group *g); /* if g->repair: g applies nothing for now */
+bool repair_holds_split(const struct node *n, const struct group *g);   /* g does not apply its last split for now */
 
 /* A source has sent so many bytes of records for a hole in that segment. */
 void repair_changes_received(struct node *n, struct group *g, struct change_log_segment *c, size_t bytes);

@@ -10,7 +10,7 @@ struct comparison {
 	struct bytes have;     /* the rest of ask->have, */
 	struct msg_row theirs; /* after this row; key.n = 0: there is none left */
 	bool whole_entries;
-	uint64_t slot; /* these three as in msg_repair_told */
+	uint64_t slot, origin; /* these four as in msg_repair_told */
 	struct buf until, rows;
 };
 
@@ -79,6 +79,7 @@ static enum msg_repair_has compare_range(struct node *n, struct comparison *c, u
 	holes_intersect(&range, (struct hole){ .until = ours != NULL ? ours->from : BYTES_NONE });
 	rows = n->store.ops->remains(n->store.ctx, store, range, &meta);
 	c->slot = meta.applied;
+	c->origin = c->ask->changes ? 0 : wire_origin((struct bytes){ meta.config, meta.config_bytes });
 	buf_set(&c->until, range.until);
 	if (rows == NULL || meta.applied < c->ask->slot) {
 		n->store.ops->close(rows);
@@ -200,7 +201,7 @@ void repair_on_ask(struct node *n, struct bytes body)
 		group_hurry(n, g);
 	msg_put_repair_told(&b,
 	                    &(struct msg_repair_told){ m.group, n->self, m.from, m.id, (uint8_t)has, c.slot,
-	                                               buf_view(&c.until), buf_view(&c.rows) },
+	                                               buf_view(&c.until), buf_view(&c.rows), c.origin },
 	                    MSG_VERSION);
 	if (!attempt_missed(n) && !c.rows.over)
 		turn_send(n, m.from, MSG_repair_told, buf_view(&b), 0);

@@ -74,6 +74,7 @@ struct repair {
 	struct repair_rows rows;
 	struct repair_changes changes;
 	struct attempt loading;
+	bool was_lost;                       /* the rows counted as lost, until the sources changed */
 	bool holed;                          /* false: only reads have failed so far */
 	uint64_t refusing_since, refused_at; /* requests, because of the damage; 0: never */
 	uint64_t bytes;                      /* received */

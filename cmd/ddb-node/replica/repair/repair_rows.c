@@ -109,6 +109,7 @@ static void advance_patch(struct node *n, struct group *g, struct repair_rows *r
 	}
 }
 
+/* Without a leader, only the source can tell us that the entries up to its slot are chosen. */
 void repair_rows_take(struct node *n, struct group *g, const struct msg_repair_told *m)
 {
 	struct repair_rows *r = &g->repair->rows;
@@ -118,6 +119,7 @@ void repair_rows_take(struct node *n, struct group *g, const struct msg_repair_t
 	r->slot = m->slot;
 	r->patch_from = m->from;
 	r->patch_at = n->now;
+	log_fetch_learn(n, g, m->slot, m->origin);
 }
 
 /* --- a pass over the holes ---------------------------------------------------------------------------------------- */
@@ -231,6 +233,18 @@ bool repair_holds_entries(const struct node *n, const struct group *g)
 	return repair_awaits_snapshot(n, g) ||
 	       (g->config.n == 1 && g->log.base == 1 && !g->repair->rows.lost && !n->repairs.unexamined &&
 	        (g->state.rows == ROWS_UNLOADED || n->store.ops->holes(n->store.ctx, g->id) != NULL));
+}
+
+/*
+ * The child of a split can use neither the log of its parent nor the parent's older copies.  So holes are filled first,
+ * unless no source has the rows, or the patch is of a later slot.
+ */
+bool repair_holds_split(const struct node *n, const struct group *g)
+{
+	const struct repair_rows *r = g->repair != NULL ? &g->repair->rows : NULL;
+
+	return r != NULL && n->store.ops->holes(n->store.ctx, g->id) != NULL && !repair_is_stuck(n, g) &&
+	       (r->patch.rows == NULL || r->slot < g->split.last);
 }
 
 bool repair_is_stuck(const struct node *n, const struct group *g)

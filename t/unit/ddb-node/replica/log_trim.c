@@ -54,6 +54,60 @@ TEST(damage_during_a_trimming_keeps_the_log_that_repairs_it)
 	stop();
 }
 
+/* The records of fetched entries follow those of later slots. */
+TEST(a_restart_keeps_the_entries_that_were_fetched_for_a_repair)
+{
+	uint64_t base;
+
+	begin(3);
+	fill_segments();
+	up(1)->n->opt.trim_bytes = 1;
+	up(1)->n->opt.archive_us = up(1)->n->keeps_until = 0;
+	run(SECONDS(2));
+	up(1)->n->opt.trim_bytes = w.opt.replica.trim_bytes;
+	put_items(0, 5, "new");
+	base = on(1)->log.base;
+	CHECK(base > 10);
+	for (unsigned i = 0; i < 1000 && log_fetch_run(up(1)->n, on(1), base - 4) == LOG_FETCH_BUSY; i++)
+		run(STEP_US);
+	CHECK_INT(on(1)->log.base, base - 3);
+	log_trim_checkpoint(up(1)->n, on(1));
+	run(SECONDS(1));
+	node_down(1);
+	boot(&w.peer[0]);
+	CHECK_INT(on(1)->log.base, base - 3);
+	stop();
+}
+
+/* Node 3 has missed the split, and its replica of the parent has the only intact rows of the child. */
+TEST(the_log_of_a_parent_stays_while_its_child_is_repaired)
+{
+	uint64_t slot;
+
+	begin(3);
+	node_down(3);
+	fill_segments();
+	CHECK_INT(split_propose(up(1)->n, on(1), BASE + 1, HALF, &slot), RESULT_OK);
+	run(SECONDS(1));
+	group_under_test = BASE + 1;
+	make_hole(1, (struct hole){ .from = HALF });
+	make_hole(2, (struct hole){ .from = HALF });
+	run(4 * STEP_US);
+	for (uint32_t id = 1; id <= 2; id++) {
+		up(id)->n->opt.trim_bytes = up(id)->n->opt.watermark_bytes = 1;
+		up(id)->n->opt.archive_us = up(id)->n->keeps_until = 0;
+	}
+	run(SECONDS(5));
+	boot(&w.peer[2]);
+	run(SECONDS(10));
+	CHECK_INT(up(3)->n->metrics.snapshots_got.v, 0);
+	check_repaired(1);
+	check_repaired(2);
+	group_under_test = BASE;
+	CHECK(on(1)->log.base > 1);
+	stop();
+}
+
 /* Node 3 has never learned of its removal, and cannot use the newer rows of the members. */
 TEST(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
 {
@@ -151,4 +205,6 @@ CHECK_MAIN(X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
            X(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
            X(a_former_member_trims_what_autoadmin_says_is_archived)
            X(a_repair_keeps_its_log_until_a_checkpoint_has_the_rows)
-           X(a_log_replica_keeps_its_entries_while_the_storage_replicas_have_holes))
+           X(a_log_replica_keeps_its_entries_while_the_storage_replicas_have_holes)
+           X(the_log_of_a_parent_stays_while_its_child_is_repaired)
+           X(a_restart_keeps_the_entries_that_were_fetched_for_a_repair))

@@ -191,6 +191,106 @@ TEST(a_split_that_an_inherited_hole_has_hidden_outlasts_a_restart)
 	stop();
 }
 
+static bool node_4_is_promoted;
+
+/* Node 4 first gets no snapshot, and later no entries.  Nobody can fetch its own. */
+static enum fate hold_node_4_back(const struct packet *p)
+{
+	bool is_withheld = node_4_is_promoted ? p->type == MSG_px : p->type == MSG_snap_rows;
+
+	return p->type == MSG_entries_part || (p->to == 4 && is_withheld) ? LOSE : DELIVER;
+}
+
+/* Only the log of node 4 has the entries between the rows of the former member 3 and the other logs. */
+TEST(a_snapshot_with_holes_does_not_replace_a_log_that_the_sender_continues)
+{
+	uint64_t base;
+
+	begin(4);
+	configure("124l");
+	change_items();
+	w.fate = hold_node_4_back;
+	configure("124");
+	trim_log(1);
+	trim_log(2);
+	make_hole(1, LOW_KEYS);
+	make_hole(2, LOW_KEYS);
+	run(SECONDS(5));
+	node_4_is_promoted = true;
+	base = on(4)->log.base;
+	CHECK(put_outside_holes() > 0);
+	run(SECONDS(10));
+	CHECK(group_is_rowless(on(4)));
+	CHECK_INT(on(4)->log.base, base);
+	w.fate = NULL;
+	for (uint32_t id = 1; id <= 4; id++)
+		name_non_members(id, "3");
+	run(SECONDS(20));
+	check_repaired(1);
+	check_repaired(4);
+	CHECK_INT(store_mem_digest(up(4)->store, BASE), store_mem_digest(up(1)->store, BASE));
+	stop();
+}
+
+/* Only the complete log of node 1 has the rows.  The damage comes when the split is already proposed. */
+TEST(a_replica_fills_its_holes_before_it_applies_a_split)
+{
+	uint64_t slot, digest;
+
+	begin(3);
+	node_down(3);
+	trim_log(2);
+	CHECK_INT(split_propose(up(1)->n, on(1), BASE + 1, HALF, &slot), RESULT_OK);
+	make_hole(1, (struct hole){ .from = HALF });
+	make_hole(2, (struct hole){ .from = HALF });
+	run(SECONDS(15));
+	group_under_test = BASE + 1;
+	check_repaired(1);
+	check_repaired(2);
+	digest = store_mem_digest(up(1)->store, BASE + 1);
+	CHECK_INT(store_mem_digest(up(2)->store, BASE + 1), digest);
+	group_under_test = BASE;
+	stop();
+}
+
+/* Node 3 has accepted the last entry, but has not learned that it was chosen.  Node 2 is its only source. */
+TEST(a_replica_without_a_leader_learns_from_its_source_which_entries_are_chosen)
+{
+	begin(3);
+	run(SECONDS(1));
+	trim_log(3);
+	unaware_of = on(1)->chosen + 1;
+	w.fate = keep_node_3_unaware;
+	put_items(0, 1, "new");
+	run(SECONDS(1));
+	node_down(1);
+	CHECK(on(3)->chosen < on(2)->meta.applied && glog_top(&on(3)->log) == on(2)->meta.applied);
+	make_hole(3, LOW_KEYS);
+	run(SECONDS(5));
+	check_repaired(3);
+	stop();
+}
+
+/* Node 4 is named as a source, and does not respond.  So the leader no longer counts the rows as lost; the others do. */
+TEST(a_leader_that_seeks_lost_rows_again_keeps_its_leadership)
+{
+	begin(4);
+	for (uint32_t id = 1; id <= 3; id++)
+		trim_log(id);
+	for (uint32_t id = 1; id <= 3; id++)
+		make_hole(id, LOW_KEYS);
+	run(SECONDS(10));
+	CHECK_INT(repair_state(on(1)), MSG_DAMAGE_LOST);
+	cut_off = 4;
+	name_non_members(1, "4");
+	for (unsigned i = 0; i < 30; i++) {
+		CHECK(!repair_met(up(1)->n, BASE));
+		run(SECONDS(1) / 10);
+	}
+	CHECK_INT(leader(BASE)->id, 1);
+	stop();
+}
+
 TEST(many_holes_are_sent_in_pages)
 {
 	leave_one_current_replica();
@@ -288,4 +388,8 @@ CHECK_MAIN(X(a_snapshot_with_holes_waits_until_both_nodes_have_level_11)
            X(retained_rows_fill_the_hole_when_a_log_appears) X(a_snapshot_has_no_hole_if_another_replica_has_the_rows)
            X(many_holes_are_sent_in_pages)
 	X(a_split_that_an_inherited_hole_has_hidden_outlasts_a_restart) X(a_hole_that_hides_resident_rows_keeps_the_receiver_from_leading)
-           X(an_earlier_version_gets_no_snapshot_with_holes) X(rows_are_rejected_if_their_holes_have_not_arrived))
+           X(an_earlier_version_gets_no_snapshot_with_holes) X(rows_are_rejected_if_their_holes_have_not_arrived)
+           X(a_snapshot_with_holes_does_not_replace_a_log_that_the_sender_continues)
+           X(a_replica_fills_its_holes_before_it_applies_a_split)
+           X(a_replica_without_a_leader_learns_from_its_source_which_entries_are_chosen)
+           X(a_leader_that_seeks_lost_rows_again_keeps_its_leadership))

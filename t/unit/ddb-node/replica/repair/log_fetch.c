@@ -218,6 +218,57 @@ TEST(an_empty_member_without_a_leader_fetches_rows_from_a_former_member)
 	stop();
 }
 
+/* Node 4 is a member that was down when it joined.  It gets an empty replica now. */
+static void create_empty_member(void)
+{
+	struct buf config = { 0 };
+	const char *why;
+
+	begin(4);
+	node_down(4);
+	configure("124");
+	wire_config_to_entry(&config, &on(1)->config, 0);
+	boot(&w.peer[3]);
+	CHECK(create_group(up(4)->n, &(struct msg_group_create){ .group = BASE, .table = TABLE, .schema = 1, .incarnation = 4,
+		.config = buf_view(&config), .config_slot = on(1)->config.slot }, &why) != NULL);
+	buf_fini(&config);
+}
+
+/* It may run from a copy, and a new beginning of its log would count as a vote. */
+TEST(an_empty_member_does_not_begin_its_log_anew_before_a_peer_has_greeted_it)
+{
+	create_empty_member();
+	cut_off = 4;
+	run(SECONDS(10));
+	CHECK(!group_is_log_only(on(4)));
+	greet(1, 4);
+	run(SECONDS(1));
+	CHECK(group_is_log_only(on(4)));
+	stop();
+}
+
+TEST(an_empty_member_keeps_the_entries_that_it_does_not_know_to_be_chosen)
+{
+	create_empty_member();
+	cut_off = 4;
+	run(4 * STEP_US);
+	for (uint64_t slot = 1; slot <= 20; slot++) {
+		struct buf scratch = { 0 };
+		struct bytes raw;
+
+		CHECK(wire_entry(up(1)->n, on(1), slot, &scratch, &raw));
+		group_append(up(4)->n, on(4), WAL_SEGMENT_ENTRY, on(1)->px.promised, slot, raw);
+		buf_fini(&scratch);
+	}
+	run(4 * STEP_US);
+	node_down(4);
+	boot(&w.peer[3]);
+	greet(1, 4);
+	run(SECONDS(10));
+	CHECK(on(4)->chosen == 0 && on(4)->log.base == 1 && glog_top(&on(4)->log) == 20);
+	stop();
+}
+
 TEST(members_without_rows_and_leader_fetch_them_from_a_former_member)
 {
 	uint64_t digest;
@@ -571,6 +622,33 @@ TEST(a_complete_log_is_used_although_a_member_is_silent)
 	stop();
 }
 
+TEST(members_without_rows_replay_a_complete_log_if_no_replica_has_rows)
+{
+	uint64_t digest;
+
+	begin(5);
+	configure("124l");
+	configure("15l4l");
+	change_items();
+	digest = digest_on(1);
+	strand_members_without_rows();
+	CHECK(group_is_log_only(on(4)) && on(4)->log.base > 1);
+	/* The former member 3 is all that is left of the first entries, and it has lost its rows. */
+	node_down(3);
+	CHECK(store_mem_damage(w.peer[2].store, BASE));
+	boot(&w.peer[2]);
+	up(3)->store_hangs = true;
+	name_non_members(4, "3");
+	check_recovery(digest);
+	node_down(4);
+	boot(&w.peer[3]);
+	run(SECONDS(5));
+	CHECK(!group_is_rowless(on(4)));
+	CHECK_INT(digest_on(4), digest);
+	up(3)->store_hangs = false;
+	stop();
+}
+
 /* --- format levels ------------------------------------------------------------------------------------------------ */
 
 /* Appends the slot of each record of this kind that the node has for the group, from a position on (ddb-wal(5)). */
@@ -672,4 +750,7 @@ CHECK_MAIN(X(older_entries_wait_for_level_11_and_their_records_are_golden)
            X(the_configuration_of_a_snapshot_outlasts_a_crash_and_the_loss_of_the_store)
            X(a_log_replica_that_has_rows_gives_them_to_a_member_without)
            X(a_log_replica_begins_although_it_knows_its_leader_as_a_log_replica)
-           X(a_complete_log_is_used_although_a_member_is_silent))
+           X(a_complete_log_is_used_although_a_member_is_silent)
+           X(members_without_rows_replay_a_complete_log_if_no_replica_has_rows)
+           X(an_empty_member_does_not_begin_its_log_anew_before_a_peer_has_greeted_it)
+           X(an_empty_member_keeps_the_entries_that_it_does_not_know_to_be_chosen))
