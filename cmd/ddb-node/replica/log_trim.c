@@ -197,6 +197,23 @@ static bool is_urgent(const struct node *n)
 	return replica_disk_full(n) || wal_has_unfit_segments(n->wal, &(uint64_t){ 0 });
 }
 
+/*
+ * A former member never learns whether its last entries were chosen.  It may have to stay for long, so it appends them
+ * again, and they hold back no segment.
+ */
+static void move_undecided(struct node *n, struct group *g)
+{
+	if (!sources_is_non_member(n, g) || !group_votes(g) ||
+	    lowest_position(g, g->chosen + 1) >= wal_segment_begins(n->wal))
+		return;
+	for (uint64_t slot = g->chosen + 1; slot <= glog_top(&g->log); slot++) {
+		struct glog_slot *s = glog_at(&g->log, slot);
+
+		if (s != NULL && s->entry != NULL)
+			s->position = group_append(n, g, WAL_SEGMENT_ENTRY, s->ballot, slot, refbuf_view(s->entry));
+	}
+}
+
 /* The first position that is needed.  Asks for checkpoints of the entries below `goal`; UINT64_MAX: of all groups. */
 static uint64_t keep_position(struct node *n, uint64_t goal)
 {
@@ -205,10 +222,8 @@ static uint64_t keep_position(struct node *n, uint64_t goal)
 	uint64_t keep = wal_end(n->wal);
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		uint64_t k = first_needed(n, g, peers, urgent);
-
-		if (k < keep)
-			keep = k;
+		move_undecided(n, g);
+		keep = MIN(keep, first_needed(n, g, peers, urgent));
 		if (goal != UINT64_MAX && lowest_position(g, safe_upto(g) + 1) >= goal)
 			continue;
 		log_trim_checkpoint(n, g);

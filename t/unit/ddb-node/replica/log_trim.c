@@ -108,6 +108,37 @@ TEST(the_log_of_a_parent_stays_while_its_child_is_repaired)
 	stop();
 }
 
+TEST(an_undecided_entry_of_a_former_member_holds_back_no_segment)
+{
+	struct buf entry = { 0 };
+	struct node *n;
+	uint64_t slot, position;
+
+	begin(3);
+	configure("12");
+	cut_off = 3;
+	slot = on(3)->chosen + 1;
+	entry_put_noop(&entry, on(3)->clock + 1);
+	position = group_append(up(3)->n, on(3), WAL_SEGMENT_ENTRY, on(3)->px.promised, slot, buf_view(&entry));
+	run(SECONDS(1));
+	node_down(3);
+	boot(&w.peer[2]);
+	n = up(3)->n;
+	n->opt.trim_bytes = 1;
+	for (unsigned i = 0; i < 20000 && wal_segment_begins(n->wal) <= position; i++) {
+		replica_record(n, false);
+		run(STEP_US);
+	}
+	n->opt.archive_us = 0;
+	run_polled(3, 3, "3");
+	CHECK(wal_end(n->wal) - wal_bytes(n->wal) > position);
+	node_down(3);
+	boot(&w.peer[2]);
+	CHECK(glog_at(&on(3)->log, slot) != NULL && on(3)->chosen < slot);
+	buf_fini(&entry);
+	stop();
+}
+
 /* Node 3 has never learned of its removal, and cannot use the newer rows of the members. */
 TEST(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
 {
@@ -207,4 +238,5 @@ CHECK_MAIN(X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
            X(a_repair_keeps_its_log_until_a_checkpoint_has_the_rows)
            X(a_log_replica_keeps_its_entries_while_the_storage_replicas_have_holes)
            X(the_log_of_a_parent_stays_while_its_child_is_repaired)
-           X(a_restart_keeps_the_entries_that_were_fetched_for_a_repair))
+           X(a_restart_keeps_the_entries_that_were_fetched_for_a_repair)
+           X(an_undecided_entry_of_a_former_member_holds_back_no_segment))
