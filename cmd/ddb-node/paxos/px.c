@@ -233,6 +233,23 @@ void px_proved(struct px *px, uint64_t slot, struct px_actions *out)
 		px_acknowledge(px, px->leader, false, out);
 }
 
+uint64_t px_learned(struct px *px, const struct px_config *config, struct px_actions *out)
+{
+	uint64_t slot = px->committed + 1;
+
+	if (px->nconfig == 2 && px->config[1].slot == slot)
+		px->nconfig = 1;
+	if (config != NULL && slot > px->config[0].slot) {
+		px->config[1] = *config;
+		px->nconfig = 2;
+	}
+	px->top = px_max(px->top, slot);
+	px_rewritten(px, slot);
+	px->token++;
+	px_proved(px, slot, out);
+	return px->token;
+}
+
 void px_installed(struct px *px, uint64_t slot, const struct px_config *config, uint64_t now, struct px_actions *out)
 {
 	out->n = 0;

@@ -322,16 +322,29 @@ static void persist_entries(struct node *n, struct group *g, const struct px_act
  * A voter may have a chosen entry with an older ballot than the one in which it was chosen (repair/log_fetch.c).  If we
  * were in the quorum that chose it, our record must keep that ballot: a crash may make us forget that it is chosen.
  */
+static void log_learned(struct node *n, struct group *g, uint64_t slot, uint64_t ballot, struct bytes entry)
+{
+	const struct glog_slot *own = glog_at(&g->log, slot);
+
+	log_entry(n, g, slot, MAX(ballot, own != NULL ? own->ballot : 0), refbuf_new(entry));
+}
+
 static void persist_learned(struct node *n, struct group *g, const struct px_action *a, const struct inbound *in)
 {
 	assert(in != NULL && in->m.type == PX_PROMISE);
-	for (uint64_t slot = a->first; slot <= a->last; slot++) {
-		const struct glog_slot *own = glog_at(&g->log, slot);
-		uint64_t ballot = MAX(in->ballots[slot - in->m.first], own != NULL ? own->ballot : 0);
-
-		log_entry(n, g, slot, ballot, refbuf_new(in->entry[slot - in->m.first]));
-	}
+	for (uint64_t slot = a->first; slot <= a->last; slot++)
+		log_learned(n, g, slot, in->ballots[slot - in->m.first], in->entry[slot - in->m.first]);
 	turn_expect(n, g->id, a->token, g->last_end);
+}
+
+void group_learn(struct node *n, struct group *g, const struct msg_slot_entry *s)
+{
+	struct px_config c;
+	bool is_config = wire_config_of_entry(s->entry, s->slot, &c);
+
+	log_learned(n, g, s->slot, s->ballot, s->entry);
+	turn_expect(n, g->id, px_learned(&g->px, is_config ? &c : NULL, &n->actions), g->last_end);
+	group_act(n, g, NULL);
 }
 
 static void on_chosen(struct node *n, struct group *g, uint64_t last)

@@ -14,8 +14,6 @@
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
-#define STRANDED_LEASES 5 /* without a leader; several elections would have ended by then */
-
 static const struct px_member *member(const struct px_config *c, uint32_t replica)
 {
 	for (uint32_t i = 0; i < c->n; i++)

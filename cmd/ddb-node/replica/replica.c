@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "data/by_id.h"
+#include "replica/repair/catch_up.h"
 #include "replica/replica_impl.h"
 #include "replica/rows/apply.h"
 #include "store/change_log_id.h"
@@ -334,6 +335,7 @@ void replica_tick_group(struct node *n, struct group *g)
 		            g->meta.applied); /* only members that are away lag, and sum_memory will not see g */
 	reply_expire(n, g);
 	log_replica_if_stranded(n, g);
+	catch_up_tick(n, g);
 	if ((g->chosen > g->submitted.slot && (!group_is_rowless(g) || group_is_log_only(g))) || g->batch != NULL ||
 	    g->repair != NULL || px_wants_flush(&g->px))
 		turn_changed(n, g);

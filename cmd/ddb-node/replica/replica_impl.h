@@ -22,6 +22,7 @@
 #define REPLICA_LEFT_MAX 4096         /* groups that the node has left whose promises are kept one by one */
 #define REPLICA_PAGE_SLOTS 1024       /* entries in one replication message */
 #define REPLICA_PAGE_BYTES (1u << 20) /* of entries in one replication message; the first entry may exceed it */
+#define STRANDED_LEASES 5             /* without a leader; several elections would have ended by then */
 #define SNAP_PATIENCE_US 3000000u     /* either end gives a transfer up if the other is silent for this long */
 #define MARKS_STARTS_MAX 128          /* of its own that a node remembers */
 #define MARKS_STARTS_TOLD 4           /* of these, in its mark */
@@ -210,6 +211,7 @@ struct group {
 	struct log_only *log_only;
 	uint64_t log_wanted;    /* when a log replica first asked us where its log begins */
 	uint64_t asked;         /* when a snapshot was last asked for */
+	uint64_t catch_up_at;   /* when catch_up_tick may ask again */
 	uint32_t asks;          /* how often; selects the source to ask next */
 	struct store_meta meta; /* as last reported by the store */
 	struct batch *batch;    /* the next batch for the store (rows/apply.c); NULL: none */
@@ -505,6 +507,8 @@ void group_set_table(struct node *n, struct group *g, uint64_t table);
 void group_start(struct node *n, struct group *g, struct px_start *start);
 void group_free(struct node *n, struct group *g);
 void group_act(struct node *n, struct group *g, const struct inbound *in); /* carries out n->actions */
+/* Log the chosen entry that follows g->chosen, which another replica has sent.  g must not lead or campaign. */
+void group_learn(struct node *n, struct group *g, const struct msg_slot_entry *s);
 /* Append the group's description to the WAL, as a record of the kind GROUP, STATE or INSTALLED. */
 void group_describe(struct node *n, struct group *g, uint8_t kind, uint64_t slot);
 /* Appends an INSTALLED record, which voids the entries up to the slot.  c is a configuration that is chosen. */

@@ -9,6 +9,7 @@
 
 #include <sys/param.h>
 
+#include "replica/repair/catch_up.h"
 #include "replica/repair/sources.h"
 #include "replica/replica_impl.h"
 
@@ -241,6 +242,8 @@ void log_fetch_on_part(struct node *n, struct bytes body)
 	if (!msg_get_entries_part(body, &m, MSG_VERSION) || m.to != n->self || m.base == 0)
 		return;
 	g = replica_find(n, m.group);
+	if (g != NULL)
+		catch_up_on_part(n, g, &m);
 	if (g == NULL || g->log_fetch.step == LOG_FETCH_IDLE || m.before != frontier_of(g))
 		return;
 	f = &g->log_fetch;
