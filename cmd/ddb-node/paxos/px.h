@@ -379,8 +379,8 @@ void px_extended(struct px *px, uint64_t base); /* the log has the chosen entrie
 /* The entries that this replica has accepted, up to slot, have proved to be the chosen ones.  It must not lead. */
 void px_proved(struct px *px, uint64_t slot, struct px_actions *out);
 /*
- * The caller has logged the chosen entry of the slot after `committed`, which it has from another replica.  config: that
- * entry, if it is a configuration; else NULL.  Returns the token of the record.  The replica must not lead.
+ * The caller has logged the chosen entry of the slot after `committed`, which it has from another replica.  config:
+ * that entry, if it is a configuration; else NULL.  Returns the token of the record.  The replica must not lead.
  */
 uint64_t px_learned(struct px *px, const struct px_config *config, struct px_actions *out);
 

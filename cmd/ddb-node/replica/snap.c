@@ -261,8 +261,8 @@ static bool load_entries_after(struct node *n, struct group *g, uint64_t slot)
 }
 
 /*
- * A snapshot of a slot that we do not know to be chosen replaces our log.  If it has holes, that log may be the last one
- * that brings an older copy of their rows up to date.  If the sender's log continues ours, we can catch up first.
+ * A snapshot of a slot that we do not know to be chosen replaces our log.  If it has holes, that log may be the last
+ * one that brings an older copy of their rows up to date.  If the sender's log continues ours, we catch up first.
  */
 static bool is_premature(const struct node *n, const struct group *g, const struct msg_snap_rows *m)
 {

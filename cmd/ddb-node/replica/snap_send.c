@@ -286,8 +286,8 @@ void snap_send_on_want(struct node *n, struct bytes body)
 }
 
 /*
- * A silent transfer gets another chunk, even an empty one.  If our disk is slow, that keeps the receiver from giving up.
- * If the receiver has restarted or has missed a chunk, it rejects this one, and the next transfer can begin at once.
+ * A silent transfer gets another chunk, even an empty one.  If our disk is slow, that keeps the receiver from giving
+ * up.  If the receiver has restarted or has missed a chunk, it rejects this one, and the next transfer begins at once.
  */
 void snap_send_tick(struct node *n)
 {
