@@ -320,6 +320,7 @@ static bool recode(struct translation *t, unsigned type, struct bytes body, stru
 	CHANGED(10, relay_report,  rule_relay_report(t, &m))
 	CHANGED(10, relay_sync,    translate_list(t, MSG_relay_report, &m.reports))
 	CHANGED(11, repair_ask,    NO_RULE)
+	CHANGED(11, repair_told,   NO_RULE)
 	CHANGED(10, scan,          m.no_pause = t->encoded == MSG_VERSION_MIN)
 	CHANGED(10, search_found,  rule_behind(t, RESULT_NOT_LEADER, &m.result, &m.text, &m.slot))
 	CHANGED(11, snap_rows,     NO_RULE)
