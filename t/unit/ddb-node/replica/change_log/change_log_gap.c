@@ -428,9 +428,20 @@ TEST(a_former_member_that_is_behind_does_not_delay_the_report_of_a_loss)
 {
 	start_with_former_member();
 	damage_segment(0);
+	trim_logs(); /* so that it stays behind */
 	boot(&w.peer[2]);
 	poll_for(8, 3);
 	check_stories(2, "0-19 lost 30-39", MSG_HISTORY_LOST);
+	stop();
+}
+
+TEST(a_former_member_that_catches_up_makes_the_records_that_all_members_have_lost)
+{
+	start_with_former_member();
+	damage_segment(0);
+	boot(&w.peer[2]);
+	poll_for(8, 3);
+	check_stories(2, "0-39", MSG_HISTORY_WHOLE);
 	stop();
 }
 
@@ -731,4 +742,5 @@ CHECK_MAIN(X(below_level_11_only_an_unfinished_copy_has_a_reach_and_a_power_cut_
            X(a_former_member_that_is_behind_does_not_delay_the_report_of_a_loss)
            X(a_replica_without_rows_gives_its_records)
            X(an_entry_whose_old_image_is_lost_leaves_a_gap_of_its_own)
-           X(two_replicas_that_lack_the_same_old_image_do_not_wait_for_each_other))
+           X(two_replicas_that_lack_the_same_old_image_do_not_wait_for_each_other)
+           X(a_former_member_that_catches_up_makes_the_records_that_all_members_have_lost))
