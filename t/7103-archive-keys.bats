@@ -218,7 +218,7 @@ scratch_of() { # COMMAND...
 
 # bats test_tags=long
 @test "archive keys: without a key nothing is repaired, pruned or rewritten, and damage is not hidden" {
-	local before command segment
+	local before command seed segment
 	cluster_start
 	three_keys
 	ddb-archive snapshot music
@@ -226,11 +226,16 @@ scratch_of() { # COMMAND...
 	sed -i 2d "$DDB_HOME/archive.key"
 	assert_equal "$(states)" 'current plain missing'
 	before=$(objects -exec sha256sum {} + | grep -E '/(log|snap|def|backup)/' | sort)
-	for command in verify 'mend --backups' 'drill --seed 1' 'cat music'; do
+	for command in verify 'mend --backups' 'cat music'; do
 		# shellcheck disable=SC2086
 		run -5 ddb-archive $command
 		refute_output --regexp 'damaged|lost'
 	done
+	for seed in {1..100}; do # a drill succeeds if it chooses a time that needs no object under that key
+		ddb-archive drill --seed "$seed" 2>/dev/null || break
+	done
+	run -5 ddb-archive drill --seed "$seed"
+	refute_output --regexp 'damaged|lost'
 	assert_no_output comm -23 - <(objects -exec sha256sum {} + | sort) <<<"${before:?}"
 	run -5 ddb-archive key --rewrite
 	assert_output --partial "the key $OLD, which $DDB_HOME/archive.key lacks"
