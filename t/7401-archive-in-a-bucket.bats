@@ -56,6 +56,15 @@ is_followed() {
 	repo list | grep -E '(^|\s)[0-9a-f]{32}/reach/'
 }
 
+# The agent replaces its serial object now and then, so the one in an earlier listing may not be the last.
+delete_serials() {
+	local name
+	for name in $(repo list | grep -oE '[0-9a-f]{32}/serial/[^[:space:]]+'); do
+		repo delete "$name"
+	done
+	ddb status -q 2>&1 | grep -q 'the archive has vanished'
+}
+
 @test "archive: a bucket that is emptied is a trouble, and is filled anew" {
 	local name
 	ddb up -d --port 0 >/dev/null
@@ -65,9 +74,11 @@ is_followed() {
 	echo "archive s3://test/emptied endpoint http://127.0.0.1:$(<"$S3/port") path-style" >>"$DDB_HOME/cluster"
 	ddb up -d --port 0 >/dev/null
 	wait_for is_followed
-	for name in $(repo list | grep -oE '[0-9a-f]{32}/[^[:space:]]+'); do
+	wait_for eval 'repo list | grep /serial/'
+	for name in $(repo list | grep -oE '[0-9a-f]{32}/[^[:space:]]+' | grep -v /serial/); do
 		repo delete "$name"
 	done
+	wait_for delete_serials
 	wait_for has_begun things
 	wait_for eval '! ddb status -q'
 	run -1 ddb status -q
