@@ -1,4 +1,6 @@
 /* cmd/ddb-autoadmin/catalogue/catalogue.c and loader.c in a cluster with the most nodes that it can have. */
+#include <assert.h>
+
 #include "home/cluster.h"
 #define FAKE_NODES_MAX CLUSTER_NODES_MAX
 
@@ -43,7 +45,7 @@ static size_t scan_with_leader(uint32_t leader)
 	for (; outcome == RESULT_COUNT; asked++) {
 		const struct fake_call *c = fake_call_of(&host, MSG_scan);
 
-		CHECK(c != NULL);
+		assert(c != NULL);
 		FAKE_ANSWER(&host, c, page, .result = c->peer == leader ? RESULT_OK : RESULT_NO_GROUP);
 		if (outcome == RESULT_COUNT)
 			fake_pass(&host, catalogue_tick_at(a) - host.now);

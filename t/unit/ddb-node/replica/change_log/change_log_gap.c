@@ -47,8 +47,11 @@ TEST(a_hole_costs_only_the_records_that_are_really_missing)
 	put_numbers(20, 25);
 	run(1000000);
 	CHECK(strstr(story(1), "lost") != NULL);
-	for (const struct read *r = NULL; r == NULL || r->page.more; got += r->n) {
-		r = ask(1, &q);
+	for (bool more = true; more;) {
+		const struct read *r = ask(1, &q);
+
+		got += r->n;
+		more = r->page.more;
 		q.after_time = r->page.next_time;
 		q.after_n = r->page.next_n;
 	}
