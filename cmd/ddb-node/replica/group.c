@@ -431,7 +431,7 @@ static void run_action(struct node *n, struct group *g, const struct px_action *
 		n->env.changed(n->env.ctx, g->id);
 		break;
 	case PX_DO_SNAPSHOT:
-		if (g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
+		if (group_leads_or_campaigns(g))
 			snap_send_offer(n, g, a->replica);
 		else
 			snap_ask_next(n, g, a->replica);

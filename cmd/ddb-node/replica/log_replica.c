@@ -162,8 +162,7 @@ void log_replica_on_want(struct node *n, struct bytes body)
 	 * Answer any member: it may have become a storage replica before its log began, and learns that from the log.
 	 * A candidate answers, too: it may need this replica's vote to become the leader.
 	 */
-	leads = (g->px.state == PX_LEADER || g->px.state == PX_PREPARING) &&
-	        px_is_member(&g->px.config[g->px.nconfig - 1], m.from);
+	leads = group_leads_or_campaigns(g) && px_is_member(&g->px.config[g->px.nconfig - 1], m.from);
 	if (m.begun && (m.enough == 0 || g->checkpointed < m.enough))
 		log_trim_checkpoint(n, g); /* so that the log replica can trim more after its next question */
 	if (m.begun)

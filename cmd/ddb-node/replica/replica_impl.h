@@ -716,4 +716,10 @@ void snap_durable(struct node *n);               /* more of the log is durable *
 void snap_installed(struct node *n, struct group *g, const struct store_meta *meta);
 void snap_forget_rows(struct group *g); /* free what was noted of the rows received */
 
+/* An inquiry is not a campaign, because it changes no promise. */
+static inline bool group_leads_or_campaigns(const struct group *g)
+{
+	return g->px.state == PX_LEADER || g->px.state == PX_PREPARING;
+}
+
 #endif

@@ -114,7 +114,7 @@ static void stop_install(struct node *n, struct group *g)
 /* Does this chunk belong to the transfer under way, or may it begin a new one? */
 static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_rows *m)
 {
-	if (g->state.phase == PHASE_INSTALLING || g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
+	if (g->state.phase == PHASE_INSTALLING || group_leads_or_campaigns(g))
 		return false;
 	if (m->seq > 0)
 		return g->install.transfer == m->transfer && g->install.from == m->from && g->install.seq == m->seq;

@@ -14,7 +14,7 @@
 /* An empty replica that has joined later is a matter for log_replica_if_stranded. */
 static bool may_catch_up(const struct node *n, const struct group *g)
 {
-	return (g->px.state == PX_FOLLOWER || g->px.state == PX_INQUIRING) && group_votes(g) && !group_is_rowless(g) &&
+	return !group_leads_or_campaigns(g) && group_votes(g) && !group_is_rowless(g) &&
 	       n->now >= MAX(n->started, g->px.leader_seen) + STRANDED_LEASES * n->opt.lease_us &&
 	       !px_lease_stands(&g->px, n->now) && px_is_member(&g->config, n->self) &&
 	       (glog_top(&g->log) > 0 || g->config.slot == 0) && !wal_full(n->wal);

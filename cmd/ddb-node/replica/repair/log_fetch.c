@@ -43,7 +43,7 @@ bool log_fetch_learn(struct node *n, struct group *g, uint64_t slot, uint64_t or
 	struct bytes raw;
 	uint64_t at = slot;
 
-	if (slot <= g->chosen || log_replica_waits(g) || g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
+	if (slot <= g->chosen || log_replica_waits(g) || group_leads_or_campaigns(g))
 		return false;
 	while (at > g->chosen && read_chosen(n, g, at, &origin, &scratch, &raw))
 		at--;
