@@ -31,7 +31,8 @@ struct snap_out {
 	bool done;
 	bool gentle;      /* throttled, for a replica that is no member yet: one small chunk at a time */
 	uint32_t allowed; /* if so: the chunks that it may still send in this tick */
-	uint64_t heard, probed;
+	uint64_t heard;
+	uint64_t probed; /* when we last sent a chunk because the receiver was silent */
 };
 
 static void end_out(struct node *n, struct snap_out *s)

@@ -132,7 +132,10 @@ bool repair_met(struct node *n, uint64_t store)
 	return false;
 }
 
-/* Most repairs end before a transfer of leadership would pay.  Rows that were lost are missing on every member. */
+/*
+ * Most repairs end before a transfer of leadership would pay.  It never helps with rows that counted as lost, because
+ * every member lacks these.
+ */
 static void relieve_requests(struct node *n, struct group *g)
 {
 	struct repair *r = g->repair;

@@ -236,8 +236,9 @@ bool repair_holds_entries(const struct node *n, const struct group *g)
 }
 
 /*
- * The child of a split can use neither the log of its parent nor the parent's older copies.  So holes are filled first,
- * unless no source has the rows, or the patch is of a later slot.
+ * The child of a split can use neither the log of its parent nor the parent's older copies.  So a replica fills its
+ * holes before it applies a split.  It does not wait if no source has the rows, or if the source has already applied
+ * the split, because the replica must reach the source's slot to use its rows.
  */
 bool repair_holds_split(const struct node *n, const struct group *g)
 {

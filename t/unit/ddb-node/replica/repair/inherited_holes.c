@@ -271,7 +271,7 @@ TEST(a_replica_without_a_leader_learns_from_its_source_which_entries_are_chosen)
 	stop();
 }
 
-/* Node 4 is named as a source, and does not respond.  So the leader no longer counts the rows as lost; the others do. */
+/* Node 4 is named as a source, and does not respond.  So the leader seeks the rows, which the others count as lost. */
 TEST(a_leader_that_seeks_lost_rows_again_keeps_its_leadership)
 {
 	begin(4);
