@@ -332,6 +332,7 @@ void net_carrier_expire(struct net *n, uint64_t now_ms);
 void net_silence_start(struct net *n);         /* a watched connection has opened, or has got a request */
 void net_silence_received(struct net_conn *c); /* bytes have come */
 void net_silence_pong(struct net_conn *c);
+bool net_silence_is_lively(const struct net_conn *c); /* bytes have come within the time that a ping may take */
 
 /* net_detour.c */
 void net_detour_set(struct net *n, char *const *addrs, size_t addrs_n, size_t nodes_n);
@@ -340,6 +341,8 @@ const char *net_detour_listed(const struct net *n, struct bytes addr); /* the sa
 struct net_detour *net_detour_dial(struct net *n, const char *to, const char *node, int *fd);
 const char *net_detour_carrier(const struct net_detour *d); /* that node */
 uint64_t net_detour_carried_ms(const struct net_detour *d); /* when it took the detour on; 0: not yet */
+/* The detoured connection to addr whose way this process would offer to the asker; NULL if it would dial directly. */
+const struct net_conn *net_detour_onward(const struct net_conn *asker, const char *addr);
 /* A frame for the detour that c carries, or is to carry. */
 void net_detour_frame(struct net_conn *c, const struct net_frame *f);
 void net_detour_free(struct net_detour *d); /* NULL is harmless */

@@ -7,6 +7,9 @@
  * Both detours do the same: they pass the bytes of a socket on in frames, and those of frames on to the socket.  So the
  * connection at either end is an ordinary one.  Each side has at most WINDOW_BYTES on the way that the other has not
  * passed on yet, which bounds the carrier's memory.
+ *
+ * A carrier whose own link to the target is broken dials a second detour in place of the socket to the target.  It does
+ * not do so for another node.  The second carrier is always asked by a node, so there is no third one, and no circle.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -27,7 +30,8 @@ struct net_detour {
 	struct net_peer *carrier; /* on the dialling side; else NULL */
 	struct net_conn *conn;    /* that has the frames; NULL: not yet, or no longer */
 	int fd, events;
-	struct net_addr addr; /* on the carrier: the target */
+	struct net_addr addr;      /* on the carrier: the target */
+	struct net_detour *onward; /* on the carrier: owned, if fd leads to a second carrier; else NULL */
 	struct net_timer look_up;
 	struct buf out;     /* for the socket */
 	size_t unconfirmed; /* bytes sent in frames, and not reported as taken */
@@ -183,6 +187,7 @@ void net_detour_free(struct net_detour *d)
 	if (d == NULL)
 		return;
 	net_hangup(d->carrier);
+	net_detour_free(d->onward);
 	net_unset_timer(d->net, &d->look_up);
 	net_addr_fini(&d->addr);
 	buf_fini(&d->out);
@@ -267,18 +272,47 @@ static void connect_target(struct net_timer *t)
 	}
 }
 
+const struct net_conn *net_detour_onward(const struct net_conn *asker, const char *addr)
+{
+	const struct net_host *h = net_host_find(asker->net, addr);
+	const struct net_instance *to;
+
+	if (h == NULL || asker->role == NET_NODE)
+		return NULL;
+	LIST_FOREACH(to, &h->instances, host_link)
+		if (strcmp(to->addr.text, addr) == 0 && !to->peer->auxiliary)
+			return net_way_working(to, NET_DIRECT) == NULL ? net_way_working(to, NET_DETOURED) : NULL;
+	return NULL;
+}
+
+static void connect_onward(struct net_detour *d, const char *node)
+{
+	int fd;
+
+	d->onward = net_detour_dial(d->net, d->to, node, &fd);
+	if (d->onward == NULL) {
+		end(d);
+		return;
+	}
+	set_socket(d, fd);
+	go_on(d);
+}
+
 /* An unknown address is no offence: the cluster files of two hosts may differ for a while. */
 static void begin_carrying(struct net_conn *c, struct bytes to)
 {
 	struct net_detour *d = detour_new(c->net, to);
+	const struct net_conn *own = net_detour_onward(c, d->to);
 
 	c->detour = d;
 	c->stream.heeds_reset = true; /* after a hang, pass nothing on that the other side has given up */
 	d->conn = c;
-	if (net_detour_listed(c->net, to) != NULL && net_addr_init_lazily(&d->addr, d->to) == 0)
-		connect_target(&d->look_up);
-	else
+	if (net_detour_listed(c->net, to) == NULL || net_addr_init_lazily(&d->addr, d->to) != 0)
 		end(d);
+	else if (own != NULL)
+		connect_onward(d, net_detour_carrier(own->detour));
+	else
+		connect_target(&d->look_up);
 }
 
 /* --- both */

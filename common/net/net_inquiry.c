@@ -80,21 +80,29 @@ void net_inquiry_expire(struct net *n, uint64_t now_ms)
 
 /* --- answers */
 
+static void send_reached(struct net *n, uint64_t conn, const struct msg_reached *m)
+{
+	struct buf *b = net_answer(n, conn, 0, MSG_reached);
+
+	if (b == NULL)
+		return;
+	msg_put_reached(b, m, MSG_VERSION);
+	net_answered(n, conn);
+}
+
 static void tell_asker(const struct net_inquiry *q, const struct asker *a)
 {
 	const struct net_host *h = net_host_find(q->net, q->addr.text);
 	const struct msg_reached m = { bytes_str(q->addr.text), a->turn, a->asked_ms, q->knock->rtt_us,
 		                       h == NULL || net_path_is_reliable(&h->path, clock_ms()) };
 	struct net_instance *to;
-	struct buf *b;
 
 	if (a->conn == 0 && h != NULL) {
 		LIST_FOREACH(to, &h->instances, host_link)
 			if (strcmp(to->addr.text, q->addr.text) == 0)
 				net_way_reached(to, a->asked_ms);
-	} else if ((b = net_answer(q->net, a->conn, 0, MSG_reached)) != NULL) {
-		msg_put_reached(b, &m, MSG_VERSION);
-		net_answered(q->net, a->conn);
+	} else {
+		send_reached(q->net, a->conn, &m);
 	}
 }
 
@@ -173,6 +181,20 @@ void net_inquiry_begin(const struct net_instance *to)
 	inquire(to->peer->net, to->addr.text, (struct asker){ .asked_ms = clock_ms() });
 }
 
+/*
+ * A knock cannot take a detour.  If this process has only a detour to the address, recent bytes on it are the evidence
+ * instead: the process there has sent them after the ping that the asker is still waiting for.
+ */
+static void answer_question(struct net_conn *c, const char *addr, const struct msg_reach *m)
+{
+	const struct net_conn *own = net_detour_onward(c, addr);
+
+	if (own != NULL && net_silence_is_lively(own))
+		send_reached(c->net, c->id, &(struct msg_reached){ m->addr, m->turn, m->asked_ms, .reliable = false });
+	else
+		inquire(c->net, addr, (struct asker){ c->id, m->turn, m->asked_ms, 0 });
+}
+
 void net_inquiry_asked(struct net_conn *c, struct bytes body)
 {
 	struct msg_reach m;
@@ -181,5 +203,5 @@ void net_inquiry_asked(struct net_conn *c, struct bytes body)
 	if (!msg_get_reach(body, &m, MSG_VERSION))
 		net_link_break(c, 0, "malformed reach");
 	else if ((addr = net_detour_listed(c->net, m.addr)) != NULL)
-		inquire(c->net, addr, (struct asker){ c->id, m.turn, m.asked_ms, 0 });
+		answer_question(c, addr, &m);
 }

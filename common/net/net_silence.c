@@ -56,6 +56,11 @@ void net_silence_received(struct net_conn *c)
 	}
 }
 
+bool net_silence_is_lively(const struct net_conn *c)
+{
+	return c->quiet_ticks < PING_TICKS;
+}
+
 static bool is_pinged_idle(const struct net_conn *c)
 {
 	return c->instance->addr.path == NULL || c->peer->reported_as != NULL;

@@ -314,6 +314,62 @@ TEST(a_carrier_that_hangs_is_passed_over)
 	end();
 }
 
+/* Server 2 has a detour to server 0 through server 1.  Returns its peer. */
+static struct net_peer *begin_with_line(void)
+{
+	struct net_peer *far;
+
+	begin(true);
+	t.is_line = true;
+	allow_detours(&t.client, 3);
+	allow_detours(&t.server[2], 2);
+	allow_detours(&t.server[1], 1);
+	t.running = &t.server[2];
+	far = net_dial(t.server[2].net, t.server[0].addr, NULL, NULL);
+	net_watch(far);
+	t.running = &t.client;
+	UNTIL(net_is_up(far));
+	CHECK(far->conn->detour != NULL);
+	return far;
+}
+
+/* As a node's heartbeats do. */
+static bool keeps_lively(struct net_peer *far)
+{
+	if (net_is_up(far) && far->conn->quiet_ticks > 0 && net_link_begin(far->conn, 0, MSG_ping) != NULL)
+		net_link_end(far->conn);
+	return true;
+}
+
+TEST(a_carrier_that_has_only_a_detour_passes_the_connection_on)
+{
+	struct net_peer *far = begin_with_line();
+	struct ask large;
+
+	dial_servers(1, NET_STAY);
+	UNTIL(keeps_lively(far) && is_detoured());
+	CHECK_INT(current(), 0);
+	CHECK_STR(net_detour_carrier(t.peer->conn->detour), t.server[2].addr);
+	request(&large, 3 << 20, false);
+	UNTIL(large.times == 1);
+	CHECK(large.outcome == NET_ANSWERED && large.bytes == 3 << 20);
+	CHECK(t.server[0].got == 1 && t.server[1].got == 0 && t.server[2].got == 0);
+	end_process(&t.server[1]);
+	UNTIL(!net_is_up(t.peer));
+	end();
+}
+
+TEST(a_second_carrier_is_not_offered_to_a_node)
+{
+	struct net_peer *far = begin_with_line();
+	struct net_conn asker = { .net = t.server[2].net, .role = NET_ROUTER };
+
+	CHECK(net_detour_onward(&asker, t.server[0].addr) == far->conn);
+	asker.role = NET_NODE;
+	CHECK(net_detour_onward(&asker, t.server[0].addr) == NULL);
+	end();
+}
+
 /* Server 0 is dead, and the client is connected to the two others. */
 static void begin_with_carriers(struct net_peer *node[SERVERS])
 {
@@ -523,6 +579,7 @@ CHECK_MAIN(
 	X(an_instance_that_hangs_is_awaited_only_in_the_first_round_of_standbys)
 	X(a_doubted_instance_serves_until_another_is_reached) X(a_peer_that_hangs_is_told_from_one_that_is_dead)
 	X(a_broken_link_is_noticed_while_idle_and_a_node_carries_the_connection) X(a_carrier_that_hangs_is_passed_over)
+	X(a_carrier_that_has_only_a_detour_passes_the_connection_on) X(a_second_carrier_is_not_offered_to_a_node)
 	X(targets_that_ask_in_turn_each_get_every_carrier) X(detours_do_not_get_rare_while_the_link_is_silent)
 	X(a_node_that_is_known_to_hang_is_no_carrier_until_it_wakes)
 	X(a_carrier_is_not_asked_again_while_it_works_on_a_detour) X(a_slow_carrier_gets_the_time_to_finish_a_detour)

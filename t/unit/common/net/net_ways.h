@@ -5,6 +5,7 @@
  */
 #include <arpa/inet.h>
 #include <assert.h>
+#include <errno.h>
 #include <netinet/tcp.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -38,16 +39,28 @@ static struct {
 	struct net_peer *peer;
 	int ups, downs;
 	struct in_addr leads_to[FDS]; /* the client's sockets */
+	bool is_line;                 /* each process reaches only the next: the client, and servers 2, 1 and 0 */
 	bool spoiled[FDS];            /* it has lost bytes */
 	struct in_addr cut;
 	size_t passing_bytes; /* a send of so many passes the cut */
 	uint32_t rtt_us;      /* what TCP says of the cut link; 0: the truth */
 } t;
 
+static inline bool is_beyond_next(const struct sockaddr_in *in)
+{
+	ptrdiff_t from = t.running == &t.client ? SERVERS : t.running - t.server;
+
+	return t.is_line && from > 0 && in->sin_family == AF_INET && in->sin_addr.s_addr != inet_addr(t.host[from - 1]);
+}
+
 int connect(int fd, __CONST_SOCKADDR_ARG to, socklen_t n)
 {
 	const struct sockaddr_in *in = to.__sockaddr_in__;
 
+	if (is_beyond_next(in)) {
+		errno = EHOSTUNREACH;
+		return -1;
+	}
 	t.spoiled[fd] = false;
 	t.leads_to[fd].s_addr = t.running == &t.client && in->sin_family == AF_INET ? in->sin_addr.s_addr : 0;
 	return (int)syscall(SYS_connect, fd, in, n);
