@@ -92,6 +92,34 @@ seen() { # JQ-FILTER: over the requests
 	[ "$(seen length)" -le 10 ]
 }
 
+restore_meets() { # SUMMARY: the first attempt has an unknown outcome, and the second finds a restore under way
+	local table='"TableName":"new","KeySchema":[{"AttributeName":"k","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"k","AttributeType":"S"}]'
+	answers '500 {}' '400 {"__type":"x#TableInUseException","message":"Table is being created or restored: new"}' \
+		"200 {\"Table\":{$table,\"TableStatus\":\"CREATING\",\"RestoreSummary\":$1}}" \
+		"200 {\"Table\":{$table,\"TableStatus\":\"ACTIVE\"}}"
+}
+
+@test "restore: a repeated request recognizes the restore that its first attempt has begun, and no other" {
+	local old=arn:aws:dynamodb:us-east-1:000000000000:table/old
+	restore_meets "{\"SourceTableArn\":\"$old\",\"RestoreDateTime\":1700000000}"
+	run -0 ddb restore old --as new
+	assert_output --partial 'table new is restored from table old, as of 2023-11-14'
+	restore_meets "{\"SourceTableArn\":\"$old\",\"RestoreDateTime\":1700000000}"
+	run -0 ddb restore old --as new --to-time 1700000000
+	restore_meets "{\"SourceBackupArn\":\"$old/backup/1\"}"
+	run -0 ddb restore "$old/backup/1" --as new
+
+	restore_meets "{\"SourceTableArn\":\"$old\",\"RestoreDateTime\":1700000000}"
+	run -4 ddb restore old --as new --to-time 1700000005
+	assert_output --partial 'TableInUseException: Table is being created or restored: new (a write may have happened)'
+	restore_meets "{\"SourceTableArn\":\"${old}er\"}"
+	run -4 ddb restore old --as new
+	assert_output --partial TableInUseException
+	restore_meets "{\"SourceBackupArn\":\"$old/backup/2\",\"SourceTableArn\":\"$old\"}"
+	run -4 ddb restore old --as new
+	assert_output --partial TableInUseException
+}
+
 # bats test_tags=long
 @test "call: an attempt that the timeout cuts short does not hide the server's reason" {
 	answers '400 {"__type":"x#ThrottlingException","message":"slow"}' hang

@@ -434,12 +434,17 @@ int client_call(struct client *c, const char *op, struct bytes body, struct clie
 	return a->status;
 }
 
-/* A repeated write may fail its condition, or miss an attribute, because its first attempt was carried out. */
+/* A repeated write may be rejected with one of these errors because its first attempt was carried out. */
 static bool may_have_met_itself(const struct client_answer *a)
 {
-	return a->repeated &&
-	       (strcmp(a->type, "ConditionalCheckFailedException") == 0 ||
-	        strcmp(a->type, "DuplicateItemException") == 0 || strcmp(a->type, "ValidationException") == 0);
+	static const char *const types[] = { "ConditionalCheckFailedException", "DuplicateItemException",
+		                             "TableAlreadyExistsException", "TableInUseException",
+		                             "ValidationException" };
+
+	for (size_t i = 0; a->repeated && i < ARRAY_LEN(types); i++)
+		if (strcmp(a->type, types[i]) == 0)
+			return true;
+	return false;
 }
 
 int client_exit(const struct client_answer *a)

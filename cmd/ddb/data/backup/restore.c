@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "base/timestamp.h"
 #include "base/wait.h"
 #include "client/client_error.h"
@@ -14,13 +15,54 @@
 
 #define STALLED_MS 30000 /* warn when a restore makes no progress for this long */
 
+/* source: the ARN of a backup, or the name of a table.  us: 0 if no time was asked for. */
+static bool is_summary_of(struct bytes summary, const char *source, uint64_t us)
+{
+	char *table = json_member_text(summary, "SourceTableArn"), seconds[40] = "";
+	const char *slash = table != NULL ? strrchr(table, '/') : NULL;
+	bool is_same_table = slash != NULL && strcmp(slash + 1, source) == 0;
+	double later_us;
+	struct bytes backup;
+
+	free(table);
+	if (json_member(summary, "SourceBackupArn", &backup))
+		return json_member_is(summary, "SourceBackupArn", source);
+	text_to_string(text_cut(json_member_find(summary, BYTES_LIT("RestoreDateTime")), sizeof seconds - 1), seconds,
+	               sizeof seconds);
+	later_us = strtod(seconds, NULL) * 1e6 - (double)us;
+	return is_same_table && (us == 0 || (later_us > -1e6 && later_us < 1e6));
+}
+
+/*
+ * Sends the request that has been written, and returns the HTTP status.  A request that is repeated after an unknown
+ * outcome is rejected if the first one was carried out.  If the new table is then being restored from the same source,
+ * its description replaces the rejection as the response.
+ */
+static int request_restore(struct data *d, const char *op, const char *source, const char *as, uint64_t us)
+{
+	struct client_answer rejection;
+	struct bytes table;
+
+	if (data_try(d, op) == 200 || !d->answer.repeated || strcmp(d->answer.type, "TableInUseException") != 0)
+		return d->answer.status;
+	rejection = d->answer;
+	data_begin(d);
+	json_put_str(&d->w, "TableName", as);
+	if (data_try(d, "DescribeTable") == 200 && json_member(buf_view(&d->answer.body), "Table", &table) &&
+	    is_summary_of(json_member_find(table, BYTES_LIT("RestoreSummary")), source, us))
+		return d->answer.status;
+	rejection.body = d->answer.body;
+	d->answer = rejection;
+	return d->answer.status;
+}
+
 static int from_backup(struct data *d, const char *arn, const char *as)
 {
 	d->table = NULL;
 	data_begin(d);
 	json_put_str(&d->w, "BackupArn", arn);
 	json_put_str(&d->w, "TargetTableName", as);
-	return data_call(d, "RestoreTableFromBackup");
+	return request_restore(d, "RestoreTableFromBackup", arn, as, 0) == 200 ? 0 : data_fail(d);
 }
 
 /* Returns the HTTP status. */
@@ -35,7 +77,7 @@ static int to_time(struct data *d, const char *source, const char *as, uint64_t 
 	} else {
 		json_put_double(&d->w, "RestoreDateTime", (double)us / 1e6, 3);
 	}
-	return data_try(d, "RestoreTableToPointInTime");
+	return request_restore(d, "RestoreTableToPointInTime", source, as, us);
 }
 
 /* why, code: the reason to look for a backup, and the exit code if there is none. */
@@ -80,7 +122,8 @@ static void put_restore_source(struct buf *out, struct bytes answer, const char 
 	struct bytes table = BYTES_NONE, summary = BYTES_NONE, raw;
 	char *backup;
 
-	json_member(answer, "TableDescription", &table);
+	if (!json_member(answer, "TableDescription", &table))
+		json_member(answer, "Table", &table);
 	json_member(table, "RestoreSummary", &summary);
 	backup = json_member_text(summary, "SourceBackupArn");
 	buf_fmt(out, "from %s %s", backup != NULL || backup_is_arn(source) ? "the backup" : "table",
