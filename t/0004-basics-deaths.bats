@@ -98,6 +98,16 @@ judge() { # RECORD...
 	assert_output "$(printf 'unplanned death: %s (found in a log)\n' 'node-a SIGSEGV' 'router exit 9' 'ddb.service SIGABRT' 'ddb-node@b.service exit 9')"
 }
 
+@test "a search for leaks that was interrupted by a kill fails a test only if it has found something" {
+	run_tests 1 <<-'END'
+		|report() { printf '%s\n' '==ddb-memds==9==Unable to get registers from thread 8.' "$@" >"$TEST_DEATHS/report.ddb-memds.8"; }
+		|@test interrupted { report; }
+		|@test leak { report '==ddb-memds==8==ERROR: LeakSanitizer: detected memory leaks'; }
+	END
+	assert_equal "$(verdicts)" "$(printf '%s\n' 'ok interrupted' 'not ok leak')"
+	assert_output --partial 'report of a sanitizer: ddb-memds.8'
+}
+
 @test "a failed assertion is reported with its text" {
 	temp_dir
 	gcc -x c -o "$TEMP/ddb-wrong" - <<<$'#include <assert.h>\nint main(int argc, char **argv) { assert(argc == 7); }'

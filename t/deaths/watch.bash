@@ -34,16 +34,24 @@ deaths_end() {
 	rm -rf "$DEATHS_OWNED"
 }
 
+# The search for leaks runs in a helper process.  If a daemon is killed during the search, that helper only says that the daemon's threads
+# are gone.  This is not a finding.  The journal decides whether the death itself was planned.
+has_finding() { # REPORT
+	[ ! -s "$1" ] || grep -qvE '==Unable to get registers from thread [0-9]+\.$' "$1"
+}
+
 # Prints the unplanned deaths and the reports of sanitizers since the last call, and fails if there are any.
 no_deaths() {
 	local status=0 report
 	awk -f "$DEATHS_SOURCE/judge.awk" "$TEST_DEATHS/journal" || status=1
 	for report in "$TEST_DEATHS"/report.*ddb*; do
 		[ -f "$report" ] || continue
-		echo "report of a sanitizer: ${report##*/report.}"
-		head -n 80 "$report"
+		if has_finding "$report"; then
+			echo "report of a sanitizer: ${report##*/report.}"
+			head -n 80 "$report"
+			status=1
+		fi
 		rm "$report"
-		status=1
 	done
 	return $status
 }
