@@ -197,19 +197,28 @@ static bool is_urgent(const struct node *n)
 	return replica_disk_full(n) || wal_has_unfit_segments(n->wal, &(uint64_t){ 0 });
 }
 
+/* A new description would be incomplete, or would hide an INSTALLED record from recovery. */
+static bool is_in_transition(const struct group *g)
+{
+	return g->state.phase != PHASE_RUNNING || (group_is_log_only(g) && g->log_only->end > 0);
+}
+
 /*
- * A former member never learns whether its last entries were chosen.  It may have to stay for long, so it appends them
- * again, and they hold back no segment.
+ * Some accepted entries can stay undecided for a long time.  A former member never learns whether its last entries were
+ * chosen.  A member may have entries of an earlier leader beyond the end of the present leader's log, and only new
+ * writes replace those.  Such entries are appended again, so that they hold back no segment.  That must not happen
+ * during a transition, because the new records would follow the one that declares these entries void.
  */
 static void move_undecided(struct node *n, struct group *g)
 {
-	if (!sources_is_non_member(n, g) || !group_votes(g) ||
-	    lowest_position(g, g->chosen + 1) >= wal_segment_begins(n->wal))
+	bool is_former = sources_is_non_member(n, g);
+
+	if (is_in_transition(g) || !group_votes(g) || lowest_position(g, g->chosen + 1) >= wal_segment_begins(n->wal))
 		return;
 	for (uint64_t slot = g->chosen + 1; slot <= glog_top(&g->log); slot++) {
 		struct glog_slot *s = glog_at(&g->log, slot);
 
-		if (s != NULL && s->entry != NULL)
+		if (s != NULL && s->entry != NULL && (is_former || s->ballot < g->px.promised))
 			s->position = group_append(n, g, WAL_SEGMENT_ENTRY, s->ballot, slot, refbuf_view(s->entry));
 	}
 }
@@ -287,12 +296,6 @@ static void checkpoint_ahead(struct node *n)
 	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;)
 		if (group_is_started(g) && log_trim_is_ahead(g))
 			log_trim_checkpoint(n, g);
-}
-
-/* A new description would be incomplete, or would hide an INSTALLED record from recovery. */
-static bool is_in_transition(const struct group *g)
-{
-	return g->state.phase != PHASE_RUNNING || (group_is_log_only(g) && g->log_only->end > 0);
 }
 
 /*

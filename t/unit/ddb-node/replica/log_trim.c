@@ -108,18 +108,17 @@ TEST(the_log_of_a_parent_stays_while_its_child_is_repaired)
 	stop();
 }
 
-TEST(an_undecided_entry_of_a_former_member_holds_back_no_segment)
+/* Node 3 accepts an entry in this ballot that is never decided.  non_members: what autoadmin tells the node. */
+static void check_undecided_entry_moves(uint64_t ballot, const char *non_members)
 {
 	struct buf entry = { 0 };
 	struct node *n;
 	uint64_t slot, position;
 
-	begin(3);
-	configure("12");
 	cut_off = 3;
 	slot = on(3)->chosen + 1;
 	entry_put_noop(&entry, on(3)->clock + 1);
-	position = group_append(up(3)->n, on(3), WAL_SEGMENT_ENTRY, on(3)->px.promised, slot, buf_view(&entry));
+	position = group_append(up(3)->n, on(3), WAL_SEGMENT_ENTRY, ballot, slot, buf_view(&entry));
 	run(SECONDS(1));
 	node_down(3);
 	boot(&w.peer[2]);
@@ -130,13 +129,27 @@ TEST(an_undecided_entry_of_a_former_member_holds_back_no_segment)
 		run(STEP_US);
 	}
 	n->opt.archive_us = 0;
-	run_polled(3, 3, "3");
+	run_polled(3, 3, non_members);
 	CHECK(wal_end(n->wal) - wal_bytes(n->wal) > position);
 	node_down(3);
 	boot(&w.peer[2]);
 	CHECK(glog_at(&on(3)->log, slot) != NULL && on(3)->chosen < slot);
+	CHECK_INT(glog_at(&on(3)->log, slot)->ballot, ballot);
 	buf_fini(&entry);
 	stop();
+}
+
+TEST(an_undecided_entry_of_a_former_member_holds_back_no_segment)
+{
+	begin(3);
+	configure("12");
+	check_undecided_entry_moves(on(3)->px.promised, "3");
+}
+
+TEST(an_undecided_entry_of_an_earlier_leader_holds_back_no_segment)
+{
+	begin(3);
+	check_undecided_entry_moves(on(3)->px.promised - 1, "");
 }
 
 /* Node 3 has never learned of its removal, and cannot use the newer rows of the members. */
@@ -239,4 +252,5 @@ CHECK_MAIN(X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
            X(a_log_replica_keeps_its_entries_while_the_storage_replicas_have_holes)
            X(the_log_of_a_parent_stays_while_its_child_is_repaired)
            X(a_restart_keeps_the_entries_that_were_fetched_for_a_repair)
+           X(an_undecided_entry_of_an_earlier_leader_holds_back_no_segment)
            X(an_undecided_entry_of_a_former_member_holds_back_no_segment))
