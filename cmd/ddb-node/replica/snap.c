@@ -111,7 +111,10 @@ static void stop_install(struct node *n, struct group *g)
 	snap_forget_rows(g);
 }
 
-/* Does this chunk belong to the transfer under way, or may it begin a new one? */
+/*
+ * Does this chunk belong to the transfer under way, or may it begin a new one?  A sender has at most one transfer to
+ * us, so one that begins another has given up the first.  Only a different sender must wait until that is overdue.
+ */
 static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_rows *m)
 {
 	if (g->state.phase == PHASE_INSTALLING || group_leads_or_campaigns(g))
@@ -119,7 +122,9 @@ static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_r
 	if (m->seq > 0)
 		return g->install.transfer == m->transfer && g->install.from == m->from && g->install.seq == m->seq;
 	if (g->install.transfer != 0) {
-		if (n->now - g->install.heard < SNAP_PATIENCE_US)
+		bool is_given_up = g->install.from == m->from && g->install.transfer != m->transfer;
+
+		if (!is_given_up && n->now - g->install.heard < SNAP_PATIENCE_US)
 			return false;
 		stop_install(n, g);
 	}

@@ -94,7 +94,16 @@ static enum fate lose_snapshots(const struct packet *p)
 	return p->type == MSG_snap_rows ? LOSE : DELIVER;
 }
 
-TEST(a_transfer_whose_chunks_were_lost_begins_again_early)
+static enum fate lose_later_chunks(const struct packet *p)
+{
+	struct msg_snap_rows m;
+
+	return p->type == MSG_snap_rows && msg_get_snap_rows((struct bytes){ p->body, p->n }, &m, MSG_VERSION) && m.seq > 0
+	               ? LOSE
+	               : DELIVER;
+}
+
+static void check_early_restart(enum fate (*fate)(const struct packet *p))
 {
 	struct group *g;
 	struct peer *from;
@@ -102,12 +111,14 @@ TEST(a_transfer_whose_chunks_were_lost_begins_again_early)
 	start(3);
 	node_down(3);
 	put("k", "a", NULL);
+	put("l", "a", NULL);
 	run(5000000);
 	from = leader(BASE);
+	from->n->opt.snapshot_bytes = 16;
 	g = replica_find(from->n, BASE);
 	glog_trim(&g->log, g->meta.applied + 1);
 	px_trimmed(&g->px, g->log.base);
-	w.fate = lose_snapshots;
+	w.fate = fate;
 	boot(&w.peer[2]);
 	for (unsigned i = 0; i < 5000 && from->n->metrics.snapshots_sent.v == 0; i++)
 		run(STEP_US);
@@ -117,6 +128,16 @@ TEST(a_transfer_whose_chunks_were_lost_begins_again_early)
 	run(SNAP_PATIENCE_US * 2 / 3);
 	CHECK_INT(up(3)->n->metrics.snapshots_got.v, 1);
 	stop();
+}
+
+TEST(a_transfer_whose_chunks_were_lost_begins_again_early)
+{
+	check_early_restart(lose_snapshots);
+}
+
+TEST(a_new_transfer_replaces_the_one_that_its_sender_has_given_up)
+{
+	check_early_restart(lose_later_chunks);
 }
 
 static uint64_t backlog_of(const struct peer *p)
@@ -183,4 +204,5 @@ TEST(it_waits_for_a_minute_at_most)
 CHECK_MAIN(X(the_sender_waits_for_a_slow_store_and_goes_on) X(it_waits_for_a_minute_at_most)
            X(the_only_replica_keeps_the_log_behind_a_snapshot_for_a_while)
            X(a_small_snapshot_gets_one_chunk_a_tick) X(a_larger_one_gets_more_up_to_a_limit)
+           X(a_new_transfer_replaces_the_one_that_its_sender_has_given_up)
            X(a_transfer_whose_chunks_were_lost_begins_again_early))
