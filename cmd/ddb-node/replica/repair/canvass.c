@@ -85,7 +85,11 @@ static void end_turn(struct canvass *c)
 	c->asked++;
 }
 
-/* The rows that our own store has retained are one more source, which we ask like any other. */
+/*
+ * The rows that our own store has retained are one more source, which we ask like any other.  So is a log replica,
+ * which may have rows if it was a storage replica before.  Whatever it responds, it stands in for a member that is
+ * away, so the range does not count as lost.
+ */
 bool canvass_fails(struct node *n, struct group *g, struct canvass *c)
 {
 	uint32_t others = sources_count(n, g), count = others + (!c->changes && store_retained(&n->store, g->id) > 0);
@@ -93,19 +97,20 @@ bool canvass_fails(struct node *n, struct group *g, struct canvass *c)
 	if (c->to.replica != 0 && n->now < c->due)
 		return false;
 	if (c->to.replica != 0) {
-		c->silent |= c->to.kind != SOURCE_GUESS;
+		c->silent |= c->to.kind != SOURCE_GUESS && c->to.role == PX_STORAGE;
 		c->unsure |= c->silent;
 		end_turn(c);
 	}
 	for (; c->asked < count; end_turn(c)) {
 		struct source s = c->source % count < others ? sources_at(n, g, c->source % count)
 		                                             : (struct source){ n->self, SOURCE_MEMBER, PX_STORAGE };
+		bool can_ask = sources_understands(n, s.replica, MSG_repair_ask);
 
-		if (s.role == PX_STORAGE && sources_understands(n, s.replica, MSG_repair_ask)) {
+		c->unsure |= s.kind != SOURCE_GUESS && (s.role != PX_STORAGE || !can_ask);
+		if (can_ask) {
 			ask_for_range(n, g, c, s);
 			return false;
 		}
-		c->unsure |= s.kind != SOURCE_GUESS; /* a log replica stands in for a member that is away */
 		if (s.role == PX_STORAGE && s.kind == SOURCE_MEMBER)
 			c->earlier = s.replica;
 	}

@@ -45,5 +45,23 @@ TEST(the_only_replica_has_no_source)
 	stop();
 }
 
-CHECK_MAIN(X(non_members_follow_the_members_and_no_node_is_listed_twice)
+TEST(a_log_replica_that_has_rows_repairs_the_storage_replicas)
+{
+	start(3);
+	put_items(0, 40, "old");
+	configure("12");
+	configure("123l");
+	CHECK(log_replica_named(on(1), 3) && on(3)->meta.applied > 0);
+	for (uint32_t id = 1; id <= 3; id++)
+		trim_log(id);
+	for (uint32_t id = 1; id <= 2; id++)
+		make_hole(id, LOW_KEYS);
+	run(SECONDS(10));
+	for (uint32_t id = 1; id <= 2; id++)
+		CHECK(up(id)->n->store.ops->holes(up(id)->n->store.ctx, BASE) == NULL);
+	stop();
+}
+
+CHECK_MAIN(X(a_log_replica_that_has_rows_repairs_the_storage_replicas)
+           X(non_members_follow_the_members_and_no_node_is_listed_twice)
            X(only_the_catalogue_asks_nodes_that_nobody_has_named) X(the_only_replica_has_no_source))
