@@ -207,13 +207,16 @@ static bool is_in_transition(const struct group *g)
  * Some accepted entries can stay undecided for a long time.  A former member never learns whether its last entries were
  * chosen.  A member may have entries of an earlier leader beyond the end of the present leader's log, and only new
  * writes replace those.  Such entries are appended again, so that they hold back no segment.  That must not happen
- * during a transition, because the new records would follow the one that declares these entries void.
+ * during a transition, because the new records would follow the one that declares these entries void.  Nor may
+ * it happen before the peers have greeted us: if this node runs from an older copy, the records would count as votes.
  */
 static void move_undecided(struct node *n, struct group *g)
 {
 	bool is_former = sources_is_non_member(n, g);
 
 	if (is_in_transition(g) || !group_votes(g) || lowest_position(g, g->chosen + 1) >= wal_segment_begins(n->wal))
+		return;
+	if (!marks_are_heard(n) || !marks_are_settled(n))
 		return;
 	for (uint64_t slot = g->chosen + 1; slot <= glog_top(&g->log); slot++) {
 		struct glog_slot *s = glog_at(&g->log, slot);

@@ -123,12 +123,18 @@ static void check_undecided_entry_moves(uint64_t ballot, const char *non_members
 	node_down(3);
 	boot(&w.peer[2]);
 	n = up(3)->n;
-	n->opt.trim_bytes = 1;
 	for (unsigned i = 0; i < 20000 && wal_segment_begins(n->wal) <= position; i++) {
 		replica_record(n, false);
 		run(STEP_US);
 	}
+	node_down(3);
+	boot(&w.peer[2]);
+	n = up(3)->n;
+	n->opt.trim_bytes = 1;
 	n->opt.archive_us = 0;
+	run_polled(4, 3, non_members);
+	CHECK(glog_at(&on(3)->log, slot)->position == position); /* a new record would count as a vote */
+	greet(1, 3);
 	run_polled(3, 3, non_members);
 	CHECK(wal_end(n->wal) - wal_bytes(n->wal) > position);
 	node_down(3);
