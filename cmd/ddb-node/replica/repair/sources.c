@@ -5,7 +5,7 @@
 
 #define NAMING_US 3000000u    /* autoadmin names a former member within this time */
 #define GREETING_US 30000000u /* the nodes that are up have greeted a new process by then */
-#define NAMED_MAX (2 * PX_MEMBERS_MAX + MSG_NON_MEMBERS_MAX)
+#define NAMED_MAX (2 * PX_MEMBERS_MAX + 1 + MSG_NON_MEMBERS_MAX)
 
 struct named { /* the sources that a configuration or autoadmin names */
 	struct source v[NAMED_MAX];
@@ -39,6 +39,7 @@ static void add_members(const struct node *n, struct named *named, const struct 
 
 /*
  * Returns the number of sources, and puts the one at `index` into *out if there is one.
+ * The leader is a member, even if we have missed the configuration that says so.
  * No autoadmin is active while the catalogue has no leader, so nobody could name its former members.  They are among
  * the nodes that have greeted this process.
  */
@@ -51,6 +52,7 @@ static uint32_t list_sources(const struct node *n, const struct group *g, uint32
 	add_members(n, &named, &g->config);
 	if (g->px.nconfig == 2)
 		add_members(n, &named, &g->px.config[1]);
+	add_source(n, &named, (struct source){ g->px.leader, SOURCE_MEMBER, PX_STORAGE });
 	for (size_t i = 0; i < g->non_members.n / sizeof(uint32_t); i++)
 		add_source(n, &named, (struct source){ cur_u32(&non_members), SOURCE_NON_MEMBER, PX_STORAGE });
 	if (index < named.n)

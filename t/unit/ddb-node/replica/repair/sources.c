@@ -37,6 +37,15 @@ TEST(only_the_catalogue_asks_nodes_that_nobody_has_named)
 	stop();
 }
 
+TEST(a_leader_from_a_configuration_that_was_missed_is_a_source)
+{
+	start_with(5, 3);
+	replica_find(up(1)->n, BASE)->px.leader = 5;
+	CHECK_INT(listed(BASE), 235);
+	CHECK_INT(sources_at(up(1)->n, replica_find(up(1)->n, BASE), 2).kind, SOURCE_MEMBER);
+	stop();
+}
+
 TEST(the_only_replica_has_no_source)
 {
 	start_with(2, 1);
@@ -63,5 +72,6 @@ TEST(a_log_replica_that_has_rows_repairs_the_storage_replicas)
 }
 
 CHECK_MAIN(X(a_log_replica_that_has_rows_repairs_the_storage_replicas)
+           X(a_leader_from_a_configuration_that_was_missed_is_a_source)
            X(non_members_follow_the_members_and_no_node_is_listed_twice)
            X(only_the_catalogue_asks_nodes_that_nobody_has_named) X(the_only_replica_has_no_source))
