@@ -271,6 +271,14 @@ static void check_leader(struct machine *m, const struct group *g, unsigned i)
 
 /* --- after every step --------------------------------------------------------------------------------------------- */
 
+static bool is_storage_member(const struct px_config *c, uint32_t replica)
+{
+	for (uint32_t i = 0; i < c->n; i++)
+		if (c->m[i].replica == replica)
+			return c->m[i].role == PX_STORAGE;
+	return false;
+}
+
 /*
  * A log replica has deleted old log.  Whatever was there must be safe in the stores of all storage replicas: of each the others may be lost,
  * and it may have to go on with the log replica alone.
@@ -287,8 +295,8 @@ static void check_forgotten(struct machine *m, const struct group *g, const stru
 		if (o == NULL || o == m || identity(o)->word[model->index].lost_upto + 1 >= g->log.base || copies_in_use(o) ||
 		    !px_is_member(model_config(model), o->incarnation))
 			continue;
-		if (!px_is_member(model_governing(model, g->log.base), o->incarnation))
-			continue;        /* it has joined since; the slots may have been released before, and deleted only now */
+		if (!is_storage_member(model_governing(model, g->log.base), o->incarnation))
+			continue;        /* it has got that role since; the slots may have been released before, and deleted only now */
 		if (identity(o)->word[model->index].discarded + 1 >= g->log.base)
 			continue;        /* it had stored them, and full_judge has allowed it to discard them */
 		if (!store_mem_meta(o->store, g->id, true, &meta) || meta.applied + 1 < g->log.base)
