@@ -10,8 +10,7 @@ struct question {
 };
 
 struct reasons { /* of all unsafe partitions */
-	const char *awaited, *disk, *full;
-	bool several; /* are awaited */
+	const char *awaited, *also_awaited, *disk, *full;
 	const struct node_safe_link *link;
 	const char *dependent, *lack; /* a member that stays, and what it lacks */
 };
@@ -122,7 +121,8 @@ static void add_reasons(const struct question *q, const struct cluster_state_par
 		if (stops(q, x->node) || !x->voting)
 			continue;
 		if (!safety_keeps_up(described, stopping, i)) {
-			r->several |= r->awaited != NULL && strcmp(r->awaited, x->node) != 0;
+			if (r->awaited != NULL && strcmp(r->awaited, x->node) != 0)
+				r->also_awaited = r->awaited;
 			r->awaited = x->node;
 		}
 		if (has_hung_disk(q, x->node))
@@ -142,8 +142,8 @@ static void put_reason(const struct reasons *r, struct buf *why)
 		buf_fmt(why, "%s reaches %s only through %s", r->link->from, r->link->to, r->link->via);
 	else if (r->link != NULL)
 		buf_fmt(why, "%s does not reach %s", r->link->from, r->link->to);
-	else if (r->several)
-		buf_str(why, "several nodes are down or behind");
+	else if (r->also_awaited != NULL)
+		buf_fmt(why, "several nodes are down or behind, including %s and %s", r->also_awaited, r->awaited);
 	else if (r->awaited != NULL && (r->full == NULL || strcmp(r->awaited, r->full) != 0))
 		buf_fmt(why, "%s is down or behind", r->awaited);
 	else if (r->full != NULL)

@@ -37,7 +37,8 @@ TEST(a_node_may_stop_while_the_others_are_a_quorum)
 	CHECK_STR(ask(down, "b"), "0 ");
 	CHECK_STR(ask(down, "d"), "0 ");
 	CHECK_STR(ask(behind, "a"), "1 c is down or behind");
-	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1") "," REPLICA("b", "false", "1") "," REPLICA("c", "false", "1")), "a"), "1 several nodes are down or behind");
+	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1") "," REPLICA("b", "false", "1") "," REPLICA("c", "false", "1")), "a"),
+	          "1 several nodes are down or behind, including b and c");
 	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1")), "a"), "1 there are too few other replicas");
 }
 
