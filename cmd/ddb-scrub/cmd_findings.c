@@ -71,8 +71,9 @@ static const struct {
 	const char *text;
 } meanings[] = {
 	{ JUDGE_MEDIA,
-	  "A disk returns other data than was written to it.  `ddb status` says if no replica has the data.\n"
-	  "The node repairs the file by itself, and the next run resolves this finding.\n"
+	  "A disk returns other data than was written to it.\n"
+	  "The node repairs the file by itself if an intact copy exists, and the next run resolves this finding.\n"
+	  "If no intact copy exists, `ddb status` reports the lost items and says what to do.\n"
 	  "If this happens again, replace the disk.\n" },
 	{ JUDGE_DIVERGED,
 	  "One replica has other rows than the others, though its disk is sound.  The majority need not be right:\n"
