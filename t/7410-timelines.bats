@@ -27,8 +27,14 @@ start() { # HOME
 	on "$1" ddb up -d --port 0 --replicas 1 3>&-
 }
 
-signal() { # SIGNAL HOME
+try_signal() { # SIGNAL HOME
 	pgrep -f -- "--home $TEMP/$2( |\$)" | xargs -r kill -"$1"
+}
+
+# A process may end between the search and the signal, as the agent does after a change of its settings.  The search is
+# then repeated, so that it also finds the successor.
+signal() { # SIGNAL HOME
+	wait_for try_signal "$@"
 }
 
 new_cluster() { # HOME
