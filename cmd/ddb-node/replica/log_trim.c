@@ -378,13 +378,16 @@ static uint64_t first_kept(const struct group *g, uint64_t position)
 	return g->log.base;
 }
 
-/* Damage may have appeared since the trimming was decided, and its repair needs the log. */
+/*
+ * Damage may have appeared since the trimming was decided, and its repair needs the log.  So does a repair that has
+ * already ended, until a checkpoint has its rows.
+ */
 static uint64_t keep_for_repairs(const struct node *n, uint64_t keep)
 {
 	bool urgent = is_urgent(n);
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		keep = MIN(keep, lowest_position(g, first_for_repair(n, g, urgent)));
+		keep = MIN(keep, lowest_position(g, MIN(safe_upto(g) + 1, first_for_repair(n, g, urgent))));
 	return keep;
 }
 

@@ -250,7 +250,38 @@ TEST(a_log_replica_keeps_its_entries_while_the_storage_replicas_have_holes)
 	stop();
 }
 
-CHECK_MAIN(X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
+TEST(a_repair_that_ends_during_a_trimming_keeps_its_log)
+{
+	struct node *n;
+
+	start(1);
+	n = up(1)->n;
+	fill_segments();
+	put_items(0, 40, "old");
+	log_trim_checkpoint(n, on(1));
+	run(SECONDS(1));
+	up(1)->sync_us = 60 * STEP_US;
+	n->opt.trim_bytes = 1;
+	n->opt.archive_us = n->keeps_until = 0;
+	for (unsigned i = 0; i < 1000 && n->trim_keep == 0; i++)
+		run(STEP_US);
+	up(1)->store_hangs = true; /* so the checkpoint that follows the repair does not finish */
+	make_hole(1, LOW_KEYS);
+	run(40 * STEP_US);
+	check_repaired(1);
+	CHECK(n->trim_keep > 0);
+	for (unsigned i = 0; i < 1000 && n->trim_keep > 0; i++)
+		run(STEP_US);
+	CHECK(store_mem_holes_of(up(1)->store, BASE, true) != NULL); /* a crash would bring the hole back */
+	CHECK_INT(on(1)->log.base, 1);
+	up(1)->store_hangs = false;
+	run(SECONDS(5));
+	CHECK(on(1)->log.base > 1);
+	stop();
+}
+
+CHECK_MAIN(X(a_repair_that_ends_during_a_trimming_keeps_its_log)
+           X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
            X(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
            X(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
            X(a_former_member_trims_what_autoadmin_says_is_archived)
