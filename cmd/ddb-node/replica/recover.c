@@ -156,14 +156,19 @@ static void read_description(struct recovery *r, const struct wal_record *rec)
 		return;
 	}
 	set_description(r->n, f, &d);
-	if (d.promised > f->promised)
+	/*
+	 * An entry that was fetched from another log can have a higher ballot than a later description.  That ballot
+	 * now becomes our promise, so the group must be described again before the entry is trimmed.
+	 */
+	if (d.promised >= f->promised) {
 		f->promised = d.promised;
+		f->g->state_position = rec->position;
+	}
 	note_reached(f, d.committed);
 	if (d.committed > f->committed)
 		f->committed = d.committed;
 	if (c.slot >= f->g->config.slot)
 		f->g->config = c;
-	f->g->state_position = rec->position;
 	f->damaged = false;
 	f->log_only = d.log_only != 0;
 	if (rec->kind == WAL_SEGMENT_INSTALLED)

@@ -280,7 +280,40 @@ TEST(a_repair_that_ends_during_a_trimming_keeps_its_log)
 	stop();
 }
 
-CHECK_MAIN(X(a_repair_that_ends_during_a_trimming_keeps_its_log)
+/* A fetched entry keeps its ballot, which can be higher than the promise in a later description. */
+TEST(a_promise_that_comes_from_a_fetched_entry_outlasts_that_entry)
+{
+	const uint64_t ballot = PX_BALLOT(50, 2);
+	struct buf scratch = { 0 };
+	struct bytes entry;
+	uint64_t slot;
+
+	begin(3);
+	slot = on(3)->chosen;
+	CHECK(group_entry(up(3)->n, on(3), slot, &scratch, &entry));
+	group_append(up(3)->n, on(3), WAL_SEGMENT_ENTRY, ballot, slot, entry);
+	buf_fini(&scratch);
+	fill_segments();
+	run(SECONDS(1));
+	group_describe(up(3)->n, on(3), WAL_SEGMENT_STATE, on(3)->chosen);
+	run(SECONDS(1));
+	cut_off = 3;
+	node_down(3);
+	boot(&w.peer[2]);
+	CHECK_INT(on(3)->px.promised, ballot);
+	up(3)->n->opt.trim_bytes = up(3)->n->opt.watermark_bytes = 1;
+	up(3)->n->started_bytes = 0;
+	log_trim_keep(up(3)->n, on(3), on(3)->chosen, true); /* so that the description is not trimmed */
+	run_polled(3, 3, "");
+	CHECK(on(3)->log.base > slot);
+	node_down(3);
+	boot(&w.peer[2]);
+	CHECK_INT(on(3)->px.promised, ballot);
+	stop();
+}
+
+CHECK_MAIN(X(a_promise_that_comes_from_a_fetched_entry_outlasts_that_entry)
+           X(a_repair_that_ends_during_a_trimming_keeps_its_log)
            X(damage_during_a_trimming_keeps_the_log_that_repairs_it)
            X(a_former_member_with_a_hole_gives_up_its_log_on_a_full_disk)
            X(an_exhausted_disk_keeps_the_log_that_may_repair_its_rows)
