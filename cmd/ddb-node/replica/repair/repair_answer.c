@@ -134,7 +134,10 @@ static enum msg_repair_has compare_changes(struct node *n, struct group *g, stru
 	return compare_range(n, c, change_log_id(g->id, h->v[i].number), range);
 }
 
-/* The newest rows that are intact at the beginning of the range respond: the replica's own, or retained ones. */
+/*
+ * The newest rows that are intact at the beginning of the range respond: the replica's own, or retained ones.  Retained
+ * rows respond only as far as all newer ones have a hole, or they would hide the intact rows behind that hole.
+ */
 static enum msg_repair_has compare_rows(struct node *n, const struct group *g, struct comparison *c, struct hole range)
 {
 	struct hole lacked = { .from = range.from };
@@ -143,8 +146,10 @@ static enum msg_repair_has compare_rows(struct node *n, const struct group *g, s
 	for (uint32_t left = store_retained(&n->store, g->id);; store = retained_id(g->id, --left)) {
 		const struct holes *holes = n->store.ops->holes(n->store.ctx, store);
 
-		if (!holes_have(holes, range.from))
+		if (!holes_have(holes, range.from)) {
+			holes_intersect(&range, lacked);
 			return compare_range(n, c, store, range);
+		}
 		holes_intersect(&lacked, *holes_next(holes, range.from));
 		if (left == 0)
 			break;

@@ -381,7 +381,22 @@ TEST(the_ids_of_retained_rows_are_golden)
 	buf_fini(&text);
 }
 
-CHECK_MAIN(X(a_snapshot_with_holes_waits_until_both_nodes_have_level_11)
+TEST(retained_rows_do_not_hide_the_intact_rows_behind_a_hole)
+{
+	leave_one_current_replica();
+	make_hole(1, LOW_KEYS);
+	boot(&w.peer[2]);
+	run(SECONDS(10));
+	CHECK_INT(retained_on(3), 1);
+	make_hole(1, (struct hole){ BYTES_LIT("\x70"), BYTES_LIT("\xc0") });
+	CHECK(holes_exceed(holes_on(1), holes_on(3)));
+	run(SECONDS(15));
+	CHECK(!holes_exceed(holes_on(1), holes_on(3)));
+	stop();
+}
+
+CHECK_MAIN(X(retained_rows_do_not_hide_the_intact_rows_behind_a_hole)
+           X(a_snapshot_with_holes_waits_until_both_nodes_have_level_11)
            X(the_ids_of_retained_rows_are_golden)
            X(a_replica_applies_the_entries_that_a_snapshot_proves_and_inherits_no_hole)
            X(the_other_keys_stay_writable_and_the_hole_outlasts_a_restart) X(a_current_copy_fills_the_inherited_hole_later)
