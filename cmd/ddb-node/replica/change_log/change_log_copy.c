@@ -18,6 +18,7 @@
 
 struct round { /* about consecutive sources that have given nothing */
 	uint32_t sources;
+	uint64_t listed;        /* for sources_changed */
 	bool unsure;            /* one may yet have the changes */
 	bool silent_non_member; /* and it is one that the other members may not have asked either */
 	bool whole, lost;       /* one has trimmed the changes; one has given them up */
@@ -220,7 +221,9 @@ static bool seek_gap(struct node *n, struct group *g, const struct change_log_ga
 		c->round.silent_non_member |= c->source.kind == SOURCE_NON_MEMBER;
 		next_source(c, true);
 	}
-	if (c->round.sources >= sources_count(n, g))
+	if (c->asked == 0 && sources_changed(n, g, &c->round.listed))
+		c->round.sources = 0;
+	if (c->asked == 0 && c->round.sources >= sources_count(n, g))
 		return false;
 	request_page(n, g, c);
 	return true;

@@ -101,6 +101,9 @@ bool canvass_fails(struct node *n, struct group *g, struct canvass *c)
 		c->unsure |= c->silent;
 		end_turn(c);
 	}
+	if (sources_changed(n, g, &c->listed) || c->count != count)
+		c->asked = 0;
+	c->count = count;
 	for (; c->asked < count; end_turn(c)) {
 		struct source s = c->source % count < others ? sources_at(n, g, c->source % count)
 		                                             : (struct source){ n->self, SOURCE_MEMBER, PX_STORAGE };

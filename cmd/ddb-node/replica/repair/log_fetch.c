@@ -172,9 +172,10 @@ void log_fetch_stop(struct group *g)
 static enum log_fetch_result advance_fetch(struct node *n, struct group *g, uint64_t slot)
 {
 	struct log_fetch *f = &g->log_fetch;
-	bool all_tried = f->tried >= sources_count(n, g);
 
-	if (f->step == LOG_FETCH_SURVEY && all_tried) {
+	if (sources_changed(n, g, &f->listed))
+		f->tried = 0;
+	if (f->step == LOG_FETCH_SURVEY && f->tried >= sources_count(n, g)) {
 		if (f->reach > slot + 1)
 			return f->unsure ? LOG_FETCH_UNSURE : LOG_FETCH_MISSING;
 		f->step = LOG_FETCH_COPY;

@@ -22,6 +22,7 @@ struct log_fetch { /* a part of struct group; zeroed at first */
 	uint64_t reach;          /* the first slot that the survey has found so far */
 	uint64_t newest_rows;    /* the highest slot of a source's rows in this survey; 0: none has rows */
 	uint32_t counter, tried; /* for sources_at; consecutive sources that have not helped */
+	uint64_t listed;         /* for sources_changed */
 	uint32_t awaited;        /* the source whose response is awaited until `due`; 0: none */
 	uint64_t due;
 	bool matters; /* its silence is a reason to be unsure */

@@ -20,6 +20,8 @@ struct canvass {
 	struct attempt reading;
 	bool has_place;         /* among CANVASSES_MAX */
 	uint32_t source, asked; /* a counter for sources_at; how many sources have had their turn */
+	uint32_t count;         /* of the sources that take these turns, */
+	uint64_t listed;        /* and their list, for sources_changed */
 	struct source to;       /* whose response is awaited; replica 0: nobody's */
 	uint64_t due;           /* when that wait ends; if none is open, when the next may begin */
 	unsigned silences;      /* canvasses in a row that have failed with a silent source */

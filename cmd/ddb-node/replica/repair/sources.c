@@ -12,6 +12,13 @@ struct named { /* the sources that a configuration or autoadmin names */
 	uint32_t n;
 };
 
+struct source_list {
+	uint32_t count;
+	uint64_t digest;
+	uint32_t index;      /* of the source that is wanted, */
+	struct source found; /* and that source; replica 0 if there is none */
+};
+
 static bool is_new_source(const struct node *n, const struct named *named, uint32_t replica)
 {
 	for (uint32_t i = 0; i < named->n; i++)
@@ -37,17 +44,23 @@ static void add_members(const struct node *n, struct named *named, const struct 
 	}
 }
 
+static void list_source(struct source_list *l, struct source s)
+{
+	if (l->count++ == l->index)
+		l->found = s;
+	l->digest = bytes_fnv(l->digest, (struct bytes){ (const uint8_t *)&s.replica, sizeof s.replica });
+}
+
 /*
- * Returns the number of sources, and puts the one at `index` into *out if there is one.
  * The leader is a member, even if we have missed the configuration that says so.
  * No autoadmin is active while the catalogue has no leader, so nobody could name its former members.  They are among
  * the nodes that have greeted this process.
  */
-static uint32_t list_sources(const struct node *n, const struct group *g, uint32_t index, struct source *out)
+static struct source_list list_sources(const struct node *n, const struct group *g, uint32_t index)
 {
 	struct cur non_members = cur_of(g->non_members);
 	struct named named = { .n = 0 };
-	uint32_t count;
+	struct source_list l = { .digest = BYTES_FNV, .index = index };
 
 	add_members(n, &named, &g->config);
 	if (g->px.nconfig == 2)
@@ -55,31 +68,35 @@ static uint32_t list_sources(const struct node *n, const struct group *g, uint32
 	add_source(n, &named, (struct source){ g->px.leader, SOURCE_MEMBER, PX_STORAGE });
 	for (size_t i = 0; i < g->non_members.n / sizeof(uint32_t); i++)
 		add_source(n, &named, (struct source){ cur_u32(&non_members), SOURCE_NON_MEMBER, PX_STORAGE });
-	if (index < named.n)
-		*out = named.v[index];
-	count = named.n;
+	for (uint32_t i = 0; i < named.n; i++)
+		list_source(&l, named.v[i]);
 	for (size_t i = 0; g->id == CATALOGUE_GROUP && i < n->marks.npeers; i++) {
 		const struct marks_peer *p = &n->marks.peer[i];
 
-		if (p->heard != 0 && is_new_source(n, &named, p->replica) && count++ == index)
-			*out = (struct source){ p->replica, SOURCE_GUESS, PX_STORAGE };
+		if (p->heard != 0 && is_new_source(n, &named, p->replica))
+			list_source(&l, (struct source){ p->replica, SOURCE_GUESS, PX_STORAGE });
 	}
-	return count;
+	return l;
 }
 
 uint32_t sources_count(const struct node *n, const struct group *g)
 {
-	return list_sources(n, g, UINT32_MAX, &(struct source){ 0 });
+	return list_sources(n, g, 0).count;
 }
 
 struct source sources_at(const struct node *n, const struct group *g, uint32_t counter)
 {
 	uint32_t count = sources_count(n, g);
-	struct source s = { 0 };
 
-	if (count > 0)
-		list_sources(n, g, counter % count, &s);
-	return s;
+	return list_sources(n, g, count > 0 ? counter % count : 0).found;
+}
+
+bool sources_changed(const struct node *n, const struct group *g, uint64_t *seen)
+{
+	uint64_t before = *seen;
+
+	*seen = list_sources(n, g, 0).digest;
+	return *seen != before;
 }
 
 bool sources_is_non_member(const struct node *n, const struct group *g)

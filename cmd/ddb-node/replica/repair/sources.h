@@ -3,7 +3,8 @@
  * Source: cmd/ddb-node/replica/repair/DESIGN, Sources.
  *
  * Each node is listed once, in the order of enum source_kind.  The list changes with the configuration and with what
- * autoadmin says, so a caller that goes through it over several turns may skip a node or meet one twice.
+ * autoadmin says, so a caller that goes through it over several turns may skip a node or meet one twice.  A caller
+ * that concludes something from having asked them all must therefore begin again when sources_changed says so.
  * Does not: know whether a node is up, or what it really has.
  */
 #ifndef NODE_REPLICA_REPAIR_SOURCES_H
@@ -30,6 +31,8 @@ struct source {
 uint32_t sources_count(const struct node *n, const struct group *g);
 /* The list wraps around, so sources_count consecutive values of any counter name each source once. */
 struct source sources_at(const struct node *n, const struct group *g, uint32_t counter);
+/* Is the list different from the one that *seen describes?  Updates *seen, which starts as 0. */
+bool sources_changed(const struct node *n, const struct group *g, uint64_t *seen);
 /* Could there be a former member that autoadmin has not named yet?  Then nothing may be declared lost. */
 bool sources_may_grow(const struct node *n, struct group *g);
 /* Has autoadmin named this node itself as a non-member?  A former member may never learn that from a leader. */

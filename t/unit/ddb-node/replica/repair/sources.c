@@ -1,6 +1,7 @@
 /* sources: which nodes a replica asks for the data of its group, and in which order. */
 #include "repair_world.h"
 
+#include "cmd/ddb-node/replica/repair/repair_impl.h"
 #include "cmd/ddb-node/replica/repair/sources.h"
 #include "data/catalogue.h"
 
@@ -71,7 +72,27 @@ TEST(a_log_replica_that_has_rows_repairs_the_storage_replicas)
 	stop();
 }
 
-CHECK_MAIN(X(a_log_replica_that_has_rows_repairs_the_storage_replicas)
+TEST(a_canvass_asks_every_source_although_the_list_changes)
+{
+	for (uint32_t first = 0; first < 6; first++) {
+		struct canvass c = { .source = first };
+		unsigned asked = 0;
+
+		start_with(5, 3);
+		canvass_open(up(1)->n, &c, LOW_KEYS);
+		while (!canvass_fails(up(1)->n, on(1), &c)) {
+			asked |= 1u << c.to.replica;
+			c.due = 0;
+			on(1)->px.leader = 5;
+		}
+		CHECK_INT(asked, 1u << 2 | 1u << 3 | 1u << 5);
+		canvass_fini(up(1)->n, &c);
+		stop();
+	}
+}
+
+CHECK_MAIN(X(a_canvass_asks_every_source_although_the_list_changes)
+           X(a_log_replica_that_has_rows_repairs_the_storage_replicas)
            X(a_leader_from_a_configuration_that_was_missed_is_a_source)
            X(non_members_follow_the_members_and_no_node_is_listed_twice)
            X(only_the_catalogue_asks_nodes_that_nobody_has_named) X(the_only_replica_has_no_source))
