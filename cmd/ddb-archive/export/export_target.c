@@ -21,7 +21,7 @@
 
 int export_target_failed(struct job_state *r, struct repo *bucket, enum repo_result result)
 {
-	switch (result) {
+	switch (repo_general(bucket, result)) {
 	case REPO_NO_BUCKET:
 		return job_state_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%s", repo_why(bucket));
 	case REPO_REFUSED:

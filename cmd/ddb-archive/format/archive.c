@@ -471,8 +471,9 @@ void archive_pass_why(const struct archive *to, const char *why)
 		snprintf(to->why, ARCHIVE_WHY_MAX, "%s", why);
 }
 
-int archive_failed(const struct archive *a, const char *name, enum repo_result r)
+int archive_failed(const struct archive *a, const char *name, enum repo_result result)
 {
+	enum repo_result r = repo_general(a->repo, result);
 	bool lacks_inherited_key = r == REPO_NO_KEY && strcmp(a->id, a->timeline) != 0; /* archiving goes on */
 	int code = r == REPO_ABSENT || r == REPO_EXISTS || r == REPO_DAMAGED ? DDB_EXIT_NEGATIVE
 	           : r == REPO_REFUSED || r == REPO_NO_KEY                   ? DDB_EXIT_REFUSED

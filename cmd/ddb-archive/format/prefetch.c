@@ -31,7 +31,7 @@ static int fetch_one(struct archive *own, size_t i, void *arg)
 	enum repo_result r = get(p, own->repo, o->name, &o->raw);
 
 	o->fetched = r == REPO_OK;
-	return r == REPO_UNAVAILABLE || r == REPO_REFUSED ? DDB_EXIT_UNAVAILABLE : 0;
+	return r == REPO_UNAVAILABLE || r == REPO_REFUSED || r == REPO_COLD ? DDB_EXIT_UNAVAILABLE : 0;
 }
 
 void prefetch_fini(struct prefetch *p)

@@ -228,9 +228,9 @@ static struct cipher_nonce nonce_of(struct bytes raw)
 	return nonce;
 }
 
-void encrypt_object(const struct encrypt_keys *s, const char *name, struct bytes object, struct buf *out)
+void encrypt_object(const struct encrypt_keys *s, uint64_t key, const char *name, struct bytes object, struct buf *out)
 {
-	const struct key *k = &s->key[0];
+	const struct key *k = find_key(s, key);
 	struct cipher_nonce nonce = make_nonce(k, name, object);
 	struct cipher *cipher = cipher_new(k->secret);
 	size_t n = ENCRYPT_BYTES + object.n;

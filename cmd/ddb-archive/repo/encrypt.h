@@ -37,7 +37,8 @@ struct encrypt_edit {
  */
 int encrypt_edit_keys(const char *home, const char *path, const struct encrypt_edit *e, struct buf *why);
 
-void encrypt_object(const struct encrypt_keys *s, const char *name, struct bytes object, struct buf *out);
+/* key: the id of one of the keys in s. */
+void encrypt_object(const struct encrypt_keys *s, uint64_t key, const char *name, struct bytes object, struct buf *out);
 
 enum encrypt_result {
 	ENCRYPT_OK,

@@ -78,6 +78,7 @@ static struct repo_shared *shared_new(const struct repo_options *o)
 		.unfenced = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->fence != NULL ? 0 : FOR_GOOD_MS },
 		.unencrypted = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->check_encryption ? 0 : FOR_GOOD_MS },
 		.server_tested = { PTHREAD_MUTEX_INITIALIZER, .until_ms = 0 },
+		.full_as = REPO_FAILED,
 		.lock = PTHREAD_MUTEX_INITIALIZER,
 	};
 	return s;
@@ -175,6 +176,11 @@ const char *repo_why(const struct repo *r)
 	return r->why;
 }
 
+enum repo_result repo_general(const struct repo *r, enum repo_result result)
+{
+	return result == REPO_COLD ? REPO_REFUSED : result == REPO_FULL ? r->shared->full_as : result;
+}
+
 static enum repo_result bad_name(struct repo *r, const char *name)
 {
 	return repo_fail(r, REPO_FAILED, "%.100s: invalid object name", name);
@@ -259,21 +265,32 @@ static enum repo_result decryption_result(struct repo *r, const char *name, enum
 	}
 }
 
+/* is_whole: stored is the whole object, and not only its beginning. */
+static enum repo_result decrypt(struct repo *r, const char *name, struct bytes stored, bool is_whole, struct buf *out)
+{
+	enum encrypt_result taken = is_whole ? encrypt_decrypt(r->keys.encryption, name, stored, out)
+	                                     : encrypt_peek(r->keys.encryption, stored, out);
+
+	if (taken == ENCRYPT_NONE)
+		buf_bytes(out, stored);
+	return decryption_result(r, name, taken, stored);
+}
+
+enum repo_result repo_decrypt(struct repo *r, const char *name, struct bytes stored, struct buf *out)
+{
+	enum repo_result result = repo_reload_keys(r);
+
+	return result == REPO_OK ? decrypt(r, name, stored, true, out) : result;
+}
+
 /* n = 0: the whole object. */
 static enum repo_result get_encrypted(struct repo *r, const char *name, size_t n, struct buf *out)
 {
-	enum repo_result result;
-	enum encrypt_result taken;
 	struct buf raw = { 0 };
+	enum repo_result result = r->kind->get(r, name, 0, n, &raw);
 
-	result = r->kind->get(r, name, 0, n, &raw);
-	if (result == REPO_OK) {
-		taken = n > 0 ? encrypt_peek(r->keys.encryption, buf_view(&raw), out)
-		              : encrypt_decrypt(r->keys.encryption, name, buf_view(&raw), out);
-		if (taken == ENCRYPT_NONE)
-			buf_bytes(out, buf_view(&raw));
-		result = decryption_result(r, name, taken, buf_view(&raw));
-	}
+	if (result == REPO_OK)
+		result = decrypt(r, name, buf_view(&raw), n == 0, out);
 	buf_fini(&raw);
 	return result;
 }
@@ -372,23 +389,48 @@ static enum repo_result allow_plain(struct repo *r)
 	return find_out(r, &r->shared->unencrypted, FOR_GOOD_MS, check_unencrypted);
 }
 
-/* The name exists.  This very put may have written it and lost the response, so equal contents mean success. */
-static enum repo_result compare_existing(struct repo *r, const char *name, struct bytes data)
-{
-	struct buf there;
-	enum repo_result result;
-
-	buf_init(&there, REPO_OBJECT_BYTES_MAX);
-	result = repo_get(r, name, &there);
-	if (result == REPO_DAMAGED || (result == REPO_OK && !bytes_eq(buf_view(&there), data)))
-		result = repo_fail(r, REPO_EXISTS, "%s: exists already, with other contents", name);
-	buf_fini(&there);
-	return result;
-}
-
 static enum repo_result too_large(struct repo *r, const char *name, struct bytes data)
 {
 	return repo_fail(r, REPO_FAILED, "%s: %zu bytes exceed the size limit of an object", name, data.n);
+}
+
+enum repo_result repo_encrypt(struct repo *r, const char *name, uint64_t key, struct bytes data, struct buf *out)
+{
+	enum repo_result result = repo_reload_keys(r);
+
+	if (result != REPO_OK)
+		return result;
+	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
+		return too_large(r, name, data);
+	if (!repo_has_key(r, key))
+		return repo_fail(r, REPO_NO_KEY,
+		                 "%s is to be encrypted with the key " KEYRING_ID
+		                 ", which this host does not have; `ddb kit load` adds the keys of a recovery kit",
+		                 name, key);
+	if (r->keys.encryption != NULL)
+		encrypt_object(r->keys.encryption, key != KEYRING_NONE ? key : repo_key(r), name, data, out);
+	else if ((result = allow_plain(r)) == REPO_OK)
+		buf_bytes(out, data);
+	assert(!out->over);
+	return result;
+}
+
+/*
+ * The name exists.  This very put may have written it and lost the response, so equal contents mean success.  They are
+ * compared decrypted, because the other put may have used another key.
+ */
+static enum repo_result compare_existing(struct repo *r, const char *name, struct bytes stored)
+{
+	struct buf there = { .max = REPO_OBJECT_BYTES_MAX }, ours = { 0 };
+	enum repo_result result = repo_get(r, name, &there);
+
+	if (result == REPO_OK)
+		result = decrypt(r, name, stored, true, &ours);
+	if (result == REPO_DAMAGED || (result == REPO_OK && !bytes_eq(buf_view(&there), buf_view(&ours))))
+		result = repo_fail(r, REPO_EXISTS, "%s: exists already, with other contents", name);
+	buf_fini(&there);
+	buf_fini(&ours);
+	return result;
 }
 
 static enum repo_result test_server(struct repo *r)
@@ -396,39 +438,46 @@ static enum repo_result test_server(struct repo *r)
 	return write_lock_test_server(r->write_lock, r);
 }
 
+static enum repo_result store(struct repo *r, const char *name, struct bytes stored, enum repo_put_mode mode)
+{
+	bool may_lock = mode == REPO_IF_ABSENT && r->write_lock != NULL;
+	enum repo_result result;
+
+	if (stored.n > REPO_OBJECT_BYTES_MAX)
+		return too_large(r, name, stored);
+	if (may_lock && (result = find_out(r, &r->shared->server_tested, FOR_GOOD_MS, test_server)) != REPO_OK)
+		return result;
+	/* If the name exists but the object is gone when we read it, somebody deleted it in between: try again. */
+	for (int i = 0; i < PUT_TRIES_MAX; i++) {
+		result = may_lock ? write_lock_put(r->write_lock, r, name, stored)
+		                  : r->kind->put(r, name, stored, mode);
+		if (result == REPO_EXISTS)
+			result = compare_existing(r, name, stored);
+		if (result != REPO_ABSENT)
+			return result;
+	}
+	return repo_fail(r, REPO_FAILED, "%s: the name is taken, but the object cannot be found", name);
+}
+
+enum repo_result repo_put_stored(struct repo *r, const char *name, struct bytes stored, enum repo_put_mode mode)
+{
+	enum repo_result result = allow_change(r, name, false);
+
+	return result == REPO_OK ? store(r, name, stored, mode) : result;
+}
+
+/* The guard may wait for a long time, so it is asked before the key is chosen. */
 enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 {
-	enum repo_result result;
-	struct buf encrypted = { 0 };
-	struct bytes stored = data;
+	enum repo_result result = allow_change(r, name, false);
+	struct buf stored = { 0 };
 
-	result = allow_change(r, name, false);
 	if (result == REPO_OK)
-		result = repo_reload_keys(r);
-	if (result == REPO_OK && r->keys.encryption == NULL)
-		result = allow_plain(r);
-	if (result == REPO_OK && r->write_lock != NULL)
-		result = find_out(r, &r->shared->server_tested, FOR_GOOD_MS, test_server);
-	if (result != REPO_OK)
-		return result;
-	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
-		return too_large(r, name, data);
-	result = REPO_ABSENT;
-	if (r->keys.encryption != NULL) {
-		encrypt_object(r->keys.encryption, name, data, &encrypted);
-		stored = buf_view(&encrypted);
-	}
-	/* If the name exists but the object is gone when we read it, somebody deleted it in between: try again. */
-	for (int i = 0; i < PUT_TRIES_MAX && result == REPO_ABSENT; i++) {
-		result = r->write_lock != NULL ? write_lock_put(r->write_lock, r, name, stored)
-		                               : r->kind->put(r, name, stored);
-		if (result == REPO_EXISTS)
-			result = compare_existing(r, name, data);
-	}
-	buf_fini(&encrypted);
-	return result == REPO_ABSENT
-	               ? repo_fail(r, REPO_FAILED, "%s: the name is taken, but the object cannot be found", name)
-	               : result;
+		result = repo_encrypt(r, name, KEYRING_NONE, data, &stored);
+	if (result == REPO_OK)
+		result = store(r, name, buf_view(&stored), REPO_IF_ABSENT);
+	buf_fini(&stored);
+	return result;
 }
 
 enum repo_result repo_replace(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
@@ -443,7 +492,7 @@ enum repo_result repo_replace(struct repo *r, const char *name, const struct rep
 		return repo_fail(r, REPO_FAILED, "%s: the server tells no ETag", name);
 	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
 		return too_large(r, name, data);
-	encrypt_object(r->keys.encryption, name, data, &encrypted);
+	encrypt_object(r->keys.encryption, repo_key(r), name, data, &encrypted);
 	result = r->kind->replace(r, name, tag != NULL ? tag : &(struct repo_tag){ "" }, buf_view(&encrypted));
 	buf_fini(&encrypted);
 	return result;
@@ -470,17 +519,32 @@ enum repo_result repo_discard(struct repo *r, const char *name)
 	return result == REPO_OK ? r->kind->delete(r, name) : result;
 }
 
+static enum repo_result list(struct repo *r, const struct repo_listing *l)
+{
+	const char *last = strrchr(l->prefix, '/');
+	char *folder = last != NULL ? mem_copy(l->prefix, (size_t)(last - l->prefix)) : NULL;
+	bool fine = (folder == NULL || is_flat(r) || repo_accepts_name(r, folder)) && is_text(l->prefix, r->any_name);
+
+	free(folder);
+	return fine ? r->kind->list(r, l) : bad_name(r, l->prefix);
+}
+
 enum repo_result repo_list(struct repo *r, const char *prefix, const char *after,
                            bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
 {
-	const char *last = strrchr(prefix, '/');
-	char *folder = last != NULL ? mem_copy(prefix, (size_t)(last - prefix)) : NULL;
-	bool fine = (folder == NULL || is_flat(r) || repo_accepts_name(r, folder)) && is_text(prefix, r->any_name);
+	return list(r, &(struct repo_listing){ prefix, after != NULL ? after : "", 0, each, arg });
+}
 
-	free(folder);
-	if (!fine)
-		return bad_name(r, prefix);
-	return r->kind->list(r, prefix, after != NULL ? after : "", each, arg);
+enum repo_result repo_list_first(struct repo *r, const char *prefix, size_t page,
+                                 bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
+{
+	assert(page > 0);
+	return list(r, &(struct repo_listing){ prefix, "", page, each, arg });
+}
+
+bool repo_last_is_cold(const struct repo *r)
+{
+	return r->cold;
 }
 
 static bool keep_last(void *arg, const char *name, uint64_t bytes)

@@ -40,6 +40,13 @@ enum repo_result {
 	/* get: the object's key is unknown.  put: it must be encrypted, and we have no key. */
 	REPO_NO_KEY,
 	REPO_DAMAGED, /* get: an encrypted object is damaged, or was written under another name */
+	REPO_COLD,    /* get: the object is in a storage class from which it must be restored before it can be read */
+	REPO_FULL,    /* put: the quota or the space is used up; the put is not retried */
+};
+
+enum repo_put_mode {
+	REPO_IF_ABSENT, /* of several writers with different contents, one succeeds and the others get REPO_EXISTS */
+	REPO_UNIQUE,    /* nobody else uses this name, so the put needs no condition and no lock */
 };
 
 struct repo;
@@ -103,7 +110,16 @@ void repo_set_guard(struct repo *r,
 struct repo *repo_borrow(const struct repo *r);
 void repo_give_back(struct repo *borrowed);
 
-/* The object is durable on return.  Putting the same bytes again returns REPO_OK. */
+/*
+ * Append the bytes that are stored for an object with this name and data.  key: the id of a key in the key file, or
+ * KEYRING_NONE for the current key.  Without a current key the data stay plain, unless the archive must be encrypted.
+ */
+enum repo_result repo_encrypt(struct repo *r, const char *name, uint64_t key, struct bytes data, struct buf *out);
+/* The reverse.  Appends only if REPO_OK. */
+enum repo_result repo_decrypt(struct repo *r, const char *name, struct bytes stored, struct buf *out);
+/* Store what repo_encrypt has made.  It is durable on return.  Putting the same data again returns REPO_OK. */
+enum repo_result repo_put_stored(struct repo *r, const char *name, struct bytes stored, enum repo_put_mode mode);
+/* repo_encrypt with the current key, and repo_put_stored with REPO_IF_ABSENT. */
 enum repo_result repo_put(struct repo *r, const char *name, struct bytes data);
 enum repo_result repo_get(struct repo *r, const char *name, struct buf *out); /* appends only if REPO_OK */
 /*
@@ -169,6 +185,17 @@ enum repo_result repo_list(struct repo *r, const char *prefix, const char *after
                            bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg);
 
 /*
+ * Call each for the objects whose names begin with prefix, in the storage's own order, until it returns false.  The
+ * first request asks for `page` names, and later ones for a full page.  A directory, like AWS, lists in bytewise order.
+ * A faulty server may repeat a name.
+ */
+enum repo_result repo_list_first(struct repo *r, const char *prefix, size_t page,
+                                 bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg);
+
+/* Would repo_get return REPO_COLD for the object with which a listing calls `each`? */
+bool repo_last_is_cold(const struct repo *r);
+
+/*
  * The first name that repo_list would give, and the last name with this prefix.  The caller frees *name, which is NULL
  * if there is no such object or the result is not REPO_OK.
  */
@@ -185,7 +212,12 @@ enum repo_result repo_probe(struct repo *r);
 void repo_describe(struct repo *r, struct buf *out);
 
 const char *repo_why(const struct repo *r); /* one line about the last failure */
-/* Set that line.  Returns result. */
+/*
+ * For exit codes and error names that have no case for REPO_COLD and REPO_FULL: REPO_REFUSED, REPO_UNAVAILABLE or
+ * REPO_FAILED, according to the kind of error with which the storage has reported it.  Other results stay as they are.
+ */
+enum repo_result repo_general(const struct repo *r, enum repo_result result);
+/* Set the line of repo_why.  Returns result. */
 enum repo_result repo_fail(struct repo *r, enum repo_result result, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 

@@ -49,10 +49,11 @@ static struct privilege dir_turn(const struct repo *r)
 
 static enum repo_result fail(struct dir *d, const char *name, const char *what)
 {
-	bool refused = errno == EACCES || errno == EPERM || errno == EROFS;
+	enum repo_result result = errno == EACCES || errno == EPERM || errno == EROFS ? REPO_REFUSED
+	                          : errno == ENOSPC || errno == EDQUOT                ? REPO_FULL
+	                                                                              : REPO_FAILED;
 
-	return repo_fail(&d->repo, refused ? REPO_REFUSED : REPO_FAILED, "%s/%s: %s: %s", d->path, name, what,
-	                 strerror(errno));
+	return repo_fail(&d->repo, result, "%s/%s: %s: %s", d->path, name, what, strerror(errno));
 }
 
 /* A new file may get the inode of a deleted one, so the time counts too. */
@@ -367,8 +368,9 @@ static enum repo_result dir_store(struct repo *r, const char *name, const struct
 	return result;
 }
 
-static enum repo_result dir_put(struct repo *r, const char *name, struct bytes data)
+static enum repo_result dir_put(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode)
 {
+	(void)mode; /* the condition costs nothing here */
 	return dir_store(r, name, NULL, data);
 }
 
@@ -439,17 +441,9 @@ static enum repo_result dir_delete(struct repo *r, const char *name)
 
 /* --- list */
 
-struct entry {
-	char *name; /* a directory's ends with a slash, so that entries sort like full names */
-	uint64_t bytes, identity;
-	bool is_dir;
-};
-
 struct list {
 	struct dir *d;
-	const char *prefix, *after;
-	bool (*each)(void *arg, const char *name, uint64_t bytes);
-	void *arg;
+	const struct repo_listing *what;
 	bool over;
 	struct privilege turn;
 };
@@ -460,56 +454,58 @@ static void report_file(struct list *l, const char *name, uint64_t bytes)
 	bool was_root = l->turn.taken;
 
 	privilege_end(&l->turn);
-	l->over = !l->each(l->arg, name, bytes);
+	l->over = !l->what->each(l->what->arg, name, bytes);
 	if (was_root)
 		l->turn = dir_turn(&l->d->repo);
 }
 
-static int entry_cmp(const void *a, const void *b)
+static int name_cmp(const void *a, const void *b)
 {
-	return strcmp(((const struct entry *)a)->name, ((const struct entry *)b)->name);
+	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 /* Should the object, or any object in the directory, be listed? */
-static bool is_wanted(const struct list *l, const struct entry *e)
+static bool is_wanted(const struct repo_listing *l, const char *name, bool is_dir)
 {
-	size_t n = strlen(e->name), prefix_n = strlen(l->prefix);
+	size_t n = strlen(name);
 
-	if (!e->is_dir)
-		return strncmp(e->name, l->prefix, prefix_n) == 0 && strcmp(e->name, l->after) > 0;
-	return strncmp(e->name, l->prefix, n < prefix_n ? n : prefix_n) == 0 &&
-	       (strcmp(e->name, l->after) > 0 || strncmp(e->name, l->after, n) == 0);
+	return strncmp(name, l->prefix, strlen(l->prefix)) == 0 &&
+	       (strcmp(name, l->after) > 0 || (is_dir && strncmp(name, l->after, n) == 0));
 }
 
-/* Does the entry sort before l->after, be it a file or a directory?  That saves a stat for most of a long log. */
-static bool is_passed(const struct list *l, const char *folder, const char *name)
+/*
+ * The full name of a directory entry, or NULL if it is to be skipped.  A directory's name ends with a slash, so that
+ * entries sort like the names of objects.
+ */
+static char *entry_name(const struct list *l, int fd, const char *folder, const struct dirent *e)
 {
-	size_t n = strlen(folder);
+	bool is_dir = e->d_type == DT_DIR;
+	struct stat st;
+	char *name;
 
-	return strncmp(folder, l->after, n) == 0 && strncmp(name, l->after + n, strlen(name)) < 0;
+	if (!repo_accepts_name(&l->d->repo, e->d_name) || strlen(folder) + strlen(e->d_name) > REPO_NAME_BYTES_MAX ||
+	    (strcmp(folder, TEMPORARY "/") == 0 && is_temporary(e->d_name)))
+		return NULL;
+	if (e->d_type == DT_UNKNOWN || e->d_type == DT_LNK)
+		is_dir = fstatat(fd, e->d_name, &st, 0) == 0 && S_ISDIR(st.st_mode);
+	name = mem_fmt("%s%s%s", folder, e->d_name, is_dir ? "/" : "");
+	if (is_wanted(l->what, name, is_dir))
+		return name;
+	free(name);
+	return NULL;
 }
 
-/* Fill e from one directory entry.  Returns 1, 0 if the entry is to be skipped, or -1 with errno. */
-static int entry_read(const struct list *l, int fd, const char *folder, const char *name, struct entry *e)
+/* The file may have been deleted meanwhile, or be a symbolic link that leads nowhere. */
+static enum repo_result list_file(struct list *l, const char *name)
 {
 	struct stat st;
 
-	if (is_passed(l, folder, name) || !repo_accepts_name(&l->d->repo, name) ||
-	    strlen(folder) + strlen(name) > REPO_NAME_BYTES_MAX ||
-	    (strcmp(folder, TEMPORARY "/") == 0 && is_temporary(name)))
-		return 0;
-	if (fstatat(fd, name, &st, 0) != 0)
-		return errno == ENOENT ? 0 : -1; /* deleted meanwhile */
-	if (!S_ISDIR(st.st_mode) && !S_ISREG(st.st_mode))
-		return 0;
-	e->is_dir = S_ISDIR(st.st_mode);
-	e->bytes = (uint64_t)st.st_size;
-	e->identity = identity_of(&st);
-	e->name = mem_fmt("%s%s%s", folder, name, e->is_dir ? "/" : "");
-	if (is_wanted(l, e))
-		return 1;
-	free(e->name);
-	return 0;
+	if (fstatat(l->d->fd, name, &st, 0) != 0)
+		return is_missing(errno) || errno == ELOOP ? REPO_OK : fail(l->d, name, "list");
+	l->d->repo.tag = tag_of(identity_of(&st));
+	if (S_ISREG(st.st_mode))
+		report_file(l, name, (uint64_t)st.st_size);
+	return REPO_OK;
 }
 
 /* folder is "" or ends with a /. */
@@ -517,48 +513,41 @@ static enum repo_result list_folder(struct list *l, const char *folder)
 {
 	int fd = openat(l->d->fd, folder[0] != '\0' ? folder : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	DIR *all = fd >= 0 ? fdopendir(fd) : NULL;
-	struct entry *entries = NULL;
+	char **names = NULL;
 	size_t n = 0, cap = 0;
-	struct dirent *de;
-	enum repo_result result = REPO_OK;
-	int more = 0;
+	struct dirent *e;
+	enum repo_result result;
 
 	if (all == NULL) {
 		if (fd >= 0)
 			close(fd);
 		return is_missing(errno) ? REPO_OK : fail(l->d, folder, "list");
 	}
-	while (more >= 0 && (errno = 0, de = readdir(all)) != NULL) {
-		MEM_GROW(entries, n, cap, 64);
-		more = entry_read(l, fd, folder, de->d_name, &entries[n]);
-		n += more > 0;
+	while ((errno = 0, e = readdir(all)) != NULL) {
+		MEM_GROW(names, n, cap, 64);
+		names[n] = entry_name(l, fd, folder, e);
+		n += names[n] != NULL;
 	}
-	if (more < 0 || errno != 0)
-		result = fail(l->d, folder, "list");
+	result = errno == 0 ? REPO_OK : fail(l->d, folder, "list");
 	closedir(all);
 	if (n > 1)
-		qsort(entries, n, sizeof *entries, entry_cmp);
+		qsort(names, n, sizeof *names, name_cmp);
 	for (size_t i = 0; i < n; i++) {
-		if (result == REPO_OK && !l->over) {
-			l->d->repo.tag = tag_of(entries[i].identity);
-			if (entries[i].is_dir)
-				result = list_folder(l, entries[i].name);
-			else
-				report_file(l, entries[i].name, entries[i].bytes);
-		}
-		free(entries[i].name);
+		if (result == REPO_OK && !l->over)
+			result = names[i][strlen(names[i]) - 1] == '/' ? list_folder(l, names[i])
+			                                               : list_file(l, names[i]);
+		free(names[i]);
 	}
-	free(entries);
+	free(names);
 	return result;
 }
 
-static enum repo_result dir_list(struct repo *r, const char *prefix, const char *after,
-                                 bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
+static enum repo_result dir_list(struct repo *r, const struct repo_listing *what)
 {
 	struct dir *d = (struct dir *)r;
-	struct list l = { d, prefix, after, each, arg, false, dir_turn(r) };
-	const char *slash = strrchr(prefix, '/');
-	char *folder = mem_copy(prefix, slash != NULL ? (size_t)(slash + 1 - prefix) : 0);
+	struct list l = { d, what, false, dir_turn(r) };
+	const char *slash = strrchr(what->prefix, '/');
+	char *folder = mem_copy(what->prefix, slash != NULL ? (size_t)(slash + 1 - what->prefix) : 0);
 	enum repo_result result = open_root(d) == 0 ? list_folder(&l, folder)
 	                          : errno == ENOENT ? REPO_OK
 	                                            : fail(d, "", "open");

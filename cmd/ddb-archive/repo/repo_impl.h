@@ -26,7 +26,8 @@ struct repo_shared {
 	enum repo_result (*guard)(void *arg, struct repo *r, const char *name, bool deletes);
 	void *guard_arg;
 	struct repo_finding unfenced, unencrypted, server_tested;
-	pthread_mutex_t lock; /* guards what follows */
+	_Atomic enum repo_result full_as; /* repo_general of the last REPO_FULL; set by the drivers */
+	pthread_mutex_t lock;             /* guards what follows */
 	struct repo *idle;
 	uint64_t kept;
 	char kept_why[REPO_WHY_BYTES_MAX];
@@ -37,6 +38,7 @@ struct repo {
 	const struct repo_kind *kind;
 	char why[REPO_WHY_BYTES_MAX];
 	struct repo_tag tag; /* repo_last_tag; set by get and list */
+	bool cold;           /* repo_last_is_cold; set by list */
 	bool marked;         /* the last delete has created a delete marker */
 	bool any_name;       /* repo_options */
 
@@ -54,6 +56,15 @@ struct repo {
 	char kept_why[REPO_WHY_BYTES_MAX]; /* what repo_kept has returned */
 };
 
+/* What a driver is to list. */
+struct repo_listing {
+	const char *prefix;
+	const char *after; /* "": all */
+	size_t page;       /* how many names to request first; 0: a full page */
+	bool (*each)(void *arg, const char *name, uint64_t bytes);
+	void *arg;
+};
+
 /* A driver.  repo.c passes only valid names, and data of at most REPO_OBJECT_BYTES_MAX. */
 struct repo_kind {
 	const char *scheme; /* the prefix of its URLs */
@@ -62,13 +73,12 @@ struct repo_kind {
 	struct repo *(*copy)(const struct repo *r); /* for another thread */
 	void (*close)(struct repo *r);
 	/* Returns REPO_EXISTS without comparing the contents. */
-	enum repo_result (*put)(struct repo *r, const char *name, struct bytes data);
+	enum repo_result (*put)(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode);
 	enum repo_result (*replace)(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data);
 	/* n = 0: the whole object.  May leave partial data in out if it fails. */
 	enum repo_result (*get)(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out);
 	enum repo_result (*delete)(struct repo *r, const char *name);
-	enum repo_result (*list)(struct repo *r, const char *prefix, const char *after,
-	                         bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg);
+	enum repo_result (*list)(struct repo *r, const struct repo_listing *l); /* in the storage's own order */
 	void (*about)(struct repo *r, struct buf *out);
 	/* NULL if the driver has no versions. */
 	enum repo_result (*list_deleted)(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name),

@@ -61,6 +61,8 @@ static enum repo_result send_request(struct s3 *s, const struct s3_http_request 
 {
 	enum repo_result result = s3_http_do(s->http, r, out);
 
+	if (result == REPO_FULL)
+		s->repo.shared->full_as = s3_http_full_as(s->http);
 	return result == REPO_OK ? REPO_OK : repo_fail(&s->repo, result, "%s", s3_http_why(s->http));
 }
 
@@ -107,9 +109,9 @@ static enum repo_result s3_store(struct repo *r, const char *name, const struct 
 	return result;
 }
 
-static enum repo_result s3_put(struct repo *r, const char *name, struct bytes data)
+static enum repo_result s3_put(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode)
 {
-	enum repo_result result = s3_store(r, name, NULL, data);
+	enum repo_result result = s3_store(r, name, mode == REPO_UNIQUE ? &(struct repo_tag){ "" } : NULL, data);
 
 	return result == REPO_ABSENT ? REPO_FAILED : result;
 }
@@ -179,6 +181,7 @@ struct object {
 	char *name;
 	uint64_t bytes;
 	struct repo_tag tag;
+	bool cold;
 };
 
 /* One response to ListObjectsV2. */
@@ -189,7 +192,7 @@ struct page {
 	char *key, *token;
 	uint64_t bytes;
 	struct repo_tag tag;
-	bool is_list, more, bad, disorder;
+	bool cold, is_list, more, bad, disorder;
 };
 
 /*
@@ -225,12 +228,13 @@ static void add_object(struct page *p)
 		p->bad = true;
 	} else if (url_decode(key) && strncmp(key, p->s->prefix, n) == 0 && repo_accepts_name(&p->s->repo, key + n)) {
 		MEM_GROW(p->objects, p->n, p->cap, 1024);
-		p->objects[p->n++] = (struct object){ mem_str(key + n), p->bytes, p->tag };
+		p->objects[p->n++] = (struct object){ mem_str(key + n), p->bytes, p->tag, p->cold };
 		p->disorder |= p->n > 1 && strcmp(p->objects[p->n - 2].name, p->objects[p->n - 1].name) >= 0;
 	}
 	free(p->key);
 	p->key = NULL;
 	p->tag.text[0] = '\0';
+	p->cold = false;
 }
 
 static void on_value(void *arg, const char *parent, const char *name, const char *text)
@@ -245,6 +249,8 @@ static void on_value(void *arg, const char *parent, const char *name, const char
 			p->bad |= !opt_u64(text, &p->bytes);
 		} else if (strcmp(name, "ETag") == 0) {
 			p->tag = unquoted_etag(text);
+		} else if (strcmp(name, "StorageClass") == 0) {
+			p->cold = strcmp(text, "GLACIER") == 0 || strcmp(text, "DEEP_ARCHIVE") == 0;
 		}
 	} else if (strcmp(parent, "ListBucketResult") == 0) {
 		if (strcmp(name, "Contents") == 0) {
@@ -288,9 +294,9 @@ static enum repo_result out_of_order(struct s3 *s, const char *prefix)
 }
 
 /* token: the continuation token of the previous page, or NULL for the first page. */
-static enum repo_result read_page(struct s3 *s, const char *prefix, const char *after, const char *token,
-                                  struct page *p)
+static enum repo_result read_page(struct s3 *s, const struct repo_listing *l, const char *token, struct page *p)
 {
+	const char *prefix = l->prefix, *after = l->after;
 	char *whole = mem_fmt("%s%s", s->prefix, prefix), *start = mem_fmt("%s%s", s->prefix, after);
 	struct buf query = { 0 }, answer;
 	enum repo_result result;
@@ -300,6 +306,8 @@ static enum repo_result read_page(struct s3 *s, const char *prefix, const char *
 		s3_http_param(&query, "continuation-token", token);
 	s3_http_param(&query, "encoding-type", "url");
 	s3_http_param(&query, "list-type", "2");
+	if (l->page > 0 && token == NULL)
+		buf_fmt(&query, "&max-keys=%zu", l->page);
 	s3_http_param(&query, "prefix", whole);
 	if (after[0] != '\0' && token == NULL)
 		s3_http_param(&query, "start-after", start);
@@ -310,7 +318,7 @@ static enum repo_result read_page(struct s3 *s, const char *prefix, const char *
 	if (result == REPO_OK &&
 	    (!s3_xml_read(buf_view(&answer), on_value, p) || !p->is_list || p->bad || (p->more && p->token == NULL)))
 		result = repo_fail(&s->repo, REPO_FAILED, "s3: the answer is not a list of objects");
-	else if (result == REPO_OK && p->disorder)
+	else if (result == REPO_OK && p->disorder && l->page == 0)
 		result = out_of_order(s, prefix);
 	buf_fini(&query);
 	buf_fini(&answer);
@@ -319,9 +327,9 @@ static enum repo_result read_page(struct s3 *s, const char *prefix, const char *
 	return result;
 }
 
-static enum repo_result s3_list(struct repo *r, const char *prefix, const char *after,
-                                bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
+static enum repo_result s3_list(struct repo *r, const struct repo_listing *l)
 {
+	const char *prefix = l->prefix, *after = l->after;
 	struct s3 *s = (struct s3 *)r;
 	struct page before = { .n = 0 };
 	char *last = mem_str(after), *token = NULL;
@@ -331,11 +339,11 @@ static enum repo_result s3_list(struct repo *r, const char *prefix, const char *
 	for (unsigned idle = 0; more && result == REPO_OK; idle++) {
 		struct page p = { .s = s };
 
-		result = idle < IDLE_PAGES_MAX ? read_page(s, prefix, after, token, &p)
+		result = idle < IDLE_PAGES_MAX ? read_page(s, l, token, &p)
 		                               : repo_fail(r, REPO_FAILED, "s3: the list of objects does not end");
 		more = p.more;
 		for (size_t i = 0; i < p.n && result == REPO_OK; i++) {
-			if (strcmp(p.objects[i].name, last) <= 0) {
+			if (l->page == 0 && strcmp(p.objects[i].name, last) <= 0) {
 				/* Some servers send a page twice. */
 				if (strcmp(p.objects[i].name, after) > 0 && !page_has(&before, p.objects[i].name))
 					result = out_of_order(s, prefix);
@@ -345,7 +353,8 @@ static enum repo_result s3_list(struct repo *r, const char *prefix, const char *
 			last = mem_str(p.objects[i].name);
 			idle = 0;
 			r->tag = p.objects[i].tag;
-			if (!each(arg, last, p.objects[i].bytes)) {
+			r->cold = p.objects[i].cold;
+			if (!l->each(l->arg, last, p.objects[i].bytes)) {
 				more = false;
 				break;
 			}

@@ -51,6 +51,7 @@ struct s3_http {
 	char key_why[CRED_ERROR_MAX];
 	int64_t ahead_s;            /* the server's clock minus ours */
 	struct client_headers head; /* of the last response */
+	long status;                /* of the last response */
 	struct buf error;           /* the body of a response that is not 2xx */
 	char curl_error[CURL_ERROR_SIZE], why[WHY_BYTES_MAX];
 };
@@ -147,6 +148,11 @@ void s3_http_free(struct s3_http *h)
 const char *s3_http_why(const struct s3_http *h)
 {
 	return h->why;
+}
+
+enum repo_result s3_http_full_as(const struct s3_http *h)
+{
+	return h->status >= 500 ? REPO_UNAVAILABLE : h->status == 403 ? REPO_REFUSED : REPO_FAILED;
 }
 
 enum repo_result s3_http_fail(struct s3_http *h, const char *why)
@@ -389,6 +395,20 @@ static enum next classify_region(struct s3_http *h, const struct s3_http_request
 	return s3_endpoint_change_region(&h->endpoint, region) ? AGAIN_IN_ITS_REGION : DONE;
 }
 
+/*
+ * S3 has no error for a full bucket, so each server has its own:
+ *	Ceph    403 QuotaExceeded, 507 InsufficientCapacity
+ *	MinIO   400 XMinioAdminBucketQuotaExceeded, 507 XMinioStorageFull
+ *	Garage  403 AccessDenied, with a message that the "quota is reached"
+ * A 429 or 503 that mentions a quota limits the rate of requests.
+ */
+static bool is_full(long status, const struct s3_xml_error *e)
+{
+	return status == 507 ||
+	       (status != 429 && status != 503 &&
+	        (strcasestr(e->code, "quota") != NULL || strstr(e->message, "quota is reached") != NULL));
+}
+
 static enum next classify_status(struct s3_http *h, const struct s3_http_request *r, long status,
                                  enum repo_result *result)
 {
@@ -400,6 +420,10 @@ static enum next classify_status(struct s3_http *h, const struct s3_http_request
 	         e.message[0] != '\0' ? ": " : "", e.message);
 	if (status == 412)
 		return fail_request(h, r, result, REPO_EXISTS, why);
+	if (strcmp(e.code, "InvalidObjectState") == 0)
+		return fail_request(h, r, result, REPO_COLD, why);
+	if (strcmp(r->method, "PUT") == 0 && is_full(status, &e))
+		return fail_request(h, r, result, REPO_FULL, why);
 	if (status == 404 && strcmp(e.code, "NoSuchBucket") == 0)
 		return fail_request(h, r, result, REPO_NO_BUCKET, why);
 	if (status == 404 && (strcmp(e.code, "NoSuchKey") == 0 || strcmp(e.code, "NoSuchVersion") == 0))
@@ -461,9 +485,10 @@ static void configure_curl(struct s3_http *h, const struct s3_http_request *r, s
 		h->lib.setopt(c, CURLOPT_POSTFIELDS, r->body.n > 0 ? (const char *)r->body.p : "");
 		/*
 		 * libcurl silently resends a request if a reused connection closes without a response, although the
-		 * server may have stored the object.
+		 * server may have stored the object.  That is harmless only if the PUT has no condition.
 		 */
-		h->lib.setopt(c, CURLOPT_FRESH_CONNECT, 1L);
+		if (r->if_match == NULL || r->if_match[0] != '\0')
+			h->lib.setopt(c, CURLOPT_FRESH_CONNECT, 1L);
 	}
 	h->lib.setopt(c, CURLOPT_CUSTOMREQUEST, r->method);
 }
@@ -489,7 +514,6 @@ static enum next attempt(struct s3_http *h, const struct s3_http_request *r, con
 	struct answer a = { .h = h, .out = out };
 	enum next next = DONE;
 	size_t n = out->n;
-	long status = 0;
 	CURLcode code;
 
 	client_headers_fini(&h->head);
@@ -497,12 +521,12 @@ static enum next attempt(struct s3_http *h, const struct s3_http_request *r, con
 	h->curl_error[0] = '\0';
 	configure_curl(h, r, &a, url, headers, put);
 	code = h->lib.perform(h->curl);
-	h->lib.getinfo(h->curl, CURLINFO_RESPONSE_CODE, &status);
+	h->lib.getinfo(h->curl, CURLINFO_RESPONSE_CODE, &h->status);
 	*result = REPO_OK;
 	if (code != CURLE_OK)
 		next = classify_curl_error(h, r, code, out->over || h->head.bytes > CLIENT_HEADERS_BYTES_MAX, result);
-	else if (status / 100 != 2)
-		next = classify_status(h, r, status, result);
+	else if (h->status / 100 != 2)
+		next = classify_status(h, r, h->status, result);
 	else if (r->key[0] == '\0')
 		next = classify_listing(h, r, out->n > n ? (struct bytes){ out->p + n, out->n - n } : BYTES_NONE,
 		                        result);

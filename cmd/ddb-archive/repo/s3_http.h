@@ -1,6 +1,7 @@
 /*
  * s3_http: sends one signed request to an S3 bucket, with retries.
- * A request is signed anew and retried, with exponential backoff and jitter, if it gets no response, a 5xx, 408, 409 or
+ * A PUT that exceeds a quota is not retried.
+ * Any other request is signed anew and retried, with exponential backoff and jitter, if it gets no response, a 5xx, 408, 409 or
  * 429, or a listing that is not XML.  A refusal is final except in three cases, each of which gets one immediate retry:
  *   - the response's Date shows that our clock is wrong;
  *   - newer credentials are available (provider.h);
@@ -30,7 +31,7 @@ struct s3_http_request {
 	const char *method; /* GET, PUT, DELETE */
 	const char *key;    /* of the object; "" for the bucket itself, which responds in XML */
 	const char *query;  /* percent-encoded by s3_http_param, or "" */
-	struct bytes body;  /* of a PUT, which is always conditional */
+	struct bytes body;  /* of a PUT */
 	uint64_t from;      /* of a GET: the range of n bytes at this offset; n = 0: everything */
 	size_t n;
 	bool optional; /* the permission may be missing, so do not renew credentials after a refusal */
@@ -48,6 +49,7 @@ void s3_http_param(struct buf *query, const char *name, const char *value);
  */
 enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, struct buf *out);
 const char *s3_http_why(const struct s3_http *h);
+enum repo_result s3_http_full_as(const struct s3_http *h);         /* after REPO_FULL: see repo_general */
 enum repo_result s3_http_fail(struct s3_http *h, const char *why); /* sets s3_http_why; returns REPO_FAILED */
 /* Did the last request, a DELETE, create a delete marker?  Then the bucket is versioned. */
 bool s3_http_made_delete_marker(struct s3_http *h);

@@ -42,7 +42,7 @@ enum repo_result write_lock_test_server(struct write_lock *t, struct repo *r)
 	enum repo_result result = REPO_OK;
 
 	for (int i = 0; i < 2 && result == REPO_OK; i++)
-		result = r->kind->put(r, WRITE_LOCK_OBJECT, BYTES_LIT("An archive is here.\n"));
+		result = r->kind->put(r, WRITE_LOCK_OBJECT, BYTES_LIT("An archive is here.\n"), REPO_IF_ABSENT);
 	if (result != REPO_OK && result != REPO_EXISTS)
 		return result;
 	t->server = result == REPO_EXISTS ? SERVER_REFUSES : SERVER_OVERWRITES;
@@ -68,10 +68,11 @@ static bool match_name(void *arg, const char *name, uint64_t bytes)
 static enum repo_result put_if_absent(struct repo *r, const char *name, struct bytes data)
 {
 	struct lookup l = { name, false };
-	enum repo_result result = r->kind->list(r, name, "", match_name, &l);
+	enum repo_result result = repo_list(r, name, NULL, match_name, &l);
 
 	if (result == REPO_OK)
-		result = l.found ? repo_fail(r, REPO_EXISTS, "%s: exists already", name) : r->kind->put(r, name, data);
+		result = l.found ? repo_fail(r, REPO_EXISTS, "%s: exists already", name)
+		                 : r->kind->put(r, name, data, REPO_IF_ABSENT);
 	return result;
 }
 
@@ -103,7 +104,7 @@ static enum repo_result put_locked(const struct write_lock *t, struct repo *r, c
 enum repo_result write_lock_put(const struct write_lock *t, struct repo *r, const char *name, struct bytes data)
 {
 	if (t->server == SERVER_REFUSES)
-		return r->kind->put(r, name, data);
+		return r->kind->put(r, name, data, REPO_IF_ABSENT);
 	if (!write_lock_is_shared(t))
 		return repo_fail(
 			r, REPO_FAILED,

@@ -96,8 +96,8 @@ int timeline_leave(struct archive *a)
 	guard_note_divergence(a);
 	if (r == REPO_OK)
 		r = owner_leave(a);
-	return archive_error(a, r == REPO_UNAVAILABLE ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_NEGATIVE, "%s",
-	                     repo_why(a->repo));
+	return archive_error(a, repo_general(a->repo, r) == REPO_UNAVAILABLE ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_NEGATIVE,
+	                     "%s", repo_why(a->repo));
 }
 
 static int no_catalogue(const struct archive *a, enum result r)

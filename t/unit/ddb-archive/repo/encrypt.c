@@ -67,16 +67,16 @@ TEST(an_object_comes_back_and_is_always_sealed_alike)
 	struct encrypt_keys *s = one_key();
 	struct buf a = { 0 }, b = { 0 }, c = { 0 };
 
-	encrypt_object(s, "a/1", BYTES_LIT("what is in it"), &a);
-	encrypt_object(s, "a/1", BYTES_LIT("what is in it"), &b);
-	encrypt_object(s, "a/2", BYTES_LIT("what is in it"), &c);
+	encrypt_object(s, encrypt_id(s, 0), "a/1", BYTES_LIT("what is in it"), &a);
+	encrypt_object(s, encrypt_id(s, 0), "a/1", BYTES_LIT("what is in it"), &b);
+	encrypt_object(s, encrypt_id(s, 0), "a/2", BYTES_LIT("what is in it"), &c);
 	CHECK_INT(a.n, strlen("what is in it") + ENCRYPT_BYTES);
 	CHECK(bytes_eq(buf_view(&a), buf_view(&b)));
 	CHECK(memcmp(a.p + ENCRYPT_HEAD_BYTES, c.p + ENCRYPT_HEAD_BYTES, 13) != 0);
 	CHECK(opens(s, "a/1", buf_view(&a), "what is in it"));
 	CHECK(!opens(s, "a/2", buf_view(&a), "what is in it"));
 	buf_clear(&b);
-	encrypt_object(s, "none", BYTES_NONE, &b);
+	encrypt_object(s, encrypt_id(s, 0), "none", BYTES_NONE, &b);
 	CHECK(opens(s, "none", buf_view(&b), ""));
 	buf_fini(&a);
 	buf_fini(&b);
@@ -90,7 +90,7 @@ TEST(damage_is_noticed_at_every_byte_also_without_a_key)
 	struct encrypt_keys *s = one_key();
 	struct buf a = { 0 }, out = { 0 };
 
-	encrypt_object(s, "a", BYTES_LIT("text"), &a);
+	encrypt_object(s, encrypt_id(s, 0), "a", BYTES_LIT("text"), &a);
 	CHECK_INT(encrypt_check(buf_view(&a)), ENCRYPT_OK);
 	for (size_t i = 0; i < a.n; i++) {
 		a.p[i] ^= 1;
@@ -112,7 +112,7 @@ TEST(the_beginning_can_be_read_alone)
 	struct encrypt_keys *s = one_key();
 	struct buf a = { 0 }, out = { 0 };
 
-	encrypt_object(s, "a", BYTES_LIT("a head and a long rest"), &a);
+	encrypt_object(s, encrypt_id(s, 0), "a", BYTES_LIT("a head and a long rest"), &a);
 	CHECK_INT(encrypt_peek(s, (struct bytes){ a.p, ENCRYPT_HEAD_BYTES + 6 }, &out), ENCRYPT_OK);
 	CHECK(bytes_is(buf_view(&out), "a head"));
 	CHECK_INT(encrypt_peek(s, BYTES_LIT("ddb archive 1\n and nothing that is sealed"), &out), ENCRYPT_NONE);
@@ -130,13 +130,13 @@ TEST(a_new_key_is_used_and_the_old_one_still_opens)
 	struct buf old = { 0 }, new = { 0 }, why = { 0 }, out = { 0 };
 	struct stat st;
 
-	encrypt_object(s, "a", BYTES_LIT("old"), &old);
+	encrypt_object(s, encrypt_id(s, 0), "a", BYTES_LIT("old"), &old);
 	encrypt_close(s);
 	CHECK_INT(encrypt_edit_keys(NULL, path, &(struct encrypt_edit){ .generate = true }, &why), 0);
 	CHECK(stat(path, &st) == 0 && (st.st_mode & 0777) == 0600);
 	s = encrypt_open(path, &why);
 	CHECK(s != NULL && opens(s, "a", buf_view(&old), "old"));
-	encrypt_object(s, "b", BYTES_LIT("new"), &new);
+	encrypt_object(s, encrypt_id(s, 0), "b", BYTES_LIT("new"), &new);
 	CHECK(encrypt_id_of(buf_view(&new)) == encrypt_id(s, 0));
 	CHECK(encrypt_id_of(buf_view(&old)) == encrypt_id(s, 1));
 	encrypt_close(s);
@@ -169,7 +169,7 @@ TEST(the_golden_object_opens)
 	struct encrypt_keys *s = one_key();
 	struct buf a = { 0 }, text = { 0 };
 
-	encrypt_object(s, "0001/t/5", BYTES_LIT("ddb archive 1\n..."), &a);
+	encrypt_object(s, encrypt_id(s, 0), "0001/t/5", BYTES_LIT("ddb archive 1\n..."), &a);
 	golden_line(&text, "sealed", buf_view(&a));
 	CHECK(golden_same(GOLDEN, &text));
 	buf_fini(&a);

@@ -289,7 +289,7 @@ TEST(disk_errors_are_told_and_leave_nothing)
 {
 	struct repo *r = open_dir("errors");
 
-	CHECK_INT(put_elsewhere("errors", "a/1", "a", "repo.write:ENOSPC:1"), REPO_FAILED);
+	CHECK_INT(put_elsewhere("errors", "a/1", "a", "repo.write:ENOSPC:1"), REPO_FULL);
 	CHECK_INT(put_elsewhere("errors", "a/1", "a", "repo.link:EACCES:1"), REPO_REFUSED);
 	check_list(r, "", NULL, "");
 	/* The second sync is that of the directory above. */
@@ -357,10 +357,11 @@ struct sloppy {
 	bool overwrites, keeps;
 };
 
-static enum repo_result sloppy_put(struct repo *r, const char *name, struct bytes data)
+static enum repo_result sloppy_put(struct repo *r, const char *name, struct bytes data, enum repo_put_mode mode)
 {
 	struct sloppy *s = (struct sloppy *)r;
 
+	(void)mode;
 	if (s->name[0] != '\0' && !s->overwrites)
 		return REPO_EXISTS;
 	snprintf(s->name, sizeof s->name, "%s", name);
@@ -389,14 +390,41 @@ static enum repo_result sloppy_delete(struct repo *r, const char *name)
 	return REPO_OK;
 }
 
-static enum repo_result sloppy_list(struct repo *r, const char *prefix, const char *after,
-	bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
+static enum repo_result sloppy_list(struct repo *r, const struct repo_listing *l)
 {
 	struct sloppy *s = (struct sloppy *)r;
 
-	(void)prefix, (void)after;
-	each(arg, s->name, strlen(s->text));
+	l->each(l->arg, s->name, strlen(s->text));
 	return REPO_OK;
+}
+
+TEST(an_object_is_encrypted_with_a_chosen_key_and_stored_in_a_second_step)
+{
+	char *url = mem_fmt("dir:%s/steps", home), *keys = mem_fmt("%s/steps.key", home);
+	struct buf why = { 0 }, old = { 0 }, new = { 0 }, plain = { 0 }, names = { 0 };
+	struct repo *r;
+
+	for (int i = 0; i < 2; i++)
+		CHECK_INT(encrypt_edit_keys(NULL, keys, &(struct encrypt_edit){ .generate = true, .remove = KEYRING_NONE }, &why), 0);
+	r = repo_open(&(struct repo_options){ .url = url, .key_file = keys }, &why);
+	CHECK_INT(repo_encrypt(r, "d/b", repo_key_at(r, 1), BYTES_LIT("text"), &old), REPO_OK);
+	CHECK_INT(repo_encrypt(r, "d/b", KEYRING_NONE, BYTES_LIT("text"), &new), REPO_OK);
+	CHECK(encrypt_id_of(buf_view(&old)) == repo_key_at(r, 1) && encrypt_id_of(buf_view(&new)) == repo_key(r));
+	CHECK_INT(repo_encrypt(r, "d/b", 12345, BYTES_LIT("text"), &plain), REPO_NO_KEY);
+	CHECK_INT(repo_decrypt(r, "d/other", buf_view(&old), &plain), REPO_DAMAGED);
+	CHECK_INT(repo_decrypt(r, "d/b", buf_view(&old), &plain), REPO_OK);
+	CHECK(bytes_is(buf_view(&plain), "text"));
+
+	CHECK_INT(repo_put_stored(r, "d/b", buf_view(&old), REPO_UNIQUE), REPO_OK);
+	CHECK_INT(repo_put_stored(r, "d/b", buf_view(&new), REPO_IF_ABSENT), REPO_OK);
+	CHECK_INT(repo_put_stored(r, "d/b", BYTES_LIT("other"), REPO_IF_ABSENT), REPO_EXISTS);
+	CHECK(holds(r, "d/b", "text"));
+	CHECK_INT(repo_put_stored(r, "d/a", BYTES_LIT("plain"), REPO_UNIQUE), REPO_OK);
+	CHECK_INT(repo_list_first(r, "d/", 1, add_one, &names), REPO_OK);
+	CHECK(bytes_is(buf_view(&names), "d/a:5 ") && !repo_last_is_cold(r));
+	repo_close(r);
+	buf_fini(&old), buf_fini(&new), buf_fini(&plain), buf_fini(&names), buf_fini(&why);
+	free(url), free(keys);
 }
 
 TEST(probe_knows_who_keeps_the_rules)
@@ -455,6 +483,7 @@ static void test_a_fence_ends_all_changes(void)
 	X(one_of_many_writers_wins)                                                                                    \
 	X(a_fence_ends_all_changes)                                                                                    \
 	X(what_cannot_be_opened)                                                                                       \
+	X(an_object_is_encrypted_with_a_chosen_key_and_stored_in_a_second_step)                                        \
 	X(probe_knows_who_keeps_the_rules)
 
 int main(int argc, char **argv)
