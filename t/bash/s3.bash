@@ -69,6 +69,12 @@ fake_does() {
 	mv "$FAKE/script.new" "$FAKE/script"
 }
 
+# fake_is RULE...: replaces the rules of the bucket, as in: fake_is object-lock 'delay 200'.  Without rules it is an ordinary one.
+fake_is() {
+	printf '%s\n' "$@" >"$FAKE/rules.new"
+	mv "$FAKE/rules.new" "$FAKE/rules"
+}
+
 fake_stop() {
 	[ -z "${FAKE_PID:-}" ] || kill "$FAKE_PID" 2>/dev/null || :
 }
