@@ -81,6 +81,24 @@ class_of() { # TABLE
 	assert_output off
 }
 
+@test "the first example of ddb-backup(1) brings back a deleted item with its types, and changes no other item" {
+	local id good expected
+	ddb create orders --key id
+	ddb recovery orders on
+	for id in lost kept paid; do
+		ddb put orders --typed '{"id":{"S":"'$id'"},"state":{"S":"open"},"tags":{"SS":["a","b"]},"pdf":{"B":"AAEC"}}'
+	done
+	wait_for can_restore_after orders "$((EPOCHSECONDS + 1))"
+	read -r _ _ good < <(ddb recovery orders)
+	ddb update orders paid --set state=paid
+	ddb put orders '{"id":"new"}'
+	expected=$(ddb scan orders --typed --consistent | sort)
+	ddb del orders lost
+	run -1 bash -e <(awk '/^\.Sh EXAMPLES/ { on = 1 } on && /^\.Ed/ { exit } take; on && /^\.Bd/ { take = 1 }' "$DDB_ROOT/man/ddb-backup.1" |
+		sed "s/10 minutes ago/$good/")
+	assert_equal "$(ddb scan orders --typed --consistent | sort)" "$expected"
+}
+
 @test "restore: without recovery it takes the newest backup, with it the latest time or --backup, and it says which" {
 	local arn
 	table_with_item tour
