@@ -119,7 +119,10 @@ fill() { # HOST
 	cp "$DDB_ROOT/t/golden/kit-v1.txt" other.kit
 	echo text >notes
 	ln -s nowhere link
-	for file in other.kit notes link a; do
+	at a kit save - | gzip >kit.gz
+	at a kit save - | head -n -1 >cut.kit
+	use_bucket a SECOND
+	for file in other.kit notes link a kit.gz cut.kit; do
 		run -2 at a kit save $file
 		assert_output --partial 'choose another name'
 	done
@@ -136,12 +139,152 @@ fill() { # HOST
 	assert_output --partial 'access.key is missing'
 }
 
-@test "load: a malformed kit, its own, or one of another region changes nothing" {
+archive_keys() { # KIT
+	awk '$1 == "archive-key" { print $2 }' "$1"
+}
+
+current_key() { # HOST
+	at "$1" archive key --count --json | jq -er 'select(.state == "current").key'
+}
+
+# Host a gets an encrypted archive in a directory, with one backup.
+start_encrypted() {
+	start a
+	at a config set archive-heartbeat 1s archive "dir:$TEMP/repo"
+	at a archive key
+	fill a
+	BACKUP=$(at a backup notes)
+}
+
+@test "save: keeps the keys of every kind that the replaced or merged kit has, and the kit is current" {
+	start a
+	use_bucket a FIRST
+	at a kit save new.kit
+	grep -v '^end' new.kit | sed 's/^access-key/# &/' >kit
+	grep -E '^(archive-key|access-key|end)' "$DDB_ROOT/t/golden/kit-v1.txt" >>kit
+	cp kit earlier.kit
+	use_bucket a SECOND
+	run -0 at a kit save kit
+	assert_output --partial 'keeps 2 archive keys'
+	assert_equal "$(archive_keys kit)" "$(archive_keys earlier.kit)"
+	grep -x "#earlier-$(grep ^access-key earlier.kit)" kit
+	grep -x "$(grep ^access-key new.kit)" kit
+	grep -x '#earlier-bucket-key FIRST hidden' kit
+	grep -x 'bucket-key-id SECOND' kit
+	at a kit check kit
+	at a kit
+
+	cp kit once.kit
+	at a kit save kit
+	cmp kit once.kit
+	at a kit save - --merge - <earlier.kit | cmp - kit
+	run -0 at a kit save -
+	assert_output --partial 'do not discard earlier kits'
+	run -2 at a kit save kit --merge "$DDB_ROOT/t/golden/kit-v1.txt"
+	assert_output --partial 'of another cluster'
+	cmp kit once.kit
+}
+
+@test "a cluster that is restored from a snapshot gets its newer key back from its own kit, and no command loses that key" {
+	local key settings
+	start_encrypted
+	key=$(current_key a)
+	at a down
+	cp -a a snapshot
+	start a
+	at a archive key
+	at a put notes '{"id":"2"}'
+	at a backup notes
+	at a kit save kit
+	at a down
+	cp kit newest.kit
+	rm -r a
+	mv snapshot a
+	start a
+	wait_for eval 'at a status 2>&1 | grep take-over' # it has begun a new timeline
+	wait_for eval 'at a archive key --count | grep missing'
+
+	run -1 at a kit check kit
+	assert_output --partial 'run `ddb kit load kit`'
+	run -1 at a kit
+	assert_output --partial 'ddb kit load FILE'
+	run -2 at a archive key --add kit
+	assert_output --partial '`ddb kit load kit`'
+	run -1 at a kit save kit --drop-unused
+	cmp kit newest.kit
+	run -0 at a kit save -
+	assert_output --partial 'keep all kits'
+	at a kit save kit
+	assert_equal "$(archive_keys kit | sort)" "$(archive_keys newest.kit | sort)"
+
+	settings=$(at a config list)
+	at a kit load newest.kit
+	assert_equal "$(current_key a)" "$key"
+	assert_equal "$(at a config list)" "$settings"
+	assert [ ! -e a/settings.d/key-of-predecessor ]
+	refute has_output -F missing at a archive key --count
+	at a kit check kit
+	wait_for at a restore "$BACKUP" --as earlier
+	at a get earlier 1
+}
+
+@test "load: its own kit brings back archive.key and access.key that a host has lost" {
+	local key
+	start_encrypted
+	at a archive key
+	key=$(current_key a)
+	at a kit save kit
+	at a down
+	rm a/archive.key a/access.key
+	start a
+	run -0 at a kit load kit
+	assert_output --partial 'access.key was missing'
+	assert_equal "$(current_key a)" "$key"
+	at a kit check kit
+	wait_for reads_as_app a
+	wait_for at a restore "$BACKUP" --as earlier
+}
+
+@test "load: its own kit gives all hosts the missing keys, also from a host whose key file is out of date" {
+	local key host
+	enrol a init >token
+	enrol b join --token-file token
+	at a config set archive "dir:$TEMP/repo"
+	at a archive key
+	cp -p b/archive.key first.key
+	at a archive key
+	key=$(current_key a)
+	at a kit save - | grep -v '^end' >kit
+	grep -E '^(archive-key|end)' "$DDB_ROOT/t/golden/kit-v1.txt" >>kit
+	cp -p first.key b/archive.key
+	at b kit load kit
+	for host in a b; do
+		assert_equal "$(current_key $host)" "$key"
+		assert_equal "$(sort $host/archive.key)" "$(archive_keys kit | sort)"
+	done
+}
+
+@test "save --drop-unused: drops a key that neither the cluster nor its archive has, but not while the archive is away" {
+	start_encrypted
+	at a kit save own.kit
+	grep -v '^end' own.kit >kit
+	grep -E '^(archive-key|end)' "$DDB_ROOT/t/golden/kit-v1.txt" >>kit
+	cp kit before.kit
+	at a kit save kit --drop-unused
+	cmp kit own.kit
+	cp before.kit kit
+	at a down
+	mv repo away
+	mkdir repo
+	run -1 at a kit save kit --drop-unused
+	assert_output --partial 'no kit was written'
+	cmp kit before.kit
+}
+
+@test "load: a malformed kit, or one of another region changes nothing" {
 	start a --region eu-west-1
 	use_bucket a FIRST
 	at a kit save kit
-	run -2 at a kit load kit
-	assert_output --partial "the cluster's own kit"
 	start b
 	while IFS='|' read -r edit reason; do
 		run -2 at b kit load <(sed "$edit" kit)

@@ -138,6 +138,8 @@ static int read_keys(const char *path, struct buf *list)
 	struct buf why = { 0 };
 	bool ok = encrypt_read_keys(path, list, &why);
 
+	if (!ok)
+		buf_fmt(&why, "; if this is a recovery kit, add its keys with `ddb kit load %s`", path);
 	return log_unless(ok, &why) ? 0 : DDB_EXIT_USAGE;
 }
 

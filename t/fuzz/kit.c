@@ -14,6 +14,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		kit_text_print(&first, &text);
 		ok = kit_text_parse(buf_view(&text), &second, &why);
 		assert(ok && kit_text_difference(&first, &second) == NULL);
+		for (enum kit_part p = 0; p < KIT_PARTS; p++)
+			assert(bytes_eq(buf_view(&first.part[p]), buf_view(&second.part[p])));
 	}
 	kit_text_fini(&first);
 	kit_text_fini(&second);

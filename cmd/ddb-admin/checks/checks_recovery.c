@@ -145,7 +145,7 @@ void checks_kit(struct status *s)
 		checks_add(s, ABOUT(KIT, CHECKS_OK), "the last recovery kit is up to date");
 	else
 		checks_add(s, ABOUT(KIT, CHECKS_UNFIT, .command = checks_command(s, NULL, "ddb kit save ddb.kit")),
-		           "%s; save one, and keep it away from the hosts and the archive",
+		           "%s; save one, and keep it with any earlier ones, away from the hosts and the archive",
 		           s->local.kit == KIT_STALE ? "the archive or a key has changed since the last recovery kit"
 		                                     : "there is no recovery kit");
 }

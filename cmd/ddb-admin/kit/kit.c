@@ -14,22 +14,29 @@
 #include "base/text.h"
 #include "config/config_edit.h"
 #include "crypto/host_keys.h"
+#include "crypto/key_list.h"
 #include "grammar/verb.h"
+#include "home/home.h"
 #include "home/home_region.h"
+#include "kit/kit_archive.h"
 #include "kit/kit_home.h"
 #include "kit/kit_load.h"
 #include "os/privilege.h"
 #include "settings/copy/settings_copy.h"
 
-#define SAVE_IT "run `ddb kit save FILE`, and keep that file outside the cluster"
+#define SAVE_IT "run `ddb kit save FILE`, and keep that file outside the cluster, together with any earlier kits"
+#define KEY_IS_MISSING "the archive needs a key that this cluster does not have"
+#define FIND_IT "keep all kits, and run `ddb kit load FILE` with one that has the key"
 
 struct kit_job {
 	struct home_opts where;
-	bool force;
-	const char *file; /* NULL: not given */
+	bool force, drop_unused;
+	const char *file, *merge; /* NULL: not given */
 	char *home;
 	struct cluster cluster;
-	struct kit own, given;
+	struct kit own;           /* what the home gives now */
+	struct kit given, merged; /* the contents of file and merge, if they were read */
+	struct kit saved;         /* what save writes */
 };
 
 static int read_own(struct kit_job *j)
@@ -42,13 +49,14 @@ static int read_own(struct kit_job *j)
 	return kit_home_read(j->home, &j->cluster, &j->own) ? 0 : DDB_EXIT_USAGE;
 }
 
-static int read_given(struct kit_job *j)
+/* k is zeroed, and needs kit_text_fini in either case. */
+static int read_kit(const char *file, struct kit *k)
 {
 	struct buf text, why = { 0 };
-	int code = document_read_text(j->file, KIT_TEXT_BYTES_MAX, &text);
+	int code = document_read_text(file, KIT_TEXT_BYTES_MAX, &text);
 
-	if (code == 0 && !kit_text_parse(buf_view(&text), &j->given, &why)) {
-		log_err("%s: %.*s; see ddb-kit(1)", document_name(j->file), BYTES_ARG(why));
+	if (code == 0 && !kit_text_parse(buf_view(&text), k, &why)) {
+		log_err("%s: %.*s; see ddb-kit(1)", document_name(file), BYTES_ARG(why));
 		code = DDB_EXIT_USAGE;
 	}
 	text_forget(&text);
@@ -56,31 +64,51 @@ static int read_given(struct kit_job *j)
 	return code;
 }
 
-static bool is_of_this_cluster(const struct kit_job *j)
+static bool is_of_this_cluster(const struct kit_job *j, const struct kit *k)
 {
-	return bytes_eq(kit_text_line(&j->own, KIT_CLUSTER), kit_text_line(&j->given, KIT_CLUSTER));
+	return bytes_eq(kit_text_line(&j->own, KIT_CLUSTER), kit_text_line(k, KIT_CLUSTER));
 }
 
 /* --- check */
 
+/* A missing key is reported first, because a new kit would not have that key either. */
 static int check_file(struct kit_job *j)
 {
-	int code = read_given(j);
-	const char *line = code == 0 ? kit_text_difference(&j->own, &j->given) : NULL;
+	const char *name = document_name(j->file), *line;
+	int code = read_kit(j->file, &j->given);
+	size_t extra;
 
-	if (line == NULL)
+	if (code != 0)
 		return code;
-	if (is_of_this_cluster(j))
-		log_err("%s is stale: the cluster has another %s; " SAVE_IT, document_name(j->file), line);
-	else
-		log_err("%s is the kit of another cluster", document_name(j->file));
-	return DDB_EXIT_NEGATIVE;
+	if (!is_of_this_cluster(j, &j->given)) {
+		log_err("%s is the kit of another cluster", name);
+		return DDB_EXIT_NEGATIVE;
+	}
+	extra = kit_text_count_missing(&j->own, &j->given, KIT_ARCHIVE_KEYS);
+	line = kit_text_difference(&j->own, &j->given);
+	if (kit_archive_misses_key(j->home)) {
+		if (extra > 0)
+			log_err(KEY_IS_MISSING "; %s has additional keys, so run `ddb kit load %s`", name, j->file);
+		else
+			log_err(KEY_IS_MISSING "; " FIND_IT);
+		return DDB_EXIT_NEGATIVE;
+	}
+	if (extra > 0)
+		log_info("note: %s has archive keys that this cluster does not have; `ddb kit load %s` adds them", name,
+		         j->file);
+	if (line != NULL)
+		log_err("%s is stale: the cluster has another %s; " SAVE_IT, name, line);
+	return line != NULL ? DDB_EXIT_NEGATIVE : 0;
 }
 
 static int check_last(const struct kit_job *j)
 {
 	enum kit_state state = kit_home_state(j->home, &j->cluster);
 
+	if (kit_archive_misses_key(j->home)) {
+		log_err(KEY_IS_MISSING "; " FIND_IT);
+		return DDB_EXIT_NEGATIVE;
+	}
 	if (state == KIT_NEVER_SAVED)
 		log_err("no recovery kit was saved; " SAVE_IT);
 	else if (state == KIT_STALE)
@@ -100,20 +128,61 @@ static int check(void *job)
 
 /* --- save */
 
-/* After a disaster, the old file may be the only way to the data. */
-static int check_replaceable(struct kit_job *j)
+/*
+ * A kit may hold the only copy of a key: the cluster may have been restored from a disk snapshot that is older than
+ * the key, or a clone may have made the key.  So the new kit gets all keys of the file that it replaces, and a file
+ * whose keys cannot be carried over is never replaced.
+ */
+static int read_replaced(struct kit_job *j)
 {
 	struct privilege turn = privilege_for_file(j->file);
 	struct stat st;
 	bool exists = lstat(j->file, &st) == 0;
 
 	privilege_end(&turn);
-	if (!exists || (S_ISREG(st.st_mode) && (st.st_size == 0 || (read_given(j) == 0 && is_of_this_cluster(j)))))
+	if (!exists || (S_ISREG(st.st_mode) &&
+	                (st.st_size == 0 || (read_kit(j->file, &j->given) == 0 && is_of_this_cluster(j, &j->given)))))
 		return 0;
-	log_err("%s exists, and is no regular file with a kit of this cluster; choose another name, or - for standard "
-	        "output",
+	log_err("%s exists, and is not a regular file with a readable kit of this cluster; choose another name",
 	        j->file);
 	return DDB_EXIT_USAGE;
+}
+
+static int read_merged(struct kit_job *j)
+{
+	int code = read_kit(j->merge, &j->merged);
+
+	if (code != 0 || is_of_this_cluster(j, &j->merged))
+		return code;
+	log_err("--merge: %s is the kit of another cluster; keep it, or add its keys with `ddb kit load`",
+	        document_name(j->merge));
+	return DDB_EXIT_USAGE;
+}
+
+/* Fills j->saved.  The fingerprint is that of j->own, so that every host can compute it. */
+static int compose_kit(struct kit_job *j)
+{
+	size_t kept;
+
+	if (j->drop_unused && !kit_archive_needs_only_own_keys(j->home)) {
+		log_err("no kit was written; without --drop-unused all keys are kept");
+		return DDB_EXIT_NEGATIVE;
+	}
+	for (enum kit_part p = 0; p < KIT_PARTS; p++)
+		buf_bytes(&j->saved.part[p], buf_view(&j->own.part[p]));
+	if (!kit_text_merge(&j->saved, &j->given, j->drop_unused) ||
+	    !kit_text_merge(&j->saved, &j->merged, j->drop_unused)) {
+		log_err("the kit would have more than %d keys of one kind; keep the earlier kit and save a separate "
+		        "one, "
+		        "or give --drop-unused",
+		        KEY_LIST_KEYS_MAX);
+		return DDB_EXIT_USAGE;
+	}
+	kept = kit_text_count_missing(&j->own, &j->saved, KIT_ARCHIVE_KEYS);
+	if (kept > 0)
+		log_info("note: the kit keeps %zu archive key%s that this cluster does not have", kept,
+		         kept > 1 ? "s" : "");
+	return 0;
 }
 
 static int write_kit(const struct kit_job *j, bool to_stdout)
@@ -123,7 +192,7 @@ static int write_kit(const struct kit_job *j, bool to_stdout)
 	int code;
 
 	access_client_audit_command(j->home, "export", "key/*", detail); /* a write that fails may leak, too */
-	kit_text_print(&j->own, &text);
+	kit_text_print(&j->saved, &text);
 	if (to_stdout)
 		code = out_write(buf_view(&text));
 	else
@@ -164,7 +233,11 @@ static int save(void *job)
 	int code = read_own(j);
 
 	if (code == 0 && !to_stdout)
-		code = check_replaceable(j);
+		code = read_replaced(j);
+	if (code == 0 && j->merge != NULL)
+		code = read_merged(j);
+	if (code == 0)
+		code = compose_kit(j);
 	if (code == 0)
 		code = write_kit(j, to_stdout);
 	if (code != 0)
@@ -173,6 +246,11 @@ static int save(void *job)
 		log_warn("the kit has no key for the bucket, so a recovery also needs this host's profile or role");
 	if (!to_stdout)
 		log_info("%s opens all data of the archive; move it to a safe place outside the cluster", j->file);
+	if (!j->drop_unused && kit_archive_misses_key(j->home))
+		log_warn(KEY_IS_MISSING "; " FIND_IT);
+	else if (j->merge == NULL && j->given.part[KIT_CLUSTER].n == 0 &&
+	         home_has(j->home, SETTINGS_COPY_DIR SETTINGS_COPY_KIT))
+		log_info("note: do not discard earlier kits, which may have keys that this one does not");
 	return mark_saved(j);
 }
 
@@ -181,28 +259,24 @@ static int save(void *job)
 static int load(void *job)
 {
 	struct kit_job *j = job;
-	int code = read_given(j);
-	char *option = home_option(j->home);
+	int code = read_kit(j->file, &j->given);
 
-	if (code == 0)
-		code = kit_load(j->home, &j->cluster, &j->given, j->force);
-	if (code == 0)
-		log_info("the kit is loaded; `ddb-archive recover%s` now restores the tables, users and keys", option);
-	free(option);
-	return code;
+	return code == 0 ? kit_load(j->home, &j->cluster, &j->given, j->force) : code;
 }
 
 int kit_run(int argc, char **argv)
 {
 	static const struct verb verbs[] = {
 		{ "check", "[FILE]", 0, 1, "", check },
-		{ "save", "FILE", 1, 1, "", save },
+		{ "save", "FILE", 1, 1, "merge drop-unused", save },
 		{ "load", "FILE", 1, 1, "force", load },
 		{ 0 },
 	};
 	struct kit_job j = { 0 };
 	const struct opt opts[] = {
 		HOME_OPTS(j.where),
+		OPT_STR(0, "merge", "FILE", "save: also keep the keys of this earlier kit", &j.merge),
+		OPT_FLAG(0, "drop-unused", "save: drop the keys that the cluster has retired", &j.drop_unused),
 		OPT_FLAG(0, "force", "load: also into a cluster with another region or account", &j.force),
 		OPT_END,
 	};
@@ -224,6 +298,8 @@ int kit_run(int argc, char **argv)
 		code = verb->run(&j);
 	kit_text_fini(&j.own);
 	kit_text_fini(&j.given);
+	kit_text_fini(&j.merged);
+	kit_text_fini(&j.saved);
 	cluster_fini(&j.cluster);
 	free(j.home);
 	return code;

@@ -1,5 +1,6 @@
 /*
  * kit_load: gives a new cluster the archive and the keys of a lost one, so that `ddb-archive recover` needs no option.
+ * The cluster's own kit only brings back missing keys.
  * It may be repeated, and it takes nothing away: the cluster keeps its own keys, and its archive if it names one.
  */
 #ifndef ADMIN_KIT_KIT_LOAD_H

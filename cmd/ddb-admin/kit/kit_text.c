@@ -12,6 +12,7 @@
 #define FORMAT "ddb-kit"
 #define VERSION "1"
 #define END "end"
+#define EARLIER "#earlier-" /* versions that do not know these lines skip them as comments */
 #define WORD_BYTES_MAX CRED_SECRET_BYTES_MAX
 
 /* clang-format off */
@@ -29,6 +30,9 @@ static const struct part {
 	[KIT_CACERT]        = { "cacert",        TEXT, MANY },
 	[KIT_ARCHIVE_KEYS]  = { "archive-key",   KEY,  MANY },
 	[KIT_ACCESS_KEY]    = { "access-key",    KEY,  OPTIONAL },
+
+	[KIT_EARLIER_BUCKET_KEYS] = { EARLIER "bucket-key", TEXT, MANY },
+	[KIT_EARLIER_ACCESS_KEYS] = { EARLIER "access-key", KEY,  MANY },
 };
 /* clang-format on */
 
@@ -92,7 +96,7 @@ static bool next_line(struct reader *r)
 		struct bytes line = text_trim(text_line(&r->rest));
 
 		r->line++;
-		if (line.n > 0 && line.p[0] != '#') {
+		if (line.n > 0 && (line.p[0] != '#' || bytes_starts(line, BYTES_LIT(EARLIER)))) {
 			r->name = text_take_until(&line, ' ');
 			r->value = text_trim(line);
 			return true;
@@ -173,6 +177,80 @@ bool kit_text_parse(struct bytes text, struct kit *k, struct buf *why)
 	return fault == NULL && is_complete(k, why);
 }
 
+/* --- merging */
+
+static bool has_line(const struct kit *k, enum kit_part part, struct bytes line)
+{
+	for (struct bytes rest = buf_view(&k->part[part]); rest.n > 0;)
+		if (bytes_eq(text_line(&rest), line))
+			return true;
+	return false;
+}
+
+size_t kit_text_count_missing(const struct kit *k, const struct kit *from, enum kit_part part)
+{
+	size_t n = 0;
+
+	for (struct bytes rest = buf_view(&from->part[part]); rest.n > 0;)
+		n += !has_line(k, part, text_line(&rest));
+	return n;
+}
+
+/* Appends the bucket's key in the form of KIT_EARLIER_BUCKET_KEYS, if the kit has one. */
+static void put_bucket_key(const struct kit *k, struct buf *out)
+{
+	struct bytes id = kit_text_line(k, KIT_BUCKET_KEY_ID), secret = kit_text_line(k, KIT_BUCKET_SECRET);
+
+	if (id.n > 0)
+		buf_fmt(out, "%.*s %.*s\n", BYTES_ARG(id), BYTES_ARG(secret));
+}
+
+static void merge_bucket_keys(struct kit *k, const struct kit *earlier)
+{
+	struct buf current = { 0 }, offered = { 0 };
+	struct bytes in_use;
+
+	put_bucket_key(k, &current);
+	in_use = (struct bytes){ current.p, current.n > 0 ? current.n - 1 : 0 };
+	put_bucket_key(earlier, &offered);
+	buf_bytes(&offered, buf_view(&earlier->part[KIT_EARLIER_BUCKET_KEYS]));
+	for (struct bytes rest = buf_view(&offered); rest.n > 0;) {
+		struct bytes line = text_line(&rest);
+
+		if (!bytes_eq(line, in_use) && !has_line(k, KIT_EARLIER_BUCKET_KEYS, line))
+			buf_fmt(&k->part[KIT_EARLIER_BUCKET_KEYS], "%.*s\n", BYTES_ARG(line));
+	}
+	text_forget(&current);
+	text_forget(&offered);
+}
+
+/* If k has no access key, the first of these becomes it, because the host may only have lost its file. */
+static bool merge_access_keys(struct kit *k, struct bytes keys)
+{
+	bool ok = true;
+
+	while (ok && keys.n > 0) {
+		struct bytes key = text_line(&keys);
+
+		if (k->part[KIT_ACCESS_KEY].n == 0)
+			ok = key_list_add(&k->part[KIT_ACCESS_KEY], key);
+		else if (!has_line(k, KIT_ACCESS_KEY, key))
+			ok = key_list_add(&k->part[KIT_EARLIER_ACCESS_KEYS], key);
+	}
+	return ok;
+}
+
+bool kit_text_merge(struct kit *k, const struct kit *earlier, bool only_access_keys)
+{
+	bool ok = merge_access_keys(k, buf_view(&earlier->part[KIT_ACCESS_KEY])) &&
+	          merge_access_keys(k, buf_view(&earlier->part[KIT_EARLIER_ACCESS_KEYS]));
+
+	if (!ok || only_access_keys)
+		return ok;
+	merge_bucket_keys(k, earlier);
+	return key_list_add(&k->part[KIT_ARCHIVE_KEYS], buf_view(&earlier->part[KIT_ARCHIVE_KEYS]));
+}
+
 /* --- comparing */
 
 static uint64_t hash_part(const struct kit *k, enum kit_part p)
@@ -187,10 +265,11 @@ static uint64_t hash_part(const struct kit *k, enum kit_part p)
 	return sum;
 }
 
-const char *kit_text_difference(const struct kit *a, const struct kit *b)
+const char *kit_text_difference(const struct kit *now, const struct kit *saved)
 {
-	for (enum kit_part p = 0; p < KIT_PARTS; p++)
-		if (hash_part(a, p) != hash_part(b, p))
+	for (enum kit_part p = 0; p < KIT_CLUSTER_PARTS; p++)
+		if (parts[p].type == KEY ? kit_text_count_missing(saved, now, p) > 0
+		                         : hash_part(now, p) != hash_part(saved, p))
 			return parts[p].name;
 	return NULL;
 }
@@ -200,7 +279,7 @@ void kit_text_fingerprint(const struct kit *k, char out[KIT_FINGERPRINT_BYTES + 
 {
 	struct buf all = { 0 };
 
-	for (enum kit_part p = 0; p < KIT_PARTS; p++)
+	for (enum kit_part p = 0; p < KIT_CLUSTER_PARTS; p++)
 		buf_u64(&all, hash_part(k, p));
 	snprintf(out, KIT_FINGERPRINT_BYTES + 1, "%016" PRIx64, hash_of(buf_view(&all)));
 	text_forget(&all);

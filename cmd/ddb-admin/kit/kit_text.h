@@ -21,6 +21,9 @@ enum kit_part {
 	KIT_CACERT,
 	KIT_ARCHIVE_KEYS,
 	KIT_ACCESS_KEY,
+	KIT_CLUSTER_PARTS, /* the parts above describe the cluster; those below are kept from earlier kits */
+	KIT_EARLIER_BUCKET_KEYS = KIT_CLUSTER_PARTS, /* an id, a blank and a secret */
+	KIT_EARLIER_ACCESS_KEYS,
 	KIT_PARTS,
 };
 
@@ -35,8 +38,17 @@ void kit_text_print(const struct kit *k, struct buf *out);
 /* k is zeroed, and needs kit_text_fini in either case.  On failure why gets the reason. */
 bool kit_text_parse(struct bytes text, struct kit *k, struct buf *why);
 
-/* For both of these the order of the archive's keys does not count, because hosts may differ in it. */
-const char *kit_text_difference(const struct kit *a, const struct kit *b); /* the name of a line; NULL: none */
+/* The number of lines of this part that `from` has and k does not. */
+size_t kit_text_count_missing(const struct kit *k, const struct kit *from, enum kit_part part);
+/*
+ * Add to k every key of `earlier` that it does not have.  The keys of k stay the current ones.  only_access_keys leaves
+ * out the keys of the archive and the bucket.  Returns false if there would be too many keys of one kind.
+ */
+bool kit_text_merge(struct kit *k, const struct kit *earlier, bool only_access_keys);
+
+/* These two ignore the order of the archive's keys, because hosts may differ in it. */
+/* The name of a line in which `saved` is out of date, or NULL.  Additional keys in `saved` do not count. */
+const char *kit_text_difference(const struct kit *now, const struct kit *saved);
 void kit_text_fingerprint(const struct kit *k, char out[KIT_FINGERPRINT_BYTES + 1]);
 
 #endif
