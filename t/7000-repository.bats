@@ -103,7 +103,6 @@ repo() {
 @test "repository: a list of more than 1,000 objects is whole and in order" {
 	local names
 	mapfile -t names < <(printf 't/%s\n' a- a. a/b a0 && seq -f 't/n/%05.0f' 1200)
-	[ "${S3_SERVER:-}" != seaweedfs ] || names[2]=t/b/b      # it lists a/b before a-: t/7001 has such a server
 	for kind in $KINDS; do
 		on $kind
 		echo x | repo put other "${names[@]}" tt >/dev/null
@@ -115,6 +114,34 @@ repo() {
 		run -0 repo list t/n/0000
 		assert_equal "${#lines[@]}" 9
 	done
+}
+
+@test "repository: folders and first names are listed, also of objects with unique names" {
+	for kind in $KINDS; do
+		on $kind
+		run -0 repo add 'a b/1' b/c/1 b/c/2 b-c/1 top <<<one
+		run -0 repo folders ''
+		assert_output $'a b\nb\nb-c'
+		run -0 repo folders b/
+		assert_output b/c
+		run -0 repo first b/ 1
+		assert_output '4 b/c/1'
+	done
+}
+
+@test "repository: foreign files in a directory are skipped" {
+	on dir
+	run -0 repo put d/1 <<<one
+	cd "$BATS_TEST_TMPDIR/repo"
+	mkdir d/.~tmp~ .snapshot
+	touch .DS_Store d/.1.Xq3zAb d/.~tmp~/2 .snapshot/1 d/$'\xff' d/$'a\nb'
+	mkfifo d/pipe
+	ln -s nowhere d/dangling
+	ln -s loop d/loop
+	run -0 repo list
+	assert_output '4 d/1'
+	run -0 repo folders ''
+	assert_output d
 }
 
 @test "repository: of 8 writers that race for a name one wins" {

@@ -4,7 +4,7 @@ load bash/helpers
 load bash/s3
 
 # Results of the tool (enum repo_result).
-EXISTS=1 ABSENT=2 REFUSED=3 UNAVAILABLE=4 FAILED=5
+EXISTS=1 ABSENT=2 REFUSED=3 UNAVAILABLE=4 FAILED=5 COLD=9 FULL=10
 
 setup() {
 	fake_start
@@ -194,18 +194,94 @@ versions() { # PREFIX: the keys in the first page of versions
 }
 
 # bats test_tags=long
-@test "repository: a list without end or order is an error" {
-	run -0 repo put a b </dev/null
+@test "repository: a list without end is an error" {
 	fake_does endless
 	run -$FAILED repo list
-	fake_does shuffled
-	run -$FAILED repo list
-	run -0 repo put d/1 d/2 d-1 </dev/null
-	fake_does folders
-	run -$FAILED repo list d
-	assert_output --partial 'a prefix that names one folder'
-	run -0 repo list d/
-	assert_output $'0 d/1\n0 d/2'
+	assert_output --partial 'does not end'
+}
+
+@test "repository: a list is whole and sorted, in whatever order the server has it and whatever it ignores" {
+	local order ignored
+	run -0 repo put a a-b a.z d-1 d/1 d/2 d/e/3 d0/1 z </dev/null
+	for order in bytes reversed arbitrary folders seaweedfs; do
+		for ignored in '' 'max-keys delimiter start-after'; do
+			fake_is "order $order" "ignore $ignored" 'page 2'
+			assert_equal "$(repo list | cut -c3- | xargs)" 'a a-b a.z d-1 d/1 d/2 d/e/3 d0/1 z'
+			assert_equal "$(repo list a a | cut -c3- | xargs)" 'a-b a.z'
+			assert_equal "$(repo list d d-1 | cut -c3- | xargs)" 'd/1 d/2 d/e/3 d0/1'
+			assert_equal "$(repo folders '' | xargs)" 'd d0'
+			assert_equal "$(repo folders d/ | xargs)" 'd/e'
+			assert_equal "$(repo first d/ 9 | cut -c3- | sort | xargs)" 'd/1 d/2 d/e/3'
+		done
+	done
+}
+
+@test "repository: the first name and the folders cost one short page each" {
+	run -0 repo add {a,b}/{1..20} </dev/null
+	run -0 repo first b/ 1
+	assert_output '0 b/1'
+	run -0 repo folders ''
+	assert_equal "$(cut -d' ' -f2 "$FAKE/lists" | xargs)" '1 2'
+}
+
+@test "repository: foreign names and directory markers are skipped, also if they fill pages" {
+	local name
+	for name in .DS_Store d/ d/.1.Xq3zAb d/.~tmp~/1 d//1 d/%01 d/_tmp/1; do
+		curl -sf --path-as-is -X PUT -d '' "http://127.0.0.1:$(<"$FAKE/port")/test/$name"
+	done
+	run -0 repo put d/1 <<<one
+	fake_is 'page 1'
+	run -0 repo list
+	assert_output '4 d/1'
+	run -0 repo first d/ 1
+	assert_output '4 d/1'
+	run -0 repo folders ''
+	assert_output d
+}
+
+@test "repository: objects with unique names need no condition, no lock and only one connection" {
+	run -0 repo --turns /nowhere/turns add x y z <<<one
+	assert_equal "$(requests PUT)" 3
+	assert_equal "$(cut -d' ' -f3 "$FAKE/seen" | sort -u | wc -l)" 1
+	refute grep if-none-match "$FAKE/headers"
+	fake_does lose ok
+	run -0 repo add w <<<two
+	run -0 repo get w
+	assert_output two
+}
+
+@test "repository: a full bucket is reported at once, and can be freed" {
+	local response
+	fake_is 'quota 6'
+	run -0 repo put x <<<one
+	run -$FULL repo put y <<<two
+	run -0 repo delete x
+	run -0 repo put y <<<two
+	for response in '507 XMinioStorageFull' '400 XMinioAdminBucketQuotaExceeded'; do
+		fake_does "$response" ok
+		run -$FULL repo put z </dev/null
+	done
+	fake_does '429 RateQuotaExceeded' ok
+	run -0 repo put z </dev/null
+}
+
+@test "repository: a cold object is listed as such, and cannot be read" {
+	run -0 repo put x y <<<one
+	fake_is 'cold /x$'
+	run -0 repo first '' 2
+	assert_output $'4 x cold\n4 y'
+	run -$COLD repo get x
+	run -0 repo get y
+}
+
+@test "fake bucket: objects expire, a replica keeps what is deleted, and listings step over delete markers" {
+	fake_is object-lock 'replica test copy' 'expire ^test/b' 'expire ^test/c 3600'
+	run -0 repo put a b c d </dev/null
+	run -0 repo delete a
+	run -0 repo list
+	assert_output $'0 c\n0 d'
+	assert_equal "$(tail -n 1 "$FAKE/lists")" '2 2 '
+	assert_equal "$(curl -s "http://127.0.0.1:$(<"$FAKE/port")/copy/?list-type=2" | grep -oP '(?<=<Key>)[^<]*' | xargs)" 'a b c d'
 }
 
 @test "repository: a space may be a plus in a list" {

@@ -7,6 +7,9 @@
  *   deleted PREFIX                  a line for each deleted object that has versions
  *   part NAME FROM N                N bytes of it
  *   list [PREFIX [AFTER]]           a line each: bytes and name
+ *   first PREFIX N                  the first N such lines in the storage's own order, with "cold" after a cold object
+ *   folders PREFIX                  a line for each folder
+ *   add NAME...                     put, with REPO_UNIQUE
  * Exits 0, or with the number of the first other repo_result after telling why.  DDB_FAULT arms faults.
  */
 #include <stdio.h>
@@ -47,14 +50,14 @@ static void read_stdin(struct buf *b)
 	} while (n > 0);
 }
 
-static enum repo_result put(struct repo *r, char **names, int n)
+static enum repo_result put(struct repo *r, char **names, int n, enum repo_put_mode mode)
 {
 	struct buf b = { 0 };
 	enum repo_result result = REPO_OK;
 
 	read_stdin(&b);
 	for (int i = 0; i < n && result == REPO_OK; i++) {
-		result = repo_put(r, names[i], buf_view(&b));
+		result = mode == REPO_UNIQUE ? repo_put_stored(r, names[i], buf_view(&b), mode) : repo_put(r, names[i], buf_view(&b));
 		if (result == REPO_OK) {
 			printf("put %s\n", names[i]);
 			fflush(stdout);
@@ -89,6 +92,25 @@ static bool print_name(void *arg, const char *name)
 	return true;
 }
 
+static bool print_folder(void *arg, const char *name, uint64_t bytes)
+{
+	(void)bytes;
+	return print_name(arg, name);
+}
+
+struct some {
+	struct repo *r;
+	int left;
+};
+
+static bool print_some(void *arg, const char *name, uint64_t bytes)
+{
+	struct some *s = arg;
+
+	printf("%llu %s%s\n", (unsigned long long)bytes, name, repo_last_is_cold(s->r) ? " cold" : "");
+	return --s->left > 0;
+}
+
 int main(int argc, char **argv)
 {
 	int i = opt_parse(&usage, argc, argv), n = argc - i - 2;
@@ -108,7 +130,13 @@ int main(int argc, char **argv)
 		return 99;
 	}
 	if (strcmp(command, "put") == 0 && n > 0)
-		result = put(r, names, n);
+		result = put(r, names, n, REPO_IF_ABSENT);
+	else if (strcmp(command, "add") == 0 && n > 0)
+		result = put(r, names, n, REPO_UNIQUE);
+	else if (strcmp(command, "first") == 0 && n == 2)
+		result = repo_list_first(r, names[0], (size_t)atoi(names[1]), print_some, &(struct some){ r, atoi(names[1]) });
+	else if (strcmp(command, "folders") == 0 && n == 1)
+		result = repo_list_folders(r, names[0], print_folder, NULL);
 	else if (strcmp(command, "get") == 0 && n == 1)
 		result = get(r, names[0], NULL, NULL);
 	else if (strcmp(command, "part") == 0 && n == 3)

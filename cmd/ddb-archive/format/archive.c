@@ -407,12 +407,10 @@ int archive_list(const struct archive *a, bool (*each)(void *arg, const char *na
 
 int archive_has_folder(const struct archive *a, bool *has)
 {
-	char *prefix = mem_fmt("%s/", a->id), *first;
-	enum repo_result r = repo_first(a->repo, prefix, NULL, &first);
+	char *prefix = mem_fmt("%s/", a->id);
+	enum repo_result r = repo_has_any(a->repo, prefix, has);
 	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
 
-	*has = first != NULL;
-	free(first);
 	free(prefix);
 	return code;
 }

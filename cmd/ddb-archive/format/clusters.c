@@ -19,37 +19,47 @@ struct clusters {
 	struct buf ids; /* of the others, separated by commas */
 };
 
-/* A cluster has many objects, so fetch one name and then skip past its cluster. */
+static bool is_id(const char *text)
+{
+	return strlen(text) == CLUSTERS_ID_DIGITS && strspn(text, "0123456789abcdef") == CLUSTERS_ID_DIGITS;
+}
+
+struct folder_search {
+	struct archive *a;
+	struct clusters *found;
+	int code;
+};
+
+/* A folder stays in a directory, and on some servers, when its objects are gone.  Then it is no cluster. */
+static bool add_cluster(void *arg, const char *name, uint64_t bytes)
+{
+	struct folder_search *s = arg;
+	struct archive view;
+	bool has;
+
+	(void)bytes;
+	if (!is_id(name))
+		return true;
+	view = predecessor_view(s->a, name);
+	s->code = archive_has_folder(&view, &has);
+	if (has && strcmp(name, s->a->id) == 0)
+		s->found->own = true;
+	else if (has)
+		buf_fmt(&s->found->ids, "%s%s", s->found->others++ > 0 ? ", " : "", name);
+	return s->code == 0;
+}
+
 static int list_clusters(struct archive *a, struct clusters *c)
 {
-	char *after = NULL, *first = NULL;
-	enum repo_result r;
+	struct folder_search s = { a, c, 0 };
+	enum repo_result r = repo_list_folders(a->repo, "", add_cluster, &s);
 
-	while ((r = repo_first(a->repo, "", after, &first)) == REPO_OK && first != NULL) {
-		bool is_one = strspn(first, "0123456789abcdef") == CLUSTERS_ID_DIGITS &&
-		              first[CLUSTERS_ID_DIGITS] == '/';
-
-		if (is_one && strncmp(first, a->id, CLUSTERS_ID_DIGITS) == 0)
-			c->own = true;
-		else if (is_one)
-			buf_fmt(&c->ids, "%s%.*s", c->others++ > 0 ? ", " : "", CLUSTERS_ID_DIGITS, first);
-		free(after);
-		after = mem_fmt("%.*s/z", (int)strcspn(first, "/"), first);
-		if (strchr(first, '/') == NULL || strcmp(after, first) < 0) {
-			free(after);
-			after = mem_str(first);
-		}
-		free(first);
-		first = NULL;
-	}
-	free(first);
-	free(after);
-	return r == REPO_OK ? 0 : archive_failed(a, "the repository", r);
+	return r == REPO_OK ? s.code : archive_failed(a, "the repository", r);
 }
 
 void clusters_check_id(const struct opt_usage *usage, const char *id)
 {
-	if (id != NULL && (strlen(id) != CLUSTERS_ID_DIGITS || strspn(id, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
+	if (id != NULL && !is_id(id))
 		opt_fail(usage, "--cluster %s: an id has 32 hexadecimal digits", id);
 }
 

@@ -54,7 +54,19 @@ static bool is_flat(const struct repo *r)
 
 bool repo_accepts_name(const struct repo *r, const char *name)
 {
+	if (!r->any_name && (name[0] == '.' || strstr(name, "/.") != NULL))
+		return false;
 	return is_flat(r) ? name[0] != '\0' && is_text(name, true) : is_path(name, r->any_name);
+}
+
+bool repo_accepts_prefix(const struct repo *r, const char *prefix)
+{
+	const char *last = strrchr(prefix, '/');
+	char *folder = last != NULL ? mem_copy(prefix, (size_t)(last - prefix)) : NULL;
+	bool fine = (folder == NULL || is_flat(r) || repo_accepts_name(r, folder)) && is_text(prefix, r->any_name);
+
+	free(folder);
+	return fine;
 }
 
 enum repo_result repo_fail(struct repo *r, enum repo_result result, const char *fmt, ...)
@@ -181,7 +193,7 @@ enum repo_result repo_general(const struct repo *r, enum repo_result result)
 	return result == REPO_COLD ? REPO_REFUSED : result == REPO_FULL ? r->shared->full_as : result;
 }
 
-static enum repo_result bad_name(struct repo *r, const char *name)
+enum repo_result repo_bad_name(struct repo *r, const char *name)
 {
 	return repo_fail(r, REPO_FAILED, "%.100s: invalid object name", name);
 }
@@ -237,7 +249,7 @@ static enum repo_result allow_change(struct repo *r, const char *name, bool dele
 	enum repo_result result;
 
 	if (!repo_accepts_name(r, name))
-		return bad_name(r, name);
+		return repo_bad_name(r, name);
 	result = find_out(r, &s->unfenced, REPO_FENCE_MS, check_fence);
 	return result == REPO_OK && s->guard != NULL ? s->guard(s->guard_arg, r, name, deletes) : result;
 }
@@ -303,7 +315,7 @@ static enum repo_result get(struct repo *r, const char *name, uint64_t from, siz
 
 	assert(!out->over);
 	if (!repo_accepts_name(r, name))
-		return bad_name(r, name);
+		return repo_bad_name(r, name);
 	result = repo_reload_keys(r);
 	if (result != REPO_OK)
 		return result;
@@ -339,7 +351,7 @@ enum repo_result repo_get_part(struct repo *r, const char *name, uint64_t from, 
 
 enum repo_result repo_get_stored(struct repo *r, const char *name, struct buf *out)
 {
-	return repo_accepts_name(r, name) ? r->kind->get(r, name, 0, 0, out) : bad_name(r, name);
+	return repo_accepts_name(r, name) ? r->kind->get(r, name, 0, 0, out) : repo_bad_name(r, name);
 }
 
 uint64_t repo_stored_bytes(const struct repo *r, uint64_t n)
@@ -356,7 +368,8 @@ enum repo_result repo_key_of(struct repo *r, const char *name, uint64_t bytes, u
 {
 	size_t n = bytes < ENCRYPT_HEAD_BYTES ? (size_t)bytes : ENCRYPT_HEAD_BYTES;
 	struct buf begin = { 0 };
-	enum repo_result result = repo_accepts_name(r, name) ? r->kind->get(r, name, 0, n, &begin) : bad_name(r, name);
+	enum repo_result result = repo_accepts_name(r, name) ? r->kind->get(r, name, 0, n, &begin)
+	                                                     : repo_bad_name(r, name);
 
 	*key = encrypt_id_of(buf_view(&begin));
 	buf_fini(&begin);
@@ -517,69 +530,6 @@ enum repo_result repo_discard(struct repo *r, const char *name)
 	enum repo_result result = allow_change(r, name, true);
 
 	return result == REPO_OK ? r->kind->delete(r, name) : result;
-}
-
-static enum repo_result list(struct repo *r, const struct repo_listing *l)
-{
-	const char *last = strrchr(l->prefix, '/');
-	char *folder = last != NULL ? mem_copy(l->prefix, (size_t)(last - l->prefix)) : NULL;
-	bool fine = (folder == NULL || is_flat(r) || repo_accepts_name(r, folder)) && is_text(l->prefix, r->any_name);
-
-	free(folder);
-	return fine ? r->kind->list(r, l) : bad_name(r, l->prefix);
-}
-
-enum repo_result repo_list(struct repo *r, const char *prefix, const char *after,
-                           bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
-{
-	return list(r, &(struct repo_listing){ prefix, after != NULL ? after : "", 0, each, arg });
-}
-
-enum repo_result repo_list_first(struct repo *r, const char *prefix, size_t page,
-                                 bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
-{
-	assert(page > 0);
-	return list(r, &(struct repo_listing){ prefix, "", page, each, arg });
-}
-
-bool repo_last_is_cold(const struct repo *r)
-{
-	return r->cold;
-}
-
-static bool keep_last(void *arg, const char *name, uint64_t bytes)
-{
-	char **last = arg;
-
-	(void)bytes;
-	free(*last);
-	*last = mem_str(name);
-	return true;
-}
-
-static bool keep_first(void *arg, const char *name, uint64_t bytes)
-{
-	keep_last(arg, name, bytes);
-	return false;
-}
-
-enum repo_result repo_first(struct repo *r, const char *prefix, const char *after, char **name)
-{
-	*name = NULL;
-	return repo_list(r, prefix, after, keep_first, name);
-}
-
-enum repo_result repo_last(struct repo *r, const char *prefix, char **name)
-{
-	enum repo_result result;
-
-	*name = NULL;
-	result = repo_list(r, prefix, NULL, keep_last, name);
-	if (result != REPO_OK) {
-		free(*name);
-		*name = NULL;
-	}
-	return result;
 }
 
 /* --- versions */

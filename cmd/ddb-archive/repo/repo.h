@@ -7,9 +7,10 @@
  *
  * Objects are immutable, except that repo_replace encrypts one anew.
  * A put is atomic and durable: after a power cut the object exists completely or not at all.
- * Names are UTF-8 without control characters.  Each component between slashes has at most REPO_PART_BYTES_MAX bytes and
- * is not empty, ".", ".." or "_tmp".  The objects a and a/b must not both exist, because a directory cannot hold both.
- * Foreign objects with other names are listed only with the option any_name.
+ * Names are UTF-8 without control characters.  Each component between slashes has 1 to REPO_PART_BYTES_MAX bytes, is
+ * not "_tmp", and does not begin with a dot, as .DS_Store and the temporary files of rsync do.  Foreign objects with
+ * other names are listed only with the option any_name.  The objects a and a/b must not both exist, because a
+ * directory cannot hold both.
  * With a key file, new objects are encrypted (encrypt.h).  Unencrypted objects remain readable.
  * A struct repo serves one thread at a time; repo_borrow gives one for another.
  * Does not: interpret objects, log.
@@ -179,7 +180,7 @@ enum repo_result repo_purge(struct repo *r, const char *name); /* delete all ver
 
 /*
  * Call each for the objects whose names begin with prefix and sort after `after` (NULL: all), in bytewise order, until
- * it returns false.  each may use r.
+ * it returns false.  each may use r.  In a bucket this reads the whole prefix, however few objects the caller wants.
  */
 enum repo_result repo_list(struct repo *r, const char *prefix, const char *after,
                            bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg);
@@ -191,6 +192,15 @@ enum repo_result repo_list(struct repo *r, const char *prefix, const char *after
  */
 enum repo_result repo_list_first(struct repo *r, const char *prefix, size_t page,
                                  bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg);
+
+/* Is there any object with this prefix?  This usually takes one small request. */
+enum repo_result repo_has_any(struct repo *r, const char *prefix, bool *has);
+/*
+ * Like repo_list, for the folders in which names continue after prefix.  A name is given without the final slash, and
+ * its size means nothing.  A folder may be empty, or hold only foreign files.
+ */
+enum repo_result repo_list_folders(struct repo *r, const char *prefix,
+                                   bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg);
 
 /* Would repo_get return REPO_COLD for the object with which a listing calls `each`? */
 bool repo_last_is_cold(const struct repo *r);

@@ -495,11 +495,19 @@ static char *entry_name(const struct list *l, int fd, const char *folder, const 
 	return NULL;
 }
 
-/* The file may have been deleted meanwhile, or be a symbolic link that leads nowhere. */
-static enum repo_result list_file(struct list *l, const char *name)
+static enum repo_result list_folder(struct list *l, const char *folder);
+
+static enum repo_result list_entry(struct list *l, const char *name)
 {
 	struct stat st;
 
+	if (name[strlen(name) - 1] == '/') {
+		if (!l->what->folders)
+			return list_folder(l, name);
+		report_file(l, name, 0);
+		return REPO_OK;
+	}
+	/* The file may have been deleted meanwhile, or be a symbolic link that leads nowhere. */
 	if (fstatat(l->d->fd, name, &st, 0) != 0)
 		return is_missing(errno) || errno == ELOOP ? REPO_OK : fail(l->d, name, "list");
 	l->d->repo.tag = tag_of(identity_of(&st));
@@ -534,8 +542,7 @@ static enum repo_result list_folder(struct list *l, const char *folder)
 		qsort(names, n, sizeof *names, name_cmp);
 	for (size_t i = 0; i < n; i++) {
 		if (result == REPO_OK && !l->over)
-			result = names[i][strlen(names[i]) - 1] == '/' ? list_folder(l, names[i])
-			                                               : list_file(l, names[i]);
+			result = list_entry(l, names[i]);
 		free(names[i]);
 	}
 	free(names);

@@ -59,8 +59,9 @@ struct repo {
 /* What a driver is to list. */
 struct repo_listing {
 	const char *prefix;
-	const char *after; /* "": all */
+	const char *after; /* "": all.  Only a directory skips names, because only its order is known. */
 	size_t page;       /* how many names to request first; 0: a full page */
+	bool folders;      /* a folder below the prefix may be given as "NAME/", in place of its objects */
 	bool (*each)(void *arg, const char *name, uint64_t bytes);
 	void *arg;
 };
@@ -88,9 +89,11 @@ struct repo_kind {
 
 extern const struct repo_kind repo_dir, repo_s3;
 
-bool repo_is_name(const char *name);                            /* valid for an object of an archive? */
-bool repo_accepts_name(const struct repo *r, const char *name); /* valid in this repository? */
-enum repo_result repo_erase(struct repo *r, const char *name);  /* repo_delete without checking the name */
-void repo_note_kept(struct repo *r, const char *why);           /* counts for repo_kept */
+bool repo_is_name(const char *name);                                /* valid as the prefix of an archive in a bucket? */
+bool repo_accepts_name(const struct repo *r, const char *name);     /* valid in this repository? */
+bool repo_accepts_prefix(const struct repo *r, const char *prefix); /* of a listing */
+enum repo_result repo_bad_name(struct repo *r, const char *name);   /* fails with a reason */
+enum repo_result repo_erase(struct repo *r, const char *name);      /* repo_delete without checking the name */
+void repo_note_kept(struct repo *r, const char *why);               /* counts for repo_kept */
 
 #endif

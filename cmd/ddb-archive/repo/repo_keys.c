@@ -69,9 +69,11 @@ struct announcements {
 static bool note_announcement(void *arg, const char *name, uint64_t bytes)
 {
 	struct announcements *all = arg;
-	const char *hyphen = strchr(name, '-');
+	const char *id = name + strlen(KEYS), *hyphen = strchr(id, '-');
 
 	(void)bytes;
+	if (!keyring_parse_id((struct bytes){ (const uint8_t *)id, strcspn(id, "-") }, &(uint64_t){ 0 }))
+		return true; /* a foreign file */
 	all->any = true;
 	all->own = hyphen == NULL || all->folder[0] == '\0' || strcmp(hyphen + 1, all->folder) == 0;
 	return !all->own;
@@ -81,12 +83,11 @@ enum repo_result repo_is_announced(struct repo *r, bool *is)
 {
 	struct announcements all = { .folder = r->shared->folder };
 	enum repo_result result = repo_list(r, KEYS, NULL, note_announcement, &all);
-	char *first = NULL;
+	bool has_objects = false;
 
 	if (result == REPO_OK && all.any && !all.own)
-		result = repo_first(r, all.folder, NULL, &first);
-	*is = result == REPO_OK && (all.own || (all.any && first == NULL && !r->shared->is_fork));
-	free(first);
+		result = repo_has_any(r, all.folder, &has_objects);
+	*is = result == REPO_OK && (all.own || (all.any && !has_objects && !r->shared->is_fork));
 	return result;
 }
 

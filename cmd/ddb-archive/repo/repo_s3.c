@@ -9,7 +9,9 @@
 #include "repo/s3_http.h"
 #include "repo/s3_versions.h"
 
-#define IDLE_PAGES_MAX 100 /* consecutive pages without a new name */
+/* Consecutive pages that are empty or repeated.  S3 returns empty pages while it steps over delete markers. */
+#define IDLE_PAGES_MAX 1000
+#define PAGES_MAX 100000
 
 struct s3 {
 	struct repo repo;
@@ -178,7 +180,7 @@ static enum repo_result s3_list_deleted(struct repo *r, const char *prefix, bool
 /* --- list */
 
 struct object {
-	char *name;
+	char *key; /* percent-encoded */
 	uint64_t bytes;
 	struct repo_tag tag;
 	bool cold;
@@ -186,13 +188,10 @@ struct object {
 
 /* One response to ListObjectsV2. */
 struct page {
-	const struct s3 *s;
-	struct object *objects;
+	struct object *objects, next;
 	size_t n, cap;
-	char *key, *token;
-	uint64_t bytes;
-	struct repo_tag tag;
-	bool cold, is_list, more, bad, disorder;
+	char *token;
+	bool is_list, more, bad;
 };
 
 /*
@@ -218,42 +217,39 @@ static bool url_decode(char *key)
 	return true;
 }
 
-/* A Contents element has ended.  Add its object if it belongs to the repository. */
 static void add_object(struct page *p)
 {
-	size_t n = strlen(p->s->prefix);
-	char *key = p->key;
-
-	if (key == NULL) {
+	if (p->next.key == NULL) {
 		p->bad = true;
-	} else if (url_decode(key) && strncmp(key, p->s->prefix, n) == 0 && repo_accepts_name(&p->s->repo, key + n)) {
-		MEM_GROW(p->objects, p->n, p->cap, 1024);
-		p->objects[p->n++] = (struct object){ mem_str(key + n), p->bytes, p->tag, p->cold };
-		p->disorder |= p->n > 1 && strcmp(p->objects[p->n - 2].name, p->objects[p->n - 1].name) >= 0;
+		return;
 	}
-	free(p->key);
-	p->key = NULL;
-	p->tag.text[0] = '\0';
-	p->cold = false;
+	MEM_GROW(p->objects, p->n, p->cap, 1024);
+	p->objects[p->n++] = p->next;
+	p->next = (struct object){ .key = NULL };
+}
+
+static bool is_object_element(const char *name)
+{
+	return strcmp(name, "Contents") == 0 || strcmp(name, "CommonPrefixes") == 0;
 }
 
 static void on_value(void *arg, const char *parent, const char *name, const char *text)
 {
 	struct page *p = arg;
 
-	if (strcmp(parent, "Contents") == 0) {
-		if (strcmp(name, "Key") == 0) {
-			free(p->key);
-			p->key = mem_str(text);
+	if (is_object_element(parent)) {
+		if (strcmp(name, "Key") == 0 || strcmp(name, "Prefix") == 0) {
+			free(p->next.key);
+			p->next.key = mem_str(text);
 		} else if (strcmp(name, "Size") == 0) {
-			p->bad |= !opt_u64(text, &p->bytes);
+			p->bad |= !opt_u64(text, &p->next.bytes);
 		} else if (strcmp(name, "ETag") == 0) {
-			p->tag = unquoted_etag(text);
+			p->next.tag = unquoted_etag(text);
 		} else if (strcmp(name, "StorageClass") == 0) {
-			p->cold = strcmp(text, "GLACIER") == 0 || strcmp(text, "DEEP_ARCHIVE") == 0;
+			p->next.cold = strcmp(text, "GLACIER") == 0 || strcmp(text, "DEEP_ARCHIVE") == 0;
 		}
 	} else if (strcmp(parent, "ListBucketResult") == 0) {
-		if (strcmp(name, "Contents") == 0) {
+		if (is_object_element(name)) {
 			add_object(p);
 		} else if (strcmp(name, "IsTruncated") == 0) {
 			p->more = strcmp(text, "true") == 0;
@@ -269,105 +265,86 @@ static void on_value(void *arg, const char *parent, const char *name, const char
 static void page_fini(struct page *p)
 {
 	for (size_t i = 0; i < p->n; i++)
-		free(p->objects[i].name);
+		free(p->objects[i].key);
 	free(p->objects);
-	free(p->key);
+	free(p->next.key);
 	free(p->token);
 }
 
-static bool page_has(const struct page *p, const char *name)
+/* prefix: of the keys.  token: the continuation token of the previous page, or NULL for the first page. */
+static enum repo_result read_page(struct s3 *s, const struct repo_listing *l, const char *prefix, const char *token,
+                                  struct page *p)
 {
-	for (size_t i = 0; i < p->n; i++) {
-		if (strcmp(p->objects[i].name, name) == 0)
-			return true;
-	}
-	return false;
-}
-
-/* SeaweedFS lists the objects below "a/" before "a-b", because it sorts folders by their bare names. */
-static enum repo_result out_of_order(struct s3 *s, const char *prefix)
-{
-	return repo_fail(&s->repo, REPO_FAILED,
-	                 "s3: the server does not list what begins with \"%s%s\" in the order of the names; a prefix "
-	                 "that names one folder, with the slash, may help",
-	                 s->prefix, prefix);
-}
-
-/* token: the continuation token of the previous page, or NULL for the first page. */
-static enum repo_result read_page(struct s3 *s, const struct repo_listing *l, const char *token, struct page *p)
-{
-	const char *prefix = l->prefix, *after = l->after;
-	char *whole = mem_fmt("%s%s", s->prefix, prefix), *start = mem_fmt("%s%s", s->prefix, after);
-	struct buf query = { 0 }, answer;
+	struct buf query = { 0 }, answer = { .max = S3_HTTP_PAGE_BYTES_MAX };
 	enum repo_result result;
 
-	buf_init(&answer, S3_HTTP_PAGE_BYTES_MAX);
 	if (token != NULL)
 		s3_http_param(&query, "continuation-token", token);
+	if (l->folders)
+		s3_http_param(&query, "delimiter", "/");
 	s3_http_param(&query, "encoding-type", "url");
 	s3_http_param(&query, "list-type", "2");
 	if (l->page > 0 && token == NULL)
 		buf_fmt(&query, "&max-keys=%zu", l->page);
-	s3_http_param(&query, "prefix", whole);
-	if (after[0] != '\0' && token == NULL)
-		s3_http_param(&query, "start-after", start);
+	s3_http_param(&query, "prefix", prefix);
 	buf_u8(&query, 0);
 	result = send_request(s,
 	                      &(struct s3_http_request){ .method = "GET", .key = "", .query = (const char *)query.p },
 	                      &answer);
 	if (result == REPO_OK &&
 	    (!s3_xml_read(buf_view(&answer), on_value, p) || !p->is_list || p->bad || (p->more && p->token == NULL)))
-		result = repo_fail(&s->repo, REPO_FAILED, "s3: the answer is not a list of objects");
-	else if (result == REPO_OK && p->disorder && l->page == 0)
-		result = out_of_order(s, prefix);
+		result = repo_fail(&s->repo, REPO_FAILED, "s3: the response is not a list of objects");
 	buf_fini(&query);
 	buf_fini(&answer);
-	free(whole);
-	free(start);
 	return result;
+}
+
+/* Skip the keys that are not ours.  Returns false if the caller wants no more. */
+static bool deliver_page(struct s3 *s, const struct repo_listing *l, const char *prefix, struct page *p)
+{
+	for (size_t i = 0; i < p->n; i++) {
+		struct object *o = &p->objects[i];
+		const char *name;
+
+		if (!url_decode(o->key) || !bytes_starts(bytes_str(o->key), bytes_str(prefix)))
+			continue;
+		name = o->key + strlen(s->prefix);
+		if (l->folders ? !repo_accepts_prefix(&s->repo, name) : !repo_accepts_name(&s->repo, name))
+			continue;
+		s->repo.tag = o->tag;
+		s->repo.cold = o->cold;
+		if (!l->each(l->arg, name, o->bytes))
+			return false;
+	}
+	return true;
 }
 
 static enum repo_result s3_list(struct repo *r, const struct repo_listing *l)
 {
-	const char *prefix = l->prefix, *after = l->after;
 	struct s3 *s = (struct s3 *)r;
-	struct page before = { .n = 0 };
-	char *last = mem_str(after), *token = NULL;
+	char *prefix = mem_fmt("%s%s", s->prefix, l->prefix), *token = NULL, *last_key = mem_str("");
 	enum repo_result result = REPO_OK;
 	bool more = true;
 
-	for (unsigned idle = 0; more && result == REPO_OK; idle++) {
-		struct page p = { .s = s };
+	for (unsigned pages = 0, idle = 0; more && result == REPO_OK; pages++, idle++) {
+		struct page p = { .n = 0 };
 
-		result = idle < IDLE_PAGES_MAX ? read_page(s, l, token, &p)
-		                               : repo_fail(r, REPO_FAILED, "s3: the list of objects does not end");
-		more = p.more;
-		for (size_t i = 0; i < p.n && result == REPO_OK; i++) {
-			if (l->page == 0 && strcmp(p.objects[i].name, last) <= 0) {
-				/* Some servers send a page twice. */
-				if (strcmp(p.objects[i].name, after) > 0 && !page_has(&before, p.objects[i].name))
-					result = out_of_order(s, prefix);
-				continue;
-			}
-			free(last);
-			last = mem_str(p.objects[i].name);
+		result = idle < IDLE_PAGES_MAX && pages < PAGES_MAX
+		                 ? read_page(s, l, prefix, token, &p)
+		                 : repo_fail(r, REPO_FAILED, "s3: the list of objects does not end");
+		if (result == REPO_OK && p.n > 0 && strcmp(p.objects[p.n - 1].key, last_key) != 0) {
+			free(last_key);
+			last_key = mem_str(p.objects[p.n - 1].key);
 			idle = 0;
-			r->tag = p.objects[i].tag;
-			r->cold = p.objects[i].cold;
-			if (!l->each(l->arg, last, p.objects[i].bytes)) {
-				more = false;
-				break;
-			}
 		}
+		more = result == REPO_OK && deliver_page(s, l, prefix, &p) && p.more;
 		free(token);
-		token = p.token;
-		p.token = NULL;
-		page_fini(&before);
-		before = p;
+		token = mem_str_or_null(p.token);
+		page_fini(&p);
 	}
-	page_fini(&before);
-	free(last);
+	free(prefix);
 	free(token);
+	free(last_key);
 	return result;
 }
 
