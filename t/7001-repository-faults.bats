@@ -183,6 +183,59 @@ versions() { # PREFIX: the keys in the first page of versions
 	run -$EXISTS repo --turns '' put z <<<two
 }
 
+@test "repository: the test of the server is remembered for an hour, for each bucket" {
+	local lock=(--turns '' --notes "$BATS_TEST_TMPDIR")
+	run -0 repo "${lock[@]}" put a <<<one
+	run -0 repo "${lock[@]}" put b <<<one
+	assert_equal "$(requests 'PUT /test/_tmp/once')" 2
+	run -0 "$DDB_ROOT/build/rel/t/tools/repo" --endpoint "http://127.0.0.1:$(<"$FAKE/port")" "${lock[@]}" s3://other put a <<<one
+	assert_equal "$(requests 'PUT /other/_tmp/once')" 2
+	fake_does overwrite
+	touch -d '61 minutes ago' "$BATS_TEST_TMPDIR"/archive-server-*
+	run -$FAILED repo "${lock[@]}" put c <<<one
+	fake_does ok
+	run -0 repo "${lock[@]}" put c <<<one
+	# A probe that finds the server changed ends the hour early.
+	fake_does overwrite
+	run -$FAILED repo "${lock[@]}" probe
+	run -$FAILED repo "${lock[@]}" put d <<<one
+	: >"$FAKE/seen"
+	run -$EXISTS repo --turns "$BATS_TEST_TMPDIR/turns" --notes "$BATS_TEST_TMPDIR" put a <<<two
+	assert_equal "$(requests PUT)" 0
+}
+
+@test "repository: probe accepts a key that may not delete, and leaves two objects however often it runs" {
+	fake_is no-delete
+	for _ in 1 2 3; do
+		run -0 repo probe
+		assert_output --partial 'deleting objects is not permitted'
+	done
+	assert_equal "$(repo list | wc -l)" 2
+	fake_is no-delete 'quota 0'
+	run -$FULL repo probe
+	fake_is no-delete
+	fake_does overwrite
+	run -$FAILED repo probe
+	fake_does ok
+	fake_is
+	run -0 repo probe
+	assert_output ''
+}
+
+@test "repository: probes leave one delete marker under Object Lock, and none with versioning alone" {
+	fake_is versioned
+	run -0 repo probe
+	assert_output ''
+	assert_empty "$(versions '')"
+	fake_is object-lock
+	for _ in 1 2 3; do
+		run -0 repo probe
+		assert_output --partial 'the bucket keeps the versions'
+	done
+	assert_equal "$(repo deleted '' | wc -l)" 1
+	assert_equal "$(repo list)" '5 probe/kept-versions'
+}
+
 @test "repository: pages that come twice or empty change no list" {
 	run -0 repo put a b c d e </dev/null
 	fake_does pages

@@ -1,11 +1,6 @@
 /* ddb-archive probe: tests whether the repository is usable. */
-#include <inttypes.h>
-#include <stdlib.h>
-#include <unistd.h>
-
-#include "base/clock.h"
 #include "base/exit.h"
-#include "base/mem.h"
+#include "base/log.h"
 #include "base/out.h"
 #include "cmd.h"
 #include "format/archive.h"
@@ -16,25 +11,31 @@
 
 #define RETRY_MS 2000 /* the user wants a quick answer */
 
+static enum repo_result probe_and_warn(const struct archive *a, enum repo_probe_depth depth)
+{
+	const char *note;
+	enum repo_result r = repo_probe(a->repo, depth, &note);
+
+	if (r == REPO_OK && note != NULL)
+		log_warn("%s", note);
+	return r;
+}
+
 /*
  * Test only that an object can be written, because the archive also works without conditional PUT.  The agent decides
  * when to try again.
  */
 static int probe_for_agent(const struct archive_options *o)
 {
-	char *name = mem_fmt("probe/%016" PRIx64 "-%d", clock_wall_us(), (int)getpid());
 	struct archive a;
-	bool written;
 
 	if (timeline_open(&a, o) == 0) {
-		written = repo_put(a.repo, name, BYTES_LIT("probe")) == REPO_OK;
+		bool written = probe_and_warn(&a, REPO_PROBE_WRITE) == REPO_OK;
+
 		health_pipe_send(written ? HEALTH_PIPE_WRITABLE : HEALTH_PIPE_UNWRITABLE,
 		                 written ? "" : repo_why(a.repo));
-		if (written)
-			repo_delete(a.repo, name);
 	}
 	timeline_close(&a);
-	free(name);
 	return DDB_EXIT_DONE;
 }
 
@@ -101,7 +102,7 @@ int cmd_probe(int argc, char **argv)
 	o.only_probes = o.repo != NULL; /* `ddb config set archive` tests a repository before there is a key */
 	code = timeline_open(&a, &o);
 	if (code == 0) {
-		r = repo_probe(a.repo);
+		r = probe_and_warn(&a, REPO_PROBE_RULES);
 		repo_describe(a.repo, &about);
 		code = out_write(buf_view(&about));
 		if (r != REPO_OK)

@@ -1,7 +1,7 @@
 /*
  * repo: objects of a repository (cmd/ddb-archive/repo), for tests.
  * usage: repo [--endpoint URL] [--profile P] [--role KIND] [--region R] [--cacert FILE] [--path-style] [--turns FILE] [--bytes-per-s N]
- *             [--retry TIME] URL COMMAND
+ *             [--notes DIR] [--retry TIME] URL COMMAND
  *   put NAME...                     each with what stdin holds; says "put NAME" after each
  *   get NAME | delete NAME | discard NAME | probe
  *   deleted PREFIX                  a line for each deleted object that has versions
@@ -32,6 +32,7 @@ static const struct opt opts[] = {
 	OPT_STR(0, "cacert", "FILE", "who signs the server's certificate", &o.cacert),
 	OPT_FLAG(0, "path-style", "the bucket is in the path, not in the host name", &o.path_style),
 	OPT_STR(0, "turns", "FILE", "with which writers take turns, if they must", &o.write_lock),
+	OPT_STR(0, "notes", "DIR", "where the test of the server is remembered", &o.notes),
 	OPT_SIZE(0, "bytes-per-s", "N", "no faster", &o.bytes_per_s, 1, UINT64_MAX),
 	OPT_MS(0, "retry", "TIME", "how long to try again", &o.retry_ms, 1, 600000),
 	OPT_END
@@ -114,7 +115,7 @@ static bool print_some(void *arg, const char *name, uint64_t bytes)
 int main(int argc, char **argv)
 {
 	int i = opt_parse(&usage, argc, argv), n = argc - i - 2;
-	const char *command = argv[i + 1], *kept;
+	const char *command = argv[i + 1], *kept, *note = NULL;
 	char **names = argv + i + 2;
 	enum repo_result result = REPO_FAILED;
 	struct buf why = { 0 };
@@ -148,13 +149,15 @@ int main(int argc, char **argv)
 	else if (strcmp(command, "deleted") == 0 && n == 1)
 		result = repo_list_deleted(r, names[0], print_name, NULL);
 	else if (strcmp(command, "probe") == 0 && n == 0)
-		result = repo_probe(r);
+		result = repo_probe(r, REPO_PROBE_RULES, &note);
 	else if (strcmp(command, "list") == 0 && n <= 2)
 		result = repo_list(r, n > 0 ? names[0] : "", n > 1 ? names[1] : NULL, print, NULL);
 	else
 		opt_fail(&usage, "there is no such command, or not with so many names: %s", command);
 	if (result != REPO_OK)
 		log_err("%s", repo_why(r));
+	if (note != NULL)
+		log_warn("%s", note);
 	if (repo_kept(r, &kept) > 0)
 		log_warn("versions stay: %s", kept);
 	repo_close(r);

@@ -89,18 +89,10 @@ static int find_in_history(struct agent_request *q, struct bytes name, uint64_t 
 
 static int try_writing(struct archive *a)
 {
-	char id[JOB_STATE_ID_MAX], *name;
-	enum repo_result r;
-	int code;
+	const char *note;
+	enum repo_result r = repo_probe(a->repo, REPO_PROBE_WRITE, &note);
 
-	job_state_id(id);
-	name = mem_fmt("probe/%s", id);
-	r = repo_put(a->repo, name, BYTES_LIT("probe"));
-	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
-	if (code == 0)
-		repo_delete(a->repo, name);
-	free(name);
-	return code;
+	return r == REPO_OK ? 0 : archive_failed(a, "probe", r);
 }
 
 int agent_is_before_recovery(struct agent_request *q, uint64_t time, bool *is)

@@ -110,7 +110,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 {
 	char *here = mem_fmt("dir:%s/archive", a->home), *key = mem_fmt("%s/" SETTINGS_ARCHIVE_KEY_FILE, a->home);
 	char *write_lock = is_on_one_host(&a->cluster) ? mem_fmt("%s/" ARCHIVE_WRITE_LOCK, a->home) : mem_str("");
-	char *encrypts = mem_fmt("%s/" HOST_KEYS_FILE, a->home);
+	char *encrypts = mem_fmt("%s/" HOST_KEYS_FILE, a->home), *run = mem_fmt("%s/run", a->home);
 	struct repo_options r = archive_repo_options(a, o);
 	struct buf why = { 0 };
 	char *fence;
@@ -128,6 +128,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	r.plain_unless = o->only_probes ? NULL : encrypts;
 	a->archives_all = strncmp(r.url, "s3:", 3) == 0;
 	r.write_lock = a->archives_all ? write_lock : NULL;
+	r.notes = run;
 	a->repo = repo_open(&r, &why);
 	a->dir = strncmp(r.url, "dir:", 4) == 0 ? mem_str(r.url + 4) : NULL;
 	if (a->repo == NULL) {
@@ -139,6 +140,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	free(here);
 	free(key);
 	free(encrypts);
+	free(run);
 	free(write_lock);
 	free(fence);
 	return a->repo != NULL ? 0 : DDB_EXIT_USAGE;

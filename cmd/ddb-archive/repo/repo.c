@@ -109,7 +109,8 @@ struct repo *repo_open(const struct repo_options *o, struct buf *why)
 			r->kind = kinds[i];
 			r->any_name = o->any_name;
 			r->shared = shared_new(o);
-			r->write_lock = o->write_lock != NULL ? write_lock_new(o->write_lock) : NULL;
+			r->write_lock = o->write_lock != NULL ? write_lock_new(o->write_lock, o->notes, r->server)
+			                                      : NULL;
 			r->keys = (struct repo_keys){ .path = mem_str_or_null(o->key_file),
 				                      .plain_unless = o->plain_unless != NULL ? mem_str(o->plain_unless)
 				                                                              : NULL,

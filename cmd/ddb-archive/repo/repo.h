@@ -66,10 +66,11 @@ struct repo_options {
 	const char *region;
 	const char *cacert; /* PEM file; AWS_CA_BUNDLE */
 	const char *owner;  /* the account that must own the bucket */
-	/* Server-side encryption of new objects: AES256 or aws:kms, and the KMS key. */
+	/* Server-side encryption of new objects: AES256, aws:kms or aws:kms:dsse, and the KMS key. */
 	const char *encryption, *kms_key;
 	bool path_style;        /* https://HOST/BUCKET instead of https://BUCKET.HOST */
 	const char *write_lock; /* path of the lock file (write_lock.h); NULL: trust the server */
+	const char *notes;      /* a directory in which the write lock remembers its test of the server; NULL: none */
 	uint64_t bytes_per_s;   /* 0: no limit */
 	uint64_t retry_ms;      /* how long to retry after the first failure; 0: 30 s */
 	/*
@@ -212,11 +213,16 @@ bool repo_last_is_cold(const struct repo *r);
 enum repo_result repo_first(struct repo *r, const char *prefix, const char *after, char **name);
 enum repo_result repo_last(struct repo *r, const char *prefix, char **name);
 
+enum repo_probe_depth {
+	REPO_PROBE_WRITE, /* only that repo_put works */
+	REPO_PROBE_RULES, /* also the rules above; REPO_FAILED if the storage lets an object be overwritten */
+};
+
 /*
- * Test that the storage follows the rules above, with a temporary object under "probe/".  Returns REPO_FAILED if it
- * lets an object be overwritten.
+ * Test the storage with an object under "probe/".  Permission to delete is not required.  *note: a constant sentence
+ * for the operator if deletions free no space, or NULL.
  */
-enum repo_result repo_probe(struct repo *r);
+enum repo_result repo_probe(struct repo *r, enum repo_probe_depth depth, const char **note);
 
 /* Append lines for people: the location, the credentials in use, and the clock skew seen in the last response. */
 void repo_describe(struct repo *r, struct buf *out);

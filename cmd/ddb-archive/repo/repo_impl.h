@@ -40,6 +40,7 @@ struct repo {
 	struct repo_tag tag; /* repo_last_tag; set by get and list */
 	bool cold;           /* repo_last_is_cold; set by list */
 	bool marked;         /* the last delete has created a delete marker */
+	uint64_t server;     /* a hash of the server and the bucket; set by open */
 	bool any_name;       /* repo_options */
 
 	/* not for the drivers */

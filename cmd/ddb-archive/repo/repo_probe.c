@@ -1,4 +1,11 @@
-/* repo_probe: tests that the storage follows the rules of repo.h. */
+/*
+ * repo_probe: tests that the storage follows the rules of repo.h.
+ *
+ * A probe writes an object with a random name, so that probes may run at the same time, and deletes it.  On some
+ * storage that would leave something behind each time: the object if the key may not delete, or a version and a delete
+ * marker under Object Lock.  The first probe that notices this stores an object with a fixed name.  Later probes find
+ * that object, and overwrite it instead of creating another.
+ */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,6 +13,11 @@
 #include "base/mem.h"
 #include "os/entropy.h"
 #include "repo/repo_impl.h"
+
+#define KEPT "probe/kept-"
+#define KEPT_OBJECTS KEPT "objects"
+#define KEPT_VERSIONS KEPT "versions"
+#define FIRST BYTES_LIT("first")
 
 struct probe {
 	const char *name;
@@ -21,15 +33,14 @@ static bool probe_each(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
+/* The object has just been written. */
 static enum repo_result probe_rules(struct repo *r, const char *name, const struct write_lock *write_lock)
 {
-	struct bytes first = BYTES_LIT("first"), second = BYTES_LIT("second");
-	struct probe p = { name, repo_stored_bytes(r, first.n), 0 };
-	enum repo_result result = repo_put(r, name, first);
+	struct probe p = { name, repo_stored_bytes(r, FIRST.n), 0 };
+	enum repo_result result = repo_put(r, name, BYTES_LIT("second"));
 
-	if (result != REPO_OK)
-		return result;
-	result = repo_put(r, name, second);
+	if (result == REPO_OK && write_lock != NULL)
+		write_lock_forget_server(write_lock);
 	if (result == REPO_OK)
 		return repo_fail(r, REPO_FAILED,
 		                 write_lock != NULL && write_lock_is_shared(write_lock)
@@ -39,7 +50,7 @@ static enum repo_result probe_rules(struct repo *r, const char *name, const stru
 		                           "other's archive");
 	if (result != REPO_EXISTS)
 		return result;
-	result = repo_put(r, name, first);
+	result = repo_put(r, name, FIRST);
 	if (result == REPO_EXISTS)
 		return repo_fail(r, REPO_FAILED, "an object does not have the contents that were written first");
 	if (result == REPO_OK)
@@ -81,24 +92,85 @@ static enum repo_result get_tag(struct repo *r, const char *name, struct repo_ta
 	return result;
 }
 
-enum repo_result repo_probe(struct repo *r)
+static bool note_kept(void *arg, const char *name, uint64_t bytes)
+{
+	char **found = arg;
+
+	(void)bytes;
+	if (strcmp(name, KEPT_OBJECTS) == 0 || strcmp(name, KEPT_VERSIONS) == 0)
+		*found = mem_str(name);
+	return *found == NULL;
+}
+
+static enum repo_result overwrite(struct repo *r, const char *name)
+{
+	struct buf stored = { 0 };
+	enum repo_result result = repo_encrypt(r, name, KEYRING_NONE, FIRST, &stored);
+
+	if (result == REPO_OK)
+		result = repo_put_stored(r, name, buf_view(&stored), REPO_UNIQUE);
+	buf_fini(&stored);
+	return result;
+}
+
+/* Delete the object of a successful probe, or find out that the storage keeps something of it. */
+static enum repo_result delete_probe(struct repo *r, const char *name, const char **note)
+{
+	uint64_t kept = repo_kept(r, NULL);
+	enum repo_result result = strcmp(name, KEPT_VERSIONS) == 0 ? REPO_OK : repo_delete(r, name);
+
+	if (result == REPO_REFUSED) {
+		*note = "deleting objects is not permitted; that is enough to archive and restore, but the archive "
+			"grows "
+			"until `ddb-archive prune` runs with permission to delete";
+		return strcmp(name, KEPT_OBJECTS) == 0 ? REPO_OK : overwrite(r, KEPT_OBJECTS);
+	}
+	if (strcmp(name, KEPT_VERSIONS) == 0 || repo_kept(r, NULL) > kept) {
+		*note = "the bucket keeps the versions of deleted objects, so a lifecycle rule must expire noncurrent "
+			"versions and delete markers; to test this again, delete the object " KEPT_VERSIONS;
+		return strcmp(name, KEPT_VERSIONS) == 0 ? REPO_OK : overwrite(r, KEPT_VERSIONS);
+	}
+	return result;
+}
+
+static enum repo_result probe_absence(struct repo *r, const char *name)
+{
+	struct repo_tag tag;
+	enum repo_result result = get_tag(r, name, &tag);
+
+	if (result == REPO_OK)
+		return repo_fail(r, REPO_FAILED, "an object that was deleted is still there");
+	return result == REPO_ABSENT ? REPO_OK : result;
+}
+
+enum repo_result repo_probe(struct repo *r, enum repo_probe_depth depth, const char **note)
 {
 	struct write_lock *write_lock = r->write_lock;
-	char *name = probe_name();
-	enum repo_result result;
-	struct repo_tag tag;
+	char *name = NULL;
+	enum repo_result result = repo_list(r, KEPT, NULL, note_kept, &name);
+	bool is_kept = name != NULL;
 
-	r->write_lock = NULL; /* test the server itself, without our lock */
-	result = probe_rules(r, name, write_lock);
-	r->write_lock = write_lock;
-	result = end_probe(r, name, result);
-	if (result == REPO_OK) {
-		result = get_tag(r, name, &tag);
-		if (result == REPO_OK)
-			repo_fail(r, result = REPO_FAILED, "an object that was deleted is still there");
-		else if (result == REPO_ABSENT)
-			result = REPO_OK;
+	*note = NULL;
+	if (result != REPO_OK)
+		return result;
+	if (is_kept)
+		result = overwrite(r, name);
+	else
+		name = probe_name();
+	if (depth == REPO_PROBE_RULES)
+		r->write_lock = NULL; /* test the server itself, without our lock */
+	if (result == REPO_OK)
+		result = repo_put(r, name, FIRST);
+	if (result == REPO_OK && depth == REPO_PROBE_RULES) {
+		result = probe_rules(r, name, write_lock);
+		if (result != REPO_OK && !is_kept)
+			end_probe(r, name, result);
 	}
+	r->write_lock = write_lock;
+	if (result == REPO_OK)
+		result = delete_probe(r, name, note);
+	if (result == REPO_OK && depth == REPO_PROBE_RULES && *note == NULL)
+		result = probe_absence(r, name);
 	free(name);
 	return result;
 }

@@ -43,8 +43,10 @@ static struct repo *s3_open(const struct repo_options *o, const char *path, stru
 		s->http = s3_http_new(o, bucket, why);
 	free(bucket);
 	free(prefix);
-	if (s->http != NULL)
+	if (s->http != NULL) {
+		s->repo.server = s3_http_server_hash(s->http);
 		return &s->repo;
+	}
 	s3_close(&s->repo);
 	return NULL;
 }

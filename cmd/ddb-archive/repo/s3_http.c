@@ -145,6 +145,11 @@ void s3_http_free(struct s3_http *h)
 	free(h);
 }
 
+uint64_t s3_http_server_hash(const struct s3_http *h)
+{
+	return bytes_fnv(bytes_fnv(BYTES_FNV, bytes_str(h->endpoint.server)), bytes_str(h->endpoint.root));
+}
+
 const char *s3_http_why(const struct s3_http *h)
 {
 	return h->why;

@@ -48,6 +48,7 @@ void s3_http_param(struct buf *query, const char *name, const char *value);
  *   REPO_ABSENT  there is no such object
  */
 enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, struct buf *out);
+uint64_t s3_http_server_hash(const struct s3_http *h); /* of the bucket's URL */
 const char *s3_http_why(const struct s3_http *h);
 enum repo_result s3_http_full_as(const struct s3_http *h);         /* after REPO_FULL: see repo_general */
 enum repo_result s3_http_fail(struct s3_http *h, const char *why); /* sets s3_http_why; returns REPO_FAILED */

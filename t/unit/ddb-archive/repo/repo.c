@@ -435,13 +435,13 @@ TEST(probe_knows_who_keeps_the_rules)
 	struct repo *r = open_dir("probe");
 
 	good.repo.shared = overwrites.repo.shared = keeps.repo.shared = r->shared;
-	CHECK_INT(repo_probe(r), REPO_OK);
+	CHECK_INT(repo_probe(r, REPO_PROBE_RULES, &(const char *){ NULL }), REPO_OK);
 	check_list(r, "", NULL, "");
-	CHECK_INT(repo_probe(&good.repo), REPO_OK);
-	CHECK_INT(repo_probe(&overwrites.repo), REPO_FAILED);
+	CHECK_INT(repo_probe(&good.repo, REPO_PROBE_RULES, &(const char *){ NULL }), REPO_OK);
+	CHECK_INT(repo_probe(&overwrites.repo, REPO_PROBE_RULES, &(const char *){ NULL }), REPO_FAILED);
 	CHECK(strstr(repo_why(&overwrites.repo), "overwritten") != NULL);
 	CHECK_STR(overwrites.name, "");
-	CHECK_INT(repo_probe(&keeps.repo), REPO_FAILED);
+	CHECK_INT(repo_probe(&keeps.repo, REPO_PROBE_RULES, &(const char *){ NULL }), REPO_FAILED);
 	CHECK(strstr(repo_why(&keeps.repo), "still there") != NULL);
 	repo_close(r);
 }
