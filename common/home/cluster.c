@@ -50,6 +50,8 @@ void cluster_fini(struct cluster *c)
 	free(c->archive.profile);
 	free(c->archive.cacert);
 	free(c->archive.role);
+	free(c->archive.sse);
+	free(c->archive.sse_kms_key);
 	*c = (struct cluster){ 0 };
 }
 
@@ -419,6 +421,8 @@ static void print_archive(const struct cluster_archive *a, struct buf *out)
 	print_option("profile", a->profile, out);
 	print_option("cacert", a->cacert, out);
 	print_option("role", a->role, out);
+	print_option("sse", a->sse, out);
+	print_option("sse-kms-key-id", a->sse_kms_key, out);
 	buf_str(out, a->path_style ? " path-style\n" : "\n");
 }
 

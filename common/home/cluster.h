@@ -9,7 +9,8 @@
  *   host NAME addr HOST key 64-hex-digits [routers N] [memds N]                  (from level 7 on; N from 10 on)
  *   node NUMBER NAME zone ZONE addr ADDR incarnation N
  *   memds ADDR          autoadmin ADDR          router ADDR          gac ADDR
- *   archive URL [endpoint URL] [region NAME] [profile NAME] [cacert FILE] [role KIND] [path-style]
+ *   archive URL [endpoint URL] [region NAME] [profile NAME] [cacert FILE] [role KIND] [sse KIND]
+ *           [sse-kms-key-id ID] [path-style]
  *   peer REGION URL[,URL..] [profile NAME] [cacert FILE] [delay TIME] [cut]        (from level 5 on)
  * The file has the first incarnation of each node, because the catalogue does not exist yet when the nodes first start.
  * The catalogue gives out the later ones.
@@ -66,8 +67,12 @@ struct cluster_archive { /* the repository of ddb-archive; cmd/ddb-archive/repo/
 	char *url;       /* NULL: in the home */
 	char *endpoint, *region, *profile, *cacert; /* NULL: not given */
 	char *role;                                 /* web-identity, container or instance; NULL: none is used */
+	char *sse, *sse_kms_key;                    /* server-side encryption; NULL: the header is not sent */
 	bool path_style;
 };
+
+/* What is wrong with this server-side encryption for a repository, or NULL.  All three arguments may be NULL. */
+const char *cluster_parse_check_sse(const char *url, const char *sse, const char *kms_key);
 
 struct cluster_peer { /* another region */
 	char *region;

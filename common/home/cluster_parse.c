@@ -8,7 +8,7 @@
 #include "home/cluster_impl.h"
 #include "os/endpoint.h"
 
-#define WORDS_MAX 16
+#define WORDS_MAX 18
 
 static bool get_number(struct bytes v, uint32_t *out)
 {
@@ -173,6 +173,21 @@ static const char *parse_addr(struct parse *p, struct cluster_addrs *a)
 	return NULL;
 }
 
+const char *cluster_parse_check_sse(const char *url, const char *sse, const char *kms_key)
+{
+	bool is_kms = sse != NULL && (strcmp(sse, "aws:kms") == 0 || strcmp(sse, "aws:kms:dsse") == 0);
+
+	if (sse != NULL && !is_kms && strcmp(sse, "AES256") != 0)
+		return "sse takes AES256, aws:kms or aws:kms:dsse";
+	if (kms_key != NULL && !is_kms)
+		return "sse-kms-key-id needs sse aws:kms or aws:kms:dsse";
+	if (kms_key != NULL && kms_key[0] == '\0')
+		return "sse-kms-key-id takes the id, alias or ARN of a key";
+	if (sse != NULL && (url == NULL || !bytes_starts(bytes_str(url), BYTES_LIT("s3://"))))
+		return "sse applies only to a bucket; `ddb-archive key` encrypts an archive in a directory";
+	return NULL;
+}
+
 static const char *parse_archive(struct parse *p)
 {
 	struct cluster_archive *a = &p->c->archive;
@@ -180,8 +195,13 @@ static const char *parse_archive(struct parse *p)
 		const char *name;
 		char **value;
 	} options[] = {
-		{ "endpoint", &a->endpoint }, { "region", &a->region }, { "profile", &a->profile },
-		{ "cacert", &a->cacert },     { "role", &a->role },
+		{ "endpoint", &a->endpoint },
+		{ "region", &a->region },
+		{ "profile", &a->profile },
+		{ "cacert", &a->cacert },
+		{ "role", &a->role },
+		{ "sse", &a->sse },
+		{ "sse-kms-key-id", &a->sse_kms_key },
 	};
 	const struct bytes *w = p->word;
 
@@ -201,13 +221,13 @@ static const char *parse_archive(struct parse *p)
 			k++;
 		if (k == ARRAY_LEN(options) || i + 1 == p->words || *options[k].value != NULL)
 			return "after its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, "
-			       "role KIND and path-style, once each";
+			       "role KIND, sse KIND, sse-kms-key-id ID and path-style, once each";
 		*options[k].value = text_of(w[++i]);
 	}
 	if (a->role != NULL && strcmp(a->role, "web-identity") != 0 && strcmp(a->role, "container") != 0 &&
 	    strcmp(a->role, "instance") != 0)
 		return "role takes web-identity, container or instance";
-	return NULL;
+	return cluster_parse_check_sse(a->url, a->sse, a->sse_kms_key);
 }
 
 static bool get_delay(struct bytes v, uint64_t *ms)

@@ -52,6 +52,8 @@
 #define FORMAT_LEVEL_RETAINED_ROWS 11u
 /* logs that are extended backwards, or kept through a snapshot; an earlier node would skip or misjudge such entries */
 #define FORMAT_LEVEL_OLDER_ENTRIES 11u
+/* the words sse and sse-kms-key-id in the line `archive`; an earlier process would reject the cluster file */
+#define FORMAT_LEVEL_ARCHIVE_SSE 11u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

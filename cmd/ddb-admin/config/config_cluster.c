@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/levels.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -20,13 +21,14 @@
 #include "home/home_timeline.h"
 #include "os/privilege.h"
 #include "os/secret.h"
+#include "proto/format_level.h"
 #include "settings/copy/settings_copy.h"
 #include "settings/settings_archive.h"
 #include "settings/settings_lines.h"
 
 #define READ_MS 3000
 #define PROBE_MS 120000
-#define PROBE_ARGS_MAX 20
+#define PROBE_ARGS_MAX 24
 
 int config_cluster_read(const char *home, const struct cluster *c, struct settings_list *out)
 {
@@ -128,6 +130,8 @@ static int run_probe(const char *home, const struct cluster_archive *a, const ch
 	add_option(args, &n, "--profile", a->profile);
 	add_option(args, &n, "--cacert", cacert);
 	add_option(args, &n, "--role", a->role);
+	add_option(args, &n, "--sse", a->sse);
+	add_option(args, &n, "--sse-kms-key-id", a->sse_kms_key);
 	args[n] = a->path_style ? "--path-style" : NULL;
 	if (spawn_run(&(struct spawn_opts){ .args = args, .in = SPAWN_NULL, .out = SPAWN_NULL }, PROBE_MS, NULL,
 	              &status) != 0)
@@ -282,6 +286,21 @@ static int prepare_bucket(const struct config_edit *e, struct change *c)
 	return code;
 }
 
+static int allow_sse(const struct config_edit *e)
+{
+	struct cluster now = { 0 };
+	int code = cluster_load(e->home, &now) == 0 ? levels_allow(e->rpc, e->home, &now, FORMAT_LEVEL_ARCHIVE_SSE)
+	                                            : DDB_EXIT_USAGE;
+
+	if (code == DDB_EXIT_NEGATIVE)
+		log_err("nothing was changed: earlier versions cannot start with sse, so it needs format level %u; "
+		        "with "
+		        "all nodes up, run `ddb upgrade finish` first",
+		        FORMAT_LEVEL_ARCHIVE_SSE);
+	cluster_fini(&now);
+	return code == DDB_EXIT_NEGATIVE ? DDB_EXIT_REFUSED : code;
+}
+
 static int change_archive(struct config_edit *e, struct change *c)
 {
 	int code = put_archive(&c->wanted, c->value);
@@ -292,6 +311,8 @@ static int change_archive(struct config_edit *e, struct change *c)
 		code = prepare_bucket(e, c);
 	if (code == 0 && c->value != NULL)
 		code = try_archive(e->home, &c->wanted.archive);
+	if (code == 0 && c->wanted.archive.sse != NULL)
+		code = allow_sse(e);
 	if (code == 0)
 		code = config_edit_run(e, c->name, plan_archive, c);
 	if (e->changed)

@@ -57,6 +57,8 @@ struct repo_options archive_repo_options(const struct archive *a, const struct a
 		.credentials = o->repo == NULL && o->profile == NULL ? a->bucket_key : NULL,
 		.router = a->router,
 		.cacert = o->cacert != NULL ? o->cacert : c->cacert,
+		.encryption = o->sse != NULL ? o->sse : c->sse,
+		.kms_key = o->sse != NULL || o->sse_kms_key != NULL ? o->sse_kms_key : c->sse_kms_key,
 		.path_style = o->path_style || c->path_style,
 		.bytes_per_s = o->bytes_per_s,
 		.retry_ms = o->retry_ms,
@@ -113,6 +115,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	char *encrypts = mem_fmt("%s/" HOST_KEYS_FILE, a->home), *run = mem_fmt("%s/run", a->home);
 	struct repo_options r = archive_repo_options(a, o);
 	struct buf why = { 0 };
+	const char *wrong;
 	char *fence;
 
 	a->repo_hash = r.url != NULL ? bytes_fnv(BYTES_FNV, bytes_str(r.url)) : 0;
@@ -129,7 +132,10 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	a->archives_all = strncmp(r.url, "s3:", 3) == 0;
 	r.write_lock = a->archives_all ? write_lock : NULL;
 	r.notes = run;
-	a->repo = repo_open(&r, &why);
+	if ((wrong = cluster_parse_check_sse(r.url, r.encryption, r.kms_key)) != NULL)
+		buf_fmt(&why, "--%s", wrong);
+	else
+		a->repo = repo_open(&r, &why);
 	a->dir = strncmp(r.url, "dir:", 4) == 0 ? mem_str(r.url + 4) : NULL;
 	if (a->repo == NULL) {
 		buf_u8(&why, 0);
@@ -333,6 +339,8 @@ void archive_args(const struct archive *a, const struct archive_options *o, char
 	add_arg(args, "--region", o->region);
 	add_arg(args, "--profile", o->profile);
 	add_arg(args, "--cacert", o->cacert);
+	add_arg(args, "--sse", o->sse);
+	add_arg(args, "--sse-kms-key-id", o->sse_kms_key);
 	add_arg(args, "--key-file", o->key_file);
 	add_arg(args, "--limit-rate", rate);
 	if (o->path_style) {

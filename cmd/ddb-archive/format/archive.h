@@ -34,7 +34,7 @@
 struct item_build;
 
 struct archive_options {
-	const char *home, *repo, *endpoint, *region, *profile, *cacert, *key_file, *role;
+	const char *home, *repo, *endpoint, *region, *profile, *cacert, *key_file, *role, *sse, *sse_kms_key;
 	bool path_style, quiet, verbose;
 	bool only_probes; /* it puts only fixed bytes, so it needs no key on a host that encrypts */
 	uint64_t bytes_per_s;
@@ -54,6 +54,8 @@ struct archive_options {
 	OPT_LAST(0, "region", "NAME", "region of the bucket", &(o).region), \
 	OPT_LAST(0, "profile", "NAME", "AWS profile with the credentials for the bucket", &(o).profile), \
 	OPT_LAST(0, "cacert", "FILE", "certificates to trust, in PEM", &(o).cacert), \
+	OPT_LAST(0, "sse", "KIND", "server-side encryption: AES256, aws:kms or aws:kms:dsse", &(o).sse), \
+	OPT_LAST(0, "sse-kms-key-id", "ID", "KMS key for --sse aws:kms", &(o).sse_kms_key), \
 	OPT_FLAG(0, "path-style", "put the bucket in the URL's path, not in the host name", &(o).path_style)
 
 #define ARCHIVE_OPTS(o) \
@@ -133,7 +135,7 @@ struct repo_options archive_repo_options(const struct archive *a, const struct a
  * Turn the options back into arguments for a child process.  args has room for ARCHIVE_ARGS_MAX, and ends with NULL.
  * The caller frees each argument.
  */
-#define ARCHIVE_ARGS_MAX 20
+#define ARCHIVE_ARGS_MAX 24
 void archive_args(const struct archive *a, const struct archive_options *o, char **args);
 
 char *archive_table(const struct archive *a, uint64_t table);                 /* CLUSTER/t/TABLE; the caller frees it */

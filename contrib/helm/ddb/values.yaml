@@ -44,6 +44,9 @@ archive:
   endpoint: ""
   region: ""
   pathStyle: false
+  # Server-side encryption: AES256, aws:kms or aws:kms:dsse, and for the last two the KMS key.
+  sse: ""
+  sseKmsKeyId: ""
   # A Secret whose entry `credentials` has the profile [archive], in the format of ~/.aws/credentials.
   secretName: ""
   # In place of that Secret: web-identity, container or instance.  The first two need serviceAccountName.

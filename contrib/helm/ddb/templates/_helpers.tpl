@@ -76,6 +76,8 @@ tls: {{ .Values.tls.secretName | quote }}
   {{- if .region }}{{ $words = concat $words (list "region" .region) }}{{ end }}
   {{- if .secretName }}{{ $words = concat $words (list "profile" "archive") }}{{ end }}
   {{- if .role }}{{ $words = concat $words (list "role" .role) }}{{ end }}
+  {{- if .sse }}{{ $words = concat $words (list "sse" .sse) }}{{ end }}
+  {{- if .sseKmsKeyId }}{{ $words = concat $words (list "sse-kms-key-id" .sseKmsKeyId) }}{{ end }}
   {{- if .pathStyle }}{{ $words = append $words "path-style" }}{{ end }}
   {{- toYaml $words }}
 {{- end }}

@@ -78,7 +78,8 @@ TEST(a_gac_is_optional)
 
 TEST(says_where_the_archive_is)
 {
-	static const char line[] = "archive s3://bucket/ddb endpoint http://127.0.0.1:9000 region here profile backups cacert /etc/ca.pem role container path-style\n";
+	static const char line[] = "archive s3://bucket/ddb endpoint http://127.0.0.1:9000 region here profile backups cacert /etc/ca.pem role container "
+		"sse aws:kms sse-kms-key-id alias/ddb path-style\n";
 	char *text = mem_fmt("%s\n%s", good, line);
 	struct buf why = { 0 }, printed = { 0 };
 	struct cluster c;
@@ -93,6 +94,8 @@ TEST(says_where_the_archive_is)
 	cluster_fini(&c);
 	CHECK(cluster_parse(buf_view(&printed), &c, &why));
 	CHECK_STR(c.archive.cacert, "/etc/ca.pem");
+	CHECK_STR(c.archive.sse, "aws:kms");
+	CHECK_STR(c.archive.sse_kms_key, "alias/ddb");
 	CHECK_STR(c.archive.region, "here");
 	cluster_fini(&c);
 	buf_fini(&printed);
@@ -136,7 +139,10 @@ TEST(says_which_line_is_wrong)
 		{ "format 1\narchive \"dir:a b\n", "line 2: a double quote is not closed" },
 		{ "format 1\narchive s3:bucket\n", "line 2: archive takes dir:PATH or s3://BUCKET[/PREFIX]" },
 		{ "format 1\narchive dir:x region a region b\n",
-		  "line 2: after its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, role KIND and path-style, once each" },
+		  "line 2: after its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, role KIND, sse KIND, "
+		  "sse-kms-key-id ID and path-style, once each" },
+		{ "format 1\narchive s3://bucket sse rot13\n", "line 2: sse takes AES256, aws:kms or aws:kms:dsse" },
+		{ "format 1\narchive s3://bucket sse AES256 sse-kms-key-id k\n", "line 2: sse-kms-key-id needs sse aws:kms or aws:kms:dsse" },
 		{ "format 1\narchive s3://bucket role admin\n", "line 2: role takes web-identity, container or instance" },
 		{ "format 1\nmemds run/memds.sock\n", "line 2: expected one address: unix:PATH, tcp:HOST:PORT or tls:HOST:PORT" },
 		{ "format 1\nnode 0 n zone z addr unix:x incarnation 1\n",
@@ -149,7 +155,7 @@ TEST(says_which_line_is_wrong)
 		  "line 2: not of the form node NUMBER NAME zone ZONE addr ADDR incarnation N" },
 		{ "format 1\nnode 1 a zone z addr unix:x incarnation 1\nnode 2 b zone z addr unix:y incarnation 1\n",
 		  "line 3: another node has this number, name or incarnation" },
-		{ "format 1\nnode 1 a zone z addr unix:x incarnation 1 2 3 4 5 6 7 8 9\n", "line 2: too many words" },
+		{ "format 1\nnode 1 a zone z addr unix:x incarnation 1 2 3 4 5 6 7 8 9 10 11\n", "line 2: too many words" },
 	};
 	struct cluster c;
 	struct buf why = { 0 };
