@@ -24,7 +24,6 @@
 #include "restore/rejoin.h"
 #include "run/job.h"
 #include "run/reporter.h"
-#include "run/sentinel.h"
 #include "timeline/timeline.h"
 
 #define SYSTEM_READ_MS 5000 /* DeleteTable waits for a system backup, for 13 s at most */
@@ -172,7 +171,6 @@ static int run_backup(struct archive *a, const char *id, struct job_state *r, bo
 		code = backup_unmark_lost(a, id);
 	if (code == 0 && !time_only) {
 		end_job(a, id, NULL);
-		sentinel_advance(a);
 	}
 	return code;
 }
@@ -310,7 +308,6 @@ int cmd_backup(int argc, char **argv)
 		.operands_max = 1,
 	};
 	int i = opt_parse(&usage, argc, argv), code;
-	char sentinel[JOB_STATE_ID_MAX] = "";
 	struct archive a;
 
 	if ((wanted != NULL) == (i < argc) || (wanted != NULL && !job_state_is_id(wanted)))
@@ -321,7 +318,6 @@ int cmd_backup(int argc, char **argv)
 	if (code == 0 && abandon) {
 		code = abandon_jobs(&a, argv[i]);
 	} else if (code == 0) {
-		sentinel_ensure(&a, sentinel);
 		code = wanted != NULL ? continue_backup(&a, wanted, give_up, time_only) : back_up(&a, argv[i], name);
 	}
 	timeline_close(&a);

@@ -15,7 +15,8 @@
 #include "format/predecessor.h"
 #include "os/privilege.h"
 #include "run/cron.h"
-#include "run/sentinel.h"
+#include "folder/folder.h"
+#include "folder/last_commit.h"
 #include "timeline/succession.h"
 #include "timeline/timeline.h"
 #include "verify/verify.h"
@@ -161,7 +162,8 @@ static int verify_folders(struct verify *c, bool sums, char *const *tables, size
 /* Each folder that is verified by name has a resume point of its own. */
 static char *usual_state_path(const struct archive *a)
 {
-	char *name = predecessor_is_view(a) ? mem_fmt(STATE "-%s", a->id) : mem_str(STATE), *path = cron_file(a, name);
+	char *name = predecessor_is_view(a) ? mem_fmt(STATE "-%s", a->id) : mem_str(STATE),
+	     *path = archive_state_file(a, name);
 
 	free(name);
 	return path;
@@ -189,14 +191,14 @@ static int run_verify(struct verify *c, struct state *s, bool sums, char *const 
 }
 
 /* An archive that has vanished completely leaves no other finding. */
-static bool has_vanished(const struct archive *a)
+static bool has_vanished(struct archive *a)
 {
-	char id[JOB_STATE_ID_MAX], *text;
-	uint64_t lost_at = sentinel_lost_at(a);
+	char *text;
+	uint64_t lost_at = last_commit_lost_at(a);
 
 	if (lost_at == 0)
-		return sentinel_check(a, id) && sentinel_lost_at(a) > 0; /* sentinel_check has logged it */
-	text = sentinel_notice(a, lost_at);
+		return folder_refresh(a) == 0 && last_commit_lost_at(a) > 0; /* folder_refresh has logged it */
+	text = last_commit_notice(a, lost_at);
 	log_err("%s", text);
 	free(text);
 	return true;

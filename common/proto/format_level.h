@@ -54,6 +54,7 @@
 #define FORMAT_LEVEL_OLDER_ENTRIES 11u
 /* the words sse and sse-kms-key-id in the line `archive`; an earlier process would reject the cluster file */
 #define FORMAT_LEVEL_ARCHIVE_SSE 11u
+#define FORMAT_LEVEL_MANIFEST 11u /* archives of format 2 (ddb-archive(5)) */
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

@@ -16,7 +16,7 @@
 #include "calls/rpc_admin.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
-#include "run/sentinel.h"
+#include "folder/last_commit.h"
 #include "settings/copy/settings_copy.h"
 #include "timeline/timeline.h"
 
@@ -112,7 +112,7 @@ static void ask_for_keys(struct agent *g)
 
 static void update_index(struct agent *g)
 {
-	uint64_t lost_at = sentinel_lost_at(&g->a);
+	uint64_t lost_at = last_commit_lost_at(&g->a);
 
 	if (lost_at != g->lost_at)
 		record_index_invalidate(g->index);
@@ -259,7 +259,7 @@ static int serve(struct agent *g, const struct archive_options *o)
 	if (o->repo == NULL)
 		describe_archive(g, &g->d.cluster, &g->archive);
 	on_cluster_file(g);
-	g->lost_at = sentinel_lost_at(&g->a);
+	g->lost_at = last_commit_lost_at(&g->a);
 	g->index = record_index_open(
 		&(struct record_index_options){ &g->d.loop, g->autoadmin, g->pool[AGENT_INDEX], agent_resume_jobs, g });
 	daemon_ready(&g->d);

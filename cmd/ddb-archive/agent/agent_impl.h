@@ -50,7 +50,7 @@ struct agent {
 	struct record_index *index;
 	char host[JOB_NOTICE_HOST_BYTES];
 	size_t requests;                 /* that are not answered yet */
-	uint64_t lost_at;                /* as sentinel_lost_at last gave it */
+	uint64_t lost_at;                /* as last_commit_lost_at last gave it */
 	char *options[ARCHIVE_ARGS_MAX]; /* passed to every job; owned */
 	uv_timer_t poll, prune, repair;
 	uint64_t repair_ms;

@@ -13,7 +13,8 @@
 #include "os/diskfree.h"
 #include "proto/process_state.h"
 #include "run/cron.h"
-#include "run/sentinel.h"
+#include "folder/folder.h"
+#include "folder/last_commit.h"
 #include "settings/settings_archive.h"
 #include "timeline/guard.h"
 #include "timeline/timeline.h"
@@ -43,7 +44,7 @@ struct health {
 	uint64_t probe_at, failing_until;
 	struct trouble loss; /* has its own source, so that each trouble makes an event */
 	char *state;         /* that source: the directory of the notice */
-	uint64_t lost_at;    /* from sentinel_lost_at */
+	uint64_t lost_at;    /* from last_commit_lost_at */
 	uint64_t mend_at, mend_pause_ms;
 	struct health_pipe_message gaps;
 	struct trouble gap;
@@ -136,32 +137,34 @@ static void report_loss(struct health *h, uint64_t now)
 	uint64_t before = h->lost_at;
 	char *text;
 
-	h->lost_at = sentinel_lost_at(h->a);
+	h->lost_at = last_commit_lost_at(h->a);
 	if (h->lost_at != before) {
 		h->mend_at = now;
 		h->mend_pause_ms = MEND_AGAIN_MS;
 	}
-	/* Emptying a bucket takes time, so objects may still vanish after the sentinel. */
+	/* Emptying a bucket takes time, so objects may still vanish after the manifest. */
 	if (h->lost_at > 0 && now >= h->mend_at) {
 		job_start(h->jobs, (const char *const[]){ "mend", NULL });
 		h->mend_at = now + h->mend_pause_ms;
 		h->mend_pause_ms *= 2;
 	}
-	text = h->lost_at > 0 ? sentinel_notice(h->a, h->lost_at) : NULL;
+	text = h->lost_at > 0 ? last_commit_notice(h->a, h->lost_at) : NULL;
 	trouble_tell(&h->loss, h->autoadmin, text);
 	free(text);
 }
 
-/* Outside the home, a job checks the sentinel. */
+/* Outside the home, a job notices when the archive has vanished. */
 static void look_at_directory(struct pool_task *t, struct archive *a)
 {
 	struct health *h = (struct health *)t;
-	char id[JOB_STATE_ID_MAX];
 
 	fault_hit("agent.look");
 	h->looks_bad = looks_unwritable(a->dir, &h->seen);
-	if (!guard_has_heartbeats(a))
-		sentinel_check(a, id);
+	if (!guard_has_heartbeats(a)) {
+		log_mute(true); /* the probe reports a directory that fails */
+		folder_refresh(a);
+		log_mute(false);
+	}
 }
 
 static void on_looked(struct pool_task *t)
@@ -250,7 +253,7 @@ struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs
 		free(h);
 		return NULL;
 	}
-	h->state = mem_fmt("%s/" CRON_DIR, a->home);
+	h->state = mem_fmt("%s/" ARCHIVE_STATE_DIR, a->home);
 	h->loss = (struct trouble){ .kind = "archive", .home = h->state };
 	h->gap_source = mem_fmt("%s (gaps)", a->home);
 	h->gap = (struct trouble){ .kind = "archive", .home = h->gap_source };

@@ -1,11 +1,13 @@
 #include "format/archive.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/clock.h"
 #include "base/condvar.h"
@@ -16,6 +18,7 @@
 #include "calls/rpc_admin.h"
 #include "crypto/host_keys.h"
 #include "data/attr.h"
+#include "folder/folder.h"
 #include "format/health_pipe.h"
 #include "format/object.h"
 #include "home/home.h"
@@ -205,6 +208,7 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	a->link = rpc_open(a->home, &a->cluster);
 	a->shared = shared_new();
 	a->bounds = &a->shared->bounds;
+	a->folders = folder_set_new();
 	return open_repo(a, o);
 }
 
@@ -226,6 +230,7 @@ static void shared_free(struct archive_shared *s)
 
 void archive_close(struct archive *a)
 {
+	folder_set_free(a->folders);
 	shared_free(a->shared);
 	rpc_close(a->link);
 	repo_close(a->repo);
@@ -273,16 +278,16 @@ void archive_give_back(struct archive *borrowed)
 }
 
 /* Nodes write the level into the cluster file.  It tells also while a node is down, when autoadmin refuses. */
-static bool is_level_noted(const struct archive *a)
+static bool is_level_noted(const struct archive *a, unsigned level)
 {
 	struct cluster now = { 0 };
-	bool noted = cluster_load(a->home, &now) == 0 && now.level >= FORMAT_LEVEL_ARCHIVE;
+	bool noted = cluster_load(a->home, &now) == 0 && now.level >= level;
 
 	cluster_fini(&now);
 	return noted;
 }
 
-static bool raise_level(const struct archive *a)
+static bool raise_level(const struct archive *a, unsigned level)
 {
 	struct item_build b;
 	bool muted = log_is_muted();
@@ -291,13 +296,18 @@ static bool raise_level(const struct archive *a)
 	item_build_init(&b);
 	item_build_item(&b);
 	attr_put_u64(&b, "Automatic", 1);
-	attr_put_u64(&b, "Level", FORMAT_LEVEL_ARCHIVE);
+	attr_put_u64(&b, "Level", level);
 	item_build_close(&b);
 	log_mute(true); /* a stopped cluster is not an error here */
 	r = rpc_admin_tell(a->link, &a->cluster, &(struct rpc_admin){ .request = admin_level(item_build_view(&b)) });
 	log_mute(muted);
 	item_build_fini(&b);
 	return r == RESULT_OK;
+}
+
+bool archive_reach_level(const struct archive *a, unsigned level)
+{
+	return a->shared != NULL && (is_level_noted(a, level) || raise_level(a, level));
 }
 
 bool archive_has_level(const struct archive *a)
@@ -309,7 +319,7 @@ bool archive_has_level(const struct archive *a)
 		return has;
 	pthread_mutex_lock(&s->level_lock);
 	if (!s->has_level && clock_ms() >= s->level_due_ms) {
-		s->has_level = is_level_noted(a) || raise_level(a);
+		s->has_level = archive_reach_level(a, FORMAT_LEVEL_ARCHIVE);
 		s->level_due_ms = clock_ms() + LEVEL_ASK_MS;
 	}
 	has = s->has_level;
@@ -360,6 +370,25 @@ char *archive_table(const struct archive *a, uint64_t table)
 char *archive_group(const struct archive *a, uint64_t table, uint64_t group)
 {
 	return mem_fmt("%s/t/%016" PRIx64 "/g/%016" PRIx64, a->id, table, group);
+}
+
+char *archive_state_file(const struct archive *a, const char *name)
+{
+	char *dir = mem_fmt("%s/" ARCHIVE_STATE_DIR, a->home), *path = mem_fmt("%s/%s", dir, name);
+
+	if (mkdir(dir, 0755) != 0 && errno != EEXIST)
+		log_err("%s: %m", dir);
+	free(dir);
+	return path;
+}
+
+char *archive_state_path(const struct archive *a, const char *what)
+{
+	uint64_t hash = home_timeline_is_first(&a->cluster, a->timeline)
+	                        ? a->repo_hash
+	                        : bytes_fnv(a->repo_hash, bytes_str(a->timeline));
+
+	return mem_fmt("%s/" ARCHIVE_STATE_DIR "/%s-%016" PRIx64, a->home, what, hash);
 }
 
 int archive_lock_file(const struct archive *a, const char *kind, const char *table)
@@ -503,6 +532,28 @@ enum repo_result archive_peek(const struct archive *a, const char *name, uint64_
 	if (r != REPO_OK || !object_peek(buf_view(raw), head))
 		*head = BYTES_NONE;
 	return r;
+}
+
+bool archive_match(const char *name, const char *pattern, uint64_t *numbers)
+{
+	for (; *pattern != '\0'; pattern++) {
+		size_t n = 1;
+
+		if (*pattern == '*') {
+			n = strspn(name, "0123456789abcdefghijklmnopqrstuvwxyz-");
+		} else if (*pattern == '#' || *pattern == '%') {
+			n = strspn(name, "0123456789abcdef");
+			if (n != (*pattern == '#' ? 16 : 8))
+				return false;
+			*numbers++ = strtoull(name, NULL, 16);
+		} else if (*name != *pattern) {
+			return false;
+		}
+		if (n == 0)
+			return false;
+		name += n;
+	}
+	return *name == '\0';
 }
 
 bool archive_number(const char *name, uint64_t *out)

@@ -90,6 +90,8 @@ struct archive {
 	bool archives_all;            /* archive every table continuously, not only those with PITR */
 	char id[HOME_TIMELINE_BYTES]; /* of the folder, as in object names */
 	char timeline[HOME_TIMELINE_BYTES]; /* the cluster's own folder; a view has another id */
+	struct folder_set *folders;         /* folder/folder.h; common to all views and threads */
+	struct folder_state *edit;          /* private: the manifest that an edit changes through this view */
 	struct guard *guard;                /* timeline/guard.h */
 	bool verbose;
 	struct archive_bounds *bounds;
@@ -124,6 +126,7 @@ void archive_pass_why(const struct archive *to, const char *why); /* of a borrow
  * the level of a cluster that this version has made.  False also if nobody can tell.
  */
 bool archive_has_level(const struct archive *a);
+bool archive_reach_level(const struct archive *a, unsigned level); /* the same for any level, and it always asks */
 
 /*
  * The repository's options; url is NULL for the default directory in the home.  The cluster file supplies what the
@@ -141,6 +144,11 @@ void archive_args(const struct archive *a, const struct archive_options *o, char
 char *archive_table(const struct archive *a, uint64_t table);                 /* CLUSTER/t/TABLE; the caller frees it */
 char *archive_group(const struct archive *a, uint64_t table, uint64_t group); /* CLUSTER/t/TABLE/g/GROUP; likewise */
 
+#define ARCHIVE_STATE_DIR "archive-state" /* in the home */
+/* The path HOME/archive-state/NAME, which the caller frees.  Creates the directory. */
+char *archive_state_file(const struct archive *a, const char *name);
+/* HOME/archive-state/WHAT-HASH, for a file that belongs to one repository and timeline.  Creates nothing. */
+char *archive_state_path(const struct archive *a, const char *what);
 /* Open the file HOME/run/KIND-TABLE.lock, for flock(2).  Returns -1 with errno if that fails. */
 int archive_lock_file(const struct archive *a, const char *kind, const char *table);
 
@@ -168,6 +176,12 @@ void archive_loss_event(struct archive *a, struct bytes text); /* `ddb status` a
 /* Read only the head of an object whose size is `bytes`.  *head points into raw, and is empty if it is malformed. */
 enum repo_result archive_peek(const struct archive *a, const char *name, uint64_t bytes, struct buf *raw,
                               struct bytes *head);
+/*
+ * Does a name have this form?  In the pattern, # stands for 16 hexadecimal digits, % for 8, and * for a word of small
+ * letters, digits and hyphens.  The numbers go to `numbers`, in their order; a mismatch may have set some of them.
+ */
+#define ARCHIVE_MATCH_MAX 6 /* numbers in a pattern */
+bool archive_match(const char *name, const char *pattern, uint64_t *numbers);
 /* Parse the last component of an object's name as a number.  Returns false if it is not one. */
 bool archive_number(const char *name, uint64_t *out);
 /* Parse n numbers with hyphens between them.  Returns the text after the last, or NULL if one is malformed. */

@@ -83,20 +83,26 @@ static void put_sum(struct buf *b, size_t from)
 	buf_put(b, sum, sizeof sum);
 }
 
-void object_make_as(enum object_format format, const struct item_build *head, struct bytes data, struct buf *out)
+void object_wrap(enum object_format format, struct bytes head, struct bytes data, struct buf *out)
 {
 	const struct codec *codec = &codecs[data.n > 0 ? format : OBJECT_ZLIB];
 	size_t from = out->n;
 
-	assert(item_build_ok(head) && data.n <= OBJECT_DATA_BYTES_MAX);
+	assert(data.n <= OBJECT_DATA_BYTES_MAX);
 	buf_str(out, codec->magic);
-	buf_lenbytes(out, item_build_view(head));
+	buf_lenbytes(out, head);
 	buf_u64(out, data.n);
 	if (data.n > 0)
 		codec->compress(data, out);
 	else
 		buf_bytes(out, BYTES_LIT(ZLIB_OF_NOTHING));
 	put_sum(out, from);
+}
+
+void object_make_as(enum object_format format, const struct item_build *head, struct bytes data, struct buf *out)
+{
+	assert(item_build_ok(head));
+	object_wrap(format, item_build_view(head), data, out);
 }
 
 void object_make(const struct item_build *head, struct bytes data, struct buf *out)

@@ -22,7 +22,8 @@ enum object_format {
  * data, which always has OBJECT_ZLIB.
  */
 void object_make_as(enum object_format format, const struct item_build *head, struct bytes data, struct buf *out);
-void object_make(const struct item_build *head, struct bytes data, struct buf *out); /* as OBJECT_ZLIB */
+void object_wrap(enum object_format format, struct bytes head, struct bytes data, struct buf *out); /* a valid item */
+void object_make(const struct item_build *head, struct bytes data, struct buf *out);                /* as OBJECT_ZLIB */
 /*
  * Returns false if the object is damaged or of a later format.  *head points into raw.  data may be NULL to read only
  * the head.

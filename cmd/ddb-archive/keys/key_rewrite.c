@@ -128,7 +128,7 @@ static int prepare(struct rewrite *w)
 	}
 	if (r != REPO_OK)
 		return archive_failed(w->a, "probe", r);
-	w->note = versioned ? cron_repo_path(w->a, "key-rewrite") : NULL;
+	w->note = versioned ? archive_state_path(w->a, "key-rewrite") : NULL;
 	return versioned ? purge_noted(w) : 0;
 }
 
@@ -206,7 +206,7 @@ static int rewrite_small_object(void *arg, const struct key_scan_object *o)
 /* A probe that fails does not tell whether a bucket has versions, so every bucket is taken to have them. */
 int key_rewrite_small(struct archive *a, struct cron *cron)
 {
-	struct rewrite w = { .a = a, .cron = cron, .note = a->dir == NULL ? cron_repo_path(a, "key-prune") : NULL };
+	struct rewrite w = { .a = a, .cron = cron, .note = a->dir == NULL ? archive_state_path(a, "key-prune") : NULL };
 	struct key_usage u;
 	bool none = key_usage_load(a, &u) && key_usage_is_settled(&u) && !key_usage_has_old(&u);
 	int code = w.note != NULL ? purge_noted(&w) : 0;

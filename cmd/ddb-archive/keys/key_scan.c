@@ -128,7 +128,7 @@ static int scan_predecessors(struct scan *s, bool ours_only)
 /* folder NULL: the cluster's, and those of its predecessors. */
 static int scan_with_cache(struct scan *s, const char *folder)
 {
-	char *path = cron_repo_path(s->a, "key-cache");
+	char *path = archive_state_path(s->a, "key-cache");
 	int code;
 
 	s->known.max = s->seen.max = ENTRIES_BYTES_MAX + ENTRY_BYTES;

@@ -12,7 +12,7 @@
 #include "home/home.h"
 #include "home/home_rescue.h"
 #include "keys/key_scan.h"
-#include "run/sentinel.h"
+#include "folder/last_commit.h"
 
 #define KEYS_MAX 10000 /* in a file; damaged objects may name any */
 
@@ -23,9 +23,7 @@ void key_usage_fini(struct key_usage *u)
 
 bool key_usage_is_in_doubt(const struct archive *a)
 {
-	char id[JOB_STATE_ID_MAX];
-
-	return !sentinel_check(a, id) || sentinel_lost_at(a) != 0;
+	return last_commit_lost_at(a) != 0;
 }
 
 bool key_usage_is_settled(const struct key_usage *u)
@@ -84,7 +82,7 @@ bool key_usage_get(struct bytes raw, struct key_usage *out)
 
 static char *path_of(const struct archive *a)
 {
-	return cron_repo_path(a, "key-usage");
+	return archive_state_path(a, "key-usage");
 }
 
 bool key_usage_load(struct archive *a, struct key_usage *out)

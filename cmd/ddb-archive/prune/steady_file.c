@@ -31,7 +31,7 @@ static void save(const char *path, const struct steady *s, const char *boot, uin
 
 uint64_t steady_file_advance(const struct archive *a, uint64_t wall, const struct prune_options *o)
 {
-	char *path = cron_file(a, "clock"), boot[CLOCK_BOOT_ID_MAX];
+	char *path = archive_state_file(a, "clock"), boot[CLOCK_BOOT_ID_MAX];
 	uint64_t uptime = clock_us(), elapsed = 0;
 	struct buf raw = { 0 };
 	struct last_run last;

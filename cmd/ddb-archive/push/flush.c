@@ -13,7 +13,6 @@
 #include "push/push_access.h"
 #include "push/round.h"
 #include "run/control_plane.h"
-#include "run/sentinel.h"
 
 #define ANSWER_MS 1000
 
@@ -109,10 +108,8 @@ static void archive_tables(struct round *r)
 
 static int flush_tables(struct round *r)
 {
-	char sentinel[JOB_STATE_ID_MAX] = "";
 	int code;
 
-	sentinel_ensure(r->a, sentinel);
 	fault_hit("flush.tables");
 	code = round_load(r);
 	if (code != 0)

@@ -14,7 +14,7 @@
 #include "push/follow_snapshots.h"
 #include "push/push_access.h"
 #include "run/job.h"
-#include "run/sentinel.h"
+#include "folder/last_commit.h"
 #include "settings/settings_archive.h"
 
 #define ROUND_MS 10000
@@ -28,13 +28,13 @@ struct follow {
 	struct push_progress progress;
 	struct follow_lease lease;
 	struct follow_snapshots snapshots;
-	char sentinel[JOB_STATE_ID_MAX]; /* of the archive that the process knows */
-	bool loaded;                     /* it has read that archive, and has not stood by or stood still since */
-	bool failing;                    /* in the last round; another host may do better */
-	uint64_t due_ms;                 /* of the next round */
-	bool again;                      /* this is a round's second pass */
-	unsigned idle;                   /* consecutive rounds without news, intents or open gaps */
-	uint64_t newest; /* every table must advance to it, or a recovery to a common time would omit that entry */
+	uint64_t lost_at; /* as last_commit_lost_at gave it */
+	bool loaded;      /* it has read that archive, and has not stood by or stood still since */
+	bool failing;     /* in the last round; another host may do better */
+	uint64_t due_ms;  /* of the next round */
+	bool again;       /* this is a round's second pass */
+	unsigned idle;    /* consecutive rounds without news, intents or open gaps */
+	uint64_t newest;  /* every table must advance to it, or a recovery to a common time would omit that entry */
 	struct push_access access;
 	unsigned access_failures; /* consecutive rounds */
 };
@@ -48,11 +48,8 @@ static bool must_stop(const struct follow *f)
 /* If the archive was replaced, forget all state about the old one. */
 static void check_sentinel(struct follow *f)
 {
-	char before[JOB_STATE_ID_MAX];
-
-	strcpy(before, f->sentinel);
-	sentinel_ensure(f->a, f->sentinel);
-	if (strcmp(before, f->sentinel) != 0) {
+	if (f->lost_at != last_commit_lost_at(f->a)) {
+		f->lost_at = last_commit_lost_at(f->a);
 		f->loaded = false;
 		f->access.archived = 0;
 	}
@@ -167,8 +164,6 @@ static void run_round(struct follow *f)
 /* The holder of the lease reports the troubles of the tables. */
 static void stand_by(struct follow *f)
 {
-	if (f->sentinel[0] == '\0')
-		check_sentinel(f);
 	f->loaded = false;
 	for (struct round_table *t = f->round.tables; t != NULL; t = t->hh.next)
 		round_forget(t);

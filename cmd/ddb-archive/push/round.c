@@ -11,7 +11,6 @@
 #include "format/workers.h"
 #include "push/resolve.h"
 #include "run/control_plane.h"
-#include "run/sentinel.h"
 
 #define KEPT_US (36 * 86400000000ull) /* longer than any retention period */
 
@@ -395,7 +394,6 @@ int round_publish(struct round *r, bool alone)
 	for (const struct round_table *t = r->tables; t != NULL; t = t->hh.next)
 		slots += t->slots;
 	if (code == 0 && slots != r->slots) {
-		sentinel_advance(r->a);
 		r->slots = slots;
 	}
 	return code;

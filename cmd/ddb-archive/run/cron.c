@@ -22,25 +22,6 @@
 #define COUNT_POLL_MS 50
 #define SHOW_MS 200
 
-char *cron_file(const struct archive *a, const char *name)
-{
-	char *dir = mem_fmt("%s/" CRON_DIR, a->home), *path = mem_fmt("%s/%s", dir, name);
-
-	if (mkdir(dir, 0755) != 0 && errno != EEXIST)
-		log_err("%s: %m", dir);
-	free(dir);
-	return path;
-}
-
-char *cron_repo_path(const struct archive *a, const char *what)
-{
-	uint64_t hash = home_timeline_is_first(&a->cluster, a->timeline)
-	                        ? a->repo_hash
-	                        : bytes_fnv(a->repo_hash, bytes_str(a->timeline));
-
-	return mem_fmt("%s/" CRON_DIR "/%s-%016" PRIx64, a->home, what, hash);
-}
-
 /* --- locking ------------------------------------------------------------------------------------------------------ */
 
 /* Each lock is one byte of the file, so a crash releases it. */
@@ -104,7 +85,7 @@ void cron_end_count(struct cron *c)
 
 int cron_begin(struct cron *c, const struct archive *a, const char *command, unsigned use, const struct cron_options *o)
 {
-	char *path = cron_file(a, "lock");
+	char *path = archive_state_file(a, "lock");
 	int code;
 
 	*c = (struct cron){ .command = command, .lock = -1, .shows = isatty(STDERR_FILENO) != 0 };
@@ -165,7 +146,7 @@ void cron_meter(struct cron *c, const char *unit, uint64_t done, uint64_t total)
 
 bool cron_last(const struct archive *a, const char *command, struct last_run *out)
 {
-	char *dir = mem_fmt("%s/" CRON_DIR, a->home);
+	char *dir = mem_fmt("%s/" ARCHIVE_STATE_DIR, a->home);
 	bool ok = last_run_read(dir, command, out);
 
 	free(dir);

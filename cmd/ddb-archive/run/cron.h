@@ -19,8 +19,6 @@
 #include "format/archive.h"
 #include "os/last_run.h"
 
-#define CRON_DIR "archive-state" /* in the home */
-
 struct cron_options {
 	uint64_t jitter_ms, max_ms; /* max_ms 0: no limit */
 };
@@ -66,10 +64,5 @@ int cron_end(struct cron *c, int code); /* records code, unless it is DDB_EXIT_B
 
 /* The result of the command's last run.  Returns false if it never ran. */
 bool cron_last(const struct archive *a, const char *command, struct last_run *out);
-
-/* The path HOME/archive-state/NAME, which the caller frees.  Creates the directory. */
-char *cron_file(const struct archive *a, const char *name);
-/* HOME/archive-state/WHAT-HASH, for a file that belongs to one repository and timeline.  Creates nothing. */
-char *cron_repo_path(const struct archive *a, const char *what);
 
 #endif

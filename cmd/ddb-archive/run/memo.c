@@ -66,11 +66,11 @@ void memo_free(struct memo *m)
 
 struct memo *memo_open(const struct archive *a, const char *what, uint64_t now)
 {
-	char *path = cron_repo_path(a, what);
+	char *path = archive_state_path(a, what);
 	struct buf raw = { 0 };
 	struct memo *m;
 
-	free(cron_file(a, what)); /* creates the directory */
+	free(archive_state_file(a, what)); /* creates the directory */
 	m = memo_new(file_read(path, &raw) == 0 ? buf_view(&raw) : BYTES_NONE, now);
 	m->path = path;
 	buf_fini(&raw);

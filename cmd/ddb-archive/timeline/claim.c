@@ -74,7 +74,7 @@ const struct claim_series *claim_find(const struct claim *c, uint64_t series)
 }
 
 /* A cluster never draws beyond a serial number that a rival has won.  So a much older heartbeat is its own. */
-bool claim_owns(const struct claim *c, const struct claim_heartbeat *newest)
+bool claim_owns(const struct claim *c, const struct heartbeat *newest)
 {
 	const struct claim_series *s = claim_find(c, newest->series);
 
@@ -103,7 +103,7 @@ static void put_first(struct claim *c, size_t replaced, const struct claim_serie
 
 uint64_t claim_begin(struct claim *c, const struct claim_now *now, bool is_empty)
 {
-	struct claim_series s = { .last = { now->random, 1, now->random, now->interval_ms },
+	struct claim_series s = { .last = { now->random, 1, now->random, now->interval_ms, "" },
 		                  .time = now->time,
 		                  .epoch = now->epoch,
 		                  .first = 1,
@@ -132,7 +132,7 @@ void claim_advance(struct claim *c, uint64_t series, const struct claim_now *now
 	assert(old != NULL);
 	interval_ms = MAX(old->last.interval_ms, now->interval_ms); /* a rival has the one from before the start */
 	s = *old;
-	s.last = (struct claim_heartbeat){ series, old->last.serial + 1, now->random, now->interval_ms };
+	s.last = (struct heartbeat){ series, old->last.serial + 1, now->random, now->interval_ms, "" };
 	s.prior_value = old->last.value;
 	s.prior_time = old->time;
 	s.time = now->time;
@@ -147,7 +147,7 @@ void claim_advance(struct claim *c, uint64_t series, const struct claim_now *now
 	put_first(c, (size_t)(old - c->series), &s);
 }
 
-void claim_fork(struct claim *c, const char *timeline, const struct claim_heartbeat *foreign, uint64_t epoch)
+void claim_fork(struct claim *c, const char *timeline, const struct heartbeat *foreign, uint64_t epoch)
 {
 	const struct claim_series *s = NULL;
 

@@ -5,26 +5,19 @@
 #ifndef ARCHIVE_TIMELINE_CLAIM_H
 #define ARCHIVE_TIMELINE_CLAIM_H
 
-#include "base/bytes.h"
+#include "manifest/heartbeat.h"
 
 #define CLAIM_ID_DIGITS 32
 #define CLAIM_SERIES_MAX 32 /* the one that was used least recently is forgotten */
 #define CLAIM_NOT_YET UINT64_MAX
 
-struct claim_heartbeat {
-	uint64_t series; /* random; 0: the object is unreadable, or is a take-over */
-	uint64_t serial; /* from 1 on; 0: there is no heartbeat */
-	uint64_t value;  /* random */
-	uint64_t interval_ms;
-};
-
 /* The heartbeats in one repository. */
 struct claim_series {
-	struct claim_heartbeat last; /* it may not be stored yet; all earlier ones were */
-	uint64_t prior_value;        /* of the heartbeat before it */
-	uint64_t time, prior_time;   /* when the two were drawn, in microseconds since 1970 */
-	uint64_t epoch, first;       /* of autoadmin at the last heartbeat; the first serial number in that epoch */
-	uint64_t erase_ms;           /* when a rival has had time to object, by that autoadmin's clock */
+	struct heartbeat last;     /* it may not be stored yet; all earlier ones were */
+	uint64_t prior_value;      /* of the heartbeat before it */
+	uint64_t time, prior_time; /* when the two were drawn, in microseconds since 1970 */
+	uint64_t epoch, first;     /* of autoadmin at the last heartbeat; the first serial number in that epoch */
+	uint64_t erase_ms;         /* when a rival has had time to object, by that autoadmin's clock */
 };
 
 struct claim_fork {
@@ -53,7 +46,7 @@ bool claim_get(struct bytes raw, const char *cluster, struct claim *out);
 
 const struct claim_series *claim_find(const struct claim *c, uint64_t series); /* NULL: it is unknown */
 /* Is the folder with this newest heartbeat the cluster's?  Read the heartbeat before the claim. */
-bool claim_owns(const struct claim *c, const struct claim_heartbeat *newest);
+bool claim_owns(const struct claim *c, const struct heartbeat *newest);
 bool claim_has_reached(const struct claim *c, uint64_t serial); /* in any series */
 
 /* The series for a folder without heartbeats.  is_empty: it has no tables, which a rival could miss. */
@@ -61,7 +54,7 @@ uint64_t claim_begin(struct claim *c, const struct claim_now *now, bool is_empty
 /* Draw the next heartbeat of a known series, whose last one is stored. */
 void claim_advance(struct claim *c, uint64_t series, const struct claim_now *now);
 /* Begin a new timeline.  foreign: what claim_owns has refused; NULL: nobody knows when the histories parted. */
-void claim_fork(struct claim *c, const char *timeline, const struct claim_heartbeat *foreign, uint64_t epoch);
+void claim_fork(struct claim *c, const char *timeline, const struct heartbeat *foreign, uint64_t epoch);
 /* Has this cluster run since before the copy that led to this fork, while the other has started? */
 bool claim_is_original(const struct claim *c, const struct claim_fork *rival);
 

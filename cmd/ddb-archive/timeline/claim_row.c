@@ -30,7 +30,7 @@ static bool decode_row(const struct archive *a, struct bytes raw, struct claim_r
 
 void claim_row_read_copy(const struct archive *a, struct claim_row *out)
 {
-	char *path = mem_fmt("%s/" CRON_DIR "/" COPY, a->home);
+	char *path = mem_fmt("%s/" ARCHIVE_STATE_DIR "/" COPY, a->home);
 	struct buf raw = { 0 };
 
 	if (file_read(path, &raw) != 0 || !decode_row(a, buf_view(&raw), out))
@@ -59,7 +59,7 @@ static void keep_copy(const struct archive *a, struct bytes raw, const struct cl
 	home_timeline_get(a->home, &a->cluster, timeline);
 	if (is_outdated(a, row, &is_kept) || (is_kept && strcmp(timeline, row->claim.timeline) == 0))
 		return;
-	path = cron_file(a, COPY);
+	path = archive_state_file(a, COPY);
 	if (file_begin(&w, path, FILE_TURNS) == 0 && !is_outdated(a, row, &is_kept)) {
 		if (strcmp(timeline, row->claim.timeline) != 0)
 			home_timeline_set(a->home, row->claim.timeline);

@@ -4,11 +4,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/exit.h"
+#include "base/log.h"
 #include "base/mem.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
+#include "item/item.h"
 #include "format/predecessor.h"
 #include "timeline/succession.h"
 
 #define FORKS "fork/"
+#define ANSWERS "rival/"
 #define SETTLED "-settled"
 
 enum answer { UNANSWERED, DISPUTED, IS_SETTLED };
@@ -49,30 +55,36 @@ static bool add_objection(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-static bool add_answer(void *arg, const char *name, uint64_t bytes)
+/* An owner whose key is missing here may have answered anything, and its objections stay unanswered. */
+static int read_answers(struct archive *a, const char *parent, struct objections *all)
 {
-	const struct objections *all = arg;
-	const char *child = strrchr(name, '/') + 1;
+	struct archive view = predecessor_view(a, parent);
+	struct rows r = rows_begin(&view, ANSWERS);
+	bool muted = log_is_muted();
+	int code;
 
-	(void)bytes;
-	for (size_t i = 0; i < all->n; i++)
-		if (strncmp(child, all->v[i].child, CLAIM_ID_DIGITS) == 0 && all->v[i].answer != IS_SETTLED)
-			all->v[i].answer = strcmp(child + CLAIM_ID_DIGITS, SETTLED) == 0 ? IS_SETTLED : DISPUTED;
-	return true;
+	log_mute(muted || predecessor_is_view(&view));
+	r.code = folder_refresh(&view);
+	while (rows_next(&r))
+		for (struct objection *o = all->v; o < all->v + all->n; o++)
+			if (strncmp(rows_rest(&r), o->child, CLAIM_ID_DIGITS) == 0 && o->answer != IS_SETTLED)
+				o->answer = strcmp(rows_rest(&r) + CLAIM_ID_DIGITS, SETTLED) == 0 ? IS_SETTLED
+				                                                                  : DISPUTED;
+	code = rows_end(&r);
+	log_mute(muted);
+	if (code == 0 || !predecessor_is_view(&view))
+		return code;
+	return code == DDB_EXIT_UNAVAILABLE ? archive_error(a, code, "%s", a->why) : 0;
 }
 
 static int read_objections(struct archive *a, struct objections *all)
 {
-	enum repo_result r = repo_list(a->repo, FORKS, NULL, add_objection, all);
+	int code = archive_list(a, add_objection, all, FORKS);
 
-	for (size_t i = 0; i < all->n && r == REPO_OK; i++) {
-		char *prefix = mem_fmt("%s/rival/", all->v[i].fork.parent);
-
+	for (size_t i = 0; i < all->n && code == 0; i++)
 		if (i == 0 || strcmp(all->v[i].fork.parent, all->v[i - 1].fork.parent) != 0)
-			r = repo_list(a->repo, prefix, NULL, add_answer, all);
-		free(prefix);
-	}
-	return r == REPO_OK ? 0 : archive_failed(a, FORKS, r);
+			code = read_answers(a, all->v[i].fork.parent, all);
+	return code;
 }
 
 /* --- relatives ---------------------------------------------------------------------------------------------------- */
@@ -124,12 +136,8 @@ int dispute_link_relatives(struct archive *a, const char *parent)
 
 static int put_answer(struct archive *a, struct objection *o, enum answer answer)
 {
-	char *name = mem_fmt("%s/rival/%s%s", a->id, o->child, answer == IS_SETTLED ? SETTLED : "");
-	int code = archive_put_marker(a, name);
-
 	o->answer = answer;
-	free(name);
-	return code;
+	return rows_put_head(a, ITEM_EMPTY, ANSWERS "%s%s", o->child, answer == IS_SETTLED ? SETTLED : "");
 }
 
 int dispute_find(struct archive *a, const struct claim *c, struct dispute *out)

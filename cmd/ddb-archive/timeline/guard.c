@@ -1,6 +1,5 @@
 #include "timeline/guard.h"
 
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/locate.h"
+#include "format/predecessor.h"
 #include "home/here.h"
 #include "run/control_plane.h"
 #include "run/job.h"
@@ -23,19 +23,6 @@ struct guard {
 	atomic_bool has_reached; /* the cluster */
 	atomic_bool has_diverged;
 	_Atomic uint64_t stopped_until_ms;
-
-	/* These belong to the thread that stores a heartbeat. */
-	struct archive view;
-	struct owner owner;
-
-	pthread_mutex_t lock; /* guards what follows */
-	pthread_cond_t has_ended;
-	uint64_t begun, ended;   /* attempts to store a heartbeat */
-	enum repo_result result; /* of the last one that has ended */
-	char *why;
-	uint64_t series, deletes_until_ms;
-	char **allowed;
-	size_t allowed_n;
 };
 
 bool guard_is_stopped(struct archive *a)
@@ -53,77 +40,27 @@ bool guard_is_stopped(struct archive *a)
 	return !g->has_reached;
 }
 
-/* Is called with the lock, and releases it meanwhile. */
-static void beat(struct guard *g, struct archive *a, struct heartbeat_listing *old)
+/* A commit in a predecessor follows a heartbeat in the own folder, so a copy that has lost changes neither. */
+static enum repo_result ask_for_predecessor(struct archive *a, const struct folder_attempt *t)
 {
-	uint64_t begun_ms = clock_ms();
-	enum repo_result r;
-
-	g->begun++;
-	pthread_mutex_unlock(&g->lock);
-	g->owner.interval_ms = guard_interval_ms(a);
-	r = guard_is_stopped(a) ? owner_check_stopped(a) : owner_beat(a, &g->owner);
-	pthread_mutex_lock(&g->lock);
-	*old = g->owner.old;
-	g->ended++;
-	g->result = r;
-	free(g->why);
-	g->why = mem_str(repo_why(a->repo));
-	g->series = g->owner.series;
-	g->deletes_until_ms = r == REPO_OK ? begun_ms + g->owner.interval_ms / 4 : 0;
-	pthread_cond_broadcast(&g->has_ended);
+	if (strcmp(t->next.successor, a->timeline) != 0)
+		return repo_fail(a->repo, REPO_REFUSED, "this cluster only reads the archive %s", a->id);
+	return guard_beat(a) == 0 ? REPO_OK : repo_fail(a->repo, REPO_UNAVAILABLE, "%s", a->why);
 }
 
-/* A put needs a heartbeat that begins after its contents were read.  Other changes need a recent one. */
-static enum repo_result await_heartbeat(struct guard *g, struct repo *repo, bool deletes)
+/* A stopped cluster cannot draw.  Its commits repeat the heartbeat of their base, and so cause no fork. */
+static enum repo_result on_commit(struct archive *a, struct folder_attempt *t)
 {
-	struct heartbeat_listing old = { .n = 0 };
-	struct archive a = g->view;
-	char why[ARCHIVE_WHY_MAX] = "";
-	enum repo_result r;
-	uint64_t needed, seen;
-
-	a.repo = repo;
-	a.why = why;
-	pthread_mutex_lock(&g->lock);
-	seen = g->ended;
-	needed = deletes && clock_ms() < g->deletes_until_ms ? g->ended : g->begun + 1;
-	while (g->ended < needed && (g->ended == seen || g->result == REPO_OK))
-		if (g->begun == g->ended)
-			beat(g, &a, &old);
-		else
-			pthread_cond_wait(&g->has_ended, &g->lock);
-	r = g->result == REPO_OK ? REPO_OK : repo_fail(repo, g->result, "%s", g->why);
-	pthread_mutex_unlock(&g->lock);
-	if (r == REPO_OK)
-		heartbeat_delete_old(&a, &old);
-	return r;
-}
-
-static bool may_change(struct guard *g, const char *folder)
-{
-	bool may = strncmp(folder, g->view.id, CLAIM_ID_DIGITS) == 0;
-
-	pthread_mutex_lock(&g->lock);
-	for (size_t i = 0; i < g->allowed_n && !may; i++)
-		may = strncmp(folder, g->allowed[i], CLAIM_ID_DIGITS) == 0;
-	pthread_mutex_unlock(&g->lock);
-	return may;
-}
-
-static enum repo_result on_change(void *arg, struct repo *repo, const char *name, bool deletes)
-{
-	struct guard *g = arg;
-	struct bytes inside;
-
-	if (strspn(name, "0123456789abcdef") != CLAIM_ID_DIGITS || name[CLAIM_ID_DIGITS] != '/')
+	if (predecessor_is_view(a))
+		return ask_for_predecessor(a, t);
+	if (!a->guard->has_heartbeats)
 		return REPO_OK;
-	inside = bytes_str(name + CLAIM_ID_DIGITS + 1);
-	if (bytes_starts(inside, BYTES_LIT(ARCHIVE_OWNER)) || bytes_is(inside, ARCHIVE_FENCE))
-		return REPO_OK; /* these decide who the owner is */
-	if (!may_change(g, name))
-		return repo_fail(repo, REPO_REFUSED, "this cluster only reads the archive %.*s", CLAIM_ID_DIGITS, name);
-	return g->has_heartbeats ? await_heartbeat(g, repo, deletes) : REPO_OK;
+	return guard_is_stopped(a) ? owner_check_stopped(a, &t->base) : owner_ask(a, t, guard_interval_ms(a));
+}
+
+static enum repo_result check_folder(struct archive *a)
+{
+	return predecessor_is_view(a) || !a->guard->has_heartbeats || guard_is_stopped(a) ? REPO_OK : owner_check(a);
 }
 
 /* HOME/archive may be a link or a mount.  On several hosts it is each host's own. */
@@ -137,32 +74,17 @@ static bool is_part_of_home(const struct archive *a)
 
 void guard_open(struct archive *a)
 {
-	struct guard *g = mem_new(sizeof *g);
+	static const struct folder_guard hooks = { on_commit, check_folder, guard_is_stopped };
 
-	a->guard = g;
-	g->has_heartbeats = !is_part_of_home(a);
-	g->has_reached = job_is_child();
-	g->view = *a;
-	g->view.link = g->has_heartbeats ? rpc_open(a->home, &a->cluster) : NULL;
-	pthread_mutex_init(&g->lock, NULL);
-	pthread_cond_init(&g->has_ended, NULL);
-	repo_set_guard(a->repo, on_change, g);
+	a->guard = mem_new(sizeof *a->guard);
+	a->guard->has_heartbeats = !is_part_of_home(a);
+	a->guard->has_reached = job_is_child();
+	folder_set_guard(a, &hooks);
 }
 
 void guard_close(struct archive *a)
 {
-	struct guard *g = a->guard;
-
-	if (g == NULL)
-		return;
-	rpc_close(g->view.link);
-	pthread_mutex_destroy(&g->lock);
-	pthread_cond_destroy(&g->has_ended);
-	for (size_t i = 0; i < g->allowed_n; i++)
-		free(g->allowed[i]);
-	free(g->allowed);
-	free(g->why);
-	free(g);
+	free(a->guard);
 	a->guard = NULL;
 }
 
@@ -176,32 +98,11 @@ uint64_t guard_interval_ms(const struct archive *a)
 	return settings_file_number(a->home, SETTING_ARCHIVE_HEARTBEAT);
 }
 
-uint64_t guard_series(const struct archive *a)
-{
-	uint64_t series;
-
-	pthread_mutex_lock(&a->guard->lock);
-	series = a->guard->series;
-	pthread_mutex_unlock(&a->guard->lock);
-	return series;
-}
-
 int guard_beat(const struct archive *a)
 {
-	enum repo_result r = guard_has_heartbeats(a) ? await_heartbeat(a->guard, a->repo, false) : REPO_OK;
+	struct archive own = predecessor_view(a, a->timeline);
 
-	return r == REPO_OK ? 0 : archive_failed(a, "heartbeat", r);
-}
-
-void guard_allow(const struct archive *a, const char *folder)
-{
-	struct guard *g = a->guard;
-
-	if (g == NULL || may_change(g, folder))
-		return;
-	pthread_mutex_lock(&g->lock);
-	MEM_PUSH(g->allowed, g->allowed_n, mem_str(folder));
-	pthread_mutex_unlock(&g->lock);
+	return guard_has_heartbeats(a) ? folder_commit(&own, NULL, NULL) : 0;
 }
 
 void guard_note_divergence(const struct archive *a)

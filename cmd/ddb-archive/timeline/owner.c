@@ -50,9 +50,9 @@ static uint64_t draw(void)
 
 static const char *why_foreign(const struct heartbeat *foreign)
 {
-	if (foreign != NULL && foreign->is.serial >= ARCHIVE_TAKE_OVER)
+	if (foreign != NULL && foreign->serial >= HEARTBEAT_TAKE_OVER)
 		return "another cluster has taken it over";
-	if (foreign != NULL && foreign->is.series == 0)
+	if (foreign != NULL && foreign->series == 0)
 		return "its newest heartbeat is damaged, or has an unknown key";
 	return "this cluster was reset to an older copy, or a clone has run";
 }
@@ -60,12 +60,12 @@ static const char *why_foreign(const struct heartbeat *foreign)
 /* The cluster cannot fork, but may be the original.  Its last heartbeat stands in for the id of a timeline. */
 static enum repo_result only_object(struct archive *a, const struct heartbeat *foreign, struct claim_row *row)
 {
-	struct claim_heartbeat last = row->claim.series[0].last;
+	struct heartbeat last = row->claim.series[0].last;
 	char id[CLAIM_ID_DIGITS + 1];
 
 	snprintf(id, sizeof id, "%016" PRIx64 "%016" PRIx64, last.series, last.value);
 	if (foreign != NULL) {
-		claim_fork(&row->claim, id, &foreign->is, row->epoch);
+		claim_fork(&row->claim, id, foreign, row->epoch);
 		dispute_object(a, &row->claim);
 	}
 	return repo_fail(a->repo, REPO_REFUSED,
@@ -86,7 +86,7 @@ static enum repo_result fork_timeline(struct archive *a, const struct heartbeat 
 	for (unsigned i = 0; i < STEPS_MAX && r == REPO_OK; i++) {
 		enum result replaced;
 
-		claim_fork(&row.claim, id, foreign != NULL ? &foreign->is : NULL, row.epoch);
+		claim_fork(&row.claim, id, foreign, row.epoch);
 		replaced = claim_row_replace(a, &row);
 		r = heed(a, replaced, &row);
 		if (replaced != RESULT_OK && replaced != RESULT_CONDITION_FAILED)
@@ -108,21 +108,21 @@ enum repo_result owner_leave(struct archive *a)
 
 /* --- checks ------------------------------------------------------------------------------------------------------- */
 
-static enum repo_result check(struct archive *a, struct heartbeat *newest, struct claim_row *row)
+static enum repo_result check(struct archive *a, struct claim_row *row)
 {
-	enum repo_result r = heartbeat_newest(a, newest);
+	struct heartbeat newest;
+	enum repo_result r = folder_heartbeat(a, &newest);
 
-	/* The key may be a rival's, or one of this cluster that has not reached this host yet. */
-	if (r == REPO_NO_KEY && read_row(a, row) == REPO_OK && !claim_has_reached(&row->claim, newest->is.serial))
-		return fork_timeline(a, newest);
+	/* In format 1 the heartbeat is encrypted.  The key may be a rival's, or one that has not reached this host yet. */
+	if (r == REPO_NO_KEY && read_row(a, row) == REPO_OK && !claim_has_reached(&row->claim, newest.serial))
+		return fork_timeline(a, &newest);
 	if (r == REPO_OK)
 		r = read_row(a, row);
-	return r != REPO_OK || claim_owns(&row->claim, &newest->is) ? r : fork_timeline(a, newest);
+	return r != REPO_OK || claim_owns(&row->claim, &newest) ? r : fork_timeline(a, &newest);
 }
 
 enum repo_result owner_check(struct archive *a)
 {
-	struct heartbeat newest;
 	struct claim_row row;
 	enum result read = claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row);
 	enum repo_result r;
@@ -130,17 +130,17 @@ enum repo_result owner_check(struct archive *a)
 	if (read == RESULT_UNKNOWN_VERB)
 		return REPO_OK;
 	r = heed(a, read, &row);
-	return r == REPO_OK ? check(a, &newest, &row) : r;
+	return r == REPO_OK ? check(a, &row) : r;
 }
 
-enum repo_result owner_check_stopped(struct archive *a)
+enum repo_result owner_check_stopped(struct archive *a, const struct heartbeat *newest)
 {
-	struct heartbeat newest;
+	struct heartbeat read;
 	struct claim_row row;
-	enum repo_result r = heartbeat_newest(a, &newest);
+	enum repo_result r = newest == NULL ? folder_heartbeat(a, &read) : REPO_OK;
 
 	claim_row_read_copy(a, &row);
-	if (r != REPO_OK || claim_owns(&row.claim, &newest.is))
+	if (r != REPO_OK || claim_owns(&row.claim, newest != NULL ? newest : &read))
 		return r;
 	return repo_fail(a->repo, REPO_REFUSED,
 	                 "another host or a clone has written to the archive %s since this home last ran; start the "
@@ -150,98 +150,48 @@ enum repo_result owner_check_stopped(struct archive *a)
 
 /* --- heartbeats --------------------------------------------------------------------------------------------------- */
 
-static struct claim_now now_of(const struct owner *o, const struct claim_row *row)
-{
-	return (struct claim_now){ row->epoch, row->now_ms, clock_wall_us(), o->interval_ms, draw() };
-}
-
-static enum repo_result begin_series(struct archive *a, struct owner *o, struct claim_row *row)
-{
-	char *tables = mem_fmt("%s/t/", a->id), *first;
-	enum repo_result r = repo_first(a->repo, tables, NULL, &first);
-	struct claim_now now = now_of(o, row);
-
-	if (r == REPO_OK) {
-		o->series = claim_begin(&row->claim, &now, first == NULL);
-		r = heed(a, claim_row_replace(a, row), row);
-	}
-	free(first);
-	free(tables);
-	return r;
-}
-
-static enum repo_result find_series(struct archive *a, struct owner *o, struct claim_row *row)
-{
-	struct heartbeat newest;
-	enum repo_result r = check(a, &newest, row);
-
-	if (r != REPO_OK)
-		return r;
-	o->series = newest.is.series;
-	o->stored = newest.is.value;
-	return newest.is.serial > 0 ? REPO_OK : begin_series(a, o, row);
-}
-
 /*
- * Store a heartbeat that any process of the cluster has drawn.  The put alone proves nothing, because a rival may have
- * used that name and deleted it again.  If the heartbeat has lost, this clears o->series.
+ * A commit with contents needs a heartbeat that was drawn after they were read, and the next one may be drawn only
+ * when the last is stored.  If another process has drawn the last one, it is probably storing it right now.  But it may
+ * have died, so after one more look we store it ourselves, in a commit without changes.  An epoch begins with such a
+ * commit, too, because only its second heartbeat starts the wait for rivals.
  */
-static enum repo_result store(struct archive *a, struct owner *o, struct claim_heartbeat h, bool is_ours)
+static enum folder_verdict judge_unstored(struct folder_attempt *t, const struct claim_series *s)
 {
-	struct heartbeat_listing l = { .n = 0 };
-	const struct claim_series *s;
-	struct claim_row row;
-	enum repo_result r;
+	bool has_waited = t->awaited == s->last.value;
 
-	fault_hit("heartbeat.drawn");
-	r = heartbeat_put(a, &(struct heartbeat){ .is = h });
-	if (r == REPO_OK)
-		r = heartbeat_list(a, &l);
-	if (r == REPO_OK && l.newest <= h.serial) {
-		o->stored = h.value;
-		if (is_ours)
-			o->old = l;
-		return REPO_OK;
-	}
-	if ((r != REPO_OK && r != REPO_EXISTS) || (r = read_row(a, &row)) != REPO_OK)
-		return r;
-	s = claim_find(&row.claim, h.series);
-	if (s != NULL && s->last.serial > h.serial) /* whoever has drawn the next one has seen this one win */
-		o->stored = h.value;
-	else
-		o->series = 0;
-	return REPO_OK;
+	t->next = s->last;
+	t->awaited = s->last.value;
+	if (s->last.value == t->drawn)
+		return s->last.serial > s->first ? FOLDER_COMMIT : FOLDER_COMMIT_EMPTY;
+	return has_waited ? FOLDER_COMMIT_EMPTY : FOLDER_LOOK_AGAIN;
 }
 
-enum repo_result owner_beat(struct archive *a, struct owner *o)
+enum repo_result owner_ask(struct archive *a, struct folder_attempt *t, uint64_t interval_ms)
 {
-	uint64_t drawn = 0, fresh = 0; /* from this serial number on, any process has drawn during this call */
 	struct claim_row row;
-	enum result read = claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row);
+	enum result answer = claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row);
 	enum repo_result r;
 
-	o->old.n = 0;
-	if (read == RESULT_UNKNOWN_VERB)
+	if (answer == RESULT_UNKNOWN_VERB)
 		return REPO_OK;
-	r = heed(a, read, &row);
-	for (unsigned i = 0; i < STEPS_MAX && r == REPO_OK; i++) {
-		const struct claim_series *s = claim_find(&row.claim, o->series);
+	for (unsigned i = 0; (r = heed(a, answer, &row)) == REPO_OK && i < STEPS_MAX; i++) {
+		const struct claim_series *s = claim_find(&row.claim, t->base.serial > 0 ? t->base.series : t->series);
+		const struct claim_now now = { row.epoch, row.now_ms, clock_wall_us(), interval_ms, draw() };
 
-		if (s == NULL || fresh == 0)
-			fresh = s != NULL ? s->last.serial + 2 : 0;
-		if (s == NULL) {
-			r = find_series(a, o, &row);
-		} else if (s->last.value != o->stored) {
-			r = store(a, o, s->last, s->last.value == drawn);
-		} else if ((s->last.value == drawn || s->last.serial >= fresh) && s->last.serial > s->first) {
-			return REPO_OK; /* an epoch begins with two, because the second starts the wait for rivals */
-		} else {
-			struct claim_now now = now_of(o, &row);
-
-			drawn = now.random;
-			claim_advance(&row.claim, o->series, &now);
-			r = heed(a, claim_row_replace(a, &row), &row);
+		if (!claim_owns(&row.claim, &t->base))
+			return fork_timeline(a, &t->base);
+		if (s != NULL && !heartbeat_equals(&s->last, &t->base)) {
+			t->verdict = judge_unstored(t, s);
+			return REPO_OK;
 		}
+		if (s == NULL)
+			t->series = claim_begin(&row.claim, &now, t->is_empty);
+		else
+			claim_advance(&row.claim, s->last.series, &now);
+		t->drawn = now.random;
+		answer = claim_row_replace(a, &row);
+		fault_hit("heartbeat.drawn");
 	}
 	return r == REPO_OK ? contended(a) : r;
 }

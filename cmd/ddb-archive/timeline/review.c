@@ -7,6 +7,7 @@
 
 #include "base/exit.h"
 #include "calls/rpc_admin.h"
+#include "folder/folder.h"
 #include "format/predecessor.h"
 #include "timeline/claim_row.h"
 #include "timeline/dispute.h"
@@ -112,9 +113,12 @@ static int judge(struct archive *a, bool has_waited, struct verdict *out)
 			out->wait_ms = MAX(silence_ms, claim_silence_ms(row.claim.series[0].last.interval_ms));
 	} else {
 		const struct claim_series *s;
+		struct folder_info folder;
 
-		code = answered(a, claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row));
-		s = claim_find(&row.claim, guard_series(a));
+		code = folder_info(a, &folder);
+		if (code == 0)
+			code = answered(a, claim_row_read(a, RPC_ADMIN_PATIENCE_MS, &row));
+		s = claim_find(&row.claim, folder.head.heartbeat.series);
 		if (s != NULL && (s->epoch != row.epoch || s->erase_ms == CLAIM_NOT_YET))
 			out->wait_ms = silence_ms;
 		else if (s != NULL && s->erase_ms > row.now_ms)

@@ -10,13 +10,13 @@
 #include "format/backup.h"
 #include "format/predecessor.h"
 #include "timeline/guard.h"
-#include "timeline/heartbeat.h"
+#include "folder/folder.h"
 
 #define WATCH_PACE WAIT_EVERY(500)
 
-static int read_newest(const struct archive *view, struct heartbeat *out)
+static int read_newest(struct archive *view, struct heartbeat *out)
 {
-	enum repo_result r = heartbeat_newest(view, out);
+	enum repo_result r = folder_heartbeat(view, out);
 
 	/* The serial number tells enough of a folder whose key is missing. */
 	return r == REPO_OK || r == REPO_NO_KEY ? 0 : archive_failed(view, view->id, r);
@@ -25,17 +25,15 @@ static int read_newest(const struct archive *view, struct heartbeat *out)
 int succession_state(struct archive *a, const char *folder, enum succession_state *out)
 {
 	struct archive view = predecessor_view(a, folder);
-	struct heartbeat newest = { .is.serial = 0 };
+	struct heartbeat newest = { .serial = 0 };
 	bool has;
 	int code = archive_has_folder(&view, &has);
 
 	if (code == 0)
 		code = read_newest(&view, &newest);
 	*out = has ? SUCCESSION_INHERITED : SUCCESSION_ABSENT;
-	if (code == 0 && strcmp(newest.successor, a->id) == 0) {
+	if (code == 0 && strcmp(newest.successor, a->id) == 0)
 		*out = SUCCESSION_TAKEN;
-		guard_allow(a, folder);
-	}
 	return code;
 }
 
@@ -60,15 +58,15 @@ int succession_watch(struct archive *view, enum succession_life *out)
 	struct wait w;
 	int code = read_signs(view, &first);
 
-	*out = code == 0 && first.newest.is.serial > 0 ? SUCCESSION_SILENT : SUCCESSION_UNKNOWN;
+	*out = code == 0 && first.newest.serial > 0 ? SUCCESSION_SILENT : SUCCESSION_UNKNOWN;
 	if (code != 0 || (*out == SUCCESSION_UNKNOWN && first.written == 0))
 		return code;
-	ms = first.newest.is.interval_ms;
+	ms = first.newest.interval_ms;
 	ms = claim_silence_ms(ms > 0 ? MIN(ms, HEARTBEAT_INTERVAL_MS_MAX) : HEARTBEAT_INTERVAL_MS_MAX);
 	log_info("watching the archive for %.0f s, to see whether other hosts still write to it", (double)ms / 1000);
 	w = wait_begin(ms, WATCH_PACE);
 	while (*out != SUCCESSION_ALIVE && rpc_retry(view->link, &w) && (code = read_signs(view, &now)) == 0)
-		if (now.newest.is.serial != first.newest.is.serial || now.written != first.written)
+		if (now.newest.serial != first.newest.serial || now.written != first.written)
 			*out = SUCCESSION_ALIVE;
 	return code;
 }
@@ -88,27 +86,31 @@ static int check_owner_is_gone(struct archive *a, const char *folder, const char
 	return DDB_EXIT_NEGATIVE;
 }
 
+/* was: the heartbeat by which the take-over was decided. */
+static int take_over(struct archive *view, void *was)
+{
+	struct folder_info now;
+	int code = folder_info(view, &now);
+
+	if (code != 0 || strcmp(now.head.heartbeat.successor, view->timeline) == 0)
+		return code;
+	if (strcmp(now.head.heartbeat.successor, ((const struct heartbeat *)was)->successor) != 0)
+		return archive_error(view, DDB_EXIT_NEGATIVE, "%s: another cluster has just taken it over", view->id);
+	folder_take_over(view);
+	return 0;
+}
+
 int succession_take_over(struct archive *a, const char *folder, bool force)
 {
 	struct archive view = predecessor_view(a, folder);
 	struct heartbeat h;
-	enum repo_result r;
 	int code = read_newest(&view, &h);
 
 	if (code != 0 || strcmp(h.successor, a->id) == 0)
 		return code;
 	if (!force)
 		code = check_owner_is_gone(a, folder, h.successor[0] != '\0' ? h.successor : folder);
-	if (code == 0)
-		code = guard_beat(a);
-	if (code != 0)
-		return code;
-	h.is.serial = MAX(h.is.serial + 1, ARCHIVE_TAKE_OVER);
-	memcpy(h.successor, a->id, sizeof h.successor);
-	r = heartbeat_put(&view, &h);
-	if (r == REPO_EXISTS)
-		repo_fail(a->repo, r, "another cluster has just taken it over");
-	return r == REPO_OK ? 0 : archive_failed(a, folder, r);
+	return code == 0 ? folder_commit(&view, take_over, &h) : code;
 }
 
 /* --- hidden backups ----------------------------------------------------------------------------------------------- */

@@ -80,7 +80,7 @@ int timeline_confirm(struct archive *a)
 	if (!guard_has_heartbeats(a))
 		return 0;
 	if (guard_is_stopped(a)) {
-		if (owner_check_stopped(a) != REPO_OK)
+		if (owner_check_stopped(a, NULL) != REPO_OK)
 			log_warn("%s", repo_why(a->repo));
 		return 0;
 	}

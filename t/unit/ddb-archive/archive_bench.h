@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "check.h"
+#include "cmd/ddb-archive/folder/folder.h"
 #include "cmd/ddb-archive/format/chain.h"
 #include "cmd/ddb-archive/pitr/tx_outcome.h"
 #include "cmd/ddb-archive/pitr/pitr.h"
@@ -43,6 +44,8 @@ static inline void bench_open(void)
 	url = mem_fmt("dir:%s/a", bench_dir);
 	bench.repo = repo_open(&(struct repo_options){ .url = url }, &why);
 	assert(bench.repo != NULL);
+	bench.folders = folder_set_new();
+	memcpy(bench.timeline, bench.id, sizeof bench.id);
 	bench_why[0] = '\0';
 	log_limit(LOG_LEVEL_ERR);
 	free(url);
@@ -52,6 +55,7 @@ static inline void bench_close(void)
 {
 	char *remove = mem_fmt("rm -rf %s", bench_dir);
 
+	folder_set_free(bench.folders);
 	repo_close(bench.repo);
 	CHECK(system(remove) == 0);
 	free(remove);

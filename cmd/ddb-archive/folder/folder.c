@@ -1,0 +1,339 @@
+#include "folder/folder_impl.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "folder/commit.h"
+#include "folder/last_commit.h"
+#include "legacy/legacy_heartbeat.h"
+#include "repo/encrypt.h"
+
+#define FIRST_COMMIT_PROGRESS (UINT64_C(1) << 62) /* above the heartbeats of format 1 */
+
+/* --- folders and their states ------------------------------------------------------------------------------------- */
+
+struct folder_set *folder_set_new(void)
+{
+	struct folder_set *s = mem_new(sizeof *s);
+
+	pthread_mutex_init(&s->lock, NULL);
+	return s;
+}
+
+void folder_set_free(struct folder_set *s)
+{
+	if (s == NULL)
+		return;
+	for (struct folder *f = s->first, *next; f != NULL; f = next) {
+		next = f->next;
+		folder_release(f->current);
+		page_cache_free(f->pages);
+		legacy_heads_free(f->heads);
+		pthread_mutex_destroy(&f->lock);
+		pthread_cond_destroy(&f->committed);
+		free(f);
+	}
+	pthread_mutex_destroy(&s->lock);
+	free(s);
+}
+
+void folder_set_guard(struct archive *a, const struct folder_guard *guard)
+{
+	a->folders->guard = guard;
+}
+
+struct folder *folder_of(const struct archive *a)
+{
+	struct folder *f;
+
+	pthread_mutex_lock(&a->folders->lock);
+	for (f = a->folders->first; f != NULL && strcmp(f->id, a->id) != 0; f = f->next)
+		;
+	if (f == NULL) {
+		f = mem_new(sizeof *f);
+		*f = (struct folder){ .next = a->folders->first,
+			              .pages = page_cache_new(),
+			              .heads = legacy_heads_new() };
+		memcpy(f->id, a->id, sizeof f->id);
+		pthread_mutex_init(&f->lock, NULL);
+		pthread_cond_init(&f->committed, NULL);
+		STAILQ_INIT(&f->waiting);
+		a->folders->first = f;
+	}
+	pthread_mutex_unlock(&a->folders->lock);
+	return f;
+}
+
+bool folder_is_edited(const struct archive *a)
+{
+	return a->edit != NULL && strcmp(a->edit->folder->id, a->id) == 0;
+}
+
+static struct folder_state *new_state(struct folder *f)
+{
+	struct folder_state *s = mem_new(sizeof *s);
+
+	s->users = 1;
+	s->folder = f;
+	return s;
+}
+
+struct folder_state *folder_copy(const struct folder_state *s)
+{
+	struct folder_state *copy = new_state(s->folder);
+
+	copy->manifest = manifest_copy(&s->manifest);
+	copy->newest = s->newest;
+	copy->key_id = s->key_id;
+	copy->legacy = legacy_tables_share(s->legacy);
+	return copy;
+}
+
+void folder_release(struct folder_state *s)
+{
+	if (s == NULL || --s->users > 0)
+		return;
+	manifest_fini(&s->manifest);
+	legacy_tables_release(s->legacy);
+	free(s);
+}
+
+/* NULL: nothing is loaded yet. */
+static struct folder_state *share_current(struct folder *f)
+{
+	struct folder_state *s;
+
+	pthread_mutex_lock(&f->lock);
+	s = f->current;
+	if (s != NULL)
+		s->users++;
+	pthread_mutex_unlock(&f->lock);
+	return s;
+}
+
+uint64_t folder_progress(const struct folder_state *s)
+{
+	if (s->legacy != NULL)
+		return s->is_empty ? 0 : 1 + s->manifest.head.heartbeat.serial % HEARTBEAT_TAKE_OVER;
+	return FIRST_COMMIT_PROGRESS + s->manifest.head.serial;
+}
+
+/* An earlier commit can replace the current one only if no other thread has changed that since it was asked for. */
+void folder_install(struct folder_state *s, const struct folder_state *began)
+{
+	struct folder *f = s->folder;
+
+	pthread_mutex_lock(&f->lock);
+	if (!f->is_pinned &&
+	    (f->current == NULL || f->current == began || folder_progress(s) >= folder_progress(f->current))) {
+		s->users++;
+		folder_release(f->current);
+		f->current = s;
+	}
+	pthread_mutex_unlock(&f->lock);
+}
+
+/* --- loading ------------------------------------------------------------------------------------------------------ */
+
+static enum repo_result open_commit(struct archive *a, uint64_t serial, struct bytes stored, struct folder_state *s)
+{
+	s->key_id = encrypt_id_of(stored);
+	s->stored_bytes = stored.n;
+	return commit_open(a, serial, stored, &s->manifest);
+}
+
+/* Load the newest intact commit before `below`.  REPO_ABSENT: there is none. */
+static enum repo_result load_older(struct archive *a, uint64_t below, struct folder_state *s)
+{
+	struct commit_listing all;
+	struct buf stored = { 0 };
+	enum repo_result listed = commit_list(a, true, &all), r = REPO_ABSENT;
+
+	for (size_t i = 0; listed == REPO_OK && i < all.n && (r == REPO_ABSENT || r == REPO_DAMAGED); i++)
+		if (all.v[i].serial < below && (r = commit_get(a, all.v[i].serial, &stored)) == REPO_OK)
+			r = open_commit(a, all.v[i].serial, buf_view(&stored), s);
+	buf_fini(&stored);
+	free(all.v);
+	return listed != REPO_OK ? listed : r == REPO_DAMAGED ? REPO_ABSENT : r;
+}
+
+/*
+ * stored: the home's copy of this commit, or empty.  If the commit is damaged, an older one stands in for it.  The
+ * heartbeat must still be that of the newest, because a rival may have written it.
+ */
+static enum repo_result load_newest(struct archive *a, uint64_t serial, struct buf *stored, struct folder_state *s)
+{
+	enum repo_result r = stored->n > 0 ? REPO_OK : commit_get(a, serial, stored), older;
+
+	s->newest = serial;
+	if (r == REPO_OK)
+		r = open_commit(a, serial, buf_view(stored), s);
+	if (r != REPO_DAMAGED && r != REPO_ABSENT)
+		return r;
+	log_warn("%s; using an earlier commit of the manifest", repo_why(a->repo));
+	older = load_older(a, serial, s);
+	if (r == REPO_DAMAGED)
+		s->manifest.head.heartbeat = commit_heartbeat(buf_view(stored));
+	if (older != REPO_ABSENT)
+		return older;
+	return repo_fail(a->repo, r == REPO_DAMAGED ? r : REPO_UNAVAILABLE, "no commit of the manifest can be read");
+}
+
+/* The folder has no commit. */
+static enum repo_result load_legacy(struct archive *a, struct legacy_tables *tables, struct folder_state *s)
+{
+	struct heartbeat *h = &s->manifest.head.heartbeat;
+	enum repo_result r = legacy_heartbeat_newest(a, h);
+
+	if (r == REPO_OK && h->serial == LEGACY_HEARTBEAT_CONVERTED) {
+		log_warn("the folder %s has lost its manifest, which was in %s/" COMMIT_DIR, a->id, a->id);
+		*h = (struct heartbeat){ .serial = 0 };
+		return REPO_OK;
+	}
+	MEM_PUSH(s->manifest.page, s->manifest.pages, (struct manifest_page){ mem_str(""), .name = mem_str("") });
+	s->legacy = tables != NULL ? legacy_tables_share(tables) : legacy_tables_new();
+	return r == REPO_OK && h->serial == 0 ? legacy_is_empty(a, &s->is_empty) : r;
+}
+
+static bool is_listed(const struct commit_listed *listed, uint64_t progress, uint64_t bytes)
+{
+	return progress == FIRST_COMMIT_PROGRESS + listed->serial && bytes == listed->bytes;
+}
+
+/* The home's copy is read before the listing, so the repository must have at least as much. */
+enum repo_result folder_look(struct archive *a, bool keeps_tables)
+{
+	struct folder *f = folder_of(a);
+	struct folder_state *began = share_current(f), *s = NULL;
+	struct buf stored = { 0 };
+	uint64_t began_ms = clock_ms(), progress = last_commit_load(a, &stored);
+	struct commit_listing l;
+	enum repo_result r = commit_list(a, false, &l);
+
+	if (r == REPO_OK && l.n == 0) {
+		r = load_legacy(a, keeps_tables && began != NULL ? began->legacy : NULL, s = new_state(f));
+	} else if (r == REPO_OK && (began == NULL || !is_listed(l.v, folder_progress(began), began->stored_bytes))) {
+		if (!is_listed(l.v, progress, stored.n))
+			buf_clear(&stored);
+		r = load_newest(a, l.v[0].serial, &stored, s = new_state(f));
+	}
+	if (r == REPO_OK) {
+		struct folder_state *found = s != NULL ? s : began;
+
+		if (folder_progress(found) < progress && found->manifest.head.heartbeat.serial < HEARTBEAT_TAKE_OVER)
+			last_commit_give_notice(a);
+		folder_install(found, began);
+		f->listed_ms = began_ms;
+	}
+	folder_release(s);
+	folder_release(began);
+	buf_fini(&stored);
+	free(l.v);
+	return r;
+}
+
+enum repo_result folder_acquire(struct archive *a, struct folder_state **out)
+{
+	enum repo_result r = REPO_OK;
+
+	if (folder_is_edited(a)) {
+		*out = a->edit;
+		a->edit->users++;
+	} else if ((*out = share_current(folder_of(a))) == NULL && (r = folder_look(a, true)) == REPO_OK) {
+		*out = share_current(folder_of(a));
+	}
+	return r;
+}
+
+int folder_info(struct archive *a, struct folder_info *out)
+{
+	struct folder_state *s;
+	enum repo_result r = folder_acquire(a, &s);
+
+	*out = (struct folder_info){ .newest = 0 };
+	if (r != REPO_OK)
+		return archive_failed(a, a->id, r);
+	*out = (struct folder_info){ s->manifest.head, s->newest, s->key_id, s->legacy != NULL };
+	folder_release(s);
+	return 0;
+}
+
+int folder_refresh(struct archive *a)
+{
+	enum repo_result r = folder_look(a, false);
+
+	return r == REPO_OK ? 0 : archive_failed(a, a->id, r);
+}
+
+/* While a cluster runs, each of its commits has another heartbeat. */
+int folder_refresh_to(struct archive *a, const struct heartbeat *last)
+{
+	struct folder_state *began = share_current(folder_of(a)), *s = new_state(folder_of(a));
+	bool found = began != NULL && began->legacy == NULL && heartbeat_equals(&began->manifest.head.heartbeat, last);
+	struct buf stored = { 0 };
+	uint64_t progress = found ? 0 : last_commit_load(a, &stored);
+
+	s->newest = progress - FIRST_COMMIT_PROGRESS;
+	if (stored.n > 0 && open_commit(a, s->newest, buf_view(&stored), s) == REPO_OK &&
+	    (found = heartbeat_equals(&s->manifest.head.heartbeat, last)))
+		folder_install(s, NULL);
+	folder_release(s);
+	folder_release(began);
+	buf_fini(&stored);
+	return found ? 0 : folder_refresh(a);
+}
+
+int folder_step_back(struct archive *a)
+{
+	struct folder_state *now, *s = new_state(folder_of(a));
+	enum repo_result r = folder_acquire(a, &now);
+
+	if (r == REPO_OK) {
+		s->newest = now->newest;
+		r = load_older(a, now->manifest.head.serial, s);
+		if (r == REPO_OK) {
+			s->folder->is_pinned = false;
+			folder_install(s, now);
+			s->folder->is_pinned = true;
+		}
+		folder_release(now);
+	}
+	folder_release(s);
+	return r == REPO_OK ? 0 : r == REPO_ABSENT ? DDB_EXIT_NEGATIVE : archive_failed(a, a->id, r);
+}
+
+static enum repo_result heartbeat_without_key(struct archive *a, struct heartbeat *out)
+{
+	struct commit_listing l;
+	struct buf stored = { 0 };
+	enum repo_result r = commit_list(a, false, &l);
+
+	if (r == REPO_OK && l.n == 0)
+		r = legacy_heartbeat_newest(a, out);
+	else if (r == REPO_OK && (r = commit_get(a, l.v[0].serial, &stored)) == REPO_OK)
+		*out = commit_heartbeat(buf_view(&stored));
+	buf_fini(&stored);
+	free(l.v);
+	return r;
+}
+
+enum repo_result folder_heartbeat(struct archive *a, struct heartbeat *out)
+{
+	struct folder_state *s;
+	enum repo_result r = folder_look(a, true);
+
+	*out = (struct heartbeat){ .serial = 0 };
+	if (r == REPO_NO_KEY || r == REPO_DAMAGED)
+		return heartbeat_without_key(a, out);
+	if (r == REPO_OK && (r = folder_acquire(a, &s)) == REPO_OK) {
+		*out = s->manifest.head.heartbeat;
+		folder_release(s);
+	}
+	return r;
+}

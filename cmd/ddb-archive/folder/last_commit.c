@@ -1,0 +1,103 @@
+#include "folder/last_commit.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/timestamp.h"
+
+#define COPY_FILE "commit"
+#define NOTICE_FILE "vanished"
+
+static bool has_copy(const struct archive *a)
+{
+	return a->home != NULL && strcmp(a->id, a->timeline) == 0;
+}
+
+/* The file is not synced, so a power cut may leave anything in it.  Hence the checksum. */
+uint64_t last_commit_load(const struct archive *a, struct buf *stored)
+{
+	char *path = has_copy(a) ? archive_state_path(a, COPY_FILE) : NULL;
+	struct buf raw = { 0 };
+	uint64_t progress = 0;
+
+	if (path != NULL && file_read(path, &raw) == 0 && raw.n >= 16 &&
+	    load_u64(raw.p) == bytes_fnv(BYTES_FNV, bytes_from(buf_view(&raw), 8))) {
+		progress = load_u64(raw.p + 8);
+		buf_bytes(stored, bytes_from(buf_view(&raw), 16));
+	}
+	buf_fini(&raw);
+	free(path);
+	return progress;
+}
+
+/* FILE_OUTPUT makes a second writer give up instead of waiting for one that hangs. */
+void last_commit_save(const struct archive *a, uint64_t progress, struct bytes stored)
+{
+	struct buf raw = { 0 };
+	struct file_writer w;
+	char *path;
+
+	if (!has_copy(a))
+		return;
+	buf_u64(&raw, 0);
+	buf_u64(&raw, progress);
+	buf_bytes(&raw, stored);
+	store_u64(raw.p, bytes_fnv(BYTES_FNV, bytes_from(buf_view(&raw), 8)));
+	free(archive_state_file(a, COPY_FILE)); /* creates the directory */
+	path = archive_state_path(a, COPY_FILE);
+	if (file_begin(&w, path, FILE_OUTPUT | FILE_SECRET) == 0 && file_write_all(w.fd, buf_view(&raw)) == 0)
+		file_commit(&w);
+	file_abort(&w);
+	buf_fini(&raw);
+	free(path);
+}
+
+/* A rename works on a full disk.  It fails harmlessly if another process was faster. */
+void last_commit_give_notice(const struct archive *a)
+{
+	char *path, *notice, *text;
+
+	if (!has_copy(a))
+		return;
+	path = archive_state_path(a, COPY_FILE);
+	notice = archive_state_path(a, NOTICE_FILE);
+	text = last_commit_notice(a, clock_wall_us());
+	utimensat(AT_FDCWD, path, NULL, 0);
+	if (rename(path, notice) == 0)
+		log_err("%s", text);
+	free(text);
+	free(notice);
+	free(path);
+}
+
+uint64_t last_commit_lost_at(const struct archive *a)
+{
+	char *path = a->home != NULL ? archive_state_path(a, NOTICE_FILE) : NULL;
+	struct stat st;
+	bool there = path != NULL && stat(path, &st) == 0;
+
+	free(path);
+	return there ? (uint64_t)st.st_mtim.tv_sec * 1000000 + (uint64_t)st.st_mtim.tv_nsec / 1000 : 0;
+}
+
+char *last_commit_notice(const struct archive *a, uint64_t lost_at)
+{
+	char *path = archive_state_path(a, NOTICE_FILE), *text;
+	struct buf when = { 0 };
+
+	timestamp_print(&when, lost_at);
+	text = mem_fmt("the archive has vanished or was replaced, as seen at %.*s: its backups are lost, and so are "
+	               "its restorable times, except those that the replacement has; put the old archive back or make "
+	               "new backups, and then delete %s",
+	               BYTES_ARG(when), path);
+	buf_fini(&when);
+	free(path);
+	return text;
+}

@@ -1,0 +1,218 @@
+#include "folder/page.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "folder/upload.h"
+#include "format/object.h"
+#include "format/workers.h"
+
+#define CACHED_PAGES 128
+#define PUTS_AT_ONCE 16
+
+/* --- the cache ---------------------------------------------------------------------------------------------------- */
+
+struct page {
+	_Atomic size_t users;
+	char *name;
+	struct row_list rows;
+};
+
+struct page_cache {
+	pthread_mutex_t lock;
+	struct page *v[CACHED_PAGES]; /* a ring; NULL where it is not filled yet */
+	size_t next;
+};
+
+static void release_page(struct page *p)
+{
+	if (p == NULL || --p->users > 0)
+		return;
+	row_list_fini(&p->rows);
+	free(p->name);
+	free(p);
+}
+
+struct page_cache *page_cache_new(void)
+{
+	struct page_cache *c = mem_new(sizeof *c);
+
+	pthread_mutex_init(&c->lock, NULL);
+	return c;
+}
+
+void page_cache_free(struct page_cache *c)
+{
+	for (size_t i = 0; i < CACHED_PAGES; i++)
+		release_page(c->v[i]);
+	pthread_mutex_destroy(&c->lock);
+	free(c);
+}
+
+/* Both functions return a page that the caller has to release.  This one returns NULL if it is not cached. */
+static struct page *find_cached(struct page_cache *c, const char *name)
+{
+	struct page *found = NULL;
+
+	pthread_mutex_lock(&c->lock);
+	for (size_t i = 0; i < CACHED_PAGES && c->v[i] != NULL && found == NULL; i++)
+		if (strcmp(c->v[i]->name, name) == 0)
+			found = c->v[i];
+	if (found != NULL)
+		found->users++;
+	pthread_mutex_unlock(&c->lock);
+	return found;
+}
+
+/* Takes the rows, and leaves *rows empty. */
+static struct page *add_cached(struct page_cache *c, const char *name, struct row_list *rows)
+{
+	struct page *p = mem_new(sizeof *p);
+
+	*p = (struct page){ .users = 2, .name = mem_str(name), .rows = *rows };
+	*rows = (struct row_list){ .n = 0 };
+	pthread_mutex_lock(&c->lock);
+	release_page(c->v[c->next]);
+	c->v[c->next] = p;
+	c->next = (c->next + 1) % CACHED_PAGES;
+	pthread_mutex_unlock(&c->lock);
+	return p;
+}
+
+/* --- reading ------------------------------------------------------------------------------------------------------ */
+
+char *page_name(const struct manifest_page *page, unsigned copy)
+{
+	return mem_fmt("%s-%c", page->name, 'a' + copy);
+}
+
+static char *whole_page_name(const struct archive *a, const struct manifest_page *page, unsigned copy)
+{
+	char *within = page_name(page, copy), *name = mem_fmt("%s/%s", a->id, within);
+
+	free(within);
+	return name;
+}
+
+static bool is_this_page(const struct row_list *rows, const struct manifest_page *page)
+{
+	for (size_t i = 0; i < rows->n; i++)
+		if (row_list_at(rows, i).is_deleted)
+			return false;
+	return rows->n > 0 && rows->bytes == page->bytes && strcmp(row_list_at(rows, 0).key, page->first) == 0;
+}
+
+enum repo_result page_get(const struct archive *a, const struct manifest_page *page, unsigned copy,
+                          struct row_list *out)
+{
+	char *name = whole_page_name(a, page, copy);
+	struct buf raw = { 0 }, data = { 0 };
+	enum repo_result r = repo_get(a->repo, name, &raw);
+	struct bytes head;
+
+	*out = (struct row_list){ .n = 0 };
+	if (r == REPO_OK && (!object_open(buf_view(&raw), &head, &data) || !row_list_decode(buf_view(&data), out) ||
+	                     !is_this_page(out, page))) {
+		row_list_fini(out);
+		r = repo_fail(a->repo, REPO_DAMAGED, "%s is damaged", name);
+	}
+	buf_fini(&raw);
+	buf_fini(&data);
+	free(name);
+	return r;
+}
+
+/* If the copies fail in different ways, the result is the failure that may pass. */
+static enum repo_result get_any_copy(const struct archive *a, const struct manifest_page *page, struct row_list *out)
+{
+	enum repo_result result = REPO_ABSENT;
+
+	for (unsigned copy = 0; copy < PAGE_COPIES && result != REPO_OK && result != REPO_UNAVAILABLE; copy++) {
+		enum repo_result r = page_get(a, page, copy, out);
+
+		if (r == REPO_OK || result == REPO_ABSENT || result == REPO_DAMAGED)
+			result = r;
+	}
+	return result;
+}
+
+int page_read(void *reader, const struct manifest_page *page, const struct row_list **rows)
+{
+	struct page_reader *r = reader;
+
+	if (r->held == NULL || strcmp(r->held->name, page->name) != 0) {
+		release_page(r->held);
+		r->held = find_cached(r->cache, page->name);
+	}
+	if (r->held == NULL) {
+		static const struct row_list none;
+		struct row_list got;
+		enum repo_result result = get_any_copy(r->a, page, &got);
+
+		*rows = &none;
+		if (result != REPO_OK)
+			return r->skips_lost && (result == REPO_ABSENT || result == REPO_DAMAGED) ? REPO_OK : result;
+		r->held = add_cached(r->cache, page->name, &got);
+	}
+	*rows = &r->held->rows;
+	return REPO_OK;
+}
+
+void page_reader_fini(struct page_reader *r)
+{
+	release_page(r->held);
+	r->held = NULL;
+}
+
+/* --- writing ------------------------------------------------------------------------------------------------------ */
+
+struct page_puts {
+	struct manifest *m;
+	uint64_t key_id;
+	_Atomic enum repo_result failure;
+};
+
+static int put_copy(struct archive *a, size_t i, void *arg)
+{
+	struct page_puts *all = arg;
+	const struct manifest_page *page = &all->m->page[i / PAGE_COPIES];
+	struct buf data = { 0 }, raw = { 0 };
+	enum repo_result r;
+	char *name;
+
+	if (page->rows.n == 0)
+		return 0;
+	name = whole_page_name(a, page, i % PAGE_COPIES);
+	row_list_encode(&page->rows, &data);
+	object_wrap(OBJECT_ZSTD, ITEM_EMPTY, buf_view(&data), &raw);
+	buf_clear(&data);
+	r = repo_encrypt(a->repo, name, all->key_id, buf_view(&raw), &data);
+	if (r == REPO_OK)
+		r = repo_put_stored(a->repo, name, buf_view(&data), REPO_UNIQUE);
+	if (r != REPO_OK) {
+		all->failure = r;
+		archive_pass_why(a, repo_why(a->repo));
+	}
+	buf_fini(&data);
+	buf_fini(&raw);
+	free(name);
+	return r == REPO_OK ? 0 : DDB_EXIT_UNAVAILABLE;
+}
+
+enum repo_result page_store_new(struct archive *a, struct page_cache *cache, struct manifest *m, uint64_t key_id)
+{
+	struct page_puts all = { m, key_id, REPO_OK };
+
+	for (size_t i = 0; i < m->pages; i++)
+		if (m->page[i].name == NULL)
+			m->page[i].name = upload_name(PAGE_DIR "rows", m->head.serial);
+	if (workers_run(a, m->pages * PAGE_COPIES, a->dir == NULL ? PUTS_AT_ONCE : 1, put_copy, &all) != 0)
+		return repo_fail(a->repo, all.failure, "%s", a->why);
+	for (size_t i = 0; i < m->pages; i++)
+		if (m->page[i].rows.n > 0)
+			release_page(add_cached(cache, m->page[i].name, &m->page[i].rows));
+	return REPO_OK;
+}

@@ -1,0 +1,31 @@
+/*
+ * legacy: presents a folder of format 1, which has no manifest, as rows, and stores rows in such a folder.  See DESIGN.
+ * Does not: decide anything about the archive, log.  A failure sets repo_why.
+ */
+#ifndef ARCHIVE_LEGACY_LEGACY_H
+#define ARCHIVE_LEGACY_LEGACY_H
+
+#include "legacy/legacy_objects.h"
+#include "legacy/legacy_tables.h"
+
+struct legacy_query {
+	const char *prefix; /* of the keys */
+	const char *from;   /* lower keys may be left out */
+	struct legacy_heads *heads;
+	struct legacy_tables *tables;
+};
+
+/* Add the rows to out.  Some rows that were not asked for may be among them. */
+enum repo_result legacy_list(struct archive *a, const struct legacy_query *q, struct row_list *out);
+/* All rows, for the first commit.  Those that have their heads need their small objects no more. */
+enum repo_result legacy_convert(struct archive *a, struct legacy_heads *heads, struct row_list *out);
+enum repo_result legacy_is_empty(struct archive *a, bool *is);
+
+/*
+ * Store the changes of a commit.  Rows with a data object are skipped: upload_store and prune store and delete those.
+ * REPO_EXISTS: another writer has stored one of the rows with another head.  With `overwrite` that one is replaced.
+ */
+enum repo_result legacy_store(struct archive *a, struct legacy_tables *tables, const struct row_list *changes,
+                              bool overwrite);
+
+#endif

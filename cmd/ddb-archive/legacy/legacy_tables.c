@@ -1,0 +1,338 @@
+#include "legacy/legacy_tables.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/attr.h"
+#include "manifest/coverage.h"
+
+#define READS_MAX 16 /* a writer may replace the object between the listing and the get */
+#define SURVEY_PAGE 1000
+#define SURVEY_OBJECTS_MAX 20000 /* of snapshots and segments */
+
+struct legacy_tables *legacy_tables_new(void)
+{
+	struct legacy_tables *t = mem_new(sizeof *t);
+
+	t->users = 1;
+	pthread_mutex_init(&t->lock, NULL);
+	return t;
+}
+
+struct legacy_tables *legacy_tables_share(struct legacy_tables *t)
+{
+	if (t != NULL)
+		t->users++;
+	return t;
+}
+
+void legacy_tables_release(struct legacy_tables *t)
+{
+	if (t == NULL || --t->users > 0)
+		return;
+	row_list_fini(&t->rows);
+	pthread_mutex_destroy(&t->lock);
+	free(t);
+}
+
+/* --- listing the markers ------------------------------------------------------------------------------------------ */
+
+enum repo_result legacy_tables_read_times(struct archive *a, struct row_list *out)
+{
+	enum repo_result r = REPO_ABSENT;
+	struct buf head = { 0 };
+
+	for (unsigned i = 0; i < READS_MAX && r == REPO_ABSENT; i++) {
+		struct manifest_row last;
+
+		row_list_fini(out);
+		if ((r = legacy_objects_list(a, "reach/", "", out)) != REPO_OK || out->n == 0)
+			break;
+		last = row_list_at(out, out->n - 1);
+		r = legacy_objects_read_head(a, &last, &head);
+		last.head = buf_view(&head);
+		row_list_put(out, &last);
+	}
+	buf_fini(&head);
+	if (r != REPO_DAMAGED && (r != REPO_NO_KEY || strcmp(a->id, a->timeline) == 0))
+		return r;
+	log_warn("%s; the latest times of that folder may be left out", repo_why(a->repo));
+	return REPO_OK;
+}
+
+static enum repo_result survey_table(struct archive *a, uint64_t table, struct row_list *markers)
+{
+	static const char *const dirs[] = { "def", "floor", "pruned", "reach" };
+	enum repo_result r = REPO_OK;
+
+	for (size_t i = 0; i < ARRAY_LEN(dirs) && r == REPO_OK; i++) {
+		char *prefix = mem_fmt("t/%016" PRIx64 "/%s/", table, dirs[i]);
+
+		r = legacy_objects_list(a, prefix, "", markers);
+		free(prefix);
+	}
+	return r;
+}
+
+struct survey {
+	struct archive *a;
+	struct row_list *markers;
+	size_t skipped;
+	enum repo_result result;
+};
+
+static bool survey_object(void *arg, const char *name, uint64_t bytes)
+{
+	struct survey *s = arg;
+
+	if (strstr(name, "/g/") != NULL)
+		return ++s->skipped < SURVEY_OBJECTS_MAX;
+	legacy_objects_add(s->a, name, bytes, s->markers);
+	return true;
+}
+
+static bool survey_folder(void *arg, const char *name, uint64_t bytes)
+{
+	struct survey *s = arg;
+	uint64_t table;
+
+	(void)bytes;
+	if (archive_number(name, &table))
+		s->result = survey_table(s->a, table, s->markers);
+	return s->result == REPO_OK;
+}
+
+/* One listing has the objects of many small tables.  If the tables are large, a few listings for each cost less. */
+static enum repo_result survey_all(struct archive *a, struct row_list *markers)
+{
+	char *prefix = mem_fmt("%s/t/", a->id);
+	struct survey s = { a, markers, 0, REPO_OK };
+	enum repo_result r = repo_list_first(a->repo, prefix, SURVEY_PAGE, survey_object, &s);
+
+	if (r == REPO_OK && s.skipped >= SURVEY_OBJECTS_MAX)
+		r = repo_list_folders(a->repo, prefix, survey_folder, &s);
+	free(prefix);
+	return r == REPO_OK ? s.result : r;
+}
+
+static enum repo_result list_markers(struct archive *a, struct legacy_heads *heads, uint64_t table,
+                                     struct row_list *markers)
+{
+	static const char *const dirs[] = { "ahead/", "dropped/", "gap/", "intent/", "loss/" };
+	enum repo_result r = table > 0 ? survey_table(a, table, markers) : survey_all(a, markers);
+
+	for (size_t i = 0; i < ARRAY_LEN(dirs) && r == REPO_OK; i++)
+		r = legacy_objects_list(a, dirs[i], "", markers);
+	return r == REPO_OK ? legacy_objects_read_heads(a, heads, markers) : r;
+}
+
+/* --- converting them ---------------------------------------------------------------------------------------------- */
+
+struct conversion {
+	struct coverage c;
+	uint64_t floor; /* as the marker has it: the end of the last gap */
+	bool exists, is_expired;
+};
+
+/* Of a table that was dropped long ago, prune has kept only ranges that end. */
+static bool keeps_only_backups(struct bytes pruned)
+{
+	struct value v;
+
+	for (struct item_iter it = attr_iter(pruned, "Kept"); item_next_value(&it, &v);)
+		if (attr_number(v.body, "Next") == 0 && attr_number(v.body, "From") != UINT64_MAX)
+			return false;
+	return true;
+}
+
+static uint64_t slots_of(struct bytes reach)
+{
+	uint64_t slots = attr_number(reach, "Slots");
+	struct value v;
+
+	for (struct item_iter it = attr_iter(reach, "Partitions"); item_next_value(&it, &v);)
+		slots += attr_number(v.body, "Next");
+	return slots;
+}
+
+/* A marker t/TABLE/...  Of several of a kind the last one applies. */
+static void add_own_marker(struct conversion *x, const struct manifest_row *m)
+{
+	struct bytes head = m->head.n > 0 ? m->head : ITEM_EMPTY;
+	uint64_t n[ARCHIVE_MATCH_MAX];
+
+	x->exists = true;
+	if (archive_match(m->key, "t/#/floor/#", n)) {
+		x->floor = n[1];
+	} else if (archive_match(m->key, "t/#/pruned/#", n)) {
+		x->is_expired = m->head.n > 0 && keeps_only_backups(head);
+	} else if (archive_match(m->key, "t/#/reach/#", n) && n[1] > x->c.time) {
+		x->c.time = n[1];
+		x->c.slots = slots_of(head);
+	}
+}
+
+static void add_time(struct conversion *x, struct bytes times)
+{
+	struct value v;
+
+	for (struct item_iter it = attr_iter(times, "Tables"); item_next_value(&it, &v);)
+		if (v.tag == ITEM_M && attr_number(v.body, "Table") == x->c.table) {
+			x->c.time = attr_number(v.body, "Time");
+			x->c.slots = attr_number(v.body, "Slots");
+			x->c.followed = x->exists = attr_is(v.body, "Followed", ITEM_TRUE);
+		}
+}
+
+/*
+ * A gap's marker has the period before it, and so tells where the previous gap ends.  Several partitions may have left
+ * markers with the same floor; the first, which ends earliest, applies.
+ */
+static void add_gaps(struct conversion *x, const struct row_list *markers)
+{
+	char *prefix = mem_fmt("gap/%016" PRIx64, x->c.table);
+	struct coverage_range gap = { .kind = COVERAGE_GAP };
+	uint64_t n[ARCHIVE_MATCH_MAX], floor = 0;
+
+	for (size_t i = row_list_seek(markers, prefix); i < markers->n; i++) {
+		const char *key = row_list_at(markers, i).key;
+		bool acknowledged = archive_match(key, "gap/#-#-#-ack", n);
+
+		if (!bytes_starts(bytes_str(key), bytes_str(prefix)))
+			break;
+		if (!acknowledged)
+			archive_match(key, "gap/#-#-#", n);
+		if (n[1] != floor) {
+			coverage_close(&x->c, COVERAGE_GAP, n[1]);
+			gap = (struct coverage_range){ COVERAGE_GAP, MAX(n[1], n[2]), .to = COVERAGE_OPEN };
+			x->c.floor = floor == 0 ? n[1] : x->c.floor;
+			floor = n[1];
+		}
+		gap.acknowledged |= acknowledged;
+		coverage_exclude(&x->c, &gap);
+	}
+	if (floor == 0)
+		x->c.floor = x->floor;
+	else if (x->floor > floor)
+		coverage_close(&x->c, COVERAGE_GAP, x->floor);
+	free(prefix);
+}
+
+/* A marker outside t/.  Earlier versions report damage by a gap as well, so its record needs no acknowledgement. */
+static void add_shared_marker(struct coverage *c, const struct manifest_row *m)
+{
+	struct coverage_range r = { .kind = 0 };
+	uint64_t n[ARCHIVE_MATCH_MAX];
+
+	if (archive_match(m->key, "intent/#-#-#-#-#", n) && n[0] == c->table && n[1] <= n[2] && n[2] <= n[3] &&
+	    n[1] < n[3]) {
+		MEM_PUSH(c->intent, c->intents, (struct coverage_intent){ n[1], n[2], n[3], n[4] });
+	} else if (archive_match(m->key, "dropped/#-#", n) && n[0] == c->table) {
+		c->dropped = n[1];
+	} else if (archive_match(m->key, "ahead/#/#/#", n) && (n[0] == c->table || n[0] == 0)) {
+		r = (struct coverage_range){ n[0] == 0 ? COVERAGE_TORN : COVERAGE_CLOCK, n[1], n[2],
+			                     .acknowledged = true };
+	} else if (m->head.n > 0 && attr_number(m->head, "Table") == c->table) {
+		r = (struct coverage_range){ COVERAGE_DAMAGE, attr_number(m->head, "From"), attr_number(m->head, "To"),
+			                     !attr_has(m->head, "Reported"), .group = attr_number(m->head, "Group") };
+		snprintf(r.why, sizeof r.why, "%.*s", BYTES_ARG(attr_body(m->head, "Why", ITEM_B)));
+	}
+	if (r.from < r.to && r.to > c->floor)
+		coverage_exclude(c, &r);
+}
+
+static void convert_table(uint64_t table, struct bytes times, const struct row_list *markers, struct row_list *out)
+{
+	char *dir = mem_fmt("t/%016" PRIx64 "/", table), *key = mem_fmt(COVERAGE_KEY, table);
+	struct conversion x = { .c.table = table };
+	struct buf head = { 0 };
+
+	add_time(&x, times);
+	for (size_t i = row_list_seek(markers, dir); i < markers->n; i++) {
+		struct manifest_row m = row_list_at(markers, i);
+
+		if (!bytes_starts(bytes_str(m.key), bytes_str(dir)))
+			break;
+		add_own_marker(&x, &m);
+	}
+	add_gaps(&x, markers);
+	for (size_t i = 0, end = row_list_seek(markers, "t/"); i < end; i++) {
+		struct manifest_row m = row_list_at(markers, i);
+
+		add_shared_marker(&x.c, &m);
+	}
+	if (x.is_expired) {
+		uint64_t dropped = x.c.dropped > 0 ? x.c.dropped : MAX(x.c.time, 1);
+
+		coverage_fini(&x.c);
+		x.c.dropped = dropped;
+	}
+	coverage_encode(&x.c, &head);
+	if (!row_list_find(out, key, NULL)) /* an edit may have read the earlier one, and the adapter needs that */
+		row_list_put(out, &(struct manifest_row){ key, buf_view(&head), .is_deleted = !x.exists });
+	coverage_fini(&x.c);
+	buf_fini(&head);
+	free(key);
+	free(dir);
+}
+
+static void convert_all(struct bytes times, const struct row_list *markers, struct row_list *out)
+{
+	uint64_t table, last = 0;
+	struct value v;
+
+	for (size_t i = row_list_seek(markers, "t/"); i < markers->n; i++)
+		if (archive_numbers(row_list_at(markers, i).key + strlen("t/"), (uint64_t *const[]){ &table }, 1) !=
+		            NULL &&
+		    table != last)
+			convert_table(last = table, times, markers, out);
+	for (struct item_iter it = attr_iter(times, "Tables"); item_next_value(&it, &v);)
+		if (v.tag == ITEM_M && attr_is(v.body, "Followed", ITEM_TRUE) && attr_number(v.body, "Table") > 0)
+			convert_table(attr_number(v.body, "Table"), times, markers, out);
+}
+
+/* The times are read first, so the listing has all the intents that limit them.  Called with t->lock. */
+static enum repo_result convert_tables(struct archive *a, struct legacy_tables *t, struct legacy_heads *heads,
+                                       uint64_t table)
+{
+	struct row_list reach = { .n = 0 }, markers = { .n = 0 };
+	enum repo_result r = legacy_tables_read_times(a, &reach);
+	struct bytes times = reach.n > 0 ? row_list_at(&reach, reach.n - 1).head : BYTES_NONE;
+
+	if (r == REPO_OK)
+		r = list_markers(a, heads, table, &markers);
+	if (r == REPO_OK && table > 0)
+		convert_table(table, times.n > 0 ? times : ITEM_EMPTY, &markers, &t->rows);
+	else if (r == REPO_OK)
+		convert_all(times.n > 0 ? times : ITEM_EMPTY, &markers, &t->rows);
+	t->has_all = r == REPO_OK && table == 0;
+	row_list_fini(&reach);
+	row_list_fini(&markers);
+	return r;
+}
+
+enum repo_result legacy_tables_list(struct archive *a, struct legacy_tables *t, struct legacy_heads *heads,
+                                    uint64_t table, struct row_list *out)
+{
+	char *key = table > 0 ? mem_fmt(COVERAGE_KEY, table) : mem_str(COVERAGE_DIR);
+	enum repo_result r = REPO_OK;
+
+	pthread_mutex_lock(&t->lock);
+	if (!t->has_all && !row_list_find(&t->rows, key, NULL))
+		r = convert_tables(a, t, heads, table);
+	for (size_t i = row_list_seek(&t->rows, key); i < t->rows.n; i++) {
+		struct manifest_row row = row_list_at(&t->rows, i);
+
+		if (!bytes_starts(bytes_str(row.key), bytes_str(key)))
+			break;
+		if (!row.is_deleted)
+			row_list_put(out, &row);
+	}
+	pthread_mutex_unlock(&t->lock);
+	free(key);
+	return r;
+}
