@@ -1,23 +1,6 @@
 /*
- * archive: opens a cluster's home and its repository, and names the objects there (ddb-archive(5)).
- *
- *	CLUSTER/reach/TIME                        restorable times of the followed tables (restorable_time.h)
- *	CLUSTER/t/TABLE/def/VERSION               a table's definition and partitions
- *	CLUSTER/t/TABLE/reach/TIME                the table's own restorable time
- *	CLUSTER/t/TABLE/floor/TIME                its floor: it is restorable from then up to the restorable time
- *	CLUSTER/t/TABLE/g/GROUP/log/SLOT          a segment: the log entries from that slot on
- *	CLUSTER/t/TABLE/g/GROUP/merged/LAST-FIRST replaces many small segments (segment.h)
- *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/NUMBER  a part of a snapshot; replay starts at that slot
- *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/end     marks the snapshot as complete
- *	CLUSTER/t/TABLE/pruned/TIME               what the last prune has kept (retention.h)
- *	CLUSTER/gap/TABLE-FLOOR-FROM              the restorable period before a gap (gap.h)
- *	CLUSTER/mark/ID/asked                     a home's sentinel (sentinel.h)
- *	CLUSTER/access/VERSION                    the users, roles and keys (access_object.h)
- *	CLUSTER/owner/SERIAL                      a heartbeat or a take-over (timeline/heartbeat.h)
- *	CLUSTER/fenced                            a rescue has replaced the cluster, which may change nothing more
- *	key/KEY-CLUSTER                           new objects are encrypted with that key
- *
- * CLUSTER is a timeline, with 32 hexadecimal digits.  NUMBER has 8, and the other numbers have 16.
+ * archive: opens a cluster's home and its repository.  Each timeline has a folder there, whose contents are read and
+ * changed through folder/rows.h.  ddb-archive(5) has the format.
  */
 #ifndef ARCHIVE_FORMAT_ARCHIVE_H
 #define ARCHIVE_FORMAT_ARCHIVE_H
@@ -43,9 +26,7 @@ struct archive_options {
 
 #define ARCHIVE_WHY_MAX 2048
 #define ARCHIVE_FENCE "fenced"
-#define ARCHIVE_OWNER "owner/"
-#define ARCHIVE_TAKE_OVER (UINT64_C(1) << 63) /* the serial number of the first, above all heartbeats */
-#define ARCHIVE_WRITE_LOCK "archive.turns"    /* in the home; see repo/write_lock.h */
+#define ARCHIVE_WRITE_LOCK "archive.turns" /* in the home; see repo/write_lock.h */
 
 /* clang-format off */
 #define ARCHIVE_REPO_OPTS(o) \

@@ -3,10 +3,16 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
+#include "folder/tables.h"
 #include "format/backup.h"
 
+#define LINKS "predecessor/"
+#define ORIGINS "origin/"
 #define FORK "-fork"
 
 const char *predecessor_parse_id(const char *text, char id[PREDECESSOR_ID_DIGITS + 1])
@@ -58,35 +64,28 @@ bool predecessor_is_view(const struct archive *a)
 
 /* --- clusters ----------------------------------------------------------------------------------------------------- */
 
-struct predecessors {
-	struct predecessor *v;
-	size_t n;
-};
-
-/* Of several links to one cluster that of a fork counts, or else the last. */
-static bool add_predecessor(void *arg, const char *name, uint64_t bytes)
+/* Of several links to one cluster that of a fork applies, or else the last. */
+static int read_links(struct archive *a, const char *id, struct predecessor **v, size_t *n)
 {
-	struct predecessors *l = arg;
+	struct rows r = rows_begin(a, LINKS "%s", id);
 	struct predecessor p;
 
-	(void)bytes;
-	if (!predecessor_parse(strrchr(name, '/') + 1, &p))
-		return true;
-	if (l->n == 0 || strcmp(l->v[l->n - 1].id, p.id) != 0)
-		MEM_PUSH(l->v, l->n, p);
-	else if (!l->v[l->n - 1].is_fork)
-		l->v[l->n - 1] = p;
-	return true;
+	*v = NULL;
+	*n = 0;
+	while (rows_next(&r)) {
+		if (!predecessor_parse(r.row.key + strlen(LINKS), &p))
+			continue;
+		if (*n == 0 || strcmp((*v)[*n - 1].id, p.id) != 0)
+			MEM_PUSH(*v, *n, p);
+		else if (!(*v)[*n - 1].is_fork)
+			(*v)[*n - 1] = p;
+	}
+	return rows_end(&r);
 }
 
 int predecessor_list(struct archive *a, struct predecessor **out, size_t *n)
 {
-	struct predecessors l = { NULL, 0 };
-	int code = archive_list(a, add_predecessor, &l, "%s/predecessor/", a->id);
-
-	*out = l.v;
-	*n = code == 0 ? l.n : 0;
-	return code;
+	return read_links(a, "", out, n);
 }
 
 struct predecessor_walk predecessor_walk_begin(struct archive *a)
@@ -112,71 +111,73 @@ int predecessor_walk_end(struct predecessor_walk *w)
 	return w->code;
 }
 
-static bool note_highest(void *arg, const char *name, uint64_t bytes)
-{
-	uint64_t *highest = arg, number;
-
-	(void)bytes;
-	if (archive_number(name, &number) && number > *highest)
-		*highest = number;
-	return true;
-}
-
 static uint64_t time_of_id(const char *id)
 {
 	return strtoull(id, NULL, 10) * 1000;
 }
 
-static bool note_backup(void *arg, const char *id)
-{
-	uint64_t *end = arg, time = time_of_id(id);
-
-	if (time > *end)
-		*end = time;
-	return true;
-}
-
 /* Both times are by the cluster's own clocks, and are compared only with each other. */
 int predecessor_last_written(struct archive *a, uint64_t *end)
 {
-	int code;
+	struct rows backups = rows_begin(a, BACKUP_KIND "/");
+	struct coverage *table;
+	size_t n;
 
-	*end = 0;
-	code = archive_list(a, note_highest, end, "%s/reach/", a->id);
-	return code == 0 ? job_state_list(a, BACKUP_KIND, note_backup, end) : code;
+	backups.code = tables_list(a, &table, &n);
+	*end = rows_previous(&backups) ? time_of_id(rows_rest(&backups)) : 0;
+	for (size_t i = 0; i < n; i++)
+		*end = MAX(*end, table[i].time);
+	tables_free(table, n);
+	return rows_end(&backups);
 }
 
+/* The serial number needs no key. */
 static int read_serial(struct archive *a, uint64_t *serial)
 {
-	*serial = 0;
-	return archive_list(a, note_highest, serial, "%s/" ARCHIVE_OWNER, a->id);
+	struct heartbeat newest;
+	enum repo_result r = folder_heartbeat(a, &newest);
+
+	*serial = newest.serial;
+	return r == REPO_OK || r == REPO_NO_KEY ? 0 : archive_failed(a, a->id, r);
 }
 
 /* Earlier versions know only the name without a serial number. */
 static int put_link(struct archive *a, const struct predecessor *p)
 {
-	char *name = mem_fmt("%s/predecessor/%s-%016" PRIx64 "%s", a->id, p->id, p->end, p->is_fork ? FORK : "");
-	char *numbered = mem_fmt("%s-%016" PRIx64, name, p->serial);
-	int code = archive_put_marker(a, name);
+	int code = rows_put_head(a, ITEM_EMPTY, LINKS "%s-%016" PRIx64 "%s", p->id, p->end, p->is_fork ? FORK : "");
 
 	if (code == 0 && p->serial > 0)
-		code = archive_put_marker(a, numbered);
-	free(numbered);
-	free(name);
+		code = rows_put_head(a, ITEM_EMPTY, LINKS "%s-%016" PRIx64 "-%016" PRIx64, p->id, p->end, p->serial);
+	return code;
+}
+
+struct new_links {
+	struct predecessor *v;
+	size_t n;
+};
+
+static int put_new_links(struct archive *a, void *arg)
+{
+	const struct new_links *l = arg;
+	int code = 0;
+
+	for (size_t i = 0; i < l->n && code == 0; i++)
+		if (strcmp(l->v[i].id, a->id) != 0)
+			code = put_link(a, &l->v[i]);
 	return code;
 }
 
 static int put_links(struct archive *a, struct archive *old, struct predecessor link)
 {
-	struct predecessor_walk w = predecessor_walk_begin(old);
+	struct new_links l;
+	int code = predecessor_list(old, &l.v, &l.n);
 
 	memcpy(link.id, old->id, sizeof link.id);
-	while (predecessor_walk_next(&w))
-		if (strcmp(w.link->id, a->id) != 0)
-			w.code = put_link(a, w.link);
-	if (w.code == 0 && strcmp(link.id, a->id) != 0)
-		w.code = put_link(a, &link);
-	return predecessor_walk_end(&w);
+	MEM_PUSH(l.v, l.n, link);
+	if (code == 0)
+		code = folder_commit(a, put_new_links, &l);
+	free(l.v);
+	return code;
 }
 
 int predecessor_link(struct archive *a, struct archive *old)
@@ -197,11 +198,12 @@ int predecessor_link_fork(struct archive *a, struct archive *old, uint64_t end)
 /* *out is zeroed if there is none. */
 int predecessor_find(struct archive *a, const char *id, struct predecessor *out)
 {
-	struct predecessors l = { NULL, 0 };
-	int code = archive_list(a, add_predecessor, &l, "%s/predecessor/%s-", a->id, id);
+	struct predecessor *v;
+	size_t n;
+	int code = read_links(a, id, &v, &n);
 
-	*out = l.n > 0 ? l.v[0] : (struct predecessor){ .end = 0 };
-	free(l.v);
+	*out = n > 0 ? v[0] : (struct predecessor){ .end = 0 };
+	free(v);
 	return code;
 }
 
@@ -261,7 +263,7 @@ int predecessor_read_fate(struct archive *a, const struct predecessor *p, enum p
 
 	if (code == 0)
 		code = has_later_history(a, p, &is_later);
-	if (serial >= ARCHIVE_TAKE_OVER)
+	if (serial >= HEARTBEAT_TAKE_OVER)
 		*out = PREDECESSOR_TAKEN_OVER;
 	else
 		*out = is_later || serial > p->serial ? PREDECESSOR_WENT_ON : PREDECESSOR_SILENT;
@@ -290,49 +292,29 @@ int predecessor_limit(struct archive *a, const char *id, uint64_t *time)
 
 int predecessor_link_table(struct archive *a, const struct predecessor_origin *o)
 {
-	char *name = mem_fmt("%s/origin/%016" PRIx64 "-%s-%016" PRIx64, a->id, o->table, o->id, o->from);
-	int code = archive_put_marker(a, name);
-
-	free(name);
-	return code;
-}
-
-struct origins {
-	struct predecessor_origin *v;
-	size_t n;
-};
-
-static bool add_origin(void *arg, const char *name, uint64_t bytes)
-{
-	struct origins *l = arg;
-	struct predecessor_origin o;
-
-	(void)bytes;
-	if (predecessor_parse_origin(strrchr(name, '/') + 1, &o))
-		MEM_PUSH(l->v, l->n, o);
-	return true;
+	return rows_put_head(a, ITEM_EMPTY, ORIGINS "%016" PRIx64 "-%s-%016" PRIx64, o->table, o->id, o->from);
 }
 
 int predecessor_origins(struct archive *a, struct predecessor_origin **v, size_t *n)
 {
-	struct origins l = { *v, *n };
-	int code = archive_list(a, add_origin, &l, "%s/origin/", a->id);
+	struct rows r = rows_begin(a, ORIGINS);
+	struct predecessor_origin o;
 
-	*v = l.v;
-	*n = l.n;
-	return code;
+	while (rows_next(&r))
+		if (predecessor_parse_origin(rows_rest(&r), &o))
+			MEM_PUSH(*v, *n, o);
+	return rows_end(&r);
 }
 
 int predecessor_step_back(struct archive *a, uint64_t *table, bool *found)
 {
-	struct origins l = { NULL, 0 };
-	int code = archive_list(a, add_origin, &l, "%s/origin/%016" PRIx64 "-", a->id, *table);
+	struct rows r = rows_begin(a, ORIGINS "%016" PRIx64 "-", *table);
+	struct predecessor_origin o;
 
-	*found = code == 0 && l.n > 0;
+	*found = rows_next(&r) && predecessor_parse_origin(r.row.key + strlen(ORIGINS), &o);
 	if (*found) {
-		*a = predecessor_view(a, l.v[0].id);
-		*table = l.v[0].from;
+		*a = predecessor_view(a, o.id);
+		*table = o.from;
 	}
-	free(l.v);
-	return code;
+	return rows_end(&r);
 }

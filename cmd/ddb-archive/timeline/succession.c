@@ -41,14 +41,17 @@ int succession_state(struct archive *a, const char *folder, enum succession_stat
 
 struct signs {
 	struct heartbeat newest;
-	uint64_t written; /* an earlier version shows only this */
+	uint64_t written; /* only for a version without heartbeats, which shows nothing else */
 };
 
 static int read_signs(struct archive *view, struct signs *out)
 {
 	int code = read_newest(view, &out->newest);
 
-	return code == 0 ? predecessor_last_written(view, &out->written) : code;
+	out->written = 0;
+	if (code == 0 && out->newest.serial == 0 && (code = folder_refresh(view)) == 0)
+		code = predecessor_last_written(view, &out->written);
+	return code;
 }
 
 int succession_watch(struct archive *view, enum succession_life *out)
