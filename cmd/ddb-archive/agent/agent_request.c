@@ -6,6 +6,7 @@
 #include "base/exit.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
+#include "folder/folder.h"
 
 #define REQUESTS_MAX 4096  /* more are refused */
 #define QUEUED_MS_MAX 8000 /* a request that has waited longer is refused: its client is about to give up */
@@ -81,10 +82,13 @@ void agent_finish(struct agent_request *q)
 static void run_work(struct pool_task *t, struct archive *a)
 {
 	struct agent_request *q = (struct agent_request *)t;
+	int code;
 
 	q->a = a;
 	if (q->came_ms != 0 && clock_ms() > q->came_ms + QUEUED_MS_MAX)
 		agent_fail_for(q, DDB_EXIT_UNAVAILABLE, "earlier requests are still waiting for it");
+	else if ((code = folder_refresh(a)) != 0)
+		agent_fail(q, code);
 	else
 		q->work(q);
 	q->came_ms = 0; /* what has begun is brought to its end */

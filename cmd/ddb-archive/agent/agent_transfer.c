@@ -9,7 +9,6 @@
 #include "base/exit.h"
 #include "data/attr.h"
 #include "data/namespace.h"
-#include "format/index_file.h"
 #include "format/job_notice.h"
 #include "format/object.h"
 #include "format/predecessor.h"
@@ -73,9 +72,9 @@ static const struct record *find_earlier(const struct agent_request *q, const st
 static bool is_new(struct agent_request *q)
 {
 	const struct record *same, *rival;
-	struct records all;
+	struct records all = { .n = 0 };
 	bool decided = true;
-	int code = index_file_read_through(q->a, (struct records_query){ .kind = q->kind->name }, &all);
+	int code = records_read(q->a, q->kind->name, NULL, &all);
 
 	same = find_earlier(q, &all, has_same_token);
 	rival = find_earlier(q, &all, is_rival);
@@ -173,7 +172,7 @@ static void start_transfer(struct agent_request *q)
 
 static void delete_record(struct agent_request *q)
 {
-	job_state_delete(q->a, q->kind->name, q->id);
+	job_state_purge(q->a, q->kind->name, q->id);
 }
 
 /* If it is unknown whether the table was created, the job will create it. */

@@ -6,6 +6,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "folder/folder.h"
 #include "format/backup.h"
 #include "format/index_file.h"
 #include "format/predecessor.h"
@@ -70,12 +71,11 @@ static int read_part(struct archive *a, size_t i, void *arg)
 	const struct reading *r = arg;
 	size_t folder = i % (r->olders + 1);
 	struct archive of = folder < r->olders ? predecessor_view(a, r->older[folder].id) : *a;
-	struct records_query q = is_of_backups(r->x) ? backup_query() : (struct records_query){ .kind = r->x->kind };
-	int code;
+	int code = folder_refresh(&of);
 
-	q.id = r->all ? NULL : r->x->in.v[i / (r->olders + 1)].id;
-	q.known = &r->x->in;
-	code = records_read(&of, &q, &r->found[i]);
+	if (code == 0)
+		code = is_of_backups(r->x) ? backup_list(&of, &r->found[i])
+		                           : records_read(&of, r->x->kind, NULL, &r->found[i]);
 	if (folder < r->olders)
 		drop_refused(&r->older[folder], &r->found[i]);
 	return code;
@@ -96,7 +96,7 @@ static void read_records(struct index_task *x, struct archive *a, bool all)
 {
 	struct reading r = { .x = x, .all = all };
 	int code = predecessor_list(a, &r.older, &r.olders);
-	size_t parts = (r.olders + 1) * (all ? 1 : x->in.n);
+	size_t parts = (r.olders + 1) * 1;
 
 	r.found = mem_new(parts * sizeof *r.found);
 	if (code == 0)

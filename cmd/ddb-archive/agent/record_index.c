@@ -252,7 +252,7 @@ static void follow_journal(struct kind *k)
 {
 	struct records ids = { 0 };
 
-	if (!find_changed(k, &ids)) {
+	if (!find_changed(k, &ids) || ids.n > 0) {
 		k->complete = false;
 	} else if (ids.n == 0) {
 		k->serial = k->x->serial;
@@ -343,15 +343,6 @@ void record_index_poll(struct record_index *x)
 		ask_journal(x, 0, on_polled, x);
 }
 
-/* The host may have got the key since. */
-static bool lacks_key(const struct kind *k)
-{
-	for (size_t i = 0; i < k->records.n; i++)
-		if (k->records.v[i].code == DDB_EXIT_REFUSED)
-			return true;
-	return false;
-}
-
 static void admit_reader(void *arg, enum result result, const struct msg_admin_done *m)
 {
 	struct reader *r = arg;
@@ -362,7 +353,8 @@ static void admit_reader(void *arg, enum result result, const struct msg_admin_d
 		release_reader(&r, DDB_EXIT_UNAVAILABLE, "the agent is stopping");
 		return;
 	}
-	r->serial = take_journal(k->x, result, m) && !lacks_key(k) ? k->x->serial : NEVER;
+	take_journal(k->x, result, m);
+	r->serial = NEVER;
 	r->scans = next_scan(k);
 	r->until_ms = now + WAIT_MS_MAX;
 	if (r->need == RECORD_INDEX_SCAN)

@@ -7,7 +7,7 @@
 #define ARCHIVE_AGENT_RECORD_INDEX_H
 
 #include "agent/pool.h"
-#include "format/records.h"
+#include "format/job_state.h"
 
 #define RECORD_INDEX_THREADS 8
 

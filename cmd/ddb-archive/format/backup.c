@@ -11,12 +11,14 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
-#include "format/index_file.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
 #include "format/job_notice.h"
 #include "format/object.h"
 #include "format/predecessor.h"
 
 #define LOST_KIND "lost"
+#define HIDDEN_KEY "hidden/%s-%s"
 #define ID_MS_MAX UINT64_C(99999999999999)
 #define CLOCK_SKEW_MS 5000 /* a date may be so far ahead without being wrong */
 
@@ -42,35 +44,20 @@ static void describe(struct item_build *out, struct bytes record, struct bytes l
 	item_build_close(out);
 }
 
-struct newest {
-	size_t skip; /* the bytes of a name before the id */
-	uint64_t ms;
-};
-
-static bool pass_id(void *arg, const char *name, uint64_t bytes)
+/* Raise *ms above the ids in this folder.  As a rule the loop is empty. */
+static int pass_ids_of(struct archive *a, uint64_t *ms)
 {
-	struct newest *n = arg;
-	const char *id = name + n->skip;
-	uint64_t ms;
+	struct rows r = rows_begin(a, BACKUP_KIND "/");
 
-	(void)bytes;
-	if (bytes_u64((struct bytes){ (const uint8_t *)id, strcspn(id, "-") }, ID_MS_MAX - 1, &ms) && ms >= n->ms)
-		n->ms = ms + 1;
-	return true;
-}
+	rows_start_at(&r, "%014" PRIu64, *ms);
+	while (rows_next(&r)) {
+		struct bytes digits = { (const uint8_t *)rows_rest(&r), strcspn(rows_rest(&r), "-") };
+		uint64_t taken;
 
-/* Raise *ms above the ids in this folder.  As a rule the listing is empty. */
-static int pass_ids_of(struct archive *a, const char *folder, uint64_t *ms)
-{
-	char *prefix = mem_fmt("%s/" BACKUP_KIND "/", folder), *after = mem_fmt("%s%014" PRIu64, prefix, *ms);
-	struct newest n = { strlen(prefix), *ms };
-	enum repo_result r = repo_list(a->repo, prefix, after, pass_id, &n);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
-
-	*ms = n.ms;
-	free(after);
-	free(prefix);
-	return code;
+		if (bytes_u64(digits, ID_MS_MAX - 1, &taken))
+			*ms = MAX(*ms, taken + 1);
+	}
+	return rows_end(&r);
 }
 
 /* The id sorts after those of all earlier backups, whatever their clocks or this one say. */
@@ -79,9 +66,9 @@ static int choose_id(struct archive *a, uint64_t ms, char id[JOB_STATE_ID_MAX])
 	struct predecessor_walk w = predecessor_walk_begin(a);
 
 	while (predecessor_walk_next(&w))
-		w.code = pass_ids_of(a, w.view.id, &ms);
+		w.code = pass_ids_of(&w.view, &ms);
 	if (w.code == 0)
-		w.code = pass_ids_of(a, a->id, &ms);
+		w.code = pass_ids_of(a, &ms);
 	job_state_id_at(id, ms);
 	return predecessor_walk_end(&w);
 }
@@ -174,6 +161,25 @@ int backup_done(struct job_state *r, uint64_t time, uint64_t finished)
 	return code;
 }
 
+/* --- deleting and marking ----------------------------------------------------------------------------------------- */
+
+struct lost_mark {
+	const char *id;
+	struct bytes head;
+};
+
+/* The first reason stays, and a backup that has been deleted gets no mark. */
+static int put_lost_mark(struct archive *a, void *arg)
+{
+	const struct lost_mark *m = arg;
+
+	if (job_state_exists(a, LOST_KIND, m->id))
+		return 0;
+	return rows_get(a, NULL, BACKUP_KIND "/%s/" RECORDS_ASKED, m->id) == DDB_EXIT_NEGATIVE
+	               ? 0
+	               : rows_put_head(a, m->head, LOST_KIND "/%s/" RECORDS_ASKED, m->id);
+}
+
 int backup_mark_lost(struct archive *a, const char *id, const char *why)
 {
 	struct item_build b;
@@ -184,92 +190,97 @@ int backup_mark_lost(struct archive *a, const char *id, const char *why)
 	item_build_name(&b, BYTES_LIT("Lost")), item_build_b(&b, bytes_str(why));
 	item_build_close(&b);
 	log_warn("backup %s cannot be restored: %s", id, why);
-	code = job_state_exists(a, LOST_KIND, id) ? 0 : job_state_create(a, LOST_KIND, id, &b);
-	job_notice_changed(a, BACKUP_KIND, id);
+	code = folder_commit(a, put_lost_mark, &(struct lost_mark){ id, item_build_view(&b) });
 	item_build_fini(&b);
 	return code;
 }
 
 int backup_unmark_lost(struct archive *a, const char *id)
 {
-	int code;
+	int code = rows_get(a, NULL, LOST_KIND "/%s/" RECORDS_ASKED, id);
 
-	if (job_state_lookup(a, LOST_KIND, id) == REPO_ABSENT)
-		return 0;
-	code = job_state_delete(a, LOST_KIND, id);
-	job_notice_changed(a, BACKUP_KIND, id);
-	return code;
+	if (code == 0)
+		return job_state_purge(a, LOST_KIND, id);
+	return code == DDB_EXIT_NEGATIVE ? 0 : code;
+}
+
+static int delete_rows(struct archive *a, void *id)
+{
+	int code = job_state_purge(a, BACKUP_KIND, id);
+
+	return code == 0 ? job_state_purge(a, LOST_KIND, id) : code;
 }
 
 int backup_delete(struct archive *a, const char *id)
 {
-	int code = job_state_purge(a, BACKUP_KIND, id);
-
-	return code == 0 ? backup_unmark_lost(a, id) : code;
+	return folder_commit(a, delete_rows, (void *)id);
 }
+
+/* --- reading ------------------------------------------------------------------------------------------------------ */
 
 struct bytes backup_why_lost(struct bytes backup)
 {
 	return object_bytes(backup, "Lost");
 }
 
-/* A mark that cannot be fetched may exist, and one that is damaged does. */
-static int read_mark(struct archive *a, const char *id, struct item_build *mark, struct bytes *lost)
+/* Turn a plain record into that of ddb-protocol(5).  mark: NULL if it has none.  A damaged mark counts, too. */
+static int complete(struct archive *a, struct record *r, const struct record *mark, bool deleted)
 {
-	int code = job_state_get(a, LOST_KIND, id, mark);
+	struct bytes lost = mark != NULL ? backup_why_lost(mark->item) : BYTES_NONE;
+	uint64_t time = attr_number(r->item, "Time");
+	bool is_foreign = false;
+	struct item_build b;
+	int code = 0;
 
-	if (code == 0)
-		*lost = backup_why_lost(item_build_view(mark));
-	else if (code == DDB_EXIT_IO && job_state_exists(a, LOST_KIND, id))
-		*lost = BYTES_LIT("the archive is damaged");
-	else if (code != DDB_EXIT_NEGATIVE)
-		return code;
-	return 0;
+	if (mark != NULL && mark->code == DDB_EXIT_IO) {
+		lost = BYTES_LIT("the archive is damaged");
+	} else if (mark != NULL && mark->code != 0) {
+		r->code = mark->code;
+		r->why = mem_str(mark->why);
+	} else if (mark == NULL && time == 0 && predecessor_is_view(a)) {
+		lost = BYTES_LIT("its cluster was lost before it was finished");
+	}
+	if (predecessor_is_view(a))
+		code = predecessor_is_foreign_backup(a, r->id, time, &is_foreign);
+	item_build_init(&b);
+	describe(&b, r->item, lost, deleted, is_foreign ? a->id : NULL);
+	free((void *)r->item.p);
+	r->item = bytes_copy(item_build_view(&b));
+	item_build_fini(&b);
+	return code;
 }
 
-static int read_backup(struct archive *a, const char *id, bool may_be_lost, bool deleted, struct item_build *out)
+/* id: NULL for all. */
+static int read_backups(struct archive *a, const char *id, bool deleted, struct records *out)
 {
-	struct item_build b, mark;
-	struct bytes lost = BYTES_NONE;
-	bool is_foreign = false;
+	struct records marks = { .n = 0 };
 	int code;
 
-	item_build_init(&b);
-	item_build_init(&mark);
-	code = job_state_get(a, BACKUP_KIND, id, &b);
-	if (code == 0 && may_be_lost)
-		code = read_mark(a, id, &mark, &lost);
-	if (code == 0 && lost.n == 0 && attr_number(item_build_view(&b), "Time") == 0 && predecessor_is_view(a))
-		lost = BYTES_LIT("its cluster was lost before it was finished");
-	if (code == 0 && predecessor_is_view(a))
-		code = predecessor_is_foreign_backup(a, id, attr_number(item_build_view(&b), "Time"), &is_foreign);
-	if (code == 0)
-		describe(out, item_build_view(&b), lost, deleted, is_foreign ? a->id : NULL);
-	item_build_fini(&b);
-	item_build_fini(&mark);
+	*out = (struct records){ .n = 0 };
+	code = records_read(a, BACKUP_KIND, id, out);
+	if (code == 0 && out->n > 0)
+		code = records_read(a, LOST_KIND, id, &marks);
+	for (size_t i = 0; i < out->n && code == 0; i++)
+		if (out->v[i].code == 0)
+			code = complete(a, &out->v[i], records_find(&marks, NULL, out->v[i].id), deleted);
+	records_fini(&marks);
 	return code;
 }
 
 int backup_get(struct archive *a, const char *id, bool deleted, struct item_build *out)
 {
-	return read_backup(a, id, true, deleted, out);
-}
+	struct records found;
+	int code = read_backups(a, id, deleted, &found);
 
-/* --- all backups -------------------------------------------------------------------------------------------------- */
-
-static int read_listed(struct archive *a, const char *id, bool marked, struct item_build *out)
-{
-	return read_backup(a, id, marked, false, out);
-}
-
-struct records_query backup_query(void)
-{
-	return (struct records_query){ .kind = BACKUP_KIND, .marks = LOST_KIND, .get = read_listed };
+	if (code == 0)
+		code = records_build(a, &found, out);
+	records_fini(&found);
+	return code;
 }
 
 int backup_list(struct archive *a, struct records *out)
 {
-	return index_file_read_through(a, backup_query(), out);
+	return read_backups(a, NULL, false, out);
 }
 
 static bool is_possible(uint64_t ms, uint64_t now_ms)
@@ -306,60 +317,36 @@ uint64_t backup_made_ms(const struct records *all, size_t i, uint64_t now_ms)
 
 int backup_hide(struct archive *own, const char *folder, const char *id)
 {
-	char *name = mem_fmt("%s/hidden/%s-%s", own->id, folder, id);
-	int code = archive_put_marker(own, name);
-
-	job_notice_changed(own, BACKUP_KIND, id);
-	free(name);
-	return code;
-}
-
-static bool add_hidden(void *arg, const char *name, uint64_t bytes)
-{
-	const char *folder = strrchr(name, '/') + 1, *hyphen = strchr(folder, '-');
-	struct record r = { 0 };
-
-	(void)bytes;
-	if (hyphen != NULL && hyphen - folder == RECORDS_FOLDER_DIGITS && job_state_is_id(hyphen + 1)) {
-		memcpy(r.folder, folder, RECORDS_FOLDER_DIGITS);
-		snprintf(r.id, sizeof r.id, "%s", hyphen + 1);
-		records_add(arg, &r);
-	}
-	return true;
-}
-
-/* prefix: taken over. */
-static int list_markers(struct archive *own, char *prefix, struct records *out)
-{
-	int code;
-
-	*out = (struct records){ 0 };
-	code = archive_list(own, add_hidden, out, "%s", prefix);
-	records_sort(out);
-	free(prefix);
-	return code;
+	return rows_put_head(own, ITEM_EMPTY, HIDDEN_KEY, folder, id);
 }
 
 int backup_unhide(struct archive *own, const char *folder, const char *id)
 {
-	char *name = mem_fmt("%s/hidden/%s-%s", own->id, folder, id);
-	int code = archive_delete(own, name);
-
-	free(name);
-	return code;
+	return rows_delete(own, HIDDEN_KEY, folder, id);
 }
 
 int backup_list_hidden(struct archive *own, struct records *out)
 {
-	return list_markers(own, mem_fmt("%s/hidden/", own->id), out);
+	struct rows r = rows_begin(own, "hidden/");
+
+	*out = (struct records){ .n = 0 };
+	while (rows_next(&r)) {
+		struct record hidden = { .code = 0 };
+		const char *id = predecessor_parse_id(rows_rest(&r), hidden.folder);
+
+		if (id != NULL && job_state_is_id(id)) {
+			strcpy(hidden.id, id);
+			records_add(out, &hidden);
+		}
+	}
+	records_sort(out);
+	return rows_end(&r);
 }
 
 int backup_is_hidden(struct archive *own, const char *folder, const char *id, bool *hidden)
 {
-	struct records found;
-	int code = list_markers(own, mem_fmt("%s/hidden/%s-%s", own->id, folder, id), &found);
+	int code = rows_get(own, NULL, HIDDEN_KEY, folder, id);
 
-	*hidden = records_find(&found, folder, id) != NULL;
-	records_fini(&found);
-	return code;
+	*hidden = code == 0;
+	return code == DDB_EXIT_NEGATIVE ? 0 : code;
 }

@@ -5,7 +5,7 @@
 #ifndef ARCHIVE_FORMAT_BACKUP_H
 #define ARCHIVE_FORMAT_BACKUP_H
 
-#include "format/records.h"
+#include "format/job_state.h"
 
 #define BACKUP_KIND "backup"
 
@@ -39,11 +39,10 @@ int backup_get(struct archive *a, const char *id, bool deleted, struct item_buil
 struct bytes backup_why_lost(struct bytes backup); /* from such an item; empty: it is not lost */
 
 /*
- * All backups of the folder a->id, oldest first, as backup_get builds them.  Hidden ones are included.  This lists the
- * repository, and reads only what the agent's index lacks.  Call records_fini in either case.
+ * All backups of the folder a->id, oldest first, as backup_get builds them.  Hidden ones are included.  Call
+ * records_fini in either case.
  */
 int backup_list(struct archive *a, struct records *out);
-struct records_query backup_query(void); /* for records_read */
 /*
  * When all->v[i] was requested.  A date in the future stems from a wrong clock; the date of the next backup that has a
  * possible one stands in for it.

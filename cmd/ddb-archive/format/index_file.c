@@ -103,20 +103,6 @@ bool index_file_load(const struct archive *a, const char *kind, struct index_fil
 	return loaded;
 }
 
-int index_file_read_through(struct archive *a, struct records_query q, struct records *out)
-{
-	struct index_file f;
-	int code;
-
-	*out = (struct records){ 0 };
-	index_file_load(a, q.kind, &f);
-	q.known = &f.records;
-	code = records_read(a, &q, out);
-	records_fini(&f.records);
-	return code;
-}
-
-/* A home that has never used an archive gets no directory for its state. */
 void index_file_store(const struct archive *a, const char *kind, uint64_t serial, const struct records *records)
 {
 	struct index_file f = { .repo_hash = a->repo_hash, .serial = serial, .records = *records };

@@ -5,7 +5,7 @@
 #ifndef ARCHIVE_FORMAT_INDEX_FILE_H
 #define ARCHIVE_FORMAT_INDEX_FILE_H
 
-#include "format/records.h"
+#include "format/job_state.h"
 
 struct index_file {
 	uint64_t repo_hash;
@@ -19,8 +19,6 @@ bool index_file_get(struct bytes raw, struct index_file *out);    /* on failure 
 
 /* False, and out is empty, unless there is an intact file for a's repository.  Logs nothing. */
 bool index_file_load(const struct archive *a, const char *kind, struct index_file *out);
-/* records_read into a new list, with the file as what is known.  Call records_fini in either case. */
-int index_file_read_through(struct archive *a, struct records_query q, struct records *out);
 /* A failure is only logged. */
 void index_file_store(const struct archive *a, const char *kind, uint64_t serial, const struct records *records);
 

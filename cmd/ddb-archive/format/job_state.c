@@ -15,11 +15,12 @@
 #include "base/exit.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
 #include "format/object.h"
 #include "os/entropy.h"
 
-#define CANCEL "cancel"
-#define STEP "step/"
+#define STEP_KEY "%s/" RECORDS_STEP "%016" PRIx64
 #define WHY_BYTES_MAX 1024
 
 void job_state_id_at(char id[JOB_STATE_ID_MAX], uint64_t ms)
@@ -42,66 +43,32 @@ bool job_state_is_id(const char *id)
 	return n > 0 && n < JOB_STATE_ID_MAX && strspn(id, "0123456789abcdefghijklmnopqrstuvwxyz-") == n;
 }
 
-/* --- objects ------------------------------------------------------------------------------------------------------ */
+/* --- creating and reading records --------------------------------------------------------------------------------- */
 
-static int put_head(struct archive *a, const char *dir, const char *which, const struct item_build *head)
+/* A head may quote a client or a file, and a manifest takes only valid UTF-8.  The result points into raw. */
+static struct bytes sanitize(const struct item_build *b, struct buf *raw)
 {
-	char *name = mem_fmt("%s/%s", dir, which);
-	struct buf raw = { 0 };
-	enum repo_result r;
-	int code;
+	struct bytes head = item_build_view(b);
 
-	object_make(head, BYTES_NONE, &raw);
-	object_sanitize_text(&raw);
-	r = repo_put(a->repo, name, buf_view(&raw));
-	if (r == REPO_EXISTS && strcmp(which, JOB_STATE_ASKED) != 0)
-		code = archive_error(a, DDB_EXIT_BUSY, "%s: another process has written it", name);
-	else
-		code = r == REPO_OK ? 0 : archive_failed(a, name, r);
-	buf_fini(&raw);
-	free(name);
-	return code;
-}
-
-/* Read an object's head.  Returns DDB_EXIT_NEGATIVE, without logging, if it does not exist. */
-static int get_head(struct archive *a, const char *dir, const char *which, struct buf *raw, struct bytes *head)
-{
-	char *name = mem_fmt("%s/%s", dir, which);
-	enum repo_result r = repo_get(a->repo, name, raw);
-	int code = r == REPO_OK ? 0 : r == REPO_ABSENT ? DDB_EXIT_NEGATIVE : archive_failed(a, name, r);
-
-	if (r == REPO_DAMAGED) /* must not pass for a missing object */
-		code = DDB_EXIT_IO;
-	if (code == 0)
-		object_sanitize_text(raw); /* earlier versions wrote messages that are not UTF-8 */
-	if (code == 0 && !object_open(buf_view(raw), head, NULL))
-		code = archive_error(a, DDB_EXIT_IO, "%s is damaged", name);
-	free(name);
-	return code;
-}
-
-static char *dir_of(const struct archive *a, const char *kind, const char *id)
-{
-	return mem_fmt("%s/%s/%s", a->id, kind, id);
+	object_make(b, BYTES_NONE, raw);
+	object_sanitize_text(raw);
+	object_open(buf_view(raw), &head, NULL);
+	return head;
 }
 
 /* A write that has failed may have been carried out, so it is announced too. */
 static void announce(const struct archive *a, const char *kind, const char *id)
 {
-	static const char *const jobs[] = { "backup", "export", "import", JOB_STATE_BULK };
-
-	for (size_t i = 0; i < ARRAY_LEN(jobs); i++)
-		if (strcmp(kind, jobs[i]) == 0)
-			job_notice_changed(a, kind, id);
+	job_notice_changed(a, kind, id);
 }
 
 int job_state_create(struct archive *a, const char *kind, const char *id, const struct item_build *asked)
 {
-	char *dir = dir_of(a, kind, id);
-	int code = put_head(a, dir, JOB_STATE_ASKED, asked);
+	struct buf raw = { 0 };
+	int code = rows_put_head(a, sanitize(asked, &raw), "%s/%s/" RECORDS_ASKED, kind, id);
 
 	announce(a, kind, id);
-	free(dir);
+	buf_fini(&raw);
 	return code;
 }
 
@@ -117,188 +84,46 @@ int job_state_begin(struct archive *a, const struct job_notice *job, const struc
 	return code;
 }
 
-static enum repo_result look_up(const struct archive *a, const char *kind, const char *id, const char *which)
-{
-	char *dir = dir_of(a, kind, id), *name = mem_fmt("%s/%s", dir, which);
-	struct buf raw = { 0 };
-	enum repo_result r = repo_get_stored(a->repo, name, &raw);
-
-	buf_fini(&raw);
-	free(name);
-	free(dir);
-	return r;
-}
-
-enum repo_result job_state_lookup(const struct archive *a, const char *kind, const char *id)
-{
-	return look_up(a, kind, id, JOB_STATE_ASKED);
-}
-
 bool job_state_exists(struct archive *a, const char *kind, const char *id)
 {
-	return job_state_lookup(a, kind, id) == REPO_OK;
+	return rows_get(a, NULL, "%s/%s/" RECORDS_ASKED, kind, id) == 0;
 }
 
 int job_state_cancel(struct archive *a, const char *kind, const char *id)
 {
-	char *dir = dir_of(a, kind, id);
-	struct item_build empty;
-	int code;
-
-	item_build_init(&empty);
-	item_build_item(&empty);
-	item_build_close(&empty);
-	code = put_head(a, dir, CANCEL, &empty);
-	announce(a, kind, id);
-	item_build_fini(&empty);
-	free(dir);
-	return code;
+	return rows_put_head(a, ITEM_EMPTY, "%s/%s/" RECORDS_CANCEL, kind, id);
 }
 
 bool job_state_is_cancelled(struct archive *a, const char *kind, const char *id)
 {
-	return look_up(a, kind, id, CANCEL) == REPO_OK;
-}
-
-/* Attributes of `end` override those of `asked`. */
-static void merge(struct item_build *out, struct bytes asked, struct bytes end)
-{
-	struct item_iter it;
-	struct bytes name;
-	struct value v, other;
-
-	item_build_reset(out);
-	item_build_item(out);
-	for (it = item_iter(end); item_next_pair(&it, &name, &v);)
-		item_build_name(out, name), item_build_raw(out, v.raw);
-	for (it = item_iter(asked); item_next_pair(&it, &name, &v);)
-		if (!item_get(end, name, &other))
-			item_build_name(out, name), item_build_raw(out, v.raw);
-	if (!item_get(end, BYTES_LIT("Status"), &v))
-		attr_put_str(out, "Status", "IN_PROGRESS");
-	item_build_close(out);
-}
-
-/* Add the progress of the last step to the open item b.  An export's counters are those of one partition. */
-static void read_progress(struct archive *a, const char *dir, struct item_build *b)
-{
-	static const char *const told[] = { "Read", "Items", "Errors", "Bytes", "Total", "Usage" };
-	char *prefix = mem_fmt("%s/" STEP, dir), *last = NULL;
-	struct buf raw = { 0 };
-	struct bytes head;
-
-	if (repo_last(a->repo, prefix, &last) == REPO_OK && last != NULL &&
-	    get_head(a, dir, last + strlen(dir) + 1, &raw, &head) == 0) {
-		attr_copy(b, head, "Progress");
-		for (size_t i = 0; i < ARRAY_LEN(told) && attr_has(head, "Read"); i++)
-			attr_copy(b, head, told[i]);
-	}
-	buf_fini(&raw);
-	free(last);
-	free(prefix);
+	return folder_refresh(a) == 0 && rows_get(a, NULL, "%s/%s/" RECORDS_CANCEL, kind, id) == 0;
 }
 
 int job_state_get(struct archive *a, const char *kind, const char *id, struct item_build *out)
 {
-	char *dir = dir_of(a, kind, id);
-	struct buf asked = { 0 }, done = { 0 };
-	struct bytes head, end = ITEM_EMPTY;
-	struct item_build progress;
-	int code = get_head(a, dir, JOB_STATE_ASKED, &asked, &head),
-	    ended = code == 0 ? get_head(a, dir, JOB_STATE_DONE, &done, &end) : 0;
+	struct records found = { .n = 0 };
+	int code = records_read(a, kind, id, &found);
 
-	item_build_init(&progress);
-	if (ended == DDB_EXIT_NEGATIVE) {
-		item_build_item(&progress);
-		if (strcmp(kind, "import") == 0 || strcmp(kind, "export") == 0 || strcmp(kind, JOB_STATE_BULK) == 0)
-			read_progress(a, dir, &progress);
-		if (strcmp(kind, JOB_STATE_BULK) == 0 && job_state_is_cancelled(a, kind, id))
-			object_put_str(&progress, "Status", "CANCELLING");
-		item_build_close(&progress);
-		end = item_build_view(&progress);
-	} else if (ended != 0) {
-		code = ended;
-	}
 	if (code == 0)
-		merge(out, head, end);
-	item_build_fini(&progress);
-	buf_fini(&asked);
-	buf_fini(&done);
-	free(dir);
+		code = records_build(a, &found, out);
+	records_fini(&found);
 	return code;
-}
-
-struct job_listing {
-	size_t skip;
-	bool (*each)(void *arg, const char *id);
-	void *arg;
-};
-
-static bool on_request(void *arg, const char *name, uint64_t bytes)
-{
-	const struct job_listing *l = arg;
-	char id[JOB_STATE_ID_MAX];
-	size_t n = strcspn(name + l->skip, "/");
-
-	(void)bytes;
-	if (n >= sizeof id || strcmp(name + l->skip + n, "/" JOB_STATE_ASKED) != 0)
-		return true;
-	snprintf(id, sizeof id, "%.*s", (int)n, name + l->skip);
-	return l->each(l->arg, id);
 }
 
 int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, const char *id), void *arg)
 {
-	struct job_listing l = { strlen(a->id) + strlen(kind) + 2, each, arg };
+	struct records all = { .n = 0 };
+	int code = records_read(a, kind, NULL, &all);
 
-	return archive_list(a, on_request, &l, "%s/%s/", a->id, kind);
-}
-
-int job_state_delete(struct archive *a, const char *kind, const char *id)
-{
-	static const char *const parts[] = { JOB_STATE_ASKED,
-		                             JOB_STATE_DONE }; /* deleting the first removes the record */
-	char *dir = dir_of(a, kind, id);
-	int code = 0;
-
-	for (size_t i = 0; i < ARRAY_LEN(parts) && code == 0; i++) {
-		char *name = mem_fmt("%s/%s", dir, parts[i]);
-
-		code = archive_delete(a, name);
-		free(name);
-	}
-	announce(a, kind, id);
-	free(dir);
+	for (size_t i = 0; code == 0 && i < all.n && each(arg, all.v[i].id); i++)
+		;
+	records_fini(&all);
 	return code;
 }
 
-struct purge {
-	struct archive *a;
-	int code;
-};
-
-static bool purge_object(void *arg, const char *name, uint64_t bytes)
-{
-	const char *which = strrchr(name, '/') + 1;
-	struct purge *p = arg;
-	enum repo_result r = REPO_OK;
-
-	(void)bytes;
-	if (strcmp(which, JOB_STATE_ASKED) != 0 && strcmp(which, JOB_STATE_DONE) != 0)
-		r = repo_delete(p->a->repo, name);
-	p->code = r == REPO_OK ? 0 : archive_failed(p->a, name, r);
-	return p->code == 0;
-}
-
-/* The request and the result go last, so an interrupted purge leaves a finished job for the next one. */
 int job_state_purge(struct archive *a, const char *kind, const char *id)
 {
-	struct purge p = { a, 0 };
-	int code = archive_list(a, purge_object, &p, "%s/%s/%s/", a->id, kind, id);
-
-	if (p.code != 0)
-		return p.code;
-	return code != 0 ? code : job_state_delete(a, kind, id);
+	return rows_delete_all(a, "%s/%s/", kind, id);
 }
 
 /* --- running a job ------------------------------------------------------------------------------------------------ */
@@ -316,36 +141,31 @@ static int lock(struct job_state *r, const char *kind, const char *id)
 	return archive_error(r->a, DDB_EXIT_BUSY, "%s %s: another process is running it", kind, id);
 }
 
-static bool count_object(void *arg, const char *name, uint64_t bytes)
-{
-	(void)name, (void)bytes;
-	++*(uint64_t *)arg;
-	return true;
-}
-
+/* The job's previous process may have committed just before it released the lock. */
 int job_state_open(struct archive *a, const char *kind, const char *id, struct job_state *r)
 {
+	struct rows last = rows_begin(a, "%s/%s/" RECORDS_STEP, kind, id);
 	struct buf done = { 0 };
-	struct bytes head;
 	int code;
 
-	*r = (struct job_state){ .a = a, .kind = kind, .dir = dir_of(a, kind, id), .lock = -1 };
+	*r = (struct job_state){ .a = a, .kind = kind, .dir = mem_fmt("%s/%s", kind, id), .lock = -1 };
 	code = lock(r, kind, id);
-	if (code != 0)
-		return code;
-	code = get_head(a, r->dir, JOB_STATE_ASKED, &r->raw, &r->asked);
-	if (code == DDB_EXIT_NEGATIVE)
-		archive_error(a, code, "there is no %s %s", kind, id);
-	if (code != 0)
-		return code;
-	code = get_head(a, r->dir, JOB_STATE_DONE, &done, &head);
-	r->is_done = code == 0;
 	if (code == 0)
-		buf_bytes(&r->why, object_bytes(head, "FailureMessage"));
-	buf_fini(&done);
-	if (code != 0 && code != DDB_EXIT_NEGATIVE)
+		code = folder_refresh(a);
+	if (code == 0 && (code = rows_get(a, &r->raw, "%s/" RECORDS_ASKED, r->dir)) == DDB_EXIT_NEGATIVE)
+		archive_error(a, code, "there is no %s %s", kind, id);
+	r->asked = buf_view(&r->raw);
+	if (code == 0 && rows_previous(&last) && archive_number(last.row.key, &r->steps))
+		r->steps++;
+	code = rows_end(&last) != 0 ? last.code : code;
+	if (code != 0)
 		return code;
-	return archive_list(a, count_object, &r->steps, "%s/" STEP, r->dir);
+	code = rows_get(a, &done, "%s/" RECORDS_DONE, r->dir);
+	r->is_done = code == 0;
+	if (r->is_done)
+		buf_bytes(&r->why, object_bytes(buf_view(&done), "FailureMessage"));
+	buf_fini(&done);
+	return code == DDB_EXIT_NEGATIVE ? 0 : code;
 }
 
 void job_state_close(struct job_state *r)
@@ -367,11 +187,6 @@ int job_state_result(const struct job_state *r)
 	return archive_error(r->a, DDB_EXIT_NEGATIVE, "%s failed: %.*s", strrchr(r->dir, '/') + 1, BYTES_ARG(r->why));
 }
 
-static char *step_name(uint64_t i)
-{
-	return mem_fmt(STEP "%016" PRIx64, i);
-}
-
 void job_state_put_progress(struct item_build *step, uint64_t done, uint64_t total)
 {
 	attr_put_open(step, "Progress", ITEM_M);
@@ -380,43 +195,90 @@ void job_state_put_progress(struct item_build *step, uint64_t done, uint64_t tot
 	item_build_close(step);
 }
 
+struct addition { /* a step or the result */
+	const struct job_state *r;
+	const char *key;
+	struct bytes head;
+	bool is_result;
+};
+
+/*
+ * In format 1 the steps of a finished job stay.  An earlier version that runs the same job would otherwise find the
+ * name of its next step free, and go on.
+ */
+static int delete_steps(struct archive *a, const struct job_state *r)
+{
+	struct folder_info info;
+	int code = folder_info(a, &info);
+
+	return code != 0 || info.is_legacy ? code : rows_delete_all(a, "%s/" RECORDS_STEP, r->dir);
+}
+
+/* The lock is only that of one home.  Of two hosts that run a job, the first to add a row goes on. */
+static int add_row(struct archive *a, void *arg)
+{
+	const struct addition *x = arg;
+	struct rows r = rows_begin(a, "%s/", x->r->dir);
+	bool is_asked = false, is_stored = false, is_late = false;
+
+	while (rows_next(&r)) {
+		bool is_same = strcmp(r.row.key, x->key) == 0;
+
+		is_asked |= strcmp(rows_rest(&r), RECORDS_ASKED) == 0;
+		is_stored |= is_same && bytes_eq(r.row.head, x->head);
+		is_late |= is_same || strcmp(rows_rest(&r), RECORDS_DONE) == 0;
+	}
+	if (rows_end(&r) != 0 || is_stored)
+		return r.code;
+	if (!is_asked)
+		return archive_error(a, DDB_EXIT_NEGATIVE, "%s has been deleted", x->r->dir);
+	if (is_late)
+		return archive_error(a, DDB_EXIT_BUSY, "%s: another process has written it", x->key);
+	r.code = rows_put_head(a, x->head, "%s", x->key);
+	return r.code == 0 && x->is_result ? delete_steps(a, x->r) : r.code;
+}
+
+static int commit_row(const struct job_state *r, const struct item_build *head, bool is_result)
+{
+	char *key = is_result ? mem_fmt("%s/" RECORDS_DONE, r->dir) : mem_fmt(STEP_KEY, r->dir, r->steps);
+	struct buf raw = { 0 };
+	int code = folder_commit(r->a, add_row, &(struct addition){ r, key, sanitize(head, &raw), is_result });
+
+	buf_fini(&raw);
+	free(key);
+	return code;
+}
+
 int job_state_step(struct job_state *r, const struct item_build *head)
 {
-	char *name = step_name(r->steps);
-	int code = put_head(r->a, r->dir, name, head);
+	int code = commit_row(r, head, false);
 
 	r->steps += code == 0;
-	free(name);
 	return code;
 }
 
 int job_state_last(struct job_state *r, struct buf *raw, struct bytes *head)
 {
-	char *name = step_name(r->steps - 1);
-	int code = r->steps > 0 ? get_head(r->a, r->dir, name, raw, head) : DDB_EXIT_NEGATIVE;
+	int code = r->steps > 0 ? rows_get(r->a, raw, STEP_KEY, r->dir, r->steps - 1) : DDB_EXIT_NEGATIVE;
 
-	free(name);
+	*head = buf_view(raw);
 	return code;
 }
 
 int job_state_steps(struct job_state *r, int (*each)(void *arg, struct bytes head), void *arg)
 {
-	int code = 0;
+	struct rows steps = rows_begin(r->a, "%s/" RECORDS_STEP, r->dir);
+	uint64_t n = 0;
 
-	for (uint64_t i = 0; i < r->steps && code == 0; i++) {
-		char *name = step_name(i);
-		struct buf raw = { 0 };
-		struct bytes head;
+	for (; n < r->steps && rows_next(&steps); n++) {
+		enum repo_result result = rows_load_head(&steps);
 
-		code = get_head(r->a, r->dir, name, &raw, &head);
-		if (code == 0)
-			code = each(arg, head);
-		else
-			archive_error(r->a, code, "%s/%s cannot be read", r->dir, name);
-		buf_fini(&raw);
-		free(name);
+		steps.code = result == REPO_OK ? each(arg, steps.row.head)
+		                               : archive_failed(r->a, steps.row.key, result);
 	}
-	return code;
+	if (rows_end(&steps) == 0 && n < r->steps)
+		return archive_error(r->a, DDB_EXIT_NEGATIVE, "%s: some of its steps are missing", r->dir);
+	return steps.code;
 }
 
 /* End a truncated text with "...", at a character boundary. */
@@ -466,7 +328,7 @@ int job_state_done(struct job_state *r, int exit, struct item_build *more)
 		           r->why.n > 0 ? buf_view(&r->why) : bytes_str(archive_why(r->a, exit)));
 	}
 	item_build_close(more);
-	code = put_head(r->a, r->dir, JOB_STATE_DONE, more);
+	code = commit_row(r, more, true);
 	r->is_done = code == 0;
 	announce(r->a, r->kind, strrchr(r->dir, '/') + 1);
 	return code != 0 ? code : exit;
@@ -474,13 +336,17 @@ int job_state_done(struct job_state *r, int exit, struct item_build *more)
 
 int job_state_give_up(struct job_state *r, const char *why)
 {
+	struct buf raw = { 0 };
 	struct item_build end;
+	struct bytes step;
 	int code;
 
 	item_build_init(&end);
 	item_build_item(&end);
-	read_progress(r->a, r->dir, &end);
+	if (job_state_last(r, &raw, &step) == 0)
+		records_put_progress(&end, step);
 	code = job_state_done(r, job_state_fail(r, DDB_EXIT_NEGATIVE, "InternalError", "%s", why), &end);
 	item_build_fini(&end);
+	buf_fini(&raw);
 	return code;
 }

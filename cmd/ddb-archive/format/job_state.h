@@ -1,27 +1,14 @@
 /*
- * job_state: the persistent record of a backup, an export, an import or a bulk put, as objects of the archive.
- *
- *	CLUSTER/KIND/ID/asked          the request: the record of ddb-protocol(5), as far as it is known then
- *	CLUSTER/KIND/ID/step/NUMBER    progress, from which another process resumes after a crash
- *	CLUSTER/KIND/ID/cancel         asks a bulk put to stop
- *	CLUSTER/KIND/ID/done           the attributes that the result adds to the item
- *
- * ID is the last component of the ARN: milliseconds since 1970 and a random suffix.  So records sort by age.  Other
- * modules store small facts as records that have only a request (lost_range.h, sentinel.h).
- * Each change of a job's status is announced to the agents (job_notice_changed).
+ * job_state: creates the record of a job (records.h), and adds the steps and the result of the process that runs it.
  * Functions that return int return 0, or an exit code after logging why.
  * Does not: interpret steps.
  */
 #ifndef ARCHIVE_FORMAT_JOB_STATE_H
 #define ARCHIVE_FORMAT_JOB_STATE_H
 
-#include "format/archive.h"
 #include "format/job_notice.h"
-#include "item/item_build.h"
+#include "format/records.h"
 
-#define JOB_STATE_ID_MAX 32
-#define JOB_STATE_ASKED "asked"
-#define JOB_STATE_DONE "done"
 #define JOB_STATE_BULK "bulk" /* the one kind that can be cancelled */
 
 /* --- creating and reading records --------------------------------------------------------------------------------- */
@@ -32,8 +19,6 @@ bool job_state_is_id(const char *id);
 int job_state_create(struct archive *a, const char *kind, const char *id, const struct item_build *asked);
 /* The same, after the job has become pending in the catalogue.  DDB_EXIT_NEGATIVE: its table is gone. */
 int job_state_begin(struct archive *a, const struct job_notice *job, const struct item_build *asked);
-/* Returns REPO_OK, REPO_ABSENT, or the failure of the repository.  Logs nothing, and needs no encryption key. */
-enum repo_result job_state_lookup(const struct archive *a, const char *kind, const char *id);
 /* Also false if the repository fails. */
 bool job_state_exists(struct archive *a, const char *kind, const char *id);
 /*
@@ -44,8 +29,7 @@ int job_state_get(struct archive *a, const char *kind, const char *id, struct it
 /* Call each for all ids, oldest first, until it returns false. */
 int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, const char *id), void *arg);
 
-int job_state_delete(struct archive *a, const char *kind, const char *id); /* keeps the steps and the job's output */
-int job_state_purge(struct archive *a, const char *kind, const char *id);  /* keeps only the job's output */
+int job_state_purge(struct archive *a, const char *kind, const char *id); /* deletes its rows, not the job's output */
 
 /* Until the job has ended, its Status is then CANCELLING. */
 int job_state_cancel(struct archive *a, const char *kind, const char *id);
@@ -57,7 +41,7 @@ bool job_state_is_cancelled(struct archive *a, const char *kind, const char *id)
 struct job_state {
 	struct archive *a;
 	const char *kind;
-	char *dir; /* CLUSTER/KIND/ID */
+	char *dir; /* KIND/ID */
 	char *lock_path;
 	int lock;
 	bool is_done;

@@ -6,10 +6,8 @@
 
 #include "base/exit.h"
 #include "base/mem.h"
-#include "format/predecessor.h"
-#include "format/workers.h"
-
-#define READS_AT_ONCE 32
+#include "data/attr.h"
+#include "folder/rows.h"
 
 /* --- in memory ---------------------------------------------------------------------------------------------------- */
 
@@ -81,136 +79,119 @@ void records_remove(struct records *l, const char *folder, const char *id)
 	}
 }
 
-/* --- listing ------------------------------------------------------------------------------------------------------ */
-
-struct listed {
-	struct record record; /* must be the first field */
-	bool asked, done, marked;
-};
-
-struct listing {
-	struct archive *a;
-	size_t skip; /* the bytes of a name before the id */
-	struct listed *v;
-	size_t n;
-};
-
-static uint64_t mix(uint64_t hash, uint64_t number)
-{
-	uint8_t raw[sizeof number];
-
-	store_u64(raw, number);
-	return bytes_fnv(hash, (struct bytes){ raw, sizeof raw });
-}
-
-/* The objects of one record are listed together. */
-static bool note_object(void *arg, const char *name, uint64_t bytes)
-{
-	struct listing *l = arg;
-	const char *id = name + l->skip, *slash = strchr(id, '/');
-	const struct repo_tag tag = repo_last_tag(l->a->repo);
-	struct record r = { .fingerprint = BYTES_FNV };
-	struct listed *last;
-
-	if (slash == NULL || (size_t)(slash - id) >= sizeof r.id)
-		return true;
-	memcpy(r.id, id, (size_t)(slash - id));
-	snprintf(r.folder, sizeof r.folder, "%s", l->a->id);
-	if (l->n == 0 || strcmp(l->v[l->n - 1].record.id, r.id) != 0)
-		MEM_PUSH(l->v, l->n, (struct listed){ .record = r });
-	last = &l->v[l->n - 1];
-	last->asked |= strcmp(slash + 1, JOB_STATE_ASKED) == 0;
-	last->done |= strcmp(slash + 1, JOB_STATE_DONE) == 0;
-	last->record.fingerprint =
-		mix(bytes_fnv(bytes_fnv(last->record.fingerprint, bytes_str(slash)), bytes_str(tag.text)), bytes);
-	return true;
-}
-
-static int list_kind(struct listing *l, const char *kind, const char *id)
-{
-	int code;
-
-	l->skip = strlen(l->a->id) + strlen(kind) + 2;
-	code = id != NULL ? archive_list(l->a, note_object, l, "%s/%s/%s/", l->a->id, kind, id)
-	                  : archive_list(l->a, note_object, l, "%s/%s/", l->a->id, kind);
-	if (l->n > 1)
-		qsort(l->v, l->n, sizeof *l->v, compare_records);
-	return code;
-}
-
-static int add_marks(struct listing *l, const struct records_query *q)
-{
-	struct listing marks = { .a = l->a };
-	int code = list_kind(&marks, q->marks, q->id);
-
-	for (size_t i = 0; i < marks.n; i++) {
-		struct listed *of = bsearch(&marks.v[i], l->v, l->n, sizeof *l->v, compare_records);
-
-		if (of != NULL) {
-			of->marked = true;
-			of->record.fingerprint = mix(of->record.fingerprint, marks.v[i].record.fingerprint);
-		}
-	}
-	free(marks.v);
-	return code;
-}
-
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-struct record_reading {
-	const struct records_query *q;
-	struct listed *v;
-	size_t n;
+/* The rows of one record.  They sort as asked, cancel, done, step/0, step/1 and so on. */
+struct record_rows {
+	struct record record;
+	struct buf asked, done, step; /* their heads; of the steps, the last */
+	bool is_asked, is_cancelled;
 };
 
-static int read_one(struct archive *a, size_t i, void *arg)
+void records_put_progress(struct item_build *b, struct bytes step)
 {
-	const struct record_reading *x = arg;
-	struct record *r = &x->v[i].record;
-	struct item_build b;
+	static const char *const counters[] = { "Read", "Items", "Errors", "Bytes", "Total", "Usage" };
 
-	item_build_init(&b);
-	r->code = x->q->get != NULL ? x->q->get(a, r->id, x->v[i].marked, &b) : job_state_get(a, x->q->kind, r->id, &b);
-	if (r->code == 0)
-		r->item = bytes_copy(item_build_view(&b));
-	else
-		r->why = mem_str(archive_why(a, r->code));
-	item_build_fini(&b);
-	return r->code == DDB_EXIT_UNAVAILABLE ? r->code : 0;
+	attr_copy(b, step, "Progress");
+	for (size_t i = 0; i < ARRAY_LEN(counters) && attr_has(step, "Read"); i++) /* an export counts one partition */
+		attr_copy(b, step, counters[i]);
 }
 
-/* An unfinished job reads differently once its folder is that of a predecessor. */
-static void take_or_queue(const struct archive *a, struct listed one, struct record_reading *x, struct records *out)
+/* The attributes of `end` override those of `asked`. */
+static void merge(struct item_build *out, struct bytes asked, struct bytes end)
 {
-	const struct record *known = records_find(x->q->known, a->id, one.record.id);
+	struct bytes name;
+	struct value v, other;
 
-	one.record.fingerprint = mix(one.record.fingerprint, !one.done && predecessor_is_view(a));
-	if (known != NULL && known->code == 0 && known->fingerprint == one.record.fingerprint)
-		records_add(out, known);
-	else
-		MEM_PUSH(x->v, x->n, one);
+	item_build_item(out);
+	for (struct item_iter it = item_iter(end); item_next_pair(&it, &name, &v);)
+		item_build_name(out, name), item_build_raw(out, v.raw);
+	for (struct item_iter it = item_iter(asked); item_next_pair(&it, &name, &v);)
+		if (!item_get(end, name, &other))
+			item_build_name(out, name), item_build_raw(out, v.raw);
+	item_build_close(out);
 }
 
-int records_read(struct archive *a, const struct records_query *q, struct records *out)
+/* Add the record to out if it has a request, and make x empty. */
+static void end_record(struct record_rows *x, struct records *out)
 {
-	struct listing l = { .a = a };
-	struct record_reading x = { .q = q };
-	int code = list_kind(&l, q->kind, q->id);
+	struct item_build running, whole;
 
-	if (code == 0 && l.n > 0 && q->marks != NULL)
-		code = add_marks(&l, q);
-	for (size_t i = 0; i < l.n && code == 0; i++)
-		if (l.v[i].asked)
-			take_or_queue(a, l.v[i], &x, out);
-	if (code == 0)
-		code = workers_run(a, x.n, READS_AT_ONCE, read_one, &x);
-	for (size_t i = 0; i < x.n; i++) {
-		if (code == 0 && x.v[i].record.code != DDB_EXIT_NEGATIVE) /* else it was deleted meanwhile */
-			records_add(out, &x.v[i].record);
-		free_record(&x.v[i].record);
+	item_build_init(&running);
+	item_build_init(&whole);
+	item_build_item(&running);
+	records_put_progress(&running, x->step.n > 0 ? buf_view(&x->step) : ITEM_EMPTY);
+	attr_put_str(&running, "Status", x->is_cancelled ? "CANCELLING" : "IN_PROGRESS");
+	item_build_close(&running);
+	if (x->is_asked && x->record.code == 0) {
+		merge(&whole, buf_view(&x->asked), x->done.n > 0 ? buf_view(&x->done) : item_build_view(&running));
+		x->record.item = item_build_view(&whole);
 	}
+	if (x->is_asked)
+		records_add(out, &x->record);
+	item_build_fini(&running);
+	item_build_fini(&whole);
+	free(x->record.why);
+	buf_fini(&x->asked);
+	buf_fini(&x->done);
+	buf_fini(&x->step);
+	*x = (struct record_rows){ .is_asked = false };
+}
+
+/* Only a row from format 1 can be unreadable by itself.  Returns false if its object has just been deleted. */
+static bool take_head(struct archive *a, struct rows *r, struct record *record, struct buf *head)
+{
+	enum repo_result result = rows_load_head(r);
+
+	if (result == REPO_OK) {
+		buf_set(head, r->row.head);
+	} else if (result != REPO_ABSENT && record->code == 0) {
+		record->code = result == REPO_DAMAGED ? archive_error(a, DDB_EXIT_IO, "%s", repo_why(a->repo))
+		                                      : archive_failed(a, r->row.key, result);
+		record->why = mem_str(archive_why(a, record->code));
+		r->code = record->code == DDB_EXIT_UNAVAILABLE ? record->code : 0;
+	}
+	return result != REPO_ABSENT;
+}
+
+int records_read(struct archive *a, const char *kind, const char *id, struct records *out)
+{
+	struct rows r = id != NULL ? rows_begin(a, "%s/%s/", kind, id) : rows_begin(a, "%s/", kind);
+	struct record_rows x = { .is_asked = false };
+
+	while (rows_next(&r)) {
+		const char *rest = r.row.key + strlen(kind) + 1;
+		size_t n = strcspn(rest, "/");
+
+		if (!bytes_is((struct bytes){ (const uint8_t *)rest, n }, x.record.id))
+			end_record(&x, out);
+		if (n >= sizeof x.record.id)
+			continue;
+		memcpy(x.record.id, rest, n);
+		memcpy(x.record.folder, a->id, RECORDS_FOLDER_DIGITS);
+		if (strcmp(rest + n, "/" RECORDS_ASKED) == 0)
+			x.is_asked = take_head(a, &r, &x.record, &x.asked);
+		else if (strcmp(rest + n, "/" RECORDS_DONE) == 0)
+			take_head(a, &r, &x.record, &x.done);
+		else if (strcmp(rest + n, "/" RECORDS_CANCEL) == 0)
+			x.is_cancelled = true;
+		else
+			buf_set(&x.step, r.row.head);
+	}
+	end_record(&x, out);
 	records_sort(out);
-	free(x.v);
-	free(l.v);
-	return code;
+	return rows_end(&r);
+}
+
+int records_build(const struct archive *a, const struct records *l, struct item_build *out)
+{
+	if (l->n == 0)
+		return DDB_EXIT_NEGATIVE;
+	if (l->v[0].code != 0) {
+		archive_pass_why(a, l->v[0].why);
+		return l->v[0].code;
+	}
+	item_build_reset(out);
+	merge(out, l->v[0].item, ITEM_EMPTY);
+	return 0;
 }

@@ -1,14 +1,25 @@
 /*
- * records: many records of one kind (job_state.h), in memory.
- * A listing of the repository shows which objects each record has.  Objects never change, so a record is read only if
- * its fingerprint differs from that in an earlier result.
+ * records: reads the records of backups, exports, imports and bulk puts from the manifest.  job_state.h writes them.
+ *
+ *	KIND/ID/asked          the request: the record of ddb-protocol(5), as far as it is known then
+ *	KIND/ID/step/NUMBER    progress, from which another process resumes after a crash
+ *	KIND/ID/cancel         asks a bulk put to stop
+ *	KIND/ID/done           the attributes that the result adds to the item
+ *
+ * ID is the last component of the ARN: milliseconds since 1970 and a random suffix.  So records sort by age.
+ * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef ARCHIVE_FORMAT_RECORDS_H
 #define ARCHIVE_FORMAT_RECORDS_H
 
-#include "format/job_state.h"
+#include "format/archive.h"
 
+#define JOB_STATE_ID_MAX 32
 #define RECORDS_FOLDER_DIGITS 32
+#define RECORDS_ASKED "asked"
+#define RECORDS_STEP "step/"
+#define RECORDS_CANCEL "cancel"
+#define RECORDS_DONE "done"
 
 struct record {
 	char id[JOB_STATE_ID_MAX];
@@ -33,16 +44,10 @@ size_t records_from(const struct records *l, const char *id); /* the first posit
 const struct record *records_find(const struct records *l, const char *folder, const char *id); /* NULL: none */
 void records_remove(struct records *l, const char *folder, const char *id);
 
-struct records_query {
-	const char *kind;
-	const char *id;              /* NULL: all */
-	const struct records *known; /* an earlier result, which may be outdated in any way */
-	const char *marks;           /* the kind of the records that add to those with the same id; or NULL */
-	/* Builds a record; NULL: job_state_get does.  marked: it has such a mark. */
-	int (*get)(struct archive *a, const char *id, bool marked, struct item_build *out);
-};
-
-/* Add the records of the folder a->id to out.  Returns 0, or an exit code after logging why. */
-int records_read(struct archive *a, const struct records_query *q, struct records *out);
+/* Add the records of the folder a->id to out, each with its Status and progress.  id: only that one; NULL: all. */
+int records_read(struct archive *a, const char *kind, const char *id, struct records *out);
+/* Build the first record of l, or return its code.  DDB_EXIT_NEGATIVE, without logging: l is empty. */
+int records_build(const struct archive *a, const struct records *l, struct item_build *out);
+void records_put_progress(struct item_build *b, struct bytes step); /* add what clients see of a step to an open item */
 
 #endif
