@@ -1,6 +1,5 @@
 #include "format/inventory.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -8,230 +7,152 @@
 #include "base/exit.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "data/lineage.h"
 #include "data/table.h"
-#include "format/chain.h"
-#include "format/predecessor.h"
-#include "format/restorable_time.h"
+#include "folder/rows.h"
+#include "folder/tables.h"
+#include "format/object.h"
 #include "format/workers.h"
 #include "repo/encrypt.h"
 
-#define NUMBER_DIGITS 16
-#define PART_DIGITS 8
-#define SURVEY_OBJECTS_MAX 500 /* of a table; half a page of a listing */
-#define READS_AT_ONCE 32       /* of small objects */
+#define READS_AT_ONCE 32 /* of small objects */
 #define TABLES_AT_ONCE 8
 #define HEAVY_BYTES (8u << 20) /* of a table whose visit may need much memory */
-#define GROUP_DIR "%s/t/%016" PRIx64 "/g/%016" PRIx64
 
-/* Make room for one more element.  The capacity doubles whenever n reaches a power of two. */
-static void *grow(void *v, size_t n, size_t each)
+/* A directory responds at once, so threads would gain nothing. */
+static size_t at_once(const struct archive *a, size_t in_bucket)
 {
-	return (n & (n - 1)) == 0 ? mem_resize(v, (n > 0 ? 2 * n : 1) * each) : v;
+	return a->archives_all ? in_bucket : 1;
 }
 
-char *inventory_part_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot, uint64_t number)
+/* --- one table ---------------------------------------------------------------------------------------------------- */
+
+/* In format 1 a definition may be damaged, or have the key of another copy of the cluster.  Then it has no head. */
+int inventory_open(struct archive *a, uint64_t table, struct inventory *out)
 {
-	return mem_fmt(GROUP_DIR "/snap/%016" PRIx64 "/%08" PRIx64, a->id, table, group, slot, number);
-}
+	struct rows r = rows_begin(a, "t/%016" PRIx64 "/def/", table);
 
-char *inventory_end_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot)
-{
-	return mem_fmt(GROUP_DIR "/snap/%016" PRIx64 "/end", a->id, table, group, slot);
-}
+	*out = (struct inventory){ .table = table };
+	r.code = tables_get(a, table, &out->coverage);
+	while (out->head.n == 0 && rows_previous(&r))
+		buf_set(&out->head, r.row.head);
+	if (out->head.n > 0) {
+		struct bytes name = object_bytes(buf_view(&out->head), "TableName");
 
-/* --- names -------------------------------------------------------------------------------------------------------- */
-
-/* Parse so many hexadecimal digits followed by `then`, and advance *s past both. */
-static bool parse_number(const char **s, size_t digits, const char *then, uint64_t *out)
-{
-	uint8_t raw[8] = { 0 };
-
-	if (strnlen(*s, digits) < digits ||
-	    !bytes_hex((struct bytes){ (const uint8_t *)*s, digits }, raw + 8 - digits / 2, digits / 2) ||
-	    strncmp(*s + digits, then, strlen(then)) != 0)
-		return false;
-	*out = load_be64(raw);
-	*s += digits + strlen(then);
-	return true;
-}
-
-static struct inventory_group *group_of(struct inventory *i, uint64_t group)
-{
-	if (i->groups == 0 || i->group[i->groups - 1].group != group) {
-		i->group = grow(i->group, i->groups, sizeof *i->group);
-		i->group[i->groups++] = (struct inventory_group){ .group = group };
+		out->name = mem_copy(name.p, name.n);
+		out->definition = object_bytes(buf_view(&out->head), "Definition");
+	} else {
+		out->name = mem_str("?");
 	}
-	return &i->group[i->groups - 1];
+	out->floor = out->coverage.floor, out->restorable_time = out->coverage.time,
+	out->slots = out->coverage.slots; /* OBSOLETE */
+	return rows_end(&r);
 }
 
-static struct inventory_snapshot *snapshot_of(struct inventory_group *g, uint64_t slot)
+static struct inventory_group *add_group(struct inventory *i, uint64_t group)
 {
-	if (g->snapshots == 0 || g->snapshot[g->snapshots - 1].slot != slot) {
-		g->snapshot = grow(g->snapshot, g->snapshots, sizeof *g->snapshot);
-		g->snapshot[g->snapshots++] = (struct inventory_snapshot){ .slot = slot };
-	}
+	size_t k = i->groups;
+
+	while (k > 0 && i->group[k - 1].group > group)
+		k--;
+	if (k > 0 && i->group[k - 1].group == group)
+		return &i->group[k - 1];
+	MEM_PUSH(i->group, i->groups, (struct inventory_group){ .group = group });
+	memmove(&i->group[k + 1], &i->group[k], (i->groups - 1 - k) * sizeof *i->group);
+	i->group[k] = (struct inventory_group){ .group = group };
+	return &i->group[k];
+}
+
+static struct inventory_snapshot *add_snapshot(struct inventory_group *g, uint64_t slot)
+{
+	if (g->snapshots == 0 || g->snapshot[g->snapshots - 1].slot != slot)
+		MEM_PUSH(g->snapshot, g->snapshots, (struct inventory_snapshot){ .slot = slot });
 	return &g->snapshot[g->snapshots - 1];
 }
 
-/* s: the name after "g/". */
-static bool add_group_object(struct inventory *i, const char *s, uint64_t bytes)
+/*
+ * In format 1 only the sum of their sizes shows that a part was cut off.  A part may have been encrypted since.  Or it is
+ * plain, because a process without the key was first to write it.
+ */
+bool inventory_has_bytes(const struct inventory_snapshot *s, uint64_t noted)
 {
-	struct inventory_snapshot *snap;
+	uint64_t apart = s->bytes > noted ? s->bytes - noted : noted - s->bytes;
+
+	for (size_t k = 0; k < s->parts; k++)
+		if (s->part[k].row.sum != 0)
+			return true;
+	return noted == 0 || (apart % ENCRYPT_BYTES == 0 && apart / ENCRYPT_BYTES <= s->parts);
+}
+
+/* The end sorts after the parts. */
+static void add_end(struct inventory_snapshot *s, const struct manifest_row *row)
+{
+	s->end = *row;
+	s->whole = true; /* OBSOLETE */
+	if (row->head.n == 0)
+		return;
+	s->is_complete = attr_number(row->head, "Parts") == s->parts &&
+	                 inventory_has_bytes(s, attr_number(row->head, "Bytes"));
+	s->read = s->is_complete; /* OBSOLETE */
+	s->begins = attr_number(row->head, "Begins") > 0;
+	s->time = attr_number(row->head, "Time");
+	s->items = attr_number(row->head, "Items");
+	s->previous = attr_number(row->head, "Previous");
+}
+
+static void sort_row(struct inventory *i, const struct manifest_row *row)
+{
+	uint64_t n[ARCHIVE_MATCH_MAX]; /* table, group, slot, part */
 	struct segment segment;
-	uint64_t group, at, part;
 
-	if (!parse_number(&s, NUMBER_DIGITS, "/", &group))
-		return false;
-	if (segment_parse(s, bytes, &segment)) {
-		struct inventory_group *g = group_of(i, group);
-
-		g->segment = grow(g->segment, g->segments, sizeof *g->segment);
-		g->segment[g->segments++] = segment;
-		return true;
+	if (row->object != NULL) {
+		i->objects++;
+		i->bytes += row->bytes;
+		i->has_format_1 |= row->sum == 0;
 	}
-	if (strncmp(s, "snap/", 5) != 0)
-		return false;
-	s += 5;
-	if (!parse_number(&s, NUMBER_DIGITS, "/", &at) ||
-	    (strcmp(s, "end") != 0 && (!parse_number(&s, PART_DIGITS, "", &part) || *s != '\0')))
-		return false;
-	snap = snapshot_of(group_of(i, group), at);
-	if (*s != '\0') {
-		snap->whole = true;
-	} else {
-		snap->part = grow(snap->part, snap->parts, sizeof *snap->part);
-		snap->part[snap->parts++] = (struct inventory_part){ part, bytes };
-		snap->bytes += bytes;
-	}
-	return true;
-}
+	if (archive_match(row->key, "t/#/g/#/log/#", n) && segment_of_row(row, &segment)) {
+		struct inventory_group *g = add_group(i, n[1]);
 
-static bool add_table_object(struct inventory *i, const char *s, uint64_t bytes)
-{
-	const struct {
-		const char *dir;
-		uint64_t *to;
-	} times[] = { { "floor/", &i->floor }, { "pruned/", &i->pruned }, { "reach/", &i->own_restorable_time } };
-	uint64_t v;
+		MEM_PUSH(g->segment, g->segments, segment);
+	} else if (archive_match(row->key, "t/#/g/#/snap/#/%", n) && row->object != NULL) {
+		struct inventory_snapshot *s = add_snapshot(add_group(i, n[1]), n[2]);
 
-	if (strncmp(s, "g/", 2) == 0)
-		return add_group_object(i, s + 2, bytes);
-	if (strncmp(s, "def/", 4) == 0) {
-		s += 4;
-		if (!parse_number(&s, NUMBER_DIGITS, "", &v) || *s != '\0')
-			return false;
-		i->version = grow(i->version, i->versions, sizeof *i->version);
-		i->version[i->versions++] = v;
-		return true;
-	}
-	for (size_t t = 0; t < ARRAY_LEN(times); t++) {
-		if (strncmp(s, times[t].dir, strlen(times[t].dir)) != 0)
-			continue;
-		s += strlen(times[t].dir);
-		if (!parse_number(&s, NUMBER_DIGITS, "", &v) || *s != '\0')
-			return false;
-		*times[t].to = v;
-		return true;
-	}
-	return false;
-}
-
-struct reading {
-	const struct archive *a;
-	struct inventory *i;
-	size_t skip; /* CLUSTER/t/TABLE/ */
-};
-
-static uint64_t add_to_fingerprint(uint64_t hash, const char *name, uint64_t bytes, struct repo_tag tag)
-{
-	return bytes_fnv(bytes_fnv(hash, bytes_str(name)) ^ bytes, bytes_str(tag.text));
-}
-
-static bool on_object(void *arg, const char *name, uint64_t bytes)
-{
-	struct reading *r = arg;
-	struct inventory *i = r->i;
-
-	i->objects++;
-	i->bytes += bytes;
-	if (strncmp(name + r->skip, "g/", 2) == 0 || strncmp(name + r->skip, "def/", 4) == 0)
-		i->fingerprint = add_to_fingerprint(i->fingerprint, name, bytes, repo_last_tag(r->a->repo));
-	if (!add_table_object(i, name + r->skip, bytes)) {
-		i->unknown = grow(i->unknown, i->unknowns, sizeof *i->unknown);
-		i->unknown[i->unknowns++] = mem_str(name);
-	}
-	return true;
-}
-
-/* Use the newest definition that is readable. */
-static int read_definition(struct archive *a, struct inventory *i)
-{
-	int code = 0;
-
-	for (size_t k = i->versions; k > 0 && i->name == NULL && code == 0; k--) {
-		char *dir = archive_table(a, i->table), *name = mem_fmt("%s/def/%016" PRIx64, dir, i->version[k - 1]);
-		struct buf raw = { 0 };
-		enum repo_result r = repo_get(a->repo, name, &raw);
-		struct bytes head, is;
-
-		if (r == REPO_FAILED)
-			archive_failed(a, name, r); /* only log it: an earlier definition has the name too */
-		else if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED && !predecessor_has_foreign_key(a, r))
-			code = archive_failed(a, name, r);
-		if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
-			is = object_bytes(head, "TableName");
-			i->name = mem_copy(is.p, is.n);
-			i->definition = bytes_copy(object_bytes(head, "Definition"));
-		}
-		buf_fini(&raw);
-		free(name);
-		free(dir);
-	}
-	if (i->name == NULL)
-		i->name = mem_str("?");
-	return code;
-}
-
-static void sort_segments(struct inventory *i)
-{
-	for (size_t k = 0; k < i->groups; k++) {
-		struct inventory_group *g = &i->group[k];
-		size_t all = g->segments;
-
-		g->segments = segment_sort(g->segment, all);
-		g->superseded = all - g->segments;
+		MEM_PUSH(s->part, s->parts, (struct inventory_part){ *row, n[3], .bytes = row->bytes });
+		s->bytes += row->bytes;
+	} else if (archive_match(row->key, "t/#/g/#/snap/#/end", n)) {
+		add_end(add_snapshot(add_group(i, n[1]), n[2]), row);
+	} else if (archive_match(row->key, "t/#/pruned/#", n)) {
+		i->kept = row->head;
+		i->pruned = n[1];                             /* OBSOLETE */
+	} else if (archive_match(row->key, "t/#/def/#", n)) { /* OBSOLETE */
+		MEM_PUSH(i->version, i->versions, n[1]);      /* OBSOLETE */
 	}
 }
 
-/* Replace i by a new listing of its table.  The definition stays if it is still the newest. */
-static int list_table(struct archive *a, struct inventory *i)
+int inventory_load(struct archive *a, struct inventory *i)
 {
-	char *dir = archive_table(a, i->table);
-	struct inventory now = { .table = i->table };
-	int code = archive_list(a, on_object, &(struct reading){ a, &now, strlen(dir) + 1 }, "%s/", dir);
+	struct rows r = rows_begin(a, "t/%016" PRIx64 "/", i->table);
+	struct value v;
 
-	sort_segments(&now);
-	if (i->name != NULL && i->versions == now.versions) {
-		now.name = mem_str(i->name);
-		now.definition = bytes_copy(i->definition);
+	while (rows_next(&r))
+		row_list_put(&i->rows, &r.row);
+	for (size_t k = 0; k < i->rows.n; k++) {
+		struct manifest_row row = row_list_at(&i->rows, k);
+
+		sort_row(i, &row);
 	}
-	inventory_fini(i);
-	*i = now;
-	free(dir);
-	return code;
-}
-
-static int read_table(struct archive *a, struct inventory *i)
-{
-	int code = list_table(a, i);
-
-	return code == 0 ? read_definition(a, i) : code;
+	if (i->head.n > 0)
+		for (struct item_iter it = attr_iter(buf_view(&i->head), "Partitions"); item_next_value(&it, &v);)
+			if (v.tag == ITEM_M)
+				add_group(i, attr_number(v.body, "Group"));
+	return rows_end(&r);
 }
 
 int inventory_read(struct archive *a, uint64_t table, struct inventory *out)
 {
-	*out = (struct inventory){ .table = table };
-	return read_table(a, out);
+	int code = inventory_open(a, table, out);
+
+	return code == 0 ? inventory_load(a, out) : code;
 }
 
 void inventory_fini(struct inventory *i)
@@ -242,84 +163,144 @@ void inventory_fini(struct inventory *i)
 		free(i->group[g].snapshot);
 		free(i->group[g].segment);
 	}
-	for (size_t s = 0; s < i->unknowns; s++)
-		free(i->unknown[s]);
-	free(i->unknown);
 	free(i->group);
-	free(i->version);
+	free(i->version); /* OBSOLETE */
 	free(i->name);
-	free((void *)i->definition.p);
+	row_list_fini(&i->rows);
+	buf_fini(&i->head);
+	coverage_fini(&i->coverage);
 	*i = (struct inventory){ .table = 0 };
 }
 
-/* --- times -------------------------------------------------------------------------------------------------------- */
+/* --- all tables --------------------------------------------------------------------------------------------------- */
 
-bool inventory_has_bytes(const struct inventory_snapshot *s, uint64_t noted)
+static int open_one(struct archive *own, size_t k, void *all)
 {
-	uint64_t apart = s->bytes > noted ? s->bytes - noted : noted - s->bytes;
+	struct inventory *i = (struct inventory *)all + k;
 
-	return apart % ENCRYPT_BYTES == 0 && apart / ENCRYPT_BYTES <= s->parts;
+	return inventory_open(own, i->table, i);
 }
 
-struct unread_end {
-	uint64_t table, group;
-	struct inventory_snapshot *snapshot;
+int inventory_list(struct archive *a, struct inventory **out, size_t *n)
+{
+	struct coverage *v;
+	int code = tables_list(a, &v, n);
+
+	*out = mem_new(*n * sizeof **out);
+	for (size_t k = 0; k < *n; k++)
+		(*out)[k].table = v[k].table;
+	tables_free(v, *n);
+	return code == 0 ? workers_run(a, *n, at_once(a, READS_AT_ONCE), open_one, *out) : code;
+}
+
+void inventory_free(struct inventory *v, size_t n)
+{
+	for (size_t k = 0; k < n; k++)
+		inventory_fini(&v[k]);
+	free(v);
+}
+
+struct choice {
+	uint64_t *table;
+	size_t n;
+	const char *unknown; /* a name that was asked for, and that no table has */
 };
 
-static int read_end(struct archive *a, size_t k, void *arg)
+static int choose(struct archive *a, char *const *names, size_t n, struct choice *out)
 {
-	const struct unread_end *e = (const struct unread_end *)arg + k;
-	struct inventory_snapshot *s = e->snapshot;
-	char *name = inventory_end_name(a, e->table, e->group, s->slot);
-	struct buf raw = { 0 };
-	enum repo_result r = repo_get(a->repo, name, &raw);
-	int code = r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);
-	struct bytes head;
+	bool *is_known = mem_new(n * sizeof *is_known);
+	struct inventory *all;
+	size_t tables;
+	int code = inventory_list(a, &all, &tables);
 
-	if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
-		s->read = attr_number(head, "Parts") == s->parts &&
-		          (attr_number(head, "Bytes") == 0 || inventory_has_bytes(s, attr_number(head, "Bytes")));
-		s->begins = chain_has_gap_before(head);
-		s->time = attr_number(head, "Time");
-		s->items = attr_number(head, "Items");
-		s->previous = attr_number(head, "Previous");
+	*out = (struct choice){ .n = 0 };
+	for (size_t t = 0; t < tables && code == 0; t++) {
+		bool is_chosen = n == 0;
+
+		for (size_t k = 0; k < n; k++)
+			if (strcmp(names[k], all[t].name) == 0)
+				is_chosen = is_known[k] = true;
+		if (is_chosen)
+			MEM_PUSH(out->table, out->n, all[t].table);
 	}
-	buf_fini(&raw);
-	free(name);
+	for (size_t k = n; k > 0; k--)
+		if (!is_known[k - 1])
+			out->unknown = names[k - 1];
+	inventory_free(all, tables);
+	free(is_known);
 	return code;
 }
 
-/* A directory answers at once, so threads would gain nothing. */
-static size_t at_once(const struct archive *a, size_t in_bucket)
+static int end_choice(const struct archive *a, struct choice *c, int code)
 {
-	return a->archives_all ? in_bucket : 1;
+	free(c->table);
+	if (code != 0 || c->unknown == NULL)
+		return code;
+	return archive_error(a, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name", c->unknown);
 }
 
-int inventory_times(struct archive *a, struct inventory *i)
+int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),
+                   void *arg)
 {
-	struct unread_end *v = NULL;
-	size_t n = 0;
-	int code;
+	struct choice c;
+	int code = choose(a, names, n, &c);
 
-	for (size_t k = 0; k < i->groups; k++) {
-		struct inventory_group *g = &i->group[k];
+	for (size_t k = 0; k < c.n && code == 0; k++) {
+		struct inventory i;
 
-		for (size_t s = 0; s < g->snapshots; s++)
-			if (g->snapshot[s].whole && !g->snapshot[s].read)
-				MEM_PUSH(v, n, (struct unread_end){ i->table, g->group, &g->snapshot[s] });
+		code = inventory_read(a, c.table[k], &i);
+		if (code == 0)
+			code = each(arg, &i);
+		inventory_fini(&i);
 	}
-	code = workers_run(a, n, at_once(a, READS_AT_ONCE), read_end, v);
-	free(v);
+	return end_choice(a, &c, code);
+}
+
+struct visit {
+	struct choice chosen;
+	const struct inventory_visitor *visitor;
+	pthread_mutex_t heavy; /* is held during the visit of a heavy table */
+	_Atomic int failed;    /* the exit code of a visit; a time limit in another one must not hide it */
+};
+
+static int visit_one(struct archive *own, size_t k, void *arg)
+{
+	struct visit *v = arg;
+	struct inventory i;
+	int code = inventory_read(own, v->chosen.table[k], &i);
+	bool is_heavy = i.bytes > HEAVY_BYTES;
+
+	if (is_heavy)
+		pthread_mutex_lock(&v->heavy);
+	if (code == 0)
+		code = v->visitor->each(own, v->visitor->arg, &i);
+	if (is_heavy)
+		pthread_mutex_unlock(&v->heavy);
+	inventory_fini(&i);
+	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
+		v->failed = code;
 	return code;
 }
+
+int inventory_visit(struct archive *a, char *const *names, size_t n, const struct inventory_visitor *visitor)
+{
+	struct visit v = { .visitor = visitor, .heavy = PTHREAD_MUTEX_INITIALIZER };
+	int code = choose(a, names, n, &v.chosen);
+
+	if (code == 0)
+		code = workers_run(a, v.chosen.n, at_once(a, TABLES_AT_ONCE), visit_one, &v);
+	return end_choice(a, &v.chosen, v.failed != 0 ? v.failed : code);
+}
+
+/* --- questions ---------------------------------------------------------------------------------------------------- */
 
 uint64_t inventory_created(const struct inventory *i)
 {
-	uint64_t time = i->floor > 0 ? i->floor : UINT64_MAX;
+	uint64_t time = i->coverage.floor > 0 ? i->coverage.floor : UINT64_MAX;
 	struct table t;
 
 	if (i->definition.n > 0 && table_init(&t, i->definition)) {
-		time = t.created_ms * 1000 < time ? t.created_ms * 1000 : time;
+		time = MIN(time, t.created_ms * 1000);
 		table_fini(&t);
 	}
 	return time;
@@ -336,60 +317,36 @@ const struct inventory_group *inventory_group(const struct inventory *i, uint64_
 const struct inventory_snapshot *inventory_snapshot_at(const struct inventory_group *g, uint64_t time)
 {
 	for (size_t s = g->snapshots; s > 0; s--)
-		if (g->snapshot[s - 1].read && g->snapshot[s - 1].time <= time)
+		if (g->snapshot[s - 1].is_complete && g->snapshot[s - 1].time <= time)
 			return &g->snapshot[s - 1];
 	return NULL;
 }
 
-size_t inventory_segment_at(const struct inventory_group *g, uint64_t slot)
+static int load_head(struct archive *own, size_t k, void *segments)
 {
-	size_t k = 0;
-
-	while (k < g->segments && segment_known_last(&g->segment[k]) < slot)
-		k++;
-	return k;
+	return segment_load_head(own, (struct segment *)segments + k);
 }
 
-int inventory_segment_times(struct archive *a, const struct inventory *i, const struct inventory_group *g,
-                            size_t segment, struct inventory_times *out)
+int inventory_load_heads(struct archive *a, const struct inventory_group *g, size_t begin, size_t end)
 {
-	struct segment_log log = inventory_log(a, i, g);
-	struct segment s = g->segment[segment];
-	struct buf raw = { 0 };
-	struct bytes head;
-	enum repo_result r;
-	char *name = NULL;
-	int code;
-
-	do {
-		free(name);
-		name = segment_name(&log, &s);
-		r = archive_peek(a, name, s.bytes, &raw, &head);
-	} while (r == REPO_ABSENT && (r = segment_find_merged(&log, &s)) == REPO_OK);
-	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
-	if (code == 0 && head.n == 0)
-		code = archive_error(a, DDB_EXIT_NEGATIVE, "%s is damaged", name);
-	else if (code == 0)
-		*out = (struct inventory_times){ attr_number(head, "Last"), attr_number(head, "FirstTime"),
-			                         attr_number(head, "LastTime"), attr_number(head, "Number"), s };
-	buf_fini(&raw);
-	free(name);
-	return code;
+	while (begin < end && g->segment[begin].has_head)
+		begin++;
+	return begin < end ? workers_run(a, end - begin, at_once(a, READS_AT_ONCE), load_head, &g->segment[begin]) : 0;
 }
 
-int inventory_segment_after(struct archive *a, const struct inventory *i, const struct inventory_group *g, size_t begin,
-                            uint64_t time, size_t *out)
+/* A binary search.  In place of a segment whose head cannot be read, it looks at the previous one. */
+int inventory_find_later(struct archive *a, const struct inventory_group *g, size_t begin, uint64_t time, size_t *out)
 {
 	size_t low = begin, high = g->segments;
 	int code = 0;
 
 	while (low < high && code == 0) {
-		size_t middle = low + (high - low) / 2;
-		struct inventory_times t = { .last = 0 };
+		size_t middle = low + (high - low) / 2, k = middle;
 
-		code = inventory_segment_times(a, i, g, middle, &t);
-		if (t.first_time > time)
-			high = middle;
+		while ((code = segment_load_head(a, &g->segment[k])) == 0 && !g->segment[k].has_head && k > low)
+			k--;
+		if (g->segment[k].has_head && g->segment[k].first_time > time)
+			high = k;
 		else
 			low = middle + 1;
 	}
@@ -397,216 +354,29 @@ int inventory_segment_after(struct archive *a, const struct inventory *i, const 
 	return code;
 }
 
-/* --- all tables --------------------------------------------------------------------------------------------------- */
-
-struct survey {
-	const struct archive *a;
-	struct inventory *v; /* ascending */
-	size_t n;
-	char *after; /* where the listing has to go on; NULL: it has ended */
-	struct restorable_time *time;
-	size_t times;
-	const char *unknown; /* a name that was asked for, and that no table has */
-	const struct inventory_visitor *visitor;
-	pthread_mutex_t heavy; /* is held during the visit of a heavy table */
-	_Atomic int failed;    /* the exit code of a visit; a time limit in another one must not hide it */
-};
-
-/* The definitions sort first, so a partial inventory has them all. */
-static bool on_surveyed(void *arg, const char *name, uint64_t bytes)
+int inventory_missing_slots(struct archive *a, const struct inventory *i, uint64_t *missing)
 {
-	struct survey *s = arg;
-	const char *rest = name + strlen(s->a->id) + strlen("/t/");
-	struct inventory *i;
-	uint64_t table;
+	uint64_t sum = 0;
+	int code = 0;
 
-	if (!parse_number(&rest, NUMBER_DIGITS, "/", &table))
-		return true;
-	if (s->n == 0 || s->v[s->n - 1].table != table) {
-		s->v = grow(s->v, s->n, sizeof *s->v);
-		s->v[s->n++] = (struct inventory){ .table = table };
-	}
-	i = &s->v[s->n - 1];
-	if (i->objects < SURVEY_OBJECTS_MAX || strncmp(rest, "g/", 2) != 0)
-		return on_object(&(struct reading){ s->a, i, (size_t)(rest - name) }, name, bytes);
-	i->partial = true;
-	s->after = mem_fmt("%.*sz", (int)(rest - name), name);
-	return false;
-}
+	*missing = 0;
+	if (!i->has_format_1 || i->coverage.floor == 0)
+		return 0;
+	for (const struct inventory_group *g = i->group; g < i->group + i->groups && code == 0; g++) {
+		size_t from = g->segments - MIN(g->segments, SEGMENT_OVERLAP_MAX);
+		uint64_t end = g->snapshots > 0 ? g->snapshot[g->snapshots - 1].slot : 1;
+		struct lineage l;
 
-/* One listing has all objects of the small tables, and skips most of each large one. */
-static int survey_list(struct archive *a, struct survey *s)
-{
-	char *prefix = mem_fmt("%s/t/", a->id);
-	enum repo_result r;
-	int code;
-
-	s->a = a;
-	do {
-		char *after = s->after;
-
-		s->after = NULL;
-		r = repo_list(a->repo, prefix, after, on_surveyed, s);
-		free(after);
-	} while (s->after != NULL);
-	code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
-	for (size_t k = 0; k < s->n; k++)
-		sort_segments(&s->v[k]);
-	free(prefix);
-	return code;
-}
-
-static void survey_fini(struct survey *s)
-{
-	for (size_t k = 0; k < s->n; k++)
-		inventory_fini(&s->v[k]);
-	free(s->v);
-	free(s->time);
-}
-
-int inventory_tables(struct archive *a, uint64_t **table, size_t *n)
-{
-	struct survey s = { .n = 0 };
-	int code = survey_list(a, &s);
-
-	*table = mem_new(s.n * sizeof **table);
-	*n = s.n;
-	for (size_t k = 0; k < s.n; k++)
-		(*table)[k] = s.v[k].table;
-	survey_fini(&s);
-	return code;
-}
-
-static int define_one(struct archive *own, size_t k, void *inventories)
-{
-	return read_definition(own, (struct inventory *)inventories + k);
-}
-
-static int complete_one(struct archive *own, size_t k, void *inventories)
-{
-	struct inventory *i = (struct inventory *)inventories + k;
-
-	return i->partial ? read_table(own, i) : 0;
-}
-
-static bool has_name(const struct inventory *i, char *const *names, size_t n)
-{
-	for (size_t k = 0; k < n; k++)
-		if (strcmp(names[k], i->name) == 0)
-			return true;
-	return n == 0;
-}
-
-/* Read all definitions, and keep the tables with these names, if any. */
-static int survey_choose(struct archive *a, struct survey *s, char *const *names, size_t n)
-{
-	int code = workers_run(a, s->n, at_once(a, READS_AT_ONCE), define_one, s->v);
-	size_t kept = 0;
-
-	if (code != 0)
-		return code;
-	for (size_t k = 0; k < s->n; k++) {
-		if (has_name(&s->v[k], names, n))
-			s->v[kept++] = s->v[k];
-		else
-			inventory_fini(&s->v[k]);
-	}
-	s->n = kept;
-	for (size_t k = 0; k < n && s->unknown == NULL; k++) {
-		s->unknown = names[k];
-		for (size_t t = 0; t < s->n; t++)
-			if (has_name(&s->v[t], &names[k], 1))
-				s->unknown = NULL;
-	}
-	return 0;
-}
-
-/* The restorable times are read first, so the listing has all that they promise. */
-static int survey_begin(struct archive *a, struct survey *s)
-{
-	int code = restorable_time_get(a, &s->time, &s->times);
-
-	return code == 0 ? survey_list(a, s) : code;
-}
-
-static int survey_end(struct survey *s, int code)
-{
-	survey_fini(s);
-	if (code != 0 || s->unknown == NULL)
-		return code;
-	return archive_error(s->a, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name", s->unknown);
-}
-
-static void set_restorable_time(const struct survey *s, struct inventory *i)
-{
-	i->restorable_time = i->own_restorable_time;
-	for (size_t k = 0; k < s->times; k++) {
-		if (s->time[k].table == i->table) {
-			i->restorable_time = MAX(i->restorable_time, s->time[k].time);
-			i->slots = s->time[k].slots;
+		if (i->definition.n > 0 && lineage_of(i->definition, g->group, &l))
+			end = MAX(end, l.slot + 1);
+		code = inventory_load_heads(a, g, from, g->segments);
+		for (size_t k = from; k < g->segments; k++) {
+			if (!g->segment[k].has_head && k + 1 == g->segments)
+				return code; /* it is damaged, so nobody can tell */
+			end = MAX(end, g->segment[k].last + 1);
 		}
+		sum += end;
 	}
-}
-
-int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),
-                   void *arg)
-{
-	size_t batch = at_once(a, TABLES_AT_ONCE);
-	struct survey s = { .n = 0 };
-	int code = survey_begin(a, &s);
-
-	if (code == 0)
-		code = survey_choose(a, &s, names, n);
-	for (size_t k = 0; k < s.n && code == 0; k++) {
-		if (s.v[k].partial)
-			code = workers_run(a, MIN(batch, s.n - k), batch, complete_one, &s.v[k]);
-		set_restorable_time(&s, &s.v[k]);
-		if (code == 0)
-			code = each(arg, &s.v[k]);
-		inventory_fini(&s.v[k]);
-	}
-	return survey_end(&s, code);
-}
-
-static int visit_anew(struct archive *own, const struct survey *s, struct inventory *i)
-{
-	int code = read_table(own, i);
-
-	if (code != 0 || i->objects == 0) /* another host may have pruned the last of it */
-		return code;
-	set_restorable_time(s, i);
-	return s->visitor->each(own, s->visitor->arg, i);
-}
-
-static int visit_one(struct archive *own, size_t k, void *arg)
-{
-	struct survey *s = arg;
-	const struct inventory_visitor *v = s->visitor;
-	struct inventory *i = &s->v[k];
-	int code = i->partial ? list_table(own, i) : 0;
-	bool heavy = i->bytes > HEAVY_BYTES;
-
-	if (code == 0 && (v->skips == NULL || !v->skips(v->arg, i))) {
-		if (heavy)
-			pthread_mutex_lock(&s->heavy);
-		code = visit_anew(own, s, i);
-		if (heavy)
-			pthread_mutex_unlock(&s->heavy);
-	}
-	inventory_fini(i);
-	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
-		s->failed = code;
+	*missing = i->coverage.slots - MIN(sum, i->coverage.slots);
 	return code;
-}
-
-int inventory_visit(struct archive *a, char *const *names, size_t n, const struct inventory_visitor *v)
-{
-	struct survey s = { .visitor = v, .heavy = PTHREAD_MUTEX_INITIALIZER };
-	int code = survey_begin(a, &s);
-
-	if (code == 0 && n > 0)
-		code = survey_choose(a, &s, names, n);
-	if (code == 0)
-		code = workers_run(a, s.n, at_once(a, TABLES_AT_ONCE), visit_one, &s);
-	return survey_end(&s, s.failed != 0 ? s.failed : code);
 }

@@ -1,26 +1,37 @@
 /*
- * inventory: lists the objects that the archive has of a table.  Most of it comes from names and sizes; the times of
- * snapshots and segments are read on demand.
+ * inventory: the rows of one table, as structures.  It is a copy, so it stays the same when the manifest moves on.
+ *
+ * inventory_open and inventory_list read only the table's coverage and definition.  inventory_load adds the snapshots
+ * and segments, of which there may be many.  Nothing here reads a data object, except the heads of segments from
+ * format 1.  Those are filled in on demand, even through a const pointer, so only one thread at a time may ask for them.
  * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef ARCHIVE_FORMAT_INVENTORY_H
 #define ARCHIVE_FORMAT_INVENTORY_H
 
 #include "format/segment.h"
+#include "manifest/coverage.h"
 
-struct inventory_part { /* of a snapshot */
-	uint64_t number, bytes;
+struct inventory_part {          /* of a snapshot */
+	struct manifest_row row; /* borrowed from the inventory, like all rows here */
+	uint64_t number;
+	uint64_t bytes; /* OBSOLETE: use row.bytes */
 };
 
 struct inventory_snapshot {
-	uint64_t slot, bytes; /* bytes: of its parts */
+	uint64_t slot;  /* replay begins here */
+	uint64_t bytes; /* of its parts */
 	struct inventory_part *part;
 	size_t parts;
-	bool whole; /* its end object exists */
-	/* From the end object, set by inventory_times: */
-	/* read: the end is intact and all parts exist.  begins: the snapshot is the first, or follows a gap. */
-	bool read, begins;
-	uint64_t time, items, previous; /* previous: slot of the previous snapshot; 0: none */
+	struct manifest_row end; /* key is NULL if the snapshot is unfinished, which happens only in format 1 */
+
+	/* From the head of its end: */
+	bool is_complete; /* the end is intact, and all parts have rows */
+	bool begins;      /* it is the first, or follows a gap */
+	uint64_t time, items;
+	uint64_t previous; /* the slot of the previous snapshot; 0: none */
+
+	bool whole, read; /* OBSOLETE: use end.key and is_complete */
 };
 
 struct inventory_group {
@@ -28,55 +39,43 @@ struct inventory_group {
 	struct inventory_snapshot *snapshot; /* ascending, like all lists here */
 	size_t snapshots;
 	struct segment *segment;
-	size_t segments, superseded; /* the superseded segments follow the others in the array */
+	size_t segments;
+	size_t superseded; /* OBSOLETE */
 };
 
 struct inventory {
 	uint64_t table;
+	struct coverage coverage;
 	char *name;              /* from the newest readable definition; "?" if there is none */
-	struct bytes definition; /* that definition; owned; empty if there is none */
-	uint64_t *version;       /* of its definitions */
-	size_t versions;
-	uint64_t floor, restorable_time; /* the restorable window; 0: none.  inventory_each sets restorable_time */
-	uint64_t own_restorable_time;    /* from the table's own object; 0: there is none */
-	uint64_t slots;                  /* as in struct restorable_time, set by inventory_each; 0: unknown */
-	uint64_t pruned;                 /* time of the last prune; 0: never */
-	struct inventory_group *group;
+	struct buf head;         /* of that row; empty if there is none */
+	struct bytes definition; /* within the head */
+
+	/* Set by inventory_load: */
+	struct row_list rows;          /* all rows t/TABLE/... */
+	struct inventory_group *group; /* those that have rows, and all others that the definition names */
 	size_t groups;
 	uint64_t objects, bytes;
-	uint64_t fingerprint; /* a hash of the names, sizes and tags of its definitions, snapshots and segments */
-	char **unknown;       /* names that do not belong in an archive */
-	size_t unknowns;
-	bool partial; /* private: only the first objects are listed */
+	bool has_format_1; /* some object is from format 1, so rows may be missing without a trace */
+	struct bytes kept; /* the head of the last row t/TABLE/pruned/TIME; empty if there is none */
+
+	/* OBSOLETE: use coverage and rows. */
+	uint64_t *version, floor, restorable_time, own_restorable_time, slots, pruned, fingerprint;
+	char **unknown;
+	size_t versions, unknowns;
 };
 
-/* The ids of all archived tables, ascending.  The caller frees *table. */
-int inventory_tables(struct archive *a, uint64_t **table, size_t *n);
-int inventory_read(struct archive *a, uint64_t table, struct inventory *out);
+/* A table that the archive does not have has no definition, and no rows.  Call inventory_fini in either case. */
+int inventory_open(struct archive *a, uint64_t table, struct inventory *out);
+int inventory_load(struct archive *a, struct inventory *i);
+int inventory_read(struct archive *a, uint64_t table, struct inventory *out); /* both */
 void inventory_fini(struct inventory *i);
 
-int inventory_times(struct archive *a, struct inventory *i);
-/* The table's creation time, or its floor if a leader's clock made that earlier.  UINT64_MAX: unknown. */
-uint64_t inventory_created(const struct inventory *i);
-const struct inventory_group *inventory_group(const struct inventory *i, uint64_t group); /* NULL: it has no objects */
-
-/* The newest intact snapshot as of `time` or earlier, or NULL.  Call inventory_times first. */
-const struct inventory_snapshot *inventory_snapshot_at(const struct inventory_group *g, uint64_t time);
-
-struct inventory_times { /* from the head of a segment */
-	uint64_t last, first_time, last_time;
-	uint64_t number;   /* see chain.h; 0: written by an earlier version */
-	struct segment of; /* the segment itself, or a merged one that has replaced it since the listing */
-};
-
-int inventory_segment_times(struct archive *a, const struct inventory *i, const struct inventory_group *g,
-                            size_t segment, struct inventory_times *out);
-/* Find the first segment from index `begin` on whose first entry is later than `time`; g->segments if there is none. */
-int inventory_segment_after(struct archive *a, const struct inventory *i, const struct inventory_group *g, size_t begin,
-                            uint64_t time, size_t *out);
+/* Open all archived tables, oldest first.  Call inventory_free in either case. */
+int inventory_list(struct archive *a, struct inventory **out, size_t *n);
+void inventory_free(struct inventory *v, size_t n);
 
 /*
- * Call each for every archived table, oldest first, or only for those called names[0..n).  A name that was reused
+ * Load each archived table, oldest first, or only those called names[0..n), and call `each`.  A name that was reused
  * occurs once per table.  each returns 0, or an exit code that ends the loop.  Returns DDB_EXIT_NEGATIVE, after logging
  * why, if a name matches no table.
  */
@@ -84,17 +83,24 @@ int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(
                    void *arg);
 
 struct inventory_visitor {
-	/* Leave the table out?  i has no name or definition yet.  NULL: never. */
-	bool (*skips)(void *arg, const struct inventory *i);
+	bool (*skips)(void *arg, const struct inventory *i);              /* OBSOLETE: it is never called */
 	int (*each)(struct archive *own, void *arg, struct inventory *i); /* own: as in workers.h */
 	void *arg;
 };
 
 /*
  * Like inventory_each, for work that takes many requests.  In a bucket several tables are visited at once, but only one
- * of many megabytes.  Each is listed again at its turn.  A small table that is skipped costs no request of its own.
+ * of many megabytes.  Each is read at its turn, from the manifest that is current then.
  */
 int inventory_visit(struct archive *a, char *const *names, size_t n, const struct inventory_visitor *v);
+
+/* --- questions ---------------------------------------------------------------------------------------------------- */
+
+/* The table's creation time, or its floor if a leader's clock made that earlier.  UINT64_MAX: unknown. */
+uint64_t inventory_created(const struct inventory *i);
+const struct inventory_group *inventory_group(const struct inventory *i, uint64_t group); /* NULL: there is none */
+/* The newest complete snapshot as of `time` or earlier, or NULL. */
+const struct inventory_snapshot *inventory_snapshot_at(const struct inventory_group *g, uint64_t time);
 
 static inline struct segment_log inventory_log(struct archive *a, const struct inventory *i,
                                                const struct inventory_group *g)
@@ -102,17 +108,16 @@ static inline struct segment_log inventory_log(struct archive *a, const struct i
 	return (struct segment_log){ a, i->table, g->group };
 }
 
-/* The index of the first segment that begins at this slot or later, or is merged and has it; g->segments: none. */
-size_t inventory_segment_at(const struct inventory_group *g, uint64_t slot);
-
-/* Names of objects; the caller frees them. */
-char *inventory_part_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot, uint64_t number);
-char *inventory_end_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot);
-
+/* segment_load_head for the segments from index `begin` to before `end`, concurrently. */
+int inventory_load_heads(struct archive *a, const struct inventory_group *g, size_t begin, size_t end);
+/* The index of the first segment from `begin` on that is known to begin after `time`; g->segments if there is none. */
+int inventory_find_later(struct archive *a, const struct inventory_group *g, size_t begin, uint64_t time, size_t *out);
 /*
- * Have the parts the size that the snapshot's end has noted?  A part may have been encrypted since.  Or it is plain,
- * because a process without the key was first to write it.
+ * By how many slots the logs end earlier than the table's coverage says.  That is the only sign that the last segments
+ * of an archive of format 1 are lost.  It does not tell of which partition.
  */
-bool inventory_has_bytes(const struct inventory_snapshot *s, uint64_t noted);
+int inventory_missing_slots(struct archive *a, const struct inventory *i, uint64_t *missing);
+
+#include "format/obsolete_inventory.h"
 
 #endif

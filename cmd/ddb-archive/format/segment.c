@@ -1,176 +1,67 @@
 #include "format/segment.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/exit.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
+#include "folder/upload.h"
 #include "format/object.h"
+#include "legacy/legacy_objects.h"
+#include "proto/entry.h"
 
-#define PLAIN "log/"
-#define MERGED "merged/"
-
-/* --- names -------------------------------------------------------------------------------------------------------- */
-
-char *segment_name(const struct segment_log *l, const struct segment *s)
+static void set_head(struct segment *s, struct bytes head)
 {
-	char *group = archive_group(l->a, l->table, l->group);
-	char *name = segment_is_merged(s) ? mem_fmt("%s/" MERGED "%016" PRIx64 "-%016" PRIx64, group, s->last, s->first)
-	                                  : mem_fmt("%s/" PLAIN "%016" PRIx64, group, s->first);
-
-	free(group);
-	return name;
+	s->last = attr_number(head, "Last");
+	s->first_time = attr_number(head, "FirstTime");
+	s->last_time = attr_number(head, "LastTime");
+	s->is_gap = attr_number(head, "Whole") > s->last;
+	s->has_head = attr_number(head, "First") == s->first && s->first <= s->last && s->last < UINT64_MAX;
 }
 
-bool segment_parse(const char *name, uint64_t bytes, struct segment *out)
+bool segment_of_row(const struct manifest_row *row, struct segment *out)
 {
-	bool merged = bytes_starts(bytes_str(name), BYTES_LIT(MERGED));
-	const char *rest = NULL;
+	uint64_t numbers[ARCHIVE_MATCH_MAX];
 
-	*out = (struct segment){ .bytes = bytes };
-	if (merged)
-		rest = archive_numbers(name + strlen(MERGED), (uint64_t *[]){ &out->last, &out->first }, 2);
-	else if (bytes_starts(bytes_str(name), BYTES_LIT(PLAIN)))
-		rest = archive_numbers(name + strlen(PLAIN), (uint64_t *[]){ &out->first }, 1);
-	return rest != NULL && *rest == '\0' && (!merged || (out->first < out->last && out->last < UINT64_MAX));
-}
-
-bool segment_has_head(const struct segment_log *l, const struct segment *s, struct bytes head)
-{
-	return attr_number(head, "Table") == l->table && attr_number(head, "Group") == l->group &&
-	       attr_number(head, "First") == s->first &&
-	       (!segment_is_merged(s) || attr_number(head, "Last") == s->last);
-}
-
-struct bytes segment_sum(struct bytes raw, struct bytes head)
-{
-	struct bytes sum = object_bytes(head, "LastSum");
-
-	return sum.n == OBJECT_SUM_BYTES ? sum : object_sum(raw);
-}
-
-/* A segment sorts before those that it supersedes. */
-static int by_slots(const void *pa, const void *pb)
-{
-	const struct segment *a = pa, *b = pb;
-
-	if (a->first != b->first)
-		return a->first < b->first ? -1 : 1;
-	return a->last > b->last ? -1 : a->last < b->last;
-}
-
-size_t segment_sort(struct segment *v, size_t n)
-{
-	const struct segment *merged = NULL;
-	size_t live = 0;
-
-	if (n == 0)
-		return 0;
-	qsort(v, n, sizeof *v, by_slots);
-	for (size_t i = 0; i < n; i++) {
-		struct segment s = v[i];
-
-		if (merged != NULL && segment_is_within(&s, merged))
-			continue;
-		v[i] = v[live];
-		v[live] = s;
-		merged = segment_is_merged(&s) ? &v[live] : NULL;
-		live++;
-	}
-	qsort(v + live, n - live, sizeof *v, by_slots);
-	return live;
-}
-
-/* --- listing ------------------------------------------------------------------------------------------------------ */
-
-struct segment_walk {
-	struct segment_list *list;
-	size_t skip, most; /* skip: the length of "GROUP/" */
-};
-
-static bool add_listed(void *arg, const char *name, uint64_t bytes)
-{
-	const struct segment_walk *l = arg;
-	struct segment_list *list = l->list;
-	struct segment s;
-
-	if (!segment_parse(name + l->skip, bytes, &s) || (list->more > 0 && s.first >= list->more))
-		return true;
-	if (list->n == l->most) {
-		list->more = s.first;
+	if (!archive_match(row->key, "t/#/g/#/log/#", numbers))
 		return false;
-	}
-	MEM_PUSH(list->v, list->n, s);
+	*out = (struct segment){ .row = *row, .first = numbers[2], .bytes = row->bytes };
+	if (row->head.n > 0)
+		set_head(out, row->head);
 	return true;
 }
 
-/* Add the segments whose names begin with the slot `from` or a later one. */
-static enum repo_result list_folder(const struct segment_log *l, const char *folder, uint64_t from, size_t most,
-                                    struct segment_list *list)
+int segment_load_head(struct archive *a, struct segment *s)
 {
-	char *group = archive_group(l->a, l->table, l->group), *prefix = mem_fmt("%s/%s", group, folder);
-	char *after = from > 0 ? mem_fmt("%s%016" PRIx64 "z", prefix, from - 1) : NULL;
-	enum repo_result r = repo_list(l->a->repo, prefix, after, add_listed,
-	                               &(struct segment_walk){ list, strlen(group) + 1, most });
-
-	free(after);
-	free(prefix);
-	free(group);
-	return r;
-}
-
-static int listing_failed(const struct segment_log *l, enum repo_result r)
-{
-	char *group = archive_group(l->a, l->table, l->group);
-	int code = archive_failed(l->a, group, r);
-
-	free(group);
-	return code;
-}
-
-int segment_list_plain(const struct segment_log *l, uint64_t from, size_t most, struct segment_list *out)
-{
+	struct buf head = { 0 };
 	enum repo_result r;
 
-	*out = (struct segment_list){ .n = 0 };
-	r = list_folder(l, PLAIN, from, most, out);
-	return r == REPO_OK ? 0 : listing_failed(l, r);
-}
-
-int segment_list_merged(const struct segment_log *l, uint64_t from, struct segment_list *list)
-{
-	enum repo_result r = list_folder(l, MERGED, from, SIZE_MAX, list);
-
-	list->n = segment_sort(list->v, list->n);
-	return r == REPO_OK ? 0 : listing_failed(l, r);
-}
-
-enum repo_result segment_find_merged(const struct segment_log *l, struct segment *s)
-{
-	struct segment_list list = { .n = 0 };
-	enum repo_result r = list_folder(l, MERGED, segment_known_last(s), SIZE_MAX, &list);
-	bool found = false;
-
-	for (size_t i = 0; i < list.n && r == REPO_OK; i++) {
-		if (segment_is_within(s, &list.v[i]) && by_slots(s, &list.v[i]) != 0) {
-			*s = list.v[i];
-			found = true;
-		}
-	}
-	free(list.v);
-	return r == REPO_OK && !found ? REPO_ABSENT : r;
+	if (s->has_head || s->row.object == NULL)
+		return 0;
+	r = legacy_objects_read_head(a, &s->row, &head);
+	if (r == REPO_OK)
+		set_head(s, buf_view(&head));
+	buf_fini(&head);
+	return r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, s->row.object, r);
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
+static char *whole_name(const struct archive *a, const struct manifest_row *row)
+{
+	return mem_fmt("%s/%s", a->id, row->object != NULL ? row->object : row->key);
+}
+
 static char *name_ahead(void *arg, size_t i, uint64_t *bytes)
 {
 	const struct segment_reader *r = arg;
+	const struct manifest_row *row = &r->v[i].row;
 
-	*bytes = r->v[i].bytes;
-	return segment_name(&r->log, &r->v[i]);
+	*bytes = row->bytes;
+	return row->object != NULL ? whole_name(r->log.a, row) : NULL;
 }
 
 void segment_reader_init(struct segment_reader *r, struct segment_log log, const struct segment *v, size_t begin,
@@ -184,39 +75,119 @@ void segment_reader_init(struct segment_reader *r, struct segment_log log, const
 	};
 }
 
-static const char *name_current(struct segment_reader *r)
+/* Are the entries well formed, and of the slots and times that the head names? */
+static bool entries_match(const struct segment *s, struct bytes entries)
 {
+	struct entry e = { .timestamp = 0 };
+	struct cur c = cur_of(entries);
+	uint64_t slot = s->first;
+
+	if (s->is_gap)
+		return entries.n == 0;
+	for (; !c.bad && !cur_done(&c); slot++)
+		if (!entry_get(cur_lenbytes(&c), &e) || (slot == s->first && e.timestamp != s->first_time))
+			return false;
+	return !c.bad && slot == s->last + 1 && e.timestamp == s->last_time;
+}
+
+/* A row from format 1 has no checksum, so the head of the object must show that it belongs here. */
+static bool open_current(struct segment_reader *r)
+{
+	const struct manifest_row *row = &r->segment.row;
+	struct bytes head = row->head, entries;
+
+	buf_clear(&r->data);
+	if (row->object == NULL) {
+		entries = object_bytes(head, "Entries");
+	} else {
+		if (!upload_matches(row, buf_view(&r->raw)) || !object_open(buf_view(&r->raw), &head, &r->data))
+			return false;
+		if (row->sum == 0 &&
+		    (attr_number(head, "Table") != r->log.table || attr_number(head, "Group") != r->log.group))
+			return false;
+		entries = buf_view(&r->data);
+		head = row->head.n > 0 ? row->head : head;
+	}
+	set_head(&r->segment, head);
+	if (!r->segment.has_head || !entries_match(&r->segment, entries))
+		return false;
+	r->head = head;
+	r->entries = entries;
+	return true;
+}
+
+static void set_current(struct segment_reader *r, const struct manifest_row *row)
+{
+	segment_of_row(row, &r->segment);
 	free(r->name);
-	r->name = segment_name(&r->log, &r->segment);
-	return r->name;
+	r->name = whole_name(r->log.a, row);
+	r->head = r->entries = BYTES_NONE;
+	r->result = REPO_OK;
+	buf_clear(&r->raw);
+}
+
+/* The current object is absent.  Move to the row that has this slot in the newest manifest, if that is another one. */
+static bool move_to_successor(struct segment_reader *r, uint64_t slot)
+{
+	struct rows now = rows_begin(r->log.a, SEGMENT_DIR, r->log.table, r->log.group);
+	struct segment s;
+	bool found;
+
+	rows_start_at(&now, "%016" PRIx64, slot + 1);
+	now.code = folder_refresh(r->log.a);
+	found = rows_previous(&now) && segment_of_row(&now.row, &s) &&
+	        (s.row.object == NULL || strcmp(s.row.object, r->segment.row.object) != 0) &&
+	        (now.code = segment_load_head(r->log.a, &s)) == 0 && s.has_head && !s.is_gap && s.last >= slot;
+	if (found) {
+		struct manifest_row row;
+
+		row_list_fini(&r->successor);
+		row_list_put(&r->successor, &now.row);
+		row = row_list_at(&r->successor, 0);
+		set_current(r, &row);
+	}
+	if (rows_end(&now) != 0)
+		r->result = repo_fail(r->log.a->repo, REPO_UNAVAILABLE, "%s", r->log.a->why);
+	else if (!found)
+		repo_fail(r->log.a->repo, REPO_ABSENT, "the object is missing");
+	return found;
 }
 
 bool segment_reader_next(struct segment_reader *r)
 {
-	while (r->next < r->ahead.n && segment_is_merged(&r->segment) && segment_is_within(&r->v[r->next], &r->segment))
+	uint64_t slot;
+
+	while (r->successor.n > 0 && r->next < r->ahead.n && r->v[r->next].first <= r->segment.last)
 		r->next++;
 	if (r->next >= r->ahead.n)
 		return false;
-	r->segment = r->v[r->next];
-	r->result = prefetch_get(&r->ahead, r->next++, name_current(r), &r->raw);
-	while (r->result == REPO_ABSENT && (r->result = segment_find_merged(&r->log, &r->segment)) == REPO_OK)
-		r->result = repo_get(r->log.a->repo, name_current(r), &r->raw);
+	set_current(r, &r->v[r->next].row);
+	row_list_fini(&r->successor);
+	slot = r->segment.first;
+	if (r->segment.row.object != NULL)
+		r->result = prefetch_get(&r->ahead, r->next, r->name, &r->raw);
+	r->next++;
+	while (r->result == REPO_ABSENT && move_to_successor(r, slot) && r->segment.row.object != NULL)
+		r->result = repo_get(r->log.a->repo, r->name, &r->raw);
+	if (r->result == REPO_OK && !open_current(r))
+		r->result = REPO_DAMAGED;
+	if (r->result != REPO_OK)
+		buf_clear(&r->raw);
 	return true;
 }
 
-int segment_reader_open(const struct segment_reader *r, struct bytes *head, struct buf *entries)
+int segment_reader_check(const struct segment_reader *r)
 {
-	buf_clear(entries);
-	if (r->result != REPO_OK)
-		return archive_failed(r->log.a, r->name, r->result);
-	if (object_open(buf_view(&r->raw), head, entries))
-		return 0;
-	return archive_error(r->log.a, DDB_EXIT_NEGATIVE, "%s is damaged", r->name);
+	if (r->result == REPO_DAMAGED)
+		return archive_error(r->log.a, DDB_EXIT_NEGATIVE, "%s is damaged", r->name);
+	return r->result == REPO_OK ? 0 : archive_failed(r->log.a, r->name, r->result);
 }
 
 void segment_reader_fini(struct segment_reader *r)
 {
 	prefetch_fini(&r->ahead);
+	row_list_fini(&r->successor);
+	buf_fini(&r->data);
 	buf_fini(&r->raw);
 	free(r->name);
 }
