@@ -1,24 +1,28 @@
 /*
- * owner: a cluster is cloned, and both copies archive into the same folder until one of them forks.
+ * owner: a cluster is cloned, and both copies commit to the same manifest until one of them forks.
  *
- * Describes: cmd/ddb-archive/timeline/owner.c (owner_beat, store, check), claim.c, guard.c (await_heartbeat) and review.c (judge).
- * Shown: the folder never has writes of both histories.  A cluster without a clone never forks, and one copy keeps the folder.  The
- *        clone erases nothing while the original runs.  An original that keeps the folder, and has not restarted, has no dispute.
- * Left out: the first heartbeat of a series; several repositories; take-overs; stopped clusters; threads that share a heartbeat.
+ * Describes: cmd/ddb-archive/folder/folder_commit.c (attempt_commit, confirm), timeline/owner.c (owner_ask), claim.c, guard.c (on_commit)
+ *            and review.c (judge).
+ * Shown: a commit that its writer takes for stored is an ancestor of all later ones.  The folder never has writes of both histories.
+ *        A cluster without a clone never forks, even after a commit that was made while it was stopped, and one copy keeps the folder.
+ *        The clone erases nothing while the original runs.  An original that keeps the folder, and has not restarted, has no dispute.
+ * Left out: the first heartbeat of a series; several repositories; take-overs; threads that share a commit; the contents of the manifest.
  *
- * The clone is a copy of the disks, made at any step.  A cluster that is put back is a clone whose original takes no more steps.  Each
- * copy has a process, which may die at any step.  In the check, either the original's autoadmin restarts once, or the original has a
- * second process, and there is one heartbeat less.  With ALL it restarts, and both copies have two processes.
- * There is no clock: the wait for rivals ends when the rival has objected, or has passed a heartbeat that it began during the wait.
+ * The clone is a copy of the disks, made at any step.  A cluster that is restored from a disk snapshot is a clone whose original takes no more
+ * steps.  Each copy has a process, which may die at any step.  In the check, one of three things happens as well: the original's autoadmin
+ * restarts once; a command commits to the stopped original once; or the original has a second process, and there is one heartbeat less.
+ * With ALL the first two both happen, and both copies have two processes.
+ * There is no clock: the wait for rivals ends when the rival has objected, or has made a commit that it began during the wait.
  *
  * check:
  * soak: -DALL -DBITSTATE
  * bug PUT_OVERWRITES: The server has no conditional PUT.  This is no mistake of ddb's: the promise ends there.
- * bug NO_LISTING: A heartbeat counts once it is put, although the rival has used that name and deleted it.
+ * bug NO_LISTING: A commit counts once it is put, although another writer has used that name, and prune has deleted it.
+ * bug KEEPS_TOO_FEW: prune deletes a commit that a writer would still take for its own.
  * bug SKIPS_UNSTORED: A process draws the next heartbeat without storing the last one.
- * bug LEASE: A put needs only a heartbeat that was drawn before its contents were read.
- * bug TRUSTS_NEXT_DRAW: The next heartbeat of another process counts, although its draw may have been on disk before the call.
- * bug CLAIM_READ_FIRST: The claim is read before the newest heartbeat, so that of another process looks foreign.
+ * bug LEASE: A commit has a heartbeat that was drawn before its contents were read.
+ * bug STOPPED_DRAWS: A commit on a stopped cluster has a new heartbeat, which the catalogue does not know.
+ * bug CLAIM_READ_FIRST: The claim is read before the newest commit, so that of another process looks foreign.
  * bug NO_WAIT: A copy erases at once after its start.
  * bug LOOKS_BEFORE_WAIT: A copy looks for objections first, and then whether the wait is over.
  * bug OBJECTS_WITH_LAST: An objection names the heartbeat that has lost, so the clone seems to have run before the copy.
@@ -26,6 +30,7 @@
 #ifndef SERIALS
 #define SERIALS 5
 #endif
+#define COMMITS (SERIALS + 1)
 #define KEPT 2
 #define ORIGINAL 0
 #define CLONE 1
@@ -43,27 +48,23 @@ byte wait = NOT_YET;
 
 /* The last heartbeat that both copies have; 0: there is no clone yet.  Their random values differ from there on. */
 byte common;
-#define VALUE(serial) (c == CLONE && serial > common -> 2 : 1)
+#define VALUE_OF(copy, serial) (copy == CLONE && serial > common -> 2 : 1)
+#define VALUE(serial) VALUE_OF(c, serial)
 
-/* The repository: the value of each heartbeat, or 0; who has objected; whose writes from after the copy it has. */
-byte heartbeat[SERIALS + 1], newest = 2, serials = SERIALS;
+/* The repository: which commits exist; the newest, and its heartbeat; who has objected; whose writes from after the copy it has. */
+bit exists[COMMITS + 2];
+byte newest = 2, newest_beat = 2, newest_value = 1, serials = SERIALS;
 bit objected[2], has_history[2];
 
 /* The next step of a process. */
-mtype = { IDLE, DECIDE, GET_NEWEST, CHECK, LIST, LOST, ANSWER, PASSED, LOOK };
-
-inline read_row() {
-	row = known[c];
-	stored = (stored > 0 && stored < row -> 1 : stored);    /* all older ones are alike */
-	step = DECIDE
-}
+mtype = { IDLE, LOOK, LIST, ASK, DRAW, ANSWER, PUT, CONFIRM, PASSED, JUDGE };
 
 inline end_call() {
 	step = IDLE;
-	row = 0; fresh = 0; drawn = 0; seen = 0; seen_value = 0; is_private = 0; answers_wait = 0
+	row = 0; drawn = 0; is_private = 0; answers_wait = 0; has_edits = 0; is_orphan = 0
 }
 
-#define OWNS(claimed) (seen <= claimed && (seen + 1 < claimed || seen_value == VALUE(seen)))
+#define OWNS(copy, claimed, beat, value) (beat <= claimed && (beat + 1 < claimed || value == VALUE_OF(copy, beat)))
 
 inline fork() {
 	assert(common > 0 && !forked[1 - c]);
@@ -84,33 +85,39 @@ inline advance() {
 }
 
 #ifdef LEASE
-#define FRESH_AFTER 0
-#elif defined(TRUSTS_NEXT_DRAW)
-#define FRESH_AFTER 1
+#define IS_FRESH true
 #else
-#define FRESH_AFTER 2
+#define IS_FRESH (row == drawn)
 #endif
-#define MAY_PASS ((row == drawn || row >= fresh) && row != first[c])
-
 #ifdef SKIPS_UNSTORED
-#define MUST_STORE (stored != row && MAY_PASS)
+#define MAY_DRAW (row != drawn)
 #else
-#define MUST_STORE (stored != row)
+#define MAY_DRAW (row == base_beat)
 #endif
 #ifdef PUT_OVERWRITES
 #define MAY_PUT true
 #else
-#define MAY_PUT (heartbeat[row] == 0 || heartbeat[row] == VALUE(row))
+#define MAY_PUT (!exists[base + 1])
 #endif
 #ifdef NO_LISTING
-#define IS_NEWEST true
+#define IS_AMONG_KEPT true
 #else
-#define IS_NEWEST (newest <= row)
+#define IS_AMONG_KEPT (newest - (base + 1) < KEPT)
+#endif
+#ifdef KEEPS_TOO_FEW
+#define PRUNED (newest - KEPT + 1)
+#else
+#define PRUNED (newest - KEPT)
 #endif
 #ifdef CLAIM_READ_FIRST
-#define CLAIMED row
+#define CLAIMED (row > 0 -> row : known[c])
 #else
 #define CLAIMED known[c]
+#endif
+#ifdef STOPPED_DRAWS
+#define STOPPED_BEAT (newest_beat + 1)
+#else
+#define STOPPED_BEAT newest_beat
 #endif
 #ifdef NO_WAIT
 #define HAS_WAITED true
@@ -126,65 +133,82 @@ inline advance() {
 #define SECOND_TEST IS_UNDISPUTED
 #endif
 
-/* Each step is one request to the repository or to autoadmin.  After a fork autoadmin's answers end the call, as a death does. */
+/* Each step is one request to the repository or to autoadmin.  After a fork autoadmin's responses end the call, as a death does. */
 proctype process(bit c) {
 	mtype step = IDLE;
-	byte stored;                             /* the heartbeat that it knows to have won; 0: it has yet to find the series */
-	byte row, fresh, drawn, seen, seen_value;
-	bit is_private, answers_wait;            /* it has read writes that the other copy lacks; it began during that one's wait */
+	byte base, base_beat, base_value; /* the commit that it has read or made last, and its heartbeat; 0: none */
+	byte row, drawn;                  /* the claim's last heartbeat; the one that it has drawn during this call */
+	bit is_private, answers_wait;     /* it has read writes that the other copy lacks; it began during that one's wait */
+	bit has_edits, is_orphan;         /* of the commit that it is making; an orphan has only reused a deleted name */
 
 end:	do
+	/* It reads the contents of its commit.  A process that has just committed goes on from that commit. */
 	:: d_step { step == IDLE && !forked[c] && (c == ORIGINAL || common > 0) ->
 		is_private = (common > 0);
 		answers_wait = (c == ORIGINAL && wait == WAITS);
-		read_row();
-		fresh = row + FRESH_AFTER }
+		step = (base > 0 -> ASK : LOOK) }
+#ifdef CLAIM_READ_FIRST
+	:: d_step { step == LOOK -> row = known[c]; step = LIST }
+	:: d_step { step == LIST -> base = newest; base_beat = newest_beat; base_value = newest_value; step = ASK }
+#else
+	:: d_step { step == LOOK -> base = newest; base_beat = newest_beat; base_value = newest_value; row = 0; step = ASK }
+#endif
 
-	/* find_series */
-	:: d_step { step == DECIDE && stored == 0 -> seen = newest; fresh = 0; step = GET_NEWEST }
-	:: d_step { step == GET_NEWEST -> seen_value = heartbeat[seen]; step = (seen_value > 0 -> CHECK : DECIDE) }
-	:: d_step { step == CHECK && !forked[c] ->
+	/* owner_ask */
+	:: d_step { step == ASK && !forked[c] ->
+		row = CLAIMED;
 		if
-		:: OWNS(CLAIMED) -> stored = seen; seen = 0; seen_value = 0; read_row(); fresh = row + FRESH_AFTER
-		:: else -> fork(); end_call()
+		:: !OWNS(c, row, base_beat, base_value) -> fork(); end_call()
+		:: else -> has_edits = (IS_FRESH && row != first[c]); step = (MAY_DRAW -> DRAW : PUT)
 		fi }
-
-	/* store */
-	:: d_step { step == DECIDE && stored > 0 && MUST_STORE ->
-		if
-		:: MAY_PUT -> heartbeat[row] = VALUE(row); newest = (row > newest -> row : newest); step = LIST
-		:: else -> step = LOST
-		fi }
-	:: d_step { step == LIST ->
-		if
-		:: IS_NEWEST -> stored = row; step = DECIDE
-		:: else -> step = LOST
-		fi }
-	:: d_step { step == LOST && !forked[c] -> stored = (known[c] > row -> row : 0); step = DECIDE }
-
+	/* It gives the process that has drawn the last heartbeat time to store it. */
+	:: d_step { step == PUT && row != drawn -> has_edits = 0; step = LOOK }
 	/* The draw is a conditional write, and autoadmin makes one at a time. */
-	:: d_step { step == DECIDE && stored > 0 && !MUST_STORE && !MAY_PASS && !forked[c] && known[c] == last[c] && row < serials ->
+	:: d_step { step == DRAW && !forked[c] && known[c] == last[c] && row < serials ->
 		if
 		:: row == last[c] -> advance(); row++; drawn = row; step = ANSWER
-		:: else -> drawn = 0; read_row()
+		:: else -> row = 0; step = ASK
 		fi }
-	:: d_step { step == ANSWER && known[c] >= row -> step = DECIDE }
+	:: d_step { step == ANSWER && known[c] >= row -> has_edits = (row != first[c]); step = PUT }
 
-	/* The guard lets the put pass. */
-	:: d_step { step == DECIDE && stored > 0 && !MUST_STORE && MAY_PASS ->
-		has_history[c] = has_history[c] | is_private;
-		assert(!has_history[ORIGINAL] || !has_history[CLONE]);
-		wait = (answers_wait -> OVER : wait);
-		assert(c == CLONE || restarted || IS_UNDISPUTED);
-		end_call();
-		step = (c == CLONE -> PASSED : IDLE) }
+	/* store_commit */
+	:: d_step { step == PUT && base < COMMITS ->
+		if
+		:: MAY_PUT ->
+			exists[base + 1] = 1;
+			is_orphan = (base < newest);
+			if
+			:: !is_orphan ->
+				newest++; newest_beat = row; newest_value = VALUE(row);
+				has_history[c] = has_history[c] | (has_edits && is_private);
+				assert(!has_history[ORIGINAL] || !has_history[CLONE])
+			:: else
+			fi;
+			step = CONFIRM
+		:: else -> has_edits = 0; step = LOOK
+		fi }
+	:: d_step { step == CONFIRM ->
+		if
+		:: IS_AMONG_KEPT ->
+			assert(!is_orphan);
+			base++; base_beat = row; base_value = VALUE(row);
+			if
+			:: has_edits ->
+				wait = (answers_wait -> OVER : wait);
+				assert(c == CLONE || restarted || IS_UNDISPUTED);
+				end_call();
+				step = (c == CLONE -> PASSED : IDLE)
+			:: else -> row = 0; step = ASK
+			fi
+		:: else -> has_edits = 0; is_orphan = 0; step = LOOK
+		fi }
 
 	/* judge: the clone goes on to erase, if it may. */
-	:: d_step { step == PASSED -> step = (FIRST_TEST -> LOOK : IDLE) }
-	:: d_step { step == LOOK -> assert(!SECOND_TEST); step = IDLE }
+	:: d_step { step == PASSED -> step = (FIRST_TEST -> JUDGE : IDLE) }
+	:: d_step { step == JUDGE -> assert(!SECOND_TEST); step = IDLE }
 
 	/* It dies, and another process takes its place. */
-	:: d_step { end_call(); stored = 0 }
+	:: d_step { end_call(); base = 0; base_beat = 0; base_value = 0 }
 	od
 }
 
@@ -194,17 +218,18 @@ end:	do
 
 init {
 	byte i;
-	bit may_restart;
+	bit may_restart, may_stop;
 
 	atomic {
-		heartbeat[2] = 1;
+		exists[2] = 1;
 		run process(ORIGINAL);
 		run process(CLONE);
 #ifdef ALL
-		run process(ORIGINAL); run process(CLONE); may_restart = 1
+		run process(ORIGINAL); run process(CLONE); may_restart = 1; may_stop = 1
 #else
 		if
 		:: may_restart = 1
+		:: may_stop = 1
 		:: run process(ORIGINAL); serials--
 		fi
 #endif
@@ -215,7 +240,10 @@ end:	do
 		last[CLONE] = common; known[CLONE] = common; first[CLONE] = first[ORIGINAL];
 		new_epoch[CLONE] = 1 }
 	:: d_step { may_restart && !restarted -> restarted = 1; new_epoch[ORIGINAL] = 1; known[ORIGINAL] = last[ORIGINAL] }
-	:: d_step { for (i : 1 .. newest - KEPT) { heartbeat[i] = 0 }; i = 0 }
+	/* A command that cannot reach the original goes by the home's copy of the claim. */
+	:: d_step { may_stop && !forked[ORIGINAL] && newest < COMMITS && OWNS(ORIGINAL, known[ORIGINAL], newest_beat, newest_value) ->
+		may_stop = 0; newest++; exists[newest] = 1; newest_beat = STOPPED_BEAT }
+	:: d_step { for (i : 1 .. PRUNED) { exists[i] = 0 }; i = 0 }
 	:: d_step { wait == WAITS && objected[ORIGINAL] -> wait = OVER }
 	EVENTS(ORIGINAL)
 	EVENTS(CLONE)

@@ -160,11 +160,8 @@ static void look_at_directory(struct pool_task *t, struct archive *a)
 
 	fault_hit("agent.look");
 	h->looks_bad = looks_unwritable(a->dir, &h->seen);
-	if (!guard_has_heartbeats(a)) {
-		log_mute(true); /* the probe reports a directory that fails */
-		folder_refresh(a);
-		log_mute(false);
-	}
+	if (!guard_has_heartbeats(a))
+		folder_try_refresh(a);
 }
 
 static void on_looked(struct pool_task *t)

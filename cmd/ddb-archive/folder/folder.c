@@ -258,17 +258,22 @@ int folder_info(struct archive *a, struct folder_info *out)
 
 	*out = (struct folder_info){ .newest = 0 };
 	if (r != REPO_OK)
-		return archive_failed(a, a->id, r);
+		return archive_failed(a, FOLDER_MANIFEST, r);
 	*out = (struct folder_info){ s->manifest.head, s->newest, s->key_id, s->legacy != NULL };
 	folder_release(s);
 	return 0;
 }
 
+enum repo_result folder_try_refresh(struct archive *a)
+{
+	return folder_look(a, false);
+}
+
 int folder_refresh(struct archive *a)
 {
-	enum repo_result r = folder_look(a, false);
+	enum repo_result r = folder_try_refresh(a);
 
-	return r == REPO_OK ? 0 : archive_failed(a, a->id, r);
+	return r == REPO_OK ? 0 : archive_failed(a, FOLDER_MANIFEST, r);
 }
 
 /* While a cluster runs, each of its commits has another heartbeat. */
@@ -305,7 +310,7 @@ int folder_step_back(struct archive *a)
 		folder_release(now);
 	}
 	folder_release(s);
-	return r == REPO_OK ? 0 : r == REPO_ABSENT ? DDB_EXIT_NEGATIVE : archive_failed(a, a->id, r);
+	return r == REPO_OK ? 0 : r == REPO_ABSENT ? DDB_EXIT_NEGATIVE : archive_failed(a, FOLDER_MANIFEST, r);
 }
 
 static enum repo_result heartbeat_without_key(struct archive *a, struct heartbeat *out)

@@ -31,6 +31,7 @@ struct folder_info {
 int folder_info(struct archive *a, struct folder_info *out); /* within an edit, of the manifest that it changes */
 /* Move to the newest commit that is intact.  This takes one request, and another if this home has not made that commit. */
 int folder_refresh(struct archive *a);
+enum repo_result folder_try_refresh(struct archive *a); /* the same; only repo_why tells of a failure */
 /* The same, but without a request if the commit with this heartbeat is at hand.  It must be the cluster's last. */
 int folder_refresh_to(struct archive *a, const struct heartbeat *last);
 /*
@@ -51,6 +52,7 @@ enum repo_result folder_heartbeat(struct archive *a, struct heartbeat *out);
  * The edit runs again whenever another writer was faster, and perhaps on another thread, because the edits of
  * concurrent callers share a commit.  So it must be quick, and reset whatever it reports through arg.  If the outcome
  * of a commit is unknown, it may also find its own result, and must then succeed.
+ * An edit that fails or changes nothing may have seen a manifest that was listed up to a second before the call.
  * Within an edit of the same folder this only calls `edit`.
  *
  * In a folder of format 1 the rows are stored one by one (legacy/DESIGN).  Once the cluster has FORMAT_LEVEL_MANIFEST,

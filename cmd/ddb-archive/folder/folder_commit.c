@@ -45,7 +45,6 @@ struct committing {
 	struct archive *a;
 	struct folder_edits edits;
 	struct folder_attempt attempt;
-	bool has_looked; /* the newest commit was listed since the edits were queued */
 	bool overwrites; /* in format 1: the edits have seen the object that was in their way */
 	bool is_done;
 };
@@ -252,8 +251,8 @@ static enum repo_result attempt_commit(struct committing *c, struct folder_state
 
 	if (r == REPO_OK && has_edits && !run_edits(c, &next)) {
 		folder_release(next);
-		c->is_done = c->has_looked;
-		return c->has_looked ? REPO_OK : REPO_EXISTS;
+		c->is_done = true;
+		return REPO_OK;
 	}
 	if (r == REPO_OK && next->legacy == NULL)
 		r = prepare(c->a, next);
@@ -281,7 +280,6 @@ static enum repo_result look(struct committing *c)
 	const struct folder_guard *guard = c->a->folders->guard;
 	enum repo_result r = folder_look(c->a, true), owned;
 
-	c->has_looked = true;
 	if ((r != REPO_NO_KEY && r != REPO_DAMAGED) || guard == NULL)
 		return r;
 	owned = guard->check(c->a);
@@ -338,7 +336,7 @@ static void commit_waiting(struct archive *a, struct folder *f)
 	pthread_mutex_unlock(&f->lock);
 
 	r = commit_edits(&c);
-	code = r == REPO_OK ? 0 : archive_failed(a, "the archive's manifest", r);
+	code = r == REPO_OK ? 0 : archive_failed(a, FOLDER_MANIFEST, r);
 	f->is_full = r == REPO_FULL;
 	if (turn >= 0)
 		close(turn);

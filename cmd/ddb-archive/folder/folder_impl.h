@@ -12,6 +12,8 @@
 #include "folder/page.h"
 #include "legacy/legacy.h"
 
+#define FOLDER_MANIFEST "the archive's manifest" /* in messages */
+
 /* A manifest, and where it came from.  It does not change once it is current, so threads share it without a lock. */
 struct folder_state {
 	_Atomic size_t users;

@@ -95,7 +95,7 @@ static bool step(struct rows *r, enum manifest_way first_way, enum manifest_way 
 		r->code = archive_error(r->a, DDB_EXIT_IO, "the manifest of the archive %s cannot be read: %s",
 		                        r->a->id, repo_why(r->a->repo));
 	else if (result != REPO_OK)
-		r->code = archive_failed(r->a, r->a->id, result);
+		r->code = archive_failed(r->a, FOLDER_MANIFEST, result);
 	if (r->code != 0 || found.key == NULL)
 		return false;
 	row_list_put(&copy, &found);

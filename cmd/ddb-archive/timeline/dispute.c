@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "folder/folder.h"
 #include "folder/rows.h"
@@ -55,26 +53,21 @@ static bool add_objection(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-/* An owner whose key is missing here may have answered anything, and its objections stay unanswered. */
+/* If the parent's manifest cannot be read, for example without its key, its objections count as unanswered. */
 static int read_answers(struct archive *a, const char *parent, struct objections *all)
 {
 	struct archive view = predecessor_view(a, parent);
-	struct rows r = rows_begin(&view, ANSWERS);
-	bool muted = log_is_muted();
-	int code;
+	enum repo_result found = folder_try_refresh(&view);
+	struct rows r;
 
-	log_mute(muted || predecessor_is_view(&view));
-	r.code = folder_refresh(&view);
-	while (rows_next(&r))
+	if (found != REPO_OK)
+		return predecessor_is_view(&view) && found != REPO_UNAVAILABLE ? 0 : archive_failed(a, parent, found);
+	for (r = rows_begin(&view, ANSWERS); rows_next(&r);)
 		for (struct objection *o = all->v; o < all->v + all->n; o++)
 			if (strncmp(rows_rest(&r), o->child, CLAIM_ID_DIGITS) == 0 && o->answer != IS_SETTLED)
 				o->answer = strcmp(rows_rest(&r) + CLAIM_ID_DIGITS, SETTLED) == 0 ? IS_SETTLED
 				                                                                  : DISPUTED;
-	code = rows_end(&r);
-	log_mute(muted);
-	if (code == 0 || !predecessor_is_view(&view))
-		return code;
-	return code == DDB_EXIT_UNAVAILABLE ? archive_error(a, code, "%s", a->why) : 0;
+	return rows_end(&r);
 }
 
 static int read_objections(struct archive *a, struct objections *all)

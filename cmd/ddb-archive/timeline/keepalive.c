@@ -101,10 +101,8 @@ static void check_directory(struct keepalive *k, bool may_write)
 	bool is_marked = false;
 	uint64_t directory;
 
-	log_mute(true); /* the heartbeats report a repository that fails */
 	job_notice_host(a, host);
-	directory = folder_refresh(a) == 0 ? fingerprint_marks(a, host, &is_marked) : 0;
-	log_mute(false);
+	directory = folder_try_refresh(a) == REPO_OK ? fingerprint_marks(a, host, &is_marked) : 0;
 	if (!archive_is_configured(a) || !here_lacks_some(a->home, &a->cluster))
 		return;
 	if (directory != 0 && !is_marked && may_write && clock_ms() >= k->mark_at_ms) {

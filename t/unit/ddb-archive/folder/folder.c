@@ -1,0 +1,326 @@
+/* folder: commits of several processes and threads, and what the storage may do to them.  Covers all of folder/. */
+#include "t/unit/ddb-archive/folder/folder_bench.h"
+
+#include "cmd/ddb-archive/folder/commit.h"
+#include "cmd/ddb-archive/folder/last_commit.h"
+#include "cmd/ddb-archive/folder/upload.h"
+#include "cmd/ddb-archive/format/workers.h"
+#include "cmd/ddb-archive/repo/encrypt.h"
+
+#define LEVEL 11
+#define PART_KEY "t/0000000000000005/g/0000000000000007/snap/0000000000000001/00000000"
+
+static int put_number(struct archive *a, const char *key, uint64_t n)
+{
+	struct item_build b;
+	int code;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	attr_put_u64(&b, "N", n);
+	item_build_close(&b);
+	code = rows_put_head(a, item_build_view(&b), "%s", key);
+	item_build_fini(&b);
+	return code;
+}
+
+static uint64_t number_of(struct archive *a, const char *key)
+{
+	struct buf head = { 0 };
+	uint64_t n = rows_get(a, &head, "%s", key) == 0 ? attr_number(buf_view(&head), "N") : 0;
+
+	buf_fini(&head);
+	return n;
+}
+
+static int count_up(struct archive *a, void *arg)
+{
+	(void)arg;
+	return put_number(a, "count", number_of(a, "count") + 1);
+}
+
+static uint64_t serial_of(struct archive *a)
+{
+	struct folder_info info;
+
+	CHECK_INT(folder_info(a, &info), 0);
+	return info.head.serial;
+}
+
+static int renew(struct archive *a, void *how)
+{
+	folder_renew(a, *(const unsigned *)how);
+	return 0;
+}
+
+/* More than a commit may hold, so the rows go to pages. */
+static int put_many(struct archive *a, void *arg)
+{
+	static const uint8_t filling[4096];
+	struct item_build b;
+	int code = 0;
+
+	(void)arg;
+	item_build_init(&b);
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT("Filling")), item_build_b(&b, (struct bytes){ filling, sizeof filling });
+	item_build_close(&b);
+	for (unsigned i = 0; i < 1100 && code == 0; i++)
+		code = rows_put_head(a, item_build_view(&b), "many/%04u", i);
+	item_build_fini(&b);
+	return code;
+}
+
+TEST(a_writer_that_is_behind_applies_its_edit_to_the_newest_manifest)
+{
+	struct archive x, y;
+
+	bench_open();
+	x = process_begin(LEVEL);
+	y = process_begin(LEVEL);
+	for (unsigned i = 0; i < 5; i++) {
+		CHECK_INT(folder_commit(&x, count_up, NULL), 0);
+		CHECK_INT(folder_commit(&y, count_up, NULL), 0);
+	}
+	CHECK_INT(number_of(&x, "count"), 9);
+	CHECK_INT(folder_refresh(&x), 0);
+	CHECK_INT(number_of(&x, "count"), 10);
+	process_end(&x);
+	process_end(&y);
+	bench_close();
+}
+
+/* While the edit runs for the first time, another process gets far ahead, and prune deletes the old commits. */
+static int count_up_slowly(struct archive *a, void *other)
+{
+	if (number_of(a, "count") == 1) {
+		for (unsigned i = 0; i < COMMIT_KEPT + 1; i++)
+			CHECK_INT(folder_commit(other, count_up, NULL), 0);
+		CHECK_INT(in_folder("cd commit && ls | tail -n +%d | xargs rm", COMMIT_KEPT + 1), 0);
+	}
+	return count_up(a, NULL);
+}
+
+TEST(a_name_that_prune_has_freed_is_no_commit)
+{
+	struct archive x, y;
+
+	bench_open();
+	x = process_begin(LEVEL);
+	y = process_begin(LEVEL);
+	CHECK_INT(folder_commit(&x, count_up, NULL), 0);
+	CHECK_INT(folder_commit(&x, count_up_slowly, &y), 0);
+	CHECK_INT(folder_refresh(&y), 0);
+	CHECK_INT(number_of(&y, "count"), COMMIT_KEPT + 3);
+	process_end(&x);
+	process_end(&y);
+	bench_close();
+}
+
+static int count_up_unless_odd(struct archive *a, void *i)
+{
+	int code = count_up(a, NULL);
+
+	return *(const size_t *)i % 2 == 1 ? DDB_EXIT_BUSY : code;
+}
+
+static int commit_on_thread(struct archive *own, size_t i, void *arg)
+{
+	(void)arg;
+	return folder_commit(own, count_up_unless_odd, &i) == (i % 2 == 1 ? DDB_EXIT_BUSY : 0) ? 0 : 1;
+}
+
+TEST(threads_share_commits_and_an_edit_that_fails_leaves_nothing)
+{
+	struct archive a;
+
+	bench_open();
+	a = process_begin(LEVEL);
+	CHECK_INT(workers_run(&a, 200, 16, commit_on_thread, NULL), 0);
+	CHECK_INT(number_of(&a, "count"), 100);
+	CHECK(serial_of(&a) <= 101);
+	process_end(&a);
+	bench_close();
+}
+
+TEST(foreign_files_and_missing_old_commits_change_nothing_and_a_damaged_commit_costs_only_itself)
+{
+	struct folder_info info;
+	struct archive a;
+
+	bench_open();
+	a = process_begin(LEVEL);
+	for (const char *const *key = (const char *const[]){ "k/a", "k/b", "k/c", "k/d", "k/e", NULL }; *key != NULL; key++)
+		CHECK_INT(put_number(&a, *key, 1), 0);
+	process_end(&a);
+	CHECK_INT(in_folder("cd commit && rm $(ls | sed -n 3p) && touch .DS_Store 0 0000000000000000 ffffffffffffffff"), 0);
+	CHECK_STR(keys_of(LEVEL, "k/"), "a b c d e");
+	CHECK_INT(in_folder("printf x | dd of=commit/fffffffffffffff9 bs=1 seek=30 conv=notrunc status=none"), 0);
+	CHECK_STR(keys_of(LEVEL, "k/"), "a b c d");
+	a = process_begin(LEVEL);
+	CHECK(folder_info(&a, &info) == 0 && info.head.serial == 5 && info.newest == 6);
+	CHECK_INT(put_number(&a, "k/f", 1), 0);
+	CHECK_STR(keys_of(LEVEL, "k/"), "a b c d f");
+	CHECK(folder_step_back(&a) == 0 && serial_of(&a) == 5);
+	CHECK(folder_step_back(&a) == 0 && folder_refresh(&a) == 0 && serial_of(&a) == 3);
+	CHECK(folder_step_back(&a) == 0 && folder_step_back(&a) == 0 && folder_step_back(&a) == DDB_EXIT_NEGATIVE);
+	process_end(&a);
+	bench_close();
+}
+
+TEST(a_page_survives_the_loss_of_one_copy_and_the_loss_of_both_costs_only_its_rows)
+{
+	struct archive a;
+
+	bench_open();
+	a = process_begin(LEVEL);
+	CHECK_INT(folder_commit(&a, put_many, NULL), 0);
+	process_end(&a);
+	CHECK_INT(in_folder("rm page/*-a"), 0);
+	CHECK_STR(keys_of(LEVEL, "many/109"), "0 1 2 3 4 5 6 7 8 9");
+	CHECK_INT(in_folder("rm $(ls -S page/* | tail -n 1)"), 0); /* the last page is the smallest */
+	CHECK_STR(keys_of(LEVEL, "many/109"), "exit 9");
+	CHECK_STR(keys_of(LEVEL, "many/000"), "0 1 2 3 4 5 6 7 8 9");
+	a = process_begin(LEVEL);
+	CHECK_INT(put_number(&a, "other", 1), 0);
+	CHECK(folder_commit(&a, renew, &(unsigned){ FOLDER_NEW_PAGES }) != 0);
+	CHECK_INT(folder_commit(&a, renew, &(unsigned){ FOLDER_DROP_LOST }), 0);
+	CHECK_STR(keys_of(LEVEL, "many/109"), "");
+	CHECK_STR(keys_of(LEVEL, "many/000"), "0 1 2 3 4 5 6 7 8 9");
+	CHECK_INT(number_of(&a, "other"), 1);
+	process_end(&a);
+	bench_close();
+}
+
+TEST(a_reader_whose_pages_were_pruned_goes_on_in_the_newest_manifest)
+{
+	struct archive writer, reader;
+
+	bench_open();
+	writer = process_begin(LEVEL);
+	reader = process_begin(LEVEL);
+	CHECK_INT(folder_commit(&writer, put_many, NULL), 0);
+	CHECK_INT(folder_refresh(&reader), 0);
+	CHECK_INT(in_folder("rm page/*"), 0);
+	CHECK_INT(folder_commit(&writer, renew, &(unsigned){ FOLDER_NEW_PAGES }), 0);
+	CHECK_INT(rows_get(&reader, NULL, "many/0500"), 0);
+	process_end(&writer);
+	process_end(&reader);
+	bench_close();
+}
+
+static int sweep_all(struct archive *a, void *arg)
+{
+	(void)arg;
+	folder_set_swept(a, serial_of(a) + 1);
+	return 0;
+}
+
+TEST(an_upload_counts_only_once_it_is_entered_and_not_after_prune_may_have_deleted_it)
+{
+	struct row_list early = { .n = 0 }, late = { .n = 0 };
+	struct buf raw = { 0 }, read = { 0 };
+	struct manifest_row row;
+	struct archive a;
+
+	bench_open();
+	a = process_begin(LEVEL);
+	object_wrap(OBJECT_ZSTD, ITEM_EMPTY, BYTES_LIT("items"), &raw);
+	CHECK_INT(upload_store(&a, &(struct upload){ PART_KEY, ITEM_EMPTY, .raw = buf_view(&raw) }, &early), 0);
+	CHECK_INT(folder_commit(&a, sweep_all, NULL), 0);
+	CHECK_INT(upload_store(&a, &(struct upload){ PART_KEY, ITEM_EMPTY, .raw = buf_view(&raw) }, &late), 0);
+	row = row_list_at(&early, 0);
+	CHECK_INT(upload_enter(&a, &row), DDB_EXIT_UNAVAILABLE);
+	CHECK_STR(keys_of(LEVEL, "t/"), "");
+	row = row_list_at(&late, 0);
+	CHECK_INT(upload_enter(&a, &row), 0);
+	CHECK_STR(keys_of(LEVEL, ""), PART_KEY);
+	CHECK(upload_get(&a, &row, &read) == REPO_OK && bytes_eq(buf_view(&read), buf_view(&raw)));
+	row.sum++;
+	CHECK_INT(upload_get(&a, &row, &read), REPO_DAMAGED);
+	row_list_fini(&early);
+	row_list_fini(&late);
+	buf_fini(&raw);
+	buf_fini(&read);
+	process_end(&a);
+	bench_close();
+}
+
+TEST(a_home_notices_an_archive_that_has_vanished_or_gone_back_by_one_commit)
+{
+	static const char *const mishaps[] = { "rm -r commit", "rm commit/$(ls commit | head -n 1)" };
+
+	setenv("DDB_MANIFEST", "1", 1);
+	for (size_t i = 0; i < ARRAY_LEN(mishaps); i++) {
+		struct archive a;
+
+		bench_open();
+		a = process_begin(LEVEL);
+		a.home = bench_dir;
+		CHECK(put_number(&a, "k/a", 1) == 0 && put_number(&a, "k/b", 1) == 0);
+		CHECK(folder_refresh(&a) == 0 && last_commit_lost_at(&a) == 0);
+		CHECK_INT(in_folder("%s", mishaps[i]), 0);
+		CHECK(folder_refresh(&a) == 0 && last_commit_lost_at(&a) > 0);
+		CHECK_INT(put_number(&a, "k/c", 1), 0);
+		CHECK_STR(keys_of(LEVEL, "k/"), i == 0 ? "c" : "a c");
+		process_end(&a);
+		bench_close();
+	}
+}
+
+static struct repo *open_with_keys(const char *file)
+{
+	char *url = mem_fmt("dir:%s/a", bench_dir), *path = mem_fmt("%s/%s", bench_dir, file);
+	struct buf why = { 0 };
+	struct repo *r = repo_open(&(struct repo_options){ .url = url, .key_file = path, .key_optional = true }, &why);
+
+	free(url);
+	free(path);
+	return r;
+}
+
+static void add_key(void)
+{
+	char *path = mem_fmt("%s/keys", bench_dir);
+	struct buf why = { 0 };
+
+	CHECK_INT(encrypt_edit_keys(NULL, path, &(struct encrypt_edit){ .generate = true }, &why), 0);
+	free(path);
+}
+
+TEST(the_manifest_is_encrypted_with_the_first_key_and_keeps_that_until_it_is_told)
+{
+	struct archive a, old_kit;
+	struct heartbeat newest;
+
+	bench_open();
+	a = process_begin(LEVEL);
+	a.repo = open_with_keys("keys");
+	CHECK_INT(folder_commit(&a, put_many, NULL), 0);
+	add_key();
+	CHECK_INT(in_folder("cp ../../keys ../../kit && mkdir ../../plain && mv page/* ../../plain"), 0);
+	CHECK_INT(put_number(&a, "secret", 1), 0);
+	CHECK_INT(in_folder("! grep -L '^ddb sealed' page/* commit/$(ls commit | head -n 1) | grep ."), 0);
+	add_key();
+	CHECK_INT(put_number(&a, "secret", 2), 0);
+	old_kit = process_begin(LEVEL);
+	old_kit.repo = open_with_keys("kit");
+	CHECK(number_of(&old_kit, "secret") == 2 && rows_get(&old_kit, NULL, "many/0500") == 0);
+	CHECK_INT(folder_commit(&a, renew, &(unsigned){ FOLDER_NEW_KEY }), 0);
+	CHECK_INT(folder_refresh(&old_kit), DDB_EXIT_REFUSED);
+	CHECK_INT(folder_heartbeat(&old_kit, &newest), REPO_OK);
+	repo_close(a.repo);
+	repo_close(old_kit.repo);
+	process_end(&a);
+	process_end(&old_kit);
+	bench_close();
+}
+
+CHECK_MAIN(X(a_writer_that_is_behind_applies_its_edit_to_the_newest_manifest) X(a_name_that_prune_has_freed_is_no_commit)
+           X(threads_share_commits_and_an_edit_that_fails_leaves_nothing)
+           X(foreign_files_and_missing_old_commits_change_nothing_and_a_damaged_commit_costs_only_itself)
+           X(a_page_survives_the_loss_of_one_copy_and_the_loss_of_both_costs_only_its_rows)
+           X(a_reader_whose_pages_were_pruned_goes_on_in_the_newest_manifest)
+           X(an_upload_counts_only_once_it_is_entered_and_not_after_prune_may_have_deleted_it)
+           X(a_home_notices_an_archive_that_has_vanished_or_gone_back_by_one_commit)
+           X(the_manifest_is_encrypted_with_the_first_key_and_keeps_that_until_it_is_told))

@@ -1,0 +1,223 @@
+/* legacy: rows become the objects of format 1 and the reverse, and the conversion loses none.  Covers all of legacy/. */
+#include "t/unit/ddb-archive/folder/folder_bench.h"
+
+#include "base/prng.h"
+#include "cmd/ddb-archive/folder/tables.h"
+
+#define OLD_LEVEL 10
+#define NEW_LEVEL 11
+#define HEX(n) "00000000000000" #n
+#define TABLE_DIR "t/" HEX(05) "/"
+#define GROUP_DIR TABLE_DIR "g/" HEX(07) "/"
+
+/* Objects with an empty head.  The names are separated by blanks. */
+static void put_objects(const char *names)
+{
+	struct buf raw = { 0 };
+
+	object_wrap(OBJECT_ZLIB, ITEM_EMPTY, BYTES_NONE, &raw);
+	while (*names != '\0') {
+		char *name = mem_fmt("%s/%.*s", bench.id, (int)strcspn(names, " "), names);
+
+		CHECK_INT(repo_put(bench.repo, name, buf_view(&raw)), REPO_OK);
+		names += strcspn(names, " ");
+		names += strspn(names, " ");
+		free(name);
+	}
+	buf_fini(&raw);
+}
+
+static struct coverage table_as_read(void)
+{
+	struct archive a = process_begin(OLD_LEVEL);
+	struct coverage c;
+
+	CHECK_INT(tables_get(&a, TABLE, &c), 0);
+	process_end(&a);
+	return c;
+}
+
+static bool are_equal(const struct coverage *x, const struct coverage *y)
+{
+	struct buf one = { 0 }, other = { 0 };
+	bool equal;
+
+	coverage_encode(x, &one);
+	coverage_encode(y, &other);
+	equal = bytes_eq(buf_view(&one), buf_view(&other));
+	buf_fini(&one);
+	buf_fini(&other);
+	return equal;
+}
+
+static int put_table(struct archive *a, void *c)
+{
+	return tables_put(a, c);
+}
+
+TEST(a_merged_segment_hides_what_it_has_replaced_wherever_a_loop_begins)
+{
+	struct archive a;
+	struct rows r;
+
+	bench_open();
+	put_objects(GROUP_DIR "log/" HEX(01) " " GROUP_DIR "log/" HEX(02) " " GROUP_DIR "log/" HEX(05) " " GROUP_DIR "log/" HEX(09) " "
+	            GROUP_DIR "merged/" HEX(06) "-" HEX(03) " " GROUP_DIR "merged/" HEX(08) "-" HEX(02) " " GROUP_DIR "log/notes.txt");
+	CHECK_STR(keys_of(OLD_LEVEL, GROUP_DIR "log/"), HEX(01) " " HEX(02) " " HEX(09));
+	CHECK_STR(keys_of(OLD_LEVEL, GROUP_DIR), "log/" HEX(01) " log/" HEX(02) " log/" HEX(09));
+	a = process_begin(OLD_LEVEL);
+	r = rows_begin(&a, GROUP_DIR "log/");
+	rows_start_at(&r, HEX(05));
+	CHECK(rows_next(&r) && strcmp(rows_rest(&r), HEX(09)) == 0);
+	CHECK_INT(rows_end(&r), 0);
+	r = rows_begin(&a, GROUP_DIR "log/");
+	rows_start_at(&r, HEX(06));
+	CHECK(rows_previous(&r) && strcmp(r.row.object, GROUP_DIR "merged/" HEX(08) "-" HEX(02)) == 0);
+	CHECK(r.row.head.n == 0 && rows_load_head(&r) == REPO_OK && bytes_eq(r.row.head, ITEM_EMPTY));
+	CHECK_INT(rows_end(&r), 0);
+	process_end(&a);
+	bench_close();
+}
+
+TEST(the_markers_that_concurrent_writers_leave_make_one_row)
+{
+	struct coverage c;
+
+	bench_open();
+	put_objects(TABLE_DIR "floor/" HEX(10) " " TABLE_DIR "floor/" HEX(50) " " TABLE_DIR "reach/" HEX(58) " " TABLE_DIR "reach/" HEX(60) " "
+	            "gap/" HEX(05) "-" HEX(10) "-" HEX(20) " gap/" HEX(05) "-" HEX(10) "-" HEX(20) "-ack gap/" HEX(05) "-" HEX(10) "-" HEX(22) " "
+	            "gap/" HEX(05) "-" HEX(30) "-" HEX(40) " gap/" HEX(05) "-" HEX(50) "-" HEX(60) " gap/" HEX(06) "-" HEX(01) "-" HEX(02));
+	c = table_as_read();
+	CHECK(c.floor == 0x10 && c.time == 0x60 && c.ranges == 3 && !c.followed);
+	CHECK(c.range[0].from == 0x20 && c.range[0].to == 0x30 && c.range[0].acknowledged);
+	CHECK(c.range[1].from == 0x40 && c.range[1].to == 0x50 && !c.range[1].acknowledged);
+	CHECK(c.range[2].from == 0x60 && c.range[2].to == COVERAGE_OPEN);
+	coverage_fini(&c);
+	bench_close();
+}
+
+/* One of the things that push, verify, prune and an operator do to a table. */
+static void change_table(struct coverage *c, uint64_t *dice)
+{
+	uint64_t before = c->time;
+	bool is_open = coverage_range_at(c, COVERAGE_GAP, COVERAGE_OPEN - 1) != NULL;
+
+	c->time += 10000;
+	c->slots++;
+	switch (prng_below(dice, 8)) {
+	case 0:
+		if (is_open)
+			coverage_close(c, COVERAGE_GAP, before + 1);
+		else
+			coverage_exclude(c, &(struct coverage_range){ COVERAGE_GAP, before, .to = COVERAGE_OPEN });
+		break;
+	case 1:
+		coverage_exclude(c, &(struct coverage_range){ COVERAGE_DAMAGE, before + 2, before + 5, false, 7, "why" });
+		break;
+	case 2:
+		coverage_exclude(c, &(struct coverage_range){ COVERAGE_CLOCK, before + 3, before + 6, .acknowledged = true });
+		break;
+	case 3:
+		MEM_PUSH(c->intent, c->intents, (struct coverage_intent){ before, before, c->time, prng_roll(dice) });
+		break;
+	case 4:
+		c->intents = 0;
+		c->followed = !c->followed;
+		break;
+	case 5:
+		for (size_t i = 0; i < c->ranges; i++)
+			c->range[i].acknowledged = true;
+		break;
+	case 6:
+		if (coverage_range_at(c, COVERAGE_GAP, c->floor + 20000) == NULL && c->floor + 20000 < before)
+			coverage_raise_floor(c, c->floor + 20000);
+		break;
+	default:
+		c->time = is_open || c->ranges > 0 ? c->time : before - 1; /* the clocks were set back */
+	}
+}
+
+TEST(a_row_of_a_table_reads_back_as_it_was_written)
+{
+	file_stop_syncing();
+	for (uint64_t seed = 1; seed <= CHECK_ROUNDS(50) && check_failures == 0; seed++) {
+		struct coverage c = { TABLE, .floor = 100000, .time = 200000 }, read;
+		uint64_t dice = prng_seed(seed);
+		struct archive a;
+
+		bench_open();
+		put_objects(TABLE_DIR "def/" HEX(01));
+		a = process_begin(OLD_LEVEL);
+		for (unsigned i = 0; i < 30 && check_failures == 0; i++) {
+			change_table(&c, &dice);
+			if (i % 3 == 0)
+				CHECK_INT(folder_refresh(&a), 0);
+			CHECK_INT(folder_commit(&a, put_table, &c), 0);
+			read = table_as_read();
+			if (!are_equal(&read, &c))
+				printf("# seed %" PRIu64 ", change %u\n", seed, i);
+			CHECK(are_equal(&read, &c));
+			coverage_fini(&read);
+		}
+		coverage_fini(&c);
+		process_end(&a);
+		bench_close();
+	}
+}
+
+TEST(the_conversion_keeps_all_rows_and_needs_only_the_data_objects_afterwards)
+{
+	struct coverage before, after;
+	struct archive a;
+	char *keys;
+
+	bench_open();
+	put_objects(TABLE_DIR "def/" HEX(01) " " TABLE_DIR "floor/" HEX(10) " " TABLE_DIR "reach/" HEX(60) " " GROUP_DIR "log/" HEX(01) " "
+	            GROUP_DIR "snap/" HEX(01) "/00000000 " GROUP_DIR "snap/" HEX(01) "/end backup/1-a/asked backup/1-a/done hidden/x-1-a chains/" HEX(01));
+	keys = mem_str(keys_of(OLD_LEVEL, ""));
+	before = table_as_read();
+	a = process_begin(NEW_LEVEL);
+	CHECK_INT(folder_commit(&a, NULL, NULL), 0);
+	process_end(&a);
+	CHECK_INT(in_folder("rm -r backup hidden chains t/*/def t/*/floor t/*/reach t/*/g/*/snap/*/end"), 0);
+	CHECK_STR(keys_of(OLD_LEVEL, ""), keys);
+	after = table_as_read();
+	CHECK(before.time == 0x60 && are_equal(&before, &after));
+	/* A copy without the commits must not pass for an archive of format 1. */
+	CHECK_INT(in_folder("rm -r commit"), 0);
+	CHECK_STR(keys_of(OLD_LEVEL, ""), "");
+	coverage_fini(&before);
+	coverage_fini(&after);
+	free(keys);
+	bench_close();
+}
+
+/* The level rises, and another process converts the folder, after this writer has decided on format 1. */
+static int put_during_conversion(struct archive *a, void *writer)
+{
+	struct archive other = process_begin(NEW_LEVEL);
+
+	if (((struct archive *)writer)->cluster.level == OLD_LEVEL)
+		CHECK_INT(folder_commit(&other, NULL, NULL), 0);
+	((struct archive *)writer)->cluster.level = NEW_LEVEL;
+	process_end(&other);
+	return rows_put_head(a, ITEM_EMPTY, "backup/2-b/asked");
+}
+
+TEST(a_row_that_is_stored_during_the_conversion_reaches_the_manifest)
+{
+	struct archive a;
+
+	bench_open();
+	put_objects("backup/1-a/asked");
+	a = process_begin(OLD_LEVEL);
+	CHECK_INT(folder_commit(&a, put_during_conversion, &a), 0);
+	CHECK_INT(in_folder("test -d commit && rm -r backup"), 0);
+	CHECK_STR(keys_of(NEW_LEVEL, "backup/"), "1-a/asked 2-b/asked");
+	process_end(&a);
+	bench_close();
+}
+
+CHECK_MAIN(X(a_merged_segment_hides_what_it_has_replaced_wherever_a_loop_begins) X(the_markers_that_concurrent_writers_leave_make_one_row)
+           X(a_row_of_a_table_reads_back_as_it_was_written) X(the_conversion_keeps_all_rows_and_needs_only_the_data_objects_afterwards)
+           X(a_row_that_is_stored_during_the_conversion_reaches_the_manifest))
