@@ -52,7 +52,7 @@ cut_link() {
 	}
 	wait_for break_archive
 	ddb replica notes remove $B --no-wait
-	wait_for sh -c "ddb --region $B status 2>&1 | grep -F 'its final backup fails'"
+	wait_for sh -c "ddb --region $B status 2>&1 | grep -F 'until its final backup is stored, which is delayed'"
 	ddb put notes '{"id":"a"}'
 	ddb drop notes --yes
 	wait_for ddb --region $B put notes '{"id":"c"}'

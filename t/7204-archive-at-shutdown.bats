@@ -157,9 +157,9 @@ has_definitions() { # COUNT
 }
 
 # bats test_tags=long
-@test "drop: the final backup has what was written while it was checked" {
+@test "drop: below level 11 the final backup has what was written while it was checked" {
 	local drop
-	DDB_FAULT=backup.read:delay=3s cluster_start --replicas 1
+	DDB_FAULT=backup.read:delay=3s cluster_start --replicas 1 --format-level 10
 	followed tab
 	ddb drop tab --yes 3>&- &
 	drop=$!

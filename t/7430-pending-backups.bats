@@ -27,6 +27,10 @@ is_held() {
 	has_output -F more=1 ask_autoadmin describe
 }
 
+is_deleting() {
+	[ "$(ddb desc tab --json | jq -r .TableStatus)" = DELETING ]
+}
+
 backup_is_whole() {
 	ddb restore tab --backup --as copy
 	assert_equal "$(ddb scan copy --consistent)" '{"id":"1"}'
@@ -43,19 +47,37 @@ has_event() { # TEXT
 	ddb-archive backup tab 3>&- &
 	backup=$!
 	wait_for is_held
-	run -0 ask_autoadmin delete
-	assert_output --partial 'Attempt to change a resource which is still'
-	ddb get tab 1
+	ddb drop tab --yes --no-wait
+	is_deleting
 	resume_backups
 	wait "$backup"
-	ddb drop tab --yes
+	wait_for refute ddb desc tab
 	backup_is_whole
 }
 
 # bats test_tags=long
-@test "pending: a drop is refused in the end while the agent hangs, and other tables still go" {
+@test "pending: a dropped table stays DELETING while the agent hangs, and other tables still go" {
 	local agent
 	begin
+	ddb create other --key id
+	stall_backups
+	ddb backup tab --no-wait
+	agent=$(pgrep -f "ddb-archive agent .*$DDB_HOME")
+	kill -STOP "$agent"
+	ddb drop other --yes
+	run ddb drop tab --yes --no-wait
+	kill -CONT "$agent"
+	assert_success
+	is_deleting
+	resume_backups
+	wait_for refute ddb desc tab
+	backup_is_whole
+}
+
+# bats test_tags=long
+@test "pending: below level 11 a drop is refused in the end while the agent hangs, and other tables still go" {
+	local agent
+	begin --format-level 10
 	ddb create other --key id
 	stall_backups
 	ddb backup tab --no-wait

@@ -27,12 +27,17 @@
 #include "run/sentinel.h"
 #include "timeline/timeline.h"
 
-#define SYSTEM_READ_MS 5000 /* DeleteTable waits for a system backup, for 13 s at most */
+#define SYSTEM_READ_MS 5000 /* below format level 11 DeleteTable waits for a system backup, for 13 s at most */
 #define LATE_MS 60000       /* DynamoDB's backups have no write from so long after the request */
 
 static bool is_system(const struct job_state *r)
 {
 	return bytes_is(object_bytes(r->asked, "Type"), "SYSTEM");
+}
+
+static bool is_final_backup(const struct job_state *r)
+{
+	return attr_number(r->asked, "Final") != 0;
 }
 
 /* The backup has got its time just now. */
@@ -84,10 +89,15 @@ static int finish_at_fixed_time(struct archive *a, struct job_state *r, const ch
 	return backup_done(r, time, finished);
 }
 
-/* Clients may write during the reading, so the time is chosen after it.  DeleteTable waits, so each put counts. */
-static int archive_last_writes(struct archive *a, struct push *p, uint64_t *time)
+/*
+ * The time is chosen after the reading, because an open table accepts writes meanwhile.  A table that is DELETING
+ * accepts none, but its prepared transactions still commit, perhaps with a timestamp beyond all of its entries.  A first
+ * final time waits for these transactions, and so the second one includes them.
+ */
+static int archive_last_writes(struct archive *a, const struct job_state *r, struct push *p, uint64_t *time)
 {
-	int code = repair_table(a, p, NULL, SYSTEM_READ_MS);
+	uint64_t first = 0;
+	int code = is_final_backup(r) ? repair_table(a, p, &first, 0) : repair_table(a, p, NULL, SYSTEM_READ_MS);
 
 	if (code != 0)
 		return code;
@@ -107,7 +117,7 @@ static int finish_at_present(struct archive *a, struct job_state *r, const char 
 	if (code == 0 && p.location.table.id != attr_number(r->asked, "Table"))
 		code = archive_error(a, DDB_EXIT_NEGATIVE, "table %s was deleted and created again", table);
 	if (code == 0)
-		code = is_system(r) ? archive_last_writes(a, &p, &time) : repair_table(a, &p, &time, 0);
+		code = is_system(r) ? archive_last_writes(a, r, &p, &time) : repair_table(a, &p, &time, 0);
 	if (code == 0)
 		code = backup_done(r, time, push_newest(&p));
 	if (code == 0)
@@ -146,14 +156,17 @@ static void end_job(struct archive *a, const char *id, const char *failure)
 				  .kind = BACKUP_KIND, .id = id, .made = failure == NULL, .failure = failure });
 }
 
-/* The alarm comes first, because it needs no repository.  The mark keeps the backup from staying CREATING. */
-static int fail_backup(struct archive *a, const char *id, const char *reason)
+/*
+ * The alarm comes first, because it needs no repository.  The mark keeps the backup from staying CREATING.  A final
+ * backup is attempted again and again, so its failed records are deleted instead.
+ */
+static int fail_backup(struct archive *a, const struct job_state *r, const char *id, const char *reason)
 {
 	char *why = mem_str(reason);
 	int code;
 
 	end_job(a, id, why);
-	code = backup_mark_lost(a, id, why);
+	code = is_final_backup(r) && backup_delete(a, id) == 0 ? 0 : backup_mark_lost(a, id, why);
 	free(why);
 	return code;
 }
@@ -167,7 +180,7 @@ static int run_backup(struct archive *a, const char *id, struct job_state *r, bo
 		code = make_backup(a, r, time_only);
 	}
 	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO)
-		fail_backup(a, id, archive_why(a, code));
+		fail_backup(a, r, id, archive_why(a, code));
 	if (code == 0)
 		code = backup_unmark_lost(a, id);
 	if (code == 0 && !time_only) {
@@ -224,7 +237,7 @@ static int continue_backup(struct archive *a, const char *id, const char *give_u
 	} else if (code == 0) {
 		if (attr_number(r.asked, "Catalogued") == 0)
 			begin_old_job(&r, id);
-		code = give_up != NULL ? fail_backup(a, id, give_up) : run_backup(a, id, &r, time_only);
+		code = give_up != NULL ? fail_backup(a, &r, id, give_up) : run_backup(a, id, &r, time_only);
 	} else if (code == DDB_EXIT_NEGATIVE && job_is_child()) {
 		code = end_without_record(a, id);
 	} else if (code != DDB_EXIT_BUSY && give_up != NULL) {
@@ -235,7 +248,7 @@ static int continue_backup(struct archive *a, const char *id, const char *give_u
 	return code;
 }
 
-static int request_backup(struct archive *a, const char *table, const char *name, char id[JOB_STATE_ID_MAX])
+static int request_backup(struct archive *a, const char *table, const char *name, bool final, char id[JOB_STATE_ID_MAX])
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
@@ -248,7 +261,9 @@ static int request_backup(struct archive *a, const char *table, const char *name
 	} else if (r == RESULT_OK) {
 		const struct backup_request q = { .name = name != NULL ? bytes_str(name)
 			                                               : namespace_strip(bytes_str(table)),
-			                          .definition = m.body };
+			                          .definition = m.body,
+			                          .system = final,
+			                          .final = final };
 
 		code = backup_create(a, &q, id, NULL);
 	} else {
@@ -267,10 +282,21 @@ static int back_up(struct archive *a, const char *table, const char *name)
 	if (a->repo_hash == 0 && here_lacks_some(a->home, &a->cluster))
 		log_warn("this cluster has no archive, so the backup is only in this host's home, and the API does not "
 		         "list it; give the cluster an archive that all hosts reach, as in ddb-archive(8)");
-	code = request_backup(a, table, name, id);
+	code = request_backup(a, table, name, false, id);
 	if (code == 0)
 		code = continue_backup(a, id, NULL, false);
 	return code == 0 ? out_write(bytes_str(strcat(id, "\n"))) : code;
+}
+
+/* If this process fails after the request, the job is resumed with --record like any other. */
+static int back_up_finally(struct archive *a, const char *table)
+{
+	char id[JOB_STATE_ID_MAX],
+		*name = mem_fmt("%.*s$DeletedTableBackup", BYTES_ARG(namespace_strip(bytes_str(table))));
+	int code = request_backup(a, table, name, true, id);
+
+	free(name);
+	return code == 0 ? continue_backup(a, id, NULL, false) : code;
 }
 
 static int abandon_jobs(struct archive *a, const char *table)
@@ -284,7 +310,9 @@ static int abandon_jobs(struct archive *a, const char *table)
 		log_err("table %s has no pending backup or export", table);
 		return DDB_EXIT_NEGATIVE;
 	}
-	log_warn("table %s can be dropped now; its unfinished backups and exports may then fail", table);
+	log_warn("table %s can be dropped now, and is deleted if it was DELETING; its unfinished backups and exports "
+	         "may then fail",
+	         table);
 	return 0;
 }
 
@@ -292,7 +320,7 @@ int cmd_backup(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
 	const char *name = NULL, *wanted = NULL, *give_up = NULL;
-	bool time_only = false, abandon = false;
+	bool time_only = false, abandon = false, final = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_LAST(0, "name", "NAME", "name of the backup (the table's name)", &name),
@@ -300,6 +328,7 @@ int cmd_backup(int argc, char **argv)
 		OPT_FLAG(0, "abandon", "let the table be dropped despite its pending backups and exports", &abandon),
 		OPT_LAST(0, "give-up", "WHY", NULL, &give_up),
 		OPT_FLAG(0, "fix-time", NULL, &time_only),
+		OPT_FLAG(0, "final", NULL, &final),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -322,8 +351,15 @@ int cmd_backup(int argc, char **argv)
 		code = abandon_jobs(&a, argv[i]);
 	} else if (code == 0) {
 		sentinel_ensure(&a, sentinel);
-		code = wanted != NULL ? continue_backup(&a, wanted, give_up, time_only) : back_up(&a, argv[i], name);
+		code = wanted != NULL ? continue_backup(&a, wanted, give_up, time_only)
+		       : final        ? back_up_finally(&a, argv[i])
+		                      : back_up(&a, argv[i], name);
 	}
+	if (code != 0 && code != DDB_EXIT_NEGATIVE && code != DDB_EXIT_BUSY && a.link != NULL && job_is_child())
+		job_notice_error(&a, &(struct job_notice){ .kind = BACKUP_KIND,
+		                                           .id = wanted != NULL ? wanted : "",
+		                                           .table = bytes_str(wanted != NULL ? "" : argv[i]),
+		                                           .failure = archive_why(&a, code) });
 	timeline_close(&a);
 	return code;
 }

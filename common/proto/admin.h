@@ -15,6 +15,7 @@
 #define ADMIN_ALL "all"                 /* the body of "archived" that asks for all tables */
 #define ADMIN_FOLLOWS_ALL "follows all" /* the same from a process that archives them continuously */
 #define ADMIN_LOSS "loss"               /* the name of an event that reports a loss of items */
+#define ADMIN_JOB_FINAL "final"         /* job-poll offers the final backup of a table under this name */
 #define ADMIN_JOBS_VERSION 10u          /* the protocol version from which the catalogue has the jobs */
 #define ADMIN_JOB_FILL "fill"           /* the kind of job that restores or imports a table */
 #define ADMIN_JOB_NAME_MAX 48

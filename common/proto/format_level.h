@@ -54,6 +54,8 @@
 #define FORMAT_LEVEL_OLDER_ENTRIES 11u
 /* the words sse and sse-kms-key-id in the line `archive`; an earlier process would reject the cluster file */
 #define FORMAT_LEVEL_ARCHIVE_SSE 11u
+/* tables that stay DELETING for their backups; an earlier autoadmin would describe them as ACTIVE, and keep them */
+#define FORMAT_LEVEL_DELETING 11u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "base/wait.h"
 #include "client/client_error.h"
 #include "json/json_member.h"
@@ -41,46 +42,92 @@ static bool is_leaving(struct data *d)
 }
 
 /* Until new_until_ms the table may be too new for DescribeTable, which is eventually consistent at AWS. */
-static int wait_for(struct data *d, void (*explain)(const struct data *d), uint64_t new_until_ms)
+static int wait_usable(struct data *d, uint64_t new_until_ms)
 {
 	struct wait w = wait_begin(WAIT_MS_MAX, WAIT_API);
-	uint64_t explain_at = clock_ms() + CREATION_QUIET_MS;
-	bool gone = explain != NULL, was_deleting = false;
 
-	for (;;) {
+	do {
 		data_begin(d);
-		if (data_try(d, "DescribeTable") != 200 && is_missing(d) && clock_ms() < new_until_ms && wait_more(&w))
-			continue;
-		if (d->answer.status != 200)
-			return gone && is_missing(d) ? 0 : data_fail(d);
-		if (!gone && is_usable(d))
+		if (data_try(d, "DescribeTable") != 200 && !(is_missing(d) && clock_ms() < new_until_ms))
+			return data_fail(d);
+		if (d->answer.status == 200 && is_usable(d))
 			return 0;
-		if (gone && was_deleting && is_usable(d)) {
+	} while (wait_more(&w));
+	log_err("%s: still not active after %d s", d->table, WAIT_MS_MAX / 1000);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+int creation_wait(struct data *d)
+{
+	return wait_usable(d, 0);
+}
+
+struct gone_wait {
+	void (*explain)(const struct data *d);
+	char *id;   /* the TableId of the deleted table; empty if the server has none */
+	char *said; /* what the server last said that it waits for */
+	uint64_t explain_at;
+	bool was_leaving;
+};
+
+/* Only ddb says which backup a deletion waits for, and later why that backup is delayed. */
+static void explain_wait(struct data *d, struct gone_wait *g)
+{
+	char *now = schema_text(buf_view(&d->answer.body), "DeletionWaitsFor");
+
+	if (g->said == NULL)
+		g->explain(d);
+	if (now[0] != '\0' && (g->said == NULL || strcmp(now, g->said) != 0))
+		log_info("%s", now);
+	free(g->said);
+	g->said = now;
+}
+
+static bool is_another_table(const struct data *d, const struct gone_wait *g)
+{
+	char *id = schema_text(buf_view(&d->schema.text), "TableId");
+	bool differs = g->id[0] != '\0' && id[0] != '\0' && strcmp(id, g->id) != 0;
+
+	free(id);
+	return differs;
+}
+
+static int wait_gone(struct data *d, struct gone_wait *g)
+{
+	struct wait w = wait_begin(WAIT_MS_MAX, WAIT_API);
+
+	do {
+		data_begin(d);
+		if (data_try(d, "DescribeTable") != 200)
+			return is_missing(d) ? 0 : data_fail(d);
+		if (g->was_leaving && is_usable(d)) {
 			log_err("%s: the table is in use again: it was kept as the last copy of a global table, or "
 			        "created anew; see `ddb events`",
 			        d->table);
 			return DDB_EXIT_NEGATIVE;
 		}
-		was_deleting |= gone && is_leaving(d);
-		if (gone && clock_ms() >= explain_at && read_answer(d)) {
-			explain(d);
-			explain_at = UINT64_MAX;
-		}
-		if (!wait_more(&w)) {
-			log_err("%s: still not %s after %d s", d->table, gone ? "gone" : "active", WAIT_MS_MAX / 1000);
-			return DDB_EXIT_UNAVAILABLE;
-		}
-	}
-}
-
-int creation_wait(struct data *d)
-{
-	return wait_for(d, NULL, 0);
+		g->was_leaving |= is_leaving(d);
+		if (read_answer(d) && is_another_table(d, g))
+			return 0;
+		if (clock_ms() >= g->explain_at && read_answer(d))
+			explain_wait(d, g);
+	} while (wait_more(&w));
+	log_err("%s: still not gone after %d s; the server goes on with the deletion", d->table, WAIT_MS_MAX / 1000);
+	return DDB_EXIT_UNAVAILABLE;
 }
 
 int creation_wait_gone(struct data *d, void (*explain)(const struct data *d))
 {
-	return wait_for(d, explain, 0);
+	struct gone_wait g = { .explain = explain, .explain_at = clock_ms() + CREATION_QUIET_MS };
+	struct bytes table;
+	int code;
+
+	g.id = json_member(buf_view(&d->answer.body), "TableDescription", &table) ? schema_text(table, "TableId")
+	                                                                          : mem_str("");
+	code = wait_gone(d, &g);
+	free(g.id);
+	free(g.said);
+	return code;
 }
 
 int creation_ready(struct data *d)
@@ -112,7 +159,7 @@ int creation_send(struct data *d, bool wait)
 {
 	int code = data_call(d, "CreateTable");
 
-	return code == 0 && wait ? wait_for(d, NULL, clock_ms() + NEW_MS) : code;
+	return code == 0 && wait ? wait_usable(d, clock_ms() + NEW_MS) : code;
 }
 
 /* --- from a schema */

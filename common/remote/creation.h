@@ -4,7 +4,7 @@
 
 #include "remote/data.h"
 
-#define CREATION_QUIET_MS 4000 /* a longer wait for other regions is explained */
+#define CREATION_QUIET_MS 4000 /* a longer wait for other regions or for backups is explained */
 
 struct creation_opts {
 	char *units;                    /* the member ProvisionedThroughput, or NULL */
@@ -23,6 +23,7 @@ int creation_send(struct data *d, bool wait); /* the CreateTable whose body is i
 
 int creation_wait(struct data *d);  /* until DescribeTable says ACTIVE or UPDATING */
 int creation_ready(struct data *d); /* the same, if the answer of a first DescribeTable is in d */
-int creation_wait_gone(struct data *d, void (*explain)(const struct data *d)); /* calls it once, in a long wait */
+/* After the DeleteTable whose response is in d.  Calls explain once, in a long wait. */
+int creation_wait_gone(struct data *d, void (*explain)(const struct data *d));
 
 #endif

@@ -99,8 +99,9 @@ static void describe_backup(struct agent_request *q)
 
 static void create_backup(struct agent_request *q)
 {
-	const struct backup_request wanted = { object_bytes(q->m.body, "BackupName"),
-		                               object_bytes(q->m.body, "Definition"), q->queue == JOB_SYSTEM_BACKUP };
+	const struct backup_request wanted = { .name = object_bytes(q->m.body, "BackupName"),
+		                               .definition = object_bytes(q->m.body, "Definition"),
+		                               .system = q->queue == JOB_SYSTEM_BACKUP };
 	int code;
 
 	if (!item_check(wanted.definition) || wanted.name.n == 0) {
@@ -162,6 +163,9 @@ void agent_backup(struct agent_request *q)
 		agent_defer(q, AGENT_REQUESTS, delete_backup, cancel_job);
 	} else if (q->verb == ADMIN_backup_pending) {
 		q->result = job_works_on(q->g->jobs, JOB_BACKUP, q->m.name) ? RESULT_BACKUP_IN_USE : RESULT_OK;
+		agent_finish(q);
+	} else if (q->verb == ADMIN_backup_wake) {
+		agent_attend_jobs(q->g);
 		agent_finish(q);
 	} else if (q->verb == ADMIN_backup_list) {
 		agent_list(q);

@@ -114,13 +114,15 @@ void agent_resume_jobs(void *agent, const char *kind, const struct records *all)
 /* If the archive has no such record, the job finds that out, and ends what is pending. */
 static void take_over(struct agent *g, struct bytes pending)
 {
-	struct bytes job = object_bytes(pending, "Job");
-	char *name = mem_copy(job.p, job.n), *slash = strchr(name, '/');
+	struct bytes job = object_bytes(pending, "Job"), table = object_bytes(pending, "TableName");
+	char *name = mem_copy(job.p, job.n), *slash = strchr(name, '/'), *of = mem_copy(table.p, table.n);
 	enum job_queue queue = attr_is(pending, "Holds", ITEM_TRUE) ? JOB_BACKUP : JOB_SYSTEM_BACKUP;
 
-	if (slash != NULL && job_state_is_id(slash + 1))
-		agent_start(g, bytes_starts(job, BYTES_LIT(EXPORT_KIND "/")) ? JOB_EXPORT : queue, slash + 1,
-		            object_bytes(pending, "TableName"));
+	if (bytes_is(job, ADMIN_JOB_FINAL))
+		job_enqueue(g->jobs, queue, table, (const char *const[]){ BACKUP_KIND, "--final", "--", of, NULL });
+	else if (slash != NULL && job_state_is_id(slash + 1))
+		agent_start(g, bytes_starts(job, BYTES_LIT(EXPORT_KIND "/")) ? JOB_EXPORT : queue, slash + 1, table);
+	free(of);
 	free(name);
 }
 

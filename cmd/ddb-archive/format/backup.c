@@ -97,6 +97,8 @@ static void build_request(struct item_build *b, const struct backup_request *q, 
 	attr_put_str(b, "Type", q->system ? "SYSTEM" : "USER");
 	attr_put_u64(b, "Created", now_ms);
 	attr_put_u64(b, "Catalogued", 1);
+	if (q->final)
+		attr_put_u64(b, "Final", 1);
 	attr_copy_as(b, q->definition, "Id", "Table");
 	attr_copy(b, q->definition, "TableName");
 	attr_copy_as(b, q->definition, "ItemCount", "Items");
@@ -106,14 +108,15 @@ static void build_request(struct item_build *b, const struct backup_request *q, 
 	free(arn);
 }
 
-/* A system backup does not hold its table: whoever deletes the table has requested it, and waits for it. */
+/* A system backup does not hold its table: whoever has requested it waits for it. */
 int backup_create(struct archive *a, const struct backup_request *q, char id[JOB_STATE_ID_MAX], struct item_build *out)
 {
 	const struct job_notice job = { .kind = BACKUP_KIND,
 		                        .id = id,
 		                        .table = object_bytes(q->definition, "TableName"),
 		                        .table_id = attr_number(q->definition, "Id"),
-		                        .holds = !q->system };
+		                        .holds = !q->system,
+		                        .final = q->final };
 	uint64_t now_ms = clock_wall_us() / 1000;
 	struct item_build b;
 	int code = choose_id(a, now_ms, id);

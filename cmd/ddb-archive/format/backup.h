@@ -15,6 +15,7 @@ struct backup_request {
 	struct bytes name;
 	struct bytes definition; /* the table's, as autoadmin describes it */
 	bool system;             /* it is the final backup of a table that is to be deleted */
+	bool final;              /* the same, and autoadmin has asked for it, not a router below format level 11 */
 };
 
 /*

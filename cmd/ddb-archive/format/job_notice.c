@@ -36,6 +36,7 @@ void job_notice_build(struct item_build *b, const struct job_notice *n)
 	attr_put_str(b, "Job", job);
 	attr_put_u64(b, "Table", n->table_id);
 	attr_put_bool(b, "Holds", n->holds);
+	attr_put_bool(b, "Final", n->final);
 	attr_put_bool(b, "Made", n->made);
 	if (n->failure != NULL)
 		put_failure(b, n->failure);
@@ -87,6 +88,8 @@ int job_notice_begin(const struct archive *a, const struct job_notice *n)
 {
 	enum result r = send_notice(a, admin_job_begin, n);
 
+	if (r == RESULT_CONFLICT) /* another host is making the final backup, or an operator has abandoned it */
+		return DDB_EXIT_NEGATIVE;
 	if (r != RESULT_NO_TABLE)
 		return exit_code_of(a, r);
 	return archive_error(a, DDB_EXIT_NEGATIVE, "table %.*s was deleted before its %s began", BYTES_ARG(n->table),
@@ -99,6 +102,11 @@ void job_notice_end(const struct archive *a, const struct job_notice *n)
 
 	if (r != RESULT_OK)
 		log_info("%s %s: the catalogue has not noted its end yet (%s)", n->kind, n->id, result_info(r)->name);
+}
+
+void job_notice_error(const struct archive *a, const struct job_notice *n)
+{
+	send_notice(a, admin_job_error, n);
 }
 
 void job_notice_host(const struct archive *a, char host[JOB_NOTICE_HOST_BYTES])

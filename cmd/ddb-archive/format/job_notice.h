@@ -14,15 +14,18 @@ struct job_notice {
 	struct bytes table;
 	uint64_t table_id;   /* 0: whichever table has the name */
 	bool holds;          /* the table must not be deleted before the job ends */
+	bool final;          /* it is the final backup of a table that is DELETING */
 	bool made;           /* at the end: a backup has become AVAILABLE */
 	const char *failure; /* at the end: why a backup has failed, which raises an alarm; else NULL */
 };
 
 void job_notice_build(struct item_build *b, const struct job_notice *n); /* the body of a request; replaces b's item */
-/* Call this before the record is written.  DDB_EXIT_NEGATIVE: the table is gone. */
+/* Call this before the record is written.  DDB_EXIT_NEGATIVE: the table is gone, or needs no final backup. */
 int job_notice_begin(const struct archive *a, const struct job_notice *n);
 /* If autoadmin misses this, an agent takes the job over, and says it again. */
 void job_notice_end(const struct archive *a, const struct job_notice *n);
+/* An attempt has failed, and the job will be retried.  `ddb status` shows why, if a deletion waits for the job. */
+void job_notice_error(const struct archive *a, const struct job_notice *n);
 
 #define JOB_NOTICE_HOST_BYTES 17
 void job_notice_host(const struct archive *a, char host[JOB_NOTICE_HOST_BYTES]); /* stands for this host and home */

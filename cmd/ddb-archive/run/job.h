@@ -25,7 +25,7 @@
 
 enum job_queue {
 	JOB_BACKUP,
-	JOB_SYSTEM_BACKUP, /* DeleteTable waits for it */
+	JOB_SYSTEM_BACKUP, /* the deletion of its table waits for it */
 	JOB_EXPORT,
 	JOB_IMPORT,
 	JOB_BULK,

@@ -197,6 +197,8 @@ static bool build_begin(struct autoadmin *a, void *arg, struct catalogue_write *
 	}
 	if (!t->serving || t->t.restoring)
 		return refuse_split(a, b, RESULT_IN_USE, "it is being created");
+	if (t->t.status == TABLE_DELETING)
+		return refuse_split(a, b, RESULT_IN_USE, "it is being deleted");
 	if (t->nparts + count_pending(a, t) >= PARTITIONS_PER_TABLE_MAX)
 		return refuse_split(a, b, RESULT_LIMIT, "it has as many partitions as a table can have");
 	at = s->group != 0  ? partition_index(t, s->group)
@@ -569,8 +571,8 @@ bool splits_may(const struct autoadmin *a, const struct autoadmin_table *t, uint
 {
 	const struct replica_report *s = replicas_newest(a, group);
 
-	return t->serving && !t->deleted && !t->t.restoring && !state_indexes_changing(t) &&
-	       t->nparts < PARTITIONS_PER_TABLE_MAX &&
+	return t->serving && !t->deleted && t->t.status != TABLE_DELETING && !t->t.restoring &&
+	       !state_indexes_changing(t) && t->nparts < PARTITIONS_PER_TABLE_MAX &&
 	       (s == NULL || (replicas_log_member(s) == s->nmembers && s->damage != MSG_DAMAGE_LOST)) &&
 	       split_turns_may_queue(a, t, group, reason);
 }

@@ -4,7 +4,7 @@
 #include "balance/moves.h"
 #include "balance/splits.h"
 #include "nodes/nodes.h"
-#include "tables/jobs.h"
+#include "tables/deletion.h"
 #include "tables/reconcile.h"
 
 #define SETBACKS_MAX 3 /* so often a copy may begin again, and still count as advancing */
@@ -202,7 +202,7 @@ static struct work work_on(const struct autoadmin *a, const struct group_view *g
 		return (struct work){ "the creation of a table", ", or delete the table" };
 	if (t->t.restoring)
 		return (struct work){ "a restore or an import", ", or delete the table" };
-	if (jobs_is_held(a, g->t))
+	if (deletion_is_held(a, g->t))
 		return (struct work){ "a backup or an export",
 			              ", or run `ddb-archive backup --abandon` for the table" };
 	return (struct work){ splits_is_pending(a, g->p->group) ? "a split" : NULL, "" };

@@ -177,6 +177,7 @@ static void free_table(struct autoadmin_table *t)
 	}
 	free(t->part);
 	free(t->follow.refusal);
+	free(t->deletion.error);
 	table_fini(&t->t);
 	index_set_fini(&t->indexes);
 	free(t);

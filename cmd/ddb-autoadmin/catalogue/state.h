@@ -43,6 +43,14 @@ struct autoadmin_table {
 		uint64_t version, at; /* as above */
 	} mirror;                     /* of the settings of auto scaling (scaling/mirror.h) */
 	uint64_t overflow_at;         /* when a peer's shared settings last did not fit beside ours; 0: never */
+	struct {
+		uint64_t retired;  /* the deletion_id for which the relay has asked for a final backup */
+		uint64_t since;    /* when this autoadmin first saw it wait; 0: it does not */
+		uint64_t offer_at; /* the earliest time of the next attempt at the final backup */
+		unsigned attempts;
+		char *error; /* the last one of a job that it waits for; owned, or NULL */
+		uint64_t error_at;
+	} deletion; /* tables/deletion.h */
 };
 
 /* Groups of a deleted table or index that nodes may still have. */

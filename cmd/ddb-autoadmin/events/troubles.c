@@ -140,6 +140,15 @@ void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes sou
 	troubles_set_cause(a, kind, source, text, 0);
 }
 
+const char *troubles_text(const struct autoadmin *a, enum troubles_kind kind)
+{
+	const struct autoadmin_trouble *t = a->troubles->list;
+
+	while (t != NULL && t->kind != kind)
+		t = t->next;
+	return t != NULL ? t->text : NULL;
+}
+
 static bool is_trouble_text(struct bytes v)
 {
 	return v.n <= TROUBLE_TEXT_MAX && bytes_utf8(v) && (v.n == 0 || memchr(v.p, '\0', v.n) == NULL);

@@ -43,6 +43,7 @@ void troubles_set(struct autoadmin *a, enum troubles_kind kind, struct bytes sou
 void troubles_set_cause(struct autoadmin *a, enum troubles_kind kind, struct bytes source, struct bytes text,
                         unsigned cause);
 void troubles_end_others(struct autoadmin *a, enum troubles_kind kind); /* those that were not set at this very time */
+const char *troubles_text(const struct autoadmin *a, enum troubles_kind kind); /* of the oldest; NULL: there is none */
 void troubles_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m,
                       const struct msg_trouble *q);
 /* An event from the catalogue, oldest first.  So a trouble begins once and ends once, whichever autoadmin is active. */

@@ -134,7 +134,7 @@ enum table_status rules_status(const struct global *g)
 
 static bool is_in_use(const struct autoadmin_table *t)
 {
-	return !t->serving || t->t.restoring || state_indexes_changing(t) ||
+	return !t->serving || t->t.restoring || t->t.status == TABLE_DELETING || state_indexes_changing(t) ||
 	       (t->global != NULL && rules_status(t->global) != TABLE_ACTIVE);
 }
 
@@ -338,7 +338,7 @@ static enum result leave(const struct rules_case *c, const struct msg_global_edi
 	return r;
 }
 
-/* READY or LEFT.  Both may be repeated. */
+/* READY, LEFT or RETIRE.  All may be repeated. */
 static enum result step_self(const struct rules_case *c, const struct msg_global_edit *e, struct rules_verdict *v)
 {
 	const struct global_member *self = global_self(&v->global);
@@ -486,6 +486,7 @@ enum result rules_edit(const struct rules_case *c, const struct msg_global_edit 
 		return lose_replica(c, e, v);
 	case MSG_GLOBAL_READY:
 	case MSG_GLOBAL_LEFT:
+	case MSG_GLOBAL_RETIRE:
 		return step_self(c, e, v);
 	case MSG_GLOBAL_RESYNC:
 	case MSG_GLOBAL_SYNCED:

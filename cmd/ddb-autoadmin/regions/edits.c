@@ -11,7 +11,7 @@
 #include "regions/links.h"
 #include "regions/progress.h"
 #include "regions/relays.h"
-#include "tables/jobs.h"
+#include "tables/deletion.h"
 #include "tables/tables.h"
 #include "tables/tables_create.h"
 #include "tables/tables_delete.h"
@@ -204,7 +204,7 @@ static void record_events(struct autoadmin *a, const struct edit *e, const struc
 			"newer ones are deleted: %.*s",
 			BYTES_ARG(e->name), BYTES_ARG(e->verdict.misfits));
 	if (!global_is(g) && old != NULL && global_is_closed(old) && e->verdict.effect == RULES_UPDATE &&
-	    e->m.action != MSG_GLOBAL_LEFT)
+	    e->m.action != MSG_GLOBAL_LEFT && e->m.action != MSG_GLOBAL_RETIRE)
 		events_say(a, "region", NULL,
 		           "table %.*s: this replica is not deleted, because it may be the last copy of its items",
 		           BYTES_ARG(e->name));
@@ -249,7 +249,9 @@ static enum result write_effect(struct autoadmin *a, struct edit *e, const struc
 		progress_delete(a, w, t->t.id);
 	if (v->effect == RULES_UPDATE)
 		return tables_update_build(a, w, t, item_build_view(&v->item), &e->updating, &v->why);
-	hold = jobs_hold_on(a, t);
+	if (e->m.action == MSG_GLOBAL_RETIRE)
+		state_table(a, e->name)->deletion.retired = deletion_id(t);
+	hold = deletion_hold_on(a, t);
 	if (hold != NULL) {
 		buf_str(&v->why, hold);
 		free(hold);

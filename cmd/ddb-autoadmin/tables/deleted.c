@@ -26,9 +26,10 @@ bool deleted_is_kept(struct autoadmin *a, const struct autoadmin_table *t)
 
 void deleted_put(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_table *t, struct table *rest)
 {
-	static const char *const kept[] = { "Id",          "Schema",          TABLE_STATUS,           "TableArn",
-		                            TABLE_BILLING, "KeySchema",       "AttributeDefinitions", "Splits",
-		                            "Tags",        TABLE_STREAM_TAGS, TABLE_POLICY_ATTRIBUTE };
+	static const char *const kept[] = {
+		"Id",     "Schema", "TableArn",        TABLE_BILLING,         "KeySchema", "AttributeDefinitions",
+		"Splits", "Tags",   TABLE_STREAM_TAGS, TABLE_POLICY_ATTRIBUTE
+	};
 	struct item_build *b = &a->build;
 	struct buf partitions = { 0 };
 	char name[32];
@@ -39,6 +40,7 @@ void deleted_put(struct autoadmin *a, struct catalogue_write *w, const struct au
 	item_build_item(b);
 	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
 		attr_copy(b, t->t.definition, kept[i]);
+	table_put_status(b, t->t.status == TABLE_DELETING ? TABLE_ACTIVE : t->t.status);
 	attr_put_str(b, "TableName", name);
 	attr_put_s(b, "DeletedTable", t->t.name);
 	attr_put_u64(b, "Version", a->changes->next.version);

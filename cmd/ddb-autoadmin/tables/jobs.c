@@ -10,6 +10,8 @@
 #include "env/reply.h"
 #include "events/events.h"
 #include "events/troubles.h"
+#include "tables/deletion.h"
+#include "tables/tables_update.h"
 
 #define PK "job"
 #define REMOVALS_MAX (CHANGES_OPS_MAX - 1) /* in one write */
@@ -20,6 +22,7 @@ struct autoadmin_job {
 	struct bytes name, table, failure;
 	struct bytes host; /* only of a restore or an import */
 	uint64_t holds;    /* the id of the table that must stay; 0: none */
+	uint64_t final;    /* of a final backup: the deletion_id; else 0 */
 	uint64_t heard_at, done, total;
 	bool works;        /* it has had its turn, and waits for nothing */
 	uint64_t activity; /* that of all jobs, when it last waited */
@@ -82,6 +85,7 @@ bool jobs_load(struct autoadmin *a, struct bytes row)
 	j->failure = attr_string(j->row, "failure");
 	j->host = attr_string(j->row, "host");
 	j->holds = attr_number(row, "holds");
+	j->final = attr_number(row, "final");
 	j->heard_at = a->now;
 	forget_job(a, find_job(a, j->name));
 	HASH_ADD_KEYPTR(hh, a->jobs->by_name, j->name.p, j->name.n, j);
@@ -106,6 +110,27 @@ static const struct autoadmin_job *find_holder(const struct autoadmin *a, const 
 bool jobs_is_held(const struct autoadmin *a, const struct autoadmin_table *t)
 {
 	return find_holder(a, t) != NULL;
+}
+
+struct bytes jobs_holder(const struct autoadmin *a, const struct autoadmin_table *t)
+{
+	const struct autoadmin_job *j = find_holder(a, t);
+
+	return j != NULL ? j->name : BYTES_NONE;
+}
+
+static bool is_final_backup_of(const struct autoadmin_job *j, const struct autoadmin_table *t)
+{
+	return j->final != 0 && t != NULL && j->final == deletion_id(t) && bytes_eq(j->table, t->t.name);
+}
+
+bool jobs_has_final_backup(const struct autoadmin *a, const struct autoadmin_table *t)
+{
+	const struct autoadmin_job *j = a->jobs->by_name;
+
+	while (j != NULL && !is_final_backup_of(j, t))
+		j = j->hh.next;
+	return j != NULL;
 }
 
 char *jobs_hold_on(const struct autoadmin *a, const struct autoadmin_table *t)
@@ -161,6 +186,7 @@ static void report_troubles(struct autoadmin *a)
 	}
 	set_trouble(a, "failed backups", failed != NULL ? describe_failures(failed, failures) : NULL);
 	set_trouble(a, "unattended jobs", orphan != NULL ? describe_orphan(orphan) : NULL);
+	deletion_report(a);
 	a->jobs->report_at = a->now + TROUBLE_TELL_MS;
 }
 
@@ -177,10 +203,11 @@ struct job_change {
 	uint64_t conn, rid;
 	struct bytes table, body; /* of the request; owned */
 	bool (*build)(struct autoadmin *a, void *arg, struct catalogue_write *w);
-	struct buf row;     /* that the write puts, if any */
-	struct buf removed; /* the names of the rows that it deletes */
-	bool repeats;       /* it is built again until nothing is left to write */
-	uint64_t count;     /* of the rows that all its writes delete */
+	struct buf row;                 /* that the write puts, if any */
+	struct buf removed;             /* the names of the rows that it deletes */
+	struct tables_updating settled; /* the definition that it puts, if it settles a final backup */
+	bool repeats;                   /* it is built again until nothing is left to write */
+	uint64_t count;                 /* of the rows that all its writes delete */
 };
 
 /* Returns false, for build functions. */
@@ -195,6 +222,7 @@ static bool answer(struct autoadmin *a, struct job_change *c, enum result r)
 	free((void *)c->body.p);
 	buf_fini(&c->row);
 	buf_fini(&c->removed);
+	tables_update_fini(&c->settled);
 	free(c);
 	return false;
 }
@@ -205,6 +233,8 @@ static void put_row(struct autoadmin *a, struct job_change *c, struct catalogue_
 
 	attr_put_s(b, "table", j->table);
 	attr_put_u64(b, "holds", j->holds);
+	if (j->final != 0)
+		attr_put_u64(b, "final", j->final);
 	if (j->failure.n > 0)
 		attr_put_s(b, "failure", j->failure);
 	if (j->host.n > 0)
@@ -251,6 +281,11 @@ static bool build_begin(struct autoadmin *a, void *arg, struct catalogue_write *
 		return answer(a, c, RESULT_OK);
 	if (HASH_COUNT(a->jobs->by_name) >= JOBS_MAX)
 		return answer(a, c, RESULT_LIMIT);
+	if (attr_is(c->body, "Final", ITEM_TRUE)) {
+		if (!deletion_may_begin_backup(a, t))
+			return answer(a, c, RESULT_CONFLICT);
+		j.final = deletion_id(t);
+	}
 	j.holds = attr_is(c->body, "Holds", ITEM_TRUE) ? t->t.id : 0;
 	put_row(a, c, w, &j);
 	return true;
@@ -298,6 +333,24 @@ static bool build_claim(struct autoadmin *a, void *arg, struct catalogue_write *
 	return true;
 }
 
+/* One write ends the job and frees the table, so a failover neither loses the backup nor repeats it. */
+static void end_final_backup(struct autoadmin *a, struct job_change *c, struct catalogue_write *w,
+                             const struct autoadmin_job *j)
+{
+	struct autoadmin_table *t = state_table(a, j->table);
+
+	remove_row(a, c, w, j);
+	if (!is_final_backup_of(j, t))
+		return;
+	if (attr_is(c->body, "Made", ITEM_TRUE)) {
+		remove_rows(a, c, w, j->table, true);
+		deletion_put_settled(a, w, t, &c->settled.new);
+	} else {
+		deletion_note_error(a, t, attr_string(c->body, "Failure"));
+		deletion_delay_backup(a, t);
+	}
+}
+
 /* A table keeps only its last failure.  A job without a row was deleted or abandoned, so it may fail unnoticed. */
 static bool build_end(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
@@ -309,6 +362,10 @@ static bool build_end(struct autoadmin *a, void *arg, struct catalogue_write *w)
 		return answer(a, c, RESULT_INVALID);
 	if (j == NULL || (j->failure.n > 0 && failure.n > 0))
 		return answer(a, c, RESULT_OK);
+	if (j->final != 0) {
+		end_final_backup(a, c, w, j);
+		return true;
+	}
 	if (j->failure.n == 0 && (failure.n > 0 || attr_is(c->body, "Made", ITEM_TRUE)))
 		remove_rows(a, c, w, j->table, true);
 	if (failure.n > 0)
@@ -321,8 +378,14 @@ static bool build_end(struct autoadmin *a, void *arg, struct catalogue_write *w)
 static bool build_abandon(struct autoadmin *a, void *arg, struct catalogue_write *w)
 {
 	struct job_change *c = arg;
+	const struct autoadmin_table *t = state_table(a, c->table);
 
 	c->repeats = true;
+	if (t != NULL && deletion_needs_backup(a, t)) {
+		deletion_put_settled(a, w, t, &c->settled.new);
+		c->count += !jobs_has_final_backup(a, t); /* else its row is counted */
+		return true;
+	}
 	if (c->table.n > 0 && remove_rows(a, c, w, c->table, false) > 0)
 		return true;
 	if (c->count > 0)
@@ -339,10 +402,22 @@ static bool build_acknowledge(struct autoadmin *a, void *arg, struct catalogue_w
 	return remove_rows(a, c, w, c->table, true) > 0 || answer(a, c, RESULT_OK);
 }
 
+/* A table that is DELETING may have waited for this job alone. */
+static void forget_removed(struct autoadmin *a, struct autoadmin_job *j)
+{
+	struct autoadmin_table *t = j != NULL ? state_table(a, j->table) : NULL;
+
+	if (t != NULL && t->t.status == TABLE_DELETING)
+		state_mark_due(a, t);
+	forget_job(a, j);
+}
+
 static void apply_write(struct autoadmin *a, struct job_change *c)
 {
+	if (c->settled.new.id != 0)
+		tables_update_done(a, state_table(a, c->settled.new.name), &c->settled);
 	for (struct cur names = cur_of(buf_view(&c->removed)); !cur_done(&names);)
-		forget_job(a, find_job(a, cur_lenbytes(&names)));
+		forget_removed(a, find_job(a, cur_lenbytes(&names)));
 	if (c->row.n > 0 && jobs_load(a, buf_view(&c->row))) {
 		const struct autoadmin_job *j = find_job(a, attr_string(buf_view(&c->row), "sk"));
 
@@ -353,6 +428,8 @@ static void apply_write(struct autoadmin *a, struct job_change *c)
 	buf_clear(&c->removed);
 	buf_clear(&c->row);
 	a->jobs->activity += c->count;
+	if (attr_is(c->body, "Made", ITEM_TRUE))
+		a->jobs->moved_at = a->now;
 	report_troubles(a);
 }
 
@@ -423,7 +500,10 @@ void jobs_progress_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 	struct bytes body = m->body;
 	struct autoadmin_job *j = find_job(a, attr_string(body, "Job"));
 
-	a->jobs->activity += attr_is(body, "Moved", ITEM_TRUE);
+	if (attr_is(body, "Moved", ITEM_TRUE)) {
+		a->jobs->activity++;
+		a->jobs->moved_at = a->now;
+	}
 	if (j != NULL) {
 		j->heard_at = a->now;
 		j->done = attr_number(body, "Done");
@@ -433,6 +513,16 @@ void jobs_progress_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 		j->works = !attr_is(body, "Waits", ITEM_TRUE);
 	}
 	reply_ok(a, conn, rid, BYTES_NONE);
+}
+
+void jobs_error_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	const struct autoadmin_job *j = find_job(a, attr_string(m->body, "Job"));
+	struct bytes why = attr_string(m->body, "Failure");
+
+	if (why.n <= ADMIN_JOB_FAILURE_MAX)
+		deletion_note_error(a, state_table(a, j != NULL ? j->table : m->name), why);
+	reply_result(a, conn, rid, why.n <= ADMIN_JOB_FAILURE_MAX ? RESULT_OK : RESULT_INVALID, NULL);
 }
 
 void jobs_describe_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
@@ -471,6 +561,8 @@ void jobs_poll_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const s
 		item_build_close(&a->build);
 		buf_lenbytes(&list, item_build_view(&a->build));
 	}
+	a->jobs->polled_at = a->now;
+	deletion_offer_backups(a, &list);
 	reply_ok(a, conn, rid, buf_view(&list));
 	buf_fini(&list);
 }

@@ -17,9 +17,11 @@
 #include "events/events.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
+#include "tables/deletion.h"
 #include "tables/ledger_table.h"
 #include "tables/retention.h"
 #include "tables/tables_create.h"
+#include "tables/tables_delete.h"
 #include "tables/tables_index.h"
 #include "tables/tables_stream.h"
 #include "tables/tables_update.h"
@@ -226,6 +228,10 @@ static void advance_table(struct autoadmin *a, struct autoadmin_table *t, unsign
 		if (tables_stream_is_due(t->t.definition) || (t->told && tables_stream_is_enabling(t->t.definition)))
 			advance_stream(a, t);
 		ledger_table_follow_level(a, t);
+	}
+	if (t->t.status == TABLE_DELETING && a->now >= t->stepped_at + STEP_EVERY_MS && !deletion_is_held(a, t)) {
+		t->stepped_at = a->now;
+		tables_delete(a, t);
 	}
 	if (up && t->t.status == TABLE_CREATING) {
 		if (a->now >= t->stepped_at + STEP_EVERY_MS) {

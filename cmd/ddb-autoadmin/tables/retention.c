@@ -19,7 +19,7 @@ static bool is_retained(const struct autoadmin *a, const struct autoadmin_table 
 static void expire_table(struct autoadmin *a, struct autoadmin_table *t)
 {
 	t->stepped_at = a->now;
-	tables_delete(a, t->t.name);
+	tables_delete(a, t);
 }
 
 static void expire_early(struct autoadmin *a, struct autoadmin_table *t, const char *why)

@@ -9,6 +9,7 @@
 #include "events/troubles.h"
 #include "global/overrides.h"
 #include "global/rules.h"
+#include "tables/deletion.h"
 #include "tables/jobs.h"
 #include "tables/tables_index.h"
 #include "tables/tables_stream.h"
@@ -54,6 +55,8 @@ enum table_status tables_status(const struct autoadmin_table *t)
 {
 	enum table_status of_members = t->global != NULL ? rules_status(t->global) : TABLE_ACTIVE;
 
+	if (t->t.status == TABLE_DELETING)
+		return TABLE_DELETING;
 	if (!t->serving || t->t.restoring)
 		return TABLE_CREATING;
 	return of_members == TABLE_ACTIVE && state_indexes_changing(t) ? TABLE_UPDATING : of_members;
@@ -87,7 +90,7 @@ void tables_describe_request(struct autoadmin *a, uint64_t conn, uint64_t rid, c
 		return;
 	}
 	tables_describe(a, t, described_status(t), &a->build);
-	hold = jobs_hold_on(a, t);
+	hold = deletion_hold_on(a, t);
 	reply_admin(a, conn, rid, RESULT_OK, hold, item_build_view(&a->build), hold != NULL);
 	free(hold);
 }

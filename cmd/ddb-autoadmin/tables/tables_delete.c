@@ -13,9 +13,10 @@
 #include "events/failures.h"
 #include "global/rules.h"
 #include "tables/deleted.h"
-#include "tables/jobs.h"
+#include "tables/deletion.h"
 #include "tables/tables.h"
 #include "tables/tables_drop.h"
+#include "tables/tables_update.h"
 
 struct deleting {
 	uint64_t conn, rid;
@@ -24,6 +25,7 @@ struct deleting {
 	bool failed;       /* ddb-archive could not restore it */
 	char *by;
 	struct tables_deleting built;
+	struct tables_updating begun; /* instead of built, if the table only becomes DELETING */
 };
 
 void tables_delete_fini(struct tables_deleting *d)
@@ -69,6 +71,7 @@ void tables_delete_done(struct autoadmin *a, struct autoadmin_table *t, struct t
 		a,
 		&(struct event){
 			.kind = "table", .of = EVENTS_OF_TABLES, .table = t->t.name, .before = "deleted: ", .by = by });
+	deletion_end_report(a, t);
 	tables_describe(a, t, TABLE_DELETING, &a->build);
 	answer = bytes_copy(item_build_view(&a->build));
 	if (d->rest.id != 0)
@@ -102,9 +105,17 @@ void tables_delete_done(struct autoadmin *a, struct autoadmin_table *t, struct t
 static void free_deleting(struct deleting *d)
 {
 	tables_delete_fini(&d->built);
+	tables_update_fini(&d->begun);
 	free((void *)d->name.p);
 	free(d->by);
 	free(d);
+}
+
+/* The response waits a moment, until the partitions reject writes and memds has the new status. */
+static void answer_deleting(struct autoadmin *a, const struct deleting *d, const struct autoadmin_table *t)
+{
+	tables_describe(a, t, TABLE_DELETING, &a->build);
+	await_table(a, d->conn, d->rid, item_build_view(&a->build), t);
 }
 
 static bool build_delete(struct autoadmin *a, void *arg, struct catalogue_write *w)
@@ -119,7 +130,12 @@ static bool build_delete(struct autoadmin *a, void *arg, struct catalogue_write 
 		reply_result(a, d->conn, d->rid, RESULT_IN_USE, RULES_IN_USE);
 	} else if (!d->failed && attr_is(t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE)) {
 		reply_result(a, d->conn, d->rid, RESULT_INVALID, STATE_PROTECTED);
-	} else if (!d->failed && (hold = jobs_hold_on(a, t)) != NULL) {
+	} else if (t->t.status == TABLE_DELETING && deletion_is_held(a, t)) {
+		answer_deleting(a, d, t);
+	} else if (t->t.status != TABLE_DELETING && !d->failed && deletion_must_wait(a, t)) {
+		deletion_put_begun(a, w, t, &d->begun.new);
+		return true;
+	} else if (!d->failed && (hold = deletion_hold_on(a, t)) != NULL) {
 		reply_admin(a, d->conn, d->rid, RESULT_IN_USE, hold, BYTES_NONE, true);
 	} else {
 		tables_delete_build(a, w, t, &d->built);
@@ -135,10 +151,19 @@ static void on_deleted(struct autoadmin *a, void *arg, enum result r)
 	struct deleting *d = arg;
 	struct autoadmin_table *t = state_table(a, d->name);
 
-	if (r != RESULT_OK || t == NULL)
+	if (r != RESULT_OK || t == NULL) {
 		reply_result(a, d->conn, d->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
-	else
+	} else if (d->begun.new.id != 0) {
+		events_add(a, &(struct event){ .kind = "table",
+		                               .of = EVENTS_OF_TABLES,
+		                               .table = d->name,
+		                               .before = "to be deleted after its backups: ",
+		                               .by = d->by });
+		tables_update_done(a, t, &d->begun);
+		answer_deleting(a, d, t);
+	} else {
 		tables_delete_done(a, t, &d->built, d->conn, d->rid, d->by);
+	}
 	free_deleting(d);
 }
 
@@ -189,8 +214,8 @@ void tables_delete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 		tables_not_found(a, conn, rid, name);
 		return;
 	}
-	if (t != NULL && tables_status(t) != TABLE_ACTIVE && !(t->serving && (failed || is_restored(t))) &&
-	    !is_stuck(a, t)) {
+	if (t != NULL && tables_status(t) != TABLE_ACTIVE && t->t.status != TABLE_DELETING &&
+	    !(t->serving && (failed || is_restored(t))) && !is_stuck(a, t)) {
 		text = mem_fmt("Attempt to change a resource which is still in use: Table is being %s: %.*s",
 		               tables_status(t) == TABLE_CREATING ? "created" : "updated", BYTES_ARG(name));
 		reply_result(a, conn, rid, RESULT_IN_USE, text);
@@ -215,7 +240,7 @@ void tables_delete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, con
 	}
 }
 
-void tables_delete(struct autoadmin *a, struct bytes name)
+void tables_delete(struct autoadmin *a, const struct autoadmin_table *t)
 {
-	tables_delete_request(a, 0, 0, &(struct msg_admin){ .name = name });
+	tables_delete_request(a, 0, 0, &(struct msg_admin){ .name = t->t.name, .table = t->t.id });
 }

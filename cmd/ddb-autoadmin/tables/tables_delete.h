@@ -1,4 +1,7 @@
-/* tables_delete: DeleteTable.  One write removes the table and the hidden tables of its indexes. */
+/*
+ * tables_delete: DeleteTable.  One write removes the table and the hidden tables of its indexes.  A table that has to
+ * wait for ddb-archive becomes DELETING first (deletion.h).
+ */
 #ifndef AUTOADMIN_TABLES_DELETE_H
 #define AUTOADMIN_TABLES_DELETE_H
 
@@ -11,7 +14,7 @@ struct tables_deleting {
 };
 
 void tables_delete_request(struct autoadmin *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-void tables_delete(struct autoadmin *a, struct bytes name); /* by autoadmin itself */
+void tables_delete(struct autoadmin *a, const struct autoadmin_table *t); /* by autoadmin itself */
 
 /* The two steps, for changes that other modules queue.  They check nothing.  The second frees t, and answers conn. */
 void tables_delete_build(struct autoadmin *a, struct catalogue_write *w, const struct autoadmin_table *t,

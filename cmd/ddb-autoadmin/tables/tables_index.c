@@ -210,7 +210,7 @@ void tables_index_for_groups(struct autoadmin *a, const struct autoadmin_table *
 	tables_stream_for_groups(t->t.definition, b);
 	if (t->global != NULL)
 		attr_put_u64(b, "Region", global_region_id(t->global->region));
-	if (t->global != NULL && global_is_closed(t->global))
+	if (t->t.status == TABLE_DELETING || (t->global != NULL && global_is_closed(t->global)))
 		attr_put_bool(b, "Fenced", true);
 	for (int which = LOCAL; which <= last; which++) {
 		attr_put_open(b, lists[which], ITEM_L);

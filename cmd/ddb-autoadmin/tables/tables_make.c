@@ -12,6 +12,7 @@
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
 #include "plan/placement.h"
+#include "tables/deletion.h"
 #include "tables/tables_index.h"
 #include "tables/tables_stream.h"
 
@@ -35,8 +36,10 @@ static void table_uuid(char out[40], const uint8_t cluster[16], uint64_t id)
 /* The router's definition with what only the catalogue knows added. */
 static bool complete_definition(struct autoadmin *a, struct bytes asked, struct bytes name, struct table *out)
 {
-	static const char *const given[] = { "Id",      "Version",          "Schema", TABLE_STATUS,         "TableArn",
-		                             "TableId", "CreationDateTime", "Splits", TABLE_STREAM_ENABLING };
+	static const char *const given[] = {
+		"Id",      "Version",          "Schema", TABLE_STATUS,          "TableArn",
+		"TableId", "CreationDateTime", "Splits", TABLE_STREAM_ENABLING, DELETION_SETTLED
+	};
 	struct item_build *b = &a->build;
 	struct buf arn = { 0 };
 	char text[40];

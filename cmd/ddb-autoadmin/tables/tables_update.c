@@ -15,6 +15,7 @@
 #include "events/events.h"
 #include "global/rules.h"
 #include "plan/quotas.h"
+#include "tables/deletion.h"
 #include "tables/tables.h"
 #include "tables/tables_drop.h"
 #include "tables/tables_index.h"
@@ -57,7 +58,7 @@ static bool is_fixed(struct bytes name)
 	static const char *const fixed[] = { "Id",        "Schema",         "TableName",        TABLE_STATUS,
 		                             "TableArn",  "TableId",        "CreationDateTime", "KeySchema",
 		                             "ItemCount", "TableSizeBytes", "NextIndex",        "IndexVersion",
-		                             "Splits",    "Streams" };
+		                             "Splits",    "Streams",        DELETION_SETTLED };
 
 	return bytes_among(name, fixed, ARRAY_LEN(fixed));
 }
@@ -233,6 +234,11 @@ static enum result stamp_change(struct autoadmin *a, const struct autoadmin_tabl
 static enum result check_update(struct autoadmin *a, const struct autoadmin_table *t, struct updating *u,
                                 struct buf *why)
 {
+	if (t->t.status == TABLE_DELETING && u->conn != 0) {
+		buf_fmt(why, "Attempt to change a resource which is still in use: Table is being deleted: %.*s",
+		        BYTES_ARG(u->name));
+		return RESULT_IN_USE;
+	}
 	/* Only ddb-archive changes a table that is being restored, and only to end the restore. */
 	if (!t->serving || (t->t.restoring && !attr_is(u->change, "Restore", ITEM_NULL))) {
 		buf_fmt(why, "Attempt to change a resource which is still in use: Table is being created: %.*s",

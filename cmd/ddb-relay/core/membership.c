@@ -4,6 +4,8 @@
 #include "core/replication.h"
 #include "data/attr.h"
 
+#define HELD_MS 200 /* between attempts to leave while a backup holds the table */
+
 /* The earliest saved watermark in all regions; 0 while one of them has other members. */
 static uint64_t horizon_of(const struct replication *r)
 {
@@ -55,9 +57,18 @@ static void on_moved(void *arg, const struct msg_global_told *told)
 	struct membership *m = arg;
 	struct replication *r = m->replication;
 
-	/* After a success the state changes, or the table goes, and nothing is repeated. */
-	retry_refused(&m->retry, sink_now(&r->sink), "cannot change the state of the replica in", r->global.region,
-	              told);
+	/* autoadmin itself reports a backup that is stuck. */
+	if (told->result == RESULT_IN_USE && global_is_closed(&r->global)) {
+		retry_clear(&m->retry);
+		m->retry.at = sink_now(&r->sink) + HELD_MS;
+	} else if (told->result == RESULT_NOT_SUPPORTED && m->state == GLOBAL_DELETING) {
+		retry_fail(&m->retry, sink_now(&r->sink),
+		           "the replica needs a final backup, so it is not deleted until the active autoadmin is "
+		           "upgraded");
+	} else { /* after a success the state changes, or the table goes, and nothing is repeated */
+		retry_refused(&m->retry, sink_now(&r->sink), "cannot change the state of the replica in",
+		              r->global.region, told);
+	}
 	if (replication_take_state(r, told))
 		retry_clear(&m->retry);
 }
@@ -180,8 +191,8 @@ static bool may_delete(const struct membership *m)
 
 /*
  * The first round finds the time of the last write: a group answers it only once it is closed, and without locks.  The
- * second moves all groups beyond that time, so that watermarks follow.  For a DROPPED replica the router has seen to
- * the backups.
+ * second moves all groups beyond that time, so that watermarks follow.  An autoadmin before version 11 would delete a
+ * removed replica without its final backup, so that case has an action which such an autoadmin rejects.
  */
 static void leave(struct membership *m)
 {
@@ -195,8 +206,8 @@ static void leave(struct membership *m)
 	}
 	if (m->state != GLOBAL_DETACHING && !may_delete(m))
 		return;
-	if (m->state != GLOBAL_DELETING || final_backup_step(&m->backup))
-		move_on(m, MSG_GLOBAL_LEFT);
+	move_on(m, m->state == GLOBAL_DELETING && m->replication->sink.table.recovery ? MSG_GLOBAL_RETIRE
+	                                                                              : MSG_GLOBAL_LEFT);
 }
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
@@ -205,13 +216,11 @@ void membership_init(struct membership *m, struct replication *r)
 {
 	*m = (struct membership){ .replication = r, .state = GLOBAL_GONE, .ask = { .done = on_moved, .arg = m } };
 	round_init(&m->round, &r->sink);
-	final_backup_init(&m->backup, &r->sink);
 }
 
 void membership_fini(struct membership *m)
 {
 	round_fini(&m->round);
-	final_backup_fini(&m->backup);
 	ask_cancel(&m->ask);
 	retry_clear(&m->retry);
 }
@@ -251,7 +260,5 @@ const char *membership_trouble(const struct membership *m)
 	uint64_t now = sink_now(&m->replication->sink);
 	const char *why = retry_trouble(&m->round.retry, now);
 
-	if (why == NULL)
-		why = retry_trouble(&m->backup.retry, now);
 	return why != NULL ? why : retry_trouble(&m->retry, now);
 }

@@ -5,7 +5,6 @@
 #ifndef RELAY_CORE_MEMBERSHIP_H
 #define RELAY_CORE_MEMBERSHIP_H
 
-#include "core/final_backup.h"
 #include "data/global.h"
 #include "links/round.h"
 
@@ -20,7 +19,6 @@ struct membership {
 	uint64_t round_at;                /* of the next one for the horizon */
 	uint64_t horizon;                 /* for the groups */
 	uint64_t candidate, confirmed_by; /* the next one, which holds when all watermarks are beyond the second time */
-	struct final_backup backup;
 	struct ask ask;
 	struct retry retry;
 };

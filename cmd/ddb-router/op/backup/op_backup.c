@@ -162,6 +162,10 @@ static void create_backup(struct api_req *q, enum result result, const struct ms
 
 	if (!op_recovery_table(q, name, creating ? RESULT_NO_TABLE : result, m))
 		return;
+	if (table_status_of(m->body) == TABLE_DELETING) {
+		api_refuse(q, RESULT_TABLE_IN_USE, "Table is being deleted: %.*s", BYTES_ARG(name));
+		return;
+	}
 	item_build_reset(b);
 	item_build_item(b);
 	attr_put_s(b, "BackupName", q->m[API_BACKUP_NAME].s);

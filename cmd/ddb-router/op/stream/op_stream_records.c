@@ -304,9 +304,10 @@ static void read_shard(struct api_req *q)
 		op_stream_queue_enter(&x->permit, q, build_page);
 }
 
+/* The stream of a table that is DELETING stays readable, as it does after the deletion. */
 static bool has_stream(struct reading *x, const struct route_table *t)
 {
-	return route_serves(t) &&
+	return (route_serves(t) || t->table.status == TABLE_DELETING) &&
 	       op_stream_find(t->table.definition, x->arn.label_ms, clock_wall_us() / 1000, &x->stream);
 }
 

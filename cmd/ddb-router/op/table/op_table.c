@@ -126,10 +126,25 @@ static void answer_from_map(struct api_req *q, enum result result, const struct 
 	api_end(q);
 }
 
+/* DynamoDB has no such member. */
+static void answer_waiting(struct api_req *q, const struct msg_admin_done *m)
+{
+	struct json_write *w = api_begin(q);
+
+	json_write_name(w, "Table");
+	op_table_write(w, m->body, (struct op_table_view){ .scope = api_arn_own(q) });
+	json_put_string(w, "DeletionWaitsFor", m->text);
+	api_end(q);
+}
+
 static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (!op_table_definition_ok(q, result, m))
 		return;
+	if (table_status_of(m->body) == TABLE_DELETING && m->more) {
+		answer_waiting(q, m);
+		return;
+	}
 	if (table_status_of(m->body) != TABLE_ACTIVE) {
 		answer_table(q, m->body, (struct op_table_view){ .status = NULL });
 		return;

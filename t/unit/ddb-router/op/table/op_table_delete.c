@@ -2,6 +2,7 @@
 #include <limits.h>
 
 #include "op_table_admin.h"
+#include "proto/format_level.h"
 
 #define TAB "{\"TableName\":\"tab\"}"
 #define ID ARN "/backup/01700000000123-0a0b0c0d"
@@ -11,6 +12,7 @@ static void begin(struct fixture *f, bool recovery)
 {
 	make(f, "{\"TableName\":\"tab\",\"AttributeDefinitions\":[{\"AttributeName\":\"pk\",\"AttributeType\":\"S\"}],"
 	        "\"KeySchema\":[{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"}],\"BillingMode\":\"PAY_PER_REQUEST\"}");
+	cluster.file.level = FORMAT_LEVEL_DELETING - 1;
 	if (recovery)
 		alter("{\"Recovery\":{\"Enabled\":true,\"Days\":35,\"Since\":1}}");
 	agent_says("backup-pending", RESULT_OK, "");
@@ -155,7 +157,27 @@ TEST(a_backup_that_takes_too_long_is_given_up_and_the_table_stays)
 	end(&f);
 }
 
-CHECK_MAIN(X(a_table_is_in_the_cache_from_its_creation_to_its_deletion)
+/* This autoadmin never removes the table. */
+TEST(from_the_format_level_on_the_response_does_not_depend_on_the_archive)
+{
+	struct fixture f;
+	struct http_req req;
+
+	begin(&f, true);
+	cluster.file.level = FORMAT_LEVEL_DELETING;
+	agent_says("backup-wake", RESULT_UNAVAILABLE, "");
+	ask(&f, &req, "DeleteTable", TAB);
+	wait_for(&f, &req, UINT_MAX);
+	CHECK(req.status == 200 && strstr(body_of(&req), "\"TableStatus\":\"DELETING\"") != NULL);
+	CHECK(asked("backup-wake")->asked == 1 && asked("backup-create")->asked == 0);
+	CHECK(route_cached(&f.r, BYTES_LIT("tab")) == NULL);
+	done(&req);
+	uv_run(&f.loop, UV_RUN_NOWAIT);
+	end(&f);
+}
+
+CHECK_MAIN(X(from_the_format_level_on_the_response_does_not_depend_on_the_archive)
+           X(a_table_is_in_the_cache_from_its_creation_to_its_deletion)
            X(the_final_backup_waits_for_the_jobs_that_the_catalogue_has)
            X(beside_an_earlier_version_the_agent_must_say_that_no_backup_is_pending)
            X(a_table_without_recovery_just_goes) X(a_table_with_recovery_goes_when_its_backup_is_complete)
