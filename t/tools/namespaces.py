@@ -222,6 +222,7 @@ def many_tables(o):
 def deletions(o):
     o.ok("DeleteBackup", BackupArn=o.backup)
     o.ok("DeleteTable", TableName=LONG)
+    until(lambda: "Table" not in o.send("DescribeTable", TableName=LONG))
     assert [b["BackupName"] for b in o.ok("ListBackups", BackupType="ALL")["BackupSummaries"]] == [f"{LONG}$DeletedTableBackup"]
 
 

@@ -17,6 +17,17 @@ export async function fails(op, input, wanted) {
 
 export const like = (wanted, got) => assert.equal(difference(wanted, got), null, JSON.stringify(got));
 
+// Returns when a deleted table is no longer DELETING.
+export async function gone(TableName) {
+  for (;;) {
+    const { out, error } = await send({ op: "DescribeTable", in: { TableName } });
+    if (error?.name === "ResourceNotFoundException")
+      return;
+    assert.equal(out?.Table.TableStatus, "DELETING", error?.message);
+    await new Promise((resolve) => setTimeout(resolve, 20));
+  }
+}
+
 // The description of the table, once it is ACTIVE.
 export async function settled(TableName) {
   for (;;) {

@@ -1,7 +1,7 @@
 // Point-in-time recovery, and restores to a time.  API reference, of UpdateContinuousBackups, DescribeContinuousBackups
 // and RestoreTableToPointInTime; developer guide, point-in-time recovery.
 import assert from "node:assert/strict";
-import { fails, like, ok, settled } from "../../flows.mjs";
+import { fails, gone, like, ok, settled } from "../../flows.mjs";
 import { N, OPV, S, keys, ve } from "../../tables.mjs";
 import { constraint, lengthAtLeast, notNull } from "../../words.mjs";
 
@@ -79,6 +79,7 @@ const flows = [
     await enabled(TableName);
     await ok("PutItem", { TableName, Item: { pk: S("a"), v: N(1) } });
     await ok("DeleteTable", { TableName });
+    await gone(TableName);
     const { BackupSummaries: [backup, ...others] } = await ok("ListBackups", { TableName, BackupType: "SYSTEM" });
     assert.equal(others.length, 0);
     const days = (backup.BackupExpiryDateTime - backup.BackupCreationDateTime) / 86400000;
