@@ -234,6 +234,13 @@ versions() { # PREFIX: the keys in the first page of versions
 	done
 	assert_equal "$(repo deleted '' | wc -l)" 1
 	assert_equal "$(repo list)" '5 probe/kept-versions'
+	# The same holds for probes that fail, as on Ceph, which overwrites in a versioned bucket.
+	repo discard probe/kept-versions
+	fake_does overwrite
+	for _ in 1 2 3; do
+		run -$FAILED repo probe
+	done
+	assert_equal "$(repo deleted '' | wc -l)" 2
 }
 
 @test "repository: pages that come twice or empty change no list" {

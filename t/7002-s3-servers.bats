@@ -103,7 +103,8 @@ rewrite() { # EXIT-CODE...
 	up_over seaweedfs
 	# A probe gives the server 2 s, which one that has just started may need on a busy machine.
 	wait_for server_answers
-	run -0 ddb-archive probe
+	run -0 ddb-archive probe --sse AES256
+	refute_output --partial 'does not confirm'
 	archive_restore_export
 	refusals
 	rewrite 0

@@ -29,13 +29,13 @@ back_up_and_restore() {
 	run -5 bucket_use
 	: >"$FAKE/headers"
 	BUCKET_ARCHIVE+=(sse aws:kms sse-kms-key-id alias/ddb)
-	bucket_use
+	run -0 bucket_use
+	refute_output --partial 'does not confirm'
 	back_up_and_restore
 	assert_equal "$(encryption_of_puts)" 'aws:kms alias/ddb'
 	ddb kit save "$TEMP/kit"
 	cluster_stop
-	DDB_HOME_WANTED=$TEMP/second
-	cluster_start --replicas 1
+	DDB_HOME_WANTED=$TEMP/second cluster_start --replicas 1
 	ddb kit load "$TEMP/kit"
 	run -0 ddb config get archive
 	assert_output --partial 'sse aws:kms sse-kms-key-id alias/ddb'
@@ -66,7 +66,8 @@ back_up_and_restore() {
 	assert_output --partial 'ddb upgrade finish'
 	refute grep sse "$DDB_HOME/cluster"
 	ddb upgrade finish
-	bucket_use
+	run -0 bucket_use
+	assert_output --partial 'does not confirm server-side encryption' # the fake ignores the header, as Garage does
 	assert grep -q 'sse AES256' "$DDB_HOME/cluster"
 }
 
@@ -96,8 +97,7 @@ back_up_and_restore() {
 	ddb put notes '{"id":"1"}'
 	ddb-archive push notes
 	cluster_stop
-	DDB_HOME_WANTED=$TEMP/second
-	cluster_start --replicas 1
+	DDB_HOME_WANTED=$TEMP/second cluster_start --replicas 1
 	bucket_use
 	ddb-archive recover
 	assert_equal "$(ddb scan notes)" '{"id":"1"}'

@@ -220,7 +220,7 @@ enum repo_probe_depth {
 
 /*
  * Test the storage with an object under "probe/".  Permission to delete is not required.  *note: a constant sentence
- * for the operator if deletions free no space, or NULL.
+ * for the operator if deletions free no space or server-side encryption is ignored, or NULL.
  */
 enum repo_result repo_probe(struct repo *r, enum repo_probe_depth depth, const char **note);
 

@@ -37,11 +37,12 @@ struct repo_shared {
 struct repo {
 	const struct repo_kind *kind;
 	char why[REPO_WHY_BYTES_MAX];
-	struct repo_tag tag; /* repo_last_tag; set by get and list */
-	bool cold;           /* repo_last_is_cold; set by list */
-	bool marked;         /* the last delete has created a delete marker */
-	uint64_t server;     /* a hash of the server and the bucket; set by open */
-	bool any_name;       /* repo_options */
+	struct repo_tag tag;     /* repo_last_tag; set by get and list */
+	bool cold;               /* repo_last_is_cold; set by list */
+	bool marked;             /* the last delete has created a delete marker */
+	uint64_t server;         /* a hash of the server and the bucket; set by open */
+	bool ignores_encryption; /* a put has asked for server-side encryption in vain */
+	bool any_name;           /* repo_options */
 
 	/* not for the drivers */
 	struct repo_shared *shared;

@@ -68,20 +68,6 @@ static char *probe_name(void)
 	return mem_fmt("probe/%016" PRIx64, random);
 }
 
-/* Delete the probe's object.  Returns the first failure. */
-static enum repo_result end_probe(struct repo *r, const char *name, enum repo_result result)
-{
-	char why[REPO_WHY_BYTES_MAX];
-	enum repo_result deleted;
-
-	memcpy(why, r->why, sizeof why);
-	deleted = repo_delete(r, name);
-	if (result == REPO_OK)
-		return deleted;
-	memcpy(r->why, why, sizeof why);
-	return result;
-}
-
 static enum repo_result get_tag(struct repo *r, const char *name, struct repo_tag *tag)
 {
 	struct buf data = { 0 };
@@ -113,7 +99,7 @@ static enum repo_result overwrite(struct repo *r, const char *name)
 	return result;
 }
 
-/* Delete the object of a successful probe, or find out that the storage keeps something of it. */
+/* Delete the probe's object, or find out that the storage keeps something of it. */
 static enum repo_result delete_probe(struct repo *r, const char *name, const char **note)
 {
 	uint64_t kept = repo_kept(r, NULL);
@@ -130,6 +116,20 @@ static enum repo_result delete_probe(struct repo *r, const char *name, const cha
 			"versions and delete markers; to test this again, delete the object " KEPT_VERSIONS;
 		return strcmp(name, KEPT_VERSIONS) == 0 ? REPO_OK : overwrite(r, KEPT_VERSIONS);
 	}
+	return result;
+}
+
+/* Clean up after a probe with this result.  Returns the first failure. */
+static enum repo_result end_probe(struct repo *r, const char *name, enum repo_result result, const char **note)
+{
+	char why[REPO_WHY_BYTES_MAX];
+	enum repo_result deleted;
+
+	memcpy(why, r->why, sizeof why);
+	deleted = delete_probe(r, name, note);
+	if (result == REPO_OK)
+		return deleted;
+	memcpy(r->why, why, sizeof why);
 	return result;
 }
 
@@ -161,16 +161,15 @@ enum repo_result repo_probe(struct repo *r, enum repo_probe_depth depth, const c
 		r->write_lock = NULL; /* test the server itself, without our lock */
 	if (result == REPO_OK)
 		result = repo_put(r, name, FIRST);
-	if (result == REPO_OK && depth == REPO_PROBE_RULES) {
-		result = probe_rules(r, name, write_lock);
-		if (result != REPO_OK && !is_kept)
-			end_probe(r, name, result);
-	}
-	r->write_lock = write_lock;
 	if (result == REPO_OK)
-		result = delete_probe(r, name, note);
+		result = end_probe(r, name, depth == REPO_PROBE_RULES ? probe_rules(r, name, write_lock) : REPO_OK,
+		                   note);
+	r->write_lock = write_lock;
 	if (result == REPO_OK && depth == REPO_PROBE_RULES && *note == NULL)
 		result = probe_absence(r, name);
+	if (r->ignores_encryption)
+		*note = "the server does not confirm server-side encryption, so it may ignore sse; `ddb-archive key` "
+			"encrypts the archive on any server";
 	free(name);
 	return result;
 }
@@ -203,7 +202,7 @@ enum repo_result repo_probe_replace(struct repo *r, bool *versioned)
 	*versioned = r->marked;
 	if (result == REPO_OK)
 		result = probe_refusal(r, name, &tag, "deleted");
-	result = end_probe(r, name, result);
+	result = end_probe(r, name, result, &(const char *){ NULL });
 	free(name);
 	return result;
 }

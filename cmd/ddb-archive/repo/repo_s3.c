@@ -109,6 +109,7 @@ static enum repo_result s3_store(struct repo *r, const char *name, const struct 
 	struct buf none = { 0 };
 	enum repo_result result = request_object(r, name, put, &none);
 
+	r->ignores_encryption |= result == REPO_OK && s3_http_ignored_encryption(((struct s3 *)r)->http);
 	buf_fini(&none);
 	return result;
 }

@@ -301,6 +301,11 @@ bool s3_http_made_delete_marker(struct s3_http *h)
 	return marker != NULL && strcmp(marker, "true") == 0;
 }
 
+bool s3_http_ignored_encryption(struct s3_http *h)
+{
+	return h->shared->encryption != NULL && client_headers_get(&h->head, "x-amz-server-side-encryption") == NULL;
+}
+
 const char *s3_http_etag(struct s3_http *h)
 {
 	return client_headers_get(&h->head, "ETag");
@@ -405,7 +410,8 @@ static enum next classify_region(struct s3_http *h, const struct s3_http_request
  *	Ceph    403 QuotaExceeded, 507 InsufficientCapacity
  *	MinIO   400 XMinioAdminBucketQuotaExceeded, 507 XMinioStorageFull
  *	Garage  403 AccessDenied, with a message that the "quota is reached"
- * A 429 or 503 that mentions a quota limits the rate of requests.
+ * A 429 or 503 that mentions a quota limits the rate of requests.  SeaweedFS responds with 500 InternalError, as
+ * for any other failure, so its quota is not recognized.
  */
 static bool is_full(long status, const struct s3_xml_error *e)
 {

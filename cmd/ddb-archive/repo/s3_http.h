@@ -54,6 +54,7 @@ enum repo_result s3_http_full_as(const struct s3_http *h);         /* after REPO
 enum repo_result s3_http_fail(struct s3_http *h, const char *why); /* sets s3_http_why; returns REPO_FAILED */
 /* Did the last request, a DELETE, create a delete marker?  Then the bucket is versioned. */
 bool s3_http_made_delete_marker(struct s3_http *h);
+bool s3_http_ignored_encryption(struct s3_http *h);        /* the response to the last PUT does not confirm it */
 const char *s3_http_etag(struct s3_http *h);               /* of the last response; NULL: it has none */
 void s3_http_describe(struct s3_http *h, struct buf *out); /* see repo_describe */
 
