@@ -1,6 +1,9 @@
 #!/usr/bin/env bats
 # A home that commit 8781f6b made opens, and its archive restores.  t/golden/make-home-v2 says how they came about.
+# So does an archive of commit 8a0c43c8, from t/golden/make-archive-v10.
 load bash/helpers
+load bash/history
+load bash/keys
 
 AT_BACKUP='a99 b101 c100 d100 e100 f100 g100 h100'
 BETWEEN='a99 b101 c98 d102 e100 f100 g100 h100'
@@ -9,8 +12,10 @@ AT_END='a103 b101 c98 d102 e97 f103 h96'
 
 # The clocks go on from the time when the home was stopped: streams and points in time are not kept for ever.
 setup() {
+	local tarball=golden/home-v2.tar.xz
+	[[ $BATS_TEST_DESCRIPTION != *8a0c43c8* ]] || tarball=golden/archive-v10.tar.xz
 	own_clocks
-	tar -C "$TEMP" -xJf "$DDB_ROOT/t/golden/home-v2.tar.xz"
+	tar -C "$TEMP" -xJf "$DDB_ROOT/t/$tarball"
 	clock_set all "$(printf '%+dms' $(($(<"$TEMP/end") / 1000 + 60000 - $(now_ms))))"
 }
 
@@ -96,4 +101,29 @@ printed() { # [OPTION...]
 	wait_for has "$AT_END" bank --index by-town --region eu-west-1
 	ddb --region eu-west-1 del bank h account
 	wait_for has "${AT_END% h96}" bank --consistent
+}
+
+@test "an archive of 8a0c43c8: with its kit a new cluster lists, verifies and recovers it, and every backup and time restores" {
+	local lost
+	cd "$TEMP"
+	export MODEL=$TEMP/model
+	lost=$(awk '$1 == "cluster" { print $2 }' kit)
+	find repo -type f -exec sha256sum {} + >sums
+	cluster_start --replicas 1
+	ddb-archive key
+	ddb config set archive "dir:$TEMP/repo"
+	ddb kit load kit
+	run -0 ddb-archive list --cluster "$lost" --json
+	assert_equal "$(jq -r .table <<<"$output" | sed 's/-.*//' | sort | xargs)" 'audit bank gone notes short torn'
+	assert_no_output ddb-archive verify --cluster "$lost"
+	assert_no_output ddb-archive list --cluster "$lost" --gaps bank
+	run -0 ddb-archive list --cluster "$lost" --gaps torn
+	assert_output --partial torn
+	prints_model_items <(model_items bank) bank --cluster "$lost"
+
+	ddb-archive recover
+	history_check
+	wait_for as app ddb get bank a
+	run -5 as app ddb get audit a
+	sha256sum --check --quiet sums
 }
