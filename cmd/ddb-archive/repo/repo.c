@@ -144,13 +144,6 @@ void repo_close(struct repo *r)
 	r->kind->close(r);
 }
 
-void repo_set_guard(struct repo *r,
-                    enum repo_result (*guard)(void *arg, struct repo *r, const char *name, bool deletes), void *arg)
-{
-	r->shared->guard = guard;
-	r->shared->guard_arg = arg;
-}
-
 struct repo *repo_borrow(const struct repo *r)
 {
 	struct repo_shared *s = r->shared;
@@ -244,15 +237,11 @@ static enum repo_result check_fence(struct repo *r)
 	return result == REPO_ABSENT ? REPO_OK : result;
 }
 
-static enum repo_result allow_change(struct repo *r, const char *name, bool deletes)
+static enum repo_result allow_change(struct repo *r, const char *name)
 {
-	struct repo_shared *s = r->shared;
-	enum repo_result result;
-
 	if (!repo_accepts_name(r, name))
 		return repo_bad_name(r, name);
-	result = find_out(r, &s->unfenced, REPO_FENCE_MS, check_fence);
-	return result == REPO_OK && s->guard != NULL ? s->guard(s->guard_arg, r, name, deletes) : result;
+	return find_out(r, &r->shared->unfenced, REPO_FENCE_MS, check_fence);
 }
 
 bool repo_is_fenced(struct repo *r)
@@ -475,15 +464,14 @@ static enum repo_result store(struct repo *r, const char *name, struct bytes sto
 
 enum repo_result repo_put_stored(struct repo *r, const char *name, struct bytes stored, enum repo_put_mode mode)
 {
-	enum repo_result result = allow_change(r, name, false);
+	enum repo_result result = allow_change(r, name);
 
 	return result == REPO_OK ? store(r, name, stored, mode) : result;
 }
 
-/* The guard may wait for a long time, so it is asked before the key is chosen. */
 enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 {
-	enum repo_result result = allow_change(r, name, false);
+	enum repo_result result = allow_change(r, name);
 	struct buf stored = { 0 };
 
 	if (result == REPO_OK)
@@ -496,7 +484,7 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 
 enum repo_result repo_replace(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
 {
-	enum repo_result result = allow_change(r, name, true);
+	enum repo_result result = allow_change(r, name);
 	struct buf encrypted = { 0 };
 
 	assert(r->keys.encryption != NULL);
@@ -521,14 +509,14 @@ enum repo_result repo_erase(struct repo *r, const char *name)
 
 enum repo_result repo_delete(struct repo *r, const char *name)
 {
-	enum repo_result result = allow_change(r, name, true);
+	enum repo_result result = allow_change(r, name);
 
 	return result == REPO_OK ? repo_erase(r, name) : result;
 }
 
 enum repo_result repo_discard(struct repo *r, const char *name)
 {
-	enum repo_result result = allow_change(r, name, true);
+	enum repo_result result = allow_change(r, name);
 
 	return result == REPO_OK ? r->kind->delete(r, name) : result;
 }
@@ -564,7 +552,7 @@ enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*ea
 
 enum repo_result repo_purge(struct repo *r, const char *name)
 {
-	enum repo_result result = allow_change(r, name, true);
+	enum repo_result result = allow_change(r, name);
 
 	return result == REPO_OK && r->kind->purge != NULL ? r->kind->purge(r, name) : result;
 }

@@ -97,15 +97,6 @@ struct repo *repo_open(const struct repo_options *o, struct buf *why);
 void repo_close(struct repo *r); /* NULL is fine */
 
 /*
- * Ask the guard before each put, replace, delete, discard and purge, on the thread and with the repo of that call.  Any
- * result but REPO_OK becomes the call's; see repo_fail.  Its own changes come to it, too.  Call this before
- * repo_borrow.
- * deletes: the call removes or replaces an object, and adds no contents.
- */
-void repo_set_guard(struct repo *r,
-                    enum repo_result (*guard)(void *arg, struct repo *r, const char *name, bool deletes), void *arg);
-
-/*
  * The same repository for another thread, with a connection of its own.  Credentials, the rate limit, repo_kept and
  * what is known about the server are shared.  Call repo_borrow on r's thread.  Give all back before repo_close.
  */

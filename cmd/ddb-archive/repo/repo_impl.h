@@ -23,8 +23,6 @@ struct repo_finding {
 struct repo_shared {
 	char *fence, *folder;
 	bool is_fork;
-	enum repo_result (*guard)(void *arg, struct repo *r, const char *name, bool deletes);
-	void *guard_arg;
 	struct repo_finding unfenced, unencrypted, server_tested;
 	_Atomic enum repo_result full_as; /* repo_general of the last REPO_FULL; set by the drivers */
 	pthread_mutex_t lock;             /* guards what follows */
