@@ -111,7 +111,6 @@ static const struct row_kind row_kinds[] = {
 	{ "event",    events_load,        events_clear,       NULL },
 	{ "host",     hosts_load,         hosts_clear,        hosts_first },
 	{ "job",      jobs_load,          jobs_clear,         NULL },
-	{ "journal",  journal_load,       journal_clear,      NULL },
 	{ "level",    level_load,         level_clear,        level_first },
 	{ "meta",     changes_load,       changes_clear,      NULL },
 	{ "node",     node_rows_load,     node_rows_clear,    node_rows_first },

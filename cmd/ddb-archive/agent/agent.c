@@ -16,7 +16,6 @@
 #include "calls/rpc_admin.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
-#include "folder/last_commit.h"
 #include "settings/copy/settings_copy.h"
 #include "timeline/timeline.h"
 
@@ -26,7 +25,7 @@
 #define PRUNE_MS 3600000   /* between runs of prune */
 #define JOB_RETRY_MS 1000  /* after a job's first failure */
 #define REPO_RETRY_MS 2000 /* short, because a client is waiting */
-#define REQUEST_THREADS 16
+#define REQUEST_THREADS 64 /* many, because only requests that wait at the same time share a commit */
 #define END_POLL_MS 5
 /* Jobs are killed this long after SIGTERM.  One that defers that signal ends by itself a second earlier. */
 #define KILL_MS (JOB_GRACE_S * 1000 + 1000)
@@ -57,6 +56,7 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 	if (result != RESULT_OK)
 		return;
 	adopt_predecessor(g);
+	agent_resume_jobs(g);
 	agent_forget_tables(g);
 	for (struct msg_listed_table t = { .next = m->body }; admin_archived_answer(t.next, &t);) {
 		if (t.restoring)
@@ -110,16 +110,6 @@ static void ask_for_keys(struct agent *g)
 	               on_keys, g);
 }
 
-static void update_index(struct agent *g)
-{
-	uint64_t lost_at = last_commit_lost_at(&g->a);
-
-	if (lost_at != g->lost_at)
-		record_index_invalidate(g->index);
-	g->lost_at = lost_at;
-	record_index_poll(g->index);
-}
-
 static void on_poll(uv_timer_t *t)
 {
 	struct agent *g = t->data;
@@ -132,7 +122,6 @@ static void on_poll(uv_timer_t *t)
 	}
 	agent_keys_count(g);
 	agent_attend_jobs(g);
-	update_index(g);
 	if (!g->has_keys)
 		ask_for_keys(g);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
@@ -179,7 +168,6 @@ static void drain(void *arg)
 	uv_timer_stop(&g->repair);
 	health_stop(g->health);
 	job_stop_all(g->jobs);
-	record_index_stop(g->index);
 	g->stopped_ms = clock_ms();
 	uv_timer_start(&g->end, on_end, 0, END_POLL_MS);
 }
@@ -210,8 +198,7 @@ static bool open_pools(struct agent *g)
 {
 	static const size_t threads[AGENT_POOLS] = {
 		[AGENT_REQUESTS] = REQUEST_THREADS,
-		[AGENT_IN_TURN] = 1,
-		[AGENT_INDEX] = RECORD_INDEX_THREADS,
+		[AGENT_LISTINGS] = 1,
 	};
 
 	for (size_t i = 0; i < AGENT_POOLS; i++)
@@ -259,9 +246,6 @@ static int serve(struct agent *g, const struct archive_options *o)
 	if (o->repo == NULL)
 		describe_archive(g, &g->d.cluster, &g->archive);
 	on_cluster_file(g);
-	g->lost_at = last_commit_lost_at(&g->a);
-	g->index = record_index_open(
-		&(struct record_index_options){ &g->d.loop, g->autoadmin, g->pool[AGENT_INDEX], agent_resume_jobs, g });
 	daemon_ready(&g->d);
 	code = daemon_run(&g->d, drain, g);
 	if (!is_idle(g)) { /* a thread cannot be interrupted, and still uses what would be freed */
@@ -311,7 +295,8 @@ int agent_run(const struct agent_options *o)
 		code = open_and_serve(g, &o->archive);
 	daemon_close(&g->d);
 	health_free(g->health);
-	record_index_free(g->index);
+	for (size_t i = 0; i < AGENT_KINDS; i++)
+		listing_fini(&g->listing[i]);
 	job_list_free(g->jobs);
 	agent_forget_tables(g);
 	for (size_t i = 0; g->options[i] != NULL; i++)

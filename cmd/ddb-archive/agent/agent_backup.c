@@ -79,20 +79,30 @@ static void on_progress(void *arg, enum result result, const struct msg_admin_do
 	agent_finish(q);
 }
 
+static void correct_date(struct agent_request *q)
+{
+	const struct records *all = agent_listing(q);
+	const struct record *listed = all != NULL ? records_find(all, NULL, q->id) : NULL;
+
+	if (listed != NULL && listed->code == 0) {
+		build_dated(q, buf_view(&q->body),
+		            backup_created_ms(all, (size_t)(listed - all->v), clock_wall_us() / 1000));
+		agent_answer_built(q);
+	}
+}
+
 static void describe_backup(struct agent_request *q)
 {
-	const struct records *all = record_index_of(q->g->index, BACKUP_KIND);
-	const struct record *listed = records_find(all, NULL, q->id);
 	struct bytes backup = buf_view(&q->body);
 
 	if (bytes_is(object_bytes(backup, "Status"), "CREATING")) {
 		job_notice_build(&q->build, &(struct job_notice){ .kind = BACKUP_KIND, .id = q->id });
 		agent_ask(q, admin_job_describe(item_build_view(&q->build)), on_progress);
-		return;
+	} else if (!backup_is_possible(attr_number(backup, "Created"), clock_wall_us() / 1000)) {
+		agent_defer(q, AGENT_LISTINGS, correct_date, agent_finish);
+	} else {
+		agent_finish(q);
 	}
-	if (listed != NULL && listed->code == 0)
-		build_dated(q, backup, backup_created_ms(all, (size_t)(listed - all->v), clock_wall_us() / 1000));
-	agent_finish_found(q);
 }
 
 /* --- creating and deleting ---------------------------------------------------------------------------------------- */
@@ -122,7 +132,6 @@ static void create_backup(struct agent_request *q)
 static void start_job(struct agent_request *q)
 {
 	agent_start(q->g, q->queue, q->id, object_bytes(item_build_view(&q->build), "TableName"));
-	record_index_poll(q->g->index);
 	agent_finish(q);
 }
 
@@ -149,7 +158,6 @@ static void delete_backup(struct agent_request *q)
 static void cancel_job(struct agent_request *q)
 {
 	job_cancel(q->g->jobs, (const char *const[]){ BACKUP_KIND, "--record", q->id, NULL });
-	record_index_poll(q->g->index);
 	agent_finish(q);
 }
 

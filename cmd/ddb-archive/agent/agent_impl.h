@@ -15,7 +15,8 @@
 #include <uthash.h>
 
 #include "agent/agent.h"
-#include "agent/record_index.h"
+#include "agent/listing.h"
+#include "agent/pool.h"
 #include "daemon/daemon.h"
 #include "format/archive.h"
 #include "format/job_state.h"
@@ -33,9 +34,21 @@ struct agent_table {
 
 enum agent_pool {
 	AGENT_REQUESTS,
-	AGENT_IN_TURN, /* one thread, for requests that must see the records of those before them */
-	AGENT_INDEX,
+	AGENT_LISTINGS, /* one thread, which owns the listings */
 	AGENT_POOLS,
+};
+
+#define AGENT_KINDS 4
+extern const char *const agent_kind_names[AGENT_KINDS]; /* backups come first */
+
+/* Reads the records once after the start, to resume the jobs that were unfinished when the last agent stopped. */
+struct agent_resumption {
+	struct pool_task task; /* must be the first field */
+	struct agent *g;
+	struct records found[AGENT_KINDS];
+	int code;
+	unsigned attempts; /* that have ended */
+	uint64_t due_ms;   /* of the next one; UINT64_MAX: one is under way, or has succeeded */
 };
 
 struct agent {
@@ -47,10 +60,10 @@ struct agent {
 	struct jobs *jobs;
 	struct health *health;
 	struct pool *pool[AGENT_POOLS];
-	struct record_index *index;
+	struct listing listing[AGENT_KINDS];
+	struct agent_resumption resumption;
 	char host[JOB_NOTICE_HOST_BYTES];
 	size_t requests;                 /* that are not answered yet */
-	uint64_t lost_at;                /* as last_commit_lost_at last gave it */
 	char *options[ARCHIVE_ARGS_MAX]; /* passed to every job; owned */
 	uv_timer_t poll, prune, repair;
 	uint64_t repair_ms;
@@ -68,7 +81,7 @@ struct agent {
 
 /*
  * A request passes between the loop and a thread, which never use it at the same time.  A function that uses `g` runs
- * on the loop, and one that uses `a` on a thread.
+ * on the loop, and one that uses `a` on a thread.  Only agent_listing is for the thread of AGENT_LISTINGS.
  */
 struct agent_request {
 	struct pool_task task; /* must be the first field */
@@ -78,6 +91,8 @@ struct agent_request {
 	struct msg_admin m; /* points into raw; its body is a valid item */
 	enum admin_verb verb;
 	struct bytes raw;
+	enum agent_pool pool;
+	bool has_begun; /* then it is brought to its end, however long it waits */
 	void (*work)(struct agent_request *q), (*then)(struct agent_request *q);
 	const struct agent_kind *kind; /* of the records that it is about */
 	enum job_queue queue;          /* in which it has reserved a place; JOB_QUEUES: none */
@@ -97,7 +112,10 @@ void agent_poll_now(struct agent *g); /* ask autoadmin for its tables, unless th
 
 /* --- agent_request.c ---------------------------------------------------------------------------------------------- */
 void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);
-/* Call work on a thread, and `then` on the loop.  If work has refused the request, it is finished instead. */
+/*
+ * Call work on a thread, and `then` on the loop.  If work has refused the request, it is finished instead.  In the pool
+ * AGENT_REQUESTS the work finds the manifest up to date.
+ */
 void agent_defer(struct agent_request *q, enum agent_pool pool, void (*work)(struct agent_request *q),
                  void (*then)(struct agent_request *q));
 /* Ask autoadmin once.  The request is the argument of done. */
@@ -140,9 +158,8 @@ struct agent_kind {
  * cluster's or a predecessor's.  Returns false after refusing the request.
  */
 bool agent_find(struct agent_request *q, struct bytes arn, struct archive *of);
-/* These finish the request. */
-void agent_finish_found(struct agent_request *q); /* with q->build, once listings will show the same status */
-void agent_list(struct agent_request *q);
+void agent_list(struct agent_request *q);                     /* finishes the request */
+const struct records *agent_listing(struct agent_request *q); /* all of q->kind; NULL after refusing the request */
 /* Build a copy of the record in q->build, without this attribute.  The item stays open. */
 void agent_copy_without(struct agent_request *q, struct bytes record, const char *attribute);
 
@@ -152,8 +169,7 @@ bool agent_has_room(struct agent_request *q);                      /* if not, it
 /* Queue the job of a record. */
 void agent_start(struct agent *g, enum job_queue queue, const char *id, struct bytes table);
 void agent_hurry_bulk(struct agent *g, const char *id, struct bytes table); /* the same, but it does not wait */
-/* Queue those of the records that were unfinished when the last agent stopped. */
-void agent_resume_jobs(void *agent, const char *kind, const struct records *all);
+void agent_resume_jobs(struct agent *g);                                    /* make the next attempt, if one is due */
 void agent_attend_jobs(struct agent *g); /* tell autoadmin of its jobs, and take over those that nobody has */
 /*
  * Ask autoadmin to create the table that a job of this host will fill.  Its answer becomes that of the request,

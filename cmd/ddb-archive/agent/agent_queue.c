@@ -10,12 +10,14 @@
 #include "agent/agent_impl.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "calls/rpc_admin.h"
 #include "data/attr.h"
 #include "export/export.h"
 #include "format/backup.h"
 #include "format/object.h"
 #include "import/import.h"
+#include "timeline/timeline.h"
 
 #define BACKUPS_MAX 500
 #define BULK_PUTS_MAX 50
@@ -23,6 +25,8 @@
 #define IMPORTS_MAX 50
 #define RESTORES_MAX 50
 #define ANSWER_MS 10000
+#define RETRY_MS 2000 /* after the records could not be read */
+#define RETRY_MS_MAX 30000
 
 static const struct {
 	size_t most;
@@ -102,13 +106,51 @@ static void resume_job(struct agent *g, const char *kind, const struct record *r
 		agent_start(g, strcmp(kind, EXPORT_KIND) == 0 ? JOB_EXPORT : JOB_BULK, r->id, table);
 }
 
-void agent_resume_jobs(void *agent, const char *kind, const struct records *all)
+static void read_records(struct pool_task *t, struct archive *a)
 {
-	struct agent *g = agent;
+	struct agent_resumption *x = (struct agent_resumption *)t;
 
-	for (size_t i = 0; i < all->n; i++)
-		if (strcmp(all->v[i].folder, g->a.id) == 0)
-			resume_job(g, kind, &all->v[i]);
+	x->code = timeline_refresh(a);
+	for (size_t k = 0; k < AGENT_KINDS && x->code == 0; k++)
+		x->code = k == 0 ? backup_list(a, &x->found[k])
+		                 : records_read(a, agent_kind_names[k], NULL, &x->found[k]);
+}
+
+/* Read the backups of the predecessors before a client waits for them. */
+static void prepare_listing(struct pool_task *t, struct archive *a)
+{
+	listing_update(&((struct agent_resumption *)t)->g->listing[0], a, BACKUP_KIND, 0);
+}
+
+static void on_records_read(struct pool_task *t)
+{
+	struct agent_resumption *x = (struct agent_resumption *)t;
+
+	for (size_t k = 0; k < AGENT_KINDS; k++) {
+		for (size_t i = 0; i < x->found[k].n; i++)
+			resume_job(x->g, agent_kind_names[k], &x->found[k].v[i]);
+		records_fini(&x->found[k]);
+	}
+	x->attempts++;
+	if (x->code != 0) {
+		x->due_ms = clock_ms() + wait_backoff(RETRY_MS, RETRY_MS_MAX, x->attempts - 1);
+	} else if (x->g->stopped_ms == 0) {
+		x->task = (struct pool_task){ .work = prepare_listing };
+		pool_submit(x->g->pool[AGENT_LISTINGS], &x->task);
+		agent_poll_now(x->g); /* for the restores */
+	}
+}
+
+void agent_resume_jobs(struct agent *g)
+{
+	struct agent_resumption *x = &g->resumption;
+
+	if (clock_ms() < x->due_ms || g->stopped_ms != 0)
+		return;
+	x->g = g;
+	x->due_ms = UINT64_MAX;
+	x->task = (struct pool_task){ .work = read_records, .done = on_records_read };
+	pool_submit(g->pool[AGENT_REQUESTS], &x->task);
 }
 
 /* If the archive has no such record, the job finds that out, and ends what is pending. */
@@ -209,7 +251,7 @@ static int by_id(const void *a, const void *b)
  */
 void agent_queue_restores(struct agent *g, struct agent_closed *table, size_t n)
 {
-	if (g->creating[JOB_IMPORT] > 0 || record_index_is_starting(g->index, IMPORT_KIND))
+	if (g->creating[JOB_IMPORT] > 0 || g->resumption.attempts == 0)
 		return;
 	job_clear(g->jobs, JOB_RESTORE); /* some may have been dropped */
 	g->unseen = 0;

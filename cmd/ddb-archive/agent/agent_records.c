@@ -1,4 +1,4 @@
-/* agent_records: finds one record in the archive, and lists records from the index. */
+/* agent_records: finds one record, and lists records. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,12 +8,16 @@
 #include "base/mem.h"
 #include "data/attr.h"
 #include "data/namespace.h"
+#include "export/export.h"
+#include "folder/folder.h"
+#include "format/backup.h"
 #include "format/object.h"
 #include "format/predecessor.h"
-#include "home/here.h"
-#include "proto/format_level.h"
+#include "import/import.h"
 
 #define LIST_MAX 100
+
+const char *const agent_kind_names[AGENT_KINDS] = { BACKUP_KIND, EXPORT_KIND, IMPORT_KIND, JOB_STATE_BULK };
 
 bool agent_may_see(struct bytes name, struct bytes record)
 {
@@ -51,6 +55,7 @@ void agent_copy_without(struct agent_request *q, struct bytes record, const char
 
 /* --- one record --------------------------------------------------------------------------------------------------- */
 
+/* A predecessor that cannot be read matters only if no other has the record. */
 static int get_from_any(struct agent_request *q, struct archive *of)
 {
 	struct predecessor_walk w = { .view = *q->a };
@@ -58,8 +63,12 @@ static int get_from_any(struct agent_request *q, struct archive *of)
 
 	if (code == DDB_EXIT_NEGATIVE)
 		w = predecessor_walk_begin(q->a);
-	while (code == DDB_EXIT_NEGATIVE && predecessor_walk_next(&w))
-		code = q->kind->get(q, &w.view);
+	while (code != 0 && predecessor_walk_next(&w)) {
+		int found = folder_refresh(&w.view);
+
+		found = found == 0 ? q->kind->get(q, &w.view) : found;
+		code = found != DDB_EXIT_NEGATIVE ? found : code;
+	}
 	*of = w.view;
 	return predecessor_walk_end(&w) != 0 ? w.code : code;
 }
@@ -78,47 +87,36 @@ bool agent_find(struct agent_request *q, struct bytes arn, struct archive *of)
 	return false;
 }
 
-static void on_announced(void *arg, enum result result, const struct msg_admin_done *m)
-{
-	struct agent_request *q = arg;
-
-	(void)result, (void)m;
-	record_index_poll(q->g->index);
-	agent_finish(q);
-}
-
-/* The job may not have announced its end yet, or have died before it could. */
-void agent_finish_found(struct agent_request *q)
-{
-	const struct record *listed = records_find(record_index_of(q->g->index, q->kind->name), NULL, q->id);
-	struct bytes found = item_build_view(&q->build);
-	char *job = mem_fmt("%s/%s", q->kind->name, q->id);
-
-	agent_answer_built(q);
-	if (attr_number(found, "Ended") > 0 &&
-	    (listed == NULL || !bytes_eq(object_bytes(listed->item, "Status"), object_bytes(found, "Status"))))
-		agent_ask(q, admin_journal_add(bytes_str(job)), on_announced);
-	else
-		agent_finish(q);
-	free(job);
-}
-
 /* --- lists -------------------------------------------------------------------------------------------------------- */
 
-/* A damaged record is left out.  If this host lacks a key, the whole request fails. */
-static void put_page(struct agent_request *q, const struct records *all)
+const struct records *agent_listing(struct agent_request *q)
 {
+	size_t i = 0;
+	int code;
+
+	while (strcmp(agent_kind_names[i], q->kind->name) != 0)
+		i++;
+	code = listing_update(&q->g->listing[i], q->a, q->kind->name, q->came_ms);
+	if (code != 0)
+		agent_fail(q, code);
+	return code == 0 ? &q->g->listing[i].all : NULL;
+}
+
+/* A damaged record is left out.  If this host lacks a key, the whole request fails. */
+static void put_page(struct agent_request *q)
+{
+	const struct records *all = agent_listing(q);
 	uint32_t left = q->m.limit > 0 && q->m.limit < LIST_MAX ? q->m.limit : LIST_MAX;
 	const struct agent_kind *k = q->kind;
 
-	for (size_t n = 0; n < all->n && !q->more && q->result == RESULT_OK; n++) {
+	for (size_t n = 0; all != NULL && n < all->n && !q->more && q->result == RESULT_OK; n++) {
 		size_t i = k->newest_first ? all->n - 1 - n : n;
 		const struct record *r = &all->v[i];
 
 		if (q->id[0] != '\0' && (k->newest_first ? strcmp(r->id, q->id) >= 0 : strcmp(r->id, q->id) <= 0))
 			continue;
 		if (r->code == DDB_EXIT_REFUSED)
-			agent_fail_for(q, r->code, r->why != NULL ? r->why : "a record cannot be read");
+			agent_fail_for(q, r->code, r->why);
 		if (r->code != 0 || !agent_may_see(q->m.name, r->item) || !k->select(q, all, i))
 			continue;
 		q->more = left-- == 0;
@@ -127,27 +125,8 @@ static void put_page(struct agent_request *q, const struct records *all)
 	}
 }
 
-static void on_index_ready(void *arg, int code, const char *why)
-{
-	struct agent_request *q = arg;
-
-	if (code == 0)
-		put_page(q, record_index_of(q->g->index, q->kind->name));
-	else
-		agent_fail_for(q, code, why);
-	agent_finish(q);
-}
-
-static bool may_have_older_hosts(const struct agent *g)
-{
-	return g->file.now.level < FORMAT_LEVEL_ARCHIVE && here_lacks_some(g->d.home, &g->file.now);
-}
-
 void agent_list(struct agent_request *q)
 {
-	enum record_index_need need = may_have_older_hosts(q->g) ? RECORD_INDEX_SCAN : RECORD_INDEX_GLANCE;
-
-	if (id_of(q->m.name, q->kind->name, q->id) != NULL) /* the first page has had its scan */
-		need = RECORD_INDEX_JOURNAL;
-	record_index_await(q->g->index, q->kind->name, need, on_index_ready, q);
+	id_of(q->m.name, q->kind->name, q->id); /* the last record of the previous page */
+	agent_defer(q, AGENT_LISTINGS, put_page, agent_finish);
 }

@@ -6,7 +6,7 @@
 #include "base/exit.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
-#include "folder/folder.h"
+#include "timeline/timeline.h"
 
 #define REQUESTS_MAX 4096  /* more are refused */
 #define QUEUED_MS_MAX 8000 /* a request that has waited longer is refused: its client is about to give up */
@@ -85,13 +85,13 @@ static void run_work(struct pool_task *t, struct archive *a)
 	int code;
 
 	q->a = a;
-	if (q->came_ms != 0 && clock_ms() > q->came_ms + QUEUED_MS_MAX)
+	if (!q->has_begun && clock_ms() > q->came_ms + QUEUED_MS_MAX)
 		agent_fail_for(q, DDB_EXIT_UNAVAILABLE, "earlier requests are still waiting for it");
-	else if ((code = folder_refresh(a)) != 0)
+	else if (q->pool == AGENT_REQUESTS && (code = timeline_refresh(a)) != 0)
 		agent_fail(q, code);
 	else
 		q->work(q);
-	q->came_ms = 0; /* what has begun is brought to its end */
+	q->has_begun = true;
 	q->a = NULL;
 }
 
@@ -109,6 +109,7 @@ void agent_defer(struct agent_request *q, enum agent_pool pool, void (*work)(str
                  void (*then)(struct agent_request *q))
 {
 	q->task = (struct pool_task){ .work = run_work, .done = on_worked };
+	q->pool = pool;
 	q->work = work;
 	q->then = then;
 	pool_submit(q->g->pool[pool], &q->task);

@@ -9,6 +9,7 @@
 #include "base/exit.h"
 #include "data/attr.h"
 #include "data/namespace.h"
+#include "folder/folder.h"
 #include "format/job_notice.h"
 #include "format/object.h"
 #include "format/predecessor.h"
@@ -63,34 +64,28 @@ static const struct record *find_earlier(const struct agent_request *q, const st
                                          bool (*matches)(const struct agent_request *q, struct bytes record))
 {
 	for (size_t i = 0; i < all->n; i++)
-		if (all->v[i].code == 0 && matches(q, all->v[i].item))
+		if (all->v[i].code == 0 && strcmp(all->v[i].id, q->id) != 0 && matches(q, all->v[i].item))
 			return &all->v[i];
 	return NULL;
 }
 
-/* The records know the requests to all hosts.  Returns false if one of them has decided the answer. */
-static bool is_new(struct agent_request *q)
+/* The records know the requests to all hosts.  Returns DDB_EXIT_BUSY if one of them has decided the response. */
+static int check_is_new(struct agent_request *q, struct archive *a)
 {
-	const struct record *same, *rival;
 	struct records all = { .n = 0 };
-	bool decided = true;
-	int code = records_read(q->a, q->kind->name, NULL, &all);
+	int code = records_read(a, q->kind->name, NULL, &all);
+	const struct record *same = find_earlier(q, &all, has_same_token), *rival = find_earlier(q, &all, is_rival);
 
-	same = find_earlier(q, &all, has_same_token);
-	rival = find_earlier(q, &all, is_rival);
-	if (code != 0)
-		agent_fail(q, code);
-	else if (same != NULL && !has_same_parameters(same->item, q->m.body))
+	agent_answer(q, RESULT_OK, BYTES_NONE);
+	if (same != NULL && !has_same_parameters(same->item, q->m.body))
 		agent_answer(q, kind_of(q)->conflict, bytes_str(kind_of(q)->mismatch));
 	else if (same != NULL)
 		buf_set(&q->body, same->item);
 	else if (rival != NULL)
 		agent_refuse(q, RESULT_IN_USE, "The table has a bulk put in progress. Wait for its end, or cancel it",
 		             object_bytes(rival->item, q->kind->arn));
-	else
-		decided = false;
 	records_fini(&all);
-	return !decided;
+	return code == 0 && (same != NULL || rival != NULL) ? DDB_EXIT_BUSY : code;
 }
 
 /* --- creating ----------------------------------------------------------------------------------------------------- */
@@ -110,9 +105,20 @@ static void put_arn(struct agent_request *q)
 	buf_fini(&arn);
 }
 
+/* The check is repeated in the edit, because of concurrent requests to this and other hosts. */
+static int put_if_new(struct archive *a, void *arg)
+{
+	struct agent_request *q = arg;
+	int code = check_is_new(q, a);
+
+	return code == 0 ? job_state_create(a, q->kind->name, q->id, &q->build) : code;
+}
+
 static int create_record(struct agent_request *q)
 {
+	const struct job_notice export = { .kind = q->kind->name, .id = q->id, .table = q->m.name, .holds = true };
 	struct item_build *b = &q->build;
+	int code;
 
 	job_state_id(q->id);
 	agent_copy_without(q, q->m.body, "TableName");
@@ -122,10 +128,12 @@ static int create_record(struct agent_request *q)
 		item_build_name(b, BYTES_LIT("By")), item_build_b(b, q->m.by);
 	attr_put_u64(b, "Started", clock_wall_us() / 1000);
 	item_build_close(b);
-	if (q->queue != JOB_EXPORT)
-		return job_state_create(q->a, q->kind->name, q->id, b);
-	return job_state_begin(
-		q->a, &(struct job_notice){ .kind = q->kind->name, .id = q->id, .table = q->m.name, .holds = true }, b);
+	if (q->queue == JOB_EXPORT && (code = job_notice_begin(q->a, &export)) != 0)
+		return code;
+	code = folder_commit(q->a, put_if_new, q);
+	if (q->queue == JOB_EXPORT && code != 0)
+		job_notice_end(q->a, &export);
+	return code;
 }
 
 /* An export reads only this cluster's archive.  If the time is not in that, this refuses the request. */
@@ -148,12 +156,13 @@ static bool can_export(struct agent_request *q)
 /* Sets q->id only if the request gets a new record, which it leaves in q->build. */
 static void accept_request(struct agent_request *q)
 {
-	int code;
+	int code = check_is_new(q, q->a);
 
-	if (!is_new(q) || !agent_has_room(q) || (q->queue == JOB_EXPORT && !can_export(q)))
-		return;
-	code = create_record(q);
-	if (code == DDB_EXIT_NEGATIVE)
+	if (code == 0 && agent_has_room(q) && (q->queue != JOB_EXPORT || can_export(q)))
+		code = create_record(q);
+	if (code == DDB_EXIT_BUSY)
+		q->id[0] = '\0';
+	else if (code == DDB_EXIT_NEGATIVE)
 		agent_refuse(q, RESULT_NO_SUCH_TABLE, "Table not found", q->m.name);
 	else if (code != 0)
 		agent_fail(q, code);
@@ -179,7 +188,7 @@ static void delete_record(struct agent_request *q)
 static void on_import_table_created(struct agent_request *q)
 {
 	if (q->result == RESULT_IN_USE || q->result == RESULT_LIMIT || q->result == RESULT_INVALID)
-		agent_defer(q, AGENT_IN_TURN, delete_record, agent_finish);
+		agent_defer(q, AGENT_REQUESTS, delete_record, agent_finish);
 	else
 		start_transfer(q);
 }
@@ -229,7 +238,7 @@ static bool is_of_table(struct bytes wanted, struct bytes record, bool inherited
 static bool select_record(struct agent_request *q, const struct records *all, size_t i)
 {
 	struct bytes record = all->v[i].item;
-	bool inherited = strcmp(all->v[i].folder, q->g->a.id) != 0;
+	bool inherited = strcmp(all->v[i].folder, q->a->id) != 0;
 
 	if (object_bytes(q->m.body, "TableName").n > 0 && !is_of_table(q->m.body, record, inherited))
 		return false;
@@ -242,7 +251,8 @@ static void read_record(struct agent_request *q)
 {
 	struct archive of;
 
-	agent_find(q, namespace_strip(q->m.name), &of);
+	if (agent_find(q, namespace_strip(q->m.name), &of))
+		agent_answer_built(q);
 }
 
 static void request_cancel(struct agent_request *q)
@@ -278,13 +288,13 @@ static void handle(struct agent_request *q, const struct transfer_kind *k, enum 
 	if (q->verb == create) {
 		agent_reserve(q, k->queue);
 		agent_identify_table(q, q->m.name);
-		agent_defer(q, AGENT_IN_TURN, accept_request, on_accepted);
+		agent_defer(q, AGENT_REQUESTS, accept_request, on_accepted);
 	} else if (q->verb == list) {
 		agent_list(q);
 	} else if (q->verb == ADMIN_bulk_cancel) {
 		agent_defer(q, AGENT_REQUESTS, request_cancel, hurry_job);
 	} else {
-		agent_defer(q, AGENT_REQUESTS, read_record, agent_finish_found);
+		agent_defer(q, AGENT_REQUESTS, read_record, agent_finish);
 	}
 }
 

@@ -71,7 +71,8 @@ static void on_finished(uv_async_t *wake)
 	pthread_mutex_unlock(&p->lock);
 	for (struct pool_task *t; (t = take_first(&finished)) != NULL;) {
 		p->tasks--;
-		t->done(t);
+		if (t->done != NULL)
+			t->done(t);
 	}
 }
 

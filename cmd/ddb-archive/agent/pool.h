@@ -13,7 +13,7 @@
 
 struct pool_task {
 	void (*work)(struct pool_task *t, struct archive *a); /* on a thread */
-	void (*done)(struct pool_task *t);                    /* afterwards, on the loop */
+	void (*done)(struct pool_task *t);                    /* afterwards, on the loop; or NULL */
 	STAILQ_ENTRY(pool_task) next;                         /* private */
 };
 

@@ -21,6 +21,7 @@
 #include "import/import_file.h"
 #include "import/import_manifest.h"
 #include "run/job.h"
+#include "timeline/timeline.h"
 
 #define ROUND_BYTES_MAX ((size_t)256 << 10) /* a quarter of a second at the least MaxWriteRequestUnits */
 #define LOOK_MS 500                         /* between looks at the table, and for a cancellation */
@@ -149,7 +150,7 @@ static bool is_step_due(const struct bulk_put *m, uint64_t now_ms)
 	uint64_t since_ms = now_ms - m->stepped_ms;
 
 	return m->read - m->stepped_read >= STEP_RECORDS_MAX || since_ms >= STEP_MS_MAX ||
-	       since_ms >= LOOK_MS + (now_ms - m->begun_ms) / 10;
+	       (since_ms >= LOOK_MS + (now_ms - m->begun_ms) / 10 && now_ms >= m->r->pause_until_ms);
 }
 
 static int flush_report(struct bulk_put *m)
@@ -172,7 +173,7 @@ static int take_step(struct bulk_put *m)
 
 static int check_cancelled(struct bulk_put *m)
 {
-	if (!job_state_is_cancelled(m->r->a, JOB_STATE_BULK, m->id))
+	if (timeline_refresh(m->r->a) != 0 || !job_state_is_cancelled(m->r->a, JOB_STATE_BULK, m->id))
 		return 0;
 	return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "RequestCancelled",
 	                      "the bulk put was cancelled; the items that it has written stay");

@@ -174,6 +174,11 @@ static int put_row(struct archive *a, void *row)
 
 int rows_put(struct archive *a, const struct manifest_row *row)
 {
+	bool needs_head = !row->is_deleted && (row->object == NULL || row->head.n > 0);
+
+	/* One malformed row would make the whole manifest unreadable. */
+	if (!row_list_is_key(bytes_str(row->key)) || (needs_head && !item_check(row->head)))
+		return archive_error(a, DDB_EXIT_IO, "the row %s is malformed, and is not stored", row->key);
 	return folder_commit(a, put_row, (void *)row);
 }
 

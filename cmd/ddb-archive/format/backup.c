@@ -66,7 +66,8 @@ static int choose_id(struct archive *a, uint64_t ms, char id[JOB_STATE_ID_MAX])
 	struct predecessor_walk w = predecessor_walk_begin(a);
 
 	while (predecessor_walk_next(&w))
-		w.code = pass_ids_of(&w.view, &ms);
+		if (pass_ids_of(&w.view, &ms) == DDB_EXIT_UNAVAILABLE) /* backups that cannot be read have no order */
+			w.code = DDB_EXIT_UNAVAILABLE;
 	if (w.code == 0)
 		w.code = pass_ids_of(a, &ms);
 	job_state_id_at(id, ms);
@@ -286,7 +287,7 @@ int backup_list(struct archive *a, struct records *out)
 	return read_backups(a, NULL, false, out);
 }
 
-static bool is_possible(uint64_t ms, uint64_t now_ms)
+bool backup_is_possible(uint64_t ms, uint64_t now_ms)
 {
 	return ms <= now_ms + CLOCK_SKEW_MS;
 }
@@ -295,7 +296,7 @@ static bool is_possible(uint64_t ms, uint64_t now_ms)
 static struct bytes first_dated(const struct records *all, size_t i, uint64_t now_ms)
 {
 	for (size_t k = i; k < all->n; k++)
-		if (all->v[k].code == 0 && is_possible(attr_number(all->v[k].item, "Created"), now_ms))
+		if (all->v[k].code == 0 && backup_is_possible(attr_number(all->v[k].item, "Created"), now_ms))
 			return all->v[k].item;
 	return all->v[i].item;
 }
@@ -311,9 +312,9 @@ uint64_t backup_made_ms(const struct records *all, size_t i, uint64_t now_ms)
 	struct bytes backup = first_dated(all, i, now_ms);
 	uint64_t created_ms = attr_number(backup, "Created"), written_ms = attr_number(backup, "Time") / 1000;
 
-	if (written_ms == 0 || !is_possible(written_ms, now_ms))
+	if (written_ms == 0 || !backup_is_possible(written_ms, now_ms))
 		return created_ms;
-	return is_possible(created_ms, now_ms) ? MAX(created_ms, written_ms) : written_ms;
+	return backup_is_possible(created_ms, now_ms) ? MAX(created_ms, written_ms) : written_ms;
 }
 
 /* --- hiding ------------------------------------------------------------------------------------------------------- */

@@ -44,6 +44,7 @@ struct bytes backup_why_lost(struct bytes backup); /* from such an item; empty: 
  * records_fini in either case.
  */
 int backup_list(struct archive *a, struct records *out);
+bool backup_is_possible(uint64_t ms, uint64_t now_ms); /* false: this date is in the future */
 /*
  * When all->v[i] was requested.  A date in the future stems from a wrong clock; the date of the next backup that has a
  * possible one stands in for it.

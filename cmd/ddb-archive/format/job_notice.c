@@ -14,7 +14,6 @@
 #include "data/namespace.h"
 
 #define PATIENCE_MS 10000 /* longer than a failover of autoadmin */
-#define JOURNAL_MS 1000
 
 static void put_failure(struct item_build *b, const char *failure)
 {
@@ -176,17 +175,4 @@ int job_notice_abandon(const struct archive *a, const char *table, uint64_t *n)
 int job_notice_acknowledge(const struct archive *a, const char *table, uint64_t *n)
 {
 	return change_jobs_of(a, admin_job_acknowledge(bytes_str(table)), n);
-}
-
-void job_notice_changed(const struct archive *a, const char *kind, const char *id)
-{
-	char *job = kind != NULL ? mem_fmt("%s/%s", kind, id) : mem_str("");
-	const struct rpc_admin q = { .request = admin_journal_add(bytes_str(job)), .patience_ms = JOURNAL_MS };
-	bool muted = log_is_muted();
-
-	log_mute(true); /* a stopped cluster is not an error here */
-	if (a->link != NULL && rpc_admin_is_reached(a->link, &a->cluster))
-		call(a, q, NULL);
-	log_mute(muted);
-	free(job);
 }

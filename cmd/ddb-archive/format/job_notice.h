@@ -1,5 +1,5 @@
 /*
- * job_notice: tells the catalogue about jobs and their records (ddb-protocol(5)).
+ * job_notice: tells the catalogue about jobs (ddb-protocol(5)).
  * Functions that return int return 0, or an exit code after logging why.  An autoadmin of an earlier version keeps no
  * account of jobs, which is no failure.
  */
@@ -38,11 +38,5 @@ int job_notice_renew(const struct archive *a, const struct table *t);
 /* Both add the number of jobs to *n.  An empty table acknowledges all. */
 int job_notice_abandon(const struct archive *a, const char *table, uint64_t *n);
 int job_notice_acknowledge(const struct archive *a, const char *table, uint64_t *n);
-
-/*
- * Have all agents read this record again.  With kind NULL they read all, as is needed when the predecessors have
- * changed.  This does not outwait a failover: agents also read all records when an autoadmin becomes active.
- */
-void job_notice_changed(const struct archive *a, const char *kind, const char *id);
 
 #endif

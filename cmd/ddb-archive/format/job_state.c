@@ -21,6 +21,7 @@
 #include "os/entropy.h"
 
 #define STEP_KEY "%s/" RECORDS_STEP "%016" PRIx64
+#define PAUSE_FACTOR 10 /* between steps that may be left out, times the duration of the last one */
 #define WHY_BYTES_MAX 1024
 
 void job_state_id_at(char id[JOB_STATE_ID_MAX], uint64_t ms)
@@ -56,18 +57,11 @@ static struct bytes sanitize(const struct item_build *b, struct buf *raw)
 	return head;
 }
 
-/* A write that has failed may have been carried out, so it is announced too. */
-static void announce(const struct archive *a, const char *kind, const char *id)
-{
-	job_notice_changed(a, kind, id);
-}
-
 int job_state_create(struct archive *a, const char *kind, const char *id, const struct item_build *asked)
 {
 	struct buf raw = { 0 };
 	int code = rows_put_head(a, sanitize(asked, &raw), "%s/%s/" RECORDS_ASKED, kind, id);
 
-	announce(a, kind, id);
 	buf_fini(&raw);
 	return code;
 }
@@ -96,7 +90,7 @@ int job_state_cancel(struct archive *a, const char *kind, const char *id)
 
 bool job_state_is_cancelled(struct archive *a, const char *kind, const char *id)
 {
-	return folder_refresh(a) == 0 && rows_get(a, NULL, "%s/%s/" RECORDS_CANCEL, kind, id) == 0;
+	return rows_get(a, NULL, "%s/%s/" RECORDS_CANCEL, kind, id) == 0;
 }
 
 int job_state_get(struct archive *a, const char *kind, const char *id, struct item_build *out)
@@ -203,8 +197,8 @@ struct addition { /* a step or the result */
 };
 
 /*
- * In format 1 the steps of a finished job stay.  An earlier version that runs the same job would otherwise find the
- * name of its next step free, and go on.
+ * In format 1 all steps stay.  An earlier version counts them, and would go on beside another host if it found the name
+ * of its next step free.
  */
 static int delete_steps(struct archive *a, const struct job_state *r)
 {
@@ -222,11 +216,10 @@ static int add_row(struct archive *a, void *arg)
 	bool is_asked = false, is_stored = false, is_late = false;
 
 	while (rows_next(&r)) {
-		bool is_same = strcmp(r.row.key, x->key) == 0;
-
 		is_asked |= strcmp(rows_rest(&r), RECORDS_ASKED) == 0;
-		is_stored |= is_same && bytes_eq(r.row.head, x->head);
-		is_late |= is_same || strcmp(rows_rest(&r), RECORDS_DONE) == 0;
+		is_stored |= strcmp(r.row.key, x->key) == 0 && bytes_eq(r.row.head, x->head);
+		is_late |= strcmp(rows_rest(&r), RECORDS_DONE) == 0 ||
+		           (!x->is_result && strcmp(r.row.key, x->key) >= 0);
 	}
 	if (rows_end(&r) != 0 || is_stored)
 		return r.code;
@@ -234,8 +227,9 @@ static int add_row(struct archive *a, void *arg)
 		return archive_error(a, DDB_EXIT_NEGATIVE, "%s has been deleted", x->r->dir);
 	if (is_late)
 		return archive_error(a, DDB_EXIT_BUSY, "%s: another process has written it", x->key);
-	r.code = rows_put_head(a, x->head, "%s", x->key);
-	return r.code == 0 && x->is_result ? delete_steps(a, x->r) : r.code;
+	if (x->is_result || strcmp(x->r->kind, "export") != 0) /* only an export reads more than its last step */
+		r.code = delete_steps(a, x->r);
+	return r.code == 0 ? rows_put_head(a, x->head, "%s", x->key) : r.code;
 }
 
 static int commit_row(const struct job_state *r, const struct item_build *head, bool is_result)
@@ -251,9 +245,11 @@ static int commit_row(const struct job_state *r, const struct item_build *head, 
 
 int job_state_step(struct job_state *r, const struct item_build *head)
 {
+	uint64_t began_ms = clock_ms();
 	int code = commit_row(r, head, false);
 
 	r->steps += code == 0;
+	r->pause_until_ms = clock_ms() + PAUSE_FACTOR * (clock_ms() - began_ms);
 	return code;
 }
 
@@ -330,7 +326,6 @@ int job_state_done(struct job_state *r, int exit, struct item_build *more)
 	item_build_close(more);
 	code = commit_row(r, more, true);
 	r->is_done = code == 0;
-	announce(r->a, r->kind, strrchr(r->dir, '/') + 1);
 	return code != 0 ? code : exit;
 }
 

@@ -46,6 +46,7 @@ struct job_state {
 	int lock;
 	bool is_done;
 	uint64_t steps;
+	uint64_t pause_until_ms; /* a step is a commit, so take none before this time that can be left out */
 	struct buf raw;
 	struct bytes asked; /* points into raw */
 	char code[64];      /* FailureCode; empty: no failure so far */
@@ -58,13 +59,16 @@ void job_state_close(struct job_state *r);
 /* For a finished job: returns 0, or DDB_EXIT_NEGATIVE after logging why it failed. */
 int job_state_result(const struct job_state *r);
 
-/* Append a step.  head: a closed item.  Returns DDB_EXIT_BUSY if a process of another host has been faster. */
+/*
+ * Append a step.  head: a closed item.  Returns DDB_EXIT_BUSY if a process of another host has been faster, and
+ * DDB_EXIT_NEGATIVE if the record has been deleted.
+ */
 int job_state_step(struct job_state *r, const struct item_build *head);
 /* Add Progress to the open item of a step.  job_state_get has that of the last step, until the job ends. */
 void job_state_put_progress(struct item_build *step, uint64_t done, uint64_t total);
 /* Read the last step.  Returns DDB_EXIT_NEGATIVE, without logging, if there is none. */
 int job_state_last(struct job_state *r, struct buf *raw, struct bytes *head);
-/* Call each for all steps, in order.  each returns 0, or an exit code that ends the loop. */
+/* Call each for all steps of an export, in order.  each returns 0, or an exit code that ends the loop. */
 int job_state_steps(struct job_state *r, int (*each)(void *arg, struct bytes head), void *arg);
 
 /* Log why the job fails, and keep the reason for job_state_done.  Returns exit. */

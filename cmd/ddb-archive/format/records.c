@@ -53,17 +53,12 @@ void records_add_all(struct records *l, const struct records *more)
 	records_sort(l);
 }
 
-size_t records_from(const struct records *l, const char *id)
+const struct record *records_find(const struct records *l, const char *folder, const char *id)
 {
 	size_t i;
 
 	ARRAY_BISECT(i, l->n, strcmp(l->v[i].id, id) < 0);
-	return i;
-}
-
-const struct record *records_find(const struct records *l, const char *folder, const char *id)
-{
-	for (size_t i = records_from(l, id); i < l->n && strcmp(l->v[i].id, id) == 0; i++)
+	for (; i < l->n && strcmp(l->v[i].id, id) == 0; i++)
 		if (folder == NULL || strcmp(l->v[i].folder, folder) == 0)
 			return &l->v[i];
 	return NULL;

@@ -24,10 +24,9 @@
 struct record {
 	char id[JOB_STATE_ID_MAX];
 	char folder[RECORDS_FOLDER_DIGITS + 1];
-	uint64_t fingerprint; /* of the names, sizes and tags of its objects */
-	int code;             /* not 0: it is damaged, or this host lacks its key */
-	char *why;            /* owned: the reason for code, or NULL */
-	struct bytes item;    /* owned; ITEM_EMPTY unless code is 0 */
+	int code;          /* not 0: it is damaged, or this host lacks its key */
+	char *why;         /* owned: the reason for code, or NULL */
+	struct bytes item; /* owned; ITEM_EMPTY unless code is 0 */
 };
 
 struct records {          /* zeroed is empty */
@@ -39,7 +38,6 @@ void records_fini(struct records *l);
 void records_add(struct records *l, const struct record *r); /* appends a copy; records_sort restores the order */
 void records_add_all(struct records *l, const struct records *more); /* copies them, and sorts */
 void records_sort(struct records *l);
-size_t records_from(const struct records *l, const char *id); /* the first position whose id is not lower */
 /* In these two, a folder of NULL stands for any. */
 const struct record *records_find(const struct records *l, const char *folder, const char *id); /* NULL: none */
 void records_remove(struct records *l, const char *folder, const char *id);

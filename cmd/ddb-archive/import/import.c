@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/escape.h"
 #include "base/exit.h"
 #include "base/fault.h"
@@ -209,7 +210,7 @@ static int write_piece(struct import *m)
 	m->number = 0;
 	buf_clear(&m->piece);
 	code = code != 0 ? code : ended;
-	return code == 0 ? put_step(m) : code;
+	return code == 0 && (m->over || clock_ms() >= m->r->pause_until_ms) ? put_step(m) : code;
 }
 
 bool import_key(struct buf *key, struct key_hasher *h, const struct key_schema *s, struct bytes item, struct buf *why)

@@ -10,7 +10,6 @@
 #include "format/backup.h"
 #include "format/gap.h"
 #include "format/inventory.h"
-#include "format/job_notice.h"
 #include "format/object.h"
 #include "format/predecessor.h"
 #include "home/here.h"
@@ -96,7 +95,6 @@ static int link_if_continued(void *arg, struct inventory *i)
 static void announce(struct archive *own)
 {
 	key_usage_forget(own);
-	job_notice_changed(own, NULL, NULL);
 	review_publish(own, true);
 }
 

@@ -5,7 +5,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "calls/rpc_admin.h"
-#include "format/job_notice.h"
+#include "folder/folder.h"
 #include "format/predecessor.h"
 #include "home/home_timeline.h"
 #include "run/job.h"
@@ -41,20 +41,19 @@ bool timeline_has_changed(const struct archive *a)
 }
 
 /* This does not wait for a quorum. */
-static bool catalogue_answers(struct archive *a)
+static bool catalogue_answers(struct archive *a, struct claim_row *row)
 {
-	struct claim_row row;
-
-	return !guard_is_stopped(a) && claim_row_read(a, 0, &row) == RESULT_OK;
+	return !guard_is_stopped(a) && claim_row_read(a, 0, row) == RESULT_OK;
 }
 
 int timeline_enter(struct archive *a, const struct archive_options *o)
 {
 	struct claim_fork fork;
+	struct claim_row row;
 	enum repo_result r;
 	int code = timeline_open(a, o);
 
-	if (code != 0 || job_is_child() || !guard_has_heartbeats(a) || !catalogue_answers(a))
+	if (code != 0 || job_is_child() || !guard_has_heartbeats(a) || !catalogue_answers(a, &row))
 		return code;
 	for (unsigned i = 1; (r = owner_check(a)) != REPO_OK; i++) {
 		if (i == OPENS_MAX || !timeline_has_changed(a))
@@ -65,6 +64,16 @@ int timeline_enter(struct archive *a, const struct archive_options *o)
 	}
 	timeline_link_parent(a, &fork); /* the agent repeats that, and a restore needs no right to write */
 	return 0;
+}
+
+/* Each commit has a heartbeat that the claim got before it was stored.  A directory is quicker than the catalogue. */
+int timeline_refresh(struct archive *a)
+{
+	struct claim_row row;
+
+	if (a->dir != NULL || predecessor_is_view(a) || !catalogue_answers(a, &row) || row.claim.n == 0)
+		return folder_refresh(a);
+	return folder_refresh_to(a, &row.claim.series[0].last);
 }
 
 int timeline_confirm(struct archive *a)
@@ -130,7 +139,6 @@ int timeline_link_parent(struct archive *a, struct claim_fork *out)
 		code = predecessor_link_fork(a, &parent, out->end);
 	if (code == 0)
 		code = dispute_link_relatives(a, out->parent);
-	job_notice_changed(a, NULL, NULL);
 	return code;
 }
 

@@ -15,6 +15,8 @@ int timeline_enter(struct archive *a, const struct archive_options *o);
 void timeline_close(struct archive *a);
 
 bool timeline_has_changed(const struct archive *a); /* since a was opened, as far as the home knows */
+/* folder_refresh, but without a request to a bucket if this home has the cluster's last commit. */
+int timeline_refresh(struct archive *a);
 /* Fail unless all that was read from the own folder so far is this cluster's history.  A stopped one only warns. */
 int timeline_confirm(struct archive *a);
 /* A log does not continue the archive, so begin a new timeline.  Never returns 0. */

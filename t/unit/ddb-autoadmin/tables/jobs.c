@@ -194,23 +194,33 @@ TEST(nonsense_is_refused)
 	region_stop(&r);
 }
 
-TEST(the_journal_keeps_its_last_names_and_counts_all)
+/* The response must name no record, so that the agent reads all. */
+static uint64_t journal_serial(struct region *r)
 {
+	tell(r, "journal", "{}");
+	CHECK_INT(r->h.body.n, 16);
+	return load_u64(r->h.body.p + 8);
+}
+
+TEST(the_journal_has_a_new_serial_number_for_each_change_and_epoch)
+{
+	uint64_t first, second;
 	struct region r;
 
 	regions_start(&r, 1, ON_DEMAND);
-	for (unsigned i = 0; i < 1000; i++)
-		tell(&r, "journal-add", "{}");
-	region_restart(&r);
-	tell(&r, "journal", "{}");
-	CHECK_INT(load_u64(r.h.body.p + 8), 1000);
-	CHECK_INT(r.h.body.n - 16, JOURNAL_BYTES_MAX / (1 + NOTES.n) * (1 + NOTES.n));
+	first = journal_serial(&r);
+	CHECK_INT(journal_serial(&r), first);
+	tell(&r, "journal-add", "{}");
+	second = journal_serial(&r);
+	CHECK(second > first);
+	CHECK_INT(second >> 32, load_u64(r.h.body.p)); /* the epoch */
 	region_stop(&r);
 }
 
-CHECK_MAIN(X(a_table_stays_until_its_last_job_has_ended_whichever_autoadmin_is_active)
-           X(silence_ends_no_job_but_an_operator_does) X(one_agent_gets_a_job_that_nobody_attends)
-           X(other_work_counts_as_progress_only_while_a_job_waits) X(one_host_fills_a_table_until_it_is_silent)
-           X(a_replica_stays_for_its_backup)
-           X(a_failure_is_a_trouble_until_a_backup_is_made_or_it_is_deleted_or_acknowledged)
-           X(nonsense_is_refused) X(the_journal_keeps_its_last_names_and_counts_all))
+CHECK_MAIN(X(a_table_stays_until_its_last_job_has_ended_whichever_autoadmin_is_active) X(
+	silence_ends_no_job_but_an_operator_does) X(one_agent_gets_a_job_that_nobody_attends)
+                   X(other_work_counts_as_progress_only_while_a_job_waits) X(one_host_fills_a_table_until_it_is_silent)
+                           X(a_replica_stays_for_its_backup)
+                                   X(a_failure_is_a_trouble_until_a_backup_is_made_or_it_is_deleted_or_acknowledged)
+                                           X(nonsense_is_refused)
+                                                   X(the_journal_has_a_new_serial_number_for_each_change_and_epoch))
