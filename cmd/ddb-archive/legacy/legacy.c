@@ -51,6 +51,24 @@ static void add_merged(struct row_list *out, struct manifest_row row)
 	free(last);
 }
 
+/*
+ * Nothing needs the steps of a finished job, and there may be thousands to read.  So only a loop over that one job finds
+ * them, as does the edit that deletes it.
+ */
+static bool is_finished_step(const struct legacy_query *q, const struct row_list *objects, const char *key)
+{
+	const char *step = strstr(key, "/step/");
+	char *done;
+	bool is;
+
+	if (step == NULL || strlen(q->prefix) > (size_t)(step - key))
+		return false;
+	done = mem_fmt("%.*s/done", (int)(step - key), key);
+	is = row_list_find(objects, done, NULL);
+	free(done);
+	return is;
+}
+
 static enum repo_result list_objects(struct archive *a, const struct legacy_query *q, struct row_list *out)
 {
 	struct row_list objects = { .n = 0 };
@@ -64,7 +82,8 @@ static enum repo_result list_objects(struct archive *a, const struct legacy_quer
 
 		if (kind == LEGACY_MERGED_SEGMENT)
 			add_merged(out, row);
-		else if (kind == LEGACY_DATA || kind == LEGACY_HEAD || kind == LEGACY_NAME)
+		else if (kind == LEGACY_DATA || kind == LEGACY_NAME ||
+		         (kind == LEGACY_HEAD && !is_finished_step(q, &objects, row.key)))
 			row_list_put(out, &row);
 	}
 	row_list_fini(&objects);
