@@ -174,6 +174,9 @@ static enum repo_result store_legacy(struct committing *c, const struct folder_s
 
 	if (!heartbeat_equals(h, &base->manifest.head.heartbeat) && (r = legacy_heartbeat_store(c->a, h)) != REPO_OK)
 		return r;
+	/* Without heartbeats, deleting the last record would leave an empty folder, which counts as vanished. */
+	if (h->serial == 0 && base->is_empty && next->manifest.changes.n > 0)
+		manifest_put(&next->manifest, &(struct manifest_row){ .key = "state/begun", .head = ITEM_EMPTY });
 	r = legacy_store(c->a, next->legacy, &next->manifest.changes, c->overwrites);
 	c->overwrites = r == REPO_EXISTS;
 	next->is_empty = base->is_empty && h->serial == 0 && next->manifest.changes.n == 0;
