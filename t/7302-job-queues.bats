@@ -74,7 +74,7 @@ start_again() {
 }
 
 has_time() { # KIND ARN
-	compgen -G "$DDB_HOME/archive/*/$1/${2##*/}/step/*"
+	"$DDB_ROOT/build/rel/t/tools/rows" "$1/${2##*/}/step/"
 }
 
 is_available() { # ARN

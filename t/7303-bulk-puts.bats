@@ -328,7 +328,7 @@ fails_with() { # CODE URL [OPTION...]
 # bats test_tags=long
 @test "bulk put: a stored record is described and resumed as it was written, and pruned 90 days after its end" {
 	local name bytes folder arn
-	begin
+	begin --format-level 10
 	records 2000 | sed '2s/"id"/"other"/' >"$IN/a"
 	folder=$DDB_HOME/archive/$(awk '$1 == "cluster" { print $2 }' "$DDB_HOME/cluster")/bulk
 	while read -r name bytes; do

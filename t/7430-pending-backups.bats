@@ -156,7 +156,7 @@ has_event() { # TEXT
 }
 
 has_record() { # DIRECTORY
-	compgen -G "$1/*/backup/*/asked"
+	"$DDB_ROOT/build/rel/t/tools/rows" --repo "dir:$1" backup/
 }
 
 # bats test_tags=long
@@ -183,7 +183,7 @@ has_record() { # DIRECTORY
 	begin
 	stall_backups
 	arn=$(ddb backup tab --no-wait)
-	touch "$(dirname "$(has_record "$DDB_HOME/archive")")/step" # where a directory must be
+	touch "$DDB_HOME/archive/$(awk '$1 == "cluster" { print $2 }' "$DDB_HOME/cluster")/t" # where a directory must be
 	resume_backups
 	wait_for has_event "table tab: backup/${arn##*/} has failed"
 	wait_for sh -c 'ddb backup --list | grep DELETED'

@@ -27,9 +27,9 @@ shows_progress() { # REQUEST COMMAND [PATTERN]
 
 @test "progress: backups and restores show bytes and total on a terminal, and nothing in a pipe" {
 	local part
-	shows_progress '^PUT .*/done' 'ddb backup tab'
-	shows_progress '^PUT .*/done' 'ddb-archive backup tab'
 	part=$(bucket_repo list | grep -oE '/g/[0-9a-f]+/snap/[0-9a-f]+/00000000' | tail -n 1)
+	shows_progress "^GET .*$part" 'ddb backup tab'
+	shows_progress "^GET .*$part" 'ddb-archive backup tab'
 	shows_progress "^GET .*$part" 'ddb restore tab --backup --as first'
 	shows_progress "^GET .*$part" 'ddb-archive restore tab --as second'
 	run -0 --separate-stderr ddb backup tab
@@ -59,9 +59,11 @@ shows_progress() { # REQUEST COMMAND [PATTERN]
 }
 
 @test "progress: ddb export, import and bulk show the totals of the server's jobs" {
+	cluster_stop
+	DDB_FAULT=job.done:delay=8s cluster_start # each job waits before it stores its result
 	ddb recovery tab on
-	shows_progress '^PUT .*/export/.*/done' 'ddb export tab s3://test/out' '[1-9] of [1-9] partitions'
-	shows_progress '^PUT .*/import/.*/done' 'ddb import copy s3://test/out --key id --compression gzip'
-	shows_progress '^PUT .*/bulk/.*/done' 'ddb bulk copy s3://test/out --compression gzip' ' of [0-9.]+K'
+	shows_progress '' 'ddb export tab s3://test/out' '[1-9] of [1-9] partitions'
+	shows_progress '' 'ddb import copy s3://test/out --key id --compression gzip'
+	shows_progress '' 'ddb bulk copy s3://test/out --compression gzip' ' of [0-9.]+K'
 	ddb export --list --json | jq -e 'has("Progress") | not'
 }

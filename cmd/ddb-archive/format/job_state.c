@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/escape.h"
 #include "base/exit.h"
+#include "base/fault.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "folder/folder.h"
@@ -324,6 +325,7 @@ int job_state_done(struct job_state *r, int exit, struct item_build *more)
 		           r->why.n > 0 ? buf_view(&r->why) : bytes_str(archive_why(r->a, exit)));
 	}
 	item_build_close(more);
+	fault_hit("job.done");
 	code = commit_row(r, more, true);
 	r->is_done = code == 0;
 	return code != 0 ? code : exit;

@@ -1,0 +1,28 @@
+/* rows [OPTION...] [PREFIX]: print the keys of the rows in the manifest of a cluster's archive.  Exits 1 if there is none. */
+#include <stdio.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "cmd/ddb-archive/folder/rows.h"
+
+int main(int argc, char **argv)
+{
+	struct archive_options o = { .home = NULL };
+	const struct opt opts[] = { ARCHIVE_OPTS(o), OPT_END };
+	const struct opt_usage usage = {
+		.program = "rows", .operands = "[PREFIX]", .what = "print keys of rows", .opts = opts, .operands_max = 1
+	};
+	struct archive a;
+	struct rows r;
+	size_t n = 0;
+	int i, code;
+
+	log_open_tool(usage.program);
+	i = opt_parse(&usage, argc, argv);
+	r = rows_begin(&a, "%s", i < argc ? argv[i] : "");
+	for (r.code = archive_open(&a, &o); rows_next(&r); n++)
+		puts(r.row.key);
+	code = rows_end(&r);
+	archive_close(&a);
+	return code == 0 && n == 0 ? DDB_EXIT_NEGATIVE : code;
+}
