@@ -238,6 +238,14 @@ enum repo_result folder_look(struct archive *a, bool keeps_tables)
 	return r;
 }
 
+int folder_failed(const struct archive *a, enum repo_result r)
+{
+	if (r != REPO_ABSENT && r != REPO_DAMAGED)
+		return archive_failed(a, FOLDER_MANIFEST, r);
+	return archive_error(a, DDB_EXIT_IO, "the manifest of the archive %s cannot be read: %s", a->id,
+	                     repo_why(a->repo));
+}
+
 enum repo_result folder_acquire(struct archive *a, struct folder_state **out)
 {
 	enum repo_result r = REPO_OK;
@@ -258,7 +266,7 @@ int folder_info(struct archive *a, struct folder_info *out)
 
 	*out = (struct folder_info){ .newest = 0 };
 	if (r != REPO_OK)
-		return archive_failed(a, FOLDER_MANIFEST, r);
+		return folder_failed(a, r);
 	*out = (struct folder_info){ s->manifest.head, s->newest, s->key_id, s->legacy != NULL };
 	folder_release(s);
 	return 0;
@@ -273,7 +281,7 @@ int folder_refresh(struct archive *a)
 {
 	enum repo_result r = folder_try_refresh(a);
 
-	return r == REPO_OK ? 0 : archive_failed(a, FOLDER_MANIFEST, r);
+	return r == REPO_OK ? 0 : folder_failed(a, r);
 }
 
 /* While a cluster runs, each of its commits has another heartbeat. */
@@ -310,7 +318,7 @@ int folder_step_back(struct archive *a)
 		folder_release(now);
 	}
 	folder_release(s);
-	return r == REPO_OK ? 0 : r == REPO_ABSENT ? DDB_EXIT_NEGATIVE : archive_failed(a, FOLDER_MANIFEST, r);
+	return r == REPO_OK ? 0 : r == REPO_ABSENT ? DDB_EXIT_NEGATIVE : folder_failed(a, r);
 }
 
 static enum repo_result heartbeat_without_key(struct archive *a, struct heartbeat *out)

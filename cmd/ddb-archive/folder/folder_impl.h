@@ -54,6 +54,9 @@ struct folder_set {
 struct folder *folder_of(const struct archive *a);
 bool folder_is_edited(const struct archive *a); /* is this the archive of an edit of the folder a->id? */
 
+/* Log why the manifest cannot be read.  The exit code is never DDB_EXIT_NEGATIVE, which would mean a missing row. */
+int folder_failed(const struct archive *a, enum repo_result r);
+
 /* The state that a reads: that of its edit, or the current one.  Release it if the result is REPO_OK. */
 enum repo_result folder_acquire(struct archive *a, struct folder_state **out);
 void folder_release(struct folder_state *s); /* NULL is fine */

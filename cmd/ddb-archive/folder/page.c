@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/log.h"
@@ -11,7 +12,7 @@
 #include "format/workers.h"
 
 #define CACHED_PAGES 128
-#define PUTS_AT_ONCE 16
+#define PAGES_AT_ONCE 16
 
 /* --- the cache ---------------------------------------------------------------------------------------------------- */
 
@@ -167,6 +168,34 @@ void page_reader_fini(struct page_reader *r)
 	r->held = NULL;
 }
 
+struct page_gets {
+	struct page_cache *cache;
+	const struct manifest_page *first;
+};
+
+static int prefetch_page(struct archive *own, size_t i, void *arg)
+{
+	const struct page_gets *all = arg;
+	struct page_reader r = { .a = own, .cache = all->cache };
+	const struct row_list *rows;
+
+	page_read(&r, &all->first[i], &rows);
+	page_reader_fini(&r);
+	return 0;
+}
+
+void page_prefetch(struct archive *a, struct page_cache *cache, const struct manifest *m, const char *prefix)
+{
+	size_t first, end;
+
+	ARRAY_BISECT(first, m->pages, strcmp(m->page[first].first, prefix) <= 0);
+	ARRAY_BISECT(end, m->pages, strncmp(m->page[end].first, prefix, strlen(prefix)) <= 0);
+	first -= first > 0;
+	if (end > first + 1)
+		workers_run(a, MIN(end - first, CACHED_PAGES / 2), PAGES_AT_ONCE, prefetch_page,
+		            &(struct page_gets){ cache, &m->page[first] });
+}
+
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 
 struct page_puts {
@@ -209,7 +238,7 @@ enum repo_result page_store_new(struct archive *a, struct page_cache *cache, str
 	for (size_t i = 0; i < m->pages; i++)
 		if (m->page[i].name == NULL)
 			m->page[i].name = upload_name(PAGE_DIR "rows", m->head.serial);
-	if (workers_run(a, m->pages * PAGE_COPIES, a->dir == NULL ? PUTS_AT_ONCE : 1, put_copy, &all) != 0)
+	if (workers_run(a, m->pages * PAGE_COPIES, a->dir == NULL ? PAGES_AT_ONCE : 1, put_copy, &all) != 0)
 		return repo_fail(a->repo, all.failure, "%s", a->why);
 	for (size_t i = 0; i < m->pages; i++)
 		if (m->page[i].rows.n > 0)

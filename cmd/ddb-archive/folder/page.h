@@ -26,6 +26,8 @@ struct page_reader {
 /* Returns an enum repo_result, and does not log. */
 int page_read(void *reader, const struct manifest_page *page, const struct row_list **rows);
 void page_reader_fini(struct page_reader *r);
+/* Bring the first pages with this prefix into the cache, all at once.  Whoever reads them finds any failure. */
+void page_prefetch(struct archive *a, struct page_cache *cache, const struct manifest *m, const char *prefix);
 
 char *page_name(const struct manifest_page *page, unsigned copy); /* within the folder; the caller frees it */
 /* Read one copy from the repository, past the cache.  out is empty after a failure, which is not logged. */

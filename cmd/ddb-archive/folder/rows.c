@@ -91,11 +91,8 @@ static bool step(struct rows *r, enum manifest_way first_way, enum manifest_way 
 	if (r->code != 0)
 		return false;
 	result = find_row_in_any(r, s, &found);
-	if (result == REPO_ABSENT || result == REPO_DAMAGED)
-		r->code = archive_error(r->a, DDB_EXIT_IO, "the manifest of the archive %s cannot be read: %s",
-		                        r->a->id, repo_why(r->a->repo));
-	else if (result != REPO_OK)
-		r->code = archive_failed(r->a, FOLDER_MANIFEST, result);
+	if (result != REPO_OK)
+		r->code = folder_failed(r->a, result);
 	if (r->code != 0 || found.key == NULL)
 		return false;
 	row_list_put(&copy, &found);
@@ -103,6 +100,16 @@ static bool step(struct rows *r, enum manifest_way first_way, enum manifest_way 
 	r->current = copy;
 	r->row = row_list_at(&r->current, 0);
 	return true;
+}
+
+void rows_prefetch(struct rows *r)
+{
+	enum repo_result result = folder_acquire(r->a, &r->state);
+
+	if (result != REPO_OK)
+		r->code = folder_failed(r->a, result);
+	else if (r->a->dir == NULL && r->a->edit == NULL)
+		page_prefetch(r->a, r->state->folder->pages, &r->state->manifest, r->prefix);
 }
 
 bool rows_next(struct rows *r)

@@ -38,6 +38,7 @@ struct rows rows_begin(struct archive *a, const char *fmt, ...) ROWS_FORMAT(2);
  * format 1 each loop lists the repository, and going forward from a late key is the only way to make that short.
  */
 void rows_start_at(struct rows *r, const char *fmt, ...) ROWS_FORMAT(2);
+void rows_prefetch(struct rows *r); /* before the first step of a loop over many rows: read their pages at once */
 bool rows_next(struct rows *r);
 bool rows_previous(struct rows *r);
 const char *rows_rest(const struct rows *r); /* the current key without the prefix */

@@ -154,6 +154,7 @@ int records_read(struct archive *a, const char *kind, const char *id, struct rec
 	struct rows r = id != NULL ? rows_begin(a, "%s/%s/", kind, id) : rows_begin(a, "%s/", kind);
 	struct record_rows x = { .is_asked = false };
 
+	rows_prefetch(&r);
 	while (rows_next(&r)) {
 		const char *rest = r.row.key + strlen(kind) + 1;
 		size_t n = strcspn(rest, "/");
