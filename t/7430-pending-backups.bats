@@ -181,10 +181,8 @@ has_record() { # DIRECTORY
 @test "pending: a backup that fails is an event and an alarm, also after a restart, until it is acknowledged" {
 	local arn
 	begin
-	stall_backups
+	install -D /dev/null "$DDB_HOME/archive/$(awk '$1 == "cluster" { print $2 }' "$DDB_HOME/cluster")/t" # where a directory must be
 	arn=$(ddb backup tab --no-wait)
-	touch "$DDB_HOME/archive/$(awk '$1 == "cluster" { print $2 }' "$DDB_HOME/cluster")/t" # where a directory must be
-	resume_backups
 	wait_for has_event "table tab: backup/${arn##*/} has failed"
 	wait_for sh -c 'ddb backup --list | grep DELETED'
 	refute is_held
