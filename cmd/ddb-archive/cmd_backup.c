@@ -102,8 +102,7 @@ static int archive_last_writes(struct archive *a, const struct job_state *r, str
 		return code;
 	fault_hit("backup.read");
 	p->log_only = true;
-	code = push_finalize(a, p, time);
-	return code == 0 ? push_publish_restorable_time(a, p) : code;
+	return push_finalize(a, p, time);
 }
 
 /* Archive all writes so far, and repair what is not readable. */

@@ -16,11 +16,13 @@
 #include "calls/rpc_admin.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
+#include "push/census.h"
 #include "settings/copy/settings_copy.h"
 #include "timeline/timeline.h"
 
 #define POLL_MS 2000 /* between polls for the tables to archive or to fill */
 #define FIRST_POLL_MS 200
+#define CENSUS_MS 10000
 #define ANSWER_MS 5000
 #define PRUNE_MS 3600000   /* between runs of prune */
 #define JOB_RETRY_MS 1000  /* after a job's first failure */
@@ -43,6 +45,28 @@ static void adopt_predecessor(struct agent *g)
 	if (!g->has_adopted && !home_timeline_is_first(&g->a.cluster, g->a.id))
 		job_start(g->jobs, (const char *const[]){ "adopt", "--forked", NULL });
 	g->has_adopted = true;
+}
+
+static void take_census(struct pool_task *t, struct archive *a)
+{
+	(void)t;
+	log_mute(true); /* the health check reports a repository that fails */
+	census_run(a);
+	log_mute(false);
+}
+
+static void on_census_done(struct pool_task *t)
+{
+	((struct agent_census *)t)->due_ms = clock_ms() + CENSUS_MS;
+}
+
+/* The archive must learn of dropped tables even if no round runs. */
+static void start_census(struct agent *g)
+{
+	if (clock_ms() < g->census.due_ms || g->stopped_ms > 0)
+		return;
+	g->census = (struct agent_census){ { .work = take_census, .done = on_census_done }, UINT64_MAX };
+	pool_submit(g->pool[AGENT_REQUESTS], &g->census.task);
 }
 
 static void on_table_list(void *arg, enum result result, const struct msg_admin_done *m)
@@ -71,6 +95,8 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 		job_start(g->jobs, follow);
 	else
 		job_end(g->jobs, follow);
+	if (!recovery)
+		start_census(g);
 	health_set_following(g->health, recovery);
 }
 

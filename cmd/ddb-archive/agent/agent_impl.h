@@ -67,6 +67,10 @@ struct agent {
 	char *options[ARCHIVE_ARGS_MAX]; /* passed to every job; owned */
 	uv_timer_t poll, prune, repair;
 	uint64_t repair_ms;
+	struct agent_census {
+		struct pool_task task; /* must be the first field */
+		uint64_t due_ms;       /* UINT64_MAX: it is under way */
+	} census;
 	uint64_t counted_ms;         /* when it last started a count of the keys; 0: never */
 	uv_timer_t end;              /* while stopping: waits for the last job and request */
 	uint64_t stopped_ms;         /* when that began; 0: it has not */

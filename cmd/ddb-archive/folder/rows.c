@@ -38,6 +38,15 @@ void rows_start_at(struct rows *r, const char *fmt, ...)
 	free(rest);
 }
 
+void rows_omit_before(struct rows *r, const char *fmt, ...)
+{
+	char *rest;
+
+	FORMAT_ARGUMENTS(rest, fmt);
+	r->lowest = mem_fmt("%s%s", r->prefix, rest);
+	free(rest);
+}
+
 /* In format 1 the only page is what the converter makes of a listing. */
 static int read_listed(void *arg, const struct manifest_page *page, const struct row_list **rows)
 {
@@ -56,7 +65,8 @@ static enum repo_result find_row(struct rows *r, struct manifest_search s, struc
 	r->pages.a = r->a;
 	r->pages.cache = r->state->folder->pages;
 	if (r->state->legacy != NULL) {
-		const struct legacy_query q = { r->prefix, s.way == MANIFEST_BEFORE ? r->prefix : s.key,
+		const char *lowest = r->lowest != NULL ? r->lowest : r->prefix;
+		const struct legacy_query q = { r->prefix, s.way == MANIFEST_BEFORE ? lowest : s.key,
 			                        r->state->folder->heads, r->state->legacy };
 
 		if (!r->is_listed && (result = legacy_list(r->a, &q, &r->listed)) != REPO_OK)
@@ -151,6 +161,7 @@ int rows_end(struct rows *r)
 	buf_fini(&r->head);
 	free(r->prefix);
 	free(r->start);
+	free(r->lowest);
 	return r->code;
 }
 

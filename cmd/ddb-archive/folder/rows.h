@@ -23,7 +23,7 @@ struct rows {
 
 	/* private */
 	struct archive *a;
-	char *prefix, *start;
+	char *prefix, *start, *lowest;
 	struct folder_state *state;
 	struct page_reader pages;
 	struct row_list current, listed; /* listed: in format 1, all rows of this loop */
@@ -39,6 +39,8 @@ struct rows rows_begin(struct archive *a, const char *fmt, ...) ROWS_FORMAT(2);
  */
 void rows_start_at(struct rows *r, const char *fmt, ...) ROWS_FORMAT(2);
 void rows_prefetch(struct rows *r); /* before the first step of a loop over many rows: read their pages at once */
+/* Likewise: a backward loop may leave out the keys before this one, so that in format 1 it lists less. */
+void rows_omit_before(struct rows *r, const char *fmt, ...) ROWS_FORMAT(2);
 bool rows_next(struct rows *r);
 bool rows_previous(struct rows *r);
 const char *rows_rest(const struct rows *r); /* the current key without the prefix */

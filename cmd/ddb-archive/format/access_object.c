@@ -3,12 +3,17 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/exit.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
 #include "format/object.h"
+#include "legacy/legacy_objects.h"
+#include "legacy/legacy_upload.h"
 
-#define ACCESS_DIR "%s/access/"
-#define GETS_MAX 5 /* a writer may replace the object between the listing and the get */
+#define ACCESS_DIR "access/"
+#define GETS_MAX 3 /* in format 1 a writer may replace the object between the listing and the get */
 
 _Static_assert(ACCESS_BYTES_MAX + 16 * ACCESS_RECORDS_MAX <= OBJECT_DATA_BYTES_MAX, "all records fit into one object");
 
@@ -30,37 +35,37 @@ static bool open_object(struct access_object *k)
 	return n == attr_number(head, "Records");
 }
 
-static bool note_newest(void *arg, const char *name, uint64_t bytes)
-{
-	struct access_object *k = arg;
-
-	(void)bytes;
-	if (archive_number(name, &k->version)) {
-		free(k->name);
-		k->name = mem_str(name);
-	}
-	return true;
-}
-
 int access_object_get(struct archive *a, struct access_object *out)
 {
-	char *prefix = mem_fmt(ACCESS_DIR, a->id);
-	enum repo_result r = REPO_ABSENT;
+	enum repo_result result = REPO_ABSENT;
 	int code = 0;
 
 	*out = (struct access_object){ 0 };
-	for (unsigned gets = 0; gets < GETS_MAX && r == REPO_ABSENT; gets++) {
+	for (unsigned gets = 0; gets < GETS_MAX && result == REPO_ABSENT; gets++) {
+		struct rows r = rows_begin(a, ACCESS_DIR);
+
 		access_object_fini(out);
-		r = repo_list(a->repo, prefix, NULL, note_newest, out);
-		if (r == REPO_OK && out->name != NULL)
-			r = repo_get(a->repo, out->name, &out->raw);
+		result = REPO_OK;
+		if (rows_previous(&r) && r.row.object != NULL && archive_number(r.row.key, &out->version)) {
+			out->name = mem_fmt("%s/%s", a->id, r.row.object);
+			result = upload_get(a, &r.row, &out->raw);
+		}
+		code = rows_end(&r);
 	}
-	if (r != REPO_OK && r != REPO_DAMAGED)
-		code = archive_failed(a, out->name != NULL ? out->name : prefix, r);
-	else if (out->name != NULL)
-		out->damaged = r == REPO_DAMAGED || !open_object(out);
-	free(prefix);
+	if (result != REPO_OK && result != REPO_DAMAGED && result != REPO_ABSENT)
+		return archive_failed(a, out->name, result);
+	out->damaged = out->name != NULL && (result != REPO_OK || !open_object(out));
 	return code;
+}
+
+int access_object_version(struct archive *a, uint64_t *version)
+{
+	struct rows r = rows_begin(a, ACCESS_DIR);
+
+	*version = 0;
+	if (rows_previous(&r))
+		archive_number(r.row.key, version);
+	return rows_end(&r);
 }
 
 void access_object_fini(struct access_object *k)
@@ -92,45 +97,33 @@ static void make_object(const struct archive *a, struct access_set *set, struct 
 	buf_fini(&records);
 }
 
-int access_object_put(struct archive *a, struct access_set *set)
+int access_object_store(struct archive *a, struct access_set *set, struct row_list *staged)
 {
-	char *name = mem_fmt("%s/access/%016" PRIx64, a->id, access_set_version(set));
+	char *key = mem_fmt(ACCESS_DIR "%016" PRIx64, access_set_version(set));
 	struct buf raw = { 0 };
-	enum repo_result r;
+	struct bytes head;
 	int code;
 
 	make_object(a, set, &raw);
-	r = repo_put(a->repo, name, buf_view(&raw));
-	/* Another host was faster, and has compressed or encrypted the same records in another way. */
-	code = r == REPO_OK || r == REPO_EXISTS ? 0 : archive_failed(a, name, r);
+	object_open(buf_view(&raw), &head, NULL);
+	code = legacy_upload_store(a, &(struct upload){ key, head, buf_view(&raw), 0 }, staged);
 	buf_fini(&raw);
-	free(name);
-	return code;
+	free(key);
+	return code == DDB_EXIT_BUSY ? 0 : code; /* another host was faster */
 }
 
-struct deleting {
-	struct archive *a;
-	uint64_t before;
-	int code;
-};
-
-static bool delete_if_older(void *arg, const char *name, uint64_t bytes)
-{
-	struct deleting *d = arg;
-	enum repo_result r = REPO_OK;
-	uint64_t version;
-
-	(void)bytes;
-	if (archive_number(name, &version) && version < d->before)
-		r = repo_delete(d->a->repo, name);
-	d->code = r == REPO_OK ? 0 : archive_failed(d->a, name, r);
-	return d->code == 0;
-}
-
+/* In format 1 the object is the row. */
 int access_object_delete_older(struct archive *a, uint64_t version)
 {
-	struct deleting d = { a, version, 0 };
-	int code = archive_list(a, delete_if_older, &d, ACCESS_DIR, a->id);
+	struct rows r = rows_begin(a, ACCESS_DIR);
+	struct folder_info folder;
+	uint64_t older;
 
-	return code != 0 ? code : d.code;
+	r.code = folder_info(a, &folder);
+	while (rows_next(&r) && archive_number(r.row.key, &older) && older < version) {
+		enum repo_result result = folder.is_legacy ? legacy_objects_delete(a, r.row.key) : REPO_OK;
+
+		r.code = result == REPO_OK ? rows_delete(a, "%s", r.row.key) : archive_failed(a, r.row.key, result);
+	}
+	return rows_end(&r);
 }

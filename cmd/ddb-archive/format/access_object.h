@@ -1,6 +1,6 @@
 /*
- * access_object: the object CLUSTER/access/VERSION, with all users, roles, keys and settings of a cluster as they were
- * after the change of that version.  Secrets stay sealed.  Only the newest object counts, and older ones are deleted:
+ * access_object: the row access/VERSION and its object, with all users, roles, keys and settings of a cluster as they
+ * were after the change of that version.  Secrets stay sealed.  Only the newest row counts, and older ones are deleted:
  * going back to one could bring a revoked key back.
  * Each function returns 0, or an exit code after logging why.
  */
@@ -9,11 +9,12 @@
 
 #include "access/access_set.h"
 #include "format/archive.h"
+#include "manifest/row_list.h"
 
 struct access_object {
 	uint64_t version; /* 0: the archive has none */
 	char *name;
-	bool damaged;
+	bool damaged;                              /* or missing; then raw is empty */
 	struct bytes fingerprint, account, region; /* point into raw */
 	struct buf raw;
 	struct buf records; /* for cur_lenbytes; by kind, then by name.  Each one decodes */
@@ -23,7 +24,9 @@ struct access_object {
 int access_object_get(struct archive *a, struct access_object *out);
 void access_object_fini(struct access_object *k);
 
-int access_object_put(struct archive *a, struct access_set *set); /* sorts set */
-int access_object_delete_older(struct archive *a, uint64_t version);
+int access_object_version(struct archive *a, uint64_t *version); /* of the newest, without reading it */
+
+int access_object_store(struct archive *a, struct access_set *set, struct row_list *staged); /* sorts set */
+int access_object_delete_older(struct archive *a, uint64_t version);                         /* for an edit */
 
 #endif

@@ -3,115 +3,46 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
-#include "format/latest.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
 #include "format/predecessor.h"
-#include "format/segment.h"
+#include "legacy/legacy_upload.h"
+#include "os/entropy.h"
 #include "proto/entry.h"
 
-#define END_NAME "%s/snap/%016" PRIx64 "/end"
+#define INLINE_BYTES_MAX 1024 /* of entries that change no row, and so may be in the manifest */
 
 /* --- loading ------------------------------------------------------------------------------------------------------ */
 
-/* Collect the slots of the objects snap/SLOT/end. */
-static bool collect_end(void *arg, const char *name, uint64_t bytes)
+int chain_find_snapshot(struct archive *a, uint64_t table, uint64_t group, uint64_t time, uint64_t *slot,
+                        struct buf *end)
 {
-	struct latest_names *ends = arg;
-	size_t n = strlen(name);
-	uint64_t slot;
-	char *dir;
-
-	(void)bytes;
-	if (n < 4 || strcmp(name + n - 4, "/end") != 0)
-		return true;
-	dir = mem_fmt("%.*s", (int)(n - 4), name);
-	if (archive_number(dir, &slot))
-		MEM_PUSH(ends->v, ends->n, slot);
-	free(dir);
-	return true;
-}
-
-int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t *slot, struct buf *end)
-{
-	struct latest_names ends = { 0 };
-	int code = archive_list(a, collect_end, &ends, "%s/snap/", group);
+	struct rows r = rows_begin(a, CHAIN_DIR "snap/", table, group);
 
 	*slot = 0;
-	while (code == 0 && *slot == 0 && ends.n > 0) {
-		uint64_t at = ends.v[--ends.n];
-		char *name = mem_fmt(END_NAME, group, at);
-		enum repo_result r;
-		struct bytes head;
+	while (*slot == 0 && rows_previous(&r)) {
+		enum repo_result result;
+		uint64_t at;
 
-		buf_clear(end);
-		r = repo_get(a->repo, name, end);
-		if (predecessor_has_foreign_key(a, r))
-			log_info("%s; using an earlier snapshot", repo_why(a->repo));
-		else if (r != REPO_OK && r != REPO_DAMAGED)
-			code = archive_failed(a, name, r);
-		else if (!object_open(buf_view(end), &head, NULL))
-			log_warn("%s is damaged; using an earlier snapshot", name);
-		else if (attr_number(head, "Time") <= time)
+		if (!archive_match(rows_rest(&r), "#/end", &at))
+			continue;
+		result = rows_load_head(&r);
+		if (result == REPO_DAMAGED || result == REPO_ABSENT || predecessor_has_foreign_key(a, result)) {
+			log_warn("%s; using an earlier snapshot", repo_why(a->repo));
+		} else if (result != REPO_OK) {
+			r.code = archive_failed(a, r.row.key, result);
+		} else if (attr_number(r.row.head, "Time") <= time) {
 			*slot = at;
-		free(name);
+			buf_set(end, r.row.head);
+		}
 	}
-	free(ends.v);
-	return code;
-}
-
-/* Advance the chain past this segment.  Returns false if it is damaged. */
-static bool advance_past(struct chain *c, struct bytes raw)
-{
-	struct bytes head;
-
-	if (!object_open(raw, &head, NULL) || attr_number(head, "Last") < attr_number(head, "First"))
-		return false;
-	c->next = attr_number(head, "Last") + 1;
-	c->whole = attr_number(head, "Whole");
-	c->time = attr_number(head, "LastTime");
-	c->quiet = attr_number(head, "Quiet");
-	c->number = attr_number(head, "Number");
-	memcpy(c->before, segment_sum(raw, head).p, sizeof c->before);
-	return true;
-}
-
-static struct segment_log log_of(struct archive *a, const struct chain *c)
-{
-	return (struct segment_log){ a, c->table, c->group };
-}
-
-/* Advance the chain past the last intact segment from that slot on.  A damaged last segment will be written again. */
-static int load_last(struct archive *a, uint64_t from, struct chain *c)
-{
-	struct segment_log log = log_of(a, c);
-	struct segment_list list;
-	int code = segment_list_plain(&log, from, SIZE_MAX, &list);
-	bool found = false;
-
-	if (code == 0)
-		code = segment_list_merged(&log, from, &list);
-	c->bytes = 0;
-	for (size_t i = 0; i < list.n; i++)
-		c->bytes += list.v[i].bytes;
-	for (size_t i = list.n; i > 0 && code == 0 && !found; i--) {
-		struct segment_reader r;
-
-		segment_reader_init(&r, log, list.v, i - 1, i);
-		segment_reader_next(&r);
-		if (r.result != REPO_OK && r.result != REPO_DAMAGED)
-			code = archive_failed(a, r.name, r.result);
-		else if (!(found = advance_past(c, buf_view(&r.raw))))
-			log_warn("%s is damaged", r.name);
-		segment_reader_fini(&r);
-	}
-	if (list.n > 0 && list.v[0].first > from && c->whole <= from)
-		c->whole = list.v[0].first; /* the snapshot's process archived no log after it */
-	free(list.v);
-	return code;
+	return rows_end(&r);
 }
 
 bool chain_has_gap_before(struct bytes end)
@@ -127,85 +58,127 @@ static void set_snapshot(struct chain *c, uint64_t slot, struct bytes end)
 	c->begins = chain_has_gap_before(end);
 }
 
-int chain_adopt_snapshot(struct archive *a, struct chain *c)
+static void set_before(struct chain *c, struct bytes sum)
+{
+	if (sum.n == sizeof c->before)
+		memcpy(c->before, sum.p, sizeof c->before);
+}
+
+/* The chain as if it had no segment. */
+static int load_beginning(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *c)
 {
 	struct buf end = { 0 };
-	struct bytes head;
-	enum repo_result r;
-	char *group, *name;
-	int code = 0;
+	int code;
 
-	if (c->whole <= c->snapshot || chain_continues_parent(c) || (c->snapshot == 0 && c->first == 0))
-		return 0;
-	group = archive_group(a, c->table, c->group);
-	name = mem_fmt(END_NAME, group, c->whole);
-	free(group);
-	r = repo_get(a->repo, name, &end);
-	if (r == REPO_OK && object_open(buf_view(&end), &head, NULL))
-		set_snapshot(c, c->whole, head);
-	else if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED)
-		code = archive_failed(a, name, r);
+	*c = (struct chain){ .table = table, .group = group, .first = first };
+	code = chain_find_snapshot(a, table, group, UINT64_MAX, &c->snapshot, &end);
+	if (c->snapshot > 0) {
+		set_snapshot(c, c->snapshot, buf_view(&end));
+		set_before(c, object_bytes(buf_view(&end), "Before"));
+		c->number = attr_number(buf_view(&end), "Number");
+	}
+	c->next = c->whole = c->snapshot > 0 ? c->snapshot : first;
 	buf_fini(&end);
-	free(name);
 	return code;
 }
 
-static int load(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out)
+/* raw: the segment's object, if it is at hand.  A merged one has the checksum of the last segment in it. */
+static void advance_past(struct chain *c, struct bytes head, struct bytes raw)
 {
-	char *prefix = archive_group(a, table, group);
-	struct buf end = { 0 };
-	struct bytes head;
-	int code;
+	c->next = attr_number(head, "Last") + 1;
+	c->whole = attr_number(head, "Whole");
+	c->time = attr_number(head, "LastTime");
+	c->quiet = attr_number(head, "Quiet");
+	c->number = attr_number(head, "Number");
+	if (raw.n > 0)
+		set_before(c, attr_has(head, "LastSum") ? object_bytes(head, "LastSum") : object_sum(raw));
+}
 
-	*out = (struct chain){ .table = table, .group = group };
-	code = chain_snapshot(a, prefix, UINT64_MAX, &out->snapshot, &end);
-	if (code == 0 && out->snapshot > 0) {
-		object_open(buf_view(&end), &head, NULL);
-		set_snapshot(out, out->snapshot, head);
-		out->next = out->whole = out->snapshot;
-		if (object_bytes(head, "Before").n == sizeof out->before)
-			memcpy(out->before, object_bytes(head, "Before").p, sizeof out->before);
-		out->number = attr_number(head, "Number");
-		code = load_last(a, out->snapshot, out);
-	} else if (code == 0 && first > 0) {
-		out->next = out->whole = out->first = first;
-		code = load_last(a, first, out);
+/* Advance the chain past the current row.  Returns false if that stems from format 1, and is damaged. */
+static bool load_last_segment(struct rows *r, struct chain *c)
+{
+	struct bytes head = r->row.head;
+	struct buf raw = { 0 };
+	enum repo_result result = head.n > 0 ? REPO_OK : upload_get(r->a, &r->row, &raw);
+	bool intact = result == REPO_OK && (head.n > 0 || object_open(buf_view(&raw), &head, NULL));
+
+	if (result != REPO_OK && result != REPO_DAMAGED && result != REPO_ABSENT)
+		r->code = archive_failed(r->a, r->row.key, result);
+	else if (!intact)
+		log_warn("%s/%s is damaged", r->a->id, r->row.object);
+	else if (attr_number(head, "Last") + 1 >= c->next)
+		advance_past(c, head, buf_view(&raw));
+	buf_fini(&raw);
+	return intact;
+}
+
+/* Go back from the last intact segment to the snapshot.  A damaged one at the end will be written again. */
+static int load_log(struct archive *a, struct chain *c)
+{
+	struct rows r = rows_begin(a, CHAIN_DIR "log/", c->table, c->group);
+	uint64_t from = c->next, reached = 0, first = UINT64_MAX;
+
+	rows_omit_before(&r, "%016" PRIx64, from);
+	while (first > from && rows_previous(&r) && archive_number(r.row.key, &first)) {
+		c->stored.last_row = MAX(c->stored.last_row, first);
+		if (reached == 0 && !load_last_segment(&r, c))
+			continue;
+		c->broken |= r.row.head.n > 0 && attr_number(r.row.head, "Last") + 1 < reached;
+		c->bytes += first >= from ? r.row.bytes : 0;
+		reached = first;
 	}
-	buf_fini(&end);
-	free(prefix);
+	c->broken |= from > 0 && reached > from;
+	return rows_end(&r);
+}
+
+static void note_stored(struct chain *c, uint64_t last_row)
+{
+	c->stored = (struct chain_stored){ c->next, c->whole, c->snapshot, .last_row = last_row };
+}
+
+int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out)
+{
+	int code = load_beginning(a, table, group, first, out);
+
+	if (code == 0)
+		code = load_log(a, out);
+	note_stored(out, out->stored.last_row);
 	return code;
 }
 
 int chain_load(struct archive *a, uint64_t table, uint64_t group, struct chain *out)
 {
-	return load(a, table, group, 0, out);
+	return chain_load_split(a, table, group, 0, out);
 }
 
-int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out)
+void chain_fini(struct chain *c)
 {
-	return load(a, table, group, first, out);
+	row_list_fini(&c->staged);
+	c->staged_bytes = 0;
+	c->intent = (struct coverage_intent){ .last = 0 };
 }
 
-int chain_begin(struct archive *a, struct chain *c, uint64_t slot, bool *joined)
+static uint64_t time_of_segment(struct bytes head, uint64_t limit)
 {
-	struct chain found;
-	int code = chain_load(a, c->table, c->group, &found);
+	uint64_t first = attr_number(head, "FirstTime"), last = attr_number(head, "LastTime");
 
-	/* A process that is taking the first snapshot, or was killed at it, may have stored segments. */
-	if (code == 0 && found.snapshot == 0)
-		code = load_last(a, 1, &found);
-	if (code != 0)
-		return code;
-	*joined = found.next > 0;
-	if (!*joined)
-		found.next = found.whole = slot;
-	found.due = c->due;
-	found.broken = c->broken;
-	*c = found;
-	return 0;
+	return last <= limit ? last : first <= limit ? first : 0;
 }
 
-/* --- a new segment ------------------------------------------------------------------------------------------------ */
+uint64_t chain_time_before(struct archive *a, const struct chain *c, uint64_t limit)
+{
+	struct rows r = rows_begin(a, CHAIN_DIR "log/", c->table, c->group);
+	uint64_t time = 0;
+
+	for (size_t i = c->staged.n; i > 0 && time == 0; i--)
+		time = time_of_segment(row_list_at(&c->staged, i - 1).head, limit);
+	while (time == 0 && rows_previous(&r) && rows_load_head(&r) == REPO_OK)
+		time = time_of_segment(r.row.head, limit);
+	rows_end(&r);
+	return time;
+}
+
+/* --- staging ------------------------------------------------------------------------------------------------------ */
 
 struct contents {
 	uint64_t last, whole, quiet;
@@ -252,194 +225,58 @@ static bool scan_entries(struct contents *s, uint64_t first)
 	return !c.bad && n > 0;
 }
 
-static void encode_segment(const struct archive *a, const struct chain *c, const struct contents *s, struct buf *out)
+static void begin_head(const struct chain *c, const struct contents *s, struct item_build *head)
 {
-	struct item_build head;
-
-	item_build_init(&head);
-	item_build_item(&head);
-	attr_put_u64(&head, "Table", c->table);
-	attr_put_u64(&head, "Group", c->group);
-	attr_put_u64(&head, "First", c->next);
-	attr_put_u64(&head, "Last", s->last);
-	attr_put_u64(&head, "Whole", s->whole);
-	attr_put_u64(&head, "FirstTime", s->first_time);
-	attr_put_u64(&head, "LastTime", s->last_time);
-	attr_put_u64(&head, "Number", c->number + 1);
+	item_build_init(head);
+	item_build_item(head);
+	attr_put_u64(head, "Table", c->table);
+	attr_put_u64(head, "Group", c->group);
+	attr_put_u64(head, "First", c->next);
+	attr_put_u64(head, "Last", s->last);
+	attr_put_u64(head, "Whole", s->whole);
+	attr_put_u64(head, "FirstTime", s->first_time);
+	attr_put_u64(head, "LastTime", s->last_time);
 	if (s->quiet > 0)
-		attr_put_u64(&head, "Quiet", s->quiet);
-	item_build_name(&head, BYTES_LIT("Before")), item_build_b(&head, (struct bytes){ c->before, sizeof c->before });
+		attr_put_u64(head, "Quiet", s->quiet);
+}
+
+static int stage_segment(struct archive *a, struct chain *c, const struct contents *s)
+{
+	char *key = mem_fmt(CHAIN_DIR "log/%016" PRIx64, c->table, c->group, c->next);
+	bool has_object = s->entries.n > INLINE_BYTES_MAX || (s->entries.n > 0 && s->quiet <= s->last - c->next);
+	struct folder_info folder;
+	struct item_build head;
+	struct buf raw = { 0 };
+	int code = folder_info(a, &folder);
+
+	begin_head(c, s, &head);
+	if (folder.is_legacy) {
+		attr_put_u64(&head, "Number", c->number + 1);
+		item_build_name(&head, BYTES_LIT("Before"));
+		item_build_b(&head, (struct bytes){ c->before, sizeof c->before });
+	} else if (!has_object && s->entries.n > 0) {
+		item_build_name(&head, BYTES_LIT("Entries")), item_build_b(&head, s->entries);
+	}
 	item_build_close(&head);
-	object_make_as(archive_has_level(a) ? OBJECT_ZSTD : OBJECT_ZLIB, &head, s->entries, out);
+	if (code == 0 && (has_object || folder.is_legacy)) {
+		object_make_as(archive_has_level(a) ? OBJECT_ZSTD : OBJECT_ZLIB, &head, s->entries, &raw);
+		code = legacy_upload_store(a, &(struct upload){ key, item_build_view(&head), buf_view(&raw), 0 },
+		                           &c->staged);
+	} else if (code == 0) {
+		row_list_put(&c->staged, &(struct manifest_row){ .key = key, .head = item_build_view(&head) });
+	}
+	if (code == 0) {
+		advance_past(c, item_build_view(&head), buf_view(&raw));
+		c->bytes += raw.n;
+		c->staged_bytes += has_object ? s->entries.n : 0;
+	}
 	item_build_fini(&head);
-}
-
-/* Advance past a segment of another process, unless it is damaged.  The entries that both have must be equal. */
-static int take_segment(const struct archive *a, struct chain *c, const char *name, struct bytes raw,
-                        struct bytes entries, bool *taken)
-{
-	struct buf all = { 0 };
-	struct bytes head, theirs;
-	int code = 0;
-
-	*taken = object_open(raw, &head, &all) && attr_number(head, "Last") >= c->next;
-	if (*taken) {
-		struct cur rest = cur_of(buf_view(&all));
-
-		for (uint64_t slot = attr_number(head, "First"); slot < c->next && !rest.bad; slot++)
-			cur_lenbytes(&rest);
-		theirs = cur_rest(&rest);
-		if (bytes_starts(theirs, entries) || bytes_starts(entries, theirs)) {
-			*taken = advance_past(c, raw);
-			c->bytes += raw.n;
-		} else {
-			code = archive_error(a, DDB_EXIT_NEGATIVE,
-			                     "%s differs from the partition's log: two replicas have diverged", name);
-		}
-	}
-	buf_fini(&all);
-	return code;
-}
-
-static int take_merged(struct archive *a, struct chain *c, const struct segment *merged, struct bytes entries)
-{
-	struct segment_reader r;
-	bool taken = false;
-	int code;
-
-	segment_reader_init(&r, log_of(a, c), merged, 0, 1);
-	segment_reader_next(&r);
-	code = r.result == REPO_OK || r.result == REPO_DAMAGED
-	               ? take_segment(a, c, r.name, buf_view(&r.raw), entries, &taken)
-	               : archive_failed(a, r.name, r.result);
-	if (code == 0 && !taken) {
-		log_warn("%s is damaged", r.name);
-		c->next = merged->last + 1; /* the next segment tells the rest */
-	}
-	segment_reader_fini(&r);
-	return code;
-}
-
-/*
- * Call this after the put or get of the next segment.  If a merged segment has its first slot, the name may have been
- * freed and written again, and nobody reads that object.  Then advance past the merged one.  Otherwise *later is the
- * first slot of the segment that follows by name, or 0.
- */
-static int follow_merge(struct archive *a, struct chain *c, struct bytes entries, bool *merged, uint64_t *later)
-{
-	struct segment_log log = log_of(a, c);
-	struct segment_list list;
-	int code = segment_list_plain(&log, c->next + 1, 1, &list);
-
-	if (code == 0 && list.n > 0) /* the last segment is never merged */
-		code = segment_list_merged(&log, c->next, &list);
-	*merged = code == 0 && list.n > 0 && list.v[0].first <= c->next;
-	*later = list.n > 0 && !*merged ? list.v[0].first : 0;
-	if (*merged)
-		code = take_merged(a, c, list.v, entries);
-	free(list.v);
-	return code;
-}
-
-static char *next_name(struct archive *a, const struct chain *c)
-{
-	struct segment_log log = log_of(a, c);
-
-	return segment_name(&log, &(struct segment){ .first = c->next });
-}
-
-/* Take the next segment from another process.  optional: there may be none.  later: as for follow_merge. */
-static int adopt_segment(struct archive *a, struct chain *c, struct bytes entries, bool optional, bool *adopted,
-                         uint64_t *later)
-{
-	char *name = next_name(a, c);
-	struct buf raw = { 0 };
-	enum repo_result r = repo_get(a->repo, name, &raw);
-	int code = r == REPO_OK || r == REPO_DAMAGED || r == REPO_ABSENT ? 0 : archive_failed(a, name, r);
-	bool put_follows = r == REPO_ABSENT && optional && entries.n > 0; /* which looks for a merge itself */
-
-	*adopted = false;
-	*later = 0;
-	if (code == 0 && !put_follows)
-		code = follow_merge(a, c, entries, adopted, later);
-	if (code == 0 && !*adopted)
-		code = r == REPO_ABSENT && !optional ? archive_failed(a, name, r)
-		                                     : take_segment(a, c, name, buf_view(&raw), entries, adopted);
 	buf_fini(&raw);
-	free(name);
-	return code;
+	free(key);
+	return code == DDB_EXIT_BUSY ? CHAIN_OUTDATED : code;
 }
 
-static bool ends_with_gap(const struct chain *c)
-{
-	return c->whole == c->next;
-}
-
-/*
- * c has passed the segment that begins at `first`.  If another chain has that slot too, and goes on within the segment,
- * a merge of that chain may be about to supersede it.  Then continue that chain.  later: from follow_merge.
- */
-static int join_overlapping(struct archive *a, struct chain *c, uint64_t first, uint64_t later)
-{
-	int code = 0;
-
-	while (code == 0 && later > 0 && later < c->next && !ends_with_gap(c)) {
-		struct chain other = *c;
-		uint64_t slot = later;
-		bool adopted;
-
-		other.next = slot;
-		code = adopt_segment(a, &other, BYTES_NONE, true, &adopted, &later);
-		if (code == 0 && adopted && (other.whole <= first || ends_with_gap(&other))) {
-			*c = other;
-			first = slot;
-		}
-	}
-	return code;
-}
-
-static int put_segment(struct archive *a, struct chain *c, const struct contents *s)
-{
-	char *name = next_name(a, c);
-	uint64_t first = c->next, later = 0;
-	struct buf raw = { 0 };
-	enum repo_result r;
-	bool adopted = false;
-	int code = 0;
-
-	encode_segment(a, c, s, &raw);
-	do {
-		r = repo_put(a->repo, name, buf_view(&raw));
-		if (r == REPO_OK) {
-			code = follow_merge(a, c, s->entries, &adopted, &later);
-			if (code == 0 && !adopted) {
-				advance_past(c, buf_view(&raw));
-				c->bytes += raw.n;
-			}
-			break;
-		}
-		code = r == REPO_EXISTS ? adopt_segment(a, c, s->entries, false, &adopted, &later)
-		                        : archive_failed(a, name, r);
-		if (code == 0 && !adopted) {
-			log_warn("%s is damaged; writing it again", name);
-			r = repo_discard(a->repo, name);
-			code = r == REPO_OK ? 0 : archive_failed(a, name, r);
-		}
-	} while (code == 0 && !adopted);
-	buf_fini(&raw);
-	free(name);
-	return code == 0 ? join_overlapping(a, c, first, later) : code;
-}
-
-int chain_adopt(struct archive *a, struct chain *c, struct bytes entries, bool *adopted)
-{
-	uint64_t first = c->next, later;
-	int code = adopt_segment(a, c, entries, true, adopted, &later);
-
-	return code == 0 ? join_overlapping(a, c, first, later) : code;
-}
-
-int chain_append(struct archive *a, struct chain *c, struct bytes entries)
+int chain_add_entries(struct archive *a, struct chain *c, struct bytes entries)
 {
 	struct contents s = { .whole = c->whole, .quiet = c->quiet, .entries = entries };
 
@@ -447,16 +284,143 @@ int chain_append(struct archive *a, struct chain *c, struct bytes entries)
 		return archive_error(a, DDB_EXIT_NEGATIVE,
 		                     "partition %" PRIu64 ", slot %" PRIu64 ": the node sent malformed entries",
 		                     c->group, c->next);
-	return put_segment(a, c, &s);
+	return stage_segment(a, c, &s);
 }
 
-int chain_append_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t after)
+int chain_add_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t after)
 {
-	uint64_t time = after > c->time ? after : c->time;
+	uint64_t time = MAX(after, c->time);
 
-	log_warn("partition %" PRIu64 ": no log has the slots from %" PRIu64 " to %" PRIu64
-	         " any more; a new snapshot follows",
-	         c->group, c->next, slot - 1);
-	return put_segment(
+	return stage_segment(
 		a, c, &(struct contents){ .last = slot - 1, .whole = slot, .first_time = time, .last_time = time });
+}
+
+void chain_add_snapshot(struct chain *c, const struct row_list *parts, struct bytes end)
+{
+	char *key = mem_fmt(CHAIN_DIR "snap/%016" PRIx64 "/end", c->table, c->group, attr_number(end, "Slot"));
+
+	for (size_t i = 0; i < parts->n; i++) {
+		struct manifest_row row = row_list_at(parts, i);
+
+		row_list_put(&c->staged, &row);
+	}
+	row_list_put(&c->staged, &(struct manifest_row){ .key = key, .head = end });
+	set_snapshot(c, attr_number(end, "Slot"), end);
+	c->staged_bytes += c->snapshot_bytes;
+	c->bytes = 0;
+	c->stored.due = c->due;
+	c->stored.broken = c->broken;
+	c->due = c->broken = false;
+	free(key);
+}
+
+void chain_add_intent(struct chain *c, uint64_t first, uint64_t last)
+{
+	struct coverage_intent *i = &c->intent;
+
+	i->common = i->own = i->last > 0 ? MIN(i->own, first - 1) : first - 1;
+	i->last = MAX(i->last, last);
+	entropy_fill(&i->nonce, sizeof i->nonce);
+}
+
+/* --- committing --------------------------------------------------------------------------------------------------- */
+
+/* Where the manifest's chain ends.  A row from format 1 has no head, but c may know it. */
+static int load_end(struct archive *a, const struct chain *c, struct chain *now)
+{
+	struct rows r = rows_begin(a, CHAIN_DIR "log/", c->table, c->group);
+	uint64_t first;
+
+	r.code = load_beginning(a, c->table, c->group, c->first, now);
+	while (rows_previous(&r) && archive_number(r.row.key, &first)) {
+		if (r.row.head.n == 0 && first == c->stored.last_row && now->snapshot == c->stored.snapshot) {
+			now->next = c->stored.next;
+			now->whole = c->stored.whole;
+			break;
+		}
+		if (load_last_segment(&r, now))
+			break;
+	}
+	return rows_end(&r);
+}
+
+/*
+ * Other processes may have added segments and snapshots, which does no harm.  But the manifest must have all that c has
+ * stored, and no gap that c lacks.  If c has staged a gap, nobody else may have archived those entries.  `whole` also
+ * tells two chains apart that were begun at once.
+ */
+static bool continues(const struct chain *c, const struct chain *now)
+{
+	if (now->next < c->stored.next || now->snapshot < c->stored.snapshot)
+		return false;
+	if (now->next == c->next && now->time > 0 && c->time > 0 && now->time != c->time)
+		return false; /* another entry in the same slot; the next loading compares it with the leader's */
+	return now->whole == c->whole || (now->whole == c->stored.whole && now->next == c->stored.next);
+}
+
+int chain_check(struct archive *a, struct chain *c)
+{
+	struct folder_info folder;
+	struct chain now;
+	int code = folder_info(a, &folder);
+
+	c->found = UINT64_MAX;
+	if (code != 0 || folder.is_legacy) /* there the segments count already */
+		return code;
+	for (size_t i = 0; i < c->staged.n; i++) {
+		const char *object = row_list_at(&c->staged, i).object;
+		uint64_t serial = 0;
+
+		if (object != NULL && (upload_parse(object, &serial), serial < folder.head.swept))
+			return CHAIN_OUTDATED;
+	}
+	code = load_end(a, c, &now);
+	c->found = now.next;
+	return code != 0 || continues(c, &now) ? code : CHAIN_OUTDATED;
+}
+
+static int enter_row(struct archive *a, const struct manifest_row *row)
+{
+	return row->object != NULL ? upload_enter(a, row) : rows_put(a, row);
+}
+
+/* The segment replaces those that lie within it, so the last row of a log is always the one that ends last. */
+static int enter_segment(struct archive *a, const struct chain *c, const struct manifest_row *row)
+{
+	struct rows r = rows_begin(a, CHAIN_DIR "log/", c->table, c->group);
+
+	rows_start_at(&r, "%016" PRIx64, attr_number(row->head, "First"));
+	while (rows_next(&r))
+		r.code = rows_delete(a, "%s", r.row.key);
+	return rows_end(&r) != 0 ? r.code : enter_row(a, row);
+}
+
+/* Of two snapshots at the same slot the first one stays.  The end is the last of a snapshot's rows. */
+static int enter_snapshot_row(struct archive *a, const struct manifest_row *row)
+{
+	int code = rows_get(a, NULL, "%.*s/end", (int)(strrchr(row->key, '/') - row->key), row->key);
+
+	return code == DDB_EXIT_NEGATIVE ? enter_row(a, row) : code;
+}
+
+int chain_enter(struct archive *a, const struct chain *c)
+{
+	int code = 0;
+
+	for (size_t i = 0; i < c->staged.n && code == 0; i++) {
+		struct manifest_row row = row_list_at(&c->staged, i);
+
+		if (strstr(row.key, "/snap/") != NULL)
+			code = enter_snapshot_row(a, &row);
+		else if (attr_number(row.head, "Last") >= c->found)
+			code = enter_segment(a, c, &row);
+	}
+	return code;
+}
+
+void chain_settle(struct chain *c)
+{
+	if (c->staged.n > 0)
+		note_stored(c, c->next == c->stored.next ? c->stored.last_row : 0);
+	chain_fini(c);
 }

@@ -1,55 +1,61 @@
 /*
- * chain: the log chain of one partition: its snapshots, and the consecutive segments of its log.
+ * chain: the end of one partition's archive, which consists of snapshots and of consecutive segments of its log.
  *
- * A segment is named by its first slot, and begins where the previous one ends.  If several processes archive the same
- * partition, one of them creates the segment.  The others find it, check that it matches their log, and continue after
- * it.  A process that is behind may find the name free, because a merged segment has replaced it (segment.h).  Then it
- * continues after that one.  Two first pushes may begin chains that overlap; one that falls behind joins the other.
- * Entries that no replica has any more are a gap, which is recorded as a segment without entries.  The log continues
- * after a gap, but later times are restorable only from a new snapshot.
+ * A writer loads a chain from the manifest, and stages what it adds: the objects are uploaded, but their rows wait for
+ * a commit.  The edit of that commit calls chain_check and chain_enter, and chain_settle follows its success.
+ * Entries that no replica has any more are a gap, which is a segment without entries.  The log continues after a gap,
+ * but later times are restorable only from a new snapshot.
  * The log of a child partition begins at the split.  Earlier entries are in its parent's log (lineage.h).
+ * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef ARCHIVE_FORMAT_CHAIN_H
 #define ARCHIVE_FORMAT_CHAIN_H
 
 #include "format/archive.h"
 #include "format/object.h"
+#include "manifest/coverage.h"
+#include "manifest/row_list.h"
 
 #define CHAIN_WRITERS_MAX 8 /* concurrent writers of a partition, and so overlapping segments */
+#define CHAIN_OUTDATED (-3) /* instead of an exit code: the archive has changed, so load the chain again */
+#define CHAIN_DIR "t/%016" PRIx64 "/g/%016" PRIx64 "/"
 
 struct chain {
 	uint64_t table, group;
 	uint64_t next;  /* the first slot that is not archived; 0: the first snapshot will decide it */
 	uint64_t whole; /* no gap from this slot on; if it is after `snapshot`, a new one is needed */
-	uint8_t before[OBJECT_SUM_BYTES];  /* checksum of the last segment; zeros: there is none */
-	uint64_t number;                   /* sequence number of the last segment; 0: segments are not numbered */
-	uint64_t time;                     /* of the last archived entry; 0: there is none since the snapshot */
-	uint64_t quiet;                    /* how many of the last entries have changed no row */
-	uint64_t snapshot, snapshot_bytes; /* slot and size of the newest complete snapshot; 0: none */
+	uint64_t time;  /* of the last archived entry; 0: unknown */
+	uint64_t quiet; /* how many of the last entries have changed no row */
+	uint64_t snapshot, snapshot_bytes; /* slot and size of the newest snapshot; 0: none */
 	uint64_t snapshot_time;
 	bool begins;    /* that snapshot is the first, or follows a gap */
 	uint64_t bytes; /* of the segments after it */
 	uint64_t first; /* of a child whose parent is archived: the first slot of its log; otherwise 0 */
-	/* These two are not stored, so they survive when another process appends a segment.  A snapshot clears them. */
+	/* The caller may set these two, and a snapshot clears them. */
 	bool due;    /* a new snapshot is needed */
-	bool broken; /* and the log before it counts as a gap */
+	bool broken; /* the log since the last one cannot be replayed */
 
-	bool assumed; /* it is from a checkpoint (push/checkpoint.h), and the archive may have more */
+	uint8_t before[OBJECT_SUM_BYTES]; /* for format 1: the checksum of the last segment; zeros: unknown */
+	uint64_t number;                  /* for format 1: its sequence number */
+
+	/* The fields above include what is staged. */
+	struct row_list staged;
+	uint64_t staged_bytes;         /* of the entries and items in its objects */
+	struct coverage_intent intent; /* that must be committed with these rows; last = 0: none */
+	struct chain_stored {          /* the chain without them */
+		uint64_t next, whole, snapshot;
+		uint64_t
+			last_row; /* the first slot of the last segment, if the chain has not grown since its loading */
+		bool due, broken;
+	} stored;
+	uint64_t found; /* private: `next` in the manifest that chain_check has seen */
 };
 
-/* Load the chain from the repository.  Returns 0, or an exit code after logging why. */
+/* Call chain_fini in either case. */
 int chain_load(struct archive *a, uint64_t table, uint64_t group, struct chain *out);
-/*
- * The same for a child partition that has no snapshot yet.  It needs none, because its parent is archived up to slot
- * `first`.
- */
+/* The same for a child partition that needs no snapshot, because its parent is archived up to slot `first`. */
 int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out);
-/*
- * Give a chain that was loaded empty its first slot.  If other processes have archived anything, c continues after that
- * (*joined).  Otherwise it begins at `slot`, which the caller must have learned from the leader before this call.  A
- * process that began at an earlier slot is then still to push its log, and so reaches this one.
- */
-int chain_begin(struct archive *a, struct chain *c, uint64_t slot, bool *joined);
+void chain_fini(struct chain *c); /* discards what is staged */
 
 /* Is the log of a child unbroken since the split?  Then its parent's archive serves as its first snapshot. */
 static inline bool chain_continues_parent(const struct chain *c)
@@ -57,31 +63,38 @@ static inline bool chain_continues_parent(const struct chain *c)
 	return c->first > 0 && c->whole == c->first;
 }
 
-/* Find the newest complete snapshot as of `time` or earlier, and read its end object.  *slot = 0: there is none. */
-int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t *slot, struct buf *end);
+/* Can the end of the log be restored only after a new snapshot? */
+static inline bool chain_awaits_snapshot(const struct chain *c)
+{
+	return c->broken || (!chain_continues_parent(c) && (c->snapshot == 0 || c->whole > c->snapshot));
+}
 
-/* Is the snapshot with this end object the first, or does it follow a gap? */
+/* Find the newest snapshot as of `time` or earlier, and replace *end by its head.  *slot = 0: there is none. */
+int chain_find_snapshot(struct archive *a, uint64_t table, uint64_t group, uint64_t time, uint64_t *slot,
+                        struct buf *end);
+/* The latest time up to `limit` at which a segment begins or ends; 0: there is none, or it cannot be read. */
+uint64_t chain_time_before(struct archive *a, const struct chain *c, uint64_t limit);
+
+/*
+ * Stage a segment with the entries from slot c->next on: at least one, each with a length prefix.  In a folder of
+ * format 1 it counts at once, and the result is CHAIN_OUTDATED if another process was faster.
+ */
+int chain_add_entries(struct archive *a, struct chain *c, struct bytes entries);
+/* The same for a gap: the entries before `slot` are lost, and they were later than `after`. */
+int chain_add_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t after);
+/* Stage a snapshot, given the rows of its parts and the head of its end. */
+void chain_add_snapshot(struct chain *c, const struct row_list *parts, struct bytes end);
+/* What is staged next may show a part of the transactions with commit timestamps from `first` to `last`. */
+void chain_add_intent(struct chain *c, uint64_t first, uint64_t last);
+
+/* For an edit.  CHAIN_OUTDATED: the staged rows do not continue this manifest, or it lacks what c has stored. */
+int chain_check(struct archive *a, struct chain *c);
+int chain_enter(struct archive *a, const struct chain *c);
+void chain_settle(struct chain *c);
+
+/* Is the snapshot with this end the first, or does it follow a gap? */
 bool chain_has_gap_before(struct bytes end);
-
-/*
- * Append a segment with the entries from slot c->next on: at least one, each with a length prefix.  If another process
- * was faster, c continues after that one's segment, which may end in the middle of these entries.  A damaged segment of
- * the same name is replaced.  Returns 0, or an exit code after logging why.
- */
-int chain_append(struct archive *a, struct chain *c, struct bytes entries);
-/* Record that the entries before `slot` are lost, and that they were later than `after`.  Returns as chain_append. */
-int chain_append_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t after);
-
-/* If another process has stored the next segment, compare it with these entries, and advance past it. */
-int chain_adopt(struct archive *a, struct chain *c, struct bytes entries, bool *adopted);
-/*
- * A process that has found a snapshot without a log after it vouches only for the slots from there on.  Its segments
- * look like those after a gap.  So after adopting segments, take over that snapshot too, if there is one.
- */
-int chain_adopt_snapshot(struct archive *a, struct chain *c);
-
-/* Is this segment a gap? */
-bool chain_is_gap(struct bytes head);
+bool chain_is_gap(struct bytes head); /* of a segment */
 /* Are the entries well formed, and of the slots and times that the head names? */
 bool chain_entries_match(struct bytes head, struct bytes entries);
 

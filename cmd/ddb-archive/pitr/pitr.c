@@ -334,9 +334,9 @@ static int with_snapshot_of(struct items *i, struct replay *log, uint64_t newest
 
 		log->newest = n == 1;
 		if (latest[n] > 0)
-			code = chain_snapshot(log->a, dir, latest[n], &slot, &end);
+			code = chain_find_snapshot(log->a, log->table, log->group, latest[n], &slot, &end);
 		if (code == 0 && slot > 0) {
-			object_open(buf_view(&end), &head, NULL);
+			head = buf_view(&end);
 			log->since = attr_number(head, "Previous");
 			code = use(i, log, slot, head);
 		} else if (code == 0) {

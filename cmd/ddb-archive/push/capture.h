@@ -9,16 +9,18 @@
 #include "push/push.h"
 
 /*
- * After the log: take the first snapshots of a small table, unless another process holds push_lock.  That takes little
+ * After the log: stage the first snapshots of a small table, unless another process holds push_lock.  That takes little
  * time and memory.  Any other table is left as it is.
  */
 int capture_if_small(struct archive *a, const char *table, struct push *p);
 /* After the log: take the first snapshots, or those after a gap, or wait for the process that takes them. */
 int capture_snapshots(struct archive *a, const char *table, struct push *p);
 /*
- * Begin p, archive the log and those snapshots, and publish a final *time after all acknowledged writes.  id: the
+ * Begin p, archive the log and those snapshots, and commit a final *time after all acknowledged writes.  id: the
  * table's, or 0 for any.  DDB_EXIT_NEGATIVE also if the table is gone.
  */
 int capture_table(struct archive *a, const char *table, uint64_t id, struct push *p, uint64_t *time);
+/* The same for a p that is zeroed but for its `edit`, which shares that commit, and may read *time and p. */
+int capture_table_with(struct archive *a, const char *table, uint64_t id, struct push *p, uint64_t *time);
 
 #endif

@@ -7,10 +7,10 @@
 #include "base/fault.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
-#include "format/inventory.h"
+#include "folder/tables.h"
 #include "pitr/pitr.h"
 #include "push/capture.h"
-#include "push/push_access.h"
+#include "push/push_commit.h"
 #include "push/round.h"
 #include "run/control_plane.h"
 
@@ -26,34 +26,30 @@ static bool autoadmin_answers(struct archive *a)
 /* By the archive alone; also true if that is unreadable. */
 static bool has_followed_table(struct archive *a)
 {
-	uint64_t *table;
+	struct coverage *row;
 	size_t n;
-	bool has = inventory_tables(a, &table, &n) != 0;
+	bool has = tables_list(a, &row, &n) != 0;
 
 	for (size_t i = 0; i < n && !has; i++) {
-		struct pitr p;
+		struct pitr p = { .groups = 0 };
 
-		has = pitr_table(a, table[i], &p) != 0 || p.table.recovery;
+		has = row[i].dropped == 0 && (pitr_table(a, row[i].table, &p) != 0 || p.table.recovery);
 		pitr_fini(&p);
 	}
-	free(table);
+	tables_free(row, n);
 	return has;
 }
 
-static bool is_untouched(const struct push *p)
-{
-	for (size_t i = 0; i < p->location.parts; i++)
-		if (!p->chain[i].assumed)
-			return false;
-	return true;
-}
-
-/* The table's own restorable time keeps this work if the process is killed before all tables are done. */
+/* A table with writes does not wait for the others, because the process may be killed before all are done. */
 static void archive_log(struct archive *own, struct round_table *t, void *round)
 {
+	uint64_t bytes = 0;
+
 	round_push(round, own, t, 0);
-	if (t->code == 0 && !is_untouched(&t->p))
-		round_note(t, push_publish_restorable_time(own, &t->p));
+	for (size_t i = 0; t->code == 0 && i < t->p.location.parts; i++)
+		bytes += t->p.chain[i].staged_bytes;
+	if (bytes > 0)
+		push_commit(own, &t->p, NULL, NULL); /* after a failure the table is staged again */
 }
 
 static void begin_if_small(struct archive *own, struct round_table *t, void *arg)
@@ -74,7 +70,7 @@ static void reach_common_time(struct archive *own, struct round_table *t, void *
 {
 	const uint64_t *common = arg;
 
-	if (t->code == 0 && (!t->confirmed || t->p.confirmed < *common))
+	if (t->code == 0 && (t->p.confirmed == 0 || t->p.confirmed < *common))
 		round_note(t, push_reach(own, &t->p, *common));
 	if (t->code == DDB_EXIT_NEGATIVE && control_plane_table(own, t->name, t->id) == CONTROL_PLANE_GONE)
 		t->listed = false;
@@ -88,36 +84,37 @@ static bool needs_snapshots(const struct round *r)
 	return false;
 }
 
-/* The logs of all tables come first, because a snapshot may take more time than there is. */
-static void archive_tables(struct round *r)
+static bool has_outdated_table(const struct round *r)
 {
-	uint64_t common;
-
-	round_each(r, PUSH_AT_ONCE, archive_log, r);
-	if (needs_snapshots(r)) {
-		round_publish(r, false);
-		round_each(r, PUSH_AT_ONCE, begin_if_small, NULL);
-		round_each(r, PUSH_LARGE_AT_ONCE, take_last_snapshots, NULL);
-	}
-	common = round_newest(r);
 	for (const struct round_table *t = r->tables; t != NULL; t = t->hh.next)
-		if (t->code == 0)
-			common = MAX(common, t->p.floor);
-	round_each(r, PUSH_AT_ONCE, reach_common_time, &common);
+		if (t->code == 0 && t->p.outcome == CHAIN_OUTDATED)
+			return true;
+	return false;
 }
 
+static int commit_common_time(struct round *r)
+{
+	uint64_t common = round_newest(r);
+
+	round_each(r, PUSH_AT_ONCE, reach_common_time, &common);
+	return round_commit(r);
+}
+
+/* The logs of all tables come first, because a snapshot may take more time than there is. */
 static int flush_tables(struct round *r)
 {
 	int code;
 
-	fault_hit("flush.tables");
-	code = round_load(r);
-	if (code != 0)
-		return code;
-	archive_tables(r);
-	code = round_resolve(r, NULL);
-	if (code == 0)
-		code = round_publish(r, false);
+	if (r->tables != NULL)
+		fault_hit("flush.tables");
+	round_each(r, PUSH_AT_ONCE, archive_log, r);
+	round_each(r, PUSH_AT_ONCE, begin_if_small, NULL);
+	if (needs_snapshots(r)) {
+		round_commit(r);
+		round_each(r, PUSH_LARGE_AT_ONCE, take_last_snapshots, NULL);
+	}
+	while ((code = commit_common_time(r)) == 0 && has_outdated_table(r))
+		;
 	for (const struct round_table *t = r->tables; t != NULL && code == 0; t = t->hh.next)
 		if (t->listed)
 			code = t->code;
@@ -146,35 +143,32 @@ static int flush_former_table(struct archive *a, uint64_t id)
 /* The agent may have been stopped before the last push of a table whose recovery was turned off. */
 static int flush_former_tables(const struct round *r)
 {
-	uint64_t *table = NULL;
+	struct coverage *row = NULL;
 	size_t n = 0;
-	int code = 0;
+	int code = r->a->archives_all ? 0 : tables_list(r->a, &row, &n);
 
-	if (!r->a->archives_all)
-		code = inventory_tables(r->a, &table, &n);
 	for (size_t i = 0; i < n && code == 0; i++)
-		if (round_find(r, table[i]) == NULL)
-			code = flush_former_table(r->a, table[i]);
-	free(table);
+		if (row[i].dropped == 0 && round_find(r, row[i].table) == NULL)
+			code = flush_former_table(r->a, row[i].table);
+	tables_free(row, n);
 	return code;
 }
 
 int flush_run(struct archive *a)
 {
 	struct round r;
-	int code, keys;
+	int code;
 
 	/* A cluster without a quorum stops at once, unless it may have something to archive. */
 	if (!autoadmin_answers(a) && !a->archives_all && !has_followed_table(a))
 		return 0;
-	keys = push_access_once(a);
 	round_init(&r, a);
-	r.leaves_no_ops = true;
-	code = round_list(&r);
-	if (code == 0 && r.tables != NULL)
+	code = round_begin(&r);
+	if (code == 0)
 		code = flush_tables(&r);
 	if (code == 0)
 		code = flush_former_tables(&r);
+	code = code != 0 ? code : r.access_code;
 	round_fini(&r);
-	return code != 0 ? code : keys;
+	return code;
 }

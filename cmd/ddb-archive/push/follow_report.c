@@ -7,7 +7,8 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
-#include "format/gap.h"
+#include "folder/tables.h"
+#include "format/ahead_range.h"
 #include "format/health_pipe.h"
 #include "settings/settings_archive.h"
 
@@ -20,7 +21,8 @@ static void report_ahead(const struct round_table *t)
 	while (t != NULL && t->p.ahead.range.to == 0)
 		t = t->hh.next;
 	if (t != NULL)
-		ahead_range_explain(&text, bytes_str(t->name), t->p.ahead.range);
+		ahead_range_explain(&text, bytes_str(t->name),
+		                    (struct ahead_range){ t->p.ahead.range.from, t->p.ahead.range.to });
 	buf_u8(&text, 0);
 	health_pipe_send(HEALTH_PIPE_AHEAD, (const char *)text.p);
 	buf_fini(&text);
@@ -52,8 +54,8 @@ void follow_report_lag(const struct archive *a, const struct round_table *all)
 	uint64_t earliest = UINT64_MAX;
 
 	for (const struct round_table *t = all; t != NULL; t = t->hh.next)
-		earliest = MIN(earliest, t->restorable_time > 0
-		                                 ? t->restorable_time
+		earliest = MIN(earliest, t->p.restorable_time > 0
+		                                 ? t->p.restorable_time
 		                                 : clock_wall_us() - (clock_ms() - t->confirmed_ms) * 1000);
 	settings_archive_note_reach(a->home, all != NULL ? earliest : 0);
 }
@@ -85,22 +87,23 @@ void follow_report_health(const struct round_table *t, unsigned key_failures)
 	free(why);
 }
 
-bool follow_report_gaps(struct archive *a, const struct round_table *all)
+/* A gap from before recovery was last turned on concerns nobody. */
+void follow_report_gaps(struct archive *a, const struct round_table *all)
 {
 	struct buf text = { 0 };
-	size_t n, open = 0;
-	struct gap *v;
-	int code = gap_list(a, GAP_ALL_TABLES, &v, &n);
+	size_t open = 0;
+	int code = 0;
 
-	for (size_t i = 0; i < n; i++) {
-		const struct round_table *t = all;
+	for (const struct round_table *t = all; t != NULL && code == 0; t = t->hh.next) {
+		struct coverage row;
 
-		while (t != NULL && t->id != v[i].table)
-			t = t->hh.next;
-		if (t == NULL || v[i].acknowledged || v[i].from < t->since || open++ > 0)
-			continue;
-		buf_fmt(&text, "the archive of table %s has a gap after ", t->name);
-		timestamp_print_seconds(&text, v[i].from);
+		code = tables_get(a, t->id, &row);
+		for (const struct coverage_range *r = row.range; r < row.range + row.ranges; r++)
+			if (r->kind == COVERAGE_GAP && !r->acknowledged && r->from >= t->since && open++ == 0) {
+				buf_fmt(&text, "the archive of table %s has a gap after ", t->name);
+				timestamp_print_seconds(&text, r->from);
+			}
+		coverage_fini(&row);
 	}
 	if (open > 1)
 		buf_fmt(&text, " (1 of %zu gaps)", open);
@@ -108,6 +111,4 @@ bool follow_report_gaps(struct archive *a, const struct round_table *all)
 	if (code == 0)
 		health_pipe_send(HEALTH_PIPE_GAPS, (const char *)text.p);
 	buf_fini(&text);
-	free(v);
-	return code != 0 || open > 0;
 }

@@ -6,8 +6,8 @@
 
 /* Tables that fail or are ahead of the clocks.  key_failures: consecutive rounds without the users, roles and keys. */
 void follow_report_health(const struct round_table *t, unsigned key_failures);
-void follow_report_lag(const struct archive *a, const struct round_table *all); /* once the round is published */
+void follow_report_lag(const struct archive *a, const struct round_table *all); /* once the round is committed */
 void follow_report_leap(struct archive *a, struct round_table *all);
-bool follow_report_gaps(struct archive *a, const struct round_table *all); /* false: all are acknowledged */
+void follow_report_gaps(struct archive *a, const struct round_table *all); /* that are not acknowledged */
 
 #endif

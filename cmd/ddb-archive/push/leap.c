@@ -19,7 +19,7 @@ void leap_note(struct leap *l, uint64_t wall, uint64_t asked, uint64_t answered)
 		return;
 	if (differ(offset, l->offset) && l->undone > 0 && !differ(offset, l->undone)) {
 		if (offset > l->offset)
-			l->wrong = (struct ahead_range){ l->from, wall };
+			l->wrong = (struct coverage_period){ l->from, wall };
 		l->undone = 0;
 	} else if (differ(offset, l->offset)) {
 		l->undone = l->offset;
@@ -27,12 +27,6 @@ void leap_note(struct leap *l, uint64_t wall, uint64_t asked, uint64_t answered)
 	}
 	l->offset = offset;
 	l->at = answered;
-}
-
-bool leap_is_wrong(struct leap *l, uint64_t newest)
-{
-	l->newest = newest;
-	return l->wrong.from < MIN(newest, l->wrong.to);
 }
 
 uint64_t leap_take_forward(struct leap *l)

@@ -7,21 +7,19 @@
 #ifndef ARCHIVE_PUSH_LEAP_H
 #define ARCHIVE_PUSH_LEAP_H
 
-#include "format/ahead_range.h"
+#include "manifest/coverage.h"
 
-struct leap {                     /* zeroed at first */
-	uint64_t offset, at;      /* the last reading less the monotonic time, and that time */
-	uint64_t undone;          /* the offset before the last leap; 0: that was a correction */
-	uint64_t taken;           /* the offset at which leap_take_forward has last returned a leap */
-	uint64_t from;            /* no timestamp since that leap is so early */
-	uint64_t newest;          /* of the table's entries, at the last call of leap_is_wrong */
-	struct ahead_range wrong; /* the caller clears it */
+struct leap {                         /* zeroed at first */
+	uint64_t offset, at;          /* the last reading less the monotonic time, and that time */
+	uint64_t undone;              /* the offset before the last leap; 0: that was a correction */
+	uint64_t taken;               /* the offset at which leap_take_forward has last returned a leap */
+	uint64_t from;                /* no timestamp since that leap is so early */
+	uint64_t newest;              /* of the table's entries, as the caller has last set it */
+	struct coverage_period wrong; /* to be refused if the table was written then; the caller clears it */
 };
 
 /* A leader's clock has shown `wall` between these two monotonic times. */
 void leap_note(struct leap *l, uint64_t wall, uint64_t asked, uint64_t answered);
-/* After all logs were read: must the times of l->wrong be refused?  newest: the time of the table's latest entry. */
-bool leap_is_wrong(struct leap *l, uint64_t newest);
 /* The size of a leap forward that undoes no known one, once; otherwise 0.  The clocks may have been behind. */
 uint64_t leap_take_forward(struct leap *l);
 

@@ -1,4 +1,8 @@
-/* push: brings the archive of one table up to date.  Times are microseconds since 1970. */
+/*
+ * push: brings the archive of one table up to date.  Source: push/DESIGN.  Times are microseconds since 1970.
+ * A push stages new segments and snapshots in the chains of the table, and then commits them (push_commit.h).
+ * Functions that return int return 0, or an exit code after logging why.
+ */
 #ifndef ARCHIVE_PUSH_PUSH_H
 #define ARCHIVE_PUSH_PUSH_H
 
@@ -6,10 +10,9 @@
 
 #include "calls/locate.h"
 #include "format/chain.h"
-#include "push/checkpoint.h"
 #include "push/leap.h"
-#include "push/push_progress.h"
 #include "push/push_ahead.h"
+#include "push/push_progress.h"
 
 #define PUSH_AT_ONCE 32              /* tables, or partitions with little to archive */
 #define PUSH_LARGE_AT_ONCE 4         /* partitions that may each hold a full object in memory */
@@ -17,25 +20,32 @@
 
 struct push { /* may be run repeatedly */
 	struct location location;
-	struct chain *chain;      /* one per partition */
-	uint64_t version;         /* of the archived definition */
-	uint64_t restorable_time; /* all partitions are archived up to this time */
-	uint64_t confirmed;       /* the same, as confirmed in the last push_run; 0: not by all leaders */
-	uint64_t wanted;          /* advance partitions that are behind this time; the caller may raise it */
-	bool final;               /* also advance those whose log has no entry that late */
-	uint64_t published;       /* the restorable time that the archive has */
-	uint64_t floor;           /* the archive has no gap since this time */
-	bool snapshot;            /* set by the caller: snapshot each partition that has changed */
-	bool log_only;            /* set by the caller, who takes snapshots and publishes restorable times itself */
-	bool due;                 /* with log_only: a snapshot is due */
-	uint64_t announced;       /* the highest restorable time that any process is known to have published */
-	bool retracted;           /* the restorable time has gone back; the caller clears it */
-	struct push_ahead ahead;  /* push_begin keeps it */
-	struct leap leap;         /* and this */
-	struct push_progress *progress; /* set by a caller that reports to the agent; else NULL */
-	/* Set by a round (round.h), which also reads and writes the shared restorable times; else NULL. */
-	sem_t *large;       /* counts down from PUSH_LARGE_AT_ONCE */
-	bool leaves_no_ops; /* set by the caller: an assumed chain gets no segment for the entries of elections alone */
+	struct chain *chain; /* one per partition */
+	uint64_t confirmed;  /* the last run has all partitions up to this time; 0: not by all leaders */
+	bool due;            /* with log_only: a snapshot is due */
+	int outcome;         /* of its last commit: 0, CHAIN_OUTDATED or an exit code */
+
+	/* The table's row, as it was last read or committed. */
+	uint64_t floor, restorable_time;
+	uint64_t losses;  /* a hash of the floor and of the lost times */
+	uint64_t version; /* of the archived definition; 0: unknown */
+
+	/* Set by the caller. */
+	uint64_t wanted;                /* advance partitions that are behind this time */
+	bool final;                     /* also advance those whose log has no entry that late */
+	bool snapshot;                  /* snapshot each partition that has changed */
+	bool log_only;                  /* take no snapshot */
+	struct push_progress *progress; /* for the agent; else NULL */
+	sem_t *large;                   /* a round's (round.h); it counts down from PUSH_LARGE_AT_ONCE */
+	/* NULL, or an edit that shares the commit of push_finalize.  It may run several times, like any other. */
+	int (*edit)(struct archive *a, void *arg);
+	void *arg;
+
+	/* private */
+	bool is_located;         /* since the last run */
+	bool is_last;            /* see push_last_writes */
+	struct push_ahead ahead; /* push_begin keeps it */
+	struct leap leap;        /* and this */
 };
 
 static inline bool push_is_in_round(const struct push *p)
@@ -43,36 +53,33 @@ static inline bool push_is_in_round(const struct push *p)
 	return p->large != NULL;
 }
 
-/* Each function returns 0, or an exit code after logging why. */
+/* Locate the table, and load its chains from the current manifest.  Call push_end in either case. */
 int push_begin(struct archive *a, const char *table, struct push *p);
-/* The same without a request to the repository, except for partitions that the checkpoint lacks. */
-int push_resume(struct archive *a, const char *table, const struct checkpoint *k, struct push *p);
-int push_run(struct archive *a, struct push *p); /* archive all earlier writes, and take due snapshots */
-/* If the table's recovery is off, but on by the archive: archive its log, and then that setting. */
-int push_last_writes(struct archive *a, struct push *p);
-/* Store the restorable time, or the floor, if it has advanced.  The first also resolves intents within the table. */
-int push_publish_restorable_time(struct archive *a, struct push *p);
-int push_publish_floor(struct archive *a, struct push *p, uint64_t time);
+int push_reload(struct archive *a, struct push *p); /* from the newest manifest; what is staged is committed first */
 void push_end(struct push *p);
-/* Store a restorable time in the own object of a table that is no longer followed, unless the table is pruned. */
-int push_retire(struct archive *a, uint64_t table, uint64_t time);
+int push_run(struct archive *a, struct push *p);   /* archive all earlier writes, and take due snapshots */
+int push_stage(struct archive *a, struct push *p); /* the same without the commit */
+/* If the table's recovery is off, but on by the archive: archive its log, together with that setting. */
+int push_last_writes(struct archive *a, struct push *p);
 
 uint64_t push_newest(const struct push *p); /* no archived entry or snapshot is later */
-uint64_t push_slots(const struct push *p);  /* as in struct restorable_time */
-/* Does a partition have a gap, and no snapshot after it? */
-bool push_awaits_snapshots(const struct push *p);
+uint64_t push_slots(const struct push *p);  /* as in struct coverage */
+/* From this time on the newest snapshots make the table restorable.  UINT64_MAX: a partition awaits one. */
+uint64_t push_earliest(const struct push *p);
+bool push_has_staged(const struct push *p);
+uint64_t push_recovery_since(const struct table *t); /* when it was turned on; UINT64_MAX: it is off */
 
 /*
- * Serialize the processes of one home that take snapshots of a table.  Otherwise a second initial snapshot could move a
- * floor that clients have seen, and two repairs could delete each other's objects.  Waits for the lock, and returns its
- * descriptor, or -1 if the file cannot be created.
+ * Serialize the processes of one home that take snapshots of a table, so that they do not repeat each other's work.
+ * Waits for the lock, and returns its descriptor, or -1 if the file cannot be created.  After a wait the manifest is
+ * refreshed.
  */
 int push_lock(struct archive *a, const char *table);
 void push_unlock(int lock);
 
 /* Archive all acknowledged writes, and set *time to a time after them.  No log is moved up to the clocks. */
 int push_present(struct archive *a, struct push *p, uint64_t *time);
-/* Push until all leaders have confirmed this time, which is not final.  Locks and splits delay that. */
+/* Stage until all leaders have confirmed this time, which is not final.  Locks and splits delay that. */
 int push_reach(struct archive *a, struct push *p, uint64_t time);
 /*
  * Make the archive final up to *time: it has all writes and transactions up to then, and no later write can get such a

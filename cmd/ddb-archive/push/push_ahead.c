@@ -1,6 +1,7 @@
 #include "push/push_ahead.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -9,8 +10,8 @@
 #include "calls/rpc_admin.h"
 #include "data/attr.h"
 #include "data/lineage.h"
-#include "format/gap.h"
-#include "format/inventory.h"
+#include "folder/tables.h"
+#include "push/push.h"
 
 void push_ahead_told(struct push_ahead *k, uint64_t group, uint64_t time, uint64_t wall, bool advanced)
 {
@@ -53,68 +54,86 @@ static uint64_t group_at_leap(const struct push_ahead *k, struct bytes definitio
  * The latest time that is known to be from before the timestamps went ahead.  A log never goes back, so in one that is
  * ahead all entries that the clocks have reached are from before.  What cannot be read only makes the range longer.
  */
-static uint64_t find_beginning(struct archive *a, const struct push_ahead *k, const struct push_ahead_pass *pass)
+static uint64_t find_beginning(struct archive *a, const struct push *p)
 {
-	uint64_t from = later_past(k, later_past(k, later_past(k, 0, pass->floor), pass->announced), k->steady);
-	struct inventory i;
-	int code;
+	const struct push_ahead *k = &p->ahead;
+	uint64_t from = later_past(k, later_past(k, later_past(k, 0, p->floor), p->restorable_time), k->steady);
 
-	if (k->founds == 0)
-		return k->behind;
-	code = inventory_read(a, pass->table, &i);
-	for (size_t n = 0; n < k->founds && code == 0; n++) {
-		const struct inventory_group *g = inventory_group(&i, group_at_leap(k, pass->definition, k->found[n]));
-		struct inventory_times t;
-		size_t after;
+	for (size_t n = 0; n < k->founds; n++) {
+		uint64_t group = group_at_leap(k, p->location.table.definition, k->found[n]);
 
-		if (g != NULL && inventory_segment_after(a, &i, g, 0, k->behind, &after) == 0 && after > 0 &&
-		    inventory_segment_times(a, &i, g, after - 1, &t) == 0)
-			from = later_past(k, later_past(k, from, t.first_time), t.last_time);
+		for (const struct chain *c = p->chain; c < p->chain + p->location.parts; c++)
+			if (c->group == group)
+				from = later_past(k, from, chain_time_before(a, c, k->behind));
 	}
-	inventory_fini(&i);
-	return from > 0 ? from : k->behind;
+	return k->founds > 0 && from > 0 ? from : k->behind;
 }
 
 /* Make a range reach from before the clocks to the newest entry.  Another process may have begun it. */
-static int extend(struct archive *a, struct push_ahead *k, const struct push_ahead_pass *pass)
+static void extend(struct archive *a, struct push *p)
 {
-	struct ahead_range r = k->range;
-	int code = r.from <= k->behind && k->behind < r.to ? 0 : ahead_range_find(a, pass->table, k->behind + 1, &r);
+	struct push_ahead *k = &p->ahead;
 
-	if (code == 0 && r.to == 0)
-		r.from = find_beginning(a, k, pass);
-	if (code == 0 && r.to < pass->newest) {
-		r.to = pass->newest;
-		code = ahead_range_put(a, pass->table, r, false);
+	if (k->behind < k->range.from || k->range.to <= k->behind) {
+		const struct coverage_range *r;
+		struct coverage row;
+
+		tables_get(a, p->location.table.id, &row); /* after a failure the commit fails too */
+		r = coverage_range_at(&row, COVERAGE_CLOCK, k->behind + 1);
+		k->range = r != NULL ? (struct coverage_period){ r->from, r->to }
+		                     : (struct coverage_period){ find_beginning(a, p), 0 };
+		coverage_fini(&row);
 	}
-	if (code == 0)
-		k->range = r;
-	return code;
+	k->range.to = MAX(k->range.to, push_newest(p));
+	k->longer = k->range;
 }
 
-int push_ahead_record(struct archive *a, struct push_ahead *k, const struct push_ahead_pass *pass)
+void push_ahead_record(struct archive *a, struct push *p)
 {
-	int code = 0;
+	struct push_ahead *k = &p->ahead;
 
-	if (k->behind > 0 && pass->newest > k->behind)
-		code = extend(a, k, pass);
+	if (k->behind > 0 && push_newest(p) > k->behind)
+		extend(a, p);
 	/* Clocks that were set back by mistake must not cost the times that they have shown only once. */
-	if (code == 0 && k->left > k->range.from)
-		code = ahead_range_put(a, pass->table, (struct ahead_range){ k->range.from, k->left }, true);
+	if (k->left > k->range.from)
+		k->shorter = (struct coverage_period){ k->range.from, k->left };
 	if (k->left > 0 || k->wall >= k->range.to)
-		k->range = (struct ahead_range){ .to = 0 };
+		k->range = (struct coverage_period){ .to = 0 };
+	p->leap.newest = push_newest(p);
 	free(k->found);
 	k->found = NULL;
 	k->founds = k->behind = k->left = 0;
-	return code;
 }
 
-void push_ahead_correct_since(struct archive *a, const struct push_ahead *k, const struct table *t, uint64_t floor)
+static void exclude(struct coverage *row, struct coverage_period times, bool may_shorten)
 {
-	uint64_t since = gap_matters_since(t);
+	for (const struct coverage_range *r = row->range; r < row->range + row->ranges; r++)
+		if (r->kind == COVERAGE_CLOCK && r->from == times.from && r->to > times.to && !may_shorten)
+			return;
+	if (times.from < times.to)
+		coverage_exclude(row, &(struct coverage_range){ COVERAGE_CLOCK, times.from, times.to,
+		                                                .acknowledged = true });
+}
+
+void push_ahead_enter(const struct push *p, struct coverage *row)
+{
+	exclude(row, p->ahead.longer, false);
+	exclude(row, p->ahead.shorter, true);
+	if (p->leap.wrong.from < push_newest(p))
+		exclude(row, p->leap.wrong, false);
+}
+
+void push_ahead_settle(struct archive *a, struct push *p)
+{
+	const struct table *t = &p->location.table;
+	uint64_t since = push_recovery_since(t), floor = MAX(p->floor, push_earliest(p));
 	struct item_build b;
 
-	if (!t->recovery || !timestamp_is_ahead(since, k->wall) || !timestamp_is_ahead(since, floor))
+	p->ahead.longer.to = p->ahead.shorter.to = 0;
+	if (p->confirmed == 0)
+		return;
+	p->leap.wrong.to = 0;
+	if (!t->recovery || !timestamp_is_ahead(since, p->ahead.wall) || !timestamp_is_ahead(since, floor))
 		return;
 	item_build_init(&b);
 	item_build_item(&b);

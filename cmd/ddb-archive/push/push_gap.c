@@ -1,62 +1,30 @@
 #include "push/push_gap.h"
 
-#include <inttypes.h>
 #include <sys/param.h>
 
-#include "base/timestamp.h"
-#include "format/gap.h"
-#include "format/restorable_time.h"
+#include "folder/folder.h"
+#include "folder/tables.h"
 
-static void report_event(const struct push_part *o, uint64_t from)
+struct damage_gap {
+	const struct table *t;
+	uint64_t from, to;
+};
+
+static int exclude_times(struct archive *a, void *arg)
 {
-	struct buf text = { 0 };
+	const struct damage_gap *g = arg;
+	struct coverage row;
+	int code = tables_get(a, g->t->id, &row);
 
-	buf_fmt(&text, "table %.*s, partition %" PRIu64 ": the archive has a gap after ",
-	        BYTES_ARG(o->p->location.table.name), o->c->group);
-	timestamp_print(&text, from);
-	buf_str(&text, ", because the nodes have deleted log that was not archived; earlier times can be restored, and "
-	               "so can those after the next snapshot");
-	archive_event(o->a, buf_view(&text));
-	buf_fini(&text);
+	coverage_exclude(&row, &(struct coverage_range){ COVERAGE_GAP, MIN(MAX(g->from, row.floor), g->to - 1), g->to,
+	                                                 .acknowledged = !g->t->recovery });
+	if (code == 0)
+		code = tables_put(a, &row);
+	coverage_fini(&row);
+	return code;
 }
 
-/* The record comes before the segment, because nobody meets the gap again once it has its segment. */
-int push_gap_in_log(const struct push_part *o, uint64_t slot)
+int push_gap_by_damage(struct archive *a, const struct table *t, uint64_t from, uint64_t to)
 {
-	struct gap g = { .table = o->c->table };
-	uint64_t restorable_time = 0, next = o->c->next;
-	bool adopted = false, news;
-	int code = restorable_time_of(o->a, g.table, &restorable_time);
-
-	if (code == 0)
-		code = restorable_time_floor(o->a, g.table, &g.floor);
-	if (code == 0) /* if another process has stored the entries, the nodes were right to delete them */
-		code = chain_adopt(o->a, o->c, BYTES_NONE, &adopted);
-	if (code != 0 || adopted)
-		return code;
-	restorable_time = MAX(restorable_time, o->p->restorable_time);
-	pthread_mutex_lock(o->lock);
-	if (timestamp_is_ahead(restorable_time, o->p->ahead.wall)) /* that promise has lapsed */
-		restorable_time = MIN(restorable_time, o->c->time);
-	pthread_mutex_unlock(o->lock);
-	g.from = MAX(restorable_time, g.floor);
-	news = g.floor > 0 && g.from >= gap_matters_since(&o->p->location.table);
-	if (news)
-		code = gap_put(o->a, &g);
-	if (code == 0)
-		code = chain_append_gap(o->a, o->c, slot, restorable_time);
-	if (code != 0 || !news)
-		return code;
-	if (o->c->whole <= next) /* another process has stored the entries just now */
-		return gap_delete(o->a, &g);
-	report_event(o, g.from);
-	return 0;
-}
-
-int push_gap_by_damage(struct archive *a, const struct table *t, uint64_t floor, uint64_t from)
-{
-	struct gap g = { .table = t->id, .floor = MAX(floor, gap_matters_since(t)) };
-
-	g.from = MAX(from, g.floor);
-	return t->recovery && floor > 0 ? gap_put(a, &g) : 0;
+	return folder_commit(a, exclude_times, &(struct damage_gap){ t, from, to });
 }

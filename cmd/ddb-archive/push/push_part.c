@@ -7,12 +7,14 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/timestamp.h"
 #include "base/wait.h"
 #include "data/lineage.h"
-#include "format/intent.h"
+#include "folder/folder.h"
+#include "folder/tables.h"
 #include "proto/entry.h"
 #include "push/leader.h"
-#include "push/push_gap.h"
+#include "push/push_commit.h"
 #include "push/snapshot.h"
 #include "timeline/timeline.h"
 
@@ -23,7 +25,8 @@
 #define SNAPSHOT_AFTER_US 86400000000u    /* daily, so that a restore replays at most a day of log */
 #define SNAPSHOT_AFTER_BYTES (256u << 20) /* of segments, or half the last snapshot if that is more */
 #define SKEW_US 2000000u                  /* a leader whose clock is less far behind is waited for */
-#define SNAPSHOT_TRIES 5
+#define STAGED_BYTES_MAX (4u << 20)       /* with so much a partition does not wait for the commit of its table */
+#define STAGED_ROWS_MAX 8
 #define FOLLOWER_MS 20000 /* long enough for a killed node to restart */
 
 static int no_answer(const struct push_part *o, enum result r)
@@ -49,59 +52,6 @@ static int has_diverged(const struct push_part *o, const char *which)
 	return timeline_leave(o->a);
 }
 
-/* --- the chain ---------------------------------------------------------------------------------------------------- */
-
-/* Is the partition restorable as of that time, from its own snapshots or from those of an ancestor? */
-static int is_restorable(struct archive *a, const struct table *t, uint64_t group, uint64_t time, bool *has)
-{
-	char *dir = archive_group(a, t->id, group);
-	struct buf end = { 0 };
-	struct lineage l;
-	uint64_t slot;
-	int code = chain_snapshot(a, dir, time, &slot, &end);
-
-	*has = code == 0 && slot > 0;
-	if (code == 0 && !*has && lineage_of(t->definition, group, &l))
-		code = is_restorable(a, t, l.parent, l.time, has);
-	buf_fini(&end);
-	free(dir);
-	return code;
-}
-
-static int load_chain(struct archive *a, const struct table *t, uint64_t group, struct chain *out)
-{
-	int code = chain_load(a, t->id, group, out);
-	struct lineage l;
-	bool has = false;
-
-	if (code == 0 && out->snapshot == 0 && lineage_of(t->definition, group, &l))
-		code = is_restorable(a, t, l.parent, l.time, &has);
-	return has ? chain_load_split(a, t->id, group, l.slot + 1, out) : code;
-}
-
-int push_part_load(const struct push_part *o)
-{
-	int code;
-
-	push_progress_note(o->p->progress);
-	code = load_chain(o->a, &o->p->location.table, o->at->group, o->c);
-	return code == 0 ? push_part_check(o) : code;
-}
-
-/* Nothing is added to a chain that is only assumed. */
-static int confirm_chain(const struct push_part *o)
-{
-	bool broken = o->c->broken;
-	int code = checkpoint_confirm(o->a, o->c);
-
-	if (code == 0 && o->c->assumed)
-		code = push_part_load(o);
-	o->c->broken = broken && o->c->snapshot == 0;
-	return code;
-}
-
-/* --- the log ------------------------------------------------------------------------------------------------------ */
-
 static enum result read_log(const struct push_part *o, uint64_t from, uint32_t bytes, struct buf *answer,
                             struct msg_log_part *m)
 {
@@ -122,6 +72,80 @@ static enum result read_log(const struct push_part *o, uint64_t from, uint32_t b
 	buf_fini(&q);
 	return r;
 }
+
+/* --- the chain ---------------------------------------------------------------------------------------------------- */
+
+/* Is the partition restorable as of that time, from its own snapshots or from those of an ancestor? */
+static int is_restorable(struct archive *a, const struct table *t, uint64_t group, uint64_t time, bool *has)
+{
+	struct buf end = { 0 };
+	struct lineage l;
+	uint64_t slot;
+	int code = chain_find_snapshot(a, t->id, group, time, &slot, &end);
+
+	*has = code == 0 && slot > 0;
+	if (code == 0 && !*has && lineage_of(t->definition, group, &l))
+		code = is_restorable(a, t, l.parent, l.time, has);
+	buf_fini(&end);
+	return code;
+}
+
+static int load_chain(struct archive *a, const struct table *t, uint64_t group, struct chain *out)
+{
+	int code = chain_load(a, t->id, group, out);
+	struct lineage l;
+	bool has = false;
+
+	if (code == 0 && out->snapshot == 0 && lineage_of(t->definition, group, &l))
+		code = is_restorable(a, t, l.parent, l.time, &has);
+	return has ? chain_load_split(a, t->id, group, l.slot + 1, out) : code;
+}
+
+/*
+ * The histories diverge if the cluster's directory was replaced by an older copy that was then written to.  The last
+ * archived entry then has another timestamp in the cluster's log.  If the archive ends with a snapshot, the entry
+ * before its slot is later than the snapshot.
+ */
+static int check_history(const struct push_part *o)
+{
+	struct buf answer = { 0 };
+	struct msg_log_part m;
+	enum result r;
+	struct entry e;
+	bool at_snapshot = o->c->next == o->c->snapshot;
+	int code = 0;
+
+	if (o->c->next <= 1 || (!at_snapshot && (o->c->time == 0 || o->c->whole == o->c->next)))
+		return 0;
+	r = read_log(o, o->c->next - 1, 1, &answer, &m);
+	if (r != RESULT_OK) {
+		code = no_answer(o, r);
+	} else if (m.first == o->c->next - 1 && m.entries.n > 0) {
+		struct cur list = cur_of(m.entries);
+
+		if (!entry_get(cur_lenbytes(&list), &e) ||
+		    (at_snapshot ? e.timestamp > o->c->snapshot_time : e.timestamp != o->c->time))
+			code = has_diverged(o, "other");
+	}
+	buf_fini(&answer);
+	return code;
+}
+
+/* A snapshot that the caller has asked for stays due until it is committed. */
+int push_part_load(const struct push_part *o)
+{
+	struct chain old = *o->c;
+	int code;
+
+	push_progress_note(o->p->progress);
+	code = load_chain(o->a, &o->p->location.table, o->at->group, o->c);
+	o->c->due = old.due || old.stored.due;
+	o->c->broken |= o->c->due && (old.broken || old.stored.broken);
+	chain_fini(&old);
+	return code == 0 ? check_history(o) : code;
+}
+
+/* --- the log ------------------------------------------------------------------------------------------------------ */
 
 static bool ask_for_entries(const struct push_part *o, const struct location_part *of, size_t replica,
                             struct bytes question, struct buf *answer, struct msg_log_part *m)
@@ -202,19 +226,36 @@ static void ignore_answer(void *arg, struct bytes answer)
 	(void)arg, (void)answer;
 }
 
-/* Tell the replicas to keep their logs from the next slot on.  Any of them may lead next. */
-static void keep_logs(const struct push_part *o)
+/*
+ * Tell the replicas to keep their logs from this slot on.  Any of them may lead next.  A request for no bytes also
+ * says that the archive has all earlier entries.
+ */
+static void keep_logs(const struct push_part *o, uint64_t from, uint32_t bytes)
 {
 	struct buf q = { 0 };
 
 	msg_put_log_read(&q,
-	                 &(struct msg_log_read){
-				 .group = o->at->group, .table = o->p->location.table.id, .from = o->c->next },
+	                 &(struct msg_log_read){ .group = o->at->group,
+	                                         .table = o->p->location.table.id,
+	                                         .from = from,
+	                                         .bytes_max = bytes },
 	                 MSG_VERSION);
 	for (size_t i = 0; i < o->at->replicas; i++)
 		locate_send(o->a->link, o->at, i, MSG_log_read, buf_view(&q), ignore_answer, NULL);
 	rpc_wait(o->a->link, 0);
 	buf_fini(&q);
+}
+
+void push_part_release(const struct push_part *o)
+{
+	if (o->c->stored.next > 0)
+		keep_logs(o, o->c->stored.next, 0);
+}
+
+/* The nodes keep the log of a table without recovery only while they are reminded. */
+static void hold_logs(const struct push_part *o)
+{
+	keep_logs(o, o->c->stored.next > 0 ? o->c->stored.next : o->c->whole, 1);
 }
 
 struct reading {
@@ -224,7 +265,7 @@ struct reading {
 	uint64_t lost; /* the entries after these are lost, up to this slot; 0: no loss */
 	bool advanced; /* set by the caller, who has just requested a no-op */
 	bool split;    /* some keys now belong to a partition that we do not know yet */
-	bool large;    /* it holds one count of p->large */
+	bool large;    /* it holds one count of o->large */
 };
 
 static uint64_t count_entries(struct bytes entries)
@@ -274,7 +315,7 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 			uint64_t begins = m.first > from ? m.first : m.chosen + 1;
 			bool lost = true;
 
-			if (o->c->assumed || !read_from_followers(o, from, &answer, &m, &lost)) {
+			if (!read_from_followers(o, from, &answer, &m, &lost)) {
 				code = lost ? 0 : no_follower_answer(o, from);
 				to->lost = lost ? begins : 0;
 				break;
@@ -282,8 +323,8 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 		}
 		buf_bytes(&to->entries, m.entries);
 		from += count_entries(m.entries);
-		while (from <= to->upto && push_is_in_round(o->p) && !to->large)
-			to->large = sem_wait(o->p->large) == 0;
+		while (from <= to->upto && !to->large)
+			to->large = sem_wait(o->large) == 0;
 	} while (m.entries.n > 0 && from <= to->upto && to->entries.n < OBJECT_DATA_BYTES);
 	buf_fini(&answer);
 	return code;
@@ -302,40 +343,6 @@ static struct commits commits_of(struct bytes entries)
 		if (e.commit > 0)
 			all = (struct commits){ MIN(all.first, e.commit), MAX(all.last, e.commit) };
 	return all;
-}
-
-/* Commits need an intent before the archive gets them.  If another process has stored them, it has seen to that. */
-static int append_segment(const struct push_part *o, struct bytes entries, bool overtaken)
-{
-	struct commits c = commits_of(entries);
-	bool adopted = false;
-	int code = overtaken || c.last > 0 ? chain_adopt(o->a, o->c, entries, &adopted) : 0;
-
-	if (code != 0 || adopted)
-		return code;
-	if (c.last > 0)
-		code = intent_put(o->a, (struct intent){ o->c->table, c.first - 1, c.first - 1, c.last, 0 });
-	return code == 0 ? chain_append(o->a, o->c, entries) : code;
-}
-
-/*
- * Another process may have stored these entries in many short segments.  A push that read and packed the rest again
- * after each of them would never catch up.
- */
-static int append(const struct push_part *o, struct bytes entries)
-{
-	int code = 0;
-
-	for (bool overtaken = false; code == 0 && entries.n > 0; overtaken = true) {
-		struct cur rest = cur_of(entries);
-		uint64_t slot = o->c->next;
-
-		code = append_segment(o, entries, overtaken);
-		for (; slot < o->c->next && !rest.bad && !cur_done(&rest); slot++)
-			cur_lenbytes(&rest);
-		entries = cur_rest(&rest);
-	}
-	return code;
 }
 
 /*
@@ -387,85 +394,108 @@ uint64_t push_part_prove(const struct push_part *o, uint64_t wanted)
 	return MIN(complete, wanted);
 }
 
-/* Other hosts may have archived and pruned the entries while this process stood still. */
-static int gap_is_uncertain(const struct push_part *o)
+/* Continue after what other processes have archived. */
+static int reload(const struct push_part *o)
 {
-	log_warn("table %.*s, partition %" PRIu64 ": this process has stood still, and reads the archive again",
-	         BYTES_ARG(o->p->location.table.name), o->at->group);
-	return DDB_EXIT_UNAVAILABLE;
+	int code = o->c->staged.n > 0 ? push_commit_part(o) : 0;
+
+	if (code == 0)
+		code = push_part_load(o);
+	return code == 0 && o->c->next == 0 ? CHAIN_OUTDATED : code;
 }
 
-/* Is the partition restorable up to r->time without a new segment? */
-static bool needs_nothing(const struct push_part *o, const struct reading *r)
+static int commit_if_much(const struct push_part *o)
 {
-	struct cur c = cur_of(buf_view(&r->entries));
-	uint64_t slot = o->c->next;
-	struct entry e;
-
-	if (o->p->leaves_no_ops && !r->advanced)
-		while (!cur_done(&c) && entry_get(cur_lenbytes(&c), &e) && e.type == ENTRY_NOOP)
-			slot++;
-	return slot > r->upto;
+	return o->c->staged_bytes >= STAGED_BYTES_MAX || o->c->staged.n >= STAGED_ROWS_MAX ? push_commit_part(o) : 0;
 }
 
-static int store_log(const struct push_part *o, struct reading *r)
+static int add_entries(const struct push_part *o, struct bytes entries)
 {
-	int code;
+	struct commits c = commits_of(entries);
+	int code = 0;
 
-	do {
-		code = read_entries(o, o->c->next, r);
-		if (code == 0 && r->entries.n > 0)
-			code = append(o, buf_view(&r->entries));
-		else if (code == 0 && r->lost > 0)
-			code = push_progress_note(o->p->progress) ? push_gap_in_log(o, r->lost) : gap_is_uncertain(o);
-	} while (code == 0 && o->c->next <= r->upto);
-	return code == 0 ? chain_adopt_snapshot(o->a, o->c) : code;
+	if (c.last > 0) {
+		chain_add_intent(o->c, c.first, c.last);
+		code = push_commit_part_first(o);
+	}
+	if (code == 0)
+		code = chain_add_entries(o->a, o->c, entries);
+	return code == CHAIN_OUTDATED ? reload(o) : code == 0 ? commit_if_much(o) : code;
 }
 
-/* Archive all chosen entries.  The log is then complete up to *restorable_time, which is 0 (unknown) after a split. */
+static void report_gap(const struct push_part *o, uint64_t from)
+{
+	struct buf text = { 0 };
+
+	buf_fmt(&text, "table %.*s, partition %" PRIu64 ": the archive has a gap after ",
+	        BYTES_ARG(o->p->location.table.name), o->c->group);
+	timestamp_print(&text, from);
+	buf_str(&text, ", because the nodes have deleted log that was not archived; earlier times can be restored, and "
+	               "so can those after the next snapshot");
+	archive_event(o->a, buf_view(&text));
+	buf_fini(&text);
+}
+
+/* In format 1 the segment counts at once, and nobody meets the gap again.  So there the times are excluded first. */
+static int commit_gap(const struct push_part *o, uint64_t slot, uint64_t after)
+{
+	struct folder_info folder;
+	uint64_t news = 0, next = o->c->next;
+	int code = folder_info(o->a, &folder);
+
+	if (code == 0 && folder.is_legacy)
+		code = push_commit_gap(o, after, &news);
+	if (code == 0)
+		code = chain_add_gap(o->a, o->c, slot, after);
+	if (code == 0)
+		code = push_commit_gap(o, after, &news);
+	if (code != 0)
+		return code;
+	log_warn("partition %" PRIu64 ": no log has the slots from %" PRIu64 " to %" PRIu64
+	         " any more; a new snapshot follows",
+	         o->c->group, next, slot - 1);
+	if (news > 0)
+		report_gap(o, news);
+	return 0;
+}
+
+/* No replica has the entries up to `slot`.  That is as it should be if the newest manifest has them. */
+static int add_gap(const struct push_part *o, uint64_t slot)
+{
+	uint64_t next = o->c->next, time;
+	struct coverage row;
+	int code = folder_refresh(o->a);
+
+	if (code == 0)
+		code = reload(o);
+	if (code != 0 || o->c->next != next)
+		return code;
+	code = tables_get(o->a, o->c->table, &row);
+	pthread_mutex_lock(o->lock);
+	time = timestamp_is_ahead(row.time, o->p->ahead.wall) ? MIN(row.time, o->c->time)
+	                                                      : row.time; /* it has lapsed */
+	pthread_mutex_unlock(o->lock);
+	coverage_fini(&row);
+	return code == 0 ? commit_gap(o, slot, time) : code;
+}
+
+/* Stage all chosen entries.  The log is then complete up to *restorable_time, which is 0 (unknown) after a split. */
 static int push_log(const struct push_part *o, bool advanced, uint64_t *restorable_time)
 {
 	struct reading r = { .advanced = advanced };
-	int code = o->c->assumed ? read_entries(o, o->c->next, &r) : 0;
+	int code;
 
-	if (code == 0 && o->c->assumed && !needs_nothing(o, &r))
-		code = confirm_chain(o);
-	if (code == 0 && !o->c->assumed && o->c->next > 0) /* a chain that was assumed may be gone */
-		code = store_log(o, &r);
-	*restorable_time = r.split || o->c->next == 0 ? 0 : r.time;
+	do {
+		code = read_entries(o, o->c->next, &r);
+		if (code == 0 && r.entries.n > 0)
+			code = add_entries(o, buf_view(&r.entries));
+		else if (code == 0 && r.lost > 0)
+			code = add_gap(o, r.lost);
+	} while (code == 0 && o->c->next <= r.upto);
+	*restorable_time = r.split ? 0 : r.time;
 	buf_fini(&r.entries);
 	if (r.large)
-		sem_post(o->p->large);
-	return code;
-}
-
-/*
- * The histories diverge if the cluster's directory was replaced by an older copy that was then written to.  The last
- * archived entry then has another timestamp in the cluster's log.  If the archive ends with a snapshot, the entry
- * before its slot is later than the snapshot.
- */
-int push_part_check(const struct push_part *o)
-{
-	struct buf answer = { 0 };
-	struct msg_log_part m;
-	enum result r;
-	struct entry e;
-	bool at_snapshot = o->c->next == o->c->snapshot;
-	int code = 0;
-
-	if (o->c->next <= 1 || (!at_snapshot && (o->c->time == 0 || o->c->whole == o->c->next)))
-		return 0;
-	r = read_log(o, o->c->next - 1, 1, &answer, &m);
-	if (r != RESULT_OK) {
-		code = no_answer(o, r);
-	} else if (m.first == o->c->next - 1 && m.entries.n > 0) {
-		struct cur list = cur_of(m.entries);
-
-		if (!entry_get(cur_lenbytes(&list), &e) ||
-		    (at_snapshot ? e.timestamp > o->c->snapshot_time : e.timestamp != o->c->time))
-			code = has_diverged(o, "other");
-	}
-	buf_fini(&answer);
+		sem_post(o->large);
 	return code;
 }
 
@@ -475,7 +505,7 @@ int push_part_check(const struct push_part *o)
  */
 static bool is_behind(const struct push_part *o, uint64_t restorable_time)
 {
-	return o->c->next > 0 && o->c->time < o->p->wanted && (o->p->final || restorable_time < o->p->wanted);
+	return o->c->time < o->p->wanted && (o->p->final || restorable_time < o->p->wanted);
 }
 
 static int advance(const struct push_part *o, uint64_t time, uint64_t *restorable_time)
@@ -507,85 +537,93 @@ static bool is_due(const struct push_part *o, uint64_t now)
 	uint64_t most = c->snapshot_bytes / 2 > SNAPSHOT_AFTER_BYTES ? c->snapshot_bytes / 2 : SNAPSHOT_AFTER_BYTES;
 	bool wanted = o->p->snapshot || now > c->snapshot_time + SNAPSHOT_AFTER_US;
 
-	return c->due || c->snapshot == 0 || c->whole > c->snapshot || c->bytes > most ||
+	return c->due || c->broken || c->snapshot == 0 || c->whole > c->snapshot || c->bytes > most ||
 	       (c->next > c->snapshot + c->quiet && wanted);
 }
 
-static int push_meanwhile(void *arg)
+static int push_meanwhile(const struct push_part *o)
 {
-	const struct push_part *o = arg;
 	uint64_t restorable_time;
 	int code = push_log(o, false, &restorable_time);
 
 	if (code == 0)
-		keep_logs(o);
+		hold_logs(o);
 	return code;
 }
 
-/* A chain begins after all chosen entries, unless another process has begun it.  *fresh: none has. */
-static int begin_chain(const struct push_part *o, bool *fresh)
+/*
+ * A chain begins after all chosen entries.  If another process begins it too, the first commit wins.  In format 1 both
+ * would count, so we look again: a process that has begun earlier and shows nothing yet is still to push its log.
+ */
+static int begin_chain(const struct push_part *o)
 {
 	struct buf answer = { 0 };
 	struct msg_log_part now;
 	enum result r = read_log(o, UINT64_MAX, 0, &answer, &now);
-	bool joined = false;
-	int code = r == RESULT_OK ? chain_begin(o->a, o->c, now.chosen + 1, &joined) : no_answer(o, r);
+	int code = r == RESULT_OK ? push_part_load(o) : no_answer(o, r);
 
 	buf_fini(&answer);
-	*fresh = !joined;
-	if (code == 0 && o->c->snapshot == 0) /* if the table has a floor, a snapshot has been lost */
-		code = push_gap_by_damage(o->a, &o->p->location.table, o->p->floor, 0);
-	if (code != 0)
-		return code;
-	keep_logs(o);
-	return joined ? push_part_check(o) : 0;
-}
-
-/*
- * A snapshot starts after the last segment.  That of a fresh chain comes before any segment, so that it marks where the
- * log begins.  If another process takes one at the same slot and finds other items, the log has grown meanwhile; try
- * again from a later slot.
- */
-static int take_snapshot(const struct push_part *o, bool fresh)
-{
-	struct push_part m = *o;
-
-	for (unsigned i = 0; i < SNAPSHOT_TRIES; i++) {
-		int code = fresh && i == 0 ? 0 : push_meanwhile(&m);
-
-		if (code == 0)
-			code = snapshot_take(o->a, &o->p->location, o->at, o->c, push_meanwhile, &m);
-		if (code != SNAPSHOT_TAKEN)
-			return code;
-	}
+	if (code != 0 || o->c->next > 0)
+		return code != 0 ? code : CHAIN_OUTDATED;
+	o->c->next = o->c->whole = now.chosen + 1;
 	return 0;
 }
 
-int push_part_run(const struct push_part *o, uint64_t *restorable_time)
+/*
+ * The table's times must be interrupted before a snapshot that no log leads to.  Usually a gap has done that.  But an
+ * archive of format 1 may have lost objects, or have a gap without a record.  A caller who asks for a snapshot because
+ * of damage keeps its own record.
+ */
+static int exclude_lost_times(const struct push_part *o)
 {
-	bool fresh = o->c->next == 0;
+	struct coverage row;
+	uint64_t news;
+	int code = tables_get(o->a, o->c->table, &row);
+
+	if (code == 0 && row.floor > 0 && !o->c->due &&
+	    coverage_range_at(&row, COVERAGE_LOST, COVERAGE_OPEN - 1) == NULL)
+		code = push_commit_gap(
+			o, o->c->whole > o->c->snapshot || o->c->first > 0 ? UINT64_MAX : o->c->snapshot_time, &news);
+	coverage_fini(&row);
+	return code;
+}
+
+static int take_snapshot(const struct push_part *o, uint64_t *restorable_time)
+{
+	int code = chain_awaits_snapshot(o->c) ? exclude_lost_times(o) : 0;
+
+	if (code == 0 && o->c->next == 0)
+		code = begin_chain(o);
+	if (code != 0)
+		return code;
+	hold_logs(o);
+	code = snapshot_take(o, push_meanwhile);
+	if (code == 0)
+		code = push_commit_part_first(o);
+	if (code == 0)
+		code = commit_if_much(o);
+	return code == 0 ? push_log(o, false, restorable_time) : code;
+}
+
+int push_part_run(const struct push_part *o, bool may_be_large, uint64_t *restorable_time)
+{
+	const struct chain *c = o->c;
 	int code = 0;
 
 	*restorable_time = 0;
-	if (fresh && !o->p->log_only)
-		code = begin_chain(o, &fresh);
-	if (code == 0 && !fresh)
+	if (c->next > 0)
 		code = push_log(o, false, restorable_time);
-	if (code == 0 && !fresh && is_behind(o, *restorable_time))
+	if (code == 0 && c->next > 0 && is_behind(o, *restorable_time))
 		code = catch_up(o, restorable_time);
 	/* A snapshot is named by its slot, so a new one needs an entry. */
-	if (code == 0 && !fresh && o->c->due && o->c->next == o->c->snapshot)
-		code = advance(o, o->c->snapshot_time + 1, restorable_time);
-	if (code == 0 && is_due(o, *restorable_time) && o->p->log_only) {
-		pthread_mutex_lock(o->lock);
-		o->p->due = true;
-		pthread_mutex_unlock(o->lock);
-	} else if (code == 0 && is_due(o, *restorable_time)) {
-		code = take_snapshot(o, fresh);
-		if (code == 0)
-			code = push_log(o, false, restorable_time);
-	}
-	if (code == 0 && o->c->next > 0)
-		keep_logs(o);
-	return code;
+	if (code == 0 && c->next > 0 && c->due && c->next == c->snapshot)
+		code = advance(o, c->snapshot_time + 1, restorable_time);
+	if (code != 0 || !is_due(o, *restorable_time))
+		return code;
+	if (!o->p->log_only)
+		return may_be_large || snapshot_is_small(o) ? take_snapshot(o, restorable_time) : PUSH_PART_LARGE;
+	pthread_mutex_lock(o->lock);
+	o->p->due = true;
+	pthread_mutex_unlock(o->lock);
+	return 0;
 }

@@ -11,21 +11,26 @@ struct push_part {
 	struct push *p; /* its table */
 	struct location_part *at;
 	struct chain *c;
-	pthread_mutex_t *lock; /* for what push_part_run changes in *p; the other functions need none */
+	/* Only push_part_run needs these. */
+	pthread_mutex_t *lock; /* for what it changes in *p */
+	sem_t *large;          /* limits the partitions that hold more than one response of a node */
 };
 
 /* Functions that return int return 0, or an exit code after logging why. */
 
+#define PUSH_PART_LARGE (-4) /* instead of an exit code */
+
+/* Replace the chain by the manifest's, and check that the cluster's log continues it, and is not another history. */
+int push_part_load(const struct push_part *o);
 /*
- * Check that the archive continues the cluster's log, and not another history.  Call this once, before the first push.
+ * Stage all chosen entries, and a snapshot if one is due.  The partition is then complete up to *restorable_time.
+ * Other results:
+ *   SNAPSHOT_SPLIT   try again when the new partitions are known
+ *   CHAIN_OUTDATED   try again with the chains of the current manifest
+ *   PUSH_PART_LARGE  the snapshot needs much memory; try again with may_be_large
  */
-int push_part_check(const struct push_part *o);
-int push_part_load(const struct push_part *o); /* read the chain from the archive, and check it */
-/*
- * Archive all chosen entries, and take a snapshot if one is due.  The partition is then complete up to
- * *restorable_time.  SNAPSHOT_SPLIT: try again when the new partitions are known.
- */
-int push_part_run(const struct push_part *o, uint64_t *restorable_time);
+int push_part_run(const struct push_part *o, bool may_be_large, uint64_t *restorable_time);
+void push_part_release(const struct push_part *o); /* let the replicas delete the entries that are committed */
 /*
  * Of the transactions that have committed by now, the archive has this partition's part up to the returned commit
  * timestamp, which is at most `wanted`.  0: that is unknown.

@@ -260,13 +260,13 @@ static int record_losses(struct repair *m, uint64_t floor)
 	for (const struct damage *d = m->damage; d < m->damage + m->damages && code == 0; d++) {
 		if (!d->lost)
 			continue;
-		code = push_gap_by_damage(m->a, t, floor, d->from);
+		code = push_gap_by_damage(m->a, t, d->from, m->time);
 		if (code == 0)
 			code = lost_range_record(m->a, t->name,
 			                         &(struct lost_range){ t->id, d->group, d->from > 0 ? d->from : floor,
 			                                               m->time, bytes_str(d->why) });
 	}
-	return code == 0 ? push_publish_floor(m->a, m->p, m->time) : code;
+	return code;
 }
 
 /* The table is repaired even if this fails. */
@@ -282,7 +282,7 @@ static void mark_lost_backups(struct archive *a, uint64_t table)
 
 bool repair_has_lost_snapshot(const struct push *p, size_t part)
 {
-	return p->floor > 0 && p->chain[part].next == 0;
+	return p->floor > 0 && p->chain[part].snapshot == 0 && p->chain[part].first == 0;
 }
 
 int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t read_ms)

@@ -4,192 +4,159 @@
 #include <sys/param.h>
 
 #include "base/mem.h"
-#include "format/gap.h"
-#include "format/intent.h"
-#include "format/restorable_time.h"
+#include "folder/tables.h"
 #include "format/workers.h"
 #include "push/push_part.h"
 
-struct resolve {
-	struct archive *a;
-	struct intent *intent; /* listed before any leader is asked */
-	size_t intents;
-	struct gap *gap; /* listed after the chains were loaded */
-	size_t gaps;
-};
-
-/* The archive has all of this table's part of the listed transactions that have committed up to the result. */
-static uint64_t prove(struct archive *a, struct push *p, uint64_t wanted)
+/* NULL: the table is not followed. */
+static const struct resolve_table *find_table(const struct resolve *r, uint64_t id)
 {
-	uint64_t time = p != NULL ? wanted : 0;
+	for (size_t i = 0; i < r->tables; i++)
+		if (r->table[i].id == id)
+			return &r->table[i];
+	return NULL;
+}
+
+/* The rows that the proof concerns.  Call tables_free in either case. */
+static int read_rows(struct archive *a, const struct resolve *r, struct coverage **v, size_t *n)
+{
+	if (r->across)
+		return tables_list(a, v, n);
+	*v = mem_new(sizeof **v);
+	*n = 1;
+	return tables_get(a, r->table->id, *v);
+}
+
+/* --- the proof ---------------------------------------------------------------------------------------------------- */
+
+/* An intent counts only if this proof could shorten it. */
+static void add_intent(struct resolve *r, uint64_t table, const struct coverage_intent *i)
+{
+	if (r->across ? i->common == i->own && find_table(r, table) == NULL : i->own == i->last)
+		return;
+	MEM_PUSH(r->nonce, r->nonces, i->nonce);
+	r->wanted = MAX(r->wanted, i->last);
+}
+
+static int prove_table(struct archive *a, size_t k, void *arg)
+{
+	const struct resolve *r = arg;
+	struct push *p = r->table[k].p;
+	uint64_t time = p != NULL ? r->wanted : 0;
 
 	for (size_t i = 0; time > 0 && i < p->location.parts; i++)
-		time = push_part_prove(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i], NULL }, time);
-	return time;
-}
-
-/* Another process may have proved more meanwhile.  Storing its intents again would take restorable times back. */
-static int forget_resolved(struct resolve *r)
-{
-	struct intent *now;
-	size_t n, kept = 0;
-	int code = intent_list(r->a, &now, &n);
-
-	for (size_t i = 0; i < r->intents; i++) {
-		size_t k = 0;
-
-		while (k < n && now[k].nonce != r->intent[i].nonce)
-			k++;
-		if (k < n)
-			r->intent[kept++] = r->intent[i];
-	}
-	r->intents = kept;
-	free(now);
-	return code;
-}
-
-/* The time at which a gap begins is a promise too, and what the gap has swallowed can never be proved. */
-static int refuse_before_gaps(const struct resolve *r, const struct intent *was, bool across)
-{
-	int code = 0;
-
-	for (size_t i = 0; i < r->gaps && code == 0; i++) {
-		const struct gap *g = &r->gap[i];
-		bool own = g->table == was->table;
-		uint64_t whole = own ? was->own : was->common;
-
-		if (whole < g->from && (own || across))
-			code = ahead_range_put(r->a, own ? g->table : AHEAD_RANGE_COMMON,
-			                       (struct ahead_range){ whole, g->from + 1 }, false);
-	}
-	return code;
-}
-
-/*
- * Replace the listed intents of a table by at most one, for the transactions after the times that are proved.  across:
- * the table is followed, and `common` comes from the other followed tables.
- */
-static int shorten(const struct resolve *r, uint64_t table, uint64_t own, uint64_t common, bool across)
-{
-	struct intent was = intent_merge(r->intent, r->intents, table), is = was;
-	int code;
-
-	is.own = MIN(MAX(was.own, own), was.last);
-	is.common = MIN(MAX(was.common, common), is.own);
-	if (is.own == MIN(was.own, was.last) && is.common == was.common)
-		return 0;
-	code = refuse_before_gaps(r, &was, across);
-	if (code == 0 && is.common < is.last)
-		code = intent_put(r->a, is);
-	for (size_t i = 0; i < r->intents && code == 0; i++)
-		if (r->intent[i].table == table)
-			code = intent_delete(r->a, &r->intent[i]);
-	return code;
-}
-
-int resolve_within(struct archive *a, struct push *p)
-{
-	const struct table *t = &p->location.table;
-	bool followed = t->recovery || a->archives_all;
-	struct resolve r = { .a = a };
-	int code = intent_list(a, &r.intent, &r.intents);
-	struct intent was = intent_merge(r.intent, r.intents, t->id);
-
-	if (code == 0 && was.own < was.last) {
-		uint64_t own = prove(a, p, was.last);
-
-		code = gap_list(a, t->id, &r.gap, &r.gaps);
-		if (code == 0)
-			code = forget_resolved(&r);
-		if (code == 0)
-			code = shorten(&r, t->id, own, followed ? 0 : UINT64_MAX, false);
-	}
-	free(r.intent);
-	free(r.gap);
-	return code;
-}
-
-static size_t index_of(const struct resolve_table *v, size_t n, uint64_t id)
-{
-	size_t i = 0;
-
-	while (i < n && v[i].id != id)
-		i++;
-	return i;
-}
-
-/* A table that still waits for its first snapshots is in no recovery. */
-static bool is_table_restorable(struct archive *a, const struct resolve_table *t)
-{
-	uint64_t floor;
-
-	return (t->p != NULL && t->p->floor > 0) || restorable_time_floor(a, t->id, &floor) != 0 || floor > 0;
-}
-
-struct proof {
-	const struct resolve *r;
-	const struct resolve_table *followed;
-	size_t n;
-	uint64_t wanted, common;
-	uint64_t *own;   /* for each table; own[n] is for all that are not followed */
-	uint64_t *limit; /* that each table sets to `common` */
-};
-
-static int prove_table(struct archive *a, size_t i, void *arg)
-{
-	const struct proof *f = arg;
-
-	f->own[i] = prove(a, f->followed[i].p, f->wanted);
-	f->limit[i] = f->own[i] < f->wanted && is_table_restorable(a, &f->followed[i]) ? f->own[i] : f->wanted;
+		time = push_part_prove(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i], .lock = NULL },
+		                       time);
+	r->table[k].own = time;
 	return 0;
 }
 
-/* The first intent of a table stands for all. */
-static int shorten_table(struct archive *a, size_t i, void *arg)
+int resolve_prove(struct archive *a, struct resolve *r)
 {
-	const struct proof *f = arg;
-	struct resolve r = *f->r;
-	uint64_t table = r.intent[i].table;
-	size_t k = index_of(f->followed, f->n, table);
+	struct coverage *row;
+	size_t n;
+	int code = read_rows(a, r, &row, &n);
 
-	r.a = a;
-	return i == 0 || table != r.intent[i - 1].table ? shorten(&r, table, f->own[k], f->common, k < f->n) : 0;
-}
-
-static int prove_and_shorten(struct resolve *r, const struct resolve_table *followed, size_t n, uint64_t wanted)
-{
-	struct proof f = {
-		r, followed, n, wanted, wanted, mem_new((n + 1) * sizeof *f.own), mem_new((n + 1) * sizeof *f.limit)
-	};
-	int code = gap_list(r->a, GAP_ALL_TABLES, &r->gap, &r->gaps);
-
-	if (code == 0)
-		code = workers_run(r->a, n, PUSH_AT_ONCE, prove_table, &f);
 	for (size_t i = 0; i < n; i++)
-		f.common = MIN(f.common, f.limit[i]);
-	if (code == 0)
-		code = forget_resolved(r);
-	if (code == 0)
-		code = workers_run(r->a, r->intents, PUSH_AT_ONCE, shorten_table, &f);
-	free(f.own);
-	free(f.limit);
-	return code;
+		for (size_t k = 0; k < row[i].intents; k++)
+			add_intent(r, row[i].table, &row[i].intent[k]);
+	tables_free(row, n);
+	for (const struct resolve_table *t = r->table; t < r->table + r->tables; t++)
+		for (size_t i = 0; t->p != NULL && i < t->p->location.parts; i++)
+			if (t->p->chain[i].intent.last > 0)
+				add_intent(r, t->id, &t->p->chain[i].intent);
+	return code == 0 && r->wanted > 0 ? workers_run(a, r->tables, PUSH_AT_ONCE, prove_table, r) : code;
 }
 
-int resolve_across(struct archive *a, const struct resolve_table *followed, size_t n, bool *found)
+void resolve_fini(struct resolve *r)
 {
-	struct resolve r = { .a = a };
-	int code = intent_list(a, &r.intent, &r.intents);
-	uint64_t wanted = 0;
+	free(r->nonce);
+}
 
-	for (size_t i = 0; i < r.intents; i++)
-		if (r.intent[i].common < r.intent[i].own || index_of(followed, n, r.intent[i].table) < n)
-			wanted = MAX(wanted, r.intent[i].last);
-	if (found != NULL)
-		*found = wanted > 0;
-	if (code == 0 && wanted > 0)
-		code = prove_and_shorten(&r, followed, n, wanted);
-	free(r.intent);
-	free(r.gap);
+/* --- the edit ----------------------------------------------------------------------------------------------------- */
+
+/* The proof of a table is void if its segments were not entered. */
+static uint64_t own_time(const struct resolve_table *t)
+{
+	return t != NULL && t->p != NULL && t->p->outcome == 0 ? t->own : 0;
+}
+
+/* A table that still waits for its first snapshots is in no recovery. */
+static uint64_t common_time(const struct archive *a, const struct resolve *r, const struct coverage *row, size_t n)
+{
+	uint64_t time = UINT64_MAX;
+
+	if (!r->across)
+		return a->archives_all || r->table->p->location.table.recovery ? 0 : time;
+	for (size_t i = 0; i < n; i++)
+		if (row[i].floor > 0 && find_table(r, row[i].table) != NULL)
+			time = MIN(time, own_time(find_table(r, row[i].table)));
+	return time;
+}
+
+/* Remove the intents that the proof concerns, and return them as one.  It has their nonce only if there is one. */
+static struct coverage_intent take_intents(const struct resolve *r, struct coverage *row)
+{
+	struct coverage taken = { .intent = NULL };
+	struct coverage_intent all;
+	uint64_t nonce = 0;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < row->intents; i++) {
+		size_t k = 0;
+
+		while (k < r->nonces && r->nonce[k] != row->intent[i].nonce)
+			k++;
+		if (k < r->nonces) {
+			MEM_PUSH(taken.intent, taken.intents, row->intent[i]);
+			nonce += r->nonce[k];
+		} else {
+			row->intent[kept++] = row->intent[i];
+		}
+	}
+	row->intents = kept;
+	all = coverage_merge_intents(&taken);
+	all.nonce = nonce;
+	coverage_fini(&taken);
+	return all;
+}
+
+/* The time at which a gap begins is a promise too, and what the gap has swallowed can never be proved. */
+static void exclude_before_gaps(struct coverage *row, enum coverage_kind kind, uint64_t whole,
+                                const struct coverage *with_gaps)
+{
+	struct coverage_range lost = { kind, whole, .acknowledged = true };
+
+	for (const struct coverage_range *r = with_gaps->range; r < with_gaps->range + with_gaps->ranges; r++)
+		if (r->kind == COVERAGE_GAP && whole < r->from)
+			lost.to = r->from + 1;
+	if (lost.to > 0 && coverage_range_at(row, kind, lost.to - 1) == NULL)
+		coverage_exclude(row, &lost);
+}
+
+int resolve_enter(struct archive *a, const struct resolve *r)
+{
+	struct coverage *all = NULL;
+	size_t n = 0;
+	int code = r->nonces > 0 ? read_rows(a, r, &all, &n) : 0;
+	uint64_t common = code == 0 ? common_time(a, r, all, n) : 0;
+
+	for (struct coverage *row = all; row < all + n && code == 0; row++) {
+		const struct resolve_table *t = find_table(r, row->table);
+		struct coverage_intent was = take_intents(r, row), is = was;
+
+		if (was.last == 0)
+			continue;
+		exclude_before_gaps(row, COVERAGE_CLOCK, was.own, row);
+		for (size_t i = 0; i < n && t != NULL; i++)
+			if (&all[i] != row && find_table(r, all[i].table) != NULL)
+				exclude_before_gaps(row, COVERAGE_TORN, was.common, &all[i]);
+		is.own = MIN(MAX(was.own, own_time(t)), was.last);
+		is.common = MIN(MAX(was.common, common), is.own);
+		if (is.common < is.last)
+			MEM_PUSH(row->intent, row->intents, is);
+		code = tables_put(a, row);
+	}
+	tables_free(all, n);
 	return code;
 }

@@ -11,35 +11,30 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
-#include "format/intent.h"
+#include "folder/upload.h"
 #include "format/progress.h"
 #include "format/workers.h"
 #include "push/leader.h"
+#include "push/push_commit.h"
 
 #define PAGE_BYTES (128u << 10) /* the leader serves no client while it fills a page */
 #define TURN_US_MAX 20000       /* a longer page waits for a disk or an election, and holds nobody up */
 #define PART_BYTES (4u << 20)
+#define SMALL_BYTES (64u << 10)
 #define PARTS_AT_ONCE 4
 #define PART_COPIES 3 /* in memory: the items, compressed, and encrypted */
 #define BETWEEN_MS 1000
 #define STALLED_TRIES 50 /* about a second */
 
 struct taking {
-	struct archive *a;
-	const struct location *p;
-	struct location_part *part;
-	uint64_t slot, previous;          /* previous: slot of the previous snapshot; 0: none */
-	uint8_t before[OBJECT_SUM_BYTES]; /* this and number: from the chain, at the start */
-	uint64_t number;
-	bool begins; /* the snapshot is the first, or follows a gap */
-	char *dir;   /* GROUP/snap/SLOT */
-	enum object_format format;
-	int (*between)(void *arg);
-	void *arg;
+	const struct push_part *o;
+	struct chain began; /* as it was at the start; its `next` is the snapshot's slot */
+	int (*between)(const struct push_part *o);
 	_Atomic uint64_t bytes;
 	_Atomic bool over; /* all items are read, or a thread has failed */
 
-	pthread_mutex_t scanning; /* guards what follows, and `part` */
+	pthread_mutex_t scanning; /* guards what follows, and o->at */
+	struct row_list stored;   /* the rows of the parts */
 	struct buf last, answer;
 	uint64_t parts, count;
 	uint64_t between_ms; /* when `between` is due */
@@ -63,48 +58,45 @@ static int fail(const struct archive *a, const struct taking *t, enum result r)
 	if (r == RESULT_NO_GROUP)
 		return SNAPSHOT_SPLIT;
 	return archive_error(a, DDB_EXIT_UNAVAILABLE, "table %.*s, partition %" PRIu64 ": the snapshot failed: %s",
-	                     BYTES_ARG(t->p->table.name), t->part->group, leader_why(r));
-}
-
-/* Write one object of the snapshot, with the items collected so far. */
-static int put_object(struct taking *t, struct copier *c, const char *name, const struct item_build *head)
-{
-	char *whole = mem_fmt("%s/%s", t->dir, name);
-	enum repo_result r;
-	int code;
-
-	object_make_as(t->format, head, buf_view(&c->items), &c->raw);
-	r = repo_put(c->a->repo, whole, buf_view(&c->raw));
-	code = r == REPO_OK ? 0 : r == REPO_EXISTS ? SNAPSHOT_TAKEN : archive_failed(c->a, whole, r);
-	t->bytes += repo_stored_bytes(c->a->repo, c->raw.n);
-	buf_clear(&c->items);
-	buf_clear(&c->raw);
-	free(whole);
-	return code;
+	                     BYTES_ARG(t->o->p->location.table.name), t->o->at->group, leader_why(r));
 }
 
 /* Each object names its table, group and slot, so that verify detects one stored under a wrong name. */
-static void put_identity(const struct taking *t, struct item_build *head)
+static void begin_head(const struct taking *t, struct item_build *head)
 {
-	attr_put_u64(head, "Table", t->p->table.id);
-	attr_put_u64(head, "Group", t->part->group);
-	attr_put_u64(head, "Slot", t->slot);
+	item_build_init(head);
+	item_build_item(head);
+	attr_put_u64(head, "Table", t->began.table);
+	attr_put_u64(head, "Group", t->o->at->group);
+	attr_put_u64(head, "Slot", t->began.next);
 }
 
+/* Upload the items that were collected so far. */
 static int put_part(struct taking *t, struct copier *c, uint64_t number)
 {
-	char name[20];
+	char *key = mem_fmt(CHAIN_DIR "snap/%016" PRIx64 "/%08" PRIx64, t->began.table, t->began.group, t->began.next,
+	                    number);
+	struct row_list staged = { .n = 0 };
+	struct manifest_row row;
 	struct item_build head;
 	int code;
 
-	snprintf(name, sizeof name, "%08" PRIx64, number);
-	item_build_init(&head);
-	item_build_item(&head);
-	put_identity(t, &head);
+	begin_head(t, &head);
 	attr_put_u64(&head, "Number", number + 1);
 	item_build_close(&head);
-	code = put_object(t, c, name, &head);
+	object_make_as(archive_has_level(c->a) ? OBJECT_ZSTD : OBJECT_ZLIB, &head, buf_view(&c->items), &c->raw);
+	code = upload_store(c->a, &(struct upload){ key, item_build_view(&head), buf_view(&c->raw), 0 }, &staged);
+	if (row_list_find(&staged, key, &row)) {
+		t->bytes += row.bytes;
+		pthread_mutex_lock(&t->scanning);
+		row_list_put(&t->stored, &row);
+		pthread_mutex_unlock(&t->scanning);
+	}
+	buf_clear(&c->items);
+	buf_clear(&c->raw);
+	row_list_fini(&staged);
 	item_build_fini(&head);
+	free(key);
 	return code;
 }
 
@@ -137,29 +129,41 @@ static void end_turn(struct archive_bounds *b, uint64_t host)
 	pthread_cond_broadcast(&b->page_ended);
 }
 
-static enum result read_page(struct taking *t, struct rpc *link, struct msg_page *m)
+static enum result read_page(const struct push_part *o, struct rpc *link, struct bytes after, uint32_t bytes,
+                             struct buf *answer, struct msg_page *m)
 {
-	uint64_t host = bit_of_leader(t->part);
+	uint64_t host = bit_of_leader(o->at);
 	struct buf q = { 0 };
 	enum result r;
 
 	msg_put_scan(&q,
-	             &(struct msg_scan){ .group = t->part->group,
-	                                 .table = t->p->table.id,
-	                                 .schema = t->p->table.schema,
+	             &(struct msg_scan){ .group = o->at->group,
+	                                 .table = o->p->location.table.id,
+	                                 .schema = o->p->location.table.schema,
 	                                 .consistent = 1,
-	                                 .from = buf_view(&t->last),
-	                                 .to = t->part->high,
-	                                 .from_exclusive = t->last.n > 0,
-	                                 .bytes_max = PAGE_BYTES },
+	                                 .from = after,
+	                                 .to = o->at->high,
+	                                 .from_exclusive = after.n > 0,
+	                                 .bytes_max = bytes },
 	             MSG_VERSION);
-	take_turn(t->a->bounds, host);
-	r = locate_ask(link, t->part, MSG_scan, buf_view(&q), &t->answer);
-	end_turn(t->a->bounds, host);
-	if (r == RESULT_OK && !msg_get_page(buf_view(&t->answer), m, MSG_VERSION))
+	take_turn(o->a->bounds, host);
+	r = locate_ask(link, o->at, MSG_scan, buf_view(&q), answer);
+	end_turn(o->a->bounds, host);
+	if (r == RESULT_OK && !msg_get_page(buf_view(answer), m, MSG_VERSION))
 		r = RESULT_INTERNAL;
 	buf_fini(&q);
 	return r;
+}
+
+bool snapshot_is_small(const struct push_part *o)
+{
+	struct buf answer = { 0 };
+	struct msg_page m;
+	bool is = read_page(o, o->a->link, BYTES_NONE, SMALL_BYTES, &answer, &m) == RESULT_OK && !m.more &&
+	          m.paused.n == 0;
+
+	buf_fini(&answer);
+	return is;
 }
 
 /* Where a key lies among all keys, from 0 to 1.  Keys begin with a hash, so items are spread evenly. */
@@ -174,10 +178,10 @@ static double position_of(struct bytes key)
 
 static void count_page(struct taking *t, uint64_t bytes)
 {
-	double low = position_of(t->part->low), high = t->part->high.n > 0 ? position_of(t->part->high) : 1;
+	double low = position_of(t->o->at->low), high = t->o->at->high.n > 0 ? position_of(t->o->at->high) : 1;
 	double covered = t->over ? 1 : high > low ? (position_of(buf_view(&t->last)) - low) / (high - low) : 0;
 
-	progress_add(bytes, (covered - t->covered) / (double)t->p->parts);
+	progress_add(bytes, (covered - t->covered) / (double)t->o->p->location.parts);
 	t->covered = covered;
 }
 
@@ -185,7 +189,7 @@ static int take_part(struct taking *t, struct copier *c)
 {
 	while (!t->over && c->items.n < PART_BYTES - 2 * PAGE_BYTES) {
 		struct msg_page m;
-		enum result r = read_page(t, c->a->link, &m);
+		enum result r = read_page(t->o, c->a->link, buf_view(&t->last), PAGE_BYTES, &t->answer, &m);
 
 		if (r != RESULT_OK)
 			return fail(c->a, t, r);
@@ -201,7 +205,7 @@ static int take_part(struct taking *t, struct copier *c)
 
 static int call_between(struct taking *t)
 {
-	int code = t->between(t->arg);
+	int code = t->between(t->o);
 
 	t->between_ms = clock_ms() + BETWEEN_MS;
 	return code;
@@ -213,7 +217,7 @@ static int copy_part(struct taking *t, struct copier *c)
 	int code = 0;
 
 	pthread_mutex_lock(&t->scanning);
-	if (c->a == t->a && t->parts > 0 && !t->over && clock_ms() >= t->between_ms)
+	if (c->a == t->o->a && t->parts > 0 && !t->over && clock_ms() >= t->between_ms)
 		code = call_between(t);
 	if (code == 0)
 		code = take_part(t, c);
@@ -239,31 +243,31 @@ static int copy_parts(struct archive *own, size_t i, void *arg)
 	return code;
 }
 
-/* The first part is stored alone.  Otherwise two processes could each win a part, and both give up. */
+/* Most partitions have one part.  And in format 1 two processes could otherwise each win a part, and both give up. */
 static int copy_all(struct taking *t)
 {
-	struct copier first = { .a = t->a };
+	struct copier first = { .a = t->o->a };
 	int code = copy_part(t, &first);
 
 	copier_fini(&first);
 	if (code != 0 || t->over)
 		return code;
-	return workers_run_large(t->a, PARTS_AT_ONCE, PARTS_AT_ONCE, PART_COPIES * PART_BYTES, copy_parts, t);
+	return workers_run_large(t->o->a, PARTS_AT_ONCE, PARTS_AT_ONCE, PART_COPIES * PART_BYTES, copy_parts, t);
 }
 
 /*
- * Even the same items give other parts with another version or format level.  If their writer has died, an idle
- * partition would never get a snapshot, so we append an entry.
+ * In format 1 another process has stored other parts at this slot.  If it has died, an idle partition would never get a
+ * snapshot, so we append an entry.
  */
 static int leave_slot(struct taking *t)
 {
-	const struct leader l = { t->a->link, t->p->table.id, t->part };
+	const struct leader l = { t->o->a->link, t->began.table, t->o->at };
 	uint64_t newest;
 	enum result r = leader_advance(&l, 0, &newest);
 
 	if (r == RESULT_OK)
 		r = leader_advance(&l, newest + 1, &newest);
-	return r == RESULT_OK ? SNAPSHOT_TAKEN : fail(t->a, t, r);
+	return r == RESULT_OK ? CHAIN_OUTDATED : fail(t->o->a, t, r);
 }
 
 /*
@@ -272,90 +276,76 @@ static int leave_slot(struct taking *t)
  */
 static enum result read_time(struct taking *t, uint64_t *time)
 {
-	const struct leader l = { t->a->link, t->p->table.id, t->part };
+	const struct leader l = { t->o->a->link, t->began.table, t->o->at };
 	uint64_t end = clock_ms() + LEADER_LOCK_MS, newest, complete = 0;
 	enum result r = leader_advance(&l, 0, &newest);
 
 	for (unsigned i = 0; r == RESULT_OK && (complete == 0 || complete < newest); i++) {
-		rpc_rest(t->a->link, i);
+		rpc_rest(t->o->a->link, i);
 		if (i == STALLED_TRIES) /* a new leader's clock may be behind */
 			r = leader_advance(&l, newest, time);
 		if (r == RESULT_OK)
-			r = clock_ms() < end ? leader_complete(&l, t->slot, &complete) : RESULT_CONFLICT;
+			r = clock_ms() < end
+			            ? leader_complete(&l,
+			                              t->began.stored.next > 0 ? t->began.stored.next : t->began.next,
+			                              &complete)
+			            : RESULT_CONFLICT;
 	}
 	if (r == RESULT_OK)
 		r = leader_advance(&l, 0, &newest);
 	/* A clock that is a day ahead makes snapshots due, and all partitions would then advance to their time. */
-	*time = newest > complete || (newest > 0 && !t->begins) ? newest : complete;
+	*time = newest > complete || (newest > 0 && !chain_awaits_snapshot(&t->began)) ? newest : complete;
 	return r;
 }
 
-static int put_end(struct taking *t, uint64_t *time)
+/* The items may show a part of a transaction.  The log gives that an intent, unless it begins too late. */
+static int add_end(struct taking *t)
 {
-	enum result r = read_time(t, time);
-	struct copier c = { .a = t->a };
+	struct chain *c = t->o->c;
 	struct item_build head;
+	uint64_t time;
+	enum result r = read_time(t, &time);
 	int code;
 
 	if (r != RESULT_OK)
-		return fail(t->a, t, r);
-	/* The items may show a part of a transaction.  The log gives that an intent, unless it begins too late. */
-	code = t->begins ? intent_put(t->a, (struct intent){ t->p->table.id, *time - 1, *time - 1, *time, 0 })
-	                 : t->between(t->arg);
-	if (code != 0)
-		return code;
-	item_build_init(&head);
-	item_build_item(&head);
-	put_identity(t, &head);
-	attr_put_u64(&head, "Begins", t->begins);
-	item_build_name(&head, BYTES_LIT("Before")), item_build_b(&head, (struct bytes){ t->before, sizeof t->before });
-	attr_put_u64(&head, "Number", t->number);
-	attr_put_u64(&head, "Time", *time);
-	attr_put_u64(&head, "Previous", t->previous);
+		return fail(t->o->a, t, r);
+	if (chain_awaits_snapshot(&t->began))
+		chain_add_intent(c, time, time);
+	code = chain_awaits_snapshot(&t->began) ? push_commit_part_first(t->o) : t->between(t->o);
+	if (code != 0 || c->next < t->began.next)
+		return code != 0 ? code : CHAIN_OUTDATED;
+	begin_head(t, &head);
+	attr_put_u64(&head, "Begins", chain_awaits_snapshot(&t->began));
+	if (t->began.number > 0) {
+		item_build_name(&head, BYTES_LIT("Before"));
+		item_build_b(&head, (struct bytes){ t->began.before, sizeof t->began.before });
+	}
+	attr_put_u64(&head, "Number", t->began.number);
+	attr_put_u64(&head, "Time", time);
+	attr_put_u64(&head, "Previous", t->began.snapshot);
 	attr_put_u64(&head, "Parts", t->parts);
 	attr_put_u64(&head, "Items", t->count);
 	attr_put_u64(&head, "Bytes", t->bytes);
 	item_build_close(&head);
-	code = put_object(t, &c, "end", &head);
-	copier_fini(&c);
+	chain_add_snapshot(c, &t->stored, item_build_view(&head));
 	item_build_fini(&head);
-	return code == SNAPSHOT_TAKEN ? 0 : code; /* the other process found the same items */
+	return 0;
 }
 
-int snapshot_take(struct archive *a, const struct location *p, struct location_part *part, struct chain *c,
-                  int (*between)(void *arg), void *arg)
+int snapshot_take(const struct push_part *o, int (*between)(const struct push_part *o))
 {
-	struct taking t = { .a = a, .p = p, .part = part, .slot = c->next, .between = between, .arg = arg };
-	char *group = archive_group(a, p->table.id, part->group);
-	uint64_t bytes = c->bytes, time;
-	int code;
+	struct taking t = { o, *o->c, between, .scanning = PTHREAD_MUTEX_INITIALIZER };
+	int code = copy_all(&t);
 
-	t.previous = c->snapshot;
-	t.begins = c->broken || (!chain_continues_parent(c) && (c->snapshot == 0 || c->whole > c->snapshot));
-	t.dir = mem_fmt("%s/snap/%016" PRIx64, group, t.slot);
-	memcpy(t.before, c->before, sizeof t.before);
-	t.number = c->number;
-	t.format = archive_has_level(a) ? OBJECT_ZSTD : OBJECT_ZLIB;
-	pthread_mutex_init(&t.scanning, NULL);
-	code = copy_all(&t);
-	if (code == SNAPSHOT_TAKEN)
+	if (code == DDB_EXIT_BUSY)
 		code = leave_slot(&t);
 	if (code == 0)
-		code = put_end(&t, &time);
-	if (code == 0) {
-		c->snapshot = t.slot;
-		c->begins = t.begins;
-		c->due = c->broken = false;
-		c->snapshot_bytes = t.bytes;
-		c->snapshot_time = time;
-		c->bytes -= bytes;
+		code = add_end(&t);
+	if (code == 0)
 		log_info("table %.*s, partition %" PRIu64 ": took a snapshot of %" PRIu64 " items",
-		         BYTES_ARG(p->table.name), part->group, t.count);
-	}
-	pthread_mutex_destroy(&t.scanning);
+		         BYTES_ARG(o->p->location.table.name), o->at->group, t.count);
+	row_list_fini(&t.stored);
 	buf_fini(&t.last);
 	buf_fini(&t.answer);
-	free(t.dir);
-	free(group);
 	return code;
 }

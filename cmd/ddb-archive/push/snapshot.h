@@ -6,17 +6,15 @@
 #ifndef ARCHIVE_PUSH_SNAPSHOT_H
 #define ARCHIVE_PUSH_SNAPSHOT_H
 
-#include "calls/locate.h"
-#include "format/chain.h"
+#include "push/push_part.h"
 
-#define SNAPSHOT_TAKEN (-1) /* another process has begun one at the same slot; the log has a later slot now */
-#define SNAPSHOT_SPLIT (-2) /* the partition was split meanwhile */
+#define SNAPSHOT_SPLIT (-2) /* instead of an exit code: the partition was split meanwhile */
 
+bool snapshot_is_small(const struct push_part *o); /* it would take little time and memory */
 /*
- * Take a snapshot at slot c->next.  Returns 0, SNAPSHOT_TAKEN, SNAPSHOT_SPLIT, or an exit code after logging why.
- *   between  called between parts, on this thread, so that the log is archived however long this takes; it may change c
+ * Stage a snapshot at slot o->c->next.  Returns 0, SNAPSHOT_SPLIT, CHAIN_OUTDATED, or an exit code after logging why.
+ *   between  called between parts, on this thread, so that the log is archived however long this takes
  */
-int snapshot_take(struct archive *a, const struct location *p, struct location_part *part, struct chain *c,
-                  int (*between)(void *arg), void *arg);
+int snapshot_take(const struct push_part *o, int (*between)(const struct push_part *o));
 
 #endif

@@ -69,6 +69,32 @@ static inline struct chain chain_of_bench(void)
 	return c;
 }
 
+static inline int enter_chain_of_bench(struct archive *a, void *c)
+{
+	int code = chain_check(a, c);
+
+	return code == 0 ? chain_enter(a, c) : code;
+}
+
+/* Commit what was staged with this result.  A chain that has been overtaken goes on where the archive ends. */
+static inline int commit_chain(struct chain *c, int code)
+{
+	if (code == 0)
+		code = folder_commit(&bench, enter_chain_of_bench, c);
+	chain_settle(c);
+	return code == CHAIN_OUTDATED ? chain_load_split(&bench, c->table, c->group, c->first, c) : code;
+}
+
+static inline int chain_append(struct archive *a, struct chain *c, struct bytes entries)
+{
+	return commit_chain(c, chain_add_entries(a, c, entries));
+}
+
+static inline int chain_append_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t after)
+{
+	return commit_chain(c, chain_add_gap(a, c, slot, after));
+}
+
 /* {pk: key, v: number} */
 static inline void item_of(struct item_build *b, const char *key, uint64_t v)
 {

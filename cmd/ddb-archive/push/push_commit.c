@@ -1,0 +1,314 @@
+#include "push/push_commit.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/exit.h"
+#include "base/mem.h"
+#include "base/timestamp.h"
+#include "data/attr.h"
+#include "folder/folder.h"
+#include "folder/rows.h"
+#include "folder/tables.h"
+
+#define DEFINITION_KEY "t/%016" PRIx64 "/def/%016" PRIx64
+
+static bool is_legacy(struct archive *a)
+{
+	struct folder_info folder;
+
+	return folder_info(a, &folder) == 0 && folder.is_legacy;
+}
+
+/* --- the rows of a table ------------------------------------------------------------------------------------------ */
+
+static void put_partitions(const struct location *p, struct item_build *b)
+{
+	attr_put_open(b, "Partitions", ITEM_L);
+	for (size_t i = 0; i < p->parts; i++) {
+		item_build_open(b, ITEM_M);
+		attr_put_u64(b, "Group", p->part[i].group);
+		item_build_name(b, BYTES_LIT("Low")), item_build_b(b, p->part[i].low);
+		item_build_name(b, BYTES_LIT("High")), item_build_b(b, p->part[i].high);
+		item_build_close(b);
+	}
+	item_build_close(b);
+}
+
+/* One that is damaged, which happens only in format 1, is written again. */
+static int enter_definition(struct archive *a, const struct location *l)
+{
+	const struct table *t = &l->table;
+	struct item_build head;
+	struct buf old = { 0 };
+	int code = rows_get(a, &old, DEFINITION_KEY, t->id, t->version);
+
+	buf_fini(&old);
+	if (code != DDB_EXIT_NEGATIVE && code != DDB_EXIT_IO)
+		return code;
+	item_build_init(&head);
+	item_build_item(&head);
+	attr_put_s(&head, "TableName", t->name);
+	item_build_name(&head, BYTES_LIT("Definition")), item_build_b(&head, t->definition);
+	attr_put_u64(&head, "Table", t->id);
+	put_partitions(l, &head);
+	item_build_close(&head);
+	code = rows_put_head(a, item_build_view(&head), DEFINITION_KEY, t->id, t->version);
+	item_build_fini(&head);
+	return code;
+}
+
+static int enter_chain(struct archive *a, const struct chain *c, struct coverage *row)
+{
+	if (c->intent.last > 0)
+		MEM_PUSH(row->intent, row->intents, c->intent);
+	return chain_enter(a, c);
+}
+
+uint64_t push_commit_losses(const struct coverage *row)
+{
+	uint64_t hash = row->floor;
+
+	for (const struct coverage_range *r = row->range; r < row->range + row->ranges; r++)
+		if ((r->kind & COVERAGE_LOST) != 0)
+			hash = ((hash * BYTES_FNV) ^ r->from) * BYTES_FNV ^ r->to;
+	return hash;
+}
+
+/*
+ * The time goes back only if it was promised by clocks that have been set back since.  A process that has stood still
+ * knows an old clock, so it judges only the time that it had read before it asked the leaders.
+ */
+uint64_t push_commit_time(const struct push *p, uint64_t time)
+{
+	bool has_lapsed = time <= p->restorable_time && timestamp_is_ahead(time, p->ahead.wall) &&
+	                  time > push_newest(p);
+
+	return has_lapsed ? p->confirmed : MAX(time, p->confirmed);
+}
+
+/* In format 1 a gap is recorded before its segment, so a process may see the first alone. */
+static void enter_time(struct archive *a, const struct push *p, struct coverage *row)
+{
+	const struct coverage_range *gap = coverage_range_at(row, COVERAGE_GAP, COVERAGE_OPEN - 1);
+	uint64_t earliest = push_earliest(p);
+
+	if (gap != NULL && earliest <= gap->from && is_legacy(a))
+		return;
+	row->time = push_commit_time(p, row->time);
+	if (row->time == p->confirmed)
+		row->slots = push_slots(p);
+	if (row->floor == 0)
+		coverage_raise_floor(row, earliest);
+	coverage_close(row, COVERAGE_GAP, earliest);
+	row->followed |= push_is_in_round(p) && row->dropped == 0;
+}
+
+/*
+ * Was the table's recovery turned on again, with a gap in between?  Its old time must not hold back the common time of
+ * the other tables.  The date alone is no proof, because it is a router's.
+ */
+static bool begins_again(const struct push *p, const struct coverage *row)
+{
+	return push_recovery_since(&p->location.table) > row->time && push_earliest(p) == UINT64_MAX;
+}
+
+/* --- whole tables ------------------------------------------------------------------------------------------------- */
+
+struct push_commit {
+	struct push *const *v;
+	size_t n;
+	const struct resolve *proof;
+	int (*edit)(struct archive *a, void *arg);
+	void *arg;
+	bool needs_all;       /* the edit runs only if all tables are entered */
+	struct coverage *row; /* for each table, as the last attempt has left it */
+};
+
+/* An idle table whose row is unchanged costs no look at its chains, which may be in many pages. */
+static int check_table(struct archive *a, struct push *p, const struct coverage *row)
+{
+	int code = 0;
+
+	if (!push_has_staged(p) && row->slots == push_slots(p) && push_commit_losses(row) == p->losses)
+		return 0;
+	for (size_t i = 0; i < p->location.parts && code == 0; i++)
+		code = chain_check(a, &p->chain[i]);
+	return code;
+}
+
+static bool enters_definition(const struct push *p, bool is_done)
+{
+	return p->version != p->location.table.version && (!p->is_last || is_done);
+}
+
+static bool is_done(const struct push *p)
+{
+	return p->confirmed > 0 || p->due;
+}
+
+static int enter_table(struct archive *a, const struct push *p, struct coverage *row)
+{
+	int code = enters_definition(p, is_done(p)) || row->floor < p->floor ? enter_definition(a, &p->location) : 0;
+
+	for (size_t i = 0; i < p->location.parts && code == 0; i++)
+		code = enter_chain(a, &p->chain[i], row);
+	push_ahead_enter(p, row);
+	if (p->confirmed > 0)
+		enter_time(a, p, row);
+	if (!a->archives_all && (!p->location.table.recovery || begins_again(p, row)))
+		row->followed = false;
+	return code == 0 ? tables_put(a, row) : code;
+}
+
+static int edit_tables(struct archive *a, void *arg)
+{
+	const struct push_commit *c = arg;
+	bool has_all = true;
+	int code = 0;
+
+	for (size_t i = 0; i < c->n && code == 0; i++) {
+		struct push *p = c->v[i];
+
+		coverage_fini(&c->row[i]);
+		p->outcome = tables_get(a, p->location.table.id, &c->row[i]);
+		if (p->outcome == 0)
+			p->outcome = check_table(a, p, &c->row[i]);
+		if (p->outcome == 0)
+			code = enter_table(a, p, &c->row[i]);
+		has_all &= p->outcome == 0;
+	}
+	if (code == 0 && c->proof != NULL)
+		code = resolve_enter(a, c->proof);
+	return code == 0 && c->edit != NULL && (has_all || !c->needs_all) ? c->edit(a, c->arg) : code;
+}
+
+static void settle_table(struct archive *a, struct push *p, const struct coverage *row)
+{
+	if (enters_definition(p, is_done(p)))
+		p->version = p->location.table.version;
+	p->floor = row->floor;
+	p->restorable_time = row->time;
+	p->losses = push_commit_losses(row);
+	for (size_t i = 0; i < p->location.parts; i++) {
+		chain_settle(&p->chain[i]);
+		push_part_release(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i], .lock = NULL });
+	}
+	push_ahead_settle(a, p);
+}
+
+static int commit_tables(struct archive *a, struct push_commit *c)
+{
+	int code;
+
+	c->row = mem_new((c->n + 1) * sizeof *c->row);
+	code = folder_commit(a, edit_tables, c);
+	for (size_t i = 0; i < c->n; i++) {
+		struct push *p = c->v[i];
+
+		p->outcome = code != 0 ? code : p->outcome;
+		if (p->outcome == 0)
+			settle_table(a, p, &c->row[i]);
+		else
+			p->confirmed = 0;
+	}
+	tables_free(c->row, c->n);
+	return code;
+}
+
+int push_commit_all(struct archive *a, struct push *const *v, size_t n, const struct resolve *proof,
+                    int (*edit)(struct archive *a, void *arg), void *arg)
+{
+	return commit_tables(a, &(struct push_commit){ v, n, proof, edit, arg, .needs_all = false });
+}
+
+int push_commit(struct archive *a, struct push *p, int (*edit)(struct archive *a, void *arg), void *arg)
+{
+	struct resolve proof = { &(struct resolve_table){ .id = p->location.table.id, .p = p }, 1, .across = false };
+	int code = is_done(p) ? resolve_prove(a, &proof) : 0;
+
+	if (code == 0)
+		code = commit_tables(a, &(struct push_commit){ &p, 1, &proof, edit, arg, .needs_all = true });
+	resolve_fini(&proof);
+	return code != 0 ? code : p->outcome;
+}
+
+int push_commit_definition_first(struct archive *a, struct push *p)
+{
+	int code;
+
+	if (!enters_definition(p, false) || !is_legacy(a))
+		return 0;
+	code = push_commit_all(a, &p, 1, NULL, NULL, NULL);
+	return code != 0 ? code : p->outcome;
+}
+
+/* --- one partition ------------------------------------------------------------------------------------------------ */
+
+struct part_commit {
+	const struct push_part *o;
+	bool has_gap;
+	uint64_t limit, news;
+};
+
+/* Gaps between the backups of a table without recovery are normal.  Those of several partitions are one. */
+static uint64_t open_gap(const struct table *t, struct coverage *row, uint64_t limit)
+{
+	struct coverage_range gap = { COVERAGE_GAP, MAX(row->floor, MIN(row->time, limit)), .to = COVERAGE_OPEN };
+
+	gap.acknowledged = gap.from < push_recovery_since(t);
+	if (row->floor > 0 && coverage_range_at(row, COVERAGE_GAP, COVERAGE_OPEN - 1) == NULL)
+		coverage_exclude(row, &gap);
+	return row->floor == 0 || gap.acknowledged ? 0 : gap.from;
+}
+
+static int edit_part(struct archive *a, void *arg)
+{
+	struct part_commit *c = arg;
+	const struct push *p = c->o->p;
+	struct coverage row;
+	int code = tables_get(a, p->location.table.id, &row);
+
+	if (code == 0)
+		code = chain_check(a, c->o->c);
+	if (code == 0 && enters_definition(p, false))
+		code = enter_definition(a, &p->location);
+	if (code == 0)
+		code = enter_chain(a, c->o->c, &row);
+	if (code == 0 && c->has_gap)
+		c->news = open_gap(&p->location.table, &row, c->limit);
+	if (code == 0)
+		code = tables_put(a, &row);
+	coverage_fini(&row);
+	return code;
+}
+
+static int commit_part(struct part_commit *c)
+{
+	int code = folder_commit(c->o->a, edit_part, c);
+
+	if (code == 0) {
+		chain_settle(c->o->c);
+		push_part_release(c->o);
+	}
+	return code;
+}
+
+int push_commit_part(const struct push_part *o)
+{
+	return commit_part(&(struct part_commit){ o, .has_gap = false });
+}
+
+int push_commit_gap(const struct push_part *o, uint64_t limit, uint64_t *news)
+{
+	struct part_commit c = { o, .has_gap = true, .limit = limit };
+	int code = commit_part(&c);
+
+	*news = c.news;
+	return code;
+}
+
+int push_commit_part_first(const struct push_part *o)
+{
+	return is_legacy(o->a) ? push_commit_part(o) : 0;
+}
