@@ -10,10 +10,8 @@
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cmd.h"
-#include "data/attr.h"
 #include "data/key.h"
 #include "data/table.h"
-#include "format/chain.h"
 #include "format/clusters.h"
 #include "format/inventory.h"
 #include "format/predecessor.h"
@@ -77,26 +75,20 @@ static void put_rows(struct cat *c, const struct entry *e, uint64_t group, uint6
 			put_row(c, e, group, slot, &row);
 }
 
-static int put_entries(struct cat *c, uint64_t group, uint64_t slot, struct bytes entries)
+static int put_entries(struct cat *c, uint64_t group, struct segment_reader *r)
 {
-	struct cur all = cur_of(entries);
 	int code = 0;
 
-	for (; !all.bad && !cur_done(&all) && code == 0; slot++) {
-		struct bytes raw = cur_lenbytes(&all);
-		struct entry e;
-
-		if (slot < c->next)
-			continue;
-		c->next = slot + 1;
-		if (!entry_get(raw, &e) || e.timestamp < c->from || e.timestamp > c->to)
+	while (code == 0 && segment_reader_entry(r, &c->next)) {
+		if (r->entry.timestamp < c->from || r->entry.timestamp > c->to)
 			continue;
 		if (c->json) {
-			buf_fmt(&c->out, "{\"partition\":%" PRIu64 ",\"slot\":%" PRIu64 ",\"entry\":", group, slot);
-			entry_json(raw, &c->out);
+			buf_fmt(&c->out, "{\"partition\":%" PRIu64 ",\"slot\":%" PRIu64 ",\"entry\":", group,
+			        c->next - 1);
+			entry_json(r->encoded, &c->out);
 			buf_str(&c->out, "}\n");
 		} else {
-			put_rows(c, &e, group, slot);
+			put_rows(c, &r->entry, group, c->next - 1);
 		}
 		code = flush(c, OUT_BYTES);
 	}
@@ -115,37 +107,22 @@ static void warn_of_gap(struct cat *c, uint64_t group, uint64_t after)
 	buf_fini(&when);
 }
 
-/* The last segment that begins before c->from, or the first.  During a merge the search alone may end too late. */
-static int find_beginning(struct cat *c, const struct inventory *i, const struct inventory_group *g, size_t *s)
-{
-	struct inventory_times t = { .first_time = UINT64_MAX };
-	int code = inventory_segment_after(&c->a, i, g, 0, c->from - 1, s);
-
-	while (code == 0 && *s > 0 && t.first_time >= c->from)
-		code = inventory_segment_times(&c->a, i, g, --*s, &t);
-	return code;
-}
-
+/* The first segment to read is the last one that begins before c->from. */
 static int cat_group(struct cat *c, const struct inventory *i, const struct inventory_group *g)
 {
-	struct buf entries = { 0 };
 	struct segment_reader r;
-	struct bytes head;
 	size_t s = 0;
-	int code = c->from > 0 ? find_beginning(c, i, g, &s) : 0;
+	int code = c->from > 0 ? inventory_find_later(&c->a, g, 0, c->from - 1, &s) : 0;
 
 	c->next = 0;
-	segment_reader_init(&r, inventory_log(&c->a, i, g), g->segment, s, g->segments);
-	while (code == 0 && segment_reader_next(&r)) {
-		code = segment_reader_open(&r, &head, &entries);
-		if (code != 0 || attr_number(head, "FirstTime") > c->to)
-			break;
-		if (chain_is_gap(head) && attr_number(head, "FirstTime") < c->to)
-			warn_of_gap(c, g->group, attr_number(head, "FirstTime"));
-		code = put_entries(c, g->group, r.segment.first, buf_view(&entries));
+	segment_reader_init(&r, inventory_log(&c->a, i, g), g->segment, s - (s > 0), g->segments);
+	while (code == 0 && segment_reader_next(&r) && (code = segment_reader_check(&r)) == 0 &&
+	       r.segment.first_time <= c->to) {
+		if (r.segment.is_gap && r.segment.first_time < c->to)
+			warn_of_gap(c, g->group, r.segment.first_time);
+		code = put_entries(c, g->group, &r);
 	}
 	segment_reader_fini(&r);
-	buf_fini(&entries);
 	return code;
 }
 

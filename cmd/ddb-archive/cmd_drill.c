@@ -11,6 +11,7 @@
 #include "format/clusters.h"
 #include "format/inventory.h"
 #include "os/entropy.h"
+#include "pitr/history.h"
 #include "pitr/pitr.h"
 #include "run/cron.h"
 #include "timeline/timeline.h"
@@ -20,9 +21,9 @@ struct drill {
 	struct archive a;
 	struct cron cron;
 	uint64_t seed, prng;
-	uint64_t table;                  /* the chosen one */
-	size_t tables;                   /* restorable tables seen so far */
-	uint64_t floor, restorable_time; /* of the one that is chosen */
+	size_t tables;  /* restorable tables seen so far */
+	uint64_t table; /* the chosen one */
+	struct coverage_period window;
 	uint64_t time;
 	struct hash_hmac secret;
 	struct naive_restore_tally restored;
@@ -32,12 +33,12 @@ struct drill {
 static int sample_table(void *arg, struct inventory *i)
 {
 	struct drill *d = arg;
+	struct coverage_period window = history_window(&i->coverage);
 
-	if (i->floor == 0 || i->restorable_time < i->floor || prng_roll(&d->prng) % ++d->tables != 0)
+	if (window.from == 0 || prng_roll(&d->prng) % ++d->tables != 0)
 		return 0;
 	d->table = i->table;
-	d->floor = i->floor;
-	d->restorable_time = i->restorable_time;
+	d->window = window;
 	return 0;
 }
 
@@ -88,10 +89,8 @@ static int run_drill(struct drill *d, char *const *tables, size_t n)
 
 	if (code != 0 || d->tables == 0)
 		return code; /* nothing is archived, so nothing can be wrong */
-	d->time = d->floor + prng_roll(&d->prng) % (d->restorable_time - d->floor + 1);
+	d->time = d->window.from + prng_roll(&d->prng) % (d->window.to - d->window.from + 1);
 	code = inventory_read(&d->a, d->table, &i);
-	if (code == 0)
-		code = inventory_times(&d->a, &i);
 	if (code == 0)
 		code = pitr_table(&d->a, d->table, &p);
 	if (code == 0)

@@ -12,8 +12,8 @@
 #include "data/attr.h"
 #include "data/table.h"
 #include "export/export.h"
-#include "format/ahead_range.h"
 #include "format/object.h"
+#include "pitr/history.h"
 #include "run/control_plane.h"
 #include "run/job.h"
 #include "run/reporter.h"
@@ -141,7 +141,7 @@ int cmd_export(int argc, char **argv)
 		OPT_STR(0, "prefix", "PREFIX", "prefix of the files' names", &q.prefix),
 		OPT_STR(0, "to-time", "TIME", "export the table as of TIME, such as \"10 minutes ago\" (now)", &q.time),
 		OPT_STR(0, "incremental-from", "TIME", "export only the changes since TIME", &q.from),
-		AHEAD_RANGE_OPT(&q.inexact),
+		HISTORY_INEXACT_OPT(&q.inexact),
 		OPT_CHOICE(0, "view", "VIEW", "for changes: NEW_AND_OLD_IMAGES or NEW_IMAGE", &q.view, views),
 		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON or ION", &q.format, formats),
 		OPT_STR(0, "record", "ID", "resume this export, or give a new one this id", &wanted),

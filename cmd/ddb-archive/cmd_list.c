@@ -1,20 +1,11 @@
 /* ddb-archive list: shows the contents of the archive. */
-#include <stdlib.h>
-#include <sys/param.h>
 
-#include "base/exit.h"
-#include "base/log.h"
-#include "base/mem.h"
 #include "cli/report.h"
 #include "cmd.h"
-#include "data/attr.h"
-#include "format/chain.h"
 #include "format/clusters.h"
-#include "format/intent.h"
 #include "format/inventory.h"
-#include "format/lost_range.h"
-#include "format/object.h"
 #include "format/predecessor.h"
+#include "pitr/history.h"
 #include "timeline/timeline.h"
 
 #define GAP_BYTES_MAX 1024
@@ -23,30 +14,19 @@ struct list {
 	struct archive a;
 	struct report report;
 	bool segments, snapshots, gaps;
-	bool has_intents;
-	struct intent *intent; /* of all tables */
-	size_t intents;
-	struct lost_range *loss; /* likewise, without their reasons */
-	size_t losses;
 };
 
-/* The intents are listed after the restorable times, so that none from before those is missed. */
 static int show_table(struct list *l, const struct inventory *i)
 {
-	uint64_t to = i->floor > 0 ? i->restorable_time : 0;
-	int code = l->has_intents ? 0 : intent_list(&l->a, &l->intent, &l->intents);
+	struct coverage_period window = history_window(&i->coverage);
 	size_t snapshots = 0;
 
-	if (code != 0)
-		return code;
-	l->has_intents = true;
-	to = MIN(to, intent_merge(l->intent, l->intents, i->table).own);
 	for (size_t g = 0; g < i->groups; g++)
 		for (size_t s = 0; s < i->group[g].snapshots; s++)
-			snapshots += i->group[g].snapshot[s].whole;
-	REPORT_ROW(&l->report, { "table", .text = i->name }, { "from", REPORT_TIME, .number = i->floor },
-	           { "to", REPORT_TIME, .number = to }, { "size", REPORT_BYTES, .number = i->bytes },
-	           { "partitions", REPORT_NUMBER, .number = i->groups },
+			snapshots += i->group[g].snapshot[s].end.key != NULL;
+	REPORT_ROW(&l->report, { "table", .text = i->name }, { "from", REPORT_TIME, .number = window.from },
+	           { "to", REPORT_TIME, .number = history_whole(&i->coverage, window.to) },
+	           { "size", REPORT_BYTES, .number = i->bytes }, { "partitions", REPORT_NUMBER, .number = i->groups },
 	           { "snapshots", REPORT_NUMBER, .number = snapshots },
 	           { "objects", REPORT_NUMBER, .number = i->objects });
 	return report_flush(&l->report);
@@ -57,7 +37,7 @@ static int show_segments(struct list *l, const struct inventory *i, const struct
 	for (size_t s = 0; s < g->segments; s++)
 		REPORT_ROW(&l->report, { "table", .text = i->name }, { "partition", REPORT_NUMBER, .number = g->group },
 		           { "slot", REPORT_NUMBER, .number = g->segment[s].first },
-		           { "size", REPORT_BYTES, .number = g->segment[s].bytes });
+		           { "size", REPORT_BYTES, .number = g->segment[s].row.bytes });
 	return report_flush(&l->report);
 }
 
@@ -71,74 +51,56 @@ static int show_snapshots(struct list *l, const struct inventory *i, const struc
 		REPORT_ROW(&l->report, { "table", .text = i->name }, { "partition", REPORT_NUMBER, .number = g->group },
 		           { "slot", REPORT_NUMBER, .number = snap->slot },
 		           { "time", REPORT_TIME, .number = snap->time },
-		           { "items", REPORT_NUMBER, .number = snap->items, .none = !snap->read },
+		           { "items", REPORT_NUMBER, .number = snap->items, .none = !snap->is_complete },
 		           { "size", REPORT_BYTES, .number = snap->bytes },
-		           { "state", .text = snap->read    ? "whole"
-		                              : snap->whole ? "damaged"
-		                                            : "unfinished" });
+		           { "state", .text = snap->is_complete       ? "whole"
+		                              : snap->end.key != NULL ? "damaged"
+		                                                      : "unfinished" });
 		code = report_flush(&l->report);
 	}
 	return code;
 }
 
 /* A gap ends with the first snapshot after it. */
-static int show_gap(struct list *l, const struct inventory *i, const struct inventory_group *g, struct bytes head)
+static void show_gap(struct list *l, const struct inventory *i, const struct inventory_group *g,
+                     const struct segment *s)
 {
-	uint64_t last = attr_number(head, "Last"), end = 0;
+	uint64_t end = 0;
 
 	for (size_t k = g->snapshots; k > 0; k--)
-		if (g->snapshot[k - 1].read && g->snapshot[k - 1].slot > last)
+		if (g->snapshot[k - 1].is_complete && g->snapshot[k - 1].slot > s->last)
 			end = g->snapshot[k - 1].time;
 	REPORT_ROW(&l->report, { "table", .text = i->name }, { "partition", REPORT_NUMBER, .number = g->group },
-	           { "from", REPORT_TIME, .number = attr_number(head, "LastTime") },
-	           { "to", REPORT_TIME, .number = end },
-	           { "from_slot", REPORT_NUMBER, .number = attr_number(head, "First") },
-	           { "to_slot", REPORT_NUMBER, .number = last });
-	return report_flush(&l->report);
+	           { "from", REPORT_TIME, .number = s->last_time }, { "to", REPORT_TIME, .number = end },
+	           { "from_slot", REPORT_NUMBER, .number = s->first }, { "to_slot", REPORT_NUMBER, .number = s->last });
 }
 
-/* A gap has no entries and is never merged, so only small plain segments are read. */
+/* A gap has no entries, so of the segments from format 1 only the small ones are read. */
 static int show_gaps(struct list *l, const struct inventory *i, const struct inventory_group *g)
 {
-	struct segment *small = mem_new(g->segments * sizeof *small);
-	struct segment_reader r;
-	struct bytes head;
-	size_t n = 0;
 	int code = 0;
 
-	for (size_t s = 0; s < g->segments; s++)
-		if (g->segment[s].bytes <= GAP_BYTES_MAX && !segment_is_merged(&g->segment[s]))
-			small[n++] = g->segment[s];
-	segment_reader_init(&r, inventory_log(&l->a, i, g), small, 0, n);
-	while (code == 0 && segment_reader_next(&r)) {
-		if (r.result != REPO_OK && r.result != REPO_ABSENT)
-			code = archive_failed(&l->a, r.name, r.result);
-		else if (object_open(buf_view(&r.raw), &head, NULL) && chain_is_gap(head))
-			code = show_gap(l, i, g, head);
+	for (size_t begin = 0, end = 0; begin < g->segments && code == 0; begin = ++end) {
+		while (end < g->segments && g->segment[end].row.bytes <= GAP_BYTES_MAX)
+			end++;
+		code = inventory_load_heads(&l->a, g, begin, end);
 	}
-	segment_reader_fini(&r);
-	free(small);
-	return code;
+	for (size_t s = 0; s < g->segments; s++)
+		if (g->segment[s].has_head && g->segment[s].is_gap)
+			show_gap(l, i, g, &g->segment[s]);
+	return code == 0 ? report_flush(&l->report) : code;
 }
 
-static int add_loss(void *arg, const struct lost_range *loss)
+static int show_damage(struct list *l, const struct inventory *i)
 {
-	struct list *l = arg;
+	for (size_t k = 0; k < i->coverage.ranges; k++) {
+		const struct coverage_range *r = &i->coverage.range[k];
 
-	MEM_PUSH(l->loss, l->losses, (struct lost_range){ loss->table, loss->group, loss->from, loss->to, BYTES_NONE });
-	return 0;
-}
-
-static int show_losses(struct list *l, const struct inventory *i)
-{
-	for (size_t k = 0; k < l->losses; k++) {
-		const struct lost_range *loss = &l->loss[k];
-
-		if (loss->table == i->table)
+		if (r->kind == COVERAGE_DAMAGE)
 			REPORT_ROW(&l->report, { "table", .text = i->name },
-			           { "partition", REPORT_NUMBER, .number = loss->group },
-			           { "from", REPORT_TIME, .number = loss->from },
-			           { "to", REPORT_TIME, .number = loss->to },
+			           { "partition", REPORT_NUMBER, .number = r->group },
+			           { "from", REPORT_TIME, .number = r->from },
+			           { "to", REPORT_TIME, .number = r->to != COVERAGE_OPEN ? r->to : 0 },
 			           { "from_slot", REPORT_NUMBER, .none = true },
 			           { "to_slot", REPORT_NUMBER, .none = true });
 	}
@@ -148,15 +110,15 @@ static int show_losses(struct list *l, const struct inventory *i)
 static int list_table(void *arg, struct inventory *i)
 {
 	struct list *l = arg;
-	int code = l->snapshots || l->gaps ? inventory_times(&l->a, i) : 0;
+	int code = 0;
 
-	if (code == 0 && !l->segments && !l->snapshots && !l->gaps)
+	if (!l->segments && !l->snapshots && !l->gaps)
 		return show_table(l, i);
 	for (size_t g = 0; g < i->groups && code == 0; g++)
 		code = l->segments    ? show_segments(l, i, &i->group[g])
 		       : l->snapshots ? show_snapshots(l, i, &i->group[g])
 		                      : show_gaps(l, i, &i->group[g]);
-	return code == 0 && l->gaps ? show_losses(l, i) : code;
+	return code == 0 && l->gaps ? show_damage(l, i) : code;
 }
 
 int cmd_list(int argc, char **argv)
@@ -192,14 +154,10 @@ int cmd_list(int argc, char **argv)
 	report_begin(&l.report, json);
 	if (code == 0)
 		code = cluster != NULL ? clusters_need_other(&l.a) : clusters_need_own(&l.a, &o);
-	if (code == 0 && l.gaps)
-		code = lost_range_each(&l.a, add_loss, &l);
 	if (code == 0)
 		code = inventory_each(&l.a, argv + i, (size_t)(argc - i), list_table, &l);
 	report_sort(&l.report);
 	ended = report_end(&l.report);
-	free(l.intent);
-	free(l.loss);
 	timeline_close(&a);
 	return code != 0 ? code : ended;
 }

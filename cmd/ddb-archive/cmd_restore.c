@@ -9,9 +9,7 @@
 #include "base/timestamp.h"
 #include "cmd.h"
 #include "data/namespace.h"
-#include "format/ahead_range.h"
 #include "format/clusters.h"
-#include "format/intent.h"
 #include "format/inventory.h"
 #include "format/predecessor.h"
 #include "import/import.h"
@@ -84,101 +82,89 @@ static int resume(struct archive *a, const struct archive_options *o, const char
 
 /* --- choosing the table and the time ------------------------------------------------------------------------------ */
 
-struct choice {        /* among the tables that have had one name, oldest first */
+struct choice {        /* among the tables that have had one name */
 	uint64_t time; /* 0: the latest */
-	uint64_t table, last;
 	const char *name;
-	struct archive *at, of;         /* the archive that is being read, and the one that has `table` */
-	const struct predecessor *link; /* to `at`; NULL: that is the named archive */
-	uint64_t created, end;          /* of `table`, and of the link to `of` */
+	uint64_t table, created;
+	struct archive of; /* the archive that has it */
+	uint64_t end;      /* of the link to that archive; UINT64_MAX: it is the named one */
+	uint64_t last;     /* the newest table of that name in the named archive */
 };
 
-/* Choose the last table that existed at that time, or else the first. */
-static int choose_table(void *arg, struct inventory *i)
-{
-	struct choice *c = arg;
-
-	if (c->time == 0 || c->table == 0 || inventory_created(i) <= c->time)
-		c->table = i->table;
-	c->last = i->table;
-	return 0;
-}
-
 /*
- * The same across several archives, which are not read in the order of time.  After a fork or a rescue one table is in
- * several of them, and the latest counts.
+ * Choose the last table that existed at that time, or else the first.  After a fork or a rescue one table is in several
+ * archives, and the latest counts.  link: to the archive; NULL: it is the named one.
  */
-static int choose_inherited(void *arg, struct inventory *i)
+static int choose_in(struct archive *a, const struct predecessor *link, struct choice *c)
 {
-	struct choice *c = arg;
-	uint64_t created = inventory_created(i), until = c->time > 0 ? c->time : UINT64_MAX - 1;
-	uint64_t end = c->link != NULL ? c->link->end : UINT64_MAX;
-	bool is_better = c->created > until ? created < c->created : created > c->created && created <= until;
+	uint64_t until = c->time > 0 ? c->time : UINT64_MAX, end = link != NULL ? link->end : UINT64_MAX;
+	struct inventory *v;
+	size_t n;
+	int code = inventory_list(a, &v, &n);
 
-	if (strcmp(i->name, c->name) != 0 || (c->link != NULL && c->link->is_fork && created > end))
-		return 0;
-	if (c->table == 0 || is_better || (created == c->created && end > c->end)) {
-		c->end = end;
-		c->table = i->table;
-		c->of = *c->at;
-		c->created = created;
+	for (const struct inventory *i = v; i < v + n && code == 0; i++) {
+		uint64_t created = inventory_created(i);
+		bool is_better = c->created > until ? created < c->created : created > c->created && created <= until;
+
+		if (strcmp(i->name, c->name) != 0 || (link != NULL && link->is_fork && created > end))
+			continue;
+		/* Within one archive the ids have the order, whatever the clocks did. */
+		if (c->table == 0 ||
+		    (end == c->end ? created <= until : is_better || (created == c->created && end > c->end)))
+			*c = (struct choice){ c->time, c->name, i->table, created, *a, end, c->last };
+		if (link == NULL)
+			c->last = i->table;
 	}
-	return 0;
-}
-
-/* Choose among the tables of the archive and of its predecessors.  c->table stays 0 if it has no predecessor. */
-static int find_inherited(struct archive *a, struct choice *c)
-{
-	struct predecessor_walk w = predecessor_walk_begin(a);
-
-	c->at = &w.view;
-	while (predecessor_walk_next(&w)) {
-		c->link = w.link;
-		w.code = inventory_each(&w.view, NULL, 0, choose_inherited, c);
-	}
-	c->at = a;
-	c->link = NULL;
-	if (w.code == 0 && w.n > 0)
-		w.code = inventory_each(a, NULL, 0, choose_inherited, c);
-	return predecessor_walk_end(&w);
+	inventory_free(v, n);
+	return code;
 }
 
 /* restorable_time: a final time of the table that has the name now; 0: there is none. */
-static int find_table(struct restore *r, char *name, uint64_t restorable_time)
+static int find_table(struct restore *r, const char *name, uint64_t restorable_time)
 {
 	struct choice c = { .time = r->time, .name = name };
-	int code = restorable_time == 0 || r->time > 0 ? find_inherited(&r->a, &c) : 0;
+	int code = choose_in(&r->a, NULL, &c);
 
-	if (code == 0 && c.table != 0 && strcmp(c.of.id, r->a.id) != 0) {
-		r->a = c.of;
-	} else if (code == 0) {
-		c.table = 0;
-		code = inventory_each(&r->a, &name, 1, choose_table, &c);
+	if (code == 0 && (restorable_time == 0 || r->time > 0)) {
+		struct predecessor_walk w = predecessor_walk_begin(&r->a);
+
+		while (predecessor_walk_next(&w))
+			w.code = choose_in(&w.view, w.link, &c);
+		code = predecessor_walk_end(&w);
 	}
+	if (code == 0 && c.table == 0)
+		return archive_error(&r->a, DDB_EXIT_NEGATIVE, "table %s: the archive has no table of this name", name);
 	if (code == 0 && r->time > 0)
-		code = history_find(&r->a, &c.table, r->time);
+		code = history_find(&c.of, &c.table, r->time);
 	if (code != 0)
 		return code;
+	r->a = c.of;
 	code = pitr_table(&r->a, c.table, &r->pitr);
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("table %s: its definition in the archive is damaged", name);
 	if (restorable_time > 0 && c.table == c.last && !predecessor_is_view(&r->a))
 		r->pitr.restorable_time = restorable_time;
-	else if (code == 0 && !r->inexact)
-		code = intent_limit(&r->a, c.table, &r->pitr.restorable_time);
+	else if (!r->inexact)
+		r->pitr.restorable_time = history_whole(&r->pitr.coverage, r->pitr.restorable_time);
 	return code;
 }
 
 /* r->time is 0, or the time that text names. */
 static int choose_time(struct restore *r, const char *text)
 {
+	const struct coverage *c = &r->pitr.coverage;
 	struct buf end = { 0 };
+	int code = r->inexact ? 0 : history_check(&r->a, c, r->pitr.table.name, COVERAGE_CLOCK, r->time);
 
-	r->pitr.any_time = r->time != 0;
+	if (r->time == 0 && r->pitr.restorable_time < c->time && history_latest(c) < c->time)
+		log_warn("table %.*s: its last writes cannot be restored; see `ddb-archive list --gaps`",
+		         BYTES_ARG(r->pitr.table.name));
 	if (r->time == 0)
 		r->time = r->pitr.restorable_time;
-	if (r->time <= r->pitr.restorable_time)
-		return 0;
+	if (code == 0)
+		code = history_check(&r->a, c, r->pitr.table.name, COVERAGE_LOST, r->time);
+	if (code != 0 || r->time <= r->pitr.restorable_time)
+		return code;
 	timestamp_print(&end, r->pitr.restorable_time);
 	log_err("--to-time %s: the archive ends at %.*s", text, BYTES_ARG(end));
 	buf_fini(&end);
@@ -209,7 +195,7 @@ int cmd_restore(int argc, char **argv)
 		ARCHIVE_OPTS(o),
 		OPT_STR(0, "to-time", "TIME",
 		        "restore to TIME, such as \"10 minutes ago\" (the latest restorable time)", &text),
-		AHEAD_RANGE_OPT(&r.inexact),
+		HISTORY_INEXACT_OPT(&r.inexact),
 		CLUSTERS_OPT(&cluster),
 		OPT_STR(0, "as", "NAME", "name of the new table", &as),
 		OPT_FLAG(0, "print", "print the items for ddb load, and create no table", &print),
@@ -257,8 +243,6 @@ int cmd_restore(int argc, char **argv)
 		code = predecessor_limit(&named, r.a.id, &r.pitr.restorable_time);
 	if (code == 0 && !offline)
 		code = timeline_confirm(&r.a);
-	if (code == 0 && !r.inexact)
-		code = ahead_range_check(&r.a, r.pitr.table.id, r.pitr.table.name, r.time);
 	if (code == 0)
 		code = choose_time(&r, text);
 	if (code == 0)

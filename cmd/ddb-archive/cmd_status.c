@@ -14,6 +14,7 @@
 #include "format/access_object.h"
 #include "format/inventory.h"
 #include "os/privilege.h"
+#include "pitr/history.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
 #include "timeline/timeline.h"
@@ -49,8 +50,8 @@ static int add_archived(void *arg, struct inventory *i)
 	struct table t;
 
 	r->table = i->table;
-	r->floor = i->floor;
-	r->restorable_time = i->restorable_time;
+	r->floor = history_window(&i->coverage).from;
+	r->restorable_time = history_latest(&i->coverage);
 	r->bytes = i->bytes;
 	r->recovery = table_init(&t, i->definition) && t.recovery;
 	table_fini(&t);

@@ -8,13 +8,11 @@
 #include "base/mem.h"
 #include "data/attr.h"
 #include "data/namespace.h"
-#include "format/ahead_range.h"
+#include "folder/folder.h"
+#include "folder/tables.h"
 #include "format/backup.h"
-#include "format/gap.h"
-#include "format/intent.h"
 #include "format/object.h"
 #include "format/predecessor.h"
-#include "format/restorable_time.h"
 #include "pitr/history.h"
 #include "restore/restore_schema.h"
 #include "timeline/timeline.h"
@@ -61,15 +59,14 @@ static bool is_unanswered(int code)
 	return code == DDB_EXIT_UNAVAILABLE;
 }
 
-static int find_table(struct agent_request *q, struct bytes name, struct pitr *out)
+static int find_table(struct agent_request *q, struct bytes name, uint64_t *table)
 {
-	char *text;
-	int code;
+	char *text = mem_fmt("%.*s", BYTES_ARG(name));
+	struct pitr p = { .table.id = q->table };
+	int code = q->table == 0 ? pitr_find(q->a, text, &p) : 0;
 
-	if (q->table > 0)
-		return pitr_table(q->a, q->table, out);
-	text = mem_fmt("%.*s", BYTES_ARG(name));
-	code = pitr_find(q->a, text, out);
+	*table = p.table.id;
+	pitr_fini(&p);
 	free(text);
 	return code;
 }
@@ -78,12 +75,9 @@ static int find_table(struct agent_request *q, struct bytes name, struct pitr *o
 static int find_in_history(struct agent_request *q, struct bytes name, uint64_t time, struct archive *of,
                            uint64_t *table)
 {
-	struct pitr p = { .table.id = q->table };
-	int code = q->table == 0 ? find_table(q, name, &p) : 0;
+	int code = find_table(q, name, table);
 
 	*of = *q->a;
-	*table = p.table.id;
-	pitr_fini(&p);
 	return code == 0 && time > 0 ? history_find(of, table, time) : code;
 }
 
@@ -110,19 +104,17 @@ int agent_is_before_recovery(struct agent_request *q, uint64_t time, bool *is)
 	return is_unanswered(code) ? code : 0;
 }
 
-/* own: the window in the own archive.  Until a recovered table has one, its last inherited period stands in. */
-static int put_periods(struct agent_request *q, uint64_t table, const struct history_period *own)
+/* The last period is the window.  Until a recovered table has one of its own, that is an inherited one. */
+static int put_periods(struct agent_request *q, uint64_t table)
 {
 	struct item_build *b = &q->build;
-	struct history_period *v;
+	struct coverage_period *v;
 	size_t n;
-	int code = history_before(q->a, table, own != NULL ? own->from : UINT64_MAX, &v, &n);
+	int code = history_periods(q->a, table, &v, &n);
 
-	if (own == NULL && n > 0)
-		own = &v[--n];
-	if (own != NULL) {
-		attr_put_u64(b, "Earliest", own->from);
-		attr_put_u64(b, "Latest", own->to);
+	if (n > 0) {
+		attr_put_u64(b, "Earliest", v[--n].from);
+		attr_put_u64(b, "Latest", v[n].to);
 	}
 	if (n > 0) { /* after damage the periods found so far still hold */
 		attr_put_open(b, "Earlier", ITEM_L);
@@ -140,8 +132,7 @@ static int put_periods(struct agent_request *q, uint64_t table, const struct his
 
 static void read_window(struct agent_request *q)
 {
-	struct pitr p = { .groups = 0 };
-	uint64_t begins;
+	uint64_t table;
 	int code = bytes_is(object_bytes(q->m.body, "First"), "probe") ? try_writing(q->a) : 0;
 
 	if (code != 0) {
@@ -149,19 +140,14 @@ static void read_window(struct agent_request *q)
 		return;
 	}
 	item_build_item(&q->build);
-	code = find_table(q, q->m.name, &p);
+	code = find_table(q, q->m.name, &table);
 	if (code == 0)
-		code = pitr_earliest(q->a, &p, &begins);
-	if (code == 0 && begins <= p.restorable_time)
-		code = put_periods(q, p.table.id, &(struct history_period){ begins, p.restorable_time });
-	else if (q->table > 0 && (code == 0 || code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW))
-		code = put_periods(q, q->table, NULL);
+		code = put_periods(q, table);
 	item_build_close(&q->build);
 	if (is_unanswered(code))
 		agent_fail(q, code);
 	else
 		agent_answer_built(q);
-	pitr_fini(&p);
 }
 
 static void start_push(struct agent *g, struct bytes table)
@@ -183,34 +169,23 @@ void agent_window(struct agent_request *q)
 
 /* --- restores ----------------------------------------------------------------------------------------------------- */
 
-/* Returns false after refusing the request. */
-static bool is_in_window(struct agent_request *q, struct archive *of, const struct pitr *p, uint64_t time)
+/* *time 0 becomes the latest.  Returns false after rejecting the request. */
+static bool choose_time(struct agent_request *q, const struct pitr *p, uint64_t *time)
 {
-	uint64_t floor = 0;
-	int code = time <= p->restorable_time ? pitr_earliest(of, p, &floor) : DDB_EXIT_WINDOW;
+	int code = history_check(q->a, &p->coverage, p->table.name, COVERAGE_CLOCK, *time);
 
-	if (code == 0 && time < floor) {
-		code = gap_floor_at(of, p->table.id, time, &floor);
-		code = code == 0 && floor == 0 ? DDB_EXIT_WINDOW : code;
-	}
-	if (is_unanswered(code))
-		agent_fail(q, code);
-	else if (code != 0)
+	if (*time == 0)
+		*time = p->restorable_time;
+	if (code == 0)
+		code = history_check(q->a, &p->coverage, p->table.name, COVERAGE_LOST, *time);
+	if (code != 0)
+		agent_answer(q, RESULT_RESTORE_TIME, bytes_str(archive_why(q->a, code)));
+	else if (p->coverage.floor == 0 || *time < p->coverage.floor || *time > p->restorable_time)
 		agent_answer(q, RESULT_RESTORE_TIME,
 		             BYTES_LIT("The restore time is not within the window of the table's archive"));
-	return code == 0;
-}
-
-/* Returns false after refusing the request.  time 0: the latest. */
-static bool is_exact(struct agent_request *q, struct archive *of, const struct pitr *p, uint64_t time)
-{
-	int code = ahead_range_check(of, p->table.id, p->table.name, time);
-
-	if (code == DDB_EXIT_WINDOW)
-		agent_answer(q, RESULT_RESTORE_TIME, bytes_str(archive_why(of, code)));
-	else if (code != 0)
-		agent_fail(q, code);
-	return code == 0;
+	else
+		return true;
+	return false;
 }
 
 /* The table that has this time: the one that the request names, or one that it continues.  time 0: the latest. */
@@ -225,8 +200,8 @@ static int find_table_at(struct agent_request *q, uint64_t time, struct archive 
 		return code;
 	if (!predecessor_is_view(of))
 		return timeline_confirm(of);
-	code = predecessor_limit(q->a, of->id, &p->restorable_time);
-	return code == 0 ? intent_limit(of, table, &p->restorable_time) : code;
+	p->restorable_time = history_whole(&p->coverage, p->restorable_time);
+	return predecessor_limit(q->a, of->id, &p->restorable_time);
 }
 
 /* Find the source table, its archive, and the time of a restore.  Returns false after refusing the request. */
@@ -259,15 +234,7 @@ static bool find_source(struct agent_request *q, struct archive *of, struct pitr
 		                       "If the table is still there, ddb-archive push TABLE writes it"));
 	else if (code != 0)
 		agent_fail(q, code);
-	if (code != 0)
-		return false;
-	if (backup.n > 0)
-		return true; /* prune keeps a backup, however old it is */
-	if (!is_exact(q, of, p, *time))
-		return false;
-	if (*time == 0)
-		*time = p->restorable_time;
-	return is_in_window(q, of, p, *time);
+	return code == 0 && (backup.n > 0 || choose_time(q, p, time)); /* prune keeps a backup, however old it is */
 }
 
 static bool wants_latest(const struct agent_request *q)
@@ -278,11 +245,13 @@ static bool wants_latest(const struct agent_request *q)
 /* The table may be unable to answer, or the clocks may differ.  Then the last round's time has to do. */
 static void await_push(struct agent_request *q)
 {
-	uint64_t waited_ms = clock_ms() - q->came_ms, asked = clock_wall_us() - waited_ms * 1000, time;
+	uint64_t waited_ms = clock_ms() - q->came_ms, asked = clock_wall_us() - waited_ms * 1000;
+	struct coverage c = { .time = 0 };
 	struct wait w = wait_begin(waited_ms < PUSH_MS ? PUSH_MS - waited_ms : 0, WAIT_CLUSTER);
 
-	while (wait_more(&w) && restorable_time_of(q->a, q->table, &time) == 0 && time < asked)
-		;
+	while (wait_more(&w) && folder_refresh(q->a) == 0 && tables_get(q->a, q->table, &c) == 0 && c.time < asked)
+		coverage_fini(&c);
+	coverage_fini(&c);
 }
 
 static void define_table(struct agent_request *q)

@@ -11,11 +11,10 @@
 #include "export/export_data.h"
 #include "export/export_file.h"
 #include "expr/expr_eval.h"
-#include "format/ahead_range.h"
-#include "format/intent.h"
 #include "format/inventory.h"
 #include "format/object.h"
 #include "json/item_json.h"
+#include "pitr/history.h"
 #include "pitr/pitr.h"
 #include "push/capture.h"
 #include "run/control_plane.h"
@@ -55,21 +54,17 @@ static int load_times(void *arg, struct bytes head)
 	return 0;
 }
 
-/* Refuse a time of the request, by the name of its attribute, if timestamps were ahead then. */
-static int check_exact(struct export *e, const char *attribute)
+/* A time that the request names must also be exact, unless it says otherwise. */
+static int check_time(struct export *e, const char *attribute, uint64_t time)
 {
-	uint64_t time = attr_number(e->r->asked, attribute);
-	struct ahead_range range = { .to = 0 };
-	struct buf why = { 0 };
-	int code = 0;
+	bool is_exact = attr_number(e->r->asked, attribute) > 0 && attr_number(e->r->asked, "Inexact") == 0;
+	int code = history_check(e->r->a, &e->pitr.coverage, e->pitr.table.name,
+	                         COVERAGE_LOST | (is_exact ? COVERAGE_CLOCK : 0), time);
+	char *why = mem_str(archive_why(e->r->a, code));
 
-	if (time > 0 && attr_number(e->r->asked, "Inexact") == 0)
-		code = ahead_range_find(e->r->a, e->pitr.table.id, time, &range);
-	if (code != 0 || range.to == 0)
-		return code;
-	ahead_range_explain(&why, e->pitr.table.name, range);
-	code = job_state_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange", "%.*s", BYTES_ARG(why));
-	buf_fini(&why);
+	if (code != 0)
+		code = job_state_fail(e->r, code, "ExportTimeOutOfRange", "%s", why);
+	free(why);
 	return code;
 }
 
@@ -83,15 +78,15 @@ static int fix_times(struct export *e, const char *table)
 		code = job_state_steps(e->r, load_times, e);
 		return code == 0 ? pitr_version(e->r->a, e->version, &e->pitr) : code;
 	}
-	code = check_exact(e, e->data.changes ? "To" : "Time");
-	if (code == 0)
-		code = check_exact(e, "From");
-	if (code != 0)
-		return code;
 	e->data.from = attr_number(e->r->asked, "From");
 	e->data.time = attr_number(e->r->asked, e->data.changes ? "To" : "Time");
 	if (e->data.time == 0)
 		e->data.time = e->pitr.restorable_time;
+	code = check_time(e, e->data.changes ? "To" : "Time", e->data.time);
+	if (code == 0)
+		code = check_time(e, "From", e->data.from);
+	if (code != 0)
+		return code;
 	if (e->data.time > e->pitr.restorable_time || e->data.from > e->data.time)
 		return job_state_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange",
 		                      "table %s: the requested time is after the latest restorable time", table);
@@ -271,33 +266,28 @@ static bool read_filter(struct export *e)
 	       (e->data.projection.n == 0 || expr_check(e->data.projection, EXPR_KIND_PROJECTION));
 }
 
-struct source {
-	struct bytes uuid; /* the TableId of the request */
-	uint64_t table;
-};
-
-static int match_source(void *arg, struct inventory *i)
-{
-	struct source *s = arg;
-
-	if (i->definition.n > 0 && bytes_eq(object_bytes(i->definition, "TableId"), s->uuid))
-		s->table = i->table;
-	return 0;
-}
-
 /* While the export was queued, its table may have been dropped and the name reused. */
-static int find_source(struct export *e, char *table, uint64_t *restorable_time)
+static int find_source(struct export *e, const char *table, uint64_t *restorable_time)
 {
-	struct source s = { .uuid = object_bytes(e->r->asked, "TableId") };
-	int code = pitr_find(e->r->a, table, &e->pitr);
+	struct bytes uuid = object_bytes(e->r->asked, "TableId");
+	struct inventory *v;
+	size_t n;
+	uint64_t id = 0;
+	int code;
 
-	if (code != 0 || s.uuid.n == 0 || bytes_eq(object_bytes(e->pitr.table.definition, "TableId"), s.uuid))
-		return code;
-	pitr_fini(&e->pitr);
-	e->pitr = (struct pitr){ .groups = 0 };
-	*restorable_time = 0;
-	code = inventory_each(e->r->a, &table, 1, match_source, &s);
-	return code != 0 ? code : s.table == 0 ? DDB_EXIT_NEGATIVE : pitr_table(e->r->a, s.table, &e->pitr);
+	if (uuid.n == 0)
+		return pitr_find(e->r->a, table, &e->pitr);
+	code = inventory_list(e->r->a, &v, &n);
+	for (const struct inventory *i = v; i < v + n && code == 0; i++) {
+		if (strcmp(i->name, table) != 0)
+			continue;
+		if (bytes_eq(object_bytes(i->definition, "TableId"), uuid))
+			id = i->table;
+		else if (id != 0)
+			*restorable_time = 0;
+	}
+	inventory_free(v, n);
+	return code != 0 ? code : id == 0 ? DDB_EXIT_NEGATIVE : pitr_table(e->r->a, id, &e->pitr);
 }
 
 /*
@@ -356,7 +346,7 @@ static int run_export(struct export *e, const struct archive_options *o, char *t
 	if (restorable_time > 0)
 		e->pitr.restorable_time = restorable_time;
 	else if (code == 0 && attr_number(e->r->asked, "Inexact") == 0)
-		code = intent_limit(e->r->a, e->pitr.table.id, &e->pitr.restorable_time);
+		e->pitr.restorable_time = history_whole(&e->pitr.coverage, e->pitr.restorable_time);
 	if (code == 0 && !read_filter(e))
 		code = job_state_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter",
 		                      "table %s: the filter was compiled by another version of ddb", table);

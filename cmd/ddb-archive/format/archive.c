@@ -171,7 +171,6 @@ static struct archive_shared *shared_new(void)
 	struct archive_shared *s = mem_new(sizeof *s);
 
 	pthread_mutex_init(&s->bounds.long_log, NULL);
-	pthread_mutex_init(&s->bounds.committed, NULL);
 	pthread_mutex_init(&s->bounds.scans, NULL);
 	condvar_init(&s->bounds.page_ended);
 	pthread_mutex_init(&s->links_lock, NULL);
@@ -220,7 +219,6 @@ static void shared_free(struct archive_shared *s)
 		rpc_close(s->idle_links[i]);
 	free(s->idle_links);
 	pthread_mutex_destroy(&s->bounds.long_log);
-	pthread_mutex_destroy(&s->bounds.committed);
 	pthread_mutex_destroy(&s->bounds.scans);
 	pthread_cond_destroy(&s->bounds.page_ended);
 	pthread_mutex_destroy(&s->links_lock);

@@ -52,7 +52,6 @@ struct archive_options {
 struct archive_bounds {
 	_Atomic size_t threads, bytes; /* in use; see workers.h */
 	pthread_mutex_t long_log;      /* held while a partition with a long log is read, which takes much memory */
-	pthread_mutex_t committed;     /* guards that member of each struct pitr */
 	pthread_mutex_t scans;         /* guards scanned_hosts */
 	pthread_cond_t page_ended;
 	uint64_t scanned_hosts; /* a bit for each host that fills a page for a snapshot, by its hash */

@@ -9,12 +9,15 @@
 #include "data/attr.h"
 #include "data/lineage.h"
 #include "data/table.h"
+#include "folder/folder.h"
 #include "folder/rows.h"
 #include "folder/tables.h"
 #include "format/object.h"
+#include "format/predecessor.h"
 #include "format/workers.h"
 #include "repo/encrypt.h"
 
+#define SNAPSHOT_DIR "t/%016" PRIx64 "/g/%016" PRIx64 "/snap/"
 #define READS_AT_ONCE 32 /* of small objects */
 #define TABLES_AT_ONCE 8
 #define HEAVY_BYTES (8u << 20) /* of a table whose visit may need much memory */
@@ -34,8 +37,16 @@ int inventory_open(struct archive *a, uint64_t table, struct inventory *out)
 
 	*out = (struct inventory){ .table = table };
 	r.code = tables_get(a, table, &out->coverage);
-	while (out->head.n == 0 && rows_previous(&r))
-		buf_set(&out->head, r.row.head);
+	while (out->head.n == 0 && rows_previous(&r)) {
+		enum repo_result got = rows_load_head(&r);
+
+		if (got == REPO_OK)
+			buf_set(&out->head, r.row.head);
+		else if (got == REPO_DAMAGED || got == REPO_ABSENT || got == REPO_FAILED)
+			out->is_outdated = true;
+		else if (!predecessor_has_foreign_key(a, got))
+			r.code = archive_failed(a, r.row.key, got);
+	}
 	if (out->head.n > 0) {
 		struct bytes name = object_bytes(buf_view(&out->head), "TableName");
 
@@ -129,23 +140,105 @@ static void sort_row(struct inventory *i, const struct manifest_row *row)
 	}
 }
 
-int inventory_load(struct archive *a, struct inventory *i)
+static int add_rows(struct inventory *i, struct rows *r)
 {
-	struct rows r = rows_begin(a, "t/%016" PRIx64 "/", i->table);
-	struct value v;
+	struct manifest_row row;
 
-	while (rows_next(&r))
-		row_list_put(&i->rows, &r.row);
-	for (size_t k = 0; k < i->rows.n; k++) {
-		struct manifest_row row = row_list_at(&i->rows, k);
-
+	while (rows_next(r)) {
+		row_list_put(&i->rows, &r->row);
+		row_list_find(&i->rows, r->row.key, &row);
 		sort_row(i, &row);
 	}
+	return rows_end(r);
+}
+
+static void add_partitions(struct inventory *i)
+{
+	struct value v;
+
 	if (i->head.n > 0)
 		for (struct item_iter it = attr_iter(buf_view(&i->head), "Partitions"); item_next_value(&it, &v);)
 			if (v.tag == ITEM_M)
 				add_group(i, attr_number(v.body, "Group"));
+}
+
+int inventory_load(struct archive *a, struct inventory *i)
+{
+	struct rows r = rows_begin(a, "t/%016" PRIx64 "/", i->table);
+
+	add_partitions(i);
+	return add_rows(i, &r);
+}
+
+/* The slot of the snapshot before the newest one as of `time`; 0 if there is none. */
+static int find_spare_snapshot(struct archive *a, uint64_t table, uint64_t group, uint64_t time, uint64_t *slot)
+{
+	struct rows r = rows_begin(a, SNAPSHOT_DIR, table, group);
+	unsigned found = 0;
+
+	while (found < 2 && rows_previous(&r))
+		found += archive_match(rows_rest(&r), "#/end", slot) && r.row.head.n > 0 &&
+		         attr_number(r.row.head, "Time") <= time;
+	*slot = found == 2 ? *slot : 0;
 	return rows_end(&r);
+}
+
+static int load_group_from(struct archive *a, struct inventory *i, uint64_t group, uint64_t slot)
+{
+	struct rows r = rows_begin(a, SEGMENT_DIR, i->table, group);
+	uint64_t first = slot;
+	int code;
+
+	rows_start_at(&r, "%016" PRIx64, slot);
+	for (size_t k = 0; k < SEGMENT_OVERLAP_MAX && rows_previous(&r); k++)
+		archive_number(r.row.key, &first);
+	if ((code = rows_end(&r)) != 0)
+		return code;
+	r = rows_begin(a, SEGMENT_DIR, i->table, group);
+	rows_start_at(&r, "%016" PRIx64, first);
+	if ((code = add_rows(i, &r)) != 0)
+		return code;
+	r = rows_begin(a, SNAPSHOT_DIR, i->table, group);
+	rows_start_at(&r, "%016" PRIx64, slot);
+	return add_rows(i, &r);
+}
+
+/*
+ * A busy partition has 300,000 segments in 35 days, of which most restores need the last few thousand.  A child without
+ * a snapshot needs its parent from before the split, and that one may be a child too.  The lineage has parents first.
+ */
+static int find_oldest_time(struct archive *a, const struct inventory *i, struct item_iter splits, uint64_t *time)
+{
+	struct lineage l;
+	uint64_t slot;
+	int code;
+
+	if (!lineage_next(&splits, &l))
+		return 0;
+	code = find_oldest_time(a, i, splits, time);
+	if (code == 0 && (code = find_spare_snapshot(a, i->table, l.group, *time, &slot)) == 0 && slot == 0)
+		*time = MIN(*time, l.time);
+	return code;
+}
+
+/* In format 1 each loop is a listing, and one of the whole table costs less. */
+int inventory_load_since(struct archive *a, struct inventory *i, uint64_t time)
+{
+	struct folder_info folder;
+	struct rows r;
+	int code = folder_info(a, &folder);
+	uint64_t slot;
+
+	if (code != 0 || folder.is_legacy || i->head.n == 0)
+		return code == 0 ? inventory_load(a, i) : code;
+	add_partitions(i);
+	code = find_oldest_time(a, i, lineage_begin(i->definition), &time);
+	for (size_t g = 0; g < i->groups && code == 0; g++)
+		if ((code = find_spare_snapshot(a, i->table, i->group[g].group, time, &slot)) == 0)
+			code = load_group_from(a, i, i->group[g].group, slot);
+	r = rows_begin(a, "t/%016" PRIx64 "/pruned/", i->table);
+	r.code = code;
+	return add_rows(i, &r);
 }
 
 int inventory_read(struct archive *a, uint64_t table, struct inventory *out)

@@ -49,6 +49,7 @@ struct inventory {
 	char *name;              /* from the newest readable definition; "?" if there is none */
 	struct buf head;         /* of that row; empty if there is none */
 	struct bytes definition; /* within the head */
+	bool is_outdated;        /* a newer definition is damaged, so partitions may be missing from this one */
 
 	/* Set by inventory_load: */
 	struct row_list rows;          /* all rows t/TABLE/... */
@@ -67,7 +68,9 @@ struct inventory {
 /* A table that the archive does not have has no definition, and no rows.  Call inventory_fini in either case. */
 int inventory_open(struct archive *a, uint64_t table, struct inventory *out);
 int inventory_load(struct archive *a, struct inventory *i);
-int inventory_read(struct archive *a, uint64_t table, struct inventory *out); /* both */
+/* Load enough for restores to `time` and later.  The oldest snapshots, and the log before the others, may be left out. */
+int inventory_load_since(struct archive *a, struct inventory *i, uint64_t time);
+int inventory_read(struct archive *a, uint64_t table, struct inventory *out); /* open and load */
 void inventory_fini(struct inventory *i);
 
 /* Open all archived tables, oldest first.  Call inventory_free in either case. */

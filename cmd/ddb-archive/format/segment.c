@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <uthash.h>
 
 #include "base/exit.h"
 #include "base/mem.h"
@@ -11,7 +12,8 @@
 #include "folder/upload.h"
 #include "format/object.h"
 #include "legacy/legacy_objects.h"
-#include "proto/entry.h"
+
+#define CACHE_BYTES (64u << 20)
 
 static void set_head(struct segment *s, struct bytes head)
 {
@@ -48,6 +50,51 @@ int segment_load_head(struct archive *a, struct segment *s)
 	return r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, s->row.object, r);
 }
 
+/* --- the cache ---------------------------------------------------------------------------------------------------- */
+
+struct segment_cached {
+	UT_hash_handle hh; /* by the name of the object, which the row owns */
+	struct bytes raw;  /* owned */
+};
+
+static struct segment_cached *find_cached(const struct segment_cache *c, const struct manifest_row *row)
+{
+	struct segment_cached *found = NULL;
+
+	if (c != NULL)
+		HASH_FIND_STR(c->objects, row->object, found);
+	return found;
+}
+
+void segment_cache_fini(struct segment_cache *c)
+{
+	struct segment_cached *o, *next;
+
+	HASH_ITER(hh, c->objects, o, next) {
+		HASH_DEL(c->objects, o);
+		free((void *)o->raw.p);
+		free(o);
+	}
+}
+
+/* Get the object of v[r->next]. */
+static void fetch_current(struct segment_reader *r)
+{
+	const struct manifest_row *row = &r->segment.row;
+	struct segment_cached *o = find_cached(r->cache, row);
+
+	if (o != NULL) {
+		buf_set(&r->raw, o->raw);
+		return;
+	}
+	r->result = prefetch_get(&r->ahead, r->next, r->name, &r->raw);
+	if (r->result != REPO_OK || r->cache == NULL || (r->cache->bytes += r->raw.n + sizeof *o) > CACHE_BYTES)
+		return;
+	o = mem_new(sizeof *o);
+	o->raw = bytes_copy(buf_view(&r->raw));
+	HASH_ADD_KEYPTR(hh, r->cache->objects, row->object, strlen(row->object), o);
+}
+
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
 static char *whole_name(const struct archive *a, const struct manifest_row *row)
@@ -61,7 +108,7 @@ static char *name_ahead(void *arg, size_t i, uint64_t *bytes)
 	const struct manifest_row *row = &r->v[i].row;
 
 	*bytes = row->bytes;
-	return row->object != NULL ? whole_name(r->log.a, row) : NULL;
+	return row->object != NULL && find_cached(r->cache, row) == NULL ? whole_name(r->log.a, row) : NULL;
 }
 
 void segment_reader_init(struct segment_reader *r, struct segment_log log, const struct segment *v, size_t begin,
@@ -165,7 +212,7 @@ bool segment_reader_next(struct segment_reader *r)
 	row_list_fini(&r->successor);
 	slot = r->segment.first;
 	if (r->segment.row.object != NULL)
-		r->result = prefetch_get(&r->ahead, r->next, r->name, &r->raw);
+		fetch_current(r);
 	r->next++;
 	while (r->result == REPO_ABSENT && move_to_successor(r, slot) && r->segment.row.object != NULL)
 		r->result = repo_get(r->log.a->repo, r->name, &r->raw);
@@ -173,7 +220,21 @@ bool segment_reader_next(struct segment_reader *r)
 		r->result = REPO_DAMAGED;
 	if (r->result != REPO_OK)
 		buf_clear(&r->raw);
+	r->unread = cur_of(r->entries);
+	r->slot = r->segment.first;
 	return true;
+}
+
+bool segment_reader_entry(struct segment_reader *r, uint64_t *next)
+{
+	while (!cur_done(&r->unread)) {
+		r->encoded = cur_lenbytes(&r->unread);
+		if (r->slot++ >= *next) {
+			*next = r->slot;
+			return entry_get(r->encoded, &r->entry);
+		}
+	}
+	return false;
 }
 
 int segment_reader_check(const struct segment_reader *r)

@@ -12,6 +12,7 @@
 
 #include "format/prefetch.h"
 #include "manifest/row_list.h"
+#include "proto/entry.h"
 
 #define SEGMENT_DIR "t/%016" PRIx64 "/g/%016" PRIx64 "/log/"
 #define SEGMENT_OVERLAP_MAX 8 /* later segments that may begin within a segment */
@@ -40,18 +41,29 @@ bool segment_of_row(const struct manifest_row *row, struct segment *out); /* fal
  */
 int segment_load_head(struct archive *a, struct segment *s);
 
+/* The objects that readers have fetched, up to a limit, for a caller that reads them twice.  Zeroed is empty. */
+struct segment_cache {
+	struct segment_cached *objects;
+	size_t bytes;
+};
+
+void segment_cache_fini(struct segment_cache *c);
+
 /*
  * Reads segments in order, and ahead:
  *
  *	segment_reader_init(&r, log, g->segment, begin, end);
  *	while (code == 0 && segment_reader_next(&r) && (code = segment_reader_check(&r)) == 0)
- *		use(r.segment.first, r.entries);
+ *		while (segment_reader_entry(&r, &next))
+ *			use(next - 1, &r.entry);
  *	segment_reader_fini(&r);
  *
  * prune may merge segments while they are read, and a key may be rotated.  So if an object is absent, the reader
  * refreshes the manifest, and gives the segment that has those slots now, once.  That one may begin earlier.
  */
 struct segment_reader {
+	struct segment_cache *cache; /* may be set after segment_reader_init */
+
 	/* After segment_reader_next: */
 	struct segment segment;  /* has its head if result is REPO_OK */
 	char *name;              /* of its object, or of its row if it has none */
@@ -60,7 +72,13 @@ struct segment_reader {
 	struct bytes entries;    /* each with a length prefix */
 	struct buf raw;          /* the object */
 
+	/* After segment_reader_entry: */
+	struct entry entry;
+	struct bytes encoded; /* that entry */
+
 	/* private */
+	struct cur unread;
+	uint64_t slot; /* of the first unread entry */
 	struct segment_log log;
 	const struct segment *v;
 	size_t next;
@@ -74,6 +92,8 @@ void segment_reader_init(struct segment_reader *r, struct segment_log log, const
                          size_t end);
 bool segment_reader_next(struct segment_reader *r);       /* false: the list has ended.  A failure is not logged */
 int segment_reader_check(const struct segment_reader *r); /* 0, or the exit code for r->result after logging why */
+/* Move to the next entry of the current segment whose slot is not before *next, and set *next to the slot after it. */
+bool segment_reader_entry(struct segment_reader *r, uint64_t *next);
 void segment_reader_fini(struct segment_reader *r);
 
 #include "format/obsolete_segment.h"

@@ -1,114 +1,117 @@
 #include "pitr/history.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/mem.h"
-#include "format/gap.h"
-#include "format/intent.h"
+#include "base/timestamp.h"
+#include "folder/tables.h"
 #include "format/predecessor.h"
-#include "format/retention.h"
-#include "pitr/pitr.h"
 
-struct periods {
-	struct history_period *v; /* newest first */
-	size_t n;
-	uint64_t before; /* no further period ends later */
-};
-
-/* A period that reaches into a newer one is cut: the newer cluster's history counts. */
-static void add_period(struct periods *l, uint64_t from, uint64_t to)
+struct coverage_period history_window(const struct coverage *c)
 {
-	if (from >= l->before || from > to)
-		return;
-	MEM_PUSH(l->v, l->n, (struct history_period){ from, to < l->before ? to : l->before });
-	l->before = from;
-}
+	struct coverage_period *v, last = { 0, 0 };
+	size_t n = coverage_periods(c, COVERAGE_LOST, &v);
 
-/* Until a snapshot has moved the floor, the period before the last gap is the window itself. */
-static int add_gaps(struct archive *a, uint64_t table, uint64_t floor, struct periods *l)
-{
-	struct gap *v;
-	size_t n;
-	int code = gap_list(a, table, &v, &n);
-
-	for (size_t i = n; i > 0 && code == 0; i--)
-		if (v[i - 1].floor != v[i - 1].from && v[i - 1].from < floor)
-			add_period(l, v[i - 1].floor, v[i - 1].from);
+	if (n > 0)
+		last = v[n - 1];
 	free(v);
-	return code;
+	return last;
 }
 
-/* Of an expired table prune keeps the floor, but only the objects of its backups. */
-static int is_expired(struct archive *a, uint64_t table, bool *expired)
+uint64_t history_latest(const struct coverage *c)
 {
-	char *dir = archive_table(a, table), *prefix = mem_fmt("%s/pruned/", dir), *last = NULL;
-	enum repo_result r = repo_last(a->repo, prefix, &last);
-	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
-	struct retention keep = { .n = 0 };
-	uint64_t time;
+	uint64_t time = c->time;
 
-	*expired = last != NULL && archive_number(last, &time) && retention_load(a, table, time, &keep) == 0;
-	for (size_t i = 0; i < keep.n; i++)
-		*expired &= keep.v[i].next != 0 || keep.v[i].from == UINT64_MAX;
-	retention_fini(&keep);
-	free(last);
-	free(prefix);
-	free(dir);
-	return code;
+	for (const struct coverage_range *r; (r = coverage_range_at(c, COVERAGE_LOST, time)) != NULL;)
+		time = r->from;
+	return time;
 }
 
-/* All periods of a table, of which the archive may have nothing. */
-static int add_table(struct archive *a, uint64_t table, struct periods *l)
+uint64_t history_whole(const struct coverage *c, uint64_t time)
 {
-	uint64_t floor = 0;
-	bool expired = false;
-	struct pitr p;
-	int code = pitr_table(a, table, &p);
+	return MIN(time, coverage_merge_intents(c).own);
+}
 
-	if (code == 0)
-		code = is_expired(a, table, &expired);
-	if (code == 0 && !expired)
-		code = pitr_earliest(a, &p, &floor);
-	if (code == 0 && !expired)
-		code = intent_limit(a, table, &p.restorable_time);
-	if (code == 0 && !expired) {
-		add_period(l, floor, p.restorable_time);
-		code = add_gaps(a, table, floor, l);
+/* Ranges that overlap count as one. */
+int history_check(const struct archive *a, const struct coverage *c, struct bytes name, unsigned kinds, uint64_t time)
+{
+	const struct coverage_range *r = coverage_range_at(c, kinds, time), *more;
+	struct buf why = { 0 };
+	uint64_t from, to;
+
+	if (r == NULL)
+		return 0;
+	for (from = r->from; (more = coverage_range_at(c, kinds, from)) != NULL;)
+		from = more->from;
+	for (to = r->to; (more = coverage_range_at(c, kinds, to)) != NULL;)
+		to = more->to;
+	buf_fmt(&why, "table %.*s can be restored to times up to ", BYTES_ARG(name));
+	timestamp_print(&why, from);
+	if (to != COVERAGE_OPEN) {
+		buf_str(&why, " and from ");
+		timestamp_print(&why, to);
+		buf_str(&why, " on, or to the latest time");
 	}
-	pitr_fini(&p);
-	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW ? 0 : code;
+	buf_str(&why, to != COVERAGE_OPEN ? "; in between " : "; after that ");
+	if (r->kind == COVERAGE_GAP)
+		buf_str(&why, "its archive has a gap; see `ddb-archive list --gaps`");
+	else if (r->kind == COVERAGE_DAMAGE)
+		buf_fmt(&why, "its archive is damaged: %s", r->why);
+	else
+		buf_str(&why, "its timestamps are ahead or behind, because clocks were set back; see CLOCKS in "
+		              "ddb-archive(8)");
+	archive_error(a, DDB_EXIT_WINDOW, "%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return DDB_EXIT_WINDOW;
 }
 
-/* A link without common times says nothing about the folders before it. */
-static int add_inherited(struct archive *a, struct archive *of, uint64_t table, struct periods *l)
+/*
+ * Put the periods of a table before those in *v, cut off at `end`.  The leaders of a predecessor cannot make a time
+ * final, so its times also end before its intents.
+ */
+static int add_earlier(struct archive *of, uint64_t table, uint64_t end, struct coverage_period **v, size_t *n)
 {
-	uint64_t end = l->before;
-	int code = predecessor_limit(a, of->id, &end);
+	struct coverage_period *earlier;
+	struct coverage c;
+	int code = tables_get(of, table, &c);
+	size_t count;
 
-	if (code != 0 || end == 0)
-		return code;
-	l->before = end;
-	return add_table(of, table, l);
+	c.time = MIN(predecessor_is_view(of) ? history_whole(&c, c.time) : c.time, end);
+	count = coverage_periods(&c, COVERAGE_LOST, &earlier);
+	count -= count > 0 && earlier[count - 1].from == end;
+	for (size_t k = 0; k < *n; k++)
+		MEM_PUSH(earlier, count, (*v)[k]);
+	free(*v);
+	*v = earlier;
+	*n = count;
+	coverage_fini(&c);
+	return code;
 }
 
-int history_before(struct archive *a, uint64_t table, uint64_t floor, struct history_period **out, size_t *n)
+/*
+ * A period that reaches into a newer one is cut, because the newer cluster's history counts.  A link without common
+ * times says nothing about the folders before it.
+ */
+int history_periods(struct archive *a, uint64_t table, struct coverage_period **out, size_t *n)
 {
-	struct periods l = { .before = floor };
+	uint64_t before = UINT64_MAX;
 	struct archive of = *a;
 	bool found = true;
-	int code = add_gaps(a, table, floor, &l);
+	int code;
 
-	for (unsigned i = 0; i < PREDECESSOR_DEPTH_MAX && code == 0 && found; i++) {
-		code = predecessor_step_back(&of, &table, &found);
-		if (found)
-			code = add_inherited(a, &of, table, &l);
+	*out = NULL;
+	*n = 0;
+	code = add_earlier(a, table, before, out, n);
+	for (unsigned i = 0; i < PREDECESSOR_DEPTH_MAX && code == 0; i++) {
+		uint64_t end = *n > 0 ? MIN(before, (*out)[0].from) : before;
+
+		if ((code = predecessor_step_back(&of, &table, &found)) != 0 || !found)
+			break;
+		if ((code = predecessor_limit(a, of.id, &end)) == 0 && end > 0)
+			code = add_earlier(&of, table, before = end, out, n);
 	}
-	*out = mem_new((l.n + 1) * sizeof **out);
-	*n = l.n;
-	for (size_t i = 0; i < l.n; i++)
-		(*out)[i] = l.v[l.n - 1 - i];
-	free(l.v);
 	return code;
 }
 
@@ -116,21 +119,22 @@ int history_find(struct archive *a, uint64_t *table, uint64_t time)
 {
 	struct archive of = *a;
 	uint64_t id = *table;
-	bool found = true;
+	bool goes_on = true;
 	int code = 0;
 
-	for (unsigned i = 0; i < PREDECESSOR_DEPTH_MAX && code == 0 && found; i++) {
-		struct periods l = { .before = UINT64_MAX };
+	for (unsigned i = 0; i < PREDECESSOR_DEPTH_MAX && code == 0 && goes_on; i++) {
+		struct coverage_period *v = NULL;
+		size_t n = 0;
 
-		code = add_table(&of, id, &l);
-		free(l.v);
-		if (code == 0 && l.n > 0) {
+		code = add_earlier(&of, id, UINT64_MAX, &v, &n);
+		if (n > 0) {
 			*a = of;
 			*table = id;
 		}
-		if (code != 0 || (l.n > 0 && time >= l.before))
-			break;
-		code = predecessor_step_back(&of, &id, &found);
+		goes_on = n == 0 || time < v[0].from;
+		if (code == 0 && goes_on)
+			code = predecessor_step_back(&of, &id, &goes_on);
+		free(v);
 	}
 	return code;
 }

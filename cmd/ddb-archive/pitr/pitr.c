@@ -5,260 +5,270 @@
 #include <string.h>
 
 #include "base/exit.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "data/attr.h"
 #include "data/key.h"
-#include "data/lineage.h"
 #include "data/tx_lock.h"
-#include "format/chain.h"
-#include "format/gap.h"
-#include "format/inventory.h"
-#include "format/predecessor.h"
+#include "folder/rows.h"
+#include "format/backup.h"
+#include "format/object.h"
 #include "format/progress.h"
-#include "format/restorable_time.h"
 #include "format/workers.h"
+#include "pitr/history.h"
 #include "pitr/last_version.h"
 #include "pitr/replay.h"
 #include "pitr/snapshot_read.h"
 #include "pitr/tx_outcome.h"
 
 #define LOCKED_US 5000000u /* few locks are held for longer */
-#define DEFINITIONS_AT_ONCE 32
 #define PARTITIONS_AT_ONCE 4
 #define PARTITION_BYTES (20u << 20) /* of memory, with a short log */
 #define SHORT_LOG_BYTES (8u << 20)
 
+/* The rows of the table, as far as restores to one time need them. */
+struct loaded {
+	uint64_t time;
+	struct inventory i;
+	struct loaded *next;
+};
+
+struct pitr_shared {
+	pthread_mutex_t rows_lock; /* guards the list, and the heads that a plan reads */
+	struct loaded *rows;
+	pthread_mutex_t committed_lock;
+	struct tx_outcome *committed; /* transactions, as of the last time asked for */
+};
+
 /* --- finding a table ---------------------------------------------------------------------------------------------- */
 
-/* Load the table and its partitions from the head of a definition object.  Returns false if it is malformed. */
-static bool load_definition(struct pitr *out, struct bytes head)
+bool pitr_init(struct pitr *p, struct bytes head)
 {
-	struct item_iter it;
 	struct value v, g;
 
-	pitr_fini(out);
-	if (!table_init(&out->table, object_bytes(head, "Definition")) ||
-	    !item_get(head, BYTES_LIT("Partitions"), &v) || v.tag != ITEM_L)
+	*p = (struct pitr){ .groups = 0 };
+	if (!table_init(&p->table, object_bytes(head, "Definition")) || !item_get(head, BYTES_LIT("Partitions"), &v) ||
+	    v.tag != ITEM_L)
 		return false;
-	out->committed = tx_outcome_new(true);
-	out->group = mem_new(item_count(v.body) * sizeof *out->group + 1);
-	out->low = mem_new(item_count(v.body) * sizeof *out->low + 1);
-	out->high = mem_new(item_count(v.body) * sizeof *out->high + 1);
-	for (it = item_iter(v.body); item_next_value(&it, &g);) {
-		out->low[out->groups] = bytes_copy(object_bytes(g.body, "Low"));
-		out->high[out->groups] = bytes_copy(object_bytes(g.body, "High"));
-		out->group[out->groups++] = attr_number(g.body, "Group");
+	p->shared = mem_new(sizeof *p->shared);
+	*p->shared = (struct pitr_shared){ .rows_lock = PTHREAD_MUTEX_INITIALIZER,
+		                           .committed_lock = PTHREAD_MUTEX_INITIALIZER,
+		                           .committed = tx_outcome_new(true) };
+	p->group = mem_new(item_count(v.body) * sizeof *p->group);
+	p->low = mem_new(item_count(v.body) * sizeof *p->low);
+	p->high = mem_new(item_count(v.body) * sizeof *p->high);
+	for (struct item_iter it = item_iter(v.body); item_next_value(&it, &g);) {
+		p->low[p->groups] = bytes_copy(object_bytes(g.body, "Low"));
+		p->high[p->groups] = bytes_copy(object_bytes(g.body, "High"));
+		p->group[p->groups++] = attr_number(g.body, "Group");
 	}
 	return true;
 }
 
-struct earlier {
-	const char *than;
-	char *name;
-};
-
-static bool note_earlier(void *arg, const char *name, uint64_t bytes)
+static int definition_is_damaged(const struct archive *a, uint64_t table)
 {
-	struct earlier *e = arg;
-
-	(void)bytes;
-	if (strcmp(name, e->than) >= 0)
-		return false;
-	free(e->name);
-	e->name = mem_str(name);
-	return true;
+	return archive_error(a, DDB_EXIT_NEGATIVE, "a definition in %s/t/%016" PRIx64 "/def is damaged", a->id, table);
 }
 
-/* Get the object *name.  If another copy of the cluster has its key, replace the name by an earlier one. */
-static enum repo_result get_readable(struct archive *a, const char *prefix, char **name, struct buf *raw)
+/* Takes the coverage from i. */
+static int take_table(const struct archive *a, struct inventory *i, struct pitr *out)
 {
-	enum repo_result r;
-
-	while (predecessor_has_foreign_key(a, r = repo_get(a->repo, *name, raw))) {
-		struct earlier e = { .than = *name };
-		enum repo_result listed = repo_list(a->repo, prefix, NULL, note_earlier, &e);
-
-		if (listed != REPO_OK || e.name == NULL) {
-			free(e.name);
-			return listed != REPO_OK ? listed : r;
-		}
-		free(*name);
-		*name = e.name;
-	}
-	return r;
-}
-
-/* Load the newest definition in dir if the table has that name (NULL: any name).  *same says whether it was loaded. */
-static int read_definition(struct archive *a, const char *dir, const char *name, bool *same, struct pitr *out)
-{
-	char *prefix = mem_fmt("%s/def/", dir), *last = NULL;
-	enum repo_result r = repo_last(a->repo, prefix, &last);
-	struct buf raw = { 0 };
-	struct bytes head;
-	int code = 0;
-
-	*same = false;
-	if (r == REPO_OK && last != NULL)
-		r = get_readable(a, prefix, &last, &raw);
-	if (r != REPO_OK) {
-		code = archive_failed(a, last != NULL ? last : prefix, r);
-	} else if (last != NULL && !object_open(buf_view(&raw), &head, NULL)) {
-		code = archive_error(a, DDB_EXIT_NEGATIVE, "%s is damaged", last);
-	} else if (last != NULL && (name == NULL || bytes_is(object_bytes(head, "TableName"), name))) {
-		*same = load_definition(out, head);
-		if (!*same)
-			log_warn("%s is malformed", last);
-	}
-	free(prefix);
-	free(last);
-	buf_fini(&raw);
-	return code;
-}
-
-static int read_restorable_time(struct archive *a, struct pitr *p)
-{
-	return restorable_time_of(a, p->table.id, &p->restorable_time);
-}
-
-struct search {
-	const char *name;
-	uint64_t *table;
-	struct pitr *found; /* for each table; without groups if it has another name */
-};
-
-static int match_table(struct archive *own, size_t i, void *arg)
-{
-	const struct search *s = arg;
-	char *dir = archive_table(own, s->table[i]);
-	bool same;
-	int code = read_definition(own, dir, s->name, &same, &s->found[i]);
-
-	free(dir);
-	return code;
+	if (i->head.n == 0 && !i->is_outdated)
+		return DDB_EXIT_NEGATIVE;
+	if (i->is_outdated || !pitr_init(out, buf_view(&i->head)))
+		return definition_is_damaged(a, i->table);
+	out->coverage = i->coverage;
+	out->restorable_time = history_latest(&out->coverage);
+	i->coverage = (struct coverage){ .table = i->table };
+	return 0;
 }
 
 int pitr_find(struct archive *a, const char *name, struct pitr *out)
 {
-	struct search s = { .name = name };
-	size_t tables;
-	int code = inventory_tables(a, &s.table, &tables);
+	struct inventory *v;
+	size_t n, k;
+	int code = inventory_list(a, &v, &n);
 
 	*out = (struct pitr){ .groups = 0 };
-	s.found = mem_new(tables * sizeof *s.found);
+	for (k = n; code == 0 && k > 0 && strcmp(v[k - 1].name, name) != 0; k--)
+		if (v[k - 1].head.n == 0 && v[k - 1].is_outdated) /* it may be a newer table of this name */
+			code = definition_is_damaged(a, v[k - 1].table);
 	if (code == 0)
-		code = workers_run(a, tables, a->dir == NULL ? DEFINITIONS_AT_ONCE : 1, match_table, &s);
-	while (tables-- > 0) {
-		if (out->groups == 0 && s.found[tables].groups > 0)
-			*out = s.found[tables];
-		else
-			pitr_fini(&s.found[tables]);
-	}
-	free(s.found);
-	free(s.table);
-	if (code == 0 && out->groups == 0)
-		return DDB_EXIT_NEGATIVE;
-	return code == 0 ? read_restorable_time(a, out) : code;
+		code = k > 0 ? take_table(a, &v[k - 1], out) : DDB_EXIT_NEGATIVE;
+	inventory_free(v, n);
+	return code;
 }
 
 int pitr_table(struct archive *a, uint64_t table, struct pitr *out)
 {
-	char *dir = archive_table(a, table);
-	bool there;
-	int code;
+	struct inventory i;
+	int code = inventory_open(a, table, &i);
 
 	*out = (struct pitr){ .groups = 0 };
-	code = read_definition(a, dir, NULL, &there, out);
-	if (code == 0 && !there)
-		code = DDB_EXIT_NEGATIVE;
-	free(dir);
-	return code == 0 ? read_restorable_time(a, out) : code;
+	if (code == 0)
+		code = take_table(a, &i, out);
+	inventory_fini(&i);
+	return code;
 }
 
 int pitr_version(struct archive *a, uint64_t version, struct pitr *p)
 {
-	char *dir = archive_table(a, p->table.id), *name = mem_fmt("%s/def/%016" PRIx64, dir, version);
-	enum repo_result r = REPO_OK;
-	uint64_t restorable_time = p->restorable_time;
-	struct buf raw = { 0 };
-	struct bytes head;
-	int code = 0;
+	uint64_t table = p->table.id;
+	struct buf head = { 0 };
+	int code;
 
-	if (version != 0 && version != p->table.version)
-		r = repo_get(a->repo, name, &raw);
-	if (r != REPO_OK)
-		code = archive_failed(a, name, r);
-	else if (raw.n > 0 && (!object_open(buf_view(&raw), &head, NULL) || !load_definition(p, head)))
-		code = archive_error(a, DDB_EXIT_NEGATIVE, "%s is damaged", name);
-	p->restorable_time = restorable_time;
-	buf_fini(&raw);
-	free(name);
-	free(dir);
+	if (version == 0 || version == p->table.version)
+		return 0;
+	pitr_fini(p);
+	code = rows_get(a, &head, "t/%016" PRIx64 "/def/%016" PRIx64, table, version);
+	if (code == DDB_EXIT_NEGATIVE || (code == 0 && !pitr_init(p, buf_view(&head))))
+		code = definition_is_damaged(a, table);
+	buf_fini(&head);
 	return code;
-}
-
-/* Find the first object snap/SLOT/end. */
-static bool find_first_end(void *arg, const char *name, uint64_t bytes)
-{
-	size_t n = strlen(name);
-
-	(void)bytes;
-	if (n < 4 || strcmp(name + n - 4, "/end") != 0)
-		return true;
-	*(char **)arg = mem_str(name);
-	return false;
-}
-
-/* The first version of ddb-archive wrote no floor.  Then the latest of the partitions' first snapshots serves. */
-static int first_snapshot(struct archive *a, const struct pitr *p, uint64_t *time)
-{
-	int code = 0;
-
-	*time = 0;
-	for (size_t i = 0; i < p->groups && code == 0; i++) {
-		char *dir = archive_group(a, p->table.id, p->group[i]), *prefix = mem_fmt("%s/snap/", dir),
-		     *first = NULL;
-		enum repo_result r = repo_list(a->repo, prefix, NULL, find_first_end, &first);
-		struct buf raw = { 0 };
-		struct lineage l;
-		struct bytes head;
-
-		if (r == REPO_OK && first != NULL)
-			r = repo_get(a->repo, first, &raw);
-		if (r != REPO_OK)
-			code = archive_failed(a, prefix, r);
-		else if (first == NULL || !object_open(buf_view(&raw), &head, NULL))
-			code = lineage_of(p->table.definition, p->group[i], &l) ? 0 : DDB_EXIT_WINDOW;
-		else if (attr_number(head, "Time") > *time)
-			*time = attr_number(head, "Time");
-		buf_fini(&raw);
-		free(first);
-		free(prefix);
-		free(dir);
-	}
-	return code;
-}
-
-int pitr_earliest(struct archive *a, const struct pitr *p, uint64_t *time)
-{
-	int code = restorable_time_floor(a, p->table.id, time);
-
-	return code == 0 && *time == 0 ? first_snapshot(a, p, time) : code;
 }
 
 void pitr_fini(struct pitr *p)
 {
-	table_fini(&p->table);
 	for (size_t i = 0; i < p->groups; i++) {
 		free((void *)p->low[i].p);
 		free((void *)p->high[i].p);
 	}
+	for (struct loaded *l; p->shared != NULL && (l = p->shared->rows) != NULL; free(l)) {
+		p->shared->rows = l->next;
+		inventory_fini(&l->i);
+	}
+	if (p->shared != NULL)
+		tx_outcome_free(p->shared->committed);
+	free(p->shared);
 	free(p->low);
 	free(p->high);
 	free(p->group);
-	tx_outcome_free(p->committed);
+	table_fini(&p->table);
+	coverage_fini(&p->coverage);
 	*p = (struct pitr){ .groups = 0 };
+}
+
+/* --- choosing a plan ---------------------------------------------------------------------------------------------- */
+
+/* The log of a partition, up to that time. */
+static struct replay log_of(struct archive *a, const struct pitr *p, size_t group, uint64_t time)
+{
+	return (struct replay){
+		.a = a,
+		.plan = { .group = p->group[group], .time = time },
+		.low = p->low[group],
+		.high = p->high[group],
+	};
+}
+
+/* The rows are read once for all partitions.  Sets log->i. */
+static int load_rows(const struct pitr *p, struct replay *log)
+{
+	uint64_t time = restore_plan_begins(&log->plan);
+	struct pitr_shared *s = p->shared;
+	struct loaded *l = s->rows;
+	int code = 0;
+
+	while (l != NULL && l->time != time)
+		l = l->next;
+	if (l == NULL) {
+		l = mem_new(sizeof *l);
+		if ((code = inventory_open(log->a, p->table.id, &l->i)) == 0)
+			code = inventory_load_since(log->a, &l->i, time);
+		l->time = code == 0 ? time : UINT64_MAX;
+		l->next = s->rows;
+		s->rows = l;
+	}
+	log->i = &l->i;
+	return code;
+}
+
+static int make_plan(const struct pitr *p, struct replay *log)
+{
+	int code;
+
+	pthread_mutex_lock(&p->shared->rows_lock);
+	code = log->i == NULL ? load_rows(p, log) : 0;
+	if (code == 0)
+		code = restore_plan_make(log->a, log->i, &log->plan);
+	pthread_mutex_unlock(&p->shared->rows_lock);
+	return code;
+}
+
+static int find_backup(struct archive *a, uint64_t table, uint64_t time, bool *found)
+{
+	struct records all;
+	int code = backup_list(a, &all);
+
+	for (const struct record *r = all.v; r < all.v + all.n; r++) {
+		*found |= attr_number(r->item, "Table") == table && attr_number(r->item, "Time") == time;
+		code = code != 0 ? code : r->code;
+	}
+	records_fini(&all);
+	return *found ? 0 : code;
+}
+
+/* A snapshot shows no locks, and the first versions of format 1 took snapshots while locks were held. */
+static bool may_hide_locks(const struct restore_plan *plan)
+{
+	const struct inventory_snapshot *s = plan->snapshot;
+	bool has_format_1 = s != NULL && (s->end.object != NULL || (s->parts > 0 && s->part[0].row.sum == 0));
+
+	return has_format_1 && !s->begins && s->time + LOCKED_US > restore_plan_begins(plan) && s->time > LOCKED_US;
+}
+
+static int explain_missing(const struct pitr *p, const struct replay *log)
+{
+	struct buf wanted = { 0 }, why = { 0 };
+
+	timestamp_print(&wanted, restore_plan_begins(&log->plan));
+	if (restore_plan_begins(&log->plan) < p->coverage.floor) {
+		buf_fmt(&why, "%.*s is before the earliest restorable time, ", BYTES_ARG(wanted));
+		timestamp_print(&why, p->coverage.floor);
+	} else {
+		buf_fmt(&why, "the archive does not have %.*s: partition %" PRIu64, BYTES_ARG(wanted),
+		        log->plan.missing_group);
+		if (log->plan.missing_slot == 0)
+			buf_str(&why, " has no snapshot that is old enough");
+		else
+			buf_fmt(&why, " has a gap, or lacks a segment, at slot %" PRIu64, log->plan.missing_slot);
+		buf_str(&why, "; see ddb-archive verify");
+	}
+	archive_error(log->a, DDB_EXIT_WINDOW, "table %.*s: %.*s", BYTES_ARG(p->table.name), BYTES_ARG(why));
+	buf_fini(&wanted);
+	buf_fini(&why);
+	return DDB_EXIT_WINDOW;
+}
+
+/*
+ * Make the plan of a replay, and run it.  That may take several attempts, each of which begins with `reset`.  The first
+ * is from an earlier snapshot, if the log may then show more locks.  The last is for a time that turns out to be that of
+ * a backup.
+ */
+static int run_replay(const struct pitr *p, struct replay *log, void (*reset)(void *arg))
+{
+	int code = make_plan(p, log);
+	const struct restore_plan newest = log->plan;
+
+	if (code == 0 && may_hide_locks(&newest)) {
+		log->plan.snapshot_time = restore_plan_begins(&newest) - LOCKED_US;
+		reset(log->arg);
+		if (make_plan(p, log) == 0 && replay_run(log) == 0)
+			return 0;
+		log->plan = newest;
+	}
+	reset(log->arg);
+	if (code == 0)
+		code = replay_run(log);
+	if (code != DDB_EXIT_WINDOW)
+		return code;
+	code = newest.snapshot != NULL ? find_backup(log->a, p->table.id, newest.time, &log->plan.is_backup) : 0;
+	reset(log->arg);
+	if (code == 0)
+		code = log->plan.is_backup ? make_plan(p, log) : DDB_EXIT_WINDOW;
+	if (code == 0)
+		code = replay_run(log);
+	return code == DDB_EXIT_WINDOW ? explain_missing(p, log) : code;
 }
 
 /* --- items -------------------------------------------------------------------------------------------------------- */
@@ -289,7 +299,7 @@ static int number_row(void *arg, const struct entry *e, const struct entry_row *
 	if (i->log_bytes <= SHORT_LOG_BYTES && (i->log_bytes += bytes) > SHORT_LOG_BYTES)
 		pthread_mutex_lock(&i->a->bounds->long_log);
 	progress_add(bytes, 0);
-	if (e->timestamp <= i->log.time)
+	if (e->timestamp <= i->log.plan.time)
 		last_version_set(i->newest, row->key, ++i->number);
 	if (i->own != NULL)
 		tx_outcome_row(i->own, e, row);
@@ -314,100 +324,35 @@ static bool table_has_locks(void *arg)
 	return tx_outcome_has_locks(arg);
 }
 
-/*
- * Choose the snapshot to start from, and call use, which returns DDB_EXIT_WINDOW if the log after it has a gap.
- *
- * A snapshot shows no locks, and earlier versions took snapshots while locks were held.  So we prefer a snapshot that
- * is a little older than log->time: the log then contains the locks of that time.
- */
-static int with_snapshot_of(struct items *i, struct replay *log, uint64_t newest,
-                            int (*use)(struct items *i, struct replay *log, uint64_t slot, struct bytes head))
+static void end_commits(void *arg)
 {
-	const uint64_t latest[] = { newest > LOCKED_US ? newest - LOCKED_US : 0, newest };
-	char *dir = archive_group(log->a, log->table, log->group);
-	int code = DDB_EXIT_WINDOW;
-
-	for (size_t n = 0; n < 2 && code == DDB_EXIT_WINDOW; n++) {
-		struct buf end = { 0 };
-		struct bytes head;
-		uint64_t slot = 0;
-
-		log->newest = n == 1;
-		if (latest[n] > 0)
-			code = chain_find_snapshot(log->a, log->table, log->group, latest[n], &slot, &end);
-		if (code == 0 && slot > 0) {
-			head = buf_view(&end);
-			log->since = attr_number(head, "Previous");
-			code = use(i, log, slot, head);
-		} else if (code == 0) {
-			code = DDB_EXIT_WINDOW;
-		}
-		buf_fini(&end);
-	}
-	free(dir);
-	return code;
-}
-
-/* A child partition has no snapshot from before the split.  Then start from its parent's, and replay both logs. */
-static int with_snapshot(struct items *i, const struct pitr *p, struct replay *log,
-                         int (*use)(struct items *i, struct replay *log, uint64_t slot, struct bytes head))
-{
-	uint64_t newest = log->time;
-	int code = with_snapshot_of(i, log, newest, use);
-	struct lineage l;
-
-	while (code == DDB_EXIT_WINDOW && log->splits < REPLAY_SPLITS_MAX &&
-	       lineage_of(p->table.definition, log->group, &l)) {
-		log->split[log->splits++] = (struct replay_split){ log->group, l.time, l.slot + 1 };
-		log->group = l.parent;
-		newest = l.time < newest ? l.time : newest;
-		code = with_snapshot_of(i, log, newest, use);
-	}
-	return code;
-}
-
-/* The log of a partition, up to that time. */
-static struct replay log_of(struct archive *a, const struct pitr *p, size_t group, uint64_t time)
-{
-	return (struct replay){ .a = a,
-		                .table = p->table.id,
-		                .group = p->group[group],
-		                .time = time,
-		                .low = p->low[group],
-		                .high = p->high[group] };
-}
-
-static int read_commits(struct items *i, struct replay *log, uint64_t slot, struct bytes head)
-{
-	int code = replay_run(log, slot);
-
-	(void)head;
-	tx_outcome_end(i->p->committed);
-	return code;
+	tx_outcome_end(arg);
 }
 
 /* For a lock that was released without a commit timestamp.  The first call replays the logs of all partitions. */
 static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 {
-	struct tx_outcome *c = i->p->committed;
+	struct tx_outcome *c = i->p->shared->committed;
+	uint64_t time = i->log.plan.time;
 	int code = 0;
 
-	pthread_mutex_lock(&i->a->bounds->committed);
-	if (tx_outcome_time(c) != i->log.time) {
-		tx_outcome_begin(c, i->log.time);
+	pthread_mutex_lock(&i->p->shared->committed_lock);
+	if (tx_outcome_time(c) != time) {
+		tx_outcome_begin(c, time);
 		for (size_t g = 0; g < i->p->groups && code == 0; g++) {
-			struct replay log = log_of(i->a, i->p, g, i->log.time);
+			struct replay log = log_of(i->a, i->p, g, time);
 
 			log.row = commit_row;
 			log.reads_on = table_has_locks;
 			log.arg = c;
-			code = with_snapshot(i, i->p, &log, read_commits);
+			code = run_replay(i->p, &log, end_commits);
 		}
+		tx_outcome_end(c);
 	}
 	*committed = tx_outcome_is_committed(c, txid);
 	if (code != 0)
 		tx_outcome_begin(c, 0); /* or the next call would trust a part of the logs */
-	pthread_mutex_unlock(&i->a->bounds->committed);
+	pthread_mutex_unlock(&i->p->shared->committed_lock);
 	return code;
 }
 
@@ -450,88 +395,35 @@ static int emit_unchanged(void *arg, struct bytes item)
 	return i->each(i->arg, item);
 }
 
-static int replay(struct items *i, uint64_t slot,
-                  int (*row)(void *arg, const struct entry *e, const struct entry_row *row),
-                  bool (*reads_on)(void *arg))
+static void forget_versions(void *arg)
 {
+	struct items *i = arg;
+
+	last_version_free(i->newest);
+	i->newest = last_version_new();
 	i->number = 0;
-	i->log.row = row;
-	i->log.reads_on = reads_on;
-	return replay_run(&i->log, slot);
+	if (i->own != NULL)
+		tx_outcome_begin(i->own, i->log.plan.time);
 }
 
-static int read_items(struct items *i, struct replay *log, uint64_t slot, struct bytes head)
+static int emit_log(struct items *i)
 {
-	const struct snapshot_read snapshot = {
-		.table = log->table,
-		.group = log->group,
-		.slot = slot,
-		.parts = attr_number(head, "Parts"),
-		.share = 1 / (double)i->p->groups,
-		.each = emit_unchanged,
-		.arg = i,
-	};
-	struct replay_cache kept = { .n = 0 };
+	struct segment_cache cache = { .bytes = 0 };
 	int code;
 
-	i->newest = last_version_new();
-	i->log.kept = &kept;
-	if (i->own != NULL)
-		tx_outcome_begin(i->own, i->log.time);
-	code = replay(i, slot, number_row, own_has_locks);
+	i->log.cache = &cache;
+	i->log.arg = i;
+	i->log.row = number_row;
+	i->log.reads_on = own_has_locks;
+	code = run_replay(i->p, &i->log, forget_versions);
+	i->number = 0;
+	i->log.row = emit_row;
+	i->log.reads_on = NULL;
 	if (code == 0)
-		code = replay(i, slot, emit_row, NULL);
-	i->log.kept = NULL;
-	replay_cache_fini(&kept);
-	if (code == 0)
-		code = snapshot_read(i->a, &snapshot);
-	last_version_free(i->newest);
+		code = replay_run(&i->log);
+	i->log.cache = NULL;
+	segment_cache_fini(&cache);
 	return code;
-}
-
-/* The end of the last restorable period before that time; 0: there is none. */
-static uint64_t gap_before(struct archive *a, uint64_t table, uint64_t time)
-{
-	uint64_t from = 0;
-	struct gap *v;
-	size_t n;
-
-	gap_list(a, table, &v, &n);
-	for (size_t i = 0; i < n; i++)
-		if (v[i].floor < v[i].from && v[i].from < time)
-			from = v[i].from;
-	free(v);
-	return from;
-}
-
-static void explain_not_restorable(struct archive *a, const struct pitr *p, uint64_t time)
-{
-	struct buf wanted = { 0 }, first = { 0 };
-	uint64_t earliest;
-	bool is_early = p->any_time && pitr_earliest(a, p, &earliest) == 0 && time < earliest;
-	uint64_t gap = is_early ? gap_before(a, p->table.id, time) : 0;
-
-	timestamp_print(&wanted, time);
-	if (gap > 0) {
-		timestamp_print(&first, gap);
-		archive_error(
-			a, DDB_EXIT_WINDOW,
-			"table %.*s: %.*s lies in a gap of its archive, which begins after %.*s; see `ddb-archive list "
-			"--gaps`",
-			BYTES_ARG(p->table.name), BYTES_ARG(wanted), BYTES_ARG(first));
-	} else if (is_early) {
-		timestamp_print(&first, earliest);
-		archive_error(a, DDB_EXIT_WINDOW, "table %.*s: %.*s is before the earliest restorable time, %.*s",
-		              BYTES_ARG(p->table.name), BYTES_ARG(wanted), BYTES_ARG(first));
-	} else {
-		archive_error(
-			a, DDB_EXIT_WINDOW,
-			"table %.*s: the archive does not have %.*s: it begins later, has a gap there, or lacks a "
-			"segment; see ddb-archive verify",
-			BYTES_ARG(p->table.name), BYTES_ARG(wanted));
-	}
-	buf_fini(&wanted);
-	buf_fini(&first);
 }
 
 int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t time,
@@ -541,19 +433,19 @@ int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t t
 		.a = a,
 		.p = p,
 		.log = log_of(a, p, group, time),
+		.own = p->alone ? NULL : tx_outcome_new(false),
 		.each = each,
 		.arg = arg,
 		.hasher = key_hasher_new(),
 	};
-	int code;
+	int code = emit_log(&i);
 
-	i.log.arg = &i;
-	i.own = p->alone ? NULL : tx_outcome_new(false);
-	code = with_snapshot(&i, p, &i.log, read_items);
+	if (code == 0)
+		code = snapshot_read(a, &(struct snapshot_read){ i.log.plan.snapshot, 1 / (double)p->groups,
+		                                                 emit_unchanged, &i });
 	if (i.log_bytes > SHORT_LOG_BYTES)
 		pthread_mutex_unlock(&a->bounds->long_log);
-	if (code == DDB_EXIT_WINDOW)
-		explain_not_restorable(a, p, time);
+	last_version_free(i.newest);
 	tx_outcome_free(i.own);
 	key_hasher_free(i.hasher);
 	buf_fini(&i.key);
@@ -568,7 +460,7 @@ int pitr_each_partition(struct archive *a, const struct pitr *p,
 }
 
 struct changed {
-	uint64_t from, until;
+	uint64_t from;
 	struct last_version *out;
 };
 
@@ -587,30 +479,20 @@ static int record_change(void *arg, const struct entry *e, const struct entry_ro
 	return 0;
 }
 
-/* log is set up for `from`, the time for which the snapshot was chosen. */
-static int read_changed(struct items *i, struct replay *log, uint64_t slot, struct bytes head)
+/* Another attempt only sets the same times again. */
+static void keep_changes(void *arg)
 {
-	struct changed *c = i->arg;
-	struct replay all = *log;
-
-	(void)head;
-	all.time = c->until;
-	all.newest = false; /* it is the newest before `from`, but not before `until` */
-	return replay_run(&all, slot);
+	(void)arg;
 }
 
 int pitr_changed(struct archive *a, const struct pitr *p, size_t group, uint64_t from, uint64_t until,
                  struct last_version *out)
 {
-	struct changed c = { from, until, out };
-	struct replay log = log_of(a, p, group, from);
-	int code;
+	struct changed c = { from, out };
+	struct replay log = log_of(a, p, group, until);
 
+	log.plan.snapshot_time = from;
 	log.row = record_change;
 	log.arg = &c;
-	code = with_snapshot(&(struct items){ .arg = &c }, p, &log, read_changed);
-	if (code == DDB_EXIT_WINDOW)
-		archive_error(a, code, "table %.*s: the archive begins later, or has a gap between these times",
-		              BYTES_ARG(p->table.name));
-	return code;
+	return run_replay(p, &log, keep_changes);
 }

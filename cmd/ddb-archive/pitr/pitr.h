@@ -8,6 +8,7 @@
 
 #include "data/table.h"
 #include "format/archive.h"
+#include "manifest/coverage.h"
 #include "pitr/last_version.h"
 
 struct pitr {
@@ -15,12 +16,13 @@ struct pitr {
 	uint64_t *group;          /* its partitions */
 	struct bytes *low, *high; /* their key ranges */
 	size_t groups;
-	struct tx_outcome *committed; /* transactions, as of the last time asked for */
-	bool alone;    /* set by the caller: give items as the partition had them, even in mid-transaction */
-	bool any_time; /* set by the caller: the user chose the time, so it may be before the earliest */
-	uint64_t restorable_time;
+	struct coverage coverage;
+	uint64_t restorable_time; /* the latest; the caller may change it */
+	bool alone;               /* set by the caller: give items as the partition had them, even in mid-transaction */
+	struct pitr_shared *shared; /* private */
 };
 
+bool pitr_init(struct pitr *p, struct bytes head); /* from the row of a definition; false: it is malformed */
 /*
  * Find a table by name; if the name was reused, the newest table.  Returns DDB_EXIT_NEGATIVE, without logging, if the
  * archive has none.
@@ -34,13 +36,10 @@ int pitr_table(struct archive *a, uint64_t table, struct pitr *out); /* the same
 int pitr_version(struct archive *a, uint64_t version, struct pitr *p); /* version 0: no change */
 void pitr_fini(struct pitr *p);
 
-/* The earliest restorable time.  Returns DDB_EXIT_WINDOW, without logging, if there is none yet. */
-int pitr_earliest(struct archive *a, const struct pitr *p, uint64_t *time);
-
 /*
  * Call each once for every item of partition p->group[group] as of `time`, in no order.  A transaction is included
- * completely or not at all.  each returns 0, or an exit code that ends the loop.  Returns DDB_EXIT_WINDOW if that time
- * is not restorable.
+ * completely or not at all.  each returns 0, or an exit code that ends the loop.  Returns DDB_EXIT_WINDOW if the archive
+ * lacks rows for that time.  It is the caller who knows that the archive is complete up to then (history.h).
  * each runs on any thread, but on one at a time, and must not use a->repo.  Threads may read partitions of p at once.
  */
 int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t time,

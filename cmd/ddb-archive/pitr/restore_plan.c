@@ -10,7 +10,7 @@
 /* Go back through the ancestors until one has a snapshot that is old enough. */
 static void find_snapshot(const struct inventory *i, struct restore_plan *p)
 {
-	uint64_t time = p->snapshot_time > 0 ? p->snapshot_time : p->time;
+	uint64_t time = restore_plan_begins(p);
 	struct restore_plan_step step = { inventory_group(i, p->group), .split_time = UINT64_MAX };
 	struct lineage l;
 

@@ -44,6 +44,11 @@ struct restore_plan {
 	uint64_t missing_group, missing_slot;
 };
 
+static inline uint64_t restore_plan_begins(const struct restore_plan *p)
+{
+	return p->snapshot_time > 0 ? p->snapshot_time : p->time;
+}
+
 /*
  * Returns 0, or DDB_EXIT_WINDOW without logging if the rows do not suffice, or another exit code after logging why.
  * With DDB_EXIT_WINDOW the plan still has the rows up to each hole.  It points into i, which must be loaded.

@@ -2,10 +2,10 @@
 #ifndef ARCHIVE_PITR_SNAPSHOT_READ_H
 #define ARCHIVE_PITR_SNAPSHOT_READ_H
 
-#include "format/archive.h"
+#include "format/inventory.h"
 
 struct snapshot_read {
-	uint64_t table, group, slot, parts;
+	const struct inventory_snapshot *snapshot;
 	double share; /* of its table, for progress.h */
 	/*
 	 * Called on any thread, but on one at a time; it may call archive_error, but must not use the archive's repo.

@@ -12,10 +12,11 @@
 #include "base/timestamp.h"
 #include "calls/rpc_admin.h"
 #include "data/attr.h"
-#include "format/ahead_range.h"
-#include "format/intent.h"
+#include "folder/folder.h"
+#include "folder/tables.h"
 #include "format/object.h"
 #include "format/predecessor.h"
+#include "pitr/history.h"
 #include "push/push.h"
 #include "push/repair.h"
 #include "restore/table_fill.h"
@@ -168,9 +169,14 @@ static struct archive source_archive(const struct archive *a, struct bytes resto
 static int check_whole(struct archive *a, const struct table *t, uint64_t time)
 {
 	struct buf end = { 0 };
-	uint64_t whole = time;
-	int code = intent_limit(a, t->id, &whole);
+	struct coverage c = { .table = 0 };
+	int code = folder_refresh(a);
+	uint64_t whole;
 
+	if (code == 0)
+		code = tables_get(a, t->id, &c);
+	whole = history_whole(&c, time);
+	coverage_fini(&c);
 	if (code != 0 || whole == time)
 		return code;
 	timestamp_print(&end, whole);
@@ -223,11 +229,13 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 	if (code == DDB_EXIT_NEGATIVE)
 		archive_error(a, code, "table %.*s: the definition of its source in the archive is damaged or missing",
 		              BYTES_ARG(to->table.name));
+	if (code == 0 && attr_number(restore, "Exact") > 0 &&
+	    (f.code = history_check(a, &p.coverage, p.table.name, COVERAGE_CLOCK, f.time)) != 0)
+		code = f.code;
 	if (code == 0) {
 		struct archive writer = archive_borrow(a); /* the threads of all partitions use it in turn */
 
 		fault_hit("restore.fill");
-		p.any_time = object_bytes(restore, "Backup").n == 0;
 		f.load = table_fill_begin(&writer, to);
 		code = pitr_each_partition(&from, &p, load_partition, &f);
 		if (code == 0)
@@ -250,7 +258,6 @@ static int fill_table(struct archive *a, const char *name, const struct location
 {
 	struct bytes source = object_bytes(restore, "Source"), arn = object_bytes(restore, "Backup");
 	char *source_name = mem_copy(source.p, source.n), *backup = mem_copy(arn.p, arn.n), *id = strrchr(backup, '/');
-	uint64_t named = attr_number(restore, "Exact") > 0 ? attr_number(restore, "Time") : 0;
 	int code = for_agent ? finalize_time(a, restore) : 0;
 	struct archive from = source_archive(a, restore);
 	bool damaged = false;
@@ -258,8 +265,6 @@ static int fill_table(struct archive *a, const char *name, const struct location
 
 	if (code == 0 && for_agent && arn.n == 0 && !is_from_here(a, restore))
 		code = check_before_fork(a, from.id, attr_number(restore, "Time"));
-	if (code == 0)
-		code = ahead_range_check(&from, attr_number(restore, "Table"), source, named);
 	if (code == 0)
 		code = fill_from(a, to, restore, &damaged);
 	why = mem_str(archive_why(a, code));

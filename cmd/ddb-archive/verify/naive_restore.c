@@ -2,19 +2,15 @@
 
 #include <inttypes.h>
 #include <sqlite3.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/mem.h"
-#include "data/attr.h"
 #include "data/key.h"
-#include "data/lineage.h"
 #include "data/tx_lock.h"
-#include "format/chain.h"
+#include "folder/upload.h"
 #include "format/object.h"
-#include "format/retention.h"
+#include "pitr/restore_plan.h"
 #include "proto/entry.h"
 
 #define LOCKED_US 5000000u /* a snapshot shows no locks, and few locks are held for longer */
@@ -69,17 +65,14 @@ static const char result[] = "SELECT now FROM (SELECT CASE WHEN txid IN (SELECT 
 struct replay {
 	struct archive *a;
 	const struct inventory *i;
-	const struct inventory_group *g;
 	const struct pitr *p;
 	const struct hash_hmac *secret;
 	int partition;          /* from 1 */
 	struct bytes low, high; /* of the partition; its parent's log has other keys too */
-	uint64_t time, next;    /* next: the next slot to apply */
-	uint64_t split_time;    /* a parent's log counts up to this time; UINT64_MAX: it is our own log */
+	uint64_t time;
 	sqlite3 *db;
 	sqlite3_stmt *s[STATEMENTS];
 	struct key_hasher *hasher;
-	bool over;
 };
 
 static int sqlite_failed(const struct replay *r)
@@ -142,35 +135,16 @@ static int tally_result(struct replay *r, struct naive_restore_tally *out)
 
 /* --- objects ------------------------------------------------------------------------------------------------------ */
 
-/* got, raw: from reading the object.  needed: fail if it is damaged; otherwise skip it. */
-static int apply_object(struct replay *r, const char *name, enum repo_result got, struct bytes raw, bool needed,
-                        int (*take)(struct replay *r, struct bytes head, struct bytes data))
-{
-	int code = got == REPO_OK || (got == REPO_FAILED && !needed) ? 0 : archive_failed(r->a, name, got);
-	struct buf data = { 0 };
-	struct bytes head;
-
-	if (got == REPO_OK && object_open(raw, &head, &data)) {
-		code = take(r, head, buf_view(&data));
-	} else if (got == REPO_OK && needed) {
-		log_err("%s is damaged", name);
-		code = DDB_EXIT_NEGATIVE;
-	}
-	buf_fini(&data);
-	return code;
-}
-
 static bool is_ours(const struct replay *r, struct bytes key)
 {
 	return bytes_cmp(key, r->low) >= 0 && (r->high.n == 0 || bytes_cmp(key, r->high) < 0);
 }
 
-static int apply_snapshot_part(struct replay *r, struct bytes head, struct bytes data)
+static int apply_items(struct replay *r, struct bytes data)
 {
 	struct buf key = { 0 };
 	int code = 0;
 
-	(void)head;
 	for (struct cur c = cur_of(data); !cur_done(&c) && code == 0;) {
 		struct bytes item = cur_lenbytes(&c);
 		size_t part;
@@ -213,119 +187,77 @@ static int apply_later_row(struct replay *r, const struct entry *e, const struct
 	return code == 0 && row->lock.n == 0 ? execute(r, END, &row->key, 1) : code;
 }
 
-static int apply_segment(struct replay *r, struct bytes head, struct bytes data)
+static int apply_entry(struct replay *r, const struct entry *e)
 {
-	uint64_t slot = attr_number(head, "First");
+	struct entry_row row;
 	int code = 0;
 
-	for (struct cur c = cur_of(data); !cur_done(&c) && !r->over && code == 0; slot++) {
-		struct bytes raw = cur_lenbytes(&c), rows;
-		struct entry_row row;
-		struct entry e;
-
-		if (slot < r->next)
-			continue; /* the previous segment had it too */
-		if (!entry_get(raw, &e)) {
-			log_err("table %s: the log has a malformed entry", r->i->name);
-			return DDB_EXIT_NEGATIVE;
-		}
-		r->next = slot + 1;
-		r->over = e.timestamp > r->split_time || (e.timestamp > r->time && !has_locks(r));
-		for (rows = r->over ? BYTES_NONE : e.rows; code == 0 && entry_row_next(&rows, &row);)
-			if (row.key.n > KEY_HASH_N && key_local(row.key) == 0 && is_ours(r, row.key))
-				code = e.timestamp > r->time ? apply_later_row(r, &e, &row) : apply_row(r, &row);
-	}
+	for (struct bytes rows = e->rows; code == 0 && entry_row_next(&rows, &row);)
+		if (row.key.n > KEY_HASH_N && key_local(row.key) == 0 && is_ours(r, row.key))
+			code = e->timestamp > r->time ? apply_later_row(r, e, &row) : apply_row(r, &row);
 	return code;
 }
 
 /* --- a partition -------------------------------------------------------------------------------------------------- */
 
-/*
- * Prefer a snapshot before the newest one, and old enough that the log has the locks of the restore time.  Never cross
- * a gap or a pruned range.
- */
-static int choose_snapshot(const struct replay *r, const struct inventory_snapshot **out)
+static int apply_part(struct replay *r, const struct manifest_row *row)
 {
-	uint64_t time = r->time < r->split_time ? r->time : r->split_time;
-	const struct inventory_snapshot *last = inventory_snapshot_at(r->g, time), *s = last;
-	struct retention keep = { .n = 0 };
-	int code = r->i->pruned > 0 ? retention_load(r->a, r->i->table, r->i->pruned, &keep) : 0;
+	struct buf raw = { 0 }, items = { 0 };
+	enum repo_result got = upload_get(r->a, row, &raw);
+	struct bytes head;
+	int code = got == REPO_OK ? 0 : archive_failed(r->a, row->object, got);
 
-	while (code == 0 && s != NULL && (s == last || s->time + LOCKED_US > time) && !s->begins &&
-	       s > r->g->snapshot && s[-1].read && s[-1].slot == s->previous &&
-	       retention_of(&keep, r->g->group, s[-1].slot) == retention_of(&keep, r->g->group, s->slot))
-		s--;
-	*out = s;
-	retention_fini(&keep);
+	if (code == 0 && !object_open(buf_view(&raw), &head, &items))
+		code = archive_error(r->a, DDB_EXIT_NEGATIVE, "%s is damaged", row->object);
+	if (code == 0)
+		code = apply_items(r, buf_view(&items));
+	buf_fini(&raw);
+	buf_fini(&items);
 	return code;
 }
 
-static int replay(struct replay *r);
-
-/* No snapshot is old enough.  If the partition is a child, replay its parent first. */
-static int replay_parent(struct replay *r)
+static int apply_log(struct replay *r, const struct restore_plan_step *step)
 {
-	const struct inventory_group *g = r->g;
-	uint64_t split_time = r->split_time;
-	struct lineage l;
-	int code;
-
-	if (!lineage_of(r->i->definition, g->group, &l) || (r->g = inventory_group(r->i, l.parent)) == NULL) {
-		log_err("table %s, partition %" PRIu64 ": there is no snapshot", r->i->name, g->group);
-		r->g = g;
-		return DDB_EXIT_NEGATIVE;
-	}
-	r->split_time = l.time;
-	code = replay(r);
-	r->split_time = split_time;
-	r->g = g;
-	return code;
-}
-
-/*
- * The first segment to read.  A concurrent writer's segment that begins earlier may contain the slot.  These earlier
- * segments may also be the damage that the snapshot repaired.
- */
-static size_t first_segment(const struct inventory_group *g, uint64_t slot)
-{
-	size_t k = inventory_segment_at(g, slot);
-
-	return k > CHAIN_WRITERS_MAX ? k - CHAIN_WRITERS_MAX : 0;
-}
-
-static int replay_snapshot(struct replay *r, const struct inventory_snapshot *s)
-{
+	struct segment_reader log;
+	uint64_t next = step->slot;
+	bool is_over = false;
 	int code = 0;
 
-	for (size_t k = 0; code == 0 && k < s->parts; k++) {
-		char *name = inventory_part_name(r->a, r->i->table, r->g->group, s->slot, s->part[k].number);
-		struct buf raw = { 0 };
-		enum repo_result got = repo_get(r->a->repo, name, &raw);
-
-		code = apply_object(r, name, got, buf_view(&raw), true, apply_snapshot_part);
-		buf_fini(&raw);
-		free(name);
+	segment_reader_init(&log, inventory_log(r->a, r->i, step->g), step->g->segment, step->begin, step->g->segments);
+	while (code == 0 && !is_over && segment_reader_next(&log) && (code = segment_reader_check(&log)) == 0) {
+		while (code == 0 && !is_over && segment_reader_entry(&log, &next)) {
+			is_over = log.entry.timestamp > step->split_time ||
+			          (log.entry.timestamp > r->time && !has_locks(r));
+			code = is_over ? 0 : apply_entry(r, &log.entry);
+		}
 	}
+	segment_reader_fini(&log);
 	return code;
 }
 
-static int replay(struct replay *r)
+/* Prefer a snapshot before the newest one, and old enough that the log has the locks of the restore time. */
+static int apply_partition(struct replay *r, uint64_t group)
 {
-	const struct inventory_snapshot *s;
-	int code = choose_snapshot(r, &s);
-	uint64_t slot = s != NULL ? s->slot : 1;
-	struct segment_reader log;
+	struct restore_plan plan = { .group = group, .time = r->time, .is_thorough = true }, earlier = plan;
+	int code = restore_plan_make(r->a, r->i, &plan);
 
-	if (code == 0)
-		code = s != NULL ? replay_snapshot(r, s) : replay_parent(r);
-	r->next = slot;
-	r->over = false;
-	segment_reader_init(&log, inventory_log(r->a, r->i, r->g), r->g->segment, first_segment(r->g, slot),
-	                    r->g->segments);
-	while (code == 0 && !r->over && segment_reader_next(&log))
-		code = apply_object(r, log.name, log.result, buf_view(&log.raw),
-		                    segment_known_last(&log.segment) >= slot, apply_segment);
-	segment_reader_fini(&log);
+	if (code == 0 && !plan.snapshot->begins) {
+		const uint64_t times[] = { plan.snapshot->time - 1, MIN(plan.snapshot->time - 1, r->time - LOCKED_US) };
+
+		for (size_t k = 0; k < ARRAY_LEN(times); k++) {
+			earlier.snapshot_time = times[k];
+			if (restore_plan_make(r->a, r->i, &earlier) == 0)
+				plan = earlier;
+		}
+	}
+	if (code == DDB_EXIT_WINDOW)
+		return archive_error(r->a, DDB_EXIT_NEGATIVE,
+		                     "table %s, partition %" PRIu64 ": a snapshot or a segment is missing", r->i->name,
+		                     group);
+	for (size_t k = 0; code == 0 && k < plan.snapshot->parts; k++)
+		code = apply_part(r, &plan.snapshot->part[k].row);
+	for (size_t k = 0; code == 0 && k < plan.steps; k++)
+		code = apply_log(r, &plan.step[k]);
 	return code;
 }
 
@@ -338,19 +270,16 @@ int naive_restore_tally(struct archive *a, const struct inventory *i, const stru
 		.p = p,
 		.secret = secret,
 		.time = time,
-		.split_time = UINT64_MAX,
 		.hasher = key_hasher_new(),
 	};
 	int code = open_tables(&r);
 
 	*out = (struct naive_restore_tally){ .items = 0 };
 	for (size_t g = 0; g < p->groups && code == 0; g++) {
-		r.g = inventory_group(i, p->group[g]);
 		r.partition = (int)g + 1;
 		r.low = p->low[g];
 		r.high = p->high[g];
-		if (r.g != NULL)
-			code = replay(&r);
+		code = apply_partition(&r, p->group[g]);
 	}
 	if (code == 0)
 		code = tally_result(&r, out);

@@ -18,7 +18,7 @@ struct naive_restore_tally { /* a digest of a set of items, independent of their
 void naive_restore_tally_item(struct naive_restore_tally *t, const struct hash_hmac *secret, struct bytes item);
 
 /*
- * Digest the table as of `time`.  i, after inventory_times, and p describe the same table.  Returns 0, or an exit code
+ * Digest the table as of `time`.  i and p describe the same table.  Returns 0, or an exit code
  * after logging why: DDB_EXIT_NEGATIVE if an object is damaged or missing.
  */
 int naive_restore_tally(struct archive *a, const struct inventory *i, const struct pitr *p, uint64_t time,

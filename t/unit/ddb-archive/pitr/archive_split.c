@@ -1,8 +1,5 @@
-/* pitr, chain: a partition that came from a split has its past in the archive of another one. */
+/* pitr: a partition that came from a split has its past in the archive of another one. */
 #include "t/unit/ddb-archive/archive_bench.h"
-#include "base/exit.h"
-#include "base/exit.h"
-#include "data/lineage.h"
 
 #define PARENT 7u
 #define CHILD 8u
@@ -13,7 +10,6 @@ static const char *const names[] = { "a", "b", "c", "d", "e", "f", "g", "h" };
 #define NAMES (sizeof names / sizeof *names)
 
 static struct buf middle;                        /* the key of "d": the child's first */
-static struct item_build definition;
 
 static bool is_upper(const char *name)
 {
@@ -30,50 +26,34 @@ static bool is_upper(const char *name)
 	return upper;
 }
 
-static void append(uint64_t group, bool split, struct buf *list)
-{
-	struct chain c;
-
-	CHECK_INT(split ? chain_load_split(&bench, TABLE, group, SLOT + 1, &c) : chain_load(&bench, TABLE, group, &c), 0);
-	CHECK(c.next > 0);
-	CHECK_INT(chain_append(&bench, &c, buf_view(list)), 0);
-	buf_clear(list);
-}
+static uint64_t child_next;                      /* the first slot after the child's log */
 
 /* Every item is written before the split, from time 1000 on, and again after it, from 9000 on. */
-static void open_archive(void)
+static void build_archive(void)
 {
 	struct buf lower = { 0 }, upper = { 0 };
 	struct item_build b;
 
-	bench_open();
 	item_build_init(&b);
 	item_of(&b, "d", 1);
+	buf_clear(&middle);
 	key_of(item_build_view(&b), &middle);
 	item_build_fini(&b);
-	item_build_init(&definition);
-	item_build_item(&definition);
-	lineage_put(&definition, BYTES_NONE, &(struct lineage){ CHILD, PARENT, CUT, SLOT, 0 });
-	item_build_close(&definition);
+	put_definition(buf_view(&middle), &(struct lineage){ CHILD, PARENT, CUT, SLOT, 0 });
 	bench_group = PARENT;
 	put_snapshot(1, 500, "old", 77);
 	for (size_t i = 0; i < NAMES; i++)
 		add_entry(&lower, i + 1, names[i], i + 1);
-	append(PARENT, false, &lower);
-	for (size_t i = 0; i < NAMES; i++)
+	put_segment(1, &lower);
+	child_next = SLOT + 1;
+	for (size_t i = 0; i < NAMES; i++) {
 		add_entry(is_upper(names[i]) ? &upper : &lower, NAMES + i + 1, names[i], NAMES + i + 1);
+		child_next += is_upper(names[i]);
+	}
 	CHECK(lower.n > 0 && upper.n > 0);
-	append(PARENT, false, &lower);
-	append(CHILD, true, &upper);
-	buf_fini(&lower);
-	buf_fini(&upper);
-}
-
-static void close_archive(void)
-{
-	item_build_fini(&definition);
-	buf_fini(&middle);
-	bench_close();
+	put_segment(NAMES + 1, &lower);
+	bench_group = CHILD;
+	put_segment(SLOT + 1, &upper);
 }
 
 static int take(void *arg, struct bytes item)
@@ -96,67 +76,92 @@ static int take(void *arg, struct bytes item)
 /* Each item has the newest version as of that time; both partitions are asked. */
 static void check_at(uint64_t time)
 {
-	uint64_t group[] = { PARENT, CHILD }, values[NAMES + 1] = { 0 };
-	struct bytes low[] = { BYTES_NONE, buf_view(&middle) }, high[] = { buf_view(&middle), BYTES_NONE };
-	struct pitr p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 },
-				     .definition = item_build_view(&definition) },
-		.group = group, .low = low, .high = high, .groups = 2, .committed = tx_outcome_new(true) };
+	uint64_t values[NAMES + 1] = { 0 };
+	struct pitr p;
 
+	CHECK_INT(pitr_table(&bench, TABLE, &p), 0);
 	for (size_t g = 0; g < 2; g++)
 		CHECK_INT(pitr_items(&bench, &p, g, time, take, values), 0);
 	for (size_t i = 0; i < NAMES; i++)
 		CHECK_INT(values[i], time >= (NAMES + i + 1) * 1000 ? NAMES + i + 1 : time >= (i + 1) * 1000 ? i + 1 : 0);
 	CHECK_INT(values[NAMES], 77);
-	tx_outcome_free(p.committed);
+	pitr_fini(&p);
+}
+
+static int child_at(uint64_t time)
+{
+	uint64_t values[NAMES + 1] = { 0 };
+	struct pitr p;
+	int code;
+
+	CHECK_INT(pitr_table(&bench, TABLE, &p), 0);
+	code = pitr_items(&bench, &p, 1, time, take, values);
+	pitr_fini(&p);
+	return code;
+}
+
+/* Without a trace: in format 1 its object, and otherwise its row. */
+static void remove_segment(uint64_t group, uint64_t first)
+{
+	if (bench.cluster.level < FORMAT_LEVEL_MANIFEST)
+		bench_spoil(mem_fmt(BENCH_LOG, TABLE, group, first), true);
+	else
+		CHECK_INT(rows_delete(&bench, BENCH_LOG, TABLE, group, first), 0);
 }
 
 TEST(every_item_is_there_once_before_at_and_after_the_split)
 {
-	open_archive();
-	for (uint64_t time = 1000; time <= (2 * NAMES) * 1000; time += 500)
-		check_at(time);
-	close_archive();
+	BENCH_IN_BOTH_FORMATS {
+		build_archive();
+		for (uint64_t time = 1000; time <= (2 * NAMES) * 1000; time += 500)
+			check_at(time);
+	}
 }
 
 TEST(a_snapshot_of_the_new_partition_changes_nothing)
 {
-	struct chain c;
+	BENCH_IN_BOTH_FORMATS {
+		build_archive();
+		put_snapshot(child_next, 2 * NAMES * 1000 + 500, "h", 2 * NAMES);
+		for (uint64_t time = 1000; time <= (2 * NAMES) * 1000; time += 1000)
+			check_at(time);
+	}
+}
 
-	open_archive();
-	CHECK_INT(chain_load_split(&bench, TABLE, CHILD, SLOT + 1, &c), 0);
-	CHECK(chain_continues_parent(&c));
-	bench_group = CHILD;
-	put_snapshot(c.next, 2 * NAMES * 1000 + 500, "h", 2 * NAMES);
-	CHECK_INT(chain_load(&bench, TABLE, CHILD, &c), 0);
-	CHECK(c.snapshot > 0 && !c.begins);
-	for (uint64_t time = 1000; time <= (2 * NAMES) * 1000; time += 1000)
-		check_at(time);
-	close_archive();
+/* The child has no snapshot, so its restore needs one that the parent itself has long replaced. */
+TEST(the_parent_is_read_from_before_the_split)
+{
+	BENCH_IN_BOTH_FORMATS {
+		build_archive();
+		bench_group = PARENT;
+		for (uint64_t k = 1; k <= 3; k++)
+			put_snapshot(100 * k, 100000 * k, NULL, 0);
+		CHECK_INT(child_at(1000000), 0);
+	}
 }
 
 /* The parent's next entry is later than the time, but that does not prove that the new partition had none before. */
 TEST(a_missing_segment_of_the_new_partition_is_noticed)
 {
-	uint64_t group[] = { PARENT, CHILD }, values[NAMES + 1] = { 0 };
-	struct buf later = { 0 };
-	char *first;
+	BENCH_IN_BOTH_FORMATS {
+		struct buf later = { 0 };
 
-	open_archive();
-	add_entry(&later, 99, NULL, 0);
-	append(CHILD, true, &later);
-	first = mem_fmt("%s/t/%016x/g/%016x/log/%016x", bench.id, TABLE, (unsigned)CHILD, (unsigned)SLOT + 1);
-	CHECK_INT(repo_delete(bench.repo, first), REPO_OK);
-	{
-		struct bytes low[] = { BYTES_NONE, buf_view(&middle) }, high[] = { buf_view(&middle), BYTES_NONE };
-		struct pitr p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .definition = item_build_view(&definition),
-					     .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 } },
-			.group = group, .low = low, .high = high, .groups = 2, .alone = true };
-
-		CHECK_INT(pitr_items(&bench, &p, 1, CUT + 1, take, values), DDB_EXIT_WINDOW);
+		build_archive();
+		add_entry(&later, 99, NULL, 0);
+		put_segment(child_next, &later);
+		remove_segment(CHILD, SLOT + 1);
+		CHECK_INT(child_at(CUT + 1), DDB_EXIT_WINDOW);
 	}
-	free(first);
-	buf_fini(&later);
-	close_archive();
+}
+
+TEST(a_parent_whose_log_ends_before_the_split_is_noticed)
+{
+	BENCH_IN_BOTH_FORMATS {
+		build_archive();
+		remove_segment(PARENT, NAMES + 1);
+		CHECK_INT(child_at(NAMES * 1000), 0);
+		CHECK_INT(child_at(CUT + 1), DDB_EXIT_WINDOW);
+	}
 }
 
 TEST(the_lineage_is_read_as_it_was_written)
@@ -185,4 +190,5 @@ TEST(the_lineage_is_read_as_it_was_written)
 }
 
 CHECK_MAIN(X(a_missing_segment_of_the_new_partition_is_noticed) X(every_item_is_there_once_before_at_and_after_the_split) X(a_snapshot_of_the_new_partition_changes_nothing)
+	X(the_parent_is_read_from_before_the_split) X(a_parent_whose_log_ends_before_the_split_is_noticed)
 	X(the_lineage_is_read_as_it_was_written))

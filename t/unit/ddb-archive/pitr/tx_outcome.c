@@ -56,13 +56,9 @@ static void add_commit(struct buf *list, uint64_t slot, uint64_t commit, const c
 /* The log of a partition behind an empty snapshot. */
 static void archive(uint64_t group, struct buf *list)
 {
-	struct chain c;
-
 	bench_group = group;
 	put_snapshot(1, 500, NULL, 0);
-	CHECK_INT(chain_load(&bench, TABLE, group, &c), 0);
-	CHECK_INT(chain_append(&bench, &c, buf_view(list)), 0);
-	buf_clear(list);
+	put_segment(1, list);
 }
 
 static void check_both(uint64_t time, const char *seven, const char *eight)
@@ -189,16 +185,13 @@ TEST(one_commit_timestamp_decides_for_partitions_that_wrote_none)
 TEST(a_time_is_refused_if_the_end_of_its_lock_is_missing)
 {
 	struct buf list = { 0 };
-	struct chain c;
 
 	bench_open();
 	add_lock(&list, 1, tx1, TX_LOCK_PUT, "a", 0, 9);
 	add_entry(&list, 2, "b", 2);
 	archive(7, &list);
-	c = chain_of_bench();
-	c.next = 4;
 	add_entry(&list, 4, "b", 4);
-	CHECK_INT(chain_append(&bench, &c, buf_view(&list)), 0);
+	put_segment(4, &list);
 	CHECK_STR(items_at(999), "");
 	CHECK_INT(atoi(items_at(1500) + strlen("exit ")), DDB_EXIT_WINDOW);
 	buf_fini(&list);
@@ -207,8 +200,7 @@ TEST(a_time_is_refused_if_the_end_of_its_lock_is_missing)
 
 TEST(a_commit_between_two_times_is_a_change_though_no_entry_is)
 {
-	struct bytes none = BYTES_NONE;
-	struct pitr p = { .table = { .id = TABLE }, .group = &bench_group, .low = &none, .high = &none, .groups = 1 };
+	struct pitr p;
 	struct last_version *changed = last_version_new();
 	struct buf list = { 0 }, key = { 0 };
 	struct item_build b;
@@ -220,9 +212,12 @@ TEST(a_commit_between_two_times_is_a_change_though_no_entry_is)
 	item_build_init(&b);
 	item_of(&b, "a", 9);
 	key_of(item_build_view(&b), &key);
+	put_definition(BYTES_NONE, NULL);
+	CHECK_INT(pitr_table(&bench, TABLE, &p), 0);
 	CHECK_INT(pitr_changed(&bench, &p, 0, 1200, 1800, changed), 0);
 	CHECK(last_version_of(changed, buf_view(&key)) > 1200);
 	last_version_free(changed);
+	pitr_fini(&p);
 	item_build_fini(&b);
 	buf_fini(&key);
 	buf_fini(&list);
